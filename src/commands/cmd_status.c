@@ -13,7 +13,7 @@
 
 #include "util/file.h"
 #include "util/log.h"
-#include "commands/lock_list.h"
+#include "commands/find_locks.h"
 #include "lock/query.h"
 #include "run/client.h"
 #include "output/exit_status.h"

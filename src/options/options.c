@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "options/environment.h"
+#include "options/option_environment.h"
 #include "options/option_value.h"
 #include "options/option_table.h"
 

@@ -238,7 +238,7 @@ fill_release_fast(const struct lock *lock, struct request *request)
 		begin_eval_with_token(request, script_release_fast, 3, lock);
 		return;
 	}
-	begin_eval(request, script_release_shared_fast, 2, lock);
+	begin_eval(request, script_release_shared_or_slot_fast, 2, lock);
 	add_arg(request, request->entry);
 	if (lock->kind[0] == 's') {
 		snprintf(request->entry, sizeof(request->entry), "%s:%s",

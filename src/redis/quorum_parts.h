@@ -93,10 +93,10 @@ void member_note_fault(struct member *m, const struct fault *fault,
 /* quorum_vote.c: the handlers for each server; their argument is the member. */
 extern const struct server_handlers quorum_member_handlers;
 
-/* quorum_decide.c: acquire the lock on the servers that had granted it to another run. */
+/* quorum_end_round.c: acquire the lock on the servers that had granted it to another run. */
 void quorum_on_contested(void *arg);
 
-/* quorum_decide.c: end the round, if the votes so far decide about it. */
+/* quorum_end_round.c: end the round, if the votes so far decide about it. */
 void quorum_end_round_if_decided(struct quorum *q);
 
 /* What the votes so far mean; VOTE_OPEN if more are needed. */

@@ -20,7 +20,7 @@ source "${BASH_SOURCE[0]%/*}/redis.bash"
 scripts_get() {
   local name names
   names='acquire acquire_fast renew renew_any release release_fast'
-  names+=' release_shared_fast break status acquire_job release_job'
+  names+=' release_shared_or_slot_fast break status acquire_job release_job'
   export SCRIPTS=$REDIS_DIR/scripts
   mkdir -p "$SCRIPTS" || return 1
   {
@@ -183,7 +183,7 @@ s() {
   acquire) keys+=("$N") ;;
   renew) keys=("$L") ;;
   renew_any) keys=("$L" "$H") ;;
-  release_shared_fast) keys=("$L" "$Q") ;;
+  release_shared_or_slot_fast) keys=("$L" "$Q") ;;
   acquire_fast | release_fast) keys=("$L" "$Q" "$H") ;;
   status | *_job) keys+=("$N" "$J" "$R") ;;
   esac

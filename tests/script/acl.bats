@@ -135,13 +135,13 @@ the_last() {
   ttls
   r del "$L" >/dev/null
   by_default ask "$A"
-  s release_shared_fast "j1:0:$A" j1:0:
+  s release_shared_or_slot_fast "j1:0:$A" j1:0:
   ttls
   r del "$L" >/dev/null
   KIND=s0 ask "$A"
   ABOVE=$A ask "$B"
   KIND=s0 ABOVE=$A ask "$B"
-  s release_shared_fast "s0:$A" ''
+  s release_shared_or_slot_fast "s0:$A" ''
   KIND=s0 release "$B"
   ttls
   r del "$L" >/dev/null

@@ -214,7 +214,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   like "$(COOL=60000 release "$A")" '1 rlock:1:cooling* 0'
   like "$(renew_any "$A" 60000)" '1 rlock:1:cooling*'
   like "$(SLOT=0 ask "$A")" '1 rlock:1:cooling* * 0 *'
-  is "$(s release_shared_fast "j1:0:$A" j1:0:)" 9
+  is "$(s release_shared_or_slot_fast "j1:0:$A" j1:0:)" 9
   is "$(r zrange "$L" 0 -1 withscores)" "$before"
   between 3000 "$(r pttl "$L")" 5000
 }

@@ -304,8 +304,8 @@ _granted() { heard "$1" | grep -q grant; }
       like "$(renew_any "$A")" '1 *'
       like "$(release "$A")" '1 * 0'
     done
-    is "$(s release_shared_fast "s0:$A" '')" 9
-    is "$(s release_shared_fast "j2:0:$A" j2:0:)" 9
+    is "$(s release_shared_or_slot_fast "s0:$A" '')" 9
+    is "$(s release_shared_or_slot_fast "j2:0:$A" j2:0:)" 9
     is "$(r zrange "$L" 0 -1 withscores)" "$before"
     is "$(r pttl "$L")" -1
     is "$(r exists "$Q" "$H")" 0
@@ -366,40 +366,40 @@ _granted() { heard "$1" | grep -q grant; }
   done
 }
 
-@test "release_shared_fast: the fast way back, and what it leaves to the full one" {
+@test "release_shared_or_slot_fast: the fast way back, and what it leaves to the full one" {
   shared ask "$A" 60000
   shared ask "$B" 5000
-  is "$(s release_shared_fast "s0:$A" '')" 0
+  is "$(s release_shared_or_slot_fast "s0:$A" '')" 0
   is "$(members)" 's0:2'
   between 3000 "$(r pttl "$L")" 5000
-  is "$(s release_shared_fast "s0:$A" '')" 9
-  is "$(s release_shared_fast "s0:$B" '')" 0
+  is "$(s release_shared_or_slot_fast "s0:$A" '')" 9
+  is "$(s release_shared_or_slot_fast "s0:$B" '')" 0
   is "$(r exists "$L")" 0
   two ask "$A"
   two ask "$B"
-  is "$(s release_shared_fast "j2:0:$A" j2:0:)" 0
+  is "$(s release_shared_or_slot_fast "j2:0:$A" j2:0:)" 0
   is "$(members)" 'j2:0: j2:1:2'
   over "j2:1:$B"
-  is "$(s release_shared_fast "j2:1:$B" j2:1:)" 9
+  is "$(s release_shared_or_slot_fast "j2:1:$B" j2:1:)" 9
   is "$(two ask "$A")" '0 0 0 '
   two ask "$B"
   hear "$C"
   like "$(two join "$C")" '1 *'
-  is "$(s release_shared_fast "j2:0:$A" j2:0:)" 9
+  is "$(s release_shared_or_slot_fast "j2:0:$A" j2:0:)" 9
   is "$(members | tr ' ' '\n' | sort | line)" 'j2:0:1 j2:1:2'
   is "$(queue)" 3
   r del "$L" "$Q" >/dev/null
   r set "$L" x >/dev/null
-  is "$(s release_shared_fast "j2:0:$A" j2:0:)" 9
+  is "$(s release_shared_or_slot_fast "j2:0:$A" j2:0:)" 9
   is "$(r get "$L")" x
 }
 
-@test "release_shared_fast: when out of memory, too; the time of the others stays" {
+@test "release_shared_or_slot_fast: when out of memory, too; the time of the others stays" {
   two ask "$A" 60000
   two ask "$B" 5000
   r config set maxmemory 1 >/dev/null
-  got="$(s release_shared_fast "j2:0:$A" j2:0:) $(r pttl "$L")"
-  got+=" $(s release_shared_fast "j2:1:$B" j2:1:) $(r exists "$L")"
+  got="$(s release_shared_or_slot_fast "j2:0:$A" j2:0:) $(r pttl "$L")"
+  got+=" $(s release_shared_or_slot_fast "j2:1:$B" j2:1:) $(r exists "$L")"
   r config set maxmemory 0 >/dev/null
   like "$got" '0 * 0 0'
   between 3000 "$(reply 2 "$got")" 5000

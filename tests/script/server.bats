@@ -119,9 +119,9 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
     synced
     readonly_all ask join release renew_any
     # It says no more than that the full script shall be asked.
-    is "$(s release_shared_fast "s0:$B" '')" 9
-    [[ $KIND != s0 ]] || like "$(s release_shared_fast "s0:$A" '')" '*READONLY*'
-    [[ $KIND == s0 ]] || like "$(s release_shared_fast "$KIND:0:$A" "$KIND:0:")" '*READONLY*'
+    is "$(s release_shared_or_slot_fast "s0:$B" '')" 9
+    [[ $KIND != s0 ]] || like "$(s release_shared_or_slot_fast "s0:$A" '')" '*READONLY*'
+    [[ $KIND == s0 ]] || like "$(s release_shared_or_slot_fast "$KIND:0:$A" "$KIND:0:")" '*READONLY*'
   done
 }
 

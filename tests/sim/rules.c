@@ -339,7 +339,8 @@ rules_script_name(const struct text *script)
 		{ "acquire", script_acquire }, { "renew", script_renew },
 		{ "renew_any", script_renew_any },
 		{ "release_fast", script_release_fast },
-		{ "release_shared_fast", script_release_shared_fast },
+		{ "release_shared_or_slot_fast",
+		    script_release_shared_or_slot_fast },
 		{ "release", script_release } };
 	size_t i;
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * lock_list: finds the locks whose names match a pattern, and asks for the status of each.
+ * find_locks: finds the locks whose names match a pattern, and asks for the status of each.
  * It looks at all keys of the database, and at all nodes of a cluster.
  */
-#ifndef RLOCK_LOCK_LIST_H
-#define RLOCK_LOCK_LIST_H
+#ifndef RLOCK_FIND_LOCKS_H
+#define RLOCK_FIND_LOCKS_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * environment: the environment variables that can replace an option, such as RLOCK_URL for -u.
+ * option_environment: the environment variables that can replace an option, such as RLOCK_URL for -u.
  * The option table lists them.
  */
-#ifndef RLOCK_ENVIRONMENT_H
-#define RLOCK_ENVIRONMENT_H
+#ifndef RLOCK_OPTION_ENVIRONMENT_H
+#define RLOCK_OPTION_ENVIRONMENT_H
 
 #include "options/config.h"
 #include "options/option_table.h"

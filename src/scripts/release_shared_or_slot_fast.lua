@@ -1,4 +1,4 @@
--- release_shared_fast.lua: releases a shared lock or a slot if nobody waits for it.
+-- release_shared_or_slot_fast.lua: releases a shared lock or a slot if nobody waits for it.
 --
 -- KEYS: 1 the lock, 2 its queue
 -- ARGV:

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * environment: an empty RLOCK_URL is an error.  It usually means that a script or a CI system was
+ * option_environment: an empty RLOCK_URL is an error.  It usually means that a script or a CI system was
  * to set the variable to a secret, and that this secret does not exist.
  */
-#include "options/environment.h"
+#include "options/option_environment.h"
 
 #include <stdlib.h>
 #include <string.h>

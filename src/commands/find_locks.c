@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * lock_list: SCAN finds the names of the locks.  Then the status of many locks is requested at
+ * find_locks: SCAN finds the names of the locks.  Then the status of many locks is requested at
  * once.
  */
-#include "commands/lock_list.h"
+#include "commands/find_locks.h"
 
 #include <fnmatch.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * quorum_decide: ends a round when the votes decide about it.  Then it corrects the servers
+ * quorum_end_round: ends a round when the votes decide about it.  Then it corrects the servers
  * that disagree with the result: it releases the lock there, or acquires it again.
  */
 #include "redis/quorum_parts.h"
