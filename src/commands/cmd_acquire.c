@@ -29,15 +29,15 @@ put_token(const struct acquire *a, struct buf *out)
 
 	if (!cfg->json)
 		return buf_printf(out, "%s\n", o->token);
-	if (json_open(out, NULL) == -1 ||
-	    json_text(out, "key", cfg->key) == -1 ||
-	    json_text(out, "token", o->token) == -1 ||
-	    json_number(out, "slot", o->slot) == -1 ||
-	    json_number(out, "fence", o->fence) == -1 ||
-	    json_number(out, "ttl_ms", cfg->ttl_ms) == -1 ||
-	    json_number(out, "wait_ms", o->wait_ms) == -1)
+	if (json_open_object(out, NULL) == -1 ||
+	    json_text_or_null(out, "key", cfg->key) == -1 ||
+	    json_text_or_null(out, "token", o->token) == -1 ||
+	    json_number_or_null(out, "slot", o->slot) == -1 ||
+	    json_number_or_null(out, "fence", o->fence) == -1 ||
+	    json_number_or_null(out, "ttl_ms", cfg->ttl_ms) == -1 ||
+	    json_number_or_null(out, "wait_ms", o->wait_ms) == -1)
 		return -1;
-	return json_close(out) == -1 ? -1 : buf_puts(out, "\n");
+	return json_close_object(out) == -1 ? -1 : buf_puts(out, "\n");
 }
 
 /* Print the token.  Returns 0, or -1 with a fault. */

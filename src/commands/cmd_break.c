@@ -212,7 +212,7 @@ close_connections_of_holders(struct breaking *b)
 	int status;
 	size_t i;
 
-	status = query_run(s->loop, &b->cfg, s->quorum, lock, LOCK_CLIENTS,
+	status = query_run(s->loop, &b->cfg, s->quorum, lock, LOCK_LIST_CLIENTS,
 	    break_on_client_list, b, &b->signal, &fault);
 	for (i = 0; status == 0 && i < b->count; i++) {
 		if (b->former_holders[i].server != b->server ||
@@ -221,9 +221,9 @@ close_connections_of_holders(struct breaking *b)
 			continue;
 		snprintf(lock->cursor, sizeof(lock->cursor), "%" PRId64,
 		    b->former_holders[i].connection_id);
-		status = query_run(s->loop, &b->cfg, s->quorum, lock, LOCK_KILL,
-		    break_on_conn_closed, &b->former_holders[i], &b->signal,
-		    &fault);
+		status = query_run(s->loop, &b->cfg, s->quorum, lock,
+		    LOCK_KILL_CLIENT, break_on_conn_closed,
+		    &b->former_holders[i], &b->signal, &fault);
 	}
 }
 
@@ -274,11 +274,11 @@ for_each_server(struct breaking *b, const struct config *cfg,
 	for (b->server = 0; b->server < cfg->server_count && b->signal == 0;
 	     b->server++) {
 		b->cfg.endpoint = *config_get_server(cfg, b->server);
-		status = client_open(&b->client, &b->cfg, NULL, NULL,
+		status = client_init(&b->client, &b->cfg, NULL, NULL,
 		    &b->outcome.fault);
 		if (status == 0)
 			status = fn(b);
-		client_close(&b->client);
+		client_destroy(&b->client);
 		done += status == 0;
 		if (status == -1 && cfg->server_count > 1)
 			message_server_left_out(b->outcome.fault.text);
@@ -360,7 +360,7 @@ cmd_break(const struct config *cfg)
 		o->signal = ending.signal = b->signal;
 	} else
 		o->kind = status == 0 ? OUTCOME_RAN :
-					exit_status_kind_of_fault(&o->fault);
+					exit_status_outcome_of_fault(&o->fault);
 	ending.status = exit_status_of_outcome(o, cfg);
 	if (o->kind != OUTCOME_RAN && o->kind != OUTCOME_INTERRUPTED)
 		log_say(LOG_LEVEL_NORMAL, "%s", o->fault.text);

@@ -35,7 +35,7 @@ renew_release_on_answer(void *arg, const struct answer *answer,
 
 /* Turn the last answer into an outcome. */
 static void
-set_outcome(const struct query_state *s, struct outcome *o)
+note_and_report_last_answer(const struct query_state *s, struct outcome *o)
 {
 	const char *holder = s->answer.holder;
 
@@ -87,28 +87,28 @@ cmd_renew_release(const struct config *cfg)
 
 	memset(s, 0, sizeof(*s));
 	exit_status_init_outcome(&outcome);
-	if (client_open(&s->client, cfg, NULL, NULL, &outcome.fault) == 0) {
+	if (client_init(&s->client, cfg, NULL, NULL, &outcome.fault) == 0) {
 		struct lock *lock = &s->client.lock;
 
 		s->op = cfg->verb == VERB_RENEW ? LOCK_RENEW : LOCK_RELEASE;
 		snprintf(lock->token, sizeof(lock->token), "%s", cfg->token);
 		/* The token does not tell the slot, or whether there are nested runs.  With these
 		 * two values, the scripts find that out. */
-		lock_mark_slot_unknown(lock);
+		lock_mark_held_slot_unknown(lock);
 		lock->nested = true;
 		if (request_until_done(s, cfg, &signal, &outcome.fault) == 0)
-			set_outcome(s, &outcome);
+			note_and_report_last_answer(s, &outcome);
 		else if (signal != 0) {
 			outcome.kind = OUTCOME_INTERRUPTED;
 			outcome.signal = ending.signal = signal;
 		} else
 			outcome.kind =
-			    exit_status_kind_of_fault(&outcome.fault);
+			    exit_status_outcome_of_fault(&outcome.fault);
 	}
 	ending.status = exit_status_of_outcome(&outcome, cfg);
 	if (outcome.kind == OUTCOME_REFUSED || outcome.kind == OUTCOME_ERROR ||
 	    outcome.kind == OUTCOME_UNAVAILABLE)
 		log_say(LOG_LEVEL_NORMAL, "%s", outcome.fault.text);
-	client_close(&s->client);
+	client_destroy(&s->client);
 	return ending;
 }

@@ -52,7 +52,7 @@ run_query(struct status_command *l, enum lock_op op, query_fn fn)
 
 /* Print the text, and begin a new one, if it has at least min_len bytes. */
 static int
-print_if_longer(struct status_command *l, size_t min_len, struct fault *fault)
+print_if_at_least(struct status_command *l, size_t min_len, struct fault *fault)
 {
 	if (l->text.len < min_len)
 		return 0;
@@ -114,14 +114,14 @@ status_on_forget(void *arg, const struct answer *answer, struct fault *fault)
 }
 
 static int
-forget_runs(struct status_command *l)
+forget_job(struct status_command *l)
 {
 	const struct keys *keys = &l->client.lock.keys;
 	const char *const words[] = { "DEL", keys->job, keys->runs, keys->done,
 		NULL };
 
 	l->client.lock.words = words;
-	return run_query(l, LOCK_COMMAND, status_on_forget);
+	return run_query(l, LOCK_REDIS_COMMAND, status_on_forget);
 }
 
 /* --- many locks ------------------------------------------------------------ */
@@ -140,7 +140,7 @@ belongs_in_list(const struct status_command *l, const struct lock_status *s)
 
 /* --list: print a line for this lock. */
 static int
-status_on_listed_lock(void *arg, const struct lock_list_facts *facts,
+status_on_listed_lock(void *arg, const struct find_locks_facts *facts,
     const char *key, const struct lock_status *s, struct fault *fault)
 {
 	struct status_command *l = arg;
@@ -153,20 +153,20 @@ status_on_listed_lock(void *arg, const struct lock_list_facts *facts,
 	else {
 		if (!l->head_printed)
 			status = status_text_list_head(&l->text, facts->width,
-			    facts->has_wanted_key);
+			    facts->has_extra_key);
 		if (status == 0)
 			status = status_text_list_line(&l->text, key,
 			    facts->width, l->columns, s);
 	}
 	l->head_printed = true;
 	return status == -1 ? set_no_memory_fault(fault) :
-			      print_if_longer(l, PRINTED_AT, fault);
+			      print_if_at_least(l, PRINTED_AT, fault);
 }
 
 /* --overdue: print a line for this job if it is overdue. */
 static int
-status_on_job_if_overdue(void *arg, const struct lock_list_facts *facts,
-    const char *key, const struct lock_status *s, struct fault *fault)
+status_on_job(void *arg, const struct find_locks_facts *facts, const char *key,
+    const struct lock_status *s, struct fault *fault)
 {
 	struct status_command *l = arg;
 	int status = 0;
@@ -186,23 +186,23 @@ status_on_job_if_overdue(void *arg, const struct lock_list_facts *facts,
 	}
 	l->head_printed = true;
 	return status == -1 ? set_no_memory_fault(fault) :
-			      print_if_longer(l, PRINTED_AT, fault);
+			      print_if_at_least(l, PRINTED_AT, fault);
 }
 
 /* Call fn for each lock that has an additional key of this kind, and if also_held is set, for each
  * lock that somebody holds. */
 static int
 list_locks(struct status_command *l, const char *extra_key, bool also_held,
-    lock_list_fn fn)
+    find_locks_fn fn)
 {
-	return lock_list_each(&l->client, &l->cfg, extra_key, also_held, fn, l,
+	return find_locks(&l->client, &l->cfg, extra_key, also_held, fn, l,
 	    &l->signal, &l->outcome.fault);
 }
 
 static int
 list_overdue(struct status_command *l)
 {
-	if (list_locks(l, "job", false, status_on_job_if_overdue) == -1)
+	if (list_locks(l, "job", false, status_on_job) == -1)
 		return -1;
 	if (l->jobs == 0) {
 		l->outcome.status = FOUND_NOTHING;
@@ -232,7 +232,7 @@ run_status_verb(struct status_command *l)
 		l->client.lock.job.history = CONFIG_HISTORY_MAX;
 		return run_query(l, LOCK_STATUS, status_on_runs);
 	case VERB_FORGET:
-		return forget_runs(l);
+		return forget_job(l);
 	default:
 		return run_query(l, LOCK_STATUS, status_on_lock_status);
 	}
@@ -248,8 +248,8 @@ cmd_status(const struct config *cfg)
 	memset(l, 0, sizeof(*l));
 	l->cfg = *cfg;
 	exit_status_init_outcome(o);
-	if (client_open(&l->client, &l->cfg, NULL, NULL, &o->fault) == 0 &&
-	    run_status_verb(l) == 0 && print_if_longer(l, 0, &o->fault) == 0)
+	if (client_init(&l->client, &l->cfg, NULL, NULL, &o->fault) == 0 &&
+	    run_status_verb(l) == 0 && print_if_at_least(l, 0, &o->fault) == 0)
 		o->kind = OUTCOME_RAN;
 	else if (l->signal != 0) {
 		o->kind = OUTCOME_INTERRUPTED;
@@ -261,11 +261,11 @@ cmd_status(const struct config *cfg)
 		o->kind = OUTCOME_INTERRUPTED;
 		o->signal = ending.signal = SIGPIPE;
 	} else
-		o->kind = exit_status_kind_of_fault(&o->fault);
+		o->kind = exit_status_outcome_of_fault(&o->fault);
 	ending.status = exit_status_of_outcome(o, cfg);
 	if (o->kind != OUTCOME_RAN && o->kind != OUTCOME_INTERRUPTED)
 		log_say(LOG_LEVEL_NORMAL, "%s", o->fault.text);
 	buf_free(&l->text);
-	client_close(&l->client);
+	client_destroy(&l->client);
 	return ending;
 }

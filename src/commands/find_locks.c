@@ -25,13 +25,13 @@ struct node {
 struct list {
 	struct client *client;
 	struct config *cfg; /* for the server or the node that is being asked */
-	const char *extra_key; /* which locks to list: see lock_list_each */
+	const char *extra_key; /* which locks to list: see find_locks */
 	bool also_held;	       /* also list the locks that somebody holds */
-	lock_list_fn fn;
+	find_locks_fn fn;
 	void *arg;
 	int *signal;
 	struct fault *fault;
-	struct lock_list_facts facts;
+	struct find_locks_facts facts;
 	struct name *names;
 	size_t count, cap;
 	struct node *nodes;   /* the primaries of a cluster; otherwise NULL */
@@ -90,7 +90,7 @@ add_lock_of_key(struct list *l, const char *name)
 	}
 	l->names[l->count].node = l->node;
 	l->names[l->count++].text = text;
-	l->facts.has_wanted_key = l->facts.has_wanted_key || lock != name;
+	l->facts.has_extra_key = l->facts.has_extra_key || lock != name;
 	return 0;
 }
 
@@ -109,7 +109,7 @@ list_on_scan(void *arg, const struct answer *answer, struct fault *fault)
 }
 
 static int
-compare_names(const void *a, const void *b)
+compare_node_and_name(const void *a, const void *b)
 {
 	const struct name *one = a, *other = b;
 
@@ -126,9 +126,9 @@ sort_names(struct list *l)
 
 	if (l->count == 0)
 		return;
-	qsort(l->names, l->count, sizeof(*l->names), compare_names);
+	qsort(l->names, l->count, sizeof(*l->names), compare_node_and_name);
 	for (i = 1; i < l->count; i++)
-		if (compare_names(&l->names[n], &l->names[i]) != 0)
+		if (compare_node_and_name(&l->names[n], &l->names[i]) != 0)
 			l->names[++n] = l->names[i];
 		else
 			free(l->names[i].text);
@@ -219,7 +219,8 @@ report_next_locks(struct list *l)
 /* Read the reply to CLUSTER SLOTS: {{first, last, {host, port, ...}, ...}, ...}.  The first host
  * of each range is its primary.  Add each primary once. */
 static int
-list_on_slots(void *arg, const struct answer *answer, struct fault *fault)
+list_on_cluster_slots(void *arg, const struct answer *answer,
+    struct fault *fault)
 {
 	const struct reply *reply = answer->reply;
 	struct list *l = arg;
@@ -263,7 +264,7 @@ find_cluster_nodes(struct list *l)
 	static const char *const words[] = { "CLUSTER", "SLOTS", NULL };
 
 	l->client->lock.words = words;
-	return run_query(l, LOCK_COMMAND, list_on_slots);
+	return run_query(l, LOCK_REDIS_COMMAND, list_on_cluster_slots);
 }
 
 /* Replace the client by one for node i of the cluster. */
@@ -276,8 +277,8 @@ connect_to_node(struct list *l, int i)
 	l->cfg->endpoint.kind = ENDPOINT_TCP;
 	l->cfg->endpoint.host = l->nodes[i].host;
 	l->cfg->endpoint.port = l->nodes[i].port;
-	client_close(l->client);
-	return client_open(l->client, l->cfg, NULL, NULL, l->fault);
+	client_destroy(l->client);
+	return client_init(l->client, l->cfg, NULL, NULL, l->fault);
 }
 
 static int
@@ -302,8 +303,8 @@ list_locks_of_all_nodes(struct list *l)
 }
 
 int
-lock_list_each(struct client *client, struct config *cfg, const char *extra_key,
-    bool also_held, lock_list_fn fn, void *arg, int *signal,
+find_locks(struct client *client, struct config *cfg, const char *extra_key,
+    bool also_held, find_locks_fn fn, void *arg, int *signal,
     struct fault *fault)
 {
 	struct list state, *l = &state;

@@ -13,14 +13,14 @@
 #include "run/client.h"
 
 /* What is known about the whole list before the first lock is reported. */
-struct lock_list_facts {
+struct find_locks_facts {
 	size_t	 width;		/* the length of the longest name */
-	bool	 has_wanted_key;	/* at least one lock has the additional key that
-					   the caller of lock_list_each has named */
+	bool	 has_extra_key;	/* at least one lock has the additional key that
+					   the caller of find_locks has named */
 };
 
 /* This function is called for each lock.  It returns 0, or -1 and a fault to end the list. */
-typedef int (*lock_list_fn)(void *arg, const struct lock_list_facts *facts,
+typedef int (*find_locks_fn)(void *arg, const struct find_locks_facts *facts,
     const char *key, const struct lock_status *status, struct fault *fault);
 
 /*
@@ -32,8 +32,8 @@ typedef int (*lock_list_fn)(void *arg, const struct lock_list_facts *facts,
  * node afterwards, and cfg is changed.  Returns 0, or -1 and a fault.  If a signal has ended the
  * list, *signal is set to it.
  */
-int lock_list_each(struct client *client, struct config *cfg,
-    const char *extra_key, bool also_held, lock_list_fn fn, void *arg, int *signal,
+int find_locks(struct client *client, struct config *cfg,
+    const char *extra_key, bool also_held, find_locks_fn fn, void *arg, int *signal,
     struct fault *fault);
 
 #endif

@@ -236,7 +236,7 @@ check_clock(const struct facts *f, struct findings *out)
 }
 
 static void
-check_scripts(const struct facts *f, struct findings *out)
+check_script_times(const struct facts *f, struct findings *out)
 {
 	const char *busy = f->setting[FACTS_BUSY];
 	long ms = strtol(busy, NULL, 10);
@@ -391,7 +391,7 @@ check_server(const struct facts *f, struct findings *out)
 	}
 	check_cluster(f, out);
 	check_clock(f, out);
-	check_scripts(f, out);
+	check_script_times(f, out);
 }
 
 void

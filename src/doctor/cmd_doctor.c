@@ -98,12 +98,12 @@ put_findings_json(struct buf *out, const struct findings *f)
 	if (json_open_list(out, "findings") == -1)
 		return -1;
 	for (one = f->list; one < f->list + f->count; one++)
-		if (json_open(out, NULL) == -1 ||
-		    json_text(out, "level", finding_level_name(one->level)) ==
-			-1 ||
-		    json_text(out, "check", one->check) == -1 ||
-		    json_text(out, "text", one->text) == -1 ||
-		    json_close(out) == -1)
+		if (json_open_object(out, NULL) == -1 ||
+		    json_text_or_null(out, "level",
+			finding_level_name(one->level)) == -1 ||
+		    json_text_or_null(out, "check", one->check) == -1 ||
+		    json_text_or_null(out, "text", one->text) == -1 ||
+		    json_close_object(out) == -1)
 			return -1;
 	return json_close_list(out) == -1 ? -1 : f->error;
 }
@@ -114,7 +114,7 @@ put_acl_json(struct buf *out, const char *prefix)
 	struct buf line = { 0 };
 	int status = permissions_acl_line(&line, prefix) == -1 ||
 		buf_put(&line, "", 1) == -1 ||
-		json_text(out, "acl", line.data) == -1 ?
+		json_text_or_null(out, "acl", line.data) == -1 ?
 	    -1 :
 	    0;
 
@@ -130,11 +130,11 @@ put_server_findings(struct doctor *d, int i, const struct findings *f)
 	const char *url = config_get_server(d->cfg, i)->display_name;
 
 	if (d->cfg->json)
-		return json_open(&d->out, NULL) == -1 ||
-			json_text(&d->out, "url", url) == -1 ||
+		return json_open_object(&d->out, NULL) == -1 ||
+			json_text_or_null(&d->out, "url", url) == -1 ||
 			put_findings_json(&d->out, f) == -1 ?
 		    -1 :
-		    json_close(&d->out);
+		    json_close_object(&d->out);
 	if (d->cfg->server_count > 1 &&
 	    buf_printf(&d->out, "%s%s\n", i == 0 ? "" : "\n", url) == -1)
 		return -1;
@@ -206,10 +206,10 @@ check_quorum(struct doctor *d)
 		    "%d of %d servers must grant a lock", majority_size(count),
 		    count);
 	if (d->cfg->json)
-		status = json_open(&d->out, "quorum") == -1 ||
+		status = json_open_object(&d->out, "quorum") == -1 ||
 			put_findings_json(&d->out, &f) == -1 ?
 		    -1 :
-		    json_close(&d->out);
+		    json_close_object(&d->out);
 	else
 		status = buf_puts(&d->out, "\nthe quorum\n") == -1 ?
 		    -1 :
@@ -227,20 +227,20 @@ put_acl_and_end(struct doctor *d)
 	if (!d->cfg->json)
 		return put_acl(&d->out, d->cfg->prefix);
 	if (put_acl_json(&d->out, d->cfg->prefix) == -1 ||
-	    json_number(&d->out, "failed", (int64_t)d->failed) == -1 ||
-	    json_close(&d->out) == -1)
+	    json_number_or_null(&d->out, "failed", (int64_t)d->failed) == -1 ||
+	    json_close_object(&d->out) == -1)
 		return -1;
 	return buf_puts(&d->out, "\n");
 }
 
 static int
-check_all_servers(struct doctor *d)
+make_report(struct doctor *d)
 {
 	bool json = d->cfg->json != 0;
 	int i;
 
 	if (json &&
-	    (json_open(&d->out, NULL) == -1 ||
+	    (json_open_object(&d->out, NULL) == -1 ||
 		json_open_list(&d->out, "servers") == -1))
 		return -1;
 	for (i = 0; i < d->cfg->server_count; i++)
@@ -263,7 +263,7 @@ cmd_doctor(const struct config *cfg)
 	memset(d, 0, sizeof(*d));
 	d->cfg = cfg;
 	exit_status_init_outcome(o);
-	if (check_all_servers(d) == -1) {
+	if (make_report(d) == -1) {
 		if (d->signal == 0)
 			fault_set(&o->fault, FAULT_SYSTEM, 0, "out of memory");
 	} else if (file_write_stdout(&d->out, &o->fault) == 0)

@@ -30,8 +30,8 @@ probe_run_command(struct probe *x, const char *const *words, query_fn fn,
 	struct client *s = &x->client;
 
 	s->lock.words = words;
-	return query_run(s->loop, &x->cfg, s->quorum, &s->lock, LOCK_COMMAND,
-	    fn, arg, x->signal, fault);
+	return query_run(s->loop, &x->cfg, s->quorum, &s->lock,
+	    LOCK_REDIS_COMMAND, fn, arg, x->signal, fault);
 }
 
 /* --- facts ---------------------------------------------------------------- */
@@ -54,7 +54,7 @@ probe_on_clock(void *arg, const struct answer *answer, struct fault *fault)
 /* Reads the clock of the server twice: the first call also has to connect, so
  * only the second one is measured. */
 static int
-probe_clock(struct probe *x, struct fault *fault)
+probe_clock_and_round_trip(struct probe *x, struct fault *fault)
 {
 	static const char *const words[] = { "TIME", NULL };
 	int64_t before;
@@ -176,7 +176,7 @@ collect_all_facts(struct probe *x, struct fault *fault)
 	    probe_run_command(x, cluster, probe_on_text, &x->cluster, fault) ==
 		-1)
 		return -1;
-	if (probe_clock(x, fault) == -1 ||
+	if (probe_clock_and_round_trip(x, fault) == -1 ||
 	    probe_run_command(x, info, probe_on_text, &x->info, fault) == -1 ||
 	    probe_settings(x, fault) == -1 ||
 	    probe_run_command(x, slow, probe_on_slowlog, &x->facts, fault) ==
@@ -222,7 +222,7 @@ init_probe(struct probe *x, const struct config *cfg, int *signal)
  * the keys of this lock.
  */
 static int
-open_client_for_unused_lock(struct probe *x, struct fault *fault)
+init_client_for_unused_lock(struct probe *x, struct fault *fault)
 {
 	struct token_holder self;
 	char token[TOKEN_MAX];
@@ -234,7 +234,7 @@ open_client_for_unused_lock(struct probe *x, struct fault *fault)
 	snprintf(x->key, sizeof(x->key), "doctor:%.32s",
 	    token + strlen(TOKEN_PREFIX));
 	x->cfg.key = x->key;
-	if (client_open(&x->client, &x->cfg, NULL, NULL, fault) == -1)
+	if (client_init(&x->client, &x->cfg, NULL, NULL, fault) == -1)
 		return -1;
 	memcpy(x->client.lock.token, token, sizeof(token));
 	return 0;
@@ -250,10 +250,10 @@ probe_server(const struct config *cfg, bool several, struct findings *out,
 	memset(who, 0, sizeof(*who));
 	init_probe(&x, cfg, signal);
 	x.facts.one_of_several = several;
-	status = open_client_for_unused_lock(&x, fault);
+	status = init_client_for_unused_lock(&x, fault);
 	if (status == 0)
 		status = collect_all_facts(&x, fault);
-	client_close(&x.client);
+	client_destroy(&x.client);
 	if (status == 0) {
 		check_server(&x.facts, out);
 		read_identity(x.info, who);

@@ -79,14 +79,14 @@ ask_sentinel(const struct config *cfg, int i, struct sentinel_view *view,
 	to->password = ep->sentinel_password;
 	to->password_file = NULL;
 	to->db = 0;
-	status = client_open(&x.client, &x.cfg, NULL, NULL, &fault);
+	status = client_init(&x.client, &x.cfg, NULL, NULL, &fault);
 	if (status == 0)
 		status = probe_run_command(&x, master, sentinel_on_primary,
 		    view, &fault);
 	if (status == 0)
 		status = probe_run_command(&x, replicas, sentinel_on_replicas,
 		    view, &fault);
-	client_close(&x.client);
+	client_destroy(&x.client);
 	return status;
 }
 

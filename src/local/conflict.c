@@ -40,7 +40,8 @@ conflict_find_min_hold(const struct hostlock *h, int from, int to,
 	struct record r;
 	int entry = from;
 
-	while ((entry = lockfile_next_record(&h->file, entry, to)) != -1) {
+	while ((entry = lockfile_next_possible_record(&h->file, entry, to)) !=
+	    -1) {
 		if (conflict_is_taken_by_min_hold(h, entry, &r) &&
 		    (kind_is_exclusive(h->kind) ||
 			strcmp(r.kind, h->kind) != 0)) {
@@ -55,22 +56,23 @@ conflict_find_min_hold(const struct hostlock *h, int from, int to,
 bool
 conflict_find_nested_run(const struct hostlock *h, struct answer *a)
 {
-	int entry =
-	    lockfile_next_claimed(&h->file, LOCKFILE_NESTED, LOCKFILE_HOLDERS);
+	int entry = lockfile_next_claimed_by_other(&h->file,
+	    LOCKFILE_FIRST_NESTED, LOCKFILE_NESTED_END);
 	struct record r;
 
 	if (entry == -1)
-		return conflict_find_min_hold(h, LOCKFILE_NESTED,
-		    LOCKFILE_HOLDERS, a);
+		return conflict_find_min_hold(h, LOCKFILE_FIRST_NESTED,
+		    LOCKFILE_NESTED_END, a);
 	lockfile_read_record(&h->file, entry, &r);
 	set_holder_in_answer(a, &r, -1);
 	return true;
 }
 
 void
-conflict_find_holder(const struct hostlock *h, struct answer *a)
+conflict_set_held(const struct hostlock *h, struct answer *a)
 {
-	int entry = lockfile_next_claimed(&h->file, 0, LOCKFILE_HOLDERS);
+	int entry =
+	    lockfile_next_claimed_by_other(&h->file, 0, LOCKFILE_NESTED_END);
 	struct record r = { .state = RECORD_NONE };
 
 	if (entry != -1)
@@ -99,8 +101,8 @@ conflict_find_outer_run(const struct hostlock *h, const struct lock *lock,
 	int entry = 0;
 
 	while (lock->outer_tokens[0] != '\0' &&
-	    (entry = lockfile_next_claimed(&h->file, entry,
-		 LOCKFILE_HOLDERS)) != -1) {
+	    (entry = lockfile_next_claimed_by_other(&h->file, entry,
+		 LOCKFILE_NESTED_END)) != -1) {
 		lockfile_read_record(&h->file, entry, r);
 		if (r->state == RECORD_HELD && is_outer_run(lock, r->text))
 			return entry;
@@ -110,14 +112,14 @@ conflict_find_outer_run(const struct hostlock *h, const struct lock *lock,
 }
 
 bool
-conflict_find_other_kind(const struct hostlock *h, const struct lock *lock,
-    struct answer *a)
+conflict_find_other_slot_count(const struct hostlock *h,
+    const struct lock *lock, struct answer *a)
 {
 	struct record r;
 	int entry = 0;
 
-	while ((entry = lockfile_next_claimed(&h->file, entry,
-		    LOCKFILE_OUTER)) != -1) {
+	while ((entry = lockfile_next_claimed_by_other(&h->file, entry,
+		    LOCKFILE_HOLDERS_MAX)) != -1) {
 		lockfile_read_record(&h->file, entry, &r);
 		if (r.state == RECORD_HELD && strcmp(r.kind, h->kind) != 0) {
 			answer_set_refusal(a, lock, SCRIPT_OTHER_KIND, r.kind);
@@ -129,7 +131,7 @@ conflict_find_other_kind(const struct hostlock *h, const struct lock *lock,
 }
 
 void
-conflict_explain_all_taken(const struct hostlock *h, const struct lock *lock,
+conflict_set_held_or_deadlock(const struct hostlock *h, const struct lock *lock,
     int count, struct answer *a)
 {
 	bool all_outer = lock->outer_tokens[0] != '\0';
@@ -145,7 +147,7 @@ conflict_explain_all_taken(const struct hostlock *h, const struct lock *lock,
 		answer_set_refusal(a, lock, SCRIPT_DEADLOCK, h->kind);
 		return;
 	}
-	conflict_find_holder(h, a);
+	conflict_set_held(h, a);
 	/* If --min-hold keeps slots taken, it is known when the first of them
 	 * becomes free.  Put that time into the answer. */
 	for (entry = 0; entry < count; entry++)
@@ -155,7 +157,7 @@ conflict_explain_all_taken(const struct hostlock *h, const struct lock *lock,
 }
 
 bool
-conflict_find_success(const struct hostlock *h, struct answer *a)
+conflict_find_once_marker(const struct hostlock *h, struct answer *a)
 {
 	struct record r;
 
@@ -182,12 +184,12 @@ conflict_find_in_older_directory(const struct hostlock *h,
 	if (lockfile_open(&older.file, &dir, lock->keys.lock, false, &fault) ==
 		0 &&
 	    conflict_find_outer_run(&older, lock, &r) == -1) {
-		found = (lock->once && conflict_find_success(&older, a)) ||
-		    conflict_find_min_hold(&older, 0, LOCKFILE_HOLDERS, a);
+		found = (lock->once && conflict_find_once_marker(&older, a)) ||
+		    conflict_find_min_hold(&older, 0, LOCKFILE_NESTED_END, a);
 		if (!found &&
-		    lockfile_next_claimed(&older.file, 0, LOCKFILE_HOLDERS) !=
-			-1) {
-			conflict_find_holder(&older, a);
+		    lockfile_next_claimed_by_other(&older.file, 0,
+			LOCKFILE_NESTED_END) != -1) {
+			conflict_set_held(&older, a);
 			a->left_ms = OLDER_RETRY_MS;
 			found = true;
 		}

@@ -18,7 +18,7 @@ bool kind_is_exclusive(const char *kind);
 
 /* Whether --once has recorded a success, so that the command is not to run
  * again yet. */
-bool conflict_find_success(const struct hostlock *h, struct answer *a);
+bool conflict_find_once_marker(const struct hostlock *h, struct answer *a);
 
 /* Whether --min-hold still keeps this entry taken.  *r is set to its record. */
 bool conflict_is_taken_by_min_hold(const struct hostlock *h, int entry,
@@ -36,16 +36,16 @@ bool conflict_find_nested_run(const struct hostlock *h, struct answer *a);
 
 /* Whether another run shares the lock in a way that does not fit: readers (-s)
  * and slots (-j), or another number of slots. */
-bool conflict_find_other_kind(const struct hostlock *h, const struct lock *lock,
+bool conflict_find_other_slot_count(const struct hostlock *h, const struct lock *lock,
     struct answer *a);
 
 /* Sets the answer to "somebody else holds the lock", with a holder if one is known. */
-void conflict_find_holder(const struct hostlock *h, struct answer *a);
+void conflict_set_held(const struct hostlock *h, struct answer *a);
 
 /* To be called if the first `count` entries are taken.  Sets the answer to "somebody
  * else holds the lock".  But if all holders are outer runs, under which this run was
  * started, the answer is an error, since this run would wait forever. */
-void conflict_explain_all_taken(const struct hostlock *h, const struct lock *lock,
+void conflict_set_held_or_deadlock(const struct hostlock *h, const struct lock *lock,
     int count, struct answer *a);
 
 /* Does an outer run, under which this run was started, hold the lock?  Returns its

@@ -37,7 +37,8 @@ directory_set_fault(struct fault *fault, int error, const char *what)
 /* Returns -1 and a fault if other users could replace or delete lock files in
  * this directory. */
 static int
-check_safety(const char *path, const struct stat *st, struct fault *fault)
+check_type_and_permissions(const char *path, const struct stat *st,
+    struct fault *fault)
 {
 	const char *why = NULL;
 
@@ -68,12 +69,12 @@ open_existing(struct directory *d, const char *path, int flags,
 	/* Find out what it is instead of a directory, for the message. */
 	if (d->fd == -1 && (errno == ELOOP || errno == ENOTDIR) &&
 	    lstat(path, &st) == 0)
-		return check_safety(path, &st, fault) == -1 ?
+		return check_type_and_permissions(path, &st, fault) == -1 ?
 		    -1 :
 		    directory_set_fault(fault, ENOTDIR, path);
 	if (d->fd == -1 || fstat(d->fd, &st) == -1)
 		return directory_set_fault(fault, errno, path);
-	if (check_safety(path, &st, fault) == -1)
+	if (check_type_and_permissions(path, &st, fault) == -1)
 		return -1;
 	d->shared = (st.st_mode & S_IWOTH) != 0;
 	if ((d->path = strdup(path)) == NULL)
@@ -92,7 +93,7 @@ open_fallback(struct directory *d, struct fault *fault)
  * created for this user only.  To share it, the user has to create it with
  * other permissions. */
 static int
-open_named(struct directory *d, const char *path, struct fault *fault)
+open_or_create_named(struct directory *d, const char *path, struct fault *fault)
 {
 	int status = open_existing(d, path, O_NOFOLLOW, fault);
 
@@ -112,7 +113,7 @@ directory_open(struct directory *d, const char *path, struct fault *fault)
 		.fd = -1, .prefix = "", .is_default = path == NULL
 	};
 	if (path != NULL)
-		status = open_named(d, path, fault);
+		status = open_or_create_named(d, path, fault);
 	else if ((status = open_existing(d, DEFAULT_PATH, 0, fault)) == 1)
 		status = open_fallback(d, fault);
 	if (status == 1)
@@ -157,13 +158,13 @@ directory_is_current(const struct directory *d)
 }
 
 bool
-directory_is_outdated(const struct directory *d)
+directory_default_has_changed(const struct directory *d)
 {
 	return d->prefix[0] != '\0' && access(DEFAULT_PATH, F_OK) == 0;
 }
 
 bool
-directory_in_private_tmp(void)
+directory_default_in_private_tmp(void)
 {
 	struct buf mounts = { 0 };
 	bool private = false;

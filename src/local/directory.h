@@ -51,7 +51,7 @@ bool directory_is_current(const struct directory *d);
  * /run/rlock looks into /tmp first (directory_open_older).  So at least one of
  * two such runs notices the other.
  */
-bool directory_is_outdated(const struct directory *d);
+bool directory_default_has_changed(const struct directory *d);
 
 /* Opens /tmp, if dir is /run/rlock.  Otherwise, or if that fails, returns
  * false. */
@@ -60,7 +60,7 @@ bool directory_open_older(const struct directory *dir,
 
 /* Whether the locks are in a /tmp that only this systemd service sees
  * (PrivateTmp=yes), so that they do not exclude other programs. */
-bool directory_in_private_tmp(void);
+bool directory_default_in_private_tmp(void);
 
 /*
  * Writes the name of the file for the lock `key` to out[DIRECTORY_NAME_MAX +

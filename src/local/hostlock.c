@@ -33,7 +33,8 @@ hostlock_close(struct hostlock *h)
 static bool
 file_is_current(const struct hostlock *h)
 {
-	return lockfile_is_current(&h->file) && !directory_is_outdated(h->dir);
+	return lockfile_is_current(&h->file) &&
+	    !directory_default_has_changed(h->dir);
 }
 
 int
@@ -65,13 +66,13 @@ undo_acquire(struct hostlock *h)
 		lockfile_release_entry(&h->file, h->entry);
 	}
 	h->held = false;
-	lockfile_unlock(&h->file);
+	lockfile_unlock_whole_file(&h->file);
 }
 
 /* Writes the record of this run to the entry, which it has claimed.  Returns -1
  * and an answer if that fails, for example because the disk is full. */
 static int
-write_own_record(struct hostlock *h, int entry, struct answer *a)
+become_holder(struct hostlock *h, int entry, struct answer *a)
 {
 	struct record r;
 
@@ -96,20 +97,21 @@ join_outer_run(struct hostlock *h, int entry, const struct record *r,
     struct answer *a)
 {
 	struct record again;
-	int at = LOCKFILE_NESTED;
+	int at = LOCKFILE_FIRST_NESTED;
 
-	while (at < LOCKFILE_HOLDERS && !lockfile_claim_entry(&h->file, at))
+	while (at < LOCKFILE_NESTED_END && !lockfile_claim_entry(&h->file, at))
 		at++;
-	if (at == LOCKFILE_HOLDERS)
+	if (at == LOCKFILE_NESTED_END)
 		return false;
 	h->nested = true;
-	if (write_own_record(h, at, a) == -1)
+	if (become_holder(h, at, a) == -1)
 		return true;
 	/* The record of this run is written, so others see it from now on.
 	 * Check that the outer run still holds the lock.  If so, no other run
 	 * can have taken it in between. */
 	lockfile_read_record(&h->file, entry, &again);
-	if (lockfile_next_claimed(&h->file, entry, entry + 1) == entry &&
+	if (lockfile_next_claimed_by_other(&h->file, entry, entry + 1) ==
+		entry &&
 	    again.state == RECORD_HELD && strcmp(again.text, r->text) == 0) {
 		a->verdict = VERDICT_OK;
 		return true;
@@ -152,7 +154,7 @@ acquire_nested(struct hostlock *h, const struct lock *lock, struct answer *a)
 static bool
 claim_free_entry(struct hostlock *h, const struct lock *lock, struct answer *a)
 {
-	int entry, count = LOCKFILE_OUTER;
+	int entry, count = LOCKFILE_HOLDERS_MAX;
 	struct record r;
 
 	if (kind_is_exclusive(h->kind))
@@ -163,10 +165,10 @@ claim_free_entry(struct hostlock *h, const struct lock *lock, struct answer *a)
 		if (!lockfile_claim_entry(&h->file, entry))
 			continue;
 		if (!conflict_is_taken_by_min_hold(h, entry, &r))
-			return write_own_record(h, entry, a) == 0;
+			return become_holder(h, entry, a) == 0;
 		lockfile_release_entry(&h->file, entry);
 	}
-	conflict_explain_all_taken(h, lock, count, a);
+	conflict_set_held_or_deadlock(h, lock, count, a);
 	return false;
 }
 
@@ -177,14 +179,14 @@ try_to_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 		return;
 	if (acquire_nested(h, lock, a))
 		return;
-	if (!lockfile_lock(&h->file, kind_is_exclusive(h->kind))) {
-		conflict_find_holder(h, a);
+	if (!lockfile_lock_whole_file(&h->file, kind_is_exclusive(h->kind))) {
+		conflict_set_held(h, a);
 		return;
 	}
 	if (claim_free_entry(h, lock, a) && !conflict_find_nested_run(h, a) &&
-	    !conflict_find_min_hold(h, 0, LOCKFILE_OUTER, a) &&
+	    !conflict_find_min_hold(h, 0, LOCKFILE_HOLDERS_MAX, a) &&
 	    (kind_is_exclusive(h->kind) ||
-		!conflict_find_other_kind(h, lock, a))) {
+		!conflict_find_other_slot_count(h, lock, a))) {
 		/* This check must come last: after it, every process that
 		 * starts sees that the lock is taken.  If the file was replaced,
 		 * VERDICT_FREE makes hostlock_acquire try again. */
@@ -204,7 +206,7 @@ open_and_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 		a->final = true;
 		return;
 	}
-	if (lock->once && conflict_find_success(h, a)) {
+	if (lock->once && conflict_find_once_marker(h, a)) {
 		undo_acquire(h);
 		return;
 	}
@@ -244,18 +246,20 @@ hostlock_check_held(struct hostlock *h, const struct lock *lock,
 /* Removes the record of this run.  With --min-hold, replaces it by one that
  * keeps the lock taken for some more time. */
 static void
-replace_record(struct hostlock *h, const struct release_options *release)
+remove_or_replace_record(struct hostlock *h,
+    const struct release_options *release)
 {
 	char token[RECORD_TEXT_MAX];
 	struct record r;
 
-	if (release->cooling_ms == 0) {
+	if (release->min_hold_left_ms == 0) {
 		(void)lockfile_write_record(&h->file, h->entry, NULL, NULL);
 		return;
 	}
 	snprintf(token, sizeof(token), TOKEN_PREFIX "cooling%s",
 	    h->token + strlen(TOKEN_PREFIX) + TOKEN_ID_LEN);
-	record_make(&r, RECORD_MIN_HOLD, h->kind, token, release->cooling_ms);
+	record_make(&r, RECORD_MIN_HOLD, h->kind, token,
+	    release->min_hold_left_ms);
 	/* This can't fail because of a full disk, since it overwrites a record
 	 * of the same size. */
 	(void)lockfile_write_record(&h->file, h->entry, &r, NULL);
@@ -284,10 +288,10 @@ hostlock_release(struct hostlock *h, const struct lock *lock, struct answer *a)
 	hostlock_check_held(h, lock, a);
 	if (a->verdict != VERDICT_OK)
 		return;
-	a->not_marked_done = store_success(h, &lock->release, &a->fault) == -1;
-	replace_record(h, &lock->release);
+	a->end_not_recorded = store_success(h, &lock->release, &a->fault) == -1;
+	remove_or_replace_record(h, &lock->release);
 	lockfile_release_entry(&h->file, h->entry);
 	h->held = false;
-	lockfile_unlock(&h->file);
+	lockfile_unlock_whole_file(&h->file);
 	lockfile_notify_waiters(&h->file);
 }

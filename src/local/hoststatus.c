@@ -27,11 +27,12 @@ read_entries(const struct lockfile *f, struct lock_status *s)
 	bool taken;
 	int entry = 0;
 
-	while ((entry = lockfile_next_record(f, entry, LOCKFILE_HOLDERS)) !=
-	    -1) {
+	while ((entry = lockfile_next_possible_record(f, entry,
+		    LOCKFILE_NESTED_END)) != -1) {
 		lockfile_read_record(f, entry, &r);
 		taken = r.state == RECORD_HELD &&
-		    lockfile_next_claimed(f, entry, entry + 1) == entry;
+		    lockfile_next_claimed_by_other(f, entry, entry + 1) ==
+			entry;
 		if (taken && add_holder(s, &r, entry, -1) == -1)
 			return -1;
 		if (r.state == RECORD_MIN_HOLD && record_left_ms(&r) > 0 &&

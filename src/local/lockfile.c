@@ -62,7 +62,7 @@ write_at(const struct lockfile *f, const char *data, size_t len, off_t at)
 		if (n <= 0) {
 			/* A write beyond the limit of `ulimit -f` also sends
 			 * SIGXFSZ. */
-			signal_mask_discard_write_signal(errno, NULL);
+			signal_discard_after_failed_write(errno, NULL);
 			return -1;
 		}
 	}
@@ -110,7 +110,7 @@ write_or_check_head(const struct lockfile *f, const char *key,
  * to open the file before it, and fail.
  */
 static int
-create_file(struct lockfile *f)
+create_empty_file(struct lockfile *f)
 {
 	mode_t mask = umask(0);
 
@@ -134,7 +134,7 @@ open_or_create(struct lockfile *f, bool make)
 		    O_RDWR | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
 		if (f->fd != -1 || errno != ENOENT || !make)
 			break;
-		if (create_file(f) == 0 || errno != EEXIST)
+		if (create_empty_file(f) == 0 || errno != EEXIST)
 			break;
 	}
 	return f->fd == -1 ? -1 : 0;
@@ -183,13 +183,13 @@ lockfile_is_current(const struct lockfile *f)
 }
 
 bool
-lockfile_lock(const struct lockfile *f, bool exclusive)
+lockfile_lock_whole_file(const struct lockfile *f, bool exclusive)
 {
 	return flock(f->fd, (exclusive ? LOCK_EX : LOCK_SH) | LOCK_NB) == 0;
 }
 
 void
-lockfile_unlock(const struct lockfile *f)
+lockfile_unlock_whole_file(const struct lockfile *f)
 {
 	(void)flock(f->fd, LOCK_UN); /* can't fail for an open file */
 }
@@ -220,7 +220,7 @@ lockfile_release_entry(const struct lockfile *f, int entry)
 /* F_OFD_GETLK reports any one of the locks in the range.  To find the first,
  * ask again for the range before it, until there is none. */
 int
-lockfile_next_claimed(const struct lockfile *f, int from, int to)
+lockfile_next_claimed_by_other(const struct lockfile *f, int from, int to)
 {
 	struct flock range;
 	int found = -1;
@@ -240,7 +240,7 @@ lockfile_next_claimed(const struct lockfile *f, int from, int to)
 }
 
 int
-lockfile_next_record(const struct lockfile *f, int from, int to)
+lockfile_next_possible_record(const struct lockfile *f, int from, int to)
 {
 	off_t at;
 	int entry;

@@ -22,10 +22,10 @@
 
 /* The entries are numbered from 0.  First come the holders, then the nested runs, which
  * were started under a holder and share its lock, and then one entry for --once. */
-#define LOCKFILE_OUTER	4096	/* how many holders there can be, without nested runs */
-#define LOCKFILE_NESTED	LOCKFILE_OUTER	/* the first entry for a nested run */
-#define LOCKFILE_HOLDERS (2 * LOCKFILE_OUTER)	/* holders and nested runs together */
-#define LOCKFILE_DONE	LOCKFILE_HOLDERS	/* the entry for the last success (--once) */
+#define LOCKFILE_HOLDERS_MAX	4096	/* how many holders there can be, without nested runs */
+#define LOCKFILE_FIRST_NESTED	LOCKFILE_HOLDERS_MAX	/* the first entry for a nested run */
+#define LOCKFILE_NESTED_END (2 * LOCKFILE_HOLDERS_MAX)	/* holders and nested runs together */
+#define LOCKFILE_DONE	LOCKFILE_NESTED_END	/* the entry for the last success (--once) */
 
 struct lockfile {
 	const struct directory *dir;
@@ -48,8 +48,8 @@ bool lockfile_is_current(const struct lockfile *f);
 
 /* Locks the file with flock(2), exclusive or shared, without waiting.  Returns
  * whether that was possible. */
-bool lockfile_lock(const struct lockfile *f, bool exclusive);
-void lockfile_unlock(const struct lockfile *f);
+bool lockfile_lock_whole_file(const struct lockfile *f, bool exclusive);
+void lockfile_unlock_whole_file(const struct lockfile *f);
 
 /* Claims an entry for this process, or releases it.  Returns false if another
  * process has claimed it. */
@@ -58,10 +58,10 @@ void lockfile_release_entry(const struct lockfile *f, int entry);
 
 /* Returns the first entry from `from` to `to` - 1 that another process has
  * claimed, or -1. */
-int lockfile_next_claimed(const struct lockfile *f, int from, int to);
+int lockfile_next_claimed_by_other(const struct lockfile *f, int from, int to);
 
 /* Returns the first entry from `from` to `to` - 1 that may contain a record, or -1. */
-int lockfile_next_record(const struct lockfile *f, int from, int to);
+int lockfile_next_possible_record(const struct lockfile *f, int from, int to);
 
 /* Writes a record to an entry; NULL removes the one that is there.  Returns 0,
  * or -1 and a fault. */

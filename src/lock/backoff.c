@@ -34,9 +34,9 @@ backoff_wait_ends_at(const struct backoff *b, bool polling)
 	if (limit == CONFIG_FOREVER && !b->holder_seen)
 		limit = b->cfg->connect_timeout_ms;
 	if (backoff_has_single_try(b))
-		limit = b->holder_seen || b->cfg->nonblock_retry_ms == 0 ?
+		limit = b->holder_seen || b->cfg->nonblock_connect_ms == 0 ?
 		    CONFIG_FOREVER :
-		    b->cfg->nonblock_retry_ms;
+		    b->cfg->nonblock_connect_ms;
 	return limit == CONFIG_FOREVER ? INT64_MAX : b->started_at + limit;
 }
 
@@ -45,7 +45,7 @@ backoff_may_retry(const struct backoff *b, int64_t now)
 {
 	return !backoff_has_single_try(b) ||
 	    (!b->holder_seen &&
-		now < b->started_at + b->cfg->nonblock_retry_ms);
+		now < b->started_at + b->cfg->nonblock_connect_ms);
 }
 
 /* Return a random time from ms/2 to ms, so that many waiters do not all ask at once. */
@@ -58,7 +58,7 @@ randomize(int64_t ms)
 }
 
 void
-backoff_note_answer(struct backoff *b, int64_t now)
+backoff_note_working_since(struct backoff *b, int64_t now)
 {
 	if (b->working_since == 0)
 		b->working_since = now;
@@ -83,7 +83,7 @@ backoff_pause_after_failure_ms(struct backoff *b, int64_t now)
 }
 
 int64_t
-backoff_pause_before_poll_ms(struct backoff *b)
+backoff_pause_if_polls_left_ms(struct backoff *b)
 {
 	if (b->cfg->retries != CONFIG_FOREVER &&
 	    b->polls_in_total >= b->cfg->retries)

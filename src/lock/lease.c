@@ -94,7 +94,7 @@ finish_release_and_report(struct lease *l, enum lease_event event)
 	l->fn(l->arg, l->result, &l->fault);
 }
 
-/* The caller of lease_release or lease_abandon_release does not expect that its handler is called
+/* The caller of lease_release or lease_stop_waiting_for_release does not expect that its handler is called
  * before the function returns.  So let the loop call the handler later. */
 static void
 finish_release_and_report_soon(struct lease *l, enum lease_event event)
@@ -109,7 +109,7 @@ finish_release_and_report_soon(struct lease *l, enum lease_event event)
  * breaking, pause between the tries: a firewall may close every connection after its first answer.
  */
 static void
-handle_renewal_failure(struct lease *l, const struct fault *fault, bool broken)
+retry_failed_renewal(struct lease *l, const struct fault *fault, bool broken)
 {
 	int64_t n;
 
@@ -124,7 +124,7 @@ handle_renewal_failure(struct lease *l, const struct fault *fault, bool broken)
 }
 
 static void
-update_margin(struct lease *l)
+note_least_left(struct lease *l)
 {
 	int64_t left = lease_left_ms(l);
 
@@ -143,7 +143,7 @@ handle_renewal_answer(struct lease *l, const struct answer *answer)
 		if (answer->sent_at >= l->times.renew_at)
 			l->disconnects = 0;
 		l->renewals++;
-		update_margin(l);
+		note_least_left(l);
 		set_times(l, answer->sent_at);
 		/* If rlock was paused before it read this answer, even the renewed lease may be
 		   nearly over. */
@@ -165,7 +165,7 @@ handle_renewal_answer(struct lease *l, const struct answer *answer)
 	case VERDICT_DONE:
 	case VERDICT_SUPERSEDED:
 	case VERDICT_ERROR:
-		handle_renewal_failure(l, &answer->fault, false);
+		retry_failed_renewal(l, &answer->fault, false);
 		break;
 	}
 }
@@ -187,9 +187,9 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 	case VERDICT_OK:
 		l->fault = answer->fault;
 		finish_release_and_report(l,
-		    answer->not_notified	? LEASE_NOT_NOTIFIED :
-			answer->not_marked_done ? LEASE_NOT_MARKED_DONE :
-						  LEASE_RELEASED);
+		    answer->not_notified	 ? LEASE_NOT_NOTIFIED :
+			answer->end_not_recorded ? LEASE_END_NOT_RECORDED :
+						   LEASE_RELEASED);
 		break;
 	case VERDICT_ASK_AGAIN:
 		/* Send the full script.  If the lock is released already, and only the queue needs
@@ -242,7 +242,7 @@ lease_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 	if (why == SERVER_LOGIN)
 		quorum_disconnect(l->quorum);
 	if (l->state == STATE_HELD)
-		handle_renewal_failure(l, fault, why == SERVER_BROKEN);
+		retry_failed_renewal(l, fault, why == SERVER_BROKEN);
 	else if (l->state == STATE_RELEASING) {
 		l->fault = *fault;
 		if (why != SERVER_NOT_CONNECTED)
@@ -256,7 +256,7 @@ lease_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 }
 
 static void
-lease_on_next_request(void *arg)
+lease_on_next_step(void *arg)
 {
 	struct lease *l = arg;
 
@@ -298,7 +298,7 @@ lease_on_kill_time(void *arg)
 static void
 lease_on_release_timeout(void *arg)
 {
-	lease_abandon_release(arg);
+	lease_stop_waiting_for_release(arg);
 }
 
 struct lease *
@@ -315,7 +315,7 @@ lease_new(struct loop *loop, const struct config *cfg, struct quorum *quorum,
 	l->lock = lock;
 	l->fn = fn;
 	l->arg = arg;
-	loop_timer_init(&l->next_timer, lease_on_next_request, l);
+	loop_timer_init(&l->next_timer, lease_on_next_step, l);
 	loop_timer_init(&l->stop_timer, lease_on_stop_time, l);
 	loop_timer_init(&l->kill_timer, lease_on_kill_time, l);
 	loop_timer_init(&l->release_timeout, lease_on_release_timeout, l);
@@ -330,7 +330,7 @@ lease_start(struct lease *l, int64_t sent_at)
 		.answer = lease_on_answer, .failed = lease_on_failed
 	};
 
-	quorum_set_owner(l->quorum, &handlers, l);
+	quorum_set_handlers(l->quorum, &handlers, l);
 	set_times(l, sent_at);
 	l->margin_ms = lease_left_ms(l);
 }
@@ -345,14 +345,14 @@ lease_free(struct lease *l)
 }
 
 void
-lease_suspend(struct lease *l)
+lease_suspend_renewal(struct lease *l)
 {
 	l->suspended = true;
 	clear_timers(l);
 }
 
 void
-lease_resume(struct lease *l)
+lease_resume_renewal(struct lease *l)
 {
 	l->suspended = false;
 	if (l->state == STATE_HELD)
@@ -364,7 +364,7 @@ lease_release(struct lease *l, const struct release_options *options)
 {
 	int64_t now = clock_now(), limit_at;
 
-	update_margin(l);
+	note_least_left(l);
 	clear_timers(l);
 	quorum_cancel_question(l->quorum);
 	l->failures = 0;
@@ -390,7 +390,7 @@ lease_release(struct lease *l, const struct release_options *options)
 }
 
 void
-lease_abandon_release(struct lease *l)
+lease_stop_waiting_for_release(struct lease *l)
 {
 	if (l->state != STATE_RELEASING)
 		return;
@@ -418,7 +418,7 @@ lease_left_ms(const struct lease *l)
 }
 
 const struct fault *
-lease_renewal_fault(const struct lease *l)
+lease_not_renewed_reason(const struct lease *l)
 {
 	/* If the server does not answer, a renewal fails long before the lock is in doubt.  So
 	   if none has failed, rlock itself did not run in the meantime. */
@@ -429,7 +429,7 @@ lease_renewal_fault(const struct lease *l)
 }
 
 const char *
-lease_new_holder(const struct lease *l)
+lease_holder_after_loss(const struct lease *l)
 {
 	return l->holder;
 }

@@ -41,7 +41,7 @@ enum lease_event {
 	LEASE_NOT_NOTIFIED,	/* released, but the next waiter got no message, and
 				   has to find out by itself that the lock is
 				   free; with a fault */
-	LEASE_NOT_MARKED_DONE,	/* released, but the server could not store for --once
+	LEASE_END_NOT_RECORDED,	/* released, but the server could not store for --once
 				   that the work is done; with a fault */
 	LEASE_WAS_LOST,		/* the lock was already lost before the release */
 	LEASE_NOT_RELEASED	/* the lock stays until the lease expires; with a
@@ -65,10 +65,10 @@ void lease_start(struct lease *l, int64_t sent_at);
 
 /*
  * Stop renewing while the caller's job is suspended (Ctrl-Z), and report no event when the
- * lease expires.  lease_resume renews the lock at once, or finds out that it is lost.
+ * lease expires.  lease_resume_renewal renews the lock at once, or finds out that it is lost.
  */
-void lease_suspend(struct lease *l);
-void lease_resume(struct lease *l);
+void lease_suspend_renewal(struct lease *l);
+void lease_resume_renewal(struct lease *l);
 
 /*
  * Stop renewing, and release the lock.  rlock waits for the answer until --command-timeout is
@@ -77,7 +77,7 @@ void lease_resume(struct lease *l);
 void lease_release(struct lease *l, const struct release_options *options);
 
 /* Do not wait for the answer to the release any longer.  The event is LEASE_NOT_RELEASED. */
-void lease_abandon_release(struct lease *l);
+void lease_stop_waiting_for_release(struct lease *l);
 
 /* The times of the present lease: when to renew the lock, when to stop and to kill the command if
  * that fails, and when the lease expires. */
@@ -87,10 +87,10 @@ struct lease_times lease_current_times(const struct lease *l);
 int64_t lease_left_ms(const struct lease *l);
 
 /* Why the lock could not be renewed.  For LEASE_IN_DOUBT and LEASE_KILL_TIME. */
-const struct fault *lease_renewal_fault(const struct lease *l);
+const struct fault *lease_not_renewed_reason(const struct lease *l);
 
 /* After a loss: the token of the process that holds the lock now, or "" if nobody does. */
-const char *lease_new_holder(const struct lease *l);
+const char *lease_holder_after_loss(const struct lease *l);
 
 /* How often the lock was renewed. */
 int64_t lease_renewals(const struct lease *l);

@@ -32,7 +32,7 @@ end_query(struct query *q, int status)
 }
 
 static void
-send_questions(void *arg)
+ask_about_unanswered_locks(void *arg)
 {
 	struct query *q = arg;
 
@@ -53,7 +53,7 @@ retry_later(struct query *q)
 }
 
 static void
-go_to_next_lock(struct query *q)
+expect_next_answer_or_end(struct query *q)
 {
 	q->lock++;
 	q->failures = 0;
@@ -66,14 +66,14 @@ static void
 query_on_answer(void *arg, const struct answer *answer)
 {
 	struct query *q = arg;
-	/* For LOCK_COMMAND, fn also gets the errors. */
-	bool failed =
-	    answer->verdict == VERDICT_ERROR && answer->op != LOCK_COMMAND;
+	/* For LOCK_REDIS_COMMAND, fn also gets the errors. */
+	bool failed = answer->verdict == VERDICT_ERROR &&
+	    answer->op != LOCK_REDIS_COMMAND;
 
 	if (failed)
 		*q->fault = answer->fault;
 	if (!failed && q->fn(q->arg, answer, q->fault) == 0)
-		go_to_next_lock(q);
+		expect_next_answer_or_end(q);
 	else if (failed && answer->fault.code == FAULT_UNAVAILABLE) {
 		/* All questions without an answer will be sent again.  Disconnect, so that the
 		   server does not answer any of them twice. */
@@ -108,7 +108,7 @@ query_on_signal(void *arg, const struct signalfd_siginfo *info)
 {
 	struct query *q = arg;
 
-	if (signal_default_action((int)info->ssi_signo) != SIGNAL_TERMINATES)
+	if (signal_effect_on_self((int)info->ssi_signo) != SIGNAL_TERMINATES)
 		return;
 	q->signal = (int)info->ssi_signo;
 	end_query(q, -1);
@@ -143,10 +143,10 @@ query_run_each(struct loop *loop, const struct config *cfg,
 
 	fault_set(fault, FAULT_NONE, 0, "interrupted");
 	q.deadline = clock_add(clock_now(), cfg->connect_timeout_ms);
-	loop_timer_init(&q.retry_timer, send_questions, &q);
+	loop_timer_init(&q.retry_timer, ask_about_unanswered_locks, &q);
 	loop_set_signal_handler(loop, query_on_signal, &q);
-	quorum_set_owner(quorum, &handlers, &q);
-	send_questions(&q);
+	quorum_set_handlers(quorum, &handlers, &q);
+	ask_about_unanswered_locks(&q);
 	loop_run(loop);
 	*signal = q.signal;
 	return q.status;

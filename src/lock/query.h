@@ -25,7 +25,7 @@ typedef int (*query_fn)(void *arg, const struct answer *answer,
  * answer was lost: the first request may have broken the lock, and the second one would then
  * take it from the next holder.
  *
- * An error from the server is a failure, except for LOCK_COMMAND, where fn gets it.
+ * An error from the server is a failure, except for LOCK_REDIS_COMMAND, where fn gets it.
  *
  * Returns 0, or -1 with a fault.  *signal is the signal, such as SIGTERM, that has ended the
  * query, or 0.

@@ -73,7 +73,7 @@ replicas_on_answer(void *arg, const struct answer *answer)
 }
 
 static void
-replicas_on_failed(void *arg, enum server_failure why,
+replicas_report_failure(void *arg, enum server_failure why,
     const struct fault *fault)
 {
 	struct replicas *r = arg;
@@ -83,16 +83,16 @@ replicas_on_failed(void *arg, enum server_failure why,
 }
 
 void
-replicas_start(struct replicas *r, const struct config *cfg,
+replicas_start_waiting(struct replicas *r, const struct config *cfg,
     struct quorum *quorum, struct lock *lock, replicas_fn fn, void *arg)
 {
 	static const struct server_handlers handlers = {
-		.answer = replicas_on_answer, .failed = replicas_on_failed
+		.answer = replicas_on_answer, .failed = replicas_report_failure
 	};
 
 	*r = (struct replicas) {
 		.cfg = cfg, .quorum = quorum, .lock = lock, .fn = fn, .arg = arg
 	};
-	quorum_set_owner(quorum, &handlers, r);
+	quorum_set_handlers(quorum, &handlers, r);
 	send_question(r, LOCK_RENEW);
 }

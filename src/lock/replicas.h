@@ -27,7 +27,7 @@ struct replicas {
  * are nested runs, each with the time limit of a renewal.  All pointers have to stay valid until
  * then.
  */
-void replicas_start(struct replicas *r, const struct config *cfg,
+void replicas_start_waiting(struct replicas *r, const struct config *cfg,
     struct quorum *quorum, struct lock *lock, replicas_fn fn, void *arg);
 
 #endif

@@ -21,7 +21,7 @@
 /* --- the end --------------------------------------------------------------- */
 
 static void
-stop_waiting(struct waiter *w, enum waiter_end end)
+end_without_report(struct waiter *w, enum waiter_end end)
 {
 	w->end = end;
 	w->state = STATE_OVER;
@@ -36,7 +36,7 @@ waiter_end_now(struct waiter *w, enum waiter_end end)
 	bool failed = end == WAITER_FAILED ||
 	    (end == WAITER_BUSY && backoff_last_try_failed(&w->backoff));
 
-	stop_waiting(w, end);
+	end_without_report(w, end);
 	w->handlers->ended(w->arg, end, w->sent_at, failed ? &w->fault : NULL);
 }
 
@@ -56,7 +56,7 @@ waiter_release_and_end(struct waiter *w, enum waiter_end end)
 
 /* The time to wait is over, or the user allows no more tries. */
 static void
-end_without_lock(struct waiter *w)
+leave_queue_and_end(struct waiter *w)
 {
 	waiter_release_and_end(w,
 	    w->backoff.holder_seen ? WAITER_BUSY : WAITER_FAILED);
@@ -73,9 +73,9 @@ request_lock(struct waiter *w, enum lock_op op)
 }
 
 void
-waiter_enter_queue(struct waiter *w)
+waiter_send_full_request(struct waiter *w)
 {
-	request_lock(w, waiter_choose_queue_op(w));
+	request_lock(w, waiter_choose_full_op(w));
 }
 
 /* Ask for the lock again on the same connection.  The server also checks whether this waiter is
@@ -83,10 +83,10 @@ waiter_enter_queue(struct waiter *w)
 static void
 ask_again_from_queue(struct waiter *w)
 {
-	enum lock_op op = waiter_choose_queue_op(w);
+	enum lock_op op = waiter_choose_full_op(w);
 
 	w->retries++;
-	request_lock(w, op == LOCK_ENTER_QUEUE ? LOCK_CHECK_QUEUE : op);
+	request_lock(w, op == LOCK_ACQUIRE_OR_QUEUE ? LOCK_ACQUIRE_QUEUED : op);
 }
 
 /* Try again after a failure.  If the old token was abandoned, release it first. */
@@ -94,34 +94,34 @@ static void
 try_again(struct waiter *w)
 {
 	w->retries++;
-	if (w->token_abandoned) {
+	if (w->token_timed_out) {
 		w->state = STATE_CLEANING;
 		quorum_ask(w->quorum, w->lock, LOCK_RELEASE,
 		    w->cfg->command_timeout_ms, false);
 	} else
-		request_lock(w, waiter_choose_first_op(w));
+		request_lock(w, waiter_choose_op_for_new_try(w));
 }
 
 static void
-poll_later(struct waiter *w)
+poll_later_or_give_up(struct waiter *w)
 {
-	int64_t ms = backoff_pause_before_poll_ms(&w->backoff);
+	int64_t ms = backoff_pause_if_polls_left_ms(&w->backoff);
 
 	if (ms < 0)
-		end_without_lock(w);
+		leave_queue_and_end(w);
 	else
 		loop_timer_set(w->loop, &w->timer, clock_add(clock_now(), ms));
 }
 
 void
-waiter_wait_in_queue(struct waiter *w, int64_t left_ms, int64_t ahead)
+waiter_wait_to_ask_again(struct waiter *w, int64_t left_ms, int64_t ahead)
 {
 	w->state = STATE_QUEUED;
 	/* left_ms is -1 if a program other than rlock holds the lock, or if there are several
 	   servers.  Then no message tells when the lock is free, so ask again and again. */
 	if (w->cannot_subscribe || (left_ms < 0 && ahead == 0)) {
 		waiter_set_deadline(w, true);
-		poll_later(w);
+		poll_later_or_give_up(w);
 		return;
 	}
 	w->backoff.polls_in_a_row = 0;
@@ -152,13 +152,13 @@ report_unreachable(struct waiter *w, const struct fault *fault, bool broke)
 }
 
 void
-waiter_retry_later(struct waiter *w, const struct fault *fault, bool broke)
+waiter_retry_or_give_up(struct waiter *w, const struct fault *fault, bool broke)
 {
 	int64_t now = clock_now(), pause_ms;
 
 	w->fault = *fault;
 	if (w->last_try || !backoff_may_retry(&w->backoff, now)) {
-		end_without_lock(w);
+		leave_queue_and_end(w);
 		return;
 	}
 	pause_ms = backoff_pause_after_failure_ms(&w->backoff, now);
@@ -177,14 +177,14 @@ waiter_set_deadline(struct waiter *w, bool polling)
 }
 
 static void
-waiter_on_deadline(void *arg)
+waiter_try_last_time_or_end(void *arg)
 {
 	struct waiter *w = arg;
 
 	/* With -n, this timer limits only how long to try to connect.  The request was sent, so
 	   the server now has --command-timeout to answer. */
 	if (backoff_has_single_try(&w->backoff) && w->state == STATE_ASKING &&
-	    quorum_has_sent(w->quorum))
+	    quorum_request_was_sent(w->quorum))
 		return;
 	/* Ask one last time: the lock may be free, even if no message has said so. */
 	if (!w->last_try && !backoff_has_single_try(&w->backoff)) {
@@ -192,7 +192,7 @@ waiter_on_deadline(void *arg)
 		loop_timer_set(w->loop, &w->deadline,
 		    clock_add(clock_now(), LAST_TRY_MS));
 		if (w->state == STATE_QUEUED)
-			waiter_enter_queue(w);
+			waiter_send_full_request(w);
 		else if (w->state == STATE_PAUSING)
 			try_again(w);
 		return;
@@ -202,7 +202,7 @@ waiter_on_deadline(void *arg)
 	if (w->fault.code == FAULT_NONE)
 		fault_set(&w->fault, FAULT_UNAVAILABLE, 0, "%s: %s",
 		    w->cfg->display_name, quorum_timeout_reason(w->quorum));
-	end_without_lock(w);
+	leave_queue_and_end(w);
 }
 
 static void
@@ -245,15 +245,15 @@ waiter_on_message(void *arg, const char *text, size_t len)
 		return; /* the answer to the current request will be newer */
 	switch (answer_read_message(w->lock, text, len, &left_ms)) {
 	case MESSAGE_FIRST:
-		waiter_wait_in_queue(w, left_ms, 0);
+		waiter_wait_to_ask_again(w, left_ms, 0);
 		break;
 	case MESSAGE_GRANT:
 		/* The message may be old, so the server has to confirm it.  The request also gets
 		   the full lease, since the grant is only for 2 seconds. */
-		request_lock(w, LOCK_ACQUIRE_ONCE);
+		request_lock(w, LOCK_ACQUIRE_NOW);
 		break;
 	case MESSAGE_ASK:
-		waiter_enter_queue(w);
+		waiter_send_full_request(w);
 		break;
 	}
 }
@@ -291,14 +291,15 @@ waiter_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 	    why == SERVER_LOGIN ? SERVER_TIMEOUT : why);
 	if (backoff_has_single_try(&w->backoff) &&
 	    (why == SERVER_TIMEOUT ||
-		(why == SERVER_BROKEN && quorum_has_logged_in(w->quorum)))) {
+		(why == SERVER_BROKEN &&
+		    quorum_answered_last_login(w->quorum)))) {
 		/* The server was there, but did not answer in time.  Do not wait for it until
 		   --connect-timeout is over. */
 		w->fault = *fault;
-		end_without_lock(w);
+		leave_queue_and_end(w);
 		return;
 	}
-	waiter_retry_later(w, fault, why == SERVER_BROKEN);
+	waiter_retry_or_give_up(w, fault, why == SERVER_BROKEN);
 }
 
 static void
@@ -346,7 +347,7 @@ waiter_new(struct loop *loop, const struct config *cfg, struct quorum *quorum,
 	w->arg = arg;
 	w->state = STATE_PAUSING;
 	loop_timer_init(&w->timer, waiter_on_timer, w);
-	loop_timer_init(&w->deadline, waiter_on_deadline, w);
+	loop_timer_init(&w->deadline, waiter_try_last_time_or_end, w);
 	if (waiter_make_token(w) == 0)
 		return w;
 	*fault = w->fault;
@@ -373,9 +374,9 @@ waiter_start(struct waiter *w)
 		.failed = waiter_on_failed };
 
 	backoff_init(&w->backoff, w->cfg, clock_now());
-	quorum_set_owner(w->quorum, &handlers, w);
+	quorum_set_handlers(w->quorum, &handlers, w);
 	waiter_set_deadline(w, false);
-	request_lock(w, waiter_choose_first_op(w));
+	request_lock(w, waiter_choose_op_for_new_try(w));
 }
 
 void
@@ -388,13 +389,13 @@ waiter_cancel(struct waiter *w)
 	else {
 		/* Let the timer report the end: the caller does not expect that its handler is
 		   called before this function returns. */
-		stop_waiting(w, WAITER_CANCELED);
+		end_without_report(w, WAITER_CANCELED);
 		loop_timer_set(w->loop, &w->timer, clock_now());
 	}
 }
 
 const char *
-waiter_holder(const struct waiter *w)
+waiter_holder_token_or_marker(const struct waiter *w)
 {
 	return w->holder;
 }

@@ -79,7 +79,7 @@ void waiter_cancel(struct waiter *w);
 /* The token of the process that holds the lock, as far as the server has said, or "".  After
  * WAITER_SUPERSEDED it is the newer run's token, and after WAITER_DONE a text that
  * protocol/once_marker.h describes. */
-const char *waiter_holder(const struct waiter *w);
+const char *waiter_holder_token_or_marker(const struct waiter *w);
 
 /* How often the waiter has asked again after its first request. */
 int64_t waiter_retries(const struct waiter *w);

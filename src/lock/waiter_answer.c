@@ -22,8 +22,8 @@
 int
 waiter_make_token(struct waiter *w)
 {
-	w->token_sent = w->token_may_exist = w->token_abandoned = false;
-	lock_clear_slot_and_fence(w->lock);
+	w->token_used = w->token_may_exist = w->token_timed_out = false;
+	lock_clear_held_slot_and_fence(w->lock);
 	if (token_make(w->self, w->lock->keys.lock, w->lock->token) == 0)
 		return 0;
 	return fault_set(&w->fault, FAULT_SYSTEM, 0,
@@ -31,31 +31,32 @@ waiter_make_token(struct waiter *w)
 }
 
 enum lock_op
-waiter_choose_queue_op(const struct waiter *w)
+waiter_choose_full_op(const struct waiter *w)
 {
 	/* Several independent servers have no common queue. */
 	if (backoff_has_single_try(&w->backoff) || w->cfg->server_count > 1)
-		return LOCK_ACQUIRE_ONCE;
-	return w->cannot_subscribe ? LOCK_POLL_QUEUE : LOCK_ENTER_QUEUE;
+		return LOCK_ACQUIRE_NOW;
+	return w->cannot_subscribe ? LOCK_ACQUIRE_POLLING :
+				     LOCK_ACQUIRE_OR_QUEUE;
 }
 
 enum lock_op
-waiter_choose_first_op(const struct waiter *w)
+waiter_choose_op_for_new_try(const struct waiter *w)
 {
 	/* Only a waiter with a place in the queue can supersede others. */
-	if (w->token_sent || w->backoff.queued || w->lock->supersedes)
-		return waiter_choose_queue_op(w);
+	if (w->token_used || w->backoff.queued || w->lock->supersedes)
+		return waiter_choose_full_op(w);
 	return lock_can_acquire_fast(w->lock) ? LOCK_ACQUIRE_FAST :
-						LOCK_ACQUIRE_ONCE;
+						LOCK_ACQUIRE_NOW;
 }
 
 void
 waiter_send_request(struct waiter *w, enum lock_op op)
 {
-	w->token_sent = true;
+	w->token_used = true;
 	w->lock->asking_ms = clock_now() - w->lock->first_asked_at;
 	quorum_ask(w->quorum, w->lock, op, w->cfg->command_timeout_ms, false);
-	lock_mark_slot_unknown(w->lock);
+	lock_mark_held_slot_unknown(w->lock);
 }
 
 void
@@ -63,7 +64,7 @@ waiter_send_release(struct waiter *w, int64_t limit_ms)
 {
 	/* If a request has no answer yet, first send a short release.  It arrives even if this
 	   process ends soon. */
-	quorum_release_late_grant(w->quorum, w->lock);
+	quorum_release_fast_if_unanswered(w->quorum, w->lock);
 	quorum_ask(w->quorum, w->lock, LOCK_RELEASE, limit_ms, true);
 }
 
@@ -71,7 +72,7 @@ bool
 waiter_needs_release(const struct waiter *w)
 {
 	return w->token_may_exist ||
-	    (w->state == STATE_ASKING && quorum_has_sent(w->quorum));
+	    (w->state == STATE_ASKING && quorum_request_was_sent(w->quorum));
 }
 
 void
@@ -93,9 +94,9 @@ waiter_prevent_late_grant(struct waiter *w, enum server_failure why)
 	case SERVER_TIMEOUT:
 		/* The first release is short, so it arrives even if this process ends soon.  The
 		   second one also grants the lock to the next waiter. */
-		quorum_release_late_grant(w->quorum, w->lock);
+		quorum_release_fast_if_unanswered(w->quorum, w->lock);
 		quorum_release_and_disconnect(w->quorum, w->lock);
-		w->token_may_exist = w->token_abandoned = true;
+		w->token_may_exist = w->token_timed_out = true;
 		break;
 	}
 }
@@ -109,7 +110,7 @@ waiter_prevent_late_grant(struct waiter *w, enum server_failure why)
  * process tries again after a random pause.
  */
 static void
-handle_no_majority(struct waiter *w)
+retry_vote_or_give_up(struct waiter *w)
 {
 	if (backoff_has_single_try(&w->backoff) || w->last_try) {
 		w->token_may_exist = true;
@@ -124,12 +125,12 @@ handle_no_majority(struct waiter *w)
 		w->reported_waiting = true;
 		w->handlers->progress(w->arg, WAITER_WAITS, NULL);
 	}
-	waiter_wait_in_queue(w, -1, 0);
+	waiter_wait_to_ask_again(w, -1, 0);
 }
 
 /* Somebody else holds the lock, and this waiter is in the queue. */
 static void
-handle_place_in_queue(struct waiter *w, const struct answer *answer)
+report_and_wait_in_queue(struct waiter *w, const struct answer *answer)
 {
 	if (!w->backoff.queued) {
 		/* From now on, a failure is reported as WAITER_DISCONNECTED. */
@@ -137,15 +138,16 @@ handle_place_in_queue(struct waiter *w, const struct answer *answer)
 		w->handlers->progress(w->arg, WAITER_WAITS, NULL);
 	}
 	w->backoff.queued = true;
-	waiter_wait_in_queue(w, answer->foreign ? -1 : answer->left_ms,
+	waiter_wait_to_ask_again(w, answer->foreign ? -1 : answer->left_ms,
 	    answer->rank);
 }
 
 static void
 handle_lock_held(struct waiter *w, const struct answer *answer)
 {
-	bool joined = answer->op == LOCK_ENTER_QUEUE ||
-	    answer->op == LOCK_CHECK_QUEUE || answer->op == LOCK_POLL_QUEUE;
+	bool joined = answer->op == LOCK_ACQUIRE_OR_QUEUE ||
+	    answer->op == LOCK_ACQUIRE_QUEUED ||
+	    answer->op == LOCK_ACQUIRE_POLLING;
 
 	w->backoff.holder_seen = true;
 	/* Perhaps this was the last try because --connect-timeout was over.  But now the server
@@ -154,7 +156,7 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 		w->last_try = false;
 	/* This answer shows that the server works.  handle_lock_granted does not count its answer
 	   as a sign of this, since it may have come too late to be of use. */
-	backoff_note_answer(&w->backoff, clock_now());
+	backoff_note_working_since(&w->backoff, clock_now());
 	w->token_may_exist = joined;
 	if (answer->holder[0] != '\0')
 		memcpy(w->holder, answer->holder, sizeof(w->holder));
@@ -164,7 +166,7 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 		w->handlers->progress(w->arg, WAITER_NO_EXPIRY, NULL);
 	}
 	if (w->cfg->server_count > 1)
-		handle_no_majority(w);
+		retry_vote_or_give_up(w);
 	else if (backoff_has_single_try(&w->backoff))
 		waiter_end_now(w, WAITER_BUSY);
 	else if (w->last_try)
@@ -172,9 +174,9 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 	else {
 		waiter_set_deadline(w, false);
 		if (joined)
-			handle_place_in_queue(w, answer);
+			report_and_wait_in_queue(w, answer);
 		else
-			waiter_enter_queue(w);
+			waiter_send_full_request(w);
 	}
 }
 
@@ -191,7 +193,7 @@ handle_lock_granted(struct waiter *w, int64_t sent_at)
 		fault_set(&fault, FAULT_UNAVAILABLE, 0,
 		    "%s: the answer took too long for such a short lease (use a longer -t)",
 		    w->cfg->display_name);
-		waiter_retry_later(w, &fault, false);
+		waiter_retry_or_give_up(w, &fault, false);
 		return;
 	}
 	w->sent_at = sent_at;
@@ -206,7 +208,7 @@ handle_error(struct waiter *w, const struct answer *answer)
 	if (answer->fault.code == FAULT_UNAVAILABLE ||
 	    (w->backoff.queued && answer->fault.code == FAULT_UNFIT &&
 		!answer->final)) {
-		waiter_retry_later(w, &answer->fault, false);
+		waiter_retry_or_give_up(w, &answer->fault, false);
 		return;
 	}
 	/* If this user may not UNSUBSCRIBE, the server refuses all further requests on this
@@ -222,9 +224,9 @@ waiter_handle_answer(struct waiter *w, const struct answer *answer)
 {
 	struct fault fault;
 
-	if (answer->no_channel != NULL && !w->cannot_subscribe) {
+	if (answer->subscribe_error != NULL && !w->cannot_subscribe) {
 		w->cannot_subscribe = true;
-		(void)server_error_explain(answer->no_channel, &fault);
+		(void)server_error_explain(answer->subscribe_error, &fault);
 		w->handlers->progress(w->arg, WAITER_POLLS, &fault);
 	}
 	if (answer->verdict != VERDICT_ERROR) {
@@ -240,7 +242,7 @@ waiter_handle_answer(struct waiter *w, const struct answer *answer)
 		/* The server has given this waiter a ticket if it supersedes others.  Then its
 		   token is in the queue. */
 		w->token_may_exist = w->lock->supersedes;
-		waiter_enter_queue(w);
+		waiter_send_full_request(w);
 		break;
 	case VERDICT_HELD:
 		handle_lock_held(w, answer);

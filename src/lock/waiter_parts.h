@@ -35,9 +35,9 @@ struct waiter {
 	struct fault fault; /* the last failure */
 
 	/* What the server may know about the token. */
-	bool token_sent;	/* a request for the lock has contained it */
+	bool token_used;	/* a request for the lock has contained it */
 	bool token_may_exist;	/* it may hold the lock, or be in the queue */
-	bool token_abandoned;	/* a request got no answer: release this token, and
+	bool token_timed_out;	/* a request got no answer: release this token, and
 				   use a new one */
 	bool cannot_subscribe; /* the server refuses SUBSCRIBE, so poll */
 
@@ -63,11 +63,11 @@ void waiter_release_and_end(struct waiter *w, enum waiter_end end);
 
 /* Ask for the lock, and enter the queue if somebody else holds it.  A waiter that is in the
  * queue keeps its place. */
-void waiter_enter_queue(struct waiter *w);
+void waiter_send_full_request(struct waiter *w);
 
 /* Wait for a message from the server, or until it is time to ask again.  The holder's lease
  * expires in left_ms (-1: never), and `ahead` other waiters come first. */
-void waiter_wait_in_queue(struct waiter *w, int64_t left_ms, int64_t ahead);
+void waiter_wait_to_ask_again(struct waiter *w, int64_t left_ms, int64_t ahead);
 
 /* Set the timer that ends the wait.  `polling` says whether this waiter polls.  Then -r limits the
  * number of its tries, and not the time. */
@@ -75,7 +75,7 @@ void waiter_set_deadline(struct waiter *w, bool polling);
 
 /* A try has failed, because of `fault`: pause, and then try again.  `broke` says whether
  * a connection broke. */
-void waiter_retry_later(struct waiter *w, const struct fault *fault,
+void waiter_retry_or_give_up(struct waiter *w, const struct fault *fault,
     bool broke);
 
 /* --- waiter_answer.c ------------------------------------------------------- */
@@ -85,10 +85,10 @@ void waiter_retry_later(struct waiter *w, const struct fault *fault,
 int waiter_make_token(struct waiter *w);
 
 /* Which request a new try begins with.  Usually this is the short script, which cannot queue. */
-enum lock_op waiter_choose_first_op(const struct waiter *w);
+enum lock_op waiter_choose_op_for_new_try(const struct waiter *w);
 
 /* Which request to send when somebody else holds the lock. */
-enum lock_op waiter_choose_queue_op(const struct waiter *w);
+enum lock_op waiter_choose_full_op(const struct waiter *w);
 
 void waiter_send_request(struct waiter *w, enum lock_op op);
 

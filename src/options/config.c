@@ -107,7 +107,7 @@ check_several_keys(const struct config *cfg, struct fault *fault)
 	if (cfg->slots > 0)
 		return set_usage_fault(fault,
 		    "-j cannot be combined with more than one -k: each lock would need its own number of slots");
-	if (cfg->shard_of != NULL)
+	if (cfg->shard_arg != NULL)
 		return set_usage_fault(fault,
 		    "--shard cannot be combined with more than one -k");
 	if (cfg->supersede)
@@ -189,7 +189,7 @@ config_copy_for_lock(const struct config *cfg, int i, struct config *copy,
 static int
 append_shard_number(struct config *cfg, struct fault *fault)
 {
-	const char *id = cfg->shard_of, *slash, *why = "has no '/'";
+	const char *id = cfg->shard_arg, *slash, *why = "has no '/'";
 	int64_t count;
 	size_t cap;
 
@@ -320,7 +320,7 @@ config_check(struct config *cfg, struct fault *fault)
 {
 	if (cfg->verb >= VERB_HELP)
 		return 0;
-	cfg->nonblock_retry_ms = cfg->connect_timeout_ms;
+	cfg->nonblock_connect_ms = cfg->connect_timeout_ms;
 	if (cfg->connect_timeout_ms == 0)
 		cfg->connect_timeout_ms = CONFIG_CONNECT_MS;
 	if (cfg->verb != VERB_LIST && cfg->verb != VERB_OVERDUE &&
@@ -336,11 +336,11 @@ config_check(struct config *cfg, struct fault *fault)
 		return -1;
 	if (cfg->verb == VERB_RUN && check_command(cfg, fault) == -1)
 		return -1;
-	return servers_complete(cfg, fault);
+	return servers_complete_and_check(cfg, fault);
 }
 
 int
-config_copy_without_server(const struct config *cfg, struct config *copy,
+config_copy_for_unreachable(const struct config *cfg, struct config *copy,
     struct fault *fault)
 {
 	*copy = *cfg;
@@ -435,7 +435,7 @@ config_wait_limit_ms(const struct config *cfg)
 }
 
 int64_t
-config_time_to_stop_ms(const struct config *cfg)
+config_kill_delay_ms(const struct config *cfg)
 {
 	return cfg->on_lost == ON_LOST_PAUSE ? cfg->ttl_ms : cfg->kill_after_ms;
 }

@@ -66,7 +66,7 @@ struct config {
 	int		 slots;		/* 0 for an exclusive lock, -1 for a shared one,
 					   or the number of slots (-j) */
 	int		 fence;		/* bool: ask for a fencing token */
-	const char	*shard_of;	/* --shard ID/N, or NULL */
+	const char	*shard_arg;	/* --shard ID/N, or NULL */
 	int		 shard;		/* the number that --shard has chosen, or -1 */
 	int64_t		 wait_ms;	/* -w; 0 means to ask only once (-n), and
 					   CONFIG_FOREVER that there is no limit */
@@ -107,7 +107,7 @@ struct config {
 	int64_t		 connect_timeout_ms;
 	/* With -n: how long rlock tries to reach a server.  This is 0, which means one try,
 	 * unless the user has set --connect-timeout. */
-	int64_t		 nonblock_retry_ms;
+	int64_t		 nonblock_connect_ms;
 	int64_t		 command_timeout_ms;
 	int		 replicas;	/* how many replicas must confirm the lock */
 	struct tls_options tls;
@@ -161,7 +161,7 @@ void config_free(struct config *cfg);
  * (--on-unreachable run or local).  The copy has no server, and shares all
  * other strings with cfg.  Returns 0, or -1 and a fault.
  */
-int config_copy_without_server(const struct config *cfg, struct config *copy,
+int config_copy_for_unreachable(const struct config *cfg, struct config *copy,
     struct fault *fault);
 
 /*
@@ -170,7 +170,7 @@ int config_copy_without_server(const struct config *cfg, struct config *copy,
  * --kill-after, or, with --on-lost pause, the whole TTL, so that the command is paused
  * as early as possible.  The caller has to limit the time to a part of the lease.
  */
-int64_t config_time_to_stop_ms(const struct config *cfg);
+int64_t config_kill_delay_ms(const struct config *cfg);
 
 /*
  * The longest time that a run waits for the lock.  It is the shortest of the

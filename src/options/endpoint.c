@@ -139,7 +139,7 @@ parse_hosts(struct endpoint *ep, struct span rest, struct fault *fault)
 
 /* Parses /DB, or /NAME[/DB] for Sentinel.  The path may be empty. */
 static int
-parse_database(struct endpoint *ep, struct span path, struct fault *fault)
+parse_name_and_db(struct endpoint *ep, struct span path, struct fault *fault)
 {
 	struct span name;
 
@@ -175,7 +175,7 @@ parse_url_with_host(struct endpoint *ep, struct span rest, struct fault *fault)
 	if (parse_hosts(ep, authority, fault) == -1)
 		return -1;
 	path = span_until(path, "?", &query);
-	if (parse_database(ep, path, fault) == -1 ||
+	if (parse_name_and_db(ep, path, fault) == -1 ||
 	    url_parse_query(ep, query, fault) == -1)
 		return -1;
 	if (ep->kind == ENDPOINT_SENTINEL && ep->name == NULL)

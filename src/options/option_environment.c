@@ -14,8 +14,8 @@
 
 /* Parses RLOCK_URL, which holds one or more URLs, separated by blanks. */
 static int
-set_urls(struct config *cfg, const struct option_def *def, const char *value,
-    struct fault *fault)
+add_server_urls(struct config *cfg, const struct option_def *def,
+    const char *value, struct fault *fault)
 {
 	size_t len;
 	char *url;
@@ -40,10 +40,10 @@ set_urls(struct config *cfg, const struct option_def *def, const char *value,
 }
 
 int
-environment_set_option(struct config *cfg, const struct option_def *def,
+option_environment_set(struct config *cfg, const struct option_def *def,
     const char *value, struct fault *fault)
 {
 	return def->kind == KIND_URL ?
-	    set_urls(cfg, def, value, fault) :
+	    add_server_urls(cfg, def, value, fault) :
 	    option_value_set(cfg, def, def->env, value, fault);
 }

@@ -11,7 +11,7 @@
 
 /* Set an option to the value of its variable.  Returns 0, or -1 and a fault that names the
  * variable. */
-int environment_set_option(struct config *cfg, const struct option_def *def,
+int option_environment_set(struct config *cfg, const struct option_def *def,
     const char *value, struct fault *fault);
 
 #endif

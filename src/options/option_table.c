@@ -88,7 +88,7 @@ const struct option_def option_table[OPTION_ROWS] = {
 	    .help = "put STR in front of KEY (lock:)",
 	    .env = "RLOCK_PREFIX", .verbs = ALL },
 	{ GROUP_LOCK, "", { "shard" }, "ID/N",
-	    KIND_STRING, AT(shard_of), 1, 0,
+	    KIND_STRING, AT(shard_arg), 1, 0,
 	    .help = "take one of N locks, chosen by a hash of ID", .verbs = NAMES_LOCK },
 	{ GROUP_LOCK, "", { "fence" }, NULL,
 	    KIND_SET, AT(fence), 1, 0,

@@ -120,7 +120,7 @@ set_choice(struct config *cfg, const struct option_def *def, const char *name,
 }
 
 static int
-set_url(struct config *cfg, const char *name, const char *value,
+add_server_url(struct config *cfg, const char *name, const char *value,
     struct fault *fault)
 {
 	size_t len = strspn(value, "0123456789");
@@ -170,7 +170,7 @@ option_value_set(struct config *cfg, const struct option_def *def,
 	case KIND_SIGNAL:
 		return set_signal(cfg, def, name, value, fault);
 	case KIND_URL:
-		return set_url(cfg, name, value, fault);
+		return add_server_url(cfg, name, value, fault);
 	case KIND_KEY:
 		if (config_add_key(cfg, value) == 0)
 			return 0;

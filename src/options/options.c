@@ -196,7 +196,7 @@ read_environment(struct config *cfg, uint64_t seen, struct fault *fault)
 		if (def->env == NULL || (seen >> row & 1) != 0 ||
 		    (value = getenv(def->env)) == NULL)
 			continue;
-		error = environment_set_option(cfg, def, value, fault);
+		error = option_environment_set(cfg, def, value, fault);
 	}
 	value = getenv("REDISCLI_AUTH");
 	if (value != NULL && *value != '\0')
@@ -228,7 +228,7 @@ verb_name(enum config_verb verb)
 
 /* Stores the operand of a verb, which is a KEY, or for --list and --overdue a PATTERN. */
 static int
-store_operand(struct config *cfg, const char *operand, struct fault *fault)
+store_verb_operand(struct config *cfg, const char *operand, struct fault *fault)
 {
 	bool has_pattern = cfg->verb == VERB_LIST || cfg->verb == VERB_OVERDUE;
 
@@ -249,7 +249,8 @@ store_operand(struct config *cfg, const char *operand, struct fault *fault)
 /* Checks that there is only one verb, and that each option can be used with
  * it. */
 static int
-check_verb(const struct config *cfg, uint64_t seen, struct fault *fault)
+check_options_for_verb(const struct config *cfg, uint64_t seen,
+    struct fault *fault)
 {
 	const struct option_def *def;
 	unsigned int verbs;
@@ -294,7 +295,8 @@ options_read(struct config *cfg, int argc, char **argv, struct fault *fault)
 		    getopt_long(argc, argv, tables.shorts, tables.longs, NULL);
 		/* With a verb, options may also follow the operand. */
 		if (value == -1 && cfg->verb != VERB_RUN && optind < argc) {
-			if (store_operand(cfg, argv[optind++], fault) == -1)
+			if (store_verb_operand(cfg, argv[optind++], fault) ==
+			    -1)
 				return -1;
 			continue;
 		}
@@ -311,7 +313,7 @@ options_read(struct config *cfg, int argc, char **argv, struct fault *fault)
 	if (cfg->verb == VERB_RUN && optind < argc)
 		cfg->command = argv + optind;
 	cfg->history_given = cfg->history > 0;
-	if (check_verb(cfg, seen, fault) == -1 ||
+	if (check_options_for_verb(cfg, seen, fault) == -1 ||
 	    read_environment(cfg, seen, fault) == -1)
 		return -1;
 	return config_check(cfg, fault);
@@ -320,7 +322,7 @@ options_read(struct config *cfg, int argc, char **argv, struct fault *fault)
 /* Writes "  -x, -e, --exclusive" or "      --ttl DUR" to out.  Of several long
  * names, only the first is used. */
 static void
-format_option_names(const struct option_def *def, char *out, size_t cap)
+format_help_names(const struct option_def *def, char *out, size_t cap)
 {
 	size_t i, n = 0;
 
@@ -339,7 +341,7 @@ append_help_row(struct buf *out, const struct option_def *def, bool aliases)
 	char names[NAME_LEN];
 	size_t i;
 
-	format_option_names(def, names, sizeof(names));
+	format_help_names(def, names, sizeof(names));
 	if (buf_printf(out, "%-*s%s\n", HELP_COLUMN, names, def->help) == -1)
 		return -1;
 	if (def->env != NULL &&

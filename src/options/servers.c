@@ -102,7 +102,7 @@ find_option_needing_history(const struct config *cfg)
  * of past runs, and several servers would each know only some of them.  RLOCK_HISTORY is then
  * ignored. */
 static int
-check_servers_for_jobs(struct config *cfg, struct fault *fault)
+check_or_turn_off_history(struct config *cfg, struct fault *fault)
 {
 	const char *what = find_option_needing_history(cfg);
 	bool local = cfg->endpoint.kind == ENDPOINT_LOCAL;
@@ -174,7 +174,7 @@ check_several_servers(const struct config *cfg, struct fault *fault)
 /* Refuses options that need a server if the URL is local:, or if
  * --on-unreachable allows the run to go on without a server. */
 static int
-check_serverless(const struct config *cfg, struct fault *fault)
+check_options_needing_server(const struct config *cfg, struct fault *fault)
 {
 	bool may_lack_server = cfg->on_unreachable == UNREACHABLE_RUN ||
 	    cfg->on_unreachable == UNREACHABLE_LOCAL;
@@ -207,7 +207,7 @@ check_serverless(const struct config *cfg, struct fault *fault)
 }
 
 int
-servers_complete(struct config *cfg, struct fault *fault)
+servers_complete_and_check(struct config *cfg, struct fault *fault)
 {
 	int i;
 
@@ -229,8 +229,8 @@ servers_complete(struct config *cfg, struct fault *fault)
 		snprintf(cfg->display_name, sizeof(cfg->display_name),
 		    "the %d servers", cfg->server_count);
 	if (check_tls(cfg, fault) == -1 ||
-	    check_servers_for_jobs(cfg, fault) == -1 ||
+	    check_or_turn_off_history(cfg, fault) == -1 ||
 	    check_several_servers(cfg, fault) == -1)
 		return -1;
-	return check_serverless(cfg, fault);
+	return check_options_needing_server(cfg, fault);
 }

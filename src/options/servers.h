@@ -16,7 +16,7 @@
  * the options can be used with these servers.  config_check calls this function
  * after its other checks.  Returns 0, or -1 and a fault.
  */
-int servers_complete(struct config *cfg, struct fault *fault);
+int servers_complete_and_check(struct config *cfg, struct fault *fault);
 
 /* Whether at least one server uses TLS. */
 bool servers_use_tls(const struct config *cfg);

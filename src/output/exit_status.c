@@ -28,7 +28,7 @@ exit_status_init_outcome(struct outcome *o)
 }
 
 enum outcome_kind
-exit_status_kind_of_fault(const struct fault *fault)
+exit_status_outcome_of_fault(const struct fault *fault)
 {
 	switch (fault->code) {
 	case FAULT_UNAVAILABLE:

@@ -72,7 +72,7 @@ struct ending {
 void exit_status_init_outcome(struct outcome *o);
 
 /* Returns the outcome of a run that this error has ended before the command was started. */
-enum outcome_kind exit_status_kind_of_fault(const struct fault *fault);
+enum outcome_kind exit_status_outcome_of_fault(const struct fault *fault);
 
 /*
  * Returns the exit status, 0 to 255.  If a signal has ended the command or the

@@ -74,20 +74,21 @@ job_text_run_short(const struct job_run *run, char *out, size_t cap)
 static int
 put_run_members(struct buf *out, const struct job_run *run)
 {
-	if (json_number(out, "acquired_ms", run->acquired_ms) == -1 ||
-	    json_number(out, "wait_ms", run->wait_ms) == -1 ||
-	    json_number(out, "run_ms", run->run_ms) == -1 ||
-	    json_number(out, "exit_status", run->status) == -1 ||
-	    json_text(out, "outcome", run->outcome) == -1)
+	if (json_number_or_null(out, "acquired_ms", run->acquired_ms) == -1 ||
+	    json_number_or_null(out, "wait_ms", run->wait_ms) == -1 ||
+	    json_number_or_null(out, "run_ms", run->run_ms) == -1 ||
+	    json_number_or_null(out, "exit_status", run->status) == -1 ||
+	    json_text_or_null(out, "outcome", run->outcome) == -1)
 		return -1;
-	return status_json_token(out, run->token);
+	return status_json_token_fields(out, run->token);
 }
 
 int
 job_text_run_json(struct buf *out, const char *key, const struct job_run *run)
 {
-	if (json_open(out, NULL) == -1 || json_text(out, "key", key) == -1 ||
-	    put_run_members(out, run) == -1 || json_close(out) == -1)
+	if (json_open_object(out, NULL) == -1 ||
+	    json_text_or_null(out, "key", key) == -1 ||
+	    put_run_members(out, run) == -1 || json_close_object(out) == -1)
 		return -1;
 	return buf_puts(out, "\n");
 }
@@ -96,11 +97,11 @@ int
 job_text_json_last_run(struct buf *out, const struct lock_status *s)
 {
 	if (s->run_count == 0)
-		return json_text(out, "last_run", "");
-	if (json_open(out, "last_run") == -1 ||
+		return json_text_or_null(out, "last_run", "");
+	if (json_open_object(out, "last_run") == -1 ||
 	    put_run_members(out, &s->runs[0]) == -1)
 		return -1;
-	return json_close(out);
+	return json_close_object(out);
 }
 
 /* --- the last success ------------------------------------------------------ */
@@ -146,32 +147,36 @@ job_text_overdue_line(struct buf *out, const char *key, size_t width,
 }
 
 int
-job_text_json_schedule(struct buf *out, const struct lock_status *s)
+job_text_json_schedule_and_success(struct buf *out, const struct lock_status *s)
 {
 	const struct job *job = &s->job;
 	bool known = job->every_ms > 0;
 
-	if (json_number(out, "every_ms", known ? job->every_ms : -1) == -1 ||
-	    json_number(out, "overdue_after_ms",
+	if (json_number_or_null(out, "every_ms", known ? job->every_ms : -1) ==
+		-1 ||
+	    json_number_or_null(out, "overdue_after_ms",
 		known ? job->overdue_after_ms : -1) == -1 ||
-	    json_number(out, "no_success_ms", get_time_since_success(s)) == -1)
+	    json_number_or_null(out, "no_success_ms",
+		get_time_since_success(s)) == -1)
 		return -1;
 	if (!known || !job->succeeded)
-		return json_text(out, "success", "");
-	if (json_open(out, "success") == -1 ||
-	    json_number(out, "ended_ms", job->success.ended_ms) == -1 ||
-	    json_number(out, "run_ms", job->success.run_ms) == -1 ||
-	    status_json_token(out, job->success.token) == -1)
+		return json_text_or_null(out, "success", "");
+	if (json_open_object(out, "success") == -1 ||
+	    json_number_or_null(out, "ended_ms", job->success.ended_ms) == -1 ||
+	    json_number_or_null(out, "run_ms", job->success.run_ms) == -1 ||
+	    status_json_token_fields(out, job->success.token) == -1)
 		return -1;
-	return json_close(out);
+	return json_close_object(out);
 }
 
 int
 job_text_overdue_json(struct buf *out, const char *key,
     const struct lock_status *s)
 {
-	if (json_open(out, NULL) == -1 || json_text(out, "key", key) == -1 ||
-	    job_text_json_schedule(out, s) == -1 || json_close(out) == -1)
+	if (json_open_object(out, NULL) == -1 ||
+	    json_text_or_null(out, "key", key) == -1 ||
+	    job_text_json_schedule_and_success(out, s) == -1 ||
+	    json_close_object(out) == -1)
 		return -1;
 	return buf_puts(out, "\n");
 }

@@ -31,7 +31,7 @@ void job_text_run_short(const struct job_run *run, char *out, size_t cap);
 
 /* For --status --json.  The first function appends the members "every_ms", "overdue_after_ms",
  * "no_success_ms" and "success" to a JSON object, the second one "last_run". */
-int job_text_json_schedule(struct buf *out, const struct lock_status *s);
+int job_text_json_schedule_and_success(struct buf *out, const struct lock_status *s);
 int job_text_json_last_run(struct buf *out, const struct lock_status *s);
 
 #endif

@@ -95,7 +95,7 @@ message_show_waiting_time(const char *holder, int64_t wait_ms, pid_t job_group)
 }
 
 void
-message_waiting_again(const struct fault *why)
+message_lost_while_waiting(const struct fault *why)
 {
 	log_say(LOG_LEVEL_NORMAL,
 	    "lock lost while waiting for another lock: %.300s; waiting for all locks again",
@@ -137,7 +137,7 @@ message_without_server(struct fault *shown, enum config_unreachable action)
 }
 
 void
-message_server_unreachable(const struct fault *fault)
+message_disconnected(const struct fault *fault)
 {
 	log_say(LOG_LEVEL_NORMAL,
 	    "waiting: %s; trying again, keeping the place in the queue",
@@ -145,7 +145,7 @@ message_server_unreachable(const struct fault *fault)
 }
 
 void
-message_server_answers(void)
+message_reconnected(void)
 {
 	log_say(LOG_LEVEL_VERBOSE, "the server is answering again");
 }
@@ -168,7 +168,7 @@ message_acquired(int64_t wait_ms, int64_t ttl_ms, const char *fence)
 	event.ttl_ms = ttl_ms;
 	event.fence = *fence == '\0' ? -1 : strtoll(fence, NULL, 10);
 	log_say_event(LOG_LEVEL_VERBOSE, &event, "acquired after %s s",
-	    text_put_seconds(wait, wait_ms));
+	    text_format_seconds(wait, wait_ms));
 }
 
 void
@@ -191,7 +191,7 @@ message_renewal_failed(const struct fault *fault, int64_t left_ms)
 	event.left_ms = left_ms < 0 ? 0 : left_ms;
 	log_say_event(LOG_LEVEL_VERBOSE, &event,
 	    "renewal failed: %s; trying again, %s s left", fault->text,
-	    text_put_seconds(left, left_ms < 0 ? 0 : left_ms));
+	    text_format_seconds(left, left_ms < 0 ? 0 : left_ms));
 }
 
 void
@@ -244,7 +244,7 @@ message_not_held(struct fault *shown, const char *holder)
 }
 
 void
-message_already_done(struct fault *shown, const char *option,
+message_format_already_done(struct fault *shown, const char *option,
     const char *marker_text)
 {
 	char who[DESCRIPTION_MAX], when[32];
@@ -269,7 +269,7 @@ message_max_run_reached(struct fault *shown, int64_t max_run_ms)
 
 	fault_set(shown, FAULT_NONE, 0,
 	    "time limit of %s s reached (--max-run); stopping the command",
-	    text_put_seconds(limit, max_run_ms));
+	    text_format_seconds(limit, max_run_ms));
 	log_say(LOG_LEVEL_NORMAL, "%s", shown->text);
 }
 
@@ -296,7 +296,7 @@ message_killing(int signal)
 }
 
 void
-message_lost_because(struct fault *shown, bool killed)
+message_show_why_lost(struct fault *shown, bool killed)
 {
 	const struct log_event event = { LOG_EVENT("lost") };
 	const struct fault why = *shown;
@@ -322,7 +322,7 @@ message_resumed(void)
 }
 
 void
-message_no_terminal(void)
+message_command_needs_terminal(void)
 {
 	log_say(LOG_LEVEL_NORMAL,
 	    "the command is waiting for the terminal, which rlock cannot give it (run rlock in the foreground)");
@@ -342,7 +342,7 @@ message_not_released(const struct fault *fault, int64_t ttl_ms)
 
 	log_say(LOG_LEVEL_NORMAL,
 	    "could not release the lock: %s (it expires within %s s)",
-	    fault->text, text_put_seconds(ttl, ttl_ms));
+	    fault->text, text_format_seconds(ttl, ttl_ms));
 }
 
 void
@@ -353,7 +353,7 @@ message_waiter_not_notified(const struct fault *fault)
 }
 
 void
-message_success_not_recorded(const struct fault *fault)
+message_end_not_recorded(const struct fault *fault)
 {
 	log_say(LOG_LEVEL_NORMAL,
 	    "could not record how the run ended: %s (--once or --every might not skip the next run)",
@@ -383,12 +383,12 @@ print_summary(const struct outcome *o)
 	if (o->signal != 0)
 		log_say_event(LOG_LEVEL_VERBOSE, &event,
 		    "ended after %s s, killed by %s",
-		    text_put_seconds(hold, o->hold_ms),
+		    text_format_seconds(hold, o->hold_ms),
 		    signal_name(o->signal, name, sizeof(name)));
 	else
 		log_say_event(LOG_LEVEL_VERBOSE, &event,
 		    "done after %s s, exit status %d",
-		    text_put_seconds(hold, o->hold_ms), o->status);
+		    text_format_seconds(hold, o->hold_ms), o->status);
 }
 
 void

@@ -47,7 +47,7 @@ void message_show_waiting_time(const char *holder, int64_t wait_ms,
 
 /* With several -k: while rlock was waiting for one lock, it has lost another one.  why is NULL,
  * or the reason for which that lock could not be renewed. */
-void message_waiting_again(const struct fault *why);
+void message_lost_while_waiting(const struct fault *why);
 
 /* No server could be reached since the run began, and rlock tries again. */
 void message_retrying(const struct fault *fault);
@@ -58,8 +58,8 @@ void message_without_server(struct fault *shown, enum config_unreachable action)
 
 /* While this run waits for the lock, the server can't be reached any more, and can
  * be reached again. */
-void message_server_unreachable(const struct fault *fault);
-void message_server_answers(void);
+void message_disconnected(const struct fault *fault);
+void message_reconnected(void);
 
 /* The server refuses SUBSCRIBE, so that the waiter has to poll. */
 void message_waiting_by_polling(const struct fault *fault);
@@ -92,7 +92,7 @@ void message_not_held(struct fault *shown, const char *holder);
 
 /* The command has already succeeded, and is not run again.  option is "--once" or "--every", and
  * marker_text the text on the server that says who has run the command, and when. */
-void message_already_done(struct fault *shown, const char *option,
+void message_format_already_done(struct fault *shown, const char *option,
     const char *marker_text);
 
 /* The time limit of --max-run is reached. */
@@ -106,7 +106,7 @@ void message_killing(int signal);
 
 /* The lock is lost.  Before the call, *shown must contain the reason.  `killed` tells whether
  * the command was killed. */
-void message_lost_because(struct fault *shown, bool killed);
+void message_show_why_lost(struct fault *shown, bool killed);
 
 /* For --on-lost pause: the command is paused because the lock could not be renewed,
  * and resumed when the lock was renewed. */
@@ -115,7 +115,7 @@ void message_resumed(void);
 
 /* The command wants to use the terminal, but rlock is in the background and
  * can't put the command into the foreground. */
-void message_no_terminal(void);
+void message_command_needs_terminal(void);
 
 /* The kernel does not permit rlock to send signals to the command. */
 void message_signal_not_permitted(void);
@@ -127,7 +127,7 @@ void message_not_released(const struct fault *fault, int64_t ttl_ms);
 void message_waiter_not_notified(const struct fault *fault);
 
 /* The lock was released, but the server could not record how the run ended. */
-void message_success_not_recorded(const struct fault *fault);
+void message_end_not_recorded(const struct fault *fault);
 
 /*
  * Prints the last message of a run: an error, or with -v a summary.  Then

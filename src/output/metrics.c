@@ -45,7 +45,7 @@ enum metric {
 	METRICS
 };
 
-/* Each of these macros gives the two fields of a struct metrics_file_def. */
+/* Each of these macros gives the two fields of a struct metric_def. */
 #define COUNTER(name, help) \
 	"rlock_" name, \
 	    "# HELP rlock_" name " " help "\n# TYPE rlock_" name " counter\n"
@@ -57,7 +57,7 @@ enum metric {
 	    "# HELP rlock_" name " " help "\n# TYPE rlock_" name \
 	    " histogram\n"
 
-static const struct metrics_file_def defs[METRICS] = {
+static const struct metric_def defs[METRICS] = {
 	[RUNS] = { COUNTER("runs_total", "Runs, by how they ended.") },
 	[FAILURES] = { COUNTER("command_failures_total",
 	    "Runs whose command exited with a status other than 0.") },

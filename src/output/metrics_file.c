@@ -10,7 +10,7 @@
 #define THOUSANDTHS_MAX (INT64_MAX / 4)
 
 void
-metrics_file_init(struct metrics_file *s, const struct metrics_file_def *defs,
+metrics_file_init(struct metrics_file *s, const struct metric_def *defs,
     size_t count)
 {
 	*s = (struct metrics_file) { .defs = defs, .def_count = count };
@@ -80,7 +80,7 @@ metrics_file_find_or_add(struct metrics_file *s, size_t def, const char *labels)
 /* Parses DIGITS[.DIGITS] into thousandths, with at most three digits after the
  * point.  Returns 0 or -1. */
 static int
-read_value(const char *text, size_t len, int64_t *value)
+read_value_as_thousandths(const char *text, size_t len, int64_t *value)
 {
 	int64_t n = 0;
 	int decimals = -1;
@@ -142,7 +142,8 @@ read_sample(struct metrics_file *s, const char *line, const char *end)
 	if (def == s->def_count ||
 	    (sample = append_sample(s, def, open + 1, len)) == NULL)
 		return -1;
-	return read_value(close + 2, (size_t)(end - close - 2), &sample->value);
+	return read_value_as_thousandths(close + 2, (size_t)(end - close - 2),
+	    &sample->value);
 }
 
 int

@@ -14,7 +14,7 @@
 
 /* A metric.  A histogram consists of three metrics (_bucket, _sum, _count), and only
  * the first of them has a head. */
-struct metrics_file_def {
+struct metric_def {
 	const char	*name;		/* the name at the beginning of a
 					 * line */
 	const char	*head;		/* HELP and TYPE lines, or NULL */
@@ -28,14 +28,14 @@ struct sample {
 };
 
 struct metrics_file {
-	const struct metrics_file_def	*defs;
+	const struct metric_def	*defs;
 	size_t			 def_count;
 	struct sample		*samples;
 	size_t			 count, cap;
 };
 
 void metrics_file_init(struct metrics_file *s,
-    const struct metrics_file_def *defs, size_t count);
+    const struct metric_def *defs, size_t count);
 void metrics_file_free(struct metrics_file *s);
 
 /*

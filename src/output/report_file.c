@@ -19,26 +19,28 @@ put_report(struct buf *out, const struct config *cfg, const struct outcome *o,
 	char host[HOST_MAX] = "", ended[CLOCK_UTC_MAX];
 
 	(void)gethostname(host, sizeof(host) - 1);
-	if (json_open(out, NULL) == -1 || json_text(out, "host", host) == -1 ||
-	    json_text(out, "ended", clock_format_utc(clock_wall_ms(), ended)) ==
-		-1 ||
-	    json_text(out, "outcome", exit_status_outcome_word(o->kind)) ==
-		-1 ||
-	    json_number(out, "exit_status", status) == -1 ||
-	    json_number(out, "signal", o->signal == 0 ? -1 : o->signal) == -1 ||
-	    json_text(out, "key", cfg->key) == -1 ||
-	    json_text(out, "failed_key",
+	if (json_open_object(out, NULL) == -1 ||
+	    json_text_or_null(out, "host", host) == -1 ||
+	    json_text_or_null(out, "ended",
+		clock_format_utc(clock_wall_ms(), ended)) == -1 ||
+	    json_text_or_null(out, "outcome",
+		exit_status_outcome_word(o->kind)) == -1 ||
+	    json_number_or_null(out, "exit_status", status) == -1 ||
+	    json_number_or_null(out, "signal",
+		o->signal == 0 ? -1 : o->signal) == -1 ||
+	    json_text_or_null(out, "key", cfg->key) == -1 ||
+	    json_text_or_null(out, "failed_key",
 		o->lock_name == NULL ? "" : o->lock_name) == -1 ||
-	    json_text(out, "token", o->token) == -1 ||
-	    json_number(out, "fence", o->fence) == -1 ||
-	    json_number(out, "slot", o->slot) == -1 ||
-	    json_number(out, "wait_ms", o->wait_ms) == -1 ||
-	    json_number(out, "hold_ms", o->hold_ms) == -1 ||
-	    json_number(out, "renewals", o->renewals) == -1 ||
-	    json_number(out, "retries", o->retries) == -1 ||
-	    json_text(out, "holder", o->holder) == -1 ||
-	    json_text(out, "message", o->fault.text) == -1 ||
-	    json_close(out) == -1)
+	    json_text_or_null(out, "token", o->token) == -1 ||
+	    json_number_or_null(out, "fence", o->fence) == -1 ||
+	    json_number_or_null(out, "slot", o->slot) == -1 ||
+	    json_number_or_null(out, "wait_ms", o->wait_ms) == -1 ||
+	    json_number_or_null(out, "hold_ms", o->hold_ms) == -1 ||
+	    json_number_or_null(out, "renewals", o->renewals) == -1 ||
+	    json_number_or_null(out, "retries", o->retries) == -1 ||
+	    json_text_or_null(out, "holder", o->holder) == -1 ||
+	    json_text_or_null(out, "message", o->fault.text) == -1 ||
+	    json_close_object(out) == -1)
 		return -1;
 	return buf_puts(out, "\n");
 }

@@ -23,6 +23,6 @@ int status_key_column_width(size_t longest);
 int status_put_line(struct buf *out, const char *line, size_t columns);
 
 /* Append the members "token", "host", "user", "pid", "started_ms" and "note" to a JSON object. */
-int status_json_token(struct buf *out, const char *token);
+int status_json_token_fields(struct buf *out, const char *token);
 
 #endif

@@ -339,18 +339,18 @@ status_text_list_line(struct buf *out, const char *key, size_t width,
 }
 
 int
-status_json_token(struct buf *out, const char *token)
+status_json_token_fields(struct buf *out, const char *token)
 {
 	struct token_fields f;
 
 	token_parse(token, strlen(token), true, &f);
-	if (json_text(out, "token", token) == -1 ||
-	    json_text(out, "host", f.host) == -1 ||
-	    json_text(out, "user", f.user) == -1 ||
-	    json_number(out, "pid", f.pid) == -1 ||
-	    json_number(out, "started_ms", f.started_ms) == -1)
+	if (json_text_or_null(out, "token", token) == -1 ||
+	    json_text_or_null(out, "host", f.host) == -1 ||
+	    json_text_or_null(out, "user", f.user) == -1 ||
+	    json_number_or_null(out, "pid", f.pid) == -1 ||
+	    json_number_or_null(out, "started_ms", f.started_ms) == -1)
 		return -1;
-	return json_text(out, "note", f.note);
+	return json_text_or_null(out, "note", f.note);
 }
 
 static int
@@ -363,11 +363,11 @@ json_holders(struct buf *out, const struct lock_status *s)
 		return -1;
 	for (i = 0; i < s->holder_count; i++) {
 		h = s->holders[i];
-		if (json_open(out, NULL) == -1 ||
-		    status_json_token(out, h.token) == -1 ||
-		    json_number(out, "slot", h.slot) == -1 ||
-		    json_number(out, "left_ms", h.left_ms) == -1 ||
-		    json_close(out) == -1)
+		if (json_open_object(out, NULL) == -1 ||
+		    status_json_token_fields(out, h.token) == -1 ||
+		    json_number_or_null(out, "slot", h.slot) == -1 ||
+		    json_number_or_null(out, "left_ms", h.left_ms) == -1 ||
+		    json_close_object(out) == -1)
 			return -1;
 	}
 	return json_close_list(out);
@@ -379,17 +379,17 @@ json_waiters(struct buf *out, const struct lock_status *s)
 	struct lock_status_waiter w;
 	size_t i;
 
-	if (json_number(out, "waiting", s->waiting) == -1 ||
+	if (json_number_or_null(out, "waiting", s->waiting) == -1 ||
 	    json_open_list(out, "waiters") == -1)
 		return -1;
 	for (i = 0; i < s->waiter_count; i++) {
 		w = s->waiters[i];
-		if (json_open(out, NULL) == -1 ||
-		    json_text(out, "mode", describe_waiter_kind(w.kind)) ==
-			-1 ||
-		    status_json_token(out, w.token) == -1 ||
+		if (json_open_object(out, NULL) == -1 ||
+		    json_text_or_null(out, "mode",
+			describe_waiter_kind(w.kind)) == -1 ||
+		    status_json_token_fields(out, w.token) == -1 ||
 		    json_bool(out, "listens", w.listens) == -1 ||
-		    json_close(out) == -1)
+		    json_close_object(out) == -1)
 			return -1;
 	}
 	return json_close_list(out);
@@ -399,14 +399,14 @@ static int
 json_once_success(struct buf *out, const struct lock_status *s)
 {
 	if (!s->done)
-		return json_text(out, "done", "");
-	if (json_open(out, "done") == -1 ||
-	    json_number(out, "ended_ms", s->marker.ended_ms) == -1 ||
-	    json_number(out, "run_ms", s->marker.run_ms) == -1 ||
-	    json_number(out, "left_ms", s->once_marker_left_ms) == -1 ||
-	    status_json_token(out, s->marker.token) == -1)
+		return json_text_or_null(out, "done", "");
+	if (json_open_object(out, "done") == -1 ||
+	    json_number_or_null(out, "ended_ms", s->marker.ended_ms) == -1 ||
+	    json_number_or_null(out, "run_ms", s->marker.run_ms) == -1 ||
+	    json_number_or_null(out, "left_ms", s->once_marker_left_ms) == -1 ||
+	    status_json_token_fields(out, s->marker.token) == -1)
 		return -1;
-	return json_close(out);
+	return json_close_object(out);
 }
 
 int
@@ -419,19 +419,22 @@ status_text_json(struct buf *out, const char *key, const struct lock_status *s)
 	    "" :
 	    describe_mode(s, mode, sizeof(mode));
 
-	if (json_open(out, NULL) == -1 || json_text(out, "key", key) == -1 ||
-	    json_text(out, "state", describe_state(s)) == -1 ||
-	    json_text(out, "mode", word) == -1 ||
-	    json_number(out, "slots", s->slots > 0 ? s->slots : -1) == -1 ||
-	    json_text(out, "type",
+	if (json_open_object(out, NULL) == -1 ||
+	    json_text_or_null(out, "key", key) == -1 ||
+	    json_text_or_null(out, "state", describe_state(s)) == -1 ||
+	    json_text_or_null(out, "mode", word) == -1 ||
+	    json_number_or_null(out, "slots", s->slots > 0 ? s->slots : -1) ==
+		-1 ||
+	    json_text_or_null(out, "type",
 		s->mode == LOCK_STATUS_FOREIGN ? s->type : "") == -1 ||
-	    json_number(out, "left_ms",
+	    json_number_or_null(out, "left_ms",
 		s->mode == LOCK_STATUS_FREE ? -1 : s->left_ms) == -1 ||
 	    json_holders(out, s) == -1 || json_waiters(out, s) == -1 ||
 	    json_once_success(out, s) == -1 ||
-	    json_number(out, "fence", s->fence) == -1 ||
-	    job_text_json_schedule(out, s) == -1 ||
-	    job_text_json_last_run(out, s) == -1 || json_close(out) == -1)
+	    json_number_or_null(out, "fence", s->fence) == -1 ||
+	    job_text_json_schedule_and_success(out, s) == -1 ||
+	    job_text_json_last_run(out, s) == -1 ||
+	    json_close_object(out) == -1)
 		return -1;
 	return buf_puts(out, "\n");
 }

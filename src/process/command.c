@@ -77,7 +77,7 @@ spawn(const struct command_start *start, char *const *argv)
 /* Search PATH for the program `name`, as execvp(3) does.  Returns its path, or a copy
  * of the name if it is not found. */
 static char *
-find_program(const char *name)
+find_program_or_copy_name(const char *name)
 {
 	const char *directory = getenv("PATH"), *end;
 	struct stat st;
@@ -103,10 +103,10 @@ find_program(const char *name)
 /* The kernel cannot execute a script without a "#!" line.  With glibc, execvp(3)
  * then runs it with the shell.  With musl it does not, so this function does. */
 static pid_t
-spawn_by_shell(const struct command_start *start)
+spawn_as_shell_script(const struct command_start *start)
 {
 	static char shell[] = "/bin/sh";
-	char *file = find_program(start->argv[0]), **argv = NULL;
+	char *file = find_program_or_copy_name(start->argv[0]), **argv = NULL;
 	pid_t pid = 0;
 	size_t n = 0;
 	int error;
@@ -149,7 +149,7 @@ command_start(struct command *c, const struct command_start *start,
 	pid_t pid = spawn(start, start->argv);
 
 	if (pid == 0 && errno == ENOEXEC)
-		pid = spawn_by_shell(start);
+		pid = spawn_as_shell_script(start);
 	if (pid == -1)
 		return fault_set(fault, FAULT_SYSTEM, errno,
 		    "can't start a process for the command");
@@ -184,13 +184,13 @@ leave_command_group(struct command *c)
 		_exit(0);
 	}
 	if (pid == -1)
-		return; /* there are too many processes; signal_groups tries again */
+		return; /* there are too many processes; signal_group_and_first_process tries again */
 	c->worker_in_group = setpgid(0, pid) == -1;
 	(void)waitpid(pid, NULL, 0);
 }
 
 static void
-command_on_leave_group(void *arg)
+command_on_leave_group_time(void *arg)
 {
 	leave_command_group(arg);
 }
@@ -210,7 +210,7 @@ group_of_first_process(const struct command *c)
 /* Send a signal to the process group in which the command has started, and to the one
  * that its first process has made. */
 static void
-signal_groups(struct command *c, int signal)
+signal_group_and_first_process(struct command *c, int signal)
 {
 	pid_t own = group_of_first_process(c);
 
@@ -234,11 +234,11 @@ command_signal(struct command *c, int signal)
 	    signal == SIGQUIT || signal == SIGTERM;
 
 	if (signal == SIGCONT)
-		command_resume(c);
+		command_send_sigcont(c);
 	else
-		signal_groups(c, signal);
+		signal_group_and_first_process(c, signal);
 	if (asks_to_end && !c->paused)
-		signal_groups(c, SIGCONT);
+		signal_group_and_first_process(c, SIGCONT);
 	return asks_to_end;
 }
 
@@ -253,7 +253,7 @@ command_kill(struct command *c)
 	/* Take the terminal back first: if the front was killed, the shell that has
 	 * started rlock may already be reading from it. */
 	(void)terminal_take_back(&c->terminal);
-	signal_groups(c, SIGKILL);
+	signal_group_and_first_process(c, SIGKILL);
 	(void)descendants_signal_children(SIGKILL, 0);
 	/* Usually a SIGCHLD now leads to command_reap_children.  But if all
 	 * processes have ended already, no SIGCHLD will come, so let the timer
@@ -358,21 +358,21 @@ command_pause(struct command *c)
 {
 	c->paused = true;
 	c->pause_again_ms = PAUSE_AGAIN_MIN_MS;
-	signal_groups(c, SIGSTOP);
+	signal_group_and_first_process(c, SIGSTOP);
 	pause_running_processes(c);
 }
 
 void
-command_resume(struct command *c)
+command_send_sigcont(struct command *c)
 {
 	c->paused = false;
 	loop_timer_clear(c->loop, &c->pause_again_timer);
 	descendants_resume(&c->paused_others);
-	signal_groups(c, SIGCONT);
+	signal_group_and_first_process(c, SIGCONT);
 }
 
 void
-command_leave_paused(struct command *c)
+command_stop_repeating_pause(struct command *c)
 {
 	c->paused = false;
 	loop_timer_clear(c->loop, &c->pause_again_timer);
@@ -395,16 +395,16 @@ command_on_pause_again(void *arg)
 /* --- the terminal --------------------------------------------------------- */
 
 bool
-command_lend_terminal(struct command *c)
+command_resume_with_terminal(struct command *c)
 {
 	if (!terminal_lend(&c->terminal, group_of_first_process(c)))
 		return false;
-	command_resume(c);
+	command_send_sigcont(c);
 	return true;
 }
 
 bool
-command_ended_by_key(const struct command *c)
+command_ended_by_keyboard(const struct command *c)
 {
 	return c->had_terminal && WIFSIGNALED(c->status) &&
 	    (WTERMSIG(c->status) == SIGINT || WTERMSIG(c->status) == SIGQUIT);
@@ -422,7 +422,7 @@ command_init(struct command *c, struct loop *loop, struct front *front,
 		.arg = arg,
 		.group = getpid(),
 		.worker_in_group = true };
-	loop_timer_init(&c->leave_group_timer, command_on_leave_group, c);
+	loop_timer_init(&c->leave_group_timer, command_on_leave_group_time, c);
 	loop_timer_init(&c->kill_timer, command_on_kill_time, c);
 	loop_timer_init(&c->pause_again_timer, command_on_pause_again, c);
 	c->kill_timer.urgent = true;

@@ -124,23 +124,23 @@ void command_kill(struct command *c);
 /* Pause the command and all processes that it has started.  If somebody else resumes one of them,
  * it is paused again. */
 void command_pause(struct command *c);
-void command_resume(struct command *c);
+void command_send_sigcont(struct command *c);
 
 /* Leave the command paused until somebody else resumes it, and then do not pause it again. */
-void command_leave_paused(struct command *c);
+void command_stop_repeating_pause(struct command *c);
 
 /* If the command is paused, pause all processes again that somebody else may have resumed. */
 void command_pause_again(struct command *c);
 
 /* If the caller's job has the terminal, lend it to the command, and resume the command.  Returns
  * whether it was lent. */
-bool command_lend_terminal(struct command *c);
+bool command_resume_with_terminal(struct command *c);
 
 /*
  * Has Ctrl-C or Ctrl-\ ended the command while it had the terminal?  Then only the command got
  * the signal.  Without rlock, the caller's whole job would have got it, so rlock has to send it
  * to the job.
  */
-bool command_ended_by_key(const struct command *c);
+bool command_ended_by_keyboard(const struct command *c);
 
 #endif

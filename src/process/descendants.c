@@ -79,7 +79,7 @@ signal_children_by_trying_pids(struct signal_round *r)
 }
 
 static bool
-has_living_child(void)
+has_only_living_children(void)
 {
 	siginfo_t info = { .si_pid = 0 };
 
@@ -95,7 +95,7 @@ descendants_signal_children(int signal, pid_t except)
 	struct signal_round round = { .signal = signal, .except = except };
 
 	signal_children_in_proc(&round);
-	if (round.children == 0 && has_living_child())
+	if (round.children == 0 && has_only_living_children())
 		signal_children_by_trying_pids(&round);
 	return round.children > 0 && round.signalled == 0 ? -1 :
 							    round.signalled;

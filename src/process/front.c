@@ -18,7 +18,7 @@
 
 /* What the worker asks the front to do. */
 enum request {
-	REQUEST_READ_KILL_AT = FRONT_DIED + 1, /* kill_at < wakes_at */
+	REQUEST_READ_KILL_AT = FRONT_DIED + 1, /* kill_at < check_at */
 	REQUEST_KEEP_FILE_OPEN, /* the message contains its descriptor */
 	REQUEST_SUSPEND		/* see front_ask_to_suspend */
 };
@@ -100,15 +100,15 @@ become_worker(struct front *f, int fd)
 }
 
 static void
-close_sockets(struct front *f)
+close_both_ends(struct front *f)
 {
 	close(f->fd);
 	close(f->worker_fd);
 }
 
 pid_t
-front_fork(struct front *f, struct front_memory *memory, int64_t wakes_at,
-    struct fault *fault)
+front_fork_worker(struct front *f, struct front_memory *memory,
+    int64_t check_at, struct fault *fault)
 {
 	siginfo_t info;
 	int ends[2];
@@ -120,7 +120,7 @@ front_fork(struct front *f, struct front_memory *memory, int64_t wakes_at,
 		.lock_fd = -1,
 		.worker_status = -1 };
 	memory->kill_at = CLOCK_NEVER;
-	memory->wakes_at = wakes_at;
+	memory->check_at = check_at;
 	/* A shell script may have started background jobs before it ran "exec
 	 * rlock".  They are children of the front.  If the worker dies, the front
 	 * could not tell them from the worker's children.  So if there are such
@@ -132,7 +132,7 @@ front_fork(struct front *f, struct front_memory *memory, int64_t wakes_at,
 		0, ends) == -1)
 		return fault_set(fault, FAULT_SYSTEM, errno,
 		    "cannot connect the two processes of rlock");
-	signal_mask_block(NULL, NULL);
+	signal_mask_block_all(NULL, NULL);
 	f->fd = ends[0];
 	f->worker = fork();
 	if (f->worker == 0) {
@@ -141,7 +141,7 @@ front_fork(struct front *f, struct front_memory *memory, int64_t wakes_at,
 	}
 	f->worker_fd = ends[1];
 	if (f->worker == -1) {
-		close_sockets(f);
+		close_both_ends(f);
 		return fault_set(fault, FAULT_SYSTEM, errno,
 		    "cannot start the worker process");
 	}
@@ -201,7 +201,7 @@ front_on_signal(void *arg, const struct signalfd_siginfo *info)
 		    info->ssi_code <= 0);
 }
 
-/* Read kill_at.  If that time has come, stop the loop: front_guard then kills the worker
+/* Read kill_at.  If that time has come, stop the loop: front_guard_worker then kills the worker
  * and the command. */
 static void
 front_check_kill_time(void *arg)
@@ -211,11 +211,11 @@ front_check_kill_time(void *arg)
 	int64_t at;
 
 	/* The worker may change kill_at at the same moment.  It writes kill_at and then
-	 * reads wakes_at.  The front writes wakes_at and then reads kill_at again.  So
+	 * reads check_at.  The front writes check_at and then reads kill_at again.  So
 	 * at least one of them sees what the other one has written. */
 	do {
 		at = m->kill_at;
-		m->wakes_at = at;
+		m->check_at = at;
 	} while (at != m->kill_at);
 	if (at > clock_now())
 		loop_timer_set(f->loop, &f->kill_timer, at);
@@ -245,8 +245,7 @@ front_on_message_from_worker(void *arg, short revents)
 			memcpy(&f->lock_fd, CMSG_DATA(CMSG_FIRSTHDR(&e.header)),
 			    sizeof(int));
 	} else if (message.kind == REQUEST_SUSPEND) {
-		suspended =
-		    terminal_suspend_this_process(message.signal, message.flag);
+		suspended = terminal_suspend_self(message.signal, message.flag);
 		send_message(f, suspended ? FRONT_RESUMED : FRONT_NOT_SUSPENDED,
 		    0, false);
 	}
@@ -270,11 +269,11 @@ kill_worker_and_command(struct front *f)
 	if (f->adopts_orphans)
 		descendants_kill_all();
 	if (f->memory->terminal_lent)
-		terminal_return_to_job(f->group);
+		terminal_give_to_job(f->group);
 }
 
 static int
-handle_end_of_worker(struct front *f, struct fault *fault)
+kill_unless_worker_finished(struct front *f, struct fault *fault)
 {
 	char name[32];
 
@@ -295,14 +294,14 @@ handle_end_of_worker(struct front *f, struct fault *fault)
 }
 
 int
-front_guard(struct front *f, struct fault *fault)
+front_guard_worker(struct front *f, struct fault *fault)
 {
 	int status;
 
 	f->loop = loop_new(fault);
 	if (f->loop == NULL) {
 		/* The worker takes this for the death of the front, and ends. */
-		close_sockets(f);
+		close_both_ends(f);
 		(void)waitpid(f->worker, NULL, 0);
 		return -1;
 	}
@@ -314,11 +313,11 @@ front_guard(struct front *f, struct fault *fault)
 	loop_watch_add(f->loop, &f->watch);
 	loop_timer_init(&f->kill_timer, front_check_kill_time, f);
 	f->kill_timer.urgent = true;
-	loop_timer_set(f->loop, &f->kill_timer, f->memory->wakes_at);
+	loop_timer_set(f->loop, &f->kill_timer, f->memory->check_at);
 	loop_run(f->loop);
-	status = handle_end_of_worker(f, fault);
+	status = kill_unless_worker_finished(f, fault);
 	loop_free(f->loop);
-	close_sockets(f);
+	close_both_ends(f);
 	if (f->lock_fd != -1)
 		close(f->lock_fd);
 	return status;
@@ -352,7 +351,8 @@ worker_on_message_from_front(void *arg, short revents)
 }
 
 void
-front_listen(struct front *f, struct loop *loop, front_fn fn, void *arg)
+front_set_event_handler(struct front *f, struct loop *loop, front_fn fn,
+    void *arg)
 {
 	f->loop = loop;
 	f->fn = fn;
@@ -377,7 +377,7 @@ void
 front_set_kill_time(struct front *f, int64_t at)
 {
 	f->memory->kill_at = at;
-	if (at < f->memory->wakes_at)
+	if (at < f->memory->check_at)
 		send_message(f, REQUEST_READ_KILL_AT, 0, false);
 }
 
@@ -404,7 +404,7 @@ front_ask_to_suspend(struct front *f, int signal, bool whole_job)
 }
 
 void
-front_suspend_and_wait(struct front *f, int signal)
+front_ask_to_suspend_itself(struct front *f, int signal)
 {
 	struct pollfd fd = { .fd = f->fd, .events = POLLIN };
 

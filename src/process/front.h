@@ -33,7 +33,7 @@ struct front_memory {
 
 	/* The front writes this: when it will read kill_at again.  If the worker sets kill_at
 	 * to an earlier time, it has to send a message. */
-	_Atomic int64_t	 wakes_at;
+	_Atomic int64_t	 check_at;
 
 	_Atomic bool	 terminal_lent;	/* the command has the terminal */
 };
@@ -82,11 +82,11 @@ struct front {
 
 /*
  * Fork the worker.  After this, all signals are blocked in both processes.  The front first looks
- * at kill_at at the time wakes_at, so no lease of this run may expire before that.
+ * at kill_at at the time check_at, so no lease of this run may expire before that.
  *
  * Returns the worker's process ID in the front, 0 in the worker, or -1 with a FAULT_SYSTEM.
  */
-pid_t front_fork(struct front *f, struct front_memory *memory, int64_t wakes_at,
+pid_t front_fork_worker(struct front *f, struct front_memory *memory, int64_t check_at,
     struct fault *fault);
 
 /* --- for the front --- */
@@ -96,12 +96,12 @@ pid_t front_fork(struct front *f, struct front_memory *memory, int64_t wakes_at,
  * was killed or did not renew the lock in time, this function kills the worker and the command,
  * and returns -1 with a fault.
  */
-int front_guard(struct front *f, struct fault *fault);
+int front_guard_worker(struct front *f, struct fault *fault);
 
 /* --- for the worker --- */
 
 /* From now on, the loop calls fn for each event that the front reports. */
-void front_listen(struct front *f, struct loop *loop, front_fn fn, void *arg);
+void front_set_event_handler(struct front *f, struct loop *loop, front_fn fn, void *arg);
 
 /* Call fn now for all messages that have already arrived. */
 void front_read_messages(struct front *f);
@@ -125,6 +125,6 @@ void front_ask_to_suspend(struct front *f, int signal, bool whole_job);
 
 /* Like front_ask_to_suspend, but without the rest of the job.  This function returns only after the
  * answer, or after FRONT_DIED. */
-void front_suspend_and_wait(struct front *f, int signal);
+void front_ask_to_suspend_itself(struct front *f, int signal);
 
 #endif

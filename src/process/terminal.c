@@ -51,7 +51,7 @@ terminal_take_back(struct terminal *t)
 }
 
 void
-terminal_return_to_job(pid_t job)
+terminal_give_to_job(pid_t job)
 {
 	int fd = open_terminal();
 
@@ -62,7 +62,7 @@ terminal_return_to_job(pid_t job)
 }
 
 bool
-terminal_suspend_this_process(int signal, bool whole_group)
+terminal_suspend_self(int signal, bool whole_group)
 {
 	sigset_t set, pending;
 

@@ -35,7 +35,7 @@ bool terminal_take_back(struct terminal *t);
 
 /* Give the terminal back to the process group `job`.  The front calls this if the worker was
  * killed while the command had the terminal. */
-void terminal_return_to_job(pid_t job);
+void terminal_give_to_job(pid_t job);
 
 /*
  * Suspend this process, or its whole process group, by SIGTSTP, SIGTTIN or SIGTTOU, which must be
@@ -44,6 +44,6 @@ void terminal_return_to_job(pid_t job);
  * If no shell could resume the process group, the kernel ignores these signals.  Then this
  * function returns false at once.
  */
-bool terminal_suspend_this_process(int signal, bool whole_group);
+bool terminal_suspend_self(int signal, bool whole_group);
 
 #endif

@@ -19,18 +19,18 @@ read_error_reply(struct answer *answer, const char *error)
 }
 
 static bool
-uses_acquire_script(enum lock_op op)
+uses_full_acquire_script(enum lock_op op)
 {
-	return op == LOCK_ENTER_QUEUE || op == LOCK_CHECK_QUEUE ||
-	    op == LOCK_POLL_QUEUE || op == LOCK_ACQUIRE_ONCE;
+	return op == LOCK_ACQUIRE_OR_QUEUE || op == LOCK_ACQUIRE_QUEUED ||
+	    op == LOCK_ACQUIRE_POLLING || op == LOCK_ACQUIRE_NOW;
 }
 
-/* A ticket is greater than 0.  Only LOCK_ACQUIRE_ONCE can return 0, which means that the caller did
+/* A ticket is greater than 0.  Only LOCK_ACQUIRE_NOW can return 0, which means that the caller did
  * not stay in the queue. */
 static bool
 is_valid_ticket(enum lock_op op, const struct reply *reply)
 {
-	return reply_int(reply, -1) >= (op == LOCK_ACQUIRE_ONCE ? 0 : 1);
+	return reply_int(reply, -1) >= (op == LOCK_ACQUIRE_NOW ? 0 : 1);
 }
 
 /* Can the script for this operation have sent this reply?  If not, the server is probably not a
@@ -47,17 +47,17 @@ is_expected_reply(const struct lock *lock, enum lock_op op,
 	case SCRIPT_HELD:
 		if (reply_text(reply_at(reply, 1), &len) == NULL)
 			return false;
-		return !uses_acquire_script(op) ||
+		return !uses_full_acquire_script(op) ||
 		    (reply_int(reply_at(reply, 2), -2) >= -1 &&
 			reply_int(reply_at(reply, 3), -1) >= 0 &&
 			is_valid_ticket(op, reply_at(reply, 4)));
 	case SCRIPT_FREE:
-		return op != LOCK_ACQUIRE_FAST && !uses_acquire_script(op);
+		return op != LOCK_ACQUIRE_FAST && !uses_full_acquire_script(op);
 	case SCRIPT_ASK_AGAIN:
 		/* A run with --supersede gets this and its ticket if it had none.  A release gets
 		 * this and the result so far if the queue is long. */
 		return op == LOCK_ACQUIRE_FAST || op == LOCK_RELEASE_FAST ||
-		    (uses_acquire_script(op) && lock->supersedes &&
+		    (uses_full_acquire_script(op) && lock->supersedes &&
 			strcmp(lock->ticket, "0") == 0 &&
 			reply_int(reply_at(reply, 1), 0) > 0) ||
 		    (op == LOCK_RENEW && !lock->nested) ||
@@ -68,7 +68,7 @@ is_expected_reply(const struct lock *lock, enum lock_op op,
 	case SCRIPT_DEADLOCK:
 	case SCRIPT_WRONG_TYPE:
 	case SCRIPT_OTHER_KIND:
-		return uses_acquire_script(op) &&
+		return uses_full_acquire_script(op) &&
 		    reply_text(reply_at(reply, 1), &len) != NULL;
 	}
 	return false;
@@ -112,7 +112,7 @@ read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	 * if the server has sent -1. */
 	answer->endless = reply_int(reply_at(reply, 2), 0) == -1;
 	answer->rank = reply_int(reply_at(reply, 3), 0);
-	if (uses_acquire_script(op))
+	if (uses_full_acquire_script(op))
 		read_ticket(lock, reply_at(reply, 4));
 }
 
@@ -137,8 +137,8 @@ read_ok_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 
 	answer->verdict = VERDICT_OK;
 	if (op == LOCK_ACQUIRE_FAST)
-		lock_clear_slot_and_fence(lock);
-	else if (uses_acquire_script(op)) {
+		lock_clear_held_slot_and_fence(lock);
+	else if (uses_full_acquire_script(op)) {
 		lock->has_waiters = reply_int(reply_at(reply, 1), 0) > 0;
 		snprintf(lock->slot, sizeof(lock->slot), "%d",
 		    (int)reply_int(reply_at(reply, 2), -1));
@@ -149,7 +149,7 @@ read_ok_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 		    answer_read_notify_error(reply_at(reply, 1),
 			&answer->fault);
 		why = reply_text(reply_at(reply, 2), &len);
-		answer->not_marked_done = why != NULL;
+		answer->end_not_recorded = why != NULL;
 		if (why != NULL)
 			fault_set(&answer->fault, FAULT_SYSTEM, 0, "%s", why);
 	}
@@ -168,7 +168,7 @@ describe_kind(const char *kind, char *out, size_t cap)
 
 /* Write the option with which the user requests this kind of lock. */
 static const char *
-format_option_for_kind(const char *kind, char *out, size_t cap)
+describe_option_for_kind(const char *kind, char *out, size_t cap)
 {
 	if (kind[0] != 'j')
 		return kind[0] == 's' ? "-s" : "-x";
@@ -194,13 +194,15 @@ answer_set_refusal(struct answer *answer, const struct lock *lock,
 		fault_set(&answer->fault, FAULT_UNFIT, 0,
 		    "already in use %s; cannot take it with %s (choose another KEY)",
 		    describe_kind(text, held_as, sizeof(held_as)),
-		    format_option_for_kind(lock->kind, wanted, sizeof(wanted)));
+		    describe_option_for_kind(lock->kind, wanted,
+			sizeof(wanted)));
 		break;
 	default:
 		fault_set(&answer->fault, FAULT_USAGE, 0,
 		    "deadlock: this command is already running under this lock, taken %s, and is now asking for it with %s (choose another KEY, or take the lock with -x from the start)",
 		    describe_kind(text, held_as, sizeof(held_as)),
-		    format_option_for_kind(lock->kind, wanted, sizeof(wanted)));
+		    describe_option_for_kind(lock->kind, wanted,
+			sizeof(wanted)));
 		break;
 	}
 }
@@ -228,7 +230,7 @@ read_script_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	case SCRIPT_ASK_AGAIN:
 		answer->verdict = VERDICT_ASK_AGAIN;
 		lock->nested = lock->nested || op == LOCK_RENEW;
-		if (uses_acquire_script(op))
+		if (uses_full_acquire_script(op))
 			read_ticket(lock, reply_at(reply, 1));
 		answer->released =
 		    reply_int(reply_at(reply, 1), -1) == SCRIPT_OK;
@@ -299,10 +301,10 @@ answer_read(struct lock *lock, enum lock_op op, const struct reply *reply,
 	}
 	switch (op) {
 	case LOCK_ACQUIRE_FAST:
-	case LOCK_ENTER_QUEUE:
-	case LOCK_CHECK_QUEUE:
-	case LOCK_ACQUIRE_ONCE:
-	case LOCK_POLL_QUEUE:
+	case LOCK_ACQUIRE_OR_QUEUE:
+	case LOCK_ACQUIRE_QUEUED:
+	case LOCK_ACQUIRE_NOW:
+	case LOCK_ACQUIRE_POLLING:
 	case LOCK_RENEW:
 	case LOCK_RELEASE_FAST:
 	case LOCK_RELEASE:
@@ -317,16 +319,16 @@ answer_read(struct lock *lock, enum lock_op op, const struct reply *reply,
 		read_scanned_names(reply, answer);
 		break;
 	case LOCK_WAIT_REPLICAS:
-	case LOCK_CLIENTS:
-	case LOCK_KILL:
-	case LOCK_COMMAND:
+	case LOCK_LIST_CLIENTS:
+	case LOCK_KILL_CLIENT:
+	case LOCK_REDIS_COMMAND:
 	case LOCK_BREAK:
 		break; /* the caller reads the reply */
 	}
 }
 
 void
-answer_destroy(struct answer *answer)
+answer_free_status_and_names(struct answer *answer)
 {
 	if (answer->op == LOCK_STATUS)
 		lock_status_destroy(&answer->status);

@@ -39,11 +39,11 @@ enum verdict {
 struct answer {
 	enum lock_op	 op;		/* the operation that was requested */
 	int64_t		 sent_at;	/* a time just before the request was sent */
-	const char	*no_channel;	/* the error with which the server refuses
+	const char	*subscribe_error;	/* the error with which the server refuses
 					   SUBSCRIBE, or NULL */
 	enum verdict	 verdict;
 	struct fault	 fault;		/* ERROR; also if not_notified or
-					   not_marked_done is set */
+					   end_not_recorded is set */
 	bool		 final;		/* ERROR: another try would not help */
 	char		 holder[TOKEN_MAX]; /* HELD: the holder's token;
 					   SUPERSEDED: the token of the newer run.
@@ -60,7 +60,7 @@ struct answer {
 					   released, but waiters remain to be notified */
 	bool		 not_notified;	/* LOCK_RELEASE: the next waiter could not be
 					   notified */
-	bool		 not_marked_done; /* LOCK_RELEASE: the success could not be
+	bool		 end_not_recorded; /* LOCK_RELEASE: the success could not be
 					   recorded for --once (local locks only) */
 	struct lock_status status;	/* LOCK_STATUS */
 	struct buf	 names;		/* LOCK_SCAN: names of keys, each with a NUL */
@@ -73,11 +73,11 @@ struct answer {
 /*
  * Interpret the server's reply to the operation op.  This also stores in *lock what later
  * requests need, such as the ticket and the slot.  A reply that makes no sense gives
- * VERDICT_ERROR.  The caller has to call answer_destroy.
+ * VERDICT_ERROR.  The caller has to call answer_free_status_and_names.
  */
 void answer_read(struct lock *lock, enum lock_op op, const struct reply *reply,
     struct answer *answer);
-void answer_destroy(struct answer *answer);
+void answer_free_status_and_names(struct answer *answer);
 
 /* Set the verdict to VERDICT_HELD.  token is the holder's, or "" if it is not known.  left_ms is
  * the time until the lease expires, or -1 if it never does. */

@@ -2,10 +2,11 @@
 #include "protocol/lease_times.h"
 
 /* How long a waiter waits before it asks for the lock again. */
-#define FIRST_WAITER_MS 1000 /* the first waiter in the queue: at most this */
-#define OTHERS_MIN_MS 2000   /* all others: at least this */
-#define OTHERS_MAX_MS 30000  /* all others: about this at most */
-#define SPREAD_MAX_MS 500    /* all others: up to this much later, by rank */
+#define FIRST_WAITER_MAX_MS \
+	1000		    /* the first waiter in the queue: at most this */
+#define OTHERS_MIN_MS 2000  /* all others: at least this */
+#define OTHERS_MAX_MS 30000 /* all others: about this at most */
+#define SPREAD_MAX_MS 500   /* all others: up to this much later, by rank */
 
 static int64_t
 min(int64_t a, int64_t b)
@@ -35,7 +36,7 @@ struct lease_times
 lease_times_for_run(const struct config *cfg, int64_t sent_at)
 {
 	struct lease_times lease =
-	    lease_times(sent_at, cfg->ttl_ms, config_time_to_stop_ms(cfg));
+	    lease_times(sent_at, cfg->ttl_ms, config_kill_delay_ms(cfg));
 
 	if (endpoint_is_serverless(&cfg->endpoint))
 		lease.expires_at = lease.kill_at = lease.stop_at = INT64_MAX;
@@ -94,7 +95,7 @@ lease_times_ask_again_ms(int64_t left_ms, int64_t rank, uint32_t jitter)
 								 left_ms + 2;
 
 	if (rank <= 0)
-		return min(ended, FIRST_WAITER_MS);
+		return min(ended, FIRST_WAITER_MAX_MS);
 	/* The time depends on the rank, so that the waiters do not all ask at the same moment.
 	 * OTHERS_MIN_MS keeps them from asking after every lease if the leases are short. */
 	ended = max(ended + min(ahead * 20, SPREAD_MAX_MS), OTHERS_MIN_MS);

@@ -13,7 +13,7 @@
 #define SLOTS_MAX 1000000
 
 static bool
-is_text(const struct reply *reply)
+is_string(const struct reply *reply)
 {
 	size_t len;
 
@@ -56,7 +56,7 @@ is_holder_list(const struct reply *list)
 	size_t i, count = reply_count(list);
 
 	for (i = 0; i + VALUES_PER_HOLDER <= count; i += VALUES_PER_HOLDER)
-		if (!is_text(reply_at(list, i)) ||
+		if (!is_string(reply_at(list, i)) ||
 		    !is_number_from(reply_at(list, i + 1), -2) ||
 		    !is_number_from(reply_at(list, i + 2), -1))
 			return false;
@@ -70,9 +70,9 @@ is_waiter_list(const struct reply *list)
 	size_t i, count = reply_count(list);
 
 	for (i = 0; i + VALUES_PER_WAITER <= count; i += VALUES_PER_WAITER)
-		if (!is_text(reply_at(list, i)) ||
+		if (!is_string(reply_at(list, i)) ||
 		    !is_number_from(reply_at(list, i + 1), 0) ||
-		    !is_text(reply_at(list, i + 2)) ||
+		    !is_string(reply_at(list, i + 2)) ||
 		    !is_number_from(reply_at(list, i + 3), 0))
 			return false;
 	return reply_is_array(list) && i == count;
@@ -86,7 +86,7 @@ is_run_list(const struct reply *list)
 	size_t i, count = reply_count(list);
 
 	for (i = 0; i + 2 <= count; i += 2)
-		if (!is_text(reply_at(list, i)) ||
+		if (!is_string(reply_at(list, i)) ||
 		    !is_number_from(reply_at(list, i + 1), 0))
 			return false;
 	return reply_is_array(list) && i == count;
@@ -97,17 +97,18 @@ is_run_list(const struct reply *list)
 static bool
 is_status_reply(const struct reply *r)
 {
-	if (reply_count(r) != 12 || !is_text(reply_at(r, 0)) ||
-	    !is_text(reply_at(r, 1)) || !is_number_from(reply_at(r, 2), -2) ||
+	if (reply_count(r) != 12 || !is_string(reply_at(r, 0)) ||
+	    !is_string(reply_at(r, 1)) || !is_number_from(reply_at(r, 2), -2) ||
 	    !is_holder_list(reply_at(r, 3)) ||
 	    !is_number_from(reply_at(r, 4), 0) ||
-	    !is_waiter_list(reply_at(r, 5)) || !is_text(reply_at(r, 6)) ||
+	    !is_waiter_list(reply_at(r, 5)) || !is_string(reply_at(r, 6)) ||
 	    !is_number_from(reply_at(r, 7), -2))
 		return false;
 	/* The fencing token is "" if there is none.  Any other text that is not a number
 	 * counts as none, too. */
-	return (is_text(reply_at(r, 8)) || is_number_from(reply_at(r, 8), 0)) &&
-	    is_number_from(reply_at(r, 9), 0) && is_text(reply_at(r, 10)) &&
+	return (is_string(reply_at(r, 8)) ||
+		   is_number_from(reply_at(r, 8), 0)) &&
+	    is_number_from(reply_at(r, 9), 0) && is_string(reply_at(r, 10)) &&
 	    is_run_list(reply_at(r, 11));
 }
 

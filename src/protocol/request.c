@@ -41,7 +41,8 @@ copy_valid_tokens(const char *text)
 }
 
 int
-lock_init(struct lock *lock, const struct lock_spec *spec, struct fault *fault)
+lock_init_without_token(struct lock *lock, const struct lock_spec *spec,
+    struct fault *fault)
 {
 	memset(lock, 0, sizeof(*lock));
 	if (keys_init(&lock->keys, spec->prefix, spec->key) == -1 ||
@@ -57,7 +58,8 @@ lock_init(struct lock *lock, const struct lock_spec *spec, struct fault *fault)
 		snprintf(lock->kind, sizeof(lock->kind), "j%d",
 		    spec->slots % 10000);
 	else
-		strcpy(lock->kind, spec->slots == LOCK_SHARED ? "s0" : "x0");
+		strcpy(lock->kind,
+		    spec->slots == SLOTS_UNLIMITED ? "s0" : "x0");
 	text_put_number(lock->replicas_text, spec->replicas);
 	text_put_number(lock->replicas_wait_text, spec->replicas_wait_ms);
 	lock->once = spec->once;
@@ -65,7 +67,7 @@ lock_init(struct lock *lock, const struct lock_spec *spec, struct fault *fault)
 	lock->supersedes = spec->supersedes;
 	lock->job = spec->job;
 	strcpy(lock->ticket, "0");
-	lock_clear_slot_and_fence(lock);
+	lock_clear_held_slot_and_fence(lock);
 	return 0;
 }
 
@@ -78,14 +80,14 @@ lock_destroy(struct lock *lock)
 }
 
 void
-lock_clear_slot_and_fence(struct lock *lock)
+lock_clear_held_slot_and_fence(struct lock *lock)
 {
 	strcpy(lock->slot, "-1");
 	lock->fence_text[0] = '\0';
 }
 
 void
-lock_mark_slot_unknown(struct lock *lock)
+lock_mark_held_slot_unknown(struct lock *lock)
 {
 	strcpy(lock->slot, "?");
 }
@@ -97,7 +99,7 @@ is_exclusive(const struct lock *lock)
 }
 
 bool
-lock_has_job_options(const struct lock *lock)
+lock_needs_job_script(const struct lock *lock)
 {
 	return lock->job.every_ms > 0 || lock->job.history > 0;
 }
@@ -106,7 +108,7 @@ bool
 lock_can_acquire_fast(const struct lock *lock)
 {
 	return is_exclusive(lock) && !lock->once && !lock->fence &&
-	    !lock->supersedes && !lock_has_job_options(lock) &&
+	    !lock->supersedes && !lock_needs_job_script(lock) &&
 	    lock->outer_tokens[0] == '\0';
 }
 
@@ -114,8 +116,8 @@ bool
 lock_can_release_fast(const struct lock *lock)
 {
 	return strcmp(lock->slot, "?") != 0 && !lock->has_waiters &&
-	    !lock->nested && !lock_has_job_options(lock) &&
-	    lock->release.cooling_ms == 0 && lock->release.once_ms == 0;
+	    !lock->nested && !lock_needs_job_script(lock) &&
+	    lock->release.min_hold_left_ms == 0 && lock->release.once_ms == 0;
 }
 
 static void
@@ -155,10 +157,10 @@ begin_eval_with_token(struct request *request, const char *script, int count,
  * which contains the token and the wanted kind of lock.  With --every or --history, job_script
  * is called instead, which needs all keys. */
 static void
-begin_eval_with_entry(struct request *request, const char *script, int count,
-    const char *job_script, const struct lock *lock)
+begin_eval_with_queue_entry(struct request *request, const char *script,
+    int count, const char *job_script, const struct lock *lock)
 {
-	if (lock_has_job_options(lock))
+	if (lock_needs_job_script(lock))
 		begin_eval(request, job_script, 8, lock);
 	else
 		begin_eval(request, script, count, lock);
@@ -180,10 +182,10 @@ add_number_arg(struct request *request, int i, int64_t number)
 static void
 add_job_args(const struct lock *lock, struct request *request, int i)
 {
-	const struct lock_job *job = &lock->job;
+	const struct job_options *job = &lock->job;
 	int64_t remember_ms = REMEMBER_MIN_MS;
 
-	if (!lock_has_job_options(lock))
+	if (!lock_needs_job_script(lock))
 		return;
 	if (job->overdue_after_ms > REMEMBER_MIN_MS / 10)
 		remember_ms = 10 * job->overdue_after_ms;
@@ -198,8 +200,8 @@ static void
 fill_acquire(const struct lock *lock, struct request *request,
     const char *queue_mode)
 {
-	begin_eval_with_entry(request, script_acquire, 6, script_acquire_job,
-	    lock);
+	begin_eval_with_queue_entry(request, script_acquire, 6,
+	    script_acquire_job, lock);
 	add_arg(request, queue_mode);
 	add_arg(request, lock->ticket);
 	add_arg(request, lock->slot);
@@ -259,13 +261,13 @@ fill_release(const struct lock *lock, struct request *request)
 {
 	const struct release_options *release = &lock->release;
 
-	begin_eval_with_entry(request, script_release, 5, script_release_job,
-	    lock);
+	begin_eval_with_queue_entry(request, script_release, 5,
+	    script_release_job, lock);
 	add_arg(request, lock->slot);
-	add_number_arg(request, 0, release->cooling_ms);
+	add_number_arg(request, 0, release->min_hold_left_ms);
 	add_number_arg(request, 1, release->once_ms);
 	add_number_arg(request, 2, release->run_ms);
-	if (!lock_has_job_options(lock))
+	if (!lock_needs_job_script(lock))
 		return;
 	add_job_args(lock, request, 3);
 	add_arg(request, release->succeeded ? "1" : "0");
@@ -285,17 +287,18 @@ request_fill(const struct lock *lock, enum lock_op op, struct request *request)
 		begin_eval_with_token(request, script_acquire_fast, 3, lock);
 		add_arg(request, lock->ttl_text);
 		break;
-	case LOCK_ENTER_QUEUE:
-	case LOCK_CHECK_QUEUE:
+	case LOCK_ACQUIRE_OR_QUEUE:
+	case LOCK_ACQUIRE_QUEUED:
 		request->subscribe = true;
 		snprintf(request->channel, sizeof(request->channel),
 		    "rlock:%.32s", lock->token + strlen(TOKEN_PREFIX));
-		fill_acquire(lock, request, op == LOCK_CHECK_QUEUE ? "2" : "1");
+		fill_acquire(lock, request,
+		    op == LOCK_ACQUIRE_QUEUED ? "2" : "1");
 		break;
-	case LOCK_POLL_QUEUE:
+	case LOCK_ACQUIRE_POLLING:
 		fill_acquire(lock, request, "1");
 		break;
-	case LOCK_ACQUIRE_ONCE:
+	case LOCK_ACQUIRE_NOW:
 		fill_acquire(lock, request, "0");
 		break;
 	case LOCK_RENEW:
@@ -320,17 +323,17 @@ request_fill(const struct lock *lock, enum lock_op op, struct request *request)
 		add_arg(request, "COUNT");
 		add_arg(request, "1000");
 		break;
-	case LOCK_CLIENTS:
+	case LOCK_LIST_CLIENTS:
 		add_arg(request, "CLIENT");
 		add_arg(request, "LIST");
 		break;
-	case LOCK_KILL:
+	case LOCK_KILL_CLIENT:
 		add_arg(request, "CLIENT");
 		add_arg(request, "KILL");
 		add_arg(request, "ID");
 		add_arg(request, lock->cursor);
 		break;
-	case LOCK_COMMAND:
+	case LOCK_REDIS_COMMAND:
 		for (i = 0; lock->words[i] != NULL; i++)
 			add_arg(request, lock->words[i]);
 		break;

@@ -16,14 +16,14 @@
 /* The operations that rlock can request from a server. */
 enum lock_op {
 	LOCK_ACQUIRE_FAST,	/* acquire the lock if nobody holds it or waits */
-	LOCK_ACQUIRE_ONCE,	/* acquire the lock, or confirm that it was granted to
+	LOCK_ACQUIRE_NOW,	/* acquire the lock, or confirm that it was granted to
 				   this waiter; do not stay in the queue */
-	LOCK_ENTER_QUEUE,	/* acquire the lock, or enter the queue and subscribe
+	LOCK_ACQUIRE_OR_QUEUE,	/* acquire the lock, or enter the queue and subscribe
 				   to the waiter's channel */
-	LOCK_CHECK_QUEUE,	/* like LOCK_ENTER_QUEUE, for a waiter that has entered
+	LOCK_ACQUIRE_QUEUED,	/* like LOCK_ACQUIRE_OR_QUEUE, for a waiter that has entered
 				   the queue on this connection before.  If it is
 				   missing there, the server has lost the queue */
-	LOCK_POLL_QUEUE,	/* like LOCK_ENTER_QUEUE, without subscribing */
+	LOCK_ACQUIRE_POLLING,	/* like LOCK_ACQUIRE_OR_QUEUE, without subscribing */
 	LOCK_RENEW,
 	LOCK_RELEASE_FAST,	/* release the lock if nobody waits for it */
 	LOCK_RELEASE,		/* release the lock and grant it to the next waiter, or
@@ -32,16 +32,16 @@ enum lock_op {
 	LOCK_STATUS,		/* read the status: see protocol/lock_status.h */
 	LOCK_WAIT_REPLICAS,	/* wait until the replicas have received the lock */
 	LOCK_SCAN,		/* list the keys that match a pattern */
-	LOCK_CLIENTS,		/* list the connections to the server */
-	LOCK_KILL,		/* close a connection of another client */
-	LOCK_COMMAND		/* run any other Redis command */
+	LOCK_LIST_CLIENTS,		/* list the connections to the server */
+	LOCK_KILL_CLIENT,		/* close a connection of another client */
+	LOCK_REDIS_COMMAND		/* run any other Redis command */
 };
 
 /* A value for lock_spec.slots: any number of holders can share the lock. */
-#define LOCK_SHARED	(-1)
+#define SLOTS_UNLIMITED	(-1)
 
 /* What the server has to remember about the job. */
-struct lock_job {
+struct job_options {
 	int64_t		 every_ms;	/* --every, or 0 */
 	int64_t		 overdue_after_ms;	/* --overdue-after */
 	int		 history;	/* how many runs to remember (--history).  For
@@ -53,7 +53,7 @@ struct lock_spec {
 	const char	*prefix;
 	const char	*key;
 	int64_t		 ttl_ms;
-	int		 slots;		/* 0 for an exclusive lock, LOCK_SHARED, or the
+	int		 slots;		/* 0 for an exclusive lock, SLOTS_UNLIMITED, or the
 					   number of slots, 1 to 4096 */
 	int		 replicas;	/* how many replicas must have the lock */
 	int64_t		 replicas_wait_ms; /* how long to wait for the replicas */
@@ -61,7 +61,7 @@ struct lock_spec {
 					   has already succeeded */
 	bool		 fence;		/* --fence: request a fencing token */
 	bool		 supersedes;	/* --supersede: remove all earlier waiters */
-	struct lock_job	 job;
+	struct job_options	 job;
 	const char	*outer_tokens;	/* the tokens of the locks under which this run
 					   was started, separated by blanks.  Other
 					   words are ignored */
@@ -69,7 +69,7 @@ struct lock_spec {
 
 /* What the release of a lock leaves on the server. */
 struct release_options {
-	int64_t		 cooling_ms;	/* --min-hold: for how long nobody can get the
+	int64_t		 min_hold_left_ms;	/* --min-hold: for how long nobody can get the
 					   lock after the release */
 	int64_t		 once_ms;	/* --once: for how long the command is not run
 					   again; 0 if it has not succeeded */
@@ -95,7 +95,7 @@ struct lock {
 	bool		 once;
 	bool		 fence;
 	bool		 supersedes;
-	struct lock_job	 job;
+	struct job_options	 job;
 	int64_t		 first_asked_at; /* when the run first requested the lock */
 	int64_t		 asking_ms;	/* the time from first_asked_at until the current
 					   request was sent */
@@ -111,10 +111,10 @@ struct lock {
 					   acquired */
 	bool		 nested;	/* nested runs may hold the lock, too */
 	struct release_options release;
-	char		 cursor[24];	/* LOCK_SCAN: the cursor for SCAN.  LOCK_KILL: the
+	char		 cursor[24];	/* LOCK_SCAN: the cursor for SCAN.  LOCK_KILL_CLIENT: the
 					   ID of the connection */
 	const char	*pattern;	/* LOCK_SCAN: the pattern for SCAN */
-	const char	*const *words;	/* LOCK_COMMAND: the command and its arguments,
+	const char	*const *words;	/* LOCK_REDIS_COMMAND: the command and its arguments,
 					   followed by NULL */
 };
 
@@ -136,19 +136,19 @@ struct request {
 
 /* Initialize a lock, which has no token yet.  Returns 0, or -1 with a FAULT_SYSTEM if there is
  * no memory. */
-int lock_init(struct lock *lock, const struct lock_spec *spec,
+int lock_init_without_token(struct lock *lock, const struct lock_spec *spec,
     struct fault *fault);
 void lock_destroy(struct lock *lock);
 
 /* Note that the lock has no slot and no fencing token. */
-void lock_clear_slot_and_fence(struct lock *lock);
+void lock_clear_held_slot_and_fence(struct lock *lock);
 
 /* Note that the slot is not known.  This is so after each request for the lock until its answer
  * arrives, since the server may have granted any slot. */
-void lock_mark_slot_unknown(struct lock *lock);
+void lock_mark_held_slot_unknown(struct lock *lock);
 
 /* Is --every or --history used, so that the server has to remember something about the job? */
-bool lock_has_job_options(const struct lock *lock);
+bool lock_needs_job_script(const struct lock *lock);
 
 /* Can LOCK_ACQUIRE_FAST or LOCK_RELEASE_FAST be used?  Their short scripts do not support all
  * options. */

@@ -65,7 +65,7 @@ struct conn {
 	   connection. */
 	char stray[160];
 	int busy;  /* a handler is running: do not free this struct yet */
-	bool dead; /* conn_free was called: free it after the handler */
+	bool dead; /* conn_close was called: free it after the handler */
 };
 
 static void
@@ -80,14 +80,14 @@ static void
 free_conn(struct conn *c)
 {
 	socket_close(c->socket);
-	resp_free(c->resp);
+	resp_free_parser(c->resp);
 	resp_free_reply(c->refused);
 	buf_free(&c->out);
 	free(c);
 }
 
 void
-conn_free(struct conn *c)
+conn_close(struct conn *c)
 {
 	if (c == NULL)
 		return;
@@ -156,8 +156,7 @@ send_output(struct conn *c)
 }
 
 static void
-remember_login_error(struct conn *c, enum login_step step,
-    const struct reply *r)
+note_login_reply(struct conn *c, enum login_step step, const struct reply *r)
 {
 	struct fault fault;
 
@@ -175,7 +174,7 @@ remember_login_error(struct conn *c, enum login_step step,
  * script either, and the owner can send it again without the subscription.
  */
 static bool
-is_subscription_refused(const struct conn *c)
+is_subscribing_impossible(const struct conn *c)
 {
 	return (c->refused_command == EXPECT_MULTI ||
 		   c->refused_command == EXPECT_SUBSCRIBE) &&
@@ -188,17 +187,18 @@ deliver_exec_reply(struct conn *c, const struct expect *e,
     const struct reply *r)
 {
 	const struct reply *answer = r;
-	const char *no_channel = NULL;
+	const char *subscribe_error = NULL;
 
 	if (reply_count(r) > 0) {
 		answer = reply_at(r, 0);
-		no_channel = reply_error(reply_at(r, 1));
-	} else if (c->refused != NULL && is_subscription_refused(c)) {
+		subscribe_error = reply_error(reply_at(r, 1));
+	} else if (c->refused != NULL && is_subscribing_impossible(c)) {
 		answer = NULL;
-		no_channel = reply_error(c->refused);
+		subscribe_error = reply_error(c->refused);
 	} else if (c->refused != NULL)
 		answer = c->refused;
-	c->handlers->answer(c->arg, c, e->tag, e->sent_at, answer, no_channel);
+	c->handlers->answer(c->arg, c, e->tag, e->sent_at, answer,
+	    subscribe_error);
 	resp_free_reply(c->refused);
 	c->refused = NULL;
 }
@@ -206,7 +206,7 @@ deliver_exec_reply(struct conn *c, const struct expect *e,
 /* If the server has refused UNSUBSCRIBE, it refuses the next script as well, with an error that
  * does not tell the cause.  So give the owner the first error instead. */
 static void
-deliver_script_reply(struct conn *c, const struct expect *e,
+deliver_reply_without_exec(struct conn *c, const struct expect *e,
     const struct reply *r)
 {
 	c->handlers->answer(c->arg, c, e->tag, e->sent_at,
@@ -241,7 +241,7 @@ dispatch_reply(struct conn *c, struct reply *r)
 		c->stray[0] = '\0';
 	switch (e.kind) {
 	case EXPECT_LOGIN:
-		remember_login_error(c, (enum login_step)e.tag, r);
+		note_login_reply(c, (enum login_step)e.tag, r);
 		if (c->count == 0 || c->expected[c->head].kind != EXPECT_LOGIN)
 			c->handlers->login(c->arg, c,
 			    c->login_failed ? &c->login_fault : NULL);
@@ -260,7 +260,7 @@ dispatch_reply(struct conn *c, struct reply *r)
 		deliver_exec_reply(c, &e, r);
 		break;
 	case EXPECT_ANSWER:
-		deliver_script_reply(c, &e, r);
+		deliver_reply_without_exec(c, &e, r);
 		break;
 	}
 }
@@ -355,7 +355,7 @@ append_login(struct conn *c, const struct conn_plan *plan)
 }
 
 struct conn *
-conn_new(struct loop *loop, const struct conn_plan *plan,
+conn_open(struct loop *loop, const struct conn_plan *plan,
     const struct conn_handlers *handlers, void *arg, struct fault *fault)
 {
 	static const struct socket_handlers socket_handlers = {
@@ -363,7 +363,7 @@ conn_new(struct loop *loop, const struct conn_plan *plan,
 	};
 	struct conn *c = calloc(1, sizeof(*c));
 
-	if (c == NULL || (c->resp = resp_new()) == NULL ||
+	if (c == NULL || (c->resp = resp_new_parser()) == NULL ||
 	    append_login(c, plan) == -1) {
 		fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
 		goto out;
@@ -377,7 +377,7 @@ conn_new(struct loop *loop, const struct conn_plan *plan,
 		return c;
 out:
 	if (c != NULL) {
-		resp_free(c->resp);
+		resp_free_parser(c->resp);
 		buf_free(&c->out);
 	}
 	free(c);
@@ -432,14 +432,14 @@ conn_send(struct conn *c, const struct request *request, uint32_t tag)
 }
 
 bool
-conn_has_sent(const struct conn *c)
+conn_request_was_sent(const struct conn *c)
 {
 	return c->has_sent;
 }
 
 const char *
-conn_timeout_reason(const struct conn *c)
+conn_connect_timeout_reason(const struct conn *c)
 {
 	return c->socket == NULL ? "could not connect in time" :
-				   socket_timeout_reason(c->socket);
+				   socket_connect_timeout_reason(c->socket);
 }

@@ -29,12 +29,12 @@ struct conn_handlers {
 	 * the request was sent.
 	 *
 	 * If the request was to subscribe to a channel, and the server refuses that,
-	 * no_channel says why; otherwise it is NULL.  The script of such a request may
+	 * subscribe_error says why; otherwise it is NULL.  The script of such a request may
 	 * have run all the same.  If it has not, reply is NULL.
 	 */
 	void	(*answer)(void *arg, struct conn *c, uint32_t tag,
 		    int64_t sent_at, const struct reply *reply,
-		    const char *no_channel);
+		    const char *subscribe_error);
 	/* A message has arrived on the channel of the last request that subscribed. */
 	void	(*message)(void *arg, struct conn *c, const char *text,
 		    size_t len);
@@ -61,14 +61,14 @@ struct conn_plan {
 };
 
 /*
- * Start to connect and to log in.  The loop calls the handlers, and they may call conn_free.
+ * Start to connect and to log in.  The loop calls the handlers, and they may call conn_close.
  * Returns NULL and a fault if it cannot start.
  */
-struct conn *conn_new(struct loop *loop, const struct conn_plan *plan,
+struct conn *conn_open(struct loop *loop, const struct conn_plan *plan,
     const struct conn_handlers *handlers, void *arg, struct fault *fault);
 
 /* Close the connection.  No handler is called any more.  c may be NULL. */
-void conn_free(struct conn *c);
+void conn_close(struct conn *c);
 
 /*
  * Send a request, or keep it until there is a connection.  If the connection has subscribed
@@ -81,9 +81,9 @@ int conn_send(struct conn *c, const struct request *request, uint32_t tag);
 
 /* If nothing could be sent within the caller's time limit: the text for a message that says why,
  * such as "could not connect in time". */
-const char *conn_timeout_reason(const struct conn *c);
+const char *conn_connect_timeout_reason(const struct conn *c);
 
 /* Could a request have reached the server? */
-bool conn_has_sent(const struct conn *c);
+bool conn_request_was_sent(const struct conn *c);
 
 #endif

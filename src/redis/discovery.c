@@ -18,7 +18,7 @@
 #define NEXT_HOST_MS 300
 
 /* The tags of the requests: ask for the other Sentinels, or for the address of the server. */
-enum question { ASK_SENTINELS, ASK_ADDRESS };
+enum question { ASK_FOR_SENTINELS, ASK_FOR_ADDRESS };
 
 /* One host that is asked. */
 struct ask {
@@ -65,14 +65,14 @@ discovery_cancel(struct discovery *s)
 	loop_timer_clear(s->loop, &s->next);
 	for (i = 0; i < s->asked; i++) {
 		loop_timer_clear(s->loop, &s->asks[i].limit);
-		conn_free(s->asks[i].conn);
+		conn_close(s->asks[i].conn);
 	}
 	discovery_forget_hosts(&s->new_hosts);
 	free(s);
 }
 
 static void
-report_result(struct discovery *s, const char *host, int port)
+free_and_report_result(struct discovery *s, const char *host, int port)
 {
 	discovery_fn fn = s->fn;
 	void *arg = s->arg;
@@ -106,7 +106,7 @@ give_up_host(struct ask *a, const char *why)
 	struct discovery *s = a->discovery;
 
 	loop_timer_clear(s->loop, &a->limit);
-	conn_free(a->conn);
+	conn_close(a->conn);
 	a->conn = NULL;
 	s->waiting--;
 	fault_set(&s->fault, FAULT_UNAVAILABLE, 0, "%s %.100s:%d: %.200s",
@@ -219,7 +219,7 @@ remember_sentinels(const struct ask *a, const struct reply *sentinels)
 
 static void
 discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
-    const struct reply *reply, const char *no_channel)
+    const struct reply *reply, const char *subscribe_error)
 {
 	struct ask *a = arg;
 	struct discovery *s = a->discovery;
@@ -229,8 +229,8 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 
 	(void)c;
 	(void)sent_at;
-	(void)no_channel;
-	if (tag == ASK_SENTINELS) {
+	(void)subscribe_error;
+	if (tag == ASK_FOR_SENTINELS) {
 		remember_sentinels(a, reply);
 		return;
 	}
@@ -250,12 +250,13 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		     sizeof(host), &port) == -1)
 		give_up_host(a, "unexpected answer");
 	else
-		report_result(s, host, port);
+		free_and_report_result(s, host, port);
 }
 
 /* conn calls this for a message on a channel, and a discovery subscribes to none. */
 static void
-discovery_on_message(void *arg, struct conn *c, const char *text, size_t len)
+discovery_ignore_message(void *arg, struct conn *c, const char *text,
+    size_t len)
 {
 	(void)arg;
 	(void)c;
@@ -284,8 +285,9 @@ discovery_on_timeout(void *arg)
 	struct ask *a = arg;
 
 	give_up_host(a,
-	    conn_has_sent(a->conn) ? "no answer in time" :
-				     conn_timeout_reason(a->conn));
+	    conn_request_was_sent(a->conn) ?
+		"no answer in time" :
+		conn_connect_timeout_reason(a->conn));
 }
 
 /* Connect to host number i, and send the questions.  Returns 0, or -1 and s->fault. */
@@ -294,7 +296,7 @@ ask_host(struct discovery *s, struct ask *a, int i)
 {
 	static const struct conn_handlers handlers = { .answer =
 							   discovery_on_answer,
-		.message = discovery_on_message,
+		.message = discovery_ignore_message,
 		.login = discovery_on_login,
 		.failed = discovery_on_conn_failed };
 	const struct endpoint *e = s->url;
@@ -319,13 +321,13 @@ ask_host(struct discovery *s, struct ask *a, int i)
 	loop_timer_init(&a->limit, discovery_on_timeout, a);
 	plan.endpoint = &a->endpoint;
 	plan.known = &a->known;
-	a->conn = conn_new(s->loop, &plan, &handlers, a, &s->fault);
+	a->conn = conn_open(s->loop, &plan, &handlers, a, &s->fault);
 	if (a->conn == NULL ||
 	    (s->key == NULL &&
-		conn_send(a->conn, &sentinels, ASK_SENTINELS) == -1) ||
+		conn_send(a->conn, &sentinels, ASK_FOR_SENTINELS) == -1) ||
 	    conn_send(a->conn, s->key != NULL ? &slots : &primary,
-		ASK_ADDRESS) == -1) {
-		conn_free(a->conn);
+		ASK_FOR_ADDRESS) == -1) {
+		conn_close(a->conn);
 		a->conn = NULL;
 		return -1;
 	}
@@ -349,7 +351,7 @@ discovery_ask_next_host(void *arg)
 		return;
 	}
 	if (s->waiting == 0)
-		report_result(s, NULL, 0);
+		free_and_report_result(s, NULL, 0);
 }
 
 struct discovery *

@@ -59,7 +59,7 @@ acquire_renew_or_release(struct local_server *l, struct lock *lock,
 		return;
 	}
 	/* Watch the file before the attempt, so that no release after it is missed. */
-	if (l->op == LOCK_ENTER_QUEUE || l->op == LOCK_CHECK_QUEUE)
+	if (l->op == LOCK_ACQUIRE_OR_QUEUE || l->op == LOCK_ACQUIRE_QUEUED)
 		watched = local_watch_start(&l->watch, l->directory.path,
 		    l->lock.file.name);
 	hostlock_acquire(&l->lock, lock, a);
@@ -71,7 +71,7 @@ acquire_renew_or_release(struct local_server *l, struct lock *lock,
 	if (a->verdict == VERDICT_HELD && watched && a->left_ms < 0)
 		a->left_ms = WATCHED_LEFT_MS;
 	if (a->verdict == VERDICT_OK) {
-		lock_clear_slot_and_fence(lock);
+		lock_clear_held_slot_and_fence(lock);
 		snprintf(lock->slot, sizeof(lock->slot), "%d",
 		    hostlock_get_slot(&l->lock));
 	}
@@ -128,15 +128,15 @@ carry_out_op(struct local_server *l, struct lock *lock, struct answer *a)
 
 	switch (l->op) {
 	case LOCK_ACQUIRE_FAST:
-	case LOCK_ENTER_QUEUE:
-	case LOCK_CHECK_QUEUE:
-	case LOCK_ACQUIRE_ONCE:
-	case LOCK_POLL_QUEUE:
+	case LOCK_ACQUIRE_OR_QUEUE:
+	case LOCK_ACQUIRE_QUEUED:
+	case LOCK_ACQUIRE_NOW:
+	case LOCK_ACQUIRE_POLLING:
 	case LOCK_RENEW:
 	case LOCK_RELEASE_FAST:
 	case LOCK_RELEASE:
 		if (l->none)
-			lock_clear_slot_and_fence(lock);
+			lock_clear_held_slot_and_fence(lock);
 		else
 			acquire_renew_or_release(l, lock, a);
 		break;
@@ -148,9 +148,9 @@ carry_out_op(struct local_server *l, struct lock *lock, struct answer *a)
 		status = list_locks(l, lock, a);
 		break;
 	case LOCK_WAIT_REPLICAS:
-	case LOCK_CLIENTS:
-	case LOCK_KILL:
-	case LOCK_COMMAND:
+	case LOCK_LIST_CLIENTS:
+	case LOCK_KILL_CLIENT:
+	case LOCK_REDIS_COMMAND:
 	case LOCK_BREAK:
 		status =
 		    fault_set(&a->fault, FAULT_BUG, 0, "local: cannot do this");
@@ -179,7 +179,7 @@ local_server_answer_question(void *arg)
 }
 
 static void
-local_server_on_file_changed(void *arg)
+local_server_report_file_change(void *arg)
 {
 	struct local_server *l = arg;
 
@@ -208,7 +208,7 @@ local_server_new(struct loop *loop, const struct endpoint *endpoint,
 	l->handlers = handlers;
 	l->arg = arg;
 	hostlock_init(&l->lock, &l->directory);
-	local_watch_init(&l->watch, loop, local_server_on_file_changed, l);
+	local_watch_init(&l->watch, loop, local_server_report_file_change, l);
 	loop_timer_init(&l->answer, local_server_answer_question, l);
 	return l;
 }
@@ -216,7 +216,7 @@ local_server_new(struct loop *loop, const struct endpoint *endpoint,
 bool
 local_server_in_private_tmp(const struct endpoint *endpoint)
 {
-	return endpoint->path == NULL && directory_in_private_tmp();
+	return endpoint->path == NULL && directory_default_in_private_tmp();
 }
 
 void

@@ -20,7 +20,7 @@
 struct local_server;
 
 struct local_server_handlers {
-	/* The answer for one lock.  The handler has to free it with answer_destroy. */
+	/* The answer for one lock.  The handler has to free it with answer_free_status_and_names. */
 	void	(*answer)(void *arg, struct answer *answer);
 	/* The lock that this run waits for may have become free. */
 	void	(*change)(void *arg);

@@ -19,7 +19,7 @@ location_needs_discovery(const struct location *p)
 }
 
 const char *
-location_hint(const struct location *p, bool request_was_sent)
+location_failure_hint(const struct location *p, bool request_was_sent)
 {
 	if (p->url->tls || location_needs_discovery(p))
 		return "";

@@ -53,7 +53,7 @@ void location_cancel_discovery(struct location *l);
  * What the user should check if the first connection has failed, such as " (is the server
  * running, and is the URL correct?)", or "".  It goes to the end of the message.
  */
-const char *location_hint(const struct location *l, bool request_was_sent);
+const char *location_failure_hint(const struct location *l, bool request_was_sent);
 
 /* The server is at this address from now on.  If host is "", only the port has changed.
  * Returns 0, or -1 and a fault if there is no memory. */

@@ -16,7 +16,7 @@ count_votes(const enum vote *votes, int count)
 		case VOTE_OPEN:
 			c.open++;
 			break;
-		case VOTE_OURS:
+		case VOTE_OK:
 			c.ours++;
 			break;
 		case VOTE_HELD:
@@ -31,7 +31,7 @@ count_votes(const enum vote *votes, int count)
 		case VOTE_REFUSED:
 			c.refused++;
 			break;
-		case VOTE_ABSENT:
+		case VOTE_NOT_ASKED:
 			c.absent++;
 			break;
 		}
@@ -51,7 +51,7 @@ majority_decide_acquire(const enum vote *votes, int count)
 	int majority = majority_size(count);
 
 	if (c.ours >= majority)
-		return VOTE_OURS;
+		return VOTE_OK;
 	if (c.ours + c.open >= majority)
 		return VOTE_OPEN;
 	/* Say that somebody else holds the lock only if a majority has answered. */
@@ -69,7 +69,7 @@ majority_decide_renew(const enum vote *votes, int count)
 	int majority = majority_size(count);
 
 	if (c.ours >= majority)
-		return VOTE_OURS;
+		return VOTE_OK;
 	if (c.ours + c.open + c.unreachable + c.refused < majority)
 		return c.held > 0 ? VOTE_HELD : VOTE_FREE;
 	return c.open > 0 ? VOTE_OPEN : VOTE_UNREACHABLE;
@@ -85,6 +85,6 @@ majority_decide_release(const enum vote *votes, int count)
 		return VOTE_OPEN;
 	if (kept == VOTE_UNREACHABLE &&
 	    count - c.unreachable - c.refused >= majority_size(count))
-		return VOTE_OURS;
+		return VOTE_OK;
 	return kept;
 }

@@ -10,12 +10,12 @@
 /* What one server says, and what all of them together say. */
 enum vote {
 	VOTE_OPEN,		/* not known yet: answers are missing */
-	VOTE_OURS,		/* the lock is granted, renewed or released */
+	VOTE_OK,		/* the lock is granted, renewed or released */
 	VOTE_HELD,		/* somebody else holds it */
 	VOTE_FREE,		/* nobody holds it */
 	VOTE_UNREACHABLE,	/* nobody knows: there is no answer */
 	VOTE_REFUSED,		/* the server refuses to vote */
-	VOTE_ABSENT		/* this server was not asked, since it has not
+	VOTE_NOT_ASKED		/* this server was not asked, since it has not
 				   granted the lock */
 };
 

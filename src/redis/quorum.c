@@ -37,7 +37,7 @@ init_round(struct quorum *q, enum round round, enum lock_op op)
 }
 
 static void
-ask_to_acquire(struct quorum *q, const struct lock *lock, enum lock_op op)
+ask_all_to_acquire(struct quorum *q, const struct lock *lock, enum lock_op op)
 {
 	struct member *m;
 
@@ -49,7 +49,7 @@ ask_to_acquire(struct quorum *q, const struct lock *lock, enum lock_op op)
 		*member_vote(m) = VOTE_OPEN;
 		member_ask(m,
 		    op == LOCK_ACQUIRE_FAST ? LOCK_ACQUIRE_FAST :
-					      LOCK_ACQUIRE_ONCE,
+					      LOCK_ACQUIRE_NOW,
 		    false);
 	}
 }
@@ -58,7 +58,7 @@ ask_to_acquire(struct quorum *q, const struct lock *lock, enum lock_op op)
  * comes from the user, and an earlier process has acquired the lock.  So this process does not know
  * which servers have granted it, and asks all of them. */
 static void
-update_lock_copy(struct member *m, const struct lock *lock)
+update_lock_or_assume_granted(struct member *m, const struct lock *lock)
 {
 	if (strcmp(m->lock.token, lock->token) != 0) {
 		m->lock = *lock;
@@ -74,9 +74,9 @@ ask_to_renew(struct quorum *q, const struct lock *lock)
 	struct member *m;
 
 	for (m = q->members; m < q->members + q->count; m++) {
-		update_lock_copy(m, lock);
+		update_lock_or_assume_granted(m, lock);
 		*member_vote(m) =
-		    m->granted || m->maybe_granted ? VOTE_OPEN : VOTE_ABSENT;
+		    m->granted || m->maybe_granted ? VOTE_OPEN : VOTE_NOT_ASKED;
 		if (*member_vote(m) == VOTE_OPEN)
 			member_ask(m, LOCK_RENEW, false);
 	}
@@ -87,7 +87,7 @@ ask_to_renew(struct quorum *q, const struct lock *lock)
 static bool
 is_being_released(const struct member *m)
 {
-	return m->without_vote &&
+	return m->outside_round &&
 	    (m->op == LOCK_RELEASE_FAST || m->op == LOCK_RELEASE);
 }
 
@@ -97,16 +97,16 @@ ask_to_release(struct quorum *q, const struct lock *lock)
 	struct member *m;
 
 	for (m = q->members; m < q->members + q->count; m++) {
-		update_lock_copy(m, lock);
+		update_lock_or_assume_granted(m, lock);
 		/* A server whose answer to the request for the lock is still missing may have
 		   granted it, so its lock does not count as lost. */
 		*member_vote(m) = m->granted || is_being_released(m) ?
 		    VOTE_OPEN :
-		    m->released	     ? VOTE_OURS :
+		    m->released	     ? VOTE_OK :
 		    m->maybe_granted ? VOTE_UNREACHABLE :
-				       VOTE_ABSENT;
+				       VOTE_NOT_ASKED;
 		if (is_being_released(m)) /* its answer becomes the vote */
-			m->without_vote = false;
+			m->outside_round = false;
 		else if (m->granted)
 			member_ask_release(m, false);
 		else if (m->maybe_granted)
@@ -138,12 +138,12 @@ start_round(struct quorum *q, struct lock *lock, enum lock_op op,
 		q->members[i].limit_ms = limit_ms;
 	switch (op) {
 	case LOCK_ACQUIRE_FAST:
-	case LOCK_ENTER_QUEUE:
-	case LOCK_CHECK_QUEUE:
-	case LOCK_ACQUIRE_ONCE:
-	case LOCK_POLL_QUEUE:
+	case LOCK_ACQUIRE_OR_QUEUE:
+	case LOCK_ACQUIRE_QUEUED:
+	case LOCK_ACQUIRE_NOW:
+	case LOCK_ACQUIRE_POLLING:
 		init_round(q, ROUND_ACQUIRE, op);
-		ask_to_acquire(q, lock, op);
+		ask_all_to_acquire(q, lock, op);
 		break;
 	case LOCK_RENEW:
 		init_round(q, ROUND_RENEW, op);
@@ -160,9 +160,9 @@ start_round(struct quorum *q, struct lock *lock, enum lock_op op,
 		break;
 	case LOCK_WAIT_REPLICAS:
 	case LOCK_SCAN:
-	case LOCK_CLIENTS:
-	case LOCK_KILL:
-	case LOCK_COMMAND:
+	case LOCK_LIST_CLIENTS:
+	case LOCK_KILL_CLIENT:
+	case LOCK_REDIS_COMMAND:
 	case LOCK_BREAK:
 		break; /* rlock never asks several servers for these */
 	}
@@ -209,7 +209,7 @@ quorum_new(struct loop *loop, const struct config *cfg, const char *conn_name,
 	q->loop = loop;
 	q->cfg = cfg;
 	loop_timer_init(&q->started, quorum_on_round_started, q);
-	loop_timer_init(&q->contested, quorum_on_contested, q);
+	loop_timer_init(&q->contested, quorum_acquire_after_rival_released, q);
 	for (; q->count < cfg->server_count; q->count++) {
 		m = &q->members[q->count];
 		m->quorum = q;
@@ -220,7 +220,7 @@ quorum_new(struct loop *loop, const struct config *cfg, const char *conn_name,
 			quorum_free(q);
 			return NULL;
 		}
-		server_set_owner(m->server, &quorum_member_handlers, m);
+		server_set_handlers(m->server, &quorum_member_handlers, m);
 	}
 	return q;
 }
@@ -240,14 +240,14 @@ quorum_free(struct quorum *q)
 }
 
 void
-quorum_set_owner(struct quorum *q, const struct server_handlers *handlers,
+quorum_set_handlers(struct quorum *q, const struct server_handlers *handlers,
     void *arg)
 {
 	q->handlers = handlers;
 	q->arg = arg;
 	q->asking = false;
 	if (q->count == 1)
-		server_set_owner(q->members[0].server, handlers, arg);
+		server_set_handlers(q->members[0].server, handlers, arg);
 }
 
 int
@@ -278,28 +278,28 @@ quorum_timeout_reason(const struct quorum *q)
 }
 
 bool
-quorum_has_logged_in(const struct quorum *q)
+quorum_answered_last_login(const struct quorum *q)
 {
-	return q->count > 1 || server_has_logged_in(q->members[0].server);
+	return q->count > 1 || server_answered_last_login(q->members[0].server);
 }
 
 bool
-quorum_has_sent(const struct quorum *q)
+quorum_request_was_sent(const struct quorum *q)
 {
 	bool sent = false;
 	int i;
 
 	for (i = 0; i < q->count; i++)
-		sent = sent || server_has_sent(q->members[i].server);
+		sent = sent || server_request_was_sent(q->members[i].server);
 	return sent;
 }
 
 void
-quorum_release_late_grant(struct quorum *q, const struct lock *lock)
+quorum_release_fast_if_unanswered(struct quorum *q, const struct lock *lock)
 {
 	/* With several servers, member_release_possible_grant sends the release. */
 	if (q->count == 1)
-		server_release_late_grant(q->members[0].server, lock);
+		server_release_fast_if_unanswered(q->members[0].server, lock);
 }
 
 void

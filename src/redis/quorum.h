@@ -28,14 +28,14 @@ struct quorum;
 struct quorum *quorum_new(struct loop *loop, const struct config *cfg,
     const char *conn_name, struct fault *fault);
 void quorum_free(struct quorum *q);
-void quorum_set_owner(struct quorum *q, const struct server_handlers *handlers,
+void quorum_set_handlers(struct quorum *q, const struct server_handlers *handlers,
     void *arg);
 
 /*
  * With several servers, a lock can only be exclusive, and op can only acquire it, renew it,
  * release it or read its status.
  *
- * There is no queue, so every way to acquire the lock works like LOCK_ACQUIRE_ONCE.  If the
+ * There is no queue, so every way to acquire the lock works like LOCK_ACQUIRE_NOW.  If the
  * answer is that somebody else holds the lock, quorum is releasing it on the servers that have
  * granted it.  So the next try needs a new token.  SERVER_TIMEOUT means that no majority has
  * answered.
@@ -58,9 +58,9 @@ const struct fault *quorum_next_refusal(struct quorum *q);
  * servers, quorum_release_and_disconnect closes only the connections that do not answer. */
 int quorum_lock_fd(const struct quorum *q);
 const char *quorum_timeout_reason(const struct quorum *q);
-bool quorum_has_logged_in(const struct quorum *q);
-bool quorum_has_sent(const struct quorum *q);
-void quorum_release_late_grant(struct quorum *q, const struct lock *lock);
+bool quorum_answered_last_login(const struct quorum *q);
+bool quorum_request_was_sent(const struct quorum *q);
+void quorum_release_fast_if_unanswered(struct quorum *q, const struct lock *lock);
 void quorum_release_and_disconnect(struct quorum *q, const struct lock *lock);
 void quorum_disconnect(struct quorum *q);
 void quorum_cancel_question(struct quorum *q);

@@ -6,12 +6,12 @@
 #include "redis/quorum_parts.h"
 
 /* The time after which a run that got no majority has released the lock on all servers. */
-#define CONTESTED_MS 1000
+#define RIVAL_RELEASED_MS 1000
 
 /* No majority has granted the lock, or it is lost: release it on the servers that have it, or
  * may have it. */
 static void
-release_granted(struct quorum *q)
+release_possible_grants(struct quorum *q)
 {
 	struct member *m;
 
@@ -21,10 +21,10 @@ release_granted(struct quorum *q)
 }
 
 void
-member_acquire_again(struct member *m)
+member_acquire_missing(struct member *m)
 {
 	m->lock.nested = false;
-	member_ask(m, LOCK_ACQUIRE_ONCE, true);
+	member_ask(m, LOCK_ACQUIRE_NOW, true);
 }
 
 static void
@@ -34,19 +34,19 @@ acquire_where_missing(struct quorum *q)
 
 	for (m = q->members; m < q->members + q->count; m++)
 		if (*member_vote(m) == VOTE_FREE ||
-		    *member_vote(m) == VOTE_ABSENT)
-			member_acquire_again(m);
+		    *member_vote(m) == VOTE_NOT_ASKED)
+			member_acquire_missing(m);
 }
 
 void
-quorum_on_contested(void *arg)
+quorum_acquire_after_rival_released(void *arg)
 {
 	struct quorum *q = arg;
 	struct member *m;
 
 	for (m = q->members; m < q->members + q->count; m++)
 		if (*member_vote(m) == VOTE_HELD)
-			member_acquire_again(m);
+			member_acquire_missing(m);
 }
 
 void
@@ -56,7 +56,7 @@ quorum_report_failure(struct quorum *q, enum server_failure why)
 	int i, ours = 0;
 
 	for (i = 0; i < q->count; i++) {
-		ours += q->votes[i] == VOTE_OURS;
+		ours += q->votes[i] == VOTE_OK;
 		/* The message about this failure gives the reason, too. */
 		q->members[i].refusal_reported = true;
 	}
@@ -76,7 +76,7 @@ static void
 report_answer(struct quorum *q, enum vote result)
 {
 	struct answer answer = { .op = q->round == ROUND_ACQUIRE ?
-		    LOCK_ACQUIRE_ONCE :
+		    LOCK_ACQUIRE_NOW :
 		    q->round == ROUND_RENEW ? LOCK_RENEW :
 					      LOCK_RELEASE,
 		.sent_at = q->sent_at };
@@ -85,7 +85,7 @@ report_answer(struct quorum *q, enum vote result)
 	/* Some of the answers may belong to an earlier question.  The lease counts from
 	   when the first of these questions was sent. */
 	for (i = 0; i < q->count; i++)
-		if (q->votes[i] == VOTE_OURS &&
+		if (q->votes[i] == VOTE_OK &&
 		    q->members[i].sent_at < answer.sent_at)
 			answer.sent_at = q->members[i].sent_at;
 	if (result == VOTE_HELD) {
@@ -93,10 +93,9 @@ report_answer(struct quorum *q, enum vote result)
 		answer_set_held(&answer, q->holder, -1);
 		answer.endless = q->endless;
 	} else
-		answer.verdict =
-		    result == VOTE_OURS ? VERDICT_OK : VERDICT_FREE;
+		answer.verdict = result == VOTE_OK ? VERDICT_OK : VERDICT_FREE;
 	if (q->round == ROUND_ACQUIRE)
-		lock_clear_slot_and_fence(
+		lock_clear_held_slot_and_fence(
 		    q->lock); /* several servers give no slot or fencing token */
 	q->handlers->answer(q->arg, &answer);
 }
@@ -128,19 +127,19 @@ quorum_end_round_if_decided(struct quorum *q)
 		return;
 	q->asking = false;
 	switch (result) {
-	case VOTE_OURS:
+	case VOTE_OK:
 		if (q->round == ROUND_RENEW)
 			acquire_where_missing(q);
 		/* Do not wait for the next renewal: as long as no more than a majority has
 		   the lock, the loss of one server can be a loss of the lock. */
 		if (q->round == ROUND_ACQUIRE)
 			loop_timer_set(q->loop, &q->contested,
-			    q->sent_at + CONTESTED_MS);
+			    q->sent_at + RIVAL_RELEASED_MS);
 		break;
 	case VOTE_HELD:
 	case VOTE_FREE:
 		if (q->round != ROUND_RELEASE)
-			release_granted(q);
+			release_possible_grants(q);
 		break;
 	case VOTE_REFUSED:
 		quorum_report_failure(q, SERVER_LOGIN);
@@ -148,7 +147,7 @@ quorum_end_round_if_decided(struct quorum *q)
 	case VOTE_UNREACHABLE:
 		quorum_report_failure(q, SERVER_TIMEOUT);
 		return;
-	case VOTE_ABSENT:
+	case VOTE_NOT_ASKED:
 	case VOTE_OPEN:
 		return;
 	}

@@ -32,7 +32,7 @@ struct member {
 	bool unanswered;  /* maybe_granted is set, and the request has failed: there was
 			     no answer in time, or the connection broke */
 	bool released;	  /* the server may have carried out a release */
-	bool without_vote; /* the answer to the last request is not a vote */
+	bool outside_round; /* the answer to the last request is not a vote */
 	enum lock_op op;  /* the last request */
 	int64_t sent_at;  /* when the last request with an answer was sent */
 	int64_t limit_ms; /* for each answer of this server */
@@ -68,9 +68,9 @@ struct quorum {
 /* The vote of this server in the current round. */
 enum vote *member_vote(const struct member *m);
 
-/* Send a request to this server.  If without_vote is set, its answer is not a vote. */
-void member_ask(struct member *m, enum lock_op op, bool without_vote);
-void member_ask_release(struct member *m, bool without_vote);
+/* Send a request to this server.  If outside_round is set, its answer is not a vote. */
+void member_ask(struct member *m, enum lock_op op, bool outside_round);
+void member_ask_release(struct member *m, bool outside_round);
 
 /*
  * Release the lock on this server, which has granted it, or may still do so.  The release
@@ -83,18 +83,18 @@ void member_release_possible_grant(struct member *m);
 
 /* This server has lost the lock, but a majority of the servers still has it: acquire it on
  * this server again. */
-void member_acquire_again(struct member *m);
+void member_acquire_missing(struct member *m);
 
 /* Note the fault, if it is the first one of the round.  If has_url is not set, add the URL of the
  * server at the beginning of the text. */
-void member_note_fault(struct member *m, const struct fault *fault,
+void quorum_note_first_fault(struct member *m, const struct fault *fault,
     bool has_url);
 
 /* quorum_vote.c: the handlers for each server; their argument is the member. */
 extern const struct server_handlers quorum_member_handlers;
 
 /* quorum_end_round.c: acquire the lock on the servers that had granted it to another run. */
-void quorum_on_contested(void *arg);
+void quorum_acquire_after_rival_released(void *arg);
 
 /* quorum_end_round.c: end the round, if the votes so far decide about it. */
 void quorum_end_round_if_decided(struct quorum *q);
@@ -107,6 +107,6 @@ void quorum_report_failure(struct quorum *q, enum server_failure why);
 
 /* quorum_status.c: count the answer of this server to LOCK_STATUS as its vote, and end the round if
  * the votes decide about it.  answer is NULL if the server has failed. */
-void quorum_count_status_answer(struct member *m, const struct answer *answer);
+void quorum_count_status_vote(struct member *m, const struct answer *answer);
 
 #endif

@@ -3,7 +3,7 @@
  * quorum_status: reads the status of a lock on several servers.  If a majority names the same
  * holder, that process holds the lock.  Otherwise nobody does.
  *
- * In this file, VOTE_OURS means that the server has answered, whoever holds the lock.
+ * In this file, VOTE_OK means that the server has answered, whoever holds the lock.
  */
 #include "redis/quorum_parts.h"
 
@@ -14,13 +14,13 @@
 /* When all servers have answered or failed, report that nobody holds the lock; or a failure, if
  * no majority has answered. */
 static void
-report_if_all_answered(struct quorum *q)
+report_free_if_all_answered(struct quorum *q)
 {
 	struct answer answer = { .op = q->op, .sent_at = q->sent_at };
 	int i, answered = 0, open = 0, refused = 0;
 
 	for (i = 0; i < q->count; i++) {
-		answered += q->votes[i] == VOTE_OURS;
+		answered += q->votes[i] == VOTE_OK;
 		open += q->votes[i] == VOTE_OPEN;
 		refused += q->votes[i] == VOTE_REFUSED;
 	}
@@ -38,7 +38,7 @@ report_if_all_answered(struct quorum *q)
 }
 
 void
-quorum_count_status_answer(struct member *m, const struct answer *answer)
+quorum_count_status_vote(struct member *m, const struct answer *answer)
 {
 	struct quorum *q = m->quorum;
 	int i, same = 0;
@@ -46,27 +46,27 @@ quorum_count_status_answer(struct member *m, const struct answer *answer)
 	if (!q->asking)
 		return;
 	if (answer == NULL) {
-		report_if_all_answered(q);
+		report_free_if_all_answered(q);
 		return;
 	}
 	if (answer->verdict == VERDICT_ERROR) {
 		*member_vote(m) = answer->fault.code == FAULT_UNAVAILABLE ?
 		    VOTE_UNREACHABLE :
 		    VOTE_REFUSED;
-		member_note_fault(m, &answer->fault, false);
-		report_if_all_answered(q);
+		quorum_note_first_fault(m, &answer->fault, false);
+		report_free_if_all_answered(q);
 		return;
 	}
-	*member_vote(m) = VOTE_OURS;
+	*member_vote(m) = VOTE_OK;
 	m->status_holder[0] = '\0';
 	if (answer->status.holder_count > 0)
 		memcpy(m->status_holder, answer->status.holders[0].token,
 		    sizeof(m->status_holder));
 	for (i = 0; i < q->count; i++)
-		same += q->votes[i] == VOTE_OURS &&
+		same += q->votes[i] == VOTE_OK &&
 		    strcmp(q->members[i].status_holder, m->status_holder) == 0;
 	if (same < majority_size(q->count)) {
-		report_if_all_answered(q);
+		report_free_if_all_answered(q);
 		return;
 	}
 	q->asking = false;

@@ -14,32 +14,32 @@ member_vote(const struct member *m)
 }
 
 void
-member_ask(struct member *m, enum lock_op op, bool without_vote)
+member_ask(struct member *m, enum lock_op op, bool outside_round)
 {
 	m->op = op;
-	m->without_vote = without_vote;
+	m->outside_round = outside_round;
 	server_ask(m->server, &m->lock, op, m->limit_ms, op != LOCK_STATUS);
-	if (op == LOCK_ACQUIRE_FAST || op == LOCK_ACQUIRE_ONCE) {
+	if (op == LOCK_ACQUIRE_FAST || op == LOCK_ACQUIRE_NOW) {
 		m->maybe_granted = true;
 		m->unanswered = false;
-		lock_mark_slot_unknown(&m->lock);
+		lock_mark_held_slot_unknown(&m->lock);
 	}
 }
 
 void
-member_ask_release(struct member *m, bool without_vote)
+member_ask_release(struct member *m, bool outside_round)
 {
 	member_ask(m,
 	    lock_can_release_fast(&m->lock) ? LOCK_RELEASE_FAST : LOCK_RELEASE,
-	    without_vote);
+	    outside_round);
 }
 
 void
 member_release_possible_grant(struct member *m)
 {
 	/* With --min-hold, only the full script can release the lock. */
-	if (m->lock.release.cooling_ms == 0)
-		server_release_late_grant(m->server, &m->lock);
+	if (m->lock.release.min_hold_left_ms == 0)
+		server_release_fast_if_unanswered(m->server, &m->lock);
 	if (m->unanswered)
 		server_release_and_disconnect(m->server, &m->lock);
 	else
@@ -48,7 +48,8 @@ member_release_possible_grant(struct member *m)
 }
 
 void
-member_note_fault(struct member *m, const struct fault *fault, bool has_url)
+quorum_note_first_fault(struct member *m, const struct fault *fault,
+    bool has_url)
 {
 	struct quorum *q = m->quorum;
 
@@ -91,14 +92,14 @@ cast_vote(struct member *m, enum vote vote)
 /* End the round with this fault at the next vote, whatever the other servers answer: only the user
  * can correct the cause. */
 static void
-fail_round(struct member *m, const struct fault *fault)
+fail_round_at_next_vote(struct member *m, const struct fault *fault)
 {
 	struct quorum *q = m->quorum;
 
 	if (!q->asking)
 		return;
 	q->fault.code = FAULT_NONE;
-	member_note_fault(m, fault, false);
+	quorum_note_first_fault(m, fault, false);
 	q->hopeless = true;
 }
 
@@ -112,7 +113,7 @@ is_same_server_twice(const struct member *m, const struct answer *a)
 }
 
 static void
-cast_acquire_vote(struct member *m, const struct answer *a)
+handle_acquire_answer(struct member *m, const struct answer *a)
 {
 	struct fault fault;
 
@@ -120,10 +121,10 @@ cast_acquire_vote(struct member *m, const struct answer *a)
 	switch (a->verdict) {
 	case VERDICT_OK:
 		m->maybe_granted = false;
-		cast_vote(m, VOTE_OURS);
+		cast_vote(m, VOTE_OK);
 		break;
 	case VERDICT_ASK_AGAIN:
-		member_ask(m, LOCK_ACQUIRE_ONCE, !m->quorum->asking);
+		member_ask(m, LOCK_ACQUIRE_NOW, !m->quorum->asking);
 		break;
 	case VERDICT_HELD:
 		m->maybe_granted = false;
@@ -131,7 +132,7 @@ cast_acquire_vote(struct member *m, const struct answer *a)
 			fault_set(&fault, FAULT_UNFIT, 0,
 			    "this is the same server as another one in the list (the servers must be independent)");
 			note_refusal(m, &fault, false);
-			fail_round(m, &fault);
+			fail_round_at_next_vote(m, &fault);
 			cast_vote(m, VOTE_REFUSED);
 			break;
 		}
@@ -142,10 +143,10 @@ cast_acquire_vote(struct member *m, const struct answer *a)
 		/* If the user lacks a permission, the script may have failed after it had
 		   acquired the lock. */
 		m->maybe_granted = a->fault.code == FAULT_REFUSED;
-		member_note_fault(m, &a->fault, false);
+		quorum_note_first_fault(m, &a->fault, false);
 		/* Waiting would not help: the caller of this run holds the lock itself. */
 		if (a->fault.code == FAULT_USAGE)
-			fail_round(m, &a->fault);
+			fail_round_at_next_vote(m, &a->fault);
 		if (a->fault.code != FAULT_UNAVAILABLE)
 			note_refusal(m, &a->fault, false);
 		cast_vote(m,
@@ -163,12 +164,12 @@ cast_acquire_vote(struct member *m, const struct answer *a)
 }
 
 static void
-cast_renew_vote(struct member *m, const struct answer *a)
+handle_renew_answer(struct member *m, const struct answer *a)
 {
 	switch (a->verdict) {
 	case VERDICT_OK:
 		m->granted = true;
-		cast_vote(m, VOTE_OURS);
+		cast_vote(m, VOTE_OK);
 		break;
 	case VERDICT_ASK_AGAIN:
 		member_ask(m, LOCK_RENEW,
@@ -183,26 +184,26 @@ cast_renew_vote(struct member *m, const struct answer *a)
 		m->granted = false;
 		if (m->quorum->asking)
 			cast_vote(m, VOTE_FREE);
-		else if (quorum_count_votes(m->quorum) == VOTE_OURS)
-			member_acquire_again(m);
+		else if (quorum_count_votes(m->quorum) == VOTE_OK)
+			member_acquire_missing(m);
 		break;
 	case VERDICT_DONE:
 	case VERDICT_SUPERSEDED:
 	case VERDICT_ERROR:
-		member_note_fault(m, &a->fault, false);
+		quorum_note_first_fault(m, &a->fault, false);
 		cast_vote(m, VOTE_UNREACHABLE);
 		break;
 	}
 }
 
 static void
-cast_release_vote(struct member *m, const struct answer *a)
+handle_release_answer(struct member *m, const struct answer *a)
 {
 	switch (a->verdict) {
 	case VERDICT_OK:
 		m->granted = false;
 		m->released = true;
-		cast_vote(m, VOTE_OURS);
+		cast_vote(m, VOTE_OK);
 		break;
 	case VERDICT_ASK_AGAIN:
 		/* The server may have released the lock already, and only has to notify more
@@ -216,14 +217,14 @@ cast_release_vote(struct member *m, const struct answer *a)
 		m->granted = false;
 		note_holder(m, a);
 		cast_vote(m,
-		    m->released			   ? VOTE_OURS :
+		    m->released			   ? VOTE_OK :
 			a->verdict == VERDICT_HELD ? VOTE_HELD :
 						     VOTE_FREE);
 		break;
 	case VERDICT_DONE:
 	case VERDICT_SUPERSEDED:
 	case VERDICT_ERROR:
-		member_note_fault(m, &a->fault, false);
+		quorum_note_first_fault(m, &a->fault, false);
 		cast_vote(m, VOTE_UNREACHABLE);
 		break;
 	}
@@ -232,10 +233,10 @@ cast_release_vote(struct member *m, const struct answer *a)
 /* The answer to a request that is not part of the round: either a release, or the lock was
  * acquired again on a server that had lost it. */
 static void
-handle_answer_without_vote(struct member *m, const struct answer *a)
+handle_answer_outside_round(struct member *m, const struct answer *a)
 {
-	m->without_vote = false;
-	if (m->op != LOCK_ACQUIRE_ONCE) {
+	m->outside_round = false;
+	if (m->op != LOCK_ACQUIRE_NOW) {
 		if (a->verdict == VERDICT_ASK_AGAIN)
 			member_ask(m, LOCK_RELEASE, true);
 		else
@@ -253,22 +254,22 @@ member_on_answer(void *arg, const struct answer *answer)
 
 	m->sent_at = answer->sent_at;
 	if (answer->op == LOCK_STATUS) {
-		quorum_count_status_answer(m, answer);
+		quorum_count_status_vote(m, answer);
 		return;
 	}
-	if (m->without_vote) {
-		handle_answer_without_vote(m, answer);
+	if (m->outside_round) {
+		handle_answer_outside_round(m, answer);
 		return;
 	}
 	switch (m->quorum->round) {
 	case ROUND_ACQUIRE:
-		cast_acquire_vote(m, answer);
+		handle_acquire_answer(m, answer);
 		break;
 	case ROUND_RENEW:
-		cast_renew_vote(m, answer);
+		handle_renew_answer(m, answer);
 		break;
 	case ROUND_RELEASE:
-		cast_release_vote(m, answer);
+		handle_release_answer(m, answer);
 		break;
 	case ROUND_STATUS:
 		break;
@@ -290,13 +291,13 @@ member_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 	}
 	if (why != SERVER_NOT_CONNECTED)
 		m->unanswered = m->maybe_granted;
-	if (m->without_vote || *member_vote(m) != VOTE_OPEN) {
+	if (m->outside_round || *member_vote(m) != VOTE_OPEN) {
 		/* No vote of this server was missing.  If its idle connection broke, the server
 		   may have restarted without the lock.  Notify the owner, which then renews
 		   the lock at once. */
-		if (!m->without_vote && !q->asking && m->granted)
+		if (!m->outside_round && !q->asking && m->granted)
 			q->handlers->failed(q->arg, why, fault);
-		m->without_vote = false;
+		m->outside_round = false;
 		return;
 	}
 	/* The login was refused, but the server may carry out the request as another user.
@@ -309,12 +310,12 @@ member_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 		m->released = true;
 	if (refused)
 		note_refusal(m, fault, true);
-	member_note_fault(m, fault, true);
+	quorum_note_first_fault(m, fault, true);
 	*member_vote(m) = refused ? VOTE_REFUSED : VOTE_UNREACHABLE;
 	if (!q->asking)
 		return;
 	if (q->round == ROUND_STATUS)
-		quorum_count_status_answer(m, NULL);
+		quorum_count_status_vote(m, NULL);
 	else
 		quorum_end_round_if_decided(q);
 }

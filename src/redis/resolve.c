@@ -83,7 +83,7 @@ add_ipv6(struct addresses *out, const struct in6_addr *ip, unsigned int zone,
 }
 
 bool
-resolve_numeric(const char *host, int port, struct addresses *out)
+resolve_without_lookup(const char *host, int port, struct addresses *out)
 {
 	const char *zone = strchr(host, '%');
 	char bare[INET6_ADDRSTRLEN + 1];
@@ -122,7 +122,8 @@ interleave_families(const struct addrinfo *list, int port,
 	int families[2] = { AF_INET, AF_INET6 };
 	int turn, dry = 0;
 
-	for (turn = first; out->count < RESOLVE_MAX && dry < 2; turn = !turn) {
+	for (turn = first; out->count < ADDRESSES_MAX && dry < 2;
+	     turn = !turn) {
 		while (next[turn] != NULL &&
 		    next[turn]->ai_family != families[turn])
 			next[turn] = next[turn]->ai_next;
@@ -201,11 +202,11 @@ resolve_on_result(void *arg, short revents)
 		    result.error == 0 ? "it has no address" :
 					gai_strerror(result.error));
 	else {
-		resolve_cancel(r);
+		resolve_ignore_result(r);
 		fn(fn_arg, &result.found, NULL);
 		return;
 	}
-	resolve_cancel(r);
+	resolve_ignore_result(r);
 	fn(fn_arg, NULL, &fault);
 }
 
@@ -242,7 +243,7 @@ start_lookup(struct resolve *r, int family)
 }
 
 static void
-resolve_on_lookup_timeout(void *arg)
+resolve_start_more_lookups(void *arg)
 {
 	struct resolve *r = arg;
 
@@ -282,7 +283,7 @@ resolve_start(struct loop *loop, const char *host, int port, resolve_fn fn,
 		goto out;
 	}
 	loop_watch_add(loop, &r->watch);
-	loop_timer_init(&r->timer, resolve_on_lookup_timeout, r);
+	loop_timer_init(&r->timer, resolve_start_more_lookups, r);
 	loop_timer_set(loop, &r->timer, clock_add(clock_now(), SLOW_MS));
 	return r;
 out:
@@ -295,7 +296,7 @@ out:
 }
 
 void
-resolve_cancel(struct resolve *r)
+resolve_ignore_result(struct resolve *r)
 {
 	int fd;
 

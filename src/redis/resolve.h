@@ -14,7 +14,7 @@
 #include "util/fault.h"
 #include "util/loop.h"
 
-#define RESOLVE_MAX 8
+#define ADDRESSES_MAX 8
 
 struct address {
 	socklen_t	 len;
@@ -27,8 +27,8 @@ struct address {
 };
 
 struct addresses {
-	int		 count;		/* 0 to RESOLVE_MAX */
-	struct address	 at[RESOLVE_MAX];
+	int		 count;		/* 0 to ADDRESSES_MAX */
+	struct address	 at[ADDRESSES_MAX];
 };
 
 struct resolve;
@@ -42,7 +42,7 @@ typedef void (*resolve_fn)(void *arg, const struct addresses *found,
  * Find the addresses without a name server.  This works if host is an IPv4 or IPv6 address, or
  * "localhost", which is always this host (RFC 6761).  Returns false for other names.
  */
-bool resolve_numeric(const char *host, int port, struct addresses *found);
+bool resolve_without_lookup(const char *host, int port, struct addresses *found);
 
 /*
  * Start a thread that calls getaddrinfo(3).  The loop calls fn once.  In the list of addresses,
@@ -53,6 +53,6 @@ struct resolve *resolve_start(struct loop *loop, const char *host, int port,
 
 /* Stop waiting for the addresses.  fn is not called any more.  A thread that still waits for a
  * name server ends by itself later. */
-void resolve_cancel(struct resolve *r);
+void resolve_ignore_result(struct resolve *r);
 
 #endif

@@ -24,7 +24,7 @@ as_redis_reply(const struct reply *reply)
 }
 
 struct resp *
-resp_new(void)
+resp_new_parser(void)
 {
 	struct resp *resp = malloc(sizeof(*resp));
 
@@ -36,7 +36,7 @@ resp_new(void)
 }
 
 void
-resp_free(struct resp *resp)
+resp_free_parser(struct resp *resp)
 {
 	if (resp != NULL)
 		redisReaderFree(resp->reader);

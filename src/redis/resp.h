@@ -15,8 +15,8 @@
 struct resp;
 
 /* Make a parser for the bytes of one connection.  Returns NULL if there is no memory. */
-struct resp *resp_new(void);
-void resp_free(struct resp *resp);
+struct resp *resp_new_parser(void);
+void resp_free_parser(struct resp *resp);
 
 /* Append a command of argc words to out.  Returns 0, or -1 if there is no memory. */
 int resp_append_command(struct buf *out, int argc, const char *const *argv);

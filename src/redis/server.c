@@ -35,12 +35,12 @@ deliver_answer(struct server *v, struct answer *answer)
 		loop_timer_set(v->loop, &v->timer,
 		    clock_add(clock_now(), v->limit_ms));
 	v->handlers->answer(v->arg, answer);
-	answer_destroy(answer);
+	answer_free_status_and_names(answer);
 }
 
 static void
 server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
-    const struct reply *reply, const char *no_channel)
+    const struct reply *reply, const char *subscribe_error)
 {
 	struct server *v = arg;
 	struct answer answer = { .verdict = VERDICT_ASK_AGAIN };
@@ -48,15 +48,15 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 	if (!v->accepting || tag < v->first_tag)
 		return;
 	if (location_needs_discovery(&v->location) &&
-	    server_follow_if_moved(v, c, reply))
+	    server_follow_or_fail_if_moved(v, c, reply))
 		return;
 	/* The old connection works after all, and the new one is not ready yet.  So go back to
 	   the old one. */
-	if (c == v->slow && v->current != NULL && !v->logged_in) {
-		conn_free(v->current);
+	if (c == v->slow && v->current != NULL && !v->login_answered) {
+		conn_close(v->current);
 		v->current = v->slow;
 		v->slow = NULL;
-		v->logged_in = true;
+		v->login_answered = true;
 	}
 	/* Without a reply, the server has refused SUBSCRIBE and did not run the script.  Then
 	   the answer stays VERDICT_ASK_AGAIN. */
@@ -65,7 +65,7 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		    &answer);
 	answer.op = v->op;
 	answer.sent_at = sent_at;
-	answer.no_channel = no_channel;
+	answer.subscribe_error = subscribe_error;
 	deliver_answer(v, &answer);
 }
 
@@ -77,7 +77,7 @@ server_on_local_answer(void *arg, struct answer *answer)
 	if (v->accepting)
 		deliver_answer(v, answer);
 	else
-		answer_destroy(answer);
+		answer_free_status_and_names(answer);
 }
 
 static void
@@ -105,7 +105,7 @@ server_on_login(void *arg, struct conn *c, const struct fault *fault)
 
 	if (c != v->current)
 		return;
-	v->logged_in = v->was_reached = true;
+	v->login_answered = v->was_reached = true;
 	if (fault != NULL) {
 		v->accepting = false;
 		server_report_failure(v, SERVER_LOGIN, fault);
@@ -118,18 +118,18 @@ static void
 server_on_conn_failed(void *arg, struct conn *c, const struct fault *fault)
 {
 	struct server *v = arg;
-	bool sent = conn_has_sent(c);
+	bool sent = conn_request_was_sent(c);
 	bool hint = !v->was_reached && fault->code != FAULT_SYSTEM;
 	struct fault copy;
 
-	conn_free(c);
+	conn_close(c);
 	if (c == v->slow) {
 		v->slow = NULL;
 		return;
 	}
 	v->current = NULL;
 	fault_set(&copy, fault->code, 0, "%s: %s%s", v->endpoint->display_name,
-	    fault->text, hint ? location_hint(&v->location, sent) : "");
+	    fault->text, hint ? location_failure_hint(&v->location, sent) : "");
 	server_report_failure(v, sent ? SERVER_BROKEN : SERVER_NOT_CONNECTED,
 	    &copy);
 }
@@ -138,7 +138,7 @@ static void
 server_on_timeout(void *arg)
 {
 	struct server *v = arg;
-	bool sent = server_has_sent(v);
+	bool sent = server_request_was_sent(v);
 	struct fault fault;
 
 	if (v->start_failed) {
@@ -151,7 +151,7 @@ server_on_timeout(void *arg)
 	fault_set(&fault, FAULT_UNAVAILABLE, 0, "%s: %s",
 	    v->endpoint->display_name, server_timeout_reason(v));
 	location_cancel_discovery(&v->location);
-	conn_free(v->slow);
+	conn_close(v->slow);
 	v->slow = v->current;
 	v->current = NULL;
 	server_report_failure(v, sent ? SERVER_TIMEOUT : SERVER_NOT_CONNECTED,
@@ -166,21 +166,22 @@ server_timeout_reason(const struct server *v)
 	    "no node answered in time" :
 	    "no Sentinel answered in time" :
 	    v->current == NULL ? "could not connect in time" :
-	    server_has_sent(v) ? "no answer in time" :
-				 conn_timeout_reason(v->current);
+	    server_request_was_sent(v) ?
+				 "no answer in time" :
+				 conn_connect_timeout_reason(v->current);
 }
 
 bool
-server_has_logged_in(const struct server *v)
+server_answered_last_login(const struct server *v)
 {
-	return v->logged_in;
+	return v->login_answered;
 }
 
 bool
-server_has_sent(const struct server *v)
+server_request_was_sent(const struct server *v)
 {
 	return v->local != NULL ||
-	    (v->current != NULL && conn_has_sent(v->current));
+	    (v->current != NULL && conn_request_was_sent(v->current));
 }
 
 static const struct conn_handlers handlers = { .answer = server_on_answer,
@@ -212,7 +213,7 @@ server_new(struct loop *loop, const struct config *cfg,
 		return v;
 	v->local =
 	    local_server_new(loop, endpoint, &local_server_handlers, v, fault);
-	v->logged_in = true;
+	v->login_answered = true;
 	if (v->local != NULL)
 		return v;
 	server_free(v);
@@ -248,7 +249,7 @@ server_lock_fd(const struct server *v)
 }
 
 void
-server_set_owner(struct server *v, const struct server_handlers *owner,
+server_set_handlers(struct server *v, const struct server_handlers *owner,
     void *arg)
 {
 	server_cancel_question(v);
@@ -265,8 +266,8 @@ server_connect(struct server *v)
 		.name = v->conn_name,
 		.must_be_primary = location_uses_sentinel(&v->location) };
 
-	v->logged_in = false;
-	v->current = conn_new(v->loop, &plan, &handlers, v, &v->start_fault);
+	v->login_answered = false;
+	v->current = conn_open(v->loop, &plan, &handlers, v, &v->start_fault);
 	return v->current == NULL ? -1 : 0;
 }
 
@@ -283,7 +284,7 @@ server_send_question(struct server *v)
 	}
 	if (i == v->count)
 		return 0;
-	conn_free(v->current);
+	conn_close(v->current);
 	v->current = NULL;
 	return fault_set(&v->start_fault, FAULT_SYSTEM, 0, "out of memory");
 }
@@ -291,7 +292,7 @@ server_send_question(struct server *v)
 /* Send the question, now or as soon as there is a connection.  Returns 0, or -1 and
  * v->start_fault. */
 static int
-connect_and_send(struct server *v)
+send_when_connected(struct server *v)
 {
 	if (v->local != NULL) {
 		local_server_ask(v->local, v->locks, v->count, v->op);
@@ -301,7 +302,7 @@ connect_and_send(struct server *v)
 		return server_send_question(v);
 	if (!location_needs_discovery(&v->location))
 		return server_connect(v) == -1 ? -1 : server_send_question(v);
-	return server_discover(v);
+	return server_discover_and_send(v);
 }
 
 static void
@@ -318,8 +319,9 @@ start_question(struct server *v, struct lock *locks, size_t count,
 	v->answers_due = v->count = count;
 	v->redirects = 0;
 	v->asking = v->accepting = true;
-	v->start_failed = connect_and_send(v) == -1;
-	limit = limit_covers_connect || (v->current != NULL && v->logged_in) ?
+	v->start_failed = send_when_connected(v) == -1;
+	limit =
+	    limit_covers_connect || (v->current != NULL && v->login_answered) ?
 	    limit_ms :
 	    v->cfg->connect_timeout_ms;
 	/* Let the timer report the failure: the caller does not expect that its handler is
@@ -350,8 +352,8 @@ void
 server_disconnect(struct server *v)
 {
 	location_cancel_discovery(&v->location);
-	conn_free(v->slow);
-	conn_free(v->current);
+	conn_close(v->slow);
+	conn_close(v->current);
 	v->slow = v->current = NULL;
 	server_cancel_question(v);
 }
@@ -359,7 +361,8 @@ server_disconnect(struct server *v)
 /* Send op on each connection on which the server may still carry out an earlier request.  Tag 0
  * means that the answer does not matter. */
 static void
-send_after_question(struct server *v, const struct lock *lock, enum lock_op op)
+send_after_earlier_requests(struct server *v, const struct lock *lock,
+    enum lock_op op)
 {
 	struct conn *conns[] = { v->slow, v->current };
 	struct request request;
@@ -367,15 +370,15 @@ send_after_question(struct server *v, const struct lock *lock, enum lock_op op)
 
 	request_fill(lock, op, &request);
 	for (i = 0; i < sizeof(conns) / sizeof(conns[0]); i++)
-		if (conns[i] != NULL && conn_has_sent(conns[i]))
+		if (conns[i] != NULL && conn_request_was_sent(conns[i]))
 			(void)conn_send(conns[i], &request, 0);
 }
 
 void
-server_release_late_grant(struct server *v, const struct lock *lock)
+server_release_fast_if_unanswered(struct server *v, const struct lock *lock)
 {
 	if (v->asking || v->slow != NULL)
-		send_after_question(v, lock, LOCK_RELEASE_FAST);
+		send_after_earlier_requests(v, lock, LOCK_RELEASE_FAST);
 }
 
 void
@@ -383,6 +386,6 @@ server_release_and_disconnect(struct server *v, const struct lock *lock)
 {
 	if (v->local != NULL)
 		local_server_release_now(v->local, lock);
-	send_after_question(v, lock, LOCK_RELEASE);
+	send_after_earlier_requests(v, lock, LOCK_RELEASE);
 	server_disconnect(v);
 }

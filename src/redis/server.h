@@ -53,7 +53,7 @@ struct server *server_new(struct loop *loop, const struct config *cfg,
 void server_free(struct server *v);
 
 /* Call these handlers from now on.  Answers to earlier questions are dropped. */
-void server_set_owner(struct server *v, const struct server_handlers *handlers,
+void server_set_handlers(struct server *v, const struct server_handlers *handlers,
     void *arg);
 
 /*
@@ -84,10 +84,10 @@ int server_lock_fd(const struct server *v);
 const char *server_timeout_reason(const struct server *v);
 
 /* Has the server answered the login on the last connection, even if it has refused it? */
-bool server_has_logged_in(const struct server *v);
+bool server_answered_last_login(const struct server *v);
 
 /* Was anything sent on the current connection? */
-bool server_has_sent(const struct server *v);
+bool server_request_was_sent(const struct server *v);
 
 /*
  * If a request for the lock has no answer yet, send the short script that releases the lock
@@ -97,7 +97,7 @@ bool server_has_sent(const struct server *v);
  * answer then makes the kernel reset the connection, and whatever has not arrived by then is
  * lost.  The short script fits into a single packet, which is likely to arrive before that.
  */
-void server_release_late_grant(struct server *v, const struct lock *lock);
+void server_release_fast_if_unanswered(struct server *v, const struct lock *lock);
 
 /* Send a release after the requests that the server may still carry out, and close the
  * connections without waiting for the answers.  The next question opens a new connection. */

@@ -22,7 +22,7 @@ struct server {
 	struct conn *current;
 	struct conn *slow; /* an older connection.  It did not answer in time, but may
 			      still do so */
-	bool logged_in;	   /* on the current connection */
+	bool login_answered;	   /* on the current connection */
 	bool was_reached;  /* the server has answered a login at least once */
 	/* the current question: do op with these locks */
 	struct lock *locks;
@@ -57,14 +57,14 @@ int server_send_question(struct server *v);
  * Ask Sentinel or the cluster for the address of the server, and then send the question to
  * that address.  Returns 0, or -1 and v->start_fault.
  */
-int server_discover(struct server *v);
+int server_discover_and_send(struct server *v);
 
 /*
  * Does this reply, which came on connection c, say that another server has the lock now?  If it
  * names the server, send the question there.  Otherwise report that the question has failed: the
  * next one begins with a discovery.  Returns false if the reply is an answer to the question.
  */
-bool server_follow_if_moved(struct server *v, const struct conn *c,
+bool server_follow_or_fail_if_moved(struct server *v, const struct conn *c,
     const struct reply *reply);
 
 #endif

@@ -36,7 +36,7 @@ follow_redirect(struct server *v, const struct redirect *to)
 {
 	struct fault fault;
 
-	conn_free(v->current);
+	conn_close(v->current);
 	v->current = NULL;
 	if (++v->redirects <= REDIRECTS_MAX) {
 		ask_at_address(v, to->host, to->port, to->asking);
@@ -49,7 +49,7 @@ follow_redirect(struct server *v, const struct redirect *to)
 }
 
 bool
-server_follow_if_moved(struct server *v, const struct conn *c,
+server_follow_or_fail_if_moved(struct server *v, const struct conn *c,
     const struct reply *reply)
 {
 	struct redirect to;
@@ -92,7 +92,7 @@ server_on_discovered(void *arg, const char *host, int port,
 }
 
 int
-server_discover(struct server *v)
+server_discover_and_send(struct server *v)
 {
 	return location_discover(&v->location, v->loop, v->locks->keys.lock,
 	    v->endpoint->tls ? &v->cfg->tls : NULL, v->conn_name,

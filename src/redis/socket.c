@@ -35,7 +35,7 @@ struct socket {
 	struct addresses *known;
 	struct addresses addresses;
 	int next; /* the next address to try */
-	struct attempt attempts[RESOLVE_MAX];
+	struct attempt attempts[ADDRESSES_MAX];
 	struct resolve
 	    *resolve; /* while the addresses are looked up, else NULL */
 	struct loop_timer timer;       /* starts the next attempt */
@@ -89,11 +89,11 @@ drop_attempts(struct socket *w)
 {
 	int i;
 
-	for (i = 0; i < RESOLVE_MAX; i++)
+	for (i = 0; i < ADDRESSES_MAX; i++)
 		drop_attempt(w, &w->attempts[i]);
 	loop_timer_clear(w->loop, &w->timer);
 	if (w->resolve != NULL)
-		resolve_cancel(w->resolve);
+		resolve_ignore_result(w->resolve);
 	w->resolve = NULL;
 }
 
@@ -122,7 +122,7 @@ count_attempts(const struct socket *w)
 {
 	int i, n = 0;
 
-	for (i = 0; i < RESOLVE_MAX; i++)
+	for (i = 0; i < ADDRESSES_MAX; i++)
 		n += w->attempts[i].watch.fd != -1;
 	return n;
 }
@@ -241,7 +241,7 @@ socket_on_attempt_due(void *arg)
 }
 
 static void
-socket_on_resolved(void *arg, const struct addresses *found,
+socket_on_lookup_done(void *arg, const struct addresses *found,
     const struct fault *fault)
 {
 	struct socket *w = arg;
@@ -278,10 +278,10 @@ find_addresses(struct socket *w, struct fault *fault)
 		w->addresses.count = 1;
 		return 0;
 	}
-	if (resolve_numeric(e->host, e->port, &w->addresses))
+	if (resolve_without_lookup(e->host, e->port, &w->addresses))
 		return 0;
 	w->resolve = resolve_start(w->loop, e->host, e->port,
-	    socket_on_resolved, w, fault);
+	    socket_on_lookup_done, w, fault);
 	if (w->resolve == NULL)
 		return -1;
 	if (w->known->count > 0)
@@ -308,7 +308,7 @@ socket_open(struct loop *loop, const struct endpoint *endpoint,
 	w->arg = arg;
 	w->known = known;
 	w->fd = w->watch.fd = -1;
-	for (i = 0; i < RESOLVE_MAX; i++) {
+	for (i = 0; i < ADDRESSES_MAX; i++) {
 		w->attempts[i].socket = w;
 		w->attempts[i].watch.fd = -1;
 	}
@@ -402,7 +402,7 @@ socket_want_write(struct socket *w, bool want)
 }
 
 const char *
-socket_timeout_reason(const struct socket *w)
+socket_connect_timeout_reason(const struct socket *w)
 {
 	if (w->tls_socket == NULL || w->fd == -1)
 		return "could not connect in time";

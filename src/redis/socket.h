@@ -53,7 +53,7 @@ ssize_t socket_recv(struct socket *w, void *data, size_t cap);
 
 /* If nothing could be sent within the caller's time limit: the text for a message that says why,
  * such as "could not connect in time". */
-const char *socket_timeout_reason(const struct socket *w);
+const char *socket_connect_timeout_reason(const struct socket *w);
 
 /* Why the connection broke, if socket_send or socket_recv has failed with EPROTO. */
 const struct fault *socket_fault(const struct socket *w);

@@ -140,8 +140,8 @@ set_server_name(struct ssl_st *ssl, const char *host)
 }
 
 static int
-set_up_connection(struct tls *t, const struct tls_options *o, const char *host,
-    struct fault *fault)
+create_openssl_objects(struct tls *t, const struct tls_options *o,
+    const char *host, struct fault *fault)
 {
 	p_ERR_clear_error();
 	if ((t->ctx = p_SSL_CTX_new(p_TLS_client_method())) == NULL)
@@ -177,7 +177,7 @@ tls_new(const struct tls_options *o, const char *host, struct fault *fault)
 		return NULL;
 	}
 	t->first = -1;
-	if (set_up_connection(t, o, host, fault) == 0)
+	if (create_openssl_objects(t, o, host, fault) == 0)
 		return t;
 	tls_free(t);
 	return NULL;
@@ -259,7 +259,7 @@ tls_handshake(struct tls *t, struct fault *fault)
 	return set_failure(t, fault);
 }
 
-/* Turn n, which SSL_read or SSL_write has returned, into what tls_read or tls_write returns. */
+/* Turn n, which SSL_read or SSL_write has returned, into what tls_decrypt or tls_encrypt returns. */
 static ssize_t
 check_result(const struct tls *t, int n, struct fault *fault)
 {
@@ -278,7 +278,7 @@ check_result(const struct tls *t, int n, struct fault *fault)
 }
 
 ssize_t
-tls_write(struct tls *t, const void *data, size_t len, struct fault *fault)
+tls_encrypt(struct tls *t, const void *data, size_t len, struct fault *fault)
 {
 	p_ERR_clear_error();
 	return check_result(t,
@@ -287,7 +287,7 @@ tls_write(struct tls *t, const void *data, size_t len, struct fault *fault)
 }
 
 ssize_t
-tls_read(struct tls *t, void *out, size_t cap, struct fault *fault)
+tls_decrypt(struct tls *t, void *out, size_t cap, struct fault *fault)
 {
 	p_ERR_clear_error();
 	return check_result(t,

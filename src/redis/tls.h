@@ -44,8 +44,8 @@ int tls_handshake(struct tls *t, struct fault *fault);
  * the number of bytes; or -1 with errno EAGAIN if more bytes from the server are needed, or
  * with EPROTO and a fault.
  */
-ssize_t tls_write(struct tls *t, const void *data, size_t len,
+ssize_t tls_encrypt(struct tls *t, const void *data, size_t len,
     struct fault *fault);
-ssize_t tls_read(struct tls *t, void *out, size_t cap, struct fault *fault);
+ssize_t tls_decrypt(struct tls *t, void *out, size_t cap, struct fault *fault);
 
 #endif

@@ -57,7 +57,7 @@ tls_handshake(struct tls *t, struct fault *fault)
 }
 
 ssize_t
-tls_write(struct tls *t, const void *data, size_t len, struct fault *fault)
+tls_encrypt(struct tls *t, const void *data, size_t len, struct fault *fault)
 {
 	(void)t;
 	(void)data;
@@ -68,7 +68,7 @@ tls_write(struct tls *t, const void *data, size_t len, struct fault *fault)
 }
 
 ssize_t
-tls_read(struct tls *t, void *out, size_t cap, struct fault *fault)
+tls_decrypt(struct tls *t, void *out, size_t cap, struct fault *fault)
 {
 	(void)t;
 	(void)out;

@@ -150,7 +150,7 @@ tls_socket_send(struct tls_socket *s, int fd, const void *data, size_t len)
 		errno = EAGAIN;
 		return -1;
 	}
-	n = tls_write(s->tls, data, len, &fault);
+	n = tls_encrypt(s->tls, data, len, &fault);
 	if (n == -1 && errno == EPROTO && !s->has_fault) {
 		s->fault = fault;
 		s->has_fault = true;
@@ -176,7 +176,8 @@ tls_socket_recv(struct tls_socket *s, int fd, void *data, size_t cap)
 	if (receive_input(s, fd) == -1)
 		return -1;
 	while (done < cap) {
-		n = tls_read(s->tls, (char *)data + done, cap - done, &fault);
+		n = tls_decrypt(s->tls, (char *)data + done, cap - done,
+		    &fault);
 		if (n <= 0)
 			break;
 		s->has_received = true;

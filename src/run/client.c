@@ -38,7 +38,7 @@ check_tls(const struct config *cfg, struct fault *fault)
 }
 
 static int
-check_servers(const struct config *cfg, struct fault *fault)
+check_server_settings(const struct config *cfg, struct fault *fault)
 {
 	if (servers_use_tls(cfg) && check_tls(cfg, fault) == -1)
 		return -1;
@@ -51,7 +51,7 @@ check_servers(const struct config *cfg, struct fault *fault)
 }
 
 int
-client_open(struct client *c, const struct config *cfg, struct front *front,
+client_init(struct client *c, const struct config *cfg, struct front *front,
     struct loop *loop, struct fault *fault)
 {
 	const char *outer_tokens = getenv("RLOCK_TOKENS");
@@ -78,13 +78,13 @@ client_open(struct client *c, const struct config *cfg, struct front *front,
 		.loop = loop,
 		.shares_loop = loop != NULL };
 	if (loop == NULL &&
-	    (check_servers(cfg, fault) == -1 ||
+	    (check_server_settings(cfg, fault) == -1 ||
 		(c->loop = loop_new(fault)) == NULL))
 		return -1;
 	token_holder_init(&c->self, cfg->note);
 	if (front != NULL)
 		c->self.pid = front->pid;
-	if (lock_init(&c->lock, &spec, fault) == -1)
+	if (lock_init_without_token(&c->lock, &spec, fault) == -1)
 		return -1;
 	if (cfg->endpoint.kind == ENDPOINT_CLUSTER &&
 	    !keys_share_cluster_slot(&c->lock.keys))
@@ -96,7 +96,7 @@ client_open(struct client *c, const struct config *cfg, struct front *front,
 }
 
 void
-client_report_refusals(struct client *c)
+client_report_refusing_servers(struct client *c)
 {
 	const struct fault *fault;
 
@@ -106,9 +106,9 @@ client_report_refusals(struct client *c)
 }
 
 void
-client_close(struct client *c)
+client_destroy(struct client *c)
 {
-	client_report_refusals(c);
+	client_report_refusing_servers(c);
 	quorum_free(c->quorum);
 	lock_destroy(&c->lock);
 	if (!c->shares_loop)

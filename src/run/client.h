@@ -35,14 +35,14 @@ struct client {
  * loop is NULL, or the loop of another client with the same servers.  That client has already
  * checked the settings of the servers and printed warnings about them.
  *
- * Returns 0, or -1 and a fault.  Call client_close in both cases.
+ * Returns 0, or -1 and a fault.  Call client_destroy in both cases.
  */
-int client_open(struct client *c, const struct config *cfg, struct front *front,
+int client_init(struct client *c, const struct config *cfg, struct front *front,
     struct loop *loop, struct fault *fault);
-void client_close(struct client *c);
+void client_destroy(struct client *c);
 
 /* With several servers: print a message for each that refuses requests, once. */
-void client_report_refusals(struct client *c);
+void client_report_refusing_servers(struct client *c);
 
 /* The process group of the job in which the user has started rlock. */
 pid_t client_job_group(const struct client *c);

@@ -28,10 +28,10 @@ locks_set_message_name(const struct locks *l, const struct one_lock *one)
 
 /* Note in the outcome how long the locks were held, how often they were renewed, and so on. */
 static void
-note_lease_statistics(const struct locks *l)
+note_hold_time_and_renewals(const struct locks *l)
 {
 	struct outcome *o = l->outcome;
-	const char *holder = lease_new_holder(l->affected->lease);
+	const char *holder = lease_holder_after_loss(l->affected->lease);
 	int64_t margin_ms = INT64_MAX, ms;
 	int i;
 
@@ -69,12 +69,12 @@ continue_release(struct locks *l)
 	if (l->first_key->held) {
 		lease_release(l->first_key->lease, &l->options);
 		if (l->abandoned)
-			lease_abandon_release(l->first_key->lease);
+			lease_stop_waiting_for_release(l->first_key->lease);
 	} else if (l->start_over)
 		loop_timer_set(loop_of(l), &l->start_over_timer, clock_now());
 	else {
 		if (l->acquired_at != 0)
-			note_lease_statistics(l);
+			note_hold_time_and_renewals(l);
 		l->handlers->ended(l->arg);
 	}
 }
@@ -93,13 +93,13 @@ locks_release(struct locks *l, const struct release_options *options)
 }
 
 void
-locks_abandon_release(struct locks *l)
+locks_stop_waiting_for_release(struct locks *l)
 {
 	int i;
 
 	l->abandoned = true;
 	for (i = 0; i < l->count; i++)
-		lease_abandon_release(l->locks[i].lease);
+		lease_stop_waiting_for_release(l->locks[i].lease);
 }
 
 /* --- leases ---------------------------------------------------------------- */
@@ -132,7 +132,7 @@ locks_on_lease_event(void *arg, enum lease_event event,
 	switch (event) {
 	case LEASE_RENEWED:
 		message_renewed(lease_left_ms(one->lease));
-		client_report_refusals(&one->client);
+		client_report_refusing_servers(&one->client);
 		one->in_doubt = false;
 		pass_on = all_held && !any_in_doubt(l);
 		break;
@@ -143,7 +143,8 @@ locks_on_lease_event(void *arg, enum lease_event event,
 	case LEASE_IN_DOUBT:
 		one->in_doubt = true;
 		if (!all_held)
-			locks_start_over(l, lease_renewal_fault(one->lease));
+			locks_start_over(l,
+			    lease_not_renewed_reason(one->lease));
 		break;
 	case LEASE_KILL_TIME:
 		break;
@@ -165,8 +166,8 @@ locks_on_lease_event(void *arg, enum lease_event event,
 		message_waiter_not_notified(fault);
 		one->held = pass_on = false;
 		break;
-	case LEASE_NOT_MARKED_DONE:
-		message_success_not_recorded(fault);
+	case LEASE_END_NOT_RECORDED:
+		message_end_not_recorded(fault);
 		one->held = pass_on = false;
 		break;
 	case LEASE_NOT_RELEASED:
@@ -209,7 +210,7 @@ make_waiter_and_lease(struct one_lock *one)
 /* A lock was lost while rlock was waiting for another one.  Now all are released, so begin
  * again. */
 static void
-locks_on_start_over(void *arg)
+locks_acquire_again(void *arg)
 {
 	struct locks *l = arg;
 	int i;
@@ -227,7 +228,7 @@ locks_on_start_over(void *arg)
 
 /* Prepare the lock that comes i-th (from 0) in the byte order of the names. */
 static int
-open_lock(struct locks *l, int i)
+prepare_lock(struct locks *l, int i)
 {
 	struct one_lock *one = &l->locks[i];
 	struct fault *fault = &l->outcome->fault;
@@ -237,7 +238,7 @@ open_lock(struct locks *l, int i)
 	config_copy_for_lock(l->cfg, i, &one->cfg, &is_first_key);
 	if (is_first_key)
 		l->first_key = one;
-	if (client_open(&one->client, &one->cfg, l->front,
+	if (client_init(&one->client, &one->cfg, l->front,
 		i == 0 ? NULL : loop_of(l), fault) == -1)
 		return -1;
 	return make_waiter_and_lease(one);
@@ -263,11 +264,11 @@ locks_new(const struct config *cfg, struct front *front,
 	l->handlers = handlers;
 	l->arg = arg;
 	l->count = cfg->key_count;
-	loop_timer_init(&l->start_over_timer, locks_on_start_over, l);
+	loop_timer_init(&l->start_over_timer, locks_acquire_again, l);
 	for (i = 0; i < l->count; i++) {
-		if (open_lock(l, i) == -1) {
+		if (prepare_lock(l, i) == -1) {
 			outcome->kind =
-			    exit_status_kind_of_fault(&outcome->fault);
+			    exit_status_outcome_of_fault(&outcome->fault);
 			locks_free(l);
 			return NULL;
 		}
@@ -287,7 +288,7 @@ locks_free(struct locks *l)
 	for (i = l->count - 1; i >= 0; i--) {
 		waiter_free(l->locks[i].waiter);
 		lease_free(l->locks[i].lease);
-		client_close(&l->locks[i].client);
+		client_destroy(&l->locks[i].client);
 	}
 	free(l->locks);
 	free(l);
@@ -313,35 +314,35 @@ locks_start(struct locks *l)
 /* --- suspend and resume ---------------------------------------------------- */
 
 void
-locks_suspend(struct locks *l)
+locks_suspend_renewal(struct locks *l)
 {
 	int i;
 
 	for (i = 0; i < l->count; i++) {
 		l->locks[i].in_doubt = true; /* until it is renewed */
-		lease_suspend(l->locks[i].lease);
+		lease_suspend_renewal(l->locks[i].lease);
 	}
 }
 
 void
-locks_resume(struct locks *l)
+locks_resume_renewal(struct locks *l)
 {
 	int i;
 
 	for (i = 0; i < l->count; i++)
-		lease_resume(l->locks[i].lease);
+		lease_resume_renewal(l->locks[i].lease);
 }
 
 /* --- the locks and their leases -------------------------------------------- */
 
 const struct lock *
-locks_first_lock(const struct locks *l)
+locks_lock_of_first_option(const struct locks *l)
 {
 	return &l->first_key->client.lock;
 }
 
 const struct lock *
-locks_nth_lock(const struct locks *l, int i)
+locks_nth_in_name_order(const struct locks *l, int i)
 {
 	return i < l->count ? &l->locks[i].client.lock : NULL;
 }
@@ -362,7 +363,7 @@ locks_earliest_times(const struct locks *l)
 }
 
 const struct lease *
-locks_failing_lease(const struct locks *l)
+locks_last_failed_lease(const struct locks *l)
 {
 	return l->affected->lease;
 }

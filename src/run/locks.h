@@ -70,22 +70,22 @@ void locks_handle_signal(struct locks *l, int signal);
 void locks_release(struct locks *l, const struct release_options *options);
 
 /* Do not wait for the answers to the releases any longer. */
-void locks_abandon_release(struct locks *l);
+void locks_stop_waiting_for_release(struct locks *l);
 
 /* Stop renewing while the caller's job is suspended, and renew all locks when it is resumed. */
-void locks_suspend(struct locks *l);
-void locks_resume(struct locks *l);
+void locks_suspend_renewal(struct locks *l);
+void locks_resume_renewal(struct locks *l);
 
 /* The lock of the first -k on the command line. */
-const struct lock *locks_first_lock(const struct locks *l);
+const struct lock *locks_lock_of_first_option(const struct locks *l);
 
 /* The lock that comes i-th, from 0, in the byte order of the names, or NULL after the last one. */
-const struct lock *locks_nth_lock(const struct locks *l, int i);
+const struct lock *locks_nth_in_name_order(const struct locks *l, int i);
 
 /* The times of the lease that expires first. */
 struct lease_times locks_earliest_times(const struct locks *l);
 
 /* The lease that was lost or in doubt most recently. */
-const struct lease *locks_failing_lease(const struct locks *l);
+const struct lease *locks_last_failed_lease(const struct locks *l);
 
 #endif

@@ -34,14 +34,14 @@ struct locks {
 	bool waiting;		    /* rlock waits for locks[acquired] */
 	bool start_over;	    /* begin again when all are released */
 	bool interrupted;	    /* a signal has ended the wait */
-	bool abandoned;		    /* locks_abandon_release was called */
+	bool abandoned;		    /* locks_stop_waiting_for_release was called */
 	struct one_lock *first_key; /* the lock of the first -k */
 	struct release_options options;	    /* for the release of first_key */
 	struct loop_timer start_over_timer; /* lets the loop begin again */
 	struct loop_timer message_timer;    /* updates the message about the wait */
 	int64_t started_at;
 	int64_t acquired_at; /* when the last lock was acquired, or 0 */
-	struct one_lock *affected; /* see locks_failing_lease; at first, first_key */
+	struct one_lock *affected; /* see locks_last_failed_lease; at first, first_key */
 };
 
 /* --- locks.c ---------------------------------------------------------------- */

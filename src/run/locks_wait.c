@@ -55,14 +55,14 @@ locks_start_over(struct locks *l, const struct fault *why)
 	if (l->start_over || !l->waiting)
 		return;
 	l->start_over = true;
-	message_waiting_again(why);
+	message_lost_while_waiting(why);
 	waiter_cancel(locks_awaited(l)->waiter);
 }
 
 /* --- the end of a wait ----------------------------------------------------- */
 
 static void
-note_slot_and_token(struct outcome *o, const struct lock *lock)
+note_grant(struct outcome *o, const struct lock *lock)
 {
 	o->slot = (int)strtol(lock->slot, NULL, 10);
 	if (lock->fence_text[0] != '\0')
@@ -99,7 +99,7 @@ locks_on_replicas_result(void *arg, const struct fault *fault)
 	struct outcome *o = one->all->outcome;
 
 	if (fault != NULL) {
-		o->kind = exit_status_kind_of_fault(fault);
+		o->kind = exit_status_outcome_of_fault(fault);
 		o->fault = *fault;
 	}
 	hold_and_continue(one, fault != NULL);
@@ -115,19 +115,19 @@ handle_acquired(struct one_lock *one, int64_t sent_at)
 	/* With ENDPOINT_NONE, the command runs without any lock (--on-unreachable run). */
 	if (cfg->endpoint.kind != ENDPOINT_NONE) {
 		if (one == l->first_key)
-			note_slot_and_token(l->outcome, &one->client.lock);
+			note_grant(l->outcome, &one->client.lock);
 		message_acquired(l->outcome->wait_ms, cfg->ttl_ms,
 		    one->client.lock.fence_text);
 	}
 	if (cfg->replicas > 0)
-		replicas_start(&one->replicas, cfg, one->client.quorum,
+		replicas_start_waiting(&one->replicas, cfg, one->client.quorum,
 		    &one->client.lock, locks_on_replicas_result, one);
 	else
 		hold_and_continue(one, false);
 }
 
 static void
-handle_not_acquired(struct one_lock *one)
+give_up_all_locks(struct one_lock *one)
 {
 	struct locks *l = one->all;
 
@@ -143,7 +143,7 @@ locks_on_wait_ended(void *arg, enum waiter_end end, int64_t sent_at,
 	struct one_lock *one = arg;
 	struct locks *l = one->all;
 	struct outcome *o = l->outcome;
-	const char *holder = waiter_holder(one->waiter);
+	const char *holder = waiter_holder_token_or_marker(one->waiter);
 
 	loop_timer_clear(one->client.loop, &l->message_timer);
 	log_erase_progress();
@@ -158,15 +158,15 @@ locks_on_wait_ended(void *arg, enum waiter_end end, int64_t sent_at,
 		break;
 	case WAITER_DONE:
 		o->kind = OUTCOME_SKIPPED;
-		message_already_done(&o->fault,
+		message_format_already_done(&o->fault,
 		    one->cfg.every_ms > 0 ? "--every" : "--once", holder);
-		handle_not_acquired(one);
+		give_up_all_locks(one);
 		break;
 	case WAITER_SUPERSEDED:
 		o->kind = OUTCOME_SUPERSEDED;
 		fault_set(&o->fault, FAULT_NONE, 0, "superseded by %s",
 		    o->holder);
-		handle_not_acquired(one);
+		give_up_all_locks(one);
 		break;
 	case WAITER_BUSY:
 		o->kind = OUTCOME_BUSY;
@@ -174,12 +174,12 @@ locks_on_wait_ended(void *arg, enum waiter_end end, int64_t sent_at,
 		    holder[0] != '\0' ? o->holder : "another process",
 		    fault != NULL ? "; then the connection failed: " : "",
 		    fault != NULL ? fault->text : "");
-		handle_not_acquired(one);
+		give_up_all_locks(one);
 		break;
 	case WAITER_FAILED:
-		o->kind = exit_status_kind_of_fault(fault);
+		o->kind = exit_status_outcome_of_fault(fault);
 		o->fault = *fault;
-		handle_not_acquired(one);
+		give_up_all_locks(one);
 		break;
 	case WAITER_CANCELED: /* by a signal, or by locks_start_over */
 		l->waiting = false;
@@ -199,10 +199,10 @@ locks_on_wait_event(void *arg, enum waiter_event event,
 
 	switch (event) {
 	case WAITER_NO_EXPIRY:
-		message_no_expiry(waiter_holder(one->waiter));
+		message_no_expiry(waiter_holder_token_or_marker(one->waiter));
 		break;
 	case WAITER_WAITS:
-		message_waiting(waiter_holder(one->waiter));
+		message_waiting(waiter_holder_token_or_marker(one->waiter));
 		loop_timer_set(one->client.loop, &l->message_timer,
 		    clock_add(l->started_at, MESSAGE_INTERVAL_MS));
 		break;
@@ -210,10 +210,10 @@ locks_on_wait_event(void *arg, enum waiter_event event,
 		message_retrying(fault);
 		break;
 	case WAITER_DISCONNECTED:
-		message_server_unreachable(fault);
+		message_disconnected(fault);
 		break;
 	case WAITER_RECONNECTED:
-		message_server_answers();
+		message_reconnected();
 		break;
 	case WAITER_POLLS:
 		message_waiting_by_polling(fault);
@@ -222,13 +222,13 @@ locks_on_wait_event(void *arg, enum waiter_event event,
 }
 
 static void
-locks_on_message_timer(void *arg)
+locks_show_waiting_time(void *arg)
 {
 	struct locks *l = arg;
 	struct one_lock *one = locks_awaited(l);
 	int64_t now = clock_now();
 
-	message_show_waiting_time(waiter_holder(one->waiter),
+	message_show_waiting_time(waiter_holder_token_or_marker(one->waiter),
 	    now - l->started_at, client_job_group(&one->client));
 	loop_timer_set(one->client.loop, &l->message_timer,
 	    clock_add(now, MESSAGE_INTERVAL_MS));
@@ -237,7 +237,7 @@ locks_on_message_timer(void *arg)
 void
 locks_handle_signal(struct locks *l, int signal)
 {
-	enum signal_action action = signal_default_action(signal);
+	enum signal_action action = signal_effect_on_self(signal);
 
 	if (action == SIGNAL_TERMINATES && !l->interrupted) {
 		l->interrupted = true;
@@ -251,9 +251,9 @@ locks_handle_signal(struct locks *l, int signal)
 		   whose time has passed. */
 		log_erase_progress();
 		if (l->front != NULL)
-			front_suspend_and_wait(l->front, signal);
+			front_ask_to_suspend_itself(l->front, signal);
 		else
-			(void)terminal_suspend_this_process(signal, false);
+			(void)terminal_suspend_self(signal, false);
 	}
 }
 
@@ -265,7 +265,7 @@ locks_make_waiter(struct one_lock *one)
 	};
 	struct client *c = &one->client;
 
-	loop_timer_init(&one->all->message_timer, locks_on_message_timer,
+	loop_timer_init(&one->all->message_timer, locks_show_waiting_time,
 	    one->all);
 	one->waiter = waiter_new(c->loop, &one->cfg, c->quorum, &c->lock,
 	    &c->self, &handlers, one, &one->all->outcome->fault);

@@ -50,10 +50,10 @@ handle_late_loss(struct run *r)
 {
 	struct outcome *o = r->outcome;
 
-	if (o->kind == OUTCOME_LOST || r->supervise.loss_reported)
+	if (o->kind == OUTCOME_LOST || r->supervise.skip_loss_message)
 		return;
-	message_lost(&o->fault, lease_new_holder(locks_failing_lease(r->locks)),
-	    false);
+	message_lost(&o->fault,
+	    lease_holder_after_loss(locks_last_failed_lease(r->locks)), false);
 	if (r->cfg->on_lost != ON_LOST_WARN &&
 	    (o->kind == OUTCOME_RAN || o->kind == OUTCOME_TIMEOUT)) {
 		o->kind = OUTCOME_LOST;
@@ -87,7 +87,7 @@ run_on_lease_event(void *arg, enum lease_event event)
 	case LEASE_RENEWAL_FAILED:
 	case LEASE_RELEASED:
 	case LEASE_NOT_NOTIFIED:
-	case LEASE_NOT_MARKED_DONE:
+	case LEASE_END_NOT_RECORDED:
 	case LEASE_NOT_RELEASED:
 		break; /* run/locks does not pass these on */
 	}
@@ -97,7 +97,7 @@ static void
 start_command(struct run *r)
 {
 	const struct config *cfg = r->cfg;
-	const struct lock *lock = locks_first_lock(r->locks);
+	const struct lock *lock = locks_lock_of_first_option(r->locks);
 	struct environment variables = { .key = cfg->key_without_shard,
 		.token = cfg->endpoint.kind != ENDPOINT_NONE ? lock->token : "",
 		.slot = lock->slot[0] == '-' ? "" : lock->slot,
@@ -107,7 +107,7 @@ start_command(struct run *r)
 	char **env;
 	int i;
 
-	for (i = 0; (lock = locks_nth_lock(r->locks, i)) != NULL; i++)
+	for (i = 0; (lock = locks_nth_in_name_order(r->locks, i)) != NULL; i++)
 		variables.tokens[i] = lock->token;
 	if (cfg->shard >= 0)
 		snprintf(shard, sizeof(shard), "%d", cfg->shard);
@@ -142,7 +142,7 @@ run_on_locks_acquired(void *arg)
 }
 
 static void
-run_on_locks_ended(void *arg)
+run_on_no_locks_left(void *arg)
 {
 	struct run *r = arg;
 
@@ -183,17 +183,17 @@ run_on_signal(struct run *r, int signal, bool from_process)
 		locks_handle_signal(r->locks, signal);
 		break;
 	case PHASE_HOLDING:
-		if (signal_default_action(signal) == SIGNAL_IGNORED)
+		if (signal_effect_on_self(signal) == SIGNAL_IGNORED)
 			break;
 		if (r->supervise.state != SUPERVISE_RELEASING)
 			supervise_handle_signal(&r->supervise, signal,
 			    from_process);
-		else if (signal_default_action(signal) == SIGNAL_TERMINATES)
-			locks_abandon_release(r->locks);
+		else if (signal_effect_on_self(signal) == SIGNAL_TERMINATES)
+			locks_stop_waiting_for_release(r->locks);
 		break;
 	case PHASE_GIVING_UP:
-		if (signal_default_action(signal) == SIGNAL_TERMINATES)
-			locks_abandon_release(r->locks);
+		if (signal_effect_on_self(signal) == SIGNAL_TERMINATES)
+			locks_stop_waiting_for_release(r->locks);
 		break;
 	case PHASE_OVER:
 		break;
@@ -212,12 +212,11 @@ run_on_front_event(void *arg, enum front_event event, int signal,
 		break;
 	case FRONT_RESUMED:
 	case FRONT_NOT_SUSPENDED:
-		supervise_handle_job_resumed(&r->supervise,
-		    event == FRONT_RESUMED);
+		supervise_end_suspension(&r->supervise, event == FRONT_RESUMED);
 		break;
 	case FRONT_DIED:
 		if (r->phase == PHASE_HOLDING)
-			supervise_handle_front_death(&r->supervise);
+			supervise_kill_after_front_death(&r->supervise);
 		else if (r->phase == PHASE_WAITING)
 			/* Stop waiting for the lock, as after a signal to rlock. */
 			run_on_signal(r, SIGKILL, true);
@@ -230,7 +229,7 @@ run_on_front_event(void *arg, enum front_event event, int signal,
  * the command, which may have called kill(0, SIGTERM) while it was still in the worker's process
  * group. */
 static void
-run_on_own_signal(void *arg, const struct signalfd_siginfo *info)
+run_reap_or_pause_again(void *arg, const struct signalfd_siginfo *info)
 {
 	struct run *r = arg;
 
@@ -249,7 +248,7 @@ run_worker(const struct config *cfg, struct front *front,
 	static const struct locks_handlers handlers = {
 		.acquired = run_on_locks_acquired,
 		.lease_event = run_on_lease_event,
-		.ended = run_on_locks_ended
+		.ended = run_on_no_locks_left
 	};
 	struct run run = {
 		.cfg = cfg, .front = front, .start = start, .outcome = outcome
@@ -261,8 +260,8 @@ run_worker(const struct config *cfg, struct front *front,
 	if (r->locks == NULL)
 		return;
 	loop = locks_loop(r->locks);
-	loop_set_signal_handler(loop, run_on_own_signal, r);
-	front_listen(front, loop, run_on_front_event, r);
+	loop_set_signal_handler(loop, run_reap_or_pause_again, r);
+	front_set_event_handler(front, loop, run_on_front_event, r);
 	command_init(&r->command, loop, front, run_on_command_event, r);
 	supervise_init(&r->supervise, loop, cfg, front, &r->command, outcome);
 	locks_start(r->locks);
@@ -285,7 +284,7 @@ struct shared {
 /* If the caller ignores SIGCHLD, rlock inherits that, and the kernel would not tell rlock how its
  * children end.  Returns whether the caller ignores SIGCHLD. */
 static bool
-reset_sigchld(void)
+stop_ignoring_sigchld(void)
 {
 	struct sigaction fresh = { .sa_handler = SIG_DFL }, old;
 
@@ -309,13 +308,13 @@ handle_worker_failure(const struct config *cfg, struct outcome *o,
 		o->kind = OUTCOME_ERROR;
 	o->fault = *fault;
 	if (o->kind == OUTCOME_LOST)
-		message_lost_because(&o->fault, true);
+		message_show_why_lost(&o->fault, true);
 }
 
 /* Fork a worker, which does the whole run, and guard it until it ends. */
 static void
-run_in_worker(const struct config *cfg, const struct command_start *start,
-    struct outcome *outcome)
+fork_and_guard_worker(const struct config *cfg,
+    const struct command_start *start, struct outcome *outcome)
 {
 	struct front front;
 	struct fault fault;
@@ -328,7 +327,7 @@ run_in_worker(const struct config *cfg, const struct command_start *start,
 		return;
 	}
 	exit_status_init_outcome(&shared->outcome);
-	switch (front_fork(&front, &shared->front,
+	switch (front_fork_worker(&front, &shared->front,
 	    lease_times_for_run(cfg, clock_now()).kill_at, &outcome->fault)) {
 	case 0:
 		run_worker(cfg, &front, start, &shared->outcome);
@@ -336,7 +335,7 @@ run_in_worker(const struct config *cfg, const struct command_start *start,
 	case -1:
 		break;
 	default:
-		if (front_guard(&front, &fault) == -1)
+		if (front_guard_worker(&front, &fault) == -1)
 			handle_worker_failure(cfg, &shared->outcome, &fault);
 		*outcome = shared->outcome;
 	}
@@ -355,8 +354,8 @@ no_server_answered(const struct config *cfg, const struct outcome *o)
 /* No server could be reached.  Do what --on-unreachable says: skip the command, or run it without
  * a lock on a server. */
 static void
-run_without_server(const struct config *cfg, const struct command_start *start,
-    struct outcome *o)
+handle_unreachable_server(const struct config *cfg,
+    const struct command_start *start, struct outcome *o)
 {
 	int64_t waited_ms = o->wait_ms;
 	struct fault reason = o->fault;
@@ -365,12 +364,12 @@ run_without_server(const struct config *cfg, const struct command_start *start,
 	message_without_server(&reason, cfg->on_unreachable);
 	if (cfg->on_unreachable == UNREACHABLE_SKIP)
 		o->kind = OUTCOME_SKIPPED;
-	else if (config_copy_without_server(cfg, &copy, &o->fault) == 0) {
-		run_in_worker(&copy, start, o);
+	else if (config_copy_for_unreachable(cfg, &copy, &o->fault) == 0) {
+		fork_and_guard_worker(&copy, start, o);
 		endpoint_free(&copy.endpoint);
 		o->wait_ms += waited_ms;
 	} else
-		o->kind = exit_status_kind_of_fault(&o->fault);
+		o->kind = exit_status_outcome_of_fault(&o->fault);
 	o->without_server = true;
 	if (o->kind == OUTCOME_SKIPPED || o->kind == OUTCOME_RAN)
 		o->fault = reason;
@@ -397,14 +396,14 @@ run_command(const struct config *cfg, unsigned int closed)
 	struct outcome outcome;
 
 	signal_mask_change(SIG_SETMASK, NULL, &start.mask);
-	start.ignore_chld = reset_sigchld();
-	run_in_worker(cfg, &start, &outcome);
+	start.ignore_chld = stop_ignoring_sigchld();
+	fork_and_guard_worker(cfg, &start, &outcome);
 	if (cfg->on_unreachable != UNREACHABLE_FAIL &&
 	    no_server_answered(cfg, &outcome)) {
 		/* If a signal such as SIGTERM has arrived since the worker ended, it ends rlock
 		   here. */
 		signal_mask_change(SIG_SETMASK, &start.mask, NULL);
-		run_without_server(cfg, &start, &outcome);
+		handle_unreachable_server(cfg, &start, &outcome);
 	}
 	add_shell_hint(cfg->command[0], &outcome.fault);
 	ending.status = exit_status_of_outcome(&outcome, cfg);

@@ -50,7 +50,7 @@ make_release_options(const struct supervise *s)
 	if (s->outcome->kind == OUTCOME_ERROR)
 		return options; /* the command did not start */
 	if (held_ms < cfg->min_hold_ms)
-		options.cooling_ms = cfg->min_hold_ms - held_ms;
+		options.min_hold_left_ms = cfg->min_hold_ms - held_ms;
 	options.succeeded = s->outcome->kind == OUTCOME_RAN &&
 	    s->command->status == 0 && !s->interrupted;
 	if (options.succeeded)
@@ -61,7 +61,7 @@ make_release_options(const struct supervise *s)
 /* The command has ended, or could not be started.  Write to the outcome how it has ended, and then
  * release the locks.  So if the worker is killed during the release, the front still knows this. */
 static void
-release_locks(struct supervise *s)
+note_end_and_release_locks(struct supervise *s)
 {
 	struct release_options options = make_release_options(s);
 	struct outcome *o = s->outcome;
@@ -71,7 +71,8 @@ release_locks(struct supervise *s)
 		o->signal = WTERMSIG(status);
 	else if (o->kind == OUTCOME_RAN)
 		o->status = WEXITSTATUS(status);
-	o->by_keyboard = o->signal != 0 && command_ended_by_key(s->command);
+	o->by_keyboard =
+	    o->signal != 0 && command_ended_by_keyboard(s->command);
 	o->command_ended = true;
 	/* After a signal, the command may exit with 0 although its work is not done.  So the
 	   history does not show this as a success. */
@@ -105,7 +106,7 @@ supervise_stop_command(struct supervise *s, const char *why, int64_t kill_at)
 	s->state = SUPERVISE_STOPPING;
 	message_stopping(why, signal);
 	command_signal(s->command, signal);
-	command_resume(s->command);
+	command_send_sigcont(s->command);
 	command_kill_later(s->command, signal, kill_at);
 }
 
@@ -117,11 +118,11 @@ supervise_handle_command_end(struct supervise *s)
 	if (s->state == SUPERVISE_PAUSED)
 		supervise_kill_command(s);
 	else if (s->state != SUPERVISE_RELEASING)
-		release_locks(s);
+		note_end_and_release_locks(s);
 }
 
 void
-supervise_handle_front_death(struct supervise *s)
+supervise_kill_after_front_death(struct supervise *s)
 {
 	if (s->state != SUPERVISE_RELEASING)
 		supervise_kill_command(s);
@@ -132,7 +133,7 @@ supervise_handle_front_death(struct supervise *s)
 /* A process has sent SIGTERM or SIGINT to rlock, and the command got that signal, too.  Kill the
  * command if it does not end within --kill-after, or if a second signal comes. */
 static void
-limit_time_to_end(struct supervise *s, int signal)
+kill_later_or_at_second_signal(struct supervise *s, int signal)
 {
 	int64_t now = clock_now();
 
@@ -168,7 +169,7 @@ supervise_handle_signal(struct supervise *s, int signal, bool from_process)
 	if (command_signal(s->command, signal))
 		s->interrupted = true;
 	if (from_process && (signal == SIGTERM || signal == SIGINT))
-		limit_time_to_end(s, signal);
+		kill_later_or_at_second_signal(s, signal);
 }
 
 /* --- the start ------------------------------------------------------------ */
@@ -184,7 +185,7 @@ supervise_on_max_run(void *arg)
 	if (s->state == SUPERVISE_PAUSED) {
 		/* The command was paused while nobody renewed the lock.  So even if the lock was
 		   lost, the command did not run without it, and the user needs no message. */
-		s->loss_reported = true;
+		s->skip_loss_message = true;
 		supervise_kill_command(s);
 		return;
 	}
@@ -196,7 +197,7 @@ supervise_on_max_run(void *arg)
 /* With --on-lost pause, the command was paused because the lock was in doubt.  Since then, the
  * lease has expired, and --kill-after has passed. */
 static void
-supervise_on_pause_over(void *arg)
+supervise_on_doubt_timeout(void *arg)
 {
 	supervise_handle_loss(arg, false);
 }
@@ -211,7 +212,7 @@ supervise_init(struct supervise *s, struct loop *loop, const struct config *cfg,
 		.command = command,
 		.outcome = outcome };
 	loop_timer_init(&s->max_run_timer, supervise_on_max_run, s);
-	loop_timer_init(&s->pause_timer, supervise_on_pause_over, s);
+	loop_timer_init(&s->pause_timer, supervise_on_doubt_timeout, s);
 	s->pause_timer.urgent = true;
 }
 
@@ -232,9 +233,9 @@ supervise_start(struct supervise *s, struct locks *locks,
 		s->outcome->kind = OUTCOME_ERROR;
 		if (s->outcome->fault.code == FAULT_UNAVAILABLE) {
 			s->outcome->kind = OUTCOME_LOST;
-			message_lost_because(&s->outcome->fault, false);
+			message_show_why_lost(&s->outcome->fault, false);
 		}
-		release_locks(s);
+		note_end_and_release_locks(s);
 		return -1;
 	}
 	s->state = SUPERVISE_RUNNING;

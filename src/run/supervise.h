@@ -35,7 +35,7 @@ struct supervise {
 	struct loop_timer	 pause_timer;	/* for --on-lost pause: kills the
 						   paused command */
 	int64_t			 acquired_at;	/* when the locks were acquired */
-	bool			 loss_reported;	/* a loss of the lock needs no further
+	bool			 skip_loss_message;	/* a loss of the lock needs no further
 						   message */
 	int64_t			 tstp_at;	/* when rlock got SIGTSTP, or 0 */
 	int64_t			 asked_to_end_at;	/* when a process first sent SIGTERM or
@@ -65,11 +65,11 @@ int supervise_start(struct supervise *s, struct locks *locks,
 void supervise_handle_signal(struct supervise *s, int signal,
     bool from_process);
 
-/* rlock had to suspend the caller's job.  Somebody has resumed the job, or, if was_suspended is
+/* rlock had to suspend the caller's job.  Somebody has resumed the job, or, if could_suspend is
  * false, it could not be suspended. */
-void supervise_handle_job_resumed(struct supervise *s, bool was_suspended);
+void supervise_end_suspension(struct supervise *s, bool could_suspend);
 
-void supervise_handle_front_death(struct supervise *s);
+void supervise_kill_after_front_death(struct supervise *s);
 
 /* --- what happens to the lock --- */
 

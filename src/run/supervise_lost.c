@@ -30,12 +30,13 @@ supervise_handle_renewal(struct supervise *s)
 /* The lock is in doubt, and the user wants --on-lost pause.  Pause the command until the lock is
  * renewed.  If that does not happen in time, pause_timer kills it. */
 static void
-pause_command(struct supervise *s)
+pause_while_in_doubt(struct supervise *s)
 {
 	int64_t until = clock_add(locks_earliest_times(s->locks).expires_at,
 	    s->cfg->kill_after_ms);
 
-	message_paused(lease_renewal_fault(locks_failing_lease(s->locks)));
+	message_paused(
+	    lease_not_renewed_reason(locks_last_failed_lease(s->locks)));
 	front_set_kill_time(s->front, clock_add(until, FRONT_AFTER_MS));
 	s->state = SUPERVISE_PAUSED;
 	command_pause(s->command);
@@ -49,7 +50,7 @@ supervise_handle_doubt(struct supervise *s)
 
 	if (s->state == SUPERVISE_RUNNING) {
 		if (s->cfg->on_lost == ON_LOST_PAUSE)
-			pause_command(s);
+			pause_while_in_doubt(s);
 		else
 			supervise_handle_loss(s, false);
 	} else if (s->state == SUPERVISE_STOPPING &&
@@ -69,11 +70,13 @@ supervise_handle_loss(struct supervise *s, bool certain)
 		return;
 	if (s->outcome->kind != OUTCOME_LOST && certain)
 		message_lost(&s->outcome->fault,
-		    lease_new_holder(locks_failing_lease(s->locks)), !warn);
+		    lease_holder_after_loss(locks_last_failed_lease(s->locks)),
+		    !warn);
 	else if (s->outcome->kind != OUTCOME_LOST)
 		message_not_renewed(&s->outcome->fault,
-		    lease_renewal_fault(locks_failing_lease(s->locks)), !warn);
-	s->loss_reported = s->loss_reported || certain;
+		    lease_not_renewed_reason(locks_last_failed_lease(s->locks)),
+		    !warn);
+	s->skip_loss_message = s->skip_loss_message || certain;
 	if (warn) {
 		if (s->state == SUPERVISE_PAUSED)
 			supervise_resume_command(s);

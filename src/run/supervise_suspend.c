@@ -24,7 +24,7 @@ supervise_suspend_job(struct supervise *s, int signal, bool had_terminal)
 	s->suspended_by = signal;
 	s->lend_again = had_terminal;
 	command_pause(s->command);
-	locks_suspend(s->locks);
+	locks_suspend_renewal(s->locks);
 	front_set_kill_time(s->front, CLOCK_NEVER);
 	/* Ctrl-Z suspends the process group that has the terminal.  If this was the caller's job,
 	   its other processes are already suspended, and only the front is left. */
@@ -39,28 +39,28 @@ supervise_resume_command(struct supervise *s)
 	loop_timer_clear(s->loop, &s->pause_timer);
 	s->state =
 	    s->asked_to_end_at != 0 ? SUPERVISE_STOPPING : SUPERVISE_RUNNING;
-	if (!s->lend_again || !command_lend_terminal(s->command))
-		command_resume(s->command);
+	if (!s->lend_again || !command_resume_with_terminal(s->command))
+		command_send_sigcont(s->command);
 	s->lend_again = false;
 }
 
 void
-supervise_handle_job_resumed(struct supervise *s, bool was_suspended)
+supervise_end_suspension(struct supervise *s, bool could_suspend)
 {
 	int signal = s->suspended_by;
 
 	s->suspended_by = 0;
 	if (s->state != SUPERVISE_PAUSED || signal == 0)
 		return;
-	if (!was_suspended && signal != SIGTSTP) {
+	if (!could_suspend && signal != SIGTSTP) {
 		/* The command wants to use the terminal, but no shell can give it to rlock.  If
 		   the command was resumed, it would only be suspended again. */
-		message_no_terminal();
-		command_leave_paused(s->command);
+		message_command_needs_terminal();
+		command_stop_repeating_pause(s->command);
 		s->state = SUPERVISE_RUNNING;
 		supervise_set_front_kill_time(s);
 	}
-	locks_resume(s->locks);
+	locks_resume_renewal(s->locks);
 }
 
 void
@@ -74,7 +74,7 @@ supervise_handle_command_suspended(struct supervise *s)
 	    (signal == SIGSTOP && descendants_has_suspended(s->command->pid));
 	bool had_terminal = terminal_take_back(&s->command->terminal);
 
-	if (wants_terminal && command_lend_terminal(s->command))
+	if (wants_terminal && command_resume_with_terminal(s->command))
 		return;
 	if (s->state != SUPERVISE_RUNNING)
 		return;

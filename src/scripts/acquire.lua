@@ -113,7 +113,7 @@ local member = find_member(token, ARGV[4])
 if once == '1' and call('EXISTS', done_key) == 1 then
   local changed = leave_queue() or member
   if member then remove_holder(member, token, 0) end
-  grant_all_steps(changed)
+  grant_until_done(changed)
   return {DONE, call('GET', done_key)}
 end
 if member then
@@ -124,14 +124,14 @@ end
 
 -- All users of a lock with N slots have to use the same N.  If somebody asks for another N, or
 -- for the lock without slots, that is a mistake, so the answer is an error.
-local function refuse_other_kind(other_kind)
+local function refuse_other_slot_count(other_kind)
   if other_kind and other_kind ~= kind and (other_kind .. kind):find('j') then
     leave_queue()
     return {OTHER_KIND, other_kind}
   end
 end
 
-local clash = refuse_other_kind(lock_kind)
+local clash = refuse_other_slot_count(lock_kind)
 if clash then return clash end
 
 -- If an outer run of the caller holds the lock, the caller gets it at once, without waiting in
@@ -147,7 +147,7 @@ if nested_in_holder and lock_kind == 'x0' then
   -- PEXPIREAT comes first, although the key may not exist yet: if the user lacks the permission
   -- for it, the script has to fail before it has changed anything.
   call('PEXPIREAT', nested_key, format_integer(now + ttl_ms))
-  if not is_nested() then
+  if not lock_has_nested_runs() then
     call('DEL', nested_key)
     call('ZADD', nested_key, format_integer(now + ms_until_free()), lock_value)
     lock_value = lock_value .. NESTED
@@ -166,7 +166,7 @@ end
 -- nested run, or if outer runs hold all slots.
 local is_stuck = nested_in_holder
 if next(outer_tokens) and kind:find('j') and kind == lock_kind
-  and not find_free_slot(kind) then
+  and not get_slot_if_free(kind) then
   is_stuck = true
   for _, other in ipairs(call('ZRANGE', lock_key, 0, -1)) do
     is_stuck = is_stuck and outer_tokens[other:match('^j%d+:%d+:(.*)$')]
@@ -220,13 +220,13 @@ if has_joined and not is_new and queue_mode ~= '0' then
       redis.pcall('PUBLISH', channel, 'look')
     end
   end
-  return {HELD, get_holder(), find_free_slot(kind) and SOON_MS or ms_until_free(),
+  return {HELD, get_holder(), get_slot_if_free(kind) and SOON_MS or ms_until_free(),
     call('ZRANK', queue_key, entry), ticket}
 end
 
 local slot, _, more = grant_to_waiters(entry, false)
 if slot then
-  if more then grant_all_steps(true) end
+  if more then grant_until_done(true) end
   return reply_acquired(slot)
 end
 
@@ -234,7 +234,7 @@ end
 -- in the kind that the first waiter wants.
 if not more then
   local first_kind = parse_entry(call('ZRANGE', queue_key, 0, 0)[1] or '')
-  clash = refuse_other_kind(lock_kind or first_kind)
+  clash = refuse_other_slot_count(lock_kind or first_kind)
   if clash then return clash end
 end
 

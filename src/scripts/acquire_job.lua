@@ -36,7 +36,7 @@ if every_ms > 0 and asked_at < last_asked + every_ms / 2
   local member = find_member(token, ARGV[4])
   local changed = call('ZREM', queue_key, entry) == 1 or member
   if member then remove_holder(member, token, 0) end
-  grant_all_steps(changed)
+  grant_until_done(changed)
   return {DONE, marker}
 end
 

@@ -17,7 +17,7 @@ if lock_kind == NOT_A_LOCK then return {WRONG_TYPE, lock_key} end
 if not lock_kind then return {FREE} end
 
 local answer = {OK, 0}
-if is_nested() then
+if lock_has_nested_runs() then
   local tokens
   tokens, is_other_type =
     call_or_wrongtype('ZRANGEBYSCORE', nested_key, after_now, '+inf')
@@ -36,5 +36,5 @@ else
 end
 call('DEL', lock_key, nested_key)
 lock_kind = false
-answer[2] = grant_all_steps(true) or 0
+answer[2] = grant_until_done(true) or 0
 return answer

@@ -128,7 +128,7 @@ local function ms_until_free()
   return ttl_ms
 end
 
-local function is_nested()
+local function lock_has_nested_runs()
   return lock_kind == 'x0' and lock_value:sub(-#NESTED) == NESTED
 end
 
@@ -155,7 +155,7 @@ end
 local function find_member(token, slot)
   if not lock_kind or lock_kind == NOT_A_LOCK then return nil end
   if lock_kind == 'x0' then
-    if lock_value == token or is_nested() and has_valid_lease(nested_key, token) then
+    if lock_value == token or lock_has_nested_runs() and has_valid_lease(nested_key, token) then
       return token
     end
     return nil
@@ -207,7 +207,7 @@ end
 -- needs memory, such as ZADD, and allows all others.
 local function renew_lease(member, ttl_ms)
   local expires_at = format_integer(now + ttl_ms)
-  if is_nested() then
+  if lock_has_nested_runs() then
     call('PEXPIREAT', nested_key, expires_at)
     call('ZADD', nested_key, expires_at, member)
     update_nested_lock()

@@ -11,7 +11,7 @@ local STEP_WAITERS = 1000
 -- Can somebody acquire the lock in this way now?  Returns a free slot, or -1 for a kind
 -- without slots, and the member of the set that marks this slot as released, if there is one.
 -- Returns nil if the lock is not free.
-local function find_free_slot(kind)
+local function get_slot_if_free(kind)
   if not lock_kind then
     if kind:sub(1, 1) == 'j' then return 0 end
     return -1
@@ -24,7 +24,7 @@ local function find_free_slot(kind)
   if slots < tonumber(kind:sub(2)) then return slots end
 end
 
--- Gives the lock to this token.  slot and released are what find_free_slot has returned.
+-- Gives the lock to this token.  slot and released are what get_slot_if_free has returned.
 -- PEXPIREAT comes first, although the key may not exist yet: if the user lacks the permission
 -- for it, the script has to fail before it has changed anything.
 local function add_holder(kind, token, ttl_ms, slot, released)
@@ -47,20 +47,20 @@ local function add_holder(kind, token, ttl_ms, slot, released)
 end
 
 -- Releases the lock that this token holds.  member is what find_member has returned for it.
--- With --min-hold, cooling_ms is greater than 0, and the lock or the slot stays taken for that
+-- With --min-hold, min_hold_left_ms is greater than 0, and the lock or the slot stays taken for that
 -- time.  A placeholder then replaces the token.  It contains the same host and user, but nobody
 -- can renew or release it.
-local function remove_holder(member, token, cooling_ms)
+local function remove_holder(member, token, min_hold_left_ms)
   local cooling = 'rlock:1:cooling' .. token:sub(41)
-  if is_nested() then
+  if lock_has_nested_runs() then
     call('ZREM', nested_key, token)
-    if cooling_ms > 0 then
-      call('ZADD', nested_key, format_integer(now + cooling_ms), cooling)
+    if min_hold_left_ms > 0 then
+      call('ZADD', nested_key, format_integer(now + min_hold_left_ms), cooling)
     end
     update_nested_lock()
-  elseif lock_kind == 'x0' and cooling_ms > 0 then
+  elseif lock_kind == 'x0' and min_hold_left_ms > 0 then
     lock_value = cooling
-    call('SET', lock_key, cooling, 'PX', format_integer(cooling_ms))
+    call('SET', lock_key, cooling, 'PX', format_integer(min_hold_left_ms))
   elseif lock_kind == 'x0' then
     call('DEL', lock_key, nested_key)
     lock_kind = false
@@ -68,8 +68,8 @@ local function remove_holder(member, token, cooling_ms)
     -- ZADD comes before ZREM: Redis deletes a set without members, and its expiry
     -- with it.
     local slot = get_slot(member)
-    if slot >= 0 and cooling_ms > 0 then
-      call('ZADD', lock_key, format_integer(now + cooling_ms),
+    if slot >= 0 and min_hold_left_ms > 0 then
+      call('ZADD', lock_key, format_integer(now + min_hold_left_ms),
         make_member(lock_kind, cooling, slot))
     elseif slot >= 0 then
       call('ZADD', lock_key, 0, make_member(lock_kind, '', slot))
@@ -130,7 +130,7 @@ local function grant_to_waiters(own_entry, changed)
       if type(reply) == 'table' then return own_slot, reply.err end
       call('ZREM', queue_key, entry)
     else
-      local slot, released = find_free_slot(kind)
+      local slot, released = get_slot_if_free(kind)
       if not slot then
         if changed and entry ~= own_entry then
           redis.pcall('PUBLISH', channel, 'first:' .. format_integer(ms_until_free()))
@@ -168,18 +168,18 @@ end
 -- that of grant_to_waiters.  Returns the server's error, if there was one, and true if another step
 -- is needed.  This function never raises an error, since the caller must still learn that its own
 -- lock was released.
-local function grant_one_step(changed)
+local function try_grant_to_waiters(changed)
   local ok, result, refused, more = pcall(grant_to_waiters, nil, changed)
   if ok then return refused, more end
   if type(result) == 'table' then return result.err end
   return tostring(result)
 end
 
--- Repeats grant_one_step until no other step is needed, but at most 100 times.  Returns the
+-- Repeats try_grant_to_waiters until no other step is needed, but at most 100 times.  Returns the
 -- server's error, if there was one.
-local function grant_all_steps(changed)
+local function grant_until_done(changed)
   for _ = 1, 100 do
-    local refused, more = grant_one_step(changed)
+    local refused, more = try_grant_to_waiters(changed)
     if refused or not more then return refused end
     changed = true
   end

@@ -42,7 +42,7 @@ end
 
 local refused, more
 if not is_other_type and lock_kind ~= NOT_A_LOCK then
-  refused, more = grant_one_step(true)
+  refused, more = try_grant_to_waiters(true)
 end
 if more then return {ASK_AGAIN, code} end
 if code == OK then return {OK, refused or 0} end

@@ -25,7 +25,7 @@ local is_released = answer[1] == OK or answer[1] == ASK_AGAIN and answer[2] == O
 local _, _, _, token = parse_entry(ARGV[1])
 local asked_at = now - ARGV[6]
 
-local function record_success()
+local function record_job_success()
   call('SET', job_key, table.concat({
     ARGV[7], ARGV[8], format_integer(asked_at), format_integer(now), ARGV[5], token
   }, ' '), 'PX', ARGV[10])
@@ -54,6 +54,6 @@ end
 
 if ARGV[9] ~= '0' then record_or_report(record_end) end
 if ARGV[7] ~= '0' and ARGV[11] == '1' and is_released then
-  record_or_report(record_success)
+  record_or_report(record_job_success)
 end
 return answer

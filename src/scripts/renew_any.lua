@@ -13,7 +13,7 @@
 --   {ASK_AGAIN}     There are nested runs: call the script again, with nested_key.  It has
 --                   changed nothing.
 nested_key = KEYS[2]
-if is_nested() and not nested_key then return {ASK_AGAIN} end
+if lock_has_nested_runs() and not nested_key then return {ASK_AGAIN} end
 
 local member = find_member(ARGV[1], ARGV[3])
 if member then

@@ -31,9 +31,9 @@ end
 
 local ttl_ms = call('PTTL', lock_key)
 -- If another program has added a member to the set, it is shown as a holder, too.
-if is_nested() or lock_kind and lock_kind:find('^[sj]') then
+if lock_has_nested_runs() or lock_kind and lock_kind:find('^[sj]') then
   local set = lock_key
-  if is_nested() then set = nested_key end
+  if lock_has_nested_runs() then set = nested_key end
   local found = call_or_wrongtype('ZRANGEBYSCORE', set, after_now, '+inf',
     'WITHSCORES') or {}
   for i = 1, #found, 2 do
@@ -45,7 +45,7 @@ end
 -- If the server has lost the set of nested runs, the lock itself still names one of them.
 if lock_kind == 'x0' and #holders == 0 then
   local token = lock_value
-  if is_nested() then token = token:sub(1, -#NESTED - 1) end
+  if lock_has_nested_runs() then token = token:sub(1, -#NESTED - 1) end
   add_to_holders(token, ttl_ms, -1)
 end
 

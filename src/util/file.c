@@ -59,7 +59,7 @@ file_write_stdout(const struct buf *text, struct fault *fault)
 	if (write_all(STDOUT_FILENO, text) == 0)
 		return 0;
 	error = errno;
-	signal_mask_discard_write_signal(error, NULL);
+	signal_discard_after_failed_write(error, NULL);
 	return fault_set(fault, FAULT_SYSTEM, error, "can't write to stdout");
 }
 

@@ -150,12 +150,12 @@ enum field_position { FIELD_MIDDLE, FIELD_LAST };
 /*
  * Decodes the field at the beginning of *text, writes it to out[TOKEN_FIELD_MAX],
  * and moves *text to the next field.  The last field may contain colons.  A '%'
- * that does not begin an escape is copied unchanged.  Without raw_wanted, control
+ * that does not begin an escape is copied unchanged.  Without keep_control_chars, control
  * characters are escaped.
  */
 static void
 decode_field(const char **text, size_t *len, enum field_position position,
-    bool raw_wanted, char *out)
+    bool keep_control_chars, char *out)
 {
 	/* There is room for one more UTF-8 character, so that text_fitting_len
 	 * can see whether the last one is complete. */
@@ -176,7 +176,7 @@ decode_field(const char **text, size_t *len, enum field_position position,
 			raw[done++] = at[i++];
 	}
 	done = text_fitting_len(raw, done, FIELD_LEN);
-	if (raw_wanted)
+	if (keep_control_chars)
 		snprintf(out, TOKEN_FIELD_MAX, "%.*s", (int)done, raw);
 	else
 		text_escape(out, TOKEN_FIELD_MAX, raw, done);

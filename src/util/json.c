@@ -46,13 +46,13 @@ put_comma_and_name(struct buf *out, const char *name)
 }
 
 int
-json_open(struct buf *out, const char *name)
+json_open_object(struct buf *out, const char *name)
 {
 	return put_comma_and_name(out, name) == -1 ? -1 : buf_puts(out, "{");
 }
 
 int
-json_close(struct buf *out)
+json_close_object(struct buf *out)
 {
 	return buf_puts(out, "}");
 }
@@ -70,7 +70,7 @@ json_close_list(struct buf *out)
 }
 
 int
-json_text(struct buf *out, const char *name, const char *text)
+json_text_or_null(struct buf *out, const char *name, const char *text)
 {
 	if (put_comma_and_name(out, name) == -1)
 		return -1;
@@ -78,7 +78,7 @@ json_text(struct buf *out, const char *name, const char *text)
 }
 
 int
-json_number(struct buf *out, const char *name, int64_t value)
+json_number_or_null(struct buf *out, const char *name, int64_t value)
 {
 	if (put_comma_and_name(out, name) == -1)
 		return -1;

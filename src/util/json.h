@@ -16,17 +16,17 @@
  * All functions return 0, or -1 if there is no memory.  `name` is the name of
  * the member; it is NULL for an element of a list, and for the whole document.
  */
-int json_open(struct buf *out, const char *name);		/* { */
-int json_close(struct buf *out);				/* } */
+int json_open_object(struct buf *out, const char *name);		/* { */
+int json_close_object(struct buf *out);				/* } */
 int json_open_list(struct buf *out, const char *name);	/* [ */
 int json_close_list(struct buf *out);			/* ] */
 
 /* A string, or null if text is empty.  Each byte that is not UTF-8 is written
  * as U+FFFD and the two hex digits of the byte. */
-int json_text(struct buf *out, const char *name, const char *text);
+int json_text_or_null(struct buf *out, const char *name, const char *text);
 
 /* A number, or null if it is negative. */
-int json_number(struct buf *out, const char *name, int64_t value);
+int json_number_or_null(struct buf *out, const char *name, int64_t value);
 
 int json_bool(struct buf *out, const char *name, bool value);
 

@@ -71,7 +71,7 @@ compose_line(char *line, const char *text, size_t len)
 static int
 put_number_if_known(struct buf *out, const char *name, int64_t value)
 {
-	return value < 0 ? 0 : json_number(out, name, value);
+	return value < 0 ? 0 : json_number_or_null(out, name, value);
 }
 
 static int
@@ -79,10 +79,12 @@ put_json_line(struct buf *out, const struct log_event *e, const char *message)
 {
 	char ts[CLOCK_UTC_MAX];
 
-	if (json_open(out, NULL) == -1 ||
-	    json_text(out, "ts", clock_format_utc(clock_wall_ms(), ts)) == -1 ||
-	    json_text(out, "event", e->name) == -1 ||
-	    json_text(out, "key", lock_name == NULL ? "" : lock_name) == -1 ||
+	if (json_open_object(out, NULL) == -1 ||
+	    json_text_or_null(out, "ts",
+		clock_format_utc(clock_wall_ms(), ts)) == -1 ||
+	    json_text_or_null(out, "event", e->name) == -1 ||
+	    json_text_or_null(out, "key", lock_name == NULL ? "" : lock_name) ==
+		-1 ||
 	    put_number_if_known(out, "wait_ms", e->wait_ms) == -1 ||
 	    put_number_if_known(out, "hold_ms", e->hold_ms) == -1 ||
 	    put_number_if_known(out, "ttl_ms", e->ttl_ms) == -1 ||
@@ -90,9 +92,10 @@ put_json_line(struct buf *out, const struct log_event *e, const char *message)
 	    put_number_if_known(out, "fence", e->fence) == -1)
 		return -1;
 	if (e->holder != NULL && *e->holder != '\0' &&
-	    json_text(out, "holder", e->holder) == -1)
+	    json_text_or_null(out, "holder", e->holder) == -1)
 		return -1;
-	if (json_text(out, "message", message) == -1 || json_close(out) == -1)
+	if (json_text_or_null(out, "message", message) == -1 ||
+	    json_close_object(out) == -1)
 		return -1;
 	return buf_puts(out, "\n");
 }
@@ -117,7 +120,7 @@ log_on_timer_signal(int number, siginfo_t *info, void *context)
  * with TOSTOP set would pause rlock when it writes from the background.
  */
 static bool
-write_timed(timer_t timer, const char *line, size_t len)
+write_with_time_limit(timer_t timer, const char *line, size_t len)
 {
 	static const struct itimerspec every = { { 0, INTERRUPT_EVERY_NS },
 		{ 0, INTERRUPT_EVERY_NS } };
@@ -143,7 +146,7 @@ write_timed(timer_t timer, const char *line, size_t len)
 	 * signal could stay pending, and the rest of rlock would receive it. */
 	timer_delete(timer);
 	sigprocmask(SIG_BLOCK, &set, NULL);
-	signal_mask_discard_write_signal(err, &before);
+	signal_discard_after_failed_write(err, &before);
 	return done == len;
 }
 
@@ -170,7 +173,7 @@ write_or_drop(const char *line, size_t len)
 	sigprocmask(SIG_SETMASK, &all, &old_mask);
 	sigaction(INTERRUPT_SIGNAL, &act, &old_act);
 	if (timer_create(CLOCK_MONOTONIC, &event, &timer) == 0)
-		written = write_timed(timer, line, len);
+		written = write_with_time_limit(timer, line, len);
 	sigaction(INTERRUPT_SIGNAL, &old_act, NULL);
 	sigprocmask(SIG_SETMASK, &old_mask, NULL);
 	if (signal_for_program)

@@ -45,7 +45,7 @@ loop_new(struct fault *fault)
 		fault_set(fault, FAULT_SYSTEM, errno, "out of memory");
 		return NULL;
 	}
-	signal_mask_block(&mask, NULL);
+	signal_mask_block_all(&mask, NULL);
 	loop->armed_at = CLOCK_NEVER;
 	loop->timer_fd = -1;
 	loop->signal_fd = signalfd(-1, &mask, SFD_NONBLOCK | SFD_CLOEXEC);

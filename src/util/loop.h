@@ -44,7 +44,7 @@ struct loop_timer {
 };
 
 /*
- * Blocks signals (see signal_mask_block) and opens the signalfd and the
+ * Blocks signals (see signal_mask_block_all) and opens the signalfd and the
  * timerfd, both close-on-exec.  Returns NULL and sets *fault if that fails.
  */
 struct loop *loop_new(struct fault *fault);

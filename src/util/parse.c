@@ -47,7 +47,7 @@ get_unit_ms(const char *name)
 
 /* Converts len digits to a number.  Returns false if it is larger than max. */
 static bool
-parse_digits(const char *text, size_t len, int64_t max, int64_t *value)
+digits_to_number(const char *text, size_t len, int64_t max, int64_t *value)
 {
 	int64_t n = 0, digit;
 	size_t i;
@@ -102,7 +102,7 @@ parse_duration(const char *text, int64_t *ms, const char **why)
 		return -1;
 	}
 	fraction_ms = fraction_to_ms(fraction, fraction_len, unit);
-	if (!parse_digits(text, len, DURATION_MAX_MS / unit, &n) ||
+	if (!digits_to_number(text, len, DURATION_MAX_MS / unit, &n) ||
 	    n * unit > DURATION_MAX_MS - fraction_ms) {
 		*why = "is too large";
 		return -1;
@@ -122,7 +122,7 @@ parse_count(const char *text, int64_t min, int64_t max, int64_t *value,
 		*why = "is not a number";
 		return -1;
 	}
-	if (!parse_digits(text, len, INT64_MAX, &n) || n > max) {
+	if (!digits_to_number(text, len, INT64_MAX, &n) || n > max) {
 		*why = "is too large";
 		return -1;
 	}

@@ -15,8 +15,8 @@
 /* The number that SIGRTMIN has for the commands that rlock runs.  If rlock is built
  * with musl, most commands still use glibc, where SIGRTMIN has another number.  The
  * Makefile then sets it. */
-#ifndef SIGNAL_NAME_RTMIN
-#define SIGNAL_NAME_RTMIN SIGRTMIN
+#ifndef SIGNAL_RTMIN_OF_COMMANDS
+#define SIGNAL_RTMIN_OF_COMMANDS SIGRTMIN
 #endif
 
 /* If a signal has two names, signal_name shows the first one. */
@@ -61,8 +61,8 @@ parse_realtime_offset(const char *text, char sign, int base)
 	if (*text == '\0')
 		return base;
 	if (*text != sign ||
-	    parse_count(text + 1, 0, SIGRTMAX - SIGNAL_NAME_RTMIN, &n, &why) ==
-		-1)
+	    parse_count(text + 1, 0, SIGRTMAX - SIGNAL_RTMIN_OF_COMMANDS, &n,
+		&why) == -1)
 		return -1;
 	return sign == '+' ? base + (int)n : base - (int)n;
 }
@@ -79,7 +79,8 @@ signal_parse(const char *text)
 	if (strncasecmp(text, "SIG", 3) == 0)
 		text += 3;
 	if (strncasecmp(text, "RTMIN", 5) == 0)
-		return parse_realtime_offset(text + 5, '+', SIGNAL_NAME_RTMIN);
+		return parse_realtime_offset(text + 5, '+',
+		    SIGNAL_RTMIN_OF_COMMANDS);
 	if (strncasecmp(text, "RTMAX", 5) == 0)
 		return parse_realtime_offset(text + 5, '-', SIGRTMAX);
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
@@ -99,10 +100,11 @@ signal_name(int number, char *out, size_t cap)
 			return out;
 		}
 	}
-	if (number == SIGNAL_NAME_RTMIN)
+	if (number == SIGNAL_RTMIN_OF_COMMANDS)
 		snprintf(out, cap, "SIGRTMIN");
-	else if (number > SIGNAL_NAME_RTMIN && number <= SIGRTMAX)
-		snprintf(out, cap, "SIGRTMIN+%d", number - SIGNAL_NAME_RTMIN);
+	else if (number > SIGNAL_RTMIN_OF_COMMANDS && number <= SIGRTMAX)
+		snprintf(out, cap, "SIGRTMIN+%d",
+		    number - SIGNAL_RTMIN_OF_COMMANDS);
 	else
 		snprintf(out, cap, "signal %d", number);
 	return out;
@@ -111,7 +113,7 @@ signal_name(int number, char *out, size_t cap)
 /* --- what a signal does ---------------------------------------------------- */
 
 enum signal_action
-signal_default_action(int number)
+signal_effect_on_self(int number)
 {
 	struct sigaction action;
 
@@ -148,7 +150,7 @@ make_signal_set(sigset_t *set, uint64_t bits)
 }
 
 void
-signal_mask_block(sigset_t *blocked, sigset_t *old)
+signal_mask_block_all(sigset_t *blocked, sigset_t *old)
 {
 	static const int crashes[] = { SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT,
 		SIGTRAP, SIGSYS };
@@ -165,7 +167,7 @@ signal_mask_block(sigset_t *blocked, sigset_t *old)
 }
 
 void
-signal_mask_of_one(sigset_t *set, int number)
+signal_set_of_one(sigset_t *set, int number)
 {
 	make_signal_set(set, UINT64_C(1) << (number - 1));
 }
@@ -179,7 +181,7 @@ signal_mask_change(int how, const sigset_t *set, sigset_t *old)
 }
 
 void
-signal_mask_discard_write_signal(int error, const sigset_t *before)
+signal_discard_after_failed_write(int error, const sigset_t *before)
 {
 	static const struct timespec at_once = { 0, 0 };
 	int number = error == EPIPE ? SIGPIPE : error == EFBIG ? SIGXFSZ : 0;

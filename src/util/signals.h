@@ -35,7 +35,7 @@ enum signal_action {
 };
 
 /* Returns the default action of a signal according to signal(7), or SIGNAL_IGNORED. */
-enum signal_action signal_default_action(int number);
+enum signal_action signal_effect_on_self(int number);
 
 /* --- the mask -------------------------------------------------------------- */
 
@@ -51,10 +51,10 @@ enum signal_action signal_default_action(int number);
  * SIGSEGV, which must still end it.  Writes the set of blocked signals to
  * *blocked, and the mask from before to *old; each may be NULL.
  */
-void signal_mask_block(sigset_t *blocked, sigset_t *old);
+void signal_mask_block_all(sigset_t *blocked, sigset_t *old);
 
 /* Makes a set that contains only this signal, 1 to 64. */
-void signal_mask_of_one(sigset_t *set, int number);
+void signal_set_of_one(sigset_t *set, int number);
 
 /* Does the same as sigprocmask(2), for all signals. */
 int signal_mask_change(int how, const sigset_t *set, sigset_t *old);
@@ -66,6 +66,6 @@ int signal_mask_change(int how, const sigset_t *set, sigset_t *old);
  * is the errno of the write.  A signal that was already pending before the
  * write, according to `before`, is kept; before may be NULL.
  */
-void signal_mask_discard_write_signal(int error, const sigset_t *before);
+void signal_discard_after_failed_write(int error, const sigset_t *before);
 
 #endif

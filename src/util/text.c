@@ -142,7 +142,7 @@ text_put_number(char *out, int64_t number)
 }
 
 const char *
-text_put_seconds(char *out, int64_t ms)
+text_format_seconds(char *out, int64_t ms)
 {
 	char *end = text_put_number(out, ms / 1000);
 

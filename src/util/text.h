@@ -36,7 +36,7 @@ size_t text_fitting_len(const char *text, size_t len, size_t max);
 char *text_put_number(char *out, int64_t number);
 
 /* Writes "3.25" for 3250 ms to out[24], and returns out. */
-const char *text_put_seconds(char *out, int64_t ms);
+const char *text_format_seconds(char *out, int64_t ms);
 
 /* Returns the CRC-32 that gzip and zlib use, so that scripts can easily compute the same
  * checksum.  Source: RFC 1952, section 8. */

@@ -145,7 +145,7 @@ heard(struct waiter *w, const struct reply *reply)
 		    answer_read_message(&w->lock, text, len, &left) ==
 			MESSAGE_GRANT) {
 			w->state = PROVING;
-			ask_lock(w, LOCK_ACQUIRE_ONCE);
+			ask_lock(w, LOCK_ACQUIRE_NOW);
 		}
 		return;
 	}
@@ -154,7 +154,7 @@ heard(struct waiter *w, const struct reply *reply)
 		return;
 	}
 	if (w->state == JOINING) { /* EXEC's: the script's and SUBSCRIBE's */
-		answer_read(&w->lock, LOCK_ENTER_QUEUE, reply_at(reply, 0),
+		answer_read(&w->lock, LOCK_ACQUIRE_OR_QUEUE, reply_at(reply, 0),
 		    &answer);
 		if (answer.verdict != VERDICT_HELD)
 			die("joining");
@@ -163,7 +163,7 @@ heard(struct waiter *w, const struct reply *reply)
 		return;
 	}
 	answer_read(&w->lock,
-	    w->state == PROVING ? LOCK_ACQUIRE_ONCE : LOCK_RELEASE, reply,
+	    w->state == PROVING ? LOCK_ACQUIRE_NOW : LOCK_RELEASE, reply,
 	    &answer);
 	if (w->state == PROVING && answer.verdict == VERDICT_OK) {
 		w->state = RELEASING;
@@ -333,11 +333,12 @@ begin(struct waiter *w, int n, const struct token_holder *owner, bool renew)
 		snprintf(name, sizeof(name), "crowd%d", n);
 		spec.key = name;
 	}
-	if (lock_init(&w->lock, &spec, &fault) == -1 ||
+	if (lock_init_without_token(&w->lock, &spec, &fault) == -1 ||
 	    token_make(owner, "", w->lock.token) == -1 ||
-	    (w->resp = resp_new()) == NULL || (w->ear = resp_new()) == NULL)
+	    (w->resp = resp_new_parser()) == NULL ||
+	    (w->ear = resp_new_parser()) == NULL)
 		die("memory");
-	lock_clear_slot_and_fence(&w->lock);
+	lock_clear_held_slot_and_fence(&w->lock);
 	w->fd = connection(n);
 }
 
@@ -392,7 +393,7 @@ main(int argc, char **argv)
 	for (i = 0; i < count; i++) {
 		begin(&waiters[i], i, &owner, false);
 		if (line)
-			ask_lock(&waiters[i], LOCK_ENTER_QUEUE);
+			ask_lock(&waiters[i], LOCK_ACQUIRE_OR_QUEUE);
 		else {
 			waiters[i].ear_fd = connection(count + i);
 			listen_to_all(&waiters[i]);

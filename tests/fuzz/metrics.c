@@ -6,7 +6,7 @@
 #include "fuzz.h"
 #include "output/metrics_file.h"
 
-static const struct metrics_file_def defs[] = {
+static const struct metric_def defs[] = {
 	{ "rlock_runs_total",
 	    "# HELP rlock_runs_total Runs.\n# TYPE rlock_runs_total counter\n" },
 	{ "rlock_wait_seconds_bucket",

@@ -40,7 +40,7 @@ read_answer(struct lock *lock, enum lock_op op, const struct reply *reply)
 	case VERDICT_ASK_AGAIN:
 		break;
 	}
-	answer_destroy(&answer);
+	answer_free_status_and_names(&answer);
 }
 
 static void
@@ -91,19 +91,20 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		.key = "k",
 		.ttl_ms = 1000,
 		.outer_tokens = "" };
-	struct resp *resp = resp_new();
+	struct resp *resp = resp_new_parser();
 	struct reply *reply;
 	struct fault fault;
 	struct lock lock;
 
 	if (len < 2) {
-		resp_free(resp);
+		resp_free_parser(resp);
 		return 0;
 	}
 	spec.slots = data[1] % 5 - 1;
 	spec.once = data[1] & 0x20;
 	spec.fence = data[1] & 0x40;
-	MUST(resp != NULL && lock_init(&lock, &spec, &fault) == 0);
+	MUST(resp != NULL &&
+	    lock_init_without_token(&lock, &spec, &fault) == 0);
 	snprintf(lock.token, sizeof(lock.token), "rlock:1:%032d:h:u:1:0:", 7);
 	resp_feed(resp, (const char *)data + 2, len - 2);
 	while (resp_next_reply(resp, &reply) == 0 && reply != NULL) {
@@ -111,6 +112,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		resp_free_reply(reply);
 	}
 	lock_destroy(&lock);
-	resp_free(resp);
+	resp_free_parser(resp);
 	return 0;
 }

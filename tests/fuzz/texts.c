@@ -57,9 +57,10 @@ as_json(const char *text)
 	struct buf out = { 0 };
 	size_t i, quotes = 0;
 
-	MUST(json_open(&out, NULL) == 0 && json_text(&out, "a", text) == 0 &&
-	    json_number(&out, "b", 7) == 0 && json_close(&out) == 0 &&
-	    buf_put(&out, "", 1) == 0);
+	MUST(json_open_object(&out, NULL) == 0 &&
+	    json_text_or_null(&out, "a", text) == 0 &&
+	    json_number_or_null(&out, "b", 7) == 0 &&
+	    json_close_object(&out) == 0 && buf_put(&out, "", 1) == 0);
 	for (i = 0; out.data[i] != '\0'; i++) {
 		MUST((unsigned char)out.data[i] >= ' ');
 		if (out.data[i] == '\\')

@@ -25,7 +25,7 @@ instructions() {
   # after it.  The worker has the largest one; a short child of it may have one, too.
   rm -f "$T"/callgrind.*
   bare valgrind --tool=callgrind --callgrind-out-file="$T/callgrind.%p" \
-    --toggle-collect=main --zero-before=front_guard \
+    --toggle-collect=main --zero-before=front_guard_worker \
     "$RLOCK" -u "$1" -k "$K" -- /bin/true >"$T/out" 2>"$T/err" || return 1
   awk '/^summary:/ { if (!least || $2 < least) least = $2; if ($2 > most) most = $2 }
     END { print least + most }' "$T"/callgrind.*

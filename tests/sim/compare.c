@@ -184,7 +184,7 @@ forget_answers(void)
 static void
 read_answer(struct run *run, enum lock_op op)
 {
-	struct resp *resp = resp_new();
+	struct resp *resp = resp_new_parser();
 	const struct reply *script;
 	struct answer answer;
 	struct reply *reply;
@@ -200,7 +200,7 @@ read_answer(struct run *run, enum lock_op op)
 			answer_read(&run->lock, op, script, &answer);
 		resp_free_reply(reply);
 	}
-	resp_free(resp);
+	resp_free_parser(resp);
 }
 
 static void
@@ -231,10 +231,10 @@ call_script(struct run *run)
 		const char *name;
 		int weight;
 	} calls[] = { { LOCK_ACQUIRE_FAST, "take", 2 },
-		{ LOCK_ENTER_QUEUE, "join", 3 },
-		{ LOCK_ACQUIRE_ONCE, "acquire", 2 },
-		{ LOCK_POLL_QUEUE, "queue", 1 }, { LOCK_RENEW, "renew", 2 },
-		{ LOCK_RELEASE_FAST, "free", 2 },
+		{ LOCK_ACQUIRE_OR_QUEUE, "join", 3 },
+		{ LOCK_ACQUIRE_NOW, "acquire", 2 },
+		{ LOCK_ACQUIRE_POLLING, "queue", 1 },
+		{ LOCK_RENEW, "renew", 2 }, { LOCK_RELEASE_FAST, "free", 2 },
 		{ LOCK_RELEASE, "release", 3 }, { LOCK_STATUS, "status", 1 },
 		{ LOCK_BREAK, "break", 1 } };
 	struct lock *lock = &run->lock;
@@ -249,10 +249,10 @@ call_script(struct run *run)
 	if (calls[i].op == LOCK_ACQUIRE_FAST && lock->kind[0] != 'x')
 		return;
 	lock->release = (struct release_options) {
-		.cooling_ms = pick(8) == 0 ? pick(3000) : 0,
+		.min_hold_left_ms = pick(8) == 0 ? pick(3000) : 0,
 		.once_ms = lock->once && pick(4) == 0 ? 1 + pick(2000) : 0
 	};
-	lock->job = (struct lock_job) { 0 };
+	lock->job = (struct job_options) { 0 };
 	if (pick(3) == 0) {
 		lock->job.every_ms = pick(2) * (1 + pick(3000));
 		lock->job.history = pick(4);
@@ -372,7 +372,7 @@ move_clock(void)
 static void
 new_run(int i, const char *path, const char *key, int kind)
 {
-	static const int kinds[] = { 0, 0, 0, LOCK_SHARED, 2, 3 };
+	static const int kinds[] = { 0, 0, 0, SLOTS_UNLIMITED, 2, 3 };
 	struct lock_spec spec = { .prefix = "lock:",
 		.key = key,
 		.ttl_ms = 300 + pick(4000),
@@ -391,7 +391,7 @@ new_run(int i, const char *path, const char *key, int kind)
 		close(run->real);
 	}
 	token_holder_init(&owner, "");
-	if (lock_init(&run->lock, &spec, &fault) == -1 ||
+	if (lock_init_without_token(&run->lock, &spec, &fault) == -1 ||
 	    token_make(&owner, "lock", run->lock.token) == -1)
 		fail("a token");
 	run->real = connect_to(path);

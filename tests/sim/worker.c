@@ -113,7 +113,8 @@ on_front_message(void *arg, short revents)
 }
 
 void
-front_listen(struct front *f, struct loop *loop, front_fn fn, void *arg)
+front_set_event_handler(struct front *f, struct loop *loop, front_fn fn,
+    void *arg)
 {
 	f->fn = fn;
 	f->arg = arg;
@@ -175,18 +176,18 @@ front_set_kill_time(struct front *f, int64_t at)
 
 /* The simulator calls run_worker itself, so nothing starts a front. */
 pid_t
-front_fork(struct front *f, struct front_memory *memory, int64_t wakes_at,
-    struct fault *fault)
+front_fork_worker(struct front *f, struct front_memory *memory,
+    int64_t check_at, struct fault *fault)
 {
 	(void)f;
 	(void)memory;
-	(void)wakes_at;
+	(void)check_at;
 	(void)fault;
 	return -1;
 }
 
 int
-front_guard(struct front *f, struct fault *fault)
+front_guard_worker(struct front *f, struct fault *fault)
 {
 	(void)f;
 	(void)fault;
@@ -209,7 +210,7 @@ front_ask_to_suspend(struct front *f, int signal, bool whole_job)
 }
 
 void
-front_suspend_and_wait(struct front *f, int signal)
+front_ask_to_suspend_itself(struct front *f, int signal)
 {
 	(void)f;
 	(void)signal;
@@ -326,13 +327,13 @@ command_pause(struct command *c)
 }
 
 void
-command_resume(struct command *c)
+command_send_sigcont(struct command *c)
 {
 	(void)c;
 }
 
 void
-command_leave_paused(struct command *c)
+command_stop_repeating_pause(struct command *c)
 {
 	(void)c;
 }
@@ -344,14 +345,14 @@ command_pause_again(struct command *c)
 }
 
 bool
-command_lend_terminal(struct command *c)
+command_resume_with_terminal(struct command *c)
 {
 	(void)c;
 	return false;
 }
 
 bool
-command_ended_by_key(const struct command *c)
+command_ended_by_keyboard(const struct command *c)
 {
 	(void)c;
 	return false;

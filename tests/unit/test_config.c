@@ -49,7 +49,7 @@ defaults(void)
 	CHECK(cfg.report == NULL && cfg.password_file == NULL);
 	CHECK_EQ(config_check(&cfg, &fault), 0);
 	CHECK_EQ(cfg.connect_timeout_ms, 2000);
-	CHECK_EQ(cfg.nonblock_retry_ms, 0);
+	CHECK_EQ(cfg.nonblock_connect_ms, 0);
 	CHECK_STR(cfg.endpoint.display_name, "redis://127.0.0.1:6379");
 	CHECK(cfg.endpoint.password == NULL && cfg.endpoint.user == NULL);
 	CHECK(cfg.command == command);
@@ -635,7 +635,7 @@ without_server(void)
 	cfg.every_ms = 60000;
 	cfg.history = 5;
 	CHECK_EQ(config_check(&cfg, &fault), 0);
-	CHECK_EQ(config_copy_without_server(&cfg, &copy, &fault), 0);
+	CHECK_EQ(config_copy_for_unreachable(&cfg, &copy, &fault), 0);
 	CHECK_EQ(copy.endpoint.kind, ENDPOINT_LOCAL);
 	CHECK_EQ(copy.every_ms, 0); /* nobody remembers when the job has run */
 	CHECK_EQ(copy.history, 0);
@@ -643,7 +643,7 @@ without_server(void)
 	CHECK(copy.command == cfg.command);
 	endpoint_free(&copy.endpoint);
 	cfg.on_unreachable = UNREACHABLE_RUN;
-	CHECK_EQ(config_copy_without_server(&cfg, &copy, &fault), 0);
+	CHECK_EQ(config_copy_for_unreachable(&cfg, &copy, &fault), 0);
 	CHECK_EQ(copy.endpoint.kind, ENDPOINT_NONE);
 	endpoint_free(&copy.endpoint);
 	config_free(&cfg);

@@ -106,7 +106,7 @@ kinds(void)
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		fault.code = rows[i].code;
-		CHECK_EQ(exit_status_kind_of_fault(&fault), rows[i].kind);
+		CHECK_EQ(exit_status_outcome_of_fault(&fault), rows[i].kind);
 	}
 }
 

@@ -20,7 +20,7 @@ static int asked;
 static bool in_doubt;
 
 void
-quorum_set_owner(struct quorum *q, const struct server_handlers *owner,
+quorum_set_handlers(struct quorum *q, const struct server_handlers *owner,
     void *arg)
 {
 	(void)q;

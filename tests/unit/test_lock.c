@@ -19,8 +19,8 @@
 #define ABOVE OTHER " " TOKEN
 #define HELD(text, len) "*5\r\n:1\r\n$" len "\r\n" text "\r\n"
 
-static const enum lock_op ops[] = { LOCK_ACQUIRE_FAST, LOCK_ENTER_QUEUE,
-	LOCK_CHECK_QUEUE, LOCK_ACQUIRE_ONCE, LOCK_POLL_QUEUE, LOCK_RENEW,
+static const enum lock_op ops[] = { LOCK_ACQUIRE_FAST, LOCK_ACQUIRE_OR_QUEUE,
+	LOCK_ACQUIRE_QUEUED, LOCK_ACQUIRE_NOW, LOCK_ACQUIRE_POLLING, LOCK_RENEW,
 	LOCK_RELEASE_FAST, LOCK_RELEASE };
 
 static struct lock lock;
@@ -34,7 +34,7 @@ init(const char *key)
 		.outer_tokens = "" };
 	struct fault fault;
 
-	CHECK_EQ(lock_init(&lock, &spec, &fault), 0);
+	CHECK_EQ(lock_init_without_token(&lock, &spec, &fault), 0);
 	strcpy(lock.token, TOKEN);
 }
 
@@ -112,7 +112,7 @@ check_args(enum lock_op op, const char *script, const char *nkeys,
 	for (i = 0; i < count; i++)
 		CHECK_STR(request.argv[3 + keys + i], rest[i]);
 	CHECK_EQ(request.subscribe,
-	    op == LOCK_ENTER_QUEUE || op == LOCK_CHECK_QUEUE);
+	    op == LOCK_ACQUIRE_OR_QUEUE || op == LOCK_ACQUIRE_QUEUED);
 	if (request.subscribe)
 		CHECK_STR(request.channel,
 		    "rlock:00112233445566778899aabbccddeeff");
@@ -142,9 +142,9 @@ commands(void)
 	strcpy(lock.cursor, "17");
 	lock.pattern = "lock:a*";
 	check_command(LOCK_SCAN, "SCAN 17 MATCH lock:a* COUNT 1000");
-	check_command(LOCK_CLIENTS, "CLIENT LIST");
+	check_command(LOCK_LIST_CLIENTS, "CLIENT LIST");
 	strcpy(lock.cursor, "4711");
-	check_command(LOCK_KILL, "CLIENT KILL ID 4711");
+	check_command(LOCK_KILL_CLIENT, "CLIENT KILL ID 4711");
 	lock_destroy(&lock);
 }
 
@@ -164,9 +164,9 @@ requests(void)
 
 	init("job");
 	check_args(LOCK_ACQUIRE_FAST, script_acquire_fast, "3", fast, 2);
-	check_args(LOCK_ENTER_QUEUE, script_acquire, "6", join, 7);
-	check_args(LOCK_POLL_QUEUE, script_acquire, "6", join, 7);
-	check_args(LOCK_ACQUIRE_ONCE, script_acquire, "6", ask, 7);
+	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, "6", join, 7);
+	check_args(LOCK_ACQUIRE_POLLING, script_acquire, "6", join, 7);
+	check_args(LOCK_ACQUIRE_NOW, script_acquire, "6", ask, 7);
 	check_args(LOCK_RENEW, script_renew, "1", fast, 2);
 	check_args(LOCK_RELEASE_FAST, script_release_fast, "3", fast, 1);
 	check_args(LOCK_RELEASE, script_release, "5", release, 5);
@@ -174,16 +174,16 @@ requests(void)
 	    (const char *const[]) { "1" }, 1);
 	check_args(LOCK_BREAK, script_break, "5", fast, 0);
 	/* The ticket is brought along, and a slot may be held from now on. */
-	(void)read_as(LOCK_ENTER_QUEUE,
+	(void)read_as(LOCK_ACQUIRE_OR_QUEUE,
 	    HELD(OTHER, "49") ":5\r\n:0\r\n$4\r\n1700\r\n");
 	CHECK_STR(lock.ticket, "1700");
-	lock_mark_slot_unknown(&lock);
-	check_args(LOCK_ENTER_QUEUE, script_acquire, "6", again, 7);
-	check_args(LOCK_CHECK_QUEUE, script_acquire, "6", look, 7);
-	check_args(LOCK_POLL_QUEUE, script_acquire, "6", again, 7);
+	lock_mark_held_slot_unknown(&lock);
+	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, "6", again, 7);
+	check_args(LOCK_ACQUIRE_QUEUED, script_acquire, "6", look, 7);
+	check_args(LOCK_ACQUIRE_POLLING, script_acquire, "6", again, 7);
 	/* A new token has no slot yet. */
-	lock_clear_slot_and_fence(&lock);
-	check_args(LOCK_ACQUIRE_ONCE, script_acquire, "6",
+	lock_clear_held_slot_and_fence(&lock);
+	check_args(LOCK_ACQUIRE_NOW, script_acquire, "6",
 	    (const char *const[]) { ENTRY, "0", "1700", "-1", "", "0", "0" },
 	    7);
 	lock_destroy(&lock);
@@ -201,7 +201,7 @@ init_as(int slots, bool once, bool fence, const char *above)
 		.outer_tokens = above };
 	struct fault fault;
 
-	CHECK_EQ(lock_init(&lock, &spec, &fault), 0);
+	CHECK_EQ(lock_init_without_token(&lock, &spec, &fault), 0);
 	strcpy(lock.token, TOKEN);
 }
 
@@ -224,15 +224,15 @@ jobs(void)
 	lock.asking_ms = 1500;
 	CHECK(!lock_can_acquire_fast(&lock));
 	CHECK(!lock_can_release_fast(&lock));
-	check_args(LOCK_ACQUIRE_ONCE, script_acquire_job, "8", ask, 12);
+	check_args(LOCK_ACQUIRE_NOW, script_acquire_job, "8", ask, 12);
 	/* Ten times --overdue-after is more than 30 days. */
-	lock.job = (struct lock_job) { 86400000, 4 * 86400000, 30 };
+	lock.job = (struct job_options) { 86400000, 4 * 86400000, 30 };
 	lock.asking_ms = 9000;
 	lock.release = (struct release_options) {
 		.run_ms = 70, .succeeded = true, .status = 3, .outcome = "ran"
 	};
 	check_args(LOCK_RELEASE, script_release_job, "8", release, 13);
-	lock.job = (struct lock_job) { 0, 0, 30 };
+	lock.job = (struct job_options) { 0, 0, 30 };
 	lock.release = (struct release_options) { 0 };
 	CHECK(!lock_can_acquire_fast(&lock));
 	check_args(LOCK_RELEASE, script_release_job, "8", leave, 13);
@@ -249,9 +249,9 @@ kinds(void)
 	static const char *const extend[] = { TOKEN, "30000", "-1" };
 	static const char *const terms[] = { TWO, "1", "50", "86400000", "9" };
 
-	init_as(LOCK_SHARED, false, false, "");
+	init_as(SLOTS_UNLIMITED, false, false, "");
 	CHECK(!lock_can_acquire_fast(&lock) && lock_can_release_fast(&lock));
-	check_args(LOCK_ACQUIRE_ONCE, script_acquire, "6", shared, 7);
+	check_args(LOCK_ACQUIRE_NOW, script_acquire, "6", shared, 7);
 	check_args(LOCK_RENEW, script_renew_any, "1", extend, 3);
 	lock_destroy(&lock);
 
@@ -260,16 +260,16 @@ kinds(void)
 	lock_destroy(&lock);
 	init_as(4096, true, true, "  " OTHER " nonsense  " TOKEN " rlock:1:");
 	CHECK(!lock_can_acquire_fast(&lock));
-	check_args(LOCK_ENTER_QUEUE, script_acquire, "6", slots, 7);
+	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, "6", slots, 7);
 	lock_destroy(&lock);
 
 	init_as(2, false, false, "");
-	(void)read_as(LOCK_ACQUIRE_ONCE, "*4\r\n:0\r\n:3\r\n:1\r\n$0\r\n\r\n");
+	(void)read_as(LOCK_ACQUIRE_NOW, "*4\r\n:0\r\n:3\r\n:1\r\n$0\r\n\r\n");
 	CHECK_STR(lock.slot, "1");
 	CHECK_STR(lock.fence_text, "");
 	CHECK(lock.has_waiters);
 	lock.release = (struct release_options) {
-		.cooling_ms = 50, .once_ms = 86400000, .run_ms = 9
+		.min_hold_left_ms = 50, .once_ms = 86400000, .run_ms = 9
 	};
 	check_args(LOCK_RELEASE, script_release, "5", terms, 5);
 	lock_destroy(&lock);
@@ -296,7 +296,7 @@ messages(void)
 	CHECK_EQ(heard("grant:-1", &left), MESSAGE_GRANT);
 	CHECK_STR(lock.slot, "12");
 	/* The grant may have expired, and the answer to this may be lost. */
-	lock_mark_slot_unknown(&lock);
+	lock_mark_held_slot_unknown(&lock);
 	CHECK_STR(lock.slot, "?");
 	CHECK_EQ(heard("first:250", &left), MESSAGE_FIRST);
 	CHECK_EQ(left, 250);
@@ -315,7 +315,7 @@ not_fast(void)
 {
 	init("job");
 	CHECK(lock_can_acquire_fast(&lock) && lock_can_release_fast(&lock));
-	lock.release.cooling_ms = 1;
+	lock.release.min_hold_left_ms = 1;
 	CHECK(!lock_can_release_fast(&lock));
 	lock.release = (struct release_options) { .once_ms = 1 };
 	CHECK(!lock_can_release_fast(&lock));
@@ -360,15 +360,15 @@ refusals(void)
 	struct answer a;
 
 	init("job");
-	a = read_as(LOCK_ACQUIRE_ONCE, "*2\r\n:3\r\n$3\r\n1 2\r\n");
+	a = read_as(LOCK_ACQUIRE_NOW, "*2\r\n:3\r\n$3\r\n1 2\r\n");
 	CHECK_EQ(a.verdict, VERDICT_DONE);
 	CHECK_STR(a.marker, "1 2");
-	a = read_as(LOCK_ACQUIRE_ONCE, "*2\r\n:79\r\n$2\r\nj4\r\n");
+	a = read_as(LOCK_ACQUIRE_NOW, "*2\r\n:79\r\n$2\r\nj4\r\n");
 	CHECK_EQ(a.verdict, VERDICT_ERROR);
 	CHECK_EQ(a.fault.code, FAULT_UNFIT);
 	CHECK_STR(a.fault.text,
 	    "already in use with 4 slots; cannot take it with -x (choose another KEY)");
-	a = read_as(LOCK_ACQUIRE_ONCE, "*2\r\n:64\r\n$2\r\ns0\r\n");
+	a = read_as(LOCK_ACQUIRE_NOW, "*2\r\n:64\r\n$2\r\ns0\r\n");
 	CHECK_EQ(a.verdict, VERDICT_ERROR);
 	CHECK_EQ(a.fault.code, FAULT_USAGE);
 	lock_destroy(&lock);
@@ -386,21 +386,21 @@ supersedes(void)
 	struct answer a;
 
 	init("job");
-	a = read_as(LOCK_ENTER_QUEUE, ticket);
+	a = read_as(LOCK_ACQUIRE_OR_QUEUE, ticket);
 	CHECK_EQ(a.verdict, VERDICT_ERROR); /* it has not asked for that */
 	lock.supersedes = true;
 	CHECK(!lock_can_acquire_fast(&lock));
-	check_args(LOCK_ENTER_QUEUE, script_acquire, "6", first, 7);
-	a = read_as(LOCK_ENTER_QUEUE, "*2\r\n:9\r\n$1\r\n0\r\n");
+	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, "6", first, 7);
+	a = read_as(LOCK_ACQUIRE_OR_QUEUE, "*2\r\n:9\r\n$1\r\n0\r\n");
 	CHECK_EQ(a.verdict, VERDICT_ERROR);
-	a = read_as(LOCK_ENTER_QUEUE, ticket);
+	a = read_as(LOCK_ACQUIRE_OR_QUEUE, ticket);
 	CHECK_EQ(a.verdict, VERDICT_ASK_AGAIN);
 	CHECK_STR(lock.ticket, "1700");
-	check_args(LOCK_ENTER_QUEUE, script_acquire, "6", then, 7);
+	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, "6", then, 7);
 	/* No second time: it would ask forever. */
-	a = read_as(LOCK_ENTER_QUEUE, ticket);
+	a = read_as(LOCK_ACQUIRE_OR_QUEUE, ticket);
 	CHECK_EQ(a.verdict, VERDICT_ERROR);
-	a = read_as(LOCK_CHECK_QUEUE, "*2\r\n:4\r\n$3\r\nxyz\r\n");
+	a = read_as(LOCK_ACQUIRE_QUEUED, "*2\r\n:4\r\n$3\r\nxyz\r\n");
 	CHECK_EQ(a.verdict, VERDICT_SUPERSEDED);
 	CHECK_STR(a.holder, "xyz");
 	a = read_as(LOCK_RENEW, "*2\r\n:4\r\n$3\r\nxyz\r\n");
@@ -418,7 +418,7 @@ long_ttl(void)
 	struct request request;
 	struct fault fault;
 
-	CHECK_EQ(lock_init(&lock, &spec, &fault), 0);
+	CHECK_EQ(lock_init_without_token(&lock, &spec, &fault), 0);
 	request_fill(&lock, LOCK_RENEW, &request);
 	CHECK_STR(request.argv[5], "9007199254740992");
 	lock_destroy(&lock);
@@ -438,13 +438,13 @@ ours(void)
 		CHECK_EQ(a.verdict, VERDICT_OK);
 		CHECK(!a.not_notified && !lock.has_waiters);
 	}
-	a = read_as(LOCK_ACQUIRE_ONCE, "*2\r\n:0\r\n:3\r\n");
+	a = read_as(LOCK_ACQUIRE_NOW, "*2\r\n:0\r\n:3\r\n");
 	CHECK_EQ(a.verdict, VERDICT_OK);
 	CHECK(lock.has_waiters);
-	a = read_as(LOCK_ENTER_QUEUE, "*2\r\n:0\r\n:0\r\n");
+	a = read_as(LOCK_ACQUIRE_OR_QUEUE, "*2\r\n:0\r\n:0\r\n");
 	CHECK_EQ(a.verdict, VERDICT_OK);
 	CHECK(!lock.has_waiters);
-	a = read_as(LOCK_POLL_QUEUE, "*2\r\n:0\r\n:1\r\n");
+	a = read_as(LOCK_ACQUIRE_POLLING, "*2\r\n:0\r\n:1\r\n");
 	CHECK(lock.has_waiters);
 	/* A renewal knows nothing of who waits. */
 	a = read_as(LOCK_RENEW, "*1\r\n:0\r\n");
@@ -467,7 +467,7 @@ held(void)
 	struct answer a;
 
 	init("job");
-	a = read_as(LOCK_ENTER_QUEUE,
+	a = read_as(LOCK_ACQUIRE_OR_QUEUE,
 	    HELD(OTHER, "49") ":4321\r\n:7\r\n$16\r\n1796080744657388\r\n");
 	CHECK_EQ(a.verdict, VERDICT_HELD);
 	CHECK_EQ(a.left_ms, 4321);
@@ -476,7 +476,7 @@ held(void)
 	CHECK_STR(a.holder, OTHER);
 	CHECK_STR(lock.ticket, "1796080744657388");
 	/* Of another program, without an end. */
-	a = read_as(LOCK_ACQUIRE_ONCE,
+	a = read_as(LOCK_ACQUIRE_NOW,
 	    HELD("8f3c", "4") ":-1\r\n:0\r\n$1\r\n9\r\n");
 	CHECK_EQ(a.verdict, VERDICT_HELD);
 	CHECK_EQ(a.left_ms, -1);
@@ -485,7 +485,8 @@ held(void)
 	CHECK_STR(a.holder, "8f3c");
 	CHECK_STR(lock.ticket, "9");
 	/* Free, but for another one in the queue. */
-	a = read_as(LOCK_POLL_QUEUE, HELD("", "0") ":0\r\n:0\r\n$1\r\n9\r\n");
+	a = read_as(LOCK_ACQUIRE_POLLING,
+	    HELD("", "0") ":0\r\n:0\r\n$1\r\n9\r\n");
 	CHECK_EQ(a.verdict, VERDICT_HELD);
 	CHECK(!a.foreign);
 	CHECK_STR(a.holder, "");
@@ -515,7 +516,7 @@ odd_holders(void)
 	n = snprintf(text, sizeof(text), "*5\r\n:1\r\n$60000\r\n");
 	memset(text + n, 'x', 60000);
 	strcpy(text + n + 60000, "\r\n:5\r\n:1\r\n$2\r\n42\r\n");
-	a = read_as(LOCK_ENTER_QUEUE, text);
+	a = read_as(LOCK_ACQUIRE_OR_QUEUE, text);
 	CHECK_EQ(a.verdict, VERDICT_HELD);
 	CHECK_EQ(strlen(a.holder), TOKEN_MAX - 1);
 	CHECK(a.foreign);
@@ -545,11 +546,11 @@ odd_tickets(void)
 	struct request request;
 
 	init("job");
-	(void)read_as(LOCK_ENTER_QUEUE,
+	(void)read_as(LOCK_ACQUIRE_OR_QUEUE,
 	    HELD("x",
 		"1") ":1\r\n:1\r\n$40\r\n1234567890123456789012345678901234567890\r\n");
 	CHECK(strlen(lock.ticket) < sizeof(lock.ticket));
-	request_fill(&lock, LOCK_ENTER_QUEUE, &request);
+	request_fill(&lock, LOCK_ACQUIRE_OR_QUEUE, &request);
 	CHECK(request.argv[11] == lock.ticket);
 	lock_destroy(&lock);
 }
@@ -579,7 +580,7 @@ misfit(void)
 	struct answer a;
 
 	init("job");
-	a = read_as(LOCK_ACQUIRE_ONCE, "*2\r\n:78\r\n$8\r\nlock:job\r\n");
+	a = read_as(LOCK_ACQUIRE_NOW, "*2\r\n:78\r\n$8\r\nlock:job\r\n");
 	CHECK_EQ(a.verdict, VERDICT_ERROR);
 	CHECK(a.final);
 	CHECK_EQ(a.fault.code, FAULT_UNFIT);
@@ -672,26 +673,26 @@ another_scripts_form(void)
 		const char *reply;
 	} rows[] = {
 		/* Only the fast scripts ask for the full ones. */
-		{ LOCK_ENTER_QUEUE, "*1\r\n:9\r\n" },
-		{ LOCK_ACQUIRE_ONCE, "*1\r\n:9\r\n" },
-		{ LOCK_POLL_QUEUE, "*1\r\n:9\r\n" },
+		{ LOCK_ACQUIRE_OR_QUEUE, "*1\r\n:9\r\n" },
+		{ LOCK_ACQUIRE_NOW, "*1\r\n:9\r\n" },
+		{ LOCK_ACQUIRE_POLLING, "*1\r\n:9\r\n" },
 		{ LOCK_RELEASE, "*1\r\n:9\r\n" },
 		/* No acquire says gone. */
 		{ LOCK_ACQUIRE_FAST, "*2\r\n:2\r\n$0\r\n\r\n" },
-		{ LOCK_ENTER_QUEUE, "*2\r\n:2\r\n$0\r\n\r\n" },
-		{ LOCK_ACQUIRE_ONCE, "*2\r\n:2\r\n$0\r\n\r\n" },
-		{ LOCK_POLL_QUEUE, "*2\r\n:2\r\n$0\r\n\r\n" },
+		{ LOCK_ACQUIRE_OR_QUEUE, "*2\r\n:2\r\n$0\r\n\r\n" },
+		{ LOCK_ACQUIRE_NOW, "*2\r\n:2\r\n$0\r\n\r\n" },
+		{ LOCK_ACQUIRE_POLLING, "*2\r\n:2\r\n$0\r\n\r\n" },
 		/* Held, but by whom? */
 		{ LOCK_ACQUIRE_FAST, "*1\r\n:1\r\n" },
 		{ LOCK_RENEW, "*1\r\n:1\r\n" },
 		{ LOCK_RENEW, "*2\r\n:1\r\n:5\r\n" },
 		/* A waiter needs to know when to look, and its ticket. */
-		{ LOCK_ENTER_QUEUE, "*2\r\n:1\r\n$1\r\nx\r\n" },
-		{ LOCK_POLL_QUEUE, "*2\r\n:1\r\n$1\r\nx\r\n" },
-		{ LOCK_ENTER_QUEUE,
+		{ LOCK_ACQUIRE_OR_QUEUE, "*2\r\n:1\r\n$1\r\nx\r\n" },
+		{ LOCK_ACQUIRE_POLLING, "*2\r\n:1\r\n$1\r\nx\r\n" },
+		{ LOCK_ACQUIRE_OR_QUEUE,
 		    HELD("x", "1") "$1\r\nx\r\n:0\r\n$1\r\n1\r\n" },
-		{ LOCK_ENTER_QUEUE, HELD("x", "1") ":1\r\n:0\r\n$-1\r\n" },
-		{ LOCK_ENTER_QUEUE,
+		{ LOCK_ACQUIRE_OR_QUEUE, HELD("x", "1") ":1\r\n:0\r\n$-1\r\n" },
+		{ LOCK_ACQUIRE_OR_QUEUE,
 		    HELD("x", "1") ":1\r\n:0\r\n$3\r\nabc\r\n" },
 	};
 	struct answer a;

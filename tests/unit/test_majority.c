@@ -29,9 +29,9 @@ taking(void)
 	} rows[] = {
 		{ "ooooo", VOTE_OPEN },
 		{ "yyooo", VOTE_OPEN },
-		{ "yyyoo", VOTE_OURS },
-		{ "hhyyy", VOTE_OURS },
-		{ "aayyy", VOTE_OURS },
+		{ "yyyoo", VOTE_OK },
+		{ "hhyyy", VOTE_OK },
+		{ "aayyy", VOTE_OK },
 		{ "hhooo", VOTE_OPEN },
 		{ "hhhoo", VOTE_HELD },
 		{ "yyhhh", VOTE_HELD },
@@ -44,15 +44,15 @@ taking(void)
 		{ "rrroo", VOTE_REFUSED },
 		{ "yyrrr", VOTE_REFUSED },
 		{ "yyrra", VOTE_UNREACHABLE },
-		{ "yyyrr", VOTE_OURS },
+		{ "yyyrr", VOTE_OK },
 		{ "haaoo", VOTE_OPEN },
-		{ "yy", VOTE_OURS },
+		{ "yy", VOTE_OK },
 		{ "ya", VOTE_UNREACHABLE },
 		{ "yh", VOTE_HELD },
-		{ "yya", VOTE_OURS },
+		{ "yya", VOTE_OK },
 		{ "yaa", VOTE_UNREACHABLE },
 		{ "yyaa", VOTE_UNREACHABLE },
-		{ "yyya", VOTE_OURS },
+		{ "yyya", VOTE_OK },
 	};
 	enum vote votes[MAX];
 	size_t i;
@@ -73,15 +73,15 @@ keeping(void)
 		enum vote kept, released;
 	} rows[] = {
 		{ "ooooo", VOTE_OPEN, VOTE_OPEN },
-		{ "yyyoo", VOTE_OURS, VOTE_OPEN },
-		{ "yyyyy", VOTE_OURS, VOTE_OURS },
-		{ "yyyaa", VOTE_OURS, VOTE_OURS },
-		{ "yyy--", VOTE_OURS, VOTE_OURS },
-		{ "yyygg", VOTE_OURS, VOTE_OURS },
+		{ "yyyoo", VOTE_OK, VOTE_OPEN },
+		{ "yyyyy", VOTE_OK, VOTE_OK },
+		{ "yyyaa", VOTE_OK, VOTE_OK },
+		{ "yyy--", VOTE_OK, VOTE_OK },
+		{ "yyygg", VOTE_OK, VOTE_OK },
 		/* In doubt: they may hold it for us. */
 		{ "yyaaa", VOTE_UNREACHABLE, VOTE_UNREACHABLE },
-		{ "yyagg", VOTE_UNREACHABLE, VOTE_OURS },
-		{ "yyr--", VOTE_UNREACHABLE, VOTE_OURS },
+		{ "yyagg", VOTE_UNREACHABLE, VOTE_OK },
+		{ "yyr--", VOTE_UNREACHABLE, VOTE_OK },
 		{ "aaaaa", VOTE_UNREACHABLE, VOTE_UNREACHABLE },
 		{ "yyoaa", VOTE_OPEN, VOTE_OPEN },
 		/* Lost, whatever the rest would say. */
@@ -125,14 +125,13 @@ all_votes(void)
 			now = majority_decide_acquire(votes, n);
 			if (now == VOTE_OPEN)
 				continue;
-			for (what = VOTE_OURS; what <= VOTE_REFUSED; what++) {
+			for (what = VOTE_OK; what <= VOTE_REFUSED; what++) {
 				for (i = 0; i < n; i++)
 					later[i] = votes[i] == VOTE_OPEN ?
 					    (enum vote)what :
 					    votes[i];
 				then = majority_decide_acquire(later, n);
-				CHECK((now == VOTE_OURS) ==
-				    (then == VOTE_OURS));
+				CHECK((now == VOTE_OK) == (then == VOTE_OK));
 			}
 		}
 	}

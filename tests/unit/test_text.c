@@ -158,8 +158,8 @@ numbers(void)
 		CHECK(text_put_number(got, all[i]) == got + strlen(want));
 		CHECK_STR(got, want);
 	}
-	CHECK_STR(text_put_seconds(want, 3250), "3.25");
-	CHECK_STR(text_put_seconds(want, 69), "0.06");
+	CHECK_STR(text_format_seconds(want, 3250), "3.25");
+	CHECK_STR(text_format_seconds(want, 69), "0.06");
 }
 
 int
