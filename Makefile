@@ -242,7 +242,7 @@ static: ## build build/static/rlock, one file for any Linux, without TLS
 	    $(BARE) $(MAKE) -C $(STATIC)/hiredis libhiredis.a CC=$(MUSL_GCC) CFLAGS='$(CFLAGS)'; }
 	@$(MAKE) --no-print-directory B=$(STATIC) TLS=0 CC=$(MUSL_GCC) LDFLAGS='-static -no-pie $(LDFLAGS)' \
 	    HIREDIS_A=$(STATIC)/hiredis/libhiredis.a HIREDIS_CFLAGS='-isystem $(STATIC)' \
-	    CPPFLAGS='-DSIGNAL_NAME_RTMIN=34 $(CPPFLAGS)'
+	    CPPFLAGS='-DSIGNAL_RTMIN_OF_COMMANDS=34 $(CPPFLAGS)'
 
 .static-glibc:
 	@echo 'static: no musl-gcc or no HIREDIS_SRC (make deps-packages): with glibc'

@@ -105,7 +105,7 @@ cmd_acquire(const struct config *cfg)
 	if (a->outcome.kind == OUTCOME_INTERRUPTED)
 		ending.signal = a->outcome.signal;
 	if (a->outcome.kind != OUTCOME_RAN)
-		message_outcome(cfg, &a->outcome, ending.status);
+		message_outcome(cfg, &a->outcome);
 	locks_free(a->locks);
 	return ending;
 }

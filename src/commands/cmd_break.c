@@ -24,6 +24,7 @@
 #include "output/messages.h"
 #include "run/client.h"
 #include "output/exit_status.h"
+#include "output/holder_text.h"
 
 #define NOBODY_HELD_IT 1 /* the exit status if no server had the lock */
 
@@ -206,22 +207,22 @@ break_on_conn_closed(void *arg, const struct answer *answer,
 static void
 close_connections_of_holders(struct breaking *b)
 {
-	struct client *s = &b->client;
-	struct lock *lock = &s->lock;
+	struct client *c = &b->client;
+	struct lock *lock = &c->lock;
 	struct fault fault;
 	int status;
 	size_t i;
 
-	status = query_run(s->loop, &b->cfg, s->quorum, lock, LOCK_LIST_CLIENTS,
+	status = query_run(c->loop, &b->cfg, c->quorum, lock, LOCK_LIST_CLIENTS,
 	    break_on_client_list, b, &b->signal, &fault);
 	for (i = 0; status == 0 && i < b->count; i++) {
 		if (b->former_holders[i].server != b->server ||
 		    b->former_holders[i].connection_name[0] == '\0' ||
 		    b->former_holders[i].connection_id == -1)
 			continue;
-		snprintf(lock->cursor, sizeof(lock->cursor), "%" PRId64,
+		snprintf(lock->redis_arg, sizeof(lock->redis_arg), "%" PRId64,
 		    b->former_holders[i].connection_id);
-		status = query_run(s->loop, &b->cfg, s->quorum, lock,
+		status = query_run(c->loop, &b->cfg, c->quorum, lock,
 		    LOCK_KILL_CLIENT, break_on_conn_closed,
 		    &b->former_holders[i], &b->signal, &fault);
 	}
@@ -232,9 +233,9 @@ close_connections_of_holders(struct breaking *b)
 static int
 break_lock_on_server(struct breaking *b)
 {
-	struct client *s = &b->client;
+	struct client *c = &b->client;
 
-	return query_run(s->loop, &b->cfg, s->quorum, &s->lock, LOCK_BREAK,
+	return query_run(c->loop, &b->cfg, c->quorum, &c->lock, LOCK_BREAK,
 	    break_on_answer, b, &b->signal, &b->outcome.fault);
 }
 
@@ -292,7 +293,7 @@ print_former_holder(const struct former_holder *h)
 	size_t len = strlen(h->token);
 	char who[400];
 
-	token_describe_short(h->token, len, who, sizeof(who));
+	holder_text(h->token, len, who, sizeof(who));
 	if (!token_is_valid(h->token, len))
 		log_say(LOG_LEVEL_NORMAL, "lock broken; it was held by %s",
 		    who);

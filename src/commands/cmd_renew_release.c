@@ -95,7 +95,7 @@ cmd_renew_release(const struct config *cfg)
 		/* The token does not tell the slot, or whether there are nested runs.  With these
 		 * two values, the scripts find that out. */
 		lock_mark_held_slot_unknown(lock);
-		lock->nested = true;
+		lock->has_nested_runs = true;
 		if (request_until_done(s, cfg, &signal, &outcome.fault) == 0)
 			note_and_report_last_answer(s, &outcome);
 		else if (signal != 0) {

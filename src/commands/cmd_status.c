@@ -18,10 +18,12 @@
 #include "run/client.h"
 #include "output/exit_status.h"
 #include "output/job_text.h"
+#include "output/list_text.h"
 #include "output/status_text.h"
 
-#define FOUND_NOTHING 1
-#define IS_OVERDUE 1
+#define FOUND_NOTHING \
+	1 /* exit status: the lock is free, or the server remembers no run or job */
+#define IS_OVERDUE 1	 /* exit status if a job is overdue */
 #define PRINTED_AT 65536 /* print the text when it has this many bytes */
 
 struct status_command {
@@ -44,9 +46,9 @@ set_no_memory_fault(struct fault *fault)
 static int
 run_query(struct status_command *l, enum lock_op op, query_fn fn)
 {
-	struct client *s = &l->client;
+	struct client *c = &l->client;
 
-	return query_run(s->loop, &l->cfg, s->quorum, &s->lock, op, fn, l,
+	return query_run(c->loop, &l->cfg, c->quorum, &c->lock, op, fn, l,
 	    &l->signal, &l->outcome.fault);
 }
 
@@ -152,11 +154,11 @@ status_on_listed_lock(void *arg, const struct find_locks_facts *facts,
 		status = status_text_json(&l->text, key, s);
 	else {
 		if (!l->head_printed)
-			status = status_text_list_head(&l->text, facts->width,
+			status = list_text_head(&l->text, facts->width,
 			    facts->has_extra_key);
 		if (status == 0)
-			status = status_text_list_line(&l->text, key,
-			    facts->width, l->columns, s);
+			status = list_text_line(&l->text, key, facts->width,
+			    l->columns, s);
 	}
 	l->head_printed = true;
 	return status == -1 ? set_no_memory_fault(fault) :

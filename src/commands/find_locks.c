@@ -49,9 +49,9 @@ set_no_memory_fault(struct fault *fault)
 static int
 run_query(struct list *l, enum lock_op op, query_fn fn)
 {
-	struct client *s = l->client;
+	struct client *c = l->client;
 
-	return query_run(s->loop, l->cfg, s->quorum, &s->lock, op, fn, l,
+	return query_run(c->loop, l->cfg, c->quorum, &c->lock, op, fn, l,
 	    l->signal, l->fault);
 }
 
@@ -101,7 +101,8 @@ list_on_scan(void *arg, const struct answer *answer, struct fault *fault)
 	const char *name = answer->names.data;
 	const char *end = name + answer->names.len;
 
-	memcpy(l->client->lock.cursor, answer->cursor, sizeof(answer->cursor));
+	memcpy(l->client->lock.redis_arg, answer->cursor,
+	    sizeof(answer->cursor));
 	for (; name < end; name += strlen(name) + 1)
 		if (add_lock_of_key(l, name) == -1)
 			return set_no_memory_fault(fault);
@@ -166,13 +167,13 @@ scan_for_names(struct list *l)
 	int status = make_scan_pattern(l->cfg, &pattern);
 
 	lock->pattern = pattern.data;
-	strcpy(lock->cursor, "0");
+	strcpy(lock->redis_arg, "0");
 	if (status == -1)
 		set_no_memory_fault(l->fault);
 	else
 		do
 			status = run_query(l, LOCK_SCAN, list_on_scan);
-		while (status == 0 && strcmp(lock->cursor, "0") != 0);
+		while (status == 0 && strcmp(lock->redis_arg, "0") != 0);
 	buf_free(&pattern);
 	return status;
 }
@@ -193,7 +194,7 @@ list_on_status(void *arg, const struct answer *answer, struct fault *fault)
 static int
 report_next_locks(struct list *l)
 {
-	struct client *s = l->client;
+	struct client *c = l->client;
 	size_t i, n = 0;
 	int status = 0;
 
@@ -207,7 +208,7 @@ report_next_locks(struct list *l)
 	if (status == -1)
 		set_no_memory_fault(l->fault);
 	else
-		status = query_run_each(s->loop, l->cfg, s->quorum, l->batch, n,
+		status = query_run_each(c->loop, l->cfg, c->quorum, l->batch, n,
 		    LOCK_STATUS, list_on_status, l, l->signal, l->fault);
 	for (i = 0; i < n; i++)
 		keys_destroy(&l->batch[i].keys);

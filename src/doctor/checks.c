@@ -106,8 +106,7 @@ check_memory(const struct facts *f, struct findings *out)
 	else
 		findings_add(out, FINDING_OK, "memory",
 		    "maxmemory-policy noeviction");
-	if (used / 100 >= most / FULL_PERCENT ||
-	    used >= most / 100 * FULL_PERCENT)
+	if (used >= most / 100 * FULL_PERCENT)
 		findings_add(out, FINDING_WARN, "memory",
 		    "%" PRId64 " of %" PRId64
 		    " MB in use; when the memory is full, the server refuses new locks (raise maxmemory)",
@@ -277,13 +276,13 @@ check_permissions(const struct facts *f, struct findings *out)
 		r = &permissions_table[i];
 		if ((f->missing_permissions >> i & 1) == 0)
 			continue;
-		if (r->option == NULL)
+		if (r->needed_for == NULL)
 			snprintf(needed + strlen(needed),
 			    sizeof(needed) - strlen(needed), " +%s", r->acl);
 		else
 			snprintf(some + strlen(some),
 			    sizeof(some) - strlen(some), "%s +%s (for %s)",
-			    some[0] == '\0' ? "" : ",", r->acl, r->option);
+			    some[0] == '\0' ? "" : ",", r->acl, r->needed_for);
 	}
 	if (needed[0] != '\0')
 		findings_add(out, FINDING_FAIL, "permissions",
@@ -340,13 +339,14 @@ check_commands(const struct facts *f, struct findings *out)
 
 	for (i = 0; i < PERMISSIONS_COUNT; i++) {
 		r = &permissions_table[i];
-		if ((f->unknown_commands >> i & 1) == 0 || r->option != NULL)
+		if ((f->unknown_commands >> i & 1) == 0 ||
+		    r->needed_for != NULL)
 			continue;
-		list = r->optional ? some : needed;
+		list = r->may_be_missing ? some : needed;
 		len = strlen(list);
 		snprintf(list + len,
-		    (r->optional ? sizeof(some) : sizeof(needed)) - len, " %s",
-		    r->acl);
+		    (r->may_be_missing ? sizeof(some) : sizeof(needed)) - len,
+		    " %s", r->acl);
 	}
 	if (needed[0] != '\0')
 		findings_add(out, FINDING_FAIL, "commands",

@@ -18,7 +18,8 @@
 #include "doctor/probe.h"
 #include "output/exit_status.h"
 
-#define CHECK_FAILED 1 /* the exit status if a finding is a failure */
+#define CHECK_FAILED \
+	1 /* the exit status after a failure if a server was reached */
 #define TEXT_COLUMN 19 /* where the text of a finding begins */
 #define WIDTH 79       /* of a line */
 

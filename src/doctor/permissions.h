@@ -24,9 +24,9 @@ struct permission {
 	 * database. */
 	const char	*words[6];
 
-	const char	*option;	/* what needs the command, such as "--replicas";
-					   NULL if every lock does */
-	bool		 optional;	/* locks also work on a server that does not have
+	const char	*needed_for;	/* what needs the command, such as "--replicas";
+					   NULL if locks in general do */
+	bool		 may_be_missing;	/* locks also work on a server that does not have
 					   the command */
 };
 

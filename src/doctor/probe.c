@@ -27,10 +27,10 @@ int
 probe_run_command(struct probe *x, const char *const *words, query_fn fn,
     void *arg, struct fault *fault)
 {
-	struct client *s = &x->client;
+	struct client *c = &x->client;
 
-	s->lock.words = words;
-	return query_run(s->loop, &x->cfg, s->quorum, &s->lock,
+	c->lock.words = words;
+	return query_run(c->loop, &x->cfg, c->quorum, &c->lock,
 	    LOCK_REDIS_COMMAND, fn, arg, x->signal, fault);
 }
 
@@ -192,11 +192,7 @@ collect_all_facts(struct probe *x, struct fault *fault)
 static void
 read_identity(const char *info, struct server_identity *who)
 {
-	char role[16];
-
 	server_info_text(info, "run_id", who->run_id, sizeof(who->run_id));
-	who->replica = server_info_text(info, "role", role, sizeof(role)) &&
-	    strcmp(role, "master") != 0;
 }
 
 static void

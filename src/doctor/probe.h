@@ -14,9 +14,8 @@
 
 /* What is needed to find out whether several servers are independent. */
 struct server_identity {
-	char	 run_id[64];	/* differs for each server; "" if INFO is
-				 * refused */
-	bool	 replica;
+	char	 run_id[64];	/* differs for each server; "" if the server does
+				 * not answer INFO */
 };
 
 /*

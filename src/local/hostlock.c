@@ -37,6 +37,17 @@ file_is_current(const struct hostlock *h)
 	    !directory_default_has_changed(h->dir);
 }
 
+static void
+undo_acquire(struct hostlock *h)
+{
+	if (h->held) {
+		(void)lockfile_write_record(&h->file, h->entry, NULL, NULL);
+		lockfile_release_entry(&h->file, h->entry);
+	}
+	h->held = false;
+	lockfile_unlock_whole_file(&h->file);
+}
+
 int
 hostlock_open(struct hostlock *h, const struct lock *lock, struct fault *fault)
 {
@@ -58,19 +69,9 @@ hostlock_get_slot(const struct hostlock *h)
 	return h->kind[0] == 'j' ? h->entry : -1;
 }
 
-static void
-undo_acquire(struct hostlock *h)
-{
-	if (h->held) {
-		(void)lockfile_write_record(&h->file, h->entry, NULL, NULL);
-		lockfile_release_entry(&h->file, h->entry);
-	}
-	h->held = false;
-	lockfile_unlock_whole_file(&h->file);
-}
-
-/* Writes the record of this run to the entry, which it has claimed.  Returns -1
- * and an answer if that fails, for example because the disk is full. */
+/* Makes this run a holder of the lock: writes its record to the entry, which it has
+ * claimed.  If that fails, for example because the disk is full, the run does not hold the
+ * lock, and this function returns -1 and an answer. */
 static int
 become_holder(struct hostlock *h, int entry, struct answer *a)
 {

@@ -25,9 +25,9 @@ backoff_has_single_try(const struct backoff *b)
 }
 
 int64_t
-backoff_wait_ends_at(const struct backoff *b, bool polling)
+backoff_wait_ends_at(const struct backoff *b, bool ignore_retry_limit)
 {
-	int64_t limit = polling || !b->holder_seen ?
+	int64_t limit = ignore_retry_limit || !b->holder_seen ?
 	    b->cfg->wait_ms :
 	    config_wait_limit_ms(b->cfg);
 

@@ -46,7 +46,7 @@ bool backoff_may_retry(const struct backoff *b, int64_t now);
  * backoff_pause_if_polls_left_ms counts.  A waiter that does not poll waits for as long as N tries
  * with their pauses would take.
  */
-int64_t backoff_wait_ends_at(const struct backoff *b, bool polling);
+int64_t backoff_wait_ends_at(const struct backoff *b, bool ignore_retry_limit);
 
 /* The server has answered, so it works from now on, until the next failure. */
 void backoff_note_working_since(struct backoff *b, int64_t now);

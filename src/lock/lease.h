@@ -41,11 +41,12 @@ enum lease_event {
 	LEASE_NOT_NOTIFIED,	/* released, but the next waiter got no message, and
 				   has to find out by itself that the lock is
 				   free; with a fault */
-	LEASE_END_NOT_RECORDED,	/* released, but the server could not store for --once
-				   that the work is done; with a fault */
-	LEASE_WAS_LOST,		/* the lock was already lost before the release */
-	LEASE_NOT_RELEASED	/* the lock stays until the lease expires; with a
+	LEASE_END_NOT_RECORDED,	/* released, but the end of the run could not be
+				   recorded for --once, --every or --history; with a
 				   fault */
+	LEASE_WAS_LOST,		/* the lock was already lost before the release */
+	LEASE_NOT_RELEASED	/* the release has failed or got no answer: the lock
+				   may stay until the lease expires; with a fault */
 };
 
 typedef void (*lease_fn)(void *arg, enum lease_event event,

@@ -9,8 +9,8 @@ struct query {
 	struct loop *loop;
 	const struct config *cfg;
 	struct quorum *quorum;
-	struct lock *lock; /* the first lock without an answer */
-	size_t count;	   /* how many locks have no answer yet */
+	struct lock *next_lock; /* the first lock without an answer */
+	size_t unanswered;	/* how many locks have no answer yet */
 	enum lock_op op;
 	query_fn fn;
 	void *arg;
@@ -36,12 +36,12 @@ ask_about_unanswered_locks(void *arg)
 {
 	struct query *q = arg;
 
-	quorum_ask_each(q->quorum, q->lock, q->count, q->op,
+	quorum_ask_each(q->quorum, q->next_lock, q->unanswered, q->op,
 	    q->cfg->command_timeout_ms);
 }
 
 static void
-retry_later(struct query *q)
+retry_later_or_give_up(struct query *q)
 {
 	int64_t at =
 	    clock_add(clock_now(), lease_times_connect_pause_ms(++q->failures));
@@ -55,10 +55,10 @@ retry_later(struct query *q)
 static void
 expect_next_answer_or_end(struct query *q)
 {
-	q->lock++;
+	q->next_lock++;
 	q->failures = 0;
 	q->deadline = clock_add(clock_now(), q->cfg->connect_timeout_ms);
-	if (--q->count == 0)
+	if (--q->unanswered == 0)
 		end_query(q, 0);
 }
 
@@ -77,9 +77,9 @@ query_on_answer(void *arg, const struct answer *answer)
 	else if (failed && answer->fault.code == FAULT_UNAVAILABLE) {
 		/* All questions without an answer will be sent again.  Disconnect, so that the
 		   server does not answer any of them twice. */
-		if (q->count > 1)
+		if (q->unanswered > 1)
 			quorum_disconnect(q->quorum);
-		retry_later(q);
+		retry_later_or_give_up(q);
 	} else
 		end_query(q, -1);
 }
@@ -100,7 +100,7 @@ query_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 		    "cannot tell whether the lock was broken (check with --status)");
 		end_query(q, -1);
 	} else
-		retry_later(q);
+		retry_later_or_give_up(q);
 }
 
 static void
@@ -134,8 +134,8 @@ query_run_each(struct loop *loop, const struct config *cfg,
 	struct query q = { .loop = loop,
 		.cfg = cfg,
 		.quorum = quorum,
-		.lock = locks,
-		.count = count,
+		.next_lock = locks,
+		.unanswered = count,
 		.op = op,
 		.fn = fn,
 		.arg = arg,

@@ -19,7 +19,7 @@ send_question(struct replicas *r, enum lock_op op)
 }
 
 static void
-handle_renewal_answer(struct replicas *r, const struct answer *answer)
+ask_replicas_after_renewal(struct replicas *r, const struct answer *answer)
 {
 	struct fault fault = answer->fault;
 
@@ -67,7 +67,7 @@ replicas_on_answer(void *arg, const struct answer *answer)
 	struct replicas *r = arg;
 
 	if (answer->op == LOCK_RENEW)
-		handle_renewal_answer(r, answer);
+		ask_replicas_after_renewal(r, answer);
 	else
 		handle_replica_count(r, answer);
 }

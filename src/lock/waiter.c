@@ -91,7 +91,7 @@ ask_again_from_queue(struct waiter *w)
 
 /* Try again after a failure.  If the old token was abandoned, release it first. */
 static void
-try_again(struct waiter *w)
+try_again_after_failure(struct waiter *w)
 {
 	w->retries++;
 	if (w->token_timed_out) {
@@ -170,10 +170,10 @@ waiter_retry_or_give_up(struct waiter *w, const struct fault *fault, bool broke)
 /* --- events ---------------------------------------------------------------- */
 
 void
-waiter_set_deadline(struct waiter *w, bool polling)
+waiter_set_deadline(struct waiter *w, bool ignore_retry_limit)
 {
 	loop_timer_set(w->loop, &w->deadline,
-	    backoff_wait_ends_at(&w->backoff, polling));
+	    backoff_wait_ends_at(&w->backoff, ignore_retry_limit));
 }
 
 static void
@@ -194,7 +194,7 @@ waiter_try_last_time_or_end(void *arg)
 		if (w->state == STATE_QUEUED)
 			waiter_send_full_request(w);
 		else if (w->state == STATE_PAUSING)
-			try_again(w);
+			try_again_after_failure(w);
 		return;
 	}
 	/* If there was an earlier failure, report that one, since it has a better reason than a
@@ -216,7 +216,7 @@ waiter_on_answer(void *arg, const struct answer *answer)
 		break;
 	case STATE_CLEANING:
 		if (waiter_make_token(w) == 0)
-			try_again(w);
+			request_lock(w, waiter_choose_op_for_new_try(w));
 		else
 			waiter_end_now(w, WAITER_FAILED);
 		break;
@@ -312,7 +312,7 @@ waiter_on_timer(void *arg)
 		ask_again_from_queue(w);
 		break;
 	case STATE_PAUSING:
-		try_again(w);
+		try_again_after_failure(w);
 		break;
 	case STATE_OVER:
 		/* waiter_cancel has set this timer to report the end. */

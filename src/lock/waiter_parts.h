@@ -69,9 +69,9 @@ void waiter_send_full_request(struct waiter *w);
  * expires in left_ms (-1: never), and `ahead` other waiters come first. */
 void waiter_wait_to_ask_again(struct waiter *w, int64_t left_ms, int64_t ahead);
 
-/* Set the timer that ends the wait.  `polling` says whether this waiter polls.  Then -r limits the
- * number of its tries, and not the time. */
-void waiter_set_deadline(struct waiter *w, bool polling);
+/* Set the timer that ends the wait.  `ignore_retry_limit` is set for a waiter that polls: -r then
+ * limits the number of its tries instead of the time, but -w still limits the time. */
+void waiter_set_deadline(struct waiter *w, bool ignore_retry_limit);
 
 /* A try has failed, because of `fault`: pause, and then try again.  `broke` says whether
  * a connection broke. */

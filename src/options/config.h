@@ -127,19 +127,15 @@ struct config {
 /* Sets every field to its default. */
 void config_init(struct config *cfg);
 
-/*
- * To be called after all options were read.  Checks rules between options,
- * reads the password file, and completes the servers: redis://127.0.0.1:6379 if
- * none is given, and their passwords.  Returns 0, or -1 and a fault.
- */
-int config_check(struct config *cfg, struct fault *fault);
-
 /* Server number i, from 0 to cfg->server_count - 1. */
 const struct endpoint *config_get_server(const struct config *cfg, int i);
 
 /* Adds a server, whose URL the caller then parses into the result.  Returns NULL
  * and a fault if there are too many, or if there is no memory. */
 struct endpoint *config_add_server(struct config *cfg, struct fault *fault);
+
+/* The name of lock number i, as on the command line. */
+const char *config_get_key(const struct config *cfg, int i);
 
 /* Adds the name of a lock.  Returns -1 if there are too many. */
 int config_add_key(struct config *cfg, const char *key);

@@ -350,26 +350,3 @@ endpoint_is_serverless(const struct endpoint *ep)
 {
 	return ep->kind == ENDPOINT_LOCAL || ep->kind == ENDPOINT_NONE;
 }
-
-void
-endpoint_hide_secrets(char *text)
-{
-	static const char name[] = "password=";
-	char *from = text, *at, *colon, *query;
-
-	from += strcspn(text, ":/?@");
-	from = strncmp(from, "://", 3) == 0 ? from + 3 : text;
-	colon = strchr(from, ':');
-	/* The user information ends at the last '@', since an '@' in the
-	 * password may not be escaped. */
-	at = *from == '/' ? NULL : strrchr(from, '@');
-	if ((query = strchr(from, '?')) == NULL)
-		query = from + strlen(from);
-	while ((query = strstr(query, name)) != NULL) {
-		query += sizeof(name) - 1;
-		while (*query != '\0' && *query != '&')
-			*query++ = '*';
-	}
-	if (at != NULL && colon != NULL && colon < at)
-		memset(colon + 1, '*', (size_t)(at - colon - 1));
-}

@@ -71,8 +71,4 @@ void endpoint_free(struct endpoint *ep);
 /* Whether there is no server, so that a lock does not have to be renewed. */
 bool endpoint_is_serverless(const struct endpoint *ep);
 
-/* Overwrites the secrets in a URL, which is a part of argv, with '*', so that
- * ps(1) does not show them. */
-void endpoint_hide_secrets(char *text);
-
 #endif

@@ -172,10 +172,7 @@ option_value_set(struct config *cfg, const struct option_def *def,
 	case KIND_URL:
 		return add_server_url(cfg, name, value, fault);
 	case KIND_KEY:
-		if (config_add_key(cfg, value) == 0)
-			return 0;
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "%s: more than %d locks", name, CONFIG_KEYS_MAX);
+		break; /* options.c adds it to the others */
 	}
 	return fault_set(fault, FAULT_BUG, 0, "%s: unknown kind", name);
 }

@@ -11,9 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "options/check_options.h"
 #include "options/option_environment.h"
 #include "options/option_value.h"
 #include "options/option_table.h"
+#include "options/password.h"
 
 /* getopt_long returns this number plus the row for a long option, and the letter for a short
  * one. */
@@ -175,9 +177,13 @@ store_option(struct config *cfg, int value, char **argv, uint64_t *seen,
 	if (def->twice_hint != NULL && (*seen >> row & 1) != 0)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "%s is given twice (%s)", name, def->twice_hint);
-	error = option_value_set(cfg, def, name, optarg, fault);
+	if (def->kind != KIND_KEY)
+		error = option_value_set(cfg, def, name, optarg, fault);
+	else if ((error = config_add_key(cfg, optarg)) == -1)
+		(void)fault_set(fault, FAULT_USAGE, 0, "%s: more than %d locks",
+		    name, CONFIG_KEYS_MAX);
 	if (def->kind == KIND_URL)
-		endpoint_hide_secrets(optarg);
+		password_hide_in_url(optarg);
 	*seen |= UINT64_C(1) << row;
 	return error;
 }
@@ -316,7 +322,7 @@ options_read(struct config *cfg, int argc, char **argv, struct fault *fault)
 	if (check_options_for_verb(cfg, seen, fault) == -1 ||
 	    read_environment(cfg, seen, fault) == -1)
 		return -1;
-	return config_check(cfg, fault);
+	return check_options_and_complete(cfg, fault);
 }
 
 /* Writes "  -x, -e, --exclusive" or "      --ttl DUR" to out.  Of several long

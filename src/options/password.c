@@ -13,6 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "util/text.h"
+
 #define PASSWORD_LEN_MAX 4096
 
 /* Reads at least the first line of the file, but at most cap bytes.  Returns how
@@ -68,7 +70,9 @@ copy_first_line(char *text, size_t len, const char **why)
 	return password;
 }
 
-int
+/* Reads the first line of the file into a new string.  Returns 0, or -1 with a
+ * FAULT_USAGE. */
+static int
 password_read(const char *path, char **password, struct fault *fault)
 {
 	char text[PASSWORD_LEN_MAX + 2]; /* with the CR LF after the password */
@@ -102,4 +106,62 @@ password_read_again(const char *path)
 	    password_read(path, &password, NULL) == -1)
 		return NULL;
 	return password;
+}
+
+/* If there is a user but no password, set an empty password.  The login sends
+ * AUTH with the name of the user only if a password is set. */
+static int
+default_to_empty_password(const char *user, char **password,
+    struct fault *fault)
+{
+	if (user == NULL || *password != NULL)
+		return 0;
+	if ((*password = strdup("")) == NULL)
+		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+	return 0;
+}
+
+int
+password_complete(const struct config *cfg, struct endpoint *ep,
+    struct fault *fault)
+{
+	char *password;
+
+	if (cfg->password_file != NULL) {
+		if (password_read(cfg->password_file, &password, fault) == -1)
+			return -1;
+		text_free_secret(ep->password);
+		ep->password = password;
+		ep->password_file = cfg->password_file;
+	}
+	if (ep->password == NULL && cfg->env_password != NULL &&
+	    (ep->password = strdup(cfg->env_password)) == NULL)
+		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+	if (default_to_empty_password(ep->user, &ep->password, fault) == -1)
+		return -1;
+	return default_to_empty_password(ep->sentinel_user,
+	    &ep->sentinel_password, fault);
+}
+
+void
+password_hide_in_url(char *text)
+{
+	static const char name[] = "password=";
+	char *from = text, *at, *colon, *query;
+
+	from += strcspn(text, ":/?@");
+	from = strncmp(from, "://", 3) == 0 ? from + 3 : text;
+	colon = strchr(from, ':');
+	/* The user information ends at the last '@', since somebody may have
+	 * forgotten to write an '@' in the password as %40. */
+	at = *from == '/' ? NULL : strrchr(from, '@');
+	if ((query = strchr(from, '?')) == NULL)
+		query = from + strlen(from);
+	while ((query = strstr(query, name)) != NULL) {
+		query += sizeof(name) - 1;
+		while (*query != '\0' && *query != '&')
+			*query++ = '*';
+	}
+	if (at != NULL && colon != NULL && colon < at)
+		memset(colon + 1, '*', (size_t)(at - colon - 1));
 }

@@ -8,10 +8,13 @@
 #define RLOCK_PASSWORD_H
 
 #include "util/fault.h"
+#include "options/config.h"
 
-/* Reads the first line of the file into a new string.  Returns 0, or -1 with a
- * FAULT_USAGE. */
-int password_read(const char *path, char **password, struct fault *fault);
+/* Sets the passwords of a server.  --password-file replaces the password in the
+ * URL.  REDISCLI_AUTH is used only if there is neither.  Returns 0, or -1 and a
+ * fault. */
+int password_complete(const struct config *cfg, struct endpoint *ep,
+    struct fault *fault);
 
 /*
  * Reads the file again, for a new login.  Returns NULL if that is not possible,
@@ -19,5 +22,9 @@ int password_read(const char *path, char **password, struct fault *fault);
  * pipe.  The caller then uses the password that it has.
  */
 char *password_read_again(const char *path);
+
+/* Overwrites the passwords in a URL from the command line with '*', so that ps(1)
+ * does not show them. */
+void password_hide_in_url(char *text);
 
 #endif

@@ -5,10 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "util/text.h"
 #include "options/password.h"
 
-#define URL_DEFAULT "redis://127.0.0.1:6379"
+#define URL_DEFAULT "redis://127.0.0.1"
 
 static int
 set_usage_fault(struct fault *fault, const char *text)
@@ -40,43 +39,6 @@ check_tls(const struct config *cfg, struct fault *fault)
 		    "the --tls options cannot be used with %s (rediss://, sentinels:// and clusters:// use TLS)",
 		    cfg->endpoint.display_name);
 	return 0;
-}
-
-/* If there is a user but no password, set an empty password.  The login sends
- * AUTH with the name of the user only if a password is set. */
-static int
-default_to_empty_password(const char *user, char **password,
-    struct fault *fault)
-{
-	if (user == NULL || *password != NULL)
-		return 0;
-	if ((*password = strdup("")) == NULL)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
-	return 0;
-}
-
-/* Sets the passwords of a server.  --password-file replaces the password in the
- * URL.  REDISCLI_AUTH is used only if there is neither. */
-static int
-set_passwords(const struct config *cfg, struct endpoint *ep,
-    struct fault *fault)
-{
-	char *password;
-
-	if (cfg->password_file != NULL) {
-		if (password_read(cfg->password_file, &password, fault) == -1)
-			return -1;
-		text_free_secret(ep->password);
-		ep->password = password;
-		ep->password_file = cfg->password_file;
-	}
-	if (ep->password == NULL && cfg->env_password != NULL &&
-	    (ep->password = strdup(cfg->env_password)) == NULL)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
-	if (default_to_empty_password(ep->user, &ep->password, fault) == -1)
-		return -1;
-	return default_to_empty_password(ep->sentinel_user,
-	    &ep->sentinel_password, fault);
 }
 
 /* Returns an option that was given and needs a server which remembers past runs, or NULL.  The
@@ -206,9 +168,18 @@ check_options_needing_server(const struct config *cfg, struct fault *fault)
 	return 0;
 }
 
+/* A user needs a password, too, even if it is empty. */
+static bool
+needs_password(const struct config *cfg, const struct endpoint *ep)
+{
+	return cfg->password_file != NULL || cfg->env_password != NULL ||
+	    ep->user != NULL || ep->sentinel_user != NULL;
+}
+
 int
 servers_complete_and_check(struct config *cfg, struct fault *fault)
 {
+	struct endpoint *ep;
 	int i;
 
 	if (cfg->server_count == 0) {
@@ -217,11 +188,12 @@ servers_complete_and_check(struct config *cfg, struct fault *fault)
 			return -1;
 		cfg->endpoint.is_default = true;
 	}
-	for (i = 0; i < cfg->server_count; i++)
-		if (set_passwords(cfg,
-			i == 0 ? &cfg->endpoint : &cfg->other_servers[i - 1],
-			fault) == -1)
+	for (i = 0; i < cfg->server_count; i++) {
+		ep = i == 0 ? &cfg->endpoint : &cfg->other_servers[i - 1];
+		if (needs_password(cfg, ep) &&
+		    password_complete(cfg, ep, fault) == -1)
 			return -1;
+	}
 	if (cfg->server_count == 1)
 		*stpncpy(cfg->display_name, cfg->endpoint.display_name,
 		    sizeof(cfg->display_name) - 1) = '\0';

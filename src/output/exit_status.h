@@ -54,9 +54,9 @@ struct outcome {
 				 * For OUTCOME_SUPERSEDED, the newer run */
 	int	 slot;		/* the number of the slot (-j), or -1 */
 	int64_t	 fence;		/* the fencing token, or -1 */
-	const char *lock_name;	/* the lock that was busy or lost, or NULL.  This
-				 * points into struct config, which has the same
-				 * address in both processes */
+	const char *failed_key;	/* the lock that rlock did not get, or that was lost;
+				 * otherwise NULL.  The string was made before the
+				 * fork, so the front can read it, too */
 };
 
 /* How this process has to end, so that its caller sees how the command ended. */

@@ -7,6 +7,7 @@
 
 #include "util/json.h"
 #include "util/text.h"
+#include "output/list_text.h"
 #include "output/status_parts.h"
 
 #define WHO_MAX (3 * TOKEN_FIELD_MAX + 40)
@@ -50,11 +51,11 @@ job_text_run_line(struct buf *out, size_t columns, const struct job_run *run)
 	if (run->status >= 0)
 		snprintf(status, sizeof(status), "%" PRId64, run->status);
 	snprintf(line, sizeof(line), "%-19s  %9s  %9s  %4s  %-11s  %s",
-	    token_format_time(run->acquired_ms, when, sizeof(when)),
+	    text_format_time(run->acquired_ms, when, sizeof(when)),
 	    format_duration_if_known(run->wait_ms, waited),
 	    format_duration_if_known(run->run_ms, ran), status, run->outcome,
 	    who);
-	return status_put_line(out, line, columns);
+	return list_text_put_line(out, line, columns);
 }
 
 void
@@ -68,7 +69,7 @@ job_text_run_short(const struct job_run *run, char *out, size_t cap)
 	else
 		snprintf(how, sizeof(how), "%s", run->outcome);
 	snprintf(out, cap, "%s, %s, %s",
-	    token_format_time(run->acquired_ms, when, sizeof(when)), how, who);
+	    text_format_time(run->acquired_ms, when, sizeof(when)), how, who);
 }
 
 static int
@@ -121,7 +122,7 @@ int
 job_text_overdue_head(struct buf *out, size_t width)
 {
 	return buf_printf(out, "%-*s  %14s  %9s  %s\n",
-	    status_key_column_width(width), "KEY", "NO SUCCESS FOR", "ALLOWED",
+	    list_text_key_width(width), "KEY", "NO SUCCESS FOR", "ALLOWED",
 	    "LAST SUCCESS");
 }
 
@@ -136,14 +137,14 @@ job_text_overdue_line(struct buf *out, const char *key, size_t width,
 	text_escape(shown, sizeof(shown), key, strlen(key));
 	write_user_and_host(last->token, who, sizeof(who));
 	snprintf(line, sizeof(line), "%-*s  %14s  %9s  %s%s%s",
-	    status_key_column_width(width), shown,
+	    list_text_key_width(width), shown,
 	    status_format_duration(get_time_since_success(s), late),
 	    status_format_duration(s->job.overdue_after_ms, allowed),
 	    s->job.succeeded ?
-		token_format_time(last->ended_ms, when, sizeof(when)) :
+		text_format_time(last->ended_ms, when, sizeof(when)) :
 		"never",
 	    s->job.succeeded ? ", " : "", s->job.succeeded ? who : "");
-	return status_put_line(out, line, columns);
+	return list_text_put_line(out, line, columns);
 }
 
 int

@@ -14,10 +14,8 @@
 #include "util/log.h"
 #include "util/signals.h"
 #include "util/text.h"
-#include "util/holder_token.h"
 #include "protocol/once_marker.h"
-#include "output/metrics.h"
-#include "output/report_file.h"
+#include "output/holder_text.h"
 
 #define DESCRIPTION_MAX 400
 
@@ -37,7 +35,7 @@ describe_holder(const char *holder, char *out)
 {
 	if (holder[0] == '\0')
 		return "another process";
-	token_describe(holder, strlen(holder), out, DESCRIPTION_MAX);
+	holder_text_with_start(holder, strlen(holder), out, DESCRIPTION_MAX);
 	return out;
 }
 
@@ -244,6 +242,22 @@ message_not_held(struct fault *shown, const char *holder)
 }
 
 void
+message_format_busy(struct fault *shown, const char *holder,
+    const struct fault *failure)
+{
+	fault_set(shown, FAULT_NONE, 0, "busy, held by %s%s%s",
+	    holder[0] != '\0' ? holder : "another process",
+	    failure != NULL ? "; then the connection failed: " : "",
+	    failure != NULL ? failure->text : "");
+}
+
+void
+message_format_superseded(struct fault *shown, const char *newer)
+{
+	fault_set(shown, FAULT_NONE, 0, "superseded by %s", newer);
+}
+
+void
 message_format_already_done(struct fault *shown, const char *option,
     const char *marker_text)
 {
@@ -255,11 +269,10 @@ message_format_already_done(struct fault *shown, const char *option,
 		    option);
 		return;
 	}
-	token_describe_short(marker.token, strlen(marker.token), who,
-	    sizeof(who));
+	holder_text(marker.token, strlen(marker.token), who, sizeof(who));
 	fault_set(shown, FAULT_NONE, 0,
 	    "skipped (%s): already done at %s by %s", option,
-	    token_format_time(marker.ended_ms, when, sizeof(when)), who);
+	    text_format_time(marker.ended_ms, when, sizeof(when)), who);
 }
 
 void
@@ -392,13 +405,13 @@ print_summary(const struct outcome *o)
 }
 
 void
-message_outcome(const struct config *cfg, const struct outcome *o, int status)
+message_outcome(const struct config *cfg, const struct outcome *o)
 {
 	struct log_event event = { LOG_EVENT("error") };
 	char name[32];
 
-	if (o->kind != OUTCOME_RAN && o->lock_name != NULL)
-		log_set_lock_name(o->lock_name);
+	if (o->kind != OUTCOME_RAN && o->failed_key != NULL)
+		log_set_lock_name(o->failed_key);
 	switch (o->kind) {
 	case OUTCOME_RAN:
 		print_summary(o);
@@ -430,8 +443,4 @@ message_outcome(const struct config *cfg, const struct outcome *o, int status)
 		log_say(LOG_LEVEL_NORMAL, "%s", o->fault.text);
 		break;
 	}
-	if (cfg->report != NULL)
-		report_file_write(cfg, o, status);
-	if (cfg->metrics != NULL)
-		metrics_add_run(cfg, o, status, clock_wall_ms());
 }

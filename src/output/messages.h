@@ -90,8 +90,21 @@ void message_server_left_out(const char *why);
  * is the token of the actual holder, or "" if nobody holds the lock. */
 void message_not_held(struct fault *shown, const char *holder);
 
-/* The command has already succeeded, and is not run again.  option is "--once" or "--every", and
- * marker_text the text on the server that says who has run the command, and when. */
+/*
+ * Why the command is not run.  These functions only store the message, and message_outcome prints
+ * it.
+ *
+ * message_format_busy: the time to wait is over.  `holder` describes the holder for people, or is
+ * "".  `failure` says why the last try failed, or is NULL.
+ *
+ * message_format_superseded: `newer` describes the newer run with --supersede.
+ *
+ * message_format_already_done: option is "--once" or "--every", and marker_text the text on the
+ * server that says who has run the command, and when.
+ */
+void message_format_busy(struct fault *shown, const char *holder,
+    const struct fault *failure);
+void message_format_superseded(struct fault *shown, const char *newer);
 void message_format_already_done(struct fault *shown, const char *option,
     const char *marker_text);
 
@@ -129,12 +142,7 @@ void message_waiter_not_notified(const struct fault *fault);
 /* The lock was released, but the server could not record how the run ended. */
 void message_end_not_recorded(const struct fault *fault);
 
-/*
- * Prints the last message of a run: an error, or with -v a summary.  Then
- * writes the files of --report and --metrics, if the user wants them.  `status`
- * is the exit status.
- */
-void message_outcome(const struct config *cfg, const struct outcome *o,
-    int status);
+/* Prints the last message of a run: an error, or with -v a summary. */
+void message_outcome(const struct config *cfg, const struct outcome *o);
 
 #endif

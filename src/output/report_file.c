@@ -30,7 +30,7 @@ put_report(struct buf *out, const struct config *cfg, const struct outcome *o,
 		o->signal == 0 ? -1 : o->signal) == -1 ||
 	    json_text_or_null(out, "key", cfg->key) == -1 ||
 	    json_text_or_null(out, "failed_key",
-		o->lock_name == NULL ? "" : o->lock_name) == -1 ||
+		o->failed_key == NULL ? "" : o->failed_key) == -1 ||
 	    json_text_or_null(out, "token", o->token) == -1 ||
 	    json_number_or_null(out, "fence", o->fence) == -1 ||
 	    json_number_or_null(out, "slot", o->slot) == -1 ||

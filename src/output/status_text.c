@@ -13,10 +13,11 @@
 #include "util/text.h"
 #include "output/job_text.h"
 #include "output/status_parts.h"
+#include "output/holder_text.h"
 
 #define DESCRIPTION_MAX (2 * TOKEN_FIELD_MAX + 100)
-#define KEY_SHOWN_MAX 30
-#define TEXT_WIDTH (79 - 11) /* width of the text after the name of a line */
+#define TEXT_WIDTH \
+	(79 - 11) /* width of the text after a head such as "holder" */
 
 const char *
 status_format_duration(int64_t ms, char *out)
@@ -44,8 +45,8 @@ status_format_duration(int64_t ms, char *out)
 	return out;
 }
 
-static const char *
-describe_mode(const struct lock_status *s, char *out, size_t cap)
+const char *
+status_describe_mode(const struct lock_status *s, char *out, size_t cap)
 {
 	switch (s->mode) {
 	case LOCK_STATUS_FREE:
@@ -139,7 +140,8 @@ put_holders(struct buf *out, const struct lock_status *s)
 
 	for (i = 0; i < s->holder_count; i++) {
 		h = s->holders[i];
-		token_describe(h.token, strlen(h.token), who, sizeof(who));
+		holder_text_with_start(h.token, strlen(h.token), who,
+		    sizeof(who));
 		slot[0] = '\0';
 		if (h.slot >= 0)
 			snprintf(slot, sizeof(slot), "slot %d, ", (int)h.slot);
@@ -164,7 +166,8 @@ put_waiters(struct buf *out, const struct lock_status *s)
 		return -1;
 	for (i = 0; i < s->waiter_count; i++) {
 		w = s->waiters[i];
-		token_describe(w.token, strlen(w.token), who, sizeof(who));
+		holder_text_with_start(w.token, strlen(w.token), who,
+		    sizeof(who));
 		snprintf(number, sizeof(number), "%5zu.", i + 1);
 		snprintf(line, sizeof(line), "%s, %s%s",
 		    describe_waiter_kind(w.kind), who,
@@ -183,8 +186,8 @@ put_success(struct buf *out, const char *head, const struct once_marker *m)
 {
 	char who[DESCRIPTION_MAX], when[32], took[32], line[120];
 
-	token_describe_short(m->token, strlen(m->token), who, sizeof(who));
-	token_format_time(m->ended_ms, when, sizeof(when));
+	holder_text(m->token, strlen(m->token), who, sizeof(who));
+	text_format_time(m->ended_ms, when, sizeof(when));
 	snprintf(line, sizeof(line), "%s%safter %s, by", when,
 	    when[0] == '\0' ? "" : ", ",
 	    status_format_duration(m->run_ms, took));
@@ -246,7 +249,8 @@ status_text_one_lock(struct buf *out, const char *key,
 		    "%s: not an rlock lock (Redis type: %s)\n", shown, s->type);
 	else
 		status = buf_printf(out, "%s: %s, %s%s\n", shown,
-		    describe_state(s), describe_mode(s, mode, sizeof(mode)),
+		    describe_state(s),
+		    status_describe_mode(s, mode, sizeof(mode)),
 		    s->holder_count > 1 && s->mode == LOCK_STATUS_EXCLUSIVE ?
 			", by nested runs" :
 			"");
@@ -258,84 +262,6 @@ status_text_one_lock(struct buf *out, const char *key,
 	return s->fence < 0 ?
 	    0 :
 	    buf_printf(out, "  fence    %" PRId64 "\n", s->fence);
-}
-
-/* Writes "USER@HOST:PID" to out, or a description if another program holds the
- * lock.  For a free lock, writes how the last run has ended. */
-static void
-write_holder_column(const struct lock_status *s, char *out, size_t cap)
-{
-	struct lock_status_holder h;
-	struct token_fields f;
-	char more[32] = "";
-
-	if (s->mode == LOCK_STATUS_FREE && s->run_count > 0) {
-		job_text_run_short(&s->runs[0], out, cap);
-		return;
-	}
-	if (s->holder_count == 0) {
-		snprintf(out, cap, "%s",
-		    s->mode == LOCK_STATUS_FOREIGN ? s->type : "-");
-		return;
-	}
-	h = s->holders[0];
-	token_parse(h.token, strlen(h.token), false, &f);
-	if (s->holder_count > 1)
-		snprintf(more, sizeof(more), " and %zu more",
-		    s->holder_count - 1);
-	if (!f.valid)
-		token_describe(h.token, strlen(h.token), out, cap);
-	else
-		snprintf(out, cap, "%s%s@%s:%" PRId64 "%s",
-		    f.min_hold ? "--min-hold, " : "", f.user, f.host, f.pid,
-		    more);
-}
-
-int
-status_key_column_width(size_t longest)
-{
-	return longest < 3	    ? 3 :
-	    longest < KEY_SHOWN_MAX ? (int)longest :
-				      KEY_SHOWN_MAX;
-}
-
-int
-status_put_line(struct buf *out, const char *line, size_t columns)
-{
-	size_t len = strlen(line);
-
-	if (columns > 0)
-		len = text_fitting_len(line, len, columns);
-	if (buf_put(out, line, len) == -1)
-		return -1;
-	return buf_puts(out, "\n");
-}
-
-int
-status_text_list_head(struct buf *out, size_t width, bool with_runs)
-{
-	return buf_printf(out, "%-*s  %-10s  %9s  %4s  %s\n",
-	    status_key_column_width(width), "KEY", "MODE", "LEFT", "WAIT",
-	    with_runs ? "HOLDER OR LAST RUN" : "HOLDER");
-}
-
-int
-status_text_list_line(struct buf *out, const char *key, size_t width,
-    size_t columns, const struct lock_status *s)
-{
-	char shown[4 * 1024 + 1], mode[32], left[32], who[DESCRIPTION_MAX];
-	char line[8 * 1024];
-
-	text_escape(shown, sizeof(shown), key, strlen(key));
-	write_holder_column(s, who, sizeof(who));
-	snprintf(line, sizeof(line), "%-*s  %-10s  %9s  %4" PRId64 "  %s",
-	    status_key_column_width(width), shown,
-	    describe_mode(s, mode, sizeof(mode)),
-	    s->mode == LOCK_STATUS_FREE ?
-		"-" :
-		status_format_duration(s->left_ms, left),
-	    s->waiting, who);
-	return status_put_line(out, line, columns);
 }
 
 int
@@ -417,7 +343,7 @@ status_text_json(struct buf *out, const char *key, const struct lock_status *s)
 	    "slots" :
 	    s->mode == LOCK_STATUS_FREE || s->mode == LOCK_STATUS_FOREIGN ?
 	    "" :
-	    describe_mode(s, mode, sizeof(mode));
+	    status_describe_mode(s, mode, sizeof(mode));
 
 	if (json_open_object(out, NULL) == -1 ||
 	    json_text_or_null(out, "key", key) == -1 ||

@@ -310,7 +310,8 @@ command_reap_children(struct command *c)
 		else if (!WIFCONTINUED(status)) {
 			c->pid = 0;
 			c->status = status;
-			c->had_terminal = terminal_take_back(&c->terminal);
+			c->had_terminal = *c->terminal.lent &&
+			    terminal_take_back(&c->terminal);
 			first_ended = true;
 		}
 	}
@@ -421,13 +422,14 @@ command_init(struct command *c, struct loop *loop, struct front *front,
 		.fn = fn,
 		.arg = arg,
 		.group = getpid(),
-		.worker_in_group = true };
+		.worker_in_group = true,
+		.terminal = { .fd = -1,
+		    .job_group = front->job_group,
+		    .lent = &front->memory->terminal_lent } };
 	loop_timer_init(&c->leave_group_timer, command_on_leave_group_time, c);
 	loop_timer_init(&c->kill_timer, command_on_kill_time, c);
 	loop_timer_init(&c->pause_again_timer, command_on_pause_again, c);
 	c->kill_timer.urgent = true;
-	terminal_init(&c->terminal, front->group,
-	    &front->memory->terminal_lent);
 }
 
 void
@@ -436,6 +438,7 @@ command_free(struct command *c)
 	loop_timer_clear(c->loop, &c->leave_group_timer);
 	loop_timer_clear(c->loop, &c->kill_timer);
 	loop_timer_clear(c->loop, &c->pause_again_timer);
-	terminal_close(&c->terminal);
+	if (c->terminal.fd != -1)
+		close(c->terminal.fd);
 	free(c->paused_others.pids);
 }

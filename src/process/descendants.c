@@ -19,9 +19,9 @@
 /* One call of descendants_signal_children. */
 struct signal_round {
 	int signal;
-	pid_t except;
-	int children; /* how many were found */
-	int signalled; /* how many got the signal, or are in the group `except` */
+	pid_t except_group;
+	int children;  /* how many were found */
+	int signalled; /* how many got the signal, or are in except_group */
 };
 
 static void
@@ -32,7 +32,7 @@ signal_if_child(struct signal_round *r, pid_t pid)
 	if (waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT) == -1)
 		return; /* not a child */
 	r->children++;
-	if ((r->except > 0 && getpgid(pid) == r->except) ||
+	if ((r->except_group > 0 && getpgid(pid) == r->except_group) ||
 	    kill(pid, r->signal) == 0)
 		r->signalled++;
 }
@@ -92,7 +92,8 @@ has_only_living_children(void)
 int
 descendants_signal_children(int signal, pid_t except)
 {
-	struct signal_round round = { .signal = signal, .except = except };
+	struct signal_round round = { .signal = signal,
+		.except_group = except };
 
 	signal_children_in_proc(&round);
 	if (round.children == 0 && has_only_living_children())

@@ -115,7 +115,7 @@ front_fork_worker(struct front *f, struct front_memory *memory,
 
 	*f = (struct front) { .memory = memory,
 		.pid = getpid(),
-		.group = getpgrp(),
+		.job_group = getpgrp(),
 		.fd = -1,
 		.lock_fd = -1,
 		.worker_status = -1 };
@@ -269,7 +269,7 @@ kill_worker_and_command(struct front *f)
 	if (f->adopts_orphans)
 		descendants_kill_all();
 	if (f->memory->terminal_lent)
-		terminal_give_to_job(f->group);
+		terminal_give_to_job(f->job_group);
 }
 
 static int
@@ -333,11 +333,11 @@ read_one_message(struct front *f)
 
 	if (n == sizeof(message)) {
 		if (message.kind != FRONT_SIGNAL)
-			f->suspended = false;
+			f->suspend_requested = false;
 		f->fn(f->arg, (enum front_event)message.kind, message.signal,
 		    message.flag);
 	} else if (n != -1 || errno != EAGAIN) {
-		f->suspended = false;
+		f->suspend_requested = false;
 		loop_watch_remove(f->loop, &f->watch);
 		f->fn(f->arg, FRONT_DIED, 0, false);
 	}
@@ -399,7 +399,7 @@ front_keep_file_open(struct front *f, int fd)
 void
 front_ask_to_suspend(struct front *f, int signal, bool whole_job)
 {
-	f->suspended = true;
+	f->suspend_requested = true;
 	send_message(f, REQUEST_SUSPEND, signal, whole_job);
 }
 
@@ -408,10 +408,10 @@ front_ask_to_suspend_itself(struct front *f, int signal)
 {
 	struct pollfd fd = { .fd = f->fd, .events = POLLIN };
 
-	if (f->suspended)
+	if (f->suspend_requested)
 		return; /* Ctrl-Z was pressed twice */
 	front_ask_to_suspend(f, signal, false);
-	while (f->suspended)
+	while (f->suspend_requested)
 		if (poll(&fd, 1, -1) == 1)
 			read_one_message(f);
 }

@@ -56,8 +56,8 @@ typedef void (*front_fn)(void *arg, enum front_event event, int signal,
 struct front {
 	struct front_memory	*memory;
 	pid_t			 pid;		/* the front's process ID */
-	pid_t			 group;		/* the front's process group, which is
-						   the caller's job */
+	pid_t			 job_group;	/* the front's process group: the shell
+						   job that contains rlock */
 	pid_t			 worker;
 	int			 fd;		/* the socket to the other process, or
 						   -1 */
@@ -65,7 +65,7 @@ struct front {
 	struct loop_watch	 watch;
 	front_fn		 fn;
 	void			*arg;
-	bool			 suspended;	/* front_ask_to_suspend was called, and
+	bool			 suspend_requested; /* front_ask_to_suspend was called, and
 						   there is no answer yet */
 	/* Used only in the front. */
 	int			 worker_fd;	/* the worker's end of the socket.  The

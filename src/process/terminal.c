@@ -6,20 +6,6 @@
 #include <stddef.h>
 #include <unistd.h>
 
-void
-terminal_init(struct terminal *t, pid_t job, _Atomic bool *lent)
-{
-	*t = (struct terminal) { .fd = -1, .job = job, .lent = lent };
-}
-
-void
-terminal_close(struct terminal *t)
-{
-	if (t->fd != -1)
-		close(t->fd);
-	t->fd = -1;
-}
-
 static int
 open_terminal(void)
 {
@@ -31,7 +17,7 @@ terminal_lend(struct terminal *t, pid_t group)
 {
 	if (t->fd == -1)
 		t->fd = open_terminal();
-	if (t->fd == -1 || tcgetpgrp(t->fd) != t->job)
+	if (t->fd == -1 || tcgetpgrp(t->fd) != t->job_group)
 		return false;
 	/* This fails if the terminal was closed in the meantime. */
 	*t->lent = tcsetpgrp(t->fd, group) == 0;
@@ -45,7 +31,7 @@ terminal_take_back(struct terminal *t)
 
 	if (lent)
 		(void)tcsetpgrp(t->fd,
-		    t->job); /* fails if the terminal is closed */
+		    t->job_group); /* fails if the terminal is closed */
 	*t->lent = false;
 	return lent;
 }

@@ -18,16 +18,13 @@
 
 struct terminal {
 	int		 fd;	/* the open /dev/tty, or -1 */
-	pid_t		 job;	/* the process group of the caller's job */
-	_Atomic bool	*lent;	/* in memory that the front reads, too */
+	pid_t		 job_group;	/* the shell job that contains rlock */
+	_Atomic bool	*lent;	/* whether it is lent, in memory that the front reads,
+				 * too */
 };
 
-/* *lent will always tell whether the terminal is lent. */
-void terminal_init(struct terminal *t, pid_t job, _Atomic bool *lent);
-void terminal_close(struct terminal *t);
-
-/* Lend the terminal to a process group, if the caller's job has it.  SIGTTOU must be blocked.
- * Returns whether it was lent. */
+/* Lend the terminal to a process group, if the shell job that contains rlock has it.
+ * SIGTTOU must be blocked.  Returns whether the terminal was lent. */
 bool terminal_lend(struct terminal *t, pid_t group);
 
 /* Give the terminal back to the caller's job.  Returns whether it was lent. */

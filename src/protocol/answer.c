@@ -60,7 +60,7 @@ is_expected_reply(const struct lock *lock, enum lock_op op,
 		    (uses_full_acquire_script(op) && lock->supersedes &&
 			strcmp(lock->ticket, "0") == 0 &&
 			reply_int(reply_at(reply, 1), 0) > 0) ||
-		    (op == LOCK_RENEW && !lock->nested) ||
+		    (op == LOCK_RENEW && !lock->has_nested_runs) ||
 		    (op == LOCK_RELEASE &&
 			reply_int(reply_at(reply, 1), -1) >= 0);
 	case SCRIPT_DONE:
@@ -229,7 +229,8 @@ read_script_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 		return;
 	case SCRIPT_ASK_AGAIN:
 		answer->verdict = VERDICT_ASK_AGAIN;
-		lock->nested = lock->nested || op == LOCK_RENEW;
+		lock->has_nested_runs =
+		    lock->has_nested_runs || op == LOCK_RENEW;
 		if (uses_full_acquire_script(op))
 			read_ticket(lock, reply_at(reply, 1));
 		answer->released =

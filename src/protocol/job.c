@@ -4,14 +4,16 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "util/parse.h"
+
 int
 job_parse(struct job *job, const char *text)
 {
 	int64_t asked_ms;
 
-	if (once_marker_take_number(&text, &job->every_ms) == -1 ||
-	    once_marker_take_number(&text, &job->overdue_after_ms) == -1 ||
-	    once_marker_take_number(&text, &asked_ms) == -1 ||
+	if (parse_number_and_blank(&text, &job->every_ms) == -1 ||
+	    parse_number_and_blank(&text, &job->overdue_after_ms) == -1 ||
+	    parse_number_and_blank(&text, &asked_ms) == -1 ||
 	    once_marker_parse(&job->success, text) == -1)
 		return -1;
 	job->succeeded = asked_ms > 0;
@@ -27,9 +29,9 @@ job_run_parse(struct job_run *run, const char *text)
 	run->outcome[0] = '\0';
 	/* While the run has not ended, the text is only its token. */
 	if (!token_is_valid(text, strlen(text))) {
-		if (once_marker_take_number(&text, &run->wait_ms) == -1 ||
-		    once_marker_take_number(&text, &run->run_ms) == -1 ||
-		    once_marker_take_number(&text, &run->status) == -1)
+		if (parse_number_and_blank(&text, &run->wait_ms) == -1 ||
+		    parse_number_and_blank(&text, &run->run_ms) == -1 ||
+		    parse_number_and_blank(&text, &run->status) == -1)
 			return -1;
 		len = strcspn(text, " ");
 		if (len == 0 || len >= sizeof(run->outcome) ||
@@ -48,4 +50,12 @@ job_is_overdue(const struct job *job, int64_t now_ms)
 {
 	return job->every_ms > 0 &&
 	    now_ms - job->success.ended_ms > job->overdue_after_ms;
+}
+
+void
+job_run_set_unfinished(struct job_run *run, bool holds_lock, int64_t now_ms)
+{
+	strcpy(run->outcome, holds_lock ? "running" : "vanished");
+	if (holds_lock)
+		run->run_ms = now_ms - run->acquired_ms;
 }

@@ -40,6 +40,12 @@ struct job_run {
 int job_parse(struct job *job, const char *text);
 int job_run_parse(struct job_run *run, const char *text);
 
+/* The server does not know how this run has ended.  If the run still holds the lock, its outcome is
+ * "running".  Otherwise it has died, or has lost the lock, and its outcome is "vanished".  now_ms is
+ * the time of the server's clock. */
+void job_run_set_unfinished(struct job_run *run, bool holds_lock,
+    int64_t now_ms);
+
 /* Was the last success longer ago than --overdue-after allows?  now_ms is the time of the
  * server's clock. */
 bool job_is_overdue(const struct job *job, int64_t now_ms);

@@ -50,7 +50,7 @@ keys_init(struct keys *keys, const char *prefix, const char *key)
 	tagged = has_hash_tag(lock);
 	keys->lock = lock;
 	keys->queue = append_key_name(&end, "queue", lock, tagged);
-	keys->holds = append_key_name(&end, "holds", lock, tagged);
+	keys->nested = append_key_name(&end, "holds", lock, tagged);
 	keys->done = append_key_name(&end, "done", lock, tagged);
 	keys->fence = append_key_name(&end, "fence", lock, tagged);
 	keys->newest = append_key_name(&end, "newest", lock, tagged);
@@ -116,7 +116,7 @@ keys_share_cluster_slot(const struct keys *keys)
 	int slot = keys_cluster_slot(keys->lock);
 
 	return keys_cluster_slot(keys->queue) == slot &&
-	    keys_cluster_slot(keys->holds) == slot &&
+	    keys_cluster_slot(keys->nested) == slot &&
 	    keys_cluster_slot(keys->done) == slot &&
 	    keys_cluster_slot(keys->fence) == slot &&
 	    keys_cluster_slot(keys->newest) == slot &&

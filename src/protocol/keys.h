@@ -18,7 +18,8 @@ struct keys {
 	char	*lock;		/* the lock itself.  All names are in one allocation,
 				   which begins here */
 	char	*queue;		/* sorted set: the waiters */
-	char	*holds;		/* sorted set: the tokens of nested runs */
+	char	*nested;	/* sorted set: all holders of an exclusive lock, if a
+				   command under it has run rlock again (a nested run) */
 	char	*done;		/* string: the last success, for --once */
 	char	*fence;		/* string: the last fencing token */
 	char	*newest;	/* string: the ticket and the token of the last run

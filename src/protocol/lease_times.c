@@ -91,13 +91,16 @@ lease_times_ask_again_ms(int64_t left_ms, int64_t rank, uint32_t jitter)
 	int64_t latest = min(max(ahead * 40, 4000), OTHERS_MAX_MS);
 	/* Redis deletes a key 1 ms after its remaining time has reached 0.  Another ms is
 	 * for rounding. */
-	int64_t ended = left_ms < 0 || left_ms > OTHERS_MAX_MS ? OTHERS_MAX_MS :
-								 left_ms + 2;
+	int64_t until_expired_ms = left_ms < 0 || left_ms > OTHERS_MAX_MS ?
+	    OTHERS_MAX_MS :
+	    left_ms + 2;
 
 	if (rank <= 0)
-		return min(ended, FIRST_WAITER_MAX_MS);
+		return min(until_expired_ms, FIRST_WAITER_MAX_MS);
 	/* The time depends on the rank, so that the waiters do not all ask at the same moment.
 	 * OTHERS_MIN_MS keeps them from asking after every lease if the leases are short. */
-	ended = max(ended + min(ahead * 20, SPREAD_MAX_MS), OTHERS_MIN_MS);
-	return min(ended, latest + (int64_t)jitter * 5);
+	until_expired_ms =
+	    max(until_expired_ms + min(ahead * 20, SPREAD_MAX_MS),
+		OTHERS_MIN_MS);
+	return min(until_expired_ms, latest + (int64_t)jitter * 5);
 }

@@ -211,19 +211,15 @@ read_waiters(struct lock_status *s, const struct reply *list)
 	return 0;
 }
 
-/* The server has not recorded an end of this run.  If the run still holds the lock, its outcome is
- * "running".  Otherwise it must have died, and its outcome is "vanished". */
-static void
-set_outcome_of_unfinished_run(const struct lock_status *s, struct job_run *run)
+static bool
+holds_lock(const struct lock_status *s, const char *token)
 {
 	size_t i;
 
-	strcpy(run->outcome, "vanished");
 	for (i = 0; i < s->holder_count; i++)
-		if (strcmp(s->holders[i].token, run->token) == 0) {
-			strcpy(run->outcome, "running");
-			run->run_ms = s->now_ms - run->acquired_ms;
-		}
+		if (strcmp(s->holders[i].token, token) == 0)
+			return true;
+	return false;
 }
 
 static int
@@ -242,7 +238,8 @@ read_runs(struct lock_status *s, const struct reply *list)
 			continue; /* another program has written this text */
 		run->acquired_ms = reply_int(reply_at(list, i - 1), 0);
 		if (run->outcome[0] == '\0')
-			set_outcome_of_unfinished_run(s, run);
+			job_run_set_unfinished(run, holds_lock(s, run->token),
+			    s->now_ms);
 		run++;
 	}
 	s->run_count = (size_t)(run - s->runs);

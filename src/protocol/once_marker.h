@@ -20,8 +20,4 @@ struct once_marker {
 /* Returns 0, or -1 if text does not have this format. */
 int once_marker_parse(struct once_marker *marker, const char *text);
 
-/* Parse the number at the beginning of *text, and move *text past it and the blank that
- * follows.  Returns 0, or -1 if there is no number. */
-int once_marker_take_number(const char **text, int64_t *value);
-
 #endif

@@ -116,7 +116,7 @@ bool
 lock_can_release_fast(const struct lock *lock)
 {
 	return strcmp(lock->slot, "?") != 0 && !lock->has_waiters &&
-	    !lock->nested && !lock_needs_job_script(lock) &&
+	    !lock->has_nested_runs && !lock_needs_job_script(lock) &&
 	    lock->release.min_hold_left_ms == 0 && lock->release.once_ms == 0;
 }
 
@@ -134,7 +134,7 @@ begin_eval(struct request *request, const char *script, int count,
 	static const char *const counts[] = { "0", "1", "2", "3", "4", "5", "6",
 		"7", "8" };
 	const struct keys *k = &lock->keys;
-	const char *const keys[] = { k->lock, k->queue, k->holds, k->done,
+	const char *const keys[] = { k->lock, k->queue, k->nested, k->done,
 		k->fence, k->newest, k->job, k->runs };
 	int i;
 
@@ -164,17 +164,17 @@ begin_eval_with_queue_entry(struct request *request, const char *script,
 		begin_eval(request, job_script, 8, lock);
 	else
 		begin_eval(request, script, count, lock);
-	snprintf(request->entry, sizeof(request->entry), "%s:%s:%d:%s",
+	snprintf(request->long_arg, sizeof(request->long_arg), "%s:%s:%d:%s",
 	    lock->kind, lock->ttl_text, lock->once ? 1 : 0, lock->token);
-	add_arg(request, request->entry);
+	add_arg(request, request->long_arg);
 }
 
 /* Add a number as text.  request->numbers[i] stores the text, so each number needs another i. */
 static void
 add_number_arg(struct request *request, int i, int64_t number)
 {
-	text_put_number(request->numbers[i], number);
-	add_arg(request, request->numbers[i]);
+	text_put_number(request->short_args[i], number);
+	add_arg(request, request->short_args[i]);
 }
 
 /* With --every or --history, add the arguments that acquire_job.lua and release_job.lua have in
@@ -214,15 +214,15 @@ fill_acquire(const struct lock *lock, struct request *request,
 static void
 fill_renew(const struct lock *lock, struct request *request)
 {
-	if (is_exclusive(lock) && !lock->nested) {
+	if (is_exclusive(lock) && !lock->has_nested_runs) {
 		begin_eval_with_token(request, script_renew, 1, lock);
 		add_arg(request, lock->ttl_text);
 		return;
 	}
 	begin_eval(request, script_renew_any, 1, lock);
-	if (lock->nested) {
+	if (lock->has_nested_runs) {
 		request->argv[2] = "2"; /* the number of keys */
-		add_arg(request, lock->keys.holds);
+		add_arg(request, lock->keys.nested);
 	}
 	add_arg(request, lock->token);
 	add_arg(request, lock->ttl_text);
@@ -234,26 +234,26 @@ fill_renew(const struct lock *lock, struct request *request)
 static void
 fill_release_fast(const struct lock *lock, struct request *request)
 {
-	char *rest;
+	char *released_member;
 
 	if (is_exclusive(lock)) {
 		begin_eval_with_token(request, script_release_fast, 3, lock);
 		return;
 	}
 	begin_eval(request, script_release_shared_or_slot_fast, 2, lock);
-	add_arg(request, request->entry);
+	add_arg(request, request->long_arg);
 	if (lock->kind[0] == 's') {
-		snprintf(request->entry, sizeof(request->entry), "%s:%s",
+		snprintf(request->long_arg, sizeof(request->long_arg), "%s:%s",
 		    lock->kind, lock->token);
 		add_arg(request, "");
 		return;
 	}
-	snprintf(request->entry, sizeof(request->entry), "%s:%s:%s", lock->kind,
-	    lock->slot, lock->token);
-	rest = request->numbers[0];
-	snprintf(rest, sizeof(request->numbers[0]), "%s:%s:", lock->kind,
-	    lock->slot);
-	add_arg(request, rest);
+	snprintf(request->long_arg, sizeof(request->long_arg), "%s:%s:%s",
+	    lock->kind, lock->slot, lock->token);
+	released_member = request->short_args[0];
+	snprintf(released_member, sizeof(request->short_args[0]),
+	    "%s:%s:", lock->kind, lock->slot);
+	add_arg(request, released_member);
 }
 
 static void
@@ -317,7 +317,7 @@ request_fill(const struct lock *lock, enum lock_op op, struct request *request)
 		break;
 	case LOCK_SCAN:
 		add_arg(request, "SCAN");
-		add_arg(request, lock->cursor);
+		add_arg(request, lock->redis_arg);
 		add_arg(request, "MATCH");
 		add_arg(request, lock->pattern);
 		add_arg(request, "COUNT");
@@ -331,7 +331,7 @@ request_fill(const struct lock *lock, enum lock_op op, struct request *request)
 		add_arg(request, "CLIENT");
 		add_arg(request, "KILL");
 		add_arg(request, "ID");
-		add_arg(request, lock->cursor);
+		add_arg(request, lock->redis_arg);
 		break;
 	case LOCK_REDIS_COMMAND:
 		for (i = 0; lock->words[i] != NULL; i++)

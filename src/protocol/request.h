@@ -109,9 +109,11 @@ struct lock {
 					   none yet */
 	bool		 has_waiters;	/* others were waiting when the lock was
 					   acquired */
-	bool		 nested;	/* nested runs may hold the lock, too */
+	bool		 has_nested_runs;	/* the command may have run rlock again for
+					   the same lock.  Such a nested run also
+					   holds the lock */
 	struct release_options release;
-	char		 cursor[24];	/* LOCK_SCAN: the cursor for SCAN.  LOCK_KILL_CLIENT: the
+	char		 redis_arg[24]; /* LOCK_SCAN: the cursor for SCAN.  LOCK_KILL_CLIENT: the
 					   ID of the connection */
 	const char	*pattern;	/* LOCK_SCAN: the pattern for SCAN */
 	const char	*const *words;	/* LOCK_REDIS_COMMAND: the command and its arguments,
@@ -127,8 +129,8 @@ struct lock {
 struct request {
 	int		 argc;
 	const char	*argv[REQUEST_ARGS_MAX];
-	char		 entry[TOKEN_MAX + 40];	/* memory for one long argument */
-	char		 numbers[9][24];	/* memory for short arguments */
+	char		 long_arg[TOKEN_MAX + 40];	/* memory for one long argument */
+	char		 short_args[9][24];	/* memory for short arguments */
 	bool		 subscribe;	/* also subscribe to `channel`, in the same
 					   transaction */
 	char		 channel[6 + TOKEN_ID_LEN + 1];

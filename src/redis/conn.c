@@ -47,7 +47,7 @@ struct conn {
 	struct socket *socket;
 	const struct conn_handlers *handlers;
 	void *arg;
-	struct resp *resp;
+	struct resp_parser *resp;
 	struct buf out;
 	bool has_sent;
 	bool subscribed; /* unsubscribe before the next request */
@@ -61,9 +61,9 @@ struct conn {
 	   commands, `refused` is its first error, and refused_command got that error. */
 	struct reply *refused;
 	enum expect_kind refused_command;
-	/* The last error that was not for a request.  It may say why the server closes the
-	   connection. */
-	char stray[160];
+	/* The last error that was not the reply to a request of the owner.  It may say why the
+	   server closes the connection. */
+	char possible_close_reason[160];
 	int busy;  /* a handler is running: do not free this struct yet */
 	bool dead; /* conn_close was called: free it after the handler */
 };
@@ -103,8 +103,8 @@ close_and_report(struct conn *c, const struct fault *why)
 
 	if (c->dead)
 		return;
-	if (c->stray[0] != '\0')
-		server_error_explain(c->stray, &fault);
+	if (c->possible_close_reason[0] != '\0')
+		server_error_explain(c->possible_close_reason, &fault);
 	socket_close(c->socket);
 	c->socket = NULL;
 	c->handlers->failed(c->arg, c, &fault);
@@ -115,13 +115,12 @@ report_broken(struct conn *c, int error)
 {
 	struct fault fault;
 
-	if (error == EPROTO && socket_fault(c->socket) != NULL) {
-		close_and_report(c, socket_fault(c->socket));
-		return;
-	}
-	fault_set(&fault, FAULT_UNAVAILABLE, error,
-	    error == 0 ? "the server closed the connection" :
-			 "the connection was lost");
+	if (error == EPROTO && socket_fault(c->socket) != NULL)
+		fault = *socket_fault(c->socket);
+	else
+		fault_set(&fault, FAULT_UNAVAILABLE, error,
+		    error == 0 ? "the server closed the connection" :
+				 "the connection was lost");
 	close_and_report(c, &fault);
 }
 
@@ -143,7 +142,7 @@ send_output(struct conn *c)
 		if (n == -1 && errno == EINTR)
 			continue;
 		if (n == -1 && errno != EAGAIN)
-			return errno;
+			return -1;
 		if (n == -1)
 			break;
 		for (i = 0; !c->has_sent && i < c->count; i++)
@@ -161,7 +160,8 @@ note_login_reply(struct conn *c, enum login_step step, const struct reply *r)
 	struct fault fault;
 
 	if (reply_error(r) != NULL)
-		snprintf(c->stray, sizeof(c->stray), "%s", reply_error(r));
+		snprintf(c->possible_close_reason,
+		    sizeof(c->possible_close_reason), "%s", reply_error(r));
 	if (c->login_failed || login_check_reply(step, r, &fault) == 0)
 		return;
 	c->login_failed = true;
@@ -230,7 +230,8 @@ dispatch_reply(struct conn *c, struct reply *r)
 		/* No request waits for a reply.  So this error probably says why the server
 		   is going to close the connection. */
 		if (reply_error(r) != NULL)
-			snprintf(c->stray, sizeof(c->stray), "%s",
+			snprintf(c->possible_close_reason,
+			    sizeof(c->possible_close_reason), "%s",
 			    reply_error(r));
 		return;
 	}
@@ -238,7 +239,7 @@ dispatch_reply(struct conn *c, struct reply *r)
 	c->head = (c->head + 1) % EXPECTED_MAX;
 	c->count--;
 	if (e.kind != EXPECT_LOGIN)
-		c->stray[0] = '\0';
+		c->possible_close_reason[0] = '\0';
 	switch (e.kind) {
 	case EXPECT_LOGIN:
 		note_login_reply(c, (enum login_step)e.tag, r);
@@ -318,7 +319,7 @@ conn_on_socket_ready(void *arg, short revents)
 
 	(void)revents; /* recv and send return the same errors */
 	c->busy++;
-	error = send_output(c);
+	error = send_output(c) == -1 ? errno : 0;
 	/* Even if sending has failed, the server may have written why before it closed the
 	   connection. */
 	receive(c);

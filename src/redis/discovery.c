@@ -21,12 +21,12 @@
 enum question { ASK_FOR_SENTINELS, ASK_FOR_ADDRESS };
 
 /* One host that is asked. */
-struct ask {
+struct asked_host {
 	struct discovery *discovery;
 	struct endpoint endpoint; /* its strings belong to url or more_hosts */
 	struct addresses known;
 	struct conn *conn; /* NULL if the host has failed */
-	struct loop_timer limit;
+	struct loop_timer timeout_timer;
 };
 
 struct discovery {
@@ -41,11 +41,12 @@ struct discovery {
 	int64_t limit_ms; /* for each host to answer */
 	discovery_fn fn;
 	void *arg;
-	int asked;		/* how many hosts have been asked */
-	int waiting;		/* how many of them may still answer */
-	struct loop_timer next; /* asks the next host */
-	struct fault fault;	/* of the last host that could not help */
-	struct ask asks[ENDPOINT_HOSTS_MAX + DISCOVERY_HOSTS_MAX];
+	int asked;	   /* how many hosts have been asked */
+	int hosts_pending; /* how many of them may still answer */
+	struct loop_timer
+	    next_host_timer; /* to ask the next host, or to give up */
+	struct fault fault;  /* of the last host that could not help */
+	struct asked_host asked_hosts[ENDPOINT_HOSTS_MAX + DISCOVERY_HOSTS_MAX];
 };
 
 void
@@ -62,10 +63,10 @@ discovery_cancel(struct discovery *s)
 
 	if (s == NULL)
 		return;
-	loop_timer_clear(s->loop, &s->next);
+	loop_timer_clear(s->loop, &s->next_host_timer);
 	for (i = 0; i < s->asked; i++) {
-		loop_timer_clear(s->loop, &s->asks[i].limit);
-		conn_close(s->asks[i].conn);
+		loop_timer_clear(s->loop, &s->asked_hosts[i].timeout_timer);
+		conn_close(s->asked_hosts[i].conn);
 	}
 	discovery_forget_hosts(&s->new_hosts);
 	free(s);
@@ -96,19 +97,19 @@ free_and_report_result(struct discovery *s, const char *host, int port)
 static void
 ask_next_host_soon(struct discovery *s)
 {
-	loop_timer_set(s->loop, &s->next, clock_now());
+	loop_timer_set(s->loop, &s->next_host_timer, clock_now());
 }
 
 /* This host has failed, or does not know the address: go on with the next one. */
 static void
-give_up_host(struct ask *a, const char *why)
+give_up_host(struct asked_host *a, const char *why)
 {
 	struct discovery *s = a->discovery;
 
-	loop_timer_clear(s->loop, &a->limit);
+	loop_timer_clear(s->loop, &a->timeout_timer);
 	conn_close(a->conn);
 	a->conn = NULL;
-	s->waiting--;
+	s->hosts_pending--;
 	fault_set(&s->fault, FAULT_UNAVAILABLE, 0, "%s %.100s:%d: %.200s",
 	    s->key != NULL ? "node" : "sentinel", a->endpoint.host,
 	    a->endpoint.port, why);
@@ -119,7 +120,7 @@ give_up_host(struct ask *a, const char *why)
  * own address sends an empty host or "?" instead, and means the host that rlock has asked.  Returns
  * 0, or -1 if the address is not valid. */
 static int
-read_address(const struct ask *a, const struct reply *host_reply,
+read_address(const struct asked_host *a, const struct reply *host_reply,
     const struct reply *port_reply, char *host, size_t cap, int *port)
 {
 	const char *text;
@@ -165,7 +166,7 @@ find_node_of_slot(const struct reply *slots, int slot)
 }
 
 static void
-remember_host(const struct ask *a, const struct reply *host_reply,
+remember_host(const struct asked_host *a, const struct reply *host_reply,
     const struct reply *port_reply)
 {
 	struct discovery_hosts *fresh = &a->discovery->new_hosts;
@@ -191,7 +192,7 @@ remember_host(const struct ask *a, const struct reply *host_reply,
 
 /* Remember all nodes in the reply to CLUSTER SLOTS. */
 static void
-remember_nodes(const struct ask *a, const struct reply *slots)
+remember_nodes(const struct asked_host *a, const struct reply *slots)
 {
 	const struct reply *range, *node;
 	size_t i, k;
@@ -208,7 +209,7 @@ remember_nodes(const struct ask *a, const struct reply *slots)
 /* Remember the hosts in the reply to SENTINEL SENTINELS, which is {{"name", NAME, "ip", IP,
  * "port", PORT, ...}, ...}. */
 static void
-remember_sentinels(const struct ask *a, const struct reply *sentinels)
+remember_sentinels(const struct asked_host *a, const struct reply *sentinels)
 {
 	size_t i;
 
@@ -221,7 +222,7 @@ static void
 discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
     const struct reply *reply, const char *subscribe_error)
 {
-	struct ask *a = arg;
+	struct asked_host *a = arg;
 	struct discovery *s = a->discovery;
 	const struct reply *found = reply;
 	char host[256];
@@ -282,7 +283,7 @@ discovery_on_conn_failed(void *arg, struct conn *c, const struct fault *fault)
 static void
 discovery_on_timeout(void *arg)
 {
-	struct ask *a = arg;
+	struct asked_host *a = arg;
 
 	give_up_host(a,
 	    conn_request_was_sent(a->conn) ?
@@ -292,7 +293,7 @@ discovery_on_timeout(void *arg)
 
 /* Connect to host number i, and send the questions.  Returns 0, or -1 and s->fault. */
 static int
-ask_host(struct discovery *s, struct ask *a, int i)
+ask_host(struct discovery *s, struct asked_host *a, int i)
 {
 	static const struct conn_handlers handlers = { .answer =
 							   discovery_on_answer,
@@ -318,7 +319,7 @@ ask_host(struct discovery *s, struct ask *a, int i)
 		.user = s->key != NULL ? e->user : e->sentinel_user,
 		.password = s->key != NULL ? e->password : e->sentinel_password,
 		.password_file = s->key != NULL ? e->password_file : NULL };
-	loop_timer_init(&a->limit, discovery_on_timeout, a);
+	loop_timer_init(&a->timeout_timer, discovery_on_timeout, a);
 	plan.endpoint = &a->endpoint;
 	plan.known = &a->known;
 	a->conn = conn_open(s->loop, &plan, &handlers, a, &s->fault);
@@ -331,8 +332,9 @@ ask_host(struct discovery *s, struct ask *a, int i)
 		a->conn = NULL;
 		return -1;
 	}
-	s->waiting++;
-	loop_timer_set(s->loop, &a->limit, clock_add(clock_now(), s->limit_ms));
+	s->hosts_pending++;
+	loop_timer_set(s->loop, &a->timeout_timer,
+	    clock_add(clock_now(), s->limit_ms));
 	return 0;
 }
 
@@ -344,13 +346,13 @@ discovery_ask_next_host(void *arg)
 	while (s->asked < s->url->host_count + s->more_hosts->count) {
 		int i = s->asked++;
 
-		if (ask_host(s, &s->asks[i], i) == -1)
+		if (ask_host(s, &s->asked_hosts[i], i) == -1)
 			continue;
-		loop_timer_set(s->loop, &s->next,
+		loop_timer_set(s->loop, &s->next_host_timer,
 		    clock_add(clock_now(), NEXT_HOST_MS));
 		return;
 	}
-	if (s->waiting == 0)
+	if (s->hosts_pending == 0)
 		free_and_report_result(s, NULL, 0);
 }
 
@@ -375,7 +377,7 @@ discovery_ask(struct loop *loop, const struct endpoint *url,
 	s->limit_ms = limit_ms;
 	s->fn = fn;
 	s->arg = arg;
-	loop_timer_init(&s->next, discovery_ask_next_host, s);
+	loop_timer_init(&s->next_host_timer, discovery_ask_next_host, s);
 	ask_next_host_soon(s);
 	return s;
 }

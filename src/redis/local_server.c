@@ -29,16 +29,17 @@ struct local_server {
 	struct loop *loop;
 	const struct local_server_handlers *handlers;
 	void *arg;
-	bool none; /* a run without a lock (--on-unreachable run) */
+	bool without_lock; /* a run without a lock (--on-unreachable run) */
 	struct directory directory;
 	struct hostlock lock;
 	struct local_watch watch;
-	struct loop_timer answer;
+	struct loop_timer answer_timer;
 	/* the current question: do op for these locks */
 	struct lock *locks;
 	size_t count;
 	enum lock_op op;
-	uint32_t question; /* the number of this question */
+	uint32_t
+	    question_number; /* shows whether a handler has asked a new question */
 	int64_t sent_at;
 };
 
@@ -135,7 +136,7 @@ carry_out_op(struct local_server *l, struct lock *lock, struct answer *a)
 	case LOCK_RENEW:
 	case LOCK_RELEASE_FAST:
 	case LOCK_RELEASE:
-		if (l->none)
+		if (l->without_lock)
 			lock_clear_held_slot_and_fence(lock);
 		else
 			acquire_renew_or_release(l, lock, a);
@@ -167,11 +168,11 @@ local_server_answer_question(void *arg)
 {
 	struct local_server *l = arg;
 	struct answer answer;
-	uint32_t question = l->question;
+	uint32_t question = l->question_number;
 	size_t i;
 
 	/* The handler may ask another question.  Then drop the rest of this one. */
-	for (i = 0; i < l->count && l->question == question; i++) {
+	for (i = 0; i < l->count && l->question_number == question; i++) {
 		answer = (struct answer) { .op = l->op, .sent_at = l->sent_at };
 		carry_out_op(l, &l->locks[i], &answer);
 		l->handlers->answer(l->arg, &answer);
@@ -197,9 +198,9 @@ local_server_new(struct loop *loop, const struct endpoint *endpoint,
 		fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
 		return NULL;
 	}
-	l->none = endpoint->kind == ENDPOINT_NONE;
+	l->without_lock = endpoint->kind == ENDPOINT_NONE;
 	l->directory.fd = -1;
-	if (!l->none &&
+	if (!l->without_lock &&
 	    directory_open(&l->directory, endpoint->path, fault) == -1) {
 		free(l);
 		return NULL;
@@ -209,7 +210,7 @@ local_server_new(struct loop *loop, const struct endpoint *endpoint,
 	l->arg = arg;
 	hostlock_init(&l->lock, &l->directory);
 	local_watch_init(&l->watch, loop, local_server_report_file_change, l);
-	loop_timer_init(&l->answer, local_server_answer_question, l);
+	loop_timer_init(&l->answer_timer, local_server_answer_question, l);
 	return l;
 }
 
@@ -244,18 +245,18 @@ local_server_ask(struct local_server *l, struct lock *locks, size_t count,
 	l->locks = locks;
 	l->count = count;
 	l->op = op;
-	l->question++;
+	l->question_number++;
 	l->sent_at = clock_now();
-	if (needs_open_file(op) && !l->none)
+	if (needs_open_file(op) && !l->without_lock)
 		(void)hostlock_open(&l->lock, locks,
 		    &fault); /* a failure is reported with the answer */
-	loop_timer_set(l->loop, &l->answer, l->sent_at);
+	loop_timer_set(l->loop, &l->answer_timer, l->sent_at);
 }
 
 void
 local_server_cancel_question(struct local_server *l)
 {
-	loop_timer_clear(l->loop, &l->answer);
+	loop_timer_clear(l->loop, &l->answer_timer);
 	l->count = 0;
 }
 
@@ -266,7 +267,7 @@ local_server_release_now(struct local_server *l, const struct lock *lock)
 
 	local_server_cancel_question(l);
 	/* This does nothing if the lock is not held. */
-	if (!l->none)
+	if (!l->without_lock)
 		hostlock_release(&l->lock, lock, &a);
 }
 

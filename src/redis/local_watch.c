@@ -40,7 +40,7 @@ local_watch_init(struct local_watch *w, struct loop *loop, void (*fn)(void *),
     void *arg)
 {
 	*w = (struct local_watch) {
-		.loop = loop, .fn = fn, .arg = arg, .watched = -1
+		.loop = loop, .fn = fn, .arg = arg, .watch_descriptor = -1
 	};
 	w->events = (struct loop_watch) { .fd = -1,
 		.events = POLLIN,
@@ -58,7 +58,7 @@ local_watch_destroy(struct local_watch *w)
 	loop_watch_remove(w->loop, &w->events);
 	if (fd != -1)
 		close(fd);
-	w->watched = -1;
+	w->watch_descriptor = -1;
 }
 
 bool
@@ -81,8 +81,8 @@ local_watch_start(struct local_watch *w, const char *directory,
 	   watching the old file. */
 	watched = inotify_add_watch(w->events.fd, path,
 	    IN_ATTRIB | IN_CLOSE_WRITE | IN_DONT_FOLLOW);
-	if (watched != w->watched && w->watched != -1)
-		(void)inotify_rm_watch(w->events.fd, w->watched);
-	w->watched = watched;
+	if (watched != w->watch_descriptor && w->watch_descriptor != -1)
+		(void)inotify_rm_watch(w->events.fd, w->watch_descriptor);
+	w->watch_descriptor = watched;
 	return watched != -1;
 }

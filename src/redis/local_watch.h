@@ -16,7 +16,7 @@ struct local_watch {
 	struct loop_timer	 again;		/* calls fn once more after an event */
 	void			(*fn)(void *arg);
 	void			*arg;
-	int			 watched;	/* inotify's number for the file, or -1 */
+	int			 watch_descriptor;	/* inotify's number for the file, or -1 */
 };
 
 void local_watch_init(struct local_watch *w, struct loop *loop,

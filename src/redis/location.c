@@ -42,7 +42,7 @@ void
 location_init(struct location *p, const struct endpoint *url)
 {
 	*p = (struct location) { .url = url };
-	p->now = location_needs_discovery(p) ? NULL : url;
+	p->target = location_needs_discovery(p) ? NULL : url;
 }
 
 void
@@ -94,6 +94,6 @@ location_set_address(struct location *p, const char *host, int port,
 	p->found.kind = ENDPOINT_TCP;
 	p->found.host = copy;
 	p->found.port = port;
-	p->now = &p->found;
+	p->target = &p->found;
 	return 0;
 }

@@ -15,7 +15,7 @@
 
 struct location {
 	const struct endpoint	*url;
-	const struct endpoint	*now;	/* where to connect: `url`, `found`, or NULL
+	const struct endpoint	*target;	/* where to connect: `url`, `found`, or NULL
 					   if the address is not known yet */
 	struct addresses	 known;	/* the IP addresses of the host in `now`,
 					   from the last connection */

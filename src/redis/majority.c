@@ -2,7 +2,7 @@
 #include "redis/majority.h"
 
 struct counts {
-	int open, ours, held, free, unreachable, refused, absent;
+	int open, ok, held, free, unreachable, refused, absent;
 };
 
 static struct counts
@@ -17,7 +17,7 @@ count_votes(const enum vote *votes, int count)
 			c.open++;
 			break;
 		case VOTE_OK:
-			c.ours++;
+			c.ok++;
 			break;
 		case VOTE_HELD:
 			c.held++;
@@ -50,14 +50,14 @@ majority_decide_acquire(const enum vote *votes, int count)
 	struct counts c = count_votes(votes, count);
 	int majority = majority_size(count);
 
-	if (c.ours >= majority)
+	if (c.ok >= majority)
 		return VOTE_OK;
-	if (c.ours + c.open >= majority)
+	if (c.ok + c.open >= majority)
 		return VOTE_OPEN;
 	/* Say that somebody else holds the lock only if a majority has answered. */
-	if (c.held > 0 && c.ours + c.held >= majority)
+	if (c.held > 0 && c.ok + c.held >= majority)
 		return VOTE_HELD;
-	if (c.held > 0 && c.ours + c.held + c.open >= majority)
+	if (c.held > 0 && c.ok + c.held + c.open >= majority)
 		return VOTE_OPEN;
 	return count - c.refused < majority ? VOTE_REFUSED : VOTE_UNREACHABLE;
 }
@@ -68,9 +68,9 @@ majority_decide_renew(const enum vote *votes, int count)
 	struct counts c = count_votes(votes, count);
 	int majority = majority_size(count);
 
-	if (c.ours >= majority)
+	if (c.ok >= majority)
 		return VOTE_OK;
-	if (c.ours + c.open + c.unreachable + c.refused < majority)
+	if (c.ok + c.open + c.unreachable + c.refused < majority)
 		return c.held > 0 ? VOTE_HELD : VOTE_FREE;
 	return c.open > 0 ? VOTE_OPEN : VOTE_UNREACHABLE;
 }

@@ -29,10 +29,10 @@ init_round(struct quorum *q, enum round round, enum lock_op op)
 	q->op = op;
 	q->asking = true;
 	q->sent_at = clock_now();
-	loop_timer_clear(q->loop, &q->contested);
+	loop_timer_clear(q->loop, &q->rival_timer);
 	q->holder[0] = '\0';
 	q->endless = false;
-	q->hopeless = false;
+	q->fault_ends_round = false;
 	fault_set(&q->fault, FAULT_NONE, 0, "%s", "");
 }
 
@@ -80,7 +80,7 @@ ask_to_renew(struct quorum *q, const struct lock *lock)
 		if (*member_vote(m) == VOTE_OPEN)
 			member_ask(m, LOCK_RENEW, false);
 	}
-	loop_timer_set(q->loop, &q->started, q->sent_at);
+	loop_timer_set(q->loop, &q->round_timer, q->sent_at);
 }
 
 /* Is a release on this server under way already? */
@@ -112,7 +112,7 @@ ask_to_release(struct quorum *q, const struct lock *lock)
 		else if (m->maybe_granted)
 			member_release_possible_grant(m);
 	}
-	loop_timer_set(q->loop, &q->started, q->sent_at);
+	loop_timer_set(q->loop, &q->round_timer, q->sent_at);
 }
 
 static void
@@ -208,8 +208,9 @@ quorum_new(struct loop *loop, const struct config *cfg, const char *conn_name,
 	}
 	q->loop = loop;
 	q->cfg = cfg;
-	loop_timer_init(&q->started, quorum_on_round_started, q);
-	loop_timer_init(&q->contested, quorum_acquire_after_rival_released, q);
+	loop_timer_init(&q->round_timer, quorum_on_round_started, q);
+	loop_timer_init(&q->rival_timer, quorum_acquire_after_rival_released,
+	    q);
 	for (; q->count < cfg->server_count; q->count++) {
 		m = &q->members[q->count];
 		m->quorum = q;
@@ -232,8 +233,8 @@ quorum_free(struct quorum *q)
 
 	if (q == NULL)
 		return;
-	loop_timer_clear(q->loop, &q->started);
-	loop_timer_clear(q->loop, &q->contested);
+	loop_timer_clear(q->loop, &q->round_timer);
+	loop_timer_clear(q->loop, &q->rival_timer);
 	for (i = 0; i < q->count; i++)
 		server_free(q->members[i].server);
 	free(q);
@@ -308,7 +309,7 @@ quorum_release_and_disconnect(struct quorum *q, const struct lock *lock)
 	struct member *m;
 
 	q->asking = false;
-	loop_timer_clear(q->loop, &q->contested);
+	loop_timer_clear(q->loop, &q->rival_timer);
 	if (q->count == 1) {
 		server_release_and_disconnect(q->members[0].server, lock);
 		return;
@@ -324,7 +325,7 @@ quorum_disconnect(struct quorum *q)
 	int i;
 
 	q->asking = false;
-	loop_timer_clear(q->loop, &q->contested);
+	loop_timer_clear(q->loop, &q->rival_timer);
 	for (i = 0; i < q->count; i++)
 		server_disconnect(q->members[i].server);
 }
@@ -335,7 +336,7 @@ quorum_cancel_question(struct quorum *q)
 	/* With several servers, answers that are under way are still noted, so that rlock
 	   knows which servers have granted the lock. */
 	q->asking = false;
-	loop_timer_clear(q->loop, &q->started);
+	loop_timer_clear(q->loop, &q->round_timer);
 	if (q->count == 1)
 		server_cancel_question(q->members[0].server);
 }

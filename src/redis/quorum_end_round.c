@@ -23,7 +23,7 @@ release_possible_grants(struct quorum *q)
 void
 member_acquire_missing(struct member *m)
 {
-	m->lock.nested = false;
+	m->lock.has_nested_runs = false;
 	member_ask(m, LOCK_ACQUIRE_NOW, true);
 }
 
@@ -69,7 +69,8 @@ quorum_report_failure(struct quorum *q, enum server_failure why)
 		fault_set(&fault, q->fault.code, 0,
 		    "fewer than a majority of the %d servers answered: %s",
 		    q->count, q->fault.text);
-	q->handlers->failed(q->arg, why, q->hopeless ? &q->fault : &fault);
+	q->handlers->failed(q->arg, why,
+	    q->fault_ends_round ? &q->fault : &fault);
 }
 
 static void
@@ -105,7 +106,7 @@ quorum_count_votes(const struct quorum *q)
 {
 	switch (q->round) {
 	case ROUND_ACQUIRE:
-		return q->hopeless ?
+		return q->fault_ends_round ?
 		    VOTE_REFUSED :
 		    majority_decide_acquire(q->votes, q->count);
 	case ROUND_RENEW:
@@ -133,7 +134,7 @@ quorum_end_round_if_decided(struct quorum *q)
 		/* Do not wait for the next renewal: as long as no more than a majority has
 		   the lock, the loss of one server can be a loss of the lock. */
 		if (q->round == ROUND_ACQUIRE)
-			loop_timer_set(q->loop, &q->contested,
+			loop_timer_set(q->loop, &q->rival_timer,
 			    q->sent_at + RIVAL_RELEASED_MS);
 		break;
 	case VOTE_HELD:

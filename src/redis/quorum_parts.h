@@ -56,12 +56,13 @@ struct quorum {
 	enum vote votes[CONFIG_SERVERS_MAX];
 	char holder[TOKEN_MAX];
 	bool endless; /* the holder's lock has no expiry */
-	struct fault fault;	/* the first one in this round */
-	bool hopeless;		/* all servers would refuse because of this fault */
-	struct loop_timer started; /* counts the votes right after the round has begun,
-				      since perhaps no server had to be asked */
-	struct loop_timer contested; /* asks the servers that had granted the lock to
-					another run, which has released it by then */
+	struct fault fault;	/* the first one in this round, or the one that ends it */
+	bool fault_ends_round;		/* this fault ends the round, whatever the others vote */
+	struct loop_timer round_timer; /* counts the votes right after a renewal or release has
+				      begun, since perhaps no server had to be asked */
+	struct loop_timer rival_timer; /* acquires the lock on the servers that had
+					     granted it to a rival run, which has
+					     released it by then */
 	struct member members[]; /* `count` of them */
 };
 

@@ -100,7 +100,7 @@ fail_round_at_next_vote(struct member *m, const struct fault *fault)
 		return;
 	q->fault.code = FAULT_NONE;
 	quorum_note_first_fault(m, fault, false);
-	q->hopeless = true;
+	q->fault_ends_round = true;
 }
 
 /* Does the server say that this run holds the lock already, with its new token?  Then two URLs name

@@ -13,7 +13,7 @@
 #include "util/parse.h"
 #include "util/text.h"
 
-struct resp {
+struct resp_parser {
 	redisReader *reader;
 };
 
@@ -23,10 +23,10 @@ as_redis_reply(const struct reply *reply)
 	return (const redisReply *)(const void *)reply;
 }
 
-struct resp *
+struct resp_parser *
 resp_new_parser(void)
 {
-	struct resp *resp = malloc(sizeof(*resp));
+	struct resp_parser *resp = malloc(sizeof(*resp));
 
 	if (resp != NULL && (resp->reader = redisReaderCreate()) == NULL) {
 		free(resp);
@@ -36,7 +36,7 @@ resp_new_parser(void)
 }
 
 void
-resp_free_parser(struct resp *resp)
+resp_free_parser(struct resp_parser *resp)
 {
 	if (resp != NULL)
 		redisReaderFree(resp->reader);
@@ -73,14 +73,14 @@ resp_append_command(struct buf *out, int argc, const char *const *argv)
 }
 
 void
-resp_feed(struct resp *resp, const char *data, size_t len)
+resp_feed(struct resp_parser *resp, const char *data, size_t len)
 {
 	/* If this fails, the next call of redisReaderGetReply returns the error. */
 	(void)redisReaderFeed(resp->reader, data, len);
 }
 
 int
-resp_next_reply(struct resp *resp, struct reply **reply)
+resp_next_reply(struct resp_parser *resp, struct reply **reply)
 {
 	void *r = NULL;
 

@@ -12,24 +12,24 @@
 #include "util/buf.h"
 #include "protocol/reply.h"
 
-struct resp;
+struct resp_parser;
 
 /* Make a parser for the bytes of one connection.  Returns NULL if there is no memory. */
-struct resp *resp_new_parser(void);
-void resp_free_parser(struct resp *resp);
+struct resp_parser *resp_new_parser(void);
+void resp_free_parser(struct resp_parser *resp);
 
 /* Append a command of argc words to out.  Returns 0, or -1 if there is no memory. */
 int resp_append_command(struct buf *out, int argc, const char *const *argv);
 
 /* Add bytes that were received.  If there is no memory, the next call of resp_next_reply
  * fails. */
-void resp_feed(struct resp *resp, const char *data, size_t len);
+void resp_feed(struct resp_parser *resp, const char *data, size_t len);
 
 /*
  * Set *reply to the next complete reply, which the caller frees with resp_free_reply, or to
  * NULL if more bytes are needed.  Returns 0, or -1 if the bytes are not RESP.
  */
-int resp_next_reply(struct resp *resp, struct reply **reply);
+int resp_next_reply(struct resp_parser *resp, struct reply **reply);
 void resp_free_reply(struct reply *reply);
 
 /* Is this a message on a channel, and not the reply to a request?  Then *text is set to the

@@ -260,7 +260,7 @@ server_set_handlers(struct server *v, const struct server_handlers *owner,
 int
 server_connect(struct server *v)
 {
-	const struct conn_plan plan = { .endpoint = v->location.now,
+	const struct conn_plan plan = { .endpoint = v->location.target,
 		.tls = v->endpoint->tls ? &v->cfg->tls : NULL,
 		.known = &v->location.known,
 		.name = v->conn_name,

@@ -28,7 +28,7 @@ struct tls {
 	struct ssl_ctx_st *ctx;
 	struct ssl_st *ssl;
 	struct bio_st *in, *out; /* encrypted bytes; SSL_free frees them */
-	int first; /* the first byte that the server has sent, or -1 */
+	int first_byte; /* the first byte that the server has sent, or -1 */
 };
 
 #define POINTER(returns, name, arguments) static returns(*p_##name) arguments;
@@ -127,16 +127,19 @@ set_server_name(struct ssl_st *ssl, const char *host)
 	struct X509_VERIFY_PARAM_st *param = p_SSL_get0_param(ssl);
 	char name[256];
 	struct in6_addr address;
+	bool ok = false;
 
 	if (inet_pton(AF_INET, host, &address) == 1 ||
 	    inet_pton(AF_INET6, host, &address) == 1)
-		return p_X509_VERIFY_PARAM_set1_ip_asc(param, host);
-	if (strlen(host) >= sizeof(name))
-		return 0;
-	strcpy(name, host);
-	p_X509_VERIFY_PARAM_set_hostflags(param, NO_PARTIAL_WILDCARDS);
-	return p_X509_VERIFY_PARAM_set1_host(param, host, 0) == 1 &&
-	    p_SSL_ctrl(ssl, CTRL_SET_HOSTNAME, NAMETYPE_HOST, name) == 1;
+		ok = p_X509_VERIFY_PARAM_set1_ip_asc(param, host) == 1;
+	else if (strlen(host) < sizeof(name)) {
+		strcpy(name, host);
+		p_X509_VERIFY_PARAM_set_hostflags(param, NO_PARTIAL_WILDCARDS);
+		ok = p_X509_VERIFY_PARAM_set1_host(param, host, 0) == 1 &&
+		    p_SSL_ctrl(ssl, CTRL_SET_HOSTNAME, NAMETYPE_HOST, name) ==
+			1;
+	}
+	return ok ? 0 : -1;
 }
 
 static int
@@ -158,7 +161,7 @@ create_openssl_objects(struct tls *t, const struct tls_options *o,
 		goto out;
 	}
 	p_SSL_set_bio(t->ssl, t->in, t->out);
-	if (set_server_name(t->ssl, host) == 1)
+	if (set_server_name(t->ssl, host) == 0)
 		return 0;
 out:
 	return fault_set(fault, FAULT_SYSTEM, 0, "TLS: %s",
@@ -176,7 +179,7 @@ tls_new(const struct tls_options *o, const char *host, struct fault *fault)
 		fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
 		return NULL;
 	}
-	t->first = -1;
+	t->first_byte = -1;
 	if (create_openssl_objects(t, o, host, fault) == 0)
 		return t;
 	tls_free(t);
@@ -200,18 +203,12 @@ tls_feed_input(struct tls *t, const void *data, size_t len)
 {
 	if (len == 0)
 		return 0;
-	if (t->first == -1)
-		t->first = *(const unsigned char *)data;
+	if (t->first_byte == -1)
+		t->first_byte = *(const unsigned char *)data;
 	return len <= INT_MAX &&
 		p_BIO_write(t->in, data, (int)len) == (int)len ?
 	    0 :
 	    -1;
-}
-
-size_t
-tls_output_len(const struct tls *t)
-{
-	return p_BIO_ctrl_pending(t->out);
 }
 
 size_t
@@ -229,8 +226,8 @@ set_failure(const struct tls *t, struct fault *fault)
 	long verdict = p_SSL_get_verify_result(t->ssl);
 	const char *hint = "";
 
-	if (t->first != -1 && t->first != RECORD_HANDSHAKE &&
-	    t->first != RECORD_ALERT)
+	if (t->first_byte != -1 && t->first_byte != RECORD_HANDSHAKE &&
+	    t->first_byte != RECORD_ALERT)
 		return fault_set(fault, FAULT_UNAVAILABLE, 0,
 		    "the server does not speak TLS on this port (without TLS, use redis:// or sentinel://)");
 	if (verdict == X509_OK)

@@ -29,10 +29,8 @@ void tls_free(struct tls *t);
 /* Add encrypted bytes that the server has sent.  Returns 0, or -1 if there is no memory. */
 int tls_feed_input(struct tls *t, const void *data, size_t len);
 
-/* How many encrypted bytes there are to send to the server. */
-size_t tls_output_len(const struct tls *t);
-
-/* Move up to cap encrypted bytes for the server to out.  Returns their number. */
+/* Take up to cap of the encrypted bytes that are to be sent to the server, and store them in out.
+ * Returns their number. */
 size_t tls_take_output(struct tls *t, void *out, size_t cap);
 
 /* Go on with the handshake.  Returns 1 if it is done, 0 if it needs more bytes from the server,

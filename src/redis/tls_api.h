@@ -55,7 +55,6 @@ struct X509_VERIFY_PARAM_st;
 	X(int, BIO_free, (struct bio_st *)) \
 	X(int, BIO_read, (struct bio_st *, void *, int)) \
 	X(int, BIO_write, (struct bio_st *, const void *, int)) \
-	X(size_t, BIO_ctrl_pending, (struct bio_st *)) \
 	X(void, ERR_clear_error, (void)) \
 	X(unsigned long, ERR_peek_last_error, (void)) \
 	X(const char *, ERR_reason_error_string, (unsigned long))

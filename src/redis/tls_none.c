@@ -33,13 +33,6 @@ tls_feed_input(struct tls *t, const void *data, size_t len)
 }
 
 size_t
-tls_output_len(const struct tls *t)
-{
-	(void)t;
-	return 0;
-}
-
-size_t
 tls_take_output(struct tls *t, void *out, size_t cap)
 {
 	(void)t;

@@ -69,7 +69,7 @@ set_broken(struct tls_socket *s, int error)
 
 /* Send the encrypted bytes, as many as the socket takes.  Returns 0, or -1 and EPROTO. */
 static int
-send_output(struct tls_socket *s, int fd)
+send_encrypted(struct tls_socket *s, int fd)
 {
 	char chunk[4096];
 	size_t len;
@@ -128,7 +128,7 @@ tls_socket_handshake(struct tls_socket *s, int fd)
 	if (done == -1)
 		s->has_fault = true;
 	/* If the handshake has failed, this sends the reason to the server. */
-	if (send_output(s, fd) == -1 || done == -1)
+	if (send_encrypted(s, fd) == -1 || done == -1)
 		return -1;
 	if (done == 0 && s->ended) {
 		fault_set(&s->fault, FAULT_UNAVAILABLE, 0,
@@ -155,7 +155,7 @@ tls_socket_send(struct tls_socket *s, int fd, const void *data, size_t len)
 		s->fault = fault;
 		s->has_fault = true;
 	}
-	if (n > 0 && send_output(s, fd) == -1)
+	if (n > 0 && send_encrypted(s, fd) == -1)
 		return -1;
 	return n;
 }
@@ -192,7 +192,7 @@ tls_socket_recv(struct tls_socket *s, int fd, void *data, size_t cap)
 	if (done == 0)
 		return n;
 	/* TLS may have to send an answer, for example if the server changes its keys. */
-	return send_output(s, fd) == -1 ? -1 : (ssize_t)done;
+	return send_encrypted(s, fd) == -1 ? -1 : (ssize_t)done;
 }
 
 bool

@@ -118,5 +118,5 @@ client_destroy(struct client *c)
 pid_t
 client_job_group(const struct client *c)
 {
-	return c->front != NULL ? c->front->group : getpgrp();
+	return c->front != NULL ? c->front->job_group : getpgrp();
 }

@@ -26,7 +26,7 @@ is_set_by_rlock(const char *entry)
 }
 
 char **
-environment_new(char *const *inherited, const struct environment *e)
+environment_new(char *const *inherited, const struct run_variables *e)
 {
 	const char *outer = getenv("RLOCK_TOKENS");
 	const struct {

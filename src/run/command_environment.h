@@ -9,7 +9,7 @@
 #include "options/config.h"
 
 /* The values of the variables; "" if a variable is not to be set. */
-struct environment {
+struct run_variables {
 	const char	*key;
 	const char	*token;
 	const char	*slot;
@@ -28,7 +28,7 @@ struct environment {
  *
  * Returns NULL if there is no memory.  environment_free frees the result.
  */
-char **environment_new(char *const *inherited, const struct environment *e);
+char **environment_new(char *const *inherited, const struct run_variables *e);
 void environment_free(char **vector);
 
 #endif

@@ -9,8 +9,8 @@
 
 #include "util/clock.h"
 #include "util/log.h"
-#include "util/holder_token.h"
 #include "output/messages.h"
+#include "output/holder_text.h"
 
 static struct loop *
 loop_of(const struct locks *l)
@@ -47,7 +47,7 @@ note_hold_time_and_renewals(const struct locks *l)
 	    margin_ms < 0					 ? 0 :
 								   margin_ms;
 	if (holder[0] != '\0')
-		token_describe(holder, strlen(holder), o->holder,
+		holder_text_with_start(holder, strlen(holder), o->holder,
 		    sizeof(o->holder));
 }
 
@@ -64,11 +64,11 @@ continue_release(struct locks *l)
 	int i;
 
 	for (i = 0; i < l->count; i++)
-		if (l->locks[i].held && &l->locks[i] != l->first_key)
+		if (l->locks[i].needs_release && &l->locks[i] != l->first_key)
 			return;
-	if (l->first_key->held) {
+	if (l->first_key->needs_release) {
 		lease_release(l->first_key->lease, &l->options);
-		if (l->abandoned)
+		if (l->stopped_waiting)
 			lease_stop_waiting_for_release(l->first_key->lease);
 	} else if (l->start_over)
 		loop_timer_set(loop_of(l), &l->start_over_timer, clock_now());
@@ -87,7 +87,7 @@ locks_release(struct locks *l, const struct release_options *options)
 	l->options =
 	    options != NULL ? *options : (struct release_options) { 0 };
 	for (i = 0; i < l->count; i++)
-		if (l->locks[i].held && &l->locks[i] != l->first_key)
+		if (l->locks[i].needs_release && &l->locks[i] != l->first_key)
 			lease_release(l->locks[i].lease, NULL);
 	continue_release(l);
 }
@@ -97,7 +97,7 @@ locks_stop_waiting_for_release(struct locks *l)
 {
 	int i;
 
-	l->abandoned = true;
+	l->stopped_waiting = true;
 	for (i = 0; i < l->count; i++)
 		lease_stop_waiting_for_release(l->locks[i].lease);
 }
@@ -127,7 +127,7 @@ locks_on_lease_event(void *arg, enum lease_event event,
 	if (event == LEASE_IN_DOUBT || event == LEASE_KILL_TIME ||
 	    event == LEASE_LOST || event == LEASE_WAS_LOST) {
 		l->affected = one;
-		l->outcome->lock_name = one->cfg.key;
+		l->outcome->failed_key = one->cfg.key;
 	}
 	switch (event) {
 	case LEASE_RENEWED:
@@ -160,27 +160,27 @@ locks_on_lease_event(void *arg, enum lease_event event,
 		if (l->options.outcome != NULL)
 			l->options.outcome =
 			    exit_status_outcome_word(OUTCOME_LOST);
-		one->held = false;
+		one->needs_release = false;
 		break;
 	case LEASE_NOT_NOTIFIED:
 		message_waiter_not_notified(fault);
-		one->held = pass_on = false;
+		one->needs_release = pass_on = false;
 		break;
 	case LEASE_END_NOT_RECORDED:
 		message_end_not_recorded(fault);
-		one->held = pass_on = false;
+		one->needs_release = pass_on = false;
 		break;
 	case LEASE_NOT_RELEASED:
 		message_not_released(fault, l->cfg->ttl_ms);
-		one->held = pass_on = false;
+		one->needs_release = pass_on = false;
 		break;
 	case LEASE_RELEASED:
-		one->held = pass_on = false;
+		one->needs_release = pass_on = false;
 		break;
 	}
 	if (pass_on && l->handlers->lease_event != NULL)
 		l->handlers->lease_event(l->arg, event);
-	if (!one->held)
+	if (!one->needs_release)
 		continue_release(l);
 	locks_set_message_name(l, locks_awaited(l));
 }
@@ -216,7 +216,7 @@ locks_acquire_again(void *arg)
 	int i;
 
 	l->start_over = false;
-	l->acquired = 0;
+	l->acquired_count = 0;
 	for (i = 0; i < l->count; i++) {
 		if (make_waiter_and_lease(&l->locks[i]) == -1) {
 			l->handlers->ended(l->arg);

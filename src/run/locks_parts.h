@@ -18,8 +18,9 @@ struct one_lock {
 	struct replicas replicas;
 	int64_t sent_at; /* when the request that acquired the lock was sent */
 	struct lease *lease;
-	bool held;
-	bool in_doubt; /* no renewal has succeeded in time, or since the job was suspended */
+	bool needs_release; /* it was acquired, and its release is not over */
+	bool in_doubt; /* no renewal has succeeded in time, or since the shell job that
+			* contains rlock was suspended */
 };
 
 struct locks {
@@ -30,11 +31,11 @@ struct locks {
 	void *arg;
 	struct one_lock *locks; /* in the order in which they are acquired */
 	int count;
-	int acquired;		    /* how many of them were acquired */
-	bool waiting;		    /* rlock waits for locks[acquired] */
+	int acquired_count;		    /* how many of them were acquired */
+	bool waiting;		    /* rlock waits for locks[acquired_count] */
 	bool start_over;	    /* begin again when all are released */
 	bool interrupted;	    /* a signal has ended the wait */
-	bool abandoned;		    /* locks_stop_waiting_for_release was called */
+	bool stopped_waiting;	    /* locks_stop_waiting_for_release was called */
 	struct one_lock *first_key; /* the lock of the first -k */
 	struct release_options options;	    /* for the release of first_key */
 	struct loop_timer start_over_timer; /* lets the loop begin again */

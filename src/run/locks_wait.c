@@ -11,10 +11,10 @@
 
 #include "util/clock.h"
 #include "util/signals.h"
-#include "util/holder_token.h"
 #include "util/log.h"
 #include "process/terminal.h"
 #include "output/messages.h"
+#include "output/holder_text.h"
 
 /* How often to update the message about the wait. */
 #define MESSAGE_INTERVAL_MS 1000
@@ -22,14 +22,14 @@
 struct one_lock *
 locks_awaited(const struct locks *l)
 {
-	return l->waiting ? &l->locks[l->acquired] : NULL;
+	return l->waiting ? &l->locks[l->acquired_count] : NULL;
 }
 
 void
 locks_request_next(struct locks *l)
 {
 	int64_t waited_ms = clock_now() - l->started_at;
-	struct one_lock *one = &l->locks[l->acquired];
+	struct one_lock *one = &l->locks[l->acquired_count];
 	int64_t limit_ms =
 	    l->count == 1 ? l->cfg->wait_ms : config_wait_limit_ms(l->cfg);
 
@@ -78,12 +78,12 @@ hold_and_continue(struct one_lock *one, bool replicas_failed)
 	struct locks *l = one->all;
 
 	l->waiting = false;
-	l->acquired++;
-	one->held = true;
+	l->acquired_count++;
+	one->needs_release = true;
 	lease_start(one->lease, one->sent_at);
 	if (replicas_failed || l->start_over || l->interrupted)
 		locks_release(l, NULL);
-	else if (l->acquired < l->count)
+	else if (l->acquired_count < l->count)
 		locks_request_next(l);
 	else {
 		l->acquired_at = clock_now();
@@ -132,7 +132,7 @@ give_up_all_locks(struct one_lock *one)
 	struct locks *l = one->all;
 
 	l->waiting = l->start_over = false;
-	l->outcome->lock_name = one->cfg.key;
+	l->outcome->failed_key = one->cfg.key;
 	locks_release(l, NULL);
 }
 
@@ -150,7 +150,7 @@ locks_on_wait_ended(void *arg, enum waiter_end end, int64_t sent_at,
 	o->retries += waiter_retries(one->waiter);
 	o->wait_ms = clock_now() - l->started_at;
 	if (end != WAITER_DONE && holder[0] != '\0')
-		token_describe(holder, strlen(holder), o->holder,
+		holder_text_with_start(holder, strlen(holder), o->holder,
 		    sizeof(o->holder));
 	switch (end) {
 	case WAITER_ACQUIRED:
@@ -164,16 +164,13 @@ locks_on_wait_ended(void *arg, enum waiter_end end, int64_t sent_at,
 		break;
 	case WAITER_SUPERSEDED:
 		o->kind = OUTCOME_SUPERSEDED;
-		fault_set(&o->fault, FAULT_NONE, 0, "superseded by %s",
-		    o->holder);
+		message_format_superseded(&o->fault, o->holder);
 		give_up_all_locks(one);
 		break;
 	case WAITER_BUSY:
 		o->kind = OUTCOME_BUSY;
-		fault_set(&o->fault, FAULT_NONE, 0, "busy, held by %s%s%s",
-		    holder[0] != '\0' ? o->holder : "another process",
-		    fault != NULL ? "; then the connection failed: " : "",
-		    fault != NULL ? fault->text : "");
+		message_format_busy(&o->fault,
+		    holder[0] != '\0' ? o->holder : "", fault);
 		give_up_all_locks(one);
 		break;
 	case WAITER_FAILED:

@@ -18,6 +18,8 @@
 #include "util/signals.h"
 #include "protocol/lease_times.h"
 #include "output/messages.h"
+#include "output/metrics.h"
+#include "output/report_file.h"
 #include "run/command_environment.h"
 #include "run/locks.h"
 #include "run/supervise.h"
@@ -98,7 +100,7 @@ start_command(struct run *r)
 {
 	const struct config *cfg = r->cfg;
 	const struct lock *lock = locks_lock_of_first_option(r->locks);
-	struct environment variables = { .key = cfg->key_without_shard,
+	struct run_variables variables = { .key = cfg->key_without_shard,
 		.token = cfg->endpoint.kind != ENDPOINT_NONE ? lock->token : "",
 		.slot = lock->slot[0] == '-' ? "" : lock->slot,
 		.fence = lock->fence_text };
@@ -410,6 +412,10 @@ run_command(const struct config *cfg, unsigned int closed)
 	if (outcome.kind == OUTCOME_RAN || outcome.kind == OUTCOME_INTERRUPTED)
 		ending.signal = outcome.signal;
 	ending.whole_group = outcome.by_keyboard;
-	message_outcome(cfg, &outcome, ending.status);
+	message_outcome(cfg, &outcome);
+	if (cfg->report != NULL)
+		report_file_write(cfg, &outcome, ending.status);
+	if (cfg->metrics != NULL)
+		metrics_add_run(cfg, &outcome, ending.status, clock_wall_ms());
 	return ending;
 }

@@ -18,16 +18,16 @@ local function get_slot_if_free(kind)
   end
   if kind ~= lock_kind or kind == 'x0' then return nil end
   if kind == 's0' then return -1 end
-  local released = call('ZRANGEBYSCORE', lock_key, '-inf', now_text, 'LIMIT', 0, 1)[1]
-  if released then return get_slot(released), released end
+  local old_member = call('ZRANGEBYSCORE', lock_key, '-inf', now_text, 'LIMIT', 0, 1)[1]
+  if old_member then return get_slot(old_member), old_member end
   local slots = call('ZCARD', lock_key)
   if slots < tonumber(kind:sub(2)) then return slots end
 end
 
--- Gives the lock to this token.  slot and released are what get_slot_if_free has returned.
--- PEXPIREAT comes first, although the key may not exist yet: if the user lacks the permission
--- for it, the script has to fail before it has changed anything.
-local function add_holder(kind, token, ttl_ms, slot, released)
+-- Gives the lock to this token.  slot and old_member are what get_slot_if_free has returned.
+-- Except for 'x0', PEXPIREAT comes first, although the key may not exist yet: if the user lacks
+-- the permission for it, the script has to fail before it has changed the lock.
+local function add_holder(kind, token, ttl_ms, slot, old_member)
   if kind == 'x0' then
     call('SET', lock_key, token, 'PX', ttl_ms)
     call('DEL', nested_key)
@@ -39,7 +39,7 @@ local function add_holder(kind, token, ttl_ms, slot, released)
   call('PEXPIREAT', lock_key, expires_at)
   -- If nobody holds the lock, its key may still contain leases that have just expired.
   if not lock_kind then call('DEL', lock_key) end
-  if released then call('ZREM', lock_key, released) end
+  if old_member then call('ZREM', lock_key, old_member) end
   if kind == 's0' then call('ZREMRANGEBYSCORE', lock_key, '-inf', now_text) end
   call('ZADD', lock_key, expires_at, make_member(kind, token, slot))
   lock_kind = kind
@@ -130,7 +130,7 @@ local function grant_to_waiters(own_entry, changed)
       if type(reply) == 'table' then return own_slot, reply.err end
       call('ZREM', queue_key, entry)
     else
-      local slot, released = get_slot_if_free(kind)
+      local slot, old_member = get_slot_if_free(kind)
       if not slot then
         if changed and entry ~= own_entry then
           redis.pcall('PUBLISH', channel, 'first:' .. format_integer(ms_until_free()))
@@ -149,7 +149,7 @@ local function grant_to_waiters(own_entry, changed)
         ttl_ms = math.min(tonumber(ttl_ms), GRANT_MS)
       end
       call('ZREM', queue_key, entry)
-      add_holder(kind, token, ttl_ms, slot, released)
+      add_holder(kind, token, ttl_ms, slot, old_member)
     end
     changed = true
   end

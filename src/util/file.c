@@ -79,19 +79,19 @@ get_default_file_mode(void)
  * is none.  Returns 0, or -1 with errno; the temporary file is then removed. */
 static int
 write_and_rename(int fd, const struct buf *text, const char *name,
-    const char *target, const struct stat *old)
+    const char *target, const struct stat *replaced)
 {
 	mode_t mode = get_default_file_mode();
 	int saved;
 
 	/* Keep mode and group of the old file: somebody may have changed them
 	 * so that, for example, a monitoring agent can read it.  If rlock may
-	 * not set the group, it does not keep the mode either, which would give
-	 * these permissions to another group. */
-	if (old != NULL &&
-	    (old->st_gid == getegid() ||
-		fchown(fd, (uid_t)-1, old->st_gid) == 0))
-		mode = old->st_mode & 0777;
+	 * not set the group, it does not keep the mode either: the permissions
+	 * of the old group would then apply to another one. */
+	if (replaced != NULL &&
+	    (replaced->st_gid == getegid() ||
+		fchown(fd, (uid_t)-1, replaced->st_gid) == 0))
+		mode = replaced->st_mode & 0777;
 	if (fchmod(fd, mode) == 0 && write_all(fd, text) == 0 &&
 	    rename(name, target) == 0)
 		return 0;

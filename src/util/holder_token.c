@@ -23,9 +23,7 @@
 /* The scripts append this for a nested run: NESTED in scripts/common.lua. */
 #define NESTED "/nested"
 #define NESTED_LEN (sizeof(NESTED) - 1)
-#define FOREIGN_LEN 40		 /* bytes shown of another program's value */
 #define FIELD_LEN TOKEN_NOTE_MAX /* bytes shown of a field */
-#define STARTED_MAX_MS INT64_C(253402300799999) /* the year 9999 */
 
 static const char unescaped[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 				"abcdefghijklmnopqrstuvwxyz0123456789._-@+";
@@ -186,19 +184,6 @@ decode_field(const char **text, size_t *len, enum field_position position,
 	*len -= n;
 }
 
-const char *
-token_format_time(int64_t ms, char *out, size_t cap)
-{
-	time_t s = (time_t)(ms / 1000);
-	struct tm tm;
-
-	out[0] = '\0';
-	if (ms < 0 || ms > STARTED_MAX_MS || localtime_r(&s, &tm) == NULL ||
-	    strftime(out, cap, "%Y-%m-%d %H:%M:%S", &tm) == 0)
-		out[0] = '\0';
-	return out;
-}
-
 /* Reads the fields.  text is empty or begins with the ':' before the first field.
  * The suffix that marks a nested run is not part of the note. */
 static void
@@ -220,7 +205,8 @@ read_fields(const char *text, size_t len, bool raw, struct token_fields *f)
 	if (parse_count(digits, 1, INT32_MAX, &f->pid, &why) == -1)
 		f->pid = -1;
 	decode_field(&text, &len, FIELD_MIDDLE, raw, digits);
-	if (parse_count(digits, 0, STARTED_MAX_MS, &f->started_ms, &why) == -1)
+	if (parse_count(digits, 0, TEXT_TIME_MAX_MS, &f->started_ms, &why) ==
+	    -1)
 		f->started_ms = -1;
 	decode_field(&text, &len, FIELD_LAST, raw, f->note);
 }
@@ -237,48 +223,6 @@ token_parse(const char *text, size_t len, bool raw, struct token_fields *f)
 		head = MIN_HOLD_PREFIX_LEN - 1;
 	if (f->valid)
 		read_fields(text + head, len - head, raw, f);
-}
-
-static void
-describe_token(const char *text, size_t len, bool with_time, char *out,
-    size_t cap)
-{
-	size_t shown = text_fitting_len(text, len, FOREIGN_LEN);
-	char foreign[4 * FOREIGN_LEN + 1], pid[32] = "", when[32] = "";
-	struct token_fields f;
-	bool known;
-
-	token_parse(text, len, false, &f);
-	if (!f.valid) {
-		text_escape(foreign, sizeof(foreign), text, shown);
-		snprintf(out, cap, "another program (%s%s)", foreign,
-		    shown < len ? "..." : "");
-		return;
-	}
-	if (f.pid > 0)
-		snprintf(pid, sizeof(pid), "pid %lld%s", (long long)f.pid,
-		    f.note[0] != '\0' ? ", " : "");
-	known = pid[0] != '\0' || f.note[0] != '\0';
-	if (with_time)
-		token_format_time(f.started_ms, when, sizeof(when));
-	snprintf(out, cap, "%s%s%s%s%s%s%s%s%s%s",
-	    f.min_hold ? "--min-hold, after a run by " : "",
-	    f.user[0] != '\0' ? f.user : "somebody",
-	    f.host[0] != '\0' ? "@" : "", f.host, known ? " (" : "", pid,
-	    f.note, known ? ")" : "", when[0] != '\0' ? ", started " : "",
-	    when);
-}
-
-void
-token_describe_short(const char *text, size_t len, char *out, size_t cap)
-{
-	describe_token(text, len, false, out, cap);
-}
-
-void
-token_describe(const char *text, size_t len, char *out, size_t cap)
-{
-	describe_token(text, len, true, out, cap);
 }
 
 uint32_t

@@ -72,21 +72,6 @@ struct token_fields {
 void token_parse(const char *text, size_t len, bool raw,
     struct token_fields *f);
 
-/*
- * Describes the holder for people: "USER@HOST (pid PID, NOTE)".  For the
- * placeholder of --min-hold it writes "--min-hold, after a run by USER@HOST
- * ...", and for a value that rlock did not make, "another program (VALUE)", cut
- * to 40 bytes.  Any field may be missing.
- */
-void token_describe_short(const char *text, size_t len, char *out, size_t cap);
-
-/* Like token_describe_short, followed by ", started TIME" in local time. */
-void token_describe(const char *text, size_t len, char *out, size_t cap);
-
-/* Writes ms since 1970 to out as local time, to the second, or "" if that is
- * not a valid time.  Returns out. */
-const char *token_format_time(int64_t ms, char *out, size_t cap);
-
 /* Returns a random number from 0 to bound - 1, evenly distributed, to spread
  * retries.  It never fails: without random numbers it uses the clock. */
 uint32_t token_random_number(uint32_t bound);

@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <string.h>
 
 #define DURATION_MAX_MS (INT64_C(1) << 53)
@@ -132,6 +133,20 @@ parse_count(const char *text, int64_t min, int64_t max, int64_t *value,
 	}
 	*value = n;
 	return 0;
+}
+
+int
+parse_number_and_blank(const char **text, int64_t *value)
+{
+	size_t len = strcspn(*text, " ");
+	char digits[24];
+	const char *why;
+
+	if (len >= sizeof(digits) || (*text)[len] == '\0')
+		return -1;
+	snprintf(digits, sizeof(digits), "%.*s", (int)len, *text);
+	*text += len + 1;
+	return parse_count(digits, 0, INT64_MAX, value, &why);
 }
 
 int

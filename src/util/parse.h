@@ -21,6 +21,10 @@ int parse_duration(const char *text, int64_t *ms, const char **why);
 int parse_count(const char *text, int64_t min, int64_t max, int64_t *value,
     const char **why);
 
+/* Parses the number at the beginning of *text, and moves *text past it and the blank that
+ * follows.  Returns 0, or -1 if there is no such number. */
+int parse_number_and_blank(const char **text, int64_t *value);
+
 /* The value of a hex digit, upper or lower case; -1 for any other character. */
 int parse_hex_digit(char c);
 

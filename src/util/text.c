@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 size_t
 text_char_len(const char *text, size_t len)
@@ -175,4 +176,17 @@ text_crc32(const void *data, size_t len)
 			crc = crc >> 1 ^ (crc & 1 ? UINT32_C(0xedb88320) : 0);
 	}
 	return ~crc;
+}
+
+const char *
+text_format_time(int64_t ms, char *out, size_t cap)
+{
+	time_t s = (time_t)(ms / 1000);
+	struct tm tm;
+
+	out[0] = '\0';
+	if (ms < 0 || ms > TEXT_TIME_MAX_MS || localtime_r(&s, &tm) == NULL ||
+	    strftime(out, cap, "%Y-%m-%d %H:%M:%S", &tm) == 0)
+		out[0] = '\0';
+	return out;
 }

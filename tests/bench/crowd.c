@@ -31,7 +31,8 @@ enum state { JOINING, WAITING, PROVING, RELEASING, DONE };
 
 struct waiter {
 	struct lock lock;
-	struct resp *resp, *ear; /* ear: of the connection that listens */
+	struct resp_parser *resp,
+	    *ear; /* ear: of the connection that listens */
 	enum state state;
 	int fd, ear_fd;
 	int skip; /* replies to come that are not the one waited for */
@@ -276,7 +277,7 @@ receive(const char *how, int who)
 {
 	struct waiter *w = &waiters[who % count];
 	bool ear = who >= count;
-	struct resp *resp = ear ? w->ear : w->resp;
+	struct resp_parser *resp = ear ? w->ear : w->resp;
 	static char data[65536];
 	struct reply *reply;
 	ssize_t n;

@@ -91,7 +91,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		.key = "k",
 		.ttl_ms = 1000,
 		.outer_tokens = "" };
-	struct resp *resp = resp_new_parser();
+	struct resp_parser *resp = resp_new_parser();
 	struct reply *reply;
 	struct fault fault;
 	struct lock lock;

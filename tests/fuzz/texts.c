@@ -13,6 +13,7 @@
 #include "fuzz.h"
 #include "local/record.h"
 #include "redis/redirect_error.h"
+#include "output/holder_text.h"
 
 static void
 as_token(const char *text, size_t len)
@@ -24,7 +25,7 @@ as_token(const char *text, size_t len)
 	if (fields.valid)
 		MUST(token_is_valid(text, len) || token_is_min_hold(text, len));
 	token_parse(text, len, true, &fields);
-	token_describe(text, len, shown, sizeof(shown));
+	holder_text_with_start(text, len, shown, sizeof(shown));
 	fuzz_show(shown);
 }
 

@@ -5,6 +5,7 @@
  */
 #include "fuzz.h"
 #include "options/endpoint.h"
+#include "options/password.h"
 
 static void
 check(const struct endpoint *e)
@@ -72,7 +73,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 			MUST(strcmp(e.display_name, again.display_name) == 0);
 	} else
 		fuzz_show(fault.text);
-	endpoint_hide_secrets(copy);
+	password_hide_in_url(copy);
 	MUST(strlen(copy) <= strlen(text));
 	if (e.display_name != NULL) {
 		is_secret(e.password, text, copy);

@@ -184,7 +184,7 @@ forget_answers(void)
 static void
 read_answer(struct run *run, enum lock_op op)
 {
-	struct resp *resp = resp_new_parser();
+	struct resp_parser *resp = resp_new_parser();
 	const struct reply *script;
 	struct answer answer;
 	struct reply *reply;
@@ -277,7 +277,7 @@ write_argument(char letter, char *out, size_t size)
 {
 	static const char *const values[] = { "a", "b", "c", "", "12", "x y" };
 	const struct keys *keys = &runs[0].lock.keys;
-	const char *const names[] = { keys->lock, keys->queue, keys->holds,
+	const char *const names[] = { keys->lock, keys->queue, keys->nested,
 		keys->done, "other", "third" };
 
 	switch (letter) {

@@ -29,7 +29,7 @@ worker_run(const struct config *cfg)
 	struct front_memory memory = { .kill_at = CLOCK_NEVER };
 	struct front front = { .memory = &memory,
 		.pid = current->pid,
-		.group = current->pid,
+		.job_group = current->pid,
 		.fd = -1 };
 	const struct command_start start = { .closed = 0 };
 	struct outcome outcome;
@@ -236,8 +236,8 @@ command_init(struct command *c, struct loop *loop, struct front *front,
 	};
 	loop_timer_init(&c->kill_timer, on_kill, c);
 	c->kill_timer.urgent = true;
-	terminal_init(&c->terminal, front->group,
-	    &front->memory->terminal_lent);
+	c->terminal = (struct terminal) { .fd = -1,
+		.lent = &front->memory->terminal_lent };
 }
 
 void

@@ -245,12 +245,12 @@ all_missing(void)
 	for (i = 0; i < PERMISSIONS_COUNT; i++) {
 		snprintf(word, sizeof(word), " +%s", permissions_table[i].acl);
 		CHECK(has(&out,
-		    permissions_table[i].option == NULL ? FINDING_FAIL :
-							  FINDING_WARN,
+		    permissions_table[i].needed_for == NULL ? FINDING_FAIL :
+							      FINDING_WARN,
 		    "permissions", word));
 	}
 	CHECK(has(&out, FINDING_WARN, "permissions",
-	    permissions_table[PERMISSIONS_COUNT - 1].option));
+	    permissions_table[PERMISSIONS_COUNT - 1].needed_for));
 	findings_free(&out);
 }
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "check.h"
+#include "options/check_options.h"
 #include "options/config.h"
 
 static char command_word[] = "true";
@@ -47,7 +48,7 @@ defaults(void)
 	CHECK_EQ(cfg.command_timeout_ms, 2000);
 	CHECK_EQ(cfg.verbosity, 0);
 	CHECK(cfg.report == NULL && cfg.password_file == NULL);
-	CHECK_EQ(config_check(&cfg, &fault), 0);
+	CHECK_EQ(check_options_and_complete(&cfg, &fault), 0);
 	CHECK_EQ(cfg.connect_timeout_ms, 2000);
 	CHECK_EQ(cfg.nonblock_connect_ms, 0);
 	CHECK_STR(cfg.endpoint.display_name, "redis://127.0.0.1:6379");
@@ -61,8 +62,8 @@ check_fault(struct config *cfg, const char *says, int line)
 {
 	struct fault fault = { 0 };
 
-	check_eq(config_check(cfg, &fault), says == NULL ? 0 : -1,
-	    says == NULL ? "config_check" : says, __FILE__, line);
+	check_eq(check_options_and_complete(cfg, &fault), says == NULL ? 0 : -1,
+	    says == NULL ? "check_options_and_complete" : says, __FILE__, line);
 	if (says != NULL) {
 		check_eq(fault.code, FAULT_USAGE, says, __FILE__, line);
 		check_has(fault.text, says, true, __FILE__, line);
@@ -138,7 +139,7 @@ commands(void)
 	init(&cfg);
 	cfg.command = NULL;
 	cfg.shell_command = "echo \"$0\"";
-	CHECK_EQ(config_check(&cfg, &fault), 0);
+	CHECK_EQ(check_options_and_complete(&cfg, &fault), 0);
 	CHECK_STR(cfg.command[0], "/bin/sh");
 	CHECK_STR(cfg.command[1], "-c");
 	CHECK_STR(cfg.command[2], "echo \"$0\"");
@@ -207,7 +208,7 @@ password_files(void)
 		init(&cfg);
 		cfg.password_file = path;
 		memset(&fault, 0, sizeof(fault));
-		CHECK_EQ(config_check(&cfg, &fault),
+		CHECK_EQ(check_options_and_complete(&cfg, &fault),
 		    rows[i].says == NULL ? 0 : -1);
 		CHECK_STR(cfg.endpoint.password, rows[i].password);
 		if (rows[i].says != NULL) {
@@ -251,7 +252,8 @@ password_file_length(void)
 		CHECK(write_file(text, strlen(text)));
 		init(&cfg);
 		cfg.password_file = path;
-		CHECK_EQ(config_check(&cfg, &fault), rows[i].fits ? 0 : -1);
+		CHECK_EQ(check_options_and_complete(&cfg, &fault),
+		    rows[i].fits ? 0 : -1);
 		if (rows[i].fits)
 			CHECK_EQ(strlen(cfg.endpoint.password), rows[i].len);
 		else
@@ -309,7 +311,7 @@ password_precedence(void)
 		    0);
 		cfg.env_password = rows[i].env;
 		cfg.password_file = rows[i].file ? path : NULL;
-		CHECK_EQ(config_check(&cfg, &fault), 0);
+		CHECK_EQ(check_options_and_complete(&cfg, &fault), 0);
 		check_str(cfg.endpoint.user, rows[i].user, rows[i].url,
 		    __FILE__, __LINE__);
 		check_str(cfg.endpoint.password, rows[i].password, rows[i].url,
@@ -350,7 +352,7 @@ sentinel_passwords(void)
 		    0);
 		cfg.env_password = rows[i].others ? "env" : NULL;
 		cfg.password_file = rows[i].others ? path : NULL;
-		CHECK_EQ(config_check(&cfg, &fault), 0);
+		CHECK_EQ(check_options_and_complete(&cfg, &fault), 0);
 		check_str(cfg.endpoint.password, rows[i].password, rows[i].url,
 		    __FILE__, __LINE__);
 		check_str(cfg.endpoint.sentinel_user, rows[i].sentinel_user,
@@ -634,7 +636,7 @@ without_server(void)
 	cfg.on_unreachable = UNREACHABLE_LOCAL;
 	cfg.every_ms = 60000;
 	cfg.history = 5;
-	CHECK_EQ(config_check(&cfg, &fault), 0);
+	CHECK_EQ(check_options_and_complete(&cfg, &fault), 0);
 	CHECK_EQ(config_copy_for_unreachable(&cfg, &copy, &fault), 0);
 	CHECK_EQ(copy.endpoint.kind, ENDPOINT_LOCAL);
 	CHECK_EQ(copy.every_ms, 0); /* nobody remembers when the job has run */

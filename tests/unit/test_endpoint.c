@@ -5,6 +5,7 @@
  */
 #include "check.h"
 #include "options/endpoint.h"
+#include "options/password.h"
 
 struct good {
 	const char *url, *host;
@@ -524,7 +525,7 @@ scrub(void)
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		strcpy(text, rows[i].url);
-		endpoint_hide_secrets(text);
+		password_hide_in_url(text);
 		CHECK_STR(text, rows[i].want);
 	}
 }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "util/holder_token.h"
+#include "output/holder_text.h"
 #include "check.h"
 
 #define ID "rlock:1:0123456789abcdef0123456789abcdef"
@@ -164,11 +165,11 @@ describe(void)
 	setenv("TZ", "UTC0", 1);
 	tzset();
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
-		token_describe(rows[i].text, strlen(rows[i].text), out,
+		holder_text_with_start(rows[i].text, strlen(rows[i].text), out,
 		    sizeof(out));
 		check_str(out, rows[i].want, rows[i].text, __FILE__, __LINE__);
 	}
-	token_describe("a\0b", 3, out, sizeof(out));
+	holder_text_with_start("a\0b", 3, out, sizeof(out));
 	CHECK_STR(out, "another program (a\\x00b)");
 }
 
@@ -232,7 +233,7 @@ describe_noise(void)
 			memcpy(text, ID ":", sizeof(ID));
 		out[0] = '\0';
 		out[cap] = '!';
-		token_describe(text, len, out, cap);
+		holder_text_with_start(text, len, out, cap);
 		CHECK_EQ(out[cap], '!');
 		for (i = 0; i < strnlen(out, cap); i++)
 			if ((unsigned char)out[i] < ' ' || out[i] == 0x7f)

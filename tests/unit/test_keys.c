@@ -78,7 +78,7 @@ names(void)
 		CHECK_EQ(keys_init(&keys, rows[i].prefix, rows[i].key), 0);
 		CHECK_STR(keys.lock, rows[i].lock);
 		CHECK_STR(keys.queue, rows[i].queue);
-		CHECK_STR(keys.holds, rows[i].holds);
+		CHECK_STR(keys.nested, rows[i].holds);
 		keys_destroy(&keys);
 	}
 }
@@ -106,7 +106,7 @@ one_slot(void)
 		    strchr(name, '}') == NULL) {
 			check_eq(slot_of(keys.queue), slot_of(keys.lock), name,
 			    __FILE__, __LINE__);
-			check_eq(slot_of(keys.holds), slot_of(keys.lock), name,
+			check_eq(slot_of(keys.nested), slot_of(keys.lock), name,
 			    __FILE__, __LINE__);
 		}
 		keys_destroy(&keys);
@@ -140,21 +140,21 @@ never_anothers(void)
 
 	for (i = 0; i < CHECK_COUNT(locks); i++) {
 		CHECK_EQ(keys_init(&a, "", locks[i]), 0);
-		CHECK(strcmp(a.queue, a.holds) != 0);
+		CHECK(strcmp(a.queue, a.nested) != 0);
 		for (j = 0; j < CHECK_COUNT(locks); j++) {
 			CHECK_EQ(keys_init(&b, "", locks[j]), 0);
 			if (i != j) {
 				CHECK(strcmp(a.queue, b.queue) != 0);
-				CHECK(strcmp(a.holds, b.holds) != 0);
+				CHECK(strcmp(a.nested, b.nested) != 0);
 			}
 			CHECK(strcmp(a.queue, b.lock) != 0);
-			CHECK(strcmp(a.queue, b.holds) != 0);
-			CHECK(strcmp(a.holds, b.lock) != 0);
+			CHECK(strcmp(a.queue, b.nested) != 0);
+			CHECK(strcmp(a.nested, b.lock) != 0);
 			keys_destroy(&b);
 		}
 		/* Side keys begin with what no lock may begin with. */
 		CHECK_EQ(strncmp(a.queue, "rlock:", 6), 0);
-		CHECK_EQ(strncmp(a.holds, "rlock:", 6), 0);
+		CHECK_EQ(strncmp(a.nested, "rlock:", 6), 0);
 		keys_destroy(&a);
 	}
 }
@@ -175,7 +175,7 @@ long_names(void)
 	CHECK_EQ(strlen(keys.queue), 140000 + strlen("rlock:queue:{}"));
 	CHECK_EQ(keys.queue[strlen(keys.queue) - 1], '}');
 	keys_destroy(&keys);
-	CHECK(keys.lock == NULL && keys.queue == NULL && keys.holds == NULL);
+	CHECK(keys.lock == NULL && keys.queue == NULL && keys.nested == NULL);
 	keys_destroy(&keys); /* twice does no harm */
 	free(name);
 }

@@ -139,11 +139,11 @@ static void
 commands(void)
 {
 	init("job");
-	strcpy(lock.cursor, "17");
+	strcpy(lock.redis_arg, "17");
 	lock.pattern = "lock:a*";
 	check_command(LOCK_SCAN, "SCAN 17 MATCH lock:a* COUNT 1000");
 	check_command(LOCK_LIST_CLIENTS, "CLIENT LIST");
-	strcpy(lock.cursor, "4711");
+	strcpy(lock.redis_arg, "4711");
 	check_command(LOCK_KILL_CLIENT, "CLIENT KILL ID 4711");
 	lock_destroy(&lock);
 }
@@ -341,7 +341,7 @@ nested(void)
 	init("job");
 	a = read_as(LOCK_RENEW, "*1\r\n:9\r\n");
 	CHECK_EQ(a.verdict, VERDICT_ASK_AGAIN);
-	CHECK(lock.nested && !lock_can_release_fast(&lock));
+	CHECK(lock.has_nested_runs && !lock_can_release_fast(&lock));
 	request_fill(&lock, LOCK_RENEW, &request);
 	CHECK(request.argv[1] == script_renew_any);
 	CHECK_STR(request.argv[2], "2");

@@ -3,6 +3,7 @@
  * show: the text for people, which fits 80 columns and a terminal, and the
  * JSON for programs.
  */
+#include "output/list_text.h"
 #include "output/status_text.h"
 #include "output/job_text.h"
 
@@ -93,7 +94,7 @@ static const char *
 line_for(const char *key, size_t width, size_t columns)
 {
 	buf_free(&out);
-	CHECK_EQ(status_text_list_line(&out, key, width, columns, &shown), 0);
+	CHECK_EQ(list_text_line(&out, key, width, columns, &shown), 0);
 	CHECK_EQ(buf_put(&out, "", 1), 0);
 	return out.data;
 }
@@ -272,7 +273,7 @@ columns(void)
 	CHECK_HAS(line_for(key, 1024, 0), key);
 	check_lines(line_for("job", 3, 80), 80);
 	buf_free(&out);
-	CHECK_EQ(status_text_list_head(&out, 1024, true), 0);
+	CHECK_EQ(list_text_head(&out, 1024, true), 0);
 	CHECK_EQ(buf_put(&out, "", 1), 0);
 	check_lines(out.data, 79);
 }

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: MIT */
+#include "output/holder_text.h"
+
+#include <stdio.h>
+
+#include "util/holder_token.h"
+#include "util/text.h"
+
+#define FOREIGN_LEN 40 /* bytes shown of another program's value */
+
+static void
+write_text(const char *text, size_t len, bool with_time, char *out, size_t cap)
+{
+	size_t shown = text_fitting_len(text, len, FOREIGN_LEN);
+	char foreign[4 * FOREIGN_LEN + 1], pid[32] = "", when[32] = "";
+	struct token_fields f;
+	bool known;
+
+	token_parse(text, len, false, &f);
+	if (!f.valid) {
+		text_escape(foreign, sizeof(foreign), text, shown);
+		snprintf(out, cap, "another program (%s%s)", foreign,
+		    shown < len ? "..." : "");
+		return;
+	}
+	if (f.pid > 0)
+		snprintf(pid, sizeof(pid), "pid %lld%s", (long long)f.pid,
+		    f.note[0] != '\0' ? ", " : "");
+	known = pid[0] != '\0' || f.note[0] != '\0';
+	if (with_time)
+		text_format_time(f.started_ms, when, sizeof(when));
+	snprintf(out, cap, "%s%s%s%s%s%s%s%s%s%s",
+	    f.min_hold ? "--min-hold, after a run by " : "",
+	    f.user[0] != '\0' ? f.user : "somebody",
+	    f.host[0] != '\0' ? "@" : "", f.host, known ? " (" : "", pid,
+	    f.note, known ? ")" : "", when[0] != '\0' ? ", started " : "",
+	    when);
+}
+
+void
+holder_text(const char *text, size_t len, char *out, size_t cap)
+{
+	write_text(text, len, false, out, cap);
+}
+
+void
+holder_text_with_start(const char *text, size_t len, char *out, size_t cap)
+{
+	write_text(text, len, true, out, cap);
+}

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: MIT */
+#include "output/list_text.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "util/text.h"
+#include "output/job_text.h"
+#include "output/status_parts.h"
+#include "output/holder_text.h"
+
+#define DESCRIPTION_MAX (2 * TOKEN_FIELD_MAX + 100)
+#define KEY_SHOWN_MAX 30
+
+/* Writes "USER@HOST:PID" to out, or a description if another program holds the
+ * lock.  For a free lock, writes how the last run has ended. */
+static void
+write_holder_column(const struct lock_status *s, char *out, size_t cap)
+{
+	struct lock_status_holder h;
+	struct token_fields f;
+	char more[32] = "";
+
+	if (s->mode == LOCK_STATUS_FREE && s->run_count > 0) {
+		job_text_run_short(&s->runs[0], out, cap);
+		return;
+	}
+	if (s->holder_count == 0) {
+		snprintf(out, cap, "%s",
+		    s->mode == LOCK_STATUS_FOREIGN ? s->type : "-");
+		return;
+	}
+	h = s->holders[0];
+	token_parse(h.token, strlen(h.token), false, &f);
+	if (s->holder_count > 1)
+		snprintf(more, sizeof(more), " and %zu more",
+		    s->holder_count - 1);
+	if (!f.valid)
+		holder_text_with_start(h.token, strlen(h.token), out, cap);
+	else
+		snprintf(out, cap, "%s%s@%s:%" PRId64 "%s",
+		    f.min_hold ? "--min-hold, " : "", f.user, f.host, f.pid,
+		    more);
+}
+
+int
+list_text_key_width(size_t longest)
+{
+	return longest < 3	    ? 3 :
+	    longest < KEY_SHOWN_MAX ? (int)longest :
+				      KEY_SHOWN_MAX;
+}
+
+int
+list_text_put_line(struct buf *out, const char *line, size_t columns)
+{
+	size_t len = strlen(line);
+
+	if (columns > 0)
+		len = text_fitting_len(line, len, columns);
+	if (buf_put(out, line, len) == -1)
+		return -1;
+	return buf_puts(out, "\n");
+}
+
+int
+list_text_head(struct buf *out, size_t width, bool title_names_runs)
+{
+	return buf_printf(out, "%-*s  %-10s  %9s  %4s  %s\n",
+	    list_text_key_width(width), "KEY", "MODE", "LEFT", "WAIT",
+	    title_names_runs ? "HOLDER OR LAST RUN" : "HOLDER");
+}
+
+int
+list_text_line(struct buf *out, const char *key, size_t width, size_t columns,
+    const struct lock_status *s)
+{
+	char shown[4 * 1024 + 1], mode[32], left[32], who[DESCRIPTION_MAX];
+	char line[8 * 1024];
+
+	text_escape(shown, sizeof(shown), key, strlen(key));
+	write_holder_column(s, who, sizeof(who));
+	snprintf(line, sizeof(line), "%-*s  %-10s  %9s  %4" PRId64 "  %s",
+	    list_text_key_width(width), shown,
+	    status_describe_mode(s, mode, sizeof(mode)),
+	    s->mode == LOCK_STATUS_FREE ?
+		"-" :
+		status_format_duration(s->left_ms, left),
+	    s->waiting, who);
+	return list_text_put_line(out, line, columns);
+}
