@@ -85,11 +85,11 @@ print_version(void)
 }
 
 /*
- * Ends this process by the signal that has ended the command, so that the
- * caller sees how the command has ended.  With whole_group, the signal goes to the
- * whole process group, as after Ctrl-C.  Core dumps are disabled, since the command
- * may have written one.  The function only returns if this process is PID 1 of a container,
- * which such a signal does not kill.
+ * Ends this process by a signal, so that whoever started rlock sees that this signal has
+ * ended the command, or rlock itself.  With whole_group, the signal goes to the whole
+ * process group, as after Ctrl-C.  Core dumps are disabled, since the command may have
+ * written one.  The function only returns if this process is PID 1 of a container, which
+ * such a signal does not kill.
  */
 static void
 die_by_signal(int number, bool whole_group)
@@ -104,8 +104,8 @@ die_by_signal(int number, bool whole_group)
 	signal_mask_change(SIG_UNBLOCK, &mask, NULL);
 }
 
-/* Refuses to run if the program file has the set-user-ID or set-group-ID bit.
- * With such a bit, anybody could run any command as the owner of the file. */
+/* Refuses to run with the rights of another user or group, which a set-user-ID or
+ * set-group-ID program has.  Otherwise anybody could run any command with these rights. */
 static int
 refuse_set_id(struct fault *fault)
 {
@@ -116,10 +116,10 @@ refuse_set_id(struct fault *fault)
 }
 
 /*
- * Copies the arguments to new memory.  ps(1) and pkill(1) read the original
- * memory, in which the arguments follow each other, `size` bytes in total.  The
- * worker process clears the original, so that pkill(1) finds only the process that
- * the caller started.  Returns argv itself if there is no memory.
+ * Copies the arguments to new memory, because the worker process overwrites the original,
+ * which ps(1) and pkill(1) read, with a name of its own.  `size` is the length of all
+ * arguments together, with the NULs between them.  Returns argv itself if there is no
+ * memory.
  */
 static char **
 copy_arguments(int argc, char **argv, size_t size)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * cmd_acquire: acquires a lock and prints its token.  If the token can't be printed, or a signal
- * arrives before that, the lock is released: without the token, nobody else could release it.
+ * arrives before that, the lock is released.  Otherwise it would stay held until its lease expires,
+ * since --release needs the token.
  */
 #include "commands/commands.h"
 

@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * cmd_break: releases a lock that somebody else holds.
- *
- * The holder notices the loss at its next renewal, up to a third of the lease later.  To notify the
- * holder at once, this command makes the server close the holder's connection: the holder then
- * connects again and tries to renew the lock.  The connection is found by its name,
- * rlock:HOST:PID, which must be unique.
  */
 #include "commands/commands.h"
 
@@ -42,7 +37,7 @@ struct breaking {
 	struct client client;
 	struct config cfg; /* for the one server that is being asked */
 	struct outcome outcome;
-	int signal; /* the signal that has ended rlock, or 0 */
+	int signal; /* the signal that ends rlock, or 0 */
 	struct former_holder *former_holders;
 	size_t count;
 	int server; /* the number of the server that is being asked */
@@ -56,8 +51,8 @@ set_unexpected_answer_fault(struct fault *fault)
 	    "unexpected answer from the server (is it Redis 5.0 or later?)");
 }
 
-/* Add the processes that held the lock on this server.  The reply of break.lua is {OK, refused,
- * token...}. */
+/* Add the processes that held the lock on this server.  The reply of break.lua contains
+ * their tokens, from index 2 on. */
 static int
 add_former_holders(struct breaking *b, const struct reply *reply,
     struct fault *fault)
@@ -68,7 +63,7 @@ add_former_holders(struct breaking *b, const struct reply *reply,
 	const char *text;
 
 	if (count < 3)
-		return 0; /* the leases of all holders had just expired */
+		return 0; /* the reply contains no token */
 	h = realloc(b->former_holders, (b->count + count - 2) * sizeof(*h));
 	if (h == NULL)
 		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");

@@ -33,7 +33,8 @@ renew_release_on_answer(void *arg, const struct answer *answer,
 	return 0;
 }
 
-/* Turn the last answer into an outcome. */
+/* Turn the last answer into an outcome.  Print a message if the lock is not held under this token,
+ * or if the next waiter could not be notified. */
 static void
 note_and_report_last_answer(const struct query_state *s, struct outcome *o)
 {

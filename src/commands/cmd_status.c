@@ -31,7 +31,7 @@ struct status_command {
 	struct config cfg; /* for the server or the node that is being asked */
 	struct outcome outcome;
 	struct buf text;
-	int signal;	/* the signal that has ended rlock, or 0 */
+	int signal;	/* the signal that ends rlock, or 0 */
 	size_t columns; /* the width of the terminal, or 0 if there is none */
 	size_t jobs;	/* how many jobs with --every the server knows */
 	bool head_printed; /* the head of the table is printed */
@@ -128,9 +128,10 @@ forget_job(struct status_command *l)
 
 /* --- many locks ------------------------------------------------------------ */
 
-/* Should --list show this lock?  It shows a free lock only if the server remembers a run of it.  If
- * the prefix is empty, every key of the database could be a lock.  Then --list also shows the
- * strings of other programs, which could be locks, but not their other keys. */
+/* Should --list show this lock?  It shows a free lock only if the server remembers a run
+ * of it.  If the prefix is empty, every key of the database could be a lock.  Then --list
+ * leaves out the keys of other programs, except strings, since another program may use a
+ * string as a lock. */
 static bool
 belongs_in_list(const struct status_command *l, const struct lock_status *s)
 {

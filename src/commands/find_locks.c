@@ -25,7 +25,7 @@ struct node {
 struct list {
 	struct client *client;
 	struct config *cfg; /* for the server or the node that is being asked */
-	const char *extra_key; /* which locks to list: see find_locks */
+	const char *extra_key; /* list locks with an extra key of this kind */
 	bool also_held;	       /* also list the locks that somebody holds */
 	find_locks_fn fn;
 	void *arg;
@@ -189,8 +189,7 @@ list_on_status(void *arg, const struct answer *answer, struct fault *fault)
 	    fault);
 }
 
-/* Ask for the status of up to SERVER_BATCH_MAX locks at once, and call the caller's function for
- * each. */
+/* Ask for the status of up to SERVER_BATCH_MAX locks at once, and call l->fn for each. */
 static int
 report_next_locks(struct list *l)
 {

@@ -263,8 +263,8 @@ check_script_times(const struct facts *f, struct findings *out)
 		    "busy-reply-threshold %s ms", busy);
 }
 
-/* Reports missing permissions: as a failure if every lock needs them, and as a
- * warning if only certain options do. */
+/* Reports missing permissions: as a warning if needed_for says what needs them,
+ * and otherwise as a failure. */
 static void
 check_permissions(const struct facts *f, struct findings *out)
 {
@@ -327,8 +327,8 @@ check_cluster(const struct facts *f, struct findings *out)
 		    "%" PRId64 " primaries serve all slots", size);
 }
 
-/* Reports commands that the server does not know.  Such a server is probably a
- * proxy or a service that only resembles Redis. */
+/* Reports commands that locks use, but that the server does not know.  Such a server is
+ * probably a proxy or a service that only resembles Redis. */
 static void
 check_commands(const struct facts *f, struct findings *out)
 {

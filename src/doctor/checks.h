@@ -44,7 +44,7 @@ struct facts {
 							   to tell */
 	char		 setting[FACTS_SETTINGS][64];
 	const char	*cluster;	/* the answer to CLUSTER INFO, or NULL if the
-					   server refuses it */
+					   URL is not cluster:// or the server refuses it */
 	bool		 in_cluster;	/* the URL is cluster:// */
 	bool		 has_clock;	/* false if the server refuses TIME */
 	int64_t		 clock_ahead_ms; /* how far the server's clock is ahead of that
@@ -67,7 +67,7 @@ struct facts_sentinels {
 	int	 replicas;	/* how many replicas could become the primary */
 };
 
-/* Add one or more findings for each thing that was checked. */
+/* Add findings about one server, or about the sentinels of a sentinel:// URL. */
 void check_server(const struct facts *f, struct findings *out);
 void check_sentinels(const struct facts_sentinels *s, struct findings *out);
 

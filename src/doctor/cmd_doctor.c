@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * cmd_doctor: checks one server after the other.  If there are several, it then
- * checks whether they are independent.  The text of a finding may quote a server,
- * so control characters are escaped before it is printed.
+ * checks whether they are independent.  The text of a finding may contain words that a
+ * server has sent, so control characters are escaped before it is printed.
  */
 #include "doctor/cmd_doctor.h"
 
@@ -30,7 +30,7 @@ struct doctor {
 	struct server_identity identities[CONFIG_SERVERS_MAX];
 	size_t failed;	 /* how many findings are failures */
 	int unreachable; /* how many servers could not be reached */
-	int signal;	 /* the signal that has ended rlock, or 0 */
+	int signal;	 /* the signal that ends rlock, or 0 */
 };
 
 /* --- for people ----------------------------------------------------------- */
@@ -220,8 +220,8 @@ check_quorum(struct doctor *d)
 	return status;
 }
 
-/* Writes what follows the findings: how to create a user with all permissions,
- * and for JSON also the number of failures. */
+/* Writes what follows the findings: how to create a user with the permissions that rlock
+ * needs, and for JSON also the number of failures. */
 static int
 put_acl_and_end(struct doctor *d)
 {

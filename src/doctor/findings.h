@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * findings: a list of the results of --doctor.  Each result becomes one line.
+ * findings: the list of what --doctor has found out.
  */
 #ifndef RLOCK_FINDINGS_H
 #define RLOCK_FINDINGS_H

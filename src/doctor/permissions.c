@@ -2,7 +2,7 @@
 /*
  * permissions: the calls in the table are harmless because their keys do not
  * exist, and SET and ZADD with XX do not create them.  The server checks the
- * permission before it looks for the key, so it still reports a missing one.
+ * permission before it looks for the key, so it still reports a missing permission.
  */
 #include "doctor/permissions.h"
 
@@ -55,8 +55,8 @@ const struct permission permissions_table[PERMISSIONS_COUNT] = {
 };
 /* clang-format on */
 
-/* Should the new user get this permission?  CONFIG GET and SLOWLOG GET are left
- * out: only --doctor uses them, and they show settings and data of others. */
+/* Should permissions_acl_line give this permission to the user?  It leaves out CONFIG GET
+ * and SLOWLOG GET: only --doctor uses them, and they show settings and data of others. */
 static bool
 belongs_in_acl_line(const struct permission *permission)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * permissions: a table of all Redis commands that rlock uses, in its scripts and
- * elsewhere.  A user needs the permission for each of them.  For each command, the
- * table has a harmless call that shows whether the user may run it.
+ * permissions: a table of all commands for which rlock needs a permission on the server that
+ * stores the locks.  For each command, the table says what needs it, and has a harmless call
+ * that shows whether the user has the permission to run it.
  */
 #ifndef RLOCK_PERMISSIONS_H
 #define RLOCK_PERMISSIONS_H

@@ -12,7 +12,7 @@
 #include "lock/query.h"
 #include "doctor/probe_parts.h"
 
-#define SLOWLOG_ENTRIES "128" /* read so many entries of the slow log */
+#define SLOWLOG_ENTRIES "128" /* how many entries of the slow log to read */
 
 static int64_t
 now_us(void)
@@ -68,8 +68,8 @@ probe_clock_and_round_trip(struct probe *x, struct fault *fault)
 	return 0;
 }
 
-/* Copies the answer to *arg.  If it is not a string, such as an error, *arg
- * stays NULL. */
+/* Copies the answer to *arg.  If it is not a string, for example because the server has
+ * refused the command, *arg stays NULL. */
 static int
 probe_on_text(void *arg, const struct answer *answer, struct fault *fault)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * probe: collect the facts about a server that --doctor needs.  This changes nothing
- * on the server.
+ * probe: collect facts about a server for --doctor, and turn them into findings.  This
+ * changes nothing on the server.
  */
 #ifndef RLOCK_PROBE_H
 #define RLOCK_PROBE_H
@@ -21,7 +21,8 @@ struct server_identity {
 /*
  * Checks the one server in cfg, and the sentinels if its URL is sentinel://, and
  * appends the findings.  `several` tells whether the user has given several servers.
- * *who identifies this server.
+ * *who is set to the identity of this server.
+ *
  * Returns 0, or -1 with a fault and a finding if the server can't be reached or
  * refuses the login.  If a signal arrives that ends rlock, *signal is set to it.
  */

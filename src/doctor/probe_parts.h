@@ -16,7 +16,7 @@ struct probe {
 	struct config cfg;
 	char key[48];	/* the random name of a lock that nobody uses */
 	struct facts facts;
-	char *info, *cluster;	/* copies of the answers, for `facts` */
+	char *info, *cluster;	/* the answers to INFO and CLUSTER INFO */
 	int permission;	/* which row of permissions_table is being checked */
 	int setting;	/* which enum facts_setting is being read */
 	int *signal;	/* set if a signal ends rlock */
@@ -24,7 +24,7 @@ struct probe {
 
 /* Sends a command, whose words end in NULL, and calls fn with the answer, even
  * if that is an error.  Returns 0, or -1 and a fault if there is no answer in
- * time. */
+ * time, if fn returns -1, or if a signal ends rlock. */
 int probe_run_command(struct probe *x, const char *const *words, query_fn fn,
     void *arg, struct fault *fault);
 

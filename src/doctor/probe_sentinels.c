@@ -11,7 +11,7 @@
 
 /* What one sentinel says. */
 struct sentinel_view {
-	char primary[160]; /* "ADDRESS PORT" */
+	char primary[160]; /* "ADDRESS PORT", or "" if it names none */
 	int quorum;	   /* how many sentinels must agree before a failover */
 	int others;	   /* how many other sentinels it knows */
 	int replicas;	   /* how many replicas are up */

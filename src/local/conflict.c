@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * conflict: reads the records of other runs in the lock file.  The record of a
- * holder only counts while its process is alive.  A record of --min-hold or --once
- * counts until its time has passed.
+ * holder only counts while a process of its run has the file open.  A record of
+ * --min-hold or --once counts until its time has passed.
  */
 #include "local/conflict.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * conflict: find out why this run can't take a lock of this host (local:) now.
- * Functions that return a bool fill in the answer if they return true.  The
+ * Functions with a parameter `a` fill in that answer if they return true.  The
  * number of an entry is its position in the lock file, see local/lockfile.h.
  */
 #ifndef RLOCK_CONFLICT_H
@@ -25,17 +25,17 @@ bool conflict_is_taken_by_min_hold(const struct hostlock *h, int entry,
     struct record *r);
 
 /* Whether --min-hold keeps an entry from `from` to `to` - 1 taken, so that this run
- * can't take the lock.  If that entry is a slot, or a share of a shared lock, and
- * this run wants the same kind, it can use another entry. */
+ * can't take the lock.  An entry of a shared lock or a slot does not count if this run
+ * wants the same kind of lock, since it can use another entry. */
 bool conflict_find_min_hold(const struct hostlock *h, int from, int to,
     struct answer *a);
 
-/* Whether a nested run still holds the lock, although the outer run has ended,
- * or the --min-hold of a nested run keeps the lock taken. */
+/* Whether a nested run still holds the lock after its outer run has ended, or keeps it
+ * taken by --min-hold. */
 bool conflict_find_nested_run(const struct hostlock *h, struct answer *a);
 
-/* Whether another run shares the lock in a way that does not fit: readers (-s)
- * and slots (-j), or another number of slots. */
+/* Whether another run holds the lock in a way that this run can't share: one of them
+ * uses -s and the other one -j, or they want different numbers of slots. */
 bool conflict_find_other_slot_count(const struct hostlock *h, const struct lock *lock,
     struct answer *a);
 
@@ -54,8 +54,10 @@ int conflict_find_outer_run(const struct hostlock *h, const struct lock *lock,
     struct record *r);
 
 /*
- * Whether somebody still holds the lock in /tmp, although /run/rlock exists by now
- * and new runs use that directory.  An outer run of this one does not count.
+ * Whether this run must not take the lock because of the lock's file in /tmp: somebody
+ * holds the lock there, or --min-hold or --once still applies.  Runs that began before
+ * /run/rlock was created use /tmp.  If an outer run of this one holds the lock there,
+ * returns false.
  */
 bool conflict_find_in_older_directory(const struct hostlock *h,
     const struct lock *lock, struct answer *a);

@@ -20,7 +20,7 @@
 #include "util/file.h"
 #include "util/text.h"
 
-#define DEFAULT_PATH "/run/rlock" /* tmpfiles.conf creates it */
+#define DEFAULT_PATH "/run/rlock" /* systemd creates it, see tmpfiles.conf */
 #define FALLBACK_PATH "/tmp"
 #define FALLBACK_PREFIX "rlock:"
 #define NAME_CUT_LEN 200	 /* bytes of a long name before its checksum */
@@ -34,8 +34,8 @@ directory_set_fault(struct fault *fault, int error, const char *what)
 	return fault_set(fault, FAULT_SYSTEM, error, "%s", what);
 }
 
-/* Returns -1 and a fault if other users could replace or delete lock files in
- * this directory. */
+/* Returns -1 and a fault if path is not a directory, or if users other than its owner could
+ * replace or delete lock files in it. */
 static int
 check_type_and_permissions(const char *path, const struct stat *st,
     struct fault *fault)
@@ -55,7 +55,7 @@ check_type_and_permissions(const char *path, const struct stat *st,
 	    "%s is not safe for locks: %s", path, why);
 }
 
-/* Returns 0, 1 if the directory does not exist, or -1 and a fault. */
+/* Returns 0 if the directory is open, 1 if it does not exist, or -1 and a fault. */
 static int
 open_existing(struct directory *d, const char *path, int flags,
     struct fault *fault)
@@ -66,7 +66,7 @@ open_existing(struct directory *d, const char *path, int flags,
 	    open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NONBLOCK | flags);
 	if (d->fd == -1 && errno == ENOENT)
 		return 1;
-	/* Find out what it is instead of a directory, for the message. */
+	/* If path is not a directory, find out what it is, for the message. */
 	if (d->fd == -1 && (errno == ELOOP || errno == ENOTDIR) &&
 	    lstat(path, &st) == 0)
 		return check_type_and_permissions(path, &st, fault) == -1 ?

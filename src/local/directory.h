@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * directory: find and check the directory in which the locks of this host are
- * files.  By default it is one that all users of the host share, whatever their
- * environment says, so that a cron job and a command in a login shell use the same lock.
- * The user can also name another directory.
+ * directory: finds and checks the directory that contains the lock files of this host
+ * (local:).  All users of the host share the default directory.  It does not depend on
+ * variables such as TMPDIR, so a cron job and a login shell use the same locks.  The user
+ * can also name another directory.
  */
 #ifndef RLOCK_DIRECTORY_H
 #define RLOCK_DIRECTORY_H
@@ -30,49 +30,53 @@ struct directory {
  * NULL, opens /run/rlock or, if that does not exist, /tmp, where the names of
  * lock files begin with "rlock:".
  *
- * Returns 0, or -1 and a fault: FAULT_UNAVAILABLE if other users could delete
- * lock files in it, or if path is a symbolic link, which another user may have
- * made; FAULT_REFUSED if the permissions are missing; FAULT_SYSTEM otherwise.
+ * Returns 0, or -1 and a fault.  Its code is FAULT_UNAVAILABLE if users other than the
+ * owner of the directory could delete lock files in it, or if path is not a directory.  A
+ * symbolic link is refused, too, since another user may have made it.  The code is
+ * FAULT_REFUSED if permissions are missing or the file system is read-only, and
+ * FAULT_SYSTEM for all other errors.
  */
 int directory_open(struct directory *d, const char *path, struct fault *fault);
 void directory_close(struct directory *d);
 
-/* Opens the directory again, in case it was replaced, or /run/rlock was created.
- * Returns 0, or -1 and a fault; *d is then unchanged. */
+/* Opens the directory again, since it may have been replaced.  If it is the default
+ * directory, and was /tmp so far, opens /run/rlock instead if that exists by now.  Returns 0,
+ * or -1 and a fault; *d is then unchanged. */
 int directory_reopen(struct directory *d, struct fault *fault);
 
 /* Whether d->path still leads to the directory that is open. */
 bool directory_is_current(const struct directory *d);
 
 /*
- * Whether /run/rlock was created after /tmp was opened as the default.  Then
- * there may be locks in both.  To exclude each other, a run that has taken a
- * lock in /tmp calls this function afterwards, and a run that wants one in
- * /run/rlock looks into /tmp first (directory_open_older).  So at least one of
- * two such runs notices the other.
+ * Whether /run/rlock was created after /tmp was opened as the default directory.  New runs
+ * then use /run/rlock, so two runs could hold the same lock, one in each directory.  To prevent
+ * that, a run that has just taken a lock in /tmp calls this function, and a run that wants a
+ * lock in /run/rlock first looks into /tmp (directory_open_older).  So at least one of the two
+ * runs notices the conflict.
  */
 bool directory_default_has_changed(const struct directory *d);
 
-/* Opens /tmp, if dir is /run/rlock.  Otherwise, or if that fails, returns
- * false. */
+/* If dir is the default directory /run/rlock, opens /tmp, where runs from before
+ * /run/rlock was created may still hold locks.  Returns false if dir is another directory, or
+ * if /tmp cannot be opened. */
 bool directory_open_older(const struct directory *dir,
     struct directory *older);
 
-/* Whether the locks are in a /tmp that only this systemd service sees
- * (PrivateTmp=yes), so that they do not exclude other programs. */
+/* Whether the default directory is a /tmp that only this systemd service sees
+ * (PrivateTmp=yes).  Then its locks do not exclude programs outside the service. */
 bool directory_default_in_private_tmp(void);
 
 /*
  * Writes the name of the file for the lock `key` to out[DIRECTORY_NAME_MAX +
  * 1]: the prefix of the directory, and the key, in which all characters but
- * letters, digits and ".:_-@+=," are percent-encoded.  A long name is cut and
- * ends in a checksum of the whole key.
+ * letters, digits and ".:_-@+=," are percent-encoded, and also a '.' at its
+ * beginning.  A long name is cut and ends in a checksum of the whole key.
  */
 void directory_file_name(const struct directory *d, const char *key, char *out);
 
-/* Fills in a fault about a system call that has failed for the file or
- * directory `what`.  The code of the fault is FAULT_REFUSED if permissions are
- * missing.  Returns -1. */
+/* Fills in a fault about a system call that has failed for the file or directory `what`.  `error`
+ * is its errno.  The code of the fault is FAULT_REFUSED if permissions are missing or the file
+ * system is read-only, and otherwise FAULT_SYSTEM.  Returns -1. */
 int directory_set_fault(struct fault *fault, int error, const char *what);
 
 #endif

@@ -3,7 +3,8 @@
  * hostlock: the order of the steps matters.  A run that takes the lock first writes
  * its own record, and then reads the records of others.  So if two runs take the lock
  * at the same time, at least one of them sees the other.  A run that releases the lock
- * removes its record before it gives up its entry in the file.
+ * removes its record before it gives up its entry in the file.  Otherwise it could remove
+ * the record of the next holder, which may use the same entry.
  */
 #include "local/hostlock.h"
 
@@ -14,7 +15,8 @@
 #include "util/clock.h"
 #include "local/conflict.h"
 
-#define REMOVED_TRIES 10 /* if somebody keeps removing the lock file */
+/* If somebody keeps removing the lock file, hostlock_acquire stops after this many tries. */
+#define REMOVED_TRIES 10
 
 void
 hostlock_init(struct hostlock *h, struct directory *dir)
@@ -90,8 +92,8 @@ become_holder(struct hostlock *h, int entry, struct answer *a)
 
 /*
  * Makes this run share the lock with an outer run, under which it was started.  `entry`
- * and *r are the entry and the record of that run.  Returns false if the outer run has
- * ended in the meantime.
+ * and *r are the entry and the record of that run.  Returns true and an answer, or false if
+ * the outer run has ended in the meantime, or if the file has no entry left for a nested run.
  */
 static bool
 join_outer_run(struct hostlock *h, int entry, const struct record *r,
@@ -124,11 +126,12 @@ join_outer_run(struct hostlock *h, int entry, const struct record *r,
 }
 
 /*
- * Takes the lock if an outer run, under which this run was started, holds it.  An
- * exclusive lock is then shared with this run, unless this run wants a slot.  If the
- * outer run holds the lock as a shared one or a slot, this run can take it in the same
- * way like any other run.  If it wants the lock in another way, it would wait forever,
- * so the answer is an error.  Returns false if the caller has to go on trying.
+ * Handles the case that an outer run, under which this run was started, holds the lock:
+ * - If the outer run holds it exclusively, and this run does not use -j, they share it.
+ * - If both use -s, or -j with the same number of slots, this run has to take the lock like a
+ *   run that is not nested.
+ * - Otherwise this run would wait forever, so the answer is an error.
+ * Returns true and an answer, or false if this run still has to take the lock.
  */
 static bool
 acquire_nested(struct hostlock *h, const struct lock *lock, struct answer *a)
@@ -150,8 +153,9 @@ acquire_nested(struct hostlock *h, const struct lock *lock, struct answer *a)
 	return true;
 }
 
-/* Claims a free entry in the file, which must be locked.  An exclusive lock has one
- * entry, and a lock with N slots has N.  Returns false and an answer if none is free. */
+/* Claims a free entry in the file, and writes the record of this run to it.  The file must be
+ * locked with lockfile_lock_whole_file.  An exclusive lock has one entry, and a lock with N slots
+ * has N.  Returns false and an answer if no entry is free, or if writing fails. */
 static bool
 claim_free_entry(struct hostlock *h, const struct lock *lock, struct answer *a)
 {
@@ -188,8 +192,9 @@ try_to_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 	    !conflict_find_min_hold(h, 0, LOCKFILE_HOLDERS_MAX, a) &&
 	    (kind_is_exclusive(h->kind) ||
 		!conflict_find_other_slot_count(h, lock, a))) {
-		/* This check must come last: after it, every process that
-		 * starts sees that the lock is taken.  If the file was replaced,
+		/* This check must come last.  If the file is still current now,
+		 * every process that starts later opens the same file, and sees
+		 * that the lock is taken.  If the file was removed or replaced,
 		 * VERDICT_FREE makes hostlock_acquire try again. */
 		a->verdict = file_is_current(h) ? VERDICT_OK : VERDICT_FREE;
 		if (a->verdict == VERDICT_OK)

@@ -34,15 +34,12 @@ struct hostlock {
 /* dir must exist as long as *h.  No file is opened yet. */
 void hostlock_init(struct hostlock *h, struct directory *dir);
 
-/* Closes the file.  The kernel then releases the lock, unless another process has
- * inherited the open file from this one. */
+/* Closes the file.  The kernel releases the lock when all copies of this descriptor are closed.
+ * During a run, the front has one. */
 void hostlock_close(struct hostlock *h);
 
-/*
- * Opens the file of the lock, without taking the lock.  The caller can then pass the
- * open file to another process, which keeps the lock alive if this one dies.
- * Returns 0, or -1 and a fault.
- */
+/* Opens the file of the lock, without taking the lock, so that the caller can watch the
+ * file.  Returns 0, or -1 and a fault. */
 int hostlock_open(struct hostlock *h, const struct lock *lock,
     struct fault *fault);
 
@@ -51,7 +48,8 @@ int hostlock_open(struct hostlock *h, const struct lock *lock,
 void hostlock_acquire(struct hostlock *h, const struct lock *lock,
     struct answer *a);
 
-/* The number of the slot that this run holds, or -1. */
+/* The number of the slot that this run holds, or -1 if the lock has no slots.  Call this only
+ * while the run holds the lock. */
 int hostlock_get_slot(const struct hostlock *h);
 
 /* Checks that this run still holds the lock.  The lock never expires, but it is

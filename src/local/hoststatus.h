@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * hoststatus: read the status of a lock of this host (local:) from its file, for
- * --status and --list.  The file is not changed.
+ * hoststatus: reads the status of a lock of this host (local:) from its file, for
+ * --status and --list.
  */
 #ifndef RLOCK_HOSTSTATUS_H
 #define RLOCK_HOSTSTATUS_H

@@ -3,8 +3,8 @@
  * lockfile: a file begins with HEADER_SIZE bytes that contain the name of the
  * lock, and then has entries of RECORD_SIZE bytes.  In a shared directory,
  * other users can write to it, or create any file of that name.  So the
- * contents are not trusted, and nothing is written to a file that begins
- * differently.
+ * contents are not trusted, and nothing is written to a file that begins with
+ * other data.
  */
 #include "local/lockfile.h"
 
@@ -21,7 +21,7 @@
 
 #define MAGIC "rlock local 1\n"
 #define HEADER_SIZE 4096
-#define READ_TRIES 3 /* if another process is writing the record */
+#define READ_TRIES 3 /* to read a record that is just being written */
 
 _Static_assert(sizeof(MAGIC) + DIRECTORY_KEY_MAX <= HEADER_SIZE,
     "the key fits");
@@ -61,7 +61,7 @@ write_at(const struct lockfile *f, const char *data, size_t len, off_t at)
 		n = pwrite(f->fd, data, len, at);
 		if (n <= 0) {
 			/* A write beyond the limit of `ulimit -f` also sends
-			 * SIGXFSZ. */
+			 * SIGXFSZ.  Discard that signal. */
 			signal_discard_after_failed_write(errno, NULL);
 			return -1;
 		}
@@ -202,7 +202,7 @@ set_entry_lock(const struct lockfile *f, int entry, short type)
 		.l_start = offset_of_entry(entry),
 		.l_len = 1 };
 
-	return fcntl(f->fd, F_OFD_SETLK, &range) == 0; /* Linux 3.15 */
+	return fcntl(f->fd, F_OFD_SETLK, &range) == 0; /* since Linux 3.15 */
 }
 
 bool
@@ -217,8 +217,8 @@ lockfile_release_entry(const struct lockfile *f, int entry)
 	(void)set_entry_lock(f, entry, F_UNLCK);
 }
 
-/* F_OFD_GETLK reports any one of the locks in the range.  To find the first,
- * ask again for the range before it, until there is none. */
+/* F_OFD_GETLK reports any one of the locks in the range.  To find the first one, ask again for
+ * the range before the reported lock, until there is no lock in it. */
 int
 lockfile_next_claimed_by_other(const struct lockfile *f, int from, int to)
 {
@@ -288,7 +288,7 @@ lockfile_read_record(const struct lockfile *f, int entry, struct record *r)
 void
 lockfile_notify_waiters(const struct lockfile *f)
 {
-	(void)futimens(f->fd, NULL); /* waiters also poll */
+	(void)futimens(f->fd, NULL); /* if this fails, the waiters still poll */
 }
 
 int

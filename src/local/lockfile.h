@@ -7,8 +7,8 @@
  * Both belong to the open file, so the kernel removes them when the last
  * process that has it open ends, for whatever reason.
  *
- * The file remains when nobody holds the lock.  Removing it while somebody does
- * breaks the lock.
+ * The file remains when nobody holds the lock.  If somebody removes it while the lock is
+ * held, the lock is lost.
  */
 #ifndef RLOCK_LOCKFILE_H
 #define RLOCK_LOCKFILE_H
@@ -34,10 +34,10 @@ struct lockfile {
 };
 
 /*
- * Opens the file for the lock `key` in dir.  If it does not exist, it is
- * created if `make` is set.  Returns 0, 1 if the file does not exist, or -1 and
- * a fault: FAULT_REFUSED if permissions are missing, FAULT_UNFIT if the file is
- * not one of rlock, which is then left unchanged.
+ * Opens the file for the lock `key` in dir.  If the file does not exist, creates it if `make`
+ * is set, and otherwise returns 1.  Returns 0 if the file is open, or -1 and a fault.  Its code
+ * is FAULT_REFUSED if permissions are missing, and FAULT_UNFIT if the file is not a lock file of
+ * rlock.  Such a file is left unchanged.
  */
 int lockfile_open(struct lockfile *f, const struct directory *dir,
     const char *key, bool make, struct fault *fault);
@@ -60,7 +60,8 @@ void lockfile_release_entry(const struct lockfile *f, int entry);
  * claimed, or -1. */
 int lockfile_next_claimed_by_other(const struct lockfile *f, int from, int to);
 
-/* Returns the first entry from `from` to `to` - 1 that may contain a record, or -1. */
+/* Returns the first entry from `from` to `to` - 1 that may contain a record, or -1.  This only
+ * skips entries to which nothing was ever written. */
 int lockfile_next_possible_record(const struct lockfile *f, int from, int to);
 
 /* Writes a record to an entry; NULL removes the one that is there.  Returns 0,
@@ -70,8 +71,8 @@ int lockfile_write_record(const struct lockfile *f, int entry,
 void lockfile_read_record(const struct lockfile *f, int entry,
     struct record *r);
 
-/* Wakes the waiters, which watch the file with inotify(7), by changing its time
- * (IN_ATTRIB). */
+/* Notifies the waiters, which watch the file with inotify(7).  To do so, this function
+ * changes the timestamps of the file, which causes the event IN_ATTRIB. */
 void lockfile_notify_waiters(const struct lockfile *f);
 
 /* Finds out to which lock the file `name` in dir belongs, and appends its key,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * record: an entry is one line, "CRC STATE KIND BOOT UNTIL UNTIL_WALL TEXT\n".
+ * record: an entry is one line, "CRC STATE KIND BOOT UNTIL UNTIL_WALL TEXT\n".  CRC is the
+ * checksum of the rest of the line, and the others are the fields of struct record.
  */
 #include "local/record.h"
 
@@ -15,7 +16,7 @@
 #include "util/clock.h"
 #include "util/text.h"
 
-#define CRC_LEN 9 /* hex digits of the checksum, and a blank */
+#define CRC_LEN 9 /* 8 hex digits of the checksum, and a blank */
 
 /* The ID that the kernel gives to each boot, or "-" if it can't be read. */
 static const char *

@@ -17,7 +17,7 @@
 
 enum record_state {
 	RECORD_NONE,
-	RECORD_HELD,	/* text is the token of the holder */
+	RECORD_HELD,	/* text is the token of the holder, which may have died */
 	RECORD_MIN_HOLD, /* --min-hold keeps the lock taken after a run; text is a
 			    token that names the user of the run */
 	RECORD_DONE	/* the command need not run again (--once); text says who
@@ -30,14 +30,15 @@ struct record {
 					   (N slots); "-" for RECORD_DONE */
 	char	 boot[40];		/* the ID of the boot during which the record
 					   was written */
-	int64_t	 until_at;		/* when the record expires, by clock_now.
-					   That clock starts again at each boot */
+	int64_t	 until_at;		/* when the record expires, by clock_now, or 0
+					   if it never does.  That clock starts again
+					   at each boot */
 	int64_t	 until_wall_ms;		/* the same time by clock_wall_ms, for use
 					   after the next boot */
 	char	 text[RECORD_TEXT_MAX];	/* without a line feed */
 };
 
-/* Makes a record that is valid for ms from now, or without limit if ms is 0. */
+/* Makes a record that expires after `ms` milliseconds, or never if ms is 0. */
 void record_make(struct record *r, enum record_state state, const char *kind,
     const char *text, int64_t ms);
 
@@ -49,8 +50,8 @@ void record_write(const struct record *r, char *out);
 void record_read(struct record *r, const char *in);
 
 /*
- * For how many ms the record is still valid, or 0 if it has expired or has no limit.  If the host
- * was booted after the record was written, this depends on the wall clock.
+ * Returns after how many ms the record expires, or 0 if it has expired or never does.  If the
+ * host was booted after the record was written, this depends on the wall clock.
  */
 int64_t record_left_ms(const struct record *r);
 

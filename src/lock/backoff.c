@@ -4,9 +4,9 @@
 #include "util/holder_token.h"
 #include "protocol/lease_times.h"
 
-/* The pause of a waiter whose connection broke.  If the server has restarted without its data, the
- * holder has lost the lock.  The holder does not pause, so it finds this out before a waiter
- * acquires the lock. */
+/* The first pause of a waiter in the queue after its connection broke.  If the server has restarted
+ * without its data, the holder has lost the lock.  The holder does not pause, so it finds this out
+ * before a waiter acquires the lock. */
 #define RECONNECT_MS 100
 
 /* If the server has worked for this long, earlier failures do not count any more. */

@@ -15,10 +15,10 @@ struct backoff {
 	int64_t	 started_at;
 	bool	 holder_seen;	/* the server has said that somebody holds the lock */
 	bool	 queued;	/* the waiter has entered the queue at least once */
-	int64_t	 failures;	/* tries without an answer and connections that
-				   broke, since the server last worked for a while */
-	int64_t	 working_since;	/* the first answer after the last failure; 0: there
-				   was none yet */
+	int64_t	 failures;	/* failed tries and broken connections, since the
+				   server last worked for ten seconds */
+	int64_t	 working_since;	/* when the server first answered after the last
+				   failure, or 0 if it has not answered yet */
 	int64_t	 polls_in_a_row;
 	int64_t	 polls_in_total;
 };
@@ -26,21 +26,22 @@ struct backoff {
 void backoff_init(struct backoff *b, const struct config *cfg,
     int64_t started_at);
 
-/* Does the user want only one try, as with -n? */
+/* Does the waiter try only once, as with -n? */
 bool backoff_has_single_try(const struct backoff *b);
 
-/* A try got no answer.  May there be another one? */
+/* A try has failed.  May there be another one? */
 bool backoff_may_retry(const struct backoff *b, int64_t now);
 
 /*
- * The time at which the waiter gives up; INT64_MAX means never.  `polling` says whether the waiter
- * polls, that is, asks again after each pause, since it gets no messages from the server.
+ * The time at which the waiter gives up; INT64_MAX means never.  `ignore_retry_limit` is set if the
+ * waiter polls, that is, asks again after each pause, since it gets no messages from the server.
  *
- * With -w LIMIT, this is after LIMIT.  Without -w, the waiter gives up after --connect-timeout
- * if the server has never answered, and otherwise never.
+ * With -w LIMIT, the waiter gives up after LIMIT.  Without -w, it gives up after
+ * --connect-timeout, but once the server has said that somebody holds the lock, it never does.
  *
- * With -n, the waiter does not wait for the lock.  But if --connect-timeout was given as well,
- * it waits that long for a server that is just starting.
+ * With -n, the waiter tries only once, so it needs no such time, and the result is INT64_MAX.
+ * But if --connect-timeout was given as well, the waiter tries for that long to reach a server
+ * that is just starting.
  *
  * With -r N, a waiter that polls gives up after N more tries, which
  * backoff_pause_if_polls_left_ms counts.  A waiter that does not poll waits for as long as N tries
@@ -51,12 +52,11 @@ int64_t backoff_wait_ends_at(const struct backoff *b, bool ignore_retry_limit);
 /* The server has answered, so it works from now on, until the next failure. */
 void backoff_note_working_since(struct backoff *b, int64_t now);
 
-/* Has the server not answered since the last failure? */
+/* Has a try failed, or a connection broken, and has the server not answered since then? */
 bool backoff_last_try_failed(const struct backoff *b);
 
 /*
- * Count a try without an answer, or a connection that broke, and return the pause before the
- * next try.
+ * Count a failed try, or a connection that broke, and return the pause before the next try.
  *
  * The pauses get longer with each failure.  They only start short again after the server has
  * worked for ten seconds.  One answer is not enough for that, since a firewall may close every

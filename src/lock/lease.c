@@ -18,16 +18,16 @@ struct lease {
 	void *arg;
 	enum state state;
 	struct lease_times times;
-	int64_t sent_at; /* when the last successful renewal was sent */
+	int64_t sent_at; /* when the request that began this lease was sent */
 	bool suspended;
 	struct loop_timer next_timer; /* for the next request */
 	struct loop_timer stop_timer; /* for LEASE_IN_DOUBT */
 	struct loop_timer kill_timer; /* for LEASE_KILL_TIME */
-	int64_t failures;	      /* requests that failed in a row */
-	int64_t disconnects;	      /* connections that broke in a row */
-	struct fault renewal_fault;   /* why the last renewal failed */
+	int64_t failures;    /* in a row: failed requests, broken connections */
+	int64_t disconnects; /* since the last renewal that was not early */
+	struct fault renewal_fault; /* why the last renewal failed */
 	int64_t renewals;
-	int64_t margin_ms;	/* see lease_margin_ms */
+	int64_t margin_ms;	/* the shortest time a lease had left so far */
 	char holder[TOKEN_MAX]; /* after a loss: who holds the lock now */
 	/* for the release */
 	enum lock_op op;     /* LOCK_RELEASE_FAST or LOCK_RELEASE */
@@ -35,7 +35,7 @@ struct lease {
 	bool was_lost;	     /* the lock was lost before the release */
 	struct loop_timer release_timeout;
 	enum lease_event result; /* how the release has ended */
-	struct fault fault;	 /* for result */
+	struct fault fault;	 /* the reason for this result */
 };
 
 static void
@@ -77,7 +77,7 @@ retry_later(struct lease *l, int64_t pause_ms)
 		    clock_add(clock_now(), pause_ms));
 }
 
-/* The release is over, because of an answer or a timeout. */
+/* There was an answer, rlock has stopped waiting for one, or the lock was lost before. */
 static void
 finish_release(struct lease *l, enum lease_event event)
 {
@@ -94,8 +94,8 @@ finish_release_and_report(struct lease *l, enum lease_event event)
 	l->fn(l->arg, l->result, &l->fault);
 }
 
-/* The caller of lease_release or lease_stop_waiting_for_release does not expect that its handler is called
- * before the function returns.  So let the loop call the handler later. */
+/* The caller of lease_release or lease_stop_waiting_for_release does not expect that its
+ * handler is called before the function returns.  So let the loop call it later. */
 static void
 finish_release_and_report_soon(struct lease *l, enum lease_event event)
 {
@@ -138,15 +138,16 @@ handle_renewal_answer(struct lease *l, const struct answer *answer)
 	switch (answer->verdict) {
 	case VERDICT_OK:
 		l->failures = 0;
-		/* If the connection had broken before renew_at, rlock would have renewed the lock
-		   at once.  So the connections last long enough again. */
+		/* When a connection breaks, rlock renews the lock early.  This renewal
+		   was not early, so connections last long enough again, and earlier
+		   breaks do not count any more. */
 		if (answer->sent_at >= l->times.renew_at)
 			l->disconnects = 0;
 		l->renewals++;
 		note_least_left(l);
 		set_times(l, answer->sent_at);
-		/* If rlock was paused before it read this answer, even the renewed lease may be
-		   nearly over. */
+		/* If rlock was paused before it read this answer, even the renewed lease
+		   may be nearly over.  Then stop_timer reports the lock as in doubt. */
 		if (clock_now() < l->times.stop_at)
 			l->fn(l->arg, LEASE_RENEWED, NULL);
 		break;
@@ -192,17 +193,17 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 						   LEASE_RELEASED);
 		break;
 	case VERDICT_ASK_AGAIN:
-		/* Send the full script.  If the lock is released already, and only the queue needs
-		   more work, the next answer is VERDICT_FREE.  That does not mean that the lock was
-		   lost. */
+		/* Send the full script.  If the lock is released already, and only the
+		   queue needs more work, the next answer is VERDICT_FREE or VERDICT_HELD.
+		   That does not mean that the lock was lost. */
 		l->maybe_released = l->maybe_released || answer->released;
 		l->op = LOCK_RELEASE;
 		send_release(l);
 		break;
 	case VERDICT_HELD:
 	case VERDICT_FREE:
-		/* This process does not hold the lock any more.  Either it was lost, or an
-		   earlier release has worked, but its answer did not arrive. */
+		/* This process does not hold the lock any more.  Either it was lost, or an earlier
+		 * release has worked. */
 		memcpy(l->holder, answer->holder, sizeof(l->holder));
 		finish_release_and_report(l,
 		    l->maybe_released ? LEASE_RELEASED : LEASE_WAS_LOST);
@@ -394,8 +395,7 @@ lease_stop_waiting_for_release(struct lease *l)
 {
 	if (l->state != STATE_RELEASING)
 		return;
-	/* This sends the full script, which always works, even if the short one could not
-	   release the lock because others wait for it. */
+	/* With one server, this sends the full script, which works even if others wait. */
 	quorum_release_and_disconnect(l->quorum, l->lock);
 	if (l->fault.code == FAULT_NONE)
 		fault_set(&l->fault, FAULT_UNAVAILABLE, 0,

@@ -7,10 +7,9 @@
  * - A lease is timed from just before rlock sent the request that acquired or renewed the lock.
  * - No answer, or an error, means that the lease was not renewed.  It does not mean that the
  *   lock is lost.
- * - The lock is renewed until it is released, even if it is in doubt.
- * - Once the server has said that the lock is lost, no request is sent for it any more.  There
- *   is one exception: with --history, a release still tells the server how the run has ended.
- * - If the lease has expired, no release is sent.
+ * - rlock tries to renew the lock until it is released, even while the lock is in doubt, that
+ *   is, after no renewal has succeeded in time.
+ * - Once the server has said that the lock is lost, rlock does not renew it any more.
  */
 #ifndef RLOCK_LEASE_H
 #define RLOCK_LEASE_H
@@ -53,8 +52,9 @@ typedef void (*lease_fn)(void *arg, enum lease_event event,
     const struct fault *fault);
 
 /*
- * Returns NULL if there is no memory.  The other functions need no more memory, so they cannot
- * fail.  The loop calls fn for each event.  All pointers have to outlive the lease.
+ * Returns NULL if there is no memory.  The other functions return no errors.  The loop calls fn for
+ * each event, such as a renewal that has failed for lack of memory.  All pointers have to outlive
+ * the lease.
  */
 struct lease *lease_new(struct loop *loop, const struct config *cfg,
     struct quorum *quorum, struct lock *lock, lease_fn fn, void *arg);
@@ -65,8 +65,9 @@ void lease_free(struct lease *l);
 void lease_start(struct lease *l, int64_t sent_at);
 
 /*
- * Stop renewing while the caller's job is suspended (Ctrl-Z), and report no event when the
- * lease expires.  lease_resume_renewal renews the lock at once, or finds out that it is lost.
+ * Stop renewing while the shell job that contains rlock is suspended (Ctrl-Z), and report no event
+ * when the lease expires.  lease_resume_renewal renews the lock at once.  If the lease has expired
+ * in the meantime, the events LEASE_IN_DOUBT and LEASE_KILL_TIME follow at once, too.
  */
 void lease_suspend_renewal(struct lease *l);
 void lease_resume_renewal(struct lease *l);
@@ -87,10 +88,11 @@ struct lease_times lease_current_times(const struct lease *l);
 /* Milliseconds until the lease expires.  Negative if it has expired; -1 if it never does. */
 int64_t lease_left_ms(const struct lease *l);
 
-/* Why the lock could not be renewed.  For LEASE_IN_DOUBT and LEASE_KILL_TIME. */
+/* Why the lock could not be renewed, for a message after LEASE_IN_DOUBT or LEASE_KILL_TIME. */
 const struct fault *lease_not_renewed_reason(const struct lease *l);
 
-/* After a loss: the token of the process that holds the lock now, or "" if nobody does. */
+/* After a loss: the token of the process that holds the lock now, or "" if nobody does, or if rlock
+ * does not know. */
 const char *lease_holder_after_loss(const struct lease *l);
 
 /* How often the lock was renewed. */

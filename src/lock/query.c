@@ -16,7 +16,7 @@ struct query {
 	void *arg;
 	struct fault *fault;
 	struct loop_timer retry_timer;
-	int64_t deadline; /* no more tries for `lock` after this */
+	int64_t deadline; /* when to stop repeating a failed request */
 	int64_t failures;
 	int signal;
 	int status;

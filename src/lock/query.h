@@ -21,11 +21,12 @@ typedef int (*query_fn)(void *arg, const struct answer *answer,
  * Send the request `op` for this lock, wait for the answer, and call fn with it.
  *
  * If the server is unreachable, or says that it cannot answer now, the request is repeated for
- * --connect-timeout.  Each try may take --command-timeout.  LOCK_BREAK is not repeated if its
- * answer was lost: the first request may have broken the lock, and the second one would then
- * take it from the next holder.
+ * --connect-timeout.  After the login, the answer may take --command-timeout.  LOCK_BREAK is not
+ * repeated if its answer was lost: the first request may have broken the lock, and the second
+ * one would then take it from the next holder.
  *
- * An error from the server is a failure, except for LOCK_REDIS_COMMAND, where fn gets it.
+ * If the server answers with another error, the query fails.  But for LOCK_REDIS_COMMAND, fn
+ * gets every error.
  *
  * Returns 0, or -1 with a fault.  *signal is the signal, such as SIGTERM, that has ended the
  * query, or 0.

@@ -12,13 +12,14 @@
 #include "protocol/answer.h"
 #include "protocol/lease_times.h"
 
-/* How long to wait for the answer to the release that ends the wait. */
+/* When a waiter stops waiting, it sends a release, so that it leaves the queue.  This is how long
+ * it waits for the answer. */
 #define LEAVE_MS 300
 
 /* How long the last try may take, after the time to wait is over. */
 #define LAST_TRY_MS 300
 
-/* --- the end --------------------------------------------------------------- */
+/* --- ending the wait ------------------------------------------------------- */
 
 static void
 end_without_report(struct waiter *w, enum waiter_end end)
@@ -62,7 +63,7 @@ leave_queue_and_end(struct waiter *w)
 	    w->backoff.holder_seen ? WAITER_BUSY : WAITER_FAILED);
 }
 
-/* --- trying ---------------------------------------------------------------- */
+/* --- asking for the lock --------------------------------------------------- */
 
 static void
 request_lock(struct waiter *w, enum lock_op op)
@@ -89,7 +90,8 @@ ask_again_from_queue(struct waiter *w)
 	request_lock(w, op == LOCK_ACQUIRE_OR_QUEUE ? LOCK_ACQUIRE_QUEUED : op);
 }
 
-/* Try again after a failure.  If the old token was abandoned, release it first. */
+/* Try again after a failure.  If a request has timed out, first send a release for its token.
+ * waiter_on_answer then asks for the lock with a new token. */
 static void
 try_again_after_failure(struct waiter *w)
 {
@@ -117,8 +119,9 @@ void
 waiter_wait_to_ask_again(struct waiter *w, int64_t left_ms, int64_t ahead)
 {
 	w->state = STATE_QUEUED;
-	/* left_ms is -1 if a program other than rlock holds the lock, or if there are several
-	   servers.  Then no message tells when the lock is free, so ask again and again. */
+	/* left_ms is -1 if it is not known when the lock will be free, for example
+	   because another program holds it.  Then a message may never come, so ask again
+	   and again. */
 	if (w->cannot_subscribe || (left_ms < 0 && ahead == 0)) {
 		waiter_set_deadline(w, true);
 		poll_later_or_give_up(w);
@@ -132,9 +135,9 @@ waiter_wait_to_ask_again(struct waiter *w, int64_t left_ms, int64_t ahead)
 }
 
 /*
- * Tell the caller that the server is unreachable.  If the connection of a waiter in the queue
- * breaks, do not tell the caller yet: the next try often succeeds, and if it fails, its error
- * explains the problem better.  But after three failures, tell the caller in any case.
+ * Report that the server is unreachable.  If the connection of a waiter in the queue
+ * breaks, do not report that yet: the next try often succeeds, and if it fails, its error
+ * explains the problem better.  But after three failures, report the problem in any case.
  */
 static void
 report_unreachable(struct waiter *w, const struct fault *fault, bool broke)
@@ -182,7 +185,7 @@ waiter_try_last_time_or_end(void *arg)
 	struct waiter *w = arg;
 
 	/* With -n, this timer limits only how long to try to connect.  The request was sent, so
-	   the server now has --command-timeout to answer. */
+	   redis/server now limits the time for the answer. */
 	if (backoff_has_single_try(&w->backoff) && w->state == STATE_ASKING &&
 	    quorum_request_was_sent(w->quorum))
 		return;
@@ -197,7 +200,7 @@ waiter_try_last_time_or_end(void *arg)
 			try_again_after_failure(w);
 		return;
 	}
-	/* If there was an earlier failure, report that one, since it has a better reason than a
+	/* If the try before failed, too, report that failure, since it has a better reason than a
 	   timeout. */
 	if (w->fault.code == FAULT_NONE)
 		fault_set(&w->fault, FAULT_UNAVAILABLE, 0, "%s: %s",
@@ -242,7 +245,7 @@ waiter_on_message(void *arg, const char *text, size_t len)
 	int64_t left_ms;
 
 	if (w->state != STATE_QUEUED)
-		return; /* the answer to the current request will be newer */
+		return; /* ignore the message: the next answer will be newer */
 	switch (answer_read_message(w->lock, text, len, &left_ms)) {
 	case MESSAGE_FIRST:
 		waiter_wait_to_ask_again(w, left_ms, 0);
@@ -286,15 +289,16 @@ waiter_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 		waiter_release_and_end(w, WAITER_FAILED);
 		return;
 	}
-	/* If the login failed, but may work later, act as if there was no answer. */
+	/* If the login failed, but may work later, treat this like a timeout: send a release, and
+	   close the connection. */
 	waiter_prevent_late_grant(w,
 	    why == SERVER_LOGIN ? SERVER_TIMEOUT : why);
 	if (backoff_has_single_try(&w->backoff) &&
 	    (why == SERVER_TIMEOUT ||
 		(why == SERVER_BROKEN &&
 		    quorum_answered_last_login(w->quorum)))) {
-		/* The server was there, but did not answer in time.  Do not wait for it until
-		   --connect-timeout is over. */
+		/* The server was reached, but has not answered.  With -n, do not wait for
+		   it until --connect-timeout is over. */
 		w->fault = *fault;
 		leave_queue_and_end(w);
 		return;
@@ -325,7 +329,7 @@ waiter_on_timer(void *arg)
 	}
 }
 
-/* --- the caller ------------------------------------------------------------ */
+/* --- the functions of waiter.h --------------------------------------------- */
 
 struct waiter *
 waiter_new(struct loop *loop, const struct config *cfg, struct quorum *quorum,

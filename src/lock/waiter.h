@@ -23,8 +23,8 @@ enum waiter_end {
 	WAITER_ACQUIRED,
 	WAITER_DONE,		/* --once or --every: another run has done the work */
 	WAITER_SUPERSEDED,	/* --supersede: a newer run takes the place of this one */
-	WAITER_BUSY,		/* somebody else still held the lock when the time to
-				   wait was over */
+	WAITER_BUSY,		/* the time to wait is over, and an earlier answer
+				   said that somebody else holds the lock */
 	WAITER_FAILED,
 	WAITER_CANCELED		/* waiter_cancel was called */
 };
@@ -35,9 +35,10 @@ enum waiter_event {
 	WAITER_WAITS,		/* somebody else holds the lock */
 	WAITER_NO_EXPIRY,	/* the holder's lock has no expiry time, so it stays
 				   even if the holder has died */
-	WAITER_NOT_CONNECTED,	/* no server can be reached yet; with a fault */
-	WAITER_DISCONNECTED,	/* the server has become unreachable.  It keeps the
-				   place in the queue; with a fault */
+	WAITER_NOT_CONNECTED,	/* a try has failed, and this waiter has no place in a
+				   queue; with a fault */
+	WAITER_DISCONNECTED,	/* the server has become unreachable.  This waiter
+				   keeps its place in the queue; with a fault */
 	WAITER_RECONNECTED,	/* the server answers again */
 	WAITER_POLLS		/* the server refuses SUBSCRIBE, so this waiter gets no
 				   messages and has to poll; with a fault */
@@ -47,7 +48,7 @@ struct waiter_handlers {
 	/*
 	 * The wait has ended.  This is called once.  After WAITER_ACQUIRED, the lease is timed
 	 * from sent_at.  fault is the reason for WAITER_FAILED.  For WAITER_BUSY, it says why
-	 * the server did not answer the last try, or is NULL if it did.
+	 * the last try failed, or is NULL if the server has answered it.
 	 */
 	void	(*ended)(void *arg, enum waiter_end end, int64_t sent_at,
 		    const struct fault *fault);
@@ -77,11 +78,12 @@ void waiter_start(struct waiter *w);
 void waiter_cancel(struct waiter *w);
 
 /* The token of the process that holds the lock, as far as the server has said, or "".  After
- * WAITER_SUPERSEDED it is the newer run's token, and after WAITER_DONE a text that
- * protocol/once_marker.h describes. */
+ * WAITER_SUPERSEDED it is the newer run's token, and after WAITER_DONE a text that says
+ * who has done the work, and when, in the format of protocol/once_marker.h. */
 const char *waiter_holder_token_or_marker(const struct waiter *w);
 
-/* How often the waiter has asked again after its first request. */
+/* How often the waiter has asked again because a pause was over or a request had failed.  Requests
+ * after a message from the server do not count. */
 int64_t waiter_retries(const struct waiter *w);
 
 #endif

@@ -62,8 +62,8 @@ waiter_send_request(struct waiter *w, enum lock_op op)
 void
 waiter_send_release(struct waiter *w, int64_t limit_ms)
 {
-	/* If a request has no answer yet, first send a short release.  It arrives even if this
-	   process ends soon. */
+	/* If a request has no answer yet, first send a short release.  It most likely arrives
+	   even if this process ends soon. */
 	quorum_release_fast_if_unanswered(w->quorum, w->lock);
 	quorum_ask(w->quorum, w->lock, LOCK_RELEASE, limit_ms, true);
 }
@@ -87,13 +87,13 @@ waiter_prevent_late_grant(struct waiter *w, enum server_failure why)
 		w->token_may_exist = true;
 		break;
 	case SERVER_LOGIN:
-		/* The server has carried out the request all the same.  The connection is still
-		   open, so the release can use it. */
+		/* The server has refused the login, but may still carry out the request.
+		   The connection is still open, so the release can use it. */
 		w->token_may_exist = true;
 		break;
 	case SERVER_TIMEOUT:
-		/* The first release is short, so it arrives even if this process ends soon.  The
-		   second one also grants the lock to the next waiter. */
+		/* The first release is short, so it most likely arrives even if this process ends
+		   soon.  The second one also grants the lock to the next waiter. */
 		quorum_release_fast_if_unanswered(w->quorum, w->lock);
 		quorum_release_and_disconnect(w->quorum, w->lock);
 		w->token_may_exist = w->token_timed_out = true;
@@ -128,7 +128,7 @@ retry_vote_or_give_up(struct waiter *w)
 	waiter_wait_to_ask_again(w, -1, 0);
 }
 
-/* Somebody else holds the lock, and this waiter is in the queue. */
+/* Somebody else holds the lock, or is next, and this waiter is in the queue. */
 static void
 report_and_wait_in_queue(struct waiter *w, const struct answer *answer)
 {
@@ -154,8 +154,8 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 	   has answered, so the limit of -w counts. */
 	if (backoff_wait_ends_at(&w->backoff, false) > clock_now())
 		w->last_try = false;
-	/* This answer shows that the server works.  handle_lock_granted does not count its answer
-	   as a sign of this, since it may have come too late to be of use. */
+	/* This answer shows that the server works.  An answer that grants the lock does
+	   not count as a sign of this, since it may come too late to be of use. */
 	backoff_note_working_since(&w->backoff, clock_now());
 	w->token_may_exist = joined;
 	if (answer->holder[0] != '\0')

@@ -10,10 +10,12 @@
 
 enum state {
 	STATE_ASKING,	/* waiting for the answer to a request for the lock */
-	STATE_QUEUED,	/* waiting for a message, or for the time to ask again */
-	STATE_PAUSING,	/* after a failure, before the next try */
-	STATE_CLEANING, /* releasing an abandoned token, before the next try */
-	STATE_LEAVING,	/* releasing the token, before the wait ends */
+	STATE_QUEUED,	/* waiting for a message, or for the time to ask again.  With several
+			   servers, there is no queue, but this state is used, too */
+	STATE_PAUSING,	/* before the first try, or after a failure */
+	STATE_CLEANING, /* after a timeout: waiting for the answer to a release for the
+			   old token, before the next try uses a new one */
+	STATE_LEAVING,	/* waiting for the answer to a release, before the wait ends */
 	STATE_OVER
 };
 
@@ -35,16 +37,17 @@ struct waiter {
 	struct fault fault; /* the last failure */
 
 	/* What the server may know about the token. */
-	bool token_used;	/* a request for the lock has contained it */
+	bool token_used;	/* in a request for the lock, even if that was never sent */
 	bool token_may_exist;	/* it may hold the lock, or be in the queue */
-	bool token_timed_out;	/* a request got no answer: release this token, and
-				   use a new one */
+	bool token_timed_out;	/* a request got no answer in time: send a release for
+				   this token, and then use a new one */
 	bool cannot_subscribe; /* the server refuses SUBSCRIBE, so poll */
 
 	/* Which events were reported, so that they are not repeated. */
-	bool reported_unreachable;  /* the caller was told, and has to be told when
-					the server answers again */
-	bool reported_this_failure; /* the failure that still goes on */
+	bool reported_unreachable;  /* the server was unreachable: WAITER_RECONNECTED has
+					to follow when it answers again */
+	bool reported_this_failure; /* a failure was reported: report no other until the server has
+					worked for 10 s, or until this waiter enters the queue */
 	bool reported_waiting;	    /* WAITER_WAITS, with several servers */
 	bool reported_endless;	    /* WAITER_NO_EXPIRY */
 
@@ -58,41 +61,46 @@ struct waiter {
 /* End the wait, and report that. */
 void waiter_end_now(struct waiter *w, enum waiter_end end);
 
-/* Like waiter_end_now, but if the server may know the token, release the token first. */
+/* Like waiter_end_now.  But if this waiter may hold the lock or be in the queue, first send a
+ * release, and wait for the answer. */
 void waiter_release_and_end(struct waiter *w, enum waiter_end end);
 
-/* Ask for the lock, and enter the queue if somebody else holds it.  A waiter that is in the
- * queue keeps its place. */
+/* Ask for the lock with the full script.  If somebody else holds the lock, this also enters the
+ * queue, except with -n or with several servers.  A waiter that is in the queue keeps its place. */
 void waiter_send_full_request(struct waiter *w);
 
-/* Wait for a message from the server, or until it is time to ask again.  The holder's lease
- * expires in left_ms (-1: never), and `ahead` other waiters come first. */
+/* Wait for a message from the server, or until it is time to ask again.  The holder's
+ * lease expires in left_ms; -1 means never, or that the time is not known.  `ahead` is the
+ * number of waiters that come before this one. */
 void waiter_wait_to_ask_again(struct waiter *w, int64_t left_ms, int64_t ahead);
 
 /* Set the timer that ends the wait.  `ignore_retry_limit` is set for a waiter that polls: -r then
  * limits the number of its tries instead of the time, but -w still limits the time. */
 void waiter_set_deadline(struct waiter *w, bool ignore_retry_limit);
 
-/* A try has failed, because of `fault`: pause, and then try again.  `broke` says whether
- * a connection broke. */
+/* A try has failed, because of `fault`.  Pause, and then try again; or end the wait, if no other
+ * try is allowed.  `broke` says whether a connection broke. */
 void waiter_retry_or_give_up(struct waiter *w, const struct fault *fault,
     bool broke);
 
 /* --- waiter_answer.c ------------------------------------------------------- */
 
-/* Make a new token, which keeps the place in the queue.  Returns 0, or -1 and w->fault if the
- * system has no random numbers. */
+/* Make a new token.  The waiter keeps its ticket, the number that stands for its place in the
+ * queue.  Returns 0, or -1 and w->fault if the system has no random numbers. */
 int waiter_make_token(struct waiter *w);
 
-/* Which request a new try begins with.  Usually this is the short script, which cannot queue. */
+/* Which request a new try begins with.  The first try usually uses the short script, which can
+ * acquire a free lock, but not enter the queue. */
 enum lock_op waiter_choose_op_for_new_try(const struct waiter *w);
 
-/* Which request to send when somebody else holds the lock. */
+/* Which request to send if the short script is not enough, for example because somebody else
+ * holds the lock. */
 enum lock_op waiter_choose_full_op(const struct waiter *w);
 
 void waiter_send_request(struct waiter *w, enum lock_op op);
 
-/* May the server know the token, so that it has to be released before the wait ends? */
+/* May this waiter hold the lock or be in the queue, so that it has to send a release before the
+ * wait ends? */
 bool waiter_needs_release(const struct waiter *w);
 
 /* A request has failed, but the server may still carry it out, and grant the lock to this waiter.

@@ -1,8 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * config: the defaults, and the checks for options that exclude or need each
- * other.  After config_check has returned 0, every field is set and valid.
- */
 #include "options/config.h"
 
 #include <signal.h>

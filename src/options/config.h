@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * config: all settings of a run.  options/options fills the struct from the
- * command line and the environment, config_check checks it, and after that
+ * command line and the environment, check_options_and_complete checks it, and after that
  * nothing changes it.
  */
 #ifndef RLOCK_CONFIG_H
@@ -16,8 +16,8 @@
 
 #define CONFIG_TTL_MIN_MS	100
 #define CONFIG_TTL_MAX_MS	(366LL * 86400 * 1000)
-#define CONFIG_TTL_MS		(30 * 1000)	/* when it is not given */
-#define CONFIG_CONNECT_MS	(2 * 1000)	/* when it is not given */
+#define CONFIG_TTL_MS		(30 * 1000)	/* the default of -t when a command is run */
+#define CONFIG_CONNECT_MS	(2 * 1000)	/* the default of --connect-timeout */
 #define CONFIG_KEY_MAX		1024
 #define CONFIG_KEYS_MAX		16
 #define CONFIG_SHARDS_MAX	1000000
@@ -34,9 +34,10 @@ enum config_unreachable {
 /* What rlock has to do: run a command under the lock, or what an option such as --status says. */
 enum config_verb {
 	VERB_RUN,
-	VERB_ACQUIRE, VERB_RENEW, VERB_RELEASE,	/* these act on one token */
+	VERB_ACQUIRE, VERB_RENEW, VERB_RELEASE,	/* the first prints
+						   a token; the others need it */
 	VERB_STATUS, VERB_LIST, VERB_BREAK, VERB_DOCTOR,
-	VERB_RUNS, VERB_OVERDUE, VERB_FORGET,	/* these look at past runs */
+	VERB_RUNS, VERB_OVERDUE, VERB_FORGET,	/* these show or forget past runs */
 	VERB_HELP, VERB_VERSION
 };
 
@@ -58,7 +59,8 @@ struct config {
 					   --shard appends a number to it */
 	const char	*key_without_shard;	/* without that number */
 	const char	*more_keys[CONFIG_KEYS_MAX - 1];	/* from the other -k */
-	int		 key_count;	/* how many -k there are */
+	int		 key_count;	/* how many locks the user has named, by -k or
+					   as in --status KEY */
 	const char	*key_names;	/* all names, for messages: "a, b" */
 	const char	*prefix;
 	const char	*note;		/* "" if there is none */
@@ -67,7 +69,7 @@ struct config {
 					   or the number of slots (-j) */
 	int		 fence;		/* bool: ask for a fencing token */
 	const char	*shard_arg;	/* --shard ID/N, or NULL */
-	int		 shard;		/* the number that --shard has chosen, or -1 */
+	int		 shard;		/* which of the N locks --shard has chosen, or -1 */
 	int64_t		 wait_ms;	/* -w; 0 means to ask only once (-n), and
 					   CONFIG_FOREVER that there is no limit */
 	int64_t		 retries;	/* -r, or CONFIG_FOREVER for no limit */
@@ -82,7 +84,7 @@ struct config {
 	enum config_on_lost on_lost;
 	enum config_unreachable on_unreachable;
 	int		 signal;	/* the first signal that stops the command */
-	int64_t		 kill_after_ms;	/* 0: send SIGKILL at once */
+	int64_t		 kill_after_ms;	/* the time between that signal and SIGKILL */
 	int64_t		 max_run_ms;	/* 0: off */
 	int64_t		 min_hold_ms;	/* 0: off */
 	int64_t		 once_ms;	/* 0: off */
@@ -118,13 +120,13 @@ struct config {
 	const char	*report;	/* FILE, or NULL */
 	const char	*metrics;	/* FILE, or NULL */
 	int		 log_json;	/* bool: events as JSON on stderr */
-	/* memory that config_free frees */
+	/* config_free frees these, but of owned_command only element 2 */
 	char		*owned_command[4];
 	char		*owned_key;
 	char		*owned_key_names;
 };
 
-/* Sets every field to its default. */
+/* Sets the defaults.  Some, such as that of -t, are set by check_options_and_complete. */
 void config_init(struct config *cfg);
 
 /* Server number i, from 0 to cfg->server_count - 1. */
@@ -148,30 +150,31 @@ int config_add_key(struct config *cfg, const char *key);
 void config_copy_for_lock(const struct config *cfg, int i, struct config *copy,
     bool *is_first_key);
 
-/* Frees what config_check and endpoint_parse have allocated.  Other strings
+/* Frees what check_options_and_complete and endpoint_parse have allocated.  Other strings
  * belong to argv and the environment. */
 void config_free(struct config *cfg);
 
 /*
  * Writes to *copy the settings for a run that can't reach a server, but may go on
  * (--on-unreachable run or local).  The copy has no server, and shares all
- * other strings with cfg.  Returns 0, or -1 and a fault.
+ * other strings with cfg.  So call endpoint_free for copy->endpoint, and not
+ * config_free for the copy.  Returns 0, or -1 and a fault.
  */
 int config_copy_for_unreachable(const struct config *cfg, struct config *copy,
     struct fault *fault);
 
 /*
  * If the lease can't be renewed, rlock first sends the command a signal, and then
- * SIGKILL, shortly before the lease ends.  Returns the time between the two.  This is
- * --kill-after, or, with --on-lost pause, the whole TTL, so that the command is paused
- * as early as possible.  The caller has to limit the time to a part of the lease.
+ * SIGKILL, shortly before the lease expires.  Returns the time that the user wants between
+ * the two: --kill-after, or, with --on-lost pause, the whole TTL, so that the command is
+ * paused as early as possible.  The caller has to limit this time to a part of the lease.
  */
 int64_t config_kill_delay_ms(const struct config *cfg);
 
 /*
  * The longest time that a run waits for the lock.  It is the shortest of the
- * times that -n, -w and -r allow.  For -r N, it is the sum of the pauses between
- * N retries.  CONFIG_FOREVER means no limit, and 0 means to ask only once.
+ * times that -n, -w and -r allow.  For -r N, it is the sum of N pauses, one before
+ * each retry.  CONFIG_FOREVER means no limit, and 0 means to ask only once.
  */
 int64_t config_wait_limit_ms(const struct config *cfg);
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * endpoint: if the URL is wrong, the password may be anywhere in it.  So error
- * messages quote nothing of the URL but its scheme.  display_name, which contains
- * the host and more, is only made after the whole URL was found to be valid.
+ * messages quote only its scheme, or a text that is just HOST:PORT.  display_name,
+ * which contains the host and more, is only made after the whole URL was found to be
+ * valid.
  */
 #include "options/endpoint.h"
 

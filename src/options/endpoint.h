@@ -12,9 +12,10 @@
  *						(clusters:// is TLS)
  *	local:[DIR]				(no server: files of this host)
  *
- * USER and PASSWORD are those of the data servers, percent-encoded.  IPv6
- * addresses are written in brackets.  Query parameters are db, user, password,
- * and for sentinels also name, sentinel-user and sentinel-password.  Nothing
+ * USER and PASSWORD are percent-encoded.  They are for the servers that store the
+ * locks, not for the sentinels.  NAME is the name by which the sentinels know the
+ * primary.  IPv6 addresses are written in brackets.  Query parameters are db, user,
+ * password, and for sentinels also name, sentinel-user and sentinel-password.  Nothing
  * here contacts a server.
  */
 #ifndef RLOCK_ENDPOINT_H
@@ -44,9 +45,11 @@ struct endpoint {
 	char			*path;	/* UNIX: the socket.  LOCAL: the
 					   directory, or NULL for the default */
 	char			*user;	/* NULL: the default user */
-	char			*password;	/* NULL: none was given */
-	const char		*password_file;	/* rlock reads it again at each
-						   login.  The string is in argv */
+	char			*password;	/* from --password-file, the URL or
+						   REDISCLI_AUTH.  If there is none: ""
+						   with a user, otherwise NULL */
+	const char		*password_file;	/* the path of --password-file, or NULL.
+						   rlock reads the file again at each login */
 	int			 db;
 	bool			 tls;
 	struct endpoint_host	 hosts[ENDPOINT_HOSTS_MAX]; /* the sentinels,
@@ -55,20 +58,20 @@ struct endpoint {
 	char			*name;	/* SENTINEL: the name of the primary */
 	char			*sentinel_user;
 	char			*sentinel_password;
-	char			*display_name;	/* the URL without passwords, for
-						   messages */
+	char			*display_name;	/* the URL without user and password,
+						   for messages */
 	bool			 is_default;	/* no URL was given */
 };
 
 /*
- * Parses a URL.  Returns 0, or -1 with a FAULT_USAGE that names the wrong part
- * and how to write it.  The text of the fault never contains a password.
+ * Parses a URL.  Returns 0, or -1 and a fault that says what is wrong with the URL.
+ * The text of the fault never contains a password.
  */
 int endpoint_parse(const char *text, struct endpoint *ep, struct fault *fault);
 
 void endpoint_free(struct endpoint *ep);
 
-/* Whether there is no server, so that a lock does not have to be renewed. */
+/* Whether no server is used: for a local: URL, and for a run without any lock. */
 bool endpoint_is_serverless(const struct endpoint *ep);
 
 #endif

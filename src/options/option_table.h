@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * option_table: all options of the command line, one row for each.  The parser,
- * the environment variables, --help and the check of the manual all use this
- * table.  To add an option, add a row, and a field in struct config.
+ * option_table: all options of the command line, one row for each.  The functions that
+ * read the command line and the environment, and those that write --help, use this table.
+ * To add an option, add a row to option_table.c and a field to struct config, and increase
+ * OPTION_ROWS.
  */
 #ifndef RLOCK_OPTION_TABLE_H
 #define RLOCK_OPTION_TABLE_H
@@ -31,7 +32,7 @@ enum option_kind {
 
 enum option_group {
 	GROUP_LOCK, GROUP_COMMAND, GROUP_SERVER,
-	GROUP_VERB,		/* what rlock does instead of running a command */
+	GROUP_VERB,		/* what rlock does instead of running a command, and how */
 	GROUP_OUTPUT
 };
 
@@ -55,7 +56,8 @@ struct option_def {
 	const char		*env;
 
 	/* What the user should do instead of giving the option twice.  If it is NULL, the
-	 * option may be given twice, and the last one counts. */
+	 * option may be given twice.  The last value then counts, except for KIND_URL and
+	 * KIND_KEY, where all values count. */
 	const char		*twice_hint;
 
 	/* Bit n is set if the option may be used with the verb n of enum config_verb.  0 means

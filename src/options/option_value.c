@@ -1,8 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * option_value: one function for each kind of option.  A field is only changed
- * if the value is valid.
- */
 #include "options/option_value.h"
 
 #include <stdio.h>
@@ -17,15 +13,15 @@ store_integer(struct config *cfg, const struct option_def *def, int64_t value)
 	char *field = (char *)cfg + def->offset;
 	int narrow = (int)value;
 
-	/* An int field may also be an enum, which has the same size and no
-	 * negative values. */
+	/* A field of this size is an int or an enum.  An enum can be written like
+	 * an int, since it has no negative values. */
 	if (def->size == sizeof(narrow))
 		memcpy(field, &narrow, sizeof(narrow));
 	else
 		memcpy(field, &value, sizeof(value));
 }
 
-/* Writes a duration as a user would: "100ms", "366d". */
+/* Writes a duration for a message, such as "100ms" or "366d". */
 static const char *
 format_duration(int64_t ms, char *out, size_t cap)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * options: converts the option table to the arrays of getopt_long(3), and its
- * results back to rows.  No option is treated specially here, except for hints
- * to users of flock(1).
+ * options: reads the command line with getopt_long(3), which gets its lists of options
+ * from the option table.  Only a few options are treated specially here, such as --help,
+ * and -F, which only flock(1) has.
  */
 #include "options/options.h"
 
@@ -41,7 +41,7 @@ build_getopt_tables(struct getopt_tables *tables)
 	int row, i;
 
 	/* '+' ends the options at the first operand, which is the command.  ':'
-	 * makes getopt report a missing argument without printing a message. */
+	 * makes getopt return ':' instead of '?' if an option lacks its argument. */
 	*end++ = '+';
 	*end++ = ':';
 	for (row = 0; row < OPTION_ROWS; row++) {
@@ -83,8 +83,9 @@ row_of_getopt_value(int value)
 
 /*
  * Writes "option --NAME" or "option -X", as the user typed it, to out.  A value
- * after '=' is left out, since it could be a secret.  `value` comes from
- * getopt; 0 means an unknown long option.
+ * after '=' is left out, since it could be a secret.  `value` is what getopt_long
+ * has returned or stored in optopt.  It is 0 for a long option that is unknown or
+ * ambiguous.
  */
 static void
 format_option_name(char *out, int value, char **argv)
@@ -188,8 +189,8 @@ store_option(struct config *cfg, int value, char **argv, uint64_t *seen,
 	return error;
 }
 
-/* Sets the options that were not given from their environment variables, and
- * reads REDISCLI_AUTH. */
+/* If an option was not given, but its environment variable is set, uses the value of
+ * the variable.  Also reads REDISCLI_AUTH. */
 static int
 read_environment(struct config *cfg, uint64_t seen, struct fault *fault)
 {
@@ -219,7 +220,7 @@ is_verb(const struct option_def *def)
 	    def->offset == offsetof(struct config, verb);
 }
 
-/* The name of the option for a verb, without the dashes. */
+/* The name of the option for a verb, without the dashes, or "" for VERB_RUN. */
 static const char *
 verb_name(enum config_verb verb)
 {
@@ -299,7 +300,7 @@ options_read(struct config *cfg, int argc, char **argv, struct fault *fault)
 		optarg = NULL;
 		value =
 		    getopt_long(argc, argv, tables.shorts, tables.longs, NULL);
-		/* With a verb, options may also follow the operand. */
+		/* With a verb such as --status, options may also follow the operand. */
 		if (value == -1 && cfg->verb != VERB_RUN && optind < argc) {
 			if (store_verb_operand(cfg, argv[optind++], fault) ==
 			    -1)
@@ -325,7 +326,7 @@ options_read(struct config *cfg, int argc, char **argv, struct fault *fault)
 	return check_options_and_complete(cfg, fault);
 }
 
-/* Writes "  -x, -e, --exclusive" or "      --ttl DUR" to out.  Of several long
+/* Writes "  -x, -e, --exclusive" or "      --note TEXT" to out.  Of several long
  * names, only the first is used. */
 static void
 format_help_names(const struct option_def *def, char *out, size_t cap)

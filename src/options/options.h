@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * options: read the command line and the environment, and write the text of --help.
- * A new option only needs a row in option_table.c.
+ * option_table.h says how to add an option.  Nothing has to change here.
  */
 #ifndef RLOCK_OPTIONS_H
 #define RLOCK_OPTIONS_H
@@ -10,11 +10,11 @@
 #include "options/config.h"
 
 /*
- * Reads argv, and then, for options that are not given, the environment
- * (RLOCK_URL, RLOCK_PREFIX, RLOCK_TTL, RLOCK_HISTORY, and REDISCLI_AUTH) into *cfg, and checks
- * it.  config_init must have been called.  The strings in *cfg point into argv
- * and the environment; a password in argv is copied and then overwritten.
- * Returns 0, or -1 with a FAULT_USAGE that names the option and the value.
+ * Reads argv into *cfg.  An option that is not given is set from its environment variable:
+ * RLOCK_URL, RLOCK_PREFIX, RLOCK_TTL or RLOCK_HISTORY.  REDISCLI_AUTH is read, too.  Then
+ * check_options_and_complete checks *cfg.  config_init has to be called before.  The strings in
+ * *cfg point into argv and the environment; a password in argv is copied and then overwritten.
+ * Returns 0, or -1 and a fault.
  */
 int options_read(struct config *cfg, int argc, char **argv,
     struct fault *fault);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * password: read the file of --password-file.  rlock reads it at the start and
- * again at every login, since a run may last for days, while passwords are
- * changed, and some access tokens are valid only for minutes.
+ * password: which password is used for a server.  rlock reads the file of
+ * --password-file at the start and again at every login: the password may have
+ * changed during a long run, and some access tokens are valid only for minutes.
  */
 #ifndef RLOCK_PASSWORD_H
 #define RLOCK_PASSWORD_H

@@ -60,9 +60,9 @@ find_option_needing_history(const struct config *cfg)
 	}
 }
 
-/* Refuses options such as --every if there is not exactly one server: local locks have no memory
- * of past runs, and several servers would each know only some of them.  RLOCK_HISTORY is then
- * ignored. */
+/* Refuses options such as --every and --runs if there is not exactly one server: for local locks,
+ * rlock keeps no history of runs, and several servers would each know only some of the runs.  In
+ * these cases, RLOCK_HISTORY is ignored. */
 static int
 check_or_turn_off_history(struct config *cfg, struct fault *fault)
 {
@@ -117,7 +117,8 @@ check_several_servers(const struct config *cfg, struct fault *fault)
 			    "a local: URL cannot be combined with other servers");
 		/* If two URLs lead to the same server, the second request finds
 		 * the lock that the first one has taken, and rlock reports this
-		 * mistake.  With different databases it would not notice. */
+		 * mistake (only after LOCK_ACQUIRE_FAST).  With different
+		 * databases it would never notice. */
 		if (config_get_server(cfg, i)->db != cfg->endpoint.db)
 			return fault_set(fault, FAULT_UNFIT, 0,
 			    "%s and %s name different databases (use the same number for all servers)",

@@ -13,7 +13,7 @@
 
 /*
  * Adds the default server if none is given, sets the passwords, and checks that
- * the options can be used with these servers.  config_check calls this function
+ * the options can be used with these servers.  check_options_and_complete calls this function
  * after its other checks.  Returns 0, or -1 and a fault.
  */
 int servers_complete_and_check(struct config *cfg, struct fault *fault);

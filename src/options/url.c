@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * url: if the URL is wrong, any part of it may contain a password.  So no error message quotes
- * text from the URL.
+ * url: if the URL is wrong, any part of it may contain a password.  So the error messages here
+ * quote at most one character of the URL.
  */
 #include "options/url.h"
 
@@ -113,8 +113,8 @@ decode_to_new_string(struct span span, char **out, struct fault *fault)
 	return 0;
 }
 
-/* The message gives the position of the wrong character, and how to write that
- * character.  It quotes nothing else, since the URL may contain a password. */
+/* The message gives the position of the wrong character, and how to write that character (%00 is
+ * never allowed).  It quotes nothing else, since the URL may contain a password. */
 int
 url_check_bytes(const char *text, struct fault *fault)
 {
@@ -144,8 +144,8 @@ url_check_bytes(const char *text, struct fault *fault)
 	    "character %zu of the URL %s (write %%%02X)", i, what, c);
 }
 
-/* Sets a user, a password or a name, which may be given before the host or in
- * the query, but not twice.  An empty value is ignored. */
+/* Sets a user, a password or a name, which may be given in the query or before
+ * it, but not twice.  An empty value is ignored. */
 static int
 set_part_once(struct span value, char **out, const char *what,
     struct fault *fault)

@@ -15,7 +15,7 @@
 #include "util/fault.h"
 #include "options/endpoint.h"
 
-/* A part of a string, which must exist as long as the span.  There is no NUL at its end. */
+/* A part of a longer string.  It is not a copy, and does not end in a NUL. */
 struct span {
 	const char	*at;
 	size_t		 len;
@@ -24,7 +24,8 @@ struct span {
 struct span span_from_text(const char *text);
 
 /* Returns the part before the first byte that occurs in set.  *rest is what
- * follows, beginning with that byte. */
+ * follows, beginning with that byte.  If there is no such byte, returns the whole
+ * span, and *rest is empty. */
 struct span span_until(struct span span, const char *set, struct span *rest);
 
 /* Returns the span without its first n bytes; n <= len. */
@@ -47,7 +48,7 @@ char *span_decode(struct span span);
  * escapes. */
 int url_check_bytes(const char *text, struct fault *fault);
 
-/* Parses USER[:PASSWORD]. */
+/* Parses [USER][:PASSWORD]. */
 int url_parse_userinfo(struct endpoint *ep, struct span info,
     struct fault *fault);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * exit_status: all exit statuses of rlock itself are defined here.
+ * exit_status: the exit statuses of a run are defined here.  Those for a busy lock and
+ * for a job that is already done are options, whose defaults are in options/config.c.
  */
 #include "output/exit_status.h"
 

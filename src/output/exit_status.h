@@ -12,46 +12,54 @@
 #include "options/config.h"
 
 enum outcome_kind {
-	OUTCOME_RAN,		/* the command ran, and the lock was held all
-				 * the time */
-	OUTCOME_SKIPPED,	/* the command did not have to run: --once,
-				 * or --on-unreachable skip */
+	OUTCOME_RAN,		/* the command ran, and the lock was held all the time,
+				 * unless --on-lost warn or --on-unreachable allows a run
+				 * without it.  Also: --status or another verb succeeded */
+	OUTCOME_SKIPPED,	/* the command was not started, because of --once,
+				 * --every or --on-unreachable skip */
 	OUTCOME_BUSY,		/* somebody else holds the lock */
 	OUTCOME_SUPERSEDED,	/* a newer run, with --supersede, has ended
 				 * the wait for the lock */
-	OUTCOME_LOST,		/* the lock was lost while the command ran */
-	OUTCOME_UNAVAILABLE,	/* no server could be reached */
-	OUTCOME_REFUSED,	/* missing permissions, or a server that
-				 * can't be used */
+	OUTCOME_LOST,		/* while the command ran, the lock was lost or the worker
+				 * failed.  Also: --renew or --release found another holder */
+	OUTCOME_UNAVAILABLE,	/* the server can't be reached or used now, or too few
+				 * servers or replicas have answered */
+	OUTCOME_REFUSED,	/* wrong password, missing permissions, or a
+				 * server that can't be used for locks */
 	OUTCOME_TIMEOUT,	/* the time limit of --max-run was reached */
-	OUTCOME_INTERRUPTED,	/* a signal ended the wait for the lock */
+	OUTCOME_INTERRUPTED,	/* a signal ended the wait for the lock, or a
+				 * verb such as --status */
 	OUTCOME_ERROR		/* any other error: see fault */
 };
 
-/* How a run has ended.  The worker process fills in this struct, and the front process gets
- * a copy. */
+/* How a run has ended.  The worker process fills in this struct, in memory that it shares with
+ * the front process. */
 struct outcome {
 	enum outcome_kind kind;
-	int	 status;	/* the exit status of the command, if it ran */
-	int	 signal;	/* the signal that ended the command or the
-				 * wait, or 0 */
+	int	 status;	/* for OUTCOME_RAN: the exit status of the command, or
+				 * of rlock if there is no command */
+	int	 signal;	/* for OUTCOME_RAN: the signal that ended the command, or 0;
+				 * for OUTCOME_INTERRUPTED: the signal that ended the wait */
 	bool	 without_server; /* no server could be reached, and
 				 * --on-unreachable allows that */
-	bool	 by_keyboard;	/* Ctrl-C or Ctrl-\ ended the command */
-	bool	 command_ended;	/* the command has ended or could not be started,
-				 * so all fields above are set */
+	bool	 by_keyboard;	/* Ctrl-C or Ctrl-\ ended the command, which had
+				 * the terminal, so only the command got the signal */
+	bool	 command_ended;	/* the command has ended or could not be started.
+				 * From then on, the fields above are valid, even
+				 * if the worker is killed during the release */
 	struct fault fault;	/* the reason, if there is one */
 
-	/* The rest is for messages, --report and --metrics. */
+	/* The rest is for messages, --report, --metrics and --acquire.  `holder` also shows that
+	 * a server has answered.  Then --on-unreachable does not apply. */
 	int64_t	 wait_ms;	/* how long the run waited for the lock */
 	int64_t	 hold_ms;	/* how long the lock was held, or -1 */
 	int64_t	 renewals;	/* how often the lock was renewed */
-	int64_t	 margin_ms;	/* the shortest time that was left of the lease
-				 * when the lock was renewed, or -1 */
-	int64_t	 retries;	/* attempts to take the lock after the first */
+	int64_t	 margin_ms;	/* the shortest time that was left of the lease when the
+				 * lock was renewed or released; -1 if there was no lease */
+	int64_t	 retries;	/* see waiter_retries */
 	char	 token[640];	/* the token of this run, or "" */
-	char	 holder[400];	/* describes who held the lock instead, or "".
-				 * For OUTCOME_SUPERSEDED, the newer run */
+	char	 holder[400];	/* describes the last other process that was seen holding
+				 * the lock, or "".  For OUTCOME_SUPERSEDED, the newer run */
 	int	 slot;		/* the number of the slot (-j), or -1 */
 	int64_t	 fence;		/* the fencing token, or -1 */
 	const char *failed_key;	/* the lock that rlock did not get, or that was lost;
@@ -59,7 +67,7 @@ struct outcome {
 				 * fork, so the front can read it, too */
 };
 
-/* How this process has to end, so that its caller sees how the command ended. */
+/* How rlock has to end, so that whoever started it sees how the command ended. */
 struct ending {
 	int	 status;	/* the exit status */
 	int	 signal;	/* a signal by which the process has to kill
@@ -71,14 +79,14 @@ struct ending {
 /* Initializes an outcome: OUTCOME_ERROR, and the lock was never held. */
 void exit_status_init_outcome(struct outcome *o);
 
-/* Returns the outcome of a run that this error has ended before the command was started. */
+/* Returns the outcome of a run that this error has ended before the command was started, or
+ * of a verb such as --status. */
 enum outcome_kind exit_status_outcome_of_fault(const struct fault *fault);
 
 /*
  * Returns the exit status, 0 to 255.  If a signal has ended the command or the
- * wait, the status is 128 + signal, but the caller should rather kill itself with
- * that signal.  With --on-lost warn, OUTCOME_LOST gives the exit status of the
- * command, so outcome->status must be set.
+ * wait, the status is 128 + signal, but rlock usually kills itself with that signal
+ * instead of exiting.
  */
 int exit_status_of_outcome(const struct outcome *outcome,
     const struct config *cfg);

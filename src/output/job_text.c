@@ -108,7 +108,7 @@ job_text_json_last_run(struct buf *out, const struct lock_status *s)
 /* --- the last success ------------------------------------------------------ */
 
 /* Returns the time since the last success, or since the first run if the job has
- * never succeeded.  Returns -1 if the server does not know the job. */
+ * never succeeded.  Returns -1 if the server remembers no run with --every. */
 static int64_t
 get_time_since_success(const struct lock_status *s)
 {

@@ -19,8 +19,9 @@
 
 #define DESCRIPTION_MAX 400
 
-/* Whether this is a job of a CI system.  People read its log, and would
- * otherwise see a job that does nothing for minutes and then fails with 75. */
+/* Whether this is a job of a CI system.  If so, some messages are printed even without
+ * -v: people read the log of the job, and would not understand why it does nothing for
+ * minutes and then fails with 75. */
 static bool
 runs_in_ci(void)
 {
@@ -373,9 +374,8 @@ message_end_not_recorded(const struct fault *fault)
 	    fault->text);
 }
 
-/* Prints a message for a person, at a terminal or in front of the log of a
- * CI job.  cron would send a mail for it, so without -v it prints nothing
- * there. */
+/* Prints a message at a terminal or in a CI job, where a person reads it.
+ * Elsewhere, prints it only with -v, since cron would send a mail for it. */
 static void
 print_for_person(const struct log_event *event, const char *text,
     const char *hint)

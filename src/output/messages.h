@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * messages: print to stderr what happens in a run, and write the files of
- * --report and --metrics at its end.  Callers report every event.  These
+ * messages: print to stderr what happens in a run.  Callers report every event.  These
  * functions decide which ones are printed without -v.
  *
- * Some functions also store the message in *shown, which --report shows.
+ * Functions with the parameter `shown` store the message there, for the file of --report.
  */
 #ifndef RLOCK_MESSAGES_H
 #define RLOCK_MESSAGES_H
@@ -31,63 +30,68 @@ void message_private_tmp(void);
  * its holder (a token) has died. */
 void message_no_expiry(const char *holder);
 
-/* This run waits for the holder (a token, or "" if it is not known).  The
- * message is also printed without -v if CI is set, since people read the log of
- * a CI job. */
+/* This run waits for the lock.  `holder` is the holder's token, or "" if it is not known.  In a
+ * job of a CI system, this is printed even without -v, since people read the log of the job. */
 void message_waiting(const char *holder);
 
 /*
  * Shows how long this run has been waiting, in a line that each call replaces.
  * Any other message, and log_erase_progress, erases the line.  It is only shown
  * if stderr is a terminal and rlock is in the foreground there.  job_group is the
- * process group of the shell's job to which rlock belongs.
+ * process group of the shell job that contains rlock.
  */
 void message_show_waiting_time(const char *holder, int64_t wait_ms,
     pid_t job_group);
 
-/* With several -k: while rlock was waiting for one lock, it has lost another one.  why is NULL,
- * or the reason for which that lock could not be renewed. */
+/* With several -k: while rlock was waiting for one lock, it has lost another one.  `why` is the
+ * reason for which that one could not be renewed, or NULL if the server says that it is lost. */
 void message_lost_while_waiting(const struct fault *why);
 
-/* No server could be reached since the run began, and rlock tries again. */
+/* A request for the lock has failed, and rlock tries again.  This is for a run without a place in
+ * the queue; otherwise message_disconnected is called. */
 void message_retrying(const struct fault *fault);
 
 /* No server could be reached, and rlock does what --on-unreachable says.
  * Before the call, *shown must contain the reason. */
 void message_without_server(struct fault *shown, enum config_unreachable action);
 
-/* While this run waits for the lock, the server can't be reached any more, and can
- * be reached again. */
+/* While this run waits for the lock, it loses the connection to the server, and later
+ * it reaches the server again. */
 void message_disconnected(const struct fault *fault);
 void message_reconnected(void);
 
-/* The server refuses SUBSCRIBE, so that the waiter has to poll. */
+/* The server refuses SUBSCRIBE, so it cannot notify this run when the lock is free.  The run has to
+ * ask for the lock again and again. */
 void message_waiting_by_polling(const struct fault *fault);
 
 /* This run has got the lock.  fence is the fencing token, or "". */
 void message_acquired(int64_t wait_ms, int64_t ttl_ms, const char *fence);
 
-/* The lock was renewed, and the lease now lasts for left_ms.  Only printed with
- * --log json. */
+/* The lock was renewed, and the lease now lasts for left_ms.  This is only printed if both -v and
+ * --log json are used. */
 void message_renewed(int64_t left_ms);
 
 /* A renewal has failed, and left_ms are left of the lease. */
 void message_renewal_failed(const struct fault *fault, int64_t left_ms);
 
 /*
- * The lock is lost, and now held by `holder` (a token, or "" if nobody holds
- * it); or no renewal has succeeded in time, for the reason `why`.  `stopping`
- * tells whether the command is being stopped.
+ * message_lost: the lock is lost.  `holder` is the token of the process that holds it now, or ""
+ * if nobody does, or if rlock does not know.
+ *
+ * message_not_renewed: no renewal has succeeded in time, so the lock may be lost.  `why` is the
+ * reason.
+ *
+ * `stopping` tells whether rlock now stops the command.
  */
 void message_lost(struct fault *shown, const char *holder, bool stopping);
 void message_not_renewed(struct fault *shown, const struct fault *why,
     bool stopping);
 
-/* One of several servers can't be used, and the others go on without it. */
+/* One of several servers can't be used, and rlock goes on with the others. */
 void message_server_left_out(const char *why);
 
-/* For --renew and --release: the lock is not held under the given token.  `holder`
- * is the token of the actual holder, or "" if nobody holds the lock. */
+/* For --renew, --release and --break: the lock is not held, or not under the given token.
+ * `holder` is the token of the actual holder, or "" if nobody holds the lock. */
 void message_not_held(struct fault *shown, const char *holder);
 
 /*
@@ -126,8 +130,8 @@ void message_show_why_lost(struct fault *shown, bool killed);
 void message_paused(const struct fault *why);
 void message_resumed(void);
 
-/* The command wants to use the terminal, but rlock is in the background and
- * can't put the command into the foreground. */
+/* The command wants to use the terminal, but rlock is in the background, and there
+ * is no shell that could put it into the foreground. */
 void message_command_needs_terminal(void);
 
 /* The kernel does not permit rlock to send signals to the command. */
@@ -139,7 +143,7 @@ void message_not_released(const struct fault *fault, int64_t ttl_ms);
 /* The lock was released, but the next waiter could not be notified. */
 void message_waiter_not_notified(const struct fault *fault);
 
-/* The lock was released, but the server could not record how the run ended. */
+/* The lock was released, but how the run ended could not be recorded. */
 void message_end_not_recorded(const struct fault *fault);
 
 /* Prints the last message of a run: an error, or with -v a summary. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * metrics: each run locks the file with flock(2), and then replaces it by a new
- * one.  So a run that has got the lock has to check that another run has not
- * replaced the file in the meantime.
+ * one.  So a run that has locked the file has to check that another run has not
+ * replaced it in the meantime.
  */
 #include "output/metrics.h"
 
@@ -172,8 +172,8 @@ add_to_bucket(struct metrics_file *s, enum metric metric, const char *labels,
 	return status;
 }
 
-/* Adds a time to a histogram.  `metric` is its _BUCKET in enum metric, which its _SUM
- * and its _COUNT must follow. */
+/* Adds a time to a histogram.  A histogram has three values in a row in enum metric:
+ * _BUCKET, _SUM and _COUNT.  `metric` is the first of them. */
 static int
 add_to_histogram(struct metrics_file *s, enum metric metric, const char *labels,
     const int64_t *bounds, size_t count, int64_t ms)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * metrics: write the file of --metrics, which counts all runs on this host by the
- * name of the lock.  It has the text format of Prometheus, so that the program
- * node_exporter can read it.
+ * metrics: adds this run to the file of --metrics, which counts runs by the name of the lock.  Runs
+ * without this option are not counted.  The file has the text format of Prometheus, so that the
+ * program node_exporter can read it.
  */
 #ifndef RLOCK_METRICS_H
 #define RLOCK_METRICS_H
@@ -12,9 +12,9 @@
 
 /*
  * Adds this run to the file cfg->metrics.  Several runs may do that at the same
- * time: flock(2) on the file lets one after the other change it, and waits for
- * two seconds at most.  Readers never see half a file, since it is replaced by
- * rename(2).  A file that rlock has not written, or that is damaged, is not
+ * time, so each of them first locks the file with flock(2).  A run that can't lock it
+ * within two seconds is not counted.  Readers never see half a file, since it is
+ * replaced by rename(2).  A file that rlock has not written, or that is damaged, is not
  * changed.  If writing fails, rlock only prints a message, and the exit status
  * stays the same.  now_ms is the wall clock, in ms since 1970.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * status_parts: functions that only status_text.c and job_text.c use.
+ * status_parts: functions that status_text.c, list_text.c and job_text.c use.
  */
 #ifndef RLOCK_STATUS_PARTS_H
 #define RLOCK_STATUS_PARTS_H
@@ -11,8 +11,8 @@
 #include "util/buf.h"
 #include "protocol/lock_status.h"
 
-/* Write a time as "3.2 s", "4.5 min", "2.1 h" or "1.0 d" to out[32]; for -1, "no expiry".
- * Returns out. */
+/* Write a time as "3.2 s", "4.5 min", "2.1 h" or "2.0 d" to out[32]; for -1, "no expiry".  Returns
+ * out. */
 const char *status_format_duration(int64_t ms, char *out);
 
 /* Returns how the lock is held, such as "exclusive", or writes that to out. */

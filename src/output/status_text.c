@@ -22,7 +22,7 @@
 const char *
 status_format_duration(int64_t ms, char *out)
 {
-	/* A unit is used for times of at least two of it. */
+	/* Minutes are used from 2 min on, hours from 2 h on, and days from 2 d on. */
 	static const struct {
 		int64_t least_ms;
 		const char *name;
@@ -114,7 +114,7 @@ length_of_next_line(const char *text)
 }
 
 /* Writes `head`, such as "holder", and the text next to it.  If the line is longer
- * than 80 columns, the text continues on the next lines. */
+ * than 79 columns, the text continues on the next lines. */
 static int
 put_wrapped_line(struct buf *out, const char *head, const char *text)
 {

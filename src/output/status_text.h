@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * status_text: describe a lock as --status and --list print it, for people and
- * as JSON.
+ * status_text: describe a lock as --status prints it, for people and as JSON.  --list --json
+ * uses the same JSON.
  */
 #ifndef RLOCK_STATUS_TEXT_H
 #define RLOCK_STATUS_TEXT_H

@@ -13,17 +13,19 @@
 #include "util/clock.h"
 #include "util/signals.h"
 
-/* A command that runs longer than this gets a process group without the worker. */
+/* If the command runs longer than this, the worker leaves the command's process group,
+ * so that a SIGKILL to the group does not hit the worker. */
 #define LEAVE_GROUP_MS 10
 
-/* How long to wait until pause_running_processes is repeated. */
+/* The shortest and the longest time between two checks that all processes of a paused
+ * command are still paused. */
 #define PAUSE_AGAIN_MIN_MS 1
 #define PAUSE_AGAIN_MAX_MS 512
 
 /* --- start ---------------------------------------------------------------- */
 
-/* Turn this new process into the command.  This function only returns if exec has
- * failed, with its errno. */
+/* Turn this new process into the command.  This function only returns if that has
+ * failed: with the errno of exec, or with ETIME if it is too late to start. */
 static int
 exec_command(const struct command_start *start, char *const *argv)
 {
@@ -184,7 +186,7 @@ leave_command_group(struct command *c)
 		_exit(0);
 	}
 	if (pid == -1)
-		return; /* there are too many processes; signal_group_and_first_process tries again */
+		return; /* too many processes; the next signal tries again */
 	c->worker_in_group = setpgid(0, pid) == -1;
 	(void)waitpid(pid, NULL, 0);
 }
@@ -207,8 +209,9 @@ group_of_first_process(const struct command *c)
 	return group > 0 ? group : c->group;
 }
 
-/* Send a signal to the process group in which the command has started, and to the one
- * that its first process has made. */
+/* Send a signal to the process group in which the command has started.  If its first process has
+ * made a group for itself, signal that group, too.  If it has joined another group, signal the
+ * process itself, too, but not that group. */
 static void
 signal_group_and_first_process(struct command *c, int signal)
 {
@@ -315,12 +318,13 @@ command_reap_children(struct command *c)
 			first_ended = true;
 		}
 	}
-	/* Somebody else has killed the first process.  This is probably meant for
-	 * the whole command, so kill the other processes, too. */
+	/* If somebody else has killed the first process, this is probably meant for
+	 * the whole command.  So kill the other processes, too. */
 	if (first_ended && WIFSIGNALED(c->status) &&
 	    WTERMSIG(c->status) == SIGKILL)
 		c->killed = changed = true;
-	/* If rlock stops the command, the command has ended when no child is left. */
+	/* Normally, the command has ended when its first process has ended.  But if
+	 * rlock stops the command, it has ended when no child is left. */
 	has_to_end = c->killed || c->stop_signal != 0;
 	if (has_to_end ? pid == -1 && errno == ECHILD : first_ended)
 		report_end(c);
@@ -341,8 +345,9 @@ command_reap_children(struct command *c)
 
 /* --- pause ---------------------------------------------------------------- */
 
-/* Pause all processes that run.  This can miss a process that was just started, so
- * repeat it: after 1 ms if something did run, and otherwise after twice the time. */
+/* Pause all processes of the command that still run.  This can miss a process that was
+ * just started, so a timer repeats it: after 1 ms if any process was still running, and
+ * otherwise after twice the previous time. */
 static void
 pause_running_processes(struct command *c)
 {

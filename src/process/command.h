@@ -11,8 +11,8 @@
  * The command starts in the process group of this process, the worker, and does not lead that
  * group.  If it did, a command such as "setsid ./job.sh" would fork and end at once, and rlock
  * would release the lock too early.  The ID of the group is the worker's process ID.  So the kernel
- * cannot give it to other processes while the worker runs, and they never get the command's
- * signals.
+ * does not use this ID for another group while the worker runs, and the command's signals never hit
+ * unrelated processes.
  */
 #ifndef RLOCK_COMMAND_H
 #define RLOCK_COMMAND_H
@@ -53,7 +53,8 @@ struct command {
 	bool			 suspended;	/* the first process is suspended */
 	int			 suspended_by;	/* the last signal that has suspended it */
 	struct terminal		 terminal;
-	bool			 had_terminal;	/* when the first process ended */
+	bool			 had_terminal;	/* the command had the terminal when its
+						   first process ended */
 	bool			 not_permitted;	/* COMMAND_NOT_PERMITTED was reported */
 	bool			 worker_in_group; /* the worker still belongs to the
 						   command's process group */
@@ -65,9 +66,10 @@ struct command {
 	struct loop_timer	 kill_timer;
 	bool			 killed;
 
-	/* While rlock has paused the command. */
+	/* While rlock has paused the command.  command_kill also uses pause_again_timer. */
 	bool			 paused;
-	struct descendants_paused paused_others; /* processes outside of the group */
+	struct descendants_paused paused_others; /* those that still ran after the
+						   SIGSTOP to the group */
 	struct loop_timer	 pause_again_timer;
 	int64_t			 pause_again_ms;
 };
@@ -77,7 +79,7 @@ struct command_start {
 	char *const	*argv;
 	char *const	*envp;
 	sigset_t	 mask;		/* the blocked signals */
-	bool		 ignore_chld;	/* the caller of rlock ignores SIGCHLD */
+	bool		 ignore_chld;	/* whoever started rlock ignores SIGCHLD */
 	unsigned int	 closed;	/* if bit n is set, close descriptor n */
 	int64_t		 until;		/* do not start at this time or later, since
 					   the lease is about to expire */
@@ -92,8 +94,8 @@ void command_free(struct command *c);
  * Start the command.  This function returns as soon as exec(3) has succeeded or failed: 0, or -1
  * and a fault.  After a fault, no process is left.
  *
- * The fault is FAULT_NOENT or FAULT_NOEXEC if there is no such program, FAULT_UNAVAILABLE if it
- * was too late to start, and otherwise FAULT_SYSTEM.
+ * The fault is FAULT_NOENT if there is no such program, FAULT_NOEXEC if it cannot be executed,
+ * FAULT_UNAVAILABLE if it was too late to start, and otherwise FAULT_SYSTEM.
  */
 int command_start(struct command *c, const struct command_start *start,
     struct fault *fault);
@@ -118,12 +120,14 @@ bool command_signal(struct command *c, int signal);
  */
 void command_kill_later(struct command *c, int signal, int64_t kill_at);
 
-/* Kill the command and all processes that it has started now. */
+/* Kill the command, and all processes that it has started, at once. */
 void command_kill(struct command *c);
 
 /* Pause the command and all processes that it has started.  If somebody else resumes one of them,
  * it is paused again. */
 void command_pause(struct command *c);
+
+/* Resume the command, even if it was not rlock that has paused it. */
 void command_send_sigcont(struct command *c);
 
 /* Leave the command paused until somebody else resumes it, and then do not pause it again. */
@@ -132,14 +136,14 @@ void command_stop_repeating_pause(struct command *c);
 /* If the command is paused, pause all processes again that somebody else may have resumed. */
 void command_pause_again(struct command *c);
 
-/* If the caller's job has the terminal, lend it to the command, and resume the command.  Returns
- * whether it was lent. */
+/* If the shell job that contains rlock has the terminal, lend the terminal to the
+ * command, and resume the command.  Returns whether the terminal was lent. */
 bool command_resume_with_terminal(struct command *c);
 
 /*
- * Has Ctrl-C or Ctrl-\ ended the command while it had the terminal?  Then only the command got
- * the signal.  Without rlock, the caller's whole job would have got it, so rlock has to send it
- * to the job.
+ * Has Ctrl-C or Ctrl-\ ended the command while it had the terminal?  Then only the
+ * command got the signal.  Without rlock, the whole shell job would have got it.  So
+ * rlock has to send it to the shell job that contains rlock.
  */
 bool command_ended_by_keyboard(const struct command *c);
 

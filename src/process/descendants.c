@@ -66,8 +66,8 @@ find_newest_pid(void)
 	return pid;
 }
 
-/* If /proc is missing, hides processes, or belongs to another PID namespace, try all
- * process IDs that can exist. */
+/* If /proc is missing, hides processes, or belongs to another PID namespace, find the
+ * children by trying one process ID after the other. */
 static void
 signal_children_by_trying_pids(struct signal_round *r)
 {
@@ -116,7 +116,7 @@ descendants_kill_all(void)
 
 struct process {
 	pid_t pid;
-	pid_t parent; /* 0: the process has ended */
+	pid_t parent; /* 0: none, or /proc does not show the process any more */
 	bool running; /* neither suspended nor ended */
 	bool suspended;
 	bool descends; /* from this process */
@@ -160,7 +160,7 @@ remember_paused(struct descendants_paused *paused, pid_t pid)
 	paused->pids[paused->count++] = pid;
 }
 
-/* Returns whether the process was running. */
+/* Returns whether this call has paused the process. */
 static bool
 pause_if_running(struct descendants_paused *paused, struct process *p)
 {
@@ -187,8 +187,8 @@ read_process(struct process *p, const struct descendants_paused *paused)
 	n = read(fd, text, sizeof(text) - 1);
 	close(fd);
 	text[n > 0 ? n : 0] = '\0';
-	/* The program's name comes first, in parentheses.  It can contain anything,
-	 * even ") Z 1", so search for the last parenthesis. */
+	/* The program's name is in parentheses.  It can contain anything, even
+	 * ") Z 1", so search for the last parenthesis. */
 	end = strrchr(text, ')');
 	if (end == NULL ||
 	    sscanf(end + 1,

@@ -47,8 +47,8 @@ struct descendants_paused {
  */
 int descendants_pause(struct descendants_paused *paused);
 
-/* Resume these processes.  The last one that was started comes first.  Otherwise a parent that is
- * resumed could see that its child is still suspended. */
+/* Resume these processes.  Those that were started last usually come first.  Otherwise a parent
+ * could see that its child is still suspended. */
 void descendants_resume(struct descendants_paused *paused);
 
 /* Is any descendant other than the process `except` suspended? */

@@ -18,9 +18,9 @@
 
 /* What the worker asks the front to do. */
 enum request {
-	REQUEST_READ_KILL_AT = FRONT_DIED + 1, /* kill_at < check_at */
+	REQUEST_READ_KILL_AT = FRONT_DIED + 1, /* kill_at has become earlier */
 	REQUEST_KEEP_FILE_OPEN, /* the message contains its descriptor */
-	REQUEST_SUSPEND		/* see front_ask_to_suspend */
+	REQUEST_SUSPEND		/* the front has to suspend itself */
 };
 
 struct message {
@@ -90,11 +90,11 @@ become_worker(struct front *f, int fd)
 	close(f->fd);
 	f->fd = fd;
 	/* Make a new process group for the worker and the command.  So a signal to
-	 * the caller's job does not hit the worker. */
+	 * the shell job that contains rlock does not hit the worker. */
 	(void)setpgid(0, 0);
 	(void)prctl(PR_SET_CHILD_SUBREAPER, 1L, 0L, 0L, 0L);
-	/* If the front dies, the worker has to kill the command.  But it may be
-	 * suspended.  So let the kernel send it SIGCONT when the front dies. */
+	/* If the front dies, the worker has to kill the command.  But the worker may
+	 * be suspended.  So let the kernel send it SIGCONT when the front dies. */
 	(void)prctl(PR_SET_PDEATHSIG, SIGCONT);
 	hide_arguments();
 }
@@ -196,7 +196,7 @@ front_on_signal(void *arg, const struct signalfd_siginfo *info)
 
 	if (info->ssi_signo == SIGCHLD)
 		front_on_sigchld(f);
-	else if (info->ssi_code != SI_TIMER) /* util/log uses such a timer */
+	else if (info->ssi_code != SI_TIMER) /* the timer of util/log */
 		send_message(f, FRONT_SIGNAL, (int)info->ssi_signo,
 		    info->ssi_code <= 0);
 }
@@ -253,8 +253,8 @@ front_on_message_from_worker(void *arg, short revents)
 
 /*
  * Kill the worker, if it still runs, and the command.  The command is in the process group
- * that has the worker's process ID.  When the worker is dead, the command's other
- * processes become children of the front.
+ * that has the worker's process ID.  If adopts_orphans is set, the command's other processes
+ * become children of the front when the worker is dead, and the front kills them, too.
  */
 static void
 kill_worker_and_command(struct front *f)

@@ -2,19 +2,21 @@
 /*
  * front: the two processes of a run, and the messages between them.
  *
- *     caller  ->  front  ->  worker  ->  command
+ *     shell  ->  front  ->  worker  ->  command
  *
- * The front is the process that the caller has started.  It forks the worker, which acquires the
- * lock and runs the command.  After that, the front passes signals on to the worker, is suspended
- * and resumed together with the caller's job, and finally exits with the command's status.
+ * The front is the process that the shell, or another program, has started.  It forks the
+ * worker, which acquires the lock and runs the command.  In the meantime, the front passes
+ * signals on to the worker.  At the end, it exits with the command's status.  The front is
+ * suspended and resumed together with the shell job that contains rlock.  This job is the
+ * process group that the shell has made, for example for all programs of "rlock ... | less".
  *
- * Each of them guards the other.  If the worker dies, or does not renew the lock before the lease
- * expires, the front kills the worker and the command.  If the front dies, the worker kills the
- * command and then releases the lock.
+ * The front and the worker guard each other.  If the worker dies, or does not renew the
+ * lock before the lease expires, the front kills the worker and the command.  If the
+ * front dies, the worker kills the command and then releases the lock.
  *
- * The worker writes the time at which the front has to kill the command to memory that both
- * processes share.  So the front can read it even if the worker hangs.  Everything else is sent
- * as messages on a socket.
+ * Both processes share some memory.  It contains the time at which the front has to kill the
+ * command.  The worker sets this time, and the front can read it even if the worker hangs.  Signals
+ * and requests are sent as messages on a socket.
  */
 #ifndef RLOCK_FRONT_H
 #define RLOCK_FRONT_H
@@ -32,7 +34,7 @@ struct front_memory {
 	_Atomic int64_t	 kill_at;
 
 	/* The front writes this: when it will read kill_at again.  If the worker sets kill_at
-	 * to an earlier time, it has to send a message. */
+	 * to a time before that, it has to send a message. */
 	_Atomic int64_t	 check_at;
 
 	_Atomic bool	 terminal_lent;	/* the command has the terminal */
@@ -61,13 +63,13 @@ struct front {
 	pid_t			 worker;
 	int			 fd;		/* the socket to the other process, or
 						   -1 */
-	/* Used only in the worker. */
+	/* Used only in the worker, except for `watch`. */
 	struct loop_watch	 watch;
 	front_fn		 fn;
 	void			*arg;
 	bool			 suspend_requested; /* front_ask_to_suspend was called, and
 						   there is no answer yet */
-	/* Used only in the front. */
+	/* Used only in the front, except for `loop`. */
 	int			 worker_fd;	/* the worker's end of the socket.  The
 						   front keeps it open, so that it does
 						   not wake up twice when the worker
@@ -81,8 +83,11 @@ struct front {
 };
 
 /*
- * Fork the worker.  After this, all signals are blocked in both processes.  The front first looks
- * at kill_at at the time check_at, so no lease of this run may expire before that.
+ * Fork the worker.  After this, all signals are blocked in both processes, except those that
+ * report a crash, such as SIGSEGV.
+ *
+ * The front reads kill_at for the first time at check_at.  If the worker never sets kill_at to a
+ * time before that, which is normal, it does not have to send a message.
  *
  * Returns the worker's process ID in the front, 0 in the worker, or -1 with a FAULT_SYSTEM.
  */
@@ -118,13 +123,14 @@ void front_set_kill_time(struct front *f, int64_t at);
 void front_keep_file_open(struct front *f, int fd);
 
 /*
- * Ask the front to suspend itself by this signal, as Ctrl-Z would do.  With whole_job, it also
- * suspends the rest of the caller's job.  The answer is FRONT_RESUMED or FRONT_NOT_SUSPENDED.
+ * Ask the front to suspend itself by this signal, as Ctrl-Z would do.  With whole_job, it
+ * suspends the whole shell job that contains rlock.  The answer is FRONT_RESUMED or
+ * FRONT_NOT_SUSPENDED.
  */
 void front_ask_to_suspend(struct front *f, int signal, bool whole_job);
 
 /* Like front_ask_to_suspend, but without the rest of the job.  This function returns only after the
- * answer, or after FRONT_DIED. */
+ * answer, or after FRONT_DIED.  But if an earlier request has no answer yet, it returns at once. */
 void front_ask_to_suspend_itself(struct front *f, int signal);
 
 #endif

@@ -2,9 +2,9 @@
 /*
  * terminal: lends the terminal to the command.
  *
- * Only one process group may read from a terminal.  At first this is the caller's job, which
- * includes rlock, but not the command.  When the command tries to read from the terminal or to
- * change its settings, the kernel suspends it.  Then rlock lends it the terminal.
+ * Only one process group may read from a terminal.  At first this is the shell job that
+ * contains rlock.  The command is in another group.  When it tries to read from the terminal
+ * or to change its settings, the kernel suspends it.  Then rlock lends it the terminal.
  *
  * rlock does not do that from the start, for two reasons.  In "rlock ... | less", less could not
  * read from the terminal.  And if rlock runs in a loop of a shell script, Ctrl-C would end only
@@ -27,7 +27,8 @@ struct terminal {
  * SIGTTOU must be blocked.  Returns whether the terminal was lent. */
 bool terminal_lend(struct terminal *t, pid_t group);
 
-/* Give the terminal back to the caller's job.  Returns whether it was lent. */
+/* Give the terminal back to the shell job that contains rlock.  Returns whether it was
+ * lent. */
 bool terminal_take_back(struct terminal *t);
 
 /* Give the terminal back to the process group `job`.  The front calls this if the worker was

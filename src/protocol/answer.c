@@ -25,8 +25,8 @@ uses_full_acquire_script(enum lock_op op)
 	    op == LOCK_ACQUIRE_POLLING || op == LOCK_ACQUIRE_NOW;
 }
 
-/* A ticket is greater than 0.  Only LOCK_ACQUIRE_NOW can return 0, which means that the caller did
- * not stay in the queue. */
+/* A ticket is a number greater than 0, which stands for a place in the queue.  Only
+ * LOCK_ACQUIRE_NOW can return 0, which means that this run did not stay in the queue. */
 static bool
 is_valid_ticket(enum lock_op op, const struct reply *reply)
 {
@@ -54,8 +54,8 @@ is_expected_reply(const struct lock *lock, enum lock_op op,
 	case SCRIPT_FREE:
 		return op != LOCK_ACQUIRE_FAST && !uses_full_acquire_script(op);
 	case SCRIPT_ASK_AGAIN:
-		/* A run with --supersede gets this and its ticket if it had none.  A release gets
-		 * this and the result so far if the queue is long. */
+		/* A run with --supersede gets this and its ticket when it enters the queue.  A
+		 * release gets this and the result so far if the queue is long. */
 		return op == LOCK_ACQUIRE_FAST || op == LOCK_RELEASE_FAST ||
 		    (uses_full_acquire_script(op) && lock->supersedes &&
 			strcmp(lock->ticket, "0") == 0 &&
@@ -81,8 +81,9 @@ answer_set_held(struct answer *answer, const char *token, int64_t left_ms)
 
 	answer->verdict = VERDICT_HELD;
 	snprintf(answer->holder, sizeof(answer->holder), "%s", token);
-	/* An empty token means that the holder is not known, or that nobody holds the lock but
-	 * another waiter comes first.  Neither points to another program. */
+	/* An empty token means that the holder is not known, or that nobody holds the
+	 * lock but another waiter comes first.  Neither means that another program has
+	 * written the key. */
 	answer->foreign = len > 0 && !token_is_valid(token, len) &&
 	    !token_is_min_hold(token, len);
 	answer->left_ms = left_ms;
@@ -95,7 +96,7 @@ read_ticket(struct lock *lock, const struct reply *ticket)
 	reply_copy_text(ticket, lock->ticket, sizeof(lock->ticket));
 }
 
-/* Read {HELD, holder, ms left, rank, ticket}.  Only acquire.lua returns the last two. */
+/* Read {HELD, holder, ms left, rank, ticket}.  Only acquire.lua returns all of these. */
 static void
 read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
     struct answer *answer)
@@ -166,7 +167,7 @@ describe_kind(const char *kind, char *out, size_t cap)
 	return out;
 }
 
-/* Write the option with which the user requests this kind of lock. */
+/* Return the option with which the user requests this kind of lock. */
 static const char *
 describe_option_for_kind(const char *kind, char *out, size_t cap)
 {

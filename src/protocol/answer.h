@@ -22,34 +22,39 @@
 
 enum verdict {
 	VERDICT_OK,		/* the lock was acquired, renewed or released */
-	VERDICT_HELD,		/* somebody else holds the lock */
+	VERDICT_HELD,		/* somebody else holds the lock, or is next in the
+				   queue */
 	VERDICT_FREE,		/* nobody holds the lock */
 	VERDICT_DONE,		/* --once or --every: the command has already
 				   succeeded, and is not run again */
 	VERDICT_SUPERSEDED,	/* a newer run with --supersede has ended the wait */
 	VERDICT_ASK_AGAIN,	/* another request is needed: the short script was
-				   not enough, a release has not reached the end of
-				   the queue, or a run with --supersede has only got
-				   its ticket so far */
+				   not enough, the server refuses to subscribe the
+				   waiter, a release has not found the next waiter in
+				   a long queue yet, or a run with --supersede has
+				   only entered the queue so far */
 	VERDICT_ERROR		/* the field `fault` says what went wrong */
 };
 
 /* Most fields are only set for one verdict or one operation (enum lock_op).  Their comments
  * begin with its name. */
 struct answer {
-	enum lock_op	 op;		/* the operation that was requested */
+	enum lock_op	 op;		/* the operation that was requested.  With several
+					   servers, LOCK_ACQUIRE_NOW or LOCK_RELEASE stands
+					   for a _FAST one */
 	int64_t		 sent_at;	/* a time just before the request was sent */
-	const char	*subscribe_error;	/* the error with which the server refuses
-					   SUBSCRIBE, or NULL */
+	const char	*subscribe_error;	/* the server's error if it refuses MULTI or
+					   SUBSCRIBE; otherwise NULL */
 	enum verdict	 verdict;
 	struct fault	 fault;		/* ERROR; also if not_notified or
-					   end_not_recorded is set */
+					   end_not_recorded is set.  If both are, the
+					   fault belongs to end_not_recorded */
 	bool		 final;		/* ERROR: another try would not help */
 	char		 holder[TOKEN_MAX]; /* HELD: the holder's token;
 					   SUPERSEDED: the token of the newer run.
 					   A long token is cut */
 	int64_t		 left_ms;	/* HELD: time until the lease expires, or -1
-					   if it never does */
+					   if it never does, or if this is not known */
 	int64_t		 rank;		/* HELD: how many waiters are ahead */
 	bool		 foreign;	/* HELD: another program has written the key of
 					   the lock */
@@ -57,13 +62,15 @@ struct answer {
 	char		 marker[TOKEN_MAX]; /* DONE: who did the work, and when, as
 					   text for once_marker_parse */
 	bool		 released;	/* ASK_AGAIN, after LOCK_RELEASE: the lock is
-					   released, but waiters remain to be notified */
+					   released, but perhaps the next waiter was not
+					   notified yet */
 	bool		 not_notified;	/* LOCK_RELEASE: the next waiter could not be
 					   notified */
-	bool		 end_not_recorded; /* LOCK_RELEASE: the success could not be
-					   recorded for --once (local locks only) */
+	bool		 end_not_recorded; /* LOCK_RELEASE: how the run ended could not be
+					   recorded, for example for --every */
 	struct lock_status status;	/* LOCK_STATUS */
-	struct buf	 names;		/* LOCK_SCAN: names of keys, each with a NUL */
+	struct buf	 names;		/* LOCK_SCAN: names of keys, each followed by a
+					   NUL */
 	char		 cursor[24];	/* LOCK_SCAN: the cursor for the next SCAN, or
 					   "0" after the last one */
 	const struct reply *reply;	/* the server's reply, for operations whose
@@ -84,16 +91,17 @@ void answer_free_status_and_names(struct answer *answer);
 void answer_set_held(struct answer *answer, const char *token, int64_t left_ms);
 
 /*
- * Set the verdict to VERDICT_ERROR, because this run can never acquire the lock.  code is
- * SCRIPT_WRONG_TYPE, and text the name of the key; or code is SCRIPT_OTHER_KIND or
- * SCRIPT_DEADLOCK, and text the kind in which the lock is held, such as "x0".
+ * Set the verdict to VERDICT_ERROR: the lock is refused, and another try would not help.  `code` is
+ * the reason.  For SCRIPT_WRONG_TYPE, text is the name of the key.  For SCRIPT_OTHER_KIND and
+ * SCRIPT_DEADLOCK, text is the kind in which the lock is held: "x0" is exclusive, "s0" is shared,
+ * and "jN" has N slots.
  */
 void answer_set_refusal(struct answer *answer, const struct lock *lock,
     enum script_code code, const char *text);
 
-/* A script that releases a lock also notifies the next waiter.  `refused` is the part of its reply
- * that contains the server's error if this fails.  Returns true and fills *fault if there is an
- * error. */
+/* A script that releases a lock also notifies the next waiter.  If the server refuses that, the
+ * script's reply contains the error, in the element `refused`.  Returns true and fills *fault if
+ * there is an error. */
 bool answer_read_notify_error(const struct reply *refused, struct fault *fault);
 
 /* The messages that a waiter can receive on its channel. */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * job: what the server remembers about a job: its last success, for --every, and its last
- * runs, for --history.  Both are strings, whose format scripts/job.lua describes.
+ * job: what the server remembers about a job, that is, a command that runs with --every or
+ * --history.  This is its last success, for --every, and its last runs, for --history.
+ * scripts/job.lua describes the format.
  */
 #ifndef RLOCK_JOB_H
 #define RLOCK_JOB_H
@@ -13,9 +14,9 @@
 #include "protocol/once_marker.h"
 
 struct job {
-	int64_t	 every_ms;		/* --every of the last run, or 0 if the
-					   server does not know the job */
-	int64_t	 overdue_after_ms;	/* --overdue-after of the last run */
+	int64_t	 every_ms;		/* --every of the last run that used it, or 0
+					   if the server remembers none */
+	int64_t	 overdue_after_ms;	/* --overdue-after of the same run */
 	bool	 succeeded;		/* the job has succeeded at least once */
 	struct once_marker success;	/* the last success.  Before the first
 					   success, ended_ms is the time at which the
@@ -29,10 +30,12 @@ struct job_run {
 	int64_t	 wait_ms;		/* how long the run waited for the lock */
 	int64_t	 run_ms;		/* how long the command took, or has been
 					   running */
-	int64_t	 status;		/* exit status of the command */
-	char	 outcome[16];		/* how the run ended, such as "ran" or "lost";
-					   "" if it has not ended */
-	char	 token[TOKEN_MAX];	/* a long token is cut */
+	int64_t	 status;		/* exit status of the command, or of rlock if the
+					   command could not be started */
+	char	 outcome[16];		/* how the run ended, such as "ran" or "lost".
+					   If the server does not know, job_run_parse
+					   sets "" */
+	char	 token[TOKEN_MAX];	/* says who ran the command.  A long token is cut */
 };
 
 /* Parse a string that the server has stored.  These functions return 0, or -1 if the text does

@@ -5,8 +5,8 @@
  * The lock itself is the key lock:backup, for example: the value of --prefix, followed by
  * that of -k.  The names of its other keys contain this name in braces, as in
  * rlock:queue:{lock:backup}.  A Redis cluster chooses the node of a key by the text in
- * braces, so all keys of a lock are on the same node.  If the name of the lock has braces of
- * its own, no others are added: rlock:queue=lock:{a}b.
+ * braces, or by the whole name if it has none.  So all keys of a lock are on the same node.  If
+ * the name of the lock has braces of its own, no others are added: rlock:queue=lock:{a}b.
  */
 #ifndef RLOCK_KEYS_H
 #define RLOCK_KEYS_H
@@ -22,8 +22,7 @@ struct keys {
 				   command under it has run rlock again (a nested run) */
 	char	*done;		/* string: the last success, for --once */
 	char	*fence;		/* string: the last fencing token */
-	char	*newest;	/* string: the ticket and the token of the last run
-				   with --supersede */
+	char	*newest;	/* string: the last run with --supersede */
 	char	*job;		/* string: the last success, for --every */
 	char	*runs;		/* sorted set: the last runs, for --history */
 };
@@ -34,16 +33,17 @@ int keys_init(struct keys *keys, const char *prefix, const char *key);
 void keys_destroy(struct keys *keys);
 
 /*
- * Find the name of the lock in the name of one of its other keys.  For the kind "runs" and
- * the key "rlock:runs:{lock:backup}", returns a pointer to "lock:backup", and sets *len to its
- * length, since no NUL follows.  Returns NULL if the key is not of this kind.
+ * Find the name of the lock in the name of one of its other keys.  For the name
+ * "rlock:runs:{lock:backup}" and the kind "runs", returns a pointer to "lock:backup", and sets
+ * *len to its length, since no NUL follows.  Returns NULL if the key is not of this kind.
  */
 const char *keys_find_lock_name(const char *name, const char *kind, size_t *len);
 
 /* The hash slot of a key, from 0 to 16383.  A Redis cluster assigns hash slots to nodes. */
 int keys_cluster_slot(const char *key);
 
-/* Do all keys of the lock have the same hash slot?  If not, a cluster refuses the scripts. */
+/* Do all keys of the lock have the same hash slot?  If not, a cluster refuses the scripts.  This
+ * happens only if the lock has an unusual name, such as "a}b". */
 bool keys_share_cluster_slot(const struct keys *keys);
 
 #endif

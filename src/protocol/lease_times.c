@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include "protocol/lease_times.h"
 
-/* How long a waiter waits before it asks for the lock again. */
+/* How long a waiter waits before it asks for the lock again, if no message from
+ * the server comes earlier. */
 #define FIRST_WAITER_MAX_MS \
 	1000		    /* the first waiter in the queue: at most this */
 #define OTHERS_MIN_MS 2000  /* all others: at least this */
 #define OTHERS_MAX_MS 30000 /* all others: about this at most */
-#define SPREAD_MAX_MS 500   /* all others: up to this much later, by rank */
+#define SPREAD_MAX_MS 500   /* all others: extra wait by rank, at most this */
 
 static int64_t
 min(int64_t a, int64_t b)

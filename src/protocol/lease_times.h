@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * lease_times: computes all times and pauses that depend on the TTL, which is the length of
- * a lease (-t).
+ * lease_times: computes when to renew a lock, and when to stop the command if that fails.  It
+ * also computes how long rlock waits for an answer, and how long it pauses before another try.
+ * Most of these times depend on the TTL, which is the length of a lease (-t).
  *
  * rlock starts timing a lease just before it sends the request that acquires or renews the
- * lock.  The server starts later, so the lease always expires here first.
+ * lock.  The server starts later, so for rlock the lease expires before it does on the server.
  */
 #ifndef RLOCK_LEASE_TIMES_H
 #define RLOCK_LEASE_TIMES_H
@@ -14,29 +15,30 @@
 
 #include "options/config.h"
 
-/* What has to happen when during one lease, as points in time of clock_now. */
+/* The points in time, by clock_now, at which something has to happen during a lease. */
 struct lease_times {
 	int64_t	 renew_at;	/* renew the lock.  This is after a third of the
 				   TTL */
 	int64_t	 stop_at;	/* if no renewal has succeeded, ask the command to
-				   end (SIGTERM).  This is --kill-after before
-				   kill_at, but at most TTL/8 */
+				   end, or do what --on-lost says.  The time from
+				   then until kill_at is that of --kill-after, but at
+				   most TTL/8.  With --on-lost pause, it is TTL/8 */
 	int64_t	 kill_at;	/* kill the command (SIGKILL).  This is TTL/50
 				   before expires_at, but at least 5 ms and at most
 				   500 ms */
-	int64_t	 expires_at;	/* from now on, somebody else may get the lock.
+	int64_t	 expires_at;	/* from then on, somebody else may get the lock.
 				   This is TTL/100 and 2 ms before the end of the
 				   TTL, because the server's clock may run faster */
 };
 
 /* The times of a lease whose request was sent at sent_at.  ttl_ms is at least 100.  The command
- * gets kill_after_ms to end after SIGTERM, if the lease is long enough. */
+ * gets kill_after_ms to end after the signal that asks it to, if the lease is long enough. */
 struct lease_times lease_times(int64_t sent_at, int64_t ttl_ms,
     int64_t kill_after_ms);
 
 /*
- * The times of a lease for a run with these options.  A local lock never expires, since the
- * kernel keeps it for as long as the process has the lock file open.
+ * The times of a lease for a run with these options.  A local lock never expires.  But renew_at is
+ * still set: rlock then checks that nobody has removed the lock file.
  */
 struct lease_times lease_times_for_run(const struct config *cfg, int64_t sent_at);
 
@@ -46,15 +48,15 @@ int64_t lease_times_renew_timeout_ms(int64_t ttl_ms, int64_t command_timeout_ms)
 
 /* How long one try to release the lock may take: half of --command-timeout, but at most TTL/6.
  * This leaves time for a second try on a new connection, which is needed if a firewall has dropped
- * the idle one. */
+ * the old connection because it was idle. */
 int64_t lease_times_release_timeout_ms(int64_t ttl_ms, int64_t command_timeout_ms);
 
 /* How long each of several servers may take to answer: TTL/20, but at least 50 ms and at
  * most 1 s. */
 int64_t lease_times_vote_timeout_ms(int64_t ttl_ms);
 
-/* The pause after n failed renewals, n >= 1: 50 ms or TTL/20, and twice as long each
- * time, up to TTL/10. */
+/* The pause after n failed renewals, n >= 1: 50 ms, or TTL/20 if that is shorter, and
+ * twice as long each time, up to TTL/10. */
 int64_t lease_times_renew_pause_ms(int64_t ttl_ms, int64_t n);
 
 /* The pause after n failed tries to reach a server, n >= 1: 50 ms, and twice as long

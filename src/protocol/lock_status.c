@@ -158,8 +158,8 @@ lock_status_set_once_marker(struct lock_status *s, const char *marker,
 	s->once_marker_left_ms = left_ms;
 }
 
-/* An exclusive lock is a string that contains a token.  If it contains anything else, another
- * program has made it. */
+/* An exclusive lock is a string that contains a token, or the placeholder of --min-hold.  If it
+ * contains anything else, another program has made it. */
 static void
 mark_if_foreign(struct lock_status *s)
 {

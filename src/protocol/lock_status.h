@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * lock_status: everything about a lock at one moment: its holders, its waiters, and what the
- * server remembers about earlier runs.  scripts/status.lua collects this on the server.
+ * server remembers about earlier runs.  scripts/status.lua collects this on the server.  For a
+ * local lock, local/hoststatus reads it from the lock file.
  */
 #ifndef RLOCK_LOCK_STATUS_H
 #define RLOCK_LOCK_STATUS_H
@@ -19,12 +20,12 @@ enum lock_status_mode {
 	LOCK_STATUS_FREE,	/* nobody holds the lock */
 	LOCK_STATUS_EXCLUSIVE,
 	LOCK_STATUS_SHARED,
-	LOCK_STATUS_SLOTS,
-	LOCK_STATUS_FOREIGN	/* another program has made the key */
+	LOCK_STATUS_SLOTS,	/* each holder has one of N slots (-j N) */
+	LOCK_STATUS_FOREIGN	/* the lock's key contains data of another program */
 };
 
 struct lock_status_holder {
-	char	 token[TOKEN_MAX];	/* a long token is cut */
+	char	 token[TOKEN_MAX];	/* see util/holder_token.h.  A long token is cut */
 	int64_t	 left_ms;		/* time until the lease expires, or -1 if it
 					   never does */
 	int64_t	 slot;			/* -1 if the lock has no slots */
@@ -35,17 +36,20 @@ struct lock_status_waiter {
 	char	 kind[8];		/* the lock that the waiter wants: "x0" is
 					   exclusive, "s0" is shared, and "jN" is one of
 					   N slots */
-	bool	 listens;		/* the waiter receives messages.  If not, it has
-					   died, or asks for the lock at intervals */
+	bool	 listens;		/* the waiter receives messages, or the server
+					   does not tell.  If false, the waiter has died,
+					   or asks for the lock at intervals */
 };
 
 struct lock_status {
 	enum lock_status_mode	 mode;
 	int			 slots;		/* LOCK_STATUS_SLOTS: how many there are */
-	char			 type[16];	/* the Redis type of the key, such as
-						   "string", or "none" */
-	int64_t			 left_ms;	/* time until the key expires, or -1 if it
-						   never does */
+	char			 type[16];	/* the Redis type of the lock's key, such as
+						   "string"; "none" if there is no key;
+						   "file" for a local lock */
+	int64_t			 left_ms;	/* time until the lock's key expires, or -1
+						   if it never does; not valid for
+						   LOCK_STATUS_FREE */
 	struct lock_status_holder *holders;
 	size_t			 holder_count;
 	int64_t			 waiting;	/* the length of the queue */

@@ -126,7 +126,8 @@ add_arg(struct request *request, const char *arg)
 	request->argv[request->argc++] = arg;
 }
 
-/* Begin an EVAL of the script, with the first `count` names of the array `keys` below. */
+/* Begin the command EVAL, which runs the script on the server, with the first `count` names of the
+ * array `keys` below. */
 static void
 begin_eval(struct request *request, const char *script, int count,
     const struct lock *lock)
@@ -169,7 +170,7 @@ begin_eval_with_queue_entry(struct request *request, const char *script,
 	add_arg(request, request->long_arg);
 }
 
-/* Add a number as text.  request->numbers[i] stores the text, so each number needs another i. */
+/* Add a number as text.  request->short_args[i] stores the text, so each number needs another i. */
 static void
 add_number_arg(struct request *request, int i, int64_t number)
 {
@@ -178,7 +179,7 @@ add_number_arg(struct request *request, int i, int64_t number)
 }
 
 /* With --every or --history, add the arguments that acquire_job.lua and release_job.lua have in
- * common.  Their text is stored in request->numbers, from index i on. */
+ * common.  Their text is stored in request->short_args, from index i on. */
 static void
 add_job_args(const struct lock *lock, struct request *request, int i)
 {

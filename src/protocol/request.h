@@ -16,22 +16,25 @@
 /* The operations that rlock can request from a server. */
 enum lock_op {
 	LOCK_ACQUIRE_FAST,	/* acquire the lock if nobody holds it or waits */
-	LOCK_ACQUIRE_NOW,	/* acquire the lock, or confirm that it was granted to
-				   this waiter; do not stay in the queue */
+	LOCK_ACQUIRE_NOW,	/* acquire the lock, or let the server confirm that it
+				   was granted to this waiter.  If somebody else holds
+				   it, leave the queue */
 	LOCK_ACQUIRE_OR_QUEUE,	/* acquire the lock, or enter the queue and subscribe
 				   to the waiter's channel */
 	LOCK_ACQUIRE_QUEUED,	/* like LOCK_ACQUIRE_OR_QUEUE, for a waiter that has entered
-				   the queue on this connection before.  If it is
-				   missing there, the server has lost the queue */
+				   the queue on this connection before.  If it is not in
+				   the queue any more, the server has probably lost the
+				   queue, so the script tells all waiters to ask again */
 	LOCK_ACQUIRE_POLLING,	/* like LOCK_ACQUIRE_OR_QUEUE, without subscribing */
 	LOCK_RENEW,
 	LOCK_RELEASE_FAST,	/* release the lock if nobody waits for it */
 	LOCK_RELEASE,		/* release the lock and grant it to the next waiter, or
 				   leave the queue */
 	LOCK_BREAK,		/* release the lock, whoever holds it */
-	LOCK_STATUS,		/* read the status: see protocol/lock_status.h */
+	LOCK_STATUS,		/* read who holds the lock, who waits, and so on */
 	LOCK_WAIT_REPLICAS,	/* wait until the replicas have received the lock */
-	LOCK_SCAN,		/* list the keys that match a pattern */
+	LOCK_SCAN,		/* list the next keys that match a pattern.  It takes
+				   several requests to get all of them */
 	LOCK_LIST_CLIENTS,		/* list the connections to the server */
 	LOCK_KILL_CLIENT,		/* close a connection of another client */
 	LOCK_REDIS_COMMAND		/* run any other Redis command */
@@ -40,7 +43,7 @@ enum lock_op {
 /* A value for lock_spec.slots: any number of holders can share the lock. */
 #define SLOTS_UNLIMITED	(-1)
 
-/* What the server has to remember about the job. */
+/* The options that say what the server has to remember about a job (protocol/job.h). */
 struct job_options {
 	int64_t		 every_ms;	/* --every, or 0 */
 	int64_t		 overdue_after_ms;	/* --overdue-after */
@@ -62,15 +65,15 @@ struct lock_spec {
 	bool		 fence;		/* --fence: request a fencing token */
 	bool		 supersedes;	/* --supersede: remove all earlier waiters */
 	struct job_options	 job;
-	const char	*outer_tokens;	/* the tokens of the locks under which this run
-					   was started, separated by blanks.  Other
+	const char	*outer_tokens;	/* the tokens of the runs under whose locks this
+					   run was started, separated by blanks.  Other
 					   words are ignored */
 };
 
 /* What the release of a lock leaves on the server. */
 struct release_options {
-	int64_t		 min_hold_left_ms;	/* --min-hold: for how long nobody can get the
-					   lock after the release */
+	int64_t		 min_hold_left_ms;	/* --min-hold: how long the lock, or the slot,
+					   stays taken after the release */
 	int64_t		 once_ms;	/* --once: for how long the command is not run
 					   again; 0 if it has not succeeded */
 	int64_t		 run_ms;	/* how long the command took */
@@ -78,8 +81,8 @@ struct release_options {
 	/* These are for --every and --history. */
 	bool		 succeeded;
 	int		 status;	/* the exit status of the command */
-	const char	*outcome;	/* how the run ended, such as "ran"; NULL if the
-					   command was not started */
+	const char	*outcome;	/* how the run ended, such as "ran"; NULL if rlock
+					   has not tried to start the command */
 };
 
 /* A lock and what is known about it.  Some values are text, since the server gets all
@@ -96,17 +99,18 @@ struct lock {
 	bool		 fence;
 	bool		 supersedes;
 	struct job_options	 job;
-	int64_t		 first_asked_at; /* when the run first requested the lock */
+	int64_t		 first_asked_at; /* when the run requested the first of its locks */
 	int64_t		 asking_ms;	/* the time from first_asked_at until the current
 					   request was sent */
-	char		*outer_tokens;	/* the tokens of the locks under which this run
-					   was started, separated by blanks */
-	char		 token[TOKEN_MAX];
-	char		 slot[8];	/* a number; "-1" if the lock has no slots; "?" if
-					   the slot is not known */
+	char		*outer_tokens;	/* the tokens of the runs under whose locks this
+					   run was started, separated by blanks */
+	char		 token[TOKEN_MAX];	/* identifies this run as a holder or waiter */
+	char		 slot[8];	/* the number of the slot that this run holds; "-1"
+					   if it holds none; "?" if this is not known */
 	char		 fence_text[24]; /* the fencing token, or "" */
-	char		 ticket[24];	/* the place in the queue, or "0" if the waiter has
-					   none yet */
+	char		 ticket[24];	/* the number of this waiter, by which the server
+					   sorts the queue.  It stays the same when the
+					   waiter asks again.  "0" if it has none yet */
 	bool		 has_waiters;	/* others were waiting when the lock was
 					   acquired */
 	bool		 has_nested_runs;	/* the command may have run rlock again for
@@ -133,7 +137,7 @@ struct request {
 	char		 short_args[9][24];	/* memory for short arguments */
 	bool		 subscribe;	/* also subscribe to `channel`, in the same
 					   transaction */
-	char		 channel[6 + TOKEN_ID_LEN + 1];
+	char		 channel[6 + TOKEN_ID_LEN + 1];	/* where the server notifies the waiter */
 };
 
 /* Initialize a lock, which has no token yet.  Returns 0, or -1 with a FAULT_SYSTEM if there is
@@ -145,8 +149,8 @@ void lock_destroy(struct lock *lock);
 /* Note that the lock has no slot and no fencing token. */
 void lock_clear_held_slot_and_fence(struct lock *lock);
 
-/* Note that the slot is not known.  This is so after each request for the lock until its answer
- * arrives, since the server may have granted any slot. */
+/* Note that the slot is not known.  This is so after each request for the lock until the server
+ * says that it has granted the lock: before that, it may have granted any slot. */
 void lock_mark_held_slot_unknown(struct lock *lock);
 
 /* Is --every or --history used, so that the server has to remember something about the job? */

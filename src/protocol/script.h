@@ -8,23 +8,23 @@
 #define RLOCK_SCRIPT_H
 
 /*
- * The first element of every answer.  In the scripts these names are written without SCRIPT_,
- * and the build replaces them by the numbers.
+ * The first element of the answer of each script, except for status.lua.  In the scripts, these
+ * names are written without SCRIPT_, and the build replaces them by the numbers.
  */
 enum script_code {
 	SCRIPT_OK = 0,		/* the lock was acquired, renewed or released */
-	SCRIPT_HELD = 1,	/* somebody else holds the lock */
+	SCRIPT_HELD = 1,	/* somebody else holds the lock, or is next in the queue */
 	SCRIPT_FREE = 2,	/* nobody holds the lock */
 	SCRIPT_DONE = 3,	/* --once or --every: the command has already
 				   succeeded */
 	SCRIPT_SUPERSEDED = 4,	/* a newer run with --supersede has ended the wait */
 	SCRIPT_ASK_AGAIN = 9,	/* another request is needed.  The description of each
 				   script says which one */
-	SCRIPT_DEADLOCK = 64,	/* the caller would wait for a lock that it already
-				   runs under */
+	SCRIPT_DEADLOCK = 64,	/* this run was started under the lock, but can't share
+				   it, and would wait forever for it */
 	SCRIPT_WRONG_TYPE = 78,	/* a key contains data of another program */
-	SCRIPT_OTHER_KIND = 79	/* the lock is in use with another number of slots, or
-				   only one of the two runs uses slots (-j) */
+	SCRIPT_OTHER_KIND = 79	/* the holder and this run use different numbers of
+				   slots (-j), or only one of them uses slots */
 };
 
 extern const char script_acquire_fast[];

@@ -90,7 +90,8 @@ server_error_explain(const char *error, struct fault *fault)
 {
 	enum fault_code code = FAULT_UNFIT;
 	const char *hint = "is it Redis 5.0 or later?";
-	/* The rest of such an error repeats the arguments, which are no help to the user. */
+	/* The error for an unknown command ends with its arguments, which are no help to
+	 * the user. */
 	const char *end = strstr(error, ", with args beginning with");
 	int len = end == NULL ? 160 : (int)(end - error);
 	size_t i;

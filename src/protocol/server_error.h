@@ -8,8 +8,8 @@
 #include "util/fault.h"
 
 /*
- * Fill *fault with a text that quotes the error and says what to do.  Returns the code of the
- * fault:
+ * Fill *fault with a text that quotes the error and says what to do.  fault may be NULL.  Returns
+ * the code of the fault:
  *
  *	FAULT_UNAVAILABLE  another try may succeed, for example because the server is still
  *			   loading its data

@@ -25,7 +25,7 @@ enum expect_kind {
 	EXPECT_QUEUED, /* a script after MULTI: the server only queues it */
 	EXPECT_SUBSCRIBE,
 	EXPECT_EXEC,  /* the reply has the answer of the queued script */
-	EXPECT_ANSWER /* a script without MULTI */
+	EXPECT_ANSWER /* a request that does not subscribe */
 };
 
 /* A reply that has not arrived yet. */
@@ -56,9 +56,10 @@ struct conn {
 	unsigned int head, count;
 	bool login_failed;
 	struct fault login_fault;
-	/* A request that subscribes is sent as four commands: MULTI, the script, SUBSCRIBE
-	   and EXEC.  UNSUBSCRIBE may come before them.  If the server refuses some of these
-	   commands, `refused` is its first error, and refused_command got that error. */
+	/* A request that subscribes is a transaction: after MULTI, the server queues the script
+	   and SUBSCRIBE, and EXEC carries them out.  UNSUBSCRIBE may come before MULTI.  If the
+	   server refuses some of these commands, `refused` is its first error, and
+	   refused_command is the command that got this error. */
 	struct reply *refused;
 	enum expect_kind refused_command;
 	/* The last error that was not the reply to a request of the owner.  It may say why the
@@ -124,12 +125,9 @@ report_broken(struct conn *c, int error)
 	close_and_report(c, &fault);
 }
 
-/*
- * Send as much as the socket takes.  Returns 0, or the errno of a broken connection.
- *
- * Requests that were made before there was a connection are only sent now.  So their
- * leases count from now.
- */
+/* Send as much as the socket takes.  Returns 0, or -1 and errno if the connection is broken.  The
+ * first call that sends anything also sends the requests that have waited for the connection.  It
+ * corrects their sent_at, since a lease is timed from sent_at. */
 static int
 send_output(struct conn *c)
 {
@@ -168,11 +166,9 @@ note_login_reply(struct conn *c, enum login_step step, const struct reply *r)
 	c->login_fault = fault;
 }
 
-/*
- * A script that needs a subscription is sent with it, between MULTI and EXEC.  Some services
- * lack MULTI or SUBSCRIBE, and some users may not use them.  Then the server has not run the
- * script either, and the owner can send it again without the subscription.
- */
+/* Has the server refused MULTI or SUBSCRIBE, and will it do so again?  Some services lack these
+ * commands, and some users may not use them.  Then the owner has to send the script again without
+ * subscribing.  The script may have run already, but running it twice has the same effect. */
 static bool
 is_subscribing_impossible(const struct conn *c)
 {
@@ -203,8 +199,8 @@ deliver_exec_reply(struct conn *c, const struct expect *e,
 	c->refused = NULL;
 }
 
-/* If the server has refused UNSUBSCRIBE, it refuses the next script as well, with an error that
- * does not tell the cause.  So give the owner the first error instead. */
+/* If the server refuses UNSUBSCRIBE, it refuses the script as well, with an error that does not
+ * tell the cause.  So give the owner the first error instead. */
 static void
 deliver_reply_without_exec(struct conn *c, const struct expect *e,
     const struct reply *r)
@@ -254,7 +250,7 @@ dispatch_reply(struct conn *c, struct reply *r)
 		if (reply_error(r) != NULL && c->refused == NULL) {
 			c->refused = r;
 			c->refused_command = e.kind;
-			return; /* r is freed when the script's reply has come */
+			return; /* r is freed after the owner has got its answer */
 		}
 		break;
 	case EXPECT_EXEC:
@@ -317,7 +313,7 @@ conn_on_socket_ready(void *arg, short revents)
 	struct conn *c = arg;
 	int error;
 
-	(void)revents; /* recv and send return the same errors */
+	(void)revents; /* recv and send return the errors that it shows */
 	c->busy++;
 	error = send_output(c) == -1 ? errno : 0;
 	/* Even if sending has failed, the server may have written why before it closed the

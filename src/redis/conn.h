@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * conn: one connection to a Redis server.  It logs in, sends requests in order, and hands
- * each reply to the owner with the tag of its request.  The protocol is RESP2.
+ * each reply to the owner, the code that called conn_open.  It uses version 2 of the Redis
+ * protocol (RESP2).
  */
 #ifndef RLOCK_CONN_H
 #define RLOCK_CONN_H
@@ -28,9 +29,10 @@ struct conn_handlers {
 	 * The server has replied to the request with this tag.  sent_at is a time just before
 	 * the request was sent.
 	 *
-	 * If the request was to subscribe to a channel, and the server refuses that,
-	 * subscribe_error says why; otherwise it is NULL.  The script of such a request may
-	 * have run all the same.  If it has not, reply is NULL.
+	 * subscribe_error is NULL, unless the request also subscribes to a channel and the
+	 * server refuses that.  In this case, subscribe_error is the server's error, and reply
+	 * is NULL if the owner has to send the script again without subscribing.  The server may
+	 * have run the script already.
 	 */
 	void	(*answer)(void *arg, struct conn *c, uint32_t tag,
 		    int64_t sent_at, const struct reply *reply,
@@ -50,11 +52,11 @@ struct conn_handlers {
 
 /* Where to connect, and how.  All pointers have to outlive the connection. */
 struct conn_plan {
-	const struct endpoint	*endpoint;	/* TCP or UNIX */
+	const struct endpoint	*endpoint;	/* ENDPOINT_TCP or ENDPOINT_UNIX */
 	const struct tls_options *tls;		/* NULL: no TLS */
-	struct addresses	*known;		/* the IP addresses of the last
-						   connection, or none.  The new
-						   connection updates them */
+	struct addresses	*known;		/* the host's IP addresses from the
+						   last connection; the count may
+						   be 0.  conn updates them */
 	const char		*name;		/* for CLIENT SETNAME: printable
 						   ASCII without blanks */
 	bool			 must_be_primary; /* the login fails on a replica */

@@ -33,7 +33,7 @@ struct discovery {
 	struct loop *loop;
 	const struct endpoint *url;
 	struct discovery_hosts *more_hosts;
-	/* replaces *more_hosts after a useful answer */
+	/* the hosts that the answers name; they replace *more_hosts at the end */
 	struct discovery_hosts new_hosts;
 	const char *key; /* NULL: ask Sentinel */
 	const struct tls_options *tls;
@@ -254,7 +254,7 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		free_and_report_result(s, host, port);
 }
 
-/* conn calls this for a message on a channel, and a discovery subscribes to none. */
+/* conn needs this handler, but never calls it, since a discovery subscribes to no channel. */
 static void
 discovery_ignore_message(void *arg, struct conn *c, const char *text,
     size_t len)

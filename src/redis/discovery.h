@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * discovery: finds out the address of the server that has the lock.  It asks Sentinel for the
- * primary, or the nodes of a cluster for the one that has the key of the lock.  Sources:
- * "High availability with Redis Sentinel", guidelines for clients; the documentation of
- * CLUSTER SLOTS.
+ * discovery: finds out the address of the server that has the lock.  It asks Sentinels, which
+ * are programs that watch the servers, for the address of the primary.  In a cluster, it asks
+ * the nodes which of them has the key of the lock.  Sources: "High availability with Redis
+ * Sentinel", guidelines for clients; the documentation of CLUSTER SLOTS.
  */
 #ifndef RLOCK_DISCOVERY_H
 #define RLOCK_DISCOVERY_H
@@ -18,9 +18,9 @@
 struct discovery;
 
 /*
- * Sentinels or nodes that are not in the URL, but in the last answer.  They can be asked, too: the
- * URL may name a single host, and that host may fail later.  Set the struct to zero before the
- * first use.
+ * Sentinels or nodes that are not in the URL, but that other Sentinels or nodes have
+ * named in their last answers.  They can be asked, too: the URL may name a single host,
+ * and that host may fail later.  Set the struct to zero before the first use.
  */
 #define DISCOVERY_HOSTS_MAX 16
 struct discovery_hosts {
@@ -52,7 +52,7 @@ struct discovery *discovery_ask(struct loop *loop, const struct endpoint *url,
     const struct tls_options *tls, const char *conn_name, int64_t limit_ms,
     discovery_fn fn, void *arg, struct fault *fault);
 
-/* Stop asking.  fn is not called any more. */
+/* Stop asking, and free the discovery. fn is not called any more. */
 void discovery_cancel(struct discovery *d);
 
 #endif

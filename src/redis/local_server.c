@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * local_server: a file can be read at once, but the caller expects that the loop calls it with
- * the answer.  So local_server_ask only sets a timer that is due at once, and the timer's
- * function reads the file.
+ * local_server: a file can be read at once, but the caller of local_server_ask expects
+ * that the loop calls its handler later.  So local_server_ask only sets a timer that is
+ * due at once, and the timer's function reads the file.
  */
 #include "redis/local_server.h"
 
@@ -21,8 +21,9 @@
 #include "local/hoststatus.h"
 #include "redis/local_watch.h"
 
-/* If somebody else holds the lock, a waiter tries again when the file changes, or after this time.
- * The time can be long, since the kernel reports each change of the file. */
+/* A local lock never expires.  But if the answer said so, a waiter would poll, as if
+ * nothing notified it.  So if the kernel reports each change of the file, the answer
+ * says that the lock expires after this time. */
 #define WATCHED_LEFT_MS (60 * 60 * 1000)
 
 struct local_server {
@@ -59,13 +60,13 @@ acquire_renew_or_release(struct local_server *l, struct lock *lock,
 		hostlock_release(&l->lock, lock, a);
 		return;
 	}
-	/* Watch the file before the attempt, so that no release after it is missed. */
+	/* Start to watch the file before the attempt, so that no later release is missed. */
 	if (l->op == LOCK_ACQUIRE_OR_QUEUE || l->op == LOCK_ACQUIRE_QUEUED)
 		watched = local_watch_start(&l->watch, l->directory.path,
 		    l->lock.file.name);
 	hostlock_acquire(&l->lock, lock, a);
-	/* The file may have been replaced in the meantime, and hostlock_acquire has opened
-	   the new file.  Watch the new one. */
+	/* If the file was replaced in the meantime, hostlock_acquire has opened the new file.
+	   So watch that one. */
 	if (a->verdict == VERDICT_HELD && watched)
 		watched = local_watch_start(&l->watch, l->directory.path,
 		    l->lock.file.name);

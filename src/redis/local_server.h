@@ -20,16 +20,18 @@
 struct local_server;
 
 struct local_server_handlers {
-	/* The answer for one lock.  The handler has to free it with answer_free_status_and_names. */
+	/* The answer for one lock.  The handler has to free it with
+	 * answer_free_status_and_names. */
 	void	(*answer)(void *arg, struct answer *answer);
 	/* The lock that this run waits for may have become free. */
 	void	(*change)(void *arg);
 };
 
 /*
- * Open the directory of the endpoint, which is an ENDPOINT_LOCAL.  If it is an ENDPOINT_NONE,
- * the run goes on without a lock: every request for one is granted at once, and excludes
- * nobody.  Returns NULL and a fault if the directory cannot be used, or if there is no memory.
+ * For an ENDPOINT_LOCAL, open the directory that contains the lock files.  For an
+ * ENDPOINT_NONE (--on-unreachable run), the command runs without a lock: each request for
+ * the lock succeeds at once, but excludes nobody.  Returns NULL and a fault if the directory
+ * cannot be used, or if there is no memory.
  */
 struct local_server *local_server_new(struct loop *loop,
     const struct endpoint *endpoint,
@@ -40,13 +42,13 @@ struct local_server *local_server_new(struct loop *loop,
  * (PrivateTmp=yes)?  Then the locks do not exclude other programs. */
 bool local_server_in_private_tmp(const struct endpoint *endpoint);
 
-/* Close the file of the lock.  This releases it, unless another process has the file open. */
+/* Free l, and close the file of the lock.  This releases the lock, unless front_keep_file_open has
+ * passed the open file to the front. */
 void local_server_free(struct local_server *l);
 
 /*
- * Do op for each of the locks, for example acquire it.  The loop calls the handler `answer`
- * once for each.  The file of a lock that is to be acquired is opened before this function
- * returns, so that local_server_lock_fd can return its descriptor.
+ * Do op for each of the locks.  There may be several only if op is LOCK_STATUS.  The loop
+ * calls the handler `answer` once for each.
  */
 void local_server_ask(struct local_server *l, struct lock *locks, size_t count,
     enum lock_op op);
@@ -57,8 +59,8 @@ void local_server_cancel_question(struct local_server *l);
 /* Release the lock before this function returns, if it is held.  No handler is called. */
 void local_server_release_now(struct local_server *l, const struct lock *lock);
 
-/* The open file that holds the lock, or will hold it when it is acquired; or -1.  The lock is
- * held for as long as any process has this file open. */
+/* The descriptor of the lock's file, or -1 if the file is not open.  If nobody releases the lock,
+ * it is held until all copies of this descriptor are closed. */
 int local_server_lock_fd(const struct local_server *l);
 
 #endif

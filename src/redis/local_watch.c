@@ -9,8 +9,9 @@
 
 #include "util/clock.h"
 
-/* The kernel reports that a file was closed just before it releases the locks on it.  So the
- * lock may still look held when fn is called.  Call fn once more after this time. */
+/* When a process closes the file, the kernel first reports this, and then releases the locks on
+ * the file.  So the lock may still look held when fn is called.  Call fn once more after this
+ * time. */
 #define AGAIN_MS 3
 
 static void

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * local_watch: calls a function when another process has closed or changed the file of a
- * lock, since the lock may then be free.
+ * local_watch: watches the file of a lock, and calls a function when the lock may have become
+ * free.  A process that releases the lock changes the time of the file.  If the process dies
+ * instead, the kernel closes the file.
  */
 #ifndef RLOCK_LOCAL_WATCH_H
 #define RLOCK_LOCAL_WATCH_H

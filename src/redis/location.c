@@ -88,7 +88,7 @@ location_set_address(struct location *p, const char *host, int port,
 		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
 	free(p->host);
 	p->host = copy;
-	/* These IP addresses belong to the old host. */
+	/* These addresses belong to the old host, and contain the old port. */
 	p->known.count = 0;
 	p->found = *p->url;
 	p->found.kind = ENDPOINT_TCP;

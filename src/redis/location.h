@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * location: the address of the server that has the lock.  It is in the URL, or Sentinel or a
- * cluster has to be asked for it.
+ * location: the address of the server that has the lock.  Either the URL contains this address, or
+ * it names Sentinels or nodes of a cluster, and rlock has to ask them for the address.
  */
 #ifndef RLOCK_LOCATION_H
 #define RLOCK_LOCATION_H
@@ -17,12 +17,14 @@ struct location {
 	const struct endpoint	*url;
 	const struct endpoint	*target;	/* where to connect: `url`, `found`, or NULL
 					   if the address is not known yet */
-	struct addresses	 known;	/* the IP addresses of the host in `now`,
-					   from the last connection */
+	struct addresses	 known;	/* the last IP addresses of the host in `target`,
+					   in case no name server answers */
 	struct endpoint		 found;	/* the address from Sentinel or the cluster */
-	char			*host;	/* the host in `found`; free(3) it */
-	struct discovery	*discovery;	/* asks for the address now, or NULL */
-	struct discovery_hosts	 more_hosts;	/* to ask besides those of the URL */
+	char			*host;	/* the host in `found`, from malloc(3) */
+	struct discovery	*discovery;	/* the search for the address, or NULL if none is
+						   under way */
+	struct discovery_hosts	 more_hosts;	/* Sentinels or nodes that are not in the URL, but
+						   can be asked, too */
 };
 
 /* url has to outlive the location. */
@@ -40,9 +42,9 @@ bool location_needs_discovery(const struct location *l);
 
 /*
  * Start to ask Sentinel or the cluster for the address, unless a discovery is under way already.
- * key is the key of the lock.  The loop calls fn with the address or a fault, and fn has to set
- * l->discovery to NULL.  location_cancel_discovery prevents that call.  Returns 0, or -1 and a
- * fault.
+ * key is the key of the lock.  Each Sentinel or node has limit_ms to answer, but at most a second.
+ * The loop calls fn with the address or a fault, and fn has to set l->discovery to NULL.
+ * location_cancel_discovery prevents that call.  Returns 0, or -1 and a fault.
  */
 int location_discover(struct location *l, struct loop *loop, const char *key,
     const struct tls_options *tls, const char *conn_name, int64_t limit_ms,

@@ -10,19 +10,23 @@
 /* What one server says, and what all of them together say. */
 enum vote {
 	VOTE_OPEN,		/* not known yet: answers are missing */
-	VOTE_OK,		/* the lock is granted, renewed or released */
+	VOTE_OK,		/* this run's request has succeeded: the lock is granted,
+				   renewed or released */
 	VOTE_HELD,		/* somebody else holds it */
 	VOTE_FREE,		/* nobody holds it */
-	VOTE_UNREACHABLE,	/* nobody knows: there is no answer */
-	VOTE_REFUSED,		/* the server refuses to vote */
-	VOTE_NOT_ASKED		/* this server was not asked, since it has not
-				   granted the lock */
+	VOTE_UNREACHABLE,	/* not known: the server did not answer, or could not carry
+				   out the request */
+	VOTE_REFUSED,		/* the server refuses to vote, for example because of a
+				   wrong password */
+	VOTE_NOT_ASKED		/* this server was not asked, since this run does
+				   not hold the lock there */
 };
 
-/* How many of so many servers are a majority. */
+/* How many votes are needed for a majority, which is more than half of the servers. */
 int majority_size(int servers);
 
-/* Was the lock acquired?  The result is VOTE_OPEN until the missing votes cannot change it. */
+/* Was the lock acquired?  The result is VOTE_OPEN while the missing votes could still make it
+ * VOTE_OK or VOTE_HELD. */
 enum vote majority_decide_acquire(const enum vote *votes, int count);
 
 /* Was the lock renewed, or is it lost?  It is lost only if no majority can hold it any more.
@@ -31,8 +35,8 @@ enum vote majority_decide_renew(const enum vote *votes, int count);
 
 /*
  * Was the lock released, or had it been lost before?  The result is VOTE_OPEN until every
- * server has answered or failed.  If a majority has answered, the other servers do not matter:
- * another run can now acquire the lock from that majority.
+ * server has answered or failed.  If a majority has answered, it does not matter that the others
+ * have failed: another run can now acquire the lock from that majority.
  */
 enum vote majority_decide_release(const enum vote *votes, int count);
 

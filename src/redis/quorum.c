@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * quorum: sends the questions to all servers.  It keeps a copy of struct lock for each server,
- * since their answers may differ: the lock may have nested runs on one server, and none on
- * another.
+ * quorum: sends the questions to the servers.  Renewals and releases go only to those that may have
+ * granted the lock.  With several servers, each has its own copy of struct lock, since their
+ * answers may differ: the lock may have nested runs on one server, and none on another.
  */
 #include "redis/quorum.h"
 
@@ -43,7 +43,7 @@ ask_all_to_acquire(struct quorum *q, const struct lock *lock, enum lock_op op)
 
 	for (m = q->members; m < q->members + q->count; m++) {
 		m->lock = *lock;
-		/* "0" is no place in a queue: several servers have no common queue. */
+		/* "0" means "not in a queue".  Several servers have no common queue. */
 		strcpy(m->lock.ticket, "0");
 		m->granted = m->released = false;
 		*member_vote(m) = VOTE_OPEN;
@@ -54,9 +54,9 @@ ask_all_to_acquire(struct quorum *q, const struct lock *lock, enum lock_op op)
 	}
 }
 
-/* Copy what the owner has changed in the lock to this member.  With --renew and --release, the token
- * comes from the user, and an earlier process has acquired the lock.  So this process does not know
- * which servers have granted it, and asks all of them. */
+/* Update this server's copy of the lock.  With --renew and --release, the token is new
+ * here: it comes from the user, and an earlier process has acquired the lock.  So this
+ * process does not know which servers have granted the lock, and asks all of them. */
 static void
 update_lock_or_assume_granted(struct member *m, const struct lock *lock)
 {

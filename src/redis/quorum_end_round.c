@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * quorum_end_round: ends a round when the votes decide about it.  Then it corrects the servers
- * that disagree with the result: it releases the lock there, or acquires it again.
+ * quorum_end_round: ends a round, which is one question to all servers, when the votes so
+ * far decide the result.  Then it corrects the servers that disagree with the result: it
+ * releases the lock there, or acquires it again.
  */
 #include "redis/quorum_parts.h"
 
-/* The time after which a run that got no majority has released the lock on all servers. */
+/* If two runs request the lock at the same time, the one that gets no majority has
+ * normally released it on all servers after this time. */
 #define RIVAL_RELEASED_MS 1000
 
 /* No majority has granted the lock, or it is lost: release it on the servers that have it, or
@@ -90,7 +92,8 @@ report_answer(struct quorum *q, enum vote result)
 		    q->members[i].sent_at < answer.sent_at)
 			answer.sent_at = q->members[i].sent_at;
 	if (result == VOTE_HELD) {
-		/* The servers may have granted different leases, so ask again and again. */
+		/* The holder's lease may end at a different time on each server.  So give
+		   no time (-1).  With several servers, the waiter polls, and needs none. */
 		answer_set_held(&answer, q->holder, -1);
 		answer.endless = q->endless;
 	} else
@@ -131,8 +134,10 @@ quorum_end_round_if_decided(struct quorum *q)
 	case VOTE_OK:
 		if (q->round == ROUND_RENEW)
 			acquire_where_missing(q);
-		/* Do not wait for the next renewal: as long as no more than a majority has
-		   the lock, the loss of one server can be a loss of the lock. */
+		/* Another run may have got the lock on some servers, and will release
+		 * it soon.  Then acquire it there, too.  Do not wait for the next
+		 * renewal: if only a bare majority has the lock, the loss of one server
+		 * can be a loss of the lock. */
 		if (q->round == ROUND_ACQUIRE)
 			loop_timer_set(q->loop, &q->rival_timer,
 			    q->sent_at + RIVAL_RELEASED_MS);

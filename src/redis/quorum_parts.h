@@ -25,8 +25,8 @@ struct member {
 	struct quorum *quorum;
 	struct server *server;
 	const struct endpoint *endpoint;
-	struct lock lock; /* the owner's lock, as this server knows it */
-	bool granted;	  /* the last answer was that this run holds the lock */
+	struct lock lock; /* a copy of quorum->lock, with what this server has answered */
+	bool granted;	  /* as far as rlock knows, this run holds the lock on this server */
 	bool maybe_granted; /* a request for the lock has no clear answer.  The server
 			       may have granted the lock, or may still do so */
 	bool unanswered;  /* maybe_granted is set, and the request has failed: there was
@@ -37,7 +37,7 @@ struct member {
 	int64_t sent_at;  /* when the last request with an answer was sent */
 	int64_t limit_ms; /* for each answer of this server */
 	char status_holder[TOKEN_MAX]; /* the holder in the answer to LOCK_STATUS */
-	struct fault refusal; /* why it refuses to vote, or FAULT_NONE */
+	struct fault refusal; /* why it last refused to vote, or FAULT_NONE if it never did */
 	bool refusal_reported; /* the user knows about the refusal */
 };
 
@@ -50,7 +50,7 @@ struct quorum {
 	/* the current round, or the last one */
 	bool asking; /* the votes have not decided yet */
 	enum round round;
-	struct lock *lock; /* the owner's lock; each member has a copy */
+	struct lock *lock; /* from quorum_ask; each member has a copy */
 	enum lock_op op;
 	int64_t sent_at;
 	enum vote votes[CONFIG_SERVERS_MAX];
@@ -77,13 +77,13 @@ void member_ask_release(struct member *m, bool outside_round);
  * Release the lock on this server, which has granted it, or may still do so.  The release
  * follows the request for the lock on the same connection.
  *
- * The connection stays open, unless the request has failed: if the server cannot write its answer
- * to the request, it may not read the release.
+ * The connection stays open, unless the request has failed.  If rlock closed it too early, the
+ * server could not send its answer to the request, and might then not read the release.
  */
 void member_release_possible_grant(struct member *m);
 
-/* This server has lost the lock, but a majority of the servers still has it: acquire it on
- * this server again. */
+/* A majority of the servers has granted the lock to this run, but this server has not, or
+ * has lost it: acquire the lock on this server, too. */
 void member_acquire_missing(struct member *m);
 
 /* Note the fault, if it is the first one of the round.  If has_url is not set, add the URL of the
@@ -100,14 +100,15 @@ void quorum_acquire_after_rival_released(void *arg);
 /* quorum_end_round.c: end the round, if the votes so far decide about it. */
 void quorum_end_round_if_decided(struct quorum *q);
 
-/* What the votes so far mean; VOTE_OPEN if more are needed. */
+/* What the votes so far mean; VOTE_OPEN if more are needed, and always in ROUND_STATUS. */
 enum vote quorum_count_votes(const struct quorum *q);
 
-/* Tell the owner that the question has failed. */
+/* Call the handler `failed` for the current question. */
 void quorum_report_failure(struct quorum *q, enum server_failure why);
 
 /* quorum_status.c: count the answer of this server to LOCK_STATUS as its vote, and end the round if
- * the votes decide about it.  answer is NULL if the server has failed. */
+ * the votes decide about it.  If the server has failed, the caller first sets its vote, and answer
+ * is NULL. */
 void quorum_count_status_vote(struct member *m, const struct answer *answer);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * quorum_status: reads the status of a lock on several servers.  If a majority names the same
- * holder, that process holds the lock.  Otherwise nobody does.
+ * holder, that process holds the lock.  If a majority has answered, but does not name the same
+ * holder, nobody does.  If fewer servers have answered, the request has failed.
  *
  * In this file, VOTE_OK means that the server has answered, whoever holds the lock.
  */

@@ -37,7 +37,7 @@ member_ask_release(struct member *m, bool outside_round)
 void
 member_release_possible_grant(struct member *m)
 {
-	/* With --min-hold, only the full script can release the lock. */
+	/* The short script for a late grant does not support --min-hold. */
 	if (m->lock.release.min_hold_left_ms == 0)
 		server_release_fast_if_unanswered(m->server, &m->lock);
 	if (m->unanswered)
@@ -144,7 +144,8 @@ handle_acquire_answer(struct member *m, const struct answer *a)
 		   acquired the lock. */
 		m->maybe_granted = a->fault.code == FAULT_REFUSED;
 		quorum_note_first_fault(m, &a->fault, false);
-		/* Waiting would not help: the caller of this run holds the lock itself. */
+		/* Waiting would not help: an outer run, under which this run was started,
+		   holds the lock. */
 		if (a->fault.code == FAULT_USAGE)
 			fail_round_at_next_vote(m, &a->fault);
 		if (a->fault.code != FAULT_UNAVAILABLE)
@@ -173,7 +174,7 @@ handle_renew_answer(struct member *m, const struct answer *a)
 		break;
 	case VERDICT_ASK_AGAIN:
 		member_ask(m, LOCK_RENEW,
-		    false); /* this time with the full script */
+		    false); /* now with the script for nested runs */
 		break;
 	case VERDICT_HELD:
 		m->granted = false;
@@ -230,8 +231,8 @@ handle_release_answer(struct member *m, const struct answer *a)
 	}
 }
 
-/* The answer to a request that is not part of the round: either a release, or the lock was
- * acquired again on a server that had lost it. */
+/* The answer to a request that is not part of the round: either a release, or an attempt
+ * to acquire the lock on a server that did not have it. */
 static void
 handle_answer_outside_round(struct member *m, const struct answer *a)
 {
@@ -292,16 +293,17 @@ member_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 	if (why != SERVER_NOT_CONNECTED)
 		m->unanswered = m->maybe_granted;
 	if (m->outside_round || *member_vote(m) != VOTE_OPEN) {
-		/* No vote of this server was missing.  If its idle connection broke, the server
-		   may have restarted without the lock.  Notify the owner, which then renews
-		   the lock at once. */
+		/* No vote of this server was missing.  If its idle connection broke, the
+		   server may have restarted without the lock.  Report this, so that
+		   lock/lease renews the lock at once. */
 		if (!m->outside_round && !q->asking && m->granted)
 			q->handlers->failed(q->arg, why, fault);
 		m->outside_round = false;
 		return;
 	}
-	/* The login was refused, but the server may carry out the request as another user.
-	   That is not a vote, so release the lock again. */
+	/* The login was refused, but the server may carry out the request as another
+	   user, or in another database.  A lock that it grants there does not count as a
+	   vote, so release it. */
 	if (why == SERVER_LOGIN && m->maybe_granted)
 		member_release_possible_grant(m);
 	else if (why == SERVER_LOGIN)

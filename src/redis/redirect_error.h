@@ -10,7 +10,7 @@
 struct redirect {
 	char	 host[256];	/* "": the host that was asked */
 	int	 port;
-	bool	 asking;	/* the slot is still being moved: the new node only
+	bool	 asking;	/* the hash slot is still being moved: the new node only
 				   answers if the command ASKING comes first */
 };
 

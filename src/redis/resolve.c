@@ -25,7 +25,7 @@
 
 #include "util/clock.h"
 
-#define SLOW_MS 250 /* a lookup that takes longer is slow */
+#define SLOW_MS 250 /* if a lookup takes longer, two more start */
 
 /* What a thread is to look up.  The thread frees it. */
 struct lookup {
@@ -41,7 +41,8 @@ struct result {
 	struct addresses found;
 };
 
-/* The kernel writes this many bytes to a pipe as a whole. */
+/* The kernel writes up to this many bytes to a pipe in one piece.  So the results of two threads
+ * never mix. */
 _Static_assert(sizeof(struct result) <= 4096, "result fits in PIPE_BUF");
 
 struct resolve {

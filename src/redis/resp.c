@@ -43,7 +43,7 @@ resp_free_parser(struct resp_parser *resp)
 	free(resp);
 }
 
-/* How many words follow, or bytes. */
+/* Append '*' and the number of words that follow, or '$' and the number of bytes. */
 static int
 append_head(struct buf *out, char kind, int64_t count)
 {

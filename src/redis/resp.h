@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * resp: turns commands into the bytes of the Redis protocol (RESP), and received bytes into
- * replies.  It uses hiredis for that.  Sending and receiving is left to the caller.
+ * resp: turns commands into the bytes of the Redis protocol (RESP), and, with hiredis, received
+ * bytes into replies.  Sending and receiving is left to the caller.
  */
 #ifndef RLOCK_RESP_H
 #define RLOCK_RESP_H
@@ -27,7 +27,8 @@ void resp_feed(struct resp_parser *resp, const char *data, size_t len);
 
 /*
  * Set *reply to the next complete reply, which the caller frees with resp_free_reply, or to
- * NULL if more bytes are needed.  Returns 0, or -1 if the bytes are not RESP.
+ * NULL if more bytes are needed.  Returns 0, or -1 if the bytes are not RESP, or if there is no
+ * memory.
  */
 int resp_next_reply(struct resp_parser *resp, struct reply **reply);
 void resp_free_reply(struct reply *reply);

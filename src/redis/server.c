@@ -3,8 +3,8 @@
  * server: there are at most two connections.  If the server does not answer a question in
  * time, the next question goes out on a new connection.  The old one stays open for a while,
  * since a late answer still counts: renewing or releasing a lock twice has the same effect as
- * once.  Each question has a tag, and an answer counts if its question had the same op as the
- * current one.
+ * once.  If both questions have the same op, the first answer to either of them counts.  All
+ * other late answers are ignored.  The tag of a question shows which answers belong to it.
  */
 #include "redis/server_parts.h"
 
@@ -58,8 +58,8 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		v->slow = NULL;
 		v->login_answered = true;
 	}
-	/* Without a reply, the server has refused SUBSCRIBE and did not run the script.  Then
-	   the answer stays VERDICT_ASK_AGAIN. */
+	/* If reply is NULL, the server has refused MULTI or SUBSCRIBE.  The answer stays
+	   VERDICT_ASK_AGAIN, so that the owner sends the script again without them. */
 	if (reply != NULL)
 		answer_read(&v->locks[v->count - v->answers_due], v->op, reply,
 		    &answer);

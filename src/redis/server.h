@@ -2,8 +2,8 @@
 /*
  * server: asks one Redis server, whatever happens to the connections.  It connects when there
  * is a question, replaces a connection that does not answer, and finds the server again after
- * a failover.  It asks one question at a time.  If a question fails, the owner decides whether
- * and when to ask it again.
+ * a failover.  It asks one question at a time.  If a question fails, the owner (the code
+ * that called server_set_handlers) decides whether and when to ask it again.
  */
 #ifndef RLOCK_SERVER_H
 #define RLOCK_SERVER_H
@@ -23,20 +23,21 @@ struct server;
 #define SERVER_BATCH_MAX	32
 
 enum server_failure {
-	SERVER_NOT_CONNECTED,	/* the request was not sent yet.  It may be sent later,
-				   unless server_disconnect is called */
+	SERVER_NOT_CONNECTED,	/* no server has carried out the request.  It may be sent
+				   later, unless server_disconnect is called */
 	SERVER_BROKEN,		/* the connection broke, perhaps while no request
 				   was under way */
 	SERVER_TIMEOUT,		/* there was no answer in time.  The answer may still
 				   come */
 	SERVER_LOGIN		/* the server has refused the login, but may carry out
-				   the request.  The connection is still open */
+				   the request as another user or in another database.
+				   The connection is still open */
 };
 
 struct server_handlers {
 	/* The server has answered.  This may happen even after SERVER_TIMEOUT. */
 	void	(*answer)(void *arg, const struct answer *answer);
-	/* A message has arrived on the lock's channel.  For a local lock, text is "" and
+	/* A message has arrived on the waiter's channel.  For a local lock, text is "" and
 	 * means that the lock may be free.  An owner that never waits for a lock can leave
 	 * this handler NULL. */
 	void	(*message)(void *arg, const char *text, size_t len);
@@ -58,8 +59,9 @@ void server_set_handlers(struct server *v, const struct server_handlers *handler
 
 /*
  * Ask the server to do op with this lock, for example to renew it.  The loop then calls the
- * handler `answer` or `failed` once, unless the next question is asked before that.  A late
- * answer to an older question with the same op counts as the answer to this one.
+ * handler `answer` or `failed`, unless the next question is asked before that.  After a timeout,
+ * it calls `failed`, and may still call `answer` later.  A late answer to an older question with
+ * the same op counts as the answer to this one.
  *
  * The answer has to come within limit_ms after the login.  Connecting and the login have the
  * time of --connect-timeout.  If limit_covers_connect is set, everything has to be done within
@@ -76,22 +78,25 @@ void server_ask(struct server *v, struct lock *lock, enum lock_op op,
 void server_ask_each(struct server *v, struct lock *locks, size_t count,
     enum lock_op op, int64_t limit_ms);
 
-/* The descriptor of the open file that holds a local lock; -1 if the lock is on a server.  The
- * lock is held for as long as any process has this file open. */
+/* The descriptor of the open file that holds a local lock; -1 if the lock is on a server.  If
+ * rlock dies, the lock stays held for as long as another process has a copy of this descriptor. */
 int server_lock_fd(const struct server *v);
 
-/* After a timeout: the text for a message that says why, such as "no answer in time". */
+/* If the caller's own time limit ends before `answer` or `failed` is called: the text for a
+ * message that says why, such as "no answer in time". */
 const char *server_timeout_reason(const struct server *v);
 
 /* Has the server answered the login on the last connection, even if it has refused it? */
 bool server_answered_last_login(const struct server *v);
 
-/* Was anything sent on the current connection? */
+/* Was anything sent on the current connection?  The login and earlier requests count, too.  For a
+ * local lock, the answer is always yes. */
 bool server_request_was_sent(const struct server *v);
 
 /*
- * If a request for the lock has no answer yet, send the short script that releases the lock
- * after it.  To be called before anything longer is sent.
+ * If a request for the lock has no answer yet, the server may still grant the lock.  So
+ * send the short release script after the request, on the same connection.  Call this
+ * before you send anything longer.
  *
  * If packets are lost, the request may arrive after this process has ended.  The server's
  * answer then makes the kernel reset the connection, and whatever has not arrived by then is

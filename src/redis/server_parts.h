@@ -17,12 +17,13 @@ struct server {
 	char *conn_name;
 	const struct server_handlers *handlers;
 	void *arg;
-	struct local_server *local; /* for local: URLs, instead of connections */
+	struct local_server *local; /* instead of connections, for local: URLs and for runs
+				       without a lock */
 	struct location location;
 	struct conn *current;
 	struct conn *slow; /* an older connection.  It did not answer in time, but may
 			      still do so */
-	bool login_answered;	   /* on the current connection */
+	bool login_answered;	   /* the last login was answered, even if it was refused */
 	bool was_reached;  /* the server has answered a login at least once */
 	/* the current question: do op with these locks */
 	struct lock *locks;
@@ -33,9 +34,9 @@ struct server {
 	bool accepting;	    /* an answer still counts, even after a timeout */
 	uint32_t tag;	    /* the number of this question */
 	uint32_t first_tag; /* the oldest question whose answer still counts */
-	int redirects;	    /* how many the question has followed */
-	int64_t limit_ms;   /* this and the next one: as in server_ask */
-	bool limit_covers_connect;
+	int redirects;	    /* how many were followed for this question */
+	int64_t limit_ms;   /* how long the server may take to answer */
+	bool limit_covers_connect; /* limit_ms includes connecting and the login */
 	struct loop_timer timer;
 	struct fault start_fault; /* why the question could not be sent */
 	bool start_failed;
@@ -45,7 +46,7 @@ struct server {
 void server_report_failure(struct server *v, enum server_failure why,
     const struct fault *fault);
 
-/* Connect to the address in v->location.  Returns 0, or -1 and v->start_fault. */
+/* Start to connect to the address in v->location.  Returns 0, or -1 and v->start_fault. */
 int server_connect(struct server *v);
 
 /* Send the question on the connection v->current.  Returns 0, or -1 and v->start_fault. */

@@ -22,8 +22,8 @@ ask_at_address(struct server *v, const char *host, int port,
 		server_report_failure(v, SERVER_NOT_CONNECTED, &v->start_fault);
 		return;
 	}
-	/* While a slot is being moved, its new node redirects a question back to the old node,
-	   unless the command ASKING comes first. */
+	/* While a hash slot is being moved, its new node redirects a question back to the
+	   old node, unless the command ASKING comes first. */
 	if (send_asking_first)
 		(void)conn_send(v->current, &ask, 0);
 	if (server_send_question(v) == -1)
@@ -57,8 +57,8 @@ server_follow_or_fail_if_moved(struct server *v, const struct conn *c,
 
 	if (location_uses_cluster(&v->location) &&
 	    redirect_read(reply_error(reply), &to)) {
-		/* If the reply came on the old, slow connection, ignore it: the question was
-		   sent again on the current connection, and the reply there counts. */
+		/* If the reply came on the old, slow connection, ignore it: the question is
+		   sent again on a new connection, and the reply there counts. */
 		if (c == v->current)
 			follow_redirect(v, &to);
 		return true;

@@ -38,7 +38,9 @@ struct socket {
 	struct attempt attempts[ADDRESSES_MAX];
 	struct resolve
 	    *resolve; /* while the addresses are looked up, else NULL */
-	struct loop_timer timer;       /* starts the next attempt */
+	/* Starts the next attempt 250 ms after the one before, or reports the failure if all
+	   have failed.  It does not end a slow attempt. */
+	struct loop_timer timer;
 	struct fault fault;	       /* of the last attempt that has failed */
 	struct loop_watch watch;       /* of fd */
 	int fd;			       /* the connected socket, or -1 */
@@ -48,8 +50,8 @@ struct socket {
 
 static void start_next_attempt(struct socket *);
 
-/* The socket has connected, or can send or receive again.  With TLS, do the handshake first, and
- * then tell the owner. */
+/* The socket has connected, or can send or receive again.  Call the handler `ready`, but with TLS
+ * only after the handshake. */
 static void
 report_ready_after_handshake(struct socket *w)
 {
@@ -248,7 +250,7 @@ socket_on_lookup_done(void *arg, const struct addresses *found,
 
 	w->resolve = NULL;
 	if (w->addresses.count > 0) {
-		/* Attempts with the addresses of the last connection are under way. */
+		/* The addresses of the last connection are being tried, or have all failed. */
 		if (found != NULL)
 			*w->known = *found;
 		if (count_attempts(w) == 0 && w->next >= w->addresses.count)
@@ -392,9 +394,9 @@ socket_recv(struct socket *w, void *data, size_t cap)
 void
 socket_want_write(struct socket *w, bool want)
 {
-	/* With TLS, only encrypted bytes can be sent.  The caller's bytes are not encrypted
-	   before the end of the handshake.  If the loop waited until it can write, it would
-	   never sleep while the server's part of the handshake is missing. */
+	/* With TLS, the caller's bytes cannot be sent before the end of the handshake.  But the
+	   socket itself could nearly always send, so a loop that waits for this would never
+	   sleep.  So let it wait only if there are encrypted bytes to send. */
 	if (w->tls_socket != NULL)
 		want = tls_socket_wants_write(w->tls_socket);
 	if (w->fd != -1)

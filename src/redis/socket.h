@@ -18,10 +18,11 @@
 struct socket;
 
 struct socket_handlers {
-	/* The socket has connected, or can send or receive again.  revents is as in poll(2),
-	 * and can be ignored. */
+	/* The socket has connected, or can receive, or can send.  The last is only reported if
+	 * socket_want_write has asked for it.  revents is as in poll(2), and can be ignored. */
 	void	(*ready)(void *arg, short revents);
-	/* The socket could not connect.  No handler is called any more. */
+	/* The socket could not connect.  This handler has to call socket_close.  Otherwise the
+	 * loop may call a handler again. */
 	void	(*failed)(void *arg, const struct fault *fault);
 };
 
@@ -46,7 +47,7 @@ void socket_close(struct socket *w);
  * Like send(2) and recv(2).  They return the number of bytes, 0 at the end of the stream, or -1
  * and errno.  EAGAIN means that the call would block, or that the socket is not connected yet.
  * Any other error means that the connection is broken.  Sending may work before `ready` is
- * called, since a connection to this host is made at once.
+ * called, since connecting to a server on the same host takes no time.
  */
 ssize_t socket_send(struct socket *w, const void *data, size_t len);
 ssize_t socket_recv(struct socket *w, void *data, size_t cap);
@@ -55,7 +56,8 @@ ssize_t socket_recv(struct socket *w, void *data, size_t cap);
  * such as "could not connect in time". */
 const char *socket_connect_timeout_reason(const struct socket *w);
 
-/* Why the connection broke, if socket_send or socket_recv has failed with EPROTO. */
+/* Why the connection broke, if socket_send or socket_recv has failed with EPROTO.  NULL for a
+ * connection without TLS. */
 const struct fault *socket_fault(const struct socket *w);
 
 /* If want is set, `ready` is also called when bytes can be sent, and not only when some have

@@ -31,6 +31,8 @@ struct tls {
 	int first_byte; /* the first byte that the server has sent, or -1 */
 };
 
+/* For each function in tls_api.h, a pointer to it: p_SSL_new for SSL_new, and so on.  load_openssl
+ * sets them. */
 #define POINTER(returns, name, arguments) static returns(*p_##name) arguments;
 TLS_API(POINTER)
 #undef POINTER
@@ -119,8 +121,8 @@ set_certificates(struct ssl_ctx_st *ctx, const struct tls_options *o,
 	return 0;
 }
 
-/* Set the name that the server is asked for, and that its certificate must have.  Returns 1 if that
- * has worked. */
+/* Set the name that the server's certificate must have.  rlock also sends it to the
+ * server, which may have several certificates (SNI).  Returns 0, or -1 if that fails. */
 static int
 set_server_name(struct ssl_st *ssl, const char *host)
 {
@@ -256,7 +258,8 @@ tls_handshake(struct tls *t, struct fault *fault)
 	return set_failure(t, fault);
 }
 
-/* Turn n, which SSL_read or SSL_write has returned, into what tls_decrypt or tls_encrypt returns. */
+/* Turn n, which SSL_read or SSL_write has returned, into what tls_decrypt or tls_encrypt
+ * returns. */
 static ssize_t
 check_result(const struct tls *t, int n, struct fault *fault)
 {

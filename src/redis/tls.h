@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * tls: encrypts and decrypts the bytes of one TLS connection, and does its handshake.  Sending
- * and receiving the encrypted bytes is left to the caller.  The version is TLS 1.2 or later.
- * The server's certificate must be trusted, and must be for this host.
+ * tls: encrypts and decrypts the bytes of one TLS connection, and does its handshake.
+ * Sending and receiving the encrypted bytes is left to the caller.  The version is TLS
+ * 1.2 or later.  Unless --tls-insecure is used, the server's certificate must be trusted,
+ * and must be for the name or address of the server.
  */
 #ifndef RLOCK_TLS_H
 #define RLOCK_TLS_H
@@ -38,9 +39,9 @@ size_t tls_take_output(struct tls *t, void *out, size_t cap);
 int tls_handshake(struct tls *t, struct fault *fault);
 
 /*
- * After the handshake: encrypt data for the server, or decrypt what it has sent.  They return
- * the number of bytes; or -1 with errno EAGAIN if more bytes from the server are needed, or
- * with EPROTO and a fault.
+ * After the handshake: encrypt data for the server, or decrypt what it has sent.  They
+ * return the number of bytes; or 0 if the server has ended the connection; or -1 with
+ * errno EAGAIN if more bytes from the server are needed, or with EPROTO and a fault.
  */
 ssize_t tls_encrypt(struct tls *t, const void *data, size_t len,
     struct fault *fault);

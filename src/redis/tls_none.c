@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * tls_none: replaces tls.c if rlock is built without TLS (make TLS=0).  tls_new always fails, so
- * the other functions are never called.
+ * there is never a struct tls, and the other functions have nothing to do.
  */
 #include <errno.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * tls_numbers: constants of OpenSSL under names of this program.  The build does not need
- * OpenSSL's headers, so they are repeated here.  They are the same in 1.1.1 and 3.x, and
- * tests/unit/test_tls_api.c compares them with the headers where these are installed.
+ * tls_numbers: the constants of OpenSSL that tls.c uses, under other names.  rlock is built
+ * without OpenSSL's headers, so this file repeats the numbers.  They are the same in 1.1.1 and
+ * 3.x.  If the headers are installed, tests/unit/test_tls_api.c compares the numbers with them.
  */
 #ifndef RLOCK_TLS_NUMBERS_H
 #define RLOCK_TLS_NUMBERS_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * tls_socket: whenever a function returns, all encrypted bytes for the server were sent, or
- * wait in `out` because the socket takes no more.
+ * tls_socket: redis/tls encrypts and decrypts the data, and this file sends and receives the
+ * encrypted bytes.  Those that the socket does not take at once wait in `out`.
  */
 #include "redis/tls_socket.h"
 
@@ -53,8 +53,9 @@ tls_socket_free(struct tls_socket *s)
 static int
 set_broken(struct tls_socket *s, int error)
 {
-	/* A server that wants a client certificate often closes the connection before
-	   the TLS alert arrives that says so. */
+	/* If a server requires a client certificate and gets none, it sends a TLS alert that
+	   says so.  But it often closes the connection before rlock can read the alert.  So the
+	   message has a hint. */
 	if (!s->has_fault)
 		fault_set(&s->fault, FAULT_UNAVAILABLE, 0,
 		    "TLS: the connection was lost: %s%s", strerror(error),
@@ -160,8 +161,8 @@ tls_socket_send(struct tls_socket *s, int fd, const void *data, size_t len)
 	return n;
 }
 
-/* Read everything that has arrived.  If a part stayed in the memory of TLS, poll(2) would not
- * report that there is more to read. */
+/* Fill `data` as far as possible.  The caller reads again at once only if `data` is full.
+ * Otherwise it waits for poll(2), which does not report bytes that TLS has already received. */
 ssize_t
 tls_socket_recv(struct tls_socket *s, int fd, void *data, size_t cap)
 {

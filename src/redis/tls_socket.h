@@ -13,7 +13,8 @@
 
 struct tls_socket;
 
-/* The arguments and faults are the same as those of tls_new. */
+/* host is the server's name or IP address, which its certificate has to match.  Returns
+ * NULL and a fault if TLS cannot be used, for example if OpenSSL is not installed. */
 struct tls_socket *tls_socket_new(const struct tls_options *options,
     const char *host, struct fault *fault);
 void tls_socket_free(struct tls_socket *s);

@@ -25,7 +25,7 @@ client_connection_name(const char *host, int64_t pid, char *out)
 			*p = '_';
 }
 
-/* Check the certificates and the TLS library before anything is sent. */
+/* Before anything is sent, check that OpenSSL and the files of the --tls options can be used. */
 static int
 check_tls(const struct config *cfg, struct fault *fault)
 {
@@ -60,7 +60,8 @@ client_init(struct client *c, const struct config *cfg, struct front *front,
 		.ttl_ms = cfg->ttl_ms,
 		.slots = cfg->slots,
 		.replicas = cfg->replicas,
-		/* The server has to answer before rlock stops waiting for the answer. */
+		/* How long the server may wait for its replicas.  It then has to answer before
+		   rlock stops waiting for the answer. */
 		.replicas_wait_ms = lease_times_renew_timeout_ms(cfg->ttl_ms,
 					cfg->command_timeout_ms) *
 		    3 / 4,

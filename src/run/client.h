@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * client: what every command of rlock needs to talk to a server about a lock.
+ * client: what a run, or an option such as --status, needs to talk to a server about a
+ * lock.
  */
 #ifndef RLOCK_CLIENT_H
 #define RLOCK_CLIENT_H
@@ -17,7 +18,7 @@
 
 struct client {
 	const struct config	*cfg;
-	struct token_holder	 self;		/* this process, as its tokens describe it */
+	struct token_holder	 self;		/* for the tokens.  In a run, pid is the front's */
 	struct front		*front;
 	struct loop		*loop;
 	bool			 shares_loop;	/* the loop belongs to another client */
@@ -44,7 +45,7 @@ void client_destroy(struct client *c);
 /* With several servers: print a message for each that refuses requests, once. */
 void client_report_refusing_servers(struct client *c);
 
-/* The process group of the job in which the user has started rlock. */
+/* The process group of the shell job that contains rlock. */
 pid_t client_job_group(const struct client *c);
 
 #define CONNECTION_NAME_MAX 100

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * command_environment: makes the command's environment.  This is the environment of the caller,
- * plus variables such as RLOCK_KEY and RLOCK_TOKEN, which describe the run.
+ * command_environment: makes the command's environment.  This is the environment with
+ * which rlock was started, plus variables such as RLOCK_KEY and RLOCK_TOKEN, which
+ * describe the run.
  */
 #ifndef RLOCK_COMMAND_ENVIRONMENT_H
 #define RLOCK_COMMAND_ENVIRONMENT_H

@@ -193,8 +193,8 @@ make_waiter_and_lease(struct one_lock *one)
 {
 	struct client *c = &one->client;
 
-	/* If an open connection breaks before the new waiter starts, the old waiter or the old
-	   lease would be told. */
+	/* If an open connection broke before the new waiter starts, the old waiter or the
+	   old lease would be called after it was freed.  So close all connections. */
 	quorum_disconnect(c->quorum);
 	waiter_free(one->waiter);
 	lease_free(one->lease);

@@ -6,7 +6,7 @@
  * The locks are acquired one after the other, in the byte order of their names.  So two runs can
  * never wait for each other.  While rlock waits for one lock, it renews those that it already
  * holds.  If one of these is lost, rlock releases all of them and begins again.  After all locks
- * were acquired, the run has lost its lock as soon as one of them is lost.
+ * were acquired, losing one of them counts as losing them all.
  *
  * This module also prints messages about the wait, and notes in the outcome how the wait has ended.
  */
@@ -34,14 +34,14 @@ struct locks_handlers {
 	/*
 	 * After `acquired`, something has happened to a lease.  NULL if the caller does not need
 	 * this.  The event is one of these:
-	 * - LEASE_RENEWED: a lock was renewed, and none is in doubt;
+	 * - LEASE_RENEWED: a lock was renewed, and none of the locks is in doubt;
 	 * - LEASE_IN_DOUBT, LEASE_KILL_TIME, LEASE_LOST: this has happened to any of the locks;
-	 * - LEASE_WAS_LOST: only the release has found out that a lock was lost.
+	 * - LEASE_WAS_LOST: a lock was lost before its release.  This also comes after LEASE_LOST.
 	 */
 	void	(*lease_event)(void *arg, enum lease_event event);
 
-	/* All locks are released, or rlock could not acquire them.  In the second case the outcome
-	 * says why. */
+	/* There is nothing left to do: each lock was released, or its release has failed, or rlock
+	 * could not acquire all locks.  In the last case, the outcome says why. */
 	void	(*ended)(void *arg);
 };
 
@@ -72,7 +72,8 @@ void locks_release(struct locks *l, const struct release_options *options);
 /* Do not wait for the answers to the releases any longer. */
 void locks_stop_waiting_for_release(struct locks *l);
 
-/* Stop renewing while the caller's job is suspended, and renew all locks when it is resumed. */
+/* Stop renewing while the shell job that contains rlock is suspended, and renew all locks
+ * when the job is resumed. */
 void locks_suspend_renewal(struct locks *l);
 void locks_resume_renewal(struct locks *l);
 
@@ -85,7 +86,7 @@ const struct lock *locks_nth_in_name_order(const struct locks *l, int i);
 /* The times of the lease that expires first. */
 struct lease_times locks_earliest_times(const struct locks *l);
 
-/* The lease that was lost or in doubt most recently. */
+/* The lease that was lost, or not renewed in time, most recently. */
 const struct lease *locks_last_failed_lease(const struct locks *l);
 
 #endif

@@ -12,7 +12,8 @@
 
 struct one_lock {
 	struct locks *all;
-	struct config cfg; /* the settings of the run, with the name of this lock */
+	struct config cfg; /* the settings for this lock.  Options such as --once apply only
+			    * to the lock of the first -k */
 	struct client client;
 	struct waiter *waiter;
 	struct replicas replicas;
@@ -38,11 +39,12 @@ struct locks {
 	bool stopped_waiting;	    /* locks_stop_waiting_for_release was called */
 	struct one_lock *first_key; /* the lock of the first -k */
 	struct release_options options;	    /* for the release of first_key */
-	struct loop_timer start_over_timer; /* lets the loop begin again */
+	struct loop_timer start_over_timer; /* requests the first lock again */
 	struct loop_timer message_timer;    /* updates the message about the wait */
 	int64_t started_at;
 	int64_t acquired_at; /* when the last lock was acquired, or 0 */
-	struct one_lock *affected; /* see locks_last_failed_lease; at first, first_key */
+	struct one_lock *affected; /* the lock that was lost or in doubt most recently; at
+				    * first, first_key */
 };
 
 /* --- locks.c ---------------------------------------------------------------- */
@@ -62,9 +64,9 @@ int locks_make_waiter(struct one_lock *one);
 void locks_request_next(struct locks *l);
 
 /*
- * While rlock waits for a lock, it has lost another one: release all of them, and begin again.  If
- * the server has not said that the other lock is lost, but rlock could not renew it in time, `why`
- * is the reason.  Otherwise `why` is NULL.
+ * rlock has lost a lock while it was waiting for another one: release all of them, and begin again.
+ * `why` is NULL if the server has said that the lock is lost.  Otherwise `why` says why rlock could
+ * not renew the lock in time.
  */
 void locks_start_over(struct locks *l, const struct fault *why);
 

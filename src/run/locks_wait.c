@@ -46,9 +46,9 @@ locks_request_next(struct locks *l)
 		    quorum_lock_fd(one->client.quorum));
 }
 
-/* While rlock waits for the next lock, it has lost one that it already held.  Perhaps the server
- * has only restarted without its data.  So do not give up, but release all locks, and begin
- * again. */
+/* While rlock waits for the next lock, it has lost one that it already held, or could not renew it
+ * in time.  Perhaps the server has only restarted without its data.  So do not give up, but release
+ * all locks, and begin again. */
 void
 locks_start_over(struct locks *l, const struct fault *why)
 {
@@ -70,8 +70,9 @@ note_grant(struct outcome *o, const struct lock *lock)
 	strcpy(o->token, lock->token);
 }
 
-/* This lock was acquired: renew it from now on, and request the next one.  But release all locks if
- * too few replicas have this one, if another one was lost, or if a signal has ended the wait. */
+/* This lock was acquired: renew it from now on.  Then request the next one, or report that all are
+ * held.  But release all locks if too few replicas have this one, if another one was lost, or if a
+ * signal has ended the wait. */
 static void
 hold_and_continue(struct one_lock *one, bool replicas_failed)
 {
@@ -244,8 +245,8 @@ locks_handle_signal(struct locks *l, int signal)
 		if (l->waiting)
 			waiter_cancel(locks_awaited(l)->waiter);
 	} else if (action == SIGNAL_PAUSES && l->waiting) {
-		/* Nothing happens here until rlock is resumed.  Then the loop runs all timers
-		   whose time has passed. */
+		/* Both functions return when rlock is resumed.  Then the loop runs all timers
+		   whose time has passed in the meantime. */
 		log_erase_progress();
 		if (l->front != NULL)
 			front_ask_to_suspend_itself(l->front, signal);

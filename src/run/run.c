@@ -26,11 +26,11 @@
 
 enum phase {
 	PHASE_WAITING, /* run/locks waits for the lock */
-	PHASE_HOLDING, /* run/supervise runs the command */
+	PHASE_HOLDING, /* run/supervise runs the command, and then releases the lock */
 	/* rlock releases the lock without having started the command, for example because a signal
 	   has arrived at the same time as the lock. */
 	PHASE_GIVING_UP,
-	PHASE_OVER /* the lock is released */
+	PHASE_OVER /* the release has ended or failed, or the lock was never acquired */
 };
 
 struct run {
@@ -226,10 +226,11 @@ run_on_front_event(void *arg, enum front_event event, int signal,
 	}
 }
 
-/* Somebody has sent a signal to the worker itself.  The worker ignores signals such as SIGTERM: if
- * they are meant for rlock, the front gets them and passes them on.  This one probably comes from
- * the command, which may have called kill(0, SIGTERM) while it was still in the worker's process
- * group. */
+/* A signal to the worker itself.  SIGCHLD tells that the command, or a process that it
+ * has started, has ended or was suspended.  The worker ignores signals such as SIGTERM:
+ * if they are meant for rlock, the front gets them and passes them on.  The command may
+ * send SIGTERM to the worker by accident, with kill(0, SIGTERM) while both are in one
+ * process group. */
 static void
 run_reap_or_pause_again(void *arg, const struct signalfd_siginfo *info)
 {
@@ -283,8 +284,9 @@ struct shared {
 	struct outcome outcome;
 };
 
-/* If the caller ignores SIGCHLD, rlock inherits that, and the kernel would not tell rlock how its
- * children end.  Returns whether the caller ignores SIGCHLD. */
+/* If whoever started rlock ignores SIGCHLD, rlock inherits that, and the kernel would not
+ * tell rlock how its children end.  So do not ignore SIGCHLD any more.  Returns whether it was
+ * ignored. */
 static bool
 stop_ignoring_sigchld(void)
 {
@@ -294,8 +296,8 @@ stop_ignoring_sigchld(void)
 	    old.sa_handler == SIG_IGN;
 }
 
-/* The worker was killed.  If the command had already ended, its outcome is known.  Then only the
- * lock was not released. */
+/* The worker was killed, or has failed.  If the command had already ended, its outcome is known.
+ * Then only the lock was not released. */
 static void
 handle_worker_failure(const struct config *cfg, struct outcome *o,
     const struct fault *fault)
@@ -341,11 +343,11 @@ fork_and_guard_worker(const struct config *cfg,
 			handle_worker_failure(cfg, &shared->outcome, &fault);
 		*outcome = shared->outcome;
 	}
-	/* The memory stays mapped until rlock exits, which is soon. */
+	/* Do not unmap the memory: it is small, and this function runs at most twice. */
 }
 
-/* Has no server answered during the whole run?  After an answer, the outcome has a holder or a
- * token. */
+/* Has no server answered during the whole run?  The outcome has a holder if a server has said that
+ * somebody else holds a lock. */
 static bool
 no_server_answered(const struct config *cfg, const struct outcome *o)
 {
@@ -377,8 +379,8 @@ handle_unreachable_server(const struct config *cfg,
 		o->fault = reason;
 }
 
-/* After rlock -k a "echo hi | cat", there is no program with the name "echo hi | cat".  The user
- * probably wanted a shell command. */
+/* With rlock -k a "echo hi | cat", rlock looks for a program with the name "echo hi | cat".  The
+ * user probably wanted a shell command, so the message recommends -c. */
 static void
 add_shell_hint(const char *command, struct fault *fault)
 {

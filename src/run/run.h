@@ -15,8 +15,9 @@
  * command, too.  Returns how rlock has to end. */
 struct ending run_command(const struct config *cfg, unsigned int closed);
 
-/* The worker's part: acquire the lock, run the command, release the lock.  `start` has what the
- * command inherits from the caller.  *outcome says how the run has ended. */
+/* What the worker process does: acquire the lock, run the command, release the lock.
+ * `start` has what the command inherits from whoever started rlock.  *outcome says how
+ * the run has ended. */
 void run_worker(const struct config *cfg, struct front *front,
     const struct command_start *start, struct outcome *outcome);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * supervise: starts the command, passes signals on to it, and releases the lock when the command
- * has ended.  supervise_lost.c handles a lock that is lost or in doubt.  supervise_suspend.c
- * handles Ctrl-Z.
+ * has ended.  supervise_lost.c handles a lock that is lost or was not renewed in time.
+ * supervise_suspend.c handles Ctrl-Z.
  *
  * After the command has started, the worker must not exit because of an error.  It has to stop the
  * command if the lock is lost.
@@ -39,7 +39,8 @@ supervise_set_front_kill_time(struct supervise *s)
 
 /* --- the end -------------------------------------------------------------- */
 
-/* What the release has to store on the server, for --min-hold, --once and --every. */
+/* What the release has to store on the server, for --min-hold, --once and --every.
+ * note_end_and_release_locks adds how the run has ended, for --history. */
 static struct release_options
 make_release_options(const struct supervise *s)
 {
@@ -113,8 +114,8 @@ supervise_stop_command(struct supervise *s, const char *why, int64_t kill_at)
 void
 supervise_handle_command_end(struct supervise *s)
 {
-	/* Somebody else has killed the first process of a paused command.  Its other processes
-	   are still paused, and nobody would resume them. */
+	/* The first process ended just before the pause, or somebody else has ended it.  Its other
+	   processes may still be paused, and nobody would resume them. */
 	if (s->state == SUPERVISE_PAUSED)
 		supervise_kill_command(s);
 	else if (s->state != SUPERVISE_RELEASING)

@@ -19,8 +19,11 @@ enum supervise_state {
 	SUPERVISE_RUNNING,
 	SUPERVISE_PAUSED,	/* the command is paused until the lock was renewed,
 				   because of Ctrl-Z or --on-lost pause */
-	SUPERVISE_STOPPING,	/* the command got a signal to end, or was killed */
-	SUPERVISE_RELEASING	/* the command has ended */
+	SUPERVISE_STOPPING,	/* rlock has killed the command, or will do so if
+				   it does not end in time.  Ctrl-C alone does not
+				   lead to this state */
+	SUPERVISE_RELEASING	/* the command has ended, or could not be started, and
+				   the locks are being released */
 };
 
 struct supervise {
@@ -35,14 +38,14 @@ struct supervise {
 	struct loop_timer	 pause_timer;	/* for --on-lost pause: kills the
 						   paused command */
 	int64_t			 acquired_at;	/* when the locks were acquired */
-	bool			 skip_loss_message;	/* a loss of the lock needs no further
-						   message */
+	bool			 skip_loss_message;	/* any loss was reported, or did no harm,
+						   since the command was paused */
 	int64_t			 tstp_at;	/* when rlock got SIGTSTP, or 0 */
 	int64_t			 asked_to_end_at;	/* when a process first sent SIGTERM or
 						   SIGINT to rlock, or 0 */
 	bool			 interrupted;	/* rlock got a signal such as SIGTERM */
 
-	/* While the caller's job is suspended, for example by Ctrl-Z. */
+	/* While the shell job that contains rlock is suspended, for example by Ctrl-Z. */
 	int			 suspended_by;	/* the signal; 0: it is not suspended */
 	bool			 lend_again;	/* the command had the terminal, and
 						   gets it back */
@@ -65,8 +68,8 @@ int supervise_start(struct supervise *s, struct locks *locks,
 void supervise_handle_signal(struct supervise *s, int signal,
     bool from_process);
 
-/* rlock had to suspend the caller's job.  Somebody has resumed the job, or, if could_suspend is
- * false, it could not be suspended. */
+/* The shell job that contains rlock had to be suspended.  Somebody has resumed the job,
+ * or, if could_suspend is false, it could not be suspended. */
 void supervise_end_suspension(struct supervise *s, bool could_suspend);
 
 void supervise_kill_after_front_death(struct supervise *s);
@@ -75,11 +78,12 @@ void supervise_kill_after_front_death(struct supervise *s);
 
 void supervise_handle_renewal(struct supervise *s);
 
-/* No renewal has succeeded in time. */
+/* The lock is in doubt: no renewal has succeeded in time.  With --on-lost pause, this function
+ * pauses the command, while supervise_handle_loss would stop it. */
 void supervise_handle_doubt(struct supervise *s);
 
-/* The lock is lost, or in doubt for too long.  `certain` is true if the server has said that the
- * lock is lost. */
+/* The lock is lost, or may be lost, since no renewal has succeeded in time.  `certain` is
+ * true if the server has said that the lock is lost. */
 void supervise_handle_loss(struct supervise *s, bool certain);
 
 /* The lock is still in doubt, and somebody else may get it soon: this is the last moment to kill

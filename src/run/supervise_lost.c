@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * supervise_lost: stops or pauses the command if the lock is lost, or if it is in doubt because no
- * renewal succeeds.  The option --on-lost decides which.
+ * supervise_lost: handles a lock that is lost, or that is in doubt because no renewal succeeds.
+ * By default, rlock stops the command.  With --on-lost warn, it only prints a warning.  With
+ * --on-lost pause, it stops the command if the lock is lost, and pauses it while the lock is in
+ * doubt.  It kills the paused command if the lock is lost, or stays in doubt for too long.
  */
 #include "run/supervise_parts.h"
 
@@ -15,8 +17,9 @@
 void
 supervise_handle_renewal(struct supervise *s)
 {
-	/* The caller's job is suspended, for example by Ctrl-Z, so the command has to stay paused.
-	   This renewal was requested before the job was suspended. */
+	/* The shell job that contains rlock is suspended, for example by Ctrl-Z, so the
+	   command has to stay paused.  This renewal was requested before the job was
+	   suspended. */
 	if (s->suspended_by != 0)
 		return;
 	if (s->state == SUPERVISE_PAUSED) {
@@ -88,7 +91,8 @@ supervise_handle_loss(struct supervise *s, bool certain)
 		    certain ? "the lock is lost" : "the lock is in doubt",
 		    at < kill_at ? at : kill_at);
 	else
-		/* The command may be paused.  Only SIGKILL ends a paused process. */
+		/* The command already got a signal to end, or it is paused.  Only SIGKILL ends a
+		   paused process. */
 		supervise_kill_command(s);
 }
 

@@ -13,16 +13,18 @@ int64_t supervise_grace_ends_at(const struct supervise *s);
 /* The lease has changed: tell the front when it has to kill the command. */
 void supervise_set_front_kill_time(struct supervise *s);
 
-/* Send the command the signal of --signal, and kill it at kill_at.  `why` is for a message. */
+/* Send the command the signal of --signal, and kill it at kill_at if it has not ended by then.
+ * `why` is for a message. */
 void supervise_stop_command(struct supervise *s, const char *why,
     int64_t kill_at);
 void supervise_kill_command(struct supervise *s);
 
-/* Suspend the caller's job by this signal, and pause the command.  had_terminal says whether the
- * terminal was lent to the command. */
+/* Suspend the shell job that contains rlock by this signal, and pause the command.
+ * had_terminal says whether the terminal was lent to the command. */
 void supervise_suspend_job(struct supervise *s, int signal, bool had_terminal);
 
-/* The lock was renewed: resume the paused command. */
+/* Resume the paused command: the lock was renewed, or --on-lost warn lets the command run
+ * without it. */
 void supervise_resume_command(struct supervise *s);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * supervise_suspend: suspends the caller's job, for example after Ctrl-Z, and pauses the command.
- * When the job is resumed, rlock first renews the lock, and then resumes the command.
+ * supervise_suspend: suspends the shell job that contains rlock, for example after
+ * Ctrl-Z, and pauses the command.  When the job is resumed, rlock first renews the lock,
+ * and then resumes the command.
  */
 #include "run/supervise_parts.h"
 
@@ -14,8 +15,8 @@
  * reason. */
 #define TSTP_MS 2000
 
-/* Nobody renews the lock while the job is suspended.  So every process of the command has to be
- * paused, even if it ignores SIGTSTP. */
+/* Nobody renews the lock while the shell job that contains rlock is suspended.  So every
+ * process of the command has to be paused, even if it ignores SIGTSTP. */
 void
 supervise_suspend_job(struct supervise *s, int signal, bool had_terminal)
 {
@@ -26,8 +27,9 @@ supervise_suspend_job(struct supervise *s, int signal, bool had_terminal)
 	command_pause(s->command);
 	locks_suspend_renewal(s->locks);
 	front_set_kill_time(s->front, CLOCK_NEVER);
-	/* Ctrl-Z suspends the process group that has the terminal.  If this was the caller's job,
-	   its other processes are already suspended, and only the front is left. */
+	/* Ctrl-Z suspends the process group that has the terminal.  If this was the shell
+	   job that contains rlock, its other processes are already suspended, and only
+	   the front is left.  Otherwise the front has to suspend the whole job. */
 	front_ask_to_suspend(s->front, signal,
 	    had_terminal || signal != SIGTSTP);
 }
@@ -83,6 +85,6 @@ supervise_handle_command_suspended(struct supervise *s)
 	else if (signal == SIGTSTP ||
 	    (s->tstp_at != 0 && clock_now() - s->tstp_at < TSTP_MS))
 		supervise_suspend_job(s, SIGTSTP, had_terminal);
-	/* Otherwise somebody has sent SIGSTOP to the command alone, and rlock leaves it
-	   suspended. */
+	/* Otherwise somebody, or su(1) while rlock is in the background, has sent SIGSTOP to the
+	   command alone.  rlock leaves it suspended. */
 }

@@ -1,11 +1,12 @@
--- acquire.lua: acquires the lock, waits in the queue for it, or confirms that the
--- caller has it.
+-- acquire.lua: acquires the lock for the caller, puts the caller in the queue, or
+-- confirms that it holds the lock.  The caller is the rlock process that sent the script.
+-- The build puts the text of these files in front of this script:
 -- include: common.lua queue.lua
 --
 -- KEYS: those of common.lua, and
 --   6 newest_key  the ticket and the token of the last run with --supersede
 -- ARGV:
---   1 the caller's entry for the queue (see common.lua)
+--   1 the caller's entry for the queue, 'KIND:TTL:ONCE:TOKEN'
 --   2 what to do if the lock is held: 0 leaves the queue; 1 enters it; 2 also enters it, and
 --     means that the caller was in the queue before, so that a missing entry shows that the
 --     server has lost the queue
@@ -42,15 +43,16 @@
 --
 -- A request that arrives twice has the effect of one, since the token is the same.
 --
--- A new caller does what a waiter does: it enters the queue, grants the lock to the first
--- waiters, and leaves the queue if it does not want to wait.  So it never overtakes anybody.
+-- If somebody holds the lock or waits for it, a new caller does what a waiter does: it enters the
+-- queue, grants the lock to the first waiters, and leaves the queue if it does not want to wait.
+-- So it never overtakes a live waiter.
 --
 -- If a server's memory is full, it looks at the first write of a script to decide whether the
 -- script may run.  For a new lock, this has to be a write that needs memory (SET or ZADD), so
 -- that such a server refuses it.
-local REMEMBER_MS = 2592000000 -- 30 days
+local REMEMBER_MS = 2592000000 -- fence_key and newest_key expire after 30 days
 local QUEUE_TTL_MS = 120000 -- the queue expires if no waiter asks for this long
-local SOON_MS = 50 -- a waiter asks again after this time if others have to ask first
+local SOON_MS = 50 -- if the queue was lost, older waiters get this time to enter it again
 
 local newest_key = KEYS[6]
 local entry, queue_mode, ticket = ARGV[1], ARGV[2], ARGV[3]
@@ -136,7 +138,9 @@ if clash then return clash end
 
 -- If an outer run of the caller holds the lock, the caller gets it at once, without waiting in
 -- the queue.  Otherwise there would be a deadlock: the waiters wait for the outer run, which
--- waits for the caller.
+-- waits for the caller.  But if the outer run shares the lock, the caller can't get it exclusively.
+-- And in a lock with slots, each run needs a slot of its own: the slot '-1' makes find_member
+-- ignore the holders of slots.
 local outer_tokens = {}
 local nested_in_holder = false
 for outer_token in ARGV[5]:gmatch('%S+') do
@@ -198,7 +202,7 @@ if not has_joined then
   ticket = format_integer(call('ZRANGE', queue_key, rank, rank, 'WITHSCORES')[2])
   is_new = false
 end
--- If the server refuses this, return its error.
+-- If the server refuses PEXPIRE, the queue might never expire.  So leave it, and return the error.
 local reply = redis.pcall('PEXPIRE', queue_key, QUEUE_TTL_MS)
 if type(reply) == 'table' then
   leave_queue()
@@ -210,9 +214,10 @@ end
 -- and remove waiters that came after the caller, and the caller itself.
 if supersedes and ARGV[3] == '0' then return {ASK_AGAIN, ticket} end
 
--- The caller has a ticket, but was missing from the queue: either the server has lost the queue,
--- or another script has removed this waiter because it seemed dead.  Waiters with older tickets
--- may be missing, too.  Tell them to ask again, and do not grant the lock before they can.
+-- The caller has a ticket, but was missing from the queue.  Perhaps the server has lost the queue,
+-- another script has removed this waiter because it seemed dead, or the waiter has a new token
+-- after a timeout.  Waiters with older tickets may be missing, too, so do not grant the lock
+-- before they can ask again.  If the server has lost the queue, tell them to do that.
 if has_joined and not is_new and queue_mode ~= '0' then
   if queue_mode == '2' then
     local channels = get_channel(token):sub(1, 14) .. '*'
@@ -230,15 +235,16 @@ if slot then
   return reply_acquired(slot)
 end
 
--- grant_to_waiters has removed the dead waiters.  If nobody holds the lock, it will next be held
--- in the kind that the first waiter wants.
+-- grant_to_waiters has removed the dead waiters at the head of the queue.  If nobody holds the
+-- lock, it will next be held in the kind that the first waiter wants.
 if not more then
   local first_kind = parse_entry(call('ZRANGE', queue_key, 0, 0)[1] or '')
   clash = refuse_other_slot_count(lock_kind or first_kind)
   if clash then return clash end
 end
 
--- If another step is needed, the caller has to ask again at once.
+-- grant_to_waiters handles a limited number of waiters.  If there are more, the caller
+-- has to ask again at once.
 local rank = more and 0 or call('ZRANK', queue_key, entry)
 -- A caller that leaves the queue can't keep a new ticket, since the next waiter could get the
 -- same one.

@@ -6,7 +6,7 @@
 --
 -- Returns:
 --   {OK}                The caller holds the lock.
---   {HELD, holder}      Somebody else holds the lock.
+--   {HELD, holder}      Somebody else holds the lock, or the caller already does.
 --   {HELD, holder, -1}  The same, and the lock never expires.
 --   {ASK_AGAIN}         Call acquire.lua: somebody waits, there are nested runs, or the
 --                       key is not a string.

@@ -1,11 +1,12 @@
 -- acquire_job.lua: acquires the lock for a run with --every or --history.
+-- The build puts these files in front of this script, and then acquire.lua as a function:
 -- include: common.lua queue.lua job.lua
 -- function acquire: acquire.lua
 --
--- KEYS: see common.lua and job.lua
+-- KEYS: all eight keys of the lock, as common.lua and job.lua list them
 -- ARGV:
 --   1 to 7  as in acquire.lua
---   8       how many ms ago the caller has first asked for the lock
+--   8       how many ms ago the caller first asked for the lock
 --   9       --every in ms, or 0
 --   10      --overdue-after in ms
 --   11      --history, or 0
@@ -29,8 +30,8 @@ local last_asked, marker = (job or ''):match('^%d+ %d+ (%d+) (.*)$')
 last_asked = tonumber(last_asked or 0)
 
 -- Skip the run if it first asked for the lock less than half a period after the last successful
--- run did, or even before that run.  A success that lies in the future does not count: the
--- server's clock must have been set back.
+-- run did, or even before that run.  A success does not count if that run seems to have asked
+-- half a period or more in the future: the server's clock must have been set back.
 if every_ms > 0 and asked_at < last_asked + every_ms / 2
   and last_asked < now + every_ms / 2 then
   local member = find_member(token, ARGV[4])
@@ -47,8 +48,8 @@ if every_ms > 0 then
   call('SET', job_key, ARGV[9] .. ' ' .. ARGV[10] .. ' ' .. format_integer(last_asked)
     .. ' ' .. (marker or format_integer(now) .. ' 0 '), 'PX', keep_ms)
 end
--- If the server can't record the run, ignore that here.  release_job.lua reports the error when
--- the run has ended.
+-- If the server can't record the run, ignore that here.  If the reason is that runs_key has the
+-- wrong type, release_job.lua reports it when the run has ended.
 if history > 0 and
   type(redis.pcall('ZADD', runs_key, 'NX', format_integer(now), token)) == 'number' then
   call('PEXPIRE', runs_key, keep_ms)

@@ -1,7 +1,8 @@
 -- break.lua: releases the lock, whoever holds it, and grants it to the next waiters.
+-- The build puts the text of these files in front of this script:
 -- include: common.lua queue.lua
 --
--- KEYS: see common.lua
+-- KEYS: lock_key, queue_key, nested_key, done_key, fence_key (see common.lua)
 --
 -- Returns:
 --   {OK, refused, token...}  The lock is released.  It was held under these tokens.  refused

@@ -1,31 +1,34 @@
 -- common.lua: what the keys of a lock contain, and functions that read and renew the
 -- lock.  The build puts this text in front of the scripts that include it.
 --
--- KEYS, the same in all of those scripts:
+-- KEYS, the same in all of those scripts except renew_any.lua:
 --   1 lock_key    the lock
 --   2 queue_key   the waiters
 --   3 nested_key  the holders, if a run under the lock has taken the lock again
 --   4 done_key    the last success, for --once
 --   5 fence_key   the last fencing token
 --
--- A kind tells who can share a lock: 'x0' is exclusive, 's0' is shared, and 'jN'
--- has N slots, each for one holder.
+-- The kind of a lock tells how many can hold it at once: 'x0' is exclusive, for one
+-- holder; 's0' is shared, for any number; and 'jN' has N slots, each for one holder.
 --
 -- An exclusive lock is a string, the token of its holder.  The others are sorted
 -- sets with a member for each holder: 's0:TOKEN' or 'jN:SLOT:TOKEN'.  The score
 -- is the time at which the holder's lease expires, in ms by this server's clock.  A
--- slot that has been released stays in the set as 'jN:SLOT:' with score 0.
+-- slot that has been released stays in the set as 'jN:SLOT:' with score 0.  It must stay,
+-- since the size of the set is the number of the next new slot.
 --
 -- A run that is started under an exclusive lock can take the same lock again.  These
 -- nested runs and the outermost run then hold the lock together.  nested_key is a
 -- sorted set of their tokens, with the same scores as above, and the string of the lock
 -- is one of these tokens followed by '/nested'.
 --
--- The queue is a sorted set with an entry for each waiter, 'KIND:TTL:ONCE:TOKEN'.
--- The score is the waiter's ticket: the time of its arrival in microseconds, or one
--- more than the last ticket if that is higher.  Each waiter subscribes to a channel of
--- its own, whose name is 'rlock:' and the 32 hex digits of its token.  The first eight
--- digits are the same for all waiters of a lock.  The messages are:
+-- The queue is a sorted set with an entry for each waiter, 'KIND:TTL:ONCE:TOKEN'.  TTL is
+-- in ms, and ONCE is 1 for a waiter with --once, otherwise 0.  The score is the waiter's
+-- ticket: the time of its arrival in microseconds, or one more than the last ticket if that
+-- is higher.  Each waiter subscribes to a channel of its own, whose name is 'rlock:' and the
+-- 32 hex digits of its token.  The first eight digits are the same for all waiters of a lock,
+-- so that a script can find all their channels.
+-- The messages are:
 --   'grant', 'grant:SLOT'  The lock is granted to the waiter, which has to ask for it soon.
 --   'first:MS'             The waiter is the first in the queue, and the lock becomes free after
 --                          MS ms if nobody renews or releases it, or never if MS is -1.
@@ -44,7 +47,9 @@ end
 
 local time = call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
--- Limits for ZRANGEBYSCORE: leases up to now_text have expired, those after_now have not.
+-- Limits for ZRANGEBYSCORE, since the score is the time at which a lease expires.  A lease has
+-- expired if its score is at most now_text.  after_now is the lower limit for valid leases: '('
+-- means that the limit itself is excluded.
 local now_text = format_integer(now)
 local after_now = '(' .. now_text
 
@@ -67,9 +72,10 @@ local function get_channel(token)
   return 'rlock:' .. token:sub(9, 40)
 end
 
--- The state of the lock.  read_lock sets both variables, and each change of the lock
--- updates them.  lock_kind is the kind in which the lock is held, false if nobody holds it,
--- or NOT_A_LOCK.  lock_value is the string of an exclusive lock.
+-- The state of the lock.  read_lock sets both variables, and each change of the lock updates them.
+-- lock_kind is the kind in which the lock is held, false if nobody holds it, or NOT_A_LOCK if its
+-- key contains other data.  But any string counts as an exclusive lock, and lock_value is that
+-- string.
 local lock_kind, lock_value
 
 local function read_lock()
@@ -107,15 +113,17 @@ local function get_highest_score(set)
   return tonumber(call('ZRANGE', set, -1, -1, 'WITHSCORES')[2])
 end
 
--- Returns the token of a holder, or '' if nobody holds the lock.
+-- Returns the token of the holder whose lease expires first, followed by '/nested' if there are
+-- nested runs.  For an exclusive lock, this is the string in the key, even if another program has
+-- written it.  Returns '' if nobody holds the lock, or if its key contains other data.
 local function get_holder()
   if lock_kind == 'x0' then return lock_value end
   if not lock_kind or lock_kind == NOT_A_LOCK then return '' end
   return first_holder_to_expire():match('rlock:1:.*$')
 end
 
--- Returns after how many ms the lock becomes free, or a slot of it, if no holder renews or
--- releases it.  -1 means never.
+-- Returns after how many ms the lock becomes free if no holder renews or releases it.  If the lock
+-- has slots, this is the time until the next slot becomes free.  -1 means never.
 local function ms_until_free()
   if not lock_kind then return 0 end
   if lock_kind == 's0' then return get_highest_score(lock_key) - now end
@@ -137,8 +145,8 @@ local function has_valid_lease(set, member)
   return expires_at and tonumber(expires_at) > now
 end
 
--- Returns the member that a holder has in the sorted set of a shared lock.  slot is -1 for a
--- kind without slots.
+-- Returns the member that a holder has in the sorted set of a lock that is not exclusive.
+-- slot is -1 for a kind without slots.
 local function make_member(kind, token, slot)
   if slot < 0 then return kind .. ':' .. token end
   return kind .. ':' .. format_integer(slot) .. ':' .. token
@@ -151,7 +159,7 @@ end
 
 -- If the lock is held under this token, returns the token's member in the sorted set, or for
 -- an exclusive lock the token itself.  Otherwise returns nil or false.  slot is a number, '-1'
--- for a kind without slots, or '?' if the caller does not know its slot.
+-- for a kind without slots, or '?' if the slot is not known.
 local function find_member(token, slot)
   if not lock_kind or lock_kind == NOT_A_LOCK then return nil end
   if lock_kind == 'x0' then
@@ -170,7 +178,8 @@ local function find_member(token, slot)
   end
 end
 
--- After a change of a shared lock: makes its key expire together with the last lease in it.
+-- After a change of a lock that is not exclusive: makes its key expire together with the
+-- last lease in it, or deletes the key if no lease is valid any more.
 local function update_set_expiry()
   local expires_at = get_highest_score(lock_key)
   if expires_at and expires_at > now then

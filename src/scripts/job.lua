@@ -1,9 +1,10 @@
 -- job.lua: what the server remembers about a job: when it last succeeded, for --every, and
 -- its last runs, for --history.  The build puts this text after common.lua.
 --
--- KEYS: those of common.lua, the newest_key of acquire.lua, and
---   7 job_key   the last success
---   8 runs_key  the last runs
+-- KEYS: 1 to 5 as in common.lua, and
+--   6 newest_key  the last run with --supersede; only acquire.lua uses this key
+--   7 job_key     the last success
+--   8 runs_key    the last runs
 --
 -- job_key is a string, 'EVERY OVERDUE_AFTER ASKED ENDED RUN TOKEN':
 --   EVERY and OVERDUE_AFTER are the options of the last run, in ms.

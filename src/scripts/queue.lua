@@ -4,13 +4,14 @@
 -- A waiter that is granted the lock has to ask for it within this time.  So if the waiter has
 -- just died, the others do not have to wait for a whole lease.
 local GRANT_MS = 2000
--- How many waiters one step handles.  A server does nothing else while a script runs, so a long
--- queue takes several steps.
+-- One call of grant_to_waiters is a step, and handles at most this many waiters.  A
+-- server does nothing else while a script runs, so rlock runs the script again for the
+-- next step, unless the script calls grant_until_done.
 local STEP_WAITERS = 1000
 
--- Can somebody acquire the lock in this way now?  Returns a free slot, or -1 for a kind
--- without slots, and the member of the set that marks this slot as released, if there is one.
--- Returns nil if the lock is not free.
+-- Is the lock free for somebody who wants this kind?  If not, returns nil.  Otherwise returns a
+-- free slot, or -1 for a kind without slots.  If the slot was used before, also returns its old
+-- member of the sorted set, which add_holder has to remove.
 local function get_slot_if_free(kind)
   if not lock_kind then
     if kind:sub(1, 1) == 'j' then return 0 end
@@ -47,9 +48,9 @@ local function add_holder(kind, token, ttl_ms, slot, old_member)
 end
 
 -- Releases the lock that this token holds.  member is what find_member has returned for it.
--- With --min-hold, min_hold_left_ms is greater than 0, and the lock or the slot stays taken for that
--- time.  A placeholder then replaces the token.  It contains the same host and user, but nobody
--- can renew or release it.
+-- If min_hold_left_ms is greater than 0 (--min-hold), the lock or the slot stays taken for that
+-- time.  A placeholder then replaces the token.  It still shows who held the lock, but nobody can
+-- renew it, and only --break can release it.
 local function remove_holder(member, token, min_hold_left_ms)
   local cooling = 'rlock:1:cooling' .. token:sub(41)
   if lock_has_nested_runs() then
@@ -95,15 +96,15 @@ end
 -- those whose command need not run any more (--once).  The waiter that is then the first in
 -- the queue gets a message that says when the lock becomes free.
 --
---   own_entry  If the caller is a waiter itself, its entry in the queue, otherwise nil.  It
---              counts as alive, although it can't be subscribed while its script runs.  It
---              gets the lock without a message, and for its full TTL.
+--   own_entry  The queue entry of the process that sent this script, or nil if it is not
+--              a waiter.  It counts as alive, although it can't be subscribed while its
+--              script runs.  It gets the lock without a message, and for its full TTL.
 --   changed    true if the first waiter or the lease has changed before this call, so that
 --              the first waiter has to be notified.
 --
--- Returns three values: the slot that the caller got (-1 for a kind without slots), or nil if
--- it did not get the lock; the server's error if it refuses to notify a waiter; and true if
--- another step is needed.
+-- Returns three values: the slot that own_entry got (-1 for a kind without slots), or nil
+-- if it did not get the lock; the server's error if it refuses to notify a waiter; and
+-- true if another step is needed.
 local function grant_to_waiters(own_entry, changed)
   local own_slot
   for _ = 1, STEP_WAITERS do
@@ -117,10 +118,10 @@ local function grant_to_waiters(own_entry, changed)
     if token and entry ~= own_entry then
       listeners, refused = count_subscribers(channel)
     end
-    -- If the server refuses to notify this waiter, nobody can tell whether the waiter is alive.
-    -- A caller that is not a waiter stops here: the waiters will ask for the lock at intervals.
-    -- For a caller that is a waiter, the script removes the waiters ahead, since the caller could
-    -- wait forever for a dead one.  A live one enters the queue again with its old ticket.
+    -- If the server refuses to notify this waiter, nobody can tell whether it is alive.
+    -- Without own_entry, stop here: the waiters will ask for the lock at intervals.  With
+    -- own_entry, remove the waiters ahead of it, since they may be dead.  A live waiter
+    -- enters the queue again with its old ticket.
     if refused and not own_entry then return own_slot, refused end
     if not token or entry ~= own_entry and listeners == 0 then
       call('ZREM', queue_key, entry)
@@ -153,9 +154,9 @@ local function grant_to_waiters(own_entry, changed)
     end
     changed = true
   end
-  -- This step has handled as many waiters as it may, and there may be more.  The caller has to
-  -- ask for the next step.  The caller could be killed before that, so this message makes the
-  -- first waiter ask, too.
+  -- This step has handled as many waiters as it may, and there may be more.  The process
+  -- that sent this script has to ask for the next step, but could be killed before that.
+  -- So this message makes the first waiter ask, too.
   local entry = call('ZRANGE', queue_key, 0, 0)[1]
   local _, _, _, token = parse_entry(entry or '')
   if token and entry ~= own_entry then
@@ -164,10 +165,10 @@ local function grant_to_waiters(own_entry, changed)
   return own_slot, false, entry ~= nil
 end
 
--- Grants the lock to up to STEP_WAITERS waiters, for a caller that is not a waiter.  `changed` is
--- that of grant_to_waiters.  Returns the server's error, if there was one, and true if another step
--- is needed.  This function never raises an error, since the caller must still learn that its own
--- lock was released.
+-- Calls grant_to_waiters for a process that is not a waiter, for example because it has
+-- just released the lock.  Returns the server's error, if there was one, and true if
+-- another step is needed.  Never raises an error, since the process must still learn that
+-- its lock was released.
 local function try_grant_to_waiters(changed)
   local ok, result, refused, more = pcall(grant_to_waiters, nil, changed)
   if ok then return refused, more end
@@ -175,8 +176,9 @@ local function try_grant_to_waiters(changed)
   return tostring(result)
 end
 
--- Repeats try_grant_to_waiters until no other step is needed, but at most 100 times.  Returns the
--- server's error, if there was one.
+-- Repeats try_grant_to_waiters until no other step is needed, but at most 100 times.  Scripts
+-- use this if rlock does not call them again after their answer.  Returns the server's
+-- error, if there was one.
 local function grant_until_done(changed)
   for _ = 1, 100 do
     local refused, more = try_grant_to_waiters(changed)

@@ -1,13 +1,15 @@
 -- release.lua: releases the lock, or leaves the queue, and grants the lock to the next
 -- waiters.
+-- The build puts the text of these files in front of this script:
 -- include: common.lua queue.lua
 --
--- KEYS: see common.lua
+-- KEYS: lock_key, queue_key, nested_key, done_key, fence_key (see common.lua)
 -- ARGV:
---   1 the caller's entry for the queue (see common.lua)
+--   1 the caller's entry for the queue, 'KIND:TTL:ONCE:TOKEN'
 --   2 the caller's slot: a number, -1 for none, or '?' if it is not known
 --   3 for how many ms the lock stays taken after the release (--min-hold)
---   4 for how many ms the command need not run again (--once), or 0 if it has not succeeded
+--   4 for how many ms the command need not run again (--once); 0 without --once, or if the
+--     command has not succeeded
 --   5 for how many ms the command has run
 --
 -- Returns:

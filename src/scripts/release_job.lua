@@ -1,20 +1,22 @@
 -- release_job.lua: releases the lock after a run with --every or --history, and records how
 -- the run has ended.
+-- The build puts these files in front of this script, and then release.lua as a function:
 -- include: common.lua queue.lua job.lua
 -- function release: release.lua
 --
--- KEYS: see common.lua and job.lua
+-- KEYS: all eight keys of the lock, as common.lua and job.lua list them
 -- ARGV:
 --   1 to 5   as in release.lua
---   6        how many ms ago the caller has first asked for the lock
---   7 to 10  as 9 to 12 in acquire_job.lua
+--   6        how many ms ago the caller first asked for the lock
+--   7 to 10  --every, --overdue-after, --history, and for how many ms the server
+--            remembers the job: as 9 to 12 in acquire_job.lua
 --   11       1 if the run has succeeded, otherwise 0
---   12       the exit status of the command
---   13       how the run has ended, such as 'ran'; '' if the command was not started, and the
---            run must not appear in the history
+--   12       the exit status of the command, or that of rlock if the command could not be started
+--   13       how the run has ended, such as 'ran'; '' if rlock has not tried to start the command:
+--            the run then does not appear in the history
 --
--- Returns what release.lua returns.  {OK, refused, error} means that the lock is released,
--- but that the server could not record how the run has ended.
+-- Returns what release.lua returns.  If the lock is released, but the server could not record how
+-- the run has ended, its error follows the values of release.lua: {OK, refused, error}.
 --
 -- A request that arrives twice has the effect of one: the second time, the caller does not hold
 -- the lock any more, and the end of the run is already recorded.

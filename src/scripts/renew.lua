@@ -19,10 +19,10 @@ end
 if type(value) == 'table' and value.err:sub(1, 9) ~= 'WRONGTYPE' then return value end
 if type(value) == 'string' and value:sub(-7) == '/nested' then return {ASK_AGAIN} end
 
--- The caller does not hold the lock, and will stop its command.  A replica whose data is old
--- could wrongly find this, too.  So write something that changes nothing: a replica refuses any
--- write.  In the last millisecond of a lease PTTL is 0.  PERSIST must not be used then, since it
--- would make the lock permanent.
+-- The answer is that the caller has lost the lock.  A replica whose data is old could wrongly
+-- answer this, too.  So write something that changes nothing: a replica refuses any write.  In the
+-- last millisecond of a lease PTTL is 0.  PERSIST must not be used then, since it would make the
+-- lock permanent.
 local ttl_ms = call('PTTL', lock_key)
 if ttl_ms >= 0 then
   call('PEXPIRE', lock_key, math.max(ttl_ms, 1))

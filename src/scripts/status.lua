@@ -1,15 +1,16 @@
 -- status.lua: returns everything about a lock at one moment, and changes nothing.
+-- The build puts the text of these files in front of this script:
 -- include: common.lua job.lua
 --
--- KEYS: see common.lua and job.lua
+-- KEYS: all eight keys of the lock, as common.lua and job.lua list them
 -- ARGV: 1 how many of the last runs are wanted, at least 1
 --
 -- Returns {kind, type, ms, holders, waiting, waiters, marker, marker ms, fence, now, job,
 -- runs}:
 --   kind       how the lock is held: 'x0', 's0' or 'jN', as in common.lua; '' if nobody holds
---              it; 'odd' if another program has made the key
+--              it; 'odd' if the key is neither a string nor a sorted set made by rlock
 --   type       the Redis type of the lock's key
---   ms         how long until the lock's key expires, or -1 if it never does
+--   ms         how long until the lock's key expires; -1 if it never does, -2 if there is no key
 --   holders    three values for each holder: token, ms until the lease expires, and slot or -1.
 --              A value of another program is cut after 640 bytes.
 --   waiting    the length of the queue
@@ -42,7 +43,8 @@ if lock_has_nested_runs() or lock_kind and lock_kind:find('^[sj]') then
       get_slot(member))
   end
 end
--- If the server has lost the set of nested runs, the lock itself still names one of them.
+-- An exclusive lock without nested runs is a string that contains the token of its only holder.
+-- If there are nested runs, but the server has lost their set, the string still names one of them.
 if lock_kind == 'x0' and #holders == 0 then
   local token = lock_value
   if lock_has_nested_runs() then token = token:sub(1, -#NESTED - 1) end

@@ -5,7 +5,8 @@
  * as the clock of the server does.  A name that ends in _ms is a length of
  * time, or, as in started_ms, a time of the wall clock in ms since 1970.  The
  * wall clock can be set back or forward, so it is only used for times that
- * people read.
+ * people read, for comparing it with the server's clock (--doctor), and for
+ * local locks after a reboot, which resets CLOCK_BOOTTIME.
  */
 #ifndef RLOCK_CLOCK_H
 #define RLOCK_CLOCK_H
@@ -17,11 +18,11 @@
 /* The present point in time, rounded down to a millisecond. */
 int64_t clock_now(void);
 
-/* The wall clock, in ms since 1970 UTC, for tokens and reports. */
+/* The present time of the wall clock, in ms since 1970 UTC. */
 int64_t clock_wall_ms(void);
 
 /* Writes a time of the wall clock to out, in UTC and the format of RFC 3339,
- * with milliseconds.  Returns out, or "" if the year can't be written. */
+ * with milliseconds.  Returns out, or "" if the year does not fit into an int. */
 #define CLOCK_UTC_MAX 48
 const char *clock_format_utc(int64_t wall_ms, char out[CLOCK_UTC_MAX]);
 

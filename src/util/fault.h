@@ -11,10 +11,10 @@
 enum fault_code {
 	FAULT_NONE = 0,
 	FAULT_USAGE,		/* wrong command line or environment */
-	FAULT_UNAVAILABLE,	/* no server can be reached now */
+	FAULT_UNAVAILABLE,	/* the server can't be reached or used now */
 	FAULT_REFUSED,		/* wrong password, or missing permissions */
-	FAULT_UNFIT,		/* this server can't be used for locks */
-	FAULT_SYSTEM,		/* no memory, processes or descriptors */
+	FAULT_UNFIT,		/* this server or this key can't be used for the lock */
+	FAULT_SYSTEM,		/* an error of this host, such as no memory or a full disk */
 	FAULT_NOEXEC,		/* the command can't be executed */
 	FAULT_NOENT,		/* the command is not found */
 	FAULT_BUG		/* a bug in rlock itself */
@@ -22,7 +22,7 @@ enum fault_code {
 
 struct fault {
 	enum fault_code	code;
-	int		saved_errno;	/* 0 if no system call failed */
+	int		saved_errno;	/* `err` of fault_set, or 0 */
 	char		text[400];	/* one sentence, no full stop */
 };
 

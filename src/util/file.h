@@ -17,9 +17,9 @@ int file_read(int fd, struct buf *out, size_t max);
 /*
  * Replaces the file `target` by a new one that contains text.  The text is
  * first written to a temporary file in the same directory, which is then
- * renamed, so that nobody ever reads half a file.  The new file has the mode
- * and the group of the old one, or, if there was none, the mode that open(2)
- * would have given it.
+ * renamed, so that nobody ever reads half a file.  The new file gets the group
+ * and the mode of the old one.  If there was none, or if rlock may not set that
+ * group, the new file gets the mode that open(2) would have given it.
  *
  * Returns 0, or -1 with errno: ELOOP if target is a symbolic link, EINVAL if it
  * exists and is not a regular file.

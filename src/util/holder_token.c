@@ -20,7 +20,8 @@
 #define TOKEN_PREFIX_LEN (sizeof(TOKEN_PREFIX) - 1)
 #define MIN_HOLD_PREFIX TOKEN_PREFIX "cooling:"
 #define MIN_HOLD_PREFIX_LEN (sizeof(MIN_HOLD_PREFIX) - 1)
-/* The scripts append this for a nested run: NESTED in scripts/common.lua. */
+/* While nested runs hold a lock, the Lua scripts on the server append this to the token
+ * that is stored as the value of the lock. */
 #define NESTED "/nested"
 #define NESTED_LEN (sizeof(NESTED) - 1)
 #define FIELD_LEN TOKEN_NOTE_MAX /* bytes shown of a field */
@@ -185,7 +186,7 @@ decode_field(const char **text, size_t *len, enum field_position position,
 }
 
 /* Reads the fields.  text is empty or begins with the ':' before the first field.
- * The suffix that marks a nested run is not part of the note. */
+ * If nested runs share the lock, text ends with NESTED, which is not part of the note. */
 static void
 read_fields(const char *text, size_t len, bool raw, struct token_fields *f)
 {
@@ -243,7 +244,9 @@ token_random_number(uint32_t bound)
 				   (uint32_t)getpid() * 2654435761u) %
 			    bound;
 		}
-		/* Source: Lemire, "Fast Random Integer Generation in an
+		/* The upper half of the product is the result.  The loop rejects
+		 * a few values of n, so that all results are equally likely.
+		 * Source: Lemire, "Fast Random Integer Generation in an
 		 * Interval". */
 		product = (uint64_t)n * bound;
 	} while ((uint32_t)product < -bound % bound);

@@ -14,7 +14,7 @@
 #include <stdint.h>
 
 #define TOKEN_PREFIX	"rlock:1:"
-#define TOKEN_MAX	640	/* bytes with the NUL, if all is escaped */
+#define TOKEN_MAX	640	/* bytes for any token that rlock makes, and its NUL */
 #define TOKEN_NOTE_MAX	80	/* bytes of --note before escaping */
 #define TOKEN_ID_LEN	32	/* hex digits */
 
@@ -36,10 +36,10 @@ struct token_holder {
 void token_holder_init(struct token_holder *holder, const char *note);
 
 /*
- * Writes a new token to out[TOKEN_MAX].  The first eight of the hex digits
- * are the CRC-32 of the name of the lock, so that all its waiters can be found by this
- * prefix; the others are random.  Returns 0, or -1 if the system has no random
- * numbers.
+ * Writes a new token to out[TOKEN_MAX].  The first eight of the hex digits are the
+ * CRC-32 of `lock`, the name of the lock's key.  By these digits, the Lua scripts on
+ * the server can find all waiters of the lock.  The other digits are random.  Returns
+ * 0, or -1 if the system has no random numbers.
  */
 int token_make(const struct token_holder *holder, const char *lock, char *out);
 

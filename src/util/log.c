@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * log: the comment at log_say in log.h explains how rlock writes to stderr without
- * ever being blocked.
+ * log: write(2) to stderr can block, for example if nobody reads the pipe.  So a timer
+ * interrupts it by a signal, and rlock then drops the line.
  */
 #include "util/log.h"
 
@@ -160,8 +160,8 @@ write_or_drop(const char *line, size_t len)
 	timer_t timer;
 	bool written = false;
 
-	/* With any other event, the reader has closed the pipe, or stderr is
-	 * closed. */
+	/* Drop the line if the pipe is full, if its reader has closed it, or if
+	 * stderr is closed. */
 	if (poll(&pfd, 1, 0) != 1 || pfd.revents != POLLOUT)
 		return false;
 	event.sigev_signo = INTERRUPT_SIGNAL;
@@ -224,7 +224,8 @@ static void
 print_event(const struct log_event *event, const char *fmt, va_list ap)
 {
 	/* The buffer is longer than a line.  So compose_line also cuts a text that
-	 * was already cut here, and marks that with "...". */
+	 * was already cut here, and marks that with "...".  With --log json, nothing
+	 * marks it. */
 	char text[LINE_LEN + 64], line[LINE_LEN + 1];
 	struct buf json = { 0 };
 	int saved = errno, n;

@@ -28,8 +28,8 @@ void log_set_level(enum log_level level);
 void log_set_lock_name(const char *name);
 
 /*
- * Prints one line at level NORMAL or VERBOSE.  The text is escaped as by
- * text_escape.  A line has at most 512 bytes; a longer one
+ * Prints one line at level NORMAL or VERBOSE.  Control characters in the text are
+ * escaped, for example a line feed as \n.  A line has at most 512 bytes; a longer one
  * is cut and ends in "...".
  *
  * The call returns after 40 ms at the latest.  poll(2) tells whether stderr can
@@ -55,7 +55,8 @@ struct log_event {
 	int64_t		 left_ms;	/* how much of the lease is left */
 	int64_t		 fence;		/* the fencing token */
 
-	const char	*holder;	/* NULL or "" if there is none */
+	const char	*holder;	/* describes the holder for people, not its token; NULL or
+					 * "" if there is none */
 };
 
 /* Initializes a struct log_event that has a name and none of the numbers. */
@@ -88,7 +89,7 @@ bool log_is_json(void);
 void log_show_progress(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void log_erase_progress(void);
 
-/* Returns whether messages of this level are printed. */
+/* Returns whether log_say prints messages of this level. */
 bool log_is_enabled(enum log_level level);
 
 #endif

@@ -191,9 +191,9 @@ arm_timerfd(struct loop *loop)
 }
 
 /*
- * Calls poll(2).  If that fails, since the kernel has no memory, waits a moment
- * and reports that signals may have arrived.  So the loop goes on whatever
- * happens, and handles timers and signals.
+ * Calls poll(2).  If that fails, marks only the signalfd as ready, so that the
+ * loop goes on whatever happens, and still handles timers and signals.  Before
+ * that, waits a moment, unless a signal has interrupted poll(2).
  */
 static void
 poll_or_pause(struct loop *loop, struct pollfd *fds, int n)

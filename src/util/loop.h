@@ -8,7 +8,7 @@
  * All timers share one timerfd on CLOCK_BOOTTIME, because the timeout of
  * poll(2) does not count the time during which the machine is suspended.
  * Signals are blocked and read from a signalfd, so that no signal handler
- * ever interrupts other code.
+ * interrupts other code.  Only util/log has one, to interrupt its own write(2).
  */
 #ifndef RLOCK_LOOP_H
 #define RLOCK_LOOP_H
@@ -44,8 +44,9 @@ struct loop_timer {
 };
 
 /*
- * Blocks signals (see signal_mask_block_all) and opens the signalfd and the
- * timerfd, both close-on-exec.  Returns NULL and sets *fault if that fails.
+ * Blocks all signals except those that report a crash, such as SIGSEGV, and opens
+ * the signalfd and the timerfd, both close-on-exec.  Returns NULL and sets *fault if
+ * that fails.
  */
 struct loop *loop_new(struct fault *fault);
 
@@ -66,8 +67,8 @@ void loop_watch_add(struct loop *loop, struct loop_watch *w);
 /* Stops watching w->fd, and sets it to -1.  w need not have been added. */
 void loop_watch_remove(struct loop *loop, struct loop_watch *w);
 
-/* Initializes a timer, which is not set afterwards.  Must be called once,
- * before anything else is done with it. */
+/* Initializes a timer, but does not set it.  Must be called before anything
+ * else is done with the timer, and never while it is set. */
 void loop_timer_init(struct loop_timer *t, loop_timer_fn fn, void *arg);
 
 /* Calls t->fn once, at the point in time `at`.  This replaces an earlier

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * parse: all results are exact.  Only integers are used, since a double would
- * turn 0.1 s into a little more than 100 ms, which is then rounded up.
+ * turn 2.007 s into a little more than 2007 ms, which is then rounded up.
  */
 #include "util/parse.h"
 

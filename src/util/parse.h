@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * parse: numbers and durations as users write them, independent of the locale.
- * Each function returns 0, or -1 and sets *why to a constant phrase that
- * completes "VALUE ...", such as "is not a duration".
+ * A function with the argument `why` returns 0, or -1 and sets *why to a constant
+ * phrase that completes "VALUE ...", such as "is not a duration".
  */
 #ifndef RLOCK_PARSE_H
 #define RLOCK_PARSE_H

@@ -14,7 +14,7 @@
 
 /* The number that SIGRTMIN has for the commands that rlock runs.  If rlock is built
  * with musl, most commands still use glibc, where SIGRTMIN has another number.  The
- * Makefile then sets it. */
+ * Makefile then defines this macro as that number. */
 #ifndef SIGNAL_RTMIN_OF_COMMANDS
 #define SIGNAL_RTMIN_OF_COMMANDS SIGRTMIN
 #endif

@@ -28,7 +28,7 @@ const char *signal_name(int number, char *out, size_t cap);
  * them from a signalfd, so it has to do this itself.
  */
 enum signal_action {
-	SIGNAL_IGNORED,	/* the process that started rlock ignores it */
+	SIGNAL_IGNORED,	/* nothing: rlock was started with this signal ignored, as by nohup(1) */
 	SIGNAL_HARMLESS,	/* nothing happens, as for SIGWINCH */
 	SIGNAL_PAUSES,		/* the process is paused, as by Ctrl-Z */
 	SIGNAL_TERMINATES	/* the process ends */
@@ -40,10 +40,10 @@ enum signal_action signal_effect_on_self(int number);
 /* --- the mask -------------------------------------------------------------- */
 
 /*
- * These functions make the system call directly.  sigprocmask(3) can't block the
- * signals that libc uses itself (32 and 33, with musl also 34).  So such a signal
- * could end rlock, and the command would not get the mask that rlock was started
- * with.
+ * signal_mask_block_all and signal_mask_change make the system call directly, since
+ * libc's function sigprocmask can't block the signals that libc uses itself (32
+ * and 33, with musl also 34).  Such a signal could then end rlock, and the command
+ * would not get the mask that rlock was started with.
  */
 
 /*

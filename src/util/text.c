@@ -161,8 +161,8 @@ text_free_secret(char *secret)
 	free(secret);
 }
 
-/* This works bit by bit, without the usual table, since a run computes only one or two
- * checksums of a few bytes. */
+/* This works bit by bit, without the usual table.  That is fast enough, since all texts are
+ * short, such as the name of a lock. */
 uint32_t
 text_crc32(const void *data, size_t len)
 {

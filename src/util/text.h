@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * text: functions for strings that can contain any byte, such as the name of a lock: read
- * UTF-8, make the text safe for a terminal, and compute a checksum.
+ * UTF-8, make the text safe for a terminal, compute a checksum, and write a time.
  */
 #ifndef RLOCK_TEXT_H
 #define RLOCK_TEXT_H
@@ -31,15 +31,17 @@ size_t text_escape_part(char *out, size_t cap, const char *text, size_t len,
 /* Returns how many bytes of text fit into max bytes if no UTF-8 character is cut in half. */
 size_t text_fitting_len(const char *text, size_t len, size_t max);
 
-/* Like stpcpy(3), for the decimal digits of a number; out has room for 21 bytes.  What each
- * run does uses these two instead of printf(3), which took 40 % of its instructions. */
+/* Writes a number to out, which must have room for 21 bytes.  Returns a pointer to the
+ * terminating NUL, as stpcpy(3) does.  Code that every run executes calls this function
+ * and text_format_seconds instead of printf(3), which took 40 % of the instructions of a
+ * run. */
 char *text_put_number(char *out, int64_t number);
 
 /* Writes "3.25" for 3250 ms to out[24], and returns out. */
 const char *text_format_seconds(char *out, int64_t ms);
 
-/* Returns the CRC-32 that gzip and zlib use, so that scripts can easily compute the same
- * checksum.  Source: RFC 1952, section 8. */
+/* Returns the CRC-32 that gzip and zlib use.  So other programs can easily compute which
+ * lock --shard chooses.  Source: RFC 1952, section 8. */
 uint32_t text_crc32(const void *data, size_t len);
 
 /* Overwrites a password, so that it does not get into a core dump, and frees its memory.
