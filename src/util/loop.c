@@ -16,8 +16,11 @@
 #include "util/clock.h"
 #include "util/signals.h"
 
-#define WATCHES_MAX 32
+/* 16 locks on 15 servers, and up to 8 attempts to connect to each, fit in. */
+#define WATCHES_MAX 2000
 #define POLL_AGAIN_NS 10000000
+
+enum { POLL_SIGNALS, POLL_TIMERS, POLL_WATCHES };
 
 struct loop {
 	int signal_fd;
@@ -28,11 +31,7 @@ struct loop {
 	struct loop_timer *timers;
 	loop_signal_fn on_signal;
 	void *on_signal_arg;
-	/* The watches that the poll(2) of this round covers, in the order of
-	 * its array.  A callback may remove a watch that comes later in
-	 * the round; its element is then NULL. */
-	struct loop_watch *active[WATCHES_MAX];
-	int nactive;
+	struct pollfd *fds; /* room for POLL_WATCHES + WATCHES_MAX */
 };
 
 struct loop *
@@ -41,7 +40,11 @@ loop_new(struct fault *fault)
 	struct loop *loop;
 	sigset_t mask;
 
-	if ((loop = calloc(1, sizeof(*loop))) == NULL) {
+	if ((loop = calloc(1, sizeof(*loop))) != NULL)
+		loop->fds =
+		    malloc((POLL_WATCHES + WATCHES_MAX) * sizeof(*loop->fds));
+	if (loop == NULL || loop->fds == NULL) {
+		free(loop);
 		fault_set(fault, FAULT_SYSTEM, errno, "out of memory");
 		return NULL;
 	}
@@ -70,6 +73,7 @@ loop_free(struct loop *loop)
 		close(loop->signal_fd);
 	if (loop->timer_fd != -1)
 		close(loop->timer_fd);
+	free(loop->fds);
 	free(loop);
 }
 
@@ -93,6 +97,7 @@ loop_read_signals(struct loop *loop)
 void
 loop_watch_add(struct loop *loop, struct loop_watch *w)
 {
+	w->poll_index = -1;
 	w->next = loop->watches;
 	loop->watches = w;
 }
@@ -101,7 +106,6 @@ void
 loop_watch_remove(struct loop *loop, struct loop_watch *w)
 {
 	struct loop_watch **p;
-	int i;
 
 	for (p = &loop->watches; *p != NULL; p = &(*p)->next) {
 		if (*p == w) {
@@ -109,9 +113,6 @@ loop_watch_remove(struct loop *loop, struct loop_watch *w)
 			break;
 		}
 	}
-	for (i = 0; i < loop->nactive; i++)
-		if (loop->active[i] == w)
-			loop->active[i] = NULL;
 	w->fd = -1;
 }
 
@@ -196,52 +197,74 @@ arm_timerfd(struct loop *loop)
  * that, waits a moment, unless a signal has interrupted poll(2).
  */
 static void
-poll_or_pause(struct loop *loop, struct pollfd *fds, int n)
+poll_or_pause(struct loop *loop, int n)
 {
 	static const struct timespec pause = { 0, POLL_AGAIN_NS };
 	int i;
 
 	arm_timerfd(loop);
-	if (poll(fds, (nfds_t)n, -1) != -1)
+	if (poll(loop->fds, (nfds_t)n, -1) != -1)
 		return;
 	if (errno != EINTR)
 		nanosleep(&pause, NULL);
 	for (i = 0; i < n; i++)
-		fds[i].revents = fds[i].fd == loop->signal_fd ? POLLIN : 0;
+		loop->fds[i].revents = i == POLL_SIGNALS ? POLLIN : 0;
 }
 
-/* Waits until something happens, and then calls the functions for it in the order
- * that loop_run promises. */
+/* Fills in the array for poll(2), and returns the number of its elements. */
+static int
+list_descriptors(struct loop *loop)
+{
+	struct loop_watch *w;
+	int n = POLL_WATCHES;
+
+	loop->fds[POLL_SIGNALS] =
+	    (struct pollfd) { .fd = loop->signal_fd, .events = POLLIN };
+	loop->fds[POLL_TIMERS] =
+	    (struct pollfd) { .fd = loop->timer_fd, .events = POLLIN };
+	for (w = loop->watches; w != NULL && n < POLL_WATCHES + WATCHES_MAX;
+	     w = w->next) {
+		w->poll_index = n;
+		loop->fds[n++] =
+		    (struct pollfd) { .fd = w->fd, .events = w->events };
+	}
+	return n;
+}
+
+/* Returns NULL if the watch was removed after the call of poll(2). */
+static struct loop_watch *
+find_watch(const struct loop *loop, int poll_index)
+{
+	struct loop_watch *w = loop->watches;
+
+	while (w != NULL && w->poll_index != poll_index)
+		w = w->next;
+	return w;
+}
+
+/* Waits until something happens, and then calls the functions for it: first those of
+ * urgent timers, then those of descriptors and signals, then those of other timers. */
 static void
 wait_and_dispatch(struct loop *loop)
 {
-	struct pollfd fds[WATCHES_MAX + 2];
 	struct loop_watch *w;
 	uint64_t count;
-	int i, n = 0;
+	int i, n = list_descriptors(loop);
 
-	for (w = loop->watches; w != NULL && n < WATCHES_MAX; w = w->next) {
-		loop->active[n] = w;
-		fds[n++] = (struct pollfd) { .fd = w->fd, .events = w->events };
-	}
-	loop->nactive = n;
-	fds[n] = (struct pollfd) { .fd = loop->signal_fd, .events = POLLIN };
-	fds[n + 1] = (struct pollfd) { .fd = loop->timer_fd, .events = POLLIN };
-	poll_or_pause(loop, fds, n + 2);
-	if (fds[n + 1].revents != 0) {
+	poll_or_pause(loop, n);
+	if (loop->fds[POLL_TIMERS].revents != 0) {
 		/* If there is nothing to read, the timerfd has not fired after
 		 * all. */
 		if (read(loop->timer_fd, &count, sizeof(count)) > 0)
 			loop->armed_at = CLOCK_NEVER;
 	}
 	run_timers(loop, true);
-	for (i = 0; i < n && !loop->stopped; i++) {
-		w = loop->active[i];
-		if (w != NULL && fds[i].revents != 0)
-			w->fn(w->arg, fds[i].revents);
+	for (i = POLL_WATCHES; i < n && !loop->stopped; i++) {
+		if (loop->fds[i].revents != 0 &&
+		    (w = find_watch(loop, i)) != NULL)
+			w->fn(w->arg, loop->fds[i].revents);
 	}
-	loop->nactive = 0;
-	if (!loop->stopped && fds[n].revents != 0)
+	if (!loop->stopped && loop->fds[POLL_SIGNALS].revents != 0)
 		loop_read_signals(loop);
 	if (!loop->stopped)
 		run_timers(loop, false);

@@ -32,6 +32,7 @@ struct loop_watch {
 	short		   events;	/* as in struct pollfd */
 	loop_fd_fn	   fn;
 	void		  *arg;
+	int		   poll_index;	/* used by the loop, as is `next` */
 	struct loop_watch *next;
 };
 
@@ -61,7 +62,7 @@ void loop_set_signal_handler(struct loop *loop, loop_signal_fn fn, void *arg);
 void loop_read_signals(struct loop *loop);
 
 /* Calls w->fn whenever one of w->events happens on w->fd.  The caller has set
- * all fields but `next`. */
+ * all fields but poll_index and `next`. */
 void loop_watch_add(struct loop *loop, struct loop_watch *w);
 
 /* Stops watching w->fd, and sets it to -1.  w need not have been added. */

@@ -388,6 +388,17 @@ _holders_but_1() {
   [[ $output == *NOAUTH*'; continuing without this server' ]]
 }
 
+@test "16 locks on five servers: rlock still receives signals" {
+  local keys=() i
+  for i in {1..16}; do keys+=(-k "$K.$i"); done
+  bg "$RLOCK" "${keys[@]}" -- sh -c "$SH_HOLD" "$T/hold.pid"
+  wait_pidfile "$T/hold.pid" >/dev/null
+  kill -TERM "$PID"
+  ended "$PID"
+  is "$status" 143
+  is "$(each r keys "*$K*")" ''
+}
+
 @test "the vote of a server that is there twice does not count" {
   ln -s "${QUORUM##* }/sock" "$T/twin"
   # Two of three are one: with the other one frozen there is no majority.
