@@ -287,6 +287,8 @@ options_read(struct config *cfg, int argc, char **argv, struct fault *fault)
 {
 	struct getopt_tables tables = { .shorts = "" };
 	uint64_t seen = 0;
+	const char *last_value; /* the argument of the last option */
+	bool only_operands;	/* after "--" */
 	int value;
 
 	build_getopt_tables(&tables);
@@ -297,15 +299,21 @@ options_read(struct config *cfg, int argc, char **argv, struct fault *fault)
 	for (;;) {
 		/* getopt_long may leave the argument of an earlier option here,
 		 * which would confuse format_option_name. */
+		last_value = optarg;
 		optarg = NULL;
 		value =
 		    getopt_long(argc, argv, tables.shorts, tables.longs, NULL);
 		/* With a verb such as --status, options may also follow the operand. */
 		if (value == -1 && cfg->verb != VERB_RUN && optind < argc) {
-			if (store_verb_operand(cfg, argv[optind++], fault) ==
-			    -1)
-				return -1;
-			continue;
+			only_operands = strcmp(argv[optind - 1], "--") == 0 &&
+			    argv[optind - 1] != last_value;
+			do
+				if (store_verb_operand(cfg, argv[optind++],
+					fault) == -1)
+					return -1;
+			while (only_operands && optind < argc);
+			if (!only_operands)
+				continue;
 		}
 		if (value == -1)
 			break;

@@ -16,7 +16,9 @@ shard_append_number(struct config *cfg, struct fault *fault)
 	size_t cap;
 
 	slash = strrchr(id, '/');
-	if (slash == NULL ||
+	if (slash == id)
+		why = "has no ID";
+	if (slash == NULL || slash == id ||
 	    parse_count(slash + 1, 1, CONFIG_SHARDS_MAX, &count, &why) == -1)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "option --shard: '%.200s' %s (write ID/N, with N from 1 to %d)",

@@ -126,8 +126,12 @@ url_check_bytes(const char *text, struct fault *fault)
 		c = (unsigned char)text[i];
 		if (c == '#')
 			what = "is a raw '#'";
-		else if (c <= ' ' || c == 0x7f)
-			what = "is a space or a control character";
+		else if (c == ' ')
+			return fault_set(fault, FAULT_USAGE, 0,
+			    "character %zu of the URL is a space (for several servers, use -u for each; otherwise write %%20)",
+			    i + 1);
+		else if (c < ' ' || c == 0x7f)
+			what = "is a control character";
 		else if (c == '%' && strncmp(text + i, "%00", 3) == 0)
 			return fault_set(fault, FAULT_USAGE, 0,
 			    "character %zu of the URL is %%00, which is not allowed",

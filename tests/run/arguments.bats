@@ -133,6 +133,22 @@ teardown() { rlock_teardown; }
   [[ $output == *'-k'* ]]
 }
 
+@test "--shard without an ID: 64, since all jobs with an unset variable would share one lock" {
+  try "$RLOCK" -k "$K" --shard /10 -- touch "$T/ran"
+  is "$status" 64
+  [[ $output == *"'/10' has no ID"* && ! -e $T/ran ]]
+}
+
+@test "-- ends the options of a verb, so that the name of a lock may begin with '-'" {
+  try "$RLOCK" --status --json -- -x
+  is "$status" 1
+  [[ $output == '{"key": "-x", '* ]]
+  try "$RLOCK" --list -- '-*'
+  is "$status" 0
+  try "$RLOCK" --status -- -x --json
+  is "$status $output" "64 rlock: unexpected argument '--json': --status takes one lock"
+}
+
 @test "long options may be abbreviated, the last one wins" {
   try "$RLOCK" --ke "$K" --ttl=1s --tt 9s -- "$REDIS_CLI" -s "$REDIS_SOCK" pttl "$L"
   is "$status" 0
