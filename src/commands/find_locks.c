@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/text.h"
 #include "lock/query.h"
 #include "protocol/keys.h"
 
@@ -119,11 +120,11 @@ compare_node_and_name(const void *a, const void *b)
 	return strcmp(one->text, other->text);
 }
 
-/* Sort the names, remove those that were found twice, and find the length of the longest one. */
+/* Sort the names, remove those that were found twice, and find the width of the longest one. */
 static void
 sort_names(struct list *l)
 {
-	size_t i, n = 0;
+	size_t i, n = 0, width;
 
 	if (l->count == 0)
 		return;
@@ -134,9 +135,12 @@ sort_names(struct list *l)
 		else
 			free(l->names[i].text);
 	l->count = n + 1;
-	for (i = 0; i < l->count; i++)
-		if (strlen(l->names[i].text) > l->facts.width)
-			l->facts.width = strlen(l->names[i].text);
+	for (i = 0; i < l->count; i++) {
+		width = text_count_columns(l->names[i].text,
+		    strlen(l->names[i].text));
+		if (width > l->facts.width)
+			l->facts.width = width;
+	}
 }
 
 /* Make the pattern for SCAN from the prefix, in which special characters are escaped, and the

@@ -122,8 +122,8 @@ int
 job_text_overdue_head(struct buf *out, size_t width)
 {
 	return buf_printf(out, "%-*s  %14s  %9s  %s\n",
-	    list_text_key_width(width), "KEY", "NO SUCCESS FOR", "ALLOWED",
-	    "LAST SUCCESS");
+	    list_text_key_width("KEY", width), "KEY", "NO SUCCESS FOR",
+	    "ALLOWED", "LAST SUCCESS");
 }
 
 int
@@ -137,7 +137,7 @@ job_text_overdue_line(struct buf *out, const char *key, size_t width,
 	text_escape(shown, sizeof(shown), key, strlen(key));
 	write_user_and_host(last->token, who, sizeof(who));
 	snprintf(line, sizeof(line), "%-*s  %14s  %9s  %s%s%s",
-	    list_text_key_width(width), shown,
+	    list_text_key_width(shown, width), shown,
 	    status_format_duration(get_time_since_success(s), late),
 	    status_format_duration(s->job.overdue_after_ms, allowed),
 	    s->job.succeeded ?

@@ -45,11 +45,14 @@ write_holder_column(const struct lock_status *s, char *out, size_t cap)
 }
 
 int
-list_text_key_width(size_t longest)
+list_text_key_width(const char *key, size_t longest)
 {
-	return longest < 3	    ? 3 :
-	    longest < KEY_SHOWN_MAX ? (int)longest :
+	size_t len = strlen(key);
+	size_t width = longest < 3  ? 3 :
+	    longest < KEY_SHOWN_MAX ? longest :
 				      KEY_SHOWN_MAX;
+
+	return (int)(width + len - text_count_columns(key, len));
 }
 
 int
@@ -58,7 +61,7 @@ list_text_put_line(struct buf *out, const char *line, size_t columns)
 	size_t len = strlen(line);
 
 	if (columns > 0)
-		len = text_fitting_len(line, len, columns);
+		len = text_len_in_columns(line, len, columns);
 	if (buf_put(out, line, len) == -1)
 		return -1;
 	return buf_puts(out, "\n");
@@ -68,7 +71,7 @@ int
 list_text_head(struct buf *out, size_t width, bool title_names_runs)
 {
 	return buf_printf(out, "%-*s  %-10s  %9s  %4s  %s\n",
-	    list_text_key_width(width), "KEY", "MODE", "LEFT", "WAIT",
+	    list_text_key_width("KEY", width), "KEY", "MODE", "LEFT", "WAIT",
 	    title_names_runs ? "HOLDER OR LAST RUN" : "HOLDER");
 }
 
@@ -82,7 +85,7 @@ list_text_line(struct buf *out, const char *key, size_t width, size_t columns,
 	text_escape(shown, sizeof(shown), key, strlen(key));
 	write_holder_column(s, who, sizeof(who));
 	snprintf(line, sizeof(line), "%-*s  %-10s  %9s  %4" PRId64 "  %s",
-	    list_text_key_width(width), shown,
+	    list_text_key_width(shown, width), shown,
 	    status_describe_mode(s, mode, sizeof(mode)),
 	    s->mode == LOCK_STATUS_FREE ?
 		"-" :

@@ -11,17 +11,17 @@
 #include "protocol/lock_status.h"
 
 /* Write the first line of the table of --list, and the line of one lock.  `width`
- * is the number of bytes that the longest key takes.  Lines are cut to `columns`,
+ * is the number of columns that the longest key takes.  Lines are cut to `columns`,
  * the width of the terminal, unless it is 0.  title_names_runs tells whether the table may
  * also show the last run of free locks. */
 int list_text_head(struct buf *out, size_t width, bool title_names_runs);
 int list_text_line(struct buf *out, const char *key, size_t width,
     size_t columns, const struct lock_status *s);
 
-/* Returns the width of the first column of a table whose longest key has
- * `longest` bytes.  The keys get at most 30 columns; a
+/* Returns the width with which printf(3) has to print this key in a table whose longest key takes
+ * `longest` columns.  printf counts bytes, and not columns.  The keys get at most 30 columns; a
  * longer one moves the rest of its line to the right. */
-int list_text_key_width(size_t longest);
+int list_text_key_width(const char *key, size_t longest);
 
 /* Append a line of a table.  It is cut to `columns`, the width of the terminal, unless that
  * is 0. */

@@ -81,18 +81,6 @@ describe_state(const struct lock_status *s)
 					      "held";
 }
 
-/* Returns how many columns the first len bytes take: one for each UTF-8
- * character, which is right for most. */
-static size_t
-count_columns(const char *text, size_t len)
-{
-	size_t i, n = 0;
-
-	for (i = 0; i < len; i++)
-		n += ((unsigned char)text[i] & 0xc0) != 0x80;
-	return n;
-}
-
 /* Returns how many bytes of text fit on one line.  A longer text is broken after a
  * comma. */
 static size_t
@@ -101,11 +89,11 @@ length_of_next_line(const char *text)
 	const char *at = text, *comma;
 	size_t len = 0, whole = strlen(text);
 
-	if (count_columns(text, whole) <= TEXT_WIDTH)
+	if (text_count_columns(text, whole) <= TEXT_WIDTH)
 		return whole;
 	while ((comma = strstr(at, ", ")) != NULL &&
 	    (len == 0 ||
-		count_columns(text, (size_t)(comma + 1 - text)) <=
+		text_count_columns(text, (size_t)(comma + 1 - text)) <=
 		    TEXT_WIDTH)) {
 		len = (size_t)(comma + 1 - text);
 		at = comma + 2;

@@ -314,7 +314,7 @@ log_show_progress(const char *fmt, ...)
 	/* Leave three columns free: the terminal echoes ^C or ^Z here, and that
 	 * must not wrap the line. */
 	len = 1 +
-	    text_fitting_len(line + 1, len,
+	    text_len_in_columns(line + 1, len,
 		columns > 8 ? columns - 3 : columns);
 	memcpy(line + len, erase, sizeof(erase) - 1);
 	if (write_or_drop(line, len + sizeof(erase) - 1))

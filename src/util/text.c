@@ -124,6 +124,39 @@ text_fitting_len(const char *text, size_t len, size_t max)
 	return i;
 }
 
+/* Returns the greatest number of columns that a character with this first byte can take.
+ * Returns 0 for the other bytes of a character. */
+static size_t
+columns_of_byte(char c)
+{
+	unsigned char byte = (unsigned char)c;
+
+	return (byte & 0xc0) == 0x80 ? 0 : byte < 0xe0 ? 1 : 2;
+}
+
+size_t
+text_count_columns(const char *text, size_t len)
+{
+	size_t i, n = 0;
+
+	for (i = 0; i < len; i++)
+		n += columns_of_byte(text[i]);
+	return n;
+}
+
+size_t
+text_len_in_columns(const char *text, size_t len, size_t columns)
+{
+	size_t i, n = 0;
+
+	for (i = 0; i < len; i++) {
+		n += columns_of_byte(text[i]);
+		if (n > columns)
+			break;
+	}
+	return i;
+}
+
 char *
 text_put_number(char *out, int64_t number)
 {

@@ -31,6 +31,14 @@ size_t text_escape_part(char *out, size_t cap, const char *text, size_t len,
 /* Returns how many bytes of text fit into max bytes if no UTF-8 character is cut in half. */
 size_t text_fitting_len(const char *text, size_t len, size_t max);
 
+/* Returns how many columns of a terminal the text takes.  A UTF-8 character of three or more bytes
+ * counts as two columns.  This is right for Chinese, Japanese and Korean, and too much for
+ * some others, but never too little. */
+size_t text_count_columns(const char *text, size_t len);
+
+/* Returns how many bytes of text fit into this many columns. */
+size_t text_len_in_columns(const char *text, size_t len, size_t columns);
+
 /* Writes a number to out, which must have room for 21 bytes.  Returns a pointer to the
  * terminating NUL, as stpcpy(3) does.  Code that every run executes calls this function
  * and text_format_seconds instead of printf(3), which took 40 % of the instructions of a

@@ -911,6 +911,16 @@ suspended() {
 
 # --- what rlock says at a terminal ------------------------------------------------
 
+@test "the line of who waits is cut by characters, not by bytes" {
+  K=$(printf 'é%.0s' {1..45})
+  hold
+  pty_start
+  types '$RLOCK -k $K -- echo got'
+  sees 'waiting \(\d s\) for '
+  presses '\x03'
+  prompts 130
+}
+
 @test "the line of who waits: from a second on, once a second, erased" {
   local t
   hold

@@ -152,6 +152,9 @@ held(void)
 	    "\"waiters\": [], \"done\": null, \"fence\": 1700000000123456, " NO_JOB);
 	CHECK_STR(line_for("job", 3, 0),
 	    "job  exclusive      12.3 s     0  deploy@web1:4711\n");
+	/* Characters count, not bytes. */
+	CHECK_STR(line_for("\xc3\xa9t\xc3\xa9", 4, 12),
+	    "\xc3\xa9t\xc3\xa9   exclus\n");
 }
 
 static void

@@ -100,6 +100,20 @@ cuts(void)
 	CHECK_EQ(text_fitting_len("", 0, 0), 0);
 }
 
+/* "a", an e with an accent, a Chinese character, "b". */
+static void
+columns(void)
+{
+	static const char text[] = "a\xc3\xa9\xe4\xb8\xad\x62";
+	static const size_t want[] = { 0, 1, 3, 3, 6, 7, 7 };
+	size_t n;
+
+	CHECK_EQ(text_count_columns(text, sizeof(text) - 1), 5);
+	for (n = 0; n < CHECK_COUNT(want); n++)
+		CHECK_EQ(text_len_in_columns(text, sizeof(text) - 1, n),
+		    want[n]);
+}
+
 #define IDS 100000
 #define SHARDS 10
 
@@ -168,6 +182,7 @@ main(void)
 	CHECK_RUN(escapes);
 	CHECK_RUN(escape_cuts);
 	CHECK_RUN(cuts);
+	CHECK_RUN(columns);
 	CHECK_RUN(known_values);
 	CHECK_RUN(spread);
 	CHECK_RUN(numbers);
