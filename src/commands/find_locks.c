@@ -143,9 +143,14 @@ sort_names(struct list *l)
 	}
 }
 
-/* Make the pattern for SCAN from the prefix, in which special characters are escaped, and the
+/*
+ * Make the pattern for SCAN from the prefix, in which special characters are escaped, and the
  * pattern of the user.  With a star at both ends, it also matches additional keys such as
- * rlock:job:{lock:backup}. */
+ * rlock:job:{lock:backup}.
+ *
+ * SCAN and fnmatch(3) read brackets and backslashes differently.  So SCAN gets only the part of the
+ * user's pattern before the first of these, and add_lock_of_key checks the names that it finds.
+ */
 static int
 make_scan_pattern(const struct config *cfg, struct buf *out)
 {
@@ -158,7 +163,8 @@ make_scan_pattern(const struct config *cfg, struct buf *out)
 			buf_puts(out, "\\") == -1) ||
 		    buf_put(out, p, 1) == -1)
 			return -1;
-	if (cfg->pattern != NULL && buf_puts(out, cfg->pattern) == -1)
+	if (cfg->pattern != NULL &&
+	    buf_put(out, cfg->pattern, strcspn(cfg->pattern, "[\\")) == -1)
 		return -1;
 	return buf_put(out, "*", 2);
 }
@@ -221,7 +227,8 @@ report_next_locks(struct list *l)
 /* --- the nodes of a cluster ------------------------------------------------ */
 
 /* Read the reply to CLUSTER SLOTS: {{first, last, {host, port, ...}, ...}, ...}.  The first host
- * of each range is its primary.  Add each primary once. */
+ * of each range is its primary.  Add each primary once.  A node that does not know its own address
+ * sends an empty host or "?" instead, and means the host that rlock has asked. */
 static int
 list_on_cluster_slots(void *arg, const struct answer *answer,
     struct fault *fault)
@@ -237,10 +244,13 @@ list_on_cluster_slots(void *arg, const struct answer *answer,
 	for (i = 0; i < reply_count(reply); i++) {
 		at = reply_at(reply_at(reply, i), 2);
 		host = reply_text(reply_at(at, 0), &len);
+		if (len == 0 || (len == 1 && *host == '?')) {
+			host = answer->host;
+			len = strlen(host);
+		}
 		memset(&node, 0, sizeof(node));
 		node.port = (int)reply_int(reply_at(at, 1), 0);
-		if (host == NULL || len == 0 || len >= sizeof(node.host) ||
-		    node.port <= 0)
+		if (len >= sizeof(node.host) || node.port <= 0)
 			continue;
 		memcpy(node.host, host, len);
 		for (k = 0; k < l->node_count; k++)

@@ -75,6 +75,8 @@ struct answer {
 					   "0" after the last one */
 	const struct reply *reply;	/* the server's reply, for operations whose
 					   reply the caller reads itself */
+	const char	*host;		/* LOCK_REDIS_COMMAND in a cluster: the host of the
+					   node that has answered */
 };
 
 /*

@@ -64,6 +64,7 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		answer_read(&v->locks[v->count - v->answers_due], v->op, reply,
 		    &answer);
 	answer.op = v->op;
+	answer.host = v->location.target->host;
 	answer.sent_at = sent_at;
 	answer.subscribe_error = subscribe_error;
 	deliver_answer(v, &answer);

@@ -154,6 +154,15 @@ look() { # OPTIONS...: STATUS, and what was said in $T/out and $T/err
   is "$(cat "$T/out")" ''
 }
 
+@test "list: a pattern with brackets or a backslash means what it means in the shell" {
+  local i
+  for i in a b; do r set "lock:$K:$i*" "rlock:1:$(printf %032x 1):h:u:1:0:" px 60000 >/dev/null; done
+  look --list "$K:[!a]*" --json
+  is "$(json "$T/out" 'd["key"]')" "$K:b*"
+  look --list "$K:a\\*" --json
+  is "$(json "$T/out" 'd["key"]')" "$K:a*"
+}
+
 @test "list: without a prefix, side keys are no locks" {
   hold --prefix '' -s
   bg "$RLOCK" -k "$K" --prefix '' -w 20 -- true

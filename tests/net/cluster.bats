@@ -89,6 +89,20 @@ in_line() { [[ $(c zcard "$Q") == "$1" ]]; }
   [[ $output == *'no record of a job with --every'* ]]
 }
 
+@test "--list on a cluster of one node, which does not know its own address" {
+  redis_start --tcp --cluster-enabled yes
+  r cluster addslotsrange 0 16383 >/dev/null
+  wait_until 20 _serves_all
+  is "$(r cluster slots | sed -n 3p)" ''
+  "$RLOCK" -u "cluster://127.0.0.1:$REDIS_PORT" -k "$K" --history 3 -- true
+  try "$RLOCK" -u "cluster://127.0.0.1:$REDIS_PORT" --list
+  redis_stop
+  is "$status ${#lines[@]}" '0 2'
+  [[ ${lines[1]} == "$K "* ]]
+}
+
+_serves_all() { r cluster info | grep -q cluster_state:ok; }
+
 @test "who waits is handed the lock" {
   takes 0 900 handed
 }
