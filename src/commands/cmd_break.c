@@ -4,34 +4,22 @@
  */
 #include "commands/commands.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "util/log.h"
-#include "util/parse.h"
 #include "protocol/answer.h"
 #include "redis/majority.h"
-#include "protocol/server_error.h"
 #include "protocol/script.h"
 #include "lock/query.h"
 #include "output/messages.h"
 #include "run/client.h"
 #include "output/exit_status.h"
+#include "commands/notify_holders.h"
 #include "output/holder_text.h"
 
-#define NOBODY_HELD_IT 1 /* the exit status if no server had the lock */
-
-/* A process that held the lock. */
-struct former_holder {
-	char token[TOKEN_MAX]; /* a long token is cut */
-	/* The name of its connection, or "" if this is not known or not unique. */
-	char connection_name[CONNECTION_NAME_MAX];
-	int64_t connection_id; /* -1 if the connection was not found */
-	int server;	       /* the number of the server that had this lock */
-	bool notified;	       /* the server has closed the connection */
-};
+#define NOBODY_HELD_IT 1 /* the exit status if nobody held the lock */
 
 struct breaking {
 	struct client client;
@@ -74,7 +62,6 @@ add_former_holders(struct breaking *b, const struct reply *reply,
 			return set_unexpected_answer_fault(fault);
 		h = &b->former_holders[b->count++];
 		memset(h, 0, sizeof(*h));
-		h->connection_id = -1;
 		h->server = b->server;
 		snprintf(h->token, sizeof(h->token), "%s", text);
 		token_parse(text, len, true, &f);
@@ -111,120 +98,6 @@ break_on_answer(void *arg, const struct answer *answer, struct fault *fault)
 	return set_unexpected_answer_fault(fault);
 }
 
-/* --- notifying the former holders ------------------------------------------ */
-
-/* In a line of words, find the one that begins with `name`, such as "id=", and return the rest of
- * this word.  Returns NULL if there is none. */
-static const char *
-find_word(const char *line, size_t line_len, const char *name, size_t *len)
-{
-	size_t name_len = strlen(name);
-	const char *p = line, *end = line + line_len;
-
-	while (p < end) {
-		*len = 0;
-		while (p + *len < end && p[*len] != ' ')
-			(*len)++;
-		if (*len >= name_len && memcmp(p, name, name_len) == 0) {
-			*len -= name_len;
-			return p + name_len;
-		}
-		p += *len + 1;
-	}
-	return NULL;
-}
-
-/* If this line of CLIENT LIST describes the connection of a former holder, store the ID of the
- * connection in b->former_holders.  The line looks like
- * "id=3 addr=... name=rlock:web1:4711 ...". */
-static void
-store_connection_id(struct breaking *b, const char *line, size_t line_len)
-{
-	const char *name, *id, *why;
-	size_t name_len, id_len, i;
-	char digits[24];
-	int64_t client;
-
-	name = find_word(line, line_len, "name=", &name_len);
-	id = find_word(line, line_len, "id=", &id_len);
-	if (name == NULL || name_len == 0 || id == NULL ||
-	    id_len >= sizeof(digits))
-		return;
-	snprintf(digits, sizeof(digits), "%.*s", (int)id_len, id);
-	if (parse_count(digits, 1, INT64_MAX, &client, &why) == -1)
-		return;
-	for (i = 0; i < b->count; i++)
-		if (b->former_holders[i].server == b->server &&
-		    strlen(b->former_holders[i].connection_name) == name_len &&
-		    memcmp(b->former_holders[i].connection_name, name,
-			name_len) == 0) {
-			if (b->former_holders[i].connection_id == -1)
-				b->former_holders[i].connection_id = client;
-			else
-				b->former_holders[i].connection_name[0] =
-				    '\0'; /* not unique */
-		}
-}
-
-static int
-break_on_client_list(void *arg, const struct answer *answer,
-    struct fault *fault)
-{
-	const struct reply *reply = answer->reply;
-	struct breaking *b = arg;
-	const char *text, *end, *lf;
-	size_t len;
-
-	(void)fault;
-	if ((text = reply_text(reply, &len)) == NULL)
-		return -1;
-	for (end = text + len; text < end; text = lf + 1) {
-		if ((lf = memchr(text, '\n', (size_t)(end - text))) == NULL)
-			lf = end;
-		store_connection_id(b, text, (size_t)(lf - text));
-	}
-	return 0;
-}
-
-static int
-break_on_conn_closed(void *arg, const struct answer *answer,
-    struct fault *fault)
-{
-	const struct reply *reply = answer->reply;
-	struct former_holder *h = arg;
-
-	(void)fault;
-	h->notified = reply_int(reply, 0) > 0;
-	return 0;
-}
-
-/* Make the server close the connections of the former holders. */
-static void
-close_connections_of_holders(struct breaking *b)
-{
-	struct client *c = &b->client;
-	struct lock *lock = &c->lock;
-	struct fault fault;
-	int status;
-	size_t i;
-
-	status = query_run(c->loop, &b->cfg, c->quorum, lock, LOCK_LIST_CLIENTS,
-	    break_on_client_list, b, &b->signal, &fault);
-	for (i = 0; status == 0 && i < b->count; i++) {
-		if (b->former_holders[i].server != b->server ||
-		    b->former_holders[i].connection_name[0] == '\0' ||
-		    b->former_holders[i].connection_id == -1)
-			continue;
-		snprintf(lock->redis_arg, sizeof(lock->redis_arg), "%" PRId64,
-		    b->former_holders[i].connection_id);
-		status = query_run(c->loop, &b->cfg, c->quorum, lock,
-		    LOCK_KILL_CLIENT, break_on_conn_closed,
-		    &b->former_holders[i], &b->signal, &fault);
-	}
-}
-
-/* -------------------------------------------------------------------------- */
-
 static int
 break_lock_on_server(struct breaking *b)
 {
@@ -234,26 +107,11 @@ break_lock_on_server(struct breaking *b)
 	    break_on_answer, b, &b->signal, &b->outcome.fault);
 }
 
-/* Can a process that held the lock on this server be notified?  For this, the name of its
- * connection must be known. */
-static bool
-can_notify_holder(const struct breaking *b)
-{
-	size_t i;
-
-	for (i = 0; i < b->count; i++)
-		if (b->former_holders[i].server == b->server &&
-		    b->former_holders[i].connection_name[0] != '\0')
-			return true;
-	return false;
-}
-
-/* This never fails: a holder that is not notified notices the loss at its next renewal. */
 static int
 notify_holders_on_server(struct breaking *b)
 {
-	if (can_notify_holder(b))
-		close_connections_of_holders(b);
+	notify_holders(&b->client, &b->cfg, b->former_holders, b->count,
+	    b->server, &b->signal);
 	return 0;
 }
 
@@ -276,7 +134,7 @@ for_each_server(struct breaking *b, const struct config *cfg,
 			status = fn(b);
 		client_destroy(&b->client);
 		done += status == 0;
-		if (status == -1 && cfg->server_count > 1)
+		if (status == -1 && b->signal == 0 && cfg->server_count > 1)
 			message_server_left_out(b->outcome.fault.text);
 	}
 	return done;
@@ -298,23 +156,27 @@ print_former_holder(const struct former_holder *h)
 		    who);
 	else
 		log_say(LOG_LEVEL_NORMAL,
-		    "lock broken; it was held by %s, who will notice at the next renewal",
+		    "lock broken; it was held by %s, who will notice at the next renewal or release",
 		    who);
 }
 
-/* Name each former holder once: several servers may name the same one. */
+/* Print one line for each former holder, even if it has an entry for each of several servers.  The
+ * holder has been notified if at least one of the servers has closed its connection. */
 static void
-print_former_holders(const struct breaking *b)
+print_former_holders(struct breaking *b)
 {
-	size_t i, k;
+	struct former_holder *h = b->former_holders, *end = h + b->count,
+			     *other;
 
-	for (i = 0; i < b->count; i++) {
-		for (k = 0; k < i; k++)
-			if (strcmp(b->former_holders[i].token,
-				b->former_holders[k].token) == 0)
-				break;
-		if (k == i)
-			print_former_holder(&b->former_holders[i]);
+	for (; h < end; h++) {
+		if (h->printed)
+			continue;
+		for (other = h + 1; other < end; other++)
+			if (strcmp(h->token, other->token) == 0) {
+				h->notified = h->notified || other->notified;
+				other->printed = true;
+			}
+		print_former_holder(h);
 	}
 }
 

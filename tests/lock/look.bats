@@ -270,21 +270,13 @@ look() { # OPTIONS...: STATUS, and what was said in $T/out and $T/err
   is "$status" 76
 }
 
-@test "break: of two connections with the holder's name none is closed" {
-  hold -t 60
-  name=$(r client list | sed -n "s/.* name=\(rlock:[^ ]*:$HOLDER\) .*/\1/p")
-  mkfifo "$T/twin"
-  r <"$T/twin" >"$T/twin.out" 3>&- &
-  STARTED+=($!)
-  exec 7>"$T/twin"
-  echo "client setname $name" >&7
-  wait_file "$T/twin.out"
+@test "break: a holder of several locks, with a connection for each, finds out at once" {
+  hold -k "$K.b" -t 60
   look --break "$K"
   is "$STATUS" 0
-  grep -q "pid $HOLDER\\b.*next renewal" "$T/err"
-  is "$(r client list | grep -c " name=$name ")" 2
-  exec 7>&-
-  let_go
+  grep -q "pid $HOLDER\\b.*, who has been notified" "$T/err"
+  ended "$HOLDER" # long before the 20 s of its next renewal
+  is "$status" 76
 }
 
 @test "break: all that share it, or are in its slots, or in it by nesting" {
@@ -323,7 +315,7 @@ look() { # OPTIONS...: STATUS, and what was said in $T/out and $T/err
   "$RLOCK" --acquire -k "$K" -t 60 --note step >"$T/token"
   look --break "$K"
   is "$STATUS" 0
-  grep -q ', step), who will notice at the next renewal$' "$T/err"
+  grep -q ', step), who will notice at the next renewal or release$' "$T/err"
   "$RLOCK" -k "$K" --min-hold 1h -- true
   look --break "$K"
   is "$STATUS" 0
@@ -367,6 +359,17 @@ _has_socket() { [[ $(fds "$1") == *socket:* ]]; }
     between 0 $(($(now_ms) - from)) 9000
   done
   redis_thaw
+}
+
+@test "break: of several servers, one does not answer: TERM ends it without a word" {
+  redis_freeze
+  bg "$RLOCK" --break "$K" -u "$RLOCK_URL" -u redis://127.0.0.1:1 -u redis://127.0.0.1:2 \
+    --connect-timeout 60 --command-timeout 60 2>"$T/err"
+  wait_until 10 _has_socket "$PID"
+  kill -TERM "$PID"
+  ended "$PID"
+  redis_thaw
+  is "$status $(cat "$T/err")" '143 '
 }
 
 @test "no server: 69 within the time; no right: 77" {
