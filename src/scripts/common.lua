@@ -115,11 +115,12 @@ end
 
 -- Returns the token of the holder whose lease expires first, followed by '/nested' if there are
 -- nested runs.  For an exclusive lock, this is the string in the key, even if another program has
--- written it.  Returns '' if nobody holds the lock, or if its key contains other data.
+-- written it.  Returns '' if nobody holds the lock, if its key contains other data, or if another
+-- program has added this holder to the sorted set.
 local function get_holder()
   if lock_kind == 'x0' then return lock_value end
   if not lock_kind or lock_kind == NOT_A_LOCK then return '' end
-  return first_holder_to_expire():match('rlock:1:.*$')
+  return first_holder_to_expire():match('rlock:1:.*$') or ''
 end
 
 -- Returns after how many ms the lock becomes free if no holder renews or releases it.  If the lock

@@ -28,7 +28,8 @@ call('ZREM', KEYS[1], ARGV[1])
 -- The key has to expire together with the last lease in it.
 local last_end = call('ZRANGE', KEYS[1], -1, -1, 'WITHSCORES')[2]
 if last_end and tonumber(last_end) > now then
-  call('PEXPIREAT', KEYS[1], last_end)
+  -- A server may write the score as 1.8e+12, which PEXPIREAT does not accept.
+  call('PEXPIREAT', KEYS[1], string.format('%.0f', last_end))
 else
   call('DEL', KEYS[1])
 end

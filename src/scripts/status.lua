@@ -64,11 +64,15 @@ for _, entry in ipairs(call_or_wrongtype('ZRANGE', queue_key, 0, 999) or {}) do
   end
 end
 
+local runs = call_or_wrongtype('ZRANGE', runs_key, -ARGV[1], -1, 'WITHSCORES') or {}
+for i = 2, #runs, 2 do
+  runs[i] = format_integer(runs[i])
+end
+
 return {
   lock_kind or '', call('TYPE', lock_key).ok, ttl_ms, holders,
   call_or_wrongtype('ZCARD', queue_key) or 0, waiters,
   call_or_wrongtype('GET', done_key) or '', call('PTTL', done_key),
   call_or_wrongtype('GET', fence_key) or '', format_integer(now),
-  call_or_wrongtype('GET', job_key) or '',
-  call_or_wrongtype('ZRANGE', runs_key, -ARGV[1], -1, 'WITHSCORES') or {}
+  call_or_wrongtype('GET', job_key) or '', runs
 }

@@ -312,6 +312,12 @@ _granted() { heard "$1" | grep -q grant; }
   done
 }
 
+@test "held by nothing but a member that another program has added: nobody is named" {
+  r zadd "$L" 1 "s0:$A" 9000000000000 player >/dev/null
+  like "$(ask "$B")" '1  * 0 0'
+  is "$(renew_any "$B")" '1 '
+}
+
 @test "when all are over it is free for any kind, also in the key's last millisecond" {
   local next
   for KIND in s0 j2; do
@@ -403,6 +409,28 @@ _granted() { heard "$1" | grep -q grant; }
   r config set maxmemory 0 >/dev/null
   like "$got" '0 * 0 0'
   between 3000 "$(reply 2 "$got")" 5000
+}
+
+# A newer Redis writes a score with many zeros as 9e+12; so does this one, for a script.
+NEWER_REDIS='local real = redis
+local function make_newer(name)
+  return function(...)
+    local reply = real[name](...)
+    if type(reply) == "table" and reply[2] == "9000000000000" then reply[2] = "9e+12" end
+    return reply
+  end
+end
+local redis = setmetatable({call = make_newer("call"), pcall = make_newer("pcall")}, {__index = real})
+'
+
+@test "a score that the server writes as 9e+12 is a time like any other" {
+  r zadd "$L" 9000000000000 "s0:$A" 9000000000000 "s0:$B" >/dev/null
+  is "$(r eval "$NEWER_REDIS$(cat "$SCRIPTS/release_shared_or_slot_fast")" 2 "$L" "$Q" "s0:$A" '')" 0
+  is "$(members)" 's0:2'
+  ttls
+  r zadd "$R" 9000000000000 "$A" >/dev/null
+  is "$(r eval "$NEWER_REDIS$(cat "$SCRIPTS/status")" 8 "$L" "$Q" "$H" "$D" "$F" "$N" "$J" "$R" 1 | tail -1)" \
+    9000000000000
 }
 
 @test "given back twice is given back once" {
