@@ -53,6 +53,11 @@ undo_acquire(struct hostlock *h)
 int
 hostlock_open(struct hostlock *h, const struct lock *lock, struct fault *fault)
 {
+	/* This run held the lock with another token, and lost it because somebody
+	 * removed the file.  Nobody releases a lost lock, so forget it here.
+	 * Otherwise this run would still seem to hold the lock. */
+	if (h->held && strcmp(h->token, lock->token) != 0)
+		undo_acquire(h);
 	/* The file was removed or replaced while this run was waiting.  Other
 	 * processes lock the new file, so open that one. */
 	if (h->file.fd != -1 && !h->held && !file_is_current(h)) {

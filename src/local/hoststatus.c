@@ -14,8 +14,6 @@ add_holder(struct lock_status *s, const struct record *r, int entry,
 {
 	(void)lock_status_set_kind(s, r->kind);
 	strcpy(s->type, "file");
-	if (left_ms > s->left_ms)
-		s->left_ms = left_ms; /* show the longest time */
 	return lock_status_add_holder(s, r->text, left_ms,
 	    r->kind[0] == 'j' ? entry : -1);
 }
@@ -24,7 +22,8 @@ static int
 read_entries(const struct lockfile *f, struct lock_status *s)
 {
 	struct record r;
-	bool taken;
+	bool taken, endless = false;
+	int64_t left_ms;
 	int entry = 0;
 
 	while ((entry = lockfile_next_possible_record(f, entry,
@@ -35,11 +34,18 @@ read_entries(const struct lockfile *f, struct lock_status *s)
 			entry;
 		if (taken && add_holder(s, &r, entry, -1) == -1)
 			return -1;
-		if (r.state == RECORD_MIN_HOLD && record_left_ms(&r) > 0 &&
-		    add_holder(s, &r, entry, record_left_ms(&r)) == -1)
-			return -1;
+		endless = endless || taken;
+		left_ms = record_left_ms(&r);
+		if (r.state == RECORD_MIN_HOLD && left_ms > 0) {
+			if (add_holder(s, &r, entry, left_ms) == -1)
+				return -1;
+			if (left_ms > s->left_ms)
+				s->left_ms = left_ms;
+		}
 		entry++;
 	}
+	if (endless)
+		s->left_ms = -1;
 	lockfile_read_record(f, LOCKFILE_DONE, &r);
 	if (r.state == RECORD_DONE && record_left_ms(&r) > 0)
 		lock_status_set_once_marker(s, r.text, record_left_ms(&r));

@@ -62,8 +62,9 @@ acquire_renew_or_release(struct local_server *l, struct lock *lock,
 	}
 	/* Start to watch the file before the attempt, so that no later release is missed. */
 	if (l->op == LOCK_ACQUIRE_OR_QUEUE || l->op == LOCK_ACQUIRE_QUEUED)
-		watched = local_watch_start(&l->watch, l->directory.path,
-		    l->lock.file.name);
+		watched = hostlock_open(&l->lock, lock, &a->fault) == 0 &&
+		    local_watch_start(&l->watch, l->directory.path,
+			l->lock.file.name);
 	hostlock_acquire(&l->lock, lock, a);
 	/* If the file was replaced in the meantime, hostlock_acquire has opened the new file.
 	   So watch that one. */
@@ -231,26 +232,15 @@ local_server_free(struct local_server *l)
 	free(l);
 }
 
-static bool
-needs_open_file(enum lock_op op)
-{
-	return op != LOCK_STATUS && op != LOCK_SCAN;
-}
-
 void
 local_server_ask(struct local_server *l, struct lock *locks, size_t count,
     enum lock_op op)
 {
-	struct fault fault;
-
 	l->locks = locks;
 	l->count = count;
 	l->op = op;
 	l->question_number++;
 	l->sent_at = clock_now();
-	if (needs_open_file(op) && !l->without_lock)
-		(void)hostlock_open(&l->lock, locks,
-		    &fault); /* a failure is reported with the answer */
 	loop_timer_set(l->loop, &l->answer_timer, l->sent_at);
 }
 

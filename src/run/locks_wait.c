@@ -41,9 +41,6 @@ locks_request_next(struct locks *l)
 		one->cfg.wait_ms =
 		    waited_ms < limit_ms ? limit_ms - waited_ms : 0;
 	waiter_start(one->waiter);
-	if (l->front != NULL && quorum_lock_fd(one->client.quorum) != -1)
-		front_keep_file_open(l->front,
-		    quorum_lock_fd(one->client.quorum));
 }
 
 /* While rlock waits for the next lock, it has lost one that it already held, or could not renew it
@@ -77,7 +74,11 @@ static void
 hold_and_continue(struct one_lock *one, bool replicas_failed)
 {
 	struct locks *l = one->all;
+	int fd = quorum_lock_fd(one->client.quorum);
 
+	/* Do this only now: somebody may have replaced the file during the wait. */
+	if (l->front != NULL && fd != -1)
+		front_keep_file_open(l->front, fd);
 	l->waiting = false;
 	l->acquired_count++;
 	one->needs_release = true;

@@ -320,6 +320,8 @@ woken() {
   hold -j 2
   try "$RLOCK" -k "$K" -j 2 -n -- true
   is "$status" 75
+  # The lock as a whole is taken for as long as the holder wants.
+  [[ $("$RLOCK" --list) == *"2 slots     no expiry "* ]]
   try "$RLOCK" -k "$K" -x -n -- true
   is "$status" 75
 }

@@ -184,6 +184,25 @@ nothing_left() { is "$(r keys "*$K.*")" ''; }
   is "$status" 0
 }
 
+@test "locks of this host: one is taken by another run while it waits" {
+  export RLOCK_URL=local:$T/locks
+  local run first err=$T/err
+  hold_one "$B"
+  first=$OTHER
+  bg "$RLOCK" -v -t 1 -k "$A" -k "$B" -- true 2>"$err"
+  run=$PID
+  wait_line "$err" "^rlock: $B: waiting: held by"
+  freeze_run "$run"
+  rm "$T/locks/lock:$A"
+  hold_one "$A"
+  thaw_run "$run"
+  wait_line "$err" "^rlock: $A: waiting: held by"
+  end_other
+  kill -TERM "$first"
+  ended "$run"
+  is "$status" 0
+}
+
 # Twenty loops, fifty runs each, with two of five locks in random order.  Each command
 # makes a directory for each of its locks, which fails if another one has it.
 @test "1,000 runs with two of five locks in random order: no deadlock, no overlap" {

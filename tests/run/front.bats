@@ -195,6 +195,30 @@ left_alone() {
   [ ! -e "$T/ran" ]
 }
 
+@test "SIGKILL to the worker: a local lock stays until the command is killed, even in a new file" {
+  export RLOCK_URL=local:$T/locks
+  local second worker
+  hold -t 1h
+  bg "$RLOCK" -v -k "$K" -- sh -c "$SH_HOLD" "$T/second.pid" 2>"$T/err"
+  second=$PID
+  wait_line "$T/err" 'waiting: held by'
+  rm "$T/locks/lock:$K"
+  wait_pidfile "$T/second.pid"
+  worker=$(worker_of "$second")
+  kill -STOP "$second"
+  wait_stopped "$second"
+  kill -KILL "$worker"
+  wait_gone "$worker"
+  try "$RLOCK" -k "$K" -n -- true
+  is "$status" 75
+  kill -CONT "$second"
+  ended "$second"
+  is "$status" 76
+  try "$RLOCK" -k "$K" -n -- true
+  is "$status" 0
+  let_go
+}
+
 @test "SIGKILL to the worker at any moment: no command survives" {
   local i worker
   for i in $(seq 40); do
