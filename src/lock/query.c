@@ -91,7 +91,9 @@ query_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 
 	*q->fault = *fault;
 	quorum_disconnect(q->quorum);
-	if (why == SERVER_LOGIN && fault->code != FAULT_UNAVAILABLE)
+	if ((why == SERVER_LOGIN && fault->code != FAULT_UNAVAILABLE) ||
+	    (why == SERVER_NOT_CONNECTED &&
+		(fault->code == FAULT_REFUSED || fault->code == FAULT_UNFIT)))
 		end_query(q, -1);
 	else if (q->op == LOCK_BREAK &&
 	    (why == SERVER_BROKEN || why == SERVER_TIMEOUT)) {

@@ -283,7 +283,9 @@ waiter_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 	}
 	if (fault->code == FAULT_SYSTEM ||
 	    (why == SERVER_LOGIN && fault->code != FAULT_UNAVAILABLE &&
-		!login_may_recover(w))) {
+		!login_may_recover(w)) ||
+	    (why == SERVER_NOT_CONNECTED && !w->backoff.queued &&
+		(fault->code == FAULT_REFUSED || fault->code == FAULT_UNFIT))) {
 		waiter_prevent_late_grant(w, why);
 		w->fault = *fault;
 		waiter_release_and_end(w, WAITER_FAILED);

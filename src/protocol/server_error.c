@@ -66,6 +66,8 @@ static const struct row rows[] = {
 	    "it is a node of a cluster: use cluster://" },
 	{ "CROSSSLOT", true, FAULT_UNFIT,
 	    "it is a node of a cluster: use cluster://" },
+	{ "cluster support disabled", true, FAULT_UNFIT,
+	    "it is not a cluster: use redis://" },
 	{ "ERR DB index", false, FAULT_UNFIT,
 	    "the server does not have that many databases" },
 	{ "ERR invalid DB index", false, FAULT_UNFIT,

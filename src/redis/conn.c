@@ -157,7 +157,7 @@ note_login_reply(struct conn *c, enum login_step step, const struct reply *r)
 {
 	struct fault fault;
 
-	if (reply_error(r) != NULL)
+	if (login_may_explain_close(step, r))
 		snprintf(c->possible_close_reason,
 		    sizeof(c->possible_close_reason), "%s", reply_error(r));
 	if (c->login_failed || login_check_reply(step, r, &fault) == 0)

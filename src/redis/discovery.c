@@ -12,6 +12,7 @@
 
 #include "util/clock.h"
 #include "protocol/keys.h"
+#include "protocol/server_error.h"
 #include "redis/conn.h"
 
 /* If a host has not answered after this time, ask the next one as well. */
@@ -102,7 +103,8 @@ ask_next_host_soon(struct discovery *s)
 
 /* This host has failed, or does not know the address: go on with the next one. */
 static void
-give_up_host(struct asked_host *a, const char *why)
+give_up_host_because(struct asked_host *a, enum fault_code code,
+    const char *why)
 {
 	struct discovery *s = a->discovery;
 
@@ -110,10 +112,19 @@ give_up_host(struct asked_host *a, const char *why)
 	conn_close(a->conn);
 	a->conn = NULL;
 	s->hosts_pending--;
-	fault_set(&s->fault, FAULT_UNAVAILABLE, 0, "%s %.100s:%d: %.200s",
-	    s->key != NULL ? "node" : "sentinel", a->endpoint.host,
-	    a->endpoint.port, why);
+	/* A host that refuses rlock says more than another one that is down. */
+	if (code != FAULT_UNAVAILABLE || s->fault.code == FAULT_NONE ||
+	    s->fault.code == FAULT_UNAVAILABLE)
+		fault_set(&s->fault, code, 0, "%s %.100s:%d: %.260s",
+		    s->key != NULL ? "node" : "sentinel", a->endpoint.host,
+		    a->endpoint.port, why);
 	ask_next_host_soon(s);
+}
+
+static void
+give_up_host(struct asked_host *a, const char *why)
+{
+	give_up_host_because(a, FAULT_UNAVAILABLE, why);
 }
 
 /* Read a host and a port from an answer of host a.  A node of a cluster that does not know its
@@ -225,6 +236,7 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 	struct asked_host *a = arg;
 	struct discovery *s = a->discovery;
 	const struct reply *found = reply;
+	struct fault fault;
 	char host[256];
 	int port;
 
@@ -235,8 +247,16 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		remember_sentinels(a, reply);
 		return;
 	}
+	if (reply_error(reply) != NULL && s->key != NULL) {
+		(void)server_error_explain(reply_error(reply), &fault);
+		give_up_host_because(a, fault.code, fault.text);
+		return;
+	}
 	if (reply_error(reply) != NULL) {
-		give_up_host(a, reply_error(reply));
+		/* The advice in the fault would be about servers, and not about Sentinels. */
+		give_up_host_because(a,
+		    server_error_explain(reply_error(reply), NULL),
+		    reply_error(reply));
 		return;
 	}
 	if (s->key != NULL) {
@@ -268,16 +288,26 @@ discovery_ignore_message(void *arg, struct conn *c, const char *text,
 static void
 discovery_on_login(void *arg, struct conn *c, const struct fault *fault)
 {
+	struct asked_host *a = arg;
+	const char *advice;
+	char text[300];
+
 	(void)c;
-	if (fault != NULL)
-		give_up_host(arg, fault->text);
+	if (fault == NULL)
+		return;
+	/* The advice is for the servers.  Sentinels have their own passwords. */
+	advice = a->discovery->key != NULL ? NULL : strstr(fault->text, "\" (");
+	snprintf(text, sizeof(text), "%.*s%s",
+	    advice == NULL ? 299 : (int)(advice + 1 - fault->text), fault->text,
+	    advice == NULL ? "" : " (see ?sentinel-password=... in the URL)");
+	give_up_host_because(a, fault->code, text);
 }
 
 static void
 discovery_on_conn_failed(void *arg, struct conn *c, const struct fault *fault)
 {
 	(void)c;
-	give_up_host(arg, fault->text);
+	give_up_host_because(arg, fault->code, fault->text);
 }
 
 static void
@@ -291,7 +321,7 @@ discovery_on_timeout(void *arg)
 		conn_connect_timeout_reason(a->conn));
 }
 
-/* Connect to host number i, and send the questions.  Returns 0, or -1 and s->fault. */
+/* Start to connect to host number i, and send it the questions.  Returns 0, or -1 and s->fault. */
 static int
 ask_host(struct discovery *s, struct asked_host *a, int i)
 {
@@ -323,14 +353,15 @@ ask_host(struct discovery *s, struct asked_host *a, int i)
 	plan.endpoint = &a->endpoint;
 	plan.known = &a->known;
 	a->conn = conn_open(s->loop, &plan, &handlers, a, &s->fault);
-	if (a->conn == NULL ||
-	    (s->key == NULL &&
+	if (a->conn == NULL)
+		return -1;
+	if ((s->key == NULL &&
 		conn_send(a->conn, &sentinels, ASK_FOR_SENTINELS) == -1) ||
 	    conn_send(a->conn, s->key != NULL ? &slots : &primary,
 		ASK_FOR_ADDRESS) == -1) {
 		conn_close(a->conn);
 		a->conn = NULL;
-		return -1;
+		return fault_set(&s->fault, FAULT_SYSTEM, 0, "out of memory");
 	}
 	s->hosts_pending++;
 	loop_timer_set(s->loop, &a->timeout_timer,

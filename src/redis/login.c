@@ -85,7 +85,25 @@ login_check_reply(enum login_step step, const struct reply *r,
 		return fault_set(fault, FAULT_UNAVAILABLE, 0,
 		    "this server is no longer the primary");
 	case LOGIN_NAME:
-		break; /* a connection works without a name */
+		/* A connection works without a name.  But if the server wants a password, it may
+		   close the connection because of the long script that follows, without this
+		   error. */
+		if (error == NULL || strncmp(error, "NOAUTH", 6) != 0)
+			return 0;
+		(void)server_error_explain(error, fault);
+		return -1;
 	}
 	return 0;
+}
+
+bool
+login_may_explain_close(enum login_step step, const struct reply *reply)
+{
+	const char *error = reply_error(reply);
+	bool optional = step == LOGIN_NAME || step == LOGIN_ROLE;
+
+	return error != NULL &&
+	    !(optional &&
+		(strncmp(error, "NOPERM", 6) == 0 ||
+		    strstr(error, "unknown command") != NULL));
 }

@@ -31,4 +31,8 @@ int login_append_commands(struct buf *out, const struct endpoint *e,
 int login_check_reply(enum login_step step, const struct reply *reply,
     struct fault *fault);
 
+/* Is the reply an error that may say why the server is going to close the connection?  If it only
+ * refuses a command that rlock can do without, it does not say why. */
+bool login_may_explain_close(enum login_step step, const struct reply *reply);
+
 #endif

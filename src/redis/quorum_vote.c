@@ -282,7 +282,9 @@ member_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 {
 	struct member *m = arg;
 	struct quorum *q = m->quorum;
-	bool refused = why == SERVER_LOGIN && fault->code != FAULT_UNAVAILABLE;
+	bool refused = fault->code == FAULT_REFUSED ||
+	    fault->code == FAULT_UNFIT ||
+	    (why == SERVER_LOGIN && fault->code != FAULT_UNAVAILABLE);
 
 	if (why == SERVER_NOT_CONNECTED) {
 		/* The request was not sent.  Close the connection, so that it is not sent

@@ -55,6 +55,23 @@ no_trace_anywhere() {
   [ ! -e "$T/ran" ]
 }
 
+@test "no password given: the same with long scripts, which the server refuses by closing the connection" {
+  local options
+  protect pw
+  for options in '--every 5m' '--supersede' '--supersede --on-unreachable skip' '-s'; do
+    # shellcheck disable=SC2086
+    timed rl $options -- touch "$T/ran"
+    is 77 "$GOT"
+    said err 'NOAUTH .*--password-file or REDISCLI_AUTH'
+  done
+  timed "$RLOCK" --status "$K"
+  is 77 "$GOT"
+  timed "$RLOCK" --doctor
+  said out 'fail  reached .*NOAUTH'
+  unprotect
+  [ ! -e "$T/ran" ]
+}
+
 @test "wrong password, wrong user: 77 at once, and the password is not shown" {
   protect 's3cret'
   takes 0 1000 timed rl -u "redis://:wr0ngpw@$AT" -w 5 -- touch "$T/ran"
@@ -508,11 +525,12 @@ secret_run() {
     unsaid s3cr "$T/err"
   done
   unprotect
-  for url in "rediss://u:s3cr+t@$AT" "sentinel://u:s3cr+t@$AT/m?sentinel-password=s3cr"; do
-    timed rl -v -u "$url" --connect-timeout 0.4 -- true
-    is "$url 69" "$url $GOT"
-    unsaid s3cr "$T/err"
-  done
+  timed rl -v -u "rediss://u:s3cr+t@$AT" --connect-timeout 0.4 -- true
+  is 69 "$GOT"
+  unsaid s3cr "$T/err"
+  timed rl -v -u "sentinel://u:s3cr+t@$AT/m?sentinel-password=s3cr" -- true
+  is 77 "$GOT"
+  unsaid s3cr "$T/err"
 }
 
 @test "what -u and --password-file say is not handed to the command" {

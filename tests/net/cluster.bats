@@ -309,9 +309,20 @@ other_replica() {
   is "$status" 64
 }
 
-@test "a server that is no cluster: 69 that says so" {
-  try "$RLOCK" -u "cluster://127.0.0.1:1" --connect-timeout 200ms -n -k a -- true
-  is "$status" 69
+@test "a server that is no cluster, or refuses the user: not 'unreachable', so nothing runs" {
+  local url port
+  port=$((20000 + RANDOM % 10000))
+  until [[ $(r config set port "$port") == OK ]]; do port=$((20000 + RANDOM % 10000)); done
+  url=cluster://127.0.0.1:$port
+  try "$RLOCK" -u "$url" -n --on-unreachable run -k a -- touch "$T/ran"
+  is "$status" 78
+  [[ $output == *'it is not a cluster'* ]]
+  r config set requirepass x >/dev/null
+  try "$RLOCK" -u "$url" -n --on-unreachable run -k a -- touch "$T/ran"
+  REDISCLI_AUTH=x r config set requirepass '' >/dev/null
+  r config set port 0 >/dev/null
+  is "$status" 77
+  [[ $output == *NOAUTH* && ! -e $T/ran ]]
 }
 
 @test "--doctor: the cluster is ok; a node that is away is told" {

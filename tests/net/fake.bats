@@ -236,7 +236,13 @@ oldclient | 0 | 1 | -n | client=-ERR~unknown~command~'CLIENT'
 noclient  | 0 | 1 | -n | client=-NOPERM~this~user~has~no~permissions~to~run~the~'client.setname'~command
 oldwaits  | 0 | 1 | -w 5s | client=-ERR~unknown~command~'CLIENT' take=held acquire=held|ok
 clientnil | 0 | 1 | -n | client=$-1
+oldcut    | 69 | 0 | -n | client=-ERR~unknown~command~'CLIENT' take=close
+nocut     | 69 | 0 | -n | client=-NOPERM~this~user~has~no~permissions~to~run~the~'client.setname'~command take=close
+fullcut   | 69 | 0 | -n | client=-ERR~max~number~of~clients~reached&close
 ROWS
+  grep -q 'the server closed the connection' "$DIR/oldcut.err"
+  grep -q 'the server closed the connection' "$DIR/nocut.err"
+  grep -q 'max number of clients reached' "$DIR/fullcut.err"
   local status=0
   "$RLOCK" -u "unix://:pw@$DIR/oldclient.sock" -k fake -n -- true || status=$?
   [[ $status == 0 ]]

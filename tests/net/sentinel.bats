@@ -208,7 +208,7 @@ _moved() { # a replica has become the primary
   timed rl -u "sentinel://:datapw@127.0.0.1:$PORT/prim?sentinel-password=sentpw" -- true
   is 0 "$GOT"
   timed rl -u "sentinel://:datapw@127.0.0.1:$PORT/prim" --connect-timeout 0.5 -- true
-  is 69 "$GOT"
+  is 77 "$GOT"
   said err 'NOAUTH'
   timed rl -u "sentinel://:wrong@127.0.0.1:$PORT/prim?sentinel-password=sentpw" -- true
   is 77 "$GOT"
@@ -222,7 +222,7 @@ _moved() { # a replica has become the primary
   REDISCLI_AUTH=datapw timed rl -u "sentinel://127.0.0.1:$PORT/prim?sentinel-user=look" -- true
   is 0 "$GOT"
   REDISCLI_AUTH=datapw timed rl -u "sentinel://127.0.0.1:$PORT/prim" --connect-timeout 0.5 -- true
-  is 69 "$GOT"
+  is 77 "$GOT"
   said err 'NOAUTH'
 }
 
