@@ -206,7 +206,8 @@ deliver_reply_without_exec(struct conn *c, const struct expect *e,
     const struct reply *r)
 {
 	c->handlers->answer(c->arg, c, e->tag, e->sent_at,
-	    c->refused != NULL ? c->refused : r, NULL);
+	    c->refused != NULL && reply_error(r) != NULL ? c->refused : r,
+	    NULL);
 	resp_free_reply(c->refused);
 	c->refused = NULL;
 }
@@ -247,7 +248,14 @@ dispatch_reply(struct conn *c, struct reply *r)
 	case EXPECT_MULTI:
 	case EXPECT_QUEUED:
 	case EXPECT_SUBSCRIBE:
-		if (reply_error(r) != NULL && c->refused == NULL) {
+		if (reply_error(r) == NULL)
+			break;
+		/* Still subscribed only if UNSUBSCRIBE was refused, too.  But if more than EXEC's
+		   reply is missing, c->subscribed is about a later request. */
+		if (e.kind == EXPECT_SUBSCRIBE && c->count == 1)
+			c->subscribed = c->refused != NULL &&
+			    c->refused_command == EXPECT_UNSUBSCRIBE;
+		if (c->refused == NULL) {
 			c->refused = r;
 			c->refused_command = e.kind;
 			return; /* r is freed after the owner has got its answer */

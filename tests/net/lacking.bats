@@ -12,12 +12,13 @@ teardown() {
 # lacks COMMAND: a server without it.
 lacks() { redis_start --rename-command "$1" ''; }
 
-# served: who waits for a lock gets it, one after the other.
+# served [MESSAGE]: who waits for a lock gets it, one after the other.  The first one prints MESSAGE.
 served() {
   hold h
   begin a rl -- sh -c "echo a >>$T/ran"
   begin b rl -- sh -c "echo b >>$T/ran"
   wait_until 5 _have_asked
+  [[ ! ${1:-} ]] || wait_line "$T/a.err" "$1"
   finish h
   status "$PID_h"
   is 0 "$GOT"
@@ -32,15 +33,23 @@ _have_asked() { (($(r info commandstats | sed -n 's/^cmdstat_eval:calls=\([0-9]*
 
 @test "no SUBSCRIBE: waits by polling, and says why" {
   lacks SUBSCRIBE
-  served
-  said a.err "^rlock: $K: asking for the lock again and again, since the server cannot notify rlock: .*unknown command 'SUBSCRIBE'"
+  served "^rlock: $K: asking for the lock again and again, since the server cannot notify rlock: .*unknown command 'SUBSCRIBE'"
   is 1 "$(wc -l <"$T/a.err")"
+}
+
+@test "neither SUBSCRIBE nor UNSUBSCRIBE: the same" {
+  redis_start --rename-command SUBSCRIBE '' --rename-command UNSUBSCRIBE ''
+  served "^rlock: $K: asking for the lock again and again, .*unknown command 'SUBSCRIBE'"
+}
+
+@test "neither SUBSCRIBE nor UNSUBSCRIBE nor MULTI: the same" {
+  redis_start --rename-command SUBSCRIBE '' --rename-command UNSUBSCRIBE '' --rename-command MULTI ''
+  served "^rlock: $K: asking for the lock again and again, .*unknown command 'MULTI'"
 }
 
 @test "no MULTI: the same" {
   lacks MULTI
-  served
-  said a.err "^rlock: $K: asking for the lock again and again, since the server cannot notify rlock: .*unknown command 'MULTI'"
+  served "^rlock: $K: asking for the lock again and again, since the server cannot notify rlock: .*unknown command 'MULTI'"
   is 1 "$(wc -l <"$T/a.err")"
 }
 
