@@ -20,7 +20,9 @@
 #include "doctor/cmd_doctor.h"
 #include "options/config.h"
 #include "options/options.h"
+#include "options/servers.h"
 #include "output/exit_status.h"
+#include "output/messages.h"
 #include "run/run.h"
 
 /*
@@ -168,7 +170,9 @@ main(int argc, char **argv)
 	if (status == -1) {
 		log_say(LOG_LEVEL_NORMAL, "%s", outcome.fault.text);
 		ending.status = exit_status_of_outcome(&outcome, &cfg);
-	} else
+	} else {
+		if (cfg.tls.insecure && servers_use_tls(&cfg))
+			message_insecure_tls(cfg.display_name);
 		switch (cfg.verb) {
 		case VERB_HELP:
 			ending.status = print_help(cfg.help_all);
@@ -200,6 +204,7 @@ main(int argc, char **argv)
 			ending = cmd_doctor(&cfg);
 			break;
 		}
+	}
 	config_free(&cfg);
 	if (argv != given) {
 		free(text);

@@ -141,6 +141,27 @@ tls_socket_handshake(struct tls_socket *s, int fd)
 	return done;
 }
 
+/*
+ * tls_encrypt or tls_decrypt has returned n.  Note the fault if the connection is broken, and send
+ * what TLS has to send.  This can be something even if n is -1: an answer if the server wants to
+ * negotiate new keys, or the reason for a failure.  Returns n with its errno, or -1 and EPROTO.
+ */
+static ssize_t
+note_fault_and_send_output(struct tls_socket *s, int fd, ssize_t n,
+    const struct fault *fault)
+{
+	int error = errno;
+
+	if (n == -1 && error == EPROTO && !s->has_fault) {
+		s->fault = *fault;
+		s->has_fault = true;
+	}
+	if (send_encrypted(s, fd) == -1)
+		return -1;
+	errno = error;
+	return n;
+}
+
 ssize_t
 tls_socket_send(struct tls_socket *s, int fd, const void *data, size_t len)
 {
@@ -152,13 +173,7 @@ tls_socket_send(struct tls_socket *s, int fd, const void *data, size_t len)
 		return -1;
 	}
 	n = tls_encrypt(s->tls, data, len, &fault);
-	if (n == -1 && errno == EPROTO && !s->has_fault) {
-		s->fault = fault;
-		s->has_fault = true;
-	}
-	if (n > 0 && send_encrypted(s, fd) == -1)
-		return -1;
-	return n;
+	return note_fault_and_send_output(s, fd, n, &fault);
 }
 
 /* Fill `data` as far as possible.  The caller reads again at once only if `data` is full.
@@ -186,14 +201,8 @@ tls_socket_recv(struct tls_socket *s, int fd, void *data, size_t cap)
 	}
 	if (done == 0 && n == -1 && errno == EAGAIN && s->ended)
 		return 0;
-	if (done == 0 && n == -1 && errno == EPROTO && !s->has_fault) {
-		s->fault = fault;
-		s->has_fault = true;
-	}
-	if (done == 0)
-		return n;
-	/* TLS may have to send an answer, for example if the server changes its keys. */
-	return send_encrypted(s, fd) == -1 ? -1 : (ssize_t)done;
+	return note_fault_and_send_output(s, fd, done > 0 ? (ssize_t)done : n,
+	    &fault);
 }
 
 bool

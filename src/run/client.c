@@ -32,8 +32,6 @@ check_tls(const struct config *cfg, struct fault *fault)
 	struct tls *tls = tls_new(&cfg->tls, "localhost", fault);
 
 	tls_free(tls);
-	if (tls != NULL && cfg->tls.insecure)
-		message_insecure_tls(cfg->display_name);
 	return tls == NULL ? -1 : 0;
 }
 

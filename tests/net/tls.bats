@@ -78,6 +78,11 @@ refused() { # STATUS PATTERN: so, and the command has not run
   over "$TLS_PORT" --tls-insecure
   is 0 "$GOT"
   said err 'is not checked, so anybody could impersonate the server \(--tls-insecure\)'
+  timed rl -u "rediss://localhost:$TLS_PORT" --tls-insecure -t 60 --acquire
+  is 0 "$GOT"
+  timed rl -u "rediss://localhost:$TLS_PORT" --tls-insecure --break
+  is 0 "$GOT"
+  is 1 "$(grep -c 'is not checked' "$T/err")"
 }
 
 @test "a server that asks for a certificate" {
@@ -129,6 +134,25 @@ while True: keep.append(s.accept())'
   status "$PID_a"
   is 143 "$GOT"
 }
+
+@test "a server with TLS 1.2 wants to negotiate new keys: it gets an answer" {
+  mkfifo "$T/in"
+  # shellcheck disable=SC2016
+  begin tls bash -c 'exec openssl s_server -accept 127.0.0.1:0 -tls1_2 -msg \
+    -cert good.crt -key good.key 0<>"$1"' tls "$T/in"
+  wait_line "$T/tls.out" '^ACCEPT 127'
+  begin a rl -u "rediss://127.0.0.1:$(sed -n 's/^ACCEPT .*://p' "$T/tls.out")" \
+    --tls-cacert ca.crt --command-timeout 20 -n -- true
+  wait_until 10 _received 1 '^EVAL'
+  echo r >"$T/in" # renegotiate
+  wait_until 10 _received 2 '^<<< .*Finished'
+  printf '+OK\r\n*1\r\n:0\r\n' >"$T/in" # the lock is acquired
+  wait_until 10 _received 2 '^EVAL'
+  printf '*1\r\n:0\r\n' >"$T/in" # and released
+  status "$PID_a"
+  is 0 "$GOT"
+}
+_received() { (($(grep -c "$2" "$T/tls.out") >= $1)); }
 
 @test "files that are not there, or not what they should be: 64" {
   tls_server good
