@@ -13,6 +13,8 @@
 #include "protocol/lease_times.h"
 #include "redis/quorum_parts.h"
 
+#define SILENT_MIN_MS 50
+
 static void
 quorum_on_round_started(void *arg)
 {
@@ -36,12 +38,34 @@ init_round(struct quorum *q, enum round round, enum lock_op op)
 	fault_set(&q->fault, FAULT_NONE, 0, "%s", "");
 }
 
+/*
+ * While rlock waits for the answer of a server that is down, the other servers keep the lock for
+ * this run, which may not get a majority.  Then nobody gets the lock.  So if a server is
+ * silent, wait only for a tenth of the usual time.  But every fourth time, wait for the whole time,
+ * since the server may be far away, and work again.
+ */
+static void
+limit_wait_for_silent_server(struct member *m)
+{
+	int64_t short_ms = m->limit_ms / 10;
+
+	if (m->silent_since == 0 || clock_now() - m->silent_since < m->limit_ms)
+		return;
+	if (++m->silent_rounds % 4 == 0)
+		return;
+	if (short_ms < SILENT_MIN_MS)
+		short_ms = SILENT_MIN_MS;
+	if (short_ms < m->limit_ms)
+		m->limit_ms = short_ms;
+}
+
 static void
 ask_all_to_acquire(struct quorum *q, const struct lock *lock, enum lock_op op)
 {
 	struct member *m;
 
 	for (m = q->members; m < q->members + q->count; m++) {
+		limit_wait_for_silent_server(m);
 		m->lock = *lock;
 		/* "0" means "not in a queue".  Several servers have no common queue. */
 		strcpy(m->lock.ticket, "0");
@@ -326,8 +350,10 @@ quorum_disconnect(struct quorum *q)
 
 	q->asking = false;
 	loop_timer_clear(q->loop, &q->rival_timer);
-	for (i = 0; i < q->count; i++)
+	for (i = 0; i < q->count; i++) {
 		server_disconnect(q->members[i].server);
+		q->members[i].silent_since = 0; /* its answer cannot come */
+	}
 }
 
 void

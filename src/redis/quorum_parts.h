@@ -35,7 +35,9 @@ struct member {
 	bool outside_round; /* the answer to the last request is not a vote */
 	enum lock_op op;  /* the last request */
 	int64_t sent_at;  /* when the last request with an answer was sent */
-	int64_t limit_ms; /* for each answer of this server */
+	int64_t limit_ms; /* how long this server may take to answer a request */
+	int64_t silent_since; /* when the first request was sent that has no answer yet; 0: none */
+	int silent_rounds; /* how many rounds have begun while this server was silent */
 	char status_holder[TOKEN_MAX]; /* the holder in the answer to LOCK_STATUS */
 	struct fault refusal; /* why it last refused to vote, or FAULT_NONE if it never did */
 	bool refusal_reported; /* the user knows about the refusal */

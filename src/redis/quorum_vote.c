@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#include "util/clock.h"
+
 enum vote *
 member_vote(const struct member *m)
 {
@@ -18,6 +20,8 @@ member_ask(struct member *m, enum lock_op op, bool outside_round)
 {
 	m->op = op;
 	m->outside_round = outside_round;
+	if (m->silent_since == 0)
+		m->silent_since = clock_now();
 	server_ask(m->server, &m->lock, op, m->limit_ms, op != LOCK_STATUS);
 	if (op == LOCK_ACQUIRE_FAST || op == LOCK_ACQUIRE_NOW) {
 		m->maybe_granted = true;
@@ -254,6 +258,7 @@ member_on_answer(void *arg, const struct answer *answer)
 	struct member *m = arg;
 
 	m->sent_at = answer->sent_at;
+	m->silent_since = m->silent_rounds = 0;
 	if (answer->op == LOCK_STATUS) {
 		quorum_count_status_vote(m, answer);
 		return;
