@@ -286,6 +286,10 @@ quorum_next_refusal(struct quorum *q)
 {
 	struct member *m;
 
+	/* The message about a failure contains the first fault.  So do not report each refusal in a
+	   message of its own. */
+	if (q->last_request_failed)
+		return NULL;
 	for (m = q->members; m < q->members + q->count; m++)
 		if (m->refusal.code != FAULT_NONE && !m->refusal_reported) {
 			m->refusal_reported = true;

@@ -57,7 +57,8 @@ void quorum_ask_each(struct quorum *q, struct lock *locks, size_t count,
 /*
  * Why a server refuses to vote, for example because of a wrong password.  A majority works
  * without this server, but the user should know.  Each call returns the fault of another
- * server, and at last NULL.
+ * server, and at last NULL.  If the last request has failed, the message about that gives the
+ * reason, so this function returns NULL at once.
  */
 const struct fault *quorum_next_refusal(struct quorum *q);
 

@@ -55,14 +55,18 @@ void
 quorum_report_failure(struct quorum *q, enum server_failure why)
 {
 	struct fault fault;
-	int i, ours = 0;
+	int i, ours = 0, open = 0;
 
+	q->last_request_failed = true;
 	for (i = 0; i < q->count; i++) {
 		ours += q->votes[i] == VOTE_OK;
-		/* The message about this failure gives the reason, too. */
-		q->members[i].refusal_reported = true;
+		open += q->votes[i] == VOTE_OPEN;
 	}
-	if (q->round == ROUND_ACQUIRE || q->round == ROUND_RENEW)
+	if (q->round == ROUND_ACQUIRE && open > 0)
+		fault_set(&fault, q->fault.code, 0,
+		    "at most %d of %d servers can grant the lock: %s",
+		    ours + open, q->count, q->fault.text);
+	else if (q->round == ROUND_ACQUIRE || q->round == ROUND_RENEW)
 		fault_set(&fault, q->fault.code, 0,
 		    "only %d of %d servers %s the lock: %s", ours, q->count,
 		    q->round == ROUND_ACQUIRE ? "granted" : "renewed",
@@ -157,5 +161,7 @@ quorum_end_round_if_decided(struct quorum *q)
 	case VOTE_OPEN:
 		return;
 	}
+	if (q->round != ROUND_RELEASE)
+		q->last_request_failed = false;
 	report_answer(q, result);
 }

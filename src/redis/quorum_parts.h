@@ -65,6 +65,9 @@ struct quorum {
 	struct loop_timer rival_timer; /* acquires the lock on the servers that had
 					     granted it to a rival run, which has
 					     released it by then */
+	bool last_request_failed; /* if set, quorum_next_refusal returns NULL, since the message
+				     about the failure gives the reason.  A release that
+				     succeeds later does not clear this */
 	struct member members[]; /* `count` of them */
 };
 

@@ -29,9 +29,10 @@ report_free_if_all_answered(struct quorum *q)
 		return;
 	q->asking = false;
 	lock_status_init(&answer.status);
-	if (answered >= majority_size(q->count))
+	if (answered >= majority_size(q->count)) {
+		q->last_request_failed = false;
 		q->handlers->answer(q->arg, &answer);
-	else
+	} else
 		quorum_report_failure(q,
 		    q->count - refused < majority_size(q->count) ?
 			SERVER_LOGIN :
@@ -70,6 +71,6 @@ quorum_count_status_vote(struct member *m, const struct answer *answer)
 		report_free_if_all_answered(q);
 		return;
 	}
-	q->asking = false;
+	q->asking = q->last_request_failed = false;
 	q->handlers->answer(q->arg, answer);
 }

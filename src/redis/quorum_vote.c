@@ -260,6 +260,9 @@ member_on_answer(void *arg, const struct answer *answer)
 	m->sent_at = answer->sent_at;
 	m->silent_since = m->silent_rounds = 0;
 	if (answer->op == LOCK_STATUS) {
+		if (answer->verdict == VERDICT_ERROR &&
+		    answer->fault.code != FAULT_UNAVAILABLE)
+			note_refusal(m, &answer->fault, false);
 		quorum_count_status_vote(m, answer);
 		return;
 	}
@@ -295,9 +298,9 @@ member_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 		/* The request was not sent.  Close the connection, so that it is not sent
 		   later. */
 		server_disconnect(m->server);
-		m->maybe_granted = false;
-	}
-	if (why != SERVER_NOT_CONNECTED)
+		if (m->op == LOCK_ACQUIRE_FAST || m->op == LOCK_ACQUIRE_NOW)
+			m->maybe_granted = false;
+	} else
 		m->unanswered = m->maybe_granted;
 	if (m->outside_round || *member_vote(m) != VOTE_OPEN) {
 		/* No vote of this server was missing.  If its idle connection broke, the
@@ -318,8 +321,8 @@ member_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 	if (q->round == ROUND_RELEASE && why != SERVER_NOT_CONNECTED)
 		m->released = true;
 	if (refused)
-		note_refusal(m, fault, true);
-	quorum_note_first_fault(m, fault, true);
+		note_refusal(m, fault, why != SERVER_LOGIN);
+	quorum_note_first_fault(m, fault, why != SERVER_LOGIN);
 	*member_vote(m) = refused ? VOTE_REFUSED : VOTE_UNREACHABLE;
 	if (!q->asking)
 		return;

@@ -388,6 +388,20 @@ _holders_but_1() {
   [[ $output == *NOAUTH*'; continuing without this server' ]]
 }
 
+@test "a server that refuses to vote only after a failure: a line says why" {
+  local i
+  for i in 1 2 3; do on "$i" redis_down; done
+  bg "$RLOCK" -v -k "$K" -w 60 -t 3 -- sh -c 'until grep -q "NOAUTH.*; continuing without this server" "$T/err"
+    do sleep 0.1; done' 2>"$T/err"
+  wait_line "$T/err" 'trying again'
+  on 4 r config set requirepass other >/dev/null
+  on 4 r -a other client kill type normal >/dev/null 2>&1
+  for i in 1 2 3; do on "$i" redis_up; done
+  ended "$PID"
+  on 4 r -a other config set requirepass '' >/dev/null 2>&1
+  is "$status" 0
+}
+
 @test "16 locks on five servers: rlock still receives signals" {
   local keys=() i
   for i in {1..16}; do keys+=(-k "$K.$i"); done
