@@ -45,6 +45,8 @@ void
 waiter_release_and_end(struct waiter *w, enum waiter_end end)
 {
 	if (!waiter_needs_release(w)) {
+		quorum_disconnect(
+		    w->quorum); /* or a request might still be sent */
 		waiter_end_now(w, end);
 		return;
 	}
@@ -393,6 +395,7 @@ waiter_cancel(struct waiter *w)
 	else if (waiter_needs_release(w))
 		waiter_release_and_end(w, WAITER_CANCELED);
 	else {
+		quorum_disconnect(w->quorum);
 		/* Let the timer report the end: the caller does not expect that its handler is
 		   called before this function returns. */
 		end_without_report(w, WAITER_CANCELED);

@@ -197,6 +197,7 @@ make_waiter_and_lease(struct one_lock *one)
 	   old lease would be called after it was freed.  So close all connections. */
 	quorum_disconnect(c->quorum);
 	waiter_free(one->waiter);
+	one->waiter = NULL;
 	lease_free(one->lease);
 	one->in_doubt = false;
 	one->lease = lease_new(c->loop, &one->cfg, c->quorum, &c->lock,
@@ -216,6 +217,10 @@ locks_acquire_again(void *arg)
 	int i;
 
 	l->start_over = false;
+	if (l->interrupted) { /* the signal arrived after the last release */
+		l->handlers->ended(l->arg);
+		return;
+	}
 	l->acquired_count = 0;
 	for (i = 0; i < l->count; i++) {
 		if (make_waiter_and_lease(&l->locks[i]) == -1) {

@@ -100,7 +100,7 @@ locks_on_replicas_result(void *arg, const struct fault *fault)
 	struct one_lock *one = arg;
 	struct outcome *o = one->all->outcome;
 
-	if (fault != NULL) {
+	if (fault != NULL && !one->all->interrupted) {
 		o->kind = exit_status_outcome_of_fault(fault);
 		o->fault = *fault;
 	}
