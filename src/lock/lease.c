@@ -30,9 +30,9 @@ struct lease {
 	int64_t margin_ms;	/* the shortest time a lease had left so far */
 	char holder[TOKEN_MAX]; /* after a loss: who holds the lock now */
 	/* for the release */
-	enum lock_op op;     /* LOCK_RELEASE_FAST or LOCK_RELEASE */
-	bool maybe_released; /* an earlier request may have worked */
-	bool was_lost;	     /* the lock was lost before the release */
+	enum lock_op op;	/* LOCK_RELEASE_FAST or LOCK_RELEASE */
+	bool maybe_released;	/* an earlier release may have worked */
+	bool was_lost, expired; /* before the release: the lock, or its lease */
 	struct loop_timer release_timeout;
 	enum lease_event result; /* how the release has ended */
 	struct fault fault;	 /* the reason for this result */
@@ -84,7 +84,9 @@ finish_release(struct lease *l, enum lease_event event)
 	clear_timers(l);
 	quorum_cancel_question(l->quorum);
 	l->state = STATE_OVER;
-	l->result = l->was_lost ? LEASE_WAS_LOST : event;
+	l->result = l->was_lost || (l->expired && event == LEASE_NOT_RELEASED) ?
+	    LEASE_WAS_LOST :
+	    event;
 }
 
 static void
@@ -186,11 +188,12 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 {
 	switch (answer->verdict) {
 	case VERDICT_OK:
+		/* If both have failed, the fault is about the record: waiters ask again anyway. */
 		l->fault = answer->fault;
 		finish_release_and_report(l,
-		    answer->not_notified	 ? LEASE_NOT_NOTIFIED :
-			answer->end_not_recorded ? LEASE_END_NOT_RECORDED :
-						   LEASE_RELEASED);
+		    answer->end_not_recorded ? LEASE_END_NOT_RECORDED :
+			answer->not_notified ? LEASE_NOT_NOTIFIED :
+					       LEASE_RELEASED);
 		break;
 	case VERDICT_ASK_AGAIN:
 		/* Send the full script.  If the lock is released already, and only the
@@ -246,7 +249,7 @@ lease_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 		retry_failed_renewal(l, fault, why == SERVER_BROKEN);
 	else if (l->state == STATE_RELEASING) {
 		l->fault = *fault;
-		if (why != SERVER_NOT_CONNECTED)
+		if (why != SERVER_NOT_CONNECTED && !l->expired)
 			l->maybe_released = true;
 		retry_later(l,
 		    l->failures++ == 0 ?
@@ -363,18 +366,17 @@ lease_resume_renewal(struct lease *l)
 void
 lease_release(struct lease *l, const struct release_options *options)
 {
-	int64_t now = clock_now(), limit_at;
+	int64_t now = clock_now();
 
 	note_least_left(l);
 	clear_timers(l);
 	quorum_cancel_question(l->quorum);
 	l->failures = 0;
 	l->suspended = false;
-	/* A lost lock needs no release, but with --history the server has to store how the run
-	   has ended. */
 	l->was_lost = l->state == STATE_LOST;
-	if ((l->was_lost && l->lock->job.history == 0) ||
-	    now >= l->times.expires_at) {
+	l->expired = now >= l->times.expires_at;
+	/* With --history, the server still has to store how the run has ended. */
+	if ((l->was_lost || l->expired) && l->lock->job.history == 0) {
 		finish_release_and_report_soon(l, LEASE_WAS_LOST);
 		return;
 	}
@@ -383,9 +385,10 @@ lease_release(struct lease *l, const struct release_options *options)
 		l->lock->release = *options;
 	l->op =
 	    lock_can_release_fast(l->lock) ? LOCK_RELEASE_FAST : LOCK_RELEASE;
-	limit_at = clock_add(now, l->cfg->command_timeout_ms);
 	loop_timer_set(l->loop, &l->release_timeout,
-	    limit_at < l->times.expires_at ? limit_at : l->times.expires_at);
+	    lease_times_release_limit(now,
+		l->was_lost ? now : l->times.expires_at,
+		l->cfg->command_timeout_ms));
 	l->fault.code = FAULT_NONE;
 	send_release(l);
 }
@@ -412,9 +415,9 @@ lease_current_times(const struct lease *l)
 int64_t
 lease_left_ms(const struct lease *l)
 {
-	return l->times.expires_at == CLOCK_NEVER ?
-	    -1 :
-	    l->times.expires_at - clock_now();
+	int64_t now = clock_now(), end = l->times.expires_at;
+
+	return end == CLOCK_NEVER ? -1 : end > now ? end - now : 0;
 }
 
 const struct fault *

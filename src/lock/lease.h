@@ -10,6 +10,8 @@
  * - rlock tries to renew the lock until it is released, even while the lock is in doubt, that
  *   is, after no renewal has succeeded in time.
  * - Once the server has said that the lock is lost, rlock does not renew it any more.
+ * - A lock that was lost, or whose lease has expired, needs no release.  But with --history, one
+ *   is sent all the same, since it also tells the server how the run has ended.
  */
 #ifndef RLOCK_LEASE_H
 #define RLOCK_LEASE_H
@@ -74,18 +76,22 @@ void lease_resume_renewal(struct lease *l);
 
 /*
  * Stop renewing, and release the lock.  rlock waits for the answer until --command-timeout is
- * over or the lease expires, whichever comes first.  options may be NULL.
+ * over.  If the lease has not expired before, rlock stops waiting when it does.  options may be
+ * NULL.
  */
 void lease_release(struct lease *l, const struct release_options *options);
 
-/* Do not wait for the answer to the release any longer.  The event is LEASE_NOT_RELEASED. */
+/* Do not wait for the answer to the release any longer.  This sends the release once more, and
+ * leads to LEASE_NOT_RELEASED, or to LEASE_WAS_LOST if the lock was lost, or the lease
+ * had expired, before the release.  It
+ * does nothing if no release is under way. */
 void lease_stop_waiting_for_release(struct lease *l);
 
 /* The times of the present lease: when to renew the lock, when to stop and to kill the command if
  * that fails, and when the lease expires. */
 struct lease_times lease_current_times(const struct lease *l);
 
-/* Milliseconds until the lease expires.  Negative if it has expired; -1 if it never does. */
+/* Milliseconds until the lease expires.  0 if it has expired; -1 if it never does. */
 int64_t lease_left_ms(const struct lease *l);
 
 /* Why the lock could not be renewed, for a message after LEASE_IN_DOUBT or LEASE_KILL_TIME. */
@@ -99,7 +105,7 @@ const char *lease_holder_after_loss(const struct lease *l);
 int64_t lease_renewals(const struct lease *l);
 
 /* How close the lease has come to its end: the shortest time that was left when the lock was
- * renewed or released.  Negative if the lease had expired, or if it never expires. */
+ * renewed or released.  0 if the lease had expired; -1 if it never expires. */
 int64_t lease_margin_ms(const struct lease *l);
 
 #endif

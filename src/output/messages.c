@@ -187,10 +187,10 @@ message_renewal_failed(const struct fault *fault, int64_t left_ms)
 	struct log_event event = { LOG_EVENT("renew_failed") };
 	char left[24];
 
-	event.left_ms = left_ms < 0 ? 0 : left_ms;
+	event.left_ms = left_ms;
 	log_say_event(LOG_LEVEL_VERBOSE, &event,
 	    "renewal failed: %s; trying again, %s s left", fault->text,
-	    text_format_seconds(left, left_ms < 0 ? 0 : left_ms));
+	    text_format_seconds(left, left_ms));
 }
 
 void

@@ -63,6 +63,14 @@ lease_times_vote_timeout_ms(int64_t ttl_ms)
 }
 
 int64_t
+lease_times_release_limit(int64_t now, int64_t expires_at, int64_t timeout_ms)
+{
+	return now +
+	    (now >= expires_at ? timeout_ms :
+				 min(timeout_ms, expires_at - now));
+}
+
+int64_t
 lease_times_backoff_ms(int64_t first_ms, int64_t max_ms, int64_t n)
 {
 	int64_t pause = first_ms;

@@ -42,10 +42,7 @@ note_hold_time_and_renewals(const struct locks *l)
 		ms = lease_margin_ms(l->locks[i].lease);
 		margin_ms = ms < margin_ms ? ms : margin_ms;
 	}
-	/* The lease of a local lock never expires. */
-	o->margin_ms = endpoint_is_serverless(&l->cfg->endpoint) ? -1 :
-	    margin_ms < 0					 ? 0 :
-								   margin_ms;
+	o->margin_ms = margin_ms;
 	if (holder[0] != '\0')
 		holder_text_with_start(holder, strlen(holder), o->holder,
 		    sizeof(o->holder));

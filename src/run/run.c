@@ -52,7 +52,8 @@ handle_late_loss(struct run *r)
 {
 	struct outcome *o = r->outcome;
 
-	if (o->kind == OUTCOME_LOST || r->supervise.skip_loss_message)
+	if (o->kind == OUTCOME_LOST || o->kind == OUTCOME_ERROR ||
+	    r->supervise.skip_loss_message)
 		return;
 	message_lost(&o->fault,
 	    lease_holder_after_loss(locks_last_failed_lease(r->locks)), false);

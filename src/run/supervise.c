@@ -48,7 +48,7 @@ make_release_options(const struct supervise *s)
 	int64_t held_ms = clock_now() - s->acquired_at;
 	struct release_options options = { .run_ms = held_ms };
 
-	if (s->outcome->kind == OUTCOME_ERROR)
+	if (s->state == SUPERVISE_NOTHING)
 		return options; /* the command did not start */
 	if (held_ms < cfg->min_hold_ms)
 		options.min_hold_left_ms = cfg->min_hold_ms - held_ms;
@@ -81,7 +81,7 @@ note_end_and_release_locks(struct supervise *s)
 	    exit_status_outcome_word(o->kind == OUTCOME_RAN && s->interrupted ?
 		    OUTCOME_INTERRUPTED :
 		    o->kind);
-	options.status = o->kind == OUTCOME_ERROR ?
+	options.status = s->state == SUPERVISE_NOTHING ?
 	    exit_status_of_outcome(o, s->cfg) :
 	    WIFSIGNALED(status) ? 128 + WTERMSIG(status) :
 				  WEXITSTATUS(status);

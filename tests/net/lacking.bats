@@ -88,6 +88,20 @@ _have_asked() { (($(r info commandstats | sed -n 's/^cmdstat_eval:calls=\([0-9]*
   no_trace
 }
 
+@test "no PUBLISH, and no place for the history: it says that the run is not recorded, and why" {
+  lacks PUBLISH
+  r set "rlock:runs:{$L}" theirs >/dev/null
+  hold h --history 3
+  begin a rl -- true
+  queued 1
+  finish h
+  status "$PID_h"
+  is 0 "$GOT"
+  said h.err "^rlock: $K: could not record how the run ended: .*WRONGTYPE"
+  status "$PID_a"
+  is 0 "$GOT"
+}
+
 @test "the doctor names what the server lacks" {
   lacks SUBSCRIBE
   timed "$RLOCK" --doctor

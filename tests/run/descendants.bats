@@ -308,7 +308,7 @@ END
   # The worker is held up for 1.5 s right before it starts the command.  The front,
   # which would kill it, is stopped.
   bg strace -f -qq -o "$T/trace" -e trace=vfork -e inject=vfork:delay_enter=1500000:when=1 \
-    "$RLOCK" -k "$K" -t 1 -- touch "$T/ran" 2>"$T/err"
+    "$RLOCK" -k "$K" -t 1 --history 3 -- touch "$T/ran" 2>"$T/err"
   local tracer=$PID front
   wait_key "$L"
   front=$(pgrep -P "$tracer" -x rlock)
@@ -319,6 +319,8 @@ END
   is "$status" 76
   is "$(cat "$T/err")" "rlock: $K: lock lost: the lease expired before the command could start"
   [ ! -e "$T/ran" ]
+  [[ $("$RLOCK" --runs --json "$K") == *'"exit_status": 76, "outcome": "lost"'* ]]
+  "$RLOCK" --forget "$K"
   no_key
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * lease: when it asks for the next renewal.  The servers are functions of this file, which the
+ * lease: when it asks for the next renewal, and how much time is left.  The servers are functions of this file, which the
  * linker takes instead of those in redis/quorum.c.
  */
 #include "lock/lease.h"
@@ -18,6 +18,7 @@ static struct loop *loop;
 static int64_t started_at;
 static int asked;
 static bool in_doubt;
+static enum lease_event last_event;
 
 void
 quorum_set_handlers(struct quorum *q, const struct server_handlers *owner,
@@ -71,10 +72,10 @@ on_event(void *arg, enum lease_event event, const struct fault *fault)
 {
 	(void)arg;
 	(void)fault;
-	if (event != LEASE_IN_DOUBT)
-		return;
-	in_doubt = true;
-	loop_stop(loop);
+	last_event = event;
+	in_doubt = in_doubt || event == LEASE_IN_DOUBT;
+	if (event != LEASE_RENEWED)
+		loop_stop(loop);
 }
 
 static void
@@ -99,9 +100,69 @@ renews_after_a_late_answer(void)
 	config_free(&cfg);
 }
 
+static void
+has_0_ms_left_when_it_has_expired(void)
+{
+	struct config cfg;
+	struct lock lock = { .ttl_ms = 300 };
+	struct fault fault;
+	struct lease *lease;
+
+	config_init(&cfg);
+	cfg.ttl_ms = lock.ttl_ms;
+	loop = loop_new(&fault);
+	lease = lease_new(loop, &cfg, NULL, &lock, on_event, NULL);
+	lease_start(lease, clock_now() - 1000);
+	CHECK_EQ(lease_left_ms(lease), 0);
+	CHECK_EQ(lease_margin_ms(lease), 0);
+	lease_free(lease);
+	loop_free(loop);
+	config_free(&cfg);
+}
+
+/* The lease has expired, but the run has a history.  So the release is sent all the same, and the
+ * server says whether the run still held the lock. */
+static void
+asks_the_server_about_an_expired_lease(void)
+{
+	static const struct {
+		int asked; /* 0: the server answers */
+		int history;
+		enum lease_event result;
+	} rows[] = { { 0, 3, LEASE_RELEASED }, { 1, 3, LEASE_WAS_LOST },
+		{ 0, 0, LEASE_WAS_LOST } };
+	struct config cfg;
+	struct lock lock = { .ttl_ms = 300 };
+	struct fault fault;
+	struct lease *lease;
+	size_t i;
+
+	config_init(&cfg);
+	cfg.ttl_ms = lock.ttl_ms;
+	for (i = 0; i < CHECK_COUNT(rows); i++) {
+		loop = loop_new(&fault);
+		lock.job.history = rows[i].history;
+		asked = rows[i].asked;
+		last_event = LEASE_RENEWED;
+		lease = lease_new(loop, &cfg, NULL, &lock, on_event, NULL);
+		lease_start(lease, clock_now() - 1000);
+		lease_release(lease, NULL);
+		lease_stop_waiting_for_release(lease);
+		if (last_event == LEASE_RENEWED)
+			loop_run(loop);
+		CHECK_EQ(last_event, rows[i].result);
+		CHECK_EQ(asked, rows[i].asked + (rows[i].history > 0));
+		lease_free(lease);
+		loop_free(loop);
+	}
+	config_free(&cfg);
+}
+
 int
 main(void)
 {
 	CHECK_RUN(renews_after_a_late_answer);
+	CHECK_RUN(has_0_ms_left_when_it_has_expired);
+	CHECK_RUN(asks_the_server_about_an_expired_lease);
 	return check_done();
 }

@@ -243,6 +243,16 @@ without_server(void)
 	CHECK_EQ(lease.renew_at, 11000);
 }
 
+static void
+release(void)
+{
+	CHECK_EQ(lease_times_release_limit(1000, 9000, 2000), 3000);
+	CHECK_EQ(lease_times_release_limit(1000, 1500, 2000), 1500);
+	CHECK_EQ(lease_times_release_limit(1000, INT64_MAX, 2000), 3000);
+	CHECK_EQ(lease_times_release_limit(1000, 1000, 500), 1500);
+	CHECK_EQ(lease_times_release_limit(1000, 900, 2000), 3000);
+}
+
 int
 main(void)
 {
@@ -251,6 +261,7 @@ main(void)
 	CHECK_RUN(monotone);
 	CHECK_RUN(without_server);
 	CHECK_RUN(attempts);
+	CHECK_RUN(release);
 	CHECK_RUN(backoff);
 	CHECK_RUN(pauses);
 	CHECK_RUN(look_of_first);
