@@ -94,8 +94,6 @@ exit_status_of_outcome(const struct outcome *outcome, const struct config *cfg)
 	case OUTCOME_SUPERSEDED:
 		return STATUS_SUPERSEDED;
 	case OUTCOME_LOST:
-		if (cfg->on_lost == ON_LOST_WARN)
-			return status_of_command(outcome);
 		return STATUS_LOST;
 	case OUTCOME_UNAVAILABLE:
 		return STATUS_UNAVAILABLE;

@@ -162,6 +162,7 @@ static void
 front_on_sigchld(struct front *f)
 {
 	siginfo_t info = { .si_pid = 0 };
+	int events;
 
 	while (waitid(P_ALL, 0, &info,
 		   WEXITED | WSTOPPED | WNOHANG | WNOWAIT) == 0 &&
@@ -175,16 +176,19 @@ front_on_sigchld(struct front *f)
 		}
 		/*
 		 * If somebody has suspended only the worker, resume it, since it has
-		 * to renew the lock.
+		 * to renew the lock.  It may have been killed in the meantime, so do
+		 * not remove its zombie here.
 		 *
-		 * Other children are processes whose parent has died.  If rlock is
-		 * process 1 in a container, it gets all of them, and has to remove
-		 * their zombies.
+		 * Other children are background jobs that a shell script had started
+		 * before "exec rlock".  If rlock is process 1 in a container, they are
+		 * also processes whose parent has died.  Remove their zombies.
 		 */
-		if (info.si_pid == f->worker)
+		if (info.si_pid == f->worker) {
 			kill(f->worker, SIGCONT);
-		(void)waitid(P_PID, (id_t)info.si_pid, &info,
-		    WEXITED | WSTOPPED | WNOHANG);
+			events = WSTOPPED;
+		} else
+			events = WEXITED | WSTOPPED;
+		(void)waitid(P_PID, (id_t)info.si_pid, &info, events | WNOHANG);
 		info.si_pid = 0;
 	}
 }

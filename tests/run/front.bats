@@ -182,6 +182,14 @@ left_alone() {
   is "$(fact "$T/report" outcome)" lost
 }
 
+@test "SIGKILL to the worker with --on-lost warn: the command is killed all the same, 76" {
+  hold -t 60 --on-lost warn
+  kill -KILL "$WORKER"
+  ended "$HOLDER"
+  is "$status" 76
+  group_gone "$WORKER"
+}
+
 @test "SIGKILL to the worker of a waiter: 71, and the reason" {
   hold
   bg "$RLOCK" -k "$K" -- touch "$T/ran" 2>"$T/err"
@@ -242,6 +250,38 @@ left_alone() {
   alive "$CMD"
   let_go
   is "$status" 143
+}
+
+@test "the worker is stopped by SIGSTOP, and killed just when the front continues it" {
+  [[ ${RLOCK_SANITIZE:-} ]] && skip 'the sanitizers want to be first'
+  cat >"$T/shim.c" <<'END'
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <signal.h>
+#include <sys/wait.h>
+
+int
+kill(pid_t pid, int signal)
+{
+	int (*real)(pid_t, int) = (int (*)(pid_t, int))dlsym(RTLD_NEXT, "kill");
+	int result = real(pid, signal);
+	siginfo_t info;
+
+	if (signal == SIGCONT) {
+		real(pid, SIGKILL);
+		waitid(P_PID, (id_t)pid, &info, WEXITED | WNOWAIT);
+	}
+	return result;
+}
+END
+  ${CC:-cc} -shared -fPIC -o "$T/shim.so" "$T/shim.c" -ldl 2>"$T/cc.err" || skip 'no compiler here'
+  bg env LD_PRELOAD="$T/shim.so" "$RLOCK" -k "$K" -t 60 -- sh -c "$SH_HOLD" "$T/pid" 2>"$T/err"
+  wait_pidfile "$T/pid"
+  kill -STOP "$(worker_of "$PID")"
+  ended "$PID"
+  is "$status" 76
+  is "$(cat "$T/err")" \
+    "rlock: $K: lock lost: the worker process was killed by SIGKILL; killed the command"
 }
 
 # A command that writes the wall clock in ms, every 2 ms.

@@ -78,10 +78,9 @@ statuses_by_option(void)
 	outcome.kind = OUTCOME_LOST;
 	outcome.status = 3;
 	CHECK_EQ(exit_status_of_outcome(&outcome, &cfg), 76);
+	/* A command that --on-lost warn has let continue counts as OUTCOME_RAN. */
 	cfg.on_lost = ON_LOST_WARN;
-	CHECK_EQ(exit_status_of_outcome(&outcome, &cfg), 3);
-	outcome.signal = SIGSEGV;
-	CHECK_EQ(exit_status_of_outcome(&outcome, &cfg), 128 + SIGSEGV);
+	CHECK_EQ(exit_status_of_outcome(&outcome, &cfg), 76);
 }
 
 static void
