@@ -44,6 +44,8 @@ struct outcome {
 				 * --on-unreachable allows that */
 	bool	 by_keyboard;	/* Ctrl-C or Ctrl-\ ended the command, which had
 				 * the terminal, so only the command got the signal */
+	bool	 went_on_after_loss; /* --on-lost warn: the lock was lost, and the command
+				      * went on without it */
 	bool	 command_ended;	/* the command has ended or could not be started.
 				 * From then on, the fields above are valid, even
 				 * if the worker is killed during the release */

@@ -57,8 +57,9 @@ handle_late_loss(struct run *r)
 		return;
 	message_lost(&o->fault,
 	    lease_holder_after_loss(locks_last_failed_lease(r->locks)), false);
-	if (r->cfg->on_lost != ON_LOST_WARN &&
-	    (o->kind == OUTCOME_RAN || o->kind == OUTCOME_TIMEOUT)) {
+	if (r->cfg->on_lost == ON_LOST_WARN)
+		o->went_on_after_loss = true;
+	else if (o->kind == OUTCOME_RAN || o->kind == OUTCOME_TIMEOUT) {
 		o->kind = OUTCOME_LOST;
 		o->signal = o->status = 0;
 	}

@@ -81,7 +81,8 @@ supervise_handle_loss(struct supervise *s, bool certain)
 		    !warn);
 	s->skip_loss_message = s->skip_loss_message || certain;
 	if (warn) {
-		if (s->state == SUPERVISE_PAUSED)
+		s->outcome->went_on_after_loss |= certain;
+		if (s->state == SUPERVISE_PAUSED && s->suspended_by == 0)
 			supervise_resume_command(s);
 		return;
 	}

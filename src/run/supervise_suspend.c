@@ -63,6 +63,9 @@ supervise_end_suspension(struct supervise *s, bool could_suspend)
 		supervise_set_front_kill_time(s);
 	}
 	locks_resume_renewal(s->locks);
+	/* --on-lost warn: a lock that is lost is not renewed, so no renewal resumes the command. */
+	if (s->state == SUPERVISE_PAUSED && s->outcome->went_on_after_loss)
+		supervise_resume_command(s);
 }
 
 void

@@ -728,6 +728,20 @@ suspended() {
   prompts 130
 }
 
+@test "Ctrl-Z after the lock was lost, --on-lost warn: it goes on at fg" {
+  pty_start
+  types '$RLOCK -k $K -t 0.6 --on-lost warn -- $RLOCK_PROGS/stamp $T/log beat 2'
+  goes_on "$T/log"
+  r del "$L" >/dev/null
+  sees 'lock lost'
+  presses '\x1a'
+  prompts 148
+  types 'fg'
+  goes_on "$T/log"
+  presses '\x03'
+  prompts 130
+}
+
 @test "Ctrl-Z for longer than the TTL: what has left the command's group sees nothing more, either" {
   pty_start
   types '$RLOCK -k $K -t 0.6 -- sh -c "timeout 60 $RLOCK_PROGS/stamp $T/log beat 2; exit"'
