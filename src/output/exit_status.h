@@ -46,6 +46,7 @@ struct outcome {
 				 * the terminal, so only the command got the signal */
 	bool	 went_on_after_loss; /* --on-lost warn: the lock was lost, and the command
 				      * went on without it */
+	bool	 interrupted;	/* rlock was asked to end while the command ran */
 	bool	 command_ended;	/* the command has ended or could not be started.
 				 * From then on, the fields above are valid, even
 				 * if the worker is killed during the release */

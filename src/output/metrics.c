@@ -204,6 +204,7 @@ add_run(struct metrics_file *s, const char *key, const struct outcome *o,
 	char *run =
 	    append_label(key, "outcome", exit_status_outcome_word(o->kind));
 	int error = run == NULL ? -1 : add_value(s, RUNS, run, 1000);
+	bool lost = o->kind == OUTCOME_LOST || o->went_on_after_loss;
 
 	free(run);
 	if (error == -1 ||
@@ -211,7 +212,7 @@ add_run(struct metrics_file *s, const char *key, const struct outcome *o,
 		o->kind == OUTCOME_RAN && status != 0 ? 1000 : 0) == -1 ||
 	    add_value(s, CONFLICTS, key, o->kind == OUTCOME_BUSY ? 1000 : 0) ==
 		-1 ||
-	    add_value(s, LOST, key, o->kind == OUTCOME_LOST ? 1000 : 0) == -1 ||
+	    add_value(s, LOST, key, lost ? 1000 : 0) == -1 ||
 	    add_value(s, RENEWALS, key, o->renewals * 1000) == -1 ||
 	    add_to_histogram(s, WAIT_BUCKET, key, wait_bounds,
 		sizeof(wait_bounds) / sizeof(wait_bounds[0]), o->wait_ms) == -1)
@@ -222,7 +223,7 @@ add_run(struct metrics_file *s, const char *key, const struct outcome *o,
 		return -1;
 	if (o->margin_ms >= 0 && set_value(s, MARGIN, key, o->margin_ms) == -1)
 		return -1;
-	if (o->kind == OUTCOME_RAN && status == 0 &&
+	if (o->kind == OUTCOME_RAN && status == 0 && !lost && !o->interrupted &&
 	    set_value(s, LAST_SUCCESS, key, now_ms) == -1)
 		return -1;
 	if (set_value(s, LAST_RUN, key, now_ms) == -1)
@@ -238,6 +239,7 @@ open_and_lock(const char *path, const char **why)
 	const struct timespec pause = { .tv_nsec = LOCK_PAUSE_NS };
 	struct stat ours, named;
 	int fd, tries;
+	bool locked;
 
 	*why = NULL;
 	for (tries = 0; tries < LOCK_TRIES; tries++) {
@@ -252,9 +254,14 @@ open_and_lock(const char *path, const char **why)
 			close(fd);
 			return -1;
 		}
-		if (flock(fd, LOCK_EX | LOCK_NB) == 0 &&
-		    lstat(path, &named) == 0 && named.st_ino == ours.st_ino &&
-		    named.st_dev == ours.st_dev)
+		locked = flock(fd, LOCK_EX | LOCK_NB) == 0;
+		if (!locked && errno != EWOULDBLOCK) {
+			*why = strerror(errno);
+			close(fd);
+			return -1;
+		}
+		if (locked && lstat(path, &named) == 0 &&
+		    named.st_ino == ours.st_ino && named.st_dev == ours.st_dev)
 			return fd;
 		close(fd);
 		nanosleep(&pause, NULL);

@@ -53,7 +53,7 @@ make_release_options(const struct supervise *s)
 	if (held_ms < cfg->min_hold_ms)
 		options.min_hold_left_ms = cfg->min_hold_ms - held_ms;
 	options.succeeded = s->outcome->kind == OUTCOME_RAN &&
-	    s->command->status == 0 && !s->interrupted;
+	    s->command->status == 0 && !s->outcome->interrupted;
 	if (options.succeeded)
 		options.once_ms = cfg->once_ms;
 	return options;
@@ -77,10 +77,10 @@ note_end_and_release_locks(struct supervise *s)
 	o->command_ended = true;
 	/* After a signal, the command may exit with 0 although its work is not done.  So the
 	   history does not show this as a success. */
-	options.outcome =
-	    exit_status_outcome_word(o->kind == OUTCOME_RAN && s->interrupted ?
-		    OUTCOME_INTERRUPTED :
-		    o->kind);
+	options.outcome = exit_status_outcome_word(o->kind == OUTCOME_RAN &&
+		    s->outcome->interrupted ?
+		OUTCOME_INTERRUPTED :
+		o->kind);
 	options.status = s->state == SUPERVISE_NOTHING ?
 	    exit_status_of_outcome(o, s->cfg) :
 	    WIFSIGNALED(status) ? 128 + WTERMSIG(status) :
@@ -168,7 +168,7 @@ supervise_handle_signal(struct supervise *s, int signal, bool from_process)
 	if (signal == SIGCONT && s->state == SUPERVISE_PAUSED)
 		return;
 	if (command_signal(s->command, signal))
-		s->interrupted = true;
+		s->outcome->interrupted = true;
 	if (from_process && (signal == SIGTERM || signal == SIGINT))
 		kill_later_or_at_second_signal(s, signal);
 }

@@ -43,7 +43,6 @@ struct supervise {
 	int64_t			 tstp_at;	/* when rlock got SIGTSTP, or 0 */
 	int64_t			 asked_to_end_at;	/* when a process first sent SIGTERM or
 						   SIGINT to rlock, or 0 */
-	bool			 interrupted;	/* rlock got a signal such as SIGTERM */
 
 	/* While the shell job that contains rlock is suspended, for example by Ctrl-Z. */
 	int			 suspended_by;	/* the signal; 0: it is not suspended */

@@ -64,6 +64,28 @@ rlock_runs_total{key="job\uFFFDFE",outcome="ran"} 2'
   [[ $(metric rlock_lease_margin_seconds '') == 0.* ]]
 }
 
+@test "a run that was lost or interrupted is no success, even if it exits with 0" {
+  bg "$RLOCK" -k "$K" -t 600ms --on-lost warn --metrics "$M" -- sh -c 'until [ -e "$T/go" ]; do sleep 0.05; done' 2>"$T/err"
+  wait_key "$L"
+  r del "$L" >/dev/null
+  wait_line "$T/err" 'lock lost'
+  touch "$T/go"
+  ended "$PID"
+  is "$status" 0
+  is "$(metric rlock_lost_total '')" 1
+  # Only the release finds out.
+  "$RLOCK" -k "$K" --on-lost warn --metrics "$M" -- "$REDIS_CLI" -s "$REDIS_SOCK" del "$L"
+  is "$(metric rlock_lost_total '')" 2
+  bg "$RLOCK" -k "$K" --metrics "$M" -- sh -c 'trap "exit 0" TERM; touch "$T/trap"; while :; do sleep 0.05; done'
+  wait_until 5 test -e "$T/trap"
+  kill -TERM "$PID"
+  ended "$PID"
+  is "$status" 0
+  is "$(metric rlock_lost_total '')" 2
+  is "$(metric rlock_runs_total 'outcome="ran"')" 3
+  is "$(metric rlock_last_success_timestamp_seconds '')" ''
+}
+
 @test "fifty at once, each with a report: no count is lost" {
   local i pids
   for i in $(seq 50); do
@@ -126,6 +148,16 @@ rlock_runs_total{key="job\uFFFDFE",outcome="ran"} 2'
   done
   [[ -L $T/link && -L $T/dangling && ! -e $T/missing ]]
   is "$(find "$T" -name '*.??????' | wc -l)" 0
+}
+
+@test "a file that cannot be locked: one try, and the reason" {
+  [[ ${RLOCK_SANITIZE:-} ]] && skip 'the sanitizers do not like strace'
+  strace -o /dev/null true 2>/dev/null || skip 'strace does not work here'
+  try strace -f -qq -o "$T/trace" -e trace=flock -e inject=flock:error=ENOLCK \
+    "$RLOCK" -k "$K" --metrics "$M" -- true
+  is "$status" 0
+  is "$output" "rlock: $K: could not write the metrics to $M: No locks available"
+  is "$(lines "$T/trace")" 1
 }
 
 # events FILE: the events, in order.
