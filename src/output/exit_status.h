@@ -40,8 +40,9 @@ struct outcome {
 				 * of rlock if there is no command */
 	int	 signal;	/* for OUTCOME_RAN: the signal that ended the command, or 0;
 				 * for OUTCOME_INTERRUPTED: the signal that ended the wait */
-	bool	 without_server; /* no server could be reached, and
-				 * --on-unreachable allows that */
+	bool	 without_server; /* for OUTCOME_SKIPPED: no server could be reached,
+				 * and the reason is --on-unreachable skip */
+	bool	 any_acquired;	/* at least one lock was acquired */
 	bool	 by_keyboard;	/* Ctrl-C or Ctrl-\ ended the command, which had
 				 * the terminal, so only the command got the signal */
 	bool	 went_on_after_loss; /* --on-lost warn: the lock was lost, and the command

@@ -116,6 +116,7 @@ handle_acquired(struct one_lock *one, int64_t sent_at)
 	one->sent_at = sent_at;
 	/* With ENDPOINT_NONE, the command runs without any lock (--on-unreachable run). */
 	if (cfg->endpoint.kind != ENDPOINT_NONE) {
+		l->outcome->any_acquired = true;
 		if (one == l->first_key)
 			note_grant(l->outcome, &one->client.lock);
 		message_acquired(l->outcome->wait_ms, cfg->ttl_ms,

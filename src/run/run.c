@@ -353,8 +353,8 @@ fork_and_guard_worker(const struct config *cfg,
 static bool
 no_server_answered(const struct config *cfg, const struct outcome *o)
 {
-	return o->kind == OUTCOME_UNAVAILABLE && o->holder[0] == '\0' &&
-	    o->token[0] == '\0' && !endpoint_is_serverless(&cfg->endpoint);
+	return o->kind == OUTCOME_UNAVAILABLE && !o->any_acquired &&
+	    o->holder[0] == '\0' && !endpoint_is_serverless(&cfg->endpoint);
 }
 
 /* No server could be reached.  Do what --on-unreachable says: skip the command, or run it without
@@ -368,16 +368,16 @@ handle_unreachable_server(const struct config *cfg,
 	struct config copy;
 
 	message_without_server(&reason, cfg->on_unreachable);
-	if (cfg->on_unreachable == UNREACHABLE_SKIP)
+	if (cfg->on_unreachable == UNREACHABLE_SKIP) {
 		o->kind = OUTCOME_SKIPPED;
-	else if (config_copy_for_unreachable(cfg, &copy, &o->fault) == 0) {
+		o->without_server = true;
+	} else if (config_copy_for_unreachable(cfg, &copy, &o->fault) == 0) {
 		fork_and_guard_worker(&copy, start, o);
 		endpoint_free(&copy.endpoint);
 		o->wait_ms += waited_ms;
 	} else
 		o->kind = exit_status_outcome_of_fault(&o->fault);
-	o->without_server = true;
-	if (o->kind == OUTCOME_SKIPPED || o->kind == OUTCOME_RAN)
+	if (o->without_server || o->kind == OUTCOME_RAN)
 		o->fault = reason;
 }
 

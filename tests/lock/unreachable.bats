@@ -81,6 +81,21 @@ out() { try "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable
   [[ ! -e $T/ran ]]
 }
 
+@test "local: a job that has already succeeded is skipped, with --once-exit-code" {
+  needs_root
+  "${UNSHARE[@]}" -m true || skip 'no mounts can be made here'
+  try "${UNSHARE[@]}" -m sh -c '
+    mount -t tmpfs tmpfs /run && mkdir -m 1777 /run/rlock
+    set -- "$RLOCK" -v -u "$1" --connect-timeout 100ms -k "$K" --on-unreachable local \
+      --once 1h --once-exit-code 9
+    "$@" -- true; echo "first $?"
+    "$@" --report "$T/report" -- touch "$T/ran"; echo "second $?"' sh "$GONE"
+  [[ $output == *'first 0'*"rlock: $K: skipped (--once): already done at "*'second 9' ]]
+  [[ ! -e $T/ran ]]
+  is "$(fact "$T/report" outcome)" skipped
+  [[ $(fact "$T/report" message) == 'skipped (--once): already done at '* ]]
+}
+
 @test "the command gets the signal mask and the descriptors it would have got" {
   "$RLOCK" -k "$K" -- grep -E '^Sig(Blk|Ign)' /proc/self/status >"$T/want"
   "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable run -- \
