@@ -402,6 +402,11 @@ check_sentinels(const struct facts_sentinels *s, struct findings *out)
 		    "none of the %d Sentinels in the URL answered", s->given);
 		return;
 	}
+	if (s->agree == 0) {
+		findings_add(out, FINDING_FAIL, "sentinels",
+		    "none of the %d that answered names a primary", s->reached);
+		return;
+	}
 	if (s->reached < s->given)
 		findings_add(out, FINDING_WARN, "sentinels",
 		    "only %d of the %d in the URL answered", s->reached,

@@ -60,9 +60,9 @@ struct facts_sentinels {
 	int	 given;		/* how many sentinels are in the URL */
 	int	 reached;	/* how many of them have answered */
 	int	 agree;		/* how many name the same primary as the first
-				 * one that answered */
+				 * that names one */
 	int	 known;		/* how many sentinels there are in total, as the
-				 * first one says */
+				 * first one that names a primary says */
 	int	 quorum;	/* how many must agree before a failover */
 	int	 replicas;	/* how many replicas could become the primary */
 };

@@ -201,7 +201,7 @@ check_quorum(struct doctor *d)
 		    d->unreachable, count);
 	else if (known < count - d->unreachable)
 		findings_add(&f, FINDING_WARN, "quorum",
-		    "can't tell whether the servers are independent: they refuse INFO");
+		    "can't tell whether the servers are independent: not all of them answered INFO");
 	else
 		findings_add(&f, FINDING_OK, "quorum",
 		    "%d of %d servers must grant a lock", majority_size(count),

@@ -26,9 +26,9 @@ sentinel_on_primary(void *arg, const struct answer *answer, struct fault *fault)
 	const char *ip = reply_text(reply_value(reply, "ip"), &ip_len);
 	const char *port = reply_text(reply_value(reply, "port"), &port_len);
 
+	(void)fault;
 	if (ip == NULL || port == NULL)
-		return fault_set(fault, FAULT_UNFIT, 0,
-		    "the Sentinel does not know a primary with this name");
+		return 0; /* it does not know a primary with this name */
 	snprintf(view->primary, sizeof(view->primary), "%.*s %.*s", (int)ip_len,
 	    ip, (int)port_len, port);
 	view->quorum = (int)reply_int(reply_value(reply, "quorum"), 0);
@@ -57,8 +57,7 @@ sentinel_on_replicas(void *arg, const struct answer *answer,
 	return 0;
 }
 
-/* Asks sentinel number i.  Returns -1 if it does not answer or does not know
- * the primary. */
+/* Asks sentinel number i.  Returns -1 if it does not answer. */
 static int
 ask_sentinel(const struct config *cfg, int i, struct sentinel_view *view,
     int *signal)
@@ -100,7 +99,10 @@ probe_sentinels(const struct config *cfg, struct findings *out, int *signal)
 	for (i = 0; i < facts.given && *signal == 0; i++) {
 		if (ask_sentinel(cfg, i, &view, signal) == -1)
 			continue;
-		if (facts.reached++ == 0)
+		facts.reached++;
+		if (view.primary[0] == '\0')
+			continue;
+		if (facts.agree == 0)
 			first = view;
 		facts.agree += strcmp(view.primary, first.primary) == 0;
 	}

@@ -248,3 +248,11 @@ doctor() {
   found warn sentinels 'only 2 of the 3 in the URL answered'
   found fail replicas '2 online, too few for --replicas 3'
 }
+
+@test "the doctor: the sentinels answer, but do not know the name" {
+  sentinel alone 1
+  doctor -u "sentinel://127.0.0.1:$PORT/other" --connect-timeout 300ms
+  is 69 "$GOT"
+  found fail reached '.*does not know a primary with this name'
+  found fail sentinels 'none of the 1 that answered names a primary'
+}

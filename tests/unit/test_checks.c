@@ -173,6 +173,8 @@ sentinels(void)
 	} rows[] = {
 		{ { 3, 3, 3, 3, 2, 2 }, FINDING_OK, "3 of 3 agree" },
 		{ { 3, 0, 0, 0, 0, 0 }, FINDING_FAIL, "none of the 3" },
+		{ { 3, 2, 0, 0, 0, 0 }, FINDING_FAIL,
+		    "none of the 2 that answered names a primary" },
 		{ { 3, 2, 2, 3, 2, 2 }, FINDING_WARN, "2 of the 3" },
 		{ { 3, 3, 2, 3, 2, 2 }, FINDING_WARN, "2 of 3 know" },
 		{ { 2, 2, 2, 2, 2, 2 }, FINDING_WARN, "2 in total" },
