@@ -110,8 +110,11 @@ status_on_forget(void *arg, const struct answer *answer, struct fault *fault)
 		(void)server_error_explain(reply_error(answer->reply), fault);
 		return -1;
 	}
-	if (reply_int(answer->reply, 0) == 0)
+	if (reply_int(answer->reply, 0) == 0) {
 		l->outcome.status = FOUND_NOTHING;
+		log_say(LOG_LEVEL_NORMAL,
+		    "the server remembers nothing about this job");
+	}
 	return 0;
 }
 

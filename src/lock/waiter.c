@@ -159,14 +159,15 @@ report_unreachable(struct waiter *w, const struct fault *fault, bool broke)
 void
 waiter_retry_or_give_up(struct waiter *w, const struct fault *fault, bool broke)
 {
-	int64_t now = clock_now(), pause_ms;
+	int64_t now = clock_now();
+	bool retry = !w->last_try && backoff_may_retry(&w->backoff, now);
+	int64_t pause_ms = backoff_pause_after_failure_ms(&w->backoff, now);
 
 	w->fault = *fault;
-	if (w->last_try || !backoff_may_retry(&w->backoff, now)) {
+	if (!retry) {
 		leave_queue_and_end(w);
 		return;
 	}
-	pause_ms = backoff_pause_after_failure_ms(&w->backoff, now);
 	report_unreachable(w, fault, broke);
 	w->state = STATE_PAUSING;
 	loop_timer_set(w->loop, &w->timer, clock_add(now, pause_ms));
@@ -204,9 +205,10 @@ waiter_try_last_time_or_end(void *arg)
 	}
 	/* If the try before failed, too, report that failure, since it has a better reason than a
 	   timeout. */
-	if (w->fault.code == FAULT_NONE)
+	if (!backoff_last_try_failed(&w->backoff))
 		fault_set(&w->fault, FAULT_UNAVAILABLE, 0, "%s: %s",
 		    w->cfg->display_name, quorum_timeout_reason(w->quorum));
+	(void)backoff_pause_after_failure_ms(&w->backoff, clock_now());
 	leave_queue_and_end(w);
 }
 

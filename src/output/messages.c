@@ -78,9 +78,12 @@ message_waiting(const char *holder)
 	char who[DESCRIPTION_MAX];
 	const struct log_event event = { LOG_EVENT("waiting"),
 		.holder = describe_holder(holder, who) };
+	/* At other terminals, message_show_waiting_time says who has the lock. */
+	bool person =
+	    runs_in_ci() || (isatty(STDERR_FILENO) && !log_can_show_progress());
 
-	log_say_event(runs_in_ci() ? LOG_LEVEL_NORMAL : LOG_LEVEL_VERBOSE,
-	    &event, "waiting: held by %s", event.holder);
+	log_say_event(person ? LOG_LEVEL_NORMAL : LOG_LEVEL_VERBOSE, &event,
+	    "waiting: held by %s", event.holder);
 }
 
 void
@@ -248,7 +251,7 @@ message_format_busy(struct fault *shown, const char *holder,
 {
 	fault_set(shown, FAULT_NONE, 0, "busy, held by %s%s%s",
 	    holder[0] != '\0' ? holder : "another process",
-	    failure != NULL ? "; then the connection failed: " : "",
+	    failure != NULL ? "; then the last try failed: " : "",
 	    failure != NULL ? failure->text : "");
 }
 

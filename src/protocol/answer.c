@@ -163,7 +163,8 @@ describe_kind(const char *kind, char *out, size_t cap)
 	if (kind[0] != 'j')
 		return kind[0] == 's' ? "as a shared lock" :
 					"as an exclusive lock";
-	snprintf(out, cap, "with %.10s slots", kind + 1);
+	snprintf(out, cap, "with %.10s slot%s", kind + 1,
+	    strcmp(kind, "j1") == 0 ? "" : "s");
 	return out;
 }
 
@@ -200,10 +201,13 @@ answer_set_refusal(struct answer *answer, const struct lock *lock,
 		break;
 	default:
 		fault_set(&answer->fault, FAULT_USAGE, 0,
-		    "deadlock: this command is already running under this lock, taken %s, and is now asking for it with %s (choose another KEY, or take the lock with -x from the start)",
+		    "deadlock: this command is already running under this lock, taken %s, and is now asking for it with %s (%s)",
 		    describe_kind(text, held_as, sizeof(held_as)),
 		    describe_option_for_kind(lock->kind, wanted,
-			sizeof(wanted)));
+			sizeof(wanted)),
+		    lock->kind[0] == 'j' ?
+			"choose another KEY, or use more slots" :
+			"choose another KEY, or take the lock with -x from the start");
 		break;
 	}
 }

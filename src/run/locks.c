@@ -131,6 +131,8 @@ locks_on_lease_event(void *arg, enum lease_event event,
 		message_renewed(lease_left_ms(one->lease));
 		client_report_refusing_servers(&one->client);
 		one->in_doubt = false;
+		if (l->outcome->failed_key == one->cfg.key)
+			l->outcome->failed_key = NULL;
 		pass_on = all_held && !any_in_doubt(l);
 		break;
 	case LEASE_RENEWAL_FAILED:

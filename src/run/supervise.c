@@ -183,14 +183,15 @@ supervise_on_max_run(void *arg)
 	if (s->state == SUPERVISE_STOPPING)
 		return;
 	s->outcome->kind = OUTCOME_TIMEOUT;
+	message_max_run_reached(&s->outcome->fault, s->cfg->max_run_ms);
 	if (s->state == SUPERVISE_PAUSED) {
 		/* The command was paused while nobody renewed the lock.  So even if the lock was
-		   lost, the command did not run without it, and the user needs no message. */
+		   lost, the command did not run without it, and the user needs no message about
+		   the loss. */
 		s->skip_loss_message = true;
 		supervise_kill_command(s);
 		return;
 	}
-	message_max_run_reached(&s->outcome->fault, s->cfg->max_run_ms);
 	supervise_stop_command(s, "the time limit has been reached",
 	    supervise_grace_ends_at(s));
 }

@@ -284,20 +284,26 @@ log_set_json(bool json)
 	as_json = json;
 }
 
+bool
+log_can_show_progress(void)
+{
+	const char *term = getenv("TERM");
+
+	return term != NULL && *term != '\0' && strcmp(term, "dumb") != 0;
+}
+
 void
 log_show_progress(const char *fmt, ...)
 {
 	static const char erase[] = "\033[K";
 	char text[LINE_LEN + 64], line[LINE_LEN + 8];
-	const char *term = getenv("TERM");
 	struct winsize size = { 0 };
 	size_t len, columns;
 	va_list ap;
 	int n;
 
 	if (!log_is_enabled(LOG_LEVEL_NORMAL) || as_json ||
-	    clock_now() < paused_until || term == NULL || *term == '\0' ||
-	    strcmp(term, "dumb") == 0)
+	    clock_now() < paused_until || !log_can_show_progress())
 		return;
 	va_start(ap, fmt);
 	n = vsnprintf(text, sizeof(text), fmt, ap);

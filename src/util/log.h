@@ -87,6 +87,7 @@ bool log_is_json(void);
  * caller has to check that stderr is a terminal.
  */
 void log_show_progress(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+bool log_can_show_progress(void);
 void log_erase_progress(void);
 
 /* Returns whether log_say prints messages of this level. */

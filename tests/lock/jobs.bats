@@ -272,7 +272,7 @@ outcomes() {
   no_key "$J"
   no_key "$R"
   try rl --forget
-  is "$status $output" '1 '
+  is "$status $output" "1 rlock: $K: the server remembers nothing about this job"
   rl --every 1h -c "$NOTE"
   rl --once 1h true
   "$RLOCK" --forget "$K"

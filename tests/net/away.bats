@@ -280,7 +280,7 @@ served_in_order() {
   within 2000 "$TOOK" 4000
   within 2 $(($(proxy_count) - before)) 15
   is 1 "$(grep -c 'keeping the place' "$T/a.err")"
-  said a.err 'busy, held by .*; then the connection failed: unix:.*psock: '
+  said a.err 'busy, held by .*; then the last try failed: unix:.*psock: '
 }
 
 @test "the connection is cut and there again at the next try: no message" {

@@ -231,6 +231,7 @@ stopped_after_lease() {
 @test "frozen while waiting: -w ends it, 75 since a holder was seen; nothing is left" {
   hold a -t 60
   takes 1500 2300 waited_frozen
+  said b.err 'busy, held by .*; then the last try failed: .*no answer in time'
   finish a
   status "$PID_a"
   is 0 "$GOT"
@@ -242,7 +243,7 @@ stopped_after_lease() {
 waited_frozen() {
   local from
   from=$(now_ms)
-  begin b rl -w 1.5 -- touch "$T/ran"
+  begin b rl -v -w 1.5 -- touch "$T/ran"
   queued 1
   redis_freeze
   status "$PID_b"

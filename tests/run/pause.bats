@@ -259,11 +259,13 @@ in_doubt() {
 }
 
 @test "pause: --max-run while paused: 124" {
-  in_doubt -t 1 --max-run 2 --kill-after 30
+  in_doubt -t 1 --max-run 2 --kill-after 30 --report "$T/report"
   wait_gone "$CMD" 5
   proxy pass
   status "$RL" 5
   is 124 "$GOT"
+  said a.err "^rlock: $K: time limit of 2.00 s reached \(--max-run\); stopping the command$"
+  grep -q '"message": "time limit of 2.00 s reached' "$T/report"
   # The lease has ended, but nothing ran without it.
   not grep -q 'lock lost' "$T/a.err"
 }

@@ -987,7 +987,7 @@ suspended() {
   between 20 "${#row}" 29
 }
 
-@test "the line of who waits: none in a pipe, for a dumb terminal, with -q, in the background" {
+@test "the line of who waits: none in a pipe, with -q, in the background; a dumb terminal gets a plain one" {
   hold
   pty_start
   types '$RLOCK -k $K -w 1.4 -- true 2>&1 | cat; echo ${PIPESTATUS[0]}'
@@ -1003,8 +1003,10 @@ suspended() {
   prompts 0
   wait_waiters 1
   pass_ms 1300
+  pty count 'waiting: held by'
+  is "$REPLY" 2
   pty count 'waiting'
-  is "$REPLY" 0
+  is "$REPLY" 2
   types 'fg'
   sees 'waiting \(\d s' 2
   let_go
