@@ -211,12 +211,13 @@ two_locks() { # COMMAND
   rm ran
 }
 
-# locks_itself TEXT: a script that begins with it.
+# locks_itself TEXT: a script that begins with it.  What it leaves running takes the lock like
+# anybody else.
 locks_itself() {
-  printf '#!/bin/sh\n%s\necho "$RLOCK_KEY:$*" >>ran\nexit 3\n' "$1" >nightly.sh
+  printf '#!/bin/sh\n%s\nrlock --status nightly >/dev/null && echo "held:$RLOCK_KEY:$*" >>ran\nexit 3\n' "$1" >nightly.sh
   chmod 755 nightly.sh
   try ./nightly.sh a 'b c'
-  is "$status $(cat ran)" '3 nightly:a b c'
+  is "$status $(cat ran)" '3 held::a b c'
   rm ran
 }
 
