@@ -471,14 +471,20 @@ faults_strike(const char *name, struct process *p)
 			strike(p, i);
 }
 
-static bool
-is_active(const char *name)
+static int
+find_fault(const char *name)
 {
 	int i = 0;
 
 	while (strcmp(faults[i].name, name) != 0)
 		i++;
-	return (active >> i & 1) != 0;
+	return i;
+}
+
+static bool
+is_active(const char *name)
+{
+	return (active >> find_fault(name) & 1) != 0;
 }
 
 static int
@@ -527,6 +533,18 @@ faults_before_send(struct process *p)
 		strike(p, fault);
 	else /* while the answer is under way */
 		event_at(world_now + pick(400), on_strike, p, fault);
+}
+
+void
+faults_before_receive(struct process *p)
+{
+	if (!is_active("term") || !one_in(before_send_odds * BEFORE_SEND))
+		return;
+	if (one_in(2))
+		faults_strike("term", p);
+	else /* while it connects to ask for the next lock */
+		event_at(world_now + pick(400), on_strike, p,
+		    find_fault("term"));
 }
 
 void

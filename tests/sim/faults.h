@@ -31,6 +31,10 @@ bool faults_any(void);
 /* A process is about to send: a fault may hit it now, or a moment later. */
 void faults_before_send(struct process *);
 
+/* Data from a server has reached a process, which is about to read it: a signal may come
+ * at the same moment, or a moment later. */
+void faults_before_receive(struct process *);
+
 /* The server is about to carry out a request of that run: it may be busy until the last
  * millisecond of the lease of somebody's lock, in which 0 are left. */
 void faults_before_serve(struct server *, const struct run *);

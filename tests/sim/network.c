@@ -54,6 +54,7 @@ on_client(const struct event *e)
 		switch (e->number) {
 		case BYTES:
 			(void)buf_put(&c->arrived, e->data, e->len);
+			faults_before_receive(c->process);
 			break;
 		case OPEN:
 			c->established = true;

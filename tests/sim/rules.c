@@ -22,6 +22,7 @@
  *   newest     A superseded waiter never starts its command, and --supersede hits only
  *              those who joined the queue earlier.
  *   fence      Fencing tokens grow.
+ *   signal     After SIGTERM, rlock does not ask for a lock anew, or start its command.
  *   replica    With --replicas, the command begins only after a replica has the lock.
  *   status     A run that nothing has happened to exits with 0.
  *   end        Every run ends.

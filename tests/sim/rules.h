@@ -36,6 +36,9 @@ void rules_run_ended(struct run *, int status);
 void rules_after_script(struct redis_client *, const struct words *call,
     const char *reply, size_t len);
 
+/* The run does what it may not do once it knows that SIGTERM came. */
+void rules_check_signal(const struct run *, const char *action);
+
 /* For the simulated command. */
 void rules_command_began(struct run *, int64_t fence);
 void rules_command_ended(struct run *);

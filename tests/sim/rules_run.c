@@ -115,6 +115,14 @@ check_fence(const struct run *r, int64_t fence)
 }
 
 void
+rules_check_signal(const struct run *r, const char *action)
+{
+	if (r->knows_signal)
+		break_rule(r->lock, "signal", "rlock %d %s after SIGTERM",
+		    r->process->id, action);
+}
+
+void
 rules_command_began(struct run *r, int64_t fence)
 {
 	rules_count_acquisition();

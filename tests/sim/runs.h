@@ -60,6 +60,7 @@ struct run {
 	int64_t		 told_until;	/* ... so long; 0: that may be lost */
 	int64_t		 told_lost_at;	/* by the server; 0: it was not */
 	bool		 terminated;	/* by SIGTERM */
+	bool		 knows_signal;	/* rlock has read that SIGTERM came */
 	int64_t		 back_by;	/* it has recovered then at the latest */
 	struct share	 shares[SERVERS_MAX];
 	bool		 releases;	/* the lock, on at least one of several servers */

@@ -17,6 +17,7 @@
 #include "faults.h"
 #include "network.h"
 #include "process.h"
+#include "rules.h"
 #include "runs.h"
 #include "util/file.h"
 #include "world.h"
@@ -52,8 +53,10 @@ sim_getrandom(void *out, size_t len, unsigned flags)
 	(void)flags;
 	for (i = 0; i < len; i++)
 		bytes[i] = (unsigned char)pick(256);
-	if (len == 12 && current != NULL)
+	if (len == 12 && current != NULL) {
+		rules_check_signal(current->run, "makes a new token");
 		run_mark_token(current->run, bytes);
+	}
 	return (ssize_t)len;
 }
 

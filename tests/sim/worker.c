@@ -144,6 +144,7 @@ front_read_messages(struct front *f)
 		current->message_count--;
 		memmove(current->messages, current->messages + 1,
 		    sizeof(int) * (size_t)current->message_count);
+		current->run->knows_signal = true;
 		f->fn(f->arg, signal == 0 ? FRONT_DIED : FRONT_SIGNAL, signal,
 		    true);
 	}
@@ -269,6 +270,7 @@ command_start(struct command *c, const struct command_start *start,
 	current->task.ends_at = NEVER;
 	end_after(current, current->run->length_us, current->run->status);
 	trace(current->id, "its command begins");
+	rules_check_signal(current->run, "starts its command");
 	if (current->on_command != NULL)
 		current->on_command(current, true);
 	else
