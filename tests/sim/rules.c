@@ -67,6 +67,9 @@ static struct {
 	[ORDER_ASKING] = { "order",
 	    "the earlier waiter was asking, and its request arrived in two pieces",
 	    0 },
+	[ORDER_LATE] = { "order",
+	    "an old request was carried out late, and has got its place in the queue; its release is still under way",
+	    0 },
 	[ORDER_CLOCK] = { "order",
 	    "the server's clock had been set back, so that the earlier waiter has the higher ticket",
 	    0 },
@@ -75,6 +78,9 @@ static struct {
 	    0 },
 	[PROMPT_QUEUE] = { "prompt",
 	    "the first waiter was dead when the lock or the queue was lost, and the others look every four seconds",
+	    0 },
+	[PROMPT_ASKING] = { "prompt",
+	    "the first waiter was asking, and its request arrived in two pieces, so it was removed from the queue, and asks again after 50 ms",
 	    0 },
 	[PROMPT_SERVER] = { "prompt",
 	    "the server was down or busy, or refused PUBLISH, in the meantime",
@@ -95,6 +101,9 @@ static struct {
 	[RELEASED_RESTORED] = { "released", "a failover brought it back", 0 },
 	[NEWEST_TICKET] = { "newest",
 	    "the answer that told the ticket was lost, so that the waiter came as a new one",
+	    0 },
+	[NEWEST_LOST] = { "newest",
+	    "the server lost the lock after it had granted it, and the command began before rlock noticed",
 	    0 },
 	[FENCE_LOST] = { "fence",
 	    "the server lost the lock before the command began; storage would reject its number",
@@ -221,7 +230,8 @@ compare(struct view *before, struct view *now, const struct run *caller,
 				break_rule(h->run->lock, "dead",
 				    "rlock %d gets lock %c, and does not listen any more",
 				    id_of(h->run), name_of(h->run));
-			rules_check_order(before, now, h->run);
+			if (h->token == h->run->tokens || !excused(ORDER_LATE))
+				rules_check_order(before, now, h->run);
 		}
 		if (old == NULL || h->run == caller) {
 			h->run->lease_until = h->until;
@@ -296,9 +306,16 @@ forgive(struct view *before, struct view *now)
 		} else
 			h->restored = true;
 	}
-	for (w = now->waiters; w < now->waiters + now->waiter_count; w++)
+	for (w = now->waiters; w < now->waiters + now->waiter_count; w++) {
 		w->run->restored =
 		    w->run->restored || !view_has_waiter(before, w->run, 0);
+		/* It had got a second ticket, since it did not get the answer with the
+		   first one. */
+		if (w->token == w->run->tokens && w->ticket < w->run->ticket) {
+			w->run->ticket = w->ticket;
+			w->run->joined_at = w->run->first_joined_at;
+		}
+	}
 }
 
 void

@@ -65,7 +65,7 @@ rules_asked_as_new(struct run *r)
 void
 rules_check_superseded(const struct run *r)
 {
-	if (r->superseded)
+	if (r->superseded && !(r->lost_by_fault && excused(NEWEST_LOST)))
 		break_rule(r->lock, "newest",
 		    "the command of rlock %d begins, and a newer run has superseded it",
 		    r->process->id);

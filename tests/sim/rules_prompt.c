@@ -196,7 +196,9 @@ check_prompt(struct view *v, int lock)
 	int64_t wait, limit;
 	int dead;
 
-	count_idle(l, is_free && !first->asks_again, first != NULL);
+	count_idle(l,
+	    is_free && !first->asks_again && world_now >= first->asks_soon_by,
+	    first != NULL);
 	if (!is_free || first != l->first)
 		l->free_since = NEVER;
 	l->first = first;
@@ -229,7 +231,8 @@ check_prompt(struct view *v, int lock)
 		excused(PROMPT_SERVER)) &&
 	    !((rules_is_coming_back(v, first) ||
 		  was_lost_behind_dead(l, limit)) &&
-		excused(PROMPT_QUEUE)))
+		excused(PROMPT_QUEUE)) &&
+	    !(world_now < first->asks_soon_by && excused(PROMPT_ASKING)))
 		break_rule(lock, "prompt",
 		    "lock %c has been free for %.3f s, and rlock %d waits for it; %d dead waiters were ahead",
 		    'A' + lock, (double)wait / 1e6, id_of(first), l->dead);

@@ -9,6 +9,8 @@
 
 #define COME_BACK (100 * MS) /* to a lost queue, when they are called */
 
+#define ASKS_SOON (60 * MS) /* SOON_MS in acquire.lua, and the way there */
+
 static int64_t last_joined_at;
 static int64_t called_at[LOCKS]; /* a waiter came back to a lost queue */
 
@@ -38,11 +40,16 @@ rules_note_missing(struct view *v, int lock)
 		r = run_current(i);
 		if (r == NULL || r->lock != lock)
 			continue;
+		if (!run_is_well(r))
+			r->unwell_at = world_now;
 		if (view_has_waiter(v, r, 0))
 			r->missing_since = NEVER;
 		else if (r->missing_since == NEVER && run_waits(r) &&
-		    run_is_well(r) && view_holder(v, r, 0) == NULL)
+		    run_is_well(r) && view_holder(v, r, 0) == NULL) {
 			r->missing_since = world_now;
+			if (!run_listens(r))
+				r->asks_soon_by = world_now + ASKS_SOON;
+		}
 	}
 }
 
@@ -61,7 +68,8 @@ rules_is_coming_back(const struct view *v, const struct run *r)
 		return true;
 	return !view_has_waiter(v, r, 0) &&
 	    (called < r->missing_since || world_now < r->back_by) &&
-	    world_now - asks_within < r->missing_since;
+	    world_now - asks_within <
+	    (r->unwell_at > r->missing_since ? r->unwell_at : r->missing_since);
 }
 
 void
@@ -109,6 +117,8 @@ check_ticket(const struct view *v, const struct waiter *w)
 	last_joined_at =
 	    world_now > last_joined_at ? world_now : last_joined_at + 1;
 	r->joined_at = last_joined_at;
+	if (r->first_joined_at == 0)
+		r->first_joined_at = last_joined_at;
 	for (other = v->waiters; other < v->waiters + v->waiter_count; other++)
 		if (other->run != r && other->ticket >= r->ticket)
 			break_rule(r->lock, "ticket",

@@ -42,10 +42,15 @@ struct run {
 	/* the lock, as the server has it */
 	double		 ticket;	/* 0: it has not joined the queue */
 	bool		 knows_ticket;	/* and has asked with it */
-	int64_t		 joined_at;
+	int64_t		 joined_at;	/* with this ticket */
+	int64_t		 first_joined_at;	/* with any */
 	int		 rank;		/* in the queue, when it last asked */
 	bool		 asks_again;	/* the server has told it to, at once */
 	int64_t		 missing_since;	/* from the queue; NEVER: it is not */
+	int64_t		 unwell_at;	/* when a look at the server last found it paused, or cut
+					   off: it could not come back to the queue then */
+	int64_t		 asks_soon_by;	/* another run has removed it from the queue, since half
+					   of its request had arrived.  So it asks again by then */
 	bool		 has_lock;	/* and has been told so */
 	int64_t		 lease_until;	/* the last lease that was granted */
 	bool		 lost_by_fault;	/* a fault took the lock away */
