@@ -48,6 +48,7 @@ cluster_up() {
     --cluster-node-timeout 1000 --save '' --appendonly no --logfile log \
     --repl-diskless-sync-delay 0 ${args[@]+"${args[@]}"}) </dev/null >/dev/null 2>&1 3>&- &
   echo $! >"$CLUSTER/$i/pid"
+  disown # or bash reports that it was killed
   wait_until 10 _cluster_answers "$i"
   [[ -d /proc/$(cat "$CLUSTER/$i/pid") ]] && _cluster_is_ours "$i"
 }

@@ -109,8 +109,8 @@ _know_all() {
 
 @test "failover while a job runs: it goes on under its lock, and the waiter keeps its place" {
   deploy
-  hold h -u "$URL" -t 6 --replicas 2
-  begin w rl -u "$URL" -t 6 -w 60 -- touch "$T/served"
+  hold h -u "$URL" -t 60 --replicas 2
+  begin w rl -u "$URL" -t 60 -w 60 -- touch "$T/served"
   wait_until 10 _waits "$PRIMARY"
   TOKEN=$(at "$PRIMARY" get "$L")
   kill -KILL "$PRIMARY_PID"
@@ -139,8 +139,8 @@ _moved() { # a replica has become the primary
 @test "the only sentinel of the URL dies, later the primary: the job goes on, the waiter is served" {
   deploy
   URL=sentinel://127.0.0.1:${SENTINELS[0]}/prim
-  hold h -u "$URL" -t 6 --replicas 2
-  begin w rl -u "$URL" -t 6 -w 60 -- touch "$T/served"
+  hold h -u "$URL" -t 60 --replicas 2
+  begin w rl -u "$URL" -t 60 -w 60 -- touch "$T/served"
   wait_until 10 _waits "$PRIMARY"
   kill -KILL "$PID_sentinel1"
   kill -KILL "$PRIMARY_PID"

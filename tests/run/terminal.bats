@@ -188,12 +188,12 @@ COUNTS='
     [[ $which == READS ]] && { types 'x'; sees '^x$'; }
     presses '\x1a'
     prompts 148
-    types 'kill %1'
+    types 'P=$(jobs -p); kill %1' # by its next prompt, bash may have forgotten the job, but not P
     prompts 0
     wait_gone "$HOLDER"
     not alive "$CMD"
     wait_no_key "$L"
-    types 'wait %1'
+    types 'wait $P'
     prompts 143
   done
 }
