@@ -476,7 +476,7 @@ find_fault(const char *name)
 {
 	int i = 0;
 
-	while (strcmp(faults[i].name, name) != 0)
+	while (*faults[i].name != *name || strcmp(faults[i].name, name) != 0)
 		i++;
 	return i;
 }

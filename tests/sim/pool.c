@@ -48,6 +48,7 @@ pool_get(size_t size)
 	list = list_of(&size);
 	if ((b = lists[list]) != NULL) {
 		lists[list] = b->next;
+		__builtin_prefetch(b->next, 1);
 		return b;
 	}
 	if (left < size) {

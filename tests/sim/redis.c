@@ -87,7 +87,9 @@ put_number(struct buf *b, double number)
 void
 put_status(struct buf *b, const char *text)
 {
-	(void)buf_printf(b, "+%s\r\n", text);
+	(void)buf_puts(b, "+");
+	(void)buf_puts(b, text);
+	(void)buf_puts(b, "\r\n");
 }
 
 void
@@ -98,16 +100,29 @@ put_error(struct buf *b, const char *text)
 
 /* --- commands of the protocol ---------------------------------------------- */
 
+int64_t
+read_integer(const char *text)
+{
+	bool is_negative = *text == '-';
+	int64_t number = 0;
+
+	for (text += is_negative; *text >= '0' && *text <= '9'; text++)
+		number = number * 10 + (*text - '0');
+	return is_negative ? -number : number;
+}
+
 bool
 word_is(const struct words *w, int i, const char *text)
 {
-	return i < w->count && strcasecmp(w->at[i].data, text) == 0;
+	/* Most words differ in their first letter.  0x20 makes a letter small. */
+	return i < w->count && (*w->at[i].data | 0x20) == (*text | 0x20) &&
+	    strcasecmp(w->at[i].data, text) == 0;
 }
 
 int64_t
 word_number(const struct words *w, int i)
 {
-	return i < w->count ? strtoll(w->at[i].data, NULL, 10) : 0;
+	return i < w->count ? read_integer(w->at[i].data) : 0;
 }
 
 /* The number of a line that begins at *at; false when the line is incomplete. */
@@ -120,7 +135,7 @@ read_line(char **at, const char *end, long *number)
 		newline = memchr(line, '\n', (size_t)(end - line));
 	if (newline == NULL)
 		return false;
-	*number = strtol(line + 1, NULL, 10);
+	*number = (long)read_integer(line + 1);
 	*at = newline + 1;
 	return true;
 }

@@ -83,6 +83,9 @@ void put_array(struct buf *, int count);
 /* The digits of a number, as a reply and as a script's argument have them. */
 int number_text(char out[40], double);
 
+/* The integer at the beginning of a text.  strtoll(3) takes several times as long. */
+int64_t read_integer(const char *text);
+
 bool word_is(const struct words *, int i, const char *text);
 int64_t word_number(const struct words *, int i);
 

@@ -73,11 +73,13 @@ majority_until(const struct run *r, bool lost)
 	int i, j, longer;
 
 	for (i = 0; i < server_count; i++) {
+		if (r->shares[i].until <= until)
+			continue;
 		longer = 0;
 		for (j = 0; j < server_count; j++)
 			longer += r->shares[j].until >= r->shares[i].until &&
 			    (lost || !r->shares[j].lost);
-		if (2 * longer > server_count && r->shares[i].until > until)
+		if (2 * longer > server_count)
 			until = r->shares[i].until;
 	}
 	return until;
@@ -240,7 +242,7 @@ check_runs(int lock)
 	struct run *r;
 	int i, j;
 
-	for (i = 0; i < PROCESSES_MAX; i++) {
+	for (i = 0; i < processes_used; i++) {
 		r = run_current(i);
 		if (r == NULL || r->lock != lock || r->ended)
 			continue;

@@ -36,7 +36,7 @@ push_reply(const char *at, const char *end)
 {
 	const char *next = (char *)memchr(at, '\n', (size_t)(end - at)) + 1;
 	size_t len = (size_t)(next - at) - 3;
-	long i, number;
+	int64_t i, number;
 
 	switch (*at) {
 	case '+':
@@ -46,10 +46,10 @@ push_reply(const char *at, const char *end)
 		push_word("err", at + 1, len);
 		return next;
 	case ':':
-		lua_pushnumber(lua, (lua_Number)strtoll(at + 1, NULL, 10));
+		lua_pushnumber(lua, (lua_Number)read_integer(at + 1));
 		return next;
 	case '$':
-		number = strtol(at + 1, NULL, 10);
+		number = read_integer(at + 1);
 		if (number == -1) {
 			lua_pushboolean(lua, 0);
 			return next;
@@ -57,7 +57,7 @@ push_reply(const char *at, const char *end)
 		lua_pushlstring(lua, next, (size_t)number);
 		return next + number + 2;
 	default: /* '*' */
-		number = strtol(at + 1, NULL, 10);
+		number = read_integer(at + 1);
 		lua_createtable(lua, (int)number, 0);
 		for (i = 1; i <= number; i++) {
 			next = push_reply(next, end);

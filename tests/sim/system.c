@@ -89,6 +89,14 @@ sim_gethostname(char *out, size_t size)
 	return 0;
 }
 
+/* A round must be the same at a terminal and in a pipe. */
+int
+sim_isatty(int fd)
+{
+	(void)fd;
+	return 0;
+}
+
 int
 sim_prctl(int option, ...)
 {

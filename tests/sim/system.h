@@ -33,6 +33,7 @@ pid_t sim_getpid(void);
 uid_t sim_getuid(void);
 char *sim_getenv(const char *name);
 int sim_gethostname(char *out, size_t size);
+int sim_isatty(int fd);
 int sim_prctl(int option, ...);
 int sim_sched_yield(void);
 long sim_syscall(long number, ...);
