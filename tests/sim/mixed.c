@@ -57,7 +57,8 @@ static struct actor {
 	/* while it has the locks */
 	unsigned locks;		  /* a bit for each */
 	int64_t until;		  /* the lease of a script; NEVER */
-	int64_t broken_at[NAMES]; /* by --break; NEVER */
+	int64_t broken_at[NAMES]; /* by --break or a fault; NEVER */
+	bool lost[NAMES];	  /* it was a fault */
 	const struct run *outer;  /* the one that it is nested in, or NULL */
 } actors[PROCESSES_MAX];
 
@@ -199,12 +200,19 @@ broken_at(const struct actor *a)
 }
 
 static void
+forget_break(struct actor *a, int lock)
+{
+	a->broken_at[lock] = NEVER;
+	a->lost[lock] = false;
+}
+
+static void
 forget_breaks(struct actor *a)
 {
 	int lock;
 
 	for (lock = 0; lock < NAMES; lock++)
-		a->broken_at[lock] = NEVER;
+		forget_break(a, lock);
 }
 
 static void
@@ -223,7 +231,9 @@ check_exclusion(struct process *p)
 			if ((a->locks & b->locks) >> lock & 1 &&
 			    !((a->broken_at[lock] != NEVER ||
 				  b->broken_at[lock] != NEVER) &&
-				excused(EXCLUSION_BROKEN)))
+				excused(a->lost[lock] || b->lost[lock] ?
+					EXCLUSION_FAULT :
+					EXCLUSION_BROKEN)))
 				break_rule(lock, "exclusion",
 				    "rlock %d and rlock %d have lock %c at the same time",
 				    i, p->id, 'A' + lock);
@@ -554,6 +564,22 @@ note_break(int lock, const char *reply, size_t len)
 	}
 }
 
+/* The server has lost data, or its clock was set.  Each lock that a process has got until now
+ * may be lost.  The rules hold again for each lock that is granted from now on. */
+static void
+note_loss(void)
+{
+	int i, lock;
+
+	for (lock = 0; lock < NAMES; lock++) {
+		done[lock].until = cooling[lock].until = 0;
+		for (i = 0; i < processes_used; i++) {
+			actors[i].broken_at[lock] = world_now;
+			actors[i].lost[lock] = true;
+		}
+	}
+}
+
 static void
 note_script(struct redis_client *client, const struct words *call,
     const char *reply, size_t len)
@@ -567,10 +593,10 @@ note_script(struct redis_client *client, const struct words *call,
 	if (strcmp(call->at[1].data, script_break) == 0)
 		note_break(lock, reply, len);
 	/* Whoever still waits for its other locks begins again. */
-	if (code == SCRIPT_OK &&
+	if (code == SCRIPT_OK && c->process != NULL &&
 	    (strcmp(call->at[1].data, script_acquire) == 0 ||
 		strcmp(call->at[1].data, script_acquire_fast) == 0))
-		actors[c->run->process->id].broken_at[lock] = NEVER;
+		forget_break(&actors[c->process->id], lock);
 	trace(TRACE_SERVER, "%s by rlock %d for %s answers %d",
 	    rules_script_name(&call->at[1]), c->run->process->id,
 	    call->at[3].data, code);
@@ -613,6 +639,7 @@ mixed_play_round(uint64_t seed)
 	servers_reset(1);
 	rules_begin(seed, RULES_OF_CALLER);
 	servers[0].redis.after_script = note_script;
+	rules_on_change = note_loss;
 	memset(done, 0, sizeof(done));
 	memset(cooling, 0, sizeof(cooling));
 	main_count = (int)between(2, 8);

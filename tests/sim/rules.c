@@ -112,6 +112,7 @@ static struct {
 	    "the server lost its data, and its clock had been set back", 0 },
 };
 
+void (*rules_on_change)(void);
 int rules_slots;
 int64_t rules_clock_back_us;
 
@@ -324,6 +325,10 @@ rules_changed_by_fault(void)
 	static struct view before;
 	int i;
 
+	if (rules_on_change != NULL) {
+		rules_on_change();
+		return;
+	}
 	if (server_count > 1) {
 		rules_majority_changed_by_fault();
 		return;
@@ -466,6 +471,7 @@ rules_begin(uint64_t round_seed, int slots)
 	seed = round_seed;
 	broken_lock = -1;
 	rules_slots = slots;
+	rules_on_change = NULL;
 	rules_clock_back_us = 0;
 	if (slots == RULES_OF_CALLER)
 		return;

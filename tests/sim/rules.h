@@ -48,6 +48,10 @@ void rules_front_acted(const struct run *);
 void rules_changed_by_fault(void);
 void rules_clock_set(int64_t us);
 
+/* With RULES_OF_CALLER, rules_changed_by_fault calls this function, unless it is NULL.  Set it
+ * after rules_begin. */
+extern void (*rules_on_change)(void);
+
 void rules_count_acquisition(void);
 int64_t rules_acquisitions(void);
 

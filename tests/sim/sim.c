@@ -363,8 +363,6 @@ main(int argc, char **argv)
 			return usage();
 		}
 	}
-	if (is_mixed && strcmp(faults, "all") == 0)
-		faults = MIXED_FAULTS;
 	if (optind < argc || !faults_choose(faults))
 		return usage(); /* -f help comes here, too */
 	clearenv(); /* what the caller has set must not change a round */
