@@ -205,6 +205,33 @@ handed() {
   is "$(lines "$T/log")" 3
 }
 
+# answers NODE BEFORE KEYS...: the first word of the answer to a script with these keys.
+answers() {
+  printf '%s\n' "$2" "eval 'return 1' $(($# - 2)) ${*:3}" | n "$1" | awk 'NR == 2 { print $1 }'
+}
+
+@test "while a slot moves, the servers answer as those of the simulator do" {
+  local at to slot
+  slot=$(slot "$L") at=$(owner "$(slot "$L")")
+  to=$((at % 3 + 1))
+  c mset "$L" 1 "$Q" 1 >/dev/null
+  migrate_begin "$slot" "$at" "$to"
+  is "$(answers "$at" ping "$L" "$Q")" 1
+  is "$(answers "$to" asking "$L")" 1
+  is "$(answers "$to" asking "$L" "$Q")" TRYAGAIN
+  n "$at" migrate 127.0.0.1 "$(port "$to")" "$L" 0 5000
+  is "$(answers "$at" ping "$L")" ASK
+  is "$(answers "$at" ping "$L" "$Q")" TRYAGAIN
+  is "$(answers "$to" ping "$L")" MOVED
+  is "$(answers "$to" asking "$L" "$Q")" TRYAGAIN
+  migrate_keys "$slot" "$at" "$to"
+  is "$(answers "$at" ping "$L" "$Q")" ASK
+  is "$(answers "$to" asking "$L" "$Q")" 1
+  migrate_end "$slot" "$at" "$to"
+  is "$(answers "$at" ping "$L")" MOVED
+  n "$to" del "$L" "$Q"
+}
+
 @test "keys with braces of their own" {
   local k
   for k in 'a{b}c' '{x}' 'a{' '{{b}}' 'x{y}z}'; do

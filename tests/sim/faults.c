@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster.h"
 #include "network.h"
 #include "process.h"
 #include "rules.h"
@@ -381,6 +382,23 @@ refuse_scripts(struct process *p)
 	event_at(world_now + us, on_scripts_allowed, s, 0);
 }
 
+static void
+move_slot(struct process *p)
+{
+	int64_t us = between(0, one_in(5) ? 2 * SECOND : 20 * MS);
+	int i;
+
+	if (!cluster_move_slot(p->run->lock, us))
+		return;
+	for (i = 0; i < processes_used; i++)
+		if (run_current(i) != NULL &&
+		    run_current(i)->lock == p->run->lock)
+			run_current(i)->left_behind = true;
+	/* Until the move has ended, nobody can acquire or release the lock. */
+	runs_lose_server(&servers[0], world_now + us,
+	    world_now + us + RECONNECT);
+}
+
 /* --- the table ------------------------------------------------------------- */
 
 static struct {
@@ -419,6 +437,8 @@ static struct {
 	    take_server_away, 0 },
 	{ "error", "one of several servers refuses requests for a while", 3,
 	    refuse_scripts, 0 },
+	{ "move", "a cluster moves a lock to another server", 20, move_slot,
+	    0 },
 };
 
 #define FAULTS ((int)(sizeof(faults) / sizeof(faults[0])))
@@ -485,6 +505,12 @@ static bool
 is_active(const char *name)
 {
 	return (active >> find_fault(name) & 1) != 0;
+}
+
+bool
+faults_only_move_slots(void)
+{
+	return active == 1u << find_fault("move");
 }
 
 static int
@@ -566,6 +592,8 @@ faults_before_serve(struct server *s, const struct run *r)
 void
 faults_begin(int count, int64_t until)
 {
+	unsigned move = 1u << find_fault("move");
+
 	process_count = count;
 	faults_end = until;
 	any = false;
@@ -575,6 +603,10 @@ faults_begin(int count, int64_t until)
 		active &= (unsigned)pick_bits();
 	if (one_in(3))
 		active &= (unsigned)pick_bits();
+	if (!cluster_exists())
+		active &= ~move;
+	else /* the rule 'move' needs rounds without other faults */
+		active = (chosen & move) | (one_in(5) ? 0 : active);
 	if (count == 0)
 		active = 0;
 	before_send_odds = one_in(2) ? 2000 : 100;

@@ -28,6 +28,9 @@ void faults_strike(const char *name, struct process *);
 /* Has there been a fault in this round? */
 bool faults_any(void);
 
+/* Are moving slots the only faults that this round can have? */
+bool faults_only_move_slots(void);
+
 /* A process is about to send: a fault may hit it now, or a moment later. */
 void faults_before_send(struct process *);
 

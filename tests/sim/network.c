@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster.h"
 #include "faults.h"
 #include "process.h"
 #include "world.h"
@@ -113,6 +114,7 @@ arrive(struct connection *c, const struct event *e)
 		send_down(c, BROKEN, NULL, 0);
 	else if (e->number == OPEN) {
 		c->client = redis_connect(&s->redis, c);
+		c->client->address = c->address;
 		send_down(c, OPEN, NULL, 0);
 	} else if (e->number == END) {
 		c->finished = c->client != NULL;
@@ -174,6 +176,7 @@ server_reset(struct server *s)
 	s->redis.refuses_publish = false;
 	s->redis.script_error = NULL;
 	s->redis.answer = NULL;
+	s->redis.redirect = NULL;
 	s->clock_offset_us = s->busy_until = s->well_since = 0;
 	s->up = true;
 	s->failover_at = -NEVER / 2;
@@ -235,9 +238,10 @@ connection_new(struct process *p, int slot)
 }
 
 void
-connection_open(struct connection *c, struct server *s)
+connection_open(struct connection *c, int address)
 {
-	c->server = s;
+	c->server = cluster_exists() ? &servers[0] : server_at(address);
+	c->address = cluster_exists() ? address : 0;
 	send_up(c, OPEN, NULL, 0);
 }
 

@@ -22,6 +22,7 @@ struct run;
 struct connection {
 	struct connection *next;	/* of all in this round */
 	struct server	*server;
+	int		 address;	/* in a cluster, the N of 127.0.0.N; otherwise 0 */
 	/* the client's end */
 	struct process	*process;	/* NULL: closed */
 	int		 slot;		/* in the process */
@@ -79,7 +80,7 @@ struct store *server_data(struct server *);
 
 /* For the processes: socket, connect, send, recv and close. */
 struct connection *connection_new(struct process *, int slot);
-void connection_open(struct connection *, struct server *);
+void connection_open(struct connection *, int address);
 ssize_t connection_send(struct connection *, const void *data, size_t len);
 ssize_t connection_receive(struct connection *, void *out, size_t size);
 

@@ -200,7 +200,8 @@ redis_publish(struct redis *r, const struct words *w, struct buf *reply)
 		put_text(&c->out, "message", 7);
 		put_text(&c->out, w->at[1].data, w->at[1].len);
 		put_text(&c->out, w->at[2].data, w->at[2].len);
-		receivers++;
+		/* A cluster passes the message on, but each server knows only its own clients. */
+		receivers += c->address == r->address;
 	}
 	put_integer(reply, receivers);
 }
@@ -215,7 +216,8 @@ put_channels(const struct redis *r, const char *pattern, struct buf *reply)
 
 	for (c = r->clients; c != NULL; c = c->next)
 		for (i = 0; i < c->channel_count; i++)
-			if (fnmatch(pattern, c->channels[i].data, 0) == 0) {
+			if (c->address == r->address &&
+			    fnmatch(pattern, c->channels[i].data, 0) == 0) {
 				put_text(&names, c->channels[i].data,
 				    c->channels[i].len);
 				count++;
@@ -244,7 +246,8 @@ redis_pubsub(struct redis *r, const struct words *w, struct buf *reply)
 	for (i = 2; i < w->count; i++) {
 		count = 0;
 		for (c = r->clients; c != NULL; c = c->next)
-			count += listens(c, &w->at[i]);
+			count +=
+			    c->address == r->address && listens(c, &w->at[i]);
 		put_text(reply, w->at[i].data, w->at[i].len);
 		put_integer(reply, count);
 	}
@@ -288,6 +291,33 @@ unsubscribe(struct redis_client *c)
 
 static void execute(struct redis_client *, const struct words *);
 
+static bool
+redirects(struct redis_client *c, const struct words *w)
+{
+	return c->redis->redirect != NULL && word_is(w, 0, "EVAL") &&
+	    c->redis->redirect(c, w);
+}
+
+/* The slot may have moved since the commands were queued, so EXEC checks them again. */
+static bool
+refuses_exec(struct redis_client *c)
+{
+	struct words w;
+	size_t at = 0;
+
+	if (c->multi_failed) {
+		put_error(&c->out,
+		    "EXECABORT Transaction discarded because of previous errors.");
+		return true;
+	}
+	while (c->redis->redirect != NULL && at < c->queued.len) {
+		at += read_command(c->queued.data + at, c->queued.len - at, &w);
+		if (redirects(c, &w))
+			return true;
+	}
+	return false;
+}
+
 static void
 eval(struct redis_client *c, const struct words *w)
 {
@@ -298,6 +328,7 @@ eval(struct redis_client *c, const struct words *w)
 		return;
 	}
 	c->unsubscribed = false;
+	c->redis->address = c->address;
 	redis_eval(c->redis, w, &c->out);
 	if (c->redis->after_script != NULL)
 		c->redis->after_script(c, w, c->out.data + before,
@@ -307,19 +338,20 @@ eval(struct redis_client *c, const struct words *w)
 static void
 exec(struct redis_client *c)
 {
-	struct buf queued = c->queued;
 	struct words w;
 	size_t at = 0;
 
-	c->queued = (struct buf) { 0 };
-	c->in_multi = false;
-	put_array(&c->out, c->queued_count);
-	c->queued_count = 0;
-	while (at < queued.len) {
-		at += read_command(queued.data + at, queued.len - at, &w);
-		execute(c, &w);
+	if (!refuses_exec(c)) {
+		put_array(&c->out, c->queued_count);
+		while (at < c->queued.len) {
+			at += read_command(c->queued.data + at,
+			    c->queued.len - at, &w);
+			execute(c, &w);
+		}
 	}
-	buf_free(&queued);
+	c->in_multi = c->multi_failed = false;
+	c->queued_count = 0;
+	c->queued.len = 0;
 }
 
 static void
@@ -350,7 +382,7 @@ execute(struct redis_client *c, const struct words *w)
 	} else if (word_is(w, 0, "EXEC"))
 		exec(c);
 	else if (word_is(w, 0, "CLIENT") || word_is(w, 0, "SELECT") ||
-	    word_is(w, 0, "AUTH"))
+	    word_is(w, 0, "AUTH") || word_is(w, 0, "ASKING"))
 		put_status(&c->out, "OK");
 	else if (c->redis->answer == NULL || !c->redis->answer(c, w))
 		redis_run(c->redis, w, &c->out);
@@ -392,13 +424,17 @@ redis_receive(struct redis_client *c, const char *data, size_t len)
 
 	(void)buf_put(&c->in, data, len);
 	while ((used = read_command(c->in.data + at, c->in.len - at, &w)) > 0) {
-		if (c->in_multi && !word_is(&w, 0, "EXEC")) {
+		if (redirects(c, &w))
+			c->multi_failed = c->in_multi;
+		else if (c->in_multi && !word_is(&w, 0, "EXEC")) {
 			/* The NULs in it do no harm: the lengths count. */
 			(void)buf_put(&c->queued, c->in.data + at, used);
 			c->queued_count++;
 			put_status(&c->out, "QUEUED");
 		} else
 			execute(c, &w);
+		if (!c->in_multi)
+			c->asking = word_is(&w, 0, "ASKING");
 		at += used;
 	}
 	buf_remove_start(&c->in, at);

@@ -35,6 +35,9 @@ struct redis_client {
 	struct buf	 queued;	/* the commands since MULTI */
 	int		 queued_count;
 	bool		 in_multi;
+	bool		 multi_failed;	/* a command since MULTI was redirected */
+	int		 address;	/* in a cluster, of its server; otherwise 0 */
+	bool		 asking;	/* ASKING came before this command, or before MULTI */
 	struct text	 channels[CHANNELS_MAX];
 	int		 channel_count;
 	bool		 unsubscribed;	/* and has called no script since */
@@ -45,11 +48,15 @@ struct redis {
 	int64_t		 now_us;	/* the server's clock */
 	struct store	 store;
 	struct redis_client *clients;
+	int		 address;	/* of the client whose script ran last */
 	bool		 refuses_publish;
 	const char	*script_error;	/* to each script; NULL: it is run */
 	/* Answers commands that are not about data.  Returns false if it does not know the
 	 * command; may be NULL. */
 	bool		(*answer)(struct redis_client *, const struct words *);
+	/* In a cluster: answers with an error and returns true if the client's server may not
+	 * run this script.  Otherwise NULL. */
+	bool		(*redirect)(struct redis_client *, const struct words *);
 	/* Called after each script of a client, with its reply; may be NULL. */
 	void		(*after_script)(struct redis_client *,
 			    const struct words *call, const char *reply,

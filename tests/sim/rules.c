@@ -24,6 +24,7 @@
  *   fence      Fencing tokens grow.
  *   signal     After SIGTERM, rlock does not ask for a lock anew, or start its command.
  *   replica    With --replicas, the command begins only after a replica has the lock.
+ *   move       No command is stopped just because a cluster moves its lock.
  *   status     A run that nothing has happened to exits with 0.
  *   end        Every run ends.
  *
@@ -76,6 +77,12 @@ static struct {
 	[ORDER_QUEUE] = { "order",
 	    "the queue was lost, and the earlier waiter has not asked since",
 	    0 },
+	[ORDER_MOVED] = { "order",
+	    "a cluster has moved the lock, and the earlier waiter has not followed yet",
+	    0 },
+	[QUEUE_MOVED] = { "queue",
+	    "a cluster has moved the lock, and the waiter seems dead, since it listens on the old server",
+	    0 },
 	[PROMPT_QUEUE] = { "prompt",
 	    "the first waiter was dead when the lock or the queue was lost, and the others look every four seconds",
 	    0 },
@@ -83,10 +90,10 @@ static struct {
 	    "the first waiter was asking, and its request arrived in two pieces, so it was removed from the queue, and asks again after 50 ms",
 	    0 },
 	[PROMPT_SERVER] = { "prompt",
-	    "the server was down or busy, or refused PUBLISH, in the meantime",
+	    "the server was down or busy, refused PUBLISH, or moved the lock in the meantime",
 	    0 },
 	[FIRST_SERVER] = { "first",
-	    "the server was down or busy, or refused PUBLISH, in the meantime",
+	    "the server was down or busy, refused PUBLISH, or moved the lock in the meantime",
 	    0 },
 	[TICKET_LOST] = { "ticket", "the answer that told the ticket was lost",
 	    0 },
@@ -425,6 +432,8 @@ rules_after_script(struct redis_client *client, const struct words *call,
 	    asks && argv[1].data[0] != '0' && atoi(reply + 5) == SCRIPT_HELD;
 	r->asks_again = asks && atoi(reply + 5) == SCRIPT_ASK_AGAIN;
 	(void)run_of_token(&argv[0], &token);
+	if (c->process != NULL)
+		r->left_behind = false;
 	if (is_new && token == r->tokens)
 		rules_asked_as_new(r);
 	if (c->waits)

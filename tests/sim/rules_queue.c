@@ -86,7 +86,8 @@ rules_check_order(const struct view *before, struct view *now,
 		    view_holder(now, other, 0) != NULL ||
 		    (r->joined_at > 0 && r->joined_at <= other->joined_at))
 			continue;
-		if ((!view_has_waiter(before, other, 0) &&
+		if ((other->left_behind && excused(ORDER_MOVED)) ||
+		    (!view_has_waiter(before, other, 0) &&
 			rules_is_coming_back(before, other) &&
 			excused(ORDER_QUEUE)) ||
 		    (rules_clock_back_us > 0 && r->ticket > 0 &&
@@ -148,7 +149,8 @@ rules_check_removed(struct view *now, const struct waiter *w)
 
 	if (w->token == r->tokens && run_current(r->process->id) == r &&
 	    !r->superseded && run_listens(r) && !view_has_waiter(now, r, 0) &&
-	    view_holder(now, r, 0) == NULL)
+	    view_holder(now, r, 0) == NULL &&
+	    !(r->left_behind && excused(QUEUE_MOVED)))
 		break_rule(r->lock, "queue",
 		    "rlock %d waits for lock %c, and is removed from the queue",
 		    id_of(r), name_of(r));

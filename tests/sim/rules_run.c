@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "faults.h"
 #include "network.h"
 #include "sentinel.h"
 #include "world.h"
@@ -144,6 +145,10 @@ void
 rules_command_ended(struct run *r)
 {
 	r->command_ended_at = world_now;
+	if (r->process->task.status != 0 && faults_only_move_slots())
+		break_rule(r->lock, "move",
+		    "the command of rlock %d is stopped, and only slots have moved",
+		    r->process->id);
 	if (r->told_lost_at > r->hit_at &&
 	    world_now > r->told_lost_at + TO_STOP &&
 	    !r->process->task.ignores_term)

@@ -90,7 +90,7 @@ sentinel_begin(void)
 void
 sentinel_failover(void)
 {
-	if (servers[PRIMARY].redis.answer != NULL)
+	if (servers[PRIMARY].redis.answer == answer)
 		servers_swap_addresses();
 }
 

@@ -2,7 +2,7 @@
 /*
  * sim: rounds of rlock on a simulated clock, network and server.
  *
- *   sim [-j | -m | -q | -r] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-t TRACE]
+ *   sim [-C | -j | -m | -q | -r] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-t TRACE]
  *
  * README.md tells how to use it, and how to read a trace.
  *
@@ -10,7 +10,8 @@
  * to a minute of simulated time there are faults; then everybody has to come to
  * an end, and nothing may be left on the server.  -j plays the rounds of jobs.c, -m
  * those of mixed.c.  With -q there are three or five independent servers, which vote.  With
- * -r Sentinel knows where the server is, and it has a replica.
+ * -r Sentinel knows where the server is, and it has a replica.  With -C there is a cluster,
+ * whose slots move.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -19,6 +20,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cluster.h"
 #include "faults.h"
 #include "jobs.h"
 #include "mixed.h"
@@ -51,7 +53,7 @@ static struct client clients[PROCESSES_MAX];
 static int client_count;
 static int64_t faults_until;
 static int64_t statuses[256];
-static bool with_jobs, with_majority, with_sentinel, is_mixed;
+static bool with_cluster, with_jobs, with_majority, with_sentinel, is_mixed;
 
 /* --- clients --------------------------------------------------------------- */
 
@@ -118,8 +120,11 @@ set_up_client(struct client *c, const char *kind_option, bool supersedes)
 	add_word(c, "-q");
 	if (with_sentinel)
 		add_word(c, "-u" SENTINEL_URL);
-	for (i = 1; !with_sentinel && i <= server_count; i++)
-		add_word(c, "-uredis://127.0.0.%d", i);
+	else if (with_cluster)
+		add_word(c, "-u" CLUSTER_URL);
+	else
+		for (i = 1; i <= server_count; i++)
+			add_word(c, "-uredis://127.0.0.%d", i);
 	c->wants_replica = with_sentinel && one_in(3);
 	if (c->wants_replica)
 		add_word(c, "--replicas=1");
@@ -201,6 +206,8 @@ play_round(uint64_t seed)
 	servers_reset(with_majority ? one_in(3) ? 5 : 3 : 1);
 	if (with_sentinel)
 		sentinel_begin();
+	if (with_cluster)
+		cluster_begin();
 	slots = !with_majority && one_in(3) ? (int)between(2, 3) : 0;
 	rules_begin(seed, slots);
 	client_count = (int)between(2, 12);
@@ -314,7 +321,7 @@ static int
 usage(void)
 {
 	fprintf(stderr,
-	    "usage: sim [-j | -m | -q | -r] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-t TRACE]\n"
+	    "usage: sim [-C | -j | -m | -q | -r] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-t TRACE]\n"
 	    "FAULTS: all, none, or some of these with commas in between:\n");
 	faults_list();
 	return 2;
@@ -330,8 +337,11 @@ main(int argc, char **argv)
 	bool kept = true;
 	int option;
 
-	while ((option = getopt(argc, argv, "jmqrs:c:n:f:t:")) != -1) {
+	while ((option = getopt(argc, argv, "Cjmqrs:c:n:f:t:")) != -1) {
 		switch (option) {
+		case 'C':
+			with_cluster = true;
+			break;
 		case 'j':
 			with_jobs = true;
 			break;

@@ -15,12 +15,11 @@ sim() {
   "$dir/sim" ${4:+"$4"} -s "$2" -c "$3" -f "$faults" -t "$dir/trace$1"
 }
 
-# shares NUMBER SEED SECONDS: a third of the time is for one server, and a sixth for each of
-# the other modes.
+# shares NUMBER SEED SECONDS: each mode gets a sixth of the time.
 shares() {
   local status=0 share=$(($3 / 6)) other
-  sim "$1" "$2" $(($3 - 4 * share)) || status=1
-  for other in -m -q -r -j; do
+  sim "$1" "$2" $(($3 - 5 * share)) || status=1
+  for other in -m -q -r -C -j; do
     echo
     sim "$1$other" "$2" "$share" "$other" || status=1
   done

@@ -285,7 +285,7 @@ sim_connect(int fd, const struct sockaddr *address, socklen_t len)
 
 	(void)len;
 	connection_open(socket_of(fd),
-	    server_at((int)(ntohl(to->sin_addr.s_addr) & 0xff)));
+	    (int)(ntohl(to->sin_addr.s_addr) & 0xff));
 	errno = EINPROGRESS;
 	return -1;
 }
