@@ -69,7 +69,7 @@ static struct {
 	    "the earlier waiter was asking, and its request arrived in two pieces",
 	    0 },
 	[ORDER_LATE] = { "order",
-	    "an old request was carried out late, and has got its place in the queue; its release is still under way",
+	    "the lock went to an old token, whose request was carried out late, and whose release has not arrived",
 	    0 },
 	[ORDER_CLOCK] = { "order",
 	    "the server's clock had been set back, so that the earlier waiter has the higher ticket",
@@ -238,8 +238,7 @@ compare(struct view *before, struct view *now, const struct run *caller,
 				break_rule(h->run->lock, "dead",
 				    "rlock %d gets lock %c, and does not listen any more",
 				    id_of(h->run), name_of(h->run));
-			if (h->token == h->run->tokens || !excused(ORDER_LATE))
-				rules_check_order(before, now, h->run);
+			rules_check_order(before, now, h);
 		}
 		if (old == NULL || h->run == caller) {
 			h->run->lease_until = h->until;

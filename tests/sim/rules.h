@@ -123,9 +123,9 @@ char name_of(const struct run *); /* of its lock */
 
 void rules_queue_begin(void);
 void rules_check_waiters(struct view *, int lock);
-/* r gets the lock: nobody who joined the queue earlier is left waiting. */
+/* A new holder gets the lock: nobody who joined the queue earlier is left waiting. */
 void rules_check_order(const struct view *before, struct view *now,
-    const struct run *);
+    const struct holder *);
 /* w was in the queue, and somebody else's script was carried out. */
 void rules_check_removed(struct view *now, const struct waiter *);
 /* Who asks for the lock tells which ticket it has, if it knows. */

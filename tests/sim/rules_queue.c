@@ -74,9 +74,9 @@ rules_is_coming_back(const struct view *v, const struct run *r)
 
 void
 rules_check_order(const struct view *before, struct view *now,
-    const struct run *r)
+    const struct holder *h)
 {
-	const struct run *other;
+	const struct run *r = h->run, *other;
 	int i;
 
 	for (i = 0; i < processes_used; i++) {
@@ -92,7 +92,8 @@ rules_check_order(const struct view *before, struct view *now,
 			excused(ORDER_QUEUE)) ||
 		    (rules_clock_back_us > 0 && r->ticket > 0 &&
 			other->ticket >= r->ticket && excused(ORDER_CLOCK)) ||
-		    (!run_listens(other) && excused(ORDER_ASKING)))
+		    (!run_listens(other) && excused(ORDER_ASKING)) ||
+		    (h->token < r->tokens && excused(ORDER_LATE)))
 			continue;
 		break_rule(r->lock, "order",
 		    "rlock %d gets lock %c before rlock %d, which joined the queue earlier",
