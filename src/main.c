@@ -67,7 +67,8 @@ static int
 print_help(bool all)
 {
 	struct buf text = { 0 };
-	int error = all ? options_help_all(&text) : options_help(&text);
+	int error =
+	    all ? options_put_full_help(&text) : options_put_short_help(&text);
 	int status = error == -1 ? EXIT_FAILURE : print_to_stdout(&text);
 
 	buf_free(&text);
@@ -106,8 +107,9 @@ die_by_signal(int number, bool whole_group)
 	signal_mask_change(SIG_UNBLOCK, &mask, NULL);
 }
 
-/* Refuses to run with the rights of another user or group, which a set-user-ID or
- * set-group-ID program has.  Otherwise anybody could run any command with these rights. */
+/* Refuses to run with the privileges of another user or group, which a set-user-ID
+ * or set-group-ID program has.  Otherwise anybody could run any command with these
+ * privileges. */
 static int
 refuse_set_id(struct fault *fault)
 {

@@ -21,10 +21,12 @@
 #include "output/list_text.h"
 #include "output/status_text.h"
 
-#define FOUND_NOTHING \
-	1 /* exit status: the lock is free, or the server remembers no run or job */
-#define IS_OVERDUE 1	 /* exit status if a job is overdue */
-#define PRINTED_AT 65536 /* print the text when it has this many bytes */
+/* The exit status if the lock is free, or the server remembers no run or job. */
+#define FOUND_NOTHING 1
+/* The exit status if a job is overdue. */
+#define IS_OVERDUE 1
+/* A long list is printed whenever this many bytes of it have been collected. */
+#define PRINT_MIN_BYTES 65536
 
 struct status_command {
 	struct client client;
@@ -52,7 +54,7 @@ run_query(struct status_command *l, enum lock_op op, query_fn fn)
 	    &l->signal, &l->outcome.fault);
 }
 
-/* Print the text, and begin a new one, if it has at least min_len bytes. */
+/* If the output buffer has at least min_len bytes, print it and empty it. */
 static int
 print_if_at_least(struct status_command *l, size_t min_len, struct fault *fault)
 {
@@ -166,7 +168,7 @@ status_on_listed_lock(void *arg, const struct find_locks_facts *facts,
 	}
 	l->head_printed = true;
 	return status == -1 ? set_no_memory_fault(fault) :
-			      print_if_at_least(l, PRINTED_AT, fault);
+			      print_if_at_least(l, PRINT_MIN_BYTES, fault);
 }
 
 /* --overdue: print a line for this job if it is overdue. */
@@ -192,11 +194,12 @@ status_on_job(void *arg, const struct find_locks_facts *facts, const char *key,
 	}
 	l->head_printed = true;
 	return status == -1 ? set_no_memory_fault(fault) :
-			      print_if_at_least(l, PRINTED_AT, fault);
+			      print_if_at_least(l, PRINT_MIN_BYTES, fault);
 }
 
-/* Call fn for each lock that has an additional key of this kind, and if also_held is set, for each
- * lock that somebody holds. */
+/* Call fn for each lock for which the server has a key of the kind extra_key ("job"
+ * for --every, "runs" for --history), and if also_held is set, for each lock that
+ * somebody holds. */
 static int
 list_locks(struct status_command *l, const char *extra_key, bool also_held,
     find_locks_fn fn)

@@ -26,7 +26,7 @@ struct node {
 struct list {
 	struct client *client;
 	struct config *cfg; /* for the server or the node that is being asked */
-	const char *extra_key; /* list locks with an extra key of this kind */
+	const char *extra_key; /* "job" or "runs": list locks with such a key */
 	bool also_held;	       /* also list the locks that somebody holds */
 	find_locks_fn fn;
 	void *arg;
@@ -35,9 +35,10 @@ struct list {
 	struct find_locks_facts facts;
 	struct name *names;
 	size_t count, cap;
-	struct node *nodes;   /* the primaries of a cluster; otherwise NULL */
-	int node_count, node; /* the node that is being asked */
-	size_t at;	      /* the index of the next name to report */
+	struct node *nodes; /* the primaries of a cluster; otherwise NULL */
+	int node_count;
+	int node;  /* the index of the node that is being asked */
+	size_t at; /* the index of the next name to report */
 	struct lock batch[SERVER_BATCH_MAX];
 };
 
@@ -230,7 +231,7 @@ report_next_locks(struct list *l)
  * of each range is its primary.  Add each primary once.  A node that does not know its own address
  * sends an empty host or "?" instead, and means the host that rlock has asked. */
 static int
-list_on_cluster_slots(void *arg, const struct answer *answer,
+read_cluster_primaries(void *arg, const struct answer *answer,
     struct fault *fault)
 {
 	const struct reply *reply = answer->reply;
@@ -278,7 +279,7 @@ find_cluster_nodes(struct list *l)
 	static const char *const words[] = { "CLUSTER", "SLOTS", NULL };
 
 	l->client->lock.words = words;
-	return run_query(l, LOCK_REDIS_COMMAND, list_on_cluster_slots);
+	return run_query(l, LOCK_REDIS_COMMAND, read_cluster_primaries);
 }
 
 /* Replace the client by one for node i of the cluster. */

@@ -15,8 +15,8 @@
 /* What is known about the whole list before the first lock is reported. */
 struct find_locks_facts {
 	size_t	 width;		/* how many columns the longest name takes */
-	bool	 has_extra_key;	/* at least one lock has the additional key that
-					   the caller of find_locks has named */
+	bool	 has_extra_key;	/* at least one lock has a key of the kind extra_key;
+					   for "runs", this means a history of runs */
 };
 
 /* This function is called for each lock.  It returns 0, or -1 and a fault to end the list. */

@@ -37,7 +37,8 @@ copy_field_value(const char *line, const char *name, char *out, size_t cap)
 	snprintf(out, cap, "%.*s", (int)strcspn(line, " "), line);
 }
 
-/* Copy the reply to CLIENT LIST, since the next request can only be sent after this function. */
+/* Copy the reply to CLIENT LIST for later: CLIENT KILL can only be sent after this
+ * callback has returned. */
 static int
 notify_on_client_list(void *arg, const struct answer *answer,
     struct fault *fault)
@@ -89,7 +90,8 @@ close_connection_of_holder(const struct notification *n, const char *line)
 	return status;
 }
 
-/* For this, the name of the holder's connection must be known. */
+/* Whether any former holder on this server can be notified, which requires the name
+ * of its connection. */
 static bool
 can_notify_any(const struct notification *n)
 {

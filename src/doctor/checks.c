@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * checks: relies on the documentation of INFO, CONFIG GET and ACL, and on the
- * comments in redis.conf.
+ * checks: decides from the facts about a server whether it is safe for locks.  It
+ * relies on the documentation of INFO, CONFIG GET and ACL, and on the comments in
+ * redis.conf.
  */
 #include "doctor/checks.h"
 
@@ -154,7 +155,7 @@ check_persistence(const struct facts *f, struct findings *out)
 /* Counts the replicas that are online.  *lag is how many seconds the slowest of
  * them is behind. */
 static int64_t
-count_replicas(const char *info, int64_t *lag)
+count_online_replicas(const char *info, int64_t *lag)
 {
 	char name[16], line[200], value[VALUE_MAX];
 	int64_t good = 0, i,
@@ -179,7 +180,7 @@ count_replicas(const char *info, int64_t *lag)
 static void
 check_replicas(const struct facts *f, struct findings *out)
 {
-	int64_t lag, good = count_replicas(f->info, &lag);
+	int64_t lag, good = count_online_replicas(f->info, &lag);
 
 	if (server_info_number(f->info, "connected_slaves", -1) < 0) {
 		findings_add(out, FINDING_WARN, "replicas",
@@ -263,8 +264,8 @@ check_script_times(const struct facts *f, struct findings *out)
 		    "busy-reply-threshold %s ms", busy);
 }
 
-/* Reports missing permissions: as a warning if needed_for says what needs them,
- * and otherwise as a failure. */
+/* Reports missing permissions: as a failure if every lock needs them, and as a
+ * warning if only a feature such as --list does. */
 static void
 check_permissions(const struct facts *f, struct findings *out)
 {

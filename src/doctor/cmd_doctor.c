@@ -18,10 +18,11 @@
 #include "doctor/probe.h"
 #include "output/exit_status.h"
 
-#define CHECK_FAILED \
-	1 /* the exit status after a failure if a server was reached */
+/* The exit status if a check has failed and at least one server was reached. */
+#define CHECK_FAILED 1
+
 #define TEXT_COLUMN 19 /* where the text of a finding begins */
-#define WIDTH 79       /* of a line */
+#define WIDTH 79       /* the number of columns in a line */
 
 struct doctor {
 	const struct config *cfg;
@@ -177,6 +178,8 @@ find_same_server(const struct doctor *d, int i)
 	return -1;
 }
 
+/* With several servers, reports whether they are independent, and whether a
+ * majority of them is reachable. */
 static int
 check_quorum(struct doctor *d)
 {

@@ -24,7 +24,7 @@ now_us(void)
 }
 
 int
-probe_run_command(struct probe *x, const char *const *words, query_fn fn,
+probe_ask_server(struct probe *x, const char *const *words, query_fn fn,
     void *arg, struct fault *fault)
 {
 	struct client *c = &x->client;
@@ -59,10 +59,10 @@ probe_clock_and_round_trip(struct probe *x, struct fault *fault)
 	static const char *const words[] = { "TIME", NULL };
 	int64_t before;
 
-	if (probe_run_command(x, words, probe_on_clock, &x->facts, fault) == -1)
+	if (probe_ask_server(x, words, probe_on_clock, &x->facts, fault) == -1)
 		return -1;
 	before = now_us();
-	if (probe_run_command(x, words, probe_on_clock, &x->facts, fault) == -1)
+	if (probe_ask_server(x, words, probe_on_clock, &x->facts, fault) == -1)
 		return -1;
 	x->facts.round_trip_us = now_us() - before;
 	return 0;
@@ -116,8 +116,7 @@ probe_settings(struct probe *x, struct fault *fault)
 	for (x->setting = 0; status == 0 && x->setting < FACTS_SETTINGS;
 	     x->setting++) {
 		words[2] = names[x->setting];
-		status =
-		    probe_run_command(x, words, probe_on_setting, x, fault);
+		status = probe_ask_server(x, words, probe_on_setting, x, fault);
 	}
 	return status;
 }
@@ -173,14 +172,13 @@ collect_all_facts(struct probe *x, struct fault *fault)
 		NULL };
 
 	if (x->facts.in_cluster &&
-	    probe_run_command(x, cluster, probe_on_text, &x->cluster, fault) ==
+	    probe_ask_server(x, cluster, probe_on_text, &x->cluster, fault) ==
 		-1)
 		return -1;
 	if (probe_clock_and_round_trip(x, fault) == -1 ||
-	    probe_run_command(x, info, probe_on_text, &x->info, fault) == -1 ||
+	    probe_ask_server(x, info, probe_on_text, &x->info, fault) == -1 ||
 	    probe_settings(x, fault) == -1 ||
-	    probe_run_command(x, slow, probe_on_slowlog, &x->facts, fault) ==
-		-1)
+	    probe_ask_server(x, slow, probe_on_slowlog, &x->facts, fault) == -1)
 		return -1;
 	x->facts.cluster = x->cluster;
 	x->facts.info = x->info;

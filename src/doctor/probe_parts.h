@@ -22,10 +22,10 @@ struct probe {
 	int *signal;	/* set if a signal ends rlock */
 };
 
-/* Sends a command, whose words end in NULL, and calls fn with the answer, even
- * if that is an error.  Returns 0, or -1 and a fault if there is no answer in
+/* Sends a Redis command, whose words end in NULL, and calls fn with the answer,
+ * even if that is an error.  Returns 0, or -1 and a fault if there is no answer in
  * time, if fn returns -1, or if a signal ends rlock. */
-int probe_run_command(struct probe *x, const char *const *words, query_fn fn,
+int probe_ask_server(struct probe *x, const char *const *words, query_fn fn,
     void *arg, struct fault *fault);
 
 /* Finds out which permissions the user lacks, and which commands the server does not

@@ -92,7 +92,7 @@ probe_permissions(struct probe *x, struct fault *fault)
 			    channel, database);
 		words[i] = NULL;
 		status =
-		    probe_run_command(x, words, probe_on_permission, x, fault);
+		    probe_ask_server(x, words, probe_on_permission, x, fault);
 		if (strcmp(permission->acl, "multi") == 0)
 			in_transaction = ((x->facts.missing_permissions |
 					      x->facts.unknown_commands) >>

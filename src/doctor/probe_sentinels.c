@@ -80,10 +80,10 @@ ask_sentinel(const struct config *cfg, int i, struct sentinel_view *view,
 	to->db = 0;
 	status = client_init(&x.client, &x.cfg, NULL, NULL, &fault);
 	if (status == 0)
-		status = probe_run_command(&x, master, sentinel_on_primary,
-		    view, &fault);
+		status = probe_ask_server(&x, master, sentinel_on_primary, view,
+		    &fault);
 	if (status == 0)
-		status = probe_run_command(&x, replicas, sentinel_on_replicas,
+		status = probe_ask_server(&x, replicas, sentinel_on_replicas,
 		    view, &fault);
 	client_destroy(&x.client);
 	return status;

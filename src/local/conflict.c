@@ -9,8 +9,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* While somebody holds the lock in the older directory, /tmp, this run has to poll, since
- * it is notified only of changes in /run/rlock. */
+/* A run that began before /run/rlock was created may hold the lock in /tmp.  A
+ * waiter then polls at this interval, since it is notified only of changes in
+ * /run/rlock. */
 #define OLDER_RETRY_MS 1000
 
 bool
@@ -169,6 +170,7 @@ conflict_find_once_marker(const struct hostlock *h, struct answer *a)
 	return true;
 }
 
+/* The older directory is /tmp, which runs use until /run/rlock is created. */
 bool
 conflict_find_in_older_directory(const struct hostlock *h,
     const struct lock *lock, struct answer *a)

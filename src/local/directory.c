@@ -136,6 +136,8 @@ directory_reopen(struct directory *d, struct fault *fault)
 	return 0;
 }
 
+/* If d is the default directory /run/rlock, opens /tmp, which runs used before
+ * /run/rlock was created. */
 bool
 directory_open_older(const struct directory *d, struct directory *older)
 {

@@ -19,8 +19,8 @@
 struct directory {
 	int		 fd;		/* -1: not open */
 	char		*path;
-	const char	*prefix;	/* with which the names of lock files
-					 * begin; may be "" */
+	const char	*prefix;	/* the beginning of the name of each
+					 * lock file; may be "" */
 	bool		 is_default;	/* the user has not named a directory */
 	bool		 shared;	/* every user may create files in it */
 };

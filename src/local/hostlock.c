@@ -267,6 +267,8 @@ remove_or_replace_record(struct hostlock *h,
 		(void)lockfile_write_record(&h->file, h->entry, NULL, NULL);
 		return;
 	}
+	/* Make a placeholder: the token with "cooling" (for cool-down time) in
+	 * place of its hex digits. */
 	snprintf(token, sizeof(token), TOKEN_PREFIX "cooling%s",
 	    h->token + strlen(TOKEN_PREFIX) + TOKEN_ID_LEN);
 	record_make(&r, RECORD_MIN_HOLD, h->kind, token,

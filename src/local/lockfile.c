@@ -69,9 +69,9 @@ write_at(const struct lockfile *f, const char *data, size_t len, off_t at)
 	return 0;
 }
 
-/* Writes the head of a new file, or checks that of an existing one. */
+/* Writes the header of a new file, or checks that of an existing one. */
 static int
-write_or_check_head(const struct lockfile *f, const char *key,
+write_or_check_header(const struct lockfile *f, const char *key,
     struct fault *fault)
 {
 	static const char blank[HEADER_SIZE];
@@ -97,8 +97,8 @@ write_or_check_head(const struct lockfile *f, const char *key,
 		    fault);
 	if (n == (ssize_t)sizeof(head) && head[0] != '\0')
 		return 0;
-	/* The file is new, or its head is not complete, because the disk was
-	 * full when it was created, or the host lost power. */
+	/* The file is new, or its header is not complete, because the disk was full
+	 * when it was created, or the host lost power. */
 	if (write_at(f, want, sizeof(want), 0) == -1)
 		return set_file_fault(f, errno, fault);
 	return 0;
@@ -158,7 +158,7 @@ lockfile_open(struct lockfile *f, const struct directory *dir, const char *key,
 			    "it is a symbolic link", fault);
 		return set_file_fault(f, errno, fault);
 	}
-	if (write_or_check_head(f, key, fault) == 0)
+	if (write_or_check_header(f, key, fault) == 0)
 		return 0;
 	lockfile_close(f);
 	return -1;

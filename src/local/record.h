@@ -19,7 +19,7 @@ enum record_state {
 	RECORD_NONE,
 	RECORD_HELD,	/* text is the token of the holder, which may have died */
 	RECORD_MIN_HOLD, /* --min-hold keeps the lock taken after a run; text is a
-			    token that names the user of the run */
+			    placeholder that shows who held the lock */
 	RECORD_DONE	/* the command need not run again (--once); text says who
 			   has run it, and when, as in protocol/once_marker.h */
 };

@@ -149,6 +149,7 @@ check_supersede(const struct config *cfg, struct fault *fault)
 	return 0;
 }
 
+/* Checks --every and --overdue-after, and sets the default of --overdue-after. */
 static int
 check_every_options(struct config *cfg, struct fault *fault)
 {

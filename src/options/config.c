@@ -49,7 +49,8 @@ config_copy_for_lock(const struct config *cfg, int i, struct config *copy,
 {
 	int key, other, smaller;
 
-	/* Find the key that has i others before it in the byte order. */
+	/* Find the key that would be at index i if the keys were sorted by
+	 * strcmp. */
 	for (key = 0; key < cfg->key_count; key++) {
 		smaller = 0;
 		for (other = 0; other < cfg->key_count; other++)

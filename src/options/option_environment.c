@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * option_environment: an empty RLOCK_URL is an error.  It usually means that a script or a CI
- * system was to set the variable to a secret, and that this secret does not exist.
+ * option_environment: an empty RLOCK_URL is an error.  It usually means that a
+ * script or a CI system has set the variable from a secret that does not exist.
  */
 #include "options/option_environment.h"
 

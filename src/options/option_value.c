@@ -168,7 +168,7 @@ option_value_set(struct config *cfg, const struct option_def *def,
 	case KIND_URL:
 		return add_server_url(cfg, name, value, fault);
 	case KIND_KEY:
-		break; /* options.c adds it to the others */
+		break; /* store_option in options.c handles -k */
 	}
 	return fault_set(fault, FAULT_BUG, 0, "%s: unknown kind", name);
 }

@@ -132,7 +132,7 @@ is_ambiguous(const char *name)
 /* Explains why getopt_long has returned '?': the option does not exist, is
  * ambiguous, or takes no value. */
 static int
-explain_refusal(char **argv, struct fault *fault)
+explain_bad_option(char **argv, struct fault *fault)
 {
 	char name[NAME_LEN];
 	const char *bare;
@@ -164,7 +164,7 @@ store_option(struct config *cfg, int value, char **argv, uint64_t *seen,
 	int row, error;
 
 	if (value == '?')
-		return explain_refusal(argv, fault);
+		return explain_bad_option(argv, fault);
 	if (value == ':') {
 		format_option_name(name, optopt, argv);
 		row = row_of_getopt_value(optopt);
@@ -381,7 +381,7 @@ append_help_row(struct buf *out, const struct option_def *def, bool aliases)
 	"  rlock -k deploy -w 10m -- ./deploy.sh  wait for up to ten minutes\n"
 
 int
-options_help(struct buf *out)
+options_put_short_help(struct buf *out)
 {
 	int row;
 
@@ -398,7 +398,7 @@ options_help(struct buf *out)
 }
 
 int
-options_help_all(struct buf *out)
+options_put_full_help(struct buf *out)
 {
 	static const char *const titles[] = { [GROUP_LOCK] = "Lock",
 		[GROUP_COMMAND] = "Command",

@@ -23,7 +23,7 @@ int options_read(struct config *cfg, int argc, char **argv,
  * Write the texts of `--help`, which fits a screen of 24 lines, and `--help
  * all`.  Lines have at most 80 columns.  Return 0, or -1 if there is no memory.
  */
-int options_help(struct buf *out);
-int options_help_all(struct buf *out);
+int options_put_short_help(struct buf *out);
+int options_put_full_help(struct buf *out);
 
 #endif

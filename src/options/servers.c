@@ -115,10 +115,11 @@ check_several_servers(const struct config *cfg, struct fault *fault)
 		if (endpoint_is_serverless(config_get_server(cfg, i)))
 			return set_usage_fault(fault,
 			    "a local: URL cannot be combined with other servers");
-		/* If two URLs lead to the same server, the second request finds
-		 * the lock that the first one has taken, and rlock reports this
-		 * mistake (only after LOCK_ACQUIRE_FAST).  With different
-		 * databases it would never notice. */
+		/* All URLs must name the same database.  If two URLs lead to the
+		 * same server, the second request finds the lock that the first one
+		 * has taken, and rlock reports this mistake (only if it has used
+		 * acquire_fast.lua).  With different databases it would never
+		 * notice. */
 		if (config_get_server(cfg, i)->db != cfg->endpoint.db)
 			return fault_set(fault, FAULT_UNFIT, 0,
 			    "%s and %s name different databases (use the same number for all servers)",
@@ -169,7 +170,8 @@ check_options_needing_server(const struct config *cfg, struct fault *fault)
 	return 0;
 }
 
-/* A user needs a password, too, even if it is empty. */
+/* Whether the login needs a password.  A user name in the URL always needs one,
+ * even an empty one. */
 static bool
 needs_password(const struct config *cfg, const struct endpoint *ep)
 {

@@ -196,7 +196,7 @@ set_port(struct endpoint_host *h, struct span port, struct fault *fault)
 }
 
 static int
-set_ipv6(struct endpoint_host *h, struct span text, struct fault *fault)
+parse_ipv6_host(struct endpoint_host *h, struct span text, struct fault *fault)
 {
 	struct in6_addr address;
 	struct span host, port;
@@ -233,7 +233,7 @@ url_parse_host(struct endpoint_host *h, struct span text, int port_default,
 
 	h->port = port_default;
 	if (text.len > 0 && *text.at == '[')
-		return set_ipv6(h, text, fault);
+		return parse_ipv6_host(h, text, fault);
 	host = span_until(text, ":", &port);
 	if (port.len > 1 && span_find(span_skip(port, 1), ':') != NULL)
 		return set_usage_fault(fault,

@@ -54,8 +54,9 @@ is_expected_reply(const struct lock *lock, enum lock_op op,
 	case SCRIPT_FREE:
 		return op != LOCK_ACQUIRE_FAST && !uses_full_acquire_script(op);
 	case SCRIPT_ASK_AGAIN:
-		/* A run with --supersede gets this and its ticket when it enters the queue.  A
-		 * release gets this and the result so far if the queue is long. */
+		/* This code is followed by the ticket if a run with --supersede has
+		 * entered the queue, and by the result of the release if the queue
+		 * was too long for one request. */
 		return op == LOCK_ACQUIRE_FAST || op == LOCK_RELEASE_FAST ||
 		    (uses_full_acquire_script(op) && lock->supersedes &&
 			strcmp(lock->ticket, "0") == 0 &&
@@ -85,7 +86,7 @@ answer_set_held(struct answer *answer, const char *token, int64_t left_ms)
 	 * lock but another waiter comes first.  Neither means that another program has
 	 * written the key. */
 	answer->foreign = len > 0 && !token_is_valid(token, len) &&
-	    !token_is_min_hold(token, len);
+	    !token_is_placeholder(token, len);
 	answer->left_ms = left_ms;
 	answer->endless = left_ms == -1;
 }

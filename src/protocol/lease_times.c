@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 #include "protocol/lease_times.h"
 
-/* How long a waiter waits before it asks for the lock again, if no message from
- * the server comes earlier. */
-#define FIRST_WAITER_MAX_MS \
-	1000		    /* the first waiter in the queue: at most this */
-#define OTHERS_MIN_MS 2000  /* all others: at least this */
-#define OTHERS_MAX_MS 30000 /* all others: about this at most */
-#define SPREAD_MAX_MS 500   /* all others: extra wait by rank, at most this */
+/* If no message from the server comes earlier, the first waiter in the queue asks
+ * for the lock again after this time at the latest. */
+#define FIRST_WAITER_MAX_MS 1000
+/* The other waiters ask again after a time roughly within these limits. */
+#define OTHERS_MIN_MS 2000
+#define OTHERS_MAX_MS 30000
+/* After a lease expires, waiters further back ask later, by up to this time. */
+#define SPREAD_MAX_MS 500
 
 static int64_t
 min(int64_t a, int64_t b)

@@ -55,8 +55,9 @@ int64_t lease_times_release_timeout_ms(int64_t ttl_ms, int64_t command_timeout_m
  * most 1 s. */
 int64_t lease_times_vote_timeout_ms(int64_t ttl_ms);
 
-/* Until when to wait for the answer to a release: for timeout_ms, but not beyond the end of the
- * lease.  If the lease has already ended, this limit does not matter. */
+/* Until when to wait for the answer to a release: for timeout_ms, but not beyond
+ * the end of the lease.  If the lease has already expired, rlock waits for the
+ * whole timeout_ms. */
 int64_t lease_times_release_limit(int64_t now, int64_t expires_at,
     int64_t timeout_ms);
 

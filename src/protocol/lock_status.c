@@ -21,7 +21,7 @@ is_string(const struct reply *reply)
 }
 
 static bool
-is_number_from(const struct reply *reply, int64_t min)
+is_number_at_least(const struct reply *reply, int64_t min)
 {
 	return reply_int(reply, min - 1) >= min;
 }
@@ -57,8 +57,8 @@ is_holder_list(const struct reply *list)
 
 	for (i = 0; i + VALUES_PER_HOLDER <= count; i += VALUES_PER_HOLDER)
 		if (!is_string(reply_at(list, i)) ||
-		    !is_number_from(reply_at(list, i + 1), -2) ||
-		    !is_number_from(reply_at(list, i + 2), -1))
+		    !is_number_at_least(reply_at(list, i + 1), -2) ||
+		    !is_number_at_least(reply_at(list, i + 2), -1))
 			return false;
 	return reply_is_array(list) && i == count;
 }
@@ -71,9 +71,9 @@ is_waiter_list(const struct reply *list)
 
 	for (i = 0; i + VALUES_PER_WAITER <= count; i += VALUES_PER_WAITER)
 		if (!is_string(reply_at(list, i)) ||
-		    !is_number_from(reply_at(list, i + 1), 0) ||
+		    !is_number_at_least(reply_at(list, i + 1), 0) ||
 		    !is_string(reply_at(list, i + 2)) ||
-		    !is_number_from(reply_at(list, i + 3), 0))
+		    !is_number_at_least(reply_at(list, i + 3), 0))
 			return false;
 	return reply_is_array(list) && i == count;
 }
@@ -87,7 +87,7 @@ is_run_list(const struct reply *list)
 
 	for (i = 0; i + 2 <= count; i += 2)
 		if (!is_string(reply_at(list, i)) ||
-		    !is_number_from(reply_at(list, i + 1), 0))
+		    !is_number_at_least(reply_at(list, i + 1), 0))
 			return false;
 	return reply_is_array(list) && i == count;
 }
@@ -98,18 +98,19 @@ static bool
 is_status_reply(const struct reply *r)
 {
 	if (reply_count(r) != 12 || !is_string(reply_at(r, 0)) ||
-	    !is_string(reply_at(r, 1)) || !is_number_from(reply_at(r, 2), -2) ||
+	    !is_string(reply_at(r, 1)) ||
+	    !is_number_at_least(reply_at(r, 2), -2) ||
 	    !is_holder_list(reply_at(r, 3)) ||
-	    !is_number_from(reply_at(r, 4), 0) ||
+	    !is_number_at_least(reply_at(r, 4), 0) ||
 	    !is_waiter_list(reply_at(r, 5)) || !is_string(reply_at(r, 6)) ||
-	    !is_number_from(reply_at(r, 7), -2))
+	    !is_number_at_least(reply_at(r, 7), -2))
 		return false;
 	/* The fencing token is "" if there is none.  Any other text that is not a number
 	 * counts as none, too. */
 	return (is_string(reply_at(r, 8)) ||
-		   is_number_from(reply_at(r, 8), 0)) &&
-	    is_number_from(reply_at(r, 9), 0) && is_string(reply_at(r, 10)) &&
-	    is_run_list(reply_at(r, 11));
+		   is_number_at_least(reply_at(r, 8), 0)) &&
+	    is_number_at_least(reply_at(r, 9), 0) &&
+	    is_string(reply_at(r, 10)) && is_run_list(reply_at(r, 11));
 }
 
 void
@@ -169,7 +170,7 @@ mark_if_foreign(struct lock_status *s)
 		return;
 	token = s->holders[0].token;
 	if (!token_is_valid(token, strlen(token)) &&
-	    !token_is_min_hold(token, strlen(token)))
+	    !token_is_placeholder(token, strlen(token)))
 		s->mode = LOCK_STATUS_FOREIGN;
 }
 
@@ -287,7 +288,7 @@ lock_status_is_only_min_hold(const struct lock_status *s)
 
 	for (i = 0; i < s->holder_count; i++) {
 		token = s->holders[i].token;
-		if (!token_is_min_hold(token, strlen(token)))
+		if (!token_is_placeholder(token, strlen(token)))
 			return false;
 	}
 	return s->holder_count > 0;

@@ -146,11 +146,11 @@ int lock_init_without_token(struct lock *lock, const struct lock_spec *spec,
     struct fault *fault);
 void lock_destroy(struct lock *lock);
 
-/* Note that the lock has no slot and no fencing token. */
+/* Record that this run has no slot and no fencing token. */
 void lock_clear_held_slot_and_fence(struct lock *lock);
 
-/* Note that the slot is not known.  This is so after each request for the lock until the server
- * says that it has granted the lock: before that, it may have granted any slot. */
+/* Record that the slot of this run is not known.  After a request for the lock, the
+ * server may have granted any slot, until it says which one. */
 void lock_mark_held_slot_unknown(struct lock *lock);
 
 /* Is --every or --history used, so that the server has to remember something about the job? */

@@ -95,7 +95,7 @@ local function read_lock()
     if kind and token ~= '' and token:sub(1, 8) ~= 'rlock:1:' then kind = nil end
   end
   lock_kind = kind or NOT_A_LOCK
-  -- If all leases have expired, Redis is about to delete the key.
+  -- If all leases have expired, the lock is free, although Redis has not deleted its key yet.
   if kind and call('ZCOUNT', lock_key, after_now, '+inf') == 0 then
     lock_kind = false
   end

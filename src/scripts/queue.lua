@@ -52,6 +52,7 @@ end
 -- time.  A placeholder then replaces the token.  It still shows who held the lock, but nobody can
 -- renew it, and only --break can release it.
 local function remove_holder(member, token, min_hold_left_ms)
+  -- The placeholder is the token with 'cooling' (for cool-down time) in place of its hex digits.
   local cooling = 'rlock:1:cooling' .. token:sub(41)
   if lock_has_nested_runs() then
     call('ZREM', nested_key, token)

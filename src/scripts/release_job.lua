@@ -46,7 +46,7 @@ local function record_end()
   call('ZREM', runs_key, token)
 end
 
--- Calls one of these functions.  If it fails, the error becomes a part of the answer.
+-- Calls record_end or record_job_success.  If it fails, the error becomes a part of the answer.
 local function record_or_report(what)
   local ok, problem = pcall(what)
   if ok then return end

@@ -23,8 +23,9 @@ if member then
   return {OK}
 end
 
--- Write something that changes nothing.  A replica whose data is old refuses that, and so can't
--- wrongly answer that the lock is lost.
+-- The caller seems to have lost the lock, but this server could be a replica with old data.  So
+-- write something that changes nothing: a replica refuses any write, and only the primary gets
+-- as far as the answer.
 local ttl_ms = call('PTTL', lock_key)
 if ttl_ms >= 0 then
   call('PEXPIRE', lock_key, math.max(ttl_ms, 1))

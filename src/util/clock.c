@@ -10,7 +10,7 @@ read_clock_ms(clockid_t id)
 	struct timespec ts = { 0, 0 };
 
 	/* clock_gettime fails only for a clock that the kernel does not know.
-	 * Linux has had CLOCK_REALTIME always, and CLOCK_BOOTTIME since
+	 * Linux has always had CLOCK_REALTIME, and has had CLOCK_BOOTTIME since
 	 * 2.6.39. */
 	(void)clock_gettime(id, &ts);
 	return (int64_t)ts.tv_sec * 1000 + ts.tv_nsec / 1000000;

@@ -18,6 +18,9 @@
 #include "util/text.h"
 
 #define TOKEN_PREFIX_LEN (sizeof(TOKEN_PREFIX) - 1)
+/* After a run with --min-hold, a placeholder with this prefix replaces the token
+ * and keeps the lock taken.  "cooling" stands for this cool-down time.  The word is
+ * stored on servers and in lock files, so it must not change. */
 #define MIN_HOLD_PREFIX TOKEN_PREFIX "cooling:"
 #define MIN_HOLD_PREFIX_LEN (sizeof(MIN_HOLD_PREFIX) - 1)
 /* While nested runs hold a lock, the Lua scripts on the server append this to the token
@@ -79,7 +82,7 @@ get_random_bytes(void *out, size_t len, unsigned flags)
 {
 	ssize_t n;
 
-	/* getrandom(2) returns up to 256 bytes in whole, or fails. */
+	/* For up to 256 bytes, getrandom(2) returns all of them or fails. */
 	while ((n = getrandom(out, len, flags)) == -1 && errno == EINTR)
 		continue;
 	return n == (ssize_t)len ? 0 : -1;
@@ -137,8 +140,10 @@ token_is_valid(const char *text, size_t len)
 	return len == i || text[i] == ':';
 }
 
+/* Whether text is the placeholder that keeps a lock taken after a run with
+ * --min-hold. */
 bool
-token_is_min_hold(const char *text, size_t len)
+token_is_placeholder(const char *text, size_t len)
 {
 	return len >= MIN_HOLD_PREFIX_LEN &&
 	    memcmp(text, MIN_HOLD_PREFIX, MIN_HOLD_PREFIX_LEN) == 0;
@@ -185,8 +190,9 @@ decode_field(const char **text, size_t *len, enum field_position position,
 	*len -= n;
 }
 
-/* Reads the fields.  text is empty or begins with the ':' before the first field.
- * If nested runs share the lock, text ends with NESTED, which is not part of the note. */
+/* Reads the host, user, PID, start time and note of a token.  text is empty or
+ * begins with the ':' before the first field.  If nested runs share the lock, text
+ * ends with NESTED, which is not part of the note. */
 static void
 read_fields(const char *text, size_t len, bool raw, struct token_fields *f)
 {
@@ -218,7 +224,7 @@ token_parse(const char *text, size_t len, bool raw, struct token_fields *f)
 	size_t head = TOKEN_PREFIX_LEN + TOKEN_ID_LEN;
 
 	*f = (struct token_fields) { .pid = -1, .started_ms = -1 };
-	f->min_hold = token_is_min_hold(text, len);
+	f->min_hold = token_is_placeholder(text, len);
 	f->valid = f->min_hold || token_is_valid(text, len);
 	if (f->min_hold)
 		head = MIN_HOLD_PREFIX_LEN - 1;

@@ -47,11 +47,11 @@ int token_make(const struct token_holder *holder, const char *lock, char *out);
  * digits, and then ':' or the end. */
 bool token_is_valid(const char *text, size_t len);
 
-/* Whether text is the placeholder that holds a lock after its run has ended, until
- * the time of --min-hold is over.  It begins with "rlock:1:cooling:". */
-bool token_is_min_hold(const char *text, size_t len);
+/* Whether text is the placeholder that keeps a lock taken after its run has ended,
+ * until the time of --min-hold is over.  It begins with "rlock:1:cooling:". */
+bool token_is_placeholder(const char *text, size_t len);
 
-#define TOKEN_FIELD_MAX	(4 * TOKEN_NOTE_MAX + 1) /* if all is shown as \xNN */
+#define TOKEN_FIELD_MAX	(4 * TOKEN_NOTE_MAX + 1) /* if every byte is shown as \xNN */
 
 /* The fields of a token; "" or -1 where one is missing. */
 struct token_fields {

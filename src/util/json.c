@@ -6,8 +6,9 @@
 
 #include "util/text.h"
 
-/* Two names that differ only in bytes that are not UTF-8 must still differ in
- * the output, so the hex digits of such a byte follow U+FFFD. */
+/* Writes a JSON string.  A byte that is not UTF-8 becomes U+FFFD and its two hex
+ * digits, so that names that differ only in such bytes still differ in the
+ * output. */
 static int
 put_string(struct buf *out, const char *text)
 {

@@ -115,9 +115,10 @@ log_on_timer_signal(int number, siginfo_t *info, void *context)
 }
 
 /*
- * Writes the line within two periods of the timer, or gives up.  All signals
- * must be blocked.  SIGTTOU is one of them: if it were not blocked, a terminal
- * with TOSTOP set would pause rlock when it writes from the background.
+ * Writes the line to stderr, and gives up at the latest when the timer has
+ * interrupted write(2) twice.  All signals must be blocked.  SIGTTOU is one of
+ * them: if it were not blocked, a terminal with TOSTOP set would pause rlock when
+ * it writes from the background.
  */
 static bool
 write_with_time_limit(timer_t timer, const char *line, size_t len)
@@ -210,7 +211,7 @@ write_or_pause_log(const char *line, size_t len)
 }
 
 static bool
-is_printed(enum log_level level, const struct log_event *event)
+should_print(enum log_level level, const struct log_event *event)
 {
 	if (as_json)
 		level = event->detail ? LOG_LEVEL_VERBOSE : LOG_LEVEL_NORMAL;
@@ -223,9 +224,9 @@ static void print_event(const struct log_event *event, const char *fmt,
 static void
 print_event(const struct log_event *event, const char *fmt, va_list ap)
 {
-	/* The buffer is longer than a line.  So compose_line also cuts a text that
-	 * was already cut here, and marks that with "...".  With --log json, nothing
-	 * marks it. */
+	/* `text` is longer than a line.  So if vsnprintf has to cut the message,
+	 * compose_line cuts it again and appends "...".  With --log json, the cut
+	 * is not marked. */
 	char text[LINE_LEN + 64], line[LINE_LEN + 1];
 	struct buf json = { 0 };
 	int saved = errno, n;
@@ -252,7 +253,7 @@ log_say(enum log_level level, const char *fmt, ...)
 	};
 	va_list ap;
 
-	if (!is_printed(level, &event))
+	if (!should_print(level, &event))
 		return;
 	va_start(ap, fmt);
 	print_event(&event, fmt, ap);
@@ -265,7 +266,7 @@ log_say_event(enum log_level level, const struct log_event *event,
 {
 	va_list ap;
 
-	if (!is_printed(level, event))
+	if (!should_print(level, event))
 		return;
 	va_start(ap, fmt);
 	print_event(event, fmt, ap);

@@ -16,7 +16,8 @@
 #include "util/clock.h"
 #include "util/signals.h"
 
-/* 16 locks on 15 servers, and up to 8 attempts to connect to each, fit in. */
+/* Enough descriptors for 16 locks on 15 servers, with 8 simultaneous attempts for
+ * each connection. */
 #define WATCHES_MAX 2000
 #define POLL_AGAIN_NS 10000000
 

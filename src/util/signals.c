@@ -166,6 +166,7 @@ signal_mask_block_all(sigset_t *blocked, sigset_t *old)
 		*blocked = set;
 }
 
+/* Makes a signal set that contains only this signal. */
 void
 signal_set_of_one(sigset_t *set, int number)
 {

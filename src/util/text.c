@@ -107,6 +107,8 @@ text_escape(char *out, size_t cap, const char *text, size_t len)
 	return text_escape_part(out, cap, text, len, &used);
 }
 
+/* Returns how many bytes of text fit into max bytes without splitting a UTF-8
+ * character. */
 size_t
 text_fitting_len(const char *text, size_t len, size_t max)
 {
@@ -144,6 +146,7 @@ text_count_columns(const char *text, size_t len)
 	return n;
 }
 
+/* Returns how many bytes of text fit into this many columns of a terminal. */
 size_t
 text_len_in_columns(const char *text, size_t len, size_t columns)
 {
@@ -180,7 +183,8 @@ text_format_seconds(char *out, int64_t ms)
 {
 	char *end = text_put_number(out, ms / 1000);
 
-	/* For 250 ms this writes 125, and the point replaces the 1. */
+	/* Adding 100 keeps a leading zero: for 50 ms this writes "105", which
+	 * becomes ".05" when the point replaces the 1. */
 	text_put_number(end, 100 + ms % 1000 / 10);
 	*end = '.';
 	return out;

@@ -23,7 +23,8 @@ as_token(const char *text, size_t len)
 
 	token_parse(text, len, false, &fields);
 	if (fields.valid)
-		MUST(token_is_valid(text, len) || token_is_min_hold(text, len));
+		MUST(token_is_valid(text, len) ||
+		    token_is_placeholder(text, len));
 	token_parse(text, len, true, &fields);
 	holder_text_with_start(text, len, shown, sizeof(shown));
 	fuzz_show(shown);

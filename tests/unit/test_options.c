@@ -589,7 +589,7 @@ table_is_sound(void)
 	const struct option_def *def;
 	int row, other, i, j;
 
-	CHECK_EQ(options_help_all(&help), 0);
+	CHECK_EQ(options_put_full_help(&help), 0);
 	CHECK_EQ(buf_put(&help, "", 1), 0);
 	for (row = 0; row < OPTION_ROWS; row++) {
 		def = &option_table[row];
@@ -615,7 +615,7 @@ table_is_sound(void)
 	buf_free(&help);
 }
 
-/* Ends *help, which options_help or options_help_all has filled, with a NUL;
+/* Ends *help, which options_put_short_help or options_put_full_help has filled, with a NUL;
  * returns how many lines it has. */
 static int
 count_lines(struct buf *help)
@@ -647,13 +647,13 @@ help_fits(void)
 	struct buf help = { 0 };
 	size_t i;
 
-	CHECK_EQ(options_help_all(&help), 0);
+	CHECK_EQ(options_put_full_help(&help), 0);
 	CHECK(count_lines(&help) > 60);
 	for (i = 0; i < CHECK_COUNT(titles); i++)
 		CHECK_HAS(help.data, titles[i]);
 	buf_free(&help);
 	/* A screen, with a line for the prompt. */
-	CHECK_EQ(options_help(&help), 0);
+	CHECK_EQ(options_put_short_help(&help), 0);
 	CHECK(count_lines(&help) <= 23);
 	CHECK_HAS(help.data, "\n  -k, --key KEY ");
 	CHECK_HAS(help.data, "\n      --status ");
