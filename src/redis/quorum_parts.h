@@ -96,7 +96,7 @@ void member_acquire_missing(struct member *m);
 void quorum_note_first_fault(struct member *m, const struct fault *fault,
     bool has_url);
 
-/* quorum_vote.c: the handlers for each server; their argument is the member. */
+/* quorum_ask_server.c: the handlers for each server; their argument is the member. */
 extern const struct server_handlers quorum_member_handlers;
 
 /* quorum_end_round.c: acquire the lock on the servers that had granted it to another run. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * quorum_vote: sends requests to one of several servers, and turns its answer, or its failure,
- * into a vote.
+ * quorum_ask_server: sends requests to one of several servers, and turns its answer,
+ * or its failure, into a vote.  majority.c counts the votes.
  */
 #include "redis/quorum_parts.h"
 
