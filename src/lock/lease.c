@@ -24,7 +24,7 @@ struct lease {
 	struct loop_timer stop_timer; /* for LEASE_IN_DOUBT */
 	struct loop_timer kill_timer; /* for LEASE_KILL_TIME */
 	int64_t failures;    /* in a row: failed requests, broken connections */
-	int64_t disconnects; /* since the last renewal that was not early */
+	int64_t disconnects; /* since the last scheduled renewal */
 	struct fault renewal_fault; /* why the last renewal failed */
 	int64_t renewals;
 	int64_t margin_ms;	/* the shortest time a lease had left so far */
@@ -32,7 +32,7 @@ struct lease {
 	/* for the release */
 	enum lock_op op;	/* LOCK_RELEASE_FAST or LOCK_RELEASE */
 	bool maybe_released;	/* an earlier release may have worked */
-	bool was_lost, expired; /* before the release: the lock, or its lease */
+	bool was_lost, expired; /* already before the release began */
 	struct loop_timer release_timeout;
 	enum lease_event result; /* how the release has ended */
 	struct fault fault;	 /* the reason for this result */
@@ -77,7 +77,7 @@ retry_later(struct lease *l, int64_t pause_ms)
 		    clock_add(clock_now(), pause_ms));
 }
 
-/* There was an answer, rlock has stopped waiting for one, or the lock was lost before. */
+/* End the release: the server has answered, rlock has stopped waiting, or the lock was lost. */
 static void
 finish_release(struct lease *l, enum lease_event event)
 {
@@ -126,7 +126,7 @@ retry_failed_renewal(struct lease *l, const struct fault *fault, bool broken)
 }
 
 static void
-note_least_left(struct lease *l)
+note_least_time_left(struct lease *l)
 {
 	int64_t left = lease_left_ms(l);
 
@@ -146,7 +146,7 @@ handle_renewal_answer(struct lease *l, const struct answer *answer)
 		if (answer->sent_at >= l->times.renew_at)
 			l->disconnects = 0;
 		l->renewals++;
-		note_least_left(l);
+		note_least_time_left(l);
 		set_times(l, answer->sent_at);
 		/* If rlock was paused before it read this answer, even the renewed lease
 		   may be nearly over.  Then stop_timer reports the lock as in doubt. */
@@ -188,7 +188,7 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 {
 	switch (answer->verdict) {
 	case VERDICT_OK:
-		/* If both have failed, the fault is about the record: waiters ask again anyway. */
+		/* If recording the run and notifying a waiter both failed, report the former. */
 		l->fault = answer->fault;
 		finish_release_and_report(l,
 		    answer->end_not_recorded ? LEASE_END_NOT_RECORDED :
@@ -368,7 +368,7 @@ lease_release(struct lease *l, const struct release_options *options)
 {
 	int64_t now = clock_now();
 
-	note_least_left(l);
+	note_least_time_left(l);
 	clear_timers(l);
 	quorum_cancel_question(l->quorum);
 	l->failures = 0;
@@ -398,7 +398,7 @@ lease_stop_waiting_for_release(struct lease *l)
 {
 	if (l->state != STATE_RELEASING)
 		return;
-	/* With one server, this sends the full script, which works even if others wait. */
+	/* Send the release once more, without waiting for the answer. */
 	quorum_release_and_disconnect(l->quorum, l->lock);
 	if (l->fault.code == FAULT_NONE)
 		fault_set(&l->fault, FAULT_UNAVAILABLE, 0,

@@ -82,9 +82,8 @@ void lease_resume_renewal(struct lease *l);
 void lease_release(struct lease *l, const struct release_options *options);
 
 /* Do not wait for the answer to the release any longer.  This sends the release once more, and
- * leads to LEASE_NOT_RELEASED, or to LEASE_WAS_LOST if the lock was lost, or the lease
- * had expired, before the release.  It
- * does nothing if no release is under way. */
+ * leads to LEASE_NOT_RELEASED, or to LEASE_WAS_LOST if the lock was lost, or the lease had expired,
+ * before the release.  It does nothing if no release is under way. */
 void lease_stop_waiting_for_release(struct lease *l);
 
 /* The times of the present lease: when to renew the lock, when to stop and to kill the command if

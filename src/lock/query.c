@@ -36,7 +36,7 @@ ask_about_unanswered_locks(void *arg)
 {
 	struct query *q = arg;
 
-	quorum_ask_each(q->quorum, q->next_lock, q->unanswered, q->op,
+	quorum_ask_about_locks(q->quorum, q->next_lock, q->unanswered, q->op,
 	    q->cfg->command_timeout_ms);
 }
 

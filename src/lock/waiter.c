@@ -45,8 +45,7 @@ void
 waiter_release_and_end(struct waiter *w, enum waiter_end end)
 {
 	if (!waiter_needs_release(w)) {
-		quorum_disconnect(
-		    w->quorum); /* or a request might still be sent */
+		quorum_disconnect(w->quorum); /* drop any unsent request */
 		waiter_end_now(w, end);
 		return;
 	}
@@ -59,7 +58,7 @@ waiter_release_and_end(struct waiter *w, enum waiter_end end)
 
 /* The time to wait is over, or the user allows no more tries. */
 static void
-leave_queue_and_end(struct waiter *w)
+give_up_waiting(struct waiter *w)
 {
 	waiter_release_and_end(w,
 	    w->backoff.holder_seen ? WAITER_BUSY : WAITER_FAILED);
@@ -112,7 +111,7 @@ poll_later_or_give_up(struct waiter *w)
 	int64_t ms = backoff_pause_if_polls_left_ms(&w->backoff);
 
 	if (ms < 0)
-		leave_queue_and_end(w);
+		give_up_waiting(w);
 	else
 		loop_timer_set(w->loop, &w->timer, clock_add(clock_now(), ms));
 }
@@ -165,7 +164,7 @@ waiter_retry_or_give_up(struct waiter *w, const struct fault *fault, bool broke)
 
 	w->fault = *fault;
 	if (!retry) {
-		leave_queue_and_end(w);
+		give_up_waiting(w);
 		return;
 	}
 	report_unreachable(w, fault, broke);
@@ -208,8 +207,10 @@ waiter_try_last_time_or_end(void *arg)
 	if (!backoff_last_try_failed(&w->backoff))
 		fault_set(&w->fault, FAULT_UNAVAILABLE, 0, "%s: %s",
 		    w->cfg->display_name, quorum_timeout_reason(w->quorum));
+	/* Count this try as failed, so that waiter_end_now reports w->fault.  No other try follows,
+	   so the pause is not needed. */
 	(void)backoff_pause_after_failure_ms(&w->backoff, clock_now());
-	leave_queue_and_end(w);
+	give_up_waiting(w);
 }
 
 static void
@@ -306,7 +307,7 @@ waiter_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 		/* The server was reached, but has not answered.  With -n, do not wait for
 		   it until --connect-timeout is over. */
 		w->fault = *fault;
-		leave_queue_and_end(w);
+		give_up_waiting(w);
 		return;
 	}
 	waiter_retry_or_give_up(w, fault, why == SERVER_BROKEN);

@@ -154,8 +154,8 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 	   has answered, so the limit of -w counts. */
 	if (backoff_wait_ends_at(&w->backoff, false) > clock_now())
 		w->last_try = false;
-	/* This answer shows that the server works.  An answer that grants the lock does
-	   not count as a sign of this, since it may come too late to be of use. */
+	/* The server works.  Only the answer "held" counts as a sign of this: if a grant comes too
+	   late to be of use, the try has failed. */
 	backoff_note_working_since(&w->backoff, clock_now());
 	w->token_may_exist = joined;
 	if (answer->holder[0] != '\0')
@@ -239,8 +239,8 @@ waiter_handle_answer(struct waiter *w, const struct answer *answer)
 		handle_lock_granted(w, answer->sent_at);
 		break;
 	case VERDICT_ASK_AGAIN:
-		/* The server has given this waiter a ticket if it supersedes others.  Then its
-		   token is in the queue. */
+		/* With --supersede, this answer means that the server has put the waiter in the
+		   queue.  So the waiter has to send a release if it gives up. */
 		w->token_may_exist = w->lock->supersedes;
 		waiter_send_full_request(w);
 		break;

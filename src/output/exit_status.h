@@ -60,7 +60,8 @@ struct outcome {
 	int64_t	 renewals;	/* how often the lock was renewed */
 	int64_t	 margin_ms;	/* the shortest time that was left of the lease when the
 				 * lock was renewed or released; -1 if there was no lease */
-	int64_t	 retries;	/* see waiter_retries */
+	int64_t	 retries;	/* how often rlock asked for the lock again, after a pause or a
+				   failure */
 	char	 token[640];	/* the token of this run, or "" */
 	char	 holder[400];	/* describes the last other process that was seen holding
 				 * the lock, or "".  For OUTCOME_SUPERSEDED, the newer run */

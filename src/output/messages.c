@@ -78,7 +78,7 @@ message_waiting(const char *holder)
 	char who[DESCRIPTION_MAX];
 	const struct log_event event = { LOG_EVENT("waiting"),
 		.holder = describe_holder(holder, who) };
-	/* At other terminals, message_show_waiting_time says who has the lock. */
+	/* If the terminal can show progress, message_show_waiting_time names the holder. */
 	bool person =
 	    runs_in_ci() || (isatty(STDERR_FILENO) && !log_can_show_progress());
 
@@ -390,7 +390,7 @@ print_for_person(const struct log_event *event, const char *text,
 }
 
 static void
-print_summary(const struct outcome *o)
+print_how_command_ended(const struct outcome *o)
 {
 	struct log_event event = { LOG_EVENT("released") };
 	char hold[24], name[32];
@@ -417,7 +417,7 @@ message_outcome(const struct config *cfg, const struct outcome *o)
 		log_set_lock_name(o->failed_key);
 	switch (o->kind) {
 	case OUTCOME_RAN:
-		print_summary(o);
+		print_how_command_ended(o);
 		break;
 	case OUTCOME_SKIPPED:
 		event.name = "skipped";

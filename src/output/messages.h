@@ -55,9 +55,10 @@ void message_retrying(const struct fault *fault);
  * Before the call, *shown must contain the reason. */
 void message_without_server(struct fault *shown, enum config_unreachable action);
 
-/* While this run waits for the lock, it loses the connection to the server, and later
- * it reaches the server again. */
+/* The server has become unreachable while this run waits in the queue. */
 void message_disconnected(const struct fault *fault);
+
+/* The server answers again, after it was unreachable during the wait. */
 void message_reconnected(void);
 
 /* The server refuses SUBSCRIBE, so it cannot notify this run when the lock is free.  The run has to

@@ -45,7 +45,8 @@ enum metric {
 	METRICS
 };
 
-/* Each of these macros gives the two fields of a struct metric_def. */
+/* Each macro expands to two strings: the name of the metric, and the "# HELP" and "# TYPE" lines
+ * that come before its values in the file. */
 #define COUNTER(name, help) \
 	"rlock_" name, \
 	    "# HELP rlock_" name " " help "\n# TYPE rlock_" name " counter\n"

@@ -15,7 +15,7 @@
  * out. */
 const char *status_format_duration(int64_t ms, char *out);
 
-/* Returns how the lock is held, such as "exclusive", or writes that to out. */
+/* Returns how the lock is held, such as "exclusive" or "4 slots".  The result may point to out. */
 const char *status_describe_mode(const struct lock_status *s, char *out,
     size_t cap);
 

@@ -16,8 +16,9 @@
 #include "output/holder_text.h"
 
 #define DESCRIPTION_MAX (2 * TOKEN_FIELD_MAX + 100)
-#define TEXT_WIDTH \
-	(79 - 11) /* width of the text after a head such as "holder" */
+
+/* A line has 79 columns, and its label, such as "  holder   ", takes 11 of them. */
+#define TEXT_WIDTH (79 - 11)
 
 const char *
 status_format_duration(int64_t ms, char *out)

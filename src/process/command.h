@@ -60,16 +60,16 @@ struct command {
 						   command's process group */
 	struct loop_timer	 leave_group_timer;
 
-	/* While rlock stops the command. */
+	/* Used while rlock stops the command. */
 	int			 stop_signal;	/* the signal that asks the command to
 						   end, or 0 */
 	struct loop_timer	 kill_timer;
 	bool			 killed;
 
-	/* While rlock has paused the command.  command_kill also uses pause_again_timer. */
+	/* Used while rlock has paused the command.  command_kill also uses pause_again_timer. */
 	bool			 paused;
-	struct descendants_paused paused_others; /* those that still ran after the
-						   SIGSTOP to the group */
+	struct descendants_paused paused_others; /* processes that still ran after the SIGSTOP to
+						    the group */
 	struct loop_timer	 pause_again_timer;
 	int64_t			 pause_again_ms;
 };
@@ -127,10 +127,11 @@ void command_kill(struct command *c);
  * it is paused again. */
 void command_pause(struct command *c);
 
-/* Resume the command, even if it was not rlock that has paused it. */
+/* Send SIGCONT to the command.  This resumes it, whether rlock or somebody else has paused it. */
 void command_send_sigcont(struct command *c);
 
-/* Leave the command paused until somebody else resumes it, and then do not pause it again. */
+/* Stop enforcing command_pause.  This does not resume the command, but if somebody else does, rlock
+ * no longer pauses it again. */
 void command_stop_repeating_pause(struct command *c);
 
 /* If the command is paused, pause all processes again that somebody else may have resumed. */

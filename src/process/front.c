@@ -16,10 +16,11 @@
 #include "process/descendants.h"
 #include "process/terminal.h"
 
-/* What the worker asks the front to do. */
+/* What the worker asks the front to do.  The numbers begin after those of enum front_event, so that
+ * each kind of message has a number of its own. */
 enum request {
-	REQUEST_READ_KILL_AT = FRONT_DIED + 1, /* kill_at has become earlier */
-	REQUEST_KEEP_FILE_OPEN, /* the message contains its descriptor */
+	REQUEST_READ_KILL_AT = FRONT_DIED + 1, /* the kill time moved earlier */
+	REQUEST_KEEP_FILE_OPEN, /* keep the attached lock file open */
 	REQUEST_SUSPEND		/* the front has to suspend itself */
 };
 
@@ -200,13 +201,13 @@ front_on_signal(void *arg, const struct signalfd_siginfo *info)
 
 	if (info->ssi_signo == SIGCHLD)
 		front_on_sigchld(f);
-	else if (info->ssi_code != SI_TIMER) /* the timer of util/log */
+	else if (info->ssi_code != SI_TIMER) /* skip the log's own timer */
 		send_message(f, FRONT_SIGNAL, (int)info->ssi_signo,
 		    info->ssi_code <= 0);
 }
 
-/* Read kill_at.  If that time has come, stop the loop: front_guard_worker then kills the worker
- * and the command. */
+/* Read kill_at, which the worker sets in shared memory.  If that time has come, stop the loop:
+ * front_guard_worker then kills the worker and the command. */
 static void
 front_check_kill_time(void *arg)
 {

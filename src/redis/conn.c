@@ -250,15 +250,15 @@ dispatch_reply(struct conn *c, struct reply *r)
 	case EXPECT_SUBSCRIBE:
 		if (reply_error(r) == NULL)
 			break;
-		/* Still subscribed only if UNSUBSCRIBE was refused, too.  But if more than EXEC's
-		   reply is missing, c->subscribed is about a later request. */
+		/* SUBSCRIBE failed, so only a refused UNSUBSCRIBE leaves a subscription.
+		   If count > 1, a later request has set c->subscribed: leave it alone. */
 		if (e.kind == EXPECT_SUBSCRIBE && c->count == 1)
 			c->subscribed = c->refused != NULL &&
 			    c->refused_command == EXPECT_UNSUBSCRIBE;
 		if (c->refused == NULL) {
 			c->refused = r;
 			c->refused_command = e.kind;
-			return; /* r is freed after the owner has got its answer */
+			return; /* keep r until the request's last reply arrives */
 		}
 		break;
 	case EXPECT_EXEC:

@@ -112,7 +112,7 @@ give_up_host_because(struct asked_host *a, enum fault_code code,
 	conn_close(a->conn);
 	a->conn = NULL;
 	s->hosts_pending--;
-	/* A host that refuses rlock says more than another one that is down. */
+	/* Keep the more useful fault: "unreachable" must not replace another host's refusal. */
 	if (code != FAULT_UNAVAILABLE || s->fault.code == FAULT_NONE ||
 	    s->fault.code == FAULT_UNAVAILABLE)
 		fault_set(&s->fault, code, 0, "%s %.100s:%d: %.260s",
@@ -253,7 +253,8 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		return;
 	}
 	if (reply_error(reply) != NULL) {
-		/* The advice in the fault would be about servers, and not about Sentinels. */
+		/* Quote the Sentinel's error as it is.  The advice that server_error_explain would
+		   add applies only to servers. */
 		give_up_host_because(a,
 		    server_error_explain(reply_error(reply), NULL),
 		    reply_error(reply));
@@ -295,7 +296,8 @@ discovery_on_login(void *arg, struct conn *c, const struct fault *fault)
 	(void)c;
 	if (fault == NULL)
 		return;
-	/* The advice is for the servers.  Sentinels have their own passwords. */
+	/* Sentinels have their own passwords.  So for a Sentinel, replace the advice at the end of
+	   the message, which is about the password of the server. */
 	advice = a->discovery->key != NULL ? NULL : strstr(fault->text, "\" (");
 	snprintf(text, sizeof(text), "%.*s%s",
 	    advice == NULL ? 299 : (int)(advice + 1 - fault->text), fault->text,

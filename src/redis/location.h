@@ -17,8 +17,8 @@ struct location {
 	const struct endpoint	*url;
 	const struct endpoint	*target;	/* where to connect: `url`, `found`, or NULL
 					   if the address is not known yet */
-	struct addresses	 known;	/* the last IP addresses of the host in `target`,
-					   in case no name server answers */
+	struct addresses	 known;	/* the IP addresses that the host in `target` had last time;
+					   rlock uses them if no name server answers */
 	struct endpoint		 found;	/* the address from Sentinel or the cluster */
 	char			*host;	/* the host in `found`, from malloc(3) */
 	struct discovery	*discovery;	/* the search for the address, or NULL if none is

@@ -85,9 +85,9 @@ login_check_reply(enum login_step step, const struct reply *r,
 		return fault_set(fault, FAULT_UNAVAILABLE, 0,
 		    "this server is no longer the primary");
 	case LOGIN_NAME:
-		/* A connection works without a name.  But if the server wants a password, it may
-		   close the connection because of the long script that follows, without this
-		   error. */
+		/* A connection works without a name, so ignore errors, except NOAUTH (a password is
+		   needed).  That error may not come again: the server may just close the connection
+		   when it gets a long script without a password. */
 		if (error == NULL || strncmp(error, "NOAUTH", 6) != 0)
 			return 0;
 		(void)server_error_explain(error, fault);

@@ -40,9 +40,9 @@ init_round(struct quorum *q, enum round round, enum lock_op op)
 
 /*
  * While rlock waits for the answer of a server that is down, the other servers keep the lock for
- * this run, which may not get a majority.  Then nobody gets the lock.  So if a server is
- * silent, wait only for a tenth of the usual time.  But every fourth time, wait for the whole time,
- * since the server may be far away, and work again.
+ * this run, which may not get a majority.  Then nobody gets the lock.  So if a server has stopped
+ * answering, wait only for a tenth of the usual time.  But every fourth time, wait for the whole
+ * time, since the server may be far away, and work again.
  */
 static void
 limit_wait_for_silent_server(struct member *m)
@@ -208,11 +208,11 @@ quorum_ask(struct quorum *q, struct lock *lock, enum lock_op op,
 }
 
 void
-quorum_ask_each(struct quorum *q, struct lock *locks, size_t count,
+quorum_ask_about_locks(struct quorum *q, struct lock *locks, size_t count,
     enum lock_op op, int64_t limit_ms)
 {
 	if (q->count == 1)
-		server_ask_each(q->members[0].server, locks, count, op,
+		server_ask_about_locks(q->members[0].server, locks, count, op,
 		    limit_ms);
 	else
 		start_round(q, locks, op, limit_ms);
@@ -356,7 +356,7 @@ quorum_disconnect(struct quorum *q)
 	loop_timer_clear(q->loop, &q->rival_timer);
 	for (i = 0; i < q->count; i++) {
 		server_disconnect(q->members[i].server);
-		q->members[i].silent_since = 0; /* its answer cannot come */
+		q->members[i].silent_since = 0; /* no answer is due now */
 	}
 }
 

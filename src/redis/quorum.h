@@ -51,7 +51,7 @@ void quorum_ask(struct quorum *q, struct lock *lock, enum lock_op op,
 
 /* Like quorum_ask, for `count` locks at once.  With several servers, count must be 1, and each
  * server has limit_ms, not lease_times_vote_timeout_ms. */
-void quorum_ask_each(struct quorum *q, struct lock *locks, size_t count,
+void quorum_ask_about_locks(struct quorum *q, struct lock *locks, size_t count,
     enum lock_op op, int64_t limit_ms);
 
 /*

@@ -41,7 +41,8 @@ member_ask_release(struct member *m, bool outside_round)
 void
 member_release_possible_grant(struct member *m)
 {
-	/* The short script for a late grant does not support --min-hold. */
+	/* Send the short release script first, except with --min-hold, which it does not
+	   support. */
 	if (m->lock.release.min_hold_left_ms == 0)
 		server_release_fast_if_unanswered(m->server, &m->lock);
 	if (m->unanswered)
@@ -190,7 +191,7 @@ handle_renew_answer(struct member *m, const struct answer *a)
 		if (m->quorum->asking)
 			cast_vote(m, VOTE_FREE);
 		else if (quorum_count_votes(m->quorum) == VOTE_OK)
-			member_acquire_missing(m);
+			member_acquire_missing_lock(m);
 		break;
 	case VERDICT_DONE:
 	case VERDICT_SUPERSEDED:

@@ -22,8 +22,9 @@ release_possible_grants(struct quorum *q)
 			member_release_possible_grant(m);
 }
 
+/* This run holds the lock on a majority, but not on this server: acquire it here, too. */
 void
-member_acquire_missing(struct member *m)
+member_acquire_missing_lock(struct member *m)
 {
 	m->lock.has_nested_runs = false;
 	member_ask(m, LOCK_ACQUIRE_NOW, true);
@@ -37,7 +38,7 @@ acquire_where_missing(struct quorum *q)
 	for (m = q->members; m < q->members + q->count; m++)
 		if (*member_vote(m) == VOTE_FREE ||
 		    *member_vote(m) == VOTE_NOT_ASKED)
-			member_acquire_missing(m);
+			member_acquire_missing_lock(m);
 }
 
 void
@@ -48,7 +49,7 @@ quorum_acquire_after_rival_released(void *arg)
 
 	for (m = q->members; m < q->members + q->count; m++)
 		if (*member_vote(m) == VOTE_HELD)
-			member_acquire_missing(m);
+			member_acquire_missing_lock(m);
 }
 
 void

@@ -49,8 +49,8 @@ struct quorum {
 	const struct server_handlers *handlers;
 	void *arg;
 	int count;
-	/* the current round, or the last one */
-	bool asking; /* the votes have not decided yet */
+	/* The fields below describe the current round, or the last one if it has ended. */
+	bool asking; /* the round is under way: more votes are needed for a result */
 	enum round round;
 	struct lock *lock; /* from quorum_ask; each member has a copy */
 	enum lock_op op;
@@ -58,7 +58,7 @@ struct quorum {
 	enum vote votes[CONFIG_SERVERS_MAX];
 	char holder[TOKEN_MAX];
 	bool endless; /* the holder's lock has no expiry */
-	struct fault fault;	/* the first one in this round, or the one that ends it */
+	struct fault fault;	/* the first fault of this round, or the one that ends it */
 	bool fault_ends_round;		/* this fault ends the round, whatever the others vote */
 	struct loop_timer round_timer; /* counts the votes right after a renewal or release has
 				      begun, since perhaps no server had to be asked */
@@ -89,7 +89,7 @@ void member_release_possible_grant(struct member *m);
 
 /* A majority of the servers has granted the lock to this run, but this server has not, or
  * has lost it: acquire the lock on this server, too. */
-void member_acquire_missing(struct member *m);
+void member_acquire_missing_lock(struct member *m);
 
 /* Note the fault, if it is the first one of the round.  If has_url is not set, add the URL of the
  * server at the beginning of the text. */

@@ -15,7 +15,7 @@
 /* When all servers have answered or failed, report that nobody holds the lock; or a failure, if
  * no majority has answered. */
 static void
-report_free_if_all_answered(struct quorum *q)
+report_free_or_failure_if_done(struct quorum *q)
 {
 	struct answer answer = { .op = q->op, .sent_at = q->sent_at };
 	int i, answered = 0, open = 0, refused = 0;
@@ -48,7 +48,7 @@ quorum_count_status_vote(struct member *m, const struct answer *answer)
 	if (!q->asking)
 		return;
 	if (answer == NULL) {
-		report_free_if_all_answered(q);
+		report_free_or_failure_if_done(q);
 		return;
 	}
 	if (answer->verdict == VERDICT_ERROR) {
@@ -56,7 +56,7 @@ quorum_count_status_vote(struct member *m, const struct answer *answer)
 		    VOTE_UNREACHABLE :
 		    VOTE_REFUSED;
 		quorum_note_first_fault(m, &answer->fault, false);
-		report_free_if_all_answered(q);
+		report_free_or_failure_if_done(q);
 		return;
 	}
 	*member_vote(m) = VOTE_OK;
@@ -68,7 +68,7 @@ quorum_count_status_vote(struct member *m, const struct answer *answer)
 		same += q->votes[i] == VOTE_OK &&
 		    strcmp(q->members[i].status_holder, m->status_holder) == 0;
 	if (same < majority_size(q->count)) {
-		report_free_if_all_answered(q);
+		report_free_or_failure_if_done(q);
 		return;
 	}
 	q->asking = q->last_request_failed = false;

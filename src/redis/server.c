@@ -24,7 +24,7 @@ server_report_failure(struct server *v, enum server_failure why,
 	v->handlers->failed(v->arg, why, fault);
 }
 
-/* Hand an answer to the owner.  If more are to come (server_ask_each), restart the timer. */
+/* Hand an answer to the owner.  If more are to come (server_ask_about_locks), restart the timer. */
 static void
 deliver_answer(struct server *v, struct answer *answer)
 {
@@ -342,7 +342,7 @@ server_ask(struct server *v, struct lock *lock, enum lock_op op,
 }
 
 void
-server_ask_each(struct server *v, struct lock *locks, size_t count,
+server_ask_about_locks(struct server *v, struct lock *locks, size_t count,
     enum lock_op op, int64_t limit_ms)
 {
 	v->first_tag = v->tag + 1;

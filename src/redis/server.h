@@ -19,7 +19,7 @@
 
 struct server;
 
-/* server_ask_each takes up to this many locks. */
+/* server_ask_about_locks takes up to this many locks. */
 #define SERVER_BATCH_MAX	32
 
 enum server_failure {
@@ -75,7 +75,7 @@ void server_ask(struct server *v, struct lock *lock, enum lock_op op,
  * `answer` is called for each lock, in their order.  Each answer has to come within limit_ms
  * after the one before.
  */
-void server_ask_each(struct server *v, struct lock *locks, size_t count,
+void server_ask_about_locks(struct server *v, struct lock *locks, size_t count,
     enum lock_op op, int64_t limit_ms);
 
 /* The descriptor of the open file that holds a local lock; -1 if the lock is on a server.  If

@@ -27,7 +27,7 @@ struct server {
 	bool was_reached;  /* the server has answered a login at least once */
 	/* the current question: do op with these locks */
 	struct lock *locks;
-	size_t count; /* more than 1 only for server_ask_each */
+	size_t count; /* more than 1 only for server_ask_about_locks */
 	size_t answers_due;
 	enum lock_op op;
 	bool asking;	    /* the owner still waits for an answer or a failure */

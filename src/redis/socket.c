@@ -42,10 +42,10 @@ struct socket {
 	   have failed.  It does not end a slow attempt. */
 	struct loop_timer timer;
 	struct fault fault;	       /* of the last attempt that has failed */
-	struct loop_watch watch;       /* of fd */
+	struct loop_watch watch;       /* watches the connected socket */
 	int fd;			       /* the connected socket, or -1 */
 	struct tls_socket *tls_socket; /* NULL: no TLS */
-	bool handshake_done;	       /* of TLS */
+	bool handshake_done;	       /* the TLS handshake has succeeded */
 };
 
 static void start_next_attempt(struct socket *);
@@ -250,7 +250,9 @@ socket_on_lookup_done(void *arg, const struct addresses *found,
 
 	w->resolve = NULL;
 	if (w->addresses.count > 0) {
-		/* The addresses of the last connection are being tried, or have all failed. */
+		/* The lookup was slow, so rlock has already begun to try the addresses of the last
+		   connection.  Keep the new addresses for the next connection, and report a failure
+		   if all the old ones have failed. */
 		if (found != NULL)
 			*w->known = *found;
 		if (count_attempts(w) == 0 && w->next >= w->addresses.count)

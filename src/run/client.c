@@ -58,8 +58,8 @@ client_init(struct client *c, const struct config *cfg, struct front *front,
 		.ttl_ms = cfg->ttl_ms,
 		.slots = cfg->slots,
 		.replicas = cfg->replicas,
-		/* How long the server may wait for its replicas.  It then has to answer before
-		   rlock stops waiting for the answer. */
+		/* The server may wait for its replicas for 3/4 of rlock's time limit for the
+		   request.  The rest is for the answer to reach rlock. */
 		.replicas_wait_ms = lease_times_renew_timeout_ms(cfg->ttl_ms,
 					cfg->command_timeout_ms) *
 		    3 / 4,
@@ -115,7 +115,7 @@ client_destroy(struct client *c)
 }
 
 pid_t
-client_job_group(const struct client *c)
+client_shell_job_pgid(const struct client *c)
 {
 	return c->front != NULL ? c->front->job_group : getpgrp();
 }

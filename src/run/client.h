@@ -18,7 +18,8 @@
 
 struct client {
 	const struct config	*cfg;
-	struct token_holder	 self;		/* for the tokens.  In a run, pid is the front's */
+	struct token_holder	 self;		/* the process that the tokens name; in a run, this
+						   is the front */
 	struct front		*front;
 	struct loop		*loop;
 	bool			 shares_loop;	/* the loop belongs to another client */
@@ -46,7 +47,7 @@ void client_destroy(struct client *c);
 void client_report_refusing_servers(struct client *c);
 
 /* The process group of the shell job that contains rlock. */
-pid_t client_job_group(const struct client *c);
+pid_t client_shell_job_pgid(const struct client *c);
 
 #define CONNECTION_NAME_MAX 100
 

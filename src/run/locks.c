@@ -340,7 +340,7 @@ locks_resume_renewal(struct locks *l)
 /* --- the locks and their leases -------------------------------------------- */
 
 const struct lock *
-locks_lock_of_first_option(const struct locks *l)
+locks_lock_of_first_key(const struct locks *l)
 {
 	return &l->first_key->client.lock;
 }

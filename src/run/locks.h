@@ -40,15 +40,15 @@ struct locks_handlers {
 	 */
 	void	(*lease_event)(void *arg, enum lease_event event);
 
-	/* There is nothing left to do: each lock was released, or its release has failed, or rlock
-	 * could not acquire all locks.  In the last case, the outcome says why. */
+	/* This is the last call.  Each lock that was acquired has been released, or its release has
+	 * failed.  If rlock could not acquire all locks, the outcome says why. */
 	void	(*ended)(void *arg);
 };
 
 /*
- * Prepare everything.  Nothing is sent yet.  front is NULL for --acquire, which has no command.
- * Returns NULL if this fails, and notes the reason in the outcome.  All pointers have to outlive
- * the locks.
+ * Prepare to acquire the locks that cfg names.  Nothing is sent yet.  front is NULL for --acquire,
+ * which has no command.  Returns NULL if this fails, and notes the reason in the outcome.  All
+ * pointers have to outlive the locks.
  */
 struct locks *locks_new(const struct config *cfg, struct front *front,
     struct outcome *outcome, const struct locks_handlers *handlers, void *arg);
@@ -78,7 +78,7 @@ void locks_suspend_renewal(struct locks *l);
 void locks_resume_renewal(struct locks *l);
 
 /* The lock of the first -k on the command line. */
-const struct lock *locks_lock_of_first_option(const struct locks *l);
+const struct lock *locks_lock_of_first_key(const struct locks *l);
 
 /* The lock that comes i-th, from 0, in the byte order of the names, or NULL after the last one. */
 const struct lock *locks_nth_in_name_order(const struct locks *l, int i);

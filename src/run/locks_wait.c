@@ -76,7 +76,8 @@ hold_and_continue(struct one_lock *one, bool replicas_failed)
 	struct locks *l = one->all;
 	int fd = quorum_lock_fd(one->client.quorum);
 
-	/* Do this only now: somebody may have replaced the file during the wait. */
+	/* Pass the file of a local lock to the front.  This cannot be done earlier, since somebody
+	   may replace the file during the wait. */
 	if (l->front != NULL && fd != -1)
 		front_keep_file_open(l->front, fd);
 	l->waiting = false;
@@ -229,7 +230,7 @@ locks_show_waiting_time(void *arg)
 	int64_t now = clock_now();
 
 	message_show_waiting_time(waiter_holder_token_or_marker(one->waiter),
-	    now - l->started_at, client_job_group(&one->client));
+	    now - l->started_at, client_shell_job_pgid(&one->client));
 	loop_timer_set(one->client.loop, &l->message_timer,
 	    clock_add(now, MESSAGE_INTERVAL_MS));
 }

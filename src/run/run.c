@@ -101,7 +101,7 @@ static void
 start_command(struct run *r)
 {
 	const struct config *cfg = r->cfg;
-	const struct lock *lock = locks_lock_of_first_option(r->locks);
+	const struct lock *lock = locks_lock_of_first_key(r->locks);
 	struct run_variables variables = { .key = cfg->key_without_shard,
 		.token = cfg->endpoint.kind != ENDPOINT_NONE ? lock->token : "",
 		.slot = lock->slot[0] == '-' ? "" : lock->slot,

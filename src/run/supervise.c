@@ -15,8 +15,8 @@
 #include "util/clock.h"
 #include "output/messages.h"
 
-/* A second SIGTERM kills the command, but not within this time after the first: timeout(1) sends
- * the signal twice, to its child and to its process group. */
+/* A second SIGTERM or SIGINT makes rlock kill the command.  But signals within this time count as
+ * one, since timeout(1) sends its signal twice: to its child, and to its process group. */
 #define SAME_SIGNAL_MS 200
 
 int64_t
@@ -114,8 +114,9 @@ supervise_stop_command(struct supervise *s, const char *why, int64_t kill_at)
 void
 supervise_handle_command_end(struct supervise *s)
 {
-	/* The first process ended just before the pause, or somebody else has ended it.  Its other
-	   processes may still be paused, and nobody would resume them. */
+	/* The command's first process has ended although the command is paused: it ended just
+	   before the pause, or somebody has killed it.  Kill the other processes, since nobody
+	   would resume them. */
 	if (s->state == SUPERVISE_PAUSED)
 		supervise_kill_command(s);
 	else if (s->state != SUPERVISE_RELEASING)
@@ -134,7 +135,7 @@ supervise_kill_after_front_death(struct supervise *s)
 /* A process has sent SIGTERM or SIGINT to rlock, and the command got that signal, too.  Kill the
  * command if it does not end within --kill-after, or if a second signal comes. */
 static void
-kill_later_or_at_second_signal(struct supervise *s, int signal)
+escalate_to_sigkill(struct supervise *s, int signal)
 {
 	int64_t now = clock_now();
 
@@ -170,7 +171,7 @@ supervise_handle_signal(struct supervise *s, int signal, bool from_process)
 	if (command_signal(s->command, signal))
 		s->outcome->interrupted = true;
 	if (from_process && (signal == SIGTERM || signal == SIGINT))
-		kill_later_or_at_second_signal(s, signal);
+		escalate_to_sigkill(s, signal);
 }
 
 /* --- the start ------------------------------------------------------------ */

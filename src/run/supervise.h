@@ -38,13 +38,14 @@ struct supervise {
 	struct loop_timer	 pause_timer;	/* for --on-lost pause: kills the
 						   paused command */
 	int64_t			 acquired_at;	/* when the locks were acquired */
-	bool			 skip_loss_message;	/* any loss was reported, or did no harm,
-						   since the command was paused */
+	bool			 skip_loss_message;	/* do not report a lost lock: the user knows
+							   already, or the command was paused */
 	int64_t			 tstp_at;	/* when rlock got SIGTSTP, or 0 */
-	int64_t			 asked_to_end_at;	/* when a process first sent SIGTERM or
-						   SIGINT to rlock, or 0 */
+	int64_t			 asked_to_end_at;	/* when rlock first got SIGTERM or SIGINT
+							   from a process (not from Ctrl-C); 0 if it
+							   never did */
 
-	/* While the shell job that contains rlock is suspended, for example by Ctrl-Z. */
+	/* These fields are used while rlock's shell job is suspended, for example by Ctrl-Z. */
 	int			 suspended_by;	/* the signal; 0: it is not suspended */
 	bool			 lend_again;	/* the command had the terminal, and
 						   gets it back */
@@ -67,8 +68,8 @@ int supervise_start(struct supervise *s, struct locks *locks,
 void supervise_handle_signal(struct supervise *s, int signal,
     bool from_process);
 
-/* The shell job that contains rlock had to be suspended.  Somebody has resumed the job,
- * or, if could_suspend is false, it could not be suspended. */
+/* rlock has tried to suspend its shell job, and goes on now: either somebody has resumed the job,
+ * or it could not be suspended (could_suspend is false). */
 void supervise_end_suspension(struct supervise *s, bool could_suspend);
 
 void supervise_kill_after_front_death(struct supervise *s);
