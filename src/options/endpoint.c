@@ -14,7 +14,7 @@
 
 #include "util/buf.h"
 #include "util/text.h"
-#include "options/url_parts.h"
+#include "options/url_fields.h"
 
 #define PORT_DEFAULT 6379
 #define SENTINEL_PORT_DEFAULT 26379

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * url_parts: functions that parse one part of a server's URL, such as the host, into
+ * url_fields: functions that parse one part of a server's URL, such as the host, into
  * struct endpoint.  endpoint_parse splits the URL and calls them.  All functions
  * named url_... return 0, or -1 with a FAULT_USAGE, or a FAULT_SYSTEM if there
  * is no memory.
  */
-#ifndef RLOCK_URL_PARTS_H
-#define RLOCK_URL_PARTS_H
+#ifndef RLOCK_URL_FIELDS_H
+#define RLOCK_URL_FIELDS_H
 
 #include <stdbool.h>
 #include <stddef.h>

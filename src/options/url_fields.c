@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * url_parts: parses the parts into which endpoint.c splits a URL.  If the URL is
+ * url_fields: parses the parts into which endpoint.c splits a URL.  If the URL is
  * wrong, any part of it may contain a password.  So the error messages here quote
  * at most one character of the URL.
  */
-#include "options/url_parts.h"
+#include "options/url_fields.h"
 
 #include <arpa/inet.h>
 #include <limits.h>
