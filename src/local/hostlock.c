@@ -95,6 +95,20 @@ become_holder(struct hostlock *h, int entry, struct answer *a)
 	return -1;
 }
 
+/* Claims the entry, unless another run has it, or has left it taken with --min-hold. */
+static bool
+claim_entry_if_free(struct hostlock *h, int entry)
+{
+	struct record r;
+
+	if (!lockfile_claim_entry(&h->file, entry))
+		return false;
+	if (!conflict_is_taken_by_min_hold(h, entry, &r))
+		return true;
+	lockfile_release_entry(&h->file, entry);
+	return false;
+}
+
 /*
  * Makes this run share the lock with an outer run, under which it was started.  `entry`
  * and *r are the entry and the record of that run.  Returns true and an answer, or false if
@@ -107,7 +121,7 @@ join_outer_run(struct hostlock *h, int entry, const struct record *r,
 	struct record again;
 	int at = LOCKFILE_FIRST_NESTED;
 
-	while (at < LOCKFILE_NESTED_END && !lockfile_claim_entry(&h->file, at))
+	while (at < LOCKFILE_NESTED_END && !claim_entry_if_free(h, at))
 		at++;
 	if (at == LOCKFILE_NESTED_END)
 		return false;
@@ -165,19 +179,14 @@ static bool
 claim_free_entry(struct hostlock *h, const struct lock *lock, struct answer *a)
 {
 	int entry, count = LOCKFILE_HOLDERS_MAX;
-	struct record r;
 
 	if (kind_is_exclusive(h->kind))
 		count = 1;
 	else if (h->kind[0] == 'j')
 		count = (int)strtol(h->kind + 1, NULL, 10);
-	for (entry = 0; entry < count; entry++) {
-		if (!lockfile_claim_entry(&h->file, entry))
-			continue;
-		if (!conflict_is_taken_by_min_hold(h, entry, &r))
+	for (entry = 0; entry < count; entry++)
+		if (claim_entry_if_free(h, entry))
 			return become_holder(h, entry, a) == 0;
-		lockfile_release_entry(&h->file, entry);
-	}
 	conflict_set_held_or_deadlock(h, lock, count, a);
 	return false;
 }
@@ -227,8 +236,12 @@ open_and_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 		snprintf(h->token, sizeof(h->token), "%s", lock->token);
 		try_to_acquire(h, lock, a);
 	}
-	if (h->held)
-		a->verdict = VERDICT_OK;
+	if (!h->held)
+		return;
+	a->verdict = VERDICT_OK;
+	/* The last holder may have succeeded and released the lock since the check above. */
+	if (lock->once && conflict_find_once_marker(h, a))
+		undo_acquire(h);
 }
 
 void

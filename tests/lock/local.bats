@@ -254,6 +254,32 @@ woken() {
   is "$status" 0
 }
 
+@test "--once: another run does the job just before this one takes the lock" {
+  [[ ${RLOCK_SANITIZE:-} ]] && skip 'the sanitizers want to be first'
+  cat >"$T/shim.c" <<'END'
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+int flock(int fd, int how) {
+  static int calls;
+  if (calls++ == 0 && (unsetenv("LD_PRELOAD") || system(getenv("OTHER_RUN")))) abort();
+  return syscall(SYS_flock, fd, how);
+}
+END
+  cc -shared -fPIC -o "$T/shim.so" "$T/shim.c"
+  try env LD_PRELOAD="$T/shim.so" OTHER_RUN='"$RLOCK" -k "$K" -n --once 1h touch "$T/other"' \
+    "$RLOCK" -k "$K" --once 1h --once-exit-code 9 -- touch "$T/ran"
+  is "$status" 9
+  [[ -e $T/other && ! -e $T/ran ]]
+  "$RLOCK" -k "$K" -n -- true
+}
+
+@test "nested: --min-hold of one nested run survives the next one" {
+  "$RLOCK" -k "$K" -c '"$RLOCK" -k "$K" --min-hold 1h true && "$RLOCK" -k "$K" -n true'
+  try "$RLOCK" -k "$K" -n -- true
+  is "$status" 75
+}
+
 @test "nested: one that outlives the outer run keeps the lock" {
   local inner
   "$RLOCK" -k "$K" -- sh -c '"$RLOCK" -k "$K" -- sh -c "$SH_HOLD" "$T/in.pid" >/dev/null 2>&1 3>&- &
