@@ -121,6 +121,19 @@ default_to_empty_password(const char *user, char **password,
 	return 0;
 }
 
+/* Gets the password of --password-file.  A pipe can be read only once, so further servers get a
+ * copy from the first one. */
+static int
+read_or_copy_password(const struct config *cfg, char **password,
+    struct fault *fault)
+{
+	if (cfg->endpoint.password_file == NULL)
+		return password_read(cfg->password_file, password, fault);
+	if ((*password = strdup(cfg->endpoint.password)) == NULL)
+		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+	return 0;
+}
+
 int
 password_complete(const struct config *cfg, struct endpoint *ep,
     struct fault *fault)
@@ -128,7 +141,7 @@ password_complete(const struct config *cfg, struct endpoint *ep,
 	char *password;
 
 	if (cfg->password_file != NULL) {
-		if (password_read(cfg->password_file, &password, fault) == -1)
+		if (read_or_copy_password(cfg, &password, fault) == -1)
 			return -1;
 		text_free_secret(ep->password);
 		ep->password = password;

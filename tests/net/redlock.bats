@@ -402,6 +402,13 @@ _holders_but_1() {
   is "$status" 0
 }
 
+@test "the password for all servers comes from one pipe" {
+  each r acl setuser piped on '>secret' '~*' '&*' +@all
+  try "$RLOCK" -u "$(url 1)?user=piped" -u "$(url 2)?user=piped" -u "$(url 3)?user=piped" \
+    --password-file <(echo secret) -k "$K" -- true
+  is "$status $output" '0 '
+}
+
 @test "16 locks on five servers: rlock still receives signals" {
   local keys=() i
   for i in {1..16}; do keys+=(-k "$K.$i"); done
