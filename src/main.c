@@ -173,7 +173,8 @@ main(int argc, char **argv)
 		log_say(LOG_LEVEL_NORMAL, "%s", outcome.fault.text);
 		ending.status = exit_status_of_outcome(&outcome, &cfg);
 	} else {
-		if (cfg.tls.insecure && servers_use_tls(&cfg))
+		if (cfg.tls.insecure && servers_use_tls(&cfg) &&
+		    cfg.verb != VERB_HELP && cfg.verb != VERB_VERSION)
 			message_insecure_tls(cfg.display_name);
 		switch (cfg.verb) {
 		case VERB_HELP:

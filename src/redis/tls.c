@@ -29,6 +29,7 @@ struct tls {
 	struct ssl_st *ssl;
 	struct bio_st *in, *out; /* encrypted bytes; SSL_free frees them */
 	int first_byte; /* the first byte that the server has sent, or -1 */
+	bool accepts_any_certificate;
 };
 
 /* For each function in tls_api.h, a pointer to it: p_SSL_new for SSL_new, and so on.  load_openssl
@@ -182,6 +183,7 @@ tls_new(const struct tls_options *o, const char *host, struct fault *fault)
 		return NULL;
 	}
 	t->first_byte = -1;
+	t->accepts_any_certificate = o->insecure != 0;
 	if (create_openssl_objects(t, o, host, fault) == 0)
 		return t;
 	tls_free(t);
@@ -232,7 +234,8 @@ set_failure(const struct tls *t, struct fault *fault)
 	    t->first_byte != RECORD_ALERT)
 		return fault_set(fault, FAULT_UNAVAILABLE, 0,
 		    "the server does not speak TLS on this port (without TLS, use redis:// or sentinel://)");
-	if (verdict == X509_OK)
+	/* OpenSSL remembers a bad certificate even if it has accepted it. */
+	if (verdict == X509_OK || t->accepts_any_certificate)
 		return fault_set(fault, FAULT_UNAVAILABLE, 0, "TLS: %s",
 		    last_openssl_error());
 	if (verdict == X509_WRONG_HOST || verdict == X509_WRONG_IP)

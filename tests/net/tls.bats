@@ -85,6 +85,17 @@ refused() { # STATUS PATTERN: so, and the command has not run
   is 1 "$(grep -c 'is not checked' "$T/err")"
 }
 
+@test "--tls-insecure: the server's certificate is not blamed for another error" {
+  tls_server self --tls-auth-clients yes --tls-protocols TLSv1.2
+  over "$TLS_PORT" --tls-insecure -n
+  refused 69 'TLS: '
+  unsaid 'cannot be trusted' "$T/err"
+}
+
+@test "--tls-insecure: no warning with --version, which does not connect" {
+  is "$("$RLOCK" --version)" "$("$RLOCK" -u rediss://localhost --tls-insecure --version 2>&1)"
+}
+
 @test "a server that asks for a certificate" {
   tls_server good --tls-auth-clients yes
   over "$TLS_PORT" --tls-cacert ca.crt
