@@ -363,7 +363,10 @@ is_sentinel(const struct facts *f)
 {
 	char mode[VALUE_MAX];
 
-	return server_info_text(f->info, "redis_mode", mode, sizeof(mode)) &&
+	/* Valkey calls the field server_mode. */
+	return (server_info_text(f->info, "redis_mode", mode, sizeof(mode)) ||
+		   server_info_text(f->info, "server_mode", mode,
+		       sizeof(mode))) &&
 	    strcmp(mode, "sentinel") == 0;
 }
 

@@ -82,6 +82,8 @@ of_info(void)
 		    "loading" },
 		{ "role:slave\r\nmaster_host:h\r\nmaster_port:7\r\n",
 		    FINDING_FAIL, "role", "replica of h:7" },
+		{ "server_mode:sentinel\r\n", FINDING_FAIL, "role",
+		    "Sentinel" },
 		{ "x:1\r\n", FINDING_WARN, "role", "can't tell" },
 		{ "x:1\r\n", FINDING_WARN, "memory", "can't tell" },
 		{ "x:1\r\n", FINDING_WARN, "persistence", "can't tell" },
