@@ -184,6 +184,16 @@ nothing_left() { is "$(r keys "*$K.*")" ''; }
   is "$status" 0
 }
 
+@test "--on-unreachable run: the command does not run once the server has granted a lock" {
+  r config set maxclients 2 >/dev/null # enough for two of the three locks
+  try "$RLOCK" -k "$A" -k "$B" -k "$C" -w 2 --on-unreachable run -- touch "$T/ran"
+  wait_until 10 _allows_more_clients
+  is "$status" 69
+  [[ ! -e $T/ran ]]
+  nothing_left
+}
+_allows_more_clients() { [[ $(r config set maxclients 500) == OK ]]; }
+
 @test "locks of this host: one is taken by another run while it waits" {
   export RLOCK_URL=local:$T/locks
   local run first err=$T/err

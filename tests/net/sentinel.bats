@@ -109,7 +109,7 @@ _know_all() {
 
 @test "failover while a job runs: it goes on under its lock, and the waiter keeps its place" {
   deploy
-  hold h -u "$URL" -t 60 --replicas 2
+  hold h -u "$URL" -t 30 --replicas 2
   begin w rl -u "$URL" -t 60 -w 60 -- touch "$T/served"
   wait_until 10 _waits "$PRIMARY"
   TOKEN=$(at "$PRIMARY" get "$L")
@@ -117,6 +117,7 @@ _know_all() {
   wait_until 20 _moved
   kill -0 "$PID_h"
   wait_until 20 _waits "$NEW"
+  renews_at "$NEW"
   is "$TOKEN" "$(at "$NEW" get "$L")"
   [ ! -e "$T/served" ]
   finish h 5
@@ -126,6 +127,13 @@ _know_all() {
   is 0 "$GOT"
   [ -e "$T/served" ]
 }
+
+# renews_at PORT: the holder renews its lock on this server, and so undoes a longer expiry.
+renews_at() {
+  is 1 "$(at "$1" pexpire "$L" 3600000)"
+  wait_until 30 _has_own_expiry "$1"
+}
+_has_own_expiry() { within 1 "$(at "$1" pttl "$L")" 30000 2>/dev/null; }
 
 _waits() { [[ $(at "$1" zcard "$Q") == 1 ]]; }
 
@@ -139,13 +147,14 @@ _moved() { # a replica has become the primary
 @test "the only sentinel of the URL dies, later the primary: the job goes on, the waiter is served" {
   deploy
   URL=sentinel://127.0.0.1:${SENTINELS[0]}/prim
-  hold h -u "$URL" -t 60 --replicas 2
+  hold h -u "$URL" -t 30 --replicas 2
   begin w rl -u "$URL" -t 60 -w 60 -- touch "$T/served"
   wait_until 10 _waits "$PRIMARY"
   kill -KILL "$PID_sentinel1"
   kill -KILL "$PRIMARY_PID"
   wait_until 20 _moved
   wait_until 20 _waits "$NEW"
+  renews_at "$NEW"
   finish h 5
   status "$PID_h"
   is 5 "$GOT"
