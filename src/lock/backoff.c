@@ -58,7 +58,7 @@ randomize(int64_t ms)
 }
 
 void
-backoff_note_working_since(struct backoff *b, int64_t now)
+backoff_note_server_works(struct backoff *b, int64_t now)
 {
 	if (b->working_since == 0)
 		b->working_since = now;
@@ -82,8 +82,10 @@ backoff_pause_after_failure_ms(struct backoff *b, int64_t now)
 		lease_times_connect_pause_ms(b->failures));
 }
 
+/* A waiter that cannot rely on a message polls: it asks for the lock again after each pause.  Count
+ * a poll, and return the pause before it, or -1 if -r allows no more polls. */
 int64_t
-backoff_pause_if_polls_left_ms(struct backoff *b)
+backoff_next_poll_pause_ms(struct backoff *b)
 {
 	if (b->cfg->retries != CONFIG_FOREVER &&
 	    b->polls_in_total >= b->cfg->retries)

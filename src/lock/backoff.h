@@ -44,13 +44,13 @@ bool backoff_may_retry(const struct backoff *b, int64_t now);
  * that is just starting.
  *
  * With -r N, a waiter that polls gives up after N more tries, which
- * backoff_pause_if_polls_left_ms counts.  A waiter that does not poll waits for as long as N tries
+ * backoff_next_poll_pause_ms counts.  A waiter that does not poll waits for as long as N tries
  * with their pauses would take.
  */
 int64_t backoff_wait_ends_at(const struct backoff *b, bool ignore_retry_limit);
 
 /* The server has answered, so it works from now on, until the next failure. */
-void backoff_note_working_since(struct backoff *b, int64_t now);
+void backoff_note_server_works(struct backoff *b, int64_t now);
 
 /* Has a try failed, or a connection broken, and has the server not answered since then? */
 bool backoff_last_try_failed(const struct backoff *b);
@@ -65,6 +65,6 @@ bool backoff_last_try_failed(const struct backoff *b);
 int64_t backoff_pause_after_failure_ms(struct backoff *b, int64_t now);
 
 /* Count a poll, and return the pause before it, or -1 if -r allows no more polls. */
-int64_t backoff_pause_if_polls_left_ms(struct backoff *b);
+int64_t backoff_next_poll_pause_ms(struct backoff *b);
 
 #endif

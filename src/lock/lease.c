@@ -161,8 +161,8 @@ handle_renewal_answer(struct lease *l, const struct answer *answer)
 		l->fn(l->arg, LEASE_LOST, NULL);
 		break;
 	case VERDICT_ASK_AGAIN:
-		/* The short script could not renew the lock.  The next request uses the full
-		   one. */
+		/* The lock has nested runs, which this script cannot handle.  The next request
+		   uses a script that can. */
 		retry_later(l, 0);
 		break;
 	case VERDICT_DONE:
@@ -196,9 +196,9 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 					       LEASE_RELEASED);
 		break;
 	case VERDICT_ASK_AGAIN:
-		/* Send the full script.  If the lock is released already, and only the
-		   queue needs more work, the next answer is VERDICT_FREE or VERDICT_HELD.
-		   That does not mean that the lock was lost. */
+		/* Send the script that also handles waiters and nested runs.  If the lock is
+		   released already, and only the queue needs more work, the next answer is
+		   VERDICT_FREE or VERDICT_HELD.  That does not mean that the lock was lost. */
 		l->maybe_released = l->maybe_released || answer->released;
 		l->op = LOCK_RELEASE;
 		send_release(l);
@@ -444,7 +444,7 @@ lease_renewals(const struct lease *l)
 }
 
 int64_t
-lease_margin_ms(const struct lease *l)
+lease_least_time_left_ms(const struct lease *l)
 {
 	return l->margin_ms;
 }

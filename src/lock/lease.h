@@ -105,6 +105,6 @@ int64_t lease_renewals(const struct lease *l);
 
 /* How close the lease has come to its end: the shortest time that was left when the lock was
  * renewed or released.  0 if the lease had expired; -1 if it never expires. */
-int64_t lease_margin_ms(const struct lease *l);
+int64_t lease_least_time_left_ms(const struct lease *l);
 
 #endif

@@ -66,7 +66,7 @@ static void
 query_on_answer(void *arg, const struct answer *answer)
 {
 	struct query *q = arg;
-	/* For LOCK_REDIS_COMMAND, fn also gets the errors. */
+	/* For a plain Redis command, an error is an answer like any other, and goes to q->fn. */
 	bool failed = answer->verdict == VERDICT_ERROR &&
 	    answer->op != LOCK_REDIS_COMMAND;
 
@@ -97,7 +97,7 @@ query_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 		end_query(q, -1);
 	else if (q->op == LOCK_BREAK &&
 	    (why == SERVER_BROKEN || why == SERVER_TIMEOUT)) {
-		/* Do not try again: if the lock was broken, somebody else may hold it by now. */
+		/* Do not try again: if --break has worked, the lock may have a new holder. */
 		fault_prefix(q->fault,
 		    "cannot tell whether the lock was broken (check with --status)");
 		end_query(q, -1);

@@ -19,7 +19,7 @@ send_question(struct replicas *r, enum lock_op op)
 }
 
 static void
-ask_replicas_after_renewal(struct replicas *r, const struct answer *answer)
+wait_for_replicas_if_renewed(struct replicas *r, const struct answer *answer)
 {
 	struct fault fault = answer->fault;
 
@@ -28,7 +28,7 @@ ask_replicas_after_renewal(struct replicas *r, const struct answer *answer)
 		send_question(r, LOCK_WAIT_REPLICAS);
 		return;
 	case VERDICT_ASK_AGAIN:
-		/* The short script could not renew the lock.  Now use the full one. */
+		/* The lock has nested runs.  The next request uses a script that handles them. */
 		send_question(r, LOCK_RENEW);
 		return;
 	case VERDICT_HELD:
@@ -67,13 +67,13 @@ replicas_on_answer(void *arg, const struct answer *answer)
 	struct replicas *r = arg;
 
 	if (answer->op == LOCK_RENEW)
-		ask_replicas_after_renewal(r, answer);
+		wait_for_replicas_if_renewed(r, answer);
 	else
 		handle_replica_count(r, answer);
 }
 
 static void
-replicas_report_failure(void *arg, enum server_failure why,
+replicas_on_failed(void *arg, enum server_failure why,
     const struct fault *fault)
 {
 	struct replicas *r = arg;
@@ -87,7 +87,7 @@ replicas_start_waiting(struct replicas *r, const struct config *cfg,
     struct quorum *quorum, struct lock *lock, replicas_fn fn, void *arg)
 {
 	static const struct server_handlers handlers = {
-		.answer = replicas_on_answer, .failed = replicas_report_failure
+		.answer = replicas_on_answer, .failed = replicas_on_failed
 	};
 
 	*r = (struct replicas) {

@@ -74,6 +74,8 @@ request_lock(struct waiter *w, enum lock_op op)
 	waiter_send_request(w, op);
 }
 
+/* Ask for the lock with the full script, which handles every case and can enter the queue.  A first
+ * try usually sends a shorter script, which can only acquire a free lock. */
 void
 waiter_send_full_request(struct waiter *w)
 {
@@ -108,7 +110,7 @@ try_again_after_failure(struct waiter *w)
 static void
 poll_later_or_give_up(struct waiter *w)
 {
-	int64_t ms = backoff_pause_if_polls_left_ms(&w->backoff);
+	int64_t ms = backoff_next_poll_pause_ms(&w->backoff);
 
 	if (ms < 0)
 		give_up_waiting(w);
@@ -270,7 +272,7 @@ waiter_on_message(void *arg, const char *text, size_t len)
  * it on the server but not yet in the file, or the other way round.  So a waiter that has a place
  * in the queue tries again. */
 static bool
-login_may_recover(const struct waiter *w)
+should_retry_refused_login(const struct waiter *w)
 {
 	return w->backoff.queued && w->cfg->password_file != NULL;
 }
@@ -288,17 +290,17 @@ waiter_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 	}
 	if (fault->code == FAULT_SYSTEM ||
 	    (why == SERVER_LOGIN && fault->code != FAULT_UNAVAILABLE &&
-		!login_may_recover(w)) ||
+		!should_retry_refused_login(w)) ||
 	    (why == SERVER_NOT_CONNECTED && !w->backoff.queued &&
 		(fault->code == FAULT_REFUSED || fault->code == FAULT_UNFIT))) {
-		waiter_prevent_late_grant(w, why);
+		waiter_guard_against_late_grant(w, why);
 		w->fault = *fault;
 		waiter_release_and_end(w, WAITER_FAILED);
 		return;
 	}
 	/* If the login failed, but may work later, treat this like a timeout: send a release, and
 	   close the connection. */
-	waiter_prevent_late_grant(w,
+	waiter_guard_against_late_grant(w,
 	    why == SERVER_LOGIN ? SERVER_TIMEOUT : why);
 	if (backoff_has_single_try(&w->backoff) &&
 	    (why == SERVER_TIMEOUT ||
@@ -406,6 +408,7 @@ waiter_cancel(struct waiter *w)
 	}
 }
 
+/* If --once or --every skips this run, return the marker: who has done the work, and when. */
 const char *
 waiter_holder_token_or_marker(const struct waiter *w)
 {

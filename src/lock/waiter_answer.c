@@ -30,6 +30,8 @@ waiter_make_token(struct waiter *w)
 	    "cannot get random numbers from the system");
 }
 
+/* Choose among the requests that use the full script, which handles every case.  The short script
+ * of LOCK_ACQUIRE_FAST can only acquire a lock that nobody holds or waits for. */
 enum lock_op
 waiter_choose_full_op(const struct waiter *w)
 {
@@ -62,8 +64,8 @@ waiter_send_request(struct waiter *w, enum lock_op op)
 void
 waiter_send_release(struct waiter *w, int64_t limit_ms)
 {
-	/* If a request has no answer yet, first send a short release.  It most likely arrives
-	   even if this process ends soon. */
+	/* If a request has no answer yet, first send a release that fits into one packet.  It most
+	   likely arrives even if this process ends soon. */
 	quorum_release_fast_if_unanswered(w->quorum, w->lock);
 	quorum_ask(w->quorum, w->lock, LOCK_RELEASE, limit_ms, true);
 }
@@ -76,7 +78,7 @@ waiter_needs_release(const struct waiter *w)
 }
 
 void
-waiter_prevent_late_grant(struct waiter *w, enum server_failure why)
+waiter_guard_against_late_grant(struct waiter *w, enum server_failure why)
 {
 	switch (why) {
 	case SERVER_NOT_CONNECTED:
@@ -156,7 +158,7 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 		w->last_try = false;
 	/* The server works.  Only the answer "held" counts as a sign of this: if a grant comes too
 	   late to be of use, the try has failed. */
-	backoff_note_working_since(&w->backoff, clock_now());
+	backoff_note_server_works(&w->backoff, clock_now());
 	w->token_may_exist = joined;
 	if (answer->holder[0] != '\0')
 		memcpy(w->holder, answer->holder, sizeof(w->holder));

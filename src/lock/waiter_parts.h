@@ -106,7 +106,7 @@ bool waiter_needs_release(const struct waiter *w);
 /* A request has failed, but the server may still carry it out, and grant the lock to this waiter.
  * Make sure that the lock is then released: now, if there was no answer in time, and otherwise
  * before the wait ends. */
-void waiter_prevent_late_grant(struct waiter *w, enum server_failure why);
+void waiter_guard_against_late_grant(struct waiter *w, enum server_failure why);
 
 /* Release the lock if the server has granted it, and leave the queue.  The answer, or a
  * failure, comes within limit_ms. */

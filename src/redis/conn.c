@@ -62,8 +62,8 @@ struct conn {
 	   refused_command is the command that got this error. */
 	struct reply *refused;
 	enum expect_kind refused_command;
-	/* The last error that was not the reply to a request of the owner.  It may say why the
-	   server closes the connection. */
+	/* The last error that was not the reply to a request from conn_send.  It may say why
+	   the server closes the connection. */
 	char possible_close_reason[160];
 	int busy;  /* a handler is running: do not free this struct yet */
 	bool dead; /* conn_close was called: free it after the handler */
@@ -116,8 +116,8 @@ report_broken(struct conn *c, int error)
 {
 	struct fault fault;
 
-	if (error == EPROTO && socket_fault(c->socket) != NULL)
-		fault = *socket_fault(c->socket);
+	if (error == EPROTO && socket_tls_fault(c->socket) != NULL)
+		fault = *socket_tls_fault(c->socket);
 	else
 		fault_set(&fault, FAULT_UNAVAILABLE, error,
 		    error == 0 ? "the server closed the connection" :
@@ -202,7 +202,7 @@ deliver_exec_reply(struct conn *c, const struct expect *e,
 /* If the server refuses UNSUBSCRIBE, it refuses the script as well, with an error that does not
  * tell the cause.  So give the owner the first error instead. */
 static void
-deliver_reply_without_exec(struct conn *c, const struct expect *e,
+deliver_plain_reply(struct conn *c, const struct expect *e,
     const struct reply *r)
 {
 	c->handlers->answer(c->arg, c, e->tag, e->sent_at,
@@ -265,7 +265,7 @@ dispatch_reply(struct conn *c, struct reply *r)
 		deliver_exec_reply(c, &e, r);
 		break;
 	case EXPECT_ANSWER:
-		deliver_reply_without_exec(c, &e, r);
+		deliver_plain_reply(c, &e, r);
 		break;
 	}
 }

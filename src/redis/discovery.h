@@ -40,7 +40,8 @@ typedef void (*discovery_fn)(void *arg, const char *host, int port,
  * Ask the first host of the URL at once, and each further host 300 ms later, or as soon as the
  * one before it has failed.  Then ask more_hosts in the same way.  Each host has limit_ms to
  * answer.  The loop calls fn once: with the first useful answer, or with a fault if no host has
- * given one.  The discovery is freed before that call.
+ * given one.  The discovery is freed before that call.  If the answers have named hosts that are
+ * not in the URL, these hosts replace the contents of *more_hosts.
  *
  * In a cluster, key is the key of the lock, and fn gets the address of the node that has this
  * key.  If key is NULL, the hosts are Sentinels.  tls is NULL for a connection without TLS.

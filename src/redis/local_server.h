@@ -42,8 +42,8 @@ struct local_server *local_server_new(struct loop *loop,
  * (PrivateTmp=yes)?  Then the locks do not exclude other programs. */
 bool local_server_in_private_tmp(const struct endpoint *endpoint);
 
-/* Free l, and close the file of the lock.  This releases the lock, unless front_keep_file_open has
- * passed the open file to the front. */
+/* Free l, and close the file of the lock.  This releases the lock, unless another process has a
+ * copy of the descriptor. */
 void local_server_free(struct local_server *l);
 
 /*

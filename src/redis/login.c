@@ -96,6 +96,7 @@ login_check_reply(enum login_step step, const struct reply *r,
 	return 0;
 }
 
+/* Is the reply an error that may say why the server is going to close the connection? */
 bool
 login_may_explain_close(enum login_step step, const struct reply *reply)
 {

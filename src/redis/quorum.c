@@ -3,6 +3,9 @@
  * quorum: sends the questions to the servers.  Renewals and releases go only to those that may have
  * granted the lock.  With several servers, each has its own copy of struct lock, since their
  * answers may differ: the lock may have nested runs on one server, and none on another.
+ *
+ * A "member" is one of the servers.  A "round" is one question to them, and lasts until their
+ * answers, the votes, decide the result.
  */
 #include "redis/quorum.h"
 
@@ -15,6 +18,7 @@
 
 #define SILENT_MIN_MS 50
 
+/* A renewal or release may have had no server to ask.  Then no answer would end the round. */
 static void
 quorum_on_round_started(void *arg)
 {
@@ -264,6 +268,7 @@ quorum_free(struct quorum *q)
 	free(q);
 }
 
+/* This also abandons the round that is under way: its result is not reported. */
 void
 quorum_set_handlers(struct quorum *q, const struct server_handlers *handlers,
     void *arg)
@@ -281,14 +286,15 @@ quorum_lock_fd(const struct quorum *q)
 	return server_lock_fd(q->members[0].server);
 }
 
+/* Return why a server refuses to vote (a wrong password, for example), once for each server. */
 const struct fault *
-quorum_next_refusal(struct quorum *q)
+quorum_next_refusal_to_report(struct quorum *q)
 {
 	struct member *m;
 
 	/* The message about a failure contains the first fault.  So do not report each refusal in a
 	   message of its own. */
-	if (q->last_request_failed)
+	if (q->last_round_failed)
 		return NULL;
 	for (m = q->members; m < q->members + q->count; m++)
 		if (m->refusal.code != FAULT_NONE && !m->refusal_reported) {
@@ -323,10 +329,12 @@ quorum_request_was_sent(const struct quorum *q)
 	return sent;
 }
 
+/* A request without an answer may still acquire the lock, so send a release after it.  "Fast" means
+ * a short script (*_fast.lua), which fits into one packet, but works only if nobody waits. */
 void
 quorum_release_fast_if_unanswered(struct quorum *q, const struct lock *lock)
 {
-	/* With several servers, member_release_possible_grant sends the release. */
+	/* With several servers, the normal release sends the short script first. */
 	if (q->count == 1)
 		server_release_fast_if_unanswered(q->members[0].server, lock);
 }

@@ -29,54 +29,69 @@ struct quorum *quorum_new(struct loop *loop, const struct config *cfg,
     const char *conn_name, struct fault *fault);
 void quorum_free(struct quorum *q);
 
-/* Call these handlers from now on.  Answers to earlier questions are not reported. */
+/* Call these handlers from now on.  This abandons the question that is under way, if there is one:
+ * its result is not reported. */
 void quorum_set_handlers(struct quorum *q, const struct server_handlers *handlers,
     void *arg);
 
 /*
  * Ask the servers to do op with this lock.  The loop then calls the handler `answer` or
  * `failed`.  With several servers, a lock can only be exclusive, and op can only acquire
- * it, renew it, release it or read its status.  The time limits are as for server_ask.
- * But each of several servers has at most lease_times_vote_timeout_ms, which includes connecting.
+ * it, renew it, release it or read its status.
+ *
+ * A single server has limit_ms to answer.  Connecting and the login have --connect-timeout on top
+ * of that, unless limit_covers_connect is set.  Each of several servers has at most 1/20 of the
+ * lease (from 50 ms to 1 s), which includes connecting, except for LOCK_STATUS.
  *
  * Several servers have no common queue, so every way to acquire the lock works like
  * LOCK_ACQUIRE_NOW.  If the answer is that somebody else holds the lock, some servers may have
  * granted it to this run, and quorum is still releasing it there.  The next try needs a new
  * token: with the old one, this release could remove the lock that the next try acquires.
  *
- * If the handler `failed` gets SERVER_TIMEOUT, the answers do not decide the result.
+ * If the handler `failed` gets SERVER_TIMEOUT, too few servers have answered to decide the result.
  */
 void quorum_ask(struct quorum *q, struct lock *lock, enum lock_op op,
     int64_t limit_ms, bool limit_covers_connect);
 
 /* Like quorum_ask, for `count` locks at once.  With several servers, count must be 1, and each
- * server has limit_ms, not lease_times_vote_timeout_ms. */
+ * server has all of limit_ms, however short the lease is. */
 void quorum_ask_about_locks(struct quorum *q, struct lock *locks, size_t count,
     enum lock_op op, int64_t limit_ms);
 
 /*
  * Why a server refuses to vote, for example because of a wrong password.  A majority works
  * without this server, but the user should know.  Each call returns the fault of another
- * server, and at last NULL.  If the last request has failed, the message about that gives the
+ * server, and at last NULL.  If the last question has failed, the message about that gives the
  * reason, so this function returns NULL at once.
  */
-const struct fault *quorum_next_refusal(struct quorum *q);
+const struct fault *quorum_next_refusal_to_report(struct quorum *q);
 
-/*
- * With one server, quorum_lock_fd calls server_lock_fd of redis/server.h, and so on.
- *
- * With several servers, quorum_answered_last_login always returns true.
- * quorum_release_fast_if_unanswered does nothing, since every release begins with the short script
- * if a request for the lock has no answer yet.  quorum_release_and_disconnect closes only
- * connections on which a request for the lock has failed.
- */
+/* The descriptor of the open file that holds a local lock; -1 if the lock is on a server. */
 int quorum_lock_fd(const struct quorum *q);
+
+/* If the caller's own time limit ends before a handler is called: the text for a message that says
+ * why, such as "no answer in time". */
 const char *quorum_timeout_reason(const struct quorum *q);
+
+/* Has the server answered the last login, even with a refusal?  Always true for several servers. */
 bool quorum_answered_last_login(const struct quorum *q);
+
+/* Was anything sent on the current connection to any server?  Always true for a local lock. */
 bool quorum_request_was_sent(const struct quorum *q);
+
+/* If a request for the lock has no answer yet, send a release after it that fits into one packet,
+ * and so is likely to arrive even if rlock exits.  With several servers, this does nothing, since
+ * quorum sends that release by itself. */
 void quorum_release_fast_if_unanswered(struct quorum *q, const struct lock *lock);
+
+/* Send a release, and close the connections without waiting for the answer.  With several servers,
+ * this closes only the connections on which a request for the lock has failed. */
 void quorum_release_and_disconnect(struct quorum *q, const struct lock *lock);
+
+/* Close all connections.  The next question opens new ones. */
 void quorum_disconnect(struct quorum *q);
+
+/* Do not report the result of the current question.  The servers may still carry it out. */
 void quorum_cancel_question(struct quorum *q);
 
 #endif

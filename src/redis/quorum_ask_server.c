@@ -2,6 +2,8 @@
 /*
  * quorum_ask_server: sends requests to one of several servers, and turns its answer,
  * or its failure, into a vote.  majority.c counts the votes.
+ *
+ * A "member" is one of the servers.  A "round" is one question to all of them.
  */
 #include "redis/quorum_parts.h"
 
@@ -41,8 +43,8 @@ member_ask_release(struct member *m, bool outside_round)
 void
 member_release_possible_grant(struct member *m)
 {
-	/* Send the short release script first, except with --min-hold, which it does not
-	   support. */
+	/* First send a short release script, which is likely to arrive even if rlock exits soon.
+	   That script does not support --min-hold. */
 	if (m->lock.release.min_hold_left_ms == 0)
 		server_release_fast_if_unanswered(m->server, &m->lock);
 	if (m->unanswered)

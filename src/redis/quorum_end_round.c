@@ -41,6 +41,8 @@ acquire_where_missing(struct quorum *q)
 			member_acquire_missing_lock(m);
 }
 
+/* This run has won the vote, but some servers had granted the lock to another run, the rival.  The
+ * rival should have released it by now, so acquire it on those servers, too. */
 void
 quorum_acquire_after_rival_released(void *arg)
 {
@@ -58,7 +60,7 @@ quorum_report_failure(struct quorum *q, enum server_failure why)
 	struct fault fault;
 	int i, ours = 0, open = 0;
 
-	q->last_request_failed = true;
+	q->last_round_failed = true;
 	for (i = 0; i < q->count; i++) {
 		ours += q->votes[i] == VOTE_OK;
 		open += q->votes[i] == VOTE_OPEN;
@@ -163,6 +165,6 @@ quorum_end_round_if_decided(struct quorum *q)
 		return;
 	}
 	if (q->round != ROUND_RELEASE)
-		q->last_request_failed = false;
+		q->last_round_failed = false;
 	report_answer(q, result);
 }

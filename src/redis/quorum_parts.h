@@ -37,7 +37,7 @@ struct member {
 	int64_t sent_at;  /* when the last request with an answer was sent */
 	int64_t limit_ms; /* how long this server may take to answer a request */
 	int64_t silent_since; /* when the first request was sent that has no answer yet; 0: none */
-	int silent_rounds; /* how many rounds have begun while this server was silent */
+	int silent_rounds; /* tries to acquire the lock since this server stopped answering */
 	char status_holder[TOKEN_MAX]; /* the holder in the answer to LOCK_STATUS */
 	struct fault refusal; /* why it last refused to vote, or FAULT_NONE if it never did */
 	bool refusal_reported; /* the user knows about the refusal */
@@ -65,9 +65,8 @@ struct quorum {
 	struct loop_timer rival_timer; /* acquires the lock on the servers that had
 					     granted it to a rival run, which has
 					     released it by then */
-	bool last_request_failed; /* if set, quorum_next_refusal returns NULL, since the message
-				     about the failure gives the reason.  A release that
-				     succeeds later does not clear this */
+	bool last_round_failed; /* the last round ended with a call of the handler `failed`.
+				   A release that succeeds later does not clear this */
 	struct member members[]; /* `count` of them */
 };
 

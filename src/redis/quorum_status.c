@@ -30,7 +30,7 @@ report_free_or_failure_if_done(struct quorum *q)
 	q->asking = false;
 	lock_status_init(&answer.status);
 	if (answered >= majority_size(q->count)) {
-		q->last_request_failed = false;
+		q->last_round_failed = false;
 		q->handlers->answer(q->arg, &answer);
 	} else
 		quorum_report_failure(q,
@@ -71,6 +71,6 @@ quorum_count_status_vote(struct member *m, const struct answer *answer)
 		report_free_or_failure_if_done(q);
 		return;
 	}
-	q->asking = q->last_request_failed = false;
+	q->asking = q->last_round_failed = false;
 	q->handlers->answer(q->arg, answer);
 }

@@ -203,11 +203,11 @@ resolve_on_result(void *arg, short revents)
 		    result.error == 0 ? "it has no address" :
 					gai_strerror(result.error));
 	else {
-		resolve_ignore_result(r);
+		resolve_free(r);
 		fn(fn_arg, &result.found, NULL);
 		return;
 	}
-	resolve_ignore_result(r);
+	resolve_free(r);
 	fn(fn_arg, NULL, &fault);
 }
 
@@ -297,7 +297,7 @@ out:
 }
 
 void
-resolve_ignore_result(struct resolve *r)
+resolve_free(struct resolve *r)
 {
 	int fd;
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * resolve: finds the addresses of a host in a thread of its own, so that a name server that
+ * resolve: finds the addresses of a host in separate threads, so that a name server that
  * does not answer never delays a renewal, or the end of a command.
  */
 #ifndef RLOCK_RESOLVE_H
@@ -45,14 +45,15 @@ typedef void (*resolve_fn)(void *arg, const struct addresses *found,
 bool resolve_without_lookup(const char *host, int port, struct addresses *found);
 
 /*
- * Start a thread that calls getaddrinfo(3).  The loop calls fn once.  In the list of addresses,
- * IPv4 and IPv6 alternate.  Returns NULL and a fault if no thread can start.
+ * Start a thread that calls getaddrinfo(3).  If it has no result after 250 ms, two more start: one
+ * for IPv4 and one for IPv6.  The loop calls fn once.  In the list of addresses, IPv4 and IPv6
+ * alternate.  Returns NULL and a fault if the first thread cannot start.
  */
 struct resolve *resolve_start(struct loop *loop, const char *host, int port,
     resolve_fn fn, void *arg, struct fault *fault);
 
-/* Stop waiting for the addresses.  fn is not called any more.  A thread that still waits for a
- * name server ends by itself later. */
-void resolve_ignore_result(struct resolve *r);
+/* Stop waiting for the addresses, and free r.  fn is not called any more.  A thread that still
+ * waits for a name server ends by itself later. */
+void resolve_free(struct resolve *r);
 
 #endif

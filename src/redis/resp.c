@@ -45,7 +45,7 @@ resp_free_parser(struct resp_parser *resp)
 
 /* Append '*' and the number of words that follow, or '$' and the number of bytes. */
 static int
-append_head(struct buf *out, char kind, int64_t count)
+append_length_prefix(struct buf *out, char kind, int64_t count)
 {
 	char head[24] = { kind }, *end = text_put_number(head + 1, count);
 
@@ -58,11 +58,11 @@ resp_append_command(struct buf *out, int argc, const char *const *argv)
 	size_t before = out->len, len;
 	int i;
 
-	if (append_head(out, '*', argc) == -1)
+	if (append_length_prefix(out, '*', argc) == -1)
 		return -1;
 	for (i = 0; i < argc; i++) {
 		len = strlen(argv[i]);
-		if (append_head(out, '$', (int64_t)len) == -1 ||
+		if (append_length_prefix(out, '$', (int64_t)len) == -1 ||
 		    buf_put(out, argv[i], len) == -1 ||
 		    buf_put(out, "\r\n", 2) == -1) {
 			out->len = before;

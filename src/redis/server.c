@@ -5,6 +5,8 @@
  * since a late answer still counts: renewing or releasing a lock twice has the same effect as
  * once.  If both questions have the same op, the first answer to either of them counts.  All
  * other late answers are ignored.  The tag of a question shows which answers belong to it.
+ *
+ * The "owner" is the code that has called server_set_handlers, and gets the answers.
  */
 #include "redis/server_parts.h"
 
@@ -375,6 +377,8 @@ send_after_earlier_requests(struct server *v, const struct lock *lock,
 			(void)conn_send(conns[i], &request, 0);
 }
 
+/* A request without an answer may still acquire the lock, so send a release after it.  "Fast" means
+ * a short script (*_fast.lua), which fits into one packet, but works only if nobody waits. */
 void
 server_release_fast_if_unanswered(struct server *v, const struct lock *lock)
 {

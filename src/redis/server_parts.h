@@ -30,7 +30,7 @@ struct server {
 	size_t count; /* more than 1 only for server_ask_about_locks */
 	size_t answers_due;
 	enum lock_op op;
-	bool asking;	    /* the owner still waits for an answer or a failure */
+	bool asking;	    /* the handlers still expect an answer or a failure */
 	bool accepting;	    /* an answer still counts, even after a timeout */
 	uint32_t tag;	    /* the number of this question */
 	uint32_t first_tag; /* the oldest question whose answer still counts */
@@ -42,7 +42,7 @@ struct server {
 	bool start_failed;
 };
 
-/* Tell the owner that the question has failed. */
+/* The question has failed: stop its timer, and call the handler `failed`. */
 void server_report_failure(struct server *v, enum server_failure why,
     const struct fault *fault);
 

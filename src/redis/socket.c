@@ -95,7 +95,7 @@ drop_attempts(struct socket *w)
 		drop_attempt(w, &w->attempts[i]);
 	loop_timer_clear(w->loop, &w->timer);
 	if (w->resolve != NULL)
-		resolve_ignore_result(w->resolve);
+		resolve_free(w->resolve);
 	w->resolve = NULL;
 }
 
@@ -415,7 +415,7 @@ socket_connect_timeout_reason(const struct socket *w)
 }
 
 const struct fault *
-socket_fault(const struct socket *w)
+socket_tls_fault(const struct socket *w)
 {
 	return w->tls_socket == NULL ? NULL : tls_socket_fault(w->tls_socket);
 }

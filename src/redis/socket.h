@@ -58,7 +58,7 @@ const char *socket_connect_timeout_reason(const struct socket *w);
 
 /* Why the connection broke, if socket_send or socket_recv has failed with EPROTO.  NULL for a
  * connection without TLS. */
-const struct fault *socket_fault(const struct socket *w);
+const struct fault *socket_tls_fault(const struct socket *w);
 
 /* If want is set, `ready` is also called when bytes can be sent, and not only when some have
  * arrived. */

@@ -225,7 +225,7 @@ tls_take_output(struct tls *t, void *out, size_t cap)
 
 /* Fill in a fault that says why the handshake or the connection has failed.  Returns -1. */
 static int
-set_failure(const struct tls *t, struct fault *fault)
+explain_tls_failure(const struct tls *t, struct fault *fault)
 {
 	long verdict = p_SSL_get_verify_result(t->ssl);
 	const char *hint = "";
@@ -258,13 +258,13 @@ tls_handshake(struct tls *t, struct fault *fault)
 		return 1;
 	if (p_SSL_get_error(t->ssl, n) == ERROR_WANT_READ)
 		return 0;
-	return set_failure(t, fault);
+	return explain_tls_failure(t, fault);
 }
 
 /* Turn n, which SSL_read or SSL_write has returned, into what tls_decrypt or tls_encrypt
  * returns. */
 static ssize_t
-check_result(const struct tls *t, int n, struct fault *fault)
+translate_ssl_result(const struct tls *t, int n, struct fault *fault)
 {
 	if (n > 0)
 		return n;
@@ -275,7 +275,7 @@ check_result(const struct tls *t, int n, struct fault *fault)
 	case ERROR_ZERO_RETURN:
 		return 0;
 	}
-	set_failure(t, fault);
+	explain_tls_failure(t, fault);
 	errno = EPROTO;
 	return -1;
 }
@@ -284,7 +284,7 @@ ssize_t
 tls_encrypt(struct tls *t, const void *data, size_t len, struct fault *fault)
 {
 	p_ERR_clear_error();
-	return check_result(t,
+	return translate_ssl_result(t,
 	    p_SSL_write(t->ssl, data, len > INT_MAX ? INT_MAX : (int)len),
 	    fault);
 }
@@ -293,6 +293,6 @@ ssize_t
 tls_decrypt(struct tls *t, void *out, size_t cap, struct fault *fault)
 {
 	p_ERR_clear_error();
-	return check_result(t,
+	return translate_ssl_result(t,
 	    p_SSL_read(t->ssl, out, cap > INT_MAX ? INT_MAX : (int)cap), fault);
 }

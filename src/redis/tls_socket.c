@@ -20,7 +20,7 @@ struct tls_socket {
 	bool has_received;    /* the server has sent data after the handshake */
 	bool has_certificate; /* rlock has a client certificate */
 	bool has_fault;
-	struct fault fault; /* why the connection broke */
+	struct fault fault; /* why the handshake or the connection has failed */
 };
 
 struct tls_socket *
@@ -51,7 +51,7 @@ tls_socket_free(struct tls_socket *s)
 
 /* Note that the connection broke, with this errno.  Returns -1 and EPROTO. */
 static int
-set_broken(struct tls_socket *s, int error)
+note_connection_lost(struct tls_socket *s, int error)
 {
 	/* If a server requires a client certificate and gets none, it sends a TLS alert that
 	   says so.  But it often closes the connection before rlock can read the alert.  So the
@@ -80,7 +80,7 @@ send_encrypted(struct tls_socket *s, int fd)
 		while ((len = tls_take_output(s->tls, chunk, sizeof(chunk))) >
 		    0)
 			if (buf_put(&s->out, chunk, len) == -1)
-				return set_broken(s, ENOMEM);
+				return note_connection_lost(s, ENOMEM);
 		if (s->out.len == 0)
 			return 0;
 		n = send(fd, s->out.data, s->out.len,
@@ -88,7 +88,7 @@ send_encrypted(struct tls_socket *s, int fd)
 		if (n == -1 && errno == EAGAIN)
 			return 0;
 		if (n == -1 && errno != EINTR)
-			return set_broken(s, errno);
+			return note_connection_lost(s, errno);
 		if (n > 0)
 			buf_remove_start(&s->out, (size_t)n);
 	}
@@ -108,10 +108,10 @@ receive_input(struct tls_socket *s, int fd)
 		if (n == -1 && errno == EAGAIN)
 			return 0;
 		if (n == -1)
-			return set_broken(s, errno);
+			return note_connection_lost(s, errno);
 		s->ended = n == 0;
 		if (tls_feed_input(s->tls, chunk, (size_t)n) == -1)
-			return set_broken(s, ENOMEM);
+			return note_connection_lost(s, ENOMEM);
 	}
 	return 0;
 }

@@ -100,7 +100,7 @@ client_report_refusing_servers(struct client *c)
 	const struct fault *fault;
 
 	while (c->quorum != NULL &&
-	    (fault = quorum_next_refusal(c->quorum)) != NULL)
+	    (fault = quorum_next_refusal_to_report(c->quorum)) != NULL)
 		message_server_left_out(fault->text);
 }
 

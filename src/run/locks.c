@@ -39,7 +39,7 @@ note_hold_time_and_renewals(const struct locks *l)
 	o->renewals = 0;
 	for (i = 0; i < l->count; i++) {
 		o->renewals += lease_renewals(l->locks[i].lease);
-		ms = lease_margin_ms(l->locks[i].lease);
+		ms = lease_least_time_left_ms(l->locks[i].lease);
 		margin_ms = ms < margin_ms ? ms : margin_ms;
 	}
 	o->margin_ms = margin_ms;

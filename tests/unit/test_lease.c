@@ -114,7 +114,7 @@ has_0_ms_left_when_it_has_expired(void)
 	lease = lease_new(loop, &cfg, NULL, &lock, on_event, NULL);
 	lease_start(lease, clock_now() - 1000);
 	CHECK_EQ(lease_left_ms(lease), 0);
-	CHECK_EQ(lease_margin_ms(lease), 0);
+	CHECK_EQ(lease_least_time_left_ms(lease), 0);
 	lease_free(lease);
 	loop_free(loop);
 	config_free(&cfg);
