@@ -111,7 +111,7 @@ die_by_signal(int number, bool whole_group)
  * or set-group-ID program has.  Otherwise anybody could run any command with these
  * privileges. */
 static int
-refuse_set_id(struct fault *fault)
+refuse_setuid_or_setgid(struct fault *fault)
 {
 	if (getuid() == geteuid() && getgid() == getegid())
 		return 0;
@@ -159,7 +159,7 @@ main(int argc, char **argv)
 	int status;
 
 	config_init(&cfg);
-	status = refuse_set_id(&outcome.fault);
+	status = refuse_setuid_or_setgid(&outcome.fault);
 	if (status == 0)
 		status = options_read(&cfg, argc, argv, &outcome.fault);
 	/* options_read has overwritten the passwords in the copy.  Overwrite

@@ -70,7 +70,7 @@ acquire_on_acquired(void *arg)
 }
 
 static void
-acquire_on_ended(void *arg)
+acquire_on_no_locks_left(void *arg)
 {
 	struct acquire *a = arg;
 
@@ -88,9 +88,9 @@ acquire_on_signal(void *arg, const struct signalfd_siginfo *info)
 struct ending
 cmd_acquire(const struct config *cfg)
 {
-	static const struct locks_handlers handlers = {
-		.acquired = acquire_on_acquired, .ended = acquire_on_ended
-	};
+	static const struct locks_handlers handlers = { .acquired =
+							    acquire_on_acquired,
+		.ended = acquire_on_no_locks_left };
 	struct acquire acquire = { .cfg = cfg }, *a = &acquire;
 	struct ending ending = { .status = 0 };
 

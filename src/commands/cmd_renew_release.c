@@ -62,8 +62,8 @@ note_and_report_last_answer(const struct query_state *s, struct outcome *o)
 	}
 }
 
-/* If the queue is long, each request for a release handles only a part of it.  Send as many
- * requests as are needed. */
+/* Send the renewal or the release.  A release also grants the lock to waiters, and one request
+ * handles only a part of a long queue.  So repeat it as long as the server asks for that. */
 static int
 request_until_done(struct query_state *s, const struct config *cfg, int *signal,
     struct fault *fault)
@@ -93,8 +93,8 @@ cmd_renew_release(const struct config *cfg)
 
 		s->op = cfg->verb == VERB_RENEW ? LOCK_RENEW : LOCK_RELEASE;
 		snprintf(lock->token, sizeof(lock->token), "%s", cfg->token);
-		/* The token does not tell the slot, or whether there are nested runs.  With these
-		 * two values, the scripts find that out. */
+		/* The token does not tell which slot of -j it holds, or whether nested runs share
+		 * the lock.  The next two lines make the script on the server find that out. */
 		lock_mark_held_slot_unknown(lock);
 		lock->has_nested_runs = true;
 		if (request_until_done(s, cfg, &signal, &outcome.fault) == 0)

@@ -56,7 +56,7 @@ run_query(struct status_command *l, enum lock_op op, query_fn fn)
 
 /* If the output buffer has at least min_len bytes, print it and empty it. */
 static int
-print_if_at_least(struct status_command *l, size_t min_len, struct fault *fault)
+flush_output(struct status_command *l, size_t min_len, struct fault *fault)
 {
 	if (l->text.len < min_len)
 		return 0;
@@ -87,8 +87,9 @@ status_on_runs(void *arg, const struct answer *answer, struct fault *fault)
 {
 	struct status_command *l = arg;
 	const struct lock_status *s = &answer->status;
-	int status =
-	    l->cfg.json || s->run_count == 0 ? 0 : job_text_run_head(&l->text);
+	int status = l->cfg.json || s->run_count == 0 ?
+	    0 :
+	    job_text_run_header(&l->text);
 	size_t i;
 
 	for (i = 0; status == 0 && i < s->run_count; i++)
@@ -160,7 +161,7 @@ status_on_listed_lock(void *arg, const struct find_locks_facts *facts,
 		status = status_text_json(&l->text, key, s);
 	else {
 		if (!l->head_printed)
-			status = list_text_head(&l->text, facts->width,
+			status = list_text_header(&l->text, facts->width,
 			    facts->has_extra_key);
 		if (status == 0)
 			status = list_text_line(&l->text, key, facts->width,
@@ -168,13 +169,13 @@ status_on_listed_lock(void *arg, const struct find_locks_facts *facts,
 	}
 	l->head_printed = true;
 	return status == -1 ? set_no_memory_fault(fault) :
-			      print_if_at_least(l, PRINT_MIN_BYTES, fault);
+			      flush_output(l, PRINT_MIN_BYTES, fault);
 }
 
 /* --overdue: print a line for this job if it is overdue. */
 static int
-status_on_job(void *arg, const struct find_locks_facts *facts, const char *key,
-    const struct lock_status *s, struct fault *fault)
+status_on_listed_job(void *arg, const struct find_locks_facts *facts,
+    const char *key, const struct lock_status *s, struct fault *fault)
 {
 	struct status_command *l = arg;
 	int status = 0;
@@ -187,14 +188,15 @@ status_on_job(void *arg, const struct find_locks_facts *facts, const char *key,
 		status = job_text_overdue_json(&l->text, key, s);
 	else {
 		if (!l->head_printed)
-			status = job_text_overdue_head(&l->text, facts->width);
+			status =
+			    job_text_overdue_header(&l->text, facts->width);
 		if (status == 0)
 			status = job_text_overdue_line(&l->text, key,
 			    facts->width, l->columns, s);
 	}
 	l->head_printed = true;
 	return status == -1 ? set_no_memory_fault(fault) :
-			      print_if_at_least(l, PRINT_MIN_BYTES, fault);
+			      flush_output(l, PRINT_MIN_BYTES, fault);
 }
 
 /* Call fn for each lock for which the server has a key of the kind extra_key ("job"
@@ -211,7 +213,7 @@ list_locks(struct status_command *l, const char *extra_key, bool also_held,
 static int
 list_overdue(struct status_command *l)
 {
-	if (list_locks(l, "job", false, status_on_job) == -1)
+	if (list_locks(l, "job", false, status_on_listed_job) == -1)
 		return -1;
 	if (l->jobs == 0) {
 		l->outcome.status = FOUND_NOTHING;
@@ -225,7 +227,7 @@ list_overdue(struct status_command *l)
 /* -------------------------------------------------------------------------- */
 
 static int
-run_status_verb(struct status_command *l)
+run_requested_action(struct status_command *l)
 {
 	struct winsize size = { 0 };
 
@@ -258,7 +260,7 @@ cmd_status(const struct config *cfg)
 	l->cfg = *cfg;
 	exit_status_init_outcome(o);
 	if (client_init(&l->client, &l->cfg, NULL, NULL, &o->fault) == 0 &&
-	    run_status_verb(l) == 0 && print_if_at_least(l, 0, &o->fault) == 0)
+	    run_requested_action(l) == 0 && flush_output(l, 0, &o->fault) == 0)
 		o->kind = OUTCOME_RAN;
 	else if (l->signal != 0) {
 		o->kind = OUTCOME_INTERRUPTED;

@@ -26,8 +26,10 @@ struct node {
 struct list {
 	struct client *client;
 	struct config *cfg; /* for the server or the node that is being asked */
-	const char *extra_key; /* "job" or "runs": list locks with such a key */
-	bool also_held;	       /* also list the locks that somebody holds */
+	/* List the locks that have an additional key of this kind: "job" for --every, or
+	 * "runs" for --history. */
+	const char *extra_key;
+	bool also_held; /* also list the locks that somebody holds */
 	find_locks_fn fn;
 	void *arg;
 	int *signal;
@@ -63,7 +65,7 @@ run_query(struct list *l, enum lock_op op, query_fn fn)
  * wanted kind, such as rlock:job:{lock:backup}, or with also_held the lock itself.  Ignore all
  * other keys. */
 static int
-add_lock_of_key(struct list *l, const char *name)
+add_lock_of_scanned_key(struct list *l, const char *name)
 {
 	size_t prefix = strlen(l->cfg->prefix), cap = 2 * l->cap + 64, len;
 	const char *lock = keys_find_lock_name(name, l->extra_key, &len);
@@ -106,7 +108,7 @@ list_on_scan(void *arg, const struct answer *answer, struct fault *fault)
 	memcpy(l->client->lock.redis_arg, answer->cursor,
 	    sizeof(answer->cursor));
 	for (; name < end; name += strlen(name) + 1)
-		if (add_lock_of_key(l, name) == -1)
+		if (add_lock_of_scanned_key(l, name) == -1)
 			return set_no_memory_fault(fault);
 	return 0;
 }
@@ -123,7 +125,7 @@ compare_node_and_name(const void *a, const void *b)
 
 /* Sort the names, remove those that were found twice, and find the width of the longest one. */
 static void
-sort_names(struct list *l)
+sort_and_deduplicate_names(struct list *l)
 {
 	size_t i, n = 0, width;
 
@@ -150,7 +152,7 @@ sort_names(struct list *l)
  * rlock:job:{lock:backup}.
  *
  * SCAN and fnmatch(3) read brackets and backslashes differently.  So SCAN gets only the part of the
- * user's pattern before the first of these, and add_lock_of_key checks the names that it finds.
+ * user's pattern before the first of these, and add_lock_of_scanned_key checks the rest.
  */
 static int
 make_scan_pattern(const struct config *cfg, struct buf *out)
@@ -202,7 +204,7 @@ list_on_status(void *arg, const struct answer *answer, struct fault *fault)
 
 /* Ask for the status of up to SERVER_BATCH_MAX locks at once, and call l->fn for each. */
 static int
-report_next_locks(struct list *l)
+query_next_status_batch(struct list *l)
 {
 	struct client *c = l->client;
 	size_t i, n = 0;
@@ -231,7 +233,7 @@ report_next_locks(struct list *l)
  * of each range is its primary.  Add each primary once.  A node that does not know its own address
  * sends an empty host or "?" instead, and means the host that rlock has asked. */
 static int
-read_cluster_primaries(void *arg, const struct answer *answer,
+list_on_cluster_slots(void *arg, const struct answer *answer,
     struct fault *fault)
 {
 	const struct reply *reply = answer->reply;
@@ -279,7 +281,7 @@ find_cluster_nodes(struct list *l)
 	static const char *const words[] = { "CLUSTER", "SLOTS", NULL };
 
 	l->client->lock.words = words;
-	return run_query(l, LOCK_REDIS_COMMAND, read_cluster_primaries);
+	return run_query(l, LOCK_REDIS_COMMAND, list_on_cluster_slots);
 }
 
 /* Replace the client by one for node i of the cluster. */
@@ -307,12 +309,12 @@ list_locks_of_all_nodes(struct list *l)
 			status = scan_for_names(l);
 	}
 	if (status == 0)
-		sort_names(l);
+		sort_and_deduplicate_names(l);
 	while (status == 0 && l->at < l->count) {
 		if (l->names[l->at].node != l->node)
 			status = connect_to_node(l, l->names[l->at].node);
 		if (status == 0)
-			status = report_next_locks(l);
+			status = query_next_status_batch(l);
 	}
 	return status;
 }

@@ -40,7 +40,7 @@ copy_field_value(const char *line, const char *name, char *out, size_t cap)
 /* Copy the reply to CLIENT LIST for later: CLIENT KILL can only be sent after this
  * callback has returned. */
 static int
-notify_on_client_list(void *arg, const struct answer *answer,
+notification_on_client_list(void *arg, const struct answer *answer,
     struct fault *fault)
 {
 	struct buf *clients = arg;
@@ -54,8 +54,9 @@ notify_on_client_list(void *arg, const struct answer *answer,
 	return buf_put(clients, "", 1);
 }
 
+/* The answer to CLIENT KILL is the number of connections that the server has closed. */
 static int
-notify_on_kill_answer(void *arg, const struct answer *answer,
+notification_on_client_kill(void *arg, const struct answer *answer,
     struct fault *fault)
 {
 	struct former_holder *h = arg;
@@ -85,7 +86,7 @@ close_connection_of_holder(const struct notification *n, const char *line)
 		if (h->server == n->server &&
 		    strcmp(h->connection_name, name) == 0)
 			status = query_run(c->loop, n->cfg, c->quorum, lock,
-			    LOCK_KILL_CLIENT, notify_on_kill_answer, h,
+			    LOCK_KILL_CLIENT, notification_on_client_kill, h,
 			    n->signal, &fault);
 	return status;
 }
@@ -104,6 +105,8 @@ can_notify_any(const struct notification *n)
 	return false;
 }
 
+/* After --break, make the server close the connections of the former holders.  They then connect
+ * again, try to renew the lock, and notice that it is lost. */
 void
 notify_holders(struct client *client, const struct config *cfg,
     struct former_holder *holders, size_t count, int server, int *signal)
@@ -118,7 +121,8 @@ notify_holders(struct client *client, const struct config *cfg,
 	if (!can_notify_any(&n))
 		return;
 	status = query_run(client->loop, cfg, client->quorum, &client->lock,
-	    LOCK_LIST_CLIENTS, notify_on_client_list, &clients, signal, &fault);
+	    LOCK_LIST_CLIENTS, notification_on_client_list, &clients, signal,
+	    &fault);
 	rest = clients.data;
 	while (status == 0 && (line = strsep(&rest, "\n")) != NULL)
 		status = close_connection_of_holder(&n, line);

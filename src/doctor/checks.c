@@ -331,7 +331,7 @@ check_cluster(const struct facts *f, struct findings *out)
 /* Reports commands that locks use, but that the server does not know.  Such a server is
  * probably a proxy or a service that only resembles Redis. */
 static void
-check_commands(const struct facts *f, struct findings *out)
+check_missing_commands(const struct facts *f, struct findings *out)
 {
 	char needed[512] = "", some[256] = "", *list;
 	const struct permission *r;
@@ -387,7 +387,7 @@ check_server(const struct facts *f, struct findings *out)
 		check_role(f, out);
 	}
 	check_permissions(f, out);
-	check_commands(f, out);
+	check_missing_commands(f, out);
 	if (f->info != NULL) {
 		check_memory(f, out);
 		check_persistence(f, out);

@@ -79,7 +79,7 @@ put_findings(struct buf *out, const struct findings *f)
 }
 
 static int
-put_acl(struct buf *out, const char *prefix)
+put_acl_setuser_hint(struct buf *out, const char *prefix)
 {
 	if (buf_puts(out,
 		"\nThis creates a user with all the permissions that rlock needs, except some\n"
@@ -226,10 +226,10 @@ check_quorum(struct doctor *d)
 /* Writes what follows the findings: how to create a user with the permissions that rlock
  * needs, and for JSON also the number of failures. */
 static int
-put_acl_and_end(struct doctor *d)
+put_report_footer(struct doctor *d)
 {
 	if (!d->cfg->json)
-		return put_acl(&d->out, d->cfg->prefix);
+		return put_acl_setuser_hint(&d->out, d->cfg->prefix);
 	if (put_acl_json(&d->out, d->cfg->prefix) == -1 ||
 	    json_number_or_null(&d->out, "failed", (int64_t)d->failed) == -1 ||
 	    json_close_object(&d->out) == -1)
@@ -254,7 +254,7 @@ make_report(struct doctor *d)
 		return -1;
 	if (d->cfg->server_count > 1 && check_quorum(d) == -1)
 		return -1;
-	return put_acl_and_end(d);
+	return put_report_footer(d);
 }
 
 struct ending

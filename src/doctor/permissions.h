@@ -18,10 +18,10 @@ struct permission {
 	const char	*acl;	/* the command as an ACL names it, such as "zadd" or
 				   "client|list" */
 
-	/* A harmless call of the command, which ends in NULL.  These words are
-	 * replaced: %L and %Q by the keys of a lock that nobody uses, %C by a
-	 * channel, %N by a name for the connection, %D by the number of the
-	 * database. */
+	/* A harmless call of the command, as words that end in NULL.  These words are
+	 * replaced: %L by the key of a lock that nobody uses, %Q by the key of its
+	 * queue, %C by a channel, %N by a name for the connection, %D by the number
+	 * of the database. */
 	const char	*words[6];
 
 	const char	*needed_for;	/* what needs the command, such as "--replicas";

@@ -71,7 +71,7 @@ probe_clock_and_round_trip(struct probe *x, struct fault *fault)
 /* Copies the answer to *arg.  If it is not a string, for example because the server has
  * refused the command, *arg stays NULL. */
 static int
-probe_on_text(void *arg, const struct answer *answer, struct fault *fault)
+probe_on_info_text(void *arg, const struct answer *answer, struct fault *fault)
 {
 	char **copy = arg;
 	size_t len;
@@ -123,7 +123,7 @@ probe_settings(struct probe *x, struct fault *fault)
 
 /* An entry of the slow log is {id, time, microseconds, {word...}, ...}, and the
  * words are a command.  Does this command run a script of rlock?  Then it
- * contains a token, or the key of a queue. */
+ * contains a holder's token, or the key of a queue. */
 static bool
 is_script_of_rlock(const struct reply *entry)
 {
@@ -172,11 +172,12 @@ collect_all_facts(struct probe *x, struct fault *fault)
 		NULL };
 
 	if (x->facts.in_cluster &&
-	    probe_ask_server(x, cluster, probe_on_text, &x->cluster, fault) ==
-		-1)
+	    probe_ask_server(x, cluster, probe_on_info_text, &x->cluster,
+		fault) == -1)
 		return -1;
 	if (probe_clock_and_round_trip(x, fault) == -1 ||
-	    probe_ask_server(x, info, probe_on_text, &x->info, fault) == -1 ||
+	    probe_ask_server(x, info, probe_on_info_text, &x->info, fault) ==
+		-1 ||
 	    probe_settings(x, fault) == -1 ||
 	    probe_ask_server(x, slow, probe_on_slowlog, &x->facts, fault) == -1)
 		return -1;
@@ -188,7 +189,7 @@ collect_all_facts(struct probe *x, struct fault *fault)
 /* -------------------------------------------------------------------------- */
 
 static void
-read_identity(const char *info, struct server_identity *who)
+read_server_run_id(const char *info, struct server_identity *who)
 {
 	server_info_text(info, "run_id", who->run_id, sizeof(who->run_id));
 }
@@ -250,7 +251,7 @@ probe_server(const struct config *cfg, bool several, struct findings *out,
 	client_destroy(&x.client);
 	if (status == 0) {
 		check_server(&x.facts, out);
-		read_identity(x.info, who);
+		read_server_run_id(x.info, who);
 	} else if (*signal == 0)
 		findings_add(out, FINDING_FAIL, "reached", "%s", fault->text);
 	free(x.info);

@@ -42,8 +42,8 @@ probe_on_permission(void *arg, const struct answer *answer, struct fault *fault)
 	return 0;
 }
 
-/* Returns what to send for a word of permissions_table.  Placeholders such as
- * "%L", which permissions.h lists, are replaced; other words stay as they are. */
+/* Returns what to send for a word of a test command.  A placeholder, such as "%L" for the key of
+ * the lock, is replaced; other words stay as they are. */
 static const char *
 replace_placeholder(const struct probe *x, const char *word,
     const char *channel, const char *database)

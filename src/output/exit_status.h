@@ -14,7 +14,7 @@
 enum outcome_kind {
 	OUTCOME_RAN,		/* the command ran, and the lock was held all the time,
 				 * unless --on-lost warn or --on-unreachable allows a run
-				 * without it.  Also: --status or another verb succeeded */
+				 * without it.  Also: an action such as --status succeeded */
 	OUTCOME_SKIPPED,	/* the command was not started, because of --once,
 				 * --every or --on-unreachable skip */
 	OUTCOME_BUSY,		/* somebody else holds the lock */
@@ -27,8 +27,8 @@ enum outcome_kind {
 	OUTCOME_REFUSED,	/* wrong password, missing permissions, or a
 				 * server that can't be used for locks */
 	OUTCOME_TIMEOUT,	/* the time limit of --max-run was reached */
-	OUTCOME_INTERRUPTED,	/* a signal ended the wait for the lock, or a
-				 * verb such as --status */
+	OUTCOME_INTERRUPTED,	/* a signal ended the wait for the lock, or an
+				 * action such as --status */
 	OUTCOME_ERROR		/* any other error: see fault */
 };
 
@@ -85,7 +85,7 @@ struct ending {
 void exit_status_init_outcome(struct outcome *o);
 
 /* Returns the outcome of a run that this error has ended before the command was started, or
- * of a verb such as --status. */
+ * of an action such as --status. */
 enum outcome_kind exit_status_outcome_of_fault(const struct fault *fault);
 
 /*

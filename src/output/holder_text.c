@@ -9,7 +9,8 @@
 #define FOREIGN_LEN 40 /* bytes shown of another program's value */
 
 static void
-write_text(const char *text, size_t len, bool with_time, char *out, size_t cap)
+describe_holder(const char *text, size_t len, bool with_time, char *out,
+    size_t cap)
 {
 	size_t shown = text_fitting_len(text, len, FOREIGN_LEN);
 	char foreign[4 * FOREIGN_LEN + 1], pid[32] = "", when[32] = "";
@@ -40,11 +41,11 @@ write_text(const char *text, size_t len, bool with_time, char *out, size_t cap)
 void
 holder_text(const char *text, size_t len, char *out, size_t cap)
 {
-	write_text(text, len, false, out, cap);
+	describe_holder(text, len, false, out, cap);
 }
 
 void
 holder_text_with_start(const char *text, size_t len, char *out, size_t cap)
 {
-	write_text(text, len, true, out, cap);
+	describe_holder(text, len, true, out, cap);
 }

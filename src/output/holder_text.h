@@ -8,14 +8,14 @@
 #include <stddef.h>
 
 /*
- * Writes "USER@HOST (pid PID, NOTE)".  `text` is a token, as util/holder_token.h describes it.  For
- * the placeholder of --min-hold, the result is "--min-hold, after a run by USER@HOST ...", and for a
- * value that rlock did not make, "another program (VALUE)", cut to 40 bytes.  Any field may be
- * missing.
+ * Writes "USER@HOST (pid PID, NOTE)".  `text` is the token that identifies the process on the
+ * server.  If only --min-hold keeps the lock held, the result is "--min-hold, after a run by
+ * USER@HOST ...".  For a value that rlock did not make, it is "another program (VALUE)", with the
+ * first 40 bytes of the value.  Any field may be missing.
  */
 void holder_text(const char *text, size_t len, char *out, size_t cap);
 
-/* Like holder_text, followed by ", started TIME" in local time. */
+/* Like holder_text, followed by ", started TIME" in local time if the token has that time. */
 void holder_text_with_start(const char *text, size_t len, char *out, size_t cap);
 
 #endif

@@ -25,7 +25,7 @@ write_user_and_host(const char *token, char *out, size_t cap)
 /* --- runs ------------------------------------------------------------------ */
 
 int
-job_text_run_head(struct buf *out)
+job_text_run_header(struct buf *out)
 {
 	return buf_printf(out, "%-19s  %9s  %9s  %4s  %-11s  %s\n", "START",
 	    "WAITED", "RAN", "EXIT", "OUTCOME", "BY");
@@ -59,7 +59,7 @@ job_text_run_line(struct buf *out, size_t columns, const struct job_run *run)
 }
 
 void
-job_text_run_short(const struct job_run *run, char *out, size_t cap)
+job_text_run_summary(const struct job_run *run, char *out, size_t cap)
 {
 	char when[32], who[WHO_MAX], how[32];
 
@@ -73,7 +73,7 @@ job_text_run_short(const struct job_run *run, char *out, size_t cap)
 }
 
 static int
-put_run_members(struct buf *out, const struct job_run *run)
+put_run_json_fields(struct buf *out, const struct job_run *run)
 {
 	if (json_number_or_null(out, "acquired_ms", run->acquired_ms) == -1 ||
 	    json_number_or_null(out, "wait_ms", run->wait_ms) == -1 ||
@@ -89,7 +89,7 @@ job_text_run_json(struct buf *out, const char *key, const struct job_run *run)
 {
 	if (json_open_object(out, NULL) == -1 ||
 	    json_text_or_null(out, "key", key) == -1 ||
-	    put_run_members(out, run) == -1 || json_close_object(out) == -1)
+	    put_run_json_fields(out, run) == -1 || json_close_object(out) == -1)
 		return -1;
 	return buf_puts(out, "\n");
 }
@@ -100,7 +100,7 @@ job_text_json_last_run(struct buf *out, const struct lock_status *s)
 	if (s->run_count == 0)
 		return json_text_or_null(out, "last_run", "");
 	if (json_open_object(out, "last_run") == -1 ||
-	    put_run_members(out, &s->runs[0]) == -1)
+	    put_run_json_fields(out, &s->runs[0]) == -1)
 		return -1;
 	return json_close_object(out);
 }
@@ -119,7 +119,7 @@ get_time_since_success(const struct lock_status *s)
 }
 
 int
-job_text_overdue_head(struct buf *out, size_t width)
+job_text_overdue_header(struct buf *out, size_t width)
 {
 	return buf_printf(out, "%-*s  %14s  %9s  %s\n",
 	    list_text_key_width("KEY", width), "KEY", "NO SUCCESS FOR",

@@ -23,7 +23,7 @@ write_holder_column(const struct lock_status *s, char *out, size_t cap)
 	char more[32] = "";
 
 	if (s->mode == LOCK_STATUS_FREE && s->run_count > 0) {
-		job_text_run_short(&s->runs[0], out, cap);
+		job_text_run_summary(&s->runs[0], out, cap);
 		return;
 	}
 	if (s->holder_count == 0) {
@@ -68,7 +68,7 @@ list_text_put_line(struct buf *out, const char *line, size_t columns)
 }
 
 int
-list_text_head(struct buf *out, size_t width, bool title_names_runs)
+list_text_header(struct buf *out, size_t width, bool title_names_runs)
 {
 	return buf_printf(out, "%-*s  %-10s  %9s  %4s  %s\n",
 	    list_text_key_width("KEY", width), "KEY", "MODE", "LEFT", "WAIT",

@@ -49,7 +49,7 @@ message_insecure_tls(const char *server)
 }
 
 void
-message_two_servers(void)
+message_two_servers_no_safer(void)
 {
 	log_say(LOG_LEVEL_NORMAL,
 	    "two servers are no safer than one, because both are needed (use three)");
@@ -112,7 +112,7 @@ message_retrying(const struct fault *fault)
 }
 
 void
-message_without_server(struct fault *shown, enum config_unreachable action)
+message_unreachable_action(struct fault *shown, enum config_unreachable action)
 {
 	struct log_event event = { LOG_EVENT("error") };
 	struct fault why = *shown;
@@ -313,7 +313,7 @@ message_killing(int signal)
 }
 
 void
-message_show_why_lost(struct fault *shown, bool killed)
+message_lost_with_reason(struct fault *shown, bool killed)
 {
 	const struct log_event event = { LOG_EVENT("lost") };
 	const struct fault why = *shown;
@@ -421,7 +421,7 @@ message_outcome(const struct config *cfg, const struct outcome *o)
 		break;
 	case OUTCOME_SKIPPED:
 		event.name = "skipped";
-		if (!o->without_server) /* else message_without_server has printed it */
+		if (!o->without_server) /* otherwise it was printed earlier */
 			print_for_person(&event, o->fault.text, "");
 		break;
 	case OUTCOME_BUSY:

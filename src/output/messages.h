@@ -20,14 +20,14 @@
 void message_insecure_tls(const char *server);
 
 /* Warns that two servers are no safer than one. */
-void message_two_servers(void);
+void message_two_servers_no_safer(void);
 
 /* The locks of this host are in a /tmp that only this systemd service sees
  * (PrivateTmp=yes). */
 void message_private_tmp(void);
 
 /* The key of the lock on the server has no expiry, so the lock lasts forever if
- * its holder (a token) has died. */
+ * its holder has died.  `holder` is the holder's token. */
 void message_no_expiry(const char *holder);
 
 /* This run waits for the lock.  `holder` is the holder's token, or "" if it is not known.  In a
@@ -53,7 +53,7 @@ void message_retrying(const struct fault *fault);
 
 /* No server could be reached, and rlock does what --on-unreachable says.
  * Before the call, *shown must contain the reason. */
-void message_without_server(struct fault *shown, enum config_unreachable action);
+void message_unreachable_action(struct fault *shown, enum config_unreachable action);
 
 /* The server has become unreachable while this run waits in the queue. */
 void message_disconnected(const struct fault *fault);
@@ -124,7 +124,7 @@ void message_killing(int signal);
 
 /* The lock is lost.  Before the call, *shown must contain the reason.  `killed` tells whether
  * the command was killed. */
-void message_show_why_lost(struct fault *shown, bool killed);
+void message_lost_with_reason(struct fault *shown, bool killed);
 
 /* For --on-lost pause: the command is paused because the lock could not be renewed,
  * and resumed when the lock was renewed. */

@@ -73,6 +73,7 @@ describe_waiter_kind(const char *kind)
 				"slot";
 }
 
+/* "foreign": the key is not a lock of rlock.  "cooling": only --min-hold keeps the lock held. */
 static const char *
 describe_state(const struct lock_status *s)
 {
@@ -185,6 +186,7 @@ put_success(struct buf *out, const char *head, const struct once_marker *m)
 	    put_wrapped_line(out, "", who);
 }
 
+/* Writes the success that makes --once skip the job, and how long the server remembers it. */
 static int
 put_once_success(struct buf *out, const struct lock_status *s)
 {
@@ -202,13 +204,13 @@ put_once_success(struct buf *out, const struct lock_status *s)
 }
 
 static int
-put_job(struct buf *out, const struct lock_status *s)
+put_last_run_and_schedule(struct buf *out, const struct lock_status *s)
 {
 	char text[DESCRIPTION_MAX + 100], every[32], after[32];
 	const struct job *job = &s->job;
 
 	if (s->run_count > 0) {
-		job_text_run_short(&s->runs[0], text, sizeof(text));
+		job_text_run_summary(&s->runs[0], text, sizeof(text));
 		if (put_wrapped_line(out, "last run", text) == -1)
 			return -1;
 	}
@@ -246,7 +248,8 @@ status_text_one_lock(struct buf *out, const char *key,
 	if (status == -1)
 		return -1;
 	if (put_holders(out, s) == -1 || put_waiters(out, s) == -1 ||
-	    put_once_success(out, s) == -1 || put_job(out, s) == -1)
+	    put_once_success(out, s) == -1 ||
+	    put_last_run_and_schedule(out, s) == -1)
 		return -1;
 	return s->fence < 0 ?
 	    0 :
@@ -269,7 +272,7 @@ status_json_token_fields(struct buf *out, const char *token)
 }
 
 static int
-json_holders(struct buf *out, const struct lock_status *s)
+put_holders_json(struct buf *out, const struct lock_status *s)
 {
 	struct lock_status_holder h;
 	size_t i;
@@ -289,7 +292,7 @@ json_holders(struct buf *out, const struct lock_status *s)
 }
 
 static int
-json_waiters(struct buf *out, const struct lock_status *s)
+put_waiters_json(struct buf *out, const struct lock_status *s)
 {
 	struct lock_status_waiter w;
 	size_t i;
@@ -311,7 +314,7 @@ json_waiters(struct buf *out, const struct lock_status *s)
 }
 
 static int
-json_once_success(struct buf *out, const struct lock_status *s)
+put_once_success_json(struct buf *out, const struct lock_status *s)
 {
 	if (!s->done)
 		return json_text_or_null(out, "done", "");
@@ -344,8 +347,8 @@ status_text_json(struct buf *out, const char *key, const struct lock_status *s)
 		s->mode == LOCK_STATUS_FOREIGN ? s->type : "") == -1 ||
 	    json_number_or_null(out, "left_ms",
 		s->mode == LOCK_STATUS_FREE ? -1 : s->left_ms) == -1 ||
-	    json_holders(out, s) == -1 || json_waiters(out, s) == -1 ||
-	    json_once_success(out, s) == -1 ||
+	    put_holders_json(out, s) == -1 || put_waiters_json(out, s) == -1 ||
+	    put_once_success_json(out, s) == -1 ||
 	    json_number_or_null(out, "fence", s->fence) == -1 ||
 	    job_text_json_schedule_and_success(out, s) == -1 ||
 	    job_text_json_last_run(out, s) == -1 ||

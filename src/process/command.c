@@ -186,7 +186,7 @@ leave_command_group(struct command *c)
 		_exit(0);
 	}
 	if (pid == -1)
-		return; /* too many processes; the next signal tries again */
+		return; /* too many processes; try again at the next kill or pause */
 	c->worker_in_group = setpgid(0, pid) == -1;
 	(void)waitpid(pid, NULL, 0);
 }
@@ -286,7 +286,7 @@ command_kill_later(struct command *c, int signal, int64_t kill_at)
 }
 
 static void
-report_end(struct command *c)
+emit_command_ended(struct command *c)
 {
 	loop_timer_clear(c->loop, &c->kill_timer);
 	loop_timer_clear(c->loop, &c->pause_again_timer);
@@ -327,7 +327,7 @@ command_reap_children(struct command *c)
 	 * rlock stops the command, it has ended when no child is left. */
 	has_to_end = c->killed || c->stop_signal != 0;
 	if (has_to_end ? pid == -1 && errno == ECHILD : first_ended)
-		report_end(c);
+		emit_command_ended(c);
 	else if (c->killed && changed)
 		/* Children of the process that has ended are now children of the
 		 * worker, which has to kill them, too. */

@@ -16,7 +16,7 @@
 
 /* --- signal the children -------------------------------------------------- */
 
-/* One call of descendants_signal_children. */
+/* The arguments and counts of one call of descendants_signal_children. */
 struct signal_round {
 	int signal;
 	pid_t except_group;
@@ -38,7 +38,7 @@ signal_if_child(struct signal_round *r, pid_t pid)
 }
 
 static void
-signal_children_in_proc(struct signal_round *r)
+signal_children_listed_in_proc(struct signal_round *r)
 {
 	DIR *dir = opendir("/proc");
 	struct dirent *entry;
@@ -95,7 +95,7 @@ descendants_signal_children(int signal, pid_t except)
 	struct signal_round round = { .signal = signal,
 		.except_group = except };
 
-	signal_children_in_proc(&round);
+	signal_children_listed_in_proc(&round);
 	if (round.children == 0 && has_only_living_children())
 		signal_children_by_trying_pids(&round);
 	return round.children > 0 && round.signalled == 0 ? -1 :
@@ -119,7 +119,7 @@ struct process {
 	pid_t parent; /* 0: none, or /proc does not show the process any more */
 	bool running; /* neither suspended nor ended */
 	bool suspended;
-	bool descends; /* from this process */
+	bool descends; /* it is a descendant of the calling process */
 };
 
 /* What /proc shows. */
@@ -129,7 +129,7 @@ struct process_table {
 };
 
 static bool
-is_paused(const struct descendants_paused *paused, pid_t pid)
+was_paused_by_rlock(const struct descendants_paused *paused, pid_t pid)
 {
 	size_t i;
 
@@ -147,7 +147,7 @@ remember_paused(struct descendants_paused *paused, pid_t pid)
 {
 	pid_t *more;
 
-	if (is_paused(paused, pid))
+	if (was_paused_by_rlock(paused, pid))
 		return;
 	if (paused->count == paused->room) {
 		more = realloc(paused->pids,
@@ -202,7 +202,8 @@ read_process(struct process *p, const struct descendants_paused *paused)
 	 * even if other threads still run.  It does not show whether these are
 	 * suspended.  So assume that they run until rlock has paused them. */
 	p->running = !p->suspended && state != 'X' &&
-	    (state != 'Z' || (threads > 1 && !is_paused(paused, p->pid)));
+	    (state != 'Z' ||
+		(threads > 1 && !was_paused_by_rlock(paused, p->pid)));
 }
 
 /* List all processes.  The list stays empty if /proc is missing, or if it belongs to

@@ -28,7 +28,8 @@ struct message {
 	int kind; /* to the front: an enum request; to the worker: an enum
 		   * front_event */
 	int signal;
-	bool flag; /* REQUEST_SUSPEND: whole_job; FRONT_SIGNAL: from_process */
+	bool flag; /* REQUEST_SUSPEND: suspend the whole shell job;
+		    * FRONT_SIGNAL: a process has sent it, not the kernel */
 };
 
 /* This can fail if the other process is dead, or if it was suspended for so long that
@@ -51,7 +52,7 @@ struct envelope {
 };
 
 static struct msghdr *
-prepare_envelope(struct envelope *e, struct message *message)
+prepare_msghdr(struct envelope *e, struct message *message)
 {
 	memset(e, 0, sizeof(*e));
 	e->payload.iov_base = message;
@@ -69,7 +70,7 @@ prepare_envelope(struct envelope *e, struct message *message)
  * not the worker.  The worker then kills the other processes of the command.
  */
 static void
-hide_arguments(void)
+set_worker_process_title(void)
 {
 	static const char name[] = "lock-worker";
 	char *from = program_invocation_name;
@@ -97,11 +98,11 @@ become_worker(struct front *f, int fd)
 	/* If the front dies, the worker has to kill the command.  But the worker may
 	 * be suspended.  So let the kernel send it SIGCONT when the front dies. */
 	(void)prctl(PR_SET_PDEATHSIG, SIGCONT);
-	hide_arguments();
+	set_worker_process_title();
 }
 
 static void
-close_both_ends(struct front *f)
+close_socket_pair(struct front *f)
 {
 	close(f->fd);
 	close(f->worker_fd);
@@ -142,7 +143,7 @@ front_fork_worker(struct front *f, struct front_memory *memory,
 	}
 	f->worker_fd = ends[1];
 	if (f->worker == -1) {
-		close_both_ends(f);
+		close_socket_pair(f);
 		return fault_set(fault, FAULT_SYSTEM, errno,
 		    "cannot start the worker process");
 	}
@@ -194,6 +195,8 @@ front_on_sigchld(struct front *f)
 	}
 }
 
+/* Pass a signal on to the worker, except SIGCHLD and the signal of the timer with which the log
+ * interrupts a write that blocks. */
 static void
 front_on_signal(void *arg, const struct signalfd_siginfo *info)
 {
@@ -201,7 +204,7 @@ front_on_signal(void *arg, const struct signalfd_siginfo *info)
 
 	if (info->ssi_signo == SIGCHLD)
 		front_on_sigchld(f);
-	else if (info->ssi_code != SI_TIMER) /* skip the log's own timer */
+	else if (info->ssi_code != SI_TIMER)
 		send_message(f, FRONT_SIGNAL, (int)info->ssi_signo,
 		    info->ssi_code <= 0);
 }
@@ -215,9 +218,10 @@ front_check_kill_time(void *arg)
 	struct front_memory *m = f->memory;
 	int64_t at;
 
-	/* The worker may change kill_at at the same moment.  It writes kill_at and then
-	 * reads check_at.  The front writes check_at and then reads kill_at again.  So
-	 * at least one of them sees what the other one has written. */
+	/* check_at tells the worker when the front will next read kill_at.  The worker may change
+	 * kill_at right now: it writes kill_at and then reads check_at.  The front writes check_at
+	 * and then reads kill_at again.  So at least one of them sees what the other one has
+	 * written. */
 	do {
 		at = m->kill_at;
 		m->check_at = at;
@@ -237,7 +241,7 @@ front_on_message_from_worker(void *arg, short revents)
 	bool suspended;
 
 	(void)revents;
-	if (recvmsg(f->fd, prepare_envelope(&e, &message), MSG_CMSG_CLOEXEC) !=
+	if (recvmsg(f->fd, prepare_msghdr(&e, &message), MSG_CMSG_CLOEXEC) !=
 	    sizeof(message))
 		/* The kernel has no memory for the message.  Stop reading: SIGCHLD still
 		 * tells when the worker ends. */
@@ -277,6 +281,8 @@ kill_worker_and_command(struct front *f)
 		terminal_give_to_job(f->job_group);
 }
 
+/* Returns 0 if the worker has exited with 0.  Otherwise kills the worker and the command, and
+ * returns -1 with a fault. */
 static int
 kill_unless_worker_finished(struct front *f, struct fault *fault)
 {
@@ -306,7 +312,7 @@ front_guard_worker(struct front *f, struct fault *fault)
 	f->loop = loop_new(fault);
 	if (f->loop == NULL) {
 		/* The worker takes this for the death of the front, and ends. */
-		close_both_ends(f);
+		close_socket_pair(f);
 		(void)waitpid(f->worker, NULL, 0);
 		return -1;
 	}
@@ -322,7 +328,7 @@ front_guard_worker(struct front *f, struct fault *fault)
 	loop_run(f->loop);
 	status = kill_unless_worker_finished(f, fault);
 	loop_free(f->loop);
-	close_both_ends(f);
+	close_socket_pair(f);
 	if (f->lock_fd != -1)
 		close(f->lock_fd);
 	return status;
@@ -386,12 +392,13 @@ front_set_kill_time(struct front *f, int64_t at)
 		send_message(f, REQUEST_READ_KILL_AT, 0, false);
 }
 
+/* Send the file of a local: lock to the front, so that the lock stays if the worker is killed. */
 void
 front_keep_file_open(struct front *f, int fd)
 {
 	struct message message = { .kind = REQUEST_KEEP_FILE_OPEN };
 	struct envelope e;
-	struct msghdr *header = prepare_envelope(&e, &message);
+	struct msghdr *header = prepare_msghdr(&e, &message);
 	struct cmsghdr *part = CMSG_FIRSTHDR(header);
 
 	part->cmsg_level = SOL_SOCKET;
@@ -409,7 +416,7 @@ front_ask_to_suspend(struct front *f, int signal, bool whole_job)
 }
 
 void
-front_ask_to_suspend_itself(struct front *f, int signal)
+front_suspend_and_wait(struct front *f, int signal)
 {
 	struct pollfd fd = { .fd = f->fd, .events = POLLIN };
 

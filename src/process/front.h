@@ -63,13 +63,13 @@ struct front {
 	pid_t			 worker;
 	int			 fd;		/* the socket to the other process, or
 						   -1 */
-	/* Used only in the worker, except for `watch`. */
+	/* Both processes use `watch`.  Only the worker uses the next three fields. */
 	struct loop_watch	 watch;
 	front_fn		 fn;
 	void			*arg;
 	bool			 suspend_requested; /* front_ask_to_suspend was called, and
 						   there is no answer yet */
-	/* Used only in the front, except for `loop`. */
+	/* Only the front uses the remaining fields, but both processes use `loop`. */
 	int			 worker_fd;	/* the worker's end of the socket.  The
 						   front keeps it open, so that it does
 						   not wake up twice when the worker
@@ -131,6 +131,6 @@ void front_ask_to_suspend(struct front *f, int signal, bool whole_job);
 
 /* Like front_ask_to_suspend, but without the rest of the job.  This function returns only after the
  * answer, or after FRONT_DIED.  But if an earlier request has no answer yet, it returns at once. */
-void front_ask_to_suspend_itself(struct front *f, int signal);
+void front_suspend_and_wait(struct front *f, int signal);
 
 #endif

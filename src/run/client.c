@@ -41,7 +41,7 @@ check_server_settings(const struct config *cfg, struct fault *fault)
 	if (servers_use_tls(cfg) && check_tls(cfg, fault) == -1)
 		return -1;
 	if (cfg->server_count == 2)
-		message_two_servers();
+		message_two_servers_no_safer();
 	if (cfg->endpoint.kind == ENDPOINT_LOCAL &&
 	    local_server_in_private_tmp(&cfg->endpoint))
 		message_private_tmp();
@@ -94,6 +94,7 @@ client_init(struct client *c, const struct config *cfg, struct front *front,
 	return c->quorum == NULL ? -1 : 0;
 }
 
+/* With several servers: warn once about each one that refuses the requests of rlock. */
 void
 client_report_refusing_servers(struct client *c)
 {

@@ -19,7 +19,7 @@ loop_of(const struct locks *l)
 }
 
 void
-locks_set_message_name(const struct locks *l, const struct one_lock *one)
+locks_set_log_prefix(const struct locks *l, const struct one_lock *one)
 {
 	log_set_lock_name(one != NULL ? one->cfg.key : l->cfg->key_names);
 }
@@ -49,8 +49,8 @@ note_hold_time_and_renewals(const struct locks *l)
 }
 
 /*
- * If only the lock of the first -k is still held, release it.  If none is held any more, report
- * the end, or begin again.
+ * If only the lock of the first -k is still held, release it.  If none is held any more, call
+ * the handler `ended`, or acquire all locks again if one was lost during the wait.
  *
  * The lock of the first -k comes last because its release also stores on the server whether the run
  * has succeeded.  The releases of the others can still find out that a lock was lost.
@@ -120,7 +120,7 @@ locks_on_lease_event(void *arg, enum lease_event event,
 	struct locks *l = one->all;
 	bool all_held = l->acquired_at != 0, pass_on = all_held;
 
-	locks_set_message_name(l, one);
+	locks_set_log_prefix(l, one);
 	if (event == LEASE_IN_DOUBT || event == LEASE_KILL_TIME ||
 	    event == LEASE_LOST || event == LEASE_WAS_LOST) {
 		l->affected = one;
@@ -152,8 +152,8 @@ locks_on_lease_event(void *arg, enum lease_event event,
 			locks_start_over(l, NULL);
 		break;
 	case LEASE_WAS_LOST:
-		/* The lock was lost while the command ran.  So the release of first_key, which
-		   comes last, must not store a success. */
+		/* The lock was lost while the command ran.  So the release of the lock of the first
+		 * -k, which comes last, must not store a success. */
 		l->options.once_ms = 0;
 		l->options.succeeded = false;
 		if (l->options.outcome != NULL)
@@ -181,7 +181,7 @@ locks_on_lease_event(void *arg, enum lease_event event,
 		l->handlers->lease_event(l->arg, event);
 	if (!one->needs_release)
 		continue_release(l);
-	locks_set_message_name(l, locks_awaited(l));
+	locks_set_log_prefix(l, locks_awaited_lock(l));
 }
 
 /* --- create and free ------------------------------------------------------- */
@@ -351,6 +351,7 @@ locks_nth_in_name_order(const struct locks *l, int i)
 	return i < l->count ? &l->locks[i].client.lock : NULL;
 }
 
+/* When to renew, when to stop the command, and so on, for the lease that expires first. */
 struct lease_times
 locks_earliest_times(const struct locks *l)
 {

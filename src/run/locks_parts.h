@@ -34,9 +34,9 @@ struct locks {
 	int count;
 	int acquired_count;		    /* how many of them were acquired */
 	bool waiting;		    /* rlock waits for locks[acquired_count] */
-	bool start_over;	    /* begin again when all are released */
+	bool start_over;	    /* acquire all locks again after their release */
 	bool interrupted;	    /* a signal has ended the wait */
-	bool stopped_waiting;	    /* locks_stop_waiting_for_release was called */
+	bool stopped_waiting;	    /* do not wait for the answers to the releases */
 	struct one_lock *first_key; /* the lock of the first -k */
 	struct release_options options;	    /* for the release of first_key */
 	struct loop_timer start_over_timer; /* requests the first lock again */
@@ -50,12 +50,12 @@ struct locks {
 /* --- locks.c ---------------------------------------------------------------- */
 
 /* From now on, messages begin with the name of this lock, or with all names if it is NULL. */
-void locks_set_message_name(const struct locks *l, const struct one_lock *one);
+void locks_set_log_prefix(const struct locks *l, const struct one_lock *one);
 
 /* --- locks_wait.c ----------------------------------------------------------- */
 
 /* The lock for which rlock is waiting, or NULL. */
-struct one_lock *locks_awaited(const struct locks *l);
+struct one_lock *locks_awaited_lock(const struct locks *l);
 
 /* Make the waiter for a lock.  Returns 0, or -1 and a fault in the outcome. */
 int locks_make_waiter(struct one_lock *one);

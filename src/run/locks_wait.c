@@ -20,7 +20,7 @@
 #define MESSAGE_INTERVAL_MS 1000
 
 struct one_lock *
-locks_awaited(const struct locks *l)
+locks_awaited_lock(const struct locks *l)
 {
 	return l->waiting ? &l->locks[l->acquired_count] : NULL;
 }
@@ -34,7 +34,7 @@ locks_request_next(struct locks *l)
 	    l->count == 1 ? l->cfg->wait_ms : config_wait_limit_ms(l->cfg);
 
 	l->waiting = true;
-	locks_set_message_name(l, one);
+	locks_set_log_prefix(l, one);
 	/* The limits of -w and -r are for all locks together.  If that time is over, there is
 	   still one try for this lock. */
 	if (limit_ms != CONFIG_FOREVER)
@@ -53,11 +53,12 @@ locks_start_over(struct locks *l, const struct fault *why)
 		return;
 	l->start_over = true;
 	message_lost_while_waiting(why);
-	waiter_cancel(locks_awaited(l)->waiter);
+	waiter_cancel(locks_awaited_lock(l)->waiter);
 }
 
 /* --- the end of a wait ----------------------------------------------------- */
 
+/* Copy the slot, the fencing token and the token of an acquired lock to the outcome. */
 static void
 note_grant(struct outcome *o, const struct lock *lock)
 {
@@ -71,13 +72,14 @@ note_grant(struct outcome *o, const struct lock *lock)
  * held.  But release all locks if too few replicas have this one, if another one was lost, or if a
  * signal has ended the wait. */
 static void
-hold_and_continue(struct one_lock *one, bool replicas_failed)
+hold_and_request_next(struct one_lock *one, bool replicas_failed)
 {
 	struct locks *l = one->all;
 	int fd = quorum_lock_fd(one->client.quorum);
 
-	/* Pass the file of a local lock to the front.  This cannot be done earlier, since somebody
-	   may replace the file during the wait. */
+	/* A local: lock lasts while its file is open.  Let the front keep the file open, too, in
+	 * case the worker is killed.  This cannot be done earlier, since somebody may replace the
+	 * file during the wait. */
 	if (l->front != NULL && fd != -1)
 		front_keep_file_open(l->front, fd);
 	l->waiting = false;
@@ -90,11 +92,12 @@ hold_and_continue(struct one_lock *one, bool replicas_failed)
 		locks_request_next(l);
 	else {
 		l->acquired_at = clock_now();
-		locks_set_message_name(l, NULL);
+		locks_set_log_prefix(l, NULL);
 		l->handlers->acquired(l->arg);
 	}
 }
 
+/* For --replicas: enough replicas have confirmed the lock, or `fault` says why not. */
 static void
 locks_on_replicas_result(void *arg, const struct fault *fault)
 {
@@ -105,7 +108,7 @@ locks_on_replicas_result(void *arg, const struct fault *fault)
 		o->kind = exit_status_outcome_of_fault(fault);
 		o->fault = *fault;
 	}
-	hold_and_continue(one, fault != NULL);
+	hold_and_request_next(one, fault != NULL);
 }
 
 static void
@@ -127,7 +130,7 @@ handle_acquired(struct one_lock *one, int64_t sent_at)
 		replicas_start_waiting(&one->replicas, cfg, one->client.quorum,
 		    &one->client.lock, locks_on_replicas_result, one);
 	else
-		hold_and_continue(one, false);
+		hold_and_request_next(one, false);
 }
 
 static void
@@ -226,7 +229,7 @@ static void
 locks_show_waiting_time(void *arg)
 {
 	struct locks *l = arg;
-	struct one_lock *one = locks_awaited(l);
+	struct one_lock *one = locks_awaited_lock(l);
 	int64_t now = clock_now();
 
 	message_show_waiting_time(waiter_holder_token_or_marker(one->waiter),
@@ -246,13 +249,13 @@ locks_handle_signal(struct locks *l, int signal)
 		l->outcome->kind = OUTCOME_INTERRUPTED;
 		l->outcome->signal = signal;
 		if (l->waiting)
-			waiter_cancel(locks_awaited(l)->waiter);
+			waiter_cancel(locks_awaited_lock(l)->waiter);
 	} else if (action == SIGNAL_PAUSES && l->waiting) {
 		/* Both functions return when rlock is resumed.  Then the loop runs all timers
 		   whose time has passed in the meantime. */
 		log_erase_progress();
 		if (l->front != NULL)
-			front_ask_to_suspend_itself(l->front, signal);
+			front_suspend_and_wait(l->front, signal);
 		else
 			(void)terminal_suspend_self(signal, false);
 	}

@@ -48,7 +48,7 @@ struct run {
 
 /* Only the release has found out that the lock was lost while the command ran. */
 static void
-handle_late_loss(struct run *r)
+handle_loss_found_at_release(struct run *r)
 {
 	struct outcome *o = r->outcome;
 
@@ -86,7 +86,7 @@ run_on_lease_event(void *arg, enum lease_event event)
 		supervise_handle_loss(&r->supervise, true);
 		break;
 	case LEASE_WAS_LOST:
-		handle_late_loss(r);
+		handle_loss_found_at_release(r);
 		break;
 	case LEASE_RENEWAL_FAILED:
 	case LEASE_RELEASED:
@@ -180,7 +180,7 @@ run_on_command_event(void *arg, enum command_event event)
 /* --- signals --------------------------------------------------------------- */
 
 static void
-run_on_signal(struct run *r, int signal, bool from_process)
+run_on_signal_from_front(struct run *r, int signal, bool from_process)
 {
 	switch (r->phase) {
 	case PHASE_WAITING:
@@ -212,7 +212,7 @@ run_on_front_event(void *arg, enum front_event event, int signal,
 
 	switch (event) {
 	case FRONT_SIGNAL:
-		run_on_signal(r, signal, from_process);
+		run_on_signal_from_front(r, signal, from_process);
 		break;
 	case FRONT_RESUMED:
 	case FRONT_NOT_SUSPENDED:
@@ -223,7 +223,7 @@ run_on_front_event(void *arg, enum front_event event, int signal,
 			supervise_kill_after_front_death(&r->supervise);
 		else if (r->phase == PHASE_WAITING)
 			/* Stop waiting for the lock, as after a signal to rlock. */
-			run_on_signal(r, SIGKILL, true);
+			run_on_signal_from_front(r, SIGKILL, true);
 		break;
 	}
 }
@@ -234,7 +234,7 @@ run_on_front_event(void *arg, enum front_event event, int signal,
  * send SIGTERM to the worker by accident, with kill(0, SIGTERM) while both are in one
  * process group. */
 static void
-run_reap_or_pause_again(void *arg, const struct signalfd_siginfo *info)
+run_on_signal_to_worker(void *arg, const struct signalfd_siginfo *info)
 {
 	struct run *r = arg;
 
@@ -265,7 +265,7 @@ run_worker(const struct config *cfg, struct front *front,
 	if (r->locks == NULL)
 		return;
 	loop = locks_loop(r->locks);
-	loop_set_signal_handler(loop, run_reap_or_pause_again, r);
+	loop_set_signal_handler(loop, run_on_signal_to_worker, r);
 	front_set_event_handler(front, loop, run_on_front_event, r);
 	command_init(&r->command, loop, front, run_on_command_event, r);
 	supervise_init(&r->supervise, loop, cfg, front, &r->command, outcome);
@@ -314,7 +314,7 @@ handle_worker_failure(const struct config *cfg, struct outcome *o,
 		o->kind = OUTCOME_ERROR;
 	o->fault = *fault;
 	if (o->kind == OUTCOME_LOST)
-		message_show_why_lost(&o->fault, true);
+		message_lost_with_reason(&o->fault, true);
 }
 
 /* Fork a worker, which does the whole run, and guard it until it ends. */
@@ -367,7 +367,7 @@ handle_unreachable_server(const struct config *cfg,
 	struct fault reason = o->fault;
 	struct config copy;
 
-	message_without_server(&reason, cfg->on_unreachable);
+	message_unreachable_action(&reason, cfg->on_unreachable);
 	if (cfg->on_unreachable == UNREACHABLE_SKIP) {
 		o->kind = OUTCOME_SKIPPED;
 		o->without_server = true;

@@ -19,6 +19,7 @@
  * one, since timeout(1) sends its signal twice: to its child, and to its process group. */
 #define SAME_SIGNAL_MS 200
 
+/* When to kill a command that is asked to end now: the time of --kill-after from now. */
 int64_t
 supervise_grace_ends_at(const struct supervise *s)
 {
@@ -236,7 +237,7 @@ supervise_start(struct supervise *s, struct locks *locks,
 		s->outcome->kind = OUTCOME_ERROR;
 		if (s->outcome->fault.code == FAULT_UNAVAILABLE) {
 			s->outcome->kind = OUTCOME_LOST;
-			message_show_why_lost(&s->outcome->fault, false);
+			message_lost_with_reason(&s->outcome->fault, false);
 		}
 		note_end_and_release_locks(s);
 		return -1;

@@ -72,6 +72,7 @@ void supervise_handle_signal(struct supervise *s, int signal,
  * or it could not be suspended (could_suspend is false). */
 void supervise_end_suspension(struct supervise *s, bool could_suspend);
 
+/* The front process has died: kill the command, unless it has already ended. */
 void supervise_kill_after_front_death(struct supervise *s);
 
 /* --- what happens to the lock --- */

@@ -10,8 +10,8 @@
 #include "util/clock.h"
 #include "output/messages.h"
 
-/* With --on-lost pause, the worker kills the command after a while.  The front does that only if
- * the worker has not done it 500 ms later, so that the worker can print the reason. */
+/* With --on-lost pause, the worker kills the command if the lock stays in doubt for too long.  The
+ * front does that 500 ms later, so that the worker can print the reason first. */
 #define FRONT_AFTER_MS 500
 
 void
@@ -97,6 +97,7 @@ supervise_handle_loss(struct supervise *s, bool certain)
 		supervise_kill_command(s);
 }
 
+/* The lease is about to expire without a renewal: this is the last moment to kill the command. */
 void
 supervise_handle_kill_time(struct supervise *s)
 {

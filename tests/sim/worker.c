@@ -211,7 +211,7 @@ front_ask_to_suspend(struct front *f, int signal, bool whole_job)
 }
 
 void
-front_ask_to_suspend_itself(struct front *f, int signal)
+front_suspend_and_wait(struct front *f, int signal)
 {
 	(void)f;
 	(void)signal;

@@ -276,7 +276,7 @@ columns(void)
 	CHECK_HAS(line_for(key, 1024, 0), key);
 	check_lines(line_for("job", 3, 80), 80);
 	buf_free(&out);
-	CHECK_EQ(list_text_head(&out, 1024, true), 0);
+	CHECK_EQ(list_text_header(&out, 1024, true), 0);
 	CHECK_EQ(buf_put(&out, "", 1), 0);
 	check_lines(out.data, 79);
 }
@@ -314,14 +314,14 @@ past_runs(void)
 	    "\"last_run\": {\"acquired_ms\": 1699999910000, \"wait_ms\": 50, "
 	    "\"run_ms\": 90000, \"exit_status\": 3, \"outcome\": \"ran\", ");
 	buf_free(&out);
-	CHECK_EQ(job_text_run_head(&out), 0);
+	CHECK_EQ(job_text_run_header(&out), 0);
 	CHECK_EQ(job_text_run_line(&out, 0, &shown.runs[0]), 0);
 	CHECK_STR(text_now(),
 	    "START                   WAITED        RAN  EXIT  OUTCOME      BY\n"
 	    "2023-11-14 22:11:50      0.0 s     90.0 s     3  ran          "
 	    "deploy@web1:4711, build 7\n");
 	buf_free(&out);
-	CHECK_EQ(job_text_overdue_head(&out, 3), 0);
+	CHECK_EQ(job_text_overdue_header(&out, 3), 0);
 	CHECK_EQ(job_text_overdue_line(&out, "job", 3, 0, &shown), 0);
 	CHECK_STR(text_now(),
 	    "KEY  NO SUCCESS FOR    ALLOWED  LAST SUCCESS\n"
