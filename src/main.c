@@ -102,7 +102,7 @@ die_by_signal(int number, bool whole_group)
 
 	(void)prctl(PR_SET_DUMPABLE, 0);
 	sigaction(number, &action, NULL); /* fails for SIGKILL */
-	signal_set_of_one(&mask, number);
+	signal_make_set_of_one(&mask, number);
 	kill(whole_group ? 0 : getpid(), number);
 	signal_mask_change(SIG_UNBLOCK, &mask, NULL);
 }

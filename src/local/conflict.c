@@ -54,6 +54,8 @@ conflict_find_min_hold(const struct hostlock *h, int from, int to,
 	return false;
 }
 
+/* Whether a nested run, which was started under an earlier holder, still keeps the lock
+ * taken. */
 bool
 conflict_find_nested_run(const struct hostlock *h, struct answer *a)
 {
@@ -69,6 +71,7 @@ conflict_find_nested_run(const struct hostlock *h, struct answer *a)
 	return true;
 }
 
+/* Sets the answer to "somebody else holds the lock", with a holder if one is known. */
 void
 conflict_set_held(const struct hostlock *h, struct answer *a)
 {
@@ -112,6 +115,8 @@ conflict_find_outer_run(const struct hostlock *h, const struct lock *lock,
 	return -1;
 }
 
+/* Whether a holder uses another -j N than this run, or one of them uses -s and the other
+ * -j. */
 bool
 conflict_find_other_slot_count(const struct hostlock *h,
     const struct lock *lock, struct answer *a)
@@ -131,6 +136,8 @@ conflict_find_other_slot_count(const struct hostlock *h,
 	return false;
 }
 
+/* Sets the answer for a lock whose `count` entries are all taken.  It is a deadlock if
+ * this run was started under all of the holders, since they wait for it to end. */
 void
 conflict_set_held_or_deadlock(const struct hostlock *h, const struct lock *lock,
     int count, struct answer *a)
@@ -157,6 +164,7 @@ conflict_set_held_or_deadlock(const struct hostlock *h, const struct lock *lock,
 			set_holder_in_answer(a, &r, record_left_ms(&r));
 }
 
+/* Whether --once has recorded a success, so that the command is not to run again yet. */
 bool
 conflict_find_once_marker(const struct hostlock *h, struct answer *a)
 {
@@ -170,7 +178,8 @@ conflict_find_once_marker(const struct hostlock *h, struct answer *a)
 	return true;
 }
 
-/* The older directory is /tmp, which runs use until /run/rlock is created. */
+/* Whether the lock's file in /tmp keeps this run from taking the lock.  Runs use that
+ * older directory until /run/rlock is created. */
 bool
 conflict_find_in_older_directory(const struct hostlock *h,
     const struct lock *lock, struct answer *a)

@@ -150,6 +150,7 @@ directory_open_older(const struct directory *d, struct directory *older)
 	return false;
 }
 
+/* Whether the directory was neither removed nor replaced since it was opened. */
 bool
 directory_is_current(const struct directory *d)
 {
@@ -159,6 +160,7 @@ directory_is_current(const struct directory *d)
 	    ours.st_ino == there.st_ino && ours.st_dev == there.st_dev;
 }
 
+/* Whether /run/rlock was created after /tmp was opened as the default directory. */
 bool
 directory_default_has_changed(const struct directory *d)
 {

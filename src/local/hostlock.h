@@ -34,8 +34,8 @@ struct hostlock {
 /* dir must exist as long as *h.  No file is opened yet. */
 void hostlock_init(struct hostlock *h, struct directory *dir);
 
-/* Closes the file.  The kernel releases the lock when all copies of this descriptor are closed.
- * During a run, the front has one. */
+/* Closes the file.  The kernel releases the lock when all copies of this descriptor are
+ * closed.  During a run, rlock's parent process, the front, has a copy. */
 void hostlock_close(struct hostlock *h);
 
 /* Opens the file of the lock, without taking the lock, so that the caller can watch the

@@ -172,6 +172,7 @@ lockfile_close(struct lockfile *f)
 	f->fd = -1;
 }
 
+/* Whether the file was neither removed nor replaced since it was opened. */
 bool
 lockfile_is_current(const struct lockfile *f)
 {
@@ -239,6 +240,8 @@ lockfile_next_claimed_by_other(const struct lockfile *f, int from, int to)
 	return found;
 }
 
+/* Returns the first entry from `from` to `to` - 1 that is not in a hole of the sparse
+ * file, and so may contain a record, or -1. */
 int
 lockfile_next_possible_record(const struct lockfile *f, int from, int to)
 {
@@ -261,7 +264,7 @@ lockfile_write_record(const struct lockfile *f, int entry,
 	static const struct record none = { .state = RECORD_NONE };
 	char line[RECORD_SIZE];
 
-	record_write(r == NULL ? &none : r, line);
+	record_format(r == NULL ? &none : r, line);
 	if (write_at(f, line, sizeof(line), offset_of_entry(entry)) == 0)
 		return 0;
 	return set_file_fault(f, errno, fault);
@@ -279,7 +282,7 @@ lockfile_read_record(const struct lockfile *f, int entry, struct record *r)
 		if (pread(f->fd, line, sizeof(line), offset_of_entry(entry)) <=
 		    0)
 			break;
-		record_read(r, line);
+		record_parse(r, line);
 		if (line[0] == '\0')
 			break;
 	}

@@ -56,7 +56,7 @@ record_make(struct record *r, enum record_state state, const char *kind,
 }
 
 void
-record_write(const struct record *r, char *out)
+record_format(const struct record *r, char *out)
 {
 	int len;
 
@@ -72,7 +72,7 @@ record_write(const struct record *r, char *out)
 }
 
 void
-record_read(struct record *r, const char *in)
+record_parse(struct record *r, const char *in)
 {
 	char crc[CRC_LEN], line[RECORD_SIZE], *end;
 	int state, text = 0;

@@ -43,11 +43,11 @@ void record_make(struct record *r, enum record_state state, const char *kind,
     const char *text, int64_t ms);
 
 /* Writes the record to out[RECORD_SIZE].  The rest is filled with NUL bytes. */
-void record_write(const struct record *r, char *out);
+void record_format(const struct record *r, char *out);
 
 /* Reads a record from in[RECORD_SIZE].  If there is no valid one, its state is
  * RECORD_NONE. */
-void record_read(struct record *r, const char *in);
+void record_parse(struct record *r, const char *in);
 
 /*
  * Returns after how many ms the record expires, or 0 if it has expired or never does.  If the

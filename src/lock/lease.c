@@ -386,7 +386,7 @@ lease_release(struct lease *l, const struct release_options *options)
 	l->op =
 	    lock_can_release_fast(l->lock) ? LOCK_RELEASE_FAST : LOCK_RELEASE;
 	loop_timer_set(l->loop, &l->release_timeout,
-	    lease_times_release_limit(now,
+	    lease_times_release_deadline(now,
 		l->was_lost ? now : l->times.expires_at,
 		l->cfg->command_timeout_ms));
 	l->fault.code = FAULT_NONE;

@@ -19,7 +19,7 @@ set_usage_fault(struct fault *fault, const char *text)
 /* Whether prefix and key together begin with RESERVED_PREFIX.  rlock uses such names on the server
  * for other data than locks, such as queues. */
 static bool
-is_reserved(const char *prefix, const char *key)
+is_reserved_name(const char *prefix, const char *key)
 {
 	size_t len = sizeof(RESERVED_PREFIX) - 1, n = strlen(prefix);
 
@@ -41,7 +41,7 @@ check_key(const struct config *cfg, const char *key, struct fault *fault)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "option -k: the name of the lock is %zu bytes long; at most %d are allowed",
 		    len, CONFIG_KEY_MAX);
-	if (is_reserved(cfg->prefix, key))
+	if (is_reserved_name(cfg->prefix, key))
 		return set_usage_fault(fault,
 		    "option -k: the name, with its prefix, must not begin with 'rlock:'");
 	return 0;
@@ -113,7 +113,7 @@ check_keys(struct config *cfg, struct fault *fault)
 }
 
 static int
-check_lease(struct config *cfg, struct fault *fault)
+check_lease_and_default_ttl(struct config *cfg, struct fault *fault)
 {
 	if (cfg->ttl_ms == 0 &&
 	    (cfg->verb == VERB_ACQUIRE || cfg->verb == VERB_RENEW))
@@ -232,7 +232,7 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 		    shard_append_number(cfg, fault) == -1) ||
 		join_key_names(cfg, fault) == -1))
 		return -1;
-	if (check_lease(cfg, fault) == -1 ||
+	if (check_lease_and_default_ttl(cfg, fault) == -1 ||
 	    check_supersede(cfg, fault) == -1 ||
 	    check_token(cfg, fault) == -1 ||
 	    check_every_options(cfg, fault) == -1)

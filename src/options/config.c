@@ -43,6 +43,7 @@ config_get_key(const struct config *cfg, int i)
 	return i == 0 ? cfg->key : cfg->more_keys[i - 1];
 }
 
+/* With several -k, writes the settings for one of the locks to *copy. */
 void
 config_copy_for_lock(const struct config *cfg, int i, struct config *copy,
     bool *is_first_key)
@@ -69,6 +70,8 @@ config_copy_for_lock(const struct config *cfg, int i, struct config *copy,
 	copy->fence = 0;
 }
 
+/* Writes to *copy the settings for a run that goes on without a server (--on-unreachable
+ * run or local). */
 int
 config_copy_for_unreachable(const struct config *cfg, struct config *copy,
     struct fault *fault)
@@ -164,6 +167,8 @@ config_wait_limit_ms(const struct config *cfg)
 	return limit;
 }
 
+/* If the lease can't be renewed, the command gets a first signal, and later SIGKILL.
+ * Returns the time that the options ask for between the two. */
 int64_t
 config_kill_delay_ms(const struct config *cfg)
 {

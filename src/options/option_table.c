@@ -10,12 +10,13 @@
 #include "options/config.h"
 
 /* clang-format off */
-/* For the fields `offset` and `size`. */
+/* The offset and the size of the field of struct config that stores an option's value. */
 #define AT(field)	offsetof(struct config, field), \
 			sizeof(((struct config *)NULL)->field)
 #define NO_FIELD		0, 0
 #define BIT(verb)	(1U << (verb))
-/* Sets of verbs, for the field `verbs`. */
+/* Values for the field `verbs`, which says with which verbs an option may be used.  A verb
+ * is what rlock has to do: run a command, --acquire, --status, and so on. */
 #define TAKES_LOCK		(BIT(VERB_RUN) | BIT(VERB_ACQUIRE))
 #define SETS_TTL		(TAKES_LOCK | BIT(VERB_RENEW))
 #define NAMES_LOCK		(SETS_TTL | BIT(VERB_RELEASE) | BIT(VERB_STATUS) | \

@@ -297,9 +297,9 @@ options_read(struct config *cfg, int argc, char **argv, struct fault *fault)
 	 * argv. */
 	optind = 0;
 	for (;;) {
+		last_value = optarg;
 		/* getopt_long may leave the argument of an earlier option here,
 		 * which would confuse format_option_name. */
-		last_value = optarg;
 		optarg = NULL;
 		value =
 		    getopt_long(argc, argv, tables.shorts, tables.longs, NULL);

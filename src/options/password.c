@@ -135,7 +135,7 @@ read_or_copy_password(const struct config *cfg, char **password,
 }
 
 int
-password_complete(const struct config *cfg, struct endpoint *ep,
+password_set_for_server(const struct config *cfg, struct endpoint *ep,
     struct fault *fault)
 {
 	char *password;

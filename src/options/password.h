@@ -13,7 +13,7 @@
 /* Sets the passwords of a server.  --password-file replaces the password in the
  * URL.  REDISCLI_AUTH is used only if there is neither.  Returns 0, or -1 and a
  * fault. */
-int password_complete(const struct config *cfg, struct endpoint *ep,
+int password_set_for_server(const struct config *cfg, struct endpoint *ep,
     struct fault *fault);
 
 /*

@@ -115,11 +115,10 @@ check_several_servers(const struct config *cfg, struct fault *fault)
 		if (endpoint_is_serverless(config_get_server(cfg, i)))
 			return set_usage_fault(fault,
 			    "a local: URL cannot be combined with other servers");
-		/* All URLs must name the same database.  If two URLs lead to the
-		 * same server, the second request finds the lock that the first one
-		 * has taken, and rlock reports this mistake (only if it has used
-		 * acquire_fast.lua).  With different databases it would never
-		 * notice. */
+		/* All URLs must name the same database.  If two URLs lead to the same
+		 * server, the second request then finds the lock that the first one has
+		 * taken, so rlock has a chance to report this mistake.  With different
+		 * databases it would never notice. */
 		if (config_get_server(cfg, i)->db != cfg->endpoint.db)
 			return fault_set(fault, FAULT_UNFIT, 0,
 			    "%s and %s name different databases (use the same number for all servers)",
@@ -170,8 +169,8 @@ check_options_needing_server(const struct config *cfg, struct fault *fault)
 	return 0;
 }
 
-/* Whether the login needs a password.  A user name in the URL always needs one,
- * even an empty one. */
+/* Whether the login needs a password.  With a user name in the URL it always does, though
+ * the password may be empty. */
 static bool
 needs_password(const struct config *cfg, const struct endpoint *ep)
 {
@@ -194,7 +193,7 @@ servers_complete_and_check(struct config *cfg, struct fault *fault)
 	for (i = 0; i < cfg->server_count; i++) {
 		ep = i == 0 ? &cfg->endpoint : &cfg->other_servers[i - 1];
 		if (needs_password(cfg, ep) &&
-		    password_complete(cfg, ep, fault) == -1)
+		    password_set_for_server(cfg, ep, fault) == -1)
 			return -1;
 	}
 	if (cfg->server_count == 1)

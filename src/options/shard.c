@@ -8,6 +8,8 @@
 #include "util/parse.h"
 #include "util/text.h"
 
+/* --shard ID/N chooses one of N locks by the checksum of ID.  Appends ':' and the number
+ * of that lock to cfg->key. */
 int
 shard_append_number(struct config *cfg, struct fault *fault)
 {

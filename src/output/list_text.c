@@ -61,7 +61,7 @@ list_text_put_line(struct buf *out, const char *line, size_t columns)
 	size_t len = strlen(line);
 
 	if (columns > 0)
-		len = text_len_in_columns(line, len, columns);
+		len = text_len_fitting_columns(line, len, columns);
 	if (buf_put(out, line, len) == -1)
 		return -1;
 	return buf_puts(out, "\n");

@@ -18,6 +18,7 @@ read_error_reply(struct answer *answer, const char *error)
 	(void)server_error_explain(error, &answer->fault);
 }
 
+/* Does the operation run acquire.lua?  The short acquire_fast.lua does not count. */
 static bool
 uses_full_acquire_script(enum lock_op op)
 {
@@ -75,6 +76,7 @@ is_expected_reply(const struct lock *lock, enum lock_op op,
 	return false;
 }
 
+/* Set the answer to "somebody else holds the lock". */
 void
 answer_set_held(struct answer *answer, const char *token, int64_t left_ms)
 {
@@ -91,6 +93,7 @@ answer_set_held(struct answer *answer, const char *token, int64_t left_ms)
 	answer->endless = left_ms == -1;
 }
 
+/* Store the ticket, the number by which this waiter keeps its place in the queue. */
 static void
 read_ticket(struct lock *lock, const struct reply *ticket)
 {
@@ -118,6 +121,8 @@ read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 		read_ticket(lock, reply_at(reply, 4));
 }
 
+/* If a script could not notify the next waiter, the element `refused` of its reply is the
+ * server's error.  In that case, fill *fault and return true. */
 bool
 answer_read_notify_error(const struct reply *refused, struct fault *fault)
 {
@@ -360,6 +365,7 @@ parse_number_after(const char *head, const char *text, size_t len)
 								       value;
 }
 
+/* Interpret a message that a script has published to this waiter. */
 enum message
 answer_read_message(struct lock *lock, const char *text, size_t len,
     int64_t *left_ms)

@@ -58,7 +58,7 @@ int64_t lease_times_vote_timeout_ms(int64_t ttl_ms);
 /* Until when to wait for the answer to a release: for timeout_ms, but not beyond
  * the end of the lease.  If the lease has already expired, rlock waits for the
  * whole timeout_ms. */
-int64_t lease_times_release_limit(int64_t now, int64_t expires_at,
+int64_t lease_times_release_deadline(int64_t now, int64_t expires_at,
     int64_t timeout_ms);
 
 /* The pause after n failed renewals, n >= 1: 50 ms, or TTL/20 if that is shorter, and

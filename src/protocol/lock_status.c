@@ -78,8 +78,8 @@ is_waiter_list(const struct reply *list)
 	return reply_is_array(list) && i == count;
 }
 
-/* Each run has two values, a member of a sorted set and its score.  scripts/job.lua describes
- * them. */
+/* Each run of --history has two values: a text that describes it, and the time at which it
+ * got the lock. */
 static bool
 is_run_list(const struct reply *list)
 {
@@ -150,6 +150,7 @@ lock_status_add_holder(struct lock_status *s, const char *token,
 	return 0;
 }
 
+/* The marker is the text that a successful run with --once leaves, or "" if there is none. */
 void
 lock_status_set_once_marker(struct lock_status *s, const char *marker,
     int64_t left_ms)
@@ -280,6 +281,7 @@ lock_status_read(struct lock_status *s, const struct reply *r,
 	return 0;
 }
 
+/* Have all holders released the lock, so that only --min-hold keeps it taken? */
 bool
 lock_status_is_only_min_hold(const struct lock_status *s)
 {

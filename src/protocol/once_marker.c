@@ -5,6 +5,7 @@
 
 #include "util/parse.h"
 
+/* Parse the marker that a successful run with --once leaves: "ENDED_MS RUN_MS TOKEN". */
 int
 once_marker_parse(struct once_marker *marker, const char *text)
 {

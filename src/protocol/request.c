@@ -79,6 +79,7 @@ lock_destroy(struct lock *lock)
 	lock->outer_tokens = NULL;
 }
 
+/* Record that this run has no slot (-j) and no fencing token. */
 void
 lock_clear_held_slot_and_fence(struct lock *lock)
 {
@@ -98,12 +99,15 @@ is_exclusive(const struct lock *lock)
 	return lock->kind[0] == 'x';
 }
 
+/* With --every or --history, the server has to remember the run.  Only acquire_job.lua and
+ * release_job.lua do that. */
 bool
 lock_needs_job_script(const struct lock *lock)
 {
 	return lock->job.every_ms > 0 || lock->job.history > 0;
 }
 
+/* Whether the short script acquire_fast.lua supports the options of this lock. */
 bool
 lock_can_acquire_fast(const struct lock *lock)
 {
@@ -112,6 +116,8 @@ lock_can_acquire_fast(const struct lock *lock)
 	    lock->outer_tokens[0] == '\0';
 }
 
+/* Whether a short script, release_fast.lua or release_shared_or_slot_fast.lua, is enough.
+ * These scripts notify no waiter, and record nothing about the run. */
 bool
 lock_can_release_fast(const struct lock *lock)
 {
@@ -230,7 +236,8 @@ fill_renew(const struct lock *lock, struct request *request)
 	add_arg(request, lock->slot);
 }
 
-/* The script for a shared lock or a slot needs the exact text of this holder's member in the
+/* Request a release by one of the short scripts, which work only if nobody waits.  The
+ * script for a shared lock or a slot needs the exact text of this holder's member in the
  * lock's sorted set.  For a slot, it also needs the text that marks the slot as free. */
 static void
 fill_release_fast(const struct lock *lock, struct request *request)

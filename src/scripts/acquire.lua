@@ -65,7 +65,7 @@ for key, command in pairs({
   [lock_key] = 'EXISTS', [queue_key] = 'ZCARD', [nested_key] = 'ZCARD',
   [done_key] = 'GET', [fence_key] = 'GET', [newest_key] = 'GET'
 }) do
-  local _, is_other_type = call_or_wrongtype(command, key)
+  local _, is_other_type = call_catching_wrongtype(command, key)
   if is_other_type or key == lock_key and lock_kind == NOT_A_LOCK then
     -- Only the primary may give this answer, since the data of a replica can be old.  This
     -- SET changes nothing, because the key exists, but a replica refuses it.

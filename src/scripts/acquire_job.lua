@@ -19,7 +19,7 @@ local entry, every_ms, history, keep_ms =
 local _, _, _, token = parse_entry(entry)
 local asked_at = now - ARGV[8]
 
-local job, is_other_type = call_or_wrongtype('GET', job_key)
+local job, is_other_type = call_catching_wrongtype('GET', job_key)
 if is_other_type and every_ms > 0 then
   -- This SET changes nothing, because the key exists, but a read-only replica refuses it.  So
   -- only the primary can give this answer.

@@ -12,7 +12,7 @@
 --
 -- ZREM comes first, though it removes nothing.  A read-only replica refuses this write, so its
 -- old data never leads to the answer {FREE}.
-local _, is_other_type = call_or_wrongtype('ZREM', queue_key, '')
+local _, is_other_type = call_catching_wrongtype('ZREM', queue_key, '')
 if is_other_type then return {WRONG_TYPE, queue_key} end
 if lock_kind == NOT_A_LOCK then return {WRONG_TYPE, lock_key} end
 if not lock_kind then return {FREE} end
@@ -21,7 +21,7 @@ local answer = {OK, 0}
 if lock_has_nested_runs() then
   local tokens
   tokens, is_other_type =
-    call_or_wrongtype('ZRANGEBYSCORE', nested_key, after_now, '+inf')
+    call_catching_wrongtype('ZRANGEBYSCORE', nested_key, after_now, '+inf')
   if is_other_type then return {WRONG_TYPE, nested_key} end
   for _, token in ipairs(tokens) do
     answer[#answer + 1] = token

@@ -55,7 +55,7 @@ local after_now = '(' .. now_text
 
 -- Runs a Redis command.  Returns the reply, or nil and true if the key has the wrong type.
 -- If there is any other error, such as a missing permission, the second call raises it.
-local function call_or_wrongtype(...)
+local function call_catching_wrongtype(...)
   local reply = redis.pcall(...)
   if type(reply) ~= 'table' or not reply.err then return reply end
   if reply.err:sub(1, 9) == 'WRONGTYPE' then return nil, true end
@@ -80,13 +80,13 @@ local lock_kind, lock_value
 
 local function read_lock()
   lock_kind = false
-  local value, is_other_type = call_or_wrongtype('GET', lock_key)
+  local value, is_other_type = call_catching_wrongtype('GET', lock_key)
   if value then
     lock_kind = 'x0'
     lock_value = value
   end
   if not is_other_type then return end
-  local member = (call_or_wrongtype('ZRANGE', lock_key, 0, 0) or {})[1] or ''
+  local member = (call_catching_wrongtype('ZRANGE', lock_key, 0, 0) or {})[1] or ''
   local kind = member:match('^(s0):rlock:1:')
   if not kind then
     local token
@@ -193,7 +193,7 @@ end
 
 -- After a change of nested_key: updates the string of the lock and its expiry.  If only one
 -- run is left, it holds the lock as if there had never been a nested run.
-local function update_nested_lock()
+local function update_lock_from_nested_runs()
   call('ZREMRANGEBYSCORE', nested_key, '-inf', now_text)
   local tokens = call('ZRANGE', nested_key, 0, 1)
   local expires_at = get_highest_score(nested_key)
@@ -220,7 +220,7 @@ local function renew_lease(member, ttl_ms)
   if lock_has_nested_runs() then
     call('PEXPIREAT', nested_key, expires_at)
     call('ZADD', nested_key, expires_at, member)
-    update_nested_lock()
+    update_lock_from_nested_runs()
   elseif lock_kind == 'x0' then
     call('PEXPIRE', lock_key, ttl_ms)
   else

@@ -68,7 +68,7 @@ function is_variable(i) {
 }
 
 # Note the names that are declared from token i on, with commas in between.
-function declare(i) {
+function mark_as_locals(i) {
   while (is_name(i)) {
     if (token[i] in globals) fail("'" token[i] "' hides a global")
     if (token[i] in codes) fail("'" token[i] "' hides a result code")
@@ -84,11 +84,11 @@ function find_locals(    i, braces) {
     if (token[i] == "{") braces++
     if (token[i] == "}") braces--
     depth[i] = braces
-    if (token[i] == "local" && token[i + 1] == "function") declare(i + 2)
-    else if (token[i] == "local" || token[i] == "for") declare(i + 1)
+    if (token[i] == "local" && token[i + 1] == "function") mark_as_locals(i + 2)
+    else if (token[i] == "local" || token[i] == "for") mark_as_locals(i + 1)
     else if (token[i] == "function") {
       if (braces) fail("a function in a table constructor")
-      declare(token[i + 1] == "(" ? i + 2 : i + 3)
+      mark_as_locals(token[i + 1] == "(" ? i + 2 : i + 3)
     }
   }
 }

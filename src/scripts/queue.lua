@@ -47,7 +47,8 @@ local function add_holder(kind, token, ttl_ms, slot, old_member)
   update_set_expiry()
 end
 
--- Releases the lock that this token holds.  member is what find_member has returned for it.
+-- Releases the lock that this token holds.  member is its member in the lock's sorted set;
+-- an exclusive lock does not need it.
 -- If min_hold_left_ms is greater than 0 (--min-hold), the lock or the slot stays taken for that
 -- time.  A placeholder then replaces the token.  It still shows who held the lock, but nobody can
 -- renew it, and only --break can release it.
@@ -59,7 +60,7 @@ local function remove_holder(member, token, min_hold_left_ms)
     if min_hold_left_ms > 0 then
       call('ZADD', nested_key, format_integer(now + min_hold_left_ms), cooling)
     end
-    update_nested_lock()
+    update_lock_from_nested_runs()
   elseif lock_kind == 'x0' and min_hold_left_ms > 0 then
     lock_value = cooling
     call('SET', lock_key, cooling, 'PX', format_integer(min_hold_left_ms))

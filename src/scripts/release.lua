@@ -26,7 +26,7 @@
 --
 -- ZREM comes first, even if the caller is not in the queue.  A server whose memory is full
 -- allows a script whose first write needs no memory.  A read-only replica refuses it.
-local _, is_other_type = call_or_wrongtype('ZREM', queue_key, ARGV[1])
+local _, is_other_type = call_catching_wrongtype('ZREM', queue_key, ARGV[1])
 local _, _, _, token = parse_entry(ARGV[1])
 local other_holder = get_holder()
 local code = lock_kind and HELD or FREE

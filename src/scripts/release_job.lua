@@ -33,7 +33,7 @@ local function record_job_success()
   }, ' '), 'PX', ARGV[10])
 end
 
-local function record_end()
+local function record_end_in_history()
   local acquired_at = call('ZSCORE', runs_key, token)
   if not acquired_at then return end
   -- ZADD comes before ZREM: Redis deletes a set without members, and its expiry with it.
@@ -46,16 +46,16 @@ local function record_end()
   call('ZREM', runs_key, token)
 end
 
--- Calls record_end or record_job_success.  If it fails, the error becomes a part of the answer.
-local function record_or_report(what)
+-- Calls one of the two functions above.  If it fails, the error becomes a part of the answer.
+local function call_noting_error(what)
   local ok, problem = pcall(what)
   if ok then return end
   if type(problem) == 'table' then problem = problem.err end
   answer[3] = tostring(problem)
 end
 
-if ARGV[9] ~= '0' then record_or_report(record_end) end
+if ARGV[9] ~= '0' then call_noting_error(record_end_in_history) end
 if ARGV[7] ~= '0' and ARGV[11] == '1' and is_released then
-  record_or_report(record_job_success)
+  call_noting_error(record_job_success)
 end
 return answer

@@ -35,7 +35,7 @@ local ttl_ms = call('PTTL', lock_key)
 if lock_has_nested_runs() or lock_kind and lock_kind:find('^[sj]') then
   local set = lock_key
   if lock_has_nested_runs() then set = nested_key end
-  local found = call_or_wrongtype('ZRANGEBYSCORE', set, after_now, '+inf',
+  local found = call_catching_wrongtype('ZRANGEBYSCORE', set, after_now, '+inf',
     'WITHSCORES') or {}
   for i = 1, #found, 2 do
     local member = found[i]
@@ -52,7 +52,7 @@ if lock_kind == 'x0' and #holders == 0 then
 end
 
 local waiters = {}
-for _, entry in ipairs(call_or_wrongtype('ZRANGE', queue_key, 0, 999) or {}) do
+for _, entry in ipairs(call_catching_wrongtype('ZRANGE', queue_key, 0, 999) or {}) do
   local kind, waiter_ttl_ms, _, token = parse_entry(entry)
   if kind then
     local reply = redis.pcall('PUBSUB', 'NUMSUB', get_channel(token))
@@ -64,15 +64,15 @@ for _, entry in ipairs(call_or_wrongtype('ZRANGE', queue_key, 0, 999) or {}) do
   end
 end
 
-local runs = call_or_wrongtype('ZRANGE', runs_key, -ARGV[1], -1, 'WITHSCORES') or {}
+local runs = call_catching_wrongtype('ZRANGE', runs_key, -ARGV[1], -1, 'WITHSCORES') or {}
 for i = 2, #runs, 2 do
   runs[i] = format_integer(runs[i])
 end
 
 return {
   lock_kind or '', call('TYPE', lock_key).ok, ttl_ms, holders,
-  call_or_wrongtype('ZCARD', queue_key) or 0, waiters,
-  call_or_wrongtype('GET', done_key) or '', call('PTTL', done_key),
-  call_or_wrongtype('GET', fence_key) or '', format_integer(now),
-  call_or_wrongtype('GET', job_key) or '', runs
+  call_catching_wrongtype('ZCARD', queue_key) or 0, waiters,
+  call_catching_wrongtype('GET', done_key) or '', call('PTTL', done_key),
+  call_catching_wrongtype('GET', fence_key) or '', format_integer(now),
+  call_catching_wrongtype('GET', job_key) or '', runs
 }

@@ -58,8 +58,8 @@ token_holder_init(struct token_holder *holder, const char *note)
 	holder->note = note == NULL ? "" : note;
 }
 
-/* Appends ':' and the escaped text, of which at most max bytes are used.
- * Returns the new end. */
+/* Cuts the text to max bytes, and appends ':' and that text, percent-escaped.  Escaping
+ * can make it three times as long.  Returns the new end. */
 static char *
 append_field(char *end, const char *text, size_t max)
 {
@@ -232,6 +232,8 @@ token_parse(const char *text, size_t len, bool raw, struct token_fields *f)
 		read_fields(text + head, len - head, raw, f);
 }
 
+/* Returns a random number from 0 to bound - 1, to spread retries.  It is not part of a
+ * token. */
 uint32_t
 token_random_number(uint32_t bound)
 {

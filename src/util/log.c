@@ -151,6 +151,8 @@ write_with_time_limit(timer_t timer, const char *line, size_t len)
 	return done == len;
 }
 
+/* Writes the line to stderr, unless that would block.  Returns whether all of it was
+ * written. */
 static bool
 write_or_drop(const char *line, size_t len)
 {
@@ -321,7 +323,7 @@ log_show_progress(const char *fmt, ...)
 	/* Leave three columns free: the terminal echoes ^C or ^Z here, and that
 	 * must not wrap the line. */
 	len = 1 +
-	    text_len_in_columns(line + 1, len,
+	    text_len_fitting_columns(line + 1, len,
 		columns > 8 ? columns - 3 : columns);
 	memcpy(line + len, erase, sizeof(erase) - 1);
 	if (write_or_drop(line, len + sizeof(erase) - 1))

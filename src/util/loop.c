@@ -198,7 +198,7 @@ arm_timerfd(struct loop *loop)
  * that, waits a moment, unless a signal has interrupted poll(2).
  */
 static void
-poll_or_pause(struct loop *loop, int n)
+poll_ignoring_errors(struct loop *loop, int n)
 {
 	static const struct timespec pause = { 0, POLL_AGAIN_NS };
 	int i;
@@ -252,7 +252,7 @@ wait_and_dispatch(struct loop *loop)
 	uint64_t count;
 	int i, n = list_descriptors(loop);
 
-	poll_or_pause(loop, n);
+	poll_ignoring_errors(loop, n);
 	if (loop->fds[POLL_TIMERS].revents != 0) {
 		/* If there is nothing to read, the timerfd has not fired after
 		 * all. */

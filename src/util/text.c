@@ -69,6 +69,8 @@ escape_byte(char c, char *out, size_t cap)
 	return 2;
 }
 
+/* Copies as much of text to out as fits, and escapes control characters and invalid UTF-8.
+ * Sets *used to the number of bytes read, and returns the number written. */
 size_t
 text_escape_part(char *out, size_t cap, const char *text, size_t len,
     size_t *used)
@@ -129,7 +131,7 @@ text_fitting_len(const char *text, size_t len, size_t max)
 /* Returns the greatest number of columns that a character with this first byte can take.
  * Returns 0 for the other bytes of a character. */
 static size_t
-columns_of_byte(char c)
+columns_by_first_byte(char c)
 {
 	unsigned char byte = (unsigned char)c;
 
@@ -142,18 +144,18 @@ text_count_columns(const char *text, size_t len)
 	size_t i, n = 0;
 
 	for (i = 0; i < len; i++)
-		n += columns_of_byte(text[i]);
+		n += columns_by_first_byte(text[i]);
 	return n;
 }
 
 /* Returns how many bytes of text fit into this many columns of a terminal. */
 size_t
-text_len_in_columns(const char *text, size_t len, size_t columns)
+text_len_fitting_columns(const char *text, size_t len, size_t columns)
 {
 	size_t i, n = 0;
 
 	for (i = 0; i < len; i++) {
-		n += columns_of_byte(text[i]);
+		n += columns_by_first_byte(text[i]);
 		if (n > columns)
 			break;
 	}

@@ -37,7 +37,7 @@ size_t text_fitting_len(const char *text, size_t len, size_t max);
 size_t text_count_columns(const char *text, size_t len);
 
 /* Returns how many bytes of text fit into this many columns. */
-size_t text_len_in_columns(const char *text, size_t len, size_t columns);
+size_t text_len_fitting_columns(const char *text, size_t len, size_t columns);
 
 /* Writes a number to out, which must have room for 21 bytes.  Returns a pointer to the
  * terminating NUL, as stpcpy(3) does.  Code that every run executes calls this function

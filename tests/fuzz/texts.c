@@ -38,17 +38,17 @@ as_record(const uint8_t *data, size_t len, const char *text)
 	struct record record, again;
 
 	memcpy(line, data, len < sizeof(line) - 1 ? len : sizeof(line) - 1);
-	record_read(&record, line);
+	record_parse(&record, line);
 	(void)record_left_ms(&record);
 	if (strchr(text, '\n') != NULL || len >= RECORD_TEXT_MAX ||
 	    *text == '\0' || isspace((unsigned char)*text))
 		return;
 	record_make(&record, RECORD_HELD, "x0", text, data[0] * 100);
-	record_write(&record, line);
-	record_read(&again, line);
+	record_format(&record, line);
+	record_parse(&again, line);
 	MUST(again.state == RECORD_HELD && strcmp(again.text, text) == 0);
 	line[strlen(line) / 2] ^= 1;
-	record_read(&again, line);
+	record_parse(&again, line);
 	MUST(again.state == RECORD_NONE);
 }
 

@@ -246,11 +246,11 @@ without_server(void)
 static void
 release(void)
 {
-	CHECK_EQ(lease_times_release_limit(1000, 9000, 2000), 3000);
-	CHECK_EQ(lease_times_release_limit(1000, 1500, 2000), 1500);
-	CHECK_EQ(lease_times_release_limit(1000, INT64_MAX, 2000), 3000);
-	CHECK_EQ(lease_times_release_limit(1000, 1000, 500), 1500);
-	CHECK_EQ(lease_times_release_limit(1000, 900, 2000), 3000);
+	CHECK_EQ(lease_times_release_deadline(1000, 9000, 2000), 3000);
+	CHECK_EQ(lease_times_release_deadline(1000, 1500, 2000), 1500);
+	CHECK_EQ(lease_times_release_deadline(1000, INT64_MAX, 2000), 3000);
+	CHECK_EQ(lease_times_release_deadline(1000, 1000, 500), 1500);
+	CHECK_EQ(lease_times_release_deadline(1000, 900, 2000), 3000);
 }
 
 int

@@ -15,8 +15,8 @@ there_and_back(void)
 	struct record r, again;
 
 	record_make(&r, RECORD_HELD, "j4096", "rlock:1:0:h ost:%", 0);
-	record_write(&r, line);
-	record_read(&again, line);
+	record_format(&r, line);
+	record_parse(&again, line);
 	CHECK_EQ(again.state, RECORD_HELD);
 	CHECK_STR(again.kind, "j4096");
 	CHECK_STR(again.text, "rlock:1:0:h ost:%");
@@ -25,8 +25,8 @@ there_and_back(void)
 	memset(text, 'x', sizeof(text) - 1);
 	text[sizeof(text) - 1] = '\0';
 	record_make(&r, RECORD_DONE, "-", text, 60000);
-	record_write(&r, line);
-	record_read(&again, line);
+	record_format(&r, line);
+	record_parse(&again, line);
 	CHECK_EQ(again.state, RECORD_DONE);
 	CHECK_STR(again.text, text);
 	CHECK(record_left_ms(&again) > 50000);
@@ -41,16 +41,16 @@ nothing(void)
 	struct record r;
 	size_t i;
 
-	record_write(&none, line);
+	record_format(&none, line);
 	for (i = 0; i < sizeof(line); i++)
 		CHECK_EQ(line[i], 0);
-	record_read(&r, line);
+	record_parse(&r, line);
 	CHECK_EQ(r.state, RECORD_NONE);
 	memset(line, 'a', sizeof(line));
-	record_read(&r, line);
+	record_parse(&r, line);
 	CHECK_EQ(r.state, RECORD_NONE);
 	line[0] = '\n';
-	record_read(&r, line);
+	record_parse(&r, line);
 	CHECK_EQ(r.state, RECORD_NONE);
 }
 
@@ -63,16 +63,16 @@ damaged(void)
 	size_t i, len;
 
 	record_make(&r, RECORD_MIN_HOLD, "x0", "rlock:1:cooling:h:u:1:2:", 5);
-	record_write(&r, line);
+	record_format(&r, line);
 	len = strlen(line);
 	for (i = 0; i < len; i++) {
 		memcpy(copy, line, sizeof(copy));
 		copy[i] ^= 1;
-		record_read(&r, copy);
+		record_parse(&r, copy);
 		CHECK_EQ(r.state, RECORD_NONE);
 		memcpy(copy, line, sizeof(copy));
 		memset(copy + i, 0, sizeof(copy) - i); /* cut off */
-		record_read(&r, copy);
+		record_parse(&r, copy);
 		CHECK_EQ(r.state, RECORD_NONE);
 	}
 }

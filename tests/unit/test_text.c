@@ -110,7 +110,7 @@ columns(void)
 
 	CHECK_EQ(text_count_columns(text, sizeof(text) - 1), 5);
 	for (n = 0; n < CHECK_COUNT(want); n++)
-		CHECK_EQ(text_len_in_columns(text, sizeof(text) - 1, n),
+		CHECK_EQ(text_len_fitting_columns(text, sizeof(text) - 1, n),
 		    want[n]);
 }
 
