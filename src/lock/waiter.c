@@ -215,6 +215,23 @@ waiter_try_last_time_or_end(void *arg)
 	give_up_waiting(w);
 }
 
+/* The server has answered the release for a token whose request timed out.  If the server was
+ * busy or was moving the lock, repeat the release: otherwise this waiter could have to wait until
+ * a lock of its old token expires. */
+static void
+ask_again_after_release(struct waiter *w, const struct answer *answer)
+{
+	if (answer->verdict == VERDICT_ERROR &&
+	    answer->fault.code == FAULT_UNAVAILABLE) {
+		waiter_retry_or_give_up(w, &answer->fault, false);
+		return;
+	}
+	if (waiter_make_token(w) == 0)
+		request_lock(w, waiter_choose_op_for_new_try(w));
+	else
+		waiter_end_now(w, WAITER_FAILED);
+}
+
 static void
 waiter_on_answer(void *arg, const struct answer *answer)
 {
@@ -225,10 +242,7 @@ waiter_on_answer(void *arg, const struct answer *answer)
 		waiter_handle_answer(w, answer);
 		break;
 	case STATE_CLEANING:
-		if (waiter_make_token(w) == 0)
-			request_lock(w, waiter_choose_op_for_new_try(w));
-		else
-			waiter_end_now(w, WAITER_FAILED);
+		ask_again_after_release(w, answer);
 		break;
 	case STATE_LEAVING:
 		/* The queue has more waiters than the script handles at once.  Run the script

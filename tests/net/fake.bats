@@ -380,3 +380,10 @@ ROWS
   awk '/^EVAL take/ { t = $5 } /^EVAL release/ { r = $5; exit } END { exit t != r }' \
     "$DIR/noanswer.log"
 }
+
+@test "the release after a timeout is refused for a while: it is repeated before the next try" {
+  HELD_MS=2000 table <<'ROWS'
+refused | 0 | 1 | -w 7s | take=nothing|ok release=-BUSY~script|-LOADING~data|-TRYAGAIN~later|ok
+ROWS
+  [[ $(grep -c '^EVAL release' "$DIR/refused.log") == 4 ]]
+}
