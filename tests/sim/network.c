@@ -341,6 +341,21 @@ network_listens(const struct run *r)
 }
 
 bool
+network_has_message_for(const struct run *r)
+{
+	const struct redis_client *client;
+	const struct connection *c;
+
+	for (client = servers[0].redis.clients; client != NULL;
+	     client = client->next) {
+		c = client->owner;
+		if (c->run == r && client->out.len > 0)
+			return true;
+	}
+	return false;
+}
+
+bool
 network_is_late(const struct run *r)
 {
 	const struct connection *c;

@@ -96,6 +96,9 @@ bool connection_is_newest(const struct connection *);
 /* Does the server believe that the run listens to its channel? */
 bool network_listens(const struct run *);
 
+/* Has the script that was just carried out sent the run a message? */
+bool network_has_message_for(const struct run *);
+
 /* Has something not arrived that the run sent on a connection before closing it,
  * and that should arrive? */
 bool network_is_late(const struct run *);

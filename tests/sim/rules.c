@@ -81,7 +81,7 @@ static struct {
 	    "a cluster has moved the lock, and the earlier waiter has not followed yet",
 	    0 },
 	[QUEUE_MOVED] = { "queue",
-	    "a cluster has moved the lock, and the waiter seems dead, since it listens on the old server",
+	    "a cluster has moved the lock, and the waiter seems dead, since it listens on the old server; it is notified",
 	    0 },
 	[PROMPT_QUEUE] = { "prompt",
 	    "the first waiter was dead when the lock or the queue was lost, and the others look every four seconds",

@@ -2,6 +2,7 @@
 /*
  * rules_queue: the rules for the queue: order, ticket and queue.
  */
+#include "network.h"
 #include "process.h"
 #include "rules.h"
 #include "view.h"
@@ -151,7 +152,10 @@ rules_check_removed(struct view *now, const struct waiter *w)
 	if (w->token == r->tokens && run_current(r->process->id) == r &&
 	    !r->superseded && run_listens(r) && !view_has_waiter(now, r, 0) &&
 	    view_holder(now, r, 0) == NULL &&
-	    !(r->left_behind && excused(QUEUE_MOVED)))
+	    !(r->left_behind &&
+		(network_has_message_for(r) ||
+		    servers[0].redis.refuses_publish) &&
+		excused(QUEUE_MOVED)))
 		break_rule(r->lock, "queue",
 		    "rlock %d waits for lock %c, and is removed from the queue",
 		    id_of(r), name_of(r));
