@@ -82,7 +82,7 @@ static int
 put_acl_setuser_hint(struct buf *out, const char *prefix)
 {
 	if (buf_puts(out,
-		"\nThis creates a user with all the permissions that rlock needs, except some\n"
+		"\nRun this to create a user with the permissions that rlock needs, except some\n"
 		"that only --doctor uses.  Give it a password, too:\n\n    redis-cli ACL SETUSER ") ==
 		-1 ||
 	    permissions_acl_line(out, prefix) == -1)
