@@ -4,7 +4,7 @@
 
 setup() {
   T=$BATS_TEST_TMPDIR
-  mkdir -p "$T/bin" "$T/tests/lock" "$T/tests/chaos"
+  mkdir -p "$T/bin" "$T/tests/lock" "$T/tests/chaos" "$T/tests/sim"
   cd "$T" || return
   # shellcheck disable=SC2016
   printf '#!/bin/sh\nexec sh "$2"\n' >bin/bats
@@ -18,7 +18,7 @@ UNSTEADY="if [ -e seen ]; then echo 1..1; echo ok 1; else touch seen; $FAILS; fi
 # tests EXPECTED: the exit status and the last line.
 tests() {
   run env PATH="$T/bin:$PATH" RLOCK_BUILD="$T" \
-    bash "$RLOCK_TESTS/lib/run-tests.sh" "$T/tap" lock chaos
+    bash "$RLOCK_TESTS/lib/run-tests.sh" "$T/tap" lock chaos sim
   echo "$output"
   [[ "$status ${lines[-1]}" == "$1" ]]
 }
@@ -45,4 +45,9 @@ tests() {
   echo "$UNSTEADY" >tests/chaos/shaky.bats
   SECOND_CHANCE=1 tests '1 1 passed, 1 failed'
   [[ ! -e tap/unsteady ]]
+}
+
+@test "the simulator gets no second chance either" {
+  echo "$UNSTEADY" >tests/sim/shaky.bats
+  SECOND_CHANCE=1 tests '1 1 passed, 1 failed'
 }

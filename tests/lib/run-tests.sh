@@ -81,7 +81,7 @@ second_chance() {
   local failed=()
   mapfile -t failed <"$RLOCK_TAP_DIR/failed"
   ((${#failed[@]} <= 5)) || return 1
-  [[ ! ${failed[*]} =~ tests/(chaos|soak)/ ]] || return 1
+  [[ ! ${failed[*]} =~ tests/(chaos|soak|sim)/ ]] || return 1
   echo "once more, by itself: ${failed[*]}"
   run 1 "${failed[@]}" || return 1
   printf '%s\n' "${failed[@]}" >"$RLOCK_TAP_DIR/unsteady"
