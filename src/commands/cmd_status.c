@@ -77,8 +77,8 @@ status_on_lock_status(void *arg, const struct answer *answer,
 	int status;
 
 	l->outcome.status = s->mode == LOCK_STATUS_FREE ? FOUND_NOTHING : 0;
-	status = l->cfg.json ? status_text_json(&l->text, l->cfg.key, s) :
-			       status_text_one_lock(&l->text, l->cfg.key, s);
+	status = l->cfg.json ? status_text_put_json(&l->text, l->cfg.key, s) :
+			       status_text_put_lock(&l->text, l->cfg.key, s);
 	return status == -1 ? set_no_memory_fault(fault) : 0;
 }
 
@@ -89,13 +89,14 @@ status_on_runs(void *arg, const struct answer *answer, struct fault *fault)
 	const struct lock_status *s = &answer->status;
 	int status = l->cfg.json || s->run_count == 0 ?
 	    0 :
-	    job_text_run_header(&l->text);
+	    job_text_put_history_header(&l->text);
 	size_t i;
 
 	for (i = 0; status == 0 && i < s->run_count; i++)
 		status = l->cfg.json ?
-		    job_text_run_json(&l->text, l->cfg.key, &s->runs[i]) :
-		    job_text_run_line(&l->text, l->columns, &s->runs[i]);
+		    job_text_put_run_json(&l->text, l->cfg.key, &s->runs[i]) :
+		    job_text_put_history_line(&l->text, l->columns,
+			&s->runs[i]);
 	if (s->run_count == 0) {
 		l->outcome.status = FOUND_NOTHING;
 		log_say(LOG_LEVEL_NORMAL,
@@ -158,13 +159,13 @@ status_on_listed_lock(void *arg, const struct find_locks_facts *facts,
 	if (!belongs_in_list(l, s))
 		return 0;
 	if (l->cfg.json)
-		status = status_text_json(&l->text, key, s);
+		status = status_text_put_json(&l->text, key, s);
 	else {
 		if (!l->head_printed)
-			status = list_text_header(&l->text, facts->width,
+			status = list_text_put_header(&l->text, facts->width,
 			    facts->has_extra_key);
 		if (status == 0)
-			status = list_text_line(&l->text, key, facts->width,
+			status = list_text_put_lock(&l->text, key, facts->width,
 			    l->columns, s);
 	}
 	l->head_printed = true;
@@ -185,13 +186,13 @@ status_on_listed_job(void *arg, const struct find_locks_facts *facts,
 		return 0;
 	l->outcome.status = IS_OVERDUE;
 	if (l->cfg.json)
-		status = job_text_overdue_json(&l->text, key, s);
+		status = job_text_put_overdue_json(&l->text, key, s);
 	else {
 		if (!l->head_printed)
 			status =
-			    job_text_overdue_header(&l->text, facts->width);
+			    job_text_put_overdue_header(&l->text, facts->width);
 		if (status == 0)
-			status = job_text_overdue_line(&l->text, key,
+			status = job_text_put_overdue_line(&l->text, key,
 			    facts->width, l->columns, s);
 	}
 	l->head_printed = true;

@@ -320,8 +320,8 @@ waiter_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 	    (why == SERVER_TIMEOUT ||
 		(why == SERVER_BROKEN &&
 		    quorum_answered_last_login(w->quorum)))) {
-		/* The server was reached, but has not answered.  With -n, do not wait for
-		   it until --connect-timeout is over. */
+		/* The server was reached, but has not answered.  With -n, give up now, instead of
+		   trying again until --connect-timeout is over. */
 		w->fault = *fault;
 		give_up_waiting(w);
 		return;

@@ -45,7 +45,7 @@ struct tls_options {
 	const char	*cacert;	/* FILE with the certificates to trust;
 					   NULL: those of the system */
 	const char	*cert;		/* FILE for this client, or NULL */
-	const char	*key;		/* FILE that belongs to cert */
+	const char	*key;		/* FILE with the private key for cert */
 	int		 insecure;	/* bool: accept any certificate */
 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * option_environment: the environment variables that can replace an option, such as RLOCK_URL for
- * -u.  The option table lists them.
+ * option_environment: the environment variables that are used if an option is not given, such as
+ * RLOCK_URL for -u.  The option table lists them.
  */
 #ifndef RLOCK_OPTION_ENVIRONMENT_H
 #define RLOCK_OPTION_ENVIRONMENT_H

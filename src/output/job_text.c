@@ -25,7 +25,7 @@ write_user_and_host(const char *token, char *out, size_t cap)
 /* --- runs ------------------------------------------------------------------ */
 
 int
-job_text_run_header(struct buf *out)
+job_text_put_history_header(struct buf *out)
 {
 	return buf_printf(out, "%-19s  %9s  %9s  %4s  %-11s  %s\n", "START",
 	    "WAITED", "RAN", "EXIT", "OUTCOME", "BY");
@@ -39,7 +39,8 @@ format_duration_if_known(int64_t ms, char *out)
 }
 
 int
-job_text_run_line(struct buf *out, size_t columns, const struct job_run *run)
+job_text_put_history_line(struct buf *out, size_t columns,
+    const struct job_run *run)
 {
 	char when[32], waited[32], ran[32], status[24] = "-", who[WHO_MAX];
 	char line[WHO_MAX + 100];
@@ -59,7 +60,7 @@ job_text_run_line(struct buf *out, size_t columns, const struct job_run *run)
 }
 
 void
-job_text_run_summary(const struct job_run *run, char *out, size_t cap)
+job_text_summarize_run(const struct job_run *run, char *out, size_t cap)
 {
 	char when[32], who[WHO_MAX], how[32];
 
@@ -85,7 +86,8 @@ put_run_json_fields(struct buf *out, const struct job_run *run)
 }
 
 int
-job_text_run_json(struct buf *out, const char *key, const struct job_run *run)
+job_text_put_run_json(struct buf *out, const char *key,
+    const struct job_run *run)
 {
 	if (json_open_object(out, NULL) == -1 ||
 	    json_text_or_null(out, "key", key) == -1 ||
@@ -95,7 +97,7 @@ job_text_run_json(struct buf *out, const char *key, const struct job_run *run)
 }
 
 int
-job_text_json_last_run(struct buf *out, const struct lock_status *s)
+job_text_put_last_run_json(struct buf *out, const struct lock_status *s)
 {
 	if (s->run_count == 0)
 		return json_text_or_null(out, "last_run", "");
@@ -119,7 +121,7 @@ get_time_since_success(const struct lock_status *s)
 }
 
 int
-job_text_overdue_header(struct buf *out, size_t width)
+job_text_put_overdue_header(struct buf *out, size_t width)
 {
 	return buf_printf(out, "%-*s  %14s  %9s  %s\n",
 	    list_text_key_width("KEY", width), "KEY", "NO SUCCESS FOR",
@@ -127,7 +129,7 @@ job_text_overdue_header(struct buf *out, size_t width)
 }
 
 int
-job_text_overdue_line(struct buf *out, const char *key, size_t width,
+job_text_put_overdue_line(struct buf *out, const char *key, size_t width,
     size_t columns, const struct lock_status *s)
 {
 	const struct once_marker *last = &s->job.success;
@@ -148,7 +150,8 @@ job_text_overdue_line(struct buf *out, const char *key, size_t width,
 }
 
 int
-job_text_json_schedule_and_success(struct buf *out, const struct lock_status *s)
+job_text_put_schedule_and_success_json(struct buf *out,
+    const struct lock_status *s)
 {
 	const struct job *job = &s->job;
 	bool known = job->every_ms > 0;
@@ -171,12 +174,12 @@ job_text_json_schedule_and_success(struct buf *out, const struct lock_status *s)
 }
 
 int
-job_text_overdue_json(struct buf *out, const char *key,
+job_text_put_overdue_json(struct buf *out, const char *key,
     const struct lock_status *s)
 {
 	if (json_open_object(out, NULL) == -1 ||
 	    json_text_or_null(out, "key", key) == -1 ||
-	    job_text_json_schedule_and_success(out, s) == -1 ||
+	    job_text_put_schedule_and_success_json(out, s) == -1 ||
 	    json_close_object(out) == -1)
 		return -1;
 	return buf_puts(out, "\n");

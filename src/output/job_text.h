@@ -13,27 +13,27 @@
  * the width of the terminal, unless it is 0. */
 
 /* For --runs: the first line of the table, the line of one run, and one run as JSON. */
-int job_text_run_header(struct buf *out);
-int job_text_run_line(struct buf *out, size_t columns, const struct job_run *run);
-int job_text_run_json(struct buf *out, const char *key,
+int job_text_put_history_header(struct buf *out);
+int job_text_put_history_line(struct buf *out, size_t columns, const struct job_run *run);
+int job_text_put_run_json(struct buf *out, const char *key,
     const struct job_run *run);
 
 /* For --overdue: the first line of the table, the line of one job, and one job as JSON.  `width`
  * is the number of columns that the longest key takes. */
-int job_text_overdue_header(struct buf *out, size_t width);
-int job_text_overdue_line(struct buf *out, const char *key, size_t width,
+int job_text_put_overdue_header(struct buf *out, size_t width);
+int job_text_put_overdue_line(struct buf *out, const char *key, size_t width,
     size_t columns, const struct lock_status *s);
-int job_text_overdue_json(struct buf *out, const char *key,
+int job_text_put_overdue_json(struct buf *out, const char *key,
     const struct lock_status *s);
 
 /* Writes to out when a run got the lock, how it ended, and who ran it:
  * "2026-12-17 02:00:13, exit 0, root@web1". */
-void job_text_run_summary(const struct job_run *run, char *out, size_t cap);
+void job_text_summarize_run(const struct job_run *run, char *out, size_t cap);
 
 /* The first function appends the members "every_ms", "overdue_after_ms", "no_success_ms" and
  * "success" to a JSON object, for --status, --list and --overdue.  The second one appends
  * "last_run", for --status and --list. */
-int job_text_json_schedule_and_success(struct buf *out, const struct lock_status *s);
-int job_text_json_last_run(struct buf *out, const struct lock_status *s);
+int job_text_put_schedule_and_success_json(struct buf *out, const struct lock_status *s);
+int job_text_put_last_run_json(struct buf *out, const struct lock_status *s);
 
 #endif

@@ -13,8 +13,8 @@
 #define DESCRIPTION_MAX (2 * TOKEN_FIELD_MAX + 100)
 #define KEY_SHOWN_MAX 30
 
-/* Writes "USER@HOST:PID" to out, or a description if another program holds the
- * lock.  For a free lock, writes how the last run has ended. */
+/* Describes the first holder, normally as "USER@HOST:PID", and says how many others there are.
+ * For a free lock, writes how the last run has ended, or "-" if none is recorded. */
 static void
 write_holder_column(const struct lock_status *s, char *out, size_t cap)
 {
@@ -23,7 +23,7 @@ write_holder_column(const struct lock_status *s, char *out, size_t cap)
 	char more[32] = "";
 
 	if (s->mode == LOCK_STATUS_FREE && s->run_count > 0) {
-		job_text_run_summary(&s->runs[0], out, cap);
+		job_text_summarize_run(&s->runs[0], out, cap);
 		return;
 	}
 	if (s->holder_count == 0) {
@@ -68,7 +68,7 @@ list_text_put_line(struct buf *out, const char *line, size_t columns)
 }
 
 int
-list_text_header(struct buf *out, size_t width, bool title_names_runs)
+list_text_put_header(struct buf *out, size_t width, bool title_names_runs)
 {
 	return buf_printf(out, "%-*s  %-10s  %9s  %4s  %s\n",
 	    list_text_key_width("KEY", width), "KEY", "MODE", "LEFT", "WAIT",
@@ -76,8 +76,8 @@ list_text_header(struct buf *out, size_t width, bool title_names_runs)
 }
 
 int
-list_text_line(struct buf *out, const char *key, size_t width, size_t columns,
-    const struct lock_status *s)
+list_text_put_lock(struct buf *out, const char *key, size_t width,
+    size_t columns, const struct lock_status *s)
 {
 	char shown[4 * 1024 + 1], mode[32], left[32], who[DESCRIPTION_MAX];
 	char line[8 * 1024];

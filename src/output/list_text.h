@@ -14,8 +14,8 @@
  * is the number of columns that the longest key takes.  Lines are cut to `columns`,
  * the width of the terminal, unless it is 0.  title_names_runs tells whether the table may
  * also show the last run of free locks. */
-int list_text_header(struct buf *out, size_t width, bool title_names_runs);
-int list_text_line(struct buf *out, const char *key, size_t width,
+int list_text_put_header(struct buf *out, size_t width, bool title_names_runs);
+int list_text_put_lock(struct buf *out, const char *key, size_t width,
     size_t columns, const struct lock_status *s);
 
 /* Returns the width with which printf(3) has to print this key in a table whose longest key takes

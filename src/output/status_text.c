@@ -210,7 +210,7 @@ put_last_run_and_schedule(struct buf *out, const struct lock_status *s)
 	const struct job *job = &s->job;
 
 	if (s->run_count > 0) {
-		job_text_run_summary(&s->runs[0], text, sizeof(text));
+		job_text_summarize_run(&s->runs[0], text, sizeof(text));
 		if (put_wrapped_line(out, "last run", text) == -1)
 			return -1;
 	}
@@ -226,7 +226,7 @@ put_last_run_and_schedule(struct buf *out, const struct lock_status *s)
 }
 
 int
-status_text_one_lock(struct buf *out, const char *key,
+status_text_put_lock(struct buf *out, const char *key,
     const struct lock_status *s)
 {
 	char shown[4 * 1024 + 1], mode[32];
@@ -328,7 +328,8 @@ put_once_success_json(struct buf *out, const struct lock_status *s)
 }
 
 int
-status_text_json(struct buf *out, const char *key, const struct lock_status *s)
+status_text_put_json(struct buf *out, const char *key,
+    const struct lock_status *s)
 {
 	char mode[32];
 	const char *word = s->mode == LOCK_STATUS_SLOTS ?
@@ -350,8 +351,8 @@ status_text_json(struct buf *out, const char *key, const struct lock_status *s)
 	    put_holders_json(out, s) == -1 || put_waiters_json(out, s) == -1 ||
 	    put_once_success_json(out, s) == -1 ||
 	    json_number_or_null(out, "fence", s->fence) == -1 ||
-	    job_text_json_schedule_and_success(out, s) == -1 ||
-	    job_text_json_last_run(out, s) == -1 ||
+	    job_text_put_schedule_and_success_json(out, s) == -1 ||
+	    job_text_put_last_run_json(out, s) == -1 ||
 	    json_close_object(out) == -1)
 		return -1;
 	return buf_puts(out, "\n");

@@ -12,11 +12,11 @@
 /* All functions return 0, or -1 if there is no memory. */
 
 /* Writes the lines of --status about the lock `key`. */
-int status_text_one_lock(struct buf *out, const char *key,
+int status_text_put_lock(struct buf *out, const char *key,
     const struct lock_status *s);
 
 /* Writes all that is known of the lock as one line of JSON. */
-int status_text_json(struct buf *out, const char *key,
+int status_text_put_json(struct buf *out, const char *key,
     const struct lock_status *s);
 
 #endif

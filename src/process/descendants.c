@@ -256,7 +256,7 @@ is_child_of_descendant(const struct process_table *t, const struct process *p)
 /* List all processes, and mark those that descend from this one: first the children,
  * then their children, until there are no more. */
 static void
-read_process_table(struct process_table *t,
+read_table_and_mark_descendants(struct process_table *t,
     const struct descendants_paused *paused)
 {
 	struct process *p;
@@ -282,7 +282,7 @@ descendants_pause(struct descendants_paused *paused)
 	struct process *p;
 	int count = 0;
 
-	read_process_table(&t, paused);
+	read_table_and_mark_descendants(&t, paused);
 	for (p = t.processes; p < t.processes + t.count; p++)
 		count += p->descends && pause_if_running(paused, p);
 	free(t.processes);
@@ -297,7 +297,7 @@ descendants_has_suspended(pid_t except)
 	struct process *p;
 	bool found = false;
 
-	read_process_table(&t, &none);
+	read_table_and_mark_descendants(&t, &none);
 	for (p = t.processes; p < t.processes + t.count; p++)
 		found =
 		    found || (p->descends && p->suspended && p->pid != except);

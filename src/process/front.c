@@ -311,7 +311,7 @@ front_guard_worker(struct front *f, struct fault *fault)
 
 	f->loop = loop_new(fault);
 	if (f->loop == NULL) {
-		/* The worker takes this for the death of the front, and ends. */
+		/* When the socket closes, the worker assumes that the front has died, and ends. */
 		close_socket_pair(f);
 		(void)waitpid(f->worker, NULL, 0);
 		return -1;

@@ -23,7 +23,7 @@ max(int64_t a, int64_t b)
 }
 
 struct lease_times
-lease_times(int64_t sent_at, int64_t ttl_ms, int64_t kill_after_ms)
+lease_times_compute(int64_t sent_at, int64_t ttl_ms, int64_t kill_after_ms)
 {
 	struct lease_times lease;
 
@@ -37,8 +37,8 @@ lease_times(int64_t sent_at, int64_t ttl_ms, int64_t kill_after_ms)
 struct lease_times
 lease_times_for_run(const struct config *cfg, int64_t sent_at)
 {
-	struct lease_times lease =
-	    lease_times(sent_at, cfg->ttl_ms, config_kill_delay_ms(cfg));
+	struct lease_times lease = lease_times_compute(sent_at, cfg->ttl_ms,
+	    config_kill_delay_ms(cfg));
 
 	if (endpoint_is_serverless(&cfg->endpoint))
 		lease.expires_at = lease.kill_at = lease.stop_at = INT64_MAX;

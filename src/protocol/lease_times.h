@@ -33,7 +33,7 @@ struct lease_times {
 
 /* The times of a lease whose request was sent at sent_at.  ttl_ms is at least 100.  The command
  * gets kill_after_ms to end after the signal that asks it to, if the lease is long enough. */
-struct lease_times lease_times(int64_t sent_at, int64_t ttl_ms,
+struct lease_times lease_times_compute(int64_t sent_at, int64_t ttl_ms,
     int64_t kill_after_ms);
 
 /*

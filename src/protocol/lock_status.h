@@ -25,7 +25,8 @@ enum lock_status_mode {
 };
 
 struct lock_status_holder {
-	char	 token[TOKEN_MAX];	/* see util/holder_token.h.  A long token is cut */
+	char	 token[TOKEN_MAX];	/* identifies the holder.  If another program holds the
+					   lock, the beginning of what it has stored */
 	int64_t	 left_ms;		/* time until the lease expires, or -1 if it
 					   never does */
 	int64_t	 slot;			/* -1 if the lock has no slots */

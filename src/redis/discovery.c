@@ -103,7 +103,7 @@ ask_next_host_soon(struct discovery *s)
 
 /* This host has failed, or does not know the address: go on with the next one. */
 static void
-give_up_host_because(struct asked_host *a, enum fault_code code,
+give_up_host_with_code(struct asked_host *a, enum fault_code code,
     const char *why)
 {
 	struct discovery *s = a->discovery;
@@ -124,7 +124,7 @@ give_up_host_because(struct asked_host *a, enum fault_code code,
 static void
 give_up_host(struct asked_host *a, const char *why)
 {
-	give_up_host_because(a, FAULT_UNAVAILABLE, why);
+	give_up_host_with_code(a, FAULT_UNAVAILABLE, why);
 }
 
 /* Read a host and a port from an answer of host a.  A node of a cluster that does not know its
@@ -249,13 +249,13 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 	}
 	if (reply_error(reply) != NULL && s->key != NULL) {
 		(void)server_error_explain(reply_error(reply), &fault);
-		give_up_host_because(a, fault.code, fault.text);
+		give_up_host_with_code(a, fault.code, fault.text);
 		return;
 	}
 	if (reply_error(reply) != NULL) {
 		/* Quote the Sentinel's error as it is.  The advice that server_error_explain would
 		   add applies only to servers. */
-		give_up_host_because(a,
+		give_up_host_with_code(a,
 		    server_error_explain(reply_error(reply), NULL),
 		    reply_error(reply));
 		return;
@@ -302,14 +302,14 @@ discovery_on_login(void *arg, struct conn *c, const struct fault *fault)
 	snprintf(text, sizeof(text), "%.*s%s",
 	    advice == NULL ? 299 : (int)(advice + 1 - fault->text), fault->text,
 	    advice == NULL ? "" : " (see ?sentinel-password=... in the URL)");
-	give_up_host_because(a, fault->code, text);
+	give_up_host_with_code(a, fault->code, text);
 }
 
 static void
 discovery_on_conn_failed(void *arg, struct conn *c, const struct fault *fault)
 {
 	(void)c;
-	give_up_host_because(arg, fault->code, fault->text);
+	give_up_host_with_code(arg, fault->code, fault->text);
 }
 
 static void

@@ -53,7 +53,7 @@ static void start_next_attempt(struct socket *);
 /* The socket has connected, or can send or receive again.  Call the handler `ready`, but with TLS
  * only after the handshake. */
 static void
-report_ready_after_handshake(struct socket *w)
+continue_handshake_and_report(struct socket *w)
 {
 	int done = 1;
 
@@ -72,7 +72,7 @@ static void
 socket_on_ready(void *arg, short revents)
 {
 	(void)revents; /* recv and send return the same errors */
-	report_ready_after_handshake(arg);
+	continue_handshake_and_report(arg);
 }
 
 static void
@@ -161,7 +161,7 @@ socket_on_attempt_done(void *arg, short revents)
 		error = errno;
 	if (error == 0) {
 		use_attempt(w, a);
-		report_ready_after_handshake(w);
+		continue_handshake_and_report(w);
 		return;
 	}
 	drop_attempt(w, a);

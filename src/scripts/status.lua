@@ -43,8 +43,9 @@ if lock_has_nested_runs() or lock_kind and lock_kind:find('^[sj]') then
       get_slot(member))
   end
 end
--- An exclusive lock without nested runs is a string that contains the token of its only holder.
--- If there are nested runs, but the server has lost their set, the string still names one of them.
+-- The key of an exclusive lock contains its holder's token.  If the holder's command has taken the
+-- same lock again (a nested run), '/nested' follows the token, and nested_key lists all holders.
+-- If the server has lost that list, show at least this holder.
 if lock_kind == 'x0' and #holders == 0 then
   local token = lock_value
   if lock_has_nested_runs() then token = token:sub(1, -#NESTED - 1) end

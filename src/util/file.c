@@ -75,9 +75,9 @@ get_default_file_mode(void)
 }
 
 /* Writes text to the temporary file `name`, which is open as fd, and renames it
- * to target.  The new file gets the group and the mode of `replaced`, which is
- * NULL if there is no old file.  Returns 0, or -1 with errno; the temporary
- * file is then removed. */
+ * to target.  The new file gets the group and the mode of `replaced`, if rlock may
+ * set that group.  `replaced` is NULL if there is no old file.  Returns 0, or -1
+ * with errno; the temporary file is then removed. */
 static int
 write_and_rename(int fd, const struct buf *text, const char *name,
     const char *target, const struct stat *replaced)

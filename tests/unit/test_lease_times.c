@@ -30,7 +30,7 @@ next_ttl(int64_t ttl)
 static void
 lease_of(int64_t sent_at, int64_t ttl, int64_t kill_after)
 {
-	struct lease_times l = lease_times(sent_at, ttl, kill_after);
+	struct lease_times l = lease_times_compute(sent_at, ttl, kill_after);
 	int64_t room = l.expires_at - l.kill_at;
 
 	CHECK_EQ(l.expires_at, sent_at + ttl - (ttl / 100 + 2));
@@ -81,7 +81,7 @@ manual(void)
 	size_t i;
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
-		l = lease_times(0, rows[i].ttl, 5000);
+		l = lease_times_compute(0, rows[i].ttl, 5000);
 		CHECK_EQ(l.renew_at, rows[i].renew);
 		CHECK_EQ(l.stop_at, rows[i].term);
 		CHECK_EQ(l.kill_at, rows[i].kill);
@@ -98,11 +98,11 @@ monotone(void)
 	int64_t ttl;
 
 	for (ttl = 100; next_ttl(ttl) <= YEAR_MS; ttl = next_ttl(ttl)) {
-		a = lease_times(1000, ttl, 5000);
-		b = lease_times(1000, next_ttl(ttl), 5000);
+		a = lease_times_compute(1000, ttl, 5000);
+		b = lease_times_compute(1000, next_ttl(ttl), 5000);
 		CHECK(a.expires_at <= b.expires_at &&
 		    a.kill_at <= b.kill_at + 1 && a.renew_at <= b.renew_at);
-		b = lease_times(1001, ttl, 5000);
+		b = lease_times_compute(1001, ttl, 5000);
 		CHECK(a.expires_at + 1 == b.expires_at &&
 		    a.kill_at + 1 == b.kill_at && a.stop_at + 1 == b.stop_at &&
 		    a.renew_at + 1 == b.renew_at);
@@ -233,8 +233,9 @@ without_server(void)
 	struct config cfg = { .ttl_ms = 30000, .kill_after_ms = 5000 };
 	struct lease_times lease = lease_times_for_run(&cfg, 1000);
 
-	CHECK_EQ(lease.expires_at, lease_times(1000, 30000, 5000).expires_at);
-	CHECK_EQ(lease.stop_at, lease_times(1000, 30000, 5000).stop_at);
+	CHECK_EQ(lease.expires_at,
+	    lease_times_compute(1000, 30000, 5000).expires_at);
+	CHECK_EQ(lease.stop_at, lease_times_compute(1000, 30000, 5000).stop_at);
 	cfg.endpoint.kind = ENDPOINT_LOCAL;
 	lease = lease_times_for_run(&cfg, 1000);
 	CHECK_EQ(lease.expires_at, INT64_MAX);
