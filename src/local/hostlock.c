@@ -76,9 +76,9 @@ hostlock_get_slot(const struct hostlock *h)
 	return h->kind[0] == 'j' ? h->entry : -1;
 }
 
-/* Makes this run a holder of the lock: writes its record to the entry, which it has
- * claimed.  If that fails, for example because the disk is full, the run does not hold the
- * lock, and this function returns -1 and an answer. */
+/* Makes this run a holder of the lock: writes its record (kind and token) to `entry`, the
+ * place in the lock file that it has claimed.  If that fails, for example because the disk is
+ * full, the run does not hold the lock, and this function returns -1 and an answer. */
 static int
 become_holder(struct hostlock *h, int entry, struct answer *a)
 {

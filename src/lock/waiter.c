@@ -265,8 +265,9 @@ waiter_on_message(void *arg, const char *text, size_t len)
 	struct waiter *w = arg;
 	int64_t left_ms;
 
+	/* Either the wait has ended, or the answer to a request will be newer than this message. */
 	if (w->state != STATE_QUEUED)
-		return; /* ignore the message: the next answer will be newer */
+		return;
 	switch (answer_read_message(w->lock, text, len, &left_ms)) {
 	case MESSAGE_FIRST:
 		waiter_wait_to_ask_again(w, left_ms, 0);

@@ -78,11 +78,11 @@ message_waiting(const char *holder)
 	char who[DESCRIPTION_MAX];
 	const struct log_event event = { LOG_EVENT("waiting"),
 		.holder = describe_holder(holder, who) };
-	/* If the terminal can show progress, message_show_waiting_time names the holder. */
-	bool person =
+	/* A terminal with a progress line does not need this: that line names the holder. */
+	bool always =
 	    runs_in_ci() || (isatty(STDERR_FILENO) && !log_can_show_progress());
 
-	log_say_event(person ? LOG_LEVEL_NORMAL : LOG_LEVEL_VERBOSE, &event,
+	log_say_event(always ? LOG_LEVEL_NORMAL : LOG_LEVEL_VERBOSE, &event,
 	    "waiting: held by %s", event.holder);
 }
 

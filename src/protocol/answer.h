@@ -89,7 +89,7 @@ void answer_read(struct lock *lock, enum lock_op op, const struct reply *reply,
 void answer_free_status_and_names(struct answer *answer);
 
 /* Set the verdict to VERDICT_HELD.  token is the holder's, or "" if it is not known.  left_ms is
- * the time until the lease expires, or -1 if it never does. */
+ * the time until the lease expires.  -1 means never, and sets answer->endless. */
 void answer_set_held(struct answer *answer, const char *token, int64_t left_ms);
 
 /*

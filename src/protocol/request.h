@@ -80,7 +80,8 @@ struct release_options {
 
 	/* These are for --every and --history. */
 	bool		 succeeded;
-	int		 status;	/* the exit status of the command */
+	int		 status;	/* the exit status of the command, or of rlock if the
+					   command did not start */
 	const char	*outcome;	/* how the run ended, such as "ran"; NULL if rlock
 					   has not tried to start the command */
 };
@@ -113,9 +114,9 @@ struct lock {
 					   waiter asks again.  "0" if it has none yet */
 	bool		 has_waiters;	/* others were waiting when the lock was
 					   acquired */
-	bool		 has_nested_runs;	/* the command may have run rlock again for
-					   the same lock.  Such a nested run also
-					   holds the lock */
+	bool		 has_nested_runs;	/* use the scripts that handle nested runs: a
+					   renewal has found one, or rlock cannot know
+					   (--renew, --release) */
 	struct release_options release;
 	char		 redis_arg[24]; /* LOCK_SCAN: the cursor for SCAN.  LOCK_KILL_CLIENT: the
 					   ID of the connection */

@@ -45,7 +45,7 @@ majority_size(int servers)
 }
 
 enum vote
-majority_decide_acquire(const enum vote *votes, int count)
+majority_result_of_acquire(const enum vote *votes, int count)
 {
 	struct counts c = count_votes(votes, count);
 	int majority = majority_size(count);
@@ -63,7 +63,7 @@ majority_decide_acquire(const enum vote *votes, int count)
 }
 
 enum vote
-majority_decide_renew(const enum vote *votes, int count)
+majority_result_of_renew(const enum vote *votes, int count)
 {
 	struct counts c = count_votes(votes, count);
 	int majority = majority_size(count);
@@ -76,13 +76,14 @@ majority_decide_renew(const enum vote *votes, int count)
 }
 
 enum vote
-majority_decide_release(const enum vote *votes, int count)
+majority_result_of_release(const enum vote *votes, int count)
 {
 	struct counts c = count_votes(votes, count);
-	enum vote kept = majority_decide_renew(votes, count);
+	enum vote kept = majority_result_of_renew(votes, count);
 
 	if (c.open > 0)
 		return VOTE_OPEN;
+	/* If a majority has answered, another run can get the lock from these servers. */
 	if (kept == VOTE_UNREACHABLE &&
 	    count - c.unreachable - c.refused >= majority_size(count))
 		return VOTE_OK;

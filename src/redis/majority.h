@@ -27,17 +27,17 @@ int majority_size(int servers);
 
 /* Was the lock acquired?  The result is VOTE_OPEN while the missing votes could still make it
  * VOTE_OK or VOTE_HELD. */
-enum vote majority_decide_acquire(const enum vote *votes, int count);
+enum vote majority_result_of_acquire(const enum vote *votes, int count);
 
 /* Was the lock renewed, or is it lost?  It is lost only if no majority can hold it any more.
  * Servers that do not answer may still hold it. */
-enum vote majority_decide_renew(const enum vote *votes, int count);
+enum vote majority_result_of_renew(const enum vote *votes, int count);
 
 /*
  * Was the lock released, or had it been lost before?  The result is VOTE_OPEN until every
  * server has answered or failed.  If a majority has answered, it does not matter that the others
  * have failed: another run can now acquire the lock from that majority.
  */
-enum vote majority_decide_release(const enum vote *votes, int count);
+enum vote majority_result_of_release(const enum vote *votes, int count);
 
 #endif

@@ -118,11 +118,11 @@ quorum_count_votes(const struct quorum *q)
 	case ROUND_ACQUIRE:
 		return q->fault_ends_round ?
 		    VOTE_REFUSED :
-		    majority_decide_acquire(q->votes, q->count);
+		    majority_result_of_acquire(q->votes, q->count);
 	case ROUND_RENEW:
-		return majority_decide_renew(q->votes, q->count);
+		return majority_result_of_renew(q->votes, q->count);
 	case ROUND_RELEASE:
-		return majority_decide_release(q->votes, q->count);
+		return majority_result_of_release(q->votes, q->count);
 	case ROUND_STATUS:
 		break;
 	}

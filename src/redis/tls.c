@@ -122,8 +122,8 @@ set_certificates(struct ssl_ctx_st *ctx, const struct tls_options *o,
 	return 0;
 }
 
-/* Set the name that the server's certificate must have.  rlock also sends it to the
- * server, which may have several certificates (SNI).  Returns 0, or -1 if that fails. */
+/* Set the host name or IP address that the server's certificate must have.  rlock also sends a
+ * host name to the server, which may have several certificates (SNI).  Returns 0 or -1. */
 static int
 set_server_name(struct ssl_st *ssl, const char *host)
 {

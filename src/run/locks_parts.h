@@ -42,7 +42,7 @@ struct locks {
 	struct loop_timer start_over_timer; /* requests the first lock again */
 	struct loop_timer message_timer;    /* updates the message about the wait */
 	int64_t started_at;
-	int64_t acquired_at; /* when the last lock was acquired, or 0 */
+	int64_t acquired_at; /* when all locks were held; 0 until then */
 	struct one_lock *affected; /* the lock that was lost or in doubt most recently; at
 				    * first, first_key */
 };

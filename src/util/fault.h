@@ -11,7 +11,8 @@
 enum fault_code {
 	FAULT_NONE = 0,
 	FAULT_USAGE,		/* wrong command line or environment */
-	FAULT_UNAVAILABLE,	/* the server can't be reached or used now */
+	FAULT_UNAVAILABLE,	/* the server or the directory of local: can't be used
+				   now, or it is too late to start the command */
 	FAULT_REFUSED,		/* wrong password, or missing permissions */
 	FAULT_UNFIT,		/* this server or this key can't be used for the lock */
 	FAULT_SYSTEM,		/* an error of this host, such as no memory or a full disk */

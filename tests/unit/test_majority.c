@@ -60,7 +60,7 @@ taking(void)
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		n = read_votes(rows[i].votes, votes);
-		check_eq(majority_decide_acquire(votes, n), rows[i].result,
+		check_eq(majority_result_of_acquire(votes, n), rows[i].result,
 		    rows[i].votes, __FILE__, __LINE__);
 	}
 }
@@ -99,9 +99,9 @@ keeping(void)
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		n = read_votes(rows[i].votes, votes);
-		check_eq(majority_decide_renew(votes, n), rows[i].kept,
+		check_eq(majority_result_of_renew(votes, n), rows[i].kept,
 		    rows[i].votes, __FILE__, __LINE__);
-		check_eq(majority_decide_release(votes, n), rows[i].released,
+		check_eq(majority_result_of_release(votes, n), rows[i].released,
 		    rows[i].votes, __FILE__, __LINE__);
 	}
 }
@@ -122,7 +122,7 @@ all_votes(void)
 		for (code = 0; code < all; code++) {
 			for (rest = code, i = 0; i < n; i++, rest /= 7)
 				votes[i] = (enum vote)(rest % 7);
-			now = majority_decide_acquire(votes, n);
+			now = majority_result_of_acquire(votes, n);
 			if (now == VOTE_OPEN)
 				continue;
 			for (what = VOTE_OK; what <= VOTE_REFUSED; what++) {
@@ -130,7 +130,7 @@ all_votes(void)
 					later[i] = votes[i] == VOTE_OPEN ?
 					    (enum vote)what :
 					    votes[i];
-				then = majority_decide_acquire(later, n);
+				then = majority_result_of_acquire(later, n);
 				CHECK((now == VOTE_OK) == (then == VOTE_OK));
 			}
 		}
