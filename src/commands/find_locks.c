@@ -286,7 +286,7 @@ find_cluster_nodes(struct list *l)
 
 /* Replace the client by one for node i of the cluster. */
 static int
-connect_to_node(struct list *l, int i)
+switch_client_to_node(struct list *l, int i)
 {
 	l->node = i;
 	if (l->nodes == NULL)
@@ -304,7 +304,7 @@ list_locks_of_all_nodes(struct list *l)
 	int i, status = 0;
 
 	for (i = 0; status == 0 && i < l->node_count; i++) {
-		status = connect_to_node(l, i);
+		status = switch_client_to_node(l, i);
 		if (status == 0)
 			status = scan_for_names(l);
 	}
@@ -312,7 +312,7 @@ list_locks_of_all_nodes(struct list *l)
 		sort_and_deduplicate_names(l);
 	while (status == 0 && l->at < l->count) {
 		if (l->names[l->at].node != l->node)
-			status = connect_to_node(l, l->names[l->at].node);
+			status = switch_client_to_node(l, l->names[l->at].node);
 		if (status == 0)
 			status = query_next_status_batch(l);
 	}

@@ -190,7 +190,7 @@ conflict_find_in_older_directory(const struct hostlock *h,
 	struct record r;
 	bool found = false;
 
-	if (!directory_open_older(h->dir, &dir))
+	if (!directory_open_tmp_fallback(h->dir, &dir))
 		return false;
 	if (lockfile_open(&older.file, &dir, lock->keys.lock, false, &fault) ==
 		0 &&

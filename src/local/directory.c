@@ -139,7 +139,7 @@ directory_reopen(struct directory *d, struct fault *fault)
 /* If d is the default directory /run/rlock, opens /tmp, which runs used before
  * /run/rlock was created. */
 bool
-directory_open_older(const struct directory *d, struct directory *older)
+directory_open_tmp_fallback(const struct directory *d, struct directory *older)
 {
 	*older = (struct directory) { .fd = -1, .is_default = true };
 	if (!d->is_default || d->prefix[0] != '\0')

@@ -79,7 +79,7 @@ hoststatus_read(const struct directory *dir, const char *name,
 	/* A run that began before /run/rlock was created may hold the lock in /tmp.
 	 * A fault there is ignored. */
 	if (status == 0 && s->holder_count == 0 && !s->done &&
-	    directory_open_older(dir, &older)) {
+	    directory_open_tmp_fallback(dir, &older)) {
 		(void)read_status_in_directory(&older, name, s, NULL);
 		directory_close(&older);
 	}

@@ -64,7 +64,7 @@ find_option_needing_history(const struct config *cfg)
  * rlock keeps no history of runs, and several servers would each know only some of the runs.  In
  * these cases, RLOCK_HISTORY is ignored. */
 static int
-check_or_turn_off_history(struct config *cfg, struct fault *fault)
+limit_history_to_one_server(struct config *cfg, struct fault *fault)
 {
 	const char *what = find_option_needing_history(cfg);
 	bool local = cfg->endpoint.kind == ENDPOINT_LOCAL;
@@ -203,7 +203,7 @@ servers_complete_and_check(struct config *cfg, struct fault *fault)
 		snprintf(cfg->display_name, sizeof(cfg->display_name),
 		    "the %d servers", cfg->server_count);
 	if (check_tls(cfg, fault) == -1 ||
-	    check_or_turn_off_history(cfg, fault) == -1 ||
+	    limit_history_to_one_server(cfg, fault) == -1 ||
 	    check_several_servers(cfg, fault) == -1)
 		return -1;
 	return check_options_needing_server(cfg, fault);

@@ -45,7 +45,7 @@ holder_text(const char *text, size_t len, char *out, size_t cap)
 }
 
 void
-holder_text_with_start(const char *text, size_t len, char *out, size_t cap)
+holder_text_with_start_time(const char *text, size_t len, char *out, size_t cap)
 {
 	describe_holder(text, len, true, out, cap);
 }

@@ -16,6 +16,6 @@
 void holder_text(const char *text, size_t len, char *out, size_t cap);
 
 /* Like holder_text, followed by ", started TIME" in local time if the token has that time. */
-void holder_text_with_start(const char *text, size_t len, char *out, size_t cap);
+void holder_text_with_start_time(const char *text, size_t len, char *out, size_t cap);
 
 #endif

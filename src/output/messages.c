@@ -36,7 +36,8 @@ describe_holder(const char *holder, char *out)
 {
 	if (holder[0] == '\0')
 		return "another process";
-	holder_text_with_start(holder, strlen(holder), out, DESCRIPTION_MAX);
+	holder_text_with_start_time(holder, strlen(holder), out,
+	    DESCRIPTION_MAX);
 	return out;
 }
 

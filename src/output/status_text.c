@@ -130,7 +130,7 @@ put_holders(struct buf *out, const struct lock_status *s)
 
 	for (i = 0; i < s->holder_count; i++) {
 		h = s->holders[i];
-		holder_text_with_start(h.token, strlen(h.token), who,
+		holder_text_with_start_time(h.token, strlen(h.token), who,
 		    sizeof(who));
 		slot[0] = '\0';
 		if (h.slot >= 0)
@@ -156,7 +156,7 @@ put_waiters(struct buf *out, const struct lock_status *s)
 		return -1;
 	for (i = 0; i < s->waiter_count; i++) {
 		w = s->waiters[i];
-		holder_text_with_start(w.token, strlen(w.token), who,
+		holder_text_with_start_time(w.token, strlen(w.token), who,
 		    sizeof(who));
 		snprintf(number, sizeof(number), "%5zu.", i + 1);
 		snprintf(line, sizeof(line), "%s, %s%s",

@@ -88,7 +88,7 @@ struct command_start {
 /* fn is called for each event, either by the loop or by one of the functions below. */
 void command_init(struct command *c, struct loop *loop, struct front *front,
     command_fn fn, void *arg);
-void command_free(struct command *c);
+void command_destroy(struct command *c);
 
 /*
  * Start the command.  This function returns as soon as exec(3) has succeeded or failed: 0, or -1

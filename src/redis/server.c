@@ -295,7 +295,7 @@ server_send_question(struct server *v)
 /* Send the question, now or as soon as there is a connection.  Returns 0, or -1 and
  * v->start_fault. */
 static int
-send_when_connected(struct server *v)
+connect_if_needed_and_send(struct server *v)
 {
 	if (v->local != NULL) {
 		local_server_ask(v->local, v->locks, v->count, v->op);
@@ -322,7 +322,7 @@ start_question(struct server *v, struct lock *locks, size_t count,
 	v->answers_due = v->count = count;
 	v->redirects = 0;
 	v->asking = v->accepting = true;
-	v->start_failed = send_when_connected(v) == -1;
+	v->start_failed = connect_if_needed_and_send(v) == -1;
 	limit =
 	    limit_covers_connect || (v->current != NULL && v->login_answered) ?
 	    limit_ms :

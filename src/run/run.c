@@ -274,7 +274,7 @@ run_worker(const struct config *cfg, struct front *front,
 	/* The next holder may be on this host, and waiting for the CPU.  Let it run before the
 	   cleanup here. */
 	sched_yield();
-	command_free(&r->command);
+	command_destroy(&r->command);
 	locks_free(r->locks);
 }
 

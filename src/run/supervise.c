@@ -201,7 +201,7 @@ supervise_on_max_run(void *arg)
 /* With --on-lost pause, the command was paused because the lock was in doubt.  Since then, the
  * lease has expired, and --kill-after has passed. */
 static void
-supervise_on_doubt_timeout(void *arg)
+supervise_on_pause_timeout(void *arg)
 {
 	supervise_handle_loss(arg, false);
 }
@@ -216,7 +216,7 @@ supervise_init(struct supervise *s, struct loop *loop, const struct config *cfg,
 		.command = command,
 		.outcome = outcome };
 	loop_timer_init(&s->max_run_timer, supervise_on_max_run, s);
-	loop_timer_init(&s->pause_timer, supervise_on_doubt_timeout, s);
+	loop_timer_init(&s->pause_timer, supervise_on_pause_timeout, s);
 	s->pause_timer.urgent = true;
 }
 

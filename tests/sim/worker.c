@@ -242,7 +242,7 @@ command_init(struct command *c, struct loop *loop, struct front *front,
 }
 
 void
-command_free(struct command *c)
+command_destroy(struct command *c)
 {
 	loop_timer_clear(c->loop, &c->kill_timer);
 }
