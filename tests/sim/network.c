@@ -242,6 +242,7 @@ connection_open(struct connection *c, int address)
 {
 	c->server = cluster_exists() ? &servers[0] : server_at(address);
 	c->address = cluster_exists() ? address : 0;
+	c->opened_at = world_now;
 	send_up(c, OPEN, NULL, 0);
 }
 

@@ -31,6 +31,7 @@ struct connection {
 	bool		 ended;		/* by the server */
 	int		 error;		/* an errno, or 0 */
 	struct buf	 arrived;
+	int64_t		 opened_at;
 	int64_t		 sent_at;	/* by the process, the last time */
 	/* the server's end */
 	struct redis_client *client;	/* NULL: not accepted, or closed */

@@ -126,12 +126,14 @@ count_shares(struct run *r)
 
 /* --- released -------------------------------------------------------------- */
 
-/* Had the lease of the majority ended before the run did?  Then it releases nothing. */
+/* Had the lease of the majority ended before the run did?  Then it releases nothing.  The run
+ * counts its lease from when it began to ask, which includes the time to connect. */
 static bool
-ended_too_late(const struct run *r)
+ended_too_late(const struct run *r, int server)
 {
 	return r->ended && r->lease_until > 0 &&
-	    r->lease_until < r->ended_at + r->ttl_us / 50 + 5 * MS;
+	    r->lease_until - r->shares[server].delay_us <
+	    r->ended_at + r->ttl_us / 50 + 5 * MS;
 }
 
 /* The lease on one server has ended, or all runs have, and nobody has released it. */
@@ -145,7 +147,7 @@ check_expired(const struct grant *g, int server)
 		(void)excused(RELEASED_RESTORED);
 	else if (!forgotten || r->shares[server].back_by > g->since)
 		(void)excused(RELEASED_UNREACHABLE);
-	else if ((r->hit && !r->ended_well) || ended_too_late(r))
+	else if ((r->hit && !r->ended_well) || ended_too_late(r, server))
 		(void)excused(RELEASED_HIT);
 	else if (network_is_late(r))
 		(void)excused(RELEASED_LATE);
@@ -293,6 +295,8 @@ rules_majority_after_script(struct redis_client *client,
 	const struct grant *g;
 
 	(void)len;
+	c->run->shares[server].delay_us =
+	    world_now - (c->heard ? c->sent_at : c->opened_at);
 	c->heard = true;
 	look(server, c->run->lock, c->run);
 	check_runs(c->run->lock);

@@ -21,6 +21,7 @@ struct share {
 	int64_t		 back_by;	/* it can reach the server then at the latest */
 	/* for its current token, if there are several servers; see rules_majority.c */
 	int64_t		 until;		/* the lease that this server granted */
+	int64_t		 delay_us;	/* from when the run last began to ask, until the script ran */
 	bool		 lost;		/* by a fault */
 	int64_t		 missing_since;	/* a server that should have the lock does not */
 };
