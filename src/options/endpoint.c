@@ -58,8 +58,12 @@ lacks_only_scheme(const char *text, size_t host_len)
 }
 
 static int
-explain_unknown_scheme(const char *text, size_t len, struct fault *fault)
+explain_unknown_scheme(const char *text, struct fault *fault)
 {
+	size_t len = strspn(text,
+	    "abcdefghijklmnopqrstuvwxyz"
+	    "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+-.");
+
 	if (*text == '\0')
 		return set_usage_fault(fault,
 		    "the URL is empty; write redis://HOST:PORT");
@@ -88,13 +92,10 @@ parse_scheme(const char *text, struct endpoint *ep, struct span *rest,
 		*rest = span_from_text(text);
 		return 0;
 	}
-	len = strspn(text,
-	    "abcdefghijklmnopqrstuvwxyz"
-	    "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+-.");
 	for (i = 0; i < sizeof(schemes) / sizeof(schemes[0]); i++) {
 		colon = schemes[i].kind == ENDPOINT_LOCAL ? ":" : "://";
-		if (strlen(schemes[i].name) != len ||
-		    strncasecmp(text, schemes[i].name, len) != 0 ||
+		len = strlen(schemes[i].name);
+		if (strncasecmp(text, schemes[i].name, len) != 0 ||
 		    strncmp(text + len, colon, strlen(colon)) != 0)
 			continue;
 		ep->kind = schemes[i].kind;
@@ -102,7 +103,7 @@ parse_scheme(const char *text, struct endpoint *ep, struct span *rest,
 		*rest = span_from_text(text + len + strlen(colon));
 		return 0;
 	}
-	return explain_unknown_scheme(text, len, fault);
+	return explain_unknown_scheme(text, fault);
 }
 
 /* Parses HOST[:PORT], or a list of them for Sentinel and Cluster. */
@@ -255,9 +256,13 @@ static int
 append_host(struct buf *out, const char *host, int port)
 {
 	bool ipv6 = strchr(host, ':') != NULL;
+	char digits[24];
 
-	return buf_printf(out, "%s%s%s:%d", ipv6 ? "[" : "", host,
-	    ipv6 ? "]" : "", port);
+	text_put_number(digits, port);
+	if (buf_puts(out, ipv6 ? "[" : "") == -1 || buf_puts(out, host) == -1 ||
+	    buf_puts(out, ipv6 ? "]:" : ":") == -1)
+		return -1;
+	return buf_puts(out, digits);
 }
 
 static int
@@ -274,11 +279,11 @@ append_display_name(struct buf *out, const struct endpoint *ep)
 			return -1;
 		return ep->db == 0 ? 0 : buf_printf(out, "?db=%d", ep->db);
 	}
-	if (buf_printf(out, "%s%s://",
+	if (buf_puts(out,
 		ep->kind == ENDPOINT_SENTINEL	 ? "sentinel" :
 		    ep->kind == ENDPOINT_CLUSTER ? "cluster" :
-						   "redis",
-		ep->tls ? "s" : "") == -1)
+						   "redis") == -1 ||
+	    buf_puts(out, ep->tls ? "s://" : "://") == -1)
 		return -1;
 	if (ep->kind == ENDPOINT_TCP &&
 	    append_host(out, ep->host, ep->port) == -1)

@@ -119,10 +119,10 @@ static int
 add_server_url(struct config *cfg, const char *name, const char *value,
     struct fault *fault)
 {
-	size_t len = strspn(value, "0123456789");
 	struct endpoint *next;
 
-	if (len > 0 && value[len] == '\0')
+	if (*value >= '0' && *value <= '9' &&
+	    value[strspn(value, "0123456789")] == '\0')
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "%s: '%s' is not a URL; in rlock, -u is the server, and not flock's --unlock",
 		    name, value);

@@ -62,7 +62,8 @@ locks_start_over(struct locks *l, const struct fault *why)
 static void
 note_grant(struct outcome *o, const struct lock *lock)
 {
-	o->slot = (int)strtol(lock->slot, NULL, 10);
+	/* Most locks have no slot, and the first call of strtol costs two page faults. */
+	o->slot = lock->slot[0] == '-' ? -1 : (int)strtol(lock->slot, NULL, 10);
 	if (lock->fence_text[0] != '\0')
 		o->fence = strtoll(lock->fence_text, NULL, 10);
 	strcpy(o->token, lock->token);

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -82,8 +83,11 @@ get_random_bytes(void *out, size_t len, unsigned flags)
 {
 	ssize_t n;
 
-	/* For up to 256 bytes, getrandom(2) returns all of them or fails. */
-	while ((n = getrandom(out, len, flags)) == -1 && errno == EINTR)
+	/* For up to 256 bytes, getrandom(2) returns all of them or fails.  Call the kernel
+	 * directly: since glibc 2.41, getrandom(3) first sets up a generator in this process,
+	 * which costs eight page faults. */
+	while ((n = syscall(SYS_getrandom, out, len, flags)) == -1 &&
+	    errno == EINTR)
 		continue;
 	return n == (ssize_t)len ? 0 : -1;
 }

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/signalfd.h>
+#include <sys/syscall.h>
 
 #include "faults.h"
 #include "network.h"
@@ -41,23 +42,20 @@ sim_clock_gettime(clockid_t id, struct timespec *out)
 }
 
 /*
- * 16 bytes are for a token.  They begin with the numbers of the run and of the
+ * 12 bytes are for a token.  They begin with the numbers of the run and of the
  * token, so that the rules and the reader of a trace know whose it is.
  */
-ssize_t
-sim_getrandom(void *out, size_t len, unsigned flags)
+static void
+fill_random(unsigned char *bytes, size_t len)
 {
-	unsigned char *bytes = out;
 	size_t i;
 
-	(void)flags;
 	for (i = 0; i < len; i++)
 		bytes[i] = (unsigned char)pick(256);
 	if (len == 12 && current != NULL) {
 		rules_check_signal(current->run, "makes a new token");
 		run_mark_token(current->run, bytes);
 	}
-	return (ssize_t)len;
 }
 
 pid_t
@@ -110,12 +108,22 @@ sim_sched_yield(void)
 	return 0;
 }
 
-/* Of sigmask alone: no signal of ours is to be blocked. */
+/* rlock calls this for random bytes, and to block signals, which the simulator ignores. */
 long
 sim_syscall(long number, ...)
 {
-	(void)number;
-	return 0;
+	va_list ap;
+	size_t len;
+	void *out;
+
+	if (number != SYS_getrandom)
+		return 0;
+	va_start(ap, number);
+	out = va_arg(ap, void *);
+	len = va_arg(ap, size_t);
+	va_end(ap);
+	fill_random(out, len);
+	return (long)len;
 }
 
 /* --- waiting --------------------------------------------------------------- */

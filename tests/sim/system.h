@@ -28,7 +28,6 @@ char *sim_strndup(const char *text, size_t max);
 void sim_free(void *memory);
 
 int sim_clock_gettime(clockid_t id, struct timespec *out);
-ssize_t sim_getrandom(void *out, size_t len, unsigned flags);
 pid_t sim_getpid(void);
 uid_t sim_getuid(void);
 char *sim_getenv(const char *name);
