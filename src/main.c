@@ -28,8 +28,8 @@
 /*
  * Opens /dev/null for each of stdin, stdout and stderr that is closed.  Otherwise the next file or
  * connection that rlock opens would get this descriptor, and messages would be written into it.
- * stdout is opened for reading only: if nobody can receive the output, such as a token, writing it
- * has to fail.  Returns which descriptors were closed (bit n for descriptor n).
+ * stdout is opened for reading only: writes to it must still fail, or --acquire would succeed
+ * although nobody gets its token.  Returns which descriptors were closed (bit n for descriptor n).
  */
 static unsigned int
 open_missing_stdio(void)
@@ -90,9 +90,9 @@ print_version(void)
 /*
  * Ends this process by a signal, so that whoever started rlock sees that this signal has
  * ended the command, or rlock itself.  With whole_group, the signal goes to the whole
- * process group, as after Ctrl-C.  Core dumps are disabled, since the command may have
- * written one.  The function only returns if this process is PID 1 of a container, which
- * such a signal does not kill.
+ * process group, as after Ctrl-C.  Core dumps are disabled, so that rlock's dump does not
+ * overwrite the command's.  The function only returns if this process is PID 1 of a container,
+ * which such a signal does not kill.
  */
 static void
 die_by_signal(int number, bool whole_group)
@@ -101,7 +101,8 @@ die_by_signal(int number, bool whole_group)
 	sigset_t mask;
 
 	(void)prctl(PR_SET_DUMPABLE, 0);
-	sigaction(number, &action, NULL); /* fails for SIGKILL */
+	sigaction(number, &action,
+	    NULL); /* fails for SIGKILL, which does not need it */
 	signal_make_set_of_one(&mask, number);
 	kill(whole_group ? 0 : getpid(), number);
 	signal_mask_change(SIG_UNBLOCK, &mask, NULL);

@@ -23,12 +23,13 @@
 
 struct breaking {
 	struct client client;
-	struct config cfg; /* for the one server that is being asked */
+	struct config
+	    cfg; /* the options, with only the server that is being asked */
 	struct outcome outcome;
 	int signal; /* the signal that ends rlock, or 0 */
 	struct former_holder *former_holders;
 	size_t count;
-	int server; /* the number of the server that is being asked */
+	int server; /* the index of the server that is being asked */
 	int servers_without_lock; /* on how many servers nobody held the lock */
 };
 
@@ -160,8 +161,8 @@ print_former_holder(const struct former_holder *h)
 		    who);
 }
 
-/* Print one line for each former holder, even if it has an entry for each of several servers.  The
- * holder has been notified if at least one of the servers has closed its connection. */
+/* Print one line for each former holder, even if it held the lock on several servers.  It counts as
+ * notified if that has succeeded on any of them. */
 static void
 print_former_holders(struct breaking *b)
 {
@@ -183,7 +184,7 @@ print_former_holders(struct breaking *b)
 /*
  * Break the lock on all servers, of which a majority has to answer.  Notify the holder only after
  * that.  Otherwise the holder would renew the lock on the servers that have not been asked yet, and
- * acquire it again on the others.
+ * acquire it again on those where it is already broken.
  */
 static int
 break_lock(struct breaking *b, const struct config *cfg)

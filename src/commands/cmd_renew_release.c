@@ -93,8 +93,9 @@ cmd_renew_release(const struct config *cfg)
 
 		s->op = cfg->verb == VERB_RENEW ? LOCK_RENEW : LOCK_RELEASE;
 		snprintf(lock->token, sizeof(lock->token), "%s", cfg->token);
-		/* The token does not tell which slot of -j it holds, or whether nested runs share
-		 * the lock.  The next two lines make the script on the server find that out. */
+		/* The token does not tell which slot of -j its holder has, or whether nested runs
+		 * share the lock.  So let the server search for the slot, and assume nested runs:
+		 * the script for them also works if there are none. */
 		lock_mark_held_slot_unknown(lock);
 		lock->has_nested_runs = true;
 		if (request_until_done(s, cfg, &signal, &outcome.fault) == 0)

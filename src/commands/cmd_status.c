@@ -30,13 +30,14 @@
 
 struct status_command {
 	struct client client;
-	struct config cfg; /* for the server or the node that is being asked */
+	struct config
+	    cfg; /* a copy: find_locks points it at each server of a cluster in turn */
 	struct outcome outcome;
 	struct buf text;
 	int signal;	/* the signal that ends rlock, or 0 */
 	size_t columns; /* the width of the terminal, or 0 if there is none */
 	size_t jobs;	/* how many jobs with --every the server knows */
-	bool head_printed; /* the head of the table is printed */
+	bool head_printed; /* the column headings have been written */
 };
 
 static int
@@ -135,10 +136,9 @@ forget_job(struct status_command *l)
 
 /* --- many locks ------------------------------------------------------------ */
 
-/* Should --list show this lock?  It shows a free lock only if the server remembers a run
- * of it.  If the prefix is empty, every key of the database could be a lock.  Then --list
- * leaves out the keys of other programs, except strings, since another program may use a
- * string as a lock. */
+/* Should --list show this lock?  It shows a free lock only if the server remembers a run of it.
+ * With an empty --prefix, the search also finds the keys of other programs
+ * (LOCK_STATUS_FOREIGN).  Of those, --list shows only strings, which may be locks, too. */
 static bool
 belongs_in_list(const struct status_command *l, const struct lock_status *s)
 {
@@ -200,9 +200,9 @@ status_on_listed_job(void *arg, const struct find_locks_facts *facts,
 			      flush_output(l, PRINT_MIN_BYTES, fault);
 }
 
-/* Call fn for each lock for which the server has a key of the kind extra_key ("job"
- * for --every, "runs" for --history), and if also_held is set, for each lock that
- * somebody holds. */
+/* Call fn for each lock that has an extra key on the server: extra_key is "job" for the key that
+ * --every writes, or "runs" for that of --history.  If also_held is set, also call fn for each
+ * lock that somebody holds. */
 static int
 list_locks(struct status_command *l, const char *extra_key, bool also_held,
     find_locks_fn fn)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * commands: the functions for options such as --status, with which rlock does not run a command
- * under a lock.  Each returns how the process has to end.
+ * commands: the actions, such as --status, that rlock performs instead of running a command under a
+ * lock.  Each returns the exit status, or the signal by which rlock has to kill itself.
  */
 #ifndef RLOCK_COMMANDS_H
 #define RLOCK_COMMANDS_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * find_locks: SCAN finds the names of the locks.  Then the status of many locks is requested at
- * once.
+ * find_locks: finds the names of the locks on a server with the Redis command SCAN, and then asks
+ * for their status in batches.
  */
 #include "commands/find_locks.h"
 
@@ -26,8 +26,9 @@ struct node {
 struct list {
 	struct client *client;
 	struct config *cfg; /* for the server or the node that is being asked */
-	/* List the locks that have an additional key of this kind: "job" for --every, or
-	 * "runs" for --history. */
+	/* Besides its own key, a lock may have additional keys on the server, named like
+	 * rlock:job:{lock:backup}.  List the locks that have one of this type: "job" (written by
+	 * --every) or "runs" (by --history). */
 	const char *extra_key;
 	bool also_held; /* also list the locks that somebody holds */
 	find_locks_fn fn;
@@ -61,9 +62,9 @@ run_query(struct list *l, enum lock_op op, query_fn fn)
 
 /* --- finding the locks ----------------------------------------------------- */
 
-/* Add the lock to which the key with this name belongs.  The key may be an additional key of the
- * wanted kind, such as rlock:job:{lock:backup}, or with also_held the lock itself.  Ignore all
- * other keys. */
+/* SCAN has found the key `name`.  Add its lock to l->names if it is an additional key of the type
+ * l->extra_key or, with also_held, the lock's own key.  Skip locks that do not match --prefix and
+ * the user's pattern. */
 static int
 add_lock_of_scanned_key(struct list *l, const char *name)
 {
@@ -147,12 +148,11 @@ sort_and_deduplicate_names(struct list *l)
 }
 
 /*
- * Make the pattern for SCAN from the prefix, in which special characters are escaped, and the
- * pattern of the user.  With a star at both ends, it also matches additional keys such as
- * rlock:job:{lock:backup}.
+ * Make the pattern for SCAN: "*", the escaped --prefix, the user's pattern, "*".  The stars make it
+ * match additional keys, too, such as rlock:job:{lock:backup}.
  *
- * SCAN and fnmatch(3) read brackets and backslashes differently.  So SCAN gets only the part of the
- * user's pattern before the first of these, and add_lock_of_scanned_key checks the rest.
+ * SCAN and fnmatch(3) read brackets and backslashes differently.  So the user's pattern is cut
+ * before the first of these, and add_lock_of_scanned_key checks the whole pattern later.
  */
 static int
 make_scan_pattern(const struct config *cfg, struct buf *out)
@@ -229,9 +229,9 @@ query_next_status_batch(struct list *l)
 
 /* --- the nodes of a cluster ------------------------------------------------ */
 
-/* Read the reply to CLUSTER SLOTS: {{first, last, {host, port, ...}, ...}, ...}.  The first host
- * of each range is its primary.  Add each primary once.  A node that does not know its own address
- * sends an empty host or "?" instead, and means the host that rlock has asked. */
+/* Add each primary of the cluster to l->nodes, once.  The reply to CLUSTER SLOTS lists ranges of
+ * hash slots as {first, last, {host, port, ...}, ...}, where the first host is the primary.  A node
+ * that does not know its own address sends "" or "?", which means the host that rlock has asked. */
 static int
 list_on_cluster_slots(void *arg, const struct answer *answer,
     struct fault *fault)

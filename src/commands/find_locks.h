@@ -2,6 +2,9 @@
 /*
  * find_locks: finds the locks whose names match a pattern, and asks for the status of each.
  * It looks at all keys of the database, and at all primaries of a cluster.
+ *
+ * A lock can have extra keys on the server, which stay after it is released.  The argument
+ * extra_key selects one: "job" (the last success, for --every) or "runs" (for --history).
  */
 #ifndef RLOCK_FIND_LOCKS_H
 #define RLOCK_FIND_LOCKS_H
@@ -15,8 +18,7 @@
 /* What is known about the whole list before the first lock is reported. */
 struct find_locks_facts {
 	size_t	 width;		/* how many columns the longest name takes */
-	bool	 has_extra_key;	/* at least one lock has a key of the kind extra_key;
-					   for "runs", this means a history of runs */
+	bool	 has_extra_key;	/* at least one lock has the selected extra key */
 };
 
 /* This function is called for each lock.  It returns 0, or -1 and a fault to end the list. */
@@ -24,10 +26,9 @@ typedef int (*find_locks_fn)(void *arg, const struct find_locks_facts *facts,
     const char *key, const struct lock_status *status, struct fault *fault);
 
 /*
- * Call fn for each lock that matches cfg->pattern and has an additional key of the kind
- * extra_key.  For "job", this is a key such as rlock:job:{lock:backup}.  If also_held is
- * set, also call fn for the matching locks that somebody holds.  The locks on each node
- * of a cluster are sorted by name.
+ * Call fn for each lock that matches cfg->pattern and has the selected extra key.  If
+ * also_held is set, also call fn for the matching locks that somebody holds.  The locks are
+ * sorted by name; in a cluster, separately for each node.
  *
  * The caller has opened *client with cfg.  For a cluster, this function opens it again
  * for each node, and changes cfg.  Returns 0, or -1 and a fault.  If a signal has ended

@@ -37,8 +37,8 @@ copy_field_value(const char *line, const char *name, char *out, size_t cap)
 	snprintf(out, cap, "%.*s", (int)strcspn(line, " "), line);
 }
 
-/* Copy the reply to CLIENT LIST for later: CLIENT KILL can only be sent after this
- * callback has returned. */
+/* Save the reply to CLIENT LIST.  notify_holders goes through its lines afterward, since the
+ * next request, CLIENT KILL, cannot be sent from inside this callback. */
 static int
 notification_on_client_list(void *arg, const struct answer *answer,
     struct fault *fault)
@@ -69,7 +69,7 @@ notification_on_client_kill(void *arg, const struct answer *answer,
 /* If this line of CLIENT LIST describes a connection of a former holder, make the server close this
  * connection.  The line looks like "id=3 addr=... name=rlock:web1:4711 ...". */
 static int
-close_connection_of_holder(const struct notification *n, const char *line)
+close_if_former_holder(const struct notification *n, const char *line)
 {
 	struct client *c = n->client;
 	struct lock *lock = &c->lock;
@@ -125,6 +125,6 @@ notify_holders(struct client *client, const struct config *cfg,
 	    &fault);
 	rest = clients.data;
 	while (status == 0 && (line = strsep(&rest, "\n")) != NULL)
-		status = close_connection_of_holder(&n, line);
+		status = close_if_former_holder(&n, line);
 	buf_free(&clients);
 }

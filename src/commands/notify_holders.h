@@ -5,7 +5,7 @@
  * Such a process notices the loss at its next renewal, up to a third of the lease later.  To notify
  * it at once, the server has to close its connections: it then connects again and tries to renew
  * the lock.  The connections are found by their name, rlock:HOST:PID.  If another process has the
- * same name, it also just connects again.
+ * same name, its connections are closed too, which is harmless: it connects again.
  */
 #ifndef RLOCK_NOTIFY_HOLDERS_H
 #define RLOCK_NOTIFY_HOLDERS_H
@@ -21,15 +21,15 @@ struct former_holder {
 	char token[TOKEN_MAX]; /* a long token is cut */
 	/* The name of its connections, or "" if this is not known. */
 	char connection_name[CONNECTION_NAME_MAX];
-	int server;    /* the number of this server */
+	int server;    /* the index of that server in the list of URLs */
 	bool notified; /* the server has closed a connection of this process */
 	bool printed;  /* a message has named this holder already */
 };
 
-/* Notifies those of the `count` former holders that held the lock on the server with this number.
- * The client has been prepared for this server, with cfg.  This never fails: a holder that is not
- * notified notices the loss at its next renewal.  If a signal ends the function, *signal is set to
- * it. */
+/* Notifies those of the `count` former holders that held the lock on `server`.  client and cfg must
+ * be set up for that server alone.  This never fails: a holder that is not notified notices the
+ * loss at its next renewal.  If a signal interrupts the function, its number is stored in
+ * *signal. */
 void notify_holders(struct client *client, const struct config *cfg,
     struct former_holder *holders, size_t count, int server, int *signal);
 

@@ -13,8 +13,8 @@
 
 #include "doctor/server_info.h"
 
-/* Older versions do not allow a script to write after it has read the clock, as
- * the scripts of rlock do. */
+/* Before Redis 5, a script by default cannot write after it has read the clock.  The scripts of
+ * rlock need to do that. */
 #define OLDEST_VERSION 5
 
 #define FULL_PERCENT 90		 /* warn if more of maxmemory is in use */

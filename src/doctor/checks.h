@@ -14,9 +14,9 @@
 
 /* The settings of the server that rlock reads with CONFIG GET. */
 enum facts_setting {
-	FACTS_SAVE,		/* save */
-	FACTS_APPENDFSYNC,	/* appendfsync */
-	FACTS_MIN_REPLICAS,	/* min-replicas-to-write */
+	FACTS_SAVE,		/* save: when the server writes a snapshot to disk */
+	FACTS_APPENDFSYNC,	/* appendfsync: how often it syncs its log of writes to disk */
+	FACTS_MIN_REPLICAS,	/* min-replicas-to-write: with fewer, it refuses writes */
 	FACTS_BUSY,		/* busy-reply-threshold: after a script has run for
 				 * this number of ms, other clients get errors */
 	FACTS_SETTINGS		/* the number of settings above */
@@ -30,7 +30,7 @@ struct facts {
 	bool		 certificate_checked;
 	bool		 by_sentinels;	/* the URL is sentinel:// */
 	bool		 one_of_several; /* the user has given several servers */
-	int64_t		 replicas_wanted; /* --replicas */
+	int64_t		 replicas_wanted; /* --replicas: how many must confirm the lock */
 
 	/* what the server has answered */
 	int64_t		 round_trip_us;	/* the time from a request to its answer */
@@ -41,7 +41,7 @@ struct facts {
 	uint64_t	 unknown_commands; /* bit n is set if the server does not have
 					   the command of permissions_table[n] */
 	bool		 has_setting[FACTS_SETTINGS];	/* false if the server refuses
-							   to tell */
+							   CONFIG GET for it */
 	char		 setting[FACTS_SETTINGS][64];
 	const char	*cluster;	/* the answer to CLUSTER INFO, or NULL if the
 					   URL is not cluster:// or the server refuses it */
@@ -59,11 +59,11 @@ struct facts {
 struct facts_sentinels {
 	int	 given;		/* how many sentinels are in the URL */
 	int	 reached;	/* how many of them have answered */
-	int	 agree;		/* how many name the same primary as the first
-				 * that names one */
+	int	 agree;		/* how many name the primary that was named first */
 	int	 known;		/* how many sentinels there are in total, as the
 				 * first one that names a primary says */
-	int	 quorum;	/* how many must agree before a failover */
+	int	 quorum;	/* how many must find the primary unreachable before
+				 * a failover can begin */
 	int	 replicas;	/* how many replicas could become the primary */
 };
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * cmd_doctor: checks one server after the other.  If there are several, it then
- * checks whether they are independent.  The text of a finding may contain words that a
- * server has sent, so control characters are escaped before it is printed.
+ * cmd_doctor: --doctor checks one server after the other, and prints the result of each check,
+ * called a finding.  With several URLs, it also checks that no two name the same server.  A finding
+ * may quote a server, so control characters are escaped before it is printed.
  */
 #include "doctor/cmd_doctor.h"
 
@@ -163,8 +163,8 @@ report_one_server(struct doctor *d, int i)
 	return status;
 }
 
-/* Has the user given server i twice, perhaps by different names?  Returns the
- * number of the earlier one, or -1. */
+/* Has the user given server i before, perhaps by another name?  Returns the index of the earlier
+ * URL, or -1. */
 static int
 find_same_server(const struct doctor *d, int i)
 {
@@ -178,8 +178,8 @@ find_same_server(const struct doctor *d, int i)
 	return -1;
 }
 
-/* With several servers, reports whether they are independent, and whether a
- * majority of them is reachable. */
+/* With several servers, checks that none is given twice, that their number is odd, and that a
+ * majority is reachable.  Appends the findings to the output. */
 static int
 check_quorum(struct doctor *d)
 {
@@ -276,8 +276,8 @@ cmd_doctor(const struct config *cfg)
 		o->kind = OUTCOME_INTERRUPTED;
 		o->signal = ending.signal = d->signal;
 	}
-	/* If no server could be reached, only the exit status has to change: the
-	 * findings already say so. */
+	/* If no server could be reached, set the exit status for that.  No message is needed, since
+	 * the findings already contain the errors. */
 	if (o->kind == OUTCOME_RAN && d->unreachable == cfg->server_count)
 		o->kind = OUTCOME_UNAVAILABLE;
 	else if (o->kind == OUTCOME_RAN && d->failed > 0)

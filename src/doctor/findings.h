@@ -11,7 +11,7 @@ enum finding_level { FINDING_OK, FINDING_WARN, FINDING_FAIL };
 
 struct finding {
 	enum finding_level level;
-	char	 check[16];	/* what was checked, in one word */
+	char	 check[16];	/* the check's name, in one word */
 	char	 text[1280];	/* what was found, and what the user can do */
 };
 

@@ -9,6 +9,10 @@
 
 #include <string.h>
 
+/* Each row has: the name in an ACL; the test command; what needs the permission (NULL: locks in
+ * general); whether locks also work on a server without this command.  %L stands for the key of an
+ * unused lock, %Q for the key of its queue, %C for a channel, %N for a connection name, and %D for
+ * the number of the database. */
 /* clang-format off */
 const struct permission permissions_table[PERMISSIONS_COUNT] = {
 	{ "eval", { "EVAL", "return 1", "1", "%L" }, NULL, false },
@@ -56,8 +60,9 @@ const struct permission permissions_table[PERMISSIONS_COUNT] = {
 };
 /* clang-format on */
 
-/* Should permissions_acl_line give this permission to the user?  It leaves out CONFIG GET
- * and SLOWLOG GET: only --doctor uses them, and they show settings and data of others. */
+/* Does this permission belong in the ACL SETUSER command that rlock suggests?  CONFIG GET and
+ * SLOWLOG GET do not: only --doctor uses them, and they reveal the server's settings and the data
+ * of other clients. */
 static bool
 belongs_in_acl_line(const struct permission *permission)
 {

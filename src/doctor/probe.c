@@ -121,9 +121,9 @@ probe_settings(struct probe *x, struct fault *fault)
 	return status;
 }
 
-/* An entry of the slow log is {id, time, microseconds, {word...}, ...}, and the
- * words are a command.  Does this command run a script of rlock?  Then it
- * contains a holder's token, or the key of a queue. */
+/* Is this entry of the slow log about a script of rlock?  An entry is {id, time, microseconds,
+ * {command, argument...}, ...}.  The scripts are recognized by an argument that contains a
+ * token, or the key of a queue. */
 static bool
 is_script_of_rlock(const struct reply *entry)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * probe: collect facts about a server for --doctor, and turn them into findings.  This
- * changes nothing on the server.
+ * probe: collects facts about a server for --doctor, and checks them.  The result of each check is
+ * a finding.  Nothing is changed on the server.
  */
 #ifndef RLOCK_PROBE_H
 #define RLOCK_PROBE_H
@@ -12,7 +12,7 @@
 #include "doctor/findings.h"
 #include "options/config.h"
 
-/* What is needed to find out whether several servers are independent. */
+/* Shows whether two URLs name the same server. */
 struct server_identity {
 	char	 run_id[64];	/* differs for each server; "" if the server does
 				 * not answer INFO */

@@ -18,13 +18,13 @@ struct probe {
 	struct facts facts;
 	char *info, *cluster;	/* the answers to INFO and CLUSTER INFO */
 	int permission;	/* which row of permissions_table is being checked */
-	int setting;	/* which enum facts_setting is being read */
-	int *signal;	/* set if a signal ends rlock */
+	int setting;	/* the index in facts.setting of the server setting being read */
+	int *signal;	/* gets the number of a signal that ends rlock */
 };
 
-/* Sends a Redis command, whose words end in NULL, and calls fn with the answer,
- * even if that is an error.  Returns 0, or -1 and a fault if there is no answer in
- * time, if fn returns -1, or if a signal ends rlock. */
+/* Sends the Redis command in the NULL-terminated array `words`, and calls fn with the answer, even
+ * if that is an error.  Returns 0, or -1 and a fault if there is no answer in time, if fn returns
+ * -1, or if a signal ends rlock. */
 int probe_ask_server(struct probe *x, const char *const *words, query_fn fn,
     void *arg, struct fault *fault);
 
@@ -32,8 +32,8 @@ int probe_ask_server(struct probe *x, const char *const *words, query_fn fn,
  * have, and stores both in x->facts. */
 int probe_permissions(struct probe *x, struct fault *fault);
 
-/* Asks the sentinels in the URL for the primary, and appends findings about them.
- * If a signal arrives that ends rlock, *signal is set to it. */
+/* Asks each sentinel in the URL which server is the primary, and appends to *out what --doctor
+ * reports about the sentinels.  If a signal ends rlock, *signal gets its number. */
 void probe_sentinels(const struct config *cfg, struct findings *out,
     int *signal);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * probe_permissions: runs each command of permissions_table as the user that
- * rlock logs in with.  ACL DRYRUN could tell the same without running them, but
- * it needs a permission of its own, and Redis 7.0.
+ * probe_permissions: finds out which permissions rlock lacks on the server, by trying each Redis
+ * command that rlock uses (permissions_table).  ACL DRYRUN could tell the same without running
+ * them, but it needs a permission of its own, and Redis 7.0.
  */
 #include <stdio.h>
 #include <string.h>
@@ -59,9 +59,9 @@ replace_placeholder(const struct probe *x, const char *word,
 	return strcmp(word, "%D") == 0 ? database : word;
 }
 
-/* May this command only be sent between MULTI and EXEC?  Elsewhere, SUBSCRIBE
- * would turn this connection into one that only receives messages.  In the
- * transaction, UNSUBSCRIBE follows at once. */
+/* Must this command be skipped if the server has refused MULTI?  Outside a transaction, EXEC
+ * fails, and SUBSCRIBE would turn this connection into one that only receives messages.  Inside
+ * one, SUBSCRIBE is harmless, since UNSUBSCRIBE follows at once. */
 static bool
 runs_only_in_transaction(const struct permission *permission)
 {

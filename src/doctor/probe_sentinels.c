@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * probe_sentinels: asks each sentinel in the URL for the primary, to see whether
- * they agree.
+ * probe_sentinels: asks each sentinel in the URL which server is the primary, to see whether
+ * they all name the same one.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,7 +28,7 @@ sentinel_on_primary(void *arg, const struct answer *answer, struct fault *fault)
 
 	(void)fault;
 	if (ip == NULL || port == NULL)
-		return 0; /* it does not know a primary with this name */
+		return 0; /* the sentinel does not know the primary that the URL names */
 	snprintf(view->primary, sizeof(view->primary), "%.*s %.*s", (int)ip_len,
 	    ip, (int)port_len, port);
 	view->quorum = (int)reply_int(reply_value(reply, "quorum"), 0);

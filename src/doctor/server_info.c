@@ -6,8 +6,9 @@
 
 #include "util/parse.h"
 
-/* Finds the value in a text such as "name:value\r\nname:value\r\n".  sep is the character
- * between name and value, and each character in `ends` ends a value. */
+/* Copies the value of `name` from a text such as "name:value\r\nname:value\r\n" to out, and
+ * returns whether it was found.  sep is the character between name and value, and each character
+ * in `ends` ends a value. */
 static bool
 find_value(const char *text, const char *name, char sep, const char *ends,
     char *out, size_t cap)

@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * conflict: reads the records of other runs in the lock file.  The record of a
- * holder only counts while a process of its run has the file open.  A record of
- * --min-hold or --once counts until its time has passed.
+ * conflict: finds out why this run cannot take a local lock now.  The lock file has numbered
+ * entries, and each holder writes a record about itself into one.  That record counts only while
+ * the entry is claimed, that is, while the holder has a kernel lock on it.  A record of
+ * --min-hold or --once counts until its time has passed.  If a function finds a conflict, it
+ * describes the conflict in the answer `a`.
  */
 #include "local/conflict.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* A run that began before /run/rlock was created may hold the lock in /tmp.  A
- * waiter then polls at this interval, since it is notified only of changes in
- * /run/rlock. */
+/* Lock files are in /run/rlock, or in /tmp until that directory is created.  So an older run may
+ * still hold the lock in /tmp.  A waiter then polls at this interval, since it is notified only
+ * of changes in /run/rlock. */
 #define OLDER_RETRY_MS 1000
 
 bool
@@ -54,8 +56,7 @@ conflict_find_min_hold(const struct hostlock *h, int from, int to,
 	return false;
 }
 
-/* Whether a nested run, which was started under an earlier holder, still keeps the lock
- * taken. */
+/* Whether a nested run, or its --min-hold, still holds the lock after the outer run has ended. */
 bool
 conflict_find_nested_run(const struct hostlock *h, struct answer *a)
 {
@@ -115,11 +116,11 @@ conflict_find_outer_run(const struct hostlock *h, const struct lock *lock,
 	return -1;
 }
 
-/* Whether a holder uses another -j N than this run, or one of them uses -s and the other
- * -j. */
+/* Whether a holder and this run disagree about the number of slots: they use -j with different
+ * numbers, or one uses -j and the other -s. */
 bool
-conflict_find_other_slot_count(const struct hostlock *h,
-    const struct lock *lock, struct answer *a)
+conflict_find_other_kind(const struct hostlock *h, const struct lock *lock,
+    struct answer *a)
 {
 	struct record r;
 	int entry = 0;
@@ -181,8 +182,8 @@ conflict_find_once_marker(const struct hostlock *h, struct answer *a)
 /* Whether the lock's file in /tmp keeps this run from taking the lock.  Runs use that
  * older directory until /run/rlock is created. */
 bool
-conflict_find_in_older_directory(const struct hostlock *h,
-    const struct lock *lock, struct answer *a)
+conflict_find_in_tmp_fallback(const struct hostlock *h, const struct lock *lock,
+    struct answer *a)
 {
 	struct hostlock older = { .file.fd = -1, .kind = "x0" };
 	struct directory dir;

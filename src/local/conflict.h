@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * conflict: find out why this run can't take a lock of this host (local:) now.
- * Functions with a parameter `a` fill in that answer if they return true.  The
- * number of an entry is its position in the lock file, see local/lockfile.h.
+ * conflict: finds out why this run can't take a lock of this host (local:) now.  Functions that
+ * return bool and have a parameter `a` put the reason into *a if they return true.
+ *
+ * The lock's file has a numbered entry for each holder.  The record in an entry says who has taken
+ * it.  With --min-hold, an entry stays taken for a minimum time, even if its run ends sooner.
  */
 #ifndef RLOCK_CONFLICT_H
 #define RLOCK_CONFLICT_H
@@ -13,7 +15,7 @@
 #include "local/hostlock.h"
 #include "local/record.h"
 
-/* Whether this kind of lock, such as "x0" or "s0", is exclusive. */
+/* kind is "x0" (exclusive), "s0" (shared), or "jN" (N slots). */
 bool kind_is_exclusive(const char *kind);
 
 /* Whether --once has recorded a success, so that the command is not to run
@@ -36,15 +38,15 @@ bool conflict_find_nested_run(const struct hostlock *h, struct answer *a);
 
 /* Whether another run holds the lock in a way that this run can't share: one of them
  * uses -s and the other one -j, or they want different numbers of slots. */
-bool conflict_find_other_slot_count(const struct hostlock *h, const struct lock *lock,
+bool conflict_find_other_kind(const struct hostlock *h, const struct lock *lock,
     struct answer *a);
 
 /* Sets the answer to "somebody else holds the lock", with a holder if one is known. */
 void conflict_set_held(const struct hostlock *h, struct answer *a);
 
-/* To be called if the first `count` entries are taken.  Sets the answer to "somebody
- * else holds the lock".  But if all holders are outer runs, under which this run was
- * started, the answer is an error, since this run would wait forever. */
+/* Call this if all `count` entries that this run could use are taken.  Sets the answer to "somebody
+ * else holds the lock".  But if this run was started under all of the holders, sets an error: they
+ * wait for this run to end, so it would wait forever. */
 void conflict_set_held_or_deadlock(const struct hostlock *h, const struct lock *lock,
     int count, struct answer *a);
 
@@ -54,12 +56,11 @@ int conflict_find_outer_run(const struct hostlock *h, const struct lock *lock,
     struct record *r);
 
 /*
- * Whether this run must not take the lock because of the lock's file in /tmp: somebody
- * holds the lock there, or --min-hold or --once still applies.  Runs that began before
- * /run/rlock was created use /tmp.  If an outer run of this one holds the lock there,
- * returns false.
+ * Lock files are in /tmp until /run/rlock is created, so an earlier run may have used /tmp.
+ * Returns whether somebody holds the lock there, or --min-hold or --once still applies there.
+ * Returns false if this run was started under that holder.
  */
-bool conflict_find_in_older_directory(const struct hostlock *h,
+bool conflict_find_in_tmp_fallback(const struct hostlock *h,
     const struct lock *lock, struct answer *a);
 
 #endif

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * directory: relies on the fact that only root can create files in /run.  So
- * /run/rlock exists for all users or for none, and it does not matter which of
- * them runs rlock first.  /tmp belongs to root as well: no user can replace it,
- * or delete files of other users in it.  rlock never creates either of them.
+ * directory: opens the directory for the files of local locks.  The default is /run/rlock, or /tmp
+ * if that does not exist.  rlock never creates either of them.
+ *
+ * All users must choose the same default, and none may control it.  This works because only root
+ * can create /run/rlock, and no other user can replace /tmp or delete the files of others in it.
  */
 #include "local/directory.h"
 
@@ -23,8 +24,9 @@
 #define DEFAULT_PATH "/run/rlock" /* systemd creates it, see tmpfiles.conf */
 #define FALLBACK_PATH "/tmp"
 #define FALLBACK_PREFIX "rlock:"
-#define NAME_CUT_LEN 200	 /* bytes of a long name before its checksum */
-#define MOUNTS_MAX (1024 * 1024) /* bytes of /proc/self/mountinfo */
+#define NAME_CUT_LEN 200 /* a longer file name is cut here, and gets a hash */
+#define MOUNTS_MAX \
+	(1024 * 1024) /* the most bytes to read from /proc/self/mountinfo */
 
 int
 directory_set_fault(struct fault *fault, int error, const char *what)
@@ -136,8 +138,8 @@ directory_reopen(struct directory *d, struct fault *fault)
 	return 0;
 }
 
-/* If d is the default directory /run/rlock, opens /tmp, which runs used before
- * /run/rlock was created. */
+/* A run that started before /run/rlock was created may still hold its lock in /tmp.  So if d is the
+ * default directory /run/rlock, this opens /tmp as *older.  Returns whether it did. */
 bool
 directory_open_tmp_fallback(const struct directory *d, struct directory *older)
 {

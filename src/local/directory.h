@@ -51,14 +51,14 @@ bool directory_is_current(const struct directory *d);
  * Whether /run/rlock was created after /tmp was opened as the default directory.  New runs
  * then use /run/rlock, so two runs could hold the same lock, one in each directory.  To prevent
  * that, a run that has just taken a lock in /tmp calls this function, and a run that wants a
- * lock in /run/rlock first looks into /tmp (directory_open_tmp_fallback).  So at least one of the two
- * runs notices the conflict.
+ * lock in /run/rlock first looks into /tmp (directory_open_tmp_fallback).  So at least one of the
+ * two runs notices the conflict.
  */
 bool directory_default_has_changed(const struct directory *d);
 
-/* If dir is the default directory /run/rlock, opens /tmp, where runs from before
- * /run/rlock was created may still hold locks.  Returns false if dir is another directory, or
- * if /tmp cannot be opened. */
+/* If dir is the default directory /run/rlock, opens /tmp as *older.  Runs that started before
+ * /run/rlock was created may still hold locks there.  Returns false if dir is another directory,
+ * or if /tmp cannot be opened. */
 bool directory_open_tmp_fallback(const struct directory *dir,
     struct directory *older);
 

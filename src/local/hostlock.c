@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * hostlock: the order of the steps matters.  A run that takes the lock first writes
- * its own record, and then reads the records of others.  So if two runs take the lock
- * at the same time, at least one of them sees the other.  A run that releases the lock
- * removes its record before it gives up its entry in the file.  Otherwise it could remove
- * the record of the next holder, which may use the same entry.
+ * hostlock: takes and releases a lock in a file on this host.  The file has numbered entries.
+ * Each holder claims one with a kernel lock, and writes a record with its token to it.  "Returns
+ * ... an answer" means that the function fills in *a.
+ *
+ * The order of the steps matters.  A run that takes the lock first writes its own record, and
+ * then reads the records of others.  So if two runs take the lock at the same time, at least one
+ * of them sees the other.  A run that releases the lock removes its record before it gives up
+ * its entry in the file.  Otherwise it could remove the record of the next holder, which may use
+ * the same entry.
  */
 #include "local/hostlock.h"
 
@@ -53,8 +57,8 @@ undo_acquire(struct hostlock *h)
 int
 hostlock_open(struct hostlock *h, const struct lock *lock, struct fault *fault)
 {
-	/* This run held the lock with another token, and lost it because somebody
-	 * removed the file.  Nobody releases a lost lock, so forget it here.
+	/* This run held the lock with another token, and lost it because somebody removed the
+	 * file.  rlock does not call hostlock_release for a lost lock, so clean up here.
 	 * Otherwise this run would still seem to hold the lock. */
 	if (h->held && strcmp(h->token, lock->token) != 0)
 		undo_acquire(h);
@@ -172,9 +176,9 @@ acquire_nested(struct hostlock *h, const struct lock *lock, struct answer *a)
 	return true;
 }
 
-/* Claims a free entry in the file, and writes the record of this run to it.  The file must be
- * locked with lockfile_lock_whole_file.  An exclusive lock has one entry, and a lock with N slots
- * has N.  Returns false and an answer if no entry is free, or if writing fails. */
+/* Claims a free entry in the file, and writes the record of this run to it.  The caller must
+ * have called lockfile_lock_whole_file.  An exclusive lock has one entry, and a lock with N
+ * slots has N.  Returns false and an answer if no entry is free, or if writing fails. */
 static bool
 claim_free_entry(struct hostlock *h, const struct lock *lock, struct answer *a)
 {
@@ -194,7 +198,7 @@ claim_free_entry(struct hostlock *h, const struct lock *lock, struct answer *a)
 static void
 try_to_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 {
-	if (conflict_find_in_older_directory(h, lock, a))
+	if (conflict_find_in_tmp_fallback(h, lock, a))
 		return;
 	if (acquire_nested(h, lock, a))
 		return;
@@ -205,7 +209,7 @@ try_to_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 	if (claim_free_entry(h, lock, a) && !conflict_find_nested_run(h, a) &&
 	    !conflict_find_min_hold(h, 0, LOCKFILE_HOLDERS_MAX, a) &&
 	    (kind_is_exclusive(h->kind) ||
-		!conflict_find_other_slot_count(h, lock, a))) {
+		!conflict_find_other_kind(h, lock, a))) {
 		/* This check must come last.  If the file is still current now,
 		 * every process that starts later opens the same file, and sees
 		 * that the lock is taken.  If the file was removed or replaced,
@@ -280,8 +284,8 @@ remove_or_replace_record(struct hostlock *h,
 		(void)lockfile_write_record(&h->file, h->entry, NULL, NULL);
 		return;
 	}
-	/* Make a placeholder: the token with "cooling" (for cool-down time) in
-	 * place of its hex digits. */
+	/* The record gets a placeholder, which still shows who held the lock, but is not a valid
+	 * token: "cooling" (for cool-down time) replaces the token's ID. */
 	snprintf(token, sizeof(token), TOKEN_PREFIX "cooling%s",
 	    h->token + strlen(TOKEN_PREFIX) + TOKEN_ID_LEN);
 	record_make(&r, RECORD_MIN_HOLD, h->kind, token,

@@ -24,8 +24,9 @@ struct hostlock {
 	bool			 held;
 	bool			 nested;	/* an outer run, under which this run
 						   was started, also holds the lock */
-	int			 entry;		/* the position of this run's record in
-						   the file */
+	/* The file has a numbered entry for each holder.  This is the number of this run's
+	 * entry. */
+	int			 entry;
 	char			 kind[8];	/* "x0" (exclusive), "s0" (shared) or
 						   "jN" (N slots) */
 	char			 token[TOKEN_MAX];
@@ -34,17 +35,16 @@ struct hostlock {
 /* dir must exist as long as *h.  No file is opened yet. */
 void hostlock_init(struct hostlock *h, struct directory *dir);
 
-/* Closes the file.  The kernel releases the lock when all copies of this descriptor are
- * closed.  During a run, rlock's parent process, the front, has a copy. */
+/* Closes the file.  The kernel releases the lock when all copies of the file's descriptor are
+ * closed.  During a run, the worker and the front each have a copy. */
 void hostlock_close(struct hostlock *h);
 
-/* Opens the file of the lock, without taking the lock, so that the caller can watch the
- * file.  Returns 0, or -1 and a fault. */
+/* Opens the file of the lock without taking the lock, so that the caller can start to watch the
+ * file for a release before its first try.  Returns 0, or -1 and a fault. */
 int hostlock_open(struct hostlock *h, const struct lock *lock,
     struct fault *fault);
 
-/* Tries to take the lock.  If this run already holds it, the answer is
- * VERDICT_OK, too. */
+/* Tries to take the lock.  The answer is VERDICT_OK if this run gets it or already holds it. */
 void hostlock_acquire(struct hostlock *h, const struct lock *lock,
     struct answer *a);
 

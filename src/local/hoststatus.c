@@ -12,14 +12,14 @@ static int
 add_holder(struct lock_status *s, const struct record *r, int entry,
     int64_t left_ms)
 {
-	(void)lock_status_set_kind(s, r->kind);
+	(void)lock_status_set_mode(s, r->kind);
 	strcpy(s->type, "file");
 	return lock_status_add_holder(s, r->text, left_ms,
 	    r->kind[0] == 'j' ? entry : -1);
 }
 
 static int
-read_entries(const struct lockfile *f, struct lock_status *s)
+read_holders_and_marker(const struct lockfile *f, struct lock_status *s)
 {
 	struct record r;
 	bool taken, endless = false;
@@ -63,7 +63,7 @@ read_status_in_directory(const struct directory *dir, const char *name,
 	status = lockfile_open(&f, dir, name, false, fault);
 	if (status != 0)
 		return status == 1 ? 0 : -1;
-	status = read_entries(&f, s);
+	status = read_holders_and_marker(&f, s);
 	lockfile_close(&f);
 	return status == 0 ? 0 :
 			     fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
@@ -76,8 +76,9 @@ hoststatus_read(const struct directory *dir, const char *name,
 	struct directory older;
 	int status = read_status_in_directory(dir, name, s, fault);
 
-	/* A run that began before /run/rlock was created may hold the lock in /tmp.
-	 * A fault there is ignored. */
+	/* Lock files are in /run/rlock by default, or in /tmp if that does not exist.  So a run
+	 * that began before /run/rlock was created may hold the lock in /tmp.  Look there too, and
+	 * ignore errors. */
 	if (status == 0 && s->holder_count == 0 && !s->done &&
 	    directory_open_tmp_fallback(dir, &older)) {
 		(void)read_status_in_directory(&older, name, s, NULL);

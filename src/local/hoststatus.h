@@ -10,8 +10,8 @@
 #include "local/directory.h"
 #include "protocol/lock_status.h"
 
-/* Reads the state of the lock `name`, which includes the prefix.  Returns 0, or
- * -1 and a fault.  Call lock_status_destroy in both cases. */
+/* Reads the status of a lock.  `name` is the text of --prefix followed by that of -k.  Returns
+ * 0, or -1 and a fault.  Call lock_status_destroy in both cases. */
 int hoststatus_read(const struct directory *dir, const char *name,
     struct lock_status *status, struct fault *fault);
 

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * lockfile: a file begins with HEADER_SIZE bytes that contain the name of the
- * lock, and then has entries of RECORD_SIZE bytes.  In a shared directory,
- * other users can write to it, or create any file of that name.  So the
- * contents are not trusted, and nothing is written to a file that begins with
- * other data.
+ * lockfile: the file of a local: lock begins with HEADER_SIZE bytes that contain the name of the
+ * lock.  Entries of RECORD_SIZE bytes follow.  A holder claims an entry by locking its first byte,
+ * and writes a record there that says who it is.
+ *
+ * In a shared directory, other users can write to the file, or put another file in its place.  So
+ * rlock does not trust the contents, and never writes to a file that begins with other data.
  */
 #include "local/lockfile.h"
 
@@ -21,7 +22,8 @@
 
 #define MAGIC "rlock local 1\n"
 #define HEADER_SIZE 4096
-#define READ_TRIES 3 /* to read a record that is just being written */
+/* A record can look invalid while another process writes it, so try this many times to read it. */
+#define READ_TRIES 3
 
 _Static_assert(sizeof(MAGIC) + DIRECTORY_KEY_MAX <= HEADER_SIZE,
     "the key fits");
@@ -105,9 +107,8 @@ write_or_check_header(const struct lockfile *f, const char *key,
 }
 
 /*
- * Creates the file with permissions for all users of a shared directory,
- * whatever the umask is.  fchmod(2) would be too late: another user could try
- * to open the file before it, and fail.
+ * In a shared directory, the new file must be writable for all users, so clear the umask.  A later
+ * fchmod(2) would leave a moment in which other users can't open the file.
  */
 static int
 create_empty_file(struct lockfile *f)
@@ -291,7 +292,9 @@ lockfile_read_record(const struct lockfile *f, int entry, struct record *r)
 void
 lockfile_notify_waiters(const struct lockfile *f)
 {
-	(void)futimens(f->fd, NULL); /* if this fails, the waiters still poll */
+	/* The waiters watch the file with inotify(7), so new timestamps wake them.  An error only
+	 * delays them, since they also poll. */
+	(void)futimens(f->fd, NULL);
 }
 
 int
@@ -313,7 +316,7 @@ lockfile_read_key(const struct directory *dir, const char *name,
 	lockfile_close(&f);
 	if (n != HEADER_SIZE || memcmp(head, MAGIC, strlen(MAGIC)) != 0)
 		return -1;
-	/* A copy of a lock file, under another name, is not the file of a lock. */
+	/* Ignore a copy of a lock file: its name does not match the key in its header. */
 	directory_file_name(dir, text, again);
 	if (strcmp(again, name) != 0)
 		return -1;

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * lockfile: the file of one lock, which contains one entry for each holder.
- * Two kinds of kernel locks are used.  flock(2) on the whole file keeps an
- * exclusive holder and all others apart.  A lock on the first byte of an entry
- * (F_OFD_SETLK) proves that the process that has written the entry is alive.
- * Both belong to the open file, so the kernel removes them when the last
+ * lockfile: the file of one local lock.  It is an array of entries of a fixed size.  Each holder
+ * claims an entry, and writes a record to it, which says who the holder is.
+ *
+ * Two kinds of kernel locks are used.  flock(2) on the whole file keeps an exclusive holder and all
+ * others apart.  A lock on the first byte of an entry (F_OFD_SETLK) claims the entry, and proves
+ * that its holder is alive.  Both belong to the open file, so the kernel removes them when the last
  * process that has it open ends, for whatever reason.
  *
- * The file remains when nobody holds the lock.  If somebody removes it while the lock is
- * held, the lock is lost.
+ * The file remains when nobody holds the lock.  If somebody removes it while the lock is held, the
+ * lock is lost.
  */
 #ifndef RLOCK_LOCKFILE_H
 #define RLOCK_LOCKFILE_H
@@ -24,7 +25,7 @@
  * were started under a holder and share its lock, and then one entry for --once. */
 #define LOCKFILE_HOLDERS_MAX	4096	/* how many holders there can be, without nested runs */
 #define LOCKFILE_FIRST_NESTED	LOCKFILE_HOLDERS_MAX	/* the first entry for a nested run */
-#define LOCKFILE_NESTED_END (2 * LOCKFILE_HOLDERS_MAX)	/* holders and nested runs together */
+#define LOCKFILE_NESTED_END (2 * LOCKFILE_HOLDERS_MAX)	/* one past the last nested entry */
 #define LOCKFILE_DONE	LOCKFILE_NESTED_END	/* the entry for the last success (--once) */
 
 struct lockfile {
@@ -60,8 +61,8 @@ void lockfile_release_entry(const struct lockfile *f, int entry);
  * claimed, or -1. */
 int lockfile_next_claimed_by_other(const struct lockfile *f, int from, int to);
 
-/* Returns the first entry from `from` to `to` - 1 that may contain a record, or -1.  This only
- * skips entries to which nothing was ever written. */
+/* Returns the first entry from `from` to `to` - 1 that may contain a record, or -1.  The file is
+ * sparse, and this function only skips its holes, so the entry may still be empty. */
 int lockfile_next_possible_record(const struct lockfile *f, int from, int to);
 
 /* Writes a record to an entry; NULL removes the one that is there.  Returns 0,

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * record: an entry is one line, "CRC STATE KIND BOOT UNTIL UNTIL_WALL TEXT\n".  CRC is the
- * checksum of the rest of the line, and the others are the fields of struct record.
+ * record: formats and parses a record in a lock file, which says who holds the lock, or that
+ * --min-hold or --once still applies.  It is one line, "CRC STATE KIND BOOT UNTIL UNTIL_WALL TEXT".
+ * CRC is the checksum of the rest, and BOOT the ID of the boot during which it was written.  The
+ * record expires at UNTIL by clock_now or, after a reboot, at UNTIL_WALL by the wall clock.
  */
 #include "local/record.h"
 

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * record: one entry in the file of a lock.  It says who holds the lock, or that
- * --min-hold or --once still applies after a run.  It is read while others may
- * write it, so it has a checksum: an entry that is only half written counts as
- * empty.
+ * record: one entry in the file of a lock.  It says who holds the lock, or that --min-hold or
+ * --once still applies after a run.  One process may read an entry while another one writes it,
+ * so each entry has a checksum: an entry that is only half written counts as empty.
  */
 #ifndef RLOCK_RECORD_H
 #define RLOCK_RECORD_H
@@ -19,7 +18,7 @@ enum record_state {
 	RECORD_NONE,
 	RECORD_HELD,	/* text is the token of the holder, which may have died */
 	RECORD_MIN_HOLD, /* --min-hold keeps the lock taken after a run; text is a
-			    placeholder that shows who held the lock */
+			    changed copy of the last holder's token */
 	RECORD_DONE	/* the command need not run again (--once); text says who
 			   has run it, and when, as in protocol/once_marker.h */
 };

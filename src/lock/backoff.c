@@ -4,12 +4,13 @@
 #include "util/holder_token.h"
 #include "protocol/lease_times.h"
 
-/* The first pause of a waiter in the queue after its connection broke.  If the server has restarted
- * without its data, the holder has lost the lock.  The holder does not pause, so it finds this out
- * before a waiter acquires the lock. */
+/* When the connection of a waiter in the queue breaks, the waiter first pauses for up to this
+ * long.  The server may have restarted and forgotten the lock.  The holder connects again
+ * without a pause, so it has time to notice the loss before a waiter acquires the lock. */
 #define RECONNECT_MS 100
 
-/* If the server has worked for this long, earlier failures do not count any more. */
+/* The pauses get longer with each failure.  After the server has worked for this long, they
+ * start short again. */
 #define WORKING_MS 10000
 
 void
@@ -82,8 +83,8 @@ backoff_pause_after_failure_ms(struct backoff *b, int64_t now)
 		lease_times_connect_pause_ms(b->failures));
 }
 
-/* A waiter that cannot rely on a message polls: it asks for the lock again after each pause.  Count
- * a poll, and return the pause before it, or -1 if -r allows no more polls. */
+/* If the server cannot notify a waiter, the waiter polls: it asks for the lock again after each
+ * pause.  Count a poll, and return the pause before it, or -1 if --retries allows no more. */
 int64_t
 backoff_next_poll_pause_ms(struct backoff *b)
 {

@@ -33,8 +33,9 @@ bool backoff_has_single_try(const struct backoff *b);
 bool backoff_may_retry(const struct backoff *b, int64_t now);
 
 /*
- * The time at which the waiter gives up; INT64_MAX means never.  `ignore_retry_limit` is set if the
- * waiter polls, that is, asks again after each pause, since it gets no messages from the server.
+ * The time at which the waiter gives up; INT64_MAX means never.  `ignore_retry_limit` leaves -r out
+ * of this time.  Set it if the waiter polls, that is, asks again after each pause because it cannot
+ * rely on being notified when the lock is free.
  *
  * With -w LIMIT, the waiter gives up after LIMIT.  Without -w, it gives up after
  * --connect-timeout, but once the server has said that somebody holds the lock, it never does.
@@ -49,7 +50,7 @@ bool backoff_may_retry(const struct backoff *b, int64_t now);
  */
 int64_t backoff_wait_ends_at(const struct backoff *b, bool ignore_retry_limit);
 
-/* The server has answered, so it works from now on, until the next failure. */
+/* Note that the server has answered.  It counts as working until the next failure. */
 void backoff_note_server_works(struct backoff *b, int64_t now);
 
 /* Has a try failed, or a connection broken, and has the server not answered since then? */

@@ -21,8 +21,8 @@ struct lease {
 	int64_t sent_at; /* when the request that began this lease was sent */
 	bool suspended;
 	struct loop_timer next_timer; /* for the next request */
-	struct loop_timer stop_timer; /* for LEASE_IN_DOUBT */
-	struct loop_timer kill_timer; /* for LEASE_KILL_TIME */
+	struct loop_timer stop_timer; /* time to stop the command */
+	struct loop_timer kill_timer; /* time to kill the command */
 	int64_t failures;    /* in a row: failed requests, broken connections */
 	int64_t disconnects; /* since the last scheduled renewal */
 	struct fault renewal_fault; /* why the last renewal failed */
@@ -32,7 +32,7 @@ struct lease {
 	/* for the release */
 	enum lock_op op;	/* LOCK_RELEASE_FAST or LOCK_RELEASE */
 	bool maybe_released;	/* an earlier release may have worked */
-	bool was_lost, expired; /* already before the release began */
+	bool was_lost, expired; /* the lock's state when the release began */
 	struct loop_timer release_timeout;
 	enum lease_event result; /* how the release has ended */
 	struct fault fault;	 /* the reason for this result */
@@ -140,9 +140,8 @@ handle_renewal_answer(struct lease *l, const struct answer *answer)
 	switch (answer->verdict) {
 	case VERDICT_OK:
 		l->failures = 0;
-		/* When a connection breaks, rlock renews the lock early.  This renewal
-		   was not early, so connections last long enough again, and earlier
-		   breaks do not count any more. */
+		/* A broken connection causes an early renewal.  This renewal was not early, so the
+		   connection is stable again: forget the earlier breaks. */
 		if (answer->sent_at >= l->times.renew_at)
 			l->disconnects = 0;
 		l->renewals++;
@@ -161,8 +160,8 @@ handle_renewal_answer(struct lease *l, const struct answer *answer)
 		l->fn(l->arg, LEASE_LOST, NULL);
 		break;
 	case VERDICT_ASK_AGAIN:
-		/* The lock has nested runs, which this script cannot handle.  The next request
-		   uses a script that can. */
+		/* The lock has nested runs, which the usual renewal script cannot handle.  The next
+		   request uses a script that can. */
 		retry_later(l, 0);
 		break;
 	case VERDICT_DONE:
@@ -188,7 +187,8 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 {
 	switch (answer->verdict) {
 	case VERDICT_OK:
-		/* If recording the run and notifying a waiter both failed, report the former. */
+		/* The release also records how the run ended, and notifies the next waiter.  If
+		 * both have failed, report only that the end was not recorded. */
 		l->fault = answer->fault;
 		finish_release_and_report(l,
 		    answer->end_not_recorded ? LEASE_END_NOT_RECORDED :
@@ -423,8 +423,8 @@ lease_left_ms(const struct lease *l)
 const struct fault *
 lease_not_renewed_reason(const struct lease *l)
 {
-	/* If the server does not answer, a renewal fails long before the lock is in doubt.  So
-	   if none has failed, rlock itself did not run in the meantime. */
+	/* If the server does not answer, a renewal fails long before the lock is in doubt.  So if
+	   none has failed, rlock must have been paused when the renewal was due. */
 	static const struct fault paused = { .code = FAULT_SYSTEM,
 		.text = "rlock or this host was paused" };
 

@@ -54,9 +54,8 @@ typedef void (*lease_fn)(void *arg, enum lease_event event,
     const struct fault *fault);
 
 /*
- * Returns NULL if there is no memory.  The other functions return no errors.  The loop calls fn for
- * each event, such as a renewal that has failed for lack of memory.  All pointers have to outlive
- * the lease.
+ * Returns NULL if there is no memory.  The loop calls fn for each event.  Later errors are events,
+ * too, so the other functions return none.  All pointers have to outlive the lease.
  */
 struct lease *lease_new(struct loop *loop, const struct config *cfg,
     struct quorum *quorum, struct lock *lock, lease_fn fn, void *arg);
@@ -75,9 +74,8 @@ void lease_suspend_renewal(struct lease *l);
 void lease_resume_renewal(struct lease *l);
 
 /*
- * Stop renewing, and release the lock.  rlock waits for the answer until --command-timeout is
- * over.  If the lease has not expired before, rlock stops waiting when it does.  options may be
- * NULL.
+ * Stop renewing, and release the lock.  rlock waits for the answer for up to --command-timeout, but
+ * gives up earlier if the lease expires during the wait.  options may be NULL.
  */
 void lease_release(struct lease *l, const struct release_options *options);
 

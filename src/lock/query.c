@@ -66,7 +66,8 @@ static void
 query_on_answer(void *arg, const struct answer *answer)
 {
 	struct query *q = arg;
-	/* For a plain Redis command, an error is an answer like any other, and goes to q->fn. */
+	/* LOCK_REDIS_COMMAND sends a command of the caller's choice.  If the server answers with an
+	 * error, the query has not failed: q->fn gets that answer, too. */
 	bool failed = answer->verdict == VERDICT_ERROR &&
 	    answer->op != LOCK_REDIS_COMMAND;
 
@@ -97,7 +98,8 @@ query_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 		end_query(q, -1);
 	else if (q->op == LOCK_BREAK &&
 	    (why == SERVER_BROKEN || why == SERVER_TIMEOUT)) {
-		/* Do not try again: if --break has worked, the lock may have a new holder. */
+		/* The server may have carried out --break, and the lock may have a new holder.  Do
+		 * not try again: that would take the lock from this holder, too. */
 		fault_prefix(q->fault,
 		    "cannot tell whether the lock was broken (check with --status)");
 		end_query(q, -1);

@@ -25,8 +25,8 @@ typedef int (*query_fn)(void *arg, const struct answer *answer,
  * repeated if its answer was lost: the first request may have broken the lock, and the second
  * one would then take it from the next holder.
  *
- * If the server answers with another error, the query fails.  But for LOCK_REDIS_COMMAND, fn
- * gets every error.
+ * If the server answers with another error, the query fails.  The exception is LOCK_REDIS_COMMAND,
+ * which sends an arbitrary command: every error reply to it is passed to fn as an answer.
  *
  * Returns 0, or -1 with a fault.  *signal is the signal, such as SIGTERM, that has ended the
  * query, or 0.

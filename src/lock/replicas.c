@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * replicas: the Redis command WAIT tells how many replicas have the writes of this connection.
- * But the lock may have been acquired on another connection.  So replicas first renews the lock,
- * which is a write, and then sends WAIT.  A replica that has the renewal also has the lock.
+ * But the lock may have been acquired on another connection.  So this code first renews the
+ * lock, which is a write, and then sends WAIT.  A replica that has the renewal also has the
+ * lock.
  */
 #include "lock/replicas.h"
 
@@ -28,7 +29,8 @@ wait_for_replicas_if_renewed(struct replicas *r, const struct answer *answer)
 		send_question(r, LOCK_WAIT_REPLICAS);
 		return;
 	case VERDICT_ASK_AGAIN:
-		/* The lock has nested runs.  The next request uses a script that handles them. */
+		/* The fast script can't renew a lock that has nested runs.  Renew again: this
+		 * time the full script is sent. */
 		send_question(r, LOCK_RENEW);
 		return;
 	case VERDICT_HELD:

@@ -23,9 +23,9 @@ struct replicas {
 };
 
 /*
- * Start to wait.  The loop calls fn once, when the wait is over.  The wait takes two requests, or
- * three if there are nested runs.  Each of them has the time limit of a renewal.  All pointers have
- * to stay valid until fn is called.
+ * Renew the lock, and then ask the server with WAIT how many replicas have received the renewal,
+ * and thus the lock.  Each request has the same timeout as any renewal.  The loop calls fn once,
+ * with the result.  All pointers have to stay valid until then.
  */
 void replicas_start_waiting(struct replicas *r, const struct config *cfg,
     struct quorum *quorum, struct lock *lock, replicas_fn fn, void *arg);

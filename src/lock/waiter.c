@@ -22,7 +22,7 @@
 /* --- ending the wait ------------------------------------------------------- */
 
 static void
-end_without_report(struct waiter *w, enum waiter_end end)
+end_without_callback(struct waiter *w, enum waiter_end end)
 {
 	w->end = end;
 	w->state = STATE_OVER;
@@ -37,7 +37,7 @@ waiter_end_now(struct waiter *w, enum waiter_end end)
 	bool failed = end == WAITER_FAILED ||
 	    (end == WAITER_BUSY && backoff_last_try_failed(&w->backoff));
 
-	end_without_report(w, end);
+	end_without_callback(w, end);
 	w->handlers->ended(w->arg, end, w->sent_at, failed ? &w->fault : NULL);
 }
 
@@ -122,9 +122,9 @@ void
 waiter_wait_to_ask_again(struct waiter *w, int64_t left_ms, int64_t ahead)
 {
 	w->state = STATE_QUEUED;
-	/* left_ms is -1 if it is not known when the lock will be free, for example
-	   because another program holds it.  Then a message may never come, so ask again
-	   and again. */
+	/* Poll if no message may ever say that the lock is free: this waiter cannot subscribe, or
+	   it is next and left_ms, the time until the lock is free, is unknown (for example because
+	   the holder is not an rlock). */
 	if (w->cannot_subscribe || (left_ms < 0 && ahead == 0)) {
 		waiter_set_deadline(w, true);
 		poll_later_or_give_up(w);
@@ -188,8 +188,8 @@ waiter_try_last_time_or_end(void *arg)
 {
 	struct waiter *w = arg;
 
-	/* With -n, this timer limits only how long to try to connect.  The request was sent, so
-	   redis/server now limits the time for the answer. */
+	/* With -n, the deadline applies only to connecting.  Once the request is sent, wait for its
+	   answer, which has a timeout of its own. */
 	if (backoff_has_single_try(&w->backoff) && w->state == STATE_ASKING &&
 	    quorum_request_was_sent(w->quorum))
 		return;
@@ -204,8 +204,8 @@ waiter_try_last_time_or_end(void *arg)
 			try_again_after_failure(w);
 		return;
 	}
-	/* If the try before failed, too, report that failure, since it has a better reason than a
-	   timeout. */
+	/* The wait has timed out.  If an earlier try has failed and the server has not answered
+	   since, keep that error: it says more than "timeout". */
 	if (!backoff_last_try_failed(&w->backoff))
 		fault_set(&w->fault, FAULT_UNAVAILABLE, 0, "%s: %s",
 		    w->cfg->display_name, quorum_timeout_reason(w->quorum));
@@ -215,9 +215,9 @@ waiter_try_last_time_or_end(void *arg)
 	give_up_waiting(w);
 }
 
-/* The server has answered the release for a token whose request timed out.  If the server was
- * busy or was moving the lock, repeat the release: otherwise this waiter could have to wait until
- * a lock of its old token expires. */
+/* The server has answered the release for a token whose request timed out.  After a temporary
+ * error, repeat the release: the old token may still hold the lock, and this waiter would have to
+ * wait until it expires.  Otherwise ask for the lock with a new token. */
 static void
 ask_again_after_release(struct waiter *w, const struct answer *answer)
 {
@@ -245,8 +245,8 @@ waiter_on_answer(void *arg, const struct answer *answer)
 		ask_again_after_release(w, answer);
 		break;
 	case STATE_LEAVING:
-		/* The queue has more waiters than the script handles at once.  Run the script
-		   again. */
+		/* The release script checks only a limited number of waiters in its search for a
+		   live one to grant the lock to.  If it has not finished, run it again. */
 		if (answer->verdict == VERDICT_ASK_AGAIN)
 			waiter_send_release(w, LEAVE_MS);
 		else
@@ -265,7 +265,8 @@ waiter_on_message(void *arg, const char *text, size_t len)
 	struct waiter *w = arg;
 	int64_t left_ms;
 
-	/* Either the wait has ended, or the answer to a request will be newer than this message. */
+	/* In other states, the message is not needed: either the wait has ended, or the answer to
+	   the current or next request will be more recent. */
 	if (w->state != STATE_QUEUED)
 		return;
 	switch (answer_read_message(w->lock, text, len, &left_ms)) {
@@ -273,8 +274,9 @@ waiter_on_message(void *arg, const char *text, size_t len)
 		waiter_wait_to_ask_again(w, left_ms, 0);
 		break;
 	case MESSAGE_GRANT:
-		/* The message may be old, so the server has to confirm it.  The request also gets
-		   the full lease, since the grant is only for 2 seconds. */
+		/* The message says that this waiter was granted the lock, but such a grant lasts
+		   only 2 seconds and may have expired.  Ask to confirm it and get the full
+		   lease. */
 		request_lock(w, LOCK_ACQUIRE_NOW);
 		break;
 	case MESSAGE_ASK:
@@ -284,8 +286,8 @@ waiter_on_message(void *arg, const char *text, size_t len)
 }
 
 /* The server has refused the password.  Perhaps somebody is just replacing it, and has changed
- * it on the server but not yet in the file, or the other way round.  So a waiter that has a place
- * in the queue tries again. */
+ * it on the server but not yet in --password-file, or the other way round.  So a waiter that has a
+ * place in the queue tries again. */
 static bool
 should_retry_refused_login(const struct waiter *w)
 {
@@ -313,8 +315,8 @@ waiter_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 		waiter_release_and_end(w, WAITER_FAILED);
 		return;
 	}
-	/* If the login failed, but may work later, treat this like a timeout: send a release, and
-	   close the connection. */
+	/* The server may still carry out the request.  After a failed login, do the same about that
+	   as after a timeout: send a release, and close the connection. */
 	waiter_guard_against_late_grant(w,
 	    why == SERVER_LOGIN ? SERVER_TIMEOUT : why);
 	if (backoff_has_single_try(&w->backoff) &&
@@ -418,12 +420,13 @@ waiter_cancel(struct waiter *w)
 		quorum_disconnect(w->quorum);
 		/* Let the timer report the end: the caller does not expect that its handler is
 		   called before this function returns. */
-		end_without_report(w, WAITER_CANCELED);
+		end_without_callback(w, WAITER_CANCELED);
 		loop_timer_set(w->loop, &w->timer, clock_now());
 	}
 }
 
-/* If --once or --every skips this run, return the marker: who has done the work, and when. */
+/* The token of the holder, or of the run that has superseded this one.  If --once or --every skips
+ * this run, the marker instead, which says who has done the job, and when. */
 const char *
 waiter_holder_token_or_marker(const struct waiter *w)
 {

@@ -35,8 +35,8 @@ enum waiter_event {
 	WAITER_WAITS,		/* somebody else holds the lock */
 	WAITER_NO_EXPIRY,	/* the holder's lock has no expiry time, so it stays
 				   even if the holder has died */
-	WAITER_NOT_CONNECTED,	/* a try has failed, and this waiter has no place in a
-				   queue; with a fault */
+	WAITER_NOT_CONNECTED,	/* a request has failed while this waiter is not in the queue, and
+				   it will try again; with a fault */
 	WAITER_DISCONNECTED,	/* the server has become unreachable.  This waiter
 				   keeps its place in the queue; with a fault */
 	WAITER_RECONNECTED,	/* the server answers again */
@@ -46,9 +46,9 @@ enum waiter_event {
 
 struct waiter_handlers {
 	/*
-	 * The wait has ended.  This is called once.  After WAITER_ACQUIRED, the lease is timed
-	 * from sent_at.  fault is the reason for WAITER_FAILED.  For WAITER_BUSY, it says why
-	 * the last try failed, or is NULL if the server has answered it.
+	 * The wait has ended.  This is called once.  For WAITER_ACQUIRED, sent_at is when the
+	 * successful request was sent; the lease is timed from then.  fault is the reason for
+	 * WAITER_FAILED.  For WAITER_BUSY, it is NULL unless the last request has failed.
 	 */
 	void	(*ended)(void *arg, enum waiter_end end, int64_t sent_at,
 		    const struct fault *fault);
@@ -82,8 +82,8 @@ void waiter_cancel(struct waiter *w);
  * who has done the work, and when, in the format of protocol/once_marker.h. */
 const char *waiter_holder_token_or_marker(const struct waiter *w);
 
-/* How often the waiter has asked again because a pause was over or a request had failed.  Requests
- * after a message from the server do not count. */
+/* How often the waiter has repeated its request for the lock, to poll or after a failure.  Requests
+ * that it sends because the server has notified it do not count. */
 int64_t waiter_retries(const struct waiter *w);
 
 #endif

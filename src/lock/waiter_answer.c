@@ -45,7 +45,8 @@ waiter_choose_full_op(const struct waiter *w)
 enum lock_op
 waiter_choose_op_for_new_try(const struct waiter *w)
 {
-	/* Only a waiter with a place in the queue can supersede others. */
+	/* Only the first request with a token tries without the queue.  --supersede skips even
+	 * that: to replace the earlier waiters, it needs a place in the queue. */
 	if (w->token_used || w->backoff.queued || w->lock->supersedes)
 		return waiter_choose_full_op(w);
 	return lock_can_acquire_fast(w->lock) ? LOCK_ACQUIRE_FAST :
@@ -106,10 +107,10 @@ waiter_guard_against_late_grant(struct waiter *w, enum server_failure why)
 /* --- answers --------------------------------------------------------------- */
 
 /*
- * There are several servers, and no majority has granted the lock to this process.  redis/quorum is
- * releasing the lock on the servers that have granted it.  Such a release can arrive late, and must
- * not hit the next try.  So the next try needs a new token.  Several servers have no queue: each
- * process tries again after a random pause.
+ * There are several servers, and no majority has granted the lock.  They have no common queue,
+ * so try again after a random pause.  The next try needs a new token: redis/quorum is still
+ * releasing the old one on the servers that did grant the lock, and a late release must not
+ * remove the lock that the next try acquires.
  */
 static void
 retry_vote_or_give_up(struct waiter *w)
@@ -135,7 +136,8 @@ static void
 report_and_wait_in_queue(struct waiter *w, const struct answer *answer)
 {
 	if (!w->backoff.queued) {
-		/* From now on, a failure is reported as WAITER_DISCONNECTED. */
+		/* Report the next failure of the server, even if one was already reported before
+		 * this waiter entered the queue. */
 		w->reported_this_failure = false;
 		w->handlers->progress(w->arg, WAITER_WAITS, NULL);
 	}
@@ -152,12 +154,13 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 	    answer->op == LOCK_ACQUIRE_POLLING;
 
 	w->backoff.holder_seen = true;
-	/* Perhaps this was the last try because --connect-timeout was over.  But now the server
-	   has answered, so the limit of -w counts. */
+	/* Without -w, --connect-timeout limits the wait, but only until the server answers.  If
+	 * that limit made this the last try, go on waiting after all. */
 	if (backoff_wait_ends_at(&w->backoff, false) > clock_now())
 		w->last_try = false;
-	/* The server works.  Only the answer "held" counts as a sign of this: if a grant comes too
-	   late to be of use, the try has failed. */
+	/* Once the server has worked for a while, the pauses after failures start short again.
+	 * A grant does not count as working: the wait only goes on after a grant that came too
+	 * late, and that is a failure. */
 	backoff_note_server_works(&w->backoff, clock_now());
 	w->token_may_exist = joined;
 	if (answer->holder[0] != '\0')
@@ -213,8 +216,9 @@ handle_error(struct waiter *w, const struct answer *answer)
 		waiter_retry_or_give_up(w, &answer->fault, false);
 		return;
 	}
-	/* If this user may not UNSUBSCRIBE, the server refuses all further requests on this
-	   connection.  The release needs a new one. */
+	/* A waiter in the queue has subscribed to a channel.  If the Redis user lacks the
+	 * permission to UNSUBSCRIBE, the server runs no more scripts on this connection.  So
+	 * send the release on a new one. */
 	if (w->backoff.queued)
 		quorum_disconnect(w->quorum);
 	w->fault = answer->fault;

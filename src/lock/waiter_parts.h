@@ -10,8 +10,8 @@
 
 enum state {
 	STATE_ASKING,	/* waiting for the answer to a request for the lock */
-	STATE_QUEUED,	/* waiting for a message, or for the time to ask again.  With several
-			   servers, there is no queue, but this state is used, too */
+	STATE_QUEUED,	/* the lock is busy: waiting for a message, or for the time to ask again.
+			 * Also used with several servers, which have no queue */
 	STATE_PAUSING,	/* before the first try, or after a failure */
 	STATE_CLEANING, /* after a timeout: waiting for the answer to a release for the
 			   old token, before the next try uses a new one */
@@ -37,19 +37,19 @@ struct waiter {
 	struct fault fault; /* the last failure */
 
 	/* What the server may know about the token. */
-	bool token_used;	/* in a request for the lock, even if that was never sent */
-	bool token_may_exist;	/* it may hold the lock, or be in the queue */
+	bool token_used;	/* a request for the lock was made with it, sent or not */
+	bool token_may_exist;	/* the server may have it as a holder or in the queue */
 	bool token_timed_out;	/* a request got no answer in time: send a release for
 				   this token, and then use a new one */
 	bool cannot_subscribe; /* the server refuses SUBSCRIBE, so poll */
 
 	/* Which events were reported, so that they are not repeated. */
-	bool reported_unreachable;  /* the server was unreachable: WAITER_RECONNECTED has
-					to follow when it answers again */
+	bool reported_unreachable;  /* that the server is unreachable.  When it answers again,
+				     * report that, too */
 	bool reported_this_failure; /* a failure was reported: report no other until the server has
 					worked for 10 s, or until this waiter enters the queue */
-	bool reported_waiting;	    /* WAITER_WAITS, with several servers */
-	bool reported_endless;	    /* WAITER_NO_EXPIRY */
+	bool reported_waiting;	    /* that the lock is busy (used only with several servers) */
+	bool reported_endless;	    /* that the holder's lock never expires */
 
 	/* What handlers->ended will get. */
 	enum waiter_end end;
@@ -58,7 +58,7 @@ struct waiter {
 
 /* --- waiter.c -------------------------------------------------------------- */
 
-/* End the wait, and report that. */
+/* End the wait, and call handlers->ended. */
 void waiter_end_now(struct waiter *w, enum waiter_end end);
 
 /* Like waiter_end_now.  But if this waiter may hold the lock or be in the queue, first send a
@@ -74,8 +74,9 @@ void waiter_send_full_request(struct waiter *w);
  * number of waiters that come before this one. */
 void waiter_wait_to_ask_again(struct waiter *w, int64_t left_ms, int64_t ahead);
 
-/* Set the timer that ends the wait.  `ignore_retry_limit` is set for a waiter that polls: -r then
- * limits the number of its tries instead of the time, but -w still limits the time. */
+/* Set the timer that ends the wait.  Normally, both -w and the number of retries (-r), converted to
+ * a time, limit the wait.  With ignore_retry_limit, only -w does.  This is for a waiter that polls,
+ * since it counts its retries instead. */
 void waiter_set_deadline(struct waiter *w, bool ignore_retry_limit);
 
 /* A try has failed, because of `fault`.  Pause, and then try again; or end the wait, if no other
@@ -89,12 +90,12 @@ void waiter_retry_or_give_up(struct waiter *w, const struct fault *fault,
  * queue.  Returns 0, or -1 and w->fault if the system has no random numbers. */
 int waiter_make_token(struct waiter *w);
 
-/* Which request a new try begins with.  The first try usually uses the short script, which can
+/* Which request a new try begins with.  The first try usually uses the fast script, which can
  * acquire a free lock, but not enter the queue. */
 enum lock_op waiter_choose_op_for_new_try(const struct waiter *w);
 
-/* Which request to send if the short script is not enough, for example because somebody else
- * holds the lock. */
+/* Which request to send if the fast script is not enough, for example because somebody else holds
+ * the lock. */
 enum lock_op waiter_choose_full_op(const struct waiter *w);
 
 void waiter_send_request(struct waiter *w, enum lock_op op);

@@ -16,8 +16,8 @@ set_usage_fault(struct fault *fault, const char *text)
 	return fault_set(fault, FAULT_USAGE, 0, "%s", text);
 }
 
-/* Whether prefix and key together begin with RESERVED_PREFIX.  rlock uses such names on the server
- * for other data than locks, such as queues. */
+/* Whether prefix and key together begin with RESERVED_PREFIX.  rlock uses such names on the
+ * server for its other data, such as queues. */
 static bool
 is_reserved_name(const char *prefix, const char *key)
 {
@@ -112,8 +112,9 @@ check_keys(struct config *cfg, struct fault *fault)
 	return cfg->key_count > 1 ? check_several_keys(cfg, fault) : 0;
 }
 
+/* Checks -t and --min-hold, and sets the default of -t. */
 static int
-check_lease_and_default_ttl(struct config *cfg, struct fault *fault)
+check_ttl_and_min_hold(struct config *cfg, struct fault *fault)
 {
 	if (cfg->ttl_ms == 0 &&
 	    (cfg->verb == VERB_ACQUIRE || cfg->verb == VERB_RENEW))
@@ -232,7 +233,7 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 		    shard_append_number(cfg, fault) == -1) ||
 		join_key_names(cfg, fault) == -1))
 		return -1;
-	if (check_lease_and_default_ttl(cfg, fault) == -1 ||
+	if (check_ttl_and_min_hold(cfg, fault) == -1 ||
 	    check_supersede(cfg, fault) == -1 ||
 	    check_token(cfg, fault) == -1 ||
 	    check_every_options(cfg, fault) == -1)

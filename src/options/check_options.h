@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * check_options: refuses options that exclude each other, or that need another one.
+ * check_options: refuses options that exclude each other or lack another option that they need,
+ * and fills in the remaining defaults.
  */
 #ifndef RLOCK_CHECK_OPTIONS_H
 #define RLOCK_CHECK_OPTIONS_H
@@ -11,7 +12,7 @@
  * To be called after all options were read.  Checks whether they can be combined, reads the
  * password file, and sets the fields that are still missing, such as the server
  * redis://127.0.0.1:6379 if none was given.  Returns 0, or -1 and a fault.
- * After 0, every field is valid, but may be NULL if its option was not given.
+ * On success, *cfg is ready for use.  A pointer in it may be NULL if its option was not given.
  */
 int check_options_and_complete(struct config *cfg, struct fault *fault);
 

@@ -43,7 +43,8 @@ config_get_key(const struct config *cfg, int i)
 	return i == 0 ? cfg->key : cfg->more_keys[i - 1];
 }
 
-/* With several -k, writes the settings for one of the locks to *copy. */
+/* With several -k, writes the settings for lock i, in sorted order, to *copy.  Options such as
+ * --once apply only to the lock of the first -k. */
 void
 config_copy_for_lock(const struct config *cfg, int i, struct config *copy,
     bool *is_first_key)
@@ -167,8 +168,9 @@ config_wait_limit_ms(const struct config *cfg)
 	return limit;
 }
 
-/* If the lease can't be renewed, the command gets a first signal, and later SIGKILL.
- * Returns the time that the options ask for between the two. */
+/* If the lease can't be renewed, the command is asked to stop, and later gets SIGKILL.  Returns the
+ * desired time between the two; the caller shortens it to fit into the lease.  With --on-lost
+ * pause, returns the whole lease, so that the command is paused as early as possible. */
 int64_t
 config_kill_delay_ms(const struct config *cfg)
 {

@@ -34,8 +34,8 @@ enum config_unreachable {
 /* What rlock has to do: run a command under the lock, or what an option such as --status says. */
 enum config_verb {
 	VERB_RUN,
-	VERB_ACQUIRE, VERB_RENEW, VERB_RELEASE,	/* the first prints
-						   a token; the others need it */
+	/* --acquire prints the holder's token, which --renew and --release need. */
+	VERB_ACQUIRE, VERB_RENEW, VERB_RELEASE,
 	VERB_STATUS, VERB_LIST, VERB_BREAK, VERB_DOCTOR,
 	VERB_RUNS, VERB_OVERDUE, VERB_FORGET,	/* these show or forget past runs */
 	VERB_HELP, VERB_VERSION
@@ -49,8 +49,8 @@ struct tls_options {
 	int		 insecure;	/* bool: accept any certificate */
 };
 
-/* An int that is marked "bool" holds 0 or 1.  Its type is not bool, since the option table can't
- * set such fields. */
+/* An int that is marked "bool" holds 0 or 1.  Its type is not bool, since the option parser can
+ * only store numbers of the size of an int or an int64_t. */
 struct config {
 	enum config_verb verb;
 	bool		 help_all;	/* --help all */
@@ -68,7 +68,8 @@ struct config {
 	int		 slots;		/* 0 for an exclusive lock, -1 for a shared one,
 					   or the number of slots (-j) */
 	int		 fence;		/* bool: ask for a fencing token */
-	const char	*shard_arg;	/* --shard ID/N, or NULL */
+	/* --shard ID/N, which maps ID to one of N locks; or NULL */
+	const char	*shard_arg;
 	int		 shard;		/* which of the N locks --shard has chosen, or -1 */
 	int64_t		 wait_ms;	/* -w; 0 means to ask only once (-n), and
 					   CONFIG_FOREVER that there is no limit */
@@ -91,7 +92,8 @@ struct config {
 	int		 once_status;	/* exit status if --once or --every skips
 					   the command */
 	int64_t		 every_ms;	/* 0: off */
-	int64_t		 overdue_after_ms;	/* 0 without --every */
+	/* --overdue lists the job after this time without a success; 0 without --every */
+	int64_t		 overdue_after_ms;
 	int		 history;	/* how many runs the server remembers */
 	bool		 history_given;	/* --history was given, not only RLOCK_HISTORY */
 	/* for verbs other than VERB_RUN */
@@ -120,7 +122,8 @@ struct config {
 	const char	*report;	/* FILE, or NULL */
 	const char	*metrics;	/* FILE, or NULL */
 	int		 log_json;	/* bool: events as JSON on stderr */
-	/* config_free frees these, but of owned_command only element 2 */
+	/* Memory for `command` (with -c), `key` and `key_names`.  config_free frees it.  In
+	 * owned_command, only the shell's command string, element 2, is allocated. */
 	char		*owned_command[4];
 	char		*owned_key;
 	char		*owned_key_names;
@@ -155,9 +158,9 @@ void config_copy_for_lock(const struct config *cfg, int i, struct config *copy,
 void config_free(struct config *cfg);
 
 /*
- * Writes to *copy the settings for a run that can't reach a server, but may go on
- * (--on-unreachable run or local).  The copy has no server, and shares all
- * other strings with cfg.  So call endpoint_free for copy->endpoint, and not
+ * Writes to *copy the settings for a run that can't reach a server, but may go on without a lock
+ * or with a local one (--on-unreachable run or local).  The copy has its own `endpoint`, and
+ * shares all other memory with cfg.  So call endpoint_free for copy->endpoint, and not
  * config_free for the copy.  Returns 0, or -1 and a fault.
  */
 int config_copy_for_unreachable(const struct config *cfg, struct config *copy,

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * endpoint: if the URL is wrong, the password may be anywhere in it.  So error
- * messages quote only its scheme, or a text that is just HOST:PORT.  display_name,
- * which contains the host and more, is only made after the whole URL was found to be
- * valid.
+ * endpoint: parses the URL of a server.  In a malformed URL, the password could be anywhere.  So
+ * error messages quote only the scheme, or a text that is just HOST:PORT.  display_name, the URL
+ * without user and password for later messages, is made only from a valid URL.
  */
 #include "options/endpoint.h"
 
@@ -217,8 +216,8 @@ parse_unix_url(struct endpoint *ep, struct span rest, struct fault *fault)
 	return url_parse_query(ep, query, fault);
 }
 
-/* Parses [DIR].  DIR must be an absolute path: a job of cron and a login shell
- * start in different directories, and would not share the lock. */
+/* Parses what follows "local:": nothing, or a directory.  Its path must be absolute: a cron job
+ * and a login shell may start in different directories, and would not share the lock. */
 static int
 parse_local_url(struct endpoint *ep, struct span rest, struct fault *fault)
 {

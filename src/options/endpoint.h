@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * endpoint: parse the URL of a server, or of several that belong together.  These are
+ * endpoint: parse the URL of a server, of its sentinels, or of a cluster.  These are
  * the forms of a URL:
  *
  *	redis://[USER[:PASSWORD]@]HOST[:PORT][/DB]
@@ -28,7 +28,7 @@
 enum endpoint_kind {
 	ENDPOINT_TCP, ENDPOINT_UNIX, ENDPOINT_SENTINEL, ENDPOINT_CLUSTER,
 	ENDPOINT_LOCAL,		/* locks are files of this host */
-	ENDPOINT_NONE		/* run without any lock; has no URL */
+	ENDPOINT_NONE		/* no URL: run without a lock (--on-unreachable run) */
 };
 
 #define ENDPOINT_HOSTS_MAX 16
@@ -45,9 +45,9 @@ struct endpoint {
 	char			*path;	/* UNIX: the socket.  LOCAL: the
 					   directory, or NULL for the default */
 	char			*user;	/* NULL: the default user */
-	char			*password;	/* from --password-file, the URL or
-						   REDISCLI_AUTH.  If there is none: ""
-						   with a user, otherwise NULL */
+	/* From --password-file, the URL or REDISCLI_AUTH.  If none of them gives a password, this
+	 * is "" if `user` is set, and otherwise NULL. */
+	char			*password;
 	const char		*password_file;	/* the path of --password-file, or NULL.
 						   rlock reads the file again at each login */
 	int			 db;

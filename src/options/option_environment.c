@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * option_environment: an empty RLOCK_URL is an error.  It usually means that a
- * script or a CI system has set the variable from a secret that does not exist.
+ * option_environment: sets an option from its environment variable.
+ *
+ * An empty RLOCK_URL is an error, since it usually means that a script or a CI system
+ * has set the variable from a secret that does not exist.
  */
 #include "options/option_environment.h"
 

@@ -9,8 +9,8 @@
 #include "options/config.h"
 #include "options/option_table.h"
 
-/* Set an option to the value of its variable.  Returns 0, or -1 and a fault that names the
- * variable. */
+/* Set the option `def` in *cfg to `value`, which comes from its environment variable.  Returns
+ * 0, or -1 and a fault that names the variable. */
 int option_environment_set(struct config *cfg, const struct option_def *def,
     const char *value, struct fault *fault);
 

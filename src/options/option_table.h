@@ -19,7 +19,7 @@
  * fields of struct option_def. */
 enum option_kind {
 	KIND_IGNORED,		/* the option is accepted, but has no effect */
-	KIND_SET,		/* no argument; the value is min */
+	KIND_SET,		/* no argument; the option stores the constant in min */
 	KIND_DURATION,		/* a time from min to max, in ms; max 0 means no
 				   limit */
 	KIND_COUNT,		/* a number from min to max */
@@ -32,7 +32,7 @@ enum option_kind {
 
 enum option_group {
 	GROUP_LOCK, GROUP_COMMAND, GROUP_SERVER,
-	GROUP_VERB,		/* what rlock does instead of running a command, and how */
+	GROUP_VERB,		/* actions such as --status, and their own options */
 	GROUP_OUTPUT
 };
 
@@ -45,23 +45,23 @@ struct option_def {
 	enum option_kind	 kind;
 	size_t			 offset;	/* where struct config has the field
 						   for the value */
-	size_t			 size;		/* of that field */
+	size_t			 size;		/* the size of that field */
 	int64_t			 min, max;
 	const char *const	*choices;	/* for KIND_CHOICE */
-	const char		*help;		/* one line */
-	int			 in_short_help;	/* bool: --help shows the option;
-						   --help all shows all */
+	const char		*help;		/* one line of text for --help */
+	int			 in_short_help;	/* 1: plain --help shows the option;
+						   0: only "--help all" does */
 
 	/* The environment variable that is used if the option is not given. */
 	const char		*env;
 
-	/* What the user should do instead of giving the option twice.  If it is NULL, the
-	 * option may be given twice.  The last value then counts, except for KIND_URL and
+	/* If set, giving the option twice is an error, and this is the advice in the message.  If
+	 * NULL, the option may be repeated.  The last value then counts, except for KIND_URL and
 	 * KIND_KEY, where all values count. */
 	const char		*twice_hint;
 
-	/* Bit n is set if the option may be used with the verb n of enum config_verb.  0 means
-	 * that it may only be used when rlock runs a command. */
+	/* The actions (running a command, --status, ...) that accept this option: one bit for each
+	 * value of enum config_verb.  0 means only running a command. */
 	unsigned int		 verbs;
 };
 

@@ -13,8 +13,8 @@ store_integer(struct config *cfg, const struct option_def *def, int64_t value)
 	char *field = (char *)cfg + def->offset;
 	int narrow = (int)value;
 
-	/* A field of this size is an int or an enum.  An enum can be written like
-	 * an int, since it has no negative values. */
+	/* The field is an int64_t, an int or an enum.  An enum may be unsigned, but can be written
+	 * like an int, since its values are never negative. */
 	if (def->size == sizeof(narrow))
 		memcpy(field, &narrow, sizeof(narrow));
 	else

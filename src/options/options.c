@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * options: reads the command line with getopt_long(3), which gets its lists of options
- * from the option table.  Only a few options are treated specially here, such as --help,
- * and -F, which only flock(1) has.
+ * options: reads the command line with getopt_long(3), and writes the text of --help.  Both use
+ * option_table, which has one row for each option.
  */
 #include "options/options.h"
 
@@ -17,8 +16,8 @@
 #include "options/option_table.h"
 #include "options/password.h"
 
-/* getopt_long returns this number plus the row for a long option, and the letter for a short
- * one. */
+/* For a long option, getopt_long returns this number plus the option's index in option_table.  For
+ * a short option, it returns the letter. */
 #define FIRST_LONG_VALUE 256
 #define NAME_LEN 80 /* "option --NAME"; a longer one is cut */
 #define HELP_COLUMN 30
@@ -55,9 +54,8 @@ build_getopt_tables(struct getopt_tables *tables)
 			entry->name = def->names[i];
 			entry->has_arg = def->arg != NULL;
 			entry->flag = NULL;
-			/* All names of a row have the same value.  Otherwise
-			 * getopt would call "--nonb" ambiguous if both a name
-			 * and its alias begin with it. */
+			/* All names of an option get the same value.  Otherwise getopt_long would
+			 * reject an abbreviation as ambiguous if it fits two of them. */
 			entry->val = FIRST_LONG_VALUE + row;
 		}
 	}
@@ -189,8 +187,8 @@ store_option(struct config *cfg, int value, char **argv, uint64_t *seen,
 	return error;
 }
 
-/* If an option was not given, but its environment variable is set, uses the value of
- * the variable.  Also reads REDISCLI_AUTH. */
+/* If an option was not given, but its environment variable is set, uses the value of the variable.
+ * Also reads the password in REDISCLI_AUTH, as redis-cli does. */
 static int
 read_environment(struct config *cfg, uint64_t seen, struct fault *fault)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * options: read the command line and the environment, and write the text of --help.
- * option_table.h says how to add an option.  Nothing has to change here.
+ * options: read the command line and the environment, and write the text of --help.  To add an
+ * option, see option_table.h.
  */
 #ifndef RLOCK_OPTIONS_H
 #define RLOCK_OPTIONS_H
@@ -10,11 +10,12 @@
 #include "options/config.h"
 
 /*
- * Reads argv into *cfg.  An option that is not given is set from its environment variable:
- * RLOCK_URL, RLOCK_PREFIX, RLOCK_TTL or RLOCK_HISTORY.  REDISCLI_AUTH is read, too.  Then
- * check_options_and_complete checks *cfg.  config_init has to be called before.  The strings in
- * *cfg point into argv and the environment; a password in argv is copied and then overwritten.
- * Returns 0, or -1 and a fault.
+ * Reads argv into *cfg, which config_init must have initialized.  An option that is not given is
+ * set from its environment variable: RLOCK_URL, RLOCK_PREFIX, RLOCK_TTL or RLOCK_HISTORY.  A
+ * password may come from REDISCLI_AUTH.  Then checks the options, and fills in defaults.
+ *
+ * The strings in *cfg point into argv and the environment.  But a password in argv is copied and
+ * then overwritten, to hide it from ps(1).  Returns 0, or -1 and a fault.
  */
 int options_read(struct config *cfg, int argc, char **argv,
     struct fault *fault);

@@ -17,8 +17,8 @@
 
 #define PASSWORD_LEN_MAX 4096
 
-/* Reads at least the first line of the file, but at most cap bytes.  Returns how
- * many bytes were read, or -1 with errno. */
+/* Reads until it has a line feed, the file ends, or it has cap bytes.  Returns how many bytes
+ * were read, or -1 with errno. */
 static ssize_t
 read_beginning(const char *path, char *out, size_t cap)
 {
@@ -108,8 +108,8 @@ password_read_again(const char *path)
 	return password;
 }
 
-/* If there is a user but no password, set an empty password.  The login sends
- * AUTH with the name of the user only if a password is set. */
+/* If there is a user but no password, set an empty password.  Without a password, rlock would
+ * not send AUTH, and so would not log in as that user. */
 static int
 default_to_empty_password(const char *user, char **password,
     struct fault *fault)
@@ -121,8 +121,8 @@ default_to_empty_password(const char *user, char **password,
 	return 0;
 }
 
-/* Gets the password of --password-file.  A pipe can be read only once, so further servers get a
- * copy from the first one. */
+/* Gets the password of --password-file.  The file may be a pipe, which can be read only once.
+ * So it is read for the first server (cfg->endpoint), and the other servers get a copy. */
 static int
 read_or_copy_password(const struct config *cfg, char **password,
     struct fault *fault)
@@ -165,8 +165,8 @@ password_hide_in_url(char *text)
 	from += strcspn(text, ":/?@");
 	from = strncmp(from, "://", 3) == 0 ? from + 3 : text;
 	colon = strchr(from, ':');
-	/* The user information ends at the last '@', since somebody may have
-	 * forgotten to write an '@' in the password as %40. */
+	/* USER:PASSWORD ends at the last '@', since somebody may have forgotten to write an '@'
+	 * in the password as %40. */
 	at = *from == '/' ? NULL : strrchr(from, '@');
 	if ((query = strchr(from, '?')) == NULL)
 		query = from + strlen(from);

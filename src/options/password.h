@@ -10,16 +10,16 @@
 #include "util/fault.h"
 #include "options/config.h"
 
-/* Sets the passwords of a server.  --password-file replaces the password in the
- * URL.  REDISCLI_AUTH is used only if there is neither.  Returns 0, or -1 and a
- * fault. */
+/* Sets the password for the server *ep.  It comes from the first of these that is given:
+ * --password-file, the URL, $REDISCLI_AUTH.  A user name without a password gets the password
+ * "", also for a Sentinel.  Returns 0, or -1 and a fault. */
 int password_set_for_server(const struct config *cfg, struct endpoint *ep,
     struct fault *fault);
 
 /*
- * Reads the file again, for a new login.  Returns NULL if that is not possible,
- * for example because somebody is just replacing the file, or because it is a
- * pipe.  The caller then uses the password that it has.
+ * Reads the password file again, for a new login, and returns the password, which the caller has
+ * to free.  Returns NULL if the file cannot be read again, for example because it is being
+ * replaced, or is a pipe.  The caller then uses the previous password.
  */
 char *password_read_again(const char *path);
 

@@ -41,8 +41,9 @@ check_tls(const struct config *cfg, struct fault *fault)
 	return 0;
 }
 
-/* Returns an option that was given and needs a server which remembers past runs, or NULL.  The
- * variable RLOCK_HISTORY does not count: it may be set for a whole crontab. */
+/* Returns an option that was given and needs a server which remembers past runs, or NULL.
+ * RLOCK_HISTORY, the default for --history, does not count: it may be set for a whole crontab,
+ * including jobs that cannot use it. */
 static const char *
 find_option_needing_history(const struct config *cfg)
 {
@@ -115,10 +116,9 @@ check_several_servers(const struct config *cfg, struct fault *fault)
 		if (endpoint_is_serverless(config_get_server(cfg, i)))
 			return set_usage_fault(fault,
 			    "a local: URL cannot be combined with other servers");
-		/* All URLs must name the same database.  If two URLs lead to the same
-		 * server, the second request then finds the lock that the first one has
-		 * taken, so rlock has a chance to report this mistake.  With different
-		 * databases it would never notice. */
+		/* Require the same database number everywhere, to detect two URLs that lead to one
+		 * server: the second request then finds the lock that the first has taken.  With
+		 * different databases, that server would vote twice unnoticed. */
 		if (config_get_server(cfg, i)->db != cfg->endpoint.db)
 			return fault_set(fault, FAULT_UNFIT, 0,
 			    "%s and %s name different databases (use the same number for all servers)",

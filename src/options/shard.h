@@ -7,8 +7,8 @@
 
 #include "options/config.h"
 
-/* Appends the number of the chosen lock to the key.  ID may contain a '/'; N
- * follows the last one.  Returns 0, or -1 and a fault. */
+/* Appends ':' and the number of the chosen lock, 0 to N - 1, to cfg->key.  The argument ID/N is
+ * split at its last '/'.  Returns 0, or -1 and a fault. */
 int shard_append_number(struct config *cfg, struct fault *fault);
 
 #endif

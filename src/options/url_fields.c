@@ -114,8 +114,8 @@ decode_to_new_string(struct span span, char **out, struct fault *fault)
 	return 0;
 }
 
-/* The message gives the position of the wrong character, and how to write that character (%00 is
- * never allowed).  It quotes nothing else, since the URL may contain a password. */
+/* Rejects a URL with a '#', a space, a control character, %00 or an invalid %XX.  The message gives
+ * the position instead of quoting the URL, which may contain a password. */
 int
 url_check_bytes(const char *text, struct fault *fault)
 {
@@ -149,8 +149,8 @@ url_check_bytes(const char *text, struct fault *fault)
 	    "character %zu of the URL %s (write %%%02X)", i, what, c);
 }
 
-/* Sets a user, a password or a name, which may be given in the query or before
- * it, but not twice.  An empty value is ignored. */
+/* Decodes `value` into *out, unless it is empty.  Fails if *out is set already, because the URL
+ * gives this part twice, as in redis://ann@host?user=ben.  `what` names the part in the message. */
 static int
 set_part_once(struct span value, char **out, const char *what,
     struct fault *fault)

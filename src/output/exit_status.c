@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * exit_status: the exit statuses of a run are defined here.  Those for a busy lock and
- * for a job that is already done are options, whose defaults are in options/config.c.
+ * exit_status: defines the exit statuses of rlock, except for two that the user can choose: -E
+ * for a busy lock, and --once-exit-code for a job that is already done.  Their defaults are in
+ * options/config.c.
  */
 #include "output/exit_status.h"
 

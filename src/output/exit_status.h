@@ -32,8 +32,8 @@ enum outcome_kind {
 	OUTCOME_ERROR		/* any other error: see fault */
 };
 
-/* How a run has ended.  The worker process fills in this struct, in memory that it shares with
- * the front process. */
+/* How a run, or an action such as --status, has ended.  In a run, the worker fills in this struct,
+ * in memory that it shares with the front. */
 struct outcome {
 	enum outcome_kind kind;
 	int	 status;	/* for OUTCOME_RAN: the exit status of the command, or
@@ -41,20 +41,20 @@ struct outcome {
 	int	 signal;	/* for OUTCOME_RAN: the signal that ended the command, or 0;
 				 * for OUTCOME_INTERRUPTED: the signal that ended the wait */
 	bool	 without_server; /* for OUTCOME_SKIPPED: no server could be reached,
-				 * and the reason is --on-unreachable skip */
+				 * and --on-unreachable skip was given */
 	bool	 any_acquired;	/* at least one lock was acquired */
-	bool	 by_keyboard;	/* Ctrl-C or Ctrl-\ ended the command, which had
-				 * the terminal, so only the command got the signal */
+	bool	 by_keyboard;	/* Ctrl-C or Ctrl-\ ended the command, which was in
+				 * the foreground, so rlock's caller did not get the signal */
 	bool	 went_on_after_loss; /* --on-lost warn: the lock was lost, and the command
 				      * went on without it */
-	bool	 interrupted;	/* rlock was asked to end while the command ran */
+	bool	 interrupted;	/* a signal asked rlock to end while the command ran */
 	bool	 command_ended;	/* the command has ended or could not be started.
 				 * From then on, the fields above are valid, even
 				 * if the worker is killed during the release */
 	struct fault fault;	/* the reason, if there is one */
 
-	/* The rest is for messages, --report, --metrics and --acquire.  `holder` also shows that
-	 * a server has answered.  Then --on-unreachable does not apply. */
+	/* The rest is for messages, --report, --metrics and --acquire.  `holder` has one more use:
+	 * if it is set, a server must have answered, so --on-unreachable does not apply. */
 	int64_t	 wait_ms;	/* how long the run waited for the lock */
 	int64_t	 hold_ms;	/* how long the lock was held, or -1 */
 	int64_t	 renewals;	/* how often the lock was renewed */
@@ -84,8 +84,8 @@ struct ending {
 /* Initializes an outcome: OUTCOME_ERROR, and the lock was never held. */
 void exit_status_init_outcome(struct outcome *o);
 
-/* Returns the outcome of a run that this error has ended before the command was started, or
- * of an action such as --status. */
+/* Returns the outcome for an error that occurred before the command was started, or in an action
+ * such as --status. */
 enum outcome_kind exit_status_outcome_of_fault(const struct fault *fault);
 
 /*

@@ -6,13 +6,14 @@
 #include "util/holder_token.h"
 #include "util/text.h"
 
-#define FOREIGN_LEN 40 /* bytes shown of another program's value */
+/* If the lock's key holds a value that is not a token of rlock, show at most this many bytes. */
+#define FOREIGN_LEN 40
 
 static void
 describe_holder(const char *text, size_t len, bool with_time, char *out,
     size_t cap)
 {
-	size_t shown = text_fitting_len(text, len, FOREIGN_LEN);
+	size_t shown = text_len_fitting_bytes(text, len, FOREIGN_LEN);
 	char foreign[4 * FOREIGN_LEN + 1], pid[32] = "", when[32] = "";
 	struct token_fields f;
 	bool known;

@@ -11,7 +11,7 @@
  * Writes "USER@HOST (pid PID, NOTE)".  `text` is the token that identifies the process on the
  * server.  If only --min-hold keeps the lock held, the result is "--min-hold, after a run by
  * USER@HOST ...".  For a value that rlock did not make, it is "another program (VALUE)", with the
- * first 40 bytes of the value.  Any field may be missing.
+ * first 40 bytes of the value.  Fields that the token lacks are left out.
  */
 void holder_text(const char *text, size_t len, char *out, size_t cap);
 

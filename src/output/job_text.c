@@ -116,7 +116,7 @@ get_time_since_success(const struct lock_status *s)
 {
 	int64_t ms = s->now_ms - s->job.success.ended_ms;
 
-	/* The server's clock may have been set back. */
+	/* ms can be negative if the server's clock was set back. */
 	return s->job.every_ms == 0 ? -1 : ms > 0 ? ms : 0;
 }
 

@@ -68,11 +68,11 @@ list_text_put_line(struct buf *out, const char *line, size_t columns)
 }
 
 int
-list_text_put_header(struct buf *out, size_t width, bool title_names_runs)
+list_text_put_header(struct buf *out, size_t width, bool shows_last_runs)
 {
 	return buf_printf(out, "%-*s  %-10s  %9s  %4s  %s\n",
 	    list_text_key_width("KEY", width), "KEY", "MODE", "LEFT", "WAIT",
-	    title_names_runs ? "HOLDER OR LAST RUN" : "HOLDER");
+	    shows_last_runs ? "HOLDER OR LAST RUN" : "HOLDER");
 }
 
 int

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * messages: each text is one string literal, so that a search for a message finds it.
+ * messages: what rlock tells the user.  Each text is one string literal, so that grep finds it.
  */
 #include "output/messages.h"
 
@@ -21,7 +21,7 @@
 
 /* Whether this is a job of a CI system.  If so, some messages are printed even without
  * -v: people read the log of the job, and would not understand why it does nothing for
- * minutes and then fails with 75. */
+ * minutes and then exits with 75 (lock busy). */
 static bool
 runs_in_ci(void)
 {
@@ -79,7 +79,7 @@ message_waiting(const char *holder)
 	char who[DESCRIPTION_MAX];
 	const struct log_event event = { LOG_EVENT("waiting"),
 		.holder = describe_holder(holder, who) };
-	/* A terminal with a progress line does not need this: that line names the holder. */
+	/* Print even without -v in CI, or at a terminal that cannot show "waiting (3 s) ...". */
 	bool always =
 	    runs_in_ci() || (isatty(STDERR_FILENO) && !log_can_show_progress());
 
@@ -179,7 +179,7 @@ message_renewed(int64_t left_ms)
 {
 	struct log_event event = { LOG_EVENT("renewed"), .detail = true };
 
-	/* People are not interested in this, so it is only printed as JSON. */
+	/* A routine renewal matters only to programs, so it appears only in a JSON log. */
 	event.left_ms = left_ms;
 	if (log_is_json())
 		log_say_event(LOG_LEVEL_VERBOSE, &event, "renewed");
@@ -422,7 +422,7 @@ message_outcome(const struct config *cfg, const struct outcome *o)
 		break;
 	case OUTCOME_SKIPPED:
 		event.name = "skipped";
-		if (!o->without_server) /* otherwise it was printed earlier */
+		if (!o->without_server) /* else message_unreachable_action has reported it */
 			print_for_person(&event, o->fault.text, "");
 		break;
 	case OUTCOME_BUSY:

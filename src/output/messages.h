@@ -19,11 +19,11 @@
 /* Warns about --tls-insecure, at each run. */
 void message_insecure_tls(const char *server);
 
-/* Warns that two servers are no safer than one. */
+/* Warns that two servers are no safer than one: a majority of two needs both. */
 void message_two_servers_no_safer(void);
 
-/* The locks of this host are in a /tmp that only this systemd service sees
- * (PrivateTmp=yes). */
+/* Warns that a local: lock does not exclude processes outside this systemd service, because its
+ * file is in the service's private /tmp (PrivateTmp=yes). */
 void message_private_tmp(void);
 
 /* The key of the lock on the server has no expiry, so the lock lasts forever if
@@ -43,8 +43,8 @@ void message_waiting(const char *holder);
 void message_show_waiting_time(const char *holder, int64_t wait_ms,
     pid_t job_group);
 
-/* With several -k: while rlock was waiting for one lock, it has lost another one.  `why` is the
- * reason for which that one could not be renewed, or NULL if the server says that it is lost. */
+/* With several -k: rlock has lost a lock while it was waiting for the next one.  `why` says why the
+ * lost lock could not be renewed, or is NULL if the server has reported the loss. */
 void message_lost_while_waiting(const struct fault *why);
 
 /* A request for the lock has failed, and rlock tries again.  This is for a run without a place in

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * metrics: each run locks the file with flock(2), and then replaces it by a new
- * one.  So a run that has locked the file has to check that another run has not
- * replaced it in the meantime.
+ * metrics: adds a run to the file of --metrics, which is in the text format of Prometheus.  Each
+ * run locks the file with flock(2), and then replaces it by a new one.  So after locking the
+ * file, a run checks that no other run has replaced it since it was opened.
  */
 #include "output/metrics.h"
 
@@ -147,8 +147,7 @@ set_value(struct metrics_file *s, enum metric metric, const char *labels,
 	return 0;
 }
 
-/* Returns a new string with the labels and one more, or NULL if there is no
- * memory. */
+/* Returns a new string: `labels`, a comma and name="value".  NULL if there is no memory. */
 static char *
 append_label(const char *labels, const char *name, const char *value)
 {
@@ -159,8 +158,8 @@ append_label(const char *labels, const char *name, const char *value)
 	    text;
 }
 
-/* Counts a time in the bucket with this upper bound if `counts` is true.  Otherwise
- * only makes sure that the file has a line for the bucket. */
+/* Adds one to the histogram bucket with this upper bound if `counts` is true.  Otherwise only
+ * makes sure that the file has a line for the bucket. */
 static int
 add_to_bucket(struct metrics_file *s, enum metric metric, const char *labels,
     const char *bound, bool counts)

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * metrics: adds this run to the file of --metrics, which counts runs by the name of the lock.  Runs
- * without this option are not counted.  The file has the text format of Prometheus, so that the
- * program node_exporter can read it.
+ * metrics: updates the file of --metrics, which has statistics for each lock about the runs that
+ * use this option.  The file is in the text format of Prometheus, for node_exporter to read.
  */
 #ifndef RLOCK_METRICS_H
 #define RLOCK_METRICS_H

@@ -12,8 +12,8 @@
 
 #include "util/buf.h"
 
-/* A metric.  A histogram consists of three metrics (_bucket, _sum, _count), and only
- * the first of them has a head. */
+/* A metric.  A histogram is defined as three metrics (_bucket, _sum, _count), and only the first
+ * of them has HELP and TYPE lines. */
 struct metric_def {
 	const char	*name;		/* the name at the beginning of a
 					 * line */

@@ -10,9 +10,9 @@
 #include "output/exit_status.h"
 
 /*
- * Writes the file cfg->report.  Other programs never read half a file, since
- * file_replace puts the new file in the place of the old one.  If writing fails,
- * rlock only prints a message, and the exit status stays the same.
+ * Writes the file cfg->report; `status` is the exit status of rlock.  The new file replaces the
+ * old one in one step, so other programs never read half a report.  If writing fails, rlock only
+ * prints a message, and the exit status stays the same.
  */
 void report_file_write(const struct config *cfg, const struct outcome *o,
     int status);

@@ -11,8 +11,8 @@
 #include "util/buf.h"
 #include "protocol/lock_status.h"
 
-/* Write a time as "3.2 s", "4.5 min", "2.1 h" or "2.0 d" to out[32]; for -1, "no expiry".  Returns
- * out. */
+/* Write a duration as "3.2 s", "4.5 min", "2.1 h" or "2.0 d", or "no expiry" if ms is -1.  out
+ * needs room for 32 bytes.  Returns out. */
 const char *status_format_duration(int64_t ms, char *out);
 
 /* Returns how the lock is held, such as "exclusive" or "4 slots".  The result may point to out. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * status_text: anybody may have written the key and the tokens on the server,
- * so control characters in them are escaped before they are printed.
+ * status_text: formats the output of --status, as text or JSON.  Anybody may have written the
+ * key and the tokens on the server, so control characters in them are escaped.
  */
 #include "output/status_text.h"
 

@@ -13,7 +13,7 @@
 #include "util/clock.h"
 #include "util/signals.h"
 
-/* If the command runs longer than this, the worker leaves the command's process group,
+/* The command starts in the worker's process group.  After this time, the worker leaves the group,
  * so that a SIGKILL to the group does not hit the worker. */
 #define LEAVE_GROUP_MS 10
 
@@ -164,14 +164,14 @@ command_start(struct command *c, const struct command_start *start,
 }
 
 /*
- * Move the worker out of the command's process group, so that a SIGKILL or SIGSTOP
- * to the group does not hit the worker.
+ * Move the worker out of the command's process group, so that a SIGKILL or SIGSTOP to the group
+ * does not hit the worker.
  *
- * The worker cannot make a new group, since it leads the old one.  It can only join
- * a group that exists.  So start a process that makes a group and ends at once.
+ * A new group gets the ID of the process that makes it, and the old group already has the worker's
+ * ID.  So start a child that makes a group and ends at once, and join that group.
  *
- * This takes time, and a short command does not need it.  So a timer calls this
- * function 10 ms after the start of the command.
+ * This takes time, and a short command does not need it.  So a timer calls this function 10 ms
+ * after the start of the command.
  */
 static void
 leave_command_group(struct command *c)
@@ -199,8 +199,8 @@ command_on_leave_group_time(void *arg)
 
 /* --- signals -------------------------------------------------------------- */
 
-/* The command's first process may have made a process group for itself, as an
- * interactive shell does. */
+/* The command's first process is the one that rlock has started.  It may have made a process group
+ * for itself, as an interactive shell does. */
 static pid_t
 group_of_first_process(const struct command *c)
 {
@@ -258,9 +258,8 @@ command_kill(struct command *c)
 	(void)terminal_take_back(&c->terminal);
 	signal_group_and_first_process(c, SIGKILL);
 	(void)descendants_signal_children(SIGKILL, 0);
-	/* Usually a SIGCHLD now leads to command_reap_children.  But if all
-	 * processes have ended already, no SIGCHLD will come, so let the timer
-	 * call that function. */
+	/* Usually a SIGCHLD now leads to command_reap_children.  But if all processes have ended
+	 * already, none will come.  So set pause_again_timer, which also calls that function. */
 	loop_timer_set(c->loop, &c->pause_again_timer, clock_now());
 }
 
@@ -329,13 +328,13 @@ command_reap_children(struct command *c)
 	if (has_to_end ? pid == -1 && errno == ECHILD : first_ended)
 		emit_command_ended(c);
 	else if (c->killed && changed)
-		/* Children of the process that has ended are now children of the
-		 * worker, which has to kill them, too. */
+		/* The worker adopts the children of a process that has ended
+		 * (PR_SET_CHILD_SUBREAPER).  Kill them, too. */
 		(void)descendants_signal_children(SIGKILL, 0);
 	else if (first_ended && !c->paused)
-		/* The first process has obeyed the signal.  Send the signal to the
-		 * processes that it has left behind, since it cannot stop them any
-		 * more. */
+		/* rlock is stopping the command, and the first process has ended.  Send the same
+		 * signal to the children that it has left behind, except those in c->group, which
+		 * have already got it. */
 		(void)descendants_signal_children(c->stop_signal, c->group);
 	else if (first_suspended && !c->paused)
 		c->fn(c->arg, COMMAND_SUSPENDED);

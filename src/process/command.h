@@ -11,8 +11,11 @@
  * The command starts in the process group of this process, the worker, and does not lead that
  * group.  If it did, a command such as "setsid ./job.sh" would fork and end at once, and rlock
  * would release the lock too early.  The ID of the group is the worker's process ID.  So the kernel
- * does not use this ID for another group while the worker runs, and the command's signals never hit
- * unrelated processes.
+ * does not use this ID for another group while the worker runs, and signals that rlock sends to
+ * the group never hit unrelated processes.
+ *
+ * The command's "first process" is the one that rlock starts.  A process "has the terminal" if
+ * its group is the terminal's foreground process group.
  */
 #ifndef RLOCK_COMMAND_H
 #define RLOCK_COMMAND_H
@@ -56,8 +59,9 @@ struct command {
 	bool			 had_terminal;	/* the command had the terminal when its
 						   first process ended */
 	bool			 not_permitted;	/* COMMAND_NOT_PERMITTED was reported */
-	bool			 worker_in_group; /* the worker still belongs to the
-						   command's process group */
+	/* The worker has not left the command's process group yet.  It leaves at the latest when
+	 * leave_group_timer fires. */
+	bool			 worker_in_group;
 	struct loop_timer	 leave_group_timer;
 
 	/* Used while rlock stops the command. */
@@ -66,7 +70,8 @@ struct command {
 	struct loop_timer	 kill_timer;
 	bool			 killed;
 
-	/* Used while rlock has paused the command.  command_kill also uses pause_again_timer. */
+	/* Used while rlock has paused the command.  pause_again_timer looks for processes that
+	 * somebody has resumed.  After command_kill, it checks whether all have ended. */
 	bool			 paused;
 	struct descendants_paused paused_others; /* processes that still ran after the SIGSTOP to
 						    the group */
@@ -79,7 +84,7 @@ struct command_start {
 	char *const	*argv;
 	char *const	*envp;
 	sigset_t	 mask;		/* the blocked signals */
-	bool		 ignore_chld;	/* whoever started rlock ignores SIGCHLD */
+	bool		 ignore_chld;	/* ignore SIGCHLD, as rlock's caller did */
 	unsigned int	 closed;	/* if bit n is set, close descriptor n */
 	int64_t		 until;		/* do not start at this time or later, since
 					   the lease is about to expire */

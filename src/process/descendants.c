@@ -105,8 +105,9 @@ descendants_signal_children(int signal, pid_t except)
 void
 descendants_kill_all(void)
 {
-	/* When a child dies, its own children become children of this process,
-	 * before waitpid returns.  So signal the children again after each death. */
+	/* This process is a "child subreaper" (prctl(2)): when a child dies, its own children
+	 * become children of this process, before waitpid returns.  So signal the children again
+	 * after each death. */
 	while (descendants_signal_children(SIGKILL, 0) != -1 &&
 	    waitpid(-1, NULL, 0) != -1)
 		continue;
@@ -124,7 +125,7 @@ struct process {
 
 /* What /proc shows. */
 struct process_table {
-	struct process *processes; /* /proc lists them in ascending order */
+	struct process *processes; /* sorted by pid, as /proc lists them */
 	size_t count, room;
 };
 
@@ -139,8 +140,8 @@ was_paused_by_rlock(const struct descendants_paused *paused, pid_t pid)
 	return false;
 }
 
-/* Remember which processes descendants_resume has to resume.  Without memory this
- * fails.  Then the process is only resumed if it belongs to the command's group, which
+/* Remember which processes descendants_resume has to resume.  If memory runs out, pid is not
+ * remembered.  Then that process is only resumed if it belongs to the command's group, which
  * gets SIGCONT as a whole. */
 static void
 remember_paused(struct descendants_paused *paused, pid_t pid)
@@ -206,8 +207,8 @@ read_process(struct process *p, const struct descendants_paused *paused)
 		(threads > 1 && !was_paused_by_rlock(paused, p->pid)));
 }
 
-/* List all processes.  The list stays empty if /proc is missing, or if it belongs to
- * another PID namespace, since its process IDs are not valid here. */
+/* List all processes.  The list stays empty if /proc is missing, or if it belongs to another PID
+ * namespace, whose process IDs are not valid here. */
 static void
 list_processes(struct process_table *t)
 {

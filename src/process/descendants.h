@@ -42,13 +42,13 @@ struct descendants_paused {
 /*
  * Send SIGSTOP to each descendant that is not suspended yet, and return how many there were.
  *
- * One of them may have started another process a moment before, which was missed.  So call this
+ * One of them may just have started a process that this call has missed.  So call the function
  * again until it returns 0, and then from time to time.
  */
 int descendants_pause(struct descendants_paused *paused);
 
-/* Resume these processes.  Those that were started last usually come first.  Otherwise a parent
- * could see that its child is still suspended. */
+/* Resume the processes in *paused, the last one first.  This usually resumes a child before its
+ * parent, so that the parent does not notice that the child was paused. */
 void descendants_resume(struct descendants_paused *paused);
 
 /* Is any descendant other than the process `except` suspended? */

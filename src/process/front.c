@@ -19,7 +19,8 @@
 /* What the worker asks the front to do.  The numbers begin after those of enum front_event, so that
  * each kind of message has a number of its own. */
 enum request {
-	REQUEST_READ_KILL_AT = FRONT_DIED + 1, /* the kill time moved earlier */
+	/* The time at which the front has to kill the command has moved earlier. */
+	REQUEST_READ_KILL_AT = FRONT_DIED + 1,
 	REQUEST_KEEP_FILE_OPEN, /* keep the attached lock file open */
 	REQUEST_SUSPEND		/* the front has to suspend itself */
 };
@@ -29,7 +30,7 @@ struct message {
 		   * front_event */
 	int signal;
 	bool flag; /* REQUEST_SUSPEND: suspend the whole shell job;
-		    * FRONT_SIGNAL: a process has sent it, not the kernel */
+		    * FRONT_SIGNAL: a process has sent the signal, not the kernel */
 };
 
 /* This can fail if the other process is dead, or if it was suspended for so long that
@@ -158,7 +159,7 @@ front_fork_worker(struct front *f, struct front_memory *memory,
  * A child process has ended or was suspended.
  *
  * If it is the worker, WNOWAIT leaves it as a zombie.  So its process ID, which is also
- * the ID of the command's process group, stays in use until the group was killed.
+ * the ID of the command's process group, cannot be reused before the front has killed that group.
  */
 static void
 front_on_sigchld(struct front *f)
@@ -195,8 +196,8 @@ front_on_sigchld(struct front *f)
 	}
 }
 
-/* Pass a signal on to the worker, except SIGCHLD and the signal of the timer with which the log
- * interrupts a write that blocks. */
+/* Pass a signal on to the worker, unless it is meant for the front itself: SIGCHLD, or a timer
+ * signal (rlock's log uses a timer to interrupt a write that blocks). */
 static void
 front_on_signal(void *arg, const struct signalfd_siginfo *info)
 {
@@ -209,8 +210,8 @@ front_on_signal(void *arg, const struct signalfd_siginfo *info)
 		    info->ssi_code <= 0);
 }
 
-/* Read kill_at, which the worker sets in shared memory.  If that time has come, stop the loop:
- * front_guard_worker then kills the worker and the command. */
+/* kill_at, in shared memory, is a deadline that the worker postpones with each renewal.  If it has
+ * passed, stop the loop: front_guard_worker then kills the worker and the command. */
 static void
 front_check_kill_time(void *arg)
 {
@@ -218,10 +219,10 @@ front_check_kill_time(void *arg)
 	struct front_memory *m = f->memory;
 	int64_t at;
 
-	/* check_at tells the worker when the front will next read kill_at.  The worker may change
-	 * kill_at right now: it writes kill_at and then reads check_at.  The front writes check_at
-	 * and then reads kill_at again.  So at least one of them sees what the other one has
-	 * written. */
+	/* check_at tells the worker when the front will next read kill_at.  The worker sends a
+	 * message only if it sets an earlier kill_at, and it may be doing so right now.  It writes
+	 * kill_at and then reads check_at; the front writes check_at and then reads kill_at again.
+	 * So at least one of them sees what the other one has written. */
 	do {
 		at = m->kill_at;
 		m->check_at = at;
@@ -249,7 +250,7 @@ front_on_message_from_worker(void *arg, short revents)
 	else if (message.kind == REQUEST_READ_KILL_AT)
 		front_check_kill_time(f);
 	else if (message.kind == REQUEST_KEEP_FILE_OPEN) {
-		/* Without a free descriptor, the message arrives without the file. */
+		/* If the front has too many open files, the message arrives without the file. */
 		if (CMSG_FIRSTHDR(&e.header) != NULL)
 			memcpy(&f->lock_fd, CMSG_DATA(CMSG_FIRSTHDR(&e.header)),
 			    sizeof(int));
@@ -392,7 +393,8 @@ front_set_kill_time(struct front *f, int64_t at)
 		send_message(f, REQUEST_READ_KILL_AT, 0, false);
 }
 
-/* Send the file of a local: lock to the front, so that the lock stays if the worker is killed. */
+/* A local: lock is held only while its file is open.  Send the descriptor to the front, so that the
+ * lock stays held if the worker is killed. */
 void
 front_keep_file_open(struct front *f, int fd)
 {

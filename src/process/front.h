@@ -33,11 +33,11 @@ struct front_memory {
 	/* The worker writes this: when the front has to kill the worker and the command. */
 	_Atomic int64_t	 kill_at;
 
-	/* The front writes this: when it will read kill_at again.  If the worker sets kill_at
-	 * to a time before that, it has to send a message. */
+	/* The front writes this: when it will read kill_at again.  If the worker sets kill_at to
+	 * an earlier time, it has to wake the front with a message. */
 	_Atomic int64_t	 check_at;
 
-	_Atomic bool	 terminal_lent;	/* the command has the terminal */
+	_Atomic bool	 terminal_lent;	/* the command is in the terminal's foreground */
 };
 
 /* What the front reports to the worker. */
@@ -70,10 +70,9 @@ struct front {
 	bool			 suspend_requested; /* front_ask_to_suspend was called, and
 						   there is no answer yet */
 	/* Only the front uses the remaining fields, but both processes use `loop`. */
-	int			 worker_fd;	/* the worker's end of the socket.  The
-						   front keeps it open, so that it does
-						   not wake up twice when the worker
-						   ends */
+	/* The worker's end of the socket.  The front keeps it open, too.  Otherwise the worker's
+	 * exit would wake the front twice: by closing the socket, and by SIGCHLD. */
+	int			 worker_fd;
 	struct loop		*loop;
 	struct loop_timer	 kill_timer;
 	bool			 adopts_orphans; /* if the worker dies, its children
@@ -86,8 +85,8 @@ struct front {
  * Fork the worker.  After this, all signals are blocked in both processes, except those that
  * report a crash, such as SIGSEGV.
  *
- * The front reads kill_at for the first time at check_at.  If the worker never sets kill_at to a
- * time before that, which is normal, it does not have to send a message.
+ * The front reads kill_at for the first time at check_at.  The worker has to wake the front
+ * only if it sets kill_at to an earlier time, which is rare.
  *
  * Returns the worker's process ID in the front, 0 in the worker, or -1 with a FAULT_SYSTEM.
  */
@@ -129,7 +128,7 @@ void front_keep_file_open(struct front *f, int fd);
  */
 void front_ask_to_suspend(struct front *f, int signal, bool whole_job);
 
-/* Like front_ask_to_suspend, but without the rest of the job.  This function returns only after the
+/* Like front_ask_to_suspend, but suspends only the front.  This function returns only after the
  * answer, or after FRONT_DIED.  But if an earlier request has no answer yet, it returns at once. */
 void front_suspend_and_wait(struct front *f, int signal);
 

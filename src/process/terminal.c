@@ -55,12 +55,12 @@ terminal_suspend_self(int signal, bool whole_group)
 	sigemptyset(&set);
 	sigaddset(&set, signal);
 	kill(whole_group ? 0 : getpid(), signal);
-	/* As soon as the signal is not blocked any more, it suspends this process.
-	 * After SIGCONT the process continues here. */
+	/* The signal is blocked, so it has had no effect yet.  Unblocking it suspends this process,
+	 * until SIGCONT arrives. */
 	sigprocmask(SIG_UNBLOCK, &set, NULL);
 	sigprocmask(SIG_BLOCK, &set, NULL);
-	/* SIGCONT is blocked, so it is still pending if somebody has resumed this
-	 * process. */
+	/* Was this process really suspended?  The kernel ignores the signal if no shell could
+	 * resume it.  rlock blocks SIGCONT, so the one that resumed it would still be pending. */
 	sigpending(&pending);
 	return sigismember(&pending, SIGCONT) == 1;
 }

@@ -36,11 +36,11 @@ bool terminal_take_back(struct terminal *t);
 void terminal_give_to_job(pid_t job);
 
 /*
- * Suspend this process, or its whole process group, by SIGTSTP, SIGTTIN or SIGTTOU, which must be
- * blocked.  Returns true after somebody has resumed it.
+ * Suspend this process, or its whole process group.  `signal` is SIGTSTP, SIGTTIN or SIGTTOU.  It
+ * and SIGCONT must be blocked.  Returns true after somebody has resumed the process.
  *
- * If no shell could resume the process group, the kernel ignores these signals.  Then this
- * function returns false at once.
+ * If the process group is orphaned, so that no shell could resume it, the kernel ignores `signal`.
+ * Then this function returns false at once.
  */
 bool terminal_suspend_self(int signal, bool whole_group);
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * answer: the comment at the top of each script in src/scripts describes its replies, which are
- * read here.
+ * answer: turns a server's reply into a struct answer.  The scripts that acquire, renew or release
+ * a lock reply with an array that begins with a result code, such as SCRIPT_OK.  The comment at the
+ * top of each script in src/scripts describes the other elements.
  */
 #include "protocol/answer.h"
 
@@ -55,9 +56,11 @@ is_expected_reply(const struct lock *lock, enum lock_op op,
 	case SCRIPT_FREE:
 		return op != LOCK_ACQUIRE_FAST && !uses_full_acquire_script(op);
 	case SCRIPT_ASK_AGAIN:
-		/* This code is followed by the ticket if a run with --supersede has
-		 * entered the queue, and by the result of the release if the queue
-		 * was too long for one request. */
+		/* A script needs a second request in four cases.  (1) A fast script leaves the
+		 * work to the full one.  (2) A run with --supersede has so far only got its
+		 * ticket, which is element 1.  (3) A renewal has found nested runs.  (4) A
+		 * release has more waiters to handle; element 1 is the result code of the
+		 * release itself. */
 		return op == LOCK_ACQUIRE_FAST || op == LOCK_RELEASE_FAST ||
 		    (uses_full_acquire_script(op) && lock->supersedes &&
 			strcmp(lock->ticket, "0") == 0 &&
@@ -84,9 +87,9 @@ answer_set_held(struct answer *answer, const char *token, int64_t left_ms)
 
 	answer->verdict = VERDICT_HELD;
 	snprintf(answer->holder, sizeof(answer->holder), "%s", token);
-	/* An empty token means that the holder is not known, or that nobody holds the
-	 * lock but another waiter comes first.  Neither means that another program has
-	 * written the key. */
+	/* "Foreign" means that another program has written the key.  An empty token is not
+	 * foreign: the holder is unknown, or the lock is free but another waiter comes first.
+	 * Nor is the placeholder that --min-hold leaves after a release. */
 	answer->foreign = len > 0 && !token_is_valid(token, len) &&
 	    !token_is_placeholder(token, len);
 	answer->left_ms = left_ms;
@@ -100,7 +103,8 @@ read_ticket(struct lock *lock, const struct reply *ticket)
 	reply_copy_text(ticket, lock->ticket, sizeof(lock->ticket));
 }
 
-/* Read {HELD, holder, ms left, rank, ticket}.  Only acquire.lua returns all of these. */
+/* Read {HELD, holder, ms left, rank, ticket}; the rank is the number of waiters ahead.  Only
+ * acquire.lua returns all of these. */
 static void
 read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
     struct answer *answer)
@@ -113,8 +117,8 @@ read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	answer_set_held(answer, holder, reply_int(reply_at(reply, 2), -1));
 	if (memchr(text, '\0', len) != NULL)
 		answer->foreign = true; /* a token contains no NUL */
-	/* left_ms is also -1 if the reply does not contain the time.  The lock is only endless
-	 * if the server has sent -1. */
+	/* answer_set_held takes -1 as "never expires", but it was also given -1 if the reply
+	 * contains no time.  Only a -1 from the server counts. */
 	answer->endless = reply_int(reply_at(reply, 2), 0) == -1;
 	answer->rank = reply_int(reply_at(reply, 3), 0);
 	if (uses_full_acquire_script(op))

@@ -27,28 +27,30 @@ enum verdict {
 	VERDICT_FREE,		/* nobody holds the lock */
 	VERDICT_DONE,		/* --once or --every: the command has already
 				   succeeded, and is not run again */
-	VERDICT_SUPERSEDED,	/* a newer run with --supersede has ended the wait */
-	VERDICT_ASK_AGAIN,	/* another request is needed: the short script was
-				   not enough, the server refuses to subscribe the
-				   waiter, a release has not found the next waiter in
-				   a long queue yet, or a run with --supersede has
-				   only entered the queue so far */
+	VERDICT_SUPERSEDED,	/* a newer run with --supersede has replaced this waiter */
+	/* Another request is needed, for one of these reasons:
+	 * - A fast script can't handle this case.
+	 * - The server does not let the waiter subscribe to messages.
+	 * - A release has not found the next waiter in a long queue yet.
+	 * - A run with --supersede has its ticket, but has yet to remove the older waiters. */
+	VERDICT_ASK_AGAIN,
 	VERDICT_ERROR		/* the field `fault` says what went wrong */
 };
 
 /* Most fields are only set for one verdict or one operation (enum lock_op).  Their comments
- * begin with its name. */
+ * begin with that verdict (without VERDICT_) or operation. */
 struct answer {
-	enum lock_op	 op;		/* the operation that was requested.  With several
-					   servers, LOCK_ACQUIRE_NOW or LOCK_RELEASE stands
-					   for a _FAST one */
+	/* The operation that was requested.  But a majority of several servers answers each request
+	 * to acquire with LOCK_ACQUIRE_NOW here, and each release with LOCK_RELEASE. */
+	enum lock_op	 op;
 	int64_t		 sent_at;	/* a time just before the request was sent */
-	const char	*subscribe_error;	/* the server's error if it refuses MULTI or
-					   SUBSCRIBE; otherwise NULL */
+	/* A waiter sends its script and SUBSCRIBE in one transaction (MULTI).  This is the server's
+	 * error if it refuses MULTI or SUBSCRIBE, otherwise NULL. */
+	const char	*subscribe_error;
 	enum verdict	 verdict;
-	struct fault	 fault;		/* ERROR; also if not_notified or
-					   end_not_recorded is set.  If both are, the
-					   fault belongs to end_not_recorded */
+	/* ERROR: what went wrong.  It also says why not_notified or end_not_recorded is set; if
+	 * both are set, it explains end_not_recorded. */
+	struct fault	 fault;
 	bool		 final;		/* ERROR: another try would not help */
 	char		 holder[TOKEN_MAX]; /* HELD: the holder's token;
 					   SUPERSEDED: the token of the newer run.
@@ -59,7 +61,7 @@ struct answer {
 	bool		 foreign;	/* HELD: another program has written the key of
 					   the lock */
 	bool		 endless;	/* HELD: the key has no expiry time */
-	char		 marker[TOKEN_MAX]; /* DONE: who did the work, and when, as
+	char		 marker[TOKEN_MAX]; /* DONE: who ran the command, and when, as
 					   text for once_marker_parse */
 	bool		 released;	/* ASK_AGAIN, after LOCK_RELEASE: the lock is
 					   released, but perhaps the next waiter was not
@@ -101,17 +103,17 @@ void answer_set_held(struct answer *answer, const char *token, int64_t left_ms);
 void answer_set_refusal(struct answer *answer, const struct lock *lock,
     enum script_code code, const char *text);
 
-/* A script that releases a lock also notifies the next waiter.  If the server refuses that, the
- * script's reply contains the error, in the element `refused`.  Returns true and fills *fault if
- * there is an error. */
+/* A script that releases a lock also notifies the next waiter.  `refused` is the element of the
+ * script's reply that contains the server's error if it did not allow this.  Returns true and
+ * fills *fault if there is an error. */
 bool answer_read_notify_error(const struct reply *refused, struct fault *fault);
 
-/* The messages that a waiter can receive on its channel. */
+/* The messages that a waiter can receive on its own Pub/Sub channel. */
 enum message {
 	MESSAGE_ASK,	/* something has changed: ask for the lock again.  Unknown
 			   messages count as this one */
-	MESSAGE_GRANT,	/* the lock is granted to this waiter, which has to ask for
-			   it again within 2 seconds */
+	MESSAGE_GRANT,	/* the lock is granted to this waiter, which loses it unless
+			   it asks for the lock again within 2 seconds */
 	MESSAGE_FIRST	/* this waiter is now the first in the queue */
 };
 

@@ -19,7 +19,7 @@ struct job {
 	int64_t	 overdue_after_ms;	/* --overdue-after of the same run */
 	bool	 succeeded;		/* the job has succeeded at least once */
 	struct once_marker success;	/* the last success.  Before the first
-					   success, ended_ms is the time at which the
+					   success, its ended_ms is the time at which the
 					   first run got the lock */
 };
 
@@ -33,8 +33,7 @@ struct job_run {
 	int64_t	 status;		/* exit status of the command, or of rlock if the
 					   command could not be started */
 	char	 outcome[16];		/* how the run ended, such as "ran" or "lost".
-					   If the server does not know, job_run_parse
-					   sets "" */
+					   job_run_parse sets "" if no end was recorded */
 	char	 token[TOKEN_MAX];	/* says who ran the command.  A long token is cut */
 };
 
@@ -43,9 +42,9 @@ struct job_run {
 int job_parse(struct job *job, const char *text);
 int job_run_parse(struct job_run *run, const char *text);
 
-/* The server does not know how this run has ended.  If the run still holds the lock, its outcome is
- * "running".  Otherwise it has died, or has lost the lock, and its outcome is "vanished".  now_ms is
- * the time of the server's clock. */
+/* Fill in a run whose end was not recorded.  If the run still holds the lock, its outcome is
+ * "running".  Otherwise it has died, or has lost the lock, and its outcome is "vanished".  now_ms
+ * is the time of the server's clock. */
 void job_run_set_unfinished(struct job_run *run, bool holds_lock,
     int64_t now_ms);
 

@@ -6,13 +6,13 @@
 #include <string.h>
 
 #define KEYS_COUNT 8
-/* The names of the other keys have at most this many bytes more than the lock's name.  The NUL is
- * included. */
+/* A lock has further keys on the server, such as "rlock:queue:{NAME}".  Their names need at most
+ * this many bytes in addition to NAME, including the NUL. */
 #define KEY_NAME_EXTRA sizeof("rlock:newest:{}")
 
 /*
- * Does a cluster choose the node by a part of the name?  That part, the hash tag, is the text
- * between the first '{' and the next '}', unless it is empty.  Source: "Redis cluster
+ * A hash tag is the text between the first '{' and the next '}' of a key, if it is not empty.  A
+ * cluster stores all keys with the same hash tag on the same server.  Source: "Redis cluster
  * specification", section "Hash tags".
  */
 static bool
@@ -24,8 +24,9 @@ has_hash_tag(const char *name)
 	return close != NULL && close > open + 1;
 }
 
-/* Write the name of a lock's other key, such as its queue, to *end, and move *end to the byte
- * after its NUL.  `tagged` tells whether the name of the lock has a hash tag. */
+/* Write "rlock:KIND:{LOCK}" to *end, move *end past its NUL, and return the name.  The braces make
+ * a cluster store this key on the same server as the lock.  If the lock's name has a hash tag
+ * already (`tagged`), write "rlock:KIND=LOCK", which keeps that tag. */
 static char *
 append_key_name(char **end, const char *kind, const char *lock, bool tagged)
 {

@@ -22,7 +22,9 @@ struct keys {
 				   command under it has run rlock again (a nested run) */
 	char	*done;		/* string: the last success, for --once */
 	char	*fence;		/* string: the last fencing token */
-	char	*newest;	/* string: the last run with --supersede */
+	/* string: ticket and token of the last run with --supersede, which makes earlier waiters
+	 * give up */
+	char	*newest;
 	char	*job;		/* string: the last success, for --every */
 	char	*runs;		/* sorted set: the last runs, for --history */
 };

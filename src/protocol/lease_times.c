@@ -7,7 +7,8 @@
 /* The other waiters ask again after a time roughly within these limits. */
 #define OTHERS_MIN_MS 2000
 #define OTHERS_MAX_MS 30000
-/* After a lease expires, waiters further back ask later, by up to this time. */
+/* When the holder's lease expires, the waiters ask one after the other, in the order of the queue.
+ * This is the longest delay. */
 #define SPREAD_MAX_MS 500
 
 static int64_t
@@ -100,7 +101,7 @@ lease_times_connect_pause_ms(int64_t n)
 int64_t
 lease_times_ask_again_ms(int64_t left_ms, int64_t rank, uint32_t jitter)
 {
-	/* The server may send any number.  This limit avoids an overflow. */
+	/* rank comes from the server.  Limit it, so that `ahead * 40` cannot overflow. */
 	int64_t ahead = min(rank, OTHERS_MAX_MS);
 	int64_t latest = min(max(ahead * 40, 4000), OTHERS_MAX_MS);
 	/* Redis deletes a key 1 ms after its remaining time has reached 0.  Another ms is

@@ -15,24 +15,23 @@
 
 #include "options/config.h"
 
-/* The points in time, by clock_now, at which something has to happen during a lease. */
+/*
+ * The points in time, by clock_now, at which something has to happen during a lease:
+ *
+ *   renew_at   = start + TTL/3
+ *   stop_at    = kill_at - min(--kill-after, TTL/8); with --on-lost pause, kill_at - TTL/8
+ *   kill_at    = expires_at - (TTL/50, limited to between 5 and 500 ms)
+ *   expires_at = start + TTL - (TTL/100 + 2 ms), since the server's clock may run faster
+ */
 struct lease_times {
-	int64_t	 renew_at;	/* renew the lock.  This is after a third of the
-				   TTL */
-	int64_t	 stop_at;	/* if no renewal has succeeded, ask the command to
-				   end, or do what --on-lost says.  The time from
-				   then until kill_at is that of --kill-after, but at
-				   most TTL/8.  With --on-lost pause, it is TTL/8 */
-	int64_t	 kill_at;	/* kill the command (SIGKILL).  This is TTL/50
-				   before expires_at, but at least 5 ms and at most
-				   500 ms */
-	int64_t	 expires_at;	/* from then on, somebody else may get the lock.
-				   This is TTL/100 and 2 ms before the end of the
-				   TTL, because the server's clock may run faster */
+	int64_t	 renew_at;	/* renew the lock */
+	int64_t	 stop_at;	/* if still not renewed, stop the command (--on-lost) */
+	int64_t	 kill_at;	/* kill the command (SIGKILL) */
+	int64_t	 expires_at;	/* from then on, somebody else may get the lock */
 };
 
-/* The times of a lease whose request was sent at sent_at.  ttl_ms is at least 100.  The command
- * gets kill_after_ms to end after the signal that asks it to, if the lease is long enough. */
+/* The times of a lease whose request was sent at sent_at.  ttl_ms is at least 100.
+ * kill_after_ms is the wanted time between stop_at and kill_at (--kill-after). */
 struct lease_times lease_times_compute(int64_t sent_at, int64_t ttl_ms,
     int64_t kill_after_ms);
 

@@ -27,7 +27,7 @@ is_number_at_least(const struct reply *reply, int64_t min)
 }
 
 int
-lock_status_set_kind(struct lock_status *s, const char *kind)
+lock_status_set_mode(struct lock_status *s, const char *kind)
 {
 	const char *why;
 	int64_t slots;
@@ -49,7 +49,7 @@ lock_status_set_kind(struct lock_status *s, const char *kind)
 	return 0;
 }
 
-/* Each holder has three values: token, ms left, and slot. */
+/* Each holder has three values: token, ms until its lease expires, and slot. */
 static bool
 is_holder_list(const struct reply *list)
 {
@@ -63,7 +63,8 @@ is_holder_list(const struct reply *list)
 	return reply_is_array(list) && i == count;
 }
 
-/* Each waiter has four values: kind, TTL, token, and whether it receives messages. */
+/* Each waiter has four values: the kind of lock and the lease that it wants, its token, and
+ * whether it is subscribed to messages. */
 static bool
 is_waiter_list(const struct reply *list)
 {
@@ -160,8 +161,9 @@ lock_status_set_once_marker(struct lock_status *s, const char *marker,
 	s->once_marker_left_ms = left_ms;
 }
 
-/* An exclusive lock is a string that contains a token, or the placeholder of --min-hold.  If it
- * contains anything else, another program has made it. */
+/* The key of an exclusive lock contains the holder's token, or the placeholder that replaces the
+ * token while --min-hold keeps the lock taken.  Anything else is "foreign": another program has
+ * written it. */
 static void
 mark_if_foreign(struct lock_status *s)
 {
@@ -260,7 +262,7 @@ lock_status_read(struct lock_status *s, const struct reply *r,
 		return -1;
 	}
 	reply_copy_text(reply_at(r, 0), text, 16);
-	if (!is_status_reply(r) || lock_status_set_kind(s, text) == -1)
+	if (!is_status_reply(r) || lock_status_set_mode(s, text) == -1)
 		return fault_set(fault, FAULT_UNFIT, 0,
 		    "unexpected answer from the server (is it Redis 5.0 or later?)");
 	s->now_ms = reply_int(reply_at(r, 9), 0);

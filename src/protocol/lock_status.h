@@ -25,8 +25,9 @@ enum lock_status_mode {
 };
 
 struct lock_status_holder {
-	char	 token[TOKEN_MAX];	/* identifies the holder.  If another program holds the
-					   lock, the beginning of what it has stored */
+	/* The holder's token.  If a program other than rlock holds the lock, this is the
+	 * beginning of the value that the program has stored in the lock's key. */
+	char	 token[TOKEN_MAX];
 	int64_t	 left_ms;		/* time until the lease expires, or -1 if it
 					   never does */
 	int64_t	 slot;			/* -1 if the lock has no slots */
@@ -37,9 +38,10 @@ struct lock_status_waiter {
 	char	 kind[8];		/* the lock that the waiter wants: "x0" is
 					   exclusive, "s0" is shared, and "jN" is one of
 					   N slots */
-	bool	 listens;		/* the waiter receives messages, or the server
-					   does not tell.  If false, the waiter has died,
-					   or asks for the lock at intervals */
+	/* The waiter is subscribed to the Pub/Sub channel on which the server notifies it.  If
+	 * false, the waiter has died, or asks for the lock at intervals instead.  Also true if
+	 * the subscription could not be checked. */
+	bool	 listens;
 };
 
 struct lock_status {
@@ -69,7 +71,7 @@ struct lock_status {
 };
 
 /*
- * Read the server's reply to LOCK_STATUS.  Returns 0, or -1 and a fault if the reply is an
+ * Read the server's reply from status.lua.  Returns 0, or -1 and a fault if the reply is an
  * error or makes no sense, or if there is no memory.  The caller has to call
  * lock_status_destroy in both cases.
  */
@@ -83,18 +85,18 @@ void lock_status_init(struct lock_status *s);
 
 /* Set the mode: "x0" is exclusive, "s0" is shared, "jN" has N slots, "odd" is a key of another
  * program, and "" is a free lock.  Returns 0, or -1 for any other text. */
-int lock_status_set_kind(struct lock_status *s, const char *kind);
+int lock_status_set_mode(struct lock_status *s, const char *kind);
 
 /* Add a holder.  Returns 0, or -1 if there is no memory. */
 int lock_status_add_holder(struct lock_status *s, const char *token,
     int64_t left_ms, int64_t slot);
 
-/* Set the last success for --once.  marker has the format that protocol/once_marker.h describes,
- * or is "" if there was no success.  The marker expires in left_ms. */
+/* Set the last success for --once.  marker is "ENDED_MS RUN_MS TOKEN" (when the run ended, how
+ * long it took, and who ran it), or "" if there was no success.  The marker expires in left_ms. */
 void lock_status_set_once_marker(struct lock_status *s, const char *marker,
     int64_t left_ms);
 
-/* Has the holder released the lock, so that only --min-hold keeps it taken? */
+/* Is the lock still taken only because of --min-hold, although its run has ended? */
 bool lock_status_is_only_min_hold(const struct lock_status *s);
 
 #endif

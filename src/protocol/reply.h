@@ -32,8 +32,8 @@ const struct reply *reply_value(const struct reply *pairs, const char *name);
 /* The bytes of a string, and in *len their number.  NULL and 0 if it is not a string. */
 const char *reply_text(const struct reply *reply, size_t *len);
 
-/* Copy the string to out[cap], with a NUL.  If it is too long, it is cut.  If the reply is not a
- * string, out is set to "". */
+/* Copy the string to `out`, which has `cap` bytes, and add a NUL.  A string that is too long is
+ * cut.  If the reply is not a string, out is set to "". */
 void reply_copy_text(const struct reply *reply, char *out, size_t cap);
 
 /* The value of an integer, or of a string that contains one.  Returns fallback if the reply

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * request: the order of the arguments must be the same here as in the comment at the top of
- * each script.
+ * request: builds the Redis command for each operation on a lock.  Most of them run a Lua script,
+ * and must pass the arguments in the order that the comment at the top of that script gives.
  */
 #include "protocol/request.h"
 
@@ -107,7 +107,7 @@ lock_needs_job_script(const struct lock *lock)
 	return lock->job.every_ms > 0 || lock->job.history > 0;
 }
 
-/* Whether the short script acquire_fast.lua supports the options of this lock. */
+/* Whether acquire_fast.lua supports the options of this lock. */
 bool
 lock_can_acquire_fast(const struct lock *lock)
 {
@@ -116,8 +116,8 @@ lock_can_acquire_fast(const struct lock *lock)
 	    lock->outer_tokens[0] == '\0';
 }
 
-/* Whether a short script, release_fast.lua or release_shared_or_slot_fast.lua, is enough.
- * These scripts notify no waiter, and record nothing about the run. */
+/* Whether a fast script, release_fast.lua or release_shared_or_slot_fast.lua, is enough.  These
+ * scripts notify no waiter, and record nothing about the run. */
 bool
 lock_can_release_fast(const struct lock *lock)
 {
@@ -132,8 +132,8 @@ add_arg(struct request *request, const char *arg)
 	request->argv[request->argc++] = arg;
 }
 
-/* Begin the command EVAL, which runs the script on the server, with the first `count` names of the
- * array `keys` below. */
+/* Begin the command EVAL, which runs the script on the server.  The script gets the first `count`
+ * elements of `keys` below as its KEYS. */
 static void
 begin_eval(struct request *request, const char *script, int count,
     const struct lock *lock)
@@ -236,9 +236,10 @@ fill_renew(const struct lock *lock, struct request *request)
 	add_arg(request, lock->slot);
 }
 
-/* Request a release by one of the short scripts, which work only if nobody waits.  The
- * script for a shared lock or a slot needs the exact text of this holder's member in the
- * lock's sorted set.  For a slot, it also needs the text that marks the slot as free. */
+/* Request a release by one of the fast scripts, which work only if nobody waits.  On the server, a
+ * shared lock or a lock with slots is a sorted set of its holders.  Its script gets the member to
+ * remove, "KIND:TOKEN" or "KIND:SLOT:TOKEN".  For a slot, it also gets the member to add,
+ * "KIND:SLOT:", which marks the slot as released. */
 static void
 fill_release_fast(const struct lock *lock, struct request *request)
 {

@@ -46,7 +46,8 @@ enum lock_op {
 /* The options that say what the server has to remember about a job (protocol/job.h). */
 struct job_options {
 	int64_t		 every_ms;	/* --every, or 0 */
-	int64_t		 overdue_after_ms;	/* --overdue-after */
+	/* --overdue-after: after this time without a success, --overdue lists the job. */
+	int64_t		 overdue_after_ms;
 	int		 history;	/* how many runs to remember (--history).  For
 					   LOCK_STATUS: how many to read; 0 means 1 */
 };
@@ -70,7 +71,7 @@ struct lock_spec {
 					   words are ignored */
 };
 
-/* What the release of a lock leaves on the server. */
+/* What rlock tells the server about the run when it releases the lock. */
 struct release_options {
 	int64_t		 min_hold_left_ms;	/* --min-hold: how long the lock, or the slot,
 					   stays taken after the release */
@@ -101,8 +102,9 @@ struct lock {
 	bool		 supersedes;
 	struct job_options	 job;
 	int64_t		 first_asked_at; /* when the run requested the first of its locks */
-	int64_t		 asking_ms;	/* the time from first_asked_at until the current
-					   request was sent */
+	/* The time from first_asked_at until the current request was sent.  The server uses it
+	 * to compute first_asked_at by its own clock, for --every and --history. */
+	int64_t		 asking_ms;
 	char		*outer_tokens;	/* the tokens of the runs under whose locks this
 					   run was started, separated by blanks */
 	char		 token[TOKEN_MAX];	/* identifies this run as a holder or waiter */
@@ -114,9 +116,9 @@ struct lock {
 					   waiter asks again.  "0" if it has none yet */
 	bool		 has_waiters;	/* others were waiting when the lock was
 					   acquired */
-	bool		 has_nested_runs;	/* use the scripts that handle nested runs: a
-					   renewal has found one, or rlock cannot know
-					   (--renew, --release) */
+	/* Use the scripts that handle nested runs.  Set when a renewal has found a nested run,
+	 * and for --renew and --release, which cannot know whether there is one. */
+	bool		 has_nested_runs;
 	struct release_options release;
 	char		 redis_arg[24]; /* LOCK_SCAN: the cursor for SCAN.  LOCK_KILL_CLIENT: the
 					   ID of the connection */
@@ -150,8 +152,8 @@ void lock_destroy(struct lock *lock);
 /* Record that this run has no slot and no fencing token. */
 void lock_clear_held_slot_and_fence(struct lock *lock);
 
-/* Record that the slot of this run is not known.  After a request for the lock, the
- * server may have granted any slot, until it says which one. */
+/* Record that the slot of this run is not known: rlock has requested the lock, and the server
+ * has not said yet which slot it has granted, if any. */
 void lock_mark_held_slot_unknown(struct lock *lock);
 
 /* Is --every or --history used, so that the server has to remember something about the job? */

@@ -17,11 +17,11 @@ enum script_code {
 	SCRIPT_FREE = 2,	/* nobody holds the lock */
 	SCRIPT_DONE = 3,	/* --once or --every: the command has already
 				   succeeded */
-	SCRIPT_SUPERSEDED = 4,	/* a newer run with --supersede has ended the wait */
+	SCRIPT_SUPERSEDED = 4,	/* a newer run with --supersede has replaced this waiter */
 	SCRIPT_ASK_AGAIN = 9,	/* another request is needed.  The description of each
 				   script says which one */
-	SCRIPT_DEADLOCK = 64,	/* this run was started under the lock, but can't share
-				   it, and would wait forever for it */
+	SCRIPT_DEADLOCK = 64,	/* an outer run holds the lock in a way that this nested run
+				   can't share, so this run would wait forever */
 	SCRIPT_WRONG_TYPE = 78,	/* a key contains data of another program */
 	SCRIPT_OTHER_KIND = 79	/* the holder and this run use different numbers of
 				   slots (-j), or only one of them uses slots */

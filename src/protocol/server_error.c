@@ -7,7 +7,7 @@
 
 /* An error of the server, and what the user can do.  The first row that matches an error counts.
  * Before Redis 7, the server reports a READONLY error inside a script as "ERR Error running script
- * ... -READONLY ...".  So the words of many rows may be anywhere in the error. */
+ * ... -READONLY ...".  That is why many rows set `anywhere`. */
 struct row {
 	const char *words; /* the error begins with these words */
 	bool anywhere;	   /* the words may also be in the middle */
@@ -92,8 +92,8 @@ server_error_explain(const char *error, struct fault *fault)
 {
 	enum fault_code code = FAULT_UNFIT;
 	const char *hint = "is it Redis 5.0 or later?";
-	/* The error for an unknown command ends with its arguments, which are no help to
-	 * the user. */
+	/* After "unknown command", the server lists the arguments of that command.  Cut them
+	 * off, since they are no help to the user. */
 	const char *end = strstr(error, ", with args beginning with");
 	int len = end == NULL ? 160 : (int)(end - error);
 	size_t i;

@@ -17,7 +17,7 @@
  *	FAULT_UNFIT	   the server can't be used, for example because it is a replica or
  *			   its memory is full
  *
- * Source: server.c, script.c and acl.c of Redis 5 to 8.
+ * The error texts are taken from server.c, script.c and acl.c of Redis 5 to 8.
  */
 enum fault_code server_error_explain(const char *error, struct fault *fault);
 

@@ -19,7 +19,7 @@
 #include "redis/socket.h"
 
 enum expect_kind {
-	EXPECT_LOGIN, /* the tag is an enum login_step */
+	EXPECT_LOGIN, /* expect.tag is an enum login_step */
 	EXPECT_UNSUBSCRIBE,
 	EXPECT_MULTI,
 	EXPECT_QUEUED, /* a script after MULTI: the server only queues it */
@@ -35,7 +35,7 @@ struct expect {
 	int64_t sent_at;
 };
 
-/* How many replies can be missing at the same time.  One request needs up to 5: UNSUBSCRIBE, MULTI,
+/* How many replies can be pending at the same time.  One request needs up to 5: UNSUBSCRIBE, MULTI,
  * the script, SUBSCRIBE and EXEC. */
 #define EXPECTED_MAX 64
 
@@ -51,7 +51,7 @@ struct conn {
 	struct buf out;
 	bool has_sent;
 	bool subscribed; /* unsubscribe before the next request */
-	/* a ring: the next reply is for expected[head], and `count` replies are missing */
+	/* a ring of `count` pending replies; the next to arrive is expected[head] */
 	struct expect expected[EXPECTED_MAX];
 	unsigned int head, count;
 	bool login_failed;
@@ -62,11 +62,11 @@ struct conn {
 	   refused_command is the command that got this error. */
 	struct reply *refused;
 	enum expect_kind refused_command;
-	/* The last error that was not the reply to a request from conn_send.  It may say why
-	   the server closes the connection. */
+	/* An error from the login, or one that arrived while no reply was pending.  If the server
+	   closes the connection next, this error probably says why. */
 	char possible_close_reason[160];
 	int busy;  /* a handler is running: do not free this struct yet */
-	bool dead; /* conn_close was called: free it after the handler */
+	bool dead; /* conn_close was called: free this struct when busy is 0 */
 };
 
 static void
@@ -125,9 +125,9 @@ report_broken(struct conn *c, int error)
 	close_and_report(c, &fault);
 }
 
-/* Send as much as the socket takes.  Returns 0, or -1 and errno if the connection is broken.  The
- * first call that sends anything also sends the requests that have waited for the connection.  It
- * corrects their sent_at, since a lease is timed from sent_at. */
+/* Send as much as the socket takes.  Returns 0, or -1 and errno if the connection is broken.  When
+ * the first bytes go out, reset sent_at of the requests that have waited for the connection: a
+ * lease is timed from sent_at, and the time spent connecting should not shorten it. */
 static int
 send_output(struct conn *c)
 {
@@ -166,9 +166,9 @@ note_login_reply(struct conn *c, enum login_step step, const struct reply *r)
 	c->login_fault = fault;
 }
 
-/* Has the server refused MULTI or SUBSCRIBE, and will it do so again?  Some services lack these
- * commands, and some users may not use them.  Then the owner has to send the script again without
- * subscribing.  The script may have run already, but running it twice has the same effect. */
+/* Has the server refused MULTI or SUBSCRIBE for a lasting reason: it lacks the command, or the user
+ * lacks the permission?  Then the caller of conn_send has to send the script again without
+ * subscribing.  The script may have run already, but running it twice does no harm. */
 static bool
 is_subscribing_impossible(const struct conn *c)
 {
@@ -199,8 +199,8 @@ deliver_exec_reply(struct conn *c, const struct expect *e,
 	c->refused = NULL;
 }
 
-/* If the server refuses UNSUBSCRIBE, it refuses the script as well, with an error that does not
- * tell the cause.  So give the owner the first error instead. */
+/* If the server refuses UNSUBSCRIBE, it also refuses the script that follows, since a subscriber
+ * cannot run scripts.  Pass the error of UNSUBSCRIBE to the handler then: it names the cause. */
 static void
 deliver_plain_reply(struct conn *c, const struct expect *e,
     const struct reply *r)
@@ -250,8 +250,8 @@ dispatch_reply(struct conn *c, struct reply *r)
 	case EXPECT_SUBSCRIBE:
 		if (reply_error(r) == NULL)
 			break;
-		/* SUBSCRIBE failed, so only a refused UNSUBSCRIBE leaves a subscription.
-		   If count > 1, a later request has set c->subscribed: leave it alone. */
+		/* After a failed SUBSCRIBE, c is subscribed only if UNSUBSCRIBE failed, too.  But
+		   if more than EXEC is pending, a later request has set c->subscribed. */
 		if (e.kind == EXPECT_SUBSCRIBE && c->count == 1)
 			c->subscribed = c->refused != NULL &&
 			    c->refused_command == EXPECT_UNSUBSCRIBE;
@@ -321,7 +321,7 @@ conn_on_socket_ready(void *arg, short revents)
 	struct conn *c = arg;
 	int error;
 
-	(void)revents; /* recv and send return the errors that it shows */
+	(void)revents; /* not needed: recv and send report any error */
 	c->busy++;
 	error = send_output(c) == -1 ? errno : 0;
 	/* Even if sending has failed, the server may have written why before it closed the

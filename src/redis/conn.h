@@ -20,8 +20,8 @@
 
 struct conn;
 
-/* At least this many requests can wait for their replies at the same time, if they do not
- * subscribe. */
+/* A connection has room for at least this many unanswered requests.  A request that also
+ * subscribes to a channel consists of several commands, and so takes more room. */
 #define CONN_PENDING_MAX 32
 
 struct conn_handlers {
@@ -29,10 +29,10 @@ struct conn_handlers {
 	 * The server has replied to the request with this tag.  sent_at is a time just before
 	 * the request was sent.
 	 *
-	 * subscribe_error is NULL, unless the request also subscribes to a channel and the
-	 * server refuses that.  In this case, subscribe_error is the server's error, and reply
-	 * is NULL if the owner has to send the script again without subscribing.  The server may
-	 * have run the script already.
+	 * A request can run a script and also subscribe to a channel.  If the server refuses the
+	 * subscription, subscribe_error is its error; otherwise it is NULL.  If reply is NULL after
+	 * such a refusal, the owner has to send the script again without subscribing.  The server
+	 * may have run the script already.
 	 */
 	void	(*answer)(void *arg, struct conn *c, uint32_t tag,
 		    int64_t sent_at, const struct reply *reply,
@@ -81,8 +81,8 @@ void conn_close(struct conn *c);
  */
 int conn_send(struct conn *c, const struct request *request, uint32_t tag);
 
-/* If nothing could be sent within the caller's time limit: the text for a message that says why,
- * such as "could not connect in time". */
+/* Call this if your time limit has ended before anything was sent.  Returns the reason for an
+ * error message, such as "could not connect in time". */
 const char *conn_connect_timeout_reason(const struct conn *c);
 
 /* Could a request have reached the server? */

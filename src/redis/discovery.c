@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * discovery: the address that is found may be out of date.  So after connecting to a server that
- * Sentinel has named, rlock asks that server whether it is the primary (redis/login).  A node of
- * a cluster says by itself if it does not have the key.
+ * discovery: finds the address of the server that has the lock, by asking Sentinels or the nodes of
+ * a cluster.  Both are called hosts here.
+ *
+ * Their answer may be out of date.  So after connecting to a server that a Sentinel has named,
+ * redis/login checks that it is the primary.  A cluster needs no such check: the wrong node answers
+ * a request with an error.
  */
 #include "redis/discovery.h"
 
@@ -18,13 +21,15 @@
 /* If a host has not answered after this time, ask the next one as well. */
 #define NEXT_HOST_MS 300
 
-/* The tags of the requests: ask for the other Sentinels, or for the address of the server. */
+/* Each request is tagged with its question, so that discovery_on_answer can tell the answers
+ * apart. */
 enum question { ASK_FOR_SENTINELS, ASK_FOR_ADDRESS };
 
 /* One host that is asked. */
 struct asked_host {
 	struct discovery *discovery;
-	struct endpoint endpoint; /* its strings belong to url or more_hosts */
+	struct endpoint
+	    endpoint; /* borrows its strings from url or more_hosts, below */
 	struct addresses known;
 	struct conn *conn; /* NULL if the host has failed */
 	struct loop_timer timeout_timer;
@@ -34,19 +39,22 @@ struct discovery {
 	struct loop *loop;
 	const struct endpoint *url;
 	struct discovery_hosts *more_hosts;
-	/* the hosts that the answers name; they replace *more_hosts at the end */
+	/* more_hosts has the hosts outside the URL that an earlier discovery has learned of.  Those
+	 * that this one learns of are collected here, and replace them at the end. */
 	struct discovery_hosts new_hosts;
-	const char *key; /* NULL: ask Sentinel */
+	const char *
+	    key; /* the lock's key in a cluster; NULL if the hosts are Sentinels */
 	const struct tls_options *tls;
 	const char *conn_name;
-	int64_t limit_ms; /* for each host to answer */
+	int64_t limit_ms; /* how long each host may take to answer */
 	discovery_fn fn;
 	void *arg;
 	int asked;	   /* how many hosts have been asked */
 	int hosts_pending; /* how many of them may still answer */
 	struct loop_timer
 	    next_host_timer; /* to ask the next host, or to give up */
-	struct fault fault;  /* of the last host that could not help */
+	struct fault
+	    fault; /* why a host has failed; reported if all of them fail */
 	struct asked_host asked_hosts[ENDPOINT_HOSTS_MAX + DISCOVERY_HOSTS_MAX];
 };
 
@@ -87,8 +95,8 @@ free_and_report_result(struct discovery *s, const char *host, int port)
 	if (s->new_hosts.count > 0) {
 		swap = *s->more_hosts;
 		*s->more_hosts = s->new_hosts;
-		/* discovery_cancel closes the connections, and then frees the old hosts,
-		   whose names the connections still use. */
+		/* The connections still use the names of the old hosts.  Let discovery_cancel free
+		 * them, after it has closed the connections. */
 		s->new_hosts = swap;
 	}
 	discovery_cancel(s);
@@ -112,7 +120,8 @@ give_up_host_with_code(struct asked_host *a, enum fault_code code,
 	conn_close(a->conn);
 	a->conn = NULL;
 	s->hosts_pending--;
-	/* Keep the more useful fault: "unreachable" must not replace another host's refusal. */
+	/* Keep the more useful fault: "unreachable" must not replace an error such as "wrong
+	 * password" from another host. */
 	if (code != FAULT_UNAVAILABLE || s->fault.code == FAULT_NONE ||
 	    s->fault.code == FAULT_UNAVAILABLE)
 		fault_set(&s->fault, code, 0, "%s %.100s:%d: %.260s",
@@ -159,8 +168,8 @@ is_same_host(const struct endpoint_host *one, const char *host, int port)
 	return one->port == port && strcmp(one->host, host) == 0;
 }
 
-/* Find the primary that has the slot in the reply to CLUSTER SLOTS, which is {{first slot,
- * last slot, {host, port, ...} of the primary, the same of each replica...}, ...}. */
+/* Find the primary that stores the keys of this hash slot.  `slots` is the reply to CLUSTER SLOTS:
+ * {{first slot, last slot, primary, replica...}, ...}, where each node is {host, port, ...}. */
 static const struct reply *
 find_node_of_slot(const struct reply *slots, int slot)
 {

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * local_server: a file can be read at once, but the caller of local_server_ask expects
- * that the loop calls its handler later.  So local_server_ask only sets a timer that is
- * due at once, and the timer's function reads the file.
+ * local_server: answers requests ("questions") like a server, but from the lock files on this
+ * host.  A file can be read at once, but the caller of local_server_ask expects that the loop
+ * calls its handler later.  So local_server_ask only sets a timer that is due at once, and the
+ * timer's function reads the file.
  */
 #include "redis/local_server.h"
 
@@ -21,9 +22,9 @@
 #include "local/hoststatus.h"
 #include "redis/local_watch.h"
 
-/* A local lock never expires.  But if the answer said so, a waiter would poll, as if
- * nothing notified it.  So if the kernel reports each change of the file, the answer
- * says that the lock expires after this time. */
+/* A local lock never expires.  But a waiter that gets no expiry time expects no notification,
+ * and polls.  That is needless while the kernel reports each change of the lock file.  In that
+ * case, the answer pretends that the lock expires after this time. */
 #define WATCHED_LEFT_MS (60 * 60 * 1000)
 
 struct local_server {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * local_server: takes the place of a server for a lock that is a file of this host (local:).
- * It takes the same questions as a server, and gives the same answers.  It also reports when
+ * It takes the same requests as a server, and gives the same answers.  It also reports when
  * the lock may have become free.
  */
 #ifndef RLOCK_LOCAL_SERVER_H
@@ -47,13 +47,13 @@ bool local_server_in_private_tmp(const struct endpoint *endpoint);
 void local_server_free(struct local_server *l);
 
 /*
- * Do op for each of the locks.  There may be several only if op is LOCK_STATUS.  The loop
- * calls the handler `answer` once for each.
+ * Request the operation op for each of the locks.  count may be more than 1 only for
+ * LOCK_STATUS.  The event loop later calls the handler `answer` once for each lock.
  */
 void local_server_ask(struct local_server *l, struct lock *locks, size_t count,
     enum lock_op op);
 
-/* Drop the question of the last local_server_ask, if the loop has not answered it yet. */
+/* Cancel the request of the last local_server_ask, if it has not been answered yet. */
 void local_server_cancel_question(struct local_server *l);
 
 /* Release the lock before this function returns, if it is held.  No handler is called. */

@@ -9,9 +9,8 @@
 
 #include "util/clock.h"
 
-/* When a process closes the file, the kernel first reports this, and then releases the locks on
- * the file.  So the lock may still look held when fn is called.  Call fn once more after this
- * time. */
+/* When a holder closes the lock file, the kernel sends the inotify event before it releases the
+ * lock.  So the callback w->fn may find the lock still held.  Call it once more after this time. */
 #define AGAIN_MS 3
 
 static void

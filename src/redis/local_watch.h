@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * local_watch: watches the file of a lock, and calls a function when the lock may have become
- * free.  A process that releases the lock changes the time of the file.  If the process dies
- * instead, the kernel closes the file.
+ * local_watch: watches the file of a local: lock, and calls a function when the lock may have
+ * become free.  There are two signs of that: a holder that releases the lock updates the file's
+ * timestamp, and when a holder dies, the kernel closes the file.
  */
 #ifndef RLOCK_LOCAL_WATCH_H
 #define RLOCK_LOCAL_WATCH_H
@@ -14,7 +14,9 @@
 struct local_watch {
 	struct loop		*loop;
 	struct loop_watch	 events;	/* inotify(7) */
-	struct loop_timer	 again;		/* calls fn once more after an event */
+	/* Calls fn again shortly after an event: the kernel reports that a file was closed before
+	 * it releases the locks on the file. */
+	struct loop_timer	 again;
 	void			(*fn)(void *arg);
 	void			*arg;
 	int			 watch_descriptor;	/* inotify's number for the file, or -1 */

@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define DISCOVERY_MAX_MS 1000 /* for each Sentinel or node to answer */
+/* A discovery asks Sentinels, or the servers of a cluster, which server has the lock.  Each of
+ * them has at most this long to answer. */
+#define DISCOVERY_MAX_MS 1000
 
 bool
 location_uses_sentinel(const struct location *p)
@@ -88,7 +90,7 @@ location_set_address(struct location *p, const char *host, int port,
 		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
 	free(p->host);
 	p->host = copy;
-	/* These addresses belong to the old host, and contain the old port. */
+	/* Forget the cached IP addresses: they are for the old host and port. */
 	p->known.count = 0;
 	p->found = *p->url;
 	p->found.kind = ENDPOINT_TCP;

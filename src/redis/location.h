@@ -52,8 +52,8 @@ int location_discover(struct location *l, struct loop *loop, const char *key,
 void location_cancel_discovery(struct location *l);
 
 /*
- * What the user should check if the first connection has failed, such as " (is the server
- * running, and is the URL correct?)", or "".  It goes to the end of the message.
+ * A hint to append to the error message if the first connection has failed, such as " (is the
+ * server running, and is the URL correct?)", or "".
  */
 const char *location_failure_hint(const struct location *l, bool request_was_sent);
 

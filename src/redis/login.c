@@ -81,13 +81,13 @@ login_check_reply(enum login_step step, const struct reply *r,
 		role = reply_text(reply_at(r, 0), &len);
 		if (role == NULL ||
 		    (len == 6 && memcmp(role, "master", 6) == 0))
-			return 0; /* no role: the user may lack the permission */
+			return 0; /* if ROLE fails (no permission?), assume a primary */
 		return fault_set(fault, FAULT_UNAVAILABLE, 0,
 		    "this server is no longer the primary");
 	case LOGIN_NAME:
-		/* A connection works without a name, so ignore errors, except NOAUTH (a password is
-		   needed).  That error may not come again: the server may just close the connection
-		   when it gets a long script without a password. */
+		/* CLIENT SETNAME is optional, so ignore its errors, except NOAUTH (a password is
+		 * needed).  This may be the only chance to report that: if a client has not logged
+		 * in and sends a long script, the server may just close the connection. */
 		if (error == NULL || strncmp(error, "NOAUTH", 6) != 0)
 			return 0;
 		(void)server_error_explain(error, fault);
@@ -96,7 +96,9 @@ login_check_reply(enum login_step step, const struct reply *r,
 	return 0;
 }
 
-/* Is the reply an error that may say why the server is going to close the connection? */
+/* A server may send an error, such as "max number of clients reached", and then close the
+ * connection.  Could this reply be such an error?  Not if it only says that an optional command is
+ * forbidden or unknown. */
 bool
 login_may_explain_close(enum login_step step, const struct reply *reply)
 {

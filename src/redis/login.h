@@ -18,9 +18,9 @@ enum login_step { LOGIN_AUTH, LOGIN_SELECT, LOGIN_NAME, LOGIN_ROLE };
 
 /*
  * Append the commands to out.  They send the password, select the database and set the name of
- * the connection.  If the server must be a primary, they also ask for its role.  steps[i] is
- * set to the step that command i does.  Returns how many commands there are, or -1 if there is
- * no memory.
+ * the connection.  If the server must be a primary, they also ask for its role.  steps[i] is set
+ * to say which of these command i is.  Returns how many commands there are, or -1 if there is no
+ * memory.
  */
 int login_append_commands(struct buf *out, const struct endpoint *e,
     const char *name, bool must_be_primary,
@@ -31,8 +31,9 @@ int login_append_commands(struct buf *out, const struct endpoint *e,
 int login_check_reply(enum login_step step, const struct reply *reply,
     struct fault *fault);
 
-/* Is the reply an error that may say why the server is going to close the connection?  If it only
- * refuses a command that rlock can do without, it does not say why. */
+/* A server may send an error, such as "max number of clients reached", and close the connection.
+ * Could this reply be such an error?  Any error could, except one that only says that an
+ * optional command (LOGIN_NAME, LOGIN_ROLE) is forbidden or unknown. */
 bool login_may_explain_close(enum login_step step, const struct reply *reply);
 
 #endif

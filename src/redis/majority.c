@@ -54,7 +54,9 @@ majority_result_of_acquire(const enum vote *votes, int count)
 		return VOTE_OK;
 	if (c.ok + c.open >= majority)
 		return VOTE_OPEN;
-	/* Say that somebody else holds the lock only if a majority has answered. */
+	/* This run cannot get a majority any more.  Report that somebody else holds the lock
+	 * only if a majority has granted it or found it held.  With fewer such answers, even a
+	 * free lock could not have been acquired. */
 	if (c.held > 0 && c.ok + c.held >= majority)
 		return VOTE_HELD;
 	if (c.held > 0 && c.ok + c.held + c.open >= majority)
@@ -83,7 +85,8 @@ majority_result_of_release(const enum vote *votes, int count)
 
 	if (c.open > 0)
 		return VOTE_OPEN;
-	/* If a majority has answered, another run can get the lock from these servers. */
+	/* The release counts as a success even if some servers have failed, as long as a
+	 * majority has answered: another run can get the lock from that majority. */
 	if (kept == VOTE_UNREACHABLE &&
 	    count - c.unreachable - c.refused >= majority_size(count))
 		return VOTE_OK;

@@ -12,11 +12,11 @@ enum vote {
 	VOTE_OPEN,		/* not known yet: answers are missing */
 	VOTE_OK,		/* this run's request has succeeded: the lock is granted,
 				   renewed or released */
-	VOTE_HELD,		/* somebody else holds it */
+	VOTE_HELD,		/* somebody else holds the lock */
 	VOTE_FREE,		/* nobody holds it */
 	VOTE_UNREACHABLE,	/* not known: the server did not answer, or could not carry
 				   out the request */
-	VOTE_REFUSED,		/* the server refuses to vote, for example because of a
+	VOTE_REFUSED,		/* an error that another try will not fix, such as a
 				   wrong password */
 	VOTE_NOT_ASKED		/* this server was not asked, since this run does
 				   not hold the lock there */
@@ -29,8 +29,8 @@ int majority_size(int servers);
  * VOTE_OK or VOTE_HELD. */
 enum vote majority_result_of_acquire(const enum vote *votes, int count);
 
-/* Was the lock renewed, or is it lost?  It is lost only if no majority can hold it any more.
- * Servers that do not answer may still hold it. */
+/* Was the lock renewed (VOTE_OK), or is it lost (VOTE_HELD, VOTE_FREE)?  It is lost only if this
+ * run would lack a majority even with all the servers that have failed or not answered. */
 enum vote majority_result_of_renew(const enum vote *votes, int count);
 
 /*

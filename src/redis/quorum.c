@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * quorum: sends the questions to the servers.  Renewals and releases go only to those that may have
+ * quorum: sends each request to the servers.  Renewals and releases go only to those that may have
  * granted the lock.  With several servers, each has its own copy of struct lock, since their
  * answers may differ: the lock may have nested runs on one server, and none on another.
  *
- * A "member" is one of the servers.  A "round" is one question to them, and lasts until their
+ * A "member" is one of the servers.  A "round" is one request to them, and lasts until their
  * answers, the votes, decide the result.
  */
 #include "redis/quorum.h"
@@ -18,7 +18,8 @@
 
 #define SILENT_MIN_MS 50
 
-/* A renewal or release may have had no server to ask.  Then no answer would end the round. */
+/* Count the votes right after a renewal or release has begun.  If no server has granted the lock,
+ * no request was sent, so no answer will arrive to end the round. */
 static void
 quorum_on_round_started(void *arg)
 {
@@ -43,10 +44,10 @@ init_round(struct quorum *q, enum round round, enum lock_op op)
 }
 
 /*
- * While rlock waits for the answer of a server that is down, the other servers keep the lock for
- * this run, which may not get a majority.  Then nobody gets the lock.  So if a server has stopped
- * answering, wait only for a tenth of the usual time.  But every fourth time, wait for the whole
- * time, since the server may be far away, and work again.
+ * While rlock waits for a server that is down, it holds the lock on the servers that have granted
+ * it.  That blocks other runs, even if this run never gets a majority.  So if a server has
+ * stopped answering, wait only for a tenth of the usual time.  In every fourth round, wait for
+ * the full time, or a server that works again but is slow would never get to vote.
  */
 static void
 limit_wait_for_silent_server(struct member *m)
@@ -82,9 +83,9 @@ ask_all_to_acquire(struct quorum *q, const struct lock *lock, enum lock_op op)
 	}
 }
 
-/* Update this server's copy of the lock.  With --renew and --release, the token is new
- * here: it comes from the user, and an earlier process has acquired the lock.  So this
- * process does not know which servers have granted the lock, and asks all of them. */
+/* Copy the options for the release to this server's copy of the lock.  If the tokens differ, an
+ * earlier process has acquired the lock (--renew, --release).  Then rlock does not know which
+ * servers have granted it, and assumes that all have. */
 static void
 update_lock_or_assume_granted(struct member *m, const struct lock *lock)
 {
@@ -126,8 +127,9 @@ ask_to_release(struct quorum *q, const struct lock *lock)
 
 	for (m = q->members; m < q->members + q->count; m++) {
 		update_lock_or_assume_granted(m, lock);
-		/* A server whose answer to the request for the lock is still missing may have
-		   granted it, so its lock does not count as lost. */
+		/* A server that has not answered the request for the lock may have granted it.
+		   Count it as unreachable: VOTE_NOT_ASKED would be a vote that the lock was
+		   lost. */
 		*member_vote(m) = m->granted || is_being_released(m) ?
 		    VOTE_OPEN :
 		    m->released	     ? VOTE_OK :
@@ -286,14 +288,14 @@ quorum_lock_fd(const struct quorum *q)
 	return server_lock_fd(q->members[0].server);
 }
 
-/* Return why a server refuses to vote (a wrong password, for example), once for each server. */
+/* Return an error that makes a server unusable, such as a wrong password.  Each server's error is
+ * returned only once.  Returns NULL if none is left. */
 const struct fault *
 quorum_next_refusal_to_report(struct quorum *q)
 {
 	struct member *m;
 
-	/* The message about a failure contains the first fault.  So do not report each refusal in a
-	   message of its own. */
+	/* If the whole round has failed, the message about that already gives a reason. */
 	if (q->last_round_failed)
 		return NULL;
 	for (m = q->members; m < q->members + q->count; m++)
@@ -334,7 +336,8 @@ quorum_request_was_sent(const struct quorum *q)
 void
 quorum_release_fast_if_unanswered(struct quorum *q, const struct lock *lock)
 {
-	/* With several servers, the normal release sends the short script first. */
+	/* With several servers, there is nothing to do here: the caller's next step is the full
+	 * release, which then sends the short script first. */
 	if (q->count == 1)
 		server_release_fast_if_unanswered(q->members[0].server, lock);
 }

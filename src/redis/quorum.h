@@ -2,11 +2,12 @@
 /*
  * quorum: asks several independent servers as if they were one.  It asks all of them at
  * once, each with a time limit of its own.  The answer of a majority counts.  Only a release
- * waits for the other servers, too.  If there is only one server, quorum calls redis/server.
+ * waits for all servers.  With a single server, quorum just passes each call on to redis/server.
+ * A "question" is one call of quorum_ask, and is under way until a handler gets the result.
  *
  * If no majority grants the lock, quorum releases it on the servers that have granted it.
- * If a majority does, quorum later acquires the lock on the other servers, too: with each
- * renewal, and a second after the lock was acquired, if another run had it there.
+ * If a majority does, quorum tries to acquire the lock on the remaining servers, too, after each
+ * renewal.  Where a competing run had the lock, the first such try comes after one second.
  */
 #ifndef RLOCK_QUORUM_H
 #define RLOCK_QUORUM_H
@@ -40,11 +41,11 @@ void quorum_set_handlers(struct quorum *q, const struct server_handlers *handler
  * it, renew it, release it or read its status.
  *
  * A single server has limit_ms to answer.  Connecting and the login have --connect-timeout on top
- * of that, unless limit_covers_connect is set.  Each of several servers has at most 1/20 of the
- * lease (from 50 ms to 1 s), which includes connecting, except for LOCK_STATUS.
+ * of that, unless limit_covers_connect is set.  With several servers, limit_ms is capped at 1/20
+ * of the lease (from 50 ms to 1 s).  That time includes connecting, unless op is LOCK_STATUS.
  *
- * Several servers have no common queue, so every way to acquire the lock works like
- * LOCK_ACQUIRE_NOW.  If the answer is that somebody else holds the lock, some servers may have
+ * Several servers have no common queue, so a request for the lock is a single try, whatever op
+ * says.  If the answer is that somebody else holds the lock, some servers may have
  * granted it to this run, and quorum is still releasing it there.  The next try needs a new
  * token: with the old one, this release could remove the lock that the next try acquires.
  *
@@ -59,18 +60,18 @@ void quorum_ask_about_locks(struct quorum *q, struct lock *locks, size_t count,
     enum lock_op op, int64_t limit_ms);
 
 /*
- * Why a server refuses to vote, for example because of a wrong password.  A majority works
- * without this server, but the user should know.  Each call returns the fault of another
- * server, and at last NULL.  If the last question has failed, the message about that gives the
- * reason, so this function returns NULL at once.
+ * One of several servers may reject rlock's requests, for example because of a wrong password.
+ * A majority works without it, but the user should know.  Returns the error of the next such
+ * server that has not been reported yet, or NULL.  Also returns NULL if the last question has
+ * failed, since the message about that failure already gives a reason.
  */
 const struct fault *quorum_next_refusal_to_report(struct quorum *q);
 
 /* The descriptor of the open file that holds a local lock; -1 if the lock is on a server. */
 int quorum_lock_fd(const struct quorum *q);
 
-/* If the caller's own time limit ends before a handler is called: the text for a message that says
- * why, such as "no answer in time". */
+/* Call this if your own time limit has ended before a handler was called.  Returns the reason
+ * for an error message, such as "no answer in time". */
 const char *quorum_timeout_reason(const struct quorum *q);
 
 /* Has the server answered the last login, even with a refusal?  Always true for several servers. */

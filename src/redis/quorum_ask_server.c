@@ -43,8 +43,9 @@ member_ask_release(struct member *m, bool outside_round)
 void
 member_release_possible_grant(struct member *m)
 {
-	/* First send a short release script, which is likely to arrive even if rlock exits soon.
-	   That script does not support --min-hold. */
+	/* If the request for the lock has no answer yet, first send the fast release script.  It
+	 * fits into one packet, so it is likely to arrive even if rlock exits soon.  But it can't
+	 * keep the lock taken for the rest of --min-hold. */
 	if (m->lock.release.min_hold_left_ms == 0)
 		server_release_fast_if_unanswered(m->server, &m->lock);
 	if (m->unanswered)
@@ -78,8 +79,8 @@ note_holder(struct member *m, const struct answer *a)
 	q->endless = a->endless;
 }
 
-/* Note why this server refuses to vote.  If has_url is not set, add the URL of the server at the
- * beginning of the text. */
+/* Note an error by which this server has rejected a request, such as a wrong password, so that the
+ * user can be warned.  Unless has_url is set, put the server's URL in front of the text. */
 static void
 note_refusal(struct member *m, const struct fault *fault, bool has_url)
 {
@@ -96,8 +97,8 @@ cast_vote(struct member *m, enum vote vote)
 		quorum_end_round_if_decided(m->quorum);
 }
 
-/* End the round with this fault at the next vote, whatever the other servers answer: only the user
- * can correct the cause. */
+/* Make the round fail with this fault as soon as cast_vote is called, whatever the other servers
+ * answer.  This is for errors that only the user can correct. */
 static void
 fail_round_at_next_vote(struct member *m, const struct fault *fault)
 {
@@ -110,8 +111,8 @@ fail_round_at_next_vote(struct member *m, const struct fault *fault)
 	q->fault_ends_round = true;
 }
 
-/* Does the server say that this run holds the lock already, with its new token?  Then two URLs name
- * the same server, which has just granted the lock to the request by the other URL. */
+/* Each try uses a new token.  If the server says that this token holds the lock already, it has
+ * received the same request through another URL: two URLs name the same server. */
 static bool
 is_same_server_twice(const struct member *m, const struct answer *a)
 {
@@ -147,12 +148,12 @@ handle_acquire_answer(struct member *m, const struct answer *a)
 		cast_vote(m, VOTE_HELD);
 		break;
 	case VERDICT_ERROR:
-		/* If the user lacks a permission, the script may have failed after it had
-		   acquired the lock. */
+		/* If the Redis user lacks a permission, the script may have failed halfway, after
+		 * it had acquired the lock. */
 		m->maybe_granted = a->fault.code == FAULT_REFUSED;
 		quorum_note_first_fault(m, &a->fault, false);
-		/* Waiting would not help: an outer run, under which this run was started,
-		   holds the lock. */
+		/* FAULT_USAGE means a deadlock: this run was started under the holder of the lock,
+		 * which waits for it to end. */
 		if (a->fault.code == FAULT_USAGE)
 			fail_round_at_next_vote(m, &a->fault);
 		if (a->fault.code != FAULT_UNAVAILABLE)
@@ -180,8 +181,8 @@ handle_renew_answer(struct member *m, const struct answer *a)
 		cast_vote(m, VOTE_OK);
 		break;
 	case VERDICT_ASK_AGAIN:
-		member_ask(m, LOCK_RENEW,
-		    false); /* now with the script for nested runs */
+		/* The lock has nested runs.  Ask again, with the script that supports them. */
+		member_ask(m, LOCK_RENEW, false);
 		break;
 	case VERDICT_HELD:
 		m->granted = false;
@@ -306,17 +307,17 @@ member_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 	} else
 		m->unanswered = m->maybe_granted;
 	if (m->outside_round || *member_vote(m) != VOTE_OPEN) {
-		/* No vote of this server was missing.  If its idle connection broke, the
-		   server may have restarted without the lock.  Report this, so that
-		   lock/lease renews the lock at once. */
+		/* The failure is not a vote: the request was outside the round, or the server has
+		 * voted already.  But if an idle connection broke, the server may have restarted
+		 * and forgotten the lock.  Report that, so that the lock is renewed at once. */
 		if (!m->outside_round && !q->asking && m->granted)
 			q->handlers->failed(q->arg, why, fault);
 		m->outside_round = false;
 		return;
 	}
-	/* The login was refused, but the server may carry out the request as another
-	   user, or in another database.  A lock that it grants there does not count as a
-	   vote, so release it. */
+	/* rlock sends the request without waiting for the answer to the login.  So if the login
+	 * fails, the server may still grant the lock, as the default user or in the wrong database.
+	 * That does not count as a vote, so release the lock. */
 	if (why == SERVER_LOGIN && m->maybe_granted)
 		member_release_possible_grant(m);
 	else if (why == SERVER_LOGIN)

@@ -92,15 +92,15 @@ report_answer(struct quorum *q, enum vote result)
 		.sent_at = q->sent_at };
 	int i;
 
-	/* Some of the answers may belong to an earlier question.  The lease counts from
-	   when the first of these questions was sent. */
+	/* A vote may be the late answer to a request from an earlier round.  To be safe, time the
+	 * lease from the oldest request that a server has agreed to. */
 	for (i = 0; i < q->count; i++)
 		if (q->votes[i] == VOTE_OK &&
 		    q->members[i].sent_at < answer.sent_at)
 			answer.sent_at = q->members[i].sent_at;
 	if (result == VOTE_HELD) {
-		/* The holder's lease may end at a different time on each server.  So give
-		   no time (-1).  With several servers, the waiter polls, and needs none. */
+		/* Report the time left on the holder's lease as unknown (-1): it may differ between
+		 * the servers, and the waiter polls anyway. */
 		answer_set_held(&answer, q->holder, -1);
 		answer.endless = q->endless;
 	} else

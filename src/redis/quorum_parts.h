@@ -2,9 +2,10 @@
 /*
  * quorum_parts: what the files redis/quorum*.c share.  No other file includes it.
  *
- * A round begins when quorum_ask sends a question to the servers, and ends when their votes
- * decide about it.  Some requests are not part of a round, for example a release on a server
- * that has granted the lock too late.  Their answers are not votes.
+ * A round begins when quorum_ask sends a request to the servers.  Each server's answer, or its
+ * failure to answer, is its vote.  The round ends as soon as the votes decide the result.  Some
+ * requests are not part of a round, for example a release on a server that has granted the lock
+ * too late.  Their answers are not votes.
  */
 #ifndef RLOCK_QUORUM_PARTS_H
 #define RLOCK_QUORUM_PARTS_H
@@ -31,16 +32,20 @@ struct member {
 			       may have granted the lock, or may still do so */
 	bool unanswered;  /* maybe_granted is set, and the request has failed: there was
 			     no answer in time, or the connection broke */
-	bool released;	  /* the server may have carried out a release */
+	/* This server has carried out a release, or may have.  So if it no longer has the lock,
+	 * this does not mean that the lock was lost. */
+	bool released;
 	bool outside_round; /* the answer to the last request is not a vote */
 	enum lock_op op;  /* the last request */
-	int64_t sent_at;  /* when the last request with an answer was sent */
+	int64_t sent_at;  /* when rlock sent the request that was last answered */
 	int64_t limit_ms; /* how long this server may take to answer a request */
-	int64_t silent_since; /* when the first request was sent that has no answer yet; 0: none */
-	int silent_rounds; /* tries to acquire the lock since this server stopped answering */
+	int64_t silent_since; /* when the oldest unanswered request was sent; 0: none */
+	int silent_rounds; /* the number of acquire rounds since it stopped answering */
 	char status_holder[TOKEN_MAX]; /* the holder in the answer to LOCK_STATUS */
-	struct fault refusal; /* why it last refused to vote, or FAULT_NONE if it never did */
-	bool refusal_reported; /* the user knows about the refusal */
+	/* This server's last error of the kind that waiting does not fix, such as a wrong
+	 * password.  Its code is FAULT_NONE if there was none. */
+	struct fault refusal;
+	bool refusal_reported; /* rlock has printed a warning about `refusal` */
 };
 
 struct quorum {
@@ -59,14 +64,17 @@ struct quorum {
 	char holder[TOKEN_MAX];
 	bool endless; /* the holder's lock has no expiry */
 	struct fault fault;	/* the first fault of this round, or the one that ends it */
-	bool fault_ends_round;		/* this fault ends the round, whatever the others vote */
-	struct loop_timer round_timer; /* counts the votes right after a renewal or release has
-				      begun, since perhaps no server had to be asked */
-	struct loop_timer rival_timer; /* acquires the lock on the servers that had
-					     granted it to a rival run, which has
-					     released it by then */
-	bool last_round_failed; /* the last round ended with a call of the handler `failed`.
-				   A release that succeeds later does not clear this */
+	bool fault_ends_round;		/* `fault` ends the round, whatever the votes are */
+	/* Counts the votes right after a renewal or release has begun.  If no server had to be
+	 * asked, no answer would come and end the round. */
+	struct loop_timer round_timer;
+	/* Two runs that ask at the same time may each get the lock on some servers.  The run
+	 * without a majority, the rival, releases it again.  This timer fires after that, so
+	 * that this run can acquire the lock on those servers, too. */
+	struct loop_timer rival_timer;
+	/* The last round has failed, and its error message replaces the warnings about refusals.
+	 * A release that succeeds later does not clear this flag. */
+	bool last_round_failed;
 	struct member members[]; /* `count` of them */
 };
 
@@ -90,8 +98,8 @@ void member_release_possible_grant(struct member *m);
  * has lost it: acquire the lock on this server, too. */
 void member_acquire_missing_lock(struct member *m);
 
-/* Note the fault, if it is the first one of the round.  If has_url is not set, add the URL of the
- * server at the beginning of the text. */
+/* Store the fault in the quorum, if it is the first one of the round.  has_url says that its
+ * text already names the server; otherwise the URL is put in front. */
 void quorum_note_first_fault(struct member *m, const struct fault *fault,
     bool has_url);
 
@@ -101,18 +109,19 @@ extern const struct server_handlers quorum_member_handlers;
 /* quorum_end_round.c: acquire the lock on the servers that had granted it to another run. */
 void quorum_acquire_after_rival_released(void *arg);
 
-/* quorum_end_round.c: end the round, if the votes so far decide about it. */
+/* quorum_end_round.c: end the round if the votes so far decide the result. */
 void quorum_end_round_if_decided(struct quorum *q);
 
-/* What the votes so far mean; VOTE_OPEN if more are needed, and always in ROUND_STATUS. */
+/* The result of the round, or VOTE_OPEN if more votes are needed.  Always VOTE_OPEN in
+ * ROUND_STATUS, whose votes quorum_count_status_vote counts. */
 enum vote quorum_count_votes(const struct quorum *q);
 
-/* Call the handler `failed` for the current question. */
+/* Report to the caller of quorum_ask, through handlers->failed, that the round has failed. */
 void quorum_report_failure(struct quorum *q, enum server_failure why);
 
-/* quorum_status.c: count the answer of this server to LOCK_STATUS as its vote, and end the round if
- * the votes decide about it.  If the server has failed, the caller first sets its vote, and answer
- * is NULL. */
+/* quorum_status.c: count this server's answer to LOCK_STATUS as its vote, and end the round if
+ * the result is decided.  If the request has failed, answer is NULL, and the caller has already
+ * set *member_vote(m). */
 void quorum_count_status_vote(struct member *m, const struct answer *answer);
 
 #endif

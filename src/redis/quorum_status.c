@@ -12,8 +12,9 @@
 
 #include "protocol/lock_status.h"
 
-/* When all servers have answered or failed, report that nobody holds the lock; or a failure, if
- * no majority has answered. */
+/* Called while no majority names the same holder.  Once every server has answered or failed,
+ * report the result: the lock is free if a majority has answered; otherwise the request has
+ * failed. */
 static void
 report_free_or_failure_if_done(struct quorum *q)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * redirect_error: reads the errors by which a server says that another server has the lock.
+ * redirect_error: reads the errors by which a server says that a request has to go to another
+ * server: the redirects of a cluster, and the error of a read-only replica.
  */
 #ifndef RLOCK_REDIRECT_ERROR_H
 #define RLOCK_REDIRECT_ERROR_H
@@ -10,7 +11,7 @@
 struct redirect {
 	char	 host[256];	/* "": the host that was asked */
 	int	 port;
-	bool	 asking;	/* the hash slot is still being moved: the new node only
+	bool	 asking;	/* ASK, not MOVED: the key is being moved, and the new server only
 				   answers if the command ASKING comes first */
 };
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * resolve: the threads share nothing with the loop but a pipe.  Each has its own copy of the
+ * resolve: looks up the addresses of a host name.  getaddrinfo(3) blocks, so it runs in threads.
+ * The threads share nothing with the loop but a pipe.  Each has its own copy of the
  * host name and its own end of the pipe, and writes one result.  So rlock can stop waiting for
  * a thread at any moment, without ending it.
  *
@@ -248,7 +249,7 @@ resolve_start_more_lookups(void *arg)
 {
 	struct resolve *r = arg;
 
-	/* If no more threads can start, wait for the first one. */
+	/* Ignore a failure to start these threads: the first lookup is still running. */
 	(void)start_lookup(r, AF_INET);
 	(void)start_lookup(r, AF_INET6);
 }

@@ -45,9 +45,10 @@ typedef void (*resolve_fn)(void *arg, const struct addresses *found,
 bool resolve_without_lookup(const char *host, int port, struct addresses *found);
 
 /*
- * Start a thread that calls getaddrinfo(3).  If it has no result after 250 ms, two more start: one
- * for IPv4 and one for IPv6.  The loop calls fn once.  In the list of addresses, IPv4 and IPv6
- * alternate.  Returns NULL and a fault if the first thread cannot start.
+ * Start a thread that calls getaddrinfo(3).  If it has no result after 250 ms, two more threads ask
+ * for IPv4 and IPv6 separately, in case the name server answers only one of these queries.  The
+ * loop calls fn once.  In the list of addresses, IPv4 and IPv6 alternate.  Returns NULL and a fault
+ * if the first thread cannot start.
  */
 struct resolve *resolve_start(struct loop *loop, const char *host, int port,
     resolve_fn fn, void *arg, struct fault *fault);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * resp: implements resp.h and protocol/reply.h with hiredis.  A struct reply is a redisReply,
- * and only this file knows that.
+ * resp: writes commands in RESP, the protocol of Redis, and parses the replies with hiredis.  It
+ * also implements protocol/reply.h: only this file knows that a struct reply is a redisReply.
  */
 #include "redis/resp.h"
 
@@ -43,7 +43,8 @@ resp_free_parser(struct resp_parser *resp)
 	free(resp);
 }
 
-/* Append '*' and the number of words that follow, or '$' and the number of bytes. */
+/* Append the line that begins a command ('*' and the number of its words) or a word ('$' and the
+ * number of its bytes). */
 static int
 append_length_prefix(struct buf *out, char kind, int64_t count)
 {

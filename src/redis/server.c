@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * server: there are at most two connections.  If the server does not answer a question in
- * time, the next question goes out on a new connection.  The old one stays open for a while,
- * since a late answer still counts: renewing or releasing a lock twice has the same effect as
- * once.  If both questions have the same op, the first answer to either of them counts.  All
- * other late answers are ignored.  The tag of a question shows which answers belong to it.
+ * server: sends requests ("questions") to one server, on at most two connections.  If the server
+ * does not answer a question in time, the next question goes out on a new connection.  The old
+ * one stays open for a while, since a late answer still counts: renewing or releasing a lock
+ * twice has the same effect as once.  If both questions ask for the same operation, the first
+ * answer to either of them counts.  All other late answers are ignored.  Each question has a
+ * number, its tag, which is passed back with its answers.
  *
  * The "owner" is the code that has called server_set_handlers, and gets the answers.
  */
@@ -60,8 +61,9 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		v->slow = NULL;
 		v->login_answered = true;
 	}
-	/* If reply is NULL, the server has refused MULTI or SUBSCRIBE.  The answer stays
-	   VERDICT_ASK_AGAIN, so that the owner sends the script again without them. */
+	/* A waiter sends its script together with MULTI and SUBSCRIBE.  If reply is NULL, the
+	 * server has refused one of these two.  The answer stays VERDICT_ASK_AGAIN, so that the
+	 * owner sends the script again without them. */
 	if (reply != NULL)
 		answer_read(&v->locks[v->count - v->answers_due], v->op, reply,
 		    &answer);
@@ -149,8 +151,8 @@ server_on_timeout(void *arg)
 		server_report_failure(v, SERVER_NOT_CONNECTED, &v->start_fault);
 		return;
 	}
-	/* The next question goes out on a new connection.  Keep this one, since a late answer
-	   still counts. */
+	/* The next question goes out on a new connection.  Keep the old connection open, since a
+	 * late answer still counts. */
 	fault_set(&fault, FAULT_UNAVAILABLE, 0, "%s: %s",
 	    v->endpoint->display_name, server_timeout_reason(v));
 	location_cancel_discovery(&v->location);

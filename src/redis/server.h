@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * server: asks one Redis server, whatever happens to the connections.  It connects when there
+ * server: sends requests ("questions") to one Redis server.  It connects when there
  * is a question, replaces a connection that does not answer, and finds the server again after
  * a failover.  It asks one question at a time.  If a question fails, the owner (the code
  * that called server_set_handlers) decides whether and when to ask it again.
@@ -29,17 +29,18 @@ enum server_failure {
 				   was under way */
 	SERVER_TIMEOUT,		/* there was no answer in time.  The answer may still
 				   come */
-	SERVER_LOGIN		/* the server has refused the login, but may carry out
-				   the request as another user or in another database.
+	SERVER_LOGIN		/* the login (AUTH or SELECT) has failed.  The request was
+				   sent along with it, so the server may still carry it
+				   out, as the default user or in the default database.
 				   The connection is still open */
 };
 
 struct server_handlers {
 	/* The server has answered.  This may happen even after SERVER_TIMEOUT. */
 	void	(*answer)(void *arg, const struct answer *answer);
-	/* A message has arrived on the waiter's channel.  For a local lock, text is "" and
-	 * means that the lock may be free.  An owner that never waits for a lock can leave
-	 * this handler NULL. */
+	/* A Pub/Sub message for a waiter has arrived.  For a local lock, text is "" and means that
+	 * the lock may be free.  An owner that never waits for a lock can leave this handler
+	 * NULL. */
 	void	(*message)(void *arg, const char *text, size_t len);
 	/* The question has failed, or an idle connection broke. */
 	void	(*failed)(void *arg, enum server_failure why,
@@ -82,8 +83,8 @@ void server_ask_about_locks(struct server *v, struct lock *locks, size_t count,
  * rlock dies, the lock stays held for as long as another process has a copy of this descriptor. */
 int server_lock_fd(const struct server *v);
 
-/* If the caller's own time limit ends before `answer` or `failed` is called: the text for a
- * message that says why, such as "no answer in time". */
+/* Says why the current question has no result yet, such as "no answer in time".  This is for the
+ * error message of a caller that gives up before `answer` or `failed` is called. */
 const char *server_timeout_reason(const struct server *v);
 
 /* Has the server answered the login on the last connection, even if it has refused it? */
@@ -98,9 +99,9 @@ bool server_request_was_sent(const struct server *v);
  * send the short release script after the request, on the same connection.  Call this
  * before you send anything longer.
  *
- * If packets are lost, the request may arrive after this process has ended.  The server's
- * answer then makes the kernel reset the connection, and whatever has not arrived by then is
- * lost.  The short script fits into a single packet, which is likely to arrive before that.
+ * The size matters if packets are lost and the request arrives after this process has ended.
+ * The server's answer then reaches a closed socket, so the kernel resets the connection and
+ * sends nothing more.  The short script fits into one packet, so it has probably arrived by then.
  */
 void server_release_fast_if_unanswered(struct server *v, const struct lock *lock);
 

@@ -25,15 +25,19 @@ struct server {
 			      still do so */
 	bool login_answered;	   /* the last login was answered, even if it was refused */
 	bool was_reached;  /* the server has answered a login at least once */
-	/* the current question: do op with these locks */
+	/* The current "question": the operation `op` that the caller wants for these locks. */
 	struct lock *locks;
 	size_t count; /* more than 1 only for server_ask_about_locks */
 	size_t answers_due;
 	enum lock_op op;
 	bool asking;	    /* the handlers still expect an answer or a failure */
-	bool accepting;	    /* an answer still counts, even after a timeout */
+	/* An answer is passed to the handlers.  Unlike `asking`, this stays true after a
+	 * timeout. */
+	bool accepting;
 	uint32_t tag;	    /* the number of this question */
-	uint32_t first_tag; /* the oldest question whose answer still counts */
+	/* Answers with a lower tag are ignored.  If a question is repeated after a timeout,
+	 * first_tag does not change, so that a late answer to the earlier try still counts. */
+	uint32_t first_tag;
 	int redirects;	    /* how many were followed for this question */
 	int64_t limit_ms;   /* how long the server may take to answer */
 	bool limit_covers_connect; /* limit_ms includes connecting and the login */
@@ -61,9 +65,10 @@ int server_send_question(struct server *v);
 int server_discover_and_send(struct server *v);
 
 /*
- * Does this reply, which came on connection c, say that another server has the lock now?  If it
- * names the server, send the question there.  Otherwise report that the question has failed: the
- * next one begins with a discovery.  Returns false if the reply is an answer to the question.
+ * Handle a reply on connection c that says that the lock is now stored on another server.  If the
+ * reply names that server, send the question there.  Otherwise report a failure; the next
+ * question then first asks Sentinel or the cluster for the address.  For any other reply, do
+ * nothing and return false.
  */
 bool server_follow_or_fail_if_moved(struct server *v, const struct conn *c,
     const struct reply *reply);

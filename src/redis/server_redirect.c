@@ -9,7 +9,7 @@
 /* After more redirects in a row than this, the nodes probably redirect in a loop. */
 #define REDIRECTS_MAX 5
 
-/* Connect to this address, and send the question there. */
+/* Connect to this address, and send the question (the caller's current request) there. */
 static void
 ask_at_address(struct server *v, const char *host, int port,
     bool send_asking_first)
@@ -22,8 +22,8 @@ ask_at_address(struct server *v, const char *host, int port,
 		server_report_failure(v, SERVER_NOT_CONNECTED, &v->start_fault);
 		return;
 	}
-	/* While a hash slot is being moved, its new node redirects a question back to the
-	   old node, unless the command ASKING comes first. */
+	/* While the cluster is moving the lock's keys, their new node redirects a question back
+	 * to the old node, unless the command ASKING comes first. */
 	if (send_asking_first)
 		(void)conn_send(v->current, &ask, 0);
 	if (server_send_question(v) == -1)
@@ -57,16 +57,16 @@ server_follow_or_fail_if_moved(struct server *v, const struct conn *c,
 
 	if (location_uses_cluster(&v->location) &&
 	    redirect_read(reply_error(reply), &to)) {
-		/* If the reply came on the old, slow connection, ignore it: the question is
-		   sent again on a new connection, and the reply there counts. */
+		/* A connection that has timed out stays open for late replies.  Ignore a
+		 * redirect from there: the question is sent again on a new connection. */
 		if (c == v->current)
 			follow_redirect(v, &to);
 		return true;
 	}
 	if (!redirect_is_replica_error(reply_error(reply)))
 		return false;
-	/* This server has become a replica.  The next question begins with a discovery, which
-	   finds the new primary. */
+	/* This server has become a replica.  Disconnect, so that rlock looks for the new primary
+	 * before it sends the next question. */
 	fault_set(&fault, FAULT_UNAVAILABLE, 0, "%s: no longer the primary",
 	    v->endpoint->display_name);
 	server_disconnect(v);

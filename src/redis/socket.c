@@ -69,9 +69,10 @@ continue_handshake_and_report(struct socket *w)
 }
 
 static void
-socket_on_ready(void *arg, short revents)
+socket_on_tls_io(void *arg, short revents)
 {
-	(void)revents; /* recv and send return the same errors */
+	(void)
+	    revents; /* if there is an error, the next recv or send reports it */
 	continue_handshake_and_report(arg);
 }
 
@@ -111,7 +112,7 @@ use_attempt(struct socket *w, struct attempt *a)
 		.fn = w->handlers->ready,
 		.arg = w->arg };
 	if (w->tls_socket != NULL) { /* the TLS handshake comes first */
-		w->watch.fn = socket_on_ready;
+		w->watch.fn = socket_on_tls_io;
 		w->watch.arg = w;
 	}
 	loop_watch_add(w->loop, &w->watch);
@@ -132,8 +133,8 @@ count_attempts(const struct socket *w)
 static void
 set_fault(struct socket *w, int error)
 {
-	/* EMFILE: this process has too many open files.  Then it cannot connect to any other
-	   server either. */
+	/* Too many open files (EMFILE) is a problem of this process, so do not report the server as
+	 * unreachable. */
 	fault_set(&w->fault, error == EMFILE ? FAULT_SYSTEM : FAULT_UNAVAILABLE,
 	    0, "%s", strerror(error));
 }
@@ -396,9 +397,9 @@ socket_recv(struct socket *w, void *data, size_t cap)
 void
 socket_want_write(struct socket *w, bool want)
 {
-	/* With TLS, the caller's bytes cannot be sent before the end of the handshake.  But the
-	   socket itself could nearly always send, so a loop that waits for this would never
-	   sleep.  So let it wait only if there are encrypted bytes to send. */
+	/* With TLS, wait for POLLOUT only if there are encrypted bytes to send.  During the
+	 * handshake the socket is writable, but the caller's bytes can't be sent yet, so following
+	 * `want` would cause a busy loop. */
 	if (w->tls_socket != NULL)
 		want = tls_socket_wants_write(w->tls_socket);
 	if (w->fd != -1)

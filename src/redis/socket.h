@@ -29,12 +29,12 @@ struct socket_handlers {
 /*
  * Start to connect.  tls is NULL for a connection without TLS.
  *
- * `known` has the addresses of the last connection, or none, and is updated by this one.  The
- * socket uses them if no name server has answered after 250 ms, or if the name server fails.
- * `known` has to outlive the socket.
+ * `known` caches the server's IP addresses between connections, and may be empty.  The socket
+ * updates it, and falls back on it if the DNS lookup fails or takes more than 250 ms.  `known` has
+ * to outlive the socket.
  *
- * No handler is called before socket_open returns.  Returns NULL and a fault if it cannot
- * start to connect.
+ * No handler is called before socket_open returns.  Returns NULL and a fault if it cannot start to
+ * connect.
  */
 struct socket *socket_open(struct loop *loop, const struct endpoint *endpoint,
     const struct tls_options *tls, struct addresses *known,
@@ -52,8 +52,8 @@ void socket_close(struct socket *w);
 ssize_t socket_send(struct socket *w, const void *data, size_t len);
 ssize_t socket_recv(struct socket *w, void *data, size_t cap);
 
-/* If nothing could be sent within the caller's time limit: the text for a message that says why,
- * such as "could not connect in time". */
+/* Call this after a timeout during which nothing could be sent.  Returns the reason for the error
+ * message, such as "could not connect in time". */
 const char *socket_connect_timeout_reason(const struct socket *w);
 
 /* Why the connection broke, if socket_send or socket_recv has failed with EPROTO.  NULL for a

@@ -16,8 +16,8 @@
 
 #include "redis/tls_api.h"
 
-/* These numbers are from OpenSSL's headers, and the same in 1.1.1 and 3.x.
- * tests/unit/test_tls_api.c checks them. */
+/* tls_numbers.h has copies of constants from OpenSSL's headers, which are the same in 1.1.1 and
+ * 3.x.  tests/unit/test_tls_api.c checks them. */
 #include "redis/tls_numbers.h"
 
 /* If a server speaks TLS, the first byte that it sends is one of these. */
@@ -234,7 +234,8 @@ explain_tls_failure(const struct tls *t, struct fault *fault)
 	    t->first_byte != RECORD_ALERT)
 		return fault_set(fault, FAULT_UNAVAILABLE, 0,
 		    "the server does not speak TLS on this port (without TLS, use redis:// or sentinel://)");
-	/* OpenSSL remembers a bad certificate even if it has accepted it. */
+	/* If rlock accepts any certificate, OpenSSL still reports a bad one in `verdict`, but
+	 * the certificate is then not the cause of the failure. */
 	if (verdict == X509_OK || t->accepts_any_certificate)
 		return fault_set(fault, FAULT_UNAVAILABLE, 0, "TLS: %s",
 		    last_openssl_error());

@@ -19,9 +19,9 @@ struct tls;
 
 /*
  * Prepare TLS for one connection.  This sends nothing.  host is the server's name or IP address,
- * which its certificate has to match.  Returns NULL and a fault: FAULT_UNAVAILABLE if OpenSSL is
- * not installed or rlock was built without TLS, FAULT_USAGE if a file that the options name can't
- * be used.
+ * which its certificate has to match.  On failure, returns NULL and a fault: FAULT_UNAVAILABLE
+ * if OpenSSL is not installed or rlock was built without TLS, FAULT_USAGE if a file that the
+ * options name can't be used.
  */
 struct tls *tls_new(const struct tls_options *options, const char *host,
     struct fault *fault);
@@ -39,9 +39,10 @@ size_t tls_take_output(struct tls *t, void *out, size_t cap);
 int tls_handshake(struct tls *t, struct fault *fault);
 
 /*
- * After the handshake: encrypt data for the server, or decrypt what it has sent.  They
- * return the number of bytes; or 0 if the server has ended the connection; or -1 with
- * errno EAGAIN if more bytes from the server are needed, or with EPROTO and a fault.
+ * After the handshake: encrypt data for the server, or decrypt what it has sent.  Both functions
+ * return how many bytes they have taken from data or stored in out; or 0 if the server has ended
+ * the connection; or -1 with errno EAGAIN if more bytes from the server are needed, or with
+ * EPROTO and a fault.
  */
 ssize_t tls_encrypt(struct tls *t, const void *data, size_t len,
     struct fault *fault);

@@ -142,9 +142,9 @@ tls_socket_handshake(struct tls_socket *s, int fd)
 }
 
 /*
- * tls_encrypt or tls_decrypt has returned n.  Note the fault if the connection is broken, and send
- * what TLS has to send.  This can be something even if n is -1: an answer if the server wants to
- * negotiate new keys, or the reason for a failure.  Returns n with its errno, or -1 and EPROTO.
+ * Call this with the result n of tls_encrypt or tls_decrypt.  Notes the fault if the connection is
+ * broken, and sends any output of the TLS library.  There can be output even if n is -1: an alert,
+ * or the reply to a request for new keys.  Returns n with errno unchanged, or -1 and EPROTO.
  */
 static ssize_t
 note_fault_and_send_output(struct tls_socket *s, int fd, ssize_t n,

@@ -94,7 +94,8 @@ client_init(struct client *c, const struct config *cfg, struct front *front,
 	return c->quorum == NULL ? -1 : 0;
 }
 
-/* With several servers: warn once about each one that refuses the requests of rlock. */
+/* With several servers: warn once about each one that rejects requests, for example because of a
+ * wrong password. */
 void
 client_report_refusing_servers(struct client *c)
 {

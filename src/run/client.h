@@ -18,8 +18,8 @@
 
 struct client {
 	const struct config	*cfg;
-	struct token_holder	 self;		/* the process that the tokens name; in a run, this
-						   is the front */
+	struct token_holder	 self;		/* the process whose host and ID go into tokens;
+						   in a run, this is the front */
 	struct front		*front;
 	struct loop		*loop;
 	bool			 shares_loop;	/* the loop belongs to another client */
@@ -35,7 +35,7 @@ struct client {
  * process that the user has started.
  *
  * loop is NULL, or the loop of another client with the same servers.  That client has already
- * checked the settings of the servers and printed warnings about them.
+ * checked the settings of the servers and printed any warnings, so this client does not.
  *
  * Returns 0, or -1 and a fault.  Call client_destroy in both cases.
  */
@@ -43,16 +43,17 @@ int client_init(struct client *c, const struct config *cfg, struct front *front,
     struct loop *loop, struct fault *fault);
 void client_destroy(struct client *c);
 
-/* With several servers: print a message for each that refuses requests, once. */
+/* With several servers: warn once about each server that refuses rlock's requests, for example
+ * because of a wrong password. */
 void client_report_refusing_servers(struct client *c);
 
-/* The process group of the shell job that contains rlock. */
+/* Returns the process group in which rlock was started, which a shell calls a job. */
 pid_t client_shell_job_pgid(const struct client *c);
 
 #define CONNECTION_NAME_MAX 100
 
-/* Write to out[CONNECTION_NAME_MAX] how the rlock with this host and process ID names its
- * connections.  CLIENT LIST on the server shows these names. */
+/* Write to out[CONNECTION_NAME_MAX] the name that the rlock with this host and process ID gives
+ * its connections.  CLIENT LIST on the server shows these names. */
 void client_connection_name(const char *host, int64_t pid, char *out);
 
 #endif

@@ -49,11 +49,12 @@ note_hold_time_and_renewals(const struct locks *l)
 }
 
 /*
- * If only the lock of the first -k is still held, release it.  If none is held any more, call
- * the handler `ended`, or acquire all locks again if one was lost during the wait.
+ * Take the next step in releasing the locks.  Once all others are released, release the lock of
+ * the first -k.  After that, call the handler `ended`.  But if the locks were released because one
+ * was lost while rlock waited for another, acquire them all again instead.
  *
  * The lock of the first -k comes last because its release also stores on the server whether the run
- * has succeeded.  The releases of the others can still find out that a lock was lost.
+ * has succeeded.  If an earlier release finds its lock lost, the run is not a success.
  */
 static void
 continue_release(struct locks *l)
@@ -186,14 +187,14 @@ locks_on_lease_event(void *arg, enum lease_event event,
 
 /* --- create and free ------------------------------------------------------- */
 
-/* A waiter and a lease are for one use.  To acquire a lock again, replace them. */
+/* Give the lock a new waiter and a new lease, and free the old ones: they cannot be used twice. */
 static int
 make_waiter_and_lease(struct one_lock *one)
 {
 	struct client *c = &one->client;
 
-	/* If an open connection broke before the new waiter starts, the old waiter or the
-	   old lease would be called after it was freed.  So close all connections. */
+	/* Close all connections first.  Their handlers still point to the old waiter or lease,
+	 * so a connection that broke would use freed memory. */
 	quorum_disconnect(c->quorum);
 	waiter_free(one->waiter);
 	one->waiter = NULL;
@@ -230,7 +231,7 @@ locks_acquire_again(void *arg)
 	locks_request_next(l);
 }
 
-/* Prepare the lock that comes i-th (from 0) in the byte order of the names. */
+/* Prepare l->locks[i].  That array is sorted by the names of the locks, not in the order of -k. */
 static int
 prepare_lock(struct locks *l, int i)
 {

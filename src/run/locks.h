@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * locks: acquires, holds and releases the locks of a run, or of --acquire.  There is one for each
- * -k.
+ * locks: acquires, holds and releases the locks of a run, or of --acquire.  Each -k names one
+ * lock.
  *
  * The locks are acquired one after the other, in the byte order of their names.  So two runs can
  * never wait for each other.  While rlock waits for one lock, it renews those that it already
@@ -36,7 +36,8 @@ struct locks_handlers {
 	 * this.  The event is one of these:
 	 * - LEASE_RENEWED: a lock was renewed, and none of the locks is in doubt;
 	 * - LEASE_IN_DOUBT, LEASE_KILL_TIME, LEASE_LOST: this has happened to any of the locks;
-	 * - LEASE_WAS_LOST: a lock was lost before its release.  This also comes after LEASE_LOST.
+	 * - LEASE_WAS_LOST: a lock that is being released was already lost.  This is reported even
+	 *   if LEASE_LOST was reported for it before.
 	 */
 	void	(*lease_event)(void *arg, enum lease_event event);
 
@@ -66,7 +67,8 @@ void locks_start(struct locks *l);
  */
 void locks_handle_signal(struct locks *l, int signal);
 
-/* Release all locks.  The options are for the lock of the first -k, and may be NULL. */
+/* Release all locks.  options says what else the release does, such as recording a success for
+ * --once.  It applies only to the lock of the first -k, and may be NULL. */
 void locks_release(struct locks *l, const struct release_options *options);
 
 /* Do not wait for the answers to the releases any longer. */
@@ -83,7 +85,7 @@ const struct lock *locks_lock_of_first_key(const struct locks *l);
 /* The lock that comes i-th, from 0, in the byte order of the names, or NULL after the last one. */
 const struct lock *locks_nth_in_name_order(const struct locks *l, int i);
 
-/* The times of the lease that expires first. */
+/* The deadlines of the lease that expires first, such as when the command has to be killed. */
 struct lease_times locks_earliest_times(const struct locks *l);
 
 /* The lease that was lost, or not renewed in time, most recently. */

@@ -19,9 +19,9 @@ struct one_lock {
 	struct replicas replicas;
 	int64_t sent_at; /* when the request that acquired the lock was sent */
 	struct lease *lease;
-	bool needs_release; /* it was acquired, and its release is not over */
-	bool in_doubt; /* no renewal has succeeded in time, or since the shell job that
-			* contains rlock was suspended */
+	bool needs_release; /* true from when the lock is acquired until its release ends */
+	bool in_doubt; /* a renewal is overdue, or rlock was suspended (Ctrl-Z); cleared by the next
+		        * successful renewal */
 };
 
 struct locks {
@@ -32,14 +32,14 @@ struct locks {
 	void *arg;
 	struct one_lock *locks; /* in the order in which they are acquired */
 	int count;
-	int acquired_count;		    /* how many of them were acquired */
+	int acquired_count;		    /* how many locks were acquired */
 	bool waiting;		    /* rlock waits for locks[acquired_count] */
 	bool start_over;	    /* acquire all locks again after their release */
 	bool interrupted;	    /* a signal has ended the wait */
 	bool stopped_waiting;	    /* do not wait for the answers to the releases */
 	struct one_lock *first_key; /* the lock of the first -k */
 	struct release_options options;	    /* for the release of first_key */
-	struct loop_timer start_over_timer; /* requests the first lock again */
+	struct loop_timer start_over_timer; /* for start_over: requests locks[0] again */
 	struct loop_timer message_timer;    /* updates the message about the wait */
 	int64_t started_at;
 	int64_t acquired_at; /* when all locks were held; 0 until then */
@@ -57,7 +57,7 @@ void locks_set_log_prefix(const struct locks *l, const struct one_lock *one);
 /* The lock for which rlock is waiting, or NULL. */
 struct one_lock *locks_awaited_lock(const struct locks *l);
 
-/* Make the waiter for a lock.  Returns 0, or -1 and a fault in the outcome. */
+/* Make the waiter for a lock.  Returns 0, or -1 and sets one->all->outcome->fault. */
 int locks_make_waiter(struct one_lock *one);
 
 /* Send the request for the next lock. */

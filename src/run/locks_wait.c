@@ -35,8 +35,8 @@ locks_request_next(struct locks *l)
 
 	l->waiting = true;
 	locks_set_log_prefix(l, one);
-	/* The limits of -w and -r are for all locks together.  If that time is over, there is
-	   still one try for this lock. */
+	/* The time that rlock may wait, from -w or the retries of -r, is for all locks together.
+	 * Even if it is used up, rlock tries once to get this lock. */
 	if (limit_ms != CONFIG_FOREVER)
 		one->cfg.wait_ms =
 		    waited_ms < limit_ms ? limit_ms - waited_ms : 0;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * run: the first half is for the worker, which waits for the lock, runs the command, and releases
- * the lock.  It passes each event on to run/locks or run/supervise.  The second half is for the
- * front, which starts the worker, guards it, and reports the outcome.
+ * run: the first half of this file is for the worker, which waits for the lock, runs the
+ * command, and releases the lock.  It passes each event on to run/locks or run/supervise.  The
+ * second half is for the front, which starts the worker, guards it, and reports the outcome.
  */
 #include "run/run.h"
 
@@ -46,7 +46,7 @@ struct run {
 
 /* --- the lock -------------------------------------------------------------- */
 
-/* Only the release has found out that the lock was lost while the command ran. */
+/* The lock was lost while the command ran, but rlock did not notice until it released the lock. */
 static void
 handle_loss_found_at_release(struct run *r)
 {
@@ -299,7 +299,7 @@ stop_ignoring_sigchld(void)
 }
 
 /* The worker was killed, or has failed.  If the command had already ended, its outcome is known.
- * Then only the lock was not released. */
+ * Then the only harm is that the lock may not have been released. */
 static void
 handle_worker_failure(const struct config *cfg, struct outcome *o,
     const struct fault *fault)
@@ -348,8 +348,8 @@ fork_and_guard_worker(const struct config *cfg,
 	/* Do not unmap the memory: it is small, and this function runs at most twice. */
 }
 
-/* Has no server answered during the whole run?  The outcome has a holder if a server has said that
- * somebody else holds a lock. */
+/* Has no server answered during the whole run?  If o->holder is set, a server did answer: it
+ * said who holds the lock. */
 static bool
 no_server_answered(const struct config *cfg, const struct outcome *o)
 {
@@ -406,8 +406,8 @@ run_command(const struct config *cfg, unsigned int closed)
 	fork_and_guard_worker(cfg, &start, &outcome);
 	if (cfg->on_unreachable != UNREACHABLE_FAIL &&
 	    no_server_answered(cfg, &outcome)) {
-		/* If a signal such as SIGTERM has arrived since the worker ended, it ends rlock
-		   here. */
+		/* Unblock signals.  If one such as SIGTERM has arrived since the worker ended,
+		 * it ends rlock here, before the command can start. */
 		signal_mask_change(SIG_SETMASK, &start.mask, NULL);
 		handle_unreachable_server(cfg, &start, &outcome);
 	}

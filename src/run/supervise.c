@@ -4,8 +4,8 @@
  * has ended.  supervise_lost.c handles a lock that is lost or was not renewed in time.
  * supervise_suspend.c handles Ctrl-Z.
  *
- * After the command has started, the worker must not exit because of an error.  It has to stop the
- * command if the lock is lost.
+ * After the command has started, the worker must not exit because of an error.  It has to stay, to
+ * stop the command if the lock is lost.
  */
 #include "run/supervise_parts.h"
 
@@ -19,7 +19,7 @@
  * one, since timeout(1) sends its signal twice: to its child, and to its process group. */
 #define SAME_SIGNAL_MS 200
 
-/* When to kill a command that is asked to end now: the time of --kill-after from now. */
+/* If the command is asked to stop now, this is when it gets SIGKILL: now plus --kill-after. */
 int64_t
 supervise_grace_ends_at(const struct supervise *s)
 {
@@ -155,7 +155,7 @@ supervise_handle_signal(struct supervise *s, int signal, bool from_process)
 {
 	if (signal == SIGTSTP) {
 		if (s->state != SUPERVISE_RUNNING)
-			return; /* it is paused already, or is being stopped */
+			return; /* the command is paused already, or is being stopped */
 		s->tstp_at = clock_now();
 		if (s->command->suspended) {
 			/* Usually SIGTSTP suspends the command, and supervise_suspend_job is
@@ -187,9 +187,8 @@ supervise_on_max_run(void *arg)
 	s->outcome->kind = OUTCOME_TIMEOUT;
 	message_max_run_reached(&s->outcome->fault, s->cfg->max_run_ms);
 	if (s->state == SUPERVISE_PAUSED) {
-		/* The command was paused while nobody renewed the lock.  So even if the lock was
-		   lost, the command did not run without it, and the user needs no message about
-		   the loss. */
+		/* Do not report it if the lock turns out to be lost: the command was paused in
+		   time, so it never ran without the lock. */
 		s->skip_loss_message = true;
 		supervise_kill_command(s);
 		return;

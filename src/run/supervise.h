@@ -17,8 +17,8 @@
 enum supervise_state {
 	SUPERVISE_NOTHING,	/* the command was not started yet */
 	SUPERVISE_RUNNING,
-	SUPERVISE_PAUSED,	/* the command is paused until the lock was renewed,
-				   because of Ctrl-Z or --on-lost pause */
+	SUPERVISE_PAUSED,	/* Ctrl-Z or --on-lost pause has paused the command.  It resumes
+				   only after the lock has been renewed */
 	SUPERVISE_STOPPING,	/* rlock has killed the command, or will do so if
 				   it does not end in time.  Ctrl-C alone does not
 				   lead to this state */
@@ -35,20 +35,21 @@ struct supervise {
 	struct outcome		*outcome;
 	enum supervise_state	 state;
 	struct loop_timer	 max_run_timer;	/* for --max-run */
-	struct loop_timer	 pause_timer;	/* for --on-lost pause: kills the
-						   paused command */
+	/* for --on-lost pause: kills the paused command if no renewal succeeds in time */
+	struct loop_timer	 pause_timer;
 	int64_t			 acquired_at;	/* when the locks were acquired */
-	bool			 skip_loss_message;	/* do not report a lost lock: the user knows
-							   already, or the command was paused */
+	/* Do not report a lost lock: the user knows already, or the command was killed while it was
+	 * paused, and so never ran without the lock. */
+	bool			 skip_loss_message;
 	int64_t			 tstp_at;	/* when rlock got SIGTSTP, or 0 */
 	int64_t			 asked_to_end_at;	/* when rlock first got SIGTERM or SIGINT
 							   from a process (not from Ctrl-C); 0 if it
 							   never did */
 
 	/* These fields are used while rlock's shell job is suspended, for example by Ctrl-Z. */
-	int			 suspended_by;	/* the signal; 0: it is not suspended */
-	bool			 lend_again;	/* the command had the terminal, and
-						   gets it back */
+	int			 suspended_by;	/* the signal, or 0 if not suspended */
+	/* The command was in the foreground of the terminal: put it there again on resuming. */
+	bool			 lend_again;
 };
 
 /* All pointers have to outlive s. */

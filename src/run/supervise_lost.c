@@ -17,9 +17,8 @@
 void
 supervise_handle_renewal(struct supervise *s)
 {
-	/* The shell job that contains rlock is suspended, for example by Ctrl-Z, so the
-	   command has to stay paused.  This renewal was requested before the job was
-	   suspended. */
+	/* The answer to a renewal can arrive after the user has suspended the shell job, for
+	 * example by Ctrl-Z.  It must not resume the command. */
 	if (s->suspended_by != 0)
 		return;
 	if (s->state == SUPERVISE_PAUSED) {
@@ -31,7 +30,8 @@ supervise_handle_renewal(struct supervise *s)
 }
 
 /* The lock is in doubt, and the user wants --on-lost pause.  Pause the command until the lock is
- * renewed.  If that does not happen in time, pause_timer kills it. */
+ * renewed.  Without a renewal, pause_timer kills the command kill_after_ms after the lease
+ * expires. */
 static void
 pause_while_in_doubt(struct supervise *s)
 {
@@ -101,8 +101,8 @@ supervise_handle_loss(struct supervise *s, bool certain)
 void
 supervise_handle_kill_time(struct supervise *s)
 {
-	/* If the command is still in SUPERVISE_RUNNING, --on-lost warn allows it to go on.  If it
-	   is paused because of --on-lost pause, pause_timer will kill it later. */
+	/* Leave the command alone in two cases: it is still running, which only --on-lost warn
+	 * allows, or --on-lost pause has paused it, and pause_timer will kill it later. */
 	if (s->state == SUPERVISE_STOPPING ||
 	    (s->state == SUPERVISE_PAUSED && s->pause_timer.at == CLOCK_NEVER))
 		supervise_handle_loss(s, false);

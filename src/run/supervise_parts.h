@@ -10,17 +10,19 @@
 /* The time at which to kill the command if it is asked to end now: --kill-after from now. */
 int64_t supervise_grace_ends_at(const struct supervise *s);
 
-/* The lease has changed: tell the front when it has to kill the command. */
+/* Tell the front when to kill the command if no further renewal succeeds.  Call this whenever the
+ * end of the lease changes. */
 void supervise_set_front_kill_time(struct supervise *s);
 
-/* Send the command the signal of --signal, and kill it at kill_at if it has not ended by then.
- * `why` is for a message. */
+/* Send the command the signal chosen with --signal, and kill it at kill_at if it has not ended by
+ * then.  `why` is the reason that the log gives. */
 void supervise_stop_command(struct supervise *s, const char *why,
     int64_t kill_at);
 void supervise_kill_command(struct supervise *s);
 
-/* Suspend the shell job that contains rlock by this signal, and pause the command.
- * had_terminal says whether the terminal was lent to the command. */
+/* For Ctrl-Z and the like: pause the command, stop renewing, and suspend the shell job that
+ * contains rlock with `signal`.  If had_terminal is set, the command was in the foreground of the
+ * terminal, and gets the terminal back when it is resumed. */
 void supervise_suspend_job(struct supervise *s, int signal, bool had_terminal);
 
 /* Resume the paused command: the lock was renewed, or --on-lost warn lets the command run

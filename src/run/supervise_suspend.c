@@ -11,8 +11,8 @@
 #include "util/clock.h"
 #include "output/messages.h"
 
-/* If the command is suspended within this time after rlock got SIGTSTP, that signal is the
- * reason. */
+/* A command may catch SIGTSTP and then suspend itself with another signal.  If it is suspended
+ * within this time after rlock got SIGTSTP, rlock assumes that SIGTSTP was the cause. */
 #define TSTP_MS 2000
 
 /* Nobody renews the lock while the shell job that contains rlock is suspended.  So every
@@ -55,15 +55,17 @@ supervise_end_suspension(struct supervise *s, bool could_suspend)
 	if (s->state != SUPERVISE_PAUSED || signal == 0)
 		return;
 	if (!could_suspend && signal != SIGTSTP) {
-		/* The command wants to use the terminal, but no shell can give it to rlock.  If
-		   the command was resumed, it would only be suspended again. */
+		/* The command needs the terminal.  But the job could not be suspended, so there
+		 * is no shell that would bring it to the foreground.  Do not resume the command:
+		 * it would only be suspended again. */
 		message_command_needs_terminal();
 		command_stop_repeating_pause(s->command);
 		s->state = SUPERVISE_RUNNING;
 		supervise_set_front_kill_time(s);
 	}
 	locks_resume_renewal(s->locks);
-	/* --on-lost warn: a lock that is lost is not renewed, so no renewal resumes the command. */
+	/* Normally the next successful renewal resumes the command.  But if the command went on
+	 * after the lock was lost (--on-lost warn), there is no renewal, so resume it here. */
 	if (s->state == SUPERVISE_PAUSED && s->outcome->went_on_after_loss)
 		supervise_resume_command(s);
 }
@@ -88,6 +90,6 @@ supervise_handle_command_suspended(struct supervise *s)
 	else if (signal == SIGTSTP ||
 	    (s->tstp_at != 0 && clock_now() - s->tstp_at < TSTP_MS))
 		supervise_suspend_job(s, SIGTSTP, had_terminal);
-	/* Otherwise somebody, or su(1) while rlock is in the background, has sent SIGSTOP to the
-	   command alone.  rlock leaves it suspended. */
+	/* Otherwise only the command got SIGSTOP, and rlock leaves it suspended.  Somebody has
+	 * sent that signal, or su(1) has suspended itself while rlock is in the background. */
 }

@@ -3,10 +3,12 @@
 -- The build puts the text of these files in front of this script:
 -- include: common.lua queue.lua
 --
--- KEYS: those of common.lua, and
+-- KEYS: lock_key, queue_key, nested_key (the tokens of nested runs), done_key (the marker of
+-- --once), fence_key (the last fencing token), and
 --   6 newest_key  the ticket and the token of the last run with --supersede
 -- ARGV:
---   1 the caller's entry for the queue, 'KIND:TTL:ONCE:TOKEN'
+--   1 the caller's entry for the queue, 'KIND:TTL:ONCE:TOKEN'.  KIND is 'x0' (exclusive), 's0'
+--     (shared) or 'jN' (N slots), TTL is the lease in ms, and ONCE is 1 with --once, otherwise 0
 --   2 what to do if the lock is held: 0 leaves the queue; 1 enters it; 2 also enters it, and
 --     means that the caller was in the queue before, so that a missing entry shows that the
 --     server has lost the queue
@@ -18,11 +20,11 @@
 --   7 1 to remove all waiters with lower tickets (--supersede), otherwise 0
 --
 -- Returns:
---   {OK, waiters, slot or -1, fencing token or ''}
+--   {OK, number of waiters, slot or -1, fencing token or ''}
 --     The caller holds the lock, and its lease begins now.
 --   {HELD, holder, ms or -1, rank, ticket}
 --     Somebody else holds the lock, or is next in the queue.  If nobody renews or releases the
---     lock, it becomes free after this number of ms, or never.  The rank is the number of
+--     lock, it becomes free after this number of ms (-1: never).  The rank is the number of
 --     waiters before the caller.  The ticket is 0 if a new caller does not enter the queue.
 --   {DONE, marker}
 --     The command need not run again (--once).  The marker says who has run it, and when.
@@ -35,17 +37,16 @@
 --   {DEADLOCK, kind}
 --     An outer run of the caller holds the lock, so the caller would wait forever.
 --   {WRONG_TYPE, key}
---     This key contains other data.  The script has changed nothing.
+--     This key contains data of another program.  The script has changed nothing.
 --   {OTHER_KIND, kind}
---     The lock is in use in this kind, with another number of slots than the caller wants, or
---     only one of the two kinds has slots.  This is a mistake of the user, so the caller does not
---     wait.
+--     Others use the lock as this kind, and the caller wants a different number of slots, or only
+--     one side uses slots.  This is a mistake of the user, so the caller does not wait.
 --
--- A request that arrives twice has the effect of one, since the token is the same.
+-- A request that arrives twice takes effect only once, since the token is the same.
 --
 -- If somebody holds the lock or waits for it, a new caller does what a waiter does: it enters the
 -- queue, grants the lock to the first waiters, and leaves the queue if it does not want to wait.
--- So it never overtakes a live waiter.
+-- So it never overtakes a waiter, unless that waiter is dead: no longer subscribed to messages.
 --
 -- If a server's memory is full, it looks at the first write of a script to decide whether the
 -- script may run.  For a new lock, this has to be a write that needs memory (SET or ZADD), so
@@ -136,11 +137,11 @@ end
 local clash = refuse_other_slot_count(lock_kind)
 if clash then return clash end
 
--- If an outer run of the caller holds the lock, the caller gets it at once, without waiting in
--- the queue.  Otherwise there would be a deadlock: the waiters wait for the outer run, which
--- waits for the caller.  But if the outer run shares the lock, the caller can't get it exclusively.
--- And in a lock with slots, each run needs a slot of its own: the slot '-1' makes find_member
--- ignore the holders of slots.
+-- If an outer run of the caller holds the lock, the caller gets it at once, without waiting in the
+-- queue.  Otherwise there would be a deadlock: the waiters wait for the outer run, which waits for
+-- the caller.  But if the outer run holds a shared lock, the caller can't get it exclusively.  And
+-- in a lock with slots, each run needs a slot of its own: the slot '-1' makes find_member ignore
+-- the holders of slots.
 local outer_tokens = {}
 local nested_in_holder = false
 for outer_token in ARGV[5]:gmatch('%S+') do
@@ -148,8 +149,8 @@ for outer_token in ARGV[5]:gmatch('%S+') do
   nested_in_holder = nested_in_holder or find_member(outer_token, '-1')
 end
 if nested_in_holder and lock_kind == 'x0' then
-  -- PEXPIREAT comes first, although the key may not exist yet: if the user lacks the permission
-  -- for it, the script has to fail before it has changed anything.
+  -- PEXPIREAT comes first, although the key may not exist yet: if the Redis user lacks the
+  -- permission for it, the script has to fail before it has changed anything.
   call('PEXPIREAT', nested_key, format_integer(now + ttl_ms))
   if not lock_has_nested_runs() then
     call('DEL', nested_key)
@@ -184,8 +185,8 @@ end
 if is_new and not lock_kind and call('ZCARD', queue_key) == 0 and kind == 'x0'
   and not supersedes then
   add_holder(kind, token, ttl_ms)
-  -- If the user lacks the permission to renew the lock, this fails now, and not when the
-  -- command is already running.
+  -- Renew as a test: if the Redis user lacks the permission to renew, the error comes now, and not
+  -- when the command is already running.
   renew_lease(token, ttl_ms)
   return reply_acquired(-1)
 end
@@ -202,7 +203,8 @@ if not has_joined then
   ticket = format_integer(call('ZRANGE', queue_key, rank, rank, 'WITHSCORES')[2])
   is_new = false
 end
--- If the server refuses PEXPIRE, the queue might never expire.  So leave it, and return the error.
+-- If the server refuses PEXPIRE, the queue might never expire.  So leave the queue, and return the
+-- error.
 local reply = redis.pcall('PEXPIRE', queue_key, QUEUE_TTL_MS)
 if type(reply) == 'table' then
   leave_queue()
@@ -236,15 +238,15 @@ if slot then
 end
 
 -- grant_to_waiters has removed the dead waiters at the head of the queue.  If nobody holds the
--- lock, it will next be held in the kind that the first waiter wants.
+-- lock, the first waiter is its next holder, so compare the number of slots with that waiter's.
 if not more then
   local first_kind = parse_entry(call('ZRANGE', queue_key, 0, 0)[1] or '')
   clash = refuse_other_slot_count(lock_kind or first_kind)
   if clash then return clash end
 end
 
--- grant_to_waiters handles a limited number of waiters.  If there are more, the caller
--- has to ask again at once.
+-- grant_to_waiters handles a limited number of waiters.  If there are more, the caller has to ask
+-- again at once.  A rank of 0 and a time of 0 ms make it do so.
 local rank = more and 0 or call('ZRANK', queue_key, entry)
 -- A caller that leaves the queue can't keep a new ticket, since the next waiter could get the
 -- same one.

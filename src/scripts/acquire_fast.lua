@@ -14,13 +14,13 @@ local call, try, lock_key, token, ttl_ms =
   redis.call, redis.pcall, KEYS[1], ARGV[1], ARGV[2]
 if call('EXISTS', KEYS[2], KEYS[3]) > 0 then return {ASK_AGAIN} end
 
--- SET comes before GET, so that the script fails on a read-only replica, and on a server whose
--- memory is full.
+-- Try SET even if the lock is held.  A read-only replica, or a server whose memory is full,
+-- refuses it.  So the caller gets an error, not HELD, from a server that cannot grant locks.
 local is_set = call('SET', lock_key, token, 'NX', 'PX', ttl_ms)
 local reply = try('GET', lock_key)
 if is_set then
-  -- A renewal needs GET and PEXPIRE.  If the user lacks the permission for them, this fails
-  -- now, and not when the command is already running.
+  -- A renewal needs GET and PEXPIRE.  Try both now, so that a missing permission is noticed
+  -- before the command starts.
   if reply == token then reply = try('PEXPIRE', lock_key, ttl_ms) end
   if reply == 1 then return {OK} end
   call('DEL', lock_key)

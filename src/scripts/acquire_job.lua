@@ -21,17 +21,18 @@ local asked_at = now - ARGV[8]
 
 local job, is_other_type = call_catching_wrongtype('GET', job_key)
 if is_other_type and every_ms > 0 then
-  -- This SET changes nothing, because the key exists, but a read-only replica refuses it.  So
-  -- only the primary can give this answer.
+  -- A replica, whose data may be stale, must not answer WRONG_TYPE.  This SET makes the script
+  -- fail on a replica.  On the primary it changes nothing, because the key exists.
   call('SET', job_key, '', 'NX', 'PX', 1)
   return {WRONG_TYPE, job_key}
 end
 local last_asked, marker = (job or ''):match('^%d+ %d+ (%d+) (.*)$')
 last_asked = tonumber(last_asked or 0)
 
--- Skip the run if it first asked for the lock less than half a period after the last successful
--- run did, or even before that run.  A success does not count if that run seems to have asked
--- half a period or more in the future: the server's clock must have been set back.
+-- Skip this run if the job has already succeeded in this period.  asked_at and last_asked are when
+-- this run and the last successful one first asked for the lock.  Start times vary a little, so a
+-- run belongs to the next period if it asked at least half a period later.  Ignore last_asked if
+-- it is half a period or more in the future: the server's clock must have been set back.
 if every_ms > 0 and asked_at < last_asked + every_ms / 2
   and last_asked < now + every_ms / 2 then
   local member = find_member(token, ARGV[4])

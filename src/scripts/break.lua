@@ -8,7 +8,7 @@
 --   {OK, refused, token...}  The lock is released.  It was held under these tokens.  refused
 --                            is 0, or the server's error if it refuses to notify a waiter.
 --   {FREE}                   Nobody holds the lock.
---   {WRONG_TYPE, key}        This key contains other data.  The script has changed nothing.
+--   {WRONG_TYPE, key}        This key holds data that is not rlock's.  Nothing was changed.
 --
 -- ZREM comes first, though it removes nothing.  A read-only replica refuses this write, so its
 -- old data never leads to the answer {FREE}.
@@ -26,9 +26,11 @@ if lock_has_nested_runs() then
   for _, token in ipairs(tokens) do
     answer[#answer + 1] = token
   end
-  -- If the server has lost the set of nested runs, the lock itself still names one of them.
+  -- If the server has lost the set of nested runs, take the token from the lock's value,
+  -- which is 'TOKEN/nested'.
   answer[3] = answer[3] or lock_value:sub(1, -#NESTED - 1)
 elseif lock_kind == 'x0' then
+  -- The lock is exclusive, and its value is the holder's token.
   answer[3] = lock_value
 else
   for _, member in ipairs(call('ZRANGEBYSCORE', lock_key, after_now, '+inf')) do

@@ -4,18 +4,19 @@
 -- KEYS, the same in all of those scripts except renew_any.lua:
 --   1 lock_key    the lock
 --   2 queue_key   the waiters
---   3 nested_key  the holders, if a run under the lock has taken the lock again
+--   3 nested_key  the holders, if there are nested runs (see below)
 --   4 done_key    the last success, for --once
 --   5 fence_key   the last fencing token
 --
 -- The kind of a lock tells how many can hold it at once: 'x0' is exclusive, for one
 -- holder; 's0' is shared, for any number; and 'jN' has N slots, each for one holder.
 --
+-- A token is 'rlock:1:', 32 hex digits, and a description of the process.
 -- An exclusive lock is a string, the token of its holder.  The others are sorted
 -- sets with a member for each holder: 's0:TOKEN' or 'jN:SLOT:TOKEN'.  The score
 -- is the time at which the holder's lease expires, in ms by this server's clock.  A
 -- slot that has been released stays in the set as 'jN:SLOT:' with score 0.  It must stay,
--- since the size of the set is the number of the next new slot.
+-- because a new slot gets the size of the set as its number, which must not be in use.
 --
 -- A run that is started under an exclusive lock can take the same lock again.  These
 -- nested runs and the outermost run then hold the lock together.  nested_key is a
@@ -29,7 +30,8 @@
 -- 32 hex digits of its token.  The first eight digits are the same for all waiters of a lock,
 -- so that a script can find all their channels.
 -- The messages are:
---   'grant', 'grant:SLOT'  The lock is granted to the waiter, which has to ask for it soon.
+--   'grant', 'grant:SLOT'  The lock is granted to the waiter, which must confirm this soon
+--                          by asking for the lock again.
 --   'first:MS'             The waiter is the first in the queue, and the lock becomes free after
 --                          MS ms if nobody renews or releases it, or never if MS is -1.
 --   'look', 'done'         Something has changed, and the waiter has to ask for the lock again.
@@ -54,7 +56,8 @@ local now_text = format_integer(now)
 local after_now = '(' .. now_text
 
 -- Runs a Redis command.  Returns the reply, or nil and true if the key has the wrong type.
--- If there is any other error, such as a missing permission, the second call raises it.
+-- After any other error, such as a missing permission, it repeats the command with redis.call,
+-- which ends the script with that error.
 local function call_catching_wrongtype(...)
   local reply = redis.pcall(...)
   if type(reply) ~= 'table' or not reply.err then return reply end

@@ -1,13 +1,13 @@
 -- job.lua: what the server remembers about a job: when it last succeeded, for --every, and
 -- its last runs, for --history.  The build puts this text after common.lua.
 --
--- KEYS: 1 to 5 as in common.lua, and
+-- KEYS: 1 to 5 are the lock, its queue, its nested runs, its --once marker and its fencing token.
 --   6 newest_key  the last run with --supersede; only acquire.lua uses this key
 --   7 job_key     the last success
 --   8 runs_key    the last runs
 --
 -- job_key is a string, 'EVERY OVERDUE_AFTER ASKED ENDED RUN TOKEN':
---   EVERY and OVERDUE_AFTER are the options of the last run, in ms.
+--   EVERY and OVERDUE_AFTER are --every and --overdue-after of the last run, in ms.
 --   ASKED is the time at which the last successful run first asked for the lock.
 --   ENDED is the time at which it ended.  Both are in ms by this server's clock.
 --   RUN is how long its command took, in ms, and TOKEN is its token.
@@ -16,6 +16,6 @@
 --
 -- runs_key is a sorted set with a member for each run.  The score is the time at which the run
 -- got the lock, in ms by this server's clock.  The member is the token of the run.  When the
--- run has ended, it is replaced by 'WAIT RUN STATUS OUTCOME TOKEN': how long the run waited
+-- run has ended, the member becomes 'WAIT RUN STATUS OUTCOME TOKEN': how long the run waited
 -- and how long the command took, in ms, the exit status, and a word such as 'ran' or 'lost'.
 local job_key, runs_key = KEYS[7], KEYS[8]

@@ -1,12 +1,16 @@
 -- queue.lua: functions that add and remove holders, and grant a free lock to the next
 -- waiters.  The build puts this text between common.lua and the script that includes both.
+--
+-- A lock of the kind 'x0' (exclusive) is a string, its holder's token.  's0' (shared) and 'jN'
+-- (N slots) are sorted sets with a member for each holder, whose score is the end of its lease.
+-- Each waiter subscribes to a channel of its own, on which these functions notify it.
 
--- A waiter that is granted the lock has to ask for it within this time.  So if the waiter has
--- just died, the others do not have to wait for a whole lease.
+-- A waiter that is granted the lock gets a lease of at most this time, until it confirms with
+-- another request.  So if it has just died, the others do not have to wait for a whole lease.
 local GRANT_MS = 2000
 -- One call of grant_to_waiters is a step, and handles at most this many waiters.  A
--- server does nothing else while a script runs, so rlock runs the script again for the
--- next step, unless the script calls grant_until_done.
+-- server does nothing else while a script runs, so rlock normally sends a new request
+-- for the next step.
 local STEP_WAITERS = 1000
 
 -- Is the lock free for somebody who wants this kind?  If not, returns nil.  Otherwise returns a
@@ -53,7 +57,7 @@ end
 -- time.  A placeholder then replaces the token.  It still shows who held the lock, but nobody can
 -- renew it, and only --break can release it.
 local function remove_holder(member, token, min_hold_left_ms)
-  -- The placeholder is the token with 'cooling' (for cool-down time) in place of its hex digits.
+  -- The placeholder is the token with the word 'cooling' in place of its unique ID.
   local cooling = 'rlock:1:cooling' .. token:sub(41)
   if lock_has_nested_runs() then
     call('ZREM', nested_key, token)
@@ -122,8 +126,8 @@ local function grant_to_waiters(own_entry, changed)
     end
     -- If the server refuses to notify this waiter, nobody can tell whether it is alive.
     -- Without own_entry, stop here: the waiters will ask for the lock at intervals.  With
-    -- own_entry, remove the waiters ahead of it, since they may be dead.  A live waiter
-    -- enters the queue again with its old ticket.
+    -- own_entry, treat the waiter as dead, so that it cannot block own_entry forever.  If it
+    -- is alive, its next request puts it back in its old place in the queue.
     if refused and not own_entry then return own_slot, refused end
     if not token or entry ~= own_entry and listeners == 0 then
       call('ZREM', queue_key, entry)

@@ -3,9 +3,11 @@
 -- The build puts the text of these files in front of this script:
 -- include: common.lua queue.lua
 --
--- KEYS: lock_key, queue_key, nested_key, done_key, fence_key (see common.lua)
+-- KEYS: lock_key, queue_key, nested_key (the tokens of nested runs), done_key (the marker of
+-- --once), fence_key (not used here)
 -- ARGV:
---   1 the caller's entry for the queue, 'KIND:TTL:ONCE:TOKEN'
+--   1 the caller's entry for the queue, 'KIND:TTL:ONCE:TOKEN'.  The caller is the rlock process
+--     that sent the script
 --   2 the caller's slot: a number, -1 for none, or '?' if it is not known
 --   3 for how many ms the lock stays taken after the release (--min-hold)
 --   4 for how many ms the command need not run again (--once); 0 without --once, or if the
@@ -22,10 +24,11 @@
 -- refused is 0, or the server's error if it refuses to notify the next waiter.  That waiter
 -- gets the lock when it next asks for it.
 --
--- A request that arrives twice has the effect of one, since the token is the same.
+-- A request that arrives twice takes effect only once, since the token is the same.
 --
--- ZREM comes first, even if the caller is not in the queue.  A server whose memory is full
--- allows a script whose first write needs no memory.  A read-only replica refuses it.
+-- ZREM comes first, even if the caller is not in the queue.  A server whose memory is full allows a
+-- script whose first write needs no memory.  And a replica, whose data may be old, refuses this
+-- write, so only the primary can answer.
 local _, is_other_type = call_catching_wrongtype('ZREM', queue_key, ARGV[1])
 local _, _, _, token = parse_entry(ARGV[1])
 local other_holder = get_holder()

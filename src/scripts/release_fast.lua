@@ -19,8 +19,8 @@ if value == ARGV[1] then
 end
 if type(value) == 'table' and value.err:sub(1, 9) ~= 'WRONGTYPE' then return value end
 
--- The caller does not hold the lock.  A replica whose data is old could wrongly find this, too.
--- So delete the queue, which does not exist: this changes nothing, but a replica refuses it.
+-- The caller does not hold the lock, unless this server is a replica with outdated data.  To rule
+-- that out, try a write, which fails on a replica.  The queue does not exist, so DEL is harmless.
 call('DEL', KEYS[2])
 if type(value) == 'string' then return {HELD, value} end
 return {value and HELD or FREE, ''}

@@ -16,7 +16,8 @@
 --            the run then does not appear in the history
 --
 -- Returns what release.lua returns.  If the lock is released, but the server could not record how
--- the run has ended, its error follows the values of release.lua: {OK, refused, error}.
+-- the run has ended, the answer is {OK, refused, error}.  `error` says why.  `refused` comes from
+-- release.lua: 0, or the error that kept the server from notifying the next waiter.
 --
 -- A request that arrives twice has the effect of one: the second time, the caller does not hold
 -- the lock any more, and the end of the run is already recorded.
@@ -36,6 +37,7 @@ end
 local function record_end_in_history()
   local acquired_at = call('ZSCORE', runs_key, token)
   if not acquired_at then return end
+  -- In the history, replace the run's bare token by an entry that also says how the run ended.
   -- ZADD comes before ZREM: Redis deletes a set without members, and its expiry with it.
   if ARGV[13] ~= '' then
     call('ZADD', runs_key, acquired_at, table.concat({

@@ -2,7 +2,8 @@
 --
 -- KEYS: 1 the lock, 2 its queue
 -- ARGV:
---   1 the caller's member in the sorted set of the lock: 's0:TOKEN' or 'jN:SLOT:TOKEN'
+--   1 the caller's member in the sorted set of the lock: 's0:TOKEN' for a shared lock, or
+--     'jN:SLOT:TOKEN' with -j N.  A member's score is the time when its lease expires.
 --   2 the member 'jN:SLOT:', which marks the slot as released; '' for a shared lock
 --
 -- Returns:
@@ -18,9 +19,9 @@ if call('EXISTS', KEYS[2]) > 0 or type(expires_at) ~= 'string'
   return {ASK_AGAIN}
 end
 
--- First delete the queue, which does not exist.  A server whose memory is full allows a script
--- whose first write needs no memory.  A read-only replica refuses it.  And if the user lacks the
--- permission for DEL, the script fails before it has changed anything.
+-- This DEL changes nothing, since there is no queue.  But a server whose memory is full allows
+-- the ZADD below only if the script has already written.  The DEL also makes the script fail
+-- before any change on a read-only replica, or if the user lacks the permission for DEL.
 call('DEL', KEYS[2])
 -- ZADD comes before ZREM: Redis deletes a set without members, and its expiry with it.
 if ARGV[2] ~= '' then call('ZADD', KEYS[1], 0, ARGV[2]) end

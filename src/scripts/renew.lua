@@ -19,10 +19,10 @@ end
 if type(value) == 'table' and value.err:sub(1, 9) ~= 'WRONGTYPE' then return value end
 if type(value) == 'string' and value:sub(-7) == '/nested' then return {ASK_AGAIN} end
 
--- The answer is that the caller has lost the lock.  A replica whose data is old could wrongly
--- answer this, too.  So write something that changes nothing: a replica refuses any write.  In the
--- last millisecond of a lease PTTL is 0.  PERSIST must not be used then, since it would make the
--- lock permanent.
+-- The answer is that the caller has lost the lock.  A replica with old data must not give this
+-- answer.  Replicas refuse all writes, so make one that changes nothing: set the expiry that the
+-- key already has, or call PERSIST if it has none.  A PTTL of 0 is still an expiry, but PEXPIRE 0
+-- would delete the key, so use at least 1.
 local ttl_ms = call('PTTL', lock_key)
 if ttl_ms >= 0 then
   call('PEXPIRE', lock_key, math.max(ttl_ms, 1))

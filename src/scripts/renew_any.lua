@@ -2,9 +2,9 @@
 -- The build puts the text of these files in front of this script:
 -- include: common.lua
 --
--- KEYS: 1 lock_key, and 2 nested_key (3 in the other scripts), which is only given if
---   there are nested runs.  While a Redis Cluster moves a lock to another node, it
---   refuses scripts that name a missing key.
+-- KEYS: 1 lock_key, the lock; 2 nested_key, the set of its holders if there are nested runs.
+--   Otherwise nested_key does not exist, and the caller leaves it out: while a Redis Cluster
+--   moves a lock to another node, it refuses scripts that name a missing key.
 -- ARGV: 1 the caller's token, 2 the TTL in ms, 3 the caller's slot: a number, -1 for none, or
 --   '?' if it is not known
 --

@@ -7,21 +7,22 @@
 --
 -- Returns {kind, type, ms, holders, waiting, waiters, marker, marker ms, fence, now, job,
 -- runs}:
---   kind       how the lock is held: 'x0', 's0' or 'jN', as in common.lua; '' if nobody holds
---              it; 'odd' if the key is neither a string nor a sorted set made by rlock
+--   kind       how the lock is held: 'x0' (exclusive), 's0' (shared) or 'jN' (N slots); '' if it
+--              is free; 'odd' if the key is neither a string nor a sorted set made by rlock
 --   type       the Redis type of the lock's key
 --   ms         how long until the lock's key expires; -1 if it never does, -2 if there is no key
 --   holders    three values for each holder: token, ms until the lease expires, and slot or -1.
---              A value of another program is cut after 640 bytes.
+--              If another program has written the key, the token is its value, cut to 640 bytes.
 --   waiting    the length of the queue
---   waiters    four values for each of the first 1000 waiters: kind, TTL, token, and 1 if the
---              waiter is subscribed to its channel, or if the server does not tell, otherwise 0
+--   waiters    four values for each of the first 1000 waiters: kind, TTL, token, and alive.
+--              alive is 0 if the server says that the waiter is not subscribed, otherwise 1.
 --   marker     the last success, for --once, or ''
 --   marker ms  how long until the marker expires
 --   fence      the last fencing token, or ''
 --   now        the time of this server's clock, in ms since 1970
---   job        the string of job_key, which job.lua describes, or ''
---   runs       the members and scores of the last runs, the oldest one first
+--   job        the record of the job's last success, for --every, or ''
+--   runs       two values for each of the last runs (--history), the oldest run first: its
+--              record, and the time at which it got the lock
 local holders = {}
 local function add_to_holders(token, ms, slot)
   local count = #holders
@@ -31,7 +32,8 @@ local function add_to_holders(token, ms, slot)
 end
 
 local ttl_ms = call('PTTL', lock_key)
--- If another program has added a member to the set, it is shown as a holder, too.
+-- If the lock is shared, or has slots or nested runs, its holders are the members of a sorted set.
+-- A member that another program has added is shown as a holder, too.
 if lock_has_nested_runs() or lock_kind and lock_kind:find('^[sj]') then
   local set = lock_key
   if lock_has_nested_runs() then set = nested_key end

@@ -17,7 +17,7 @@ struct buf {
 /* Frees the bytes; *b is then an empty buffer. */
 void buf_free(struct buf *b);
 
-/* Append to *b.  They return 0, or -1 if there is no memory; *b is then
+/* These functions append to *b.  They return 0, or -1 if there is no memory; *b is then
  * unchanged. */
 int buf_put(struct buf *b, const void *data, size_t len);
 int buf_puts(struct buf *b, const char *text);

@@ -21,8 +21,7 @@ int
 fault_set(struct fault *fault, enum fault_code code, int err, const char *fmt,
     ...)
 {
-	/* An argument may point to the old text, so the new text is written to
-	 * a buffer of its own first. */
+	/* An argument may point to fault->text, so build the new text in a separate buffer. */
 	char text[sizeof(fault->text)];
 	va_list ap;
 

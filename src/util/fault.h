@@ -11,10 +11,12 @@
 enum fault_code {
 	FAULT_NONE = 0,
 	FAULT_USAGE,		/* wrong command line or environment */
-	FAULT_UNAVAILABLE,	/* the server or the directory of local: can't be used
-				   now, or it is too late to start the command */
+	/* The server or the directory of a local: URL can't be used now, or the lease has expired
+	 * before the command could start. */
+	FAULT_UNAVAILABLE,
 	FAULT_REFUSED,		/* wrong password, or missing permissions */
-	FAULT_UNFIT,		/* this server or this key can't be used for the lock */
+	/* The server or the key is unsuitable: a replica, for example, or a key with other data. */
+	FAULT_UNFIT,
 	FAULT_SYSTEM,		/* an error of this host, such as no memory or a full disk */
 	FAULT_NOEXEC,		/* the command can't be executed */
 	FAULT_NOENT,		/* the command is not found */

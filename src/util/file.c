@@ -120,8 +120,8 @@ file_replace(const char *target, const struct buf *text)
 	bool is_there = lstat(target, &st) == 0;
 	int fd, saved, status = -1;
 
-	/* Refuse a symbolic link, since it may belong to the system, as
-	 * /dev/stdout does: renaming would replace the link itself. */
+	/* Replace only a regular file.  rename(2) would replace a symbolic link itself, not the
+	 * file that it points to, and so could destroy a link such as /dev/stdout. */
 	if (is_there && !S_ISREG(st.st_mode)) {
 		errno = S_ISLNK(st.st_mode) ? ELOOP : EINVAL;
 		return -1;

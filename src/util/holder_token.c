@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * holder_token: a new token is never longer than TOKEN_MAX, and contains no blanks or control
- * characters.
+ * holder_token: makes and parses tokens.  A token is "rlock:1:", 32 hex digits, and the fields
+ * ":HOST:USER:PID:START_MS:NOTE".  The fields are cut and percent-escaped, so a new token fits
+ * in TOKEN_MAX bytes, and contains no blanks or control characters.
  */
 #include "util/holder_token.h"
 
@@ -19,16 +20,16 @@
 #include "util/text.h"
 
 #define TOKEN_PREFIX_LEN (sizeof(TOKEN_PREFIX) - 1)
-/* After a run with --min-hold, a placeholder with this prefix replaces the token
- * and keeps the lock taken.  "cooling" stands for this cool-down time.  The word is
- * stored on servers and in lock files, so it must not change. */
+/* If a run ends before the time of --min-hold is over, a placeholder with this prefix replaces
+ * its token and keeps the lock taken.  The prefix is stored on servers and in lock files, so it
+ * must not change. */
 #define MIN_HOLD_PREFIX TOKEN_PREFIX "cooling:"
 #define MIN_HOLD_PREFIX_LEN (sizeof(MIN_HOLD_PREFIX) - 1)
 /* While nested runs hold a lock, the Lua scripts on the server append this to the token
  * that is stored as the value of the lock. */
 #define NESTED "/nested"
 #define NESTED_LEN (sizeof(NESTED) - 1)
-#define FIELD_LEN TOKEN_NOTE_MAX /* bytes shown of a field */
+#define FIELD_LEN TOKEN_NOTE_MAX /* a decoded field is cut to this many bytes */
 
 static const char unescaped[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 				"abcdefghijklmnopqrstuvwxyz0123456789._-@+";
@@ -52,7 +53,7 @@ token_holder_init(struct token_holder *holder, const char *note)
 		    (unsigned long)uid);
 	else
 		memcpy(holder->user, user,
-		    text_fitting_len(user, strlen(user),
+		    text_len_fitting_bytes(user, strlen(user),
 			sizeof(holder->user) - 1));
 	holder->pid = (long)getpid();
 	holder->started_ms = clock_wall_ms();
@@ -64,7 +65,7 @@ token_holder_init(struct token_holder *holder, const char *note)
 static char *
 append_field(char *end, const char *text, size_t max)
 {
-	size_t i, len = text_fitting_len(text, strlen(text), max);
+	size_t i, len = text_len_fitting_bytes(text, strlen(text), max);
 
 	*end++ = ':';
 	for (i = 0; i < len; i++) {
@@ -159,14 +160,14 @@ enum field_position { FIELD_MIDDLE, FIELD_LAST };
  * Decodes the field at the beginning of *text, writes it to out[TOKEN_FIELD_MAX],
  * and moves *text to the next field.  The last field may contain colons.  A '%'
  * that does not begin an escape is copied unchanged.  Without keep_control_chars, control
- * characters are escaped.
+ * characters are written as \xNN.
  */
 static void
 decode_field(const char **text, size_t *len, enum field_position position,
     bool keep_control_chars, char *out)
 {
-	/* There is room for one more UTF-8 character, so that text_fitting_len
-	 * can see whether the last one is complete. */
+	/* Decode up to 4 bytes more than are kept, so that text_len_fitting_bytes can see whether a
+	 * cut at FIELD_LEN would split a UTF-8 character. */
 	char raw[FIELD_LEN + 4];
 	const char *at = *text, *colon;
 	size_t n = *len, i = 0, done = 0;
@@ -183,7 +184,7 @@ decode_field(const char **text, size_t *len, enum field_position position,
 		} else
 			raw[done++] = at[i++];
 	}
-	done = text_fitting_len(raw, done, FIELD_LEN);
+	done = text_len_fitting_bytes(raw, done, FIELD_LEN);
 	if (keep_control_chars)
 		snprintf(out, TOKEN_FIELD_MAX, "%.*s", (int)done, raw);
 	else
@@ -236,8 +237,8 @@ token_parse(const char *text, size_t len, bool raw, struct token_fields *f)
 		read_fields(text + head, len - head, raw, f);
 }
 
-/* Returns a random number from 0 to bound - 1, to spread retries.  It is not part of a
- * token. */
+/* Returns a random number from 0 to bound - 1.  It is not used for tokens, but to vary pauses,
+ * so that processes do not all retry at once. */
 uint32_t
 token_random_number(uint32_t bound)
 {

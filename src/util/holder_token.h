@@ -35,12 +35,10 @@ struct token_holder {
 /* Collects the data of this process.  note may be NULL, and is not copied. */
 void token_holder_init(struct token_holder *holder, const char *note);
 
-/*
- * Writes a new token to out[TOKEN_MAX].  The first eight of the hex digits are the
- * CRC-32 of `lock`, the name of the lock's key.  By these digits, the Lua scripts on
- * the server can find all waiters of the lock.  The other digits are random.  Returns
- * 0, or -1 if the system has no random numbers.
- */
+/* Writes a new token to out[TOKEN_MAX].  The first eight hex digits are the CRC-32 of `lock`, the
+ * lock's key; the others are random.  A waiter's Pub/Sub channel is named after these digits, so a
+ * script can find all waiters of a lock even if the queue is lost.  Returns 0, or -1 if the system
+ * has no random numbers. */
 int token_make(const struct token_holder *holder, const char *lock, char *out);
 
 /* Whether text is a token that rlock made: "rlock:1:", 32 lower-case hex
@@ -51,12 +49,13 @@ bool token_is_valid(const char *text, size_t len);
  * until the time of --min-hold is over.  It begins with "rlock:1:cooling:". */
 bool token_is_placeholder(const char *text, size_t len);
 
-#define TOKEN_FIELD_MAX	(4 * TOKEN_NOTE_MAX + 1) /* if every byte is shown as \xNN */
+/* Room for the longest field, the note, even if every byte is escaped as \xNN. */
+#define TOKEN_FIELD_MAX	(4 * TOKEN_NOTE_MAX + 1)
 
 /* The fields of a token; "" or -1 where one is missing. */
 struct token_fields {
-	bool	 valid;		/* made by rlock; else the rest is empty */
-	bool	 min_hold;	/* the placeholder of --min-hold */
+	bool	 valid;		/* rlock made the token; if not, the other fields are empty */
+	bool	 min_hold;	/* the text is the placeholder of --min-hold */
 	char	 host[TOKEN_FIELD_MAX];
 	char	 user[TOKEN_FIELD_MAX];
 	char	 note[TOKEN_FIELD_MAX];
@@ -64,11 +63,9 @@ struct token_fields {
 	int64_t	 started_ms;
 };
 
-/*
- * Splits a token into its fields.  Anybody may have written text, so control
- * characters are escaped; with `raw` the fields are returned as they were when
- * the token was made, for JSON (but cut at a NUL).
- */
+/* Splits a token into its fields, and decodes the percent escapes.  Any client of the server may
+ * have written the text, so control characters are escaped to make the fields safe to print.  With
+ * `raw` they are not, and a field ends at its first NUL. */
 void token_parse(const char *text, size_t len, bool raw,
     struct token_fields *f);
 

@@ -30,9 +30,8 @@ put_string(struct buf *out, const char *text)
 	return status == -1 ? -1 : buf_puts(out, "\"");
 }
 
-/* Writes a comma, unless this is the first member or element, and then the
- * name, if there is one.  No comma follows a line feed, which ends the document
- * before this one. */
+/* Writes a comma, unless this is the first member or element, and then the name, if there is one.
+ * `out` may hold several JSON documents, one per line, so a new line needs no comma either. */
 static int
 put_comma_and_name(struct buf *out, const char *name)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * log: write(2) to stderr can block, for example if nobody reads the pipe.  So a timer
- * interrupts it by a signal, and rlock then drops the line.
+ * log: prints messages to stderr.  write(2) can block, for example if nobody reads the pipe, and
+ * that would delay renewals.  So a timer's signal interrupts a slow write, and the line is dropped.
  */
 #include "util/log.h"
 
@@ -25,10 +25,10 @@
 #define LINE_LEN 512	  /* bytes of a line, with the LF */
 #define LOCK_NAME_LEN 100 /* bytes of the lock's name before escaping */
 #define INTERRUPT_EVERY_NS 20000000
-#define PAUSE_MS 1000 /* no output after a dropped line */
-/* The timer uses a real-time signal, of which several can be pending.  Only one
- * SIGALRM can be pending, so a SIGALRM that another process sends would be lost
- * while that of the timer is pending.  Valgrind reserves SIGRTMAX. */
+#define PAUSE_MS \
+	1000 /* how long the log prints nothing after it has dropped a line */
+/* The timer uses a real-time signal, since those are queued.  With SIGALRM, a signal from another
+ * process could merge with the timer's, and be lost.  SIGRTMAX itself is reserved by Valgrind. */
 #define INTERRUPT_SIGNAL (SIGRTMAX - 1)
 
 static enum log_level shown_level = LOG_LEVEL_NORMAL;
@@ -48,7 +48,8 @@ compose_line(char *line, const char *text, size_t len)
 	n = (size_t)snprintf(line, LINE_LEN, "rlock: ");
 	if (lock_name != NULL) {
 		name_len = strlen(lock_name);
-		used = text_fitting_len(lock_name, name_len, LOCK_NAME_LEN);
+		used =
+		    text_len_fitting_bytes(lock_name, name_len, LOCK_NAME_LEN);
 		n += text_escape(line + n, LINE_LEN - n, lock_name, used);
 		n += (size_t)snprintf(line + n, LINE_LEN - n,
 		    "%s: ", used < name_len ? "..." : "");
@@ -100,16 +101,14 @@ put_json_line(struct buf *out, const struct log_event *e, const char *message)
 	return buf_puts(out, "\n");
 }
 
-/* The timer only serves to interrupt write(2), which the kernel does before it calls
- * this handler. */
+/* There is nothing to do for the timer's signal: its only purpose is to interrupt write(2). */
 static void
 log_on_timer_signal(int number, siginfo_t *info, void *context)
 {
 	(void)number;
 	(void)context;
-	/* Only the timer's signal has SI_TIMER.  If another process has sent this
-	 * signal, it is meant for the rest of rlock, to which write_or_drop sends
-	 * it again. */
+	/* Another process may send the same signal, which must not get lost here.  Note it, so that
+	 * write_or_drop raises it again after removing this handler. */
 	if (info->si_code != SI_TIMER)
 		signal_for_program = 1;
 }

@@ -65,15 +65,13 @@ struct log_event {
 	.left_ms = -1, .fence = -1
 
 /*
- * Prints an event.  Without --log json it prints the text, exactly as log_say
- * does.
+ * Prints an event.  Without --log json it prints the text, exactly as log_say does.
  *
- * After log_set_json(true) it prints one line of JSON: the time, the lock's
- * name, the fields of the event, and the text as "message".  The level is then
- * ignored: an event is printed at LOG_LEVEL_NORMAL, or, if `detail` is set, at
- * LOG_LEVEL_VERBOSE.  What log_say prints becomes an event named "error" or, at
- * LOG_LEVEL_VERBOSE, "note".  If there is no memory for the JSON, the line is
- * dropped.
+ * After log_set_json(true) it prints one line of JSON: the time, the lock's name, the fields of the
+ * event, and the text as "message".  The argument `level` is then ignored: event->detail decides
+ * whether the event needs -v.  log_say then prints JSON, too: an event named "error" for
+ * LOG_LEVEL_NORMAL, and "note" for LOG_LEVEL_VERBOSE.  If there is no memory for the JSON, the line
+ * is dropped.
  */
 void log_say_event(enum log_level level, const struct log_event *event,
     const char *fmt, ...) __attribute__((format(printf, 3, 4)));

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * loop: the timerfd may fire earlier than the earliest timer.  When that timer is
- * unset or set to a later time, the timerfd is not changed.  This saves a system
+ * loop: waits for descriptors, signals and timers with poll(2), and calls their callbacks.
+ *
+ * All timers share one timerfd, which is set to the earliest of them.  When that timer is
+ * cleared or set to a later time, the timerfd is not changed.  This saves a system
  * call, and at most wakes the process up once too often.
  */
 #include "util/loop.h"
@@ -16,8 +18,8 @@
 #include "util/clock.h"
 #include "util/signals.h"
 
-/* Enough descriptors for 16 locks on 15 servers, with 8 simultaneous attempts for
- * each connection. */
+/* A watch is a descriptor that the loop waits for.  This many are enough for 16 locks on 15
+ * servers, if each connection tries 8 addresses at once. */
 #define WATCHES_MAX 2000
 #define POLL_AGAIN_NS 10000000
 
@@ -214,7 +216,7 @@ poll_ignoring_errors(struct loop *loop, int n)
 
 /* Fills in the array for poll(2), and returns the number of its elements. */
 static int
-list_descriptors(struct loop *loop)
+fill_poll_array(struct loop *loop)
 {
 	struct loop_watch *w;
 	int n = POLL_WATCHES;
@@ -243,14 +245,14 @@ find_watch(const struct loop *loop, int poll_index)
 	return w;
 }
 
-/* Waits until something happens, and then calls the functions for it: first those of
- * urgent timers, then those of descriptors and signals, then those of other timers. */
+/* Waits until something happens, and then calls the callbacks: first those of urgent timers
+ * (which protect the lock), then of descriptors and signals, then of the other timers. */
 static void
 wait_and_dispatch(struct loop *loop)
 {
 	struct loop_watch *w;
 	uint64_t count;
-	int i, n = list_descriptors(loop);
+	int i, n = fill_poll_array(loop);
 
 	poll_ignoring_errors(loop, n);
 	if (loop->fds[POLL_TIMERS].revents != 0) {

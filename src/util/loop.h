@@ -8,7 +8,7 @@
  * All timers share one timerfd on CLOCK_BOOTTIME, because the timeout of
  * poll(2) does not count the time during which the machine is suspended.
  * Signals are blocked and read from a signalfd, so that no signal handler
- * interrupts other code.  Only util/log has one, to interrupt its own write(2).
+ * interrupts other code.  Only util/log has a handler, to interrupt a write(2) that blocks.
  */
 #ifndef RLOCK_LOOP_H
 #define RLOCK_LOOP_H
@@ -32,7 +32,7 @@ struct loop_watch {
 	short		   events;	/* as in struct pollfd */
 	loop_fd_fn	   fn;
 	void		  *arg;
-	int		   poll_index;	/* used by the loop, as is `next` */
+	int		   poll_index;	/* only the loop uses this field and `next` */
 	struct loop_watch *next;
 };
 
@@ -72,8 +72,8 @@ void loop_watch_remove(struct loop *loop, struct loop_watch *w);
  * else is done with the timer, and never while it is set. */
 void loop_timer_init(struct loop_timer *t, loop_timer_fn fn, void *arg);
 
-/* Calls t->fn once, at the point in time `at`.  This replaces an earlier
- * setting. */
+/* Makes the loop call t->fn once, at the time `at` (in ms on CLOCK_BOOTTIME).  If the timer is
+ * already set, `at` replaces the old time. */
 void loop_timer_set(struct loop *loop, struct loop_timer *t, int64_t at);
 
 /* Unsets the timer.  It may be called for a timer that is not set. */

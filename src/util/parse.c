@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * parse: all results are exact.  Only integers are used, since a double would
- * turn 2.007 s into a little more than 2007 ms, which is then rounded up.
+ * parse: reads durations and numbers.  It uses only integers, since a double would
+ * turn 2.007 s into a little more than 2007 ms, which would be rounded up to 2008.
  */
 #include "util/parse.h"
 

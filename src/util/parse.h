@@ -17,7 +17,7 @@
  */
 int parse_duration(const char *text, int64_t *ms, const char **why);
 
-/* Parses a decimal number without a sign; min <= *value <= max. */
+/* Parses a decimal number without a sign.  A number below min or above max is an error. */
 int parse_count(const char *text, int64_t min, int64_t max, int64_t *value,
     const char **why);
 

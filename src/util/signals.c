@@ -118,8 +118,8 @@ signal_effect_on_self(int number)
 {
 	struct sigaction action;
 
-	/* An ignored signal still arrives by the signalfd, since a blocked
-	 * signal is queued even if it is ignored. */
+	/* rlock blocks signals and reads them from a signalfd.  That way it also receives
+	 * signals that are set to SIG_IGN, so check for those here. */
 	if (sigaction(number, NULL, &action) == 0 &&
 	    action.sa_handler == SIG_IGN)
 		return SIGNAL_IGNORED;
@@ -193,7 +193,7 @@ signal_discard_after_failed_write(int error, const sigset_t *before)
 		return;
 	sigemptyset(&set);
 	sigaddset(&set, number);
-	/* sigtimedwait fails if the signal is not pending.  For example, the
-	 * kernel drops a SIGPIPE that is ignored and not blocked. */
+	/* Remove the pending signal that the failed write has raised.  There may be none, for
+	 * example if SIGPIPE is ignored and not blocked, so ignore an error. */
 	(void)sigtimedwait(&set, NULL, &at_once);
 }

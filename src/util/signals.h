@@ -24,8 +24,8 @@ const char *signal_name(int number, char *out, size_t cap);
 /* --- what a signal does ---------------------------------------------------- */
 
 /*
- * What the sender of a signal expects to happen.  rlock blocks all signals and reads
- * them from a signalfd, so it has to do this itself.
+ * What a signal would do to rlock if it were not blocked.  rlock blocks signals and reads them from
+ * a signalfd, so it has to pause or exit by itself.
  */
 enum signal_action {
 	SIGNAL_IGNORED,	/* nothing: rlock was started with this signal ignored, as by nohup(1) */
@@ -34,16 +34,16 @@ enum signal_action {
 	SIGNAL_TERMINATES	/* the process ends */
 };
 
-/* Returns the default action of a signal according to signal(7), or SIGNAL_IGNORED. */
+/* Returns SIGNAL_IGNORED if this process ignores the signal, and otherwise its default action. */
 enum signal_action signal_effect_on_self(int number);
 
 /* --- the mask -------------------------------------------------------------- */
 
 /*
- * signal_mask_block_all and signal_mask_change make the system call directly, since
- * libc's function sigprocmask can't block the signals that libc uses itself (32
- * and 33, with musl also 34).  Such a signal could then end rlock, and the command
- * would not get the mask that rlock was started with.
+ * signal_mask_block_all and signal_mask_change make the system call directly.  libc's sigprocmask
+ * can't block the signals that libc uses itself (32 and 33, with musl also 34).  With that
+ * function, such a signal could end rlock, and rlock could not pass its exact original mask on to
+ * the command.
  */
 
 /*

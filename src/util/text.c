@@ -112,7 +112,7 @@ text_escape(char *out, size_t cap, const char *text, size_t len)
 /* Returns how many bytes of text fit into max bytes without splitting a UTF-8
  * character. */
 size_t
-text_fitting_len(const char *text, size_t len, size_t max)
+text_len_fitting_bytes(const char *text, size_t len, size_t max)
 {
 	size_t i = 0, n;
 
@@ -128,8 +128,8 @@ text_fitting_len(const char *text, size_t len, size_t max)
 	return i;
 }
 
-/* Returns the greatest number of columns that a character with this first byte can take.
- * Returns 0 for the other bytes of a character. */
+/* Returns the greatest number of terminal columns that a UTF-8 character with this first byte can
+ * take, or 0 if c is a continuation byte. */
 static size_t
 columns_by_first_byte(char c)
 {

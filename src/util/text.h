@@ -29,7 +29,7 @@ size_t text_escape_part(char *out, size_t cap, const char *text, size_t len,
     size_t *used);
 
 /* Returns how many bytes of text fit into max bytes if no UTF-8 character is cut in half. */
-size_t text_fitting_len(const char *text, size_t len, size_t max);
+size_t text_len_fitting_bytes(const char *text, size_t len, size_t max);
 
 /* Returns how many columns of a terminal the text takes.  A UTF-8 character of three or more bytes
  * counts as two columns.  This is right for Chinese, Japanese and Korean, and too much for
@@ -48,8 +48,8 @@ char *text_put_number(char *out, int64_t number);
 /* Writes "3.25" for 3250 ms to out[24], and returns out. */
 const char *text_format_seconds(char *out, int64_t ms);
 
-/* Returns the CRC-32 that gzip and zlib use.  So other programs can easily compute which
- * lock --shard chooses.  Source: RFC 1952, section 8. */
+/* Returns the CRC-32 of gzip and zlib (RFC 1952, section 8).  --shard uses it to choose one of
+ * several locks, and a standard checksum lets other programs make the same choice. */
 uint32_t text_crc32(const void *data, size_t len);
 
 /* Overwrites a password, so that it does not get into a core dump, and frees its memory.

@@ -95,9 +95,9 @@ cuts(void)
 	size_t max;
 
 	for (max = 0; max < CHECK_COUNT(want); max++)
-		CHECK_EQ(text_fitting_len(text, sizeof(text) - 1, max),
+		CHECK_EQ(text_len_fitting_bytes(text, sizeof(text) - 1, max),
 		    want[max]);
-	CHECK_EQ(text_fitting_len("", 0, 0), 0);
+	CHECK_EQ(text_len_fitting_bytes("", 0, 0), 0);
 }
 
 /* "a", an e with an accent, a Chinese character, "b". */
