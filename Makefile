@@ -116,8 +116,8 @@ LIBS    = $(RLOCK_LDLIBS) $(LDLIBS)
 
 all: $(B)/rlock ## build build/rlock (the default)
 
-check: $(B)/rlock $(UNITS) $(PROGS) $(B)/chaos/jump.so $(SIMS) ## run the tests; T=tests/lock runs some of them
-	@$(RUN_TESTS) $(B)/tap $(or $(T),unit script run lock net docs chaos sim)
+check: $(B)/rlock $(UNITS) $(PROGS) $(B)/chaos/jump.so $(if $(SAN),,$(SIMS)) ## run the tests; T=tests/lock runs some of them
+	@$(RUN_TESTS) $(B)/tap $(or $(T),unit script run lock net docs chaos $(if $(SAN),,sim))
 
 check-unit: $(UNITS) ## run the unit tests
 	@$(RUN_TESTS) $(B)/tap-unit unit
