@@ -107,7 +107,8 @@ status_on_runs(void *arg, const struct answer *answer, struct fault *fault)
 }
 
 static int
-status_on_forget(void *arg, const struct answer *answer, struct fault *fault)
+forget_job_on_answer(void *arg, const struct answer *answer,
+    struct fault *fault)
 {
 	struct status_command *l = arg;
 
@@ -131,7 +132,7 @@ forget_job(struct status_command *l)
 		NULL };
 
 	l->client.lock.words = words;
-	return run_query(l, LOCK_REDIS_COMMAND, status_on_forget);
+	return run_query(l, LOCK_REDIS_COMMAND, forget_job_on_answer);
 }
 
 /* --- many locks ------------------------------------------------------------ */

@@ -173,7 +173,7 @@ bool
 directory_default_in_private_tmp(void)
 {
 	struct buf mounts = { 0 };
-	bool private = false;
+	bool is_private = false;
 	int fd;
 
 	if (access(DEFAULT_PATH, F_OK) == 0)
@@ -183,12 +183,12 @@ directory_default_in_private_tmp(void)
 	fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
 	if (fd != -1 && file_read(fd, &mounts, MOUNTS_MAX) == 0 &&
 	    buf_put(&mounts, "", 1) == 0)
-	private = strstr(mounts.data, "/systemd-private-") != NULL ||
-	    strstr(mounts.data, "/unit-private-tmp ") != NULL;
+		is_private = strstr(mounts.data, "/systemd-private-") != NULL ||
+		    strstr(mounts.data, "/unit-private-tmp ") != NULL;
 	if (fd != -1)
 		close(fd);
 	buf_free(&mounts);
-	return private;
+	return is_private;
 }
 
 void

@@ -38,7 +38,8 @@ bool backoff_may_retry(const struct backoff *b, int64_t now);
  * rely on being notified when the lock is free.
  *
  * With -w LIMIT, the waiter gives up after LIMIT.  Without -w, it gives up after
- * --connect-timeout, but once the server has said that somebody holds the lock, it never does.
+ * --connect-timeout, but once the server has said that somebody holds the lock, only -r can
+ * end the wait.
  *
  * With -n, the waiter tries only once, so it needs no such time, and the result is INT64_MAX.
  * But if --connect-timeout was given as well, the waiter tries for that long to reach a server

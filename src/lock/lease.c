@@ -196,9 +196,9 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 					       LEASE_RELEASED);
 		break;
 	case VERDICT_ASK_AGAIN:
-		/* Send the script that also handles waiters and nested runs.  If the lock is
-		   released already, and only the queue needs more work, the next answer is
-		   VERDICT_FREE or VERDICT_HELD.  That does not mean that the lock was lost. */
+		/* Either the fast script was not enough, or the full one has not yet found a live
+		   waiter in a long queue.  Send the full one.  If the lock is released already,
+		   the answer will be VERDICT_FREE or VERDICT_HELD, which is then not a loss. */
 		l->maybe_released = l->maybe_released || answer->released;
 		l->op = LOCK_RELEASE;
 		send_release(l);

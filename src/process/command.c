@@ -258,7 +258,7 @@ command_kill(struct command *c)
 	(void)terminal_take_back(&c->terminal);
 	signal_group_and_first_process(c, SIGKILL);
 	(void)descendants_signal_children(SIGKILL, 0);
-	/* Usually a SIGCHLD now leads to command_reap_children.  But if all processes have ended
+	/* Usually a SIGCHLD now leads to command_handle_sigchld.  But if all processes have ended
 	 * already, none will come.  So set pause_again_timer, which also calls that function. */
 	loop_timer_set(c->loop, &c->pause_again_timer, clock_now());
 }
@@ -294,7 +294,7 @@ emit_command_ended(struct command *c)
 }
 
 void
-command_reap_children(struct command *c)
+command_handle_sigchld(struct command *c)
 {
 	bool first_ended = false, first_suspended = false, changed = false;
 	bool has_to_end;
@@ -394,7 +394,7 @@ static void
 command_on_pause_again(void *arg)
 {
 	command_pause_again(arg);
-	command_reap_children(arg);
+	command_handle_sigchld(arg);
 }
 
 /* --- the terminal --------------------------------------------------------- */

@@ -107,7 +107,7 @@ int command_start(struct command *c, const struct command_start *start,
 
 /* Find out which child processes have ended or were suspended.  To be called after each
  * SIGCHLD. */
-void command_reap_children(struct command *c);
+void command_handle_sigchld(struct command *c);
 
 /*
  * Pass a signal on to the command.  Returns whether this signal asks a program to end (SIGHUP,

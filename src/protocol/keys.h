@@ -6,7 +6,7 @@
  * that of -k.  The names of its other keys contain this name in braces, as in
  * rlock:queue:{lock:backup}.  A Redis cluster chooses the node of a key by the text in
  * braces, or by the whole name if it has none.  So all keys of a lock are on the same node.  If
- * the name of the lock has braces of its own, no others are added: rlock:queue=lock:{a}b.
+ * the name of the lock already has text in braces, no braces are added: rlock:queue=lock:{a}b.
  */
 #ifndef RLOCK_KEYS_H
 #define RLOCK_KEYS_H

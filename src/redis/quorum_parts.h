@@ -54,7 +54,7 @@ struct quorum {
 	const struct server_handlers *handlers;
 	void *arg;
 	int count;
-	/* The fields below describe the current round, or the last one if it has ended. */
+	/* The fields up to round_timer describe the current round, or else the last one. */
 	bool asking; /* the round is under way: more votes are needed for a result */
 	enum round round;
 	struct lock *lock; /* from quorum_ask; each member has a copy */

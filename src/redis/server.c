@@ -51,7 +51,7 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 	if (!v->accepting || tag < v->first_tag)
 		return;
 	if (location_needs_discovery(&v->location) &&
-	    server_follow_or_fail_if_moved(v, c, reply))
+	    server_handle_redirect_or_readonly(v, c, reply))
 		return;
 	/* The old connection works after all, and the new one is not ready yet.  So go back to
 	   the old one. */

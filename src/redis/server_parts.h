@@ -70,7 +70,7 @@ int server_discover_and_send(struct server *v);
  * question then first asks Sentinel or the cluster for the address.  For any other reply, do
  * nothing and return false.
  */
-bool server_follow_or_fail_if_moved(struct server *v, const struct conn *c,
+bool server_handle_redirect_or_readonly(struct server *v, const struct conn *c,
     const struct reply *reply);
 
 #endif

@@ -49,7 +49,7 @@ follow_redirect(struct server *v, const struct redirect *to)
 }
 
 bool
-server_follow_or_fail_if_moved(struct server *v, const struct conn *c,
+server_handle_redirect_or_readonly(struct server *v, const struct conn *c,
     const struct reply *reply)
 {
 	struct redirect to;

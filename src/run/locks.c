@@ -189,7 +189,7 @@ locks_on_lease_event(void *arg, enum lease_event event,
 
 /* Give the lock a new waiter and a new lease, and free the old ones: they cannot be used twice. */
 static int
-make_waiter_and_lease(struct one_lock *one)
+replace_waiter_and_lease(struct one_lock *one)
 {
 	struct client *c = &one->client;
 
@@ -223,7 +223,7 @@ locks_acquire_again(void *arg)
 	}
 	l->acquired_count = 0;
 	for (i = 0; i < l->count; i++) {
-		if (make_waiter_and_lease(&l->locks[i]) == -1) {
+		if (replace_waiter_and_lease(&l->locks[i]) == -1) {
 			l->handlers->ended(l->arg);
 			return;
 		}
@@ -246,7 +246,7 @@ prepare_lock(struct locks *l, int i)
 	if (client_init(&one->client, &one->cfg, l->front,
 		i == 0 ? NULL : loop_of(l), fault) == -1)
 		return -1;
-	return make_waiter_and_lease(one);
+	return replace_waiter_and_lease(one);
 }
 
 struct locks *

@@ -239,7 +239,7 @@ run_on_signal_to_worker(void *arg, const struct signalfd_siginfo *info)
 	struct run *r = arg;
 
 	if (info->ssi_signo == SIGCHLD)
-		command_reap_children(&r->command);
+		command_handle_sigchld(&r->command);
 	else if (info->ssi_signo == SIGCONT)
 		/* Whoever has sent SIGCONT may have resumed the command as well.  If the command
 		   has to stay paused, pause it again. */

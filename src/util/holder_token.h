@@ -36,9 +36,9 @@ struct token_holder {
 void token_holder_init(struct token_holder *holder, const char *note);
 
 /* Writes a new token to out[TOKEN_MAX].  The first eight hex digits are the CRC-32 of `lock`, the
- * lock's key; the others are random.  A waiter's Pub/Sub channel is named after these digits, so a
- * script can find all waiters of a lock even if the queue is lost.  Returns 0, or -1 if the system
- * has no random numbers. */
+ * lock's key; the others are random.  A waiter's Pub/Sub channel is named after all the digits, so
+ * a script can find the waiters of a lock by the first eight, even if the queue is lost.  Returns
+ * 0, or -1 if the system has no random numbers. */
 int token_make(const struct token_holder *holder, const char *lock, char *out);
 
 /* Whether text is a token that rlock made: "rlock:1:", 32 lower-case hex

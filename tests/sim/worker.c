@@ -279,7 +279,7 @@ command_start(struct command *c, const struct command_start *start,
 }
 
 void
-command_reap_children(struct command *c)
+command_handle_sigchld(struct command *c)
 {
 	if (current->task.running || current->task.reaped)
 		return;
