@@ -99,7 +99,7 @@ cmd_acquire(const struct config *cfg)
 	if (a->locks != NULL) {
 		loop_set_signal_handler(locks_loop(a->locks), acquire_on_signal,
 		    a);
-		locks_start(a->locks);
+		locks_start_acquiring(a->locks);
 		loop_run(locks_loop(a->locks));
 	}
 	ending.status = exit_status_of_outcome(&a->outcome, cfg);

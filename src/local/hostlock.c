@@ -290,8 +290,8 @@ remove_or_replace_record(struct hostlock *h,
 	    h->token + strlen(TOKEN_PREFIX) + TOKEN_ID_LEN);
 	record_make(&r, RECORD_MIN_HOLD, h->kind, token,
 	    release->min_hold_left_ms);
-	/* This can't fail because of a full disk, since it overwrites a record
-	 * of the same size. */
+	/* This overwrites a record of the same size, so on most file systems it
+	 * works even if the disk is full. */
 	(void)lockfile_write_record(&h->file, h->entry, &r, NULL);
 }
 

@@ -52,8 +52,8 @@ bool lockfile_is_current(const struct lockfile *f);
 bool lockfile_lock_whole_file(const struct lockfile *f, bool exclusive);
 void lockfile_unlock_whole_file(const struct lockfile *f);
 
-/* Claims an entry for this process, or releases it.  Returns false if another
- * process has claimed it. */
+/* Claims an entry for this open file, or releases it.  The claim returns false if another
+ * run has claimed it. */
 bool lockfile_claim_entry(const struct lockfile *f, int entry);
 void lockfile_release_entry(const struct lockfile *f, int entry);
 

@@ -68,7 +68,7 @@ clear_timers(struct lease *l)
 	loop_timer_clear(l->loop, &l->release_timeout);
 }
 
-/* Repeat the renewal or the release after a pause. */
+/* Repeat the renewal or the release after a pause, unless renewal is suspended. */
 static void
 retry_later(struct lease *l, int64_t pause_ms)
 {

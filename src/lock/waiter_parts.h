@@ -37,7 +37,7 @@ struct waiter {
 	struct fault fault; /* the last failure */
 
 	/* What the server may know about the token. */
-	bool token_used;	/* a request for the lock was made with it, sent or not */
+	bool token_used;	/* rlock has tried to send a request for the lock with it */
 	bool token_may_exist;	/* the server may have it as a holder or in the queue */
 	bool token_timed_out;	/* a request got no answer in time: send a release for
 				   this token, and then use a new one */

@@ -139,7 +139,7 @@ const struct endpoint *config_get_server(const struct config *cfg, int i);
  * and a fault if there are too many, or if there is no memory. */
 struct endpoint *config_add_server(struct config *cfg, struct fault *fault);
 
-/* The name of lock number i, as on the command line. */
+/* The name from the i-th -k of the command line, counted from 0, with what --shard appends. */
 const char *config_get_key(const struct config *cfg, int i);
 
 /* Adds the name of a lock.  Returns -1 if there are too many. */

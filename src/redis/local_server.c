@@ -217,6 +217,7 @@ local_server_new(struct loop *loop, const struct endpoint *endpoint,
 	return l;
 }
 
+/* Are the lock files in a /tmp that only this systemd service can see (PrivateTmp=yes)? */
 bool
 local_server_in_private_tmp(const struct endpoint *endpoint)
 {

@@ -306,7 +306,7 @@ locks_loop(const struct locks *l)
 }
 
 void
-locks_start(struct locks *l)
+locks_start_acquiring(struct locks *l)
 {
 	int i;
 

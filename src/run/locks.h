@@ -59,7 +59,7 @@ void locks_free(struct locks *l);
 struct loop *locks_loop(const struct locks *l);
 
 /* Send the request for the first lock. */
-void locks_start(struct locks *l);
+void locks_start_acquiring(struct locks *l);
 
 /*
  * rlock got a signal while it waits for the locks.  A signal such as SIGTERM ends the wait, and the

@@ -269,7 +269,7 @@ run_worker(const struct config *cfg, struct front *front,
 	front_set_event_handler(front, loop, run_on_front_event, r);
 	command_init(&r->command, loop, front, run_on_command_event, r);
 	supervise_init(&r->supervise, loop, cfg, front, &r->command, outcome);
-	locks_start(r->locks);
+	locks_start_acquiring(r->locks);
 	loop_run(loop);
 	/* The next holder may be on this host, and waiting for the CPU.  Let it run before the
 	   cleanup here. */

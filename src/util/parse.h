@@ -22,7 +22,7 @@ int parse_count(const char *text, int64_t min, int64_t max, int64_t *value,
     const char **why);
 
 /* Parses the number at the beginning of *text, and moves *text past it and the blank that
- * follows.  Returns 0, or -1 if there is no such number. */
+ * has to follow.  Returns 0, or -1 if either is missing; *text may then have moved. */
 int parse_number_and_blank(const char **text, int64_t *value);
 
 /* The value of a hex digit, upper or lower case; -1 for any other character. */
