@@ -84,7 +84,7 @@ static struct {
 	    "a cluster has moved the lock, and the waiter seems dead, since it listens on the old server; it is notified",
 	    0 },
 	[PROMPT_QUEUE] = { "prompt",
-	    "the first waiter was dead when the lock or the queue was lost, and the others look every four seconds",
+	    "the lock or the queue was lost while the first waiter was dead or the lock had moved, and the others look every four seconds",
 	    0 },
 	[PROMPT_ASKING] = { "prompt",
 	    "the first waiter was asking, and its request arrived in two pieces, so it was removed from the queue, and asks again after 50 ms",

@@ -56,7 +56,8 @@ rules_note_missing(struct view *v, int lock)
 
 /*
  * The queue was lost, and the first waiter that notices it calls the others.  Has r
- * not had the time to come back?
+ * not had the time to come back?  In a cluster, the call does not reach a waiter that
+ * still listens on the old server of the lock.
  */
 bool
 rules_is_coming_back(const struct view *v, const struct run *r)
@@ -68,7 +69,8 @@ rules_is_coming_back(const struct view *v, const struct run *r)
 	if (world_now < called + COME_BACK)
 		return true;
 	return !view_has_waiter(v, r, 0) &&
-	    (called < r->missing_since || world_now < r->back_by) &&
+	    (called < r->missing_since || r->left_behind ||
+		world_now < r->back_by) &&
 	    world_now - asks_within <
 	    (r->unwell_at > r->missing_since ? r->unwell_at : r->missing_since);
 }
