@@ -51,3 +51,13 @@ tests() {
   echo "$UNSTEADY" >tests/sim/shaky.bats
   SECOND_CHANCE=1 tests '1 1 passed, 1 failed'
 }
+
+@test "a failed test names its line, although bats does not trace tests/lib" {
+  printf '%s\n' "load $RLOCK_TESTS/lib/rlock" 'setup() { rlock_setup; }' \
+    'inner() {' 'true' 'is 1 2' 'true' '}' \
+    '@test function {' 'inner' 'true' '}' \
+    '@test condition {' 'run true' '[[ a == b ]]' 'true' '}' >lines.bats
+  run bats --tap lines.bats
+  echo "$output"
+  [[ $output == *'not ok 1'*'line 5,'*'line 9)'*'not ok 2'*'line 14)'* ]]
+}

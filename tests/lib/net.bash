@@ -12,6 +12,7 @@
 source "${BASH_SOURCE[0]%/*}/redis.bash"
 
 net_setup() {
+  trace_test_file_only
   T=$BATS_TEST_TMPDIR
   # Unique also when a failed test leaves something behind.
   K=net.$BATS_TEST_NUMBER.$RANDOM

@@ -16,6 +16,7 @@
 source "${BASH_SOURCE[0]%/*}/redis.bash"
 
 rlock_setup() {
+  trace_test_file_only
   K=k$BATS_TEST_NUMBER
   L=lock:$K
   Q="rlock:queue:{$L}"

@@ -59,6 +59,7 @@ quote() {
 # fresh: a lock of its own for this test, three tokens, and a connection.
 # shellcheck disable=SC2034
 fresh() {
+  trace_test_file_only
   names "t${BATS_TEST_NUMBER:-0}"
   token_to A 1
   token_to B 2
@@ -80,10 +81,6 @@ connect() {
     exec 5>"$dir/asked" 6<"$dir/answered"
   fi
 }
-
-# bats follows each command of a test, which takes longer than most of them; the
-# helpers that do many begin by "local -; set +T", which ends that until they
-# return.
 
 # ask_server COMMAND...: by that connection, behind what is in ASK, as it is; the
 # lines are in ANSWER.
@@ -110,8 +107,7 @@ ask_server() {
 # r ARGUMENTS...: as in redis.bash, by the first connection; what has options, no
 # end, or another server gets a redis-cli of its own.
 r() {
-  local - AS=
-  set +T
+  local AS=
   case ${1:-} in
   -* | '' | *subscribe | monitor) ;;
   *)
@@ -176,8 +172,7 @@ line() {
 
 # s NAME [ARGV...]: run script NAME on all keys it takes, AS a user perhaps.
 s() {
-  local - name=$1 keys=("$L" "$Q" "$H" "$D" "$F")
-  set +T
+  local name=$1 keys=("$L" "$Q" "$H" "$D" "$F")
   shift
   case $name in
   acquire) keys+=("$N") ;;
@@ -206,8 +201,6 @@ acquire_fast() { s acquire_fast "$1" "${2:-10000}"; }
 ask() { acquire_as 0 "$@"; }
 join() { acquire_as 1 "$@"; }
 acquire_as() {
-  local -
-  set +T
   s acquire "${KIND:-x0}:${3:-10000}:${ONCE:-0}:$2" "$1" "${4:-0}" "${SLOT:-?}" \
     "${ABOVE:-}" "${FENCE:-0}" "${SUPERSEDE:-0}"
 }
@@ -235,8 +228,7 @@ release_job() {
 
 # queue: who is in the queue, in order, as the number in the token.
 queue() {
-  local - member members numbers=()
-  set +T
+  local member members numbers=()
   mapfile -t members < <(r zrange "$Q" 0 -1)
   for member in "${members[@]#*:user:}"; do
     [[ ! $member ]] || numbers+=("${member%%:*}")
@@ -265,8 +257,7 @@ between() {
 
 # ttls: every key of this lock has an expiry.
 ttls() {
-  local - key ttl
-  set +T
+  local key ttl
   for key in "$L" "$Q" "$H" "$D" "$F" "$N" "$J" "$R"; do
     AS='' ask_server pttl "$key" || return 1
     ttl=${ANSWER[0]}

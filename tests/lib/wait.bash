@@ -10,6 +10,18 @@
 
 : "${WAIT_BOUND:=10}"
 
+# trace_test_file_only: call this in setup.  To name the line that has failed, bats
+# records the call stack before each command, which takes longer than most commands do.
+# From here on it does so only in the functions of the test file, and not in tests/lib.
+trace_test_file_only() {
+  set +T
+  # The three functions of bats stop the recording after a failure, and need -t for that.
+  # shellcheck disable=SC2046 # one word for each function
+  declare -ft bats_error_trap bats_check_status_from_trap bats_teardown_trap \
+    $(sed -n 's/^\([a-z_0-9]*\)() .*/\1/p' "$BATS_TEST_FILENAME") ||
+    true # a function in a here-document is not defined
+}
+
 # now_ms: prints the wall clock in milliseconds.
 now_ms() {
   local now=${EPOCHREALTIME/[.,]/}

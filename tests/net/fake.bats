@@ -12,6 +12,7 @@ CONNECT_MS=1000
 COMMAND_MS=1000
 
 setup() {
+  trace_test_file_only
   DIR=$(mktemp -d /tmp/rlock.XXXXXX)
   SLACK_MS=1000
   [[ ${RLOCK_SANITIZE:-} ]] && SLACK_MS=2000
