@@ -239,7 +239,7 @@ restart_empty(struct process *p)
 	trace(TRACE_FAULT, "%s restarts without data", server_name(s));
 	stop_server(s);
 	store_clear(server_data(s));
-	rules_changed_by_fault();
+	rules_changed_by_fault(ALL_LOCKS);
 }
 
 static void
@@ -253,7 +253,7 @@ on_failover(const struct event *e)
 	stop_server(s);
 	store_copy(server_data(s), &s->replica);
 	sentinel_failover();
-	rules_changed_by_fault();
+	rules_changed_by_fault(ALL_LOCKS);
 }
 
 static void
@@ -271,7 +271,7 @@ failover(struct process *p)
 }
 
 static void
-delete_key(const char *key)
+delete_key(const char *key, unsigned lost_locks)
 {
 	struct server *s = any_server();
 	struct object *o = store_find(server_data(s), key, strlen(key));
@@ -280,21 +280,25 @@ delete_key(const char *key)
 		return;
 	trace(TRACE_FAULT, "%s is deleted on %s", key, server_name(s));
 	store_delete(server_data(s), o);
-	rules_changed_by_fault();
+	rules_changed_by_fault(lost_locks);
 }
 
 static void
 delete_lock(struct process *p)
 {
 	(void)p;
-	delete_key(one_in(2) ? "lock:A" : "lock:B");
+	if (one_in(2))
+		delete_key("lock:A", 1u << 0);
+	else
+		delete_key("lock:B", 1u << 1);
 }
 
 static void
 delete_queue(struct process *p)
 {
 	(void)p;
-	delete_key(one_in(2) ? "rlock:queue:{lock:A}" : "rlock:queue:{lock:B}");
+	delete_key(one_in(2) ? "rlock:queue:{lock:A}" : "rlock:queue:{lock:B}",
+	    0);
 }
 
 static void

@@ -564,14 +564,16 @@ note_break(int lock, const char *reply, size_t len)
 	}
 }
 
-/* The server has lost data, or its clock was set.  Each lock that a process has got until now
- * may be lost.  The rules hold again for each lock that is granted from now on. */
+/* The server has lost data, or its clock was set.  Each holder of one of lost_locks may have
+ * lost it.  The rules hold again for each lock that is granted from now on. */
 static void
-note_loss(void)
+note_loss(unsigned lost_locks)
 {
 	int i, lock;
 
 	for (lock = 0; lock < NAMES; lock++) {
+		if (!(lost_locks >> lock & 1))
+			continue;
 		done[lock].until = cooling[lock].until = 0;
 		for (i = 0; i < processes_used; i++) {
 			actors[i].broken_at[lock] = world_now;

@@ -119,7 +119,7 @@ static struct {
 	    "the server lost its data, and its clock had been set back", 0 },
 };
 
-void (*rules_on_change)(void);
+void (*rules_on_change)(unsigned lost_locks);
 int rules_slots;
 int64_t rules_clock_back_us;
 
@@ -326,13 +326,13 @@ forgive(struct view *before, struct view *now)
 }
 
 void
-rules_changed_by_fault(void)
+rules_changed_by_fault(unsigned lost_locks)
 {
 	static struct view before;
 	int i;
 
 	if (rules_on_change != NULL) {
-		rules_on_change();
+		rules_on_change(lost_locks);
 		return;
 	}
 	if (server_count > 1) {
@@ -356,7 +356,7 @@ rules_clock_set(int64_t us)
 	if (us < 0)
 		rules_clock_back_us -= us;
 	rules_prompt_restart();
-	rules_changed_by_fault();
+	rules_changed_by_fault(us > 0 ? ALL_LOCKS : 0);
 }
 
 const char *

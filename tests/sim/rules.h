@@ -44,13 +44,15 @@ void rules_command_began(struct run *, int64_t fence);
 void rules_command_ended(struct run *);
 void rules_front_acted(const struct run *);
 
-/* For the faults: the server's data or its clock was changed. */
-void rules_changed_by_fault(void);
+/* For the faults: the server's data or its clock was changed.
+ * lost_locks has a bit for each lock that a holder may have lost by that. */
+#define ALL_LOCKS (~0u)
+void rules_changed_by_fault(unsigned lost_locks);
 void rules_clock_set(int64_t us);
 
 /* With RULES_OF_CALLER, rules_changed_by_fault calls this function, unless it is NULL.  Set it
  * after rules_begin. */
-extern void (*rules_on_change)(void);
+extern void (*rules_on_change)(unsigned lost_locks);
 
 void rules_count_acquisition(void);
 int64_t rules_acquisitions(void);
