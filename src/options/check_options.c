@@ -10,12 +10,6 @@
 
 #define RESERVED_PREFIX "rlock:"
 
-static int
-set_usage_fault(struct fault *fault, const char *text)
-{
-	return fault_set(fault, FAULT_USAGE, 0, "%s", text);
-}
-
 /* Whether prefix and key together begin with RESERVED_PREFIX.  rlock uses such names on the
  * server for its other data, such as queues. */
 static bool
@@ -35,14 +29,14 @@ check_key(const struct config *cfg, const char *key, struct fault *fault)
 	size_t len = strlen(key);
 
 	if (len == 0)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "option -k: the name of the lock is empty");
 	if (len > CONFIG_KEY_MAX)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "option -k: the name of the lock is %zu bytes long; at most %d are allowed",
 		    len, CONFIG_KEY_MAX);
 	if (is_reserved_name(cfg->prefix, key))
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "option -k: the name, with its prefix, must not begin with 'rlock:'");
 	return 0;
 }
@@ -54,16 +48,16 @@ check_several_keys(const struct config *cfg, struct fault *fault)
 	int i, k;
 
 	if (cfg->verb != VERB_RUN)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "-k can be repeated only if there is a command to run");
 	if (cfg->slots > 0)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "-j cannot be combined with more than one -k: each lock would need its own number of slots");
 	if (cfg->shard_arg != NULL)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "--shard cannot be combined with more than one -k");
 	if (cfg->supersede)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "--supersede cannot be combined with more than one -k: an older run may be waiting for another of these locks");
 	for (i = 0; i < cfg->key_count; i++)
 		for (k = 0; k < i; k++)
@@ -102,7 +96,7 @@ check_keys(struct config *cfg, struct fault *fault)
 	int i;
 
 	if (cfg->key_count == 0)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    cfg->verb != VERB_RUN ?
 			"missing KEY, the name of the lock" :
 			"missing -k KEY, the name of the lock (example: rlock -k NAME ./job.sh)");
@@ -118,12 +112,12 @@ check_ttl_and_min_hold(struct config *cfg, struct fault *fault)
 {
 	if (cfg->ttl_ms == 0 &&
 	    (cfg->verb == VERB_ACQUIRE || cfg->verb == VERB_RENEW))
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "missing -t DUR, the time after which the lock expires if it is not renewed (example: -t 15m)");
 	if (cfg->ttl_ms == 0)
 		cfg->ttl_ms = CONFIG_TTL_MS;
 	if (cfg->slots < 0 && cfg->min_hold_ms > 0)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "-s and --min-hold cannot be combined: a shared lock does not keep other readers out");
 	return 0;
 }
@@ -136,16 +130,16 @@ check_supersede(const struct config *cfg, struct fault *fault)
 	if (!cfg->supersede)
 		return 0;
 	if (config_wait_limit_ms(cfg) == 0)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "-n and --supersede cannot be combined: a run that does not wait cannot take the place of the waiters");
 	if (cfg->slots < 0)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "-s and --supersede cannot be combined: a new reader does not make the others superfluous");
 	if (cfg->every_ms > 0)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "--every and --supersede cannot be combined: the newest run would be skipped if an earlier one succeeded");
 	if (cfg->once_ms > 0)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "--once and --supersede cannot be combined: the newest run would be skipped if an earlier one succeeded");
 	return 0;
 }
@@ -158,20 +152,20 @@ check_every_options(struct config *cfg, struct fault *fault)
 		cfg->history = 0; /* ignore RLOCK_HISTORY: no command runs */
 	if (cfg->every_ms == 0) {
 		if (cfg->overdue_after_ms > 0)
-			return set_usage_fault(fault,
+			return fault_set_usage(fault,
 			    "--overdue-after needs --every, which says how often the job runs");
 		return 0;
 	}
 	if (cfg->slots != 0)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "--every cannot be used with -s or -j: two hosts could run the job at the same time");
 	if (cfg->once_ms > 0)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "--every and --once cannot be combined: both skip a job that has succeeded");
 	if (cfg->overdue_after_ms == 0)
 		cfg->overdue_after_ms = 2 * cfg->every_ms;
 	if (cfg->overdue_after_ms < cfg->every_ms)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "--overdue-after is shorter than --every, so the job would be overdue after each run");
 	return 0;
 }
@@ -182,7 +176,7 @@ check_token(const struct config *cfg, struct fault *fault)
 	if (cfg->verb != VERB_RENEW && cfg->verb != VERB_RELEASE)
 		return 0;
 	if (cfg->token == NULL)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "missing --token T, the token that --acquire printed");
 	if (!token_is_valid(cfg->token, strlen(cfg->token)) ||
 	    strlen(cfg->token) >= TOKEN_MAX ||
@@ -203,7 +197,7 @@ set_command_to_run(struct config *cfg, struct fault *fault)
 		    "-c and a command cannot be combined: unexpected argument '%.100s'",
 		    cfg->command[0]);
 	if (cfg->shell_command == NULL && cfg->command == NULL)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "missing COMMAND (example: rlock -k NAME ./job.sh)");
 	if (cfg->shell_command == NULL)
 		return 0;

@@ -36,12 +36,6 @@ static const struct scheme {
 	{ "clusters", true, ENDPOINT_CLUSTER },
 };
 
-static int
-set_usage_fault(struct fault *fault, const char *text)
-{
-	return fault_set(fault, FAULT_USAGE, 0, "%s", text);
-}
-
 /* Whether somebody only forgot the scheme, as in "localhost:6379".  Any other
  * text could be or contain a password, and must not be shown. */
 static bool
@@ -64,13 +58,13 @@ explain_unknown_scheme(const char *text, struct fault *fault)
 	    "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+-.");
 
 	if (*text == '\0')
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "the URL is empty; write redis://HOST:PORT");
 	if (lacks_only_scheme(text, len))
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "'%s' is not a URL; write redis://%s", text, text);
 	if (len == 0 || len > 20 || strncmp(text + len, "://", 3) != 0)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "this is not a URL; write redis://HOST:PORT (man rlock-servers has the other forms)");
 	return fault_set(fault, FAULT_USAGE, 0,
 	    "unknown URL scheme %.*s://; write redis://HOST:PORT (man rlock-servers has the other forms)",
@@ -146,9 +140,8 @@ parse_name_and_db(struct endpoint *ep, struct span path, struct fault *fault)
 
 	if (ep->kind == ENDPOINT_SENTINEL && path.len > 1) {
 		name = span_until(span_skip(path, 1), "/", &path);
-		if (name.len > 0 && (ep->name = span_decode(name)) == NULL)
-			return fault_set(fault, FAULT_SYSTEM, 0,
-			    "out of memory");
+		if (name.len > 0 && url_decode(name, &ep->name, fault) == -1)
+			return -1;
 	}
 	return path.len > 1 ? url_parse_db(ep, span_skip(path, 1), fault) : 0;
 }
@@ -164,7 +157,7 @@ parse_url_with_host(struct endpoint *ep, struct span rest, struct fault *fault)
 	if (at != NULL &&
 	    (at >= path.at ||
 		memchr(at + 1, '@', (size_t)(end - at - 1)) != NULL))
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "the URL has an '@' in the wrong place (in a user name or password, write '@' as %40, '/' as %2F and '?' as %3F)");
 	if (at != NULL) {
 		authority.len = (size_t)(at - authority.at);
@@ -180,10 +173,10 @@ parse_url_with_host(struct endpoint *ep, struct span rest, struct fault *fault)
 	    url_parse_query(ep, query, fault) == -1)
 		return -1;
 	if (ep->kind == ENDPOINT_SENTINEL && ep->name == NULL)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "the URL lacks the name of the primary (sentinel://HOST:PORT/NAME)");
 	if (ep->kind == ENDPOINT_CLUSTER && ep->db > 0)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "the URL names a database, but a cluster has only database 0");
 	return 0;
 }
@@ -196,19 +189,19 @@ parse_unix_url(struct endpoint *ep, struct span rest, struct fault *fault)
 
 	info = span_until(rest, "/", &path);
 	if (path.len == 0 || (info.len > 0 && info.at[info.len - 1] != '@'))
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "the path of the socket does not begin with '/' (write unix:///PATH, and a '/' in a password as %2F)");
 	if (info.len > 0) {
 		info.len--;
 		if (span_find(info, '@') != NULL)
-			return set_usage_fault(fault,
+			return fault_set_usage(fault,
 			    "the URL has a second '@' (in a user name or password, write it as %40)");
 		if (url_parse_userinfo(ep, info, fault) == -1)
 			return -1;
 	}
 	path = span_until(path, "?", &query);
-	if ((ep->path = span_decode(path)) == NULL)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+	if (url_decode(path, &ep->path, fault) == -1)
+		return -1;
 	if ((len = strlen(ep->path)) > PATH_LEN_MAX)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "the path of the socket has %zu bytes, but at most %d are allowed",
@@ -224,14 +217,12 @@ parse_local_url(struct endpoint *ep, struct span rest, struct fault *fault)
 	if (rest.len == 0)
 		return 0;
 	if (rest.at[0] != '/')
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "the directory after 'local:' does not begin with '/' (write local:/PATH, or just local:)");
 	if (span_find(rest, '?') != NULL)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "a local: URL takes no parameters (write a '?' in the name of the directory as %3F)");
-	if ((ep->path = span_decode(rest)) == NULL)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
-	return 0;
+	return url_decode(rest, &ep->path, fault);
 }
 
 static int
@@ -319,9 +310,8 @@ endpoint_parse(const char *text, struct endpoint *ep, struct fault *fault)
 	memset(ep, 0, sizeof(*ep));
 	ep->db = ENDPOINT_DB_UNSET;
 	if (url_check_bytes(text, fault) == -1 ||
-	    parse_scheme(text, ep, &rest, fault) == -1)
-		goto bad;
-	if (parse_after_scheme(ep, rest, fault) == -1)
+	    parse_scheme(text, ep, &rest, fault) == -1 ||
+	    parse_after_scheme(ep, rest, fault) == -1)
 		goto bad;
 	if (ep->db == ENDPOINT_DB_UNSET)
 		ep->db = 0;

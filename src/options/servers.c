@@ -9,12 +9,6 @@
 
 #define URL_DEFAULT "redis://127.0.0.1"
 
-static int
-set_usage_fault(struct fault *fault, const char *text)
-{
-	return fault_set(fault, FAULT_USAGE, 0, "%s", text);
-}
-
 bool
 servers_use_tls(const struct config *cfg)
 {
@@ -30,7 +24,7 @@ static int
 check_tls(const struct config *cfg, struct fault *fault)
 {
 	if ((cfg->tls.cert == NULL) != (cfg->tls.key == NULL))
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "--tls-cert and --tls-key must be given together");
 	if (!servers_use_tls(cfg) &&
 	    (cfg->tls.cacert != NULL || cfg->tls.cert != NULL ||
@@ -110,11 +104,11 @@ check_several_servers(const struct config *cfg, struct fault *fault)
 		    "%s cannot be used with several servers, which can grant only exclusive locks (give one URL)",
 		    what);
 	if (cfg->supersede)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "--supersede cannot be used with several servers, which have no common queue (give one URL)");
 	for (i = 0; i < cfg->server_count; i++) {
 		if (endpoint_is_serverless(config_get_server(cfg, i)))
-			return set_usage_fault(fault,
+			return fault_set_usage(fault,
 			    "a local: URL cannot be combined with other servers");
 		/* Require the same database number everywhere, to detect two URLs that lead to one
 		 * server: the second request then finds the lock that the first has taken.  With
@@ -143,28 +137,28 @@ check_options_needing_server(const struct config *cfg, struct fault *fault)
 	    cfg->on_unreachable == UNREACHABLE_LOCAL;
 
 	if (cfg->fence && may_lack_server)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "--fence and --on-unreachable run or local cannot be combined: only a server can issue fencing tokens");
 	if (cfg->supersede && may_lack_server)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "--supersede cannot be combined with --on-unreachable=run or =local: only a server has a queue");
 	if (cfg->endpoint.kind != ENDPOINT_LOCAL)
 		return 0;
 	if (cfg->verb != VERB_RUN && cfg->verb != VERB_STATUS &&
 	    cfg->verb != VERB_LIST)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "a local: URL works only with a command, --status and --list, since no server keeps the lock");
 	if (cfg->fence)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "--fence cannot be used with a local: URL (only a server can issue fencing tokens)");
 	if (cfg->supersede)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "--supersede cannot be used with a local: URL (only a server has a queue)");
 	if (cfg->replicas > 0)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "--replicas cannot be used with a local: URL (there is no server)");
 	if (cfg->password_file != NULL)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "--password-file cannot be used with a local: URL (there is no server)");
 	return 0;
 }

@@ -71,14 +71,20 @@ span_parse_count(struct span span, int64_t min, int64_t max, int64_t *value)
 	return parse_count(digits, min, max, value, &why);
 }
 
-char *
-span_decode(struct span span)
+/* --- parts of a URL ---------------------------------------------------------- */
+
+#define HOST_BYTES \
+	"abcdefghijklmnopqrstuvwxyz" \
+	"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_"
+
+int
+url_decode(struct span span, char **out, struct fault *fault)
 {
 	size_t i, n = 0;
 	char *text;
 
 	if ((text = malloc(span.len + 1)) == NULL)
-		return NULL;
+		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
 	for (i = 0; i < span.len; i++) {
 		if (span.at[i] != '%') {
 			text[n++] = span.at[i];
@@ -89,28 +95,7 @@ span_decode(struct span span)
 		i += 2;
 	}
 	text[n] = '\0';
-	return text;
-}
-
-/* --- parts of a URL ---------------------------------------------------------- */
-
-#define HOST_BYTES \
-	"abcdefghijklmnopqrstuvwxyz" \
-	"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_"
-
-static int
-set_usage_fault(struct fault *fault, const char *text)
-{
-	return fault_set(fault, FAULT_USAGE, 0, "%s", text);
-}
-
-/* Decodes %XX into a new string.  url_check_bytes has checked that the escapes
- * are valid. */
-static int
-decode_to_new_string(struct span span, char **out, struct fault *fault)
-{
-	if ((*out = span_decode(span)) == NULL)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+	*out = text;
 	return 0;
 }
 
@@ -160,7 +145,7 @@ set_part_once(struct span value, char **out, const char *what,
 	if (*out != NULL)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "the URL gives the %s twice", what);
-	return decode_to_new_string(value, out, fault);
+	return url_decode(value, out, fault);
 }
 
 int
@@ -176,7 +161,7 @@ url_parse_userinfo(struct endpoint *ep, struct span info, struct fault *fault)
 	rest = span_skip(rest, 1);
 	/* "USER:@" means that the password of this user is empty. */
 	if (rest.len == 0 && ep->user != NULL)
-		return decode_to_new_string(rest, &ep->password, fault);
+		return url_decode(rest, &ep->password, fault);
 	return set_part_once(rest, &ep->password, "password", fault);
 }
 
@@ -189,7 +174,7 @@ set_port(struct endpoint_host *h, struct span port, struct fault *fault)
 		return 0;
 	if (*port.at != ':' ||
 	    span_parse_count(span_skip(port, 1), 1, 65535, &n) == -1)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "the port in the URL is not a number from 1 to 65535");
 	h->port = (int)n;
 	return 0;
@@ -205,9 +190,9 @@ parse_ipv6_host(struct endpoint_host *h, struct span text, struct fault *fault)
 
 	host = span_until(span_skip(text, 1), "]", &port);
 	if (port.len == 0)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "the IPv6 address in the URL lacks its ']' (write [::1]:PORT)");
-	if (decode_to_new_string(host, &h->host, fault) == -1)
+	if (url_decode(host, &h->host, fault) == -1)
 		return -1;
 	/* RFC 4007: a zone after '%' (%25 in a URL) names a network interface.
 	 * inet_pton does not accept it, so hide it from that function. */
@@ -220,7 +205,7 @@ parse_ipv6_host(struct endpoint_host *h, struct span text, struct fault *fault)
 	    (zone != NULL &&
 		(zone[1] == '\0' ||
 		    zone[1 + strspn(zone + 1, HOST_BYTES)] != '\0')))
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "the text in brackets is not an IPv6 address (examples: [::1], [fe80::1%25eth0])");
 	return set_port(h, span_skip(port, 1), fault);
 }
@@ -236,15 +221,15 @@ url_parse_host(struct endpoint_host *h, struct span text, int port_default,
 		return parse_ipv6_host(h, text, fault);
 	host = span_until(text, ":", &port);
 	if (port.len > 1 && span_find(span_skip(port, 1), ':') != NULL)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "an IPv6 address needs brackets: [::1]:PORT");
 	if (host.len == 0)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "the URL has no host (write redis://HOST:PORT)");
-	if (decode_to_new_string(host, &h->host, fault) == -1)
+	if (url_decode(host, &h->host, fault) == -1)
 		return -1;
 	if (h->host[strspn(h->host, HOST_BYTES)] != '\0')
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "the host in the URL has a character that is not allowed in host names");
 	return set_port(h, port, fault);
 }
@@ -255,10 +240,10 @@ url_parse_db(struct endpoint *ep, struct span value, struct fault *fault)
 	int64_t n;
 
 	if (ep->db != ENDPOINT_DB_UNSET)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "the URL gives the database twice");
 	if (span_parse_count(value, 0, INT_MAX, &n) == -1)
-		return set_usage_fault(fault,
+		return fault_set_usage(fault,
 		    "the database in the URL is not a number from 0 to 2147483647");
 	ep->db = (int)n;
 	return 0;

@@ -34,19 +34,15 @@ struct span span_skip(struct span span, size_t n);
 /* Returns the address of the first c, or NULL. */
 const char *span_find(struct span span, char c);
 
-/*
- * Returns a new string in which %XX is decoded, or NULL if there is no memory.
- * The caller must have checked that each '%' begins a valid escape other than
- * %00.
- */
-char *span_decode(struct span span);
-
 #define ENDPOINT_DB_UNSET (-1)	/* the URL has not given a database so far */
 
 /* Finds characters that are wrong in every part of a URL, such as a '%' without
  * two hex digits.  Must be called first: the other functions rely on valid
  * escapes. */
 int url_check_bytes(const char *text, struct fault *fault);
+
+/* Sets *out to a new string in which %XX is decoded. */
+int url_decode(struct span span, char **out, struct fault *fault);
 
 /* Parses [USER][:PASSWORD]. */
 int url_parse_userinfo(struct endpoint *ep, struct span info,

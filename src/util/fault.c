@@ -42,6 +42,12 @@ fault_set(struct fault *fault, enum fault_code code, int err, const char *fmt,
 }
 
 int
+fault_set_usage(struct fault *fault, const char *text)
+{
+	return fault_set(fault, FAULT_USAGE, 0, "%s", text);
+}
+
+int
 fault_prefix(struct fault *fault, const char *fmt, ...)
 {
 	char text[sizeof(fault->text)];

@@ -37,6 +37,9 @@ struct fault {
 int fault_set(struct fault *fault, enum fault_code code, int err,
     const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 
+/* Sets a FAULT_USAGE with this text, in which '%' has no special meaning.  Always returns -1. */
+int fault_set_usage(struct fault *fault, const char *text);
+
 /* Puts the formatted prefix and ": " in front of the text of *fault.  Always
  * returns -1. */
 int fault_prefix(struct fault *fault, const char *fmt, ...)
