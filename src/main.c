@@ -20,7 +20,6 @@
 #include "doctor/cmd_doctor.h"
 #include "options/config.h"
 #include "options/options.h"
-#include "options/servers.h"
 #include "output/exit_status.h"
 #include "output/messages.h"
 #include "run/run.h"
@@ -174,7 +173,7 @@ main(int argc, char **argv)
 		log_say(LOG_LEVEL_NORMAL, "%s", outcome.fault.text);
 		ending.status = exit_status_of_outcome(&outcome, &cfg);
 	} else {
-		if (cfg.tls.insecure && servers_use_tls(&cfg) &&
+		if (cfg.tls.insecure && config_uses_tls(&cfg) &&
 		    cfg.verb != VERB_HELP && cfg.verb != VERB_VERSION)
 			message_insecure_tls(cfg.display_name);
 		switch (cfg.verb) {

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include "options/check_options.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "util/holder_token.h"
-#include "options/servers.h"
-#include "options/shard.h"
+#include "util/parse.h"
+#include "util/text.h"
 
 #define RESERVED_PREFIX "rlock:"
 
@@ -66,6 +67,33 @@ check_several_keys(const struct config *cfg, struct fault *fault)
 				return fault_set(fault, FAULT_USAGE, 0,
 				    "option -k: '%.200s' is given twice",
 				    config_get_key(cfg, i));
+	return 0;
+}
+
+/* --shard ID/N chooses one of N locks by the checksum of ID.  Appends ':' and the number
+ * of that lock to cfg->key. */
+static int
+append_shard_number(struct config *cfg, struct fault *fault)
+{
+	const char *id = cfg->shard_arg, *slash, *why = "has no '/'";
+	int64_t count;
+	size_t cap;
+
+	slash = strrchr(id, '/');
+	if (slash == id)
+		why = "has no ID";
+	if (slash == NULL || slash == id ||
+	    parse_count(slash + 1, 1, CONFIG_SHARDS_MAX, &count, &why) == -1)
+		return fault_set(fault, FAULT_USAGE, 0,
+		    "option --shard: '%.200s' %s (write ID/N, with N from 1 to %d)",
+		    id, why, CONFIG_SHARDS_MAX);
+	cfg->shard =
+	    (int)(text_crc32(id, (size_t)(slash - id)) % (uint32_t)count);
+	cap = strlen(cfg->key) + 16;
+	if ((cfg->owned_key = malloc(cap)) == NULL)
+		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+	snprintf(cfg->owned_key, cap, "%s:%d", cfg->key, cfg->shard);
+	cfg->key = cfg->owned_key;
 	return 0;
 }
 
@@ -211,6 +239,149 @@ set_command_to_run(struct config *cfg, struct fault *fault)
 	return 0;
 }
 
+static int
+check_tls(const struct config *cfg, struct fault *fault)
+{
+	if ((cfg->tls.cert == NULL) != (cfg->tls.key == NULL))
+		return fault_set_usage(fault,
+		    "--tls-cert and --tls-key must be given together");
+	if (!config_uses_tls(cfg) &&
+	    (cfg->tls.cacert != NULL || cfg->tls.cert != NULL ||
+		cfg->tls.insecure))
+		return fault_set(fault, FAULT_USAGE, 0,
+		    "the --tls options cannot be used with %s (rediss://, sentinels:// and clusters:// use TLS)",
+		    cfg->endpoint.display_name);
+	return 0;
+}
+
+/* Returns an option that was given and needs a server which remembers past runs, or NULL.
+ * RLOCK_HISTORY, the default for --history, does not count: it may be set for a whole crontab,
+ * including jobs that cannot use it. */
+static const char *
+find_option_needing_history(const struct config *cfg)
+{
+	switch (cfg->verb) {
+	case VERB_RUNS:
+		return "--runs";
+	case VERB_OVERDUE:
+		return "--overdue";
+	case VERB_FORGET:
+		return "--forget";
+	default:
+		return cfg->every_ms > 0 ? "--every" :
+		    cfg->history_given	 ? "--history" :
+					   NULL;
+	}
+}
+
+/* Refuses options such as --every and --runs if there is not exactly one server: for local locks,
+ * rlock keeps no history of runs, and several servers would each know only some of the runs.  In
+ * these cases, RLOCK_HISTORY is ignored. */
+static int
+limit_history_to_one_server(struct config *cfg, struct fault *fault)
+{
+	const char *what = find_option_needing_history(cfg);
+	bool local = cfg->endpoint.kind == ENDPOINT_LOCAL;
+
+	if (cfg->server_count == 1 && !local)
+		return 0;
+	cfg->history = 0;
+	if (what == NULL)
+		return 0;
+	if (local)
+		return fault_set(fault, FAULT_USAGE, 0,
+		    "%s cannot be used with a local: URL (only a server remembers when a job has run)",
+		    what);
+	return fault_set(fault, FAULT_USAGE, 0,
+	    "%s cannot be used with several servers, since none of them knows about all runs (give one URL)",
+	    what);
+}
+
+/* Several servers are independent of each other: none of them knows which slots,
+ * shared locks or fencing tokens another one has granted.  So some options can't
+ * be used with them. */
+static int
+check_several_servers(const struct config *cfg, struct fault *fault)
+{
+	const char *what = NULL;
+	int i, k;
+
+	if (cfg->server_count < 2)
+		return 0;
+	if (cfg->slots != 0)
+		what = cfg->slots < 0 ? "-s" : "-j";
+	else if (cfg->fence)
+		what = "--fence";
+	else if (cfg->replicas > 0 && cfg->verb != VERB_DOCTOR)
+		what = "--replicas";
+	else if (cfg->once_ms > 0)
+		what = "--once";
+	else if (cfg->verb == VERB_LIST)
+		what = "--list";
+	if (what != NULL)
+		return fault_set(fault, FAULT_USAGE, 0,
+		    "%s cannot be used with several servers, which can grant only exclusive locks (give one URL)",
+		    what);
+	if (cfg->supersede)
+		return fault_set_usage(fault,
+		    "--supersede cannot be used with several servers, which have no common queue (give one URL)");
+	for (i = 0; i < cfg->server_count; i++) {
+		if (endpoint_is_serverless(config_get_server(cfg, i)))
+			return fault_set_usage(fault,
+			    "a local: URL cannot be combined with other servers");
+		/* Require the same database number everywhere, to detect two URLs that lead to one
+		 * server: the second request then finds the lock that the first has taken.  With
+		 * different databases, that server would vote twice unnoticed. */
+		if (config_get_server(cfg, i)->db != cfg->endpoint.db)
+			return fault_set(fault, FAULT_UNFIT, 0,
+			    "%s and %s name different databases (use the same number for all servers)",
+			    cfg->endpoint.display_name,
+			    config_get_server(cfg, i)->display_name);
+		for (k = 0; k < i; k++)
+			if (strcmp(config_get_server(cfg, i)->display_name,
+				config_get_server(cfg, k)->display_name) == 0)
+				return fault_set(fault, FAULT_USAGE, 0,
+				    "%s is given twice (the servers must be independent)",
+				    config_get_server(cfg, i)->display_name);
+	}
+	return 0;
+}
+
+/* Refuses options that need a server if the URL is local:, or if
+ * --on-unreachable allows the run to go on without a server. */
+static int
+check_options_needing_server(const struct config *cfg, struct fault *fault)
+{
+	bool may_lack_server = cfg->on_unreachable == UNREACHABLE_RUN ||
+	    cfg->on_unreachable == UNREACHABLE_LOCAL;
+
+	if (cfg->fence && may_lack_server)
+		return fault_set_usage(fault,
+		    "--fence and --on-unreachable run or local cannot be combined: only a server can issue fencing tokens");
+	if (cfg->supersede && may_lack_server)
+		return fault_set_usage(fault,
+		    "--supersede cannot be combined with --on-unreachable=run or =local: only a server has a queue");
+	if (cfg->endpoint.kind != ENDPOINT_LOCAL)
+		return 0;
+	if (cfg->verb != VERB_RUN && cfg->verb != VERB_STATUS &&
+	    cfg->verb != VERB_LIST)
+		return fault_set_usage(fault,
+		    "a local: URL works only with a command, --status and --list, since no server keeps the lock");
+	if (cfg->fence)
+		return fault_set_usage(fault,
+		    "--fence cannot be used with a local: URL (only a server can issue fencing tokens)");
+	if (cfg->supersede)
+		return fault_set_usage(fault,
+		    "--supersede cannot be used with a local: URL (only a server has a queue)");
+	if (cfg->replicas > 0)
+		return fault_set_usage(fault,
+		    "--replicas cannot be used with a local: URL (there is no server)");
+	if (cfg->password_file != NULL)
+		return fault_set_usage(fault,
+		    "--password-file cannot be used with a local: URL (there is no server)");
+	return 0;
+}
+
 int
 check_options_and_complete(struct config *cfg, struct fault *fault)
 {
@@ -224,7 +395,7 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 	    cfg->verb != VERB_DOCTOR &&
 	    (check_keys(cfg, fault) == -1 ||
 		(cfg->shard_arg != NULL &&
-		    shard_append_number(cfg, fault) == -1) ||
+		    append_shard_number(cfg, fault) == -1) ||
 		join_key_names(cfg, fault) == -1))
 		return -1;
 	if (check_ttl_and_min_hold(cfg, fault) == -1 ||
@@ -234,5 +405,10 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 		return -1;
 	if (cfg->verb == VERB_RUN && set_command_to_run(cfg, fault) == -1)
 		return -1;
-	return servers_complete_and_check(cfg, fault);
+	if (config_complete_servers(cfg, fault) == -1 ||
+	    check_tls(cfg, fault) == -1 ||
+	    limit_history_to_one_server(cfg, fault) == -1 ||
+	    check_several_servers(cfg, fault) == -1)
+		return -1;
+	return check_options_needing_server(cfg, fault);
 }

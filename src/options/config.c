@@ -2,8 +2,14 @@
 #include "options/config.h"
 
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "util/text.h"
+#include "options/password.h"
+
+#define URL_DEFAULT "redis://127.0.0.1"
 
 void
 config_init(struct config *cfg)
@@ -113,6 +119,93 @@ config_add_server(struct config *cfg, struct fault *fault)
 	}
 	cfg->server_count++;
 	return i == 0 ? &cfg->endpoint : &cfg->other_servers[i - 1];
+}
+
+/* If there is a user but no password, set an empty password.  Without a password, rlock would
+ * not send AUTH, and so would not log in as that user. */
+static int
+default_to_empty_password(const char *user, char **password,
+    struct fault *fault)
+{
+	if (user == NULL || *password != NULL)
+		return 0;
+	if ((*password = strdup("")) == NULL)
+		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+	return 0;
+}
+
+/* Gets the password of --password-file.  The file may be a pipe, which can be read only once.
+ * So it is read for the first server (cfg->endpoint), and the other servers get a copy. */
+static int
+read_or_copy_password(const struct config *cfg, char **password,
+    struct fault *fault)
+{
+	if (cfg->endpoint.password_file == NULL)
+		return password_read(cfg->password_file, password, fault);
+	if ((*password = strdup(cfg->endpoint.password)) == NULL)
+		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+	return 0;
+}
+
+/* The password comes from the first of these that is given: --password-file, the URL,
+ * $REDISCLI_AUTH. */
+static int
+choose_password(const struct config *cfg, struct endpoint *ep,
+    struct fault *fault)
+{
+	char *password;
+
+	if (cfg->password_file != NULL) {
+		if (read_or_copy_password(cfg, &password, fault) == -1)
+			return -1;
+		text_free_secret(ep->password);
+		ep->password = password;
+		ep->password_file = cfg->password_file;
+	}
+	if (ep->password == NULL && cfg->env_password != NULL &&
+	    (ep->password = strdup(cfg->env_password)) == NULL)
+		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+	if (default_to_empty_password(ep->user, &ep->password, fault) == -1)
+		return -1;
+	return default_to_empty_password(ep->sentinel_user,
+	    &ep->sentinel_password, fault);
+}
+
+int
+config_complete_servers(struct config *cfg, struct fault *fault)
+{
+	struct endpoint *ep;
+	int i;
+
+	if (cfg->server_count == 0) {
+		if (endpoint_parse(URL_DEFAULT, config_add_server(cfg, fault),
+			fault) == -1)
+			return -1;
+		cfg->endpoint.is_default = true;
+	}
+	for (i = 0; i < cfg->server_count; i++) {
+		ep = i == 0 ? &cfg->endpoint : &cfg->other_servers[i - 1];
+		if (choose_password(cfg, ep, fault) == -1)
+			return -1;
+	}
+	if (cfg->server_count == 1)
+		*stpncpy(cfg->display_name, cfg->endpoint.display_name,
+		    sizeof(cfg->display_name) - 1) = '\0';
+	else
+		snprintf(cfg->display_name, sizeof(cfg->display_name),
+		    "the %d servers", cfg->server_count);
+	return 0;
+}
+
+bool
+config_uses_tls(const struct config *cfg)
+{
+	bool tls = false;
+	int i;
+
+	for (i = 0; i < cfg->server_count; i++)
+		tls = tls || config_get_server(cfg, i)->tls;
+	return tls;
 }
 
 void

@@ -139,6 +139,13 @@ const struct endpoint *config_get_server(const struct config *cfg, int i);
  * and a fault if there are too many, or if there is no memory. */
 struct endpoint *config_add_server(struct config *cfg, struct fault *fault);
 
+/* Adds the default server if none is given, and sets the passwords and cfg->display_name.
+ * Returns 0, or -1 and a fault. */
+int config_complete_servers(struct config *cfg, struct fault *fault);
+
+/* Whether at least one server uses TLS. */
+bool config_uses_tls(const struct config *cfg);
+
 /* The name from the i-th -k of the command line, counted from 0, with what --shard appends. */
 const char *config_get_key(const struct config *cfg, int i);
 

@@ -13,8 +13,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "util/text.h"
-
 #define PASSWORD_LEN_MAX 4096
 
 /* Reads until it has a line feed, the file ends, or it has cap bytes.  Returns how many bytes
@@ -70,9 +68,7 @@ copy_first_line(char *text, size_t len, const char **why)
 	return password;
 }
 
-/* Reads the first line of the file into a new string.  Returns 0, or -1 with a
- * FAULT_USAGE. */
-static int
+int
 password_read(const char *path, char **password, struct fault *fault)
 {
 	char text[PASSWORD_LEN_MAX + 2]; /* with the CR LF after the password */
@@ -106,54 +102,6 @@ password_read_again(const char *path)
 	    password_read(path, &password, NULL) == -1)
 		return NULL;
 	return password;
-}
-
-/* If there is a user but no password, set an empty password.  Without a password, rlock would
- * not send AUTH, and so would not log in as that user. */
-static int
-default_to_empty_password(const char *user, char **password,
-    struct fault *fault)
-{
-	if (user == NULL || *password != NULL)
-		return 0;
-	if ((*password = strdup("")) == NULL)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
-	return 0;
-}
-
-/* Gets the password of --password-file.  The file may be a pipe, which can be read only once.
- * So it is read for the first server (cfg->endpoint), and the other servers get a copy. */
-static int
-read_or_copy_password(const struct config *cfg, char **password,
-    struct fault *fault)
-{
-	if (cfg->endpoint.password_file == NULL)
-		return password_read(cfg->password_file, password, fault);
-	if ((*password = strdup(cfg->endpoint.password)) == NULL)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
-	return 0;
-}
-
-int
-password_set_for_server(const struct config *cfg, struct endpoint *ep,
-    struct fault *fault)
-{
-	char *password;
-
-	if (cfg->password_file != NULL) {
-		if (read_or_copy_password(cfg, &password, fault) == -1)
-			return -1;
-		text_free_secret(ep->password);
-		ep->password = password;
-		ep->password_file = cfg->password_file;
-	}
-	if (ep->password == NULL && cfg->env_password != NULL &&
-	    (ep->password = strdup(cfg->env_password)) == NULL)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
-	if (default_to_empty_password(ep->user, &ep->password, fault) == -1)
-		return -1;
-	return default_to_empty_password(ep->sentinel_user,
-	    &ep->sentinel_password, fault);
 }
 
 void

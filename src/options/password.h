@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * password: which password is used for a server.  rlock reads the file of
+ * password: reads a password file, and hides passwords from ps(1).  rlock reads the file of
  * --password-file at the start and again at every login: the password may have
  * changed during a long run, and some access tokens are valid only for minutes.
  */
@@ -8,13 +8,10 @@
 #define RLOCK_PASSWORD_H
 
 #include "util/fault.h"
-#include "options/config.h"
 
-/* Sets the password for the server *ep.  It comes from the first of these that is given:
- * --password-file, the URL, $REDISCLI_AUTH.  A user name without a password gets the password
- * "", also for a Sentinel.  Returns 0, or -1 and a fault. */
-int password_set_for_server(const struct config *cfg, struct endpoint *ep,
-    struct fault *fault);
+/* Reads the first line of the file into a new string.  Returns 0, or -1 with a
+ * FAULT_USAGE. */
+int password_read(const char *path, char **password, struct fault *fault);
 
 /*
  * Reads the password file again, for a new login, and returns the password, which the caller has

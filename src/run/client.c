@@ -10,7 +10,6 @@
 #include "redis/local_server.h"
 #include "redis/tls.h"
 #include "output/messages.h"
-#include "options/servers.h"
 
 void
 client_connection_name(const char *host, int64_t pid, char *out)
@@ -38,7 +37,7 @@ check_tls(const struct config *cfg, struct fault *fault)
 static int
 check_server_settings(const struct config *cfg, struct fault *fault)
 {
-	if (servers_use_tls(cfg) && check_tls(cfg, fault) == -1)
+	if (config_uses_tls(cfg) && check_tls(cfg, fault) == -1)
 		return -1;
 	if (cfg->server_count == 2)
 		message_two_servers_no_safer();
