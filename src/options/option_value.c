@@ -2,10 +2,13 @@
 #include "options/option_value.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "util/parse.h"
 #include "util/signals.h"
+
+#define BLANKS " \t\n\r\v\f"
 
 static void
 store_integer(struct config *cfg, const struct option_def *def, int64_t value)
@@ -168,7 +171,40 @@ option_value_set(struct config *cfg, const struct option_def *def,
 	case KIND_URL:
 		return add_server_url(cfg, name, value, fault);
 	case KIND_KEY:
-		break; /* store_option in options.c handles -k */
+		if (config_add_key(cfg, value) == -1)
+			return fault_set(fault, FAULT_USAGE, 0,
+			    "%s: more than %d locks", name, CONFIG_KEYS_MAX);
+		return 0;
 	}
 	return fault_set(fault, FAULT_BUG, 0, "%s: unknown kind", name);
+}
+
+int
+option_value_set_from_env(struct config *cfg, const struct option_def *def,
+    const char *value, struct fault *fault)
+{
+	size_t len;
+	char *url;
+	int error = 0;
+
+	if (def->kind != KIND_URL)
+		return option_value_set(cfg, def, def->env, value, fault);
+	/* RLOCK_URL holds one or more URLs, separated by blanks.  If it is empty, a script or a
+	 * CI system has probably set it from a secret that does not exist. */
+	value += strspn(value, BLANKS);
+	if (*value == '\0')
+		return fault_set(fault, FAULT_USAGE, 0,
+		    "%s is empty; write redis://HOST:PORT, or unset the variable",
+		    def->env);
+	for (; error == 0 && *value != '\0'; value += strspn(value, BLANKS)) {
+		len = strcspn(value, BLANKS);
+		if ((url = strndup(value, len)) == NULL)
+			return fault_set(fault, FAULT_SYSTEM, 0,
+			    "out of memory");
+		error = option_value_set(cfg, def, def->env, url, fault);
+		explicit_bzero(url, len);
+		free(url);
+		value += len;
+	}
+	return error;
 }

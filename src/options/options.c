@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "options/check_options.h"
-#include "options/option_environment.h"
 #include "options/option_value.h"
 #include "options/option_table.h"
 #include "options/password.h"
@@ -176,11 +175,7 @@ store_option(struct config *cfg, int value, char **argv, uint64_t *seen,
 	if (def->twice_hint != NULL && (*seen >> row & 1) != 0)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "%s is given twice (%s)", name, def->twice_hint);
-	if (def->kind != KIND_KEY)
-		error = option_value_set(cfg, def, name, optarg, fault);
-	else if ((error = config_add_key(cfg, optarg)) == -1)
-		(void)fault_set(fault, FAULT_USAGE, 0, "%s: more than %d locks",
-		    name, CONFIG_KEYS_MAX);
+	error = option_value_set(cfg, def, name, optarg, fault);
 	if (def->kind == KIND_URL)
 		password_hide_in_url(optarg);
 	*seen |= UINT64_C(1) << row;
@@ -201,7 +196,7 @@ read_environment(struct config *cfg, uint64_t seen, struct fault *fault)
 		if (def->env == NULL || (seen >> row & 1) != 0 ||
 		    (value = getenv(def->env)) == NULL)
 			continue;
-		error = option_environment_set(cfg, def, value, fault);
+		error = option_value_set_from_env(cfg, def, value, fault);
 	}
 	value = getenv("REDISCLI_AUTH");
 	if (value != NULL && *value != '\0')
