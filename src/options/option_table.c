@@ -33,7 +33,7 @@ static const char *const unreachable_choices[] = { "fail", "skip", "run",
 
 static const char *const log_choices[] = { "text", "json", NULL };
 
-const struct option_def option_table[OPTION_ROWS] = {
+const struct option_def option_table[] = {
 	{ GROUP_LOCK, "k", { "key" }, "KEY",
 	    KIND_KEY, NO_FIELD, 0, 0,
 	    .in_short_help = 1, .help = "name of the lock; repeat -k for several locks",
@@ -246,3 +246,7 @@ const struct option_def option_table[OPTION_ROWS] = {
 	    .help = "print the version", .verbs = ALL },
 };
 /* clang-format on */
+
+#define ROWS (sizeof(option_table) / sizeof(option_table[0]))
+_Static_assert(ROWS <= OPTION_ROWS_MAX, "too many options");
+const int option_rows = ROWS;

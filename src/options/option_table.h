@@ -2,8 +2,7 @@
 /*
  * option_table: all options of the command line, one row for each.  The functions that
  * read the command line and the environment, and those that write --help, use this table.
- * To add an option, add a row to option_table.c and a field to struct config, and increase
- * OPTION_ROWS.
+ * To add an option, add a row to option_table.c and a field to struct config.
  */
 #ifndef RLOCK_OPTION_TABLE_H
 #define RLOCK_OPTION_TABLE_H
@@ -11,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define OPTION_ROWS	57
+#define OPTION_ROWS_MAX	64	/* options.c has one bit of a uint64_t for each row */
 #define OPTION_NAMES	3	/* how many long names an option can have */
 #define OPTION_LETTERS	2	/* how many short names an option can have */
 
@@ -65,6 +64,7 @@ struct option_def {
 	unsigned int		 verbs;
 };
 
-extern const struct option_def option_table[OPTION_ROWS];
+extern const struct option_def option_table[];
+extern const int option_rows;
 
 #endif

@@ -21,12 +21,10 @@
 #define NAME_LEN 80 /* "option --NAME"; a longer one is cut */
 #define HELP_COLUMN 30
 
-_Static_assert(OPTION_ROWS <= 64, "one bit of a uint64_t for each row");
-
 /* The option table as getopt_long wants it. */
 struct getopt_tables {
-	char shorts[2 + OPTION_ROWS * OPTION_LETTERS * 2 + 1];
-	struct option longs[OPTION_ROWS * OPTION_NAMES + 1];
+	char shorts[2 + OPTION_ROWS_MAX * OPTION_LETTERS * 2 + 1];
+	struct option longs[OPTION_ROWS_MAX * OPTION_NAMES + 1];
 };
 
 static void
@@ -42,7 +40,7 @@ build_getopt_tables(struct getopt_tables *tables)
 	 * makes getopt return ':' instead of '?' if an option lacks its argument. */
 	*end++ = '+';
 	*end++ = ':';
-	for (row = 0; row < OPTION_ROWS; row++) {
+	for (row = 0; row < option_rows; row++) {
 		def = &option_table[row];
 		for (letter = def->letters; *letter != '\0'; letter++) {
 			*end++ = *letter;
@@ -71,7 +69,7 @@ row_of_getopt_value(int value)
 
 	if (value >= FIRST_LONG_VALUE)
 		return value - FIRST_LONG_VALUE;
-	for (row = 0; row < OPTION_ROWS; row++)
+	for (row = 0; row < option_rows; row++)
 		if (value > 0 &&
 		    strchr(option_table[row].letters, value) != NULL)
 			return row;
@@ -114,7 +112,7 @@ is_ambiguous(const char *name)
 	size_t len = strlen(name);
 	int row, i, found = 0;
 
-	for (row = 0; row < OPTION_ROWS; row++) {
+	for (row = 0; row < option_rows; row++) {
 		for (i = 0; option_table[row].names[i] != NULL; i++) {
 			if (strncmp(option_table[row].names[i], name, len) ==
 			    0) {
@@ -191,7 +189,7 @@ read_environment(struct config *cfg, uint64_t seen, struct fault *fault)
 	const char *value;
 	int row, error = 0;
 
-	for (row = 0; row < OPTION_ROWS && error == 0; row++) {
+	for (row = 0; row < option_rows && error == 0; row++) {
 		def = &option_table[row];
 		if (def->env == NULL || (seen >> row & 1) != 0 ||
 		    (value = getenv(def->env)) == NULL)
@@ -219,7 +217,7 @@ verb_name(enum config_verb verb)
 {
 	int row;
 
-	for (row = 0; row < OPTION_ROWS; row++)
+	for (row = 0; row < option_rows; row++)
 		if (is_verb(&option_table[row]) &&
 		    option_table[row].min == (int64_t)verb)
 			return option_table[row].names[0];
@@ -256,7 +254,7 @@ check_options_for_verb(const struct config *cfg, uint64_t seen,
 	unsigned int verbs;
 	int row;
 
-	for (row = 0; row < OPTION_ROWS; row++) {
+	for (row = 0; row < option_rows; row++) {
 		def = &option_table[row];
 		if ((seen >> row & 1) == 0)
 			continue;
@@ -380,7 +378,7 @@ options_put_short_help(struct buf *out)
 
 	if (buf_puts(out, USAGE PURPOSE "\n") == -1)
 		return -1;
-	for (row = 0; row < OPTION_ROWS; row++)
+	for (row = 0; row < option_rows; row++)
 		if (option_table[row].in_short_help &&
 		    append_help_row(out, &option_table[row], false) == -1)
 			return -1;
@@ -408,7 +406,7 @@ options_put_full_help(struct buf *out)
 		"       rlock --list [PATTERN] | --overdue [PATTERN] | --doctor\n" PURPOSE) ==
 	    -1)
 		return -1;
-	for (row = 0; row < OPTION_ROWS; row++) {
+	for (row = 0; row < option_rows; row++) {
 		if ((row == 0 ||
 			option_table[row].group !=
 			    option_table[row - 1].group) &&

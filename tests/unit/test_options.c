@@ -591,7 +591,7 @@ table_is_sound(void)
 
 	CHECK_EQ(options_put_full_help(&help), 0);
 	CHECK_EQ(buf_put(&help, "", 1), 0);
-	for (row = 0; row < OPTION_ROWS; row++) {
+	for (row = 0; row < option_rows; row++) {
 		def = &option_table[row];
 		CHECK(strpbrk(seen, def->letters) == NULL);
 		strcat(seen, def->letters);
