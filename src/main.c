@@ -2,11 +2,9 @@
 /*
  * main: read the options, call the function for what the user wants, and exit.
  */
-#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -52,38 +50,22 @@ open_missing_stdio(void)
 }
 
 static int
-print_to_stdout(const struct buf *text)
+print_help_or_version(const struct config *cfg)
 {
+	struct buf text = { 0 };
 	struct fault fault;
+	int error;
 
-	if (file_write_stdout(text, &fault) == 0)
-		return EXIT_SUCCESS;
-	log_say(LOG_LEVEL_NORMAL, "%s", fault.text);
-	return EXIT_FAILURE;
-}
-
-static int
-print_help(bool all)
-{
-	struct buf text = { 0 };
-	int error =
-	    all ? options_put_full_help(&text) : options_put_short_help(&text);
-	int status = error == -1 ? EXIT_FAILURE : print_to_stdout(&text);
-
+	if (cfg->verb == VERB_VERSION)
+		error = buf_puts(&text, "rlock " RLOCK_VERSION "\n");
+	else if (cfg->help_all)
+		error = options_put_full_help(&text);
+	else
+		error = options_put_short_help(&text);
+	if (error == 0 && (error = file_write_stdout(&text, &fault)) == -1)
+		log_say(LOG_LEVEL_NORMAL, "%s", fault.text);
 	buf_free(&text);
-	return status;
-}
-
-static int
-print_version(void)
-{
-	struct buf text = { 0 };
-	int status = buf_puts(&text, "rlock " RLOCK_VERSION "\n") == -1 ?
-	    EXIT_FAILURE :
-	    print_to_stdout(&text);
-
-	buf_free(&text);
-	return status;
+	return error == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 /*
@@ -178,10 +160,8 @@ main(int argc, char **argv)
 			message_insecure_tls(cfg.display_name);
 		switch (cfg.verb) {
 		case VERB_HELP:
-			ending.status = print_help(cfg.help_all);
-			break;
 		case VERB_VERSION:
-			ending.status = print_version();
+			ending.status = print_help_or_version(&cfg);
 			break;
 		case VERB_RUN:
 			ending = run_command(&cfg, closed);

@@ -49,8 +49,6 @@ config_get_key(const struct config *cfg, int i)
 	return i == 0 ? cfg->key : cfg->more_keys[i - 1];
 }
 
-/* With several -k, writes the settings for lock i, in sorted order, to *copy.  Options such as
- * --once apply only to the lock of the first -k. */
 void
 config_copy_for_lock(const struct config *cfg, int i, struct config *copy,
     bool *is_first_key)
@@ -77,8 +75,6 @@ config_copy_for_lock(const struct config *cfg, int i, struct config *copy,
 	copy->fence = 0;
 }
 
-/* Writes to *copy the settings for a run that goes on without a server (--on-unreachable
- * run or local). */
 int
 config_copy_for_unreachable(const struct config *cfg, struct config *copy,
     struct fault *fault)
@@ -261,9 +257,6 @@ config_wait_limit_ms(const struct config *cfg)
 	return limit;
 }
 
-/* If the lease can't be renewed, the command is asked to stop, and later gets SIGKILL.  Returns the
- * desired time between the two; the caller shortens it to fit into the lease.  With --on-lost
- * pause, returns the whole lease, so that the command is paused as early as possible. */
 int64_t
 config_kill_delay_ms(const struct config *cfg)
 {

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "util/fault.h"
 
-#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>

@@ -145,8 +145,6 @@ token_is_valid(const char *text, size_t len)
 	return len == i || text[i] == ':';
 }
 
-/* Whether text is the placeholder that keeps a lock taken after a run with
- * --min-hold. */
 bool
 token_is_placeholder(const char *text, size_t len)
 {
@@ -237,8 +235,6 @@ token_parse(const char *text, size_t len, bool raw, struct token_fields *f)
 		read_fields(text + head, len - head, raw, f);
 }
 
-/* Returns a random number from 0 to bound - 1.  It is not used for tokens, but to vary pauses,
- * so that processes do not all retry at once. */
 uint32_t
 token_random_number(uint32_t bound)
 {

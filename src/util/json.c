@@ -69,7 +69,6 @@ json_close_list(struct buf *out)
 	return buf_puts(out, "]");
 }
 
-/* An empty text becomes null. */
 int
 json_text_or_null(struct buf *out, const char *name, const char *text)
 {

@@ -112,7 +112,6 @@ signal_name(int number, char *out, size_t cap)
 
 /* --- what a signal does ---------------------------------------------------- */
 
-/* Returns what the signal would do to this process if rlock did not block it. */
 enum signal_action
 signal_effect_on_self(int number)
 {
@@ -167,7 +166,6 @@ signal_mask_block_all(sigset_t *blocked, sigset_t *old)
 		*blocked = set;
 }
 
-/* Makes a signal set that contains only this signal. */
 void
 signal_make_set_of_one(sigset_t *set, int number)
 {

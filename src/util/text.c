@@ -69,8 +69,6 @@ escape_byte(char c, char *out, size_t cap)
 	return 2;
 }
 
-/* Copies as much of text to out as fits, and escapes control characters and invalid UTF-8.
- * Sets *used to the number of bytes read, and returns the number written. */
 size_t
 text_escape_part(char *out, size_t cap, const char *text, size_t len,
     size_t *used)
@@ -109,8 +107,6 @@ text_escape(char *out, size_t cap, const char *text, size_t len)
 	return text_escape_part(out, cap, text, len, &used);
 }
 
-/* Returns how many bytes of text fit into max bytes without splitting a UTF-8
- * character. */
 size_t
 text_len_fitting_bytes(const char *text, size_t len, size_t max)
 {
@@ -148,7 +144,6 @@ text_count_columns(const char *text, size_t len)
 	return n;
 }
 
-/* Returns how many bytes of text fit into this many columns of a terminal. */
 size_t
 text_len_fitting_columns(const char *text, size_t len, size_t columns)
 {
@@ -223,7 +218,6 @@ text_format_time(int64_t ms, char *out, size_t cap)
 	time_t s = (time_t)(ms / 1000);
 	struct tm tm;
 
-	out[0] = '\0';
 	if (ms < 0 || ms > TEXT_TIME_MAX_MS || localtime_r(&s, &tm) == NULL ||
 	    strftime(out, cap, "%Y-%m-%d %H:%M:%S", &tm) == 0)
 		out[0] = '\0';
