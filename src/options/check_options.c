@@ -25,6 +25,15 @@ is_reserved_name(const char *prefix, const char *key)
 }
 
 static int
+refuse_reserved_name(const char *prefix, const char *key, struct fault *fault)
+{
+	if (is_reserved_name(prefix, key))
+		return fault_set_usage(fault,
+		    "option -k: the name, with its prefix, must not begin with 'rlock:'");
+	return 0;
+}
+
+static int
 check_key(const struct config *cfg, const char *key, struct fault *fault)
 {
 	size_t len = strlen(key);
@@ -36,10 +45,7 @@ check_key(const struct config *cfg, const char *key, struct fault *fault)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "option -k: the name of the lock is %zu bytes long; at most %d are allowed",
 		    len, CONFIG_KEY_MAX);
-	if (is_reserved_name(cfg->prefix, key))
-		return fault_set_usage(fault,
-		    "option -k: the name, with its prefix, must not begin with 'rlock:'");
-	return 0;
+	return refuse_reserved_name(cfg->prefix, key, fault);
 }
 
 /* Refuses options that do not work with several -k, and names that are given twice. */
@@ -94,7 +100,8 @@ append_shard_number(struct config *cfg, struct fault *fault)
 		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
 	snprintf(cfg->owned_key, cap, "%s:%d", cfg->key, cfg->shard);
 	cfg->key = cfg->owned_key;
-	return 0;
+	/* The ':' may have turned "rlock" into RESERVED_PREFIX. */
+	return refuse_reserved_name(cfg->prefix, cfg->key, fault);
 }
 
 static int

@@ -139,6 +139,13 @@ teardown() { rlock_teardown; }
   [[ $output == *"'/10' has no ID"* && ! -e $T/ran ]]
 }
 
+@test "--shard cannot complete the reserved prefix rlock:" {
+  try "$RLOCK" --prefix '' -k rlock --shard a/4 -- touch "$T/ran"
+  is "$status" 64
+  [[ $output == *"must not begin with 'rlock:'"* && ! -e $T/ran ]]
+  "$RLOCK" --prefix '' -k rlock -- true
+}
+
 @test "-- ends the options of a verb, so that the name of a lock may begin with '-'" {
   try "$RLOCK" --status --json -- -x
   is "$status" 1
