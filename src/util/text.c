@@ -124,13 +124,15 @@ text_len_fitting_bytes(const char *text, size_t len, size_t max)
 	return i;
 }
 
-/* Returns the greatest number of terminal columns that a UTF-8 character with this first byte can
- * take, or 0 if c is a continuation byte. */
+/* Returns the greatest number of terminal columns that the first UTF-8 character of text can
+ * take, or 0 if text begins with a continuation byte. */
 static size_t
-columns_by_first_byte(char c)
+columns_of_char(const char *text, size_t len)
 {
-	unsigned char byte = (unsigned char)c;
+	unsigned char byte = (unsigned char)text[0];
 
+	if (byte == 0xe2 && len > 1 && (unsigned char)text[1] < 0x8c)
+		return 1; /* U+2000 to U+22FF */
 	return (byte & 0xc0) == 0x80 ? 0 : byte < 0xe0 ? 1 : 2;
 }
 
@@ -140,7 +142,7 @@ text_count_columns(const char *text, size_t len)
 	size_t i, n = 0;
 
 	for (i = 0; i < len; i++)
-		n += columns_by_first_byte(text[i]);
+		n += columns_of_char(text + i, len - i);
 	return n;
 }
 
@@ -150,7 +152,7 @@ text_len_fitting_columns(const char *text, size_t len, size_t columns)
 	size_t i, n = 0;
 
 	for (i = 0; i < len; i++) {
-		n += columns_by_first_byte(text[i]);
+		n += columns_of_char(text + i, len - i);
 		if (n > columns)
 			break;
 	}

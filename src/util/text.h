@@ -32,8 +32,8 @@ size_t text_escape_part(char *out, size_t cap, const char *text, size_t len,
 size_t text_len_fitting_bytes(const char *text, size_t len, size_t max);
 
 /* Returns how many columns of a terminal the text takes.  A UTF-8 character of three or more bytes
- * counts as two columns.  This is right for Chinese, Japanese and Korean, and too much for
- * some others, but never too little. */
+ * counts as two columns, except U+2000 to U+22FF (punctuation, currency signs, arrows).  This is
+ * right for Chinese, Japanese and Korean, and too much for some others, but never too little. */
 size_t text_count_columns(const char *text, size_t len);
 
 /* Returns how many bytes of text fit into this many columns. */

@@ -112,6 +112,11 @@ columns(void)
 	for (n = 0; n < CHECK_COUNT(want); n++)
 		CHECK_EQ(text_len_fitting_columns(text, sizeof(text) - 1, n),
 		    want[n]);
+	/* The euro sign is narrow.  U+231A, a watch, has the same first byte, and is wide. */
+	CHECK_EQ(text_count_columns("\xe2\x82\xac", 3), 1);
+	CHECK_EQ(text_len_fitting_columns("\xe2\x82\xac!", 4, 1), 3);
+	CHECK_EQ(text_count_columns("\xe2\x8c\x9a", 3), 2);
+	CHECK_EQ(text_count_columns("\xe2\x82\xac", 1), 2);
 }
 
 #define IDS 100000
