@@ -129,7 +129,6 @@ join_outer_run(struct hostlock *h, int entry, const struct record *r,
 		at++;
 	if (at == LOCKFILE_NESTED_END)
 		return false;
-	h->nested = true;
 	if (become_holder(h, at, a) == -1)
 		return true;
 	/* The record of this run is written, so others see it from now on.
@@ -144,7 +143,7 @@ join_outer_run(struct hostlock *h, int entry, const struct record *r,
 	}
 	(void)lockfile_write_record(&h->file, at, NULL, NULL);
 	lockfile_release_entry(&h->file, at);
-	h->held = h->nested = false;
+	h->held = false;
 	return false;
 }
 
@@ -235,7 +234,6 @@ open_and_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 		return;
 	}
 	if (!h->held) {
-		h->nested = false;
 		snprintf(h->kind, sizeof(h->kind), "%s", lock->kind);
 		snprintf(h->token, sizeof(h->token), "%s", lock->token);
 		try_to_acquire(h, lock, a);

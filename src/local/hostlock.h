@@ -22,8 +22,6 @@ struct hostlock {
 	struct directory	*dir;
 	struct lockfile		 file;
 	bool			 held;
-	bool			 nested;	/* an outer run, under which this run
-						   was started, also holds the lock */
 	/* The file has a numbered entry for each holder.  This is the number of this run's
 	 * entry. */
 	int			 entry;

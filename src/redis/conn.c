@@ -43,7 +43,6 @@ _Static_assert(LOGIN_STEPS_MAX + CONN_PENDING_MAX + 6 <= EXPECTED_MAX,
     "room for what conn_send promises");
 
 struct conn {
-	struct loop *loop;
 	struct socket *socket;
 	const struct conn_handlers *handlers;
 	void *arg;
@@ -373,7 +372,6 @@ conn_open(struct loop *loop, const struct conn_plan *plan,
 		fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
 		goto out;
 	}
-	c->loop = loop;
 	c->handlers = handlers;
 	c->arg = arg;
 	c->socket = socket_open(loop, plan->endpoint, plan->tls, plan->known,

@@ -2,7 +2,7 @@
 #include "redis/majority.h"
 
 struct counts {
-	int open, ok, held, free, unreachable, refused, absent;
+	int open, ok, held, free, unreachable, refused;
 };
 
 static struct counts
@@ -32,7 +32,6 @@ count_votes(const enum vote *votes, int count)
 			c.refused++;
 			break;
 		case VOTE_NOT_ASKED:
-			c.absent++;
 			break;
 		}
 	return c;

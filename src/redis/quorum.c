@@ -237,7 +237,6 @@ quorum_new(struct loop *loop, const struct config *cfg, const char *conn_name,
 		return NULL;
 	}
 	q->loop = loop;
-	q->cfg = cfg;
 	loop_timer_init(&q->round_timer, quorum_on_round_started, q);
 	loop_timer_init(&q->rival_timer, quorum_acquire_after_rival_released,
 	    q);

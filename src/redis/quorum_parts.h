@@ -50,7 +50,6 @@ struct member {
 
 struct quorum {
 	struct loop *loop;
-	const struct config *cfg;
 	const struct server_handlers *handlers;
 	void *arg;
 	int count;

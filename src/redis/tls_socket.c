@@ -19,8 +19,7 @@ struct tls_socket {
 	bool ended;	      /* the server has closed the connection */
 	bool has_received;    /* the server has sent data after the handshake */
 	bool has_certificate; /* rlock has a client certificate */
-	bool has_fault;
-	struct fault fault; /* why the handshake or the connection has failed */
+	struct fault fault;   /* why TLS has failed; FAULT_NONE if it has not */
 };
 
 struct tls_socket *
@@ -56,14 +55,13 @@ note_connection_lost(struct tls_socket *s, int error)
 	/* If a server requires a client certificate and gets none, it sends a TLS alert that
 	   says so.  But it often closes the connection before rlock can read the alert.  So the
 	   message has a hint. */
-	if (!s->has_fault)
+	if (s->fault.code == FAULT_NONE)
 		fault_set(&s->fault, FAULT_UNAVAILABLE, 0,
 		    "TLS: the connection was lost: %s%s", strerror(error),
 		    s->handshake_done && !s->has_received &&
 			    !s->has_certificate ?
 			" (if the server requires a client certificate, use --tls-cert)" :
 			"");
-	s->has_fault = true;
 	errno = EPROTO;
 	return -1;
 }
@@ -126,17 +124,12 @@ tls_socket_handshake(struct tls_socket *s, int fd)
 	if (receive_input(s, fd) == -1)
 		return -1;
 	done = tls_handshake(s->tls, &s->fault);
-	if (done == -1)
-		s->has_fault = true;
 	/* If the handshake has failed, this sends the reason to the server. */
 	if (send_encrypted(s, fd) == -1 || done == -1)
 		return -1;
-	if (done == 0 && s->ended) {
-		fault_set(&s->fault, FAULT_UNAVAILABLE, 0,
+	if (done == 0 && s->ended)
+		return fault_set(&s->fault, FAULT_UNAVAILABLE, 0,
 		    "the server closed the connection during the TLS handshake (does it speak TLS on this port?)");
-		s->has_fault = true;
-		return -1;
-	}
 	s->handshake_done = done == 1;
 	return done;
 }
@@ -152,10 +145,8 @@ note_fault_and_send_output(struct tls_socket *s, int fd, ssize_t n,
 {
 	int error = errno;
 
-	if (n == -1 && error == EPROTO && !s->has_fault) {
+	if (n == -1 && error == EPROTO && s->fault.code == FAULT_NONE)
 		s->fault = *fault;
-		s->has_fault = true;
-	}
 	if (send_encrypted(s, fd) == -1)
 		return -1;
 	errno = error;
@@ -214,5 +205,5 @@ tls_socket_wants_write(const struct tls_socket *s)
 const struct fault *
 tls_socket_fault(const struct tls_socket *s)
 {
-	return s->has_fault ? &s->fault : NULL;
+	return s->fault.code != FAULT_NONE ? &s->fault : NULL;
 }
