@@ -315,12 +315,11 @@ receive(struct conn *c)
 }
 
 static void
-conn_on_socket_ready(void *arg, short revents)
+conn_on_socket_ready(void *arg)
 {
 	struct conn *c = arg;
 	int error;
 
-	(void)revents; /* not needed: recv and send report any error */
 	c->busy++;
 	error = send_output(c) == -1 ? errno : 0;
 	/* Even if sending has failed, the server may have written why before it closed the
@@ -379,11 +378,7 @@ conn_open(struct loop *loop, const struct conn_plan *plan,
 	if (c->socket != NULL)
 		return c;
 out:
-	if (c != NULL) {
-		resp_free_parser(c->resp);
-		buf_free(&c->out);
-	}
-	free(c);
+	conn_close(c);
 	return NULL;
 }
 

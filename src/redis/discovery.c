@@ -111,8 +111,7 @@ ask_next_host_soon(struct discovery *s)
 
 /* This host has failed, or does not know the address: go on with the next one. */
 static void
-give_up_host_with_code(struct asked_host *a, enum fault_code code,
-    const char *why)
+give_up_host(struct asked_host *a, enum fault_code code, const char *why)
 {
 	struct discovery *s = a->discovery;
 
@@ -128,12 +127,6 @@ give_up_host_with_code(struct asked_host *a, enum fault_code code,
 		    s->key != NULL ? "node" : "sentinel", a->endpoint.host,
 		    a->endpoint.port, why);
 	ask_next_host_soon(s);
-}
-
-static void
-give_up_host(struct asked_host *a, const char *why)
-{
-	give_up_host_with_code(a, FAULT_UNAVAILABLE, why);
 }
 
 /* Read a host and a port from an answer of host a.  A node of a cluster that does not know its
@@ -258,14 +251,13 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 	}
 	if (reply_error(reply) != NULL && s->key != NULL) {
 		(void)server_error_explain(reply_error(reply), &fault);
-		give_up_host_with_code(a, fault.code, fault.text);
+		give_up_host(a, fault.code, fault.text);
 		return;
 	}
 	if (reply_error(reply) != NULL) {
 		/* Quote the Sentinel's error as it is.  The advice that server_error_explain would
 		   add applies only to servers. */
-		give_up_host_with_code(a,
-		    server_error_explain(reply_error(reply), NULL),
+		give_up_host(a, server_error_explain(reply_error(reply), NULL),
 		    reply_error(reply));
 		return;
 	}
@@ -274,12 +266,12 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		remember_nodes(a, reply);
 	}
 	if (reply_count(found) == 0)
-		give_up_host(a,
+		give_up_host(a, FAULT_UNAVAILABLE,
 		    s->key != NULL ? "no node serves the slot of this lock" :
 				     "does not know a primary with this name");
 	else if (read_address(a, reply_at(found, 0), reply_at(found, 1), host,
 		     sizeof(host), &port) == -1)
-		give_up_host(a, "unexpected answer");
+		give_up_host(a, FAULT_UNAVAILABLE, "unexpected answer");
 	else
 		free_and_report_result(s, host, port);
 }
@@ -311,14 +303,14 @@ discovery_on_login(void *arg, struct conn *c, const struct fault *fault)
 	snprintf(text, sizeof(text), "%.*s%s",
 	    advice == NULL ? 299 : (int)(advice + 1 - fault->text), fault->text,
 	    advice == NULL ? "" : " (see ?sentinel-password=... in the URL)");
-	give_up_host_with_code(a, fault->code, text);
+	give_up_host(a, fault->code, text);
 }
 
 static void
 discovery_on_conn_failed(void *arg, struct conn *c, const struct fault *fault)
 {
 	(void)c;
-	give_up_host_with_code(arg, fault->code, fault->text);
+	give_up_host(arg, fault->code, fault->text);
 }
 
 static void
@@ -326,7 +318,7 @@ discovery_on_timeout(void *arg)
 {
 	struct asked_host *a = arg;
 
-	give_up_host(a,
+	give_up_host(a, FAULT_UNAVAILABLE,
 	    conn_request_was_sent(a->conn) ?
 		"no answer in time" :
 		conn_connect_timeout_reason(a->conn));

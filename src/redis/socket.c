@@ -45,7 +45,6 @@ struct socket {
 	struct loop_watch watch;       /* watches the connected socket */
 	int fd;			       /* the connected socket, or -1 */
 	struct tls_socket *tls_socket; /* NULL: no TLS */
-	bool handshake_done;	       /* the TLS handshake has succeeded */
 };
 
 static void start_next_attempt(struct socket *);
@@ -53,27 +52,20 @@ static void start_next_attempt(struct socket *);
 /* The socket has connected, or can send or receive again.  Call the handler `ready`, but with TLS
  * only after the handshake. */
 static void
-continue_handshake_and_report(struct socket *w)
+socket_on_ready(void *arg, short revents)
 {
+	struct socket *w = arg;
 	int done = 1;
 
-	if (w->tls_socket != NULL && !w->handshake_done) {
+	(void)revents; /* the next recv or send reports any error */
+	if (w->tls_socket != NULL) {
 		done = tls_socket_handshake(w->tls_socket, w->fd);
-		w->handshake_done = done == 1;
 		socket_want_write(w, false);
 	}
 	if (done == 1)
-		w->handlers->ready(w->arg, POLLIN);
+		w->handlers->ready(w->arg);
 	else if (done == -1)
 		w->handlers->failed(w->arg, tls_socket_fault(w->tls_socket));
-}
-
-static void
-socket_on_tls_io(void *arg, short revents)
-{
-	(void)
-	    revents; /* if there is an error, the next recv or send reports it */
-	continue_handshake_and_report(arg);
 }
 
 static void
@@ -107,14 +99,9 @@ use_attempt(struct socket *w, struct attempt *a)
 	w->fd = a->watch.fd;
 	loop_watch_remove(w->loop, &a->watch);
 	drop_attempts(w);
-	w->watch = (struct loop_watch) { .fd = w->fd,
-		.events = POLLIN,
-		.fn = w->handlers->ready,
-		.arg = w->arg };
-	if (w->tls_socket != NULL) { /* the TLS handshake comes first */
-		w->watch.fn = socket_on_tls_io;
-		w->watch.arg = w;
-	}
+	w->watch = (struct loop_watch) {
+		.fd = w->fd, .events = POLLIN, .fn = socket_on_ready, .arg = w
+	};
 	loop_watch_add(w->loop, &w->watch);
 	*w->known = w->addresses;
 }
@@ -140,9 +127,8 @@ set_fault(struct socket *w, int error)
 }
 
 static void
-try_next_or_report_failure(struct socket *w, int error)
+try_next_or_report_failure(struct socket *w)
 {
-	set_fault(w, error);
 	if (w->next < w->addresses.count)
 		start_next_attempt(w);
 	else if (count_attempts(w) == 0 && w->resolve == NULL)
@@ -157,16 +143,16 @@ socket_on_attempt_done(void *arg, short revents)
 	socklen_t len = sizeof(int);
 	int error = 0;
 
-	(void)revents; /* SO_ERROR has the result */
 	if (getsockopt(a->watch.fd, SOL_SOCKET, SO_ERROR, &error, &len) == -1)
 		error = errno;
 	if (error == 0) {
 		use_attempt(w, a);
-		continue_handshake_and_report(w);
+		socket_on_ready(w, revents);
 		return;
 	}
 	drop_attempt(w, a);
-	try_next_or_report_failure(w, error);
+	set_fault(w, error);
+	try_next_or_report_failure(w);
 }
 
 static int
@@ -237,10 +223,7 @@ socket_on_attempt_due(void *arg)
 	if (w->addresses.count == 0 && w->resolve != NULL &&
 	    w->known->count > 0)
 		w->addresses = *w->known;
-	if (w->next < w->addresses.count)
-		start_next_attempt(w);
-	else if (count_attempts(w) == 0 && w->resolve == NULL)
-		w->handlers->failed(w->arg, &w->fault);
+	try_next_or_report_failure(w);
 }
 
 static void

@@ -19,8 +19,8 @@ struct socket;
 
 struct socket_handlers {
 	/* The socket has connected, or can receive, or can send.  The last is only reported if
-	 * socket_want_write has asked for it.  revents is as in poll(2), and can be ignored. */
-	void	(*ready)(void *arg, short revents);
+	 * socket_want_write has asked for it. */
+	void	(*ready)(void *arg);
 	/* The socket could not connect.  This handler has to call socket_close.  Otherwise the
 	 * loop may call a handler again. */
 	void	(*failed)(void *arg, const struct fault *fault);
