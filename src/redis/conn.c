@@ -219,7 +219,8 @@ dispatch_reply(struct conn *c, struct reply *r)
 	size_t len;
 
 	if (resp_is_message(r, &text, &len)) {
-		c->handlers->message(c->arg, c, text, len);
+		if (c->handlers->message != NULL)
+			c->handlers->message(c->arg, c, text, len);
 		return;
 	}
 	if (c->count == 0) {

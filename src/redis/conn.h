@@ -37,7 +37,7 @@ struct conn_handlers {
 	void	(*answer)(void *arg, struct conn *c, uint32_t tag,
 		    int64_t sent_at, const struct reply *reply,
 		    const char *subscribe_error);
-	/* A message has arrived on the channel of the last request that subscribed. */
+	/* A message has arrived on the channel of the last request that subscribed.  May be NULL. */
 	void	(*message)(void *arg, struct conn *c, const char *text,
 		    size_t len);
 	/*

@@ -276,17 +276,6 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		free_and_report_result(s, host, port);
 }
 
-/* conn needs this handler, but never calls it, since a discovery subscribes to no channel. */
-static void
-discovery_ignore_message(void *arg, struct conn *c, const char *text,
-    size_t len)
-{
-	(void)arg;
-	(void)c;
-	(void)text;
-	(void)len;
-}
-
 static void
 discovery_on_login(void *arg, struct conn *c, const struct fault *fault)
 {
@@ -330,7 +319,6 @@ ask_host(struct discovery *s, struct asked_host *a, int i)
 {
 	static const struct conn_handlers handlers = { .answer =
 							   discovery_on_answer,
-		.message = discovery_ignore_message,
 		.login = discovery_on_login,
 		.failed = discovery_on_conn_failed };
 	const struct endpoint *e = s->url;

@@ -182,14 +182,6 @@ local_server_answer_question(void *arg)
 	}
 }
 
-static void
-local_server_report_file_change(void *arg)
-{
-	struct local_server *l = arg;
-
-	l->handlers->change(l->arg);
-}
-
 struct local_server *
 local_server_new(struct loop *loop, const struct endpoint *endpoint,
     const struct local_server_handlers *handlers, void *arg,
@@ -212,7 +204,7 @@ local_server_new(struct loop *loop, const struct endpoint *endpoint,
 	l->handlers = handlers;
 	l->arg = arg;
 	hostlock_init(&l->lock, &l->directory);
-	local_watch_init(&l->watch, loop, local_server_report_file_change, l);
+	local_watch_init(&l->watch, loop, handlers->change, arg);
 	loop_timer_init(&l->answer_timer, local_server_answer_question, l);
 	return l;
 }

@@ -27,14 +27,6 @@ local_watch_on_file_event(void *arg, short revents)
 	w->fn(w->arg);
 }
 
-static void
-local_watch_notify_again(void *arg)
-{
-	struct local_watch *w = arg;
-
-	w->fn(w->arg);
-}
-
 void
 local_watch_init(struct local_watch *w, struct loop *loop, void (*fn)(void *),
     void *arg)
@@ -46,7 +38,7 @@ local_watch_init(struct local_watch *w, struct loop *loop, void (*fn)(void *),
 		.events = POLLIN,
 		.fn = local_watch_on_file_event,
 		.arg = w };
-	loop_timer_init(&w->again, local_watch_notify_again, w);
+	loop_timer_init(&w->again, fn, arg);
 }
 
 void

@@ -4,10 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A discovery asks Sentinels, or the servers of a cluster, which server has the lock.  Each of
- * them has at most this long to answer. */
-#define DISCOVERY_MAX_MS 1000
-
 bool
 location_uses_sentinel(const struct location *p)
 {
@@ -55,19 +51,6 @@ location_destroy(struct location *p)
 		discovery_forget_hosts(&p->more_hosts);
 	free(p->host);
 	p->host = NULL;
-}
-
-int
-location_discover(struct location *p, struct loop *loop, const char *key,
-    const struct tls_options *tls, const char *conn_name, int64_t limit_ms,
-    discovery_fn fn, void *arg, struct fault *fault)
-{
-	if (p->discovery == NULL)
-		p->discovery = discovery_ask(loop, p->url, &p->more_hosts,
-		    location_uses_cluster(p) ? key : NULL, tls, conn_name,
-		    limit_ms < DISCOVERY_MAX_MS ? limit_ms : DISCOVERY_MAX_MS,
-		    fn, arg, fault);
-	return p->discovery == NULL ? -1 : 0;
 }
 
 void

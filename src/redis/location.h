@@ -40,15 +40,7 @@ bool location_uses_sentinel(const struct location *l);
 /* Must Sentinel or the cluster be asked for the address? */
 bool location_needs_discovery(const struct location *l);
 
-/*
- * Start to ask Sentinel or the cluster for the address, unless a discovery is under way already.
- * key is the key of the lock.  Each Sentinel or node has limit_ms to answer, but at most a second.
- * The loop calls fn with the address or a fault, and fn has to set l->discovery to NULL.
- * location_cancel_discovery prevents that call.  Returns 0, or -1 and a fault.
- */
-int location_discover(struct location *l, struct loop *loop, const char *key,
-    const struct tls_options *tls, const char *conn_name, int64_t limit_ms,
-    discovery_fn fn, void *arg, struct fault *fault);
+/* Stop the search for the address, if one is under way. */
 void location_cancel_discovery(struct location *l);
 
 /*

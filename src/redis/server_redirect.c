@@ -9,6 +9,9 @@
 /* After more redirects in a row than this, the nodes probably redirect in a loop. */
 #define REDIRECTS_MAX 5
 
+/* Each Sentinel or node has at most this long to say which server has the lock. */
+#define DISCOVERY_MAX_MS 1000
+
 /* Connect to this address, and send the question (the caller's current request) there. */
 static void
 ask_at_address(struct server *v, const char *host, int port,
@@ -94,8 +97,14 @@ server_on_discovered(void *arg, const char *host, int port,
 int
 server_discover_and_send(struct server *v)
 {
-	return location_discover(&v->location, v->loop, v->locks->keys.lock,
-	    v->endpoint->tls ? &v->cfg->tls : NULL, v->conn_name,
-	    v->cfg->connect_timeout_ms, server_on_discovered, v,
-	    &v->start_fault);
+	struct location *l = &v->location;
+	int64_t limit_ms = v->cfg->connect_timeout_ms;
+
+	if (l->discovery == NULL)
+		l->discovery = discovery_ask(v->loop, l->url, &l->more_hosts,
+		    location_uses_cluster(l) ? v->locks->keys.lock : NULL,
+		    v->endpoint->tls ? &v->cfg->tls : NULL, v->conn_name,
+		    limit_ms < DISCOVERY_MAX_MS ? limit_ms : DISCOVERY_MAX_MS,
+		    server_on_discovered, v, &v->start_fault);
+	return l->discovery == NULL ? -1 : 0;
 }

@@ -38,19 +38,6 @@ struct tls {
 TLS_API(POINTER)
 #undef POINTER
 
-static void *
-open_library(void)
-{
-	static const char *const names[] = { "libssl.so.3", "libssl.so.1.1" };
-	void *library = NULL;
-	size_t i;
-
-	for (i = 0; library == NULL && i < sizeof(names) / sizeof(names[0]);
-	     i++)
-		library = dlopen(names[i], RTLD_NOW | RTLD_LOCAL);
-	return library;
-}
-
 /* Load OpenSSL.  Returns 0, or -1 and a fault. */
 static int
 load_openssl(struct fault *fault)
@@ -60,7 +47,10 @@ load_openssl(struct fault *fault)
 
 	if (library != NULL)
 		return 0;
-	if ((library = open_library()) == NULL)
+	library = dlopen("libssl.so.3", RTLD_NOW | RTLD_LOCAL);
+	if (library == NULL)
+		library = dlopen("libssl.so.1.1", RTLD_NOW | RTLD_LOCAL);
+	if (library == NULL)
 		return fault_set(fault, FAULT_UNAVAILABLE, 0,
 		    "TLS needs OpenSSL's libssl.so.3 or libssl.so.1.1, which is not installed (on Debian, install libssl3)");
 		/* ISO C has no cast from an object pointer to a function pointer, so copy it. */
