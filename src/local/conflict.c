@@ -56,7 +56,6 @@ conflict_find_min_hold(const struct hostlock *h, int from, int to,
 	return false;
 }
 
-/* Whether a nested run, or its --min-hold, still holds the lock after the outer run has ended. */
 bool
 conflict_find_nested_run(const struct hostlock *h, struct answer *a)
 {
@@ -72,7 +71,6 @@ conflict_find_nested_run(const struct hostlock *h, struct answer *a)
 	return true;
 }
 
-/* Sets the answer to "somebody else holds the lock", with a holder if one is known. */
 void
 conflict_set_held(const struct hostlock *h, struct answer *a)
 {
@@ -116,8 +114,6 @@ conflict_find_outer_run(const struct hostlock *h, const struct lock *lock,
 	return -1;
 }
 
-/* Whether a holder and this run disagree about the number of slots: they use -j with different
- * numbers, or one uses -j and the other -s. */
 bool
 conflict_find_other_kind(const struct hostlock *h, const struct lock *lock,
     struct answer *a)
@@ -137,8 +133,6 @@ conflict_find_other_kind(const struct hostlock *h, const struct lock *lock,
 	return false;
 }
 
-/* Sets the answer for a lock whose `count` entries are all taken.  It is a deadlock if
- * this run was started under all of the holders, since they wait for it to end. */
 void
 conflict_set_held_or_deadlock(const struct hostlock *h, const struct lock *lock,
     int count, struct answer *a)
@@ -165,7 +159,6 @@ conflict_set_held_or_deadlock(const struct hostlock *h, const struct lock *lock,
 			set_holder_in_answer(a, &r, record_left_ms(&r));
 }
 
-/* Whether --once has recorded a success, so that the command is not to run again yet. */
 bool
 conflict_find_once_marker(const struct hostlock *h, struct answer *a)
 {
@@ -179,8 +172,6 @@ conflict_find_once_marker(const struct hostlock *h, struct answer *a)
 	return true;
 }
 
-/* Whether the lock's file in /tmp keeps this run from taking the lock.  Runs use that
- * older directory until /run/rlock is created. */
 bool
 conflict_find_in_tmp_fallback(const struct hostlock *h, const struct lock *lock,
     struct answer *a)

@@ -138,8 +138,6 @@ directory_reopen(struct directory *d, struct fault *fault)
 	return 0;
 }
 
-/* A run that started before /run/rlock was created may still hold its lock in /tmp.  So if d is the
- * default directory /run/rlock, this opens /tmp as *older.  Returns whether it did. */
 bool
 directory_open_tmp_fallback(const struct directory *d, struct directory *older)
 {
@@ -152,7 +150,6 @@ directory_open_tmp_fallback(const struct directory *d, struct directory *older)
 	return false;
 }
 
-/* Whether the directory was neither removed nor replaced since it was opened. */
 bool
 directory_is_current(const struct directory *d)
 {
@@ -162,7 +159,6 @@ directory_is_current(const struct directory *d)
 	    ours.st_ino == there.st_ino && ours.st_dev == there.st_dev;
 }
 
-/* Whether /run/rlock was created after /tmp was opened as the default directory. */
 bool
 directory_default_has_changed(const struct directory *d)
 {
@@ -201,7 +197,6 @@ directory_close(struct directory *d)
 	d->path = NULL;
 }
 
-/* Computes the 64-bit hash FNV-1a. */
 static uint64_t
 hash_fnv1a(const char *text)
 {

@@ -173,7 +173,6 @@ lockfile_close(struct lockfile *f)
 	f->fd = -1;
 }
 
-/* Whether the file was neither removed nor replaced since it was opened. */
 bool
 lockfile_is_current(const struct lockfile *f)
 {
@@ -241,8 +240,6 @@ lockfile_next_claimed_by_other(const struct lockfile *f, int from, int to)
 	return found;
 }
 
-/* Returns the first entry from `from` to `to` - 1 that is not in a hole of the sparse
- * file, and so may contain a record, or -1. */
 int
 lockfile_next_possible_record(const struct lockfile *f, int from, int to)
 {

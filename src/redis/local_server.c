@@ -45,8 +45,6 @@ struct local_server {
 	int64_t sent_at;
 };
 
-/* --- what the operations do ----------------------------------------------- */
-
 static void
 acquire_renew_or_release(struct local_server *l, struct lock *lock,
     struct answer *a)
@@ -122,8 +120,6 @@ list_locks(struct local_server *l, const struct lock *lock, struct answer *a)
 	    0 :
 	    fault_set(&a->fault, FAULT_SYSTEM, 0, "out of memory");
 }
-
-/* --- answering a question ------------------------------------------------- */
 
 static void
 carry_out_op(struct local_server *l, struct lock *lock, struct answer *a)
@@ -209,7 +205,6 @@ local_server_new(struct loop *loop, const struct endpoint *endpoint,
 	return l;
 }
 
-/* Are the lock files in a /tmp that only this systemd service can see (PrivateTmp=yes)? */
 bool
 local_server_in_private_tmp(const struct endpoint *endpoint)
 {

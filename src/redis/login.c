@@ -96,9 +96,6 @@ login_check_reply(enum login_step step, const struct reply *r,
 	return 0;
 }
 
-/* A server may send an error, such as "max number of clients reached", and then close the
- * connection.  Could this reply be such an error?  Not if it only says that an optional command is
- * forbidden or unknown. */
 bool
 login_may_explain_close(enum login_step step, const struct reply *reply)
 {

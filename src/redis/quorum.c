@@ -269,7 +269,6 @@ quorum_free(struct quorum *q)
 	free(q);
 }
 
-/* This also abandons the round that is under way: its result is not reported. */
 void
 quorum_set_handlers(struct quorum *q, const struct server_handlers *handlers,
     void *arg)
@@ -287,8 +286,6 @@ quorum_lock_fd(const struct quorum *q)
 	return server_lock_fd(q->members[0].server);
 }
 
-/* Return an error that makes a server unusable, such as a wrong password.  Each server's error is
- * returned only once.  Returns NULL if none is left. */
 const struct fault *
 quorum_next_refusal_to_report(struct quorum *q)
 {
@@ -330,8 +327,6 @@ quorum_request_was_sent(const struct quorum *q)
 	return sent;
 }
 
-/* A request without an answer may still acquire the lock, so send a release after it.  "Fast" means
- * a short script (*_fast.lua), which fits into one packet, but works only if nobody waits. */
 void
 quorum_release_fast_if_unanswered(struct quorum *q, const struct lock *lock)
 {

@@ -22,7 +22,6 @@ release_possible_grants(struct quorum *q)
 			member_release_possible_grant(m);
 }
 
-/* This run holds the lock on a majority, but not on this server: acquire it here, too. */
 void
 member_acquire_missing_lock(struct member *m)
 {

@@ -379,8 +379,6 @@ send_after_earlier_requests(struct server *v, const struct lock *lock,
 			(void)conn_send(conns[i], &request, 0);
 }
 
-/* A request without an answer may still acquire the lock, so send a release after it.  "Fast" means
- * a short script (*_fast.lua), which fits into one packet, but works only if nobody waits. */
 void
 server_release_fast_if_unanswered(struct server *v, const struct lock *lock)
 {

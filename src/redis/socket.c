@@ -106,7 +106,6 @@ use_attempt(struct socket *w, struct attempt *a)
 	*w->known = w->addresses;
 }
 
-/* How many attempts are under way? */
 static int
 count_attempts(const struct socket *w)
 {

@@ -15,9 +15,6 @@
 #include <unistd.h>
 
 #include "redis/tls_api.h"
-
-/* tls_numbers.h has copies of constants from OpenSSL's headers, which are the same in 1.1.1 and
- * 3.x.  tests/unit/test_tls_api.c checks them. */
 #include "redis/tls_numbers.h"
 
 /* If a server speaks TLS, the first byte that it sends is one of these. */
