@@ -20,7 +20,7 @@ enum record_state {
 	RECORD_MIN_HOLD, /* --min-hold keeps the lock taken after a run; text is a
 			    changed copy of the last holder's token */
 	RECORD_DONE	/* the command need not run again (--once); text says who
-			   has run it, and when, as in protocol/once_marker.h */
+			   has run it, and when, as text for once_marker_parse */
 };
 
 struct record {

@@ -79,7 +79,7 @@ void waiter_cancel(struct waiter *w);
 
 /* The token of the process that holds the lock, as far as the server has said, or "".  After
  * WAITER_SUPERSEDED it is the newer run's token, and after WAITER_DONE a text that says
- * who has done the work, and when, in the format of protocol/once_marker.h. */
+ * who has done the work, and when, for once_marker_parse. */
 const char *waiter_holder_token_or_marker(const struct waiter *w);
 
 /* How often the waiter has repeated its request for the lock, to poll or after a failure.  Requests

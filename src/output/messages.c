@@ -14,7 +14,7 @@
 #include "util/log.h"
 #include "util/signals.h"
 #include "util/text.h"
-#include "protocol/once_marker.h"
+#include "protocol/job.h"
 #include "output/holder_text.h"
 
 #define DESCRIPTION_MAX 400

@@ -7,6 +7,16 @@
 #include "util/parse.h"
 
 int
+once_marker_parse(struct once_marker *marker, const char *text)
+{
+	if (parse_number_and_blank(&text, &marker->ended_ms) == -1 ||
+	    parse_number_and_blank(&text, &marker->run_ms) == -1)
+		return -1;
+	snprintf(marker->token, sizeof(marker->token), "%s", text);
+	return 0;
+}
+
+int
 job_parse(struct job *job, const char *text)
 {
 	int64_t asked_ms;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * job: what the server remembers about a job, that is, a command that runs with --every or
- * --history.  This is its last success, for --every, and its last runs, for --history.
- * scripts/job.lua describes the format.
+ * job: what the server remembers about a job, that is, a command that runs with --once, --every
+ * or --history.  This is its last success, for --once and --every, and its last runs, for
+ * --history.  scripts/job.lua describes the format for --every and --history.
  */
 #ifndef RLOCK_JOB_H
 #define RLOCK_JOB_H
@@ -11,7 +11,15 @@
 #include <stdint.h>
 
 #include "util/holder_token.h"
-#include "protocol/once_marker.h"
+
+/* A successful run with --once leaves the text "ENDED_MS RUN_MS TOKEN" on the server, so that other
+ * hosts do not run the command again.  The text for --every ends with the same three values. */
+struct once_marker {
+	int64_t	 ended_ms;	/* when the run ended, by the server's clock, in ms
+				   since 1970 */
+	int64_t	 run_ms;	/* how long the command took */
+	char	 token[TOKEN_MAX];	/* says who ran the command.  A long token is cut */
+};
 
 struct job {
 	int64_t	 every_ms;		/* --every of the last run that used it, or 0
@@ -39,6 +47,7 @@ struct job_run {
 
 /* Parse a string that the server has stored.  These functions return 0, or -1 if the text does
  * not have the right format.  job_run_parse does not set acquired_ms, which is not in the text. */
+int once_marker_parse(struct once_marker *marker, const char *text);
 int job_parse(struct job *job, const char *text);
 int job_run_parse(struct job_run *run, const char *text);
 

@@ -13,7 +13,6 @@
 #include "util/fault.h"
 #include "util/holder_token.h"
 #include "protocol/job.h"
-#include "protocol/once_marker.h"
 #include "protocol/reply.h"
 
 enum lock_status_mode {

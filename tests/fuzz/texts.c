@@ -8,7 +8,7 @@
 #include "util/json.h"
 #include "util/holder_token.h"
 #include "doctor/server_info.h"
-#include "protocol/once_marker.h"
+#include "protocol/job.h"
 #include "protocol/server_error.h"
 #include "fuzz.h"
 #include "local/record.h"
