@@ -12,13 +12,6 @@
 #include "util/parse.h"
 #include "protocol/script.h"
 
-static void
-read_error_reply(struct answer *answer, const char *error)
-{
-	answer->verdict = VERDICT_ERROR;
-	(void)server_error_explain(error, &answer->fault);
-}
-
 /* Does the operation run acquire.lua?  The short acquire_fast.lua does not count. */
 static bool
 uses_full_acquire_script(enum lock_op op)
@@ -79,7 +72,6 @@ is_expected_reply(const struct lock *lock, enum lock_op op,
 	return false;
 }
 
-/* Set the answer to "somebody else holds the lock". */
 void
 answer_set_held(struct answer *answer, const char *token, int64_t left_ms)
 {
@@ -94,13 +86,6 @@ answer_set_held(struct answer *answer, const char *token, int64_t left_ms)
 	    !token_is_placeholder(token, len);
 	answer->left_ms = left_ms;
 	answer->endless = left_ms == -1;
-}
-
-/* Store the ticket, the number by which this waiter keeps its place in the queue. */
-static void
-read_ticket(struct lock *lock, const struct reply *ticket)
-{
-	reply_copy_text(ticket, lock->ticket, sizeof(lock->ticket));
 }
 
 /* Read {HELD, holder, ms left, rank, ticket}; the rank is the number of waiters ahead.  Only
@@ -122,11 +107,10 @@ read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	answer->endless = reply_int(reply_at(reply, 2), 0) == -1;
 	answer->rank = reply_int(reply_at(reply, 3), 0);
 	if (uses_full_acquire_script(op))
-		read_ticket(lock, reply_at(reply, 4));
+		reply_copy_text(reply_at(reply, 4), lock->ticket,
+		    sizeof(lock->ticket));
 }
 
-/* If a script could not notify the next waiter, the element `refused` of its reply is the
- * server's error.  In that case, fill *fault and return true. */
 bool
 answer_read_notify_error(const struct reply *refused, struct fault *fault)
 {
@@ -247,7 +231,8 @@ read_script_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 		lock->has_nested_runs =
 		    lock->has_nested_runs || op == LOCK_RENEW;
 		if (uses_full_acquire_script(op))
-			read_ticket(lock, reply_at(reply, 1));
+			reply_copy_text(reply_at(reply, 1), lock->ticket,
+			    sizeof(lock->ticket));
 		answer->released =
 		    reply_int(reply_at(reply, 1), -1) == SCRIPT_OK;
 		return;
@@ -312,7 +297,8 @@ answer_read(struct lock *lock, enum lock_op op, const struct reply *reply,
 	answer->op = op;
 	answer->reply = reply;
 	if (error != NULL) {
-		read_error_reply(answer, error);
+		answer->verdict = VERDICT_ERROR;
+		(void)server_error_explain(error, &answer->fault);
 		return;
 	}
 	switch (op) {
@@ -369,7 +355,6 @@ parse_number_after(const char *head, const char *text, size_t len)
 								       value;
 }
 
-/* Interpret a message that a script has published to this waiter. */
 enum message
 answer_read_message(struct lock *lock, const char *text, size_t len,
     int64_t *left_ms)

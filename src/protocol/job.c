@@ -62,7 +62,6 @@ job_is_overdue(const struct job *job, int64_t now_ms)
 	    now_ms - job->success.ended_ms > job->overdue_after_ms;
 }
 
-/* Set the outcome of a run whose end the server has not recorded. */
 void
 job_run_set_unfinished(struct job_run *run, bool holds_lock, int64_t now_ms)
 {

@@ -58,7 +58,6 @@ lease_times_release_timeout_ms(int64_t ttl_ms, int64_t command_timeout_ms)
 	return max(min(command_timeout_ms / 2, ttl_ms / 6), 1);
 }
 
-/* How long each server may take to answer if a majority of several has to grant the lock. */
 int64_t
 lease_times_vote_timeout_ms(int64_t ttl_ms)
 {
@@ -96,8 +95,6 @@ lease_times_connect_pause_ms(int64_t n)
 	return lease_times_backoff_ms(50, 1000, n - 1);
 }
 
-/* How long a waiter waits before it asks for the lock again.  The holder's lease expires
- * in left_ms, and `rank` is the number of waiters ahead. */
 int64_t
 lease_times_ask_again_ms(int64_t left_ms, int64_t rank, uint32_t jitter)
 {

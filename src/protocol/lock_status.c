@@ -151,7 +151,6 @@ lock_status_add_holder(struct lock_status *s, const char *token,
 	return 0;
 }
 
-/* The marker is the text that a successful run with --once leaves, or "" if there is none. */
 void
 lock_status_set_once_marker(struct lock_status *s, const char *marker,
     int64_t left_ms)
@@ -283,7 +282,6 @@ lock_status_read(struct lock_status *s, const struct reply *r,
 	return 0;
 }
 
-/* Have all holders released the lock, so that only --min-hold keeps it taken? */
 bool
 lock_status_is_only_min_hold(const struct lock_status *s)
 {

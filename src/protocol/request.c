@@ -79,7 +79,6 @@ lock_destroy(struct lock *lock)
 	lock->outer_tokens = NULL;
 }
 
-/* Record that this run has no slot (-j) and no fencing token. */
 void
 lock_clear_held_slot_and_fence(struct lock *lock)
 {
@@ -101,18 +100,17 @@ is_exclusive(const struct lock *lock)
 
 /* With --every or --history, the server has to remember the run.  Only acquire_job.lua and
  * release_job.lua do that. */
-bool
-lock_needs_job_script(const struct lock *lock)
+static bool
+needs_job_script(const struct lock *lock)
 {
 	return lock->job.every_ms > 0 || lock->job.history > 0;
 }
 
-/* Whether acquire_fast.lua supports the options of this lock. */
 bool
 lock_can_acquire_fast(const struct lock *lock)
 {
 	return is_exclusive(lock) && !lock->once && !lock->fence &&
-	    !lock->supersedes && !lock_needs_job_script(lock) &&
+	    !lock->supersedes && !needs_job_script(lock) &&
 	    lock->outer_tokens[0] == '\0';
 }
 
@@ -122,7 +120,7 @@ bool
 lock_can_release_fast(const struct lock *lock)
 {
 	return strcmp(lock->slot, "?") != 0 && !lock->has_waiters &&
-	    !lock->has_nested_runs && !lock_needs_job_script(lock) &&
+	    !lock->has_nested_runs && !needs_job_script(lock) &&
 	    lock->release.min_hold_left_ms == 0 && lock->release.once_ms == 0;
 }
 
@@ -167,7 +165,7 @@ static void
 begin_eval_with_queue_entry(struct request *request, const char *script,
     int count, const char *job_script, const struct lock *lock)
 {
-	if (lock_needs_job_script(lock))
+	if (needs_job_script(lock))
 		begin_eval(request, job_script, 8, lock);
 	else
 		begin_eval(request, script, count, lock);
@@ -192,7 +190,7 @@ add_job_args(const struct lock *lock, struct request *request, int i)
 	const struct job_options *job = &lock->job;
 	int64_t remember_ms = REMEMBER_MIN_MS;
 
-	if (!lock_needs_job_script(lock))
+	if (!needs_job_script(lock))
 		return;
 	if (job->overdue_after_ms > REMEMBER_MIN_MS / 10)
 		remember_ms = 10 * job->overdue_after_ms;
@@ -276,7 +274,7 @@ fill_release(const struct lock *lock, struct request *request)
 	add_number_arg(request, 0, release->min_hold_left_ms);
 	add_number_arg(request, 1, release->once_ms);
 	add_number_arg(request, 2, release->run_ms);
-	if (!lock_needs_job_script(lock))
+	if (!needs_job_script(lock))
 		return;
 	add_job_args(lock, request, 3);
 	add_arg(request, release->succeeded ? "1" : "0");

@@ -156,9 +156,6 @@ void lock_clear_held_slot_and_fence(struct lock *lock);
  * has not said yet which slot it has granted, if any. */
 void lock_mark_held_slot_unknown(struct lock *lock);
 
-/* Is --every or --history used, so that the server has to remember something about the job? */
-bool lock_needs_job_script(const struct lock *lock);
-
 /* Can LOCK_ACQUIRE_FAST or LOCK_RELEASE_FAST be used?  Their short scripts do not support all
  * options. */
 bool lock_can_acquire_fast(const struct lock *lock);
