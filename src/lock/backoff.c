@@ -13,12 +13,6 @@
  * start short again. */
 #define WORKING_MS 10000
 
-void
-backoff_init(struct backoff *b, const struct config *cfg, int64_t started_at)
-{
-	*b = (struct backoff) { .cfg = cfg, .started_at = started_at };
-}
-
 bool
 backoff_has_single_try(const struct backoff *b)
 {
@@ -83,8 +77,6 @@ backoff_pause_after_failure_ms(struct backoff *b, int64_t now)
 		lease_times_connect_pause_ms(b->failures));
 }
 
-/* If the server cannot notify a waiter, the waiter polls: it asks for the lock again after each
- * pause.  Count a poll, and return the pause before it, or -1 if --retries allows no more. */
 int64_t
 backoff_next_poll_pause_ms(struct backoff *b)
 {

@@ -10,6 +10,7 @@
 
 #include "options/config.h"
 
+/* Set cfg and started_at, and initialize the other fields with zeros. */
 struct backoff {
 	const struct config	*cfg;
 	int64_t	 started_at;
@@ -22,9 +23,6 @@ struct backoff {
 	int64_t	 polls_in_a_row;
 	int64_t	 polls_in_total;
 };
-
-void backoff_init(struct backoff *b, const struct config *cfg,
-    int64_t started_at);
 
 /* Does the waiter try only once, as with -n? */
 bool backoff_has_single_try(const struct backoff *b);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * waiter: decides when to ask for the lock, when to ask again, and when to give up.
- * waiter_answer.c sends the requests and acts on the answers.
+ * waiter_answer.c chooses the requests and acts on the answers.
  */
 #include "lock/waiter.h"
 
@@ -71,11 +71,12 @@ request_lock(struct waiter *w, enum lock_op op)
 {
 	w->state = STATE_ASKING;
 	loop_timer_clear(w->loop, &w->timer);
-	waiter_send_request(w, op);
+	w->token_used = true;
+	w->lock->asking_ms = clock_now() - w->lock->first_asked_at;
+	quorum_ask(w->quorum, w->lock, op, w->cfg->command_timeout_ms, false);
+	lock_mark_held_slot_unknown(w->lock);
 }
 
-/* Ask for the lock with the full script, which handles every case and can enter the queue.  A first
- * try usually sends a shorter script, which can only acquire a free lock. */
 void
 waiter_send_full_request(struct waiter *w)
 {
@@ -403,7 +404,8 @@ waiter_start(struct waiter *w)
 		.message = waiter_on_message,
 		.failed = waiter_on_failed };
 
-	backoff_init(&w->backoff, w->cfg, clock_now());
+	w->backoff =
+	    (struct backoff) { .cfg = w->cfg, .started_at = clock_now() };
 	quorum_set_handlers(w->quorum, &handlers, w);
 	waiter_set_deadline(w, false);
 	request_lock(w, waiter_choose_op_for_new_try(w));
@@ -425,8 +427,6 @@ waiter_cancel(struct waiter *w)
 	}
 }
 
-/* The token of the holder, or of the run that has superseded this one.  If --once or --every skips
- * this run, the marker instead, which says who has done the job, and when. */
 const char *
 waiter_holder_token_or_marker(const struct waiter *w)
 {

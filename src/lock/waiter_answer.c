@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * waiter_answer: asks for the lock, and acts on the answers.
+ * waiter_answer: chooses the requests for the lock, and acts on the answers.
  *
  * If a request gets no answer, the server may still carry it out later, and grant the lock to
  * a process that does not know about it.  So a release for the same token follows the request on
@@ -30,8 +30,6 @@ waiter_make_token(struct waiter *w)
 	    "cannot get random numbers from the system");
 }
 
-/* Choose among the requests that use the full script, which handles every case.  The short script
- * of LOCK_ACQUIRE_FAST can only acquire a lock that nobody holds or waits for. */
 enum lock_op
 waiter_choose_full_op(const struct waiter *w)
 {
@@ -51,15 +49,6 @@ waiter_choose_op_for_new_try(const struct waiter *w)
 		return waiter_choose_full_op(w);
 	return lock_can_acquire_fast(w->lock) ? LOCK_ACQUIRE_FAST :
 						LOCK_ACQUIRE_NOW;
-}
-
-void
-waiter_send_request(struct waiter *w, enum lock_op op)
-{
-	w->token_used = true;
-	w->lock->asking_ms = clock_now() - w->lock->first_asked_at;
-	quorum_ask(w->quorum, w->lock, op, w->cfg->command_timeout_ms, false);
-	lock_mark_held_slot_unknown(w->lock);
 }
 
 void
@@ -87,11 +76,9 @@ waiter_guard_against_late_grant(struct waiter *w, enum server_failure why)
 		quorum_disconnect(w->quorum);
 		break;
 	case SERVER_BROKEN:
-		w->token_may_exist = true;
-		break;
 	case SERVER_LOGIN:
-		/* The server has refused the login, but may still carry out the request.
-		   The connection is still open, so the release can use it. */
+		/* Even after a refused login, the server may carry out the request.  In that case,
+		   the connection is still open, so the release can use it. */
 		w->token_may_exist = true;
 		break;
 	case SERVER_TIMEOUT:

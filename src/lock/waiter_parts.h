@@ -98,8 +98,6 @@ enum lock_op waiter_choose_op_for_new_try(const struct waiter *w);
  * the lock. */
 enum lock_op waiter_choose_full_op(const struct waiter *w);
 
-void waiter_send_request(struct waiter *w, enum lock_op op);
-
 /* May this waiter hold the lock or be in the queue, so that it has to send a release before the
  * wait ends? */
 bool waiter_needs_release(const struct waiter *w);
