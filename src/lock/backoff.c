@@ -66,7 +66,7 @@ backoff_last_try_failed(const struct backoff *b)
 }
 
 int64_t
-backoff_pause_after_failure_ms(struct backoff *b, int64_t now)
+backoff_count_failure(struct backoff *b, int64_t now)
 {
 	if (b->working_since != 0 && now - b->working_since >= WORKING_MS)
 		b->failures = 0;
@@ -78,7 +78,7 @@ backoff_pause_after_failure_ms(struct backoff *b, int64_t now)
 }
 
 int64_t
-backoff_next_poll_pause_ms(struct backoff *b)
+backoff_count_poll(struct backoff *b)
 {
 	if (b->cfg->retries != CONFIG_FOREVER &&
 	    b->polls_in_total >= b->cfg->retries)

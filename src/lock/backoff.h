@@ -44,7 +44,7 @@ bool backoff_may_retry(const struct backoff *b, int64_t now);
  * that is just starting.
  *
  * With -r N, a waiter that polls gives up after N more tries, which
- * backoff_next_poll_pause_ms counts.  A waiter that does not poll waits for as long as N tries
+ * backoff_count_poll counts.  A waiter that does not poll waits for as long as N tries
  * with their pauses would take.
  */
 int64_t backoff_wait_ends_at(const struct backoff *b, bool ignore_retry_limit);
@@ -56,15 +56,15 @@ void backoff_note_server_works(struct backoff *b, int64_t now);
 bool backoff_last_try_failed(const struct backoff *b);
 
 /*
- * Count a failed try, or a connection that broke, and return the pause before the next try.
+ * Count a failed try, or a connection that broke, and return the pause in ms before the next try.
  *
  * The pauses get longer with each failure.  They only start short again after the server has
  * worked for ten seconds.  One answer is not enough for that, since a firewall may close every
  * new connection after its first answer.
  */
-int64_t backoff_pause_after_failure_ms(struct backoff *b, int64_t now);
+int64_t backoff_count_failure(struct backoff *b, int64_t now);
 
-/* Count a poll, and return the pause before it, or -1 if -r allows no more polls. */
-int64_t backoff_next_poll_pause_ms(struct backoff *b);
+/* Count a poll, and return the pause in ms before it, or -1 if -r allows no more polls. */
+int64_t backoff_count_poll(struct backoff *b);
 
 #endif

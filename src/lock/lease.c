@@ -349,14 +349,14 @@ lease_free(struct lease *l)
 }
 
 void
-lease_suspend_renewal(struct lease *l)
+lease_suspend_timers(struct lease *l)
 {
 	l->suspended = true;
 	clear_timers(l);
 }
 
 void
-lease_resume_renewal(struct lease *l)
+lease_resume_timers(struct lease *l)
 {
 	l->suspended = false;
 	if (l->state == STATE_HELD)

@@ -67,11 +67,11 @@ void lease_start(struct lease *l, int64_t sent_at);
 
 /*
  * Stop renewing while the shell job that contains rlock is suspended (Ctrl-Z), and report no event
- * when the lease expires.  lease_resume_renewal renews the lock at once.  If the lease has expired
+ * when the lease expires.  lease_resume_timers renews the lock at once.  If the lease has expired
  * in the meantime, the events LEASE_IN_DOUBT and LEASE_KILL_TIME follow at once, too.
  */
-void lease_suspend_renewal(struct lease *l);
-void lease_resume_renewal(struct lease *l);
+void lease_suspend_timers(struct lease *l);
+void lease_resume_timers(struct lease *l);
 
 /*
  * Stop renewing, and release the lock.  rlock waits for the answer for up to --command-timeout, but

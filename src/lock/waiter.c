@@ -111,7 +111,7 @@ try_again_after_failure(struct waiter *w)
 static void
 poll_later_or_give_up(struct waiter *w)
 {
-	int64_t ms = backoff_next_poll_pause_ms(&w->backoff);
+	int64_t ms = backoff_count_poll(&w->backoff);
 
 	if (ms < 0)
 		give_up_waiting(w);
@@ -163,7 +163,7 @@ waiter_retry_or_give_up(struct waiter *w, const struct fault *fault, bool broke)
 {
 	int64_t now = clock_now();
 	bool retry = !w->last_try && backoff_may_retry(&w->backoff, now);
-	int64_t pause_ms = backoff_pause_after_failure_ms(&w->backoff, now);
+	int64_t pause_ms = backoff_count_failure(&w->backoff, now);
 
 	w->fault = *fault;
 	if (!retry) {
@@ -212,7 +212,7 @@ waiter_try_last_time_or_end(void *arg)
 		    w->cfg->display_name, quorum_timeout_reason(w->quorum));
 	/* Count this try as failed, so that waiter_end_now reports w->fault.  No other try follows,
 	   so the pause is not needed. */
-	(void)backoff_pause_after_failure_ms(&w->backoff, clock_now());
+	(void)backoff_count_failure(&w->backoff, clock_now());
 	give_up_waiting(w);
 }
 

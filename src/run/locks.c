@@ -319,23 +319,23 @@ locks_start_acquiring(struct locks *l)
 /* --- suspend and resume ---------------------------------------------------- */
 
 void
-locks_suspend_renewal(struct locks *l)
+locks_suspend_lease_timers(struct locks *l)
 {
 	int i;
 
 	for (i = 0; i < l->count; i++) {
 		l->locks[i].in_doubt = true; /* until it is renewed */
-		lease_suspend_renewal(l->locks[i].lease);
+		lease_suspend_timers(l->locks[i].lease);
 	}
 }
 
 void
-locks_resume_renewal(struct locks *l)
+locks_resume_lease_timers(struct locks *l)
 {
 	int i;
 
 	for (i = 0; i < l->count; i++)
-		lease_resume_renewal(l->locks[i].lease);
+		lease_resume_timers(l->locks[i].lease);
 }
 
 /* --- the locks and their leases -------------------------------------------- */

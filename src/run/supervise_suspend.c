@@ -25,7 +25,7 @@ supervise_suspend_job(struct supervise *s, int signal, bool had_terminal)
 	s->suspended_by = signal;
 	s->lend_again = had_terminal;
 	command_pause(s->command);
-	locks_suspend_renewal(s->locks);
+	locks_suspend_lease_timers(s->locks);
 	front_set_kill_time(s->front, CLOCK_NEVER);
 	/* Ctrl-Z suspends the process group that has the terminal.  If this was the shell
 	   job that contains rlock, its other processes are already suspended, and only
@@ -63,7 +63,7 @@ supervise_end_suspension(struct supervise *s, bool could_suspend)
 		s->state = SUPERVISE_RUNNING;
 		supervise_set_front_kill_time(s);
 	}
-	locks_resume_renewal(s->locks);
+	locks_resume_lease_timers(s->locks);
 	/* Normally the next successful renewal resumes the command.  But if the command went on
 	 * after the lock was lost (--on-lost warn), there is no renewal, so resume it here. */
 	if (s->state == SUPERVISE_PAUSED && s->outcome->went_on_after_loss)
