@@ -174,8 +174,9 @@ command_start(struct command *c, const struct command_start *start,
  * after the start of the command.
  */
 static void
-leave_command_group(struct command *c)
+leave_command_group(void *arg)
 {
+	struct command *c = arg;
 	pid_t pid;
 
 	if (!c->worker_in_group)
@@ -189,12 +190,6 @@ leave_command_group(struct command *c)
 		return; /* too many processes; try again at the next kill or pause */
 	c->worker_in_group = setpgid(0, pid) == -1;
 	(void)waitpid(pid, NULL, 0);
-}
-
-static void
-command_on_leave_group_time(void *arg)
-{
-	leave_command_group(arg);
 }
 
 /* --- signals -------------------------------------------------------------- */
@@ -285,12 +280,11 @@ command_kill_later(struct command *c, int signal, int64_t kill_at)
 }
 
 static void
-emit_command_ended(struct command *c)
+clear_timers(struct command *c)
 {
 	loop_timer_clear(c->loop, &c->kill_timer);
 	loop_timer_clear(c->loop, &c->pause_again_timer);
 	loop_timer_clear(c->loop, &c->leave_group_timer);
-	c->fn(c->arg, COMMAND_ENDED);
 }
 
 void
@@ -325,9 +319,10 @@ command_handle_sigchld(struct command *c)
 	/* Normally, the command has ended when its first process has ended.  But if
 	 * rlock stops the command, it has ended when no child is left. */
 	has_to_end = c->killed || c->stop_signal != 0;
-	if (has_to_end ? pid == -1 && errno == ECHILD : first_ended)
-		emit_command_ended(c);
-	else if (c->killed && changed)
+	if (has_to_end ? pid == -1 && errno == ECHILD : first_ended) {
+		clear_timers(c);
+		c->fn(c->arg, COMMAND_ENDED);
+	} else if (c->killed && changed)
 		/* The worker adopts the children of a process that has ended
 		 * (PR_SET_CHILD_SUBREAPER).  Kill them, too. */
 		(void)descendants_signal_children(SIGKILL, 0);
@@ -370,8 +365,7 @@ command_pause(struct command *c)
 void
 command_send_sigcont(struct command *c)
 {
-	c->paused = false;
-	loop_timer_clear(c->loop, &c->pause_again_timer);
+	command_stop_repeating_pause(c);
 	descendants_resume(&c->paused_others);
 	signal_group_and_first_process(c, SIGCONT);
 }
@@ -422,7 +416,6 @@ command_init(struct command *c, struct loop *loop, struct front *front,
     command_fn fn, void *arg)
 {
 	*c = (struct command) { .loop = loop,
-		.front = front,
 		.fn = fn,
 		.arg = arg,
 		.group = getpid(),
@@ -430,7 +423,7 @@ command_init(struct command *c, struct loop *loop, struct front *front,
 		.terminal = { .fd = -1,
 		    .job_group = front->job_group,
 		    .lent = &front->memory->terminal_lent } };
-	loop_timer_init(&c->leave_group_timer, command_on_leave_group_time, c);
+	loop_timer_init(&c->leave_group_timer, leave_command_group, c);
 	loop_timer_init(&c->kill_timer, command_on_kill_time, c);
 	loop_timer_init(&c->pause_again_timer, command_on_pause_again, c);
 	c->kill_timer.urgent = true;
@@ -439,9 +432,7 @@ command_init(struct command *c, struct loop *loop, struct front *front,
 void
 command_destroy(struct command *c)
 {
-	loop_timer_clear(c->loop, &c->leave_group_timer);
-	loop_timer_clear(c->loop, &c->kill_timer);
-	loop_timer_clear(c->loop, &c->pause_again_timer);
+	clear_timers(c);
 	if (c->terminal.fd != -1)
 		close(c->terminal.fd);
 	free(c->paused_others.pids);

@@ -44,7 +44,6 @@ typedef void (*command_fn)(void *arg, enum command_event event);
 
 struct command {
 	struct loop		*loop;
-	struct front		*front;
 	command_fn		 fn;
 	void			*arg;
 	pid_t			 group;		/* the process group in which the

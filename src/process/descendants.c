@@ -163,11 +163,10 @@ remember_paused(struct descendants_paused *paused, pid_t pid)
 
 /* Returns whether this call has paused the process. */
 static bool
-pause_if_running(struct descendants_paused *paused, struct process *p)
+pause_if_running(struct descendants_paused *paused, const struct process *p)
 {
 	if (!p->running || kill(p->pid, SIGSTOP) == -1)
 		return false;
-	p->running = false;
 	remember_paused(paused, p->pid);
 	return true;
 }

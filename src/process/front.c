@@ -393,8 +393,6 @@ front_set_kill_time(struct front *f, int64_t at)
 		send_message(f, REQUEST_READ_KILL_AT, 0, false);
 }
 
-/* A local: lock is held only while its file is open.  Send the descriptor to the front, so that the
- * lock stays held if the worker is killed. */
 void
 front_keep_file_open(struct front *f, int fd)
 {

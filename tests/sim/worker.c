@@ -232,9 +232,7 @@ void
 command_init(struct command *c, struct loop *loop, struct front *front,
     command_fn fn, void *arg)
 {
-	*c = (struct command) {
-		.loop = loop, .front = front, .fn = fn, .arg = arg
-	};
+	*c = (struct command) { .loop = loop, .fn = fn, .arg = arg };
 	loop_timer_init(&c->kill_timer, on_kill, c);
 	c->kill_timer.urgent = true;
 	c->terminal = (struct terminal) { .fd = -1,
