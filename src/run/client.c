@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "util/text.h"
 #include "protocol/lease_times.h"
@@ -71,10 +70,9 @@ client_init(struct client *c, const struct config *cfg, struct front *front,
 		.outer_tokens = outer_tokens == NULL ? "" : outer_tokens };
 	char name[CONNECTION_NAME_MAX];
 
-	*c = (struct client) { .cfg = cfg,
-		.front = front,
-		.loop = loop,
-		.shares_loop = loop != NULL };
+	*c = (struct client) {
+		.cfg = cfg, .loop = loop, .shares_loop = loop != NULL
+	};
 	if (loop == NULL &&
 	    (check_server_settings(cfg, fault) == -1 ||
 		(c->loop = loop_new(fault)) == NULL))
@@ -93,8 +91,6 @@ client_init(struct client *c, const struct config *cfg, struct front *front,
 	return c->quorum == NULL ? -1 : 0;
 }
 
-/* With several servers: warn once about each one that rejects requests, for example because of a
- * wrong password. */
 void
 client_report_refusing_servers(struct client *c)
 {
@@ -113,10 +109,4 @@ client_destroy(struct client *c)
 	lock_destroy(&c->lock);
 	if (!c->shares_loop)
 		loop_free(c->loop);
-}
-
-pid_t
-client_shell_job_pgid(const struct client *c)
-{
-	return c->front != NULL ? c->front->job_group : getpgrp();
 }

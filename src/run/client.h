@@ -20,7 +20,6 @@ struct client {
 	const struct config	*cfg;
 	struct token_holder	 self;		/* the process whose host and ID go into tokens;
 						   in a run, this is the front */
-	struct front		*front;
 	struct loop		*loop;
 	bool			 shares_loop;	/* the loop belongs to another client */
 	struct lock		 lock;
@@ -46,9 +45,6 @@ void client_destroy(struct client *c);
 /* With several servers: warn once about each server that refuses rlock's requests, for example
  * because of a wrong password. */
 void client_report_refusing_servers(struct client *c);
-
-/* Returns the process group in which rlock was started, which a shell calls a job. */
-pid_t client_shell_job_pgid(const struct client *c);
 
 #define CONNECTION_NAME_MAX 100
 

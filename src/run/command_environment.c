@@ -72,9 +72,3 @@ environment_new(char *const *inherited, const struct run_variables *e)
 	vector[n] = NULL;
 	return vector;
 }
-
-void
-environment_free(char **vector)
-{
-	free(vector);
-}

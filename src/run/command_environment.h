@@ -27,9 +27,8 @@ struct run_variables {
  * RLOCK_TOKENS lists the tokens of this run and of all runs that it is nested in, with spaces in
  * between.
  *
- * Returns NULL if there is no memory.  environment_free frees the result.
+ * Returns NULL if there is no memory.  The caller frees the result with free(3).
  */
 char **environment_new(char *const *inherited, const struct run_variables *e);
-void environment_free(char **vector);
 
 #endif

@@ -12,8 +12,8 @@
 #include "output/messages.h"
 #include "output/holder_text.h"
 
-static struct loop *
-loop_of(const struct locks *l)
+struct loop *
+locks_loop(const struct locks *l)
 {
 	return l->locks[0].client.loop;
 }
@@ -69,7 +69,8 @@ continue_release(struct locks *l)
 		if (l->stopped_waiting)
 			lease_stop_waiting_for_release(l->first_key->lease);
 	} else if (l->start_over)
-		loop_timer_set(loop_of(l), &l->start_over_timer, clock_now());
+		loop_timer_set(locks_loop(l), &l->start_over_timer,
+		    clock_now());
 	else {
 		if (l->acquired_at != 0)
 			note_hold_time_and_renewals(l);
@@ -244,7 +245,7 @@ prepare_lock(struct locks *l, int i)
 	if (is_first_key)
 		l->first_key = one;
 	if (client_init(&one->client, &one->cfg, l->front,
-		i == 0 ? NULL : loop_of(l), fault) == -1)
+		i == 0 ? NULL : locks_loop(l), fault) == -1)
 		return -1;
 	return replace_waiter_and_lease(one);
 }
@@ -299,12 +300,6 @@ locks_free(struct locks *l)
 	free(l);
 }
 
-struct loop *
-locks_loop(const struct locks *l)
-{
-	return loop_of(l);
-}
-
 void
 locks_start_acquiring(struct locks *l)
 {
@@ -352,7 +347,6 @@ locks_nth_in_name_order(const struct locks *l, int i)
 	return i < l->count ? &l->locks[i].client.lock : NULL;
 }
 
-/* When to renew, when to stop the command, and so on, for the lease that expires first. */
 struct lease_times
 locks_earliest_times(const struct locks *l)
 {

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "util/clock.h"
 #include "util/signals.h"
@@ -135,16 +136,6 @@ handle_acquired(struct one_lock *one, int64_t sent_at)
 }
 
 static void
-give_up_all_locks(struct one_lock *one)
-{
-	struct locks *l = one->all;
-
-	l->waiting = l->start_over = false;
-	l->outcome->failed_key = one->cfg.key;
-	locks_release(l, NULL);
-}
-
-static void
 locks_on_wait_ended(void *arg, enum waiter_end end, int64_t sent_at,
     const struct fault *fault)
 {
@@ -163,34 +154,34 @@ locks_on_wait_ended(void *arg, enum waiter_end end, int64_t sent_at,
 	switch (end) {
 	case WAITER_ACQUIRED:
 		handle_acquired(one, sent_at);
-		break;
+		return;
 	case WAITER_DONE:
 		o->kind = OUTCOME_SKIPPED;
 		message_format_already_done(&o->fault,
 		    one->cfg.every_ms > 0 ? "--every" : "--once", holder);
-		give_up_all_locks(one);
 		break;
 	case WAITER_SUPERSEDED:
 		o->kind = OUTCOME_SUPERSEDED;
 		message_format_superseded(&o->fault, o->holder);
-		give_up_all_locks(one);
 		break;
 	case WAITER_BUSY:
 		o->kind = OUTCOME_BUSY;
 		message_format_busy(&o->fault,
 		    holder[0] != '\0' ? o->holder : "", fault);
-		give_up_all_locks(one);
 		break;
 	case WAITER_FAILED:
 		o->kind = exit_status_outcome_of_fault(fault);
 		o->fault = *fault;
-		give_up_all_locks(one);
 		break;
 	case WAITER_CANCELED: /* by a signal, or by locks_start_over */
 		l->waiting = false;
 		locks_release(l, NULL);
-		break;
+		return;
 	}
+	/* Without this lock, give up the others, too. */
+	l->waiting = l->start_over = false;
+	o->failed_key = one->cfg.key;
+	locks_release(l, NULL);
 }
 
 /* --- during the wait ------------------------------------------------------- */
@@ -234,7 +225,8 @@ locks_show_waiting_time(void *arg)
 	int64_t now = clock_now();
 
 	message_show_waiting_time(waiter_holder_token_or_marker(one->waiter),
-	    now - l->started_at, client_shell_job_pgid(&one->client));
+	    now - l->started_at,
+	    l->front != NULL ? l->front->job_group : getpgrp());
 	loop_timer_set(one->client.loop, &l->message_timer,
 	    clock_add(now, MESSAGE_INTERVAL_MS));
 }

@@ -126,8 +126,8 @@ start_command(struct run *r)
 	}
 	r->phase = PHASE_HOLDING;
 	/* If this fails, supervise_start itself releases the lock. */
-	(void)supervise_start(&r->supervise, r->locks, &start);
-	environment_free(env);
+	supervise_start(&r->supervise, r->locks, &start);
+	free(env);
 }
 
 static void

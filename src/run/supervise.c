@@ -19,7 +19,6 @@
  * one, since timeout(1) sends its signal twice: to its child, and to its process group. */
 #define SAME_SIGNAL_MS 200
 
-/* If the command is asked to stop now, this is when it gets SIGKILL: now plus --kill-after. */
 int64_t
 supervise_grace_ends_at(const struct supervise *s)
 {
@@ -219,7 +218,7 @@ supervise_init(struct supervise *s, struct loop *loop, const struct config *cfg,
 	s->pause_timer.urgent = true;
 }
 
-int
+void
 supervise_start(struct supervise *s, struct locks *locks,
     struct command_start *start)
 {
@@ -239,11 +238,10 @@ supervise_start(struct supervise *s, struct locks *locks,
 			message_lost_with_reason(&s->outcome->fault, false);
 		}
 		note_end_and_release_locks(s);
-		return -1;
+		return;
 	}
 	s->state = SUPERVISE_RUNNING;
 	if (s->cfg->max_run_ms > 0)
 		loop_timer_set(s->loop, &s->max_run_timer,
 		    clock_add(clock_now(), s->cfg->max_run_ms));
-	return 0;
 }

@@ -57,9 +57,9 @@ void supervise_init(struct supervise *s, struct loop *loop,
     const struct config *cfg, struct front *front, struct command *command,
     struct outcome *outcome);
 
-/* Start the command.  All locks must be held.  Returns 0, or -1 if the command could not be
- * started.  Then the outcome says why, and the locks are being released. */
-int supervise_start(struct supervise *s, struct locks *locks,
+/* Start the command.  All locks must be held.  If the command cannot be started, the outcome says
+ * why, and this function begins to release the locks. */
+void supervise_start(struct supervise *s, struct locks *locks,
     struct command_start *start);
 
 /* --- what happens to rlock --- */
