@@ -46,55 +46,13 @@ struct run {
 
 /* --- the lock -------------------------------------------------------------- */
 
-/* The lock was lost while the command ran, but rlock did not notice until it released the lock. */
-static void
-handle_loss_found_at_release(struct run *r)
-{
-	struct outcome *o = r->outcome;
-
-	if (o->kind == OUTCOME_LOST || o->kind == OUTCOME_ERROR ||
-	    r->supervise.skip_loss_message)
-		return;
-	message_lost(&o->fault,
-	    lease_holder_after_loss(locks_last_failed_lease(r->locks)), false);
-	if (r->cfg->on_lost == ON_LOST_WARN)
-		o->went_on_after_loss = true;
-	else if (o->kind == OUTCOME_RAN || o->kind == OUTCOME_TIMEOUT) {
-		o->kind = OUTCOME_LOST;
-		o->signal = o->status = 0;
-	}
-}
-
 static void
 run_on_lease_event(void *arg, enum lease_event event)
 {
 	struct run *r = arg;
 
-	if (r->phase != PHASE_HOLDING)
-		return;
-	switch (event) {
-	case LEASE_RENEWED:
-		supervise_handle_renewal(&r->supervise);
-		break;
-	case LEASE_IN_DOUBT:
-		supervise_handle_doubt(&r->supervise);
-		break;
-	case LEASE_KILL_TIME:
-		supervise_handle_kill_time(&r->supervise);
-		break;
-	case LEASE_LOST:
-		supervise_handle_loss(&r->supervise, true);
-		break;
-	case LEASE_WAS_LOST:
-		handle_loss_found_at_release(r);
-		break;
-	case LEASE_RENEWAL_FAILED:
-	case LEASE_RELEASED:
-	case LEASE_NOT_NOTIFIED:
-	case LEASE_END_NOT_RECORDED:
-	case LEASE_NOT_RELEASED:
-		break; /* run/locks does not pass these on */
-	}
+	if (r->phase == PHASE_HOLDING)
+		supervise_handle_lease_event(&r->supervise, event);
 }
 
 static void
@@ -152,29 +110,6 @@ run_on_no_locks_left(void *arg)
 
 	r->phase = PHASE_OVER;
 	loop_stop(locks_loop(r->locks));
-}
-
-/* --- the command ----------------------------------------------------------- */
-
-static void
-run_on_command_event(void *arg, enum command_event event)
-{
-	struct run *r = arg;
-
-	switch (event) {
-	case COMMAND_ENDED:
-		supervise_handle_command_end(&r->supervise);
-		break;
-	case COMMAND_SUSPENDED:
-		supervise_handle_command_suspended(&r->supervise);
-		break;
-	case COMMAND_KILLED:
-		message_killing(r->command.stop_signal);
-		break;
-	case COMMAND_NOT_PERMITTED:
-		message_signal_not_permitted();
-		break;
-	}
 }
 
 /* --- signals --------------------------------------------------------------- */
@@ -267,7 +202,8 @@ run_worker(const struct config *cfg, struct front *front,
 	loop = locks_loop(r->locks);
 	loop_set_signal_handler(loop, run_on_signal_to_worker, r);
 	front_set_event_handler(front, loop, run_on_front_event, r);
-	command_init(&r->command, loop, front, run_on_command_event, r);
+	command_init(&r->command, loop, front, supervise_on_command_event,
+	    &r->supervise);
 	supervise_init(&r->supervise, loop, cfg, front, &r->command, outcome);
 	locks_start_acquiring(r->locks);
 	loop_run(loop);

@@ -112,15 +112,30 @@ supervise_stop_command(struct supervise *s, const char *why, int64_t kill_at)
 }
 
 void
-supervise_handle_command_end(struct supervise *s)
+supervise_on_command_event(void *arg, enum command_event event)
 {
-	/* The command's first process has ended although the command is paused: it ended just
-	   before the pause, or somebody has killed it.  Kill the other processes, since nobody
-	   would resume them. */
-	if (s->state == SUPERVISE_PAUSED)
-		supervise_kill_command(s);
-	else if (s->state != SUPERVISE_RELEASING)
-		note_end_and_release_locks(s);
+	struct supervise *s = arg;
+
+	switch (event) {
+	case COMMAND_ENDED:
+		/* If the command is paused, its first process ended just before the pause, or
+		   somebody has killed it.  Kill the other processes, since nobody would resume
+		   them. */
+		if (s->state == SUPERVISE_PAUSED)
+			supervise_kill_command(s);
+		else if (s->state != SUPERVISE_RELEASING)
+			note_end_and_release_locks(s);
+		break;
+	case COMMAND_SUSPENDED:
+		supervise_handle_command_suspended(s);
+		break;
+	case COMMAND_KILLED:
+		message_killing(s->command->stop_signal);
+		break;
+	case COMMAND_NOT_PERMITTED:
+		message_signal_not_permitted();
+		break;
+	}
 }
 
 void

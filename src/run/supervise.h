@@ -62,8 +62,6 @@ void supervise_init(struct supervise *s, struct loop *loop,
 void supervise_start(struct supervise *s, struct locks *locks,
     struct command_start *start);
 
-/* --- what happens to rlock --- */
-
 /* rlock got a signal.  from_process is false if the kernel has sent it, for example because of
  * Ctrl-C. */
 void supervise_handle_signal(struct supervise *s, int signal,
@@ -76,27 +74,10 @@ void supervise_end_suspension(struct supervise *s, bool could_suspend);
 /* The front process has died: kill the command, unless it has already ended. */
 void supervise_kill_after_front_death(struct supervise *s);
 
-/* --- what happens to the lock --- */
+/* Something has happened to a lease.  Call this only after supervise_start. */
+void supervise_handle_lease_event(struct supervise *s, enum lease_event event);
 
-void supervise_handle_renewal(struct supervise *s);
-
-/* The lock is in doubt: no renewal has succeeded in time.  With --on-lost pause, this function
- * pauses the command, while supervise_handle_loss would stop it. */
-void supervise_handle_doubt(struct supervise *s);
-
-/* The lock is lost, or may be lost, since no renewal has succeeded in time.  `certain` is
- * true if the server has said that the lock is lost. */
-void supervise_handle_loss(struct supervise *s, bool certain);
-
-/* The lock is still in doubt, and somebody else may get it soon: this is the last moment to kill
- * the command. */
-void supervise_handle_kill_time(struct supervise *s);
-
-/* --- what happens to the command --- */
-
-void supervise_handle_command_end(struct supervise *s);
-
-/* A signal has suspended the command's first process. */
-void supervise_handle_command_suspended(struct supervise *s);
+/* The handler for command_init.  arg is the struct supervise. */
+void supervise_on_command_event(void *arg, enum command_event event);
 
 #endif

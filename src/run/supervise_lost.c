@@ -14,8 +14,8 @@
  * front does that 500 ms later, so that the worker can print the reason first. */
 #define FRONT_AFTER_MS 500
 
-void
-supervise_handle_renewal(struct supervise *s)
+static void
+handle_renewal(struct supervise *s)
 {
 	/* The answer to a renewal can arrive after the user has suspended the shell job, for
 	 * example by Ctrl-Z.  It must not resume the command. */
@@ -46,8 +46,8 @@ pause_while_in_doubt(struct supervise *s)
 	loop_timer_set(s->loop, &s->pause_timer, until);
 }
 
-void
-supervise_handle_doubt(struct supervise *s)
+static void
+handle_doubt(struct supervise *s)
 {
 	int64_t kill_at = locks_earliest_times(s->locks).kill_at;
 
@@ -98,12 +98,59 @@ supervise_handle_loss(struct supervise *s, bool certain)
 }
 
 /* The lease is about to expire without a renewal: this is the last moment to kill the command. */
-void
-supervise_handle_kill_time(struct supervise *s)
+static void
+handle_kill_time(struct supervise *s)
 {
 	/* Leave the command alone in two cases: it is still running, which only --on-lost warn
 	 * allows, or --on-lost pause has paused it, and pause_timer will kill it later. */
 	if (s->state == SUPERVISE_STOPPING ||
 	    (s->state == SUPERVISE_PAUSED && s->pause_timer.at == CLOCK_NEVER))
 		supervise_handle_loss(s, false);
+}
+
+/* The lock was lost while the command ran, but rlock did not notice until it released the lock. */
+static void
+handle_loss_found_at_release(struct supervise *s)
+{
+	struct outcome *o = s->outcome;
+
+	if (o->kind == OUTCOME_LOST || o->kind == OUTCOME_ERROR ||
+	    s->skip_loss_message)
+		return;
+	message_lost(&o->fault,
+	    lease_holder_after_loss(locks_last_failed_lease(s->locks)), false);
+	if (s->cfg->on_lost == ON_LOST_WARN)
+		o->went_on_after_loss = true;
+	else if (o->kind == OUTCOME_RAN || o->kind == OUTCOME_TIMEOUT) {
+		o->kind = OUTCOME_LOST;
+		o->signal = o->status = 0;
+	}
+}
+
+void
+supervise_handle_lease_event(struct supervise *s, enum lease_event event)
+{
+	switch (event) {
+	case LEASE_RENEWED:
+		handle_renewal(s);
+		break;
+	case LEASE_IN_DOUBT:
+		handle_doubt(s);
+		break;
+	case LEASE_KILL_TIME:
+		handle_kill_time(s);
+		break;
+	case LEASE_LOST:
+		supervise_handle_loss(s, true);
+		break;
+	case LEASE_WAS_LOST:
+		handle_loss_found_at_release(s);
+		break;
+	case LEASE_RENEWAL_FAILED:
+	case LEASE_RELEASED:
+	case LEASE_NOT_NOTIFIED:
+	case LEASE_END_NOT_RECORDED:
+	case LEASE_NOT_RELEASED:
+		break; /* run/locks does not pass these on */
+	}
 }

@@ -20,6 +20,13 @@ void supervise_stop_command(struct supervise *s, const char *why,
     int64_t kill_at);
 void supervise_kill_command(struct supervise *s);
 
+/* The lock is lost, or may be lost, since no renewal has succeeded in time.  `certain` is
+ * true if the server has said that the lock is lost. */
+void supervise_handle_loss(struct supervise *s, bool certain);
+
+/* A signal has suspended the command's first process. */
+void supervise_handle_command_suspended(struct supervise *s);
+
 /* For Ctrl-Z and the like: pause the command, stop renewing, and suspend the shell job that
  * contains rlock with `signal`.  If had_terminal is set, the command was in the foreground of the
  * terminal, and gets the terminal back when it is resumed. */
