@@ -147,7 +147,7 @@ print_former_holder(const struct former_holder *h)
 	size_t len = strlen(h->token);
 	char who[400];
 
-	holder_text(h->token, len, who, sizeof(who));
+	holder_text_describe(h->token, len, who, sizeof(who));
 	if (!token_is_valid(h->token, len))
 		log_say(LOG_LEVEL_NORMAL, "lock broken; it was held by %s",
 		    who);

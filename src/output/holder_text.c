@@ -10,17 +10,17 @@
 #define FOREIGN_LEN 40
 
 static void
-describe_holder(const char *text, size_t len, bool with_time, char *out,
+describe_holder(const char *token, size_t len, bool with_time, char *out,
     size_t cap)
 {
-	size_t shown = text_len_fitting_bytes(text, len, FOREIGN_LEN);
+	size_t shown = text_len_fitting_bytes(token, len, FOREIGN_LEN);
 	char foreign[4 * FOREIGN_LEN + 1], pid[32] = "", when[32] = "";
 	struct token_fields f;
 	bool known;
 
-	token_parse(text, len, false, &f);
+	token_parse(token, len, false, &f);
 	if (!f.valid) {
-		text_escape(foreign, sizeof(foreign), text, shown);
+		text_escape(foreign, sizeof(foreign), token, shown);
 		snprintf(out, cap, "another program (%s%s)", foreign,
 		    shown < len ? "..." : "");
 		return;
@@ -40,13 +40,14 @@ describe_holder(const char *text, size_t len, bool with_time, char *out,
 }
 
 void
-holder_text(const char *text, size_t len, char *out, size_t cap)
+holder_text_describe(const char *token, size_t len, char *out, size_t cap)
 {
-	describe_holder(text, len, false, out, cap);
+	describe_holder(token, len, false, out, cap);
 }
 
 void
-holder_text_with_start_time(const char *text, size_t len, char *out, size_t cap)
+holder_text_describe_with_time(const char *token, size_t len, char *out,
+    size_t cap)
 {
-	describe_holder(text, len, true, out, cap);
+	describe_holder(token, len, true, out, cap);
 }

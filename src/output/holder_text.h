@@ -8,14 +8,14 @@
 #include <stddef.h>
 
 /*
- * Writes "USER@HOST (pid PID, NOTE)".  `text` is the token that identifies the process on the
+ * Writes "USER@HOST (pid PID, NOTE)".  `token` identifies the process on the
  * server.  If only --min-hold keeps the lock held, the result is "--min-hold, after a run by
  * USER@HOST ...".  For a value that rlock did not make, it is "another program (VALUE)", with the
  * first 40 bytes of the value.  Fields that the token lacks are left out.
  */
-void holder_text(const char *text, size_t len, char *out, size_t cap);
+void holder_text_describe(const char *token, size_t len, char *out, size_t cap);
 
-/* Like holder_text, followed by ", started TIME" in local time if the token has that time. */
-void holder_text_with_start_time(const char *text, size_t len, char *out, size_t cap);
+/* Like holder_text_describe, followed by ", started TIME" in local time if the token has it. */
+void holder_text_describe_with_time(const char *token, size_t len, char *out, size_t cap);
 
 #endif

@@ -37,7 +37,8 @@ write_holder_column(const struct lock_status *s, char *out, size_t cap)
 		snprintf(more, sizeof(more), " and %zu more",
 		    s->holder_count - 1);
 	if (!f.valid)
-		holder_text_with_start_time(h.token, strlen(h.token), out, cap);
+		holder_text_describe_with_time(h.token, strlen(h.token), out,
+		    cap);
 	else
 		snprintf(out, cap, "%s%s@%s:%" PRId64 "%s",
 		    f.min_hold ? "--min-hold, " : "", f.user, f.host, f.pid,

@@ -10,7 +10,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "util/clock.h"
 #include "util/log.h"
 #include "util/signals.h"
 #include "util/text.h"
@@ -36,7 +35,7 @@ describe_holder(const char *holder, char *out)
 {
 	if (holder[0] == '\0')
 		return "another process";
-	holder_text_with_start_time(holder, strlen(holder), out,
+	holder_text_describe_with_time(holder, strlen(holder), out,
 	    DESCRIPTION_MAX);
 	return out;
 }
@@ -274,7 +273,8 @@ message_format_already_done(struct fault *shown, const char *option,
 		    option);
 		return;
 	}
-	holder_text(marker.token, strlen(marker.token), who, sizeof(who));
+	holder_text_describe(marker.token, strlen(marker.token), who,
+	    sizeof(who));
 	fault_set(shown, FAULT_NONE, 0,
 	    "skipped (%s): already done at %s by %s", option,
 	    text_format_time(marker.ended_ms, when, sizeof(when)), who);

@@ -130,7 +130,7 @@ put_holders(struct buf *out, const struct lock_status *s)
 
 	for (i = 0; i < s->holder_count; i++) {
 		h = s->holders[i];
-		holder_text_with_start_time(h.token, strlen(h.token), who,
+		holder_text_describe_with_time(h.token, strlen(h.token), who,
 		    sizeof(who));
 		slot[0] = '\0';
 		if (h.slot >= 0)
@@ -156,7 +156,7 @@ put_waiters(struct buf *out, const struct lock_status *s)
 		return -1;
 	for (i = 0; i < s->waiter_count; i++) {
 		w = s->waiters[i];
-		holder_text_with_start_time(w.token, strlen(w.token), who,
+		holder_text_describe_with_time(w.token, strlen(w.token), who,
 		    sizeof(who));
 		snprintf(number, sizeof(number), "%5zu.", i + 1);
 		snprintf(line, sizeof(line), "%s, %s%s",
@@ -176,7 +176,7 @@ put_success(struct buf *out, const char *head, const struct once_marker *m)
 {
 	char who[DESCRIPTION_MAX], when[32], took[32], line[120];
 
-	holder_text(m->token, strlen(m->token), who, sizeof(who));
+	holder_text_describe(m->token, strlen(m->token), who, sizeof(who));
 	text_format_time(m->ended_ms, when, sizeof(when));
 	snprintf(line, sizeof(line), "%s%safter %s, by", when,
 	    when[0] == '\0' ? "" : ", ",

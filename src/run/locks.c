@@ -44,8 +44,8 @@ note_hold_time_and_renewals(const struct locks *l)
 	}
 	o->margin_ms = margin_ms;
 	if (holder[0] != '\0')
-		holder_text_with_start_time(holder, strlen(holder), o->holder,
-		    sizeof(o->holder));
+		holder_text_describe_with_time(holder, strlen(holder),
+		    o->holder, sizeof(o->holder));
 }
 
 /*

@@ -149,8 +149,8 @@ locks_on_wait_ended(void *arg, enum waiter_end end, int64_t sent_at,
 	o->retries += waiter_retries(one->waiter);
 	o->wait_ms = clock_now() - l->started_at;
 	if (end != WAITER_DONE && holder[0] != '\0')
-		holder_text_with_start_time(holder, strlen(holder), o->holder,
-		    sizeof(o->holder));
+		holder_text_describe_with_time(holder, strlen(holder),
+		    o->holder, sizeof(o->holder));
 	switch (end) {
 	case WAITER_ACQUIRED:
 		handle_acquired(one, sent_at);

@@ -26,7 +26,7 @@ as_token(const char *text, size_t len)
 		MUST(token_is_valid(text, len) ||
 		    token_is_placeholder(text, len));
 	token_parse(text, len, true, &fields);
-	holder_text_with_start_time(text, len, shown, sizeof(shown));
+	holder_text_describe_with_time(text, len, shown, sizeof(shown));
 	fuzz_show(shown);
 }
 

@@ -165,11 +165,11 @@ describe(void)
 	setenv("TZ", "UTC0", 1);
 	tzset();
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
-		holder_text_with_start_time(rows[i].text, strlen(rows[i].text),
-		    out, sizeof(out));
+		holder_text_describe_with_time(rows[i].text,
+		    strlen(rows[i].text), out, sizeof(out));
 		check_str(out, rows[i].want, rows[i].text, __FILE__, __LINE__);
 	}
-	holder_text_with_start_time("a\0b", 3, out, sizeof(out));
+	holder_text_describe_with_time("a\0b", 3, out, sizeof(out));
 	CHECK_STR(out, "another program (a\\x00b)");
 }
 
@@ -233,7 +233,7 @@ describe_noise(void)
 			memcpy(text, ID ":", sizeof(ID));
 		out[0] = '\0';
 		out[cap] = '!';
-		holder_text_with_start_time(text, len, out, cap);
+		holder_text_describe_with_time(text, len, out, cap);
 		CHECK_EQ(out[cap], '!');
 		for (i = 0; i < strnlen(out, cap); i++)
 			if ((unsigned char)out[i] < ' ' || out[i] == 0x7f)
