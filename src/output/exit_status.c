@@ -74,20 +74,14 @@ status_of_fault(enum fault_code code)
 	return STATUS_BUG;
 }
 
-static int
-status_of_command(const struct outcome *outcome)
-{
-	if (outcome->signal > 0)
-		return STATUS_SIGNAL + outcome->signal;
-	return outcome->status;
-}
-
 int
 exit_status_of_outcome(const struct outcome *outcome, const struct config *cfg)
 {
 	switch (outcome->kind) {
 	case OUTCOME_RAN:
-		return status_of_command(outcome);
+		if (outcome->signal > 0)
+			return STATUS_SIGNAL + outcome->signal;
+		return outcome->status;
 	case OUTCOME_SKIPPED:
 		return outcome->without_server ? 0 : cfg->once_status;
 	case OUTCOME_BUSY:

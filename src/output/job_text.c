@@ -12,7 +12,6 @@
 
 #define WHO_MAX (3 * TOKEN_FIELD_MAX + 40)
 
-/* Writes "USER@HOST" to out. */
 static void
 write_user_and_host(const char *token, char *out, size_t cap)
 {

@@ -10,7 +10,6 @@
 #include "output/status_parts.h"
 #include "output/holder_text.h"
 
-#define DESCRIPTION_MAX (2 * TOKEN_FIELD_MAX + 100)
 #define KEY_SHOWN_MAX 30
 
 /* Describes the first holder, normally as "USER@HOST:PID", and says how many others there are.

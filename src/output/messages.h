@@ -16,7 +16,6 @@
 #include "options/config.h"
 #include "output/exit_status.h"
 
-/* Warns about --tls-insecure, at each run. */
 void message_insecure_tls(const char *server);
 
 /* Warns that two servers are no safer than one: a majority of two needs both. */
@@ -113,7 +112,6 @@ void message_format_superseded(struct fault *shown, const char *newer);
 void message_format_already_done(struct fault *shown, const char *option,
     const char *marker_text);
 
-/* The time limit of --max-run is reached. */
 void message_max_run_reached(struct fault *shown, int64_t max_run_ms);
 
 /* The command gets a signal that asks it to end. */
@@ -141,7 +139,6 @@ void message_signal_not_permitted(void);
 /* The lock could not be released, and expires with its lease. */
 void message_not_released(const struct fault *fault, int64_t ttl_ms);
 
-/* The lock was released, but the next waiter could not be notified. */
 void message_waiter_not_notified(const struct fault *fault);
 
 /* The lock was released, but how the run ended could not be recorded. */

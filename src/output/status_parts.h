@@ -11,6 +11,8 @@
 #include "util/buf.h"
 #include "protocol/lock_status.h"
 
+#define DESCRIPTION_MAX (2 * TOKEN_FIELD_MAX + 100)
+
 /* Write a duration as "3.2 s", "4.5 min", "2.1 h" or "2.0 d", or "no expiry" if ms is -1.  out
  * needs room for 32 bytes.  Returns out. */
 const char *status_format_duration(int64_t ms, char *out);

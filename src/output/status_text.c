@@ -15,8 +15,6 @@
 #include "output/status_parts.h"
 #include "output/holder_text.h"
 
-#define DESCRIPTION_MAX (2 * TOKEN_FIELD_MAX + 100)
-
 /* A line has 79 columns, and its label, such as "  holder   ", takes 11 of them. */
 #define TEXT_WIDTH (79 - 11)
 
@@ -25,10 +23,9 @@ status_format_duration(int64_t ms, char *out)
 {
 	/* Minutes are used from 2 min on, hours from 2 h on, and days from 2 d on. */
 	static const struct {
-		int64_t least_ms;
+		int64_t ms;
 		const char *name;
-	} units[] = { { 172800000, "d" }, { 7200000, "h" }, { 120000, "min" } };
-	static const int64_t unit_ms[] = { 86400000, 3600000, 60000 };
+	} units[] = { { 86400000, "d" }, { 3600000, "h" }, { 60000, "min" } };
 	int64_t unit = 1000;
 	const char *name = "s";
 	size_t i;
@@ -36,8 +33,8 @@ status_format_duration(int64_t ms, char *out)
 	if (ms < 0)
 		return strcpy(out, "no expiry");
 	for (i = 0; i < sizeof(units) / sizeof(units[0]); i++)
-		if (ms >= units[i].least_ms) {
-			unit = unit_ms[i];
+		if (ms >= 2 * units[i].ms) {
+			unit = units[i].ms;
 			name = units[i].name;
 			break;
 		}
@@ -245,10 +242,8 @@ status_text_put_lock(struct buf *out, const char *key,
 		    s->holder_count > 1 && s->mode == LOCK_STATUS_EXCLUSIVE ?
 			", by nested runs" :
 			"");
-	if (status == -1)
-		return -1;
-	if (put_holders(out, s) == -1 || put_waiters(out, s) == -1 ||
-	    put_once_success(out, s) == -1 ||
+	if (status == -1 || put_holders(out, s) == -1 ||
+	    put_waiters(out, s) == -1 || put_once_success(out, s) == -1 ||
 	    put_last_run_and_schedule(out, s) == -1)
 		return -1;
 	return s->fence < 0 ?
