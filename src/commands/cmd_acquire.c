@@ -6,9 +6,6 @@
  */
 #include "commands/commands.h"
 
-#include <inttypes.h>
-#include <string.h>
-
 #include "util/buf.h"
 #include "util/file.h"
 #include "util/json.h"
@@ -41,7 +38,6 @@ put_token(const struct acquire *a, struct buf *out)
 	return json_close_object(out) == -1 ? -1 : buf_puts(out, "\n");
 }
 
-/* Print the token.  Returns 0, or -1 with a fault. */
 static int
 print_token(struct acquire *a)
 {

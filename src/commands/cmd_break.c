@@ -206,23 +206,21 @@ break_lock(struct breaking *b, const struct config *cfg)
 struct ending
 cmd_break(const struct config *cfg)
 {
-	struct breaking state, *b = &state;
+	struct breaking state = { 0 }, *b = &state;
 	struct ending ending = { .status = 0 };
 	struct outcome *o = &b->outcome;
 	int status;
 
-	memset(b, 0, sizeof(*b));
 	exit_status_init_outcome(o);
 	status = break_lock(b, cfg);
 	if (b->signal != 0) {
 		o->kind = OUTCOME_INTERRUPTED;
 		o->signal = ending.signal = b->signal;
-	} else
-		o->kind = status == 0 ? OUTCOME_RAN :
-					exit_status_outcome_of_fault(&o->fault);
-	ending.status = exit_status_of_outcome(o, cfg);
-	if (o->kind != OUTCOME_RAN && o->kind != OUTCOME_INTERRUPTED)
+	} else if (status == 0)
+		o->kind = OUTCOME_RAN;
+	else
 		log_say(LOG_LEVEL_NORMAL, "%s", o->fault.text);
+	ending.status = exit_status_of_outcome(o, cfg);
 	free(b->former_holders);
 	return ending;
 }

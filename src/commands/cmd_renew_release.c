@@ -6,7 +6,6 @@
 #include "commands/commands.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "util/log.h"
 #include "protocol/answer.h"
@@ -16,7 +15,6 @@
 
 struct query_state {
 	struct client client;
-	enum lock_op op;
 	struct answer answer;
 	bool released; /* one of the answers said that the lock is released */
 };
@@ -38,8 +36,6 @@ renew_release_on_answer(void *arg, const struct answer *answer,
 static void
 note_and_report_last_answer(const struct query_state *s, struct outcome *o)
 {
-	const char *holder = s->answer.holder;
-
 	o->kind = OUTCOME_RAN;
 	switch (s->released ? VERDICT_OK : s->answer.verdict) {
 	case VERDICT_OK:
@@ -48,7 +44,7 @@ note_and_report_last_answer(const struct query_state *s, struct outcome *o)
 		break;
 	case VERDICT_HELD:
 		o->kind = OUTCOME_LOST;
-		message_not_held(&o->fault, holder);
+		message_not_held(&o->fault, s->answer.holder);
 		break;
 	case VERDICT_FREE:
 		o->status = 1;
@@ -68,11 +64,12 @@ static int
 request_until_done(struct query_state *s, const struct config *cfg, int *signal,
     struct fault *fault)
 {
+	enum lock_op op = cfg->verb == VERB_RENEW ? LOCK_RENEW : LOCK_RELEASE;
 	int status;
 
 	do
 		status = query_run(s->client.loop, cfg, s->client.quorum,
-		    &s->client.lock, s->op, renew_release_on_answer, s, signal,
+		    &s->client.lock, op, renew_release_on_answer, s, signal,
 		    fault);
 	while (status == 0 && s->answer.verdict == VERDICT_ASK_AGAIN);
 	return status;
@@ -81,17 +78,15 @@ request_until_done(struct query_state *s, const struct config *cfg, int *signal,
 struct ending
 cmd_renew_release(const struct config *cfg)
 {
-	struct query_state state, *s = &state;
+	struct query_state state = { 0 }, *s = &state;
 	struct ending ending = { .status = 0 };
 	struct outcome outcome;
 	int signal = 0;
 
-	memset(s, 0, sizeof(*s));
 	exit_status_init_outcome(&outcome);
 	if (client_init(&s->client, cfg, NULL, NULL, &outcome.fault) == 0) {
 		struct lock *lock = &s->client.lock;
 
-		s->op = cfg->verb == VERB_RENEW ? LOCK_RENEW : LOCK_RELEASE;
 		snprintf(lock->token, sizeof(lock->token), "%s", cfg->token);
 		/* The token does not tell which slot of -j its holder has, or whether nested runs
 		 * share the lock.  So let the server search for the slot, and assume nested runs:
@@ -103,13 +98,10 @@ cmd_renew_release(const struct config *cfg)
 		else if (signal != 0) {
 			outcome.kind = OUTCOME_INTERRUPTED;
 			outcome.signal = ending.signal = signal;
-		} else
-			outcome.kind =
-			    exit_status_outcome_of_fault(&outcome.fault);
+		}
 	}
 	ending.status = exit_status_of_outcome(&outcome, cfg);
-	if (outcome.kind == OUTCOME_REFUSED || outcome.kind == OUTCOME_ERROR ||
-	    outcome.kind == OUTCOME_UNAVAILABLE)
+	if (outcome.kind == OUTCOME_ERROR)
 		log_say(LOG_LEVEL_NORMAL, "%s", outcome.fault.text);
 	client_destroy(&s->client);
 	return ending;

@@ -201,21 +201,11 @@ status_on_listed_job(void *arg, const struct find_locks_facts *facts,
 			      flush_output(l, PRINT_MIN_BYTES, fault);
 }
 
-/* Call fn for each lock that has an extra key on the server: extra_key is "job" for the key that
- * --every writes, or "runs" for that of --history.  If also_held is set, also call fn for each
- * lock that somebody holds. */
-static int
-list_locks(struct status_command *l, const char *extra_key, bool also_held,
-    find_locks_fn fn)
-{
-	return find_locks(&l->client, &l->cfg, extra_key, also_held, fn, l,
-	    &l->signal, &l->outcome.fault);
-}
-
 static int
 list_overdue(struct status_command *l)
 {
-	if (list_locks(l, "job", false, status_on_listed_job) == -1)
+	if (find_locks(&l->client, &l->cfg, "job", false, status_on_listed_job,
+		l, &l->signal, &l->outcome.fault) == -1)
 		return -1;
 	if (l->jobs == 0) {
 		l->outcome.status = FOUND_NOTHING;
@@ -238,7 +228,8 @@ run_requested_action(struct status_command *l)
 		l->columns = size.ws_col;
 	switch (l->cfg.verb) {
 	case VERB_LIST:
-		return list_locks(l, "runs", true, status_on_listed_lock);
+		return find_locks(&l->client, &l->cfg, "runs", true,
+		    status_on_listed_lock, l, &l->signal, &l->outcome.fault);
 	case VERB_OVERDUE:
 		return list_overdue(l);
 	case VERB_RUNS:
@@ -254,12 +245,10 @@ run_requested_action(struct status_command *l)
 struct ending
 cmd_status(const struct config *cfg)
 {
-	struct status_command state, *l = &state;
+	struct status_command state = { .cfg = *cfg }, *l = &state;
 	struct ending ending = { .status = 0 };
 	struct outcome *o = &l->outcome;
 
-	memset(l, 0, sizeof(*l));
-	l->cfg = *cfg;
 	exit_status_init_outcome(o);
 	if (client_init(&l->client, &l->cfg, NULL, NULL, &o->fault) == 0 &&
 	    run_requested_action(l) == 0 && flush_output(l, 0, &o->fault) == 0)
@@ -274,10 +263,8 @@ cmd_status(const struct config *cfg)
 		o->kind = OUTCOME_INTERRUPTED;
 		o->signal = ending.signal = SIGPIPE;
 	} else
-		o->kind = exit_status_outcome_of_fault(&o->fault);
-	ending.status = exit_status_of_outcome(o, cfg);
-	if (o->kind != OUTCOME_RAN && o->kind != OUTCOME_INTERRUPTED)
 		log_say(LOG_LEVEL_NORMAL, "%s", o->fault.text);
+	ending.status = exit_status_of_outcome(o, cfg);
 	buf_free(&l->text);
 	client_destroy(&l->client);
 	return ending;

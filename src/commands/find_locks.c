@@ -26,11 +26,8 @@ struct node {
 struct list {
 	struct client *client;
 	struct config *cfg; /* for the server or the node that is being asked */
-	/* Besides its own key, a lock may have additional keys on the server, named like
-	 * rlock:job:{lock:backup}.  List the locks that have one of this type: "job" (written by
-	 * --every) or "runs" (by --history). */
-	const char *extra_key;
-	bool also_held; /* also list the locks that somebody holds */
+	const char *extra_key; /* "job" or "runs": see find_locks.h */
+	bool also_held;	       /* also list the locks that somebody holds */
 	find_locks_fn fn;
 	void *arg;
 	int *signal;
@@ -275,15 +272,6 @@ list_on_cluster_slots(void *arg, const struct answer *answer,
 	return 0;
 }
 
-static int
-find_cluster_nodes(struct list *l)
-{
-	static const char *const words[] = { "CLUSTER", "SLOTS", NULL };
-
-	l->client->lock.words = words;
-	return run_query(l, LOCK_REDIS_COMMAND, list_on_cluster_slots);
-}
-
 /* Replace the client by one for node i of the cluster. */
 static int
 switch_client_to_node(struct list *l, int i)
@@ -324,6 +312,7 @@ find_locks(struct client *client, struct config *cfg, const char *extra_key,
     bool also_held, find_locks_fn fn, void *arg, int *signal,
     struct fault *fault)
 {
+	static const char *const slots[] = { "CLUSTER", "SLOTS", NULL };
 	struct list state, *l = &state;
 	int status = 0;
 	size_t i;
@@ -337,11 +326,12 @@ find_locks(struct client *client, struct config *cfg, const char *extra_key,
 	l->arg = arg;
 	l->signal = signal;
 	l->fault = fault;
-	l->node_count = 1;
 	if (cfg->endpoint.kind == ENDPOINT_CLUSTER) {
-		l->node_count = 0;
-		status = find_cluster_nodes(l);
-	}
+		client->lock.words = slots;
+		status =
+		    run_query(l, LOCK_REDIS_COMMAND, list_on_cluster_slots);
+	} else
+		l->node_count = 1;
 	if (status == 0)
 		status = list_locks_of_all_nodes(l);
 	for (i = 0; i < l->count; i++)

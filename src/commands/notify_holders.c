@@ -105,8 +105,6 @@ can_notify_any(const struct notification *n)
 	return false;
 }
 
-/* After --break, make the server close the connections of the former holders.  They then connect
- * again, try to renew the lock, and notice that it is lost. */
 void
 notify_holders(struct client *client, const struct config *cfg,
     struct former_holder *holders, size_t count, int server, int *signal)

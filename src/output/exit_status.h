@@ -29,7 +29,8 @@ enum outcome_kind {
 	OUTCOME_TIMEOUT,	/* the time limit of --max-run was reached */
 	OUTCOME_INTERRUPTED,	/* a signal ended the wait for the lock, or an
 				 * action such as --status */
-	OUTCOME_ERROR		/* any other error: see fault */
+	OUTCOME_ERROR		/* any other error, or an action such as --status has
+				 * failed: fault decides the exit status */
 };
 
 /* How a run, or an action such as --status, has ended.  In a run, the worker fills in this struct,
@@ -84,8 +85,7 @@ struct ending {
 /* Initializes an outcome: OUTCOME_ERROR, and the lock was never held. */
 void exit_status_init_outcome(struct outcome *o);
 
-/* Returns the outcome for an error that occurred before the command was started, or in an action
- * such as --status. */
+/* Returns the outcome for an error that occurred before the command was started. */
 enum outcome_kind exit_status_outcome_of_fault(const struct fault *fault);
 
 /*
