@@ -28,7 +28,7 @@ struct doctor {
 	const struct config *cfg;
 	struct outcome outcome;
 	struct buf out;
-	struct server_identity identities[CONFIG_SERVERS_MAX];
+	char run_ids[CONFIG_SERVERS_MAX][PROBE_RUN_ID_MAX];
 	size_t failed;	 /* how many findings are failures */
 	int unreachable; /* how many servers could not be reached */
 	int signal;	 /* the signal that ends rlock, or 0 */
@@ -154,7 +154,7 @@ report_one_server(struct doctor *d, int i)
 	one.endpoint = *config_get_server(d->cfg, i);
 	one.server_count = 1;
 	if (probe_server(&one, d->cfg->server_count > 1, &findings,
-		&d->identities[i], &d->signal, &d->outcome.fault) == -1 &&
+		d->run_ids[i], &d->signal, &d->outcome.fault) == -1 &&
 	    d->outcome.fault.code == FAULT_UNAVAILABLE)
 		d->unreachable++;
 	status = d->signal != 0 ? -1 : put_server_findings(d, i, &findings);
@@ -171,9 +171,8 @@ find_same_server(const struct doctor *d, int i)
 	int k;
 
 	for (k = 0; k < i; k++)
-		if (d->identities[i].run_id[0] != '\0' &&
-		    strcmp(d->identities[i].run_id, d->identities[k].run_id) ==
-			0)
+		if (d->run_ids[i][0] != '\0' &&
+		    strcmp(d->run_ids[i], d->run_ids[k]) == 0)
 			return k;
 	return -1;
 }
@@ -187,7 +186,7 @@ check_quorum(struct doctor *d)
 	int i, twin, known = 0, count = d->cfg->server_count, status;
 
 	for (i = 0; i < count; i++) {
-		known += d->identities[i].run_id[0] != '\0';
+		known += d->run_ids[i][0] != '\0';
 		if ((twin = find_same_server(d, i)) != -1)
 			findings_add(&f, FINDING_FAIL, "quorum",
 			    "%s is the same server as %s, so it has only one vote",
@@ -260,12 +259,10 @@ make_report(struct doctor *d)
 struct ending
 cmd_doctor(const struct config *cfg)
 {
-	struct doctor state, *d = &state;
+	struct doctor state = { .cfg = cfg }, *d = &state;
 	struct ending ending = { .status = 0 };
 	struct outcome *o = &d->outcome;
 
-	memset(d, 0, sizeof(*d));
-	d->cfg = cfg;
 	exit_status_init_outcome(o);
 	if (make_report(d) == -1) {
 		if (d->signal == 0)

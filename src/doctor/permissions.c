@@ -9,10 +9,7 @@
 
 #include <string.h>
 
-/* Each row has: the name in an ACL; the test command; what needs the permission (NULL: locks in
- * general); whether locks also work on a server without this command.  %L stands for the key of an
- * unused lock, %Q for the key of its queue, %C for a channel, %N for a connection name, and %D for
- * the number of the database. */
+/* permissions.h explains the columns, and placeholders such as %L. */
 /* clang-format off */
 const struct permission permissions_table[PERMISSIONS_COUNT] = {
 	{ "eval", { "EVAL", "return 1", "1", "%L" }, NULL, false },

@@ -188,29 +188,6 @@ collect_all_facts(struct probe *x, struct fault *fault)
 
 /* -------------------------------------------------------------------------- */
 
-static void
-read_server_run_id(const char *info, struct server_identity *who)
-{
-	server_info_text(info, "run_id", who->run_id, sizeof(who->run_id));
-}
-
-static void
-init_probe(struct probe *x, const struct config *cfg, int *signal)
-{
-	const struct endpoint *ep = &cfg->endpoint;
-
-	memset(x, 0, sizeof(*x));
-	x->cfg = *cfg;
-	x->signal = signal;
-	x->facts.url = ep->display_name;
-	x->facts.user = ep->user != NULL ? ep->user : "default";
-	x->facts.tls = ep->tls;
-	x->facts.certificate_checked = cfg->tls.insecure == 0;
-	x->facts.by_sentinels = ep->kind == ENDPOINT_SENTINEL;
-	x->facts.in_cluster = ep->kind == ENDPOINT_CLUSTER;
-	x->facts.replicas_wanted = cfg->replicas;
-}
-
 /*
  * Opens the client for a lock with a random name, which nobody can be using.  To
  * find out the permissions of the user, rlock will call DEL and other commands on
@@ -237,13 +214,20 @@ init_client_for_unused_lock(struct probe *x, struct fault *fault)
 
 int
 probe_server(const struct config *cfg, bool several, struct findings *out,
-    struct server_identity *who, int *signal, struct fault *fault)
+    char run_id[PROBE_RUN_ID_MAX], int *signal, struct fault *fault)
 {
-	struct probe x;
+	const struct endpoint *ep = &cfg->endpoint;
+	struct probe x = { .cfg = *cfg, .signal = signal };
 	int status;
 
-	memset(who, 0, sizeof(*who));
-	init_probe(&x, cfg, signal);
+	run_id[0] = '\0';
+	x.facts.url = ep->display_name;
+	x.facts.user = ep->user != NULL ? ep->user : "default";
+	x.facts.tls = ep->tls;
+	x.facts.certificate_checked = cfg->tls.insecure == 0;
+	x.facts.by_sentinels = ep->kind == ENDPOINT_SENTINEL;
+	x.facts.in_cluster = ep->kind == ENDPOINT_CLUSTER;
+	x.facts.replicas_wanted = cfg->replicas;
 	x.facts.one_of_several = several;
 	status = init_client_for_unused_lock(&x, fault);
 	if (status == 0)
@@ -251,12 +235,12 @@ probe_server(const struct config *cfg, bool several, struct findings *out,
 	client_destroy(&x.client);
 	if (status == 0) {
 		check_server(&x.facts, out);
-		read_server_run_id(x.info, who);
+		server_info_text(x.info, "run_id", run_id, PROBE_RUN_ID_MAX);
 	} else if (*signal == 0)
 		findings_add(out, FINDING_FAIL, "reached", "%s", fault->text);
 	free(x.info);
 	free(x.cluster);
-	if (cfg->endpoint.kind == ENDPOINT_SENTINEL && *signal == 0)
+	if (x.facts.by_sentinels && *signal == 0)
 		probe_sentinels(cfg, out, signal);
 	return status;
 }

@@ -12,21 +12,17 @@
 #include "doctor/findings.h"
 #include "options/config.h"
 
-/* Shows whether two URLs name the same server. */
-struct server_identity {
-	char	 run_id[64];	/* differs for each server; "" if the server does
-				 * not answer INFO */
-};
+#define PROBE_RUN_ID_MAX 64
 
 /*
  * Checks the one server in cfg, and the sentinels if its URL is sentinel://, and
  * appends the findings.  `several` tells whether the user has given several servers.
- * *who is set to the identity of this server.
+ * run_id is set to a text that differs for each server, or "" if the server does not answer INFO.
  *
  * Returns 0, or -1 with a fault and a finding if the server can't be reached or
  * refuses the login.  If a signal arrives that ends rlock, *signal is set to it.
  */
 int probe_server(const struct config *cfg, bool several, struct findings *out,
-    struct server_identity *who, int *signal, struct fault *fault);
+    char run_id[PROBE_RUN_ID_MAX], int *signal, struct fault *fault);
 
 #endif

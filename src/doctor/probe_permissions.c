@@ -12,32 +12,19 @@
 #include "doctor/permissions.h"
 #include "doctor/probe_parts.h"
 
-static bool
-is_permission_error(const struct reply *reply)
-{
-	struct fault fault;
-
-	return reply_error(reply) != NULL &&
-	    server_error_explain(reply_error(reply), &fault) == FAULT_REFUSED;
-}
-
-static bool
-is_unknown_command_error(const struct reply *reply)
-{
-	return reply_error(reply) != NULL &&
-	    strncmp(reply_error(reply), "ERR unknown ", 12) == 0;
-}
-
 static int
 probe_on_permission(void *arg, const struct answer *answer, struct fault *fault)
 {
-	const struct reply *reply = answer->reply;
+	const char *error = reply_error(answer->reply);
 	struct probe *x = arg;
+	struct fault ignored;
 
 	(void)fault;
-	if (is_permission_error(reply))
+	if (error == NULL)
+		return 0;
+	if (server_error_explain(error, &ignored) == FAULT_REFUSED)
 		x->facts.missing_permissions |= UINT64_C(1) << x->permission;
-	if (is_unknown_command_error(reply))
+	if (strncmp(error, "ERR unknown ", 12) == 0)
 		x->facts.unknown_commands |= UINT64_C(1) << x->permission;
 	return 0;
 }
