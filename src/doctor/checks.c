@@ -335,6 +335,7 @@ check_missing_commands(const struct facts *f, struct findings *out)
 {
 	char needed[512] = "", some[256] = "", *list;
 	const struct permission *r;
+	bool polls = false;
 	size_t len;
 	int i;
 
@@ -343,6 +344,9 @@ check_missing_commands(const struct facts *f, struct findings *out)
 		if ((f->unknown_commands >> i & 1) == 0 ||
 		    r->needed_for != NULL)
 			continue;
+		if (r->may_be_missing && strcmp(r->acl, "select") != 0 &&
+		    strcmp(r->acl, "client|setname") != 0)
+			polls = true; /* the others are for notifying waiters */
 		list = r->may_be_missing ? some : needed;
 		len = strlen(list);
 		snprintf(list + len,
@@ -354,7 +358,9 @@ check_missing_commands(const struct facts *f, struct findings *out)
 		    "the server does not have these commands:%s", needed);
 	if (some[0] != '\0')
 		findings_add(out, FINDING_WARN, "commands",
-		    "waiters may have to poll, because the server does not have these commands:%s",
+		    polls ?
+			"waiters may have to poll, because the server does not have these commands:%s" :
+			"the server does not have these optional commands:%s",
 		    some);
 }
 

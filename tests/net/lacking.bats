@@ -123,3 +123,11 @@ _have_asked() { (($(r info commandstats | sed -n 's/^cmdstat_eval:calls=\([0-9]*
   redis_start --rename-command PUBSUB '' --rename-command PUBLISH '' --rename-command SUBSCRIBE ''
   served
 }
+
+@test "the doctor does not blame SELECT or CLIENT SETNAME for polling" {
+  redis_start --rename-command SELECT '' --rename-command CLIENT ''
+  rl -- true
+  timed "$RLOCK" --doctor
+  is 0 "$GOT"
+  tr -s ' \n' '  ' <"$T/out" | grep -q 'warn commands the server does not have these optional commands: client|setname select'
+}
