@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "output/metrics_file.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -123,8 +124,10 @@ find_end_of_labels(const char *p, const char *end)
 	return NULL;
 }
 
+/* Returns 0 or -1.  Changes *why only if there is no memory. */
 static int
-read_sample(struct metrics_file *s, const char *line, const char *end)
+read_sample(struct metrics_file *s, const char *line, const char *end,
+    const char **why)
 {
 	const char *open = memchr(line, '{', (size_t)(end - line));
 	const char *close = open == NULL ? NULL : find_end_of_labels(open, end);
@@ -139,9 +142,12 @@ read_sample(struct metrics_file *s, const char *line, const char *end)
 		    memcmp(s->defs[def].name, line, len) == 0)
 			break;
 	len = (size_t)(close - open - 1);
-	if (def == s->def_count ||
-	    (sample = append_sample(s, def, open + 1, len)) == NULL)
+	if (def == s->def_count)
 		return -1;
+	if ((sample = append_sample(s, def, open + 1, len)) == NULL) {
+		*why = strerror(ENOMEM);
+		return -1;
+	}
 	return read_value_as_thousandths(close + 2, (size_t)(end - close - 2),
 	    &sample->value);
 }
@@ -164,7 +170,7 @@ metrics_file_parse(struct metrics_file *s, const char *text, size_t len,
 		stop = memchr(line, '\n', (size_t)(end - line));
 		if (stop == NULL)
 			return -1;
-		if (*line != '#' && read_sample(s, line, stop) == -1)
+		if (*line != '#' && read_sample(s, line, stop, why) == -1)
 			return -1;
 	}
 	return 0;

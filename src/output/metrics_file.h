@@ -40,8 +40,8 @@ void metrics_file_free(struct metrics_file *s);
 
 /*
  * Parses the text of a file that metrics_file_format has made, or an empty text.
- * For any other text, returns -1 and sets *why.  The caller must then not
- * overwrite the file.
+ * For any other text, or if there is no memory, returns -1 and sets *why.  The caller
+ * must then not overwrite the file.
  */
 int metrics_file_parse(struct metrics_file *s, const char *text, size_t len,
     const char **why);

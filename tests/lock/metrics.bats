@@ -150,6 +150,18 @@ rlock_runs_total{key="job\uFFFDFE",outcome="ran"} 2'
   is "$(find "$T" -name '*.??????' | wc -l)" 0
 }
 
+@test "a good file is not called damaged when memory runs out" {
+  [[ ${RLOCK_SANITIZE:-} ]] && skip 'the sanitizers need more memory'
+  "$RLOCK" -k "$K" --metrics "$M" -- true
+  # The text of 15 MB fits into the limit, but not together with the parsed lines.
+  seq -f 'rlock_lost_total{key="%.0f"} 0' 470000 >>"$M"
+  cp "$M" "$T/before"
+  try prlimit --data=$((30 << 20)) "$RLOCK" -k "$K" --metrics "$M" -- true
+  is "$status" 0
+  [[ $output == "rlock: $K: could not write the metrics to $M: "*" memory" ]]
+  cmp "$M" "$T/before"
+}
+
 @test "a file that cannot be locked: one try, and the reason" {
   [[ ${RLOCK_SANITIZE:-} ]] && skip 'the sanitizers do not like strace'
   strace -o /dev/null true 2>/dev/null || skip 'strace does not work here'
