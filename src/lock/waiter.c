@@ -192,7 +192,7 @@ waiter_try_last_time_or_end(void *arg)
 	/* With -n, the deadline applies only to connecting.  Once the request is sent, wait for its
 	   answer, which has a timeout of its own. */
 	if (backoff_has_single_try(&w->backoff) && w->state == STATE_ASKING &&
-	    quorum_request_was_sent(w->quorum))
+	    quorum_has_sent_anything(w->quorum))
 		return;
 	/* Ask one last time: the lock may be free, even if no message has said so. */
 	if (!w->last_try && !backoff_has_single_try(&w->backoff)) {

@@ -64,7 +64,7 @@ bool
 waiter_needs_release(const struct waiter *w)
 {
 	return w->token_may_exist ||
-	    (w->state == STATE_ASKING && quorum_request_was_sent(w->quorum));
+	    (w->state == STATE_ASKING && quorum_has_sent_anything(w->quorum));
 }
 
 void

@@ -431,7 +431,7 @@ conn_send(struct conn *c, const struct request *request, uint32_t tag)
 }
 
 bool
-conn_request_was_sent(const struct conn *c)
+conn_has_sent_anything(const struct conn *c)
 {
 	return c->has_sent;
 }

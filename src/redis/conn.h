@@ -86,6 +86,6 @@ int conn_send(struct conn *c, const struct request *request, uint32_t tag);
 const char *conn_connect_timeout_reason(const struct conn *c);
 
 /* Could a request have reached the server? */
-bool conn_request_was_sent(const struct conn *c);
+bool conn_has_sent_anything(const struct conn *c);
 
 #endif

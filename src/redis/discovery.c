@@ -308,7 +308,7 @@ discovery_on_timeout(void *arg)
 	struct asked_host *a = arg;
 
 	give_up_host(a, FAULT_UNAVAILABLE,
-	    conn_request_was_sent(a->conn) ?
+	    conn_has_sent_anything(a->conn) ?
 		"no answer in time" :
 		conn_connect_timeout_reason(a->conn));
 }

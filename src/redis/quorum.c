@@ -317,13 +317,13 @@ quorum_answered_last_login(const struct quorum *q)
 }
 
 bool
-quorum_request_was_sent(const struct quorum *q)
+quorum_has_sent_anything(const struct quorum *q)
 {
 	bool sent = false;
 	int i;
 
 	for (i = 0; i < q->count; i++)
-		sent = sent || server_request_was_sent(q->members[i].server);
+		sent = sent || server_has_sent_anything(q->members[i].server);
 	return sent;
 }
 

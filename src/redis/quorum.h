@@ -78,7 +78,7 @@ const char *quorum_timeout_reason(const struct quorum *q);
 bool quorum_answered_last_login(const struct quorum *q);
 
 /* Was anything sent on the current connection to any server?  Always true for a local lock. */
-bool quorum_request_was_sent(const struct quorum *q);
+bool quorum_has_sent_anything(const struct quorum *q);
 
 /* If a request for the lock has no answer yet, send a release after it that fits into one packet,
  * and so is likely to arrive even if rlock exits.  With several servers, this does nothing, since

@@ -123,7 +123,7 @@ static void
 server_on_conn_failed(void *arg, struct conn *c, const struct fault *fault)
 {
 	struct server *v = arg;
-	bool sent = conn_request_was_sent(c);
+	bool sent = conn_has_sent_anything(c);
 	bool hint = !v->was_reached && fault->code != FAULT_SYSTEM;
 	struct fault copy;
 
@@ -143,7 +143,7 @@ static void
 server_on_timeout(void *arg)
 {
 	struct server *v = arg;
-	bool sent = server_request_was_sent(v);
+	bool sent = server_has_sent_anything(v);
 	struct fault fault;
 
 	if (v->start_failed) {
@@ -171,7 +171,7 @@ server_timeout_reason(const struct server *v)
 	    "no node answered in time" :
 	    "no Sentinel answered in time" :
 	    v->current == NULL ? "could not connect in time" :
-	    server_request_was_sent(v) ?
+	    server_has_sent_anything(v) ?
 				 "no answer in time" :
 				 conn_connect_timeout_reason(v->current);
 }
@@ -183,10 +183,10 @@ server_answered_last_login(const struct server *v)
 }
 
 bool
-server_request_was_sent(const struct server *v)
+server_has_sent_anything(const struct server *v)
 {
 	return v->local != NULL ||
-	    (v->current != NULL && conn_request_was_sent(v->current));
+	    (v->current != NULL && conn_has_sent_anything(v->current));
 }
 
 static const struct conn_handlers handlers = { .answer = server_on_answer,
@@ -375,7 +375,7 @@ send_after_earlier_requests(struct server *v, const struct lock *lock,
 
 	request_fill(lock, op, &request);
 	for (i = 0; i < sizeof(conns) / sizeof(conns[0]); i++)
-		if (conns[i] != NULL && conn_request_was_sent(conns[i]))
+		if (conns[i] != NULL && conn_has_sent_anything(conns[i]))
 			(void)conn_send(conns[i], &request, 0);
 }
 

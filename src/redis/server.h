@@ -92,7 +92,7 @@ bool server_answered_last_login(const struct server *v);
 
 /* Was anything sent on the current connection?  The login and earlier requests count, too.  For a
  * local lock, the answer is always yes. */
-bool server_request_was_sent(const struct server *v);
+bool server_has_sent_anything(const struct server *v);
 
 /*
  * If a request for the lock has no answer yet, the server may still grant the lock.  So
