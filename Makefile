@@ -131,7 +131,7 @@ check-run: $(B)/rlock $(PROGS) ## run the tests of processes and locks
 check-packages: $(B)/rlock deb static ## test the Debian package and the static program
 	@$(RUN_TESTS) $(B)/tap-packages packages
 
-soak: $(B)/rlock $(PROGS) ## repeat hand-overs, crashes and failovers by the hundred; ROUNDS=20
+soak: $(B)/rlock $(PROGS) ## repeat partitions, crashes and failovers by the hundred; ROUNDS=20
 	@ROUNDS=$(ROUNDS) BATS_TEST_TIMEOUT=860 $(EXPORT) JOBS=1 \
 	    bash tests/lib/run-tests.sh $(B)/tap-soak soak; s=$$?; \
 	sed -n 's/^# = //p' $(B)/tap-soak/*.tap; exit $$s

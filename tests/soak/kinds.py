@@ -14,11 +14,6 @@ mix         16 loops take locks of all kinds at random: exclusive and shared on
             and one more run on each key, nothing is left but fences.  A killed
             run ends, for this, with the last line that its command wrote, or
             when it was killed if that was later: its lease lasts longer.
-writers     Readers come in a steady stream.  A round: a writer comes, and is
-            seen in the queue; the readers that hold the lock end before it
-            begins, no reader that was started after that begins before it.  A
-            round whose writer had not to wait, or in which no later reader was
-            started in time, shows nothing and is done again.
 """
 import collections
 import os
@@ -220,89 +215,3 @@ def mix(rounds, folder, figures):
               begun, max(figures.values["at once, s"]),
               max(figures.values["at once, j"])))
     print("expiry: " + looks)
-
-
-class Stream:
-    """Readers that come one after the other, as many at a time as threads."""
-
-    def __init__(self, redis, log, width):
-        self.redis, self.log = redis, log
-        self.over, self.lock = threading.Event(), threading.Lock()
-        self.started, self.failed = {}, []
-        self.threads = [threading.Thread(target=self.run, daemon=True)
-                        for _ in range(width)]
-        for thread in self.threads:
-            thread.start()
-
-    def run(self):
-        while not self.over.is_set():
-            with self.lock:
-                name = "file.s.%d" % len(self.started)
-                self.started[name] = boot() * 1e6
-            if done(rlock("-u", self.redis.url, "-k", "file", "-s", "-t", "5",
-                          "-w", "60", "--", STAMP, self.log, "span", name,
-                          "10")) != 0:
-                self.failed.append(name)
-
-    def finish(self):
-        self.over.set()
-        for thread in self.threads:
-            thread.join(BOUND)
-
-
-def writers(rounds, folder, figures):
-    redis, log = Redis(folder), folder + "/log"
-    queue, seen = "rlock:queue:{lock:file}", {}
-    readers = Stream(redis, log, 6)
-
-    def waits(child):
-        return any(entry.startswith("x0:")
-                   for entry in redis.ask("zrange", queue, 0, -1))
-
-    def one(n):
-        """A writer; did it wait, and a reader come after it in time?"""
-        name = "file.x.%d" % n
-        child = rlock("-u", redis.url, "-k", "file", "-t", "5", "-w", "60",
-                      "--", STAMP, log, "span", name, "1")
-        in_line = []
-        wait_for(lambda: in_line or child.poll() is not None or
-                 waits(child) and in_line.append(boot() * 1e6), "the writer")
-        if done(child) != 0:
-            figures.fault("%s failed" % name)
-        if not in_line:
-            return False
-        begin = next((e[1] for e in stamps(log)
-                      if e[0] == "begin" and e[3] == name), 0)
-        if not any(in_line[0] < at < begin
-                   for at in list(readers.started.values())):
-            return False
-        seen[name] = in_line[0]
-        return True
-
-    tries = 0
-    while len(seen) < rounds and tries < 10 * rounds:
-        one(tries)
-        tries += 1
-    readers.finish()
-    found = spans(log, {})
-    judge(found.values(), figures)
-    if len(seen) < rounds:
-        figures.fault("only %d writers had to wait" % len(seen))
-    for name in readers.failed:
-        figures.fault("%s failed" % name)
-    for name, at in seen.items():
-        overtook = [reader for reader, started in readers.started.items()
-                    if at < started and reader in found
-                    and found[reader].begin < found[name].begin]
-        if overtook:
-            figures.fault("%s: came later and was first: %s" % (
-                name, overtook))
-        figures.add("wait", (found[name].begin - at) / 1000)
-        figures.add("readers before it", sum(
-            r.kind == "s" and r.begin < at < r.end for r in found.values()))
-    if redis.ask("dbsize"):
-        figures.fault("keys are left")
-    print("writers: %d rounds, and %d that showed nothing, among %d readers" % (
-        len(seen), tries - len(seen), len(readers.started)))
-    figures.show("wait")
-    figures.show("readers before it", "at once")

@@ -2,8 +2,10 @@
 # SPDX-License-Identifier: MIT
 """soak.py: the promises of rlock, by the hundred, in parallel.
 
-    soak.py partition|crash|signals|handover|mix|writers|redlock|failover|
-            cluster|short [ROUNDS]
+    soak.py partition|crash|signals|mix|redlock|failover|cluster|short [ROUNDS]
+
+These rounds are for what the simulator (tests/sim) cannot show: real processes,
+signals and servers, and runs that are nested in a shared lock.
 
 Each prints its figures and ends with status 1 when a promise was broken.
 Without ROUNDS, or with 0, the numbers are the full ones (FULL, below).
@@ -29,24 +31,14 @@ signals     TERM at random moments to a holder and two waiters, or to some of
             command starts after the signal was sent.  A start is the first
             stamp of the command, from its own main(), so fork, exec and
             loading come before it: START_MS is allowed for them.
-handover    20 loops contend for one lock, a run of each is a round; their
-            commands write begin and end to one log.  No two overlap.  Order:
-            MONITOR shows in which order the server carried out the first
-            joins; of two that joined, the first to join has to be the first to
-            begin.  Gap: from an end (or from the join, if that was later) to
-            the next begin.
-mix, writers
-            See kinds.py.
+mix         See kinds.py.
 redlock     See redlock.py.
 short       See short.py.
 cluster     See cluster.py.
 failover    See failover.py; of another number a sixth is done.
 """
-import bisect
-import collections
 import os
 import random
-import re
 import shutil
 import signal
 import socket
@@ -59,18 +51,17 @@ sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(HERE, "..", "progs")]
 import proxy  # noqa: E402
-from common import (BOUND, STAMP, Connection, Figures, Redis, boot,  # noqa: E402
+from common import (STAMP, Connection, Figures, Redis, boot,  # noqa: E402
                     done, end_all, in_parallel, keys_left, named, rlock,
                     stamps, wait_for)
 from cluster import cluster  # noqa: E402,F401
 from failover import failover  # noqa: E402,F401
-from kinds import mix, writers  # noqa: E402,F401
+from kinds import mix  # noqa: E402,F401
 from redlock import redlock  # noqa: E402,F401
 from short import short  # noqa: E402,F401
 
-FULL = {"partition": 200, "crash": 500, "signals": 500, "handover": 250,
-        "mix": 125, "writers": 100, "redlock": 100,
-        "failover": 20, "cluster": 50, "short": 600}
+FULL = {"partition": 200, "crash": 500, "signals": 500, "mix": 125,
+        "redlock": 100, "failover": 20, "cluster": 50, "short": 600}
 START_MS = 150      # from a signal that came too late to the first stamp
 END_MS = 700        # a run ends so long after TERM at most
 LATE_MS = 100       # the lock is free after the TTL and this at most
@@ -365,107 +356,6 @@ def signals(rounds, folder, figures):
               figures.count("it had not started")))
     figures.show("ended after the signal")
     figures.show("first stamp after the signal")
-
-
-# --- d: handover --------------------------------------------------------------
-
-class Monitor(threading.Thread):
-    """The order in which the server carried out the first joins."""
-
-    # EVAL of acquire: ... entry join ticket ...; the join is 1.
-    JOIN = re.compile(rb'^\+?(\d+\.\d+) \[\d+ [^l][^]]*\] "EVAL" .*"x0:\d+:0:'
-                      rb'rlock:1:([0-9a-f]{32}):[^"]*" "1" "\d+" ')
-
-    def __init__(self, path):
-        super().__init__(daemon=True)
-        self.connection = Connection(path)
-        self.connection.ask("monitor")
-        self.joins = {}         # token: (order, boot time)
-        self.commands = collections.Counter()
-        self.offset = time.time() - boot()
-
-    def run(self):
-        name = re.compile(rb'^\+?[\d.]+ \[\d+ [^l][^]]*\] "(\w+)"')
-        for line in self.connection.file:
-            match = name.match(line)
-            if match:
-                self.commands[match[1].decode().upper()] += 1
-                if match[1].upper() == b"PING":
-                    return
-            match = self.JOIN.match(line)
-            if match and match[2] not in self.joins:
-                self.joins[match[2].decode()] = (
-                    len(self.joins), float(match[1]) - self.offset)
-
-
-def inversions(joined):
-    """Of tokens' join orders in the order of begin: who was overtaken."""
-    found, ahead = 0, []
-    for order in joined:
-        found += len(ahead) - bisect.bisect(ahead, order)
-        bisect.insort(ahead, order)
-    return found
-
-
-def handover(rounds, folder, figures):
-    redis = Redis(folder)
-    monitor = Monitor(redis.path)
-    monitor.start()
-    log, loops, before = folder + "/log", 20, boot()
-
-    def loop(n):
-        for _ in range(rounds):
-            child = rlock("-u", redis.url, "-k", "hand", "-t", "30", "-w",
-                          "60", "--", STAMP, log, "span", "l%d" % n, "1")
-            status = done(child, 90)
-            if status != 0:
-                figures.fault("loop %d: status %d" % (n, status))
-
-    in_parallel(loops, loops, loop, figures)
-    took = boot() - before
-    redis.ask("ping")
-    monitor.join(BOUND)
-    events = stamps(log)
-    judge_order(events, monitor, figures)
-    if redis.ask("dbsize"):
-        figures.fault("keys are left")
-    runs = loops * rounds
-    if len(events) != 2 * runs:
-        figures.fault("%d stamps of %d runs" % (len(events), runs))
-    print("handover: %d runs by %d loops in %.1f s; %d overlaps, %d of %d "
-          "that joined were overtaken, gaps of a second or more: %d" % (
-              runs, loops, took, figures.count("overlap"),
-              sum(figures.values["overtaken"]), len(monitor.joins),
-              sum(g >= 1000 for g in figures.values["gap"])))
-    figures.show("gap")
-    print("commands: " + ", ".join("%s %d" % pair
-                                   for pair in sorted(
-                                       monitor.commands.items())))
-
-
-def judge_order(events, monitor, figures):
-    inside, last_end, order = None, None, []
-    for what, at, _, name, token in sorted(events, key=lambda e: e[1]):
-        if what == "begin":
-            if inside is not None:
-                figures.add("overlap", 1)
-                figures.fault("%s begins while %s runs" % (token, inside))
-            inside = token
-            joined = monitor.joins.get(token.strip())
-            if joined is not None:
-                order.append(joined[0])
-            if last_end is not None and joined is not None:
-                since = max(last_end, joined[1] * 1e6)
-                gap = (at - since) / 1000
-                figures.add("gap", gap)
-                if gap >= 1000:
-                    figures.fault("a gap of %.0f ms" % gap)
-        else:
-            inside, last_end = None, at
-    overtaken = inversions(order)
-    figures.add("overtaken", overtaken)
-    if overtaken:
-        figures.fault("%d overtaken" % overtaken)
 
 
 def main():
