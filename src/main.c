@@ -44,7 +44,7 @@ open_missing_stdio(void)
 		/* open(2) uses the lowest free number, which is i. */
 		if (open("/dev/null", i == STDOUT_FILENO ? O_RDONLY : O_RDWR) ==
 		    -1)
-			break; /* nothing else can be opened either */
+			break; /* the next open(2) would get i, the wrong number */
 	}
 	return closed;
 }
@@ -82,8 +82,8 @@ die_by_signal(int number, bool whole_group)
 	sigset_t mask;
 
 	(void)prctl(PR_SET_DUMPABLE, 0);
-	sigaction(number, &action,
-	    NULL); /* fails for SIGKILL, which does not need it */
+	/* fails for SIGKILL, whose action is always the default */
+	sigaction(number, &action, NULL);
 	signal_make_set_of_one(&mask, number);
 	kill(whole_group ? 0 : getpid(), number);
 	signal_mask_change(SIG_UNBLOCK, &mask, NULL);

@@ -28,12 +28,12 @@ put_token(const struct acquire *a, struct buf *out)
 	if (!cfg->json)
 		return buf_printf(out, "%s\n", o->token);
 	if (json_open_object(out, NULL) == -1 ||
-	    json_text_or_null(out, "key", cfg->key) == -1 ||
-	    json_text_or_null(out, "token", o->token) == -1 ||
-	    json_number_or_null(out, "slot", o->slot) == -1 ||
-	    json_number_or_null(out, "fence", o->fence) == -1 ||
-	    json_number_or_null(out, "ttl_ms", cfg->ttl_ms) == -1 ||
-	    json_number_or_null(out, "wait_ms", o->wait_ms) == -1)
+	    json_put_text_or_null(out, "key", cfg->key) == -1 ||
+	    json_put_text_or_null(out, "token", o->token) == -1 ||
+	    json_put_number_or_null(out, "slot", o->slot) == -1 ||
+	    json_put_number_or_null(out, "fence", o->fence) == -1 ||
+	    json_put_number_or_null(out, "ttl_ms", cfg->ttl_ms) == -1 ||
+	    json_put_number_or_null(out, "wait_ms", o->wait_ms) == -1)
 		return -1;
 	return json_close_object(out) == -1 ? -1 : buf_puts(out, "\n");
 }
@@ -57,7 +57,7 @@ acquire_on_acquired(void *arg)
 
 	/* A signal may have arrived at the same moment as the lock.  Handle it before the token
 	 * is printed. */
-	loop_read_signals(locks_loop(a->locks));
+	loop_handle_pending_signals(locks_loop(a->locks));
 	if (a->outcome.kind != OUTCOME_INTERRUPTED && print_token(a) == 0) {
 		a->outcome.kind = OUTCOME_RAN;
 		loop_stop(locks_loop(a->locks));
@@ -66,7 +66,7 @@ acquire_on_acquired(void *arg)
 }
 
 static void
-acquire_on_no_locks_left(void *arg)
+acquire_on_released_or_gave_up(void *arg)
 {
 	struct acquire *a = arg;
 
@@ -86,7 +86,7 @@ cmd_acquire(const struct config *cfg)
 {
 	static const struct locks_handlers handlers = { .acquired =
 							    acquire_on_acquired,
-		.ended = acquire_on_no_locks_left };
+		.ended = acquire_on_released_or_gave_up };
 	struct acquire acquire = { .cfg = cfg }, *a = &acquire;
 	struct ending ending = { .status = 0 };
 

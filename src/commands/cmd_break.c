@@ -23,8 +23,8 @@
 
 struct breaking {
 	struct client client;
-	struct config
-	    cfg; /* the options, with only the server that is being asked */
+	/* the options, with only the server that is being asked */
+	struct config cfg;
 	struct outcome outcome;
 	int signal; /* the signal that ends rlock, or 0 */
 	struct former_holder *former_holders;
@@ -67,7 +67,7 @@ add_former_holders(struct breaking *b, const struct reply *reply,
 		snprintf(h->token, sizeof(h->token), "%s", text);
 		token_parse(text, len, true, &f);
 		if (f.valid && !f.min_hold && f.host[0] != '\0' && f.pid > 0)
-			client_connection_name(f.host, f.pid,
+			client_format_connection_name(f.host, f.pid,
 			    h->connection_name);
 	}
 	return 0;
@@ -161,8 +161,8 @@ print_former_holder(const struct former_holder *h)
 		    who);
 }
 
-/* Print one line for each former holder, even if it held the lock on several servers.  It counts as
- * notified if that has succeeded on any of them. */
+/* Print one line for each former holder, even if it held the lock on several servers.  A holder
+ * counts as notified if rlock could notify it through at least one server. */
 static void
 print_former_holders(struct breaking *b)
 {
@@ -183,11 +183,11 @@ print_former_holders(struct breaking *b)
 
 /*
  * Break the lock on all servers, of which a majority has to answer.  Notify the holder only after
- * that.  Otherwise the holder would renew the lock on the servers that have not been asked yet, and
- * acquire it again on those where it is already broken.
+ * that, because a notified holder renews at once.  It would succeed on the servers that have not
+ * been asked yet, and then acquire the lock again on those where it is already broken.
  */
 static int
-break_lock(struct breaking *b, const struct config *cfg)
+break_lock_and_report(struct breaking *b, const struct config *cfg)
 {
 	int done = for_each_server(b, cfg, break_lock_on_server);
 
@@ -212,7 +212,7 @@ cmd_break(const struct config *cfg)
 	int status;
 
 	exit_status_init_outcome(o);
-	status = break_lock(b, cfg);
+	status = break_lock_and_report(b, cfg);
 	if (b->signal != 0) {
 		o->kind = OUTCOME_INTERRUPTED;
 		o->signal = ending.signal = b->signal;

@@ -30,8 +30,8 @@
 
 struct status_command {
 	struct client client;
-	struct config
-	    cfg; /* a copy: find_locks points it at each server of a cluster in turn */
+	/* a copy: find_locks points it at each server of a cluster in turn */
+	struct config cfg;
 	struct outcome outcome;
 	struct buf text;
 	int signal;	/* the signal that ends rlock, or 0 */
@@ -69,6 +69,7 @@ flush_output(struct status_command *l, size_t min_len, struct fault *fault)
 
 /* --- one lock -------------------------------------------------------------- */
 
+/* --status: write the lock's status to the output buffer, and set the exit status. */
 static int
 status_on_lock_status(void *arg, const struct answer *answer,
     struct fault *fault)
@@ -83,6 +84,7 @@ status_on_lock_status(void *arg, const struct answer *answer,
 	return status == -1 ? set_no_memory_fault(fault) : 0;
 }
 
+/* --runs: write a line to the output buffer for each run that the server remembers. */
 static int
 status_on_runs(void *arg, const struct answer *answer, struct fault *fault)
 {
@@ -242,6 +244,7 @@ run_requested_action(struct status_command *l)
 	}
 }
 
+/* Carries out --status, --runs, --list, --overdue or --forget, as cfg->verb says. */
 struct ending
 cmd_status(const struct config *cfg)
 {

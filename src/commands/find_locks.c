@@ -26,8 +26,10 @@ struct node {
 struct list {
 	struct client *client;
 	struct config *cfg; /* for the server or the node that is being asked */
-	const char *extra_key; /* "job" or "runs": see find_locks.h */
-	bool also_held;	       /* also list the locks that somebody holds */
+	/* A lock can have extra keys on the server, which stay after its release.  List the locks
+	 * that have this one: "job" (for --every) or "runs" (for --history). */
+	const char *extra_key;
+	bool also_held; /* also list the locks that somebody holds */
 	find_locks_fn fn;
 	void *arg;
 	int *signal;
@@ -59,9 +61,9 @@ run_query(struct list *l, enum lock_op op, query_fn fn)
 
 /* --- finding the locks ----------------------------------------------------- */
 
-/* SCAN has found the key `name`.  Add its lock to l->names if it is an additional key of the type
- * l->extra_key or, with also_held, the lock's own key.  Skip locks that do not match --prefix and
- * the user's pattern. */
+/* SCAN has found the key `name`.  Add its lock to l->names if the key is the extra key that
+ * l->extra_key selects, such as rlock:job:{lock:backup} for "job".  With l->also_held, the lock's
+ * own key counts, too.  Skip locks that do not match --prefix and the user's pattern. */
 static int
 add_lock_of_scanned_key(struct list *l, const char *name)
 {
@@ -146,7 +148,7 @@ sort_and_deduplicate_names(struct list *l)
 
 /*
  * Make the pattern for SCAN: "*", the escaped --prefix, the user's pattern, "*".  The stars make it
- * match additional keys, too, such as rlock:job:{lock:backup}.
+ * match a lock's extra keys, too, such as rlock:job:{lock:backup}.
  *
  * SCAN and fnmatch(3) read brackets and backslashes differently.  So the user's pattern is cut
  * before the first of these, and add_lock_of_scanned_key checks the whole pattern later.

@@ -18,7 +18,8 @@
 /* What is known about the whole list before the first lock is reported. */
 struct find_locks_facts {
 	size_t	 width;		/* how many columns the longest name takes */
-	bool	 has_extra_key;	/* at least one lock has the selected extra key */
+	bool	 has_extra_key;	/* at least one lock has the key ("job" or "runs") that
+				   was passed to find_locks as extra_key */
 };
 
 /* This function is called for each lock.  It returns 0, or -1 and a fault to end the list. */

@@ -8,7 +8,8 @@
 #include "protocol/answer.h"
 #include "lock/query.h"
 
-/* The arguments of notify_holders. */
+/* The arguments of notify_holders.  A "former holder" is a process whose lock --break has released.
+ * `server` is an index in the list of URLs. */
 struct notification {
 	struct client *client;
 	const struct config *cfg;
@@ -105,6 +106,7 @@ can_notify_any(const struct notification *n)
 	return false;
 }
 
+/* Make the server close the former holders' connections: they reconnect, and find the lock lost. */
 void
 notify_holders(struct client *client, const struct config *cfg,
     struct former_holder *holders, size_t count, int server, int *signal)

@@ -21,7 +21,7 @@ struct former_holder {
 	char token[TOKEN_MAX]; /* a long token is cut */
 	/* The name of its connections, or "" if this is not known. */
 	char connection_name[CONNECTION_NAME_MAX];
-	int server;    /* the index of that server in the list of URLs */
+	int server;    /* on which server it held the lock: an index into the list of URLs */
 	bool notified; /* the server has closed a connection of this process */
 	bool printed;  /* a message has named this holder already */
 };

@@ -20,8 +20,10 @@
 #define FULL_PERCENT 90		 /* warn if more of maxmemory is in use */
 #define CLOCK_DIFFERENCE_MS 1000 /* warn if clocks differ by more than that */
 #define SLOW_LAG_S 10		 /* warn if a replica is further behind */
-#define BUSY_LEAST_MS 100	 /* warn if busy-reply-threshold is lower */
-#define VALUE_MAX 64		 /* bytes of a value in the answer to INFO */
+/* A script may run for busy-reply-threshold before other clients get errors.  The doctor warns if
+ * that setting is lower than this. */
+#define BUSY_LEAST_MS 100
+#define VALUE_MAX 64 /* bytes of a value in the answer to INFO */
 
 static void
 report_connection(const struct facts *f, struct findings *out)
@@ -60,7 +62,7 @@ check_version(const struct facts *f, struct findings *out)
 }
 
 static void
-check_role(const struct facts *f, struct findings *out)
+check_loading_and_role(const struct facts *f, struct findings *out)
 {
 	char role[VALUE_MAX], host[VALUE_MAX];
 
@@ -236,7 +238,7 @@ check_clock(const struct facts *f, struct findings *out)
 }
 
 static void
-check_script_times(const struct facts *f, struct findings *out)
+check_slowlog_and_busy_threshold(const struct facts *f, struct findings *out)
 {
 	const char *busy = f->setting[FACTS_BUSY];
 	long ms = strtol(busy, NULL, 10);
@@ -346,7 +348,7 @@ check_missing_commands(const struct facts *f, struct findings *out)
 			continue;
 		if (r->may_be_missing && strcmp(r->acl, "select") != 0 &&
 		    strcmp(r->acl, "client|setname") != 0)
-			polls = true; /* the others are for notifying waiters */
+			polls = true; /* r is needed to notify waiters */
 		list = r->may_be_missing ? some : needed;
 		len = strlen(list);
 		snprintf(list + len,
@@ -390,7 +392,7 @@ check_server(const struct facts *f, struct findings *out)
 		    "can't check version, role, memory, persistence or replicas: the server refuses INFO");
 	else {
 		check_version(f, out);
-		check_role(f, out);
+		check_loading_and_role(f, out);
 	}
 	check_permissions(f, out);
 	check_missing_commands(f, out);
@@ -401,7 +403,7 @@ check_server(const struct facts *f, struct findings *out)
 	}
 	check_cluster(f, out);
 	check_clock(f, out);
-	check_script_times(f, out);
+	check_slowlog_and_busy_threshold(f, out);
 }
 
 void

@@ -36,8 +36,8 @@ struct facts {
 	int64_t		 round_trip_us;	/* the time from a request to its answer */
 	const char	*info;		/* the answer to INFO, or NULL if the server
 					   refuses it */
-	uint64_t	 missing_permissions; /* bit n is set if the user lacks
-					   permissions_table[n] */
+	uint64_t	 missing_permissions; /* bit n is set if the user may not run entry n of
+					   permissions_table, the commands that rlock needs */
 	uint64_t	 unknown_commands; /* bit n is set if the server does not have
 					   the command of permissions_table[n] */
 	bool		 has_setting[FACTS_SETTINGS];	/* false if the server refuses
@@ -59,9 +59,10 @@ struct facts {
 struct facts_sentinels {
 	int	 given;		/* how many sentinels are in the URL */
 	int	 reached;	/* how many of them have answered */
-	int	 agree;		/* how many name the primary that was named first */
-	int	 known;		/* how many sentinels there are in total, as the
-				 * first one that names a primary says */
+	int	 agree;		/* how many report the same primary as the first one that
+				 * reports any, including that sentinel */
+	int	 known;		/* how many sentinels there are in total, according to
+				 * the first sentinel that reports a primary */
 	int	 quorum;	/* how many must find the primary unreachable before
 				 * a failover can begin */
 	int	 replicas;	/* how many replicas could become the primary */

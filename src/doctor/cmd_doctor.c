@@ -85,7 +85,7 @@ put_acl_setuser_hint(struct buf *out, const char *prefix)
 		"\nRun this to create a user with the permissions that rlock needs, except some\n"
 		"that only --doctor uses.  Give it a password, too:\n\n    redis-cli ACL SETUSER ") ==
 		-1 ||
-	    permissions_acl_line(out, prefix) == -1)
+	    permissions_put_acl_setuser_args(out, prefix) == -1)
 		return -1;
 	return buf_puts(out, "\n");
 }
@@ -101,10 +101,10 @@ put_findings_json(struct buf *out, const struct findings *f)
 		return -1;
 	for (one = f->list; one < f->list + f->count; one++)
 		if (json_open_object(out, NULL) == -1 ||
-		    json_text_or_null(out, "level",
+		    json_put_text_or_null(out, "level",
 			finding_level_name(one->level)) == -1 ||
-		    json_text_or_null(out, "check", one->check) == -1 ||
-		    json_text_or_null(out, "text", one->text) == -1 ||
+		    json_put_text_or_null(out, "check", one->check) == -1 ||
+		    json_put_text_or_null(out, "text", one->text) == -1 ||
 		    json_close_object(out) == -1)
 			return -1;
 	return json_close_list(out) == -1 ? -1 : f->error;
@@ -114,9 +114,9 @@ static int
 put_acl_json(struct buf *out, const char *prefix)
 {
 	struct buf line = { 0 };
-	int status = permissions_acl_line(&line, prefix) == -1 ||
+	int status = permissions_put_acl_setuser_args(&line, prefix) == -1 ||
 		buf_put(&line, "", 1) == -1 ||
-		json_text_or_null(out, "acl", line.data) == -1 ?
+		json_put_text_or_null(out, "acl", line.data) == -1 ?
 	    -1 :
 	    0;
 
@@ -133,7 +133,7 @@ put_server_findings(struct doctor *d, int i, const struct findings *f)
 
 	if (d->cfg->json)
 		return json_open_object(&d->out, NULL) == -1 ||
-			json_text_or_null(&d->out, "url", url) == -1 ||
+			json_put_text_or_null(&d->out, "url", url) == -1 ||
 			put_findings_json(&d->out, f) == -1 ?
 		    -1 :
 		    json_close_object(&d->out);
@@ -145,7 +145,7 @@ put_server_findings(struct doctor *d, int i, const struct findings *f)
 
 /* Checks server i, and appends the findings to the output. */
 static int
-report_one_server(struct doctor *d, int i)
+check_one_server(struct doctor *d, int i)
 {
 	struct findings findings = { .list = NULL };
 	struct config one = *d->cfg;
@@ -230,14 +230,15 @@ put_report_footer(struct doctor *d)
 	if (!d->cfg->json)
 		return put_acl_setuser_hint(&d->out, d->cfg->prefix);
 	if (put_acl_json(&d->out, d->cfg->prefix) == -1 ||
-	    json_number_or_null(&d->out, "failed", (int64_t)d->failed) == -1 ||
+	    json_put_number_or_null(&d->out, "failed", (int64_t)d->failed) ==
+		-1 ||
 	    json_close_object(&d->out) == -1)
 		return -1;
 	return buf_puts(&d->out, "\n");
 }
 
 static int
-make_report(struct doctor *d)
+run_checks_and_make_report(struct doctor *d)
 {
 	bool json = d->cfg->json != 0;
 	int i;
@@ -247,7 +248,7 @@ make_report(struct doctor *d)
 		json_open_list(&d->out, "servers") == -1))
 		return -1;
 	for (i = 0; i < d->cfg->server_count; i++)
-		if (report_one_server(d, i) == -1)
+		if (check_one_server(d, i) == -1)
 			return -1;
 	if (json && json_close_list(&d->out) == -1)
 		return -1;
@@ -264,7 +265,7 @@ cmd_doctor(const struct config *cfg)
 	struct outcome *o = &d->outcome;
 
 	exit_status_init_outcome(o);
-	if (make_report(d) == -1) {
+	if (run_checks_and_make_report(d) == -1) {
 		if (d->signal == 0)
 			fault_set(&o->fault, FAULT_SYSTEM, 0, "out of memory");
 	} else if (file_write_stdout(&d->out, &o->fault) == 0)

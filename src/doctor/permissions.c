@@ -9,7 +9,10 @@
 
 #include <string.h>
 
-/* permissions.h explains the columns, and placeholders such as %L. */
+/* The columns are: the command's name in an ACL; the call that tests it; what needs it (NULL:
+ * locks in general); and whether locks also work on a server that does not have the command.
+ * In a call, %L stands for the key of an unused lock, %Q for the key of its queue, %C for a
+ * channel, %N for a connection name, and %D for the number of the database. */
 /* clang-format off */
 const struct permission permissions_table[PERMISSIONS_COUNT] = {
 	{ "eval", { "EVAL", "return 1", "1", "%L" }, NULL, false },
@@ -88,7 +91,7 @@ put_escaped_pattern(struct buf *out, const char *text)
 }
 
 int
-permissions_acl_line(struct buf *out, const char *prefix)
+permissions_put_acl_setuser_args(struct buf *out, const char *prefix)
 {
 	size_t i;
 

@@ -36,6 +36,6 @@ extern const struct permission permissions_table[PERMISSIONS_COUNT];
  * Writes the arguments of "ACL SETUSER" for a user named rlock that may use all locks whose keys
  * begin with `prefix` (--prefix).  Returns 0, or -1 if there is no memory.
  */
-int permissions_acl_line(struct buf *out, const char *prefix);
+int permissions_put_acl_setuser_args(struct buf *out, const char *prefix);
 
 #endif

@@ -16,8 +16,9 @@
 
 /*
  * Checks the one server in cfg, and the sentinels if its URL is sentinel://, and
- * appends the findings.  `several` tells whether the user has given several servers.
- * run_id is set to a text that differs for each server, or "" if the server does not answer INFO.
+ * appends the findings.  `several` means that the server is one of several that vote, which makes
+ * the check of its persistence stricter.  run_id is set to the server's unique ID from INFO, or to
+ * "", so that the caller can notice two URLs that name the same server.
  *
  * Returns 0, or -1 with a fault and a finding if the server can't be reached or
  * refuses the login.  If a signal arrives that ends rlock, *signal is set to it.

@@ -12,6 +12,7 @@
 #include "doctor/permissions.h"
 #include "doctor/probe_parts.h"
 
+/* Notes in the facts if the server has refused the test command, or does not know it. */
 static int
 probe_on_permission(void *arg, const struct answer *answer, struct fault *fault)
 {

@@ -23,17 +23,19 @@ sentinel_on_primary(void *arg, const struct answer *answer, struct fault *fault)
 	const struct reply *reply = answer->reply;
 	struct sentinel_view *view = arg;
 	size_t ip_len, port_len;
-	const char *ip = reply_text(reply_value(reply, "ip"), &ip_len);
-	const char *port = reply_text(reply_value(reply, "port"), &port_len);
+	const char *ip = reply_text(reply_value_by_name(reply, "ip"), &ip_len);
+	const char *port =
+	    reply_text(reply_value_by_name(reply, "port"), &port_len);
 
 	(void)fault;
 	if (ip == NULL || port == NULL)
 		return 0; /* the sentinel does not know the primary that the URL names */
 	snprintf(view->primary, sizeof(view->primary), "%.*s %.*s", (int)ip_len,
 	    ip, (int)port_len, port);
-	view->quorum = (int)reply_int(reply_value(reply, "quorum"), 0);
+	view->quorum = (int)reply_int(reply_value_by_name(reply, "quorum"), 0);
 	view->others =
-	    (int)reply_int(reply_value(reply, "num-other-sentinels"), 0);
+	    (int)reply_int(reply_value_by_name(reply, "num-other-sentinels"),
+		0);
 	return 0;
 }
 
@@ -49,7 +51,8 @@ sentinel_on_replicas(void *arg, const struct answer *answer,
 	(void)fault;
 	for (i = 0; i < reply_count(reply); i++) {
 		flags =
-		    reply_text(reply_value(reply_at(reply, i), "flags"), &len);
+		    reply_text(reply_value_by_name(reply_at(reply, i), "flags"),
+			&len);
 		view->replicas += flags != NULL &&
 		    strstr(flags, "down") == NULL &&
 		    strstr(flags, "disconnected") == NULL;

@@ -28,6 +28,7 @@ find_value(const char *text, const char *name, char sep, const char *ends,
 	return false;
 }
 
+/* Copies the value of the field `name` from the reply to INFO.  Returns whether it was found. */
 bool
 server_info_text(const char *text, const char *name, char *out, size_t cap)
 {
@@ -47,6 +48,7 @@ server_info_number(const char *text, const char *name, int64_t fallback)
 	return number;
 }
 
+/* Copies one part of a value of INFO: "3" for the name "keys" in "keys=3,expires=1". */
 bool
 server_info_subfield(const char *value, const char *name, char *out, size_t cap)
 {

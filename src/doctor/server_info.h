@@ -15,7 +15,7 @@
 bool server_info_text(const char *text, const char *name,
     char *out, size_t cap);
 
-/* Returns the value as a number, or fallback if there is none. */
+/* Returns the value of the field `name`, or fallback if it is missing or is not a number >= 0. */
 int64_t server_info_number(const char *text, const char *name,
     int64_t fallback);
 

@@ -11,9 +11,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Lock files are in /run/rlock, or in /tmp until that directory is created.  So an older run may
- * still hold the lock in /tmp.  A waiter then polls at this interval, since it is notified only
- * of changes in /run/rlock. */
+/* Lock files are in /run/rlock, or in /tmp if /run/rlock does not exist.  So a run that started
+ * before /run/rlock was created may still hold the lock in /tmp.  A waiter then polls at this
+ * interval, since it is notified only of changes in /run/rlock. */
 #define OLDER_RETRY_MS 1000
 
 bool
@@ -71,6 +71,7 @@ conflict_find_nested_run(const struct hostlock *h, struct answer *a)
 	return true;
 }
 
+/* Sets the answer to "somebody else holds the lock", with a holder if one is known. */
 void
 conflict_set_held(const struct hostlock *h, struct answer *a)
 {
@@ -133,6 +134,7 @@ conflict_find_other_kind(const struct hostlock *h, const struct lock *lock,
 	return false;
 }
 
+/* All `count` entries are taken.  That is a deadlock if outer runs of this run hold them all. */
 void
 conflict_set_held_or_deadlock(const struct hostlock *h, const struct lock *lock,
     int count, struct answer *a)

@@ -26,9 +26,9 @@ bool conflict_find_once_marker(const struct hostlock *h, struct answer *a);
 bool conflict_is_taken_by_min_hold(const struct hostlock *h, int entry,
     struct record *r);
 
-/* Whether --min-hold keeps an entry from `from` to `to` - 1 taken, so that this run
- * can't take the lock.  An entry of a shared lock or a slot does not count if this run
- * wants the same kind of lock, since it can use another entry. */
+/* Whether this run can't take the lock because --min-hold keeps an entry taken.  Checks the entries
+ * with from <= entry < to.  An entry of a shared lock or a slot does not count if this run wants
+ * the same kind of lock, since this run can then use another entry. */
 bool conflict_find_min_hold(const struct hostlock *h, int from, int to,
     struct answer *a);
 
@@ -44,9 +44,9 @@ bool conflict_find_other_kind(const struct hostlock *h, const struct lock *lock,
 /* Sets the answer to "somebody else holds the lock", with a holder if one is known. */
 void conflict_set_held(const struct hostlock *h, struct answer *a);
 
-/* Call this if all `count` entries that this run could use are taken.  Sets the answer to "somebody
- * else holds the lock".  But if this run was started under all of the holders, sets an error: they
- * wait for this run to end, so it would wait forever. */
+/* Call this if all `count` entries that this run could use are taken.  Sets *a to "somebody else
+ * holds the lock".  But if every holder is an outer run (an ancestor of this process), sets *a to
+ * an error: the holders wait for this run to end, so it would wait forever. */
 void conflict_set_held_or_deadlock(const struct hostlock *h, const struct lock *lock,
     int count, struct answer *a);
 
@@ -56,9 +56,10 @@ int conflict_find_outer_run(const struct hostlock *h, const struct lock *lock,
     struct record *r);
 
 /*
- * Lock files are in /tmp until /run/rlock is created, so an earlier run may have used /tmp.
- * Returns whether somebody holds the lock there, or --min-hold or --once still applies there.
- * Returns false if this run was started under that holder.
+ * rlock keeps its lock files in /run/rlock, or under /tmp as long as /run/rlock does not exist.  So
+ * an earlier run may have used a file under /tmp for the same lock.  Returns whether that file has
+ * a holder, or a record of --min-hold or --once that still applies.  Returns false if the holder is
+ * an outer run (an ancestor of this process).
  */
 bool conflict_find_in_tmp_fallback(const struct hostlock *h,
     const struct lock *lock, struct answer *a);

@@ -25,8 +25,8 @@
 #define FALLBACK_PATH "/tmp"
 #define FALLBACK_PREFIX "rlock:"
 #define NAME_CUT_LEN 200 /* a longer file name is cut here, and gets a hash */
-#define MOUNTS_MAX \
-	(1024 * 1024) /* the most bytes to read from /proc/self/mountinfo */
+/* the most bytes to read from /proc/self/mountinfo */
+#define MOUNTS_MAX (1024 * 1024)
 
 int
 directory_set_fault(struct fault *fault, int error, const char *what)
@@ -138,6 +138,7 @@ directory_reopen(struct directory *d, struct fault *fault)
 	return 0;
 }
 
+/* If d is the default /run/rlock, opens /tmp as *older: earlier runs may hold locks there. */
 bool
 directory_open_tmp_fallback(const struct directory *d, struct directory *older)
 {
@@ -150,6 +151,7 @@ directory_open_tmp_fallback(const struct directory *d, struct directory *older)
 	return false;
 }
 
+/* Returns false if the directory was deleted or replaced after it was opened. */
 bool
 directory_is_current(const struct directory *d)
 {
@@ -159,6 +161,7 @@ directory_is_current(const struct directory *d)
 	    ours.st_ino == there.st_ino && ours.st_dev == there.st_dev;
 }
 
+/* Returns true if d is the fallback, /tmp, and /run/rlock has been created in the meantime. */
 bool
 directory_default_has_changed(const struct directory *d)
 {

@@ -14,7 +14,7 @@
 #include "util/fault.h"
 
 #define DIRECTORY_NAME_MAX	255	/* bytes of a file's name */
-#define DIRECTORY_KEY_MAX	4000	/* bytes of a lock's name, with prefix */
+#define DIRECTORY_KEY_MAX	4000	/* bytes of a lock's name, including --prefix */
 
 struct directory {
 	int		 fd;		/* -1: not open */
@@ -66,12 +66,10 @@ bool directory_open_tmp_fallback(const struct directory *dir,
  * (PrivateTmp=yes).  Then its locks do not exclude programs outside the service. */
 bool directory_default_in_private_tmp(void);
 
-/*
- * Writes the name of the file for the lock `key` to out[DIRECTORY_NAME_MAX +
- * 1]: the prefix of the directory, and the key, in which all characters but
- * letters, digits and ".:_-@+=," are percent-encoded, and also a '.' at its
- * beginning.  A long name is cut and ends in a checksum of the whole key.
- */
+/* Writes the name of the file for the lock `key` to out[DIRECTORY_NAME_MAX + 1].  The name is
+ * d->prefix followed by the key.  In the key, a leading '.' and all characters except letters,
+ * digits and ".:_-@+=," are percent-encoded.  A long name is cut and ends in a checksum of the
+ * whole key. */
 void directory_file_name(const struct directory *d, const char *key, char *out);
 
 /* Fills in a fault about a system call that has failed for the file or directory `what`.  `error`

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * hostlock: takes and releases a lock in a file on this host.  The file has numbered entries.
- * Each holder claims one with a kernel lock, and writes a record with its token to it.  "Returns
- * ... an answer" means that the function fills in *a.
+ * Each holder claims one with a kernel lock, and writes a record with its token to it.  Functions
+ * put their result into *a, in the same form as the answer of a server.
  *
  * The order of the steps matters.  A run that takes the lock first writes its own record, and
  * then reads the records of others.  So if two runs take the lock at the same time, at least one
@@ -82,7 +82,7 @@ hostlock_get_slot(const struct hostlock *h)
 
 /* Makes this run a holder of the lock: writes its record (kind and token) to `entry`, the
  * place in the lock file that it has claimed.  If that fails, for example because the disk is
- * full, the run does not hold the lock, and this function returns -1 and an answer. */
+ * full, the run does not hold the lock, and this function returns -1 with the error in *a. */
 static int
 become_holder(struct hostlock *h, int entry, struct answer *a)
 {
@@ -115,7 +115,7 @@ claim_entry_if_free(struct hostlock *h, int entry)
 
 /*
  * Makes this run share the lock with an outer run, under which it was started.  `entry`
- * and *r are the entry and the record of that run.  Returns true and an answer, or false if
+ * and *r are the entry and the record of that run.  Returns true and sets *a, or false if
  * the outer run has ended in the meantime, or if the file has no entry left for a nested run.
  */
 static bool
@@ -153,7 +153,7 @@ join_outer_run(struct hostlock *h, int entry, const struct record *r,
  * - If both use -s, or -j with the same number of slots, this run has to take the lock like a
  *   run that is not nested.
  * - Otherwise this run would wait forever, so the answer is an error.
- * Returns true and an answer, or false if this run still has to take the lock.
+ * Returns true and sets *a, or false if this run still has to take the lock.
  */
 static bool
 acquire_nested(struct hostlock *h, const struct lock *lock, struct answer *a)
@@ -176,10 +176,11 @@ acquire_nested(struct hostlock *h, const struct lock *lock, struct answer *a)
 }
 
 /* Claims a free entry in the file, and writes the record of this run to it.  The caller must
- * have called lockfile_lock_whole_file.  An exclusive lock has one entry, and a lock with N
- * slots has N.  Returns false and an answer if no entry is free, or if writing fails. */
+ * have called lockfile_try_lock_whole_file.  An exclusive lock has one entry, and a lock with N
+ * slots has N.  Returns false and sets *a if no entry is free, or if writing fails. */
 static bool
-claim_free_entry(struct hostlock *h, const struct lock *lock, struct answer *a)
+become_holder_of_free_entry(struct hostlock *h, const struct lock *lock,
+    struct answer *a)
 {
 	int entry, count = LOCKFILE_HOLDERS_MAX;
 
@@ -201,11 +202,13 @@ try_to_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 		return;
 	if (acquire_nested(h, lock, a))
 		return;
-	if (!lockfile_lock_whole_file(&h->file, kind_is_exclusive(h->kind))) {
+	if (!lockfile_try_lock_whole_file(&h->file,
+		kind_is_exclusive(h->kind))) {
 		conflict_set_held(h, a);
 		return;
 	}
-	if (claim_free_entry(h, lock, a) && !conflict_find_nested_run(h, a) &&
+	if (become_holder_of_free_entry(h, lock, a) &&
+	    !conflict_find_nested_run(h, a) &&
 	    !conflict_find_min_hold(h, 0, LOCKFILE_HOLDERS_MAX, a) &&
 	    (kind_is_exclusive(h->kind) ||
 		!conflict_find_other_kind(h, lock, a))) {
@@ -282,8 +285,9 @@ remove_or_replace_record(struct hostlock *h,
 		(void)lockfile_write_record(&h->file, h->entry, NULL, NULL);
 		return;
 	}
-	/* The record gets a placeholder, which still shows who held the lock, but is not a valid
-	 * token: "cooling" (for cool-down time) replaces the token's ID. */
+	/* The record should still show who held the lock, but must not match the token of any run.
+	 * So replace the ID in the token with "cooling", the word that marks a lock that only
+	 * --min-hold keeps taken. */
 	snprintf(token, sizeof(token), TOKEN_PREFIX "cooling%s",
 	    h->token + strlen(TOKEN_PREFIX) + TOKEN_ID_LEN);
 	record_make(&r, RECORD_MIN_HOLD, h->kind, token,

@@ -69,6 +69,7 @@ read_status_in_directory(const struct directory *dir, const char *name,
 			     fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
 }
 
+/* Reads the status of the local: lock `name` from its file.  A lock without a file is free. */
 int
 hoststatus_read(const struct directory *dir, const char *name,
     struct lock_status *s, struct fault *fault)

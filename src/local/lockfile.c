@@ -173,6 +173,7 @@ lockfile_close(struct lockfile *f)
 	f->fd = -1;
 }
 
+/* Returns false if the file or its directory was deleted or replaced after it was opened. */
 bool
 lockfile_is_current(const struct lockfile *f)
 {
@@ -184,7 +185,7 @@ lockfile_is_current(const struct lockfile *f)
 }
 
 bool
-lockfile_lock_whole_file(const struct lockfile *f, bool exclusive)
+lockfile_try_lock_whole_file(const struct lockfile *f, bool exclusive)
 {
 	return flock(f->fd, (exclusive ? LOCK_EX : LOCK_SH) | LOCK_NB) == 0;
 }
@@ -240,6 +241,7 @@ lockfile_next_claimed_by_other(const struct lockfile *f, int from, int to)
 	return found;
 }
 
+/* Returns the first entry in [from, to) that may have been written to, or -1. */
 int
 lockfile_next_possible_record(const struct lockfile *f, int from, int to)
 {
@@ -248,7 +250,8 @@ lockfile_next_possible_record(const struct lockfile *f, int from, int to)
 
 	if (from >= to)
 		return -1;
-	at = lseek(f->fd, offset_of_entry(from), SEEK_DATA); /* skips holes */
+	/* The file is sparse, and SEEK_DATA skips the blocks that were never written. */
+	at = lseek(f->fd, offset_of_entry(from), SEEK_DATA);
 	if (at == -1)
 		return -1;
 	entry = (int)((at - HEADER_SIZE) / RECORD_SIZE);
@@ -303,7 +306,8 @@ lockfile_read_key(const struct directory *dir, const char *name,
 	const char *text = head + strlen(MAGIC);
 	ssize_t n = -1;
 
-	/* /tmp also contains files of other programs. */
+	/* The directory may be /tmp.  There, the names of lock files have a prefix that sets them
+	 * apart from the files of other programs. */
 	if (strncmp(name, dir->prefix, strlen(dir->prefix)) != 0)
 		return -1;
 	f.fd = openat(dir->fd, name,

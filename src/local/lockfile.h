@@ -49,11 +49,11 @@ bool lockfile_is_current(const struct lockfile *f);
 
 /* Locks the file with flock(2), exclusive or shared, without waiting.  Returns
  * whether that was possible. */
-bool lockfile_lock_whole_file(const struct lockfile *f, bool exclusive);
+bool lockfile_try_lock_whole_file(const struct lockfile *f, bool exclusive);
 void lockfile_unlock_whole_file(const struct lockfile *f);
 
-/* Claims an entry for this open file, or releases it.  The claim returns false if another
- * run has claimed it. */
+/* Claim an entry by locking its first byte, or release the entry.  lockfile_claim_entry returns
+ * false if another run has already claimed the entry. */
 bool lockfile_claim_entry(const struct lockfile *f, int entry);
 void lockfile_release_entry(const struct lockfile *f, int entry);
 

@@ -4,6 +4,8 @@
  * --min-hold or --once still applies.  It is one line, "CRC STATE KIND BOOT UNTIL UNTIL_WALL TEXT".
  * CRC is the checksum of the rest, and BOOT the ID of the boot during which it was written.  The
  * record expires at UNTIL by clock_now or, after a reboot, at UNTIL_WALL by the wall clock.
+ * STATE tells which of the three cases it is, KIND is the kind of lock, and TEXT is a token or the
+ * marker of --once.
  */
 #include "local/record.h"
 

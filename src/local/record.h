@@ -17,10 +17,10 @@
 enum record_state {
 	RECORD_NONE,
 	RECORD_HELD,	/* text is the token of the holder, which may have died */
-	RECORD_MIN_HOLD, /* --min-hold keeps the lock taken after a run; text is a
-			    changed copy of the last holder's token */
-	RECORD_DONE	/* the command need not run again (--once); text says who
-			   has run it, and when, as text for once_marker_parse */
+	RECORD_MIN_HOLD, /* --min-hold keeps the lock taken after a run; text is the last
+			    holder's token, with the word "cooling" in place of its unique ID */
+	RECORD_DONE	/* the command need not run again (--once); text is "END_MS RUN_MS TOKEN":
+			   when the command ended, how long it took, and who ran it */
 };
 
 struct record {

@@ -9,8 +9,8 @@
  * without a pause, so it has time to notice the loss before a waiter acquires the lock. */
 #define RECONNECT_MS 100
 
-/* The pauses get longer with each failure.  After the server has worked for this long, they
- * start short again. */
+/* A waiter pauses longer after each failed try or broken connection.  After the server has
+ * worked for this long, the pauses start short again. */
 #define WORKING_MS 10000
 
 bool
@@ -45,7 +45,7 @@ backoff_may_retry(const struct backoff *b, int64_t now)
 
 /* Return a random time from ms/2 to ms, so that many waiters do not all ask at once. */
 static int64_t
-randomize(int64_t ms)
+randomize_pause(int64_t ms)
 {
 	int64_t half = ms / 2 < UINT32_MAX ? ms / 2 : UINT32_MAX - 1;
 
@@ -65,6 +65,7 @@ backoff_last_try_failed(const struct backoff *b)
 	return b->failures > 0 && b->working_since == 0;
 }
 
+/* Count a failed try or a broken connection, and return the pause in ms before the next try. */
 int64_t
 backoff_count_failure(struct backoff *b, int64_t now)
 {
@@ -72,11 +73,12 @@ backoff_count_failure(struct backoff *b, int64_t now)
 		b->failures = 0;
 	b->working_since = 0;
 	b->failures++;
-	return randomize(b->queued && b->failures == 1 ?
+	return randomize_pause(b->queued && b->failures == 1 ?
 		RECONNECT_MS :
 		lease_times_connect_pause_ms(b->failures));
 }
 
+/* Count another try for a busy lock.  Return the pause in ms before it, or -1 if -r forbids it. */
 int64_t
 backoff_count_poll(struct backoff *b)
 {
@@ -84,6 +86,6 @@ backoff_count_poll(struct backoff *b)
 	    b->polls_in_total >= b->cfg->retries)
 		return -1;
 	b->polls_in_total++;
-	return randomize(lease_times_backoff_ms(b->cfg->retry_delay_ms,
+	return randomize_pause(lease_times_backoff_ms(b->cfg->retry_delay_ms,
 	    b->cfg->retry_max_ms, b->polls_in_a_row++));
 }

@@ -31,21 +31,19 @@ bool backoff_has_single_try(const struct backoff *b);
 bool backoff_may_retry(const struct backoff *b, int64_t now);
 
 /*
- * The time at which the waiter gives up; INT64_MAX means never.  `ignore_retry_limit` leaves -r out
- * of this time.  Set it if the waiter polls, that is, asks again after each pause because it cannot
- * rely on being notified when the lock is free.
+ * The time at which the waiter gives up; INT64_MAX means never.
  *
  * With -w LIMIT, the waiter gives up after LIMIT.  Without -w, it gives up after
- * --connect-timeout, but once the server has said that somebody holds the lock, only -r can
- * end the wait.
+ * --connect-timeout, but once the server has said that somebody holds the lock, only a limit
+ * on the retries (-r) can end the wait.
  *
  * With -n, the waiter tries only once, so it needs no such time, and the result is INT64_MAX.
  * But if --connect-timeout was given as well, the waiter tries for that long to reach a server
  * that is just starting.
  *
- * With -r N, a waiter that polls gives up after N more tries, which
- * backoff_count_poll counts.  A waiter that does not poll waits for as long as N tries
- * with their pauses would take.
+ * With -r N, the waiter waits for as long as N tries with their pauses would take, unless
+ * `ignore_retry_limit` is set.  Set it if the waiter polls, that is, asks again after each pause
+ * because it cannot rely on being notified.  backoff_count_poll then counts the N tries instead.
  */
 int64_t backoff_wait_ends_at(const struct backoff *b, bool ignore_retry_limit);
 

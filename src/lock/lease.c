@@ -23,9 +23,9 @@ struct lease {
 	struct loop_timer next_timer; /* for the next request */
 	struct loop_timer stop_timer; /* time to stop the command */
 	struct loop_timer kill_timer; /* time to kill the command */
-	int64_t failures;    /* in a row: failed requests, broken connections */
-	int64_t disconnects; /* since the last scheduled renewal */
-	struct fault renewal_fault; /* why the last renewal failed */
+	int64_t failures;	      /* failed tries in a row */
+	int64_t disconnects;	      /* since the last scheduled renewal */
+	struct fault renewal_fault;   /* why the last renewal failed */
 	int64_t renewals;
 	int64_t margin_ms;	/* the shortest time a lease had left so far */
 	char holder[TOKEN_MAX]; /* after a loss: who holds the lock now */
@@ -50,7 +50,7 @@ set_timers(struct lease *l, int64_t renew_at)
 
 /* The request that was sent at sent_at has acquired or renewed the lock: the lease begins then. */
 static void
-set_times(struct lease *l, int64_t sent_at)
+set_lease_times_and_timers(struct lease *l, int64_t sent_at)
 {
 	/* An answer can be late, and a newer request may have been answered already. */
 	if (sent_at > l->sent_at)
@@ -146,7 +146,7 @@ handle_renewal_answer(struct lease *l, const struct answer *answer)
 			l->disconnects = 0;
 		l->renewals++;
 		note_least_time_left(l);
-		set_times(l, answer->sent_at);
+		set_lease_times_and_timers(l, answer->sent_at);
 		/* If rlock was paused before it read this answer, even the renewed lease
 		   may be nearly over.  Then stop_timer reports the lock as in doubt. */
 		if (clock_now() < l->times.stop_at)
@@ -266,7 +266,7 @@ lease_on_next_step(void *arg)
 
 	switch (l->state) {
 	case STATE_HELD:
-		/* The handlers of the answer and of a failure set this timer again. */
+		/* lease_on_answer or lease_on_failed schedules the renewal after this one. */
 		quorum_ask(l->quorum, l->lock, LOCK_RENEW,
 		    lease_times_renew_timeout_ms(l->cfg->ttl_ms,
 			l->cfg->command_timeout_ms),
@@ -275,7 +275,7 @@ lease_on_next_step(void *arg)
 	case STATE_RELEASING:
 		send_release(l);
 		break;
-	case STATE_OVER: /* finish_release_and_report_soon has set this timer */
+	case STATE_OVER: /* the release has ended, but its result is not reported yet */
 		l->fn(l->arg, l->result, &l->fault);
 		break;
 	case STATE_LOST:
@@ -335,7 +335,7 @@ lease_start(struct lease *l, int64_t sent_at)
 	};
 
 	quorum_set_handlers(l->quorum, &handlers, l);
-	set_times(l, sent_at);
+	set_lease_times_and_timers(l, sent_at);
 	l->margin_ms = lease_left_ms(l);
 }
 
@@ -375,7 +375,7 @@ lease_release(struct lease *l, const struct release_options *options)
 	l->suspended = false;
 	l->was_lost = l->state == STATE_LOST;
 	l->expired = now >= l->times.expires_at;
-	/* With --history, the server still has to store how the run has ended. */
+	/* A lost or expired lock needs no release, except to store the outcome for --history. */
 	if ((l->was_lost || l->expired) && l->lock->job.history == 0) {
 		finish_release_and_report_soon(l, LEASE_WAS_LOST);
 		return;

@@ -54,8 +54,8 @@ typedef void (*lease_fn)(void *arg, enum lease_event event,
     const struct fault *fault);
 
 /*
- * Returns NULL if there is no memory.  The loop calls fn for each event.  Later errors are events,
- * too, so the other functions return none.  All pointers have to outlive the lease.
+ * Make a lease, or return NULL if there is no memory.  The loop calls fn for each event, which
+ * includes every failure to renew or release the lock.  All pointers have to outlive the lease.
  */
 struct lease *lease_new(struct loop *loop, const struct config *cfg,
     struct quorum *quorum, struct lock *lock, lease_fn fn, void *arg);
@@ -79,9 +79,9 @@ void lease_resume_timers(struct lease *l);
  */
 void lease_release(struct lease *l, const struct release_options *options);
 
-/* Do not wait for the answer to the release any longer.  This sends the release once more, and
- * leads to LEASE_NOT_RELEASED, or to LEASE_WAS_LOST if the lock was lost, or the lease had expired,
- * before the release.  It does nothing if no release is under way. */
+/* Do not wait for the answer to the release any longer, but send the release once more, in case it
+ * has not arrived.  The event LEASE_NOT_RELEASED follows, or LEASE_WAS_LOST if the lock was lost or
+ * had expired before the release.  Does nothing if no release is under way. */
 void lease_stop_waiting_for_release(struct lease *l);
 
 /* The times of the present lease: when to renew the lock, when to stop and to kill the command if

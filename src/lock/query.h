@@ -22,8 +22,8 @@ typedef int (*query_fn)(void *arg, const struct answer *answer,
  *
  * If the server is unreachable, or says that it cannot answer now, the request is repeated for
  * up to --connect-timeout.  After the login, rlock waits up to --command-timeout for the answer.
- * LOCK_BREAK is not repeated if its answer was lost: the first request may have broken the lock,
- * and the second one would then take it from the next holder.
+ * LOCK_BREAK (--break), which takes the lock from any holder, is not repeated if its answer was
+ * lost: the first request may have worked, and a second one would take it from the next holder.
  *
  * If the server answers with another error, the query fails.  The exception is LOCK_REDIS_COMMAND,
  * which sends an arbitrary command: every error reply to it is passed to fn as an answer.

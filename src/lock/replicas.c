@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * replicas: the Redis command WAIT tells how many replicas have the writes of this connection.
+ * replicas: waits until enough replicas have a copy of the lock (--replicas).
+ *
+ * The Redis command WAIT tells how many replicas have the writes of this connection.
  * But the lock may have been acquired on another connection.  So this code first renews the
  * lock, which is a write, and then sends WAIT.  A replica that has the renewal also has the
  * lock.
@@ -11,7 +13,7 @@
 #include "protocol/lease_times.h"
 
 static void
-send_question(struct replicas *r, enum lock_op op)
+send_lock_request(struct replicas *r, enum lock_op op)
 {
 	quorum_ask(r->quorum, r->lock, op,
 	    lease_times_renew_timeout_ms(r->cfg->ttl_ms,
@@ -26,12 +28,12 @@ wait_for_replicas_if_renewed(struct replicas *r, const struct answer *answer)
 
 	switch (answer->verdict) {
 	case VERDICT_OK:
-		send_question(r, LOCK_WAIT_REPLICAS);
+		send_lock_request(r, LOCK_WAIT_REPLICAS);
 		return;
 	case VERDICT_ASK_AGAIN:
 		/* The fast script can't renew a lock that has nested runs.  Renew again: this
 		 * time the full script is sent. */
-		send_question(r, LOCK_RENEW);
+		send_lock_request(r, LOCK_RENEW);
 		return;
 	case VERDICT_HELD:
 	case VERDICT_FREE:
@@ -47,7 +49,7 @@ wait_for_replicas_if_renewed(struct replicas *r, const struct answer *answer)
 }
 
 static void
-handle_replica_count(struct replicas *r, const struct answer *answer)
+report_whether_enough_replicas(struct replicas *r, const struct answer *answer)
 {
 	int64_t have = reply_int(answer->reply, -1);
 	struct fault fault = answer->fault;
@@ -71,7 +73,7 @@ replicas_on_answer(void *arg, const struct answer *answer)
 	if (answer->op == LOCK_RENEW)
 		wait_for_replicas_if_renewed(r, answer);
 	else
-		handle_replica_count(r, answer);
+		report_whether_enough_replicas(r, answer);
 }
 
 static void
@@ -96,5 +98,5 @@ replicas_start_waiting(struct replicas *r, const struct config *cfg,
 		.cfg = cfg, .quorum = quorum, .lock = lock, .fn = fn, .arg = arg
 	};
 	quorum_set_handlers(quorum, &handlers, r);
-	send_question(r, LOCK_RENEW);
+	send_lock_request(r, LOCK_RENEW);
 }

@@ -23,9 +23,9 @@ struct replicas {
 };
 
 /*
- * Renew the lock, and then ask the server with WAIT how many replicas have received the renewal,
- * and thus the lock.  Each request has the same timeout as any renewal.  The loop calls fn once,
- * with the result.  All pointers have to stay valid until then.
+ * Ask the server with WAIT how many replicas have the lock.  WAIT covers only the writes of its own
+ * connection, so renew the lock on that connection first.  Each request has the timeout of a
+ * renewal.  The loop calls fn once, with the result.  All pointers have to stay valid until then.
  */
 void replicas_start_waiting(struct replicas *r, const struct config *cfg,
     struct quorum *quorum, struct lock *lock, replicas_fn fn, void *arg);

@@ -123,9 +123,9 @@ void
 waiter_wait_to_ask_again(struct waiter *w, int64_t left_ms, int64_t ahead)
 {
 	w->state = STATE_QUEUED;
-	/* Poll if no message may ever say that the lock is free: this waiter cannot subscribe, or
-	   it is next and left_ms, the time until the lock is free, is unknown (for example because
-	   the holder is not an rlock). */
+	/* Poll if rlock cannot rely on a message when the lock becomes free.  Either this waiter
+	 * cannot subscribe, or it is first in the queue and does not know when the lock expires
+	 * (left_ms < 0), for example because the holder is another program. */
 	if (w->cannot_subscribe || (left_ms < 0 && ahead == 0)) {
 		waiter_set_deadline(w, true);
 		poll_later_or_give_up(w);
@@ -189,8 +189,8 @@ waiter_try_last_time_or_end(void *arg)
 {
 	struct waiter *w = arg;
 
-	/* With -n, the deadline applies only to connecting.  Once the request is sent, wait for its
-	   answer, which has a timeout of its own. */
+	/* With -n (do not wait for the lock), the deadline applies only to connecting.  Once the
+	 * request is sent, wait for its answer, which has a timeout of its own. */
 	if (backoff_has_single_try(&w->backoff) && w->state == STATE_ASKING &&
 	    quorum_has_sent_anything(w->quorum))
 		return;
@@ -210,8 +210,8 @@ waiter_try_last_time_or_end(void *arg)
 	if (!backoff_last_try_failed(&w->backoff))
 		fault_set(&w->fault, FAULT_UNAVAILABLE, 0, "%s: %s",
 		    w->cfg->display_name, quorum_timeout_reason(w->quorum));
-	/* Count this try as failed, so that waiter_end_now reports w->fault.  No other try follows,
-	   so the pause is not needed. */
+	/* Count this try as failed, so that waiter_end_now reports w->fault.  Ignore the result,
+	 * the pause before the next try: there is no next try. */
 	(void)backoff_count_failure(&w->backoff, clock_now());
 	give_up_waiting(w);
 }
@@ -266,8 +266,8 @@ waiter_on_message(void *arg, const char *text, size_t len)
 	struct waiter *w = arg;
 	int64_t left_ms;
 
-	/* In other states, the message is not needed: either the wait has ended, or the answer to
-	   the current or next request will be more recent. */
+	/* A message matters only while the waiter is idle in the queue.  Otherwise the wait has
+	 * ended, or the answer to the current or next request will be more recent. */
 	if (w->state != STATE_QUEUED)
 		return;
 	switch (answer_read_message(w->lock, text, len, &left_ms)) {
@@ -316,8 +316,8 @@ waiter_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 		waiter_release_and_end(w, WAITER_FAILED);
 		return;
 	}
-	/* The server may still carry out the request.  After a failed login, do the same about that
-	   as after a timeout: send a release, and close the connection. */
+	/* The server may still carry out the request and grant the lock, even after a failed login.
+	 * So treat a failed login like a timeout: send a release, and disconnect. */
 	waiter_guard_against_late_grant(w,
 	    why == SERVER_LOGIN ? SERVER_TIMEOUT : why);
 	if (backoff_has_single_try(&w->backoff) &&
@@ -352,7 +352,7 @@ waiter_on_timer(void *arg)
 	case STATE_ASKING:
 	case STATE_CLEANING:
 	case STATE_LEAVING:
-		break; /* redis/server has its own timer for an answer */
+		break; /* a request is under way; its timeout arrives in waiter_on_failed */
 	}
 }
 
@@ -427,6 +427,7 @@ waiter_cancel(struct waiter *w)
 	}
 }
 
+/* The holder's token or "".  If superseded: the newer run's token.  If already done: the marker. */
 const char *
 waiter_holder_token_or_marker(const struct waiter *w)
 {

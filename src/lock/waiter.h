@@ -77,9 +77,9 @@ void waiter_start(struct waiter *w);
  */
 void waiter_cancel(struct waiter *w);
 
-/* The token of the process that holds the lock, as far as the server has said, or "".  After
- * WAITER_SUPERSEDED it is the newer run's token, and after WAITER_DONE a text that says
- * who has done the work, and when, for once_marker_parse. */
+/* Returns the token of the holder that the server has named, or "".  There are two exceptions.
+ * After WAITER_SUPERSEDED, returns the token of the newer run.  After WAITER_DONE, returns the
+ * marker, a text that says which run has done the work, and when. */
 const char *waiter_holder_token_or_marker(const struct waiter *w);
 
 /* How often the waiter has repeated its request for the lock, to poll or after a failure.  Requests

@@ -43,8 +43,9 @@ waiter_choose_full_op(const struct waiter *w)
 enum lock_op
 waiter_choose_op_for_new_try(const struct waiter *w)
 {
-	/* Only the first request with a token tries without the queue.  --supersede skips even
-	 * that: to replace the earlier waiters, it needs a place in the queue. */
+	/* The lock is usually free, so the first request with a token does not enter the queue,
+	 * unless the waiter was in it before.  With --supersede it does enter: the waiter needs a
+	 * place in the queue to replace the earlier waiters. */
 	if (w->token_used || w->backoff.queued || w->lock->supersedes)
 		return waiter_choose_full_op(w);
 	return lock_can_acquire_fast(w->lock) ? LOCK_ACQUIRE_FAST :
@@ -54,8 +55,9 @@ waiter_choose_op_for_new_try(const struct waiter *w)
 void
 waiter_send_release(struct waiter *w, int64_t limit_ms)
 {
-	/* If a request has no answer yet, first send a release that fits into one packet.  It most
-	   likely arrives even if this process ends soon. */
+	/* A request that has no answer yet may still get the lock.  The full release is long, and
+	 * may not arrive if this process exits soon.  So first send the fast release, which fits
+	 * into one packet. */
 	quorum_release_fast_if_unanswered(w->quorum, w->lock);
 	quorum_ask(w->quorum, w->lock, LOCK_RELEASE, limit_ms, true);
 }
@@ -77,8 +79,8 @@ waiter_guard_against_late_grant(struct waiter *w, enum server_failure why)
 		break;
 	case SERVER_BROKEN:
 	case SERVER_LOGIN:
-		/* Even after a refused login, the server may carry out the request.  In that case,
-		   the connection is still open, so the release can use it. */
+		/* The request may have been carried out, even if the connection broke or the login
+		 * that was sent with it failed.  So the token has to be released later. */
 		w->token_may_exist = true;
 		break;
 	case SERVER_TIMEOUT:
@@ -146,8 +148,8 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 	if (backoff_wait_ends_at(&w->backoff, false) > clock_now())
 		w->last_try = false;
 	/* Once the server has worked for a while, the pauses after failures start short again.
-	 * A grant does not count as working: the wait only goes on after a grant that came too
-	 * late, and that is a failure. */
+	 * handle_lock_granted does not make this call: a grant either ends the wait, or has come
+	 * too late, which counts as a failure. */
 	backoff_note_server_works(&w->backoff, clock_now());
 	w->token_may_exist = joined;
 	if (answer->holder[0] != '\0')

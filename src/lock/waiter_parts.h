@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * waiter_parts: what waiter.c and waiter_answer.c share.  No other file may include this.
+ * waiter_parts: the state and the steps of the wait for one lock.  Only waiter.c (when to ask) and
+ * waiter_answer.c (what to ask, and what the answer means) may include this header.
  */
 #ifndef RLOCK_WAITER_PARTS_H
 #define RLOCK_WAITER_PARTS_H
@@ -65,8 +66,9 @@ void waiter_end_now(struct waiter *w, enum waiter_end end);
  * release, and wait for the answer. */
 void waiter_release_and_end(struct waiter *w, enum waiter_end end);
 
-/* Ask for the lock with the full script.  If somebody else holds the lock, this also enters the
- * queue, except with -n or with several servers.  A waiter that is in the queue keeps its place. */
+/* Ask for the lock with the full script.  If somebody else holds the lock, the waiter enters the
+ * queue, or keeps its place there.  The queue is not used with -n (do not wait), or with several
+ * servers. */
 void waiter_send_full_request(struct waiter *w);
 
 /* Wait for a message from the server, or until it is time to ask again.  The holder's
@@ -74,13 +76,14 @@ void waiter_send_full_request(struct waiter *w);
  * number of waiters that come before this one. */
 void waiter_wait_to_ask_again(struct waiter *w, int64_t left_ms, int64_t ahead);
 
-/* Set the timer that ends the wait.  Normally, both -w and the number of retries (-r), converted to
- * a time, limit the wait.  With ignore_retry_limit, only -w does.  This is for a waiter that polls,
- * since it counts its retries instead. */
+/* Set the timer that ends the wait: after the time of -w, or after the sum of the pauses between
+ * the retries of -r, whichever is shorter.  With ignore_retry_limit, only -w counts.  A waiter that
+ * polls uses this flag, since it counts its retries instead. */
 void waiter_set_deadline(struct waiter *w, bool ignore_retry_limit);
 
 /* A try has failed, because of `fault`.  Pause, and then try again; or end the wait, if no other
- * try is allowed.  `broke` says whether a connection broke. */
+ * try is allowed.  `broke` means that an open connection was lost.  A waiter in the queue does not
+ * report that at once, since the next try often succeeds. */
 void waiter_retry_or_give_up(struct waiter *w, const struct fault *fault,
     bool broke);
 

@@ -100,7 +100,7 @@ append_shard_number(struct config *cfg, struct fault *fault)
 		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
 	snprintf(cfg->owned_key, cap, "%s:%d", cfg->key, cfg->shard);
 	cfg->key = cfg->owned_key;
-	/* The ':' may have turned "rlock" into RESERVED_PREFIX. */
+	/* Check the name again: "rlock" is allowed, but "rlock:3" is reserved. */
 	return refuse_reserved_name(cfg->prefix, cfg->key, fault);
 }
 
@@ -179,9 +179,10 @@ check_supersede(const struct config *cfg, struct fault *fault)
 	return 0;
 }
 
-/* Checks --every and --overdue-after, and sets the default of --overdue-after. */
+/* Checks --every and --overdue-after, and sets the default of --overdue-after.  Also turns the
+ * history of runs off if there is no command to run. */
 static int
-check_every_options(struct config *cfg, struct fault *fault)
+check_periodic_job_options(struct config *cfg, struct fault *fault)
 {
 	if (cfg->verb != VERB_RUN)
 		cfg->history = 0; /* ignore RLOCK_HISTORY: no command runs */
@@ -389,6 +390,7 @@ check_options_needing_server(const struct config *cfg, struct fault *fault)
 	return 0;
 }
 
+/* Refuses options that cannot be combined, fills in the defaults, and reads the password file. */
 int
 check_options_and_complete(struct config *cfg, struct fault *fault)
 {
@@ -408,7 +410,7 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 	if (check_ttl_and_min_hold(cfg, fault) == -1 ||
 	    check_supersede(cfg, fault) == -1 ||
 	    check_token(cfg, fault) == -1 ||
-	    check_every_options(cfg, fault) == -1)
+	    check_periodic_job_options(cfg, fault) == -1)
 		return -1;
 	if (cfg->verb == VERB_RUN && set_command_to_run(cfg, fault) == -1)
 		return -1;

@@ -49,14 +49,15 @@ config_get_key(const struct config *cfg, int i)
 	return i == 0 ? cfg->key : cfg->more_keys[i - 1];
 }
 
+/* Copies the settings for lock i of several -k.  Only the first -k keeps options such as --once. */
 void
 config_copy_for_lock(const struct config *cfg, int i, struct config *copy,
     bool *is_first_key)
 {
 	int key, other, smaller;
 
-	/* Find the key that would be at index i if the keys were sorted by
-	 * strcmp. */
+	/* Find the key that would be at index i if the keys were sorted.  All runs take their locks
+	 * in this order, so that two runs cannot deadlock. */
 	for (key = 0; key < cfg->key_count; key++) {
 		smaller = 0;
 		for (other = 0; other < cfg->key_count; other++)
@@ -75,6 +76,7 @@ config_copy_for_lock(const struct config *cfg, int i, struct config *copy,
 	copy->fence = 0;
 }
 
+/* Copies the settings for --on-unreachable: a local lock, or no lock, replaces the servers. */
 int
 config_copy_for_unreachable(const struct config *cfg, struct config *copy,
     struct fault *fault)
@@ -167,6 +169,7 @@ choose_password(const struct config *cfg, struct endpoint *ep,
 	    &ep->sentinel_password, fault);
 }
 
+/* Adds the default server if none is given, and sets the passwords and the name for messages. */
 int
 config_complete_servers(struct config *cfg, struct fault *fault)
 {
@@ -257,6 +260,8 @@ config_wait_limit_ms(const struct config *cfg)
 	return limit;
 }
 
+/* The wanted time between the first signal and SIGKILL if the lock can't be renewed.  A longer time
+ * makes the first signal earlier, so --on-lost pause asks for the whole lease. */
 int64_t
 config_kill_delay_ms(const struct config *cfg)
 {

@@ -44,7 +44,7 @@ enum config_verb {
 struct tls_options {
 	const char	*cacert;	/* FILE with the certificates to trust;
 					   NULL: those of the system */
-	const char	*cert;		/* FILE for this client, or NULL */
+	const char	*cert;		/* FILE with the client certificate, or NULL */
 	const char	*key;		/* FILE with the private key for cert */
 	int		 insecure;	/* bool: accept any certificate */
 };
@@ -57,13 +57,13 @@ struct config {
 	/* lock */
 	const char	*key;		/* the name of the lock, from the first -k.
 					   --shard appends a number to it */
-	const char	*key_without_shard;	/* without that number */
-	const char	*more_keys[CONFIG_KEYS_MAX - 1];	/* from the other -k */
+	const char	*key_without_shard;	/* `key` without the number from --shard */
+	const char	*more_keys[CONFIG_KEYS_MAX - 1];	/* from each -k after the first */
 	int		 key_count;	/* how many locks the user has named, by -k or
 					   as in --status KEY */
 	const char	*key_names;	/* all names, for messages: "a, b" */
 	const char	*prefix;
-	const char	*note;		/* "" if there is none */
+	const char	*note;		/* --note: a text that waiters see, or "" */
 	int64_t		 ttl_ms;
 	int		 slots;		/* 0 for an exclusive lock, -1 for a shared one,
 					   or the number of slots (-j) */
@@ -86,12 +86,12 @@ struct config {
 	enum config_unreachable on_unreachable;
 	int		 signal;	/* the first signal that stops the command */
 	int64_t		 kill_after_ms;	/* the time between that signal and SIGKILL */
-	int64_t		 max_run_ms;	/* 0: off */
-	int64_t		 min_hold_ms;	/* 0: off */
-	int64_t		 once_ms;	/* 0: off */
+	int64_t		 max_run_ms;	/* stop the command after this time; 0: never */
+	int64_t		 min_hold_ms;	/* hold the lock for at least this long; 0: off */
+	int64_t		 once_ms;	/* skip the command for this long after a success; 0: off */
 	int		 once_status;	/* exit status if --once or --every skips
 					   the command */
-	int64_t		 every_ms;	/* 0: off */
+	int64_t		 every_ms;	/* run the command once per period of this length; 0: off */
 	/* --overdue lists the job after this time without a success; 0 without --every */
 	int64_t		 overdue_after_ms;
 	int		 history;	/* how many runs the server remembers */
@@ -119,8 +119,8 @@ struct config {
 	const char	*env_password;	/* REDISCLI_AUTH, or NULL */
 	/* output */
 	int		 verbosity;	/* enum log_level */
-	const char	*report;	/* FILE, or NULL */
-	const char	*metrics;	/* FILE, or NULL */
+	const char	*report;	/* FILE for a JSON report of the run, or NULL */
+	const char	*metrics;	/* FILE for Prometheus metrics, or NULL */
 	int		 log_json;	/* bool: events as JSON on stderr */
 	/* Memory for `command` (with -c), `key` and `key_names`.  config_free frees it.  In
 	 * owned_command, only the shell's command string, element 2, is allocated. */
@@ -176,8 +176,9 @@ int config_copy_for_unreachable(const struct config *cfg, struct config *copy,
 /*
  * If the lease can't be renewed, rlock first sends the command a signal, and then
  * SIGKILL, shortly before the lease expires.  Returns the time that the user wants between
- * the two: --kill-after, or, with --on-lost pause, the whole TTL, so that the command is
- * paused as early as possible.  The caller has to limit this time to a part of the lease.
+ * the two, normally --kill-after.  The longer this time, the earlier the first signal is sent.
+ * So with --on-lost pause, it is the whole lease, to pause the command as early as possible.
+ * The caller has to limit this time to a part of the lease.
  */
 int64_t config_kill_delay_ms(const struct config *cfg);
 

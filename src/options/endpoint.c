@@ -17,8 +17,9 @@
 
 #define PORT_DEFAULT 6379
 #define SENTINEL_PORT_DEFAULT 26379
-#define PATH_LEN_MAX 107 /* sun_path of unix(7), without the NUL */
-#define LOCAL "local"	 /* the only scheme without "//" */
+/* the longest path of a Unix socket, without the NUL */
+#define PATH_LEN_MAX 107
+#define LOCAL "local" /* the only scheme without "//" */
 
 static const struct scheme {
 	const char *name;
@@ -132,7 +133,8 @@ parse_hosts(struct endpoint *ep, struct span rest, struct fault *fault)
 	}
 }
 
-/* Parses /DB, or /NAME[/DB] for Sentinel.  The path may be empty. */
+/* Parses the URL's path, which may be empty: /DB, the number of the database.  For Sentinel it
+ * is /NAME[/DB], where NAME is what the sentinels call the primary. */
 static int
 parse_name_and_db(struct endpoint *ep, struct span path, struct fault *fault)
 {
@@ -243,7 +245,7 @@ parse_after_scheme(struct endpoint *ep, struct span rest, struct fault *fault)
 }
 
 static int
-append_host(struct buf *out, const char *host, int port)
+append_host_and_port(struct buf *out, const char *host, int port)
 {
 	bool ipv6 = strchr(host, ':') != NULL;
 	char digits[24];
@@ -276,12 +278,12 @@ append_display_name(struct buf *out, const struct endpoint *ep)
 	    buf_puts(out, ep->tls ? "s://" : "://") == -1)
 		return -1;
 	if (ep->kind == ENDPOINT_TCP &&
-	    append_host(out, ep->host, ep->port) == -1)
+	    append_host_and_port(out, ep->host, ep->port) == -1)
 		return -1;
 	for (i = 0; i < ep->host_count; i++)
 		if ((i > 0 && buf_puts(out, ",") == -1) ||
-		    append_host(out, ep->hosts[i].host, ep->hosts[i].port) ==
-			-1)
+		    append_host_and_port(out, ep->hosts[i].host,
+			ep->hosts[i].port) == -1)
 			return -1;
 	if (ep->kind == ENDPOINT_SENTINEL &&
 	    buf_printf(out, "/%s", ep->name) == -1)

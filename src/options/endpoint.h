@@ -28,7 +28,7 @@
 enum endpoint_kind {
 	ENDPOINT_TCP, ENDPOINT_UNIX, ENDPOINT_SENTINEL, ENDPOINT_CLUSTER,
 	ENDPOINT_LOCAL,		/* locks are files of this host */
-	ENDPOINT_NONE		/* no URL: run without a lock (--on-unreachable run) */
+	ENDPOINT_NONE		/* no server: run without a lock (--on-unreachable run) */
 };
 
 #define ENDPOINT_HOSTS_MAX 16
@@ -41,7 +41,7 @@ struct endpoint_host {
 struct endpoint {
 	enum endpoint_kind	 kind;
 	char			*host;	/* TCP: name or address */
-	int			 port;	/* TCP */
+	int			 port;	/* only for ENDPOINT_TCP */
 	char			*path;	/* UNIX: the socket.  LOCAL: the
 					   directory, or NULL for the default */
 	char			*user;	/* NULL: the default user */

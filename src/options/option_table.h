@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define OPTION_ROWS_MAX	64	/* options.c has one bit of a uint64_t for each row */
+#define OPTION_ROWS_MAX	64	/* the bits of a uint64_t record which options were given */
 #define OPTION_NAMES	3	/* how many long names an option can have */
 #define OPTION_LETTERS	2	/* how many short names an option can have */
 
@@ -18,7 +18,7 @@
  * fields of struct option_def. */
 enum option_kind {
 	KIND_IGNORED,		/* the option is accepted, but has no effect */
-	KIND_SET,		/* no argument; the option stores the constant in min */
+	KIND_SET,		/* no argument; the option's value is the constant `min` */
 	KIND_DURATION,		/* a time from min to max, in ms; max 0 means no
 				   limit */
 	KIND_COUNT,		/* a number from min to max */
@@ -36,7 +36,7 @@ enum option_group {
 };
 
 struct option_def {
-	enum option_group	 group;	/* the rows of a group must be adjacent */
+	enum option_group	 group;	/* the section of --help; keep its rows adjacent */
 	char			 letters[OPTION_LETTERS + 1];	/* "xe" for -x and -e */
 	const char		*names[OPTION_NAMES + 1];	/* without the dashes */
 	const char		*arg;		/* what --help calls the argument, such

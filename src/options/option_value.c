@@ -189,8 +189,8 @@ option_value_set_from_env(struct config *cfg, const struct option_def *def,
 
 	if (def->kind != KIND_URL)
 		return option_value_set(cfg, def, def->env, value, fault);
-	/* RLOCK_URL holds one or more URLs, separated by blanks.  If it is empty, a script or a
-	 * CI system has probably set it from a secret that does not exist. */
+	/* RLOCK_URL holds one or more URLs, separated by blanks.  An empty value is an error: it
+	 * probably comes from a missing CI secret, so the default server would be wrong. */
 	value += strspn(value, BLANKS);
 	if (*value == '\0')
 		return fault_set(fault, FAULT_USAGE, 0,

@@ -17,7 +17,8 @@
 int option_value_set(struct config *cfg, const struct option_def *def,
     const char *name, const char *value, struct fault *fault);
 
-/* The same for the value of the option's environment variable, such as RLOCK_URL for -u. */
+/* Like option_value_set, for the value of the option's environment variable.  RLOCK_URL, the
+ * variable for -u, may contain several URLs, separated by blanks. */
 int option_value_set_from_env(struct config *cfg, const struct option_def *def,
     const char *value, struct fault *fault);
 

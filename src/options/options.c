@@ -18,7 +18,7 @@
 /* For a long option, getopt_long returns this number plus the option's index in option_table.  For
  * a short option, it returns the letter. */
 #define FIRST_LONG_VALUE 256
-#define NAME_LEN 80 /* "option --NAME"; a longer one is cut */
+#define NAME_LEN 80 /* buffer size for "option --NAME"; longer names are cut */
 #define HELP_COLUMN 30
 
 /* The option table as getopt_long wants it. */
@@ -107,7 +107,7 @@ format_option_name(char *out, int value, char **argv)
 
 /* Whether more than one option begins with this name. */
 static bool
-is_ambiguous(const char *name)
+is_ambiguous_abbreviation(const char *name)
 {
 	size_t len = strlen(name);
 	int row, i, found = 0;
@@ -141,7 +141,7 @@ explain_bad_option(char **argv, struct fault *fault)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "%s is not supported: rlock has to keep running to renew the lock",
 		    name);
-	if (optopt == 0 && is_ambiguous(bare + 2))
+	if (optopt == 0 && is_ambiguous_abbreviation(bare + 2))
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "%s is ambiguous (try 'rlock --help all')", name);
 	return fault_set(fault, FAULT_USAGE, 0,
@@ -149,7 +149,8 @@ explain_bad_option(char **argv, struct fault *fault)
 }
 
 /* Stores one option in *cfg.  `value` is what getopt_long has returned.  *seen has
- * a bit for each row of the option table, which is set if the option was given. */
+ * a bit for each row of the option table, which is set if the option was given.  If the
+ * argument is a server URL, its password is overwritten in argv, so that ps does not show it. */
 static int
 store_option(struct config *cfg, int value, char **argv, uint64_t *seen,
     struct fault *fault)

@@ -21,8 +21,8 @@ int options_read(struct config *cfg, int argc, char **argv,
     struct fault *fault);
 
 /*
- * Write the texts of `--help`, which fits a screen of 24 lines, and `--help
- * all`.  Lines have at most 80 columns.  Return 0, or -1 if there is no memory.
+ * Append the text of `--help` (short: it fits a screen of 24 lines) or of `--help all` (full) to
+ * out.  Lines have at most 80 columns.  Both functions return 0, or -1 if there is no memory.
  */
 int options_put_short_help(struct buf *out);
 int options_put_full_help(struct buf *out);

@@ -43,9 +43,10 @@ read_beginning(const char *path, char *out, size_t cap)
 	return n == -1 ? -1 : (ssize_t)len;
 }
 
-/* Returns a copy of the first line of text, or NULL and sets *why. */
+/* Returns a copy of the password, which is the first line of text.  Returns NULL and sets *why
+ * if that line is not a valid password, or if there is no memory. */
 static char *
-copy_first_line(char *text, size_t len, const char **why)
+copy_password_line(char *text, size_t len, const char **why)
 {
 	char *end = memchr(text, '\n', len), *password;
 
@@ -82,7 +83,7 @@ password_read(const char *path, char **password, struct fault *fault)
 		explicit_bzero(text, sizeof(text));
 		return error;
 	}
-	*password = copy_first_line(text, (size_t)len, &why);
+	*password = copy_password_line(text, (size_t)len, &why);
 	if (*password == NULL)
 		error = fault_set(fault, FAULT_USAGE, 0,
 		    "option --password-file: '%.200s': %s", path, why);

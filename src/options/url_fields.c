@@ -77,6 +77,7 @@ span_parse_count(struct span span, int64_t min, int64_t max, int64_t *value)
 	"abcdefghijklmnopqrstuvwxyz" \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_"
 
+/* Allocates *out, a copy of span with each %XX decoded.  url_check_bytes must have accepted it. */
 int
 url_decode(struct span span, char **out, struct fault *fault)
 {
@@ -166,7 +167,7 @@ url_parse_userinfo(struct endpoint *ep, struct span info, struct fault *fault)
 }
 
 static int
-set_port(struct endpoint_host *h, struct span port, struct fault *fault)
+parse_port(struct endpoint_host *h, struct span port, struct fault *fault)
 {
 	int64_t n;
 
@@ -207,7 +208,7 @@ parse_ipv6_host(struct endpoint_host *h, struct span text, struct fault *fault)
 		    zone[1 + strspn(zone + 1, HOST_BYTES)] != '\0')))
 		return fault_set_usage(fault,
 		    "the text in brackets is not an IPv6 address (examples: [::1], [fe80::1%25eth0])");
-	return set_port(h, span_skip(port, 1), fault);
+	return parse_port(h, span_skip(port, 1), fault);
 }
 
 int
@@ -231,7 +232,7 @@ url_parse_host(struct endpoint_host *h, struct span text, int port_default,
 	if (h->host[strspn(h->host, HOST_BYTES)] != '\0')
 		return fault_set_usage(fault,
 		    "the host in the URL has a character that is not allowed in host names");
-	return set_port(h, port, fault);
+	return parse_port(h, port, fault);
 }
 
 int

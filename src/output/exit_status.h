@@ -52,7 +52,7 @@ struct outcome {
 	bool	 command_ended;	/* the command has ended or could not be started.
 				 * From then on, the fields above are valid, even
 				 * if the worker is killed during the release */
-	struct fault fault;	/* the reason, if there is one */
+	struct fault fault;	/* what went wrong, if anything */
 
 	/* The rest is for messages, --report, --metrics and --acquire.  `holder` has one more use:
 	 * if it is set, a server must have answered, so --on-unreachable does not apply. */
@@ -61,7 +61,7 @@ struct outcome {
 	int64_t	 renewals;	/* how often the lock was renewed */
 	int64_t	 margin_ms;	/* the shortest time that was left of the lease when the
 				 * lock was renewed or released; -1 if there was no lease */
-	int64_t	 retries;	/* how often rlock asked for the lock again, after a pause or a
+	int64_t	 retries;	/* how often rlock asked for the lock again, to poll or after a
 				   failure */
 	char	 token[640];	/* the token of this run, or "" */
 	char	 holder[400];	/* describes the last other process that was seen holding

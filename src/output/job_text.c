@@ -75,13 +75,14 @@ job_text_summarize_run(const struct job_run *run, char *out, size_t cap)
 static int
 put_run_json_fields(struct buf *out, const struct job_run *run)
 {
-	if (json_number_or_null(out, "acquired_ms", run->acquired_ms) == -1 ||
-	    json_number_or_null(out, "wait_ms", run->wait_ms) == -1 ||
-	    json_number_or_null(out, "run_ms", run->run_ms) == -1 ||
-	    json_number_or_null(out, "exit_status", run->status) == -1 ||
-	    json_text_or_null(out, "outcome", run->outcome) == -1)
+	if (json_put_number_or_null(out, "acquired_ms", run->acquired_ms) ==
+		-1 ||
+	    json_put_number_or_null(out, "wait_ms", run->wait_ms) == -1 ||
+	    json_put_number_or_null(out, "run_ms", run->run_ms) == -1 ||
+	    json_put_number_or_null(out, "exit_status", run->status) == -1 ||
+	    json_put_text_or_null(out, "outcome", run->outcome) == -1)
 		return -1;
-	return status_json_token_fields(out, run->token);
+	return status_put_token_fields_json(out, run->token);
 }
 
 int
@@ -89,7 +90,7 @@ job_text_put_run_json(struct buf *out, const char *key,
     const struct job_run *run)
 {
 	if (json_open_object(out, NULL) == -1 ||
-	    json_text_or_null(out, "key", key) == -1 ||
+	    json_put_text_or_null(out, "key", key) == -1 ||
 	    put_run_json_fields(out, run) == -1 || json_close_object(out) == -1)
 		return -1;
 	return buf_puts(out, "\n");
@@ -99,7 +100,7 @@ int
 job_text_put_last_run_json(struct buf *out, const struct lock_status *s)
 {
 	if (s->run_count == 0)
-		return json_text_or_null(out, "last_run", "");
+		return json_put_text_or_null(out, "last_run", "");
 	if (json_open_object(out, "last_run") == -1 ||
 	    put_run_json_fields(out, &s->runs[0]) == -1)
 		return -1;
@@ -155,19 +156,20 @@ job_text_put_schedule_and_success_json(struct buf *out,
 	const struct job *job = &s->job;
 	bool known = job->every_ms > 0;
 
-	if (json_number_or_null(out, "every_ms", known ? job->every_ms : -1) ==
-		-1 ||
-	    json_number_or_null(out, "overdue_after_ms",
+	if (json_put_number_or_null(out, "every_ms",
+		known ? job->every_ms : -1) == -1 ||
+	    json_put_number_or_null(out, "overdue_after_ms",
 		known ? job->overdue_after_ms : -1) == -1 ||
-	    json_number_or_null(out, "no_success_ms",
+	    json_put_number_or_null(out, "no_success_ms",
 		get_time_since_success(s)) == -1)
 		return -1;
 	if (!known || !job->succeeded)
-		return json_text_or_null(out, "success", "");
+		return json_put_text_or_null(out, "success", "");
 	if (json_open_object(out, "success") == -1 ||
-	    json_number_or_null(out, "ended_ms", job->success.ended_ms) == -1 ||
-	    json_number_or_null(out, "run_ms", job->success.run_ms) == -1 ||
-	    status_json_token_fields(out, job->success.token) == -1)
+	    json_put_number_or_null(out, "ended_ms", job->success.ended_ms) ==
+		-1 ||
+	    json_put_number_or_null(out, "run_ms", job->success.run_ms) == -1 ||
+	    status_put_token_fields_json(out, job->success.token) == -1)
 		return -1;
 	return json_close_object(out);
 }
@@ -177,7 +179,7 @@ job_text_put_overdue_json(struct buf *out, const char *key,
     const struct lock_status *s)
 {
 	if (json_open_object(out, NULL) == -1 ||
-	    json_text_or_null(out, "key", key) == -1 ||
+	    json_put_text_or_null(out, "key", key) == -1 ||
 	    job_text_put_schedule_and_success_json(out, s) == -1 ||
 	    json_close_object(out) == -1)
 		return -1;

@@ -26,7 +26,7 @@ int job_text_put_overdue_line(struct buf *out, const char *key, size_t width,
 int job_text_put_overdue_json(struct buf *out, const char *key,
     const struct lock_status *s);
 
-/* Writes to out when a run got the lock, how it ended, and who ran it:
+/* Writes a summary of a run to `out`: when it got the lock, how it ended, and who ran it, as in
  * "2026-12-17 02:00:13, exit 0, root@web1". */
 void job_text_summarize_run(const struct job_run *run, char *out, size_t cap);
 

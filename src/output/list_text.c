@@ -44,6 +44,7 @@ write_holder_column(const struct lock_status *s, char *out, size_t cap)
 		    more);
 }
 
+/* The width for "%-*s", in bytes, that pads the key to `longest` columns (3 to KEY_SHOWN_MAX). */
 int
 list_text_key_width(const char *key, size_t longest)
 {
@@ -55,6 +56,7 @@ list_text_key_width(const char *key, size_t longest)
 	return (int)(width + len - text_count_columns(key, len));
 }
 
+/* Appends the line and a newline.  Cuts the line to `columns` screen columns, unless that is 0. */
 int
 list_text_put_line(struct buf *out, const char *line, size_t columns)
 {

@@ -18,10 +18,9 @@ int list_text_put_header(struct buf *out, size_t width, bool shows_last_runs);
 int list_text_put_lock(struct buf *out, const char *key, size_t width,
     size_t columns, const struct lock_status *s);
 
-/* Returns the width for "%-*s" that pads this key to `longest`, the width of the longest key on
- * the screen.  The two can differ, since printf(3) counts bytes, and a character may have
- * several.  Keys are padded to at most 30 columns; a longer key moves the rest of its line to
- * the right. */
+/* Returns the width for "%-*s" that pads this key to `longest` columns.  printf(3) counts bytes, so
+ * the result is larger if the key has multibyte characters.  Keys are padded to at most 30 columns;
+ * a longer key moves the rest of its line to the right. */
 int list_text_key_width(const char *key, size_t longest);
 
 /* Append a line of a table.  It is cut to `columns`, the width of the terminal, unless that

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * messages: what rlock tells the user.  Each text is one string literal, so that grep finds it.
+ * messages: what rlock tells the user.  A parameter `shown` receives the text, for --report.
  */
 #include "output/messages.h"
 
@@ -18,9 +18,8 @@
 
 #define DESCRIPTION_MAX 400
 
-/* Whether this is a job of a CI system.  If so, some messages are printed even without
- * -v: people read the log of the job, and would not understand why it does nothing for
- * minutes and then exits with 75 (lock busy). */
+/* In a job of a CI system, some messages are printed even without -v.  Otherwise, readers of its
+ * log would not know why the job does nothing for minutes, and then exits with 75 (lock busy). */
 static bool
 runs_in_ci(void)
 {
@@ -78,7 +77,7 @@ message_waiting(const char *holder)
 	char who[DESCRIPTION_MAX];
 	const struct log_event event = { LOG_EVENT("waiting"),
 		.holder = describe_holder(holder, who) };
-	/* Print even without -v in CI, or at a terminal that cannot show "waiting (3 s) ...". */
+	/* Print even without -v in CI, or at a terminal that cannot show a progress line. */
 	bool always =
 	    runs_in_ci() || (isatty(STDERR_FILENO) && !log_can_show_progress());
 
@@ -214,7 +213,8 @@ message_lost(struct fault *shown, const char *holder, bool stopping)
 }
 
 void
-message_not_renewed(struct fault *shown, const struct fault *why, bool stopping)
+message_lock_in_doubt(struct fault *shown, const struct fault *why,
+    bool stopping)
 {
 	struct log_event event = { LOG_EVENT("lost") };
 
@@ -381,7 +381,7 @@ message_end_not_recorded(const struct fault *fault)
 /* Prints a message at a terminal or in a CI job, where a person reads it.
  * Elsewhere, prints it only with -v, since cron would send a mail for it. */
 static void
-print_for_person(const struct log_event *event, const char *text,
+print_if_person_reads(const struct log_event *event, const char *text,
     const char *hint)
 {
 	bool person = isatty(STDERR_FILENO) || runs_in_ci();
@@ -423,19 +423,19 @@ message_outcome(const struct config *cfg, const struct outcome *o)
 	case OUTCOME_SKIPPED:
 		event.name = "skipped";
 		if (!o->without_server) /* else message_unreachable_action has reported it */
-			print_for_person(&event, o->fault.text, "");
+			print_if_person_reads(&event, o->fault.text, "");
 		break;
 	case OUTCOME_BUSY:
 	case OUTCOME_SUPERSEDED:
 		event.name = o->kind == OUTCOME_BUSY ? "busy" : "superseded";
 		event.wait_ms = o->wait_ms;
 		event.holder = o->holder;
-		print_for_person(&event, o->fault.text,
+		print_if_person_reads(&event, o->fault.text,
 		    cfg->wait_ms == 0 ? "; use -w to wait" : "");
 		break;
 	case OUTCOME_LOST:
 	case OUTCOME_TIMEOUT:
-		break; /* the message was printed when it happened */
+		break; /* rlock has already reported the lost lock or the time limit */
 	case OUTCOME_INTERRUPTED:
 		log_say(LOG_LEVEL_VERBOSE,
 		    "interrupted by %s: the command was not run",

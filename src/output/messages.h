@@ -78,13 +78,13 @@ void message_renewal_failed(const struct fault *fault, int64_t left_ms);
  * message_lost: the lock is lost.  `holder` is the token of the process that holds it now, or ""
  * if nobody does, or if rlock does not know.
  *
- * message_not_renewed: no renewal has succeeded in time, so the lock may be lost.  `why` is the
+ * message_lock_in_doubt: renewals have failed, so the lock may be lost.  `why` is the
  * reason.
  *
  * `stopping` tells whether rlock now stops the command.
  */
 void message_lost(struct fault *shown, const char *holder, bool stopping);
-void message_not_renewed(struct fault *shown, const struct fault *why,
+void message_lock_in_doubt(struct fault *shown, const struct fault *why,
     bool stopping);
 
 /* One of several servers can't be used, and rlock goes on with the others. */
@@ -141,7 +141,8 @@ void message_not_released(const struct fault *fault, int64_t ttl_ms);
 
 void message_waiter_not_notified(const struct fault *fault);
 
-/* The lock was released, but how the run ended could not be recorded. */
+/* The lock was released, but rlock could not store how the run ended.  So --once or --every might
+ * not skip the next run. */
 void message_end_not_recorded(const struct fault *fault);
 
 /* Prints the last message of a run: an error, or with -v a summary. */

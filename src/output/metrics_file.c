@@ -44,7 +44,8 @@ find_sample(struct metrics_file *s, size_t def, const char *labels, size_t len)
 	return NULL;
 }
 
-/* Appends a new sample.  Returns NULL if there is no memory. */
+/* Appends a sample with the value 0 for the metric s->defs[def].  A sample is one line of the
+ * file: NAME{LABELS} VALUE.  Returns NULL if there is no memory. */
 static struct sample *
 append_sample(struct metrics_file *s, size_t def, const char *labels,
     size_t len)
@@ -67,6 +68,8 @@ append_sample(struct metrics_file *s, size_t def, const char *labels,
 	return samples;
 }
 
+/* Returns a pointer to the value, in thousandths, of the metric s->defs[def] with these labels.
+ * A missing value is added as 0.  Returns NULL if there is no memory. */
 int64_t *
 metrics_file_find_or_add(struct metrics_file *s, size_t def, const char *labels)
 {
@@ -124,7 +127,8 @@ find_end_of_labels(const char *p, const char *end)
 	return NULL;
 }
 
-/* Returns 0 or -1.  Changes *why only if there is no memory. */
+/* Parses the line NAME{LABELS} VALUE, and appends it to s->samples.  Returns 0, or -1 if the
+ * line is invalid or there is no memory.  Sets *why only if there is no memory. */
 static int
 read_sample(struct metrics_file *s, const char *line, const char *end,
     const char **why)

@@ -20,26 +20,26 @@ put_report(struct buf *out, const struct config *cfg, const struct outcome *o,
 
 	(void)gethostname(host, sizeof(host) - 1);
 	if (json_open_object(out, NULL) == -1 ||
-	    json_text_or_null(out, "host", host) == -1 ||
-	    json_text_or_null(out, "ended",
+	    json_put_text_or_null(out, "host", host) == -1 ||
+	    json_put_text_or_null(out, "ended",
 		clock_format_utc(clock_wall_ms(), ended)) == -1 ||
-	    json_text_or_null(out, "outcome",
+	    json_put_text_or_null(out, "outcome",
 		exit_status_outcome_word(o->kind)) == -1 ||
-	    json_number_or_null(out, "exit_status", status) == -1 ||
-	    json_number_or_null(out, "signal",
+	    json_put_number_or_null(out, "exit_status", status) == -1 ||
+	    json_put_number_or_null(out, "signal",
 		o->signal == 0 ? -1 : o->signal) == -1 ||
-	    json_text_or_null(out, "key", cfg->key) == -1 ||
-	    json_text_or_null(out, "failed_key",
+	    json_put_text_or_null(out, "key", cfg->key) == -1 ||
+	    json_put_text_or_null(out, "failed_key",
 		o->failed_key == NULL ? "" : o->failed_key) == -1 ||
-	    json_text_or_null(out, "token", o->token) == -1 ||
-	    json_number_or_null(out, "fence", o->fence) == -1 ||
-	    json_number_or_null(out, "slot", o->slot) == -1 ||
-	    json_number_or_null(out, "wait_ms", o->wait_ms) == -1 ||
-	    json_number_or_null(out, "hold_ms", o->hold_ms) == -1 ||
-	    json_number_or_null(out, "renewals", o->renewals) == -1 ||
-	    json_number_or_null(out, "retries", o->retries) == -1 ||
-	    json_text_or_null(out, "holder", o->holder) == -1 ||
-	    json_text_or_null(out, "message", o->fault.text) == -1 ||
+	    json_put_text_or_null(out, "token", o->token) == -1 ||
+	    json_put_number_or_null(out, "fence", o->fence) == -1 ||
+	    json_put_number_or_null(out, "slot", o->slot) == -1 ||
+	    json_put_number_or_null(out, "wait_ms", o->wait_ms) == -1 ||
+	    json_put_number_or_null(out, "hold_ms", o->hold_ms) == -1 ||
+	    json_put_number_or_null(out, "renewals", o->renewals) == -1 ||
+	    json_put_number_or_null(out, "retries", o->retries) == -1 ||
+	    json_put_text_or_null(out, "holder", o->holder) == -1 ||
+	    json_put_text_or_null(out, "message", o->fault.text) == -1 ||
 	    json_close_object(out) == -1)
 		return -1;
 	return buf_puts(out, "\n");

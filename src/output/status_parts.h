@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * status_parts: functions that status_text.c, list_text.c and job_text.c use.
+ * status_parts: formats durations, lock modes and tokens for --status, --list and the like.
  */
 #ifndef RLOCK_STATUS_PARTS_H
 #define RLOCK_STATUS_PARTS_H
@@ -22,6 +22,6 @@ const char *status_describe_mode(const struct lock_status *s, char *out,
     size_t cap);
 
 /* Append the members "token", "host", "user", "pid", "started_ms" and "note" to a JSON object. */
-int status_json_token_fields(struct buf *out, const char *token);
+int status_put_token_fields_json(struct buf *out, const char *token);
 
 #endif

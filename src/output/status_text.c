@@ -252,18 +252,18 @@ status_text_put_lock(struct buf *out, const char *key,
 }
 
 int
-status_json_token_fields(struct buf *out, const char *token)
+status_put_token_fields_json(struct buf *out, const char *token)
 {
 	struct token_fields f;
 
 	token_parse(token, strlen(token), true, &f);
-	if (json_text_or_null(out, "token", token) == -1 ||
-	    json_text_or_null(out, "host", f.host) == -1 ||
-	    json_text_or_null(out, "user", f.user) == -1 ||
-	    json_number_or_null(out, "pid", f.pid) == -1 ||
-	    json_number_or_null(out, "started_ms", f.started_ms) == -1)
+	if (json_put_text_or_null(out, "token", token) == -1 ||
+	    json_put_text_or_null(out, "host", f.host) == -1 ||
+	    json_put_text_or_null(out, "user", f.user) == -1 ||
+	    json_put_number_or_null(out, "pid", f.pid) == -1 ||
+	    json_put_number_or_null(out, "started_ms", f.started_ms) == -1)
 		return -1;
-	return json_text_or_null(out, "note", f.note);
+	return json_put_text_or_null(out, "note", f.note);
 }
 
 static int
@@ -277,9 +277,9 @@ put_holders_json(struct buf *out, const struct lock_status *s)
 	for (i = 0; i < s->holder_count; i++) {
 		h = s->holders[i];
 		if (json_open_object(out, NULL) == -1 ||
-		    status_json_token_fields(out, h.token) == -1 ||
-		    json_number_or_null(out, "slot", h.slot) == -1 ||
-		    json_number_or_null(out, "left_ms", h.left_ms) == -1 ||
+		    status_put_token_fields_json(out, h.token) == -1 ||
+		    json_put_number_or_null(out, "slot", h.slot) == -1 ||
+		    json_put_number_or_null(out, "left_ms", h.left_ms) == -1 ||
 		    json_close_object(out) == -1)
 			return -1;
 	}
@@ -292,16 +292,16 @@ put_waiters_json(struct buf *out, const struct lock_status *s)
 	struct lock_status_waiter w;
 	size_t i;
 
-	if (json_number_or_null(out, "waiting", s->waiting) == -1 ||
+	if (json_put_number_or_null(out, "waiting", s->waiting) == -1 ||
 	    json_open_list(out, "waiters") == -1)
 		return -1;
 	for (i = 0; i < s->waiter_count; i++) {
 		w = s->waiters[i];
 		if (json_open_object(out, NULL) == -1 ||
-		    json_text_or_null(out, "mode",
+		    json_put_text_or_null(out, "mode",
 			describe_waiter_kind(w.kind)) == -1 ||
-		    status_json_token_fields(out, w.token) == -1 ||
-		    json_bool(out, "listens", w.listens) == -1 ||
+		    status_put_token_fields_json(out, w.token) == -1 ||
+		    json_put_bool(out, "listens", w.listens) == -1 ||
 		    json_close_object(out) == -1)
 			return -1;
 	}
@@ -312,12 +312,14 @@ static int
 put_once_success_json(struct buf *out, const struct lock_status *s)
 {
 	if (!s->done)
-		return json_text_or_null(out, "done", "");
+		return json_put_text_or_null(out, "done", "");
 	if (json_open_object(out, "done") == -1 ||
-	    json_number_or_null(out, "ended_ms", s->marker.ended_ms) == -1 ||
-	    json_number_or_null(out, "run_ms", s->marker.run_ms) == -1 ||
-	    json_number_or_null(out, "left_ms", s->once_marker_left_ms) == -1 ||
-	    status_json_token_fields(out, s->marker.token) == -1)
+	    json_put_number_or_null(out, "ended_ms", s->marker.ended_ms) ==
+		-1 ||
+	    json_put_number_or_null(out, "run_ms", s->marker.run_ms) == -1 ||
+	    json_put_number_or_null(out, "left_ms", s->once_marker_left_ms) ==
+		-1 ||
+	    status_put_token_fields_json(out, s->marker.token) == -1)
 		return -1;
 	return json_close_object(out);
 }
@@ -334,18 +336,18 @@ status_text_put_json(struct buf *out, const char *key,
 	    status_describe_mode(s, mode, sizeof(mode));
 
 	if (json_open_object(out, NULL) == -1 ||
-	    json_text_or_null(out, "key", key) == -1 ||
-	    json_text_or_null(out, "state", describe_state(s)) == -1 ||
-	    json_text_or_null(out, "mode", word) == -1 ||
-	    json_number_or_null(out, "slots", s->slots > 0 ? s->slots : -1) ==
-		-1 ||
-	    json_text_or_null(out, "type",
+	    json_put_text_or_null(out, "key", key) == -1 ||
+	    json_put_text_or_null(out, "state", describe_state(s)) == -1 ||
+	    json_put_text_or_null(out, "mode", word) == -1 ||
+	    json_put_number_or_null(out, "slots",
+		s->slots > 0 ? s->slots : -1) == -1 ||
+	    json_put_text_or_null(out, "type",
 		s->mode == LOCK_STATUS_FOREIGN ? s->type : "") == -1 ||
-	    json_number_or_null(out, "left_ms",
+	    json_put_number_or_null(out, "left_ms",
 		s->mode == LOCK_STATUS_FREE ? -1 : s->left_ms) == -1 ||
 	    put_holders_json(out, s) == -1 || put_waiters_json(out, s) == -1 ||
 	    put_once_success_json(out, s) == -1 ||
-	    json_number_or_null(out, "fence", s->fence) == -1 ||
+	    json_put_number_or_null(out, "fence", s->fence) == -1 ||
 	    job_text_put_schedule_and_success_json(out, s) == -1 ||
 	    job_text_put_last_run_json(out, s) == -1 ||
 	    json_close_object(out) == -1)

@@ -25,7 +25,7 @@
 /* --- start ---------------------------------------------------------------- */
 
 /* Turn this new process into the command.  This function only returns if that has
- * failed: with the errno of exec, or with ETIME if it is too late to start. */
+ * failed: with the errno of exec, or with ETIME if the lease is about to expire (start->until). */
 static int
 exec_command(const struct command_start *start, char *const *argv)
 {
@@ -225,6 +225,8 @@ signal_group_and_first_process(struct command *c, int signal)
 		kill(own == c->pid ? -own : c->pid, signal);
 }
 
+/* Sends the signal.  Returns true if it asks the command to end; SIGCONT then follows, so that a
+ * suspended command can react, unless rlock has paused it. */
 bool
 command_signal(struct command *c, int signal)
 {
@@ -267,6 +269,7 @@ command_on_kill_time(void *arg)
 	c->fn(c->arg, COMMAND_KILLED);
 }
 
+/* Kills the command at kill_at at the latest.  `signal` is what the caller has sent to stop it. */
 void
 command_kill_later(struct command *c, int signal, int64_t kill_at)
 {
@@ -384,6 +387,7 @@ command_pause_again(struct command *c)
 		pause_running_processes(c);
 }
 
+/* Repeats the pause if the command is paused, and checks whether its processes have ended. */
 static void
 command_on_pause_again(void *arg)
 {

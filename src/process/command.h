@@ -9,10 +9,10 @@
  * the last of them has ended.
  *
  * The command starts in the process group of this process, the worker, and does not lead that
- * group.  If it did, a command such as "setsid ./job.sh" would fork and end at once, and rlock
- * would release the lock too early.  The ID of the group is the worker's process ID.  So the kernel
- * does not use this ID for another group while the worker runs, and signals that rlock sends to
- * the group never hit unrelated processes.
+ * group.  As the leader of a group, setsid(1) has to fork, so "setsid ./job.sh" would end at once,
+ * and rlock would release the lock too early.  The ID of the group is the worker's process ID.  So
+ * the kernel does not use this ID for another group while the worker runs, and signals that rlock
+ * sends to the group never hit unrelated processes.
  *
  * The command's "first process" is the one that rlock starts.  A process "has the terminal" if
  * its group is the terminal's foreground process group.
@@ -58,8 +58,8 @@ struct command {
 	bool			 had_terminal;	/* the command had the terminal when its
 						   first process ended */
 	bool			 not_permitted;	/* COMMAND_NOT_PERMITTED was reported */
-	/* The worker has not left the command's process group yet.  It leaves at the latest when
-	 * leave_group_timer fires. */
+	/* The worker is still in the command's process group, where a SIGKILL or SIGSTOP to the
+	 * group would hit it.  It leaves before it sends one, or when leave_group_timer fires. */
 	bool			 worker_in_group;
 	struct loop_timer	 leave_group_timer;
 
@@ -69,11 +69,11 @@ struct command {
 	struct loop_timer	 kill_timer;
 	bool			 killed;
 
-	/* Used while rlock has paused the command.  pause_again_timer looks for processes that
-	 * somebody has resumed.  After command_kill, it checks whether all have ended. */
+	/* Used while rlock has paused the command.  pause_again_timer pauses processes that
+	 * somebody has resumed.  command_kill reuses the timer to see if the command has ended. */
 	bool			 paused;
-	struct descendants_paused paused_others; /* processes that still ran after the SIGSTOP to
-						    the group */
+	struct descendants_paused paused_others; /* processes that the SIGSTOP to the group has
+						    missed, and that rlock paused one by one */
 	struct loop_timer	 pause_again_timer;
 	int64_t			 pause_again_ms;
 };

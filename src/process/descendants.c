@@ -55,7 +55,7 @@ signal_children_listed_in_proc(struct signal_round *r)
  * IDs in ascending order and then starts again at the lowest.  So this is usually the
  * highest ID of all. */
 static pid_t
-find_newest_pid(void)
+fork_to_find_newest_pid(void)
 {
 	pid_t pid = vfork();
 
@@ -71,7 +71,7 @@ find_newest_pid(void)
 static void
 signal_children_by_trying_pids(struct signal_round *r)
 {
-	pid_t newest = find_newest_pid(), pid;
+	pid_t newest = fork_to_find_newest_pid(), pid;
 
 	for (pid = 1; pid <= newest || (r->children == 0 && pid < PID_LIMIT);
 	     pid++)
@@ -123,7 +123,7 @@ struct process {
 	bool descends; /* it is a descendant of the calling process */
 };
 
-/* What /proc shows. */
+/* All processes that /proc lists, whether they are descendants or not. */
 struct process_table {
 	struct process *processes; /* sorted by pid, as /proc lists them */
 	size_t count, room;

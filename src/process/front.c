@@ -21,8 +21,8 @@
 enum request {
 	/* The time at which the front has to kill the command has moved earlier. */
 	REQUEST_READ_KILL_AT = FRONT_DIED + 1,
-	REQUEST_KEEP_FILE_OPEN, /* keep the attached lock file open */
-	REQUEST_SUSPEND		/* the front has to suspend itself */
+	REQUEST_KEEP_FILE_OPEN, /* keep open the lock file that is sent with the message */
+	REQUEST_SUSPEND /* the front has to suspend itself */
 };
 
 struct message {
@@ -338,7 +338,7 @@ front_guard_worker(struct front *f, struct fault *fault)
 /* --- in the worker -------------------------------------------------------- */
 
 static void
-read_one_message(struct front *f)
+handle_next_message(struct front *f)
 {
 	struct message message;
 	ssize_t n = recv(f->fd, &message, sizeof(message), 0);
@@ -359,7 +359,7 @@ static void
 worker_on_message_from_front(void *arg, short revents)
 {
 	(void)revents;
-	read_one_message(arg);
+	handle_next_message(arg);
 }
 
 void
@@ -377,12 +377,12 @@ front_set_event_handler(struct front *f, struct loop *loop, front_fn fn,
 }
 
 void
-front_read_messages(struct front *f)
+front_handle_pending_messages(struct front *f)
 {
 	struct pollfd fd = { .fd = f->fd, .events = POLLIN };
 
 	while (f->watch.fd != -1 && poll(&fd, 1, 0) == 1)
-		read_one_message(f);
+		handle_next_message(f);
 }
 
 void
@@ -393,6 +393,7 @@ front_set_kill_time(struct front *f, int64_t at)
 		send_message(f, REQUEST_READ_KILL_AT, 0, false);
 }
 
+/* Send a local lock's file to the front, so that the lock stays held if the worker is killed. */
 void
 front_keep_file_open(struct front *f, int fd)
 {
@@ -415,6 +416,7 @@ front_ask_to_suspend(struct front *f, int signal, bool whole_job)
 	send_message(f, REQUEST_SUSPEND, signal, whole_job);
 }
 
+/* Ask the front to suspend itself, and block until it runs again or has died. */
 void
 front_suspend_and_wait(struct front *f, int signal)
 {
@@ -425,5 +427,5 @@ front_suspend_and_wait(struct front *f, int signal)
 	front_ask_to_suspend(f, signal, false);
 	while (f->suspend_requested)
 		if (poll(&fd, 1, -1) == 1)
-			read_one_message(f);
+			handle_next_message(f);
 }

@@ -63,13 +63,16 @@ struct front {
 	pid_t			 worker;
 	int			 fd;		/* the socket to the other process, or
 						   -1 */
-	/* Both processes use `watch`.  Only the worker uses the next three fields. */
-	struct loop_watch	 watch;
+	struct loop_watch	 watch;		/* waits for messages on fd */
+
+	/* Only the worker uses fn (its event handler), arg and suspend_requested. */
 	front_fn		 fn;
 	void			*arg;
 	bool			 suspend_requested; /* front_ask_to_suspend was called, and
 						   there is no answer yet */
-	/* Only the front uses the remaining fields, but both processes use `loop`. */
+
+	/* The fields below, except `loop`, are used only by the front. */
+
 	/* The worker's end of the socket.  The front keeps it open, too.  Otherwise the worker's
 	 * exit would wake the front twice: by closing the socket, and by SIGCHLD. */
 	int			 worker_fd;
@@ -107,8 +110,8 @@ int front_guard_worker(struct front *f, struct fault *fault);
 /* From now on, the loop calls fn for each event that the front reports. */
 void front_set_event_handler(struct front *f, struct loop *loop, front_fn fn, void *arg);
 
-/* Call fn now for all messages that have already arrived. */
-void front_read_messages(struct front *f);
+/* Call the event handler now for all messages from the front that have already arrived. */
+void front_handle_pending_messages(struct front *f);
 
 /* Set the time at which the front kills the command.  With CLOCK_NEVER, it does that only if the
  * worker dies. */

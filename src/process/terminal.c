@@ -12,6 +12,7 @@ open_terminal(void)
 	return open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 }
 
+/* Make `group` the foreground process group, if rlock's shell job is in the foreground now. */
 bool
 terminal_lend(struct terminal *t, pid_t group)
 {
@@ -24,18 +25,20 @@ terminal_lend(struct terminal *t, pid_t group)
 	return *t->lent;
 }
 
+/* Put rlock's shell job in the foreground again.  Returns whether the terminal was lent. */
 bool
 terminal_take_back(struct terminal *t)
 {
 	bool lent = *t->lent;
 
 	if (lent)
-		(void)tcsetpgrp(t->fd,
-		    t->job_group); /* fails if the terminal is closed */
+		/* fails if the terminal is closed */
+		(void)tcsetpgrp(t->fd, t->job_group);
 	*t->lent = false;
 	return lent;
 }
 
+/* Make the process group `job` the foreground group of the terminal. */
 void
 terminal_give_to_job(pid_t job)
 {
@@ -59,8 +62,9 @@ terminal_suspend_self(int signal, bool whole_group)
 	 * until SIGCONT arrives. */
 	sigprocmask(SIG_UNBLOCK, &set, NULL);
 	sigprocmask(SIG_BLOCK, &set, NULL);
-	/* Was this process really suspended?  The kernel ignores the signal if no shell could
-	 * resume it.  rlock blocks SIGCONT, so the one that resumed it would still be pending. */
+	/* Was this process really suspended?  The kernel ignores `signal` if there is no shell that
+	 * could resume the process.  If the process was suspended, a SIGCONT has resumed it.  That
+	 * SIGCONT is still pending, because rlock blocks it. */
 	sigpending(&pending);
 	return sigismember(&pending, SIGCONT) == 1;
 }

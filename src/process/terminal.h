@@ -19,8 +19,8 @@
 struct terminal {
 	int		 fd;	/* the open /dev/tty, or -1 */
 	pid_t		 job_group;	/* the shell job that contains rlock */
-	_Atomic bool	*lent;	/* whether it is lent, in memory that the front reads,
-				 * too */
+	_Atomic bool	*lent;	/* whether the command has the terminal; points into memory
+				 * that the worker shares with the front */
 };
 
 /* Lend the terminal to a process group, if the shell job that contains rlock has it.

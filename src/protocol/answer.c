@@ -49,11 +49,13 @@ is_expected_reply(const struct lock *lock, enum lock_op op,
 	case SCRIPT_FREE:
 		return op != LOCK_ACQUIRE_FAST && !uses_full_acquire_script(op);
 	case SCRIPT_ASK_AGAIN:
-		/* A script needs a second request in four cases.  (1) A fast script leaves the
-		 * work to the full one.  (2) A run with --supersede has so far only got its
-		 * ticket, which is element 1.  (3) A renewal has found nested runs.  (4) A
-		 * release has more waiters to handle; element 1 is the result code of the
-		 * release itself. */
+		/* A script needs a second request in four cases:
+		 * - A fast script leaves the work to the full one.
+		 * - A run with --supersede first only gets its ticket (element 1).  Its next
+		 *   request removes the older waiters.
+		 * - A renewal has found nested runs, which need another script.
+		 * - A release has found more waiters than one request may handle.  Element 1 is
+		 *   the result code of the release itself. */
 		return op == LOCK_ACQUIRE_FAST || op == LOCK_RELEASE_FAST ||
 		    (uses_full_acquire_script(op) && lock->supersedes &&
 			strcmp(lock->ticket, "0") == 0 &&
@@ -102,8 +104,8 @@ read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	answer_set_held(answer, holder, reply_int(reply_at(reply, 2), -1));
 	if (memchr(text, '\0', len) != NULL)
 		answer->foreign = true; /* a token contains no NUL */
-	/* answer_set_held takes -1 as "never expires", but it was also given -1 if the reply
-	 * contains no time.  Only a -1 from the server counts. */
+	/* The lock never expires only if the server has sent -1 as the time left.  The call
+	 * above has also set `endless` for a reply without a time, so correct that. */
 	answer->endless = reply_int(reply_at(reply, 2), 0) == -1;
 	answer->rank = reply_int(reply_at(reply, 3), 0);
 	if (uses_full_acquire_script(op))
@@ -111,6 +113,7 @@ read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 		    sizeof(lock->ticket));
 }
 
+/* If `refused` is the error from notifying the next waiter, fill *fault and return true. */
 bool
 answer_read_notify_error(const struct reply *refused, struct fault *fault)
 {
@@ -172,6 +175,7 @@ describe_option_for_kind(const char *kind, char *out, size_t cap)
 	return out;
 }
 
+/* Set an error that rules out a retry.  text is the holder's kind, or a key of the wrong type. */
 void
 answer_set_refusal(struct answer *answer, const struct lock *lock,
     enum script_code code, const char *text)
@@ -287,6 +291,7 @@ read_scanned_names(const struct reply *reply, struct answer *answer)
 	}
 }
 
+/* Fill *answer from the reply, and store in *lock what later requests need, such as the ticket. */
 void
 answer_read(struct lock *lock, enum lock_op op, const struct reply *reply,
     struct answer *answer)
@@ -355,6 +360,7 @@ parse_number_after(const char *head, const char *text, size_t len)
 								       value;
 }
 
+/* Parse a notification for a waiter.  "grant:SLOT" sets lock->slot; "first:MS" sets *left_ms. */
 enum message
 answer_read_message(struct lock *lock, const char *text, size_t len,
     int64_t *left_ms)

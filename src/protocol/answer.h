@@ -40,8 +40,8 @@ enum verdict {
 /* Most fields are only set for one verdict or one operation (enum lock_op).  Their comments
  * begin with that verdict (without VERDICT_) or operation. */
 struct answer {
-	/* The operation that was requested.  But a majority of several servers answers each request
-	 * to acquire with LOCK_ACQUIRE_NOW here, and each release with LOCK_RELEASE. */
+	/* The operation that was requested.  With several servers, all operations that acquire the
+	 * lock appear here as LOCK_ACQUIRE_NOW, and all that release it as LOCK_RELEASE. */
 	enum lock_op	 op;
 	int64_t		 sent_at;	/* a time just before the request was sent */
 	/* A waiter sends its script and SUBSCRIBE in one transaction (MULTI).  This is the server's
@@ -70,7 +70,7 @@ struct answer {
 					   notified */
 	bool		 end_not_recorded; /* LOCK_RELEASE: how the run ended could not be
 					   recorded, for example for --every */
-	struct lock_status status;	/* LOCK_STATUS */
+	struct lock_status status;	/* LOCK_STATUS: who holds the lock, and who waits */
 	struct buf	 names;		/* LOCK_SCAN: names of keys, each followed by a
 					   NUL */
 	char		 cursor[24];	/* LOCK_SCAN: the cursor for the next SCAN, or
@@ -103,9 +103,9 @@ void answer_set_held(struct answer *answer, const char *token, int64_t left_ms);
 void answer_set_refusal(struct answer *answer, const struct lock *lock,
     enum script_code code, const char *text);
 
-/* A script that releases a lock also notifies the next waiter.  `refused` is the element of the
- * script's reply that contains the server's error if it did not allow this.  Returns true and
- * fills *fault if there is an error. */
+/* A script that releases a lock also notifies the next waiter.  If the server forbids the
+ * notification, the element `refused` of the script's reply is the server's error.  In that case,
+ * fill *fault and return true. */
 bool answer_read_notify_error(const struct reply *refused, struct fault *fault);
 
 /* The messages that a waiter can receive on its own Pub/Sub channel. */

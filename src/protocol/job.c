@@ -62,6 +62,7 @@ job_is_overdue(const struct job *job, int64_t now_ms)
 	    now_ms - job->success.ended_ms > job->overdue_after_ms;
 }
 
+/* For a run whose end was not recorded: sets its outcome, and its duration if it still runs. */
 void
 job_run_set_unfinished(struct job_run *run, bool holds_lock, int64_t now_ms)
 {

@@ -26,7 +26,8 @@ has_hash_tag(const char *name)
 
 /* Write "rlock:KIND:{LOCK}" to *end, move *end past its NUL, and return the name.  The braces make
  * a cluster store this key on the same server as the lock.  If the lock's name has a hash tag
- * already (`tagged`), write "rlock:KIND=LOCK", which keeps that tag. */
+ * already (`tagged`), write "rlock:KIND=LOCK", which keeps that tag.  KIND says what the key
+ * stores, such as "queue". */
 static char *
 append_key_name(char **end, const char *kind, const char *lock, bool tagged)
 {
@@ -60,6 +61,7 @@ keys_init(struct keys *keys, const char *prefix, const char *key)
 	return 0;
 }
 
+/* Finds LOCK in the key name "rlock:KIND:{LOCK}" or "rlock:KIND=LOCK".  NULL for other names. */
 const char *
 keys_find_lock_name(const char *name, const char *kind, size_t *len)
 {

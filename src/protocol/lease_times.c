@@ -35,6 +35,7 @@ lease_times_compute(int64_t sent_at, int64_t ttl_ms, int64_t kill_after_ms)
 	return lease;
 }
 
+/* Computes the times from the run's options.  Without a server, the lease never expires. */
 struct lease_times
 lease_times_for_run(const struct config *cfg, int64_t sent_at)
 {
@@ -83,6 +84,7 @@ lease_times_backoff_ms(int64_t first_ms, int64_t max_ms, int64_t n)
 	return min(pause, max_ms);
 }
 
+/* The pause before the next try, after a renewal or release has failed n times in a row. */
 int64_t
 lease_times_renew_pause_ms(int64_t ttl_ms, int64_t n)
 {
@@ -98,7 +100,8 @@ lease_times_connect_pause_ms(int64_t n)
 int64_t
 lease_times_ask_again_ms(int64_t left_ms, int64_t rank, uint32_t jitter)
 {
-	/* rank comes from the server.  Limit it, so that `ahead * 40` cannot overflow. */
+	/* rank is the number of waiters before this one, as the server reports it.  Limit it, so
+	 * that `ahead * 40` cannot overflow. */
 	int64_t ahead = min(rank, OTHERS_MAX_MS);
 	int64_t latest = min(max(ahead * 40, 4000), OTHERS_MAX_MS);
 	/* Redis deletes a key 1 ms after its remaining time has reached 0.  Another ms is
@@ -110,7 +113,7 @@ lease_times_ask_again_ms(int64_t left_ms, int64_t rank, uint32_t jitter)
 	if (rank <= 0)
 		return min(until_expired_ms, FIRST_WAITER_MAX_MS);
 	/* The time depends on the rank, so that the waiters do not all ask at the same moment.
-	 * OTHERS_MIN_MS keeps them from asking after every lease if the leases are short. */
+	 * Wait at least OTHERS_MIN_MS: with a short lease, they would otherwise ask very often. */
 	until_expired_ms =
 	    max(until_expired_ms + min(ahead * 20, SPREAD_MAX_MS),
 		OTHERS_MIN_MS);

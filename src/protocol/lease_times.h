@@ -72,13 +72,14 @@ int64_t lease_times_connect_pause_ms(int64_t n);
 int64_t lease_times_backoff_ms(int64_t first_ms, int64_t max_ms, int64_t n);
 
 /*
- * How long a waiter that receives no message waits before it asks for the lock again.  The
- * holder's lease expires in left_ms, or never if that is -1.  `rank` is the number of waiters
- * ahead, and jitter a random number from 0 to 99.
+ * The server notifies a waiter when it gets the lock, but not when a lease expires.  So waiters
+ * also poll, and this function returns the pause before the next request.  The holder's lease
+ * expires in left_ms, or never if that is -1.  `rank` is the number of waiters ahead, and jitter a
+ * random number from 0 to 99.
  *
- * The first waiter asks when the lease has expired, and at least once a second.  The others
- * ask every 4 seconds, and those far back in the queue only every 30 seconds.  If the lease
- * expires before that, they ask soon afterwards, since the waiters ahead may all be dead.
+ * The first waiter asks when the lease has expired, and at least once a second.  Later waiters ask
+ * every 4 to 30 seconds, depending on their rank.  They also ask soon after the lease has expired,
+ * since the waiters ahead may all be dead.
  */
 int64_t lease_times_ask_again_ms(int64_t left_ms, int64_t rank, uint32_t jitter);
 

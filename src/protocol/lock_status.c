@@ -26,6 +26,7 @@ is_number_at_least(const struct reply *reply, int64_t min)
 	return reply_int(reply, min - 1) >= min;
 }
 
+/* Sets s->mode and s->slots from the scripts' code for a kind of lock.  Returns -1 if unknown. */
 int
 lock_status_set_mode(struct lock_status *s, const char *kind)
 {
@@ -63,8 +64,8 @@ is_holder_list(const struct reply *list)
 	return reply_is_array(list) && i == count;
 }
 
-/* Each waiter has four values: the kind of lock and the lease that it wants, its token, and
- * whether it is subscribed to messages. */
+/* Each waiter has four values: the kind of lock that it wants, the length of its lease, its token,
+ * and whether it is subscribed to its Pub/Sub channel. */
 static bool
 is_waiter_list(const struct reply *list)
 {
@@ -93,8 +94,10 @@ is_run_list(const struct reply *list)
 	return reply_is_array(list) && i == count;
 }
 
-/* Is this a reply that scripts/status.lua can return?  The comment at the top of that script lists
- * the 12 values. */
+/* Does the reply have the 12 values of scripts/status.lua?  They are: 0 the kind of lock, 1 the
+ * Redis type of its key, 2 ms until the key expires, 3 the holders, 4 the length of the queue,
+ * 5 the waiters, 6 the marker of --once, 7 ms until the marker expires, 8 the fencing token, 9 the
+ * server's time, 10 the last success for --every, 11 the runs of --history. */
 static bool
 is_status_reply(const struct reply *r)
 {
@@ -106,8 +109,8 @@ is_status_reply(const struct reply *r)
 	    !is_waiter_list(reply_at(r, 5)) || !is_string(reply_at(r, 6)) ||
 	    !is_number_at_least(reply_at(r, 7), -2))
 		return false;
-	/* The fencing token is "" if there is none.  Any other text that is not a number
-	 * counts as none, too. */
+	/* Value 8, the fencing token, need not be a number: any other text, usually "", means that
+	 * there is none. */
 	return (is_string(reply_at(r, 8)) ||
 		   is_number_at_least(reply_at(r, 8), 0)) &&
 	    is_number_at_least(reply_at(r, 9), 0) &&
@@ -282,6 +285,7 @@ lock_status_read(struct lock_status *s, const struct reply *r,
 	return 0;
 }
 
+/* Have all holders ended, so that only --min-hold keeps the lock taken? */
 bool
 lock_status_is_only_min_hold(const struct lock_status *s)
 {

@@ -27,7 +27,7 @@ size_t reply_count(const struct reply *reply);
 const struct reply *reply_at(const struct reply *reply, size_t i);
 
 /* The value with this name in an array {name, value, name, value, ...}, or NULL. */
-const struct reply *reply_value(const struct reply *pairs, const char *name);
+const struct reply *reply_value_by_name(const struct reply *pairs, const char *name);
 
 /* The bytes of a string, and in *len their number.  NULL and 0 if it is not a string. */
 const char *reply_text(const struct reply *reply, size_t *len);

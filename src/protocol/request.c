@@ -86,6 +86,7 @@ lock_clear_held_slot_and_fence(struct lock *lock)
 	lock->fence_text[0] = '\0';
 }
 
+/* Note that the server may have granted a slot of -j, but rlock does not know which one. */
 void
 lock_mark_held_slot_unknown(struct lock *lock)
 {

@@ -43,7 +43,7 @@ enum lock_op {
 /* A value for lock_spec.slots: any number of holders can share the lock. */
 #define SLOTS_UNLIMITED	(-1)
 
-/* The options that say what the server has to remember about a job (protocol/job.h). */
+/* The options that say what the server has to remember about the runs of a command. */
 struct job_options {
 	int64_t		 every_ms;	/* --every, or 0 */
 	/* --overdue-after: after this time without a success, --overdue lists the job. */
@@ -67,8 +67,8 @@ struct lock_spec {
 	bool		 supersedes;	/* --supersede: remove all earlier waiters */
 	struct job_options	 job;
 	const char	*outer_tokens;	/* the tokens of the runs under whose locks this
-					   run was started, separated by blanks.  Other
-					   words are ignored */
+					   run was started, separated by blanks.  Words
+					   that are not valid tokens are ignored */
 };
 
 /* What rlock tells the server about the run when it releases the lock. */

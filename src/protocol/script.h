@@ -18,8 +18,8 @@ enum script_code {
 	SCRIPT_DONE = 3,	/* --once or --every: the command has already
 				   succeeded */
 	SCRIPT_SUPERSEDED = 4,	/* a newer run with --supersede has replaced this waiter */
-	SCRIPT_ASK_AGAIN = 9,	/* another request is needed.  The description of each
-				   script says which one */
+	SCRIPT_ASK_AGAIN = 9,	/* the work is not finished, and rlock has to send another
+				   request, such as the full script after a fast one */
 	SCRIPT_DEADLOCK = 64,	/* an outer run holds the lock in a way that this nested run
 				   can't share, so this run would wait forever */
 	SCRIPT_WRONG_TYPE = 78,	/* a key contains data of another program */

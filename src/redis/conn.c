@@ -19,7 +19,7 @@
 #include "redis/socket.h"
 
 enum expect_kind {
-	EXPECT_LOGIN, /* expect.tag is an enum login_step */
+	EXPECT_LOGIN, /* a command of the login, such as AUTH; expect.tag says which */
 	EXPECT_UNSUBSCRIBE,
 	EXPECT_MULTI,
 	EXPECT_QUEUED, /* a script after MULTI: the server only queues it */
@@ -97,7 +97,7 @@ conn_close(struct conn *c)
 }
 
 static void
-close_and_report(struct conn *c, const struct fault *why)
+close_and_report_fault(struct conn *c, const struct fault *why)
 {
 	struct fault fault = *why;
 
@@ -111,7 +111,7 @@ close_and_report(struct conn *c, const struct fault *why)
 }
 
 static void
-report_broken(struct conn *c, int error)
+close_and_report_errno(struct conn *c, int error)
 {
 	struct fault fault;
 
@@ -121,7 +121,7 @@ report_broken(struct conn *c, int error)
 		fault_set(&fault, FAULT_UNAVAILABLE, error,
 		    error == 0 ? "the server closed the connection" :
 				 "the connection was lost");
-	close_and_report(c, &fault);
+	close_and_report_fault(c, &fault);
 }
 
 /* Send as much as the socket takes.  Returns 0, or -1 and errno if the connection is broken.  When
@@ -250,8 +250,10 @@ dispatch_reply(struct conn *c, struct reply *r)
 	case EXPECT_SUBSCRIBE:
 		if (reply_error(r) == NULL)
 			break;
-		/* After a failed SUBSCRIBE, c is subscribed only if UNSUBSCRIBE failed, too.  But
-		   if more than EXEC is pending, a later request has set c->subscribed. */
+		/* append_request has set c->subscribed in advance.  Correct it if SUBSCRIBE fails:
+		 * only an old subscription can remain, if UNSUBSCRIBE has failed, too.  Do so only
+		 * if this request's EXEC is the last pending reply; otherwise the flag already
+		 * describes a later request. */
 		if (e.kind == EXPECT_SUBSCRIBE && c->count == 1)
 			c->subscribed = c->refused != NULL &&
 			    c->refused_command == EXPECT_UNSUBSCRIBE;
@@ -272,7 +274,7 @@ dispatch_reply(struct conn *c, struct reply *r)
 
 /* Handle all complete replies.  Returns false if the connection is closed. */
 static bool
-read_replies(struct conn *c)
+dispatch_complete_replies(struct conn *c)
 {
 	struct fault fault;
 	struct reply *reply;
@@ -281,7 +283,7 @@ read_replies(struct conn *c)
 		if (resp_next_reply(c->resp, &reply) == -1) {
 			fault_set(&fault, FAULT_UNAVAILABLE, 0,
 			    "the answer does not come from a Redis server");
-			close_and_report(c, &fault);
+			close_and_report_fault(c, &fault);
 			return false;
 		}
 		if (reply == NULL)
@@ -294,7 +296,7 @@ read_replies(struct conn *c)
 }
 
 static void
-receive(struct conn *c)
+receive_and_dispatch(struct conn *c)
 {
 	char chunk[1024];
 	ssize_t n;
@@ -306,11 +308,11 @@ receive(struct conn *c)
 		if (n == -1 && errno == EAGAIN)
 			return;
 		if (n <= 0) {
-			report_broken(c, n == 0 ? 0 : errno);
+			close_and_report_errno(c, n == 0 ? 0 : errno);
 			return;
 		}
 		resp_feed(c->resp, chunk, (size_t)n);
-		if (!read_replies(c))
+		if (!dispatch_complete_replies(c))
 			return;
 	} while (n == -1 || n == sizeof(chunk));
 }
@@ -325,9 +327,9 @@ conn_on_socket_ready(void *arg)
 	error = send_output(c) == -1 ? errno : 0;
 	/* Even if sending has failed, the server may have written why before it closed the
 	   connection. */
-	receive(c);
+	receive_and_dispatch(c);
 	if (error != 0 && !c->dead && c->socket != NULL)
-		report_broken(c, error);
+		close_and_report_errno(c, error);
 	c->busy--;
 	if (c->dead && c->busy == 0)
 		free_conn(c);
@@ -339,7 +341,7 @@ conn_on_socket_failed(void *arg, const struct fault *fault)
 	struct conn *c = arg;
 
 	c->busy++;
-	close_and_report(c, fault);
+	close_and_report_fault(c, fault);
 	c->busy--;
 	if (c->dead && c->busy == 0)
 		free_conn(c);

@@ -20,8 +20,8 @@
 
 struct conn;
 
-/* A connection has room for at least this many unanswered requests.  A request that also
- * subscribes to a channel consists of several commands, and so takes more room. */
+/* How many requests the owner can safely send without waiting for replies.  Fewer may fit if they
+ * also subscribe to a channel, since such a request consists of several commands. */
 #define CONN_PENDING_MAX 32
 
 struct conn_handlers {
@@ -30,14 +30,15 @@ struct conn_handlers {
 	 * the request was sent.
 	 *
 	 * A request can run a script and also subscribe to a channel.  If the server refuses the
-	 * subscription, subscribe_error is its error; otherwise it is NULL.  If reply is NULL after
-	 * such a refusal, the owner has to send the script again without subscribing.  The server
-	 * may have run the script already.
+	 * subscription, subscribe_error is its error; otherwise it is NULL.  The refusal can make
+	 * the whole request fail.  Then reply is NULL, and the owner has to send the script again
+	 * without subscribing, although the server may have run it already.
 	 */
 	void	(*answer)(void *arg, struct conn *c, uint32_t tag,
 		    int64_t sent_at, const struct reply *reply,
 		    const char *subscribe_error);
-	/* A message has arrived on the channel of the last request that subscribed.  May be NULL. */
+	/* A message has arrived on the channel of the last request that subscribed.  This handler
+	 * may be NULL. */
 	void	(*message)(void *arg, struct conn *c, const char *text,
 		    size_t len);
 	/*
@@ -54,9 +55,9 @@ struct conn_handlers {
 struct conn_plan {
 	const struct endpoint	*endpoint;	/* ENDPOINT_TCP or ENDPOINT_UNIX */
 	const struct tls_options *tls;		/* NULL: no TLS */
-	struct addresses	*known;		/* the host's IP addresses from the
-						   last connection; the count may
-						   be 0.  conn updates them */
+	struct addresses	*known;		/* a cache of the host's IP addresses, in case
+						   a later DNS lookup fails or is slow.  It may
+						   be empty; the connection updates it */
 	const char		*name;		/* for CLIENT SETNAME: printable
 						   ASCII without blanks */
 	bool			 must_be_primary; /* the login fails on a replica */

@@ -28,8 +28,8 @@ enum question { ASK_FOR_SENTINELS, ASK_FOR_ADDRESS };
 /* One host that is asked. */
 struct asked_host {
 	struct discovery *discovery;
-	struct endpoint
-	    endpoint; /* borrows its strings from url or more_hosts, below */
+	/* borrows its strings from url or more_hosts, below */
+	struct endpoint endpoint;
 	struct addresses known;
 	struct conn *conn; /* NULL if the host has failed */
 	struct loop_timer timeout_timer;
@@ -39,11 +39,11 @@ struct discovery {
 	struct loop *loop;
 	const struct endpoint *url;
 	struct discovery_hosts *more_hosts;
-	/* more_hosts has the hosts outside the URL that an earlier discovery has learned of.  Those
-	 * that this one learns of are collected here, and replace them at the end. */
+	/* Hosts name further hosts that are not in the URL.  more_hosts has the list from an
+	 * earlier discovery.  new_hosts collects a new list, which replaces it at the end. */
 	struct discovery_hosts new_hosts;
-	const char *
-	    key; /* the lock's key in a cluster; NULL if the hosts are Sentinels */
+	/* the lock's key in a cluster; NULL if the hosts are Sentinels */
+	const char *key;
 	const struct tls_options *tls;
 	const char *conn_name;
 	int64_t limit_ms; /* how long each host may take to answer */
@@ -51,10 +51,10 @@ struct discovery {
 	void *arg;
 	int asked;	   /* how many hosts have been asked */
 	int hosts_pending; /* how many of them may still answer */
-	struct loop_timer
-	    next_host_timer; /* to ask the next host, or to give up */
-	struct fault
-	    fault; /* why a host has failed; reported if all of them fail */
+	/* to ask the next host, or to give up */
+	struct loop_timer next_host_timer;
+	/* why a host has failed; reported if all of them fail */
+	struct fault fault;
 	struct asked_host asked_hosts[ENDPOINT_HOSTS_MAX + DISCOVERY_HOSTS_MAX];
 };
 
@@ -81,6 +81,8 @@ discovery_cancel(struct discovery *s)
 	free(s);
 }
 
+/* Keep the newly learned hosts for the next discovery, free s, and pass the server's address to
+ * s->fn.  host is NULL if no address was found. */
 static void
 free_and_report_result(struct discovery *s, const char *host, int port)
 {
@@ -227,8 +229,9 @@ remember_sentinels(const struct asked_host *a, const struct reply *sentinels)
 	size_t i;
 
 	for (i = 0; i < reply_count(sentinels); i++)
-		remember_host(a, reply_value(reply_at(sentinels, i), "ip"),
-		    reply_value(reply_at(sentinels, i), "port"));
+		remember_host(a,
+		    reply_value_by_name(reply_at(sentinels, i), "ip"),
+		    reply_value_by_name(reply_at(sentinels, i), "port"));
 }
 
 static void
@@ -361,7 +364,7 @@ ask_host(struct discovery *s, struct asked_host *a, int i)
 }
 
 static void
-discovery_ask_next_host(void *arg)
+discovery_ask_next_or_give_up(void *arg)
 {
 	struct discovery *s = arg;
 
@@ -379,7 +382,7 @@ discovery_ask_next_host(void *arg)
 }
 
 struct discovery *
-discovery_ask(struct loop *loop, const struct endpoint *url,
+discovery_start(struct loop *loop, const struct endpoint *url,
     struct discovery_hosts *more_hosts, const char *key,
     const struct tls_options *tls, const char *conn_name, int64_t limit_ms,
     discovery_fn fn, void *arg, struct fault *fault)
@@ -399,7 +402,7 @@ discovery_ask(struct loop *loop, const struct endpoint *url,
 	s->limit_ms = limit_ms;
 	s->fn = fn;
 	s->arg = arg;
-	loop_timer_init(&s->next_host_timer, discovery_ask_next_host, s);
+	loop_timer_init(&s->next_host_timer, discovery_ask_next_or_give_up, s);
 	ask_next_host_soon(s);
 	return s;
 }

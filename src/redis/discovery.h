@@ -48,7 +48,7 @@ typedef void (*discovery_fn)(void *arg, const char *host, int port,
  * conn_name is the name of the connections in CLIENT LIST.  All pointers have to outlive the
  * discovery.  Returns NULL and a fault if there is no memory.
  */
-struct discovery *discovery_ask(struct loop *loop, const struct endpoint *url,
+struct discovery *discovery_start(struct loop *loop, const struct endpoint *url,
     struct discovery_hosts *more_hosts, const char *key,
     const struct tls_options *tls, const char *conn_name, int64_t limit_ms,
     discovery_fn fn, void *arg, struct fault *fault);

@@ -22,9 +22,9 @@
 #include "local/hoststatus.h"
 #include "redis/local_watch.h"
 
-/* A local lock never expires.  But a waiter that gets no expiry time expects no notification,
- * and polls.  That is needless while the kernel reports each change of the lock file.  In that
- * case, the answer pretends that the lock expires after this time. */
+/* While the kernel reports each change of the lock file, a waiter need not poll.  But waiters
+ * do poll a lock that has no expiry time, and a local lock has none.  So the answer pretends that
+ * the lock expires after this time. */
 #define WATCHED_LEFT_MS (60 * 60 * 1000)
 
 struct local_server {
@@ -40,8 +40,8 @@ struct local_server {
 	struct lock *locks;
 	size_t count;
 	enum lock_op op;
-	uint32_t
-	    question_number; /* shows whether a handler has asked a new question */
+	/* counts the questions; if it changes during a handler, the handler has asked a new one */
+	uint32_t question_number;
 	int64_t sent_at;
 };
 
@@ -205,6 +205,7 @@ local_server_new(struct loop *loop, const struct endpoint *endpoint,
 	return l;
 }
 
+/* Are the lock files in a /tmp that only this systemd service sees (PrivateTmp=yes)? */
 bool
 local_server_in_private_tmp(const struct endpoint *endpoint)
 {
@@ -252,7 +253,7 @@ local_server_release_now(struct local_server *l, const struct lock *lock)
 }
 
 int
-local_server_lock_fd(const struct local_server *l)
+local_server_get_lock_file_fd(const struct local_server *l)
 {
 	return l->lock.file.fd;
 }

@@ -61,6 +61,6 @@ void local_server_release_now(struct local_server *l, const struct lock *lock);
 
 /* The descriptor of the lock's file, or -1 if the file is not open.  If nobody releases the lock,
  * it is held until all copies of this descriptor are closed. */
-int local_server_lock_fd(const struct local_server *l);
+int local_server_get_lock_file_fd(const struct local_server *l);
 
 #endif

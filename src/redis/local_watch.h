@@ -14,8 +14,8 @@
 struct local_watch {
 	struct loop		*loop;
 	struct loop_watch	 events;	/* inotify(7) */
-	/* Calls fn again shortly after an event: the kernel reports that a file was closed before
-	 * it releases the locks on the file. */
+	/* Calls fn again shortly after an event.  The kernel first reports that a file was closed,
+	 * and only then releases the file's locks, so the first call may come too early. */
 	struct loop_timer	 again;
 	void			(*fn)(void *arg);
 	void			*arg;

@@ -96,6 +96,7 @@ login_check_reply(enum login_step step, const struct reply *r,
 	return 0;
 }
 
+/* Is this reply an error that could be the reason why the server closes the connection? */
 bool
 login_may_explain_close(enum login_step step, const struct reply *reply)
 {

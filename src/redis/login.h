@@ -19,7 +19,7 @@ enum login_step { LOGIN_AUTH, LOGIN_SELECT, LOGIN_NAME, LOGIN_ROLE };
 /*
  * Append the commands to out.  They send the password, select the database and set the name of
  * the connection.  If the server must be a primary, they also ask for its role.  steps[i] is set
- * to say which of these command i is.  Returns how many commands there are, or -1 if there is no
+ * to the purpose of the i-th command.  Returns how many commands there are, or -1 if there is no
  * memory.
  */
 int login_append_commands(struct buf *out, const struct endpoint *e,

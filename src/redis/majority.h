@@ -34,9 +34,9 @@ enum vote majority_result_of_acquire(const enum vote *votes, int count);
 enum vote majority_result_of_renew(const enum vote *votes, int count);
 
 /*
- * Was the lock released, or had it been lost before?  The result is VOTE_OPEN until every
- * server has answered or failed.  If a majority has answered, it does not matter that the others
- * have failed: another run can now acquire the lock from that majority.
+ * Was the lock released (VOTE_OK), or had it been lost before (VOTE_HELD, VOTE_FREE)?  The result
+ * is VOTE_OPEN until every server has answered or failed.  Failed servers make it VOTE_UNREACHABLE
+ * only if the remaining servers are not a majority, from which the next run could get the lock.
  */
 enum vote majority_result_of_release(const enum vote *votes, int count);
 

@@ -5,7 +5,7 @@
  * answers may differ: the lock may have nested runs on one server, and none on another.
  *
  * A "member" is one of the servers.  A "round" is one request to them, and lasts until their
- * answers, the votes, decide the result.
+ * answers, the votes, decide the result.  A "question" is the caller's current request.
  */
 #include "redis/quorum.h"
 
@@ -47,7 +47,7 @@ init_round(struct quorum *q, enum round round, enum lock_op op)
  * While rlock waits for a server that is down, it holds the lock on the servers that have granted
  * it.  That blocks other runs, even if this run never gets a majority.  So if a server has
  * stopped answering, wait only for a tenth of the usual time.  In every fourth round, wait for
- * the full time, or a server that works again but is slow would never get to vote.
+ * the full time, so that a server that is up again, but slow, can still vote.
  */
 static void
 limit_wait_for_silent_server(struct member *m)
@@ -83,9 +83,9 @@ ask_all_to_acquire(struct quorum *q, const struct lock *lock, enum lock_op op)
 	}
 }
 
-/* Copy the options for the release to this server's copy of the lock.  If the tokens differ, an
- * earlier process has acquired the lock (--renew, --release).  Then rlock does not know which
- * servers have granted it, and assumes that all have. */
+/* Copy the options for the release to this server's copy of the lock.  If that copy does not have
+ * the token of `lock`, an earlier process has acquired the lock (--renew, --release).  Then rlock
+ * does not know which servers have granted it, and assumes that all have. */
 static void
 update_lock_or_assume_granted(struct member *m, const struct lock *lock)
 {
@@ -135,7 +135,8 @@ ask_to_release(struct quorum *q, const struct lock *lock)
 		    m->released	     ? VOTE_OK :
 		    m->maybe_granted ? VOTE_UNREACHABLE :
 				       VOTE_NOT_ASKED;
-		if (is_being_released(m)) /* its answer becomes the vote */
+		if (is_being_released(
+			m)) /* the answer to that release becomes the vote */
 			m->outside_round = false;
 		else if (m->granted)
 			member_ask_release(m, false);
@@ -213,6 +214,7 @@ quorum_ask(struct quorum *q, struct lock *lock, enum lock_op op,
 	start_round(q, lock, op, each_ms < limit_ms ? each_ms : limit_ms);
 }
 
+/* Asks about `count` locks at once.  With several servers, count must be 1. */
 void
 quorum_ask_about_locks(struct quorum *q, struct lock *locks, size_t count,
     enum lock_op op, int64_t limit_ms)
@@ -280,10 +282,11 @@ quorum_set_handlers(struct quorum *q, const struct server_handlers *handlers,
 		server_set_handlers(q->members[0].server, handlers, arg);
 }
 
+/* The descriptor of the file that holds a local: lock, or -1 if the lock is on a server. */
 int
-quorum_lock_fd(const struct quorum *q)
+quorum_get_lock_file_fd(const struct quorum *q)
 {
-	return server_lock_fd(q->members[0].server);
+	return server_get_lock_file_fd(q->members[0].server);
 }
 
 const struct fault *
@@ -310,6 +313,7 @@ quorum_timeout_reason(const struct quorum *q)
 	    "fewer than a majority of the servers answered in time";
 }
 
+/* Has the server answered the last login, even with a refusal?  Always true for several servers. */
 bool
 quorum_answered_last_login(const struct quorum *q)
 {
@@ -327,15 +331,17 @@ quorum_has_sent_anything(const struct quorum *q)
 	return sent;
 }
 
+/* If a request for the lock has no answer yet, sends the fast release script after it. */
 void
 quorum_release_fast_if_unanswered(struct quorum *q, const struct lock *lock)
 {
-	/* With several servers, there is nothing to do here: the caller's next step is the full
-	 * release, which then sends the short script first. */
+	/* With several servers, there is nothing to do here: the caller asks for a release next,
+	 * and quorum then sends the fast script by itself to each server that has not answered. */
 	if (q->count == 1)
 		server_release_fast_if_unanswered(q->members[0].server, lock);
 }
 
+/* With several servers, this disconnects only those on which a request for the lock has failed. */
 void
 quorum_release_and_disconnect(struct quorum *q, const struct lock *lock)
 {

@@ -7,7 +7,8 @@
  *
  * If no majority grants the lock, quorum releases it on the servers that have granted it.
  * If a majority does, quorum tries to acquire the lock on the remaining servers, too, after each
- * renewal.  Where a competing run had the lock, the first such try comes after one second.
+ * renewal.  If a competing run had the lock on some of them, quorum already tries after one second,
+ * when that run has normally released it.
  */
 #ifndef RLOCK_QUORUM_H
 #define RLOCK_QUORUM_H
@@ -68,7 +69,7 @@ void quorum_ask_about_locks(struct quorum *q, struct lock *locks, size_t count,
 const struct fault *quorum_next_refusal_to_report(struct quorum *q);
 
 /* The descriptor of the open file that holds a local lock; -1 if the lock is on a server. */
-int quorum_lock_fd(const struct quorum *q);
+int quorum_get_lock_file_fd(const struct quorum *q);
 
 /* Call this if your own time limit has ended before a handler was called.  Returns the reason
  * for an error message, such as "no answer in time". */
@@ -80,9 +81,10 @@ bool quorum_answered_last_login(const struct quorum *q);
 /* Was anything sent on the current connection to any server?  Always true for a local lock. */
 bool quorum_has_sent_anything(const struct quorum *q);
 
-/* If a request for the lock has no answer yet, send a release after it that fits into one packet,
- * and so is likely to arrive even if rlock exits.  With several servers, this does nothing, since
- * quorum sends that release by itself. */
+/* If a request for the lock has no answer yet, send a release on the same connection.  The release
+ * uses the fast script, which fits into one packet, and so is likely to arrive even if rlock exits.
+ * With several servers, this does nothing: quorum sends the fast script when the caller asks for
+ * the release. */
 void quorum_release_fast_if_unanswered(struct quorum *q, const struct lock *lock);
 
 /* Send a release, and close the connections without waiting for the answer.  With several servers,

@@ -11,6 +11,7 @@
 
 #include "util/clock.h"
 
+/* Returns where this server's vote in the current round is stored. */
 enum vote *
 member_vote(const struct member *m)
 {
@@ -44,8 +45,8 @@ void
 member_release_possible_grant(struct member *m)
 {
 	/* If the request for the lock has no answer yet, first send the fast release script.  It
-	 * fits into one packet, so it is likely to arrive even if rlock exits soon.  But it can't
-	 * keep the lock taken for the rest of --min-hold. */
+	 * fits into one packet, so it is likely to arrive even if rlock exits soon.  Skip it if the
+	 * lock has to stay held for --min-hold: the fast script would delete the lock. */
 	if (m->lock.release.min_hold_left_ms == 0)
 		server_release_fast_if_unanswered(m->server, &m->lock);
 	if (m->unanswered)
@@ -152,8 +153,8 @@ handle_acquire_answer(struct member *m, const struct answer *a)
 		 * it had acquired the lock. */
 		m->maybe_granted = a->fault.code == FAULT_REFUSED;
 		quorum_note_first_fault(m, &a->fault, false);
-		/* FAULT_USAGE means a deadlock: this run was started under the holder of the lock,
-		 * which waits for it to end. */
+		/* FAULT_USAGE means a deadlock: the holder's command has started this run, so the
+		 * holder does not release the lock until this run ends. */
 		if (a->fault.code == FAULT_USAGE)
 			fail_round_at_next_vote(m, &a->fault);
 		if (a->fault.code != FAULT_UNAVAILABLE)

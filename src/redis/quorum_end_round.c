@@ -22,6 +22,7 @@ release_possible_grants(struct quorum *q)
 			member_release_possible_grant(m);
 }
 
+/* This run holds the lock on a majority of the servers, but not on server m: request it there. */
 void
 member_acquire_missing_lock(struct member *m)
 {
@@ -105,11 +106,12 @@ report_answer(struct quorum *q, enum vote result)
 	} else
 		answer.verdict = result == VOTE_OK ? VERDICT_OK : VERDICT_FREE;
 	if (q->round == ROUND_ACQUIRE)
-		lock_clear_held_slot_and_fence(
-		    q->lock); /* several servers give no slot or fencing token */
+		/* several servers give no slot or fencing token */
+		lock_clear_held_slot_and_fence(q->lock);
 	q->handlers->answer(q->arg, &answer);
 }
 
+/* Returns the result of an acquire, renew or release round; VOTE_OPEN if it is not decided yet. */
 enum vote
 quorum_count_votes(const struct quorum *q)
 {

@@ -40,7 +40,7 @@ struct member {
 	int64_t sent_at;  /* when rlock sent the request that was last answered */
 	int64_t limit_ms; /* how long this server may take to answer a request */
 	int64_t silent_since; /* when the oldest unanswered request was sent; 0: none */
-	int silent_rounds; /* the number of acquire rounds since it stopped answering */
+	int silent_rounds; /* the number of acquire rounds since this server stopped answering */
 	char status_holder[TOKEN_MAX]; /* the holder in the answer to LOCK_STATUS */
 	/* This server's last error of the kind that waiting does not fix, such as a wrong
 	 * password.  Its code is FAULT_NONE if there was none. */
@@ -64,15 +64,15 @@ struct quorum {
 	bool endless; /* the holder's lock has no expiry */
 	struct fault fault;	/* the first fault of this round, or the one that ends it */
 	bool fault_ends_round;		/* `fault` ends the round, whatever the votes are */
-	/* Counts the votes right after a renewal or release has begun.  If no server had to be
-	 * asked, no answer would come and end the round. */
+	/* Counts the votes right after a renewal or release has begun.  These requests go only to
+	 * servers that may have the lock.  If there are none, no answer would end the round. */
 	struct loop_timer round_timer;
 	/* Two runs that ask at the same time may each get the lock on some servers.  The run
 	 * without a majority, the rival, releases it again.  This timer fires after that, so
 	 * that this run can acquire the lock on those servers, too. */
 	struct loop_timer rival_timer;
-	/* The last round has failed, and its error message replaces the warnings about refusals.
-	 * A release that succeeds later does not clear this flag. */
+	/* The last round has failed.  Its error message already gives a reason, so rlock does not
+	 * warn about each server's `refusal`.  A successful release does not clear this flag. */
 	bool last_round_failed;
 	struct member members[]; /* `count` of them */
 };
@@ -105,7 +105,8 @@ void quorum_note_first_fault(struct member *m, const struct fault *fault,
 /* quorum_ask_server.c: the handlers for each server; their argument is the member. */
 extern const struct server_handlers quorum_member_handlers;
 
-/* quorum_end_round.c: acquire the lock on the servers that had granted it to another run. */
+/* quorum_end_round.c: the callback of rival_timer; arg is the quorum.  Ask again for the lock on
+ * the servers that had granted it to another run, which should have released it by now. */
 void quorum_acquire_after_rival_released(void *arg);
 
 /* quorum_end_round.c: end the round if the votes so far decide the result. */

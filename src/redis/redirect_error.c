@@ -8,7 +8,7 @@
 #include "util/parse.h"
 
 bool
-redirect_read(const char *error, struct redirect *to)
+redirect_parse_error(const char *error, struct redirect *to)
 {
 	const char *at, *colon, *why;
 	int64_t number;

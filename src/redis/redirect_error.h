@@ -19,7 +19,7 @@ struct redirect {
  * Read "MOVED SLOT HOST:PORT" or "ASK SLOT HOST:PORT".  Source: "Redis cluster
  * specification", redirection.  Returns false for any other error, and for NULL.
  */
-bool redirect_read(const char *error, struct redirect *to);
+bool redirect_parse_error(const char *error, struct redirect *to);
 
 /* Is this the error with which a replica refuses a write?  Before Redis 7, that error may be
  * quoted in the middle of the error of a script. */

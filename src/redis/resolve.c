@@ -26,11 +26,12 @@
 
 #include "util/clock.h"
 
-#define SLOW_MS 250 /* if a lookup takes longer, two more start */
+/* If the first lookup takes longer than this, separate lookups for IPv4 and IPv6 start. */
+#define SLOW_MS 250
 
 /* What a thread is to look up.  The thread frees it. */
 struct lookup {
-	int fd; /* its own writing end of the pipe */
+	int fd; /* the thread's own writing end of the pipe */
 	int family;
 	int port;
 	char host[];
@@ -177,6 +178,7 @@ lookup_thread(void *arg)
 	return NULL;
 }
 
+/* Read one thread's result.  If it has an address, or is the last one, free r and call r->fn. */
 static void
 resolve_on_result(void *arg, short revents)
 {
@@ -187,7 +189,7 @@ resolve_on_result(void *arg, short revents)
 	void *fn_arg = r->arg;
 	ssize_t n;
 
-	(void)revents; /* read returns the same errors */
+	(void)revents; /* if the pipe has an error, read reports it */
 	n = read(r->watch.fd, &result, sizeof(result));
 	if (n == -1 && errno == EAGAIN)
 		return;

@@ -33,8 +33,8 @@ struct addresses {
 
 struct resolve;
 
-/* Called with the addresses of the host, or with a fault and found NULL.  Both are valid during
- * the call only. */
+/* Called with the addresses of the host.  If the lookup has failed, `found` is NULL, and `fault`
+ * says why.  Both pointers are valid only during the call. */
 typedef void (*resolve_fn)(void *arg, const struct addresses *found,
     const struct fault *fault);
 

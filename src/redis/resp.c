@@ -99,6 +99,7 @@ resp_free_reply(struct reply *reply)
 		freeReplyObject(reply);
 }
 
+/* Is the reply a message from a subscribed channel?  If so, *text and *len are its content. */
 bool
 resp_is_message(const struct reply *reply, const char **text, size_t *len)
 {
@@ -167,7 +168,7 @@ reply_copy_text(const struct reply *reply, char *out, size_t cap)
 }
 
 const struct reply *
-reply_value(const struct reply *pairs, const char *name)
+reply_value_by_name(const struct reply *pairs, const char *name)
 {
 	const char *text;
 	size_t i, len;

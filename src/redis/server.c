@@ -85,6 +85,7 @@ server_on_local_answer(void *arg, struct answer *answer)
 		answer_free_status_and_names(answer);
 }
 
+/* The file of a local lock has changed.  An empty message makes a waiter try again. */
 static void
 server_on_local_change(void *arg)
 {
@@ -139,6 +140,7 @@ server_on_conn_failed(void *arg, struct conn *c, const struct fault *fault)
 	    &copy);
 }
 
+/* Report that the question got no answer in time, or could not be sent at all (start_failed). */
 static void
 server_on_timeout(void *arg)
 {
@@ -248,11 +250,12 @@ server_cancel_question(struct server *v)
 }
 
 int
-server_lock_fd(const struct server *v)
+server_get_lock_file_fd(const struct server *v)
 {
-	return v->local != NULL ? local_server_lock_fd(v->local) : -1;
+	return v->local != NULL ? local_server_get_lock_file_fd(v->local) : -1;
 }
 
+/* Also cancels the current question, so that the new owner does not get its answer. */
 void
 server_set_handlers(struct server *v, const struct server_handlers *owner,
     void *arg)
@@ -379,6 +382,7 @@ send_after_earlier_requests(struct server *v, const struct lock *lock,
 			(void)conn_send(conns[i], &request, 0);
 }
 
+/* A request without an answer may still acquire the lock, so send a fast release after it. */
 void
 server_release_fast_if_unanswered(struct server *v, const struct lock *lock)
 {

@@ -81,7 +81,7 @@ void server_ask_about_locks(struct server *v, struct lock *locks, size_t count,
 
 /* The descriptor of the open file that holds a local lock; -1 if the lock is on a server.  If
  * rlock dies, the lock stays held for as long as another process has a copy of this descriptor. */
-int server_lock_fd(const struct server *v);
+int server_get_lock_file_fd(const struct server *v);
 
 /* Says why the current question has no result yet, such as "no answer in time".  This is for the
  * error message of a caller that gives up before `answer` or `failed` is called. */
@@ -97,7 +97,7 @@ bool server_has_sent_anything(const struct server *v);
 /*
  * If a request for the lock has no answer yet, the server may still grant the lock.  So
  * send the short release script after the request, on the same connection.  Call this
- * before you send anything longer.
+ * before you send the full release script, which is much longer.
  *
  * The size matters if packets are lost and the request arrives after this process has ended.
  * The server's answer then reaches a closed socket, so the kernel resets the connection and

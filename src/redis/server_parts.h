@@ -27,12 +27,12 @@ struct server {
 	bool was_reached;  /* the server has answered a login at least once */
 	/* The current "question": the operation `op` that the caller wants for these locks. */
 	struct lock *locks;
-	size_t count; /* more than 1 only for server_ask_about_locks */
+	size_t count; /* the number of `locks`; usually 1 */
 	size_t answers_due;
 	enum lock_op op;
 	bool asking;	    /* the handlers still expect an answer or a failure */
-	/* An answer is passed to the handlers.  Unlike `asking`, this stays true after a
-	 * timeout. */
+	/* Whether an answer that arrives now is passed to the handlers.  Unlike `asking`, this
+	 * stays true after a timeout, so that a late answer still counts. */
 	bool accepting;
 	uint32_t tag;	    /* the number of this question */
 	/* Answers with a lower tag are ignored.  If a question is repeated after a timeout,
@@ -64,12 +64,10 @@ int server_send_question(struct server *v);
  */
 int server_discover_and_send(struct server *v);
 
-/*
- * Handle a reply on connection c that says that the lock is now stored on another server.  If the
- * reply names that server, send the question there.  Otherwise report a failure; the next
- * question then first asks Sentinel or the cluster for the address.  For any other reply, do
- * nothing and return false.
- */
+/* If the reply on connection c is a cluster's redirect to another server, send the question there.
+ * If it says that this server has become a read-only replica, disconnect and report a failure; the
+ * next question then looks for the new primary.  For any other reply, do nothing and return
+ * false. */
 bool server_handle_redirect_or_readonly(struct server *v, const struct conn *c,
     const struct reply *reply);
 

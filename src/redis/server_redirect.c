@@ -59,7 +59,7 @@ server_handle_redirect_or_readonly(struct server *v, const struct conn *c,
 	struct fault fault;
 
 	if (location_uses_cluster(&v->location) &&
-	    redirect_read(reply_error(reply), &to)) {
+	    redirect_parse_error(reply_error(reply), &to)) {
 		/* A connection that has timed out stays open for late replies.  Ignore a
 		 * redirect from there: the question is sent again on a new connection. */
 		if (c == v->current)
@@ -101,7 +101,7 @@ server_discover_and_send(struct server *v)
 	int64_t limit_ms = v->cfg->connect_timeout_ms;
 
 	if (l->discovery == NULL)
-		l->discovery = discovery_ask(v->loop, l->url, &l->more_hosts,
+		l->discovery = discovery_start(v->loop, l->url, &l->more_hosts,
 		    location_uses_cluster(l) ? v->locks->keys.lock : NULL,
 		    v->endpoint->tls ? &v->cfg->tls : NULL, v->conn_name,
 		    limit_ms < DISCOVERY_MAX_MS ? limit_ms : DISCOVERY_MAX_MS,

@@ -2,7 +2,7 @@
 /*
  * socket: tries to connect to all addresses of a host.  Each attempt starts 250 ms after the
  * one before, or at once if that one has failed (RFC 8305).  The first attempt that connects
- * is used, and the others are closed.  Until then, w->fd is -1.
+ * is used, and the others are closed.  Until then, the fd of struct socket is -1.
  */
 #include "redis/socket.h"
 
@@ -36,8 +36,7 @@ struct socket {
 	struct addresses addresses;
 	int next; /* the next address to try */
 	struct attempt attempts[ADDRESSES_MAX];
-	struct resolve
-	    *resolve; /* while the addresses are looked up, else NULL */
+	struct resolve *resolve; /* the DNS lookup in progress, or NULL */
 	/* Starts the next attempt 250 ms after the one before, or reports the failure if all
 	   have failed.  It does not end a slow attempt. */
 	struct loop_timer timer;
@@ -80,7 +79,7 @@ drop_attempt(struct socket *w, struct attempt *a)
 }
 
 static void
-drop_attempts(struct socket *w)
+cancel_attempts_and_lookup(struct socket *w)
 {
 	int i;
 
@@ -98,7 +97,7 @@ use_attempt(struct socket *w, struct attempt *a)
 {
 	w->fd = a->watch.fd;
 	loop_watch_remove(w->loop, &a->watch);
-	drop_attempts(w);
+	cancel_attempts_and_lookup(w);
 	w->watch = (struct loop_watch) {
 		.fd = w->fd, .events = POLLIN, .fn = socket_on_ready, .arg = w
 	};
@@ -107,7 +106,7 @@ use_attempt(struct socket *w, struct attempt *a)
 }
 
 static int
-count_attempts(const struct socket *w)
+count_open_attempts(const struct socket *w)
 {
 	int i, n = 0;
 
@@ -117,7 +116,7 @@ count_attempts(const struct socket *w)
 }
 
 static void
-set_fault(struct socket *w, int error)
+note_connect_error(struct socket *w, int error)
 {
 	/* Too many open files (EMFILE) is a problem of this process, so do not report the server as
 	 * unreachable. */
@@ -130,7 +129,7 @@ try_next_or_report_failure(struct socket *w)
 {
 	if (w->next < w->addresses.count)
 		start_next_attempt(w);
-	else if (count_attempts(w) == 0 && w->resolve == NULL)
+	else if (count_open_attempts(w) == 0 && w->resolve == NULL)
 		w->handlers->failed(w->arg, &w->fault);
 }
 
@@ -150,7 +149,7 @@ socket_on_attempt_done(void *arg, short revents)
 		return;
 	}
 	drop_attempt(w, a);
-	set_fault(w, error);
+	note_connect_error(w, error);
 	try_next_or_report_failure(w);
 }
 
@@ -194,7 +193,7 @@ start_next_attempt(struct socket *w)
 		a = &w->attempts[w->next];
 		fd = start_connect(&w->addresses.at[w->next++]);
 		if (fd == -1) {
-			set_fault(w, errno);
+			note_connect_error(w, errno);
 			continue;
 		}
 		a->watch = (struct loop_watch) { .fd = fd,
@@ -209,7 +208,7 @@ start_next_attempt(struct socket *w)
 	}
 	/* All attempts have failed.  Let the timer report that: no handler may be called before
 	   socket_open returns. */
-	if (count_attempts(w) == 0 && w->resolve == NULL)
+	if (count_open_attempts(w) == 0 && w->resolve == NULL)
 		loop_timer_set(w->loop, &w->timer, clock_now());
 }
 
@@ -238,7 +237,8 @@ socket_on_lookup_done(void *arg, const struct addresses *found,
 		   if all the old ones have failed. */
 		if (found != NULL)
 			*w->known = *found;
-		if (count_attempts(w) == 0 && w->next >= w->addresses.count)
+		if (count_open_attempts(w) == 0 &&
+		    w->next >= w->addresses.count)
 			w->handlers->failed(w->arg, &w->fault);
 		return;
 	}
@@ -320,7 +320,7 @@ socket_close(struct socket *w)
 {
 	if (w == NULL)
 		return;
-	drop_attempts(w);
+	cancel_attempts_and_lookup(w);
 	if (w->fd != -1) {
 		loop_watch_remove(w->loop, &w->watch);
 		close(w->fd);
@@ -330,6 +330,8 @@ socket_close(struct socket *w)
 	free(w);
 }
 
+/* Like send(2).  With a single address and no TLS, this tries to send even before the loop has
+ * reported the connection, since a server on the same host accepts it at once. */
 ssize_t
 socket_send(struct socket *w, const void *data, size_t len)
 {
@@ -356,7 +358,7 @@ socket_send(struct socket *w, const void *data, size_t len)
 	} else if (n == -1 && errno != EAGAIN) {
 		/* send(2) has cleared the error of the socket, so socket_on_attempt_done would
 		   take the attempt for a success.  Let the timer report the failure. */
-		set_fault(w, errno);
+		note_connect_error(w, errno);
 		drop_attempt(w, only);
 		loop_timer_set(w->loop, &w->timer, clock_now());
 		errno = EAGAIN;
@@ -376,6 +378,7 @@ socket_recv(struct socket *w, void *data, size_t cap)
 	    recv(w->fd, data, cap, MSG_DONTWAIT);
 }
 
+/* Set whether the handler `ready` is also called when the socket is writable. */
 void
 socket_want_write(struct socket *w, bool want)
 {

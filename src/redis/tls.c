@@ -249,8 +249,9 @@ tls_handshake(struct tls *t, struct fault *fault)
 	return explain_tls_failure(t, fault);
 }
 
-/* Turn n, which SSL_read or SSL_write has returned, into what tls_decrypt or tls_encrypt
- * returns. */
+/* n is the result of SSL_read or SSL_write.  Returns the number of bytes, 0 if the server has
+ * closed the connection, or -1 with errno: EAGAIN if OpenSSL needs more input, or EPROTO with a
+ * fault. */
 static ssize_t
 translate_ssl_result(const struct tls *t, int n, struct fault *fault)
 {

@@ -48,7 +48,8 @@ tls_socket_free(struct tls_socket *s)
 	free(s);
 }
 
-/* Note that the connection broke, with this errno.  Returns -1 and EPROTO. */
+/* Record in s->fault that the connection broke with the errno value `error`, unless there is an
+ * earlier fault.  Returns -1 with errno set to EPROTO. */
 static int
 note_connection_lost(struct tls_socket *s, int error)
 {
@@ -92,9 +93,9 @@ send_encrypted(struct tls_socket *s, int fd)
 	}
 }
 
-/* Receive everything that has arrived.  Returns 0, or -1 and EPROTO. */
+/* Pass all bytes that have arrived to the TLS library.  Returns 0, or -1 and EPROTO. */
 static int
-receive_input(struct tls_socket *s, int fd)
+receive_encrypted(struct tls_socket *s, int fd)
 {
 	char chunk[4096];
 	ssize_t n;
@@ -121,7 +122,7 @@ tls_socket_handshake(struct tls_socket *s, int fd)
 
 	if (s->handshake_done)
 		return 1;
-	if (receive_input(s, fd) == -1)
+	if (receive_encrypted(s, fd) == -1)
 		return -1;
 	done = tls_handshake(s->tls, &s->fault);
 	/* If the handshake has failed, this sends the reason to the server. */
@@ -167,8 +168,8 @@ tls_socket_send(struct tls_socket *s, int fd, const void *data, size_t len)
 	return note_fault_and_send_output(s, fd, n, &fault);
 }
 
-/* Fill `data` as far as possible.  The caller reads again at once only if `data` is full.
- * Otherwise it waits for poll(2), which does not report bytes that TLS has already received. */
+/* Decrypt until `data` is full or nothing is left.  If `data` is not full, the caller waits in
+ * poll(2) before it reads again, and bytes left inside the TLS library would not wake it up. */
 ssize_t
 tls_socket_recv(struct tls_socket *s, int fd, void *data, size_t cap)
 {
@@ -180,7 +181,7 @@ tls_socket_recv(struct tls_socket *s, int fd, void *data, size_t cap)
 		errno = EAGAIN;
 		return -1;
 	}
-	if (receive_input(s, fd) == -1)
+	if (receive_encrypted(s, fd) == -1)
 		return -1;
 	while (done < cap) {
 		n = tls_decrypt(s->tls, (char *)data + done, cap - done,

@@ -11,7 +11,7 @@
 #include "output/messages.h"
 
 void
-client_connection_name(const char *host, int64_t pid, char *out)
+client_format_connection_name(const char *host, int64_t pid, char *out)
 {
 	char *p;
 
@@ -86,7 +86,7 @@ client_init(struct client *c, const struct config *cfg, struct front *front,
 	    !keys_share_cluster_slot(&c->lock.keys))
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "in a cluster, a '}' without a '{' is allowed in KEY only after a complete hash tag, as in '{shop}:a}'");
-	client_connection_name(c->self.host, c->self.pid, name);
+	client_format_connection_name(c->self.host, c->self.pid, name);
 	c->quorum = quorum_new(c->loop, cfg, name, fault);
 	return c->quorum == NULL ? -1 : 0;
 }
@@ -101,6 +101,7 @@ client_report_refusing_servers(struct client *c)
 		message_server_left_out(fault->text);
 }
 
+/* Warn about servers whose refusal was not reported yet, then disconnect and free the memory. */
 void
 client_destroy(struct client *c)
 {

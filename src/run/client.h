@@ -50,6 +50,6 @@ void client_report_refusing_servers(struct client *c);
 
 /* Write to out[CONNECTION_NAME_MAX] the name that the rlock with this host and process ID gives
  * its connections.  CLIENT LIST on the server shows these names. */
-void client_connection_name(const char *host, int64_t pid, char *out);
+void client_format_connection_name(const char *host, int64_t pid, char *out);
 
 #endif

@@ -9,7 +9,7 @@
 
 #include "options/config.h"
 
-/* The values of the variables; "" if a variable is not to be set. */
+/* The values of RLOCK_KEY, RLOCK_TOKEN and so on; "" if a variable is not to be set. */
 struct run_variables {
 	const char	*key;
 	const char	*token;

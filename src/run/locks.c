@@ -26,7 +26,8 @@ locks_set_log_prefix(const struct locks *l, const struct one_lock *one)
 
 /* --- the release ----------------------------------------------------------- */
 
-/* Note in the outcome how long the locks were held, how often they were renewed, and so on. */
+/* Note in the outcome how long the locks were held, how often they were renewed, the least time
+ * that was left of a lease, and, after a loss, who holds the lost lock now. */
 static void
 note_hold_time_and_renewals(const struct locks *l)
 {
@@ -210,7 +211,7 @@ replace_waiter_and_lease(struct one_lock *one)
 }
 
 /* A lock was lost while rlock was waiting for another one.  Now all are released, so begin
- * again. */
+ * again, unless a signal such as SIGINT has interrupted the run. */
 static void
 locks_acquire_again(void *arg)
 {
@@ -347,6 +348,7 @@ locks_nth_in_name_order(const struct locks *l, int i)
 	return i < l->count ? &l->locks[i].client.lock : NULL;
 }
 
+/* The times of the lease that expires first. */
 struct lease_times
 locks_earliest_times(const struct locks *l)
 {
@@ -362,6 +364,7 @@ locks_earliest_times(const struct locks *l)
 	return first;
 }
 
+/* The lease that was most recently lost or in doubt.  If none was, the lease of the first -k. */
 const struct lease *
 locks_last_failed_lease(const struct locks *l)
 {

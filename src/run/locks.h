@@ -35,7 +35,8 @@ struct locks_handlers {
 	 * After `acquired`, something has happened to a lease.  NULL if the caller does not need
 	 * this.  The event is one of these:
 	 * - LEASE_RENEWED: a lock was renewed, and none of the locks is in doubt;
-	 * - LEASE_IN_DOUBT, LEASE_KILL_TIME, LEASE_LOST: this has happened to any of the locks;
+	 * - LEASE_IN_DOUBT, LEASE_LOST: one of the locks is in doubt, or is lost;
+	 * - LEASE_KILL_TIME: a lease is about to expire, so it is time to kill the command;
 	 * - LEASE_WAS_LOST: a lock that is being released was already lost.  This is reported even
 	 *   if LEASE_LOST was reported for it before.
 	 */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * locks_parts: what locks.c and locks_wait.c share.  No other file may include this.
+ * locks_parts: the state of the locks of a run, one lock for each -k.  locks_wait.c acquires them,
+ * and locks.c holds and releases them.  No other file may include this header.
  */
 #ifndef RLOCK_LOCKS_PARTS_H
 #define RLOCK_LOCKS_PARTS_H
@@ -34,17 +35,19 @@ struct locks {
 	int count;
 	int acquired_count;		    /* how many locks were acquired */
 	bool waiting;		    /* rlock waits for locks[acquired_count] */
-	bool start_over;	    /* acquire all locks again after their release */
+	bool start_over;	    /* a lock was lost during the wait for another one: release all
+				     * locks, and then acquire them again */
 	bool interrupted;	    /* a signal has ended the wait */
-	bool stopped_waiting;	    /* do not wait for the answers to the releases */
+	bool stopped_waiting;	    /* a signal has told rlock to exit: release the locks without
+				     * waiting for the server's answers */
 	struct one_lock *first_key; /* the lock of the first -k */
 	struct release_options options;	    /* for the release of first_key */
 	struct loop_timer start_over_timer; /* for start_over: requests locks[0] again */
 	struct loop_timer message_timer;    /* updates the message about the wait */
 	int64_t started_at;
 	int64_t acquired_at; /* when all locks were held; 0 until then */
-	struct one_lock *affected; /* the lock that was lost or in doubt most recently; at
-				    * first, first_key */
+	struct one_lock *affected; /* the lock that was lost or in doubt most recently, or first_key
+				    * if there is no such lock */
 };
 
 /* --- locks.c ---------------------------------------------------------------- */

@@ -45,8 +45,8 @@ locks_request_next(struct locks *l)
 }
 
 /* While rlock waits for the next lock, it has lost one that it already held, or could not renew it
- * in time.  Perhaps the server has only restarted without its data.  So do not give up, but release
- * all locks, and begin again. */
+ * in time.  Perhaps the server has only restarted without its data, so do not give up.  Cancel the
+ * wait: when it has ended, rlock releases all locks, and begins again. */
 void
 locks_start_over(struct locks *l, const struct fault *why)
 {
@@ -63,7 +63,8 @@ locks_start_over(struct locks *l, const struct fault *why)
 static void
 note_grant(struct outcome *o, const struct lock *lock)
 {
-	/* Most locks have no slot, and the first call of strtol costs two page faults. */
+	/* "-" means no slot, the usual case.  Skip strtol then, to save time: its first call costs
+	 * two page faults. */
 	o->slot = lock->slot[0] == '-' ? -1 : (int)strtol(lock->slot, NULL, 10);
 	if (lock->fence_text[0] != '\0')
 		o->fence = strtoll(lock->fence_text, NULL, 10);
@@ -77,7 +78,7 @@ static void
 hold_and_request_next(struct one_lock *one, bool replicas_failed)
 {
 	struct locks *l = one->all;
-	int fd = quorum_lock_fd(one->client.quorum);
+	int fd = quorum_get_lock_file_fd(one->client.quorum);
 
 	/* A local: lock lasts while its file is open.  Let the front keep the file open, too, in
 	 * case the worker is killed.  This cannot be done earlier, since somebody may replace the
@@ -178,7 +179,7 @@ locks_on_wait_ended(void *arg, enum waiter_end end, int64_t sent_at,
 		locks_release(l, NULL);
 		return;
 	}
-	/* Without this lock, give up the others, too. */
+	/* This lock was not acquired, so release the locks that rlock already holds. */
 	l->waiting = l->start_over = false;
 	o->failed_key = one->cfg.key;
 	locks_release(l, NULL);
@@ -244,8 +245,8 @@ locks_handle_signal(struct locks *l, int signal)
 		if (l->waiting)
 			waiter_cancel(locks_awaited_lock(l)->waiter);
 	} else if (action == SIGNAL_PAUSES && l->waiting) {
-		/* Both functions return when rlock is resumed.  Then the loop runs all timers
-		   whose time has passed in the meantime. */
+		/* Suspend rlock, as for Ctrl-Z.  This blocks until rlock is resumed.  Then the loop
+		 * runs all timers whose time has passed in the meantime. */
 		log_erase_progress();
 		if (l->front != NULL)
 			front_suspend_and_wait(l->front, signal);

@@ -93,9 +93,9 @@ run_on_locks_acquired(void *arg)
 {
 	struct run *r = arg;
 
-	/* If a signal such as SIGTERM has arrived at the same time as the lock, the command must
-	   not start. */
-	front_read_messages(r->front);
+	/* Handle the signals that the front has passed on: if one such as SIGTERM has arrived at
+	 * the same time as the lock, the command must not start. */
+	front_handle_pending_messages(r->front);
 	r->phase = PHASE_GIVING_UP;
 	if (r->outcome->kind == OUTCOME_INTERRUPTED)
 		locks_release(r->locks, NULL);
@@ -104,7 +104,7 @@ run_on_locks_acquired(void *arg)
 }
 
 static void
-run_on_no_locks_left(void *arg)
+run_on_released_or_gave_up(void *arg)
 {
 	struct run *r = arg;
 
@@ -188,7 +188,7 @@ run_worker(const struct config *cfg, struct front *front,
 	static const struct locks_handlers handlers = {
 		.acquired = run_on_locks_acquired,
 		.lease_event = run_on_lease_event,
-		.ended = run_on_no_locks_left
+		.ended = run_on_released_or_gave_up
 	};
 	struct run run = {
 		.cfg = cfg, .front = front, .start = start, .outcome = outcome
@@ -330,6 +330,7 @@ add_shell_hint(const char *command, struct fault *fault)
 		    "%s (use -c to run a shell command)", fault->text);
 }
 
+/* Do a whole run.  Bit n of `closed` says that descriptor n was closed when rlock started. */
 struct ending
 run_command(const struct config *cfg, unsigned int closed)
 {

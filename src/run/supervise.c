@@ -19,6 +19,7 @@
  * one, since timeout(1) sends its signal twice: to its child, and to its process group. */
 #define SAME_SIGNAL_MS 200
 
+/* The time at which to kill a command that is asked to end now: --kill-after from now. */
 int64_t
 supervise_grace_ends_at(const struct supervise *s)
 {
@@ -118,9 +119,8 @@ supervise_on_command_event(void *arg, enum command_event event)
 
 	switch (event) {
 	case COMMAND_ENDED:
-		/* If the command is paused, its first process ended just before the pause, or
-		   somebody has killed it.  Kill the other processes, since nobody would resume
-		   them. */
+		/* The process that rlock has started has ended.  If the command is paused, nobody
+		 * would resume its remaining processes, so kill them. */
 		if (s->state == SUPERVISE_PAUSED)
 			supervise_kill_command(s);
 		else if (s->state != SUPERVISE_RELEASING)
@@ -201,8 +201,8 @@ supervise_on_max_run(void *arg)
 	s->outcome->kind = OUTCOME_TIMEOUT;
 	message_max_run_reached(&s->outcome->fault, s->cfg->max_run_ms);
 	if (s->state == SUPERVISE_PAUSED) {
-		/* Do not report it if the lock turns out to be lost: the command was paused in
-		   time, so it never ran without the lock. */
+		/* Even if the lock turns out to be lost, print no message about the loss: the
+		 * command was paused in time, so it never ran without the lock. */
 		s->skip_loss_message = true;
 		supervise_kill_command(s);
 		return;

@@ -34,7 +34,7 @@ struct supervise {
 	struct locks		*locks;
 	struct outcome		*outcome;
 	enum supervise_state	 state;
-	struct loop_timer	 max_run_timer;	/* for --max-run */
+	struct loop_timer	 max_run_timer;	/* stops the command after --max-run */
 	/* for --on-lost pause: kills the paused command if no renewal succeeds in time */
 	struct loop_timer	 pause_timer;
 	int64_t			 acquired_at;	/* when the locks were acquired */
@@ -74,10 +74,12 @@ void supervise_end_suspension(struct supervise *s, bool could_suspend);
 /* The front process has died: kill the command, unless it has already ended. */
 void supervise_kill_after_front_death(struct supervise *s);
 
-/* Something has happened to a lease.  Call this only after supervise_start. */
+/* React when a lock is renewed, in doubt, lost or released, for example by stopping the command.
+ * Call this only after supervise_start. */
 void supervise_handle_lease_event(struct supervise *s, enum lease_event event);
 
-/* The handler for command_init.  arg is the struct supervise. */
+/* React when the command has ended, was suspended or killed, or cannot be sent signals.  Pass this
+ * handler to command_init, with the struct supervise as arg. */
 void supervise_on_command_event(void *arg, enum command_event event);
 
 #endif

@@ -61,6 +61,7 @@ handle_doubt(struct supervise *s)
 		command_kill_later(s->command, s->cfg->signal, kill_at);
 }
 
+/* The lock is lost (`certain`) or in doubt.  Stop the command, or only warn (--on-lost warn). */
 void
 supervise_handle_loss(struct supervise *s, bool certain)
 {
@@ -76,7 +77,7 @@ supervise_handle_loss(struct supervise *s, bool certain)
 		    lease_holder_after_loss(locks_last_failed_lease(s->locks)),
 		    !warn);
 	else if (s->outcome->kind != OUTCOME_LOST)
-		message_not_renewed(&s->outcome->fault,
+		message_lock_in_doubt(&s->outcome->fault,
 		    lease_not_renewed_reason(locks_last_failed_lease(s->locks)),
 		    !warn);
 	s->skip_loss_message = s->skip_loss_message || certain;
@@ -101,8 +102,9 @@ supervise_handle_loss(struct supervise *s, bool certain)
 static void
 handle_kill_time(struct supervise *s)
 {
-	/* Leave the command alone in two cases: it is still running, which only --on-lost warn
-	 * allows, or --on-lost pause has paused it, and pause_timer will kill it later. */
+	/* Act if the command is being stopped, or was paused because the shell job was suspended.
+	 * A command that still runs has --on-lost warn, and may go on.  A command that --on-lost
+	 * pause has paused is killed later, by pause_timer. */
 	if (s->state == SUPERVISE_STOPPING ||
 	    (s->state == SUPERVISE_PAUSED && s->pause_timer.at == CLOCK_NEVER))
 		supervise_handle_loss(s, false);

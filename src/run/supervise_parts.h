@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * supervise_parts: what the three files supervise*.c share.  No other file may include this.
+ * supervise_parts: functions that stop, pause and resume the running command.  Only the files
+ * supervise*.c may include this header.
  */
 #ifndef RLOCK_SUPERVISE_PARTS_H
 #define RLOCK_SUPERVISE_PARTS_H
@@ -20,11 +21,14 @@ void supervise_stop_command(struct supervise *s, const char *why,
     int64_t kill_at);
 void supervise_kill_command(struct supervise *s);
 
-/* The lock is lost, or may be lost, since no renewal has succeeded in time.  `certain` is
- * true if the server has said that the lock is lost. */
+/* Report that the lock is lost or in doubt, and stop the command, except with --on-lost warn.
+ * `certain` is true if the server has said that the lock is lost, and false if no renewal has
+ * succeeded in time. */
 void supervise_handle_loss(struct supervise *s, bool certain);
 
-/* A signal has suspended the command's first process. */
+/* A signal has suspended the command.  If the command needs the terminal, try to resume it in the
+ * foreground.  If that fails, or after Ctrl-Z, suspend rlock's shell job, too.  SIGSTOP alone does
+ * not suspend the job. */
 void supervise_handle_command_suspended(struct supervise *s);
 
 /* For Ctrl-Z and the like: pause the command, stop renewing, and suspend the shell job that

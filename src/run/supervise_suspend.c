@@ -46,6 +46,7 @@ supervise_resume_command(struct supervise *s)
 	s->lend_again = false;
 }
 
+/* The shell job was resumed, or could not be suspended at all.  Start renewing the locks again. */
 void
 supervise_end_suspension(struct supervise *s, bool could_suspend)
 {
@@ -55,9 +56,10 @@ supervise_end_suspension(struct supervise *s, bool could_suspend)
 	if (s->state != SUPERVISE_PAUSED || signal == 0)
 		return;
 	if (!could_suspend && signal != SIGTSTP) {
-		/* The command needs the terminal.  But the job could not be suspended, so there
-		 * is no shell that would bring it to the foreground.  Do not resume the command:
-		 * it would only be suspended again. */
+		/* SIGTTIN or SIGTTOU has suspended the command, so it needs the terminal.  But the
+		 * job could not be suspended, which means that no shell controls it and can bring
+		 * it to the foreground.  Do not resume the command: it would only be suspended
+		 * again. */
 		message_command_needs_terminal();
 		command_stop_repeating_pause(s->command);
 		s->state = SUPERVISE_RUNNING;
@@ -74,9 +76,9 @@ void
 supervise_handle_command_suspended(struct supervise *s)
 {
 	int signal = s->command->suspended_by;
-	/* The command needs the terminal if it was suspended by SIGTTIN or SIGTTOU.  If its first
-	   process is su(1), the signal has suspended the child of su, and su has then sent SIGSTOP
-	   to itself. */
+	/* The command needs the terminal if it was suspended by SIGTTIN or SIGTTOU.  Under su(1),
+	 * these signals suspend the child of su, and su then sends SIGSTOP to itself.  So SIGSTOP
+	 * counts, too, if a descendant is suspended. */
 	bool wants_terminal = signal == SIGTTIN || signal == SIGTTOU ||
 	    (signal == SIGSTOP && descendants_has_suspended(s->command->pid));
 	bool had_terminal = terminal_take_back(&s->command->terminal);

@@ -52,7 +52,7 @@
 -- script may run.  For a new lock, this has to be a write that needs memory (SET or ZADD), so
 -- that such a server refuses it.
 local REMEMBER_MS = 2592000000 -- fence_key and newest_key expire after 30 days
-local QUEUE_TTL_MS = 120000 -- the queue expires if no waiter asks for this long
+local QUEUE_TTL_MS = 120000 -- the queue expires this long after the last request of a waiter
 local SOON_MS = 50 -- if the queue was lost, older waiters get this time to enter it again
 
 local newest_key = KEYS[6]
@@ -79,6 +79,7 @@ local function leave_queue()
   return call('ZREM', queue_key, entry) == 1
 end
 
+-- Returns the answer OK.  With --fence, it first makes and stores a new fencing token.
 local function reply_acquired(slot)
   local fence = ''
   if ARGV[6] == '1' then
@@ -103,8 +104,8 @@ end
 local supersedes = ARGV[7] == '1'
 if supersedes and tonumber(ticket) > newest_ticket then
   call('SET', newest_key, ticket .. ' ' .. token, 'PX', REMEMBER_MS)
-  -- One call removes a limited number of waiters.  The others, and those that miss the message,
-  -- learn that they are superseded when they ask the next time.
+  -- Remove at most STEP_WAITERS older waiters, and send them 'look', which makes them ask again at
+  -- once.  Each older waiter, removed or not, learns that it is superseded when it next asks.
   for _, other in ipairs(call('ZRANGEBYSCORE', queue_key, '-inf', '(' .. ticket,
     'LIMIT', 0, STEP_WAITERS)) do
     call('ZREM', queue_key, other)

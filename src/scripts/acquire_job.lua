@@ -3,17 +3,18 @@
 -- include: common.lua queue.lua job.lua
 -- function acquire: acquire.lua
 --
--- KEYS: all eight keys of the lock, as common.lua and job.lua list them
+-- KEYS: 1 the lock, 2 its queue, 3 its nested runs, 4 its --once marker, 5 its fencing token,
+--   6 the last run with --supersede, 7 the last success (job_key), 8 the last runs (runs_key)
 -- ARGV:
---   1 to 7  as in acquire.lua
+--   1 to 7  for acquire.lua; this script reads only 1, the caller's queue entry, and 4, its slot
 --   8       how many ms ago the caller first asked for the lock
 --   9       --every in ms, or 0
 --   10      --overdue-after in ms
 --   11      --history, or 0
 --   12      for how many ms the server remembers the job and its runs
 --
--- Returns what acquire.lua returns.  {DONE, marker} can also mean that the job has already
--- succeeded in the current period of --every.
+-- Returns what acquire.lua returns, such as {OK, ...} or {HELD, ...}.  Returns {DONE, marker} if
+-- the job has already succeeded in the current period of --every.
 local entry, every_ms, history, keep_ms =
   ARGV[1], tonumber(ARGV[9]), tonumber(ARGV[11]), ARGV[12]
 local _, _, _, token = parse_entry(entry)
@@ -49,7 +50,7 @@ if every_ms > 0 then
   call('SET', job_key, ARGV[9] .. ' ' .. ARGV[10] .. ' ' .. format_integer(last_asked)
     .. ' ' .. (marker or format_integer(now) .. ' 0 '), 'PX', keep_ms)
 end
--- If the server can't record the run, ignore that here.  If the reason is that runs_key has the
+-- Add this run to the history.  If that fails, the command may still run.  If runs_key has the
 -- wrong type, release_job.lua reports it when the run has ended.
 if history > 0 and
   type(redis.pcall('ZADD', runs_key, 'NX', format_integer(now), token)) == 'number' then

@@ -2,7 +2,8 @@
 -- The build puts the text of these files in front of this script:
 -- include: common.lua queue.lua
 --
--- KEYS: lock_key, queue_key, nested_key, done_key, fence_key (see common.lua)
+-- KEYS: 1 lock_key (the lock), 2 queue_key (its waiters), 3 nested_key (its nested runs),
+--       4 done_key (the last success, for --once), 5 fence_key (the last fencing token)
 --
 -- Returns:
 --   {OK, refused, token...}  The lock is released.  It was held under these tokens.  refused

@@ -15,8 +15,8 @@
 -- An exclusive lock is a string, the token of its holder.  The others are sorted
 -- sets with a member for each holder: 's0:TOKEN' or 'jN:SLOT:TOKEN'.  The score
 -- is the time at which the holder's lease expires, in ms by this server's clock.  A
--- slot that has been released stays in the set as 'jN:SLOT:' with score 0.  It must stay,
--- because a new slot gets the size of the set as its number, which must not be in use.
+-- slot that has been released stays in the set as 'jN:SLOT:' with score 0.  A new slot gets
+-- the size of the set as its number, so if slots were removed, two holders could get one number.
 --
 -- A run that is started under an exclusive lock can take the same lock again.  These
 -- nested runs and the outermost run then hold the lock together.  nested_key is a
@@ -49,9 +49,8 @@ end
 
 local time = call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
--- Limits for ZRANGEBYSCORE, since the score is the time at which a lease expires.  A lease has
--- expired if its score is at most now_text.  after_now is the lower limit for valid leases: '('
--- means that the limit itself is excluded.
+-- Score limits for commands such as ZRANGEBYSCORE: expired leases have scores up to now_text, and
+-- valid leases have scores from after_now on.  For Redis, '(' excludes the limit itself.
 local now_text = format_integer(now)
 local after_now = '(' .. now_text
 
@@ -71,14 +70,15 @@ local function parse_entry(entry)
   return entry:match('^([xsj]%d+):(%d+):(%d):(.*)$')
 end
 
+-- Returns the name of the Pub/Sub channel on which the waiter with this token is notified.
 local function get_channel(token)
   return 'rlock:' .. token:sub(9, 40)
 end
 
 -- The state of the lock.  read_lock sets both variables, and each change of the lock updates them.
 -- lock_kind is the kind in which the lock is held, false if nobody holds it, or NOT_A_LOCK if its
--- key contains other data.  But any string counts as an exclusive lock, and lock_value is that
--- string.
+-- key contains other data.  If the key is a string, it counts as an exclusive lock even if another
+-- program has written it, and lock_value is that string.
 local lock_kind, lock_value
 
 local function read_lock()
@@ -215,9 +215,9 @@ local function update_lock_from_nested_runs()
   call('SET', lock_key, lock_value, 'PX', format_integer(expires_at - now))
 end
 
--- Makes the lease of a holder last ttl_ms from now.  PEXPIRE or PEXPIREAT must be the first
--- write.  If the memory of the server is full, it refuses scripts that begin with a write that
--- needs memory, such as ZADD, and allows all others.
+-- Makes the lease of a holder last ttl_ms from now.  A server whose memory is full refuses a script
+-- whose first write needs memory, as ZADD does.  So each case begins with PEXPIRE or PEXPIREAT,
+-- which needs none; the server then allows the later writes, too.
 local function renew_lease(member, ttl_ms)
   local expires_at = format_integer(now + ttl_ms)
   if lock_has_nested_runs() then

@@ -30,8 +30,8 @@ local function get_slot_if_free(kind)
 end
 
 -- Gives the lock to this token.  slot and old_member are what get_slot_if_free has returned.
--- Except for 'x0', PEXPIREAT comes first, although the key may not exist yet: if the user lacks
--- the permission for it, the script has to fail before it has changed the lock.
+-- The PEXPIREAT below also tests a permission: if the Redis user may not set an expiry, the
+-- script fails there, before it has added a holder to a key that would never expire.
 local function add_holder(kind, token, ttl_ms, slot, old_member)
   if kind == 'x0' then
     call('SET', lock_key, token, 'PX', ttl_ms)

@@ -7,7 +7,8 @@
 -- --once), fence_key (not used here)
 -- ARGV:
 --   1 the caller's entry for the queue, 'KIND:TTL:ONCE:TOKEN'.  The caller is the rlock process
---     that sent the script
+--     that sent the script.  KIND is 'x0' (exclusive), 's0' (shared) or 'jN' (N slots), TTL is
+--     the lease in ms, and ONCE is 1 with --once, otherwise 0
 --   2 the caller's slot: a number, -1 for none, or '?' if it is not known
 --   3 for how many ms the lock stays taken after the release (--min-hold)
 --   4 for how many ms the command need not run again (--once); 0 without --once, or if the

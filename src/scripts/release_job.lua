@@ -4,12 +4,16 @@
 -- include: common.lua queue.lua job.lua
 -- function release: release.lua
 --
--- KEYS: all eight keys of the lock, as common.lua and job.lua list them
+-- KEYS: 1 the lock, 2 its queue, 3 its nested runs, 4 its --once marker, 5 its fencing token,
+--   6 the last run with --supersede, 7 the last success (job_key), 8 the history (runs_key)
 -- ARGV:
---   1 to 5   as in release.lua
+--   1 to 5   for release.lua; this script reads only 1, the caller's queue entry, which contains
+--            its token, and 5, for how many ms the command has run
 --   6        how many ms ago the caller first asked for the lock
---   7 to 10  --every, --overdue-after, --history, and for how many ms the server
---            remembers the job: as 9 to 12 in acquire_job.lua
+--   7        --every in ms, or 0
+--   8        --overdue-after in ms
+--   9        --history, or 0
+--   10       for how many ms the server remembers the job
 --   11       1 if the run has succeeded, otherwise 0
 --   12       the exit status of the command, or that of rlock if the command could not be started
 --   13       how the run has ended, such as 'ran'; '' if rlock has not tried to start the command:
@@ -37,7 +41,8 @@ end
 local function record_end_in_history()
   local acquired_at = call('ZSCORE', runs_key, token)
   if not acquired_at then return end
-  -- In the history, replace the run's bare token by an entry that also says how the run ended.
+  -- When the run got the lock, only its token was added to the history.  Replace the token by
+  -- an entry that also says how the run ended.
   -- ZADD comes before ZREM: Redis deletes a set without members, and its expiry with it.
   if ARGV[13] ~= '' then
     call('ZADD', runs_key, acquired_at, table.concat({

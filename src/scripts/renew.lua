@@ -1,7 +1,7 @@
 -- renew.lua: renews an exclusive lock.
 --
--- KEYS: 1 the lock, and no other key.  While a Redis Cluster moves a lock to another
---   node, it refuses scripts that name a missing key.
+-- KEYS: 1 the lock, and no other key.  The others, such as the queue, may not exist, and while a
+--   Redis Cluster moves a lock to another server, it refuses scripts that name a missing key.
 -- ARGV: 1 the caller's token, 2 the TTL in ms
 --
 -- Returns:

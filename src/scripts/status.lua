@@ -2,7 +2,8 @@
 -- The build puts the text of these files in front of this script:
 -- include: common.lua job.lua
 --
--- KEYS: all eight keys of the lock, as common.lua and job.lua list them
+-- KEYS: 1 the lock, 2 its queue, 3 its nested runs, 4 its --once marker, 5 its fencing token,
+--   6 not used here, 7 the last success of the job (--every), 8 its last runs (--history)
 -- ARGV: 1 how many of the last runs are wanted, at least 1
 --
 -- Returns {kind, type, ms, holders, waiting, waiters, marker, marker ms, fence, now, job,

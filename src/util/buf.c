@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * buf: the capacity doubles when it is used up.  len <= cap always holds.
+ * buf: a buffer of bytes that doubles its capacity when it is full.  len <= cap always holds.
  */
 #include "util/buf.h"
 

@@ -102,6 +102,7 @@ write_and_rename(int fd, const struct buf *text, const char *name,
 	return -1;
 }
 
+/* Like strerror(3), but with the meanings that file_replace gives to EINVAL and ELOOP. */
 const char *
 file_error_text(int error)
 {

@@ -2,7 +2,8 @@
 /*
  * holder_token: makes and parses tokens.  A token is "rlock:1:", 32 hex digits, and the fields
  * ":HOST:USER:PID:START_MS:NOTE".  The fields are cut and percent-escaped, so a new token fits
- * in TOKEN_MAX bytes, and contains no blanks or control characters.
+ * in TOKEN_MAX bytes, and contains no blanks or control characters.  The first 8 digits are the
+ * CRC-32 of the lock's key, and the other 24 are random.
  */
 #include "util/holder_token.h"
 
@@ -235,6 +236,7 @@ token_parse(const char *text, size_t len, bool raw, struct token_fields *f)
 		read_fields(text + head, len - head, raw, f);
 }
 
+/* Returns a random number from 0 to bound - 1, or 0 if bound is 0.  No token is involved. */
 uint32_t
 token_random_number(uint32_t bound)
 {
@@ -246,8 +248,8 @@ token_random_number(uint32_t bound)
 		return 0;
 	do {
 		if (get_random_bytes(&n, sizeof(n), GRND_NONBLOCK) == -1) {
-			/* Early after boot there are no random numbers yet.  To
-			 * spread retries, the clock is good enough. */
+			/* Early after boot there are no random numbers yet.  The clock is good
+			 * enough: the number only keeps waiters from retrying all at once. */
 			(void)clock_gettime(CLOCK_MONOTONIC, &ts);
 			return ((uint32_t)ts.tv_nsec ^
 				   (uint32_t)getpid() * 2654435761u) %

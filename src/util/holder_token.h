@@ -16,7 +16,7 @@
 #define TOKEN_PREFIX	"rlock:1:"
 #define TOKEN_MAX	640	/* bytes for any token that rlock makes, and its NUL */
 #define TOKEN_NOTE_MAX	80	/* bytes of --note before escaping */
-#define TOKEN_ID_LEN	32	/* hex digits */
+#define TOKEN_ID_LEN	32	/* number of hex digits after TOKEN_PREFIX */
 
 /*
  * What a token says about the process that made it.  It is collected without
@@ -28,7 +28,7 @@ struct token_holder {
 	char	 host[65];
 	char	 user[33];
 	long	 pid;
-	int64_t	 started_ms;	/* wall clock, ms since 1970 */
+	int64_t	 started_ms;	/* when rlock started, in ms since 1970 */
 	const char *note;	/* "" if there is none */
 };
 

@@ -70,7 +70,7 @@ json_close_list(struct buf *out)
 }
 
 int
-json_text_or_null(struct buf *out, const char *name, const char *text)
+json_put_text_or_null(struct buf *out, const char *name, const char *text)
 {
 	if (put_comma_and_name(out, name) == -1)
 		return -1;
@@ -78,7 +78,7 @@ json_text_or_null(struct buf *out, const char *name, const char *text)
 }
 
 int
-json_number_or_null(struct buf *out, const char *name, int64_t value)
+json_put_number_or_null(struct buf *out, const char *name, int64_t value)
 {
 	if (put_comma_and_name(out, name) == -1)
 		return -1;
@@ -87,7 +87,7 @@ json_number_or_null(struct buf *out, const char *name, int64_t value)
 }
 
 int
-json_bool(struct buf *out, const char *name, bool value)
+json_put_bool(struct buf *out, const char *name, bool value)
 {
 	if (put_comma_and_name(out, name) == -1)
 		return -1;

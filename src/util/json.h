@@ -23,11 +23,11 @@ int json_close_list(struct buf *out);			/* ] */
 
 /* A string, or null if text is empty.  Each byte that is not UTF-8 is written
  * as U+FFFD and the two hex digits of the byte. */
-int json_text_or_null(struct buf *out, const char *name, const char *text);
+int json_put_text_or_null(struct buf *out, const char *name, const char *text);
 
 /* A number, or null if it is negative. */
-int json_number_or_null(struct buf *out, const char *name, int64_t value);
+int json_put_number_or_null(struct buf *out, const char *name, int64_t value);
 
-int json_bool(struct buf *out, const char *name, bool value);
+int json_put_bool(struct buf *out, const char *name, bool value);
 
 #endif

@@ -22,11 +22,12 @@
 #include "util/signals.h"
 #include "util/text.h"
 
-#define LINE_LEN 512	  /* bytes of a line, with the LF */
-#define LOCK_NAME_LEN 100 /* bytes of the lock's name before escaping */
+#define LINE_LEN 512 /* the longest line in bytes, including the line feed */
+/* a line shows at most this many bytes of the lock's name */
+#define LOCK_NAME_LEN 100
 #define INTERRUPT_EVERY_NS 20000000
-#define PAUSE_MS \
-	1000 /* how long the log prints nothing after it has dropped a line */
+/* how long the log prints nothing after it has dropped a line */
+#define PAUSE_MS 1000
 /* The timer uses a real-time signal, since those are queued.  With SIGALRM, a signal from another
  * process could merge with the timer's, and be lost.  SIGRTMAX itself is reserved by Valgrind. */
 #define INTERRUPT_SIGNAL (SIGRTMAX - 1)
@@ -38,8 +39,8 @@ static int64_t paused_until = INT64_MIN;
 static bool progress_drawn;
 static volatile sig_atomic_t signal_for_program;
 
-/* Writes the whole line to line[LINE_LEN + 1]: "rlock: ", the name of the lock,
- * the text and a line feed.  Returns its length. */
+/* Fills `line`, a buffer of LINE_LEN + 1 bytes, with "rlock: ", the name of the lock, the text
+ * and a line feed.  Returns the length of the line. */
 static size_t
 compose_line(char *line, const char *text, size_t len)
 {
@@ -72,7 +73,7 @@ compose_line(char *line, const char *text, size_t len)
 static int
 put_number_if_known(struct buf *out, const char *name, int64_t value)
 {
-	return value < 0 ? 0 : json_number_or_null(out, name, value);
+	return value < 0 ? 0 : json_put_number_or_null(out, name, value);
 }
 
 static int
@@ -81,11 +82,11 @@ put_json_line(struct buf *out, const struct log_event *e, const char *message)
 	char ts[CLOCK_UTC_MAX];
 
 	if (json_open_object(out, NULL) == -1 ||
-	    json_text_or_null(out, "ts",
+	    json_put_text_or_null(out, "ts",
 		clock_format_utc(clock_wall_ms(), ts)) == -1 ||
-	    json_text_or_null(out, "event", e->name) == -1 ||
-	    json_text_or_null(out, "key", lock_name == NULL ? "" : lock_name) ==
-		-1 ||
+	    json_put_text_or_null(out, "event", e->name) == -1 ||
+	    json_put_text_or_null(out, "key",
+		lock_name == NULL ? "" : lock_name) == -1 ||
 	    put_number_if_known(out, "wait_ms", e->wait_ms) == -1 ||
 	    put_number_if_known(out, "hold_ms", e->hold_ms) == -1 ||
 	    put_number_if_known(out, "ttl_ms", e->ttl_ms) == -1 ||
@@ -93,9 +94,9 @@ put_json_line(struct buf *out, const struct log_event *e, const char *message)
 	    put_number_if_known(out, "fence", e->fence) == -1)
 		return -1;
 	if (e->holder != NULL && *e->holder != '\0' &&
-	    json_text_or_null(out, "holder", e->holder) == -1)
+	    json_put_text_or_null(out, "holder", e->holder) == -1)
 		return -1;
-	if (json_text_or_null(out, "message", message) == -1 ||
+	if (json_put_text_or_null(out, "message", message) == -1 ||
 	    json_close_object(out) == -1)
 		return -1;
 	return buf_puts(out, "\n");
@@ -115,9 +116,9 @@ log_on_timer_signal(int number, siginfo_t *info, void *context)
 
 /*
  * Writes the line to stderr, and gives up at the latest when the timer has
- * interrupted write(2) twice.  All signals must be blocked.  SIGTTOU is one of
- * them: if it were not blocked, a terminal with TOSTOP set would pause rlock when
- * it writes from the background.
+ * interrupted write(2) twice.  Then deletes the timer.  The caller must have blocked
+ * all signals, including SIGTTOU: otherwise a terminal with TOSTOP set would pause rlock
+ * when it writes from the background.
  */
 static bool
 write_with_time_limit(timer_t timer, const char *line, size_t len)
@@ -225,9 +226,8 @@ static void print_event(const struct log_event *event, const char *fmt,
 static void
 print_event(const struct log_event *event, const char *fmt, va_list ap)
 {
-	/* `text` is longer than a line.  So if vsnprintf has to cut the message,
-	 * compose_line cuts it again and appends "...".  With --log json, the cut
-	 * is not marked. */
+	/* The buffer `text` is larger than `line`, so that a message that vsnprintf has cut is
+	 * still too long for compose_line, which then ends it with "...". */
 	char text[LINE_LEN + 64], line[LINE_LEN + 1];
 	struct buf json = { 0 };
 	int saved = errno, n;

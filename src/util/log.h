@@ -55,8 +55,8 @@ struct log_event {
 	int64_t		 left_ms;	/* how much of the lease is left */
 	int64_t		 fence;		/* the fencing token */
 
-	const char	*holder;	/* describes the holder for people, not its token; NULL or
-					 * "" if there is none */
+	const char	*holder;	/* the holder of the lock, such as "ann@laptop (pid 12806)";
+					 * NULL or "" if there is none */
 };
 
 /* Initializes a struct log_event that has a name and none of the numbers. */

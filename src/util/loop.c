@@ -23,6 +23,7 @@
 #define WATCHES_MAX 2000
 #define POLL_AGAIN_NS 10000000
 
+/* Indexes in the array for poll(2): the signalfd, the timerfd, and the first watch. */
 enum { POLL_SIGNALS, POLL_TIMERS, POLL_WATCHES };
 
 struct loop {
@@ -34,9 +35,10 @@ struct loop {
 	struct loop_timer *timers;
 	loop_signal_fn on_signal;
 	void *on_signal_arg;
-	struct pollfd *fds; /* room for POLL_WATCHES + WATCHES_MAX */
+	struct pollfd *fds; /* the array for poll(2) */
 };
 
+/* Also blocks all signals except those of a crash, so that the loop gets them from a signalfd. */
 struct loop *
 loop_new(struct fault *fault)
 {
@@ -88,7 +90,7 @@ loop_set_signal_handler(struct loop *loop, loop_signal_fn fn, void *arg)
 }
 
 void
-loop_read_signals(struct loop *loop)
+loop_handle_pending_signals(struct loop *loop)
 {
 	struct signalfd_siginfo info;
 
@@ -153,7 +155,7 @@ loop_timer_clear(struct loop *loop, struct loop_timer *t)
 }
 
 static void
-run_timers(struct loop *loop, bool urgent_only)
+run_due_timers(struct loop *loop, bool urgent_only)
 {
 	int64_t now = clock_now();
 	struct loop_timer *t, *first;
@@ -183,8 +185,8 @@ arm_timerfd(struct loop *loop)
 			at = t->at;
 	if (at >= loop->armed_at)
 		return;
-	/* A value of 0 would switch the timerfd off.  1 ms is also in the past, so
-	 * the timerfd fires at once. */
+	/* The time 0 would switch the timerfd off.  The time 1, which is 1 ms after boot, is also
+	 * in the past, so the timerfd fires at once. */
 	if (at < 1)
 		at = 1;
 	when.it_value.tv_sec = at / 1000;
@@ -194,11 +196,9 @@ arm_timerfd(struct loop *loop)
 	loop->armed_at = at;
 }
 
-/*
- * Calls poll(2).  If that fails, marks only the signalfd as ready, so that the
- * loop goes on whatever happens, and still handles timers and signals.  Before
- * that, waits a moment, unless a signal has interrupted poll(2).
- */
+/* Sets the timerfd and calls poll(2).  Timers and signals must work even if poll fails.  In that
+ * case, sleeps briefly to avoid a busy loop (not after EINTR), and marks only the signalfd as
+ * ready. */
 static void
 poll_ignoring_errors(struct loop *loop, int n)
 {
@@ -261,16 +261,16 @@ wait_and_dispatch(struct loop *loop)
 		if (read(loop->timer_fd, &count, sizeof(count)) > 0)
 			loop->armed_at = CLOCK_NEVER;
 	}
-	run_timers(loop, true);
+	run_due_timers(loop, true);
 	for (i = POLL_WATCHES; i < n && !loop->stopped; i++) {
 		if (loop->fds[i].revents != 0 &&
 		    (w = find_watch(loop, i)) != NULL)
 			w->fn(w->arg, loop->fds[i].revents);
 	}
 	if (!loop->stopped && loop->fds[POLL_SIGNALS].revents != 0)
-		loop_read_signals(loop);
+		loop_handle_pending_signals(loop);
 	if (!loop->stopped)
-		run_timers(loop, false);
+		run_due_timers(loop, false);
 }
 
 void

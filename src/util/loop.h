@@ -37,7 +37,7 @@ struct loop_watch {
 };
 
 struct loop_timer {
-	int64_t		   at;		/* CLOCK_NEVER if it is not set */
+	int64_t		   at;		/* when to call fn; CLOCK_NEVER if the timer is not set */
 	bool		   urgent;	/* runs before descriptors are read */
 	loop_timer_fn	   fn;
 	void		  *arg;
@@ -59,7 +59,7 @@ void loop_set_signal_handler(struct loop *loop, loop_signal_fn fn, void *arg);
 
 /* Calls the function of loop_set_signal_handler for the signals that have arrived
  * by now.  Does not wait for any. */
-void loop_read_signals(struct loop *loop);
+void loop_handle_pending_signals(struct loop *loop);
 
 /* Calls w->fn whenever one of w->events happens on w->fd.  The caller has set
  * all fields but poll_index and `next`. */

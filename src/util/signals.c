@@ -149,6 +149,7 @@ make_signal_set(sigset_t *set, uint64_t bits)
 	memcpy(set, &bits, KERNEL_SET_SIZE);
 }
 
+/* Blocks all signals except those that report a crash, such as SIGSEGV. */
 void
 signal_mask_block_all(sigset_t *blocked, sigset_t *old)
 {

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 
+/* Returns the number of bytes of the first UTF-8 character of text, or 0 if it is not valid. */
 size_t
 text_char_len(const char *text, size_t len)
 {
@@ -69,6 +70,8 @@ escape_byte(char c, char *out, size_t cap)
 	return 2;
 }
 
+/* Copies as much of text as fits to out, and escapes control characters and invalid UTF-8.  Sets
+ * *used to the number of bytes taken from text, and returns the length of the result. */
 size_t
 text_escape_part(char *out, size_t cap, const char *text, size_t len,
     size_t *used)
@@ -132,7 +135,7 @@ columns_of_char(const char *text, size_t len)
 	unsigned char byte = (unsigned char)text[0];
 
 	if (byte == 0xe2 && len > 1 && (unsigned char)text[1] < 0x8c)
-		return 1; /* U+2000 to U+22FF */
+		return 1; /* U+2000 to U+22FF: punctuation, arrows and other narrow symbols */
 	return (byte & 0xc0) == 0x80 ? 0 : byte < 0xe0 ? 1 : 2;
 }
 

@@ -45,7 +45,7 @@ size_t text_len_fitting_columns(const char *text, size_t len, size_t columns);
  * run. */
 char *text_put_number(char *out, int64_t number);
 
-/* Writes "3.25" for 3250 ms to out[24], and returns out. */
+/* Writes ms as seconds ("3.25" for 3250) to out, which needs 24 bytes.  Returns out. */
 const char *text_format_seconds(char *out, int64_t ms);
 
 /* Returns the CRC-32 of gzip and zlib (RFC 1952, section 8).  --shard uses it to choose one of

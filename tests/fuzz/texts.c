@@ -60,8 +60,8 @@ as_json(const char *text)
 	size_t i, quotes = 0;
 
 	MUST(json_open_object(&out, NULL) == 0 &&
-	    json_text_or_null(&out, "a", text) == 0 &&
-	    json_number_or_null(&out, "b", 7) == 0 &&
+	    json_put_text_or_null(&out, "a", text) == 0 &&
+	    json_put_number_or_null(&out, "b", 7) == 0 &&
 	    json_close_object(&out) == 0 && buf_put(&out, "", 1) == 0);
 	for (i = 0; out.data[i] != '\0'; i++) {
 		MUST((unsigned char)out.data[i] >= ' ');
@@ -90,7 +90,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	(void)server_info_text(text, "role", part, sizeof(part));
 	(void)server_info_number(text, "uptime_in_seconds", -1);
 	(void)server_info_subfield(text, "lag", part, sizeof(part));
-	(void)redirect_read(text, &where);
+	(void)redirect_parse_error(text, &where);
 	if (server_error_explain(text, &fault) != FAULT_NONE)
 		fuzz_show(fault.text);
 	free(text);

@@ -109,7 +109,7 @@ on_front_message(void *arg, short revents)
 	struct front *f = arg;
 
 	(void)revents;
-	front_read_messages(f);
+	front_handle_pending_messages(f);
 }
 
 void
@@ -135,7 +135,7 @@ worker_hears(struct process *p, int signal)
 }
 
 void
-front_read_messages(struct front *f)
+front_handle_pending_messages(struct front *f)
 {
 	int signal;
 
