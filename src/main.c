@@ -41,10 +41,11 @@ open_missing_stdio(void)
 		if ((fds[i].revents & POLLNVAL) == 0)
 			continue;
 		closed |= 1U << i;
-		/* open(2) uses the lowest free number, which is i. */
+		/* open(2) uses the lowest free number, which is i.  If it fails, give up: i stays
+		 * free, so the call for the next descriptor would get the wrong number. */
 		if (open("/dev/null", i == STDOUT_FILENO ? O_RDONLY : O_RDWR) ==
 		    -1)
-			break; /* the next open(2) would get i, the wrong number */
+			break;
 	}
 	return closed;
 }
@@ -82,7 +83,7 @@ die_by_signal(int number, bool whole_group)
 	sigset_t mask;
 
 	(void)prctl(PR_SET_DUMPABLE, 0);
-	/* fails for SIGKILL, whose action is always the default */
+	/* Restore the default action.  This fails for SIGKILL, which always has that action. */
 	sigaction(number, &action, NULL);
 	signal_make_set_of_one(&mask, number);
 	kill(whole_group ? 0 : getpid(), number);

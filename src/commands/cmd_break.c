@@ -23,7 +23,7 @@
 
 struct breaking {
 	struct client client;
-	/* the options, with only the server that is being asked */
+	/* This copy of the options names only one server: the one that is being asked. */
 	struct config cfg;
 	struct outcome outcome;
 	int signal; /* the signal that ends rlock, or 0 */
@@ -116,8 +116,8 @@ notify_holders_on_server(struct breaking *b)
 	return 0;
 }
 
-/* Prepare a client for each server in turn, and call fn.  Returns for how many servers fn has
- * succeeded. */
+/* For each server in turn, set up b->client to talk to that server alone, and call fn.  Returns for
+ * how many servers fn has succeeded. */
 static int
 for_each_server(struct breaking *b, const struct config *cfg,
     int (*fn)(struct breaking *))
@@ -183,8 +183,9 @@ print_former_holders(struct breaking *b)
 
 /*
  * Break the lock on all servers, of which a majority has to answer.  Notify the holder only after
- * that, because a notified holder renews at once.  It would succeed on the servers that have not
- * been asked yet, and then acquire the lock again on those where it is already broken.
+ * that, because a notified holder renews at once.  If it were notified earlier, it could renew on
+ * the servers that have not been asked yet, and then acquire the lock again on those where it is
+ * already broken.
  */
 static int
 break_lock_and_report(struct breaking *b, const struct config *cfg)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * cmd_status: --status, --runs, --list, --overdue and --forget.  A long list is printed in
- * parts, while rlock is still reading the status of the other locks.
+ * cmd_status: carries out --status, --runs, --list, --overdue and --forget.  A long list is
+ * printed in parts, while rlock is still reading the status of the other locks.
  */
 #include "commands/commands.h"
 
@@ -30,7 +30,8 @@
 
 struct status_command {
 	struct client client;
-	/* a copy: find_locks points it at each server of a cluster in turn */
+	/* This is a copy of the options, because find_locks changes the server's address in it to
+	 * visit each server of a cluster. */
 	struct config cfg;
 	struct outcome outcome;
 	struct buf text;
@@ -126,6 +127,7 @@ forget_job_on_answer(void *arg, const struct answer *answer,
 	return 0;
 }
 
+/* --forget: delete the job's last success and the history of its runs from the server. */
 static int
 forget_job(struct status_command *l)
 {

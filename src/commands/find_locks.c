@@ -25,9 +25,9 @@ struct node {
 
 struct list {
 	struct client *client;
-	struct config *cfg; /* for the server or the node that is being asked */
-	/* A lock can have extra keys on the server, which stay after its release.  List the locks
-	 * that have this one: "job" (for --every) or "runs" (for --history). */
+	struct config *cfg; /* its endpoint is the server being asked */
+	/* Selects the locks to list by an extra key that stays on the server after their release.
+	 * "job" selects the locks used with --every, and "runs" those used with --history. */
 	const char *extra_key;
 	bool also_held; /* also list the locks that somebody holds */
 	find_locks_fn fn;
@@ -280,7 +280,7 @@ switch_client_to_node(struct list *l, int i)
 {
 	l->node = i;
 	if (l->nodes == NULL)
-		return 0; /* there is no cluster, and the client stays the same */
+		return 0; /* without a cluster, the client stays the same */
 	l->cfg->endpoint.kind = ENDPOINT_TCP;
 	l->cfg->endpoint.host = l->nodes[i].host;
 	l->cfg->endpoint.port = l->nodes[i].port;
@@ -309,6 +309,9 @@ list_locks_of_all_nodes(struct list *l)
 	return status;
 }
 
+/* Call fn with the status of each lock that matches cfg->pattern and was used with --every (if
+ * extra_key is "job") or --history ("runs").  With also_held, include the matching locks that
+ * somebody holds.  For a cluster, this changes *client and *cfg to reach each node. */
 int
 find_locks(struct client *client, struct config *cfg, const char *extra_key,
     bool also_held, find_locks_fn fn, void *arg, int *signal,

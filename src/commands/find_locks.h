@@ -29,11 +29,11 @@ typedef int (*find_locks_fn)(void *arg, const struct find_locks_facts *facts,
 /*
  * Call fn for each lock that matches cfg->pattern and has the selected extra key.  If
  * also_held is set, also call fn for the matching locks that somebody holds.  The locks are
- * sorted by name; in a cluster, separately for each node.
+ * sorted by name; in a cluster, separately for each primary.
  *
- * The caller has opened *client with cfg.  For a cluster, this function opens it again
- * for each node, and changes cfg.  Returns 0, or -1 and a fault.  If a signal has ended
- * the list, *signal is set to it.
+ * The caller must have called client_init with *client and cfg.  In a cluster, this function
+ * changes cfg and *client to talk to one primary after the other.  Returns 0, or -1 and a fault.
+ * If a signal has interrupted the search, *signal is set to its number.
  */
 int find_locks(struct client *client, struct config *cfg,
     const char *extra_key, bool also_held, find_locks_fn fn, void *arg, int *signal,

@@ -106,7 +106,9 @@ can_notify_any(const struct notification *n)
 	return false;
 }
 
-/* Make the server close the former holders' connections: they reconnect, and find the lock lost. */
+/* Notify the former holders that --break has released their lock.  To do that, make the server
+ * close their connections.  Each of them then reconnects, tries to renew, and finds the lock
+ * lost. */
 void
 notify_holders(struct client *client, const struct config *cfg,
     struct former_holder *holders, size_t count, int server, int *signal)

@@ -17,13 +17,14 @@
  * rlock need to do that. */
 #define OLDEST_VERSION 5
 
-#define FULL_PERCENT 90		 /* warn if more of maxmemory is in use */
-#define CLOCK_DIFFERENCE_MS 1000 /* warn if clocks differ by more than that */
-#define SLOW_LAG_S 10		 /* warn if a replica is further behind */
+#define FULL_PERCENT 90 /* warn if more of maxmemory is in use */
+#define SLOW_LAG_S 10	/* warn if a replica is further behind */
+/* The doctor warns if the server's clock differs from this host's by more than this. */
+#define CLOCK_DIFFERENCE_MS 1000
 /* A script may run for busy-reply-threshold before other clients get errors.  The doctor warns if
  * that setting is lower than this. */
 #define BUSY_LEAST_MS 100
-#define VALUE_MAX 64 /* bytes of a value in the answer to INFO */
+#define VALUE_MAX 64 /* the size of a buffer for one value from INFO */
 
 static void
 report_connection(const struct facts *f, struct findings *out)
@@ -348,7 +349,7 @@ check_missing_commands(const struct facts *f, struct findings *out)
 			continue;
 		if (r->may_be_missing && strcmp(r->acl, "select") != 0 &&
 		    strcmp(r->acl, "client|setname") != 0)
-			polls = true; /* r is needed to notify waiters */
+			polls = true; /* notifications need this command */
 		list = r->may_be_missing ? some : needed;
 		len = strlen(list);
 		snprintf(list + len,

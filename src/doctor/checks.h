@@ -16,7 +16,8 @@
 enum facts_setting {
 	FACTS_SAVE,		/* save: when the server writes a snapshot to disk */
 	FACTS_APPENDFSYNC,	/* appendfsync: how often it syncs its log of writes to disk */
-	FACTS_MIN_REPLICAS,	/* min-replicas-to-write: with fewer, it refuses writes */
+	FACTS_MIN_REPLICAS,	/* min-replicas-to-write: the server refuses writes if it has fewer
+				 * replicas than this */
 	FACTS_BUSY,		/* busy-reply-threshold: after a script has run for
 				 * this number of ms, other clients get errors */
 	FACTS_SETTINGS		/* the number of settings above */
@@ -59,8 +60,8 @@ struct facts {
 struct facts_sentinels {
 	int	 given;		/* how many sentinels are in the URL */
 	int	 reached;	/* how many of them have answered */
-	int	 agree;		/* how many report the same primary as the first one that
-				 * reports any, including that sentinel */
+	int	 agree;		/* rlock takes the first primary that any sentinel reports; this is
+				 * how many sentinels report that primary */
 	int	 known;		/* how many sentinels there are in total, according to
 				 * the first sentinel that reports a primary */
 	int	 quorum;	/* how many must find the primary unreachable before

@@ -90,6 +90,8 @@ put_escaped_pattern(struct buf *out, const char *text)
 	return 0;
 }
 
+/* Appends the arguments for ACL SETUSER to out, quoted for a shell.  They create a user "rlock"
+ * with the permissions for all locks whose keys begin with prefix. */
 int
 permissions_put_acl_setuser_args(struct buf *out, const char *prefix)
 {

@@ -18,7 +18,7 @@ struct permission {
 	const char	*acl;	/* the command as an ACL names it, such as "zadd" or
 				   "client|list" */
 
-	/* A harmless call of the command, as words that end in NULL.  These words are
+	/* A harmless call of the command, as a list of words followed by NULL.  Placeholders are
 	 * replaced: %L by the key of a lock that nobody uses, %Q by the key of its
 	 * queue, %C by a channel, %N by a name for the connection, %D by the number
 	 * of the database. */

@@ -23,6 +23,8 @@ now_us(void)
 	return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
 }
 
+/* Sends the Redis command in `words`, a list that ends in NULL, waits for the answer, and passes it
+ * to fn.  Returns 0 or -1. */
 int
 probe_ask_server(struct probe *x, const char *const *words, query_fn fn,
     void *arg, struct fault *fault)
@@ -212,6 +214,9 @@ init_client_for_unused_lock(struct probe *x, struct fault *fault)
 	return 0;
 }
 
+/* Runs the checks of --doctor on the server in cfg and on its Sentinels, and adds the results to
+ * out.  `several` says that the server is one of several that vote.  run_id is set to the server's
+ * unique ID, or to "".  Returns 0, or -1 if the server could not be checked. */
 int
 probe_server(const struct config *cfg, bool several, struct findings *out,
     char run_id[PROBE_RUN_ID_MAX], int *signal, struct fault *fault)

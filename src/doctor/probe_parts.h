@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * probe_parts: the state while one server is checked, and functions that only the
+ * probe_parts: the state while --doctor checks one server, and functions that only the
  * files probe*.c use.
  */
 #ifndef RLOCK_PROBE_PARTS_H
@@ -17,7 +17,7 @@ struct probe {
 	char key[48];	/* the random name of a lock that nobody uses */
 	struct facts facts;
 	char *info, *cluster;	/* the answers to INFO and CLUSTER INFO */
-	int permission;	/* which row of permissions_table is being checked */
+	int permission;	/* the index in permissions_table of the Redis command being tried */
 	int setting;	/* the index in facts.setting of the server setting being read */
 	int *signal;	/* gets the number of a signal that ends rlock */
 };
@@ -28,8 +28,8 @@ struct probe {
 int probe_ask_server(struct probe *x, const char *const *words, query_fn fn,
     void *arg, struct fault *fault);
 
-/* Finds out which permissions the user lacks, and which commands the server does not
- * have, and stores both in x->facts. */
+/* Tries the Redis commands that rlock needs.  Stores in x->facts which of them the Redis user may
+ * not run, and which the server does not have. */
 int probe_permissions(struct probe *x, struct fault *fault);
 
 /* Asks each sentinel in the URL which server is the primary, and appends to *out what --doctor

@@ -12,9 +12,11 @@
 #include "doctor/permissions.h"
 #include "doctor/probe_parts.h"
 
-/* Notes in the facts if the server has refused the test command, or does not know it. */
+/* If the server has refused the command that was just tried, or does not know it, notes that in
+ * x->facts, from which --doctor makes its report. */
 static int
-probe_on_permission(void *arg, const struct answer *answer, struct fault *fault)
+probe_note_if_refused(void *arg, const struct answer *answer,
+    struct fault *fault)
 {
 	const char *error = reply_error(answer->reply);
 	struct probe *x = arg;
@@ -57,6 +59,8 @@ runs_only_in_transaction(const struct permission *permission)
 	    strcmp(permission->acl, "exec") == 0;
 }
 
+/* Tries the Redis commands that rlock uses, and notes in x->facts which of them the server refuses
+ * or does not know. */
 int
 probe_permissions(struct probe *x, struct fault *fault)
 {
@@ -80,7 +84,7 @@ probe_permissions(struct probe *x, struct fault *fault)
 			    channel, database);
 		words[i] = NULL;
 		status =
-		    probe_ask_server(x, words, probe_on_permission, x, fault);
+		    probe_ask_server(x, words, probe_note_if_refused, x, fault);
 		if (strcmp(permission->acl, "multi") == 0)
 			in_transaction = ((x->facts.missing_permissions |
 					      x->facts.unknown_commands) >>

@@ -11,12 +11,14 @@
 
 /* What one sentinel says. */
 struct sentinel_view {
-	char primary[160]; /* "ADDRESS PORT", or "" if it names none */
-	int quorum;	   /* how many sentinels must agree before a failover */
-	int others;	   /* how many other sentinels it knows */
-	int replicas;	   /* how many replicas are up */
+	/* the primary as "ADDRESS PORT", or "" if the sentinel names none */
+	char primary[160];
+	int quorum;   /* how many sentinels must agree before a failover */
+	int others;   /* how many other sentinels this sentinel knows */
+	int replicas; /* how many replicas are up */
 };
 
+/* Stores the answer to SENTINEL MASTER, which describes the primary, in the view. */
 static int
 sentinel_on_primary(void *arg, const struct answer *answer, struct fault *fault)
 {
@@ -39,6 +41,7 @@ sentinel_on_primary(void *arg, const struct answer *answer, struct fault *fault)
 	return 0;
 }
 
+/* Counts the replicas that are up, according to the answer to SENTINEL REPLICAS. */
 static int
 sentinel_on_replicas(void *arg, const struct answer *answer,
     struct fault *fault)
@@ -60,7 +63,8 @@ sentinel_on_replicas(void *arg, const struct answer *answer,
 	return 0;
 }
 
-/* Asks sentinel number i.  Returns -1 if it does not answer. */
+/* Asks sentinel number i of the URL about the primary and its replicas, and fills in *view.
+ * Returns -1 if the sentinel does not answer. */
 static int
 ask_sentinel(const struct config *cfg, int i, struct sentinel_view *view,
     int *signal)
@@ -92,6 +96,8 @@ ask_sentinel(const struct config *cfg, int i, struct sentinel_view *view,
 	return status;
 }
 
+/* Asks all sentinels in the URL, checks their answers, and appends the results for --doctor to
+ * `out`.  If a signal arrives that ends rlock, this sets *signal and asks no further sentinel. */
 void
 probe_sentinels(const struct config *cfg, struct findings *out, int *signal)
 {

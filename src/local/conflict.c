@@ -28,6 +28,7 @@ set_holder_in_answer(struct answer *a, const struct record *r, int64_t left_ms)
 	answer_set_held(a, r->state == RECORD_NONE ? "" : r->text, left_ms);
 }
 
+/* Reads the entry's record into *r, and returns whether --min-hold still keeps the entry taken. */
 bool
 conflict_is_taken_by_min_hold(const struct hostlock *h, int entry,
     struct record *r)
@@ -36,6 +37,8 @@ conflict_is_taken_by_min_hold(const struct hostlock *h, int entry,
 	return r->state == RECORD_MIN_HOLD && record_left_ms(r) > 0;
 }
 
+/* Returns whether --min-hold keeps an entry in [from, to) taken that excludes this run.  A shared
+ * lock or a slot of the kind that this run wants does not, since the run can use another entry. */
 bool
 conflict_find_min_hold(const struct hostlock *h, int from, int to,
     struct answer *a)
@@ -56,6 +59,8 @@ conflict_find_min_hold(const struct hostlock *h, int from, int to,
 	return false;
 }
 
+/* A nested run can outlive its outer run.  Returns whether a nested run still holds the lock, or
+ * keeps it taken by --min-hold. */
 bool
 conflict_find_nested_run(const struct hostlock *h, struct answer *a)
 {
@@ -98,6 +103,8 @@ is_outer_run(const struct lock *lock, const char *token)
 	return false;
 }
 
+/* If this run was started under a run that holds the lock, returns the entry of that outer run, and
+ * sets *r to its record.  Otherwise returns -1. */
 int
 conflict_find_outer_run(const struct hostlock *h, const struct lock *lock,
     struct record *r)
@@ -115,6 +122,8 @@ conflict_find_outer_run(const struct hostlock *h, const struct lock *lock,
 	return -1;
 }
 
+/* Returns whether a holder uses another kind of lock than this run wants, such as -j 2 instead of
+ * -j 3.  The answer is then an error. */
 bool
 conflict_find_other_kind(const struct hostlock *h, const struct lock *lock,
     struct answer *a)
@@ -134,7 +143,9 @@ conflict_find_other_kind(const struct hostlock *h, const struct lock *lock,
 	return false;
 }
 
-/* All `count` entries are taken.  That is a deadlock if outer runs of this run hold them all. */
+/* Call this if all `count` entries that this run could use are taken.  Sets the answer to "somebody
+ * else holds the lock".  But if outer runs of this run hold all the entries, the answer is a
+ * deadlock, since they wait for this run to end. */
 void
 conflict_set_held_or_deadlock(const struct hostlock *h, const struct lock *lock,
     int count, struct answer *a)
@@ -174,6 +185,9 @@ conflict_find_once_marker(const struct hostlock *h, struct answer *a)
 	return true;
 }
 
+/* A run that started before /run/rlock existed has its lock file in /tmp.  Returns whether that
+ * file has a holder, or a record of --min-hold or --once that still applies.  Returns false if an
+ * outer run of this run holds the lock there. */
 bool
 conflict_find_in_tmp_fallback(const struct hostlock *h, const struct lock *lock,
     struct answer *a)

@@ -15,7 +15,8 @@
 #include "local/hostlock.h"
 #include "local/record.h"
 
-/* kind is "x0" (exclusive), "s0" (shared), or "jN" (N slots). */
+/* Whether a lock of this kind is exclusive.  The kinds are "x0" (exclusive), "s0" (shared), and
+ * "jN" (N slots). */
 bool kind_is_exclusive(const char *kind);
 
 /* Whether --once has recorded a success, so that the command is not to run
@@ -36,7 +37,7 @@ bool conflict_find_min_hold(const struct hostlock *h, int from, int to,
  * taken by --min-hold. */
 bool conflict_find_nested_run(const struct hostlock *h, struct answer *a);
 
-/* Whether another run holds the lock in a way that this run can't share: one of them
+/* Whether another run holds the lock in a way that this run can't share: one of the two runs
  * uses -s and the other one -j, or they want different numbers of slots. */
 bool conflict_find_other_kind(const struct hostlock *h, const struct lock *lock,
     struct answer *a);

@@ -28,6 +28,8 @@
 /* the most bytes to read from /proc/self/mountinfo */
 #define MOUNTS_MAX (1024 * 1024)
 
+/* Fills in a fault about a system call that has failed for the file or directory `what`.  `error`
+ * is its errno.  Returns -1. */
 int
 directory_set_fault(struct fault *fault, int error, const char *what)
 {
@@ -106,6 +108,8 @@ open_or_create_named(struct directory *d, const char *path, struct fault *fault)
 	return open_existing(d, path, O_NOFOLLOW, fault);
 }
 
+/* Opens the directory `path`, and creates it if it does not exist.  If path is NULL, opens the
+ * default directory.  Returns 0, or -1 and a fault. */
 int
 directory_open(struct directory *d, const char *path, struct fault *fault)
 {
@@ -126,6 +130,8 @@ directory_open(struct directory *d, const char *path, struct fault *fault)
 	return status;
 }
 
+/* Opens the directory again, since it may have been replaced, or the default may have changed from
+ * /tmp to /run/rlock.  If that fails, *d is unchanged. */
 int
 directory_reopen(struct directory *d, struct fault *fault)
 {
@@ -138,7 +144,8 @@ directory_reopen(struct directory *d, struct fault *fault)
 	return 0;
 }
 
-/* If d is the default /run/rlock, opens /tmp as *older: earlier runs may hold locks there. */
+/* If d is the default directory /run/rlock, opens /tmp as *older.  Runs that started before
+ * /run/rlock was created may still hold locks there.  Returns whether /tmp was opened. */
 bool
 directory_open_tmp_fallback(const struct directory *d, struct directory *older)
 {
@@ -168,6 +175,8 @@ directory_default_has_changed(const struct directory *d)
 	return d->prefix[0] != '\0' && access(DEFAULT_PATH, F_OK) == 0;
 }
 
+/* Returns true if the default directory is a /tmp that only this systemd service sees.  Its locks
+ * then do not exclude programs outside the service. */
 bool
 directory_default_in_private_tmp(void)
 {
@@ -210,6 +219,8 @@ hash_fnv1a(const char *text)
 	return h;
 }
 
+/* Writes the name of the file for the lock `key` to out.  Special characters are percent-encoded.
+ * A long name is cut, and ends in a hash of the whole key. */
 void
 directory_file_name(const struct directory *d, const char *key, char *out)
 {

@@ -13,11 +13,11 @@
 
 #include "util/fault.h"
 
-#define DIRECTORY_NAME_MAX	255	/* bytes of a file's name */
-#define DIRECTORY_KEY_MAX	4000	/* bytes of a lock's name, including --prefix */
+#define DIRECTORY_NAME_MAX	255	/* the longest name of a file, in bytes */
+#define DIRECTORY_KEY_MAX	4000	/* the longest name of a lock with its --prefix, in bytes */
 
 struct directory {
-	int		 fd;		/* -1: not open */
+	int		 fd;		/* -1 if the directory is not open */
 	char		*path;
 	const char	*prefix;	/* the beginning of the name of each
 					 * lock file; may be "" */
@@ -31,8 +31,8 @@ struct directory {
  * lock files begin with "rlock:".
  *
  * Returns 0, or -1 and a fault.  Its code is FAULT_UNAVAILABLE if users other than the
- * owner of the directory could delete lock files in it, or if path is not a directory.  A
- * symbolic link is refused, too, since another user may have made it.  The code is
+ * owner of the directory could delete lock files in it, or if path is not a directory.  If path is
+ * a symbolic link, it is refused, too, since another user may have made it.  The code is
  * FAULT_REFUSED if permissions are missing or the file system is read-only, and
  * FAULT_SYSTEM for all other errors.
  */

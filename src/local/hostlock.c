@@ -28,6 +28,8 @@ hostlock_init(struct hostlock *h, struct directory *dir)
 	*h = (struct hostlock) { .dir = dir, .file.fd = -1 };
 }
 
+/* Closes the lock file.  If this run still holds the lock, the kernel releases it as soon as all
+ * copies of the file's descriptor are closed. */
 void
 hostlock_close(struct hostlock *h)
 {
@@ -54,6 +56,7 @@ undo_acquire(struct hostlock *h)
 	lockfile_unlock_whole_file(&h->file);
 }
 
+/* Opens or creates the lock file, unless it is already open.  This does not take the lock. */
 int
 hostlock_open(struct hostlock *h, const struct lock *lock, struct fault *fault)
 {
@@ -74,6 +77,8 @@ hostlock_open(struct hostlock *h, const struct lock *lock, struct fault *fault)
 	return lockfile_open(&h->file, h->dir, lock->keys.lock, true, fault);
 }
 
+/* Returns the number of the slot that this run holds, or -1 if the lock has no slots.  The kind of
+ * a lock with N slots is "jN". */
 int
 hostlock_get_slot(const struct hostlock *h)
 {
@@ -244,11 +249,14 @@ open_and_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 	if (!h->held)
 		return;
 	a->verdict = VERDICT_OK;
-	/* The last holder may have succeeded and released the lock since the check above. */
+	/* Check again whether the job is already done (--once): the last holder may have succeeded
+	 * and released the lock since the check above. */
 	if (lock->once && conflict_find_once_marker(h, a))
 		undo_acquire(h);
 }
 
+/* Tries to take the lock, without waiting.  The answer is VERDICT_OK if this run gets the lock or
+ * already holds it. */
 void
 hostlock_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 {
@@ -257,11 +265,14 @@ hostlock_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 	do
 		open_and_acquire(h, lock, a);
 	while (a->verdict == VERDICT_FREE && ++tries < REMOVED_TRIES);
-	if (a->verdict == VERDICT_FREE) { /* somebody keeps removing the file */
+	/* If the file was removed during every try, report the lock as busy. */
+	if (a->verdict == VERDICT_FREE) {
 		answer_set_held(a, "", -1);
 	}
 }
 
+/* Answers VERDICT_OK if this run still holds the lock, and otherwise VERDICT_FREE.  The lock is
+ * lost if somebody removes or replaces its file. */
 void
 hostlock_check_held(struct hostlock *h, const struct lock *lock,
     struct answer *a)

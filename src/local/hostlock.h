@@ -50,8 +50,8 @@ void hostlock_acquire(struct hostlock *h, const struct lock *lock,
  * while the run holds the lock. */
 int hostlock_get_slot(const struct hostlock *h);
 
-/* Checks that this run still holds the lock.  The lock never expires, but it is
- * lost if somebody removes its file. */
+/* Checks whether this run still holds the lock: the answer is VERDICT_OK if it does, otherwise
+ * VERDICT_FREE.  The lock never expires, but it is lost if somebody removes its file. */
 void hostlock_check_held(struct hostlock *h, const struct lock *lock,
     struct answer *a);
 

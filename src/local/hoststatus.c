@@ -69,7 +69,8 @@ read_status_in_directory(const struct directory *dir, const char *name,
 			     fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
 }
 
-/* Reads the status of the local: lock `name` from its file.  A lock without a file is free. */
+/* Reads the status of a lock on this host (-u local:) from its file.  If there is no file, the lock
+ * is free. */
 int
 hoststatus_read(const struct directory *dir, const char *name,
     struct lock_status *s, struct fault *fault)
@@ -77,7 +78,7 @@ hoststatus_read(const struct directory *dir, const char *name,
 	struct directory older;
 	int status = read_status_in_directory(dir, name, s, fault);
 
-	/* Lock files are in /run/rlock by default, or in /tmp if that does not exist.  So a run
+	/* By default, lock files are in /run/rlock if it exists, and otherwise in /tmp.  So a run
 	 * that began before /run/rlock was created may hold the lock in /tmp.  Look there too, and
 	 * ignore errors. */
 	if (status == 0 && s->holder_count == 0 && !s->done &&

@@ -141,6 +141,8 @@ open_or_create(struct lockfile *f, bool make)
 	return f->fd == -1 ? -1 : 0;
 }
 
+/* Opens the file of the lock named `key`.  If the file does not exist, creates it if `make` is set,
+ * and otherwise returns 1.  Returns 0 if the file is open, or -1 and a fault. */
 int
 lockfile_open(struct lockfile *f, const struct directory *dir, const char *key,
     bool make, struct fault *fault)
@@ -204,7 +206,8 @@ set_entry_lock(const struct lockfile *f, int entry, short type)
 		.l_start = offset_of_entry(entry),
 		.l_len = 1 };
 
-	return fcntl(f->fd, F_OFD_SETLK, &range) == 0; /* since Linux 3.15 */
+	/* F_OFD_SETLK needs Linux 3.15 or later. */
+	return fcntl(f->fd, F_OFD_SETLK, &range) == 0;
 }
 
 bool
@@ -219,8 +222,9 @@ lockfile_release_entry(const struct lockfile *f, int entry)
 	(void)set_entry_lock(f, entry, F_UNLCK);
 }
 
-/* F_OFD_GETLK reports any one of the locks in the range.  To find the first one, ask again for
- * the range before the reported lock, until there is no lock in it. */
+/* Returns the first entry in [from, to) that another holder has claimed, or -1.  F_OFD_GETLK
+ * reports any one of the locks in a range, not always the first.  So ask again for the range before
+ * the reported lock, until there is no lock in it. */
 int
 lockfile_next_claimed_by_other(const struct lockfile *f, int from, int to)
 {
@@ -258,6 +262,7 @@ lockfile_next_possible_record(const struct lockfile *f, int from, int to)
 	return entry < to ? entry : -1;
 }
 
+/* Writes *r into the entry.  If r is NULL, erases the record that is there. */
 int
 lockfile_write_record(const struct lockfile *f, int entry,
     const struct record *r, struct fault *fault)
@@ -297,6 +302,8 @@ lockfile_notify_waiters(const struct lockfile *f)
 	(void)futimens(f->fd, NULL);
 }
 
+/* Reads the name of the lock from the header of the file `name`, and appends it to *key with its
+ * NUL.  Returns 0, or -1 if the file is not a readable lock file, or if there is no memory. */
 int
 lockfile_read_key(const struct directory *dir, const char *name,
     struct buf *key)

@@ -44,6 +44,7 @@ get_boot_id(void)
 	return id;
 }
 
+/* Fills *r with a record that expires in `ms` milliseconds.  If ms is 0, no time is stored. */
 void
 record_make(struct record *r, enum record_state state, const char *kind,
     const char *text, int64_t ms)
@@ -75,6 +76,8 @@ record_format(const struct record *r, char *out)
 	out[CRC_LEN - 1] = ' ';
 }
 
+/* Parses the RECORD_SIZE bytes at `in`.  If they are not a valid record, r->state is
+ * RECORD_NONE. */
 void
 record_parse(struct record *r, const char *in)
 {

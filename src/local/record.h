@@ -11,7 +11,7 @@
 
 #include "util/holder_token.h"
 
-#define RECORD_SIZE	1024		/* bytes of an entry */
+#define RECORD_SIZE	1024		/* the size of an entry in bytes */
 #define RECORD_TEXT_MAX	(TOKEN_MAX + 64)
 
 enum record_state {
@@ -29,12 +29,12 @@ struct record {
 					   (N slots); "-" for RECORD_DONE */
 	char	 boot[40];		/* the ID of the boot during which the record
 					   was written */
-	int64_t	 until_at;		/* when the record expires, by clock_now, or 0
-					   if it never does.  That clock starts again
-					   at each boot */
+	/* When the record expires, in ms since the boot (clock_now), or 0 if it never does. */
+	int64_t	 until_at;
 	int64_t	 until_wall_ms;		/* the same time by clock_wall_ms, for use
 					   after the next boot */
-	char	 text[RECORD_TEXT_MAX];	/* without a line feed */
+	/* What the text means depends on the state, see above.  It contains no line feed. */
+	char	 text[RECORD_TEXT_MAX];
 };
 
 /* Makes a record that expires after `ms` milliseconds, or never if ms is 0. */

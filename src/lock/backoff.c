@@ -13,12 +13,19 @@
  * worked for this long, the pauses start short again. */
 #define WORKING_MS 10000
 
+/* Has the user told rlock not to wait for a busy lock (-n, -w 0 or -r 0)? */
 bool
 backoff_has_single_try(const struct backoff *b)
 {
 	return config_wait_limit_ms(b->cfg) == 0;
 }
 
+/*
+ * Return the time at which the waiter gives up, or INT64_MAX for never.  Until the server has said
+ * that the lock is busy, the limit is -w, or else --connect-timeout.  After that, it is -w or the
+ * time that the retries of -r would take, whichever is shorter.  A single try (-n) has a limit only
+ * for reaching the server, and only if the user has set --connect-timeout.
+ */
 int64_t
 backoff_wait_ends_at(const struct backoff *b, bool ignore_retry_limit)
 {
@@ -35,6 +42,11 @@ backoff_wait_ends_at(const struct backoff *b, bool ignore_retry_limit)
 	return limit == CONFIG_FOREVER ? INT64_MAX : b->started_at + limit;
 }
 
+/*
+ * May the waiter try again after a failure?  With a single try (-n), it may do so only to reach the
+ * server, within a --connect-timeout that the user has set.  Other waiters always may: this
+ * function does not check their deadline.
+ */
 bool
 backoff_may_retry(const struct backoff *b, int64_t now)
 {
@@ -52,6 +64,8 @@ randomize_pause(int64_t ms)
 	return ms - token_random_number((uint32_t)half + 1);
 }
 
+/* Note since when the server has been answering.  If it goes on for WORKING_MS without a failure,
+ * the pauses after failures start short again. */
 void
 backoff_note_server_works(struct backoff *b, int64_t now)
 {
@@ -59,6 +73,7 @@ backoff_note_server_works(struct backoff *b, int64_t now)
 		b->working_since = now;
 }
 
+/* Has there been a failure, and has the server not worked again since then? */
 bool
 backoff_last_try_failed(const struct backoff *b)
 {
@@ -78,7 +93,8 @@ backoff_count_failure(struct backoff *b, int64_t now)
 		lease_times_connect_pause_ms(b->failures));
 }
 
-/* Count another try for a busy lock.  Return the pause in ms before it, or -1 if -r forbids it. */
+/* Count another try for a busy lock.  Return the pause in ms before that try, or -1 if the retries
+ * that --retries allows are used up. */
 int64_t
 backoff_count_poll(struct backoff *b)
 {

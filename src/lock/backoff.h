@@ -10,7 +10,7 @@
 
 #include "options/config.h"
 
-/* Set cfg and started_at, and initialize the other fields with zeros. */
+/* The caller sets cfg and started_at, the start of the wait.  All other fields begin as zeros. */
 struct backoff {
 	const struct config	*cfg;
 	int64_t	 started_at;
@@ -62,7 +62,8 @@ bool backoff_last_try_failed(const struct backoff *b);
  */
 int64_t backoff_count_failure(struct backoff *b, int64_t now);
 
-/* Count a poll, and return the pause in ms before it, or -1 if -r allows no more polls. */
+/* Count a poll, that is, another try for a busy lock by a waiter that cannot rely on being
+ * notified.  Returns the pause in ms before that try, or -1 if -r allows no more retries. */
 int64_t backoff_count_poll(struct backoff *b);
 
 #endif

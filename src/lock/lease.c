@@ -24,12 +24,12 @@ struct lease {
 	struct loop_timer stop_timer; /* time to stop the command */
 	struct loop_timer kill_timer; /* time to kill the command */
 	int64_t failures;	      /* failed tries in a row */
-	int64_t disconnects;	      /* since the last scheduled renewal */
+	int64_t disconnects;	      /* connections that broke recently */
 	struct fault renewal_fault;   /* why the last renewal failed */
 	int64_t renewals;
 	int64_t margin_ms;	/* the shortest time a lease had left so far */
 	char holder[TOKEN_MAX]; /* after a loss: who holds the lock now */
-	/* for the release */
+	/* The remaining fields are used only to release the lock. */
 	enum lock_op op;	/* LOCK_RELEASE_FAST or LOCK_RELEASE */
 	bool maybe_released;	/* an earlier release may have worked */
 	bool was_lost, expired; /* the lock's state when the release began */
@@ -96,8 +96,8 @@ finish_release_and_report(struct lease *l, enum lease_event event)
 	l->fn(l->arg, l->result, &l->fault);
 }
 
-/* The caller of lease_release or lease_stop_waiting_for_release does not expect that its
- * handler is called before the function returns.  So let the loop call it later. */
+/* End the release now, but let a timer report the result.  The callers of lease_release and
+ * lease_stop_waiting_for_release do not expect a call of l->fn before these functions return. */
 static void
 finish_release_and_report_soon(struct lease *l, enum lease_event event)
 {
@@ -105,11 +105,9 @@ finish_release_and_report_soon(struct lease *l, enum lease_event event)
 	loop_timer_set(l->loop, &l->next_timer, clock_now());
 }
 
-/*
- * If the connection broke, the server may have restarted without its data, and somebody else could
+/* If the connection broke, the server may have restarted without its data, and somebody else could
  * take the lock.  So try again at once, to find out whether the lock is lost.  If connections keep
- * breaking, pause between the tries: a firewall may close every connection after its first answer.
- */
+ * breaking, pause between the tries: a firewall may close each one after its first answer. */
 static void
 retry_failed_renewal(struct lease *l, const struct fault *fault, bool broken)
 {
@@ -177,7 +175,7 @@ send_release(struct lease *l)
 {
 	l->lock->asking_ms = clock_now() - l->lock->first_asked_at;
 	quorum_ask(l->quorum, l->lock, l->op,
-	    lease_times_release_timeout_ms(l->cfg->ttl_ms,
+	    lease_times_release_try_timeout_ms(l->cfg->ttl_ms,
 		l->cfg->command_timeout_ms),
 	    true);
 }
@@ -196,17 +194,16 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 					       LEASE_RELEASED);
 		break;
 	case VERDICT_ASK_AGAIN:
-		/* Either the fast script was not enough, or the full one has not yet found a live
-		   waiter in a long queue.  Send the full one.  If the lock is released already,
-		   the answer will be VERDICT_FREE or VERDICT_HELD, which is then not a loss. */
+		/* Send the full script: either the fast one was not enough, or the full one has
+		 * released the lock, but is still searching a long queue for a live waiter.  Note
+		 * such a release, so that the next answer is not taken for a lost lock. */
 		l->maybe_released = l->maybe_released || answer->released;
 		l->op = LOCK_RELEASE;
 		send_release(l);
 		break;
 	case VERDICT_HELD:
 	case VERDICT_FREE:
-		/* This process does not hold the lock any more.  Either it was lost, or an earlier
-		 * release has worked. */
+		/* Either the lock was lost, or an earlier try has already released it. */
 		memcpy(l->holder, answer->holder, sizeof(l->holder));
 		finish_release_and_report(l,
 		    l->maybe_released ? LEASE_RELEASED : LEASE_WAS_LOST);
@@ -260,7 +257,7 @@ lease_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 }
 
 static void
-lease_on_next_step(void *arg)
+lease_renew_release_or_report(void *arg)
 {
 	struct lease *l = arg;
 
@@ -275,7 +272,7 @@ lease_on_next_step(void *arg)
 	case STATE_RELEASING:
 		send_release(l);
 		break;
-	case STATE_OVER: /* the release has ended, but its result is not reported yet */
+	case STATE_OVER: /* report the result of the release */
 		l->fn(l->arg, l->result, &l->fault);
 		break;
 	case STATE_LOST:
@@ -319,7 +316,7 @@ lease_new(struct loop *loop, const struct config *cfg, struct quorum *quorum,
 	l->lock = lock;
 	l->fn = fn;
 	l->arg = arg;
-	loop_timer_init(&l->next_timer, lease_on_next_step, l);
+	loop_timer_init(&l->next_timer, lease_renew_release_or_report, l);
 	loop_timer_init(&l->stop_timer, lease_on_stop_time, l);
 	loop_timer_init(&l->kill_timer, lease_on_kill_time, l);
 	loop_timer_init(&l->release_timeout, lease_on_release_timeout, l);
@@ -355,6 +352,7 @@ lease_suspend_timers(struct lease *l)
 	clear_timers(l);
 }
 
+/* Undo lease_suspend_timers.  If the lock is still held, the next renewal is due at once. */
 void
 lease_resume_timers(struct lease *l)
 {
@@ -363,6 +361,7 @@ lease_resume_timers(struct lease *l)
 		set_timers(l, clock_now());
 }
 
+/* Stop renewing, and begin to release the lock.  The loop calls l->fn with the result later. */
 void
 lease_release(struct lease *l, const struct release_options *options)
 {
@@ -412,6 +411,7 @@ lease_current_times(const struct lease *l)
 	return l->times;
 }
 
+/* Returns the time until the lease expires: 0 if it has expired, and -1 if it never does. */
 int64_t
 lease_left_ms(const struct lease *l)
 {
@@ -438,7 +438,7 @@ lease_holder_after_loss(const struct lease *l)
 }
 
 int64_t
-lease_renewals(const struct lease *l)
+lease_renewal_count(const struct lease *l)
 {
 	return l->renewals;
 }

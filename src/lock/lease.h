@@ -30,7 +30,7 @@ struct lease;
 /* "With a fault" means that the handler gets a fault that says why. */
 enum lease_event {
 	LEASE_RENEWED,
-	LEASE_RENEWAL_FAILED,	/* it will be tried again; with a fault */
+	LEASE_RENEWAL_FAILED,	/* rlock will try again to renew the lock; with a fault */
 	LEASE_IN_DOUBT,		/* no renewal has succeeded in time: stop the
 				   command */
 	LEASE_KILL_TIME,	/* the lock is still in doubt, and the lease is about
@@ -98,8 +98,8 @@ const struct fault *lease_not_renewed_reason(const struct lease *l);
  * does not know. */
 const char *lease_holder_after_loss(const struct lease *l);
 
-/* How often the lock was renewed. */
-int64_t lease_renewals(const struct lease *l);
+/* How many times the lock has been renewed so far. */
+int64_t lease_renewal_count(const struct lease *l);
 
 /* How close the lease has come to its end: the shortest time that was left when the lock was
  * renewed or released.  0 if the lease had expired; -1 if it never expires. */

@@ -118,6 +118,8 @@ query_on_signal(void *arg, const struct signalfd_siginfo *info)
 	end_query(q, -1);
 }
 
+/* Send the request `op` for this lock, wait for the answer, and pass it to fn.  Returns 0, or -1
+ * and a fault.  *signal is set to the signal that has interrupted the wait, or to 0. */
 int
 query_run(struct loop *loop, const struct config *cfg, struct quorum *quorum,
     struct lock *lock, enum lock_op op, query_fn fn, void *arg, int *signal,
@@ -127,6 +129,8 @@ query_run(struct loop *loop, const struct config *cfg, struct quorum *quorum,
 	    fault);
 }
 
+/* Send the request `op` for all these locks at once, wait for the answers, and pass each to fn.
+ * If the server is unreachable, try again for up to --connect-timeout. */
 int
 query_run_each(struct loop *loop, const struct config *cfg,
     struct quorum *quorum, struct lock *locks, size_t count, enum lock_op op,

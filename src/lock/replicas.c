@@ -13,7 +13,7 @@
 #include "protocol/lease_times.h"
 
 static void
-send_lock_request(struct replicas *r, enum lock_op op)
+send_renew_or_wait(struct replicas *r, enum lock_op op)
 {
 	quorum_ask(r->quorum, r->lock, op,
 	    lease_times_renew_timeout_ms(r->cfg->ttl_ms,
@@ -28,12 +28,12 @@ wait_for_replicas_if_renewed(struct replicas *r, const struct answer *answer)
 
 	switch (answer->verdict) {
 	case VERDICT_OK:
-		send_lock_request(r, LOCK_WAIT_REPLICAS);
+		send_renew_or_wait(r, LOCK_WAIT_REPLICAS);
 		return;
 	case VERDICT_ASK_AGAIN:
 		/* The fast script can't renew a lock that has nested runs.  Renew again: this
 		 * time the full script is sent. */
-		send_lock_request(r, LOCK_RENEW);
+		send_renew_or_wait(r, LOCK_RENEW);
 		return;
 	case VERDICT_HELD:
 	case VERDICT_FREE:
@@ -86,6 +86,8 @@ replicas_on_failed(void *arg, enum server_failure why,
 	r->fn(r->arg, fault);
 }
 
+/* Start to wait until enough replicas have the lock.  This replaces the handlers of `quorum`.
+ * Later, fn is called once: with NULL on success, and otherwise with a fault. */
 void
 replicas_start_waiting(struct replicas *r, const struct config *cfg,
     struct quorum *quorum, struct lock *lock, replicas_fn fn, void *arg)
@@ -98,5 +100,5 @@ replicas_start_waiting(struct replicas *r, const struct config *cfg,
 		.cfg = cfg, .quorum = quorum, .lock = lock, .fn = fn, .arg = arg
 	};
 	quorum_set_handlers(quorum, &handlers, r);
-	send_lock_request(r, LOCK_RENEW);
+	send_renew_or_wait(r, LOCK_RENEW);
 }

@@ -31,6 +31,7 @@ end_without_callback(struct waiter *w, enum waiter_end end)
 	loop_timer_clear(w->loop, &w->deadline);
 }
 
+/* End the wait without sending a release, and report the result to handlers->ended. */
 void
 waiter_end_now(struct waiter *w, enum waiter_end end)
 {
@@ -41,6 +42,7 @@ waiter_end_now(struct waiter *w, enum waiter_end end)
 	w->handlers->ended(w->arg, end, w->sent_at, failed ? &w->fault : NULL);
 }
 
+/* End the wait.  If this waiter may hold the lock or be in the queue, first send a release. */
 void
 waiter_release_and_end(struct waiter *w, enum waiter_end end)
 {
@@ -77,6 +79,7 @@ request_lock(struct waiter *w, enum lock_op op)
 	lock_mark_held_slot_unknown(w->lock);
 }
 
+/* Ask for the lock with the full script, which can also put this waiter in the queue. */
 void
 waiter_send_full_request(struct waiter *w)
 {
@@ -119,6 +122,8 @@ poll_later_or_give_up(struct waiter *w)
 		loop_timer_set(w->loop, &w->timer, clock_add(clock_now(), ms));
 }
 
+/* Set the timer for the next request, or give up if polling has used up the retries.  The holder's
+ * lease expires in left_ms, and `ahead` waiters come before this one. */
 void
 waiter_wait_to_ask_again(struct waiter *w, int64_t left_ms, int64_t ahead)
 {
@@ -177,6 +182,7 @@ waiter_retry_or_give_up(struct waiter *w, const struct fault *fault, bool broke)
 
 /* --- events ---------------------------------------------------------------- */
 
+/* Set the timer that ends the wait.  With ignore_retry_limit, -r does not shorten the time. */
 void
 waiter_set_deadline(struct waiter *w, bool ignore_retry_limit)
 {
@@ -352,7 +358,8 @@ waiter_on_timer(void *arg)
 	case STATE_ASKING:
 	case STATE_CLEANING:
 	case STATE_LEAVING:
-		break; /* a request is under way; its timeout arrives in waiter_on_failed */
+		/* A request is under way.  If it times out, waiter_on_failed is called. */
+		break;
 	}
 }
 
@@ -427,7 +434,9 @@ waiter_cancel(struct waiter *w)
 	}
 }
 
-/* The holder's token or "".  If superseded: the newer run's token.  If already done: the marker. */
+/* Returns the token of the lock's holder, or "" if none is known.  But if a newer run with
+ * --supersede has ended the wait, returns that run's token.  And if --once or --every has found
+ * that the job has already succeeded, returns the marker, which says who ran it and when. */
 const char *
 waiter_holder_token_or_marker(const struct waiter *w)
 {
@@ -435,7 +444,7 @@ waiter_holder_token_or_marker(const struct waiter *w)
 }
 
 int64_t
-waiter_retries(const struct waiter *w)
+waiter_retry_count(const struct waiter *w)
 {
 	return w->retries;
 }

@@ -29,19 +29,19 @@ enum waiter_end {
 	WAITER_CANCELED		/* waiter_cancel was called */
 };
 
-/* What can happen during the wait.  "With a fault" means that the handler gets a fault that says
- * why. */
+/* What can happen during the wait.  For WAITER_NOT_CONNECTED, WAITER_DISCONNECTED and WAITER_POLLS,
+ * the handler `progress` also gets a fault that says why. */
 enum waiter_event {
 	WAITER_WAITS,		/* somebody else holds the lock */
 	WAITER_NO_EXPIRY,	/* the holder's lock has no expiry time, so it stays
 				   even if the holder has died */
-	WAITER_NOT_CONNECTED,	/* a request has failed while this waiter is not in the queue, and
-				   it will try again; with a fault */
-	WAITER_DISCONNECTED,	/* the server has become unreachable.  This waiter
-				   keeps its place in the queue; with a fault */
+	WAITER_NOT_CONNECTED,	/* a request has failed while this waiter is not in the queue.  The
+				   waiter will try again */
+	WAITER_DISCONNECTED,	/* the server has become unreachable.  This waiter keeps its place
+				   in the queue */
 	WAITER_RECONNECTED,	/* the server answers again */
-	WAITER_POLLS		/* the server refuses SUBSCRIBE, so this waiter gets no
-				   messages and has to poll; with a fault */
+	WAITER_POLLS		/* the server refuses SUBSCRIBE, so this waiter gets no messages and
+				   has to poll */
 };
 
 struct waiter_handlers {
@@ -68,7 +68,7 @@ struct waiter *waiter_new(struct loop *loop, const struct config *cfg,
     const struct waiter_handlers *handlers, void *arg, struct fault *fault);
 void waiter_free(struct waiter *w);
 
-/* Send the first request. */
+/* Begin the wait: send the first request for the lock. */
 void waiter_start(struct waiter *w);
 
 /*
@@ -84,6 +84,6 @@ const char *waiter_holder_token_or_marker(const struct waiter *w);
 
 /* How often the waiter has repeated its request for the lock, to poll or after a failure.  Requests
  * that it sends because the server has notified it do not count. */
-int64_t waiter_retries(const struct waiter *w);
+int64_t waiter_retry_count(const struct waiter *w);
 
 #endif

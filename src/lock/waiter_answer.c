@@ -19,6 +19,7 @@
 
 /* --- requests -------------------------------------------------------------- */
 
+/* Give the waiter a new token, and forget what is known about the old one. */
 int
 waiter_make_token(struct waiter *w)
 {
@@ -30,10 +31,13 @@ waiter_make_token(struct waiter *w)
 	    "cannot get random numbers from the system");
 }
 
+/* Choose the request for the full acquire script, which, unlike the fast one, can put the waiter in
+ * the queue. */
 enum lock_op
 waiter_choose_full_op(const struct waiter *w)
 {
-	/* Several independent servers have no common queue. */
+	/* Do not enter the queue if there is only one try (-n).  Several independent servers have
+	 * no common queue that the waiter could enter. */
 	if (backoff_has_single_try(&w->backoff) || w->cfg->server_count > 1)
 		return LOCK_ACQUIRE_NOW;
 	return w->cannot_subscribe ? LOCK_ACQUIRE_POLLING :
@@ -62,6 +66,8 @@ waiter_send_release(struct waiter *w, int64_t limit_ms)
 	quorum_ask(w->quorum, w->lock, LOCK_RELEASE, limit_ms, true);
 }
 
+/* Is it possible that the server has this waiter as a holder or in the queue?  If so, the waiter
+ * has to send a release before it gives up. */
 bool
 waiter_needs_release(const struct waiter *w)
 {
@@ -69,6 +75,8 @@ waiter_needs_release(const struct waiter *w)
 	    (w->state == STATE_ASKING && quorum_has_sent_anything(w->quorum));
 }
 
+/* A request for the lock has failed, but the server may still grant the lock.  Prevent that, or
+ * make sure that the lock is released, either now or when the waiter gives up. */
 void
 waiter_guard_against_late_grant(struct waiter *w, enum server_failure why)
 {
@@ -120,7 +128,8 @@ retry_vote_or_give_up(struct waiter *w)
 	waiter_wait_to_ask_again(w, -1, 0);
 }
 
-/* Somebody else holds the lock, or is next, and this waiter is in the queue. */
+/* The server has put this waiter in the queue.  The first time, report that it has to wait.  Then
+ * wait for a message from the server, or until it is time to ask again. */
 static void
 report_and_wait_in_queue(struct waiter *w, const struct answer *answer)
 {
@@ -143,12 +152,13 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 	    answer->op == LOCK_ACQUIRE_POLLING;
 
 	w->backoff.holder_seen = true;
-	/* Without -w, --connect-timeout limits the wait, but only until the server answers.  If
-	 * that limit made this the last try, go on waiting after all. */
+	/* Without -w, the wait ends after --connect-timeout, but only if no holder was seen.  Now
+	 * there is a holder, so the deadline may have moved into the future.  In that case, this is
+	 * no longer the last try. */
 	if (backoff_wait_ends_at(&w->backoff, false) > clock_now())
 		w->last_try = false;
-	/* Once the server has worked for a while, the pauses after failures start short again.
-	 * handle_lock_granted does not make this call: a grant either ends the wait, or has come
+	/* Note that the server works: if that lasts, the pauses after failures start short again.
+	 * handle_lock_granted does not note this, since a grant either ends the wait, or has come
 	 * too late, which counts as a failure. */
 	backoff_note_server_works(&w->backoff, clock_now());
 	w->token_may_exist = joined;
@@ -181,8 +191,8 @@ handle_lock_granted(struct waiter *w, int64_t sent_at)
 	struct fault fault;
 
 	w->token_may_exist = true;
-	/* If the answer took so long that the lease is nearly over, there is no time to run a
-	   command.  So ask again. */
+	/* If the answer took so long that the lease has nearly expired, there is no time to run a
+	 * command.  So treat this try as failed. */
 	if (clock_now() >= lease.stop_at) {
 		fault_set(&fault, FAULT_UNAVAILABLE, 0,
 		    "%s: the answer took too long for such a short lease (use a longer -t)",
@@ -197,8 +207,9 @@ handle_lock_granted(struct waiter *w, int64_t sent_at)
 static void
 handle_error(struct waiter *w, const struct answer *answer)
 {
-	/* After a failover or with a full disk, the server refuses requests for a while.  A
-	   waiter that has a place in the queue waits until that is over. */
+	/* Some errors go away: the server is unavailable, or refuses writes after a failover or
+	 * with a full disk (FAULT_UNFIT).  Try again, or give up if no time is left.  After
+	 * FAULT_UNFIT, only a waiter that has entered the queue tries again. */
 	if (answer->fault.code == FAULT_UNAVAILABLE ||
 	    (w->backoff.queued && answer->fault.code == FAULT_UNFIT &&
 		!answer->final)) {

@@ -30,8 +30,8 @@ struct waiter {
 	void *arg;
 	enum state state;
 	struct backoff backoff;
-	struct loop_timer timer;    /* for the next request */
-	struct loop_timer deadline; /* when the time to wait is over */
+	struct loop_timer timer;    /* fires when it is time to ask for the lock again */
+	struct loop_timer deadline; /* fires when the time to wait is over */
 	int64_t retries;
 	bool last_try; /* the time to wait is over: give up if this try fails */
 	char holder[TOKEN_MAX];
@@ -44,15 +44,16 @@ struct waiter {
 				   this token, and then use a new one */
 	bool cannot_subscribe; /* the server refuses SUBSCRIBE, so poll */
 
-	/* Which events were reported, so that they are not repeated. */
-	bool reported_unreachable;  /* that the server is unreachable.  When it answers again,
-				     * report that, too */
+	/* These flags say what the user was already told, so that no message is repeated. */
+	bool reported_unreachable;  /* the server is unreachable.  When it answers again,
+				     * tell the user that, too */
 	bool reported_this_failure; /* a failure was reported: report no other until the server has
 					worked for 10 s, or until this waiter enters the queue */
-	bool reported_waiting;	    /* that the lock is busy (used only with several servers) */
-	bool reported_endless;	    /* that the holder's lock never expires */
+	bool reported_waiting;	    /* the lock is busy (used only with several servers) */
+	bool reported_endless;	    /* the holder's lock never expires */
 
-	/* What handlers->ended will get. */
+	/* handlers->ended gets these values: how the wait has ended, and when the request that
+	 * acquired the lock was sent. */
 	enum waiter_end end;
 	int64_t sent_at;
 };
@@ -78,12 +79,14 @@ void waiter_wait_to_ask_again(struct waiter *w, int64_t left_ms, int64_t ahead);
 
 /* Set the timer that ends the wait: after the time of -w, or after the sum of the pauses between
  * the retries of -r, whichever is shorter.  With ignore_retry_limit, only -w counts.  A waiter that
- * polls uses this flag, since it counts its retries instead. */
+ * polls uses this flag, since it counts its retries instead.  Until the server has said that the
+ * lock is held, -r does not count, and --connect-timeout takes the place of a missing -w. */
 void waiter_set_deadline(struct waiter *w, bool ignore_retry_limit);
 
-/* A try has failed, because of `fault`.  Pause, and then try again; or end the wait, if no other
- * try is allowed.  `broke` means that an open connection was lost.  A waiter in the queue does not
- * report that at once, since the next try often succeeds. */
+/* A try has failed, because of `fault`.  If no other try is allowed, end the wait.  Otherwise warn
+ * the user (through handlers->progress), pause, and try again.  `broke` means that an open
+ * connection was lost.  A waiter in the queue then does not warn at once, since the next try often
+ * succeeds. */
 void waiter_retry_or_give_up(struct waiter *w, const struct fault *fault,
     bool broke);
 

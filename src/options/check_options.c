@@ -286,7 +286,7 @@ find_option_needing_history(const struct config *cfg)
  * rlock keeps no history of runs, and several servers would each know only some of the runs.  In
  * these cases, RLOCK_HISTORY is ignored. */
 static int
-limit_history_to_one_server(struct config *cfg, struct fault *fault)
+require_one_server_for_history(struct config *cfg, struct fault *fault)
 {
 	const char *what = find_option_needing_history(cfg);
 	bool local = cfg->endpoint.kind == ENDPOINT_LOCAL;
@@ -355,8 +355,8 @@ check_several_servers(const struct config *cfg, struct fault *fault)
 	return 0;
 }
 
-/* Refuses options that need a server if the URL is local:, or if
- * --on-unreachable allows the run to go on without a server. */
+/* A run has no server if the URL is local:, and may have none with --on-unreachable run or local.
+ * In these cases, refuse the options that need a server, such as --fence. */
 static int
 check_options_needing_server(const struct config *cfg, struct fault *fault)
 {
@@ -416,7 +416,7 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 		return -1;
 	if (config_complete_servers(cfg, fault) == -1 ||
 	    check_tls(cfg, fault) == -1 ||
-	    limit_history_to_one_server(cfg, fault) == -1 ||
+	    require_one_server_for_history(cfg, fault) == -1 ||
 	    check_several_servers(cfg, fault) == -1)
 		return -1;
 	return check_options_needing_server(cfg, fault);

@@ -49,7 +49,9 @@ config_get_key(const struct config *cfg, int i)
 	return i == 0 ? cfg->key : cfg->more_keys[i - 1];
 }
 
-/* Copies the settings for lock i of several -k.  Only the first -k keeps options such as --once. */
+/* Makes *copy the settings for a single lock: the one at index i if the names given with -k are
+ * sorted.  --once, --min-hold, --every, --history and --fence apply only to the first -k on the
+ * command line.  *is_first_key says whether this is that lock. */
 void
 config_copy_for_lock(const struct config *cfg, int i, struct config *copy,
     bool *is_first_key)
@@ -98,6 +100,7 @@ config_get_server(const struct config *cfg, int i)
 	return i == 0 ? &cfg->endpoint : &cfg->other_servers[i - 1];
 }
 
+/* Adds an empty entry to the list of servers, and returns it for the caller to fill in. */
 struct endpoint *
 config_add_server(struct config *cfg, struct fault *fault)
 {
@@ -169,7 +172,8 @@ choose_password(const struct config *cfg, struct endpoint *ep,
 	    &ep->sentinel_password, fault);
 }
 
-/* Adds the default server if none is given, and sets the passwords and the name for messages. */
+/* Adds the default server if the user has given none, and chooses each server's password.  Also
+ * sets cfg->display_name, which is what messages call the server or servers. */
 int
 config_complete_servers(struct config *cfg, struct fault *fault)
 {
@@ -247,6 +251,8 @@ total_retry_pause_ms(const struct config *cfg)
 	return sum;
 }
 
+/* Returns how long rlock may wait for a lock: the time of -w, or the sum of the pauses between the
+ * retries of -r, whichever is shorter.  Returns CONFIG_FOREVER if there is no limit. */
 int64_t
 config_wait_limit_ms(const struct config *cfg)
 {
@@ -260,8 +266,9 @@ config_wait_limit_ms(const struct config *cfg)
 	return limit;
 }
 
-/* The wanted time between the first signal and SIGKILL if the lock can't be renewed.  A longer time
- * makes the first signal earlier, so --on-lost pause asks for the whole lease. */
+/* If the lock can't be renewed, the command gets SIGKILL just before the lease expires.  Returns
+ * how long before that rlock should stop or pause the command; at most an eighth of the lease is
+ * used.  For --on-lost pause, returns the whole lease, to pause as early as possible. */
 int64_t
 config_kill_delay_ms(const struct config *cfg)
 {

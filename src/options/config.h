@@ -53,8 +53,8 @@ struct tls_options {
  * only store numbers of the size of an int or an int64_t. */
 struct config {
 	enum config_verb verb;
-	bool		 help_all;	/* --help all */
-	/* lock */
+	bool		 help_all;	/* "--help all" was given: show every option */
+	/* --- settings for the lock --- */
 	const char	*key;		/* the name of the lock, from the first -k.
 					   --shard appends a number to it */
 	const char	*key_without_shard;	/* `key` without the number from --shard */
@@ -73,15 +73,18 @@ struct config {
 	int		 shard;		/* which of the N locks --shard has chosen, or -1 */
 	int64_t		 wait_ms;	/* -w; 0 means to ask only once (-n), and
 					   CONFIG_FOREVER that there is no limit */
-	int64_t		 retries;	/* -r, or CONFIG_FOREVER for no limit */
+	/* -r: how many times rlock asks again for a busy lock; CONFIG_FOREVER means no limit. */
+	int64_t		 retries;
 	int64_t		 retry_delay_ms;
 	int64_t		 retry_max_ms;
 	int		 conflict_status;	/* exit status if the lock is busy */
-	int		 supersede;	/* bool: take the place of all earlier waiters */
-	/* command */
+	/* bool: remove all earlier waiters from the queue; they exit without running their commands
+	 * (--supersede). */
+	int		 supersede;
+	/* --- settings for the command --- */
 	const char	*shell_command;	/* the argument of -c, or NULL */
-	char		**command;	/* ends in NULL; for -c it is
-					   /bin/sh -c STRING */
+	/* The command and its arguments, followed by NULL.  With -c, this is /bin/sh -c STRING. */
+	char		**command;
 	enum config_on_lost on_lost;
 	enum config_unreachable on_unreachable;
 	int		 signal;	/* the first signal that stops the command */
@@ -96,12 +99,12 @@ struct config {
 	int64_t		 overdue_after_ms;
 	int		 history;	/* how many runs the server remembers */
 	bool		 history_given;	/* --history was given, not only RLOCK_HISTORY */
-	/* for verbs other than VERB_RUN */
-	const char	*token;		/* --token, or NULL */
+	/* --- settings for verbs other than VERB_RUN --- */
+	const char	*token;		/* --token: what --acquire has printed, or NULL */
 	const char	*pattern;	/* the argument of --list or --overdue, or
 					   NULL */
-	int		 json;		/* bool */
-	/* server */
+	int		 json;		/* bool: print JSON instead of text (--json) */
+	/* --- settings for the servers --- */
 	struct endpoint	 endpoint;	/* the first server */
 	struct endpoint	*other_servers;	/* all but the first, or NULL */
 	int		 server_count;	/* if there are 2 or more, a majority of them
@@ -115,9 +118,9 @@ struct config {
 	int64_t		 command_timeout_ms;
 	int		 replicas;	/* how many replicas must confirm the lock */
 	struct tls_options tls;
-	const char	*password_file;	/* FILE, or NULL */
-	const char	*env_password;	/* REDISCLI_AUTH, or NULL */
-	/* output */
+	const char	*password_file;	/* the path given with --password-file, or NULL */
+	const char	*env_password;	/* the password in $REDISCLI_AUTH, or NULL */
+	/* --- settings for the output --- */
 	int		 verbosity;	/* enum log_level */
 	const char	*report;	/* FILE for a JSON report of the run, or NULL */
 	const char	*metrics;	/* FILE for Prometheus metrics, or NULL */
@@ -174,11 +177,10 @@ int config_copy_for_unreachable(const struct config *cfg, struct config *copy,
     struct fault *fault);
 
 /*
- * If the lease can't be renewed, rlock first sends the command a signal, and then
- * SIGKILL, shortly before the lease expires.  Returns the time that the user wants between
- * the two, normally --kill-after.  The longer this time, the earlier the first signal is sent.
- * So with --on-lost pause, it is the whole lease, to pause the command as early as possible.
- * The caller has to limit this time to a part of the lease.
+ * If the lease can't be renewed, rlock signals the command, and sends SIGKILL shortly before the
+ * lease expires.  Returns how long before SIGKILL the first signal should come: normally the time
+ * of --kill-after.  With --on-lost pause, returns the length of the lease, so that the command is
+ * paused as early as possible.  The caller has to limit the result to a part of the lease.
  */
 int64_t config_kill_delay_ms(const struct config *cfg);
 

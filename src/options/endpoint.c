@@ -342,6 +342,7 @@ endpoint_free(struct endpoint *ep)
 	memset(ep, 0, sizeof(*ep));
 }
 
+/* No server is used for a local: URL, or for a run without a lock (--on-unreachable run). */
 bool
 endpoint_is_serverless(const struct endpoint *ep)
 {

@@ -40,10 +40,11 @@ struct endpoint_host {
 
 struct endpoint {
 	enum endpoint_kind	 kind;
-	char			*host;	/* TCP: name or address */
+	char			*host;	/* a host name or IP address; only for ENDPOINT_TCP */
 	int			 port;	/* only for ENDPOINT_TCP */
-	char			*path;	/* UNIX: the socket.  LOCAL: the
-					   directory, or NULL for the default */
+	/* For ENDPOINT_UNIX, this is the path of the socket.  For ENDPOINT_LOCAL, it is the
+	 * directory of the lock files, or NULL for the default directory. */
+	char			*path;
 	char			*user;	/* NULL: the default user */
 	/* From --password-file, the URL or REDISCLI_AUTH.  If none of them gives a password, this
 	 * is "" if `user` is set, and otherwise NULL. */

@@ -10,7 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define OPTION_ROWS_MAX	64	/* the bits of a uint64_t record which options were given */
+/* The table can have at most 64 rows, since each option that is given sets a bit in a uint64_t. */
+#define OPTION_ROWS_MAX	64
 #define OPTION_NAMES	3	/* how many long names an option can have */
 #define OPTION_LETTERS	2	/* how many short names an option can have */
 
@@ -36,9 +37,12 @@ enum option_group {
 };
 
 struct option_def {
-	enum option_group	 group;	/* the section of --help; keep its rows adjacent */
+	/* The section of "--help all" that shows the option.  Options of the same group must follow
+	 * each other in the table, or the section's title is printed twice. */
+	enum option_group	 group;
 	char			 letters[OPTION_LETTERS + 1];	/* "xe" for -x and -e */
-	const char		*names[OPTION_NAMES + 1];	/* without the dashes */
+	/* The long names of the option, without the dashes, followed by NULL. */
+	const char		*names[OPTION_NAMES + 1];
 	const char		*arg;		/* what --help calls the argument, such
 						   as "DUR"; NULL if there is none */
 	enum option_kind	 kind;
@@ -46,7 +50,7 @@ struct option_def {
 						   for the value */
 	size_t			 size;		/* the size of that field */
 	int64_t			 min, max;
-	const char *const	*choices;	/* for KIND_CHOICE */
+	const char *const	*choices;	/* the words that a KIND_CHOICE option accepts */
 	const char		*help;		/* one line of text for --help */
 	int			 in_short_help;	/* 1: plain --help shows the option;
 						   0: only "--help all" does */

@@ -148,6 +148,8 @@ set_signal(struct config *cfg, const struct option_def *def, const char *name,
 	return 0;
 }
 
+/* Parses the value of the option that `def` describes, and stores it in *cfg.  Error messages begin
+ * with `name`, such as "option --ttl" or "RLOCK_TTL". */
 int
 option_value_set(struct config *cfg, const struct option_def *def,
     const char *name, const char *value, struct fault *fault)

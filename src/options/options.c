@@ -274,13 +274,15 @@ check_options_for_verb(const struct config *cfg, uint64_t seen,
 	return 0;
 }
 
+/* Fills *cfg from the command line and the environment, checks the settings, and adds the remaining
+ * defaults.  Passwords in argv are overwritten.  Returns 0, or -1 and a fault. */
 int
 options_read(struct config *cfg, int argc, char **argv, struct fault *fault)
 {
 	struct getopt_tables tables = { .shorts = "" };
 	uint64_t seen = 0;
 	const char *last_value; /* the argument of the last option */
-	bool only_operands;	/* after "--" */
+	bool only_operands;	/* "--" has ended the options */
 	int value;
 
 	build_getopt_tables(&tables);

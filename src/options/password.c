@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * password: rlock overwrites each copy of a password that it no longer needs,
- * so that it does not get into a core dump.
+ * password: reads the file of --password-file, and hides the passwords in a URL from ps(1).  The
+ * buffer for the file is overwritten after use, so that its contents do not get into a core dump.
  */
 #include "options/password.h"
 
@@ -15,10 +15,10 @@
 
 #define PASSWORD_LEN_MAX 4096
 
-/* Reads until it has a line feed, the file ends, or it has cap bytes.  Returns how many bytes
- * were read, or -1 with errno. */
+/* Reads the file into `out`, until a line feed was read, the file ends, or cap bytes were read.
+ * Returns the number of bytes, or -1 with errno. */
 static ssize_t
-read_beginning(const char *path, char *out, size_t cap)
+read_until_line_feed(const char *path, char *out, size_t cap)
 {
 	bool has_line_feed = false;
 	size_t len = 0;
@@ -69,15 +69,17 @@ copy_password_line(char *text, size_t len, const char **why)
 	return password;
 }
 
+/* Sets *password to the first line of the file.  The caller has to free that string. */
 int
 password_read(const char *path, char **password, struct fault *fault)
 {
-	char text[PASSWORD_LEN_MAX + 2]; /* with the CR LF after the password */
+	/* The two extra bytes are for a CR LF after the password. */
+	char text[PASSWORD_LEN_MAX + 2];
 	const char *why;
 	ssize_t len;
 	int error = 0;
 
-	if ((len = read_beginning(path, text, sizeof(text))) == -1) {
+	if ((len = read_until_line_feed(path, text, sizeof(text))) == -1) {
 		error = fault_set(fault, FAULT_USAGE, errno,
 		    "option --password-file: '%.200s'", path);
 		explicit_bzero(text, sizeof(text));
@@ -91,6 +93,8 @@ password_read(const char *path, char **password, struct fault *fault)
 	return error;
 }
 
+/* Reads the password file for a new login, since the password may have changed.  Returns a string
+ * that the caller has to free, or NULL if no password can be read now. */
 char *
 password_read_again(const char *path)
 {

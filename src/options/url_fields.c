@@ -24,6 +24,8 @@ span_from_text(const char *text)
 	return span;
 }
 
+/* Returns the part of span before the first character that is in `set`, or the whole span if there
+ * is none.  *rest gets the remainder, which begins with that character. */
 struct span
 span_until(struct span span, const char *set, struct span *rest)
 {
@@ -56,8 +58,8 @@ span_equals(struct span span, const char *text)
 	return strlen(text) == span.len && memcmp(span.at, text, span.len) == 0;
 }
 
-/* Parses a decimal number without a sign; min <= *value <= max.  Returns 0 or
- * -1. */
+/* Parses a decimal number without a sign.  Returns 0, or -1 if span is not a number from min to
+ * max. */
 static int
 span_parse_count(struct span span, int64_t min, int64_t max, int64_t *value)
 {
@@ -211,6 +213,7 @@ parse_ipv6_host(struct endpoint_host *h, struct span text, struct fault *fault)
 	return parse_port(h, span_skip(port, 1), fault);
 }
 
+/* Parses "HOST" or "HOST:PORT" into *h.  HOST may be an IPv6 address in brackets. */
 int
 url_parse_host(struct endpoint_host *h, struct span text, int port_default,
     struct fault *fault)

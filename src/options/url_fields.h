@@ -36,9 +36,8 @@ const char *span_find(struct span span, char c);
 
 #define ENDPOINT_DB_UNSET (-1)	/* the URL has not given a database so far */
 
-/* Finds characters that are wrong in every part of a URL, such as a '%' without
- * two hex digits.  Must be called first: the other functions rely on valid
- * escapes. */
+/* Fails if the URL has a character that no part of a URL may contain, such as a '%' without two
+ * hex digits.  Call this first: the other functions rely on valid escapes. */
 int url_check_bytes(const char *text, struct fault *fault);
 
 /* Sets *out to a new string in which %XX is decoded. */

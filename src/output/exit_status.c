@@ -19,6 +19,8 @@
 #define STATUS_NOENT 127
 #define STATUS_SIGNAL 128
 
+/* Initializes the record of how a run has ended.  The run counts as an error until the caller sets
+ * another kind.  The value -1 means that the run has no such number yet. */
 void
 exit_status_init_outcome(struct outcome *o)
 {

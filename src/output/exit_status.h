@@ -54,10 +54,11 @@ struct outcome {
 				 * if the worker is killed during the release */
 	struct fault fault;	/* what went wrong, if anything */
 
-	/* The rest is for messages, --report, --metrics and --acquire.  `holder` has one more use:
-	 * if it is set, a server must have answered, so --on-unreachable does not apply. */
+	/* The fields below are details for messages, --report, --metrics and --acquire.  rlock also
+	 * uses `holder` to decide whether --on-unreachable applies.  Only a server can name a
+	 * holder, so if `holder` is set, the server does not count as unreachable. */
 	int64_t	 wait_ms;	/* how long the run waited for the lock */
-	int64_t	 hold_ms;	/* how long the lock was held, or -1 */
+	int64_t	 hold_ms;	/* how long the lock was held; -1 if it was never held */
 	int64_t	 renewals;	/* how often the lock was renewed */
 	int64_t	 margin_ms;	/* the shortest time that was left of the lease when the
 				 * lock was renewed or released; -1 if there was no lease */
@@ -66,8 +67,8 @@ struct outcome {
 	char	 token[640];	/* the token of this run, or "" */
 	char	 holder[400];	/* describes the last other process that was seen holding
 				 * the lock, or "".  For OUTCOME_SUPERSEDED, the newer run */
-	int	 slot;		/* the number of the slot (-j), or -1 */
-	int64_t	 fence;		/* the fencing token, or -1 */
+	int	 slot;		/* the slot that the run got with -j; -1 if it got none */
+	int64_t	 fence;		/* the fencing token of --fence; -1 if the run got none */
 	const char *failed_key;	/* the lock that rlock did not get, or that was lost;
 				 * otherwise NULL.  The string was made before the
 				 * fork, so the front can read it, too */
@@ -82,7 +83,8 @@ struct ending {
 				 * terminal does for Ctrl-C */
 };
 
-/* Initializes an outcome: OUTCOME_ERROR, and the lock was never held. */
+/* Initializes *o for a run that has not held a lock yet.  Its kind is OUTCOME_ERROR until the
+ * caller sets another one. */
 void exit_status_init_outcome(struct outcome *o);
 
 /* Returns the outcome for an error that occurred before the command was started. */

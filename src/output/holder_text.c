@@ -39,12 +39,14 @@ describe_holder(const char *token, size_t len, bool with_time, char *out,
 	    when);
 }
 
+/* Writes who has this token into out, for example "ann@laptop (pid 12806)". */
 void
 holder_text_describe(const char *token, size_t len, char *out, size_t cap)
 {
 	describe_holder(token, len, false, out, cap);
 }
 
+/* Writes who has this token, and when that process started, into out. */
 void
 holder_text_describe_with_time(const char *token, size_t len, char *out,
     size_t cap)

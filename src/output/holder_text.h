@@ -8,14 +8,15 @@
 #include <stddef.h>
 
 /*
- * Writes "USER@HOST (pid PID, NOTE)".  `token` identifies the process on the
- * server.  If only --min-hold keeps the lock held, the result is "--min-hold, after a run by
- * USER@HOST ...".  For a value that rlock did not make, it is "another program (VALUE)", with the
- * first 40 bytes of the value.  Fields that the token lacks are left out.
+ * Writes "USER@HOST (pid PID, NOTE)" for the process that `token` identifies.  If only --min-hold
+ * keeps the lock held, the result is "--min-hold, after a run by USER@HOST ...".  For a value that
+ * rlock did not make, it is "another program (VALUE)", with the first 40 bytes of the value.  If
+ * the token has no user, USER is "somebody"; other missing fields are left out.
  */
 void holder_text_describe(const char *token, size_t len, char *out, size_t cap);
 
-/* Like holder_text_describe, followed by ", started TIME" in local time if the token has it. */
+/* Like holder_text_describe, but appends ", started TIME" if the token says when its process
+ * started.  TIME is in the local time zone. */
 void holder_text_describe_with_time(const char *token, size_t len, char *out, size_t cap);
 
 #endif

@@ -37,6 +37,8 @@ format_duration_if_known(int64_t ms, char *out)
 	return ms < 0 ? strcpy(out, "-") : status_format_duration(ms, out);
 }
 
+/* Appends the line of --runs for one run.  The line is cut to `columns` screen columns, unless that
+ * is 0. */
 int
 job_text_put_history_line(struct buf *out, size_t columns,
     const struct job_run *run)
@@ -58,6 +60,8 @@ job_text_put_history_line(struct buf *out, size_t columns,
 	return list_text_put_line(out, line, columns);
 }
 
+/* Writes when the run got the lock, how it ended, and who ran it, for example
+ * "2026-12-17 08:19:29, exit 0, ann@laptop". */
 void
 job_text_summarize_run(const struct job_run *run, char *out, size_t cap)
 {
@@ -96,6 +100,7 @@ job_text_put_run_json(struct buf *out, const char *key,
 	return buf_puts(out, "\n");
 }
 
+/* Appends the member "last_run" to a JSON object.  It is null if the server remembers no run. */
 int
 job_text_put_last_run_json(struct buf *out, const struct lock_status *s)
 {
@@ -120,14 +125,17 @@ get_time_since_success(const struct lock_status *s)
 	return s->job.every_ms == 0 ? -1 : ms > 0 ? ms : 0;
 }
 
+/* Appends the column headings of --overdue.  `width` is the width of the longest key. */
 int
 job_text_put_overdue_header(struct buf *out, size_t width)
 {
 	return buf_printf(out, "%-*s  %14s  %9s  %s\n",
-	    list_text_key_width("KEY", width), "KEY", "NO SUCCESS FOR",
+	    list_text_key_field_width("KEY", width), "KEY", "NO SUCCESS FOR",
 	    "ALLOWED", "LAST SUCCESS");
 }
 
+/* Appends the line of --overdue for one job.  `width` is the width of the longest key.  The line is
+ * cut to `columns` screen columns, unless that is 0. */
 int
 job_text_put_overdue_line(struct buf *out, const char *key, size_t width,
     size_t columns, const struct lock_status *s)
@@ -139,7 +147,7 @@ job_text_put_overdue_line(struct buf *out, const char *key, size_t width,
 	text_escape(shown, sizeof(shown), key, strlen(key));
 	write_user_and_host(last->token, who, sizeof(who));
 	snprintf(line, sizeof(line), "%-*s  %14s  %9s  %s%s%s",
-	    list_text_key_width(shown, width), shown,
+	    list_text_key_field_width(shown, width), shown,
 	    status_format_duration(get_time_since_success(s), late),
 	    status_format_duration(s->job.overdue_after_ms, allowed),
 	    s->job.succeeded ?
@@ -149,6 +157,7 @@ job_text_put_overdue_line(struct buf *out, const char *key, size_t width,
 	return list_text_put_line(out, line, columns);
 }
 
+/* Appends the job's --every and --overdue-after, and its last success, to a JSON object. */
 int
 job_text_put_schedule_and_success_json(struct buf *out,
     const struct lock_status *s)
@@ -174,6 +183,7 @@ job_text_put_schedule_and_success_json(struct buf *out,
 	return json_close_object(out);
 }
 
+/* Appends the line of JSON that --overdue --json prints for one job. */
 int
 job_text_put_overdue_json(struct buf *out, const char *key,
     const struct lock_status *s)

@@ -12,14 +12,15 @@
 /* The functions of type int return 0, or -1 if there is no memory.  Lines are cut to `columns`,
  * the width of the terminal, unless it is 0. */
 
-/* For --runs: the first line of the table, the line of one run, and one run as JSON. */
+/* These functions append the output of --runs: the header of the table, the line of one run, or one
+ * run as JSON. */
 int job_text_put_history_header(struct buf *out);
 int job_text_put_history_line(struct buf *out, size_t columns, const struct job_run *run);
 int job_text_put_run_json(struct buf *out, const char *key,
     const struct job_run *run);
 
-/* For --overdue: the first line of the table, the line of one job, and one job as JSON.  `width`
- * is the number of columns that the longest key takes. */
+/* These functions append the output of --overdue: the header of the table, the line of one job, or
+ * one job as JSON.  `width` is the number of columns that the longest key takes. */
 int job_text_put_overdue_header(struct buf *out, size_t width);
 int job_text_put_overdue_line(struct buf *out, const char *key, size_t width,
     size_t columns, const struct lock_status *s);

@@ -44,9 +44,11 @@ write_holder_column(const struct lock_status *s, char *out, size_t cap)
 		    more);
 }
 
-/* The width for "%-*s", in bytes, that pads the key to `longest` columns (3 to KEY_SHOWN_MAX). */
+/* Returns the width to pass to "%-*s" so that the key fills the KEY column.  That column is as wide
+ * as the longest key, but at least 3 and at most KEY_SHOWN_MAX.  printf counts bytes, so the result
+ * is larger for a key with multibyte characters. */
 int
-list_text_key_width(const char *key, size_t longest)
+list_text_key_field_width(const char *key, size_t longest)
 {
 	size_t len = strlen(key);
 	size_t width = longest < 3  ? 3 :
@@ -69,14 +71,17 @@ list_text_put_line(struct buf *out, const char *line, size_t columns)
 	return buf_puts(out, "\n");
 }
 
+/* Appends the column headings of --list.  `width` is the width of the longest key. */
 int
 list_text_put_header(struct buf *out, size_t width, bool shows_last_runs)
 {
 	return buf_printf(out, "%-*s  %-10s  %9s  %4s  %s\n",
-	    list_text_key_width("KEY", width), "KEY", "MODE", "LEFT", "WAIT",
-	    shows_last_runs ? "HOLDER OR LAST RUN" : "HOLDER");
+	    list_text_key_field_width("KEY", width), "KEY", "MODE", "LEFT",
+	    "WAIT", shows_last_runs ? "HOLDER OR LAST RUN" : "HOLDER");
 }
 
+/* Appends the line of --list for one lock.  `width` is the width of the longest key.  The line is
+ * cut to `columns` screen columns, unless that is 0. */
 int
 list_text_put_lock(struct buf *out, const char *key, size_t width,
     size_t columns, const struct lock_status *s)
@@ -87,7 +92,7 @@ list_text_put_lock(struct buf *out, const char *key, size_t width,
 	text_escape(shown, sizeof(shown), key, strlen(key));
 	write_holder_column(s, who, sizeof(who));
 	snprintf(line, sizeof(line), "%-*s  %-10s  %9s  %4" PRId64 "  %s",
-	    list_text_key_width(shown, width), shown,
+	    list_text_key_field_width(shown, width), shown,
 	    status_describe_mode(s, mode, sizeof(mode)),
 	    s->mode == LOCK_STATUS_FREE ?
 		"-" :

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * messages: what rlock tells the user.  A parameter `shown` receives the text, for --report.
+ * messages: what rlock tells the user.  A function with a parameter `shown` stores its message
+ * there, for --report.  If it reads *shown first, the caller has put the cause of the event there.
  */
 #include "output/messages.h"
 
@@ -77,7 +78,6 @@ message_waiting(const char *holder)
 	char who[DESCRIPTION_MAX];
 	const struct log_event event = { LOG_EVENT("waiting"),
 		.holder = describe_holder(holder, who) };
-	/* Print even without -v in CI, or at a terminal that cannot show a progress line. */
 	bool always =
 	    runs_in_ci() || (isatty(STDERR_FILENO) && !log_can_show_progress());
 
@@ -422,7 +422,7 @@ message_outcome(const struct config *cfg, const struct outcome *o)
 		break;
 	case OUTCOME_SKIPPED:
 		event.name = "skipped";
-		if (!o->without_server) /* else message_unreachable_action has reported it */
+		if (!o->without_server) /* else the skip is already reported */
 			print_if_person_reads(&event, o->fault.text, "");
 		break;
 	case OUTCOME_BUSY:
@@ -435,7 +435,7 @@ message_outcome(const struct config *cfg, const struct outcome *o)
 		break;
 	case OUTCOME_LOST:
 	case OUTCOME_TIMEOUT:
-		break; /* rlock has already reported the lost lock or the time limit */
+		break; /* rlock reported these when they happened */
 	case OUTCOME_INTERRUPTED:
 		log_say(LOG_LEVEL_VERBOSE,
 		    "interrupted by %s: the command was not run",

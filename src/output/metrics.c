@@ -147,7 +147,7 @@ set_value(struct metrics_file *s, enum metric metric, const char *labels,
 	return 0;
 }
 
-/* Returns a new string: `labels`, a comma and name="value".  NULL if there is no memory. */
+/* Returns a new string of the form LABELS,NAME="VALUE", or NULL if there is no memory. */
 static char *
 append_label(const char *labels, const char *name, const char *value)
 {
@@ -270,6 +270,8 @@ open_and_lock(const char *path, const char **why)
 	return -1;
 }
 
+/* Reads the metrics from fd, adds this run, and replaces the file.  Returns 0, or -1 with the
+ * reason in *why, or in errno if *why is NULL. */
 static int
 update_file(int fd, const struct config *cfg, const struct outcome *o,
     int status, int64_t now_ms, const char **why)
@@ -300,6 +302,8 @@ out:
 	return error;
 }
 
+/* Adds a run that has ended with this exit status to the file of --metrics.  If that fails, rlock
+ * only prints a message. */
 void
 metrics_add_run(const struct config *cfg, const struct outcome *o, int status,
     int64_t now_ms)

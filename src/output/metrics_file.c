@@ -10,6 +10,8 @@
 #define HEAD "# Written by rlock --metrics; version 1.\n"
 #define THOUSANDTHS_MAX (INT64_MAX / 4)
 
+/* Initializes s, which keeps the values of a --metrics file in memory.  defs lists the metrics that
+ * the file may contain. */
 void
 metrics_file_init(struct metrics_file *s, const struct metric_def *defs,
     size_t count)
@@ -110,7 +112,7 @@ read_value_as_thousandths(const char *text, size_t len, int64_t *value)
 	return 0;
 }
 
-/* Finds the '}' that ends the labels.  A '}' within quotes does not. */
+/* Returns the first '}' outside of quotes, which ends the labels, or NULL if there is none. */
 static const char *
 find_end_of_labels(const char *p, const char *end)
 {
@@ -156,6 +158,7 @@ read_sample(struct metrics_file *s, const char *line, const char *end,
 	    &sample->value);
 }
 
+/* Reads the text of a --metrics file into s.  Returns 0, or -1 with the reason in *why. */
 int
 metrics_file_parse(struct metrics_file *s, const char *text, size_t len,
     const char **why)

@@ -12,6 +12,7 @@
 
 #define HOST_MAX 256
 
+/* Appends the report about a run to *out, as one line of JSON.  status is rlock's exit status. */
 static int
 put_report(struct buf *out, const struct config *cfg, const struct outcome *o,
     int status)
@@ -45,6 +46,7 @@ put_report(struct buf *out, const struct config *cfg, const struct outcome *o,
 	return buf_puts(out, "\n");
 }
 
+/* Replaces the file of --report with the outcome of this run.  A failure only prints a warning. */
 void
 report_file_write(const struct config *cfg, const struct outcome *o, int status)
 {

@@ -18,6 +18,7 @@
 /* A line has 79 columns, and its label, such as "  holder   ", takes 11 of them. */
 #define TEXT_WIDTH (79 - 11)
 
+/* Writes a duration such as "27.4 s" to out[32], or "no expiry" if ms is negative.  Returns out. */
 const char *
 status_format_duration(int64_t ms, char *out)
 {
@@ -43,6 +44,8 @@ status_format_duration(int64_t ms, char *out)
 	return out;
 }
 
+/* Returns how the lock is held, such as "shared" or "4 slots".  "foreign" means that the key is not
+ * a lock of rlock.  Only the text for slots is written to out. */
 const char *
 status_describe_mode(const struct lock_status *s, char *out, size_t cap)
 {
@@ -70,7 +73,8 @@ describe_waiter_kind(const char *kind)
 				"slot";
 }
 
-/* "foreign": the key is not a lock of rlock.  "cooling": only --min-hold keeps the lock held. */
+/* Returns the word for the state of the lock.  "foreign" means that the key is not a lock of rlock.
+ * "cooling" means that the lock was released, but --min-hold keeps it taken. */
 static const char *
 describe_state(const struct lock_status *s)
 {
@@ -80,8 +84,9 @@ describe_state(const struct lock_status *s)
 					      "held";
 }
 
-/* Returns how many bytes of text fit on one line.  A longer text is broken after a
- * comma. */
+/* Returns how many bytes of text to put on the next line.  A text that does not fit is broken after
+ * the last comma that fits.  If there is no such comma, the line becomes too long: it ends after
+ * the first comma, or at the end of the text. */
 static size_t
 length_of_next_line(const char *text)
 {
@@ -222,6 +227,7 @@ put_last_run_and_schedule(struct buf *out, const struct lock_status *s)
 	    job->succeeded ? "" : " (none so far)");
 }
 
+/* Appends the lines that --status prints for one lock to out. */
 int
 status_text_put_lock(struct buf *out, const char *key,
     const struct lock_status *s)
@@ -324,6 +330,7 @@ put_once_success_json(struct buf *out, const struct lock_status *s)
 	return json_close_object(out);
 }
 
+/* Appends the status of one lock to out, as a JSON object on one line. */
 int
 status_text_put_json(struct buf *out, const char *key,
     const struct lock_status *s)

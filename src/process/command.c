@@ -129,7 +129,7 @@ spawn_as_shell_script(const struct command_start *start)
 }
 
 static int
-explain_exec_failure(const char *name, int error, struct fault *fault)
+set_exec_fault(const char *name, int error, struct fault *fault)
 {
 	enum fault_code code = FAULT_NOEXEC;
 
@@ -156,7 +156,7 @@ command_start(struct command *c, const struct command_start *start,
 		return fault_set(fault, FAULT_SYSTEM, errno,
 		    "can't start a process for the command");
 	if (pid == 0)
-		return explain_exec_failure(start->argv[0], errno, fault);
+		return set_exec_fault(start->argv[0], errno, fault);
 	c->pid = pid;
 	loop_timer_set(c->loop, &c->leave_group_timer,
 	    clock_add(clock_now(), LEAVE_GROUP_MS));
@@ -186,8 +186,9 @@ leave_command_group(void *arg)
 		(void)setpgid(0, 0);
 		_exit(0);
 	}
+	/* If there are too many processes, the next kill or pause calls this function again. */
 	if (pid == -1)
-		return; /* too many processes; try again at the next kill or pause */
+		return;
 	c->worker_in_group = setpgid(0, pid) == -1;
 	(void)waitpid(pid, NULL, 0);
 }
@@ -225,8 +226,8 @@ signal_group_and_first_process(struct command *c, int signal)
 		kill(own == c->pid ? -own : c->pid, signal);
 }
 
-/* Sends the signal.  Returns true if it asks the command to end; SIGCONT then follows, so that a
- * suspended command can react, unless rlock has paused it. */
+/* Sends the signal to the command.  Returns true for a signal that asks it to end.  Such a signal
+ * is followed by SIGCONT, so that a suspended command can react, unless rlock has paused it. */
 bool
 command_signal(struct command *c, int signal)
 {
@@ -290,6 +291,7 @@ clear_timers(struct command *c)
 	loop_timer_clear(c->loop, &c->leave_group_timer);
 }
 
+/* Reaps the worker's children, and calls c->fn if the command has ended or was suspended. */
 void
 command_handle_sigchld(struct command *c)
 {
@@ -373,6 +375,7 @@ command_send_sigcont(struct command *c)
 	signal_group_and_first_process(c, SIGCONT);
 }
 
+/* Stops pausing processes of the command that run again.  This does not resume any process. */
 void
 command_stop_repeating_pause(struct command *c)
 {
@@ -380,6 +383,7 @@ command_stop_repeating_pause(struct command *c)
 	loop_timer_clear(c->loop, &c->pause_again_timer);
 }
 
+/* If the command is paused, pauses any of its processes that were started or resumed since then. */
 void
 command_pause_again(struct command *c)
 {
@@ -397,6 +401,7 @@ command_on_pause_again(void *arg)
 
 /* --- the terminal --------------------------------------------------------- */
 
+/* Gives the terminal to the command and resumes it.  Returns false if it can't get the terminal. */
 bool
 command_resume_with_terminal(struct command *c)
 {

@@ -48,8 +48,8 @@ struct command {
 	void			*arg;
 	pid_t			 group;		/* the process group in which the
 						   command started */
-	pid_t			 pid;		/* the command's first process; 0: it
-						   does not run */
+	pid_t			 pid;		/* the command's first process, or 0 before
+						   it starts and after it has ended */
 	int			 status;	/* how the first process has ended, as
 						   in waitpid(2) */
 	bool			 suspended;	/* the first process is suspended */

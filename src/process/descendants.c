@@ -19,9 +19,9 @@
 /* The arguments and counts of one call of descendants_signal_children. */
 struct signal_round {
 	int signal;
-	pid_t except_group;
-	int children;  /* how many were found */
-	int signalled; /* how many got the signal, or are in except_group */
+	pid_t except_group; /* skip the children in this process group */
+	int children;	    /* how many were found */
+	int signalled;	    /* how many got the signal, or were skipped */
 };
 
 static void
@@ -51,9 +51,9 @@ signal_children_listed_in_proc(struct signal_round *r)
 	closedir(dir);
 }
 
-/* Starts a process that ends at once, and returns its ID.  The kernel assigns process
- * IDs in ascending order and then starts again at the lowest.  So this is usually the
- * highest ID of all. */
+/* Starts a process that ends at once, and returns its ID.  The kernel assigns process IDs in
+ * ascending order.  So this is the highest ID in use, unless the kernel has reached its limit and
+ * started again at the lowest. */
 static pid_t
 fork_to_find_newest_pid(void)
 {
@@ -89,6 +89,8 @@ has_only_living_children(void)
 	    info.si_pid == 0;
 }
 
+/* Sends the signal to all children, but skips those in the process group `except`, unless that is
+ * 0.  Returns how many got the signal or were skipped, or -1 if kill(2) failed for every child. */
 int
 descendants_signal_children(int signal, pid_t except)
 {
@@ -117,7 +119,7 @@ descendants_kill_all(void)
 
 struct process {
 	pid_t pid;
-	pid_t parent; /* 0: none, or /proc does not show the process any more */
+	pid_t parent; /* 0 if it has no parent, or could not be read */
 	bool running; /* neither suspended nor ended */
 	bool suspended;
 	bool descends; /* it is a descendant of the calling process */
@@ -253,8 +255,8 @@ is_child_of_descendant(const struct process_table *t, const struct process *p)
 	return parent != NULL && parent->descends;
 }
 
-/* List all processes, and mark those that descend from this one: first the children,
- * then their children, until there are no more. */
+/* List all processes, and mark the descendants of the calling process: first its children, then
+ * their children, until there are no more. */
 static void
 read_table_and_mark_descendants(struct process_table *t,
     const struct descendants_paused *paused)
@@ -275,6 +277,8 @@ read_table_and_mark_descendants(struct process_table *t,
 	}
 }
 
+/* Sends SIGSTOP to each running descendant, and adds it to *paused.  Returns how many processes
+ * this call has paused. */
 int
 descendants_pause(struct descendants_paused *paused)
 {
@@ -289,6 +293,7 @@ descendants_pause(struct descendants_paused *paused)
 	return count;
 }
 
+/* Is any descendant other than the process `except` suspended, for example by SIGSTOP? */
 bool
 descendants_has_suspended(pid_t except)
 {

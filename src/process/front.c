@@ -33,9 +33,11 @@ struct message {
 		    * FRONT_SIGNAL: a process has sent the signal, not the kernel */
 };
 
-/* This can fail if the other process is dead, or if it was suspended for so long that
- * the socket is full.  Ignore that: the caller cannot do anything about it, and each
- * process notices the death of the other one. */
+/*
+ * Send a message from the front to the worker, or the other way.  Sending fails if the receiver is
+ * dead, or was suspended for so long that the socket is full.  Ignore that: the caller cannot do
+ * anything about it, and each process notices the death of the other one.
+ */
 static void
 send_message(const struct front *f, int kind, int signal, bool flag)
 {
@@ -109,6 +111,8 @@ close_socket_pair(struct front *f)
 	close(f->worker_fd);
 }
 
+/* Block signals, fork the worker, and return as fork(2) does.  At the time check_at, the front
+ * checks for the first time whether it has to kill the command. */
 pid_t
 front_fork_worker(struct front *f, struct front_memory *memory,
     int64_t check_at, struct fault *fault)
@@ -305,6 +309,8 @@ kill_unless_worker_finished(struct front *f, struct fault *fault)
 	    signal_name(WTERMSIG(f->worker_status), name, sizeof(name)));
 }
 
+/* Pass signals on to the worker until it ends, and return 0 if it has finished its work.  If it
+ * dies, or does not renew the lock in time, kill it and the command, and return -1 and a fault. */
 int
 front_guard_worker(struct front *f, struct fault *fault)
 {
@@ -362,6 +368,7 @@ worker_on_message_from_front(void *arg, short revents)
 	handle_next_message(arg);
 }
 
+/* Let the worker's loop call fn for each message from the front, and if the front dies. */
 void
 front_set_event_handler(struct front *f, struct loop *loop, front_fn fn,
     void *arg)
@@ -385,6 +392,8 @@ front_handle_pending_messages(struct front *f)
 		handle_next_message(f);
 }
 
+/* Set the time at which the front kills the worker and the command.  The worker postpones this time
+ * with each renewal. */
 void
 front_set_kill_time(struct front *f, int64_t at)
 {
@@ -409,6 +418,7 @@ front_keep_file_open(struct front *f, int fd)
 	(void)sendmsg(f->fd, header, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
+/* Ask the front to suspend itself, or the whole shell job.  Do not wait for its answer. */
 void
 front_ask_to_suspend(struct front *f, int signal, bool whole_job)
 {

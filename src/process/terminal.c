@@ -12,7 +12,8 @@ open_terminal(void)
 	return open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 }
 
-/* Make `group` the foreground process group, if rlock's shell job is in the foreground now. */
+/* Lend the terminal to the command: make `group` the foreground process group, but only if the
+ * shell job that contains rlock is in the foreground now.  Returns whether that was done. */
 bool
 terminal_lend(struct terminal *t, pid_t group)
 {
@@ -25,14 +26,15 @@ terminal_lend(struct terminal *t, pid_t group)
 	return *t->lent;
 }
 
-/* Put rlock's shell job in the foreground again.  Returns whether the terminal was lent. */
+/* If terminal_lend has put the command in the foreground, put the shell job that contains rlock
+ * there again, and return true. */
 bool
 terminal_take_back(struct terminal *t)
 {
 	bool lent = *t->lent;
 
 	if (lent)
-		/* fails if the terminal is closed */
+		/* Ignore an error: the terminal may have been closed in the meantime. */
 		(void)tcsetpgrp(t->fd, t->job_group);
 	*t->lent = false;
 	return lent;
@@ -50,6 +52,8 @@ terminal_give_to_job(pid_t job)
 	close(fd);
 }
 
+/* Suspend this process, or its whole process group, by a signal such as SIGTSTP.  Returns true
+ * after the process was resumed, or false if the kernel has not suspended it. */
 bool
 terminal_suspend_self(int signal, bool whole_group)
 {

@@ -27,8 +27,8 @@ struct terminal {
  * SIGTTOU must be blocked.  Returns whether the terminal was lent. */
 bool terminal_lend(struct terminal *t, pid_t group);
 
-/* Give the terminal back to the shell job that contains rlock.  Returns whether it was
- * lent. */
+/* Give the terminal back to the shell job that contains rlock, and return true.  If the terminal is
+ * not lent to the command, do nothing and return false. */
 bool terminal_take_back(struct terminal *t);
 
 /* Give the terminal back to the process group `job`.  The front calls this if the worker was

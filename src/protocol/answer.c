@@ -104,8 +104,8 @@ read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	answer_set_held(answer, holder, reply_int(reply_at(reply, 2), -1));
 	if (memchr(text, '\0', len) != NULL)
 		answer->foreign = true; /* a token contains no NUL */
-	/* The lock never expires only if the server has sent -1 as the time left.  The call
-	 * above has also set `endless` for a reply without a time, so correct that. */
+	/* `endless` means that the lock never expires, which the server reports as -1 ms left.
+	 * answer_set_held also got -1 if the reply has no time at all, so set `endless` again. */
 	answer->endless = reply_int(reply_at(reply, 2), 0) == -1;
 	answer->rank = reply_int(reply_at(reply, 3), 0);
 	if (uses_full_acquire_script(op))
@@ -113,7 +113,8 @@ read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 		    sizeof(lock->ticket));
 }
 
-/* If `refused` is the error from notifying the next waiter, fill *fault and return true. */
+/* A script that releases a lock also notifies the next waiter.  If that fails, the element
+ * `refused` of its reply is the server's error.  In that case, fill *fault and return true. */
 bool
 answer_read_notify_error(const struct reply *refused, struct fault *fault)
 {
@@ -153,7 +154,7 @@ read_ok_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	}
 }
 
-/* Describe how a lock of this kind is held, for a message. */
+/* Describe a lock kind for a message: "x0" is exclusive, "s0" is shared, and "j4" has 4 slots. */
 static const char *
 describe_kind(const char *kind, char *out, size_t cap)
 {
@@ -175,7 +176,9 @@ describe_option_for_kind(const char *kind, char *out, size_t cap)
 	return out;
 }
 
-/* Set an error that rules out a retry.  text is the holder's kind, or a key of the wrong type. */
+/* The lock was refused for a reason that a retry would not change: make *answer a final error.  For
+ * SCRIPT_WRONG_TYPE, text is the name of the key that is not a lock.  For SCRIPT_OTHER_KIND and
+ * SCRIPT_DEADLOCK, text says how the lock is held now, such as "s0" for shared. */
 void
 answer_set_refusal(struct answer *answer, const struct lock *lock,
     enum script_code code, const char *text)
@@ -360,7 +363,9 @@ parse_number_after(const char *head, const char *text, size_t len)
 								       value;
 }
 
-/* Parse a notification for a waiter.  "grant:SLOT" sets lock->slot; "first:MS" sets *left_ms. */
+/* Parse a notification for a waiter.  "grant" means that the lock is granted to it, and
+ * "grant:SLOT" also sets lock->slot.  "first:MS" means that it is the first in the queue, and sets
+ * *left_ms to the time until the lock is free.  Any other text tells it to ask again. */
 enum message
 answer_read_message(struct lock *lock, const char *text, size_t len,
     int64_t *left_ms)

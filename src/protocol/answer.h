@@ -31,6 +31,7 @@ enum verdict {
 	/* Another request is needed, for one of these reasons:
 	 * - A fast script can't handle this case.
 	 * - The server does not let the waiter subscribe to messages.
+	 * - A renewal has found nested runs, for which it needs another script.
 	 * - A release has not found the next waiter in a long queue yet.
 	 * - A run with --supersede has its ticket, but has yet to remove the older waiters. */
 	VERDICT_ASK_AGAIN,

@@ -16,6 +16,9 @@ once_marker_parse(struct once_marker *marker, const char *text)
 	return 0;
 }
 
+/* Parses the text that the server stores for --every: the values of --every and --overdue-after,
+ * the time at which the last successful run asked for the lock (0 if none has succeeded), and the
+ * marker of that run.  Returns 0 or -1. */
 int
 job_parse(struct job *job, const char *text)
 {
@@ -30,6 +33,7 @@ job_parse(struct job *job, const char *text)
 	return 0;
 }
 
+/* Parses one run of --history, "WAIT_MS RUN_MS STATUS OUTCOME TOKEN".  Returns 0 or -1. */
 int
 job_run_parse(struct job_run *run, const char *text)
 {
@@ -62,7 +66,8 @@ job_is_overdue(const struct job *job, int64_t now_ms)
 	    now_ms - job->success.ended_ms > job->overdue_after_ms;
 }
 
-/* For a run whose end was not recorded: sets its outcome, and its duration if it still runs. */
+/* Fills in a run whose end was not recorded.  If the run holds the lock, it is still running.
+ * Otherwise it has died or lost the lock, and its outcome is "vanished". */
 void
 job_run_set_unfinished(struct job_run *run, bool holds_lock, int64_t now_ms)
 {

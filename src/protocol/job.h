@@ -24,7 +24,7 @@ struct once_marker {
 struct job {
 	int64_t	 every_ms;		/* --every of the last run that used it, or 0
 					   if the server remembers none */
-	int64_t	 overdue_after_ms;	/* --overdue-after of the same run */
+	int64_t	 overdue_after_ms;	/* --overdue-after of the last run with --every */
 	bool	 succeeded;		/* the job has succeeded at least once */
 	struct once_marker success;	/* the last success.  Before the first
 					   success, its ended_ms is the time at which the
@@ -57,8 +57,9 @@ int job_run_parse(struct job_run *run, const char *text);
 void job_run_set_unfinished(struct job_run *run, bool holds_lock,
     int64_t now_ms);
 
-/* Was the last success longer ago than --overdue-after allows?  now_ms is the time of the
- * server's clock. */
+/* Was the last success longer ago than --overdue-after allows?  If the job has never succeeded, the
+ * time counts from its first run.  A job without --every is never overdue.  now_ms is the time of
+ * the server's clock. */
 bool job_is_overdue(const struct job *job, int64_t now_ms);
 
 #endif

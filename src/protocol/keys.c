@@ -38,6 +38,8 @@ append_key_name(char **end, const char *kind, const char *lock, bool tagged)
 	return key;
 }
 
+/* Builds the names of all keys that a lock has on the server, from the values of --prefix and -k.
+ * Returns 0, or -1 if there is no memory. */
 int
 keys_init(struct keys *keys, const char *prefix, const char *key)
 {
@@ -61,7 +63,8 @@ keys_init(struct keys *keys, const char *prefix, const char *key)
 	return 0;
 }
 
-/* Finds LOCK in the key name "rlock:KIND:{LOCK}" or "rlock:KIND=LOCK".  NULL for other names. */
+/* Returns a pointer to LOCK in the key name "rlock:KIND:{LOCK}" or "rlock:KIND=LOCK", and sets *len
+ * to the length of LOCK.  Returns NULL if the name has another form or another KIND. */
 const char *
 keys_find_lock_name(const char *name, const char *kind, size_t *len)
 {
@@ -101,6 +104,8 @@ compute_crc16(const void *data, size_t len)
 	return (uint16_t)crc;
 }
 
+/* Returns the hash slot of a key: the number by which a cluster chooses the server that stores
+ * it. */
 int
 keys_cluster_slot(const char *key)
 {
@@ -113,6 +118,7 @@ keys_cluster_slot(const char *key)
 	return compute_crc16(key, len) % 16384;
 }
 
+/* Do all keys of the lock have the same hash slot?  If not, a cluster refuses rlock's scripts. */
 bool
 keys_share_cluster_slot(const struct keys *keys)
 {

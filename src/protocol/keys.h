@@ -29,8 +29,8 @@ struct keys {
 	char	*runs;		/* sorted set: the last runs, for --history */
 };
 
-/* prefix and key are the values of --prefix and -k.  Returns 0, or -1 if there is no memory;
- * keys_destroy need not be called then. */
+/* Build the names of all keys of a lock from the values of --prefix and -k.  Returns 0, or -1 if
+ * there is no memory; keys_destroy need not be called then. */
 int keys_init(struct keys *keys, const char *prefix, const char *key);
 void keys_destroy(struct keys *keys);
 

@@ -7,8 +7,8 @@
 /* The other waiters ask again after a time roughly within these limits. */
 #define OTHERS_MIN_MS 2000
 #define OTHERS_MAX_MS 30000
-/* When the holder's lease expires, the waiters ask one after the other, in the order of the queue.
- * This is the longest delay. */
+/* When the holder's lease expires, each waiter delays its next request by 20 ms for every waiter
+ * ahead of it, but by no more than this time. */
 #define SPREAD_MAX_MS 500
 
 static int64_t
@@ -23,6 +23,9 @@ max(int64_t a, int64_t b)
 	return a > b ? a : b;
 }
 
+/* Computes when to renew a lease of ttl_ms that was requested at sent_at, and when to stop and kill
+ * the command if no renewal succeeds.  expires_at is about 1% early, since the server's clock may
+ * run faster. */
 struct lease_times
 lease_times_compute(int64_t sent_at, int64_t ttl_ms, int64_t kill_after_ms)
 {
@@ -35,7 +38,8 @@ lease_times_compute(int64_t sent_at, int64_t ttl_ms, int64_t kill_after_ms)
 	return lease;
 }
 
-/* Computes the times from the run's options.  Without a server, the lease never expires. */
+/* Calls lease_times_compute with the options of the run.  If the lock is not on a server, its lease
+ * never expires, so the command never has to be stopped. */
 struct lease_times
 lease_times_for_run(const struct config *cfg, int64_t sent_at)
 {
@@ -47,24 +51,31 @@ lease_times_for_run(const struct config *cfg, int64_t sent_at)
 	return lease;
 }
 
+/* Returns how long one try to renew the lock may take.  The limit of a sixth of the lease leaves
+ * time for further tries. */
 int64_t
 lease_times_renew_timeout_ms(int64_t ttl_ms, int64_t command_timeout_ms)
 {
 	return min(command_timeout_ms, ttl_ms / 6);
 }
 
+/* Returns how long one try to release the lock may take.  All tries together have
+ * command_timeout_ms, so one try gets at most half of that, to leave time for a second. */
 int64_t
-lease_times_release_timeout_ms(int64_t ttl_ms, int64_t command_timeout_ms)
+lease_times_release_try_timeout_ms(int64_t ttl_ms, int64_t command_timeout_ms)
 {
 	return max(min(command_timeout_ms / 2, ttl_ms / 6), 1);
 }
 
+/* Returns how long each server may take to answer, if several servers vote on the lock. */
 int64_t
 lease_times_vote_timeout_ms(int64_t ttl_ms)
 {
 	return min(max(ttl_ms / 20, 50), 1000);
 }
 
+/* Returns when rlock gives up all tries to release the lock: after timeout_ms, or earlier if the
+ * lease expires in the meantime, which makes the release unnecessary. */
 int64_t
 lease_times_release_deadline(int64_t now, int64_t expires_at,
     int64_t timeout_ms)
@@ -74,6 +85,7 @@ lease_times_release_deadline(int64_t now, int64_t expires_at,
 				 min(timeout_ms, expires_at - now));
 }
 
+/* Returns first_ms doubled n times, but at most max_ms. */
 int64_t
 lease_times_backoff_ms(int64_t first_ms, int64_t max_ms, int64_t n)
 {
@@ -91,12 +103,15 @@ lease_times_renew_pause_ms(int64_t ttl_ms, int64_t n)
 	return lease_times_backoff_ms(min(50, ttl_ms / 20), ttl_ms / 10, n - 1);
 }
 
+/* Returns the pause before the next try, after n tries in a row have failed to reach a server. */
 int64_t
 lease_times_connect_pause_ms(int64_t n)
 {
 	return lease_times_backoff_ms(50, 1000, n - 1);
 }
 
+/* Returns how long a waiter in the queue pauses before it asks for the lock again.  The holder's
+ * lease expires in left_ms, or never if that is -1.  jitter is a random number from 0 to 99. */
 int64_t
 lease_times_ask_again_ms(int64_t left_ms, int64_t rank, uint32_t jitter)
 {

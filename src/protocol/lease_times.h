@@ -48,7 +48,7 @@ int64_t lease_times_renew_timeout_ms(int64_t ttl_ms, int64_t command_timeout_ms)
 /* How long one try to release the lock may take: half of --command-timeout, but at most TTL/6.
  * This leaves time for a second try on a new connection, which is needed if a firewall has dropped
  * the old connection because it was idle. */
-int64_t lease_times_release_timeout_ms(int64_t ttl_ms, int64_t command_timeout_ms);
+int64_t lease_times_release_try_timeout_ms(int64_t ttl_ms, int64_t command_timeout_ms);
 
 /* How long each of several servers may take to answer: TTL/20, but at least 50 ms and at
  * most 1 s. */
@@ -60,19 +60,19 @@ int64_t lease_times_vote_timeout_ms(int64_t ttl_ms);
 int64_t lease_times_release_deadline(int64_t now, int64_t expires_at,
     int64_t timeout_ms);
 
-/* The pause after n failed renewals, n >= 1: 50 ms, or TTL/20 if that is shorter, and
- * twice as long each time, up to TTL/10. */
+/* The pause after n failed renewals or releases, n >= 1: 50 ms, or TTL/20 if that is shorter,
+ * and twice as long each time, up to TTL/10. */
 int64_t lease_times_renew_pause_ms(int64_t ttl_ms, int64_t n);
 
 /* The pause after n failed tries to reach a server, n >= 1: 50 ms, and twice as long
  * each time, up to 1 s. */
 int64_t lease_times_connect_pause_ms(int64_t n);
 
-/* first_ms doubled n times, but not more than max_ms. */
+/* Returns a pause that grows with each try: first_ms doubled n times, but at most max_ms. */
 int64_t lease_times_backoff_ms(int64_t first_ms, int64_t max_ms, int64_t n);
 
 /*
- * The server notifies a waiter when it gets the lock, but not when a lease expires.  So waiters
+ * A waiter is notified when it is granted the lock, but not when a lease expires.  So waiters
  * also poll, and this function returns the pause before the next request.  The holder's lease
  * expires in left_ms, or never if that is -1.  `rank` is the number of waiters ahead, and jitter a
  * random number from 0 to 99.

@@ -26,7 +26,8 @@ is_number_at_least(const struct reply *reply, int64_t min)
 	return reply_int(reply, min - 1) >= min;
 }
 
-/* Sets s->mode and s->slots from the scripts' code for a kind of lock.  Returns -1 if unknown. */
+/* Sets s->mode and s->slots from `kind`, which is "" (free), "x0" (exclusive), "s0" (shared),
+ * "jN" (N slots) or "odd" (a key of another program).  Returns -1 for any other text. */
 int
 lock_status_set_mode(struct lock_status *s, const char *kind)
 {
@@ -154,6 +155,8 @@ lock_status_add_holder(struct lock_status *s, const char *token,
 	return 0;
 }
 
+/* Parses the marker of --once, which expires in left_ms.  If it is valid, the job has succeeded
+ * before, and s->done is set. */
 void
 lock_status_set_once_marker(struct lock_status *s, const char *marker,
     int64_t left_ms)
@@ -229,7 +232,7 @@ holds_lock(const struct lock_status *s, const char *token)
 }
 
 static int
-read_runs(struct lock_status *s, const struct reply *list)
+read_runs_newest_first(struct lock_status *s, const struct reply *list)
 {
 	size_t i, count = reply_count(list);
 	struct job_run *run = calloc(count / 2 + 1, sizeof(*run));
@@ -252,6 +255,8 @@ read_runs(struct lock_status *s, const struct reply *list)
 	return 0;
 }
 
+/* Fills *s from the server's reply to the status script.  Returns 0, or -1 and a fault.  In both
+ * cases, the caller has to call lock_status_destroy. */
 int
 lock_status_read(struct lock_status *s, const struct reply *r,
     struct fault *fault)
@@ -270,7 +275,7 @@ lock_status_read(struct lock_status *s, const struct reply *r,
 	s->now_ms = reply_int(reply_at(r, 9), 0);
 	if (read_holders(s, reply_at(r, 3)) == -1 ||
 	    read_waiters(s, reply_at(r, 5)) == -1 ||
-	    read_runs(s, reply_at(r, 11)) == -1)
+	    read_runs_newest_first(s, reply_at(r, 11)) == -1)
 		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
 	reply_copy_text(reply_at(r, 1), s->type, sizeof(s->type));
 	s->left_ms = reply_int(reply_at(r, 2), -1);

@@ -45,7 +45,8 @@ struct lock_status_waiter {
 
 struct lock_status {
 	enum lock_status_mode	 mode;
-	int			 slots;		/* LOCK_STATUS_SLOTS: how many there are */
+	int			 slots;		/* the number of slots, if the mode is
+						   LOCK_STATUS_SLOTS */
 	char			 type[16];	/* the Redis type of the lock's key, such as
 						   "string"; "none" if there is no key;
 						   "file" for a local lock */

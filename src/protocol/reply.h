@@ -20,16 +20,17 @@ const char *reply_error(const struct reply *reply);
 
 bool reply_is_array(const struct reply *reply);
 
-/* The number of elements of an array, or 0. */
+/* Returns the number of elements of an array, or 0 if the reply is not an array. */
 size_t reply_count(const struct reply *reply);
 
-/* Element i of an array, or NULL. */
+/* Returns element i of an array, or NULL if the reply has no such element. */
 const struct reply *reply_at(const struct reply *reply, size_t i);
 
 /* The value with this name in an array {name, value, name, value, ...}, or NULL. */
 const struct reply *reply_value_by_name(const struct reply *pairs, const char *name);
 
-/* The bytes of a string, and in *len their number.  NULL and 0 if it is not a string. */
+/* Returns the text of a string, and sets *len to its length.  If the reply is not a string, returns
+ * NULL and sets *len to 0. */
 const char *reply_text(const struct reply *reply, size_t *len);
 
 /* Copy the string to `out`, which has `cap` bytes, and add a NUL.  A string that is too long is

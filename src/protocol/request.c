@@ -40,6 +40,8 @@ copy_valid_tokens(const char *text)
 	return out;
 }
 
+/* Initializes *lock from *spec.  lock->token stays empty, and has to be set before a request to
+ * acquire, renew or release the lock.  Returns 0, or -1 and a fault. */
 int
 lock_init_without_token(struct lock *lock, const struct lock_spec *spec,
     struct fault *fault)
@@ -53,7 +55,7 @@ lock_init_without_token(struct lock *lock, const struct lock_spec *spec,
 	}
 	lock->ttl_ms = spec->ttl_ms;
 	text_put_number(lock->ttl_text, spec->ttl_ms);
-	/* slots is at most 4096.  The % only shows the compiler that the text fits. */
+	/* slots is at most 4096.  "% 10000" only shows the compiler that the text fits. */
 	if (spec->slots > 0)
 		snprintf(lock->kind, sizeof(lock->kind), "j%d",
 		    spec->slots % 10000);
@@ -107,6 +109,8 @@ needs_job_script(const struct lock *lock)
 	return lock->job.every_ms > 0 || lock->job.history > 0;
 }
 
+/* Whether rlock may try the short script acquire_fast.lua, which only takes a plain exclusive
+ * lock. */
 bool
 lock_can_acquire_fast(const struct lock *lock)
 {
@@ -202,6 +206,9 @@ add_job_args(const struct lock *lock, struct request *request, int i)
 	add_number_arg(request, i + 4, remember_ms);
 }
 
+/* queue_mode tells the script what to do with this run if the lock is held.  "0" keeps it out of
+ * the queue, and "1" puts it in.  "2" is like "1", but also says that it was in the queue
+ * before. */
 static void
 fill_acquire(const struct lock *lock, struct request *request,
     const char *queue_mode)
@@ -283,6 +290,7 @@ fill_release(const struct lock *lock, struct request *request)
 	add_arg(request, release->outcome == NULL ? "" : release->outcome);
 }
 
+/* Fills *request with the Redis command that carries out `op`.  Nothing is sent. */
 void
 request_fill(const struct lock *lock, enum lock_op op, struct request *request)
 {

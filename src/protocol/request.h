@@ -19,8 +19,8 @@ enum lock_op {
 	LOCK_ACQUIRE_NOW,	/* acquire the lock, or let the server confirm that it
 				   was granted to this waiter.  If somebody else holds
 				   it, leave the queue */
-	LOCK_ACQUIRE_OR_QUEUE,	/* acquire the lock, or enter the queue and subscribe
-				   to the waiter's channel */
+	LOCK_ACQUIRE_OR_QUEUE,	/* acquire the lock, or enter the queue and subscribe to the channel
+				   on which the server notifies this waiter */
 	LOCK_ACQUIRE_QUEUED,	/* like LOCK_ACQUIRE_OR_QUEUE, for a waiter that has entered
 				   the queue on this connection before.  If it is not in
 				   the queue any more, the server has probably lost the
@@ -79,7 +79,7 @@ struct release_options {
 					   again; 0 if it has not succeeded */
 	int64_t		 run_ms;	/* how long the command took */
 
-	/* These are for --every and --history. */
+	/* The next three fields are sent only with --every or --history. */
 	bool		 succeeded;
 	int		 status;	/* the exit status of the command, or of rlock if the
 					   command did not start */
@@ -96,7 +96,7 @@ struct lock {
 	char		 kind[8];	/* "x0" is exclusive, "s0" is shared, and "jN" has
 					   N slots */
 	char		 replicas_text[12];
-	char		 replicas_wait_text[24]; /* in ms */
+	char		 replicas_wait_text[24]; /* how many ms to wait for the replicas */
 	bool		 once;
 	bool		 fence;
 	bool		 supersedes;

@@ -87,6 +87,8 @@ error_matches_row(const struct row *row, const char *error)
 	return strncmp(error, row->words, strlen(row->words)) == 0;
 }
 
+/* Turns an error from the server into a fault that quotes it and adds a hint for the user.  Returns
+ * the code of the fault.  `fault` may be NULL if only the code is needed. */
 enum fault_code
 server_error_explain(const char *error, struct fault *fault)
 {

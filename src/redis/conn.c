@@ -49,7 +49,7 @@ struct conn {
 	struct resp_parser *resp;
 	struct buf out;
 	bool has_sent;
-	bool subscribed; /* unsubscribe before the next request */
+	bool subscribed; /* UNSUBSCRIBE has to precede the next request */
 	/* a ring of `count` pending replies; the next to arrive is expected[head] */
 	struct expect expected[EXPECTED_MAX];
 	unsigned int head, count;
@@ -86,6 +86,7 @@ free_conn(struct conn *c)
 	free(c);
 }
 
+/* Close and free the connection.  If one of its handlers is running, this happens afterward. */
 void
 conn_close(struct conn *c)
 {
@@ -250,10 +251,10 @@ dispatch_reply(struct conn *c, struct reply *r)
 	case EXPECT_SUBSCRIBE:
 		if (reply_error(r) == NULL)
 			break;
-		/* append_request has set c->subscribed in advance.  Correct it if SUBSCRIBE fails:
-		 * only an old subscription can remain, if UNSUBSCRIBE has failed, too.  Do so only
-		 * if this request's EXEC is the last pending reply; otherwise the flag already
-		 * describes a later request. */
+		/* append_request has assumed that SUBSCRIBE succeeds.  If it fails, the connection
+		 * is subscribed only if the UNSUBSCRIBE before it has failed, too.  Correct
+		 * c->subscribed, unless more replies than that to EXEC are pending: then a later
+		 * request has set the flag. */
 		if (e.kind == EXPECT_SUBSCRIBE && c->count == 1)
 			c->subscribed = c->refused != NULL &&
 			    c->refused_command == EXPECT_UNSUBSCRIBE;
@@ -360,6 +361,7 @@ append_login(struct conn *c, const struct conn_plan *plan)
 	return count == -1 ? -1 : 0;
 }
 
+/* Start to connect and to log in, without waiting.  Returns NULL and a fault if it cannot start. */
 struct conn *
 conn_open(struct loop *loop, const struct conn_plan *plan,
     const struct conn_handlers *handlers, void *arg, struct fault *fault)
@@ -421,6 +423,7 @@ append_request(struct conn *c, const struct request *request, uint32_t tag)
 	return 0;
 }
 
+/* Send the request as soon as possible.  The handler `answer` gets `tag` back with the reply. */
 int
 conn_send(struct conn *c, const struct request *request, uint32_t tag)
 {
@@ -438,6 +441,7 @@ conn_has_sent_anything(const struct conn *c)
 	return c->has_sent;
 }
 
+/* Returns the text for the error message if a time limit has ended before anything was sent. */
 const char *
 conn_connect_timeout_reason(const struct conn *c)
 {

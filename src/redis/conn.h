@@ -53,13 +53,14 @@ struct conn_handlers {
 
 /* Where to connect, and how.  All pointers have to outlive the connection. */
 struct conn_plan {
-	const struct endpoint	*endpoint;	/* ENDPOINT_TCP or ENDPOINT_UNIX */
-	const struct tls_options *tls;		/* NULL: no TLS */
+	const struct endpoint	*endpoint;	/* the server's address.  Its kind must be
+						   ENDPOINT_TCP or ENDPOINT_UNIX */
+	const struct tls_options *tls;		/* NULL for a connection without TLS */
 	struct addresses	*known;		/* a cache of the host's IP addresses, in case
 						   a later DNS lookup fails or is slow.  It may
 						   be empty; the connection updates it */
-	const char		*name;		/* for CLIENT SETNAME: printable
-						   ASCII without blanks */
+	const char		*name;		/* the name of the connection in CLIENT LIST, in
+						   printable ASCII without blanks */
 	bool			 must_be_primary; /* the login fails on a replica */
 };
 
@@ -82,8 +83,8 @@ void conn_close(struct conn *c);
  */
 int conn_send(struct conn *c, const struct request *request, uint32_t tag);
 
-/* Call this if your time limit has ended before anything was sent.  Returns the reason for an
- * error message, such as "could not connect in time". */
+/* Returns a text for the user that says why the connection is not ready, such as "could not connect
+ * in time".  Call this if your time limit has ended before anything was sent. */
 const char *conn_connect_timeout_reason(const struct conn *c);
 
 /* Could a request have reached the server? */

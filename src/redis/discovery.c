@@ -28,7 +28,8 @@ enum question { ASK_FOR_SENTINELS, ASK_FOR_ADDRESS };
 /* One host that is asked. */
 struct asked_host {
 	struct discovery *discovery;
-	/* borrows its strings from url or more_hosts, below */
+	/* The host's address and login.  The strings belong to discovery->url or
+	 * discovery->more_hosts. */
 	struct endpoint endpoint;
 	struct addresses known;
 	struct conn *conn; /* NULL if the host has failed */
@@ -39,8 +40,9 @@ struct discovery {
 	struct loop *loop;
 	const struct endpoint *url;
 	struct discovery_hosts *more_hosts;
-	/* Hosts name further hosts that are not in the URL.  more_hosts has the list from an
-	 * earlier discovery.  new_hosts collects a new list, which replaces it at the end. */
+	/* An answer can name Sentinels or nodes that are not in the URL.  more_hosts lists those
+	 * that an earlier discovery has found.  new_hosts collects those that are found now, and
+	 * replaces more_hosts at the end. */
 	struct discovery_hosts new_hosts;
 	/* the lock's key in a cluster; NULL if the hosts are Sentinels */
 	const char *key;
@@ -51,7 +53,7 @@ struct discovery {
 	void *arg;
 	int asked;	   /* how many hosts have been asked */
 	int hosts_pending; /* how many of them may still answer */
-	/* to ask the next host, or to give up */
+	/* This timer asks the next host.  If all hosts have failed, it reports the failure. */
 	struct loop_timer next_host_timer;
 	/* why a host has failed; reported if all of them fail */
 	struct fault fault;
@@ -65,6 +67,7 @@ discovery_forget_hosts(struct discovery_hosts *more_hosts)
 		free(more_hosts->at[--more_hosts->count].host);
 }
 
+/* Closes all connections and frees s, without calling s->fn. */
 void
 discovery_cancel(struct discovery *s)
 {
@@ -316,7 +319,8 @@ discovery_on_timeout(void *arg)
 		conn_connect_timeout_reason(a->conn));
 }
 
-/* Start to connect to host number i, and send it the questions.  Returns 0, or -1 and s->fault. */
+/* Start to connect to host number i, and send it the questions.  The hosts of the URL come first,
+ * then s->more_hosts.  Returns 0, or sets s->fault and returns -1. */
 static int
 ask_host(struct discovery *s, struct asked_host *a, int i)
 {
@@ -381,6 +385,8 @@ discovery_ask_next_or_give_up(void *arg)
 		free_and_report_result(s, NULL, 0);
 }
 
+/* Starts to ask the hosts of the URL, and then more_hosts, for the server's address.  Later, the
+ * discovery frees itself, and calls fn once, with the address or a fault. */
 struct discovery *
 discovery_start(struct loop *loop, const struct endpoint *url,
     struct discovery_hosts *more_hosts, const char *key,

@@ -31,8 +31,8 @@ struct discovery_hosts {
 /* Free the names of the hosts, and set the count to 0. */
 void discovery_forget_hosts(struct discovery_hosts *more_hosts);
 
-/* Called with the address of the server, or with a fault and host NULL.  Both are valid during
- * the call only. */
+/* This function gets the address of the server.  If none was found, host is NULL, and fault says
+ * why.  The pointers host and fault are valid only during the call. */
 typedef void (*discovery_fn)(void *arg, const char *host, int port,
     const struct fault *fault);
 

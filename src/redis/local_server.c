@@ -207,7 +207,7 @@ local_server_new(struct loop *loop, const struct endpoint *endpoint,
 
 /* Are the lock files in a /tmp that only this systemd service sees (PrivateTmp=yes)? */
 bool
-local_server_in_private_tmp(const struct endpoint *endpoint)
+local_server_is_in_private_tmp(const struct endpoint *endpoint)
 {
 	return endpoint->path == NULL && directory_default_in_private_tmp();
 }
@@ -241,6 +241,7 @@ local_server_cancel_question(struct local_server *l)
 	l->count = 0;
 }
 
+/* Cancel the current question, and release the lock before returning.  No handler is called. */
 void
 local_server_release_now(struct local_server *l, const struct lock *lock)
 {

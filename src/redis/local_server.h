@@ -40,7 +40,7 @@ struct local_server *local_server_new(struct loop *loop,
 
 /* Are the lock files of this ENDPOINT_LOCAL in a /tmp that only one systemd service sees
  * (PrivateTmp=yes)?  Then the locks do not exclude other programs. */
-bool local_server_in_private_tmp(const struct endpoint *endpoint);
+bool local_server_is_in_private_tmp(const struct endpoint *endpoint);
 
 /* Free l, and close the file of the lock.  This releases the lock, unless another process has a
  * copy of the descriptor. */
@@ -56,7 +56,8 @@ void local_server_ask(struct local_server *l, struct lock *locks, size_t count,
 /* Cancel the request of the last local_server_ask, if it has not been answered yet. */
 void local_server_cancel_question(struct local_server *l);
 
-/* Release the lock before this function returns, if it is held.  No handler is called. */
+/* Cancel any unanswered request, and release the lock at once if this run holds it.  No handler is
+ * called. */
 void local_server_release_now(struct local_server *l, const struct lock *lock);
 
 /* The descriptor of the lock's file, or -1 if the file is not open.  If nobody releases the lock,

@@ -27,6 +27,8 @@ local_watch_on_file_event(void *arg, short revents)
 	w->fn(w->arg);
 }
 
+/* Prepares w, but watches no file yet.  After local_watch_start, the loop calls fn(arg) whenever
+ * the lock may have become free. */
 void
 local_watch_init(struct local_watch *w, struct loop *loop, void (*fn)(void *),
     void *arg)
@@ -53,6 +55,8 @@ local_watch_destroy(struct local_watch *w)
 	w->watch_descriptor = -1;
 }
 
+/* Watches the lock file directory/name from now on, instead of any earlier file.  Returns false if
+ * the file cannot be watched. */
 bool
 local_watch_start(struct local_watch *w, const char *directory,
     const char *name)

@@ -13,7 +13,7 @@
 
 struct local_watch {
 	struct loop		*loop;
-	struct loop_watch	 events;	/* inotify(7) */
+	struct loop_watch	 events;	/* waits for the descriptor of inotify(7) */
 	/* Calls fn again shortly after an event.  The kernel first reports that a file was closed,
 	 * and only then releases the file's locks, so the first call may come too early. */
 	struct loop_timer	 again;

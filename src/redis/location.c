@@ -1,4 +1,8 @@
 /* SPDX-License-Identifier: MIT */
+/*
+ * location: keeps the address of the server that has the lock.  Either the URL contains this
+ * address, or rlock has to ask Sentinels or nodes of a cluster for it, which is called discovery.
+ */
 #include "redis/location.h"
 
 #include <stdlib.h>
@@ -10,16 +14,18 @@ location_uses_sentinel(const struct location *p)
 	return p->url->kind == ENDPOINT_SENTINEL;
 }
 
+/* Returns true if the URL names Sentinels or nodes of a cluster, and not the server itself. */
 bool
-location_needs_discovery(const struct location *p)
+location_uses_discovery(const struct location *p)
 {
 	return location_uses_sentinel(p) || location_uses_cluster(p);
 }
 
+/* Returns advice to append to the error message if the first connection has failed, or "". */
 const char *
 location_failure_hint(const struct location *p, bool request_was_sent)
 {
-	if (p->url->tls || location_needs_discovery(p))
+	if (p->url->tls || location_uses_discovery(p))
 		return "";
 	if (!request_was_sent)
 		return p->url->is_default ?
@@ -40,7 +46,7 @@ void
 location_init(struct location *p, const struct endpoint *url)
 {
 	*p = (struct location) { .url = url };
-	p->target = location_needs_discovery(p) ? NULL : url;
+	p->target = location_uses_discovery(p) ? NULL : url;
 }
 
 void
@@ -61,6 +67,7 @@ location_cancel_discovery(struct location *p)
 	p->discovery = NULL;
 }
 
+/* Use this address for all new connections.  If host is "", only the port changes. */
 int
 location_set_address(struct location *p, const char *host, int port,
     struct fault *fault)

@@ -37,16 +37,15 @@ bool location_uses_cluster(const struct location *l);
 /* Does the URL name Sentinels (sentinel:// or sentinels://)? */
 bool location_uses_sentinel(const struct location *l);
 
-/* Must Sentinel or the cluster be asked for the address? */
-bool location_needs_discovery(const struct location *l);
+/* Does the URL name Sentinels or nodes of a cluster, instead of the server itself? */
+bool location_uses_discovery(const struct location *l);
 
 /* Stop the search for the address, if one is under way. */
 void location_cancel_discovery(struct location *l);
 
-/*
- * A hint to append to the error message if the first connection has failed, such as " (is the
- * server running, and is the URL correct?)", or "".
- */
+/* Returns a hint to append to the error message if the first connection has failed, or "".  If no
+ * request was sent, the hint is about the URL.  Otherwise the server has accepted the connection,
+ * and the hint is that it may expect TLS. */
 const char *location_failure_hint(const struct location *l, bool request_was_sent);
 
 /* The server is at this address from now on.  If host is "", only the port has changed.

@@ -9,6 +9,7 @@
 #include "redis/resp.h"
 #include "options/password.h"
 
+/* Appends AUTH to out.  A password file is read again, since the password may have changed. */
 static int
 append_auth(struct buf *out, const struct endpoint *e)
 {
@@ -26,6 +27,9 @@ append_auth(struct buf *out, const struct endpoint *e)
 	return status;
 }
 
+/* Appends the commands that rlock sends first on a connection to out, and lists them in `steps`.
+ * `name` is the name for the connection.  Returns the number of commands, or -1 if there is no
+ * memory. */
 int
 login_append_commands(struct buf *out, const struct endpoint *e,
     const char *name, bool must_be_primary,
@@ -60,6 +64,8 @@ login_append_commands(struct buf *out, const struct endpoint *e,
 	return n;
 }
 
+/* Checks the reply to one command of the login.  Returns 0, or -1 and a fault if the reply means
+ * that rlock cannot use the connection. */
 int
 login_check_reply(enum login_step step, const struct reply *r,
     struct fault *fault)
@@ -79,9 +85,10 @@ login_check_reply(enum login_step step, const struct reply *r,
 		return -1;
 	case LOGIN_ROLE:
 		role = reply_text(reply_at(r, 0), &len);
+		/* If ROLE has failed, for example for lack of permission, assume a primary. */
 		if (role == NULL ||
 		    (len == 6 && memcmp(role, "master", 6) == 0))
-			return 0; /* if ROLE fails (no permission?), assume a primary */
+			return 0;
 		return fault_set(fault, FAULT_UNAVAILABLE, 0,
 		    "this server is no longer the primary");
 	case LOGIN_NAME:

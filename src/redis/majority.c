@@ -43,6 +43,8 @@ majority_size(int servers)
 	return servers / 2 + 1;
 }
 
+/* Combines the servers' votes on a request for the lock.  VOTE_OK means that a majority has granted
+ * it.  VOTE_OPEN means that the result depends on answers that are still missing. */
 enum vote
 majority_result_of_acquire(const enum vote *votes, int count)
 {
@@ -53,9 +55,9 @@ majority_result_of_acquire(const enum vote *votes, int count)
 		return VOTE_OK;
 	if (c.ok + c.open >= majority)
 		return VOTE_OPEN;
-	/* This run cannot get a majority any more.  Report that somebody else holds the lock
-	 * only if a majority has granted it or found it held.  With fewer such answers, even a
-	 * free lock could not have been acquired. */
+	/* This run cannot get a majority any more.  Blame another holder (VOTE_HELD) only if the
+	 * servers that answered "granted" or "held" together are a majority.  Otherwise too many
+	 * servers have failed, and even a free lock could not have been acquired. */
 	if (c.held > 0 && c.ok + c.held >= majority)
 		return VOTE_HELD;
 	if (c.held > 0 && c.ok + c.held + c.open >= majority)
@@ -63,6 +65,8 @@ majority_result_of_acquire(const enum vote *votes, int count)
 	return count - c.refused < majority ? VOTE_REFUSED : VOTE_UNREACHABLE;
 }
 
+/* Combines the servers' votes on a renewal.  The lock is lost (VOTE_HELD or VOTE_FREE) only if this
+ * run would lack a majority even with all the servers that have failed or not answered. */
 enum vote
 majority_result_of_renew(const enum vote *votes, int count)
 {
@@ -76,6 +80,8 @@ majority_result_of_renew(const enum vote *votes, int count)
 	return c.open > 0 ? VOTE_OPEN : VOTE_UNREACHABLE;
 }
 
+/* Combines the servers' votes on a release, once each has answered or failed.  VOTE_HELD and
+ * VOTE_FREE mean that the lock was already lost before the release. */
 enum vote
 majority_result_of_release(const enum vote *votes, int count)
 {

@@ -35,8 +35,9 @@ enum vote majority_result_of_renew(const enum vote *votes, int count);
 
 /*
  * Was the lock released (VOTE_OK), or had it been lost before (VOTE_HELD, VOTE_FREE)?  The result
- * is VOTE_OPEN until every server has answered or failed.  Failed servers make it VOTE_UNREACHABLE
- * only if the remaining servers are not a majority, from which the next run could get the lock.
+ * is VOTE_OPEN until every server has answered or failed.  Some servers may fail, as long as a
+ * majority is left to grant the lock to the next run.  If more fail, the result is
+ * VOTE_UNREACHABLE.
  */
 enum vote majority_result_of_release(const enum vote *votes, int count);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * quorum: sends each request to the servers.  Renewals and releases go only to those that may have
- * granted the lock.  With several servers, each has its own copy of struct lock, since their
- * answers may differ: the lock may have nested runs on one server, and none on another.
+ * granted the lock.  With several servers, rlock keeps one copy of struct lock per server, since
+ * their answers may differ: the lock may have nested runs on one server, and none on another.
  *
  * A "member" is one of the servers.  A "round" is one request to them, and lasts until their
  * answers, the votes, decide the result.  A "question" is the caller's current request.
@@ -21,7 +21,7 @@
 /* Count the votes right after a renewal or release has begun.  If no server has granted the lock,
  * no request was sent, so no answer will arrive to end the round. */
 static void
-quorum_on_round_started(void *arg)
+quorum_count_initial_votes(void *arg)
 {
 	struct quorum *q = arg;
 
@@ -135,8 +135,8 @@ ask_to_release(struct quorum *q, const struct lock *lock)
 		    m->released	     ? VOTE_OK :
 		    m->maybe_granted ? VOTE_UNREACHABLE :
 				       VOTE_NOT_ASKED;
-		if (is_being_released(
-			m)) /* the answer to that release becomes the vote */
+		/* If a release is already under way on this server, its answer becomes the vote. */
+		if (is_being_released(m))
 			m->outside_round = false;
 		else if (m->granted)
 			member_ask_release(m, false);
@@ -195,10 +195,15 @@ start_round(struct quorum *q, struct lock *lock, enum lock_op op,
 	case LOCK_KILL_CLIENT:
 	case LOCK_REDIS_COMMAND:
 	case LOCK_BREAK:
-		break; /* rlock never asks several servers for these */
+		/* These operations need no round: rlock sends them to one server at a time, each
+		 * through a quorum that has only that server. */
+		break;
 	}
 }
 
+/* Asks the servers to do op with this lock.  The loop later calls the handler `answer` or `failed`.
+ * Each server has at most limit_ms to answer.  A single server gets extra time for connecting,
+ * unless limit_covers_connect is set. */
 void
 quorum_ask(struct quorum *q, struct lock *lock, enum lock_op op,
     int64_t limit_ms, bool limit_covers_connect)
@@ -239,7 +244,7 @@ quorum_new(struct loop *loop, const struct config *cfg, const char *conn_name,
 		return NULL;
 	}
 	q->loop = loop;
-	loop_timer_init(&q->round_timer, quorum_on_round_started, q);
+	loop_timer_init(&q->round_timer, quorum_count_initial_votes, q);
 	loop_timer_init(&q->rival_timer, quorum_acquire_after_rival_released,
 	    q);
 	for (; q->count < cfg->server_count; q->count++) {
@@ -289,6 +294,9 @@ quorum_get_lock_file_fd(const struct quorum *q)
 	return server_get_lock_file_fd(q->members[0].server);
 }
 
+/* One of several servers may refuse rlock's requests, for example because of a wrong password.
+ * Returns the next such error that the user has not seen, and marks it as reported.  Returns NULL
+ * if there is nothing to report. */
 const struct fault *
 quorum_next_refusal_to_report(struct quorum *q)
 {
@@ -341,7 +349,8 @@ quorum_release_fast_if_unanswered(struct quorum *q, const struct lock *lock)
 		server_release_fast_if_unanswered(q->members[0].server, lock);
 }
 
-/* With several servers, this disconnects only those on which a request for the lock has failed. */
+/* Sends a release, and disconnects without waiting for the answer.  With several servers, this
+ * closes only the connections on which a request for the lock has failed. */
 void
 quorum_release_and_disconnect(struct quorum *q, const struct lock *lock)
 {

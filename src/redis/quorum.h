@@ -7,8 +7,8 @@
  *
  * If no majority grants the lock, quorum releases it on the servers that have granted it.
  * If a majority does, quorum tries to acquire the lock on the remaining servers, too, after each
- * renewal.  If a competing run had the lock on some of them, quorum already tries after one second,
- * when that run has normally released it.
+ * renewal.  If a competing run held the lock on some of them, quorum also tries one second after
+ * its first request.  That run got no majority, so it has normally released the lock by then.
  */
 #ifndef RLOCK_QUORUM_H
 #define RLOCK_QUORUM_H

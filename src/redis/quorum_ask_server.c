@@ -18,6 +18,7 @@ member_vote(const struct member *m)
 	return &m->quorum->votes[m - m->quorum->members];
 }
 
+/* Send the request `op` to this server.  If outside_round is set, the answer is not a vote. */
 void
 member_ask(struct member *m, enum lock_op op, bool outside_round)
 {
@@ -41,6 +42,8 @@ member_ask_release(struct member *m, bool outside_round)
 	    outside_round);
 }
 
+/* Send a release to a server that has granted the lock, or may have done so.  The answer is not a
+ * vote. */
 void
 member_release_possible_grant(struct member *m)
 {
@@ -56,6 +59,8 @@ member_release_possible_grant(struct member *m)
 	m->granted = m->maybe_granted = m->unanswered = false;
 }
 
+/* Store this server's fault as the reason to report if the round fails, unless a reason is stored
+ * already.  Unless has_url is set, put the server's URL in front of the text. */
 void
 quorum_note_first_fault(struct member *m, const struct fault *fault,
     bool has_url)
@@ -90,6 +95,7 @@ note_refusal(struct member *m, const struct fault *fault, bool has_url)
 		fault_prefix(&m->refusal, "%s", m->endpoint->display_name);
 }
 
+/* Store this server's vote, and end the round if the votes so far decide it. */
 static void
 cast_vote(struct member *m, enum vote vote)
 {
@@ -216,9 +222,9 @@ handle_release_answer(struct member *m, const struct answer *a)
 		cast_vote(m, VOTE_OK);
 		break;
 	case VERDICT_ASK_AGAIN:
-		/* The server may have released the lock already, and only has to notify more
-		   waiters.  Note the release: the next answer may be that nobody holds the
-		   lock, and would look as if the lock had been lost before. */
+		/* The script may have released the lock, and need another call only to find the
+		 * next waiter.  Note such a release.  Otherwise the next answer, that this run does
+		 * not hold the lock, would look like a lost lock. */
 		m->released = m->released || a->released;
 		member_ask(m, LOCK_RELEASE, false);
 		break;
@@ -240,8 +246,8 @@ handle_release_answer(struct member *m, const struct answer *a)
 	}
 }
 
-/* The answer to a request that is not part of the round: either a release, or an attempt
- * to acquire the lock on a server that did not have it. */
+/* Note whether this run holds the lock on this server now, but cast no vote.  The request was
+ * either a release, or an attempt to acquire the lock on a server that did not have it. */
 static void
 handle_answer_outside_round(struct member *m, const struct answer *a)
 {

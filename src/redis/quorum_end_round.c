@@ -54,6 +54,8 @@ quorum_acquire_after_rival_released(void *arg)
 			member_acquire_missing_lock(m);
 }
 
+/* The round has failed.  Call the handler `failed` with a fault that says that too few servers have
+ * agreed, and why.  If one server's error alone has ended the round, pass on that error. */
 void
 quorum_report_failure(struct quorum *q, enum server_failure why)
 {
@@ -106,7 +108,7 @@ report_answer(struct quorum *q, enum vote result)
 	} else
 		answer.verdict = result == VOTE_OK ? VERDICT_OK : VERDICT_FREE;
 	if (q->round == ROUND_ACQUIRE)
-		/* several servers give no slot or fencing token */
+		/* A lock on several servers has neither a slot nor a fencing token. */
 		lock_clear_held_slot_and_fence(q->lock);
 	q->handlers->answer(q->arg, &answer);
 }

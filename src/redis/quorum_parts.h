@@ -56,7 +56,7 @@ struct quorum {
 	/* The fields up to round_timer describe the current round, or else the last one. */
 	bool asking; /* the round is under way: more votes are needed for a result */
 	enum round round;
-	struct lock *lock; /* from quorum_ask; each member has a copy */
+	struct lock *lock; /* the lock that was passed to quorum_ask; each member has a copy */
 	enum lock_op op;
 	int64_t sent_at;
 	enum vote votes[CONFIG_SERVERS_MAX];
@@ -64,8 +64,9 @@ struct quorum {
 	bool endless; /* the holder's lock has no expiry */
 	struct fault fault;	/* the first fault of this round, or the one that ends it */
 	bool fault_ends_round;		/* `fault` ends the round, whatever the votes are */
-	/* Counts the votes right after a renewal or release has begun.  These requests go only to
-	 * servers that may have the lock.  If there are none, no answer would end the round. */
+	/* This timer counts the votes right after a renewal or release has begun.  These requests
+	 * go only to servers that may have the lock.  If there are none, no answer arrives, and
+	 * without the timer the round would never end. */
 	struct loop_timer round_timer;
 	/* Two runs that ask at the same time may each get the lock on some servers.  The run
 	 * without a majority, the rival, releases it again.  This timer fires after that, so
@@ -102,7 +103,8 @@ void member_acquire_missing_lock(struct member *m);
 void quorum_note_first_fault(struct member *m, const struct fault *fault,
     bool has_url);
 
-/* quorum_ask_server.c: the handlers for each server; their argument is the member. */
+/* These handlers turn a server's answer, or its failure, into a vote.  Their argument is the
+ * server's struct member. */
 extern const struct server_handlers quorum_member_handlers;
 
 /* quorum_end_round.c: the callback of rival_timer; arg is the quorum.  Ask again for the lock on

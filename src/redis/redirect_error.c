@@ -7,6 +7,8 @@
 
 #include "util/parse.h"
 
+/* Parses the error by which a cluster redirects a request to another server, "MOVED SLOT HOST:PORT"
+ * or "ASK SLOT HOST:PORT", into *to.  Returns false for any other error. */
 bool
 redirect_parse_error(const char *error, struct redirect *to)
 {

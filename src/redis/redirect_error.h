@@ -9,15 +9,16 @@
 #include <stdbool.h>
 
 struct redirect {
-	char	 host[256];	/* "": the host that was asked */
+	char	 host[256];	/* empty if it is the host that has sent the error */
 	int	 port;
 	bool	 asking;	/* ASK, not MOVED: the key is being moved, and the new server only
 				   answers if the command ASKING comes first */
 };
 
 /*
- * Read "MOVED SLOT HOST:PORT" or "ASK SLOT HOST:PORT".  Source: "Redis cluster
- * specification", redirection.  Returns false for any other error, and for NULL.
+ * Parse the error "MOVED SLOT HOST:PORT" or "ASK SLOT HOST:PORT" into *to.  SLOT, the key's hash
+ * slot in the cluster, is ignored.  Returns false for any other error, and for NULL.  The format is
+ * from the "Redis cluster specification".
  */
 bool redirect_parse_error(const char *error, struct redirect *to);
 

@@ -39,7 +39,7 @@ struct lookup {
 
 struct result {
 	int error;	 /* what getaddrinfo has returned; 0: success */
-	int saved_errno; /* if error is EAI_SYSTEM */
+	int saved_errno; /* the cause, if error is EAI_SYSTEM */
 	struct addresses found;
 };
 
@@ -54,7 +54,7 @@ struct resolve {
 	void *arg;
 	char *host;
 	int port;
-	int writing_end; /* of the pipe; each thread gets a copy */
+	int writing_end; /* each thread gets a copy of this end of the pipe */
 	int running;	 /* threads that have not written a result yet */
 	struct loop_timer timer; /* starts more threads if the first is slow */
 };
@@ -85,6 +85,7 @@ add_ipv6(struct addresses *out, const struct in6_addr *ip, unsigned int zone,
 	a->u.in6.sin6_scope_id = zone;
 }
 
+/* If host is an IP address or "localhost", no name server is needed: set *out, and return true. */
 bool
 resolve_without_lookup(const char *host, int port, struct addresses *out)
 {
@@ -299,6 +300,7 @@ out:
 	return NULL;
 }
 
+/* Stop waiting for the lookup, and free r.  Threads that still run end by themselves. */
 void
 resolve_free(struct resolve *r)
 {

@@ -73,6 +73,7 @@ resp_append_command(struct buf *out, int argc, const char *const *argv)
 	return 0;
 }
 
+/* Give the parser bytes that were read from the server.  resp_next_reply returns the replies. */
 void
 resp_feed(struct resp_parser *resp, const char *data, size_t len)
 {
@@ -80,6 +81,8 @@ resp_feed(struct resp_parser *resp, const char *data, size_t len)
 	(void)redisReaderFeed(resp->reader, data, len);
 }
 
+/* Set *reply to the next reply, which the caller has to free, or to NULL if none is complete yet.
+ * Returns -1 if the bytes are not valid RESP, or if there is no memory. */
 int
 resp_next_reply(struct resp_parser *resp, struct reply **reply)
 {
@@ -129,6 +132,7 @@ reply_is_array(const struct reply *reply)
 	    as_redis_reply(reply)->type == REDIS_REPLY_ARRAY;
 }
 
+/* Returns the number of elements of an array, or 0 if the reply is not an array. */
 size_t
 reply_count(const struct reply *reply)
 {
@@ -167,6 +171,8 @@ reply_copy_text(const struct reply *reply, char *out, size_t cap)
 	    text == NULL ? "" : text);
 }
 
+/* `pairs` is an array in which names and values alternate.  Returns the value that follows `name`,
+ * or NULL. */
 const struct reply *
 reply_value_by_name(const struct reply *pairs, const char *name)
 {
@@ -182,6 +188,7 @@ reply_value_by_name(const struct reply *pairs, const char *name)
 	return NULL;
 }
 
+/* Returns the reply's number, which may also be sent as a string, or `fallback` if it has none. */
 int64_t
 reply_int(const struct reply *reply, int64_t fallback)
 {

@@ -33,8 +33,8 @@ void resp_feed(struct resp_parser *resp, const char *data, size_t len);
 int resp_next_reply(struct resp_parser *resp, struct reply **reply);
 void resp_free_reply(struct reply *reply);
 
-/* Is this a message on a channel, and not the reply to a request?  Then *text is set to the
- * text of the message. */
+/* Returns true if this is a message from a channel that rlock has subscribed to, and not the reply
+ * to a request.  *text and *len are then set to the content of the message. */
 bool resp_is_message(const struct reply *reply, const char **text, size_t *len);
 
 #endif

@@ -18,6 +18,7 @@
 
 _Static_assert(SERVER_BATCH_MAX <= CONN_PENDING_MAX, "what conn_send takes");
 
+/* Stop the timer of the question, and pass the failure to the owner's handler `failed`. */
 void
 server_report_failure(struct server *v, enum server_failure why,
     const struct fault *fault)
@@ -27,7 +28,8 @@ server_report_failure(struct server *v, enum server_failure why,
 	v->handlers->failed(v->arg, why, fault);
 }
 
-/* Hand an answer to the owner.  If more are to come (server_ask_about_locks), restart the timer. */
+/* Pass an answer to the owner.  A question about several locks gets one answer for each lock, and
+ * the time limit starts again after each answer. */
 static void
 deliver_answer(struct server *v, struct answer *answer)
 {
@@ -50,7 +52,7 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 
 	if (!v->accepting || tag < v->first_tag)
 		return;
-	if (location_needs_discovery(&v->location) &&
+	if (location_uses_discovery(&v->location) &&
 	    server_handle_redirect_or_readonly(v, c, reply))
 		return;
 	/* The old connection works after all, and the new one is not ready yet.  So go back to
@@ -85,7 +87,8 @@ server_on_local_answer(void *arg, struct answer *answer)
 		answer_free_status_and_names(answer);
 }
 
-/* The file of a local lock has changed.  An empty message makes a waiter try again. */
+/* The file of a local lock has changed, so the lock may be free.  Pass an empty message to the
+ * owner: if that is a waiter, it then asks for the lock again. */
 static void
 server_on_local_change(void *arg)
 {
@@ -184,6 +187,7 @@ server_answered_last_login(const struct server *v)
 	return v->login_answered;
 }
 
+/* Has rlock sent anything on the current connection?  For a local lock, this is always true. */
 bool
 server_has_sent_anything(const struct server *v)
 {
@@ -249,13 +253,15 @@ server_cancel_question(struct server *v)
 		local_server_cancel_question(v->local);
 }
 
+/* Return the descriptor of a local lock's file, or -1 if the lock is on a server. */
 int
 server_get_lock_file_fd(const struct server *v)
 {
 	return v->local != NULL ? local_server_get_lock_file_fd(v->local) : -1;
 }
 
-/* Also cancels the current question, so that the new owner does not get its answer. */
+/* Pass all answers and failures to these handlers from now on.  The current question is canceled,
+ * so that the new owner does not get its answer. */
 void
 server_set_handlers(struct server *v, const struct server_handlers *owner,
     void *arg)
@@ -265,6 +271,7 @@ server_set_handlers(struct server *v, const struct server_handlers *owner,
 	v->arg = arg;
 }
 
+/* Start to connect and log in, without waiting.  Returns 0, or -1 and v->start_fault. */
 int
 server_connect(struct server *v)
 {
@@ -308,7 +315,7 @@ connect_if_needed_and_send(struct server *v)
 	}
 	if (v->current != NULL)
 		return server_send_question(v);
-	if (!location_needs_discovery(&v->location))
+	if (!location_uses_discovery(&v->location))
 		return server_connect(v) == -1 ? -1 : server_send_question(v);
 	return server_discover_and_send(v);
 }
@@ -339,6 +346,9 @@ start_question(struct server *v, struct lock *locks, size_t count,
 	loop_timer_set(v->loop, &v->timer, clock_add(clock_now(), limit));
 }
 
+/* Ask the server to do op with this lock.  The owner's handlers get the result later.  The server
+ * has limit_ms to answer, counted from now if limit_covers_connect is set or rlock is already
+ * logged in, and otherwise from the login. */
 void
 server_ask(struct server *v, struct lock *lock, enum lock_op op,
     int64_t limit_ms, bool limit_covers_connect)
@@ -348,6 +358,7 @@ server_ask(struct server *v, struct lock *lock, enum lock_op op,
 	start_question(v, lock, 1, op, limit_ms, limit_covers_connect);
 }
 
+/* Ask the server to do op with each of these locks.  The owner gets one answer for each lock. */
 void
 server_ask_about_locks(struct server *v, struct lock *locks, size_t count,
     enum lock_op op, int64_t limit_ms)
@@ -390,6 +401,7 @@ server_release_fast_if_unanswered(struct server *v, const struct lock *lock)
 		send_after_earlier_requests(v, lock, LOCK_RELEASE_FAST);
 }
 
+/* Send a release after the earlier requests, and disconnect without waiting for the answer. */
 void
 server_release_and_disconnect(struct server *v, const struct lock *lock)
 {

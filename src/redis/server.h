@@ -23,8 +23,9 @@ struct server;
 #define SERVER_BATCH_MAX	32
 
 enum server_failure {
-	SERVER_NOT_CONNECTED,	/* no server has carried out the request.  It may be sent
-				   later, unless server_disconnect is called */
+	SERVER_NOT_CONNECTED,	/* no server has carried out the request.  If a connection is still
+				 * being opened, the request may yet go out on it, unless the owner
+				 * calls server_disconnect */
 	SERVER_BROKEN,		/* the connection broke, perhaps while no request
 				   was under way */
 	SERVER_TIMEOUT,		/* there was no answer in time.  The answer may still
@@ -47,8 +48,9 @@ struct server_handlers {
 		    const struct fault *fault);
 };
 
-/* cfg and endpoint have to outlive the server.  Returns NULL and a fault if there is no
- * memory, or if the directory of local locks cannot be used. */
+/* Prepare to ask the server at `endpoint`, without connecting yet.  cfg and endpoint have to
+ * outlive the struct server.  Returns NULL and a fault if there is no memory, or if the directory
+ * of local locks cannot be used. */
 struct server *server_new(struct loop *loop, const struct config *cfg,
     const struct endpoint *endpoint, const char *conn_name,
     struct fault *fault);
@@ -105,11 +107,13 @@ bool server_has_sent_anything(const struct server *v);
  */
 void server_release_fast_if_unanswered(struct server *v, const struct lock *lock);
 
-/* Send a release after the requests that the server may still carry out, and close the
- * connections without waiting for the answers.  The next question opens a new connection. */
+/* An earlier request may still acquire the lock.  So send a release on each open connection that
+ * has been used, and close all connections without waiting for the answers.  The next question
+ * opens a new connection. */
 void server_release_and_disconnect(struct server *v, const struct lock *lock);
 
-/* Close the connections.  The next question opens a new connection. */
+/* Cancel the current question, and close the connection, as well as an older one that is still open
+ * for a late answer.  The next question opens a new connection. */
 void server_disconnect(struct server *v);
 
 /* Call no handler for the current question any more.  The server may still carry it out. */

@@ -38,7 +38,7 @@ struct server {
 	/* Answers with a lower tag are ignored.  If a question is repeated after a timeout,
 	 * first_tag does not change, so that a late answer to the earlier try still counts. */
 	uint32_t first_tag;
-	int redirects;	    /* how many were followed for this question */
+	int redirects;	    /* how often a cluster has redirected this question */
 	int64_t limit_ms;   /* how long the server may take to answer */
 	bool limit_covers_connect; /* limit_ms includes connecting and the login */
 	struct loop_timer timer;

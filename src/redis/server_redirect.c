@@ -51,6 +51,9 @@ follow_redirect(struct server *v, const struct redirect *to)
 	server_report_failure(v, SERVER_NOT_CONNECTED, &fault);
 }
 
+/* If the reply names another node of the cluster, send the request there.  If it says that the
+ * server is a read-only replica, disconnect and report a failure.  Returns false for any other
+ * reply, which the caller then has to handle. */
 bool
 server_handle_redirect_or_readonly(struct server *v, const struct conn *c,
     const struct reply *reply)
@@ -77,6 +80,8 @@ server_handle_redirect_or_readonly(struct server *v, const struct conn *c,
 	return true;
 }
 
+/* The search for the server that has the lock has ended.  Send the current request to the address
+ * that was found, or report `why` the search has failed. */
 static void
 server_on_discovered(void *arg, const char *host, int port,
     const struct fault *why)
@@ -94,6 +99,8 @@ server_on_discovered(void *arg, const char *host, int port,
 	server_report_failure(v, SERVER_NOT_CONNECTED, &fault);
 }
 
+/* Start to ask the Sentinels or the cluster which server has the lock.  The current request is sent
+ * when the address is known.  Returns -1 and sets v->start_fault if the search cannot start. */
 int
 server_discover_and_send(struct server *v)
 {

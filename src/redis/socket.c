@@ -37,10 +37,11 @@ struct socket {
 	int next; /* the next address to try */
 	struct attempt attempts[ADDRESSES_MAX];
 	struct resolve *resolve; /* the DNS lookup in progress, or NULL */
-	/* Starts the next attempt 250 ms after the one before, or reports the failure if all
-	   have failed.  It does not end a slow attempt. */
+	/* This timer starts the next attempt 250 ms after the one before, or reports that all
+	 * attempts have failed.  If the DNS lookup is slow, it also starts the first attempt, with
+	 * the addresses of the last connection.  It never ends a slow attempt. */
 	struct loop_timer timer;
-	struct fault fault;	       /* of the last attempt that has failed */
+	struct fault fault;	       /* why the last attempt has failed */
 	struct loop_watch watch;       /* watches the connected socket */
 	int fd;			       /* the connected socket, or -1 */
 	struct tls_socket *tls_socket; /* NULL: no TLS */
@@ -212,8 +213,9 @@ start_next_attempt(struct socket *w)
 		loop_timer_set(w->loop, &w->timer, clock_now());
 }
 
+/* Start to connect to the next address, or report that all attempts have failed. */
 static void
-socket_on_attempt_due(void *arg)
+socket_on_timer(void *arg)
 {
 	struct socket *w = arg;
 
@@ -277,6 +279,8 @@ find_addresses(struct socket *w, struct fault *fault)
 	return 0;
 }
 
+/* Start to connect.  The loop later calls the handler `ready` or `failed`.  `known` keeps the
+ * server's IP addresses between connections, in case a DNS lookup fails or is slow. */
 struct socket *
 socket_open(struct loop *loop, const struct endpoint *endpoint,
     const struct tls_options *tls, struct addresses *known,
@@ -299,7 +303,7 @@ socket_open(struct loop *loop, const struct endpoint *endpoint,
 		w->attempts[i].socket = w;
 		w->attempts[i].watch.fd = -1;
 	}
-	loop_timer_init(&w->timer, socket_on_attempt_due, w);
+	loop_timer_init(&w->timer, socket_on_timer, w);
 	if (tls != NULL &&
 	    (w->tls_socket = tls_socket_new(tls, endpoint->host, fault)) ==
 		NULL) {
@@ -400,6 +404,7 @@ socket_connect_timeout_reason(const struct socket *w)
 	       "this port?)";
 }
 
+/* Returns why TLS has failed, or NULL if it has not failed or is not used. */
 const struct fault *
 socket_tls_fault(const struct socket *w)
 {

@@ -76,6 +76,7 @@ last_openssl_error(void)
 	return text == NULL ? "no reason given" : text;
 }
 
+/* Fill in a fault that says why OpenSSL could not load the file of this option.  Returns -1. */
 static int
 set_file_fault(struct fault *fault, const char *option, const char *file)
 {
@@ -86,6 +87,8 @@ set_file_fault(struct fault *fault, const char *option, const char *file)
 	    option, file, last_openssl_error());
 }
 
+/* Load the certificates that rlock trusts, and its own certificate and key, if any.  Unless
+ * --tls-insecure is used, make OpenSSL check the server's certificate. */
 static int
 set_certificates(struct ssl_ctx_st *ctx, const struct tls_options *o,
     struct fault *fault)
@@ -158,6 +161,7 @@ out:
 	    last_openssl_error());
 }
 
+/* Prepare TLS for one connection.  The server's certificate has to match `host`. */
 struct tls *
 tls_new(const struct tls_options *o, const char *host, struct fault *fault)
 {
@@ -189,6 +193,7 @@ tls_free(struct tls *t)
 	free(t);
 }
 
+/* Pass encrypted bytes from the server to OpenSSL.  Returns 0, or -1 if there is no memory. */
 int
 tls_feed_input(struct tls *t, const void *data, size_t len)
 {
@@ -202,6 +207,7 @@ tls_feed_input(struct tls *t, const void *data, size_t len)
 	    -1;
 }
 
+/* Move the encrypted bytes that are to be sent to the server into out.  Returns their number. */
 size_t
 tls_take_output(struct tls *t, void *out, size_t cap)
 {
@@ -236,6 +242,8 @@ explain_tls_failure(const struct tls *t, struct fault *fault)
 	    p_X509_verify_cert_error_string(verdict), hint);
 }
 
+/* Go on with the handshake.  Returns 1 if it is done, 0 if it needs more bytes from the server, or
+ * -1 and a fault. */
 int
 tls_handshake(struct tls *t, struct fault *fault)
 {
@@ -269,6 +277,7 @@ translate_ssl_result(const struct tls *t, int n, struct fault *fault)
 	return -1;
 }
 
+/* Encrypt data for the server.  The caller gets the encrypted bytes from tls_take_output. */
 ssize_t
 tls_encrypt(struct tls *t, const void *data, size_t len, struct fault *fault)
 {
@@ -278,6 +287,7 @@ tls_encrypt(struct tls *t, const void *data, size_t len, struct fault *fault)
 	    fault);
 }
 
+/* Decrypt the bytes that were passed to tls_feed_input, and store the result in out. */
 ssize_t
 tls_decrypt(struct tls *t, void *out, size_t cap, struct fault *fault)
 {

@@ -67,7 +67,8 @@ note_connection_lost(struct tls_socket *s, int error)
 	return -1;
 }
 
-/* Send the encrypted bytes, as many as the socket takes.  Returns 0, or -1 and EPROTO. */
+/* Send the encrypted bytes, as many as the socket takes.  Returns 0, or -1 with errno set to EPROTO
+ * and the reason in s->fault. */
 static int
 send_encrypted(struct tls_socket *s, int fd)
 {
@@ -93,7 +94,8 @@ send_encrypted(struct tls_socket *s, int fd)
 	}
 }
 
-/* Pass all bytes that have arrived to the TLS library.  Returns 0, or -1 and EPROTO. */
+/* Pass all bytes that have arrived to the TLS library.  Returns 0, or -1 with errno set to EPROTO
+ * and the reason in s->fault. */
 static int
 receive_encrypted(struct tls_socket *s, int fd)
 {
@@ -115,6 +117,8 @@ receive_encrypted(struct tls_socket *s, int fd)
 	return 0;
 }
 
+/* Continues the handshake as far as possible without blocking.  Returns 1 if it is done, 0 if the
+ * caller has to call again when the socket is ready, or -1 if it has failed. */
 int
 tls_socket_handshake(struct tls_socket *s, int fd)
 {
@@ -137,8 +141,9 @@ tls_socket_handshake(struct tls_socket *s, int fd)
 
 /*
  * Call this with the result n of tls_encrypt or tls_decrypt.  Notes the fault if the connection is
- * broken, and sends any output of the TLS library.  There can be output even if n is -1: an alert,
- * or the reply to a request for new keys.  Returns n with errno unchanged, or -1 and EPROTO.
+ * broken, and sends any output of the TLS library.  There can be output even if n is -1: a TLS
+ * alert, or the reply to the server's request for new encryption keys.  Returns n with errno
+ * unchanged.  If sending fails, returns -1 with errno set to EPROTO.
  */
 static ssize_t
 note_fault_and_send_output(struct tls_socket *s, int fd, ssize_t n,
@@ -154,6 +159,8 @@ note_fault_and_send_output(struct tls_socket *s, int fd, ssize_t n,
 	return n;
 }
 
+/* Works like send(2), but encrypts the data.  Bytes that the socket does not take at once wait in
+ * s->out, and count as sent. */
 ssize_t
 tls_socket_send(struct tls_socket *s, int fd, const void *data, size_t len)
 {

@@ -1,4 +1,8 @@
 /* SPDX-License-Identifier: MIT */
+/*
+ * client: holds what a run, or an option such as --status, needs to talk to the servers about one
+ * lock: the lock's name and settings, the identity of this process, the loop, and the connections.
+ */
 #include "run/client.h"
 
 #include <stdlib.h>
@@ -33,6 +37,8 @@ check_tls(const struct config *cfg, struct fault *fault)
 	return tls == NULL ? -1 : 0;
 }
 
+/* Fail if TLS is needed but cannot be used.  Warn about settings that are less safe than they
+ * seem. */
 static int
 check_server_settings(const struct config *cfg, struct fault *fault)
 {
@@ -41,11 +47,13 @@ check_server_settings(const struct config *cfg, struct fault *fault)
 	if (cfg->server_count == 2)
 		message_two_servers_no_safer();
 	if (cfg->endpoint.kind == ENDPOINT_LOCAL &&
-	    local_server_in_private_tmp(&cfg->endpoint))
+	    local_server_is_in_private_tmp(&cfg->endpoint))
 		message_private_tmp();
 	return 0;
 }
 
+/* Prepare a client for the lock that cfg names.  Nothing is sent yet.  If loop is NULL, the client
+ * makes its own.  If front is not NULL, tokens contain the front's process ID. */
 int
 client_init(struct client *c, const struct config *cfg, struct front *front,
     struct loop *loop, struct fault *fault)
@@ -91,6 +99,8 @@ client_init(struct client *c, const struct config *cfg, struct front *front,
 	return c->quorum == NULL ? -1 : 0;
 }
 
+/* One of several servers may refuse rlock's requests, for example because of a wrong password.
+ * rlock then continues without it.  Print one warning for each such server. */
 void
 client_report_refusing_servers(struct client *c)
 {
@@ -101,7 +111,8 @@ client_report_refusing_servers(struct client *c)
 		message_server_left_out(fault->text);
 }
 
-/* Warn about servers whose refusal was not reported yet, then disconnect and free the memory. */
+/* Print any remaining warnings about servers that refuse rlock's requests.  Then disconnect, and
+ * free the memory. */
 void
 client_destroy(struct client *c)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * client: what a run, or an option such as --status, needs to talk to a server about a
- * lock.
+ * client: a struct client contains everything that rlock needs to send requests about one lock:
+ * the lock, its servers, and the event loop.  Runs use it, and so do actions such as --status.
  */
 #ifndef RLOCK_CLIENT_H
 #define RLOCK_CLIENT_H

@@ -18,6 +18,7 @@ locks_loop(const struct locks *l)
 	return l->locks[0].client.loop;
 }
 
+/* From now on, messages begin with the name of this lock, or with all names if `one` is NULL. */
 void
 locks_set_log_prefix(const struct locks *l, const struct one_lock *one)
 {
@@ -39,7 +40,7 @@ note_hold_time_and_renewals(const struct locks *l)
 	o->hold_ms = clock_now() - l->acquired_at;
 	o->renewals = 0;
 	for (i = 0; i < l->count; i++) {
-		o->renewals += lease_renewals(l->locks[i].lease);
+		o->renewals += lease_renewal_count(l->locks[i].lease);
 		ms = lease_least_time_left_ms(l->locks[i].lease);
 		margin_ms = ms < margin_ms ? ms : margin_ms;
 	}
@@ -50,9 +51,9 @@ note_hold_time_and_renewals(const struct locks *l)
 }
 
 /*
- * Take the next step in releasing the locks.  Once all others are released, release the lock of
- * the first -k.  After that, call the handler `ended`.  But if the locks were released because one
- * was lost while rlock waited for another, acquire them all again instead.
+ * Take the next step in releasing the locks.  Release the lock of the first -k once all other
+ * locks are released.  After that, call the handler `ended`.  But if the locks were released
+ * because one was lost while rlock waited for another, acquire them all again instead.
  *
  * The lock of the first -k comes last because its release also stores on the server whether the run
  * has succeeded.  If an earlier release finds its lock lost, the run is not a success.
@@ -79,6 +80,8 @@ continue_release(struct locks *l)
 	}
 }
 
+/* Begin to release all locks that are held.  `options` says what else the release of the lock of
+ * the first -k does, such as storing a success for --once.  It may be NULL. */
 void
 locks_release(struct locks *l, const struct release_options *options)
 {
@@ -92,6 +95,7 @@ locks_release(struct locks *l, const struct release_options *options)
 	continue_release(l);
 }
 
+/* A signal has told rlock to exit.  Still send the releases, but do not wait for the answers. */
 void
 locks_stop_waiting_for_release(struct locks *l)
 {
@@ -314,17 +318,20 @@ locks_start_acquiring(struct locks *l)
 
 /* --- suspend and resume ---------------------------------------------------- */
 
+/* Stop renewing while rlock is suspended (Ctrl-Z).  The leases may expire in the meantime, so each
+ * lock counts as in doubt until it is renewed again. */
 void
 locks_suspend_lease_timers(struct locks *l)
 {
 	int i;
 
 	for (i = 0; i < l->count; i++) {
-		l->locks[i].in_doubt = true; /* until it is renewed */
+		l->locks[i].in_doubt = true;
 		lease_suspend_timers(l->locks[i].lease);
 	}
 }
 
+/* rlock was suspended, and has been resumed.  Renew all locks at once, and then as usual. */
 void
 locks_resume_lease_timers(struct locks *l)
 {
@@ -336,6 +343,7 @@ locks_resume_lease_timers(struct locks *l)
 
 /* --- the locks and their leases -------------------------------------------- */
 
+/* Returns the lock that the first -k on the command line names. */
 const struct lock *
 locks_lock_of_first_key(const struct locks *l)
 {

@@ -89,7 +89,8 @@ const struct lock *locks_nth_in_name_order(const struct locks *l, int i);
 /* The deadlines of the lease that expires first, such as when the command has to be killed. */
 struct lease_times locks_earliest_times(const struct locks *l);
 
-/* The lease that was lost, or not renewed in time, most recently. */
+/* The lease of the lock that was most recently lost or in doubt.  If that has not happened to any
+ * lock, this is the lease of the first -k. */
 const struct lease *locks_last_failed_lease(const struct locks *l);
 
 #endif

@@ -21,8 +21,8 @@ struct one_lock {
 	int64_t sent_at; /* when the request that acquired the lock was sent */
 	struct lease *lease;
 	bool needs_release; /* true from when the lock is acquired until its release ends */
-	bool in_doubt; /* a renewal is overdue, or rlock was suspended (Ctrl-Z); cleared by the next
-		        * successful renewal */
+	bool in_doubt; /* no renewal has succeeded in time, or rlock was suspended (Ctrl-Z).
+			* The next successful renewal clears this flag */
 };
 
 struct locks {
@@ -42,7 +42,7 @@ struct locks {
 				     * waiting for the server's answers */
 	struct one_lock *first_key; /* the lock of the first -k */
 	struct release_options options;	    /* for the release of first_key */
-	struct loop_timer start_over_timer; /* for start_over: requests locks[0] again */
+	struct loop_timer start_over_timer; /* acquires the locks again once all are released */
 	struct loop_timer message_timer;    /* updates the message about the wait */
 	int64_t started_at;
 	int64_t acquired_at; /* when all locks were held; 0 until then */

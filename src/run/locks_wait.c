@@ -61,7 +61,7 @@ locks_start_over(struct locks *l, const struct fault *why)
 
 /* Copy the slot, the fencing token and the token of an acquired lock to the outcome. */
 static void
-note_grant(struct outcome *o, const struct lock *lock)
+copy_grant_to_outcome(struct outcome *o, const struct lock *lock)
 {
 	/* "-" means no slot, the usual case.  Skip strtol then, to save time: its first call costs
 	 * two page faults. */
@@ -125,7 +125,7 @@ handle_acquired(struct one_lock *one, int64_t sent_at)
 	if (cfg->endpoint.kind != ENDPOINT_NONE) {
 		l->outcome->any_acquired = true;
 		if (one == l->first_key)
-			note_grant(l->outcome, &one->client.lock);
+			copy_grant_to_outcome(l->outcome, &one->client.lock);
 		message_acquired(l->outcome->wait_ms, cfg->ttl_ms,
 		    one->client.lock.fence_text);
 	}
@@ -147,7 +147,7 @@ locks_on_wait_ended(void *arg, enum waiter_end end, int64_t sent_at,
 
 	loop_timer_clear(one->client.loop, &l->message_timer);
 	log_erase_progress();
-	o->retries += waiter_retries(one->waiter);
+	o->retries += waiter_retry_count(one->waiter);
 	o->wait_ms = clock_now() - l->started_at;
 	if (end != WAITER_DONE && holder[0] != '\0')
 		holder_text_describe_with_time(holder, strlen(holder),
@@ -232,6 +232,9 @@ locks_show_waiting_time(void *arg)
 	    clock_add(now, MESSAGE_INTERVAL_MS));
 }
 
+/* Act on a signal that is meant for rlock itself.  One that ends a process, such as SIGTERM, marks
+ * the run as interrupted and cancels the wait.  One like SIGTSTP suspends rlock if it is
+ * waiting. */
 void
 locks_handle_signal(struct locks *l, int signal)
 {

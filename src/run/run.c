@@ -181,6 +181,8 @@ run_on_signal_to_worker(void *arg, const struct signalfd_siginfo *info)
 		command_pause_again(&r->command);
 }
 
+/* This is the main function of the worker.  It acquires the lock, runs the command, releases the
+ * lock, and sets *outcome to how the run has ended. */
 void
 run_worker(const struct config *cfg, struct front *front,
     const struct command_start *start, struct outcome *outcome)
@@ -293,8 +295,8 @@ no_server_answered(const struct config *cfg, const struct outcome *o)
 	    o->holder[0] == '\0' && !endpoint_is_serverless(&cfg->endpoint);
 }
 
-/* No server could be reached.  Do what --on-unreachable says: skip the command, or run it without
- * a lock on a server. */
+/* No server could be reached.  Do what --on-unreachable says: skip the command, run it without
+ * any lock, or run it under a lock that is only for this host. */
 static void
 handle_unreachable_server(const struct config *cfg,
     const struct command_start *start, struct outcome *o)
@@ -330,7 +332,9 @@ add_shell_hint(const char *command, struct fault *fault)
 		    "%s (use -c to run a shell command)", fault->text);
 }
 
-/* Do a whole run.  Bit n of `closed` says that descriptor n was closed when rlock started. */
+/* Run the command under the lock, report the outcome, and return the status or signal with which
+ * rlock has to end.  If bit n of `closed` is set, descriptor n was closed when rlock started, and
+ * will be closed for the command, too. */
 struct ending
 run_command(const struct config *cfg, unsigned int closed)
 {

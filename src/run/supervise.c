@@ -26,8 +26,8 @@ supervise_grace_ends_at(const struct supervise *s)
 	return clock_add(clock_now(), s->cfg->kill_after_ms);
 }
 
-/* The front kills the command if the worker hangs.  It does so after the time at which the worker
- * would kill the command, and before the lease expires. */
+/* Tell the front when to kill the command, in case the worker hangs.  That time is halfway between
+ * when the worker would kill the command and when the lease expires. */
 void
 supervise_set_front_kill_time(struct supervise *s)
 {
@@ -100,6 +100,8 @@ supervise_kill_command(struct supervise *s)
 	command_kill(s->command);
 }
 
+/* Ask the command to end with the signal of --signal, and resume it so that it can react.  Kill it
+ * at kill_at if it still runs then.  `why` is the reason to print. */
 void
 supervise_stop_command(struct supervise *s, const char *why, int64_t kill_at)
 {
@@ -164,6 +166,8 @@ escalate_to_sigkill(struct supervise *s, int signal)
 		command_kill(s->command);
 }
 
+/* rlock got a signal: pass it on to the command.  from_process is false if the kernel has sent the
+ * signal, for example because of Ctrl-C. */
 void
 supervise_handle_signal(struct supervise *s, int signal, bool from_process)
 {
@@ -212,7 +216,7 @@ supervise_on_max_run(void *arg)
 }
 
 /* With --on-lost pause, the command was paused because the lock was in doubt.  Since then, the
- * lease has expired, and --kill-after has passed. */
+ * lease has expired, and --kill-after has passed.  So give up, and kill the command. */
 static void
 supervise_on_pause_timeout(void *arg)
 {
@@ -233,6 +237,7 @@ supervise_init(struct supervise *s, struct loop *loop, const struct config *cfg,
 	s->pause_timer.urgent = true;
 }
 
+/* All locks are held: start the command.  If that fails, release the locks. */
 void
 supervise_start(struct supervise *s, struct locks *locks,
     struct command_start *start)

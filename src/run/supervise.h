@@ -62,13 +62,15 @@ void supervise_init(struct supervise *s, struct loop *loop,
 void supervise_start(struct supervise *s, struct locks *locks,
     struct command_start *start);
 
-/* rlock got a signal.  from_process is false if the kernel has sent it, for example because of
- * Ctrl-C. */
+/* Pass a signal that rlock has received on to the command.  After SIGTERM or SIGINT from a
+ * process, rlock kills the command if it does not end in time.  from_process is false if the
+ * kernel has sent the signal, for example because of Ctrl-C. */
 void supervise_handle_signal(struct supervise *s, int signal,
     bool from_process);
 
-/* rlock has tried to suspend its shell job, and goes on now: either somebody has resumed the job,
- * or it could not be suspended (could_suspend is false). */
+/* Call this when rlock's suspended shell job was resumed, or when the job could not be suspended
+ * (could_suspend is false).  rlock then renews the locks again, and normally resumes the command
+ * after the next successful renewal. */
 void supervise_end_suspension(struct supervise *s, bool could_suspend);
 
 /* The front process has died: kill the command, unless it has already ended. */

@@ -14,6 +14,8 @@
  * front does that 500 ms later, so that the worker can print the reason first. */
 #define FRONT_AFTER_MS 500
 
+/* The lock was renewed.  Resume the command if it is paused.  Otherwise, postpone the time at which
+ * the front would kill it. */
 static void
 handle_renewal(struct supervise *s)
 {
@@ -153,6 +155,6 @@ supervise_handle_lease_event(struct supervise *s, enum lease_event event)
 	case LEASE_NOT_NOTIFIED:
 	case LEASE_END_NOT_RECORDED:
 	case LEASE_NOT_RELEASED:
-		break; /* run/locks does not pass these on */
+		break; /* these events do not affect the command */
 	}
 }

@@ -8,11 +8,12 @@
 
 #include "run/supervise.h"
 
-/* The time at which to kill the command if it is asked to end now: --kill-after from now. */
+/* Returns the current time plus --kill-after.  A command that is asked to end now gets SIGKILL at
+ * that time. */
 int64_t supervise_grace_ends_at(const struct supervise *s);
 
 /* Tell the front when to kill the command if no further renewal succeeds.  Call this whenever the
- * end of the lease changes. */
+ * end of the lease changes.  It does nothing with --on-lost warn. */
 void supervise_set_front_kill_time(struct supervise *s);
 
 /* Send the command the signal chosen with --signal, and kill it at kill_at if it has not ended by

@@ -72,6 +72,8 @@ supervise_end_suspension(struct supervise *s, bool could_suspend)
 		supervise_resume_command(s);
 }
 
+/* A signal has suspended the command.  If the command needs the terminal, try to give it the
+ * terminal and resume it.  If that fails, or after Ctrl-Z, suspend the whole shell job, too. */
 void
 supervise_handle_command_suspended(struct supervise *s)
 {

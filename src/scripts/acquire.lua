@@ -104,8 +104,9 @@ end
 local supersedes = ARGV[7] == '1'
 if supersedes and tonumber(ticket) > newest_ticket then
   call('SET', newest_key, ticket .. ' ' .. token, 'PX', REMEMBER_MS)
-  -- Remove at most STEP_WAITERS older waiters, and send them 'look', which makes them ask again at
-  -- once.  Each older waiter, removed or not, learns that it is superseded when it next asks.
+  -- Remove the older waiters, but only a limited number, so that the script does not block the
+  -- server.  Send them the message 'look', which makes them ask again at once.  Each older waiter,
+  -- removed or not, learns that it is superseded when it next asks.
   for _, other in ipairs(call('ZRANGEBYSCORE', queue_key, '-inf', '(' .. ticket,
     'LIMIT', 0, STEP_WAITERS)) do
     call('ZREM', queue_key, other)
@@ -249,8 +250,8 @@ end
 -- grant_to_waiters handles a limited number of waiters.  If there are more, the caller has to ask
 -- again at once.  A rank of 0 and a time of 0 ms make it do so.
 local rank = more and 0 or call('ZRANK', queue_key, entry)
--- A caller that leaves the queue can't keep a new ticket, since the next waiter could get the
--- same one.
+-- A new caller that does not stay in the queue gets no ticket.  Only its entry in the queue would
+-- keep the next waiter from getting the same number.
 if queue_mode == '0' then
   leave_queue()
   if is_new then ticket = '0' end

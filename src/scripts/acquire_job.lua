@@ -50,8 +50,8 @@ if every_ms > 0 then
   call('SET', job_key, ARGV[9] .. ' ' .. ARGV[10] .. ' ' .. format_integer(last_asked)
     .. ' ' .. (marker or format_integer(now) .. ' 0 '), 'PX', keep_ms)
 end
--- Add this run to the history.  If that fails, the command may still run.  If runs_key has the
--- wrong type, release_job.lua reports it when the run has ended.
+-- Add this run to the history.  Ignore an error, so that the command runs anyway.  If runs_key has
+-- the wrong type, release_job.lua reports it when the run has ended.
 if history > 0 and
   type(redis.pcall('ZADD', runs_key, 'NX', format_integer(now), token)) == 'number' then
   call('PEXPIRE', runs_key, keep_ms)

@@ -16,7 +16,8 @@
 -- sets with a member for each holder: 's0:TOKEN' or 'jN:SLOT:TOKEN'.  The score
 -- is the time at which the holder's lease expires, in ms by this server's clock.  A
 -- slot that has been released stays in the set as 'jN:SLOT:' with score 0.  A new slot gets
--- the size of the set as its number, so if slots were removed, two holders could get one number.
+-- the size of the set as its number.  If released slots were removed, the set would shrink, and a
+-- new slot could get a number that is still in use.
 --
 -- A run that is started under an exclusive lock can take the same lock again.  These
 -- nested runs and the outermost run then hold the lock together.  nested_key is a
@@ -104,7 +105,8 @@ local function read_lock()
   end
 end
 
--- Returns the member of the holder whose lease expires first, and the time at which it expires.
+-- Finds the holder whose lease expires first, for a lock that is not exclusive.  Returns the
+-- holder's member in the sorted set, and the time at which the lease expires.
 local function first_holder_to_expire()
   local found = call('ZRANGEBYSCORE', lock_key, after_now, '+inf', 'WITHSCORES',
     'LIMIT', 0, 1)

@@ -42,7 +42,7 @@ local function add_holder(kind, token, ttl_ms, slot, old_member)
   end
   local expires_at = format_integer(now + ttl_ms)
   call('PEXPIREAT', lock_key, expires_at)
-  -- If nobody holds the lock, its key may still contain leases that have just expired.
+  -- If nobody holds the lock, delete its key, which may still contain expired leases.
   if not lock_kind then call('DEL', lock_key) end
   if old_member then call('ZREM', lock_key, old_member) end
   if kind == 's0' then call('ZREMRANGEBYSCORE', lock_key, '-inf', now_text) end
@@ -182,9 +182,9 @@ local function try_grant_to_waiters(changed)
   return tostring(result)
 end
 
--- Repeats try_grant_to_waiters until no other step is needed, but at most 100 times.  Scripts
--- use this if rlock does not call them again after their answer.  Returns the server's
--- error, if there was one.
+-- Grants the lock to all waiters that can get it now, in up to 100 steps of STEP_WAITERS waiters.
+-- Normally a script does one step, and rlock sends a new request for the next.  This function is
+-- for cases in which no request follows, such as --break.  Returns the server's error, if any.
 local function grant_until_done(changed)
   for _ = 1, 100 do
     local refused, more = try_grant_to_waiters(changed)

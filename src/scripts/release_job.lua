@@ -53,7 +53,8 @@ local function record_end_in_history()
   call('ZREM', runs_key, token)
 end
 
--- Calls one of the two functions above.  If it fails, the error becomes a part of the answer.
+-- Calls the function `what`.  If it raises an error, adds the error to the answer instead of
+-- failing, since rlock must still learn whether the lock was released.
 local function call_noting_error(what)
   local ok, problem = pcall(what)
   if ok then return end

@@ -46,9 +46,9 @@ if lock_has_nested_runs() or lock_kind and lock_kind:find('^[sj]') then
       get_slot(member))
   end
 end
--- The key of an exclusive lock contains its holder's token.  If the holder's command has taken the
--- same lock again (a nested run), '/nested' follows the token, and nested_key lists all holders.
--- If the server has lost that list, show at least this holder.
+-- An exclusive lock usually has one holder, whose token is the value of the lock's key.  A lock
+-- with nested runs gets here only if nested_key lists no holder, for example because the server has
+-- lost that key.  Then remove the suffix '/nested' from the value to get the token.
 if lock_kind == 'x0' and #holders == 0 then
   local token = lock_value
   if lock_has_nested_runs() then token = token:sub(1, -#NESTED - 1) end

@@ -51,6 +51,7 @@ buf_put(struct buf *b, const void *data, size_t len)
 	return 0;
 }
 
+/* Appends the string without its NUL.  Unlike puts(3), this adds no line feed. */
 int
 buf_puts(struct buf *b, const char *text)
 {

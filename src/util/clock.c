@@ -16,6 +16,7 @@ read_clock_ms(clockid_t id)
 	return (int64_t)ts.tv_sec * 1000 + ts.tv_nsec / 1000000;
 }
 
+/* Returns the milliseconds since the host has booted, including the time that it was suspended. */
 int64_t
 clock_now(void)
 {
@@ -28,6 +29,7 @@ clock_wall_ms(void)
 	return read_clock_ms(CLOCK_REALTIME);
 }
 
+/* Returns the time at + ms.  If the sum overflows, returns CLOCK_NEVER, a time that never comes. */
 int64_t
 clock_add(int64_t at, int64_t ms)
 {

@@ -15,7 +15,7 @@
 
 #define CLOCK_NEVER INT64_MAX	/* later than every point in time */
 
-/* The present point in time, rounded down to a millisecond. */
+/* The present time on CLOCK_BOOTTIME, in ms since the machine has booted, rounded down. */
 int64_t clock_now(void);
 
 /* The present time of the wall clock, in ms since 1970 UTC. */

@@ -6,7 +6,7 @@
 #include <string.h>
 
 static void
-append(char *text, size_t cap, const char *more)
+append_what_fits(char *text, size_t cap, const char *more)
 {
 	size_t len = strlen(text), n = strlen(more);
 
@@ -16,6 +16,8 @@ append(char *text, size_t cap, const char *more)
 	text[len + n] = '\0';
 }
 
+/* Fills *fault, unless fault is NULL.  If err is not 0, strerror(err) is appended to the text.
+ * Always returns -1, so that a caller can write "return fault_set(...)". */
 int
 fault_set(struct fault *fault, enum fault_code code, int err, const char *fmt,
     ...)
@@ -31,8 +33,8 @@ fault_set(struct fault *fault, enum fault_code code, int err, const char *fmt,
 		text[0] = '\0';
 	va_end(ap);
 	if (err != 0) {
-		append(text, sizeof(text), ": ");
-		append(text, sizeof(text), strerror(err));
+		append_what_fits(text, sizeof(text), ": ");
+		append_what_fits(text, sizeof(text), strerror(err));
 	}
 	fault->code = code;
 	fault->saved_errno = err;
@@ -40,12 +42,14 @@ fault_set(struct fault *fault, enum fault_code code, int err, const char *fmt,
 	return -1;
 }
 
+/* Sets a fault for a mistake in the command line or the environment.  Always returns -1. */
 int
 fault_set_usage(struct fault *fault, const char *text)
 {
 	return fault_set(fault, FAULT_USAGE, 0, "%s", text);
 }
 
+/* Puts the formatted text and ": " in front of the text of *fault.  Always returns -1. */
 int
 fault_prefix(struct fault *fault, const char *fmt, ...)
 {
@@ -58,8 +62,8 @@ fault_prefix(struct fault *fault, const char *fmt, ...)
 	if (vsnprintf(text, sizeof(text), fmt, ap) < 0)
 		text[0] = '\0';
 	va_end(ap);
-	append(text, sizeof(text), ": ");
-	append(text, sizeof(text), fault->text);
+	append_what_fits(text, sizeof(text), ": ");
+	append_what_fits(text, sizeof(text), fault->text);
 	memcpy(fault->text, text, sizeof(text));
 	return -1;
 }

@@ -11,8 +11,8 @@
 enum fault_code {
 	FAULT_NONE = 0,
 	FAULT_USAGE,		/* wrong command line or environment */
-	/* The server or the directory of a local: URL can't be used now, or the lease has expired
-	 * before the command could start. */
+	/* The server can't be used now.  For a local: lock, the directory of the lock files can't
+	 * be used.  This is also the code if the lease expires before the command can start. */
 	FAULT_UNAVAILABLE,
 	FAULT_REFUSED,		/* wrong password, or missing permissions */
 	/* The server or the key is unsuitable: a replica, for example, or a key with other data. */
@@ -25,7 +25,7 @@ enum fault_code {
 
 struct fault {
 	enum fault_code	code;
-	int		saved_errno;	/* `err` of fault_set, or 0 */
+	int		saved_errno;	/* the errno value that caused the fault, or 0 */
 	char		text[400];	/* one sentence, no full stop */
 };
 

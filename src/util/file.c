@@ -12,6 +12,8 @@
 
 #include "util/signals.h"
 
+/* Reads fd to its end, and appends the bytes to *out.  Returns 0, or -1 with errno, which is EFBIG
+ * if *out would grow beyond max bytes. */
 int
 file_read(int fd, struct buf *out, size_t max)
 {
@@ -113,6 +115,8 @@ file_error_text(int error)
 	return strerror(error);
 }
 
+/* Creates or replaces the file `target` in one step, so that no reader sees only a part of the
+ * text.  Returns 0, or -1 with errno. */
 int
 file_replace(const char *target, const struct buf *text)
 {

@@ -35,6 +35,8 @@
 static const char unescaped[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 				"abcdefghijklmnopqrstuvwxyz0123456789._-@+";
 
+/* Collects what a token says about this process: its host, user and PID, and the current time as
+ * its start time.  note may be NULL, and is not copied. */
 void
 token_holder_init(struct token_holder *holder, const char *note)
 {
@@ -104,6 +106,8 @@ append_hex(char *end, uint32_t byte)
 	return end;
 }
 
+/* Writes a new token to out[TOKEN_MAX].  `lock` is the key of the lock.  Returns 0, or -1 if the
+ * system has no random numbers. */
 int
 token_make(const struct token_holder *holder, const char *lock, char *out)
 {
@@ -131,6 +135,7 @@ token_make(const struct token_holder *holder, const char *lock, char *out)
 	return 0;
 }
 
+/* Returns whether text has the form of a token.  The fields after the digits are not checked. */
 bool
 token_is_valid(const char *text, size_t len)
 {
@@ -146,6 +151,7 @@ token_is_valid(const char *text, size_t len)
 	return len == i || text[i] == ':';
 }
 
+/* Returns whether text is the value that keeps a lock taken after a run, for --min-hold. */
 bool
 token_is_placeholder(const char *text, size_t len)
 {
@@ -222,6 +228,8 @@ read_fields(const char *text, size_t len, bool raw, struct token_fields *f)
 	decode_field(&text, &len, FIELD_LAST, raw, f->note);
 }
 
+/* Splits a token, or the placeholder of --min-hold, into its fields.  For any other text, f->valid
+ * is false.  Control characters in the fields are escaped, unless `raw` is true. */
 void
 token_parse(const char *text, size_t len, bool raw, struct token_fields *f)
 {

@@ -15,7 +15,8 @@
 
 #define TOKEN_PREFIX	"rlock:1:"
 #define TOKEN_MAX	640	/* bytes for any token that rlock makes, and its NUL */
-#define TOKEN_NOTE_MAX	80	/* bytes of --note before escaping */
+#define TOKEN_NOTE_MAX	80	/* a token holds at most this many bytes of --note, counted before
+				 * escaping */
 #define TOKEN_ID_LEN	32	/* number of hex digits after TOKEN_PREFIX */
 
 /*
@@ -49,12 +50,14 @@ bool token_is_valid(const char *text, size_t len);
  * until the time of --min-hold is over.  It begins with "rlock:1:cooling:". */
 bool token_is_placeholder(const char *text, size_t len);
 
-/* Room for the longest field, the note, even if every byte is escaped as \xNN. */
+/* Room for the longest field, the note, even if token_parse writes every byte as \xNN to make it
+ * safe to print. */
 #define TOKEN_FIELD_MAX	(4 * TOKEN_NOTE_MAX + 1)
 
 /* The fields of a token; "" or -1 where one is missing. */
 struct token_fields {
-	bool	 valid;		/* rlock made the token; if not, the other fields are empty */
+	bool	 valid;		/* the text is a token or placeholder that rlock made; if not, the
+				 * other fields are empty */
 	bool	 min_hold;	/* the text is the placeholder of --min-hold */
 	char	 host[TOKEN_FIELD_MAX];
 	char	 user[TOKEN_FIELD_MAX];

@@ -69,6 +69,7 @@ json_close_list(struct buf *out)
 	return buf_puts(out, "]");
 }
 
+/* Writes the text as a JSON string, or null if the text is empty. */
 int
 json_put_text_or_null(struct buf *out, const char *name, const char *text)
 {
@@ -77,6 +78,7 @@ json_put_text_or_null(struct buf *out, const char *name, const char *text)
 	return *text == '\0' ? buf_puts(out, "null") : put_string(out, text);
 }
 
+/* Writes the number, or null if it is negative. */
 int
 json_put_number_or_null(struct buf *out, const char *name, int64_t value)
 {

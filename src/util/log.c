@@ -245,6 +245,7 @@ print_event(const struct log_event *event, const char *fmt, va_list ap)
 	errno = saved;
 }
 
+/* Prints a line to stderr if this level is enabled.  If stderr would block, the line is dropped. */
 void
 log_say(enum log_level level, const char *fmt, ...)
 {
@@ -261,6 +262,8 @@ log_say(enum log_level level, const char *fmt, ...)
 	va_end(ap);
 }
 
+/* Prints a message, as log_say does.  With --log json, the line also has the name and the fields of
+ * the event, and event->detail instead of `level` decides whether it needs -v. */
 void
 log_say_event(enum log_level level, const struct log_event *event,
     const char *fmt, ...)
@@ -286,6 +289,8 @@ log_set_json(bool json)
 	as_json = json;
 }
 
+/* Returns whether TERM names a terminal that can erase a line, which a progress line needs.  This
+ * does not check that stderr is a terminal. */
 bool
 log_can_show_progress(void)
 {
@@ -294,6 +299,7 @@ log_can_show_progress(void)
 	return term != NULL && *term != '\0' && strcmp(term, "dumb") != 0;
 }
 
+/* Shows a temporary line on the terminal, such as a countdown.  The next line replaces it. */
 void
 log_show_progress(const char *fmt, ...)
 {

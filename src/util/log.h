@@ -46,7 +46,7 @@ void log_say(enum log_level level, const char *fmt, ...)
 /* An event, for programs that read the output of --log json. */
 struct log_event {
 	const char	*name;		/* "waiting", "lost", ... */
-	bool		 detail;	/* --log json prints it only with -v */
+	bool		 detail;	/* if true, --log json prints the event only with -v */
 
 	/* Each of these is -1 if the event does not have it. */
 	int64_t		 wait_ms;	/* how long the run waited for the lock */

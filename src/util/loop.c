@@ -38,7 +38,8 @@ struct loop {
 	struct pollfd *fds; /* the array for poll(2) */
 };
 
-/* Also blocks all signals except those of a crash, so that the loop gets them from a signalfd. */
+/* Makes a loop.  It also blocks all signals, except those of a crash such as SIGSEGV, so that the
+ * loop can read them from a signalfd. */
 struct loop *
 loop_new(struct fault *fault)
 {

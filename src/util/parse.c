@@ -135,6 +135,8 @@ parse_count(const char *text, int64_t min, int64_t max, int64_t *value,
 	return 0;
 }
 
+/* Parses the number at the start of *text, which must be followed by a blank, and moves *text past
+ * that blank.  Returns 0 or -1. */
 int
 parse_number_and_blank(const char **text, int64_t *value)
 {

@@ -67,6 +67,8 @@ parse_realtime_offset(const char *text, char sign, int base)
 	return sign == '+' ? base + (int)n : base - (int)n;
 }
 
+/* Returns the number of a signal given as "TERM", "SIGTERM", "15" or "RTMIN+3", or -1 if there is
+ * no such signal. */
 int
 signal_parse(const char *text)
 {
@@ -112,6 +114,7 @@ signal_name(int number, char *out, size_t cap)
 
 /* --- what a signal does ---------------------------------------------------- */
 
+/* Returns what the signal would do to this process if it were not blocked. */
 enum signal_action
 signal_effect_on_self(int number)
 {
@@ -173,6 +176,8 @@ signal_make_set_of_one(sigset_t *set, int number)
 	make_signal_set(set, UINT64_C(1) << (number - 1));
 }
 
+/* Works like sigprocmask(2), but calls the kernel directly, because libc does not let a program
+ * block the signals that libc uses itself. */
 int
 signal_mask_change(int how, const sigset_t *set, sigset_t *old)
 {
@@ -181,6 +186,9 @@ signal_mask_change(int how, const sigset_t *set, sigset_t *old)
 	return (int)syscall(SYS_rt_sigprocmask, how, set, old, KERNEL_SET_SIZE);
 }
 
+/* A write that fails with `error` EPIPE or EFBIG also raises SIGPIPE or SIGXFSZ.  This function
+ * discards that signal, so that rlock does not take it for one from another process.  It keeps a
+ * signal that is in `before`, the set that was pending before the write.  `before` may be NULL. */
 void
 signal_discard_after_failed_write(int error, const sigset_t *before)
 {

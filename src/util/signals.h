@@ -56,7 +56,7 @@ void signal_mask_block_all(sigset_t *blocked, sigset_t *old);
 /* Makes a set that contains only this signal, 1 to 64. */
 void signal_make_set_of_one(sigset_t *set, int number);
 
-/* Does the same as sigprocmask(2), for all signals. */
+/* Does the same as sigprocmask(2), but also works for the signals that libc uses itself. */
 int signal_mask_change(int how, const sigset_t *set, sigset_t *old);
 
 /*

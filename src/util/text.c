@@ -102,6 +102,8 @@ text_escape_part(char *out, size_t cap, const char *text, size_t len,
 	return done;
 }
 
+/* Makes text safe to print: copies as much as fits to out, and writes control characters and
+ * invalid UTF-8 as escapes, such as \n or \x1b.  Returns the length of the result. */
 size_t
 text_escape(char *out, size_t cap, const char *text, size_t len)
 {
@@ -110,6 +112,7 @@ text_escape(char *out, size_t cap, const char *text, size_t len)
 	return text_escape_part(out, cap, text, len, &used);
 }
 
+/* Returns how many bytes of text fit into max bytes without splitting a UTF-8 character. */
 size_t
 text_len_fitting_bytes(const char *text, size_t len, size_t max)
 {
@@ -139,6 +142,7 @@ columns_of_char(const char *text, size_t len)
 	return (byte & 0xc0) == 0x80 ? 0 : byte < 0xe0 ? 1 : 2;
 }
 
+/* Returns how many terminal columns the text takes.  For some characters, the count is too high. */
 size_t
 text_count_columns(const char *text, size_t len)
 {
@@ -149,6 +153,7 @@ text_count_columns(const char *text, size_t len)
 	return n;
 }
 
+/* Returns how many bytes of text fit into this many terminal columns. */
 size_t
 text_len_fitting_columns(const char *text, size_t len, size_t columns)
 {
@@ -162,6 +167,7 @@ text_len_fitting_columns(const char *text, size_t len, size_t columns)
 	return i;
 }
 
+/* Writes the number in decimal to out[21], and returns a pointer to the terminating NUL. */
 char *
 text_put_number(char *out, int64_t number)
 {
@@ -180,6 +186,7 @@ text_put_number(char *out, int64_t number)
 	return out;
 }
 
+/* Writes ms to out[24] as seconds with two decimals, such as "3.25".  Returns out. */
 const char *
 text_format_seconds(char *out, int64_t ms)
 {
@@ -217,6 +224,7 @@ text_crc32(const void *data, size_t len)
 	return ~crc;
 }
 
+/* Writes a time in ms since 1970 as the local date and time, or "" if it is not valid. */
 const char *
 text_format_time(int64_t ms, char *out, size_t cap)
 {

@@ -56,7 +56,7 @@ uint32_t text_crc32(const void *data, size_t len);
  * secret may be NULL. */
 void text_free_secret(char *secret);
 
-#define TEXT_TIME_MAX_MS INT64_C(253402300799999) /* the year 9999 */
+#define TEXT_TIME_MAX_MS INT64_C(253402300799999) /* the end of the year 9999, in ms since 1970 */
 
 /* Writes ms since 1970 to out as local time, to the second, or "" if that is
  * not a valid time.  Returns out. */
