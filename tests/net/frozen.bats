@@ -159,7 +159,11 @@ release_frozen() {
   hold a "$@"
   redis_freeze
   finish a 3
-  [[ ! $signal ]] || { wait_gone "$(cat "$T/a.pid")"; kill -TERM "$PID_a"; }
+  if [[ $signal ]]; then
+    # As long as the command is a zombie, rlock passes the signal on to it.
+    wait_until 10 test ! -e "/proc/$(cat "$T/a.pid")"
+    kill -TERM "$PID_a"
+  fi
   status "$PID_a"
   is 3 "$GOT"
   settled
