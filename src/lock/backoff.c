@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "lock/backoff.h"
 
+#include "util/clock.h"
 #include "util/holder_token.h"
 #include "protocol/lease_times.h"
 
@@ -39,7 +40,8 @@ backoff_wait_ends_at(const struct backoff *b, bool ignore_retry_limit)
 		limit = b->holder_seen || b->cfg->nonblock_connect_ms == 0 ?
 		    CONFIG_FOREVER :
 		    b->cfg->nonblock_connect_ms;
-	return limit == CONFIG_FOREVER ? INT64_MAX : b->started_at + limit;
+	return limit == CONFIG_FOREVER ? CLOCK_NEVER :
+					 clock_add(b->started_at, limit);
 }
 
 /*

@@ -66,6 +66,15 @@ gives_up() {
   busy 100 900 -r 2 --retry-delay 100ms
 }
 
+@test "-r waits even if its pauses add up to more than a clock can count" {
+  hold
+  bg "$RLOCK" -k "$K" -r 2147483647 --retry-max 300d -- true
+  wait_waiters 1
+  let_go
+  ended "$PID"
+  is "$status" 0
+}
+
 @test "-E changes the status of busy" {
   hold
   local n
