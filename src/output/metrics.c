@@ -20,7 +20,7 @@
 #include "util/file.h"
 #include "util/log.h"
 #include "util/text.h"
-#include "output/metrics_file.h"
+#include "output/metrics_text.h"
 
 #define FILE_MAX_BYTES (16 * 1024 * 1024)
 #define LOCK_TRIES 200
@@ -124,10 +124,10 @@ make_key_label(const char *key)
 /* Adds to a metric.  Values are in thousandths: 1000 counts one run, and a time in
  * ms becomes a metric in seconds. */
 static int
-add_value(struct metrics_file *s, enum metric metric, const char *labels,
+add_value(struct metrics_text *s, enum metric metric, const char *labels,
     int64_t value)
 {
-	int64_t *at = metrics_file_find_or_add(s, metric, labels);
+	int64_t *at = metrics_text_find_or_add(s, metric, labels);
 
 	if (at == NULL)
 		return -1;
@@ -136,10 +136,10 @@ add_value(struct metrics_file *s, enum metric metric, const char *labels,
 }
 
 static int
-set_value(struct metrics_file *s, enum metric metric, const char *labels,
+set_value(struct metrics_text *s, enum metric metric, const char *labels,
     int64_t value)
 {
-	int64_t *at = metrics_file_find_or_add(s, metric, labels);
+	int64_t *at = metrics_text_find_or_add(s, metric, labels);
 
 	if (at == NULL)
 		return -1;
@@ -161,7 +161,7 @@ append_label(const char *labels, const char *name, const char *value)
 /* Adds one to the histogram bucket with this upper bound if `counts` is true.  Otherwise only
  * makes sure that the file has a line for the bucket. */
 static int
-add_to_bucket(struct metrics_file *s, enum metric metric, const char *labels,
+add_to_bucket(struct metrics_text *s, enum metric metric, const char *labels,
     const char *bound, bool counts)
 {
 	char *all = append_label(labels, "le", bound);
@@ -175,7 +175,7 @@ add_to_bucket(struct metrics_file *s, enum metric metric, const char *labels,
 /* Adds a time to a histogram.  A histogram has three values in a row in enum metric:
  * _BUCKET, _SUM and _COUNT.  `metric` is the first of them. */
 static int
-add_to_histogram(struct metrics_file *s, enum metric metric, const char *labels,
+add_to_histogram(struct metrics_text *s, enum metric metric, const char *labels,
     const int64_t *bounds, size_t count, int64_t ms)
 {
 	char bound[32];
@@ -198,7 +198,7 @@ add_to_histogram(struct metrics_file *s, enum metric metric, const char *labels,
 }
 
 static int
-add_run(struct metrics_file *s, const char *key, const struct outcome *o,
+add_run(struct metrics_text *s, const char *key, const struct outcome *o,
     int status, int64_t now_ms)
 {
 	char *run =
@@ -278,25 +278,25 @@ update_file(int fd, const struct config *cfg, const struct outcome *o,
 {
 	struct buf text = { 0 }, out = { 0 };
 	char *key = make_key_label(cfg->key);
-	struct metrics_file s;
+	struct metrics_text s;
 	int error = -1;
 
-	metrics_file_init(&s, defs, METRICS);
+	metrics_text_init(&s, defs, METRICS);
 	*why = NULL;
 	if (key == NULL || file_read(fd, &text, FILE_MAX_BYTES) == -1)
 		goto out;
-	if (metrics_file_parse(&s, text.data, text.len, why) == -1)
+	if (metrics_text_parse(&s, text.data, text.len, why) == -1)
 		goto out;
 	*why = NULL;
 	/* The next two functions only fail if there is no memory. */
 	errno = ENOMEM;
 	if (add_run(&s, key, o, status, now_ms) == -1 ||
-	    metrics_file_format(&s, &out) == -1)
+	    metrics_text_format(&s, &out) == -1)
 		goto out;
 	error = file_replace(cfg->metrics, &out);
 out:
 	free(key);
-	metrics_file_free(&s);
+	metrics_text_free(&s);
 	buf_free(&text);
 	buf_free(&out);
 	return error;

@@ -4,7 +4,7 @@
  * understood is written as it was, and read again.
  */
 #include "fuzz.h"
-#include "output/metrics_file.h"
+#include "output/metrics_text.h"
 
 static const struct metric_def defs[] = {
 	{ "rlock_runs_total",
@@ -20,18 +20,18 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
 	struct buf text = { 0 }, first = { 0 }, second = { 0 };
-	struct metrics_file s, again;
+	struct metrics_text s, again;
 	const char *why = NULL;
 
-	metrics_file_init(&s, defs, sizeof(defs) / sizeof(defs[0]));
-	metrics_file_init(&again, defs, sizeof(defs) / sizeof(defs[0]));
-	MUST(metrics_file_format(&s, &text) == 0 &&
+	metrics_text_init(&s, defs, sizeof(defs) / sizeof(defs[0]));
+	metrics_text_init(&again, defs, sizeof(defs) / sizeof(defs[0]));
+	MUST(metrics_text_format(&s, &text) == 0 &&
 	    buf_put(&text, data, len) == 0);
-	if (metrics_file_parse(&s, text.data, text.len, &why) == 0) {
-		MUST(metrics_file_format(&s, &first) == 0);
-		MUST(metrics_file_parse(&again, first.data, first.len, &why) ==
+	if (metrics_text_parse(&s, text.data, text.len, &why) == 0) {
+		MUST(metrics_text_format(&s, &first) == 0);
+		MUST(metrics_text_parse(&again, first.data, first.len, &why) ==
 		    0);
-		MUST(metrics_file_format(&again, &second) == 0);
+		MUST(metrics_text_format(&again, &second) == 0);
 		MUST(first.len == second.len &&
 		    (first.len == 0 ||
 			memcmp(first.data, second.data, first.len) == 0));
@@ -40,7 +40,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	buf_free(&text);
 	buf_free(&first);
 	buf_free(&second);
-	metrics_file_free(&s);
-	metrics_file_free(&again);
+	metrics_text_free(&s);
+	metrics_text_free(&again);
 	return 0;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * metrics_file: parse a file in the text format of Prometheus, change its
+ * metrics_text: parse a file in the text format of Prometheus, change its
  * values and write it again.  A value is an integer number of thousandths, so
  * that sums stay exact.
  */
-#ifndef RLOCK_METRICS_FILE_H
-#define RLOCK_METRICS_FILE_H
+#ifndef RLOCK_METRICS_TEXT_H
+#define RLOCK_METRICS_TEXT_H
 
 #include <stddef.h>
 #include <stdint.h>
@@ -22,36 +22,36 @@ struct metric_def {
 
 /* One line of the file: a metric, its labels and its value. */
 struct sample {
-	size_t	 def;		/* the index of the metric in metrics_file.defs */
+	size_t	 def;		/* the index of the metric in metrics_text.defs */
 	char	*labels;	/* the text between the braces */
 	int64_t	 value;		/* in thousandths */
 };
 
-struct metrics_file {
+struct metrics_text {
 	const struct metric_def	*defs;
 	size_t			 def_count;
 	struct sample		*samples;
 	size_t			 count, cap;
 };
 
-void metrics_file_init(struct metrics_file *s,
+void metrics_text_init(struct metrics_text *s,
     const struct metric_def *defs, size_t count);
-void metrics_file_free(struct metrics_file *s);
+void metrics_text_free(struct metrics_text *s);
 
 /*
- * Parses the text of a file that metrics_file_format has made, or an empty text.
+ * Parses the text of a file that metrics_text_format has made, or an empty text.
  * For any other text, or if there is no memory, returns -1 and sets *why.  The caller
  * must then not overwrite the file.
  */
-int metrics_file_parse(struct metrics_file *s, const char *text, size_t len,
+int metrics_text_parse(struct metrics_text *s, const char *text, size_t len,
     const char **why);
 
 /* Returns the address of the value of a metric with these labels.  If there is no such line yet,
  * adds one with the value 0.  Returns NULL if there is no memory. */
-int64_t *metrics_file_find_or_add(struct metrics_file *s, size_t def,
+int64_t *metrics_text_find_or_add(struct metrics_text *s, size_t def,
     const char *labels);
 
 /* Appends the whole file to *out.  Returns 0, or -1 if there is no memory. */
-int metrics_file_format(const struct metrics_file *s, struct buf *out);
+int metrics_text_format(const struct metrics_text *s, struct buf *out);
 
 #endif

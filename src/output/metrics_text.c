@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "output/metrics_file.h"
+#include "output/metrics_text.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -13,14 +13,14 @@
 /* Initializes s, which keeps the values of a --metrics file in memory.  defs lists the metrics that
  * the file may contain. */
 void
-metrics_file_init(struct metrics_file *s, const struct metric_def *defs,
+metrics_text_init(struct metrics_text *s, const struct metric_def *defs,
     size_t count)
 {
-	*s = (struct metrics_file) { .defs = defs, .def_count = count };
+	*s = (struct metrics_text) { .defs = defs, .def_count = count };
 }
 
 void
-metrics_file_free(struct metrics_file *s)
+metrics_text_free(struct metrics_text *s)
 {
 	size_t i;
 
@@ -32,7 +32,7 @@ metrics_file_free(struct metrics_file *s)
 }
 
 static struct sample *
-find_sample(struct metrics_file *s, size_t def, const char *labels, size_t len)
+find_sample(struct metrics_text *s, size_t def, const char *labels, size_t len)
 {
 	struct sample *sample;
 	size_t i;
@@ -49,7 +49,7 @@ find_sample(struct metrics_file *s, size_t def, const char *labels, size_t len)
 /* Appends a sample with the value 0 for the metric s->defs[def].  A sample is one line of the
  * file: NAME{LABELS} VALUE.  Returns NULL if there is no memory. */
 static struct sample *
-append_sample(struct metrics_file *s, size_t def, const char *labels,
+append_sample(struct metrics_text *s, size_t def, const char *labels,
     size_t len)
 {
 	size_t cap = s->cap == 0 ? 64 : 2 * s->cap;
@@ -73,7 +73,7 @@ append_sample(struct metrics_file *s, size_t def, const char *labels,
 /* Returns a pointer to the value, in thousandths, of the metric s->defs[def] with these labels.
  * A missing value is added as 0.  Returns NULL if there is no memory. */
 int64_t *
-metrics_file_find_or_add(struct metrics_file *s, size_t def, const char *labels)
+metrics_text_find_or_add(struct metrics_text *s, size_t def, const char *labels)
 {
 	size_t len = strlen(labels);
 	struct sample *sample = find_sample(s, def, labels, len);
@@ -132,7 +132,7 @@ find_end_of_labels(const char *p, const char *end)
 /* Parses the line NAME{LABELS} VALUE, and appends it to s->samples.  Returns 0, or -1 if the
  * line is invalid or there is no memory.  Sets *why only if there is no memory. */
 static int
-read_sample(struct metrics_file *s, const char *line, const char *end,
+read_sample(struct metrics_text *s, const char *line, const char *end,
     const char **why)
 {
 	const char *open = memchr(line, '{', (size_t)(end - line));
@@ -160,7 +160,7 @@ read_sample(struct metrics_file *s, const char *line, const char *end,
 
 /* Reads the text of a --metrics file into s.  Returns 0, or -1 with the reason in *why. */
 int
-metrics_file_parse(struct metrics_file *s, const char *text, size_t len,
+metrics_text_parse(struct metrics_text *s, const char *text, size_t len,
     const char **why)
 {
 	const char *end = text + len, *line, *stop;
@@ -197,7 +197,7 @@ put_sample(struct buf *out, const char *name, const struct sample *sample)
 }
 
 int
-metrics_file_format(const struct metrics_file *s, struct buf *out)
+metrics_text_format(const struct metrics_text *s, struct buf *out)
 {
 	size_t def, i;
 
