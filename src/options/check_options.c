@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "options/check_options.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "util/holder_token.h"
-#include "util/parse.h"
-#include "util/text.h"
+#include "options/shard.h"
 
 #define RESERVED_PREFIX "rlock:"
 
@@ -76,31 +74,12 @@ check_several_keys(const struct config *cfg, struct fault *fault)
 	return 0;
 }
 
-/* --shard ID/N chooses one of N locks by the checksum of ID.  Appends ':' and the number
- * of that lock to cfg->key. */
+/* --shard changes the name, so check it again: "rlock" is allowed, but "rlock:3" is reserved. */
 static int
-append_shard_number(struct config *cfg, struct fault *fault)
+apply_and_check_shard(struct config *cfg, struct fault *fault)
 {
-	const char *id = cfg->shard_arg, *slash, *why = "has no '/'";
-	int64_t count;
-	size_t cap;
-
-	slash = strrchr(id, '/');
-	if (slash == id)
-		why = "has no ID";
-	if (slash == NULL || slash == id ||
-	    parse_count(slash + 1, 1, CONFIG_SHARDS_MAX, &count, &why) == -1)
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "option --shard: '%.200s' %s (write ID/N, with N from 1 to %d)",
-		    id, why, CONFIG_SHARDS_MAX);
-	cfg->shard =
-	    (int)(text_crc32(id, (size_t)(slash - id)) % (uint32_t)count);
-	cap = strlen(cfg->key) + 16;
-	if ((cfg->owned_key = malloc(cap)) == NULL)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
-	snprintf(cfg->owned_key, cap, "%s:%d", cfg->key, cfg->shard);
-	cfg->key = cfg->owned_key;
-	/* Check the name again: "rlock" is allowed, but "rlock:3" is reserved. */
+	if (shard_append_number(cfg, fault) == -1)
+		return -1;
 	return refuse_reserved_name(cfg->prefix, cfg->key, fault);
 }
 
@@ -404,7 +383,7 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 	    cfg->verb != VERB_DOCTOR &&
 	    (check_keys(cfg, fault) == -1 ||
 		(cfg->shard_arg != NULL &&
-		    append_shard_number(cfg, fault) == -1) ||
+		    apply_and_check_shard(cfg, fault) == -1) ||
 		join_key_names(cfg, fault) == -1))
 		return -1;
 	if (check_ttl_and_min_hold(cfg, fault) == -1 ||
