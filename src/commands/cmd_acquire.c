@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * cmd_acquire: acquires a lock and prints its token.  If the token can't be printed, or a signal
- * arrives before that, the lock is released.  Otherwise it would stay held until its lease expires,
- * since --release needs the token.
+ * cmd_acquire: --acquire takes a lock, prints its token, and exits with the lock still held.  If
+ * the token can't be printed, or a signal arrives first, rlock releases the lock, since the user
+ * could not do that without the token.
  */
 #include "commands/commands.h"
 

@@ -40,8 +40,8 @@ set_unexpected_answer_fault(struct fault *fault)
 	    "unexpected answer from the server (is it Redis 5.0 or later?)");
 }
 
-/* Add the processes that held the lock on this server.  The reply of break.lua contains
- * their tokens, from index 2 on. */
+/* Add the holders whose lock was broken on this server to b->former_holders.  The reply of
+ * break.lua contains their tokens, from index 2 on. */
 static int
 add_former_holders(struct breaking *b, const struct reply *reply,
     struct fault *fault)

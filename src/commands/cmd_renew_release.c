@@ -16,7 +16,7 @@
 struct query_state {
 	struct client client;
 	struct answer answer;
-	bool released; /* one of the answers said that the lock is released */
+	bool released; /* the lock was released, whatever later answers say */
 };
 
 static int

@@ -37,7 +37,7 @@ struct status_command {
 	struct buf text;
 	int signal;	/* the signal that ends rlock, or 0 */
 	size_t columns; /* the width of the terminal, or 0 if there is none */
-	size_t jobs;	/* how many jobs with --every the server knows */
+	size_t jobs;	/* how many jobs with --every were found so far */
 	bool head_printed; /* the column headings have been written */
 };
 

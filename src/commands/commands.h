@@ -9,10 +9,10 @@
 #include "options/config.h"
 #include "output/exit_status.h"
 
-struct ending cmd_acquire(const struct config *cfg);	/* --acquire */
-struct ending cmd_renew_release(const struct config *cfg); /* --renew, --release */
+struct ending cmd_acquire(const struct config *cfg);
+struct ending cmd_renew_release(const struct config *cfg);
 /* --status, --runs, --list, --overdue, --forget */
 struct ending cmd_status(const struct config *cfg);
-struct ending cmd_break(const struct config *cfg);	/* --break */
+struct ending cmd_break(const struct config *cfg);
 
 #endif

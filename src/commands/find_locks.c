@@ -123,7 +123,7 @@ compare_node_and_name(const void *a, const void *b)
 	return strcmp(one->text, other->text);
 }
 
-/* Sort the names, remove those that were found twice, and find the width of the longest one. */
+/* Sort the names by node and then by text, remove duplicates, and find the greatest width. */
 static void
 sort_and_deduplicate_names(struct list *l)
 {

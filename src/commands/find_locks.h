@@ -22,7 +22,7 @@ struct find_locks_facts {
 				   was passed to find_locks as extra_key */
 };
 
-/* This function is called for each lock.  It returns 0, or -1 and a fault to end the list. */
+/* Called for each lock, with its name in `key`.  It returns 0, or -1 and a fault to stop. */
 typedef int (*find_locks_fn)(void *arg, const struct find_locks_facts *facts,
     const char *key, const struct lock_status *status, struct fault *fault);
 

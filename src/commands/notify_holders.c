@@ -9,7 +9,7 @@
 #include "lock/query.h"
 
 /* The arguments of notify_holders.  A "former holder" is a process whose lock --break has released.
- * `server` is an index in the list of URLs. */
+ * Only the holders on one server are notified: `server` is its index in the list of URLs. */
 struct notification {
 	struct client *client;
 	const struct config *cfg;

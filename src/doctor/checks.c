@@ -17,8 +17,8 @@
  * rlock need to do that. */
 #define OLDEST_VERSION 5
 
-#define FULL_PERCENT 90 /* warn if more of maxmemory is in use */
-#define SLOW_LAG_S 10	/* warn if a replica is further behind */
+#define FULL_PERCENT 90 /* warn if this much of maxmemory is in use */
+#define SLOW_LAG_S 10	/* warn if a replica lags by more than this */
 /* The doctor warns if the server's clock differs from this host's by more than this. */
 #define CLOCK_DIFFERENCE_MS 1000
 /* A script may run for busy-reply-threshold before other clients get errors.  The doctor warns if
@@ -267,8 +267,8 @@ check_slowlog_and_busy_threshold(const struct facts *f, struct findings *out)
 		    "busy-reply-threshold %s ms", busy);
 }
 
-/* Reports missing permissions: as a failure if every lock needs them, and as a
- * warning if only a feature such as --list does. */
+/* Reports missing permissions: as a failure if ordinary locks use the command, and as a warning if
+ * only a feature such as --list does. */
 static void
 check_permissions(const struct facts *f, struct findings *out)
 {
@@ -347,9 +347,10 @@ check_missing_commands(const struct facts *f, struct findings *out)
 		if ((f->unknown_commands >> i & 1) == 0 ||
 		    r->needed_for != NULL)
 			continue;
+		/* Apart from these two, the optional commands are used to notify waiters. */
 		if (r->may_be_missing && strcmp(r->acl, "select") != 0 &&
 		    strcmp(r->acl, "client|setname") != 0)
-			polls = true; /* notifications need this command */
+			polls = true;
 		list = r->may_be_missing ? some : needed;
 		len = strlen(list);
 		snprintf(list + len,

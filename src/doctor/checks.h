@@ -51,8 +51,8 @@ struct facts {
 	int64_t		 clock_ahead_ms; /* how far the server's clock is ahead of that
 					   of this host */
 	bool		 has_slowlog;	/* false if the server refuses SLOWLOG */
-	int64_t		 slow_scripts;	/* how many scripts of rlock are in the slow
-					   log */
+	int64_t		 slow_scripts;	/* how many of the latest entries in the server's log of
+					 * slow commands are from rlock */
 	int64_t		 slowest_us;	/* how long the slowest of these scripts took */
 };
 
@@ -66,7 +66,7 @@ struct facts_sentinels {
 				 * the first sentinel that reports a primary */
 	int	 quorum;	/* how many must find the primary unreachable before
 				 * a failover can begin */
-	int	 replicas;	/* how many replicas could become the primary */
+	int	 replicas;	/* how many replicas are up, according to that first sentinel */
 };
 
 /* Add findings about one server, or about the sentinels of a sentinel:// URL. */

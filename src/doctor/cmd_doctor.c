@@ -22,7 +22,7 @@
 #define CHECK_FAILED 1
 
 #define TEXT_COLUMN 19 /* where the text of a finding begins */
-#define WIDTH 79       /* the number of columns in a line */
+#define WIDTH 79       /* longer lines are wrapped */
 
 struct doctor {
 	const struct config *cfg;
@@ -31,13 +31,13 @@ struct doctor {
 	char run_ids[CONFIG_SERVERS_MAX][PROBE_RUN_ID_MAX];
 	size_t failed;	 /* how many findings are failures */
 	int unreachable; /* how many servers could not be reached */
-	int signal;	 /* the signal that ends rlock, or 0 */
+	int signal;	 /* the signal that interrupted the checks, or 0 */
 };
 
 /* --- for people ----------------------------------------------------------- */
 
-/* Writes text, which begins at column `at`.  Long text is broken at blanks, and
- * continues at the same column of the next line. */
+/* Appends text to a line that already has `at` characters.  Long text is broken at blanks, and the
+ * following lines are indented by `at`. */
 static int
 put_wrapped_text(struct buf *out, const char *text, size_t at)
 {
@@ -163,8 +163,8 @@ check_one_server(struct doctor *d, int i)
 	return status;
 }
 
-/* Has the user given server i before, perhaps by another name?  Returns the index of the earlier
- * URL, or -1. */
+/* Returns the index of an earlier URL that leads to the same server as URL i, or -1.  A server is
+ * recognized by its run ID, a random text that it reports in INFO. */
 static int
 find_same_server(const struct doctor *d, int i)
 {

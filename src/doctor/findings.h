@@ -19,7 +19,7 @@ struct findings {
 	struct finding	*list;
 	size_t		 count;
 	size_t		 failed;	/* how many have the level FINDING_FAIL */
-	int		 error;		/* -1 if there was no memory for a finding */
+	int		 error;		/* -1 if a finding was dropped for lack of memory */
 };
 
 /* Appends a finding.  A text that is too long is cut. */

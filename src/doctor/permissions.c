@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * permissions: --doctor tests each permission by sending the Redis command in the
- * table below.  These commands are harmless because their keys do not exist, and
- * SET and ZADD with XX do not create them.  The server checks the permission before
- * it looks for the key, so it still reports a missing permission.
+ * permissions: --doctor tests each permission by sending the Redis command in the table below.
+ * Commands that write are harmless here: their keys do not exist, and SET and ZADD with XX do not
+ * create them.  The server checks the permission before it looks for the key, so it still reports a
+ * missing permission.
  */
 #include "doctor/permissions.h"
 

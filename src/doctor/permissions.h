@@ -2,7 +2,7 @@
 /*
  * permissions: a table of all commands for which rlock needs a permission on the server that
  * stores the locks.  For each command, the table says what needs it, and has a harmless call
- * that shows whether the user has the permission to run it.
+ * that shows whether the Redis user has the permission to run it.
  */
 #ifndef RLOCK_PERMISSIONS_H
 #define RLOCK_PERMISSIONS_H
@@ -33,8 +33,8 @@ struct permission {
 extern const struct permission permissions_table[PERMISSIONS_COUNT];
 
 /*
- * Writes the arguments of "ACL SETUSER" for a user named rlock that may use all locks whose keys
- * begin with `prefix` (--prefix).  Returns 0, or -1 if there is no memory.
+ * Appends the arguments of "ACL SETUSER" to out, quoted for a shell.  They let the user "rlock" use
+ * all locks whose keys begin with `prefix` (--prefix).  Returns 0, or -1 if there is no memory.
  */
 int permissions_put_acl_setuser_args(struct buf *out, const char *prefix);
 

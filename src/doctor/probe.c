@@ -23,8 +23,8 @@ now_us(void)
 	return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
 }
 
-/* Sends the Redis command in `words`, a list that ends in NULL, waits for the answer, and passes it
- * to fn.  Returns 0 or -1. */
+/* Sends the Redis command in `words`, a list that ends in NULL, and waits.  fn gets the answer,
+ * even if it is an error.  Returns 0, or -1 if there is no answer or fn fails. */
 int
 probe_ask_server(struct probe *x, const char *const *words, query_fn fn,
     void *arg, struct fault *fault)
@@ -39,7 +39,7 @@ probe_ask_server(struct probe *x, const char *const *words, query_fn fn,
 /* --- facts ---------------------------------------------------------------- */
 
 static int
-probe_on_clock(void *arg, const struct answer *answer, struct fault *fault)
+probe_on_time_reply(void *arg, const struct answer *answer, struct fault *fault)
 {
 	const struct reply *reply = answer->reply;
 	struct facts *f = arg;
@@ -53,25 +53,27 @@ probe_on_clock(void *arg, const struct answer *answer, struct fault *fault)
 	return 0;
 }
 
-/* Reads the clock of the server twice: the first call also has to connect, so
- * only the second one is measured. */
+/* Measures how far the server's clock is ahead, and how long a request takes.  TIME is sent twice,
+ * and only the second request is timed, since the first may also have to connect. */
 static int
 probe_clock_and_round_trip(struct probe *x, struct fault *fault)
 {
 	static const char *const words[] = { "TIME", NULL };
 	int64_t before;
 
-	if (probe_ask_server(x, words, probe_on_clock, &x->facts, fault) == -1)
+	if (probe_ask_server(x, words, probe_on_time_reply, &x->facts, fault) ==
+	    -1)
 		return -1;
 	before = now_us();
-	if (probe_ask_server(x, words, probe_on_clock, &x->facts, fault) == -1)
+	if (probe_ask_server(x, words, probe_on_time_reply, &x->facts, fault) ==
+	    -1)
 		return -1;
 	x->facts.round_trip_us = now_us() - before;
 	return 0;
 }
 
-/* Copies the answer to *arg.  If it is not a string, for example because the server has
- * refused the command, *arg stays NULL. */
+/* Sets *arg to a copy of the answer, which the caller has to free.  If the answer is not a string,
+ * for example because the server has refused the command, *arg stays NULL. */
 static int
 probe_on_info_text(void *arg, const struct answer *answer, struct fault *fault)
 {

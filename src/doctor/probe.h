@@ -21,7 +21,7 @@
  * "", so that the caller can notice two URLs that name the same server.
  *
  * Returns 0, or -1 with a fault and a finding if the server can't be reached or
- * refuses the login.  If a signal arrives that ends rlock, *signal is set to it.
+ * refuses the login.  If a signal such as SIGTERM interrupts the checks, *signal is set to it.
  */
 int probe_server(const struct config *cfg, bool several, struct findings *out,
     char run_id[PROBE_RUN_ID_MAX], int *signal, struct fault *fault);

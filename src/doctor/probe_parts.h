@@ -14,7 +14,7 @@
 struct probe {
 	struct client client;
 	struct config cfg;
-	char key[48];	/* the random name of a lock that nobody uses */
+	char key[48];	/* a random lock name, so that the checks touch no real lock */
 	struct facts facts;
 	char *info, *cluster;	/* the answers to INFO and CLUSTER INFO */
 	int permission;	/* the index in permissions_table of the Redis command being tried */
@@ -29,7 +29,7 @@ int probe_ask_server(struct probe *x, const char *const *words, query_fn fn,
     void *arg, struct fault *fault);
 
 /* Tries the Redis commands that rlock needs.  Stores in x->facts which of them the Redis user may
- * not run, and which the server does not have. */
+ * not run, and which the server does not have.  Returns 0, or -1 and a fault. */
 int probe_permissions(struct probe *x, struct fault *fault);
 
 /* Asks each sentinel in the URL which server is the primary, and appends to *out what --doctor

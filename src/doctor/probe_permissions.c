@@ -49,9 +49,9 @@ replace_placeholder(const struct probe *x, const char *word,
 	return strcmp(word, "%D") == 0 ? database : word;
 }
 
-/* Must this command be skipped if the server has refused MULTI?  Outside a transaction, EXEC
- * fails, and SUBSCRIBE would turn this connection into one that only receives messages.  Inside
- * one, SUBSCRIBE is harmless, since UNSUBSCRIBE follows at once. */
+/* Returns true for EXEC, SUBSCRIBE and UNSUBSCRIBE, which are tried only after MULTI has succeeded.
+ * Without MULTI, EXEC fails, and SUBSCRIBE makes the server refuse normal commands on this
+ * connection.  After MULTI, SUBSCRIBE is harmless, since UNSUBSCRIBE follows at once. */
 static bool
 runs_only_in_transaction(const struct permission *permission)
 {

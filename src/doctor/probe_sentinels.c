@@ -31,7 +31,7 @@ sentinel_on_primary(void *arg, const struct answer *answer, struct fault *fault)
 
 	(void)fault;
 	if (ip == NULL || port == NULL)
-		return 0; /* the sentinel does not know the primary that the URL names */
+		return 0; /* the sentinel has not named a primary */
 	snprintf(view->primary, sizeof(view->primary), "%.*s %.*s", (int)ip_len,
 	    ip, (int)port_len, port);
 	view->quorum = (int)reply_int(reply_value_by_name(reply, "quorum"), 0);

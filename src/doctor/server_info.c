@@ -48,7 +48,7 @@ server_info_number(const char *text, const char *name, int64_t fallback)
 	return number;
 }
 
-/* Copies one part of a value of INFO: "3" for the name "keys" in "keys=3,expires=1". */
+/* Copies a part of an INFO value to out: "3" if name is "keys" and value is "keys=3,expires=1". */
 bool
 server_info_subfield(const char *value, const char *name, char *out, size_t cap)
 {

@@ -37,8 +37,8 @@ conflict_is_taken_by_min_hold(const struct hostlock *h, int entry,
 	return r->state == RECORD_MIN_HOLD && record_left_ms(r) > 0;
 }
 
-/* Returns whether --min-hold keeps an entry in [from, to) taken that excludes this run.  A shared
- * lock or a slot of the kind that this run wants does not, since the run can use another entry. */
+/* Returns whether a record of --min-hold in the entries [from, to) blocks this run.  With -s or
+ * -j N, a record of the same kind does not block it, since the run can use another entry. */
 bool
 conflict_find_min_hold(const struct hostlock *h, int from, int to,
     struct answer *a)
@@ -76,7 +76,7 @@ conflict_find_nested_run(const struct hostlock *h, struct answer *a)
 	return true;
 }
 
-/* Sets the answer to "somebody else holds the lock", with a holder if one is known. */
+/* Sets the answer to "somebody else holds the lock", and names one holder if any is known. */
 void
 conflict_set_held(const struct hostlock *h, struct answer *a)
 {

@@ -23,7 +23,7 @@ bool kind_is_exclusive(const char *kind);
  * again yet. */
 bool conflict_find_once_marker(const struct hostlock *h, struct answer *a);
 
-/* Whether --min-hold still keeps this entry taken.  *r is set to its record. */
+/* Reads the entry's record into *r, and returns whether --min-hold still keeps the entry taken. */
 bool conflict_is_taken_by_min_hold(const struct hostlock *h, int entry,
     struct record *r);
 
@@ -33,12 +33,12 @@ bool conflict_is_taken_by_min_hold(const struct hostlock *h, int entry,
 bool conflict_find_min_hold(const struct hostlock *h, int from, int to,
     struct answer *a);
 
-/* Whether a nested run still holds the lock after its outer run has ended, or keeps it
- * taken by --min-hold. */
+/* A nested run is an rlock that a holder's command has started for the same lock, and it can
+ * outlive that holder.  Returns whether one holds the lock, or keeps it taken by --min-hold. */
 bool conflict_find_nested_run(const struct hostlock *h, struct answer *a);
 
-/* Whether another run holds the lock in a way that this run can't share: one of the two runs
- * uses -s and the other one -j, or they want different numbers of slots. */
+/* Whether a holder uses another kind of lock than this run wants, such as -s instead of -j, or
+ * another number of slots.  *a is then an error, not "somebody else holds the lock". */
 bool conflict_find_other_kind(const struct hostlock *h, const struct lock *lock,
     struct answer *a);
 
@@ -51,8 +51,8 @@ void conflict_set_held(const struct hostlock *h, struct answer *a);
 void conflict_set_held_or_deadlock(const struct hostlock *h, const struct lock *lock,
     int count, struct answer *a);
 
-/* Does an outer run, under which this run was started, hold the lock?  Returns its
- * entry and sets *r to its record, or returns -1. */
+/* If an outer run (an ancestor of this process) holds the lock, returns its entry and sets *r to
+ * its record.  Otherwise returns -1. */
 int conflict_find_outer_run(const struct hostlock *h, const struct lock *lock,
     struct record *r);
 

@@ -3,8 +3,8 @@
  * directory: opens the directory for the files of local locks.  The default is /run/rlock, or /tmp
  * if that does not exist.  rlock never creates either of them.
  *
- * All users must choose the same default, and none may control it.  This works because only root
- * can create /run/rlock, and no other user can replace /tmp or delete the files of others in it.
+ * The default must be the same for all users, and must not belong to any of them.  Only root can
+ * create /run/rlock, replace /tmp, or delete the files of other users in /tmp.
  */
 #include "local/directory.h"
 
@@ -38,8 +38,8 @@ directory_set_fault(struct fault *fault, int error, const char *what)
 	return fault_set(fault, FAULT_SYSTEM, error, "%s", what);
 }
 
-/* Returns -1 and a fault if path is not a directory, or if users other than its owner could
- * replace or delete lock files in it. */
+/* Returns -1 and a fault if path is not a directory, or if anybody but its owner and root could
+ * replace or delete other users' lock files in it. */
 static int
 check_type_and_permissions(const char *path, const struct stat *st,
     struct fault *fault)
@@ -97,7 +97,8 @@ open_fallback(struct directory *d, struct fault *fault)
  * created for this user only.  To share it, the user has to create it with
  * other permissions. */
 static int
-open_or_create_named(struct directory *d, const char *path, struct fault *fault)
+open_or_create_user_directory(struct directory *d, const char *path,
+    struct fault *fault)
 {
 	int status = open_existing(d, path, O_NOFOLLOW, fault);
 
@@ -119,7 +120,7 @@ directory_open(struct directory *d, const char *path, struct fault *fault)
 		.fd = -1, .prefix = "", .is_default = path == NULL
 	};
 	if (path != NULL)
-		status = open_or_create_named(d, path, fault);
+		status = open_or_create_user_directory(d, path, fault);
 	else if ((status = open_existing(d, DEFAULT_PATH, 0, fault)) == 1)
 		status = open_fallback(d, fault);
 	if (status == 1)

@@ -31,8 +31,8 @@ struct directory {
  * lock files begin with "rlock:".
  *
  * Returns 0, or -1 and a fault.  Its code is FAULT_UNAVAILABLE if users other than the
- * owner of the directory could delete lock files in it, or if path is not a directory.  If path is
- * a symbolic link, it is refused, too, since another user may have made it.  The code is
+ * owner of the directory could delete lock files in it, if path is not a directory, or if path is
+ * a symbolic link, which another user may have made.  The code is
  * FAULT_REFUSED if permissions are missing or the file system is read-only, and
  * FAULT_SYSTEM for all other errors.
  */

@@ -37,7 +37,7 @@ hostlock_close(struct hostlock *h)
 	h->held = false;
 }
 
-/* Whether a process that starts now would lock the same file. */
+/* Whether a run that starts now would use the lock file that this run has open. */
 static bool
 file_is_current(const struct hostlock *h)
 {
@@ -104,7 +104,7 @@ become_holder(struct hostlock *h, int entry, struct answer *a)
 	return -1;
 }
 
-/* Claims the entry, unless another run has it, or has left it taken with --min-hold. */
+/* Claims the entry, unless another run has it, or an earlier run's --min-hold still lasts. */
 static bool
 claim_entry_if_free(struct hostlock *h, int entry)
 {

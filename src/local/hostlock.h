@@ -50,13 +50,13 @@ void hostlock_acquire(struct hostlock *h, const struct lock *lock,
  * while the run holds the lock. */
 int hostlock_get_slot(const struct hostlock *h);
 
-/* Checks whether this run still holds the lock: the answer is VERDICT_OK if it does, otherwise
- * VERDICT_FREE.  The lock never expires, but it is lost if somebody removes its file. */
+/* Answers VERDICT_OK if this run still holds the lock, otherwise VERDICT_FREE, even if another run
+ * holds it now.  The lock never expires, but it is lost if somebody removes its file. */
 void hostlock_check_held(struct hostlock *h, const struct lock *lock,
     struct answer *a);
 
-/* Releases the lock.  lock->release contains the values for --min-hold and --once, which are
- * stored in the file. */
+/* Releases the lock, and stores the --min-hold and --once times of lock->release in the file.  The
+ * answer is VERDICT_OK.  If this run does not hold the lock, this only answers VERDICT_FREE. */
 void hostlock_release(struct hostlock *h, const struct lock *lock,
     struct answer *a);
 

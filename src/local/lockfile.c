@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * lockfile: the file of a local: lock begins with HEADER_SIZE bytes that contain the name of the
- * lock.  Entries of RECORD_SIZE bytes follow.  A holder claims an entry by locking its first byte,
- * and writes a record there that says who it is.
+ * lock.  Entries of RECORD_SIZE bytes follow.  A holder claims an entry by locking its first byte
+ * with fcntl(2), and writes a record there that says who it is.
  *
  * In a shared directory, other users can write to the file, or put another file in its place.  So
  * rlock does not trust the contents, and never writes to a file that begins with other data.
@@ -53,7 +53,7 @@ set_not_a_lock_file_fault(const struct lockfile *f, const char *why,
 	    f->dir->path, f->name, why);
 }
 
-/* Returns 0, or -1 with errno. */
+/* Writes all len bytes at the offset `at`.  Returns 0, or -1 with errno. */
 static int
 write_at(const struct lockfile *f, const char *data, size_t len, off_t at)
 {
@@ -245,7 +245,7 @@ lockfile_next_claimed_by_other(const struct lockfile *f, int from, int to)
 	return found;
 }
 
-/* Returns the first entry in [from, to) that may have been written to, or -1. */
+/* Returns the first entry in [from, to) that may contain a record, or -1 if there is none. */
 int
 lockfile_next_possible_record(const struct lockfile *f, int from, int to)
 {
@@ -324,7 +324,7 @@ lockfile_read_key(const struct directory *dir, const char *name,
 	lockfile_close(&f);
 	if (n != HEADER_SIZE || memcmp(head, MAGIC, strlen(MAGIC)) != 0)
 		return -1;
-	/* Ignore a copy of a lock file: its name does not match the key in its header. */
+	/* Ignore a copy of a lock file: its file name does not fit the lock name in its header. */
 	directory_file_name(dir, text, again);
 	if (strcmp(again, name) != 0)
 		return -1;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * lockfile: the file of one local lock.  It is an array of entries of a fixed size.  Each holder
- * claims an entry, and writes a record to it, which says who the holder is.
+ * lockfile: the file of one local lock.  After a header, it has entries of a fixed size.  Each
+ * holder claims an entry, and writes a record to it, which says who the holder is.
  *
  * Two kinds of kernel locks are used.  flock(2) on the whole file keeps an exclusive holder and all
  * others apart.  A lock on the first byte of an entry (F_OFD_SETLK) claims the entry, and proves
@@ -76,8 +76,8 @@ void lockfile_read_record(const struct lockfile *f, int entry,
  * changes the timestamps of the file, which causes the event IN_ATTRIB. */
 void lockfile_notify_waiters(const struct lockfile *f);
 
-/* Finds out to which lock the file `name` in dir belongs, and appends its key,
- * with a NUL, to *key.  Returns 0, or -1 if it is not the file of a lock. */
+/* Reads the name of the lock from the file `name` in dir, and appends it, with a NUL, to *key.
+ * Returns 0, or -1 if the file is not a readable lock file, or if there is no memory. */
 int lockfile_read_key(const struct directory *dir, const char *name,
     struct buf *key);
 

@@ -44,7 +44,7 @@ get_boot_id(void)
 	return id;
 }
 
-/* Fills *r with a record that expires in `ms` milliseconds.  If ms is 0, no time is stored. */
+/* Fills *r with a record that expires in `ms` ms.  A holder passes 0: its record has no expiry. */
 void
 record_make(struct record *r, enum record_state state, const char *kind,
     const char *text, int64_t ms)

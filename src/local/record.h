@@ -31,8 +31,8 @@ struct record {
 					   was written */
 	/* When the record expires, in ms since the boot (clock_now), or 0 if it never does. */
 	int64_t	 until_at;
-	int64_t	 until_wall_ms;		/* the same time by clock_wall_ms, for use
-					   after the next boot */
+	int64_t	 until_wall_ms;		/* the same time in ms since 1970, which is used after a
+					   reboot */
 	/* What the text means depends on the state, see above.  It contains no line feed. */
 	char	 text[RECORD_TEXT_MAX];
 };

@@ -21,12 +21,11 @@ backoff_has_single_try(const struct backoff *b)
 	return config_wait_limit_ms(b->cfg) == 0;
 }
 
-/*
- * Return the time at which the waiter gives up, or INT64_MAX for never.  Until the server has said
- * that the lock is busy, the limit is -w, or else --connect-timeout.  After that, it is -w or the
- * time that the retries of -r would take, whichever is shorter.  A single try (-n) has a limit only
- * for reaching the server, and only if the user has set --connect-timeout.
- */
+/* Return the time at which the waiter gives up, or CLOCK_NEVER.  Until the server has said that the
+ * lock is busy, the limit is -w or, without -w, --connect-timeout.  After that, it is -w or the
+ * time that the retries of -r would take, whichever is shorter; with ignore_retry_limit, only -w
+ * counts.  A single try (-n) has a limit only for reaching the server, and only if the user has set
+ * --connect-timeout. */
 int64_t
 backoff_wait_ends_at(const struct backoff *b, bool ignore_retry_limit)
 {

@@ -27,7 +27,7 @@ struct backoff {
 /* Does the waiter try only once, as with -n? */
 bool backoff_has_single_try(const struct backoff *b);
 
-/* A try has failed.  May there be another one? */
+/* May the waiter try again after a failure?  Only a waiter with a single try can get false. */
 bool backoff_may_retry(const struct backoff *b, int64_t now);
 
 /*
@@ -41,9 +41,9 @@ bool backoff_may_retry(const struct backoff *b, int64_t now);
  * But if --connect-timeout was given as well, the waiter tries for that long to reach a server
  * that is just starting.
  *
- * With -r N, the waiter waits for as long as N tries with their pauses would take, unless
+ * With -r N, the waiter waits for at most as long as the pauses before N retries take, unless
  * `ignore_retry_limit` is set.  Set it if the waiter polls, that is, asks again after each pause
- * because it cannot rely on being notified.  backoff_count_poll then counts the N tries instead.
+ * because it cannot rely on being notified.  backoff_count_poll then counts the retries instead.
  */
 int64_t backoff_wait_ends_at(const struct backoff *b, bool ignore_retry_limit);
 

@@ -20,18 +20,18 @@ struct lease {
 	struct lease_times times;
 	int64_t sent_at; /* when the request that began this lease was sent */
 	bool suspended;
-	struct loop_timer next_timer; /* for the next request */
+	struct loop_timer next_timer; /* fires to renew, release or report */
 	struct loop_timer stop_timer; /* time to stop the command */
 	struct loop_timer kill_timer; /* time to kill the command */
 	int64_t failures;	      /* failed tries in a row */
 	int64_t disconnects;	      /* connections that broke recently */
 	struct fault renewal_fault;   /* why the last renewal failed */
 	int64_t renewals;
-	int64_t margin_ms;	/* the shortest time a lease had left so far */
+	int64_t margin_ms;	/* the least time that was left of the lease */
 	char holder[TOKEN_MAX]; /* after a loss: who holds the lock now */
 	/* The remaining fields are used only to release the lock. */
 	enum lock_op op;	/* LOCK_RELEASE_FAST or LOCK_RELEASE */
-	bool maybe_released;	/* an earlier release may have worked */
+	bool maybe_released;	/* an earlier try may have released it */
 	bool was_lost, expired; /* the lock's state when the release began */
 	struct loop_timer release_timeout;
 	enum lease_event result; /* how the release has ended */
@@ -68,7 +68,7 @@ clear_timers(struct lease *l)
 	loop_timer_clear(l->loop, &l->release_timeout);
 }
 
-/* Repeat the renewal or the release after a pause, unless renewal is suspended. */
+/* Repeat the renewal or the release after a pause, unless lease_suspend_timers is in effect. */
 static void
 retry_later(struct lease *l, int64_t pause_ms)
 {
@@ -77,7 +77,7 @@ retry_later(struct lease *l, int64_t pause_ms)
 		    clock_add(clock_now(), pause_ms));
 }
 
-/* End the release: the server has answered, rlock has stopped waiting, or the lock was lost. */
+/* End the release.  Its result is `event`, unless the lock was lost, or has expired unreleased. */
 static void
 finish_release(struct lease *l, enum lease_event event)
 {
@@ -194,9 +194,9 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 					       LEASE_RELEASED);
 		break;
 	case VERDICT_ASK_AGAIN:
-		/* Send the full script: either the fast one was not enough, or the full one has
-		 * released the lock, but is still searching a long queue for a live waiter.  Note
-		 * such a release, so that the next answer is not taken for a lost lock. */
+		/* The fast script handles only simple cases, so send the full one.  That one, too,
+		 * asks for another call if it has released the lock, but not yet found a live
+		 * waiter.  Note such a release, or the next answer would look like a loss. */
 		l->maybe_released = l->maybe_released || answer->released;
 		l->op = LOCK_RELEASE;
 		send_release(l);

@@ -45,7 +45,7 @@ enum lease_event {
 	LEASE_END_NOT_RECORDED,	/* released, but the end of the run could not be
 				   recorded for --once, --every or --history; with a
 				   fault */
-	LEASE_WAS_LOST,		/* the lock was already lost before the release */
+	LEASE_WAS_LOST,		/* the lock was lost or had expired before the release */
 	LEASE_NOT_RELEASED	/* the release has failed or got no answer: the lock
 				   may stay until the lease expires; with a fault */
 };
@@ -66,9 +66,9 @@ void lease_free(struct lease *l);
 void lease_start(struct lease *l, int64_t sent_at);
 
 /*
- * Stop renewing while the shell job that contains rlock is suspended (Ctrl-Z), and report no event
- * when the lease expires.  lease_resume_timers renews the lock at once.  If the lease has expired
- * in the meantime, the events LEASE_IN_DOUBT and LEASE_KILL_TIME follow at once, too.
+ * lease_suspend_timers stops all renewals and timed events, because rlock is being suspended
+ * (Ctrl-Z).  lease_resume_timers undoes this, and tries to renew the lock at once.  If the lease
+ * has expired in the meantime, LEASE_IN_DOUBT and LEASE_KILL_TIME follow at once, too.
  */
 void lease_suspend_timers(struct lease *l);
 void lease_resume_timers(struct lease *l);

@@ -53,7 +53,7 @@ retry_later_or_give_up(struct query *q)
 }
 
 static void
-expect_next_answer_or_end(struct query *q)
+advance_to_next_lock_or_finish(struct query *q)
 {
 	q->next_lock++;
 	q->failures = 0;
@@ -74,10 +74,10 @@ query_on_answer(void *arg, const struct answer *answer)
 	if (failed)
 		*q->fault = answer->fault;
 	if (!failed && q->fn(q->arg, answer, q->fault) == 0)
-		expect_next_answer_or_end(q);
+		advance_to_next_lock_or_finish(q);
 	else if (failed && answer->fault.code == FAULT_UNAVAILABLE) {
-		/* All questions without an answer will be sent again.  Disconnect, so that the
-		   server does not answer any of them twice. */
+		/* The requests for the remaining locks will be sent again, too.  Disconnect, so
+		 * that rlock does not receive two answers for any of them. */
 		if (q->unanswered > 1)
 			quorum_disconnect(q->quorum);
 		retry_later_or_give_up(q);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * query: asks a server one question, and waits for the answer.  This is for commands such as
- * --status, which neither hold a lock nor wait for one.
+ * query: sends a request to a server, and waits for the answer.  This is for actions such as
+ * --status or --release, which neither run a command nor wait for a lock.
  */
 #ifndef RLOCK_QUERY_H
 #define RLOCK_QUERY_H
@@ -13,7 +13,7 @@
 #include "redis/quorum.h"
 #include "options/config.h"
 
-/* Reads the answer.  Returns 0, or -1 with a fault if the answer is not usable. */
+/* Receives the answer to a query.  Returns 0, or -1 with a fault to make the query fail. */
 typedef int (*query_fn)(void *arg, const struct answer *answer,
     struct fault *fault);
 
@@ -37,7 +37,7 @@ int query_run(struct loop *loop, const struct config *cfg,
 
 /*
  * Like query_run, but for up to SERVER_BATCH_MAX locks, with all requests sent at once.  fn is
- * called for one lock after the other, until it returns -1.
+ * called once for each lock, in the order of the array.  If fn returns -1, the query fails at once.
  */
 int query_run_each(struct loop *loop, const struct config *cfg,
     struct quorum *quorum, struct lock *locks, size_t count, enum lock_op op,

@@ -31,8 +31,8 @@ wait_for_replicas_if_renewed(struct replicas *r, const struct answer *answer)
 		send_renew_or_wait(r, LOCK_WAIT_REPLICAS);
 		return;
 	case VERDICT_ASK_AGAIN:
-		/* The fast script can't renew a lock that has nested runs.  Renew again: this
-		 * time the full script is sent. */
+		/* The usual script can't renew the lock, since a nested run (an rlock under the
+		 * holder) shares it.  The next renewal uses a script that can. */
 		send_renew_or_wait(r, LOCK_RENEW);
 		return;
 	case VERDICT_HELD:

@@ -23,9 +23,9 @@ struct replicas {
 };
 
 /*
- * Ask the server with WAIT how many replicas have the lock.  WAIT covers only the writes of its own
- * connection, so renew the lock on that connection first.  Each request has the timeout of a
- * renewal.  The loop calls fn once, with the result.  All pointers have to stay valid until then.
+ * Start to wait for the replicas, with the Redis command WAIT.  WAIT covers only the writes of its
+ * own connection, so this first renews the lock there.  It replaces the handlers of `quorum`.  The
+ * loop calls fn once, with the result.  All pointers have to stay valid until then.
  */
 void replicas_start_waiting(struct replicas *r, const struct config *cfg,
     struct quorum *quorum, struct lock *lock, replicas_fn fn, void *arg);

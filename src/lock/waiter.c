@@ -79,15 +79,15 @@ request_lock(struct waiter *w, enum lock_op op)
 	lock_mark_held_slot_unknown(w->lock);
 }
 
-/* Ask for the lock with the full script, which can also put this waiter in the queue. */
+/* Ask for the lock with the full script.  Unlike the fast one, it can put a waiter in the queue. */
 void
 waiter_send_full_request(struct waiter *w)
 {
 	request_lock(w, waiter_choose_full_op(w));
 }
 
-/* Ask for the lock again on the same connection.  The server also checks whether this waiter is
- * still in the queue. */
+/* Ask for the lock again on the same connection.  If this waiter is missing from the queue, the
+ * server has probably lost the queue, and the script notifies all waiters to ask again. */
 static void
 ask_again_from_queue(struct waiter *w)
 {
@@ -182,7 +182,7 @@ waiter_retry_or_give_up(struct waiter *w, const struct fault *fault, bool broke)
 
 /* --- events ---------------------------------------------------------------- */
 
-/* Set the timer that ends the wait.  With ignore_retry_limit, -r does not shorten the time. */
+/* Set the timer that ends the wait.  With ignore_retry_limit, --retries does not affect it. */
 void
 waiter_set_deadline(struct waiter *w, bool ignore_retry_limit)
 {
@@ -281,9 +281,8 @@ waiter_on_message(void *arg, const char *text, size_t len)
 		waiter_wait_to_ask_again(w, left_ms, 0);
 		break;
 	case MESSAGE_GRANT:
-		/* The message says that this waiter was granted the lock, but such a grant lasts
-		   only 2 seconds and may have expired.  Ask to confirm it and get the full
-		   lease. */
+		/* The server has granted the lock to this waiter, but only for 2 seconds, which may
+		 * be over.  Ask for the lock, to confirm the grant and get the full lease. */
 		request_lock(w, LOCK_ACQUIRE_NOW);
 		break;
 	case MESSAGE_ASK:

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * waiter: gets a lock.  It asks the server for the lock, waits in the queue if somebody else
- * holds it, and asks again after a failure.  If it gives up, it leaves nothing on the server.
+ * waiter: gets a lock.  It asks the server for the lock, waits in the queue if somebody else holds
+ * it, and asks again after a failure.  If it gives up, it tries to leave the queue.
  */
 #ifndef RLOCK_WAITER_H
 #define RLOCK_WAITER_H
@@ -18,13 +18,12 @@
 
 struct waiter;
 
-/* How the wait has ended. */
 enum waiter_end {
 	WAITER_ACQUIRED,
 	WAITER_DONE,		/* --once or --every: another run has done the work */
 	WAITER_SUPERSEDED,	/* --supersede: a newer run takes the place of this one */
-	WAITER_BUSY,		/* the time to wait is over, and an earlier answer
-				   said that somebody else holds the lock */
+	WAITER_BUSY,		/* the waiter has given up, and the server has said at least once
+				   that somebody else holds the lock */
 	WAITER_FAILED,
 	WAITER_CANCELED		/* waiter_cancel was called */
 };
@@ -40,8 +39,8 @@ enum waiter_event {
 	WAITER_DISCONNECTED,	/* the server has become unreachable.  This waiter keeps its place
 				   in the queue */
 	WAITER_RECONNECTED,	/* the server answers again */
-	WAITER_POLLS		/* the server refuses SUBSCRIBE, so this waiter gets no messages and
-				   has to poll */
+	WAITER_POLLS		/* the server refuses SUBSCRIBE, so it cannot notify this waiter,
+				   which asks for the lock at intervals instead (it polls) */
 };
 
 struct waiter_handlers {
@@ -72,8 +71,8 @@ void waiter_free(struct waiter *w);
 void waiter_start(struct waiter *w);
 
 /*
- * Give up: leave the queue, and release the lock if the server has just granted it.  The wait
- * ends with WAITER_CANCELED within 300 ms, even if the server does not answer.
+ * Give up: leave the queue, and release the lock if the server has just granted it.  Later, `ended`
+ * is called with WAITER_CANCELED; after 300 ms if the server does not answer.
  */
 void waiter_cancel(struct waiter *w);
 
@@ -82,8 +81,8 @@ void waiter_cancel(struct waiter *w);
  * marker, a text that says which run has done the work, and when. */
 const char *waiter_holder_token_or_marker(const struct waiter *w);
 
-/* How often the waiter has repeated its request for the lock, to poll or after a failure.  Requests
- * that it sends because the server has notified it do not count. */
+/* Returns how many times the waiter has asked for the lock again after a pause or a failure.
+ * Requests that it sends because the server has notified it do not count. */
 int64_t waiter_retry_count(const struct waiter *w);
 
 #endif

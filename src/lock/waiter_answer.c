@@ -4,9 +4,9 @@
  *
  * If a request gets no answer, the server may still carry it out later, and grant the lock to
  * a process that does not know about it.  So a release for the same token follows the request on
- * the same connection.  The next try uses a new token, which the late release cannot hit.  It
- * also sends the ticket, a number that the server gave to this waiter for its place in the queue.
- * So the waiter keeps this place.
+ * the same connection.  The next try uses a new token, so the late release does not affect it.
+ * That try also sends the ticket, a number that the server gave to this waiter for its place in
+ * the queue.  So the waiter keeps this place.
  *
  * The old connection may have lost the release.  So before the next try, the old token is also
  * released on the new connection.
@@ -152,14 +152,14 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 	    answer->op == LOCK_ACQUIRE_POLLING;
 
 	w->backoff.holder_seen = true;
-	/* Without -w, the wait ends after --connect-timeout, but only if no holder was seen.  Now
-	 * there is a holder, so the deadline may have moved into the future.  In that case, this is
-	 * no longer the last try. */
+	/* last_try is set when the deadline has passed.  But without -w, that deadline may have
+	 * been --connect-timeout, which no longer applies now that the server has reported a
+	 * holder.  If the new deadline is in the future, go on waiting. */
 	if (backoff_wait_ends_at(&w->backoff, false) > clock_now())
 		w->last_try = false;
-	/* Note that the server works: if that lasts, the pauses after failures start short again.
-	 * handle_lock_granted does not note this, since a grant either ends the wait, or has come
-	 * too late, which counts as a failure. */
+	/* If the server keeps working for a while, the pauses after failures start short again.
+	 * handle_lock_granted does not make this call, since a grant either ends the wait, or has
+	 * come too late, which counts as a failure. */
 	backoff_note_server_works(&w->backoff, clock_now());
 	w->token_may_exist = joined;
 	if (answer->holder[0] != '\0')
@@ -207,9 +207,9 @@ handle_lock_granted(struct waiter *w, int64_t sent_at)
 static void
 handle_error(struct waiter *w, const struct answer *answer)
 {
-	/* Some errors go away: the server is unavailable, or refuses writes after a failover or
-	 * with a full disk (FAULT_UNFIT).  Try again, or give up if no time is left.  After
-	 * FAULT_UNFIT, only a waiter that has entered the queue tries again. */
+	/* Try again if the error may go away and time is left.  FAULT_UNFIT may go away if the
+	 * server refuses writes after a failover or with a full disk, but not if `final` is set.
+	 * Only a waiter that has entered the queue waits for that. */
 	if (answer->fault.code == FAULT_UNAVAILABLE ||
 	    (w->backoff.queued && answer->fault.code == FAULT_UNFIT &&
 		!answer->final)) {

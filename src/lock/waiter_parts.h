@@ -13,7 +13,7 @@ enum state {
 	STATE_ASKING,	/* waiting for the answer to a request for the lock */
 	STATE_QUEUED,	/* the lock is busy: waiting for a message, or for the time to ask again.
 			 * Also used with several servers, which have no queue */
-	STATE_PAUSING,	/* before the first try, or after a failure */
+	STATE_PAUSING,	/* not started yet, or waiting to try again after a failure */
 	STATE_CLEANING, /* after a timeout: waiting for the answer to a release for the
 			   old token, before the next try uses a new one */
 	STATE_LEAVING,	/* waiting for the answer to a release, before the wait ends */
@@ -72,8 +72,8 @@ void waiter_release_and_end(struct waiter *w, enum waiter_end end);
  * servers. */
 void waiter_send_full_request(struct waiter *w);
 
-/* Wait for a message from the server, or until it is time to ask again.  The holder's
- * lease expires in left_ms; -1 means never, or that the time is not known.  `ahead` is the
+/* Set the timer for the next request, or give up if polling has used up the retries of -r.  The
+ * holder's lease expires in left_ms; -1 means never, or that the time is not known.  `ahead` is the
  * number of waiters that come before this one. */
 void waiter_wait_to_ask_again(struct waiter *w, int64_t left_ms, int64_t ahead);
 
@@ -109,8 +109,8 @@ enum lock_op waiter_choose_full_op(const struct waiter *w);
 bool waiter_needs_release(const struct waiter *w);
 
 /* A request has failed, but the server may still carry it out, and grant the lock to this waiter.
- * Make sure that the lock is then released: now, if there was no answer in time, and otherwise
- * before the wait ends. */
+ * After a timeout, send a release now.  If nothing was sent, disconnect, so that the request is
+ * never sent.  Otherwise note that a release is needed before the wait ends. */
 void waiter_guard_against_late_grant(struct waiter *w, enum server_failure why);
 
 /* Release the lock if the server has granted it, and leave the queue.  The answer, or a

@@ -74,7 +74,7 @@ check_several_keys(const struct config *cfg, struct fault *fault)
 	return 0;
 }
 
-/* --shard changes the name, so check it again: "rlock" is allowed, but "rlock:3" is reserved. */
+/* --shard appends a number, so check the name again: "rlock" is allowed, but "rlock:3" is not. */
 static int
 apply_and_check_shard(struct config *cfg, struct fault *fault)
 {
@@ -241,9 +241,9 @@ check_tls(const struct config *cfg, struct fault *fault)
 	return 0;
 }
 
-/* Returns an option that was given and needs a server which remembers past runs, or NULL.
- * RLOCK_HISTORY, the default for --history, does not count: it may be set for a whole crontab,
- * including jobs that cannot use it. */
+/* If the user gave an option that needs a server which remembers past runs, returns its name,
+ * otherwise NULL.  The environment variable RLOCK_HISTORY, the default for --history, does not
+ * count: it may be set for a whole crontab, including jobs that cannot use it. */
 static const char *
 find_option_needing_history(const struct config *cfg)
 {

@@ -49,9 +49,9 @@ config_get_key(const struct config *cfg, int i)
 	return i == 0 ? cfg->key : cfg->more_keys[i - 1];
 }
 
-/* Makes *copy the settings for a single lock: the one at index i if the names given with -k are
- * sorted.  --once, --min-hold, --every, --history and --fence apply only to the first -k on the
- * command line.  *is_first_key says whether this is that lock. */
+/* Copies the settings for one of the locks given with -k.  i counts these locks from 0, sorted by
+ * name.  *is_first_key says whether this lock came first on the command line.  Only then does the
+ * copy keep --once, --min-hold, --every, --history and --fence. */
 void
 config_copy_for_lock(const struct config *cfg, int i, struct config *copy,
     bool *is_first_key)
@@ -266,9 +266,9 @@ config_wait_limit_ms(const struct config *cfg)
 	return limit;
 }
 
-/* If the lock can't be renewed, the command gets SIGKILL just before the lease expires.  Returns
- * how long before that rlock should stop or pause the command; at most an eighth of the lease is
- * used.  For --on-lost pause, returns the whole lease, to pause as early as possible. */
+/* If renewals fail, rlock stops or pauses the command, and kills it just before the lease expires.
+ * Returns the time wanted between these steps; lease_times_compute limits it to an eighth of the
+ * lease.  For --on-lost pause, returns the whole lease, so that this limit is always reached. */
 int64_t
 config_kill_delay_ms(const struct config *cfg)
 {

@@ -46,7 +46,7 @@ struct tls_options {
 					   NULL: those of the system */
 	const char	*cert;		/* FILE with the client certificate, or NULL */
 	const char	*key;		/* FILE with the private key for cert */
-	int		 insecure;	/* bool: accept any certificate */
+	int		 insecure;	/* bool: do not check the server's certificate */
 };
 
 /* An int that is marked "bool" holds 0 or 1.  Its type is not bool, since the option parser can
@@ -68,9 +68,9 @@ struct config {
 	int		 slots;		/* 0 for an exclusive lock, -1 for a shared one,
 					   or the number of slots (-j) */
 	int		 fence;		/* bool: ask for a fencing token */
-	/* --shard ID/N, which maps ID to one of N locks; or NULL */
+	/* The argument of --shard, "ID/N", or NULL.  The checksum of ID chooses one of N locks. */
 	const char	*shard_arg;
-	int		 shard;		/* which of the N locks --shard has chosen, or -1 */
+	int		 shard;		/* the chosen lock, 0 to N - 1; -1 without --shard */
 	int64_t		 wait_ms;	/* -w; 0 means to ask only once (-n), and
 					   CONFIG_FOREVER that there is no limit */
 	/* -r: how many times rlock asks again for a busy lock; CONFIG_FOREVER means no limit. */
@@ -87,7 +87,7 @@ struct config {
 	char		**command;
 	enum config_on_lost on_lost;
 	enum config_unreachable on_unreachable;
-	int		 signal;	/* the first signal that stops the command */
+	int		 signal;	/* the signal sent to stop the command, before SIGKILL */
 	int64_t		 kill_after_ms;	/* the time between that signal and SIGKILL */
 	int64_t		 max_run_ms;	/* stop the command after this time; 0: never */
 	int64_t		 min_hold_ms;	/* hold the lock for at least this long; 0: off */
@@ -98,7 +98,7 @@ struct config {
 	/* --overdue lists the job after this time without a success; 0 without --every */
 	int64_t		 overdue_after_ms;
 	int		 history;	/* how many runs the server remembers */
-	bool		 history_given;	/* --history was given, not only RLOCK_HISTORY */
+	bool		 history_given;	/* the command line has --history N, with N > 0 */
 	/* --- settings for verbs other than VERB_RUN --- */
 	const char	*token;		/* --token: what --acquire has printed, or NULL */
 	const char	*pattern;	/* the argument of --list or --overdue, or
@@ -132,7 +132,7 @@ struct config {
 	char		*owned_key_names;
 };
 
-/* Sets the defaults.  Some, such as that of -t, are set by check_options_and_complete. */
+/* Sets most defaults.  check_options_and_complete sets the others, such as that of -t. */
 void config_init(struct config *cfg);
 
 /* Server number i, from 0 to cfg->server_count - 1. */
@@ -180,7 +180,7 @@ int config_copy_for_unreachable(const struct config *cfg, struct config *copy,
  * If the lease can't be renewed, rlock signals the command, and sends SIGKILL shortly before the
  * lease expires.  Returns how long before SIGKILL the first signal should come: normally the time
  * of --kill-after.  With --on-lost pause, returns the length of the lease, so that the command is
- * paused as early as possible.  The caller has to limit the result to a part of the lease.
+ * paused as early as possible.  rlock later limits this time to an eighth of the lease.
  */
 int64_t config_kill_delay_ms(const struct config *cfg);
 

@@ -37,8 +37,8 @@ static const struct scheme {
 	{ "clusters", true, ENDPOINT_CLUSTER },
 };
 
-/* Whether somebody only forgot the scheme, as in "localhost:6379".  Any other
- * text could be or contain a password, and must not be shown. */
+/* Whether text is just HOST:PORT, such as "localhost:6379", so that an error message may quote it.
+ * Any other text could be or contain a password. */
 static bool
 lacks_only_scheme(const char *text, size_t host_len)
 {

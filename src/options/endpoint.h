@@ -56,12 +56,12 @@ struct endpoint {
 	struct endpoint_host	 hosts[ENDPOINT_HOSTS_MAX]; /* the sentinels,
 					   or some servers of the cluster */
 	int			 host_count;
-	char			*name;	/* SENTINEL: the name of the primary */
+	char			*name;	/* the sentinels' name for the primary */
 	char			*sentinel_user;
 	char			*sentinel_password;
 	char			*display_name;	/* the URL without user and password,
 						   for messages */
-	bool			 is_default;	/* no URL was given */
+	bool			 is_default;	/* the user gave no URL, so this is the default */
 };
 
 /*

@@ -58,9 +58,9 @@ struct option_def {
 	/* The environment variable that is used if the option is not given. */
 	const char		*env;
 
-	/* If set, giving the option twice is an error, and this is the advice in the message.  If
-	 * NULL, the option may be repeated.  The last value then counts, except for KIND_URL and
-	 * KIND_KEY, where all values count. */
+	/* If this is not NULL, giving the option twice is an error, and the message adds this
+	 * advice.  Otherwise the option may be repeated.  The last value then counts, except for
+	 * KIND_URL and KIND_KEY, where all values count. */
 	const char		*twice_hint;
 
 	/* The actions (running a command, --status, ...) that accept this option: one bit for each

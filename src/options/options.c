@@ -60,8 +60,8 @@ build_getopt_tables(struct getopt_tables *tables)
 	memset(entry, 0, sizeof(*entry));
 }
 
-/* Returns the row for a value that getopt_long has returned or stored in
- * optopt, or -1. */
+/* Returns the index in option_table for a value that getopt_long has returned or stored in optopt,
+ * or -1 if there is no such option. */
 static int
 row_of_getopt_value(int value)
 {
@@ -105,7 +105,7 @@ format_option_name(char *out, int value, char **argv)
 	*stpncpy(end, typed, len) = '\0';
 }
 
-/* Whether more than one option begins with this name. */
+/* Whether `name`, which has no leading dashes, is an abbreviation of more than one long option. */
 static bool
 is_ambiguous_abbreviation(const char *name)
 {
@@ -281,7 +281,7 @@ options_read(struct config *cfg, int argc, char **argv, struct fault *fault)
 {
 	struct getopt_tables tables = { .shorts = "" };
 	uint64_t seen = 0;
-	const char *last_value; /* the argument of the last option */
+	const char *last_value; /* the previous option's value; may be "--" */
 	bool only_operands;	/* "--" has ended the options */
 	int value;
 

@@ -79,7 +79,7 @@ span_parse_count(struct span span, int64_t min, int64_t max, int64_t *value)
 	"abcdefghijklmnopqrstuvwxyz" \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_"
 
-/* Allocates *out, a copy of span with each %XX decoded.  url_check_bytes must have accepted it. */
+/* Allocates *out, a copy of span with each %XX decoded.  Call url_check_bytes on the URL first. */
 int
 url_decode(struct span span, char **out, struct fault *fault)
 {
@@ -197,8 +197,8 @@ parse_ipv6_host(struct endpoint_host *h, struct span text, struct fault *fault)
 		    "the IPv6 address in the URL lacks its ']' (write [::1]:PORT)");
 	if (url_decode(host, &h->host, fault) == -1)
 		return -1;
-	/* RFC 4007: a zone after '%' (%25 in a URL) names a network interface.
-	 * inet_pton does not accept it, so hide it from that function. */
+	/* A '%' (%25 in a URL) and a network interface may follow the address: its "zone" (RFC
+	 * 4007).  inet_pton does not accept a zone, so cut it off during that call. */
 	if ((zone = strchr(h->host, '%')) != NULL)
 		*zone = '\0';
 	valid = inet_pton(AF_INET6, h->host, &address);

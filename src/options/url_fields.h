@@ -55,7 +55,7 @@ int url_parse_host(struct endpoint_host *h, struct span text, int port_default,
  * then names two databases. */
 int url_parse_db(struct endpoint *ep, struct span value, struct fault *fault);
 
-/* Parses the query, which is empty or begins with '?'. */
+/* Parses the query of the URL, such as "?db=1&user=ann", into *ep.  The query may be empty. */
 int url_parse_query(struct endpoint *ep, struct span query, struct fault *fault);
 
 #endif

@@ -17,11 +17,11 @@ enum outcome_kind {
 				 * without it.  Also: an action such as --status succeeded */
 	OUTCOME_SKIPPED,	/* the command was not started, because of --once,
 				 * --every or --on-unreachable skip */
-	OUTCOME_BUSY,		/* somebody else holds the lock */
-	OUTCOME_SUPERSEDED,	/* a newer run, with --supersede, has ended
-				 * the wait for the lock */
-	OUTCOME_LOST,		/* while the command ran, the lock was lost or the worker
-				 * failed.  Also: --renew or --release found another holder */
+	OUTCOME_BUSY,		/* rlock gave up, since somebody else holds the lock */
+	OUTCOME_SUPERSEDED,	/* a newer run, with --supersede, has removed
+				 * this run from the queue */
+	OUTCOME_LOST,		/* the lock was lost or not renewed in time, or the worker died
+				 * during the command, or --renew/--release found another holder */
 	OUTCOME_UNAVAILABLE,	/* the server can't be reached or used now, or too few
 				 * servers or replicas have answered */
 	OUTCOME_REFUSED,	/* wrong password, missing permissions, or a
@@ -38,7 +38,7 @@ enum outcome_kind {
 struct outcome {
 	enum outcome_kind kind;
 	int	 status;	/* for OUTCOME_RAN: the exit status of the command, or
-				 * of rlock if there is no command */
+				 * of an action such as --status */
 	int	 signal;	/* for OUTCOME_RAN: the signal that ended the command, or 0;
 				 * for OUTCOME_INTERRUPTED: the signal that ended the wait */
 	bool	 without_server; /* for OUTCOME_SKIPPED: no server could be reached,
@@ -50,7 +50,7 @@ struct outcome {
 				      * went on without it */
 	bool	 interrupted;	/* a signal asked rlock to end while the command ran */
 	bool	 command_ended;	/* the command has ended or could not be started.
-				 * From then on, the fields above are valid, even
+				 * From then on, the front trusts the fields above, even
 				 * if the worker is killed during the release */
 	struct fault fault;	/* what went wrong, if anything */
 
@@ -58,18 +58,18 @@ struct outcome {
 	 * uses `holder` to decide whether --on-unreachable applies.  Only a server can name a
 	 * holder, so if `holder` is set, the server does not count as unreachable. */
 	int64_t	 wait_ms;	/* how long the run waited for the lock */
-	int64_t	 hold_ms;	/* how long the lock was held; -1 if it was never held */
+	int64_t	 hold_ms;	/* how long the locks were held; -1 if rlock never got them all */
 	int64_t	 renewals;	/* how often the lock was renewed */
 	int64_t	 margin_ms;	/* the shortest time that was left of the lease when the
 				 * lock was renewed or released; -1 if there was no lease */
 	int64_t	 retries;	/* how often rlock asked for the lock again, to poll or after a
 				   failure */
-	char	 token[640];	/* the token of this run, or "" */
+	char	 token[640];	/* the token with which the run got its first -k, or "" */
 	char	 holder[400];	/* describes the last other process that was seen holding
 				 * the lock, or "".  For OUTCOME_SUPERSEDED, the newer run */
 	int	 slot;		/* the slot that the run got with -j; -1 if it got none */
 	int64_t	 fence;		/* the fencing token of --fence; -1 if the run got none */
-	const char *failed_key;	/* the lock that rlock did not get, or that was lost;
+	const char *failed_key;	/* the lock that rlock did not get, or that was lost or in doubt;
 				 * otherwise NULL.  The string was made before the
 				 * fork, so the front can read it, too */
 };
@@ -77,8 +77,8 @@ struct outcome {
 /* How rlock has to end, so that whoever started it sees how the command ended. */
 struct ending {
 	int	 status;	/* the exit status */
-	int	 signal;	/* a signal by which the process has to kill
-				 * itself, or 0 */
+	int	 signal;	/* if not 0, rlock kills itself with this signal
+				 * instead of exiting */
 	bool	 whole_group;	/* send the signal to the whole process group, as the
 				 * terminal does for Ctrl-C */
 };

@@ -39,14 +39,14 @@ describe_holder(const char *token, size_t len, bool with_time, char *out,
 	    when);
 }
 
-/* Writes who has this token into out, for example "ann@laptop (pid 12806)". */
+/* Describes the process that made this token, for example as "ann@laptop (pid 12806)". */
 void
 holder_text_describe(const char *token, size_t len, char *out, size_t cap)
 {
 	describe_holder(token, len, false, out, cap);
 }
 
-/* Writes who has this token, and when that process started, into out. */
+/* Like holder_text_describe, but also says when the process started. */
 void
 holder_text_describe_with_time(const char *token, size_t len, char *out,
     size_t cap)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * holder_text: describes a holder or waiter for people.
+ * holder_text: turns the token of a holder or waiter into a text that people can read.
  */
 #ifndef RLOCK_HOLDER_TEXT_H
 #define RLOCK_HOLDER_TEXT_H

@@ -30,7 +30,7 @@ job_text_put_history_header(struct buf *out)
 	    "WAITED", "RAN", "EXIT", "OUTCOME", "BY");
 }
 
-/* Writes a time such as "3.2 s", or "-" if it is not known yet. */
+/* Writes a duration such as "3.2 s", or "-" if ms is negative, which means unknown. */
 static const char *
 format_duration_if_known(int64_t ms, char *out)
 {

@@ -13,7 +13,7 @@
 #define KEY_SHOWN_MAX 30
 
 /* Describes the first holder, normally as "USER@HOST:PID", and says how many others there are.
- * For a free lock, writes how the last run has ended, or "-" if none is recorded. */
+ * Without a holder, writes how the last run ended, the type of a key that is not a lock, or "-". */
 static void
 write_holder_column(const struct lock_status *s, char *out, size_t cap)
 {

@@ -23,8 +23,8 @@ int list_text_put_lock(struct buf *out, const char *key, size_t width,
  * a longer key moves the rest of its line to the right. */
 int list_text_key_field_width(const char *key, size_t longest);
 
-/* Append a line of a table.  It is cut to `columns`, the width of the terminal, unless that
- * is 0. */
+/* Append `line` and a newline.  The line is cut to `columns`, the width of the terminal, unless
+ * that is 0.  Like the other functions that append, this returns 0, or -1 if there is no memory. */
 int list_text_put_line(struct buf *out, const char *line, size_t columns);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * messages: what rlock tells the user.  A function with a parameter `shown` stores its message
- * there, for --report.  If it reads *shown first, the caller has put the cause of the event there.
+ * there, for --report.  Some of them expect the cause of the event in *shown, and quote it.
  */
 #include "output/messages.h"
 
@@ -303,14 +303,14 @@ message_stopping(const char *why, int signal)
 }
 
 void
-message_killing(int signal)
+message_sending_sigkill(int ignored_signal)
 {
 	const struct log_event event = { LOG_EVENT("stopping") };
 	char name[32];
 
 	log_say_event(LOG_LEVEL_NORMAL, &event,
 	    "some processes ignored %s; sending SIGKILL",
-	    signal_name(signal, name, sizeof(name)));
+	    signal_name(ignored_signal, name, sizeof(name)));
 }
 
 void
@@ -326,7 +326,7 @@ message_lost_with_reason(struct fault *shown, bool killed)
 }
 
 void
-message_paused(const struct fault *why)
+message_pausing_command(const struct fault *why)
 {
 	log_say(LOG_LEVEL_NORMAL,
 	    "could not renew the lock in time: %.300s; pausing the command until the lock is renewed",

@@ -29,8 +29,8 @@ void message_private_tmp(void);
  * its holder has died.  `holder` is the holder's token. */
 void message_no_expiry(const char *holder);
 
-/* This run waits for the lock.  `holder` is the holder's token, or "" if it is not known.  In a
- * job of a CI system, this is printed even without -v, since people read the log of the job. */
+/* This run waits for the lock.  `holder` is the holder's token, or "" if it is not known.  This is
+ * printed even without -v in a CI job, and on a terminal that can't show the waiting time. */
 void message_waiting(const char *holder);
 
 /*
@@ -78,8 +78,8 @@ void message_renewal_failed(const struct fault *fault, int64_t left_ms);
  * message_lost: the lock is lost.  `holder` is the token of the process that holds it now, or ""
  * if nobody does, or if rlock does not know.
  *
- * message_lock_in_doubt: renewals have failed, so the lock may be lost.  `why` is the
- * reason.
+ * message_lock_in_doubt: no renewal has succeeded in time, so the lease is about to expire.
+ * `why` says why the lock was not renewed.
  *
  * `stopping` tells whether rlock now stops the command.
  */
@@ -114,11 +114,11 @@ void message_format_already_done(struct fault *shown, const char *option,
 
 void message_max_run_reached(struct fault *shown, int64_t max_run_ms);
 
-/* The command gets a signal that asks it to end. */
+/* rlock sends this signal to stop the command.  `why` is the reason, and begins the message. */
 void message_stopping(const char *why, int signal);
 
 /* The command has not ended after this signal, and gets SIGKILL. */
-void message_killing(int signal);
+void message_sending_sigkill(int signal);
 
 /* The lock is lost.  Before the call, *shown must contain the reason.  `killed` tells whether
  * the command was killed. */
@@ -126,7 +126,7 @@ void message_lost_with_reason(struct fault *shown, bool killed);
 
 /* For --on-lost pause: the command is paused because the lock could not be renewed,
  * and resumed when the lock was renewed. */
-void message_paused(const struct fault *why);
+void message_pausing_command(const struct fault *why);
 void message_resumed(void);
 
 /* The command wants to use the terminal, but rlock is in the background, and there
@@ -145,7 +145,7 @@ void message_waiter_not_notified(const struct fault *fault);
  * not skip the next run. */
 void message_end_not_recorded(const struct fault *fault);
 
-/* Prints the last message of a run: an error, or with -v a summary. */
+/* Prints how the run has ended, if no earlier message has.  A normal end needs -v to be printed. */
 void message_outcome(const struct config *cfg, const struct outcome *o);
 
 #endif

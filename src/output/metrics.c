@@ -85,8 +85,7 @@ static const struct metric_def defs[METRICS] = {
 	    "Exit status of the last run.") },
 };
 
-/* Upper bounds of the histogram buckets, in ms.  A last bucket, +Inf, is
- * added. */
+/* Upper bounds of the histogram buckets, in ms.  add_to_histogram adds a last bucket, +Inf. */
 static const int64_t wait_bounds[] = { 10, 100, 1000, 10000, 60000, 300000,
 	1800000, 3600000 };
 static const int64_t hold_bounds[] = { 100, 1000, 10000, 60000, 300000, 1800000,
@@ -121,8 +120,8 @@ make_key_label(const char *key)
 	return out.data;
 }
 
-/* Adds to a metric.  Values are in thousandths: 1000 counts one run, and a time in
- * ms becomes a metric in seconds. */
+/* Adds `value` to a metric.  It is in thousandths of the metric's unit: pass 1000 to add 1 to a
+ * counter, and pass milliseconds for a metric in seconds. */
 static int
 add_value(struct metrics_text *s, enum metric metric, const char *labels,
     int64_t value)
@@ -172,8 +171,8 @@ add_to_bucket(struct metrics_text *s, enum metric metric, const char *labels,
 	return status;
 }
 
-/* Adds a time to a histogram.  A histogram has three values in a row in enum metric:
- * _BUCKET, _SUM and _COUNT.  `metric` is the first of them. */
+/* Adds a duration to a histogram.  `metric` is WAIT_BUCKET or HOLD_BUCKET.  The histogram's _SUM
+ * and _COUNT must come directly after it in enum metric. */
 static int
 add_to_histogram(struct metrics_text *s, enum metric metric, const char *labels,
     const int64_t *bounds, size_t count, int64_t ms)

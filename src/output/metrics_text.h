@@ -46,12 +46,12 @@ void metrics_text_free(struct metrics_text *s);
 int metrics_text_parse(struct metrics_text *s, const char *text, size_t len,
     const char **why);
 
-/* Returns the address of the value of a metric with these labels.  If there is no such line yet,
- * adds one with the value 0.  Returns NULL if there is no memory. */
+/* Returns the address of the value of s->defs[def] with these labels, valid until the next call.
+ * If there is no such line yet, adds one with the value 0.  Returns NULL if there is no memory. */
 int64_t *metrics_text_find_or_add(struct metrics_text *s, size_t def,
     const char *labels);
 
-/* Appends the whole file to *out.  Returns 0, or -1 if there is no memory. */
+/* Appends the text of the file, with all values in s, to *out.  Returns 0, or -1 (no memory). */
 int metrics_text_format(const struct metrics_text *s, struct buf *out);
 
 #endif

@@ -17,7 +17,7 @@
  * needs room for 32 bytes.  Returns out. */
 const char *status_format_duration(int64_t ms, char *out);
 
-/* Returns how the lock is held, such as "exclusive" or "4 slots".  The result may point to out. */
+/* Returns a text such as "free", "exclusive" or "4 slots": a constant, or written to out[cap]. */
 const char *status_describe_mode(const struct lock_status *s, char *out,
     size_t cap);
 

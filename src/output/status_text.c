@@ -44,8 +44,8 @@ status_format_duration(int64_t ms, char *out)
 	return out;
 }
 
-/* Returns how the lock is held, such as "shared" or "4 slots".  "foreign" means that the key is not
- * a lock of rlock.  Only the text for slots is written to out. */
+/* Returns how the lock is held, such as "shared" or "4 slots"; only "N slots" is stored in out.
+ * "foreign" means that another program has written the key, as its own lock or as other data. */
 const char *
 status_describe_mode(const struct lock_status *s, char *out, size_t cap)
 {
@@ -73,8 +73,8 @@ describe_waiter_kind(const char *kind)
 				"slot";
 }
 
-/* Returns the word for the state of the lock.  "foreign" means that the key is not a lock of rlock.
- * "cooling" means that the lock was released, but --min-hold keeps it taken. */
+/* Returns the word for the state of the lock.  "foreign" means that another program has written the
+ * key.  "cooling" means that the lock was released, but --min-hold keeps it taken. */
 static const char *
 describe_state(const struct lock_status *s)
 {
@@ -172,7 +172,7 @@ put_waiters(struct buf *out, const struct lock_status *s)
 	return 0;
 }
 
-/* Writes when the job was done, how long it took, and who did it. */
+/* Writes when the successful run ended, how long it took, and who ran it. */
 static int
 put_success(struct buf *out, const char *head, const struct once_marker *m)
 {

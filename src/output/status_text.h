@@ -11,11 +11,11 @@
 
 /* All functions return 0, or -1 if there is no memory. */
 
-/* Writes the lines of --status about the lock `key`. */
+/* Appends the lines that --status prints for the lock `key` to out. */
 int status_text_put_lock(struct buf *out, const char *key,
     const struct lock_status *s);
 
-/* Writes all that is known of the lock as one line of JSON. */
+/* Appends the status of the lock `key` to out, as a JSON object on one line. */
 int status_text_put_json(struct buf *out, const char *key,
     const struct lock_status *s);
 

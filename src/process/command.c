@@ -186,7 +186,7 @@ leave_command_group(void *arg)
 		(void)setpgid(0, 0);
 		_exit(0);
 	}
-	/* If there are too many processes, the next kill or pause calls this function again. */
+	/* If vfork has failed, rlock tries again before it sends SIGKILL or SIGSTOP. */
 	if (pid == -1)
 		return;
 	c->worker_in_group = setpgid(0, pid) == -1;
@@ -346,7 +346,7 @@ command_handle_sigchld(struct command *c)
 
 /* Pause all processes of the command that still run.  This can miss a process that was
  * just started, so a timer repeats it: after 1 ms if any process was still running, and
- * otherwise after twice the previous time. */
+ * otherwise after twice the previous time, up to PAUSE_AGAIN_MAX_MS. */
 static void
 pause_running_processes(struct command *c)
 {
@@ -375,7 +375,7 @@ command_send_sigcont(struct command *c)
 	signal_group_and_first_process(c, SIGCONT);
 }
 
-/* Stops pausing processes of the command that run again.  This does not resume any process. */
+/* From now on, rlock does not pause a process again if somebody resumes it.  This resumes none. */
 void
 command_stop_repeating_pause(struct command *c)
 {
@@ -401,7 +401,7 @@ command_on_pause_again(void *arg)
 
 /* --- the terminal --------------------------------------------------------- */
 
-/* Gives the terminal to the command and resumes it.  Returns false if it can't get the terminal. */
+/* Lends the terminal to the command and resumes it.  If lending fails, only returns false. */
 bool
 command_resume_with_terminal(struct command *c)
 {

@@ -9,10 +9,10 @@
  * the last of them has ended.
  *
  * The command starts in the process group of this process, the worker, and does not lead that
- * group.  As the leader of a group, setsid(1) has to fork, so "setsid ./job.sh" would end at once,
- * and rlock would release the lock too early.  The ID of the group is the worker's process ID.  So
- * the kernel does not use this ID for another group while the worker runs, and signals that rlock
- * sends to the group never hit unrelated processes.
+ * group.  If it did, "setsid ./job.sh" would end at once, since setsid(1) forks if it leads a
+ * group, and rlock would release the lock too early.  The group's ID is the worker's process ID.
+ * So the kernel does not use this ID for another group while the worker runs, and signals that
+ * rlock sends to the group never hit unrelated processes.
  *
  * The command's "first process" is the one that rlock starts.  A process "has the terminal" if
  * its group is the terminal's foreground process group.
@@ -34,8 +34,8 @@
 enum command_event {
 	COMMAND_ENDED,
 	COMMAND_SUSPENDED,	/* a signal has suspended the command's first process,
-				   for example after Ctrl-Z */
-	COMMAND_KILLED,		/* the command did not end in time, so it was killed */
+				   for example after Ctrl-Z; not reported for command_pause */
+	COMMAND_KILLED,		/* the timer of command_kill_later has sent SIGKILL */
 	COMMAND_NOT_PERMITTED	/* rlock cannot send signals to the command, since it
 				   runs as another user; reported once */
 };
@@ -84,7 +84,7 @@ struct command_start {
 	char *const	*envp;
 	sigset_t	 mask;		/* the blocked signals */
 	bool		 ignore_chld;	/* ignore SIGCHLD, as rlock's caller did */
-	unsigned int	 closed;	/* if bit n is set, close descriptor n */
+	unsigned int	 closed;	/* if bit n (0 to 2) is set, close descriptor n */
 	int64_t		 until;		/* do not start at this time or later, since
 					   the lease is about to expire */
 };
@@ -104,8 +104,8 @@ void command_destroy(struct command *c);
 int command_start(struct command *c, const struct command_start *start,
     struct fault *fault);
 
-/* Find out which child processes have ended or were suspended.  To be called after each
- * SIGCHLD. */
+/* Call this after each SIGCHLD.  It reaps the children that have ended, and reports COMMAND_ENDED
+ * or COMMAND_SUSPENDED if the command has ended or was suspended. */
 void command_handle_sigchld(struct command *c);
 
 /*
@@ -117,8 +117,8 @@ bool command_signal(struct command *c, int signal);
 
 /*
  * Kill the command at kill_at if it has not ended by then.  The caller has already sent `signal`,
- * which asks the command to end.  If the first process ends before the others, they get this
- * signal, too.
+ * which asks the command to end.  When the first process ends, rlock also sends this signal to the
+ * children that it has left behind outside of the command's process group.
  *
  * If this is called again, the earliest kill_at counts.
  */
@@ -131,14 +131,15 @@ void command_kill(struct command *c);
  * it is paused again. */
 void command_pause(struct command *c);
 
-/* Send SIGCONT to the command.  This resumes it, whether rlock or somebody else has paused it. */
+/* Undo command_pause: resume all processes that it has paused, and stop repeating the pause.  The
+ * command's process group gets SIGCONT even if somebody other than rlock has paused it. */
 void command_send_sigcont(struct command *c);
 
 /* Stop enforcing command_pause.  This does not resume the command, but if somebody else does, rlock
  * no longer pauses it again. */
 void command_stop_repeating_pause(struct command *c);
 
-/* If the command is paused, pause all processes again that somebody else may have resumed. */
+/* If command_pause is in effect, pause the processes that were started or resumed since then. */
 void command_pause_again(struct command *c);
 
 /* If the shell job that contains rlock has the terminal, lend the terminal to the

@@ -20,7 +20,7 @@
 struct signal_round {
 	int signal;
 	pid_t except_group; /* skip the children in this process group */
-	int children;	    /* how many were found */
+	int children;	    /* how many children were found */
 	int signalled;	    /* how many got the signal, or were skipped */
 };
 
@@ -52,7 +52,7 @@ signal_children_listed_in_proc(struct signal_round *r)
 }
 
 /* Starts a process that ends at once, and returns its ID.  The kernel assigns process IDs in
- * ascending order.  So this is the highest ID in use, unless the kernel has reached its limit and
+ * ascending order.  So no process has a higher ID, unless the kernel has reached its limit and
  * started again at the lowest. */
 static pid_t
 fork_to_find_newest_pid(void)
@@ -119,7 +119,7 @@ descendants_kill_all(void)
 
 struct process {
 	pid_t pid;
-	pid_t parent; /* 0 if it has no parent, or could not be read */
+	pid_t parent; /* 0 if there is none, or /proc could not be read */
 	bool running; /* neither suspended nor ended */
 	bool suspended;
 	bool descends; /* it is a descendant of the calling process */
@@ -163,7 +163,7 @@ remember_paused(struct descendants_paused *paused, pid_t pid)
 	paused->pids[paused->count++] = pid;
 }
 
-/* Returns whether this call has paused the process. */
+/* Returns whether SIGSTOP was sent to the process. */
 static bool
 pause_if_running(struct descendants_paused *paused, const struct process *p)
 {
@@ -258,7 +258,7 @@ is_child_of_descendant(const struct process_table *t, const struct process *p)
 /* List all processes, and mark the descendants of the calling process: first its children, then
  * their children, until there are no more. */
 static void
-read_table_and_mark_descendants(struct process_table *t,
+list_processes_and_mark_descendants(struct process_table *t,
     const struct descendants_paused *paused)
 {
 	struct process *p;
@@ -286,7 +286,7 @@ descendants_pause(struct descendants_paused *paused)
 	struct process *p;
 	int count = 0;
 
-	read_table_and_mark_descendants(&t, paused);
+	list_processes_and_mark_descendants(&t, paused);
 	for (p = t.processes; p < t.processes + t.count; p++)
 		count += p->descends && pause_if_running(paused, p);
 	free(t.processes);
@@ -302,7 +302,7 @@ descendants_has_suspended(pid_t except)
 	struct process *p;
 	bool found = false;
 
-	read_table_and_mark_descendants(&t, &none);
+	list_processes_and_mark_descendants(&t, &none);
 	for (p = t.processes; p < t.processes + t.count; p++)
 		found =
 		    found || (p->descends && p->suspended && p->pid != except);

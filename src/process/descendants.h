@@ -40,7 +40,7 @@ struct descendants_paused {
 };
 
 /*
- * Send SIGSTOP to each descendant that is not suspended yet, and return how many there were.
+ * Send SIGSTOP to each running descendant, add it to *paused, and return how many there were.
  *
  * One of them may just have started a process that this call has missed.  So call the function
  * again until it returns 0, and then from time to time.
@@ -51,7 +51,7 @@ int descendants_pause(struct descendants_paused *paused);
  * parent, so that the parent does not notice that the child was paused. */
 void descendants_resume(struct descendants_paused *paused);
 
-/* Is any descendant other than the process `except` suspended? */
+/* Is any descendant other than the process `except` suspended, by rlock or by anybody else? */
 bool descendants_has_suspended(pid_t except);
 
 #endif

@@ -112,7 +112,7 @@ close_socket_pair(struct front *f)
 }
 
 /* Block signals, fork the worker, and return as fork(2) does.  At the time check_at, the front
- * checks for the first time whether it has to kill the command. */
+ * first reads memory->kill_at, the deadline at which it has to kill the worker and the command. */
 pid_t
 front_fork_worker(struct front *f, struct front_memory *memory,
     int64_t check_at, struct fault *fault)
@@ -402,7 +402,7 @@ front_set_kill_time(struct front *f, int64_t at)
 		send_message(f, REQUEST_READ_KILL_AT, 0, false);
 }
 
-/* Send a local lock's file to the front, so that the lock stays held if the worker is killed. */
+/* Send a local lock's file to the front.  If the worker dies, the open file keeps the lock held. */
 void
 front_keep_file_open(struct front *f, int fd)
 {
@@ -426,7 +426,7 @@ front_ask_to_suspend(struct front *f, int signal, bool whole_job)
 	send_message(f, REQUEST_SUSPEND, signal, whole_job);
 }
 
-/* Ask the front to suspend itself, and block until it runs again or has died. */
+/* Ask the front to suspend itself.  Block until it is resumed, fails to suspend itself, or dies. */
 void
 front_suspend_and_wait(struct front *f, int signal)
 {

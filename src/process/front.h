@@ -113,8 +113,8 @@ void front_set_event_handler(struct front *f, struct loop *loop, front_fn fn, vo
 /* Call the event handler now for all messages from the front that have already arrived. */
 void front_handle_pending_messages(struct front *f);
 
-/* Set the time at which the front kills the command.  With CLOCK_NEVER, it does that only if the
- * worker dies. */
+/* Set the time at which the front kills the worker and the command, replacing the previous time.
+ * CLOCK_NEVER sets no limit; the front still kills the command if the worker dies. */
 void front_set_kill_time(struct front *f, int64_t at);
 
 /*
@@ -131,8 +131,8 @@ void front_keep_file_open(struct front *f, int fd);
  */
 void front_ask_to_suspend(struct front *f, int signal, bool whole_job);
 
-/* Like front_ask_to_suspend, but suspends only the front.  This function returns only after the
- * answer, or after FRONT_DIED.  But if an earlier request has no answer yet, it returns at once. */
+/* Like front_ask_to_suspend without whole_job, but blocks until the front has answered or died.  If
+ * an earlier request to suspend has no answer yet, this does nothing. */
 void front_suspend_and_wait(struct front *f, int signal);
 
 #endif

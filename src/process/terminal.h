@@ -18,9 +18,9 @@
 
 struct terminal {
 	int		 fd;	/* the open /dev/tty, or -1 */
-	pid_t		 job_group;	/* the shell job that contains rlock */
-	_Atomic bool	*lent;	/* whether the command has the terminal; points into memory
-				 * that the worker shares with the front */
+	pid_t		 job_group;	/* the process group of rlock's shell job */
+	_Atomic bool	*lent;	/* whether the command has the terminal; this is in shared memory,
+				 * so that the front sees it if the worker dies */
 };
 
 /* Lend the terminal to a process group, if the shell job that contains rlock has it.

@@ -20,8 +20,8 @@ uses_full_acquire_script(enum lock_op op)
 	    op == LOCK_ACQUIRE_POLLING || op == LOCK_ACQUIRE_NOW;
 }
 
-/* A ticket is a number greater than 0, which stands for a place in the queue.  Only
- * LOCK_ACQUIRE_NOW can return 0, which means that this run did not stay in the queue. */
+/* A ticket is a number greater than 0, which stands for a place in the queue.  Only the reply to
+ * LOCK_ACQUIRE_NOW may contain 0 (no ticket), since that request does not wait in the queue. */
 static bool
 is_valid_ticket(enum lock_op op, const struct reply *reply)
 {
@@ -104,8 +104,8 @@ read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	answer_set_held(answer, holder, reply_int(reply_at(reply, 2), -1));
 	if (memchr(text, '\0', len) != NULL)
 		answer->foreign = true; /* a token contains no NUL */
-	/* `endless` means that the lock never expires, which the server reports as -1 ms left.
-	 * answer_set_held also got -1 if the reply has no time at all, so set `endless` again. */
+	/* `endless` means that the lock never expires, which the server reports as -1 ms left.  If
+	 * the reply has no time at all, answer_set_held has wrongly set it, so correct that. */
 	answer->endless = reply_int(reply_at(reply, 2), 0) == -1;
 	answer->rank = reply_int(reply_at(reply, 3), 0);
 	if (uses_full_acquire_script(op))
@@ -176,9 +176,9 @@ describe_option_for_kind(const char *kind, char *out, size_t cap)
 	return out;
 }
 
-/* The lock was refused for a reason that a retry would not change: make *answer a final error.  For
+/* The lock was refused, and rlock will not try again: make *answer a final error.  For
  * SCRIPT_WRONG_TYPE, text is the name of the key that is not a lock.  For SCRIPT_OTHER_KIND and
- * SCRIPT_DEADLOCK, text says how the lock is held now, such as "s0" for shared. */
+ * SCRIPT_DEADLOCK, text is the kind of lock that others hold or wait for, such as "x0". */
 void
 answer_set_refusal(struct answer *answer, const struct lock *lock,
     enum script_code code, const char *text)
@@ -365,7 +365,7 @@ parse_number_after(const char *head, const char *text, size_t len)
 
 /* Parse a notification for a waiter.  "grant" means that the lock is granted to it, and
  * "grant:SLOT" also sets lock->slot.  "first:MS" means that it is the first in the queue, and sets
- * *left_ms to the time until the lock is free.  Any other text tells it to ask again. */
+ * *left_ms to the time until the lock expires (-1: never).  Any other text means: ask again. */
 enum message
 answer_read_message(struct lock *lock, const char *text, size_t len,
     int64_t *left_ms)

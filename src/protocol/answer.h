@@ -21,7 +21,7 @@
 #include "protocol/reply.h"
 
 enum verdict {
-	VERDICT_OK,		/* the lock was acquired, renewed or released */
+	VERDICT_OK,		/* the operation has succeeded, for example a renewal */
 	VERDICT_HELD,		/* somebody else holds the lock, or is next in the
 				   queue */
 	VERDICT_FREE,		/* nobody holds the lock */
@@ -33,7 +33,7 @@ enum verdict {
 	 * - The server does not let the waiter subscribe to messages.
 	 * - A renewal has found nested runs, for which it needs another script.
 	 * - A release has not found the next waiter in a long queue yet.
-	 * - A run with --supersede has its ticket, but has yet to remove the older waiters. */
+	 * - A run with --supersede has entered the queue, but has yet to remove older waiters. */
 	VERDICT_ASK_AGAIN,
 	VERDICT_ERROR		/* the field `fault` says what went wrong */
 };
@@ -55,12 +55,12 @@ struct answer {
 	bool		 final;		/* ERROR: another try would not help */
 	char		 holder[TOKEN_MAX]; /* HELD: the holder's token;
 					   SUPERSEDED: the token of the newer run.
-					   A long token is cut */
+					   It is "" if unknown, and cut if too long */
 	int64_t		 left_ms;	/* HELD: time until the lease expires, or -1
 					   if it never does, or if this is not known */
 	int64_t		 rank;		/* HELD: how many waiters are ahead */
-	bool		 foreign;	/* HELD: another program has written the key of
-					   the lock */
+	bool		 foreign;	/* HELD: the key does not contain a token of rlock, so
+					   another program counts as the holder */
 	bool		 endless;	/* HELD: the key has no expiry time */
 	char		 marker[TOKEN_MAX]; /* DONE: who ran the command, and when, as
 					   text for once_marker_parse */
@@ -79,7 +79,7 @@ struct answer {
 	const struct reply *reply;	/* the server's reply, for operations whose
 					   reply the caller reads itself */
 	const char	*host;		/* LOCK_REDIS_COMMAND in a cluster: the host of the
-					   node that has answered */
+					   server that has answered */
 };
 
 /*

@@ -41,7 +41,7 @@ job_run_parse(struct job_run *run, const char *text)
 
 	run->wait_ms = run->run_ms = run->status = -1;
 	run->outcome[0] = '\0';
-	/* While the run has not ended, the text is only its token. */
+	/* If the end of the run was not recorded, the text is only its token. */
 	if (!token_is_valid(text, strlen(text))) {
 		if (parse_number_and_blank(&text, &run->wait_ms) == -1 ||
 		    parse_number_and_blank(&text, &run->run_ms) == -1 ||

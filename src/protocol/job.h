@@ -25,7 +25,7 @@ struct job {
 	int64_t	 every_ms;		/* --every of the last run that used it, or 0
 					   if the server remembers none */
 	int64_t	 overdue_after_ms;	/* --overdue-after of the last run with --every */
-	bool	 succeeded;		/* the job has succeeded at least once */
+	bool	 succeeded;		/* a run with --every has succeeded */
 	struct once_marker success;	/* the last success.  Before the first
 					   success, its ended_ms is the time at which the
 					   first run got the lock */

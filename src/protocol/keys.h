@@ -4,8 +4,8 @@
  *
  * The lock itself is the key lock:backup, for example: the value of --prefix, followed by
  * that of -k.  The names of its other keys contain this name in braces, as in
- * rlock:queue:{lock:backup}.  A Redis cluster chooses the node of a key by the text in
- * braces, or by the whole name if it has none.  So all keys of a lock are on the same node.  If
+ * rlock:queue:{lock:backup}.  A Redis cluster chooses the server of a key by the text in
+ * braces, or by the whole name if it has none.  So all keys of a lock are on the same server.  If
  * the name of the lock already has text in braces, no braces are added: rlock:queue=lock:{a}b.
  */
 #ifndef RLOCK_KEYS_H
@@ -22,8 +22,8 @@ struct keys {
 				   command under it has run rlock again (a nested run) */
 	char	*done;		/* string: the last success, for --once */
 	char	*fence;		/* string: the last fencing token */
-	/* string: ticket and token of the last run with --supersede, which makes earlier waiters
-	 * give up */
+	/* string: the ticket (place in the queue) and the token of the last run with --supersede.
+	 * Waiters with an older ticket give up. */
 	char	*newest;
 	char	*job;		/* string: the last success, for --every */
 	char	*runs;		/* sorted set: the last runs, for --history */
@@ -41,7 +41,7 @@ void keys_destroy(struct keys *keys);
  */
 const char *keys_find_lock_name(const char *name, const char *kind, size_t *len);
 
-/* The hash slot of a key, from 0 to 16383.  A Redis cluster assigns hash slots to nodes. */
+/* The hash slot of a key, from 0 to 16383.  A Redis cluster assigns hash slots to servers. */
 int keys_cluster_slot(const char *key);
 
 /* Do all keys of the lock have the same hash slot?  If not, a cluster refuses the scripts.  This

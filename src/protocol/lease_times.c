@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "protocol/lease_times.h"
 
-/* If no message from the server comes earlier, the first waiter in the queue asks
- * for the lock again after this time at the latest. */
+/* The first waiter in the queue asks for the lock again after at most this time, in case the server
+ * does not notify it when the lock is free. */
 #define FIRST_WAITER_MAX_MS 1000
 /* The other waiters ask again after a time roughly within these limits. */
 #define OTHERS_MIN_MS 2000
@@ -38,8 +38,8 @@ lease_times_compute(int64_t sent_at, int64_t ttl_ms, int64_t kill_after_ms)
 	return lease;
 }
 
-/* Calls lease_times_compute with the options of the run.  If the lock is not on a server, its lease
- * never expires, so the command never has to be stopped. */
+/* Calls lease_times_compute with the options of the run.  If the run uses no server, as with a
+ * local: lock, the lease never expires, so there is no time to stop or kill the command. */
 struct lease_times
 lease_times_for_run(const struct config *cfg, int64_t sent_at)
 {
@@ -74,8 +74,8 @@ lease_times_vote_timeout_ms(int64_t ttl_ms)
 	return min(max(ttl_ms / 20, 50), 1000);
 }
 
-/* Returns when rlock gives up all tries to release the lock: after timeout_ms, or earlier if the
- * lease expires in the meantime, which makes the release unnecessary. */
+/* Returns when rlock gives up all tries to release the lock: after timeout_ms, or when the lease
+ * expires, if that is sooner.  If it has already expired, only timeout_ms counts. */
 int64_t
 lease_times_release_deadline(int64_t now, int64_t expires_at,
     int64_t timeout_ms)

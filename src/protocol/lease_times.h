@@ -16,7 +16,7 @@
 #include "options/config.h"
 
 /*
- * The points in time, by clock_now, at which something has to happen during a lease:
+ * The deadlines of a lease, in ms by clock_now.  "start" is when rlock sent the request:
  *
  *   renew_at   = start + TTL/3
  *   stop_at    = kill_at - min(--kill-after, TTL/8); with --on-lost pause, kill_at - TTL/8
@@ -26,7 +26,7 @@
 struct lease_times {
 	int64_t	 renew_at;	/* renew the lock */
 	int64_t	 stop_at;	/* if still not renewed, stop the command (--on-lost) */
-	int64_t	 kill_at;	/* kill the command (SIGKILL) */
+	int64_t	 kill_at;	/* if still not renewed, kill the command (SIGKILL) */
 	int64_t	 expires_at;	/* from then on, somebody else may get the lock */
 };
 
@@ -36,8 +36,8 @@ struct lease_times lease_times_compute(int64_t sent_at, int64_t ttl_ms,
     int64_t kill_after_ms);
 
 /*
- * The times of a lease for a run with these options.  A local lock never expires.  But renew_at is
- * still set: rlock then checks that nobody has removed the lock file.
+ * The times of a lease for a run with these options.  A local: lock never expires, so all its times
+ * but renew_at are INT64_MAX.  At renew_at, rlock checks that nobody has removed the lock file.
  */
 struct lease_times lease_times_for_run(const struct config *cfg, int64_t sent_at);
 
@@ -50,13 +50,13 @@ int64_t lease_times_renew_timeout_ms(int64_t ttl_ms, int64_t command_timeout_ms)
  * the old connection because it was idle. */
 int64_t lease_times_release_try_timeout_ms(int64_t ttl_ms, int64_t command_timeout_ms);
 
-/* How long each of several servers may take to answer: TTL/20, but at least 50 ms and at
- * most 1 s. */
+/* How long each server may take to answer if several servers vote on the lock: TTL/20, but at least
+ * 50 ms and at most 1 s. */
 int64_t lease_times_vote_timeout_ms(int64_t ttl_ms);
 
-/* Until when to wait for the answer to a release: for timeout_ms, but not beyond
- * the end of the lease.  If the lease has already expired, rlock waits for the
- * whole timeout_ms. */
+/* Returns when rlock gives up all tries to release the lock: after timeout_ms, or earlier if the
+ * lease expires in the meantime.  If the lease has already expired, rlock takes the whole
+ * timeout_ms, since the release may still have to store the outcome for --history. */
 int64_t lease_times_release_deadline(int64_t now, int64_t expires_at,
     int64_t timeout_ms);
 

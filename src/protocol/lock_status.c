@@ -26,8 +26,8 @@ is_number_at_least(const struct reply *reply, int64_t min)
 	return reply_int(reply, min - 1) >= min;
 }
 
-/* Sets s->mode and s->slots from `kind`, which is "" (free), "x0" (exclusive), "s0" (shared),
- * "jN" (N slots) or "odd" (a key of another program).  Returns -1 for any other text. */
+/* Sets s->mode and s->slots from `kind`: "" (free), "x0" (exclusive), "s0" (shared), "jN" (N slots)
+ * or "odd" (the Redis key contains data that is not a lock).  Returns -1 for any other text. */
 int
 lock_status_set_mode(struct lock_status *s, const char *kind)
 {
@@ -51,7 +51,7 @@ lock_status_set_mode(struct lock_status *s, const char *kind)
 	return 0;
 }
 
-/* Each holder has three values: token, ms until its lease expires, and slot. */
+/* Each holder has three values: token, ms until its lease expires, and slot (-1 for none). */
 static bool
 is_holder_list(const struct reply *list)
 {
@@ -66,7 +66,7 @@ is_holder_list(const struct reply *list)
 }
 
 /* Each waiter has four values: the kind of lock that it wants, the length of its lease, its token,
- * and whether it is subscribed to its Pub/Sub channel. */
+ * and whether it is subscribed to the Pub/Sub channel on which the server notifies it. */
 static bool
 is_waiter_list(const struct reply *list)
 {
@@ -244,7 +244,7 @@ read_runs_newest_first(struct lock_status *s, const struct reply *list)
 	for (i = count; i >= 2; i -= 2) {
 		reply_copy_text(reply_at(list, i - 2), text, sizeof(text));
 		if (job_run_parse(run, text) == -1)
-			continue; /* another program has written this text */
+			continue; /* skip a text in an unknown format */
 		run->acquired_ms = reply_int(reply_at(list, i - 1), 0);
 		if (run->outcome[0] == '\0')
 			job_run_set_unfinished(run, holds_lock(s, run->token),
@@ -290,7 +290,7 @@ lock_status_read(struct lock_status *s, const struct reply *r,
 	return 0;
 }
 
-/* Have all holders ended, so that only --min-hold keeps the lock taken? */
+/* Have all holders released the lock, so that only --min-hold keeps it taken? */
 bool
 lock_status_is_only_min_hold(const struct lock_status *s)
 {

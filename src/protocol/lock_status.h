@@ -16,11 +16,12 @@
 #include "protocol/reply.h"
 
 enum lock_status_mode {
-	LOCK_STATUS_FREE,	/* nobody holds the lock */
+	LOCK_STATUS_FREE,
 	LOCK_STATUS_EXCLUSIVE,
 	LOCK_STATUS_SHARED,
 	LOCK_STATUS_SLOTS,	/* each holder has one of N slots (-j N) */
-	LOCK_STATUS_FOREIGN	/* the lock's key contains data of another program */
+	LOCK_STATUS_FOREIGN	/* another program has written the lock's key, either to
+				 * hold the lock or to store other data */
 };
 
 struct lock_status_holder {
@@ -48,8 +49,8 @@ struct lock_status {
 	int			 slots;		/* the number of slots, if the mode is
 						   LOCK_STATUS_SLOTS */
 	char			 type[16];	/* the Redis type of the lock's key, such as
-						   "string"; "none" if there is no key;
-						   "file" for a local lock */
+						   "string"; "none" if there is no key; "file" for a
+						   local lock that is taken */
 	int64_t			 left_ms;	/* time until the lock's key expires, or -1
 						   if it never does; not valid for
 						   LOCK_STATUS_FREE */
@@ -64,7 +65,7 @@ struct lock_status {
 	int64_t			 once_marker_left_ms; /* if done: time until --once runs the
 						   command again, or -1 if it never does */
 	int64_t			 fence;		/* the last fencing token, or -1 */
-	int64_t			 now_ms;	/* the time of the server's clock */
+	int64_t			 now_ms;	/* the server's clock, in ms since 1970 */
 	struct job		 job;
 	struct job_run		*runs;		/* the last runs, the newest one first */
 	size_t			 run_count;
@@ -79,12 +80,12 @@ int lock_status_read(struct lock_status *s, const struct reply *reply,
     struct fault *fault);
 void lock_status_destroy(struct lock_status *s);
 
-/* The functions below build a status without a reply from a server, for example for a local
- * lock.  After lock_status_init, nobody holds the lock. */
+/* The next four functions build a status without a reply from a server, for example for a local
+ * lock.  lock_status_init makes the status of a free lock. */
 void lock_status_init(struct lock_status *s);
 
-/* Set the mode: "x0" is exclusive, "s0" is shared, "jN" has N slots, "odd" is a key of another
- * program, and "" is a free lock.  Returns 0, or -1 for any other text. */
+/* Set the mode from `kind`: "x0" is exclusive, "s0" is shared, "jN" has N slots, "odd" is
+ * LOCK_STATUS_FOREIGN, and "" is a free lock.  Returns 0, or -1 for any other text. */
 int lock_status_set_mode(struct lock_status *s, const char *kind);
 
 /* Add a holder.  Returns 0, or -1 if there is no memory. */

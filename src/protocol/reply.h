@@ -37,8 +37,8 @@ const char *reply_text(const struct reply *reply, size_t *len);
  * cut.  If the reply is not a string, out is set to "". */
 void reply_copy_text(const struct reply *reply, char *out, size_t cap);
 
-/* The value of an integer, or of a string that contains one.  Returns fallback if the reply
- * is neither. */
+/* Returns the value of an integer reply, or of a string that consists of a decimal integer.  For
+ * any other reply, returns fallback. */
 int64_t reply_int(const struct reply *reply, int64_t fallback);
 
 #endif

@@ -88,7 +88,7 @@ lock_clear_held_slot_and_fence(struct lock *lock)
 	lock->fence_text[0] = '\0';
 }
 
-/* Note that the server may have granted a slot of -j, but rlock does not know which one. */
+/* Record that this run may hold a slot of -j, whose number the server has to look up. */
 void
 lock_mark_held_slot_unknown(struct lock *lock)
 {
@@ -109,8 +109,8 @@ needs_job_script(const struct lock *lock)
 	return lock->job.every_ms > 0 || lock->job.history > 0;
 }
 
-/* Whether rlock may try the short script acquire_fast.lua, which only takes a plain exclusive
- * lock. */
+/* Whether rlock may try the short script acquire_fast.lua.  It acquires only exclusive locks, and
+ * supports neither nested runs nor options such as --once and --fence. */
 bool
 lock_can_acquire_fast(const struct lock *lock)
 {
@@ -119,8 +119,8 @@ lock_can_acquire_fast(const struct lock *lock)
 	    lock->outer_tokens[0] == '\0';
 }
 
-/* Whether a fast script, release_fast.lua or release_shared_or_slot_fast.lua, is enough.  These
- * scripts notify no waiter, and record nothing about the run. */
+/* Whether rlock may try release_fast.lua or release_shared_or_slot_fast.lua.  These short scripts
+ * need to know the slot, notify no waiter, and record nothing about the run. */
 bool
 lock_can_release_fast(const struct lock *lock)
 {
@@ -163,9 +163,9 @@ begin_eval_with_token(struct request *request, const char *script, int count,
 	add_arg(request, lock->token);
 }
 
-/* Begin an EVAL of a script that uses the queue.  Its first argument is the entry for the queue,
- * which contains the token and the wanted kind of lock.  With --every or --history, job_script
- * is called instead, which needs all keys. */
+/* Begin an EVAL of a script that uses the queue.  Its first argument is this run's entry for the
+ * queue, "KIND:TTL:ONCE:TOKEN".  `script` gets `count` keys.  With --every or --history, job_script
+ * is called instead, with all keys. */
 static void
 begin_eval_with_queue_entry(struct request *request, const char *script,
     int count, const char *job_script, const struct lock *lock)

@@ -27,9 +27,9 @@ enum lock_op {
 				   queue, so the script tells all waiters to ask again */
 	LOCK_ACQUIRE_POLLING,	/* like LOCK_ACQUIRE_OR_QUEUE, without subscribing */
 	LOCK_RENEW,
-	LOCK_RELEASE_FAST,	/* release the lock if nobody waits for it */
-	LOCK_RELEASE,		/* release the lock and grant it to the next waiter, or
-				   leave the queue */
+	LOCK_RELEASE_FAST,	/* release the lock, unless it has waiters or nested runs */
+	LOCK_RELEASE,		/* release the lock and grant it to the next waiter; if this run is
+				   only waiting, leave the queue */
 	LOCK_BREAK,		/* release the lock, whoever holds it */
 	LOCK_STATUS,		/* read who holds the lock, who waits, and so on */
 	LOCK_WAIT_REPLICAS,	/* wait until the replicas have received the lock */
@@ -102,8 +102,8 @@ struct lock {
 	bool		 supersedes;
 	struct job_options	 job;
 	int64_t		 first_asked_at; /* when the run requested the first of its locks */
-	/* The time from first_asked_at until the current request was sent.  The server uses it
-	 * to compute first_asked_at by its own clock, for --every and --history. */
+	/* The time from first_asked_at until the current request was sent.  For --every and
+	 * --history, the server subtracts it from its own clock to learn when the run began. */
 	int64_t		 asking_ms;
 	char		*outer_tokens;	/* the tokens of the runs under whose locks this
 					   run was started, separated by blanks */

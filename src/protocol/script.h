@@ -22,9 +22,9 @@ enum script_code {
 				   request, such as the full script after a fast one */
 	SCRIPT_DEADLOCK = 64,	/* an outer run holds the lock in a way that this nested run
 				   can't share, so this run would wait forever */
-	SCRIPT_WRONG_TYPE = 78,	/* a key contains data of another program */
-	SCRIPT_OTHER_KIND = 79	/* the holder and this run use different numbers of
-				   slots (-j), or only one of them uses slots */
+	SCRIPT_WRONG_TYPE = 78,	/* a key has data of another type.  But any string in the lock's
+				   main key counts as a holder (SCRIPT_HELD) */
+	SCRIPT_OTHER_KIND = 79	/* this run's -j differs from the holder's or first waiter's */
 };
 
 extern const char script_acquire_fast[];

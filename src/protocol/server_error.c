@@ -5,9 +5,9 @@
 #include <stddef.h>
 #include <string.h>
 
-/* An error of the server, and what the user can do.  The first row that matches an error counts.
- * Before Redis 7, the server reports a READONLY error inside a script as "ERR Error running script
- * ... -READONLY ...".  That is why many rows set `anywhere`. */
+/* A row describes an error of the server, and what the user can do.  The first matching row is
+ * used.  Many rows set `anywhere`, since a server before Redis 7 puts other text in front of an
+ * error inside a script: "ERR Error running script ... -READONLY ...". */
 struct row {
 	const char *words; /* the error begins with these words */
 	bool anywhere;	   /* the words may also be in the middle */

@@ -19,13 +19,13 @@
 #include "redis/socket.h"
 
 enum expect_kind {
-	EXPECT_LOGIN, /* a command of the login, such as AUTH; expect.tag says which */
+	EXPECT_LOGIN, /* a login command, such as AUTH; tag says which */
 	EXPECT_UNSUBSCRIBE,
 	EXPECT_MULTI,
 	EXPECT_QUEUED, /* a script after MULTI: the server only queues it */
 	EXPECT_SUBSCRIBE,
 	EXPECT_EXEC,  /* the reply has the answer of the queued script */
-	EXPECT_ANSWER /* a request that does not subscribe */
+	EXPECT_ANSWER /* the reply to a request that does not subscribe */
 };
 
 /* A reply that has not arrived yet. */
@@ -64,8 +64,8 @@ struct conn {
 	/* An error from the login, or one that arrived while no reply was pending.  If the server
 	   closes the connection next, this error probably says why. */
 	char possible_close_reason[160];
-	int busy;  /* a handler is running: do not free this struct yet */
-	bool dead; /* conn_close was called: free this struct when busy is 0 */
+	int busy;  /* not 0 while handlers may run: do not free this struct */
+	bool dead; /* conn_close was called: free this when busy is 0 */
 };
 
 static void
@@ -153,7 +153,8 @@ send_output(struct conn *c)
 }
 
 static void
-note_login_reply(struct conn *c, enum login_step step, const struct reply *r)
+remember_login_error(struct conn *c, enum login_step step,
+    const struct reply *r)
 {
 	struct fault fault;
 
@@ -240,7 +241,7 @@ dispatch_reply(struct conn *c, struct reply *r)
 		c->possible_close_reason[0] = '\0';
 	switch (e.kind) {
 	case EXPECT_LOGIN:
-		note_login_reply(c, (enum login_step)e.tag, r);
+		remember_login_error(c, (enum login_step)e.tag, r);
 		if (c->count == 0 || c->expected[c->head].kind != EXPECT_LOGIN)
 			c->handlers->login(c->arg, c,
 			    c->login_failed ? &c->login_fault : NULL);
@@ -251,17 +252,17 @@ dispatch_reply(struct conn *c, struct reply *r)
 	case EXPECT_SUBSCRIBE:
 		if (reply_error(r) == NULL)
 			break;
-		/* append_request has assumed that SUBSCRIBE succeeds.  If it fails, the connection
-		 * is subscribed only if the UNSUBSCRIBE before it has failed, too.  Correct
-		 * c->subscribed, unless more replies than that to EXEC are pending: then a later
-		 * request has set the flag. */
+		/* SUBSCRIBE may have failed, although append_request has set c->subscribed.  The
+		 * connection is then subscribed only if the UNSUBSCRIBE before it has failed, too.
+		 * Correct the flag if only the reply to EXEC is pending.  If more replies are
+		 * pending, the flag already describes a later request. */
 		if (e.kind == EXPECT_SUBSCRIBE && c->count == 1)
 			c->subscribed = c->refused != NULL &&
 			    c->refused_command == EXPECT_UNSUBSCRIBE;
 		if (c->refused == NULL) {
 			c->refused = r;
 			c->refused_command = e.kind;
-			return; /* keep r until the request's last reply arrives */
+			return; /* r is freed after the request's last reply */
 		}
 		break;
 	case EXPECT_EXEC:
@@ -326,8 +327,7 @@ conn_on_socket_ready(void *arg)
 
 	c->busy++;
 	error = send_output(c) == -1 ? errno : 0;
-	/* Even if sending has failed, the server may have written why before it closed the
-	   connection. */
+	/* Read even if sending has failed: the server may have sent an error that says why. */
 	receive_and_dispatch(c);
 	if (error != 0 && !c->dead && c->socket != NULL)
 		close_and_report_errno(c, error);
@@ -441,7 +441,7 @@ conn_has_sent_anything(const struct conn *c)
 	return c->has_sent;
 }
 
-/* Returns the text for the error message if a time limit has ended before anything was sent. */
+/* Returns the error text for a timeout that occurs while this connection is still being set up. */
 const char *
 conn_connect_timeout_reason(const struct conn *c)
 {

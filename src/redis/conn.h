@@ -47,7 +47,7 @@ struct conn_handlers {
 	 * may have carried them out all the same, as another user or in another database.
 	 */
 	void	(*login)(void *arg, struct conn *c, const struct fault *fault);
-	/* The connection could not be made, or broke.  No handler is called any more. */
+	/* Connecting has failed, or the connection broke.  The owner must still call conn_close. */
 	void	(*failed)(void *arg, struct conn *c, const struct fault *fault);
 };
 
@@ -61,7 +61,7 @@ struct conn_plan {
 						   be empty; the connection updates it */
 	const char		*name;		/* the name of the connection in CLIENT LIST, in
 						   printable ASCII without blanks */
-	bool			 must_be_primary; /* the login fails on a replica */
+	bool			 must_be_primary; /* if set, the login fails on a replica */
 };
 
 /*
@@ -87,7 +87,7 @@ int conn_send(struct conn *c, const struct request *request, uint32_t tag);
  * in time".  Call this if your time limit has ended before anything was sent. */
 const char *conn_connect_timeout_reason(const struct conn *c);
 
-/* Could a request have reached the server? */
+/* Has any byte been sent, even of the login?  If not, no request has reached the server. */
 bool conn_has_sent_anything(const struct conn *c);
 
 #endif

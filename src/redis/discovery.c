@@ -21,11 +21,10 @@
 /* If a host has not answered after this time, ask the next one as well. */
 #define NEXT_HOST_MS 300
 
-/* Each request is tagged with its question, so that discovery_on_answer can tell the answers
- * apart. */
+/* A request asks either for the other Sentinels, or for the address of the server.  This value is
+ * passed back with the answer, as the `tag` of discovery_on_answer. */
 enum question { ASK_FOR_SENTINELS, ASK_FOR_ADDRESS };
 
-/* One host that is asked. */
 struct asked_host {
 	struct discovery *discovery;
 	/* The host's address and login.  The strings belong to discovery->url or
@@ -84,8 +83,8 @@ discovery_cancel(struct discovery *s)
 	free(s);
 }
 
-/* Keep the newly learned hosts for the next discovery, free s, and pass the server's address to
- * s->fn.  host is NULL if no address was found. */
+/* If the answers have named hosts that are not in the URL, keep them for the next discovery.  Then
+ * free s, and pass the server's address to s->fn.  host is NULL if no address was found. */
 static void
 free_and_report_result(struct discovery *s, const char *host, int port)
 {
@@ -134,9 +133,9 @@ give_up_host(struct asked_host *a, enum fault_code code, const char *why)
 	ask_next_host_soon(s);
 }
 
-/* Read a host and a port from an answer of host a.  A node of a cluster that does not know its
- * own address sends an empty host or "?" instead, and means the host that rlock has asked.  Returns
- * 0, or -1 if the address is not valid. */
+/* Read a host and a port from an answer that `a` has sent.  A node of a cluster that does not know
+ * its own address sends an empty host or "?"; then use the host of `a`.  Returns 0, or -1 if the
+ * address is not valid. */
 static int
 read_address(const struct asked_host *a, const struct reply *host_reply,
     const struct reply *port_reply, char *host, size_t cap, int *port)
@@ -208,7 +207,7 @@ remember_host(const struct asked_host *a, const struct reply *host_reply,
 		fresh->count++;
 }
 
-/* Remember all nodes in the reply to CLUSTER SLOTS. */
+/* Add the primaries and replicas in the reply to CLUSTER SLOTS to new_hosts. */
 static void
 remember_nodes(const struct asked_host *a, const struct reply *slots)
 {
@@ -224,8 +223,8 @@ remember_nodes(const struct asked_host *a, const struct reply *slots)
 	}
 }
 
-/* Remember the hosts in the reply to SENTINEL SENTINELS, which is {{"name", NAME, "ip", IP,
- * "port", PORT, ...}, ...}. */
+/* Add the other Sentinels to new_hosts.  `sentinels` is the reply to SENTINEL SENTINELS: {{"name",
+ * NAME, "ip", IP, "port", PORT, ...}, ...}. */
 static void
 remember_sentinels(const struct asked_host *a, const struct reply *sentinels)
 {

@@ -31,15 +31,15 @@ struct discovery_hosts {
 /* Free the names of the hosts, and set the count to 0. */
 void discovery_forget_hosts(struct discovery_hosts *more_hosts);
 
-/* This function gets the address of the server.  If none was found, host is NULL, and fault says
- * why.  The pointers host and fault are valid only during the call. */
+/* This callback receives the address of the server.  If none was found, host is NULL, and fault
+ * says why.  The pointers host and fault are valid only during the call. */
 typedef void (*discovery_fn)(void *arg, const char *host, int port,
     const struct fault *fault);
 
 /*
  * Ask the first host of the URL at once, and each further host 300 ms later, or as soon as the
  * one before it has failed.  Then ask more_hosts in the same way.  Each host has limit_ms to
- * answer.  The loop calls fn once: with the first useful answer, or with a fault if no host has
+ * answer.  The loop calls fn once: with the first valid address, or with a fault if no host has
  * given one.  The discovery is freed before that call.  If the answers have named hosts that are
  * not in the URL, these hosts replace the contents of *more_hosts.
  *
@@ -53,7 +53,7 @@ struct discovery *discovery_start(struct loop *loop, const struct endpoint *url,
     const struct tls_options *tls, const char *conn_name, int64_t limit_ms,
     discovery_fn fn, void *arg, struct fault *fault);
 
-/* Stop asking, and free the discovery. fn is not called any more. */
+/* Stop asking, and free d without calling fn.  If fn has been called, d is already freed. */
 void discovery_cancel(struct discovery *d);
 
 #endif

@@ -31,7 +31,7 @@ struct local_server {
 	struct loop *loop;
 	const struct local_server_handlers *handlers;
 	void *arg;
-	bool without_lock; /* a run without a lock (--on-unreachable run) */
+	bool without_lock; /* only pretend to lock (--on-unreachable run) */
 	struct directory directory;
 	struct hostlock lock;
 	struct local_watch watch;
@@ -59,7 +59,7 @@ acquire_renew_or_release(struct local_server *l, struct lock *lock,
 		hostlock_release(&l->lock, lock, a);
 		return;
 	}
-	/* Start to watch the file before the attempt, so that no later release is missed. */
+	/* Watch the file before trying to acquire the lock, so that no later release is missed. */
 	if (l->op == LOCK_ACQUIRE_OR_QUEUE || l->op == LOCK_ACQUIRE_QUEUED)
 		watched = hostlock_open(&l->lock, lock, &a->fault) == 0 &&
 		    local_watch_start(&l->watch, l->directory.path,
@@ -170,7 +170,7 @@ local_server_answer_question(void *arg)
 	uint32_t question = l->question_number;
 	size_t i;
 
-	/* The handler may ask another question.  Then drop the rest of this one. */
+	/* If the handler asks a new question, skip the remaining locks of the old one. */
 	for (i = 0; i < l->count && l->question_number == question; i++) {
 		answer = (struct answer) { .op = l->op, .sent_at = l->sent_at };
 		carry_out_op(l, &l->locks[i], &answer);

@@ -20,7 +20,7 @@ local_watch_on_file_event(void *arg, short revents)
 	char events[4096];
 
 	(void)revents;
-	/* It does not matter what exactly has happened to the file. */
+	/* Discard the events: whatever has happened, the lock may now be free. */
 	while (read(w->events.fd, events, sizeof(events)) > 0)
 		continue;
 	loop_timer_set(w->loop, &w->again, clock_add(clock_now(), AGAIN_MS));
@@ -55,7 +55,7 @@ local_watch_destroy(struct local_watch *w)
 	w->watch_descriptor = -1;
 }
 
-/* Watches the lock file directory/name from now on, instead of any earlier file.  Returns false if
+/* Watches the lock file `name` in `directory`, instead of any earlier file.  Returns false if
  * the file cannot be watched. */
 bool
 local_watch_start(struct local_watch *w, const char *directory,

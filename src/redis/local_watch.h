@@ -28,7 +28,7 @@ void local_watch_destroy(struct local_watch *w);
 
 /*
  * Watch this file from now on, and no other one.  Returns false if that fails, for example because
- * the system has no watches left.  Then the caller has to look at the file from time to time.
+ * the limit on inotify watches is reached.  Then the caller has to try the lock from time to time.
  */
 bool local_watch_start(struct local_watch *w, const char *directory,
     const char *name);

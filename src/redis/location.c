@@ -21,7 +21,7 @@ location_uses_discovery(const struct location *p)
 	return location_uses_sentinel(p) || location_uses_cluster(p);
 }
 
-/* Returns advice to append to the error message if the first connection has failed, or "". */
+/* Returns advice to append to the error message about a server that was never reached, or "". */
 const char *
 location_failure_hint(const struct location *p, bool request_was_sent)
 {

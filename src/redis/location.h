@@ -23,8 +23,8 @@ struct location {
 	char			*host;	/* the host in `found`, from malloc(3) */
 	struct discovery	*discovery;	/* the search for the address, or NULL if none is
 						   under way */
-	struct discovery_hosts	 more_hosts;	/* Sentinels or nodes that are not in the URL, but
-						   can be asked, too */
+	struct discovery_hosts	 more_hosts;	/* Sentinels or nodes that an answer has named, and
+						   that are not in the URL; rlock asks them, too */
 };
 
 /* url has to outlive the location. */
@@ -43,9 +43,9 @@ bool location_uses_discovery(const struct location *l);
 /* Stop the search for the address, if one is under way. */
 void location_cancel_discovery(struct location *l);
 
-/* Returns a hint to append to the error message if the first connection has failed, or "".  If no
- * request was sent, the hint is about the URL.  Otherwise the server has accepted the connection,
- * and the hint is that it may expect TLS. */
+/* Returns a hint to append to the error message if the first connection has failed.  If nothing was
+ * sent, the hint is to check the URL, and otherwise that the server may expect TLS.  Returns "" if
+ * the hint does not apply, and always with TLS, Sentinel or a cluster. */
 const char *location_failure_hint(const struct location *l, bool request_was_sent);
 
 /* The server is at this address from now on.  If host is "", only the port has changed.

@@ -28,8 +28,8 @@ append_auth(struct buf *out, const struct endpoint *e)
 }
 
 /* Appends the commands that rlock sends first on a connection to out, and lists them in `steps`.
- * `name` is the name for the connection.  Returns the number of commands, or -1 if there is no
- * memory. */
+ * `name` is for CLIENT SETNAME.  With must_be_primary, ROLE asks whether the server is the primary.
+ * Returns the number of commands, or -1 if there is no memory. */
 int
 login_append_commands(struct buf *out, const struct endpoint *e,
     const char *name, bool must_be_primary,

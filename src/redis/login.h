@@ -17,9 +17,9 @@ enum login_step { LOGIN_AUTH, LOGIN_SELECT, LOGIN_NAME, LOGIN_ROLE };
 #define LOGIN_STEPS_MAX 4
 
 /*
- * Append the commands to out.  They send the password, select the database and set the name of
- * the connection.  If the server must be a primary, they also ask for its role.  steps[i] is set
- * to the purpose of the i-th command.  Returns how many commands there are, or -1 if there is no
+ * Append the commands to out: AUTH if e has a password, SELECT unless its database is 0, CLIENT
+ * SETNAME to give the connection this name, and ROLE if must_be_primary is true.  steps[i] is set
+ * to the step of the i-th command.  Returns how many commands there are, or -1 if there is no
  * memory.
  */
 int login_append_commands(struct buf *out, const struct endpoint *e,

@@ -90,8 +90,8 @@ majority_result_of_release(const enum vote *votes, int count)
 
 	if (c.open > 0)
 		return VOTE_OPEN;
-	/* The release counts as a success even if some servers have failed, as long as a
-	 * majority has answered: another run can get the lock from that majority. */
+	/* The release counts as a success even if some servers have failed, as long as the
+	 * remaining servers are a majority: another run can get the lock from them. */
 	if (kept == VOTE_UNREACHABLE &&
 	    count - c.unreachable - c.refused >= majority_size(count))
 		return VOTE_OK;

@@ -25,8 +25,8 @@ enum vote {
 /* How many votes are needed for a majority, which is more than half of the servers. */
 int majority_size(int servers);
 
-/* Was the lock acquired?  The result is VOTE_OPEN while the missing votes could still make it
- * VOTE_OK or VOTE_HELD. */
+/* Was the lock acquired (VOTE_OK), is it busy (VOTE_HELD), or have too many servers failed
+ * (VOTE_UNREACHABLE, VOTE_REFUSED)?  Returns VOTE_OPEN if more votes are needed to tell. */
 enum vote majority_result_of_acquire(const enum vote *votes, int count);
 
 /* Was the lock renewed (VOTE_OK), or is it lost (VOTE_HELD, VOTE_FREE)?  It is lost only if this

@@ -45,9 +45,9 @@ init_round(struct quorum *q, enum round round, enum lock_op op)
 
 /*
  * While rlock waits for a server that is down, it holds the lock on the servers that have granted
- * it.  That blocks other runs, even if this run never gets a majority.  So if a server has
- * stopped answering, wait only for a tenth of the usual time.  In every fourth round, wait for
- * the full time, so that a server that is up again, but slow, can still vote.
+ * it.  That blocks other runs, even if this run never gets a majority.  So if a server has stopped
+ * answering, wait for a tenth of the usual time, but at least SILENT_MIN_MS.  In every fourth
+ * round, wait for the full time, so that a server that is up again, but slow, can still vote.
  */
 static void
 limit_wait_for_silent_server(struct member *m)
@@ -83,9 +83,9 @@ ask_all_to_acquire(struct quorum *q, const struct lock *lock, enum lock_op op)
 	}
 }
 
-/* Copy the options for the release to this server's copy of the lock.  If that copy does not have
- * the token of `lock`, an earlier process has acquired the lock (--renew, --release).  Then rlock
- * does not know which servers have granted it, and assumes that all have. */
+/* Copy lock->release to this server's copy of the lock.  If that copy does not have the token of
+ * `lock`, an earlier rlock --acquire has taken the lock, and this is --renew or --release.  Then
+ * rlock does not know which servers have granted the lock, and assumes that all have. */
 static void
 update_lock_or_assume_granted(struct member *m, const struct lock *lock)
 {
@@ -112,7 +112,7 @@ ask_to_renew(struct quorum *q, const struct lock *lock)
 	loop_timer_set(q->loop, &q->round_timer, q->sent_at);
 }
 
-/* Is a release on this server under way already? */
+/* Was a release sent to this server outside of a round, and is it still under way? */
 static bool
 is_being_released(const struct member *m)
 {
@@ -339,7 +339,8 @@ quorum_has_sent_anything(const struct quorum *q)
 	return sent;
 }
 
-/* If a request for the lock has no answer yet, sends the fast release script after it. */
+/* With a single server: a request for the lock that has no answer yet may still be granted.  So
+ * send a release after it.  The fast script is short, to get through even if rlock exits. */
 void
 quorum_release_fast_if_unanswered(struct quorum *q, const struct lock *lock)
 {
@@ -376,7 +377,7 @@ quorum_disconnect(struct quorum *q)
 	loop_timer_clear(q->loop, &q->rival_timer);
 	for (i = 0; i < q->count; i++) {
 		server_disconnect(q->members[i].server);
-		q->members[i].silent_since = 0; /* no answer is due now */
+		q->members[i].silent_since = 0; /* no request is pending */
 	}
 }
 

@@ -5,8 +5,8 @@
  * waits for all servers.  With a single server, quorum just passes each call on to redis/server.
  * A "question" is one call of quorum_ask, and is under way until a handler gets the result.
  *
- * If no majority grants the lock, quorum releases it on the servers that have granted it.
- * If a majority does, quorum tries to acquire the lock on the remaining servers, too, after each
+ * If the result is that the lock is busy, quorum releases it on the servers that have granted it.
+ * If a majority grants it, quorum tries to acquire it on the remaining servers, too, after each
  * renewal.  If a competing run held the lock on some of them, quorum also tries one second after
  * its first request.  That run got no majority, so it has normally released the lock by then.
  */
@@ -71,8 +71,8 @@ const struct fault *quorum_next_refusal_to_report(struct quorum *q);
 /* The descriptor of the open file that holds a local lock; -1 if the lock is on a server. */
 int quorum_get_lock_file_fd(const struct quorum *q);
 
-/* Call this if your own time limit has ended before a handler was called.  Returns the reason
- * for an error message, such as "no answer in time". */
+/* Says why the question has no result yet, such as "no answer in time".  This is for the error
+ * message of a caller whose own time limit has ended. */
 const char *quorum_timeout_reason(const struct quorum *q);
 
 /* Has the server answered the last login, even with a refusal?  Always true for several servers. */

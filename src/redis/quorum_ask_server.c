@@ -60,7 +60,7 @@ member_release_possible_grant(struct member *m)
 }
 
 /* Store this server's fault as the reason to report if the round fails, unless a reason is stored
- * already.  Unless has_url is set, put the server's URL in front of the text. */
+ * already.  Put the server's URL in front of the text, unless has_url says it is there. */
 void
 quorum_note_first_fault(struct member *m, const struct fault *fault,
     bool has_url)
@@ -86,7 +86,7 @@ note_holder(struct member *m, const struct answer *a)
 }
 
 /* Note an error by which this server has rejected a request, such as a wrong password, so that the
- * user can be warned.  Unless has_url is set, put the server's URL in front of the text. */
+ * user can be warned.  has_url says that the text already begins with the server's URL. */
 static void
 note_refusal(struct member *m, const struct fault *fault, bool has_url)
 {
@@ -246,8 +246,8 @@ handle_release_answer(struct member *m, const struct answer *a)
 	}
 }
 
-/* Note whether this run holds the lock on this server now, but cast no vote.  The request was
- * either a release, or an attempt to acquire the lock on a server that did not have it. */
+/* Note whether this run holds the lock on this server now, but cast no vote.  The request was a
+ * release, or a try to get the lock on this server, too, after the round had ended. */
 static void
 handle_answer_outside_round(struct member *m, const struct answer *a)
 {

@@ -6,8 +6,8 @@
  */
 #include "redis/quorum_parts.h"
 
-/* If two runs request the lock at the same time, the one that gets no majority has
- * normally released it on all servers after this time. */
+/* Two runs that request the lock at once may each get it on some servers.  The one without a
+ * majority, the rival, has normally released it there this long after the request. */
 #define RIVAL_RELEASED_MS 1000
 
 /* No majority has granted the lock, or it is lost: release it on the servers that have it, or
@@ -41,8 +41,8 @@ acquire_where_missing(struct quorum *q)
 			member_acquire_missing_lock(m);
 }
 
-/* This run has won the vote, but some servers had granted the lock to another run, the rival.  The
- * rival should have released it by now, so acquire it on those servers, too. */
+/* This run has got the lock from a majority.  Any other server may have granted it to a rival run,
+ * which should have released it by now.  So request the lock on those servers again. */
 void
 quorum_acquire_after_rival_released(void *arg)
 {

@@ -26,7 +26,7 @@ struct member {
 	struct quorum *quorum;
 	struct server *server;
 	const struct endpoint *endpoint;
-	struct lock lock; /* a copy of quorum->lock, with what this server has answered */
+	struct lock lock; /* a copy of quorum->lock, which only this server's answers update */
 	bool granted;	  /* as far as rlock knows, this run holds the lock on this server */
 	bool maybe_granted; /* a request for the lock has no clear answer.  The server
 			       may have granted the lock, or may still do so */
@@ -40,7 +40,7 @@ struct member {
 	int64_t sent_at;  /* when rlock sent the request that was last answered */
 	int64_t limit_ms; /* how long this server may take to answer a request */
 	int64_t silent_since; /* when the oldest unanswered request was sent; 0: none */
-	int silent_rounds; /* the number of acquire rounds since this server stopped answering */
+	int silent_rounds; /* acquire rounds begun while this server's answer was overdue */
 	char status_holder[TOKEN_MAX]; /* the holder in the answer to LOCK_STATUS */
 	/* This server's last error of the kind that waiting does not fix, such as a wrong
 	 * password.  Its code is FAULT_NONE if there was none. */
@@ -53,7 +53,7 @@ struct quorum {
 	const struct server_handlers *handlers;
 	void *arg;
 	int count;
-	/* The fields up to round_timer describe the current round, or else the last one. */
+	/* The fields from here to fault_ends_round describe the current or last round. */
 	bool asking; /* the round is under way: more votes are needed for a result */
 	enum round round;
 	struct lock *lock; /* the lock that was passed to quorum_ask; each member has a copy */
@@ -61,7 +61,7 @@ struct quorum {
 	int64_t sent_at;
 	enum vote votes[CONFIG_SERVERS_MAX];
 	char holder[TOKEN_MAX];
-	bool endless; /* the holder's lock has no expiry */
+	bool endless; /* the lock of `holder`, another process, never expires */
 	struct fault fault;	/* the first fault of this round, or the one that ends it */
 	bool fault_ends_round;		/* `fault` ends the round, whatever the votes are */
 	/* This timer counts the votes right after a renewal or release has begun.  These requests
@@ -94,8 +94,8 @@ void member_ask_release(struct member *m, bool outside_round);
  */
 void member_release_possible_grant(struct member *m);
 
-/* A majority of the servers has granted the lock to this run, but this server has not, or
- * has lost it: acquire the lock on this server, too. */
+/* This run holds the lock on a majority of the servers, but not on this one: ask for it there, too.
+ * The answer is not a vote. */
 void member_acquire_missing_lock(struct member *m);
 
 /* Store the fault in the quorum, if it is the first one of the round.  has_url says that its

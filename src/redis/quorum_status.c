@@ -40,7 +40,7 @@ report_free_or_failure_if_done(struct quorum *q)
 			SERVER_TIMEOUT);
 }
 
-/* Count the answer of server m (NULL if it has failed), and report the status once it is known. */
+/* Count server m's answer, and report the status once it is known.  answer is NULL if m failed. */
 void
 quorum_count_status_vote(struct member *m, const struct answer *answer)
 {

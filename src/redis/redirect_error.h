@@ -9,7 +9,7 @@
 #include <stdbool.h>
 
 struct redirect {
-	char	 host[256];	/* empty if it is the host that has sent the error */
+	char	 host[256];	/* the host to ask; "" means the one that sent the error */
 	int	 port;
 	bool	 asking;	/* ASK, not MOVED: the key is being moved, and the new server only
 				   answers if the command ASKING comes first */

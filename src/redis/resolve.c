@@ -233,7 +233,7 @@ start_lookup(struct resolve *r, int family)
 		error = errno;
 	else if ((error = pthread_attr_init(&attr)) == 0) {
 		pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-		/* Signals are blocked already; the thread inherits that. */
+		/* The thread inherits the signal mask, so it takes no signals from the loop. */
 		error = pthread_create(&thread, &attr, lookup_thread, lookup);
 		pthread_attr_destroy(&attr);
 	}

@@ -53,8 +53,8 @@ bool resolve_without_lookup(const char *host, int port, struct addresses *found)
 struct resolve *resolve_start(struct loop *loop, const char *host, int port,
     resolve_fn fn, void *arg, struct fault *fault);
 
-/* Stop waiting for the addresses, and free r.  fn is not called any more.  A thread that still
- * waits for a name server ends by itself later. */
+/* Stop waiting for the addresses, and free r; fn will not be called.  A running thread ends by
+ * itself later.  Do not call this from fn or afterward: r is already freed by then. */
 void resolve_free(struct resolve *r);
 
 #endif

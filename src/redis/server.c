@@ -377,8 +377,8 @@ server_disconnect(struct server *v)
 	server_cancel_question(v);
 }
 
-/* Send op on each connection on which the server may still carry out an earlier request.  Tag 0
- * means that the answer does not matter. */
+/* Send op on each connection on which anything was sent, so that the server carries it out after
+ * any request that is still under way.  The tag is 0, so the answer is ignored. */
 static void
 send_after_earlier_requests(struct server *v, const struct lock *lock,
     enum lock_op op)
@@ -393,7 +393,7 @@ send_after_earlier_requests(struct server *v, const struct lock *lock,
 			(void)conn_send(conns[i], &request, 0);
 }
 
-/* A request without an answer may still acquire the lock, so send a fast release after it. */
+/* An unanswered request may still acquire the lock, so send the fast release script after it. */
 void
 server_release_fast_if_unanswered(struct server *v, const struct lock *lock)
 {

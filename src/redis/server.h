@@ -30,10 +30,10 @@ enum server_failure {
 				   was under way */
 	SERVER_TIMEOUT,		/* there was no answer in time.  The answer may still
 				   come */
-	SERVER_LOGIN		/* the login (AUTH or SELECT) has failed.  The request was
-				   sent along with it, so the server may still carry it
-				   out, as the default user or in the default database.
-				   The connection is still open */
+	SERVER_LOGIN		/* AUTH or SELECT has failed, a password is missing, or the server
+				   is not the primary.  The request was sent with the login, so the
+				   server may still carry it out, perhaps as the default user or in
+				   the default database.  The connection is still open */
 };
 
 struct server_handlers {
@@ -66,9 +66,9 @@ void server_set_handlers(struct server *v, const struct server_handlers *handler
  * it calls `failed`, and may still call `answer` later.  A late answer to an older question with
  * the same op counts as the answer to this one.
  *
- * The answer has to come within limit_ms after the login.  Connecting and the login have the
- * time of --connect-timeout.  If limit_covers_connect is set, everything has to be done within
- * limit_ms.
+ * The answer has to come within limit_ms.  If rlock first has to connect and log in, that may take
+ * as long as --connect-timeout, and limit_ms starts afterwards.  But if limit_covers_connect is
+ * set, everything has to be done within limit_ms from now.
  */
 void server_ask(struct server *v, struct lock *lock, enum lock_op op,
     int64_t limit_ms, bool limit_covers_connect);

@@ -17,13 +17,13 @@ struct server {
 	char *conn_name;
 	const struct server_handlers *handlers;
 	void *arg;
-	struct local_server *local; /* instead of connections, for local: URLs and for runs
-				       without a lock */
+	struct local_server *local; /* answers in place of a server for local: URLs and for
+				       --on-unreachable run; otherwise NULL */
 	struct location location;
 	struct conn *current;
 	struct conn *slow; /* an older connection.  It did not answer in time, but may
 			      still do so */
-	bool login_answered;	   /* the last login was answered, even if it was refused */
+	bool login_answered;	   /* the server has accepted or refused the last login */
 	bool was_reached;  /* the server has answered a login at least once */
 	/* The current "question": the operation `op` that the caller wants for these locks. */
 	struct lock *locks;
@@ -59,15 +59,15 @@ int server_send_question(struct server *v);
 /* --- server_redirect.c -------------------------------------------------------- */
 
 /*
- * Ask Sentinel or the cluster for the address of the server, and then send the question to
- * that address.  Returns 0, or -1 and v->start_fault.
+ * Start to ask the Sentinels or the cluster which server has the lock.  The question is sent later,
+ * when the address is known.  Returns 0, or -1 and v->start_fault.
  */
 int server_discover_and_send(struct server *v);
 
-/* If the reply on connection c is a cluster's redirect to another server, send the question there.
- * If it says that this server has become a read-only replica, disconnect and report a failure; the
- * next question then looks for the new primary.  For any other reply, do nothing and return
- * false. */
+/* If the reply on connection c is a cluster's redirect to another server, send the question there,
+ * but only if c is v->current.  If the reply says that this server has become a read-only replica,
+ * disconnect and report a failure; the next question then looks for the new primary.  Returns true
+ * for these two kinds of reply.  For any other, does nothing and returns false. */
 bool server_handle_redirect_or_readonly(struct server *v, const struct conn *c,
     const struct reply *reply);
 

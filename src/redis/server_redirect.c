@@ -9,7 +9,7 @@
 /* After more redirects in a row than this, the nodes probably redirect in a loop. */
 #define REDIRECTS_MAX 5
 
-/* Each Sentinel or node has at most this long to say which server has the lock. */
+/* Each Sentinel or node has at most this long to say which server is responsible for the lock. */
 #define DISCOVERY_MAX_MS 1000
 
 /* Connect to this address, and send the question (the caller's current request) there. */
@@ -33,7 +33,7 @@ ask_at_address(struct server *v, const char *host, int port,
 		server_report_failure(v, SERVER_NOT_CONNECTED, &v->start_fault);
 }
 
-/* A node of the cluster has answered that another node has the lock: ask that one. */
+/* A node of the cluster has answered that `to` is responsible for the lock's keys: ask there. */
 static void
 follow_redirect(struct server *v, const struct redirect *to)
 {

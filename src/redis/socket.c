@@ -34,7 +34,7 @@ struct socket {
 	void *arg;
 	struct addresses *known;
 	struct addresses addresses;
-	int next; /* the next address to try */
+	int next; /* the index of the next address to try */
 	struct attempt attempts[ADDRESSES_MAX];
 	struct resolve *resolve; /* the DNS lookup in progress, or NULL */
 	/* This timer starts the next attempt 250 ms after the one before, or reports that all
@@ -165,7 +165,7 @@ start_connect(const struct address *address)
 		return -1;
 	if (address->u.sa.sa_family != AF_UNIX) {
 		/* TCP_NODELAY makes requests faster.  The other options keep firewalls from
-		   dropping an idle connection.  rlock also works if they fail. */
+		   dropping an idle connection.  rlock also works without these options. */
 		(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one,
 		    sizeof(one));
 		(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &one,
@@ -235,8 +235,8 @@ socket_on_lookup_done(void *arg, const struct addresses *found,
 	w->resolve = NULL;
 	if (w->addresses.count > 0) {
 		/* The lookup was slow, so rlock has already begun to try the addresses of the last
-		   connection.  Keep the new addresses for the next connection, and report a failure
-		   if all the old ones have failed. */
+		   connection.  The new addresses are not tried now, only stored for the next
+		   connection.  So report a failure if all the old ones have failed. */
 		if (found != NULL)
 			*w->known = *found;
 		if (count_open_attempts(w) == 0 &&

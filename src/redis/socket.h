@@ -18,8 +18,8 @@
 struct socket;
 
 struct socket_handlers {
-	/* The socket has connected, or can receive, or can send.  The last is only reported if
-	 * socket_want_write has asked for it. */
+	/* The socket has connected, or can receive, or can send (see socket_want_write).  With TLS,
+	 * this handler is not called before the handshake is done. */
 	void	(*ready)(void *arg);
 	/* The socket could not connect.  This handler has to call socket_close.  Otherwise the
 	 * loop may call a handler again. */
@@ -52,16 +52,16 @@ void socket_close(struct socket *w);
 ssize_t socket_send(struct socket *w, const void *data, size_t len);
 ssize_t socket_recv(struct socket *w, void *data, size_t cap);
 
-/* Call this after a timeout during which nothing could be sent.  Returns the reason for the error
- * message, such as "could not connect in time". */
+/* Call this if a request has timed out before any of it could be sent.  Returns a text for the
+ * error message, which says whether connecting or the TLS handshake took too long. */
 const char *socket_connect_timeout_reason(const struct socket *w);
 
 /* Why the connection broke, if socket_send or socket_recv has failed with EPROTO.  NULL for a
  * connection without TLS. */
 const struct fault *socket_tls_fault(const struct socket *w);
 
-/* If want is set, `ready` is also called when bytes can be sent, and not only when some have
- * arrived. */
+/* If want is set, `ready` is also called when bytes can be sent.  With TLS, want is ignored: it
+ * counts as set if encrypted bytes are still waiting to be sent. */
 void socket_want_write(struct socket *w, bool want);
 
 #endif

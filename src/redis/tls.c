@@ -24,7 +24,7 @@
 struct tls {
 	struct ssl_ctx_st *ctx;
 	struct ssl_st *ssl;
-	struct bio_st *in, *out; /* encrypted bytes; SSL_free frees them */
+	struct bio_st *in, *out; /* encrypted bytes from and to the server */
 	int first_byte; /* the first byte that the server has sent, or -1 */
 	bool accepts_any_certificate;
 };
@@ -35,7 +35,7 @@ struct tls {
 TLS_API(POINTER)
 #undef POINTER
 
-/* Load OpenSSL.  Returns 0, or -1 and a fault. */
+/* Load OpenSSL, unless it is already loaded.  Returns 0, or -1 and a fault. */
 static int
 load_openssl(struct fault *fault)
 {
@@ -97,8 +97,8 @@ set_certificates(struct ssl_ctx_st *ctx, const struct tls_options *o,
 	    p_SSL_CTX_load_verify_locations(ctx, o->cacert, NULL) != 1)
 		return set_file_fault(fault, "--tls-cacert", o->cacert);
 	if (o->cacert == NULL)
-		/* If the system has no certificates, the check of the server will fail
-		   and say so. */
+		/* Ignore an error: without the system's certificates, the handshake fails later,
+		 * and reports that the server cannot be trusted. */
 		(void)p_SSL_CTX_set_default_verify_paths(ctx);
 	if (o->cert != NULL &&
 	    p_SSL_CTX_use_certificate_chain_file(ctx, o->cert) != 1)
@@ -161,7 +161,7 @@ out:
 	    last_openssl_error());
 }
 
-/* Prepare TLS for one connection.  The server's certificate has to match `host`. */
+/* Prepare TLS for one connection.  `host` is the name to expect in the server's certificate. */
 struct tls *
 tls_new(const struct tls_options *o, const char *host, struct fault *fault)
 {
@@ -227,8 +227,8 @@ explain_tls_failure(const struct tls *t, struct fault *fault)
 	    t->first_byte != RECORD_ALERT)
 		return fault_set(fault, FAULT_UNAVAILABLE, 0,
 		    "the server does not speak TLS on this port (without TLS, use redis:// or sentinel://)");
-	/* If rlock accepts any certificate, OpenSSL still reports a bad one in `verdict`, but
-	 * the certificate is then not the cause of the failure. */
+	/* With --tls-insecure, OpenSSL still reports a bad certificate in `verdict`, but that
+	 * certificate is not the cause of the failure. */
 	if (verdict == X509_OK || t->accepts_any_certificate)
 		return fault_set(fault, FAULT_UNAVAILABLE, 0, "TLS: %s",
 		    last_openssl_error());

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * tls_api: lists the functions of OpenSSL 1.1.1 and 3.x that tls.c calls.  tls.c loads the
- * library while rlock runs, so the headers of OpenSSL are not needed to build rlock.  The names
- * of the structs are those of OpenSSL.  If its headers are installed,
- * tests/unit/test_tls_api.c compares each line with them.
+ * tls_api: lists the functions of OpenSSL 1.1.1 and 3.x that tls.c calls.  tls.c loads the library
+ * while rlock runs, so the headers of OpenSSL are not needed to build rlock.  The names of the
+ * structs are those of OpenSSL.  If its headers are installed, tests/unit/test_tls_api.c checks
+ * that they declare each function as this list does.
  */
 #ifndef RLOCK_TLS_API_H
 #define RLOCK_TLS_API_H

@@ -53,7 +53,7 @@ check_server_settings(const struct config *cfg, struct fault *fault)
 }
 
 /* Prepare a client for the lock that cfg names.  Nothing is sent yet.  If loop is NULL, the client
- * makes its own.  If front is not NULL, tokens contain the front's process ID. */
+ * makes its own.  If front is not NULL, tokens name the front process instead of this one. */
 int
 client_init(struct client *c, const struct config *cfg, struct front *front,
     struct loop *loop, struct fault *fault)
@@ -64,8 +64,8 @@ client_init(struct client *c, const struct config *cfg, struct front *front,
 		.ttl_ms = cfg->ttl_ms,
 		.slots = cfg->slots,
 		.replicas = cfg->replicas,
-		/* The server may wait for its replicas for 3/4 of rlock's time limit for the
-		   request.  The rest is for the answer to reach rlock. */
+		/* With --replicas, the server waits for its replicas for at most 3/4 of rlock's
+		   time limit for the request.  The rest is for the answer to reach rlock. */
 		.replicas_wait_ms = lease_times_renew_timeout_ms(cfg->ttl_ms,
 					cfg->command_timeout_ms) *
 		    3 / 4,

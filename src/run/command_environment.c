@@ -26,9 +26,9 @@ is_set_by_rlock(const char *entry)
 	return false;
 }
 
-/* Returns a copy of `inherited` in which RLOCK_KEY and the like have the values in e.  Those with
- * an empty value are left out.  RLOCK_TOKENS keeps the tokens of the outer runs, followed by those
- * of this run.  Returns NULL if there is no memory. */
+/* Returns a copy of `inherited` in which RLOCK_KEY and the like have the values in e.  If such a
+ * value is empty, the variable is unset, even if it was inherited.  The tokens of this run are
+ * appended to the inherited RLOCK_TOKENS.  Returns NULL if there is no memory. */
 char **
 environment_new(char *const *inherited, const struct run_variables *e)
 {

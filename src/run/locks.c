@@ -18,7 +18,7 @@ locks_loop(const struct locks *l)
 	return l->locks[0].client.loop;
 }
 
-/* From now on, messages begin with the name of this lock, or with all names if `one` is NULL. */
+/* Make later messages begin with the name of this lock, or of all locks if `one` is NULL. */
 void
 locks_set_log_prefix(const struct locks *l, const struct one_lock *one)
 {
@@ -80,8 +80,8 @@ continue_release(struct locks *l)
 	}
 }
 
-/* Begin to release all locks that are held.  `options` says what else the release of the lock of
- * the first -k does, such as storing a success for --once.  It may be NULL. */
+/* Begin to release all locks that are held.  `options` says what else a release does, such as
+ * storing a success for --once.  It applies only to the lock of the first -k, and may be NULL. */
 void
 locks_release(struct locks *l, const struct release_options *options)
 {
@@ -159,8 +159,8 @@ locks_on_lease_event(void *arg, enum lease_event event,
 			locks_start_over(l, NULL);
 		break;
 	case LEASE_WAS_LOST:
-		/* The lock was lost while the command ran.  So the release of the lock of the first
-		 * -k, which comes last, must not store a success. */
+		/* The lock was already lost when rlock came to release it.  So the last release,
+		 * which is for the first -k, must not store a success. */
 		l->options.once_ms = 0;
 		l->options.succeeded = false;
 		if (l->options.outcome != NULL)
@@ -199,8 +199,8 @@ replace_waiter_and_lease(struct one_lock *one)
 {
 	struct client *c = &one->client;
 
-	/* Close all connections first.  Their handlers still point to the old waiter or lease,
-	 * so a connection that broke would use freed memory. */
+	/* Close this lock's connections first.  Their handlers still point to the old waiter or
+	 * lease, so a connection that broke would use freed memory. */
 	quorum_disconnect(c->quorum);
 	waiter_free(one->waiter);
 	one->waiter = NULL;

@@ -50,7 +50,7 @@ struct locks_handlers {
 /*
  * Prepare to acquire the locks that cfg names.  Nothing is sent yet.  front is NULL for --acquire,
  * which has no command.  Returns NULL if this fails, and notes the reason in the outcome.  All
- * pointers have to outlive the locks.
+ * pointers have to stay valid until locks_free.
  */
 struct locks *locks_new(const struct config *cfg, struct front *front,
     struct outcome *outcome, const struct locks_handlers *handlers, void *arg);
@@ -68,11 +68,11 @@ void locks_start_acquiring(struct locks *l);
  */
 void locks_handle_signal(struct locks *l, int signal);
 
-/* Release all locks.  options says what else the release does, such as recording a success for
- * --once.  It applies only to the lock of the first -k, and may be NULL. */
+/* Start to release all locks; `ended` is called when that is done.  options may be NULL, or says
+ * what else the release of the lock of the first -k does, such as storing a success for --once. */
 void locks_release(struct locks *l, const struct release_options *options);
 
-/* Do not wait for the answers to the releases any longer. */
+/* After locks_release: still send all releases, but do not wait for their answers. */
 void locks_stop_waiting_for_release(struct locks *l);
 
 /* Stop renewing while the shell job that contains rlock is suspended, and renew all locks

@@ -33,7 +33,7 @@ struct locks {
 	void *arg;
 	struct one_lock *locks; /* in the order in which they are acquired */
 	int count;
-	int acquired_count;		    /* how many locks were acquired */
+	int acquired_count;		    /* how many were acquired; reset on starting over */
 	bool waiting;		    /* rlock waits for locks[acquired_count] */
 	bool start_over;	    /* a lock was lost during the wait for another one: release all
 				     * locks, and then acquire them again */
@@ -41,18 +41,18 @@ struct locks {
 	bool stopped_waiting;	    /* a signal has told rlock to exit: release the locks without
 				     * waiting for the server's answers */
 	struct one_lock *first_key; /* the lock of the first -k */
-	struct release_options options;	    /* for the release of first_key */
+	struct release_options options;	    /* what the release of first_key also stores */
 	struct loop_timer start_over_timer; /* acquires the locks again once all are released */
 	struct loop_timer message_timer;    /* updates the message about the wait */
 	int64_t started_at;
-	int64_t acquired_at; /* when all locks were held; 0 until then */
+	int64_t acquired_at; /* when the last of the locks was acquired; 0 until then */
 	struct one_lock *affected; /* the lock that was lost or in doubt most recently, or first_key
 				    * if there is no such lock */
 };
 
 /* --- locks.c ---------------------------------------------------------------- */
 
-/* From now on, messages begin with the name of this lock, or with all names if it is NULL. */
+/* Make later messages begin with the name of this lock, or of all locks if `one` is NULL. */
 void locks_set_log_prefix(const struct locks *l, const struct one_lock *one);
 
 /* --- locks_wait.c ----------------------------------------------------------- */
@@ -60,10 +60,10 @@ void locks_set_log_prefix(const struct locks *l, const struct one_lock *one);
 /* The lock for which rlock is waiting, or NULL. */
 struct one_lock *locks_awaited_lock(const struct locks *l);
 
-/* Make the waiter for a lock.  Returns 0, or -1 and sets one->all->outcome->fault. */
+/* Make one->waiter, but do not start it.  Returns 0, or -1 and sets one->all->outcome->fault. */
 int locks_make_waiter(struct one_lock *one);
 
-/* Send the request for the next lock. */
+/* Begin to acquire l->locks[l->acquired_count].  The event loop does the rest. */
 void locks_request_next(struct locks *l);
 
 /*

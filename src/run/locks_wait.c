@@ -71,18 +71,18 @@ copy_grant_to_outcome(struct outcome *o, const struct lock *lock)
 	strcpy(o->token, lock->token);
 }
 
-/* This lock was acquired: renew it from now on.  Then request the next one, or report that all are
- * held.  But release all locks if too few replicas have this one, if another one was lost, or if a
- * signal has ended the wait. */
+/* This lock was acquired: renew it from now on.  Then request the next one, or call the handler
+ * `acquired` if all are held.  But release all locks if too few replicas have confirmed this one
+ * (--replicas), if another lock was lost, or if a signal has ended the wait. */
 static void
 hold_and_request_next(struct one_lock *one, bool replicas_failed)
 {
 	struct locks *l = one->all;
 	int fd = quorum_get_lock_file_fd(one->client.quorum);
 
-	/* A local: lock lasts while its file is open.  Let the front keep the file open, too, in
-	 * case the worker is killed.  This cannot be done earlier, since somebody may replace the
-	 * file during the wait. */
+	/* A local: lock lasts while its file is open.  Let the front keep the file open, too, so
+	 * that the lock stays held if the worker is killed.  This cannot be done earlier, since
+	 * somebody may replace the file during the wait. */
 	if (l->front != NULL && fd != -1)
 		front_keep_file_open(l->front, fd);
 	l->waiting = false;
@@ -100,7 +100,7 @@ hold_and_request_next(struct one_lock *one, bool replicas_failed)
 	}
 }
 
-/* For --replicas: enough replicas have confirmed the lock, or `fault` says why not. */
+/* For --replicas: `fault` is NULL if enough replicas have confirmed the lock, or says why not. */
 static void
 locks_on_replicas_result(void *arg, const struct fault *fault)
 {
@@ -232,9 +232,9 @@ locks_show_waiting_time(void *arg)
 	    clock_add(now, MESSAGE_INTERVAL_MS));
 }
 
-/* Act on a signal that is meant for rlock itself.  One that ends a process, such as SIGTERM, marks
- * the run as interrupted and cancels the wait.  One like SIGTSTP suspends rlock if it is
- * waiting. */
+/* Handle a signal that arrives before the command has started.  A signal such as SIGTERM marks the
+ * run as interrupted, and cancels the wait.  A signal such as SIGTSTP suspends rlock, but only
+ * while rlock waits for a lock. */
 void
 locks_handle_signal(struct locks *l, int signal)
 {

@@ -30,7 +30,7 @@ enum phase {
 	/* rlock releases the lock without having started the command, for example because a signal
 	   has arrived at the same time as the lock. */
 	PHASE_GIVING_UP,
-	PHASE_OVER /* the release has ended or failed, or the lock was never acquired */
+	PHASE_OVER /* the worker is done with the lock, and will exit */
 };
 
 struct run {
@@ -83,7 +83,7 @@ start_command(struct run *r)
 		return;
 	}
 	r->phase = PHASE_HOLDING;
-	/* If this fails, supervise_start itself releases the lock. */
+	/* If the command cannot be started, supervise_start itself releases the lock. */
 	supervise_start(&r->supervise, r->locks, &start);
 	free(env);
 }
@@ -157,7 +157,7 @@ run_on_front_event(void *arg, enum front_event event, int signal,
 		if (r->phase == PHASE_HOLDING)
 			supervise_kill_after_front_death(&r->supervise);
 		else if (r->phase == PHASE_WAITING)
-			/* Stop waiting for the lock, as after a signal to rlock. */
+			/* Stop waiting for the lock, as if the front had passed on a signal. */
 			run_on_signal_from_front(r, SIGKILL, true);
 		break;
 	}
@@ -176,8 +176,8 @@ run_on_signal_to_worker(void *arg, const struct signalfd_siginfo *info)
 	if (info->ssi_signo == SIGCHLD)
 		command_handle_sigchld(&r->command);
 	else if (info->ssi_signo == SIGCONT)
-		/* Whoever has sent SIGCONT may have resumed the command as well.  If the command
-		   has to stay paused, pause it again. */
+		/* Whoever has sent SIGCONT may have resumed the command as well.  If rlock had
+		 * paused the command until the lock is renewed, pause it again. */
 		command_pause_again(&r->command);
 }
 
@@ -286,8 +286,8 @@ fork_and_guard_worker(const struct config *cfg,
 	/* Do not unmap the memory: it is small, and this function runs at most twice. */
 }
 
-/* Has no server answered during the whole run?  If o->holder is set, a server did answer: it
- * said who holds the lock. */
+/* Has the run failed because no server was available at any time?  If a lock was acquired, or a
+ * server has named the holder (o->holder), a server was available. */
 static bool
 no_server_answered(const struct config *cfg, const struct outcome *o)
 {
@@ -347,8 +347,8 @@ run_command(const struct config *cfg, unsigned int closed)
 	fork_and_guard_worker(cfg, &start, &outcome);
 	if (cfg->on_unreachable != UNREACHABLE_FAIL &&
 	    no_server_answered(cfg, &outcome)) {
-		/* Unblock signals.  If one such as SIGTERM has arrived since the worker ended,
-		 * it ends rlock here, before the command can start. */
+		/* Restore the signal mask that rlock started with.  If SIGTERM, for example, has
+		 * arrived since the worker ended, it ends rlock here, before the command starts. */
 		signal_mask_change(SIG_SETMASK, &start.mask, NULL);
 		handle_unreachable_server(cfg, &start, &outcome);
 	}

@@ -40,8 +40,8 @@ supervise_set_front_kill_time(struct supervise *s)
 
 /* --- the end -------------------------------------------------------------- */
 
-/* What the release has to store on the server, for --min-hold, --once and --every.
- * note_end_and_release_locks adds how the run has ended, for --history. */
+/* Returns what the release has to store on the server for --min-hold, --once and --every.  The
+ * caller adds how the run has ended, for --history. */
 static struct release_options
 make_release_options(const struct supervise *s)
 {
@@ -76,8 +76,8 @@ note_end_and_release_locks(struct supervise *s)
 	o->by_keyboard =
 	    o->signal != 0 && command_ended_by_keyboard(s->command);
 	o->command_ended = true;
-	/* After a signal, the command may exit with 0 although its work is not done.  So the
-	   history does not show this as a success. */
+	/* If rlock has passed on a signal such as SIGTERM, the command may exit with 0 although its
+	 * work is not done.  So --history records the run as interrupted. */
 	options.outcome = exit_status_outcome_word(o->kind == OUTCOME_RAN &&
 		    s->outcome->interrupted ?
 		OUTCOME_INTERRUPTED :
@@ -100,8 +100,8 @@ supervise_kill_command(struct supervise *s)
 	command_kill(s->command);
 }
 
-/* Ask the command to end with the signal of --signal, and resume it so that it can react.  Kill it
- * at kill_at if it still runs then.  `why` is the reason to print. */
+/* Ask the command to end with the signal of --signal.  Also send SIGCONT, since a suspended command
+ * could not react.  Kill it at kill_at if it has not ended.  `why` is the reason to print. */
 void
 supervise_stop_command(struct supervise *s, const char *why, int64_t kill_at)
 {
@@ -132,7 +132,7 @@ supervise_on_command_event(void *arg, enum command_event event)
 		supervise_handle_command_suspended(s);
 		break;
 	case COMMAND_KILLED:
-		message_killing(s->command->stop_signal);
+		message_sending_sigkill(s->command->stop_signal);
 		break;
 	case COMMAND_NOT_PERMITTED:
 		message_signal_not_permitted();
@@ -173,7 +173,7 @@ supervise_handle_signal(struct supervise *s, int signal, bool from_process)
 {
 	if (signal == SIGTSTP) {
 		if (s->state != SUPERVISE_RUNNING)
-			return; /* the command is paused already, or is being stopped */
+			return; /* the command is paused or ending */
 		s->tstp_at = clock_now();
 		if (s->command->suspended) {
 			/* Usually SIGTSTP suspends the command, and supervise_suspend_job is
@@ -184,7 +184,7 @@ supervise_handle_signal(struct supervise *s, int signal, bool from_process)
 			return;
 		}
 	}
-	/* A paused command must not run before the lock was renewed. */
+	/* Ignore SIGCONT: rlock has paused the command, and resumes it after the next renewal. */
 	if (signal == SIGCONT && s->state == SUPERVISE_PAUSED)
 		return;
 	if (command_signal(s->command, signal))

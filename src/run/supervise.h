@@ -38,8 +38,8 @@ struct supervise {
 	/* for --on-lost pause: kills the paused command if no renewal succeeds in time */
 	struct loop_timer	 pause_timer;
 	int64_t			 acquired_at;	/* when the locks were acquired */
-	/* Do not report a lost lock: the user knows already, or the command was killed while it was
-	 * paused, and so never ran without the lock. */
+	/* If the release finds the lock lost, do not report that: the user knows already, or the
+	 * command was killed while it was paused, and so never ran without the lock. */
 	bool			 skip_loss_message;
 	int64_t			 tstp_at;	/* when rlock got SIGTSTP, or 0 */
 	int64_t			 asked_to_end_at;	/* when rlock first got SIGTERM or SIGINT
@@ -68,9 +68,9 @@ void supervise_start(struct supervise *s, struct locks *locks,
 void supervise_handle_signal(struct supervise *s, int signal,
     bool from_process);
 
-/* Call this when rlock's suspended shell job was resumed, or when the job could not be suspended
- * (could_suspend is false).  rlock then renews the locks again, and normally resumes the command
- * after the next successful renewal. */
+/* Call this when rlock's suspended shell job was resumed, or could not be suspended (could_suspend
+ * is false).  rlock does not renew the locks during a suspension, and now starts again.  The
+ * command normally stays paused until a renewal succeeds. */
 void supervise_end_suspension(struct supervise *s, bool could_suspend);
 
 /* The front process has died: kill the command, unless it has already ended. */
@@ -80,8 +80,8 @@ void supervise_kill_after_front_death(struct supervise *s);
  * Call this only after supervise_start. */
 void supervise_handle_lease_event(struct supervise *s, enum lease_event event);
 
-/* React when the command has ended, was suspended or killed, or cannot be sent signals.  Pass this
- * handler to command_init, with the struct supervise as arg. */
+/* React when the command has ended, was suspended or killed, or rlock lacks the permission to
+ * signal it.  Pass this handler to command_init, with the struct supervise as arg. */
 void supervise_on_command_event(void *arg, enum command_event event);
 
 #endif

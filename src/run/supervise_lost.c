@@ -10,8 +10,8 @@
 #include "util/clock.h"
 #include "output/messages.h"
 
-/* With --on-lost pause, the worker kills the command if the lock stays in doubt for too long.  The
- * front does that 500 ms later, so that the worker can print the reason first. */
+/* With --on-lost pause, the worker kills the command if the lock stays in doubt for too long.  In
+ * case the worker hangs, the front does so, too, but later, so that the worker can say why. */
 #define FRONT_AFTER_MS 500
 
 /* The lock was renewed.  Resume the command if it is paused.  Otherwise, postpone the time at which
@@ -32,15 +32,15 @@ handle_renewal(struct supervise *s)
 }
 
 /* The lock is in doubt, and the user wants --on-lost pause.  Pause the command until the lock is
- * renewed.  Without a renewal, pause_timer kills the command kill_after_ms after the lease
- * expires. */
+ * renewed.  Without a renewal, pause_timer kills the command when the lease has been expired for
+ * the time of --kill-after. */
 static void
 pause_while_in_doubt(struct supervise *s)
 {
 	int64_t until = clock_add(locks_earliest_times(s->locks).expires_at,
 	    s->cfg->kill_after_ms);
 
-	message_paused(
+	message_pausing_command(
 	    lease_not_renewed_reason(locks_last_failed_lease(s->locks)));
 	front_set_kill_time(s->front, clock_add(until, FRONT_AFTER_MS));
 	s->state = SUPERVISE_PAUSED;
@@ -105,8 +105,8 @@ static void
 handle_kill_time(struct supervise *s)
 {
 	/* Act if the command is being stopped, or was paused because the shell job was suspended.
-	 * A command that still runs has --on-lost warn, and may go on.  A command that --on-lost
-	 * pause has paused is killed later, by pause_timer. */
+	 * If the state is still SUPERVISE_RUNNING, --on-lost warn lets the command go on.  A
+	 * command that --on-lost pause has paused is killed later, by pause_timer. */
 	if (s->state == SUPERVISE_STOPPING ||
 	    (s->state == SUPERVISE_PAUSED && s->pause_timer.at == CLOCK_NEVER))
 		supervise_handle_loss(s, false);

@@ -12,8 +12,8 @@
  * that time. */
 int64_t supervise_grace_ends_at(const struct supervise *s);
 
-/* Tell the front when to kill the command if no further renewal succeeds.  Call this whenever the
- * end of the lease changes.  It does nothing with --on-lost warn. */
+/* Tell the front (the parent process) when to kill the command if this process hangs.  Call this
+ * whenever the end of the lease changes.  It does nothing with --on-lost warn. */
 void supervise_set_front_kill_time(struct supervise *s);
 
 /* Send the command the signal chosen with --signal, and kill it at kill_at if it has not ended by

@@ -27,9 +27,9 @@ supervise_suspend_job(struct supervise *s, int signal, bool had_terminal)
 	command_pause(s->command);
 	locks_suspend_lease_timers(s->locks);
 	front_set_kill_time(s->front, CLOCK_NEVER);
-	/* Ctrl-Z suspends the process group that has the terminal.  If this was the shell
-	   job that contains rlock, its other processes are already suspended, and only
-	   the front is left.  Otherwise the front has to suspend the whole job. */
+	/* Ctrl-Z suspends the process group that has the terminal.  If this was the shell job that
+	 * contains rlock, its other processes are already suspended, so the front suspends only
+	 * itself.  Otherwise the front has to suspend the whole job. */
 	front_ask_to_suspend(s->front, signal,
 	    had_terminal || signal != SIGTSTP);
 }

@@ -12,7 +12,7 @@
 --   2 what to do if the lock is held: 0 leaves the queue; 1 enters it; 2 also enters it, and
 --     means that the caller was in the queue before, so that a missing entry shows that the
 --     server has lost the queue
---   3 the caller's ticket, or 0 if it has none yet
+--   3 the caller's ticket, or 0 if it has none yet.  The queue is sorted by ticket, lowest first
 --   4 the caller's slot, in case the caller already holds the lock: a number, -1 for none, or
 --     '?' if it is not known
 --   5 the tokens of the outer runs, under which the caller was started, separated by blanks
@@ -37,7 +37,7 @@
 --   {DEADLOCK, kind}
 --     An outer run of the caller holds the lock, so the caller would wait forever.
 --   {WRONG_TYPE, key}
---     This key contains data of another program.  The script has changed nothing.
+--     This key has a type or form that rlock cannot use.  Any string in lock_key counts as a lock.
 --   {OTHER_KIND, kind}
 --     Others use the lock as this kind, and the caller wants a different number of slots, or only
 --     one side uses slots.  This is a mistake of the user, so the caller does not wait.
@@ -46,7 +46,7 @@
 --
 -- If somebody holds the lock or waits for it, a new caller does what a waiter does: it enters the
 -- queue, grants the lock to the first waiters, and leaves the queue if it does not want to wait.
--- So it never overtakes a waiter, unless that waiter is dead: no longer subscribed to messages.
+-- So it overtakes only waiters that count as dead, because they are not subscribed to messages.
 --
 -- If a server's memory is full, it looks at the first write of a script to decide whether the
 -- script may run.  For a new lock, this has to be a write that needs memory (SET or ZADD), so
@@ -96,8 +96,8 @@ local newest_ticket, newest_token =
   (call('GET', newest_key) or ''):match('^(%d+) (.*)')
 newest_ticket = tonumber(newest_ticket) or 0
 if not is_new and tonumber(ticket) < newest_ticket then
-  -- The caller may have been granted the lock.  The script must not release it: this request
-  -- may be late, and the caller's command may already be running.
+  -- A newer run has superseded the caller.  Even if the caller holds the lock, do not release it:
+  -- this request may be late, and the caller's command may already be running.
   leave_queue()
   return {SUPERSEDED, newest_token}
 end
@@ -129,14 +129,14 @@ end
 
 -- All users of a lock with N slots have to use the same N.  If somebody asks for another N, or
 -- for the lock without slots, that is a mistake, so the answer is an error.
-local function refuse_other_slot_count(other_kind)
+local function refuse_if_slot_count_differs(other_kind)
   if other_kind and other_kind ~= kind and (other_kind .. kind):find('j') then
     leave_queue()
     return {OTHER_KIND, other_kind}
   end
 end
 
-local clash = refuse_other_slot_count(lock_kind)
+local clash = refuse_if_slot_count_differs(lock_kind)
 if clash then return clash end
 
 -- If an outer run of the caller holds the lock, the caller gets it at once, without waiting in the
@@ -169,8 +169,8 @@ if nested_in_holder and kind == 's0' then
   return reply_acquired(-1)
 end
 
--- The caller would wait forever if an outer run holds the lock in a way that does not allow a
--- nested run, or if outer runs hold all slots.
+-- The caller would wait forever if it wants the lock exclusively while an outer run holds it
+-- shared, or if outer runs hold all slots.
 local is_stuck = nested_in_holder
 if next(outer_tokens) and kind:find('j') and kind == lock_kind
   and not get_slot_if_free(kind) then
@@ -243,15 +243,15 @@ end
 -- lock, the first waiter is its next holder, so compare the number of slots with that waiter's.
 if not more then
   local first_kind = parse_entry(call('ZRANGE', queue_key, 0, 0)[1] or '')
-  clash = refuse_other_slot_count(lock_kind or first_kind)
+  clash = refuse_if_slot_count_differs(lock_kind or first_kind)
   if clash then return clash end
 end
 
 -- grant_to_waiters handles a limited number of waiters.  If there are more, the caller has to ask
 -- again at once.  A rank of 0 and a time of 0 ms make it do so.
 local rank = more and 0 or call('ZRANK', queue_key, entry)
--- A new caller that does not stay in the queue gets no ticket.  Only its entry in the queue would
--- keep the next waiter from getting the same number.
+-- A new caller that does not stay in the queue gets no ticket: once its entry is removed, the next
+-- waiter could get the same number.
 if queue_mode == '0' then
   leave_queue()
   if is_new then ticket = '0' end

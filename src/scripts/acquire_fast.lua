@@ -1,5 +1,5 @@
 -- acquire_fast.lua: acquires an exclusive lock that nobody holds or waits for.  Most runs need
--- only this script, so it is short.  In all other cases the caller has to call acquire.lua.
+-- only this script, so it is short.  To join the queue, the caller has to call acquire.lua.
 --
 -- KEYS: 1 the lock, 2 its queue, 3 its nested runs
 -- ARGV: 1 the caller's token, 2 the TTL in ms

@@ -14,7 +14,7 @@
 --   12      for how many ms the server remembers the job and its runs
 --
 -- Returns what acquire.lua returns, such as {OK, ...} or {HELD, ...}.  Returns {DONE, marker} if
--- the job has already succeeded in the current period of --every.
+-- the job has already succeeded in this period of --every; marker says when, and in which run.
 local entry, every_ms, history, keep_ms =
   ARGV[1], tonumber(ARGV[9]), tonumber(ARGV[11]), ARGV[12]
 local _, _, _, token = parse_entry(entry)

@@ -9,7 +9,7 @@
 --   {OK, refused, token...}  The lock is released.  It was held under these tokens.  refused
 --                            is 0, or the server's error if it refuses to notify a waiter.
 --   {FREE}                   Nobody holds the lock.
---   {WRONG_TYPE, key}        This key holds data that is not rlock's.  Nothing was changed.
+--   {WRONG_TYPE, key}        This key holds data of the wrong type.  Nothing was changed.
 --
 -- ZREM comes first, though it removes nothing.  A read-only replica refuses this write, so its
 -- old data never leads to the answer {FREE}.
@@ -31,7 +31,7 @@ if lock_has_nested_runs() then
   -- which is 'TOKEN/nested'.
   answer[3] = answer[3] or lock_value:sub(1, -#NESTED - 1)
 elseif lock_kind == 'x0' then
-  -- The lock is exclusive, and its value is the holder's token.
+  -- The lock is exclusive, and its value is the holder's token, or another program's string.
   answer[3] = lock_value
 else
   for _, member in ipairs(call('ZRANGEBYSCORE', lock_key, after_now, '+inf')) do

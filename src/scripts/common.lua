@@ -66,7 +66,7 @@ local function call_catching_wrongtype(...)
 end
 
 -- Splits an entry of the queue into the kind, the TTL in ms, '1' for --once, and the token.
--- Returns nil if another program has written the entry.
+-- Returns nil if the entry does not have this format.
 local function parse_entry(entry)
   return entry:match('^([xsj]%d+):(%d+):(%d):(.*)$')
 end

@@ -7,7 +7,7 @@
 --   8 runs_key    the last runs
 --
 -- job_key is a string, 'EVERY OVERDUE_AFTER ASKED ENDED RUN TOKEN':
---   EVERY and OVERDUE_AFTER are --every and --overdue-after of the last run, in ms.
+--   EVERY and OVERDUE_AFTER are --every and --overdue-after of the last run with --every, in ms.
 --   ASKED is the time at which the last successful run first asked for the lock.
 --   ENDED is the time at which it ended.  Both are in ms by this server's clock.
 --   RUN is how long its command took, in ms, and TOKEN is its token.

@@ -54,8 +54,8 @@ end
 -- Releases the lock that this token holds.  member is its member in the lock's sorted set;
 -- an exclusive lock does not need it.
 -- If min_hold_left_ms is greater than 0 (--min-hold), the lock or the slot stays taken for that
--- time.  A placeholder then replaces the token.  It still shows who held the lock, but nobody can
--- renew it, and only --break can release it.
+-- time.  A placeholder then replaces the token.  The placeholder still shows who held the lock,
+-- but nobody can renew it, and only --break can release it.
 local function remove_holder(member, token, min_hold_left_ms)
   -- The placeholder is the token with the word 'cooling' in place of its unique ID.
   local cooling = 'rlock:1:cooling' .. token:sub(41)
@@ -109,7 +109,7 @@ end
 --              the first waiter has to be notified.
 --
 -- Returns three values: the slot that own_entry got (-1 for a kind without slots), or nil
--- if it did not get the lock; the server's error if it refuses to notify a waiter; and
+-- if it did not get the lock; the error if the server refuses to notify a waiter; and
 -- true if another step is needed.
 local function grant_to_waiters(own_entry, changed)
   local own_slot
@@ -120,7 +120,7 @@ local function grant_to_waiters(own_entry, changed)
     local channel = token and get_channel(token)
     local listeners, refused = 0
     -- Remove a dead waiter even if the lock is not free.  Otherwise the next waiter would
-    -- not learn that it is the first, and when to ask.
+    -- not learn that it is the first, and when to ask for the lock again.
     if token and entry ~= own_entry then
       listeners, refused = count_subscribers(channel)
     end

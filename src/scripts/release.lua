@@ -17,15 +17,15 @@
 --
 -- Returns:
 --   {OK, refused}            The lock is released.
---   {HELD, holder, refused}  Somebody else holds the lock.
---   {FREE, '', refused}      Nobody holds the lock.
+--   {HELD, holder, refused}  The caller did not hold the lock; `holder` did.
+--   {FREE, '', refused}      Nobody held the lock, not even the caller.
 --   {ASK_AGAIN, code}        The code is OK, HELD or FREE, as above.  But the queue is so long
 --                            that the script may not have found the next live waiter yet.  Call
 --                            the script again.
 -- refused is 0, or the server's error if it refuses to notify the next waiter.  That waiter
 -- gets the lock when it next asks for it.
 --
--- A request that arrives twice takes effect only once, since the token is the same.
+-- A request that arrives twice takes effect only once: the second time, its token holds nothing.
 --
 -- ZREM comes first, even if the caller is not in the queue.  A server whose memory is full allows a
 -- script whose first write needs no memory.  And a replica, whose data may be old, refuses this

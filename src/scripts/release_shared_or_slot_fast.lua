@@ -26,7 +26,7 @@ call('DEL', KEYS[2])
 -- ZADD comes before ZREM: Redis deletes a set without members, and its expiry with it.
 if ARGV[2] ~= '' then call('ZADD', KEYS[1], 0, ARGV[2]) end
 call('ZREM', KEYS[1], ARGV[1])
--- The key has to expire together with the last lease in it.
+-- The key has to expire when the last of the remaining leases does.
 local last_end = call('ZRANGE', KEYS[1], -1, -1, 'WITHSCORES')[2]
 if last_end and tonumber(last_end) > now then
   -- A server may write the score as 1.8e+12, which PEXPIREAT does not accept.

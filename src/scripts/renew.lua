@@ -1,12 +1,12 @@
 -- renew.lua: renews an exclusive lock.
 --
--- KEYS: 1 the lock, and no other key.  The others, such as the queue, may not exist, and while a
+-- KEYS: 1 the lock.  Its other keys, such as the queue, are left out: they might not exist.  While
 --   Redis Cluster moves a lock to another server, it refuses scripts that name a missing key.
 -- ARGV: 1 the caller's token, 2 the TTL in ms
 --
 -- Returns:
 --   {OK}            The lock is renewed: the lease lasts its full time again.
---   {HELD, holder}  Somebody else holds the lock.
+--   {HELD, holder}  Somebody else holds the lock.  holder is '' if the key is not a string.
 --   {FREE, ''}      Nobody holds the lock.
 --   {ASK_AGAIN}     There are nested runs: call renew_any.lua.  This script has changed
 --                   nothing.

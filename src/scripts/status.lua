@@ -9,16 +9,16 @@
 -- Returns {kind, type, ms, holders, waiting, waiters, marker, marker ms, fence, now, job,
 -- runs}:
 --   kind       how the lock is held: 'x0' (exclusive), 's0' (shared) or 'jN' (N slots); '' if it
---              is free; 'odd' if the key is neither a string nor a sorted set made by rlock
+--              is free; 'odd' if the key is neither a sorted set made by rlock nor any string
 --   type       the Redis type of the lock's key
 --   ms         how long until the lock's key expires; -1 if it never does, -2 if there is no key
 --   holders    three values for each holder: token, ms until the lease expires, and slot or -1.
 --              If another program has written the key, the token is its value, cut to 640 bytes.
 --   waiting    the length of the queue
 --   waiters    four values for each of the first 1000 waiters: kind, TTL, token, and alive.
---              alive is 0 if the server says that the waiter is not subscribed, otherwise 1.
+--              alive is 1, unless the server says that nobody listens on the waiter's channel.
 --   marker     the last success, for --once, or ''
---   marker ms  how long until the marker expires
+--   marker ms  how long until the marker expires; -2 if there is none
 --   fence      the last fencing token, or ''
 --   now        the time of this server's clock, in ms since 1970
 --   job        the record of the job's last success, for --every, or ''

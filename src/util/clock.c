@@ -29,7 +29,7 @@ clock_wall_ms(void)
 	return read_clock_ms(CLOCK_REALTIME);
 }
 
-/* Returns the time at + ms.  If the sum overflows, returns CLOCK_NEVER, a time that never comes. */
+/* Returns `at` plus `ms`.  If the sum overflows, returns CLOCK_NEVER, a time that never comes. */
 int64_t
 clock_add(int64_t at, int64_t ms)
 {

@@ -63,8 +63,8 @@ token_holder_init(struct token_holder *holder, const char *note)
 	holder->note = note == NULL ? "" : note;
 }
 
-/* Cuts the text to max bytes, and appends ':' and that text, percent-escaped.  Escaping
- * can make it three times as long.  Returns the new end. */
+/* Appends ':' and at most max bytes of text, percent-escaped.  Escaping can make the text three
+ * times as long.  Returns a pointer to the final NUL. */
 static char *
 append_field(char *end, const char *text, size_t max)
 {
@@ -244,7 +244,7 @@ token_parse(const char *text, size_t len, bool raw, struct token_fields *f)
 		read_fields(text + head, len - head, raw, f);
 }
 
-/* Returns a random number from 0 to bound - 1, or 0 if bound is 0.  No token is involved. */
+/* Returns a random number from 0 to bound - 1, or 0 if bound is 0.  It varies waiting times. */
 uint32_t
 token_random_number(uint32_t bound)
 {

@@ -21,7 +21,7 @@
 
 /*
  * What a token says about the process that made it.  It is collected without
- * asking a name service, which might never answer: `user` is "root" for uid 0,
+ * asking DNS or LDAP, which might never answer: `user` is "root" for uid 0,
  * otherwise $LOGNAME, or $USER, or the digits of the uid.  Host and user are
  * cut to 64 and 32 bytes.
  */
@@ -30,7 +30,7 @@ struct token_holder {
 	char	 user[33];
 	long	 pid;
 	int64_t	 started_ms;	/* when rlock started, in ms since 1970 */
-	const char *note;	/* "" if there is none */
+	const char *note;	/* the text of --note, or "" */
 };
 
 /* Collects the data of this process.  note may be NULL, and is not copied. */
@@ -42,8 +42,8 @@ void token_holder_init(struct token_holder *holder, const char *note);
  * 0, or -1 if the system has no random numbers. */
 int token_make(const struct token_holder *holder, const char *lock, char *out);
 
-/* Whether text is a token that rlock made: "rlock:1:", 32 lower-case hex
- * digits, and then ':' or the end. */
+/* Whether text has the form of a token: "rlock:1:", 32 lower-case hex digits, and then ':' or the
+ * end.  This does not tell whether the token holds a lock. */
 bool token_is_valid(const char *text, size_t len);
 
 /* Whether text is the placeholder that keeps a lock taken after its run has ended,
@@ -56,7 +56,7 @@ bool token_is_placeholder(const char *text, size_t len);
 
 /* The fields of a token; "" or -1 where one is missing. */
 struct token_fields {
-	bool	 valid;		/* the text is a token or placeholder that rlock made; if not, the
+	bool	 valid;		/* the text has the form of a token or placeholder; if not, the
 				 * other fields are empty */
 	bool	 min_hold;	/* the text is the placeholder of --min-hold */
 	char	 host[TOKEN_FIELD_MAX];

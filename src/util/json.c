@@ -6,9 +6,8 @@
 
 #include "util/text.h"
 
-/* Writes a JSON string.  A byte that is not UTF-8 becomes U+FFFD and its two hex
- * digits, so that names that differ only in such bytes still differ in the
- * output. */
+/* Writes a JSON string.  A byte that is not valid UTF-8 becomes U+FFFD, followed by the byte's
+ * value in two hex digits.  So texts that differ only in such bytes still differ in the output. */
 static int
 put_string(struct buf *out, const char *text)
 {

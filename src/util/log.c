@@ -22,7 +22,7 @@
 #include "util/signals.h"
 #include "util/text.h"
 
-#define LINE_LEN 512 /* the longest line in bytes, including the line feed */
+#define LINE_LEN 512 /* the longest line in bytes, except with --log json */
 /* a line shows at most this many bytes of the lock's name */
 #define LOCK_NAME_LEN 100
 #define INTERRUPT_EVERY_NS 20000000
@@ -115,9 +115,9 @@ log_on_timer_signal(int number, siginfo_t *info, void *context)
 }
 
 /*
- * Writes the line to stderr, and gives up at the latest when the timer has
- * interrupted write(2) twice.  Then deletes the timer.  The caller must have blocked
- * all signals, including SIGTTOU: otherwise a terminal with TOSTOP set would pause rlock
+ * Starts the timer, writes the line to stderr, and deletes the timer.  If the timer interrupts
+ * write(2) after a part of the line, there is one more try for the rest.  The caller must have
+ * blocked all signals, including SIGTTOU: otherwise a terminal with TOSTOP set would pause rlock
  * when it writes from the background.
  */
 static bool
@@ -263,7 +263,7 @@ log_say(enum log_level level, const char *fmt, ...)
 }
 
 /* Prints a message, as log_say does.  With --log json, the line also has the name and the fields of
- * the event, and event->detail instead of `level` decides whether it needs -v. */
+ * the event, and `level` is ignored: the line needs -v only if event->detail is true. */
 void
 log_say_event(enum log_level level, const struct log_event *event,
     const char *fmt, ...)

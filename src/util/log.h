@@ -59,7 +59,7 @@ struct log_event {
 					 * NULL or "" if there is none */
 };
 
-/* Initializes a struct log_event that has a name and none of the numbers. */
+/* Sets the name of an event, and all its numbers to -1.  Example: { LOG_EVENT("lost") } */
 #define LOG_EVENT(event_name) \
 	.name = (event_name), .wait_ms = -1, .hold_ms = -1, .ttl_ms = -1, \
 	.left_ms = -1, .fence = -1
@@ -81,8 +81,8 @@ bool log_is_json(void);
 /*
  * Shows a line that the next call replaces, such as a countdown; log_say and
  * log_erase_progress erase it.  The line is cut to the width of the terminal.  It
- * is not shown if the terminal can't erase a line (TERM is empty or "dumb").  The
- * caller has to check that stderr is a terminal.
+ * is not shown with LOG_LEVEL_QUIET or --log json, or if the terminal can't erase a line (TERM is
+ * empty or "dumb").  The caller has to check that stderr is a terminal.
  */
 void log_show_progress(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 bool log_can_show_progress(void);

@@ -215,7 +215,6 @@ poll_ignoring_errors(struct loop *loop, int n)
 		loop->fds[i].revents = i == POLL_SIGNALS ? POLLIN : 0;
 }
 
-/* Fills in the array for poll(2), and returns the number of its elements. */
 static int
 fill_poll_array(struct loop *loop)
 {
@@ -235,7 +234,7 @@ fill_poll_array(struct loop *loop)
 	return n;
 }
 
-/* Returns NULL if the watch was removed after the call of poll(2). */
+/* Returns the watch at this index of loop->fds, or NULL if a callback has removed it since poll. */
 static struct loop_watch *
 find_watch(const struct loop *loop, int poll_index)
 {
@@ -246,8 +245,8 @@ find_watch(const struct loop *loop, int poll_index)
 	return w;
 }
 
-/* Waits until something happens, and then calls the callbacks: first those of urgent timers
- * (which protect the lock), then of descriptors and signals, then of the other timers. */
+/* Waits until something happens, and then calls the callbacks: first those of urgent timers (such
+ * as the one that kills the command), then of descriptors and signals, then of the other timers. */
 static void
 wait_and_dispatch(struct loop *loop)
 {

@@ -38,7 +38,7 @@ struct loop_watch {
 
 struct loop_timer {
 	int64_t		   at;		/* when to call fn; CLOCK_NEVER if the timer is not set */
-	bool		   urgent;	/* runs before descriptors are read */
+	bool		   urgent;	/* once due, it runs before descriptors are read */
 	loop_timer_fn	   fn;
 	void		  *arg;
 	struct loop_timer *next;
@@ -65,7 +65,7 @@ void loop_handle_pending_signals(struct loop *loop);
  * all fields but poll_index and `next`. */
 void loop_watch_add(struct loop *loop, struct loop_watch *w);
 
-/* Stops watching w->fd, and sets it to -1.  w need not have been added. */
+/* Stops watching w->fd, and sets it to -1 without closing it.  w need not have been added. */
 void loop_watch_remove(struct loop *loop, struct loop_watch *w);
 
 /* Initializes a timer, but does not set it.  Must be called before anything

@@ -17,12 +17,12 @@
  */
 int parse_duration(const char *text, int64_t *ms, const char **why);
 
-/* Parses a decimal number without a sign.  A number below min or above max is an error. */
+/* Parses a text that consists only of decimal digits.  A value outside [min, max] is an error. */
 int parse_count(const char *text, int64_t min, int64_t max, int64_t *value,
     const char **why);
 
-/* Parses the number at the beginning of *text, and moves *text past it and the blank that
- * has to follow.  Returns 0, or -1 if either is missing; *text may then have moved. */
+/* Parses the decimal digits at the beginning of *text, and moves *text past them and the blank that
+ * has to follow.  Returns 0, or -1 if the text has another form; *text may then have moved. */
 int parse_number_and_blank(const char **text, int64_t *value);
 
 /* The value of a hex digit, upper or lower case; -1 for any other character. */

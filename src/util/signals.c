@@ -12,9 +12,9 @@
 
 #include "util/parse.h"
 
-/* The number that SIGRTMIN has for the commands that rlock runs.  If rlock is built
- * with musl, most commands still use glibc, where SIGRTMIN has another number.  The
- * Makefile then defines this macro as that number. */
+/* The number that SIGRTMIN has for the commands that rlock runs.  Most of them use glibc, even if
+ * rlock is built with musl, where SIGRTMIN has another number.  For a build with musl, the Makefile
+ * defines this macro as the number in glibc. */
 #ifndef SIGNAL_RTMIN_OF_COMMANDS
 #define SIGNAL_RTMIN_OF_COMMANDS SIGRTMIN
 #endif

@@ -41,9 +41,9 @@ enum signal_action signal_effect_on_self(int number);
 
 /*
  * signal_mask_block_all and signal_mask_change make the system call directly.  libc's sigprocmask
- * can't block the signals that libc uses itself (32 and 33, with musl also 34).  With that
- * function, such a signal could end rlock, and rlock could not pass its exact original mask on to
- * the command.
+ * can't block the signals that libc uses itself (32 and 33, with musl also 34).  If rlock used
+ * sigprocmask, such a signal could end rlock, and rlock could not pass its exact original mask on
+ * to the command.
  */
 
 /*

@@ -130,15 +130,15 @@ text_len_fitting_bytes(const char *text, size_t len, size_t max)
 	return i;
 }
 
-/* Returns the greatest number of terminal columns that the first UTF-8 character of text can
- * take, or 0 if text begins with a continuation byte. */
+/* Estimates how many terminal columns the first UTF-8 character of text takes.  A character that
+ * might be wide counts as 2.  Returns 0 if text begins in the middle of a character. */
 static size_t
 columns_of_char(const char *text, size_t len)
 {
 	unsigned char byte = (unsigned char)text[0];
 
 	if (byte == 0xe2 && len > 1 && (unsigned char)text[1] < 0x8c)
-		return 1; /* U+2000 to U+22FF: punctuation, arrows and other narrow symbols */
+		return 1; /* U+2000 to U+22FF are narrow, such as arrows */
 	return (byte & 0xc0) == 0x80 ? 0 : byte < 0xe0 ? 1 : 2;
 }
 

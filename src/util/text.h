@@ -39,10 +39,9 @@ size_t text_count_columns(const char *text, size_t len);
 /* Returns how many bytes of text fit into this many columns. */
 size_t text_len_fitting_columns(const char *text, size_t len, size_t columns);
 
-/* Writes a number to out, which must have room for 21 bytes.  Returns a pointer to the
- * terminating NUL, as stpcpy(3) does.  Code that every run executes calls this function
- * and text_format_seconds instead of printf(3), which took 40 % of the instructions of a
- * run. */
+/* Writes a number in decimal to out, which must have room for 21 bytes.  Returns a pointer to the
+ * terminating NUL, as stpcpy(3) does.  This function and text_format_seconds exist because
+ * printf(3) is slow: it took 40 % of the CPU instructions of a run. */
 char *text_put_number(char *out, int64_t number);
 
 /* Writes ms as seconds ("3.25" for 3250) to out, which needs 24 bytes.  Returns out. */
@@ -58,8 +57,8 @@ void text_free_secret(char *secret);
 
 #define TEXT_TIME_MAX_MS INT64_C(253402300799999) /* the end of the year 9999, in ms since 1970 */
 
-/* Writes ms since 1970 to out as local time, to the second, or "" if that is
- * not a valid time.  Returns out. */
+/* Writes a time, given in ms since 1970, to out as local time, such as "2026-12-17 08:19:29".
+ * Writes "" if the time is negative or after TEXT_TIME_MAX_MS.  Returns out. */
 const char *text_format_time(int64_t ms, char *out, size_t cap);
 
 #endif
