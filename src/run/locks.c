@@ -228,6 +228,7 @@ locks_acquire_again(void *arg)
 		return;
 	}
 	l->acquired_count = 0;
+	l->outcome->failed_key = NULL;
 	for (i = 0; i < l->count; i++) {
 		if (replace_waiter_and_lease(&l->locks[i]) == -1) {
 			l->handlers->ended(l->arg);

@@ -108,13 +108,14 @@ nothing_left() { is "$(r keys "*$K.*")" ''; }
 
 @test "one is lost while it waits: it waits for all of them again" {
   hold_one "$B"
-  bg "$RLOCK" -t 1 -k "$A" -k "$B" -- "$RLOCK" --status "$A" >"$T/out" 2>&1
+  bg "$RLOCK" -t 1 -k "$A" -k "$B" --report "$T/report" -- "$RLOCK" --status "$A" >"$T/out" 2>&1
   wait_key "rlock:queue:{lock:$B}"
   r del "lock:$A" >/dev/null
   wait_line "$T/out" "^rlock: $A: lock lost while waiting for another lock: it was deleted or has expired; waiting for all locks again$"
   end_other
   ended "$PID"
   is "$status" 0
+  is "$(fact "$T/report" failed_key)" ''
   wait_line "$T/out" "^$A: held, exclusive$"
   nothing_left
 }
