@@ -85,6 +85,7 @@ write_and_rename(int fd, const struct buf *text, const char *name,
     const char *target, const struct stat *replaced)
 {
 	mode_t mode = get_default_file_mode();
+	struct stat st;
 	int saved;
 
 	/* Keep mode and group of the old file: somebody may have changed them
@@ -92,7 +93,7 @@ write_and_rename(int fd, const struct buf *text, const char *name,
 	 * not set the group, it does not keep the mode either: the permissions
 	 * of the old group would then apply to another one. */
 	if (replaced != NULL &&
-	    (replaced->st_gid == getegid() ||
+	    ((fstat(fd, &st) == 0 && st.st_gid == replaced->st_gid) ||
 		fchown(fd, (uid_t)-1, replaced->st_gid) == 0))
 		mode = replaced->st_mode & 0777;
 	if (fchmod(fd, mode) == 0 && write_all(fd, text) == 0 &&

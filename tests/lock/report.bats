@@ -310,3 +310,12 @@ assert d["outcome"] == "ran" and d["token"].startswith("rlock:1:"), d' "$T/r"
     [ ! -e "$T/r" ] || not grep -q sEcReT "$T/r"
   done
 }
+
+@test "the file keeps its group in a directory that gives new files another one" {
+  [[ $(id -u) -eq 0 ]] || skip "changing the group takes root"
+  install -d -m 2755 -g 65534 "$T/setgid"
+  install -m 640 -g "$(id -g)" /dev/null "$T/setgid/report"
+  "$RLOCK" -k "$K" --report "$T/setgid/report" -- true
+  is "$(fact "$T/setgid/report" outcome)" ran
+  is "$(stat -c '%g %a' "$T/setgid/report")" "$(id -g) 640"
+}
