@@ -240,7 +240,9 @@ compare(struct view *before, struct view *now, const struct run *caller,
 				    id_of(h->run), name_of(h->run));
 			rules_check_order(before, now, h);
 		}
-		if (old == NULL || h->run == caller) {
+		/* A late grant to an old token says nothing about the lease of the command. */
+		if ((old == NULL || h->run == caller) &&
+		    h->token == h->run->tokens) {
 			h->run->lease_until = h->until;
 			h->run->lost_by_fault = false;
 		}
