@@ -85,6 +85,8 @@ redirect_script(struct redis_client *client, const struct words *w)
 	if (error == NULL)
 		return false;
 	put_error(&client->out, error);
+	if (c->process == NULL)
+		c->run->missed_redirect = true;
 	trace(TRACE_SERVER, "%d: %s by rlock %d for lock %c answers %s",
 	    client->address, rules_script_name(&w->at[1]), id_of(c->run),
 	    name_of(c->run), error);

@@ -100,6 +100,9 @@ static struct {
 	[RELEASED_HIT] = { "released",
 	    "rlock was killed, or could not reach the server before the lease ended",
 	    0 },
+	[RELEASED_MOVED] = { "released",
+	    "an old request was carried out late, and a cluster moved the lock before the release behind it arrived",
+	    0 },
 	[RELEASED_LATE] = { "released",
 	    "an old request was carried out late, and the release behind it is still under way",
 	    0 },
@@ -177,6 +180,8 @@ check_expired(const struct holder *h)
 		(void)excused(RELEASED_RESTORED);
 	else if (network_is_late(r))
 		(void)excused(RELEASED_LATE);
+	else if (h->granted_late && r->missed_redirect)
+		(void)excused(RELEASED_MOVED);
 	else if (h->forgotten ||
 	    (r->ended_well &&
 		r->ended_at + r->ttl_us / 50 + 5 * MS < r->told_until))
@@ -231,9 +236,11 @@ compare(struct view *before, struct view *now, const struct run *caller,
 			h->proven = h->proven || old->proven;
 			h->restored = old->restored;
 			h->counted = old->counted;
+			h->granted_late = old->granted_late;
 			h->forgotten = old->forgotten ||
 			    (h->run == caller && h->token < token);
 		} else {
+			h->granted_late = h->token < h->run->tokens;
 			if (!h->proven && !network_listens(h->run))
 				break_rule(h->run->lock, "dead",
 				    "rlock %d gets lock %c, and does not listen any more",

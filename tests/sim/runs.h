@@ -48,6 +48,7 @@ struct run {
 	int		 rank;		/* in the queue, when it last asked */
 	bool		 left_behind;	/* a cluster has begun to move its lock, and no script of
 					   the run has been carried out since */
+	bool		 missed_redirect; /* by a cluster, on a connection that it had closed */
 	bool		 asks_again;	/* the server has told it to, at once */
 	int64_t		 missing_since;	/* from the queue; NEVER: it is not */
 	int64_t		 unwell_at;	/* when a look at the server last found it paused, or cut

@@ -20,6 +20,7 @@ struct holder {
 	int		 token;		/* of its run: 1 is the first */
 	int64_t		 until;		/* when the lease ends */
 	bool		 proven;	/* its run has asked since, and knows */
+	bool		 granted_late;	/* after the run had made a new token */
 	bool		 forgotten;	/* its run uses a later token now */
 	bool		 restored;	/* a failover brought it back */
 	bool		 counted;	/* as a dead waiter, by rules.c */
