@@ -86,6 +86,9 @@ static struct {
 	[PROMPT_QUEUE] = { "prompt",
 	    "the lock or the queue was lost while the first waiter was dead or the lock had moved, and the others look every four seconds",
 	    0 },
+	[PROMPT_FAR_BACK] = { "prompt",
+	    "the lock was granted to a dead waiter, and the next live one was so far back in the queue that it asks less often",
+	    0 },
 	[PROMPT_ASKING] = { "prompt",
 	    "the first waiter was asking, and its request arrived in two pieces, so it was removed from the queue, and asks again after 50 ms",
 	    0 },
@@ -444,8 +447,10 @@ rules_after_script(struct redis_client *client, const struct words *call,
 		r->left_behind = false;
 	if (is_new && token == r->tokens)
 		rules_asked_as_new(r);
-	if (c->waits)
+	if (c->waits) {
 		r->rank = rank_in(reply);
+		r->asked_at = world_now;
+	}
 	if (asks && strcmp(argv[1].data, "2") == 0 &&
 	    atoi(reply + 5) != SCRIPT_SUPERSEDED && r->missing_since != NEVER &&
 	    !servers[0].redis.refuses_publish)

@@ -27,6 +27,7 @@ static struct free_lock {
 	int dead_grants;	 /* since then, ... */
 	int dead;		 /* and how many dead waiters were ahead */
 	int64_t lost_at;	 /* by a fault, the last time; 0: never */
+	int64_t far_back_at;	 /* when asks_less_often last applied */
 	/* for the rule 'first' */
 	const struct run *head; /* of the queue, while nobody holds the lock */
 	int64_t head_since;
@@ -186,6 +187,17 @@ was_lost_behind_dead(const struct free_lock *l, int64_t limit)
 	    world_now < l->lost_at + OTHERS_LOOK + limit;
 }
 
+/* Behind more than 100 others, a waiter pauses for 40 ms for each of them, up to 30 seconds.  It
+ * does not learn that the queue has become short in the meantime.  Does that pause still last? */
+static bool
+asks_less_often(const struct run *r)
+{
+	int64_t passed = world_now - r->asked_at;
+
+	return r->rank > 100 && passed < r->rank * 40 * MS &&
+	    passed < 30 * SECOND;
+}
+
 static void
 check_prompt(struct view *v, int lock)
 {
@@ -210,6 +222,8 @@ check_prompt(struct view *v, int lock)
 	}
 	if (l->free_since == NEVER)
 		l->free_since = world_now;
+	if (l->dead_grants > 0 && asks_less_often(first))
+		l->far_back_at = world_now;
 	/* A waiter may die after the lock was granted to it, too. */
 	for (h = v->holders; h < v->holders + v->holder_count; h++) {
 		if (h->proven || run_is_well(h->run))
@@ -232,6 +246,7 @@ check_prompt(struct view *v, int lock)
 	    !((rules_is_coming_back(v, first) ||
 		  was_lost_behind_dead(l, limit)) &&
 		excused(PROMPT_QUEUE)) &&
+	    !(world_now < l->far_back_at + limit && excused(PROMPT_FAR_BACK)) &&
 	    !(world_now < first->asks_soon_by && excused(PROMPT_ASKING)))
 		break_rule(lock, "prompt",
 		    "lock %c has been free for %.3f s, and rlock %d waits for it; %d dead waiters were ahead",

@@ -45,6 +45,7 @@ struct run {
 	bool		 knows_ticket;	/* and has asked with it */
 	int64_t		 joined_at;	/* with this ticket */
 	int64_t		 first_joined_at;	/* with any */
+	int64_t		 asked_at;	/* for the lock, the last time that it had to wait */
 	int		 rank;		/* in the queue, when it last asked */
 	bool		 left_behind;	/* a cluster has begun to move its lock, and no script of
 					   the run has been carried out since */
