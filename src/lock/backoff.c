@@ -3,7 +3,6 @@
 
 #include "util/clock.h"
 #include "util/holder_token.h"
-#include "protocol/lease_times.h"
 
 /* When the connection of a waiter in the queue breaks, the waiter first pauses for up to this
  * long.  The server may have restarted and forgotten the lock.  The holder connects again
@@ -13,6 +12,32 @@
 /* A waiter pauses longer after each failed try or broken connection.  After the server has
  * worked for this long, the pauses start short again. */
 #define WORKING_MS 10000
+
+/* Returns first_ms doubled n times, but at most max_ms. */
+int64_t
+backoff_doubled_ms(int64_t first_ms, int64_t max_ms, int64_t n)
+{
+	int64_t pause = first_ms;
+
+	while (n-- > 0 && pause < max_ms)
+		pause *= 2;
+	return pause < max_ms ? pause : max_ms;
+}
+
+/* The pause before the next try, after a renewal or release has failed n times in a row. */
+int64_t
+backoff_renew_pause_ms(int64_t ttl_ms, int64_t n)
+{
+	return backoff_doubled_ms(ttl_ms / 20 < 50 ? ttl_ms / 20 : 50,
+	    ttl_ms / 10, n - 1);
+}
+
+/* Returns the pause before the next try, after n tries in a row have failed to reach a server. */
+int64_t
+backoff_connect_pause_ms(int64_t n)
+{
+	return backoff_doubled_ms(50, 1000, n - 1);
+}
 
 /* Has the user told rlock not to wait for a busy lock (-n, -w 0 or -r 0)? */
 bool
@@ -91,7 +116,7 @@ backoff_count_failure(struct backoff *b, int64_t now)
 	b->failures++;
 	return randomize_pause(b->queued && b->failures == 1 ?
 		RECONNECT_MS :
-		lease_times_connect_pause_ms(b->failures));
+		backoff_connect_pause_ms(b->failures));
 }
 
 /* Count another try for a busy lock.  Return the pause in ms before that try, or -1 if the retries
@@ -103,6 +128,6 @@ backoff_count_poll(struct backoff *b)
 	    b->polls_in_total >= b->cfg->retries)
 		return -1;
 	b->polls_in_total++;
-	return randomize_pause(lease_times_backoff_ms(b->cfg->retry_delay_ms,
+	return randomize_pause(backoff_doubled_ms(b->cfg->retry_delay_ms,
 	    b->cfg->retry_max_ms, b->polls_in_a_row++));
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * backoff: how long a waiter waits for its lock, and how long it pauses between two tries.
+ * backoff: how long rlock pauses between two tries, and how long a waiter waits for its lock.
  */
 #ifndef RLOCK_BACKOFF_H
 #define RLOCK_BACKOFF_H
@@ -9,6 +9,17 @@
 #include <stdint.h>
 
 #include "options/config.h"
+
+/* The pause after n failed renewals or releases, n >= 1: 50 ms, or TTL/20 if that is shorter,
+ * and twice as long each time, up to TTL/10. */
+int64_t backoff_renew_pause_ms(int64_t ttl_ms, int64_t n);
+
+/* The pause after n failed tries to reach a server, n >= 1: 50 ms, and twice as long
+ * each time, up to 1 s. */
+int64_t backoff_connect_pause_ms(int64_t n);
+
+/* Returns a pause that grows with each try: first_ms doubled n times, but at most max_ms. */
+int64_t backoff_doubled_ms(int64_t first_ms, int64_t max_ms, int64_t n);
 
 /* The caller sets cfg and started_at, the start of the wait.  All other fields begin as zeros. */
 struct backoff {

@@ -3,7 +3,7 @@
 
 #include "util/clock.h"
 #include "util/signals.h"
-#include "protocol/lease_times.h"
+#include "lock/backoff.h"
 
 struct query {
 	struct loop *loop;
@@ -44,7 +44,7 @@ static void
 retry_later_or_give_up(struct query *q)
 {
 	int64_t at =
-	    clock_add(clock_now(), lease_times_connect_pause_ms(++q->failures));
+	    clock_add(clock_now(), backoff_connect_pause_ms(++q->failures));
 
 	if (at >= q->deadline)
 		end_query(q, -1);

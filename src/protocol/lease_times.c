@@ -85,31 +85,6 @@ lease_times_release_deadline(int64_t now, int64_t expires_at,
 				 min(timeout_ms, expires_at - now));
 }
 
-/* Returns first_ms doubled n times, but at most max_ms. */
-int64_t
-lease_times_backoff_ms(int64_t first_ms, int64_t max_ms, int64_t n)
-{
-	int64_t pause = first_ms;
-
-	while (n-- > 0 && pause < max_ms)
-		pause *= 2;
-	return min(pause, max_ms);
-}
-
-/* The pause before the next try, after a renewal or release has failed n times in a row. */
-int64_t
-lease_times_renew_pause_ms(int64_t ttl_ms, int64_t n)
-{
-	return lease_times_backoff_ms(min(50, ttl_ms / 20), ttl_ms / 10, n - 1);
-}
-
-/* Returns the pause before the next try, after n tries in a row have failed to reach a server. */
-int64_t
-lease_times_connect_pause_ms(int64_t n)
-{
-	return lease_times_backoff_ms(50, 1000, n - 1);
-}
-
 /* Returns how long a waiter in the queue pauses before it asks for the lock again.  The holder's
  * lease expires in left_ms, or never if that is -1.  jitter is a random number from 0 to 99. */
 int64_t

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * lease_times: computes when to renew a lock, and when to stop the command if that fails.  It
- * also computes how long rlock waits for an answer, and how long it pauses before another try.
+ * also computes how long rlock waits for an answer, and when a waiter in the queue asks again.
  * Most of these times depend on the TTL, which is the length of a lease (-t).
  *
  * rlock starts timing a lease just before it sends the request that acquires or renews the
@@ -59,17 +59,6 @@ int64_t lease_times_vote_timeout_ms(int64_t ttl_ms);
  * timeout_ms, since the release may still have to store the outcome for --history. */
 int64_t lease_times_release_deadline(int64_t now, int64_t expires_at,
     int64_t timeout_ms);
-
-/* The pause after n failed renewals or releases, n >= 1: 50 ms, or TTL/20 if that is shorter,
- * and twice as long each time, up to TTL/10. */
-int64_t lease_times_renew_pause_ms(int64_t ttl_ms, int64_t n);
-
-/* The pause after n failed tries to reach a server, n >= 1: 50 ms, and twice as long
- * each time, up to 1 s. */
-int64_t lease_times_connect_pause_ms(int64_t n);
-
-/* Returns a pause that grows with each try: first_ms doubled n times, but at most max_ms. */
-int64_t lease_times_backoff_ms(int64_t first_ms, int64_t max_ms, int64_t n);
 
 /*
  * A waiter is notified when it is granted the lock, but not when a lease expires.  So waiters

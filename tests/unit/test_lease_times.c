@@ -6,6 +6,7 @@
 
 #include "check.h"
 #include "protocol/lease_times.h"
+#include "lock/backoff.h"
 
 #define YEAR_MS INT64_C(31622400000) /* 366 days: the longest */
 #define LONG_MS (INT64_C(1) << 53)   /* the longest duration */
@@ -131,19 +132,19 @@ backoff(void)
 	int64_t n;
 
 	for (n = 0; n < 6; n++)
-		CHECK_EQ(lease_times_backoff_ms(100, 1000, n), want[n]);
-	CHECK_EQ(lease_times_backoff_ms(1000, 1000, 0), 1000);
-	CHECK_EQ(lease_times_backoff_ms(1000, 1000, 50), 1000);
+		CHECK_EQ(backoff_doubled_ms(100, 1000, n), want[n]);
+	CHECK_EQ(backoff_doubled_ms(1000, 1000, 0), 1000);
+	CHECK_EQ(backoff_doubled_ms(1000, 1000, 50), 1000);
 	/* The first is longer than the longest: the longest counts. */
-	CHECK_EQ(lease_times_backoff_ms(5000, 1000, 0), 1000);
-	CHECK_EQ(lease_times_backoff_ms(5000, 1000, 9), 1000);
+	CHECK_EQ(backoff_doubled_ms(5000, 1000, 0), 1000);
+	CHECK_EQ(backoff_doubled_ms(5000, 1000, 9), 1000);
 	/* No overflow, and no long loop. */
-	CHECK_EQ(lease_times_backoff_ms(1, LONG_MS, 63), LONG_MS);
-	CHECK_EQ(lease_times_backoff_ms(1, LONG_MS, INT64_MAX), LONG_MS);
-	CHECK_EQ(lease_times_backoff_ms(LONG_MS, LONG_MS, INT64_MAX), LONG_MS);
+	CHECK_EQ(backoff_doubled_ms(1, LONG_MS, 63), LONG_MS);
+	CHECK_EQ(backoff_doubled_ms(1, LONG_MS, INT64_MAX), LONG_MS);
+	CHECK_EQ(backoff_doubled_ms(LONG_MS, LONG_MS, INT64_MAX), LONG_MS);
 	for (n = 0; n < 60; n++)
-		CHECK(lease_times_backoff_ms(3, LONG_MS, n) <=
-		    lease_times_backoff_ms(3, LONG_MS, n + 1));
+		CHECK(backoff_doubled_ms(3, LONG_MS, n) <=
+		    backoff_doubled_ms(3, LONG_MS, n + 1));
 }
 
 static void
@@ -151,21 +152,21 @@ pauses(void)
 {
 	int64_t ttl, n, sum;
 
-	CHECK_EQ(lease_times_renew_pause_ms(30000, 1), 50);
-	CHECK_EQ(lease_times_renew_pause_ms(30000, 2), 100);
-	CHECK_EQ(lease_times_renew_pause_ms(30000, 20), 3000);
-	CHECK_EQ(lease_times_renew_pause_ms(200, 1), 10);
-	CHECK_EQ(lease_times_renew_pause_ms(200, 9), 20);
-	CHECK_EQ(lease_times_connect_pause_ms(1), 50);
-	CHECK_EQ(lease_times_connect_pause_ms(5), 800);
-	CHECK_EQ(lease_times_connect_pause_ms(6), 1000);
-	CHECK_EQ(lease_times_connect_pause_ms(INT64_MAX), 1000);
+	CHECK_EQ(backoff_renew_pause_ms(30000, 1), 50);
+	CHECK_EQ(backoff_renew_pause_ms(30000, 2), 100);
+	CHECK_EQ(backoff_renew_pause_ms(30000, 20), 3000);
+	CHECK_EQ(backoff_renew_pause_ms(200, 1), 10);
+	CHECK_EQ(backoff_renew_pause_ms(200, 9), 20);
+	CHECK_EQ(backoff_connect_pause_ms(1), 50);
+	CHECK_EQ(backoff_connect_pause_ms(5), 800);
+	CHECK_EQ(backoff_connect_pause_ms(6), 1000);
+	CHECK_EQ(backoff_connect_pause_ms(INT64_MAX), 1000);
 	for (ttl = 100; ttl <= YEAR_MS; ttl = next_ttl(ttl)) {
 		sum = 0;
 		for (n = 1; n < 50; n++) {
-			CHECK(lease_times_renew_pause_ms(ttl, n) > 0);
-			CHECK(lease_times_renew_pause_ms(ttl, n) <= ttl / 10);
-			sum += lease_times_renew_pause_ms(ttl, n);
+			CHECK(backoff_renew_pause_ms(ttl, n) > 0);
+			CHECK(backoff_renew_pause_ms(ttl, n) <= ttl / 10);
+			sum += backoff_renew_pause_ms(ttl, n);
 			/* Never a busy loop: a few times a lease at most. */
 			if (n == 16)
 				CHECK(sum >= min(ttl, 50000) / 2);
