@@ -49,29 +49,14 @@ config_get_key(const struct config *cfg, int i)
 	return i == 0 ? cfg->key : cfg->more_keys[i - 1];
 }
 
-/* Copies the settings for one of the locks given with -k.  i counts these locks from 0, sorted by
- * name.  *is_first_key says whether this lock came first on the command line.  Only then does the
- * copy keep --once, --min-hold, --every, --history and --fence. */
+/* Copies the settings for the lock of the i-th -k, counted from 0.  --once, --min-hold, --every,
+ * --history and --fence apply only to the first one. */
 void
-config_copy_for_lock(const struct config *cfg, int i, struct config *copy,
-    bool *is_first_key)
+config_copy_for_lock(const struct config *cfg, int i, struct config *copy)
 {
-	int key, other, smaller;
-
-	/* Find the key that would be at index i if the keys were sorted.  All runs take their locks
-	 * in this order, so that two runs cannot deadlock. */
-	for (key = 0; key < cfg->key_count; key++) {
-		smaller = 0;
-		for (other = 0; other < cfg->key_count; other++)
-			smaller += strcmp(config_get_key(cfg, other),
-				       config_get_key(cfg, key)) < 0;
-		if (smaller == i)
-			break;
-	}
 	*copy = *cfg;
-	copy->key = config_get_key(cfg, key);
-	*is_first_key = key == 0;
-	if (*is_first_key)
+	copy->key = config_get_key(cfg, i);
+	if (i == 0)
 		return;
 	copy->once_ms = copy->min_hold_ms = copy->every_ms = 0;
 	copy->history = 0;

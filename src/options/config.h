@@ -155,13 +155,9 @@ const char *config_get_key(const struct config *cfg, int i);
 /* Adds the name of a lock.  Returns -1 if there are too many. */
 int config_add_key(struct config *cfg, const char *key);
 
-/*
- * With several -k, writes the settings for one of the locks to *copy.  The locks are numbered
- * from 0, in the byte order of their names.  Options such as --once apply only to the lock of
- * the first -k, and *is_first_key says whether lock i is that one.
- */
-void config_copy_for_lock(const struct config *cfg, int i, struct config *copy,
-    bool *is_first_key);
+/* Copies the settings for the lock of the i-th -k, counted from 0.  --once, --min-hold, --every,
+ * --history and --fence apply only to the first one. */
+void config_copy_for_lock(const struct config *cfg, int i, struct config *copy);
 
 /* Frees what check_options_and_complete and endpoint_parse have allocated.  Other strings
  * belong to argv and the environment. */

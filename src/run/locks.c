@@ -238,17 +238,35 @@ locks_acquire_again(void *arg)
 	locks_request_next(l);
 }
 
+/* Returns which -k, counted from 0, comes at `place` if the names are sorted.  All runs take their
+ * locks in this order, so that two runs cannot deadlock. */
+static int
+find_key_in_sorted_order(const struct config *cfg, int place)
+{
+	int key, other, smaller;
+
+	for (key = 0; key < cfg->key_count; key++) {
+		smaller = 0;
+		for (other = 0; other < cfg->key_count; other++)
+			smaller += strcmp(config_get_key(cfg, other),
+				       config_get_key(cfg, key)) < 0;
+		if (smaller == place)
+			break;
+	}
+	return key;
+}
+
 /* Prepare l->locks[i].  That array is sorted by the names of the locks, not in the order of -k. */
 static int
 prepare_lock(struct locks *l, int i)
 {
 	struct one_lock *one = &l->locks[i];
 	struct fault *fault = &l->outcome->fault;
-	bool is_first_key;
+	int key = find_key_in_sorted_order(l->cfg, i);
 
 	one->all = l;
-	config_copy_for_lock(l->cfg, i, &one->cfg, &is_first_key);
-	if (is_first_key)
+	config_copy_for_lock(l->cfg, key, &one->cfg);
+	if (key == 0)
 		l->first_key = one;
 	if (client_init(&one->client, &one->cfg, l->front,
 		i == 0 ? NULL : locks_loop(l), fault) == -1)
