@@ -331,8 +331,8 @@ check_cluster(const struct facts *f, struct findings *out)
 		    "%" PRId64 " primaries serve all slots", size);
 }
 
-/* Reports commands that locks use, but that the server does not know.  Such a server is
- * probably a proxy or a service that only resembles Redis. */
+/* Reports commands that locks use, but that the server does not know, as can happen with a proxy.
+ * Leaves out those that only a particular option needs (needed_for). */
 static void
 check_missing_commands(const struct facts *f, struct findings *out)
 {

@@ -39,7 +39,8 @@ probe_ask_server(struct probe *x, const char *const *words, query_fn fn,
 /* --- facts ---------------------------------------------------------------- */
 
 static int
-probe_on_time_reply(void *arg, const struct answer *answer, struct fault *fault)
+probe_on_server_time(void *arg, const struct answer *answer,
+    struct fault *fault)
 {
 	const struct reply *reply = answer->reply;
 	struct facts *f = arg;
@@ -61,12 +62,12 @@ probe_clock_and_round_trip(struct probe *x, struct fault *fault)
 	static const char *const words[] = { "TIME", NULL };
 	int64_t before;
 
-	if (probe_ask_server(x, words, probe_on_time_reply, &x->facts, fault) ==
-	    -1)
+	if (probe_ask_server(x, words, probe_on_server_time, &x->facts,
+		fault) == -1)
 		return -1;
 	before = now_us();
-	if (probe_ask_server(x, words, probe_on_time_reply, &x->facts, fault) ==
-	    -1)
+	if (probe_ask_server(x, words, probe_on_server_time, &x->facts,
+		fault) == -1)
 		return -1;
 	x->facts.round_trip_us = now_us() - before;
 	return 0;

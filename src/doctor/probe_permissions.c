@@ -53,7 +53,7 @@ replace_placeholder(const struct probe *x, const char *word,
  * Without MULTI, EXEC fails, and SUBSCRIBE makes the server refuse normal commands on this
  * connection.  After MULTI, SUBSCRIBE is harmless, since UNSUBSCRIBE follows at once. */
 static bool
-runs_only_in_transaction(const struct permission *permission)
+is_tried_only_after_multi(const struct permission *permission)
 {
 	return strstr(permission->acl, "subscribe") != NULL ||
 	    strcmp(permission->acl, "exec") == 0;
@@ -77,7 +77,7 @@ probe_permissions(struct probe *x, struct fault *fault)
 	     status == 0 && x->permission < PERMISSIONS_COUNT;
 	     x->permission++) {
 		permission = &permissions_table[x->permission];
-		if (runs_only_in_transaction(permission) && !in_transaction)
+		if (is_tried_only_after_multi(permission) && !in_transaction)
 			continue;
 		for (i = 0; permission->words[i] != NULL; i++)
 			words[i] = replace_placeholder(x, permission->words[i],

@@ -20,7 +20,8 @@ struct sentinel_view {
 
 /* Stores the answer to SENTINEL MASTER, which describes the primary, in the view. */
 static int
-sentinel_on_primary(void *arg, const struct answer *answer, struct fault *fault)
+sentinel_on_primary_reply(void *arg, const struct answer *answer,
+    struct fault *fault)
 {
 	const struct reply *reply = answer->reply;
 	struct sentinel_view *view = arg;
@@ -87,8 +88,8 @@ ask_sentinel(const struct config *cfg, int i, struct sentinel_view *view,
 	to->db = 0;
 	status = client_init(&x.client, &x.cfg, NULL, NULL, &fault);
 	if (status == 0)
-		status = probe_ask_server(&x, master, sentinel_on_primary, view,
-		    &fault);
+		status = probe_ask_server(&x, master, sentinel_on_primary_reply,
+		    view, &fault);
 	if (status == 0)
 		status = probe_ask_server(&x, replicas, sentinel_on_replicas,
 		    view, &fault);

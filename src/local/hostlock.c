@@ -161,7 +161,7 @@ join_outer_run(struct hostlock *h, int entry, const struct record *r,
  * Returns true and sets *a, or false if this run still has to take the lock.
  */
 static bool
-acquire_nested(struct hostlock *h, const struct lock *lock, struct answer *a)
+answer_if_nested(struct hostlock *h, const struct lock *lock, struct answer *a)
 {
 	struct record r;
 	int entry = conflict_find_outer_run(h, lock, &r);
@@ -205,7 +205,7 @@ try_to_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 {
 	if (conflict_find_in_tmp_fallback(h, lock, a))
 		return;
-	if (acquire_nested(h, lock, a))
+	if (answer_if_nested(h, lock, a))
 		return;
 	if (!lockfile_try_lock_whole_file(&h->file,
 		kind_is_exclusive(h->kind))) {

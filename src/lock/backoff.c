@@ -26,7 +26,7 @@ backoff_doubled_ms(int64_t first_ms, int64_t max_ms, int64_t n)
 
 /* The pause before the next try, after a renewal or release has failed n times in a row. */
 int64_t
-backoff_renew_pause_ms(int64_t ttl_ms, int64_t n)
+backoff_lease_retry_ms(int64_t ttl_ms, int64_t n)
 {
 	return backoff_doubled_ms(ttl_ms / 20 < 50 ? ttl_ms / 20 : 50,
 	    ttl_ms / 10, n - 1);

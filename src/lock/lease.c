@@ -119,7 +119,7 @@ retry_failed_renewal(struct lease *l, const struct fault *fault, bool broken)
 	l->renewal_fault = *fault;
 	n = l->failures > l->disconnects ? l->failures : l->disconnects;
 	retry_later(l,
-	    broken && n == 1 ? 0 : backoff_renew_pause_ms(l->cfg->ttl_ms, n));
+	    broken && n == 1 ? 0 : backoff_lease_retry_ms(l->cfg->ttl_ms, n));
 	l->fn(l->arg, LEASE_RENEWAL_FAILED, fault);
 }
 
@@ -217,7 +217,7 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 			break;
 		}
 		retry_later(l,
-		    backoff_renew_pause_ms(l->cfg->ttl_ms, ++l->failures));
+		    backoff_lease_retry_ms(l->cfg->ttl_ms, ++l->failures));
 		break;
 	}
 }
@@ -251,7 +251,7 @@ lease_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 		retry_later(l,
 		    l->failures++ == 0 ?
 			0 :
-			backoff_renew_pause_ms(l->cfg->ttl_ms, l->failures));
+			backoff_lease_retry_ms(l->cfg->ttl_ms, l->failures));
 	}
 }
 

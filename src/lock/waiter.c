@@ -226,7 +226,7 @@ waiter_try_last_time_or_end(void *arg)
  * error, repeat the release: the old token may still hold the lock, and this waiter would have to
  * wait until it expires.  Otherwise ask for the lock with a new token. */
 static void
-ask_again_after_release(struct waiter *w, const struct answer *answer)
+retry_after_releasing_old_token(struct waiter *w, const struct answer *answer)
 {
 	if (answer->verdict == VERDICT_ERROR &&
 	    answer->fault.code == FAULT_UNAVAILABLE) {
@@ -249,7 +249,7 @@ waiter_on_answer(void *arg, const struct answer *answer)
 		waiter_handle_answer(w, answer);
 		break;
 	case STATE_CLEANING:
-		ask_again_after_release(w, answer);
+		retry_after_releasing_old_token(w, answer);
 		break;
 	case STATE_LEAVING:
 		/* The release script checks only a limited number of waiters in its search for a

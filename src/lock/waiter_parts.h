@@ -38,7 +38,7 @@ struct waiter {
 	struct fault fault; /* the last failure */
 
 	/* What the server may know about the token. */
-	bool token_used;	/* rlock has tried to send a request for the lock with it */
+	bool token_used;	/* rlock has tried to request the lock with this token */
 	bool token_may_exist;	/* the server may have it as a holder or in the queue */
 	bool token_timed_out;	/* a request got no answer in time: send a release for
 				   this token, and then use a new one */
@@ -50,7 +50,7 @@ struct waiter {
 	bool reported_this_failure; /* a failure was reported: report no other until the server has
 					worked for 10 s, or until this waiter enters the queue */
 	bool reported_waiting;	    /* the lock is busy (used only with several servers) */
-	bool reported_endless;	    /* the holder's lock never expires */
+	bool reported_endless;	    /* the warning that the holder's lock never expires */
 
 	/* handlers->ended gets these values: how the wait has ended, and when the request that
 	 * acquired the lock was sent. */

@@ -59,12 +59,12 @@ struct outcome {
 	 * holder, so if `holder` is set, the server does not count as unreachable. */
 	int64_t	 wait_ms;	/* how long the run waited for the lock */
 	int64_t	 hold_ms;	/* how long the locks were held; -1 if rlock never got them all */
-	int64_t	 renewals;	/* how often the lock was renewed */
+	int64_t	 renewals;	/* how many times the lock was renewed */
 	int64_t	 margin_ms;	/* the shortest time that was left of the lease when the
 				 * lock was renewed or released; -1 if there was no lease */
 	int64_t	 retries;	/* how often rlock asked for the lock again, to poll or after a
 				   failure */
-	char	 token[640];	/* the token with which the run got its first -k, or "" */
+	char	 token[640];	/* the run's token for the lock of the first -k, or "" */
 	char	 holder[400];	/* describes the last other process that was seen holding
 				 * the lock, or "".  For OUTCOME_SUPERSEDED, the newer run */
 	int	 slot;		/* the slot that the run got with -j; -1 if it got none */

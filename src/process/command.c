@@ -235,7 +235,7 @@ command_signal(struct command *c, int signal)
 	    signal == SIGQUIT || signal == SIGTERM;
 
 	if (signal == SIGCONT)
-		command_send_sigcont(c);
+		command_resume(c);
 	else
 		signal_group_and_first_process(c, signal);
 	if (asks_to_end && !c->paused)
@@ -368,7 +368,7 @@ command_pause(struct command *c)
 }
 
 void
-command_send_sigcont(struct command *c)
+command_resume(struct command *c)
 {
 	command_stop_repeating_pause(c);
 	descendants_resume(&c->paused_others);
@@ -407,7 +407,7 @@ command_resume_with_terminal(struct command *c)
 {
 	if (!terminal_lend(&c->terminal, group_of_first_process(c)))
 		return false;
-	command_send_sigcont(c);
+	command_resume(c);
 	return true;
 }
 

@@ -133,7 +133,7 @@ void command_pause(struct command *c);
 
 /* Undo command_pause: resume all processes that it has paused, and stop repeating the pause.  The
  * command's process group gets SIGCONT even if somebody other than rlock has paused it. */
-void command_send_sigcont(struct command *c);
+void command_resume(struct command *c);
 
 /* Stop enforcing command_pause.  This does not resume the command, but if somebody else does, rlock
  * no longer pauses it again. */

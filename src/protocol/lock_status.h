@@ -64,7 +64,7 @@ struct lock_status {
 	struct once_marker		 marker;	/* if done: the run that succeeded */
 	int64_t			 once_marker_left_ms; /* if done: time until --once runs the
 						   command again, or -1 if it never does */
-	int64_t			 fence;		/* the last fencing token, or -1 */
+	int64_t			 fence;		/* the last fencing token; -1 if none is stored */
 	int64_t			 now_ms;	/* the server's clock, in ms since 1970 */
 	struct job		 job;
 	struct job_run		*runs;		/* the last runs, the newest one first */

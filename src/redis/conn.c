@@ -146,7 +146,7 @@ send_output(struct conn *c)
 		for (i = 0; !c->has_sent && i < c->count; i++)
 			c->expected[(c->head + i) % EXPECTED_MAX].sent_at = now;
 		c->has_sent = true;
-		buf_remove_start(&c->out, (size_t)n);
+		buf_remove_prefix(&c->out, (size_t)n);
 	}
 	socket_want_write(c->socket, c->out.len > 0);
 	return 0;

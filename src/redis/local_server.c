@@ -205,7 +205,8 @@ local_server_new(struct loop *loop, const struct endpoint *endpoint,
 	return l;
 }
 
-/* Are the lock files in a /tmp that only this systemd service sees (PrivateTmp=yes)? */
+/* Is the default directory for lock files a /tmp that only this systemd service sees
+ * (PrivateTmp=yes)?  Returns false if the URL names a directory. */
 bool
 local_server_is_in_private_tmp(const struct endpoint *endpoint)
 {

@@ -16,7 +16,7 @@
  * report the result: the lock is free if a majority has answered; otherwise the request has
  * failed. */
 static void
-report_free_or_failure_if_done(struct quorum *q)
+finish_status_if_all_voted(struct quorum *q)
 {
 	struct answer answer = { .op = q->op, .sent_at = q->sent_at };
 	int i, answered = 0, open = 0, refused = 0;
@@ -50,7 +50,7 @@ quorum_count_status_vote(struct member *m, const struct answer *answer)
 	if (!q->asking)
 		return;
 	if (answer == NULL) {
-		report_free_or_failure_if_done(q);
+		finish_status_if_all_voted(q);
 		return;
 	}
 	if (answer->verdict == VERDICT_ERROR) {
@@ -58,7 +58,7 @@ quorum_count_status_vote(struct member *m, const struct answer *answer)
 		    VOTE_UNREACHABLE :
 		    VOTE_REFUSED;
 		quorum_note_first_fault(m, &answer->fault, false);
-		report_free_or_failure_if_done(q);
+		finish_status_if_all_voted(q);
 		return;
 	}
 	*member_vote(m) = VOTE_OK;
@@ -70,7 +70,7 @@ quorum_count_status_vote(struct member *m, const struct answer *answer)
 		same += q->votes[i] == VOTE_OK &&
 		    strcmp(q->members[i].status_holder, m->status_holder) == 0;
 	if (same < majority_size(q->count)) {
-		report_free_or_failure_if_done(q);
+		finish_status_if_all_voted(q);
 		return;
 	}
 	q->asking = q->last_round_failed = false;

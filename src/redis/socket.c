@@ -94,7 +94,7 @@ cancel_attempts_and_lookup(struct socket *w)
 
 /* This attempt has connected: keep its socket, and close the others. */
 static void
-use_attempt(struct socket *w, struct attempt *a)
+keep_connected_attempt(struct socket *w, struct attempt *a)
 {
 	w->fd = a->watch.fd;
 	loop_watch_remove(w->loop, &a->watch);
@@ -145,7 +145,7 @@ socket_on_attempt_done(void *arg, short revents)
 	if (getsockopt(a->watch.fd, SOL_SOCKET, SO_ERROR, &error, &len) == -1)
 		error = errno;
 	if (error == 0) {
-		use_attempt(w, a);
+		keep_connected_attempt(w, a);
 		socket_on_ready(w, revents);
 		return;
 	}
@@ -353,11 +353,11 @@ socket_send(struct socket *w, const void *data, size_t len)
 	}
 	n = send(only->watch.fd, data, len, MSG_DONTWAIT | MSG_NOSIGNAL);
 	if (n > 0)
-		use_attempt(w, only);
+		keep_connected_attempt(w, only);
 	else if (n == -1 && (errno == EPIPE || errno == ECONNRESET)) {
 		/* The server has accepted the connection, written an error and closed it.  Let
 		   the caller read that error, so that a message can quote it. */
-		use_attempt(w, only);
+		keep_connected_attempt(w, only);
 		errno = EAGAIN;
 	} else if (n == -1 && errno != EAGAIN) {
 		/* send(2) has cleared the error of the socket, so socket_on_attempt_done would

@@ -90,7 +90,7 @@ send_encrypted(struct tls_socket *s, int fd)
 		if (n == -1 && errno != EINTR)
 			return note_connection_lost(s, errno);
 		if (n > 0)
-			buf_remove_start(&s->out, (size_t)n);
+			buf_remove_prefix(&s->out, (size_t)n);
 	}
 }
 

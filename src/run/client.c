@@ -40,7 +40,7 @@ check_tls(const struct config *cfg, struct fault *fault)
 /* Fail if TLS is needed but cannot be used.  Warn about settings that are less safe than they
  * seem. */
 static int
-check_server_settings(const struct config *cfg, struct fault *fault)
+check_connection_options(const struct config *cfg, struct fault *fault)
 {
 	if (config_uses_tls(cfg) && check_tls(cfg, fault) == -1)
 		return -1;
@@ -82,7 +82,7 @@ client_init(struct client *c, const struct config *cfg, struct front *front,
 		.cfg = cfg, .loop = loop, .shares_loop = loop != NULL
 	};
 	if (loop == NULL &&
-	    (check_server_settings(cfg, fault) == -1 ||
+	    (check_connection_options(cfg, fault) == -1 ||
 		(c->loop = loop_new(fault)) == NULL))
 		return -1;
 	token_holder_init(&c->self, cfg->note);

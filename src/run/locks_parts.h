@@ -41,7 +41,9 @@ struct locks {
 	bool stopped_waiting;	    /* a signal has told rlock to exit: release the locks without
 				     * waiting for the server's answers */
 	struct one_lock *first_key; /* the lock of the first -k */
-	struct release_options options;	    /* what the release of first_key also stores */
+	/* This is sent with the release of first_key: the time that is left of --min-hold, and the
+	 * run's result for --once, --every and --history. */
+	struct release_options options;
 	struct loop_timer start_over_timer; /* acquires the locks again once all are released */
 	struct loop_timer message_timer;    /* updates the message about the wait */
 	int64_t started_at;

@@ -155,7 +155,7 @@ run_on_front_event(void *arg, enum front_event event, int signal,
 		break;
 	case FRONT_DIED:
 		if (r->phase == PHASE_HOLDING)
-			supervise_kill_after_front_death(&r->supervise);
+			supervise_handle_front_death(&r->supervise);
 		else if (r->phase == PHASE_WAITING)
 			/* Stop waiting for the lock, as if the front had passed on a signal. */
 			run_on_signal_from_front(r, SIGKILL, true);

@@ -27,7 +27,8 @@ supervise_grace_ends_at(const struct supervise *s)
 }
 
 /* Tell the front when to kill the command, in case the worker hangs.  That time is halfway between
- * when the worker would kill the command and when the lease expires. */
+ * when the worker would kill the command and when the lease expires.  With --on-lost warn, the
+ * command is not to be killed, so this does nothing. */
 void
 supervise_set_front_kill_time(struct supervise *s)
 {
@@ -110,7 +111,7 @@ supervise_stop_command(struct supervise *s, const char *why, int64_t kill_at)
 	s->state = SUPERVISE_STOPPING;
 	message_stopping(why, signal);
 	command_signal(s->command, signal);
-	command_send_sigcont(s->command);
+	command_resume(s->command);
 	command_kill_later(s->command, signal, kill_at);
 }
 
@@ -141,7 +142,7 @@ supervise_on_command_event(void *arg, enum command_event event)
 }
 
 void
-supervise_kill_after_front_death(struct supervise *s)
+supervise_handle_front_death(struct supervise *s)
 {
 	if (s->state != SUPERVISE_RELEASING)
 		supervise_kill_command(s);

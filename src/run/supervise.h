@@ -74,7 +74,7 @@ void supervise_handle_signal(struct supervise *s, int signal,
 void supervise_end_suspension(struct supervise *s, bool could_suspend);
 
 /* The front process has died: kill the command, unless it has already ended. */
-void supervise_kill_after_front_death(struct supervise *s);
+void supervise_handle_front_death(struct supervise *s);
 
 /* React when a lock is renewed, in doubt, lost or released, for example by stopping the command.
  * Call this only after supervise_start. */

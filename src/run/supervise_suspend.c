@@ -42,7 +42,7 @@ supervise_resume_command(struct supervise *s)
 	s->state =
 	    s->asked_to_end_at != 0 ? SUPERVISE_STOPPING : SUPERVISE_RUNNING;
 	if (!s->lend_again || !command_resume_with_terminal(s->command))
-		command_send_sigcont(s->command);
+		command_resume(s->command);
 	s->lend_again = false;
 }
 

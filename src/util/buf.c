@@ -79,7 +79,7 @@ buf_printf(struct buf *b, const char *fmt, ...)
 }
 
 void
-buf_remove_start(struct buf *b, size_t len)
+buf_remove_prefix(struct buf *b, size_t len)
 {
 	if (len == 0)
 		return;

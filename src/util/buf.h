@@ -25,6 +25,6 @@ int buf_printf(struct buf *b, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* Removes the first len bytes; len is at most b->len. */
-void buf_remove_start(struct buf *b, size_t len);
+void buf_remove_prefix(struct buf *b, size_t len);
 
 #endif

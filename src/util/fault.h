@@ -15,7 +15,7 @@ enum fault_code {
 	 * be used.  This is also the code if the lease expires before the command can start. */
 	FAULT_UNAVAILABLE,
 	FAULT_REFUSED,		/* wrong password, or missing permissions */
-	/* The server or the key can't keep a lock: a replica, say, or a key of the wrong type. */
+	/* The server or the key is unsuitable for locks, like a replica, or a key with a list. */
 	FAULT_UNFIT,
 	FAULT_SYSTEM,		/* an error of this host, such as no memory or a full disk */
 	FAULT_NOEXEC,		/* the command can't be executed */

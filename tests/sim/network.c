@@ -282,7 +282,7 @@ connection_receive(struct connection *c, void *out, size_t size)
 
 	if (len > 0) {
 		memcpy(out, c->arrived.data, len);
-		buf_remove_start(&c->arrived, len);
+		buf_remove_prefix(&c->arrived, len);
 		return (ssize_t)len;
 	}
 	if (c->ended && c->error == 0)

@@ -437,5 +437,5 @@ redis_receive(struct redis_client *c, const char *data, size_t len)
 			c->asking = word_is(&w, 0, "ASKING");
 		at += used;
 	}
-	buf_remove_start(&c->in, at);
+	buf_remove_prefix(&c->in, at);
 }

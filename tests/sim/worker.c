@@ -327,7 +327,7 @@ command_pause(struct command *c)
 }
 
 void
-command_send_sigcont(struct command *c)
+command_resume(struct command *c)
 {
 	(void)c;
 }

@@ -15,7 +15,7 @@ empty(void)
 
 	CHECK_EQ(buf_put(&b, NULL, 0), 0);
 	CHECK_EQ(buf_puts(&b, ""), 0);
-	buf_remove_start(&b, 0);
+	buf_remove_prefix(&b, 0);
 	CHECK_EQ(b.len, 0);
 	buf_free(&b);
 	buf_free(&b);
@@ -71,10 +71,10 @@ drop(void)
 	struct buf b = { 0 };
 
 	CHECK_EQ(buf_puts(&b, "hello"), 0);
-	buf_remove_start(&b, 2);
+	buf_remove_prefix(&b, 2);
 	CHECK_EQ(b.len, 3);
 	CHECK(memcmp(b.data, "llo", 3) == 0);
-	buf_remove_start(&b, 3);
+	buf_remove_prefix(&b, 3);
 	CHECK_EQ(b.len, 0);
 	CHECK_EQ(buf_puts(&b, "again"), 0);
 	CHECK_EQ(b.len, 5);

@@ -152,11 +152,11 @@ pauses(void)
 {
 	int64_t ttl, n, sum;
 
-	CHECK_EQ(backoff_renew_pause_ms(30000, 1), 50);
-	CHECK_EQ(backoff_renew_pause_ms(30000, 2), 100);
-	CHECK_EQ(backoff_renew_pause_ms(30000, 20), 3000);
-	CHECK_EQ(backoff_renew_pause_ms(200, 1), 10);
-	CHECK_EQ(backoff_renew_pause_ms(200, 9), 20);
+	CHECK_EQ(backoff_lease_retry_ms(30000, 1), 50);
+	CHECK_EQ(backoff_lease_retry_ms(30000, 2), 100);
+	CHECK_EQ(backoff_lease_retry_ms(30000, 20), 3000);
+	CHECK_EQ(backoff_lease_retry_ms(200, 1), 10);
+	CHECK_EQ(backoff_lease_retry_ms(200, 9), 20);
 	CHECK_EQ(backoff_connect_pause_ms(1), 50);
 	CHECK_EQ(backoff_connect_pause_ms(5), 800);
 	CHECK_EQ(backoff_connect_pause_ms(6), 1000);
@@ -164,9 +164,9 @@ pauses(void)
 	for (ttl = 100; ttl <= YEAR_MS; ttl = next_ttl(ttl)) {
 		sum = 0;
 		for (n = 1; n < 50; n++) {
-			CHECK(backoff_renew_pause_ms(ttl, n) > 0);
-			CHECK(backoff_renew_pause_ms(ttl, n) <= ttl / 10);
-			sum += backoff_renew_pause_ms(ttl, n);
+			CHECK(backoff_lease_retry_ms(ttl, n) > 0);
+			CHECK(backoff_lease_retry_ms(ttl, n) <= ttl / 10);
+			sum += backoff_lease_retry_ms(ttl, n);
 			/* Never a busy loop: a few times a lease at most. */
 			if (n == 16)
 				CHECK(sum >= min(ttl, 50000) / 2);
