@@ -44,7 +44,7 @@ sentinel_on_primary_reply(void *arg, const struct answer *answer,
 
 /* Counts the replicas that are up, according to the answer to SENTINEL REPLICAS. */
 static int
-sentinel_on_replicas(void *arg, const struct answer *answer,
+sentinel_on_replicas_reply(void *arg, const struct answer *answer,
     struct fault *fault)
 {
 	const struct reply *reply = answer->reply;
@@ -91,8 +91,8 @@ ask_sentinel(const struct config *cfg, int i, struct sentinel_view *view,
 		status = probe_ask_server(&x, master, sentinel_on_primary_reply,
 		    view, &fault);
 	if (status == 0)
-		status = probe_ask_server(&x, replicas, sentinel_on_replicas,
-		    view, &fault);
+		status = probe_ask_server(&x, replicas,
+		    sentinel_on_replicas_reply, view, &fault);
 	client_destroy(&x.client);
 	return status;
 }

@@ -97,7 +97,7 @@ open_fallback(struct directory *d, struct fault *fault)
  * created for this user only.  To share it, the user has to create it with
  * other permissions. */
 static int
-open_or_create_user_directory(struct directory *d, const char *path,
+open_or_create_named_directory(struct directory *d, const char *path,
     struct fault *fault)
 {
 	int status = open_existing(d, path, O_NOFOLLOW, fault);
@@ -120,7 +120,7 @@ directory_open(struct directory *d, const char *path, struct fault *fault)
 		.fd = -1, .prefix = "", .is_default = path == NULL
 	};
 	if (path != NULL)
-		status = open_or_create_user_directory(d, path, fault);
+		status = open_or_create_named_directory(d, path, fault);
 	else if ((status = open_existing(d, DEFAULT_PATH, 0, fault)) == 1)
 		status = open_fallback(d, fault);
 	if (status == 1)

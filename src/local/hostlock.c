@@ -311,8 +311,8 @@ remove_or_replace_record(struct hostlock *h,
 /* Records the success of the command for --once.  Returns -1 and a fault if
  * that fails. */
 static int
-store_success_for_once(struct hostlock *h,
-    const struct release_options *release, struct fault *fault)
+store_once_marker(struct hostlock *h, const struct release_options *release,
+    struct fault *fault)
 {
 	char text[RECORD_TEXT_MAX];
 	struct record r;
@@ -332,7 +332,7 @@ hostlock_release(struct hostlock *h, const struct lock *lock, struct answer *a)
 	if (a->verdict != VERDICT_OK)
 		return;
 	a->end_not_recorded =
-	    store_success_for_once(h, &lock->release, &a->fault) == -1;
+	    store_once_marker(h, &lock->release, &a->fault) == -1;
 	remove_or_replace_record(h, &lock->release);
 	lockfile_release_entry(&h->file, h->entry);
 	h->held = false;

@@ -47,7 +47,7 @@ waiter_choose_full_op(const struct waiter *w)
 enum lock_op
 waiter_choose_op_for_new_try(const struct waiter *w)
 {
-	/* The lock is usually free, so the first request with a token does not enter the queue,
+	/* The lock is usually free, so the first request of a new token does not enter the queue,
 	 * unless the waiter was in it before.  With --supersede it does enter: the waiter needs a
 	 * place in the queue to replace the earlier waiters. */
 	if (w->token_used || w->backoff.queued || w->lock->supersedes)
@@ -157,9 +157,8 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 	 * holder.  If the new deadline is in the future, go on waiting. */
 	if (backoff_wait_ends_at(&w->backoff, false) > clock_now())
 		w->last_try = false;
-	/* If the server keeps working for a while, the pauses after failures start short again.
-	 * handle_lock_granted does not make this call, since a grant either ends the wait, or has
-	 * come too late, which counts as a failure. */
+	/* Record that the server works.  If it keeps working for a while, the pauses after failures
+	 * become short again. */
 	backoff_note_server_works(&w->backoff, clock_now());
 	w->token_may_exist = joined;
 	if (answer->holder[0] != '\0')

@@ -334,8 +334,8 @@ check_several_servers(const struct config *cfg, struct fault *fault)
 	return 0;
 }
 
-/* A run has no server if the URL is local:, and may have none with --on-unreachable run or local.
- * In these cases, refuse the options that need a server, such as --fence. */
+/* With a local: URL, refuses all options that need a server.  With --on-unreachable run or local,
+ * refuses only --fence and --supersede. */
 static int
 check_options_needing_server(const struct config *cfg, struct fault *fault)
 {

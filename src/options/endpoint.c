@@ -40,7 +40,7 @@ static const struct scheme {
 /* Whether text is just HOST:PORT, such as "localhost:6379", so that an error message may quote it.
  * Any other text could be or contain a password. */
 static bool
-lacks_only_scheme(const char *text, size_t host_len)
+is_bare_host_and_port(const char *text, size_t host_len)
 {
 	const char *port = text + host_len;
 	size_t digits;
@@ -61,7 +61,7 @@ explain_unknown_scheme(const char *text, struct fault *fault)
 	if (*text == '\0')
 		return fault_set_usage(fault,
 		    "the URL is empty; write redis://HOST:PORT");
-	if (lacks_only_scheme(text, len))
+	if (is_bare_host_and_port(text, len))
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "'%s' is not a URL; write redis://%s", text, text);
 	if (len == 0 || len > 20 || strncmp(text + len, "://", 3) != 0)

@@ -334,7 +334,7 @@ message_pausing_command(const struct fault *why)
 }
 
 void
-message_resumed(void)
+message_resuming_command(void)
 {
 	log_say(LOG_LEVEL_NORMAL, "lock renewed; resuming the command");
 }

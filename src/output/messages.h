@@ -127,7 +127,7 @@ void message_lost_with_reason(struct fault *shown, bool killed);
 /* For --on-lost pause: the command is paused because the lock could not be renewed,
  * and resumed when the lock was renewed. */
 void message_pausing_command(const struct fault *why);
-void message_resumed(void);
+void message_resuming_command(void);
 
 /* The command wants to use the terminal, but rlock is in the background, and there
  * is no shell that could put it into the foreground. */

@@ -168,7 +168,7 @@ is_same_host(const struct endpoint_host *one, const char *host, int port)
 /* Find the primary that stores the keys of this hash slot.  `slots` is the reply to CLUSTER SLOTS:
  * {{first slot, last slot, primary, replica...}, ...}, where each node is {host, port, ...}. */
 static const struct reply *
-find_node_of_slot(const struct reply *slots, int slot)
+find_primary_of_hash_slot(const struct reply *slots, int slot)
 {
 	const struct reply *range;
 	size_t i;
@@ -267,7 +267,8 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		return;
 	}
 	if (s->key != NULL) {
-		found = find_node_of_slot(reply, keys_cluster_slot(s->key));
+		found =
+		    find_primary_of_hash_slot(reply, keys_cluster_slot(s->key));
 		remember_nodes(a, reply);
 	}
 	if (reply_count(found) == 0)

@@ -328,7 +328,7 @@ quorum_answered_last_login(const struct quorum *q)
 	return q->count > 1 || server_answered_last_login(q->members[0].server);
 }
 
-/* Was anything sent on the current connection to any server?  Always true for a local lock. */
+/* Was anything sent to any server, on its current connection?  Always true for a local lock. */
 bool
 quorum_has_sent_anything(const struct quorum *q)
 {

@@ -25,7 +25,7 @@ handle_renewal(struct supervise *s)
 		return;
 	if (s->state == SUPERVISE_PAUSED) {
 		if (s->pause_timer.at != CLOCK_NEVER)
-			message_resumed();
+			message_resuming_command();
 		supervise_resume_command(s);
 	} else if (s->state != SUPERVISE_RELEASING)
 		supervise_set_front_kill_time(s);

@@ -55,15 +55,15 @@ end
 
 -- Calls the function `what`.  If it raises an error, adds the error to the answer instead of
 -- failing, since rlock must still learn whether the lock was released.
-local function run_and_record_error(what)
+local function call_and_add_error_to_answer(what)
   local ok, problem = pcall(what)
   if ok then return end
   if type(problem) == 'table' then problem = problem.err end
   answer[3] = tostring(problem)
 end
 
-if ARGV[9] ~= '0' then run_and_record_error(record_end_in_history) end
+if ARGV[9] ~= '0' then call_and_add_error_to_answer(record_end_in_history) end
 if ARGV[7] ~= '0' and ARGV[11] == '1' and is_released then
-  run_and_record_error(record_job_success)
+  call_and_add_error_to_answer(record_job_success)
 end
 return answer
