@@ -145,7 +145,8 @@ check_expired(const struct grant *g, int server)
 
 	if (g->restored)
 		(void)excused(RELEASED_RESTORED);
-	else if (!forgotten || r->shares[server].back_by > g->since)
+	else if (!forgotten || r->shares[server].back_by > g->since ||
+	    (r->ended_at != 0 && r->shares[server].back_by > r->ended_at))
 		(void)excused(RELEASED_UNREACHABLE);
 	else if ((r->hit && !r->ended_well) || ended_too_late(r, server))
 		(void)excused(RELEASED_HIT);
