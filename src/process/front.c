@@ -260,6 +260,10 @@ front_on_message_from_worker(void *arg, short revents)
 			    sizeof(int));
 	} else if (message.kind == REQUEST_SUSPEND) {
 		suspended = terminal_suspend_self(message.signal, message.flag);
+		/* A shell kills a suspended job with SIGTERM and SIGCONT.  Pass SIGTERM on first.
+		 * Otherwise the command could read the terminal, and so suspend the job again. */
+		if (suspended)
+			loop_handle_pending_signals(f->loop);
 		send_message(f, suspended ? FRONT_RESUMED : FRONT_NOT_SUSPENDED,
 		    0, false);
 	}

@@ -198,6 +198,23 @@ COUNTS='
   done
 }
 
+@test "kill of a suspended reader ends it, even if the front is slow to pass the signal on" {
+  [[ $(id -u) -eq 0 ]] || skip "attaching to a process takes root"
+  pty_start
+  types '$RLOCK -k $K -- sh -c "$READS"'
+  started
+  types 'x'
+  sees '^x$'
+  presses '\x1a'
+  prompts 148
+  # The front stands still after each message to the worker.
+  bg strace -o "$T/trace" -e trace=sendto -e inject=sendto:delay_exit=300000 -p "$HOLDER"
+  wait_line "$T/trace" 'stopped by'
+  types 'kill %1'
+  wait_gone "$HOLDER"
+  wait_no_key "$L"
+}
+
 @test "KILL of a suspended rlock ends its command" {
   pty_start
   types '$RLOCK -k $K -t 0.6 -- sh -c "$SLEEPS"'
