@@ -17,7 +17,7 @@ trace_test_file_only() {
   set +T
   # The three functions of bats stop the recording after a failure, and need -t for that.
   # shellcheck disable=SC2046 # one word for each function
-  declare -ft bats_error_trap bats_check_status_from_trap bats_teardown_trap \
+  declare -ft bats_error_trap bats_check_status_from_trap bats_teardown_trap "$BATS_TEST_NAME" \
     $(sed -n 's/^\([a-z_0-9]*\)() .*/\1/p' "$BATS_TEST_FILENAME") ||
     true # a function in a here-document is not defined
 }
