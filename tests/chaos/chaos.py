@@ -52,11 +52,17 @@ PROXY_FAULTS = ("freeze", "mute", "delay", "swallow", "lose", "lose-reset",
 
 
 def worker_of(front):
-    """The process that holds the lock, or None."""
+    """The process that holds the lock, or None.
+
+    When a sanitized front exits, it has another child, which looks for leaks.
+    If that child is killed, the sanitizer waits for it forever.
+    """
     try:
         with open("/proc/%d/task/%d/children" % (front, front),
                   encoding="ascii") as file:
-            return int(file.read().split()[0])
+            child = int(file.read().split()[0])
+        with open("/proc/%d/comm" % child, encoding="ascii") as file:
+            return child if file.read() == "lock-worker\n" else None
     except (OSError, IndexError):
         return None
 
