@@ -40,8 +40,8 @@ sys.path[:0] = [HERE, os.path.join(HERE, "..", "soak"),
 import proxy  # noqa: E402
 from common import (BUILD, RLOCK, STAMP, Figures, Redis, boot, end_all,  # noqa: E402
                     in_parallel, named, rlock, wait_for)
-from history import (EARLY, LOOK, OWN, SLOTS, Run, judge,  # noqa: E402
-                     read_log)
+from history import (EARLY, LOOK, OWN, SLOTS, Removal, Run,  # noqa: E402
+                     judge, read_log)
 
 LOOPS, STORM, AT_ONCE = 12, 2.0, 2
 DRAIN = 40          # seconds in which those that wait are through
@@ -237,17 +237,18 @@ class Round:
         elif what == "queue":
             self.redis.ask("del", "rlock:queue:{lock:%s}" % key)
         else:
-            self.forced[key].append((boot(), LOOK))
+            before = boot()
             if what == "delete":
                 self.redis.ask("del", "lock:" + key)
             else:
                 rlock("-q", "--break", key, env=dict(
                     os.environ, RLOCK_URL=self.redis.url)).wait(20)
-                self.forced[key].append((boot(), LOOK))
+            self.forced[key].append(Removal(before, boot(), LOOK))
         self.figures.add(what, 1)
 
     def set_clock(self, seconds):
         """By so much; forward, the leases end early: as if deleted."""
+        before = boot()
         with open(self.clock, "r+b") as file:
             us = struct.unpack("q", file.read(8))[0] + int(seconds * 1e6)
             file.seek(0)
@@ -255,7 +256,7 @@ class Round:
         self.back = max(0, self.back - seconds)
         if seconds > 0:
             for key in set(KEYS.values()):
-                self.forced[key].append((boot(), EARLY))
+                self.forced[key].append(Removal(before, boot(), EARLY))
 
     def make_storm(self):
         chance, over, order = self.chance, boot() + STORM, itertools.count()

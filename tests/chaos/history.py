@@ -16,6 +16,11 @@ DIED = (-9, -15)    # rlock, of what was sent to it
 # until it was renewed: so much of the TTL, and
 LOOK, EARLY = 1.0 / 3 + 0.5, 1.0
 SLACK = 0.2         # seconds
+START = 0.3         # seconds from the grant to the command, if no fault delays it
+
+# A fault has removed a lock at some time between `earliest` and `latest`.
+# `share` is LOOK or EARLY.
+Removal = collections.namedtuple("Removal", "earliest latest share")
 
 
 class Run:
@@ -52,6 +57,20 @@ def read_log(path, runs):
         run.finished = what == "end"
 
 
+def lost_lock_to(run, successor, forced):
+    """Whether a fault can have removed the lock of `run` before `successor`
+    began, and `run` has stopped its command in time.
+
+    The command of `run` can even begin after that of its successor: a proxy
+    can delay the answer that grants the lock, for as long as the lease lasts.
+    """
+    granted = max(run.started, run.begin - (START if run.direct else run.ttl))
+    return any(granted <= removal.latest and
+               removal.earliest <= successor.begin and
+               run.last <= removal.latest + run.ttl * removal.share + SLACK
+               for removal in forced)
+
+
 def exclusion(runs, forced):
     """No two that may not: but right after their lock was taken by force."""
     inside = []
@@ -60,10 +79,8 @@ def exclusion(runs, forced):
         for other in inside:
             if not (run.kind == other.kind == "s" or
                     run.kind == other.kind == "j" and run.slot != other.slot):
-                # Its lock may have been taken before its command had begun.
-                if not any(other.begin - 0.3 <= at <= run.begin and
-                           other.last <= at + other.ttl * share + SLACK
-                           for at, share in forced):
+                if not (lost_lock_to(other, run, forced) or
+                        lost_lock_to(run, other, forced)):
                     yield "%s begins %.1f ms before %s is over, which had a " \
                         "TTL of %g s and ended with %s" % (
                             run, (other.last - run.begin) * 1000, other,
@@ -74,24 +91,23 @@ def exclusion(runs, forced):
             yield "%d slots at once: %s" % (len(slots), run)
 
 
-def fences(runs):
-    """Of two that can't hold it together the later has the greater one."""
+def fences(runs, forced):
+    """Of two runs that exclude each other, the later has the greater fencing
+    token, unless it had lost the lock before its command began."""
     seen = {}
     numbered = [r for r in runs if r.begin and r.fence != "-"]
     for run in sorted(numbered, key=lambda r: r.begin):
         if run.fence in seen and "x" in (run.kind, seen[run.fence].kind):
             yield "%s has the fence of %s" % (run, seen[run.fence])
         seen[run.fence] = run
-    top = None      # the greatest of those that are over
-    for run in sorted(numbered, key=lambda r: r.begin):
+    for run in numbered:
         for other in numbered:
-            if other.last < run.begin and "x" in (other.kind, run.kind):
-                if top is None or int(other.fence) > int(top.fence):
-                    top = other
-        if top is not None and int(run.fence) <= int(top.fence) and \
-                top.last < run.begin and "x" in (top.kind, run.kind):
-            yield "%s: fence %s after %s of %s" % (
-                run, run.fence, top.fence, top)
+            if other.last < run.begin and "x" in (other.kind, run.kind) and \
+                    int(run.fence) <= int(other.fence) and \
+                    not lost_lock_to(run, other, forced):
+                yield "%s: fence %s after %s of %s" % (
+                    run, run.fence, other.fence, other)
+                break
 
 
 def statuses(run):
@@ -147,7 +163,7 @@ def gaps(runs, calm, bound):
 
 
 def judge(runs, forced, line, calm, longer=0):
-    """All of it; forced: {key: [(when, LOOK or EARLY)]}; line: {key: [token]}; longer: what the
+    """All of it; forced: {key: [Removal]}; line: {key: [token]}; longer: what the
     server's clock was set back."""
     by_key = collections.defaultdict(list)
     for run in runs:
@@ -155,7 +171,7 @@ def judge(runs, forced, line, calm, longer=0):
         yield from statuses(run)
     for key, some in by_key.items():
         yield from exclusion(some, forced.get(key, []))
-        yield from fences(some)
+        yield from fences(some, forced.get(key, []))
         yield from order(some, line.get(key, []))
         # Who is in line behind one that died looks after 6 s at the latest.
         yield from gaps(some, calm, 6.5 + longer)

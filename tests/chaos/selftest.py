@@ -11,7 +11,7 @@ import sys
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(HERE, "..", "soak")]
-from history import LOOK, Run, judge  # noqa: E402
+from history import LOOK, Removal, Run, judge  # noqa: E402
 from replies import MODES, Case, parse  # noqa: E402
 
 
@@ -31,6 +31,17 @@ def stopped(**more):
     return run("a", 1, 5, hit=["kill"], status=-9, finished=False, **more)
 
 
+def removed(at):
+    return {"k": [Removal(at, at, LOOK)]}
+
+
+def late(last=2.5, fence="5", direct=False, **more):
+    """A run that was granted the lock before SHORT or LONG, but begins later."""
+    return run("late", 2.4, last, fence=fence, direct=direct, **more)
+
+
+SHORT, LONG = run("short", 2, 2.1, fence="6"), run("long", 2, 9, fence="6")
+
 # What it is; runs; forced; line; a word of the verdict, or None.
 HISTORIES = [
     ("one after the other", [run("a", 1, 2), run("b", 2, 3)], {}, {}, None),
@@ -44,11 +55,11 @@ HISTORIES = [
                    run("b", 2, 4, "j", slot="1")], {}, {}, None),
     ("four slots", [run(str(n), 1, 3, "j", slot=str(n)) for n in range(4)],
      {}, {}, "4 slots"),
-    ("broken by force", [run("a", 1, 2.3), run("b", 2, 4)], {"k": [(1.9, LOOK)]}, {},
+    ("broken by force", [run("a", 1, 2.3), run("b", 2, 4)], removed(1.9), {},
      None),
-    ("force, but too long", [run("a", 1, 9), run("b", 2, 4)], {"k": [(1.9, LOOK)]}, {},
+    ("force, but too long", [run("a", 1, 9), run("b", 2, 4)], removed(1.9), {},
      "before"),
-    ("force, but before", [run("a", 1, 2.3), run("b", 2, 4)], {"k": [(0.5, LOOK)]}, {},
+    ("force, but before", [run("a", 1, 2.3), run("b", 2, 4)], removed(0.5), {},
      "before"),
     ("fences", [run("a", 1, 2, fence="5"), run("b", 3, 4, fence="6")], {}, {},
      None),
@@ -59,6 +70,20 @@ HISTORIES = [
     ("a fence of long ago", [run("a", 1, 2, fence="9"), run("b", 3, 4, "s",
                                                           fence="3")],
      {}, {}, "fence"),
+    ("a late grant of a removed lock", [SHORT, late()], removed(1.9), {}, None),
+    ("late, next to its successor", [LONG, late()], removed(1.9), {}, None),
+    ("late, but nothing was removed", [SHORT, late()], {}, {}, "fence"),
+    ("late, and does not stop", [LONG, late(4)], removed(1.9), {}, "before"),
+    ("late without a proxy", [SHORT, late(direct=True)], removed(1.9), {},
+     "fence"),
+    ("later than its lease", [SHORT, late(2.4, ttl=0.45)], removed(1.9), {},
+     "fence"),
+    ("late, but started after the removal", [LONG, late(started=1.95)],
+     removed(1.9), {}, "before"),
+    ("late, but the other began before the removal", [SHORT, late()],
+     removed(2.2), {}, "fence"),
+    ("late, with the same fence", [SHORT, late(fence="6")], removed(1.9), {},
+     "has the fence"),
     ("in order", [run("a", 1, 2), run("b", 3, 4)], {}, {"k": ["a", "b"]}, None),
     ("overtaken", [run("a", 1, 2), run("b", 3, 4)], {}, {"k": ["b", "a"]},
      "overtaken"),

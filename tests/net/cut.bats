@@ -219,6 +219,21 @@ release_lost() {
   no_trace
 }
 
+# shellcheck disable=SC2016
+@test "--break while the grant is under way: the late command has the lower fencing token, and rlock exits with 76" {
+  proxy_start
+  proxy mute
+  begin late rl -u "$PROXY_URL" -t 120 --command-timeout 30 --fence -c 'echo $RLOCK_FENCE'
+  wait_until "$WAIT_BOUND" _pttl_above 0
+  "$RLOCK" -q --break "$K"
+  timed rl -n --fence -c 'echo $RLOCK_FENCE'
+  is 0 "$GOT"
+  proxy pass
+  status "$PID_late"
+  is 76 "$GOT"
+  within 1 "$(<"$T/late.out")" $(($(<"$T/out") - 1))
+}
+
 # Its answer is held back, and calls for a second question when somebody has come
 # into line: TERM comes before it.
 term_at_release() {
