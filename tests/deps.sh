@@ -65,6 +65,7 @@ table() {
 	git                        git             git                   git               git         git
 	setpriv                    util-linux      util-linux            setpriv           util-linux  util-linux
 	ps                         procps          procps-ng             procps            procps-ng   procps
+	less                       less            less                  less              less        less
 	strace                     strace          strace                strace            strace      strace
 	valgrind                   valgrind        valgrind              valgrind          valgrind    valgrind
 	clang                      clang           clang                 clang             clang       llvm

@@ -25,7 +25,9 @@ unset MAKEFLAGS MFLAGS MAKELEVEL MAKEOVERRIDES B SAN CFLAGS WERROR
 python=$(python3 -I -S -c 'import sys; print(sys.executable)' 2>/dev/null) &&
   [[ $(type -P python3) != "$python" ]] && PATH=${python%/*}:$PATH
 # In a chroot that is no mount point the propagation of mounts can't be changed.
-unshare -m true 2>/dev/null || export RLOCK_PROPAGATION=unchanged
+# Go on without that only if no mount is shared: the tests mount over /dev and /etc.
+unshare -m true 2>/dev/null || grep -q ' shared:' /proc/self/mountinfo ||
+  export RLOCK_PROPAGATION=unchanged
 
 tap_dir=$1
 shift

@@ -9,7 +9,7 @@ teardown_file() { redis_stop; }
 
 setup() {
   net_setup
-  unshare -m true 2>/dev/null || skip 'no mount namespaces here'
+  "${UNSHARE[@]}" -m true 2>/dev/null || skip 'no mount namespaces here'
   # A name server of this test, where nobody else is.
   NS=127.$((RANDOM % 200 + 20)).$((RANDOM % 250)).$((RANDOM % 250 + 1))
   printf 'nameserver %s\noptions timeout:30 attempts:5\n' "$NS" >"$T/resolv.conf"
@@ -32,11 +32,11 @@ teardown() { net_teardown; }
 # shellcheck disable=SC2016
 PRIVATE='for f in resolv.conf hosts nsswitch.conf; do
   mount --bind "$1/$f" "/etc/$f" || exit 99; done; shift; exec "$@"'
-timed_privately() { timed unshare -m sh -c "$PRIVATE" - "$T" "$RLOCK" -u "$URL" -k "$K" "$@"; }
+timed_privately() { timed "${UNSHARE[@]}" -m sh -c "$PRIVATE" - "$T" "$RLOCK" -u "$URL" -k "$K" "$@"; }
 begin_privately() {
   local name=$1
   shift
-  begin "$name" unshare -m sh -c "$PRIVATE" - "$T" "$RLOCK" -u "$URL" -k "$K" "$@"
+  begin "$name" "${UNSHARE[@]}" -m sh -c "$PRIVATE" - "$T" "$RLOCK" -u "$URL" -k "$K" "$@"
 }
 
 # hosts ADDRESS...: what lock.test is, from now on (in place: it is mounted).

@@ -396,13 +396,13 @@ open_to_all() {
 
 @test "processes that /proc hides are seen to end" {
   needs_root
-  unshare -m true 2>/dev/null || skip 'no mount namespaces here'
+  "${UNSHARE[@]}" -m true 2>/dev/null || skip 'no mount namespaces here'
   open_to_all
   # A program that the user may run, but not read: /proc/PID belongs to root then.
   install -m 711 "$(command -v sleep)" "$T/job"
   local how rlock
   for how in 1 2; do
-    bg unshare -m sh -c 'mount -t proc -o "hidepid=$0" proc /proc && exec setpriv --reuid nobody --regid nogroup --clear-groups "$@"' \
+    bg "${UNSHARE[@]}" -m sh -c 'mount -t proc -o "hidepid=$0" proc /proc && exec setpriv --reuid nobody --regid nogroup --clear-groups "$@"' \
       "$how" "$RLOCK" -k "$K" -t 20 --kill-after 0.5 -- sh -c \
       'trap "" TERM; setsid "$T/job" 40 & echo $! >"$T/cmd.pid"; wait; exit'
     rlock=$PID
@@ -436,13 +436,13 @@ open_to_all() {
 # --- without /proc ----------------------------------------------------------------
 
 without_proc() {
-  unshare -m sh -c 'mount -t tmpfs none /proc && exec "$@"' - "$@"
+  "${UNSHARE[@]}" -m sh -c 'mount -t tmpfs none /proc && exec "$@"' - "$@"
 }
 
 @test "/proc not mounted: all of it ends, and then the lock is released" {
   [[ ${RLOCK_SANITIZE:-} ]] && skip 'the sanitizers need /proc'
   without_proc true 2>/dev/null || skip 'no mount namespaces here'
-  bg unshare -m sh -c 'mount -t tmpfs none /proc && exec "$@"' - \
+  bg "${UNSHARE[@]}" -m sh -c 'mount -t tmpfs none /proc && exec "$@"' - \
     "$RLOCK" -k "$K" --kill-after 1.2 -- sh -c '
     setsid sh -c "$LEAF" & env --ignore-signal=TERM sh -c "$LEAF" & echo $$ >"$T/cmd.pid"; wait; wait'
   local rlock=$PID
@@ -462,7 +462,7 @@ without_proc() {
   without_proc true 2>/dev/null || skip 'no mount namespaces here'
   try without_proc "$RLOCK" -k "$K" -- sh -c 'exit 4'
   is "$status $output" '4 '
-  bg unshare -m sh -c 'mount -t tmpfs none /proc && exec "$@"' - \
+  bg "${UNSHARE[@]}" -m sh -c 'mount -t tmpfs none /proc && exec "$@"' - \
     "$RLOCK" -k "$K" -t 1 -- sh -c 'sh -c "$LEAF" & sh -c "$LEAF"; wait'
   wait_until 10 all_there 2
   r del "$L" >/dev/null
@@ -470,7 +470,7 @@ without_proc() {
   is "$status" 76
   none_left
   rm "$T/pids"
-  bg unshare -m sh -c 'mount -t tmpfs none /proc && exec "$@"' - \
+  bg "${UNSHARE[@]}" -m sh -c 'mount -t tmpfs none /proc && exec "$@"' - \
     "$RLOCK" -k "$K" -t 1 -- sh -c 'sh -c "$LEAF" & sh -c "$LEAF"; wait'
   wait_until 10 all_there 2
   kill -KILL "$PID"

@@ -23,13 +23,13 @@ teardown() {
   done
 }
 
-no_pids() { ! unshare -pf --mount-proc --kill-child true 2>/dev/null; }
+no_pids() { ! "${UNSHARE[@]}" -pf --mount-proc --kill-child true 2>/dev/null; }
 
 # --- PID namespaces -----------------------------------------------------------------
 
 @test "as PID 1: orphans and strays end with TERM, the lock after them" {
   no_pids && skip 'no PID namespaces here'
-  bg unshare -pf --mount-proc --kill-child "$RLOCK" -k "$K" --kill-after 0.3 -- sh -c '
+  bg "${UNSHARE[@]}" -pf --mount-proc --kill-child "$RLOCK" -k "$K" --kill-after 0.3 -- sh -c '
     (sleep 41 &)
     bash -c "set -m; (sleep 42 &); exit"
     timeout 43 sleep 43 &
@@ -46,7 +46,7 @@ no_pids() { ! unshare -pf --mount-proc --kill-child true 2>/dev/null; }
 
 @test "as PID 1: orphans in other sessions delay nothing" {
   no_pids && skip 'no PID namespaces here'
-  try timeout 8 unshare -pf --mount-proc --kill-child "$RLOCK" -k "$K" -- sh -c '
+  try timeout 8 "${UNSHARE[@]}" -pf --mount-proc --kill-child "$RLOCK" -k "$K" -- sh -c '
     setsid sleep 30 & (setsid sleep 31 &); exit 6'
   is "$status" 6
   no_key
@@ -54,9 +54,9 @@ no_pids() { ! unshare -pf --mount-proc --kill-child true 2>/dev/null; }
 
 @test "as PID 1: a command that is killed, and --max-run" {
   no_pids && skip 'no PID namespaces here'
-  try unshare -pf --mount-proc --kill-child "$RLOCK" -k "$K" -- sh -c 'kill -KILL $$'
+  try "${UNSHARE[@]}" -pf --mount-proc --kill-child "$RLOCK" -k "$K" -- sh -c 'kill -KILL $$'
   is "$status" 137
-  try unshare -pf --mount-proc --kill-child "$RLOCK" -k "$K" --max-run 0.2 -- sleep 30
+  try "${UNSHARE[@]}" -pf --mount-proc --kill-child "$RLOCK" -k "$K" --max-run 0.2 -- sleep 30
   is "$status" 124
   no_key
 }
@@ -64,7 +64,7 @@ no_pids() { ! unshare -pf --mount-proc --kill-child true 2>/dev/null; }
 @test "the parent is in another PID namespace (getppid is 0), and rlock is not PID 1" {
   no_pids && skip 'no PID namespaces here'
   command -v nsenter >/dev/null || skip 'no nsenter here'
-  bg unshare -pf --mount-proc --kill-child sh -c 'echo >"$T/up"; exec sleep 40'
+  bg "${UNSHARE[@]}" -pf --mount-proc --kill-child sh -c 'echo >"$T/up"; exec sleep 40'
   local init
   wait_until 5 test -e "$T/up"
   init=$(pgrep -P "$PID")
@@ -192,8 +192,8 @@ no_pids() { ! unshare -pf --mount-proc --kill-child true 2>/dev/null; }
 
 @test "no /dev, no /etc, no /proc" {
   [[ ${RLOCK_SANITIZE:-} ]] && skip 'the sanitizers need /proc'
-  unshare -m true 2>/dev/null || skip 'no mount namespaces here'
-  try unshare -m sh -c 'for d in /dev /etc /proc; do mount -t tmpfs none $d || exit 99; done; exec "$@"' - \
+  "${UNSHARE[@]}" -m true 2>/dev/null || skip 'no mount namespaces here'
+  try "${UNSHARE[@]}" -m sh -c 'for d in /dev /etc /proc; do mount -t tmpfs none $d || exit 99; done; exec "$@"' - \
     "$RLOCK" -k "$K" -t 0.8 -- sh -c 'sleep 1; exit 5'
   is "$status $output" '5 '
   no_key
