@@ -68,13 +68,13 @@ no_pids() { ! "${UNSHARE[@]}" -pf --mount-proc --kill-child true 2>/dev/null; }
   local init
   wait_until 5 test -e "$T/up"
   init=$(pgrep -P "$PID")
-  try nsenter -t "$init" -p -m "$RLOCK" -k "$K" -t 0.8 -- sh -c \
+  try nsenter -t "$init" -p -m -r -w "$RLOCK" -k "$K" -t 0.8 -- sh -c \
     'front=$(sed -n "s/^PPid:.//p" "/proc/$PPID/status"); grep PPid "/proc/$front/status"
      [ $front != 1 ]; echo $?; sleep 1; exit 5'
   is "$status" 5
   is "${lines[*]}" $'PPid:\t0 0'
   # Its death is noticed there as well.
-  bg nsenter -t "$init" -p -m "$RLOCK" -k "$K" -t 2 -- sh -c 'echo >"$T/runs"; exec sleep 45'
+  bg nsenter -t "$init" -p -m -r -w "$RLOCK" -k "$K" -t 2 -- sh -c 'echo >"$T/runs"; exec sleep 45'
   wait_until 5 test -e "$T/runs"
   local rlock command
   rlock=$(pgrep -x -P "$PID" rlock) || rlock=$PID
