@@ -219,11 +219,13 @@ release_lost() {
   no_trace
 }
 
+# The late command ignores SIGTERM: rlock can notice the loss before the command has printed.
 # shellcheck disable=SC2016
 @test "--break while the grant is under way: the late command has the lower fencing token, and rlock exits with 76" {
   proxy_start
   proxy mute
-  begin late rl -u "$PROXY_URL" -t 120 --command-timeout 30 --fence -c 'echo $RLOCK_FENCE'
+  begin late env --ignore-signal=TERM "$RLOCK" -k "$K" -u "$PROXY_URL" -t 120 \
+    --command-timeout 30 --fence -c 'echo $RLOCK_FENCE'
   wait_until "$WAIT_BOUND" _pttl_above 0
   "$RLOCK" -q --break "$K"
   timed rl -n --fence -c 'echo $RLOCK_FENCE'
