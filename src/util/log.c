@@ -237,9 +237,10 @@ print_event(const struct log_event *event, const char *fmt, va_list ap)
 	len = n < 0 ? 0 : (size_t)n;
 	if (len >= sizeof(text))
 		len = sizeof(text) - 1;
-	if (!as_json)
-		write_or_pause_log(line, compose_line(line, text, len));
-	else if (put_json_line(&json, event, n < 0 ? "" : text) == 0)
+	if (!as_json) {
+		len = compose_line(line, text, len);
+		write_or_pause_log(line, len);
+	} else if (put_json_line(&json, event, n < 0 ? "" : text) == 0)
 		write_or_pause_log(json.data, json.len);
 	buf_free(&json);
 	errno = saved;

@@ -52,7 +52,8 @@ tidy() {
 
 cpp_check() {
   cppcheck -q --std=c11 --enable=warning,portability,performance \
-    --inline-suppr --error-exitcode=1 -Isrc -D__linux__ \
+    --inline-suppr --error-exitcode=1 -Isrc -D__linux__ -DRLOCK_VERSION='"0"' \
+    --suppress=normalCheckLevelMaxBranches \
     --suppress=missingIncludeSystem --suppress=ctunullpointer "${code[@]}" "${test_code[@]}"
 }
 

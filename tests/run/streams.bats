@@ -97,7 +97,7 @@ teardown() { rlock_teardown; }
   for n in 0 1 2 3 4 5 6 7; do
     closed='' open=''
     for f in 0 1 2; do
-      ((n >> f & 1)) && closed+=" $f>&-" || open+=$f
+      ((n >> f & 1)) && closed+=" $f>&-" || open+="$f"
     done
     rm -f "$T/seen"
     (eval "exec 3>&- $closed"

@@ -325,7 +325,7 @@ call_command(struct run *run)
 	const char *command =
 	    commands[pick(sizeof(commands) / sizeof(commands[0]))];
 	char line[80], arguments[12][80], *word, *rest;
-	const char *argv[12];
+	const char *argv[12] = { NULL };
 	struct buf out = { 0 };
 	int argc = 0;
 

@@ -32,9 +32,10 @@ fiber_new(void)
 {
 	struct fiber *f = calloc(1, sizeof(*f));
 
-	f->stack = mmap(NULL, STACK_SIZE, PROT_READ | PROT_WRITE,
-	    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-	if (f->stack == MAP_FAILED) {
+	if (f != NULL)
+		f->stack = mmap(NULL, STACK_SIZE, PROT_READ | PROT_WRITE,
+		    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	if (f == NULL || f->stack == MAP_FAILED) {
 		perror("fiber");
 		exit(EXIT_FAILURE);
 	}

@@ -11,6 +11,7 @@
 #include "cluster.h"
 #include "faults.h"
 #include "process.h"
+#include "store.h"
 #include "world.h"
 
 #define EPOCH_US 1800000000000000LL
@@ -227,7 +228,7 @@ server_data(struct server *s)
 struct connection *
 connection_new(struct process *p, int slot)
 {
-	struct connection *c = calloc(1, sizeof(*c));
+	struct connection *c = allocate_zeroed(sizeof(*c));
 
 	c->next = connections;
 	connections = c;

@@ -80,8 +80,9 @@ void
 put_number(struct buf *b, double number)
 {
 	char digits[40];
+	size_t len = (size_t)number_text(digits, number);
 
-	put_text(b, digits, (size_t)number_text(digits, number));
+	put_text(b, digits, len);
 }
 
 void
@@ -391,7 +392,7 @@ execute(struct redis_client *c, const struct words *w)
 struct redis_client *
 redis_connect(struct redis *r, void *owner)
 {
-	struct redis_client *c = calloc(1, sizeof(*c));
+	struct redis_client *c = allocate_zeroed(sizeof(*c));
 
 	c->redis = r;
 	c->owner = owner;

@@ -10,6 +10,7 @@
 
 #include "network.h"
 #include "process.h"
+#include "store.h"
 #include "world.h"
 
 #define UNDER_WAY (5 * MS) /* an answer arrives by then */
@@ -28,7 +29,7 @@ runs_reset(void)
 struct run *
 run_new(struct process *p, int lock, char kind)
 {
-	struct run *r = calloc(1, sizeof(*r));
+	struct run *r = allocate_zeroed(sizeof(*r));
 	struct server *s;
 	int i;
 

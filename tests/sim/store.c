@@ -21,6 +21,12 @@ resize(void *memory, size_t size)
 	return resized;
 }
 
+void *
+allocate_zeroed(size_t size)
+{
+	return memset(resize(NULL, size), 0, size);
+}
+
 bool
 text_is(const struct text *t, const char *data, size_t len)
 {
@@ -81,7 +87,7 @@ store_find(struct store *s, const char *key, size_t len)
 struct object *
 store_add(struct store *s, const char *key, size_t len, bool is_set)
 {
-	struct object *o = calloc(1, sizeof(*o));
+	struct object *o = allocate_zeroed(sizeof(*o));
 
 	o->key = text_copy(key, len);
 	o->is_set = is_set;

@@ -38,6 +38,8 @@ struct store {
 
 /* realloc(3), which ends the program when there is no memory left. */
 void *resize(void *memory, size_t size);
+/* The same for calloc(3). */
+void *allocate_zeroed(size_t size);
 
 bool text_is(const struct text *, const char *data, size_t len);
 struct text text_copy(const char *data, size_t len);
