@@ -127,13 +127,20 @@ count_shares(struct run *r)
 /* --- released -------------------------------------------------------------- */
 
 /* Had the lease of the majority ended before the run did?  Then it releases nothing.  The run
- * counts its lease from when it began to ask, which includes the time to connect. */
+ * counts its lease from when it began to ask, which includes the time to connect.  If it was
+ * paused between two connections, only the earlier one shows when it began. */
 static bool
 ended_too_late(const struct run *r, int server)
 {
+	const struct share *s;
+	int64_t until = r->lease_until - r->shares[server].delay_us;
+
+	for (s = r->shares; s < r->shares + server_count; s++)
+		if (s->until >= r->lease_until &&
+		    s->until - s->delay_us < until)
+			until = s->until - s->delay_us;
 	return r->ended && r->lease_until > 0 &&
-	    r->lease_until - r->shares[server].delay_us <
-	    r->ended_at + r->ttl_us / 50 + 5 * MS;
+	    until < r->ended_at + r->ttl_us / 50 + 5 * MS;
 }
 
 /* The lease on one server has ended, or all runs have, and nobody has released it. */
