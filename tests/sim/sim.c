@@ -2,7 +2,7 @@
 /*
  * sim: rounds of rlock on a simulated clock, network and server.
  *
- *   sim [-C | -j | -m | -q | -r] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-t TRACE]
+ *   sim [-C | -j | -m | -q | -r] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-t TRACE] [-v]
  *
  * README.md tells how to use it, and how to read a trace.
  *
@@ -321,7 +321,7 @@ static int
 usage(void)
 {
 	fprintf(stderr,
-	    "usage: sim [-C | -j | -m | -q | -r] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-t TRACE]\n"
+	    "usage: sim [-C | -j | -m | -q | -r] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-t TRACE] [-v]\n"
 	    "FAULTS: all, none, or some of these with commas in between:\n");
 	faults_list();
 	return 2;
@@ -337,7 +337,7 @@ main(int argc, char **argv)
 	bool kept = true;
 	int option;
 
-	while ((option = getopt(argc, argv, "Cjmqrs:c:n:f:t:")) != -1) {
+	while ((option = getopt(argc, argv, "Cjmqrs:c:n:f:t:v")) != -1) {
 		switch (option) {
 		case 'C':
 			with_cluster = true;
@@ -368,6 +368,9 @@ main(int argc, char **argv)
 			break;
 		case 't':
 			trace_name = optarg;
+			break;
+		case 'v':
+			trace_file = stdout;
 			break;
 		default:
 			return usage();
