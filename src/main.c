@@ -58,12 +58,12 @@ print_help_or_version(const struct config *cfg)
 	int error;
 
 	if (cfg->verb == VERB_VERSION)
-		error = buf_puts(&text, "rlock " RLOCK_VERSION "\n");
+		buf_puts(&text, "rlock " RLOCK_VERSION "\n");
 	else if (cfg->help_all)
-		error = options_put_full_help(&text);
+		options_put_full_help(&text);
 	else
-		error = options_put_short_help(&text);
-	if (error == 0 && (error = file_write_stdout(&text, &fault)) == -1)
+		options_put_short_help(&text);
+	if ((error = file_write_stdout(&text, &fault)) == -1)
 		log_say(LOG_LEVEL_NORMAL, "%s", fault.text);
 	buf_free(&text);
 	return error == 0 ? EXIT_SUCCESS : EXIT_FAILURE;

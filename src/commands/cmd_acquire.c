@@ -18,34 +18,25 @@ struct acquire {
 	struct locks *locks;
 };
 
-/* Append the token to *out, or with --json an object that contains it. */
+/* Print the token, or with --json an object that contains it. */
 static int
-put_token(const struct acquire *a, struct buf *out)
-{
-	const struct config *cfg = a->cfg;
-	const struct outcome *o = &a->outcome;
-
-	if (!cfg->json)
-		return buf_printf(out, "%s\n", o->token);
-	if (json_open_object(out, NULL) == -1 ||
-	    json_put_text_or_null(out, "key", cfg->key) == -1 ||
-	    json_put_text_or_null(out, "token", o->token) == -1 ||
-	    json_put_number_or_null(out, "slot", o->slot) == -1 ||
-	    json_put_number_or_null(out, "fence", o->fence) == -1 ||
-	    json_put_number_or_null(out, "ttl_ms", cfg->ttl_ms) == -1 ||
-	    json_put_number_or_null(out, "wait_ms", o->wait_ms) == -1)
-		return -1;
-	return json_close_object(out) == -1 ? -1 : buf_puts(out, "\n");
-}
-
-static int
-print_token(struct acquire *a)
+print_token(const struct config *cfg, struct outcome *o)
 {
 	struct buf text = { 0 };
-	int status = put_token(a, &text) == -1 ?
-	    fault_set(&a->outcome.fault, FAULT_SYSTEM, 0, "out of memory") :
-	    file_write_stdout(&text, &a->outcome.fault);
+	int status;
 
+	if (cfg->json) {
+		json_open_object(&text, NULL);
+		json_put_text_or_null(&text, "key", cfg->key);
+		json_put_text_or_null(&text, "token", o->token);
+		json_put_number_or_null(&text, "slot", o->slot);
+		json_put_number_or_null(&text, "fence", o->fence);
+		json_put_number_or_null(&text, "ttl_ms", cfg->ttl_ms);
+		json_put_number_or_null(&text, "wait_ms", o->wait_ms);
+		json_close_document(&text);
+	} else
+		buf_printf(&text, "%s\n", o->token);
+	status = file_write_stdout(&text, &o->fault);
 	buf_free(&text);
 	return status;
 }
@@ -58,7 +49,8 @@ acquire_on_acquired(void *arg)
 	/* A signal may have arrived at the same moment as the lock.  Handle it before the token
 	 * is printed. */
 	loop_handle_pending_signals(locks_loop(a->locks));
-	if (a->outcome.kind != OUTCOME_INTERRUPTED && print_token(a) == 0) {
+	if (a->outcome.kind != OUTCOME_INTERRUPTED &&
+	    print_token(a->cfg, &a->outcome) == 0) {
 		a->outcome.kind = OUTCOME_RAN;
 		loop_stop(locks_loop(a->locks));
 	} else

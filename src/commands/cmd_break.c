@@ -55,7 +55,7 @@ add_former_holders(struct breaking *b, const struct reply *reply,
 		return 0; /* the reply contains no token */
 	h = realloc(b->former_holders, (b->count + count - 2) * sizeof(*h));
 	if (h == NULL)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		return fault_set_no_memory(fault);
 	b->former_holders = h;
 	for (i = 2; i < count; i++) {
 		text = reply_text(reply_at(reply, i), &len);

@@ -42,12 +42,6 @@ struct status_command {
 };
 
 static int
-set_no_memory_fault(struct fault *fault)
-{
-	return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
-}
-
-static int
 run_query(struct status_command *l, enum lock_op op, query_fn fn)
 {
 	struct client *c = &l->client;
@@ -77,12 +71,14 @@ status_on_lock_status(void *arg, const struct answer *answer,
 {
 	struct status_command *l = arg;
 	const struct lock_status *s = &answer->status;
-	int status;
 
+	(void)fault;
 	l->outcome.status = s->mode == LOCK_STATUS_FREE ? FOUND_NOTHING : 0;
-	status = l->cfg.json ? status_text_put_json(&l->text, l->cfg.key, s) :
-			       status_text_put_lock(&l->text, l->cfg.key, s);
-	return status == -1 ? set_no_memory_fault(fault) : 0;
+	if (l->cfg.json)
+		status_text_put_json(&l->text, l->cfg.key, s);
+	else
+		status_text_put_lock(&l->text, l->cfg.key, s);
+	return 0;
 }
 
 /* --runs: write a line to the output buffer for each run that the server remembers. */
@@ -91,22 +87,23 @@ status_on_runs(void *arg, const struct answer *answer, struct fault *fault)
 {
 	struct status_command *l = arg;
 	const struct lock_status *s = &answer->status;
-	int status = l->cfg.json || s->run_count == 0 ?
-	    0 :
-	    job_text_put_history_header(&l->text);
 	size_t i;
 
-	for (i = 0; status == 0 && i < s->run_count; i++)
-		status = l->cfg.json ?
-		    job_text_put_run_json(&l->text, l->cfg.key, &s->runs[i]) :
-		    job_text_put_history_line(&l->text, l->columns,
-			&s->runs[i]);
+	(void)fault;
 	if (s->run_count == 0) {
 		l->outcome.status = FOUND_NOTHING;
 		log_say(LOG_LEVEL_NORMAL,
 		    "the server remembers no run of this job (it remembers only runs with --history)");
-	}
-	return status == -1 ? set_no_memory_fault(fault) : 0;
+	} else if (!l->cfg.json)
+		job_text_put_history_header(&l->text);
+	for (i = 0; i < s->run_count; i++)
+		if (l->cfg.json)
+			job_text_put_run_json(&l->text, l->cfg.key,
+			    &s->runs[i]);
+		else
+			job_text_put_history_line(&l->text, l->columns,
+			    &s->runs[i]);
+	return 0;
 }
 
 static int
@@ -159,23 +156,19 @@ status_on_listed_lock(void *arg, const struct find_locks_facts *facts,
     const char *key, const struct lock_status *s, struct fault *fault)
 {
 	struct status_command *l = arg;
-	int status = 0;
 
 	if (!belongs_in_list(l, s))
 		return 0;
 	if (l->cfg.json)
-		status = status_text_put_json(&l->text, key, s);
+		status_text_put_json(&l->text, key, s);
 	else {
 		if (!l->head_printed)
-			status = list_text_put_header(&l->text, facts->width,
+			list_text_put_header(&l->text, facts->width,
 			    facts->has_extra_key);
-		if (status == 0)
-			status = list_text_put_lock(&l->text, key, facts->width,
-			    l->columns, s);
+		list_text_put_lock(&l->text, key, facts->width, l->columns, s);
 	}
 	l->head_printed = true;
-	return status == -1 ? set_no_memory_fault(fault) :
-			      flush_output(l, PRINT_MIN_BYTES, fault);
+	return flush_output(l, PRINT_MIN_BYTES, fault);
 }
 
 /* --overdue: print a line for this job if it is overdue. */
@@ -184,25 +177,21 @@ status_on_listed_job(void *arg, const struct find_locks_facts *facts,
     const char *key, const struct lock_status *s, struct fault *fault)
 {
 	struct status_command *l = arg;
-	int status = 0;
 
 	l->jobs += s->job.every_ms > 0;
 	if (!job_is_overdue(&s->job, s->now_ms))
 		return 0;
 	l->outcome.status = IS_OVERDUE;
 	if (l->cfg.json)
-		status = job_text_put_overdue_json(&l->text, key, s);
+		job_text_put_overdue_json(&l->text, key, s);
 	else {
 		if (!l->head_printed)
-			status =
-			    job_text_put_overdue_header(&l->text, facts->width);
-		if (status == 0)
-			status = job_text_put_overdue_line(&l->text, key,
-			    facts->width, l->columns, s);
+			job_text_put_overdue_header(&l->text, facts->width);
+		job_text_put_overdue_line(&l->text, key, facts->width,
+		    l->columns, s);
 	}
 	l->head_printed = true;
-	return status == -1 ? set_no_memory_fault(fault) :
-			      flush_output(l, PRINT_MIN_BYTES, fault);
+	return flush_output(l, PRINT_MIN_BYTES, fault);
 }
 
 static int

@@ -45,12 +45,6 @@ struct list {
 };
 
 static int
-set_no_memory_fault(struct fault *fault)
-{
-	return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
-}
-
-static int
 run_query(struct list *l, enum lock_op op, query_fn fn)
 {
 	struct client *c = l->client;
@@ -109,7 +103,7 @@ list_on_scan(void *arg, const struct answer *answer, struct fault *fault)
 	    sizeof(answer->cursor));
 	for (; name < end; name += strlen(name) + 1)
 		if (add_lock_of_scanned_key(l, name) == -1)
-			return set_no_memory_fault(fault);
+			return fault_set_no_memory(fault);
 	return 0;
 }
 
@@ -153,22 +147,19 @@ sort_and_deduplicate_names(struct list *l)
  * SCAN and fnmatch(3) read brackets and backslashes differently.  So the user's pattern is cut
  * before the first of these, and add_lock_of_scanned_key checks the whole pattern later.
  */
-static int
+static const char *
 make_scan_pattern(const struct config *cfg, struct buf *out)
 {
 	const char *p;
 
-	if (buf_puts(out, "*") == -1)
-		return -1;
+	buf_puts(out, "*");
 	for (p = cfg->prefix; *p != '\0'; p++)
-		if ((strchr("*?[]\\^", *p) != NULL &&
-			buf_puts(out, "\\") == -1) ||
-		    buf_put(out, p, 1) == -1)
-			return -1;
-	if (cfg->pattern != NULL &&
-	    buf_put(out, cfg->pattern, strcspn(cfg->pattern, "[\\")) == -1)
-		return -1;
-	return buf_put(out, "*", 2);
+		buf_printf(out, "%s%c",
+		    strchr("*?[]\\^", *p) != NULL ? "\\" : "", *p);
+	if (cfg->pattern != NULL)
+		buf_put(out, cfg->pattern, strcspn(cfg->pattern, "[\\"));
+	buf_puts(out, "*");
+	return buf_to_string(out);
 }
 
 static int
@@ -176,12 +167,12 @@ scan_for_names(struct list *l)
 {
 	struct lock *lock = &l->client->lock;
 	struct buf pattern = { 0 };
-	int status = make_scan_pattern(l->cfg, &pattern);
+	int status;
 
-	lock->pattern = pattern.data;
+	lock->pattern = make_scan_pattern(l->cfg, &pattern);
 	strcpy(lock->redis_arg, "0");
-	if (status == -1)
-		set_no_memory_fault(l->fault);
+	if (lock->pattern == NULL)
+		status = fault_set_no_memory(l->fault);
 	else
 		do
 			status = run_query(l, LOCK_SCAN, list_on_scan);
@@ -217,7 +208,7 @@ query_next_status_batch(struct list *l)
 		status = keys_init(&l->batch[i].keys, l->cfg->prefix,
 		    l->names[l->at + i].text);
 	if (status == -1)
-		set_no_memory_fault(l->fault);
+		fault_set_no_memory(l->fault);
 	else
 		status = query_run_each(c->loop, l->cfg, c->quorum, l->batch, n,
 		    LOCK_STATUS, list_on_status, l, l->signal, l->fault);
@@ -262,7 +253,7 @@ list_on_cluster_slots(void *arg, const struct answer *answer,
 			continue;
 		more = realloc(l->nodes, (size_t)(k + 1) * sizeof(*more));
 		if (more == NULL)
-			return set_no_memory_fault(fault);
+			return fault_set_no_memory(fault);
 		l->nodes = more;
 		l->nodes[l->node_count++] = node;
 	}

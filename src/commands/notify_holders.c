@@ -50,9 +50,8 @@ notification_on_client_list(void *arg, const struct answer *answer,
 
 	(void)fault;
 	text = reply_text(answer->reply, &len);
-	if (text == NULL || buf_put(clients, text, len) == -1)
-		return -1;
-	return buf_put(clients, "", 1);
+	buf_put(clients, text, len);
+	return buf_to_string(clients) == NULL ? -1 : 0;
 }
 
 /* The answer to CLIENT KILL is the number of connections that the server has closed. */

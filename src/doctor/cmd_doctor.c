@@ -34,11 +34,9 @@ struct doctor {
 	int signal;	 /* the signal that interrupted the checks, or 0 */
 };
 
-/* --- for people ----------------------------------------------------------- */
-
 /* Appends text to a line that already has `at` characters.  Long text is broken at blanks, and the
  * following lines are indented by `at`. */
-static int
+static void
 put_wrapped_text(struct buf *out, const char *text, size_t at)
 {
 	size_t len, column = at;
@@ -47,120 +45,73 @@ put_wrapped_text(struct buf *out, const char *text, size_t at)
 		text += strspn(text, " ");
 		len = strcspn(text, " ");
 		if (column > at && column + 1 + len > WIDTH) {
-			if (buf_printf(out, "\n%*s", (int)at, "") == -1)
-				return -1;
+			buf_printf(out, "\n%*s", (int)at, "");
 			column = at;
 		} else if (column > at) {
-			if (buf_puts(out, " ") == -1)
-				return -1;
+			buf_puts(out, " ");
 			column++;
 		}
-		if (buf_put(out, text, len) == -1)
-			return -1;
+		buf_put(out, text, len);
 		column += len;
 	}
-	return buf_puts(out, "\n");
+	buf_puts(out, "\n");
 }
 
-static int
-put_findings(struct buf *out, const struct findings *f)
+/* Appends the findings to the output, as text or as the JSON member "findings", and frees them. */
+static void
+put_and_free_findings(struct doctor *d, struct findings *f)
 {
 	char shown[4 * sizeof(f->list->text)];
 	const struct finding *one;
-
-	for (one = f->list; one < f->list + f->count; one++) {
-		text_escape(shown, sizeof(shown), one->text, strlen(one->text));
-		if (buf_printf(out, "%-4s  %-12s ",
-			finding_level_name(one->level), one->check) == -1 ||
-		    put_wrapped_text(out, shown, TEXT_COLUMN) == -1)
-			return -1;
-	}
-	return f->error;
-}
-
-static int
-put_acl_setuser_hint(struct buf *out, const char *prefix)
-{
-	if (buf_puts(out,
-		"\nRun this to create a user with the permissions that rlock needs, except some\n"
-		"that only --doctor uses.  Give it a password, too:\n\n    redis-cli ACL SETUSER ") ==
-		-1 ||
-	    permissions_put_acl_setuser_args(out, prefix) == -1)
-		return -1;
-	return buf_puts(out, "\n");
-}
-
-/* --- for programs --------------------------------------------------------- */
-
-static int
-put_findings_json(struct buf *out, const struct findings *f)
-{
-	const struct finding *one;
-
-	if (json_open_list(out, "findings") == -1)
-		return -1;
-	for (one = f->list; one < f->list + f->count; one++)
-		if (json_open_object(out, NULL) == -1 ||
-		    json_put_text_or_null(out, "level",
-			finding_level_name(one->level)) == -1 ||
-		    json_put_text_or_null(out, "check", one->check) == -1 ||
-		    json_put_text_or_null(out, "text", one->text) == -1 ||
-		    json_close_object(out) == -1)
-			return -1;
-	return json_close_list(out) == -1 ? -1 : f->error;
-}
-
-static int
-put_acl_json(struct buf *out, const char *prefix)
-{
-	struct buf line = { 0 };
-	int status = permissions_put_acl_setuser_args(&line, prefix) == -1 ||
-		buf_put(&line, "", 1) == -1 ||
-		json_put_text_or_null(out, "acl", line.data) == -1 ?
-	    -1 :
-	    0;
-
-	buf_free(&line);
-	return status;
-}
-
-/* --- servers -------------------------------------------------------------- */
-
-static int
-put_server_findings(struct doctor *d, int i, const struct findings *f)
-{
-	const char *url = config_get_server(d->cfg, i)->display_name;
+	struct buf *out = &d->out;
 
 	if (d->cfg->json)
-		return json_open_object(&d->out, NULL) == -1 ||
-			json_put_text_or_null(&d->out, "url", url) == -1 ||
-			put_findings_json(&d->out, f) == -1 ?
-		    -1 :
-		    json_close_object(&d->out);
-	if (d->cfg->server_count > 1 &&
-	    buf_printf(&d->out, "%s%s\n", i == 0 ? "" : "\n", url) == -1)
-		return -1;
-	return put_findings(&d->out, f);
+		json_open_list(out, "findings");
+	for (one = f->list; one < f->list + f->count; one++) {
+		if (d->cfg->json) {
+			json_open_object(out, NULL);
+			json_put_text_or_null(out, "level",
+			    finding_level_name(one->level));
+			json_put_text_or_null(out, "check", one->check);
+			json_put_text_or_null(out, "text", one->text);
+			json_close_object(out);
+			continue;
+		}
+		text_escape(shown, sizeof(shown), one->text, strlen(one->text));
+		buf_printf(out, "%-4s  %-12s ", finding_level_name(one->level),
+		    one->check);
+		put_wrapped_text(out, shown, TEXT_COLUMN);
+	}
+	if (d->cfg->json)
+		json_close_list(out);
+	out->failed = out->failed || f->error == -1;
+	d->failed += f->failed;
+	findings_free(f);
 }
 
 /* Checks server i, and appends the findings to the output. */
-static int
+static void
 check_one_server(struct doctor *d, int i)
 {
+	const struct endpoint *server = config_get_server(d->cfg, i);
 	struct findings findings = { .list = NULL };
 	struct config one = *d->cfg;
-	int status;
 
-	one.endpoint = *config_get_server(d->cfg, i);
+	one.endpoint = *server;
 	one.server_count = 1;
 	if (probe_server(&one, d->cfg->server_count > 1, &findings,
 		d->run_ids[i], &d->signal, &d->outcome.fault) == -1 &&
 	    d->outcome.fault.code == FAULT_UNAVAILABLE)
 		d->unreachable++;
-	status = d->signal != 0 ? -1 : put_server_findings(d, i, &findings);
-	d->failed += findings.failed;
-	findings_free(&findings);
-	return status;
+	if (d->cfg->json) {
+		json_open_object(&d->out, NULL);
+		json_put_text_or_null(&d->out, "url", server->display_name);
+	} else if (d->cfg->server_count > 1)
+		buf_printf(&d->out, "%s%s\n", i == 0 ? "" : "\n",
+		    server->display_name);
+	put_and_free_findings(d, &findings);
+	if (d->cfg->json)
+		json_close_object(&d->out);
 }
 
 /* Returns the index of an earlier URL that leads to the same server as URL i, or -1.  A server is
@@ -179,11 +130,11 @@ find_same_server(const struct doctor *d, int i)
 
 /* With several servers, checks that none is given twice, that their number is odd, and that a
  * majority is reachable.  Appends the findings to the output. */
-static int
+static void
 check_quorum(struct doctor *d)
 {
 	struct findings f = { .list = NULL };
-	int i, twin, known = 0, count = d->cfg->server_count, status;
+	int i, twin, known = 0, count = d->cfg->server_count;
 
 	for (i = 0; i < count; i++) {
 		known += d->run_ids[i][0] != '\0';
@@ -209,52 +160,52 @@ check_quorum(struct doctor *d)
 		    "%d of %d servers must grant a lock", majority_size(count),
 		    count);
 	if (d->cfg->json)
-		status = json_open_object(&d->out, "quorum") == -1 ||
-			put_findings_json(&d->out, &f) == -1 ?
-		    -1 :
-		    json_close_object(&d->out);
+		json_open_object(&d->out, "quorum");
 	else
-		status = buf_puts(&d->out, "\nthe quorum\n") == -1 ?
-		    -1 :
-		    put_findings(&d->out, &f);
-	d->failed += f.failed;
-	findings_free(&f);
-	return status;
+		buf_puts(&d->out, "\nthe quorum\n");
+	put_and_free_findings(d, &f);
+	if (d->cfg->json)
+		json_close_object(&d->out);
 }
 
 /* Writes what follows the findings: how to create a user with the permissions that rlock
  * needs, and for JSON also the number of failures. */
-static int
+static void
 put_report_footer(struct doctor *d)
 {
-	if (!d->cfg->json)
-		return put_acl_setuser_hint(&d->out, d->cfg->prefix);
-	if (put_acl_json(&d->out, d->cfg->prefix) == -1 ||
-	    json_put_number_or_null(&d->out, "failed", (int64_t)d->failed) ==
-		-1 ||
-	    json_close_object(&d->out) == -1)
-		return -1;
-	return buf_puts(&d->out, "\n");
+	struct buf acl = { 0 };
+
+	permissions_put_acl_setuser_args(&acl, d->cfg->prefix);
+	if (buf_to_string(&acl) == NULL)
+		d->out.failed = true;
+	else if (d->cfg->json) {
+		json_put_text_or_null(&d->out, "acl", acl.data);
+		json_put_number_or_null(&d->out, "failed", (int64_t)d->failed);
+		json_close_document(&d->out);
+	} else
+		buf_printf(&d->out,
+		    "\nRun this to create a user with the permissions that rlock needs, except some\n"
+		    "that only --doctor uses.  Give it a password, too:\n\n    redis-cli ACL SETUSER %s\n",
+		    acl.data);
+	buf_free(&acl);
 }
 
-static int
+static void
 run_checks_and_make_report(struct doctor *d)
 {
-	bool json = d->cfg->json != 0;
 	int i;
 
-	if (json &&
-	    (json_open_object(&d->out, NULL) == -1 ||
-		json_open_list(&d->out, "servers") == -1))
-		return -1;
-	for (i = 0; i < d->cfg->server_count; i++)
-		if (check_one_server(d, i) == -1)
-			return -1;
-	if (json && json_close_list(&d->out) == -1)
-		return -1;
-	if (d->cfg->server_count > 1 && check_quorum(d) == -1)
-		return -1;
-	return put_report_footer(d);
+	if (d->cfg->json) {
+		json_open_object(&d->out, NULL);
+		json_open_list(&d->out, "servers");
+	}
+	for (i = 0; i < d->cfg->server_count && d->signal == 0; i++)
+		check_one_server(d, i);
+	if (d->cfg->json)
+		json_close_list(&d->out);
+	if (d->cfg->server_count > 1)
+		check_quorum(d);
+	put_report_footer(d);
 }
 
 struct ending
@@ -265,10 +216,8 @@ cmd_doctor(const struct config *cfg)
 	struct outcome *o = &d->outcome;
 
 	exit_status_init_outcome(o);
-	if (run_checks_and_make_report(d) == -1) {
-		if (d->signal == 0)
-			fault_set(&o->fault, FAULT_SYSTEM, 0, "out of memory");
-	} else if (file_write_stdout(&d->out, &o->fault) == 0)
+	run_checks_and_make_report(d);
+	if (d->signal == 0 && file_write_stdout(&d->out, &o->fault) == 0)
 		o->kind = OUTCOME_RAN;
 	if (d->signal != 0) {
 		o->kind = OUTCOME_INTERRUPTED;

@@ -70,45 +70,29 @@ belongs_in_acl_line(const struct permission *permission)
 	    strcmp(permission->acl, "slowlog|get") != 0;
 }
 
-/* Writes a Redis pattern that matches only this text.  The user will paste it
- * into a shell, within single quotes. */
-static int
-put_escaped_pattern(struct buf *out, const char *text)
-{
-	for (; *text != '\0'; text++) {
-		if (*text == '\'') {
-			if (buf_puts(out, "'\\''") == -1)
-				return -1;
-			continue;
-		}
-		if (strchr("*?[]\\^", *text) != NULL &&
-		    buf_puts(out, "\\") == -1)
-			return -1;
-		if (buf_put(out, text, 1) == -1)
-			return -1;
-	}
-	return 0;
-}
-
 /* Appends the arguments for ACL SETUSER to out, quoted for a shell.  They create a user "rlock"
  * with the permissions for all locks whose keys begin with prefix. */
-int
+void
 permissions_put_acl_setuser_args(struct buf *out, const char *prefix)
 {
-	size_t i;
+	const struct permission *p;
 
-	if (buf_puts(out, "rlock on resetchannels -@all") == -1)
-		return -1;
-	for (i = 0; i < PERMISSIONS_COUNT; i++)
-		if (belongs_in_acl_line(&permissions_table[i]) &&
-		    buf_printf(out,
-			strchr(permissions_table[i].acl, '|') != NULL ?
-			    " '+%s'" :
-			    " +%s",
-			permissions_table[i].acl) == -1)
-			return -1;
-	if (buf_puts(out, " '~") == -1 ||
-	    put_escaped_pattern(out, prefix) == -1)
-		return -1;
-	return buf_puts(out, "*' '~rlock:*' '&rlock:*'");
+	buf_puts(out, "rlock on resetchannels -@all");
+	for (p = permissions_table; p < permissions_table + PERMISSIONS_COUNT;
+	     p++)
+		if (belongs_in_acl_line(p))
+			buf_printf(out,
+			    strchr(p->acl, '|') != NULL ? " '+%s'" : " +%s",
+			    p->acl);
+	/* The prefix becomes part of a Redis pattern, which the user will paste into a shell,
+	 * within single quotes.  So escape the special characters of both. */
+	buf_puts(out, " '~");
+	for (; *prefix != '\0'; prefix++)
+		if (*prefix == '\'')
+			buf_puts(out, "'\\''");
+		else
+			buf_printf(out, "%s%c",
+			    strchr("*?[]\\^", *prefix) != NULL ? "\\" : "",
+			    *prefix);
+	buf_puts(out, "*' '~rlock:*' '&rlock:*'");
 }

@@ -34,8 +34,8 @@ extern const struct permission permissions_table[PERMISSIONS_COUNT];
 
 /*
  * Appends the arguments of "ACL SETUSER" to out, quoted for a shell.  They let the user "rlock" use
- * all locks whose keys begin with `prefix` (--prefix).  Returns 0, or -1 if there is no memory.
+ * all locks whose keys begin with `prefix` (--prefix).
  */
-int permissions_put_acl_setuser_args(struct buf *out, const char *prefix);
+void permissions_put_acl_setuser_args(struct buf *out, const char *prefix);
 
 #endif

@@ -82,7 +82,7 @@ open_existing(struct directory *d, const char *path, int flags,
 		return -1;
 	d->shared = (st.st_mode & S_IWOTH) != 0;
 	if ((d->path = strdup(path)) == NULL)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		return fault_set_no_memory(fault);
 	return 0;
 }
 
@@ -191,7 +191,7 @@ directory_default_in_private_tmp(void)
 	 * contains one of the names below. */
 	fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
 	if (fd != -1 && file_read(fd, &mounts, MOUNTS_MAX) == 0 &&
-	    buf_put(&mounts, "", 1) == 0)
+	    buf_to_string(&mounts) != NULL)
 		is_private = strstr(mounts.data, "/systemd-private-") != NULL ||
 		    strstr(mounts.data, "/unit-private-tmp ") != NULL;
 	if (fd != -1)

@@ -65,8 +65,7 @@ read_status_in_directory(const struct directory *dir, const char *name,
 		return status == 1 ? 0 : -1;
 	status = read_holders_and_marker(&f, s);
 	lockfile_close(&f);
-	return status == 0 ? 0 :
-			     fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+	return status == 0 ? 0 : fault_set_no_memory(fault);
 }
 
 /* Reads the status of a lock on this host (-u local:) from its file.  If there is no file, the lock

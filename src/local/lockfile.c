@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * lockfile: the file of a local: lock begins with HEADER_SIZE bytes that contain the name of the
+ * lockfile: the file of a local: lock begins with LOCKFILE_HEADER_SIZE bytes that contain the name of the
  * lock.  Entries of RECORD_SIZE bytes follow.  A holder claims an entry by locking its first byte
  * with fcntl(2), and writes a record there that says who it is.
  *
@@ -21,17 +21,16 @@
 #include "util/signals.h"
 
 #define MAGIC "rlock local 1\n"
-#define HEADER_SIZE 4096
 /* A record can look invalid while another process writes it, so try this many times to read it. */
 #define READ_TRIES 3
 
-_Static_assert(sizeof(MAGIC) + DIRECTORY_KEY_MAX <= HEADER_SIZE,
+_Static_assert(sizeof(MAGIC) + DIRECTORY_KEY_MAX <= LOCKFILE_HEADER_SIZE,
     "the key fits");
 
 static off_t
 offset_of_entry(int entry)
 {
-	return HEADER_SIZE + (off_t)entry * RECORD_SIZE;
+	return LOCKFILE_HEADER_SIZE + (off_t)entry * RECORD_SIZE;
 }
 
 static int
@@ -76,8 +75,8 @@ static int
 write_or_check_header(const struct lockfile *f, const char *key,
     struct fault *fault)
 {
-	static const char blank[HEADER_SIZE];
-	char head[HEADER_SIZE], want[HEADER_SIZE] = MAGIC;
+	static const char blank[LOCKFILE_HEADER_SIZE];
+	char head[LOCKFILE_HEADER_SIZE], want[LOCKFILE_HEADER_SIZE] = MAGIC;
 	struct stat st;
 	ssize_t n;
 
@@ -240,7 +239,8 @@ lockfile_next_claimed_by_other(const struct lockfile *f, int from, int to)
 		    range.l_type == F_UNLCK ||
 		    range.l_start < offset_of_entry(from))
 			break;
-		found = to = (int)((range.l_start - HEADER_SIZE) / RECORD_SIZE);
+		found = to =
+		    (int)((range.l_start - LOCKFILE_HEADER_SIZE) / RECORD_SIZE);
 	}
 	return found;
 }
@@ -258,7 +258,7 @@ lockfile_next_possible_record(const struct lockfile *f, int from, int to)
 	at = lseek(f->fd, offset_of_entry(from), SEEK_DATA);
 	if (at == -1)
 		return -1;
-	entry = (int)((at - HEADER_SIZE) / RECORD_SIZE);
+	entry = (int)((at - LOCKFILE_HEADER_SIZE) / RECORD_SIZE);
 	return entry < to ? entry : -1;
 }
 
@@ -302,14 +302,14 @@ lockfile_notify_waiters(const struct lockfile *f)
 	(void)futimens(f->fd, NULL);
 }
 
-/* Reads the name of the lock from the header of the file `name`, and appends it to *key with its
- * NUL.  Returns 0, or -1 if the file is not a readable lock file, or if there is no memory. */
+/* Reads the name of the lock from the header of the file `name`, and writes it to key.
+ * Returns 0, or -1 if the file is not a readable lock file. */
 int
 lockfile_read_key(const struct directory *dir, const char *name,
-    struct buf *key)
+    char key[LOCKFILE_HEADER_SIZE])
 {
 	struct lockfile f = { .dir = dir };
-	char head[HEADER_SIZE + 1] = "", again[DIRECTORY_NAME_MAX + 1];
+	char head[LOCKFILE_HEADER_SIZE + 1] = "", again[DIRECTORY_NAME_MAX + 1];
 	const char *text = head + strlen(MAGIC);
 	ssize_t n = -1;
 
@@ -320,13 +320,15 @@ lockfile_read_key(const struct directory *dir, const char *name,
 	f.fd = openat(dir->fd, name,
 	    O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
 	if (f.fd != -1)
-		n = pread(f.fd, head, HEADER_SIZE, 0);
+		n = pread(f.fd, head, LOCKFILE_HEADER_SIZE, 0);
 	lockfile_close(&f);
-	if (n != HEADER_SIZE || memcmp(head, MAGIC, strlen(MAGIC)) != 0)
+	if (n != LOCKFILE_HEADER_SIZE ||
+	    memcmp(head, MAGIC, strlen(MAGIC)) != 0)
 		return -1;
 	/* Ignore a copy of a lock file: its file name does not fit the lock name in its header. */
 	directory_file_name(dir, text, again);
 	if (strcmp(again, name) != 0)
 		return -1;
-	return buf_put(key, text, strlen(text) + 1);
+	strcpy(key, text);
+	return 0;
 }

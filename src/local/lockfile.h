@@ -16,10 +16,11 @@
 
 #include <stdbool.h>
 
-#include "util/buf.h"
 #include "util/fault.h"
 #include "local/directory.h"
 #include "local/record.h"
+
+#define LOCKFILE_HEADER_SIZE	4096	/* the bytes at the beginning, with the lock's name */
 
 /* The entries are numbered from 0.  First come the holders, then the nested runs, which
  * were started under a holder and share its lock, and then one entry for --once. */
@@ -76,9 +77,9 @@ void lockfile_read_record(const struct lockfile *f, int entry,
  * changes the timestamps of the file, which causes the event IN_ATTRIB. */
 void lockfile_notify_waiters(const struct lockfile *f);
 
-/* Reads the name of the lock from the file `name` in dir, and appends it, with a NUL, to *key.
- * Returns 0, or -1 if the file is not a readable lock file, or if there is no memory. */
+/* Reads the name of the lock from the file `name` in dir, and writes it to key.  Returns 0,
+ * or -1 if the file is not a readable lock file. */
 int lockfile_read_key(const struct directory *dir, const char *name,
-    struct buf *key);
+    char key[LOCKFILE_HEADER_SIZE]);
 
 #endif

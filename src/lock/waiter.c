@@ -372,7 +372,7 @@ waiter_new(struct loop *loop, const struct config *cfg, struct quorum *quorum,
 	struct waiter *w = calloc(1, sizeof(*w));
 
 	if (w == NULL) {
-		fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		fault_set_no_memory(fault);
 		return NULL;
 	}
 	w->loop = loop;

@@ -6,6 +6,7 @@
 
 #include "util/holder_token.h"
 #include "options/shard.h"
+#include "util/buf.h"
 
 #define RESERVED_PREFIX "rlock:"
 
@@ -86,22 +87,18 @@ apply_and_check_shard(struct config *cfg, struct fault *fault)
 static int
 join_key_names(struct config *cfg, struct fault *fault)
 {
-	size_t cap = 1;
+	struct buf names = { 0 };
 	int i;
 
 	cfg->key_names = cfg->key;
 	if (cfg->key_count == 1)
 		return 0;
 	for (i = 0; i < cfg->key_count; i++)
-		cap += strlen(config_get_key(cfg, i)) + 2;
-	if ((cfg->owned_key_names = calloc(cap, 1)) == NULL)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
-	for (i = 0; i < cfg->key_count; i++) {
-		strcat(cfg->owned_key_names, i == 0 ? "" : ", ");
-		strcat(cfg->owned_key_names, config_get_key(cfg, i));
-	}
-	cfg->key_names = cfg->owned_key_names;
-	return 0;
+		buf_printf(&names, "%s%s", i == 0 ? "" : ", ",
+		    config_get_key(cfg, i));
+	cfg->key_names = buf_to_string(&names);
+	cfg->owned_key_names = names.data;
+	return names.failed ? fault_set_no_memory(fault) : 0;
 }
 
 static int
@@ -221,7 +218,7 @@ set_command_to_run(struct config *cfg, struct fault *fault)
 	cfg->owned_command[2] = strdup(cfg->shell_command);
 	cfg->owned_command[3] = NULL;
 	if (cfg->owned_command[2] == NULL)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		return fault_set_no_memory(fault);
 	cfg->command = cfg->owned_command;
 	return 0;
 }

@@ -100,7 +100,7 @@ config_add_server(struct config *cfg, struct fault *fault)
 		cfg->other_servers =
 		    calloc(CONFIG_SERVERS_MAX - 1, sizeof(*cfg->other_servers));
 	if (i > 0 && cfg->other_servers == NULL) {
-		fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		fault_set_no_memory(fault);
 		return NULL;
 	}
 	cfg->server_count++;
@@ -116,7 +116,7 @@ default_to_empty_password(const char *user, char **password,
 	if (user == NULL || *password != NULL)
 		return 0;
 	if ((*password = strdup("")) == NULL)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		return fault_set_no_memory(fault);
 	return 0;
 }
 
@@ -129,7 +129,7 @@ read_or_copy_password(const struct config *cfg, char **password,
 	if (cfg->endpoint.password_file == NULL)
 		return password_read(cfg->password_file, password, fault);
 	if ((*password = strdup(cfg->endpoint.password)) == NULL)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		return fault_set_no_memory(fault);
 	return 0;
 }
 
@@ -150,7 +150,7 @@ choose_password(const struct config *cfg, struct endpoint *ep,
 	}
 	if (ep->password == NULL && cfg->env_password != NULL &&
 	    (ep->password = strdup(cfg->env_password)) == NULL)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		return fault_set_no_memory(fault);
 	if (default_to_empty_password(ep->user, &ep->password, fault) == -1)
 		return -1;
 	return default_to_empty_password(ep->sentinel_user,

@@ -244,51 +244,47 @@ parse_after_scheme(struct endpoint *ep, struct span rest, struct fault *fault)
 	return parse_url_with_host(ep, rest, fault);
 }
 
-static int
+static void
 append_host_and_port(struct buf *out, const char *host, int port)
 {
 	bool ipv6 = strchr(host, ':') != NULL;
 	char digits[24];
 
 	text_put_number(digits, port);
-	if (buf_puts(out, ipv6 ? "[" : "") == -1 || buf_puts(out, host) == -1 ||
-	    buf_puts(out, ipv6 ? "]:" : ":") == -1)
-		return -1;
-	return buf_puts(out, digits);
+	buf_puts(out, ipv6 ? "[" : "");
+	buf_puts(out, host);
+	buf_puts(out, ipv6 ? "]:" : ":");
+	buf_puts(out, digits);
 }
 
-static int
+static void
 append_display_name(struct buf *out, const struct endpoint *ep)
 {
 	int i;
 
-	if (ep->kind == ENDPOINT_LOCAL)
-		return buf_printf(out, LOCAL ":%s",
-		    ep->path == NULL ? "" : ep->path);
-	if (ep->kind == ENDPOINT_UNIX) {
-		if (buf_puts(out, "unix://") == -1 ||
-		    buf_puts(out, ep->path) == -1)
-			return -1;
-		return ep->db == 0 ? 0 : buf_printf(out, "?db=%d", ep->db);
+	if (ep->kind == ENDPOINT_LOCAL || ep->kind == ENDPOINT_UNIX) {
+		buf_puts(out,
+		    ep->kind == ENDPOINT_LOCAL ? LOCAL ":" : "unix://");
+		buf_puts(out, ep->path == NULL ? "" : ep->path);
+		if (ep->db > 0)
+			buf_printf(out, "?db=%d", ep->db);
+		return;
 	}
-	if (buf_puts(out,
-		ep->kind == ENDPOINT_SENTINEL	 ? "sentinel" :
-		    ep->kind == ENDPOINT_CLUSTER ? "cluster" :
-						   "redis") == -1 ||
-	    buf_puts(out, ep->tls ? "s://" : "://") == -1)
-		return -1;
-	if (ep->kind == ENDPOINT_TCP &&
-	    append_host_and_port(out, ep->host, ep->port) == -1)
-		return -1;
-	for (i = 0; i < ep->host_count; i++)
-		if ((i > 0 && buf_puts(out, ",") == -1) ||
-		    append_host_and_port(out, ep->hosts[i].host,
-			ep->hosts[i].port) == -1)
-			return -1;
-	if (ep->kind == ENDPOINT_SENTINEL &&
-	    buf_printf(out, "/%s", ep->name) == -1)
-		return -1;
-	return ep->db == 0 ? 0 : buf_printf(out, "/%d", ep->db);
+	buf_puts(out,
+	    ep->kind == ENDPOINT_SENTINEL    ? "sentinel" :
+		ep->kind == ENDPOINT_CLUSTER ? "cluster" :
+					       "redis");
+	buf_puts(out, ep->tls ? "s://" : "://");
+	if (ep->kind == ENDPOINT_TCP)
+		append_host_and_port(out, ep->host, ep->port);
+	for (i = 0; i < ep->host_count; i++) {
+		buf_puts(out, i > 0 ? "," : "");
+		append_host_and_port(out, ep->hosts[i].host, ep->hosts[i].port);
+	}
+	if (ep->kind == ENDPOINT_SENTINEL)
+		buf_printf(out, "/%s", ep->name);
+	if (ep->db > 0)
+		buf_printf(out, "/%d", ep->db);
 }
 
 static int
@@ -296,12 +292,11 @@ set_display_name(struct endpoint *ep, struct fault *fault)
 {
 	struct buf out = { 0 };
 
-	if (append_display_name(&out, ep) == -1 || buf_put(&out, "", 1) == -1) {
-		buf_free(&out);
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
-	}
-	ep->display_name = out.data;
-	return 0;
+	append_display_name(&out, ep);
+	if ((ep->display_name = buf_to_string(&out)) != NULL)
+		return 0;
+	buf_free(&out);
+	return fault_set_no_memory(fault);
 }
 
 int

@@ -201,8 +201,7 @@ option_value_set_from_env(struct config *cfg, const struct option_def *def,
 	for (; error == 0 && *value != '\0'; value += strspn(value, BLANKS)) {
 		len = strcspn(value, BLANKS);
 		if ((url = strndup(value, len)) == NULL)
-			return fault_set(fault, FAULT_SYSTEM, 0,
-			    "out of memory");
+			return fault_set_no_memory(fault);
 		error = option_value_set(cfg, def, def->env, url, fault);
 		explicit_bzero(url, len);
 		free(url);

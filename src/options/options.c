@@ -344,27 +344,22 @@ format_help_names(const struct option_def *def, char *out, size_t cap)
 	    def->arg != NULL ? " " : "", def->arg != NULL ? def->arg : "");
 }
 
-static int
+static void
 append_help_row(struct buf *out, const struct option_def *def, bool aliases)
 {
 	char names[NAME_LEN];
 	size_t i;
 
 	format_help_names(def, names, sizeof(names));
-	if (buf_printf(out, "%-*s%s\n", HELP_COLUMN, names, def->help) == -1)
-		return -1;
-	if (def->env != NULL &&
-	    buf_printf(out, "%*sor set %s\n", HELP_COLUMN, "", def->env) == -1)
-		return -1;
+	buf_printf(out, "%-*s%s\n", HELP_COLUMN, names, def->help);
+	if (def->env != NULL)
+		buf_printf(out, "%*sor set %s\n", HELP_COLUMN, "", def->env);
 	if (!aliases || def->names[1] == NULL)
-		return 0;
-	if (buf_printf(out, "%*salso", HELP_COLUMN, "") == -1)
-		return -1;
+		return;
+	buf_printf(out, "%*salso", HELP_COLUMN, "");
 	for (i = 1; def->names[i] != NULL; i++)
-		if (buf_printf(out, "%s --%s", i == 1 ? "" : ",",
-			def->names[i]) == -1)
-			return -1;
-	return buf_puts(out, "\n");
+		buf_printf(out, "%s --%s", i == 1 ? "" : ",", def->names[i]);
+	buf_puts(out, "\n");
 }
 
 #define USAGE "usage: rlock [options] -k KEY [--] COMMAND [ARG...]\n"
@@ -374,24 +369,22 @@ append_help_row(struct buf *out, const struct option_def *def, bool aliases)
 	"  rlock -k nightly -n ./backup.sh        skip it if it is already running\n" \
 	"  rlock -k deploy -w 10m -- ./deploy.sh  wait for up to ten minutes\n"
 
-int
+void
 options_put_short_help(struct buf *out)
 {
 	int row;
 
-	if (buf_puts(out, USAGE PURPOSE "\n") == -1)
-		return -1;
+	buf_puts(out, USAGE PURPOSE "\n");
 	for (row = 0; row < option_rows; row++)
-		if (option_table[row].in_short_help &&
-		    append_help_row(out, &option_table[row], false) == -1)
-			return -1;
-	return buf_puts(out,
+		if (option_table[row].in_short_help)
+			append_help_row(out, &option_table[row], false);
+	buf_puts(out,
 	    EXAMPLES
 	    "\nDUR is a time such as 500ms, 30s, 10m or 12h.  Defaults are in parentheses.\n"
 	    "All options: rlock --help all.  The manual: man rlock\n");
 }
 
-int
+void
 options_put_full_help(struct buf *out)
 {
 	static const char *const titles[] = { [GROUP_LOCK] = "Lock",
@@ -401,25 +394,20 @@ options_put_full_help(struct buf *out)
 		[GROUP_OUTPUT] = "Output" };
 	int row;
 
-	if (buf_puts(out,
-		USAGE
-		"       rlock [options] -k KEY -c 'SHELL STRING'\n"
-		"       rlock --acquire | --renew | --release | --status | --break  KEY\n"
-		"       rlock --runs | --forget  KEY\n"
-		"       rlock --list [PATTERN] | --overdue [PATTERN] | --doctor\n" PURPOSE) ==
-	    -1)
-		return -1;
+	buf_puts(out,
+	    USAGE
+	    "       rlock [options] -k KEY -c 'SHELL STRING'\n"
+	    "       rlock --acquire | --renew | --release | --status | --break  KEY\n"
+	    "       rlock --runs | --forget  KEY\n"
+	    "       rlock --list [PATTERN] | --overdue [PATTERN] | --doctor\n" PURPOSE);
 	for (row = 0; row < option_rows; row++) {
-		if ((row == 0 ||
-			option_table[row].group !=
-			    option_table[row - 1].group) &&
-		    buf_printf(out, "\n%s:\n",
-			titles[option_table[row].group]) == -1)
-			return -1;
-		if (append_help_row(out, &option_table[row], true) == -1)
-			return -1;
+		if (row == 0 ||
+		    option_table[row].group != option_table[row - 1].group)
+			buf_printf(out, "\n%s:\n",
+			    titles[option_table[row].group]);
+		append_help_row(out, &option_table[row], true);
 	}
-	return buf_puts(out,
+	buf_puts(out,
 	    "\nDUR is a number and a unit: ms, s, m, h or d.  Without a unit, it means seconds.\n"
 	    "Defaults are in parentheses.\n" EXAMPLES
 	    "\nThe manual: man rlock\n");

@@ -22,9 +22,9 @@ int options_read(struct config *cfg, int argc, char **argv,
 
 /*
  * Append the text of `--help` (short: it fits a screen of 24 lines) or of `--help all` (full) to
- * out.  Lines have at most 80 columns.  Both functions return 0, or -1 if there is no memory.
+ * out.  Lines have at most 80 columns.
  */
-int options_put_short_help(struct buf *out);
-int options_put_full_help(struct buf *out);
+void options_put_short_help(struct buf *out);
+void options_put_full_help(struct buf *out);
 
 #endif

@@ -29,7 +29,7 @@ shard_append_number(struct config *cfg, struct fault *fault)
 	    (int)(text_crc32(id, (size_t)(slash - id)) % (uint32_t)count);
 	cap = strlen(cfg->key) + 16;
 	if ((cfg->owned_key = malloc(cap)) == NULL)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		return fault_set_no_memory(fault);
 	snprintf(cfg->owned_key, cap, "%s:%d", cfg->key, cfg->shard);
 	cfg->key = cfg->owned_key;
 	return 0;

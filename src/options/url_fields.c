@@ -87,7 +87,7 @@ url_decode(struct span span, char **out, struct fault *fault)
 	char *text;
 
 	if ((text = malloc(span.len + 1)) == NULL)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		return fault_set_no_memory(fault);
 	for (i = 0; i < span.len; i++) {
 		if (span.at[i] != '%') {
 			text[n++] = span.at[i];

@@ -23,11 +23,11 @@ write_user_and_host(const char *token, char *out, size_t cap)
 
 /* --- runs ------------------------------------------------------------------ */
 
-int
+void
 job_text_put_history_header(struct buf *out)
 {
-	return buf_printf(out, "%-19s  %9s  %9s  %4s  %-11s  %s\n", "START",
-	    "WAITED", "RAN", "EXIT", "OUTCOME", "BY");
+	buf_printf(out, "%-19s  %9s  %9s  %4s  %-11s  %s\n", "START", "WAITED",
+	    "RAN", "EXIT", "OUTCOME", "BY");
 }
 
 /* Writes a duration such as "3.2 s", or "-" if ms is negative, which means unknown. */
@@ -39,7 +39,7 @@ format_duration_if_known(int64_t ms, char *out)
 
 /* Appends the line of --runs for one run.  The line is cut to `columns` screen columns, unless that
  * is 0. */
-int
+void
 job_text_put_history_line(struct buf *out, size_t columns,
     const struct job_run *run)
 {
@@ -57,7 +57,7 @@ job_text_put_history_line(struct buf *out, size_t columns,
 	    format_duration_if_known(run->wait_ms, waited),
 	    format_duration_if_known(run->run_ms, ran), status, run->outcome,
 	    who);
-	return list_text_put_line(out, line, columns);
+	list_text_put_line(out, line, columns);
 }
 
 /* Writes when the run got the lock, how it ended, and who ran it, for example
@@ -76,40 +76,38 @@ job_text_summarize_run(const struct job_run *run, char *out, size_t cap)
 	    text_format_time(run->acquired_ms, when, sizeof(when)), how, who);
 }
 
-static int
+static void
 put_run_json_fields(struct buf *out, const struct job_run *run)
 {
-	if (json_put_number_or_null(out, "acquired_ms", run->acquired_ms) ==
-		-1 ||
-	    json_put_number_or_null(out, "wait_ms", run->wait_ms) == -1 ||
-	    json_put_number_or_null(out, "run_ms", run->run_ms) == -1 ||
-	    json_put_number_or_null(out, "exit_status", run->status) == -1 ||
-	    json_put_text_or_null(out, "outcome", run->outcome) == -1)
-		return -1;
-	return status_put_token_fields_json(out, run->token);
+	json_put_number_or_null(out, "acquired_ms", run->acquired_ms);
+	json_put_number_or_null(out, "wait_ms", run->wait_ms);
+	json_put_number_or_null(out, "run_ms", run->run_ms);
+	json_put_number_or_null(out, "exit_status", run->status);
+	json_put_text_or_null(out, "outcome", run->outcome);
+	status_put_token_fields_json(out, run->token);
 }
 
-int
+void
 job_text_put_run_json(struct buf *out, const char *key,
     const struct job_run *run)
 {
-	if (json_open_object(out, NULL) == -1 ||
-	    json_put_text_or_null(out, "key", key) == -1 ||
-	    put_run_json_fields(out, run) == -1 || json_close_object(out) == -1)
-		return -1;
-	return buf_puts(out, "\n");
+	json_open_object(out, NULL);
+	json_put_text_or_null(out, "key", key);
+	put_run_json_fields(out, run);
+	json_close_document(out);
 }
 
 /* Appends the member "last_run" to a JSON object.  It is null if the server remembers no run. */
-int
+void
 job_text_put_last_run_json(struct buf *out, const struct lock_status *s)
 {
-	if (s->run_count == 0)
-		return json_put_text_or_null(out, "last_run", "");
-	if (json_open_object(out, "last_run") == -1 ||
-	    put_run_json_fields(out, &s->runs[0]) == -1)
-		return -1;
-	return json_close_object(out);
+	if (s->run_count == 0) {
+		json_put_text_or_null(out, "last_run", "");
+		return;
+	}
+	json_open_object(out, "last_run");
+	put_run_json_fields(out, &s->runs[0]);
+	json_close_object(out);
 }
 
 /* --- the last success ------------------------------------------------------ */
@@ -126,17 +124,17 @@ get_time_since_success(const struct lock_status *s)
 }
 
 /* Appends the column headings of --overdue.  `width` is the width of the longest key. */
-int
+void
 job_text_put_overdue_header(struct buf *out, size_t width)
 {
-	return buf_printf(out, "%-*s  %14s  %9s  %s\n",
+	buf_printf(out, "%-*s  %14s  %9s  %s\n",
 	    list_text_key_field_width("KEY", width), "KEY", "NO SUCCESS FOR",
 	    "ALLOWED", "LAST SUCCESS");
 }
 
 /* Appends the line of --overdue for one job.  `width` is the width of the longest key.  The line is
  * cut to `columns` screen columns, unless that is 0. */
-int
+void
 job_text_put_overdue_line(struct buf *out, const char *key, size_t width,
     size_t columns, const struct lock_status *s)
 {
@@ -154,44 +152,40 @@ job_text_put_overdue_line(struct buf *out, const char *key, size_t width,
 		text_format_time(last->ended_ms, when, sizeof(when)) :
 		"never",
 	    s->job.succeeded ? ", " : "", s->job.succeeded ? who : "");
-	return list_text_put_line(out, line, columns);
+	list_text_put_line(out, line, columns);
 }
 
 /* Appends the job's --every and --overdue-after, and its last success, to a JSON object. */
-int
+void
 job_text_put_schedule_and_success_json(struct buf *out,
     const struct lock_status *s)
 {
 	const struct job *job = &s->job;
 	bool known = job->every_ms > 0;
 
-	if (json_put_number_or_null(out, "every_ms",
-		known ? job->every_ms : -1) == -1 ||
-	    json_put_number_or_null(out, "overdue_after_ms",
-		known ? job->overdue_after_ms : -1) == -1 ||
-	    json_put_number_or_null(out, "no_success_ms",
-		get_time_since_success(s)) == -1)
-		return -1;
-	if (!known || !job->succeeded)
-		return json_put_text_or_null(out, "success", "");
-	if (json_open_object(out, "success") == -1 ||
-	    json_put_number_or_null(out, "ended_ms", job->success.ended_ms) ==
-		-1 ||
-	    json_put_number_or_null(out, "run_ms", job->success.run_ms) == -1 ||
-	    status_put_token_fields_json(out, job->success.token) == -1)
-		return -1;
-	return json_close_object(out);
+	json_put_number_or_null(out, "every_ms", known ? job->every_ms : -1);
+	json_put_number_or_null(out, "overdue_after_ms",
+	    known ? job->overdue_after_ms : -1);
+	json_put_number_or_null(out, "no_success_ms",
+	    get_time_since_success(s));
+	if (!known || !job->succeeded) {
+		json_put_text_or_null(out, "success", "");
+		return;
+	}
+	json_open_object(out, "success");
+	json_put_number_or_null(out, "ended_ms", job->success.ended_ms);
+	json_put_number_or_null(out, "run_ms", job->success.run_ms);
+	status_put_token_fields_json(out, job->success.token);
+	json_close_object(out);
 }
 
 /* Appends the line of JSON that --overdue --json prints for one job. */
-int
+void
 job_text_put_overdue_json(struct buf *out, const char *key,
     const struct lock_status *s)
 {
-	if (json_open_object(out, NULL) == -1 ||
-	    json_put_text_or_null(out, "key", key) == -1 ||
-	    job_text_put_schedule_and_success_json(out, s) == -1 ||
-	    json_close_object(out) == -1)
-		return -1;
-	return buf_puts(out, "\n");
+	json_open_object(out, NULL);
+	json_put_text_or_null(out, "key", key);
+	job_text_put_schedule_and_success_json(out, s);
+	json_close_document(out);
 }

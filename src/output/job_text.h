@@ -9,22 +9,21 @@
 #include "util/buf.h"
 #include "protocol/lock_status.h"
 
-/* The functions of type int return 0, or -1 if there is no memory.  Lines are cut to `columns`,
- * the width of the terminal, unless it is 0. */
+/* Lines are cut to `columns`, the width of the terminal, unless it is 0. */
 
 /* These functions append the output of --runs: the header of the table, the line of one run, or one
  * run as JSON. */
-int job_text_put_history_header(struct buf *out);
-int job_text_put_history_line(struct buf *out, size_t columns, const struct job_run *run);
-int job_text_put_run_json(struct buf *out, const char *key,
+void job_text_put_history_header(struct buf *out);
+void job_text_put_history_line(struct buf *out, size_t columns, const struct job_run *run);
+void job_text_put_run_json(struct buf *out, const char *key,
     const struct job_run *run);
 
 /* These functions append the output of --overdue: the header of the table, the line of one job, or
  * one job as JSON.  `width` is the number of columns that the longest key takes. */
-int job_text_put_overdue_header(struct buf *out, size_t width);
-int job_text_put_overdue_line(struct buf *out, const char *key, size_t width,
+void job_text_put_overdue_header(struct buf *out, size_t width);
+void job_text_put_overdue_line(struct buf *out, const char *key, size_t width,
     size_t columns, const struct lock_status *s);
-int job_text_put_overdue_json(struct buf *out, const char *key,
+void job_text_put_overdue_json(struct buf *out, const char *key,
     const struct lock_status *s);
 
 /* Writes a summary of a run to `out`: when it got the lock, how it ended, and who ran it, as in
@@ -34,7 +33,7 @@ void job_text_summarize_run(const struct job_run *run, char *out, size_t cap);
 /* The first function appends the members "every_ms", "overdue_after_ms", "no_success_ms" and
  * "success" to a JSON object, for --status, --list and --overdue.  The second one appends
  * "last_run", for --status and --list. */
-int job_text_put_schedule_and_success_json(struct buf *out, const struct lock_status *s);
-int job_text_put_last_run_json(struct buf *out, const struct lock_status *s);
+void job_text_put_schedule_and_success_json(struct buf *out, const struct lock_status *s);
+void job_text_put_last_run_json(struct buf *out, const struct lock_status *s);
 
 #endif

@@ -59,30 +59,29 @@ list_text_key_field_width(const char *key, size_t longest)
 }
 
 /* Appends the line and a newline.  Cuts the line to `columns` screen columns, unless that is 0. */
-int
+void
 list_text_put_line(struct buf *out, const char *line, size_t columns)
 {
 	size_t len = strlen(line);
 
 	if (columns > 0)
 		len = text_len_fitting_columns(line, len, columns);
-	if (buf_put(out, line, len) == -1)
-		return -1;
-	return buf_puts(out, "\n");
+	buf_put(out, line, len);
+	buf_puts(out, "\n");
 }
 
 /* Appends the column headings of --list.  `width` is the width of the longest key. */
-int
+void
 list_text_put_header(struct buf *out, size_t width, bool shows_last_runs)
 {
-	return buf_printf(out, "%-*s  %-10s  %9s  %4s  %s\n",
+	buf_printf(out, "%-*s  %-10s  %9s  %4s  %s\n",
 	    list_text_key_field_width("KEY", width), "KEY", "MODE", "LEFT",
 	    "WAIT", shows_last_runs ? "HOLDER OR LAST RUN" : "HOLDER");
 }
 
 /* Appends the line of --list for one lock.  `width` is the width of the longest key.  The line is
  * cut to `columns` screen columns, unless that is 0. */
-int
+void
 list_text_put_lock(struct buf *out, const char *key, size_t width,
     size_t columns, const struct lock_status *s)
 {
@@ -98,5 +97,5 @@ list_text_put_lock(struct buf *out, const char *key, size_t width,
 		"-" :
 		status_format_duration(s->left_ms, left),
 	    s->waiting, who);
-	return list_text_put_line(out, line, columns);
+	list_text_put_line(out, line, columns);
 }

@@ -14,8 +14,8 @@
  * columns that the longest key takes.  A lock's line is cut to `columns`, the width of the
  * terminal, unless that is 0.  If shows_last_runs is set, the last heading is "HOLDER OR LAST RUN",
  * not "HOLDER". */
-int list_text_put_header(struct buf *out, size_t width, bool shows_last_runs);
-int list_text_put_lock(struct buf *out, const char *key, size_t width,
+void list_text_put_header(struct buf *out, size_t width, bool shows_last_runs);
+void list_text_put_lock(struct buf *out, const char *key, size_t width,
     size_t columns, const struct lock_status *s);
 
 /* Returns the width for "%-*s" that pads this key to `longest` columns.  printf(3) counts bytes, so
@@ -24,7 +24,7 @@ int list_text_put_lock(struct buf *out, const char *key, size_t width,
 int list_text_key_field_width(const char *key, size_t longest);
 
 /* Append `line` and a newline.  The line is cut to `columns`, the width of the terminal, unless
- * that is 0.  Like the other functions that append, this returns 0, or -1 if there is no memory. */
-int list_text_put_line(struct buf *out, const char *line, size_t columns);
+ * that is 0. */
+void list_text_put_line(struct buf *out, const char *line, size_t columns);
 
 #endif

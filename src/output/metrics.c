@@ -23,6 +23,8 @@
 #include "output/metrics_text.h"
 
 #define FILE_MAX_BYTES (16 * 1024 * 1024)
+/* Values are kept in thousandths.  So this is 1 in a counter, and a time in ms is in seconds. */
+#define ONE INT64_C(1000)
 #define LOCK_TRIES 200
 #define LOCK_PAUSE_NS 10000000
 
@@ -91,90 +93,46 @@ static const int64_t wait_bounds[] = { 10, 100, 1000, 10000, 60000, 300000,
 static const int64_t hold_bounds[] = { 100, 1000, 10000, 60000, 300000, 1800000,
 	3600000, 21600000, 86400000 };
 
-/* Returns the label key="KEY", or NULL if there is no memory.  A byte that is not
- * UTF-8 is written as U+FFFD and two hex digits. */
-static char *
-make_key_label(const char *key)
+/* Appends the label key="KEY".  A byte that is not UTF-8 is written as U+FFFD and two hex
+ * digits. */
+static void
+put_key_label(struct buf *out, const char *key)
 {
-	struct buf out = { 0 };
-	const char *p = key;
-	int status = buf_puts(&out, "key=\"");
+	const char *p;
 	size_t len;
 
-	for (; status == 0 && *p != '\0'; p += len == 0 ? 1 : len) {
+	buf_puts(out, "key=\"");
+	for (p = key; *p != '\0'; p += len == 0 ? 1 : len) {
 		len = text_char_len(p, SIZE_MAX);
 		if (len == 0)
-			status = buf_printf(&out, "\xef\xbf\xbd%02X",
-			    (unsigned char)*p);
+			buf_printf(out, "\xef\xbf\xbd%02X", (unsigned char)*p);
 		else if (*p == '\n')
-			status = buf_puts(&out, "\\n");
+			buf_puts(out, "\\n");
 		else if (*p == '"' || *p == '\\')
-			status = buf_printf(&out, "\\%c", *p);
+			buf_printf(out, "\\%c", *p);
 		else
-			status = buf_put(&out, p, len);
+			buf_put(out, p, len);
 	}
-	if (status == -1 || buf_put(&out, "\"", 2) == -1) {
-		buf_free(&out);
-		return NULL;
-	}
-	return out.data;
+	buf_puts(out, "\"");
 }
 
-/* Adds `value` to a metric.  It is in thousandths of the metric's unit: pass 1000 to add 1 to a
- * counter, and pass milliseconds for a metric in seconds. */
-static int
-add_value(struct metrics_text *s, enum metric metric, const char *labels,
-    int64_t value)
+/* Adds n to the counter that has the lock's label, `key`, and also the label NAME="VALUE".  If n is
+ * 0, this only makes sure that the file has a line for the counter. */
+static void
+add_to_labeled_counter(struct metrics_text *s, enum metric metric,
+    const char *key, const char *name, const char *value, int64_t n)
 {
-	int64_t *at = metrics_text_find_or_add(s, metric, labels);
+	struct buf labels = { 0 };
 
-	if (at == NULL)
-		return -1;
-	*at += value;
-	return 0;
-}
-
-static int
-set_value(struct metrics_text *s, enum metric metric, const char *labels,
-    int64_t value)
-{
-	int64_t *at = metrics_text_find_or_add(s, metric, labels);
-
-	if (at == NULL)
-		return -1;
-	*at = value;
-	return 0;
-}
-
-/* Returns a new string of the form LABELS,NAME="VALUE", or NULL if there is no memory. */
-static char *
-append_label(const char *labels, const char *name, const char *value)
-{
-	char *text;
-
-	return asprintf(&text, "%s,%s=\"%s\"", labels, name, value) == -1 ?
-	    NULL :
-	    text;
-}
-
-/* Adds one to the histogram bucket with this upper bound if `counts` is true.  Otherwise only
- * makes sure that the file has a line for the bucket. */
-static int
-add_to_bucket(struct metrics_text *s, enum metric metric, const char *labels,
-    const char *bound, bool counts)
-{
-	char *all = append_label(labels, "le", bound);
-	int status =
-	    all == NULL ? -1 : add_value(s, metric, all, counts ? 1000 : 0);
-
-	free(all);
-	return status;
+	buf_printf(&labels, "%s,%s=\"%s\"", key, name, value);
+	*metrics_text_find_or_add(s, metric, buf_to_string(&labels)) += n * ONE;
+	buf_free(&labels);
 }
 
 /* Adds a duration to a histogram.  `metric` is WAIT_BUCKET or HOLD_BUCKET.  The histogram's _SUM
  * and _COUNT must come directly after it in enum metric. */
-static int
-add_to_histogram(struct metrics_text *s, enum metric metric, const char *labels,
+static void
+add_to_histogram(struct metrics_text *s, enum metric metric, const char *key,
     const int64_t *bounds, size_t count, int64_t ms)
 {
 	char bound[32];
@@ -186,48 +144,40 @@ add_to_histogram(struct metrics_text *s, enum metric metric, const char *labels,
 		    bounds[i] == 10	 ? ".01" :
 			bounds[i] == 100 ? ".1" :
 					   "");
-		if (add_to_bucket(s, metric, labels, bound, ms <= bounds[i]) ==
-		    -1)
-			return -1;
+		add_to_labeled_counter(s, metric, key, "le", bound,
+		    ms <= bounds[i]);
 	}
-	if (add_to_bucket(s, metric, labels, "+Inf", true) == -1 ||
-	    add_value(s, metric + 1, labels, ms) == -1)
-		return -1;
-	return add_value(s, metric + 2, labels, 1000);
+	add_to_labeled_counter(s, metric, key, "le", "+Inf", 1);
+	*metrics_text_find_or_add(s, metric + 1, key) += ms;
+	*metrics_text_find_or_add(s, metric + 2, key) += ONE;
 }
 
-static int
+static void
 add_run(struct metrics_text *s, const char *key, const struct outcome *o,
     int status, int64_t now_ms)
 {
-	char *run =
-	    append_label(key, "outcome", exit_status_outcome_word(o->kind));
-	int error = run == NULL ? -1 : add_value(s, RUNS, run, 1000);
+	bool ran = o->kind == OUTCOME_RAN;
 	bool lost = o->kind == OUTCOME_LOST || o->went_on_after_loss;
 
-	free(run);
-	if (error == -1 ||
-	    add_value(s, FAILURES, key,
-		o->kind == OUTCOME_RAN && status != 0 ? 1000 : 0) == -1 ||
-	    add_value(s, CONFLICTS, key, o->kind == OUTCOME_BUSY ? 1000 : 0) ==
-		-1 ||
-	    add_value(s, LOST, key, lost ? 1000 : 0) == -1 ||
-	    add_value(s, RENEWALS, key, o->renewals * 1000) == -1 ||
-	    add_to_histogram(s, WAIT_BUCKET, key, wait_bounds,
-		sizeof(wait_bounds) / sizeof(wait_bounds[0]), o->wait_ms) == -1)
-		return -1;
-	if (o->hold_ms >= 0 &&
-	    add_to_histogram(s, HOLD_BUCKET, key, hold_bounds,
-		sizeof(hold_bounds) / sizeof(hold_bounds[0]), o->hold_ms) == -1)
-		return -1;
-	if (o->margin_ms >= 0 && set_value(s, MARGIN, key, o->margin_ms) == -1)
-		return -1;
-	if (o->kind == OUTCOME_RAN && status == 0 && !lost && !o->interrupted &&
-	    set_value(s, LAST_SUCCESS, key, now_ms) == -1)
-		return -1;
-	if (set_value(s, LAST_RUN, key, now_ms) == -1)
-		return -1;
-	return set_value(s, LAST_STATUS, key, status * 1000LL);
+	add_to_labeled_counter(s, RUNS, key, "outcome",
+	    exit_status_outcome_word(o->kind), 1);
+	*metrics_text_find_or_add(s, FAILURES, key) +=
+	    ran && status != 0 ? ONE : 0;
+	*metrics_text_find_or_add(s, CONFLICTS, key) +=
+	    o->kind == OUTCOME_BUSY ? ONE : 0;
+	*metrics_text_find_or_add(s, LOST, key) += lost ? ONE : 0;
+	*metrics_text_find_or_add(s, RENEWALS, key) += o->renewals * ONE;
+	add_to_histogram(s, WAIT_BUCKET, key, wait_bounds,
+	    sizeof(wait_bounds) / sizeof(wait_bounds[0]), o->wait_ms);
+	if (o->hold_ms >= 0)
+		add_to_histogram(s, HOLD_BUCKET, key, hold_bounds,
+		    sizeof(hold_bounds) / sizeof(hold_bounds[0]), o->hold_ms);
+	if (o->margin_ms >= 0)
+		*metrics_text_find_or_add(s, MARGIN, key) = o->margin_ms;
+	if (ran && status == 0 && !lost && !o->interrupted)
+		*metrics_text_find_or_add(s, LAST_SUCCESS, key) = now_ms;
+	*metrics_text_find_or_add(s, LAST_RUN, key) = now_ms;
+	*metrics_text_find_or_add(s, LAST_STATUS, key) = status * ONE;
 }
 
 /* Opens and locks the file at this path.  Returns its descriptor, or -1.  The
@@ -275,29 +225,25 @@ static int
 update_file(int fd, const struct config *cfg, const struct outcome *o,
     int status, int64_t now_ms, const char **why)
 {
-	struct buf text = { 0 }, out = { 0 };
-	char *key = make_key_label(cfg->key);
+	struct buf key = { 0 }, old = { 0 }, new = { 0 };
 	struct metrics_text s;
 	int error = -1;
 
 	metrics_text_init(&s, defs, METRICS);
+	put_key_label(&key, cfg->key);
 	*why = NULL;
-	if (key == NULL || file_read(fd, &text, FILE_MAX_BYTES) == -1)
-		goto out;
-	if (metrics_text_parse(&s, text.data, text.len, why) == -1)
-		goto out;
-	*why = NULL;
-	/* The next two functions only fail if there is no memory. */
-	errno = ENOMEM;
-	if (add_run(&s, key, o, status, now_ms) == -1 ||
-	    metrics_text_format(&s, &out) == -1)
-		goto out;
-	error = file_replace(cfg->metrics, &out);
-out:
-	free(key);
+	if (buf_to_string(&key) != NULL &&
+	    file_read(fd, &old, FILE_MAX_BYTES) == 0 &&
+	    metrics_text_parse(&s, old.data, old.len, why) == 0) {
+		*why = NULL;
+		add_run(&s, key.data, o, status, now_ms);
+		metrics_text_format(&s, &new);
+		error = file_replace(cfg->metrics, &new);
+	}
 	metrics_text_free(&s);
-	buf_free(&text);
-	buf_free(&out);
+	buf_free(&key);
+	buf_free(&old);
+	buf_free(&new);
 	return error;
 }
 

@@ -31,21 +31,6 @@ metrics_text_free(struct metrics_text *s)
 	s->count = s->cap = 0;
 }
 
-static struct sample *
-find_sample(struct metrics_text *s, size_t def, const char *labels, size_t len)
-{
-	struct sample *sample;
-	size_t i;
-
-	for (i = 0; i < s->count; i++) {
-		sample = &s->samples[i];
-		if (sample->def == def && strlen(sample->labels) == len &&
-		    memcmp(sample->labels, labels, len) == 0)
-			return sample;
-	}
-	return NULL;
-}
-
 /* Appends a sample with the value 0 for the metric s->defs[def].  A sample is one line of the
  * file: NAME{LABELS} VALUE.  Returns NULL if there is no memory. */
 static struct sample *
@@ -71,16 +56,23 @@ append_sample(struct metrics_text *s, size_t def, const char *labels,
 }
 
 /* Returns a pointer to the value, in thousandths, of the metric s->defs[def] with these labels.
- * A missing value is added as 0.  Returns NULL if there is no memory. */
+ * A missing value is added as 0.  If there is no memory for that, this marks s as failed, and
+ * returns a pointer to a value that is never used.  `labels` is NULL if the caller had no memory. */
 int64_t *
 metrics_text_find_or_add(struct metrics_text *s, size_t def, const char *labels)
 {
-	size_t len = strlen(labels);
-	struct sample *sample = find_sample(s, def, labels, len);
+	struct sample *sample = NULL;
+	size_t i;
 
-	if (sample == NULL)
-		sample = append_sample(s, def, labels, len);
-	return sample == NULL ? NULL : &sample->value;
+	if (labels != NULL) {
+		for (i = 0; i < s->count; i++)
+			if (s->samples[i].def == def &&
+			    strcmp(s->samples[i].labels, labels) == 0)
+				return &s->samples[i].value;
+		sample = append_sample(s, def, labels, strlen(labels));
+	}
+	s->failed = s->failed || sample == NULL;
+	return sample == NULL ? &s->unused_value : &sample->value;
 }
 
 /* Parses DIGITS[.DIGITS] into thousandths, with at most three digits after the
@@ -183,35 +175,27 @@ metrics_text_parse(struct metrics_text *s, const char *text, size_t len,
 	return 0;
 }
 
-static int
-put_sample(struct buf *out, const char *name, const struct sample *sample)
-{
-	int64_t whole = sample->value / 1000, rest = sample->value % 1000;
-
-	if (buf_printf(out, "%s{%s} %" PRId64, name, sample->labels, whole) ==
-	    -1)
-		return -1;
-	if (rest != 0 && buf_printf(out, ".%03d", (int)rest) == -1)
-		return -1;
-	return buf_puts(out, "\n");
-}
-
-int
+void
 metrics_text_format(const struct metrics_text *s, struct buf *out)
 {
+	const struct sample *sample;
 	size_t def, i;
 
-	if (buf_puts(out, HEAD) == -1)
-		return -1;
+	buf_puts(out, HEAD);
 	for (def = 0; def < s->def_count; def++) {
-		if (s->defs[def].head != NULL &&
-		    buf_puts(out, s->defs[def].head) == -1)
-			return -1;
-		for (i = 0; i < s->count; i++)
-			if (s->samples[i].def == def &&
-			    put_sample(out, s->defs[def].name,
-				&s->samples[i]) == -1)
-				return -1;
+		if (s->defs[def].head != NULL)
+			buf_puts(out, s->defs[def].head);
+		for (i = 0; i < s->count; i++) {
+			sample = &s->samples[i];
+			if (sample->def != def)
+				continue;
+			buf_printf(out, "%s{%s} %" PRId64, s->defs[def].name,
+			    sample->labels, sample->value / 1000);
+			if (sample->value % 1000 != 0)
+				buf_printf(out, ".%03d",
+				    (int)(sample->value % 1000));
+			buf_puts(out, "\n");
+		}
 	}
-	return 0;
+	out->failed = out->failed || s->failed;
 }

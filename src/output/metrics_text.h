@@ -7,6 +7,7 @@
 #ifndef RLOCK_METRICS_TEXT_H
 #define RLOCK_METRICS_TEXT_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -32,6 +33,8 @@ struct metrics_text {
 	size_t			 def_count;
 	struct sample		*samples;
 	size_t			 count, cap;
+	bool			 failed;	/* memory ran out, so a value is missing */
+	int64_t			 unused_value;	/* stands in for a value that is missing */
 };
 
 void metrics_text_init(struct metrics_text *s,
@@ -47,11 +50,13 @@ int metrics_text_parse(struct metrics_text *s, const char *text, size_t len,
     const char **why);
 
 /* Returns the address of the value of s->defs[def] with these labels, valid until the next call.
- * If there is no such line yet, adds one with the value 0.  Returns NULL if there is no memory. */
+ * If there is no such line yet, adds one with the value 0.  If memory runs out, or labels is NULL,
+ * s is marked as failed, but the caller can still write to the address. */
 int64_t *metrics_text_find_or_add(struct metrics_text *s, size_t def,
     const char *labels);
 
-/* Appends the text of the file, with all values in s, to *out.  Returns 0, or -1 (no memory). */
-int metrics_text_format(const struct metrics_text *s, struct buf *out);
+/* Appends the text of the file, with all values in s, to *out.  If s has failed, *out is marked
+ * as failed, too. */
+void metrics_text_format(const struct metrics_text *s, struct buf *out);
 
 #endif

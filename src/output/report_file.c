@@ -13,37 +13,34 @@
 #define HOST_MAX 256
 
 /* Appends the report about a run to *out, as one line of JSON.  status is rlock's exit status. */
-static int
+static void
 put_report(struct buf *out, const struct config *cfg, const struct outcome *o,
     int status)
 {
 	char host[HOST_MAX] = "", ended[CLOCK_UTC_MAX];
 
 	(void)gethostname(host, sizeof(host) - 1);
-	if (json_open_object(out, NULL) == -1 ||
-	    json_put_text_or_null(out, "host", host) == -1 ||
-	    json_put_text_or_null(out, "ended",
-		clock_format_utc(clock_wall_ms(), ended)) == -1 ||
-	    json_put_text_or_null(out, "outcome",
-		exit_status_outcome_word(o->kind)) == -1 ||
-	    json_put_number_or_null(out, "exit_status", status) == -1 ||
-	    json_put_number_or_null(out, "signal",
-		o->signal == 0 ? -1 : o->signal) == -1 ||
-	    json_put_text_or_null(out, "key", cfg->key) == -1 ||
-	    json_put_text_or_null(out, "failed_key",
-		o->failed_key == NULL ? "" : o->failed_key) == -1 ||
-	    json_put_text_or_null(out, "token", o->token) == -1 ||
-	    json_put_number_or_null(out, "fence", o->fence) == -1 ||
-	    json_put_number_or_null(out, "slot", o->slot) == -1 ||
-	    json_put_number_or_null(out, "wait_ms", o->wait_ms) == -1 ||
-	    json_put_number_or_null(out, "hold_ms", o->hold_ms) == -1 ||
-	    json_put_number_or_null(out, "renewals", o->renewals) == -1 ||
-	    json_put_number_or_null(out, "retries", o->retries) == -1 ||
-	    json_put_text_or_null(out, "holder", o->holder) == -1 ||
-	    json_put_text_or_null(out, "message", o->fault.text) == -1 ||
-	    json_close_object(out) == -1)
-		return -1;
-	return buf_puts(out, "\n");
+	json_open_object(out, NULL);
+	json_put_text_or_null(out, "host", host);
+	json_put_text_or_null(out, "ended",
+	    clock_format_utc(clock_wall_ms(), ended));
+	json_put_text_or_null(out, "outcome",
+	    exit_status_outcome_word(o->kind));
+	json_put_number_or_null(out, "exit_status", status);
+	json_put_number_or_null(out, "signal", o->signal == 0 ? -1 : o->signal);
+	json_put_text_or_null(out, "key", cfg->key);
+	json_put_text_or_null(out, "failed_key",
+	    o->failed_key == NULL ? "" : o->failed_key);
+	json_put_text_or_null(out, "token", o->token);
+	json_put_number_or_null(out, "fence", o->fence);
+	json_put_number_or_null(out, "slot", o->slot);
+	json_put_number_or_null(out, "wait_ms", o->wait_ms);
+	json_put_number_or_null(out, "hold_ms", o->hold_ms);
+	json_put_number_or_null(out, "renewals", o->renewals);
+	json_put_number_or_null(out, "retries", o->retries);
+	json_put_text_or_null(out, "holder", o->holder);
+	json_put_text_or_null(out, "message", o->fault.text);
+	json_close_document(out);
 }
 
 /* Replaces the file of --report with the outcome of this run.  A failure only prints a warning. */
@@ -52,8 +49,8 @@ report_file_write(const struct config *cfg, const struct outcome *o, int status)
 {
 	struct buf text = { 0 };
 
-	if (put_report(&text, cfg, o, status) == -1 ||
-	    file_replace(cfg->report, &text) == -1)
+	put_report(&text, cfg, o, status);
+	if (file_replace(cfg->report, &text) == -1)
 		log_say(LOG_LEVEL_NORMAL,
 		    "could not write the report to %s: %s", cfg->report,
 		    file_error_text(errno));

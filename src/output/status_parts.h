@@ -22,6 +22,6 @@ const char *status_describe_mode(const struct lock_status *s, char *out,
     size_t cap);
 
 /* Append the members "token", "host", "user", "pid", "started_ms" and "note" to a JSON object. */
-int status_put_token_fields_json(struct buf *out, const char *token);
+void status_put_token_fields_json(struct buf *out, const char *token);
 
 #endif

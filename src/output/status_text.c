@@ -107,23 +107,20 @@ length_of_next_line(const char *text)
 
 /* Writes `head`, such as "holder", and the text next to it.  If the line is longer
  * than 79 columns, the text continues on the next lines. */
-static int
+static void
 put_wrapped_line(struct buf *out, const char *head, const char *text)
 {
 	size_t len = length_of_next_line(text);
 
-	if (buf_printf(out, "  %-8s %.*s\n", head, (int)len, text) == -1)
-		return -1;
+	buf_printf(out, "  %-8s %.*s\n", head, (int)len, text);
 	for (text += len; *text != '\0'; text += len) {
 		text += strspn(text, " ");
 		len = length_of_next_line(text);
-		if (buf_printf(out, "  %-8s %.*s\n", "", (int)len, text) == -1)
-			return -1;
+		buf_printf(out, "  %-8s %.*s\n", "", (int)len, text);
 	}
-	return 0;
 }
 
-static int
+static void
 put_holders(struct buf *out, const struct lock_status *s)
 {
 	char who[DESCRIPTION_MAX], left[32], slot[32];
@@ -137,25 +134,22 @@ put_holders(struct buf *out, const struct lock_status *s)
 		slot[0] = '\0';
 		if (h.slot >= 0)
 			snprintf(slot, sizeof(slot), "slot %d, ", (int)h.slot);
-		if (put_wrapped_line(out, "holder", who) == -1 ||
-		    buf_printf(out, "  %-8s %s%s%s\n", "", slot,
-			status_format_duration(h.left_ms, left),
-			h.left_ms < 0 ? "" : " left") == -1)
-			return -1;
+		put_wrapped_line(out, "holder", who);
+		buf_printf(out, "  %-8s %s%s%s\n", "", slot,
+		    status_format_duration(h.left_ms, left),
+		    h.left_ms < 0 ? "" : " left");
 	}
-	return 0;
 }
 
-static int
+static void
 put_waiters(struct buf *out, const struct lock_status *s)
 {
 	char who[DESCRIPTION_MAX], line[DESCRIPTION_MAX + 60], number[32];
 	struct lock_status_waiter w;
 	size_t i;
 
-	if (s->waiting > 0 &&
-	    buf_printf(out, "  waiting  %" PRId64 "\n", s->waiting) == -1)
-		return -1;
+	if (s->waiting > 0)
+		buf_printf(out, "  waiting  %" PRId64 "\n", s->waiting);
 	for (i = 0; i < s->waiter_count; i++) {
 		w = s->waiters[i];
 		holder_text_describe_with_time(w.token, strlen(w.token), who,
@@ -164,16 +158,14 @@ put_waiters(struct buf *out, const struct lock_status *s)
 		snprintf(line, sizeof(line), "%s, %s%s",
 		    describe_waiter_kind(w.kind), who,
 		    w.listens ? "" : ", polling or dead");
-		if (put_wrapped_line(out, number, line) == -1)
-			return -1;
+		put_wrapped_line(out, number, line);
 	}
 	if (s->waiting > (int64_t)s->waiter_count && s->waiter_count > 0)
-		return buf_puts(out, "    ...\n");
-	return 0;
+		buf_puts(out, "    ...\n");
 }
 
 /* Writes when the successful run ended, how long it took, and who ran it. */
-static int
+static void
 put_success(struct buf *out, const char *head, const struct once_marker *m)
 {
 	char who[DESCRIPTION_MAX], when[32], took[32], line[120];
@@ -183,29 +175,27 @@ put_success(struct buf *out, const char *head, const struct once_marker *m)
 	snprintf(line, sizeof(line), "%s%safter %s, by", when,
 	    when[0] == '\0' ? "" : ", ",
 	    status_format_duration(m->run_ms, took));
-	return put_wrapped_line(out, head, line) == -1 ?
-	    -1 :
-	    put_wrapped_line(out, "", who);
+	put_wrapped_line(out, head, line);
+	put_wrapped_line(out, "", who);
 }
 
 /* Writes the success that makes --once skip the job, and how long the server remembers it. */
-static int
+static void
 put_once_success(struct buf *out, const struct lock_status *s)
 {
 	char left[32];
 
 	if (!s->done)
-		return 0;
-	if (put_success(out, "done", &s->marker) == -1)
-		return -1;
+		return;
+	put_success(out, "done", &s->marker);
 	if (s->once_marker_left_ms < 0)
-		return buf_printf(out, "  %-8s remembered forever (--once)\n",
-		    "");
-	return buf_printf(out, "  %-8s remembered for another %s (--once)\n",
-	    "", status_format_duration(s->once_marker_left_ms, left));
+		buf_printf(out, "  %-8s remembered forever (--once)\n", "");
+	else
+		buf_printf(out, "  %-8s remembered for another %s (--once)\n",
+		    "", status_format_duration(s->once_marker_left_ms, left));
 }
 
-static int
+static void
 put_last_run_and_schedule(struct buf *out, const struct lock_status *s)
 {
 	char text[DESCRIPTION_MAX + 100], every[32], after[32];
@@ -213,125 +203,114 @@ put_last_run_and_schedule(struct buf *out, const struct lock_status *s)
 
 	if (s->run_count > 0) {
 		job_text_summarize_run(&s->runs[0], text, sizeof(text));
-		if (put_wrapped_line(out, "last run", text) == -1)
-			return -1;
+		put_wrapped_line(out, "last run", text);
 	}
 	if (job->every_ms == 0)
-		return 0;
-	if (job->succeeded && put_success(out, "success", &job->success) == -1)
-		return -1;
-	return buf_printf(out,
-	    "  %-8s %s, overdue after %s without success%s\n", "every",
-	    status_format_duration(job->every_ms, every),
+		return;
+	if (job->succeeded)
+		put_success(out, "success", &job->success);
+	buf_printf(out, "  %-8s %s, overdue after %s without success%s\n",
+	    "every", status_format_duration(job->every_ms, every),
 	    status_format_duration(job->overdue_after_ms, after),
 	    job->succeeded ? "" : " (none so far)");
 }
 
 /* Appends the lines that --status prints for one lock to out. */
-int
+void
 status_text_put_lock(struct buf *out, const char *key,
     const struct lock_status *s)
 {
 	char shown[4 * 1024 + 1], mode[32];
-	int status;
 
 	text_escape(shown, sizeof(shown), key, strlen(key));
 	if (s->mode == LOCK_STATUS_FREE)
-		status = buf_printf(out, "%s: free\n", shown);
+		buf_printf(out, "%s: free\n", shown);
 	else if (s->mode == LOCK_STATUS_FOREIGN)
-		status = buf_printf(out,
-		    "%s: not an rlock lock (Redis type: %s)\n", shown, s->type);
+		buf_printf(out, "%s: not an rlock lock (Redis type: %s)\n",
+		    shown, s->type);
 	else
-		status = buf_printf(out, "%s: %s, %s%s\n", shown,
-		    describe_state(s),
+		buf_printf(out, "%s: %s, %s%s\n", shown, describe_state(s),
 		    status_describe_mode(s, mode, sizeof(mode)),
 		    s->holder_count > 1 && s->mode == LOCK_STATUS_EXCLUSIVE ?
 			", by nested runs" :
 			"");
-	if (status == -1 || put_holders(out, s) == -1 ||
-	    put_waiters(out, s) == -1 || put_once_success(out, s) == -1 ||
-	    put_last_run_and_schedule(out, s) == -1)
-		return -1;
-	return s->fence < 0 ?
-	    0 :
-	    buf_printf(out, "  fence    %" PRId64 "\n", s->fence);
+	put_holders(out, s);
+	put_waiters(out, s);
+	put_once_success(out, s);
+	put_last_run_and_schedule(out, s);
+	if (s->fence >= 0)
+		buf_printf(out, "  fence    %" PRId64 "\n", s->fence);
 }
 
-int
+void
 status_put_token_fields_json(struct buf *out, const char *token)
 {
 	struct token_fields f;
 
 	token_parse(token, strlen(token), true, &f);
-	if (json_put_text_or_null(out, "token", token) == -1 ||
-	    json_put_text_or_null(out, "host", f.host) == -1 ||
-	    json_put_text_or_null(out, "user", f.user) == -1 ||
-	    json_put_number_or_null(out, "pid", f.pid) == -1 ||
-	    json_put_number_or_null(out, "started_ms", f.started_ms) == -1)
-		return -1;
-	return json_put_text_or_null(out, "note", f.note);
+	json_put_text_or_null(out, "token", token);
+	json_put_text_or_null(out, "host", f.host);
+	json_put_text_or_null(out, "user", f.user);
+	json_put_number_or_null(out, "pid", f.pid);
+	json_put_number_or_null(out, "started_ms", f.started_ms);
+	json_put_text_or_null(out, "note", f.note);
 }
 
-static int
+static void
 put_holders_json(struct buf *out, const struct lock_status *s)
 {
 	struct lock_status_holder h;
 	size_t i;
 
-	if (json_open_list(out, "holders") == -1)
-		return -1;
+	json_open_list(out, "holders");
 	for (i = 0; i < s->holder_count; i++) {
 		h = s->holders[i];
-		if (json_open_object(out, NULL) == -1 ||
-		    status_put_token_fields_json(out, h.token) == -1 ||
-		    json_put_number_or_null(out, "slot", h.slot) == -1 ||
-		    json_put_number_or_null(out, "left_ms", h.left_ms) == -1 ||
-		    json_close_object(out) == -1)
-			return -1;
+		json_open_object(out, NULL);
+		status_put_token_fields_json(out, h.token);
+		json_put_number_or_null(out, "slot", h.slot);
+		json_put_number_or_null(out, "left_ms", h.left_ms);
+		json_close_object(out);
 	}
-	return json_close_list(out);
+	json_close_list(out);
 }
 
-static int
+static void
 put_waiters_json(struct buf *out, const struct lock_status *s)
 {
 	struct lock_status_waiter w;
 	size_t i;
 
-	if (json_put_number_or_null(out, "waiting", s->waiting) == -1 ||
-	    json_open_list(out, "waiters") == -1)
-		return -1;
+	json_put_number_or_null(out, "waiting", s->waiting);
+	json_open_list(out, "waiters");
 	for (i = 0; i < s->waiter_count; i++) {
 		w = s->waiters[i];
-		if (json_open_object(out, NULL) == -1 ||
-		    json_put_text_or_null(out, "mode",
-			describe_waiter_kind(w.kind)) == -1 ||
-		    status_put_token_fields_json(out, w.token) == -1 ||
-		    json_put_bool(out, "listens", w.listens) == -1 ||
-		    json_close_object(out) == -1)
-			return -1;
+		json_open_object(out, NULL);
+		json_put_text_or_null(out, "mode",
+		    describe_waiter_kind(w.kind));
+		status_put_token_fields_json(out, w.token);
+		json_put_bool(out, "listens", w.listens);
+		json_close_object(out);
 	}
-	return json_close_list(out);
+	json_close_list(out);
 }
 
-static int
+static void
 put_once_success_json(struct buf *out, const struct lock_status *s)
 {
-	if (!s->done)
-		return json_put_text_or_null(out, "done", "");
-	if (json_open_object(out, "done") == -1 ||
-	    json_put_number_or_null(out, "ended_ms", s->marker.ended_ms) ==
-		-1 ||
-	    json_put_number_or_null(out, "run_ms", s->marker.run_ms) == -1 ||
-	    json_put_number_or_null(out, "left_ms", s->once_marker_left_ms) ==
-		-1 ||
-	    status_put_token_fields_json(out, s->marker.token) == -1)
-		return -1;
-	return json_close_object(out);
+	if (!s->done) {
+		json_put_text_or_null(out, "done", "");
+		return;
+	}
+	json_open_object(out, "done");
+	json_put_number_or_null(out, "ended_ms", s->marker.ended_ms);
+	json_put_number_or_null(out, "run_ms", s->marker.run_ms);
+	json_put_number_or_null(out, "left_ms", s->once_marker_left_ms);
+	status_put_token_fields_json(out, s->marker.token);
+	json_close_object(out);
 }
 
 /* Appends the status of one lock to out, as a JSON object on one line. */
-int
+void
 status_text_put_json(struct buf *out, const char *key,
     const struct lock_status *s)
 {
@@ -342,22 +321,20 @@ status_text_put_json(struct buf *out, const char *key,
 	    "" :
 	    status_describe_mode(s, mode, sizeof(mode));
 
-	if (json_open_object(out, NULL) == -1 ||
-	    json_put_text_or_null(out, "key", key) == -1 ||
-	    json_put_text_or_null(out, "state", describe_state(s)) == -1 ||
-	    json_put_text_or_null(out, "mode", word) == -1 ||
-	    json_put_number_or_null(out, "slots",
-		s->slots > 0 ? s->slots : -1) == -1 ||
-	    json_put_text_or_null(out, "type",
-		s->mode == LOCK_STATUS_FOREIGN ? s->type : "") == -1 ||
-	    json_put_number_or_null(out, "left_ms",
-		s->mode == LOCK_STATUS_FREE ? -1 : s->left_ms) == -1 ||
-	    put_holders_json(out, s) == -1 || put_waiters_json(out, s) == -1 ||
-	    put_once_success_json(out, s) == -1 ||
-	    json_put_number_or_null(out, "fence", s->fence) == -1 ||
-	    job_text_put_schedule_and_success_json(out, s) == -1 ||
-	    job_text_put_last_run_json(out, s) == -1 ||
-	    json_close_object(out) == -1)
-		return -1;
-	return buf_puts(out, "\n");
+	json_open_object(out, NULL);
+	json_put_text_or_null(out, "key", key);
+	json_put_text_or_null(out, "state", describe_state(s));
+	json_put_text_or_null(out, "mode", word);
+	json_put_number_or_null(out, "slots", s->slots > 0 ? s->slots : -1);
+	json_put_text_or_null(out, "type",
+	    s->mode == LOCK_STATUS_FOREIGN ? s->type : "");
+	json_put_number_or_null(out, "left_ms",
+	    s->mode == LOCK_STATUS_FREE ? -1 : s->left_ms);
+	put_holders_json(out, s);
+	put_waiters_json(out, s);
+	put_once_success_json(out, s);
+	json_put_number_or_null(out, "fence", s->fence);
+	job_text_put_schedule_and_success_json(out, s);
+	job_text_put_last_run_json(out, s);
+	json_close_document(out);
 }

@@ -9,14 +9,12 @@
 #include "util/buf.h"
 #include "protocol/lock_status.h"
 
-/* All functions return 0, or -1 if there is no memory. */
-
 /* Appends the lines that --status prints for the lock `key` to out. */
-int status_text_put_lock(struct buf *out, const char *key,
+void status_text_put_lock(struct buf *out, const char *key,
     const struct lock_status *s);
 
 /* Appends the status of the lock `key` to out, as a JSON object on one line. */
-int status_text_put_json(struct buf *out, const char *key,
+void status_text_put_json(struct buf *out, const char *key,
     const struct lock_status *s);
 
 #endif

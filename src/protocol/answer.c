@@ -272,7 +272,6 @@ read_scanned_names(const struct reply *reply, struct answer *answer)
 	const struct reply *names = reply_at(reply, 1);
 	const char *text;
 	size_t i, len;
-	int status = 0;
 
 	reply_copy_text(reply_at(reply, 0), answer->cursor,
 	    sizeof(answer->cursor));
@@ -282,15 +281,15 @@ read_scanned_names(const struct reply *reply, struct answer *answer)
 		    "unexpected answer to SCAN from the server");
 		return;
 	}
-	for (i = 0; status == 0 && i < reply_count(names); i++) {
+	for (i = 0; i < reply_count(names); i++) {
 		text = reply_text(reply_at(names, i), &len);
 		/* A name with a NUL can't belong to a lock. */
 		if (text != NULL && memchr(text, '\0', len) == NULL)
-			status = buf_put(&answer->names, text, len + 1);
+			buf_put(&answer->names, text, len + 1);
 	}
-	if (status == -1) {
+	if (answer->names.failed) {
 		answer->verdict = VERDICT_ERROR;
-		fault_set(&answer->fault, FAULT_SYSTEM, 0, "out of memory");
+		fault_set_no_memory(&answer->fault);
 	}
 }
 

@@ -276,7 +276,7 @@ lock_status_read(struct lock_status *s, const struct reply *r,
 	if (read_holders(s, reply_at(r, 3)) == -1 ||
 	    read_waiters(s, reply_at(r, 5)) == -1 ||
 	    read_runs_newest_first(s, reply_at(r, 11)) == -1)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		return fault_set_no_memory(fault);
 	reply_copy_text(reply_at(r, 1), s->type, sizeof(s->type));
 	s->left_ms = reply_int(reply_at(r, 2), -1);
 	s->waiting = reply_int(reply_at(r, 4), 0);

@@ -51,7 +51,7 @@ lock_init_without_token(struct lock *lock, const struct lock_spec *spec,
 	    (lock->outer_tokens = copy_valid_tokens(spec->outer_tokens)) ==
 		NULL) {
 		keys_destroy(&lock->keys);
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		return fault_set_no_memory(fault);
 	}
 	lock->ttl_ms = spec->ttl_ms;
 	text_put_number(lock->ttl_text, spec->ttl_ms);

@@ -348,17 +348,16 @@ conn_on_socket_failed(void *arg, const struct fault *fault)
 		free_conn(c);
 }
 
-static int
+static void
 append_login(struct conn *c, const struct conn_plan *plan)
 {
 	enum login_step steps[LOGIN_STEPS_MAX];
-	int i,
-	    count = login_append_commands(&c->out, plan->endpoint, plan->name,
-		plan->must_be_primary, steps);
+	int i, count;
 
+	count = login_append_commands(&c->out, plan->endpoint, plan->name,
+	    plan->must_be_primary, steps);
 	for (i = 0; i < count; i++)
 		expect_reply(c, EXPECT_LOGIN, steps[i]);
-	return count == -1 ? -1 : 0;
 }
 
 /* Start to connect and to log in, without waiting.  Returns NULL and a fault if it cannot start. */
@@ -371,11 +370,11 @@ conn_open(struct loop *loop, const struct conn_plan *plan,
 	};
 	struct conn *c = calloc(1, sizeof(*c));
 
-	if (c == NULL || (c->resp = resp_new_parser()) == NULL ||
-	    append_login(c, plan) == -1) {
-		fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+	if (c == NULL || (c->resp = resp_new_parser()) == NULL) {
+		fault_set_no_memory(fault);
 		goto out;
 	}
+	append_login(c, plan);
 	c->handlers = handlers;
 	c->arg = arg;
 	c->socket = socket_open(loop, plan->endpoint, plan->tls, plan->known,
@@ -387,7 +386,7 @@ out:
 	return NULL;
 }
 
-static int
+static void
 append_request(struct conn *c, const struct request *request, uint32_t tag)
 {
 	static const char *const multi[] = { "MULTI" },
@@ -396,23 +395,19 @@ append_request(struct conn *c, const struct request *request, uint32_t tag)
 	const char *const subscribe[] = { "SUBSCRIBE", request->channel };
 
 	if (c->subscribed) {
-		if (resp_append_command(&c->out, 1, unsubscribe) == -1)
-			return -1;
+		resp_append_command(&c->out, 1, unsubscribe);
 		expect_reply(c, EXPECT_UNSUBSCRIBE, tag);
 		c->subscribed = false;
 	}
 	if (!request->subscribe) {
-		if (resp_append_command(&c->out, request->argc,
-			request->argv) == -1)
-			return -1;
+		resp_append_command(&c->out, request->argc, request->argv);
 		expect_reply(c, EXPECT_ANSWER, tag);
-		return 0;
+		return;
 	}
-	if (resp_append_command(&c->out, 1, multi) == -1 ||
-	    resp_append_command(&c->out, request->argc, request->argv) == -1 ||
-	    resp_append_command(&c->out, 2, subscribe) == -1 ||
-	    resp_append_command(&c->out, 1, exec) == -1)
-		return -1;
+	resp_append_command(&c->out, 1, multi);
+	resp_append_command(&c->out, request->argc, request->argv);
+	resp_append_command(&c->out, 2, subscribe);
+	resp_append_command(&c->out, 1, exec);
 	expect_reply(c, EXPECT_MULTI, tag);
 	expect_reply(c, EXPECT_QUEUED, tag);
 	expect_reply(c, EXPECT_SUBSCRIBE, tag);
@@ -420,15 +415,16 @@ append_request(struct conn *c, const struct request *request, uint32_t tag)
 	/* Unsubscribe before the next request, even if EXEC fails: some servers have
 	   subscribed all the same. */
 	c->subscribed = true;
-	return 0;
 }
 
 /* Send the request as soon as possible.  The handler `answer` gets `tag` back with the reply. */
 int
 conn_send(struct conn *c, const struct request *request, uint32_t tag)
 {
-	if (c->socket == NULL || c->count + 6 > EXPECTED_MAX ||
-	    append_request(c, request, tag) == -1)
+	if (c->socket == NULL || c->count + 6 > EXPECTED_MAX)
+		return -1;
+	append_request(c, request, tag);
+	if (c->out.failed)
 		return -1;
 	/* If the connection is broken, the loop will notice and report it. */
 	(void)send_output(c);

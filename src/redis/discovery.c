@@ -359,7 +359,7 @@ ask_host(struct discovery *s, struct asked_host *a, int i)
 		ASK_FOR_ADDRESS) == -1) {
 		conn_close(a->conn);
 		a->conn = NULL;
-		return fault_set(&s->fault, FAULT_SYSTEM, 0, "out of memory");
+		return fault_set_no_memory(&s->fault);
 	}
 	s->hosts_pending++;
 	loop_timer_set(s->loop, &a->timeout_timer,
@@ -396,7 +396,7 @@ discovery_start(struct loop *loop, const struct endpoint *url,
 	struct discovery *s = calloc(1, sizeof(*s));
 
 	if (s == NULL) {
-		fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		fault_set_no_memory(fault);
 		return NULL;
 	}
 	s->loop = loop;

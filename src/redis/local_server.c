@@ -79,32 +79,15 @@ acquire_renew_or_release(struct local_server *l, struct lock *lock,
 	}
 }
 
-/* Append the name of each lock that matches the pattern to names, each with a NUL. */
-static int
-add_matching_names(const struct directory *directory, const char *pattern,
-    DIR *dir, struct buf *names)
-{
-	struct buf key = { 0 };
-	struct dirent *entry;
-	int status = 0;
-
-	while (status == 0 && (entry = readdir(dir)) != NULL) {
-		key.len = 0;
-		if (lockfile_read_key(directory, entry->d_name, &key) == 0 &&
-		    fnmatch(pattern, key.data, 0) == 0)
-			status = buf_put(names, key.data, strlen(key.data) + 1);
-	}
-	buf_free(&key);
-	return status;
-}
-
+/* Append the name of each lock that matches lock->pattern to a->names, each with a NUL. */
 static int
 list_locks(struct local_server *l, const struct lock *lock, struct answer *a)
 {
 	int fd =
 	    openat(l->directory.fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	DIR *dir = fd == -1 ? NULL : fdopendir(fd);
-	int status;
+	char key[LOCKFILE_HEADER_SIZE];
+	struct dirent *entry;
 
 	strcpy(a->cursor, "0"); /* as from SCAN: there are no more names */
 	if (dir == NULL) {
@@ -113,12 +96,12 @@ list_locks(struct local_server *l, const struct lock *lock, struct answer *a)
 			close(fd);
 		return -1;
 	}
-	status =
-	    add_matching_names(&l->directory, lock->pattern, dir, &a->names);
+	while ((entry = readdir(dir)) != NULL)
+		if (lockfile_read_key(&l->directory, entry->d_name, key) == 0 &&
+		    fnmatch(lock->pattern, key, 0) == 0)
+			buf_put(&a->names, key, strlen(key) + 1);
 	closedir(dir);
-	return status == 0 ?
-	    0 :
-	    fault_set(&a->fault, FAULT_SYSTEM, 0, "out of memory");
+	return a->names.failed ? fault_set_no_memory(&a->fault) : 0;
 }
 
 static void
@@ -186,7 +169,7 @@ local_server_new(struct loop *loop, const struct endpoint *endpoint,
 	struct local_server *l = calloc(1, sizeof(*l));
 
 	if (l == NULL) {
-		fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		fault_set_no_memory(fault);
 		return NULL;
 	}
 	l->without_lock = endpoint->kind == ENDPOINT_NONE;

@@ -77,7 +77,7 @@ location_set_address(struct location *p, const char *host, int port,
 	if (host[0] == '\0' && p->host != NULL)
 		host = p->host;
 	if ((copy = strdup(host)) == NULL)
-		return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		return fault_set_no_memory(fault);
 	free(p->host);
 	p->host = copy;
 	/* Forget the cached IP addresses: they are for the old host and port. */

@@ -10,26 +10,25 @@
 #include "options/password.h"
 
 /* Appends AUTH to out.  A password file is read again, since the password may have changed. */
-static int
+static void
 append_auth(struct buf *out, const struct endpoint *e)
 {
 	char *fresh = e->password_file == NULL ?
 	    NULL :
 	    password_read_again(e->password_file);
 	const char *auth[3] = { "AUTH" };
-	int words = 1, status;
+	int words = 1;
 
 	if (e->user != NULL)
 		auth[words++] = e->user;
 	auth[words++] = fresh != NULL ? fresh : e->password;
-	status = resp_append_command(out, words, auth);
+	resp_append_command(out, words, auth);
 	text_free_secret(fresh);
-	return status;
 }
 
 /* Appends the commands that rlock sends first on a connection to out, and lists them in `steps`.
  * `name` is for CLIENT SETNAME.  With must_be_primary, ROLE asks whether the server is the primary.
- * Returns the number of commands, or -1 if there is no memory. */
+ * Returns the number of commands. */
 int
 login_append_commands(struct buf *out, const struct endpoint *e,
     const char *name, bool must_be_primary,
@@ -42,24 +41,20 @@ login_append_commands(struct buf *out, const struct endpoint *e,
 	int n = 0;
 
 	if (e->password != NULL) {
-		if (append_auth(out, e) == -1)
-			return -1;
+		append_auth(out, e);
 		steps[n++] = LOGIN_AUTH;
 	}
 	if (e->db != 0) {
 		snprintf(db, sizeof(db), "%d", e->db);
 		select[1] = db;
-		if (resp_append_command(out, 2, select) == -1)
-			return -1;
+		resp_append_command(out, 2, select);
 		steps[n++] = LOGIN_SELECT;
 	}
-	if (resp_append_command(out, 3, setname) == -1)
-		return -1;
+	resp_append_command(out, 3, setname);
 	steps[n++] = LOGIN_NAME;
 	if (!must_be_primary)
 		return n;
-	if (resp_append_command(out, 1, role) == -1)
-		return -1;
+	resp_append_command(out, 1, role);
 	steps[n++] = LOGIN_ROLE;
 	return n;
 }

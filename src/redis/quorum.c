@@ -240,7 +240,7 @@ quorum_new(struct loop *loop, const struct config *cfg, const char *conn_name,
 	struct member *m;
 
 	if (q == NULL) {
-		fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		fault_set_no_memory(fault);
 		return NULL;
 	}
 	q->loop = loop;

@@ -45,32 +45,27 @@ resp_free_parser(struct resp_parser *resp)
 
 /* Append the line that begins a command ('*' and the number of its words) or a word ('$' and the
  * number of its bytes). */
-static int
+static void
 append_length_prefix(struct buf *out, char kind, int64_t count)
 {
 	char head[24] = { kind }, *end = text_put_number(head + 1, count);
 
-	return buf_put(out, head, (size_t)(stpcpy(end, "\r\n") - head));
+	buf_put(out, head, (size_t)(stpcpy(end, "\r\n") - head));
 }
 
-int
+void
 resp_append_command(struct buf *out, int argc, const char *const *argv)
 {
-	size_t before = out->len, len;
+	size_t len;
 	int i;
 
-	if (append_length_prefix(out, '*', argc) == -1)
-		return -1;
+	append_length_prefix(out, '*', argc);
 	for (i = 0; i < argc; i++) {
 		len = strlen(argv[i]);
-		if (append_length_prefix(out, '$', (int64_t)len) == -1 ||
-		    buf_put(out, argv[i], len) == -1 ||
-		    buf_put(out, "\r\n", 2) == -1) {
-			out->len = before;
-			return -1;
-		}
+		append_length_prefix(out, '$', (int64_t)len);
+		buf_put(out, argv[i], len);
+		buf_put(out, "\r\n", 2);
 	}
-	return 0;
 }
 
 /* Give the parser bytes that were read from the server.  resp_next_reply returns the replies. */

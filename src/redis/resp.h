@@ -18,8 +18,8 @@ struct resp_parser;
 struct resp_parser *resp_new_parser(void);
 void resp_free_parser(struct resp_parser *resp);
 
-/* Append a command of argc words to out.  Returns 0, or -1 if there is no memory. */
-int resp_append_command(struct buf *out, int argc, const char *const *argv);
+/* Append a command of argc words to out. */
+void resp_append_command(struct buf *out, int argc, const char *const *argv);
 
 /* Add bytes that were received.  If there is no memory, the next call of resp_next_reply
  * fails. */

@@ -210,7 +210,7 @@ server_new(struct loop *loop, const struct config *cfg,
 	struct server *v = calloc(1, sizeof(*v));
 
 	if (v == NULL || (v->conn_name = strdup(conn_name)) == NULL) {
-		fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		fault_set_no_memory(fault);
 		free(v);
 		return NULL;
 	}
@@ -301,7 +301,7 @@ server_send_question(struct server *v)
 		return 0;
 	conn_close(v->current);
 	v->current = NULL;
-	return fault_set(&v->start_fault, FAULT_SYSTEM, 0, "out of memory");
+	return fault_set_no_memory(&v->start_fault);
 }
 
 /* Send the question, now or as soon as there is a connection.  Returns 0, or -1 and

@@ -290,7 +290,7 @@ socket_open(struct loop *loop, const struct endpoint *endpoint,
 	int i;
 
 	if ((w = calloc(1, sizeof(*w))) == NULL) {
-		fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		fault_set_no_memory(fault);
 		return NULL;
 	}
 	w->loop = loop;

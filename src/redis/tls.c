@@ -170,7 +170,7 @@ tls_new(const struct tls_options *o, const char *host, struct fault *fault)
 	if (load_openssl(fault) == -1)
 		return NULL;
 	if ((t = calloc(1, sizeof(*t))) == NULL) {
-		fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		fault_set_no_memory(fault);
 		return NULL;
 	}
 	t->first_byte = -1;

@@ -29,7 +29,7 @@ tls_socket_new(const struct tls_options *options, const char *host,
 	struct tls_socket *s = calloc(1, sizeof(*s));
 
 	if (s == NULL) {
-		fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
+		fault_set_no_memory(fault);
 		return NULL;
 	}
 	s->has_certificate = options->cert != NULL;
@@ -79,8 +79,9 @@ send_encrypted(struct tls_socket *s, int fd)
 	for (;;) {
 		while ((len = tls_take_output(s->tls, chunk, sizeof(chunk))) >
 		    0)
-			if (buf_put(&s->out, chunk, len) == -1)
-				return note_connection_lost(s, ENOMEM);
+			buf_put(&s->out, chunk, len);
+		if (s->out.failed)
+			return note_connection_lost(s, ENOMEM);
 		if (s->out.len == 0)
 			return 0;
 		n = send(fd, s->out.data, s->out.len,

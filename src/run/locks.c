@@ -209,8 +209,7 @@ replace_waiter_and_lease(struct one_lock *one)
 	one->lease = lease_new(c->loop, &one->cfg, c->quorum, &c->lock,
 	    locks_on_lease_event, one);
 	if (one->lease == NULL)
-		return fault_set(&one->all->outcome->fault, FAULT_SYSTEM, 0,
-		    "out of memory");
+		return fault_set_no_memory(&one->all->outcome->fault);
 	return locks_make_waiter(one);
 }
 
@@ -285,7 +284,7 @@ locks_new(const struct config *cfg, struct front *front,
 		l->locks = calloc((size_t)cfg->key_count, sizeof(*l->locks));
 	if (l == NULL || l->locks == NULL) {
 		free(l);
-		fault_set(&outcome->fault, FAULT_SYSTEM, 0, "out of memory");
+		fault_set_no_memory(&outcome->fault);
 		return NULL;
 	}
 	l->cfg = cfg;

@@ -78,7 +78,7 @@ start_command(struct run *r)
 	start.envp = env = environment_new(environ, &variables);
 	if (env == NULL) {
 		r->outcome->kind = OUTCOME_ERROR;
-		fault_set(&r->outcome->fault, FAULT_SYSTEM, 0, "out of memory");
+		fault_set_no_memory(&r->outcome->fault);
 		locks_release(r->locks, NULL);
 		return;
 	}
@@ -267,7 +267,7 @@ fork_and_guard_worker(const struct config *cfg,
 
 	exit_status_init_outcome(outcome);
 	if (shared == MAP_FAILED) {
-		fault_set(&outcome->fault, FAULT_SYSTEM, 0, "out of memory");
+		fault_set_no_memory(&outcome->fault);
 		return;
 	}
 	exit_status_init_outcome(&shared->outcome);

@@ -12,53 +12,51 @@
 
 #define FIRST_CAP 256
 
-static int
+/* Makes room for `more` bytes.  If that is impossible, marks the buffer as failed, and returns
+ * false. */
+static bool
 reserve_space(struct buf *b, size_t more)
 {
 	size_t cap = b->cap < FIRST_CAP ? FIRST_CAP : b->cap;
-	char *data;
+	char *data = NULL;
 
-	if (more > SIZE_MAX / 2 - b->len)
-		return -1;
-	while (cap < b->len + more)
-		cap *= 2;
-	if (cap == b->cap)
-		return 0;
-	if ((data = realloc(b->data, cap)) == NULL)
-		return -1;
+	if (!b->failed && more <= SIZE_MAX / 2 - b->len) {
+		while (cap < b->len + more)
+			cap *= 2;
+		data = cap == b->cap ? b->data : realloc(b->data, cap);
+	}
+	b->failed = data == NULL;
+	if (b->failed)
+		return false;
 	b->data = data;
 	b->cap = cap;
-	return 0;
+	return true;
 }
 
 void
 buf_free(struct buf *b)
 {
 	free(b->data);
-	b->data = NULL;
-	b->len = b->cap = 0;
+	*b = (struct buf) { 0 };
 }
 
-int
+void
 buf_put(struct buf *b, const void *data, size_t len)
 {
-	if (len == 0)
-		return 0;
-	if (reserve_space(b, len) == -1)
-		return -1;
+	if (len == 0 || !reserve_space(b, len))
+		return;
 	memcpy(b->data + b->len, data, len);
 	b->len += len;
-	return 0;
 }
 
 /* Appends the string without its NUL.  Unlike puts(3), this adds no line feed. */
-int
+void
 buf_puts(struct buf *b, const char *text)
 {
-	return buf_put(b, text, strlen(text));
+	buf_put(b, text, strlen(text));
 }
 
-int
+void
 buf_printf(struct buf *b, const char *fmt, ...)
 {
 	va_list ap;
@@ -67,15 +65,23 @@ buf_printf(struct buf *b, const char *fmt, ...)
 	va_start(ap, fmt);
 	len = vsnprintf(NULL, 0, fmt, ap);
 	va_end(ap);
+	b->failed = b->failed || len < 0;
 	/* vsnprintf also writes a terminating NUL, which b->len does not
 	 * count. */
-	if (len < 0 || reserve_space(b, (size_t)len + 1) == -1)
-		return -1;
+	if (!reserve_space(b, (size_t)len + 1))
+		return;
 	va_start(ap, fmt);
 	(void)vsnprintf(b->data + b->len, (size_t)len + 1, fmt, ap);
 	va_end(ap);
 	b->len += (size_t)len;
-	return 0;
+}
+
+/* Appends a NUL, and returns the bytes as a string, or NULL if memory has run out. */
+char *
+buf_to_string(struct buf *b)
+{
+	buf_put(b, "", 1);
+	return b->failed ? NULL : b->data;
 }
 
 void

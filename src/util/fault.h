@@ -40,6 +40,9 @@ int fault_set(struct fault *fault, enum fault_code code, int err,
 /* Sets a FAULT_USAGE with this text, in which '%' has no special meaning.  Always returns -1. */
 int fault_set_usage(struct fault *fault, const char *text);
 
+/* Sets the FAULT_SYSTEM "out of memory".  Always returns -1. */
+int fault_set_no_memory(struct fault *fault);
+
 /* Puts the formatted prefix and ": " in front of the text of *fault.  Always
  * returns -1. */
 int fault_prefix(struct fault *fault, const char *fmt, ...)

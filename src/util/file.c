@@ -29,7 +29,8 @@ file_read(int fd, struct buf *out, size_t max)
 			errno = EFBIG;
 			return -1;
 		}
-		if (buf_put(out, chunk, (size_t)n) == -1) {
+		buf_put(out, chunk, (size_t)n);
+		if (out->failed) {
 			errno = ENOMEM;
 			return -1;
 		}
@@ -43,6 +44,10 @@ write_all(int fd, const struct buf *text)
 	size_t done = 0;
 	ssize_t n;
 
+	if (text->failed) {
+		errno = ENOMEM;
+		return -1;
+	}
 	while (done < text->len) {
 		n = write(fd, text->data + done, text->len - done);
 		if (n == -1 && errno != EINTR)
@@ -58,6 +63,8 @@ file_write_stdout(const struct buf *text, struct fault *fault)
 {
 	int error;
 
+	if (text->failed)
+		return fault_set_no_memory(fault);
 	if (write_all(STDOUT_FILENO, text) == 0)
 		return 0;
 	error = errno;

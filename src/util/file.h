@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * file: read a whole file, replace a file in one step, or write to standard output.
+ * file: read a whole file, replace a file in one step, or write to standard output.  If memory
+ * ran out while a text was put together, none of it is written, and the function fails.
  */
 #ifndef RLOCK_FILE_H
 #define RLOCK_FILE_H

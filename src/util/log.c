@@ -70,36 +70,31 @@ compose_line(char *line, const char *text, size_t len)
 	return n;
 }
 
-static int
+static void
 put_number_if_known(struct buf *out, const char *name, int64_t value)
 {
-	return value < 0 ? 0 : json_put_number_or_null(out, name, value);
+	if (value >= 0)
+		json_put_number_or_null(out, name, value);
 }
 
-static int
+static void
 put_json_line(struct buf *out, const struct log_event *e, const char *message)
 {
 	char ts[CLOCK_UTC_MAX];
 
-	if (json_open_object(out, NULL) == -1 ||
-	    json_put_text_or_null(out, "ts",
-		clock_format_utc(clock_wall_ms(), ts)) == -1 ||
-	    json_put_text_or_null(out, "event", e->name) == -1 ||
-	    json_put_text_or_null(out, "key",
-		lock_name == NULL ? "" : lock_name) == -1 ||
-	    put_number_if_known(out, "wait_ms", e->wait_ms) == -1 ||
-	    put_number_if_known(out, "hold_ms", e->hold_ms) == -1 ||
-	    put_number_if_known(out, "ttl_ms", e->ttl_ms) == -1 ||
-	    put_number_if_known(out, "left_ms", e->left_ms) == -1 ||
-	    put_number_if_known(out, "fence", e->fence) == -1)
-		return -1;
-	if (e->holder != NULL && *e->holder != '\0' &&
-	    json_put_text_or_null(out, "holder", e->holder) == -1)
-		return -1;
-	if (json_put_text_or_null(out, "message", message) == -1 ||
-	    json_close_object(out) == -1)
-		return -1;
-	return buf_puts(out, "\n");
+	json_open_object(out, NULL);
+	json_put_text_or_null(out, "ts", clock_format_utc(clock_wall_ms(), ts));
+	json_put_text_or_null(out, "event", e->name);
+	json_put_text_or_null(out, "key", lock_name == NULL ? "" : lock_name);
+	put_number_if_known(out, "wait_ms", e->wait_ms);
+	put_number_if_known(out, "hold_ms", e->hold_ms);
+	put_number_if_known(out, "ttl_ms", e->ttl_ms);
+	put_number_if_known(out, "left_ms", e->left_ms);
+	put_number_if_known(out, "fence", e->fence);
+	if (e->holder != NULL && *e->holder != '\0')
+		json_put_text_or_null(out, "holder", e->holder);
+	json_put_text_or_null(out, "message", message);
+	json_close_document(out);
 }
 
 /* There is nothing to do for the timer's signal: its only purpose is to interrupt write(2). */
@@ -240,8 +235,11 @@ print_event(const struct log_event *event, const char *fmt, va_list ap)
 	if (!as_json) {
 		len = compose_line(line, text, len);
 		write_or_pause_log(line, len);
-	} else if (put_json_line(&json, event, n < 0 ? "" : text) == 0)
-		write_or_pause_log(json.data, json.len);
+	} else {
+		put_json_line(&json, event, n < 0 ? "" : text);
+		if (!json.failed)
+			write_or_pause_log(json.data, json.len);
+	}
 	buf_free(&json);
 	errno = saved;
 }

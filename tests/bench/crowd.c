@@ -71,7 +71,8 @@ connection(int who)
 static void
 put(struct buf *out, int argc, const char *const *argv)
 {
-	if (resp_append_command(out, argc, argv) == -1)
+	resp_append_command(out, argc, argv);
+	if (out->failed)
 		die("memory");
 	sent++;
 }

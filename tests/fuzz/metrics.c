@@ -25,13 +25,16 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 
 	metrics_text_init(&s, defs, sizeof(defs) / sizeof(defs[0]));
 	metrics_text_init(&again, defs, sizeof(defs) / sizeof(defs[0]));
-	MUST(metrics_text_format(&s, &text) == 0 &&
-	    buf_put(&text, data, len) == 0);
+	metrics_text_format(&s, &text);
+	buf_put(&text, data, len);
+	MUST(!text.failed);
 	if (metrics_text_parse(&s, text.data, text.len, &why) == 0) {
-		MUST(metrics_text_format(&s, &first) == 0);
+		metrics_text_format(&s, &first);
+		MUST(!first.failed);
 		MUST(metrics_text_parse(&again, first.data, first.len, &why) ==
 		    0);
-		MUST(metrics_text_format(&again, &second) == 0);
+		metrics_text_format(&again, &second);
+		MUST(!second.failed);
 		MUST(first.len == second.len &&
 		    (first.len == 0 ||
 			memcmp(first.data, second.data, first.len) == 0));

@@ -59,10 +59,11 @@ as_json(const char *text)
 	struct buf out = { 0 };
 	size_t i, quotes = 0;
 
-	MUST(json_open_object(&out, NULL) == 0 &&
-	    json_put_text_or_null(&out, "a", text) == 0 &&
-	    json_put_number_or_null(&out, "b", 7) == 0 &&
-	    json_close_object(&out) == 0 && buf_put(&out, "", 1) == 0);
+	json_open_object(&out, NULL);
+	json_put_text_or_null(&out, "a", text);
+	json_put_number_or_null(&out, "b", 7);
+	json_close_object(&out);
+	MUST(buf_to_string(&out) != NULL);
 	for (i = 0; out.data[i] != '\0'; i++) {
 		MUST((unsigned char)out.data[i] >= ' ');
 		if (out.data[i] == '\\')

@@ -55,7 +55,7 @@ on_client(const struct event *e)
 	if (c->process != NULL && !c->loses_down) {
 		switch (e->number) {
 		case BYTES:
-			(void)buf_put(&c->arrived, e->data, e->len);
+			buf_put(&c->arrived, e->data, e->len);
 			faults_before_receive(c->process);
 			break;
 		case OPEN:

@@ -47,7 +47,7 @@ put_line(struct buf *b, char kind, int64_t number)
 	line[0] = kind;
 	line[len++] = '\r';
 	line[len++] = '\n';
-	(void)buf_put(b, line, (size_t)len);
+	buf_put(b, line, (size_t)len);
 }
 
 void
@@ -72,8 +72,8 @@ void
 put_text(struct buf *b, const char *data, size_t len)
 {
 	put_line(b, '$', (int64_t)len);
-	(void)buf_put(b, data, len);
-	(void)buf_put(b, "\r\n", 2);
+	buf_put(b, data, len);
+	buf_put(b, "\r\n", 2);
 }
 
 void
@@ -88,15 +88,15 @@ put_number(struct buf *b, double number)
 void
 put_status(struct buf *b, const char *text)
 {
-	(void)buf_puts(b, "+");
-	(void)buf_puts(b, text);
-	(void)buf_puts(b, "\r\n");
+	buf_puts(b, "+");
+	buf_puts(b, text);
+	buf_puts(b, "\r\n");
 }
 
 void
 put_error(struct buf *b, const char *text)
 {
-	(void)buf_printf(b, "-%s\r\n", text);
+	buf_printf(b, "-%s\r\n", text);
 }
 
 /* --- commands of the protocol ---------------------------------------------- */
@@ -225,7 +225,7 @@ put_channels(const struct redis *r, const char *pattern, struct buf *reply)
 			}
 	put_array(reply, count);
 	if (count > 0)
-		(void)buf_put(reply, names.data, names.len);
+		buf_put(reply, names.data, names.len);
 	buf_free(&names);
 }
 
@@ -423,13 +423,13 @@ redis_receive(struct redis_client *c, const char *data, size_t len)
 	struct words w;
 	size_t at = 0, used;
 
-	(void)buf_put(&c->in, data, len);
+	buf_put(&c->in, data, len);
 	while ((used = read_command(c->in.data + at, c->in.len - at, &w)) > 0) {
 		if (redirects(c, &w))
 			c->multi_failed = c->in_multi;
 		else if (c->in_multi && !word_is(&w, 0, "EXEC")) {
 			/* The NULs in it do no harm: the lengths count. */
-			(void)buf_put(&c->queued, c->in.data + at, used);
+			buf_put(&c->queued, c->in.data + at, used);
 			c->queued_count++;
 			put_status(&c->out, "QUEUED");
 		} else

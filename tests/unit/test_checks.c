@@ -226,7 +226,7 @@ acl_line(void)
 {
 	struct buf out = { 0 };
 
-	CHECK_EQ(permissions_put_acl_setuser_args(&out, "lock:"), 0);
+	permissions_put_acl_setuser_args(&out, "lock:");
 	buf_put(&out, "", 1);
 	CHECK_HAS(out.data, "rlock on resetchannels -@all +eval ");
 	CHECK_HAS(out.data, " '~lock:*' '~rlock:*' '&rlock:*'");

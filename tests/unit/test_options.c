@@ -589,8 +589,8 @@ table_is_sound(void)
 	const struct option_def *def;
 	int row, other, i, j;
 
-	CHECK_EQ(options_put_full_help(&help), 0);
-	CHECK_EQ(buf_put(&help, "", 1), 0);
+	options_put_full_help(&help);
+	CHECK(buf_to_string(&help) != NULL);
 	for (row = 0; row < option_rows; row++) {
 		def = &option_table[row];
 		CHECK(strpbrk(seen, def->letters) == NULL);
@@ -633,7 +633,7 @@ count_lines(struct buf *help)
 			CHECK(help->data[i - 1] != ' ');
 		lines += help->data[i] == '\n';
 	}
-	CHECK_EQ(buf_put(help, "", 1), 0);
+	CHECK(buf_to_string(help) != NULL);
 	CHECK(strncmp(help->data, "usage: rlock ", 13) == 0);
 	CHECK_HAS(help->data, "man rlock\n");
 	return lines;
@@ -647,13 +647,13 @@ help_fits(void)
 	struct buf help = { 0 };
 	size_t i;
 
-	CHECK_EQ(options_put_full_help(&help), 0);
+	options_put_full_help(&help);
 	CHECK(count_lines(&help) > 60);
 	for (i = 0; i < CHECK_COUNT(titles); i++)
 		CHECK_HAS(help.data, titles[i]);
 	buf_free(&help);
 	/* A screen, with a line for the prompt. */
-	CHECK_EQ(options_put_short_help(&help), 0);
+	options_put_short_help(&help);
 	CHECK(count_lines(&help) <= 23);
 	CHECK_HAS(help.data, "\n  -k, --key KEY ");
 	CHECK_HAS(help.data, "\n      --status ");

@@ -76,8 +76,8 @@ static const char *
 text_of(const char *key)
 {
 	buf_free(&out);
-	CHECK_EQ(status_text_put_lock(&out, key, &shown), 0);
-	CHECK_EQ(buf_put(&out, "", 1), 0);
+	status_text_put_lock(&out, key, &shown);
+	CHECK(buf_to_string(&out) != NULL);
 	return out.data;
 }
 
@@ -85,8 +85,8 @@ static const char *
 json_of(const char *key)
 {
 	buf_free(&out);
-	CHECK_EQ(status_text_put_json(&out, key, &shown), 0);
-	CHECK_EQ(buf_put(&out, "", 1), 0);
+	status_text_put_json(&out, key, &shown);
+	CHECK(buf_to_string(&out) != NULL);
 	return out.data;
 }
 
@@ -94,8 +94,8 @@ static const char *
 line_for(const char *key, size_t width, size_t columns)
 {
 	buf_free(&out);
-	CHECK_EQ(list_text_put_lock(&out, key, width, columns, &shown), 0);
-	CHECK_EQ(buf_put(&out, "", 1), 0);
+	list_text_put_lock(&out, key, width, columns, &shown);
+	CHECK(buf_to_string(&out) != NULL);
 	return out.data;
 }
 
@@ -276,15 +276,15 @@ columns(void)
 	CHECK_HAS(line_for(key, 1024, 0), key);
 	check_lines(line_for("job", 3, 80), 80);
 	buf_free(&out);
-	CHECK_EQ(list_text_put_header(&out, 1024, true), 0);
-	CHECK_EQ(buf_put(&out, "", 1), 0);
+	list_text_put_header(&out, 1024, true);
+	CHECK(buf_to_string(&out) != NULL);
 	check_lines(out.data, 79);
 }
 
 static const char *
 text_now(void)
 {
-	CHECK_EQ(buf_put(&out, "", 1), 0);
+	CHECK(buf_to_string(&out) != NULL);
 	return out.data;
 }
 
@@ -314,15 +314,15 @@ past_runs(void)
 	    "\"last_run\": {\"acquired_ms\": 1699999910000, \"wait_ms\": 50, "
 	    "\"run_ms\": 90000, \"exit_status\": 3, \"outcome\": \"ran\", ");
 	buf_free(&out);
-	CHECK_EQ(job_text_put_history_header(&out), 0);
-	CHECK_EQ(job_text_put_history_line(&out, 0, &shown.runs[0]), 0);
+	job_text_put_history_header(&out);
+	job_text_put_history_line(&out, 0, &shown.runs[0]);
 	CHECK_STR(text_now(),
 	    "START                   WAITED        RAN  EXIT  OUTCOME      BY\n"
 	    "2023-11-14 22:11:50      0.0 s     90.0 s     3  ran          "
 	    "deploy@web1:4711, build 7\n");
 	buf_free(&out);
-	CHECK_EQ(job_text_put_overdue_header(&out, 3), 0);
-	CHECK_EQ(job_text_put_overdue_line(&out, "job", 3, 0, &shown), 0);
+	job_text_put_overdue_header(&out, 3);
+	job_text_put_overdue_line(&out, "job", 3, 0, &shown);
 	CHECK_STR(text_now(),
 	    "KEY  NO SUCCESS FOR    ALLOWED  LAST SUCCESS\n"
 	    "job        10.0 min   10.0 min  2023-11-14 22:13:20, deploy@web1\n");
@@ -333,7 +333,7 @@ past_runs(void)
 	    "job: free\n"
 	    "  every    5.0 min, overdue after 10.0 min without success (none so far)\n");
 	buf_free(&out);
-	CHECK_EQ(job_text_put_overdue_line(&out, "job", 3, 0, &shown), 0);
+	job_text_put_overdue_line(&out, "job", 3, 0, &shown);
 	CHECK_STR(text_now(), "job        10.0 min   10.0 min  never\n");
 	job = NOTHING;
 }
