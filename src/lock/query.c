@@ -115,6 +115,7 @@ query_on_signal(void *arg, const struct signalfd_siginfo *info)
 	if (signal_effect_on_self((int)info->ssi_signo) != SIGNAL_TERMINATES)
 		return;
 	q->signal = (int)info->ssi_signo;
+	fault_set(q->fault, FAULT_NONE, 0, "interrupted");
 	end_query(q, -1);
 }
 
@@ -149,7 +150,6 @@ query_run_each(struct loop *loop, const struct config *cfg,
 		.arg = arg,
 		.fault = fault };
 
-	fault_set(fault, FAULT_NONE, 0, "interrupted");
 	q.deadline = clock_add(clock_now(), cfg->connect_timeout_ms);
 	loop_timer_init(&q.retry_timer, ask_about_unanswered_locks, &q);
 	loop_set_signal_handler(loop, query_on_signal, &q);

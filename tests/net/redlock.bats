@@ -347,6 +347,14 @@ _holders_but_1() {
   is "$status" 1
 }
 
+@test "--break exits with 69 if too few servers answer, even if the last one does" {
+  local i
+  for i in 1 2 3; do on "$i" redis_down; done
+  try "$RLOCK" --break "$K" --connect-timeout 300ms
+  is "$status" 69
+  [[ ${lines[-1]} == *"$(url 3): "* ]]
+}
+
 @test "the same server by two names, or too few real ones: 78" {
   ln -s "${QUORUM##* }/sock" "$T/twin"
   ln -s "${QUORUM##* }/sock" "$T/third"
