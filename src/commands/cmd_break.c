@@ -12,7 +12,7 @@
 #include "protocol/answer.h"
 #include "redis/majority.h"
 #include "protocol/script.h"
-#include "lock/query.h"
+#include "commands/query.h"
 #include "output/messages.h"
 #include "run/client.h"
 #include "output/exit_status.h"

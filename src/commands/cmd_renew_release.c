@@ -9,7 +9,7 @@
 
 #include "util/log.h"
 #include "protocol/answer.h"
-#include "lock/query.h"
+#include "commands/query.h"
 #include "output/messages.h"
 #include "run/client.h"
 

@@ -14,7 +14,7 @@
 #include "util/file.h"
 #include "util/log.h"
 #include "commands/find_locks.h"
-#include "lock/query.h"
+#include "commands/query.h"
 #include "run/client.h"
 #include "output/exit_status.h"
 #include "output/job_text.h"

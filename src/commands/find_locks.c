@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "util/text.h"
-#include "lock/query.h"
+#include "commands/query.h"
 #include "protocol/keys.h"
 
 struct name {

@@ -6,7 +6,7 @@
 
 #include "util/buf.h"
 #include "protocol/answer.h"
-#include "lock/query.h"
+#include "commands/query.h"
 
 /* The arguments of notify_holders.  A "former holder" is a process whose lock --break has released.
  * Only the holders on one server are notified: `server` is its index in the list of URLs. */

@@ -6,10 +6,10 @@
 #include <string.h>
 #include <time.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "util/holder_token.h"
 #include "doctor/server_info.h"
-#include "lock/query.h"
+#include "commands/query.h"
 #include "doctor/probe_parts.h"
 
 #define SLOWLOG_ENTRIES "128" /* how many entries of the slow log to read */

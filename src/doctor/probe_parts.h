@@ -8,7 +8,7 @@
 
 #include "doctor/findings.h"
 #include "doctor/checks.h"
-#include "lock/query.h"
+#include "commands/query.h"
 #include "run/client.h"
 
 struct probe {

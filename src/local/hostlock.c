@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "local/conflict.h"
 
 /* If somebody keeps removing the lock file, hostlock_acquire stops after this many tries. */

@@ -17,7 +17,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "util/text.h"
 
 #define CRC_LEN 9 /* 8 hex digits of the checksum, and a blank */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "lock/backoff.h"
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "util/holder_token.h"
 
 /* When the connection of a waiter in the queue breaks, the waiter first pauses for up to this

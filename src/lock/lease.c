@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "lock/backoff.h"
 #include "protocol/answer.h"
 

@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "lock/waiter_parts.h"
 #include "protocol/answer.h"
 #include "protocol/lease_times.h"

@@ -13,7 +13,7 @@
  */
 #include <string.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "lock/waiter_parts.h"
 #include "protocol/lease_times.h"
 

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "util/buf.h"
-#include "util/clock.h"
+#include "util/system.h"
 #include "util/file.h"
 #include "util/json.h"
 #include "util/log.h"

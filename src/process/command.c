@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "util/signals.h"
 
 /* The command starts in the worker's process group.  After this time, the worker leaves the group,

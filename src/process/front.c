@@ -11,7 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "util/signals.h"
 #include "process/descendants.h"
 #include "process/terminal.h"

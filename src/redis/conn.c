@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "util/buf.h"
-#include "util/clock.h"
+#include "util/system.h"
 #include "protocol/server_error.h"
 #include "redis/resp.h"
 #include "redis/login.h"

@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "protocol/keys.h"
 #include "protocol/server_error.h"
 #include "redis/conn.h"

@@ -17,7 +17,7 @@
 #include <unistd.h>
 
 #include "util/buf.h"
-#include "util/clock.h"
+#include "util/system.h"
 #include "local/hostlock.h"
 #include "local/hoststatus.h"
 #include "redis/local_watch.h"

@@ -7,7 +7,7 @@
 #include <sys/inotify.h>
 #include <unistd.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 
 /* When a holder closes the lock file, the kernel sends the inotify event before it releases the
  * lock.  So the callback w->fn may find the lock still held.  Call it once more after this time. */

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "protocol/lease_times.h"
 #include "redis/quorum_parts.h"
 

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 
 /* Returns where this server's vote in the current round is stored. */
 enum vote *

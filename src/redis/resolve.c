@@ -24,7 +24,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 
 /* If the first lookup takes longer than this, separate lookups for IPv4 and IPv6 start. */
 #define SLOW_MS 250

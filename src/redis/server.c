@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 
 _Static_assert(SERVER_BATCH_MAX <= CONN_PENDING_MAX, "what conn_send takes");
 

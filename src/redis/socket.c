@@ -14,7 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "redis/tls_socket.h"
 
 /* If an attempt has not connected after this time, the next one starts as well.  If no name server

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "util/log.h"
 #include "output/messages.h"
 #include "output/holder_text.h"

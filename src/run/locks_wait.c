@@ -10,7 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "util/signals.h"
 #include "util/log.h"
 #include "process/terminal.h"

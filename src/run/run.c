@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * run: the first half of this file is for the worker, which waits for the lock, runs the
- * command, and releases the lock.  It passes each event on to run/locks or run/supervise.  The
+ * command, and releases the lock.  It passes each event on to run/locks or run/worker.  The
  * second half is for the front, which starts the worker, guards it, and reports the outcome.
  */
 #include "run/run.h"
@@ -14,7 +14,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "util/signals.h"
 #include "protocol/lease_times.h"
 #include "output/messages.h"
@@ -22,11 +22,11 @@
 #include "output/report_file.h"
 #include "run/command_environment.h"
 #include "run/locks.h"
-#include "run/supervise.h"
+#include "run/worker.h"
 
 enum phase {
 	PHASE_WAITING, /* run/locks waits for the lock */
-	PHASE_HOLDING, /* run/supervise runs the command, and then releases the lock */
+	PHASE_HOLDING, /* run/worker runs the command, and then releases the lock */
 	/* rlock releases the lock without having started the command, for example because a signal
 	   has arrived at the same time as the lock. */
 	PHASE_GIVING_UP,

@@ -16,7 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "util/parse.h"
 #include "util/text.h"
 

@@ -17,7 +17,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "util/json.h"
 #include "util/signals.h"
 #include "util/text.h"

@@ -15,7 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "util/signals.h"
 
 /* A watch is a descriptor that the loop waits for.  This many are enough for 16 locks on 15

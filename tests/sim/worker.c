@@ -13,7 +13,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "commands/commands.h"
 #include "process/command.h"
 #include "process/front.h"

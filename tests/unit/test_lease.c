@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "protocol/answer.h"
 
 #include "check.h"

@@ -15,7 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "util/log.h"
 #include "check.h"
 

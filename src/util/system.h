@@ -8,8 +8,8 @@
  * people read, for comparing it with the server's clock (--doctor), and for
  * local locks after a reboot, which resets CLOCK_BOOTTIME.
  */
-#ifndef RLOCK_CLOCK_H
-#define RLOCK_CLOCK_H
+#ifndef RLOCK_SYSTEM_H
+#define RLOCK_SYSTEM_H
 
 #include <stdint.h>
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * supervise_parts: functions that stop, pause and resume the running command.  Only the files
+ * worker_parts: functions that stop, pause and resume the running command.  Only the files
  * supervise*.c may include this header.
  */
-#ifndef RLOCK_SUPERVISE_PARTS_H
-#define RLOCK_SUPERVISE_PARTS_H
+#ifndef RLOCK_WORKER_PARTS_H
+#define RLOCK_WORKER_PARTS_H
 
-#include "run/supervise.h"
+#include "run/worker.h"
 
 /* Returns the current time plus --kill-after.  A command that is asked to end now gets SIGKILL at
  * that time. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-#include "lock/query.h"
+#include "commands/query.h"
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "util/signals.h"
 #include "lock/backoff.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "util/clock.h"
+#include "util/system.h"
 
 #include <stdio.h>
 #include <time.h>

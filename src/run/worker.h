@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * supervise: runs the command while the lock is held.  It decides what happens to the command when
+ * worker: runs the command while the lock is held.  It decides what happens to the command when
  * something happens to the lock, and releases the lock when the command has ended.
  */
-#ifndef RLOCK_SUPERVISE_H
-#define RLOCK_SUPERVISE_H
+#ifndef RLOCK_WORKER_H
+#define RLOCK_WORKER_H
 
 #include <stdbool.h>
 

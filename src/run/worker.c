@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * supervise: starts the command, passes signals on to it, and releases the lock when the command
- * has ended.  supervise_lost.c handles a lock that is lost or was not renewed in time.
- * supervise_suspend.c handles Ctrl-Z.
+ * worker: starts the command, passes signals on to it, and releases the lock when the command
+ * has ended.  on_lost.c handles a lock that is lost or was not renewed in time.
+ * suspend.c handles Ctrl-Z.
  *
  * After the command has started, the worker must not exit because of an error.  It has to stay, to
  * stop the command if the lock is lost.
  */
-#include "run/supervise_parts.h"
+#include "run/worker_parts.h"
 
 #include <signal.h>
 #include <sys/wait.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "output/messages.h"
 
 /* A second SIGTERM or SIGINT makes rlock kill the command.  But signals within this time count as

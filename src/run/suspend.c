@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * supervise_suspend: suspends the shell job that contains rlock, for example after
+ * suspend: suspends the shell job that contains rlock, for example after
  * Ctrl-Z, and pauses the command.  When the job is resumed, rlock first renews the lock,
  * and then resumes the command.
  */
-#include "run/supervise_parts.h"
+#include "run/worker_parts.h"
 
 #include <signal.h>
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "output/messages.h"
 
 /* A command may catch SIGTSTP and then suspend itself with another signal.  If it is suspended

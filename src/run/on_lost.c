@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * supervise_lost: handles a lock that is lost, or that is in doubt because no renewal succeeds.
+ * on_lost: handles a lock that is lost, or that is in doubt because no renewal succeeds.
  * By default, rlock stops the command.  With --on-lost warn, it only prints a warning.  With
  * --on-lost pause, it stops the command if the lock is lost, and pauses it while the lock is in
  * doubt.  It kills the paused command if the lock is lost, or stays in doubt for too long.
  */
-#include "run/supervise_parts.h"
+#include "run/worker_parts.h"
 
-#include "util/clock.h"
+#include "util/system.h"
 #include "output/messages.h"
 
 /* With --on-lost pause, the worker kills the command if the lock stays in doubt for too long.  In
