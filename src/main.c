@@ -2,8 +2,6 @@
 /*
  * main: read the options, call the function for what the user wants, and exit.
  */
-#include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,34 +19,7 @@
 #include "output/exit_status.h"
 #include "output/messages.h"
 #include "run/run.h"
-
-/*
- * Opens /dev/null for each of stdin, stdout and stderr that is closed.  Otherwise the next file or
- * connection that rlock opens would get this descriptor, and messages would be written into it.
- * stdout is opened for reading only: writes to it must still fail, or --acquire would succeed
- * although nobody gets its token.  Returns which descriptors were closed (bit n for descriptor n).
- */
-static unsigned int
-open_missing_stdio(void)
-{
-	struct pollfd fds[3] = { { .fd = 0 }, { .fd = 1 }, { .fd = 2 } };
-	unsigned int closed = 0;
-	int i;
-
-	if (poll(fds, 3, 0) == -1)
-		return 0;
-	for (i = 0; i < 3; i++) {
-		if ((fds[i].revents & POLLNVAL) == 0)
-			continue;
-		closed |= 1U << i;
-		/* open(2) uses the lowest free number, which is i.  If it fails, give up: i stays
-		 * free, so the call for the next descriptor would get the wrong number. */
-		if (open("/dev/null", i == STDOUT_FILENO ? O_RDONLY : O_RDWR) ==
-		    -1)
-			break;
-	}
-	return closed;
-}
+#include "util/system.h"
 
 static int
 print_help_or_version(const struct config *cfg)
@@ -129,7 +100,7 @@ copy_arguments(int argc, char **argv, size_t size)
 int
 main(int argc, char **argv)
 {
-	unsigned int closed = open_missing_stdio();
+	unsigned int closed = system_open_missing_stdio();
 	struct outcome outcome = { .kind = OUTCOME_ERROR };
 	struct ending ending = { .status = 0 };
 	char **const given = argv;

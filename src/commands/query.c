@@ -43,8 +43,7 @@ ask_about_unanswered_locks(void *arg)
 static void
 retry_later_or_give_up(struct query *q)
 {
-	int64_t at =
-	    clock_add(clock_now(), backoff_connect_pause_ms(++q->failures));
+	int64_t at = system_now_plus(backoff_connect_pause_ms(++q->failures));
 
 	if (at >= q->deadline)
 		end_query(q, -1);
@@ -57,7 +56,7 @@ advance_to_next_lock_or_finish(struct query *q)
 {
 	q->next_lock++;
 	q->failures = 0;
-	q->deadline = clock_add(clock_now(), q->cfg->connect_timeout_ms);
+	q->deadline = system_now_plus(q->cfg->connect_timeout_ms);
 	if (--q->unanswered == 0)
 		end_query(q, 0);
 }
@@ -150,7 +149,7 @@ query_run_each(struct loop *loop, const struct config *cfg,
 		.arg = arg,
 		.fault = fault };
 
-	q.deadline = clock_add(clock_now(), cfg->connect_timeout_ms);
+	q.deadline = system_now_plus(cfg->connect_timeout_ms);
 	loop_timer_init(&q.retry_timer, ask_about_unanswered_locks, &q);
 	loop_set_signal_handler(loop, query_on_signal, &q);
 	quorum_set_handlers(quorum, &handlers, &q);

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "util/system.h"
 #include "util/holder_token.h"
@@ -13,15 +12,6 @@
 #include "doctor/probe_parts.h"
 
 #define SLOWLOG_ENTRIES "128" /* how many entries of the slow log to read */
-
-static int64_t
-now_us(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_BOOTTIME, &now);
-	return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
-}
 
 /* Sends the Redis command in `words`, a list that ends in NULL, and waits.  fn gets the answer,
  * even if it is an error.  Returns 0, or -1 if there is no answer or fn fails. */
@@ -50,7 +40,7 @@ probe_on_server_time(void *arg, const struct answer *answer,
 	(void)fault;
 	f->has_clock = s >= 0 && us >= 0 && s < INT64_MAX / 2000;
 	if (f->has_clock)
-		f->clock_ahead_ms = s * 1000 + us / 1000 - clock_wall_ms();
+		f->clock_ahead_ms = s * 1000 + us / 1000 - system_wall_ms();
 	return 0;
 }
 
@@ -65,11 +55,11 @@ probe_clock_and_round_trip(struct probe *x, struct fault *fault)
 	if (probe_ask_server(x, words, probe_on_server_time, &x->facts,
 		fault) == -1)
 		return -1;
-	before = now_us();
+	before = system_now_us();
 	if (probe_ask_server(x, words, probe_on_server_time, &x->facts,
 		fault) == -1)
 		return -1;
-	x->facts.round_trip_us = now_us() - before;
+	x->facts.round_trip_us = system_now_us() - before;
 	return 0;
 }
 

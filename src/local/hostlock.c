@@ -319,8 +319,8 @@ store_once_marker(struct hostlock *h, const struct release_options *release,
 
 	if (release->once_ms == 0)
 		return 0;
-	snprintf(text, sizeof(text), "%lld %lld %s", (long long)clock_wall_ms(),
-	    (long long)release->run_ms, h->token);
+	snprintf(text, sizeof(text), "%lld %lld %s",
+	    (long long)system_wall_ms(), (long long)release->run_ms, h->token);
 	record_make(&r, RECORD_DONE, "-", text, release->once_ms);
 	return lockfile_write_record(&h->file, LOCKFILE_DONE, &r, fault);
 }

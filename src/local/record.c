@@ -3,7 +3,7 @@
  * record: formats and parses a record in a lock file, which says who holds the lock, or that
  * --min-hold or --once still applies.  It is one line, "CRC STATE KIND BOOT UNTIL UNTIL_WALL TEXT".
  * CRC is the checksum of the rest, and BOOT the ID of the boot during which it was written.  The
- * record expires at UNTIL by clock_now or, after a reboot, at UNTIL_WALL by the wall clock.
+ * record expires at UNTIL by system_now or, after a reboot, at UNTIL_WALL by the wall clock.
  * STATE tells which of the three cases it is, KIND is the kind of lock, and TEXT is a token or the
  * marker of --once.
  */
@@ -55,8 +55,8 @@ record_make(struct record *r, enum record_state state, const char *kind,
 	snprintf(r->boot, sizeof(r->boot), "%s", get_boot_id());
 	snprintf(r->text, sizeof(r->text), "%s", text);
 	if (ms > 0) {
-		r->until_at = clock_add(clock_now(), ms);
-		r->until_wall_ms = clock_add(clock_wall_ms(), ms);
+		r->until_at = system_now_plus(ms);
+		r->until_wall_ms = system_time_plus(system_wall_ms(), ms);
 	}
 }
 
@@ -111,7 +111,7 @@ int64_t
 record_left_ms(const struct record *r)
 {
 	bool same_boot = strcmp(r->boot, get_boot_id()) == 0;
-	int64_t now = same_boot ? clock_now() : clock_wall_ms();
+	int64_t now = same_boot ? system_now() : system_wall_ms();
 	int64_t until = same_boot ? r->until_at : r->until_wall_ms;
 
 	return until > now ? until - now : 0;

@@ -29,7 +29,7 @@ struct record {
 					   (N slots); "-" for RECORD_DONE */
 	char	 boot[40];		/* the ID of the boot during which the record
 					   was written */
-	/* When the record expires, in ms since the boot (clock_now), or 0 if it never does. */
+	/* When the record expires, in ms since the boot (system_now), or 0 if it never does. */
 	int64_t	 until_at;
 	int64_t	 until_wall_ms;		/* the same time in ms since 1970, which is used after a
 					   reboot */

@@ -46,7 +46,7 @@ backoff_has_single_try(const struct backoff *b)
 	return config_wait_limit_ms(b->cfg) == 0;
 }
 
-/* Return the time at which the waiter gives up, or CLOCK_NEVER.  Until the server has said that the
+/* Return the time at which the waiter gives up, or TIME_NEVER.  Until the server has said that the
  * lock is busy, the limit is -w or, without -w, --connect-timeout.  After that, it is -w or the
  * time that the retries of -r would take, whichever is shorter; with ignore_retry_limit, only -w
  * counts.  A single try (-n) has a limit only for reaching the server, and only if the user has set
@@ -64,8 +64,8 @@ backoff_wait_ends_at(const struct backoff *b, bool ignore_retry_limit)
 		limit = b->holder_seen || b->cfg->nonblock_connect_ms == 0 ?
 		    CONFIG_FOREVER :
 		    b->cfg->nonblock_connect_ms;
-	return limit == CONFIG_FOREVER ? CLOCK_NEVER :
-					 clock_add(b->started_at, limit);
+	return limit == CONFIG_FOREVER ? TIME_NEVER :
+					 system_time_plus(b->started_at, limit);
 }
 
 /*
@@ -87,7 +87,7 @@ randomize_pause(int64_t ms)
 {
 	int64_t half = ms / 2 < UINT32_MAX ? ms / 2 : UINT32_MAX - 1;
 
-	return ms - token_random_number((uint32_t)half + 1);
+	return ms - system_random_below((uint32_t)half + 1);
 }
 
 /* Note since when the server has been answering.  If it goes on for WORKING_MS without a failure,

@@ -75,7 +75,7 @@ retry_later(struct lease *l, int64_t pause_ms)
 {
 	if (!l->suspended)
 		loop_timer_set(l->loop, &l->next_timer,
-		    clock_add(clock_now(), pause_ms));
+		    system_now_plus(pause_ms));
 }
 
 /* End the release.  Its result is `event`, unless the lock was lost, or has expired unreleased. */
@@ -103,7 +103,7 @@ static void
 finish_release_and_report_soon(struct lease *l, enum lease_event event)
 {
 	finish_release(l, event);
-	loop_timer_set(l->loop, &l->next_timer, clock_now());
+	loop_timer_set(l->loop, &l->next_timer, system_now());
 }
 
 /* If the connection broke, the server may have restarted without its data, and somebody else could
@@ -147,7 +147,7 @@ handle_renewal_answer(struct lease *l, const struct answer *answer)
 		set_lease_times_and_timers(l, answer->sent_at);
 		/* If rlock was paused before it read this answer, even the renewed lease
 		   may be nearly over.  Then stop_timer reports the lock as in doubt. */
-		if (clock_now() < l->times.stop_at)
+		if (system_now() < l->times.stop_at)
 			l->fn(l->arg, LEASE_RENEWED, NULL);
 		break;
 	case VERDICT_HELD:
@@ -173,7 +173,7 @@ handle_renewal_answer(struct lease *l, const struct answer *answer)
 static void
 send_release(struct lease *l)
 {
-	l->lock->asking_ms = clock_now() - l->lock->first_asked_at;
+	l->lock->asking_ms = system_now() - l->lock->first_asked_at;
 	quorum_ask(l->quorum, l->lock, l->op,
 	    lease_times_release_try_timeout_ms(l->cfg->ttl_ms,
 		l->cfg->command_timeout_ms),
@@ -357,14 +357,14 @@ lease_resume_timers(struct lease *l)
 {
 	l->suspended = false;
 	if (l->state == STATE_HELD)
-		set_timers(l, clock_now());
+		set_timers(l, system_now());
 }
 
 /* Stop renewing, and begin to release the lock.  The loop calls l->fn with the result later. */
 void
 lease_release(struct lease *l, const struct release_options *options)
 {
-	int64_t now = clock_now();
+	int64_t now = system_now();
 
 	note_least_time_left(l);
 	clear_timers(l);
@@ -414,9 +414,9 @@ lease_current_times(const struct lease *l)
 int64_t
 lease_left_ms(const struct lease *l)
 {
-	int64_t now = clock_now(), end = l->times.expires_at;
+	int64_t now = system_now(), end = l->times.expires_at;
 
-	return end == CLOCK_NEVER ? -1 : end > now ? end - now : 0;
+	return end == TIME_NEVER ? -1 : end > now ? end - now : 0;
 }
 
 const struct fault *

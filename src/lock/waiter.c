@@ -74,7 +74,7 @@ request_lock(struct waiter *w, enum lock_op op)
 	w->state = STATE_ASKING;
 	loop_timer_clear(w->loop, &w->timer);
 	w->token_used = true;
-	w->lock->asking_ms = clock_now() - w->lock->first_asked_at;
+	w->lock->asking_ms = system_now() - w->lock->first_asked_at;
 	quorum_ask(w->quorum, w->lock, op, w->cfg->command_timeout_ms, false);
 	lock_mark_held_slot_unknown(w->lock);
 }
@@ -119,7 +119,7 @@ poll_later_or_give_up(struct waiter *w)
 	if (ms < 0)
 		give_up_waiting(w);
 	else
-		loop_timer_set(w->loop, &w->timer, clock_add(clock_now(), ms));
+		loop_timer_set(w->loop, &w->timer, system_now_plus(ms));
 }
 
 /* Set the timer for the next request, or give up if polling has used up the retries.  The holder's
@@ -138,9 +138,8 @@ waiter_wait_to_ask_again(struct waiter *w, int64_t left_ms, int64_t ahead)
 	}
 	w->backoff.polls_in_a_row = 0;
 	loop_timer_set(w->loop, &w->timer,
-	    clock_add(clock_now(),
-		lease_times_ask_again_ms(left_ms, ahead,
-		    token_random_number(100))));
+	    system_now_plus(lease_times_ask_again_ms(left_ms, ahead,
+		system_random_below(100))));
 }
 
 /*
@@ -166,7 +165,7 @@ report_unreachable(struct waiter *w, const struct fault *fault, bool broke)
 void
 waiter_retry_or_give_up(struct waiter *w, const struct fault *fault, bool broke)
 {
-	int64_t now = clock_now();
+	int64_t now = system_now();
 	bool retry = !w->last_try && backoff_may_retry(&w->backoff, now);
 	int64_t pause_ms = backoff_count_failure(&w->backoff, now);
 
@@ -177,7 +176,7 @@ waiter_retry_or_give_up(struct waiter *w, const struct fault *fault, bool broke)
 	}
 	report_unreachable(w, fault, broke);
 	w->state = STATE_PAUSING;
-	loop_timer_set(w->loop, &w->timer, clock_add(now, pause_ms));
+	loop_timer_set(w->loop, &w->timer, system_time_plus(now, pause_ms));
 }
 
 /* --- events ---------------------------------------------------------------- */
@@ -204,7 +203,7 @@ waiter_try_last_time_or_end(void *arg)
 	if (!w->last_try && !backoff_has_single_try(&w->backoff)) {
 		w->last_try = true;
 		loop_timer_set(w->loop, &w->deadline,
-		    clock_add(clock_now(), LAST_TRY_MS));
+		    system_now_plus(LAST_TRY_MS));
 		if (w->state == STATE_QUEUED)
 			waiter_send_full_request(w);
 		else if (w->state == STATE_PAUSING)
@@ -218,7 +217,7 @@ waiter_try_last_time_or_end(void *arg)
 		    w->cfg->display_name, quorum_timeout_reason(w->quorum));
 	/* Count this try as failed, so that waiter_end_now reports w->fault.  Ignore the result,
 	 * the pause before the next try: there is no next try. */
-	(void)backoff_count_failure(&w->backoff, clock_now());
+	(void)backoff_count_failure(&w->backoff, system_now());
 	give_up_waiting(w);
 }
 
@@ -411,7 +410,7 @@ waiter_start(struct waiter *w)
 		.failed = waiter_on_failed };
 
 	w->backoff =
-	    (struct backoff) { .cfg = w->cfg, .started_at = clock_now() };
+	    (struct backoff) { .cfg = w->cfg, .started_at = system_now() };
 	quorum_set_handlers(w->quorum, &handlers, w);
 	waiter_set_deadline(w, false);
 	request_lock(w, waiter_choose_op_for_new_try(w));
@@ -429,7 +428,7 @@ waiter_cancel(struct waiter *w)
 		/* Let the timer report the end: the caller does not expect that its handler is
 		   called before this function returns. */
 		end_without_callback(w, WAITER_CANCELED);
-		loop_timer_set(w->loop, &w->timer, clock_now());
+		loop_timer_set(w->loop, &w->timer, system_now());
 	}
 }
 

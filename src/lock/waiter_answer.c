@@ -155,11 +155,11 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 	/* last_try is set when the deadline has passed.  But without -w, that deadline may have
 	 * been --connect-timeout, which no longer applies now that the server has reported a
 	 * holder.  If the new deadline is in the future, go on waiting. */
-	if (backoff_wait_ends_at(&w->backoff, false) > clock_now())
+	if (backoff_wait_ends_at(&w->backoff, false) > system_now())
 		w->last_try = false;
 	/* Record that the server works.  If it keeps working for a while, the pauses after failures
 	 * become short again. */
-	backoff_note_server_works(&w->backoff, clock_now());
+	backoff_note_server_works(&w->backoff, system_now());
 	w->token_may_exist = joined;
 	if (answer->holder[0] != '\0')
 		memcpy(w->holder, answer->holder, sizeof(w->holder));
@@ -192,7 +192,7 @@ handle_lock_granted(struct waiter *w, int64_t sent_at)
 	w->token_may_exist = true;
 	/* If the answer took so long that the lease has nearly expired, there is no time to run a
 	 * command.  So treat this try as failed. */
-	if (clock_now() >= lease.stop_at) {
+	if (system_now() >= lease.stop_at) {
 		fault_set(&fault, FAULT_UNAVAILABLE, 0,
 		    "%s: the answer took too long for such a short lease (use a longer -t)",
 		    w->cfg->display_name);

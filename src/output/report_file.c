@@ -2,13 +2,13 @@
 #include "output/report_file.h"
 
 #include <errno.h>
-#include <unistd.h>
 
 #include "util/buf.h"
 #include "util/system.h"
 #include "util/file.h"
 #include "util/json.h"
 #include "util/log.h"
+#include "util/text.h"
 
 #define HOST_MAX 256
 
@@ -17,13 +17,13 @@ static void
 put_report(struct buf *out, const struct config *cfg, const struct outcome *o,
     int status)
 {
-	char host[HOST_MAX] = "", ended[CLOCK_UTC_MAX];
+	char host[HOST_MAX], ended[TEXT_UTC_MAX];
 
-	(void)gethostname(host, sizeof(host) - 1);
+	system_host_name(host, sizeof(host));
 	json_open_object(out, NULL);
 	json_put_text_or_null(out, "host", host);
 	json_put_text_or_null(out, "ended",
-	    clock_format_utc(clock_wall_ms(), ended));
+	    text_format_utc(system_wall_ms(), ended));
 	json_put_text_or_null(out, "outcome",
 	    exit_status_outcome_word(o->kind));
 	json_put_number_or_null(out, "exit_status", status);

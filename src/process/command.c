@@ -42,7 +42,7 @@ exec_command(const struct command_start *start, char *const *argv)
 		sigaction(SIGCHLD, &ignore, NULL);
 	/* The worker may have been suspended since it got the lock, so the lease
 	 * may have expired. */
-	if (clock_now() >= start->until)
+	if (system_now() >= start->until)
 		return ETIME;
 	signal_mask_change(SIG_SETMASK, &start->mask, NULL);
 	execvpe(argv[0], argv, start->envp);
@@ -159,7 +159,7 @@ command_start(struct command *c, const struct command_start *start,
 		return set_exec_fault(start->argv[0], errno, fault);
 	c->pid = pid;
 	loop_timer_set(c->loop, &c->leave_group_timer,
-	    clock_add(clock_now(), LEAVE_GROUP_MS));
+	    system_now_plus(LEAVE_GROUP_MS));
 	return 0;
 }
 
@@ -258,7 +258,7 @@ command_kill(struct command *c)
 	(void)descendants_signal_children(SIGKILL, 0);
 	/* Usually a SIGCHLD now leads to command_handle_sigchld.  But if all processes have ended
 	 * already, none will come.  So set pause_again_timer, which also calls that function. */
-	loop_timer_set(c->loop, &c->pause_again_timer, clock_now());
+	loop_timer_set(c->loop, &c->pause_again_timer, system_now());
 }
 
 static void
@@ -277,7 +277,7 @@ command_kill_later(struct command *c, int signal, int64_t kill_at)
 	c->stop_signal = signal;
 	if (c->killed)
 		return;
-	if (kill_at <= clock_now())
+	if (kill_at <= system_now())
 		command_kill(c);
 	else if (kill_at < c->kill_timer.at)
 		loop_timer_set(c->loop, &c->kill_timer, kill_at);
@@ -355,7 +355,7 @@ pause_running_processes(struct command *c)
 	if (descendants_pause(&c->paused_others) > 0)
 		c->pause_again_ms = PAUSE_AGAIN_MIN_MS;
 	loop_timer_set(c->loop, &c->pause_again_timer,
-	    clock_add(clock_now(), c->pause_again_ms));
+	    system_now_plus(c->pause_again_ms));
 }
 
 void

@@ -5,7 +5,6 @@
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/auxv.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -67,28 +66,6 @@ prepare_msghdr(struct envelope *e, struct message *message)
 	return &e->header;
 }
 
-/*
- * Replace the worker's name and arguments, which ps(1) and pkill(1) see, by
- * "lock-worker".  So "pkill -KILL -f deploy.sh" kills the front and the script, but
- * not the worker.  The worker then kills the other processes of the command.
- */
-static void
-set_worker_process_title(void)
-{
-	static const char name[] = "lock-worker";
-	char *from = program_invocation_name;
-	/* In memory, the arguments are followed by the environment, or, if that is
-	 * empty, by the path of the program. */
-	char *end = environ != NULL && environ[0] != NULL ?
-	    environ[0] :
-	    (char *)getauxval(AT_EXECFN);
-	size_t size = end > from ? (size_t)(end - from) : 0;
-
-	(void)prctl(PR_SET_NAME, name);
-	memset(from, 0, size);
-	memcpy(from, name, size < sizeof(name) ? size : sizeof(name));
-}
-
 static void
 become_worker(struct front *f, int fd)
 {
@@ -101,7 +78,9 @@ become_worker(struct front *f, int fd)
 	/* If the front dies, the worker has to kill the command.  But the worker may
 	 * be suspended.  So let the kernel send it SIGCONT when the front dies. */
 	(void)prctl(PR_SET_PDEATHSIG, SIGCONT);
-	set_worker_process_title();
+	/* Hide the command line.  So "pkill -KILL -f deploy.sh" kills the front and the script, but
+	 * not the worker.  The worker then kills the other processes of the command. */
+	system_set_process_name("lock-worker");
 }
 
 static void
@@ -126,7 +105,7 @@ front_fork_worker(struct front *f, struct front_memory *memory,
 		.fd = -1,
 		.lock_fd = -1,
 		.worker_status = -1 };
-	memory->kill_at = CLOCK_NEVER;
+	memory->kill_at = TIME_NEVER;
 	memory->check_at = check_at;
 	/* A shell script may have started background jobs before it ran "exec
 	 * rlock".  They are children of the front.  If the worker dies, the front
@@ -231,7 +210,7 @@ front_check_kill_time(void *arg)
 		at = m->kill_at;
 		m->check_at = at;
 	} while (at != m->kill_at);
-	if (at > clock_now())
+	if (at > system_now())
 		loop_timer_set(f->loop, &f->kill_timer, at);
 	else
 		loop_stop(f->loop);
@@ -434,12 +413,9 @@ front_ask_to_suspend(struct front *f, int signal, bool whole_job)
 void
 front_suspend_and_wait(struct front *f, int signal)
 {
-	struct pollfd fd = { .fd = f->fd, .events = POLLIN };
-
 	if (f->suspend_requested)
 		return; /* Ctrl-Z was pressed twice */
 	front_ask_to_suspend(f, signal, false);
-	while (f->suspend_requested)
-		if (poll(&fd, 1, -1) == 1)
-			handle_next_message(f);
+	while (f->suspend_requested && f->watch.fd != -1)
+		loop_wait_for_one_watch(&f->watch);
 }

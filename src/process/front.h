@@ -114,7 +114,7 @@ void front_set_event_handler(struct front *f, struct loop *loop, front_fn fn, vo
 void front_handle_pending_messages(struct front *f);
 
 /* Set the time at which the front kills the worker and the command, replacing the previous time.
- * CLOCK_NEVER sets no limit; the front still kills the command if the worker dies. */
+ * TIME_NEVER sets no limit; the front still kills the command if the worker dies. */
 void front_set_kill_time(struct front *f, int64_t at);
 
 /*

@@ -16,7 +16,7 @@
 #include "options/config.h"
 
 /*
- * The deadlines of a lease, in ms by clock_now.  "start" is when rlock sent the request:
+ * The deadlines of a lease, in ms by system_now.  "start" is when rlock sent the request:
  *
  *   renew_at   = start + TTL/3
  *   stop_at    = kill_at - min(--kill-after, TTL/8); with --on-lost pause, kill_at - TTL/8

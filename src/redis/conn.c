@@ -72,7 +72,7 @@ static void
 expect_reply(struct conn *c, enum expect_kind kind, uint32_t tag)
 {
 	c->expected[(c->head + c->count++) % EXPECTED_MAX] = (struct expect) {
-		.kind = kind, .tag = tag, .sent_at = clock_now()
+		.kind = kind, .tag = tag, .sent_at = system_now()
 	};
 }
 
@@ -131,7 +131,7 @@ close_and_report_errno(struct conn *c, int error)
 static int
 send_output(struct conn *c)
 {
-	int64_t now = c->has_sent ? 0 : clock_now();
+	int64_t now = c->has_sent ? 0 : system_now();
 	unsigned int i;
 	ssize_t n;
 

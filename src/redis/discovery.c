@@ -110,7 +110,7 @@ free_and_report_result(struct discovery *s, const char *host, int port)
 static void
 ask_next_host_soon(struct discovery *s)
 {
-	loop_timer_set(s->loop, &s->next_host_timer, clock_now());
+	loop_timer_set(s->loop, &s->next_host_timer, system_now());
 }
 
 /* This host has failed, or does not know the address: go on with the next one. */
@@ -363,7 +363,7 @@ ask_host(struct discovery *s, struct asked_host *a, int i)
 	}
 	s->hosts_pending++;
 	loop_timer_set(s->loop, &a->timeout_timer,
-	    clock_add(clock_now(), s->limit_ms));
+	    system_now_plus(s->limit_ms));
 	return 0;
 }
 
@@ -378,7 +378,7 @@ discovery_ask_next_or_give_up(void *arg)
 		if (ask_host(s, &s->asked_hosts[i], i) == -1)
 			continue;
 		loop_timer_set(s->loop, &s->next_host_timer,
-		    clock_add(clock_now(), NEXT_HOST_MS));
+		    system_now_plus(NEXT_HOST_MS));
 		return;
 	}
 	if (s->hosts_pending == 0)

@@ -214,7 +214,7 @@ local_server_ask(struct local_server *l, struct lock *locks, size_t count,
 	l->count = count;
 	l->op = op;
 	l->question_number++;
-	l->sent_at = clock_now();
+	l->sent_at = system_now();
 	loop_timer_set(l->loop, &l->answer_timer, l->sent_at);
 }
 

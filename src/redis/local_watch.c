@@ -23,7 +23,7 @@ local_watch_on_file_event(void *arg, short revents)
 	/* Discard the events: whatever has happened, the lock may now be free. */
 	while (read(w->events.fd, events, sizeof(events)) > 0)
 		continue;
-	loop_timer_set(w->loop, &w->again, clock_add(clock_now(), AGAIN_MS));
+	loop_timer_set(w->loop, &w->again, system_now_plus(AGAIN_MS));
 	w->fn(w->arg);
 }
 

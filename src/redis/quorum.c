@@ -35,7 +35,7 @@ init_round(struct quorum *q, enum round round, enum lock_op op)
 	q->round = round;
 	q->op = op;
 	q->asking = true;
-	q->sent_at = clock_now();
+	q->sent_at = system_now();
 	loop_timer_clear(q->loop, &q->rival_timer);
 	q->holder[0] = '\0';
 	q->endless = false;
@@ -54,7 +54,8 @@ limit_wait_for_silent_server(struct member *m)
 {
 	int64_t short_ms = m->limit_ms / 10;
 
-	if (m->silent_since == 0 || clock_now() - m->silent_since < m->limit_ms)
+	if (m->silent_since == 0 ||
+	    system_now() - m->silent_since < m->limit_ms)
 		return;
 	if (++m->silent_rounds % 4 == 0)
 		return;

@@ -25,7 +25,7 @@ member_ask(struct member *m, enum lock_op op, bool outside_round)
 	m->op = op;
 	m->outside_round = outside_round;
 	if (m->silent_since == 0)
-		m->silent_since = clock_now();
+		m->silent_since = system_now();
 	server_ask(m->server, &m->lock, op, m->limit_ms, op != LOCK_STATUS);
 	if (op == LOCK_ACQUIRE_FAST || op == LOCK_ACQUIRE_NOW) {
 		m->maybe_granted = true;

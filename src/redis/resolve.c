@@ -289,7 +289,7 @@ resolve_start(struct loop *loop, const char *host, int port, resolve_fn fn,
 	}
 	loop_watch_add(loop, &r->watch);
 	loop_timer_init(&r->timer, resolve_start_more_lookups, r);
-	loop_timer_set(loop, &r->timer, clock_add(clock_now(), SLOW_MS));
+	loop_timer_set(loop, &r->timer, system_now_plus(SLOW_MS));
 	return r;
 out:
 	fault_set(fault, FAULT_SYSTEM, error,

@@ -38,7 +38,7 @@ deliver_answer(struct server *v, struct answer *answer)
 		loop_timer_clear(v->loop, &v->timer);
 	} else
 		loop_timer_set(v->loop, &v->timer,
-		    clock_add(clock_now(), v->limit_ms));
+		    system_now_plus(v->limit_ms));
 	v->handlers->answer(v->arg, answer);
 	answer_free_status_and_names(answer);
 }
@@ -120,7 +120,7 @@ server_on_login(void *arg, struct conn *c, const struct fault *fault)
 		server_report_failure(v, SERVER_LOGIN, fault);
 	} else if (v->asking && !v->limit_covers_connect)
 		loop_timer_set(v->loop, &v->timer,
-		    clock_add(clock_now(), v->limit_ms));
+		    system_now_plus(v->limit_ms));
 }
 
 static void
@@ -343,7 +343,7 @@ start_question(struct server *v, struct lock *locks, size_t count,
 	   called before this function returns. */
 	if (v->start_failed)
 		limit = 0;
-	loop_timer_set(v->loop, &v->timer, clock_add(clock_now(), limit));
+	loop_timer_set(v->loop, &v->timer, system_now_plus(limit));
 }
 
 /* Ask the server to do op with this lock.  The owner's handlers get the result later.  The server

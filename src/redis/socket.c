@@ -204,13 +204,13 @@ start_next_attempt(struct socket *w)
 		loop_watch_add(w->loop, &a->watch);
 		if (w->next < w->addresses.count)
 			loop_timer_set(w->loop, &w->timer,
-			    clock_add(clock_now(), HEAD_START_MS));
+			    system_now_plus(HEAD_START_MS));
 		return;
 	}
 	/* All attempts have failed.  Let the timer report that: no handler may be called before
 	   socket_open returns. */
 	if (count_open_attempts(w) == 0 && w->resolve == NULL)
-		loop_timer_set(w->loop, &w->timer, clock_now());
+		loop_timer_set(w->loop, &w->timer, system_now());
 }
 
 /* Start to connect to the next address, or report that all attempts have failed. */
@@ -275,7 +275,7 @@ find_addresses(struct socket *w, struct fault *fault)
 		return -1;
 	if (w->known->count > 0)
 		loop_timer_set(w->loop, &w->timer,
-		    clock_add(clock_now(), HEAD_START_MS));
+		    system_now_plus(HEAD_START_MS));
 	return 0;
 }
 
@@ -364,7 +364,7 @@ socket_send(struct socket *w, const void *data, size_t len)
 		   take the attempt for a success.  Let the timer report the failure. */
 		note_connect_error(w, errno);
 		drop_attempt(w, only);
-		loop_timer_set(w->loop, &w->timer, clock_now());
+		loop_timer_set(w->loop, &w->timer, system_now());
 		errno = EAGAIN;
 	}
 	return n;

@@ -37,7 +37,7 @@ note_hold_time_and_renewals(const struct locks *l)
 	int64_t margin_ms = INT64_MAX, ms;
 	int i;
 
-	o->hold_ms = clock_now() - l->acquired_at;
+	o->hold_ms = system_now() - l->acquired_at;
 	o->renewals = 0;
 	for (i = 0; i < l->count; i++) {
 		o->renewals += lease_renewal_count(l->locks[i].lease);
@@ -72,7 +72,7 @@ continue_release(struct locks *l)
 			lease_stop_waiting_for_release(l->first_key->lease);
 	} else if (l->start_over)
 		loop_timer_set(locks_loop(l), &l->start_over_timer,
-		    clock_now());
+		    system_now());
 	else {
 		if (l->acquired_at != 0)
 			note_hold_time_and_renewals(l);
@@ -328,7 +328,7 @@ locks_start_acquiring(struct locks *l)
 {
 	int i;
 
-	l->started_at = clock_now();
+	l->started_at = system_now();
 	for (i = 0; i < l->count; i++)
 		l->locks[i].client.lock.first_asked_at = l->started_at;
 	locks_request_next(l);

@@ -29,7 +29,7 @@ locks_awaited_lock(const struct locks *l)
 void
 locks_request_next(struct locks *l)
 {
-	int64_t waited_ms = clock_now() - l->started_at;
+	int64_t waited_ms = system_now() - l->started_at;
 	struct one_lock *one = &l->locks[l->acquired_count];
 	int64_t limit_ms =
 	    l->count == 1 ? l->cfg->wait_ms : config_wait_limit_ms(l->cfg);
@@ -94,7 +94,7 @@ hold_and_request_next(struct one_lock *one, bool replicas_failed)
 	else if (l->acquired_count < l->count)
 		locks_request_next(l);
 	else {
-		l->acquired_at = clock_now();
+		l->acquired_at = system_now();
 		locks_set_log_prefix(l, NULL);
 		l->handlers->acquired(l->arg);
 	}
@@ -148,7 +148,7 @@ locks_on_wait_ended(void *arg, enum waiter_end end, int64_t sent_at,
 	loop_timer_clear(one->client.loop, &l->message_timer);
 	log_erase_progress();
 	o->retries += waiter_retry_count(one->waiter);
-	o->wait_ms = clock_now() - l->started_at;
+	o->wait_ms = system_now() - l->started_at;
 	if (end != WAITER_DONE && holder[0] != '\0')
 		holder_text_describe_with_time(holder, strlen(holder),
 		    o->holder, sizeof(o->holder));
@@ -201,7 +201,7 @@ locks_on_wait_event(void *arg, enum waiter_event event,
 	case WAITER_WAITS:
 		message_waiting(waiter_holder_token_or_marker(one->waiter));
 		loop_timer_set(one->client.loop, &l->message_timer,
-		    clock_add(l->started_at, MESSAGE_INTERVAL_MS));
+		    system_time_plus(l->started_at, MESSAGE_INTERVAL_MS));
 		break;
 	case WAITER_NOT_CONNECTED:
 		message_retrying(fault);
@@ -223,13 +223,13 @@ locks_show_waiting_time(void *arg)
 {
 	struct locks *l = arg;
 	struct one_lock *one = locks_awaited_lock(l);
-	int64_t now = clock_now();
+	int64_t now = system_now();
 
 	message_show_waiting_time(waiter_holder_token_or_marker(one->waiter),
 	    now - l->started_at,
 	    l->front != NULL ? l->front->job_group : getpgrp());
 	loop_timer_set(one->client.loop, &l->message_timer,
-	    clock_add(now, MESSAGE_INTERVAL_MS));
+	    system_time_plus(now, MESSAGE_INTERVAL_MS));
 }
 
 /* Handle a signal that arrives before the command has started.  A signal such as SIGTERM marks the

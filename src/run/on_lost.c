@@ -24,7 +24,7 @@ handle_renewal(struct supervise *s)
 	if (s->suspended_by != 0)
 		return;
 	if (s->state == SUPERVISE_PAUSED) {
-		if (s->pause_timer.at != CLOCK_NEVER)
+		if (s->pause_timer.at != TIME_NEVER)
 			message_resuming_command();
 		supervise_resume_command(s);
 	} else if (s->state != SUPERVISE_RELEASING)
@@ -37,12 +37,13 @@ handle_renewal(struct supervise *s)
 static void
 pause_while_in_doubt(struct supervise *s)
 {
-	int64_t until = clock_add(locks_earliest_times(s->locks).expires_at,
-	    s->cfg->kill_after_ms);
+	int64_t until =
+	    system_time_plus(locks_earliest_times(s->locks).expires_at,
+		s->cfg->kill_after_ms);
 
 	message_pausing_command(
 	    lease_not_renewed_reason(locks_last_failed_lease(s->locks)));
-	front_set_kill_time(s->front, clock_add(until, FRONT_AFTER_MS));
+	front_set_kill_time(s->front, system_time_plus(until, FRONT_AFTER_MS));
 	s->state = SUPERVISE_PAUSED;
 	command_pause(s->command);
 	loop_timer_set(s->loop, &s->pause_timer, until);
@@ -108,7 +109,7 @@ handle_kill_time(struct supervise *s)
 	 * If the state is still SUPERVISE_RUNNING, --on-lost warn lets the command go on.  A
 	 * command that --on-lost pause has paused is killed later, by pause_timer. */
 	if (s->state == SUPERVISE_STOPPING ||
-	    (s->state == SUPERVISE_PAUSED && s->pause_timer.at == CLOCK_NEVER))
+	    (s->state == SUPERVISE_PAUSED && s->pause_timer.at == TIME_NEVER))
 		supervise_handle_loss(s, false);
 }
 

@@ -272,7 +272,7 @@ fork_and_guard_worker(const struct config *cfg,
 	}
 	exit_status_init_outcome(&shared->outcome);
 	switch (front_fork_worker(&front, &shared->front,
-	    lease_times_for_run(cfg, clock_now()).kill_at, &outcome->fault)) {
+	    lease_times_for_run(cfg, system_now()).kill_at, &outcome->fault)) {
 	case 0:
 		run_worker(cfg, &front, start, &shared->outcome);
 		RLOCK_EXIT(EXIT_SUCCESS);
@@ -361,6 +361,6 @@ run_command(const struct config *cfg, unsigned int closed)
 	if (cfg->report != NULL)
 		report_file_write(cfg, &outcome, ending.status);
 	if (cfg->metrics != NULL)
-		metrics_add_run(cfg, &outcome, ending.status, clock_wall_ms());
+		metrics_add_run(cfg, &outcome, ending.status, system_wall_ms());
 	return ending;
 }

@@ -26,7 +26,7 @@ supervise_suspend_job(struct supervise *s, int signal, bool had_terminal)
 	s->lend_again = had_terminal;
 	command_pause(s->command);
 	locks_suspend_lease_timers(s->locks);
-	front_set_kill_time(s->front, CLOCK_NEVER);
+	front_set_kill_time(s->front, TIME_NEVER);
 	/* Ctrl-Z suspends the process group that has the terminal.  If this was the shell job that
 	 * contains rlock, its other processes are already suspended, so the front suspends only
 	 * itself.  Otherwise the front has to suspend the whole job. */
@@ -92,7 +92,7 @@ supervise_handle_command_suspended(struct supervise *s)
 	if (wants_terminal && signal != SIGSTOP)
 		supervise_suspend_job(s, signal, false);
 	else if (signal == SIGTSTP ||
-	    (s->tstp_at != 0 && clock_now() - s->tstp_at < TSTP_MS))
+	    (s->tstp_at != 0 && system_now() - s->tstp_at < TSTP_MS))
 		supervise_suspend_job(s, SIGTSTP, had_terminal);
 	/* Otherwise only the command got SIGSTOP, and rlock leaves it suspended.  Somebody has
 	 * sent that signal, or su(1) has suspended itself while rlock is in the background. */

@@ -23,7 +23,7 @@
 int64_t
 supervise_grace_ends_at(const struct supervise *s)
 {
-	return clock_add(clock_now(), s->cfg->kill_after_ms);
+	return system_now_plus(s->cfg->kill_after_ms);
 }
 
 /* Tell the front when to kill the command, in case the worker hangs.  That time is halfway between
@@ -34,7 +34,7 @@ supervise_set_front_kill_time(struct supervise *s)
 {
 	struct lease_times times = locks_earliest_times(s->locks);
 
-	if (s->cfg->on_lost != ON_LOST_WARN && times.kill_at != CLOCK_NEVER)
+	if (s->cfg->on_lost != ON_LOST_WARN && times.kill_at != TIME_NEVER)
 		front_set_kill_time(s->front,
 		    times.kill_at + (times.expires_at - times.kill_at) / 2);
 }
@@ -47,7 +47,7 @@ static struct release_options
 make_release_options(const struct supervise *s)
 {
 	const struct config *cfg = s->cfg;
-	int64_t held_ms = clock_now() - s->acquired_at;
+	int64_t held_ms = system_now() - s->acquired_at;
 	struct release_options options = { .run_ms = held_ms };
 
 	if (s->state == SUPERVISE_NOTHING)
@@ -90,7 +90,7 @@ note_end_and_release_locks(struct supervise *s)
 	s->state = SUPERVISE_RELEASING;
 	loop_timer_clear(s->loop, &s->max_run_timer);
 	loop_timer_clear(s->loop, &s->pause_timer);
-	front_set_kill_time(s->front, CLOCK_NEVER);
+	front_set_kill_time(s->front, TIME_NEVER);
 	locks_release(s->locks, &options);
 }
 
@@ -155,7 +155,7 @@ supervise_handle_front_death(struct supervise *s)
 static void
 escalate_to_sigkill(struct supervise *s, int signal)
 {
-	int64_t now = clock_now();
+	int64_t now = system_now();
 
 	if (s->state == SUPERVISE_RUNNING)
 		s->state = SUPERVISE_STOPPING;
@@ -175,7 +175,7 @@ supervise_handle_signal(struct supervise *s, int signal, bool from_process)
 	if (signal == SIGTSTP) {
 		if (s->state != SUPERVISE_RUNNING)
 			return; /* the command is paused or ending */
-		s->tstp_at = clock_now();
+		s->tstp_at = system_now();
 		if (s->command->suspended) {
 			/* Usually SIGTSTP suspends the command, and supervise_suspend_job is
 			   called when rlock notices this.  But this command was already
@@ -244,9 +244,9 @@ supervise_start(struct supervise *s, struct locks *locks,
     struct command_start *start)
 {
 	s->locks = locks;
-	s->acquired_at = clock_now();
+	s->acquired_at = system_now();
 	start->until = s->cfg->on_lost == ON_LOST_WARN ?
-	    CLOCK_NEVER :
+	    TIME_NEVER :
 	    locks_earliest_times(locks).kill_at;
 	supervise_set_front_kill_time(s);
 	/* Set this before the start: if the worker is killed at any time after this, the front has
@@ -264,5 +264,5 @@ supervise_start(struct supervise *s, struct locks *locks,
 	s->state = SUPERVISE_RUNNING;
 	if (s->cfg->max_run_ms > 0)
 		loop_timer_set(s->loop, &s->max_run_timer,
-		    clock_add(clock_now(), s->cfg->max_run_ms));
+		    system_now_plus(s->cfg->max_run_ms));
 }

@@ -7,13 +7,8 @@
  */
 #include "util/holder_token.h"
 
-#include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
-#include <sys/syscall.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "util/system.h"
@@ -40,26 +35,10 @@ static const char unescaped[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 void
 token_holder_init(struct token_holder *holder, const char *note)
 {
-	const char *user = NULL;
-	uid_t uid = getuid();
-
-	/* gethostname(2) cuts a name that is too long and returns an error.  A
-	 * cut name is good enough here. */
-	memset(holder, 0, sizeof(*holder));
-	(void)gethostname(holder->host, sizeof(holder->host) - 1);
-	if (uid == 0)
-		user = "root";
-	else if ((user = getenv("LOGNAME")) == NULL || *user == '\0')
-		user = getenv("USER");
-	if (user == NULL || *user == '\0')
-		snprintf(holder->user, sizeof(holder->user), "%lu",
-		    (unsigned long)uid);
-	else
-		memcpy(holder->user, user,
-		    text_len_fitting_bytes(user, strlen(user),
-			sizeof(holder->user) - 1));
+	system_host_name(holder->host, sizeof(holder->host));
+	system_user_name(holder->user, sizeof(holder->user));
 	holder->pid = (long)getpid();
-	holder->started_ms = clock_wall_ms();
+	holder->started_ms = system_wall_ms();
 	holder->note = note == NULL ? "" : note;
 }
 
@@ -80,20 +59,6 @@ append_field(char *end, const char *text, size_t max)
 	}
 	*end = '\0';
 	return end;
-}
-
-static int
-get_random_bytes(void *out, size_t len, unsigned flags)
-{
-	ssize_t n;
-
-	/* For up to 256 bytes, getrandom(2) returns all of them or fails.  Call the kernel
-	 * directly: since glibc 2.41, getrandom(3) first sets up a generator in this process,
-	 * which costs eight page faults. */
-	while ((n = syscall(SYS_getrandom, out, len, flags)) == -1 &&
-	    errno == EINTR)
-		continue;
-	return n == (ssize_t)len ? 0 : -1;
 }
 
 static char *
@@ -117,7 +82,7 @@ token_make(const struct token_holder *holder, const char *lock, char *out)
 	int shift;
 	size_t i;
 
-	if (get_random_bytes(id, sizeof(id), 0) == -1)
+	if (system_random_bytes(id, sizeof(id)) == -1)
 		return -1;
 	memcpy(end, TOKEN_PREFIX, TOKEN_PREFIX_LEN);
 	end += TOKEN_PREFIX_LEN;
@@ -242,32 +207,4 @@ token_parse(const char *text, size_t len, bool raw, struct token_fields *f)
 		head = MIN_HOLD_PREFIX_LEN - 1;
 	if (f->valid)
 		read_fields(text + head, len - head, raw, f);
-}
-
-/* Returns a random number from 0 to bound - 1, or 0 if bound is 0.  It varies waiting times. */
-uint32_t
-token_random_number(uint32_t bound)
-{
-	struct timespec ts = { 0, 0 };
-	uint64_t product;
-	uint32_t n;
-
-	if (bound == 0)
-		return 0;
-	do {
-		if (get_random_bytes(&n, sizeof(n), GRND_NONBLOCK) == -1) {
-			/* Early after boot there are no random numbers yet.  The clock is good
-			 * enough: the number only keeps waiters from retrying all at once. */
-			(void)clock_gettime(CLOCK_MONOTONIC, &ts);
-			return ((uint32_t)ts.tv_nsec ^
-				   (uint32_t)getpid() * 2654435761u) %
-			    bound;
-		}
-		/* The upper half of the product is the result.  The loop rejects
-		 * a few values of n, so that all results are equally likely.
-		 * Source: Lemire, "Fast Random Integer Generation in an
-		 * Interval". */
-		product = (uint64_t)n * bound;
-	} while ((uint32_t)product < -bound % bound);
-	return (uint32_t)(product >> 32);
 }

@@ -19,12 +19,7 @@
 				 * escaping */
 #define TOKEN_ID_LEN	32	/* number of hex digits after TOKEN_PREFIX */
 
-/*
- * What a token says about the process that made it.  It is collected without
- * asking DNS or LDAP, which might never answer: `user` is "root" for uid 0,
- * otherwise $LOGNAME, or $USER, or the digits of the uid.  Host and user are
- * cut to 64 and 32 bytes.
- */
+/* What a token says about the process that made it.  Host and user are cut to 64 and 32 bytes. */
 struct token_holder {
 	char	 host[65];
 	char	 user[33];
@@ -71,9 +66,5 @@ struct token_fields {
  * `raw` they are not, and a field ends at its first NUL. */
 void token_parse(const char *text, size_t len, bool raw,
     struct token_fields *f);
-
-/* Returns a random number from 0 to bound - 1, evenly distributed, to spread
- * retries.  It never fails: without random numbers it uses the clock. */
-uint32_t token_random_number(uint32_t bound);
 
 #endif

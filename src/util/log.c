@@ -80,10 +80,10 @@ put_number_if_known(struct buf *out, const char *name, int64_t value)
 static void
 put_json_line(struct buf *out, const struct log_event *e, const char *message)
 {
-	char ts[CLOCK_UTC_MAX];
+	char ts[TEXT_UTC_MAX];
 
 	json_open_object(out, NULL);
-	json_put_text_or_null(out, "ts", clock_format_utc(clock_wall_ms(), ts));
+	json_put_text_or_null(out, "ts", text_format_utc(system_wall_ms(), ts));
 	json_put_text_or_null(out, "event", e->name);
 	json_put_text_or_null(out, "key", lock_name == NULL ? "" : lock_name);
 	put_number_if_known(out, "wait_ms", e->wait_ms);
@@ -204,7 +204,7 @@ write_or_pause_log(const char *line, size_t len)
 {
 	log_erase_progress();
 	if (!write_or_drop(line, len))
-		paused_until = clock_add(clock_now(), PAUSE_MS);
+		paused_until = system_now_plus(PAUSE_MS);
 }
 
 static bool
@@ -212,7 +212,7 @@ should_print(enum log_level level, const struct log_event *event)
 {
 	if (as_json)
 		level = event->detail ? LOG_LEVEL_VERBOSE : LOG_LEVEL_NORMAL;
-	return log_is_enabled(level) && clock_now() >= paused_until;
+	return log_is_enabled(level) && system_now() >= paused_until;
 }
 
 static void print_event(const struct log_event *event, const char *fmt,
@@ -310,7 +310,7 @@ log_show_progress(const char *fmt, ...)
 	int n;
 
 	if (!log_is_enabled(LOG_LEVEL_NORMAL) || as_json ||
-	    clock_now() < paused_until || !log_can_show_progress())
+	    system_now() < paused_until || !log_can_show_progress())
 		return;
 	va_start(ap, fmt);
 	n = vsnprintf(text, sizeof(text), fmt, ap);

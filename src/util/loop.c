@@ -29,7 +29,7 @@ enum { POLL_SIGNALS, POLL_TIMERS, POLL_WATCHES };
 struct loop {
 	int signal_fd;
 	int timer_fd;
-	int64_t armed_at; /* when the timerfd fires; CLOCK_NEVER: never */
+	int64_t armed_at; /* when the timerfd fires; TIME_NEVER: never */
 	bool stopped;
 	struct loop_watch *watches;
 	struct loop_timer *timers;
@@ -55,7 +55,7 @@ loop_new(struct fault *fault)
 		return NULL;
 	}
 	signal_mask_block_all(&mask, NULL);
-	loop->armed_at = CLOCK_NEVER;
+	loop->armed_at = TIME_NEVER;
 	loop->timer_fd = -1;
 	loop->signal_fd = signalfd(-1, &mask, SFD_NONBLOCK | SFD_CLOEXEC);
 	if (loop->signal_fd != -1)
@@ -125,14 +125,14 @@ loop_watch_remove(struct loop *loop, struct loop_watch *w)
 void
 loop_timer_init(struct loop_timer *t, loop_timer_fn fn, void *arg)
 {
-	*t = (struct loop_timer) { .at = CLOCK_NEVER, .fn = fn, .arg = arg };
+	*t = (struct loop_timer) { .at = TIME_NEVER, .fn = fn, .arg = arg };
 }
 
 void
 loop_timer_set(struct loop *loop, struct loop_timer *t, int64_t at)
 {
 	loop_timer_clear(loop, t);
-	if (at == CLOCK_NEVER)
+	if (at == TIME_NEVER)
 		return;
 	t->at = at;
 	t->next = loop->timers;
@@ -144,7 +144,7 @@ loop_timer_clear(struct loop *loop, struct loop_timer *t)
 {
 	struct loop_timer **p;
 
-	if (t->at == CLOCK_NEVER)
+	if (t->at == TIME_NEVER)
 		return;
 	for (p = &loop->timers; *p != NULL; p = &(*p)->next) {
 		if (*p == t) {
@@ -152,13 +152,13 @@ loop_timer_clear(struct loop *loop, struct loop_timer *t)
 			break;
 		}
 	}
-	t->at = CLOCK_NEVER;
+	t->at = TIME_NEVER;
 }
 
 static void
 run_due_timers(struct loop *loop, bool urgent_only)
 {
-	int64_t now = clock_now();
+	int64_t now = system_now();
 	struct loop_timer *t, *first;
 
 	do {
@@ -178,7 +178,7 @@ static void
 arm_timerfd(struct loop *loop)
 {
 	struct itimerspec when = { 0 };
-	int64_t at = CLOCK_NEVER;
+	int64_t at = TIME_NEVER;
 	struct loop_timer *t;
 
 	for (t = loop->timers; t != NULL; t = t->next)
@@ -259,7 +259,7 @@ wait_and_dispatch(struct loop *loop)
 		/* If there is nothing to read, the timerfd has not fired after
 		 * all. */
 		if (read(loop->timer_fd, &count, sizeof(count)) > 0)
-			loop->armed_at = CLOCK_NEVER;
+			loop->armed_at = TIME_NEVER;
 	}
 	run_due_timers(loop, true);
 	for (i = POLL_WATCHES; i < n && !loop->stopped; i++) {
@@ -285,4 +285,14 @@ void
 loop_stop(struct loop *loop)
 {
 	loop->stopped = true;
+}
+
+/* Waits until w->fd is ready, and calls w->fn.  No other callback runs in the meantime. */
+void
+loop_wait_for_one_watch(struct loop_watch *w)
+{
+	struct pollfd fd = { .fd = w->fd, .events = w->events };
+
+	if (poll(&fd, 1, -1) == 1)
+		w->fn(w->arg, fd.revents);
 }

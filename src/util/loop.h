@@ -37,7 +37,7 @@ struct loop_watch {
 };
 
 struct loop_timer {
-	int64_t		   at;		/* when to call fn; CLOCK_NEVER if the timer is not set */
+	int64_t		   at;		/* when to call fn; TIME_NEVER if the timer is not set */
 	bool		   urgent;	/* once due, it runs before descriptors are read */
 	loop_timer_fn	   fn;
 	void		  *arg;
@@ -88,5 +88,9 @@ void loop_timer_clear(struct loop *loop, struct loop_timer *t);
  */
 void loop_run(struct loop *loop);
 void loop_stop(struct loop *loop);
+
+/* Waits until w->fd is ready, and calls w->fn.  Timers, signals and all other descriptors are left
+ * for later, as if this process were suspended.  A callback of loop_run may call this. */
+void loop_wait_for_one_watch(struct loop_watch *w);
 
 #endif

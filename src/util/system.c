@@ -1,11 +1,25 @@
 /* SPDX-License-Identifier: MIT */
 #include "util/system.h"
 
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/auxv.h>
+#include <sys/prctl.h>
+#include <sys/random.h>
+#include <sys/syscall.h>
 #include <time.h>
+#include <unistd.h>
+
+#include "util/text.h"
+
+/* --- time ------------------------------------------------------------------ */
 
 static int64_t
-read_clock_ms(clockid_t id)
+read_clock_us(clockid_t id)
 {
 	struct timespec ts = { 0, 0 };
 
@@ -13,43 +27,161 @@ read_clock_ms(clockid_t id)
 	 * Linux has always had CLOCK_REALTIME, and has had CLOCK_BOOTTIME since
 	 * 2.6.39. */
 	(void)clock_gettime(id, &ts);
-	return (int64_t)ts.tv_sec * 1000 + ts.tv_nsec / 1000000;
+	return (int64_t)ts.tv_sec * 1000000 + ts.tv_nsec / 1000;
 }
 
 /* Returns the milliseconds since the host has booted, including the time that it was suspended. */
 int64_t
-clock_now(void)
+system_now(void)
 {
-	return read_clock_ms(CLOCK_BOOTTIME);
+	return read_clock_us(CLOCK_BOOTTIME) / 1000;
 }
 
 int64_t
-clock_wall_ms(void)
+system_now_us(void)
 {
-	return read_clock_ms(CLOCK_REALTIME);
+	return read_clock_us(CLOCK_BOOTTIME);
 }
 
-/* Returns `at` plus `ms`.  If the sum overflows, returns CLOCK_NEVER, a time that never comes. */
 int64_t
-clock_add(int64_t at, int64_t ms)
+system_wall_ms(void)
+{
+	return read_clock_us(CLOCK_REALTIME) / 1000;
+}
+
+/* Returns `at` plus `ms`.  If the sum overflows, returns TIME_NEVER, a time that never comes. */
+int64_t
+system_time_plus(int64_t at, int64_t ms)
 {
 	int64_t sum;
 
-	if (__builtin_add_overflow(at, ms, &sum))
-		return CLOCK_NEVER;
-	return sum;
+	return __builtin_add_overflow(at, ms, &sum) ? TIME_NEVER : sum;
 }
 
-const char *
-clock_format_utc(int64_t wall_ms, char out[CLOCK_UTC_MAX])
+/* Returns the point in time that is `ms` milliseconds from now. */
+int64_t
+system_now_plus(int64_t ms)
 {
-	time_t s = (time_t)(wall_ms / 1000);
-	struct tm tm;
-	char day[32];
+	return system_time_plus(system_now(), ms);
+}
 
-	if (gmtime_r(&s, &tm) == NULL ||
-	    strftime(day, sizeof(day), "%Y-%m-%dT%H:%M:%S", &tm) == 0)
-		return "";
-	snprintf(out, CLOCK_UTC_MAX, "%s.%03dZ", day, (int)(wall_ms % 1000));
-	return out;
+/* --- random numbers -------------------------------------------------------- */
+
+static int
+get_random_bytes(void *out, size_t len, unsigned flags)
+{
+	ssize_t n;
+
+	/* For up to 256 bytes, getrandom(2) returns all of them or fails.  Call the kernel
+	 * directly: since glibc 2.41, getrandom(3) first sets up a generator in this process,
+	 * which costs eight page faults. */
+	while ((n = syscall(SYS_getrandom, out, len, flags)) == -1 &&
+	    errno == EINTR)
+		continue;
+	return n == (ssize_t)len ? 0 : -1;
+}
+
+int
+system_random_bytes(void *out, size_t len)
+{
+	return get_random_bytes(out, len, 0);
+}
+
+/* Returns a random number from 0 to bound - 1, or 0 if bound is 0.  It varies waiting times. */
+uint32_t
+system_random_below(uint32_t bound)
+{
+	struct timespec ts = { 0, 0 };
+	uint64_t product;
+	uint32_t n;
+
+	if (bound == 0)
+		return 0;
+	do {
+		if (get_random_bytes(&n, sizeof(n), GRND_NONBLOCK) == -1) {
+			/* Early after boot there are no random numbers yet.  The clock is good
+			 * enough: the number only keeps waiters from retrying all at once. */
+			(void)clock_gettime(CLOCK_MONOTONIC, &ts);
+			return ((uint32_t)ts.tv_nsec ^
+				   (uint32_t)getpid() * 2654435761u) %
+			    bound;
+		}
+		/* The upper half of the product is the result.  The loop rejects
+		 * a few values of n, so that all results are equally likely.
+		 * Source: Lemire, "Fast Random Integer Generation in an
+		 * Interval". */
+		product = (uint64_t)n * bound;
+	} while ((uint32_t)product < -bound % bound);
+	return (uint32_t)(product >> 32);
+}
+
+/* --- names and descriptors ------------------------------------------------- */
+
+void
+system_host_name(char *out, size_t cap)
+{
+	/* gethostname(2) cuts a name that is too long and returns an error.  A
+	 * cut name is good enough here. */
+	memset(out, 0, cap);
+	(void)gethostname(out, cap - 1);
+}
+
+void
+system_user_name(char *out, size_t cap)
+{
+	uid_t uid = getuid();
+	const char *user = uid == 0 ? "root" : getenv("LOGNAME");
+
+	if (user == NULL || *user == '\0')
+		user = getenv("USER");
+	if (user == NULL || *user == '\0')
+		snprintf(out, cap, "%lu", (unsigned long)uid);
+	else
+		*stpncpy(out, user,
+		    text_len_fitting_bytes(user, strlen(user), cap - 1)) = '\0';
+}
+
+/* Makes ps(1) and pkill(1) see `name` instead of the name and the arguments of this process. */
+void
+system_set_process_name(const char *name)
+{
+	char *from = program_invocation_name;
+	/* In memory, the arguments are followed by the environment, or, if that is
+	 * empty, by the path of the program. */
+	char *end = environ != NULL && environ[0] != NULL ?
+	    environ[0] :
+	    (char *)getauxval(AT_EXECFN);
+	size_t size = end > from ? (size_t)(end - from) : 0;
+
+	(void)prctl(PR_SET_NAME, name);
+	memset(from, 0, size);
+	memcpy(from, name, size < strlen(name) ? size : strlen(name));
+}
+
+/*
+ * Opens /dev/null for each of stdin, stdout and stderr that is closed.  Otherwise the next file or
+ * connection that rlock opens would get this descriptor, and messages would be written into it.
+ * stdout is opened for reading only: writes to it must still fail, or --acquire would succeed
+ * although nobody gets its token.  Returns which descriptors were closed (bit n for descriptor n).
+ */
+unsigned int
+system_open_missing_stdio(void)
+{
+	struct pollfd fds[3] = { { .fd = 0 }, { .fd = 1 }, { .fd = 2 } };
+	unsigned int closed = 0;
+	int i;
+
+	if (poll(fds, 3, 0) == -1)
+		return 0;
+	for (i = 0; i < 3; i++) {
+		if ((fds[i].revents & POLLNVAL) == 0)
+			continue;
+		closed |= 1U << i;
+		/* open(2) uses the lowest free number, which is i.  If it fails, give up: i stays
+		 * free, so the call for the next descriptor would get the wrong number. */
+		if (open("/dev/null", i == STDOUT_FILENO ? O_RDONLY : O_RDWR) ==
+		    -1)
+			break;
+	}
+	return closed;
 }

@@ -1,32 +1,54 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * clock: the time, in milliseconds.  A name that ends in _at is a point in time
- * on CLOCK_BOOTTIME, which continues to count while the machine is suspended,
- * as the clock of the server does.  A name that ends in _ms is a length of
- * time, or, as in started_ms, a time of the wall clock in ms since 1970.  The
- * wall clock can be set back or forward, so it is only used for times that
- * people read, for comparing it with the server's clock (--doctor), and for
- * local locks after a reboot, which resets CLOCK_BOOTTIME.
+ * system: what rlock gets from the host: the time, random numbers, the names of the host, the user
+ * and the process, and the standard descriptors.
+ *
+ * Times are in milliseconds.  A name that ends in _at is a point in time on CLOCK_BOOTTIME, which
+ * continues to count while the host is suspended, as the clock of the server does.  A name that
+ * ends in _ms is a length of time, or, as in started_ms, a time of the wall clock in ms since 1970.
+ * The wall clock can be set back or forward, so it is only used for times that people read, for
+ * comparing it with the server's clock (--doctor), and for local locks after a reboot, which
+ * resets CLOCK_BOOTTIME.
  */
 #ifndef RLOCK_SYSTEM_H
 #define RLOCK_SYSTEM_H
 
+#include <stddef.h>
 #include <stdint.h>
 
-#define CLOCK_NEVER INT64_MAX	/* later than every point in time */
+#define TIME_NEVER INT64_MAX	/* later than every point in time */
 
-/* The present time on CLOCK_BOOTTIME, in ms since the machine has booted, rounded down. */
-int64_t clock_now(void);
+/* The present time on CLOCK_BOOTTIME, in ms or in microseconds since the host has booted. */
+int64_t system_now(void);
+int64_t system_now_us(void);
 
 /* The present time of the wall clock, in ms since 1970 UTC. */
-int64_t clock_wall_ms(void);
+int64_t system_wall_ms(void);
 
-/* Writes a time of the wall clock to out, in UTC and the format of RFC 3339,
- * with milliseconds.  Returns out, or "" if the year does not fit into an int. */
-#define CLOCK_UTC_MAX 48
-const char *clock_format_utc(int64_t wall_ms, char out[CLOCK_UTC_MAX]);
+/* Return the time that is `ms` later than `at`, or than now; ms >= 0.  If the sum overflows, the
+ * result is TIME_NEVER. */
+int64_t system_time_plus(int64_t at, int64_t ms);
+int64_t system_now_plus(int64_t ms);
 
-/* Returns at + ms, or CLOCK_NEVER if the sum overflows; ms >= 0. */
-int64_t clock_add(int64_t at, int64_t ms);
+/* Fills out with len random bytes, at most 256.  Returns 0, or -1 if the kernel gives none. */
+int system_random_bytes(void *out, size_t len);
+
+/* Returns a random number from 0 to bound - 1, evenly distributed, to spread
+ * retries.  It never fails: without random numbers it uses the clock. */
+uint32_t system_random_below(uint32_t bound);
+
+/* Write the name of this host, or of the user who runs rlock, to out.  A name that is too long is
+ * cut.  Neither function asks DNS or LDAP, which might never answer.  So the user is "root" for
+ * uid 0, and otherwise $LOGNAME, or $USER, or the digits of the uid. */
+void system_host_name(char *out, size_t cap);
+void system_user_name(char *out, size_t cap);
+
+/* Makes ps(1) and pkill(1) see this name instead of the name and the arguments of this process.
+ * This overwrites the strings that main got in argv. */
+void system_set_process_name(const char *name);
+
+/* Opens /dev/null for each of stdin, stdout and stderr that is closed.  Returns which of them were
+ * closed (bit n for descriptor n). */
+unsigned int system_open_missing_stdio(void);
 
 #endif

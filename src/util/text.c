@@ -236,3 +236,18 @@ text_format_time(int64_t ms, char *out, size_t cap)
 		out[0] = '\0';
 	return out;
 }
+
+/* Writes a time in ms since 1970 as UTC, such as "2026-12-17T07:19:29.250Z". */
+const char *
+text_format_utc(int64_t wall_ms, char out[TEXT_UTC_MAX])
+{
+	time_t s = (time_t)(wall_ms / 1000);
+	struct tm tm;
+	char day[32];
+
+	if (gmtime_r(&s, &tm) == NULL ||
+	    strftime(day, sizeof(day), "%Y-%m-%dT%H:%M:%S", &tm) == 0)
+		return "";
+	snprintf(out, TEXT_UTC_MAX, "%s.%03dZ", day, (int)(wall_ms % 1000));
+	return out;
+}

@@ -61,4 +61,9 @@ void text_free_secret(char *secret);
  * Writes "" if the time is negative or after TEXT_TIME_MAX_MS.  Returns out. */
 const char *text_format_time(int64_t ms, char *out, size_t cap);
 
+/* Writes a time, given in ms since 1970, to out in UTC and the format of RFC 3339, with
+ * milliseconds.  Returns out, or "" if the year does not fit into an int. */
+#define TEXT_UTC_MAX 48
+const char *text_format_utc(int64_t wall_ms, char out[TEXT_UTC_MAX]);
+
 #endif

@@ -26,7 +26,7 @@
 int
 worker_run(const struct config *cfg)
 {
-	struct front_memory memory = { .kill_at = CLOCK_NEVER };
+	struct front_memory memory = { .kill_at = TIME_NEVER };
 	struct front front = { .memory = &memory,
 		.pid = current->pid,
 		.job_group = current->pid,
@@ -167,7 +167,7 @@ front_set_kill_time(struct front *f, int64_t at)
 {
 	f->memory->kill_at = at;
 	current->task.front_kills_at = NEVER;
-	if (at == CLOCK_NEVER)
+	if (at == TIME_NEVER)
 		return;
 	current->task.front_kills_at =
 	    process_when(current, at) + between(0, MS);
@@ -253,7 +253,7 @@ command_start(struct command *c, const struct command_start *start,
 	int64_t fence = 0;
 
 	(void)c;
-	if (clock_now() > start->until)
+	if (system_now() > start->until)
 		return fault_set(fault, FAULT_UNAVAILABLE, 0,
 		    "the lease expired before the command could start");
 	for (e = start->envp; *e != NULL; e++)
@@ -305,7 +305,7 @@ command_kill_later(struct command *c, int signal, int64_t kill_at)
 	c->stop_signal = signal;
 	if (c->killed)
 		return;
-	if (kill_at <= clock_now())
+	if (kill_at <= system_now())
 		command_kill(c);
 	else if (kill_at < c->kill_timer.at)
 		loop_timer_set(c->loop, &c->kill_timer, kill_at);

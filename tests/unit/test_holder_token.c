@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "util/holder_token.h"
+#include "util/system.h"
 #include "output/holder_text.h"
 #include "check.h"
 
@@ -219,17 +220,17 @@ describe_noise(void)
 	unsigned round;
 
 	for (round = 0; round < 20000; round++) {
-		len = token_random_number(300);
-		cap = token_random_number(80);
+		len = system_random_below(300);
+		cap = system_random_below(80);
 		text = malloc(len + 1);
 		out = malloc(cap + 1);
 		if (text == NULL || out == NULL)
 			abort();
 		for (i = 0; i < len; i++)
-			text[i] = token_random_number(3) == 0 ?
-			    ":%0"[token_random_number(3)] :
-			    (char)token_random_number(256);
-		if (len >= sizeof(ID) && token_random_number(2) == 0)
+			text[i] = system_random_below(3) == 0 ?
+			    ":%0"[system_random_below(3)] :
+			    (char)system_random_below(256);
+		if (len >= sizeof(ID) && system_random_below(2) == 0)
 			memcpy(text, ID ":", sizeof(ID));
 		out[0] = '\0';
 		out[cap] = '!';
@@ -249,14 +250,14 @@ random_numbers(void)
 {
 	unsigned counts[6] = { 0 }, i;
 
-	CHECK_EQ(token_random_number(0), 0);
-	CHECK_EQ(token_random_number(1), 0);
+	CHECK_EQ(system_random_below(0), 0);
+	CHECK_EQ(system_random_below(1), 0);
 	for (i = 0; i < 60000; i++)
-		counts[token_random_number(6)]++;
+		counts[system_random_below(6)]++;
 	for (i = 0; i < 6; i++)
 		CHECK(counts[i] > 9000 && counts[i] < 11000);
 	for (i = 0; i < 100; i++)
-		CHECK(token_random_number(UINT32_MAX) < UINT32_MAX);
+		CHECK(system_random_below(UINT32_MAX) < UINT32_MAX);
 }
 
 int

@@ -90,7 +90,7 @@ renews_after_a_late_answer(void)
 	cfg.ttl_ms = lock.ttl_ms;
 	loop = loop_new(&fault);
 	lease = lease_new(loop, &cfg, NULL, &lock, on_event, NULL);
-	started_at = clock_now();
+	started_at = system_now();
 	lease_start(lease, started_at);
 	loop_run(loop);
 	CHECK_EQ(asked, 2);
@@ -112,7 +112,7 @@ has_0_ms_left_when_it_has_expired(void)
 	cfg.ttl_ms = lock.ttl_ms;
 	loop = loop_new(&fault);
 	lease = lease_new(loop, &cfg, NULL, &lock, on_event, NULL);
-	lease_start(lease, clock_now() - 1000);
+	lease_start(lease, system_now() - 1000);
 	CHECK_EQ(lease_left_ms(lease), 0);
 	CHECK_EQ(lease_least_time_left_ms(lease), 0);
 	lease_free(lease);
@@ -145,7 +145,7 @@ asks_the_server_about_an_expired_lease(void)
 		asked = rows[i].asked;
 		last_event = LEASE_RENEWED;
 		lease = lease_new(loop, &cfg, NULL, &lock, on_event, NULL);
-		lease_start(lease, clock_now() - 1000);
+		lease_start(lease, system_now() - 1000);
 		lease_release(lease, NULL);
 		lease_stop_waiting_for_release(lease);
 		if (last_event == LEASE_RENEWED)

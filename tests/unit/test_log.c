@@ -46,7 +46,7 @@ poll(struct pollfd *fds, nfds_t count, int timeout)
 static int
 in_child(int fd, int (*body)(void))
 {
-	int64_t start = clock_now();
+	int64_t start = system_now();
 	int status;
 	pid_t pid, got;
 
@@ -61,7 +61,7 @@ in_child(int fd, int (*body)(void))
 	if (pid == -1)
 		return -1;
 	while ((got = waitpid(pid, &status, WNOHANG)) == 0) {
-		if (clock_now() > start + DEADLINE_MS)
+		if (system_now() > start + DEADLINE_MS)
 			kill(pid, SIGKILL);
 		usleep(200);
 	}
@@ -333,7 +333,7 @@ static int
 say_twice(void)
 {
 	static char sink[1 << 20];
-	int64_t start = clock_now();
+	int64_t start = system_now();
 	ssize_t n;
 
 	log_say(LOG_LEVEL_NORMAL, "dropped");
@@ -342,9 +342,9 @@ say_twice(void)
 		continue;
 	log_say(LOG_LEVEL_NORMAL, "within the second");
 	n = read(3, sink, sizeof(sink));
-	if (n > 0 && clock_now() - start < 1000)
+	if (n > 0 && system_now() - start < 1000)
 		return 1;
-	while (clock_now() <= start + 1100)
+	while (system_now() <= start + 1100)
 		usleep(20000);
 	log_say(LOG_LEVEL_NORMAL, "after it");
 	n = read(3, sink, sizeof(sink) - 1);
@@ -418,8 +418,8 @@ say_with_alarm_sent(void)
 	}
 	log_say(LOG_LEVEL_NORMAL, "line");
 	waitpid(alarm_sender, NULL, 0);
-	for (start = clock_now(); alarms == 0; usleep(1000))
-		if (clock_now() > start + DEADLINE_MS)
+	for (start = system_now(); alarms == 0; usleep(1000))
+		if (system_now() > start + DEADLINE_MS)
 			return 1;
 	return alarms == 1 ? 0 : 2;
 }
@@ -435,8 +435,8 @@ say_with_itimer(void)
 	poll_lies = true;
 	setitimer(ITIMER_REAL, &soon, NULL);
 	log_say(LOG_LEVEL_NORMAL, "line");
-	for (start = clock_now(); alarms == 0; usleep(1000))
-		if (clock_now() > start + DEADLINE_MS)
+	for (start = system_now(); alarms == 0; usleep(1000))
+		if (system_now() > start + DEADLINE_MS)
 			return 1;
 	return alarms == 1 ? 0 : 2;
 }

@@ -88,7 +88,7 @@ times(void)
 	CHECK_EQ(record_left_ms(&r), 0);
 	/* Another boot: the wall clock. */
 	strcpy(r.boot, "other");
-	r.until_wall_ms = clock_wall_ms() + 60000;
+	r.until_wall_ms = system_wall_ms() + 60000;
 	CHECK(record_left_ms(&r) > 50000);
 	r.until_wall_ms = INT64_MIN;
 	CHECK_EQ(record_left_ms(&r), 0);

@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "check.h"
+#include "util/system.h"
 #include "feed.h"
 
 #define ID "rlock:1:00112233445566778899aabbccddeeff"
@@ -347,10 +348,10 @@ noise(void)
 
 	for (round = 0; round < 5000; round++) {
 		strcpy(token, ID ":");
-		len = token_random_number(300);
+		len = system_random_below(300);
 		for (i = (unsigned)strlen(token); len > 0; len--)
 			token[i++] =
-			    ", :%0\n\x1b\xc3\xa9z"[token_random_number(10)];
+			    ", :%0\n\x1b\xc3\xa9z"[system_random_below(10)];
 		token[i] = '\0';
 		see("x0", "string", 1, holder(token, 1, -1), NOBODY, 0, NOTHING,
 		    NOTHING);
