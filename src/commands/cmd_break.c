@@ -18,6 +18,7 @@
 #include "output/exit_status.h"
 #include "commands/notify_holders.h"
 #include "output/holder_text.h"
+#include "protocol/server_error.h"
 
 #define NOBODY_HELD_IT 1 /* the exit status if nobody held the lock */
 
@@ -32,13 +33,6 @@ struct breaking {
 	int server; /* the index of the server that is being asked */
 	int servers_without_lock; /* on how many servers nobody held the lock */
 };
-
-static int
-set_unexpected_answer_fault(struct fault *fault)
-{
-	return fault_set(fault, FAULT_UNFIT, 0,
-	    "unexpected answer from the server (is it Redis 5.0 or later?)");
-}
 
 /* Add the holders whose lock was broken on this server to b->former_holders.  The reply of
  * break.lua contains their tokens, from index 2 on. */
@@ -60,7 +54,7 @@ add_former_holders(struct breaking *b, const struct reply *reply,
 	for (i = 2; i < count; i++) {
 		text = reply_text(reply_at(reply, i), &len);
 		if (text == NULL)
-			return set_unexpected_answer_fault(fault);
+			return server_error_set_unexpected(fault);
 		h = &b->former_holders[b->count++];
 		memset(h, 0, sizeof(*h));
 		h->server = b->server;
@@ -83,20 +77,20 @@ break_on_answer(void *arg, const struct answer *answer, struct fault *fault)
 	size_t len;
 
 	switch (reply_int(reply_at(reply, 0), -1)) {
-	case SCRIPT_OK:
+	case VERDICT_OK:
 		if (answer_read_notify_error(reply_at(reply, 1), &not_notified))
 			message_waiter_not_notified(&not_notified);
 		return add_former_holders(b, reply, fault);
-	case SCRIPT_FREE:
+	case VERDICT_FREE:
 		b->servers_without_lock++;
 		return 0;
-	case SCRIPT_WRONG_TYPE:
+	case REFUSAL_WRONG_TYPE:
 		text = reply_text(reply_at(reply, 1), &len);
 		return fault_set(fault, FAULT_UNFIT, 0,
 		    "the key %s on the server is not a lock, and was not touched",
 		    text == NULL ? "" : text);
 	}
-	return set_unexpected_answer_fault(fault);
+	return server_error_set_unexpected(fault);
 }
 
 static int

@@ -226,7 +226,7 @@ cmd_doctor(const struct config *cfg)
 	/* If no server could be reached, set the exit status for that.  No message is needed, since
 	 * the findings already contain the errors. */
 	if (o->kind == OUTCOME_RAN && d->unreachable == cfg->server_count)
-		o->kind = OUTCOME_UNAVAILABLE;
+		o->status = exit_status_of_fault(FAULT_UNAVAILABLE);
 	else if (o->kind == OUTCOME_RAN && d->failed > 0)
 		o->status = CHECK_FAILED;
 	ending.status = exit_status_of_outcome(o, cfg);

@@ -135,7 +135,7 @@ conflict_find_other_kind(const struct hostlock *h, const struct lock *lock,
 		    LOCKFILE_HOLDERS_MAX)) != -1) {
 		lockfile_read_record(&h->file, entry, &r);
 		if (r.state == RECORD_HELD && strcmp(r.kind, h->kind) != 0) {
-			answer_set_refusal(a, lock, SCRIPT_OTHER_KIND, r.kind);
+			answer_set_refusal(a, lock, REFUSAL_OTHER_KIND, r.kind);
 			return true;
 		}
 		entry++;
@@ -160,7 +160,7 @@ conflict_set_held_or_deadlock(const struct hostlock *h, const struct lock *lock,
 		    r.state == RECORD_HELD && is_outer_run(lock, r.text);
 	}
 	if (all_outer) {
-		answer_set_refusal(a, lock, SCRIPT_DEADLOCK, h->kind);
+		answer_set_refusal(a, lock, REFUSAL_DEADLOCK, h->kind);
 		return;
 	}
 	conflict_set_held(h, a);

@@ -174,8 +174,8 @@ answer_if_nested(struct hostlock *h, const struct lock *lock, struct answer *a)
 		return false;
 	answer_set_refusal(a, lock,
 	    strchr(r.kind, 'j') != NULL || strchr(h->kind, 'j') != NULL ?
-		SCRIPT_OTHER_KIND :
-		SCRIPT_DEADLOCK,
+		REFUSAL_OTHER_KIND :
+		REFUSAL_DEADLOCK,
 	    r.kind);
 	return true;
 }

@@ -31,28 +31,8 @@ exit_status_init_outcome(struct outcome *o)
 		.margin_ms = -1 };
 }
 
-enum outcome_kind
-exit_status_outcome_of_fault(const struct fault *fault)
-{
-	switch (fault->code) {
-	case FAULT_UNAVAILABLE:
-		return OUTCOME_UNAVAILABLE;
-	case FAULT_REFUSED:
-	case FAULT_UNFIT:
-		return OUTCOME_REFUSED;
-	case FAULT_NONE:
-	case FAULT_USAGE:
-	case FAULT_SYSTEM:
-	case FAULT_NOEXEC:
-	case FAULT_NOENT:
-	case FAULT_BUG:
-		return OUTCOME_ERROR;
-	}
-	return OUTCOME_ERROR;
-}
-
-static int
-status_of_fault(enum fault_code code)
+int
+exit_status_of_fault(enum fault_code code)
 {
 	switch (code) {
 	case FAULT_USAGE:
@@ -92,24 +72,18 @@ exit_status_of_outcome(const struct outcome *outcome, const struct config *cfg)
 		return STATUS_SUPERSEDED;
 	case OUTCOME_LOST:
 		return STATUS_LOST;
-	case OUTCOME_UNAVAILABLE:
-		return STATUS_UNAVAILABLE;
-	case OUTCOME_REFUSED:
-		if (outcome->fault.code == FAULT_UNFIT)
-			return STATUS_UNFIT;
-		return STATUS_REFUSED;
 	case OUTCOME_TIMEOUT:
 		return STATUS_TIMEOUT;
 	case OUTCOME_INTERRUPTED:
 		return STATUS_SIGNAL + outcome->signal;
 	case OUTCOME_ERROR:
-		return status_of_fault(outcome->fault.code);
+		return exit_status_of_fault(outcome->fault.code);
 	}
 	return STATUS_BUG;
 }
 
 const char *
-exit_status_outcome_word(enum outcome_kind kind)
+exit_status_outcome_word(enum outcome_kind kind, enum fault_code code)
 {
 	switch (kind) {
 	case OUTCOME_RAN:
@@ -122,16 +96,16 @@ exit_status_outcome_word(enum outcome_kind kind)
 		return "superseded";
 	case OUTCOME_LOST:
 		return "lost";
-	case OUTCOME_UNAVAILABLE:
-		return "unavailable";
-	case OUTCOME_REFUSED:
-		return "refused";
 	case OUTCOME_TIMEOUT:
 		return "timeout";
 	case OUTCOME_INTERRUPTED:
 		return "interrupted";
 	case OUTCOME_ERROR:
-		return "error";
+		break;
 	}
+	if (code == FAULT_UNAVAILABLE)
+		return "unavailable";
+	if (code == FAULT_REFUSED || code == FAULT_UNFIT)
+		return "refused";
 	return "error";
 }

@@ -22,15 +22,11 @@ enum outcome_kind {
 				 * this run from the queue */
 	OUTCOME_LOST,		/* the lock was lost or not renewed in time, or the worker died
 				 * during the command, or --renew/--release found another holder */
-	OUTCOME_UNAVAILABLE,	/* the server can't be reached or used now, or too few
-				 * servers or replicas have answered */
-	OUTCOME_REFUSED,	/* wrong password, missing permissions, or a
-				 * server that can't be used for locks */
 	OUTCOME_TIMEOUT,	/* the time limit of --max-run was reached */
 	OUTCOME_INTERRUPTED,	/* a signal ended the wait for the lock, or an
 				 * action such as --status */
-	OUTCOME_ERROR		/* any other error, or an action such as --status has
-				 * failed: fault decides the exit status */
+	OUTCOME_ERROR		/* the run, or an action such as --status, has failed.
+				 * The code of `fault` decides the exit status */
 };
 
 /* How a run, or an action such as --status, has ended.  In a run, the worker fills in this struct,
@@ -87,8 +83,8 @@ struct ending {
  * caller sets another one. */
 void exit_status_init_outcome(struct outcome *o);
 
-/* Returns the outcome for an error that occurred before the command was started. */
-enum outcome_kind exit_status_outcome_of_fault(const struct fault *fault);
+/* Returns the exit status for an error of this kind. */
+int exit_status_of_fault(enum fault_code code);
 
 /*
  * Returns the exit status, 0 to 255.  If a signal has ended the command or the
@@ -98,7 +94,8 @@ enum outcome_kind exit_status_outcome_of_fault(const struct fault *fault);
 int exit_status_of_outcome(const struct outcome *outcome,
     const struct config *cfg);
 
-/* The word for an outcome in --report and --metrics, such as "ran" or "busy". */
-const char *exit_status_outcome_word(enum outcome_kind kind);
+/* The word for an outcome in --report and --metrics, such as "ran" or "busy".  `code` says
+ * which kind of error it was, and only matters for OUTCOME_ERROR. */
+const char *exit_status_outcome_word(enum outcome_kind kind, enum fault_code code);
 
 #endif

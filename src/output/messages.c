@@ -441,8 +441,6 @@ message_outcome(const struct config *cfg, const struct outcome *o)
 		    "interrupted by %s: the command was not run",
 		    signal_name(o->signal, name, sizeof(name)));
 		break;
-	case OUTCOME_UNAVAILABLE:
-	case OUTCOME_REFUSED:
 	case OUTCOME_ERROR:
 		log_say(LOG_LEVEL_NORMAL, "%s", o->fault.text);
 		break;

@@ -160,7 +160,7 @@ add_run(struct metrics_text *s, const char *key, const struct outcome *o,
 	bool lost = o->kind == OUTCOME_LOST || o->went_on_after_loss;
 
 	add_to_labeled_counter(s, RUNS, key, "outcome",
-	    exit_status_outcome_word(o->kind), 1);
+	    exit_status_outcome_word(o->kind, o->fault.code), 1);
 	*metrics_text_find_or_add(s, FAILURES, key) +=
 	    ran && status != 0 ? ONE : 0;
 	*metrics_text_find_or_add(s, CONFLICTS, key) +=

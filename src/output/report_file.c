@@ -25,7 +25,7 @@ put_report(struct buf *out, const struct config *cfg, const struct outcome *o,
 	json_put_text_or_null(out, "ended",
 	    text_format_utc(system_wall_ms(), ended));
 	json_put_text_or_null(out, "outcome",
-	    exit_status_outcome_word(o->kind));
+	    exit_status_outcome_word(o->kind, o->fault.code));
 	json_put_number_or_null(out, "exit_status", status);
 	json_put_number_or_null(out, "signal", o->signal == 0 ? -1 : o->signal);
 	json_put_text_or_null(out, "key", cfg->key);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * answer: turns a server's reply into a struct answer.  The scripts that acquire, renew or release
- * a lock reply with an array that begins with a result code, such as SCRIPT_OK.  The comment at the
+ * a lock reply with an array that begins with a result code, such as VERDICT_OK.  The comment at the
  * top of each script in src/scripts describes the other elements.
  */
 #include "protocol/answer.h"
@@ -37,18 +37,18 @@ is_expected_reply(const struct lock *lock, enum lock_op op,
 	size_t len;
 
 	switch (reply_int(reply_at(reply, 0), -1)) {
-	case SCRIPT_OK:
+	case VERDICT_OK:
 		return true;
-	case SCRIPT_HELD:
+	case VERDICT_HELD:
 		if (reply_text(reply_at(reply, 1), &len) == NULL)
 			return false;
 		return !uses_full_acquire_script(op) ||
 		    (reply_int(reply_at(reply, 2), -2) >= -1 &&
 			reply_int(reply_at(reply, 3), -1) >= 0 &&
 			is_valid_ticket(op, reply_at(reply, 4)));
-	case SCRIPT_FREE:
+	case VERDICT_FREE:
 		return op != LOCK_ACQUIRE_FAST && !uses_full_acquire_script(op);
-	case SCRIPT_ASK_AGAIN:
+	case VERDICT_ASK_AGAIN:
 		/* A script needs a second request in four cases:
 		 * - A fast script leaves the work to the full one.
 		 * - A run with --supersede first only gets its ticket (element 1).  Its next
@@ -63,11 +63,11 @@ is_expected_reply(const struct lock *lock, enum lock_op op,
 		    (op == LOCK_RENEW && !lock->has_nested_runs) ||
 		    (op == LOCK_RELEASE &&
 			reply_int(reply_at(reply, 1), -1) >= 0);
-	case SCRIPT_DONE:
-	case SCRIPT_SUPERSEDED:
-	case SCRIPT_DEADLOCK:
-	case SCRIPT_WRONG_TYPE:
-	case SCRIPT_OTHER_KIND:
+	case VERDICT_DONE:
+	case VERDICT_SUPERSEDED:
+	case REFUSAL_DEADLOCK:
+	case REFUSAL_WRONG_TYPE:
+	case REFUSAL_OTHER_KIND:
 		return uses_full_acquire_script(op) &&
 		    reply_text(reply_at(reply, 1), &len) != NULL;
 	}
@@ -134,7 +134,6 @@ read_ok_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	const char *why;
 	size_t len;
 
-	answer->verdict = VERDICT_OK;
 	if (op == LOCK_ACQUIRE_FAST)
 		lock_clear_held_slot_and_fence(lock);
 	else if (uses_full_acquire_script(op)) {
@@ -177,30 +176,30 @@ describe_option_for_kind(const char *kind, char *out, size_t cap)
 }
 
 /* The lock was refused, and rlock will not try again: make *answer a final error.  For
- * SCRIPT_WRONG_TYPE, text is the name of the key that is not a lock.  For SCRIPT_OTHER_KIND and
- * SCRIPT_DEADLOCK, text is the kind of lock that others hold or wait for, such as "x0". */
+ * REFUSAL_WRONG_TYPE, text is the name of the key that is not a lock.  For REFUSAL_OTHER_KIND and
+ * REFUSAL_DEADLOCK, text is the kind of lock that others hold or wait for, such as "x0". */
 void
 answer_set_refusal(struct answer *answer, const struct lock *lock,
-    enum script_code code, const char *text)
+    enum refusal code, const char *text)
 {
 	char held_as[40], wanted[40];
 
 	answer->verdict = VERDICT_ERROR;
 	answer->final = true;
 	switch (code) {
-	case SCRIPT_WRONG_TYPE:
+	case REFUSAL_WRONG_TYPE:
 		fault_set(&answer->fault, FAULT_UNFIT, 0,
 		    "the key %s on the server is not a lock, and was not touched (choose another -k or --prefix)",
 		    text);
 		break;
-	case SCRIPT_OTHER_KIND:
+	case REFUSAL_OTHER_KIND:
 		fault_set(&answer->fault, FAULT_UNFIT, 0,
 		    "already in use %s; cannot take it with %s (choose another KEY)",
 		    describe_kind(text, held_as, sizeof(held_as)),
 		    describe_option_for_kind(lock->kind, wanted,
 			sizeof(wanted)));
 		break;
-	default:
+	case REFUSAL_DEADLOCK:
 		fault_set(&answer->fault, FAULT_USAGE, 0,
 		    "deadlock: this command is already running under this lock, taken %s, and is now asking for it with %s (%s)",
 		    describe_kind(text, held_as, sizeof(held_as)),
@@ -218,51 +217,46 @@ static void
 read_script_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
     struct answer *answer)
 {
-	int64_t code = is_expected_reply(lock, op, reply) ?
-	    reply_int(reply_at(reply, 0), -1) :
-	    -1;
+	const struct reply *detail = reply_at(reply, 1);
+	int64_t code = reply_int(reply_at(reply, 0), -1);
 	char text[200];
 
-	switch (code) {
-	case SCRIPT_OK:
+	if (!is_expected_reply(lock, op, reply)) {
+		answer->verdict = VERDICT_ERROR;
+		server_error_set_unexpected(&answer->fault);
+		return;
+	}
+	if (code >= REFUSAL_DEADLOCK) {
+		reply_copy_text(detail, text, sizeof(text));
+		answer_set_refusal(answer, lock, (enum refusal)code, text);
+		return;
+	}
+	answer->verdict = (enum verdict)code;
+	switch (answer->verdict) {
+	case VERDICT_OK:
 		read_ok_reply(lock, op, reply, answer);
-		return;
-	case SCRIPT_HELD:
+		break;
+	case VERDICT_HELD:
 		read_held_reply(lock, op, reply, answer);
-		return;
-	case SCRIPT_FREE:
-		answer->verdict = VERDICT_FREE;
-		return;
-	case SCRIPT_ASK_AGAIN:
-		answer->verdict = VERDICT_ASK_AGAIN;
+		break;
+	case VERDICT_ASK_AGAIN:
 		lock->has_nested_runs =
 		    lock->has_nested_runs || op == LOCK_RENEW;
 		if (uses_full_acquire_script(op))
-			reply_copy_text(reply_at(reply, 1), lock->ticket,
+			reply_copy_text(detail, lock->ticket,
 			    sizeof(lock->ticket));
-		answer->released =
-		    reply_int(reply_at(reply, 1), -1) == SCRIPT_OK;
-		return;
-	case SCRIPT_DONE:
-		answer->verdict = VERDICT_DONE;
-		reply_copy_text(reply_at(reply, 1), answer->marker,
-		    sizeof(answer->marker));
-		return;
-	case SCRIPT_SUPERSEDED:
-		answer->verdict = VERDICT_SUPERSEDED;
-		reply_copy_text(reply_at(reply, 1), answer->holder,
-		    sizeof(answer->holder));
-		return;
-	case SCRIPT_DEADLOCK:
-	case SCRIPT_WRONG_TYPE:
-	case SCRIPT_OTHER_KIND:
-		reply_copy_text(reply_at(reply, 1), text, sizeof(text));
-		answer_set_refusal(answer, lock, (enum script_code)code, text);
-		return;
+		answer->released = reply_int(detail, -1) == VERDICT_OK;
+		break;
+	case VERDICT_DONE:
+		reply_copy_text(detail, answer->marker, sizeof(answer->marker));
+		break;
+	case VERDICT_SUPERSEDED:
+		reply_copy_text(detail, answer->holder, sizeof(answer->holder));
+		break;
+	case VERDICT_FREE:
+	case VERDICT_ERROR:
+		break;
 	}
-	answer->verdict = VERDICT_ERROR;
-	fault_set(&answer->fault, FAULT_UNFIT, 0,
-	    "unexpected answer from the server (is it Redis 5.0 or later?)");
 }
 
 /* Read the reply to SCAN: {cursor, {name, ...}}. */

@@ -20,24 +20,6 @@
 #include "protocol/lock_status.h"
 #include "protocol/reply.h"
 
-enum verdict {
-	VERDICT_OK,		/* the operation has succeeded, for example a renewal */
-	VERDICT_HELD,		/* somebody else holds the lock, or is next in the
-				   queue */
-	VERDICT_FREE,		/* nobody holds the lock */
-	VERDICT_DONE,		/* --once or --every: the command has already
-				   succeeded, and is not run again */
-	VERDICT_SUPERSEDED,	/* a newer run with --supersede has replaced this waiter */
-	/* Another request is needed, for one of these reasons:
-	 * - A fast script can't handle this case.
-	 * - The server does not let the waiter subscribe to messages.
-	 * - A renewal has found nested runs, for which it needs another script.
-	 * - A release has not found the next waiter in a long queue yet.
-	 * - A run with --supersede has entered the queue, but has yet to remove older waiters. */
-	VERDICT_ASK_AGAIN,
-	VERDICT_ERROR		/* the field `fault` says what went wrong */
-};
-
 /* Most fields are only set for one verdict or one operation (enum lock_op).  Their comments
  * begin with that verdict (without VERDICT_) or operation. */
 struct answer {
@@ -97,12 +79,12 @@ void answer_set_held(struct answer *answer, const char *token, int64_t left_ms);
 
 /*
  * Set the verdict to VERDICT_ERROR: the lock is refused, and another try would not help.  `code` is
- * the reason.  For SCRIPT_WRONG_TYPE, text is the name of the key.  For SCRIPT_OTHER_KIND and
- * SCRIPT_DEADLOCK, text is the kind in which the lock is held: "x0" is exclusive, "s0" is shared,
+ * the reason.  For REFUSAL_WRONG_TYPE, text is the name of the key.  For REFUSAL_OTHER_KIND and
+ * REFUSAL_DEADLOCK, text is the kind in which the lock is held: "x0" is exclusive, "s0" is shared,
  * and "jN" has N slots.
  */
 void answer_set_refusal(struct answer *answer, const struct lock *lock,
-    enum script_code code, const char *text);
+    enum refusal code, const char *text);
 
 /* A script that releases a lock also notifies the next waiter.  If the server forbids the
  * notification, the element `refused` of the script's reply is the server's error.  In that case,

@@ -270,8 +270,7 @@ lock_status_read(struct lock_status *s, const struct reply *r,
 	}
 	reply_copy_text(reply_at(r, 0), text, 16);
 	if (!is_status_reply(r) || lock_status_set_mode(s, text) == -1)
-		return fault_set(fault, FAULT_UNFIT, 0,
-		    "unexpected answer from the server (is it Redis 5.0 or later?)");
+		return server_error_set_unexpected(fault);
 	s->now_ms = reply_int(reply_at(r, 9), 0);
 	if (read_holders(s, reply_at(r, 3)) == -1 ||
 	    read_waiters(s, reply_at(r, 5)) == -1 ||

@@ -8,23 +8,34 @@
 #define RLOCK_SCRIPT_H
 
 /*
- * The first element of the answer of each script, except for status.lua.  In the scripts, these
- * names are written without SCRIPT_, and the build replaces them by the numbers.
+ * What a request for a lock has resulted in.  Each script, except for status.lua, returns a verdict
+ * or a refusal as the first element of its answer.  In the scripts, the names are written without
+ * VERDICT_ or REFUSAL_, and the build replaces them by the numbers.
  */
-enum script_code {
-	SCRIPT_OK = 0,		/* the lock was acquired, renewed or released */
-	SCRIPT_HELD = 1,	/* somebody else holds the lock, or is next in the queue */
-	SCRIPT_FREE = 2,	/* nobody holds the lock */
-	SCRIPT_DONE = 3,	/* --once or --every: the command has already
-				   succeeded */
-	SCRIPT_SUPERSEDED = 4,	/* a newer run with --supersede has replaced this waiter */
-	SCRIPT_ASK_AGAIN = 9,	/* the work is not finished, and rlock has to send another
-				   request, such as the full script after a fast one */
-	SCRIPT_DEADLOCK = 64,	/* an outer run holds the lock in a way that this nested run
+enum verdict {
+	VERDICT_OK = 0,		/* the operation has succeeded, for example a renewal */
+	VERDICT_HELD = 1,	/* somebody else holds the lock, or is next in the queue */
+	VERDICT_FREE = 2,	/* nobody holds the lock */
+	VERDICT_DONE = 3,	/* --once or --every: the command has already
+				   succeeded, and is not run again */
+	VERDICT_SUPERSEDED = 4,	/* a newer run with --supersede has replaced this waiter */
+	/* Another request is needed, for one of these reasons:
+	 * - A fast script can't handle this case.
+	 * - The server does not let the waiter subscribe to messages.
+	 * - A renewal has found nested runs, for which it needs another script.
+	 * - A release has not found the next waiter in a long queue yet.
+	 * - A run with --supersede has entered the queue, but has yet to remove older waiters. */
+	VERDICT_ASK_AGAIN = 9,
+	VERDICT_ERROR		/* the request has failed; no script returns this number */
+};
+
+/* Why a lock cannot be taken, however long rlock waits.  Each of these leads to VERDICT_ERROR. */
+enum refusal {
+	REFUSAL_DEADLOCK = 64,	/* an outer run holds the lock in a way that this nested run
 				   can't share, so this run would wait forever */
-	SCRIPT_WRONG_TYPE = 78,	/* a key has data of another type.  But any string in the lock's
-				   main key counts as a holder (SCRIPT_HELD) */
-	SCRIPT_OTHER_KIND = 79	/* this run's -j differs from the holder's or first waiter's */
+	REFUSAL_WRONG_TYPE = 78, /* a key has data of another type.  But any string in the lock's
+				   main key counts as a holder (VERDICT_HELD) */
+	REFUSAL_OTHER_KIND = 79	/* this run's -j differs from the holder's or first waiter's */
 };
 
 extern const char script_acquire_fast[];

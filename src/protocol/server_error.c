@@ -111,3 +111,11 @@ server_error_explain(const char *error, struct fault *fault)
 	    len < 160 ? len : 160, error, hint);
 	return code;
 }
+
+/* Sets the fault for a reply that the script cannot have sent.  Always returns -1. */
+int
+server_error_set_unexpected(struct fault *fault)
+{
+	return fault_set(fault, FAULT_UNFIT, 0,
+	    "unexpected answer from the server (is it Redis 5.0 or later?)");
+}

@@ -21,4 +21,7 @@
  */
 enum fault_code server_error_explain(const char *error, struct fault *fault);
 
+/* Set the fault for a reply that the script cannot have sent.  Always returns -1. */
+int server_error_set_unexpected(struct fault *fault);
+
 #endif

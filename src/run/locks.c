@@ -165,7 +165,7 @@ locks_on_lease_event(void *arg, enum lease_event event,
 		l->options.succeeded = false;
 		if (l->options.outcome != NULL)
 			l->options.outcome =
-			    exit_status_outcome_word(OUTCOME_LOST);
+			    exit_status_outcome_word(OUTCOME_LOST, FAULT_NONE);
 		one->needs_release = false;
 		break;
 	case LEASE_NOT_NOTIFIED:
@@ -296,8 +296,6 @@ locks_new(const struct config *cfg, struct front *front,
 	loop_timer_init(&l->start_over_timer, locks_acquire_again, l);
 	for (i = 0; i < l->count; i++) {
 		if (prepare_lock(l, i) == -1) {
-			outcome->kind =
-			    exit_status_outcome_of_fault(&outcome->fault);
 			locks_free(l);
 			return NULL;
 		}

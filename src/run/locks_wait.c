@@ -108,7 +108,7 @@ locks_on_replicas_result(void *arg, const struct fault *fault)
 	struct outcome *o = one->all->outcome;
 
 	if (fault != NULL && !one->all->interrupted) {
-		o->kind = exit_status_outcome_of_fault(fault);
+		o->kind = OUTCOME_ERROR;
 		o->fault = *fault;
 	}
 	hold_and_request_next(one, fault != NULL);
@@ -171,7 +171,7 @@ locks_on_wait_ended(void *arg, enum waiter_end end, int64_t sent_at,
 		    holder[0] != '\0' ? o->holder : "", fault);
 		break;
 	case WAITER_FAILED:
-		o->kind = exit_status_outcome_of_fault(fault);
+		o->kind = OUTCOME_ERROR;
 		o->fault = *fault;
 		break;
 	case WAITER_CANCELED: /* by a signal, or by locks_start_over */

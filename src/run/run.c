@@ -291,8 +291,9 @@ fork_and_guard_worker(const struct config *cfg,
 static bool
 no_server_answered(const struct config *cfg, const struct outcome *o)
 {
-	return o->kind == OUTCOME_UNAVAILABLE && !o->any_acquired &&
-	    o->holder[0] == '\0' && !endpoint_is_serverless(&cfg->endpoint);
+	return o->kind == OUTCOME_ERROR && o->fault.code == FAULT_UNAVAILABLE &&
+	    !o->any_acquired && o->holder[0] == '\0' &&
+	    !endpoint_is_serverless(&cfg->endpoint);
 }
 
 /* No server could be reached.  Do what --on-unreachable says: skip the command, run it without
@@ -313,8 +314,7 @@ handle_unreachable_server(const struct config *cfg,
 		fork_and_guard_worker(&copy, start, o);
 		endpoint_free(&copy.endpoint);
 		o->wait_ms += waited_ms;
-	} else
-		o->kind = exit_status_outcome_of_fault(&o->fault);
+	}
 	if (o->without_server || o->kind == OUTCOME_RAN)
 		o->fault = reason;
 }

@@ -82,7 +82,8 @@ note_end_and_release_locks(struct supervise *s)
 	options.outcome = exit_status_outcome_word(o->kind == OUTCOME_RAN &&
 		    s->outcome->interrupted ?
 		OUTCOME_INTERRUPTED :
-		o->kind);
+		o->kind,
+	    o->fault.code);
 	options.status = s->state == SUPERVISE_NOTHING ?
 	    exit_status_of_outcome(o, s->cfg) :
 	    WIFSIGNALED(status) ? 128 + WTERMSIG(status) :

@@ -9,7 +9,7 @@
 #   - It leaves out comments, and the blanks that Lua does not need.
 #   - It gives local variables, parameters and functions names of one or two
 #     letters.  Strings, fields and globals stay as they are.
-#   - It replaces OK, HELD and so on by the numbers of SCRIPT_OK, SCRIPT_HELD
+#   - It replaces OK, HELD and so on by the numbers of VERDICT_OK, VERDICT_HELD
 #     and so on in script.h.
 #
 # A script that shares code with others has the line
@@ -220,8 +220,8 @@ BEGIN {
 { where = FILENAME ":" FNR }
 
 FILENAME ~ /\.h$/ {
-  if (match($0, /SCRIPT_[A-Z_]+ = [0-9]+/)) {
-    split(substr($0, RSTART + 7, RLENGTH - 7), word, " = ")
+  if (match($0, /(VERDICT|REFUSAL)_[A-Z_]+ = [0-9]+/)) {
+    split(substr($0, RSTART + 8, RLENGTH - 8), word, " = ")
     codes[word[1]] = word[2]
   }
   next

@@ -46,7 +46,7 @@ def linked(compiler, build, scripts, codes, folder):
         for name in scripts:
             file.write(f'printf("%s%c", script_{name}, 0);\n')
         for name in codes:
-            file.write(f'printf("%d%c", SCRIPT_{name}, 0);\n')
+            file.write(f'printf("%d%c", {name}, 0);\n')
         file.write("return 0;\n}\n")
     subprocess.run(
         [compiler, "-Isrc", "-o", program, source, f"{build}/script_data.c"],
@@ -56,7 +56,7 @@ def linked(compiler, build, scripts, codes, folder):
     texts = run.stdout.split(b"\0")
     return (
         dict(zip(scripts, texts)),
-        dict(zip(codes, texts[len(scripts) :])),
+        {c.split("_", 1)[1]: n for c, n in zip(codes, texts[len(scripts) :])},
     )
 
 
@@ -117,7 +117,7 @@ def main():
     compiler, build = sys.argv[1:3]
     header = read("src/protocol/script.h").decode()
     scripts = re.findall(r"\bscript_(\w+)\[\];", header)
-    codes = re.findall(r"\bSCRIPT_(\w+) = ", header)
+    codes = re.findall(r"\b((?:VERDICT|REFUSAL)_\w+) = ", header)
     texts = {os.path.basename(f)[:-4]: read(f) for f in glob.glob("src/scripts/*.lua")}
     bad = []
     with tempfile.TemporaryDirectory() as folder:

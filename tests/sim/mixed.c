@@ -595,7 +595,7 @@ note_script(struct redis_client *client, const struct words *call,
 	if (strcmp(call->at[1].data, script_break) == 0)
 		note_break(lock, reply, len);
 	/* Whoever still waits for its other locks begins again. */
-	if (code == SCRIPT_OK && c->process != NULL &&
+	if (code == VERDICT_OK && c->process != NULL &&
 	    (strcmp(call->at[1].data, script_acquire) == 0 ||
 		strcmp(call->at[1].data, script_acquire_fast) == 0))
 		forget_break(&actors[c->process->id], lock);

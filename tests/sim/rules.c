@@ -399,12 +399,12 @@ note_answer(const struct connection *c, const char *reply, bool renews)
 
 	if (c->process == NULL || c->loses_down || c->held_until > world_now)
 		return;
-	if (code == SCRIPT_OK) {
+	if (code == VERDICT_OK) {
 		c->run->told_at = world_now;
 		/* The run counts its lease from when it sent the request. */
 		c->run->told_until =
 		    c->run->lease_until - (world_now - c->sent_at);
-	} else if (renews && (code == SCRIPT_HELD || code == SCRIPT_FREE) &&
+	} else if (renews && (code == VERDICT_HELD || code == VERDICT_FREE) &&
 	    connection_is_newest(c)) /* else it is late, and not read */
 		/* A paused process reads it when it continues. */
 		c->run->told_lost_at = c->process->paused_until != 0 ?
@@ -440,8 +440,8 @@ rules_after_script(struct redis_client *client, const struct words *call,
 
 	c->heard = true;
 	c->waits =
-	    asks && argv[1].data[0] != '0' && atoi(reply + 5) == SCRIPT_HELD;
-	r->asks_again = asks && atoi(reply + 5) == SCRIPT_ASK_AGAIN;
+	    asks && argv[1].data[0] != '0' && atoi(reply + 5) == VERDICT_HELD;
+	r->asks_again = asks && atoi(reply + 5) == VERDICT_ASK_AGAIN;
 	(void)run_of_token(&argv[0], &token);
 	if (c->process != NULL)
 		r->left_behind = false;
@@ -452,8 +452,8 @@ rules_after_script(struct redis_client *client, const struct words *call,
 		r->asked_at = world_now;
 	}
 	if (asks && strcmp(argv[1].data, "2") == 0 &&
-	    atoi(reply + 5) != SCRIPT_SUPERSEDED && r->missing_since != NEVER &&
-	    !servers[0].redis.refuses_publish)
+	    atoi(reply + 5) != VERDICT_SUPERSEDED &&
+	    r->missing_since != NEVER && !servers[0].redis.refuses_publish)
 		rules_waiters_called(r->lock);
 	look(r->lock, r, token, renews);
 	if (asks)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * outcome: every kind of end and every fault has the status that cli.md gives
+ * outcome: every kind of end and every fault has the status that the manual gives
  * it.
  */
 #include <signal.h>
@@ -27,9 +27,6 @@ statuses(void)
 		{ OUTCOME_SUPERSEDED, 0, 0, FAULT_NONE, 75 },
 		{ OUTCOME_LOST, 0, 0, FAULT_NONE, 76 },
 		{ OUTCOME_LOST, 3, SIGTERM, FAULT_UNAVAILABLE, 76 },
-		{ OUTCOME_UNAVAILABLE, 0, 0, FAULT_UNAVAILABLE, 69 },
-		{ OUTCOME_REFUSED, 0, 0, FAULT_REFUSED, 77 },
-		{ OUTCOME_REFUSED, 0, 0, FAULT_UNFIT, 78 },
 		{ OUTCOME_TIMEOUT, 0, 0, FAULT_NONE, 124 },
 		{ OUTCOME_TIMEOUT, 0, SIGKILL, FAULT_NONE, 124 },
 		{ OUTCOME_INTERRUPTED, 0, SIGINT, FAULT_NONE, 130 },
@@ -73,7 +70,8 @@ statuses_by_option(void)
 	/* -E is for busy alone. */
 	outcome.kind = OUTCOME_SUPERSEDED;
 	CHECK_EQ(exit_status_of_outcome(&outcome, &cfg), 75);
-	outcome.kind = OUTCOME_UNAVAILABLE;
+	outcome.kind = OUTCOME_ERROR;
+	outcome.fault.code = FAULT_UNAVAILABLE;
 	CHECK_EQ(exit_status_of_outcome(&outcome, &cfg), 69);
 	outcome.kind = OUTCOME_LOST;
 	outcome.status = 3;
@@ -84,43 +82,42 @@ statuses_by_option(void)
 }
 
 static void
-kinds(void)
+words_for_errors(void)
 {
-	static const struct {
-		enum fault_code code;
-		enum outcome_kind kind;
-	} rows[] = {
-		{ FAULT_NONE, OUTCOME_ERROR },
-		{ FAULT_USAGE, OUTCOME_ERROR },
-		{ FAULT_UNAVAILABLE, OUTCOME_UNAVAILABLE },
-		{ FAULT_REFUSED, OUTCOME_REFUSED },
-		{ FAULT_UNFIT, OUTCOME_REFUSED },
-		{ FAULT_SYSTEM, OUTCOME_ERROR },
-		{ FAULT_NOEXEC, OUTCOME_ERROR },
-		{ FAULT_NOENT, OUTCOME_ERROR },
-		{ FAULT_BUG, OUTCOME_ERROR },
-	};
-	struct fault fault = { 0 };
+	static const char *const rows[] = { [FAULT_NONE] = "error",
+		[FAULT_USAGE] = "error",
+		[FAULT_UNAVAILABLE] = "unavailable",
+		[FAULT_REFUSED] = "refused",
+		[FAULT_UNFIT] = "refused",
+		[FAULT_SYSTEM] = "error",
+		[FAULT_NOEXEC] = "error",
+		[FAULT_NOENT] = "error",
+		[FAULT_BUG] = "error" };
 	size_t i;
 
-	for (i = 0; i < CHECK_COUNT(rows); i++) {
-		fault.code = rows[i].code;
-		CHECK_EQ(exit_status_outcome_of_fault(&fault), rows[i].kind);
-	}
+	for (i = 0; i < CHECK_COUNT(rows); i++)
+		CHECK_STR(exit_status_outcome_word(OUTCOME_ERROR,
+			      (enum fault_code)i),
+		    rows[i]);
 }
 
+/* The error of an earlier try does not change the word. */
 static void
 words(void)
 {
-	CHECK_STR(exit_status_outcome_word(OUTCOME_RAN), "ran");
-	CHECK_STR(exit_status_outcome_word(OUTCOME_BUSY), "busy");
-	CHECK_STR(exit_status_outcome_word(OUTCOME_SUPERSEDED), "superseded");
-	CHECK_STR(exit_status_outcome_word(OUTCOME_LOST), "lost");
-	CHECK_STR(exit_status_outcome_word(OUTCOME_UNAVAILABLE), "unavailable");
-	CHECK_STR(exit_status_outcome_word(OUTCOME_REFUSED), "refused");
-	CHECK_STR(exit_status_outcome_word(OUTCOME_TIMEOUT), "timeout");
-	CHECK_STR(exit_status_outcome_word(OUTCOME_INTERRUPTED), "interrupted");
-	CHECK_STR(exit_status_outcome_word(OUTCOME_ERROR), "error");
+	static const char *const rows[] = { [OUTCOME_RAN] = "ran",
+		[OUTCOME_SKIPPED] = "skipped",
+		[OUTCOME_BUSY] = "busy",
+		[OUTCOME_SUPERSEDED] = "superseded",
+		[OUTCOME_LOST] = "lost",
+		[OUTCOME_TIMEOUT] = "timeout",
+		[OUTCOME_INTERRUPTED] = "interrupted" };
+	size_t i;
+
+	for (i = 0; i < CHECK_COUNT(rows); i++)
+		CHECK_STR(exit_status_outcome_word((enum outcome_kind)i,
+			      FAULT_UNAVAILABLE),
+		    rows[i]);
 }
 
 int
@@ -128,7 +125,7 @@ main(void)
 {
 	CHECK_RUN(statuses);
 	CHECK_RUN(statuses_by_option);
-	CHECK_RUN(kinds);
+	CHECK_RUN(words_for_errors);
 	CHECK_RUN(words);
 	return check_done();
 }
