@@ -21,12 +21,10 @@
 #include "run/run.h"
 #include "util/system.h"
 
-static int
-print_help_or_version(const struct config *cfg)
+static void
+print_help_or_version(const struct config *cfg, struct outcome *o)
 {
 	struct buf text = { 0 };
-	struct fault fault;
-	int error;
 
 	if (cfg->verb == VERB_VERSION)
 		buf_puts(&text, "rlock " RLOCK_VERSION "\n");
@@ -34,10 +32,12 @@ print_help_or_version(const struct config *cfg)
 		options_put_full_help(&text);
 	else
 		options_put_short_help(&text);
-	if ((error = file_write_stdout(&text, &fault)) == -1)
-		log_say(LOG_LEVEL_NORMAL, "%s", fault.text);
+	o->kind = OUTCOME_RAN;
+	if (file_write_stdout(&text, &o->fault) == -1) {
+		log_say(LOG_LEVEL_NORMAL, "%s", o->fault.text);
+		o->status = EXIT_FAILURE;
+	}
 	buf_free(&text);
-	return error == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 /*
@@ -97,12 +97,46 @@ copy_arguments(int argc, char **argv, size_t size)
 	return copy;
 }
 
+/* Runs the command, or does what an option such as --status says.  Sets *o to how that has ended.
+ * Returns -1 if it has failed, and the user has not been told yet. */
+static int
+carry_out_verb(const struct config *cfg, unsigned int closed, struct outcome *o)
+{
+	if (cfg->tls.insecure && config_uses_tls(cfg) && cfg->verb < VERB_HELP)
+		message_insecure_tls(cfg->display_name);
+	switch (cfg->verb) {
+	case VERB_HELP:
+	case VERB_VERSION:
+		print_help_or_version(cfg, o);
+		break;
+	case VERB_RUN:
+		run_command(cfg, closed, o);
+		break;
+	case VERB_ACQUIRE:
+		cmd_acquire(cfg, o);
+		break;
+	case VERB_RENEW:
+	case VERB_RELEASE:
+		return cmd_renew_release(cfg, o);
+	case VERB_STATUS:
+	case VERB_LIST:
+	case VERB_RUNS:
+	case VERB_OVERDUE:
+	case VERB_FORGET:
+		return cmd_status(cfg, o);
+	case VERB_BREAK:
+		return cmd_break(cfg, o);
+	case VERB_DOCTOR:
+		return cmd_doctor(cfg, o);
+	}
+	return 0;
+}
+
 int
 main(int argc, char **argv)
 {
 	unsigned int closed = system_open_missing_stdio();
-	struct outcome outcome = { .kind = OUTCOME_ERROR };
-	struct ending ending = { .status = 0 };
+	struct outcome outcome;
 	char **const given = argv;
 	char *shown = argv[0];
 	size_t size = argc == 0 ?
@@ -113,6 +147,7 @@ main(int argc, char **argv)
 	int status;
 
 	config_init(&cfg);
+	exit_status_init_outcome(&outcome);
 	status = refuse_setuid_or_setgid(&outcome.fault);
 	if (status == 0)
 		status = options_read(&cfg, argc, argv, &outcome.fault);
@@ -123,49 +158,19 @@ main(int argc, char **argv)
 	log_set_level(cfg.verbosity);
 	log_set_json(cfg.log_json != 0);
 	log_set_lock_name(status == 0 ? cfg.key_names : NULL);
-	if (status == -1) {
+	if (status == 0)
+		status = carry_out_verb(&cfg, closed, &outcome);
+	if (status == -1 && outcome.kind == OUTCOME_ERROR)
 		log_say(LOG_LEVEL_NORMAL, "%s", outcome.fault.text);
-		ending.status = exit_status_of_outcome(&outcome, &cfg);
-	} else {
-		if (cfg.tls.insecure && config_uses_tls(&cfg) &&
-		    cfg.verb != VERB_HELP && cfg.verb != VERB_VERSION)
-			message_insecure_tls(cfg.display_name);
-		switch (cfg.verb) {
-		case VERB_HELP:
-		case VERB_VERSION:
-			ending.status = print_help_or_version(&cfg);
-			break;
-		case VERB_RUN:
-			ending = run_command(&cfg, closed);
-			break;
-		case VERB_ACQUIRE:
-			ending = cmd_acquire(&cfg);
-			break;
-		case VERB_RENEW:
-		case VERB_RELEASE:
-			ending = cmd_renew_release(&cfg);
-			break;
-		case VERB_STATUS:
-		case VERB_LIST:
-		case VERB_RUNS:
-		case VERB_OVERDUE:
-		case VERB_FORGET:
-			ending = cmd_status(&cfg);
-			break;
-		case VERB_BREAK:
-			ending = cmd_break(&cfg);
-			break;
-		case VERB_DOCTOR:
-			ending = cmd_doctor(&cfg);
-			break;
-		}
-	}
+	status = exit_status_of_outcome(&outcome, &cfg);
 	config_free(&cfg);
 	if (argv != given) {
 		free(text);
 		free(argv);
 	}
-	if (ending.signal != 0)
-		die_by_signal(ending.signal, ending.whole_group);
-	RLOCK_EXIT(ending.status);
+	if (outcome.signal != 0 &&
+	    (outcome.kind == OUTCOME_RAN ||
+		outcome.kind == OUTCOME_INTERRUPTED))
+		die_by_signal(outcome.signal, outcome.by_keyboard);
+	RLOCK_EXIT(status);
 }

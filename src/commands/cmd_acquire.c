@@ -14,7 +14,7 @@
 
 struct acquire {
 	const struct config *cfg;
-	struct outcome outcome;
+	struct outcome *outcome;
 	struct locks *locks;
 };
 
@@ -49,9 +49,9 @@ acquire_on_acquired(void *arg)
 	/* A signal may have arrived at the same moment as the lock.  Handle it before the token
 	 * is printed. */
 	loop_handle_pending_signals(locks_loop(a->locks));
-	if (a->outcome.kind != OUTCOME_INTERRUPTED &&
-	    print_token(a->cfg, &a->outcome) == 0) {
-		a->outcome.kind = OUTCOME_RAN;
+	if (a->outcome->kind != OUTCOME_INTERRUPTED &&
+	    print_token(a->cfg, a->outcome) == 0) {
+		a->outcome->kind = OUTCOME_RAN;
 		loop_stop(locks_loop(a->locks));
 	} else
 		locks_release(a->locks, NULL);
@@ -73,28 +73,22 @@ acquire_on_signal(void *arg, const struct signalfd_siginfo *info)
 	locks_handle_signal(a->locks, (int)info->ssi_signo);
 }
 
-struct ending
-cmd_acquire(const struct config *cfg)
+void
+cmd_acquire(const struct config *cfg, struct outcome *o)
 {
-	static const struct locks_handlers handlers = { .acquired =
-							    acquire_on_acquired,
-		.ended = acquire_on_released_or_gave_up };
-	struct acquire acquire = { .cfg = cfg }, *a = &acquire;
-	struct ending ending = { .status = 0 };
+	static const struct locks_handlers handlers = {
+		.acquired = acquire_on_acquired,
+		.ended = acquire_on_released_or_gave_up,
+	};
+	struct acquire a = { .cfg = cfg, .outcome = o };
 
-	exit_status_init_outcome(&a->outcome);
-	a->locks = locks_new(cfg, NULL, &a->outcome, &handlers, a);
-	if (a->locks != NULL) {
-		loop_set_signal_handler(locks_loop(a->locks), acquire_on_signal,
-		    a);
-		locks_start_acquiring(a->locks);
-		loop_run(locks_loop(a->locks));
+	if ((a.locks = locks_new(cfg, NULL, o, &handlers, &a)) != NULL) {
+		loop_set_signal_handler(locks_loop(a.locks), acquire_on_signal,
+		    &a);
+		locks_start_acquiring(a.locks);
+		loop_run(locks_loop(a.locks));
 	}
-	ending.status = exit_status_of_outcome(&a->outcome, cfg);
-	if (a->outcome.kind == OUTCOME_INTERRUPTED)
-		ending.signal = a->outcome.signal;
-	if (a->outcome.kind != OUTCOME_RAN)
-		message_outcome(cfg, &a->outcome);
-	locks_free(a->locks);
-	return ending;
+	if (o->kind != OUTCOME_RAN)
+		message_outcome(cfg, o);
+	locks_free(a.locks);
 }

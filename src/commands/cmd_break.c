@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * cmd_break: releases a lock that somebody else holds.
+ * cmd_break: releases a lock that somebody else holds, and notifies that holder.
+ *
+ * The holder would notice the loss at its next renewal, up to a third of the lease later.  To
+ * notify it at once, rlock makes the server close its connections.  The holder then connects again
+ * and tries to renew.  The connections are found by their name, rlock:HOST:PID.  If another process
+ * has the same name, its connections are closed too, which is harmless: it connects again.
  */
 #include "commands/commands.h"
 
@@ -9,29 +14,31 @@
 #include <string.h>
 
 #include "util/log.h"
-#include "protocol/answer.h"
-#include "redis/majority.h"
-#include "protocol/script.h"
-#include "commands/query.h"
-#include "output/messages.h"
-#include "run/client.h"
-#include "output/exit_status.h"
-#include "commands/notify_holders.h"
-#include "output/holder_text.h"
 #include "protocol/server_error.h"
+#include "redis/majority.h"
+#include "output/holder_text.h"
+#include "output/messages.h"
+#include "commands/query.h"
 
 #define NOBODY_HELD_IT 1 /* the exit status if nobody held the lock */
 
+/* A process that held the lock on one server.  With several servers, there is an entry for each
+ * server on which the process held it. */
+struct former_holder {
+	char token[TOKEN_MAX]; /* the holder's token, cut if it does not fit */
+	/* The name of its connections, or "" if this is not known. */
+	char connection_name[CONNECTION_NAME_MAX];
+	int server; /* where it held the lock: an index into the list of URLs */
+	bool notified; /* the server has closed a connection of this process */
+	bool printed;  /* --break has already shown this holder to the user */
+};
+
 struct breaking {
-	struct client client;
-	/* This copy of the options names only one server: the one that is being asked. */
-	struct config cfg;
-	struct outcome outcome;
-	int signal; /* the signal that ends rlock, or 0 */
-	struct former_holder *former_holders;
-	size_t count;
+	struct query query;
 	int server; /* the index of the server that is being asked */
 	int servers_without_lock; /* on how many servers nobody held the lock */
+	struct former_holder *former_holders;
+	size_t count;
 };
 
 /* Add the holders whose lock was broken on this server to b->former_holders.  The reply of
@@ -68,14 +75,16 @@ add_former_holders(struct breaking *b, const struct reply *reply,
 }
 
 static int
-break_on_answer(void *arg, const struct answer *answer, struct fault *fault)
+break_lock_on_server(struct breaking *b)
 {
-	const struct reply *reply = answer->reply;
-	struct breaking *b = arg;
-	struct fault not_notified;
+	struct fault *fault = &b->query.outcome->fault, not_notified;
+	const struct reply *reply;
 	const char *text;
 	size_t len;
 
+	if (query_ask(&b->query, LOCK_BREAK, NULL, NULL) == -1)
+		return -1;
+	reply = b->query.answer.reply;
 	switch (reply_int(reply_at(reply, 0), -1)) {
 	case VERDICT_OK:
 		if (answer_read_notify_error(reply_at(reply, 1), &not_notified))
@@ -93,46 +102,53 @@ break_on_answer(void *arg, const struct answer *answer, struct fault *fault)
 	return server_error_set_unexpected(fault);
 }
 
-static int
-break_lock_on_server(struct breaking *b)
+/* Make the server close the connections of a former holder.  `clients` is the reply to CLIENT LIST,
+ * with a line such as "id=3 addr=... name=rlock:web1:4711 ..." for each connection. */
+static void
+close_connections(struct query *q, struct former_holder *h, const char *clients)
 {
-	struct client *c = &b->client;
+	char field[CONNECTION_NAME_MAX + 8], id[24];
+	const char *const words[] = { "CLIENT", "KILL", "ID", id, NULL };
+	const char *line;
+	size_t len;
 
-	return query_run(c->loop, &b->cfg, c->quorum, &c->lock, LOCK_BREAK,
-	    break_on_answer, b, &b->signal, &b->outcome.fault);
+	snprintf(field, sizeof(field), " name=%s ", h->connection_name);
+	for (line = clients; *line != '\0'; line += len + (line[len] == '\n')) {
+		len = strcspn(line, "\n");
+		if (strncmp(line, "id=", 3) != 0 ||
+		    memmem(line, len, field, strlen(field)) == NULL)
+			continue;
+		snprintf(id, sizeof(id), "%.*s", (int)strcspn(line + 3, " "),
+		    line + 3);
+		/* The reply is the number of connections that the server has closed. */
+		if (reply_int(query_send_command(q, words), 0) > 0)
+			h->notified = true;
+	}
 }
 
-static int
+/* Notify the former holders on the current server.  Errors are ignored: a holder that is not
+ * notified notices the loss at its next renewal. */
+static void
 notify_holders_on_server(struct breaking *b)
 {
-	notify_holders(&b->client, &b->cfg, b->former_holders, b->count,
-	    b->server, &b->signal);
-	return 0;
-}
+	static const char *const words[] = { "CLIENT", "LIST", NULL };
+	struct former_holder *h;
+	const char *text;
+	char *clients = NULL;
+	size_t len;
 
-/* For each server in turn, set up b->client to talk to that server alone, and call fn.  Returns for
- * how many servers fn has succeeded. */
-static int
-for_each_server(struct breaking *b, const struct config *cfg,
-    int (*fn)(struct breaking *))
-{
-	int done = 0, status;
-
-	b->cfg = *cfg;
-	b->cfg.server_count = 1;
-	for (b->server = 0; b->server < cfg->server_count && b->signal == 0;
-	     b->server++) {
-		b->cfg.endpoint = *config_get_server(cfg, b->server);
-		status = client_init(&b->client, &b->cfg, NULL, NULL,
-		    &b->outcome.fault);
-		if (status == 0)
-			status = fn(b);
-		client_destroy(&b->client);
-		done += status == 0;
-		if (status == -1 && b->signal == 0 && cfg->server_count > 1)
-			message_server_left_out(b->outcome.fault.text);
+	for (h = b->former_holders; h < b->former_holders + b->count; h++) {
+		if (h->server != b->server || h->connection_name[0] == '\0')
+			continue;
+		if (clients == NULL) {
+			text = reply_text(query_send_command(&b->query, words),
+			    &len);
+			if (text == NULL || (clients = strdup(text)) == NULL)
+				return;
+		}
+		close_connections(&b->query, h, clients);
 	}
-	return done;
+	free(clients);
 }
 
 static void
@@ -181,41 +197,44 @@ print_former_holders(struct breaking *b)
  * the servers that have not been asked yet, and then acquire the lock again on those where it is
  * already broken.
  */
-static int
-break_lock_and_report(struct breaking *b, const struct config *cfg)
+int
+cmd_break(const struct config *cfg, struct outcome *o)
 {
-	int done = for_each_server(b, cfg, break_lock_on_server);
+	struct breaking b = { .count = 0 };
+	struct fault last_error = { .code = FAULT_NONE };
+	int i, status, answered = 0;
 
-	if (b->count > 0 && b->signal == 0)
-		(void)for_each_server(b, cfg, notify_holders_on_server);
-	print_former_holders(b);
-	if (done < majority_size(cfg->server_count))
+	for (i = 0; i < cfg->server_count && o->signal == 0; i++) {
+		b.server = i;
+		if ((status = query_open(&b.query, cfg,
+			 config_get_server(cfg, i), o)) == 0)
+			status = break_lock_on_server(&b);
+		query_close(&b.query);
+		if (status == 0) {
+			answered++;
+			continue;
+		}
+		last_error = o->fault;
+		if (o->signal == 0 && cfg->server_count > 1)
+			message_server_left_out(o->fault.text);
+	}
+	for (i = 0; i < cfg->server_count && b.count > 0 && o->signal == 0;
+	     i++) {
+		b.server = i;
+		if (query_open(&b.query, cfg, config_get_server(cfg, i), o) ==
+		    0)
+			notify_holders_on_server(&b);
+		query_close(&b.query);
+	}
+	print_former_holders(&b);
+	free(b.former_holders);
+	o->fault = last_error;
+	if (o->signal != 0 || answered < majority_size(cfg->server_count))
 		return -1;
-	if (b->servers_without_lock == done) {
-		b->outcome.status = NOBODY_HELD_IT;
-		message_not_held(&b->outcome.fault, "");
+	o->kind = OUTCOME_RAN;
+	if (b.servers_without_lock == answered) {
+		o->status = NOBODY_HELD_IT;
+		message_not_held(&o->fault, "");
 	}
 	return 0;
-}
-
-struct ending
-cmd_break(const struct config *cfg)
-{
-	struct breaking state = { 0 }, *b = &state;
-	struct ending ending = { .status = 0 };
-	struct outcome *o = &b->outcome;
-	int status;
-
-	exit_status_init_outcome(o);
-	status = break_lock_and_report(b, cfg);
-	if (b->signal != 0) {
-		o->kind = OUTCOME_INTERRUPTED;
-		o->signal = ending.signal = b->signal;
-	} else if (status == 0)
-		o->kind = OUTCOME_RAN;
-	else
-		log_say(LOG_LEVEL_NORMAL, "%s", o->fault.text);
-	ending.status = exit_status_of_outcome(o, cfg);
-	free(b->former_holders);
-	return ending;
 }

@@ -15,8 +15,6 @@
 #include "util/log.h"
 #include "commands/find_locks.h"
 #include "commands/query.h"
-#include "run/client.h"
-#include "output/exit_status.h"
 #include "output/job_text.h"
 #include "output/list_text.h"
 #include "output/status_text.h"
@@ -29,36 +27,24 @@
 #define PRINT_MIN_BYTES 65536
 
 struct status_command {
-	struct client client;
-	/* This is a copy of the options, because find_locks changes the server's address in it to
-	 * visit each server of a cluster. */
-	struct config cfg;
-	struct outcome outcome;
+	struct query query;
+	const struct config *cfg;
+	struct outcome *outcome;
 	struct buf text;
-	int signal;	/* the signal that ends rlock, or 0 */
 	size_t columns; /* the width of the terminal, or 0 if there is none */
 	size_t jobs;	/* how many jobs with --every were found so far */
 	bool head_printed; /* the column headings have been written */
 };
 
-static int
-run_query(struct status_command *l, enum lock_op op, query_fn fn)
-{
-	struct client *c = &l->client;
-
-	return query_run(c->loop, &l->cfg, c->quorum, &c->lock, op, fn, l,
-	    &l->signal, &l->outcome.fault);
-}
-
 /* If the output buffer has at least min_len bytes, print it and empty it. */
 static int
-flush_output(struct status_command *l, size_t min_len, struct fault *fault)
+flush_output(struct status_command *command, size_t min_len)
 {
-	if (l->text.len < min_len)
+	if (command->text.len < min_len)
 		return 0;
-	if (file_write_stdout(&l->text, fault) == -1)
+	if (file_write_stdout(&command->text, &command->outcome->fault) == -1)
 		return -1;
-	l->text.len = 0;
+	command->text.len = 0;
 	return 0;
 }
 
@@ -66,74 +52,62 @@ flush_output(struct status_command *l, size_t min_len, struct fault *fault)
 
 /* --status: write the lock's status to the output buffer, and set the exit status. */
 static int
-status_on_lock_status(void *arg, const struct answer *answer,
-    struct fault *fault)
+status_on_lock_status(void *arg, const struct answer *answer)
 {
-	struct status_command *l = arg;
+	struct status_command *command = arg;
 	const struct lock_status *s = &answer->status;
 
-	(void)fault;
-	l->outcome.status = s->mode == LOCK_STATUS_FREE ? FOUND_NOTHING : 0;
-	if (l->cfg.json)
-		status_text_put_json(&l->text, l->cfg.key, s);
+	command->outcome->status =
+	    s->mode == LOCK_STATUS_FREE ? FOUND_NOTHING : 0;
+	if (command->cfg->json)
+		status_text_put_json(&command->text, command->cfg->key, s);
 	else
-		status_text_put_lock(&l->text, l->cfg.key, s);
+		status_text_put_lock(&command->text, command->cfg->key, s);
 	return 0;
 }
 
 /* --runs: write a line to the output buffer for each run that the server remembers. */
 static int
-status_on_runs(void *arg, const struct answer *answer, struct fault *fault)
+status_on_runs(void *arg, const struct answer *answer)
 {
-	struct status_command *l = arg;
+	struct status_command *command = arg;
 	const struct lock_status *s = &answer->status;
 	size_t i;
 
-	(void)fault;
 	if (s->run_count == 0) {
-		l->outcome.status = FOUND_NOTHING;
+		command->outcome->status = FOUND_NOTHING;
 		log_say(LOG_LEVEL_NORMAL,
 		    "the server remembers no run of this job (it remembers only runs with --history)");
-	} else if (!l->cfg.json)
-		job_text_put_history_header(&l->text);
+	} else if (!command->cfg->json)
+		job_text_put_history_header(&command->text);
 	for (i = 0; i < s->run_count; i++)
-		if (l->cfg.json)
-			job_text_put_run_json(&l->text, l->cfg.key,
+		if (command->cfg->json)
+			job_text_put_run_json(&command->text, command->cfg->key,
 			    &s->runs[i]);
 		else
-			job_text_put_history_line(&l->text, l->columns,
-			    &s->runs[i]);
-	return 0;
-}
-
-static int
-forget_job_on_answer(void *arg, const struct answer *answer,
-    struct fault *fault)
-{
-	struct status_command *l = arg;
-
-	if (reply_error(answer->reply) != NULL) {
-		(void)server_error_explain(reply_error(answer->reply), fault);
-		return -1;
-	}
-	if (reply_int(answer->reply, 0) == 0) {
-		l->outcome.status = FOUND_NOTHING;
-		log_say(LOG_LEVEL_NORMAL,
-		    "the server remembers nothing about this job");
-	}
+			job_text_put_history_line(&command->text,
+			    command->columns, &s->runs[i]);
 	return 0;
 }
 
 /* --forget: delete the job's last success and the history of its runs from the server. */
 static int
-forget_job(struct status_command *l)
+forget_job(struct status_command *command)
 {
-	const struct keys *keys = &l->client.lock.keys;
+	const struct keys *keys = &command->query.client.lock.keys;
 	const char *const words[] = { "DEL", keys->job, keys->runs, keys->done,
 		NULL };
+	const struct reply *deleted =
+	    query_send_command(&command->query, words);
 
-	l->client.lock.words = words;
-	return run_query(l, LOCK_REDIS_COMMAND, forget_job_on_answer);
+	if (deleted == NULL)
+		return -1;
+	if (reply_int(deleted, 0) == 0) {
+		command->outcome->status = FOUND_NOTHING;
+		log_say(LOG_LEVEL_NORMAL,
+		    "the server remembers nothing about this job");
+	}
+	return 0;
 }
 
 /* --- many locks ------------------------------------------------------------ */
@@ -142,69 +116,74 @@ forget_job(struct status_command *l)
  * With an empty --prefix, the search also finds the keys of other programs
  * (LOCK_STATUS_FOREIGN).  Of those, --list shows only strings, which may be locks, too. */
 static bool
-belongs_in_list(const struct status_command *l, const struct lock_status *s)
+belongs_in_list(const struct status_command *command,
+    const struct lock_status *s)
 {
 	if (s->mode == LOCK_STATUS_FREE)
 		return s->run_count > 0;
-	return s->mode != LOCK_STATUS_FOREIGN || l->cfg.prefix[0] != '\0' ||
-	    strcmp(s->type, "string") == 0;
+	return s->mode != LOCK_STATUS_FOREIGN ||
+	    command->cfg->prefix[0] != '\0' || strcmp(s->type, "string") == 0;
 }
 
 /* --list: print a line for this lock. */
 static int
 status_on_listed_lock(void *arg, const struct find_locks_facts *facts,
-    const char *key, const struct lock_status *s, struct fault *fault)
+    const char *key, const struct lock_status *s)
 {
-	struct status_command *l = arg;
+	struct status_command *command = arg;
 
-	if (!belongs_in_list(l, s))
+	if (!belongs_in_list(command, s))
 		return 0;
-	if (l->cfg.json)
-		status_text_put_json(&l->text, key, s);
+	if (command->cfg->json)
+		status_text_put_json(&command->text, key, s);
 	else {
-		if (!l->head_printed)
-			list_text_put_header(&l->text, facts->width,
+		if (!command->head_printed)
+			list_text_put_header(&command->text, facts->width,
 			    facts->has_extra_key);
-		list_text_put_lock(&l->text, key, facts->width, l->columns, s);
+		list_text_put_lock(&command->text, key, facts->width,
+		    command->columns, s);
 	}
-	l->head_printed = true;
-	return flush_output(l, PRINT_MIN_BYTES, fault);
+	command->head_printed = true;
+	return flush_output(command, PRINT_MIN_BYTES);
 }
 
 /* --overdue: print a line for this job if it is overdue. */
 static int
 status_on_listed_job(void *arg, const struct find_locks_facts *facts,
-    const char *key, const struct lock_status *s, struct fault *fault)
+    const char *key, const struct lock_status *s)
 {
-	struct status_command *l = arg;
+	struct status_command *command = arg;
 
-	l->jobs += s->job.every_ms > 0;
+	command->jobs += s->job.every_ms > 0;
 	if (!job_is_overdue(&s->job, s->now_ms))
 		return 0;
-	l->outcome.status = IS_OVERDUE;
-	if (l->cfg.json)
-		job_text_put_overdue_json(&l->text, key, s);
+	command->outcome->status = IS_OVERDUE;
+	if (command->cfg->json)
+		job_text_put_overdue_json(&command->text, key, s);
 	else {
-		if (!l->head_printed)
-			job_text_put_overdue_header(&l->text, facts->width);
-		job_text_put_overdue_line(&l->text, key, facts->width,
-		    l->columns, s);
+		if (!command->head_printed)
+			job_text_put_overdue_header(&command->text,
+			    facts->width);
+		job_text_put_overdue_line(&command->text, key, facts->width,
+		    command->columns, s);
 	}
-	l->head_printed = true;
-	return flush_output(l, PRINT_MIN_BYTES, fault);
+	command->head_printed = true;
+	return flush_output(command, PRINT_MIN_BYTES);
 }
 
 static int
-list_overdue(struct status_command *l)
+list_overdue(struct status_command *command)
 {
-	if (find_locks(&l->client, &l->cfg, "job", false, status_on_listed_job,
-		l, &l->signal, &l->outcome.fault) == -1)
+	if (find_locks(&command->query, "job", false, status_on_listed_job,
+		command) == -1)
 		return -1;
-	if (l->jobs == 0) {
-		l->outcome.status = FOUND_NOTHING;
+	if (command->jobs == 0) {
+		command->outcome->status = FOUND_NOTHING;
 		log_say(LOG_LEVEL_NORMAL,
 		    "the server has no record of a job with --every%s (has it lost its data?)",
-		    l->cfg.pattern == NULL ? "" : " that matches the pattern");
+		    command->cfg->pattern == NULL ?
+			"" :
+			" that matches the pattern");
 	}
 	return 0;
 }
@@ -212,54 +191,49 @@ list_overdue(struct status_command *l)
 /* -------------------------------------------------------------------------- */
 
 static int
-run_requested_action(struct status_command *l)
+run_requested_action(struct status_command *command)
 {
 	struct winsize size = { 0 };
 
 	if (isatty(STDOUT_FILENO) &&
 	    ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0)
-		l->columns = size.ws_col;
-	switch (l->cfg.verb) {
+		command->columns = size.ws_col;
+	switch (command->cfg->verb) {
 	case VERB_LIST:
-		return find_locks(&l->client, &l->cfg, "runs", true,
-		    status_on_listed_lock, l, &l->signal, &l->outcome.fault);
+		return find_locks(&command->query, "runs", true,
+		    status_on_listed_lock, command);
 	case VERB_OVERDUE:
-		return list_overdue(l);
+		return list_overdue(command);
 	case VERB_RUNS:
-		l->client.lock.job.history = CONFIG_HISTORY_MAX;
-		return run_query(l, LOCK_STATUS, status_on_runs);
+		command->query.client.lock.job.history = CONFIG_HISTORY_MAX;
+		return query_ask(&command->query, LOCK_STATUS, status_on_runs,
+		    command);
 	case VERB_FORGET:
-		return forget_job(l);
+		return forget_job(command);
 	default:
-		return run_query(l, LOCK_STATUS, status_on_lock_status);
+		return query_ask(&command->query, LOCK_STATUS,
+		    status_on_lock_status, command);
 	}
 }
 
 /* Carries out --status, --runs, --list, --overdue or --forget, as cfg->verb says. */
-struct ending
-cmd_status(const struct config *cfg)
+int
+cmd_status(const struct config *cfg, struct outcome *o)
 {
-	struct status_command state = { .cfg = *cfg }, *l = &state;
-	struct ending ending = { .status = 0 };
-	struct outcome *o = &l->outcome;
+	struct status_command command = { .cfg = cfg, .outcome = o };
 
-	exit_status_init_outcome(o);
-	if (client_init(&l->client, &l->cfg, NULL, NULL, &o->fault) == 0 &&
-	    run_requested_action(l) == 0 && flush_output(l, 0, &o->fault) == 0)
+	if (query_open(&command.query, cfg, NULL, o) == 0 &&
+	    run_requested_action(&command) == 0 &&
+	    flush_output(&command, 0) == 0)
 		o->kind = OUTCOME_RAN;
-	else if (l->signal != 0) {
-		o->kind = OUTCOME_INTERRUPTED;
-		o->signal = ending.signal = l->signal;
-	} else if (o->fault.saved_errno == EPIPE &&
+	else if (o->signal == 0 && o->fault.saved_errno == EPIPE &&
 	    o->fault.code == FAULT_SYSTEM) {
 		/* The program that reads the output has closed the pipe.  End by SIGPIPE, as
 		 * other programs do. */
 		o->kind = OUTCOME_INTERRUPTED;
-		o->signal = ending.signal = SIGPIPE;
-	} else
-		log_say(LOG_LEVEL_NORMAL, "%s", o->fault.text);
-	ending.status = exit_status_of_outcome(o, cfg);
-	buf_free(&l->text);
-	client_destroy(&l->client);
-	return ending;
+		o->signal = SIGPIPE;
+	}
+	buf_free(&command.text);
+	query_close(&command.query);
+	return o->kind == OUTCOME_RAN ? 0 : -1;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * commands: the actions, such as --status, that rlock performs instead of running a command under a
- * lock.  Each returns the exit status, or the signal by which rlock has to kill itself.
+ * lock.  Each sets *o, which exit_status_init_outcome has prepared, to how it has ended.
  */
 #ifndef RLOCK_COMMANDS_H
 #define RLOCK_COMMANDS_H
@@ -9,10 +9,15 @@
 #include "options/config.h"
 #include "output/exit_status.h"
 
-struct ending cmd_acquire(const struct config *cfg);
-struct ending cmd_renew_release(const struct config *cfg);
+/* --acquire.  As a run does, it prints the reason if it does not get the lock. */
+void cmd_acquire(const struct config *cfg, struct outcome *o);
+
+/* The next three functions return 0, or -1 if they were interrupted or have failed.  After a
+ * failure, the caller has to print o->fault. */
+int cmd_renew_release(const struct config *cfg, struct outcome *o);
+int cmd_break(const struct config *cfg, struct outcome *o);
+
 /* --status, --runs, --list, --overdue, --forget */
-struct ending cmd_status(const struct config *cfg);
-struct ending cmd_break(const struct config *cfg);
+int cmd_status(const struct config *cfg, struct outcome *o);
 
 #endif

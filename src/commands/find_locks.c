@@ -10,8 +10,8 @@
 #include <string.h>
 
 #include "util/text.h"
-#include "commands/query.h"
 #include "protocol/keys.h"
+#include "redis/discovery.h"
 
 struct name {
 	char *text;
@@ -19,20 +19,19 @@ struct name {
 };
 
 struct node {
-	char host[256];
+	char host[DISCOVERY_HOST_MAX];
 	int port;
 };
 
 struct list {
-	struct client *client;
-	struct config *cfg; /* its endpoint is the server being asked */
+	struct query *query;
+	const struct config *cfg; /* the options in `query` */
 	/* Selects the locks to list by an extra key that stays on the server after their release.
 	 * "job" selects the locks used with --every, and "runs" those used with --history. */
 	const char *extra_key;
 	bool also_held; /* also list the locks that somebody holds */
 	find_locks_fn fn;
 	void *arg;
-	int *signal;
 	struct fault *fault;
 	struct find_locks_facts facts;
 	struct name *names;
@@ -43,15 +42,6 @@ struct list {
 	size_t at; /* the index of the next name to report */
 	struct lock batch[SERVER_BATCH_MAX];
 };
-
-static int
-run_query(struct list *l, enum lock_op op, query_fn fn)
-{
-	struct client *c = l->client;
-
-	return query_run(c->loop, l->cfg, c->quorum, &c->lock, op, fn, l,
-	    l->signal, l->fault);
-}
 
 /* --- finding the locks ----------------------------------------------------- */
 
@@ -93,17 +83,17 @@ add_lock_of_scanned_key(struct list *l, const char *name)
 }
 
 static int
-list_on_scan(void *arg, const struct answer *answer, struct fault *fault)
+list_on_scan(void *arg, const struct answer *answer)
 {
 	struct list *l = arg;
 	const char *name = answer->names.data;
 	const char *end = name + answer->names.len;
 
-	memcpy(l->client->lock.redis_arg, answer->cursor,
+	memcpy(l->query->client.lock.cursor, answer->cursor,
 	    sizeof(answer->cursor));
 	for (; name < end; name += strlen(name) + 1)
 		if (add_lock_of_scanned_key(l, name) == -1)
-			return fault_set_no_memory(fault);
+			return fault_set_no_memory(l->fault);
 	return 0;
 }
 
@@ -165,18 +155,19 @@ make_scan_pattern(const struct config *cfg, struct buf *out)
 static int
 scan_for_names(struct list *l)
 {
-	struct lock *lock = &l->client->lock;
+	struct lock *lock = &l->query->client.lock;
 	struct buf pattern = { 0 };
 	int status;
 
 	lock->pattern = make_scan_pattern(l->cfg, &pattern);
-	strcpy(lock->redis_arg, "0");
+	strcpy(lock->cursor, "0");
 	if (lock->pattern == NULL)
 		status = fault_set_no_memory(l->fault);
 	else
 		do
-			status = run_query(l, LOCK_SCAN, list_on_scan);
-		while (status == 0 && strcmp(lock->redis_arg, "0") != 0);
+			status =
+			    query_ask(l->query, LOCK_SCAN, list_on_scan, l);
+		while (status == 0 && strcmp(lock->cursor, "0") != 0);
 	buf_free(&pattern);
 	return status;
 }
@@ -184,19 +175,18 @@ scan_for_names(struct list *l)
 /* --- asking for their status ----------------------------------------------- */
 
 static int
-list_on_status(void *arg, const struct answer *answer, struct fault *fault)
+list_on_status(void *arg, const struct answer *answer)
 {
 	struct list *l = arg;
 
-	return l->fn(l->arg, &l->facts, l->names[l->at++].text, &answer->status,
-	    fault);
+	return l->fn(l->arg, &l->facts, l->names[l->at++].text,
+	    &answer->status);
 }
 
 /* Ask for the status of up to SERVER_BATCH_MAX locks at once, and call l->fn for each. */
 static int
 query_next_status_batch(struct list *l)
 {
-	struct client *c = l->client;
 	size_t i, n = 0;
 	int status = 0;
 
@@ -210,8 +200,8 @@ query_next_status_batch(struct list *l)
 	if (status == -1)
 		fault_set_no_memory(l->fault);
 	else
-		status = query_run_each(c->loop, l->cfg, c->quorum, l->batch, n,
-		    LOCK_STATUS, list_on_status, l, l->signal, l->fault);
+		status = query_ask_about_locks(l->query, l->batch, n,
+		    LOCK_STATUS, list_on_status, l);
 	for (i = 0; i < n; i++)
 		keys_destroy(&l->batch[i].keys);
 	return status;
@@ -220,63 +210,55 @@ query_next_status_batch(struct list *l)
 /* --- the nodes of a cluster ------------------------------------------------ */
 
 /* Add each primary of the cluster to l->nodes, once.  The reply to CLUSTER SLOTS lists ranges of
- * hash slots as {first, last, {host, port, ...}, ...}, where the first host is the primary.  A node
- * that does not know its own address sends "" or "?", which means the host that rlock has asked. */
+ * hash slots as {first, last, {host, port, ...}, ...}, where the first host is the primary. */
 static int
-list_on_cluster_slots(void *arg, const struct answer *answer,
-    struct fault *fault)
+find_primaries_of_cluster(struct list *l)
 {
-	const struct reply *reply = answer->reply;
-	struct list *l = arg;
-	const struct reply *at;
+	static const char *const words[] = { "CLUSTER", "SLOTS", NULL };
+	const struct reply *slots = query_send_command(l->query, words), *at;
 	struct node node, *more;
-	const char *host;
-	size_t i, len;
+	size_t i;
 	int k;
 
-	for (i = 0; i < reply_count(reply); i++) {
-		at = reply_at(reply_at(reply, i), 2);
-		host = reply_text(reply_at(at, 0), &len);
-		if (len == 0 || (len == 1 && *host == '?')) {
-			host = answer->host;
-			len = strlen(host);
-		}
-		memset(&node, 0, sizeof(node));
-		node.port = (int)reply_int(reply_at(at, 1), 0);
-		if (len >= sizeof(node.host) || node.port <= 0)
+	if (slots == NULL)
+		return -1;
+	for (i = 0; i < reply_count(slots); i++) {
+		at = reply_at(reply_at(slots, i), 2);
+		if (discovery_read_address(reply_at(at, 0), reply_at(at, 1),
+			l->query->answer.host, node.host, &node.port) == -1)
 			continue;
-		memcpy(node.host, host, len);
 		for (k = 0; k < l->node_count; k++)
-			if (memcmp(&l->nodes[k], &node, sizeof(node)) == 0)
+			if (l->nodes[k].port == node.port &&
+			    strcmp(l->nodes[k].host, node.host) == 0)
 				break;
 		if (k < l->node_count)
 			continue;
 		more = realloc(l->nodes, (size_t)(k + 1) * sizeof(*more));
 		if (more == NULL)
-			return fault_set_no_memory(fault);
+			return fault_set_no_memory(l->fault);
 		l->nodes = more;
 		l->nodes[l->node_count++] = node;
 	}
 	if (l->node_count == 0)
-		return fault_set(fault, FAULT_UNFIT, 0,
-		    "cannot list the nodes of the cluster: %.200s",
-		    reply_error(reply) != NULL ? reply_error(reply) :
-						 "it has no slots");
+		return fault_set(l->fault, FAULT_UNFIT, 0,
+		    "cannot list the nodes of the cluster: it has no slots");
 	return 0;
 }
 
-/* Replace the client by one for node i of the cluster. */
+/* Send all further requests to primary number i of the cluster. */
 static int
-switch_client_to_node(struct list *l, int i)
+switch_to_node(struct list *l, int i)
 {
+	struct endpoint server = l->cfg->endpoint;
+
 	l->node = i;
 	if (l->nodes == NULL)
-		return 0; /* without a cluster, the client stays the same */
-	l->cfg->endpoint.kind = ENDPOINT_TCP;
-	l->cfg->endpoint.host = l->nodes[i].host;
-	l->cfg->endpoint.port = l->nodes[i].port;
-	client_destroy(l->client);
-	return client_init(l->client, l->cfg, NULL, NULL, l->fault);
+		return 0; /* without a cluster, the server stays the same */
+	server.kind = ENDPOINT_TCP;
+	server.host = l->nodes[i].host;
+	server.port = l->nodes[i].port;
+	query_close(l->query);
+	return query_open(l->query, l->cfg, &server, l->query->outcome);
 }
 
 static int
@@ -285,7 +267,7 @@ list_locks_of_all_nodes(struct list *l)
 	int i, status = 0;
 
 	for (i = 0; status == 0 && i < l->node_count; i++) {
-		status = switch_client_to_node(l, i);
+		status = switch_to_node(l, i);
 		if (status == 0)
 			status = scan_for_names(l);
 	}
@@ -293,46 +275,39 @@ list_locks_of_all_nodes(struct list *l)
 		sort_and_deduplicate_names(l);
 	while (status == 0 && l->at < l->count) {
 		if (l->names[l->at].node != l->node)
-			status = switch_client_to_node(l, l->names[l->at].node);
+			status = switch_to_node(l, l->names[l->at].node);
 		if (status == 0)
 			status = query_next_status_batch(l);
 	}
 	return status;
 }
 
-/* Call fn with the status of each lock that matches cfg->pattern and was used with --every (if
- * extra_key is "job") or --history ("runs").  With also_held, include the matching locks that
- * somebody holds.  For a cluster, this changes *client and *cfg to reach each node. */
+/* Call fn with the status of each lock that matches the user's pattern and was used with --every
+ * (if extra_key is "job") or --history ("runs").  With also_held, include the matching locks that
+ * somebody holds.  For a cluster, this changes *query to reach each primary. */
 int
-find_locks(struct client *client, struct config *cfg, const char *extra_key,
-    bool also_held, find_locks_fn fn, void *arg, int *signal,
-    struct fault *fault)
+find_locks(struct query *query, const char *extra_key, bool also_held,
+    find_locks_fn fn, void *arg)
 {
-	static const char *const slots[] = { "CLUSTER", "SLOTS", NULL };
-	struct list state, *l = &state;
+	struct list l = { .query = query,
+		.cfg = &query->cfg,
+		.extra_key = extra_key,
+		.also_held = also_held,
+		.fn = fn,
+		.arg = arg,
+		.fault = &query->outcome->fault };
 	int status = 0;
 	size_t i;
 
-	memset(l, 0, sizeof(*l));
-	l->client = client;
-	l->cfg = cfg;
-	l->extra_key = extra_key;
-	l->also_held = also_held;
-	l->fn = fn;
-	l->arg = arg;
-	l->signal = signal;
-	l->fault = fault;
-	if (cfg->endpoint.kind == ENDPOINT_CLUSTER) {
-		client->lock.words = slots;
-		status =
-		    run_query(l, LOCK_REDIS_COMMAND, list_on_cluster_slots);
-	} else
-		l->node_count = 1;
+	if (l.cfg->endpoint.kind == ENDPOINT_CLUSTER)
+		status = find_primaries_of_cluster(&l);
+	else
+		l.node_count = 1;
 	if (status == 0)
-		status = list_locks_of_all_nodes(l);
-	for (i = 0; i < l->count; i++)
-		free(l->names[i].text);
-	free(l->names);
-	free(l->nodes);
+		status = list_locks_of_all_nodes(&l);
+	for (i = 0; i < l.count; i++)
+		free(l.names[i].text);
+	free(l.names);
+	free(l.nodes);
 	return status;
 }

@@ -12,8 +12,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "protocol/lock_status.h"
-#include "run/client.h"
+#include "commands/query.h"
 
 /* What is known about the whole list before the first lock is reported. */
 struct find_locks_facts {
@@ -22,21 +21,20 @@ struct find_locks_facts {
 				   was passed to find_locks as extra_key */
 };
 
-/* Called for each lock, with its name in `key`.  It returns 0, or -1 and a fault to stop. */
+/* Called for each lock, with its name in `key`.  It returns 0, or -1 and sets the fault of the
+ * query's outcome to end the search. */
 typedef int (*find_locks_fn)(void *arg, const struct find_locks_facts *facts,
-    const char *key, const struct lock_status *status, struct fault *fault);
+    const char *key, const struct lock_status *status);
 
 /*
- * Call fn for each lock that matches cfg->pattern and has the selected extra key.  If
+ * Call fn for each lock that matches the user's pattern and has the selected extra key.  If
  * also_held is set, also call fn for the matching locks that somebody holds.  The locks are
  * sorted by name; in a cluster, separately for each primary.
  *
- * The caller must have called client_init with *client and cfg.  In a cluster, this function
- * changes cfg and *client to talk to one primary after the other.  Returns 0, or -1 and a fault.
- * If a signal has interrupted the search, *signal is set to its number.
+ * The caller must have opened the query.  In a cluster, this function changes it to talk to one
+ * primary after the other.  Returns 0, or -1 if a request has failed or was interrupted.
  */
-int find_locks(struct client *client, struct config *cfg,
-    const char *extra_key, bool also_held, find_locks_fn fn, void *arg, int *signal,
-    struct fault *fault);
+int find_locks(struct query *query, const char *extra_key, bool also_held,
+    find_locks_fn fn, void *arg);
 
 #endif

@@ -1,34 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 #include "commands/query.h"
 
-#include "util/system.h"
 #include "util/signals.h"
+#include "util/system.h"
+#include "redis/resp.h"
 #include "lock/backoff.h"
 
-struct query {
-	struct loop *loop;
-	const struct config *cfg;
-	struct quorum *quorum;
-	struct lock *next_lock; /* the first lock without an answer */
-	size_t unanswered;	/* how many locks have no answer yet */
-	enum lock_op op;
-	query_fn fn;
-	void *arg;
-	struct fault *fault;
-	struct loop_timer retry_timer;
-	int64_t deadline; /* when to stop repeating a failed request */
-	int64_t failures;
-	int signal;
-	int status;
-};
-
 static void
-end_query(struct query *q, int status)
+end_request(struct query *q, bool failed)
 {
-	q->status = status;
-	loop_timer_clear(q->loop, &q->retry_timer);
-	quorum_cancel_question(q->quorum);
-	loop_stop(q->loop);
+	q->failed = failed;
+	loop_timer_clear(q->client.loop, &q->retry_timer);
+	quorum_cancel_question(q->client.quorum);
+	loop_stop(q->client.loop);
 }
 
 static void
@@ -36,8 +20,8 @@ ask_about_unanswered_locks(void *arg)
 {
 	struct query *q = arg;
 
-	quorum_ask_about_locks(q->quorum, q->next_lock, q->unanswered, q->op,
-	    q->cfg->command_timeout_ms);
+	quorum_ask_about_locks(q->client.quorum, q->next_lock, q->unanswered,
+	    q->op, q->cfg.command_timeout_ms);
 }
 
 static void
@@ -46,42 +30,53 @@ retry_later_or_give_up(struct query *q)
 	int64_t at = system_now_plus(backoff_connect_pause_ms(++q->failures));
 
 	if (at >= q->deadline)
-		end_query(q, -1);
+		end_request(q, true);
 	else
-		loop_timer_set(q->loop, &q->retry_timer, at);
+		loop_timer_set(q->client.loop, &q->retry_timer, at);
 }
 
-static void
-advance_to_next_lock_or_finish(struct query *q)
+/* Copy the answer to q->answer, since the original is freed after query_on_answer.  The server's
+ * reply is copied only for the operations whose caller reads it.  Returns 0, or -1 and a fault. */
+static int
+store_answer(struct query *q, const struct answer *answer)
 {
-	q->next_lock++;
-	q->failures = 0;
-	q->deadline = system_now_plus(q->cfg->connect_timeout_ms);
-	if (--q->unanswered == 0)
-		end_query(q, 0);
+	bool needs_reply = q->op == LOCK_REDIS_COMMAND || q->op == LOCK_BREAK;
+
+	resp_free_reply(q->reply);
+	q->reply = needs_reply ? resp_copy_reply(answer->reply) : NULL;
+	q->answer = *answer;
+	q->answer.reply = q->reply;
+	if (needs_reply && q->reply == NULL)
+		return fault_set_no_memory(&q->outcome->fault);
+	return 0;
 }
 
 static void
 query_on_answer(void *arg, const struct answer *answer)
 {
 	struct query *q = arg;
-	/* LOCK_REDIS_COMMAND sends a command of the caller's choice.  If the server answers with an
-	 * error, the query has not failed: q->fn gets that answer, too. */
-	bool failed = answer->verdict == VERDICT_ERROR &&
-	    answer->op != LOCK_REDIS_COMMAND;
 
-	if (failed)
-		*q->fault = answer->fault;
-	if (!failed && q->fn(q->arg, answer, q->fault) == 0)
-		advance_to_next_lock_or_finish(q);
-	else if (failed && answer->fault.code == FAULT_UNAVAILABLE) {
+	if (answer->verdict == VERDICT_ERROR && !q->accepts_errors) {
+		q->outcome->fault = answer->fault;
+		if (answer->fault.code != FAULT_UNAVAILABLE) {
+			end_request(q, true);
+			return;
+		}
 		/* The requests for the remaining locks will be sent again, too.  Disconnect, so
 		 * that rlock does not receive two answers for any of them. */
 		if (q->unanswered > 1)
-			quorum_disconnect(q->quorum);
+			quorum_disconnect(q->client.quorum);
 		retry_later_or_give_up(q);
-	} else
-		end_query(q, -1);
+	} else if (store_answer(q, answer) == -1 ||
+	    (q->fn != NULL && q->fn(q->arg, answer) == -1))
+		end_request(q, true);
+	else {
+		q->next_lock++;
+		q->failures = 0;
+		q->deadline = system_now_plus(q->cfg.connect_timeout_ms);
+		if (--q->unanswered == 0)
+			end_request(q, false);
+	}
 }
 
 static void
@@ -89,19 +84,19 @@ query_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 {
 	struct query *q = arg;
 
-	*q->fault = *fault;
-	quorum_disconnect(q->quorum);
+	q->outcome->fault = *fault;
+	quorum_disconnect(q->client.quorum);
 	if ((why == SERVER_LOGIN && fault->code != FAULT_UNAVAILABLE) ||
 	    (why == SERVER_NOT_CONNECTED &&
 		(fault->code == FAULT_REFUSED || fault->code == FAULT_UNFIT)))
-		end_query(q, -1);
+		end_request(q, true);
 	else if (q->op == LOCK_BREAK &&
 	    (why == SERVER_BROKEN || why == SERVER_TIMEOUT)) {
 		/* The server may have carried out --break, and the lock may have a new holder.  Do
 		 * not try again: that would take the lock from this holder, too. */
-		fault_prefix(q->fault,
+		fault_prefix(&q->outcome->fault,
 		    "cannot tell whether the lock was broken (check with --status)");
-		end_query(q, -1);
+		end_request(q, true);
 	} else
 		retry_later_or_give_up(q);
 }
@@ -113,48 +108,71 @@ query_on_signal(void *arg, const struct signalfd_siginfo *info)
 
 	if (signal_effect_on_self((int)info->ssi_signo) != SIGNAL_TERMINATES)
 		return;
-	q->signal = (int)info->ssi_signo;
-	fault_set(q->fault, FAULT_NONE, 0, "interrupted");
-	end_query(q, -1);
+	q->outcome->kind = OUTCOME_INTERRUPTED;
+	q->outcome->signal = (int)info->ssi_signo;
+	end_request(q, true);
 }
 
-/* Send the request `op` for this lock, wait for the answer, and pass it to fn.  Returns 0, or -1
- * and a fault.  *signal is set to the signal that has interrupted the wait, or to 0. */
+/* Prepare to send requests to `server`, or to all servers of cfg if it is NULL. */
 int
-query_run(struct loop *loop, const struct config *cfg, struct quorum *quorum,
-    struct lock *lock, enum lock_op op, query_fn fn, void *arg, int *signal,
-    struct fault *fault)
+query_open(struct query *q, const struct config *cfg,
+    const struct endpoint *server, struct outcome *outcome)
 {
-	return query_run_each(loop, cfg, quorum, lock, 1, op, fn, arg, signal,
-	    fault);
+	*q = (struct query) { .cfg = *cfg, .outcome = outcome };
+	if (server != NULL) {
+		q->cfg.endpoint = *server;
+		q->cfg.server_count = 1;
+	}
+	loop_timer_init(&q->retry_timer, ask_about_unanswered_locks, q);
+	q->failed =
+	    client_init(&q->client, &q->cfg, NULL, NULL, &outcome->fault) == -1;
+	return q->failed ? -1 : 0;
+}
+
+void
+query_close(struct query *q)
+{
+	client_destroy(&q->client);
+	resp_free_reply(q->reply);
 }
 
 /* Send the request `op` for all these locks at once, wait for the answers, and pass each to fn.
  * If the server is unreachable, try again for up to --connect-timeout. */
 int
-query_run_each(struct loop *loop, const struct config *cfg,
-    struct quorum *quorum, struct lock *locks, size_t count, enum lock_op op,
-    query_fn fn, void *arg, int *signal, struct fault *fault)
+query_ask_about_locks(struct query *q, struct lock *locks, size_t count,
+    enum lock_op op, query_fn fn, void *arg)
 {
 	static const struct server_handlers handlers = {
 		.answer = query_on_answer, .failed = query_on_failed
 	};
-	struct query q = { .loop = loop,
-		.cfg = cfg,
-		.quorum = quorum,
-		.next_lock = locks,
-		.unanswered = count,
-		.op = op,
-		.fn = fn,
-		.arg = arg,
-		.fault = fault };
 
-	q.deadline = system_now_plus(cfg->connect_timeout_ms);
-	loop_timer_init(&q.retry_timer, ask_about_unanswered_locks, &q);
-	loop_set_signal_handler(loop, query_on_signal, &q);
-	quorum_set_handlers(quorum, &handlers, &q);
-	ask_about_unanswered_locks(&q);
-	loop_run(loop);
-	*signal = q.signal;
-	return q.status;
+	if (q->failed)
+		return -1;
+	q->op = op;
+	q->next_lock = locks;
+	q->unanswered = count;
+	q->fn = fn;
+	q->arg = arg;
+	q->deadline = system_now_plus(q->cfg.connect_timeout_ms);
+	loop_set_signal_handler(q->client.loop, query_on_signal, q);
+	quorum_set_handlers(q->client.quorum, &handlers, q);
+	ask_about_unanswered_locks(q);
+	loop_run(q->client.loop);
+	return q->failed ? -1 : 0;
+}
+
+/* Send the request `op` for the lock that the user has named, and wait for the answer. */
+int
+query_ask(struct query *q, enum lock_op op, query_fn fn, void *arg)
+{
+	return query_ask_about_locks(q, &q->client.lock, 1, op, fn, arg);
+}
+
+/* Send a Redis command, such as INFO, and wait.  Returns the reply, or NULL after a failure. */
+const struct reply *
+query_send_command(struct query *q, const char *const *words)
+{
+	q->client.lock.words = words;
+	return query_ask(q, LOCK_REDIS_COMMAND, NULL, NULL) == 0 ? q->reply :
+								   NULL;
 }

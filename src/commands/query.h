@@ -2,45 +2,63 @@
 /*
  * query: sends a request to a server, and waits for the answer.  This is for actions such as
  * --status or --release, which neither run a command nor wait for a lock.
- */
-#ifndef RLOCK_QUERY_H
-#define RLOCK_QUERY_H
-
-#include "util/fault.h"
-#include "protocol/request.h"
-#include "protocol/answer.h"
-#include "util/loop.h"
-#include "redis/quorum.h"
-#include "options/config.h"
-
-/* Receives the answer to a query.  Returns 0, or -1 with a fault to make the query fail. */
-typedef int (*query_fn)(void *arg, const struct answer *answer,
-    struct fault *fault);
-
-/*
- * Send the request `op` for this lock, wait for the answer, and call fn with it.
  *
  * If the server is unreachable, or says that it cannot answer now, the request is repeated for
  * up to --connect-timeout.  After the login, rlock waits up to --command-timeout for the answer.
  * LOCK_BREAK (--break), which takes the lock from any holder, is not repeated if its answer was
  * lost: the first request may have worked, and a second one would take it from the next holder.
  *
- * If the server answers with another error, the query fails.  The exception is LOCK_REDIS_COMMAND,
- * which sends an arbitrary command: every error reply to it is passed to fn as an answer.
- *
- * Returns 0, or -1 with a fault.  *signal is the signal, such as SIGTERM, that has ended the
- * query, or 0.
+ * If a request fails, outcome->fault says why.  If a signal such as SIGTERM interrupts it, the
+ * outcome is OUTCOME_INTERRUPTED.  In both cases, all later requests fail without being sent.
  */
-int query_run(struct loop *loop, const struct config *cfg,
-    struct quorum *quorum, struct lock *lock, enum lock_op op, query_fn fn,
-    void *arg, int *signal, struct fault *fault);
+#ifndef RLOCK_QUERY_H
+#define RLOCK_QUERY_H
 
-/*
- * Like query_run, but for up to SERVER_BATCH_MAX locks, with all requests sent at once.  fn is
- * called once for each lock, in the order of the array.  If fn returns -1, the query fails at once.
- */
-int query_run_each(struct loop *loop, const struct config *cfg,
-    struct quorum *quorum, struct lock *locks, size_t count, enum lock_op op,
-    query_fn fn, void *arg, int *signal, struct fault *fault);
+#include "protocol/answer.h"
+#include "output/exit_status.h"
+#include "run/client.h"
+
+/* Receives an answer.  Returns 0, or -1 and sets outcome->fault to make the request fail. */
+typedef int (*query_fn)(void *arg, const struct answer *answer);
+
+struct query {
+	struct config	 cfg;		/* the options, with the servers that are asked */
+	struct client	 client;
+	struct outcome	*outcome;
+	bool		 failed;	/* a request has failed or was interrupted */
+	/* The caller may set this.  An error reply then counts as an answer, not as a failure. */
+	bool		 accepts_errors;
+	struct answer	 answer;	/* the last answer, without `status` and `names` */
+	struct reply	*reply;		/* the memory for answer.reply */
+
+	/* Only query.c uses the remaining fields, which describe the current request. */
+	enum lock_op	 op;
+	struct lock	*next_lock;	/* the first lock without an answer */
+	size_t		 unanswered;	/* how many locks have no answer yet */
+	query_fn	 fn;
+	void		*arg;
+	struct loop_timer retry_timer;
+	int64_t		 deadline;	/* when to stop repeating a failed request */
+	int64_t		 failures;
+};
+
+/* Prepare to ask `server`, or all servers of cfg if it is NULL.  Nothing is sent yet.  Returns 0,
+ * or -1 and sets outcome->fault.  Call query_close in both cases. */
+int query_open(struct query *q, const struct config *cfg, const struct endpoint *server,
+    struct outcome *outcome);
+void query_close(struct query *q);
+
+/* Send the request `op` for the lock q->client.lock, and wait for the answer.  Store the answer in
+ * q->answer, and pass it to fn, unless fn is NULL.  Returns 0, or -1 if the request has failed. */
+int query_ask(struct query *q, enum lock_op op, query_fn fn, void *arg);
+
+/* Like query_ask, but for up to SERVER_BATCH_MAX locks, with all requests sent at once.  fn is
+ * called once for each lock, in the order of the array. */
+int query_ask_about_locks(struct query *q, struct lock *locks, size_t count,
+    enum lock_op op, query_fn fn, void *arg);
+
+/* Send the Redis command in `words`, a list that ends in NULL, and wait for the reply.  Returns the
+ * reply, which is valid until the next request, or NULL if the request has failed. */
+const struct reply *query_send_command(struct query *q, const char *const *words);
 
 #endif

@@ -11,7 +11,6 @@
 
 #include "util/file.h"
 #include "util/json.h"
-#include "util/log.h"
 #include "util/text.h"
 #include "redis/majority.h"
 #include "doctor/permissions.h"
@@ -26,12 +25,11 @@
 
 struct doctor {
 	const struct config *cfg;
-	struct outcome outcome;
+	struct outcome *outcome;
 	struct buf out;
 	char run_ids[CONFIG_SERVERS_MAX][PROBE_RUN_ID_MAX];
 	size_t failed;	 /* how many findings are failures */
 	int unreachable; /* how many servers could not be reached */
-	int signal;	 /* the signal that interrupted the checks, or 0 */
 };
 
 /* Appends text to a line that already has `at` characters.  Long text is broken at blanks, and the
@@ -95,14 +93,13 @@ check_one_server(struct doctor *d, int i)
 {
 	const struct endpoint *server = config_get_server(d->cfg, i);
 	struct findings findings = { .list = NULL };
-	struct config one = *d->cfg;
 
-	one.endpoint = *server;
-	one.server_count = 1;
-	if (probe_server(&one, d->cfg->server_count > 1, &findings,
-		d->run_ids[i], &d->signal, &d->outcome.fault) == -1 &&
-	    d->outcome.fault.code == FAULT_UNAVAILABLE)
+	if (probe_server(d->cfg, server, &findings, d->run_ids[i],
+		d->outcome) == -1 &&
+	    d->outcome->fault.code == FAULT_UNAVAILABLE)
 		d->unreachable++;
+	if (server->kind == ENDPOINT_SENTINEL)
+		probe_sentinels(d->cfg, server, &findings, d->outcome);
 	if (d->cfg->json) {
 		json_open_object(&d->out, NULL);
 		json_put_text_or_null(&d->out, "url", server->display_name);
@@ -199,7 +196,7 @@ run_checks_and_make_report(struct doctor *d)
 		json_open_object(&d->out, NULL);
 		json_open_list(&d->out, "servers");
 	}
-	for (i = 0; i < d->cfg->server_count && d->signal == 0; i++)
+	for (i = 0; i < d->cfg->server_count && d->outcome->signal == 0; i++)
 		check_one_server(d, i);
 	if (d->cfg->json)
 		json_close_list(&d->out);
@@ -208,30 +205,20 @@ run_checks_and_make_report(struct doctor *d)
 	put_report_footer(d);
 }
 
-struct ending
-cmd_doctor(const struct config *cfg)
+int
+cmd_doctor(const struct config *cfg, struct outcome *o)
 {
-	struct doctor state = { .cfg = cfg }, *d = &state;
-	struct ending ending = { .status = 0 };
-	struct outcome *o = &d->outcome;
+	struct doctor d = { .cfg = cfg, .outcome = o };
 
-	exit_status_init_outcome(o);
-	run_checks_and_make_report(d);
-	if (d->signal == 0 && file_write_stdout(&d->out, &o->fault) == 0)
+	run_checks_and_make_report(&d);
+	if (o->signal == 0 && file_write_stdout(&d.out, &o->fault) == 0)
 		o->kind = OUTCOME_RAN;
-	if (d->signal != 0) {
-		o->kind = OUTCOME_INTERRUPTED;
-		o->signal = ending.signal = d->signal;
-	}
-	/* If no server could be reached, set the exit status for that.  No message is needed, since
-	 * the findings already contain the errors. */
-	if (o->kind == OUTCOME_RAN && d->unreachable == cfg->server_count)
+	buf_free(&d.out);
+	/* If no server could be reached, no message is needed, since the findings already contain
+	 * the errors. */
+	if (d.unreachable == cfg->server_count)
 		o->status = exit_status_of_fault(FAULT_UNAVAILABLE);
-	else if (o->kind == OUTCOME_RAN && d->failed > 0)
+	else if (d.failed > 0)
 		o->status = CHECK_FAILED;
-	ending.status = exit_status_of_outcome(o, cfg);
-	if (o->kind == OUTCOME_ERROR)
-		log_say(LOG_LEVEL_NORMAL, "%s", o->fault.text);
-	buf_free(&d->out);
-	return ending;
+	return o->kind == OUTCOME_RAN ? 0 : -1;
 }

@@ -9,6 +9,8 @@
 #include "options/config.h"
 #include "output/exit_status.h"
 
-struct ending cmd_doctor(const struct config *cfg);
+/* Prints the findings, and sets *o to how --doctor has ended.  Returns 0, or -1 if it was
+ * interrupted, or could not print them.  The caller then has to print o->fault. */
+int cmd_doctor(const struct config *cfg, struct outcome *o);
 
 #endif

@@ -1,4 +1,9 @@
 /* SPDX-License-Identifier: MIT */
+/*
+ * probe: asks a server, and its Sentinels, for the facts that --doctor checks.  A reply that is an
+ * error is a fact, too: it shows that the server refuses the command.  If a request gets no reply,
+ * the query remembers that, so the functions here go on as if the reply were empty.
+ */
 #include "doctor/probe.h"
 
 #include <stdio.h>
@@ -6,114 +11,69 @@
 #include <string.h>
 
 #include "util/system.h"
-#include "util/holder_token.h"
-#include "doctor/server_info.h"
+#include "protocol/server_error.h"
 #include "commands/query.h"
-#include "doctor/probe_parts.h"
+#include "doctor/checks.h"
+#include "doctor/permissions.h"
+#include "doctor/server_info.h"
 
 #define SLOWLOG_ENTRIES "128" /* how many entries of the slow log to read */
 
-/* Sends the Redis command in `words`, a list that ends in NULL, and waits.  fn gets the answer,
- * even if it is an error.  Returns 0, or -1 if there is no answer or fn fails. */
-int
-probe_ask_server(struct probe *x, const char *const *words, query_fn fn,
-    void *arg, struct fault *fault)
+/* Sends the Redis command that consists of the arguments after q, and returns the reply. */
+#define SEND(q, ...) \
+	query_send_command(q, (const char *const[]) { __VA_ARGS__, NULL })
+
+/* --- the server ------------------------------------------------------------ */
+
+/* Returns a copy of the reply's text, which the caller has to free, or NULL if it has none. */
+static char *
+duplicate_reply_text(const struct reply *reply)
 {
-	struct client *c = &x->client;
+	size_t len;
+	const char *text = reply_text(reply, &len);
 
-	c->lock.words = words;
-	return query_run(c->loop, &x->cfg, c->quorum, &c->lock,
-	    LOCK_REDIS_COMMAND, fn, arg, x->signal, fault);
-}
-
-/* --- facts ---------------------------------------------------------------- */
-
-static int
-probe_on_server_time(void *arg, const struct answer *answer,
-    struct fault *fault)
-{
-	const struct reply *reply = answer->reply;
-	struct facts *f = arg;
-	int64_t s = reply_int(reply_at(reply, 0), -1);
-	int64_t us = reply_int(reply_at(reply, 1), -1);
-
-	(void)fault;
-	f->has_clock = s >= 0 && us >= 0 && s < INT64_MAX / 2000;
-	if (f->has_clock)
-		f->clock_ahead_ms = s * 1000 + us / 1000 - system_wall_ms();
-	return 0;
+	return text == NULL ? NULL : strdup(text);
 }
 
 /* Measures how far the server's clock is ahead, and how long a request takes.  TIME is sent twice,
  * and only the second request is timed, since the first may also have to connect. */
-static int
-probe_clock_and_round_trip(struct probe *x, struct fault *fault)
+static void
+probe_clock_and_round_trip(struct query *q, struct facts *f)
 {
-	static const char *const words[] = { "TIME", NULL };
-	int64_t before;
+	const struct reply *time;
+	int64_t before, s, us;
 
-	if (probe_ask_server(x, words, probe_on_server_time, &x->facts,
-		fault) == -1)
-		return -1;
+	(void)SEND(q, "TIME");
 	before = system_now_us();
-	if (probe_ask_server(x, words, probe_on_server_time, &x->facts,
-		fault) == -1)
-		return -1;
-	x->facts.round_trip_us = system_now_us() - before;
-	return 0;
+	time = SEND(q, "TIME");
+	f->round_trip_us = system_now_us() - before;
+	s = reply_int(reply_at(time, 0), -1);
+	us = reply_int(reply_at(time, 1), -1);
+	f->has_clock = s >= 0 && us >= 0 && s < INT64_MAX / 2000;
+	if (f->has_clock)
+		f->clock_ahead_ms = s * 1000 + us / 1000 - system_wall_ms();
 }
 
-/* Sets *arg to a copy of the answer, which the caller has to free.  If the answer is not a string,
- * for example because the server has refused the command, *arg stays NULL. */
-static int
-probe_on_info_text(void *arg, const struct answer *answer, struct fault *fault)
+static void
+probe_settings(struct query *q, struct facts *f)
 {
-	char **copy = arg;
-	size_t len;
-	const char *text = reply_text(answer->reply, &len);
-
-	(void)fault;
-	if (text != NULL)
-		*copy = strndup(text, len);
-	return 0;
-}
-
-static int
-probe_on_setting(void *arg, const struct answer *answer, struct fault *fault)
-{
-	const struct reply *reply = answer->reply;
-	struct probe *x = arg;
-	char *out = x->facts.setting[x->setting];
-	size_t len;
-	const char *text = reply_text(reply_at(reply, 1), &len);
-
-	(void)fault;
-	x->facts.has_setting[x->setting] = text != NULL;
-	if (text != NULL)
-		snprintf(out, sizeof(x->facts.setting[0]), "%.*s", (int)len,
-		    text);
-	return 0;
-}
-
-static int
-probe_settings(struct probe *x, struct fault *fault)
-{
-	static const char *const names[FACTS_SETTINGS] = { [FACTS_SAVE] =
-							       "save",
+	static const char *const names[FACTS_SETTINGS] = {
+		[FACTS_SAVE] = "save",
 		[FACTS_APPENDFSYNC] = "appendfsync",
 		[FACTS_MIN_REPLICAS] = "min-replicas-to-write",
 		/* Since Redis 7.0 this setting is called busy-reply-threshold,
 		 * but the server still accepts the old name. */
-		[FACTS_BUSY] = "lua-time-limit" };
-	const char *words[] = { "CONFIG", "GET", NULL, NULL };
-	int status = 0;
+		[FACTS_BUSY] = "lua-time-limit",
+	};
+	const struct reply *value;
+	size_t len;
+	int i;
 
-	for (x->setting = 0; status == 0 && x->setting < FACTS_SETTINGS;
-	     x->setting++) {
-		words[2] = names[x->setting];
-		status = probe_ask_server(x, words, probe_on_setting, x, fault);
+	for (i = 0; i < FACTS_SETTINGS; i++) {
+		value = reply_at(SEND(q, "CONFIG", "GET", names[i]), 1);
+		f->has_setting[i] = reply_text(value, &len) != NULL;
+		reply_copy_text(value, f->setting[i], sizeof(f->setting[i]));
 	}
-	return status;
 }
 
 /* Is this entry of the slow log about a script of rlock?  An entry is {id, time, microseconds,
@@ -137,108 +97,223 @@ is_script_of_rlock(const struct reply *entry)
 	return false;
 }
 
-static int
-probe_on_slowlog(void *arg, const struct answer *answer, struct fault *fault)
+static void
+probe_slowlog(struct query *q, struct facts *f)
 {
-	const struct reply *reply = answer->reply;
-	struct facts *f = arg;
+	const struct reply *entries =
+	    SEND(q, "SLOWLOG", "GET", SLOWLOG_ENTRIES);
 	int64_t us;
 	size_t i;
 
-	(void)fault;
-	f->has_slowlog = reply_is_array(reply);
-	for (i = 0; i < reply_count(reply); i++) {
-		if (!is_script_of_rlock(reply_at(reply, i)))
+	f->has_slowlog = reply_is_array(entries);
+	for (i = 0; i < reply_count(entries); i++) {
+		if (!is_script_of_rlock(reply_at(entries, i)))
 			continue;
 		f->slow_scripts++;
-		us = reply_int(reply_at(reply_at(reply, i), 2), 0);
+		us = reply_int(reply_at(reply_at(entries, i), 2), 0);
 		if (us > f->slowest_us)
 			f->slowest_us = us;
 	}
-	return 0;
 }
 
-static int
-collect_all_facts(struct probe *x, struct fault *fault)
+/* Sends the harmless command that tests this permission.  Its placeholders, such as "%L" for the
+ * key of the lock, are replaced first.  Returns the server's error, or NULL. */
+static const char *
+try_permission(struct query *q, const struct permission *permission,
+    const char *channel)
 {
-	static const char *const cluster[] = { "CLUSTER", "INFO", NULL };
-	static const char *const info[] = { "INFO", NULL };
-	static const char *const slow[] = { "SLOWLOG", "GET", SLOWLOG_ENTRIES,
-		NULL };
+	const struct keys *keys = &q->client.lock.keys;
+	const char *words[7], *word;
+	char database[16];
+	int i;
 
-	if (x->facts.in_cluster &&
-	    probe_ask_server(x, cluster, probe_on_info_text, &x->cluster,
-		fault) == -1)
-		return -1;
-	if (probe_clock_and_round_trip(x, fault) == -1 ||
-	    probe_ask_server(x, info, probe_on_info_text, &x->info, fault) ==
-		-1 ||
-	    probe_settings(x, fault) == -1 ||
-	    probe_ask_server(x, slow, probe_on_slowlog, &x->facts, fault) == -1)
-		return -1;
-	x->facts.cluster = x->cluster;
-	x->facts.info = x->info;
-	return probe_permissions(x, fault);
+	snprintf(database, sizeof(database), "%d", q->cfg.endpoint.db);
+	for (i = 0; (word = permission->words[i]) != NULL; i++)
+		words[i] = word[0] != '%' ? word :
+		    word[1] == 'L'	  ? keys->lock :
+		    word[1] == 'Q'	  ? keys->queue :
+		    word[1] == 'C'	  ? channel :
+		    word[1] == 'D'	  ? database :
+					    "rlock-doctor";
+	words[i] = NULL;
+	return reply_error(query_send_command(q, words));
 }
 
-/* -------------------------------------------------------------------------- */
-
-/*
- * Opens the client for a lock with a random name, which nobody can be using.  To
- * find out the permissions of the user, rlock will call DEL and other commands on
- * the keys of this lock.
- */
-static int
-init_client_for_unused_lock(struct probe *x, struct fault *fault)
+/* Tries the Redis commands that rlock uses, and notes which of them the server refuses or does not
+ * know.  ACL DRYRUN could tell the same without running them, but it needs a permission of its own,
+ * and Redis 7.0. */
+static void
+probe_permissions(struct query *q, struct facts *f, const char *channel)
 {
-	struct token_holder self;
-	char token[TOKEN_MAX];
+	bool in_transaction = false, refused, unknown;
+	const char *acl, *error;
+	int i;
 
-	token_holder_init(&self, NULL);
-	if (token_make(&self, "", token) == -1)
-		return fault_set(fault, FAULT_SYSTEM, 0,
-		    "cannot get random numbers from the system");
-	snprintf(x->key, sizeof(x->key), "doctor:%.32s",
-	    token + strlen(TOKEN_PREFIX));
-	x->cfg.key = x->key;
-	if (client_init(&x->client, &x->cfg, NULL, NULL, fault) == -1)
-		return -1;
-	memcpy(x->client.lock.token, token, sizeof(token));
-	return 0;
+	for (i = 0; i < PERMISSIONS_COUNT; i++) {
+		acl = permissions_table[i].acl;
+		/* Without MULTI, EXEC fails, and SUBSCRIBE makes the server refuse normal commands
+		 * on this connection.  After MULTI, SUBSCRIBE is harmless, since UNSUBSCRIBE follows
+		 * at once. */
+		if (!in_transaction &&
+		    (strstr(acl, "subscribe") != NULL ||
+			strcmp(acl, "exec") == 0))
+			continue;
+		error = try_permission(q, &permissions_table[i], channel);
+		refused = error != NULL &&
+		    server_error_explain(error, NULL) == FAULT_REFUSED;
+		unknown =
+		    error != NULL && strncmp(error, "ERR unknown ", 12) == 0;
+		f->missing_permissions |= (uint64_t)refused << i;
+		f->unknown_commands |= (uint64_t)unknown << i;
+		if (strcmp(acl, "multi") == 0)
+			in_transaction = !refused && !unknown;
+	}
 }
 
-/* Runs the checks of --doctor on the server in cfg and on its Sentinels, and adds the results to
- * out.  `several` says that the server is one of several that vote.  run_id is set to the server's
- * unique ID, or to "".  Returns 0, or -1 if the server could not be checked. */
+/* Collects the facts about the server, and adds the results of the checks to out.  `channel` is a
+ * Pub/Sub channel that nobody uses.  Returns 0, or -1 if a request has failed. */
+static int
+collect_and_check_facts(struct query *q, bool several, const char *channel,
+    struct findings *out, char run_id[PROBE_RUN_ID_MAX])
+{
+	const struct endpoint *ep = &q->cfg.endpoint;
+	struct facts f = { .url = ep->display_name,
+		.user = ep->user != NULL ? ep->user : "default",
+		.tls = ep->tls,
+		.certificate_checked = q->cfg.tls.insecure == 0,
+		.by_sentinels = ep->kind == ENDPOINT_SENTINEL,
+		.in_cluster = ep->kind == ENDPOINT_CLUSTER,
+		.replicas_wanted = q->cfg.replicas,
+		.one_of_several = several };
+	char *cluster = NULL, *info;
+
+	q->accepts_errors = true;
+	if (f.in_cluster)
+		f.cluster = cluster =
+		    duplicate_reply_text(SEND(q, "CLUSTER", "INFO"));
+	probe_clock_and_round_trip(q, &f);
+	f.info = info = duplicate_reply_text(SEND(q, "INFO"));
+	probe_settings(q, &f);
+	probe_slowlog(q, &f);
+	probe_permissions(q, &f, channel);
+	if (!q->failed) {
+		check_server(&f, out);
+		server_info_text(info, "run_id", run_id, PROBE_RUN_ID_MAX);
+	}
+	free(info);
+	free(cluster);
+	return q->failed ? -1 : 0;
+}
+
+/* Runs the checks of --doctor on one server, and adds the results to out.  run_id is set to the
+ * server's unique ID, or to "".  Returns 0, or -1 if the server could not be checked. */
 int
-probe_server(const struct config *cfg, bool several, struct findings *out,
-    char run_id[PROBE_RUN_ID_MAX], int *signal, struct fault *fault)
+probe_server(const struct config *cfg, const struct endpoint *server,
+    struct findings *out, char run_id[PROBE_RUN_ID_MAX], struct outcome *o)
 {
-	const struct endpoint *ep = &cfg->endpoint;
-	struct probe x = { .cfg = *cfg, .signal = signal };
-	int status;
+	char token[TOKEN_MAX], key[48], channel[48];
+	struct config with_key = *cfg;
+	struct token_holder self;
+	struct query q;
+	int status = -1;
 
 	run_id[0] = '\0';
-	x.facts.url = ep->display_name;
-	x.facts.user = ep->user != NULL ? ep->user : "default";
-	x.facts.tls = ep->tls;
-	x.facts.certificate_checked = cfg->tls.insecure == 0;
-	x.facts.by_sentinels = ep->kind == ENDPOINT_SENTINEL;
-	x.facts.in_cluster = ep->kind == ENDPOINT_CLUSTER;
-	x.facts.replicas_wanted = cfg->replicas;
-	x.facts.one_of_several = several;
-	status = init_client_for_unused_lock(&x, fault);
-	if (status == 0)
-		status = collect_all_facts(&x, fault);
-	client_destroy(&x.client);
-	if (status == 0) {
-		check_server(&x.facts, out);
-		server_info_text(x.info, "run_id", run_id, PROBE_RUN_ID_MAX);
-	} else if (*signal == 0)
-		findings_add(out, FINDING_FAIL, "reached", "%s", fault->text);
-	free(x.info);
-	free(x.cluster);
-	if (x.facts.by_sentinels && *signal == 0)
-		probe_sentinels(cfg, out, signal);
+	token_holder_init(&self, NULL);
+	if (token_make(&self, "", token) == -1)
+		fault_set(&o->fault, FAULT_SYSTEM, 0,
+		    "cannot get random numbers from the system");
+	else {
+		/* To find out the user's permissions, rlock calls DEL and other commands on the keys
+		 * of a lock.  So give the lock a random name, which nobody can be using. */
+		snprintf(key, sizeof(key), "doctor:%.32s",
+		    token + strlen(TOKEN_PREFIX));
+		snprintf(channel, sizeof(channel), "rlock:%.32s",
+		    token + strlen(TOKEN_PREFIX));
+		with_key.key = key;
+		if (query_open(&q, &with_key, server, o) == 0)
+			status = collect_and_check_facts(&q,
+			    cfg->server_count > 1, channel, out, run_id);
+		query_close(&q);
+	}
+	if (status == -1)
+		findings_add(out, FINDING_FAIL, "reached", "%s", o->fault.text);
 	return status;
+}
+
+/* --- its Sentinels --------------------------------------------------------- */
+
+/* What one sentinel says. */
+struct sentinel_view {
+	/* the primary as "ADDRESS PORT", or "" if the sentinel names none */
+	char primary[160];
+	int quorum;   /* how many sentinels must agree before a failover */
+	int others;   /* how many other sentinels this sentinel knows */
+	int replicas; /* how many replicas are up */
+};
+
+/* Asks a sentinel about the primary that it knows by this name, and about its replicas. */
+static void
+ask_sentinel(struct query *q, const char *name, struct sentinel_view *view)
+{
+	const struct reply *reply = SEND(q, "SENTINEL", "MASTER", name);
+	size_t i, len;
+	const char *ip = reply_text(reply_value_by_name(reply, "ip"), &len);
+	const char *port = reply_text(reply_value_by_name(reply, "port"), &len);
+	const char *flags;
+
+	if (ip != NULL && port != NULL)
+		snprintf(view->primary, sizeof(view->primary), "%s %s", ip,
+		    port);
+	view->quorum = (int)reply_int(reply_value_by_name(reply, "quorum"), 0);
+	view->others =
+	    (int)reply_int(reply_value_by_name(reply, "num-other-sentinels"),
+		0);
+
+	reply = SEND(q, "SENTINEL", "REPLICAS", name);
+	for (i = 0; i < reply_count(reply); i++) {
+		flags =
+		    reply_text(reply_value_by_name(reply_at(reply, i), "flags"),
+			&len);
+		view->replicas += flags != NULL &&
+		    strstr(flags, "down") == NULL &&
+		    strstr(flags, "disconnected") == NULL;
+	}
+}
+
+/* Asks all sentinels in the URL whether they name the same primary, and adds the results of the
+ * checks to out. */
+void
+probe_sentinels(const struct config *cfg, const struct endpoint *url,
+    struct findings *out, struct outcome *o)
+{
+	struct facts_sentinels facts = { .given = url->host_count };
+	struct sentinel_view first = { .primary = "" }, view;
+	struct endpoint sentinel = { .kind = ENDPOINT_TCP,
+		.tls = url->tls,
+		.user = url->sentinel_user,
+		.password = url->sentinel_password,
+		.display_name = url->display_name };
+	struct query q;
+	int i;
+
+	for (i = 0; i < facts.given && o->signal == 0; i++) {
+		view = (struct sentinel_view) { .primary = "" };
+		sentinel.host = url->hosts[i].host;
+		sentinel.port = url->hosts[i].port;
+		if (query_open(&q, cfg, &sentinel, o) == 0) {
+			q.accepts_errors = true;
+			ask_sentinel(&q, url->name, &view);
+		}
+		query_close(&q);
+		facts.reached += !q.failed;
+		if (q.failed || view.primary[0] == '\0')
+			continue;
+		if (facts.agree == 0)
+			first = view;
+		facts.agree += strcmp(view.primary, first.primary) == 0;
+	}
+	facts.known = first.others + 1;
+	facts.quorum = first.quorum;
+	facts.replicas = first.replicas;
+	check_sentinels(&facts, out);
 }

@@ -11,19 +11,23 @@
 #include "util/fault.h"
 #include "doctor/findings.h"
 #include "options/config.h"
+#include "output/exit_status.h"
 
 #define PROBE_RUN_ID_MAX 64
 
 /*
- * Checks the one server in cfg, and the sentinels if its URL is sentinel://, and
- * appends the findings.  `several` means that the server is one of several that vote, which makes
- * the check of its persistence stricter.  run_id is set to the server's unique ID from INFO, or to
- * "", so that the caller can notice two URLs that name the same server.
+ * Checks one of the servers of cfg, and appends the findings.  run_id is set to the server's unique
+ * ID from INFO, or to "", so that the caller can notice two URLs that name the same server.
  *
- * Returns 0, or -1 with a fault and a finding if the server can't be reached or
- * refuses the login.  If a signal such as SIGTERM interrupts the checks, *signal is set to it.
+ * Returns 0, or -1 with o->fault and a finding if the server can't be reached or refuses the login.
+ * If a signal such as SIGTERM interrupts the checks, *o is OUTCOME_INTERRUPTED.
  */
-int probe_server(const struct config *cfg, bool several, struct findings *out,
-    char run_id[PROBE_RUN_ID_MAX], int *signal, struct fault *fault);
+int probe_server(const struct config *cfg, const struct endpoint *server,
+    struct findings *out, char run_id[PROBE_RUN_ID_MAX], struct outcome *o);
+
+/* Checks the sentinels of a sentinel:// URL, and appends the findings.  If a signal such as SIGTERM
+ * interrupts the checks, *o is OUTCOME_INTERRUPTED. */
+void probe_sentinels(const struct config *cfg, const struct endpoint *url,
+    struct findings *out, struct outcome *o);
 
 #endif

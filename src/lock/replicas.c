@@ -11,14 +11,33 @@
 
 #include "protocol/answer.h"
 #include "protocol/lease_times.h"
+#include "util/text.h"
+
+static int64_t
+get_request_limit_ms(const struct replicas *r)
+{
+	return lease_times_renew_timeout_ms(r->cfg->ttl_ms,
+	    r->cfg->command_timeout_ms);
+}
 
 static void
-send_renew_or_wait(struct replicas *r, enum lock_op op)
+send_renewal(struct replicas *r)
 {
-	quorum_ask(r->quorum, r->lock, op,
-	    lease_times_renew_timeout_ms(r->cfg->ttl_ms,
-		r->cfg->command_timeout_ms),
+	quorum_ask(r->quorum, r->lock, LOCK_RENEW, get_request_limit_ms(r),
 	    true);
+}
+
+/* Send WAIT, which lets the server wait for its replicas for at most 3/4 of rlock's time limit for
+ * the request.  The rest is for the answer to reach rlock. */
+static void
+send_wait_command(struct replicas *r)
+{
+	int64_t limit_ms = get_request_limit_ms(r);
+
+	text_put_number(r->count_text, r->cfg->replicas);
+	text_put_number(r->ms_text, limit_ms * 3 / 4);
+	r->lock->words = r->words;
+	quorum_ask(r->quorum, r->lock, LOCK_REDIS_COMMAND, limit_ms, true);
 }
 
 static void
@@ -28,12 +47,12 @@ wait_for_replicas_if_renewed(struct replicas *r, const struct answer *answer)
 
 	switch (answer->verdict) {
 	case VERDICT_OK:
-		send_renew_or_wait(r, LOCK_WAIT_REPLICAS);
+		send_wait_command(r);
 		return;
 	case VERDICT_ASK_AGAIN:
 		/* The usual script can't renew the lock, since a nested run (an rlock under the
 		 * holder) shares it.  The next renewal uses a script that can. */
-		send_renew_or_wait(r, LOCK_RENEW);
+		send_renewal(r);
 		return;
 	case VERDICT_HELD:
 	case VERDICT_FREE:
@@ -96,9 +115,12 @@ replicas_start_waiting(struct replicas *r, const struct config *cfg,
 		.answer = replicas_on_answer, .failed = replicas_on_failed
 	};
 
-	*r = (struct replicas) {
-		.cfg = cfg, .quorum = quorum, .lock = lock, .fn = fn, .arg = arg
-	};
+	*r = (struct replicas) { .cfg = cfg,
+		.quorum = quorum,
+		.lock = lock,
+		.fn = fn,
+		.arg = arg,
+		.words = { "WAIT", r->count_text, r->ms_text } };
 	quorum_set_handlers(quorum, &handlers, r);
-	send_renew_or_wait(r, LOCK_RENEW);
+	send_renewal(r);
 }

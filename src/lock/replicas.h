@@ -20,6 +20,8 @@ struct replicas {
 	struct lock		*lock;
 	replicas_fn		 fn;
 	void			*arg;
+	const char		*words[4];	/* the command "WAIT COUNT MS", and NULL */
+	char			 count_text[24], ms_text[24];
 };
 
 /*

@@ -70,15 +70,6 @@ struct outcome {
 				 * fork, so the front can read it, too */
 };
 
-/* How rlock has to end, so that whoever started it sees how the command ended. */
-struct ending {
-	int	 status;	/* the exit status */
-	int	 signal;	/* if not 0, rlock kills itself with this signal
-				 * instead of exiting */
-	bool	 whole_group;	/* send the signal to the whole process group, as the
-				 * terminal does for Ctrl-C */
-};
-
 /* Initializes *o for a run that has not held a lock yet.  Its kind is OUTCOME_ERROR until the
  * caller sets another one. */
 void exit_status_init_outcome(struct outcome *o);

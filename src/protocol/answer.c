@@ -321,9 +321,6 @@ answer_read(struct lock *lock, enum lock_op op, const struct reply *reply,
 	case LOCK_SCAN:
 		read_scanned_names(reply, answer);
 		break;
-	case LOCK_WAIT_REPLICAS:
-	case LOCK_LIST_CLIENTS:
-	case LOCK_KILL_CLIENT:
 	case LOCK_REDIS_COMMAND:
 	case LOCK_BREAK:
 		break; /* the caller reads the reply */

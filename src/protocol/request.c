@@ -40,34 +40,33 @@ copy_valid_tokens(const char *text)
 	return out;
 }
 
-/* Initializes *lock from *spec.  lock->token stays empty, and has to be set before a request to
- * acquire, renew or release the lock.  Returns 0, or -1 and a fault. */
+/* Initializes *lock from the options.  lock->token stays empty, and has to be set before a request
+ * to acquire, renew or release the lock.  Returns 0, or -1 and a fault. */
 int
-lock_init_without_token(struct lock *lock, const struct lock_spec *spec,
-    struct fault *fault)
+lock_init_without_token(struct lock *lock, const struct config *cfg,
+    const char *outer_tokens, struct fault *fault)
 {
 	memset(lock, 0, sizeof(*lock));
-	if (keys_init(&lock->keys, spec->prefix, spec->key) == -1 ||
-	    (lock->outer_tokens = copy_valid_tokens(spec->outer_tokens)) ==
-		NULL) {
+	if (keys_init(&lock->keys, cfg->prefix,
+		cfg->key == NULL ? "" : cfg->key) == -1 ||
+	    (lock->outer_tokens = copy_valid_tokens(outer_tokens)) == NULL) {
 		keys_destroy(&lock->keys);
 		return fault_set_no_memory(fault);
 	}
-	lock->ttl_ms = spec->ttl_ms;
-	text_put_number(lock->ttl_text, spec->ttl_ms);
+	lock->ttl_ms = cfg->ttl_ms;
+	text_put_number(lock->ttl_text, cfg->ttl_ms);
 	/* slots is at most 4096.  "% 10000" only shows the compiler that the text fits. */
-	if (spec->slots > 0)
+	if (cfg->slots > 0)
 		snprintf(lock->kind, sizeof(lock->kind), "j%d",
-		    spec->slots % 10000);
+		    cfg->slots % 10000);
 	else
-		strcpy(lock->kind,
-		    spec->slots == SLOTS_UNLIMITED ? "s0" : "x0");
-	text_put_number(lock->replicas_text, spec->replicas);
-	text_put_number(lock->replicas_wait_text, spec->replicas_wait_ms);
-	lock->once = spec->once;
-	lock->fence = spec->fence;
-	lock->supersedes = spec->supersedes;
-	lock->job = spec->job;
+		strcpy(lock->kind, cfg->slots < 0 ? "s0" : "x0");
+	lock->once = cfg->once_ms > 0;
+	lock->fence = cfg->fence != 0;
+	lock->supersedes = cfg->supersede != 0;
+	lock->job.every_ms = cfg->every_ms;
+	lock->job.overdue_after_ms = cfg->overdue_after_ms;
+	lock->job.history = cfg->history;
 	strcpy(lock->ticket, "0");
 	lock_clear_held_slot_and_fence(lock);
 	return 0;
@@ -326,28 +325,13 @@ request_fill(const struct lock *lock, enum lock_op op, struct request *request)
 	case LOCK_RELEASE:
 		fill_release(lock, request);
 		break;
-	case LOCK_WAIT_REPLICAS:
-		add_arg(request, "WAIT");
-		add_arg(request, lock->replicas_text);
-		add_arg(request, lock->replicas_wait_text);
-		break;
 	case LOCK_SCAN:
 		add_arg(request, "SCAN");
-		add_arg(request, lock->redis_arg);
+		add_arg(request, lock->cursor);
 		add_arg(request, "MATCH");
 		add_arg(request, lock->pattern);
 		add_arg(request, "COUNT");
 		add_arg(request, "1000");
-		break;
-	case LOCK_LIST_CLIENTS:
-		add_arg(request, "CLIENT");
-		add_arg(request, "LIST");
-		break;
-	case LOCK_KILL_CLIENT:
-		add_arg(request, "CLIENT");
-		add_arg(request, "KILL");
-		add_arg(request, "ID");
-		add_arg(request, lock->redis_arg);
 		break;
 	case LOCK_REDIS_COMMAND:
 		for (i = 0; lock->words[i] != NULL; i++)

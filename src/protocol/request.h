@@ -12,6 +12,7 @@
 #include "util/fault.h"
 #include "util/holder_token.h"
 #include "protocol/keys.h"
+#include "options/config.h"
 
 /* The operations that rlock can request from a server. */
 enum lock_op {
@@ -32,16 +33,10 @@ enum lock_op {
 				   only waiting, leave the queue */
 	LOCK_BREAK,		/* release the lock, whoever holds it */
 	LOCK_STATUS,		/* read who holds the lock, who waits, and so on */
-	LOCK_WAIT_REPLICAS,	/* wait until the replicas have received the lock */
 	LOCK_SCAN,		/* list the next keys that match a pattern.  It takes
 				   several requests to get all of them */
-	LOCK_LIST_CLIENTS,		/* list the connections to the server */
-	LOCK_KILL_CLIENT,		/* close a connection of another client */
-	LOCK_REDIS_COMMAND		/* run any other Redis command */
+	LOCK_REDIS_COMMAND	/* run any other Redis command */
 };
-
-/* A value for lock_spec.slots: any number of holders can share the lock. */
-#define SLOTS_UNLIMITED	(-1)
 
 /* The options that say what the server has to remember about the runs of a command. */
 struct job_options {
@@ -50,25 +45,6 @@ struct job_options {
 	int64_t		 overdue_after_ms;
 	int		 history;	/* how many runs to remember (--history).  For
 					   LOCK_STATUS: how many to read; 0 means 1 */
-};
-
-/* The lock that the user wants, as the options describe it. */
-struct lock_spec {
-	const char	*prefix;
-	const char	*key;
-	int64_t		 ttl_ms;
-	int		 slots;		/* 0 for an exclusive lock, SLOTS_UNLIMITED, or the
-					   number of slots, 1 to 4096 */
-	int		 replicas;	/* how many replicas must have the lock */
-	int64_t		 replicas_wait_ms; /* how long to wait for the replicas */
-	bool		 once;		/* --once: do not acquire the lock if the command
-					   has already succeeded */
-	bool		 fence;		/* --fence: request a fencing token */
-	bool		 supersedes;	/* --supersede: remove all earlier waiters */
-	struct job_options	 job;
-	const char	*outer_tokens;	/* the tokens of the runs under whose locks this
-					   run was started, separated by blanks.  Words
-					   that are not valid tokens are ignored */
 };
 
 /* What rlock tells the server about the run when it releases the lock. */
@@ -95,8 +71,6 @@ struct lock {
 	char		 ttl_text[24];
 	char		 kind[8];	/* "x0" is exclusive, "s0" is shared, and "jN" has
 					   N slots */
-	char		 replicas_text[12];
-	char		 replicas_wait_text[24]; /* how many ms to wait for the replicas */
 	bool		 once;
 	bool		 fence;
 	bool		 supersedes;
@@ -120,8 +94,7 @@ struct lock {
 	 * and for --renew and --release, which cannot know whether there is one. */
 	bool		 has_nested_runs;
 	struct release_options release;
-	char		 redis_arg[24]; /* LOCK_SCAN: the cursor for SCAN.  LOCK_KILL_CLIENT: the
-					   ID of the connection */
+	char		 cursor[24];	/* LOCK_SCAN: where SCAN goes on; "0" at the start */
 	const char	*pattern;	/* LOCK_SCAN: the pattern for SCAN */
 	const char	*const *words;	/* LOCK_REDIS_COMMAND: the command and its arguments,
 					   followed by NULL */
@@ -143,10 +116,13 @@ struct request {
 	char		 channel[6 + TOKEN_ID_LEN + 1];	/* where the server notifies the waiter */
 };
 
-/* Initialize a lock, which has no token yet.  Returns 0, or -1 with a FAULT_SYSTEM if there is
- * no memory. */
-int lock_init_without_token(struct lock *lock, const struct lock_spec *spec,
-    struct fault *fault);
+/*
+ * Initialize the lock that cfg describes.  It has no token yet.  outer_tokens has the tokens of the
+ * runs under whose locks this run was started, separated by blanks.  Words that are not valid
+ * tokens are ignored.  Returns 0, or -1 with a FAULT_SYSTEM if there is no memory.
+ */
+int lock_init_without_token(struct lock *lock, const struct config *cfg,
+    const char *outer_tokens, struct fault *fault);
 void lock_destroy(struct lock *lock);
 
 /* Record that this run has no slot and no fencing token. */

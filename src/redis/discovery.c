@@ -92,7 +92,7 @@ free_and_report_result(struct discovery *s, const char *host, int port)
 	void *arg = s->arg;
 	struct fault fault = s->fault;
 	struct discovery_hosts swap;
-	char name[256] = "";
+	char name[DISCOVERY_HOST_MAX] = "";
 
 	if (host != NULL)
 		snprintf(name, sizeof(name), "%s", host);
@@ -133,28 +133,26 @@ give_up_host(struct asked_host *a, enum fault_code code, const char *why)
 	ask_next_host_soon(s);
 }
 
-/* Read a host and a port from an answer that `a` has sent.  A node of a cluster that does not know
- * its own address sends an empty host or "?"; then use the host of `a`.  Returns 0, or -1 if the
+/* Read a host and a port from an answer.  A server of a cluster that does not know its own address
+ * sends an empty host or "?"; then use asked_host, unless that is NULL.  Returns 0, or -1 if the
  * address is not valid. */
-static int
-read_address(const struct asked_host *a, const struct reply *host_reply,
-    const struct reply *port_reply, char *host, size_t cap, int *port)
+int
+discovery_read_address(const struct reply *host_reply,
+    const struct reply *port_reply, const char *asked_host,
+    char host[DISCOVERY_HOST_MAX], int *port)
 {
-	const char *text;
 	size_t len;
-	int64_t number;
+	const char *text = reply_text(host_reply, &len);
+	int64_t number = reply_int(port_reply, -1);
 
-	text = reply_text(host_reply, &len);
-	if (a->discovery->key != NULL &&
-	    (text == NULL || len == 0 || (len == 1 && *text == '?'))) {
-		text = a->endpoint.host;
+	if (asked_host != NULL && (len == 0 || (len == 1 && *text == '?'))) {
+		text = asked_host;
 		len = strlen(text);
 	}
-	number = reply_int(port_reply, -1);
-	if (text == NULL || len == 0 || len >= cap || number < 1 ||
+	if (len == 0 || len >= DISCOVERY_HOST_MAX || number < 1 ||
 	    number > 65535)
 		return -1;
-	snprintf(host, cap, "%.*s", (int)len, text);
+	snprintf(host, DISCOVERY_HOST_MAX, "%.*s", (int)len, text);
 	*port = (int)number;
 	return strlen(host) == len ? 0 : -1;
 }
@@ -189,11 +187,12 @@ remember_host(const struct asked_host *a, const struct reply *host_reply,
 	struct discovery_hosts *fresh = &a->discovery->new_hosts;
 	const struct endpoint *url = a->discovery->url;
 	struct endpoint_host *next = &fresh->at[fresh->count];
-	char host[256];
+	char host[DISCOVERY_HOST_MAX];
 	int i, port;
 
 	if (fresh->count == DISCOVERY_HOSTS_MAX ||
-	    read_address(a, host_reply, port_reply, host, sizeof(host),
+	    discovery_read_address(host_reply, port_reply,
+		a->discovery->key != NULL ? a->endpoint.host : NULL, host,
 		&port) == -1)
 		return;
 	for (i = 0; i < url->host_count; i++)
@@ -244,7 +243,7 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 	struct discovery *s = a->discovery;
 	const struct reply *found = reply;
 	struct fault fault;
-	char host[256];
+	char host[DISCOVERY_HOST_MAX];
 	int port;
 
 	(void)c;
@@ -275,8 +274,9 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		give_up_host(a, FAULT_UNAVAILABLE,
 		    s->key != NULL ? "no node serves the slot of this lock" :
 				     "does not know a primary with this name");
-	else if (read_address(a, reply_at(found, 0), reply_at(found, 1), host,
-		     sizeof(host), &port) == -1)
+	else if (discovery_read_address(reply_at(found, 0), reply_at(found, 1),
+		     s->key != NULL ? a->endpoint.host : NULL, host,
+		     &port) == -1)
 		give_up_host(a, FAULT_UNAVAILABLE, "unexpected answer");
 	else
 		free_and_report_result(s, host, port);

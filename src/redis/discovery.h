@@ -14,6 +14,7 @@
 #include "util/loop.h"
 #include "redis/tls.h"
 #include "options/endpoint.h"
+#include "protocol/reply.h"
 
 struct discovery;
 
@@ -55,5 +56,12 @@ struct discovery *discovery_start(struct loop *loop, const struct endpoint *url,
 
 /* Stop asking, and free d without calling fn.  If fn has been called, d is already freed. */
 void discovery_cancel(struct discovery *d);
+
+/* Read a host and a port from the answer of a Sentinel or a cluster.  A server of a cluster may not
+ * know its own address; then asked_host is used, the host that has sent the answer.  For a Sentinel,
+ * asked_host is NULL.  Returns 0, or -1 if the address is not valid. */
+#define DISCOVERY_HOST_MAX 256
+int discovery_read_address(const struct reply *host_reply, const struct reply *port_reply,
+    const char *asked_host, char host[DISCOVERY_HOST_MAX], int *port);
 
 #endif

@@ -130,9 +130,6 @@ carry_out_op(struct local_server *l, struct lock *lock, struct answer *a)
 	case LOCK_SCAN:
 		status = list_locks(l, lock, a);
 		break;
-	case LOCK_WAIT_REPLICAS:
-	case LOCK_LIST_CLIENTS:
-	case LOCK_KILL_CLIENT:
 	case LOCK_REDIS_COMMAND:
 	case LOCK_BREAK:
 		status =

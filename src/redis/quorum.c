@@ -190,10 +190,7 @@ start_round(struct quorum *q, struct lock *lock, enum lock_op op,
 		init_round(q, ROUND_STATUS, op);
 		ask_for_status(q, lock);
 		break;
-	case LOCK_WAIT_REPLICAS:
 	case LOCK_SCAN:
-	case LOCK_LIST_CLIENTS:
-	case LOCK_KILL_CLIENT:
 	case LOCK_REDIS_COMMAND:
 	case LOCK_BREAK:
 		/* These operations need no round: rlock sends them to one server at a time, each

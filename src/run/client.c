@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "util/text.h"
-#include "protocol/lease_times.h"
 #include "redis/local_server.h"
 #include "redis/tls.h"
 #include "output/messages.h"
@@ -59,23 +58,6 @@ client_init(struct client *c, const struct config *cfg, struct front *front,
     struct loop *loop, struct fault *fault)
 {
 	const char *outer_tokens = getenv("RLOCK_TOKENS");
-	struct lock_spec spec = { .prefix = cfg->prefix,
-		.key = cfg->key == NULL ? "" : cfg->key,
-		.ttl_ms = cfg->ttl_ms,
-		.slots = cfg->slots,
-		.replicas = cfg->replicas,
-		/* With --replicas, the server waits for its replicas for at most 3/4 of rlock's
-		   time limit for the request.  The rest is for the answer to reach rlock. */
-		.replicas_wait_ms = lease_times_renew_timeout_ms(cfg->ttl_ms,
-					cfg->command_timeout_ms) *
-		    3 / 4,
-		.once = cfg->once_ms > 0,
-		.fence = cfg->fence != 0,
-		.supersedes = cfg->supersede != 0,
-		.job = { .every_ms = cfg->every_ms,
-		    .overdue_after_ms = cfg->overdue_after_ms,
-		    .history = cfg->history },
-		.outer_tokens = outer_tokens == NULL ? "" : outer_tokens };
 	char name[CONNECTION_NAME_MAX];
 
 	*c = (struct client) {
@@ -88,7 +70,8 @@ client_init(struct client *c, const struct config *cfg, struct front *front,
 	token_holder_init(&c->self, cfg->note);
 	if (front != NULL)
 		c->self.pid = front->pid;
-	if (lock_init_without_token(&c->lock, &spec, fault) == -1)
+	if (lock_init_without_token(&c->lock, cfg,
+		outer_tokens == NULL ? "" : outer_tokens, fault) == -1)
 		return -1;
 	if (cfg->endpoint.kind == ENDPOINT_CLUSTER &&
 	    !keys_share_cluster_slot(&c->lock.keys))

@@ -332,35 +332,29 @@ add_shell_hint(const char *command, struct fault *fault)
 		    "%s (use -c to run a shell command)", fault->text);
 }
 
-/* Run the command under the lock, report the outcome, and return the status or signal with which
- * rlock has to end.  If bit n of `closed` is set, descriptor n was closed when rlock started, and
- * will be closed for the command, too. */
-struct ending
-run_command(const struct config *cfg, unsigned int closed)
+/* Run the command under the lock, set *o to how the run has ended, and report that.  If bit n of
+ * `closed` is set, descriptor n was closed when rlock started, and will be closed for the command,
+ * too. */
+void
+run_command(const struct config *cfg, unsigned int closed, struct outcome *o)
 {
 	struct command_start start = { .closed = closed };
-	struct ending ending = { .status = 0 };
-	struct outcome outcome;
 
 	signal_mask_change(SIG_SETMASK, NULL, &start.mask);
 	start.ignore_chld = stop_ignoring_sigchld();
-	fork_and_guard_worker(cfg, &start, &outcome);
+	fork_and_guard_worker(cfg, &start, o);
 	if (cfg->on_unreachable != UNREACHABLE_FAIL &&
-	    no_server_answered(cfg, &outcome)) {
+	    no_server_answered(cfg, o)) {
 		/* Restore the signal mask that rlock started with.  If SIGTERM, for example, has
 		 * arrived since the worker ended, it ends rlock here, before the command starts. */
 		signal_mask_change(SIG_SETMASK, &start.mask, NULL);
-		handle_unreachable_server(cfg, &start, &outcome);
+		handle_unreachable_server(cfg, &start, o);
 	}
-	add_shell_hint(cfg->command[0], &outcome.fault);
-	ending.status = exit_status_of_outcome(&outcome, cfg);
-	if (outcome.kind == OUTCOME_RAN || outcome.kind == OUTCOME_INTERRUPTED)
-		ending.signal = outcome.signal;
-	ending.whole_group = outcome.by_keyboard;
-	message_outcome(cfg, &outcome);
+	add_shell_hint(cfg->command[0], &o->fault);
+	message_outcome(cfg, o);
 	if (cfg->report != NULL)
-		report_file_write(cfg, &outcome, ending.status);
+		report_file_write(cfg, o, exit_status_of_outcome(o, cfg));
 	if (cfg->metrics != NULL)
-		metrics_add_run(cfg, &outcome, ending.status, system_wall_ms());
-	return ending;
+		metrics_add_run(cfg, o, exit_status_of_outcome(o, cfg),
+		    system_wall_ms());
 }

@@ -324,18 +324,17 @@ turn(const char *how, int wanted, int64_t until)
 static void
 begin(struct waiter *w, int n, const struct token_holder *owner, bool renew)
 {
-	struct lock_spec spec = { .prefix = "lock:",
-		.key = "crowd",
-		.ttl_ms = TTL_MS,
-		.outer_tokens = "" };
+	struct config cfg = {
+		.prefix = "lock:", .key = "crowd", .ttl_ms = TTL_MS
+	};
 	struct fault fault;
 	char name[32];
 
 	if (renew) {
 		snprintf(name, sizeof(name), "crowd%d", n);
-		spec.key = name;
+		cfg.key = name;
 	}
-	if (lock_init_without_token(&w->lock, &spec, &fault) == -1 ||
+	if (lock_init_without_token(&w->lock, &cfg, "", &fault) == -1 ||
 	    token_make(owner, "", w->lock.token) == -1 ||
 	    (w->resp = resp_new_parser()) == NULL ||
 	    (w->ear = resp_new_parser()) == NULL)

@@ -79,20 +79,36 @@ read_reply(struct lock *lock, uint8_t asked, const struct reply *reply)
 	if (login_check_reply((enum login_step)(asked % LOGIN_STEPS_MAX), reply,
 		&fault) == -1)
 		fuzz_show(fault.text);
-	read_answer(lock, (enum lock_op)(asked % (LOCK_WAIT_REPLICAS + 1)),
+	read_answer(lock, (enum lock_op)(asked % (LOCK_REDIS_COMMAND + 1)),
 	    reply);
 	read_status(reply);
+}
+
+static void
+must_be_equal(const struct reply *one, const struct reply *other)
+{
+	size_t i, len, other_len;
+	const char *text = reply_text(one, &len);
+	const char *other_text = reply_text(other, &other_len);
+
+	MUST(len == other_len && (text == NULL) == (other_text == NULL));
+	MUST(text == NULL || memcmp(text, other_text, len + 1) == 0);
+	MUST(reply_error(one) == NULL ?
+		reply_error(other) == NULL :
+		strcmp(reply_error(one), reply_error(other)) == 0);
+	MUST(reply_int(one, -1) == reply_int(other, -1));
+	MUST(reply_is_array(one) == reply_is_array(other) &&
+	    reply_count(one) == reply_count(other));
+	for (i = 0; i < reply_count(one); i++)
+		must_be_equal(reply_at(one, i), reply_at(other, i));
 }
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
-	struct lock_spec spec = { .prefix = "lock:",
-		.key = "k",
-		.ttl_ms = 1000,
-		.outer_tokens = "" };
+	struct config cfg = { .prefix = "lock:", .key = "k", .ttl_ms = 1000 };
 	struct resp_parser *resp = resp_new_parser();
-	struct reply *reply;
+	struct reply *reply, *copy;
 	struct fault fault;
 	struct lock lock;
 
@@ -100,15 +116,18 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		resp_free_parser(resp);
 		return 0;
 	}
-	spec.slots = data[1] % 5 - 1;
-	spec.once = data[1] & 0x20;
-	spec.fence = data[1] & 0x40;
+	cfg.slots = data[1] % 5 - 1;
+	cfg.once_ms = data[1] & 0x20;
+	cfg.fence = data[1] & 0x40;
 	MUST(resp != NULL &&
-	    lock_init_without_token(&lock, &spec, &fault) == 0);
+	    lock_init_without_token(&lock, &cfg, "", &fault) == 0);
 	snprintf(lock.token, sizeof(lock.token), "rlock:1:%032d:h:u:1:0:", 7);
 	resp_feed(resp, (const char *)data + 2, len - 2);
 	while (resp_next_reply(resp, &reply) == 0 && reply != NULL) {
 		read_reply(&lock, data[0], reply);
+		MUST((copy = resp_copy_reply(reply)) != NULL);
+		must_be_equal(reply, copy);
+		resp_free_reply(copy);
 		resp_free_reply(reply);
 	}
 	lock_destroy(&lock);

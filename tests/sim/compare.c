@@ -372,15 +372,15 @@ move_clock(void)
 static void
 new_run(int i, const char *path, const char *key, int kind)
 {
-	static const int kinds[] = { 0, 0, 0, SLOTS_UNLIMITED, 2, 3 };
-	struct lock_spec spec = { .prefix = "lock:",
+	static const int kinds[] = { 0, 0, 0, -1, 2, 3 };
+	struct config cfg = { .prefix = "lock:",
 		.key = key,
 		.ttl_ms = 300 + pick(4000),
 		.slots = kinds[pick(12) ? kind : pick(6)],
-		.once = pick(6) == 0,
-		.fence = pick(4) == 0,
-		.outer_tokens =
-		    i > 0 && pick(5) == 0 ? runs[pick(i)].lock.token : "" };
+		.once_ms = pick(6) == 0,
+		.fence = pick(4) == 0 };
+	const char *outer_tokens =
+	    i > 0 && pick(5) == 0 ? runs[pick(i)].lock.token : "";
 	struct token_holder owner;
 	struct fault fault;
 	struct run *run = &runs[i];
@@ -391,7 +391,8 @@ new_run(int i, const char *path, const char *key, int kind)
 		close(run->real);
 	}
 	token_holder_init(&owner, "");
-	if (lock_init_without_token(&run->lock, &spec, &fault) == -1 ||
+	if (lock_init_without_token(&run->lock, &cfg, outer_tokens, &fault) ==
+		-1 ||
 	    token_make(&owner, "lock", run->lock.token) == -1)
 		fail("a token");
 	run->real = connect_to(path);

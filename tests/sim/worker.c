@@ -33,20 +33,19 @@ worker_run(const struct config *cfg)
 		.fd = -1 };
 	const struct command_start start = { .closed = 0 };
 	struct outcome outcome;
+	int status = 0;
 
-	switch (cfg->verb) {
-	case VERB_ACQUIRE:
-		return cmd_acquire(cfg).status;
-	case VERB_RENEW:
-	case VERB_RELEASE:
-		return cmd_renew_release(cfg).status;
-	case VERB_BREAK:
-		return cmd_break(cfg).status;
-	default:
-		break;
-	}
 	exit_status_init_outcome(&outcome);
-	run_worker(cfg, &front, &start, &outcome);
+	if (cfg->verb == VERB_ACQUIRE)
+		cmd_acquire(cfg, &outcome);
+	else if (cfg->verb == VERB_RENEW || cfg->verb == VERB_RELEASE)
+		status = cmd_renew_release(cfg, &outcome);
+	else if (cfg->verb == VERB_BREAK)
+		status = cmd_break(cfg, &outcome);
+	else
+		run_worker(cfg, &front, &start, &outcome);
+	if (status == -1 && outcome.kind == OUTCOME_ERROR)
+		trace(current->id, "says: %s", outcome.fault.text);
 	return exit_status_of_outcome(&outcome, cfg);
 }
 

@@ -28,13 +28,12 @@ static struct lock lock;
 static void
 init(const char *key)
 {
-	const struct lock_spec spec = { .prefix = "lock:",
-		.key = key,
-		.ttl_ms = 30000,
-		.outer_tokens = "" };
+	const struct config cfg = {
+		.prefix = "lock:", .key = key, .ttl_ms = 30000
+	};
 	struct fault fault;
 
-	CHECK_EQ(lock_init_without_token(&lock, &spec, &fault), 0);
+	CHECK_EQ(lock_init_without_token(&lock, &cfg, "", &fault), 0);
 	strcpy(lock.token, TOKEN);
 }
 
@@ -139,12 +138,12 @@ static void
 commands(void)
 {
 	init("job");
-	strcpy(lock.redis_arg, "17");
+	strcpy(lock.cursor, "17");
 	lock.pattern = "lock:a*";
 	check_command(LOCK_SCAN, "SCAN 17 MATCH lock:a* COUNT 1000");
-	check_command(LOCK_LIST_CLIENTS, "CLIENT LIST");
-	strcpy(lock.redis_arg, "4711");
-	check_command(LOCK_KILL_CLIENT, "CLIENT KILL ID 4711");
+	lock.words =
+	    (const char *const[]) { "CLIENT", "KILL", "ID", "4711", NULL };
+	check_command(LOCK_REDIS_COMMAND, "CLIENT KILL ID 4711");
 	lock_destroy(&lock);
 }
 
@@ -192,16 +191,15 @@ requests(void)
 static void
 init_as(int slots, bool once, bool fence, const char *above)
 {
-	const struct lock_spec spec = { .prefix = "lock:",
+	const struct config cfg = { .prefix = "lock:",
 		.key = "job",
 		.ttl_ms = 30000,
 		.slots = slots,
-		.once = once,
-		.fence = fence,
-		.outer_tokens = above };
+		.once_ms = once,
+		.fence = fence };
 	struct fault fault;
 
-	CHECK_EQ(lock_init_without_token(&lock, &spec, &fault), 0);
+	CHECK_EQ(lock_init_without_token(&lock, &cfg, above, &fault), 0);
 	strcpy(lock.token, TOKEN);
 }
 
@@ -249,7 +247,7 @@ kinds(void)
 	static const char *const extend[] = { TOKEN, "30000", "-1" };
 	static const char *const terms[] = { TWO, "1", "50", "86400000", "9" };
 
-	init_as(SLOTS_UNLIMITED, false, false, "");
+	init_as(-1, false, false, "");
 	CHECK(!lock_can_acquire_fast(&lock) && lock_can_release_fast(&lock));
 	check_args(LOCK_ACQUIRE_NOW, script_acquire, "6", shared, 7);
 	check_args(LOCK_RENEW, script_renew_any, "1", extend, 3);
@@ -411,14 +409,13 @@ supersedes(void)
 static void
 long_ttl(void)
 {
-	const struct lock_spec spec = { .prefix = "",
-		.key = "job",
-		.ttl_ms = INT64_C(9007199254740992),
-		.outer_tokens = "" };
+	const struct config cfg = {
+		.prefix = "", .key = "job", .ttl_ms = INT64_C(9007199254740992)
+	};
 	struct request request;
 	struct fault fault;
 
-	CHECK_EQ(lock_init_without_token(&lock, &spec, &fault), 0);
+	CHECK_EQ(lock_init_without_token(&lock, &cfg, "", &fault), 0);
 	request_fill(&lock, LOCK_RENEW, &request);
 	CHECK_STR(request.argv[5], "9007199254740992");
 	lock_destroy(&lock);
