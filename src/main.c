@@ -34,7 +34,7 @@ print_help_or_version(const struct config *cfg, struct outcome *o)
 		options_put_short_help(&text);
 	o->kind = OUTCOME_RAN;
 	if (file_write_stdout(&text, &o->fault) == -1) {
-		log_say(LOG_LEVEL_NORMAL, "%s", o->fault.text);
+		log_say(&cfg->log, LOG_LEVEL_NORMAL, "%s", o->fault.text);
 		o->status = EXIT_FAILURE;
 	}
 	buf_free(&text);
@@ -103,7 +103,7 @@ static int
 carry_out_verb(const struct config *cfg, unsigned int closed, struct outcome *o)
 {
 	if (cfg->tls.insecure && config_uses_tls(cfg) && cfg->verb < VERB_HELP)
-		message_insecure_tls(cfg->display_name);
+		message_insecure_tls(&cfg->log, cfg->display_name);
 	switch (cfg->verb) {
 	case VERB_HELP:
 	case VERB_VERSION:
@@ -155,13 +155,13 @@ main(int argc, char **argv)
 	 * them also in the original, which ps(1) shows. */
 	if (argc > 0)
 		memmove(shown, text, size);
-	log_set_level(cfg.verbosity);
-	log_set_json(cfg.log_json != 0);
-	log_set_lock_name(status == 0 ? cfg.key_names : NULL);
 	if (status == 0)
 		status = carry_out_verb(&cfg, closed, &outcome);
+	else
+		cfg.log.lock_name =
+		    NULL; /* the name itself may be what is wrong */
 	if (status == -1 && outcome.kind == OUTCOME_ERROR)
-		log_say(LOG_LEVEL_NORMAL, "%s", outcome.fault.text);
+		log_say(&cfg.log, LOG_LEVEL_NORMAL, "%s", outcome.fault.text);
 	status = exit_status_of_outcome(&outcome, &cfg);
 	config_free(&cfg);
 	if (argv != given) {

@@ -88,7 +88,8 @@ break_lock_on_server(struct breaking *b)
 	switch (reply_int(reply_at(reply, 0), -1)) {
 	case VERDICT_OK:
 		if (answer_read_notify_error(reply_at(reply, 1), &not_notified))
-			message_waiter_not_notified(&not_notified);
+			message_waiter_not_notified(&b->query.cfg.log,
+			    &not_notified);
 		return add_former_holders(b, reply, fault);
 	case VERDICT_FREE:
 		b->servers_without_lock++;
@@ -152,21 +153,21 @@ notify_holders_on_server(struct breaking *b)
 }
 
 static void
-print_former_holder(const struct former_holder *h)
+print_former_holder(const struct log *log, const struct former_holder *h)
 {
 	size_t len = strlen(h->token);
 	char who[400];
 
 	holder_text_describe(h->token, len, who, sizeof(who));
 	if (!token_is_valid(h->token, len))
-		log_say(LOG_LEVEL_NORMAL, "lock broken; it was held by %s",
+		log_say(log, LOG_LEVEL_NORMAL, "lock broken; it was held by %s",
 		    who);
 	else if (h->notified)
-		log_say(LOG_LEVEL_NORMAL,
+		log_say(log, LOG_LEVEL_NORMAL,
 		    "lock broken; it was held by %s, who has been notified",
 		    who);
 	else
-		log_say(LOG_LEVEL_NORMAL,
+		log_say(log, LOG_LEVEL_NORMAL,
 		    "lock broken; it was held by %s, who will notice at the next renewal or release",
 		    who);
 }
@@ -187,7 +188,7 @@ print_former_holders(struct breaking *b)
 				h->notified = h->notified || other->notified;
 				other->printed = true;
 			}
-		print_former_holder(h);
+		print_former_holder(&b->query.cfg.log, h);
 	}
 }
 
@@ -216,7 +217,7 @@ cmd_break(const struct config *cfg, struct outcome *o)
 		}
 		last_error = o->fault;
 		if (o->signal == 0 && cfg->server_count > 1)
-			message_server_left_out(o->fault.text);
+			message_server_left_out(&cfg->log, o->fault.text);
 	}
 	for (i = 0; i < cfg->server_count && b.count > 0 && o->signal == 0;
 	     i++) {
@@ -234,7 +235,7 @@ cmd_break(const struct config *cfg, struct outcome *o)
 	o->kind = OUTCOME_RAN;
 	if (b.servers_without_lock == answered) {
 		o->status = NOBODY_HELD_IT;
-		message_not_held(&o->fault, "");
+		message_not_held(&cfg->log, &o->fault, "");
 	}
 	return 0;
 }

@@ -76,7 +76,7 @@ status_on_runs(void *arg, const struct answer *answer)
 
 	if (s->run_count == 0) {
 		command->outcome->status = FOUND_NOTHING;
-		log_say(LOG_LEVEL_NORMAL,
+		log_say(&command->cfg->log, LOG_LEVEL_NORMAL,
 		    "the server remembers no run of this job (it remembers only runs with --history)");
 	} else if (!command->cfg->json)
 		job_text_put_history_header(&command->text);
@@ -104,7 +104,7 @@ forget_job(struct status_command *command)
 		return -1;
 	if (reply_int(deleted, 0) == 0) {
 		command->outcome->status = FOUND_NOTHING;
-		log_say(LOG_LEVEL_NORMAL,
+		log_say(&command->cfg->log, LOG_LEVEL_NORMAL,
 		    "the server remembers nothing about this job");
 	}
 	return 0;
@@ -179,7 +179,7 @@ list_overdue(struct status_command *command)
 		return -1;
 	if (command->jobs == 0) {
 		command->outcome->status = FOUND_NOTHING;
-		log_say(LOG_LEVEL_NORMAL,
+		log_say(&command->cfg->log, LOG_LEVEL_NORMAL,
 		    "the server has no record of a job with --every%s (has it lost its data?)",
 		    command->cfg->pattern == NULL ?
 			"" :

@@ -90,13 +90,13 @@ join_key_names(struct config *cfg, struct fault *fault)
 	struct buf names = { 0 };
 	int i;
 
-	cfg->key_names = cfg->key;
+	cfg->log.lock_name = cfg->key;
 	if (cfg->key_count == 1)
 		return 0;
 	for (i = 0; i < cfg->key_count; i++)
 		buf_printf(&names, "%s%s", i == 0 ? "" : ", ",
 		    config_get_key(cfg, i));
-	cfg->key_names = buf_to_string(&names);
+	cfg->log.lock_name = buf_to_string(&names);
 	cfg->owned_key_names = names.data;
 	return names.failed ? fault_set_no_memory(fault) : 0;
 }

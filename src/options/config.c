@@ -55,7 +55,7 @@ void
 config_copy_for_lock(const struct config *cfg, int i, struct config *copy)
 {
 	*copy = *cfg;
-	copy->key = config_get_key(cfg, i);
+	copy->key = copy->log.lock_name = config_get_key(cfg, i);
 	if (i == 0)
 		return;
 	copy->once_ms = copy->min_hold_ms = copy->every_ms = 0;

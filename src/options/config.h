@@ -13,6 +13,7 @@
 
 #include "util/fault.h"
 #include "options/endpoint.h"
+#include "util/log.h"
 
 #define CONFIG_TTL_MIN_MS	100
 #define CONFIG_TTL_MAX_MS	(366LL * 86400 * 1000)
@@ -61,7 +62,6 @@ struct config {
 	const char	*more_keys[CONFIG_KEYS_MAX - 1];	/* from each -k after the first */
 	int		 key_count;	/* how many locks the user has named, by -k or
 					   as in --status KEY */
-	const char	*key_names;	/* all names, for messages: "a, b" */
 	const char	*prefix;
 	const char	*note;		/* --note: a text that waiters see, or "" */
 	int64_t		 ttl_ms;
@@ -121,11 +121,10 @@ struct config {
 	const char	*password_file;	/* the path given with --password-file, or NULL */
 	const char	*env_password;	/* the password in $REDISCLI_AUTH, or NULL */
 	/* --- settings for the output --- */
-	int		 verbosity;	/* enum log_level */
+	struct log	 log;		/* its lock_name has the names of all locks: "a, b" */
 	const char	*report;	/* FILE for a JSON report of the run, or NULL */
 	const char	*metrics;	/* FILE for Prometheus metrics, or NULL */
-	int		 log_json;	/* bool: events as JSON on stderr */
-	/* Memory for `command` (with -c), `key` and `key_names`.  config_free frees it.  In
+	/* Memory for `command` (with -c), `key` and log.lock_name.  config_free frees it.  In
 	 * owned_command, only the shell's command string, element 2, is allocated. */
 	char		*owned_command[4];
 	char		*owned_key;

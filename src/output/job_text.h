@@ -14,7 +14,8 @@
 /* These functions append the output of --runs: the header of the table, the line of one run, or one
  * run as JSON. */
 void job_text_put_history_header(struct buf *out);
-void job_text_put_history_line(struct buf *out, size_t columns, const struct job_run *run);
+void job_text_put_history_line(struct buf *out, size_t columns,
+    const struct job_run *run);
 void job_text_put_run_json(struct buf *out, const char *key,
     const struct job_run *run);
 
@@ -33,7 +34,8 @@ void job_text_summarize_run(const struct job_run *run, char *out, size_t cap);
 /* The first function appends the members "every_ms", "overdue_after_ms", "no_success_ms" and
  * "success" to a JSON object, for --status, --list and --overdue.  The second one appends
  * "last_run", for --status and --list. */
-void job_text_put_schedule_and_success_json(struct buf *out, const struct lock_status *s);
+void job_text_put_schedule_and_success_json(struct buf *out,
+    const struct lock_status *s);
 void job_text_put_last_run_json(struct buf *out, const struct lock_status *s);
 
 #endif

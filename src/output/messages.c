@@ -41,39 +41,39 @@ describe_holder(const char *holder, char *out)
 }
 
 void
-message_insecure_tls(const char *server)
+message_insecure_tls(const struct log *log, const char *server)
 {
-	log_say(LOG_LEVEL_NORMAL,
+	log_say(log, LOG_LEVEL_NORMAL,
 	    "%s: the certificate is not checked, so anybody could impersonate the server (--tls-insecure)",
 	    server);
 }
 
 void
-message_two_servers_no_safer(void)
+message_two_servers_no_safer(const struct log *log)
 {
-	log_say(LOG_LEVEL_NORMAL,
+	log_say(log, LOG_LEVEL_NORMAL,
 	    "two servers are no safer than one, because both are needed (use three)");
 }
 
 void
-message_private_tmp(void)
+message_private_tmp(const struct log *log)
 {
-	log_say(LOG_LEVEL_NORMAL,
+	log_say(log, LOG_LEVEL_NORMAL,
 	    "the lock is valid only within this service: its /tmp is private (create /run/rlock to share the lock with the whole host)");
 }
 
 void
-message_no_expiry(const char *holder)
+message_no_expiry(const struct log *log, const char *holder)
 {
 	char who[DESCRIPTION_MAX];
 
-	log_say(LOG_LEVEL_NORMAL,
+	log_say(log, LOG_LEVEL_NORMAL,
 	    "this lock never expires: it is held by %s, without an expiry time; if the holder has died, use --break",
 	    describe_holder(holder, who));
 }
 
 void
-message_waiting(const char *holder)
+message_waiting(const struct log *log, const char *holder)
 {
 	char who[DESCRIPTION_MAX];
 	const struct log_event event = { LOG_EVENT("waiting"),
@@ -81,86 +81,77 @@ message_waiting(const char *holder)
 	bool always =
 	    runs_in_ci() || (isatty(STDERR_FILENO) && !log_can_show_progress());
 
-	log_say_event(always ? LOG_LEVEL_NORMAL : LOG_LEVEL_VERBOSE, &event,
-	    "waiting: held by %s", event.holder);
+	log_say_event(log, always ? LOG_LEVEL_NORMAL : LOG_LEVEL_VERBOSE,
+	    &event, "waiting: held by %s", event.holder);
 }
 
 void
-message_show_waiting_time(const char *holder, int64_t wait_ms, pid_t job_group)
+message_show_waiting_time(const struct log *log, const char *holder,
+    int64_t wait_ms, pid_t job_group)
 {
 	char who[DESCRIPTION_MAX];
 
 	if (isatty(STDERR_FILENO) && tcgetpgrp(STDERR_FILENO) == job_group)
-		log_show_progress("waiting (%" PRId64 " s) for %s",
+		log_show_progress(log, "waiting (%" PRId64 " s) for %s",
 		    wait_ms / 1000, describe_holder(holder, who));
 }
 
 void
-message_lost_while_waiting(const struct fault *why)
+message_lost_while_waiting(const struct log *log, const struct fault *why)
 {
-	log_say(LOG_LEVEL_NORMAL,
+	log_say(log, LOG_LEVEL_NORMAL,
 	    "lock lost while waiting for another lock: %.300s; waiting for all locks again",
 	    why == NULL ? "it was deleted or has expired" : why->text);
 }
 
 void
-message_retrying(const struct fault *fault)
+message_retrying(const struct log *log, const struct fault *fault)
 {
-	log_say(LOG_LEVEL_VERBOSE,
+	log_say(log, LOG_LEVEL_VERBOSE,
 	    "could not request the lock: %s; trying again", fault->text);
 }
 
 void
-message_unreachable_action(struct fault *shown, enum config_unreachable action)
+message_unreachable_action(const struct log *log, struct fault *shown,
+    enum config_unreachable action)
 {
-	struct log_event event = { LOG_EVENT("error") };
-	struct fault why = *shown;
+	static const char *const texts[] = {
+		[UNREACHABLE_SKIP] = "command skipped, server unreachable",
+		[UNREACHABLE_RUN] =
+		    "running the command WITHOUT THE LOCK, server unreachable",
+		[UNREACHABLE_LOCAL] =
+		    "running the command under a lock on this host only, server unreachable",
+	};
 
-	switch (action) {
-	case UNREACHABLE_FAIL:
-		break;
-	case UNREACHABLE_SKIP:
-		fault_set(shown, why.code, 0,
-		    "command skipped, server unreachable: %s", why.text);
-		break;
-	case UNREACHABLE_RUN:
-		fault_set(shown, why.code, 0,
-		    "running the command WITHOUT THE LOCK, server unreachable: %s",
-		    why.text);
-		break;
-	case UNREACHABLE_LOCAL:
-		fault_set(shown, why.code, 0,
-		    "running the command under a lock on this host only, server unreachable: %s",
-		    why.text);
-		break;
-	}
-	log_say_event(LOG_LEVEL_NORMAL, &event, "%s", shown->text);
+	fault_prefix(shown, "%s", texts[action]);
+	log_say(log, LOG_LEVEL_NORMAL, "%s", shown->text);
 }
 
 void
-message_disconnected(const struct fault *fault)
+message_disconnected(const struct log *log, const struct fault *fault)
 {
-	log_say(LOG_LEVEL_NORMAL,
+	log_say(log, LOG_LEVEL_NORMAL,
 	    "waiting: %s; trying again, keeping the place in the queue",
 	    fault->text);
 }
 
 void
-message_reconnected(void)
+message_reconnected(const struct log *log)
 {
-	log_say(LOG_LEVEL_VERBOSE, "the server is answering again");
+	log_say(log, LOG_LEVEL_VERBOSE, "the server is answering again");
 }
 
 void
-message_waiting_by_polling(const struct fault *fault)
+message_waiting_by_polling(const struct log *log, const struct fault *fault)
 {
-	log_say(LOG_LEVEL_NORMAL,
+	log_say(log, LOG_LEVEL_NORMAL,
 	    "asking for the lock again and again, since the server cannot notify rlock: %s",
 	    fault->text);
 }
 
 void
-message_acquired(int64_t wait_ms, int64_t ttl_ms, const char *fence)
+message_acquired(const struct log *log, int64_t wait_ms, int64_t ttl_ms,
+    const char *fence)
 {
 	struct log_event event = { LOG_EVENT("acquired") };
 	char wait[24];
@@ -168,35 +159,37 @@ message_acquired(int64_t wait_ms, int64_t ttl_ms, const char *fence)
 	event.wait_ms = wait_ms;
 	event.ttl_ms = ttl_ms;
 	event.fence = *fence == '\0' ? -1 : strtoll(fence, NULL, 10);
-	log_say_event(LOG_LEVEL_VERBOSE, &event, "acquired after %s s",
+	log_say_event(log, LOG_LEVEL_VERBOSE, &event, "acquired after %s s",
 	    text_format_seconds(wait, wait_ms));
 }
 
 void
-message_renewed(int64_t left_ms)
+message_renewed(const struct log *log, int64_t left_ms)
 {
 	struct log_event event = { LOG_EVENT("renewed"), .detail = true };
 
 	/* A routine renewal matters only to programs, so it appears only in a JSON log. */
 	event.left_ms = left_ms;
-	if (log_is_json())
-		log_say_event(LOG_LEVEL_VERBOSE, &event, "renewed");
+	if (log->json)
+		log_say_event(log, LOG_LEVEL_VERBOSE, &event, "renewed");
 }
 
 void
-message_renewal_failed(const struct fault *fault, int64_t left_ms)
+message_renewal_failed(const struct log *log, const struct fault *fault,
+    int64_t left_ms)
 {
 	struct log_event event = { LOG_EVENT("renew_failed") };
 	char left[24];
 
 	event.left_ms = left_ms;
-	log_say_event(LOG_LEVEL_VERBOSE, &event,
+	log_say_event(log, LOG_LEVEL_VERBOSE, &event,
 	    "renewal failed: %s; trying again, %s s left", fault->text,
 	    text_format_seconds(left, left_ms));
 }
 
 void
-message_lost(struct fault *shown, const char *holder, bool stopping)
+message_lost(const struct log *log, struct fault *shown, const char *holder,
+    bool stopping)
 {
 	struct log_event event = { LOG_EVENT("lost") };
 	const char *then = stopping ? "stopping the command" :
@@ -209,29 +202,30 @@ message_lost(struct fault *shown, const char *holder, bool stopping)
 	else
 		fault_set(shown, FAULT_NONE, 0, "lock lost: now held by %s; %s",
 		    event.holder = describe_holder(holder, who), then);
-	log_say_event(LOG_LEVEL_NORMAL, &event, "%s", shown->text);
+	log_say_event(log, LOG_LEVEL_NORMAL, &event, "%s", shown->text);
 }
 
 void
-message_lock_in_doubt(struct fault *shown, const struct fault *why,
-    bool stopping)
+message_lock_in_doubt(const struct log *log, struct fault *shown,
+    const struct fault *why, bool stopping)
 {
 	struct log_event event = { LOG_EVENT("lost") };
 
 	fault_set(shown, FAULT_NONE, 0,
 	    "could not renew the lock in time: %.300s; %s", why->text,
 	    stopping ? "stopping the command" : "the command continues");
-	log_say_event(LOG_LEVEL_NORMAL, &event, "%s", shown->text);
+	log_say_event(log, LOG_LEVEL_NORMAL, &event, "%s", shown->text);
 }
 
 void
-message_server_left_out(const char *why)
+message_server_left_out(const struct log *log, const char *why)
 {
-	log_say(LOG_LEVEL_NORMAL, "%s; continuing without this server", why);
+	log_say(log, LOG_LEVEL_NORMAL, "%s; continuing without this server",
+	    why);
 }
 
 void
-message_not_held(struct fault *shown, const char *holder)
+message_not_held(const struct log *log, struct fault *shown, const char *holder)
 {
 	char who[DESCRIPTION_MAX];
 
@@ -242,7 +236,7 @@ message_not_held(struct fault *shown, const char *holder)
 		fault_set(shown, FAULT_NONE, 0,
 		    "not held under this token: it is held by %s; nothing was changed",
 		    describe_holder(holder, who));
-	log_say(LOG_LEVEL_NORMAL, "%s", shown->text);
+	log_say(log, LOG_LEVEL_NORMAL, "%s", shown->text);
 }
 
 void
@@ -281,40 +275,42 @@ message_format_already_done(struct fault *shown, const char *option,
 }
 
 void
-message_max_run_reached(struct fault *shown, int64_t max_run_ms)
+message_max_run_reached(const struct log *log, struct fault *shown,
+    int64_t max_run_ms)
 {
 	char limit[24];
 
 	fault_set(shown, FAULT_NONE, 0,
 	    "time limit of %s s reached (--max-run); stopping the command",
 	    text_format_seconds(limit, max_run_ms));
-	log_say(LOG_LEVEL_NORMAL, "%s", shown->text);
+	log_say(log, LOG_LEVEL_NORMAL, "%s", shown->text);
 }
 
 void
-message_stopping(const char *why, int signal)
+message_stopping(const struct log *log, const char *why, int signal)
 {
 	const struct log_event event = { LOG_EVENT("stopping") };
 	char name[32];
 
-	log_say_event(LOG_LEVEL_VERBOSE, &event,
+	log_say_event(log, LOG_LEVEL_VERBOSE, &event,
 	    "%s: sending %s to the command", why,
 	    signal_name(signal, name, sizeof(name)));
 }
 
 void
-message_sending_sigkill(int ignored_signal)
+message_sending_sigkill(const struct log *log, int ignored_signal)
 {
 	const struct log_event event = { LOG_EVENT("stopping") };
 	char name[32];
 
-	log_say_event(LOG_LEVEL_NORMAL, &event,
+	log_say_event(log, LOG_LEVEL_NORMAL, &event,
 	    "some processes ignored %s; sending SIGKILL",
 	    signal_name(ignored_signal, name, sizeof(name)));
 }
 
 void
-message_lost_with_reason(struct fault *shown, bool killed)
+message_lost_with_reason(const struct log *log, struct fault *shown,
+    bool killed)
 {
 	const struct log_event event = { LOG_EVENT("lost") };
 	const struct fault why = *shown;
@@ -322,58 +318,59 @@ message_lost_with_reason(struct fault *shown, bool killed)
 	fault_set(shown, FAULT_NONE, 0,
 	    killed ? "lock lost: %s; killed the command" : "lock lost: %s",
 	    why.text);
-	log_say_event(LOG_LEVEL_NORMAL, &event, "%s", shown->text);
+	log_say_event(log, LOG_LEVEL_NORMAL, &event, "%s", shown->text);
 }
 
 void
-message_pausing_command(const struct fault *why)
+message_pausing_command(const struct log *log, const struct fault *why)
 {
-	log_say(LOG_LEVEL_NORMAL,
+	log_say(log, LOG_LEVEL_NORMAL,
 	    "could not renew the lock in time: %.300s; pausing the command until the lock is renewed",
 	    why->text);
 }
 
 void
-message_resuming_command(void)
+message_resuming_command(const struct log *log)
 {
-	log_say(LOG_LEVEL_NORMAL, "lock renewed; resuming the command");
+	log_say(log, LOG_LEVEL_NORMAL, "lock renewed; resuming the command");
 }
 
 void
-message_command_needs_terminal(void)
+message_command_needs_terminal(const struct log *log)
 {
-	log_say(LOG_LEVEL_NORMAL,
+	log_say(log, LOG_LEVEL_NORMAL,
 	    "the command is waiting for the terminal, which rlock cannot give it (run rlock in the foreground)");
 }
 
 void
-message_signal_not_permitted(void)
+message_signal_not_permitted(const struct log *log)
 {
-	log_say(LOG_LEVEL_NORMAL,
+	log_say(log, LOG_LEVEL_NORMAL,
 	    "the command can't be signaled: it runs as another user (run rlock under sudo, not sudo under rlock)");
 }
 
 void
-message_not_released(const struct fault *fault, int64_t ttl_ms)
+message_not_released(const struct log *log, const struct fault *fault,
+    int64_t ttl_ms)
 {
 	char ttl[24];
 
-	log_say(LOG_LEVEL_NORMAL,
+	log_say(log, LOG_LEVEL_NORMAL,
 	    "could not release the lock: %s (it expires within %s s)",
 	    fault->text, text_format_seconds(ttl, ttl_ms));
 }
 
 void
-message_waiter_not_notified(const struct fault *fault)
+message_waiter_not_notified(const struct log *log, const struct fault *fault)
 {
-	log_say(LOG_LEVEL_NORMAL,
+	log_say(log, LOG_LEVEL_NORMAL,
 	    "released, but the next waiter was not notified: %s", fault->text);
 }
 
 void
-message_end_not_recorded(const struct fault *fault)
+message_end_not_recorded(const struct log *log, const struct fault *fault)
 {
-	log_say(LOG_LEVEL_NORMAL,
+	log_say(log, LOG_LEVEL_NORMAL,
 	    "could not record how the run ended: %s (--once or --every might not skip the next run)",
 	    fault->text);
 }
@@ -381,29 +378,29 @@ message_end_not_recorded(const struct fault *fault)
 /* Prints a message at a terminal or in a CI job, where a person reads it.
  * Elsewhere, prints it only with -v, since cron would send a mail for it. */
 static void
-print_if_person_reads(const struct log_event *event, const char *text,
-    const char *hint)
+print_if_person_reads(const struct log *log, const struct log_event *event,
+    const char *text, const char *hint)
 {
 	bool person = isatty(STDERR_FILENO) || runs_in_ci();
 
-	log_say_event(person ? LOG_LEVEL_NORMAL : LOG_LEVEL_VERBOSE, event,
+	log_say_event(log, person ? LOG_LEVEL_NORMAL : LOG_LEVEL_VERBOSE, event,
 	    "%s%s", text, hint);
 }
 
 static void
-print_how_command_ended(const struct outcome *o)
+print_how_command_ended(const struct log *log, const struct outcome *o)
 {
 	struct log_event event = { LOG_EVENT("released") };
 	char hold[24], name[32];
 
 	event.hold_ms = o->hold_ms;
 	if (o->signal != 0)
-		log_say_event(LOG_LEVEL_VERBOSE, &event,
+		log_say_event(log, LOG_LEVEL_VERBOSE, &event,
 		    "ended after %s s, killed by %s",
 		    text_format_seconds(hold, o->hold_ms),
 		    signal_name(o->signal, name, sizeof(name)));
 	else
-		log_say_event(LOG_LEVEL_VERBOSE, &event,
+		log_say_event(log, LOG_LEVEL_VERBOSE, &event,
 		    "done after %s s, exit status %d",
 		    text_format_seconds(hold, o->hold_ms), o->status);
 }
@@ -412,37 +409,39 @@ void
 message_outcome(const struct config *cfg, const struct outcome *o)
 {
 	struct log_event event = { LOG_EVENT("error") };
+	struct log about_lock = cfg->log;
+	const struct log *log = &about_lock;
 	char name[32];
 
 	if (o->kind != OUTCOME_RAN && o->failed_key != NULL)
-		log_set_lock_name(o->failed_key);
+		about_lock.lock_name = o->failed_key;
 	switch (o->kind) {
 	case OUTCOME_RAN:
-		print_how_command_ended(o);
+		print_how_command_ended(log, o);
 		break;
 	case OUTCOME_SKIPPED:
 		event.name = "skipped";
 		if (!o->without_server) /* else the skip is already reported */
-			print_if_person_reads(&event, o->fault.text, "");
+			print_if_person_reads(log, &event, o->fault.text, "");
 		break;
 	case OUTCOME_BUSY:
 	case OUTCOME_SUPERSEDED:
 		event.name = o->kind == OUTCOME_BUSY ? "busy" : "superseded";
 		event.wait_ms = o->wait_ms;
 		event.holder = o->holder;
-		print_if_person_reads(&event, o->fault.text,
+		print_if_person_reads(log, &event, o->fault.text,
 		    cfg->wait_ms == 0 ? "; use -w to wait" : "");
 		break;
 	case OUTCOME_LOST:
 	case OUTCOME_TIMEOUT:
 		break; /* rlock reported these when they happened */
 	case OUTCOME_INTERRUPTED:
-		log_say(LOG_LEVEL_VERBOSE,
+		log_say(log, LOG_LEVEL_VERBOSE,
 		    "interrupted by %s: the command was not run",
 		    signal_name(o->signal, name, sizeof(name)));
 		break;
 	case OUTCOME_ERROR:
-		log_say(LOG_LEVEL_NORMAL, "%s", o->fault.text);
+		log_say(log, LOG_LEVEL_NORMAL, "%s", o->fault.text);
 		break;
 	}
 }

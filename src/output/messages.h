@@ -16,22 +16,22 @@
 #include "options/config.h"
 #include "output/exit_status.h"
 
-void message_insecure_tls(const char *server);
+void message_insecure_tls(const struct log *log, const char *server);
 
 /* Warns that two servers are no safer than one: a majority of two needs both. */
-void message_two_servers_no_safer(void);
+void message_two_servers_no_safer(const struct log *log);
 
 /* Warns that a local: lock does not exclude processes outside this systemd service, because its
  * file is in the service's private /tmp (PrivateTmp=yes). */
-void message_private_tmp(void);
+void message_private_tmp(const struct log *log);
 
 /* The key of the lock on the server has no expiry, so the lock lasts forever if
  * its holder has died.  `holder` is the holder's token. */
-void message_no_expiry(const char *holder);
+void message_no_expiry(const struct log *log, const char *holder);
 
 /* This run waits for the lock.  `holder` is the holder's token, or "" if it is not known.  This is
  * printed even without -v in a CI job, and on a terminal that can't show the waiting time. */
-void message_waiting(const char *holder);
+void message_waiting(const struct log *log, const char *holder);
 
 /*
  * Shows how long this run has been waiting, in a line that each call replaces.
@@ -39,40 +39,43 @@ void message_waiting(const char *holder);
  * if stderr is a terminal and rlock is in the foreground there.  job_group is the
  * process group of the shell job that contains rlock.
  */
-void message_show_waiting_time(const char *holder, int64_t wait_ms,
-    pid_t job_group);
+void message_show_waiting_time(const struct log *log, const char *holder,
+    int64_t wait_ms, pid_t job_group);
 
 /* With several -k: rlock has lost a lock while it was waiting for the next one.  `why` says why the
  * lost lock could not be renewed, or is NULL if the server has reported the loss. */
-void message_lost_while_waiting(const struct fault *why);
+void message_lost_while_waiting(const struct log *log, const struct fault *why);
 
 /* A request for the lock has failed, and rlock tries again.  This is for a run without a place in
  * the queue; otherwise message_disconnected is called. */
-void message_retrying(const struct fault *fault);
+void message_retrying(const struct log *log, const struct fault *fault);
 
 /* No server could be reached, and rlock does what --on-unreachable says.
- * Before the call, *shown must contain the reason. */
-void message_unreachable_action(struct fault *shown, enum config_unreachable action);
+ * Before the call, *shown must contain the reason.  action is not UNREACHABLE_FAIL. */
+void message_unreachable_action(const struct log *log, struct fault *shown,
+    enum config_unreachable action);
 
 /* The server has become unreachable while this run waits in the queue. */
-void message_disconnected(const struct fault *fault);
+void message_disconnected(const struct log *log, const struct fault *fault);
 
 /* The server answers again, after it was unreachable during the wait. */
-void message_reconnected(void);
+void message_reconnected(const struct log *log);
 
 /* The server refuses SUBSCRIBE, so it cannot notify this run when the lock is free.  The run has to
  * ask for the lock again and again. */
-void message_waiting_by_polling(const struct fault *fault);
+void message_waiting_by_polling(const struct log *log, const struct fault *fault);
 
 /* This run has got the lock.  fence is the fencing token, or "". */
-void message_acquired(int64_t wait_ms, int64_t ttl_ms, const char *fence);
+void message_acquired(const struct log *log, int64_t wait_ms, int64_t ttl_ms,
+    const char *fence);
 
 /* The lock was renewed, and the lease now lasts for left_ms.  This is only printed if both -v and
  * --log json are used. */
-void message_renewed(int64_t left_ms);
+void message_renewed(const struct log *log, int64_t left_ms);
 
 /* A renewal has failed, and left_ms are left of the lease. */
-void message_renewal_failed(const struct fault *fault, int64_t left_ms);
+void message_renewal_failed(const struct log *log, const struct fault *fault,
+    int64_t left_ms);
 
 /*
  * message_lost: the lock is lost.  `holder` is the token of the process that holds it now, or ""
@@ -83,16 +86,17 @@ void message_renewal_failed(const struct fault *fault, int64_t left_ms);
  *
  * `stopping` tells whether rlock now stops the command.
  */
-void message_lost(struct fault *shown, const char *holder, bool stopping);
-void message_lock_in_doubt(struct fault *shown, const struct fault *why,
-    bool stopping);
+void message_lost(const struct log *log, struct fault *shown,
+    const char *holder, bool stopping);
+void message_lock_in_doubt(const struct log *log, struct fault *shown,
+    const struct fault *why, bool stopping);
 
 /* One of several servers can't be used, and rlock goes on with the others. */
-void message_server_left_out(const char *why);
+void message_server_left_out(const struct log *log, const char *why);
 
 /* For --renew, --release and --break: the lock is not held, or not under the given token.
  * `holder` is the token of the actual holder, or "" if nobody holds the lock. */
-void message_not_held(struct fault *shown, const char *holder);
+void message_not_held(const struct log *log, struct fault *shown, const char *holder);
 
 /*
  * Why the command is not run.  These functions only store the message, and message_outcome prints
@@ -112,38 +116,40 @@ void message_format_superseded(struct fault *shown, const char *newer);
 void message_format_already_done(struct fault *shown, const char *option,
     const char *marker_text);
 
-void message_max_run_reached(struct fault *shown, int64_t max_run_ms);
+void message_max_run_reached(const struct log *log, struct fault *shown,
+    int64_t max_run_ms);
 
 /* rlock sends this signal to stop the command.  `why` is the reason, and begins the message. */
-void message_stopping(const char *why, int signal);
+void message_stopping(const struct log *log, const char *why, int signal);
 
 /* The command has not ended after this signal, and gets SIGKILL. */
-void message_sending_sigkill(int signal);
+void message_sending_sigkill(const struct log *log, int signal);
 
 /* The lock is lost.  Before the call, *shown must contain the reason.  `killed` tells whether
  * the command was killed. */
-void message_lost_with_reason(struct fault *shown, bool killed);
+void message_lost_with_reason(const struct log *log, struct fault *shown, bool killed);
 
 /* For --on-lost pause: the command is paused because the lock could not be renewed,
  * and resumed when the lock was renewed. */
-void message_pausing_command(const struct fault *why);
-void message_resuming_command(void);
+void message_pausing_command(const struct log *log, const struct fault *why);
+void message_resuming_command(const struct log *log);
 
 /* The command wants to use the terminal, but rlock is in the background, and there
  * is no shell that could put it into the foreground. */
-void message_command_needs_terminal(void);
+void message_command_needs_terminal(const struct log *log);
 
 /* The kernel does not permit rlock to send signals to the command. */
-void message_signal_not_permitted(void);
+void message_signal_not_permitted(const struct log *log);
 
 /* The lock could not be released, and expires with its lease. */
-void message_not_released(const struct fault *fault, int64_t ttl_ms);
+void message_not_released(const struct log *log, const struct fault *fault,
+    int64_t ttl_ms);
 
-void message_waiter_not_notified(const struct fault *fault);
+void message_waiter_not_notified(const struct log *log, const struct fault *fault);
 
 /* The lock was released, but rlock could not store how the run ended.  So --once or --every might
  * not skip the next run. */
-void message_end_not_recorded(const struct fault *fault);
+void message_end_not_recorded(const struct log *log, const struct fault *fault);
 
 /* Prints how the run has ended, if no earlier message has.  A normal end needs -v to be printed. */
 void message_outcome(const struct config *cfg, const struct outcome *o);

@@ -263,7 +263,7 @@ metrics_add_run(const struct config *cfg, const struct outcome *o, int status,
 		close(fd);
 	}
 	if (error == -1)
-		log_say(LOG_LEVEL_NORMAL,
+		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "could not write the metrics to %s: %s", cfg->metrics,
 		    why != NULL ? why : file_error_text(errno));
 }

@@ -51,7 +51,7 @@ report_file_write(const struct config *cfg, const struct outcome *o, int status)
 
 	put_report(&text, cfg, o, status);
 	if (file_replace(cfg->report, &text) == -1)
-		log_say(LOG_LEVEL_NORMAL,
+		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "could not write the report to %s: %s", cfg->report,
 		    file_error_text(errno));
 	buf_free(&text);

@@ -108,7 +108,8 @@ int front_guard_worker(struct front *f, struct fault *fault);
 /* --- for the worker --- */
 
 /* From now on, the loop calls fn for each event that the front reports. */
-void front_set_event_handler(struct front *f, struct loop *loop, front_fn fn, void *arg);
+void front_set_event_handler(struct front *f, struct loop *loop, front_fn fn,
+    void *arg);
 
 /* Call the event handler now for all messages from the front that have already arrived. */
 void front_handle_pending_messages(struct front *f);

@@ -61,7 +61,8 @@ void discovery_cancel(struct discovery *d);
  * know its own address; then asked_host is used, the host that has sent the answer.  For a Sentinel,
  * asked_host is NULL.  Returns 0, or -1 if the address is not valid. */
 #define DISCOVERY_HOST_MAX 256
-int discovery_read_address(const struct reply *host_reply, const struct reply *port_reply,
-    const char *asked_host, char host[DISCOVERY_HOST_MAX], int *port);
+int discovery_read_address(const struct reply *host_reply,
+    const struct reply *port_reply, const char *asked_host,
+    char host[DISCOVERY_HOST_MAX], int *port);
 
 #endif

@@ -44,10 +44,10 @@ check_connection_options(const struct config *cfg, struct fault *fault)
 	if (config_uses_tls(cfg) && check_tls(cfg, fault) == -1)
 		return -1;
 	if (cfg->server_count == 2)
-		message_two_servers_no_safer();
+		message_two_servers_no_safer(&cfg->log);
 	if (cfg->endpoint.kind == ENDPOINT_LOCAL &&
 	    local_server_is_in_private_tmp(&cfg->endpoint))
-		message_private_tmp();
+		message_private_tmp(&cfg->log);
 	return 0;
 }
 
@@ -91,7 +91,7 @@ client_report_refusing_servers(struct client *c)
 
 	while (c->quorum != NULL &&
 	    (fault = quorum_next_refusal_to_report(c->quorum)) != NULL)
-		message_server_left_out(fault->text);
+		message_server_left_out(&c->cfg->log, fault->text);
 }
 
 /* Print any remaining warnings about servers that refuse rlock's requests.  Then disconnect, and

@@ -18,13 +18,6 @@ locks_loop(const struct locks *l)
 	return l->locks[0].client.loop;
 }
 
-/* Make later messages begin with the name of this lock, or of all locks if `one` is NULL. */
-void
-locks_set_log_prefix(const struct locks *l, const struct one_lock *one)
-{
-	log_set_lock_name(one != NULL ? one->cfg.key : l->cfg->key_names);
-}
-
 /* --- the release ----------------------------------------------------------- */
 
 /* Note in the outcome how long the locks were held, how often they were renewed, the least time
@@ -127,7 +120,6 @@ locks_on_lease_event(void *arg, enum lease_event event,
 	struct locks *l = one->all;
 	bool all_held = l->acquired_at != 0, pass_on = all_held;
 
-	locks_set_log_prefix(l, one);
 	if (event == LEASE_IN_DOUBT || event == LEASE_KILL_TIME ||
 	    event == LEASE_LOST || event == LEASE_WAS_LOST) {
 		l->affected = one;
@@ -135,7 +127,7 @@ locks_on_lease_event(void *arg, enum lease_event event,
 	}
 	switch (event) {
 	case LEASE_RENEWED:
-		message_renewed(lease_left_ms(one->lease));
+		message_renewed(&one->cfg.log, lease_left_ms(one->lease));
 		client_report_refusing_servers(&one->client);
 		one->in_doubt = false;
 		if (l->outcome->failed_key == one->cfg.key)
@@ -143,7 +135,8 @@ locks_on_lease_event(void *arg, enum lease_event event,
 		pass_on = all_held && !any_in_doubt(l);
 		break;
 	case LEASE_RENEWAL_FAILED:
-		message_renewal_failed(fault, lease_left_ms(one->lease));
+		message_renewal_failed(&one->cfg.log, fault,
+		    lease_left_ms(one->lease));
 		pass_on = false;
 		break;
 	case LEASE_IN_DOUBT:
@@ -169,15 +162,15 @@ locks_on_lease_event(void *arg, enum lease_event event,
 		one->needs_release = false;
 		break;
 	case LEASE_NOT_NOTIFIED:
-		message_waiter_not_notified(fault);
+		message_waiter_not_notified(&one->cfg.log, fault);
 		one->needs_release = pass_on = false;
 		break;
 	case LEASE_END_NOT_RECORDED:
-		message_end_not_recorded(fault);
+		message_end_not_recorded(&one->cfg.log, fault);
 		one->needs_release = pass_on = false;
 		break;
 	case LEASE_NOT_RELEASED:
-		message_not_released(fault, l->cfg->ttl_ms);
+		message_not_released(&one->cfg.log, fault, l->cfg->ttl_ms);
 		one->needs_release = pass_on = false;
 		break;
 	case LEASE_RELEASED:
@@ -188,7 +181,6 @@ locks_on_lease_event(void *arg, enum lease_event event,
 		l->handlers->lease_event(l->arg, event);
 	if (!one->needs_release)
 		continue_release(l);
-	locks_set_log_prefix(l, locks_awaited_lock(l));
 }
 
 /* --- create and free ------------------------------------------------------- */
@@ -393,4 +385,11 @@ const struct lease *
 locks_last_failed_lease(const struct locks *l)
 {
 	return l->affected->lease;
+}
+
+/* The log whose lines name only the lock that was most recently lost or in doubt. */
+const struct log *
+locks_last_failed_log(const struct locks *l)
+{
+	return &l->affected->cfg.log;
 }

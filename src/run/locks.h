@@ -93,4 +93,7 @@ struct lease_times locks_earliest_times(const struct locks *l);
  * lock, this is the lease of the first -k. */
 const struct lease *locks_last_failed_lease(const struct locks *l);
 
+/* The log for messages about that same lock.  Its lines begin with the name of this lock alone. */
+const struct log *locks_last_failed_log(const struct locks *l);
+
 #endif

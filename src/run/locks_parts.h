@@ -52,13 +52,6 @@ struct locks {
 				    * if there is no such lock */
 };
 
-/* --- locks.c ---------------------------------------------------------------- */
-
-/* Make later messages begin with the name of this lock, or of all locks if `one` is NULL. */
-void locks_set_log_prefix(const struct locks *l, const struct one_lock *one);
-
-/* --- locks_wait.c ----------------------------------------------------------- */
-
 /* The lock for which rlock is waiting, or NULL. */
 struct one_lock *locks_awaited_lock(const struct locks *l);
 

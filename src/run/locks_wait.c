@@ -35,7 +35,6 @@ locks_request_next(struct locks *l)
 	    l->count == 1 ? l->cfg->wait_ms : config_wait_limit_ms(l->cfg);
 
 	l->waiting = true;
-	locks_set_log_prefix(l, one);
 	/* The time that rlock may wait, from -w or the retries of -r, is for all locks together.
 	 * Even if it is used up, rlock tries once to get this lock. */
 	if (limit_ms != CONFIG_FOREVER)
@@ -53,7 +52,7 @@ locks_start_over(struct locks *l, const struct fault *why)
 	if (l->start_over || !l->waiting)
 		return;
 	l->start_over = true;
-	message_lost_while_waiting(why);
+	message_lost_while_waiting(locks_last_failed_log(l), why);
 	waiter_cancel(locks_awaited_lock(l)->waiter);
 }
 
@@ -95,7 +94,6 @@ hold_and_request_next(struct one_lock *one, bool replicas_failed)
 		locks_request_next(l);
 	else {
 		l->acquired_at = system_now();
-		locks_set_log_prefix(l, NULL);
 		l->handlers->acquired(l->arg);
 	}
 }
@@ -126,8 +124,8 @@ handle_acquired(struct one_lock *one, int64_t sent_at)
 		l->outcome->any_acquired = true;
 		if (one == l->first_key)
 			copy_grant_to_outcome(l->outcome, &one->client.lock);
-		message_acquired(l->outcome->wait_ms, cfg->ttl_ms,
-		    one->client.lock.fence_text);
+		message_acquired(&one->cfg.log, l->outcome->wait_ms,
+		    cfg->ttl_ms, one->client.lock.fence_text);
 	}
 	if (cfg->replicas > 0)
 		replicas_start_waiting(&one->replicas, cfg, one->client.quorum,
@@ -196,24 +194,26 @@ locks_on_wait_event(void *arg, enum waiter_event event,
 
 	switch (event) {
 	case WAITER_NO_EXPIRY:
-		message_no_expiry(waiter_holder_token_or_marker(one->waiter));
+		message_no_expiry(&one->cfg.log,
+		    waiter_holder_token_or_marker(one->waiter));
 		break;
 	case WAITER_WAITS:
-		message_waiting(waiter_holder_token_or_marker(one->waiter));
+		message_waiting(&one->cfg.log,
+		    waiter_holder_token_or_marker(one->waiter));
 		loop_timer_set(one->client.loop, &l->message_timer,
 		    system_time_plus(l->started_at, MESSAGE_INTERVAL_MS));
 		break;
 	case WAITER_NOT_CONNECTED:
-		message_retrying(fault);
+		message_retrying(&one->cfg.log, fault);
 		break;
 	case WAITER_DISCONNECTED:
-		message_disconnected(fault);
+		message_disconnected(&one->cfg.log, fault);
 		break;
 	case WAITER_RECONNECTED:
-		message_reconnected();
+		message_reconnected(&one->cfg.log);
 		break;
 	case WAITER_POLLS:
-		message_waiting_by_polling(fault);
+		message_waiting_by_polling(&one->cfg.log, fault);
 		break;
 	}
 }
@@ -225,8 +225,8 @@ locks_show_waiting_time(void *arg)
 	struct one_lock *one = locks_awaited_lock(l);
 	int64_t now = system_now();
 
-	message_show_waiting_time(waiter_holder_token_or_marker(one->waiter),
-	    now - l->started_at,
+	message_show_waiting_time(&one->cfg.log,
+	    waiter_holder_token_or_marker(one->waiter), now - l->started_at,
 	    l->front != NULL ? l->front->job_group : getpgrp());
 	loop_timer_set(one->client.loop, &l->message_timer,
 	    system_time_plus(now, MESSAGE_INTERVAL_MS));

@@ -25,7 +25,8 @@ handle_renewal(struct supervise *s)
 		return;
 	if (s->state == SUPERVISE_PAUSED) {
 		if (s->pause_timer.at != TIME_NEVER)
-			message_resuming_command();
+			message_resuming_command(
+			    locks_last_failed_log(s->locks));
 		supervise_resume_command(s);
 	} else if (s->state != SUPERVISE_RELEASING)
 		supervise_set_front_kill_time(s);
@@ -41,7 +42,7 @@ pause_while_in_doubt(struct supervise *s)
 	    system_time_plus(locks_earliest_times(s->locks).expires_at,
 		s->cfg->kill_after_ms);
 
-	message_pausing_command(
+	message_pausing_command(locks_last_failed_log(s->locks),
 	    lease_not_renewed_reason(locks_last_failed_lease(s->locks)));
 	front_set_kill_time(s->front, system_time_plus(until, FRONT_AFTER_MS));
 	s->state = SUPERVISE_PAUSED;
@@ -76,11 +77,13 @@ supervise_handle_loss(struct supervise *s, bool certain)
 	    (warn && s->state == SUPERVISE_STOPPING))
 		return;
 	if (s->outcome->kind != OUTCOME_LOST && certain)
-		message_lost(&s->outcome->fault,
+		message_lost(locks_last_failed_log(s->locks),
+		    &s->outcome->fault,
 		    lease_holder_after_loss(locks_last_failed_lease(s->locks)),
 		    !warn);
 	else if (s->outcome->kind != OUTCOME_LOST)
-		message_lock_in_doubt(&s->outcome->fault,
+		message_lock_in_doubt(locks_last_failed_log(s->locks),
+		    &s->outcome->fault,
 		    lease_not_renewed_reason(locks_last_failed_lease(s->locks)),
 		    !warn);
 	s->skip_loss_message = s->skip_loss_message || certain;
@@ -92,7 +95,7 @@ supervise_handle_loss(struct supervise *s, bool certain)
 	}
 	s->outcome->kind = OUTCOME_LOST;
 	if (s->state == SUPERVISE_RUNNING)
-		supervise_stop_command(s,
+		supervise_stop_command(s, locks_last_failed_log(s->locks),
 		    certain ? "the lock is lost" : "the lock is in doubt",
 		    at < kill_at ? at : kill_at);
 	else
@@ -122,7 +125,7 @@ handle_loss_found_at_release(struct supervise *s)
 	if (o->kind == OUTCOME_LOST || o->kind == OUTCOME_ERROR ||
 	    s->skip_loss_message)
 		return;
-	message_lost(&o->fault,
+	message_lost(locks_last_failed_log(s->locks), &o->fault,
 	    lease_holder_after_loss(locks_last_failed_lease(s->locks)), false);
 	if (s->cfg->on_lost == ON_LOST_WARN)
 		o->went_on_after_loss = true;

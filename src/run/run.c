@@ -243,7 +243,7 @@ handle_worker_failure(const struct config *cfg, struct outcome *o,
     const struct fault *fault)
 {
 	if (o->command_ended) {
-		message_not_released(fault, cfg->ttl_ms);
+		message_not_released(&cfg->log, fault, cfg->ttl_ms);
 		return;
 	}
 	if (o->kind == OUTCOME_RAN || o->kind == OUTCOME_TIMEOUT)
@@ -252,7 +252,7 @@ handle_worker_failure(const struct config *cfg, struct outcome *o,
 		o->kind = OUTCOME_ERROR;
 	o->fault = *fault;
 	if (o->kind == OUTCOME_LOST)
-		message_lost_with_reason(&o->fault, true);
+		message_lost_with_reason(&cfg->log, &o->fault, true);
 }
 
 /* Fork a worker, which does the whole run, and guard it until it ends. */
@@ -306,7 +306,7 @@ handle_unreachable_server(const struct config *cfg,
 	struct fault reason = o->fault;
 	struct config copy;
 
-	message_unreachable_action(&reason, cfg->on_unreachable);
+	message_unreachable_action(&cfg->log, &reason, cfg->on_unreachable);
 	if (cfg->on_unreachable == UNREACHABLE_SKIP) {
 		o->kind = OUTCOME_SKIPPED;
 		o->without_server = true;

@@ -13,7 +13,8 @@
 /* Fork into the front and the worker, and run the command under the lock.  If bit n of `closed`
  * is set, descriptor n was closed when rlock started, and will be closed for the command, too.
  * Sets *outcome to how the run has ended, and reports that to the user. */
-void run_command(const struct config *cfg, unsigned int closed, struct outcome *outcome);
+void run_command(const struct config *cfg, unsigned int closed,
+    struct outcome *outcome);
 
 /* What the worker process does: acquire the lock, run the command, release the lock.  `start`
  * has the settings that the command inherits from whoever started rlock, such as the blocked

@@ -60,7 +60,7 @@ supervise_end_suspension(struct supervise *s, bool could_suspend)
 		 * job could not be suspended, which means that no shell controls it and can bring
 		 * it to the foreground.  Do not resume the command: it would only be suspended
 		 * again. */
-		message_command_needs_terminal();
+		message_command_needs_terminal(&s->cfg->log);
 		command_stop_repeating_pause(s->command);
 		s->state = SUPERVISE_RUNNING;
 		supervise_set_front_kill_time(s);

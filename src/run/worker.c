@@ -105,12 +105,13 @@ supervise_kill_command(struct supervise *s)
 /* Ask the command to end with the signal of --signal.  Also send SIGCONT, since a suspended command
  * could not react.  Kill it at kill_at if it has not ended.  `why` is the reason to print. */
 void
-supervise_stop_command(struct supervise *s, const char *why, int64_t kill_at)
+supervise_stop_command(struct supervise *s, const struct log *log,
+    const char *why, int64_t kill_at)
 {
 	int signal = s->cfg->signal;
 
 	s->state = SUPERVISE_STOPPING;
-	message_stopping(why, signal);
+	message_stopping(log, why, signal);
 	command_signal(s->command, signal);
 	command_resume(s->command);
 	command_kill_later(s->command, signal, kill_at);
@@ -134,10 +135,10 @@ supervise_on_command_event(void *arg, enum command_event event)
 		supervise_handle_command_suspended(s);
 		break;
 	case COMMAND_KILLED:
-		message_sending_sigkill(s->command->stop_signal);
+		message_sending_sigkill(&s->cfg->log, s->command->stop_signal);
 		break;
 	case COMMAND_NOT_PERMITTED:
-		message_signal_not_permitted();
+		message_signal_not_permitted(&s->cfg->log);
 		break;
 	}
 }
@@ -205,7 +206,8 @@ supervise_on_max_run(void *arg)
 	if (s->state == SUPERVISE_STOPPING)
 		return;
 	s->outcome->kind = OUTCOME_TIMEOUT;
-	message_max_run_reached(&s->outcome->fault, s->cfg->max_run_ms);
+	message_max_run_reached(&s->cfg->log, &s->outcome->fault,
+	    s->cfg->max_run_ms);
 	if (s->state == SUPERVISE_PAUSED) {
 		/* Even if the lock turns out to be lost, print no message about the loss: the
 		 * command was paused in time, so it never ran without the lock. */
@@ -213,8 +215,8 @@ supervise_on_max_run(void *arg)
 		supervise_kill_command(s);
 		return;
 	}
-	supervise_stop_command(s, "the time limit has been reached",
-	    supervise_grace_ends_at(s));
+	supervise_stop_command(s, &s->cfg->log,
+	    "the time limit has been reached", supervise_grace_ends_at(s));
 }
 
 /* With --on-lost pause, the command was paused because the lock was in doubt.  Since then, the
@@ -257,7 +259,8 @@ supervise_start(struct supervise *s, struct locks *locks,
 		s->outcome->kind = OUTCOME_ERROR;
 		if (s->outcome->fault.code == FAULT_UNAVAILABLE) {
 			s->outcome->kind = OUTCOME_LOST;
-			message_lost_with_reason(&s->outcome->fault, false);
+			message_lost_with_reason(&s->cfg->log,
+			    &s->outcome->fault, false);
 		}
 		note_end_and_release_locks(s);
 		return;

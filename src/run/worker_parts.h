@@ -18,8 +18,8 @@ void supervise_set_front_kill_time(struct supervise *s);
 
 /* Send the command the signal chosen with --signal, and kill it at kill_at if it has not ended by
  * then.  `why` is the reason that the log gives. */
-void supervise_stop_command(struct supervise *s, const char *why,
-    int64_t kill_at);
+void supervise_stop_command(struct supervise *s, const struct log *log,
+    const char *why, int64_t kill_at);
 void supervise_kill_command(struct supervise *s);
 
 /* Report that the lock is lost or in doubt, and stop the command, except with --on-lost warn.

@@ -32,17 +32,17 @@
  * process could merge with the timer's, and be lost.  SIGRTMAX itself is reserved by Valgrind. */
 #define INTERRUPT_SIGNAL (SIGRTMAX - 1)
 
-static enum log_level shown_level = LOG_LEVEL_NORMAL;
-static const char *lock_name;
-static bool as_json;
-static int64_t paused_until = INT64_MIN;
-static bool progress_drawn;
+/* These two describe stderr, of which a process has only one. */
+static int64_t paused_until = INT64_MIN; /* print nothing before this time */
+static bool progress_drawn; /* the terminal shows a line of log_show_progress */
+
+/* A signal handler sets this if another process has sent INTERRUPT_SIGNAL. */
 static volatile sig_atomic_t signal_for_program;
 
 /* Fills `line`, a buffer of LINE_LEN + 1 bytes, with "rlock: ", the name of the lock, the text
  * and a line feed.  Returns the length of the line. */
 static size_t
-compose_line(char *line, const char *text, size_t len)
+compose_line(const char *lock_name, char *line, const char *text, size_t len)
 {
 	size_t n, used, name_len, start, room;
 
@@ -78,7 +78,8 @@ put_number_if_known(struct buf *out, const char *name, int64_t value)
 }
 
 static void
-put_json_line(struct buf *out, const struct log_event *e, const char *message)
+put_json_line(struct buf *out, const char *lock_name, const struct log_event *e,
+    const char *message)
 {
 	char ts[TEXT_UTC_MAX];
 
@@ -179,24 +180,6 @@ write_or_drop(const char *line, size_t len)
 	return written;
 }
 
-void
-log_set_level(enum log_level level)
-{
-	shown_level = level;
-}
-
-void
-log_set_lock_name(const char *name)
-{
-	lock_name = name;
-}
-
-bool
-log_is_enabled(enum log_level level)
-{
-	return level <= shown_level;
-}
-
 /* Writes the line.  If stderr can't be written to, drops the line, and all others
  * for the next PAUSE_MS. */
 static void
@@ -208,18 +191,20 @@ write_or_pause_log(const char *line, size_t len)
 }
 
 static bool
-should_print(enum log_level level, const struct log_event *event)
+should_print(const struct log *log, enum log_level level,
+    const struct log_event *event)
 {
-	if (as_json)
+	if (log->json)
 		level = event->detail ? LOG_LEVEL_VERBOSE : LOG_LEVEL_NORMAL;
-	return log_is_enabled(level) && system_now() >= paused_until;
+	return level <= log->level && system_now() >= paused_until;
 }
 
-static void print_event(const struct log_event *event, const char *fmt,
-    va_list ap) __attribute__((format(printf, 2, 0)));
+static void print_event(const struct log *log, const struct log_event *event,
+    const char *fmt, va_list ap) __attribute__((format(printf, 3, 0)));
 
 static void
-print_event(const struct log_event *event, const char *fmt, va_list ap)
+print_event(const struct log *log, const struct log_event *event,
+    const char *fmt, va_list ap)
 {
 	/* The buffer `text` is larger than `line`, so that a message that vsnprintf has cut is
 	 * still too long for compose_line, which then ends it with "...". */
@@ -232,11 +217,11 @@ print_event(const struct log_event *event, const char *fmt, va_list ap)
 	len = n < 0 ? 0 : (size_t)n;
 	if (len >= sizeof(text))
 		len = sizeof(text) - 1;
-	if (!as_json) {
-		len = compose_line(line, text, len);
+	if (!log->json) {
+		len = compose_line(log->lock_name, line, text, len);
 		write_or_pause_log(line, len);
 	} else {
-		put_json_line(&json, event, n < 0 ? "" : text);
+		put_json_line(&json, log->lock_name, event, n < 0 ? "" : text);
 		if (!json.failed)
 			write_or_pause_log(json.data, json.len);
 	}
@@ -246,7 +231,7 @@ print_event(const struct log_event *event, const char *fmt, va_list ap)
 
 /* Prints a line to stderr if this level is enabled.  If stderr would block, the line is dropped. */
 void
-log_say(enum log_level level, const char *fmt, ...)
+log_say(const struct log *log, enum log_level level, const char *fmt, ...)
 {
 	const struct log_event event = {
 		LOG_EVENT(level == LOG_LEVEL_VERBOSE ? "note" : "error"),
@@ -254,38 +239,26 @@ log_say(enum log_level level, const char *fmt, ...)
 	};
 	va_list ap;
 
-	if (!should_print(level, &event))
+	if (!should_print(log, level, &event))
 		return;
 	va_start(ap, fmt);
-	print_event(&event, fmt, ap);
+	print_event(log, &event, fmt, ap);
 	va_end(ap);
 }
 
 /* Prints a message, as log_say does.  With --log json, the line also has the name and the fields of
  * the event, and `level` is ignored: the line needs -v only if event->detail is true. */
 void
-log_say_event(enum log_level level, const struct log_event *event,
-    const char *fmt, ...)
+log_say_event(const struct log *log, enum log_level level,
+    const struct log_event *event, const char *fmt, ...)
 {
 	va_list ap;
 
-	if (!should_print(level, event))
+	if (!should_print(log, level, event))
 		return;
 	va_start(ap, fmt);
-	print_event(event, fmt, ap);
+	print_event(log, event, fmt, ap);
 	va_end(ap);
-}
-
-bool
-log_is_json(void)
-{
-	return as_json;
-}
-
-void
-log_set_json(bool json)
-{
-	as_json = json;
 }
 
 /* Returns whether TERM names a terminal that can erase a line, which a progress line needs.  This
@@ -300,7 +273,7 @@ log_can_show_progress(void)
 
 /* Shows a temporary line on the terminal, such as a countdown.  The next line replaces it. */
 void
-log_show_progress(const char *fmt, ...)
+log_show_progress(const struct log *log, const char *fmt, ...)
 {
 	static const char erase[] = "\033[K";
 	char text[LINE_LEN + 64], line[LINE_LEN + 8];
@@ -309,7 +282,7 @@ log_show_progress(const char *fmt, ...)
 	va_list ap;
 	int n;
 
-	if (!log_is_enabled(LOG_LEVEL_NORMAL) || as_json ||
+	if (log->level == LOG_LEVEL_QUIET || log->json ||
 	    system_now() < paused_until || !log_can_show_progress())
 		return;
 	va_start(ap, fmt);
@@ -323,7 +296,7 @@ log_show_progress(const char *fmt, ...)
 	    size.ws_col :
 	    80;
 	line[0] = '\r';
-	len = compose_line(line + 1, text, len) - 1;
+	len = compose_line(log->lock_name, line + 1, text, len) - 1;
 	/* Leave three columns free: the terminal echoes ^C or ^Z here, and that
 	 * must not wrap the line. */
 	len = 1 +

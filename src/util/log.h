@@ -17,15 +17,14 @@ enum log_level {
 	LOG_LEVEL_VERBOSE = 1	/* also what rlock does */
 };
 
-/* Sets which messages are printed.  The initial level is LOG_LEVEL_NORMAL. */
-void log_set_level(enum log_level level);
-
-/*
- * Sets the name of the lock that follows "rlock: " in every line from now on;
- * NULL means none.  The bytes are not copied, so they must stay valid.  Only
- * the first 100 bytes of a longer name are shown, with "..." after them.
- */
-void log_set_lock_name(const char *name);
+/* What to print, and how.  A struct of zeros prints errors and warnings as text. */
+struct log {
+	int		 level;		/* an enum log_level: which messages are printed */
+	int		 json;		/* if not 0, each message is a line of JSON (--log json) */
+	/* The name of the lock that follows "rlock: " in every line, or NULL.  Only the first 100
+	 * bytes of a longer name are shown, with "..." after them. */
+	const char	*lock_name;
+};
 
 /*
  * Prints one line at level NORMAL or VERBOSE.  Control characters in the text are
@@ -40,8 +39,8 @@ void log_set_lock_name(const char *name);
  * nothing for a second.  The signal mask, the signal handlers and errno are the
  * same after the call.
  */
-void log_say(enum log_level level, const char *fmt, ...)
-    __attribute__((format(printf, 2, 3)));
+void log_say(const struct log *log, enum log_level level, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
 
 /* An event, for programs that read the output of --log json. */
 struct log_event {
@@ -67,16 +66,15 @@ struct log_event {
 /*
  * Prints an event.  Without --log json it prints the text, exactly as log_say does.
  *
- * After log_set_json(true) it prints one line of JSON: the time, the lock's name, the fields of the
+ * With --log json it prints one line of JSON: the time, the lock's name, the fields of the
  * event, and the text as "message".  The argument `level` is then ignored: event->detail decides
  * whether the event needs -v.  log_say then prints JSON, too: an event named "error" for
  * LOG_LEVEL_NORMAL, and "note" for LOG_LEVEL_VERBOSE.  If there is no memory for the JSON, the line
  * is dropped.
  */
-void log_say_event(enum log_level level, const struct log_event *event,
-    const char *fmt, ...) __attribute__((format(printf, 3, 4)));
-void log_set_json(bool json);
-bool log_is_json(void);
+void log_say_event(const struct log *log, enum log_level level,
+    const struct log_event *event, const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
 
 /*
  * Shows a line that the next call replaces, such as a countdown; log_say and
@@ -84,11 +82,9 @@ bool log_is_json(void);
  * is not shown with LOG_LEVEL_QUIET or --log json, or if the terminal can't erase a line (TERM is
  * empty or "dumb").  The caller has to check that stderr is a terminal.
  */
-void log_show_progress(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+void log_show_progress(const struct log *log, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
 bool log_can_show_progress(void);
 void log_erase_progress(void);
-
-/* Returns whether log_say prints messages of this level. */
-bool log_is_enabled(enum log_level level);
 
 #endif

@@ -360,10 +360,11 @@ say(const char *fmt, va_list ap)
 }
 
 void
-log_say(enum log_level level, const char *fmt, ...)
+log_say(const struct log *log, enum log_level level, const char *fmt, ...)
 {
 	va_list ap;
 
+	(void)log;
 	(void)level;
 	va_start(ap, fmt);
 	say(fmt, ap);
@@ -371,11 +372,12 @@ log_say(enum log_level level, const char *fmt, ...)
 }
 
 void
-log_say_event(enum log_level level, const struct log_event *event,
-    const char *fmt, ...)
+log_say_event(const struct log *log, enum log_level level,
+    const struct log_event *event, const char *fmt, ...)
 {
 	va_list ap;
 
+	(void)log;
 	(void)level;
 	(void)event;
 	va_start(ap, fmt);

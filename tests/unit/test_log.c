@@ -29,6 +29,7 @@
 extern bool poll_lies;
 bool poll_lies;
 static pid_t alarm_sender;
+static struct log settings;
 
 int
 poll(struct pollfd *fds, nfds_t count, int timeout)
@@ -90,17 +91,17 @@ capture(int (*body)(void), char *out, size_t cap)
 static int
 say_lines(void)
 {
-	log_say(LOG_LEVEL_NORMAL, "no subject");
-	log_say(LOG_LEVEL_VERBOSE, "not shown");
-	log_set_lock_name("a\nb");
-	log_say(LOG_LEVEL_NORMAL, "%s: %d", "x\x1b[2J", 7);
-	log_set_level(LOG_LEVEL_VERBOSE);
-	log_say(LOG_LEVEL_VERBOSE, "shown");
-	log_set_level(LOG_LEVEL_QUIET);
-	log_say(LOG_LEVEL_NORMAL, "silent");
-	log_set_level(LOG_LEVEL_NORMAL);
-	log_set_lock_name(NULL);
-	log_say(LOG_LEVEL_NORMAL, "%s", "");
+	log_say(&settings, LOG_LEVEL_NORMAL, "no subject");
+	log_say(&settings, LOG_LEVEL_VERBOSE, "not shown");
+	settings.lock_name = "a\nb";
+	log_say(&settings, LOG_LEVEL_NORMAL, "%s: %d", "x\x1b[2J", 7);
+	settings.level = LOG_LEVEL_VERBOSE;
+	log_say(&settings, LOG_LEVEL_VERBOSE, "shown");
+	settings.level = LOG_LEVEL_QUIET;
+	log_say(&settings, LOG_LEVEL_NORMAL, "silent");
+	settings.level = LOG_LEVEL_NORMAL;
+	settings.lock_name = NULL;
+	log_say(&settings, LOG_LEVEL_NORMAL, "%s", "");
 	return 0;
 }
 
@@ -117,18 +118,26 @@ lines(void)
 	    "rlock: \n");
 }
 
+static int
+say_at_each_level(void)
+{
+	for (settings.level = LOG_LEVEL_QUIET;
+	     settings.level <= LOG_LEVEL_VERBOSE; settings.level++) {
+		log_say(&settings, LOG_LEVEL_NORMAL, "normal %d",
+		    settings.level);
+		log_say(&settings, LOG_LEVEL_VERBOSE, "verbose %d",
+		    settings.level);
+	}
+	return 0;
+}
+
 static void
 levels(void)
 {
-	CHECK(log_is_enabled(LOG_LEVEL_NORMAL) &&
-	    !log_is_enabled(LOG_LEVEL_VERBOSE));
-	log_set_level(LOG_LEVEL_VERBOSE);
-	CHECK(log_is_enabled(LOG_LEVEL_NORMAL) &&
-	    log_is_enabled(LOG_LEVEL_VERBOSE));
-	log_set_level(LOG_LEVEL_QUIET);
-	CHECK(!log_is_enabled(LOG_LEVEL_NORMAL) &&
-	    !log_is_enabled(LOG_LEVEL_VERBOSE));
-	log_set_level(LOG_LEVEL_NORMAL);
+	char out[4096];
+
+	capture(say_at_each_level, out, sizeof(out));
+	CHECK_STR(out, "rlock: normal 0\nrlock: normal 1\nrlock: verbose 1\n");
 }
 
 static char filler[2000];
@@ -137,7 +146,7 @@ static int fill_len;
 static int
 say_filler(void)
 {
-	log_say(LOG_LEVEL_NORMAL, "%.*s", fill_len, filler);
+	log_say(&settings, LOG_LEVEL_NORMAL, "%.*s", fill_len, filler);
 	return 0;
 }
 
@@ -168,8 +177,8 @@ static char name[300];
 static int
 say_subject(void)
 {
-	log_set_lock_name(name);
-	log_say(LOG_LEVEL_NORMAL, "end");
+	settings.lock_name = name;
+	log_say(&settings, LOG_LEVEL_NORMAL, "end");
 	return 0;
 }
 
@@ -213,7 +222,7 @@ say_and_compare(void)
 	for (i = 0; i < 4; i++)
 		sigaction(numbers[i], NULL, &act[i]);
 	errno = ENOTTY;
-	log_say(LOG_LEVEL_NORMAL, "line");
+	log_say(&settings, LOG_LEVEL_NORMAL, "line");
 	if (errno != ENOTTY)
 		return 1;
 	sigprocmask(SIG_BLOCK, NULL, &after);
@@ -336,17 +345,17 @@ say_twice(void)
 	int64_t start = system_now();
 	ssize_t n;
 
-	log_say(LOG_LEVEL_NORMAL, "dropped");
+	log_say(&settings, LOG_LEVEL_NORMAL, "dropped");
 	fcntl(3, F_SETFL, O_NONBLOCK);
 	while (read(3, sink, sizeof(sink)) > 0)
 		continue;
-	log_say(LOG_LEVEL_NORMAL, "within the second");
+	log_say(&settings, LOG_LEVEL_NORMAL, "within the second");
 	n = read(3, sink, sizeof(sink));
 	if (n > 0 && system_now() - start < 1000)
 		return 1;
 	while (system_now() <= start + 1100)
 		usleep(20000);
-	log_say(LOG_LEVEL_NORMAL, "after it");
+	log_say(&settings, LOG_LEVEL_NORMAL, "after it");
 	n = read(3, sink, sizeof(sink) - 1);
 	return n == 16 && memcmp(sink, "rlock: after it\n", 16) == 0 ? 0 : 2;
 }
@@ -388,7 +397,7 @@ say_with_alarm_pending(void)
 	sigaddset(&set, foreign);
 	sigprocmask(SIG_BLOCK, &set, &old);
 	kill(getpid(), foreign);
-	log_say(LOG_LEVEL_NORMAL, "line");
+	log_say(&settings, LOG_LEVEL_NORMAL, "line");
 	sigpending(&set);
 	if (!sigismember(&set, foreign) || alarms != 0)
 		return 1;
@@ -416,7 +425,7 @@ say_with_alarm_sent(void)
 		kill(parent, SIGCONT);
 		_exit(0);
 	}
-	log_say(LOG_LEVEL_NORMAL, "line");
+	log_say(&settings, LOG_LEVEL_NORMAL, "line");
 	waitpid(alarm_sender, NULL, 0);
 	for (start = system_now(); alarms == 0; usleep(1000))
 		if (system_now() > start + DEADLINE_MS)
@@ -434,7 +443,7 @@ say_with_itimer(void)
 	signal(SIGALRM, count_alarm);
 	poll_lies = true;
 	setitimer(ITIMER_REAL, &soon, NULL);
-	log_say(LOG_LEVEL_NORMAL, "line");
+	log_say(&settings, LOG_LEVEL_NORMAL, "line");
 	for (start = system_now(); alarms == 0; usleep(1000))
 		if (system_now() > start + DEADLINE_MS)
 			return 1;
