@@ -7,6 +7,7 @@
 #include "util/system.h"
 #include "lock/backoff.h"
 #include "protocol/answer.h"
+#include "output/messages.h"
 
 enum state { STATE_HELD, STATE_LOST, STATE_RELEASING, STATE_OVER };
 
@@ -18,7 +19,7 @@ struct lease {
 	lease_fn fn;
 	void *arg;
 	enum state state;
-	struct lease_times times;
+	struct lease_facts facts;
 	int64_t sent_at; /* when the request that began this lease was sent */
 	bool suspended;
 	struct loop_timer next_timer; /* fires to renew, release or report */
@@ -27,16 +28,13 @@ struct lease {
 	int64_t failures;	      /* failed tries in a row */
 	int64_t disconnects;	      /* connections that broke recently */
 	struct fault renewal_fault;   /* why the last renewal failed */
-	int64_t renewals;
-	int64_t margin_ms;	/* the least time that was left of the lease */
-	char holder[TOKEN_MAX]; /* after a loss: who holds the lock now */
 	/* The remaining fields are used only to release the lock. */
 	enum lock_op op;	/* LOCK_RELEASE_FAST or LOCK_RELEASE */
 	bool maybe_released;	/* an earlier try may have released it */
 	bool was_lost, expired; /* the lock's state when the release began */
 	struct loop_timer release_timeout;
 	enum lease_event result; /* how the release has ended */
-	struct fault fault;	 /* the reason for this result */
+	struct fault fault;	 /* why the last try to release has failed */
 };
 
 static void
@@ -45,8 +43,8 @@ set_timers(struct lease *l, int64_t renew_at)
 	if (l->suspended)
 		return;
 	loop_timer_set(l->loop, &l->next_timer, renew_at);
-	loop_timer_set(l->loop, &l->stop_timer, l->times.stop_at);
-	loop_timer_set(l->loop, &l->kill_timer, l->times.kill_at);
+	loop_timer_set(l->loop, &l->stop_timer, l->facts.times.stop_at);
+	loop_timer_set(l->loop, &l->kill_timer, l->facts.times.kill_at);
 }
 
 /* The request that was sent at sent_at has acquired or renewed the lock: the lease begins then. */
@@ -56,8 +54,8 @@ set_lease_times_and_timers(struct lease *l, int64_t sent_at)
 	/* An answer can be late, and a newer request may have been answered already. */
 	if (sent_at > l->sent_at)
 		l->sent_at = sent_at;
-	l->times = lease_times_for_run(l->cfg, l->sent_at);
-	set_timers(l, l->times.renew_at);
+	l->facts.times = lease_times_for_run(l->cfg, l->sent_at);
+	set_timers(l, l->facts.times.renew_at);
 }
 
 static void
@@ -78,23 +76,32 @@ retry_later(struct lease *l, int64_t pause_ms)
 		    system_now_plus(pause_ms));
 }
 
-/* End the release.  Its result is `event`, unless the lock was lost, or has expired unreleased. */
+/* End the release.  Its result is `event`, unless the lock was already known to be lost. */
 static void
 finish_release(struct lease *l, enum lease_event event)
 {
 	clear_timers(l);
 	quorum_cancel_question(l->quorum);
 	l->state = STATE_OVER;
-	l->result = l->was_lost || (l->expired && event == LEASE_NOT_RELEASED) ?
-	    LEASE_WAS_LOST :
-	    event;
+	l->result = l->was_lost ? LEASE_WAS_LOST : event;
+}
+
+/* The release has failed because of l->fault.  Print that, unless the lock is lost or has expired
+ * anyway.  Returns the result of the release. */
+static enum lease_event
+report_failed_release(const struct lease *l)
+{
+	if (l->was_lost || l->expired)
+		return LEASE_WAS_LOST;
+	message_not_released(&l->cfg->log, &l->fault, l->cfg->ttl_ms);
+	return LEASE_RELEASE_ENDED;
 }
 
 static void
 finish_release_and_report(struct lease *l, enum lease_event event)
 {
 	finish_release(l, event);
-	l->fn(l->arg, l->result, &l->fault);
+	l->fn(l->arg, l->result);
 }
 
 /* End the release now, but let a timer report the result.  The callers of lease_release and
@@ -120,7 +127,7 @@ retry_failed_renewal(struct lease *l, const struct fault *fault, bool broken)
 	n = l->failures > l->disconnects ? l->failures : l->disconnects;
 	retry_later(l,
 	    broken && n == 1 ? 0 : backoff_lease_retry_ms(l->cfg->ttl_ms, n));
-	l->fn(l->arg, LEASE_RENEWAL_FAILED, fault);
+	message_renewal_failed(&l->cfg->log, fault, lease_left_ms(l));
 }
 
 static void
@@ -128,8 +135,8 @@ note_least_time_left(struct lease *l)
 {
 	int64_t left = lease_left_ms(l);
 
-	if (left < l->margin_ms)
-		l->margin_ms = left;
+	if (left < l->facts.margin_ms)
+		l->facts.margin_ms = left;
 }
 
 static void
@@ -140,22 +147,23 @@ handle_renewal_answer(struct lease *l, const struct answer *answer)
 		l->failures = 0;
 		/* A broken connection causes an early renewal.  This renewal was not early, so the
 		   connection is stable again: forget the earlier breaks. */
-		if (answer->sent_at >= l->times.renew_at)
+		if (answer->sent_at >= l->facts.times.renew_at)
 			l->disconnects = 0;
-		l->renewals++;
+		l->facts.renewals++;
 		note_least_time_left(l);
 		set_lease_times_and_timers(l, answer->sent_at);
 		/* If rlock was paused before it read this answer, even the renewed lease
 		   may be nearly over.  Then stop_timer reports the lock as in doubt. */
-		if (system_now() < l->times.stop_at)
-			l->fn(l->arg, LEASE_RENEWED, NULL);
+		if (system_now() < l->facts.times.stop_at)
+			l->fn(l->arg, LEASE_RENEWED);
 		break;
 	case VERDICT_HELD:
 	case VERDICT_FREE:
-		memcpy(l->holder, answer->holder, sizeof(l->holder));
+		memcpy(l->facts.holder, answer->holder,
+		    sizeof(l->facts.holder));
 		clear_timers(l);
 		l->state = STATE_LOST;
-		l->fn(l->arg, LEASE_LOST, NULL);
+		l->fn(l->arg, LEASE_LOST);
 		break;
 	case VERDICT_ASK_AGAIN:
 		/* The lock has nested runs, which the usual renewal script cannot handle.  The next
@@ -187,11 +195,12 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 	case VERDICT_OK:
 		/* The release also records how the run ended, and notifies the next waiter.  If
 		 * both have failed, report only that the end was not recorded. */
-		l->fault = answer->fault;
-		finish_release_and_report(l,
-		    answer->end_not_recorded ? LEASE_END_NOT_RECORDED :
-			answer->not_notified ? LEASE_NOT_NOTIFIED :
-					       LEASE_RELEASED);
+		if (answer->end_not_recorded && !l->was_lost)
+			message_end_not_recorded(&l->cfg->log, &answer->fault);
+		else if (answer->not_notified && !l->was_lost)
+			message_waiter_not_notified(&l->cfg->log,
+			    &answer->fault);
+		finish_release_and_report(l, LEASE_RELEASE_ENDED);
 		break;
 	case VERDICT_ASK_AGAIN:
 		/* The fast script handles only simple cases, so send the full one.  That one, too,
@@ -204,16 +213,17 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 	case VERDICT_HELD:
 	case VERDICT_FREE:
 		/* Either the lock was lost, or an earlier try has already released it. */
-		memcpy(l->holder, answer->holder, sizeof(l->holder));
+		memcpy(l->facts.holder, answer->holder,
+		    sizeof(l->facts.holder));
 		finish_release_and_report(l,
-		    l->maybe_released ? LEASE_RELEASED : LEASE_WAS_LOST);
+		    l->maybe_released ? LEASE_RELEASE_ENDED : LEASE_WAS_LOST);
 		break;
 	case VERDICT_DONE: /* DONE and SUPERSEDED never answer a release */
 	case VERDICT_SUPERSEDED:
 	case VERDICT_ERROR:
 		l->fault = answer->fault;
 		if (answer->fault.code != FAULT_UNAVAILABLE) {
-			finish_release_and_report(l, LEASE_NOT_RELEASED);
+			finish_release_and_report(l, report_failed_release(l));
 			break;
 		}
 		retry_later(l,
@@ -272,7 +282,7 @@ lease_renew_release_or_report(void *arg)
 		send_release(l);
 		break;
 	case STATE_OVER: /* report the result of the release */
-		l->fn(l->arg, l->result, &l->fault);
+		l->fn(l->arg, l->result);
 		break;
 	case STATE_LOST:
 		break;
@@ -284,7 +294,7 @@ lease_on_stop_time(void *arg)
 {
 	struct lease *l = arg;
 
-	l->fn(l->arg, LEASE_IN_DOUBT, NULL);
+	l->fn(l->arg, LEASE_IN_DOUBT);
 }
 
 static void
@@ -292,7 +302,7 @@ lease_on_kill_time(void *arg)
 {
 	struct lease *l = arg;
 
-	l->fn(l->arg, LEASE_KILL_TIME, NULL);
+	l->fn(l->arg, LEASE_KILL_TIME);
 }
 
 static void
@@ -332,7 +342,7 @@ lease_start(struct lease *l, int64_t sent_at)
 
 	quorum_set_handlers(l->quorum, &handlers, l);
 	set_lease_times_and_timers(l, sent_at);
-	l->margin_ms = lease_left_ms(l);
+	l->facts.margin_ms = lease_left_ms(l);
 }
 
 void
@@ -372,7 +382,7 @@ lease_release(struct lease *l, const struct release_options *options)
 	l->failures = 0;
 	l->suspended = false;
 	l->was_lost = l->state == STATE_LOST;
-	l->expired = now >= l->times.expires_at;
+	l->expired = now >= l->facts.times.expires_at;
 	/* A lost or expired lock needs no release, except to store the outcome for --history. */
 	if ((l->was_lost || l->expired) && l->lock->job.history == 0) {
 		finish_release_and_report_soon(l, LEASE_WAS_LOST);
@@ -385,7 +395,7 @@ lease_release(struct lease *l, const struct release_options *options)
 	    lock_can_release_fast(l->lock) ? LOCK_RELEASE_FAST : LOCK_RELEASE;
 	loop_timer_set(l->loop, &l->release_timeout,
 	    lease_times_release_deadline(now,
-		l->was_lost ? now : l->times.expires_at,
+		l->was_lost ? now : l->facts.times.expires_at,
 		l->cfg->command_timeout_ms));
 	l->fault.code = FAULT_NONE;
 	send_release(l);
@@ -401,20 +411,20 @@ lease_stop_waiting_for_release(struct lease *l)
 	if (l->fault.code == FAULT_NONE)
 		fault_set(&l->fault, FAULT_UNAVAILABLE, 0,
 		    "%s: no answer in time", l->cfg->display_name);
-	finish_release_and_report_soon(l, LEASE_NOT_RELEASED);
+	finish_release_and_report_soon(l, report_failed_release(l));
 }
 
-struct lease_times
-lease_current_times(const struct lease *l)
+const struct lease_facts *
+lease_get_facts(const struct lease *l)
 {
-	return l->times;
+	return &l->facts;
 }
 
 /* Returns the time until the lease expires: 0 if it has expired, and -1 if it never does. */
 int64_t
 lease_left_ms(const struct lease *l)
 {
-	int64_t now = system_now(), end = l->times.expires_at;
+	int64_t now = system_now(), end = l->facts.times.expires_at;
 
 	return end == TIME_NEVER ? -1 : end > now ? end - now : 0;
 }
@@ -428,22 +438,4 @@ lease_not_renewed_reason(const struct lease *l)
 		.text = "rlock or this host was paused" };
 
 	return l->failures > 0 ? &l->renewal_fault : &paused;
-}
-
-const char *
-lease_holder_after_loss(const struct lease *l)
-{
-	return l->holder;
-}
-
-int64_t
-lease_renewal_count(const struct lease *l)
-{
-	return l->renewals;
-}
-
-int64_t
-lease_least_time_left_ms(const struct lease *l)
-{
-	return l->margin_ms;
 }

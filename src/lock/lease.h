@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * lease: renews a lock that this process holds, reports if the lock is lost or in doubt, and
- * releases it at the end.
+ * releases it at the end.  It also prints a message if a renewal or the release fails.
  *
  * The rules:
  * - A lease is timed from just before rlock sent the request that acquired or renewed the lock.
@@ -27,10 +27,21 @@
 
 struct lease;
 
-/* "With a fault" means that the handler gets a fault that says why. */
+struct lease_facts {
+	/* The times of the present lease: when to renew the lock, when to stop and to kill the
+	 * command if that fails, and when the lease expires. */
+	struct lease_times times;
+	int64_t	 renewals;	/* how many times the lock has been renewed */
+	/* How close the lease has come to its end: the shortest time that was left when the lock
+	 * was renewed or released.  0 if the lease had expired; -1 if it never expires. */
+	int64_t	 margin_ms;
+	/* After a loss: the token of the process that holds the lock now, or "" if nobody does, or
+	 * if rlock does not know. */
+	char	 holder[TOKEN_MAX];
+};
+
 enum lease_event {
 	LEASE_RENEWED,
-	LEASE_RENEWAL_FAILED,	/* rlock will try again to renew the lock; with a fault */
 	LEASE_IN_DOUBT,		/* no renewal has succeeded in time: stop the
 				   command */
 	LEASE_KILL_TIME,	/* the lock is still in doubt, and the lease is about
@@ -38,24 +49,16 @@ enum lease_event {
 	LEASE_LOST,		/* the server says that the lock is lost */
 
 	/* lease_release leads to exactly one of these: */
-	LEASE_RELEASED,
-	LEASE_NOT_NOTIFIED,	/* released, but the next waiter got no message, and
-				   has to find out by itself that the lock is
-				   free; with a fault */
-	LEASE_END_NOT_RECORDED,	/* released, but the end of the run could not be
-				   recorded for --once, --every or --history; with a
-				   fault */
-	LEASE_WAS_LOST,		/* the lock was lost or had expired before the release */
-	LEASE_NOT_RELEASED	/* the release has failed or got no answer: the lock
-				   may stay until the lease expires; with a fault */
+	LEASE_RELEASE_ENDED,	/* the lock is released, or rlock has printed that the release
+				   has failed, and that the lock will expire */
+	LEASE_WAS_LOST		/* the lock was lost or had expired before the release */
 };
 
-typedef void (*lease_fn)(void *arg, enum lease_event event,
-    const struct fault *fault);
+typedef void (*lease_fn)(void *arg, enum lease_event event);
 
 /*
- * Make a lease, or return NULL if there is no memory.  The loop calls fn for each event, which
- * includes every failure to renew or release the lock.  All pointers have to outlive the lease.
+ * Make a lease, or return NULL if there is no memory.  The loop calls fn for each event.  All pointers
+ * have to outlive the lease.
  */
 struct lease *lease_new(struct loop *loop, const struct config *cfg,
     struct quorum *quorum, struct lock *lock, lease_fn fn, void *arg);
@@ -80,29 +83,17 @@ void lease_resume_timers(struct lease *l);
 void lease_release(struct lease *l, const struct release_options *options);
 
 /* Do not wait for the answer to the release any longer, but send the release once more, in case it
- * has not arrived.  The event LEASE_NOT_RELEASED follows, or LEASE_WAS_LOST if the lock was lost or
- * had expired before the release.  Does nothing if no release is under way. */
+ * has not arrived.  The event LEASE_RELEASE_ENDED follows, or LEASE_WAS_LOST if the lock was lost
+ * or had expired before the release.  Does nothing if no release is under way. */
 void lease_stop_waiting_for_release(struct lease *l);
 
-/* The times of the present lease: when to renew the lock, when to stop and to kill the command if
- * that fails, and when the lease expires. */
-struct lease_times lease_current_times(const struct lease *l);
+/* What is known about the lease so far.  The result stays up to date until lease_free. */
+const struct lease_facts *lease_get_facts(const struct lease *l);
 
 /* Milliseconds until the lease expires.  0 if it has expired; -1 if it never does. */
 int64_t lease_left_ms(const struct lease *l);
 
 /* Why the lock could not be renewed, for a message after LEASE_IN_DOUBT or LEASE_KILL_TIME. */
 const struct fault *lease_not_renewed_reason(const struct lease *l);
-
-/* After a loss: the token of the process that holds the lock now, or "" if nobody does, or if rlock
- * does not know. */
-const char *lease_holder_after_loss(const struct lease *l);
-
-/* How many times the lock has been renewed so far. */
-int64_t lease_renewal_count(const struct lease *l);
-
-/* How close the lease has come to its end: the shortest time that was left when the lock was
- * renewed or released.  0 if the lease had expired; -1 if it never expires. */
-int64_t lease_least_time_left_ms(const struct lease *l);
 
 #endif

@@ -11,6 +11,7 @@
 #include "lock/waiter_parts.h"
 #include "protocol/answer.h"
 #include "protocol/lease_times.h"
+#include "output/messages.h"
 
 /* When a waiter stops waiting, it sends a release, so that it leaves the queue.  This is how long
  * it waits for the answer. */
@@ -22,33 +23,40 @@
 /* --- ending the wait ------------------------------------------------------- */
 
 static void
-end_without_callback(struct waiter *w, enum waiter_end end)
+end_without_callback(struct waiter *w)
 {
-	w->end = end;
 	w->state = STATE_OVER;
 	quorum_cancel_question(w->quorum);
 	loop_timer_clear(w->loop, &w->timer);
 	loop_timer_clear(w->loop, &w->deadline);
 }
 
-/* End the wait without sending a release, and report the result to handlers->ended. */
+/* The server has granted the lock, in answer to a request that was sent at sent_at. */
 void
-waiter_end_now(struct waiter *w, enum waiter_end end)
+waiter_end_with_lock(struct waiter *w, int64_t sent_at)
 {
-	bool failed = end == WAITER_FAILED ||
-	    (end == WAITER_BUSY && backoff_last_try_failed(&w->backoff));
+	end_without_callback(w);
+	w->handlers->acquired(w->arg, sent_at);
+}
 
-	end_without_callback(w, end);
-	w->handlers->ended(w->arg, end, w->sent_at, failed ? &w->fault : NULL);
+/* End the wait without the lock, and without sending a release.  Tell handlers->gave_up why. */
+void
+waiter_give_up_now(struct waiter *w, enum outcome_kind end)
+{
+	end_without_callback(w);
+	if (end == OUTCOME_BUSY)
+		message_format_busy(&w->fault, w->holder,
+		    backoff_last_try_failed(&w->backoff) ? &w->fault : NULL);
+	w->handlers->gave_up(w->arg, end, &w->fault);
 }
 
 /* End the wait.  If this waiter may hold the lock or be in the queue, first send a release. */
 void
-waiter_release_and_end(struct waiter *w, enum waiter_end end)
+waiter_release_and_give_up(struct waiter *w, enum outcome_kind end)
 {
 	if (!waiter_needs_release(w)) {
 		quorum_disconnect(w->quorum); /* drop any unsent request */
-		waiter_end_now(w, end);
+		waiter_give_up_now(w, end);
 		return;
 	}
 	w->end = end;
@@ -59,11 +67,11 @@ waiter_release_and_end(struct waiter *w, enum waiter_end end)
 }
 
 /* The time to wait is over, or the user allows no more tries. */
-static void
-give_up_waiting(struct waiter *w)
+void
+waiter_give_up_as_busy_or_failed(struct waiter *w)
 {
-	waiter_release_and_end(w,
-	    w->backoff.holder_seen ? WAITER_BUSY : WAITER_FAILED);
+	waiter_release_and_give_up(w,
+	    w->backoff.holder_seen ? OUTCOME_BUSY : OUTCOME_ERROR);
 }
 
 /* --- asking for the lock --------------------------------------------------- */
@@ -117,7 +125,7 @@ poll_later_or_give_up(struct waiter *w)
 	int64_t ms = backoff_count_poll(&w->backoff);
 
 	if (ms < 0)
-		give_up_waiting(w);
+		waiter_give_up_as_busy_or_failed(w);
 	else
 		loop_timer_set(w->loop, &w->timer, system_now_plus(ms));
 }
@@ -158,8 +166,10 @@ report_unreachable(struct waiter *w, const struct fault *fault, bool broke)
 	    (queued && broke && w->backoff.failures < 3))
 		return;
 	w->reported_unreachable = w->reported_this_failure = true;
-	w->handlers->progress(w->arg,
-	    queued ? WAITER_DISCONNECTED : WAITER_NOT_CONNECTED, fault);
+	if (queued)
+		message_disconnected(&w->cfg->log, fault);
+	else
+		message_retrying(&w->cfg->log, fault);
 }
 
 void
@@ -171,7 +181,7 @@ waiter_retry_or_give_up(struct waiter *w, const struct fault *fault, bool broke)
 
 	w->fault = *fault;
 	if (!retry) {
-		give_up_waiting(w);
+		waiter_give_up_as_busy_or_failed(w);
 		return;
 	}
 	report_unreachable(w, fault, broke);
@@ -215,10 +225,10 @@ waiter_try_last_time_or_end(void *arg)
 	if (!backoff_last_try_failed(&w->backoff))
 		fault_set(&w->fault, FAULT_UNAVAILABLE, 0, "%s: %s",
 		    w->cfg->display_name, quorum_timeout_reason(w->quorum));
-	/* Count this try as failed, so that waiter_end_now reports w->fault.  Ignore the result,
+	/* Count this try as failed, so that waiter_give_up_now reports w->fault.  Ignore the result,
 	 * the pause before the next try: there is no next try. */
 	(void)backoff_count_failure(&w->backoff, system_now());
-	give_up_waiting(w);
+	waiter_give_up_as_busy_or_failed(w);
 }
 
 /* The server has answered the release for a token whose request timed out.  After a temporary
@@ -235,7 +245,7 @@ retry_after_releasing_old_token(struct waiter *w, const struct answer *answer)
 	if (waiter_make_token(w) == 0)
 		request_lock(w, waiter_choose_op_for_new_try(w));
 	else
-		waiter_end_now(w, WAITER_FAILED);
+		waiter_give_up_now(w, OUTCOME_ERROR);
 }
 
 static void
@@ -256,7 +266,7 @@ waiter_on_answer(void *arg, const struct answer *answer)
 		if (answer->verdict == VERDICT_ASK_AGAIN)
 			waiter_send_release(w, LEAVE_MS);
 		else
-			waiter_end_now(w, w->end);
+			waiter_give_up_now(w, w->end);
 		break;
 	case STATE_QUEUED:
 	case STATE_PAUSING:
@@ -290,53 +300,6 @@ waiter_on_message(void *arg, const char *text, size_t len)
 	}
 }
 
-/* The server has refused the password.  Perhaps somebody is just replacing it, and has changed
- * it on the server but not yet in --password-file, or the other way round.  So a waiter that has a
- * place in the queue tries again. */
-static bool
-should_retry_refused_login(const struct waiter *w)
-{
-	return w->backoff.queued && w->cfg->password_file != NULL;
-}
-
-static void
-waiter_on_failed(void *arg, enum server_failure why, const struct fault *fault)
-{
-	struct waiter *w = arg;
-
-	if (w->state == STATE_OVER)
-		return;
-	if (w->state == STATE_LEAVING) {
-		waiter_end_now(w, w->end);
-		return;
-	}
-	if (fault->code == FAULT_SYSTEM ||
-	    (why == SERVER_LOGIN && fault->code != FAULT_UNAVAILABLE &&
-		!should_retry_refused_login(w)) ||
-	    (why == SERVER_NOT_CONNECTED && !w->backoff.queued &&
-		(fault->code == FAULT_REFUSED || fault->code == FAULT_UNFIT))) {
-		waiter_guard_against_late_grant(w, why);
-		w->fault = *fault;
-		waiter_release_and_end(w, WAITER_FAILED);
-		return;
-	}
-	/* The server may still carry out the request and grant the lock, even after a failed login.
-	 * So treat a failed login like a timeout: send a release, and disconnect. */
-	waiter_guard_against_late_grant(w,
-	    why == SERVER_LOGIN ? SERVER_TIMEOUT : why);
-	if (backoff_has_single_try(&w->backoff) &&
-	    (why == SERVER_TIMEOUT ||
-		(why == SERVER_BROKEN &&
-		    quorum_answered_last_login(w->quorum)))) {
-		/* The server was reached, but has not answered.  With -n, give up now, instead of
-		   trying again until --connect-timeout is over. */
-		w->fault = *fault;
-		give_up_waiting(w);
-		return;
-	}
-	waiter_retry_or_give_up(w, fault, why == SERVER_BROKEN);
-}
-
 static void
 waiter_on_timer(void *arg)
 {
@@ -351,7 +314,7 @@ waiter_on_timer(void *arg)
 		break;
 	case STATE_OVER:
 		/* waiter_cancel has set this timer to report the end. */
-		waiter_end_now(w, w->end);
+		waiter_give_up_now(w, w->end);
 		break;
 	case STATE_ASKING:
 	case STATE_CLEANING:
@@ -420,23 +383,23 @@ void
 waiter_cancel(struct waiter *w)
 {
 	if (w->state == STATE_OVER || w->state == STATE_LEAVING)
-		w->end = WAITER_CANCELED;
+		w->end = OUTCOME_INTERRUPTED;
 	else if (waiter_needs_release(w))
-		waiter_release_and_end(w, WAITER_CANCELED);
+		waiter_release_and_give_up(w, OUTCOME_INTERRUPTED);
 	else {
 		quorum_disconnect(w->quorum);
 		/* Let the timer report the end: the caller does not expect that its handler is
 		   called before this function returns. */
-		end_without_callback(w, WAITER_CANCELED);
+		w->end = OUTCOME_INTERRUPTED;
+		end_without_callback(w);
 		loop_timer_set(w->loop, &w->timer, system_now());
 	}
 }
 
 /* Returns the token of the lock's holder, or "" if none is known.  But if a newer run with
- * --supersede has ended the wait, returns that run's token.  And if --once or --every has found
- * that the job has already succeeded, returns the marker, which says who ran it and when. */
+ * --supersede has ended the wait, returns that run's token. */
 const char *
-waiter_holder_token_or_marker(const struct waiter *w)
+waiter_holder_token(const struct waiter *w)
 {
 	return w->holder;
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * waiter: gets a lock.  It asks the server for the lock, waits in the queue if somebody else holds
- * it, and asks again after a failure.  If it gives up, it tries to leave the queue.
+ * it, and asks again after a failure.  If it gives up, it tries to leave the queue.  It prints
+ * messages about what happens during the wait, but not about how the wait ends.
  */
 #ifndef RLOCK_WAITER_H
 #define RLOCK_WAITER_H
@@ -15,46 +16,26 @@
 #include "util/loop.h"
 #include "redis/quorum.h"
 #include "options/config.h"
+#include "output/exit_status.h"
 
 struct waiter;
 
-enum waiter_end {
-	WAITER_ACQUIRED,
-	WAITER_DONE,		/* --once or --every: another run has done the work */
-	WAITER_SUPERSEDED,	/* --supersede: a newer run takes the place of this one */
-	WAITER_BUSY,		/* the waiter has given up, and the server has said at least once
-				   that somebody else holds the lock */
-	WAITER_FAILED,
-	WAITER_CANCELED		/* waiter_cancel was called */
-};
-
-/* What can happen during the wait.  For WAITER_NOT_CONNECTED, WAITER_DISCONNECTED and WAITER_POLLS,
- * the handler `progress` also gets a fault that says why. */
-enum waiter_event {
-	WAITER_WAITS,		/* somebody else holds the lock */
-	WAITER_NO_EXPIRY,	/* the holder's lock has no expiry time, so it stays
-				   even if the holder has died */
-	WAITER_NOT_CONNECTED,	/* a request has failed while this waiter is not in the queue.  The
-				   waiter will try again */
-	WAITER_DISCONNECTED,	/* the server has become unreachable.  This waiter keeps its place
-				   in the queue */
-	WAITER_RECONNECTED,	/* the server answers again */
-	WAITER_POLLS		/* the server refuses SUBSCRIBE, so it cannot notify this waiter,
-				   which asks for the lock at intervals instead (it polls) */
-};
-
+/* A wait ends with one call of either `acquired` or `gave_up`. */
 struct waiter_handlers {
+	/* The waiter has the lock.  sent_at is when the successful request was sent; the lease is
+	 * timed from then. */
+	void	(*acquired)(void *arg, int64_t sent_at);
 	/*
-	 * The wait has ended.  This is called once.  For WAITER_ACQUIRED, sent_at is when the
-	 * successful request was sent; the lease is timed from then.  fault is the reason for
-	 * WAITER_FAILED.  For WAITER_BUSY, it is NULL unless the last request has failed.
+	 * The wait has ended without the lock.  `why` has the message for the user.  `end` is one of:
+	 * - OUTCOME_BUSY: the server has said at least once that somebody else holds the lock;
+	 * - OUTCOME_SKIPPED: another run has done the work (--once or --every);
+	 * - OUTCOME_SUPERSEDED: a newer run takes the place of this one (--supersede);
+	 * - OUTCOME_ERROR;
+	 * - OUTCOME_INTERRUPTED: waiter_cancel was called.  In this case, `why` has no meaning.
 	 */
-	void	(*ended)(void *arg, enum waiter_end end, int64_t sent_at,
-		    const struct fault *fault);
-	/* Something has happened during the wait.  A state that goes on, such as an unreachable
-	 * server, is reported only when it begins. */
-	void	(*progress)(void *arg, enum waiter_event event,
-		    const struct fault *fault);
+	void	(*gave_up)(void *arg, enum outcome_kind end, const struct fault *why);
+	/* Somebody else holds the lock, so the waiter begins to wait.  This is called at most once. */
+	void	(*waits)(void *arg);
 };
 
 /*
@@ -71,15 +52,14 @@ void waiter_free(struct waiter *w);
 void waiter_start(struct waiter *w);
 
 /*
- * Give up: leave the queue, and release the lock if the server has just granted it.  Later, `ended`
- * is called with WAITER_CANCELED; after 300 ms if the server does not answer.
+ * Give up: leave the queue, and release the lock if the server has just granted it.  Later,
+ * `gave_up` is called with OUTCOME_INTERRUPTED; after 300 ms if the server does not answer.
  */
 void waiter_cancel(struct waiter *w);
 
-/* Returns the token of the holder that the server has named, or "".  There are two exceptions.
- * After WAITER_SUPERSEDED, returns the token of the newer run.  After WAITER_DONE, returns the
- * marker, a text that says which run has done the work, and when. */
-const char *waiter_holder_token_or_marker(const struct waiter *w);
+/* Returns the token of the holder that the server has named, or "".  After OUTCOME_SUPERSEDED,
+ * returns the token of the newer run. */
+const char *waiter_holder_token(const struct waiter *w);
 
 /* Returns how many times the waiter has asked for the lock again after a pause or a failure.
  * Requests that it sends because the server has notified it do not count. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * waiter_answer: chooses the requests for the lock, and acts on the answers.
+ * waiter_answer: chooses the requests for the lock, and acts on their answers and failures.
  *
  * If a request gets no answer, the server may still carry it out later, and grant the lock to
  * a process that does not know about it.  So a release for the same token follows the request on
@@ -16,6 +16,7 @@
 #include "util/system.h"
 #include "lock/waiter_parts.h"
 #include "protocol/lease_times.h"
+#include "output/messages.h"
 
 /* --- requests -------------------------------------------------------------- */
 
@@ -75,33 +76,18 @@ waiter_needs_release(const struct waiter *w)
 	    (w->state == STATE_ASKING && quorum_has_sent_anything(w->quorum));
 }
 
-/* A request for the lock has failed, but the server may still grant the lock.  Prevent that, or
- * make sure that the lock is released, either now or when the waiter gives up. */
-void
-waiter_guard_against_late_grant(struct waiter *w, enum server_failure why)
-{
-	switch (why) {
-	case SERVER_NOT_CONNECTED:
-		/* Nothing was sent.  Disconnect, so that the request cannot be sent later. */
-		quorum_disconnect(w->quorum);
-		break;
-	case SERVER_BROKEN:
-	case SERVER_LOGIN:
-		/* The request may have been carried out, even if the connection broke or the login
-		 * that was sent with it failed.  So the token has to be released later. */
-		w->token_may_exist = true;
-		break;
-	case SERVER_TIMEOUT:
-		/* The first release is short, so it most likely arrives even if this process ends
-		   soon.  The second one also grants the lock to the next waiter. */
-		quorum_release_fast_if_unanswered(w->quorum, w->lock);
-		quorum_release_and_disconnect(w->quorum, w->lock);
-		w->token_may_exist = w->token_timed_out = true;
-		break;
-	}
-}
-
 /* --- answers --------------------------------------------------------------- */
+
+/* Tell the user and handlers->waits that somebody else holds the lock, but only the first time. */
+static void
+report_waiting_once(struct waiter *w)
+{
+	if (w->reported_waiting)
+		return;
+	w->reported_waiting = true;
+	message_waiting(&w->cfg->log, w->holder);
+	w->handlers->waits(w->arg);
+}
 
 /*
  * There are several servers, and no majority has granted the lock.  They have no common queue,
@@ -114,17 +100,14 @@ retry_vote_or_give_up(struct waiter *w)
 {
 	if (backoff_has_single_try(&w->backoff) || w->last_try) {
 		w->token_may_exist = true;
-		waiter_release_and_end(w, WAITER_BUSY);
+		waiter_release_and_give_up(w, OUTCOME_BUSY);
 		return;
 	}
 	if (waiter_make_token(w) == -1) {
-		waiter_end_now(w, WAITER_FAILED);
+		waiter_give_up_now(w, OUTCOME_ERROR);
 		return;
 	}
-	if (!w->reported_waiting) {
-		w->reported_waiting = true;
-		w->handlers->progress(w->arg, WAITER_WAITS, NULL);
-	}
+	report_waiting_once(w);
 	waiter_wait_to_ask_again(w, -1, 0);
 }
 
@@ -133,12 +116,11 @@ retry_vote_or_give_up(struct waiter *w)
 static void
 report_and_wait_in_queue(struct waiter *w, const struct answer *answer)
 {
-	if (!w->backoff.queued) {
-		/* Report the next failure of the server, even if one was already reported before
-		 * this waiter entered the queue. */
+	/* Report the next failure of the server, even if one was already reported before this waiter
+	 * entered the queue. */
+	if (!w->backoff.queued)
 		w->reported_this_failure = false;
-		w->handlers->progress(w->arg, WAITER_WAITS, NULL);
-	}
+	report_waiting_once(w);
 	w->backoff.queued = true;
 	waiter_wait_to_ask_again(w, answer->foreign ? -1 : answer->left_ms,
 	    answer->rank);
@@ -166,14 +148,14 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 	if (answer->endless && !w->reported_endless &&
 	    !endpoint_is_serverless(&w->cfg->endpoint)) {
 		w->reported_endless = true;
-		w->handlers->progress(w->arg, WAITER_NO_EXPIRY, NULL);
+		message_no_expiry(&w->cfg->log, w->holder);
 	}
 	if (w->cfg->server_count > 1)
 		retry_vote_or_give_up(w);
 	else if (backoff_has_single_try(&w->backoff))
-		waiter_end_now(w, WAITER_BUSY);
+		waiter_give_up_now(w, OUTCOME_BUSY);
 	else if (w->last_try)
-		waiter_release_and_end(w, WAITER_BUSY);
+		waiter_release_and_give_up(w, OUTCOME_BUSY);
 	else {
 		waiter_set_deadline(w, false);
 		if (joined)
@@ -199,8 +181,7 @@ handle_lock_granted(struct waiter *w, int64_t sent_at)
 		waiter_retry_or_give_up(w, &fault, false);
 		return;
 	}
-	w->sent_at = sent_at;
-	waiter_end_now(w, WAITER_ACQUIRED);
+	waiter_end_with_lock(w, sent_at);
 }
 
 static void
@@ -221,7 +202,7 @@ handle_error(struct waiter *w, const struct answer *answer)
 	if (w->backoff.queued)
 		quorum_disconnect(w->quorum);
 	w->fault = answer->fault;
-	waiter_release_and_end(w, WAITER_FAILED);
+	waiter_release_and_give_up(w, OUTCOME_ERROR);
 }
 
 void
@@ -232,11 +213,11 @@ waiter_handle_answer(struct waiter *w, const struct answer *answer)
 	if (answer->subscribe_error != NULL && !w->cannot_subscribe) {
 		w->cannot_subscribe = true;
 		(void)server_error_explain(answer->subscribe_error, &fault);
-		w->handlers->progress(w->arg, WAITER_POLLS, &fault);
+		message_waiting_by_polling(&w->cfg->log, &fault);
 	}
 	if (answer->verdict != VERDICT_ERROR) {
 		if (w->reported_unreachable)
-			w->handlers->progress(w->arg, WAITER_RECONNECTED, NULL);
+			message_reconnected(&w->cfg->log);
 		w->reported_unreachable = false;
 	}
 	switch (answer->verdict) {
@@ -253,14 +234,18 @@ waiter_handle_answer(struct waiter *w, const struct answer *answer)
 		handle_lock_held(w, answer);
 		break;
 	case VERDICT_DONE:
-		memcpy(w->holder, answer->marker, sizeof(w->holder));
-		waiter_end_now(w, WAITER_DONE);
+		w->holder[0] = '\0';
+		message_format_already_done(&w->fault,
+		    w->cfg->every_ms > 0 ? "--every" : "--once",
+		    answer->marker);
+		waiter_give_up_now(w, OUTCOME_SKIPPED);
 		break;
 	case VERDICT_SUPERSEDED:
 		memcpy(w->holder, answer->holder, sizeof(w->holder));
+		message_format_superseded(&w->fault, w->holder);
 		/* The server may have granted the lock to this waiter a moment ago, so release
 		   it. */
-		waiter_release_and_end(w, WAITER_SUPERSEDED);
+		waiter_release_and_give_up(w, OUTCOME_SUPERSEDED);
 		break;
 	case VERDICT_ERROR:
 		handle_error(w, answer);
@@ -268,4 +253,79 @@ waiter_handle_answer(struct waiter *w, const struct answer *answer)
 	case VERDICT_FREE:
 		break; /* never the answer to a request for the lock */
 	}
+}
+
+/* --- failures -------------------------------------------------------------- */
+
+/* A request for the lock has failed, but the server may still grant the lock.  Prevent that, or
+ * make sure that the lock is released, either now or when the waiter gives up. */
+static void
+guard_against_late_grant(struct waiter *w, enum server_failure why)
+{
+	switch (why) {
+	case SERVER_NOT_CONNECTED:
+		/* Nothing was sent.  Disconnect, so that the request cannot be sent later. */
+		quorum_disconnect(w->quorum);
+		break;
+	case SERVER_BROKEN:
+	case SERVER_LOGIN:
+		/* The request may have been carried out, even if the connection broke or the login
+		 * that was sent with it failed.  So the token has to be released later. */
+		w->token_may_exist = true;
+		break;
+	case SERVER_TIMEOUT:
+		/* The first release is short, so it most likely arrives even if this process ends
+		   soon.  The second one also grants the lock to the next waiter. */
+		quorum_release_fast_if_unanswered(w->quorum, w->lock);
+		quorum_release_and_disconnect(w->quorum, w->lock);
+		w->token_may_exist = w->token_timed_out = true;
+		break;
+	}
+}
+
+/* The server has refused the password.  Perhaps somebody is just replacing it, and has changed
+ * it on the server but not yet in --password-file, or the other way round.  So a waiter that has a
+ * place in the queue tries again. */
+static bool
+should_retry_refused_login(const struct waiter *w)
+{
+	return w->backoff.queued && w->cfg->password_file != NULL;
+}
+
+/* A request has failed, or the connection broke while the waiter was idle.  Try again, or give up. */
+void
+waiter_on_failed(void *arg, enum server_failure why, const struct fault *fault)
+{
+	struct waiter *w = arg;
+
+	if (w->state == STATE_OVER)
+		return;
+	if (w->state == STATE_LEAVING) {
+		waiter_give_up_now(w, w->end);
+		return;
+	}
+	if (fault->code == FAULT_SYSTEM ||
+	    (why == SERVER_LOGIN && fault->code != FAULT_UNAVAILABLE &&
+		!should_retry_refused_login(w)) ||
+	    (why == SERVER_NOT_CONNECTED && !w->backoff.queued &&
+		(fault->code == FAULT_REFUSED || fault->code == FAULT_UNFIT))) {
+		guard_against_late_grant(w, why);
+		w->fault = *fault;
+		waiter_release_and_give_up(w, OUTCOME_ERROR);
+		return;
+	}
+	/* The server may still carry out the request and grant the lock, even after a failed login.
+	 * So treat a failed login like a timeout: send a release, and disconnect. */
+	guard_against_late_grant(w, why == SERVER_LOGIN ? SERVER_TIMEOUT : why);
+	if (backoff_has_single_try(&w->backoff) &&
+	    (why == SERVER_TIMEOUT ||
+		(why == SERVER_BROKEN &&
+		    quorum_answered_last_login(w->quorum)))) {
+		/* The server was reached, but has not answered.  With -n, give up now, instead of
+		   trying again until --connect-timeout is over. */
+		w->fault = *fault;
+		waiter_give_up_as_busy_or_failed(w);
+		return;
+	}
+	waiter_retry_or_give_up(w, fault, why == SERVER_BROKEN);
 }

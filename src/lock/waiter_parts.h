@@ -35,7 +35,7 @@ struct waiter {
 	int64_t retries;
 	bool last_try; /* the time to wait is over: give up if this try fails */
 	char holder[TOKEN_MAX];
-	struct fault fault; /* the last failure */
+	struct fault fault; /* the last failure, or why the waiter gives up */
 
 	/* What the server may know about the token. */
 	bool token_used;	/* rlock has tried to request the lock with this token */
@@ -49,23 +49,27 @@ struct waiter {
 				     * tell the user that, too */
 	bool reported_this_failure; /* a failure was reported: report no other until the server has
 					worked for 10 s, or until this waiter enters the queue */
-	bool reported_waiting;	    /* the lock is busy (used only with several servers) */
+	bool reported_waiting;	    /* somebody else holds the lock */
 	bool reported_endless;	    /* the warning that the holder's lock never expires */
 
-	/* handlers->ended gets these values: how the wait has ended, and when the request that
-	 * acquired the lock was sent. */
-	enum waiter_end end;
-	int64_t sent_at;
+	enum outcome_kind end; /* why the waiter gives up; for handlers->gave_up */
 };
 
 /* --- waiter.c -------------------------------------------------------------- */
 
-/* End the wait, and call handlers->ended. */
-void waiter_end_now(struct waiter *w, enum waiter_end end);
+/* End the wait, and call handlers->acquired.  sent_at is when the successful request was sent. */
+void waiter_end_with_lock(struct waiter *w, int64_t sent_at);
 
-/* Like waiter_end_now.  But if this waiter may hold the lock or be in the queue, first send a
+/* End the wait, and call handlers->gave_up. */
+void waiter_give_up_now(struct waiter *w, enum outcome_kind end);
+
+/* Like waiter_give_up_now.  But if this waiter may hold the lock or be in the queue, first send a
  * release, and wait for the answer. */
-void waiter_release_and_end(struct waiter *w, enum waiter_end end);
+void waiter_release_and_give_up(struct waiter *w, enum outcome_kind end);
+
+/* The time to wait is over, or no more tries are allowed.  Give up with OUTCOME_BUSY if the server
+ * has ever said that somebody holds the lock, and otherwise with OUTCOME_ERROR. */
+void waiter_give_up_as_busy_or_failed(struct waiter *w);
 
 /* Ask for the lock with the full script.  If somebody else holds the lock, the waiter enters the
  * queue, or keeps its place there.  The queue is not used with -n (do not wait), or with several
@@ -84,7 +88,7 @@ void waiter_wait_to_ask_again(struct waiter *w, int64_t left_ms, int64_t ahead);
 void waiter_set_deadline(struct waiter *w, bool ignore_retry_limit);
 
 /* A try has failed, because of `fault`.  If no other try is allowed, end the wait.  Otherwise warn
- * the user (through handlers->progress), pause, and try again.  `broke` means that an open
+ * the user, pause, and try again.  `broke` means that an open
  * connection was lost.  A waiter in the queue then does not warn at once, since the next try often
  * succeeds. */
 void waiter_retry_or_give_up(struct waiter *w, const struct fault *fault,
@@ -108,16 +112,14 @@ enum lock_op waiter_choose_full_op(const struct waiter *w);
  * wait ends? */
 bool waiter_needs_release(const struct waiter *w);
 
-/* A request has failed, but the server may still carry it out, and grant the lock to this waiter.
- * After a timeout, send a release now.  If nothing was sent, disconnect, so that the request is
- * never sent.  Otherwise note that a release is needed before the wait ends. */
-void waiter_guard_against_late_grant(struct waiter *w, enum server_failure why);
-
 /* Release the lock if the server has granted it, and leave the queue.  The answer, or a
  * failure, comes within limit_ms. */
 void waiter_send_release(struct waiter *w, int64_t limit_ms);
 
 /* Act on the answer to a request for the lock. */
 void waiter_handle_answer(struct waiter *w, const struct answer *answer);
+
+/* Act on a request that has failed, or a connection that broke.  arg is the waiter. */
+void waiter_on_failed(void *arg, enum server_failure why, const struct fault *fault);
 
 #endif

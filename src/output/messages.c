@@ -243,8 +243,10 @@ void
 message_format_busy(struct fault *shown, const char *holder,
     const struct fault *failure)
 {
+	char who[DESCRIPTION_MAX];
+
 	fault_set(shown, FAULT_NONE, 0, "busy, held by %s%s%s",
-	    holder[0] != '\0' ? holder : "another process",
+	    describe_holder(holder, who),
 	    failure != NULL ? "; then the last try failed: " : "",
 	    failure != NULL ? failure->text : "");
 }
@@ -252,7 +254,10 @@ message_format_busy(struct fault *shown, const char *holder,
 void
 message_format_superseded(struct fault *shown, const char *newer)
 {
-	fault_set(shown, FAULT_NONE, 0, "superseded by %s", newer);
+	char who[DESCRIPTION_MAX];
+
+	fault_set(shown, FAULT_NONE, 0, "superseded by %s",
+	    describe_holder(newer, who));
 }
 
 void
@@ -313,11 +318,10 @@ message_lost_with_reason(const struct log *log, struct fault *shown,
     bool killed)
 {
 	const struct log_event event = { LOG_EVENT("lost") };
-	const struct fault why = *shown;
 
 	fault_set(shown, FAULT_NONE, 0,
 	    killed ? "lock lost: %s; killed the command" : "lock lost: %s",
-	    why.text);
+	    shown->text);
 	log_say_event(log, LOG_LEVEL_NORMAL, &event, "%s", shown->text);
 }
 
@@ -409,39 +413,38 @@ void
 message_outcome(const struct config *cfg, const struct outcome *o)
 {
 	struct log_event event = { LOG_EVENT("error") };
-	struct log about_lock = cfg->log;
-	const struct log *log = &about_lock;
+	struct log log = cfg->log;
 	char name[32];
 
 	if (o->kind != OUTCOME_RAN && o->failed_key != NULL)
-		about_lock.lock_name = o->failed_key;
+		log.lock_name = o->failed_key;
 	switch (o->kind) {
 	case OUTCOME_RAN:
-		print_how_command_ended(log, o);
+		print_how_command_ended(&log, o);
 		break;
 	case OUTCOME_SKIPPED:
 		event.name = "skipped";
 		if (!o->without_server) /* else the skip is already reported */
-			print_if_person_reads(log, &event, o->fault.text, "");
+			print_if_person_reads(&log, &event, o->fault.text, "");
 		break;
 	case OUTCOME_BUSY:
 	case OUTCOME_SUPERSEDED:
 		event.name = o->kind == OUTCOME_BUSY ? "busy" : "superseded";
 		event.wait_ms = o->wait_ms;
 		event.holder = o->holder;
-		print_if_person_reads(log, &event, o->fault.text,
+		print_if_person_reads(&log, &event, o->fault.text,
 		    cfg->wait_ms == 0 ? "; use -w to wait" : "");
 		break;
 	case OUTCOME_LOST:
 	case OUTCOME_TIMEOUT:
 		break; /* rlock reported these when they happened */
 	case OUTCOME_INTERRUPTED:
-		log_say(log, LOG_LEVEL_VERBOSE,
+		log_say(&log, LOG_LEVEL_VERBOSE,
 		    "interrupted by %s: the command was not run",
 		    signal_name(o->signal, name, sizeof(name)));
 		break;
 	case OUTCOME_ERROR:
-		log_say(log, LOG_LEVEL_NORMAL, "%s", o->fault.text);
+		log_say(&log, LOG_LEVEL_NORMAL, "%s", o->fault.text);
 		break;
 	}
 }

@@ -102,10 +102,10 @@ void message_not_held(const struct log *log, struct fault *shown, const char *ho
  * Why the command is not run.  These functions only store the message, and message_outcome prints
  * it.
  *
- * message_format_busy: the time to wait is over.  `holder` describes the holder for people, or is
+ * message_format_busy: the time to wait is over.  `holder` is the holder's token, or
  * "".  `failure` says why the last try failed, or is NULL.
  *
- * message_format_superseded: `newer` describes the newer run with --supersede.
+ * message_format_superseded: `newer` is the token of the newer run with --supersede.
  *
  * message_format_already_done: option is "--once" or "--every", and marker_text the text on the
  * server that says who has run the command, and when.

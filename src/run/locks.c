@@ -26,15 +26,15 @@ static void
 note_hold_time_and_renewals(const struct locks *l)
 {
 	struct outcome *o = l->outcome;
-	const char *holder = lease_holder_after_loss(l->affected->lease);
+	const char *holder = lease_get_facts(l->affected->lease)->holder;
 	int64_t margin_ms = INT64_MAX, ms;
 	int i;
 
 	o->hold_ms = system_now() - l->acquired_at;
 	o->renewals = 0;
 	for (i = 0; i < l->count; i++) {
-		o->renewals += lease_renewal_count(l->locks[i].lease);
-		ms = lease_least_time_left_ms(l->locks[i].lease);
+		o->renewals += lease_get_facts(l->locks[i].lease)->renewals;
+		ms = lease_get_facts(l->locks[i].lease)->margin_ms;
 		margin_ms = ms < margin_ms ? ms : margin_ms;
 	}
 	o->margin_ms = margin_ms;
@@ -113,8 +113,7 @@ any_in_doubt(const struct locks *l)
 }
 
 static void
-locks_on_lease_event(void *arg, enum lease_event event,
-    const struct fault *fault)
+locks_on_lease_event(void *arg, enum lease_event event)
 {
 	struct one_lock *one = arg;
 	struct locks *l = one->all;
@@ -133,11 +132,6 @@ locks_on_lease_event(void *arg, enum lease_event event,
 		if (l->outcome->failed_key == one->cfg.key)
 			l->outcome->failed_key = NULL;
 		pass_on = all_held && !any_in_doubt(l);
-		break;
-	case LEASE_RENEWAL_FAILED:
-		message_renewal_failed(&one->cfg.log, fault,
-		    lease_left_ms(one->lease));
-		pass_on = false;
 		break;
 	case LEASE_IN_DOUBT:
 		one->in_doubt = true;
@@ -161,19 +155,7 @@ locks_on_lease_event(void *arg, enum lease_event event,
 			    exit_status_outcome_word(OUTCOME_LOST, FAULT_NONE);
 		one->needs_release = false;
 		break;
-	case LEASE_NOT_NOTIFIED:
-		message_waiter_not_notified(&one->cfg.log, fault);
-		one->needs_release = pass_on = false;
-		break;
-	case LEASE_END_NOT_RECORDED:
-		message_end_not_recorded(&one->cfg.log, fault);
-		one->needs_release = pass_on = false;
-		break;
-	case LEASE_NOT_RELEASED:
-		message_not_released(&one->cfg.log, fault, l->cfg->ttl_ms);
-		one->needs_release = pass_on = false;
-		break;
-	case LEASE_RELEASED:
+	case LEASE_RELEASE_ENDED:
 		one->needs_release = pass_on = false;
 		break;
 	}
@@ -368,12 +350,12 @@ locks_nth_in_name_order(const struct locks *l, int i)
 struct lease_times
 locks_earliest_times(const struct locks *l)
 {
-	struct lease_times first = lease_current_times(l->locks[0].lease),
+	struct lease_times first = lease_get_facts(l->locks[0].lease)->times,
 			   other;
 	int i;
 
 	for (i = 1; i < l->count; i++) {
-		other = lease_current_times(l->locks[i].lease);
+		other = lease_get_facts(l->locks[i].lease)->times;
 		if (other.expires_at < first.expires_at)
 			first = other;
 	}

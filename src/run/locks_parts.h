@@ -52,9 +52,6 @@ struct locks {
 				    * if there is no such lock */
 };
 
-/* The lock for which rlock is waiting, or NULL. */
-struct one_lock *locks_awaited_lock(const struct locks *l);
-
 /* Make one->waiter, but do not start it.  Returns 0, or -1 and sets one->all->outcome->fault. */
 int locks_make_waiter(struct one_lock *one);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * locks_wait: acquires the locks, one after the other.  It prints messages about the wait, and
- * notes in the outcome how the wait has ended.
+ * locks_wait: acquires the locks, one after the other.  It shows how long rlock has been
+ * waiting, and notes in the outcome how the wait has ended.
  */
 #include "run/locks_parts.h"
 
@@ -20,10 +20,11 @@
 /* How often to update the message about the wait. */
 #define MESSAGE_INTERVAL_MS 1000
 
-struct one_lock *
-locks_awaited_lock(const struct locks *l)
+/* Returns the lock for which rlock is waiting.  Call this only if l->waiting is set. */
+static struct one_lock *
+get_awaited_lock(const struct locks *l)
 {
-	return l->waiting ? &l->locks[l->acquired_count] : NULL;
+	return &l->locks[l->acquired_count];
 }
 
 void
@@ -53,7 +54,7 @@ locks_start_over(struct locks *l, const struct fault *why)
 		return;
 	l->start_over = true;
 	message_lost_while_waiting(locks_last_failed_log(l), why);
-	waiter_cancel(locks_awaited_lock(l)->waiter);
+	waiter_cancel(get_awaited_lock(l)->waiter);
 }
 
 /* --- the end of a wait ----------------------------------------------------- */
@@ -112,12 +113,31 @@ locks_on_replicas_result(void *arg, const struct fault *fault)
 	hold_and_request_next(one, fault != NULL);
 }
 
+/* The wait for this lock has ended.  Note in the outcome how long rlock has waited, and for whom. */
 static void
-handle_acquired(struct one_lock *one, int64_t sent_at)
+note_end_of_wait(struct one_lock *one)
 {
+	struct locks *l = one->all;
+	struct outcome *o = l->outcome;
+	const char *holder = waiter_holder_token(one->waiter);
+
+	loop_timer_clear(one->client.loop, &l->message_timer);
+	log_erase_progress();
+	o->retries += waiter_retry_count(one->waiter);
+	o->wait_ms = system_now() - l->started_at;
+	if (holder[0] != '\0')
+		holder_text_describe_with_time(holder, strlen(holder),
+		    o->holder, sizeof(o->holder));
+}
+
+static void
+locks_on_acquired(void *arg, int64_t sent_at)
+{
+	struct one_lock *one = arg;
 	const struct config *cfg = &one->cfg;
 	struct locks *l = one->all;
 
+	note_end_of_wait(one);
 	one->sent_at = sent_at;
 	/* With ENDPOINT_NONE, the command runs without any lock (--on-unreachable run). */
 	if (cfg->endpoint.kind != ENDPOINT_NONE) {
@@ -134,99 +154,48 @@ handle_acquired(struct one_lock *one, int64_t sent_at)
 		hold_and_request_next(one, false);
 }
 
+/* This lock was not acquired, so release the locks that rlock already holds. */
 static void
-locks_on_wait_ended(void *arg, enum waiter_end end, int64_t sent_at,
-    const struct fault *fault)
+locks_on_waiter_gave_up(void *arg, enum outcome_kind end,
+    const struct fault *why)
 {
 	struct one_lock *one = arg;
 	struct locks *l = one->all;
-	struct outcome *o = l->outcome;
-	const char *holder = waiter_holder_token_or_marker(one->waiter);
 
-	loop_timer_clear(one->client.loop, &l->message_timer);
-	log_erase_progress();
-	o->retries += waiter_retry_count(one->waiter);
-	o->wait_ms = system_now() - l->started_at;
-	if (end != WAITER_DONE && holder[0] != '\0')
-		holder_text_describe_with_time(holder, strlen(holder),
-		    o->holder, sizeof(o->holder));
-	switch (end) {
-	case WAITER_ACQUIRED:
-		handle_acquired(one, sent_at);
-		return;
-	case WAITER_DONE:
-		o->kind = OUTCOME_SKIPPED;
-		message_format_already_done(&o->fault,
-		    one->cfg.every_ms > 0 ? "--every" : "--once", holder);
-		break;
-	case WAITER_SUPERSEDED:
-		o->kind = OUTCOME_SUPERSEDED;
-		message_format_superseded(&o->fault, o->holder);
-		break;
-	case WAITER_BUSY:
-		o->kind = OUTCOME_BUSY;
-		message_format_busy(&o->fault,
-		    holder[0] != '\0' ? o->holder : "", fault);
-		break;
-	case WAITER_FAILED:
-		o->kind = OUTCOME_ERROR;
-		o->fault = *fault;
-		break;
-	case WAITER_CANCELED: /* by a signal, or by locks_start_over */
-		l->waiting = false;
-		locks_release(l, NULL);
-		return;
+	note_end_of_wait(one);
+	l->waiting = false;
+	/* If a signal has canceled the wait, the outcome is already set.  If locks_start_over has
+	 * canceled it, the run goes on. */
+	if (end != OUTCOME_INTERRUPTED) {
+		l->outcome->kind = end;
+		l->outcome->fault = *why;
+		l->outcome->failed_key = one->cfg.key;
+		l->start_over = false;
 	}
-	/* This lock was not acquired, so release the locks that rlock already holds. */
-	l->waiting = l->start_over = false;
-	o->failed_key = one->cfg.key;
 	locks_release(l, NULL);
 }
 
 /* --- during the wait ------------------------------------------------------- */
 
+/* Somebody else holds the lock.  From now on, show how long rlock has been waiting. */
 static void
-locks_on_wait_event(void *arg, enum waiter_event event,
-    const struct fault *fault)
+locks_on_waiter_waits(void *arg)
 {
 	struct one_lock *one = arg;
-	struct locks *l = one->all;
 
-	switch (event) {
-	case WAITER_NO_EXPIRY:
-		message_no_expiry(&one->cfg.log,
-		    waiter_holder_token_or_marker(one->waiter));
-		break;
-	case WAITER_WAITS:
-		message_waiting(&one->cfg.log,
-		    waiter_holder_token_or_marker(one->waiter));
-		loop_timer_set(one->client.loop, &l->message_timer,
-		    system_time_plus(l->started_at, MESSAGE_INTERVAL_MS));
-		break;
-	case WAITER_NOT_CONNECTED:
-		message_retrying(&one->cfg.log, fault);
-		break;
-	case WAITER_DISCONNECTED:
-		message_disconnected(&one->cfg.log, fault);
-		break;
-	case WAITER_RECONNECTED:
-		message_reconnected(&one->cfg.log);
-		break;
-	case WAITER_POLLS:
-		message_waiting_by_polling(&one->cfg.log, fault);
-		break;
-	}
+	loop_timer_set(one->client.loop, &one->all->message_timer,
+	    system_time_plus(one->all->started_at, MESSAGE_INTERVAL_MS));
 }
 
 static void
 locks_show_waiting_time(void *arg)
 {
 	struct locks *l = arg;
-	struct one_lock *one = locks_awaited_lock(l);
+	struct one_lock *one = get_awaited_lock(l);
 	int64_t now = system_now();
 
 	message_show_waiting_time(&one->cfg.log,
-	    waiter_holder_token_or_marker(one->waiter), now - l->started_at,
+	    waiter_holder_token(one->waiter), now - l->started_at,
 	    l->front != NULL ? l->front->job_group : getpgrp());
 	loop_timer_set(one->client.loop, &l->message_timer,
 	    system_time_plus(now, MESSAGE_INTERVAL_MS));
@@ -246,7 +215,7 @@ locks_handle_signal(struct locks *l, int signal)
 		l->outcome->kind = OUTCOME_INTERRUPTED;
 		l->outcome->signal = signal;
 		if (l->waiting)
-			waiter_cancel(locks_awaited_lock(l)->waiter);
+			waiter_cancel(get_awaited_lock(l)->waiter);
 	} else if (action == SIGNAL_PAUSES && l->waiting) {
 		/* Suspend rlock, as for Ctrl-Z.  This blocks until rlock is resumed.  Then the loop
 		 * runs all timers whose time has passed in the meantime. */
@@ -262,7 +231,9 @@ int
 locks_make_waiter(struct one_lock *one)
 {
 	static const struct waiter_handlers handlers = {
-		.ended = locks_on_wait_ended, .progress = locks_on_wait_event
+		.acquired = locks_on_acquired,
+		.gave_up = locks_on_waiter_gave_up,
+		.waits = locks_on_waiter_waits,
 	};
 	struct client *c = &one->client;
 

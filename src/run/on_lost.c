@@ -79,7 +79,7 @@ supervise_handle_loss(struct supervise *s, bool certain)
 	if (s->outcome->kind != OUTCOME_LOST && certain)
 		message_lost(locks_last_failed_log(s->locks),
 		    &s->outcome->fault,
-		    lease_holder_after_loss(locks_last_failed_lease(s->locks)),
+		    lease_get_facts(locks_last_failed_lease(s->locks))->holder,
 		    !warn);
 	else if (s->outcome->kind != OUTCOME_LOST)
 		message_lock_in_doubt(locks_last_failed_log(s->locks),
@@ -126,7 +126,7 @@ handle_loss_found_at_release(struct supervise *s)
 	    s->skip_loss_message)
 		return;
 	message_lost(locks_last_failed_log(s->locks), &o->fault,
-	    lease_holder_after_loss(locks_last_failed_lease(s->locks)), false);
+	    lease_get_facts(locks_last_failed_lease(s->locks))->holder, false);
 	if (s->cfg->on_lost == ON_LOST_WARN)
 		o->went_on_after_loss = true;
 	else if (o->kind == OUTCOME_RAN || o->kind == OUTCOME_TIMEOUT) {
@@ -154,11 +154,7 @@ supervise_handle_lease_event(struct supervise *s, enum lease_event event)
 	case LEASE_WAS_LOST:
 		handle_loss_found_at_release(s);
 		break;
-	case LEASE_RENEWAL_FAILED:
-	case LEASE_RELEASED:
-	case LEASE_NOT_NOTIFIED:
-	case LEASE_END_NOT_RECORDED:
-	case LEASE_NOT_RELEASED:
-		break; /* these events do not affect the command */
+	case LEASE_RELEASE_ENDED:
+		break; /* this does not affect the command */
 	}
 }

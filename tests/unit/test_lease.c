@@ -68,10 +68,9 @@ quorum_release_and_disconnect(struct quorum *q, const struct lock *lock)
 }
 
 static void
-on_event(void *arg, enum lease_event event, const struct fault *fault)
+on_event(void *arg, enum lease_event event)
 {
 	(void)arg;
-	(void)fault;
 	last_event = event;
 	in_doubt = in_doubt || event == LEASE_IN_DOUBT;
 	if (event != LEASE_RENEWED)
@@ -114,7 +113,7 @@ has_0_ms_left_when_it_has_expired(void)
 	lease = lease_new(loop, &cfg, NULL, &lock, on_event, NULL);
 	lease_start(lease, system_now() - 1000);
 	CHECK_EQ(lease_left_ms(lease), 0);
-	CHECK_EQ(lease_least_time_left_ms(lease), 0);
+	CHECK_EQ(lease_get_facts(lease)->margin_ms, 0);
 	lease_free(lease);
 	loop_free(loop);
 	config_free(&cfg);
@@ -129,7 +128,7 @@ asks_the_server_about_an_expired_lease(void)
 		int asked; /* 0: the server answers */
 		int history;
 		enum lease_event result;
-	} rows[] = { { 0, 3, LEASE_RELEASED }, { 1, 3, LEASE_WAS_LOST },
+	} rows[] = { { 0, 3, LEASE_RELEASE_ENDED }, { 1, 3, LEASE_WAS_LOST },
 		{ 0, 0, LEASE_WAS_LOST } };
 	struct config cfg;
 	struct lock lock = { .ttl_ms = 300 };
