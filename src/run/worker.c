@@ -1,19 +1,25 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * worker: starts the command, passes signals on to it, and releases the lock when the command
- * has ended.  on_lost.c handles a lock that is lost or was not renewed in time.
- * suspend.c handles Ctrl-Z.
+ * worker: the state machine of a run (enum worker_state).  It reacts to three sources of events:
+ * the locks, the command, and the front, which passes on signals.  on_lost.c handles a lock that
+ * is lost or was not renewed in time.  suspend.c handles Ctrl-Z.
  *
  * After the command has started, the worker must not exit because of an error.  It has to stay, to
  * stop the command if the lock is lost.
  */
 #include "run/worker_parts.h"
 
+#include <sched.h>
 #include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include "util/system.h"
 #include "output/messages.h"
+#include "util/signals.h"
+#include "run/command_environment.h"
 
 /* A second SIGTERM or SIGINT makes rlock kill the command.  But signals within this time count as
  * one, since timeout(1) sends its signal twice: to its child, and to its process group. */
@@ -21,21 +27,21 @@
 
 /* The time at which to kill a command that is asked to end now: --kill-after from now. */
 int64_t
-supervise_grace_ends_at(const struct supervise *s)
+worker_grace_ends_at(const struct worker *w)
 {
-	return system_now_plus(s->cfg->kill_after_ms);
+	return system_now_plus(w->cfg->kill_after_ms);
 }
 
 /* Tell the front when to kill the command, in case the worker hangs.  That time is halfway between
  * when the worker would kill the command and when the lease expires.  With --on-lost warn, the
  * command is not to be killed, so this does nothing. */
 void
-supervise_set_front_kill_time(struct supervise *s)
+worker_set_front_kill_time(struct worker *w)
 {
-	struct lease_times times = locks_earliest_times(s->locks);
+	struct lease_times times = locks_earliest_times(w->locks);
 
-	if (s->cfg->on_lost != ON_LOST_WARN && times.kill_at != TIME_NEVER)
-		front_set_kill_time(s->front,
+	if (w->cfg->on_lost != ON_LOST_WARN && times.kill_at != TIME_NEVER)
+		front_set_kill_time(w->front,
 		    times.kill_at + (times.expires_at - times.kill_at) / 2);
 }
 
@@ -44,18 +50,18 @@ supervise_set_front_kill_time(struct supervise *s)
 /* Returns what the release has to store on the server for --min-hold, --once and --every.  The
  * caller adds how the run has ended, for --history. */
 static struct release_options
-make_release_options(const struct supervise *s)
+make_release_options(const struct worker *w)
 {
-	const struct config *cfg = s->cfg;
-	int64_t held_ms = system_now() - s->acquired_at;
+	const struct config *cfg = w->cfg;
+	int64_t held_ms = system_now() - w->acquired_at;
 	struct release_options options = { .run_ms = held_ms };
 
-	if (s->state == SUPERVISE_NOTHING)
+	if (w->state == WORKER_WAITING)
 		return options; /* the command did not start */
 	if (held_ms < cfg->min_hold_ms)
 		options.min_hold_left_ms = cfg->min_hold_ms - held_ms;
-	options.succeeded = s->outcome->kind == OUTCOME_RAN &&
-	    s->command->status == 0 && !s->outcome->interrupted;
+	options.succeeded = w->outcome->kind == OUTCOME_RAN &&
+	    w->command.status == 0 && !w->outcome->interrupted;
 	if (options.succeeded)
 		options.once_ms = cfg->once_ms;
 	return options;
@@ -64,90 +70,83 @@ make_release_options(const struct supervise *s)
 /* The command has ended, or could not be started.  Write to the outcome how it has ended, and then
  * release the locks.  So if the worker is killed during the release, the front still knows this. */
 static void
-note_end_and_release_locks(struct supervise *s)
+note_end_and_release_locks(struct worker *w)
 {
-	struct release_options options = make_release_options(s);
-	struct outcome *o = s->outcome;
-	int status = s->command->status;
+	struct release_options options = make_release_options(w);
+	struct outcome *o = w->outcome;
+	int status = w->command.status;
 
 	if (o->kind == OUTCOME_RAN && WIFSIGNALED(status))
 		o->signal = WTERMSIG(status);
 	else if (o->kind == OUTCOME_RAN)
 		o->status = WEXITSTATUS(status);
 	o->by_keyboard =
-	    o->signal != 0 && command_ended_by_keyboard(s->command);
+	    o->signal != 0 && command_ended_by_keyboard(&w->command);
 	o->command_ended = true;
 	/* If rlock has passed on a signal such as SIGTERM, the command may exit with 0 although its
 	 * work is not done.  So --history records the run as interrupted. */
 	options.outcome = exit_status_outcome_word(o->kind == OUTCOME_RAN &&
-		    s->outcome->interrupted ?
+		    w->outcome->interrupted ?
 		OUTCOME_INTERRUPTED :
 		o->kind,
 	    o->fault.code);
-	options.status = s->state == SUPERVISE_NOTHING ?
-	    exit_status_of_outcome(o, s->cfg) :
+	options.status = w->state == WORKER_WAITING ?
+	    exit_status_of_outcome(o, w->cfg) :
 	    WIFSIGNALED(status) ? 128 + WTERMSIG(status) :
 				  WEXITSTATUS(status);
-	s->state = SUPERVISE_RELEASING;
-	loop_timer_clear(s->loop, &s->max_run_timer);
-	loop_timer_clear(s->loop, &s->pause_timer);
-	front_set_kill_time(s->front, TIME_NEVER);
-	locks_release(s->locks, &options);
+	w->state = WORKER_RELEASING;
+	loop_timer_clear(w->loop, &w->max_run_timer);
+	loop_timer_clear(w->loop, &w->pause_timer);
+	front_set_kill_time(w->front, TIME_NEVER);
+	locks_release(w->locks, &options);
 }
 
 void
-supervise_kill_command(struct supervise *s)
+worker_kill_command(struct worker *w)
 {
-	s->state = SUPERVISE_STOPPING;
-	command_kill(s->command);
+	w->state = WORKER_STOPPING;
+	command_kill(&w->command);
 }
 
 /* Ask the command to end with the signal of --signal.  Also send SIGCONT, since a suspended command
  * could not react.  Kill it at kill_at if it has not ended.  `why` is the reason to print. */
 void
-supervise_stop_command(struct supervise *s, const struct log *log,
-    const char *why, int64_t kill_at)
+worker_stop_command(struct worker *w, const struct log *log, const char *why,
+    int64_t kill_at)
 {
-	int signal = s->cfg->signal;
+	int signal = w->cfg->signal;
 
-	s->state = SUPERVISE_STOPPING;
+	w->state = WORKER_STOPPING;
 	message_stopping(log, why, signal);
-	command_signal(s->command, signal);
-	command_resume(s->command);
-	command_kill_later(s->command, signal, kill_at);
+	command_signal(&w->command, signal);
+	command_resume(&w->command);
+	command_kill_later(&w->command, signal, kill_at);
 }
 
-void
-supervise_on_command_event(void *arg, enum command_event event)
+static void
+worker_on_command_event(void *arg, enum command_event event)
 {
-	struct supervise *s = arg;
+	struct worker *w = arg;
 
 	switch (event) {
 	case COMMAND_ENDED:
 		/* The process that rlock has started has ended.  If the command is paused, nobody
 		 * would resume its remaining processes, so kill them. */
-		if (s->state == SUPERVISE_PAUSED)
-			supervise_kill_command(s);
-		else if (s->state != SUPERVISE_RELEASING)
-			note_end_and_release_locks(s);
+		if (w->state == WORKER_PAUSED)
+			worker_kill_command(w);
+		else if (w->state != WORKER_RELEASING)
+			note_end_and_release_locks(w);
 		break;
 	case COMMAND_SUSPENDED:
-		supervise_handle_command_suspended(s);
+		worker_handle_command_suspended(w);
 		break;
 	case COMMAND_KILLED:
-		message_sending_sigkill(&s->cfg->log, s->command->stop_signal);
+		message_sending_sigkill(&w->cfg->log, w->command.stop_signal);
 		break;
 	case COMMAND_NOT_PERMITTED:
-		message_signal_not_permitted(&s->cfg->log);
+		message_signal_not_permitted(&w->cfg->log);
 		break;
 	}
-}
-
-void
-supervise_handle_front_death(struct supervise *s)
-{
-	if (s->state != SUPERVISE_RELEASING)
-		supervise_kill_command(s);
 }
 
 /* --- signals -------------------------------------------------------------- */
@@ -155,118 +154,253 @@ supervise_handle_front_death(struct supervise *s)
 /* A process has sent SIGTERM or SIGINT to rlock, and the command got that signal, too.  Kill the
  * command if it does not end within --kill-after, or if a second signal comes. */
 static void
-escalate_to_sigkill(struct supervise *s, int signal)
+escalate_to_sigkill(struct worker *w, int signal)
 {
 	int64_t now = system_now();
 
-	if (s->state == SUPERVISE_RUNNING)
-		s->state = SUPERVISE_STOPPING;
-	if (s->asked_to_end_at == 0) {
-		s->asked_to_end_at = now;
-		command_kill_later(s->command, signal,
-		    supervise_grace_ends_at(s));
-	} else if (now - s->asked_to_end_at >= SAME_SIGNAL_MS)
-		command_kill(s->command);
+	if (w->state == WORKER_RUNNING)
+		w->state = WORKER_STOPPING;
+	if (w->asked_to_end_at == 0) {
+		w->asked_to_end_at = now;
+		command_kill_later(&w->command, signal,
+		    worker_grace_ends_at(w));
+	} else if (now - w->asked_to_end_at >= SAME_SIGNAL_MS)
+		command_kill(&w->command);
 }
 
 /* rlock got a signal: pass it on to the command.  from_process is false if the kernel has sent the
  * signal, for example because of Ctrl-C. */
-void
-supervise_handle_signal(struct supervise *s, int signal, bool from_process)
+static void
+pass_signal_to_command(struct worker *w, int signal, bool from_process)
 {
 	if (signal == SIGTSTP) {
-		if (s->state != SUPERVISE_RUNNING)
+		if (w->state != WORKER_RUNNING)
 			return; /* the command is paused or ending */
-		s->tstp_at = system_now();
-		if (s->command->suspended) {
-			/* Usually SIGTSTP suspends the command, and supervise_suspend_job is
+		w->tstp_at = system_now();
+		if (w->command.suspended) {
+			/* Usually SIGTSTP suspends the command, and worker_suspend_job is
 			   called when rlock notices this.  But this command was already
 			   suspended, so there is nothing to notice. */
-			supervise_suspend_job(s, SIGTSTP,
-			    terminal_take_back(&s->command->terminal));
+			worker_suspend_job(w, SIGTSTP,
+			    terminal_take_back(&w->command.terminal));
 			return;
 		}
 	}
 	/* Ignore SIGCONT: rlock has paused the command, and resumes it after the next renewal. */
-	if (signal == SIGCONT && s->state == SUPERVISE_PAUSED)
+	if (signal == SIGCONT && w->state == WORKER_PAUSED)
 		return;
-	if (command_signal(s->command, signal))
-		s->outcome->interrupted = true;
+	if (command_signal(&w->command, signal))
+		w->outcome->interrupted = true;
 	if (from_process && (signal == SIGTERM || signal == SIGINT))
-		escalate_to_sigkill(s, signal);
+		escalate_to_sigkill(w, signal);
+}
+
+/* rlock got a signal, which the front has passed on. */
+static void
+handle_signal(struct worker *w, int signal, bool from_process)
+{
+	switch (w->state) {
+	case WORKER_WAITING:
+		locks_handle_signal(w->locks, signal);
+		break;
+	case WORKER_RUNNING:
+	case WORKER_PAUSED:
+	case WORKER_STOPPING:
+		if (signal_effect_on_self(signal) != SIGNAL_IGNORED)
+			pass_signal_to_command(w, signal, from_process);
+		break;
+	case WORKER_RELEASING:
+		if (signal_effect_on_self(signal) == SIGNAL_TERMINATES)
+			locks_stop_waiting_for_release(w->locks);
+		break;
+	}
+}
+
+static void
+worker_on_front_event(void *arg, enum front_event event, int signal,
+    bool from_process)
+{
+	struct worker *w = arg;
+
+	switch (event) {
+	case FRONT_SIGNAL:
+		handle_signal(w, signal, from_process);
+		break;
+	case FRONT_RESUMED:
+	case FRONT_NOT_SUSPENDED:
+		worker_end_suspension(w, event == FRONT_RESUMED);
+		break;
+	case FRONT_DIED:
+		if (w->state == WORKER_WAITING)
+			/* Stop waiting for the lock, as if the front had passed on a signal. */
+			locks_handle_signal(w->locks, SIGKILL);
+		else if (w->state != WORKER_RELEASING)
+			worker_kill_command(w);
+		break;
+	}
+}
+
+/* A signal to the worker itself.  SIGCHLD tells that the command, or a process that it
+ * has started, has ended or was suspended.  The worker ignores signals such as SIGTERM:
+ * if they are meant for rlock, the front gets them and passes them on.  The command may
+ * send SIGTERM to the worker by accident, with kill(0, SIGTERM) while both are in one
+ * process group. */
+static void
+worker_on_own_signal(void *arg, const struct signalfd_siginfo *info)
+{
+	struct worker *w = arg;
+
+	if (info->ssi_signo == SIGCHLD)
+		command_handle_sigchld(&w->command);
+	else if (info->ssi_signo == SIGCONT)
+		/* Whoever has sent SIGCONT may have resumed the command as well.  If rlock had
+		 * paused the command until the lock is renewed, pause it again. */
+		command_pause_again(&w->command);
 }
 
 /* --- the start ------------------------------------------------------------ */
 
 static void
-supervise_on_max_run(void *arg)
+worker_on_max_run(void *arg)
 {
-	struct supervise *s = arg;
+	struct worker *w = arg;
 
-	if (s->state == SUPERVISE_STOPPING)
+	if (w->state == WORKER_STOPPING)
 		return;
-	s->outcome->kind = OUTCOME_TIMEOUT;
-	message_max_run_reached(&s->cfg->log, &s->outcome->fault,
-	    s->cfg->max_run_ms);
-	if (s->state == SUPERVISE_PAUSED) {
+	w->outcome->kind = OUTCOME_TIMEOUT;
+	message_max_run_reached(&w->cfg->log, &w->outcome->fault,
+	    w->cfg->max_run_ms);
+	if (w->state == WORKER_PAUSED) {
 		/* Even if the lock turns out to be lost, print no message about the loss: the
 		 * command was paused in time, so it never ran without the lock. */
-		s->skip_loss_message = true;
-		supervise_kill_command(s);
+		w->skip_loss_message = true;
+		worker_kill_command(w);
 		return;
 	}
-	supervise_stop_command(s, &s->cfg->log,
-	    "the time limit has been reached", supervise_grace_ends_at(s));
+	worker_stop_command(w, &w->cfg->log, "the time limit has been reached",
+	    worker_grace_ends_at(w));
 }
 
 /* With --on-lost pause, the command was paused because the lock was in doubt.  Since then, the
  * lease has expired, and --kill-after has passed.  So give up, and kill the command. */
 static void
-supervise_on_pause_timeout(void *arg)
+worker_on_pause_timeout(void *arg)
 {
-	supervise_handle_loss(arg, false);
+	worker_handle_loss(arg, false);
 }
 
-void
-supervise_init(struct supervise *s, struct loop *loop, const struct config *cfg,
-    struct front *front, struct command *command, struct outcome *outcome)
+/* Returns the command's environment, which the caller has to free, or NULL if there is no memory. */
+static char **
+make_environment(const struct worker *w)
 {
-	*s = (struct supervise) { .loop = loop,
-		.cfg = cfg,
-		.front = front,
-		.command = command,
-		.outcome = outcome };
-	loop_timer_init(&s->max_run_timer, supervise_on_max_run, s);
-	loop_timer_init(&s->pause_timer, supervise_on_pause_timeout, s);
-	s->pause_timer.urgent = true;
+	const struct lock *lock = locks_lock_of_first_key(w->locks);
+	char shard[16] = "";
+	struct run_variables variables = { .key = w->cfg->key_without_shard,
+		.token =
+		    w->cfg->endpoint.kind != ENDPOINT_NONE ? lock->token : "",
+		.slot = lock->slot[0] == '-' ? "" : lock->slot,
+		.fence = lock->fence_text,
+		.shard = shard };
+	int i;
+
+	for (i = 0; (lock = locks_nth_in_name_order(w->locks, i)) != NULL; i++)
+		variables.tokens[i] = lock->token;
+	if (w->cfg->shard >= 0)
+		snprintf(shard, sizeof(shard), "%d", w->cfg->shard);
+	return environment_new(environ, &variables);
 }
 
 /* All locks are held: start the command.  If that fails, release the locks. */
-void
-supervise_start(struct supervise *s, struct locks *locks,
-    struct command_start *start)
+static void
+start_command(struct worker *w, char *const *environment)
 {
-	s->locks = locks;
-	s->acquired_at = system_now();
-	start->until = s->cfg->on_lost == ON_LOST_WARN ?
+	struct command_start start = *w->start;
+
+	start.argv = w->cfg->command;
+	start.envp = environment;
+	w->acquired_at = system_now();
+	start.until = w->cfg->on_lost == ON_LOST_WARN ?
 	    TIME_NEVER :
-	    locks_earliest_times(locks).kill_at;
-	supervise_set_front_kill_time(s);
+	    locks_earliest_times(w->locks).kill_at;
+	worker_set_front_kill_time(w);
 	/* Set this before the start: if the worker is killed at any time after this, the front has
 	   to assume that the command ran. */
-	s->outcome->kind = OUTCOME_RAN;
-	if (command_start(s->command, start, &s->outcome->fault) == -1) {
-		s->outcome->kind = OUTCOME_ERROR;
-		if (s->outcome->fault.code == FAULT_UNAVAILABLE) {
-			s->outcome->kind = OUTCOME_LOST;
-			message_lost_with_reason(&s->cfg->log,
-			    &s->outcome->fault, false);
+	w->outcome->kind = OUTCOME_RAN;
+	if (command_start(&w->command, &start, &w->outcome->fault) == -1) {
+		w->outcome->kind = OUTCOME_ERROR;
+		if (w->outcome->fault.code == FAULT_UNAVAILABLE) {
+			w->outcome->kind = OUTCOME_LOST;
+			message_lost_with_reason(&w->cfg->log,
+			    &w->outcome->fault, false);
 		}
-		note_end_and_release_locks(s);
+		note_end_and_release_locks(w);
 		return;
 	}
-	s->state = SUPERVISE_RUNNING;
-	if (s->cfg->max_run_ms > 0)
-		loop_timer_set(s->loop, &s->max_run_timer,
-		    system_now_plus(s->cfg->max_run_ms));
+	w->state = WORKER_RUNNING;
+	if (w->cfg->max_run_ms > 0)
+		loop_timer_set(w->loop, &w->max_run_timer,
+		    system_now_plus(w->cfg->max_run_ms));
+}
+
+static void
+worker_on_locks_acquired(void *arg)
+{
+	struct worker *w = arg;
+	char **environment;
+
+	/* Handle the signals that the front has passed on: if one such as SIGTERM has arrived at
+	 * the same time as the lock, the command must not start. */
+	front_handle_pending_messages(w->front);
+	if (w->outcome->kind != OUTCOME_INTERRUPTED) {
+		if ((environment = make_environment(w)) != NULL) {
+			start_command(w, environment);
+			free(environment);
+			return;
+		}
+		fault_set_no_memory(&w->outcome->fault);
+	}
+	w->state = WORKER_RELEASING;
+	w->skip_loss_message = true;
+	locks_release(w->locks, NULL);
+}
+
+static void
+worker_on_released_or_gave_up(void *arg)
+{
+	struct worker *w = arg;
+
+	loop_stop(w->loop);
+}
+
+/* This is the main function of the worker.  It acquires the lock, runs the command, releases the
+ * lock, and sets *outcome to how the run has ended. */
+void
+worker_main(const struct config *cfg, struct front *front,
+    const struct command_start *start, struct outcome *outcome)
+{
+	static const struct locks_handlers handlers = {
+		.acquired = worker_on_locks_acquired,
+		.lease_event = worker_on_lease_event,
+		.ended = worker_on_released_or_gave_up
+	};
+	struct worker w = {
+		.cfg = cfg, .front = front, .start = start, .outcome = outcome
+	};
+
+	if ((w.locks = locks_new(cfg, front, outcome, &handlers, &w)) == NULL)
+		return;
+	w.loop = locks_loop(w.locks);
+	loop_set_signal_handler(w.loop, worker_on_own_signal, &w);
+	front_set_event_handler(front, w.loop, worker_on_front_event, &w);
+	command_init(&w.command, w.loop, front, worker_on_command_event, &w);
+	loop_timer_init(&w.max_run_timer, worker_on_max_run, &w);
+	loop_timer_init(&w.pause_timer, worker_on_pause_timeout, &w);
+	w.pause_timer.urgent = true;
+	locks_start_acquiring(w.locks);
+	loop_run(w.loop);
+	/* The next holder may be on this host, and waiting for the CPU.  Let it run before the
+	   cleanup here. */
+	sched_yield();
+	command_destroy(&w.command);
+	locks_free(w.locks);
 }

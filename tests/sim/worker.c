@@ -20,7 +20,7 @@
 #include "process.h"
 #include "rules.h"
 #include "system.h"
-#include "run/run.h"
+#include "run/worker.h"
 #include "world.h"
 
 int
@@ -43,7 +43,7 @@ worker_run(const struct config *cfg)
 	else if (cfg->verb == VERB_BREAK)
 		status = cmd_break(cfg, &outcome);
 	else
-		run_worker(cfg, &front, &start, &outcome);
+		worker_main(cfg, &front, &start, &outcome);
 	if (status == -1 && outcome.kind == OUTCOME_ERROR)
 		trace(current->id, "says: %s", outcome.fault.text);
 	return exit_status_of_outcome(&outcome, cfg);
@@ -174,7 +174,7 @@ front_set_kill_time(struct front *f, int64_t at)
 	    current->generation);
 }
 
-/* The simulator calls run_worker itself, so nothing starts a front. */
+/* The simulator calls worker_main itself, so nothing starts a front. */
 pid_t
 front_fork_worker(struct front *f, struct front_memory *memory,
     int64_t check_at, struct fault *fault)
