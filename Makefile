@@ -3,7 +3,7 @@
 # CC CFLAGS CPPFLAGS LDFLAGS LDLIBS AR are the user's and come last.
 # B=DIR builds elsewhere; WERROR=1 makes warnings errors; SAN=1 adds the
 # sanitizers (as `make sanitize` does); RLOCK=FILE tests another binary; V=1
-# shows the commands.
+# shows the commands; TLS=0 builds a program that never loads OpenSSL.
 
 MAKEFLAGS += --no-builtin-rules
 .SUFFIXES:
@@ -39,9 +39,7 @@ TMPFILESDIR ?= $(PREFIX)/lib/tmpfiles.d
 # --- what is there ------------------------------------------------------------
 
 VERSION  := $(shell cat VERSION)
-# Without TLS the URLs are known all the same, and told that it is missing.
-TLS_SRC  := $(if $(filter 0,$(TLS)),src/redis/tls.c,src/redis/tls_none.c)
-SRC      := $(filter-out $(TLS_SRC),$(sort $(wildcard src/*.c src/*/*.c)))
+SRC      := $(sort $(wildcard src/*.c src/*/*.c))
 HEADERS  := $(sort $(wildcard src/*/*.h))
 LUA      := $(sort $(wildcard src/scripts/*.lua))
 UNIT_SRC := $(sort $(wildcard tests/unit/test_*.c))
@@ -98,7 +96,7 @@ SANITIZE := $(if $(SAN),-fsanitize=address$(comma)undefined \
 # 16 pages of memory in the two processes of a run.  Sanitizers look for leaks in them.
 RLOCK_EXIT = $(if $(SAN)$(findstring -fsanitize,$(CFLAGS))$(findstring coverage,$(CFLAGS)),exit,_exit)
 RLOCK_CPPFLAGS = -Isrc -D_GNU_SOURCE -DRLOCK_VERSION='"$(VERSION)"' -DRLOCK_EXIT=$(RLOCK_EXIT) \
-	$(HIREDIS_CFLAGS)
+	$(if $(filter 0,$(TLS)),-DRLOCK_WITHOUT_TLS) $(HIREDIS_CFLAGS)
 RLOCK_CFLAGS   = -std=c11 $(WARN) $(if $(WERROR),-Werror) $(HARDEN) $(SANITIZE) \
 	-ffile-prefix-map=$(CURDIR)=. -pthread
 RLOCK_LDFLAGS  = $(HARDEN_LD) $(SMALL_LD) $(SANITIZE) -pthread

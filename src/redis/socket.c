@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "util/system.h"
-#include "redis/tls_socket.h"
+#include "redis/tls.h"
 
 /* If an attempt has not connected after this time, the next one starts as well.  If no name server
  * has answered after this time, the addresses of the last connection are tried. */
@@ -41,10 +41,10 @@ struct socket {
 	 * attempts have failed.  If the DNS lookup is slow, it also starts the first attempt, with
 	 * the addresses of the last connection.  It never ends a slow attempt. */
 	struct loop_timer timer;
-	struct fault fault;	       /* why the last attempt has failed */
-	struct loop_watch watch;       /* watches the connected socket */
-	int fd;			       /* the connected socket, or -1 */
-	struct tls_socket *tls_socket; /* NULL: no TLS */
+	struct fault fault;	 /* why the last attempt has failed */
+	struct loop_watch watch; /* watches the connected socket */
+	int fd;			 /* the connected socket, or -1 */
+	struct tls *tls;	 /* NULL: no TLS */
 };
 
 static void start_next_attempt(struct socket *);
@@ -58,14 +58,14 @@ socket_on_ready(void *arg, short revents)
 	int done = 1;
 
 	(void)revents; /* the next recv or send reports any error */
-	if (w->tls_socket != NULL) {
-		done = tls_socket_handshake(w->tls_socket, w->fd);
+	if (w->tls != NULL) {
+		done = tls_handshake(w->tls, w->fd);
 		socket_want_write(w, false);
 	}
 	if (done == 1)
 		w->handlers->ready(w->arg);
 	else if (done == -1)
-		w->handlers->failed(w->arg, tls_socket_fault(w->tls_socket));
+		w->handlers->failed(w->arg, tls_fault(w->tls));
 }
 
 static void
@@ -305,8 +305,7 @@ socket_open(struct loop *loop, const struct endpoint *endpoint,
 	}
 	loop_timer_init(&w->timer, socket_on_timer, w);
 	if (tls != NULL &&
-	    (w->tls_socket = tls_socket_new(tls, endpoint->host, fault)) ==
-		NULL) {
+	    (w->tls = tls_new(tls, endpoint->host, fault)) == NULL) {
 		socket_close(w);
 		return NULL;
 	}
@@ -329,8 +328,7 @@ socket_close(struct socket *w)
 		loop_watch_remove(w->loop, &w->watch);
 		close(w->fd);
 	}
-	if (w->tls_socket != NULL)
-		tls_socket_free(w->tls_socket);
+	tls_free(w->tls);
 	free(w);
 }
 
@@ -342,12 +340,11 @@ socket_send(struct socket *w, const void *data, size_t len)
 	struct attempt *only = &w->attempts[0];
 	ssize_t n;
 
-	if (w->fd != -1 && w->tls_socket != NULL)
-		return tls_socket_send(w->tls_socket, w->fd, data, len);
+	if (w->fd != -1 && w->tls != NULL)
+		return tls_send(w->tls, w->fd, data, len);
 	if (w->fd != -1)
 		return send(w->fd, data, len, MSG_DONTWAIT | MSG_NOSIGNAL);
-	if (w->tls_socket != NULL || w->addresses.count != 1 ||
-	    only->watch.fd == -1) {
+	if (w->tls != NULL || w->addresses.count != 1 || only->watch.fd == -1) {
 		errno = EAGAIN;
 		return -1;
 	}
@@ -377,9 +374,8 @@ socket_recv(struct socket *w, void *data, size_t cap)
 		errno = EAGAIN;
 		return -1;
 	}
-	return w->tls_socket != NULL ?
-	    tls_socket_recv(w->tls_socket, w->fd, data, cap) :
-	    recv(w->fd, data, cap, MSG_DONTWAIT);
+	return w->tls != NULL ? tls_recv(w->tls, w->fd, data, cap) :
+				recv(w->fd, data, cap, MSG_DONTWAIT);
 }
 
 /* Set whether the handler `ready` is also called when the socket is writable. */
@@ -389,8 +385,8 @@ socket_want_write(struct socket *w, bool want)
 	/* With TLS, wait for POLLOUT only if there are encrypted bytes to send.  During the
 	 * handshake the socket is writable, but the caller's bytes can't be sent yet, so following
 	 * `want` would cause a busy loop. */
-	if (w->tls_socket != NULL)
-		want = tls_socket_wants_write(w->tls_socket);
+	if (w->tls != NULL)
+		want = tls_wants_write(w->tls);
 	if (w->fd != -1)
 		w->watch.events = want ? POLLIN | POLLOUT : POLLIN;
 }
@@ -398,7 +394,7 @@ socket_want_write(struct socket *w, bool want)
 const char *
 socket_connect_timeout_reason(const struct socket *w)
 {
-	if (w->tls_socket == NULL || w->fd == -1)
+	if (w->tls == NULL || w->fd == -1)
 		return "could not connect in time";
 	return "the TLS handshake was not finished in time (does it speak TLS on "
 	       "this port?)";
@@ -408,5 +404,5 @@ socket_connect_timeout_reason(const struct socket *w)
 const struct fault *
 socket_tls_fault(const struct socket *w)
 {
-	return w->tls_socket == NULL ? NULL : tls_socket_fault(w->tls_socket);
+	return w->tls == NULL ? NULL : tls_fault(w->tls);
 }

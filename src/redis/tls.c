@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * tls: OpenSSL is loaded only if a URL needs TLS, so that other runs start faster.  OpenSSL
- * reads from memory and writes to memory (BIOs).  So it never touches the socket, and cannot
- * cause SIGPIPE.
+ * reads from memory and writes to memory (BIOs), and this file moves the encrypted bytes from
+ * and to the socket.  So OpenSSL never touches the socket, and cannot cause SIGPIPE.
  */
 #include "redis/tls.h"
 
@@ -12,8 +12,10 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
+#include "util/buf.h"
 #include "redis/tls_api.h"
 #include "redis/tls_numbers.h"
 
@@ -25,8 +27,14 @@ struct tls {
 	struct ssl_ctx_st *ctx;
 	struct ssl_st *ssl;
 	struct bio_st *in, *out; /* encrypted bytes from and to the server */
-	int first_byte; /* the first byte that the server has sent, or -1 */
+	int first_byte;	   /* the first byte that the server has sent, or -1 */
+	struct buf unsent; /* encrypted bytes that the socket has not taken */
 	bool accepts_any_certificate;
+	bool has_certificate; /* rlock has a client certificate */
+	bool handshake_done;
+	bool has_received;  /* the server has sent data after the handshake */
+	bool ended;	    /* the server has closed the connection */
+	struct fault fault; /* why TLS has failed; FAULT_NONE if it has not */
 };
 
 /* For each function in tls_api.h, a pointer to it: p_SSL_new for SSL_new, and so on.  load_openssl
@@ -39,6 +47,10 @@ TLS_API(POINTER)
 static int
 load_openssl(struct fault *fault)
 {
+#ifdef RLOCK_WITHOUT_TLS
+	return fault_set(fault, FAULT_UNAVAILABLE, 0,
+	    "this rlock was built without TLS (by make TLS=0)");
+#else
 	static void *library;
 	const char *missing = NULL;
 
@@ -66,6 +78,7 @@ load_openssl(struct fault *fault)
 	library = NULL;
 	return fault_set(fault, FAULT_UNAVAILABLE, 0,
 	    "TLS: this libssl has no %s", missing);
+#endif
 }
 
 static const char *
@@ -175,6 +188,7 @@ tls_new(const struct tls_options *o, const char *host, struct fault *fault)
 	}
 	t->first_byte = -1;
 	t->accepts_any_certificate = o->insecure != 0;
+	t->has_certificate = o->cert != NULL;
 	if (create_openssl_objects(t, o, host, fault) == 0)
 		return t;
 	tls_free(t);
@@ -190,30 +204,8 @@ tls_free(struct tls *t)
 		p_SSL_free(t->ssl);
 	if (t->ctx != NULL)
 		p_SSL_CTX_free(t->ctx);
+	buf_free(&t->unsent);
 	free(t);
-}
-
-/* Pass encrypted bytes from the server to OpenSSL.  Returns 0, or -1 if there is no memory. */
-int
-tls_feed_input(struct tls *t, const void *data, size_t len)
-{
-	if (len == 0)
-		return 0;
-	if (t->first_byte == -1)
-		t->first_byte = *(const unsigned char *)data;
-	return len <= INT_MAX &&
-		p_BIO_write(t->in, data, (int)len) == (int)len ?
-	    0 :
-	    -1;
-}
-
-/* Move the encrypted bytes that are to be sent to the server into out.  Returns their number. */
-size_t
-tls_take_output(struct tls *t, void *out, size_t cap)
-{
-	int n = p_BIO_read(t->out, out, cap > INT_MAX ? INT_MAX : (int)cap);
-
-	return n > 0 ? (size_t)n : 0;
 }
 
 /* Fill in a fault that says why the handshake or the connection has failed.  Returns -1. */
@@ -242,56 +234,168 @@ explain_tls_failure(const struct tls *t, struct fault *fault)
 	    p_X509_verify_cert_error_string(verdict), hint);
 }
 
-/* Go on with the handshake.  Returns 1 if it is done, 0 if it needs more bytes from the server, or
- * -1 and a fault. */
-int
-tls_handshake(struct tls *t, struct fault *fault)
+/* Record in t->fault that the connection broke with the errno value `error`, unless there is an
+ * earlier fault.  Returns -1 with errno set to EPROTO. */
+static int
+note_connection_lost(struct tls *t, int error)
 {
-	int n;
-
-	p_ERR_clear_error();
-	if ((n = p_SSL_connect(t->ssl)) == 1)
-		return 1;
-	if (p_SSL_get_error(t->ssl, n) == ERROR_WANT_READ)
-		return 0;
-	return explain_tls_failure(t, fault);
-}
-
-/* n is the result of SSL_read or SSL_write.  Returns the number of bytes, 0 if the server has
- * closed the connection, or -1 with errno: EAGAIN if OpenSSL needs more input, or EPROTO with a
- * fault. */
-static ssize_t
-translate_ssl_result(const struct tls *t, int n, struct fault *fault)
-{
-	if (n > 0)
-		return n;
-	switch (p_SSL_get_error(t->ssl, n)) {
-	case ERROR_WANT_READ:
-		errno = EAGAIN;
-		return -1;
-	case ERROR_ZERO_RETURN:
-		return 0;
-	}
-	explain_tls_failure(t, fault);
+	/* If a server requires a client certificate and gets none, it sends a TLS alert that
+	   says so.  But it often closes the connection before rlock can read the alert.  So the
+	   message has a hint. */
+	if (t->fault.code == FAULT_NONE)
+		fault_set(&t->fault, FAULT_UNAVAILABLE, 0,
+		    "TLS: the connection was lost: %s%s", strerror(error),
+		    t->handshake_done && !t->has_received &&
+			    !t->has_certificate ?
+			" (if the server requires a client certificate, use --tls-cert)" :
+			"");
 	errno = EPROTO;
 	return -1;
 }
 
-/* Encrypt data for the server.  The caller gets the encrypted bytes from tls_take_output. */
-ssize_t
-tls_encrypt(struct tls *t, const void *data, size_t len, struct fault *fault)
+/* Send the encrypted bytes, as many as the socket takes.  Returns 0, or -1 with errno set to EPROTO
+ * and the reason in t->fault. */
+static int
+send_encrypted(struct tls *t, int fd)
 {
-	p_ERR_clear_error();
-	return translate_ssl_result(t,
-	    p_SSL_write(t->ssl, data, len > INT_MAX ? INT_MAX : (int)len),
-	    fault);
+	char chunk[4096];
+	ssize_t n;
+
+	while ((n = p_BIO_read(t->out, chunk, sizeof(chunk))) > 0)
+		buf_put(&t->unsent, chunk, (size_t)n);
+	if (t->unsent.failed)
+		return note_connection_lost(t, ENOMEM);
+	while (t->unsent.len > 0) {
+		n = send(fd, t->unsent.data, t->unsent.len,
+		    MSG_DONTWAIT | MSG_NOSIGNAL);
+		if (n == -1 && errno == EAGAIN)
+			break;
+		if (n == -1 && errno != EINTR)
+			return note_connection_lost(t, errno);
+		if (n > 0)
+			buf_remove_prefix(&t->unsent, (size_t)n);
+	}
+	return 0;
 }
 
-/* Decrypt the bytes that were passed to tls_feed_input, and store the result in out. */
-ssize_t
-tls_decrypt(struct tls *t, void *out, size_t cap, struct fault *fault)
+/* Pass all bytes that have arrived to OpenSSL.  Returns 0, or -1 with errno set to EPROTO
+ * and the reason in t->fault. */
+static int
+receive_encrypted(struct tls *t, int fd)
 {
+	char chunk[4096];
+	ssize_t n;
+
+	while (!t->ended) {
+		n = recv(fd, chunk, sizeof(chunk), MSG_DONTWAIT);
+		if (n == -1 && errno == EINTR)
+			continue;
+		if (n == -1 && errno == EAGAIN)
+			return 0;
+		if (n == -1)
+			return note_connection_lost(t, errno);
+		t->ended = n == 0;
+		if (n > 0 && t->first_byte == -1)
+			t->first_byte = (unsigned char)chunk[0];
+		if (n > 0 && p_BIO_write(t->in, chunk, (int)n) != n)
+			return note_connection_lost(t, ENOMEM);
+	}
+	return 0;
+}
+
+/* Continues the handshake as far as possible without blocking.  Returns 1 if it is done, 0 if the
+ * caller has to call again when the socket is ready, or -1 if it has failed. */
+int
+tls_handshake(struct tls *t, int fd)
+{
+	int n;
+
+	if (t->handshake_done)
+		return 1;
+	if (receive_encrypted(t, fd) == -1)
+		return -1;
 	p_ERR_clear_error();
-	return translate_ssl_result(t,
-	    p_SSL_read(t->ssl, out, cap > INT_MAX ? INT_MAX : (int)cap), fault);
+	if ((n = p_SSL_connect(t->ssl)) != 1 &&
+	    p_SSL_get_error(t->ssl, n) != ERROR_WANT_READ)
+		explain_tls_failure(t, &t->fault);
+	/* If the handshake has failed, this sends the reason to the server. */
+	if (send_encrypted(t, fd) == -1 || t->fault.code != FAULT_NONE)
+		return -1;
+	if (n != 1 && t->ended)
+		return fault_set(&t->fault, FAULT_UNAVAILABLE, 0,
+		    "the server closed the connection during the TLS handshake (does it speak TLS on this port?)");
+	t->handshake_done = n == 1;
+	return t->handshake_done;
+}
+
+/*
+ * Call this with the result n of SSL_read or SSL_write.  Sends any output of OpenSSL.  There can be
+ * output even after an error: a TLS alert, or the reply to the server's request for new encryption
+ * keys.  Returns what recv(2) or send(2) would: the number of bytes, 0 if the server has closed the
+ * connection, or -1 with errno: EAGAIN if OpenSSL needs more input, or EPROTO with t->fault.
+ */
+static ssize_t
+finish_read_or_write(struct tls *t, int fd, int n)
+{
+	int error = n > 0 ? 0 : p_SSL_get_error(t->ssl, n);
+
+	if (n <= 0 && error != ERROR_WANT_READ && error != ERROR_ZERO_RETURN &&
+	    t->fault.code == FAULT_NONE)
+		explain_tls_failure(t, &t->fault);
+	if (send_encrypted(t, fd) == -1)
+		return -1;
+	if (n > 0 || error == ERROR_ZERO_RETURN)
+		return n > 0 ? n : 0;
+	errno = error == ERROR_WANT_READ ? EAGAIN : EPROTO;
+	return -1;
+}
+
+/* Works like send(2), but encrypts the data.  Bytes that the socket does not take at once wait in
+ * t->unsent, and count as sent. */
+ssize_t
+tls_send(struct tls *t, int fd, const void *data, size_t len)
+{
+	if (!t->handshake_done) {
+		errno = EAGAIN;
+		return -1;
+	}
+	p_ERR_clear_error();
+	return finish_read_or_write(t, fd,
+	    p_SSL_write(t->ssl, data, len > INT_MAX ? INT_MAX : (int)len));
+}
+
+/* Decrypt until `data` is full or nothing is left.  If `data` is not full, the caller waits in
+ * poll(2) before it reads again, and bytes left inside OpenSSL would not wake it up. */
+ssize_t
+tls_recv(struct tls *t, int fd, void *data, size_t cap)
+{
+	int n, done = 0, room = cap > INT_MAX ? INT_MAX : (int)cap;
+
+	if (!t->handshake_done) {
+		errno = EAGAIN;
+		return -1;
+	}
+	if (receive_encrypted(t, fd) == -1)
+		return -1;
+	p_ERR_clear_error();
+	while ((n = p_SSL_read(t->ssl, (char *)data + done, room - done)) > 0 &&
+	    (done += n) < room)
+		continue;
+	t->has_received = t->has_received || done > 0;
+	if (done == 0 && t->ended &&
+	    p_SSL_get_error(t->ssl, n) == ERROR_WANT_READ)
+		return 0;
+	return finish_read_or_write(t, fd, done > 0 ? done : n);
+}
+
+bool
+tls_wants_write(const struct tls *t)
+{
+	return t->unsent.len > 0;
+}
+
+const struct fault *
+tls_fault(const struct tls *t)
+{
+	return t->fault.code != FAULT_NONE ? &t->fault : NULL;
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * tls: encrypts and decrypts the bytes of one TLS connection, and does its handshake.
- * Sending and receiving the encrypted bytes is left to the caller.  The version is TLS
+ * tls: sends and receives over a connected socket with TLS, without blocking.  The version is TLS
  * 1.2 or later.  Unless --tls-insecure is used, the server's certificate must be trusted,
  * and must be for the name or address of the server.
  */
@@ -27,25 +26,21 @@ struct tls *tls_new(const struct tls_options *options, const char *host,
     struct fault *fault);
 void tls_free(struct tls *t);
 
-/* Add encrypted bytes that the server has sent.  Returns 0, or -1 if there is no memory. */
-int tls_feed_input(struct tls *t, const void *data, size_t len);
+/* Go on with the handshake.  To be called when the socket has connected, and whenever it can
+ * send or receive.  Returns 1 if the handshake is done, 0 if it is not done yet, or -1 if it
+ * has failed; tls_fault says why. */
+int tls_handshake(struct tls *t, int fd);
 
-/* Take up to cap of the encrypted bytes that are to be sent to the server, and store them in out.
- * Returns their number. */
-size_t tls_take_output(struct tls *t, void *out, size_t cap);
+/* Like send(2) and recv(2) on fd.  They fail with EAGAIN before the handshake is done.  If the
+ * connection is broken, they fail with EPROTO, and tls_fault says why. */
+ssize_t tls_send(struct tls *t, int fd, const void *data,
+    size_t len);
+ssize_t tls_recv(struct tls *t, int fd, void *data, size_t cap);
 
-/* Go on with the handshake.  Returns 1 if it is done, 0 if it needs more bytes from the server,
- * or -1 and a FAULT_UNAVAILABLE. */
-int tls_handshake(struct tls *t, struct fault *fault);
+/* Are there encrypted bytes that the socket has not taken yet? */
+bool tls_wants_write(const struct tls *t);
 
-/*
- * After the handshake: encrypt data for the server, or decrypt what it has sent.  Both functions
- * return how many bytes they have taken from data or stored in out; or 0 if the server has ended
- * the connection; or -1 with errno EAGAIN if more bytes from the server are needed, or with
- * EPROTO and a fault.
- */
-ssize_t tls_encrypt(struct tls *t, const void *data, size_t len,
-    struct fault *fault);
-ssize_t tls_decrypt(struct tls *t, void *out, size_t cap, struct fault *fault);
+/* Why the handshake or the connection has failed; NULL if it has not. */
+const struct fault *tls_fault(const struct tls *t);
 
 #endif
