@@ -437,10 +437,13 @@ conn_has_sent_anything(const struct conn *c)
 	return c->has_sent;
 }
 
-/* Returns the error text for a timeout that occurs while this connection is still being set up. */
+/* Returns the error text for a request that has timed out on this connection.  c may be NULL. */
 const char *
-conn_connect_timeout_reason(const struct conn *c)
+conn_timeout_reason(const struct conn *c)
 {
-	return c->socket == NULL ? "could not connect in time" :
-				   socket_connect_timeout_reason(c->socket);
+	if (c != NULL && c->has_sent)
+		return "no answer in time";
+	return c == NULL || c->socket == NULL ?
+	    "could not connect in time" :
+	    socket_connect_timeout_reason(c->socket);
 }

@@ -83,9 +83,9 @@ void conn_close(struct conn *c);
  */
 int conn_send(struct conn *c, const struct request *request, uint32_t tag);
 
-/* Returns a text for the user that says why the connection is not ready, such as "could not connect
- * in time".  Call this if your time limit has ended before anything was sent. */
-const char *conn_connect_timeout_reason(const struct conn *c);
+/* Call this if your time limit has ended.  Returns a text for the user that says what took too
+ * long, such as "could not connect in time".  c may be NULL. */
+const char *conn_timeout_reason(const struct conn *c);
 
 /* Has any byte been sent, even of the login?  If not, no request has reached the server. */
 bool conn_has_sent_anything(const struct conn *c);

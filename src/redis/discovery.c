@@ -313,10 +313,7 @@ discovery_on_timeout(void *arg)
 {
 	struct asked_host *a = arg;
 
-	give_up_host(a, FAULT_UNAVAILABLE,
-	    conn_has_sent_anything(a->conn) ?
-		"no answer in time" :
-		conn_connect_timeout_reason(a->conn));
+	give_up_host(a, FAULT_UNAVAILABLE, conn_timeout_reason(a->conn));
 }
 
 /* Start to connect to host number i, and send it the questions.  The hosts of the URL come first,

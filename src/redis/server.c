@@ -52,7 +52,7 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 
 	if (!v->accepting || tag < v->first_tag)
 		return;
-	if (location_uses_discovery(&v->location) &&
+	if (v->uses_discovery &&
 	    server_handle_redirect_or_readonly(v, c, reply))
 		return;
 	/* The old connection works after all, and the new one is not ready yet.  So go back to
@@ -70,7 +70,7 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		answer_read(&v->locks[v->count - v->answers_due], v->op, reply,
 		    &answer);
 	answer.op = v->op;
-	answer.host = v->location.target->host;
+	answer.host = v->target->host;
 	answer.sent_at = sent_at;
 	answer.subscribe_error = subscribe_error;
 	deliver_answer(v, &answer);
@@ -123,12 +123,28 @@ server_on_login(void *arg, struct conn *c, const struct fault *fault)
 		    system_now_plus(v->limit_ms));
 }
 
+/* Returns advice to append to the error message if the server was never reached, or "". */
+static const char *
+get_hint_for_failure(const struct server *v, const struct fault *fault,
+    bool request_was_sent)
+{
+	if (v->was_reached || fault->code == FAULT_SYSTEM || v->endpoint->tls ||
+	    v->uses_discovery)
+		return "";
+	if (!request_was_sent)
+		return v->endpoint->is_default ?
+		    " (set RLOCK_URL to the URL of your server, or use -u local:)" :
+		    " (is the server running, and is the URL correct?)";
+	return v->endpoint->kind == ENDPOINT_TCP ?
+	    " (if it expects TLS, use rediss://)" :
+	    "";
+}
+
 static void
 server_on_conn_failed(void *arg, struct conn *c, const struct fault *fault)
 {
 	struct server *v = arg;
 	bool sent = conn_has_sent_anything(c);
-	bool hint = !v->was_reached && fault->code != FAULT_SYSTEM;
 	struct fault copy;
 
 	conn_close(c);
@@ -138,9 +154,17 @@ server_on_conn_failed(void *arg, struct conn *c, const struct fault *fault)
 	}
 	v->current = NULL;
 	fault_set(&copy, fault->code, 0, "%s: %s%s", v->endpoint->display_name,
-	    fault->text, hint ? location_failure_hint(&v->location, sent) : "");
+	    fault->text, get_hint_for_failure(v, fault, sent));
 	server_report_failure(v, sent ? SERVER_BROKEN : SERVER_NOT_CONNECTED,
 	    &copy);
+}
+
+static void
+cancel_discovery(struct server *v)
+{
+	if (v->discovery != NULL)
+		discovery_cancel(v->discovery);
+	v->discovery = NULL;
 }
 
 /* Report that the question got no answer in time, or could not be sent at all (start_failed). */
@@ -160,7 +184,7 @@ server_on_timeout(void *arg)
 	 * late answer still counts. */
 	fault_set(&fault, FAULT_UNAVAILABLE, 0, "%s: %s",
 	    v->endpoint->display_name, server_timeout_reason(v));
-	location_cancel_discovery(&v->location);
+	cancel_discovery(v);
 	conn_close(v->slow);
 	v->slow = v->current;
 	v->current = NULL;
@@ -171,14 +195,11 @@ server_on_timeout(void *arg)
 const char *
 server_timeout_reason(const struct server *v)
 {
-	return v->location.discovery != NULL ?
-	    location_uses_cluster(&v->location) ?
-	    "no node answered in time" :
-	    "no Sentinel answered in time" :
-	    v->current == NULL ? "could not connect in time" :
-	    server_has_sent_anything(v) ?
-				 "no answer in time" :
-				 conn_connect_timeout_reason(v->current);
+	if (v->discovery != NULL)
+		return v->endpoint->kind == ENDPOINT_CLUSTER ?
+		    "no node answered in time" :
+		    "no Sentinel answered in time";
+	return conn_timeout_reason(v->current);
 }
 
 bool
@@ -217,7 +238,9 @@ server_new(struct loop *loop, const struct config *cfg,
 	v->loop = loop;
 	v->cfg = cfg;
 	v->endpoint = endpoint;
-	location_init(&v->location, endpoint);
+	v->uses_discovery = endpoint->kind == ENDPOINT_SENTINEL ||
+	    endpoint->kind == ENDPOINT_CLUSTER;
+	v->target = v->uses_discovery ? NULL : endpoint;
 	v->first_tag = 1;
 	loop_timer_init(&v->timer, server_on_timeout, v);
 	if (!endpoint_is_serverless(endpoint))
@@ -240,7 +263,9 @@ server_free(struct server *v)
 	if (v->local != NULL)
 		local_server_free(v->local);
 	free(v->conn_name);
-	location_destroy(&v->location);
+	if (v->uses_discovery)
+		discovery_forget_hosts(&v->more_hosts);
+	free(v->found.host);
 	free(v);
 }
 
@@ -275,11 +300,11 @@ server_set_handlers(struct server *v, const struct server_handlers *owner,
 int
 server_connect(struct server *v)
 {
-	const struct conn_plan plan = { .endpoint = v->location.target,
+	const struct conn_plan plan = { .endpoint = v->target,
 		.tls = v->endpoint->tls ? &v->cfg->tls : NULL,
-		.known = &v->location.known,
+		.known = &v->known,
 		.name = v->conn_name,
-		.must_be_primary = location_uses_sentinel(&v->location) };
+		.must_be_primary = v->endpoint->kind == ENDPOINT_SENTINEL };
 
 	v->login_answered = false;
 	v->current = conn_open(v->loop, &plan, &handlers, v, &v->start_fault);
@@ -315,7 +340,7 @@ connect_if_needed_and_send(struct server *v)
 	}
 	if (v->current != NULL)
 		return server_send_question(v);
-	if (!location_uses_discovery(&v->location))
+	if (!v->uses_discovery)
 		return server_connect(v) == -1 ? -1 : server_send_question(v);
 	return server_discover_and_send(v);
 }
@@ -370,7 +395,7 @@ server_ask_about_locks(struct server *v, struct lock *locks, size_t count,
 void
 server_disconnect(struct server *v)
 {
-	location_cancel_discovery(&v->location);
+	cancel_discovery(v);
 	conn_close(v->slow);
 	conn_close(v->current);
 	v->slow = v->current = NULL;

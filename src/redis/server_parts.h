@@ -7,7 +7,7 @@
 
 #include "redis/conn.h"
 #include "redis/local_server.h"
-#include "redis/location.h"
+#include "redis/discovery.h"
 #include "redis/server.h"
 
 struct server {
@@ -19,7 +19,21 @@ struct server {
 	void *arg;
 	struct local_server *local; /* answers in place of a server for local: URLs and for
 				       --on-unreachable run; otherwise NULL */
-	struct location location;
+
+	/* Where to connect: `endpoint`, or `found`, or NULL if the address is not known yet. */
+	const struct endpoint *target;
+	/* The IP addresses that the host in `target` had last time.  rlock uses them if no name
+	 * server answers. */
+	struct addresses known;
+	/* If the URL names Sentinels or a cluster, rlock has to ask them for the server's address.
+	 * This search is called discovery. */
+	bool uses_discovery;
+	struct discovery *discovery; /* the search that is under way, or NULL */
+	struct endpoint found; /* the address that was found; found.host is from malloc(3) */
+	/* Sentinels or servers of the cluster that an answer has named, and that are not in the
+	 * URL.  rlock asks them, too. */
+	struct discovery_hosts more_hosts;
+
 	struct conn *current;
 	struct conn *slow; /* an older connection.  It did not answer in time, but may
 			      still do so */
@@ -50,7 +64,7 @@ struct server {
 void server_report_failure(struct server *v, enum server_failure why,
     const struct fault *fault);
 
-/* Start to connect to the address in v->location.  Returns 0, or -1 and v->start_fault. */
+/* Start to connect to the address in v->target.  Returns 0, or -1 and v->start_fault. */
 int server_connect(struct server *v);
 
 /* Send the question on the connection v->current.  Returns 0, or -1 and v->start_fault. */

@@ -3,14 +3,40 @@
  * server_redirect: finds the server again after a failover, or after the lock has moved
  * to another node of a cluster.
  */
-#include "redis/redirect_error.h"
 #include "redis/server_parts.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "redis/redirect_error.h"
 
 /* After more redirects in a row than this, the nodes probably redirect in a loop. */
 #define REDIRECTS_MAX 5
 
 /* Each Sentinel or node has at most this long to say which server is responsible for the lock. */
 #define DISCOVERY_MAX_MS 1000
+
+/* Use this address for all new connections.  If host is "", only the port changes.  Returns 0, or
+ * -1 and v->start_fault. */
+static int
+set_address(struct server *v, const char *host, int port)
+{
+	char *copy =
+	    strdup(host[0] == '\0' && v->found.host != NULL ? v->found.host :
+							      host);
+
+	if (copy == NULL)
+		return fault_set_no_memory(&v->start_fault);
+	free(v->found.host);
+	v->found = *v->endpoint;
+	v->found.kind = ENDPOINT_TCP;
+	v->found.host = copy;
+	v->found.port = port;
+	v->target = &v->found;
+	/* Forget the cached IP addresses: they are for the old host and port. */
+	v->known.count = 0;
+	return 0;
+}
 
 /* Connect to this address, and send the question (the caller's current request) there. */
 static void
@@ -19,9 +45,7 @@ ask_at_address(struct server *v, const char *host, int port,
 {
 	static const struct request ask = { .argc = 1, .argv = { "ASKING" } };
 
-	if (location_set_address(&v->location, host, port, &v->start_fault) ==
-		-1 ||
-	    server_connect(v) == -1) {
+	if (set_address(v, host, port) == -1 || server_connect(v) == -1) {
 		server_report_failure(v, SERVER_NOT_CONNECTED, &v->start_fault);
 		return;
 	}
@@ -61,7 +85,7 @@ server_handle_redirect_or_readonly(struct server *v, const struct conn *c,
 	struct redirect to;
 	struct fault fault;
 
-	if (location_uses_cluster(&v->location) &&
+	if (v->endpoint->kind == ENDPOINT_CLUSTER &&
 	    redirect_parse_error(reply_error(reply), &to)) {
 		/* A connection that has timed out stays open for late replies.  Ignore a
 		 * redirect from there: the question is sent again on a new connection. */
@@ -89,7 +113,7 @@ server_on_discovered(void *arg, const char *host, int port,
 	struct server *v = arg;
 	struct fault fault;
 
-	v->location.discovery = NULL;
+	v->discovery = NULL;
 	if (why == NULL) {
 		ask_at_address(v, host, port, false);
 		return;
@@ -104,14 +128,16 @@ server_on_discovered(void *arg, const char *host, int port,
 int
 server_discover_and_send(struct server *v)
 {
-	struct location *l = &v->location;
 	int64_t limit_ms = v->cfg->connect_timeout_ms;
 
-	if (l->discovery == NULL)
-		l->discovery = discovery_start(v->loop, l->url, &l->more_hosts,
-		    location_uses_cluster(l) ? v->locks->keys.lock : NULL,
+	if (v->discovery == NULL)
+		v->discovery = discovery_start(v->loop, v->endpoint,
+		    &v->more_hosts,
+		    v->endpoint->kind == ENDPOINT_CLUSTER ?
+			v->locks->keys.lock :
+			NULL,
 		    v->endpoint->tls ? &v->cfg->tls : NULL, v->conn_name,
 		    limit_ms < DISCOVERY_MAX_MS ? limit_ms : DISCOVERY_MAX_MS,
 		    server_on_discovered, v, &v->start_fault);
-	return l->discovery == NULL ? -1 : 0;
+	return v->discovery == NULL ? -1 : 0;
 }

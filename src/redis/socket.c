@@ -328,7 +328,8 @@ socket_close(struct socket *w)
 		loop_watch_remove(w->loop, &w->watch);
 		close(w->fd);
 	}
-	tls_free(w->tls);
+	if (w->tls != NULL)
+		tls_free(w->tls);
 	free(w);
 }
 
