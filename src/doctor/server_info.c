@@ -39,13 +39,11 @@ int64_t
 server_info_number(const char *text, const char *name, int64_t fallback)
 {
 	char value[32];
-	const char *why;
 	int64_t number;
 
-	if (!server_info_text(text, name, value, sizeof(value)) ||
-	    parse_count(value, 0, INT64_MAX, &number, &why) == -1)
-		return fallback;
-	return number;
+	(void)server_info_text(text, name, value, sizeof(value));
+	number = parse_digits(value, strlen(value), 0, INT64_MAX);
+	return number == -1 ? fallback : number;
 }
 
 /* Copies a part of an INFO value to out: "3" if name is "keys" and value is "keys=3,expires=1". */

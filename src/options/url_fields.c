@@ -58,21 +58,6 @@ span_equals(struct span span, const char *text)
 	return strlen(text) == span.len && memcmp(span.at, text, span.len) == 0;
 }
 
-/* Parses a decimal number without a sign.  Returns 0, or -1 if span is not a number from min to
- * max. */
-static int
-span_parse_count(struct span span, int64_t min, int64_t max, int64_t *value)
-{
-	char digits[24];
-	const char *why;
-
-	if (span.len >= sizeof(digits))
-		return -1;
-	memcpy(digits, span.at, span.len);
-	digits[span.len] = '\0';
-	return parse_count(digits, min, max, value, &why);
-}
-
 /* --- parts of a URL ---------------------------------------------------------- */
 
 #define HOST_BYTES \
@@ -176,7 +161,7 @@ parse_port(struct endpoint_host *h, struct span port, struct fault *fault)
 	if (port.len == 0)
 		return 0;
 	if (*port.at != ':' ||
-	    span_parse_count(span_skip(port, 1), 1, 65535, &n) == -1)
+	    (n = parse_digits(port.at + 1, port.len - 1, 1, 65535)) == -1)
 		return fault_set_usage(fault,
 		    "the port in the URL is not a number from 1 to 65535");
 	h->port = (int)n;
@@ -246,7 +231,7 @@ url_parse_db(struct endpoint *ep, struct span value, struct fault *fault)
 	if (ep->db != ENDPOINT_DB_UNSET)
 		return fault_set_usage(fault,
 		    "the URL gives the database twice");
-	if (span_parse_count(value, 0, INT_MAX, &n) == -1)
+	if ((n = parse_digits(value.at, value.len, 0, INT_MAX)) == -1)
 		return fault_set_usage(fault,
 		    "the database in the URL is not a number from 0 to 2147483647");
 	ep->db = (int)n;

@@ -340,17 +340,10 @@ static int64_t
 parse_number_after(const char *head, const char *text, size_t len)
 {
 	size_t skip = strlen(head);
-	char number[24];
-	const char *why;
-	int64_t value;
 
-	if (len <= skip || len - skip >= sizeof(number) ||
-	    memcmp(text, head, skip) != 0)
+	if (len < skip || memcmp(text, head, skip) != 0)
 		return -1;
-	snprintf(number, sizeof(number), "%.*s", (int)(len - skip),
-	    text + skip);
-	return parse_count(number, 0, INT64_MAX, &value, &why) == -1 ? -1 :
-								       value;
+	return parse_digits(text + skip, len - skip, 0, INT64_MAX);
 }
 
 /* Parse a notification for a waiter.  "grant" means that the lock is granted to it, and

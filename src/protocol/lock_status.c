@@ -8,30 +8,26 @@
 #include "util/parse.h"
 #include "protocol/server_error.h"
 
+#define VALUES_PER_STATUS 12
 #define VALUES_PER_HOLDER 3
 #define VALUES_PER_WAITER 4
 #define SLOTS_MAX 1000000
 
-static bool
-is_string(const struct reply *reply)
-{
-	size_t len;
-
-	return reply_text(reply, &len) != NULL;
-}
-
-static bool
-is_number_at_least(const struct reply *reply, int64_t min)
-{
-	return reply_int(reply, min - 1) >= min;
-}
+/* What a value in the reply of status.lua has to be. */
+enum form {
+	FORM_TEXT,
+	FORM_NUMBER, /* not negative */
+	FORM_SLOT,   /* a number, or -1 for none */
+	FORM_TIME_LEFT, /* in ms; -1 if the key never expires, -2 if it does not exist */
+	FORM_LIST,
+	FORM_TEXT_OR_NUMBER
+};
 
 /* Sets s->mode and s->slots from `kind`: "" (free), "x0" (exclusive), "s0" (shared), "jN" (N slots)
  * or "odd" (the Redis key contains data that is not a lock).  Returns -1 for any other text. */
 int
 lock_status_set_mode(struct lock_status *s, const char *kind)
 {
-	const char *why;
 	int64_t slots;
 
 	if (kind[0] == '\0')
@@ -43,7 +39,8 @@ lock_status_set_mode(struct lock_status *s, const char *kind)
 	else if (strcmp(kind, "odd") == 0)
 		s->mode = LOCK_STATUS_FOREIGN;
 	else if (kind[0] == 'j' &&
-	    parse_count(kind + 1, 1, SLOTS_MAX, &slots, &why) == 0) {
+	    (slots = parse_digits(kind + 1, strlen(kind + 1), 1, SLOTS_MAX)) !=
+		-1) {
 		s->mode = LOCK_STATUS_SLOTS;
 		s->slots = (int)slots;
 	} else
@@ -51,71 +48,77 @@ lock_status_set_mode(struct lock_status *s, const char *kind)
 	return 0;
 }
 
-/* Each holder has three values: token, ms until its lease expires, and slot (-1 for none). */
-static bool
-is_holder_list(const struct reply *list)
-{
-	size_t i, count = reply_count(list);
-
-	for (i = 0; i + VALUES_PER_HOLDER <= count; i += VALUES_PER_HOLDER)
-		if (!is_string(reply_at(list, i)) ||
-		    !is_number_at_least(reply_at(list, i + 1), -2) ||
-		    !is_number_at_least(reply_at(list, i + 2), -1))
-			return false;
-	return reply_is_array(list) && i == count;
-}
-
-/* Each waiter has four values: the kind of lock that it wants, the length of its lease, its token,
- * and whether it is subscribed to the Pub/Sub channel on which the server notifies it. */
-static bool
-is_waiter_list(const struct reply *list)
-{
-	size_t i, count = reply_count(list);
-
-	for (i = 0; i + VALUES_PER_WAITER <= count; i += VALUES_PER_WAITER)
-		if (!is_string(reply_at(list, i)) ||
-		    !is_number_at_least(reply_at(list, i + 1), 0) ||
-		    !is_string(reply_at(list, i + 2)) ||
-		    !is_number_at_least(reply_at(list, i + 3), 0))
-			return false;
-	return reply_is_array(list) && i == count;
-}
-
-/* Each run of --history has two values: a text that describes it, and the time at which it
- * got the lock. */
-static bool
-is_run_list(const struct reply *list)
-{
-	size_t i, count = reply_count(list);
-
-	for (i = 0; i + 2 <= count; i += 2)
-		if (!is_string(reply_at(list, i)) ||
-		    !is_number_at_least(reply_at(list, i + 1), 0))
-			return false;
-	return reply_is_array(list) && i == count;
-}
-
 /* Does the reply have the 12 values of scripts/status.lua?  They are: 0 the kind of lock, 1 the
  * Redis type of its key, 2 ms until the key expires, 3 the holders, 4 the length of the queue,
  * 5 the waiters, 6 the marker of --once, 7 ms until the marker expires, 8 the fencing token, 9 the
  * server's time, 10 the last success for --every, 11 the runs of --history. */
 static bool
+has_form(const struct reply *reply, enum form form)
+{
+	size_t len;
+
+	switch (form) {
+	case FORM_TEXT:
+		return reply_text(reply, &len) != NULL;
+	case FORM_NUMBER:
+		return reply_int(reply, -1) >= 0;
+	case FORM_SLOT:
+		return reply_int(reply, -2) >= -1;
+	case FORM_TIME_LEFT:
+		return reply_int(reply, -3) >= -2;
+	case FORM_LIST:
+		return reply_is_array(reply);
+	case FORM_TEXT_OR_NUMBER:
+		break;
+	}
+	return has_form(reply, FORM_TEXT) || has_form(reply, FORM_NUMBER);
+}
+
+/* Does the list consist of groups of `size` values, which have these forms? */
+static bool
+is_list_of(const struct reply *list, const enum form *forms, size_t size)
+{
+	size_t i;
+
+	for (i = 0; i < reply_count(list); i++)
+		if (!has_form(reply_at(list, i), forms[i % size]))
+			return false;
+	return i % size == 0;
+}
+
+/* Does the reply have the values that scripts/status.lua describes at its top? */
+static bool
 is_status_reply(const struct reply *r)
 {
-	if (reply_count(r) != 12 || !is_string(reply_at(r, 0)) ||
-	    !is_string(reply_at(r, 1)) ||
-	    !is_number_at_least(reply_at(r, 2), -2) ||
-	    !is_holder_list(reply_at(r, 3)) ||
-	    !is_number_at_least(reply_at(r, 4), 0) ||
-	    !is_waiter_list(reply_at(r, 5)) || !is_string(reply_at(r, 6)) ||
-	    !is_number_at_least(reply_at(r, 7), -2))
-		return false;
-	/* Value 8, the fencing token, need not be a number: any other text, usually "", means that
-	 * there is none. */
-	return (is_string(reply_at(r, 8)) ||
-		   is_number_at_least(reply_at(r, 8), 0)) &&
-	    is_number_at_least(reply_at(r, 9), 0) &&
-	    is_string(reply_at(r, 10)) && is_run_list(reply_at(r, 11));
+	static const enum form status[VALUES_PER_STATUS] = {
+		FORM_TEXT,	     /* 0: the kind of lock */
+		FORM_TEXT,	     /* 1: the Redis type of its key */
+		FORM_TIME_LEFT,	     /* 2: until the key expires */
+		FORM_LIST,	     /* 3: the holders */
+		FORM_NUMBER,	     /* 4: the length of the queue */
+		FORM_LIST,	     /* 5: the waiters */
+		FORM_TEXT,	     /* 6: the marker of --once */
+		FORM_TIME_LEFT,	     /* 7: until the marker expires */
+		FORM_TEXT_OR_NUMBER, /* 8: the fencing token; a text means none */
+		FORM_NUMBER,	     /* 9: the server's time */
+		FORM_TEXT,	     /* 10: the last success, for --every */
+		FORM_LIST,	     /* 11: the runs of --history */
+	};
+	/* A holder has a token, a time until its lease expires, and a slot. */
+	static const enum form holder[] = { FORM_TEXT, FORM_TIME_LEFT,
+		FORM_SLOT };
+	/* A waiter has the kind of lock that it wants, the length of its lease, a token, and whether
+	 * it is subscribed to the Pub/Sub channel on which the server notifies it. */
+	static const enum form waiter[] = { FORM_TEXT, FORM_NUMBER, FORM_TEXT,
+		FORM_NUMBER };
+	/* A run has a text that describes it, and the time at which it got the lock. */
+	static const enum form run[] = { FORM_TEXT, FORM_NUMBER };
+
+	return reply_count(r) == VALUES_PER_STATUS &&
+	    is_list_of(r, status, VALUES_PER_STATUS) &&
+	    is_list_of(reply_at(r, 3), holder, VALUES_PER_HOLDER) &&
+	    is_list_of(reply_at(r, 5), waiter, VALUES_PER_WAITER) &&
+	    is_list_of(reply_at(r, 11), run, 2);
 }
 
 void

@@ -185,14 +185,6 @@ local_server_new(struct loop *loop, const struct endpoint *endpoint,
 	return l;
 }
 
-/* Is the default directory for lock files a /tmp that only this systemd service sees
- * (PrivateTmp=yes)?  Returns false if the URL names a directory. */
-bool
-local_server_is_in_private_tmp(const struct endpoint *endpoint)
-{
-	return endpoint->path == NULL && directory_default_in_private_tmp();
-}
-
 void
 local_server_free(struct local_server *l)
 {

@@ -38,10 +38,6 @@ struct local_server *local_server_new(struct loop *loop,
     const struct local_server_handlers *handlers, void *arg,
     struct fault *fault);
 
-/* Does this ENDPOINT_LOCAL use the default directory, and is that a /tmp that only this systemd
- * service sees (PrivateTmp=yes)?  Then the locks do not exclude programs outside the service. */
-bool local_server_is_in_private_tmp(const struct endpoint *endpoint);
-
 /* Free l, and close the file of the lock.  This releases the lock, unless another process has a
  * copy of the descriptor. */
 void local_server_free(struct local_server *l);

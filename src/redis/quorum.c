@@ -354,17 +354,12 @@ quorum_release_fast_if_unanswered(struct quorum *q, const struct lock *lock)
 void
 quorum_release_and_disconnect(struct quorum *q, const struct lock *lock)
 {
-	struct member *m;
-
 	q->asking = false;
 	loop_timer_clear(q->loop, &q->rival_timer);
-	if (q->count == 1) {
+	if (q->count == 1)
 		server_release_and_disconnect(q->members[0].server, lock);
-		return;
-	}
-	for (m = q->members; m < q->members + q->count; m++)
-		if (m->granted || m->maybe_granted)
-			member_release_possible_grant(m);
+	else
+		quorum_release_possible_grants(q);
 }
 
 void

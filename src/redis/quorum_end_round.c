@@ -10,10 +10,9 @@
  * majority, the rival, has normally released it there this long after the request. */
 #define RIVAL_RELEASED_MS 1000
 
-/* No majority has granted the lock, or it is lost: release it on the servers that have it, or
- * may have it. */
-static void
-release_possible_grants(struct quorum *q)
+/* Release the lock on all servers that have granted it, or may have done so. */
+void
+quorum_release_possible_grants(struct quorum *q)
 {
 	struct member *m;
 
@@ -155,7 +154,7 @@ quorum_end_round_if_decided(struct quorum *q)
 	case VOTE_HELD:
 	case VOTE_FREE:
 		if (q->round != ROUND_RELEASE)
-			release_possible_grants(q);
+			quorum_release_possible_grants(q);
 		break;
 	case VOTE_REFUSED:
 		quorum_report_failure(q, SERVER_LOGIN);

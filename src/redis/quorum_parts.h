@@ -94,6 +94,9 @@ void member_ask_release(struct member *m, bool outside_round);
  */
 void member_release_possible_grant(struct member *m);
 
+/* Call member_release_possible_grant for each server that has granted the lock, or may have. */
+void quorum_release_possible_grants(struct quorum *q);
+
 /* This run holds the lock on a majority of the servers, but not on this one: ask for it there, too.
  * The answer is not a vote. */
 void member_acquire_missing_lock(struct member *m);

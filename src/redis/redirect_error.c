@@ -12,7 +12,7 @@
 bool
 redirect_parse_error(const char *error, struct redirect *to)
 {
-	const char *at, *colon, *why;
+	const char *at, *colon;
 	int64_t number;
 	size_t len;
 
@@ -24,7 +24,8 @@ redirect_parse_error(const char *error, struct redirect *to)
 	at = strchr(error, ' ') + 1;
 	at += strspn(at, "0123456789");
 	if (*at++ != ' ' || (colon = strrchr(at, ':')) == NULL ||
-	    parse_count(colon + 1, 1, 65535, &number, &why) == -1)
+	    (number = parse_digits(colon + 1, strlen(colon + 1), 1, 65535)) ==
+		-1)
 		return false;
 	len = (size_t)(colon - at);
 	if (len >= sizeof(to->host))

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * resp: writes commands in RESP, the protocol of Redis, and parses the replies with hiredis.  It
- * also implements protocol/reply.h: only this file knows that a struct reply is a redisReply.
+ * also implements protocol/reply.h: only this file knows that a struct reply is a redisReply,
+ * and a struct resp_parser a redisReader.
  */
 #include "redis/resp.h"
 
@@ -13,10 +14,6 @@
 #include "util/parse.h"
 #include "util/text.h"
 
-struct resp_parser {
-	redisReader *reader;
-};
-
 static const redisReply *
 as_redis_reply(const struct reply *reply)
 {
@@ -26,21 +23,14 @@ as_redis_reply(const struct reply *reply)
 struct resp_parser *
 resp_new_parser(void)
 {
-	struct resp_parser *resp = malloc(sizeof(*resp));
-
-	if (resp != NULL && (resp->reader = redisReaderCreate()) == NULL) {
-		free(resp);
-		resp = NULL;
-	}
-	return resp;
+	return (struct resp_parser *)redisReaderCreate();
 }
 
 void
 resp_free_parser(struct resp_parser *resp)
 {
 	if (resp != NULL)
-		redisReaderFree(resp->reader);
-	free(resp);
+		redisReaderFree((redisReader *)resp);
 }
 
 /* Append the line that begins a command ('*' and the number of its words) or a word ('$' and the
@@ -73,7 +63,7 @@ void
 resp_feed(struct resp_parser *resp, const char *data, size_t len)
 {
 	/* If this fails, the next call of redisReaderGetReply returns the error. */
-	(void)redisReaderFeed(resp->reader, data, len);
+	(void)redisReaderFeed((redisReader *)resp, data, len);
 }
 
 /* Set *reply to the next reply, which the caller has to free, or to NULL if none is complete yet.
@@ -84,7 +74,7 @@ resp_next_reply(struct resp_parser *resp, struct reply **reply)
 	void *r = NULL;
 
 	*reply = NULL;
-	if (redisReaderGetReply(resp->reader, &r) != REDIS_OK)
+	if (redisReaderGetReply((redisReader *)resp, &r) != REDIS_OK)
 		return -1;
 	*reply = r;
 	return 0;
@@ -219,7 +209,6 @@ int64_t
 reply_int(const struct reply *reply, int64_t fallback)
 {
 	const redisReply *r = as_redis_reply(reply);
-	const char *why;
 	int64_t value;
 	bool minus;
 
@@ -228,7 +217,7 @@ reply_int(const struct reply *reply, int64_t fallback)
 	if (r == NULL || r->type != REDIS_REPLY_STRING)
 		return fallback;
 	minus = r->str[0] == '-';
-	if (parse_count(r->str + minus, 0, INT64_MAX, &value, &why) == -1)
-		return fallback;
-	return minus ? -value : value;
+	value =
+	    parse_digits(r->str + minus, strlen(r->str + minus), 0, INT64_MAX);
+	return value == -1 ? fallback : minus ? -value : value;
 }

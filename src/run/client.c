@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "util/text.h"
-#include "redis/local_server.h"
+#include "local/directory.h"
 #include "redis/tls.h"
 #include "output/messages.h"
 
@@ -46,7 +46,7 @@ check_connection_options(const struct config *cfg, struct fault *fault)
 	if (cfg->server_count == 2)
 		message_two_servers_no_safer(&cfg->log);
 	if (cfg->endpoint.kind == ENDPOINT_LOCAL &&
-	    local_server_is_in_private_tmp(&cfg->endpoint))
+	    cfg->endpoint.path == NULL && directory_default_in_private_tmp())
 		message_private_tmp(&cfg->log);
 	return 0;
 }

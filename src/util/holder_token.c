@@ -172,7 +172,6 @@ static void
 read_fields(const char *text, size_t len, bool raw, struct token_fields *f)
 {
 	char digits[TOKEN_FIELD_MAX];
-	const char *why;
 
 	if (len >= NESTED_LEN &&
 	    memcmp(text + len - NESTED_LEN, NESTED, NESTED_LEN) == 0)
@@ -184,12 +183,10 @@ read_fields(const char *text, size_t len, bool raw, struct token_fields *f)
 	decode_field(&text, &len, FIELD_MIDDLE, raw, f->host);
 	decode_field(&text, &len, FIELD_MIDDLE, raw, f->user);
 	decode_field(&text, &len, FIELD_MIDDLE, raw, digits);
-	if (parse_count(digits, 1, INT32_MAX, &f->pid, &why) == -1)
-		f->pid = -1;
+	f->pid = parse_digits(digits, strlen(digits), 1, INT32_MAX);
 	decode_field(&text, &len, FIELD_MIDDLE, raw, digits);
-	if (parse_count(digits, 0, TEXT_TIME_MAX_MS, &f->started_ms, &why) ==
-	    -1)
-		f->started_ms = -1;
+	f->started_ms =
+	    parse_digits(digits, strlen(digits), 0, TEXT_TIME_MAX_MS);
 	decode_field(&text, &len, FIELD_LAST, raw, f->note);
 }
 

@@ -7,7 +7,6 @@
 
 #include <stdbool.h>
 #include <stddef.h>
-#include <stdio.h>
 #include <string.h>
 
 #define DURATION_MAX_MS (INT64_C(1) << 53)
@@ -46,7 +45,8 @@ get_unit_ms(const char *name)
 	return 0;
 }
 
-/* Converts len digits to a number.  Returns false if it is larger than max. */
+/* Converts len digits to a number.  Returns false if the text has another
+ * character, or if the number is larger than max. */
 static bool
 digits_to_number(const char *text, size_t len, int64_t max, int64_t *value)
 {
@@ -55,7 +55,8 @@ digits_to_number(const char *text, size_t len, int64_t max, int64_t *value)
 
 	for (i = 0; i < len; i++) {
 		digit = text[i] - '0';
-		if (digit > max || n > (max - digit) / 10)
+		if (digit < 0 || digit > 9 || digit > max ||
+		    n > (max - digit) / 10)
 			return false;
 		n = n * 10 + digit;
 	}
@@ -117,22 +118,30 @@ parse_count(const char *text, int64_t min, int64_t max, int64_t *value,
     const char **why)
 {
 	size_t len = count_digits(text);
+	int64_t n = 0;
+
+	if (len == 0 || text[len] != '\0')
+		*why = "is not a number";
+	else if (!digits_to_number(text, len, INT64_MAX, &n) || n > max)
+		*why = "is too large";
+	else if (n < min)
+		*why = "is too small";
+	else {
+		*value = n;
+		return 0;
+	}
+	return -1;
+}
+
+/* Returns the number that the len bytes of text spell in decimal digits.  Returns -1 for any other
+ * text, and if the number is not from min to max. */
+int64_t
+parse_digits(const char *text, size_t len, int64_t min, int64_t max)
+{
 	int64_t n;
 
-	if (len == 0 || text[len] != '\0') {
-		*why = "is not a number";
-		return -1;
-	}
-	if (!digits_to_number(text, len, INT64_MAX, &n) || n > max) {
-		*why = "is too large";
-		return -1;
-	}
-	if (n < min) {
-		*why = "is too small";
-		return -1;
-	}
-	*value = n;
-	return 0;
+	return len > 0 && digits_to_number(text, len, max, &n) && n >= min ? n :
+									     -1;
 }
 
 /* Parses the number at the start of *text, which must be followed by a blank, and moves *text past
@@ -141,14 +150,13 @@ int
 parse_number_and_blank(const char **text, int64_t *value)
 {
 	size_t len = strcspn(*text, " ");
-	char digits[24];
-	const char *why;
+	int64_t n = parse_digits(*text, len, 0, INT64_MAX);
 
-	if (len >= sizeof(digits) || (*text)[len] == '\0')
+	if (n == -1 || (*text)[len] == '\0')
 		return -1;
-	snprintf(digits, sizeof(digits), "%.*s", (int)len, *text);
 	*text += len + 1;
-	return parse_count(digits, 0, INT64_MAX, value, &why);
+	*value = n;
+	return 0;
 }
 
 int

@@ -7,6 +7,7 @@
 #ifndef RLOCK_PARSE_H
 #define RLOCK_PARSE_H
 
+#include <stddef.h>
 #include <stdint.h>
 
 /*
@@ -21,8 +22,12 @@ int parse_duration(const char *text, int64_t *ms, const char **why);
 int parse_count(const char *text, int64_t min, int64_t max, int64_t *value,
     const char **why);
 
+/* Like parse_count, for a text of len bytes, and a caller that does not need the reason.  Returns
+ * the number, or -1.  min is at least 0. */
+int64_t parse_digits(const char *text, size_t len, int64_t min, int64_t max);
+
 /* Parses the decimal digits at the beginning of *text, and moves *text past them and the blank that
- * has to follow.  Returns 0, or -1 if the text has another form; *text may then have moved. */
+ * has to follow.  Returns 0, or -1 if the text has another form. */
 int parse_number_and_blank(const char **text, int64_t *value);
 
 /* The value of a hex digit, upper or lower case; -1 for any other character. */

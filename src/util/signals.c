@@ -55,14 +55,13 @@ static const struct {
 static int
 parse_realtime_offset(const char *text, char sign, int base)
 {
-	const char *why;
 	int64_t n;
 
 	if (*text == '\0')
 		return base;
-	if (*text != sign ||
-	    parse_count(text + 1, 0, SIGRTMAX - SIGNAL_RTMIN_OF_COMMANDS, &n,
-		&why) == -1)
+	n = parse_digits(text + 1, strlen(text + 1), 0,
+	    SIGRTMAX - SIGNAL_RTMIN_OF_COMMANDS);
+	if (*text != sign || n == -1)
 		return -1;
 	return sign == '+' ? base + (int)n : base - (int)n;
 }
@@ -72,11 +71,10 @@ parse_realtime_offset(const char *text, char sign, int base)
 int
 signal_parse(const char *text)
 {
-	const char *why;
-	int64_t n;
+	int64_t n = parse_digits(text, strlen(text), 1, SIGRTMAX);
 	size_t i;
 
-	if (parse_count(text, 1, SIGRTMAX, &n, &why) == 0)
+	if (n != -1)
 		return (int)n;
 	if (strncasecmp(text, "SIG", 3) == 0)
 		text += 3;

@@ -50,24 +50,13 @@ is_control(const char *text)
 static size_t
 escape_byte(char c, char *out, size_t cap)
 {
-	const char *name;
-
-	switch (c) {
-	case '\n':
-		name = "\\n";
-		break;
-	case '\r':
-		name = "\\r";
-		break;
-	case '\t':
-		name = "\\t";
-		break;
-	default:
-		snprintf(out, cap, "\\x%02x", (unsigned)(unsigned char)c);
-		return 4;
-	}
-	snprintf(out, cap, "%s", name);
-	return 2;
+	if (c == '\n' || c == '\r' || c == '\t')
+		return (size_t)snprintf(out, cap, "\\%c",
+		    c == '\n'	  ? 'n' :
+			c == '\r' ? 'r' :
+				    't');
+	return (size_t)snprintf(out, cap, "\\x%02x",
+	    (unsigned)(unsigned char)c);
 }
 
 /* Copies as much of text as fits to out, and escapes control characters and invalid UTF-8.  Sets

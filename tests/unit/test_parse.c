@@ -192,7 +192,13 @@ counts(void)
 		check_str(why, rows[i].why, rows[i].text, __FILE__, __LINE__);
 		if (rows[i].why == NULL)
 			CHECK_EQ(value, rows[i].value);
+		check_eq(parse_digits(rows[i].text, strlen(rows[i].text),
+			     rows[i].min, rows[i].max),
+		    rows[i].why == NULL ? rows[i].value : -1, rows[i].text,
+		    __FILE__, __LINE__);
 	}
+	CHECK_EQ(parse_digits("123", 2, 0, 99), 12);
+	CHECK_EQ(parse_digits("1\0002", 3, 0, 999), -1);
 }
 
 static void
