@@ -15,10 +15,10 @@
 
 struct name {
 	char *text;
-	int node;
+	int server; /* in a cluster, the index of the primary that has this lock */
 };
 
-struct node {
+struct primary {
 	char host[DISCOVERY_HOST_MAX];
 	int port;
 };
@@ -36,10 +36,10 @@ struct list {
 	struct find_locks_facts facts;
 	struct name *names;
 	size_t count, cap;
-	struct node *nodes; /* the primaries of a cluster; otherwise NULL */
-	int node_count;
-	int node;  /* the index of the node that is being asked */
-	size_t at; /* the index of the next name to report */
+	struct primary *primaries; /* NULL without a cluster */
+	int server_count;
+	int server; /* the index of the server that is being asked */
+	size_t at;  /* the index of the next name to report */
 	struct lock batch[SERVER_BATCH_MAX];
 };
 
@@ -76,7 +76,7 @@ add_lock_of_scanned_key(struct list *l, const char *name)
 		free(text);
 		return 0;
 	}
-	l->names[l->count].node = l->node;
+	l->names[l->count].server = l->server;
 	l->names[l->count++].text = text;
 	l->facts.has_extra_key = l->facts.has_extra_key || lock != name;
 	return 0;
@@ -98,16 +98,16 @@ list_on_scan(void *arg, const struct answer *answer)
 }
 
 static int
-compare_node_and_name(const void *a, const void *b)
+compare_server_and_name(const void *a, const void *b)
 {
 	const struct name *one = a, *other = b;
 
-	if (one->node != other->node)
-		return one->node < other->node ? -1 : 1;
+	if (one->server != other->server)
+		return one->server < other->server ? -1 : 1;
 	return strcmp(one->text, other->text);
 }
 
-/* Sort the names by node and then by text, remove duplicates, and find the greatest width. */
+/* Sort the names by server and then by text, remove duplicates, and find the greatest width. */
 static void
 sort_and_deduplicate_names(struct list *l)
 {
@@ -115,9 +115,9 @@ sort_and_deduplicate_names(struct list *l)
 
 	if (l->count == 0)
 		return;
-	qsort(l->names, l->count, sizeof(*l->names), compare_node_and_name);
+	qsort(l->names, l->count, sizeof(*l->names), compare_server_and_name);
 	for (i = 1; i < l->count; i++)
-		if (compare_node_and_name(&l->names[n], &l->names[i]) != 0)
+		if (compare_server_and_name(&l->names[n], &l->names[i]) != 0)
 			l->names[++n] = l->names[i];
 		else
 			free(l->names[i].text);
@@ -191,7 +191,7 @@ query_next_status_batch(struct list *l)
 	int status = 0;
 
 	while (n < SERVER_BATCH_MAX && l->at + n < l->count &&
-	    l->names[l->at + n].node == l->node)
+	    l->names[l->at + n].server == l->server)
 		n++;
 	memset(l->batch, 0, sizeof(l->batch));
 	for (i = 0; status == 0 && i < n; i++)
@@ -207,16 +207,16 @@ query_next_status_batch(struct list *l)
 	return status;
 }
 
-/* --- the nodes of a cluster ------------------------------------------------ */
+/* --- the primaries of a cluster -------------------------------------------- */
 
-/* Add each primary of the cluster to l->nodes, once.  The reply to CLUSTER SLOTS lists ranges of
+/* Add each primary of the cluster to l->primaries, once.  The reply to CLUSTER SLOTS lists ranges of
  * hash slots as {first, last, {host, port, ...}, ...}, where the first host is the primary. */
 static int
 find_primaries_of_cluster(struct list *l)
 {
 	static const char *const words[] = { "CLUSTER", "SLOTS", NULL };
 	const struct reply *slots = query_send_command(l->query, words), *at;
-	struct node node, *more;
+	struct primary found, *more;
 	size_t i;
 	int k;
 
@@ -225,21 +225,21 @@ find_primaries_of_cluster(struct list *l)
 	for (i = 0; i < reply_count(slots); i++) {
 		at = reply_at(reply_at(slots, i), 2);
 		if (discovery_read_address(reply_at(at, 0), reply_at(at, 1),
-			l->query->answer.host, node.host, &node.port) == -1)
+			l->query->answer.host, found.host, &found.port) == -1)
 			continue;
-		for (k = 0; k < l->node_count; k++)
-			if (l->nodes[k].port == node.port &&
-			    strcmp(l->nodes[k].host, node.host) == 0)
+		for (k = 0; k < l->server_count; k++)
+			if (l->primaries[k].port == found.port &&
+			    strcmp(l->primaries[k].host, found.host) == 0)
 				break;
-		if (k < l->node_count)
+		if (k < l->server_count)
 			continue;
-		more = realloc(l->nodes, (size_t)(k + 1) * sizeof(*more));
+		more = realloc(l->primaries, (size_t)(k + 1) * sizeof(*more));
 		if (more == NULL)
 			return fault_set_no_memory(l->fault);
-		l->nodes = more;
-		l->nodes[l->node_count++] = node;
+		l->primaries = more;
+		l->primaries[l->server_count++] = found;
 	}
-	if (l->node_count == 0)
+	if (l->server_count == 0)
 		return fault_set(l->fault, FAULT_UNFIT, 0,
 		    "cannot list the nodes of the cluster: it has no slots");
 	return 0;
@@ -247,35 +247,35 @@ find_primaries_of_cluster(struct list *l)
 
 /* Send all further requests to primary number i of the cluster. */
 static int
-switch_to_node(struct list *l, int i)
+switch_to_server(struct list *l, int i)
 {
 	struct endpoint server = l->cfg->endpoint;
 
-	l->node = i;
-	if (l->nodes == NULL)
+	l->server = i;
+	if (l->primaries == NULL)
 		return 0; /* without a cluster, the server stays the same */
 	server.kind = ENDPOINT_TCP;
-	server.host = l->nodes[i].host;
-	server.port = l->nodes[i].port;
+	server.host = l->primaries[i].host;
+	server.port = l->primaries[i].port;
 	query_close(l->query);
 	return query_open(l->query, l->cfg, &server, l->query->outcome);
 }
 
 static int
-list_locks_of_all_nodes(struct list *l)
+list_locks_of_all_servers(struct list *l)
 {
 	int i, status = 0;
 
-	for (i = 0; status == 0 && i < l->node_count; i++) {
-		status = switch_to_node(l, i);
+	for (i = 0; status == 0 && i < l->server_count; i++) {
+		status = switch_to_server(l, i);
 		if (status == 0)
 			status = scan_for_names(l);
 	}
 	if (status == 0)
 		sort_and_deduplicate_names(l);
 	while (status == 0 && l->at < l->count) {
-		if (l->names[l->at].node != l->node)
-			status = switch_to_node(l, l->names[l->at].node);
+		if (l->names[l->at].server != l->server)
+			status = switch_to_server(l, l->names[l->at].server);
 		if (status == 0)
 			status = query_next_status_batch(l);
 	}
@@ -302,12 +302,12 @@ find_locks(struct query *query, const char *extra_key, bool also_held,
 	if (l.cfg->endpoint.kind == ENDPOINT_CLUSTER)
 		status = find_primaries_of_cluster(&l);
 	else
-		l.node_count = 1;
+		l.server_count = 1;
 	if (status == 0)
-		status = list_locks_of_all_nodes(&l);
+		status = list_locks_of_all_servers(&l);
 	for (i = 0; i < l.count; i++)
 		free(l.names[i].text);
 	free(l.names);
-	free(l.nodes);
+	free(l.primaries);
 	return status;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * conn: one connection to a Redis server.  It logs in, sends requests in order, and hands
- * each reply to the owner, the code that called conn_open.  It uses version 2 of the Redis
+ * each reply to the caller of conn_open.  It uses version 2 of the Redis
  * protocol (RESP2).
  */
 #ifndef RLOCK_CONN_H
@@ -20,7 +20,7 @@
 
 struct conn;
 
-/* How many requests the owner can safely send without waiting for replies.  Fewer may fit if they
+/* How many requests the caller can safely send without waiting for replies.  Fewer may fit if they
  * also subscribe to a channel, since such a request consists of several commands. */
 #define CONN_PENDING_MAX 32
 
@@ -31,7 +31,7 @@ struct conn_handlers {
 	 *
 	 * A request can run a script and also subscribe to a channel.  If the server refuses the
 	 * subscription, subscribe_error is its error; otherwise it is NULL.  The refusal can make
-	 * the whole request fail.  Then reply is NULL, and the owner has to send the script again
+	 * the whole request fail.  Then reply is NULL, and the caller has to send the script again
 	 * without subscribing, although the server may have run it already.
 	 */
 	void	(*answer)(void *arg, struct conn *c, uint32_t tag,
@@ -47,7 +47,7 @@ struct conn_handlers {
 	 * may have carried them out all the same, as another user or in another database.
 	 */
 	void	(*login)(void *arg, struct conn *c, const struct fault *fault);
-	/* Connecting has failed, or the connection broke.  The owner must still call conn_close. */
+	/* Connecting has failed, or the connection broke.  The caller must still call conn_close. */
 	void	(*failed)(void *arg, struct conn *c, const struct fault *fault);
 };
 

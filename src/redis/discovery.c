@@ -66,71 +66,71 @@ discovery_forget_hosts(struct discovery_hosts *more_hosts)
 		free(more_hosts->at[--more_hosts->count].host);
 }
 
-/* Closes all connections and frees s, without calling s->fn. */
+/* Closes all connections and frees d, without calling d->fn. */
 void
-discovery_cancel(struct discovery *s)
+discovery_cancel(struct discovery *d)
 {
 	int i;
 
-	if (s == NULL)
+	if (d == NULL)
 		return;
-	loop_timer_clear(s->loop, &s->next_host_timer);
-	for (i = 0; i < s->asked; i++) {
-		loop_timer_clear(s->loop, &s->asked_hosts[i].timeout_timer);
-		conn_close(s->asked_hosts[i].conn);
+	loop_timer_clear(d->loop, &d->next_host_timer);
+	for (i = 0; i < d->asked; i++) {
+		loop_timer_clear(d->loop, &d->asked_hosts[i].timeout_timer);
+		conn_close(d->asked_hosts[i].conn);
 	}
-	discovery_forget_hosts(&s->new_hosts);
-	free(s);
+	discovery_forget_hosts(&d->new_hosts);
+	free(d);
 }
 
 /* If the answers have named hosts that are not in the URL, keep them for the next discovery.  Then
- * free s, and pass the server's address to s->fn.  host is NULL if no address was found. */
+ * free d, and pass the server's address to d->fn.  host is NULL if no address was found. */
 static void
-free_and_report_result(struct discovery *s, const char *host, int port)
+free_and_report_result(struct discovery *d, const char *host, int port)
 {
-	discovery_fn fn = s->fn;
-	void *arg = s->arg;
-	struct fault fault = s->fault;
+	discovery_fn fn = d->fn;
+	void *arg = d->arg;
+	struct fault fault = d->fault;
 	struct discovery_hosts swap;
 	char name[DISCOVERY_HOST_MAX] = "";
 
 	if (host != NULL)
 		snprintf(name, sizeof(name), "%s", host);
-	if (s->new_hosts.count > 0) {
-		swap = *s->more_hosts;
-		*s->more_hosts = s->new_hosts;
+	if (d->new_hosts.count > 0) {
+		swap = *d->more_hosts;
+		*d->more_hosts = d->new_hosts;
 		/* The connections still use the names of the old hosts.  Let discovery_cancel free
 		 * them, after it has closed the connections. */
-		s->new_hosts = swap;
+		d->new_hosts = swap;
 	}
-	discovery_cancel(s);
+	discovery_cancel(d);
 	fn(arg, host == NULL ? NULL : name, port, host == NULL ? &fault : NULL);
 }
 
 static void
-ask_next_host_soon(struct discovery *s)
+ask_next_host_soon(struct discovery *d)
 {
-	loop_timer_set(s->loop, &s->next_host_timer, system_now());
+	loop_timer_set(d->loop, &d->next_host_timer, system_now());
 }
 
 /* This host has failed, or does not know the address: go on with the next one. */
 static void
 give_up_host(struct asked_host *a, enum fault_code code, const char *why)
 {
-	struct discovery *s = a->discovery;
+	struct discovery *d = a->discovery;
 
-	loop_timer_clear(s->loop, &a->timeout_timer);
+	loop_timer_clear(d->loop, &a->timeout_timer);
 	conn_close(a->conn);
 	a->conn = NULL;
-	s->hosts_pending--;
+	d->hosts_pending--;
 	/* Keep the more useful fault: "unreachable" must not replace an error such as "wrong
 	 * password" from another host. */
-	if (code != FAULT_UNAVAILABLE || s->fault.code == FAULT_NONE ||
-	    s->fault.code == FAULT_UNAVAILABLE)
-		fault_set(&s->fault, code, 0, "%s %.100s:%d: %.260s",
-		    s->key != NULL ? "node" : "sentinel", a->endpoint.host,
+	if (code != FAULT_UNAVAILABLE || d->fault.code == FAULT_NONE ||
+	    d->fault.code == FAULT_UNAVAILABLE)
+		fault_set(&d->fault, code, 0, "%s %.100s:%d: %.260s",
+		    d->key != NULL ? "node" : "sentinel", a->endpoint.host,
 		    a->endpoint.port, why);
-	ask_next_host_soon(s);
+	ask_next_host_soon(d);
 }
 
 /* Read a host and a port from an answer.  A server of a cluster that does not know its own address
@@ -240,7 +240,7 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
     const struct reply *reply, const char *subscribe_error)
 {
 	struct asked_host *a = arg;
-	struct discovery *s = a->discovery;
+	struct discovery *d = a->discovery;
 	const struct reply *found = reply;
 	struct fault fault;
 	char host[DISCOVERY_HOST_MAX];
@@ -253,7 +253,7 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		remember_sentinels(a, reply);
 		return;
 	}
-	if (reply_error(reply) != NULL && s->key != NULL) {
+	if (reply_error(reply) != NULL && d->key != NULL) {
 		(void)server_error_explain(reply_error(reply), &fault);
 		give_up_host(a, fault.code, fault.text);
 		return;
@@ -265,21 +265,21 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		    reply_error(reply));
 		return;
 	}
-	if (s->key != NULL) {
+	if (d->key != NULL) {
 		found =
-		    find_primary_of_hash_slot(reply, keys_cluster_slot(s->key));
+		    find_primary_of_hash_slot(reply, keys_cluster_slot(d->key));
 		remember_nodes(a, reply);
 	}
 	if (reply_count(found) == 0)
 		give_up_host(a, FAULT_UNAVAILABLE,
-		    s->key != NULL ? "no node serves the slot of this lock" :
+		    d->key != NULL ? "no node serves the slot of this lock" :
 				     "does not know a primary with this name");
 	else if (discovery_read_address(reply_at(found, 0), reply_at(found, 1),
-		     s->key != NULL ? a->endpoint.host : NULL, host,
+		     d->key != NULL ? a->endpoint.host : NULL, host,
 		     &port) == -1)
 		give_up_host(a, FAULT_UNAVAILABLE, "unexpected answer");
 	else
-		free_and_report_result(s, host, port);
+		free_and_report_result(d, host, port);
 }
 
 static void
@@ -317,19 +317,19 @@ discovery_on_timeout(void *arg)
 }
 
 /* Start to connect to host number i, and send it the questions.  The hosts of the URL come first,
- * then s->more_hosts.  Returns 0, or sets s->fault and returns -1. */
+ * then d->more_hosts.  Returns 0, or sets d->fault and returns -1. */
 static int
-ask_host(struct discovery *s, struct asked_host *a, int i)
+ask_host(struct discovery *d, struct asked_host *a, int i)
 {
 	static const struct conn_handlers handlers = { .answer =
 							   discovery_on_answer,
 		.login = discovery_on_login,
 		.failed = discovery_on_conn_failed };
-	const struct endpoint *e = s->url;
+	const struct endpoint *e = d->url;
 	const struct endpoint_host *host = i < e->host_count ?
 	    &e->hosts[i] :
-	    &s->more_hosts->at[i - e->host_count];
-	struct conn_plan plan = { .tls = s->tls, .name = s->conn_name };
+	    &d->more_hosts->at[i - e->host_count];
+	struct conn_plan plan = { .tls = d->tls, .name = d->conn_name };
 	static const struct request slots = { .argc = 2,
 		.argv = { "CLUSTER", "SLOTS" } };
 	const struct request primary = { .argc = 3,
@@ -337,49 +337,49 @@ ask_host(struct discovery *s, struct asked_host *a, int i)
 	const struct request sentinels = { .argc = 3,
 		.argv = { "SENTINEL", "SENTINELS", e->name } };
 
-	a->discovery = s;
+	a->discovery = d;
 	a->endpoint = (struct endpoint) { .kind = ENDPOINT_TCP,
 		.host = host->host,
 		.port = host->port,
-		.user = s->key != NULL ? e->user : e->sentinel_user,
-		.password = s->key != NULL ? e->password : e->sentinel_password,
-		.password_file = s->key != NULL ? e->password_file : NULL };
+		.user = d->key != NULL ? e->user : e->sentinel_user,
+		.password = d->key != NULL ? e->password : e->sentinel_password,
+		.password_file = d->key != NULL ? e->password_file : NULL };
 	loop_timer_init(&a->timeout_timer, discovery_on_timeout, a);
 	plan.endpoint = &a->endpoint;
 	plan.known = &a->known;
-	a->conn = conn_open(s->loop, &plan, &handlers, a, &s->fault);
+	a->conn = conn_open(d->loop, &plan, &handlers, a, &d->fault);
 	if (a->conn == NULL)
 		return -1;
-	if ((s->key == NULL &&
+	if ((d->key == NULL &&
 		conn_send(a->conn, &sentinels, ASK_FOR_SENTINELS) == -1) ||
-	    conn_send(a->conn, s->key != NULL ? &slots : &primary,
+	    conn_send(a->conn, d->key != NULL ? &slots : &primary,
 		ASK_FOR_ADDRESS) == -1) {
 		conn_close(a->conn);
 		a->conn = NULL;
-		return fault_set_no_memory(&s->fault);
+		return fault_set_no_memory(&d->fault);
 	}
-	s->hosts_pending++;
-	loop_timer_set(s->loop, &a->timeout_timer,
-	    system_now_plus(s->limit_ms));
+	d->hosts_pending++;
+	loop_timer_set(d->loop, &a->timeout_timer,
+	    system_now_plus(d->limit_ms));
 	return 0;
 }
 
 static void
 discovery_ask_next_or_give_up(void *arg)
 {
-	struct discovery *s = arg;
+	struct discovery *d = arg;
 
-	while (s->asked < s->url->host_count + s->more_hosts->count) {
-		int i = s->asked++;
+	while (d->asked < d->url->host_count + d->more_hosts->count) {
+		int i = d->asked++;
 
-		if (ask_host(s, &s->asked_hosts[i], i) == -1)
+		if (ask_host(d, &d->asked_hosts[i], i) == -1)
 			continue;
-		loop_timer_set(s->loop, &s->next_host_timer,
+		loop_timer_set(d->loop, &d->next_host_timer,
 		    system_now_plus(NEXT_HOST_MS));
 		return;
 	}
-	if (s->hosts_pending == 0)
-		free_and_report_result(s, NULL, 0);
+	if (d->hosts_pending == 0)
+		free_and_report_result(d, NULL, 0);
 }
 
 /* Starts to ask the hosts of the URL, and then more_hosts, for the server's address.  Later, the
@@ -390,22 +390,22 @@ discovery_start(struct loop *loop, const struct endpoint *url,
     const struct tls_options *tls, const char *conn_name, int64_t limit_ms,
     discovery_fn fn, void *arg, struct fault *fault)
 {
-	struct discovery *s = calloc(1, sizeof(*s));
+	struct discovery *d = calloc(1, sizeof(*d));
 
-	if (s == NULL) {
+	if (d == NULL) {
 		fault_set_no_memory(fault);
 		return NULL;
 	}
-	s->loop = loop;
-	s->url = url;
-	s->more_hosts = more_hosts;
-	s->key = key;
-	s->tls = tls;
-	s->conn_name = conn_name;
-	s->limit_ms = limit_ms;
-	s->fn = fn;
-	s->arg = arg;
-	loop_timer_init(&s->next_host_timer, discovery_ask_next_or_give_up, s);
-	ask_next_host_soon(s);
-	return s;
+	d->loop = loop;
+	d->url = url;
+	d->more_hosts = more_hosts;
+	d->key = key;
+	d->tls = tls;
+	d->conn_name = conn_name;
+	d->limit_ms = limit_ms;
+	d->fn = fn;
+	d->arg = arg;
+	loop_timer_init(&d->next_host_timer, discovery_ask_next_or_give_up, d);
+	ask_next_host_soon(d);
+	return d;
 }

@@ -4,8 +4,8 @@
  * granted the lock.  With several servers, rlock keeps one copy of struct lock per server, since
  * their answers may differ: the lock may have nested runs on one server, and none on another.
  *
- * A "member" is one of the servers.  A "round" is one request to them, and lasts until their
- * answers, the votes, decide the result.  A "question" is the caller's current request.
+ * A "round" is one request to the servers, and lasts until their answers, the votes, decide the
+ * result.  A "question" is the caller's current request.
  */
 #include "redis/quorum.h"
 
@@ -16,7 +16,7 @@
 #include "protocol/lease_times.h"
 #include "redis/quorum_parts.h"
 
-#define SILENT_MIN_MS 50
+#define SHORT_WAIT_MIN_MS 50
 
 /* Count the votes right after a renewal or release has begun.  If no server has granted the lock,
  * no request was sent, so no answer will arrive to end the round. */
@@ -46,38 +46,38 @@ init_round(struct quorum *q, enum round round, enum lock_op op)
 /*
  * While rlock waits for a server that is down, it holds the lock on the servers that have granted
  * it.  That blocks other runs, even if this run never gets a majority.  So if a server has stopped
- * answering, wait for a tenth of the usual time, but at least SILENT_MIN_MS.  In every fourth
+ * answering, wait for a tenth of the usual time, but at least SHORT_WAIT_MIN_MS.  In every fourth
  * round, wait for the full time, so that a server that is up again, but slow, can still vote.
  */
 static void
-limit_wait_for_silent_server(struct member *m)
+limit_wait_for_unreachable_server(struct quorum_server *s)
 {
-	int64_t short_ms = m->limit_ms / 10;
+	int64_t short_ms = s->limit_ms / 10;
 
-	if (m->silent_since == 0 ||
-	    system_now() - m->silent_since < m->limit_ms)
+	if (s->unanswered_since == 0 ||
+	    system_now() - s->unanswered_since < s->limit_ms)
 		return;
-	if (++m->silent_rounds % 4 == 0)
+	if (++s->unanswered_rounds % 4 == 0)
 		return;
-	if (short_ms < SILENT_MIN_MS)
-		short_ms = SILENT_MIN_MS;
-	if (short_ms < m->limit_ms)
-		m->limit_ms = short_ms;
+	if (short_ms < SHORT_WAIT_MIN_MS)
+		short_ms = SHORT_WAIT_MIN_MS;
+	if (short_ms < s->limit_ms)
+		s->limit_ms = short_ms;
 }
 
 static void
 ask_all_to_acquire(struct quorum *q, const struct lock *lock, enum lock_op op)
 {
-	struct member *m;
+	struct quorum_server *s;
 
-	for (m = q->members; m < q->members + q->count; m++) {
-		limit_wait_for_silent_server(m);
-		m->lock = *lock;
+	for (s = q->servers; s < q->servers + q->count; s++) {
+		limit_wait_for_unreachable_server(s);
+		s->lock = *lock;
 		/* "0" means "not in a queue".  Several servers have no common queue. */
-		strcpy(m->lock.ticket, "0");
-		m->granted = m->released = false;
-		*member_vote(m) = VOTE_OPEN;
-		member_ask(m,
+		strcpy(s->lock.ticket, "0");
+		s->granted = s->released = false;
+		*quorum_vote_of(s) = VOTE_OPEN;
+		quorum_ask_server(s,
 		    op == LOCK_ACQUIRE_FAST ? LOCK_ACQUIRE_FAST :
 					      LOCK_ACQUIRE_NOW,
 		    false);
@@ -88,61 +88,61 @@ ask_all_to_acquire(struct quorum *q, const struct lock *lock, enum lock_op op)
  * `lock`, an earlier rlock --acquire has taken the lock, and this is --renew or --release.  Then
  * rlock does not know which servers have granted the lock, and assumes that all have. */
 static void
-update_lock_or_assume_granted(struct member *m, const struct lock *lock)
+update_lock_or_assume_granted(struct quorum_server *s, const struct lock *lock)
 {
-	if (strcmp(m->lock.token, lock->token) != 0) {
-		m->lock = *lock;
-		m->granted = true;
-		m->released = false;
+	if (strcmp(s->lock.token, lock->token) != 0) {
+		s->lock = *lock;
+		s->granted = true;
+		s->released = false;
 	}
-	m->lock.release = lock->release;
+	s->lock.release = lock->release;
 }
 
 static void
 ask_to_renew(struct quorum *q, const struct lock *lock)
 {
-	struct member *m;
+	struct quorum_server *s;
 
-	for (m = q->members; m < q->members + q->count; m++) {
-		update_lock_or_assume_granted(m, lock);
-		*member_vote(m) =
-		    m->granted || m->maybe_granted ? VOTE_OPEN : VOTE_NOT_ASKED;
-		if (*member_vote(m) == VOTE_OPEN)
-			member_ask(m, LOCK_RENEW, false);
+	for (s = q->servers; s < q->servers + q->count; s++) {
+		update_lock_or_assume_granted(s, lock);
+		*quorum_vote_of(s) =
+		    s->granted || s->maybe_granted ? VOTE_OPEN : VOTE_NOT_ASKED;
+		if (*quorum_vote_of(s) == VOTE_OPEN)
+			quorum_ask_server(s, LOCK_RENEW, false);
 	}
 	loop_timer_set(q->loop, &q->round_timer, q->sent_at);
 }
 
 /* Was a release sent to this server outside of a round, and is it still under way? */
 static bool
-is_being_released(const struct member *m)
+is_being_released(const struct quorum_server *s)
 {
-	return m->outside_round &&
-	    (m->op == LOCK_RELEASE_FAST || m->op == LOCK_RELEASE);
+	return s->outside_round &&
+	    (s->op == LOCK_RELEASE_FAST || s->op == LOCK_RELEASE);
 }
 
 static void
 ask_to_release(struct quorum *q, const struct lock *lock)
 {
-	struct member *m;
+	struct quorum_server *s;
 
-	for (m = q->members; m < q->members + q->count; m++) {
-		update_lock_or_assume_granted(m, lock);
+	for (s = q->servers; s < q->servers + q->count; s++) {
+		update_lock_or_assume_granted(s, lock);
 		/* A server that has not answered the request for the lock may have granted it.
 		   Count it as unreachable: VOTE_NOT_ASKED would be a vote that the lock was
 		   lost. */
-		*member_vote(m) = m->granted || is_being_released(m) ?
+		*quorum_vote_of(s) = s->granted || is_being_released(s) ?
 		    VOTE_OPEN :
-		    m->released	     ? VOTE_OK :
-		    m->maybe_granted ? VOTE_UNREACHABLE :
+		    s->released	     ? VOTE_OK :
+		    s->maybe_granted ? VOTE_UNREACHABLE :
 				       VOTE_NOT_ASKED;
 		/* If a release is already under way on this server, its answer becomes the vote. */
-		if (is_being_released(m))
-			m->outside_round = false;
-		else if (m->granted)
-			member_ask_release(m, false);
-		else if (m->maybe_granted)
-			member_release_possible_grant(m);
+		if (is_being_released(s))
+			s->outside_round = false;
+		else if (s->granted)
+			quorum_ask_server_to_release(s, false);
+		else if (s->maybe_granted)
+			quorum_release_on_server(s);
 	}
 	loop_timer_set(q->loop, &q->round_timer, q->sent_at);
 }
@@ -150,12 +150,12 @@ ask_to_release(struct quorum *q, const struct lock *lock)
 static void
 ask_for_status(struct quorum *q, const struct lock *lock)
 {
-	struct member *m;
+	struct quorum_server *s;
 
-	for (m = q->members; m < q->members + q->count; m++) {
-		m->lock = *lock;
-		*member_vote(m) = VOTE_OPEN;
-		member_ask(m, LOCK_STATUS, false);
+	for (s = q->servers; s < q->servers + q->count; s++) {
+		s->lock = *lock;
+		*quorum_vote_of(s) = VOTE_OPEN;
+		quorum_ask_server(s, LOCK_STATUS, false);
 	}
 }
 
@@ -167,7 +167,7 @@ start_round(struct quorum *q, struct lock *lock, enum lock_op op,
 
 	q->lock = lock;
 	for (i = 0; i < q->count; i++)
-		q->members[i].limit_ms = limit_ms;
+		q->servers[i].limit_ms = limit_ms;
 	switch (op) {
 	case LOCK_ACQUIRE_FAST:
 	case LOCK_ACQUIRE_OR_QUEUE:
@@ -209,7 +209,7 @@ quorum_ask(struct quorum *q, struct lock *lock, enum lock_op op,
 	int64_t each_ms;
 
 	if (q->count == 1) {
-		server_ask(q->members[0].server, lock, op, limit_ms,
+		server_ask(q->servers[0].server, lock, op, limit_ms,
 		    limit_covers_connect);
 		return;
 	}
@@ -223,7 +223,7 @@ quorum_ask_about_locks(struct quorum *q, struct lock *locks, size_t count,
     enum lock_op op, int64_t limit_ms)
 {
 	if (q->count == 1)
-		server_ask_about_locks(q->members[0].server, locks, count, op,
+		server_ask_about_locks(q->servers[0].server, locks, count, op,
 		    limit_ms);
 	else
 		start_round(q, locks, op, limit_ms);
@@ -234,8 +234,8 @@ quorum_new(struct loop *loop, const struct config *cfg, const char *conn_name,
     struct fault *fault)
 {
 	struct quorum *q = calloc(1,
-	    sizeof(*q) + (size_t)cfg->server_count * sizeof(q->members[0]));
-	struct member *m;
+	    sizeof(*q) + (size_t)cfg->server_count * sizeof(q->servers[0]));
+	struct quorum_server *s;
 
 	if (q == NULL) {
 		fault_set_no_memory(fault);
@@ -246,16 +246,16 @@ quorum_new(struct loop *loop, const struct config *cfg, const char *conn_name,
 	loop_timer_init(&q->rival_timer, quorum_acquire_after_rival_released,
 	    q);
 	for (; q->count < cfg->server_count; q->count++) {
-		m = &q->members[q->count];
-		m->quorum = q;
-		m->endpoint = config_get_server(cfg, q->count);
-		m->server =
-		    server_new(loop, cfg, m->endpoint, conn_name, fault);
-		if (m->server == NULL) {
+		s = &q->servers[q->count];
+		s->quorum = q;
+		s->endpoint = config_get_server(cfg, q->count);
+		s->server =
+		    server_new(loop, cfg, s->endpoint, conn_name, fault);
+		if (s->server == NULL) {
 			quorum_free(q);
 			return NULL;
 		}
-		server_set_handlers(m->server, &quorum_member_handlers, m);
+		server_set_handlers(s->server, &quorum_server_handlers, s);
 	}
 	return q;
 }
@@ -270,7 +270,7 @@ quorum_free(struct quorum *q)
 	loop_timer_clear(q->loop, &q->round_timer);
 	loop_timer_clear(q->loop, &q->rival_timer);
 	for (i = 0; i < q->count; i++)
-		server_free(q->members[i].server);
+		server_free(q->servers[i].server);
 	free(q);
 }
 
@@ -282,14 +282,14 @@ quorum_set_handlers(struct quorum *q, const struct server_handlers *handlers,
 	q->arg = arg;
 	q->asking = false;
 	if (q->count == 1)
-		server_set_handlers(q->members[0].server, handlers, arg);
+		server_set_handlers(q->servers[0].server, handlers, arg);
 }
 
 /* The descriptor of the file that holds a local: lock, or -1 if the lock is on a server. */
 int
 quorum_get_lock_file_fd(const struct quorum *q)
 {
-	return server_get_lock_file_fd(q->members[0].server);
+	return server_get_lock_file_fd(q->servers[0].server);
 }
 
 /* One of several servers may refuse rlock's requests, for example because of a wrong password.
@@ -298,15 +298,15 @@ quorum_get_lock_file_fd(const struct quorum *q)
 const struct fault *
 quorum_next_refusal_to_report(struct quorum *q)
 {
-	struct member *m;
+	struct quorum_server *s;
 
 	/* If the whole round has failed, the message about that already gives a reason. */
 	if (q->last_round_failed)
 		return NULL;
-	for (m = q->members; m < q->members + q->count; m++)
-		if (m->refusal.code != FAULT_NONE && !m->refusal_reported) {
-			m->refusal_reported = true;
-			return &m->refusal;
+	for (s = q->servers; s < q->servers + q->count; s++)
+		if (s->refusal.code != FAULT_NONE && !s->refusal_reported) {
+			s->refusal_reported = true;
+			return &s->refusal;
 		}
 	return NULL;
 }
@@ -315,7 +315,7 @@ const char *
 quorum_timeout_reason(const struct quorum *q)
 {
 	return q->count == 1 ?
-	    server_timeout_reason(q->members[0].server) :
+	    server_timeout_reason(q->servers[0].server) :
 	    "fewer than a majority of the servers answered in time";
 }
 
@@ -323,7 +323,7 @@ quorum_timeout_reason(const struct quorum *q)
 bool
 quorum_answered_last_login(const struct quorum *q)
 {
-	return q->count > 1 || server_answered_last_login(q->members[0].server);
+	return q->count > 1 || server_answered_last_login(q->servers[0].server);
 }
 
 /* Was anything sent to any server, on its current connection?  Always true for a local lock. */
@@ -334,7 +334,7 @@ quorum_has_sent_anything(const struct quorum *q)
 	int i;
 
 	for (i = 0; i < q->count; i++)
-		sent = sent || server_has_sent_anything(q->members[i].server);
+		sent = sent || server_has_sent_anything(q->servers[i].server);
 	return sent;
 }
 
@@ -346,7 +346,7 @@ quorum_release_fast_if_unanswered(struct quorum *q, const struct lock *lock)
 	/* With several servers, there is nothing to do here: the caller asks for a release next,
 	 * and quorum then sends the fast script by itself to each server that has not answered. */
 	if (q->count == 1)
-		server_release_fast_if_unanswered(q->members[0].server, lock);
+		server_release_fast_if_unanswered(q->servers[0].server, lock);
 }
 
 /* Sends a release, and disconnects without waiting for the answer.  With several servers, this
@@ -357,9 +357,9 @@ quorum_release_and_disconnect(struct quorum *q, const struct lock *lock)
 	q->asking = false;
 	loop_timer_clear(q->loop, &q->rival_timer);
 	if (q->count == 1)
-		server_release_and_disconnect(q->members[0].server, lock);
+		server_release_and_disconnect(q->servers[0].server, lock);
 	else
-		quorum_release_possible_grants(q);
+		quorum_release_where_maybe_granted(q);
 }
 
 void
@@ -370,8 +370,8 @@ quorum_disconnect(struct quorum *q)
 	q->asking = false;
 	loop_timer_clear(q->loop, &q->rival_timer);
 	for (i = 0; i < q->count; i++) {
-		server_disconnect(q->members[i].server);
-		q->members[i].silent_since = 0; /* no request is pending */
+		server_disconnect(q->servers[i].server);
+		q->servers[i].unanswered_since = 0; /* no request is pending */
 	}
 }
 
@@ -383,5 +383,5 @@ quorum_cancel_question(struct quorum *q)
 	q->asking = false;
 	loop_timer_clear(q->loop, &q->round_timer);
 	if (q->count == 1)
-		server_cancel_question(q->members[0].server);
+		server_cancel_question(q->servers[0].server);
 }

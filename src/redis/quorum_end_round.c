@@ -12,32 +12,32 @@
 
 /* Release the lock on all servers that have granted it, or may have done so. */
 void
-quorum_release_possible_grants(struct quorum *q)
+quorum_release_where_maybe_granted(struct quorum *q)
 {
-	struct member *m;
+	struct quorum_server *s;
 
-	for (m = q->members; m < q->members + q->count; m++)
-		if (m->granted || m->maybe_granted)
-			member_release_possible_grant(m);
+	for (s = q->servers; s < q->servers + q->count; s++)
+		if (s->granted || s->maybe_granted)
+			quorum_release_on_server(s);
 }
 
-/* This run holds the lock on a majority of the servers, but not on server m: request it there. */
+/* This run holds the lock on a majority of the servers, but not on server s: request it there. */
 void
-member_acquire_missing_lock(struct member *m)
+quorum_acquire_on_server(struct quorum_server *s)
 {
-	m->lock.has_nested_runs = false;
-	member_ask(m, LOCK_ACQUIRE_NOW, true);
+	s->lock.has_nested_runs = false;
+	quorum_ask_server(s, LOCK_ACQUIRE_NOW, true);
 }
 
 static void
 acquire_where_missing(struct quorum *q)
 {
-	struct member *m;
+	struct quorum_server *s;
 
-	for (m = q->members; m < q->members + q->count; m++)
-		if (*member_vote(m) == VOTE_FREE ||
-		    *member_vote(m) == VOTE_NOT_ASKED)
-			member_acquire_missing_lock(m);
+	for (s = q->servers; s < q->servers + q->count; s++)
+		if (*quorum_vote_of(s) == VOTE_FREE ||
+		    *quorum_vote_of(s) == VOTE_NOT_ASKED)
+			quorum_acquire_on_server(s);
 }
 
 /* This run has got the lock from a majority.  Any other server may have granted it to a rival run,
@@ -46,11 +46,11 @@ void
 quorum_acquire_after_rival_released(void *arg)
 {
 	struct quorum *q = arg;
-	struct member *m;
+	struct quorum_server *s;
 
-	for (m = q->members; m < q->members + q->count; m++)
-		if (*member_vote(m) == VOTE_HELD)
-			member_acquire_missing_lock(m);
+	for (s = q->servers; s < q->servers + q->count; s++)
+		if (*quorum_vote_of(s) == VOTE_HELD)
+			quorum_acquire_on_server(s);
 }
 
 /* The round has failed.  Call the handler `failed` with a fault that says that too few servers have
@@ -97,8 +97,8 @@ report_answer(struct quorum *q, enum vote result)
 	 * lease from the oldest request that a server has agreed to. */
 	for (i = 0; i < q->count; i++)
 		if (q->votes[i] == VOTE_OK &&
-		    q->members[i].sent_at < answer.sent_at)
-			answer.sent_at = q->members[i].sent_at;
+		    q->servers[i].sent_at < answer.sent_at)
+			answer.sent_at = q->servers[i].sent_at;
 	if (result == VOTE_HELD) {
 		/* Report the time left on the holder's lease as unknown (-1): it may differ between
 		 * the servers, and the waiter polls anyway. */
@@ -154,7 +154,7 @@ quorum_end_round_if_decided(struct quorum *q)
 	case VOTE_HELD:
 	case VOTE_FREE:
 		if (q->round != ROUND_RELEASE)
-			quorum_release_possible_grants(q);
+			quorum_release_where_maybe_granted(q);
 		break;
 	case VOTE_REFUSED:
 		quorum_report_failure(q, SERVER_LOGIN);

@@ -21,8 +21,8 @@ enum round {
 	ROUND_STATUS
 };
 
-/* One of the servers. */
-struct member {
+/* One of the servers, and what rlock knows about the lock there. */
+struct quorum_server {
 	struct quorum *quorum;
 	struct server *server;
 	const struct endpoint *endpoint;
@@ -39,8 +39,8 @@ struct member {
 	enum lock_op op;  /* the last request */
 	int64_t sent_at;  /* when rlock sent the request that was last answered */
 	int64_t limit_ms; /* how long this server may take to answer a request */
-	int64_t silent_since; /* when the oldest unanswered request was sent; 0: none */
-	int silent_rounds; /* acquire rounds begun while this server's answer was overdue */
+	int64_t unanswered_since; /* when the oldest unanswered request was sent; 0: none */
+	int unanswered_rounds; /* acquire rounds begun while this server's answer was overdue */
 	char status_holder[TOKEN_MAX]; /* the holder in the answer to LOCK_STATUS */
 	/* This server's last error of the kind that waiting does not fix, such as a wrong
 	 * password.  Its code is FAULT_NONE if there was none. */
@@ -56,7 +56,7 @@ struct quorum {
 	/* The fields from here to fault_ends_round describe the current or last round. */
 	bool asking; /* the round is under way: more votes are needed for a result */
 	enum round round;
-	struct lock *lock; /* the lock that was passed to quorum_ask; each member has a copy */
+	struct lock *lock; /* the lock that was passed to quorum_ask; each server has a copy */
 	enum lock_op op;
 	int64_t sent_at;
 	enum vote votes[CONFIG_SERVERS_MAX];
@@ -75,15 +75,15 @@ struct quorum {
 	/* The last round has failed.  Its error message already gives a reason, so rlock does not
 	 * warn about each server's `refusal`.  A successful release does not clear this flag. */
 	bool last_round_failed;
-	struct member members[]; /* `count` of them */
+	struct quorum_server servers[]; /* `count` of them */
 };
 
 /* The vote of this server in the current round. */
-enum vote *member_vote(const struct member *m);
+enum vote *quorum_vote_of(const struct quorum_server *s);
 
 /* Send a request to this server.  If outside_round is set, its answer is not a vote. */
-void member_ask(struct member *m, enum lock_op op, bool outside_round);
-void member_ask_release(struct member *m, bool outside_round);
+void quorum_ask_server(struct quorum_server *s, enum lock_op op, bool outside_round);
+void quorum_ask_server_to_release(struct quorum_server *s, bool outside_round);
 
 /*
  * Release the lock on this server, which has granted it, or may still do so.  The release
@@ -92,23 +92,23 @@ void member_ask_release(struct member *m, bool outside_round);
  * The connection stays open, unless the request has failed.  If rlock closed it too early, the
  * server could not send its answer to the request, and might then not read the release.
  */
-void member_release_possible_grant(struct member *m);
+void quorum_release_on_server(struct quorum_server *s);
 
-/* Call member_release_possible_grant for each server that has granted the lock, or may have. */
-void quorum_release_possible_grants(struct quorum *q);
+/* Call quorum_release_on_server for each server that has granted the lock, or may have. */
+void quorum_release_where_maybe_granted(struct quorum *q);
 
 /* This run holds the lock on a majority of the servers, but not on this one: ask for it there, too.
  * The answer is not a vote. */
-void member_acquire_missing_lock(struct member *m);
+void quorum_acquire_on_server(struct quorum_server *s);
 
 /* Store the fault in the quorum, if it is the first one of the round.  has_url says that its
  * text already names the server; otherwise the URL is put in front. */
-void quorum_note_first_fault(struct member *m, const struct fault *fault,
+void quorum_note_first_fault(struct quorum_server *s, const struct fault *fault,
     bool has_url);
 
 /* These handlers turn a server's answer, or its failure, into a vote.  Their argument is the
- * server's struct member. */
-extern const struct server_handlers quorum_member_handlers;
+ * server's struct quorum_server. */
+extern const struct server_handlers quorum_server_handlers;
 
 /* quorum_end_round.c: the callback of rival_timer; arg is the quorum.  Ask again for the lock on
  * the servers that had granted it to another run, which should have released it by now. */
@@ -126,7 +126,7 @@ void quorum_report_failure(struct quorum *q, enum server_failure why);
 
 /* quorum_status.c: count this server's answer to LOCK_STATUS as its vote, and end the round if
  * the result is decided.  If the request has failed, answer is NULL, and the caller has already
- * set *member_vote(m). */
-void quorum_count_status_vote(struct member *m, const struct answer *answer);
+ * set *quorum_vote_of(s). */
+void quorum_count_status_vote(struct quorum_server *s, const struct answer *answer);
 
 #endif

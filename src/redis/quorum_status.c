@@ -40,11 +40,11 @@ finish_status_if_all_voted(struct quorum *q)
 			SERVER_TIMEOUT);
 }
 
-/* Count server m's answer, and report the status once it is known.  answer is NULL if m failed. */
+/* Count server s's answer, and report the status once it is known.  answer is NULL if s failed. */
 void
-quorum_count_status_vote(struct member *m, const struct answer *answer)
+quorum_count_status_vote(struct quorum_server *s, const struct answer *answer)
 {
-	struct quorum *q = m->quorum;
+	struct quorum *q = s->quorum;
 	int i, same = 0;
 
 	if (!q->asking)
@@ -54,21 +54,21 @@ quorum_count_status_vote(struct member *m, const struct answer *answer)
 		return;
 	}
 	if (answer->verdict == VERDICT_ERROR) {
-		*member_vote(m) = answer->fault.code == FAULT_UNAVAILABLE ?
+		*quorum_vote_of(s) = answer->fault.code == FAULT_UNAVAILABLE ?
 		    VOTE_UNREACHABLE :
 		    VOTE_REFUSED;
-		quorum_note_first_fault(m, &answer->fault, false);
+		quorum_note_first_fault(s, &answer->fault, false);
 		finish_status_if_all_voted(q);
 		return;
 	}
-	*member_vote(m) = VOTE_OK;
-	m->status_holder[0] = '\0';
+	*quorum_vote_of(s) = VOTE_OK;
+	s->status_holder[0] = '\0';
 	if (answer->status.holder_count > 0)
-		memcpy(m->status_holder, answer->status.holders[0].token,
-		    sizeof(m->status_holder));
+		memcpy(s->status_holder, answer->status.holders[0].token,
+		    sizeof(s->status_holder));
 	for (i = 0; i < q->count; i++)
 		same += q->votes[i] == VOTE_OK &&
-		    strcmp(q->members[i].status_holder, m->status_holder) == 0;
+		    strcmp(q->servers[i].status_holder, s->status_holder) == 0;
 	if (same < majority_size(q->count)) {
 		finish_status_if_all_voted(q);
 		return;

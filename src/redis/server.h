@@ -2,7 +2,7 @@
 /*
  * server: sends requests ("questions") to one Redis server.  It connects when there
  * is a question, replaces a connection that does not answer, and finds the server again after
- * a failover.  It asks one question at a time.  If a question fails, the owner (the code
+ * a failover.  It asks one question at a time.  If a question fails, the caller (the code
  * that called server_set_handlers) decides whether and when to ask it again.
  */
 #ifndef RLOCK_SERVER_H
@@ -24,7 +24,7 @@ struct server;
 
 enum server_failure {
 	SERVER_NOT_CONNECTED,	/* no server has carried out the request.  If a connection is still
-				 * being opened, the request may yet go out on it, unless the owner
+				 * being opened, the request may yet go out on it, unless the caller
 				 * calls server_disconnect */
 	SERVER_BROKEN,		/* the connection broke, perhaps while no request
 				   was under way */
@@ -40,7 +40,7 @@ struct server_handlers {
 	/* The server has answered.  This may happen even after SERVER_TIMEOUT. */
 	void	(*answer)(void *arg, const struct answer *answer);
 	/* A Pub/Sub message for a waiter has arrived.  For a local lock, text is "" and means that
-	 * the lock may be free.  An owner that never waits for a lock can leave this handler
+	 * the lock may be free.  A caller that never waits for a lock can leave this handler
 	 * NULL. */
 	void	(*message)(void *arg, const char *text, size_t len);
 	/* The question has failed, or an idle connection broke. */
@@ -54,10 +54,10 @@ struct server_handlers {
 struct server *server_new(struct loop *loop, const struct config *cfg,
     const struct endpoint *endpoint, const char *conn_name,
     struct fault *fault);
-void server_free(struct server *v);
+void server_free(struct server *s);
 
 /* Call these handlers from now on.  Answers to earlier questions are dropped. */
-void server_set_handlers(struct server *v, const struct server_handlers *handlers,
+void server_set_handlers(struct server *s, const struct server_handlers *handlers,
     void *arg);
 
 /*
@@ -70,7 +70,7 @@ void server_set_handlers(struct server *v, const struct server_handlers *handler
  * as long as --connect-timeout, and limit_ms starts afterwards.  But if limit_covers_connect is
  * set, everything has to be done within limit_ms from now.
  */
-void server_ask(struct server *v, struct lock *lock, enum lock_op op,
+void server_ask(struct server *s, struct lock *lock, enum lock_op op,
     int64_t limit_ms, bool limit_covers_connect);
 
 /*
@@ -78,23 +78,23 @@ void server_ask(struct server *v, struct lock *lock, enum lock_op op,
  * `answer` is called for each lock, in their order.  Each answer has to come within limit_ms
  * after the one before.
  */
-void server_ask_about_locks(struct server *v, struct lock *locks, size_t count,
+void server_ask_about_locks(struct server *s, struct lock *locks, size_t count,
     enum lock_op op, int64_t limit_ms);
 
 /* The descriptor of the open file that holds a local lock; -1 if the lock is on a server.  If
  * rlock dies, the lock stays held for as long as another process has a copy of this descriptor. */
-int server_get_lock_file_fd(const struct server *v);
+int server_get_lock_file_fd(const struct server *s);
 
 /* Says why the current question has no result yet, such as "no answer in time".  This is for the
  * error message of a caller that gives up before `answer` or `failed` is called. */
-const char *server_timeout_reason(const struct server *v);
+const char *server_timeout_reason(const struct server *s);
 
 /* Has the server answered the login on the last connection, even if it has refused it? */
-bool server_answered_last_login(const struct server *v);
+bool server_answered_last_login(const struct server *s);
 
 /* Was anything sent on the current connection?  The login and earlier requests count, too.  For a
  * local lock, the answer is always yes. */
-bool server_has_sent_anything(const struct server *v);
+bool server_has_sent_anything(const struct server *s);
 
 /*
  * If a request for the lock has no answer yet, the server may still grant the lock.  So
@@ -105,18 +105,18 @@ bool server_has_sent_anything(const struct server *v);
  * The server's answer then reaches a closed socket, so the kernel resets the connection and
  * sends nothing more.  The short script fits into one packet, so it has probably arrived by then.
  */
-void server_release_fast_if_unanswered(struct server *v, const struct lock *lock);
+void server_release_fast_if_unanswered(struct server *s, const struct lock *lock);
 
 /* An earlier request may still acquire the lock.  So send a release on each open connection that
  * has been used, and close all connections without waiting for the answers.  The next question
  * opens a new connection. */
-void server_release_and_disconnect(struct server *v, const struct lock *lock);
+void server_release_and_disconnect(struct server *s, const struct lock *lock);
 
 /* Cancel the current question, and close the connection, as well as an older one that is still open
  * for a late answer.  The next question opens a new connection. */
-void server_disconnect(struct server *v);
+void server_disconnect(struct server *s);
 
 /* Call no handler for the current question any more.  The server may still carry it out. */
-void server_cancel_question(struct server *v);
+void server_cancel_question(struct server *s);
 
 #endif

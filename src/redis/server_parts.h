@@ -61,28 +61,28 @@ struct server {
 };
 
 /* The question has failed: stop its timer, and call the handler `failed`. */
-void server_report_failure(struct server *v, enum server_failure why,
+void server_report_failure(struct server *s, enum server_failure why,
     const struct fault *fault);
 
-/* Start to connect to the address in v->target.  Returns 0, or -1 and v->start_fault. */
-int server_connect(struct server *v);
+/* Start to connect to the address in s->target.  Returns 0, or -1 and s->start_fault. */
+int server_connect(struct server *s);
 
-/* Send the question on the connection v->current.  Returns 0, or -1 and v->start_fault. */
-int server_send_question(struct server *v);
+/* Send the question on the connection s->current.  Returns 0, or -1 and s->start_fault. */
+int server_send_question(struct server *s);
 
 /* --- server_redirect.c -------------------------------------------------------- */
 
 /*
  * Start to ask the Sentinels or the cluster which server has the lock.  The question is sent later,
- * when the address is known.  Returns 0, or -1 and v->start_fault.
+ * when the address is known.  Returns 0, or -1 and s->start_fault.
  */
-int server_discover_and_send(struct server *v);
+int server_discover_and_send(struct server *s);
 
 /* If the reply on connection c is a cluster's redirect to another server, send the question there,
- * but only if c is v->current.  If the reply says that this server has become a read-only replica,
+ * but only if c is s->current.  If the reply says that this server has become a read-only replica,
  * disconnect and report a failure; the next question then looks for the new primary.  Returns true
  * for these two kinds of reply.  For any other, does nothing and returns false. */
-bool server_handle_redirect_or_readonly(struct server *v, const struct conn *c,
+bool server_handle_redirect_or_readonly(struct server *s, const struct conn *c,
     const struct reply *reply);
 
 #endif

@@ -54,104 +54,104 @@ static void start_next_attempt(struct socket *);
 static void
 socket_on_ready(void *arg, short revents)
 {
-	struct socket *w = arg;
+	struct socket *s = arg;
 	int done = 1;
 
 	(void)revents; /* the next recv or send reports any error */
-	if (w->tls != NULL) {
-		done = tls_handshake(w->tls, w->fd);
-		socket_want_write(w, false);
+	if (s->tls != NULL) {
+		done = tls_handshake(s->tls, s->fd);
+		socket_want_write(s, false);
 	}
 	if (done == 1)
-		w->handlers->ready(w->arg);
+		s->handlers->ready(s->arg);
 	else if (done == -1)
-		w->handlers->failed(w->arg, tls_fault(w->tls));
+		s->handlers->failed(s->arg, tls_fault(s->tls));
 }
 
 static void
-drop_attempt(struct socket *w, struct attempt *a)
+drop_attempt(struct socket *s, struct attempt *a)
 {
 	int fd = a->watch.fd;
 
 	if (fd == -1)
 		return;
-	loop_watch_remove(w->loop, &a->watch);
+	loop_watch_remove(s->loop, &a->watch);
 	close(fd);
 }
 
 static void
-cancel_attempts_and_lookup(struct socket *w)
+cancel_attempts_and_lookup(struct socket *s)
 {
 	int i;
 
 	for (i = 0; i < ADDRESSES_MAX; i++)
-		drop_attempt(w, &w->attempts[i]);
-	loop_timer_clear(w->loop, &w->timer);
-	if (w->resolve != NULL)
-		resolve_free(w->resolve);
-	w->resolve = NULL;
+		drop_attempt(s, &s->attempts[i]);
+	loop_timer_clear(s->loop, &s->timer);
+	if (s->resolve != NULL)
+		resolve_free(s->resolve);
+	s->resolve = NULL;
 }
 
 /* This attempt has connected: keep its socket, and close the others. */
 static void
-keep_connected_attempt(struct socket *w, struct attempt *a)
+keep_connected_attempt(struct socket *s, struct attempt *a)
 {
-	w->fd = a->watch.fd;
-	loop_watch_remove(w->loop, &a->watch);
-	cancel_attempts_and_lookup(w);
-	w->watch = (struct loop_watch) {
-		.fd = w->fd, .events = POLLIN, .fn = socket_on_ready, .arg = w
+	s->fd = a->watch.fd;
+	loop_watch_remove(s->loop, &a->watch);
+	cancel_attempts_and_lookup(s);
+	s->watch = (struct loop_watch) {
+		.fd = s->fd, .events = POLLIN, .fn = socket_on_ready, .arg = s
 	};
-	loop_watch_add(w->loop, &w->watch);
-	*w->known = w->addresses;
+	loop_watch_add(s->loop, &s->watch);
+	*s->known = s->addresses;
 }
 
 static int
-count_open_attempts(const struct socket *w)
+count_open_attempts(const struct socket *s)
 {
 	int i, n = 0;
 
 	for (i = 0; i < ADDRESSES_MAX; i++)
-		n += w->attempts[i].watch.fd != -1;
+		n += s->attempts[i].watch.fd != -1;
 	return n;
 }
 
 static void
-note_connect_error(struct socket *w, int error)
+note_connect_error(struct socket *s, int error)
 {
 	/* Too many open files (EMFILE) is a problem of this process, so do not report the server as
 	 * unreachable. */
-	fault_set(&w->fault, error == EMFILE ? FAULT_SYSTEM : FAULT_UNAVAILABLE,
+	fault_set(&s->fault, error == EMFILE ? FAULT_SYSTEM : FAULT_UNAVAILABLE,
 	    0, "%s", strerror(error));
 }
 
 static void
-try_next_or_report_failure(struct socket *w)
+try_next_or_report_failure(struct socket *s)
 {
-	if (w->next < w->addresses.count)
-		start_next_attempt(w);
-	else if (count_open_attempts(w) == 0 && w->resolve == NULL)
-		w->handlers->failed(w->arg, &w->fault);
+	if (s->next < s->addresses.count)
+		start_next_attempt(s);
+	else if (count_open_attempts(s) == 0 && s->resolve == NULL)
+		s->handlers->failed(s->arg, &s->fault);
 }
 
 static void
 socket_on_attempt_done(void *arg, short revents)
 {
 	struct attempt *a = arg;
-	struct socket *w = a->socket;
+	struct socket *s = a->socket;
 	socklen_t len = sizeof(int);
 	int error = 0;
 
 	if (getsockopt(a->watch.fd, SOL_SOCKET, SO_ERROR, &error, &len) == -1)
 		error = errno;
 	if (error == 0) {
-		keep_connected_attempt(w, a);
-		socket_on_ready(w, revents);
+		keep_connected_attempt(s, a);
+		socket_on_ready(s, revents);
 		return;
 	}
-	drop_attempt(w, a);
-	note_connect_error(w, error);
-	try_next_or_report_failure(w);
+	drop_attempt(s, a);
+	note_connect_error(s, error);
+	try_next_or_report_failure(s);
 }
 
 static int
@@ -185,96 +185,96 @@ start_connect(const struct address *address)
 
 /* Start to connect to the next address.  If that fails at once, go on with the one after it. */
 static void
-start_next_attempt(struct socket *w)
+start_next_attempt(struct socket *s)
 {
 	struct attempt *a;
 	int fd;
 
-	while (w->next < w->addresses.count) {
-		a = &w->attempts[w->next];
-		fd = start_connect(&w->addresses.at[w->next++]);
+	while (s->next < s->addresses.count) {
+		a = &s->attempts[s->next];
+		fd = start_connect(&s->addresses.at[s->next++]);
 		if (fd == -1) {
-			note_connect_error(w, errno);
+			note_connect_error(s, errno);
 			continue;
 		}
 		a->watch = (struct loop_watch) { .fd = fd,
 			.events = POLLOUT,
 			.fn = socket_on_attempt_done,
 			.arg = a };
-		loop_watch_add(w->loop, &a->watch);
-		if (w->next < w->addresses.count)
-			loop_timer_set(w->loop, &w->timer,
+		loop_watch_add(s->loop, &a->watch);
+		if (s->next < s->addresses.count)
+			loop_timer_set(s->loop, &s->timer,
 			    system_now_plus(HEAD_START_MS));
 		return;
 	}
 	/* All attempts have failed.  Let the timer report that: no handler may be called before
 	   socket_open returns. */
-	if (count_open_attempts(w) == 0 && w->resolve == NULL)
-		loop_timer_set(w->loop, &w->timer, system_now());
+	if (count_open_attempts(s) == 0 && s->resolve == NULL)
+		loop_timer_set(s->loop, &s->timer, system_now());
 }
 
 /* Start to connect to the next address, or report that all attempts have failed. */
 static void
 socket_on_timer(void *arg)
 {
-	struct socket *w = arg;
+	struct socket *s = arg;
 
 	/* No name server has answered yet: try the addresses of the last connection. */
-	if (w->addresses.count == 0 && w->resolve != NULL &&
-	    w->known->count > 0)
-		w->addresses = *w->known;
-	try_next_or_report_failure(w);
+	if (s->addresses.count == 0 && s->resolve != NULL &&
+	    s->known->count > 0)
+		s->addresses = *s->known;
+	try_next_or_report_failure(s);
 }
 
 static void
 socket_on_lookup_done(void *arg, const struct addresses *found,
     const struct fault *fault)
 {
-	struct socket *w = arg;
+	struct socket *s = arg;
 
-	w->resolve = NULL;
-	if (w->addresses.count > 0) {
+	s->resolve = NULL;
+	if (s->addresses.count > 0) {
 		/* The lookup was slow, so rlock has already begun to try the addresses of the last
 		   connection.  The new addresses are not tried now, only stored for the next
 		   connection.  So report a failure if all the old ones have failed. */
 		if (found != NULL)
-			*w->known = *found;
-		if (count_open_attempts(w) == 0 &&
-		    w->next >= w->addresses.count)
-			w->handlers->failed(w->arg, &w->fault);
+			*s->known = *found;
+		if (count_open_attempts(s) == 0 &&
+		    s->next >= s->addresses.count)
+			s->handlers->failed(s->arg, &s->fault);
 		return;
 	}
-	if (found == NULL && w->known->count == 0) {
-		w->handlers->failed(w->arg, fault);
+	if (found == NULL && s->known->count == 0) {
+		s->handlers->failed(s->arg, fault);
 		return;
 	}
-	w->addresses = found != NULL ? *found : *w->known;
-	start_next_attempt(w);
+	s->addresses = found != NULL ? *found : *s->known;
+	start_next_attempt(s);
 }
 
-/* Set w->addresses, or start to ask a name server for them.  Returns 0, or -1 and a fault. */
+/* Set s->addresses, or start to ask a name server for them.  Returns 0, or -1 and a fault. */
 static int
-find_addresses(struct socket *w, struct fault *fault)
+find_addresses(struct socket *s, struct fault *fault)
 {
-	const struct endpoint *e = w->endpoint;
-	struct address *a = &w->addresses.at[0];
+	const struct endpoint *e = s->endpoint;
+	struct address *a = &s->addresses.at[0];
 
 	if (e->kind == ENDPOINT_UNIX) {
 		a->u.un.sun_family = AF_UNIX;
 		strncpy(a->u.un.sun_path, e->path,
 		    sizeof(a->u.un.sun_path) - 1);
 		a->len = sizeof(a->u.un);
-		w->addresses.count = 1;
+		s->addresses.count = 1;
 		return 0;
 	}
-	if (resolve_without_lookup(e->host, e->port, &w->addresses))
+	if (resolve_without_lookup(e->host, e->port, &s->addresses))
 		return 0;
-	w->resolve = resolve_start(w->loop, e->host, e->port,
-	    socket_on_lookup_done, w, fault);
-	if (w->resolve == NULL)
+	s->resolve = resolve_start(s->loop, e->host, e->port,
+	    socket_on_lookup_done, s, fault);
+	if (s->resolve == NULL)
 		return -1;
-	if (w->known->count > 0)
-		loop_timer_set(w->loop, &w->timer,
+	if (s->known->count > 0)
+		loop_timer_set(s->loop, &s->timer,
 		    system_now_plus(HEAD_START_MS));
 	return 0;
 }
@@ -286,116 +286,116 @@ socket_open(struct loop *loop, const struct endpoint *endpoint,
     const struct tls_options *tls, struct addresses *known,
     const struct socket_handlers *handlers, void *arg, struct fault *fault)
 {
-	struct socket *w;
+	struct socket *s;
 	int i;
 
-	if ((w = calloc(1, sizeof(*w))) == NULL) {
+	if ((s = calloc(1, sizeof(*s))) == NULL) {
 		fault_set_no_memory(fault);
 		return NULL;
 	}
-	w->loop = loop;
-	w->endpoint = endpoint;
-	w->handlers = handlers;
-	w->arg = arg;
-	w->known = known;
-	w->fd = w->watch.fd = -1;
+	s->loop = loop;
+	s->endpoint = endpoint;
+	s->handlers = handlers;
+	s->arg = arg;
+	s->known = known;
+	s->fd = s->watch.fd = -1;
 	for (i = 0; i < ADDRESSES_MAX; i++) {
-		w->attempts[i].socket = w;
-		w->attempts[i].watch.fd = -1;
+		s->attempts[i].socket = s;
+		s->attempts[i].watch.fd = -1;
 	}
-	loop_timer_init(&w->timer, socket_on_timer, w);
+	loop_timer_init(&s->timer, socket_on_timer, s);
 	if (tls != NULL &&
-	    (w->tls = tls_new(tls, endpoint->host, fault)) == NULL) {
-		socket_close(w);
+	    (s->tls = tls_new(tls, endpoint->host, fault)) == NULL) {
+		socket_close(s);
 		return NULL;
 	}
-	if (find_addresses(w, fault) == -1) {
-		socket_close(w);
+	if (find_addresses(s, fault) == -1) {
+		socket_close(s);
 		return NULL;
 	}
-	if (w->addresses.count > 0)
-		start_next_attempt(w);
-	return w;
+	if (s->addresses.count > 0)
+		start_next_attempt(s);
+	return s;
 }
 
 void
-socket_close(struct socket *w)
+socket_close(struct socket *s)
 {
-	if (w == NULL)
+	if (s == NULL)
 		return;
-	cancel_attempts_and_lookup(w);
-	if (w->fd != -1) {
-		loop_watch_remove(w->loop, &w->watch);
-		close(w->fd);
+	cancel_attempts_and_lookup(s);
+	if (s->fd != -1) {
+		loop_watch_remove(s->loop, &s->watch);
+		close(s->fd);
 	}
-	if (w->tls != NULL)
-		tls_free(w->tls);
-	free(w);
+	if (s->tls != NULL)
+		tls_free(s->tls);
+	free(s);
 }
 
 /* Like send(2).  With a single address and no TLS, this tries to send even before the loop has
  * reported the connection, since a server on the same host accepts it at once. */
 ssize_t
-socket_send(struct socket *w, const void *data, size_t len)
+socket_send(struct socket *s, const void *data, size_t len)
 {
-	struct attempt *only = &w->attempts[0];
+	struct attempt *only = &s->attempts[0];
 	ssize_t n;
 
-	if (w->fd != -1 && w->tls != NULL)
-		return tls_send(w->tls, w->fd, data, len);
-	if (w->fd != -1)
-		return send(w->fd, data, len, MSG_DONTWAIT | MSG_NOSIGNAL);
-	if (w->tls != NULL || w->addresses.count != 1 || only->watch.fd == -1) {
+	if (s->fd != -1 && s->tls != NULL)
+		return tls_send(s->tls, s->fd, data, len);
+	if (s->fd != -1)
+		return send(s->fd, data, len, MSG_DONTWAIT | MSG_NOSIGNAL);
+	if (s->tls != NULL || s->addresses.count != 1 || only->watch.fd == -1) {
 		errno = EAGAIN;
 		return -1;
 	}
 	n = send(only->watch.fd, data, len, MSG_DONTWAIT | MSG_NOSIGNAL);
 	if (n > 0)
-		keep_connected_attempt(w, only);
+		keep_connected_attempt(s, only);
 	else if (n == -1 && (errno == EPIPE || errno == ECONNRESET)) {
 		/* The server has accepted the connection, written an error and closed it.  Let
 		   the caller read that error, so that a message can quote it. */
-		keep_connected_attempt(w, only);
+		keep_connected_attempt(s, only);
 		errno = EAGAIN;
 	} else if (n == -1 && errno != EAGAIN) {
 		/* send(2) has cleared the error of the socket, so socket_on_attempt_done would
 		   take the attempt for a success.  Let the timer report the failure. */
-		note_connect_error(w, errno);
-		drop_attempt(w, only);
-		loop_timer_set(w->loop, &w->timer, system_now());
+		note_connect_error(s, errno);
+		drop_attempt(s, only);
+		loop_timer_set(s->loop, &s->timer, system_now());
 		errno = EAGAIN;
 	}
 	return n;
 }
 
 ssize_t
-socket_recv(struct socket *w, void *data, size_t cap)
+socket_recv(struct socket *s, void *data, size_t cap)
 {
-	if (w->fd == -1) {
+	if (s->fd == -1) {
 		errno = EAGAIN;
 		return -1;
 	}
-	return w->tls != NULL ? tls_recv(w->tls, w->fd, data, cap) :
-				recv(w->fd, data, cap, MSG_DONTWAIT);
+	return s->tls != NULL ? tls_recv(s->tls, s->fd, data, cap) :
+				recv(s->fd, data, cap, MSG_DONTWAIT);
 }
 
 /* Set whether the handler `ready` is also called when the socket is writable. */
 void
-socket_want_write(struct socket *w, bool want)
+socket_want_write(struct socket *s, bool want)
 {
 	/* With TLS, wait for POLLOUT only if there are encrypted bytes to send.  During the
 	 * handshake the socket is writable, but the caller's bytes can't be sent yet, so following
 	 * `want` would cause a busy loop. */
-	if (w->tls != NULL)
-		want = tls_wants_write(w->tls);
-	if (w->fd != -1)
-		w->watch.events = want ? POLLIN | POLLOUT : POLLIN;
+	if (s->tls != NULL)
+		want = tls_wants_write(s->tls);
+	if (s->fd != -1)
+		s->watch.events = want ? POLLIN | POLLOUT : POLLIN;
 }
 
 const char *
-socket_connect_timeout_reason(const struct socket *w)
+socket_connect_timeout_reason(const struct socket *s)
 {
-	if (w->tls == NULL || w->fd == -1)
+	if (s->tls == NULL || s->fd == -1)
 		return "could not connect in time";
 	return "the TLS handshake was not finished in time (does it speak TLS on "
 	       "this port?)";
@@ -403,7 +403,7 @@ socket_connect_timeout_reason(const struct socket *w)
 
 /* Returns why TLS has failed, or NULL if it has not failed or is not used. */
 const struct fault *
-socket_tls_fault(const struct socket *w)
+socket_tls_fault(const struct socket *s)
 {
-	return w->tls == NULL ? NULL : tls_fault(w->tls);
+	return s->tls == NULL ? NULL : tls_fault(s->tls);
 }

@@ -40,8 +40,8 @@ struct socket *socket_open(struct loop *loop, const struct endpoint *endpoint,
     const struct tls_options *tls, struct addresses *known,
     const struct socket_handlers *handlers, void *arg, struct fault *fault);
 
-/* Close the socket.  No handler is called any more.  w may be NULL. */
-void socket_close(struct socket *w);
+/* Close the socket.  No handler is called any more.  s may be NULL. */
+void socket_close(struct socket *s);
 
 /*
  * Like send(2) and recv(2).  They return the number of bytes, 0 at the end of the stream, or -1
@@ -49,19 +49,19 @@ void socket_close(struct socket *w);
  * Any other error means that the connection is broken.  Sending may work before `ready` is
  * called, since connecting to a server on the same host takes no time.
  */
-ssize_t socket_send(struct socket *w, const void *data, size_t len);
-ssize_t socket_recv(struct socket *w, void *data, size_t cap);
+ssize_t socket_send(struct socket *s, const void *data, size_t len);
+ssize_t socket_recv(struct socket *s, void *data, size_t cap);
 
 /* Call this if a request has timed out before any of it could be sent.  Returns a text for the
  * error message, which says whether connecting or the TLS handshake took too long. */
-const char *socket_connect_timeout_reason(const struct socket *w);
+const char *socket_connect_timeout_reason(const struct socket *s);
 
 /* Why the connection broke, if socket_send or socket_recv has failed with EPROTO.  NULL for a
  * connection without TLS. */
-const struct fault *socket_tls_fault(const struct socket *w);
+const struct fault *socket_tls_fault(const struct socket *s);
 
 /* If want is set, `ready` is also called when bytes can be sent.  With TLS, want is ignored: it
  * counts as set if encrypted bytes are still waiting to be sent. */
-void socket_want_write(struct socket *w, bool want);
+void socket_want_write(struct socket *s, bool want);
 
 #endif
