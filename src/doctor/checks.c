@@ -332,7 +332,7 @@ check_cluster(const struct facts *f, struct findings *out)
 }
 
 /* Reports commands that locks use, but that the server does not know, as can happen with a proxy.
- * Leaves out those that only a particular option needs (needed_for). */
+ * Leaves out those that only an option such as --list needs. */
 static void
 check_missing_commands(const struct facts *f, struct findings *out)
 {
@@ -345,12 +345,10 @@ check_missing_commands(const struct facts *f, struct findings *out)
 	for (i = 0; i < PERMISSIONS_COUNT; i++) {
 		r = &permissions_table[i];
 		if ((f->unknown_commands >> i & 1) == 0 ||
-		    r->needed_for != NULL)
+		    (r->needed_for != NULL && !r->may_be_missing))
 			continue;
-		/* Apart from these two, the optional commands are used to notify waiters. */
-		if (r->may_be_missing && strcmp(r->acl, "select") != 0 &&
-		    strcmp(r->acl, "client|setname") != 0)
-			polls = true;
+		/* The optional commands that all locks use are those that notify waiters. */
+		polls = polls || (r->may_be_missing && r->needed_for == NULL);
 		list = r->may_be_missing ? some : needed;
 		len = strlen(list);
 		snprintf(list + len,

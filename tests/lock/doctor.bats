@@ -150,6 +150,14 @@ as_user() {
   finds fail permissions '+subscribe'
 }
 
+@test "permissions: a lock works without select and client|setname, so they are only a warning" {
+  as_user '~*' '&*' +@all -select '-client|setname'
+  "$RLOCK" "${AS[@]}" -k "$K" -- true
+  doctor "${AS[@]}"
+  is "$status" 0
+  finds warn permissions 'setname (for --break, to notify the holder), +select (for a database other than 0)'
+}
+
 @test "permissions: without multi nothing is subscribed to" {
   as_user '~*' '&*' +@all -multi
   doctor "${AS[@]}"
