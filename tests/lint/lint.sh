@@ -104,9 +104,31 @@ exits() {
     grep -vE '^src/process/(command|descendants)\.c:'
 }
 
+# What comes from the host goes through util/system, and only util/loop waits for events.
+# Other files may call poll with a timeout of 0.
+calls_to_the_outside() {
+  local c_code
+  c_code=$(awk -f tests/lint/code.awk "${code[@]}" /dev/null)
+  grep -E '\b(clock_gettime|gettimeofday|time|gethostname|rand|random) *\(|getrandom' <<<"$c_code" |
+    grep -v '^src/util/system\.c:'
+  grep -E '\b(p?poll|p?select|epoll_wait|sigwait|sigwaitinfo|pause) *\(' <<<"$c_code" |
+    grep -vE '^src/util/loop\.c:|\bpoll\([^()]*, 0\)'
+}
+
+# All state belongs to objects, so that the simulator can play many runs in one process.  The
+# exceptions are what a process has only once: stderr, OpenSSL, and the ID of the boot.  A static
+# string may lack the const, since exec(3) wants it that way.
+static_variables() {
+  awk -f tests/lint/code.awk "${code[@]}" /dev/null |
+    grep -E '^[^ ]* [[:blank:]]*static [^(]*[=;]' | grep -vE 'static const |\[\] = ""' |
+    grep -vE '^src/(util/log|redis/tls|local/record)\.c:'
+}
+
 step 'layers (src/layers)' \
   awk -f tests/lint/layers.awk src/layers "${code[@]}" "${headers[@]}"
 step 'exit only where it belongs' none exits
+step 'clock, randomness and waiting only where they belong' none calls_to_the_outside
+step 'no static variables' none static_variables
 step 'files of at most 450 lines' none file_sizes
 step 'no trailing blanks' none trailing_blanks
 step 'no left-over words' none left_over_words
