@@ -12,14 +12,14 @@
 #include "util/file.h"
 #include "util/log.h"
 #include "util/signals.h"
-#include "commands/commands.h"
-#include "doctor/cmd_doctor.h"
+#include "util/system.h"
 #include "options/config.h"
 #include "options/options.h"
 #include "output/exit_status.h"
 #include "output/messages.h"
 #include "run/run.h"
-#include "util/system.h"
+#include "commands/commands.h"
+#include "doctor/cmd_doctor.h"
 
 static void
 print_help_or_version(const struct config *cfg, struct outcome *o)

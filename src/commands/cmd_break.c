@@ -15,9 +15,9 @@
 
 #include "util/log.h"
 #include "protocol/server_error.h"
-#include "redis/majority.h"
 #include "output/holder_text.h"
 #include "output/messages.h"
+#include "redis/majority.h"
 #include "commands/query.h"
 
 #define NOBODY_HELD_IT 1 /* the exit status if nobody held the lock */

@@ -13,11 +13,11 @@
 
 #include "util/file.h"
 #include "util/log.h"
-#include "commands/find_locks.h"
-#include "commands/query.h"
 #include "output/job_text.h"
 #include "output/list_text.h"
 #include "output/status_text.h"
+#include "commands/find_locks.h"
+#include "commands/query.h"
 
 /* The exit status if the lock is free, or the server remembers no run or job. */
 #define FOUND_NOTHING 1

@@ -12,10 +12,10 @@
 #include "util/file.h"
 #include "util/json.h"
 #include "util/text.h"
+#include "output/exit_status.h"
 #include "redis/majority.h"
 #include "doctor/permissions.h"
 #include "doctor/probe.h"
-#include "output/exit_status.h"
 
 /* The exit status if a check has failed and at least one server was reached. */
 #define CHECK_FAILED 1

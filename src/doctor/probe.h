@@ -9,9 +9,9 @@
 #include <stdbool.h>
 
 #include "util/fault.h"
-#include "doctor/findings.h"
 #include "options/config.h"
 #include "output/exit_status.h"
+#include "doctor/findings.h"
 
 #define PROBE_RUN_ID_MAX 64
 

@@ -7,8 +7,8 @@
 #define RLOCK_HOSTSTATUS_H
 
 #include "util/fault.h"
-#include "local/directory.h"
 #include "protocol/lock_status.h"
+#include "local/directory.h"
 
 /* Reads the status of a lock.  `name` is the text of --prefix followed by that of -k.  Returns
  * 0, or -1 and a fault.  Call lock_status_destroy in both cases. */

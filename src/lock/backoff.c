@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "lock/backoff.h"
 
-#include "util/system.h"
 #include "util/holder_token.h"
+#include "util/system.h"
 
 /* When the connection of a waiter in the queue breaks, the waiter first pauses for up to this
  * long.  The server may have restarted and forgotten the lock.  The holder connects again

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "util/system.h"
-#include "lock/backoff.h"
 #include "protocol/answer.h"
 #include "output/messages.h"
+#include "lock/backoff.h"
 
 enum state { STATE_HELD, STATE_LOST, STATE_RELEASING, STATE_OVER };
 

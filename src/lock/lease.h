@@ -19,11 +19,11 @@
 #include <stdint.h>
 
 #include "util/fault.h"
-#include "protocol/request.h"
-#include "protocol/lease_times.h"
 #include "util/loop.h"
-#include "redis/quorum.h"
 #include "options/config.h"
+#include "protocol/lease_times.h"
+#include "protocol/request.h"
+#include "redis/quorum.h"
 
 struct lease;
 

@@ -9,9 +9,9 @@
  */
 #include "lock/replicas.h"
 
+#include "util/text.h"
 #include "protocol/answer.h"
 #include "protocol/lease_times.h"
-#include "util/text.h"
 
 static int64_t
 get_request_limit_ms(const struct replicas *r)

@@ -7,9 +7,9 @@
 #define RLOCK_REPLICAS_H
 
 #include "util/fault.h"
+#include "options/config.h"
 #include "protocol/request.h"
 #include "redis/quorum.h"
-#include "options/config.h"
 
 /* fault is NULL if enough replicas have the lock. */
 typedef void (*replicas_fn)(void *arg, const struct fault *fault);

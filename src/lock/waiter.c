@@ -8,10 +8,10 @@
 #include <stdlib.h>
 
 #include "util/system.h"
-#include "lock/waiter_parts.h"
 #include "protocol/answer.h"
 #include "protocol/lease_times.h"
 #include "output/messages.h"
+#include "lock/waiter_parts.h"
 
 /* When a waiter stops waiting, it sends a release, so that it leaves the queue.  This is how long
  * it waits for the answer. */

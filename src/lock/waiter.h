@@ -12,11 +12,11 @@
 
 #include "util/fault.h"
 #include "util/holder_token.h"
-#include "protocol/request.h"
 #include "util/loop.h"
-#include "redis/quorum.h"
 #include "options/config.h"
+#include "protocol/request.h"
 #include "output/exit_status.h"
+#include "redis/quorum.h"
 
 struct waiter;
 

@@ -14,9 +14,9 @@
 #include <string.h>
 
 #include "util/system.h"
-#include "lock/waiter_parts.h"
 #include "protocol/lease_times.h"
 #include "output/messages.h"
+#include "lock/waiter_parts.h"
 
 /* --- requests -------------------------------------------------------------- */
 

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/buf.h"
 #include "util/holder_token.h"
 #include "options/shard.h"
-#include "util/buf.h"
 
 #define RESERVED_PREFIX "rlock:"
 

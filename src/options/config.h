@@ -12,8 +12,8 @@
 #include <stdint.h>
 
 #include "util/fault.h"
-#include "options/endpoint.h"
 #include "util/log.h"
+#include "options/endpoint.h"
 
 #define CONFIG_TTL_MIN_MS	100
 #define CONFIG_TTL_MAX_MS	(366LL * 86400 * 1000)

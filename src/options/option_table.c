@@ -5,8 +5,8 @@
  */
 #include "options/option_table.h"
 
-#include "util/log.h"
 #include "util/holder_token.h"
+#include "util/log.h"
 #include "options/config.h"
 
 /* clang-format off */

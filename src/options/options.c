@@ -11,8 +11,8 @@
 #include <string.h>
 
 #include "options/check_options.h"
-#include "options/option_value.h"
 #include "options/option_table.h"
+#include "options/option_value.h"
 #include "options/password.h"
 
 /* For a long option, getopt_long returns this number plus the option's index in option_table.  For

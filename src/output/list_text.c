@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "util/text.h"
+#include "output/holder_text.h"
 #include "output/job_text.h"
 #include "output/status_parts.h"
-#include "output/holder_text.h"
 
 #define KEY_SHOWN_MAX 30
 

@@ -4,10 +4,10 @@
 #include <errno.h>
 
 #include "util/buf.h"
-#include "util/system.h"
 #include "util/file.h"
 #include "util/json.h"
 #include "util/log.h"
+#include "util/system.h"
 #include "util/text.h"
 
 #define HOST_MAX 256

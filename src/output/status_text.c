@@ -11,9 +11,9 @@
 
 #include "util/json.h"
 #include "util/text.h"
+#include "output/holder_text.h"
 #include "output/job_text.h"
 #include "output/status_parts.h"
-#include "output/holder_text.h"
 
 /* A line has 79 columns, and its label, such as "  holder   ", takes 11 of them. */
 #define TEXT_WIDTH (79 - 11)

@@ -10,8 +10,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "util/system.h"
 #include "util/signals.h"
+#include "util/system.h"
 
 /* The command starts in the worker's process group.  After this time, the worker leaves the group,
  * so that a SIGKILL to the group does not hit the worker. */

@@ -10,8 +10,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "util/system.h"
 #include "util/signals.h"
+#include "util/system.h"
 #include "process/descendants.h"
 #include "process/terminal.h"
 

@@ -14,11 +14,11 @@
 #include "util/buf.h"
 #include "util/fault.h"
 #include "util/holder_token.h"
+#include "protocol/lock_status.h"
+#include "protocol/reply.h"
 #include "protocol/request.h"
 #include "protocol/script.h"
 #include "protocol/server_error.h"
-#include "protocol/lock_status.h"
-#include "protocol/reply.h"
 
 /* Most fields are only set for one verdict or one operation (enum lock_op).  Their comments
  * begin with that verdict (without VERDICT_) or operation. */

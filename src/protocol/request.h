@@ -11,8 +11,8 @@
 
 #include "util/fault.h"
 #include "util/holder_token.h"
-#include "protocol/keys.h"
 #include "options/config.h"
+#include "protocol/keys.h"
 
 /* The operations that rlock can request from a server. */
 enum lock_op {

@@ -14,8 +14,8 @@
 #include "util/buf.h"
 #include "util/system.h"
 #include "protocol/server_error.h"
-#include "redis/resp.h"
 #include "redis/login.h"
+#include "redis/resp.h"
 #include "redis/socket.h"
 
 enum expect_kind {

@@ -11,12 +11,12 @@
 #include <stdint.h>
 
 #include "util/fault.h"
-#include "protocol/request.h"
-#include "protocol/reply.h"
 #include "util/loop.h"
+#include "options/endpoint.h"
+#include "protocol/reply.h"
+#include "protocol/request.h"
 #include "redis/resolve.h"
 #include "redis/tls.h"
-#include "options/endpoint.h"
 
 struct conn;
 

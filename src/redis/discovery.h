@@ -12,9 +12,9 @@
 
 #include "util/fault.h"
 #include "util/loop.h"
-#include "redis/tls.h"
 #include "options/endpoint.h"
 #include "protocol/reply.h"
+#include "redis/tls.h"
 
 struct discovery;
 

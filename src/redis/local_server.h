@@ -12,10 +12,10 @@
 #include <stdint.h>
 
 #include "util/fault.h"
-#include "protocol/request.h"
 #include "util/loop.h"
-#include "protocol/answer.h"
 #include "options/endpoint.h"
+#include "protocol/answer.h"
+#include "protocol/request.h"
 
 struct local_server;
 

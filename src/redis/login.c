@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "util/text.h"
+#include "options/password.h"
 #include "protocol/server_error.h"
 #include "redis/resp.h"
-#include "options/password.h"
 
 /* Appends AUTH to out.  A password file is read again, since the password may have changed. */
 static void

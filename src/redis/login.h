@@ -9,8 +9,8 @@
 
 #include "util/buf.h"
 #include "util/fault.h"
-#include "protocol/reply.h"
 #include "options/endpoint.h"
+#include "protocol/reply.h"
 
 enum login_step { LOGIN_AUTH, LOGIN_SELECT, LOGIN_NAME, LOGIN_ROLE };
 

@@ -18,10 +18,10 @@
 #include <stdint.h>
 
 #include "util/fault.h"
-#include "protocol/request.h"
 #include "util/loop.h"
-#include "redis/server.h"
 #include "options/config.h"
+#include "protocol/request.h"
+#include "redis/server.h"
 
 struct quorum;
 

@@ -12,10 +12,10 @@
 #include <stdint.h>
 
 #include "util/fault.h"
-#include "protocol/request.h"
-#include "protocol/answer.h"
 #include "util/loop.h"
 #include "options/config.h"
+#include "protocol/answer.h"
+#include "protocol/request.h"
 
 struct server;
 

@@ -6,8 +6,8 @@
 #define RLOCK_SERVER_PARTS_H
 
 #include "redis/conn.h"
-#include "redis/local_server.h"
 #include "redis/discovery.h"
+#include "redis/local_server.h"
 #include "redis/server.h"
 
 struct server {

@@ -11,9 +11,9 @@
 
 #include "util/fault.h"
 #include "util/loop.h"
+#include "options/endpoint.h"
 #include "redis/resolve.h"
 #include "redis/tls.h"
-#include "options/endpoint.h"
 
 struct socket;
 

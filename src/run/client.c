@@ -9,9 +9,9 @@
 #include <string.h>
 
 #include "util/text.h"
+#include "output/messages.h"
 #include "local/directory.h"
 #include "redis/tls.h"
-#include "output/messages.h"
 
 void
 client_format_connection_name(const char *host, int64_t pid, char *out)

@@ -10,11 +10,11 @@
 
 #include "util/fault.h"
 #include "util/holder_token.h"
-#include "protocol/request.h"
 #include "util/loop.h"
-#include "process/front.h"
-#include "redis/quorum.h"
 #include "options/config.h"
+#include "protocol/request.h"
+#include "redis/quorum.h"
+#include "process/front.h"
 
 struct client {
 	const struct config	*cfg;

@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "util/system.h"
 #include "util/log.h"
-#include "output/messages.h"
+#include "util/system.h"
 #include "output/holder_text.h"
+#include "output/messages.h"
 
 struct loop *
 locks_loop(const struct locks *l)

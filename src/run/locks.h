@@ -18,12 +18,12 @@
 
 #include "util/fault.h"
 #include "util/loop.h"
+#include "options/config.h"
 #include "protocol/lease_times.h"
 #include "protocol/request.h"
+#include "output/exit_status.h"
 #include "lock/lease.h"
 #include "process/front.h"
-#include "options/config.h"
-#include "output/exit_status.h"
 
 struct locks;
 

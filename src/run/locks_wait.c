@@ -10,12 +10,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "util/system.h"
-#include "util/signals.h"
 #include "util/log.h"
-#include "process/terminal.h"
-#include "output/messages.h"
+#include "util/signals.h"
+#include "util/system.h"
 #include "output/holder_text.h"
+#include "output/messages.h"
+#include "process/terminal.h"
 
 /* How often to update the message about the wait. */
 #define MESSAGE_INTERVAL_MS 1000

@@ -11,8 +11,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "util/system.h"
 #include "util/signals.h"
+#include "util/system.h"
 #include "protocol/lease_times.h"
 #include "output/messages.h"
 #include "output/metrics.h"

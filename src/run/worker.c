@@ -16,9 +16,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "util/signals.h"
 #include "util/system.h"
 #include "output/messages.h"
-#include "util/signals.h"
 #include "run/command_environment.h"
 
 /* A second SIGTERM or SIGINT makes rlock kill the command.  But signals within this time count as

@@ -11,8 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "util/system.h"
 #include "util/parse.h"
+#include "util/system.h"
 #include "util/text.h"
 
 #define TOKEN_PREFIX_LEN (sizeof(TOKEN_PREFIX) - 1)

@@ -17,9 +17,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "util/system.h"
 #include "util/json.h"
 #include "util/signals.h"
+#include "util/system.h"
 #include "util/text.h"
 
 #define LINE_LEN 512 /* the longest line in bytes, except with --log json */

@@ -15,8 +15,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "util/system.h"
 #include "util/signals.h"
+#include "util/system.h"
 
 /* A watch is a descriptor that the loop waits for.  This many are enough for 16 locks on 15
  * servers, if each connection tries 8 addresses at once. */
