@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "util/text.h"
 #include "options/password.h"
 
 #define URL_DEFAULT "redis://127.0.0.1"
@@ -120,43 +119,6 @@ default_to_empty_password(const char *user, char **password,
 	return 0;
 }
 
-/* Gets the password of --password-file.  The file may be a pipe, which can be read only once.
- * So it is read for the first server (cfg->endpoint), and the other servers get a copy. */
-static int
-read_or_copy_password(const struct config *cfg, char **password,
-    struct fault *fault)
-{
-	if (cfg->endpoint.password_file == NULL)
-		return password_read(cfg->password_file, password, fault);
-	if ((*password = strdup(cfg->endpoint.password)) == NULL)
-		return fault_set_no_memory(fault);
-	return 0;
-}
-
-/* The password comes from the first of these that is given: --password-file, the URL,
- * $REDISCLI_AUTH. */
-static int
-choose_password(const struct config *cfg, struct endpoint *ep,
-    struct fault *fault)
-{
-	char *password;
-
-	if (cfg->password_file != NULL) {
-		if (read_or_copy_password(cfg, &password, fault) == -1)
-			return -1;
-		text_free_secret(ep->password);
-		ep->password = password;
-		ep->password_file = cfg->password_file;
-	}
-	if (ep->password == NULL && cfg->env_password != NULL &&
-	    (ep->password = strdup(cfg->env_password)) == NULL)
-		return fault_set_no_memory(fault);
-	if (default_to_empty_password(ep->user, &ep->password, fault) == -1)
-		return -1;
-	return default_to_empty_password(ep->sentinel_user,
-	    &ep->sentinel_password, fault);
-}
-
 /* Adds the default server if the user has given none, and chooses each server's password.  Also
  * sets cfg->display_name, which is what messages call the server or servers. */
 int
@@ -173,7 +135,13 @@ config_complete_servers(struct config *cfg, struct fault *fault)
 	}
 	for (i = 0; i < cfg->server_count; i++) {
 		ep = i == 0 ? &cfg->endpoint : &cfg->other_servers[i - 1];
-		if (choose_password(cfg, ep, fault) == -1)
+		if ((cfg->password_file != NULL || cfg->env_password != NULL) &&
+		    password_choose(cfg, ep, fault) == -1)
+			return -1;
+		if (default_to_empty_password(ep->user, &ep->password, fault) ==
+			-1 ||
+		    default_to_empty_password(ep->sentinel_user,
+			&ep->sentinel_password, fault) == -1)
 			return -1;
 	}
 	if (cfg->server_count == 1)

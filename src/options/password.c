@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * password: reads the file of --password-file, and hides the passwords in a URL from ps(1).  The
- * buffer for the file is overwritten after use, so that its contents do not get into a core dump.
+ * password: chooses a server's password, reads the file of --password-file, and hides the passwords
+ * in a URL from ps(1).  The buffer for the file is overwritten after use, so that its contents do
+ * not get into a core dump.
  */
 #include "options/password.h"
 
@@ -12,6 +13,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "util/text.h"
 
 #define PASSWORD_LEN_MAX 4096
 
@@ -107,6 +110,40 @@ password_read_again(const char *path)
 	    password_read(path, &password, NULL) == -1)
 		return NULL;
 	return password;
+}
+
+/* Gets the password of --password-file.  The file may be a pipe, which can be read only once.
+ * So it is read for the first server (cfg->endpoint), and the other servers get a copy. */
+static int
+read_or_copy_password(const struct config *cfg, char **password,
+    struct fault *fault)
+{
+	if (cfg->endpoint.password_file == NULL)
+		return password_read(cfg->password_file, password, fault);
+	if ((*password = strdup(cfg->endpoint.password)) == NULL)
+		return fault_set_no_memory(fault);
+	return 0;
+}
+
+/* The password comes from the first of these that is given: --password-file, the URL,
+ * $REDISCLI_AUTH.  ep->password already has that of the URL, or is NULL. */
+int
+password_choose(const struct config *cfg, struct endpoint *ep,
+    struct fault *fault)
+{
+	char *password;
+
+	if (cfg->password_file != NULL) {
+		if (read_or_copy_password(cfg, &password, fault) == -1)
+			return -1;
+		text_free_secret(ep->password);
+		ep->password = password;
+		ep->password_file = cfg->password_file;
+	}
+	if (ep->password == NULL && cfg->env_password != NULL &&
+	    (ep->password = strdup(cfg->env_password)) == NULL)
+		return fault_set_no_memory(fault);
+	return 0;
 }
 
 void

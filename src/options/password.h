@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * password: reads a password file, and hides passwords from ps(1).  rlock reads the file of
+ * password: chooses a server's password, and hides passwords from ps(1).  rlock reads the file of
  * --password-file at the start and again at every login: the password may have
  * changed during a long run, and some access tokens are valid only for minutes.
- * config.c chooses between this password, that of the URL, and $REDISCLI_AUTH.
  */
 #ifndef RLOCK_PASSWORD_H
 #define RLOCK_PASSWORD_H
 
 #include "util/fault.h"
+#include "options/config.h"
+
+/* Replaces ep->password, which comes from the URL, by that of --password-file.  If there is neither,
+ * uses $REDISCLI_AUTH.  Returns 0, or -1 and a fault. */
+int password_choose(const struct config *cfg, struct endpoint *ep, struct fault *fault);
 
 /* Reads the first line of the file into a new string.  Returns 0, or -1 with a
  * FAULT_USAGE. */
