@@ -25,7 +25,7 @@ kind_is_exclusive(const char *kind)
 static void
 set_holder_in_answer(struct answer *a, const struct record *r, int64_t left_ms)
 {
-	answer_set_held(a, r->state == RECORD_NONE ? "" : r->text, left_ms);
+	answer_set_busy(a, r->state == RECORD_NONE ? "" : r->text, left_ms);
 }
 
 /* Reads the entry's record into *r, and returns whether --min-hold still keeps the entry taken. */
@@ -78,7 +78,7 @@ conflict_find_nested_run(const struct hostlock *h, struct answer *a)
 
 /* Sets the answer to "somebody else holds the lock", and names one holder if any is known. */
 void
-conflict_set_held(const struct hostlock *h, struct answer *a)
+conflict_set_busy(const struct hostlock *h, struct answer *a)
 {
 	int entry =
 	    lockfile_next_claimed_by_other(&h->file, 0, LOCKFILE_NESTED_END);
@@ -147,7 +147,7 @@ conflict_find_other_kind(const struct hostlock *h, const struct lock *lock,
  * else holds the lock".  But if outer runs of this run hold all the entries, the answer is a
  * deadlock, since they wait for this run to end. */
 void
-conflict_set_held_or_deadlock(const struct hostlock *h, const struct lock *lock,
+conflict_set_busy_or_deadlock(const struct hostlock *h, const struct lock *lock,
     int count, struct answer *a)
 {
 	bool all_outer = lock->outer_tokens[0] != '\0';
@@ -163,7 +163,7 @@ conflict_set_held_or_deadlock(const struct hostlock *h, const struct lock *lock,
 		answer_set_refusal(a, lock, REFUSAL_DEADLOCK, h->kind);
 		return;
 	}
-	conflict_set_held(h, a);
+	conflict_set_busy(h, a);
 	/* If --min-hold keeps slots taken, it is known when the first of them
 	 * becomes free.  Put that time into the answer. */
 	for (entry = 0; entry < count; entry++)
@@ -208,7 +208,7 @@ conflict_find_in_tmp_fallback(const struct hostlock *h, const struct lock *lock,
 		if (!found &&
 		    lockfile_next_claimed_by_other(&older.file, 0,
 			LOCKFILE_NESTED_END) != -1) {
-			conflict_set_held(&older, a);
+			conflict_set_busy(&older, a);
 			a->left_ms = OLDER_RETRY_MS;
 			found = true;
 		}

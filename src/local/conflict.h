@@ -43,12 +43,12 @@ bool conflict_find_other_kind(const struct hostlock *h, const struct lock *lock,
     struct answer *a);
 
 /* Sets the answer to "somebody else holds the lock", with a holder if one is known. */
-void conflict_set_held(const struct hostlock *h, struct answer *a);
+void conflict_set_busy(const struct hostlock *h, struct answer *a);
 
 /* Call this if all `count` entries that this run could use are taken.  Sets *a to "somebody else
  * holds the lock".  But if every holder is an outer run (an ancestor of this process), sets *a to
  * an error: the holders wait for this run to end, so it would wait forever. */
-void conflict_set_held_or_deadlock(const struct hostlock *h, const struct lock *lock,
+void conflict_set_busy_or_deadlock(const struct hostlock *h, const struct lock *lock,
     int count, struct answer *a);
 
 /* If an outer run (an ancestor of this process) holds the lock, returns its entry and sets *r to

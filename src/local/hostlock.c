@@ -196,7 +196,7 @@ become_holder_of_free_entry(struct hostlock *h, const struct lock *lock,
 	for (entry = 0; entry < count; entry++)
 		if (claim_entry_if_free(h, entry))
 			return become_holder(h, entry, a) == 0;
-	conflict_set_held_or_deadlock(h, lock, count, a);
+	conflict_set_busy_or_deadlock(h, lock, count, a);
 	return false;
 }
 
@@ -209,7 +209,7 @@ try_to_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 		return;
 	if (!lockfile_try_lock_whole_file(&h->file,
 		kind_is_exclusive(h->kind))) {
-		conflict_set_held(h, a);
+		conflict_set_busy(h, a);
 		return;
 	}
 	if (become_holder_of_free_entry(h, lock, a) &&
@@ -267,7 +267,7 @@ hostlock_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 	while (a->verdict == VERDICT_FREE && ++tries < REMOVED_TRIES);
 	/* If the file was removed during every try, report the lock as busy. */
 	if (a->verdict == VERDICT_FREE) {
-		answer_set_held(a, "", -1);
+		answer_set_busy(a, "", -1);
 	}
 }
 

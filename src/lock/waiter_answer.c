@@ -274,8 +274,9 @@ guard_against_late_grant(struct waiter *w, enum server_failure why)
 		w->token_may_exist = true;
 		break;
 	case SERVER_TIMEOUT:
-		/* The first release is short, so it most likely arrives even if this process ends
-		   soon.  The second one also grants the lock to the next waiter. */
+		/* Send two releases.  The fast one fits into one packet, so it most likely arrives
+		 * even if this process ends soon.  The full one also grants the lock to the next
+		 * waiter. */
 		quorum_release_fast_if_unanswered(w->quorum, w->lock);
 		quorum_release_and_disconnect(w->quorum, w->lock);
 		w->token_may_exist = w->token_timed_out = true;

@@ -43,10 +43,10 @@ enum config_verb {
 };
 
 struct tls_options {
-	const char	*cacert;	/* FILE with the certificates to trust;
+	const char	*cacert;	/* the file with the certificates to trust;
 					   NULL: those of the system */
-	const char	*cert;		/* FILE with the client certificate, or NULL */
-	const char	*key;		/* FILE with the private key for cert */
+	const char	*cert;		/* the file with the client certificate, or NULL */
+	const char	*key;		/* the file with the private key for cert */
 	int		 insecure;	/* bool: do not check the server's certificate */
 };
 
@@ -122,8 +122,8 @@ struct config {
 	const char	*env_password;	/* the password in $REDISCLI_AUTH, or NULL */
 	/* --- settings for the output --- */
 	struct log	 log;		/* its lock_name has the names of all locks: "a, b" */
-	const char	*report;	/* FILE for a JSON report of the run, or NULL */
-	const char	*metrics;	/* FILE for Prometheus metrics, or NULL */
+	const char	*report;	/* the file for a JSON report of the run, or NULL */
+	const char	*metrics;	/* the file for Prometheus metrics, or NULL */
 	/* Memory for `command` (with -c), `key` and log.lock_name.  config_free frees it.  In
 	 * owned_command, only the shell's command string, element 2, is allocated. */
 	char		*owned_command[4];

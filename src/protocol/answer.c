@@ -75,7 +75,7 @@ is_expected_reply(const struct lock *lock, enum lock_op op,
 }
 
 void
-answer_set_held(struct answer *answer, const char *token, int64_t left_ms)
+answer_set_busy(struct answer *answer, const char *token, int64_t left_ms)
 {
 	size_t len = strlen(token);
 
@@ -101,11 +101,11 @@ read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	const char *text = reply_text(reply_at(reply, 1), &len);
 
 	reply_copy_text(reply_at(reply, 1), holder, sizeof(holder));
-	answer_set_held(answer, holder, reply_int(reply_at(reply, 2), -1));
+	answer_set_busy(answer, holder, reply_int(reply_at(reply, 2), -1));
 	if (memchr(text, '\0', len) != NULL)
 		answer->foreign = true; /* a token contains no NUL */
 	/* `endless` means that the lock never expires, which the server reports as -1 ms left.  If
-	 * the reply has no time at all, answer_set_held has wrongly set it, so correct that. */
+	 * the reply has no time at all, answer_set_busy has wrongly set it, so correct that. */
 	answer->endless = reply_int(reply_at(reply, 2), 0) == -1;
 	answer->rank = reply_int(reply_at(reply, 3), 0);
 	if (uses_full_acquire_script(op))

@@ -75,7 +75,7 @@ void answer_free_status_and_names(struct answer *answer);
 
 /* Set the verdict to VERDICT_HELD.  token is the holder's, or "" if it is not known.  left_ms is
  * the time until the lease expires.  -1 means never, and sets answer->endless. */
-void answer_set_held(struct answer *answer, const char *token, int64_t left_ms);
+void answer_set_busy(struct answer *answer, const char *token, int64_t left_ms);
 
 /*
  * Set the verdict to VERDICT_ERROR: the lock is refused, and another try would not help.  `code` is

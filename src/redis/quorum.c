@@ -274,6 +274,8 @@ quorum_free(struct quorum *q)
 	free(q);
 }
 
+/* Pass all answers and failures to these handlers from now on.  If a question is under way, its
+ * result is not reported. */
 void
 quorum_set_handlers(struct quorum *q, const struct server_handlers *handlers,
     void *arg)

@@ -264,7 +264,7 @@ handle_answer_outside_round(struct quorum_server *s, const struct answer *a)
 }
 
 static void
-quorum_on_answer(void *arg, const struct answer *answer)
+quorum_on_server_answer(void *arg, const struct answer *answer)
 {
 	struct quorum_server *s = arg;
 
@@ -297,7 +297,8 @@ quorum_on_answer(void *arg, const struct answer *answer)
 }
 
 static void
-quorum_on_failed(void *arg, enum server_failure why, const struct fault *fault)
+quorum_on_server_failed(void *arg, enum server_failure why,
+    const struct fault *fault)
 {
 	struct quorum_server *s = arg;
 	struct quorum *q = s->quorum;
@@ -344,5 +345,5 @@ quorum_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 }
 
 const struct server_handlers quorum_server_handlers = {
-	.answer = quorum_on_answer, .failed = quorum_on_failed
+	.answer = quorum_on_server_answer, .failed = quorum_on_server_failed
 };

@@ -102,7 +102,7 @@ report_answer(struct quorum *q, enum vote result)
 	if (result == VOTE_HELD) {
 		/* Report the time left on the holder's lease as unknown (-1): it may differ between
 		 * the servers, and the waiter polls anyway. */
-		answer_set_held(&answer, q->holder, -1);
+		answer_set_busy(&answer, q->holder, -1);
 		answer.endless = q->endless;
 	} else
 		answer.verdict = result == VOTE_OK ? VERDICT_OK : VERDICT_FREE;

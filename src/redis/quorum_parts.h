@@ -40,7 +40,9 @@ struct quorum_server {
 	int64_t sent_at;  /* when rlock sent the request that was last answered */
 	int64_t limit_ms; /* how long this server may take to answer a request */
 	int64_t unanswered_since; /* when the oldest unanswered request was sent; 0: none */
-	int unanswered_rounds; /* acquire rounds begun while this server's answer was overdue */
+	/* How often rlock has asked for the lock since this server last failed to answer within
+	 * limit_ms.  Such a server gets its full time only in every fourth round. */
+	int unanswered_rounds;
 	char status_holder[TOKEN_MAX]; /* the holder in the answer to LOCK_STATUS */
 	/* This server's last error of the kind that waiting does not fix, such as a wrong
 	 * password.  Its code is FAULT_NONE if there was none. */

@@ -23,7 +23,7 @@
 #include "util/text.h"
 
 #define LINE_LEN 512 /* the longest line in bytes, except with --log json */
-/* a line shows at most this many bytes of the lock's name */
+/* a line shows at most this many bytes of the lock's name, except with --log json */
 #define LOCK_NAME_LEN 100
 #define INTERRUPT_EVERY_NS 20000000
 /* how long the log prints nothing after it has dropped a line */

@@ -24,7 +24,7 @@ static const struct {
 };
 
 static size_t
-count_digits(const char *text)
+count_leading_digits(const char *text)
 {
 	size_t n = 0;
 
@@ -91,11 +91,11 @@ parse_duration(const char *text, int64_t *ms, const char **why)
 	size_t len, fraction_len = 0;
 	int64_t unit, n, fraction_ms;
 
-	len = count_digits(text);
+	len = count_leading_digits(text);
 	rest = text + len;
 	if (*rest == '.') {
 		fraction = rest + 1;
-		fraction_len = count_digits(fraction);
+		fraction_len = count_leading_digits(fraction);
 		rest = fraction + fraction_len;
 	}
 	unit = get_unit_ms(rest);
@@ -117,7 +117,7 @@ int
 parse_count(const char *text, int64_t min, int64_t max, int64_t *value,
     const char **why)
 {
-	size_t len = count_digits(text);
+	size_t len = count_leading_digits(text);
 	int64_t n = 0;
 
 	if (len == 0 || text[len] != '\0')
