@@ -98,7 +98,8 @@ copy_arguments(int argc, char **argv, size_t size)
 }
 
 /* Runs the command, or does what an option such as --status says.  Sets *o to how that has ended.
- * Returns -1 if it has failed, and the user has not been told yet. */
+ * Bit n of `closed` is set if descriptor n was closed when rlock started.  Returns -1 for a failure
+ * whose message has not been printed yet. */
 static int
 carry_out_verb(const struct config *cfg, unsigned int closed, struct outcome *o)
 {
@@ -123,7 +124,7 @@ carry_out_verb(const struct config *cfg, unsigned int closed, struct outcome *o)
 	case VERB_RUNS:
 	case VERB_OVERDUE:
 	case VERB_FORGET:
-		return cmd_status(cfg, o);
+		return cmd_status_or_forget(cfg, o);
 	case VERB_BREAK:
 		return cmd_break(cfg, o);
 	case VERB_DOCTOR:

@@ -38,7 +38,7 @@ struct status_command {
 
 /* If the output buffer has at least min_len bytes, print it and empty it. */
 static int
-flush_output(struct status_command *command, size_t min_len)
+flush_output_if_at_least(struct status_command *command, size_t min_len)
 {
 	if (command->text.len < min_len)
 		return 0;
@@ -90,7 +90,7 @@ status_on_runs(void *arg, const struct answer *answer)
 	return 0;
 }
 
-/* --forget: delete the job's last success and the history of its runs from the server. */
+/* --forget: delete what the server remembers about the job for --every, --history and --once. */
 static int
 forget_job(struct status_command *command)
 {
@@ -144,7 +144,7 @@ status_on_listed_lock(void *arg, const struct find_locks_facts *facts,
 		    command->columns, s);
 	}
 	command->head_printed = true;
-	return flush_output(command, PRINT_MIN_BYTES);
+	return flush_output_if_at_least(command, PRINT_MIN_BYTES);
 }
 
 /* --overdue: print a line for this job if it is overdue. */
@@ -168,7 +168,7 @@ status_on_listed_job(void *arg, const struct find_locks_facts *facts,
 		    command->columns, s);
 	}
 	command->head_printed = true;
-	return flush_output(command, PRINT_MIN_BYTES);
+	return flush_output_if_at_least(command, PRINT_MIN_BYTES);
 }
 
 static int
@@ -218,13 +218,13 @@ run_requested_action(struct status_command *command)
 
 /* Carries out --status, --runs, --list, --overdue or --forget, as cfg->verb says. */
 int
-cmd_status(const struct config *cfg, struct outcome *o)
+cmd_status_or_forget(const struct config *cfg, struct outcome *o)
 {
 	struct status_command command = { .cfg = cfg, .outcome = o };
 
 	if (query_open(&command.query, cfg, NULL, o) == 0 &&
 	    run_requested_action(&command) == 0 &&
-	    flush_output(&command, 0) == 0)
+	    flush_output_if_at_least(&command, 0) == 0)
 		o->kind = OUTCOME_RAN;
 	else if (o->signal == 0 && o->fault.saved_errno == EPIPE &&
 	    o->fault.code == FAULT_SYSTEM) {

@@ -9,7 +9,7 @@
 #include "options/config.h"
 #include "output/exit_status.h"
 
-/* --acquire.  As a run does, it prints the reason if it does not get the lock. */
+/* Carries out --acquire.  If it does not get the lock, this function prints the reason itself. */
 void cmd_acquire(const struct config *cfg, struct outcome *o);
 
 /* The next three functions return 0, or -1 if they were interrupted or have failed.  After a
@@ -17,7 +17,7 @@ void cmd_acquire(const struct config *cfg, struct outcome *o);
 int cmd_renew_release(const struct config *cfg, struct outcome *o);
 int cmd_break(const struct config *cfg, struct outcome *o);
 
-/* --status, --runs, --list, --overdue, --forget */
-int cmd_status(const struct config *cfg, struct outcome *o);
+/* Carries out --status, --runs, --list, --overdue or --forget, as cfg->verb says. */
+int cmd_status_or_forget(const struct config *cfg, struct outcome *o);
 
 #endif

@@ -109,7 +109,7 @@ compare_server_and_name(const void *a, const void *b)
 
 /* Sort the names by server and then by text, remove duplicates, and find the greatest width. */
 static void
-sort_and_deduplicate_names(struct list *l)
+sort_and_measure_unique_names(struct list *l)
 {
 	size_t i, n = 0, width;
 
@@ -209,8 +209,8 @@ query_next_status_batch(struct list *l)
 
 /* --- the primaries of a cluster -------------------------------------------- */
 
-/* Add each primary of the cluster to l->primaries, once.  The reply to CLUSTER SLOTS lists ranges of
- * hash slots as {first, last, {host, port, ...}, ...}, where the first host is the primary. */
+/* Add each primary of the cluster to l->primaries, once.  The reply to CLUSTER SLOTS lists ranges
+ * of hash slots as {first, last, {host, port, ...}, ...}, where the first host is the primary. */
 static int
 find_primaries_of_cluster(struct list *l)
 {
@@ -272,7 +272,7 @@ list_locks_of_all_servers(struct list *l)
 			status = scan_for_names(l);
 	}
 	if (status == 0)
-		sort_and_deduplicate_names(l);
+		sort_and_measure_unique_names(l);
 	while (status == 0 && l->at < l->count) {
 		if (l->names[l->at].server != l->server)
 			status = switch_to_server(l, l->names[l->at].server);

@@ -331,8 +331,9 @@ check_cluster(const struct facts *f, struct findings *out)
 		    "%" PRId64 " primaries serve all slots", size);
 }
 
-/* Reports commands that locks use, but that the server does not know, as can happen with a proxy.
- * Leaves out those that only an option such as --list needs. */
+/* Reports commands that the server does not know, as can happen with a proxy: as a failure if locks
+ * need them, and as a warning if they are marked may_be_missing.  Other commands, which only an
+ * option such as --list needs, are not reported. */
 static void
 check_missing_commands(const struct facts *f, struct findings *out)
 {
@@ -347,7 +348,8 @@ check_missing_commands(const struct facts *f, struct findings *out)
 		if ((f->unknown_commands >> i & 1) == 0 ||
 		    (r->needed_for != NULL && !r->may_be_missing))
 			continue;
-		/* The optional commands that all locks use are those that notify waiters. */
+		/* A command that all locks use, but that may be missing, serves to notify waiters.
+		 * Without it, they have to poll. */
 		polls = polls || (r->may_be_missing && r->needed_for == NULL);
 		list = r->may_be_missing ? some : needed;
 		len = strlen(list);

@@ -2,7 +2,7 @@
 /*
  * probe: asks a server, and its Sentinels, for the facts that --doctor checks.  A reply that is an
  * error is a fact, too: it shows that the server refuses the command.  If a request gets no reply,
- * the query remembers that, so the functions here go on as if the reply were empty.
+ * the functions here go on as if the reply were empty, and q->failed is checked once at the end.
  */
 #include "doctor/probe.h"
 
@@ -151,9 +151,9 @@ probe_permissions(struct query *q, struct facts *f, const char *channel)
 
 	for (i = 0; i < PERMISSIONS_COUNT; i++) {
 		acl = permissions_table[i].acl;
-		/* Without MULTI, EXEC fails, and SUBSCRIBE makes the server refuse normal commands
-		 * on this connection.  After MULTI, SUBSCRIBE is harmless, since UNSUBSCRIBE follows
-		 * at once. */
+		/* Skip SUBSCRIBE, UNSUBSCRIBE and EXEC if MULTI has failed.  EXEC would fail, too,
+		 * and SUBSCRIBE would make the server refuse normal commands on this connection.
+		 * After MULTI, SUBSCRIBE is harmless, since UNSUBSCRIBE follows at once. */
 		if (!in_transaction &&
 		    (strstr(acl, "subscribe") != NULL ||
 			strcmp(acl, "exec") == 0))
@@ -223,8 +223,8 @@ probe_server(const struct config *cfg, const struct endpoint *server,
 		fault_set(&o->fault, FAULT_SYSTEM, 0,
 		    "cannot get random numbers from the system");
 	else {
-		/* To find out the user's permissions, rlock calls DEL and other commands on the keys
-		 * of a lock.  So give the lock a random name, which nobody can be using. */
+		/* To find out the user's permissions, rlock calls DEL and other commands on the
+		 * keys of a lock.  So give the lock a random name, which nobody can be using. */
 		snprintf(key, sizeof(key), "doctor:%.32s",
 		    token + strlen(TOKEN_PREFIX));
 		snprintf(channel, sizeof(channel), "rlock:%.32s",

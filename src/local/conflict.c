@@ -23,7 +23,7 @@ kind_is_exclusive(const char *kind)
 }
 
 static void
-set_holder_in_answer(struct answer *a, const struct record *r, int64_t left_ms)
+set_busy_from_record(struct answer *a, const struct record *r, int64_t left_ms)
 {
 	answer_set_busy(a, r->state == RECORD_NONE ? "" : r->text, left_ms);
 }
@@ -51,7 +51,7 @@ conflict_find_min_hold(const struct hostlock *h, int from, int to,
 		if (conflict_is_taken_by_min_hold(h, entry, &r) &&
 		    (kind_is_exclusive(h->kind) ||
 			strcmp(r.kind, h->kind) != 0)) {
-			set_holder_in_answer(a, &r, record_left_ms(&r));
+			set_busy_from_record(a, &r, record_left_ms(&r));
 			return true;
 		}
 		entry++;
@@ -72,7 +72,7 @@ conflict_find_nested_run(const struct hostlock *h, struct answer *a)
 		return conflict_find_min_hold(h, LOCKFILE_FIRST_NESTED,
 		    LOCKFILE_NESTED_END, a);
 	lockfile_read_record(&h->file, entry, &r);
-	set_holder_in_answer(a, &r, -1);
+	set_busy_from_record(a, &r, -1);
 	return true;
 }
 
@@ -86,7 +86,7 @@ conflict_set_busy(const struct hostlock *h, struct answer *a)
 
 	if (entry != -1)
 		lockfile_read_record(&h->file, entry, &r);
-	set_holder_in_answer(a, &r, -1);
+	set_busy_from_record(a, &r, -1);
 }
 
 /* Whether the token belongs to an outer run, under which this run was started. */
@@ -169,7 +169,7 @@ conflict_set_busy_or_deadlock(const struct hostlock *h, const struct lock *lock,
 	for (entry = 0; entry < count; entry++)
 		if (conflict_is_taken_by_min_hold(h, entry, &r) &&
 		    (a->left_ms < 0 || record_left_ms(&r) < a->left_ms))
-			set_holder_in_answer(a, &r, record_left_ms(&r));
+			set_busy_from_record(a, &r, record_left_ms(&r));
 }
 
 bool

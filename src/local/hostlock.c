@@ -46,7 +46,7 @@ file_is_current(const struct hostlock *h)
 }
 
 static void
-undo_acquire(struct hostlock *h)
+release_without_notifying(struct hostlock *h)
 {
 	if (h->held) {
 		(void)lockfile_write_record(&h->file, h->entry, NULL, NULL);
@@ -64,7 +64,7 @@ hostlock_open(struct hostlock *h, const struct lock *lock, struct fault *fault)
 	 * file.  rlock does not call hostlock_release for a lost lock, so clean up here.
 	 * Otherwise this run would still seem to hold the lock. */
 	if (h->held && strcmp(h->token, lock->token) != 0)
-		undo_acquire(h);
+		release_without_notifying(h);
 	/* The file was removed or replaced while this run was waiting.  Other
 	 * processes lock the new file, so open that one. */
 	if (h->file.fd != -1 && !h->held && !file_is_current(h)) {
@@ -98,7 +98,7 @@ become_holder(struct hostlock *h, int entry, struct answer *a)
 	record_make(&r, RECORD_HELD, h->kind, h->token, 0);
 	if (lockfile_write_record(&h->file, entry, &r, &a->fault) == 0)
 		return 0;
-	undo_acquire(h);
+	release_without_notifying(h);
 	a->verdict = VERDICT_ERROR;
 	a->final = true;
 	return -1;
@@ -161,7 +161,8 @@ join_outer_run(struct hostlock *h, int entry, const struct record *r,
  * Returns true and sets *a, or false if this run still has to take the lock.
  */
 static bool
-answer_if_nested(struct hostlock *h, const struct lock *lock, struct answer *a)
+join_or_refuse_if_nested(struct hostlock *h, const struct lock *lock,
+    struct answer *a)
 {
 	struct record r;
 	int entry = conflict_find_outer_run(h, lock, &r);
@@ -205,7 +206,7 @@ try_to_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 {
 	if (conflict_find_in_tmp_fallback(h, lock, a))
 		return;
-	if (answer_if_nested(h, lock, a))
+	if (join_or_refuse_if_nested(h, lock, a))
 		return;
 	if (!lockfile_try_lock_whole_file(&h->file,
 		kind_is_exclusive(h->kind))) {
@@ -225,7 +226,7 @@ try_to_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 		if (a->verdict == VERDICT_OK)
 			return;
 	}
-	undo_acquire(h);
+	release_without_notifying(h);
 }
 
 static void
@@ -238,7 +239,7 @@ open_and_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 		return;
 	}
 	if (lock->once && conflict_find_once_marker(h, a)) {
-		undo_acquire(h);
+		release_without_notifying(h);
 		return;
 	}
 	if (!h->held) {
@@ -252,7 +253,7 @@ open_and_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 	/* Check again whether the job is already done (--once): the last holder may have succeeded
 	 * and released the lock since the check above. */
 	if (lock->once && conflict_find_once_marker(h, a))
-		undo_acquire(h);
+		release_without_notifying(h);
 }
 
 /* Tries to take the lock, without waiting.  The answer is VERDICT_OK if this run gets the lock or

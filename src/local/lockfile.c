@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * lockfile: the file of a local: lock begins with LOCKFILE_HEADER_SIZE bytes that contain the name of the
- * lock.  Entries of RECORD_SIZE bytes follow.  A holder claims an entry by locking its first byte
- * with fcntl(2), and writes a record there that says who it is.
+ * lockfile: the file of a local lock begins with LOCKFILE_HEADER_SIZE bytes that contain the name
+ * of the lock.  Entries of RECORD_SIZE bytes follow.  A holder claims an entry by locking its first
+ * byte with fcntl(2), and writes a record there that says who it is.
  *
  * In a shared directory, other users can write to the file, or put another file in its place.  So
  * rlock does not trust the contents, and never writes to a file that begins with other data.

@@ -4,8 +4,8 @@
  * --min-hold or --once still applies.  It is one line, "CRC STATE KIND BOOT UNTIL UNTIL_WALL TEXT".
  * CRC is the checksum of the rest, and BOOT the ID of the boot during which it was written.  The
  * record expires at UNTIL by system_now or, after a reboot, at UNTIL_WALL by the wall clock.
- * STATE tells which of the three cases it is, KIND is the kind of lock, and TEXT is a token or the
- * marker of --once.
+ * STATE says whether the record is for a holder, for --min-hold or for --once.  KIND is the kind of
+ * lock.  TEXT is the holder's token; for --once, it says when the command ran, and who ran it.
  */
 #include "local/record.h"
 

@@ -108,7 +108,7 @@ backoff_last_try_failed(const struct backoff *b)
 
 /* Count a failed try or a broken connection, and return the pause in ms before the next try. */
 int64_t
-backoff_count_failure(struct backoff *b, int64_t now)
+backoff_count_failure_and_get_pause(struct backoff *b, int64_t now)
 {
 	if (b->working_since != 0 && now - b->working_since >= WORKING_MS)
 		b->failures = 0;
@@ -122,7 +122,7 @@ backoff_count_failure(struct backoff *b, int64_t now)
 /* Count another try for a busy lock.  Return the pause in ms before that try, or -1 if the retries
  * that --retries allows are used up. */
 int64_t
-backoff_count_poll(struct backoff *b)
+backoff_count_poll_and_get_pause(struct backoff *b)
 {
 	if (b->cfg->retries != CONFIG_FOREVER &&
 	    b->polls_in_total >= b->cfg->retries)

@@ -54,7 +54,8 @@ bool backoff_may_retry(const struct backoff *b, int64_t now);
  *
  * With -r N, the waiter waits for at most as long as the pauses before N retries take, unless
  * `ignore_retry_limit` is set.  Set it if the waiter polls, that is, asks again after each pause
- * because it cannot rely on being notified.  backoff_count_poll then counts the retries instead.
+ * because it cannot rely on being notified.  backoff_count_poll_and_get_pause then counts the
+ * retries instead.
  */
 int64_t backoff_wait_ends_at(const struct backoff *b, bool ignore_retry_limit);
 
@@ -71,10 +72,10 @@ bool backoff_last_try_failed(const struct backoff *b);
  * worked for ten seconds.  One answer is not enough for that, since a firewall may close every
  * new connection after its first answer.
  */
-int64_t backoff_count_failure(struct backoff *b, int64_t now);
+int64_t backoff_count_failure_and_get_pause(struct backoff *b, int64_t now);
 
 /* Count a poll, that is, another try for a busy lock by a waiter that cannot rely on being
  * notified.  Returns the pause in ms before that try, or -1 if -r allows no more retries. */
-int64_t backoff_count_poll(struct backoff *b);
+int64_t backoff_count_poll_and_get_pause(struct backoff *b);
 
 #endif

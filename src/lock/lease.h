@@ -57,8 +57,8 @@ enum lease_event {
 typedef void (*lease_fn)(void *arg, enum lease_event event);
 
 /*
- * Make a lease, or return NULL if there is no memory.  The loop calls fn for each event.  All pointers
- * have to outlive the lease.
+ * Make a lease, or return NULL if there is no memory.  The loop calls fn for each event.  All
+ * pointers have to outlive the lease.
  */
 struct lease *lease_new(struct loop *loop, const struct config *cfg,
     struct quorum *quorum, struct lock *lock, lease_fn fn, void *arg);

@@ -122,7 +122,7 @@ try_again_after_failure(struct waiter *w)
 static void
 poll_later_or_give_up(struct waiter *w)
 {
-	int64_t ms = backoff_count_poll(&w->backoff);
+	int64_t ms = backoff_count_poll_and_get_pause(&w->backoff);
 
 	if (ms < 0)
 		waiter_give_up_as_busy_or_failed(w);
@@ -133,12 +133,13 @@ poll_later_or_give_up(struct waiter *w)
 /* Set the timer for the next request, or give up if polling has used up the retries.  The holder's
  * lease expires in left_ms, and `ahead` waiters come before this one. */
 void
-waiter_wait_to_ask_again(struct waiter *w, int64_t left_ms, int64_t ahead)
+waiter_ask_later_or_give_up(struct waiter *w, int64_t left_ms, int64_t ahead)
 {
 	w->state = STATE_QUEUED;
 	/* Poll if rlock cannot rely on a message when the lock becomes free.  Either this waiter
 	 * cannot subscribe, or it is first in the queue and does not know when the lock expires
-	 * (left_ms < 0), for example because the holder is another program. */
+	 * (left_ms < 0), for example because the holder is another program.  With several servers,
+	 * which have no queue, left_ms is always -1 and `ahead` is 0. */
 	if (w->cannot_subscribe || (left_ms < 0 && ahead == 0)) {
 		waiter_set_deadline(w, true);
 		poll_later_or_give_up(w);
@@ -177,7 +178,8 @@ waiter_retry_or_give_up(struct waiter *w, const struct fault *fault, bool broke)
 {
 	int64_t now = system_now();
 	bool retry = !w->last_try && backoff_may_retry(&w->backoff, now);
-	int64_t pause_ms = backoff_count_failure(&w->backoff, now);
+	int64_t pause_ms =
+	    backoff_count_failure_and_get_pause(&w->backoff, now);
 
 	w->fault = *fault;
 	if (!retry) {
@@ -225,9 +227,9 @@ waiter_try_last_time_or_end(void *arg)
 	if (!backoff_last_try_failed(&w->backoff))
 		fault_set(&w->fault, FAULT_UNAVAILABLE, 0, "%s: %s",
 		    w->cfg->display_name, quorum_timeout_reason(w->quorum));
-	/* Count this try as failed, so that waiter_give_up_now reports w->fault.  Ignore the result,
-	 * the pause before the next try: there is no next try. */
-	(void)backoff_count_failure(&w->backoff, system_now());
+	/* Count this try as failed, so that waiter_give_up_now reports w->fault.  Ignore the
+	 * result, the pause before the next try: there is no next try. */
+	(void)backoff_count_failure_and_get_pause(&w->backoff, system_now());
 	waiter_give_up_as_busy_or_failed(w);
 }
 
@@ -287,7 +289,7 @@ waiter_on_message(void *arg, const char *text, size_t len)
 		return;
 	switch (answer_read_message(w->lock, text, len, &left_ms)) {
 	case MESSAGE_FIRST:
-		waiter_wait_to_ask_again(w, left_ms, 0);
+		waiter_ask_later_or_give_up(w, left_ms, 0);
 		break;
 	case MESSAGE_GRANT:
 		/* The server has granted the lock to this waiter, but only for 2 seconds, which may

@@ -26,7 +26,7 @@ struct waiter_handlers {
 	 * timed from then. */
 	void	(*acquired)(void *arg, int64_t sent_at);
 	/*
-	 * The wait has ended without the lock.  `why` has the message for the user.  `end` is one of:
+	 * The wait has ended without the lock.  `why` is the message to print.  `end` is one of:
 	 * - OUTCOME_BUSY: the server has said at least once that somebody else holds the lock;
 	 * - OUTCOME_SKIPPED: another run has done the work (--once or --every);
 	 * - OUTCOME_SUPERSEDED: a newer run takes the place of this one (--supersede);
@@ -34,7 +34,7 @@ struct waiter_handlers {
 	 * - OUTCOME_INTERRUPTED: waiter_cancel was called.  In this case, `why` has no meaning.
 	 */
 	void	(*gave_up)(void *arg, enum outcome_kind end, const struct fault *why);
-	/* Somebody else holds the lock, so the waiter begins to wait.  This is called at most once. */
+	/* Somebody else holds the lock, so the waiter has to wait.  This is called at most once. */
 	void	(*waits)(void *arg);
 };
 

@@ -108,7 +108,7 @@ retry_vote_or_give_up(struct waiter *w)
 		return;
 	}
 	report_waiting_once(w);
-	waiter_wait_to_ask_again(w, -1, 0);
+	waiter_ask_later_or_give_up(w, -1, 0);
 }
 
 /* The server has put this waiter in the queue.  The first time, report that it has to wait.  Then
@@ -116,13 +116,13 @@ retry_vote_or_give_up(struct waiter *w)
 static void
 report_and_wait_in_queue(struct waiter *w, const struct answer *answer)
 {
-	/* Report the next failure of the server, even if one was already reported before this waiter
-	 * entered the queue. */
+	/* Report the next failure of the server, even if one was already reported before this
+	 * waiter entered the queue. */
 	if (!w->backoff.queued)
 		w->reported_this_failure = false;
 	report_waiting_once(w);
 	w->backoff.queued = true;
-	waiter_wait_to_ask_again(w, answer->foreign ? -1 : answer->left_ms,
+	waiter_ask_later_or_give_up(w, answer->foreign ? -1 : answer->left_ms,
 	    answer->rank);
 }
 
@@ -187,9 +187,9 @@ handle_lock_granted(struct waiter *w, int64_t sent_at)
 static void
 handle_error(struct waiter *w, const struct answer *answer)
 {
-	/* Try again if the error may go away and time is left.  FAULT_UNFIT may go away if the
-	 * server refuses writes after a failover or with a full disk, but not if `final` is set.
-	 * Only a waiter that has entered the queue waits for that. */
+	/* Try again if the server is unavailable.  A waiter that has entered the queue also tries
+	 * again if the server refuses writes (FAULT_UNFIT), as after a failover or with a full
+	 * disk, unless answer->final says that another try would not help. */
 	if (answer->fault.code == FAULT_UNAVAILABLE ||
 	    (w->backoff.queued && answer->fault.code == FAULT_UNFIT &&
 		!answer->final)) {
@@ -293,7 +293,7 @@ should_retry_refused_login(const struct waiter *w)
 	return w->backoff.queued && w->cfg->password_file != NULL;
 }
 
-/* A request has failed, or the connection broke while the waiter was idle.  Try again, or give up. */
+/* A request has failed, or the connection of an idle waiter broke.  Try again, or give up. */
 void
 waiter_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 {

@@ -79,7 +79,7 @@ void waiter_send_full_request(struct waiter *w);
 /* Set the timer for the next request, or give up if polling has used up the retries of -r.  The
  * holder's lease expires in left_ms; -1 means never, or that the time is not known.  `ahead` is the
  * number of waiters that come before this one. */
-void waiter_wait_to_ask_again(struct waiter *w, int64_t left_ms, int64_t ahead);
+void waiter_ask_later_or_give_up(struct waiter *w, int64_t left_ms, int64_t ahead);
 
 /* Set the timer that ends the wait: after the time of -w, or after the sum of the pauses between
  * the retries of -r, whichever is shorter.  With ignore_retry_limit, only -w counts.  A waiter that

@@ -85,7 +85,7 @@ apply_and_check_shard(struct config *cfg, struct fault *fault)
 }
 
 static int
-join_key_names(struct config *cfg, struct fault *fault)
+set_lock_name_for_log(struct config *cfg, struct fault *fault)
 {
 	struct buf names = { 0 };
 	int i;
@@ -119,7 +119,7 @@ check_keys(struct config *cfg, struct fault *fault)
 
 /* Checks -t and --min-hold, and sets the default of -t. */
 static int
-check_ttl_and_min_hold(struct config *cfg, struct fault *fault)
+complete_ttl_and_check_min_hold(struct config *cfg, struct fault *fault)
 {
 	if (cfg->ttl_ms == 0 &&
 	    (cfg->verb == VERB_ACQUIRE || cfg->verb == VERB_RENEW))
@@ -158,7 +158,7 @@ check_supersede(const struct config *cfg, struct fault *fault)
 /* Checks --every and --overdue-after, and sets the default of --overdue-after.  Also turns the
  * history of runs off if there is no command to run. */
 static int
-check_periodic_job_options(struct config *cfg, struct fault *fault)
+check_and_complete_job_options(struct config *cfg, struct fault *fault)
 {
 	if (cfg->verb != VERB_RUN)
 		cfg->history = 0; /* ignore RLOCK_HISTORY: no command runs */
@@ -262,7 +262,7 @@ find_option_needing_history(const struct config *cfg)
  * rlock keeps no history of runs, and several servers would each know only some of the runs.  In
  * these cases, RLOCK_HISTORY is ignored. */
 static int
-require_one_server_for_history(struct config *cfg, struct fault *fault)
+refuse_or_disable_history(struct config *cfg, struct fault *fault)
 {
 	const char *what = find_option_needing_history(cfg);
 	bool local = cfg->endpoint.kind == ENDPOINT_LOCAL;
@@ -283,7 +283,8 @@ require_one_server_for_history(struct config *cfg, struct fault *fault)
 
 /* Several servers are independent of each other: none of them knows which slots,
  * shared locks or fencing tokens another one has granted.  So some options can't
- * be used with them. */
+ * be used with them.  This also refuses a local: URL among the servers, different database numbers,
+ * and a server that is given twice. */
 static int
 check_several_servers(const struct config *cfg, struct fault *fault)
 {
@@ -381,18 +382,18 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 	    (check_keys(cfg, fault) == -1 ||
 		(cfg->shard_arg != NULL &&
 		    apply_and_check_shard(cfg, fault) == -1) ||
-		join_key_names(cfg, fault) == -1))
+		set_lock_name_for_log(cfg, fault) == -1))
 		return -1;
-	if (check_ttl_and_min_hold(cfg, fault) == -1 ||
+	if (complete_ttl_and_check_min_hold(cfg, fault) == -1 ||
 	    check_supersede(cfg, fault) == -1 ||
 	    check_token(cfg, fault) == -1 ||
-	    check_periodic_job_options(cfg, fault) == -1)
+	    check_and_complete_job_options(cfg, fault) == -1)
 		return -1;
 	if (cfg->verb == VERB_RUN && set_command_to_run(cfg, fault) == -1)
 		return -1;
 	if (config_complete_servers(cfg, fault) == -1 ||
 	    check_tls(cfg, fault) == -1 ||
-	    require_one_server_for_history(cfg, fault) == -1 ||
+	    refuse_or_disable_history(cfg, fault) == -1 ||
 	    check_several_servers(cfg, fault) == -1)
 		return -1;
 	return check_options_needing_server(cfg, fault);

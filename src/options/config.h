@@ -158,8 +158,8 @@ int config_add_key(struct config *cfg, const char *key);
  * --history and --fence apply only to the first one. */
 void config_copy_for_lock(const struct config *cfg, int i, struct config *copy);
 
-/* Frees what check_options_and_complete and endpoint_parse have allocated.  Other strings
- * belong to argv and the environment. */
+/* Frees the memory that *cfg owns: the servers with their passwords, and the owned_... fields.
+ * Other strings belong to argv and the environment. */
 void config_free(struct config *cfg);
 
 /*

@@ -10,8 +10,8 @@
 #include "util/fault.h"
 #include "options/config.h"
 
-/* Replaces ep->password, which comes from the URL, by that of --password-file.  If there is neither,
- * uses $REDISCLI_AUTH.  Returns 0, or -1 and a fault. */
+/* Replaces ep->password, which comes from the URL, by that of --password-file.  If there is
+ * neither, uses $REDISCLI_AUTH.  Returns 0, or -1 and a fault. */
 int password_choose(const struct config *cfg, struct endpoint *ep, struct fault *fault);
 
 /* Reads the first line of the file into a new string.  Returns 0, or -1 with a

@@ -30,7 +30,7 @@ describe_holder(const char *token, size_t len, bool with_time, char *out,
 		    f.note[0] != '\0' ? ", " : "");
 	known = pid[0] != '\0' || f.note[0] != '\0';
 	if (with_time)
-		text_format_time(f.started_ms, when, sizeof(when));
+		text_format_local_time(f.started_ms, when, sizeof(when));
 	snprintf(out, cap, "%s%s%s%s%s%s%s%s%s%s",
 	    f.min_hold ? "--min-hold, after a run by " : "",
 	    f.user[0] != '\0' ? f.user : "somebody",

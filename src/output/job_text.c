@@ -53,7 +53,7 @@ job_text_put_history_line(struct buf *out, size_t columns,
 	if (run->status >= 0)
 		snprintf(status, sizeof(status), "%" PRId64, run->status);
 	snprintf(line, sizeof(line), "%-19s  %9s  %9s  %4s  %-11s  %s",
-	    text_format_time(run->acquired_ms, when, sizeof(when)),
+	    text_format_local_time(run->acquired_ms, when, sizeof(when)),
 	    format_duration_if_known(run->wait_ms, waited),
 	    format_duration_if_known(run->run_ms, ran), status, run->outcome,
 	    who);
@@ -73,7 +73,8 @@ job_text_summarize_run(const struct job_run *run, char *out, size_t cap)
 	else
 		snprintf(how, sizeof(how), "%s", run->outcome);
 	snprintf(out, cap, "%s, %s, %s",
-	    text_format_time(run->acquired_ms, when, sizeof(when)), how, who);
+	    text_format_local_time(run->acquired_ms, when, sizeof(when)), how,
+	    who);
 }
 
 static void
@@ -149,7 +150,7 @@ job_text_put_overdue_line(struct buf *out, const char *key, size_t width,
 	    status_format_duration(get_time_since_success(s), late),
 	    status_format_duration(s->job.overdue_after_ms, allowed),
 	    s->job.succeeded ?
-		text_format_time(last->ended_ms, when, sizeof(when)) :
+		text_format_local_time(last->ended_ms, when, sizeof(when)) :
 		"never",
 	    s->job.succeeded ? ", " : "", s->job.succeeded ? who : "");
 	list_text_put_line(out, line, columns);

@@ -276,7 +276,7 @@ message_format_already_done(struct fault *shown, const char *option,
 	    sizeof(who));
 	fault_set(shown, FAULT_NONE, 0,
 	    "skipped (%s): already done at %s by %s", option,
-	    text_format_time(marker.ended_ms, when, sizeof(when)), who);
+	    text_format_local_time(marker.ended_ms, when, sizeof(when)), who);
 }
 
 void

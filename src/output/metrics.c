@@ -23,7 +23,8 @@
 #include "output/metrics_text.h"
 
 #define FILE_MAX_BYTES (16 * 1024 * 1024)
-/* Values are kept in thousandths.  So this is 1 in a counter, and a time in ms is in seconds. */
+/* Values are stored in thousandths, so adding ONE raises a counter by 1.  A time is stored in ms,
+ * and so appears in the file in seconds. */
 #define ONE INT64_C(1000)
 #define LOCK_TRIES 200
 #define LOCK_PAUSE_NS 10000000
@@ -116,8 +117,8 @@ put_key_label(struct buf *out, const char *key)
 	buf_puts(out, "\"");
 }
 
-/* Adds n to the counter that has the lock's label, `key`, and also the label NAME="VALUE".  If n is
- * 0, this only makes sure that the file has a line for the counter. */
+/* Adds n to the counter with the labels key="KEY",NAME="VALUE".  `key` is the whole first label.
+ * If n is 0, this only makes sure that the file has a line for the counter. */
 static void
 add_to_labeled_counter(struct metrics_text *s, enum metric metric,
     const char *key, const char *name, const char *value, int64_t n)

@@ -57,7 +57,7 @@ append_sample(struct metrics_text *s, size_t def, const char *labels,
 
 /* Returns a pointer to the value, in thousandths, of the metric s->defs[def] with these labels.
  * A missing value is added as 0.  If there is no memory for that, this marks s as failed, and
- * returns a pointer to a value that is never used.  `labels` is NULL if the caller had no memory. */
+ * returns a pointer to an unused value.  `labels` is NULL if the caller had no memory. */
 int64_t *
 metrics_text_find_or_add(struct metrics_text *s, size_t def, const char *labels)
 {

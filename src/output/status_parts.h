@@ -17,7 +17,8 @@
  * needs room for 32 bytes.  Returns out. */
 const char *status_format_duration(int64_t ms, char *out);
 
-/* Returns a text such as "free", "exclusive" or "4 slots": a constant, or written to out[cap]. */
+/* Returns a text such as "free", "exclusive" or "4 slots".  Only "N slots" is written to out, so
+ * the caller must use the return value. */
 const char *status_describe_mode(const struct lock_status *s, char *out,
     size_t cap);
 

@@ -18,7 +18,8 @@
 /* A line has 79 columns, and its label, such as "  holder   ", takes 11 of them. */
 #define TEXT_WIDTH (79 - 11)
 
-/* Writes a duration such as "27.4 s" to out[32], or "no expiry" if ms is negative.  Returns out. */
+/* Writes a duration such as "27.4 s", or "no expiry" if ms is negative.  out needs room for 32
+ * bytes.  Returns out. */
 const char *
 status_format_duration(int64_t ms, char *out)
 {
@@ -171,7 +172,7 @@ put_success(struct buf *out, const char *head, const struct once_marker *m)
 	char who[DESCRIPTION_MAX], when[32], took[32], line[120];
 
 	holder_text_describe(m->token, strlen(m->token), who, sizeof(who));
-	text_format_time(m->ended_ms, when, sizeof(when));
+	text_format_local_time(m->ended_ms, when, sizeof(when));
 	snprintf(line, sizeof(line), "%s%safter %s, by", when,
 	    when[0] == '\0' ? "" : ", ",
 	    status_format_duration(m->run_ms, took));

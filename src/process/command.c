@@ -393,7 +393,7 @@ command_pause_again(struct command *c)
 
 /* Repeats the pause if the command is paused, and checks whether its processes have ended. */
 static void
-command_on_pause_again(void *arg)
+command_repeat_pause_and_reap(void *arg)
 {
 	command_pause_again(arg);
 	command_handle_sigchld(arg);
@@ -434,7 +434,8 @@ command_init(struct command *c, struct loop *loop, struct front *front,
 		    .lent = &front->memory->terminal_lent } };
 	loop_timer_init(&c->leave_group_timer, leave_command_group, c);
 	loop_timer_init(&c->kill_timer, command_on_kill_time, c);
-	loop_timer_init(&c->pause_again_timer, command_on_pause_again, c);
+	loop_timer_init(&c->pause_again_timer, command_repeat_pause_and_reap,
+	    c);
 	c->kill_timer.urgent = true;
 }
 

@@ -112,6 +112,7 @@ void command_handle_sigchld(struct command *c);
  * Pass a signal on to the command.  Returns whether this signal asks a program to end (SIGHUP,
  * SIGINT, SIGQUIT or SIGTERM).  After such a signal, rlock also sends SIGCONT, since a suspended
  * process could not react.  But it does not do that while rlock has paused the command.
+ * Passing on SIGCONT is the same as calling command_resume.
  */
 bool command_signal(struct command *c, int signal);
 

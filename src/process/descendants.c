@@ -295,7 +295,7 @@ descendants_pause(struct descendants_paused *paused)
 
 /* Is any descendant other than the process `except` suspended, for example by SIGSTOP? */
 bool
-descendants_has_suspended(pid_t except)
+descendants_any_is_suspended(pid_t except)
 {
 	const struct descendants_paused none = { 0 };
 	struct process_table t = { 0 };

@@ -52,6 +52,6 @@ int descendants_pause(struct descendants_paused *paused);
 void descendants_resume(struct descendants_paused *paused);
 
 /* Is any descendant other than the process `except` suspended, by rlock or by anybody else? */
-bool descendants_has_suspended(pid_t except);
+bool descendants_any_is_suspended(pid_t except);
 
 #endif

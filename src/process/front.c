@@ -227,8 +227,8 @@ front_on_message_from_worker(void *arg, short revents)
 	(void)revents;
 	if (recvmsg(f->fd, prepare_msghdr(&e, &message), MSG_CMSG_CLOEXEC) !=
 	    sizeof(message))
-		/* The kernel has no memory for the message.  Stop reading: SIGCHLD still
-		 * tells when the worker ends. */
+		/* Reading has failed, for example because the kernel has no memory.  Stop
+		 * reading: SIGCHLD still tells when the worker ends. */
 		loop_watch_remove(f->loop, &f->watch);
 	else if (message.kind == REQUEST_READ_KILL_AT)
 		front_check_kill_time(f);

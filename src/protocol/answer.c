@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * answer: turns a server's reply into a struct answer.  The scripts that acquire, renew or release
- * a lock reply with an array that begins with a result code, such as VERDICT_OK.  The comment at the
- * top of each script in src/scripts describes the other elements.
+ * a lock reply with an array that begins with a result code, such as VERDICT_OK.  The comment at
+ * the top of each script in src/scripts describes the other elements.
  */
 #include "protocol/answer.h"
 
@@ -12,7 +12,7 @@
 #include "util/parse.h"
 #include "protocol/script.h"
 
-/* Does the operation run acquire.lua?  The short acquire_fast.lua does not count. */
+/* Does the operation run acquire.lua or acquire_job.lua, and not the short acquire_fast.lua? */
 static bool
 uses_full_acquire_script(enum lock_op op)
 {
@@ -91,7 +91,7 @@ answer_set_busy(struct answer *answer, const char *token, int64_t left_ms)
 }
 
 /* Read {HELD, holder, ms left, rank, ticket}; the rank is the number of waiters ahead.  Only
- * acquire.lua returns all of these. */
+ * acquire.lua and acquire_job.lua return all of these. */
 static void
 read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
     struct answer *answer)

@@ -48,10 +48,7 @@ lock_status_set_mode(struct lock_status *s, const char *kind)
 	return 0;
 }
 
-/* Does the reply have the 12 values of scripts/status.lua?  They are: 0 the kind of lock, 1 the
- * Redis type of its key, 2 ms until the key expires, 3 the holders, 4 the length of the queue,
- * 5 the waiters, 6 the marker of --once, 7 ms until the marker expires, 8 the fencing token, 9 the
- * server's time, 10 the last success for --every, 11 the runs of --history. */
+/* Does this one value of a reply have the given form? */
 static bool
 has_form(const struct reply *reply, enum form form)
 {
@@ -107,8 +104,8 @@ is_status_reply(const struct reply *r)
 	/* A holder has a token, a time until its lease expires, and a slot. */
 	static const enum form holder[] = { FORM_TEXT, FORM_TIME_LEFT,
 		FORM_SLOT };
-	/* A waiter has the kind of lock that it wants, the length of its lease, a token, and whether
-	 * it is subscribed to the Pub/Sub channel on which the server notifies it. */
+	/* A waiter has the kind of lock that it wants, the length of its lease, a token, and
+	 * whether it is subscribed to the Pub/Sub channel on which the server notifies it. */
 	static const enum form waiter[] = { FORM_TEXT, FORM_NUMBER, FORM_TEXT,
 		FORM_NUMBER };
 	/* A run has a text that describes it, and the time at which it got the lock. */

@@ -35,7 +35,8 @@ enum refusal {
 				   can't share, so this run would wait forever */
 	REFUSAL_WRONG_TYPE = 78, /* a key has data of another type.  But any string in the lock's
 				   main key counts as a holder (VERDICT_HELD) */
-	REFUSAL_OTHER_KIND = 79	/* this run's -j differs from the holder's or first waiter's */
+	REFUSAL_OTHER_KIND = 79	/* this run asks for another number of slots (-j) than the holder
+				   or the first waiter, or only one of the two uses slots */
 };
 
 extern const char script_acquire_fast[];

@@ -47,7 +47,7 @@ struct conn_handlers {
 	 * may have carried them out all the same, as another user or in another database.
 	 */
 	void	(*login)(void *arg, struct conn *c, const struct fault *fault);
-	/* Connecting has failed, or the connection broke.  The caller must still call conn_close. */
+	/* Connecting has failed, or the connection broke.  You must still call conn_close. */
 	void	(*failed)(void *arg, struct conn *c, const struct fault *fault);
 };
 

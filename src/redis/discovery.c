@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * discovery: finds the address of the server that has the lock, by asking Sentinels or the nodes of
- * a cluster.  Both are called hosts here.
+ * discovery: finds the address of the server that has the lock, by asking Sentinels or the servers
+ * of a cluster.  Both are called hosts here.
  *
  * Their answer may be out of date.  So after connecting to a server that a Sentinel has named,
- * redis/login checks that it is the primary.  A cluster needs no such check: the wrong node answers
- * a request with an error.
+ * redis/login checks that it is the primary.  A cluster needs no such check: the wrong server
+ * answers a request with an error.
  */
 #include "redis/discovery.h"
 
@@ -39,7 +39,7 @@ struct discovery {
 	struct loop *loop;
 	const struct endpoint *url;
 	struct discovery_hosts *more_hosts;
-	/* An answer can name Sentinels or nodes that are not in the URL.  more_hosts lists those
+	/* An answer can name Sentinels or servers that are not in the URL.  more_hosts lists those
 	 * that an earlier discovery has found.  new_hosts collects those that are found now, and
 	 * replaces more_hosts at the end. */
 	struct discovery_hosts new_hosts;
@@ -164,7 +164,7 @@ is_same_host(const struct endpoint_host *one, const char *host, int port)
 }
 
 /* Find the primary that stores the keys of this hash slot.  `slots` is the reply to CLUSTER SLOTS:
- * {{first slot, last slot, primary, replica...}, ...}, where each node is {host, port, ...}. */
+ * {{first slot, last slot, primary, replica...}, ...}, where each server is {host, port, ...}. */
 static const struct reply *
 find_primary_of_hash_slot(const struct reply *slots, int slot)
 {
@@ -208,16 +208,17 @@ remember_host(const struct asked_host *a, const struct reply *host_reply,
 
 /* Add the primaries and replicas in the reply to CLUSTER SLOTS to new_hosts. */
 static void
-remember_nodes(const struct asked_host *a, const struct reply *slots)
+remember_cluster_servers(const struct asked_host *a, const struct reply *slots)
 {
-	const struct reply *range, *node;
+	const struct reply *range, *address;
 	size_t i, k;
 
 	for (i = 0; i < reply_count(slots); i++) {
 		range = reply_at(slots, i);
 		for (k = 2; k < reply_count(range); k++) {
-			node = reply_at(range, k);
-			remember_host(a, reply_at(node, 0), reply_at(node, 1));
+			address = reply_at(range, k);
+			remember_host(a, reply_at(address, 0),
+			    reply_at(address, 1));
 		}
 	}
 }
@@ -268,7 +269,7 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 	if (d->key != NULL) {
 		found =
 		    find_primary_of_hash_slot(reply, keys_cluster_slot(d->key));
-		remember_nodes(a, reply);
+		remember_cluster_servers(a, reply);
 	}
 	if (reply_count(found) == 0)
 		give_up_host(a, FAULT_UNAVAILABLE,

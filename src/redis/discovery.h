@@ -2,7 +2,7 @@
 /*
  * discovery: finds out the address of the server that has the lock.  It asks Sentinels, which
  * are programs that watch the servers, for the address of the primary.  In a cluster, it asks
- * the nodes which of them has the key of the lock.  Sources: "High availability with Redis
+ * its servers which of them has the key of the lock.  Sources: "High availability with Redis
  * Sentinel", guidelines for clients; the documentation of CLUSTER SLOTS.
  */
 #ifndef RLOCK_DISCOVERY_H
@@ -19,7 +19,7 @@
 struct discovery;
 
 /*
- * Sentinels or nodes that are not in the URL, but that other Sentinels or nodes have
+ * Sentinels or servers that are not in the URL, but that other Sentinels or servers have
  * named in their last answers.  They can be asked, too: the URL may name a single host,
  * and that host may fail later.  Set the struct to zero before the first use.
  */
@@ -44,7 +44,7 @@ typedef void (*discovery_fn)(void *arg, const char *host, int port,
  * given one.  The discovery is freed before that call.  If the answers have named hosts that are
  * not in the URL, these hosts replace the contents of *more_hosts.
  *
- * In a cluster, key is the key of the lock, and fn gets the address of the node that has this
+ * In a cluster, key is the key of the lock, and fn gets the address of the server that has this
  * key.  If key is NULL, the hosts are Sentinels.  tls is NULL for a connection without TLS.
  * conn_name is the name of the connections in CLIENT LIST.  All pointers have to outlive the
  * discovery.  Returns NULL and a fault if there is no memory.
@@ -58,8 +58,8 @@ struct discovery *discovery_start(struct loop *loop, const struct endpoint *url,
 void discovery_cancel(struct discovery *d);
 
 /* Read a host and a port from the answer of a Sentinel or a cluster.  A server of a cluster may not
- * know its own address; then asked_host is used, the host that has sent the answer.  For a Sentinel,
- * asked_host is NULL.  Returns 0, or -1 if the address is not valid. */
+ * know its own address; then asked_host is used, the host that has sent the answer.  For a
+ * Sentinel, asked_host is NULL.  Returns 0, or -1 if the address is not valid. */
 #define DISCOVERY_HOST_MAX 256
 int discovery_read_address(const struct reply *host_reply,
     const struct reply *port_reply, const char *asked_host,

@@ -22,9 +22,9 @@
 #include "local/hoststatus.h"
 #include "redis/local_watch.h"
 
-/* While the kernel reports each change of the lock file, a waiter need not poll.  But waiters
- * do poll a lock that has no expiry time, and a local lock has none.  So the answer pretends that
- * the lock expires after this time. */
+/* A waiter polls if the lock has no expiry time, and a local lock has none.  But if the kernel
+ * reports each change of the lock file, polling is not needed.  Then the answer pretends that the
+ * lock expires after this time, so that the waiter asks less often. */
 #define WATCHED_LEFT_MS (60 * 60 * 1000)
 
 struct local_server {

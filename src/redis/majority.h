@@ -30,7 +30,8 @@ int majority_size(int servers);
 enum vote majority_result_of_acquire(const enum vote *votes, int count);
 
 /* Was the lock renewed (VOTE_OK), or is it lost (VOTE_HELD, VOTE_FREE)?  It is lost only if this
- * run would lack a majority even with all the servers that have failed or not answered. */
+ * run would lack a majority even with all the servers that have failed or not answered.  If neither
+ * is known, the result is VOTE_OPEN while answers are missing, and then VOTE_UNREACHABLE. */
 enum vote majority_result_of_renew(const enum vote *votes, int count);
 
 /*

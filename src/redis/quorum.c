@@ -21,7 +21,7 @@
 /* Count the votes right after a renewal or release has begun.  If no server has granted the lock,
  * no request was sent, so no answer will arrive to end the round. */
 static void
-quorum_count_initial_votes(void *arg)
+quorum_on_round_timer(void *arg)
 {
 	struct quorum *q = arg;
 
@@ -242,7 +242,7 @@ quorum_new(struct loop *loop, const struct config *cfg, const char *conn_name,
 		return NULL;
 	}
 	q->loop = loop;
-	loop_timer_init(&q->round_timer, quorum_count_initial_votes, q);
+	loop_timer_init(&q->round_timer, quorum_on_round_timer, q);
 	loop_timer_init(&q->rival_timer, quorum_acquire_after_rival_released,
 	    q);
 	for (; q->count < cfg->server_count; q->count++) {
@@ -341,12 +341,13 @@ quorum_has_sent_anything(const struct quorum *q)
 }
 
 /* With a single server: a request for the lock that has no answer yet may still be granted.  So
- * send a release after it.  The fast script is short, to get through even if rlock exits. */
+ * send LOCK_RELEASE_FAST after it.  Its script is short, so it is likely to arrive even if rlock
+ * exits. */
 void
 quorum_release_fast_if_unanswered(struct quorum *q, const struct lock *lock)
 {
 	/* With several servers, there is nothing to do here: the caller asks for a release next,
-	 * and quorum then sends the fast script by itself to each server that has not answered. */
+	 * and ask_to_release then sends LOCK_RELEASE_FAST to each server that has not answered. */
 	if (q->count == 1)
 		server_release_fast_if_unanswered(q->servers[0].server, lock);
 }

@@ -274,7 +274,7 @@ quorum_on_server_answer(void *arg, const struct answer *answer)
 		if (answer->verdict == VERDICT_ERROR &&
 		    answer->fault.code != FAULT_UNAVAILABLE)
 			note_refusal(s, &answer->fault, false);
-		quorum_count_status_vote(s, answer);
+		quorum_cast_status_vote(s, answer);
 		return;
 	}
 	if (s->outside_round) {
@@ -339,7 +339,7 @@ quorum_on_server_failed(void *arg, enum server_failure why,
 	if (!q->asking)
 		return;
 	if (q->round == ROUND_STATUS)
-		quorum_count_status_vote(s, NULL);
+		quorum_cast_status_vote(s, NULL);
 	else
 		quorum_end_round_if_decided(q);
 }

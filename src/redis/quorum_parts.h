@@ -120,7 +120,7 @@ void quorum_acquire_after_rival_released(void *arg);
 void quorum_end_round_if_decided(struct quorum *q);
 
 /* The result of the round, or VOTE_OPEN if more votes are needed.  Always VOTE_OPEN in
- * ROUND_STATUS, whose votes quorum_count_status_vote counts. */
+ * ROUND_STATUS, whose votes quorum_cast_status_vote counts. */
 enum vote quorum_count_votes(const struct quorum *q);
 
 /* Report to the caller of quorum_ask, through handlers->failed, that the round has failed. */
@@ -129,6 +129,6 @@ void quorum_report_failure(struct quorum *q, enum server_failure why);
 /* quorum_status.c: count this server's answer to LOCK_STATUS as its vote, and end the round if
  * the result is decided.  If the request has failed, answer is NULL, and the caller has already
  * set *quorum_vote_of(s). */
-void quorum_count_status_vote(struct quorum_server *s, const struct answer *answer);
+void quorum_cast_status_vote(struct quorum_server *s, const struct answer *answer);
 
 #endif

@@ -42,7 +42,7 @@ finish_status_if_all_voted(struct quorum *q)
 
 /* Count server s's answer, and report the status once it is known.  answer is NULL if s failed. */
 void
-quorum_count_status_vote(struct quorum_server *s, const struct answer *answer)
+quorum_cast_status_vote(struct quorum_server *s, const struct answer *answer)
 {
 	struct quorum *q = s->quorum;
 	int i, same = 0;

@@ -233,7 +233,8 @@ start_lookup(struct resolve *r, int family)
 		error = errno;
 	else if ((error = pthread_attr_init(&attr)) == 0) {
 		pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-		/* The thread inherits the signal mask, so it takes no signals from the loop. */
+		/* The loop has blocked the signals that it reads, and the thread inherits that
+		 * mask.  So these signals are never delivered to the thread. */
 		error = pthread_create(&thread, &attr, lookup_thread, lookup);
 		pthread_attr_destroy(&attr);
 	}

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * server_redirect: finds the server again after a failover, or after the lock has moved
- * to another node of a cluster.
+ * to another server of a cluster.
  */
 #include "redis/server_parts.h"
 
@@ -10,10 +10,10 @@
 
 #include "redis/redirect_error.h"
 
-/* After more redirects in a row than this, the nodes probably redirect in a loop. */
+/* After more redirects in a row than this, the servers probably redirect in a loop. */
 #define REDIRECTS_MAX 5
 
-/* Each Sentinel or node has at most this long to say which server is responsible for the lock. */
+/* Each Sentinel or server has at most this long to say which server is responsible for the lock. */
 #define DISCOVERY_MAX_MS 1000
 
 /* Use this address for all new connections.  If host is "", only the port changes.  Returns 0, or
@@ -49,15 +49,15 @@ ask_at_address(struct server *s, const char *host, int port,
 		server_report_failure(s, SERVER_NOT_CONNECTED, &s->start_fault);
 		return;
 	}
-	/* While the cluster is moving the lock's keys, their new node redirects a question back
-	 * to the old node, unless the command ASKING comes first. */
+	/* While the cluster is moving the lock's keys, their new server redirects a question back
+	 * to the old server, unless the command ASKING comes first. */
 	if (send_asking_first)
 		(void)conn_send(s->current, &ask, 0);
 	if (server_send_question(s) == -1)
 		server_report_failure(s, SERVER_NOT_CONNECTED, &s->start_fault);
 }
 
-/* A node of the cluster has answered that `to` is responsible for the lock's keys: ask there. */
+/* A server of the cluster has answered that `to` is responsible for the lock's keys: ask there. */
 static void
 follow_redirect(struct server *s, const struct redirect *to)
 {
@@ -75,7 +75,7 @@ follow_redirect(struct server *s, const struct redirect *to)
 	server_report_failure(s, SERVER_NOT_CONNECTED, &fault);
 }
 
-/* If the reply names another node of the cluster, send the request there.  If it says that the
+/* If the reply names another server of the cluster, send the request there.  If it says that the
  * server is a read-only replica, disconnect and report a failure.  Returns false for any other
  * reply, which the caller then has to handle. */
 bool

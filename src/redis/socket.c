@@ -92,7 +92,8 @@ cancel_attempts_and_lookup(struct socket *s)
 	s->resolve = NULL;
 }
 
-/* This attempt has connected: keep its socket, and close the others. */
+/* This attempt has connected: keep its socket, close the others, and cache the addresses for the
+ * next connection. */
 static void
 keep_connected_attempt(struct socket *s, struct attempt *a)
 {
@@ -207,7 +208,7 @@ start_next_attempt(struct socket *s)
 			    system_now_plus(HEAD_START_MS));
 		return;
 	}
-	/* All attempts have failed.  Let the timer report that: no handler may be called before
+	/* If all attempts have failed, let the timer report that: no handler may be called before
 	   socket_open returns. */
 	if (count_open_attempts(s) == 0 && s->resolve == NULL)
 		loop_timer_set(s->loop, &s->timer, system_now());

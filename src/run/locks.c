@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * locks: keeps the locks of a run renewed, and releases them.  locks_wait.c acquires them.
+ * locks: renews the locks of a run, and releases them.  locks_wait.c acquires them.
  */
 #include "run/locks_parts.h"
 
@@ -371,7 +371,7 @@ locks_last_failed_lease(const struct locks *l)
 
 /* The log whose lines name only the lock that was most recently lost or in doubt. */
 const struct log *
-locks_last_failed_log(const struct locks *l)
+locks_log_of_last_failed_lock(const struct locks *l)
 {
 	return &l->affected->cfg.log;
 }

@@ -3,8 +3,8 @@
  * locks: acquires, holds and releases the locks of a run, or of --acquire.  Each -k names one
  * lock.
  *
- * The locks are acquired one after the other, in the byte order of their names.  So two runs can
- * never wait for each other.  While rlock waits for one lock, it renews those that it already
+ * The locks are acquired one after the other, in the byte order of their names.  So two runs
+ * cannot deadlock.  While rlock waits for one lock, it renews the locks that it already
  * holds.  If one of these is lost, rlock releases all of them and begins again.  After all locks
  * were acquired, losing one of them counts as losing them all.
  *
@@ -94,6 +94,6 @@ struct lease_times locks_earliest_times(const struct locks *l);
 const struct lease *locks_last_failed_lease(const struct locks *l);
 
 /* The log for messages about that same lock.  Its lines begin with the name of this lock alone. */
-const struct log *locks_last_failed_log(const struct locks *l);
+const struct log *locks_log_of_last_failed_lock(const struct locks *l);
 
 #endif

@@ -53,7 +53,7 @@ locks_start_over(struct locks *l, const struct fault *why)
 	if (l->start_over || !l->waiting)
 		return;
 	l->start_over = true;
-	message_lost_while_waiting(locks_last_failed_log(l), why);
+	message_lost_while_waiting(locks_log_of_last_failed_lock(l), why);
 	waiter_cancel(get_awaited_lock(l)->waiter);
 }
 
@@ -75,14 +75,14 @@ copy_grant_to_outcome(struct outcome *o, const struct lock *lock)
  * `acquired` if all are held.  But release all locks if too few replicas have confirmed this one
  * (--replicas), if another lock was lost, or if a signal has ended the wait. */
 static void
-hold_and_request_next(struct one_lock *one, bool replicas_failed)
+hold_and_continue_or_release(struct one_lock *one, bool replicas_failed)
 {
 	struct locks *l = one->all;
 	int fd = quorum_get_lock_file_fd(one->client.quorum);
 
-	/* A local: lock lasts while its file is open.  Let the front keep the file open, too, so
-	 * that the lock stays held if the worker is killed.  This cannot be done earlier, since
-	 * somebody may replace the file during the wait. */
+	/* With the URL "local:", the lock is held as long as its file is open.  Let the front keep
+	 * the file open, too, so that the lock stays held if the worker is killed.  This cannot be
+	 * done earlier, since somebody may replace the file during the wait. */
 	if (l->front != NULL && fd != -1)
 		front_keep_file_open(l->front, fd);
 	l->waiting = false;
@@ -110,10 +110,10 @@ locks_on_replicas_result(void *arg, const struct fault *fault)
 		o->kind = OUTCOME_ERROR;
 		o->fault = *fault;
 	}
-	hold_and_request_next(one, fault != NULL);
+	hold_and_continue_or_release(one, fault != NULL);
 }
 
-/* The wait for this lock has ended.  Note in the outcome how long rlock has waited, and for whom. */
+/* The wait for this lock has ended.  Note in the outcome how long rlock waited, and for whom. */
 static void
 note_end_of_wait(struct one_lock *one)
 {
@@ -151,7 +151,7 @@ locks_on_acquired(void *arg, int64_t sent_at)
 		replicas_start_waiting(&one->replicas, cfg, one->client.quorum,
 		    &one->client.lock, locks_on_replicas_result, one);
 	else
-		hold_and_request_next(one, false);
+		hold_and_continue_or_release(one, false);
 }
 
 /* This lock was not acquired, so release the locks that rlock already holds. */

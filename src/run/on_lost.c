@@ -26,7 +26,7 @@ handle_renewal(struct worker *w)
 	if (w->state == WORKER_PAUSED) {
 		if (w->pause_timer.at != TIME_NEVER)
 			message_resuming_command(
-			    locks_last_failed_log(w->locks));
+			    locks_log_of_last_failed_lock(w->locks));
 		worker_resume_command(w);
 	} else if (w->state != WORKER_RELEASING)
 		worker_set_front_kill_time(w);
@@ -42,7 +42,7 @@ pause_while_in_doubt(struct worker *w)
 	    system_time_plus(locks_earliest_times(w->locks).expires_at,
 		w->cfg->kill_after_ms);
 
-	message_pausing_command(locks_last_failed_log(w->locks),
+	message_pausing_command(locks_log_of_last_failed_lock(w->locks),
 	    lease_not_renewed_reason(locks_last_failed_lease(w->locks)));
 	front_set_kill_time(w->front, system_time_plus(until, FRONT_AFTER_MS));
 	w->state = WORKER_PAUSED;
@@ -77,12 +77,12 @@ worker_handle_loss(struct worker *w, bool certain)
 	    (warn && w->state == WORKER_STOPPING))
 		return;
 	if (w->outcome->kind != OUTCOME_LOST && certain)
-		message_lost(locks_last_failed_log(w->locks),
+		message_lost(locks_log_of_last_failed_lock(w->locks),
 		    &w->outcome->fault,
 		    lease_get_facts(locks_last_failed_lease(w->locks))->holder,
 		    !warn);
 	else if (w->outcome->kind != OUTCOME_LOST)
-		message_lock_in_doubt(locks_last_failed_log(w->locks),
+		message_lock_in_doubt(locks_log_of_last_failed_lock(w->locks),
 		    &w->outcome->fault,
 		    lease_not_renewed_reason(locks_last_failed_lease(w->locks)),
 		    !warn);
@@ -95,7 +95,7 @@ worker_handle_loss(struct worker *w, bool certain)
 	}
 	w->outcome->kind = OUTCOME_LOST;
 	if (w->state == WORKER_RUNNING)
-		worker_stop_command(w, locks_last_failed_log(w->locks),
+		worker_stop_command(w, locks_log_of_last_failed_lock(w->locks),
 		    certain ? "the lock is lost" : "the lock is in doubt",
 		    at < kill_at ? at : kill_at);
 	else
@@ -125,7 +125,7 @@ handle_loss_found_at_release(struct worker *w)
 	if (o->kind == OUTCOME_LOST || o->kind == OUTCOME_ERROR ||
 	    w->skip_loss_message)
 		return;
-	message_lost(locks_last_failed_log(w->locks), &o->fault,
+	message_lost(locks_log_of_last_failed_lock(w->locks), &o->fault,
 	    lease_get_facts(locks_last_failed_lease(w->locks))->holder, false);
 	if (w->cfg->on_lost == ON_LOST_WARN)
 		o->went_on_after_loss = true;

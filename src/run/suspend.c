@@ -81,7 +81,7 @@ worker_handle_command_suspended(struct worker *w)
 	 * these signals suspend the child of su, and su then sends SIGSTOP to itself.  So SIGSTOP
 	 * counts, too, if a descendant is suspended. */
 	bool wants_terminal = signal == SIGTTIN || signal == SIGTTOU ||
-	    (signal == SIGSTOP && descendants_has_suspended(w->command.pid));
+	    (signal == SIGSTOP && descendants_any_is_suspended(w->command.pid));
 	bool had_terminal = terminal_take_back(&w->command.terminal);
 
 	if (wants_terminal && command_resume_with_terminal(&w->command))

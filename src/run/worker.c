@@ -154,7 +154,7 @@ worker_on_command_event(void *arg, enum command_event event)
 /* A process has sent SIGTERM or SIGINT to rlock, and the command got that signal, too.  Kill the
  * command if it does not end within --kill-after, or if a second signal comes. */
 static void
-escalate_to_sigkill(struct worker *w, int signal)
+kill_later_or_on_second_signal(struct worker *w, int signal)
 {
 	int64_t now = system_now();
 
@@ -192,7 +192,7 @@ pass_signal_to_command(struct worker *w, int signal, bool from_process)
 	if (command_signal(&w->command, signal))
 		w->outcome->interrupted = true;
 	if (from_process && (signal == SIGTERM || signal == SIGINT))
-		escalate_to_sigkill(w, signal);
+		kill_later_or_on_second_signal(w, signal);
 }
 
 /* rlock got a signal, which the front has passed on. */
@@ -289,7 +289,7 @@ worker_on_pause_timeout(void *arg)
 	worker_handle_loss(arg, false);
 }
 
-/* Returns the command's environment, which the caller has to free, or NULL if there is no memory. */
+/* Returns the command's environment, which the caller must free, or NULL if there is no memory. */
 static char **
 make_environment(const struct worker *w)
 {

@@ -11,8 +11,8 @@
 #include "process/command.h"
 #include "process/front.h"
 
-/* Do the whole run, and set *outcome to how it has ended.  `start` has the settings that the command
- * inherits from whoever started rlock, such as the blocked signals. */
+/* Do the whole run, and set *outcome to how it has ended.  `start` has the settings that the
+ * command inherits from whoever started rlock, such as the blocked signals. */
 void worker_main(const struct config *cfg, struct front *front,
     const struct command_start *start, struct outcome *outcome);
 

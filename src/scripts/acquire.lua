@@ -80,7 +80,7 @@ local function leave_queue()
 end
 
 -- Returns the answer OK.  With --fence, it first makes and stores a new fencing token.
-local function reply_acquired(slot)
+local function make_fence_and_reply_acquired(slot)
   local fence = ''
   if ARGV[6] == '1' then
     -- The fencing token is at least the current time.  So it grows even if the server has lost
@@ -114,17 +114,17 @@ if supersedes and tonumber(ticket) > newest_ticket then
   end
 end
 
-local member = find_member(token, ARGV[4])
+local member = find_member_if_holder(token, ARGV[4])
 if once == '1' and call('EXISTS', done_key) == 1 then
   local changed = leave_queue() or member
   if member then remove_holder(member, token, 0) end
-  grant_until_done(changed)
+  grant_to_waiters_in_steps(changed)
   return {DONE, call('GET', done_key)}
 end
 if member then
   renew_lease(member, ttl_ms)
   leave_queue()
-  return reply_acquired(get_slot(member))
+  return make_fence_and_reply_acquired(get_slot(member))
 end
 
 -- All users of a lock with N slots have to use the same N.  If somebody asks for another N, or
@@ -142,13 +142,13 @@ if clash then return clash end
 -- If an outer run of the caller holds the lock, the caller gets it at once, without waiting in the
 -- queue.  Otherwise there would be a deadlock: the waiters wait for the outer run, which waits for
 -- the caller.  But if the outer run holds a shared lock, the caller can't get it exclusively.  And
--- in a lock with slots, each run needs a slot of its own: the slot '-1' makes find_member ignore
--- the holders of slots.
+-- in a lock with slots, each run needs a slot of its own: the slot '-1' makes find_member_if_holder
+-- ignore the holders of slots.
 local outer_tokens = {}
 local nested_in_holder = false
 for outer_token in ARGV[5]:gmatch('%S+') do
   outer_tokens[outer_token] = true
-  nested_in_holder = nested_in_holder or find_member(outer_token, '-1')
+  nested_in_holder = nested_in_holder or find_member_if_holder(outer_token, '-1')
 end
 if nested_in_holder and lock_kind == 'x0' then
   -- PEXPIREAT comes first, although the key may not exist yet: if the Redis user lacks the
@@ -161,12 +161,12 @@ if nested_in_holder and lock_kind == 'x0' then
   end
   renew_lease(token, ttl_ms)
   leave_queue()
-  return reply_acquired(-1)
+  return make_fence_and_reply_acquired(-1)
 end
 if nested_in_holder and kind == 's0' then
   add_holder(kind, token, ttl_ms, -1)
   leave_queue()
-  return reply_acquired(-1)
+  return make_fence_and_reply_acquired(-1)
 end
 
 -- The caller would wait forever if it wants the lock exclusively while an outer run holds it
@@ -190,7 +190,7 @@ if is_new and not lock_kind and call('ZCARD', queue_key) == 0 and kind == 'x0'
   -- Renew as a test: if the Redis user lacks the permission to renew, the error comes now, and not
   -- when the command is already running.
   renew_lease(token, ttl_ms)
-  return reply_acquired(-1)
+  return make_fence_and_reply_acquired(-1)
 end
 
 if is_new then
@@ -235,8 +235,8 @@ end
 
 local slot, _, more = grant_to_waiters(entry, false)
 if slot then
-  if more then grant_until_done(true) end
-  return reply_acquired(slot)
+  if more then grant_to_waiters_in_steps(true) end
+  return make_fence_and_reply_acquired(slot)
 end
 
 -- grant_to_waiters has removed the dead waiters at the head of the queue.  If nobody holds the

@@ -36,10 +36,10 @@ last_asked = tonumber(last_asked or 0)
 -- it is half a period or more in the future: the server's clock must have been set back.
 if every_ms > 0 and asked_at < last_asked + every_ms / 2
   and last_asked < now + every_ms / 2 then
-  local member = find_member(token, ARGV[4])
+  local member = find_member_if_holder(token, ARGV[4])
   local changed = call('ZREM', queue_key, entry) == 1 or member
   if member then remove_holder(member, token, 0) end
-  grant_until_done(changed)
+  grant_to_waiters_in_steps(changed)
   return {DONE, marker}
 end
 

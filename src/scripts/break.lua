@@ -40,5 +40,5 @@ else
 end
 call('DEL', lock_key, nested_key)
 lock_kind = false
-answer[2] = grant_until_done(true) or 0
+answer[2] = grant_to_waiters_in_steps(true) or 0
 return answer

@@ -76,13 +76,13 @@ local function get_channel(token)
   return 'rlock:' .. token:sub(9, 40)
 end
 
--- The state of the lock.  read_lock sets both variables, and each change of the lock updates them.
--- lock_kind is the kind in which the lock is held, false if nobody holds it, or NOT_A_LOCK if its
--- key contains other data.  If the key is a string, it counts as an exclusive lock even if another
--- program has written it, and lock_value is that string.
+-- The state of the lock.  load_lock_state sets both variables, and each change of the lock updates
+-- them.  lock_kind is the kind in which the lock is held, false if nobody holds it, or NOT_A_LOCK
+-- if its key contains other data.  If the key is a string, it counts as an exclusive lock even if
+-- another program has written it, and lock_value is that string.
 local lock_kind, lock_value
 
-local function read_lock()
+local function load_lock_state()
   lock_kind = false
   local value, is_other_type = call_catching_wrongtype('GET', lock_key)
   if value then
@@ -166,7 +166,7 @@ end
 -- If the lock is held under this token, returns the token's member in the sorted set, or for
 -- an exclusive lock the token itself.  Otherwise returns nil or false.  slot is a number, '-1'
 -- for a kind without slots, or '?' if the slot is not known.
-local function find_member(token, slot)
+local function find_member_if_holder(token, slot)
   if not lock_kind or lock_kind == NOT_A_LOCK then return nil end
   if lock_kind == 'x0' then
     if lock_value == token or lock_has_nested_runs() and has_valid_lease(nested_key, token) then
@@ -235,4 +235,4 @@ local function renew_lease(member, ttl_ms)
   end
 end
 
-read_lock()
+load_lock_state()

@@ -89,7 +89,7 @@ end
 -- Returns how many clients have subscribed to the channel of the first waiter: 0 if the waiter has
 -- died.  If PUBSUB is missing or forbidden, this sends the waiter a message instead, since PUBLISH
 -- also returns the number.  If that fails, too, returns 0 and the server's error.
-local function count_subscribers(channel)
+local function count_subscribers_or_notify(channel)
   local reply = redis.pcall('PUBSUB', 'NUMSUB', channel)
   if not reply.err then return reply[2] end
   reply = redis.pcall('PUBLISH', channel, 'first:' .. format_integer(ms_until_free()))
@@ -122,7 +122,7 @@ local function grant_to_waiters(own_entry, changed)
     -- Remove a dead waiter even if the lock is not free.  Otherwise the next waiter would
     -- not learn that it is the first, and when to ask for the lock again.
     if token and entry ~= own_entry then
-      listeners, refused = count_subscribers(channel)
+      listeners, refused = count_subscribers_or_notify(channel)
     end
     -- If the server refuses to notify this waiter, nobody can tell whether it is alive.
     -- Without own_entry, stop here: the waiters will ask for the lock at intervals.  With
@@ -185,7 +185,7 @@ end
 -- Grants the lock to all waiters that can get it now, in up to 100 steps of STEP_WAITERS waiters.
 -- Normally a script does one step, and rlock sends a new request for the next.  This function is
 -- for cases in which no request follows, such as --break.  Returns the server's error, if any.
-local function grant_until_done(changed)
+local function grant_to_waiters_in_steps(changed)
   for _ = 1, 100 do
     local refused, more = try_grant_to_waiters(changed)
     if refused or not more then return refused end

@@ -34,7 +34,7 @@ local _, is_other_type = call_catching_wrongtype('ZREM', queue_key, ARGV[1])
 local _, _, _, token = parse_entry(ARGV[1])
 local other_holder = get_holder()
 local code = lock_kind and HELD or FREE
-local member = find_member(token, ARGV[2])
+local member = find_member_if_holder(token, ARGV[2])
 if member then
   code = OK
   local marker_ms = tonumber(ARGV[4])

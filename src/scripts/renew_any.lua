@@ -4,7 +4,7 @@
 --
 -- KEYS: 1 lock_key, the lock; 2 nested_key, the set of its holders if there are nested runs.
 --   Otherwise nested_key does not exist, and the caller leaves it out: while a Redis Cluster
---   moves a lock to another node, it refuses scripts that name a missing key.
+--   moves a lock to another server, it refuses scripts that name a missing key.
 -- ARGV: 1 the caller's token, 2 the TTL in ms, 3 the caller's slot: a number, -1 for none, or
 --   '?' if it is not known
 --
@@ -17,7 +17,7 @@
 nested_key = KEYS[2]
 if lock_has_nested_runs() and not nested_key then return {ASK_AGAIN} end
 
-local member = find_member(ARGV[1], ARGV[3])
+local member = find_member_if_holder(ARGV[1], ARGV[3])
 if member then
   renew_lease(member, tonumber(ARGV[2]))
   return {OK}

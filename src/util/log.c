@@ -32,7 +32,7 @@
  * process could merge with the timer's, and be lost.  SIGRTMAX itself is reserved by Valgrind. */
 #define INTERRUPT_SIGNAL (SIGRTMAX - 1)
 
-/* These two describe stderr, of which a process has only one. */
+/* This state is not in struct log, because all logs of a process write to the same stderr. */
 static int64_t paused_until = INT64_MIN; /* print nothing before this time */
 static bool progress_drawn; /* the terminal shows a line of log_show_progress */
 
@@ -117,7 +117,7 @@ log_on_timer_signal(int number, siginfo_t *info, void *context)
  * when it writes from the background.
  */
 static bool
-write_with_time_limit(timer_t timer, const char *line, size_t len)
+write_timed_and_delete_timer(timer_t timer, const char *line, size_t len)
 {
 	static const struct itimerspec every = { { 0, INTERRUPT_EVERY_NS },
 		{ 0, INTERRUPT_EVERY_NS } };
@@ -172,7 +172,7 @@ write_or_drop(const char *line, size_t len)
 	sigprocmask(SIG_SETMASK, &all, &old_mask);
 	sigaction(INTERRUPT_SIGNAL, &act, &old_act);
 	if (timer_create(CLOCK_MONOTONIC, &event, &timer) == 0)
-		written = write_with_time_limit(timer, line, len);
+		written = write_timed_and_delete_timer(timer, line, len);
 	sigaction(INTERRUPT_SIGNAL, &old_act, NULL);
 	sigprocmask(SIG_SETMASK, &old_mask, NULL);
 	if (signal_for_program)
@@ -180,8 +180,8 @@ write_or_drop(const char *line, size_t len)
 	return written;
 }
 
-/* Writes the line.  If stderr can't be written to, drops the line, and all others
- * for the next PAUSE_MS. */
+/* Erases the progress line, if there is one, and writes the line.  If stderr can't be written to,
+ * drops the line, and all others for the next PAUSE_MS. */
 static void
 write_or_pause_log(const char *line, size_t len)
 {

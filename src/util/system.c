@@ -87,7 +87,7 @@ system_random_bytes(void *out, size_t len)
 	return get_random_bytes(out, len, 0);
 }
 
-/* Returns a random number from 0 to bound - 1, or 0 if bound is 0.  It varies waiting times. */
+/* Returns a random number from 0 to bound - 1, or 0 if bound is 0. */
 uint32_t
 system_random_below(uint32_t bound)
 {

@@ -215,7 +215,7 @@ text_crc32(const void *data, size_t len)
 
 /* Writes a time in ms since 1970 as the local date and time, or "" if it is not valid. */
 const char *
-text_format_time(int64_t ms, char *out, size_t cap)
+text_format_local_time(int64_t ms, char *out, size_t cap)
 {
 	time_t s = (time_t)(ms / 1000);
 	struct tm tm;

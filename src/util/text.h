@@ -59,7 +59,7 @@ void text_free_secret(char *secret);
 
 /* Writes a time, given in ms since 1970, to out as local time, such as "2026-12-17 08:19:29".
  * Writes "" if the time is negative or after TEXT_TIME_MAX_MS.  Returns out. */
-const char *text_format_time(int64_t ms, char *out, size_t cap);
+const char *text_format_local_time(int64_t ms, char *out, size_t cap);
 
 /* Writes a time, given in ms since 1970, to out in UTC and the format of RFC 3339, with
  * milliseconds.  Returns out, or "" if the year does not fit into an int. */
