@@ -62,7 +62,8 @@ handle_doubt(struct worker *w)
 			worker_handle_loss(w, false);
 	} else if (w->state == WORKER_STOPPING &&
 	    w->cfg->on_lost != ON_LOST_WARN)
-		command_kill_later(&w->command, w->cfg->signal, kill_at);
+		command_kill_later(&w->command, w->command.stop_signal,
+		    kill_at);
 }
 
 /* The lock is lost (`certain`) or in doubt.  Stop the command, or only warn (--on-lost warn). */

@@ -268,6 +268,20 @@ told() {
   grep -q "^rlock: $K: lock lost: .*another" "$T/err"
 }
 
+@test "SIGINT, then the server stops answering: no message names SIGTERM, which nobody has sent" {
+  bg "$RLOCK" -t 3 --kill-after 30 -k "$K" -- \
+    sh -c 'trap "echo >\"\$0.interrupted\"" INT; echo $$ >"$0"; while :; do sleep 0.05; done' "$T/pid" 2>"$T/err"
+  local rlock=$PID
+  wait_pidfile "$T/pid"
+  kill -INT "$rlock"
+  wait_until 10 test -e "$T/pid.interrupted"
+  redis_freeze
+  ended "$rlock" 20 || status=none
+  redis_thaw
+  is "$status" 76
+  is "$(grep SIGTERM "$T/err")" ''
+}
+
 @test "--max-run, then the lock is lost: outcome and message agree" {
   bg "$RLOCK" -t 1 --kill-after 30 --max-run 0.1 -k "$K" --report "$T/report" -- \
     sh -c 'trap "" TERM; '"$SH_HOLD" "$T/pid" 2>"$T/err"
