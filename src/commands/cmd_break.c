@@ -75,16 +75,14 @@ add_former_holders(struct breaking *b, const struct reply *reply,
 }
 
 static int
-break_lock_on_server(struct breaking *b)
+break_on_answer(void *arg, const struct answer *answer)
 {
+	struct breaking *b = arg;
 	struct fault *fault = &b->query.outcome->fault, not_notified;
-	const struct reply *reply;
+	const struct reply *reply = answer->reply;
 	const char *text;
 	size_t len;
 
-	if (query_ask(&b->query, LOCK_BREAK, NULL, NULL) == -1)
-		return -1;
-	reply = b->query.answer.reply;
 	switch (reply_int(reply_at(reply, 0), -1)) {
 	case VERDICT_OK:
 		if (answer_read_notify_error(reply_at(reply, 1), &not_notified))
@@ -209,7 +207,8 @@ cmd_break(const struct config *cfg, struct outcome *o)
 		b.server = i;
 		if ((status = query_open(&b.query, cfg,
 			 config_get_server(cfg, i), o)) == 0)
-			status = break_lock_on_server(&b);
+			status = query_ask(&b.query, LOCK_BREAK,
+			    break_on_answer, &b);
 		query_close(&b.query);
 		if (status == 0) {
 			answered++;

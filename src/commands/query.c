@@ -36,19 +36,19 @@ retry_later_or_give_up(struct query *q)
 }
 
 /* Copy the answer to q->answer, since the original is freed after query_on_answer.  The server's
- * reply is copied only for the operations whose caller reads it.  Returns 0, or -1 and a fault. */
+ * reply is copied only for query_send_command, which returns it.  Returns 0, or -1 and a fault. */
 static int
 store_answer(struct query *q, const struct answer *answer)
 {
-	bool needs_reply = q->op == LOCK_REDIS_COMMAND || q->op == LOCK_BREAK;
-
-	resp_free_reply(q->reply);
-	q->reply = needs_reply ? resp_copy_reply(answer->reply) : NULL;
 	q->answer = *answer;
-	q->answer.reply = q->reply;
-	if (needs_reply && q->reply == NULL)
-		return fault_set_no_memory(&q->outcome->fault);
-	return 0;
+	q->answer.status = (struct lock_status) { .holders = NULL };
+	q->answer.names = (struct buf) { 0 };
+	q->answer.reply = NULL;
+	if (q->op != LOCK_REDIS_COMMAND)
+		return 0;
+	resp_free_reply(q->reply);
+	q->reply = resp_copy_reply(answer->reply);
+	return q->reply == NULL ? fault_set_no_memory(&q->outcome->fault) : 0;
 }
 
 static void

@@ -28,8 +28,8 @@ struct query {
 	bool		 failed;	/* a request has failed or was interrupted */
 	/* The caller may set this.  An error reply then counts as an answer, not as a failure. */
 	bool		 accepts_errors;
-	struct answer	 answer;	/* the last answer, without `status` and `names` */
-	struct reply	*reply;		/* the memory for answer.reply */
+	struct answer	 answer;	/* the last answer, without status, names and reply */
+	struct reply	*reply;		/* what query_send_command has last returned */
 
 	/* Only query.c uses the remaining fields, which describe the current request. */
 	enum lock_op	 op;

@@ -10,7 +10,7 @@
 #include "output/exit_status.h"
 
 /* Prints the findings, and sets *o to how --doctor has ended.  Returns 0, or -1 if it was
- * interrupted, or could not print them.  The caller then has to print o->fault. */
+ * interrupted, or could not print them.  After a failure, the caller has to print o->fault. */
 int cmd_doctor(const struct config *cfg, struct outcome *o);
 
 #endif

@@ -326,7 +326,8 @@ conn_on_socket_ready(void *arg)
 	int error;
 
 	c->busy++;
-	error = send_output(c) == -1 ? errno : 0;
+	/* If memory has run out, c->out ends in a part of a command, so send nothing more. */
+	error = c->out.failed ? ENOMEM : send_output(c) == -1 ? errno : 0;
 	/* Read even if sending has failed: the server may have sent an error that says why. */
 	receive_and_dispatch(c);
 	if (error != 0 && !c->dead && c->socket != NULL)
@@ -372,7 +373,8 @@ conn_open(struct loop *loop, const struct conn_plan *plan,
 
 	if (c == NULL || (c->resp = resp_new_parser()) == NULL) {
 		fault_set_no_memory(fault);
-		goto out;
+		conn_close(c);
+		return NULL;
 	}
 	append_login(c, plan);
 	c->handlers = handlers;
@@ -381,7 +383,6 @@ conn_open(struct loop *loop, const struct conn_plan *plan,
 	    &socket_handlers, c, fault);
 	if (c->socket != NULL)
 		return c;
-out:
 	conn_close(c);
 	return NULL;
 }

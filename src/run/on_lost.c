@@ -25,8 +25,7 @@ handle_renewal(struct worker *w)
 		return;
 	if (w->state == WORKER_PAUSED) {
 		if (w->pause_timer.at != TIME_NEVER)
-			message_resuming_command(
-			    locks_log_of_last_failed_lock(w->locks));
+			message_resuming_command(&w->cfg->log);
 		worker_resume_command(w);
 	} else if (w->state != WORKER_RELEASING)
 		worker_set_front_kill_time(w);
