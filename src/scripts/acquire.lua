@@ -1,7 +1,7 @@
 -- acquire.lua: acquires the lock for the caller, puts the caller in the queue, or
 -- confirms that it holds the lock.  The caller is the rlock process that sent the script.
 -- The build puts the text of these files in front of this script:
--- include: common.lua queue.lua
+-- include: common.lua holders_and_slots.lua queue.lua nested_run.lua
 --
 -- KEYS: lock_key, queue_key, nested_key (the tokens of nested runs), done_key (the marker of
 -- --once), fence_key (the last fencing token), and
@@ -139,49 +139,12 @@ end
 local clash = refuse_if_slot_count_differs(lock_kind)
 if clash then return clash end
 
--- If an outer run of the caller holds the lock, the caller gets it at once, without waiting in the
--- queue.  Otherwise there would be a deadlock: the waiters wait for the outer run, which waits for
--- the caller.  But if the outer run holds a shared lock, the caller can't get it exclusively.  And
--- in a lock with slots, each run needs a slot of its own: the slot '-1' makes find_member_if_holder
--- ignore the holders of slots.
-local outer_tokens = {}
-local nested_in_holder = false
-for outer_token in ARGV[5]:gmatch('%S+') do
-  outer_tokens[outer_token] = true
-  nested_in_holder = nested_in_holder or find_member_if_holder(outer_token, '-1')
-end
-if nested_in_holder and lock_kind == 'x0' then
-  -- PEXPIREAT comes first, although the key may not exist yet: if the Redis user lacks the
-  -- permission for it, the script has to fail before it has changed anything.
-  call('PEXPIREAT', nested_key, format_integer(now + ttl_ms))
-  if not lock_has_nested_runs() then
-    call('DEL', nested_key)
-    call('ZADD', nested_key, format_integer(now + ms_until_free()), lock_value)
-    lock_value = lock_value .. NESTED
-  end
-  renew_lease(token, ttl_ms)
+-- If an outer run of the caller holds the lock, the caller must not wait in the queue.
+local nested_code = join_outer_run_or_find_deadlock(kind, token, ttl_ms, ARGV[5])
+if nested_code then
   leave_queue()
+  if nested_code == DEADLOCK then return {DEADLOCK, lock_kind} end
   return make_fence_and_reply_acquired(-1)
-end
-if nested_in_holder and kind == 's0' then
-  add_holder(kind, token, ttl_ms, -1)
-  leave_queue()
-  return make_fence_and_reply_acquired(-1)
-end
-
--- The caller would wait forever if it wants the lock exclusively while an outer run holds it
--- shared, or if outer runs hold all slots.
-local is_stuck = nested_in_holder
-if next(outer_tokens) and kind:find('j') and kind == lock_kind
-  and not get_slot_if_free(kind) then
-  is_stuck = true
-  for _, other in ipairs(call('ZRANGE', lock_key, 0, -1)) do
-    is_stuck = is_stuck and outer_tokens[other:match('^j%d+:%d+:(.*)$')]
-  end
-end
-if is_stuck then
-  leave_queue()
-  return {DEADLOCK, lock_kind}
 end
 
 if is_new and not lock_kind and call('ZCARD', queue_key) == 0 and kind == 'x0'

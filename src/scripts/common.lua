@@ -186,7 +186,7 @@ end
 
 -- After a change of a lock that is not exclusive: makes its key expire together with the
 -- last lease in it, or deletes the key if no lease is valid any more.
-local function update_set_expiry()
+local function expire_with_last_lease_or_delete()
   local expires_at = get_highest_score(lock_key)
   if expires_at and expires_at > now then
     call('PEXPIREAT', lock_key, format_integer(expires_at))
@@ -231,7 +231,7 @@ local function renew_lease(member, ttl_ms)
   else
     call('PEXPIREAT', lock_key, expires_at)
     call('ZADD', lock_key, expires_at, member)
-    update_set_expiry()
+    expire_with_last_lease_or_delete()
   end
 end
 
