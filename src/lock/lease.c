@@ -203,9 +203,9 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 		finish_release_and_report(l, LEASE_RELEASE_ENDED);
 		break;
 	case VERDICT_ASK_AGAIN:
-		/* The fast script handles only simple cases, so send the full one.  That one, too,
-		 * asks for another call if it has released the lock, but not yet found a live
-		 * waiter.  Note such a release, or the next answer would look like a loss. */
+		/* The fast script handles only simple cases, so send the full one.  The full
+		 * script also asks for another call if it has released the lock, but not yet found
+		 * a live waiter.  Remember that, or the next answer would look like a loss. */
 		l->maybe_released = l->maybe_released || answer->released;
 		l->op = LOCK_RELEASE;
 		send_release(l);

@@ -29,8 +29,9 @@ enum outcome_kind {
 				 * The code of `fault` decides the exit status */
 };
 
-/* How a run, or an action such as --status, has ended.  In a run, the worker fills in this struct,
- * in memory that it shares with the front. */
+/* How a run, or an action such as --status, has ended.  A run has two processes.  The child (the
+ * worker) fills in this struct in shared memory, and the parent (the front) chooses the exit status
+ * from it. */
 struct outcome {
 	enum outcome_kind kind;
 	int	 status;	/* for OUTCOME_RAN: the exit status of the command, or

@@ -167,7 +167,8 @@ put_waiters(struct buf *out, const struct lock_status *s)
 
 /* Writes when the successful run ended, how long it took, and who ran it. */
 static void
-put_success(struct buf *out, const char *head, const struct once_marker *m)
+put_successful_run(struct buf *out, const char *head,
+    const struct once_marker *m)
 {
 	char who[DESCRIPTION_MAX], when[32], took[32], line[120];
 
@@ -188,7 +189,7 @@ put_once_success(struct buf *out, const struct lock_status *s)
 
 	if (!s->done)
 		return;
-	put_success(out, "done", &s->marker);
+	put_successful_run(out, "done", &s->marker);
 	if (s->once_marker_left_ms < 0)
 		buf_printf(out, "  %-8s remembered forever (--once)\n", "");
 	else
@@ -209,7 +210,7 @@ put_last_run_and_schedule(struct buf *out, const struct lock_status *s)
 	if (job->every_ms == 0)
 		return;
 	if (job->succeeded)
-		put_success(out, "success", &job->success);
+		put_successful_run(out, "success", &job->success);
 	buf_printf(out, "  %-8s %s, overdue after %s without success%s\n",
 	    "every", status_format_duration(job->every_ms, every),
 	    status_format_duration(job->overdue_after_ms, after),

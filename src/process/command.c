@@ -207,7 +207,8 @@ group_of_first_process(const struct command *c)
 
 /* Send a signal to the process group in which the command has started.  If its first process has
  * made a group for itself, signal that group, too.  If it has joined another group, signal the
- * process itself, too, but not that group. */
+ * process itself, too, but not that group.  SIGKILL and SIGSTOP would also hit the worker, so they
+ * go to the first group only if the worker has been able to leave it. */
 static void
 signal_group_and_first_process(struct command *c, int signal)
 {

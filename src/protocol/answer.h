@@ -80,8 +80,8 @@ void answer_set_busy(struct answer *answer, const char *token, int64_t left_ms);
 /*
  * Set the verdict to VERDICT_ERROR: the lock is refused, and another try would not help.  `code` is
  * the reason.  For REFUSAL_WRONG_TYPE, text is the name of the key.  For REFUSAL_OTHER_KIND and
- * REFUSAL_DEADLOCK, text is the kind in which the lock is held: "x0" is exclusive, "s0" is shared,
- * and "jN" has N slots.
+ * REFUSAL_DEADLOCK, text is the kind of lock that others hold or wait for: "x0" is exclusive, "s0"
+ * is shared, and "jN" has N slots.
  */
 void answer_set_refusal(struct answer *answer, const struct lock *lock,
     enum refusal code, const char *text);

@@ -103,8 +103,8 @@ set_file_fault(struct fault *fault, const char *option, const char *file)
 /* Load the certificates that rlock trusts, and its own certificate and key, if any.  Unless
  * --tls-insecure is used, make OpenSSL check the server's certificate. */
 static int
-set_certificates(struct ssl_ctx_st *ctx, const struct tls_options *o,
-    struct fault *fault)
+load_certificates_and_set_checks(struct ssl_ctx_st *ctx,
+    const struct tls_options *o, struct fault *fault)
 {
 	if (o->cacert != NULL &&
 	    p_SSL_CTX_load_verify_locations(ctx, o->cacert, NULL) != 1)
@@ -155,7 +155,7 @@ create_openssl_objects(struct tls *t, const struct tls_options *o,
 	p_ERR_clear_error();
 	if ((t->ctx = p_SSL_CTX_new(p_TLS_client_method())) == NULL)
 		goto out;
-	if (set_certificates(t->ctx, o, fault) == -1)
+	if (load_certificates_and_set_checks(t->ctx, o, fault) == -1)
 		return -1;
 	if (p_SSL_CTX_ctrl(t->ctx, CTRL_SET_MIN_VERSION, VERSION_TLS_1_2,
 		NULL) != 1 ||

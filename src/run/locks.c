@@ -214,7 +214,7 @@ locks_acquire_again(void *arg)
 /* Returns which -k, counted from 0, comes at `place` if the names are sorted.  All runs take their
  * locks in this order, so that two runs cannot deadlock. */
 static int
-find_key_in_sorted_order(const struct config *cfg, int place)
+get_key_at_sorted_position(const struct config *cfg, int place)
 {
 	int key, other, smaller;
 
@@ -235,7 +235,7 @@ prepare_lock(struct locks *l, int i)
 {
 	struct one_lock *one = &l->locks[i];
 	struct fault *fault = &l->outcome->fault;
-	int key = find_key_in_sorted_order(l->cfg, i);
+	int key = get_key_at_sorted_position(l->cfg, i);
 
 	one->all = l;
 	config_copy_for_lock(l->cfg, key, &one->cfg);
@@ -311,7 +311,7 @@ locks_start_acquiring(struct locks *l)
 /* Stop renewing while rlock is suspended (Ctrl-Z).  The leases may expire in the meantime, so each
  * lock counts as in doubt until it is renewed again. */
 void
-locks_suspend_lease_timers(struct locks *l)
+locks_suspend_renewals(struct locks *l)
 {
 	int i;
 
@@ -323,7 +323,7 @@ locks_suspend_lease_timers(struct locks *l)
 
 /* rlock was suspended, and has been resumed.  Renew all locks at once, and then as usual. */
 void
-locks_resume_lease_timers(struct locks *l)
+locks_resume_renewals(struct locks *l)
 {
 	int i;
 

@@ -77,8 +77,8 @@ void locks_stop_waiting_for_release(struct locks *l);
 
 /* Stop renewing while the shell job that contains rlock is suspended, and renew all locks
  * when the job is resumed. */
-void locks_suspend_lease_timers(struct locks *l);
-void locks_resume_lease_timers(struct locks *l);
+void locks_suspend_renewals(struct locks *l);
+void locks_resume_renewals(struct locks *l);
 
 /* The lock of the first -k on the command line. */
 const struct lock *locks_lock_of_first_key(const struct locks *l);

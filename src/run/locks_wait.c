@@ -164,8 +164,8 @@ locks_on_waiter_gave_up(void *arg, enum outcome_kind end,
 
 	note_end_of_wait(one);
 	l->waiting = false;
-	/* If a signal has canceled the wait, the outcome is already set.  If locks_start_over has
-	 * canceled it, the run goes on. */
+	/* OUTCOME_INTERRUPTED means that the wait was canceled, so keep the outcome.  After a
+	 * signal, the outcome is already set.  After locks_start_over, the run goes on. */
 	if (end != OUTCOME_INTERRUPTED) {
 		l->outcome->kind = end;
 		l->outcome->fault = *why;

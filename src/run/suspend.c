@@ -25,7 +25,7 @@ worker_suspend_job(struct worker *w, int signal, bool had_terminal)
 	w->suspended_by = signal;
 	w->lend_again = had_terminal;
 	command_pause(&w->command);
-	locks_suspend_lease_timers(w->locks);
+	locks_suspend_renewals(w->locks);
 	front_set_kill_time(w->front, TIME_NEVER);
 	/* Ctrl-Z suspends the process group that has the terminal.  If this was the shell job that
 	 * contains rlock, its other processes are already suspended, so the front suspends only
@@ -64,7 +64,7 @@ worker_end_suspension(struct worker *w, bool could_suspend)
 		w->state = WORKER_RUNNING;
 		worker_set_front_kill_time(w);
 	}
-	locks_resume_lease_timers(w->locks);
+	locks_resume_renewals(w->locks);
 	/* Normally the next successful renewal resumes the command.  But if the command went on
 	 * after the lock was lost (--on-lost warn), there is no renewal, so resume it here. */
 	if (w->state == WORKER_PAUSED && w->outcome->went_on_after_loss)
