@@ -74,7 +74,7 @@ refuse_setuid_or_setgid(struct fault *fault)
 }
 
 /*
- * Copies the arguments to new memory, because the worker process overwrites the original,
+ * Copies the arguments to new memory, because rlock's child process overwrites the original,
  * which ps(1) and pkill(1) read, with a name of its own.  `size` is the length of all
  * arguments together, with the NULs between them.  Returns argv itself if there is no
  * memory.

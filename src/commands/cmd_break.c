@@ -120,7 +120,7 @@ close_connections(struct query *q, struct former_holder *h, const char *clients)
 		snprintf(id, sizeof(id), "%.*s", (int)strcspn(line + 3, " "),
 		    line + 3);
 		/* The reply is the number of connections that the server has closed. */
-		if (reply_int(query_send_command(q, words), 0) > 0)
+		if (reply_int(query_ask_redis_command(q, words), 0) > 0)
 			h->notified = true;
 	}
 }
@@ -140,7 +140,8 @@ notify_holders_on_server(struct breaking *b)
 		if (h->server != b->server || h->connection_name[0] == '\0')
 			continue;
 		if (clients == NULL) {
-			text = reply_text(query_send_command(&b->query, words),
+			text = reply_text(query_ask_redis_command(&b->query,
+					      words),
 			    &len);
 			if (text == NULL || (clients = strdup(text)) == NULL)
 				return;

@@ -2,6 +2,8 @@
 /*
  * cmd_renew_release: --renew and --release.  The user gives the token of the lock, and need not
  * say whether the lock is shared or has slots.
+ *
+ * A nested run is an rlock that a holder's command has started for the same lock.
  */
 #include "commands/commands.h"
 

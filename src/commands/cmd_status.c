@@ -98,7 +98,7 @@ forget_job(struct status_command *command)
 	const char *const words[] = { "DEL", keys->job, keys->runs, keys->done,
 		NULL };
 	const struct reply *deleted =
-	    query_send_command(&command->query, words);
+	    query_ask_redis_command(&command->query, words);
 
 	if (deleted == NULL)
 		return -1;

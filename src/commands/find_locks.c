@@ -215,7 +215,8 @@ static int
 find_primaries_of_cluster(struct list *l)
 {
 	static const char *const words[] = { "CLUSTER", "SLOTS", NULL };
-	const struct reply *slots = query_send_command(l->query, words), *at;
+	const struct reply *slots = query_ask_redis_command(l->query, words),
+			   *at;
 	struct primary found, *more;
 	size_t i;
 	int k;

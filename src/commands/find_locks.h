@@ -21,8 +21,8 @@ struct find_locks_facts {
 				   was passed to find_locks as extra_key */
 };
 
-/* Called for each lock, with its name in `key`.  It returns 0, or -1 and sets the fault of the
- * query's outcome to end the search. */
+/* Called for each lock, with its name in `key`.  Returns 0 to go on.  To end the
+ * search with an error, it stores the error in query->outcome->fault, and returns -1. */
 typedef int (*find_locks_fn)(void *arg, const struct find_locks_facts *facts,
     const char *key, const struct lock_status *status);
 

@@ -36,7 +36,7 @@ retry_later_or_give_up(struct query *q)
 }
 
 /* Copy the answer to q->answer, since the original is freed after query_on_answer.  The server's
- * reply is copied only for query_send_command, which returns it.  Returns 0, or -1 and a fault. */
+ * reply is copied only for query_ask_redis_command.  Returns 0, or -1 and a fault. */
 static int
 store_answer(struct query *q, const struct answer *answer)
 {
@@ -170,7 +170,7 @@ query_ask(struct query *q, enum lock_op op, query_fn fn, void *arg)
 
 /* Send a Redis command, such as INFO, and wait.  Returns the reply, or NULL after a failure. */
 const struct reply *
-query_send_command(struct query *q, const char *const *words)
+query_ask_redis_command(struct query *q, const char *const *words)
 {
 	q->client.lock.words = words;
 	return query_ask(q, LOCK_REDIS_COMMAND, NULL, NULL) == 0 ? q->reply :

@@ -29,7 +29,7 @@ struct query {
 	/* The caller may set this.  An error reply then counts as an answer, not as a failure. */
 	bool		 accepts_errors;
 	struct answer	 answer;	/* the last answer, without status, names and reply */
-	struct reply	*reply;		/* what query_send_command has last returned */
+	struct reply	*reply;		/* what query_ask_redis_command has last returned */
 
 	/* Only query.c uses the remaining fields, which describe the current request. */
 	enum lock_op	 op;
@@ -59,6 +59,6 @@ int query_ask_about_locks(struct query *q, struct lock *locks, size_t count,
 
 /* Send the Redis command in `words`, a list that ends in NULL, and wait for the reply.  Returns the
  * reply, which is valid until the next request, or NULL if the request has failed. */
-const struct reply *query_send_command(struct query *q, const char *const *words);
+const struct reply *query_ask_redis_command(struct query *q, const char *const *words);
 
 #endif

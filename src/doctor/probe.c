@@ -21,7 +21,7 @@
 
 /* Sends the Redis command that consists of the arguments after q, and returns the reply. */
 #define SEND(q, ...) \
-	query_send_command(q, (const char *const[]) { __VA_ARGS__, NULL })
+	query_ask_redis_command(q, (const char *const[]) { __VA_ARGS__, NULL })
 
 /* --- the server ------------------------------------------------------------ */
 
@@ -136,7 +136,7 @@ try_permission(struct query *q, const struct permission *permission,
 		    word[1] == 'D'	  ? database :
 					    "rlock-doctor";
 	words[i] = NULL;
-	return reply_error(query_send_command(q, words));
+	return reply_error(query_ask_redis_command(q, words));
 }
 
 /* Tries the Redis commands that rlock uses, and notes which of them the server refuses or does not

@@ -34,7 +34,7 @@ struct hostlock {
 void hostlock_init(struct hostlock *h, struct directory *dir);
 
 /* Closes the file.  The kernel releases the lock when all copies of the file's descriptor are
- * closed.  During a run, the worker and the front each have a copy. */
+ * closed.  During a run, both processes of rlock have a copy. */
 void hostlock_close(struct hostlock *h);
 
 /* Opens the file of the lock without taking the lock, so that the caller can start to watch the

@@ -1,4 +1,8 @@
 /* SPDX-License-Identifier: MIT */
+/*
+ * lease: renews a lock, and releases it.  A lock is in doubt if no renewal has succeeded in time.
+ * A nested run is an rlock that a holder's command has started for the same lock.
+ */
 #include "lock/lease.h"
 
 #include <stdlib.h>
@@ -89,7 +93,7 @@ finish_release(struct lease *l, enum lease_event event)
 /* The release has failed because of l->fault.  Print that, unless the lock is lost or has expired
  * anyway.  Returns the result of the release. */
 static enum lease_event
-report_failed_release(const struct lease *l)
+print_failure_unless_lost(const struct lease *l)
 {
 	if (l->was_lost || l->expired)
 		return LEASE_WAS_LOST;
@@ -223,7 +227,8 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 	case VERDICT_ERROR:
 		l->fault = answer->fault;
 		if (answer->fault.code != FAULT_UNAVAILABLE) {
-			finish_release_and_report(l, report_failed_release(l));
+			finish_release_and_report(l,
+			    print_failure_unless_lost(l));
 			break;
 		}
 		retry_later(l,
@@ -411,7 +416,7 @@ lease_stop_waiting_for_release(struct lease *l)
 	if (l->fault.code == FAULT_NONE)
 		fault_set(&l->fault, FAULT_UNAVAILABLE, 0,
 		    "%s: no answer in time", l->cfg->display_name);
-	finish_release_and_report_soon(l, report_failed_release(l));
+	finish_release_and_report_soon(l, print_failure_unless_lost(l));
 }
 
 const struct lease_facts *

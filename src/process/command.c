@@ -13,8 +13,8 @@
 #include "util/signals.h"
 #include "util/system.h"
 
-/* The command starts in the worker's process group.  After this time, the worker leaves the group,
- * so that a SIGKILL to the group does not hit the worker. */
+/* The command starts in the process group of this process, the worker.  After this time, the
+ * worker leaves the group, so that a SIGKILL to the group does not hit the worker. */
 #define LEAVE_GROUP_MS 10
 
 /* The shortest and the longest time between two checks that all processes of a paused
@@ -33,7 +33,7 @@ exec_command(const struct command_start *start, char *const *argv)
 	int fd;
 
 	/* If the worker is killed, the kernel kills the command at once, even
-	 * before the front notices it. */
+	 * before the worker's parent notices it. */
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
 	for (fd = 0; fd <= 2; fd++)
 		if (start->closed & 1U << fd)
@@ -252,8 +252,8 @@ command_kill(struct command *c)
 	loop_timer_clear(c->loop, &c->kill_timer);
 	c->killed = true;
 	c->paused = false;
-	/* Take the terminal back first: if the front was killed, the shell that has
-	 * started rlock may already be reading from it. */
+	/* Take the terminal back first: if the worker's parent was killed, the shell that
+	 * has started rlock may already be reading from it. */
 	(void)terminal_take_back(&c->terminal);
 	signal_group_and_first_process(c, SIGKILL);
 	(void)descendants_signal_children(SIGKILL, 0);

@@ -1,4 +1,8 @@
 /* SPDX-License-Identifier: MIT */
+/*
+ * front: the process that the user has started is the front.  It forks the worker, which acquires
+ * the lock and runs the command.  The two guard each other, and exchange messages.
+ */
 #include "process/front.h"
 
 #include <errno.h>

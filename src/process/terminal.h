@@ -20,7 +20,7 @@ struct terminal {
 	int		 fd;	/* the open /dev/tty, or -1 */
 	pid_t		 job_group;	/* the process group of rlock's shell job */
 	_Atomic bool	*lent;	/* whether the command has the terminal; this is in shared memory,
-				 * so that the front sees it if the worker dies */
+				 * so that the parent process sees it if this one dies */
 };
 
 /* Lend the terminal to a process group, if the shell job that contains rlock has it.
@@ -31,8 +31,8 @@ bool terminal_lend(struct terminal *t, pid_t group);
  * not lent to the command, do nothing and return false. */
 bool terminal_take_back(struct terminal *t);
 
-/* Give the terminal back to the process group `job`.  The front calls this if the worker was
- * killed while the command had the terminal. */
+/* Give the terminal back to the process group `job`.  rlock's first process calls this if its
+ * child was killed while the command had the terminal. */
 void terminal_give_to_job(pid_t job);
 
 /*

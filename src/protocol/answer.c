@@ -3,6 +3,8 @@
  * answer: turns a server's reply into a struct answer.  The scripts that acquire, renew or release
  * a lock reply with an array that begins with a result code, such as VERDICT_OK.  The comment at
  * the top of each script in src/scripts describes the other elements.
+ *
+ * A nested run is an rlock that a holder's command has started for the same lock.
  */
 #include "protocol/answer.h"
 
@@ -314,8 +316,8 @@ answer_read(struct lock *lock, enum lock_op op, const struct reply *reply,
 		read_script_reply(lock, op, reply, answer);
 		break;
 	case LOCK_STATUS:
-		if (lock_status_read(&answer->status, reply, &answer->fault) ==
-		    -1)
+		if (lock_status_from_reply(&answer->status, reply,
+			&answer->fault) == -1)
 			answer->verdict = VERDICT_ERROR;
 		break;
 	case LOCK_SCAN:

@@ -258,7 +258,7 @@ read_runs_newest_first(struct lock_status *s, const struct reply *list)
 /* Fills *s from the server's reply to the status script.  Returns 0, or -1 and a fault.  In both
  * cases, the caller has to call lock_status_destroy. */
 int
-lock_status_read(struct lock_status *s, const struct reply *r,
+lock_status_from_reply(struct lock_status *s, const struct reply *r,
     struct fault *fault)
 {
 	char text[TOKEN_MAX];

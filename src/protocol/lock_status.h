@@ -76,7 +76,7 @@ struct lock_status {
  * error or makes no sense, or if there is no memory.  The caller has to call
  * lock_status_destroy in both cases.
  */
-int lock_status_read(struct lock_status *s, const struct reply *reply,
+int lock_status_from_reply(struct lock_status *s, const struct reply *reply,
     struct fault *fault);
 void lock_status_destroy(struct lock_status *s);
 

@@ -2,6 +2,8 @@
 /*
  * request: builds the Redis command for each operation on a lock.  Most of them run a Lua script,
  * and must pass the arguments in the order that the comment at the top of that script gives.
+ *
+ * A nested run is an rlock that a holder's command has started for the same lock.
  */
 #include "protocol/request.h"
 

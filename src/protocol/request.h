@@ -2,6 +2,8 @@
 /*
  * request: which script to run on the server for an operation on a lock, and with
  * which arguments.  protocol/answer reads what the server replies.
+ *
+ * A nested run is an rlock that a holder's command has started for the same lock.
  */
 #ifndef RLOCK_REQUEST_H
 #define RLOCK_REQUEST_H

@@ -3,6 +3,8 @@
  * script: the texts of the Lua scripts in src/scripts, and the codes that they return.  The
  * build makes the strings from the .lua files.  Each of these files begins with a description
  * of its keys, arguments and answers.
+ *
+ * A nested run is an rlock that a holder's command has started for the same lock.
  */
 #ifndef RLOCK_SCRIPT_H
 #define RLOCK_SCRIPT_H

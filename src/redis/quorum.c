@@ -6,6 +6,8 @@
  *
  * A "round" is one request to the servers, and lasts until their answers, the votes, decide the
  * result.  A "question" is the caller's current request.
+ *
+ * A nested run is an rlock that a holder's command has started for the same lock.
  */
 #include "redis/quorum.h"
 

@@ -4,6 +4,8 @@
  * or its failure, into a vote.  majority.c counts the votes.
  *
  * A "round" is one question to all servers.
+ *
+ * A nested run is an rlock that a holder's command has started for the same lock.
  */
 #include "redis/quorum_parts.h"
 

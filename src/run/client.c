@@ -52,7 +52,8 @@ check_connection_options(const struct config *cfg, struct fault *fault)
 }
 
 /* Prepare a client for the lock that cfg names.  Nothing is sent yet.  If loop is NULL, the client
- * makes its own.  If front is not NULL, tokens name the front process instead of this one. */
+ * makes its own.  If front is not NULL, tokens name this process's parent (the front), since that
+ * is the process that the user has started. */
 int
 client_init(struct client *c, const struct config *cfg, struct front *front,
     struct loop *loop, struct fault *fault)

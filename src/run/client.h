@@ -19,7 +19,7 @@
 struct client {
 	const struct config	*cfg;
 	struct token_holder	 self;		/* the process whose host and ID go into tokens;
-						   in a run, this is the front */
+						   in a run, the one that the user has started */
 	struct loop		*loop;
 	bool			 shares_loop;	/* the loop belongs to another client */
 	struct lock		 lock;

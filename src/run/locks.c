@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * locks: renews the locks of a run, and releases them.  locks_wait.c acquires them.
+ *
+ * A lock is in doubt if no renewal has succeeded in time.
  */
 #include "run/locks_parts.h"
 

@@ -9,6 +9,8 @@
  * were acquired, losing one of them counts as losing them all.
  *
  * This module also prints messages about the wait, and notes in the outcome how the wait has ended.
+ *
+ * A lock is in doubt if no renewal has succeeded in time.
  */
 #ifndef RLOCK_LOCKS_H
 #define RLOCK_LOCKS_H
@@ -48,9 +50,10 @@ struct locks_handlers {
 };
 
 /*
- * Prepare to acquire the locks that cfg names.  Nothing is sent yet.  front is NULL for --acquire,
- * which has no command.  Returns NULL if this fails, and notes the reason in the outcome.  All
- * pointers have to stay valid until locks_free.
+ * Prepare to acquire the locks that cfg names.  Nothing is sent yet.  front is this process's
+ * parent, which guards the command; it is NULL for --acquire, which has no command.  Returns NULL
+ * if this fails, and notes the reason in the outcome.  All pointers have to stay valid until
+ * locks_free.
  */
 struct locks *locks_new(const struct config *cfg, struct front *front,
     struct outcome *outcome, const struct locks_handlers *handlers, void *arg);

@@ -2,6 +2,9 @@
 /*
  * locks_wait: acquires the locks, one after the other.  It shows how long rlock has been
  * waiting, and notes in the outcome how the wait has ended.
+ *
+ * This code runs in the worker, a child of the process that the user has started.  That parent, the
+ * front, passes signals on, and kills the command if the worker dies or hangs.
  */
 #include "run/locks_parts.h"
 

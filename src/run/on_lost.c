@@ -4,6 +4,9 @@
  * By default, rlock stops the command.  With --on-lost warn, it only prints a warning.  With
  * --on-lost pause, it stops the command if the lock is lost, and pauses it while the lock is in
  * doubt.  It kills the paused command if the lock is lost, or stays in doubt for too long.
+ *
+ * This code runs in the worker, a child of the process that the user has started.  That parent, the
+ * front, passes signals on, and kills the command if the worker dies or hangs.
  */
 #include "run/worker_parts.h"
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * run: what the front does.  It forks the worker (run/worker), guards it, and reports how the run
+ * run: what the process that the user has started does.  This process, the front, forks the worker,
+ * which takes the lock and runs the command.  The front guards the worker, and reports how the run
  * has ended.  If no server was reachable, it also does what --on-unreachable says.
  */
 #include "run/run.h"

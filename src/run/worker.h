@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * worker: the second process of a run.  It waits for the lock, runs the command under it, and
- * releases the lock when the command has ended.
+ * worker: the second process of a run, a child of the first one (the front).  It waits for the
+ * lock, runs the command under it, and releases the lock when the command has ended.
  */
 #ifndef RLOCK_WORKER_H
 #define RLOCK_WORKER_H

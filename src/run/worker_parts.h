@@ -2,6 +2,9 @@
 /*
  * worker_parts: the state of the worker, and functions that stop, pause and resume the command.
  * Only worker.c, on_lost.c and suspend.c may include this header.
+ *
+ * This code runs in the worker, a child of the process that the user has started.  That parent, the
+ * front, passes signals on, and kills the command if the worker dies or hangs.
  */
 #ifndef RLOCK_WORKER_PARTS_H
 #define RLOCK_WORKER_PARTS_H

@@ -4,6 +4,8 @@
  * ":HOST:USER:PID:START_MS:NOTE".  The fields are cut and percent-escaped, so a new token fits
  * in TOKEN_MAX bytes, and contains no blanks or control characters.  The first 8 digits are the
  * CRC-32 of the lock's key, and the other 24 are random.
+ *
+ * A nested run is an rlock that a holder's command has started for the same lock.
  */
 #include "util/holder_token.h"
 

@@ -50,7 +50,7 @@ read_status(const struct reply *reply)
 	struct fault fault;
 	size_t i;
 
-	if (lock_status_read(&status, reply, &fault) == 0)
+	if (lock_status_from_reply(&status, reply, &fault) == 0)
 		(void)lock_status_is_only_min_hold(&status);
 	for (i = 0; i < status.holder_count; i++)
 		MUST(memchr(status.holders[i].token, '\0', TOKEN_MAX) != NULL);

@@ -59,7 +59,7 @@ lock_status_of(const struct parts *p)
 	lock_status_destroy(&last);
 	memset(&last, 0x5a, sizeof(last));
 	CHECK(reply != NULL);
-	CHECK_EQ(lock_status_read(&last, reply, &fault), 0);
+	CHECK_EQ(lock_status_from_reply(&last, reply, &fault), 0);
 	feed_free(reply);
 	return last;
 }
@@ -256,7 +256,8 @@ refused(const struct parts *p, const char *what, int line)
 	struct lock_status s;
 
 	check_true(reply != NULL, what, __FILE__, line);
-	check_eq(lock_status_read(&s, reply, &fault), -1, what, __FILE__, line);
+	check_eq(lock_status_from_reply(&s, reply, &fault), -1, what, __FILE__,
+	    line);
 	lock_status_destroy(&s);
 	check_eq(fault.code, FAULT_UNFIT, what, __FILE__, line);
 	check_has(fault.text, "unexpected answer", true, __FILE__, line);
@@ -341,13 +342,13 @@ other_shapes(void)
 	for (i = 0; i < CHECK_COUNT(shapes); i++) {
 		r = feed(shapes[i]);
 		CHECK(r != NULL);
-		CHECK_EQ(lock_status_read(&s, r, &fault), -1);
+		CHECK_EQ(lock_status_from_reply(&s, r, &fault), -1);
 		lock_status_destroy(&s);
 		CHECK_EQ(fault.code, FAULT_UNFIT);
 		feed_free(r);
 	}
 	r = feed("-NOPERM this user has no permissions\r\n");
-	CHECK_EQ(lock_status_read(&s, r, &fault), -1);
+	CHECK_EQ(lock_status_from_reply(&s, r, &fault), -1);
 	lock_status_destroy(&s);
 	CHECK_EQ(fault.code, FAULT_REFUSED);
 	feed_free(r);

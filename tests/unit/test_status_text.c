@@ -58,7 +58,7 @@ see(const char *kind, const char *type, int left, const char *holders,
 	    runs);
 	reply = feed(resp);
 	CHECK(reply != NULL);
-	CHECK_EQ(lock_status_read(&shown, reply, &fault), 0);
+	CHECK_EQ(lock_status_from_reply(&shown, reply, &fault), 0);
 	feed_free(reply);
 }
 
