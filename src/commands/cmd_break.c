@@ -128,7 +128,7 @@ close_connections(struct query *q, struct former_holder *h, const char *clients)
 /* Notify the former holders on the current server.  Errors are ignored: a holder that is not
  * notified notices the loss at its next renewal. */
 static void
-notify_holders_on_server(struct breaking *b)
+disconnect_former_holders(struct breaking *b)
 {
 	static const char *const words[] = { "CLIENT", "LIST", NULL };
 	struct former_holder *h;
@@ -224,7 +224,7 @@ cmd_break(const struct config *cfg, struct outcome *o)
 		b.server = i;
 		if (query_open(&b.query, cfg, config_get_server(cfg, i), o) ==
 		    0)
-			notify_holders_on_server(&b);
+			disconnect_former_holders(&b);
 		query_close(&b.query);
 	}
 	print_former_holders(&b);

@@ -127,7 +127,7 @@ belongs_in_list(const struct status_command *command,
 
 /* --list: print a line for this lock. */
 static int
-status_on_listed_lock(void *arg, const struct find_locks_facts *facts,
+print_lock_if_listed(void *arg, const struct find_locks_facts *facts,
     const char *key, const struct lock_status *s)
 {
 	struct status_command *command = arg;
@@ -149,7 +149,7 @@ status_on_listed_lock(void *arg, const struct find_locks_facts *facts,
 
 /* --overdue: print a line for this job if it is overdue. */
 static int
-status_on_listed_job(void *arg, const struct find_locks_facts *facts,
+print_job_if_overdue(void *arg, const struct find_locks_facts *facts,
     const char *key, const struct lock_status *s)
 {
 	struct status_command *command = arg;
@@ -174,7 +174,7 @@ status_on_listed_job(void *arg, const struct find_locks_facts *facts,
 static int
 list_overdue(struct status_command *command)
 {
-	if (find_locks(&command->query, "job", false, status_on_listed_job,
+	if (find_locks(&command->query, "job", false, print_job_if_overdue,
 		command) == -1)
 		return -1;
 	if (command->jobs == 0) {
@@ -201,7 +201,7 @@ run_requested_action(struct status_command *command)
 	switch (command->cfg->verb) {
 	case VERB_LIST:
 		return find_locks(&command->query, "runs", true,
-		    status_on_listed_lock, command);
+		    print_lock_if_listed, command);
 	case VERB_OVERDUE:
 		return list_overdue(command);
 	case VERB_RUNS:

@@ -83,7 +83,7 @@ add_lock_of_scanned_key(struct list *l, const char *name)
 }
 
 static int
-list_on_scan(void *arg, const struct answer *answer)
+collect_scanned_names(void *arg, const struct answer *answer)
 {
 	struct list *l = arg;
 	const char *name = answer->names.data;
@@ -165,8 +165,8 @@ scan_for_names(struct list *l)
 		status = fault_set_no_memory(l->fault);
 	else
 		do
-			status =
-			    query_ask(l->query, LOCK_SCAN, list_on_scan, l);
+			status = query_ask(l->query, LOCK_SCAN,
+			    collect_scanned_names, l);
 		while (status == 0 && strcmp(lock->cursor, "0") != 0);
 	buf_free(&pattern);
 	return status;
@@ -175,7 +175,7 @@ scan_for_names(struct list *l)
 /* --- asking for their status ----------------------------------------------- */
 
 static int
-list_on_status(void *arg, const struct answer *answer)
+report_next_lock(void *arg, const struct answer *answer)
 {
 	struct list *l = arg;
 
@@ -201,7 +201,7 @@ query_next_status_batch(struct list *l)
 		fault_set_no_memory(l->fault);
 	else
 		status = query_ask_about_locks(l->query, l->batch, n,
-		    LOCK_STATUS, list_on_status, l);
+		    LOCK_STATUS, report_next_lock, l);
 	for (i = 0; i < n; i++)
 		keys_destroy(&l->batch[i].keys);
 	return status;

@@ -120,8 +120,9 @@ claim_entry_if_free(struct hostlock *h, int entry)
 
 /*
  * Makes this run share the lock with an outer run, under which it was started.  `entry`
- * and *r are the entry and the record of that run.  Returns true and sets *a, or false if
- * the outer run has ended in the meantime, or if the file has no entry left for a nested run.
+ * and *r are the entry and the record of that run.  Returns true and sets *a, which may be an
+ * error.  Returns false if the outer run has ended in the meantime, or if the file has no entry
+ * left for a nested run.
  */
 static bool
 join_outer_run(struct hostlock *h, int entry, const struct record *r,

@@ -287,7 +287,7 @@ waiter_on_message(void *arg, const char *text, size_t len)
 	 * ended, or the answer to the current or next request will be more recent. */
 	if (w->state != STATE_QUEUED)
 		return;
-	switch (answer_read_message(w->lock, text, len, &left_ms)) {
+	switch (answer_parse_notification(w->lock, text, len, &left_ms)) {
 	case MESSAGE_FIRST:
 		waiter_ask_later_or_give_up(w, left_ms, 0);
 		break;

@@ -350,9 +350,10 @@ parse_number_after(const char *head, const char *text, size_t len)
 
 /* Parse a notification for a waiter.  "grant" means that the lock is granted to it, and
  * "grant:SLOT" also sets lock->slot.  "first:MS" means that it is the first in the queue, and sets
- * *left_ms to the time until the lock expires (-1: never).  Any other text means: ask again. */
+ * *left_ms to the time until the lock expires (-1: never).  A text with another beginning
+ * means: ask again. */
 enum message
-answer_read_message(struct lock *lock, const char *text, size_t len,
+answer_parse_notification(struct lock *lock, const char *text, size_t len,
     int64_t *left_ms)
 {
 	static const char first[] = "first:", grant[] = "grant";

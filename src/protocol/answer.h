@@ -102,7 +102,7 @@ enum message {
 
 /* Interpret a message.  MESSAGE_GRANT stores the granted slot in *lock.  MESSAGE_FIRST sets
  * *left_ms to the time until the holder's lease expires, or to -1 if it never does. */
-enum message answer_read_message(struct lock *lock, const char *text, size_t len,
+enum message answer_parse_notification(struct lock *lock, const char *text, size_t len,
     int64_t *left_ms);
 
 #endif

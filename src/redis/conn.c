@@ -153,8 +153,7 @@ send_output(struct conn *c)
 }
 
 static void
-remember_login_error(struct conn *c, enum login_step step,
-    const struct reply *r)
+check_login_reply(struct conn *c, enum login_step step, const struct reply *r)
 {
 	struct fault fault;
 
@@ -241,7 +240,7 @@ dispatch_reply(struct conn *c, struct reply *r)
 		c->possible_close_reason[0] = '\0';
 	switch (e.kind) {
 	case EXPECT_LOGIN:
-		remember_login_error(c, (enum login_step)e.tag, r);
+		check_login_reply(c, (enum login_step)e.tag, r);
 		if (c->count == 0 || c->expected[c->head].kind != EXPECT_LOGIN)
 			c->handlers->login(c->arg, c,
 			    c->login_failed ? &c->login_fault : NULL);

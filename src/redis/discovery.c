@@ -86,7 +86,7 @@ discovery_cancel(struct discovery *d)
 /* If the answers have named hosts that are not in the URL, keep them for the next discovery.  Then
  * free d, and pass the server's address to d->fn.  host is NULL if no address was found. */
 static void
-free_and_report_result(struct discovery *d, const char *host, int port)
+finish_discovery(struct discovery *d, const char *host, int port)
 {
 	discovery_fn fn = d->fn;
 	void *arg = d->arg;
@@ -280,7 +280,7 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		     &port) == -1)
 		give_up_host(a, FAULT_UNAVAILABLE, "unexpected answer");
 	else
-		free_and_report_result(d, host, port);
+		finish_discovery(d, host, port);
 }
 
 static void
@@ -380,11 +380,12 @@ discovery_ask_next_or_give_up(void *arg)
 		return;
 	}
 	if (d->hosts_pending == 0)
-		free_and_report_result(d, NULL, 0);
+		finish_discovery(d, NULL, 0);
 }
 
 /* Starts to ask the hosts of the URL, and then more_hosts, for the server's address.  Later, the
- * discovery frees itself, and calls fn once, with the address or a fault. */
+ * discovery frees itself, and calls fn once, with the address or a fault.  If there is no memory,
+ * this returns NULL and a fault instead. */
 struct discovery *
 discovery_start(struct loop *loop, const struct endpoint *url,
     struct discovery_hosts *more_hosts, const char *key,

@@ -327,7 +327,7 @@ quorum_on_server_failed(void *arg, enum server_failure why,
 	}
 	/* rlock sends the request without waiting for the answer to the login.  So if the login
 	 * fails, the server may still grant the lock, as the default user or in the wrong database.
-	 * That does not count as a vote, so release the lock. */
+	 * rlock cannot use such a grant, so release the lock. */
 	if (why == SERVER_LOGIN && s->maybe_granted)
 		quorum_release_on_server(s);
 	else if (why == SERVER_LOGIN)

@@ -144,7 +144,7 @@ heard(struct waiter *w, const struct reply *reply)
 
 	if (resp_is_message(reply, &text, &len)) {
 		if (w->state == WAITING &&
-		    answer_read_message(&w->lock, text, len, &left) ==
+		    answer_parse_notification(&w->lock, text, len, &left) ==
 			MESSAGE_GRANT) {
 			w->state = PROVING;
 			ask_lock(w, LOCK_ACQUIRE_NOW);

@@ -69,7 +69,7 @@ read_reply(struct lock *lock, uint8_t asked, const struct reply *reply)
 	size_t len;
 
 	if (resp_is_message(reply, &text, &len)) {
-		answer_read_message(lock, text, len, &left);
+		answer_parse_notification(lock, text, len, &left);
 		return;
 	}
 	if (redirect_parse_error(reply_error(reply), &where))

@@ -277,7 +277,7 @@ static enum message
 heard(const char *text, int64_t *left_ms)
 {
 	*left_ms = -7;
-	return answer_read_message(&lock, text, strlen(text), left_ms);
+	return answer_parse_notification(&lock, text, strlen(text), left_ms);
 }
 
 static void
