@@ -319,11 +319,12 @@ receive_and_dispatch(struct conn *c)
 }
 
 static void
-conn_on_socket_ready(void *arg)
+conn_on_socket_ready(void *arg, short revents)
 {
 	struct conn *c = arg;
 	int error;
 
+	(void)revents; /* the next recv or send reports any error */
 	c->busy++;
 	/* If memory has run out, c->out ends in a part of a command, so send nothing more. */
 	error = c->out.failed ? ENOMEM : send_output(c) == -1 ? errno : 0;

@@ -49,23 +49,21 @@ struct socket {
 
 static void start_next_attempt(struct socket *);
 
-/* The socket has connected, or can send or receive again.  Call the handler `ready`, but with TLS
- * only after the handshake. */
+/* Go on with the TLS handshake.  Once it is done, the loop calls the handler `ready` directly. */
 static void
-socket_on_ready(void *arg, short revents)
+socket_continue_handshake(void *arg, short revents)
 {
 	struct socket *s = arg;
-	int done = 1;
+	int done = tls_handshake(s->tls, s->fd);
 
-	(void)revents; /* the next recv or send reports any error */
-	if (s->tls != NULL) {
-		done = tls_handshake(s->tls, s->fd);
-		socket_want_write(s, false);
-	}
-	if (done == 1)
-		s->handlers->ready(s->arg);
-	else if (done == -1)
+	socket_want_write(s, false);
+	if (done == -1)
 		s->handlers->failed(s->arg, tls_fault(s->tls));
+	else if (done == 1) {
+		s->watch.fn = s->handlers->ready;
+		s->watch.arg = s->arg;
+		s->handlers->ready(s->arg, revents);
+	}
 }
 
 static void
@@ -100,9 +98,11 @@ keep_connected_attempt(struct socket *s, struct attempt *a)
 	s->fd = a->watch.fd;
 	loop_watch_remove(s->loop, &a->watch);
 	cancel_attempts_and_lookup(s);
-	s->watch = (struct loop_watch) {
-		.fd = s->fd, .events = POLLIN, .fn = socket_on_ready, .arg = s
-	};
+	s->watch = (struct loop_watch) { .fd = s->fd,
+		.events = POLLIN,
+		.fn = s->tls != NULL ? socket_continue_handshake :
+				       s->handlers->ready,
+		.arg = s->tls != NULL ? s : s->arg };
 	loop_watch_add(s->loop, &s->watch);
 	*s->known = s->addresses;
 }
@@ -147,7 +147,7 @@ socket_on_attempt_done(void *arg, short revents)
 		error = errno;
 	if (error == 0) {
 		keep_connected_attempt(s, a);
-		socket_on_ready(s, revents);
+		s->watch.fn(s->watch.arg, revents);
 		return;
 	}
 	drop_attempt(s, a);

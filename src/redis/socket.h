@@ -20,7 +20,7 @@ struct socket;
 struct socket_handlers {
 	/* The socket has connected, or can receive, or can send (see socket_want_write).  With TLS,
 	 * this handler is not called before the handshake is done. */
-	void	(*ready)(void *arg);
+	loop_fd_fn ready;
 	/* The socket could not connect.  This handler has to call socket_close.  Otherwise the
 	 * loop may call a handler again. */
 	void	(*failed)(void *arg, const struct fault *fault);

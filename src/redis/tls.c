@@ -310,8 +310,6 @@ tls_handshake(struct tls *t, int fd)
 {
 	int n;
 
-	if (t->handshake_done)
-		return 1;
 	if (receive_encrypted(t, fd) == -1)
 		return -1;
 	p_ERR_clear_error();

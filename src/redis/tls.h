@@ -27,8 +27,8 @@ struct tls *tls_new(const struct tls_options *options, const char *host,
 void tls_free(struct tls *t);
 
 /* Go on with the handshake.  To be called when the socket has connected, and whenever it can
- * send or receive.  Returns 1 if the handshake is done, 0 if it is not done yet, or -1 if it
- * has failed; tls_fault says why. */
+ * send or receive, until the handshake is done.  Returns 1 if it is done, 0 if it is not done yet,
+ * or -1 if it has failed; tls_fault says why. */
 int tls_handshake(struct tls *t, int fd);
 
 /* Like send(2) and recv(2) on fd.  They fail with EAGAIN before the handshake is done.  If the
