@@ -516,6 +516,8 @@ rests() {
       sees '^status 76$'
     fi
     wait_until 5 in_front "$PTY_PID"
+    # Until the command has really died, its pending read can take the next line.
+    wait_gone "$CMD"
     types 'd'
     sees '^then d$'
     ends 0
