@@ -157,6 +157,10 @@ check_expired(const struct grant *g, int server)
 		(void)excused(RELEASED_UNREACHABLE);
 	else if ((r->hit && !r->ended_well) || ended_too_late(r, server))
 		(void)excused(RELEASED_HIT);
+	else if (r->hit && r->too_late_to_release)
+		/* A fault has delayed the renewal on one server until rlock had stopped waiting
+		 * for it.  So a majority has renewed the lock, but rlock cannot know that. */
+		(void)excused(RELEASED_HIT);
 	else if (network_is_late(r))
 		(void)excused(RELEASED_LATE);
 	else

@@ -40,6 +40,8 @@ struct run {
 	bool		 ended;
 	int64_t		 ended_at;	/* by itself */
 	bool		 ended_well;	/* by itself, and after all faults */
+	bool		 too_late_to_release; /* by rlock's count, the lease had expired when it
+					 * saw the end of its command */
 	/* the lock, as the server has it */
 	double		 ticket;	/* 0: it has not joined the queue */
 	bool		 knows_ticket;	/* and has asked with it */

@@ -164,6 +164,10 @@ on_front_kills(const struct event *e)
 void
 front_set_kill_time(struct front *f, int64_t at)
 {
+	/* The worker cancels this time just before it releases the lock.  The time is at the very
+	 * end of the lease, as rlock counts it. */
+	if (at == TIME_NEVER && world_now >= current->task.front_kills_at)
+		current->run->too_late_to_release = true;
 	f->memory->kill_at = at;
 	current->task.front_kills_at = NEVER;
 	if (at == TIME_NEVER)
