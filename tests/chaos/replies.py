@@ -282,6 +282,10 @@ class Case:
         words += ["-k", self.key, *self.options]
         if self.mode not in ("release", "status", "runs", "forget", "break"):
             words += LEASE
+        if self.mode.startswith("of three"):
+            # The two good servers must not miss the vote on a busy host.  Each has a
+            # twentieth of the lease, but at most a second and --command-timeout.
+            words += ["-t", "20", "--command-timeout", "2"]
         if self.ms is not None:
             # The lock as the server has it, seen by the command.
             words += ["--", "sh", "-c",
