@@ -293,13 +293,20 @@ class Round:
     # -- the round
 
     def in_line(self):
-        """Who waits, by key: tokens in order."""
+        """For each key, the tokens of the connected waiters, in order.
+
+        After a restart, the saved queue also has waiters that have not
+        connected again yet.  The server takes them for dead, so they can lose
+        their turn.
+        """
         line = {}
+        channels = self.redis.ask("pubsub", "channels")
         for key in set(KEYS.values()):
             entries = self.redis.ask("zrange", "rlock:queue:{lock:%s}" % key,
                                      0, -1)
-            line[key] = [e.split("rlock:1:")[1][:32] for e in entries
-                         if "rlock:1:" in e]
+            tokens = [e.split("rlock:1:")[1][:32] for e in entries
+                      if "rlock:1:" in e]
+            line[key] = [t for t in tokens if "rlock:" + t in channels]
         return line
 
     def look_at_leftovers(self):
