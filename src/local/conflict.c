@@ -30,7 +30,7 @@ set_busy_from_record(struct answer *a, const struct record *r, int64_t left_ms)
 
 /* Reads the entry's record into *r, and returns whether --min-hold still keeps the entry taken. */
 bool
-conflict_is_taken_by_min_hold(const struct hostlock *h, int entry,
+conflict_is_taken_by_min_hold(const struct local_lock *h, int entry,
     struct record *r)
 {
 	lockfile_read_record(&h->file, entry, r);
@@ -40,7 +40,7 @@ conflict_is_taken_by_min_hold(const struct hostlock *h, int entry,
 /* Returns whether a record of --min-hold in the entries [from, to) blocks this run.  With -s or
  * -j N, a record of the same kind does not block it, since the run can use another entry. */
 bool
-conflict_find_min_hold(const struct hostlock *h, int from, int to,
+conflict_find_min_hold(const struct local_lock *h, int from, int to,
     struct answer *a)
 {
 	struct record r;
@@ -62,7 +62,7 @@ conflict_find_min_hold(const struct hostlock *h, int from, int to,
 /* A nested run can outlive its outer run.  Returns whether a nested run still holds the lock, or
  * keeps it taken by --min-hold. */
 bool
-conflict_find_nested_run(const struct hostlock *h, struct answer *a)
+conflict_find_nested_run(const struct local_lock *h, struct answer *a)
 {
 	int entry = lockfile_next_claimed_by_other(&h->file,
 	    LOCKFILE_FIRST_NESTED, LOCKFILE_NESTED_END);
@@ -78,7 +78,7 @@ conflict_find_nested_run(const struct hostlock *h, struct answer *a)
 
 /* Sets the answer to "somebody else holds the lock", and names one holder if any is known. */
 void
-conflict_set_busy(const struct hostlock *h, struct answer *a)
+conflict_set_busy(const struct local_lock *h, struct answer *a)
 {
 	int entry =
 	    lockfile_next_claimed_by_other(&h->file, 0, LOCKFILE_NESTED_END);
@@ -106,7 +106,7 @@ is_outer_run(const struct lock *lock, const char *token)
 /* If this run was started under a run that holds the lock, returns the entry of that outer run, and
  * sets *r to its record.  Otherwise returns -1. */
 int
-conflict_find_outer_run(const struct hostlock *h, const struct lock *lock,
+conflict_find_outer_run(const struct local_lock *h, const struct lock *lock,
     struct record *r)
 {
 	int entry = 0;
@@ -125,7 +125,7 @@ conflict_find_outer_run(const struct hostlock *h, const struct lock *lock,
 /* Returns whether a holder uses another kind of lock than this run wants, such as -j 2 instead of
  * -j 3.  The answer is then an error. */
 bool
-conflict_find_other_kind(const struct hostlock *h, const struct lock *lock,
+conflict_find_other_kind(const struct local_lock *h, const struct lock *lock,
     struct answer *a)
 {
 	struct record r;
@@ -147,8 +147,8 @@ conflict_find_other_kind(const struct hostlock *h, const struct lock *lock,
  * else holds the lock".  But if outer runs of this run hold all the entries, the answer is a
  * deadlock, since they wait for this run to end. */
 void
-conflict_set_busy_or_deadlock(const struct hostlock *h, const struct lock *lock,
-    int count, struct answer *a)
+conflict_set_busy_or_deadlock(const struct local_lock *h,
+    const struct lock *lock, int count, struct answer *a)
 {
 	bool all_outer = lock->outer_tokens[0] != '\0';
 	struct record r;
@@ -173,7 +173,7 @@ conflict_set_busy_or_deadlock(const struct hostlock *h, const struct lock *lock,
 }
 
 bool
-conflict_find_once_marker(const struct hostlock *h, struct answer *a)
+conflict_find_once_marker(const struct local_lock *h, struct answer *a)
 {
 	struct record r;
 
@@ -189,10 +189,10 @@ conflict_find_once_marker(const struct hostlock *h, struct answer *a)
  * file has a holder, or a record of --min-hold or --once that still applies.  Returns false if an
  * outer run of this run holds the lock there. */
 bool
-conflict_find_in_tmp_fallback(const struct hostlock *h, const struct lock *lock,
-    struct answer *a)
+conflict_find_in_tmp_fallback(const struct local_lock *h,
+    const struct lock *lock, struct answer *a)
 {
-	struct hostlock older = { .file.fd = -1, .kind = "x0" };
+	struct local_lock older = { .file.fd = -1, .kind = "x0" };
 	struct directory dir;
 	struct fault fault;
 	struct record r;

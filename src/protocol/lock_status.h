@@ -2,7 +2,7 @@
 /*
  * lock_status: everything about a lock at one moment: its holders, its waiters, and what the
  * server remembers about earlier runs.  scripts/status.lua collects this on the server.  For a
- * local lock, local/hoststatus reads it from the lock file.
+ * local lock, local/local_status reads it from the lock file.
  */
 #ifndef RLOCK_LOCK_STATUS_H
 #define RLOCK_LOCK_STATUS_H

@@ -7,7 +7,7 @@
 
 #include "redis/conn.h"
 #include "redis/discovery.h"
-#include "redis/local_server.h"
+#include "local/local_server.h"
 #include "redis/server.h"
 
 struct server {

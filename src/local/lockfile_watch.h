@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * local_watch: watches the file of a local: lock, and calls a function when the lock may have
+ * lockfile_watch: watches the file of a local: lock, and calls a function when the lock may have
  * become free.  There are two signs of that: a holder that releases the lock updates the file's
  * timestamp, and when a holder dies, the kernel closes the file.
  */
-#ifndef RLOCK_LOCAL_WATCH_H
-#define RLOCK_LOCAL_WATCH_H
+#ifndef RLOCK_LOCKFILE_WATCH_H
+#define RLOCK_LOCKFILE_WATCH_H
 
 #include <stdbool.h>
 
 #include "util/loop.h"
 
-struct local_watch {
+struct lockfile_watch {
 	struct loop		*loop;
 	struct loop_watch	 events;	/* waits for the descriptor of inotify(7) */
 	/* Calls fn again shortly after an event.  The kernel first reports that a file was closed,
@@ -22,15 +22,15 @@ struct local_watch {
 	int			 watch_descriptor;	/* inotify's number for the file, or -1 */
 };
 
-void local_watch_init(struct local_watch *w, struct loop *loop,
+void lockfile_watch_init(struct lockfile_watch *w, struct loop *loop,
     void (*fn)(void *), void *arg);
-void local_watch_destroy(struct local_watch *w);
+void lockfile_watch_destroy(struct lockfile_watch *w);
 
 /*
  * Watch this file from now on, and no other one.  Returns false if that fails, for example because
  * the limit on inotify watches is reached.  Then the caller has to try the lock from time to time.
  */
-bool local_watch_start(struct local_watch *w, const char *directory,
+bool lockfile_watch_start(struct lockfile_watch *w, const char *directory,
     const char *name);
 
 #endif

@@ -5,7 +5,7 @@
  * calls its handler later.  So local_server_ask only sets a timer that is due at once, and the
  * timer's function reads the file.
  */
-#include "redis/local_server.h"
+#include "local/local_server.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -18,9 +18,9 @@
 
 #include "util/buf.h"
 #include "util/system.h"
-#include "local/hostlock.h"
-#include "local/hoststatus.h"
-#include "redis/local_watch.h"
+#include "local/local_lock.h"
+#include "local/local_status.h"
+#include "local/lockfile_watch.h"
 
 /* A waiter polls if the lock has no expiry time, and a local lock has none.  But if the kernel
  * reports each change of the lock file, polling is not needed.  Then the answer pretends that the
@@ -33,8 +33,8 @@ struct local_server {
 	void *arg;
 	bool without_lock; /* only pretend to lock (--on-unreachable run) */
 	struct directory directory;
-	struct hostlock lock;
-	struct local_watch watch;
+	struct local_lock lock;
+	struct lockfile_watch watch;
 	struct loop_timer answer_timer;
 	/* the current question: do op for these locks */
 	struct lock *locks;
@@ -52,30 +52,30 @@ acquire_renew_or_release(struct local_server *l, struct lock *lock,
 	bool watched = false;
 
 	if (l->op == LOCK_RENEW) {
-		hostlock_check_held(&l->lock, lock, a);
+		local_lock_check_held(&l->lock, lock, a);
 		return;
 	}
 	if (l->op == LOCK_RELEASE || l->op == LOCK_RELEASE_FAST) {
-		hostlock_release(&l->lock, lock, a);
+		local_lock_release(&l->lock, lock, a);
 		return;
 	}
 	/* Watch the file before trying to acquire the lock, so that no later release is missed. */
 	if (l->op == LOCK_ACQUIRE_OR_QUEUE || l->op == LOCK_ACQUIRE_QUEUED)
-		watched = hostlock_open(&l->lock, lock, &a->fault) == 0 &&
-		    local_watch_start(&l->watch, l->directory.path,
+		watched = local_lock_open(&l->lock, lock, &a->fault) == 0 &&
+		    lockfile_watch_start(&l->watch, l->directory.path,
 			l->lock.file.name);
-	hostlock_acquire(&l->lock, lock, a);
-	/* If the file was replaced in the meantime, hostlock_acquire has opened the new file.
+	local_lock_acquire(&l->lock, lock, a);
+	/* If the file was replaced in the meantime, local_lock_acquire has opened the new file.
 	   So watch that one. */
 	if (a->verdict == VERDICT_HELD && watched)
-		watched = local_watch_start(&l->watch, l->directory.path,
+		watched = lockfile_watch_start(&l->watch, l->directory.path,
 		    l->lock.file.name);
 	if (a->verdict == VERDICT_HELD && watched && a->left_ms < 0)
 		a->left_ms = WATCHED_LEFT_MS;
 	if (a->verdict == VERDICT_OK) {
 		lock_clear_held_slot_and_fence(lock);
 		snprintf(lock->slot, sizeof(lock->slot), "%d",
-		    hostlock_get_slot(&l->lock));
+		    local_lock_get_slot(&l->lock));
 	}
 }
 
@@ -124,7 +124,7 @@ carry_out_op(struct local_server *l, struct lock *lock, struct answer *a)
 			acquire_renew_or_release(l, lock, a);
 		break;
 	case LOCK_STATUS:
-		status = hoststatus_read(&l->directory, lock->keys.lock,
+		status = local_status_read(&l->directory, lock->keys.lock,
 		    &a->status, &a->fault);
 		break;
 	case LOCK_SCAN:
@@ -179,8 +179,8 @@ local_server_new(struct loop *loop, const struct endpoint *endpoint,
 	l->loop = loop;
 	l->handlers = handlers;
 	l->arg = arg;
-	hostlock_init(&l->lock, &l->directory);
-	local_watch_init(&l->watch, loop, handlers->change, arg);
+	local_lock_init(&l->lock, &l->directory);
+	lockfile_watch_init(&l->watch, loop, handlers->change, arg);
 	loop_timer_init(&l->answer_timer, local_server_answer_question, l);
 	return l;
 }
@@ -189,8 +189,8 @@ void
 local_server_free(struct local_server *l)
 {
 	local_server_cancel_question(l);
-	local_watch_destroy(&l->watch);
-	hostlock_close(&l->lock);
+	lockfile_watch_destroy(&l->watch);
+	local_lock_close(&l->lock);
 	directory_close(&l->directory);
 	free(l);
 }
@@ -223,7 +223,7 @@ local_server_release_now(struct local_server *l, const struct lock *lock)
 	local_server_cancel_question(l);
 	/* This does nothing if the lock is not held. */
 	if (!l->without_lock)
-		hostlock_release(&l->lock, lock, &a);
+		local_lock_release(&l->lock, lock, &a);
 }
 
 int

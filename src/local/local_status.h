@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * hoststatus: reads the status of a lock of this host (local:) from its file, for
+ * local_status: reads the status of a lock of this host (local:) from its file, for
  * --status and --list.
  */
-#ifndef RLOCK_HOSTSTATUS_H
-#define RLOCK_HOSTSTATUS_H
+#ifndef RLOCK_LOCAL_STATUS_H
+#define RLOCK_LOCAL_STATUS_H
 
 #include "util/fault.h"
 #include "protocol/lock_status.h"
@@ -12,7 +12,7 @@
 
 /* Reads the status of a lock.  `name` is the text of --prefix followed by that of -k.  Returns
  * 0, or -1 and a fault.  Call lock_status_destroy in both cases. */
-int hoststatus_read(const struct directory *dir, const char *name,
+int local_status_read(const struct directory *dir, const char *name,
     struct lock_status *status, struct fault *fault);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "local/hoststatus.h"
+#include "local/local_status.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -71,7 +71,7 @@ read_status_in_directory(const struct directory *dir, const char *name,
 /* Reads the status of a lock on this host (-u local:) from its file.  If there is no file, the lock
  * is free. */
 int
-hoststatus_read(const struct directory *dir, const char *name,
+local_status_read(const struct directory *dir, const char *name,
     struct lock_status *s, struct fault *fault)
 {
 	struct directory older;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * hostlock: takes and releases a lock in a file on this host.  The file has numbered entries.
+ * local_lock: takes and releases a lock in a file on this host.  The file has numbered entries.
  * Each holder claims one with a kernel lock, and writes a record with its token to it.  Functions
  * put their result into *a, in the same form as the answer of a server.
  *
@@ -10,7 +10,7 @@
  * its entry in the file.  Otherwise it could remove the record of the next holder, which may use
  * the same entry.
  */
-#include "local/hostlock.h"
+#include "local/local_lock.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,19 +19,19 @@
 #include "util/system.h"
 #include "local/conflict.h"
 
-/* If somebody keeps removing the lock file, hostlock_acquire stops after this many tries. */
+/* If somebody keeps removing the lock file, local_lock_acquire stops after this many tries. */
 #define REMOVED_TRIES 10
 
 void
-hostlock_init(struct hostlock *h, struct directory *dir)
+local_lock_init(struct local_lock *h, struct directory *dir)
 {
-	*h = (struct hostlock) { .dir = dir, .file.fd = -1 };
+	*h = (struct local_lock) { .dir = dir, .file.fd = -1 };
 }
 
 /* Closes the lock file.  If this run still holds the lock, the kernel releases it as soon as all
  * copies of the file's descriptor are closed. */
 void
-hostlock_close(struct hostlock *h)
+local_lock_close(struct local_lock *h)
 {
 	lockfile_close(&h->file);
 	h->held = false;
@@ -39,14 +39,14 @@ hostlock_close(struct hostlock *h)
 
 /* Whether a run that starts now would use the lock file that this run has open. */
 static bool
-file_is_current(const struct hostlock *h)
+file_is_current(const struct local_lock *h)
 {
 	return lockfile_is_current(&h->file) &&
 	    !directory_default_has_changed(h->dir);
 }
 
 static void
-release_without_notifying(struct hostlock *h)
+release_without_notifying(struct local_lock *h)
 {
 	if (h->held) {
 		(void)lockfile_write_record(&h->file, h->entry, NULL, NULL);
@@ -58,17 +58,18 @@ release_without_notifying(struct hostlock *h)
 
 /* Opens or creates the lock file, unless it is already open.  This does not take the lock. */
 int
-hostlock_open(struct hostlock *h, const struct lock *lock, struct fault *fault)
+local_lock_open(struct local_lock *h, const struct lock *lock,
+    struct fault *fault)
 {
 	/* This run held the lock with another token, and lost it because somebody removed the
-	 * file.  rlock does not call hostlock_release for a lost lock, so clean up here.
+	 * file.  rlock does not call local_lock_release for a lost lock, so clean up here.
 	 * Otherwise this run would still seem to hold the lock. */
 	if (h->held && strcmp(h->token, lock->token) != 0)
 		release_without_notifying(h);
 	/* The file was removed or replaced while this run was waiting.  Other
 	 * processes lock the new file, so open that one. */
 	if (h->file.fd != -1 && !h->held && !file_is_current(h)) {
-		hostlock_close(h);
+		local_lock_close(h);
 		if (directory_reopen(h->dir, fault) == -1)
 			return -1;
 	}
@@ -80,7 +81,7 @@ hostlock_open(struct hostlock *h, const struct lock *lock, struct fault *fault)
 /* Returns the number of the slot that this run holds, or -1 if the lock has no slots.  The kind of
  * a lock with N slots is "jN". */
 int
-hostlock_get_slot(const struct hostlock *h)
+local_lock_get_slot(const struct local_lock *h)
 {
 	return h->kind[0] == 'j' ? h->entry : -1;
 }
@@ -89,7 +90,7 @@ hostlock_get_slot(const struct hostlock *h)
  * place in the lock file that it has claimed.  If that fails, for example because the disk is
  * full, the run does not hold the lock, and this function returns -1 with the error in *a. */
 static int
-become_holder(struct hostlock *h, int entry, struct answer *a)
+become_holder(struct local_lock *h, int entry, struct answer *a)
 {
 	struct record r;
 
@@ -106,7 +107,7 @@ become_holder(struct hostlock *h, int entry, struct answer *a)
 
 /* Claims the entry, unless another run has it, or an earlier run's --min-hold still lasts. */
 static bool
-claim_entry_if_free(struct hostlock *h, int entry)
+claim_entry_if_free(struct local_lock *h, int entry)
 {
 	struct record r;
 
@@ -125,7 +126,7 @@ claim_entry_if_free(struct hostlock *h, int entry)
  * left for a nested run.
  */
 static bool
-join_outer_run(struct hostlock *h, int entry, const struct record *r,
+join_outer_run(struct local_lock *h, int entry, const struct record *r,
     struct answer *a)
 {
 	struct record again;
@@ -162,7 +163,7 @@ join_outer_run(struct hostlock *h, int entry, const struct record *r,
  * Returns true and sets *a, or false if this run still has to take the lock.
  */
 static bool
-join_or_refuse_if_nested(struct hostlock *h, const struct lock *lock,
+join_or_refuse_if_nested(struct local_lock *h, const struct lock *lock,
     struct answer *a)
 {
 	struct record r;
@@ -186,7 +187,7 @@ join_or_refuse_if_nested(struct hostlock *h, const struct lock *lock,
  * have called lockfile_try_lock_whole_file.  An exclusive lock has one entry, and a lock with N
  * slots has N.  Returns false and sets *a if no entry is free, or if writing fails. */
 static bool
-become_holder_of_free_entry(struct hostlock *h, const struct lock *lock,
+become_holder_of_free_entry(struct local_lock *h, const struct lock *lock,
     struct answer *a)
 {
 	int entry, count = LOCKFILE_HOLDERS_MAX;
@@ -203,7 +204,7 @@ become_holder_of_free_entry(struct hostlock *h, const struct lock *lock,
 }
 
 static void
-try_to_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
+try_to_acquire(struct local_lock *h, const struct lock *lock, struct answer *a)
 {
 	if (conflict_find_in_tmp_fallback(h, lock, a))
 		return;
@@ -222,7 +223,7 @@ try_to_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 		/* This check must come last.  If the file is still current now,
 		 * every process that starts later opens the same file, and sees
 		 * that the lock is taken.  If the file was removed or replaced,
-		 * VERDICT_FREE makes hostlock_acquire try again. */
+		 * VERDICT_FREE makes local_lock_acquire try again. */
 		a->verdict = file_is_current(h) ? VERDICT_OK : VERDICT_FREE;
 		if (a->verdict == VERDICT_OK)
 			return;
@@ -231,10 +232,11 @@ try_to_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 }
 
 static void
-open_and_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
+open_and_acquire(struct local_lock *h, const struct lock *lock,
+    struct answer *a)
 {
 	a->verdict = VERDICT_FREE;
-	if (hostlock_open(h, lock, &a->fault) == -1) {
+	if (local_lock_open(h, lock, &a->fault) == -1) {
 		a->verdict = VERDICT_ERROR;
 		a->final = true;
 		return;
@@ -260,7 +262,8 @@ open_and_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 /* Tries to take the lock, without waiting.  The answer is VERDICT_OK if this run gets the lock or
  * already holds it. */
 void
-hostlock_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
+local_lock_acquire(struct local_lock *h, const struct lock *lock,
+    struct answer *a)
 {
 	int tries = 0;
 
@@ -276,7 +279,7 @@ hostlock_acquire(struct hostlock *h, const struct lock *lock, struct answer *a)
 /* Answers VERDICT_OK if this run still holds the lock, and otherwise VERDICT_FREE.  The lock is
  * lost if somebody removes or replaces its file. */
 void
-hostlock_check_held(struct hostlock *h, const struct lock *lock,
+local_lock_check_held(struct local_lock *h, const struct lock *lock,
     struct answer *a)
 {
 	a->verdict = VERDICT_FREE;
@@ -288,7 +291,7 @@ hostlock_check_held(struct hostlock *h, const struct lock *lock,
 /* Removes the record of this run.  With --min-hold, replaces it by one that
  * keeps the lock taken for some more time. */
 static void
-remove_or_replace_record(struct hostlock *h,
+remove_or_replace_record(struct local_lock *h,
     const struct release_options *release)
 {
 	char token[RECORD_TEXT_MAX];
@@ -313,7 +316,7 @@ remove_or_replace_record(struct hostlock *h,
 /* Records the success of the command for --once.  Returns -1 and a fault if
  * that fails. */
 static int
-store_once_marker(struct hostlock *h, const struct release_options *release,
+store_once_marker(struct local_lock *h, const struct release_options *release,
     struct fault *fault)
 {
 	char text[RECORD_TEXT_MAX];
@@ -328,9 +331,10 @@ store_once_marker(struct hostlock *h, const struct release_options *release,
 }
 
 void
-hostlock_release(struct hostlock *h, const struct lock *lock, struct answer *a)
+local_lock_release(struct local_lock *h, const struct lock *lock,
+    struct answer *a)
 {
-	hostlock_check_held(h, lock, a);
+	local_lock_check_held(h, lock, a);
 	if (a->verdict != VERDICT_OK)
 		return;
 	a->end_not_recorded =

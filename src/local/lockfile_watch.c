@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "redis/local_watch.h"
+#include "local/lockfile_watch.h"
 
 #include <limits.h>
 #include <poll.h>
@@ -14,9 +14,9 @@
 #define AGAIN_MS 3
 
 static void
-local_watch_on_file_event(void *arg, short revents)
+lockfile_watch_on_file_event(void *arg, short revents)
 {
-	struct local_watch *w = arg;
+	struct lockfile_watch *w = arg;
 	char events[4096];
 
 	(void)revents;
@@ -27,24 +27,24 @@ local_watch_on_file_event(void *arg, short revents)
 	w->fn(w->arg);
 }
 
-/* Prepares w, but watches no file yet.  After local_watch_start, the loop calls fn(arg) whenever
+/* Prepares w, but watches no file yet.  After lockfile_watch_start, the loop calls fn(arg) whenever
  * the lock may have become free. */
 void
-local_watch_init(struct local_watch *w, struct loop *loop, void (*fn)(void *),
-    void *arg)
+lockfile_watch_init(struct lockfile_watch *w, struct loop *loop,
+    void (*fn)(void *), void *arg)
 {
-	*w = (struct local_watch) {
+	*w = (struct lockfile_watch) {
 		.loop = loop, .fn = fn, .arg = arg, .watch_descriptor = -1
 	};
 	w->events = (struct loop_watch) { .fd = -1,
 		.events = POLLIN,
-		.fn = local_watch_on_file_event,
+		.fn = lockfile_watch_on_file_event,
 		.arg = w };
 	loop_timer_init(&w->again, fn, arg);
 }
 
 void
-local_watch_destroy(struct local_watch *w)
+lockfile_watch_destroy(struct lockfile_watch *w)
 {
 	int fd = w->events.fd;
 
@@ -58,7 +58,7 @@ local_watch_destroy(struct local_watch *w)
 /* Watches the lock file `name` in `directory`, instead of any earlier file.  Returns false if
  * the file cannot be watched. */
 bool
-local_watch_start(struct local_watch *w, const char *directory,
+lockfile_watch_start(struct lockfile_watch *w, const char *directory,
     const char *name)
 {
 	char path[PATH_MAX];
