@@ -14,7 +14,7 @@
 #include "util/signals.h"
 #include "util/system.h"
 #include "options/config.h"
-#include "options/options.h"
+#include "options/command_line.h"
 #include "output/exit_status.h"
 #include "output/messages.h"
 #include "run/run.h"
@@ -151,8 +151,8 @@ main(int argc, char **argv)
 	exit_status_init_outcome(&outcome);
 	status = refuse_setuid_or_setgid(&outcome.fault);
 	if (status == 0)
-		status = options_read(&cfg, argc, argv, &outcome.fault);
-	/* options_read has overwritten the passwords in the copy.  Overwrite
+		status = command_line_read(&cfg, argc, argv, &outcome.fault);
+	/* command_line_read has overwritten the passwords in the copy.  Overwrite
 	 * them also in the original, which ps(1) shows. */
 	if (argc > 0)
 		memmove(shown, text, size);

@@ -11,7 +11,7 @@
 #include "protocol/answer.h"
 #include "protocol/lease_times.h"
 #include "output/messages.h"
-#include "lock/waiter_parts.h"
+#include "lock/waiter_private.h"
 
 /* When a waiter stops waiting, it sends a release, so that it leaves the queue.  This is how long
  * it waits for the answer. */

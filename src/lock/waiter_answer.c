@@ -16,7 +16,7 @@
 #include "util/system.h"
 #include "protocol/lease_times.h"
 #include "output/messages.h"
-#include "lock/waiter_parts.h"
+#include "lock/waiter_private.h"
 
 /* --- requests -------------------------------------------------------------- */
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * config: all settings of a run.  options/options fills the struct from the
+ * config: all settings of a run.  options/command_line fills the struct from the
  * command line and the environment, check_options_and_complete checks it, and after that
  * nothing changes it.
  */

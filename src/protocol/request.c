@@ -229,7 +229,7 @@ static void
 fill_renew(const struct lock *lock, struct request *request)
 {
 	if (is_exclusive(lock) && !lock->has_nested_runs) {
-		begin_eval_with_token(request, script_renew, 1, lock);
+		begin_eval_with_token(request, script_renew_fast, 1, lock);
 		add_arg(request, lock->ttl_text);
 		return;
 	}

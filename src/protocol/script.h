@@ -43,7 +43,7 @@ enum refusal {
 
 extern const char script_acquire_fast[];
 extern const char script_release_fast[];
-extern const char script_renew[];
+extern const char script_renew_fast[];
 extern const char script_acquire[];
 extern const char script_release[];
 extern const char script_renew_any[];

@@ -16,7 +16,7 @@
 
 #include "util/system.h"
 #include "protocol/lease_times.h"
-#include "redis/quorum_parts.h"
+#include "redis/quorum_private.h"
 
 #define SHORT_WAIT_MIN_MS 50
 

@@ -7,7 +7,7 @@
  *
  * A nested run is an rlock that a holder's command has started for the same lock.
  */
-#include "redis/quorum_parts.h"
+#include "redis/quorum_private.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
  * far decide the result.  Then it corrects the servers that disagree with the result: it
  * releases the lock there, or acquires it again.
  */
-#include "redis/quorum_parts.h"
+#include "redis/quorum_private.h"
 
 /* Two runs that request the lock at once may each get it on some servers.  The one without a
  * majority, the rival, has normally released it there this long after the request. */

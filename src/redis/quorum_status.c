@@ -6,7 +6,7 @@
  *
  * In this file, VOTE_OK means that the server has answered, whoever holds the lock.
  */
-#include "redis/quorum_parts.h"
+#include "redis/quorum_private.h"
 
 #include <string.h>
 

@@ -9,7 +9,7 @@
  *
  * The "caller" is the code that has called server_set_handlers, and gets the answers.
  */
-#include "redis/server_parts.h"
+#include "redis/server_private.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  * server_redirect: finds the server again after a failover, or after the lock has moved
  * to another server of a cluster.
  */
-#include "redis/server_parts.h"
+#include "redis/server_private.h"
 
 #include <stdlib.h>
 #include <string.h>

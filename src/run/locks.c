@@ -4,7 +4,7 @@
  *
  * A lock is in doubt if no renewal has succeeded in time.
  */
-#include "run/locks_parts.h"
+#include "run/locks_private.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,7 @@
  * This code runs in the worker, a child of the process that the user has started.  That parent, the
  * front, passes signals on, and kills the command if the worker dies or hangs.
  */
-#include "run/locks_parts.h"
+#include "run/locks_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
  * This code runs in the worker, a child of the process that the user has started.  That parent, the
  * front, passes signals on, and kills the command if the worker dies or hangs.
  */
-#include "run/worker_parts.h"
+#include "run/worker_private.h"
 
 #include "util/system.h"
 #include "output/messages.h"

@@ -3,12 +3,12 @@
  * worker: the state machine of a run (enum worker_state).  It reacts to three sources of events:
  * the locks, the command, and the front.  The front is the worker's parent process, and passes on
  * signals.  on_lost.c handles a lock that is lost, or in doubt because it was not renewed in time.
- * suspend.c handles Ctrl-Z.
+ * job_control.c handles Ctrl-Z.
  *
  * After the command has started, the worker must not exit because of an error.  It has to stay, to
  * stop the command if the lock is lost.
  */
-#include "run/worker_parts.h"
+#include "run/worker_private.h"
 
 #include <sched.h>
 #include <signal.h>

@@ -1,7 +1,7 @@
 -- acquire.lua: acquires the lock for the caller, puts the caller in the queue, or
 -- confirms that it holds the lock.  The caller is the rlock process that sent the script.
 -- The build puts the text of these files in front of this script:
--- include: common.lua holders_and_slots.lua queue.lua nested_run.lua
+-- include: lock_state.lua holders_and_slots.lua queue.lua nested_run.lua
 --
 -- KEYS: lock_key, queue_key, nested_key (the tokens of nested runs), done_key (the marker of
 -- --once), fence_key (the last fencing token), and

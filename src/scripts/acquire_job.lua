@@ -1,6 +1,6 @@
 -- acquire_job.lua: acquires the lock for a run with --every or --history.
 -- The build puts these files in front of this script, and then acquire.lua as a function:
--- include: common.lua holders_and_slots.lua queue.lua nested_run.lua job.lua
+-- include: lock_state.lua holders_and_slots.lua queue.lua nested_run.lua job.lua
 -- function acquire: acquire.lua
 --
 -- KEYS: 1 the lock, 2 its queue, 3 its nested runs, 4 its --once marker, 5 its fencing token,

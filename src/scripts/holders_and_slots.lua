@@ -1,5 +1,5 @@
 -- holders_and_slots.lua: functions that choose a free slot, and add or remove a holder.  The build
--- puts this text after common.lua.
+-- puts this text after lock_state.lua.
 --
 -- A lock of the kind 'x0' (exclusive) is a string, its holder's token.  's0' (shared) and 'jN'
 -- (N slots) are sorted sets with a member for each holder, whose score is the end of its lease.

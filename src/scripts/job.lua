@@ -1,5 +1,5 @@
 -- job.lua: what the server remembers about a job: when it last succeeded, for --every, and
--- its last runs, for --history.  The build puts this text after common.lua.
+-- its last runs, for --history.  The build puts this text after lock_state.lua.
 --
 -- KEYS: 1 to 5 are the lock, its queue, its nested runs, its --once marker and its fencing token.
 --   6 newest_key  the last run with --supersede; only acquire.lua uses this key

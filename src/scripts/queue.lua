@@ -1,5 +1,5 @@
 -- queue.lua: functions that grant a free lock to the next waiters.  The build puts this text after
--- common.lua and holders_and_slots.lua.
+-- lock_state.lua and holders_and_slots.lua.
 --
 -- Each waiter subscribes to a channel of its own, on which these functions notify it.
 

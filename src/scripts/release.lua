@@ -1,7 +1,7 @@
 -- release.lua: releases the lock, or leaves the queue, and grants the lock to the next
 -- waiters.
 -- The build puts the text of these files in front of this script:
--- include: common.lua holders_and_slots.lua queue.lua
+-- include: lock_state.lua holders_and_slots.lua queue.lua
 --
 -- KEYS: lock_key, queue_key, nested_key (the tokens of nested runs), done_key (the marker of
 -- --once), fence_key (not used here)

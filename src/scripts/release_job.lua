@@ -1,7 +1,7 @@
 -- release_job.lua: releases the lock after a run with --every or --history, and records how
 -- the run has ended.
 -- The build puts these files in front of this script, and then release.lua as a function:
--- include: common.lua holders_and_slots.lua queue.lua job.lua
+-- include: lock_state.lua holders_and_slots.lua queue.lua job.lua
 -- function release: release.lua
 --
 -- KEYS: 1 the lock, 2 its queue, 3 its nested runs, 4 its --once marker, 5 its fencing token,

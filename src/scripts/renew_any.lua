@@ -1,6 +1,6 @@
 -- renew_any.lua: renews a lock of any kind.
 -- The build puts the text of these files in front of this script:
--- include: common.lua
+-- include: lock_state.lua
 --
 -- KEYS: 1 lock_key, the lock; 2 nested_key, the set of its holders if there are nested runs.
 --   Otherwise nested_key does not exist, and the caller leaves it out: while a Redis Cluster

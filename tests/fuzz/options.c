@@ -5,7 +5,7 @@
  */
 #include "fuzz.h"
 #include "options/config.h"
-#include "options/options.h"
+#include "options/command_line.h"
 
 #define WORDS_MAX 40
 
@@ -44,7 +44,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	}
 	argv[argc] = NULL;
 	config_init(&cfg);
-	if (options_read(&cfg, argc, argv, &fault) == -1)
+	if (command_line_read(&cfg, argc, argv, &fault) == -1)
 		fuzz_show(fault.text);
 	else if (cfg.verb != VERB_HELP && cfg.verb != VERB_VERSION)
 		check(&cfg);

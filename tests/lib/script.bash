@@ -19,7 +19,7 @@ source "${BASH_SOURCE[0]%/*}/redis.bash"
 # that is linked with what the build made of src/scripts.
 scripts_get() {
   local name names
-  names='acquire acquire_fast renew renew_any release release_fast'
+  names='acquire acquire_fast renew_fast renew_any release release_fast'
   names+=' release_shared_or_slot_fast break status acquire_job release_job'
   export SCRIPTS=$REDIS_DIR/scripts
   mkdir -p "$SCRIPTS" || return 1
@@ -176,7 +176,7 @@ s() {
   shift
   case $name in
   acquire) keys+=("$N") ;;
-  renew) keys=("$L") ;;
+  renew_fast) keys=("$L") ;;
   renew_any) keys=("$L" "$H") ;;
   release_shared_or_slot_fast) keys=("$L" "$Q") ;;
   acquire_fast | release_fast) keys=("$L" "$Q" "$H") ;;
@@ -204,7 +204,7 @@ acquire_as() {
   s acquire "${KIND:-x0}:${3:-10000}:${ONCE:-0}:$2" "$1" "${4:-0}" "${SLOT:-?}" \
     "${ABOVE:-}" "${FENCE:-0}" "${SUPERSEDE:-0}"
 }
-renew() { s renew "$1" "${2:-10000}"; }
+renew_fast() { s renew_fast "$1" "${2:-10000}"; }
 renew_any() { s renew_any "$1" "${2:-10000}" "${SLOT:-?}"; }
 release_fast() { s release_fast "$1"; }
 release() {

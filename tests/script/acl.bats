@@ -50,12 +50,12 @@ _rights_cover() { # the list was found, and is of the expected form
 everything() {
   acquire_fast "$A"
   acquire_fast "$B"
-  renew "$A"
-  renew "$B"
+  renew_fast "$A"
+  renew_fast "$B"
   release_fast "$B"
   release_fast "$A"
   r set "$L" forever >/dev/null
-  renew "$B"
+  renew_fast "$B"
   r del "$L" >/dev/null
   ask "$A"
   ask "$A"

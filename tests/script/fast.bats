@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# acquire_fast, release_fast, renew: the lock when nobody waits.
+# acquire_fast, release_fast, renew_fast: the lock when nobody waits.
 
 load ../lib/script
 
@@ -109,49 +109,49 @@ teardown() { ears_off; }
   is "$(r pttl "$L")" -1
 }
 
-@test "renew: ours gets the full lease" {
+@test "renew_fast: ours gets the full lease" {
   acquire_fast "$A" 1000
-  is "$(renew "$A" 10000)" 0
+  is "$(renew_fast "$A" 10000)" 0
   between 9000 "$(r pttl "$L")" 10000
-  is "$(renew "$A" 10000)" 0
+  is "$(renew_fast "$A" 10000)" 0
   is "$(r get "$L")" "$A"
 }
 
-@test "renew: somebody else's keeps its lease" {
+@test "renew_fast: somebody else's keeps its lease" {
   acquire_fast "$A" 10000
-  is "$(renew "$B" 50000)" "1 $A"
+  is "$(renew_fast "$B" 50000)" "1 $A"
   between 9000 "$(r pttl "$L")" 10000
 }
 
-@test "renew: a foreign lock without a lease gets none, a missing one is gone" {
+@test "renew_fast: a foreign lock without a lease gets none, a missing one is gone" {
   r set "$L" forever
-  is "$(renew "$A")" '1 forever'
+  is "$(renew_fast "$A")" '1 forever'
   is "$(r pttl "$L")" -1
   r del "$L"
-  is "$(renew "$A")" '2 '
+  is "$(renew_fast "$A")" '2 '
   is "$(r exists "$L")" 0
 }
 
-@test "renew: another type keeps data and lease" {
+@test "renew_fast: another type keeps data and lease" {
   r rpush "$L" x
-  is "$(renew "$A")" '1 '
+  is "$(renew_fast "$A")" '1 '
   is "$(r pttl "$L")" -1
   r pexpire "$L" 10000
-  is "$(renew "$A" 50000)" '1 '
+  is "$(renew_fast "$A" 50000)" '1 '
   between 9000 "$(r pttl "$L")" 10000
   is "$(r lrange "$L" 0 -1)" x
 }
 
-@test "renew: after the lease it is gone, and not taken anew" {
+@test "renew_fast: after the lease it is gone, and not taken anew" {
   acquire_fast "$A" 20
   wait_no_key "$L"
-  is "$(renew "$A")" '2 '
+  is "$(renew_fast "$A")" '2 '
   is "$(r exists "$L")" 0
 }
 
-@test "renew: a no in the last millisecond of another's lease never makes it last" {
+@test "renew_fast: a no in the last millisecond of another's lease never makes it last" {
   local n text
-  IFS= read -r -d '' text <"$SCRIPTS/renew" || true
+  IFS= read -r -d '' text <"$SCRIPTS/renew_fast" || true
   text=$(tr '\n' ' ' <<<"$text")
   # Each lease of 1 or 2 ms is asked for, on one connection, until it is over.
   for n in {1..60}; do
@@ -168,11 +168,11 @@ _nothing_left() { # nor any that lasts
   [[ -z $(r --scan --pattern "$L*") ]]
 }
 
-@test "renew: declares the lock alone, and the fast scripts are small" {
+@test "renew_fast: declares the lock alone, and the fast scripts are small" {
   local name
-  run grep -c 'KEYS\[[2-9]\]' "$SCRIPTS/renew"
+  run grep -c 'KEYS\[[2-9]\]' "$SCRIPTS/renew_fast"
   is "$output" 0
-  for name in acquire_fast release_fast renew; do
+  for name in acquire_fast release_fast renew_fast; do
     (($(wc -c <"$SCRIPTS/$name") < 512))
   done
 }

@@ -15,7 +15,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   is "$(COOL=5000 release "$A")" '0 0'
   is "$(r get "$L")" "$(cooling "$A")"
   between 4000 "$(r pttl "$L")" 5000
-  is "$(renew "$A")" "1 $(cooling "$A")"
+  is "$(renew_fast "$A")" "1 $(cooling "$A")"
   is "$(renew_any "$A")" "1 $(cooling "$A")"
   like "$(ABOVE=$A ask "$B")" "1 $(cooling "$A") * 0 *"
   is "$(COOL=60000 release "$A")" "1 $(cooling "$A") 0"

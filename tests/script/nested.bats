@@ -30,7 +30,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
 @test "renewing: the fast way says so, each renews its own" {
   ask "$A" 5000
   inner "$B" 5000
-  is "$(renew "$A" 60000)" 9
+  is "$(renew_fast "$A" 60000)" 9
   is "$(renew_any "$A" 60000)" 0
   between 59000 "$(r pttl "$L")" 60000
   is "$(renew_any "$B" 70000)" 0
@@ -57,7 +57,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
     # The one that is left holds it as if it had always been alone.
     is "$(r get "$L")" "${!last}"
     is "$(r exists "$H")" 0
-    is "$(renew "${!last}" 20000)" 0
+    is "$(renew_fast "${!last}" 20000)" 0
     like "$(ask "$W")" "1 ${!last} * 0 *"
     is "$(s release_fast "${!last}")" 0
     is "$(r exists "$L" "$H" "$Q")" 0
@@ -244,7 +244,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   like "$(renew_any "$A")" '1 *'
   is "$(renew_any "$B" 60000)" 0
   is "$(r get "$L")" "$B"
-  is "$(renew "$B" 60000)" 0
+  is "$(renew_fast "$B" 60000)" 0
   not_granted "$W"
   is "$(release "$B")" '0 0'
   hears_like "$W" '*grant'

@@ -60,19 +60,19 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
 }
 
 @test "replica: no lock there: READONLY, not gone" {
-  readonly_all acquire_fast release_fast renew renew_any ask join release
+  readonly_all acquire_fast release_fast renew_fast renew_any ask join release
 }
 
 @test "replica: a lock of ours or another's: READONLY, not yes or no" {
   acquire_fast "$A"
   synced
-  readonly_all acquire_fast release_fast renew renew_any ask join release
+  readonly_all acquire_fast release_fast renew_fast renew_any ask join release
 }
 
 @test "replica: a lock without a lease: READONLY" {
   r set "$L" forever
   synced
-  readonly_all acquire_fast release_fast renew renew_any ask join release
+  readonly_all acquire_fast release_fast renew_fast renew_any ask join release
 }
 
 @test "replica: somebody waits: READONLY, or ask the full script" {
@@ -82,7 +82,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   hear "$C"
   join "$C"
   synced
-  readonly_all renew renew_any ask join release
+  readonly_all renew_fast renew_any ask join release
   is "$(s acquire_fast "$B" 10000)" 9
   is "$(s release_fast "$A")" 9
 }
@@ -91,13 +91,13 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   hear "$C"
   r zadd "$Q" 9000000000000000 "$(entry "$C")"
   synced
-  readonly_all renew renew_any ask join release
+  readonly_all renew_fast renew_any ask join release
 }
 
 @test "replica: a lock of another type: READONLY, never a no" {
   r rpush "$L" x
   synced
-  readonly_all acquire_fast release_fast renew release
+  readonly_all acquire_fast release_fast renew_fast release
   like "$(join "$A")" '*READONLY*'
 }
 
@@ -106,7 +106,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   acquire_fast "$A"
   r set "$L" "$A" PX 10000
   synced
-  readonly_all renew release
+  readonly_all renew_fast release
   like "$(join "$A")" '*READONLY*'
 }
 
@@ -131,7 +131,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   synced
   readonly_all ask join release renew_any
   on_replica
-  is "$(renew "$A")" 9
+  is "$(renew_fast "$A")" 9
   is "$(s release_fast "$A")" 9
   like "$(ABOVE=$A ask "$C")" '*READONLY*'
   on_primary
@@ -148,11 +148,11 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   ask "$A"
   COOL=60000 DONE=60000 release "$A"
   synced
-  ONCE=1 FENCE=1 readonly_all ask join release renew_any renew
+  ONCE=1 FENCE=1 readonly_all ask join release renew_any renew_fast
   on_primary
   r del "$L"
   synced
-  ONCE=1 FENCE=1 readonly_all ask join release renew_any renew
+  ONCE=1 FENCE=1 readonly_all ask join release renew_any renew_fast
   on_replica
   like "$(s break)" '*READONLY*'
 }
@@ -161,7 +161,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   r zadd "$L" 5 anna
   r rpush "$D" x
   synced
-  readonly_all ask join release renew_any renew
+  readonly_all ask join release renew_any renew_fast
 }
 
 @test "out of memory: no new reader or slot, and not for a place in line" {
@@ -202,7 +202,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   r config set maxmemory 1
   is "$(ask "$A")" '0 0 -1 '
   between 9000 "$(r pttl "$L")" 10000
-  is "$(renew "$A" 20000)" 0
+  is "$(renew_fast "$A" 20000)" 0
   between 19000 "$(r pttl "$L")" 20000
   is "$(release_fast "$A")" 0
   is "$(r exists "$L")" 0
@@ -237,11 +237,11 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
 @test "out of memory: no is no" {
   acquire_fast "$A"
   r config set maxmemory 1
-  is "$(renew "$B")" "1 $A"
+  is "$(renew_fast "$B")" "1 $A"
   is "$(release_fast "$B")" "1 $A"
   is "$(release "$B")" "1 $A 0"
   r del "$L"
-  is "$(renew "$B")" '2 '
+  is "$(renew_fast "$B")" '2 '
   is "$(release_fast "$B")" '2 '
   is "$(release "$B")" '2  0'
 }
@@ -256,7 +256,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   r bgsave
   wait_until 10 _save_failed
   for tok in "$A" "$B" "$C"; do
-    for name in renew renew_any ask join release; do
+    for name in renew_fast renew_any ask join release; do
       like "$("$name" "$tok" 100000)" '*MISCONF*'
     done
   done
@@ -264,7 +264,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   between 90000 "$(r pttl "$L")" 100000
   is "$(queue)" 2
   names "${BATS_TEST_NUMBER}b"
-  for name in acquire_fast release_fast renew renew_any ask join release; do
+  for name in acquire_fast release_fast renew_fast renew_any ask join release; do
     like "$("$name" "$A" 100000)" '*MISCONF*'
   done
 }

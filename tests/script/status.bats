@@ -189,7 +189,7 @@ not_nested() {
   is "$(brk)" "0 0 $A"
   nothing_left
   is "$(r exists "$F")" 1
-  is "$(renew "$A")" '2 '
+  is "$(renew_fast "$A")" '2 '
   is "$(brk)" 2
 }
 

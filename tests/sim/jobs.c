@@ -22,7 +22,7 @@
 #include "network.h"
 #include "process.h"
 #include "rules.h"
-#include "options/options.h"
+#include "options/command_line.h"
 #include "world.h"
 
 #define HOSTS 30
@@ -230,7 +230,7 @@ jobs_play_round(uint64_t seed)
 	for (i = 0; i < WORDS; i++)
 		argv[i] = words[i];
 	config_init(&config);
-	if (options_read(&config, WORDS, argv, &fault) == -1) {
+	if (command_line_read(&config, WORDS, argv, &fault) == -1) {
 		fprintf(stderr, "sim: %s\n", fault.text);
 		exit(EXIT_FAILURE);
 	}

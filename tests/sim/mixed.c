@@ -26,7 +26,7 @@
 
 #include "faults.h"
 #include "network.h"
-#include "options/options.h"
+#include "options/command_line.h"
 #include "process.h"
 #include "protocol/script.h"
 #include "rules.h"
@@ -110,7 +110,7 @@ read_line(struct actor *a)
 	current = NULL; /* the memory must outlive the process */
 	config_free(&a->config);
 	config_init(&a->config);
-	if (options_read(&a->config, a->argc, a->argv, &fault) == -1) {
+	if (command_line_read(&a->config, a->argc, a->argv, &fault) == -1) {
 		fprintf(stderr, "sim: %s\n", fault.text);
 		exit(EXIT_FAILURE);
 	}

@@ -377,7 +377,8 @@ rules_script_name(const struct text *script)
 	static const struct {
 		const char *name, *text;
 	} scripts[] = { { "acquire_fast", script_acquire_fast },
-		{ "acquire", script_acquire }, { "renew", script_renew },
+		{ "acquire", script_acquire },
+		{ "renew_fast", script_renew_fast },
 		{ "renew_any", script_renew_any },
 		{ "release_fast", script_release_fast },
 		{ "release_shared_or_slot_fast",
@@ -431,7 +432,7 @@ rules_after_script(struct redis_client *client, const struct words *call,
 	struct run *r = c->run;
 	const struct text *argv = &call->at[3 + word_number(call, 2)];
 	bool asks = strcmp(call->at[1].data, script_acquire) == 0;
-	bool renews = strcmp(call->at[1].data, script_renew) == 0 ||
+	bool renews = strcmp(call->at[1].data, script_renew_fast) == 0 ||
 	    strcmp(call->at[1].data, script_renew_any) == 0;
 	bool asks_fast = strcmp(call->at[1].data, script_acquire_fast) == 0;
 	bool is_new = asks_fast || (asks && strcmp(argv[2].data, "0") == 0);

@@ -28,7 +28,7 @@
 #include "process.h"
 #include "rules.h"
 #include "sentinel.h"
-#include "options/options.h"
+#include "options/command_line.h"
 #include "world.h"
 
 #define CALM (5 * SECOND)	 /* runs still start after the last fault */
@@ -137,7 +137,7 @@ set_up_client(struct client *c, const char *kind_option, bool supersedes)
 	add_word(c, "%s", kind_option);
 	add_word(c, "true");
 	config_init(&c->config);
-	if (options_read(&c->config, c->argc, c->argv, &fault) == -1) {
+	if (command_line_read(&c->config, c->argc, c->argv, &fault) == -1) {
 		fprintf(stderr, "sim: %s\n", fault.text);
 		exit(EXIT_FAILURE);
 	}

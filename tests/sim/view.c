@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * view: reads the keys as src/scripts/common.lua describes them.
+ * view: reads the keys as src/scripts/lock_state.lua describes them.
  */
 #include "view.h"
 

@@ -166,7 +166,7 @@ requests(void)
 	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, "6", join, 7);
 	check_args(LOCK_ACQUIRE_POLLING, script_acquire, "6", join, 7);
 	check_args(LOCK_ACQUIRE_NOW, script_acquire, "6", ask, 7);
-	check_args(LOCK_RENEW, script_renew, "1", fast, 2);
+	check_args(LOCK_RENEW, script_renew_fast, "1", fast, 2);
 	check_args(LOCK_RELEASE_FAST, script_release_fast, "3", fast, 1);
 	check_args(LOCK_RELEASE, script_release, "5", release, 5);
 	check_args(LOCK_STATUS, script_status, "8",

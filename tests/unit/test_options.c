@@ -9,7 +9,7 @@
 
 #include "check.h"
 #include "options/option_table.h"
-#include "options/options.h"
+#include "options/command_line.h"
 
 #define WORDS_MAX 32
 #define TOKEN "rlock:1:00112233445566778899aabbccddeeff:h:u:1:2:"
@@ -39,7 +39,7 @@ read_line(struct config *cfg, const char *line, struct fault *fault)
 
 	config_init(cfg);
 	memset(fault, 0, sizeof(*fault));
-	return options_read(cfg, n, line_words, fault);
+	return command_line_read(cfg, n, line_words, fault);
 }
 
 /* Reads "LINE -k k true", which must be right. */
@@ -670,7 +670,7 @@ no_argv(void)
 	struct fault fault;
 
 	config_init(&cfg);
-	CHECK_EQ(options_read(&cfg, 0, nothing, &fault), -1);
+	CHECK_EQ(command_line_read(&cfg, 0, nothing, &fault), -1);
 	CHECK_HAS(fault.text, "missing -k KEY");
 	config_free(&cfg);
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * options: read the command line and the environment, and write the text of --help.  To add an
+ * command_line: read the command line and the environment, and write the text of --help.  To add an
  * option, see option_table.h.
  */
-#ifndef RLOCK_OPTIONS_H
-#define RLOCK_OPTIONS_H
+#ifndef RLOCK_COMMAND_LINE_H
+#define RLOCK_COMMAND_LINE_H
 
 #include "util/buf.h"
 #include "options/config.h"
@@ -17,7 +17,7 @@
  * The strings in *cfg point into argv and the environment.  But a password in argv is copied and
  * then overwritten, to hide it from ps(1).  Returns 0, or -1 and a fault.
  */
-int options_read(struct config *cfg, int argc, char **argv,
+int command_line_read(struct config *cfg, int argc, char **argv,
     struct fault *fault);
 
 /*

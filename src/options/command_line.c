@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * options: reads the command line with getopt_long(3), and writes the text of --help.  Both use
+ * command_line: reads the command line with getopt_long(3), and writes the text of --help.  Both use
  * option_table, which has one row for each option.
  */
-#include "options/options.h"
+#include "options/command_line.h"
 
 #include <getopt.h>
 #include <stdio.h>
@@ -277,7 +277,8 @@ check_options_for_verb(const struct config *cfg, uint64_t seen,
 /* Fills *cfg from the command line and the environment, checks the settings, and adds the remaining
  * defaults.  Passwords in argv are overwritten.  Returns 0, or -1 and a fault. */
 int
-options_read(struct config *cfg, int argc, char **argv, struct fault *fault)
+command_line_read(struct config *cfg, int argc, char **argv,
+    struct fault *fault)
 {
 	struct getopt_tables tables = { .shorts = "" };
 	uint64_t seen = 0;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * worker_parts: the state of the worker, and functions that stop, pause and resume the command.
- * Only worker.c, on_lost.c and suspend.c may include this header.
+ * worker_private: the state of the worker, and functions that stop, pause and resume the command.
+ * Only worker.c, on_lost.c and job_control.c may include this header.
  *
  * This code runs in the worker, a child of the process that the user has started.  That parent, the
  * front, passes signals on, and kills the command if the worker dies or hangs.
  */
-#ifndef RLOCK_WORKER_PARTS_H
-#define RLOCK_WORKER_PARTS_H
+#ifndef RLOCK_WORKER_PRIVATE_H
+#define RLOCK_WORKER_PRIVATE_H
 
 #include "run/locks.h"
 #include "run/worker.h"

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * quorum_parts: what the files redis/quorum*.c share.  No other file includes it.
+ * quorum_private: what the files redis/quorum*.c share.  No other file includes it.
  *
  * A round begins when quorum_ask sends a request to the servers.  Each server's answer, or its
  * failure to answer, is its vote.  The round ends as soon as the votes decide the result.  Some
  * requests are not part of a round, for example a release on a server that has granted the lock
  * too late.  Their answers are not votes.
  */
-#ifndef RLOCK_QUORUM_PARTS_H
-#define RLOCK_QUORUM_PARTS_H
+#ifndef RLOCK_QUORUM_PRIVATE_H
+#define RLOCK_QUORUM_PRIVATE_H
 
 #include "protocol/answer.h"
 #include "redis/majority.h"

@@ -1,4 +1,4 @@
--- renew.lua: renews an exclusive lock.
+-- renew_fast.lua: renews an exclusive lock.
 --
 -- KEYS: 1 the lock.  Its other keys, such as the queue, are left out: they might not exist.  While
 --   Redis Cluster moves a lock to another server, it refuses scripts that name a missing key.

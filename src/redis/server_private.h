@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * server_parts: what server.c and server_redirect.c share.  No other file includes it.
+ * server_private: what server.c and server_redirect.c share.  No other file includes it.
  */
-#ifndef RLOCK_SERVER_PARTS_H
-#define RLOCK_SERVER_PARTS_H
+#ifndef RLOCK_SERVER_PRIVATE_H
+#define RLOCK_SERVER_PRIVATE_H
 
 #include "redis/conn.h"
 #include "redis/discovery.h"

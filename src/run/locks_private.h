@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * locks_parts: the state of the locks of a run, one lock for each -k.  locks_wait.c acquires them,
+ * locks_private: the state of the locks of a run, one lock for each -k.  locks_wait.c acquires them,
  * and locks.c holds and releases them.  No other file may include this header.
  */
-#ifndef RLOCK_LOCKS_PARTS_H
-#define RLOCK_LOCKS_PARTS_H
+#ifndef RLOCK_LOCKS_PRIVATE_H
+#define RLOCK_LOCKS_PRIVATE_H
 
 #include "lock/replicas.h"
 #include "lock/waiter.h"

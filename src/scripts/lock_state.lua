@@ -1,4 +1,4 @@
--- common.lua: what the keys of a lock contain, and functions that read and renew the
+-- lock_state.lua: what the keys of a lock contain, and functions that read and renew the
 -- lock.  The build puts this text in front of the scripts that include it.
 --
 -- KEYS, the same in all of those scripts except renew_any.lua:

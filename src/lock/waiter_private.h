@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * waiter_parts: the state and the steps of the wait for one lock.  Only waiter.c (when to ask) and
+ * waiter_private: the state and the steps of the wait for one lock.  Only waiter.c (when to ask) and
  * waiter_answer.c (what to ask, and what the answer means) may include this header.
  */
-#ifndef RLOCK_WAITER_PARTS_H
-#define RLOCK_WAITER_PARTS_H
+#ifndef RLOCK_WAITER_PRIVATE_H
+#define RLOCK_WAITER_PRIVATE_H
 
 #include "lock/backoff.h"
 #include "lock/waiter.h"

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * suspend: suspends the shell job that contains rlock, for example after
+ * job_control: suspends the shell job that contains rlock, for example after
  * Ctrl-Z, and pauses the command.  When the job is resumed, rlock first renews the lock,
  * and then resumes the command.
  *
  * This code runs in the worker, a child of the process that the user has started.  That parent, the
  * front, passes signals on, and kills the command if the worker dies or hangs.
  */
-#include "run/worker_parts.h"
+#include "run/worker_private.h"
 
 #include <signal.h>
 
