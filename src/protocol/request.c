@@ -233,7 +233,7 @@ fill_renew(const struct lock *lock, struct request *request)
 		add_arg(request, lock->ttl_text);
 		return;
 	}
-	begin_eval(request, script_renew_any, 1, lock);
+	begin_eval(request, script_renew, 1, lock);
 	if (lock->has_nested_runs) {
 		request->argv[2] = "2"; /* the number of keys */
 		add_arg(request, lock->keys.nested);

@@ -46,7 +46,7 @@ extern const char script_release_fast[];
 extern const char script_renew_fast[];
 extern const char script_acquire[];
 extern const char script_release[];
-extern const char script_renew_any[];
+extern const char script_renew[];
 extern const char script_release_shared_or_slot_fast[];
 extern const char script_acquire_job[];
 extern const char script_release_job[];

@@ -1,7 +1,7 @@
 -- lock_state.lua: what the keys of a lock contain, and functions that read and renew the
 -- lock.  The build puts this text in front of the scripts that include it.
 --
--- KEYS, the same in all of those scripts except renew_any.lua:
+-- KEYS, the same in all of those scripts except renew.lua:
 --   1 lock_key    the lock
 --   2 queue_key   the waiters
 --   3 nested_key  the holders, if there are nested runs (see below)

@@ -8,7 +8,7 @@
 --   {OK}            The lock is renewed: the lease lasts its full time again.
 --   {HELD, holder}  Somebody else holds the lock.  holder is '' if the key is not a string.
 --   {FREE, ''}      Nobody holds the lock.
---   {ASK_AGAIN}     There are nested runs: call renew_any.lua.  This script has changed
+--   {ASK_AGAIN}     There are nested runs: call renew.lua.  This script has changed
 --                   nothing.
 local call, lock_key = redis.call, KEYS[1]
 local value = redis.pcall('GET', lock_key)

@@ -19,7 +19,7 @@ source "${BASH_SOURCE[0]%/*}/redis.bash"
 # that is linked with what the build made of src/scripts.
 scripts_get() {
   local name names
-  names='acquire acquire_fast renew_fast renew_any release release_fast'
+  names='acquire acquire_fast renew_fast renew release release_fast'
   names+=' release_shared_or_slot_fast break status acquire_job release_job'
   export SCRIPTS=$REDIS_DIR/scripts
   mkdir -p "$SCRIPTS" || return 1
@@ -177,7 +177,7 @@ s() {
   case $name in
   acquire) keys+=("$N") ;;
   renew_fast) keys=("$L") ;;
-  renew_any) keys=("$L" "$H") ;;
+  renew) keys=("$L" "$H") ;;
   release_shared_or_slot_fast) keys=("$L" "$Q") ;;
   acquire_fast | release_fast) keys=("$L" "$Q" "$H") ;;
   status | *_job) keys+=("$N" "$J" "$R") ;;
@@ -205,7 +205,7 @@ acquire_as() {
     "${ABOVE:-}" "${FENCE:-0}" "${SUPERSEDE:-0}"
 }
 renew_fast() { s renew_fast "$1" "${2:-10000}"; }
-renew_any() { s renew_any "$1" "${2:-10000}" "${SLOT:-?}"; }
+renew() { s renew "$1" "${2:-10000}" "${SLOT:-?}"; }
 release_fast() { s release_fast "$1"; }
 release() {
   s release "${KIND:-x0}:${2:-10000}:${ONCE:-0}:$1" "${SLOT:-?}" "${COOL:-0}" "${DONE:-0}" \

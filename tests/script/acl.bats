@@ -85,7 +85,7 @@ everything_else() {
   for kind in s0 j2; do
     KIND=$kind ask "$A"
     ttls
-    renew_any "$A"
+    renew "$A"
     KIND=$kind ask "$B"
     KIND=$kind COOL=1000 release "$A"
     ttls
@@ -102,7 +102,7 @@ everything_else() {
   acquire_fast "$A"
   ABOVE=$A ask "$B"
   ttls
-  renew_any "$B"
+  renew "$B"
   release "$A"
   ttls
   COOL=1000 DONE=1000 FENCE=1 release "$B"

@@ -16,7 +16,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   is "$(r get "$L")" "$(cooling "$A")"
   between 4000 "$(r pttl "$L")" 5000
   is "$(renew_fast "$A")" "1 $(cooling "$A")"
-  is "$(renew_any "$A")" "1 $(cooling "$A")"
+  is "$(renew "$A")" "1 $(cooling "$A")"
   like "$(ABOVE=$A ask "$B")" "1 $(cooling "$A") * 0 *"
   is "$(COOL=60000 release "$A")" "1 $(cooling "$A") 0"
   between 3000 "$(r pttl "$L")" 5000
@@ -48,7 +48,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   ABOVE=$A ask "$B" 2000
   COOL=50000 release "$A"
   like "$(ask "$W")" '1 * * 0 *'
-  is "$(renew_any "$B" 2000)" 0
+  is "$(renew "$B" 2000)" 0
   is "$(release "$B")" '0 0'
   is "$(r get "$L")" "$(cooling "$A")"
   between 45000 "$(r pttl "$L")" 50000
@@ -176,7 +176,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
     is "$(s break)" "0 0 $A"
     hears_like "$W" '*grant*'
     is "$(r exists "$H")" 0
-    like "$(renew_any "$A")" '1 *'
+    like "$(renew "$A")" '1 *'
   done
 }
 
@@ -212,7 +212,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   COOL=5000 release "$A"
   before=$(r zrange "$L" 0 -1 withscores)
   like "$(COOL=60000 release "$A")" '1 rlock:1:cooling* 0'
-  like "$(renew_any "$A" 60000)" '1 rlock:1:cooling*'
+  like "$(renew "$A" 60000)" '1 rlock:1:cooling*'
   like "$(SLOT=0 ask "$A")" '1 rlock:1:cooling* * 0 *'
   is "$(s release_shared_or_slot_fast "j1:0:$A" j1:0:)" 9
   is "$(r zrange "$L" 0 -1 withscores)" "$before"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# acquire, renew_any and release of shared locks and slots.
+# acquire, renew and release of shared locks and slots.
 
 load ../lib/script
 
@@ -34,7 +34,7 @@ over() { r zadd "$L" 1 "$1" >/dev/null; }
   shared ask "$A" 60000
   shared ask "$B" 500
   between 59000 "$(r pttl "$L")" 60000
-  is "$(renew_any "$B" 600)" 0
+  is "$(renew "$B" 600)" 0
   between 59000 "$(r pttl "$L")" 60000
   is "$(shared release "$B")" '0 0'
   between 59000 "$(r pttl "$L")" 60000
@@ -54,8 +54,8 @@ over() { r zadd "$L" 1 "$1" >/dev/null; }
   shared ask "$A"
   shared ask "$B" 60000
   over "s0:$A"
-  is "$(renew_any "$B")" 0
-  like "$(renew_any "$A")" "1 $B"
+  is "$(renew "$B")" 0
+  like "$(renew "$A")" "1 $B"
   like "$(shared release "$A")" "1 $B 0"
   is "$(members)" 's0:2' || is "$(members)" 's0:1 s0:2'
 }
@@ -77,7 +77,7 @@ over() { r zadd "$L" 1 "$1" >/dev/null; }
   like "$(shared ask "$B")" "1 $A * 1 *"
   hear "$B"
   shared join "$B"
-  is "$(renew_any "$A")" 0
+  is "$(renew "$A")" 0
   is "$(queue)" '9 2'
   is "$(shared release "$A")" '0 0'
   hears "$W" 'grant'
@@ -127,8 +127,8 @@ over() { r zadd "$L" 1 "$1" >/dev/null; }
   is "$(SLOT=1 two ask "$B")" '0 0 1 '
   is "$(SLOT='?' two join "$B")" '0 0 1 '
   is "$(members)" 'j2:0:1 j2:1:2'
-  is "$(SLOT=1 renew_any "$B")" 0
-  is "$(SLOT=0 renew_any "$B")" "1 $A"
+  is "$(SLOT=1 renew "$B")" 0
+  is "$(SLOT=0 renew "$B")" "1 $A"
 }
 
 @test "slots: one that is given back stays, free, and is taken next" {
@@ -150,7 +150,7 @@ over() { r zadd "$L" 1 "$1" >/dev/null; }
   over "j2:0:$A"
   is "$(two ask "$C" 60000)" '0 0 0 '
   is "$(r zcard "$L")" 2
-  like "$(SLOT=0 renew_any "$A")" '1 rlock:1:*'
+  like "$(SLOT=0 renew "$A")" '1 rlock:1:*'
   like "$(SLOT=0 two release "$A")" '1 rlock:1:* 0'
   like "$(SLOT=0 two ask "$A")" '1 rlock:1:* * 0 *'
   is "$(members | tr ' ' '\n' | sort | line)" 'j2:0:3 j2:1:2'
@@ -222,7 +222,7 @@ over() { r zadd "$L" 1 "$1" >/dev/null; }
     r del "$L" >/dev/null # the holder is gone, too
     is "$(two ask "$B")" '0 0 0 '
     is "$(r exists "$Q")" 0
-    is "$(two renew_any "$B")" 0
+    is "$(two renew "$B")" 0
   done
 }
 
@@ -301,7 +301,7 @@ _granted() { heard "$1" | grep -q grant; }
     for KIND in x0 s0 j2; do
       is "$(ask "$A")" "78 $L"
       is "$(join "$A")" "78 $L"
-      like "$(renew_any "$A")" '1 *'
+      like "$(renew "$A")" '1 *'
       like "$(release "$A")" '1 * 0'
     done
     is "$(s release_shared_or_slot_fast "s0:$A" '')" 9
@@ -315,7 +315,7 @@ _granted() { heard "$1" | grep -q grant; }
 @test "held by nothing but a member that another program has added: nobody is named" {
   r zadd "$L" 1 "s0:$A" 9000000000000 player >/dev/null
   like "$(ask "$B")" '1  * 0 0'
-  is "$(renew_any "$B")" '1 '
+  is "$(renew "$B")" '1 '
 }
 
 @test "when all are over it is free for any kind, also in the key's last millisecond" {
@@ -327,8 +327,8 @@ _granted() { heard "$1" | grep -q grant; }
       ask "$B"
       r zadd "$L" 1 "${KIND/j2/j2:0}:$A" 2 "${KIND/j2/j2:1}:$B" >/dev/null
       like "$(KIND=$next ask "$C")" '0 0 * '
-      is "$(KIND=$next renew_any "$C")" 0
-      like "$(renew_any "$A")" "1 $C"
+      is "$(KIND=$next renew "$C")" 0
+      like "$(renew "$A")" "1 $C"
       is "$(KIND=$next release "$C")" '0 0'
       is "$(r exists "$L")" 0
     done
@@ -366,7 +366,7 @@ _granted() { heard "$1" | grep -q grant; }
   for KIND in s0 j2; do
     again $((n += 1))
     for t in "$A" "$B" "$C"; do hear "$t" && join "$t" && ttls; done
-    renew_any "$A" && ttls
+    renew "$A" && ttls
     release "$A" && ttls
     release "$B" && ttls
   done
@@ -442,8 +442,8 @@ local redis = setmetatable({call = make_newer("call"), pcall = make_newer("pcall
     like "$(release "$A")" "1 $B 0"
     is "$(ask "$C" | cut -d ' ' -f 1)" 0
     like "$(release "$A")" '1 rlock:1:* 0'
-    is "$(renew_any "$B")" 0
-    is "$(renew_any "$C")" 0
+    is "$(renew "$B")" 0
+    is "$(renew "$C")" 0
   done
 }
 
@@ -456,7 +456,7 @@ local redis = setmetatable({call = make_newer("call"), pcall = make_newer("pcall
     KIND=${KIND/s0/x0} join "$B" 60000 | grep -q . # a writer, or the second slot
     r config set maxmemory 1 >/dev/null
     like "$(ask "$C")" '*OOM*' || { r config set maxmemory 0; return 1; }
-    is "$(renew_any "$A" 60000)" 0
+    is "$(renew "$A" 60000)" 0
     is "$(release "$A")" '0 0'
     r config set maxmemory 0 >/dev/null
   done

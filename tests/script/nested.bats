@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# acquire, renew_any and release of runs below a run that holds the lock.
+# acquire, renew and release of runs below a run that holds the lock.
 
 load ../lib/script
 
@@ -31,17 +31,17 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   ask "$A" 5000
   inner "$B" 5000
   is "$(renew_fast "$A" 60000)" 9
-  is "$(renew_any "$A" 60000)" 0
+  is "$(renew "$A" 60000)" 0
   between 59000 "$(r pttl "$L")" 60000
-  is "$(renew_any "$B" 70000)" 0
-  is "$(renew_any "$W" 70000)" "1 $(r get "$L")"
+  is "$(renew "$B" 70000)" 0
+  is "$(renew "$W" 70000)" "1 $(r get "$L")"
   between 69000 "$(r pttl "$L")" 70000
 }
 
 @test "without the key of nested runs nothing is renewed, but told" {
   ask "$A"
   inner "$B"
-  IFS= read -r -d '' text <"$SCRIPTS/renew_any" || true
+  IFS= read -r -d '' text <"$SCRIPTS/renew" || true
   is "$(r eval "$text" 1 "$L" "$A" 1000 -1 | line)" 9
   between 9000 "$(r pttl "$L")" 10000
 }
@@ -102,14 +102,14 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   ask "$A" 60000
   inner "$B"
   r zadd "$H" 1 "$B" >/dev/null
-  is "$(renew_any "$A" 60000)" 0
+  is "$(renew "$A" 60000)" 0
   is "$(r get "$L")" "$A"
   is "$(r exists "$H")" 0
-  like "$(renew_any "$B")" "1 $A"
+  like "$(renew "$B")" "1 $A"
   # And the outer one.
   inner "$B" 60000
   r zadd "$H" 1 "$A" >/dev/null
-  is "$(renew_any "$B" 60000)" 0
+  is "$(renew "$B" 60000)" 0
   is "$(r get "$L")" "$B"
 }
 
@@ -144,7 +144,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   r del "$L" >/dev/null
   is "$(ask "$W")" '0 0 -1 '
   is "$(r exists "$H")" 0
-  like "$(renew_any "$B")" "1 $W"
+  like "$(renew "$B")" "1 $W"
 }
 
 @test "shared below exclusive is granted; exclusive below shared is refused" {
@@ -199,7 +199,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
 @test "out of memory: entered, renewed, left" {
   ask "$A"
   r config set maxmemory 1 >/dev/null
-  got="$(inner "$B"); $(renew_any "$B"); $(renew_any "$A"); $(release "$B"); $(release "$A")"
+  got="$(inner "$B"); $(renew "$B"); $(renew "$A"); $(release "$B"); $(release "$A")"
   r config set maxmemory 0 >/dev/null
   is "$got" '0 0 -1 ; 0; 0; 0 0; 0 0'
 }
@@ -212,7 +212,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   for t in "$C" "$B"; do
     ttls
     between 50000 "$(r pttl "$L")" 60000
-    renew_any "$t" 7000
+    renew "$t" 7000
     between 50000 "$(r pttl "$L")" 60000
     release "$t"
   done
@@ -225,7 +225,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   ask "$A"
   for t in "$B" "$B" "$C" "$C" "$B"; do is "$(inner "$t")" '0 0 -1 '; done
   is "$(r zcard "$H")" 3
-  for t in "$A" "$B" "$C"; do is "$(renew_any "$t")$(renew_any "$t")" 00; done
+  for t in "$A" "$B" "$C"; do is "$(renew "$t")$(renew "$t")" 00; done
   is "$(release "$B")" '0 0'
   like "$(release "$B")" '1 *'
   is "$(release "$C")" '0 0'
@@ -241,8 +241,8 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   join "$W"
   r zadd "$H" 1 "$A" >/dev/null
   like "$(join "$W" 10000 1700000000000000)" '1 * * 0 *'
-  like "$(renew_any "$A")" '1 *'
-  is "$(renew_any "$B" 60000)" 0
+  like "$(renew "$A")" '1 *'
+  is "$(renew "$B" 60000)" 0
   is "$(r get "$L")" "$B"
   is "$(renew_fast "$B" 60000)" 0
   not_granted "$W"
@@ -291,7 +291,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   r del "$H" >/dev/null
   r rpush "$H" x >/dev/null
   is "$(inner "$C")" "78 $H"
-  like "$(renew_any "$A")" '*WRONGTYPE*'
+  like "$(renew "$A")" '*WRONGTYPE*'
   like "$(release "$A")" '*WRONGTYPE*'
   is "$(r lrange "$H" 0 -1)" x
   ttl=$(r pttl "$L")

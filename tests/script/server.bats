@@ -60,19 +60,19 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
 }
 
 @test "replica: no lock there: READONLY, not gone" {
-  readonly_all acquire_fast release_fast renew_fast renew_any ask join release
+  readonly_all acquire_fast release_fast renew_fast renew ask join release
 }
 
 @test "replica: a lock of ours or another's: READONLY, not yes or no" {
   acquire_fast "$A"
   synced
-  readonly_all acquire_fast release_fast renew_fast renew_any ask join release
+  readonly_all acquire_fast release_fast renew_fast renew ask join release
 }
 
 @test "replica: a lock without a lease: READONLY" {
   r set "$L" forever
   synced
-  readonly_all acquire_fast release_fast renew_fast renew_any ask join release
+  readonly_all acquire_fast release_fast renew_fast renew ask join release
 }
 
 @test "replica: somebody waits: READONLY, or ask the full script" {
@@ -82,7 +82,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   hear "$C"
   join "$C"
   synced
-  readonly_all renew_fast renew_any ask join release
+  readonly_all renew_fast renew ask join release
   is "$(s acquire_fast "$B" 10000)" 9
   is "$(s release_fast "$A")" 9
 }
@@ -91,7 +91,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   hear "$C"
   r zadd "$Q" 9000000000000000 "$(entry "$C")"
   synced
-  readonly_all renew_fast renew_any ask join release
+  readonly_all renew_fast renew ask join release
 }
 
 @test "replica: a lock of another type: READONLY, never a no" {
@@ -117,7 +117,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
     again $((n += 1))
     ask "$A" 60000
     synced
-    readonly_all ask join release renew_any
+    readonly_all ask join release renew
     # It says no more than that the full script shall be asked.
     is "$(s release_shared_or_slot_fast "s0:$B" '')" 9
     [[ $KIND != s0 ]] || like "$(s release_shared_or_slot_fast "s0:$A" '')" '*READONLY*'
@@ -129,7 +129,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   ask "$A" 60000
   ABOVE=$A ask "$B" 60000
   synced
-  readonly_all ask join release renew_any
+  readonly_all ask join release renew
   on_replica
   is "$(renew_fast "$A")" 9
   is "$(s release_fast "$A")" 9
@@ -148,11 +148,11 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   ask "$A"
   COOL=60000 DONE=60000 release "$A"
   synced
-  ONCE=1 FENCE=1 readonly_all ask join release renew_any renew_fast
+  ONCE=1 FENCE=1 readonly_all ask join release renew renew_fast
   on_primary
   r del "$L"
   synced
-  ONCE=1 FENCE=1 readonly_all ask join release renew_any renew_fast
+  ONCE=1 FENCE=1 readonly_all ask join release renew renew_fast
   on_replica
   like "$(s break)" '*READONLY*'
 }
@@ -161,7 +161,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   r zadd "$L" 5 anna
   r rpush "$D" x
   synced
-  readonly_all ask join release renew_any renew_fast
+  readonly_all ask join release renew renew_fast
 }
 
 @test "out of memory: no new reader or slot, and not for a place in line" {
@@ -256,7 +256,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   r bgsave
   wait_until 10 _save_failed
   for tok in "$A" "$B" "$C"; do
-    for name in renew_fast renew_any ask join release; do
+    for name in renew_fast renew ask join release; do
       like "$("$name" "$tok" 100000)" '*MISCONF*'
     done
   done
@@ -264,7 +264,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   between 90000 "$(r pttl "$L")" 100000
   is "$(queue)" 2
   names "${BATS_TEST_NUMBER}b"
-  for name in acquire_fast release_fast renew_fast renew_any ask join release; do
+  for name in acquire_fast release_fast renew_fast renew ask join release; do
     like "$("$name" "$A" 100000)" '*MISCONF*'
   done
 }

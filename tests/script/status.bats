@@ -212,7 +212,7 @@ not_nested() {
   ABOVE=$A ask "$B" 30000
   is "$(brk)" "0 0 $B $A"
   nothing_left
-  is "$(renew_any "$B")" '2 '
+  is "$(renew "$B")" '2 '
 }
 
 @test "break: nested runs whose set was lost, or is somebody's" {

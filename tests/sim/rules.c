@@ -378,8 +378,7 @@ rules_script_name(const struct text *script)
 		const char *name, *text;
 	} scripts[] = { { "acquire_fast", script_acquire_fast },
 		{ "acquire", script_acquire },
-		{ "renew_fast", script_renew_fast },
-		{ "renew_any", script_renew_any },
+		{ "renew_fast", script_renew_fast }, { "renew", script_renew },
 		{ "release_fast", script_release_fast },
 		{ "release_shared_or_slot_fast",
 		    script_release_shared_or_slot_fast },
@@ -433,7 +432,7 @@ rules_after_script(struct redis_client *client, const struct words *call,
 	const struct text *argv = &call->at[3 + word_number(call, 2)];
 	bool asks = strcmp(call->at[1].data, script_acquire) == 0;
 	bool renews = strcmp(call->at[1].data, script_renew_fast) == 0 ||
-	    strcmp(call->at[1].data, script_renew_any) == 0;
+	    strcmp(call->at[1].data, script_renew) == 0;
 	bool asks_fast = strcmp(call->at[1].data, script_acquire_fast) == 0;
 	bool is_new = asks_fast || (asks && strcmp(argv[2].data, "0") == 0);
 	char text[3000];

@@ -250,7 +250,7 @@ kinds(void)
 	init_as(-1, false, false, "");
 	CHECK(!lock_can_acquire_fast(&lock) && lock_can_release_fast(&lock));
 	check_args(LOCK_ACQUIRE_NOW, script_acquire, "6", shared, 7);
-	check_args(LOCK_RENEW, script_renew_any, "1", extend, 3);
+	check_args(LOCK_RENEW, script_renew, "1", extend, 3);
 	lock_destroy(&lock);
 
 	init_as(4096, true, true, "  " OTHER " nonsense  " TOKEN "\t");
@@ -341,7 +341,7 @@ nested(void)
 	CHECK_EQ(a.verdict, VERDICT_ASK_AGAIN);
 	CHECK(lock.has_nested_runs && !lock_can_release_fast(&lock));
 	request_fill(&lock, LOCK_RENEW, &request);
-	CHECK(request.argv[1] == script_renew_any);
+	CHECK(request.argv[1] == script_renew);
 	CHECK_STR(request.argv[2], "2");
 	CHECK_STR(request.argv[4], "rlock:holds:{lock:job}");
 	CHECK_STR(request.argv[5], extend[0]);

@@ -1,4 +1,4 @@
--- renew_any.lua: renews a lock of any kind.
+-- renew.lua: renews a lock of any kind.
 -- The build puts the text of these files in front of this script:
 -- include: lock_state.lua
 --
