@@ -2,7 +2,7 @@
 /*
  * job: what the server remembers about a job, that is, a command that runs with --once, --every
  * or --history.  This is its last success, for --once and --every, and its last runs, for
- * --history.  scripts/job.lua describes the format for --every and --history.
+ * --history.  scripts/every.lua and scripts/history.lua describe the formats.
  */
 #ifndef RLOCK_JOB_H
 #define RLOCK_JOB_H

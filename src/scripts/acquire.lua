@@ -1,7 +1,7 @@
 -- acquire.lua: acquires the lock for the caller, puts the caller in the queue, or
 -- confirms that it holds the lock.  The caller is the rlock process that sent the script.
--- The build puts the text of these files in front of this script:
--- include: lock_state.lua holders_and_slots.lua queue.lua nested_run.lua
+-- include: lock_state.lua wrong_type.lua shared_and_slots.lua nested_run.lua holders.lua
+-- include: once.lua queue.lua supersede.lua fencing_token.lua
 --
 -- KEYS: lock_key, queue_key, nested_key (the tokens of nested runs), done_key (the marker of
 -- --once), fence_key (the last fencing token), and
@@ -51,100 +51,66 @@
 -- If a server's memory is full, it looks at the first write of a script to decide whether the
 -- script may run.  For a new lock, this has to be a write that needs memory (SET or ZADD), so
 -- that such a server refuses it.
-local REMEMBER_MS = 2592000000 -- fence_key and newest_key expire after 30 days
-local QUEUE_TTL_MS = 120000 -- the queue expires this long after the last request of a waiter
 local SOON_MS = 50 -- if the queue was lost, older waiters get this time to enter it again
 
-local newest_key = KEYS[6]
 local entry, queue_mode, ticket = ARGV[1], ARGV[2], ARGV[3]
-local is_new = ticket == '0'
+local is_new, supersedes = ticket == '0', ARGV[7] == '1'
 local kind, ttl_ms, once, token = parse_entry(entry)
 ttl_ms = tonumber(ttl_ms)
-local now_us = time[1] * 1000000 + time[2]
 
-for key, command in pairs({
-  [lock_key] = 'EXISTS', [queue_key] = 'ZCARD', [nested_key] = 'ZCARD',
-  [done_key] = 'GET', [fence_key] = 'GET', [newest_key] = 'GET'
-}) do
-  local _, is_other_type = call_catching_wrongtype(command, key)
-  if is_other_type or key == lock_key and lock_kind == NOT_A_LOCK then
-    -- Only the primary may give this answer, since the data of a replica can be old.  This
-    -- SET changes nothing, because the key exists, but a replica refuses it.
-    call('SET', key, '', 'NX', 'PX', 1)
-    return {WRONG_TYPE, key}
-  end
-end
-
-local function leave_queue()
-  return call('ZREM', queue_key, entry) == 1
-end
-
--- Returns the answer OK.  With --fence, it first makes and stores a new fencing token.
-local function make_fence_and_reply_acquired(slot)
-  local fence = ''
-  if ARGV[6] == '1' then
-    -- The fencing token is at least the current time.  So it grows even if the server has lost
-    -- the last fencing token.
-    local last_fence = tonumber(call('GET', fence_key) or 0) or 0
-    fence = format_integer(math.max(last_fence + 1, now_us))
-    call('SET', fence_key, fence, 'PX', REMEMBER_MS)
-  end
+local function reply_acquired(slot)
+  local fence = ARGV[6] == '1' and make_fencing_token() or ''
   return {OK, call('ZCARD', queue_key), slot, fence}
 end
 
-local newest_ticket, newest_token =
-  (call('GET', newest_key) or ''):match('^(%d+) (.*)')
-newest_ticket = tonumber(newest_ticket) or 0
+local function leave_queue_and_reply(code, detail)
+  leave_queue(entry)
+  return {code, detail}
+end
+
+local wrong_key = find_key_of_wrong_type({
+  [lock_key] = 'EXISTS', [queue_key] = 'ZCARD', [nested_key] = 'ZCARD',
+  [done_key] = 'GET', [fence_key] = 'GET', [newest_key] = 'GET'
+})
+if wrong_key then return reply_wrong_type(wrong_key) end
+
+local newest_ticket, newest_token = read_newest_run()
 if not is_new and tonumber(ticket) < newest_ticket then
   -- A newer run has superseded the caller.  Even if the caller holds the lock, do not release it:
   -- this request may be late, and the caller's command may already be running.
-  leave_queue()
-  return {SUPERSEDED, newest_token}
+  return leave_queue_and_reply(SUPERSEDED, newest_token)
 end
-local supersedes = ARGV[7] == '1'
 if supersedes and tonumber(ticket) > newest_ticket then
-  call('SET', newest_key, ticket .. ' ' .. token, 'PX', REMEMBER_MS)
-  -- Remove the older waiters, but only a limited number, so that the script does not block the
-  -- server.  Send them the message 'look', which makes them ask again at once.  Each older waiter,
-  -- removed or not, learns that it is superseded when it next asks.
-  for _, other in ipairs(call('ZRANGEBYSCORE', queue_key, '-inf', '(' .. ticket,
-    'LIMIT', 0, STEP_WAITERS)) do
-    call('ZREM', queue_key, other)
-    redis.pcall('PUBLISH', get_channel(other:match('rlock:1:.*') or ''), 'look')
-  end
+  supersede_older_waiters(ticket, token)
 end
 
 local member = find_member_if_holder(token, ARGV[4])
-if once == '1' and call('EXISTS', done_key) == 1 then
-  local changed = leave_queue() or member
-  if member then remove_holder(member, token, 0) end
-  grant_to_waiters_in_steps(changed)
+if is_skipped_by_once(once) then
+  remove_skipped_run(entry, member)
   return {DONE, call('GET', done_key)}
 end
+-- The caller already holds the lock if it was granted the lock, or if its request arrives twice.
 if member then
   renew_lease(member, ttl_ms)
-  leave_queue()
-  return make_fence_and_reply_acquired(get_slot(member))
+  leave_queue(entry)
+  return reply_acquired(get_slot(member))
 end
 
--- All users of a lock with N slots have to use the same N.  If somebody asks for another N, or
--- for the lock without slots, that is a mistake, so the answer is an error.
-local function refuse_if_slot_count_differs(other_kind)
-  if other_kind and other_kind ~= kind and (other_kind .. kind):find('j') then
-    leave_queue()
-    return {OTHER_KIND, other_kind}
-  end
+if slot_count_differs(kind, lock_kind) then
+  return leave_queue_and_reply(OTHER_KIND, lock_kind)
 end
-
-local clash = refuse_if_slot_count_differs(lock_kind)
-if clash then return clash end
 
 -- If an outer run of the caller holds the lock, the caller must not wait in the queue.
-local nested_code = join_outer_run_or_find_deadlock(kind, token, ttl_ms, ARGV[5])
-if nested_code then
-  leave_queue()
-  if nested_code == DEADLOCK then return {DEADLOCK, lock_kind} end
-  return make_fence_and_reply_acquired(-1)
+local nested_code = check_outer_runs(kind, ARGV[5])
+if nested_code == DEADLOCK then return leave_queue_and_reply(DEADLOCK, lock_kind) end
+if nested_code == OK then
+  if lock_kind == 'x0' then
+    add_nested_run(token, ttl_ms)
+  else
+    add_holder(kind, token, ttl_ms, -1)
+  end
+  leave_queue(entry)
+  return reply_acquired(-1)
 end
 
 if is_new and not lock_kind and call('ZCARD', queue_key) == 0 and kind == 'x0'
@@ -153,28 +119,14 @@ if is_new and not lock_kind and call('ZCARD', queue_key) == 0 and kind == 'x0'
   -- Renew as a test: if the Redis user lacks the permission to renew, the error comes now, and not
   -- when the command is already running.
   renew_lease(token, ttl_ms)
-  return make_fence_and_reply_acquired(-1)
+  return reply_acquired(-1)
 end
 
-if is_new then
-  ticket = format_integer(math.max(now_us, newest_ticket + 1,
-    (get_highest_score(queue_key) or 0) + 1))
-end
-local has_joined = call('ZADD', queue_key, 'NX', ticket, entry) == 1
-if not has_joined then
-  -- The caller is already in the queue, but may not have got the answer with its ticket.  It
-  -- keeps its place.
-  local rank = call('ZRANK', queue_key, entry)
-  ticket = format_integer(call('ZRANGE', queue_key, rank, rank, 'WITHSCORES')[2])
-  is_new = false
-end
--- If the server refuses PEXPIRE, the queue might never expire.  So leave the queue, and return the
--- error.
-local reply = redis.pcall('PEXPIRE', queue_key, QUEUE_TTL_MS)
-if type(reply) == 'table' then
-  leave_queue()
-  return reply
-end
+if is_new then ticket = make_ticket(newest_ticket) end
+local has_joined, refusal
+ticket, has_joined, refusal = enter_queue(entry, ticket)
+if refusal then return refusal end
+is_new = is_new and has_joined
 
 -- A caller with --supersede first only gets its ticket, and removes the other waiters with its
 -- next request.  If it did both at once, a late copy of the request would get a newer ticket,
@@ -186,12 +138,7 @@ if supersedes and ARGV[3] == '0' then return {ASK_AGAIN, ticket} end
 -- after a timeout.  Waiters with older tickets may be missing, too, so do not grant the lock
 -- before they can ask again.  If the server has lost the queue, tell them to do that.
 if has_joined and not is_new and queue_mode ~= '0' then
-  if queue_mode == '2' then
-    local channels = get_channel(token):sub(1, 14) .. '*'
-    for _, channel in ipairs(redis.pcall('PUBSUB', 'CHANNELS', channels)) do
-      redis.pcall('PUBLISH', channel, 'look')
-    end
-  end
+  if queue_mode == '2' then notify_waiters_of_lost_queue(token) end
   return {HELD, get_holder(), get_slot_if_free(kind) and SOON_MS or ms_until_free(),
     call('ZRANK', queue_key, entry), ticket}
 end
@@ -199,15 +146,17 @@ end
 local slot, _, more = grant_to_waiters(entry, false)
 if slot then
   if more then grant_to_waiters_in_steps(true) end
-  return make_fence_and_reply_acquired(slot)
+  return reply_acquired(slot)
 end
 
 -- grant_to_waiters has removed the dead waiters at the head of the queue.  If nobody holds the
 -- lock, the first waiter is its next holder, so compare the number of slots with that waiter's.
 if not more then
   local first_kind = parse_entry(call('ZRANGE', queue_key, 0, 0)[1] or '')
-  clash = refuse_if_slot_count_differs(lock_kind or first_kind)
-  if clash then return clash end
+  local other_kind = lock_kind or first_kind
+  if slot_count_differs(kind, other_kind) then
+    return leave_queue_and_reply(OTHER_KIND, other_kind)
+  end
 end
 
 -- grant_to_waiters handles a limited number of waiters.  If there are more, the caller has to ask
@@ -216,7 +165,7 @@ local rank = more and 0 or call('ZRANK', queue_key, entry)
 -- A new caller that does not stay in the queue gets no ticket: once its entry is removed, the next
 -- waiter could get the same number.
 if queue_mode == '0' then
-  leave_queue()
+  leave_queue(entry)
   if is_new then ticket = '0' end
 end
 return {HELD, get_holder(), more and 0 or ms_until_free(), rank, ticket}

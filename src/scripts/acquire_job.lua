@@ -1,6 +1,5 @@
 -- acquire_job.lua: acquires the lock for a run with --every or --history.
--- The build puts these files in front of this script, and then acquire.lua as a function:
--- include: lock_state.lua holders_and_slots.lua queue.lua nested_run.lua job.lua
+-- include: lock_state.lua wrong_type.lua queue.lua every.lua history.lua
 -- function acquire: acquire.lua
 --
 -- KEYS: 1 the lock, 2 its queue, 3 its nested runs, 4 its --once marker, 5 its fencing token,
@@ -21,25 +20,10 @@ local _, _, _, token = parse_entry(entry)
 local asked_at = now - ARGV[8]
 
 local job, is_other_type = call_catching_wrongtype('GET', job_key)
-if is_other_type and every_ms > 0 then
-  -- A replica, whose data may be stale, must not answer WRONG_TYPE.  This SET makes the script
-  -- fail on a replica.  On the primary it changes nothing, because the key exists.
-  call('SET', job_key, '', 'NX', 'PX', 1)
-  return {WRONG_TYPE, job_key}
-end
-local last_asked, marker = (job or ''):match('^%d+ %d+ (%d+) (.*)$')
-last_asked = tonumber(last_asked or 0)
-
--- Skip this run if the job has already succeeded in this period.  asked_at and last_asked are when
--- this run and the last successful one first asked for the lock.  Start times vary a little, so a
--- run belongs to the next period if it asked at least half a period later.  Ignore last_asked if
--- it is half a period or more in the future: the server's clock must have been set back.
-if every_ms > 0 and asked_at < last_asked + every_ms / 2
-  and last_asked < now + every_ms / 2 then
-  local member = find_member_if_holder(token, ARGV[4])
-  local changed = call('ZREM', queue_key, entry) == 1 or member
-  if member then remove_holder(member, token, 0) end
-  grant_to_waiters_in_steps(changed)
+if is_other_type and every_ms > 0 then return reply_wrong_type(job_key) end
+local last_asked, marker = parse_last_success(job)
+if every_ms > 0 and has_succeeded_in_period(every_ms, asked_at, last_asked) then
+  remove_skipped_run(entry, find_member_if_holder(token, ARGV[4]))
   return {DONE, marker}
 end
 
@@ -47,16 +31,9 @@ end
 local answer = acquire()
 if answer[1] ~= OK then return answer end
 if every_ms > 0 then
-  call('SET', job_key, ARGV[9] .. ' ' .. ARGV[10] .. ' ' .. format_integer(last_asked)
-    .. ' ' .. (marker or format_integer(now) .. ' 0 '), 'PX', keep_ms)
+  -- Store this run's --every and --overdue-after, and keep the last success.  If there is none,
+  -- --overdue counts from now.
+  store_job(ARGV[9], ARGV[10], last_asked, marker or format_integer(now) .. ' 0 ', keep_ms)
 end
--- Add this run to the history.  Ignore an error, so that the command runs anyway.  If runs_key has
--- the wrong type, release_job.lua reports it when the run has ended.
-if history > 0 and
-  type(redis.pcall('ZADD', runs_key, 'NX', format_integer(now), token)) == 'number' then
-  call('PEXPIRE', runs_key, keep_ms)
-  for _, oldest in ipairs(call('ZRANGE', runs_key, 0, -history - 1)) do
-    call('ZREM', runs_key, oldest)
-  end
-end
+if history > 0 then add_run_to_history(token, history, keep_ms) end
 return answer

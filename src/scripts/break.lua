@@ -1,6 +1,5 @@
 -- break.lua: releases the lock, whoever holds it, and grants it to the next waiters.
--- The build puts the text of these files in front of this script:
--- include: lock_state.lua holders_and_slots.lua queue.lua
+-- include: lock_state.lua queue.lua
 --
 -- KEYS: 1 lock_key (the lock), 2 queue_key (its waiters), 3 nested_key (its nested runs),
 --       4 done_key (the last success, for --once), 5 fence_key (the last fencing token)

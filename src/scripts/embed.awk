@@ -7,14 +7,16 @@
 # them short:
 #
 #   - It leaves out comments, and the blanks that Lua does not need.
+#   - It leaves out the functions that the script does not use.  Such a function
+#     begins with "local function", and ends with "end", both at the left margin.
 #   - It gives local variables, parameters and functions names of one or two
 #     letters.  Strings, fields and globals stay as they are.
 #   - It replaces OK, HELD and so on by the numbers of VERDICT_OK, VERDICT_HELD
 #     and so on in script.h.
 #
-# A script that shares code with others has the line
+# A file that uses the functions of other files has one or more lines
 #   -- include: FILE...
-# Those files come first, in that order, and are not scripts of their own.  With the line
+# Those files come first, each only once, and are not scripts of their own.  With the line
 #   -- function NAME: FILE
 # the text of another script follows them as a function, which the script can call.
 #
@@ -49,6 +51,7 @@ function read_tokens(text,    first) {
     tokens[file, ++sizes[file]] = substr(text, 1, RLENGTH)
     begins_line[file, sizes[file]] = first
     text = substr(text, RLENGTH + 1)
+    function_of[file, sizes[file]] = current_function
     first = 0
   }
   if (text ~ /^--\[=*\[/) fail("a long comment")
@@ -156,7 +159,32 @@ function append_file(name,    i) {
   for (i = 1; i <= sizes[name]; i++) {
     token[++count] = tokens[name, i]
     new_line[count] = begins_line[name, i]
+    in_function[count] = function_of[name, i]
   }
+}
+
+# Append the files that a file includes, each after those that it includes itself.
+function append_includes(name,    i, n, part) {
+  n = split(includes[name], part, " ")
+  for (i = 1; i <= n; i++) {
+    if (is_appended[part[i]]++) continue
+    append_includes(part[i])
+    append_file(part[i])
+  }
+}
+
+# A function stands before the code that uses it.  So going backward, all uses
+# of a function are known when its text is reached.
+function drop_unused_functions(    i, n, is_used, is_kept) {
+  for (i = count; i >= 1; i--)
+    if (in_function[i] == "" || in_function[i] in is_used)
+      is_kept[i] = is_used[token[i]] = 1
+  for (i = 1; i <= count; i++) {
+    if (!(i in is_kept)) continue
+    token[++n] = token[i]
+    new_line[n] = new_line[i]
+  }
+  while (count > n) delete token[count--]
 }
 
 function append_words(text,    i, n, part) {
@@ -164,18 +192,21 @@ function append_words(text,    i, n, part) {
   for (i = 1; i <= n; i++) token[++count] = part[i]
 }
 
-function write_script(    i, n, text, lines, part, bytes) {
+function write_script(    i, n, text, lines, bytes) {
   count = 0
   split("", token)
   split("", new_line)
-  n = split(includes[script], part, " ")
-  for (i = 1; i <= n; i++) append_file(part[i])
+  split("", in_function)
+  split("", is_appended)
+  append_includes(script)
   if (script in function_name) {
+    append_includes(function_file[script])
     append_words("local function " function_name[script] " ( )")
     append_file(function_file[script])
     append_words("end")
   }
   append_file(script)
+  drop_unused_functions()
   find_locals()
   choose_names()
   n = 1
@@ -235,7 +266,7 @@ FNR == 1 {
 }
 
 /^-- include: / {
-  includes[file] = substr($0, 13)
+  includes[file] = includes[file] " " substr($0, 13)
   n = split(includes[file], word, " ")
   for (i = 1; i <= n; i++) is_included[word[i]] = 1
 }
@@ -245,7 +276,14 @@ FNR == 1 {
   function_file[file] = $4
 }
 
+/^local function / {
+  current_function = $3
+  sub(/\(.*/, "", current_function)
+}
+
 { read_tokens($0) }
+
+/^end$/ { current_function = "" }
 
 END {
   if (failed) exit 1

@@ -1,7 +1,6 @@
--- lock_state.lua: what the keys of a lock contain, and functions that read and renew the
--- lock.  The build puts this text in front of the scripts that include it.
+-- lock_state.lua: what the keys of a lock contain, and functions that read them.
 --
--- KEYS, the same in all of those scripts except renew.lua:
+-- KEYS, the same in all scripts that include this file, except renew.lua:
 --   1 lock_key    the lock
 --   2 queue_key   the waiters
 --   3 nested_key  the holders, if there are nested runs (see below)
@@ -23,19 +22,6 @@
 -- nested runs and the outermost run then hold the lock together.  nested_key is a
 -- sorted set of their tokens, with the same scores as above, and the string of the lock
 -- is one of these tokens followed by '/nested'.
---
--- The queue is a sorted set with an entry for each waiter, 'KIND:TTL:ONCE:TOKEN'.  TTL is
--- in ms, and ONCE is 1 for a waiter with --once, otherwise 0.  The score is the waiter's
--- ticket: the time of its arrival in microseconds, or one more than the last ticket if that
--- is higher.  Each waiter subscribes to a channel of its own, whose name is 'rlock:' and the
--- 32 hex digits of its token.  The first eight digits are the same for all waiters of a lock,
--- so that a script can find all their channels.
--- The messages are:
---   'grant', 'grant:SLOT'  The lock is granted to the waiter, which must confirm this soon
---                          by asking for the lock again.
---   'first:MS'             The waiter is the first in the queue, and the lock becomes free after
---                          MS ms if nobody renews or releases it, or never if MS is -1.
---   'look', 'done'         Something has changed, and the waiter has to ask for the lock again.
 local lock_key, queue_key, nested_key, done_key, fence_key =
   KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5]
 local call = redis.call
@@ -55,6 +41,11 @@ local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local now_text = format_integer(now)
 local after_now = '(' .. now_text
 
+-- Returns the time of this server's clock in microseconds.  `now` is the same in ms.
+local function get_now_us()
+  return time[1] * 1000000 + time[2]
+end
+
 -- Runs a Redis command.  Returns the reply, or nil and true if the key has the wrong type.
 -- After any other error, such as a missing permission, it repeats the command with redis.call,
 -- which ends the script with that error.
@@ -63,17 +54,6 @@ local function call_catching_wrongtype(...)
   if type(reply) ~= 'table' or not reply.err then return reply end
   if reply.err:sub(1, 9) == 'WRONGTYPE' then return nil, true end
   return call(...)
-end
-
--- Splits an entry of the queue into the kind, the TTL in ms, '1' for --once, and the token.
--- Returns nil if the entry does not have this format.
-local function parse_entry(entry)
-  return entry:match('^([xsj]%d+):(%d+):(%d):(.*)$')
-end
-
--- Returns the name of the Pub/Sub channel on which the waiter with this token is notified.
-local function get_channel(token)
-  return 'rlock:' .. token:sub(9, 40)
 end
 
 -- The state of the lock.  load_lock_state sets both variables, and each change of the lock updates
@@ -181,57 +161,6 @@ local function find_member_if_holder(token, slot)
   end
   for _, member in ipairs(call('ZRANGEBYSCORE', lock_key, after_now, '+inf')) do
     if member:match('^j%d+:%d+:(.*)$') == token then return member end
-  end
-end
-
--- After a change of a lock that is not exclusive: makes its key expire together with the
--- last lease in it, or deletes the key if no lease is valid any more.
-local function expire_with_last_lease_or_delete()
-  local expires_at = get_highest_score(lock_key)
-  if expires_at and expires_at > now then
-    call('PEXPIREAT', lock_key, format_integer(expires_at))
-  else
-    call('DEL', lock_key)
-    lock_kind = false
-  end
-end
-
--- After a change of nested_key: updates the string of the lock and its expiry.  If only one
--- run is left, it holds the lock as if there had never been a nested run.
-local function update_lock_from_nested_runs()
-  call('ZREMRANGEBYSCORE', nested_key, '-inf', now_text)
-  local tokens = call('ZRANGE', nested_key, 0, 1)
-  local expires_at = get_highest_score(nested_key)
-  if #tokens == 0 then
-    call('DEL', lock_key)
-    lock_kind = false
-    return
-  end
-  lock_value = tokens[1]
-  if #tokens == 1 then
-    call('DEL', nested_key)
-  else
-    lock_value = lock_value .. NESTED
-    call('PEXPIREAT', nested_key, format_integer(expires_at))
-  end
-  call('SET', lock_key, lock_value, 'PX', format_integer(expires_at - now))
-end
-
--- Makes the lease of a holder last ttl_ms from now.  A server whose memory is full refuses a script
--- whose first write needs memory, as ZADD does.  So each case begins with PEXPIRE or PEXPIREAT,
--- which needs none; the server then allows the later writes, too.
-local function renew_lease(member, ttl_ms)
-  local expires_at = format_integer(now + ttl_ms)
-  if lock_has_nested_runs() then
-    call('PEXPIREAT', nested_key, expires_at)
-    call('ZADD', nested_key, expires_at, member)
-    update_lock_from_nested_runs()
-  elseif lock_kind == 'x0' then
-    call('PEXPIRE', lock_key, ttl_ms)
-  else
-    call('PEXPIREAT', lock_key, expires_at)
-    call('ZADD', lock_key, expires_at, member)
-    expire_with_last_lease_or_delete()
   end
 end
 

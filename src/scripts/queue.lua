@@ -1,8 +1,21 @@
--- queue.lua: functions that grant a free lock to the next waiters.  The build puts this text after
--- lock_state.lua and holders_and_slots.lua.
+-- queue.lua: the queue of waiters: how they enter it and leave it, and how they get the lock.
+-- include: lock_state.lua shared_and_slots.lua holders.lua once.lua
 --
--- Each waiter subscribes to a channel of its own, on which these functions notify it.
+-- The queue is a sorted set with an entry for each waiter, 'KIND:TTL:ONCE:TOKEN'.  TTL is
+-- in ms, and ONCE is 1 for a waiter with --once, otherwise 0.  The score is the waiter's
+-- ticket: the time of its arrival in microseconds, or one more than the last ticket if that
+-- is higher.  Each waiter subscribes to a channel of its own, whose name is 'rlock:' and the
+-- 32 hex digits of its token.  The first eight digits are the same for all waiters of a lock,
+-- so that a script can find all their channels.
+-- The messages are:
+--   'grant', 'grant:SLOT'  The lock is granted to the waiter, which must confirm this soon
+--                          by asking for the lock again.
+--   'first:MS'             The waiter is the first in the queue, and the lock becomes free after
+--                          MS ms if nobody renews or releases it, or never if MS is -1.
+--   'look', 'done'         Something has changed, and the waiter has to ask for the lock again.
 
+-- The queue expires this long after the last request of a waiter.
+local QUEUE_TTL_MS = 120000
 -- A waiter that is granted the lock gets a lease of at most this time, until it confirms with
 -- another request.  So if it has just died, the others do not have to wait for a whole lease.
 local GRANT_MS = 2000
@@ -10,6 +23,55 @@ local GRANT_MS = 2000
 -- server does nothing else while a script runs, so rlock normally sends a new request
 -- for the next step.
 local STEP_WAITERS = 1000
+
+-- Splits an entry of the queue into the kind, the TTL in ms, '1' for --once, and the token.
+-- Returns nil if the entry does not have this format.
+local function parse_entry(entry)
+  return entry:match('^([xsj]%d+):(%d+):(%d):(.*)$')
+end
+
+-- Returns the name of the Pub/Sub channel on which the waiter with this token is notified.
+local function get_channel(token)
+  return 'rlock:' .. token:sub(9, 40)
+end
+
+-- Returns the ticket for a new waiter, as text.  It is higher than all tickets in the queue, and
+-- than newest_ticket, that of the newest run with --supersede, even if the clock was set back.
+local function make_ticket(newest_ticket)
+  return format_integer(math.max(get_now_us(), newest_ticket + 1,
+    (get_highest_score(queue_key) or 0) + 1))
+end
+
+-- Removes a waiter's entry from the queue.  Returns true if it was there.
+local function leave_queue(entry)
+  return call('ZREM', queue_key, entry) == 1
+end
+
+-- Adds a waiter's entry to the queue, unless it is already there.  Returns the waiter's ticket, and
+-- true if the entry is new.  After a failure, returns the server's error as a third value.
+local function enter_queue(entry, ticket)
+  local has_joined = call('ZADD', queue_key, 'NX', ticket, entry) == 1
+  if not has_joined then
+    -- The waiter is already in the queue, but may not have got the answer with its ticket.  It
+    -- keeps its place.
+    local rank = call('ZRANK', queue_key, entry)
+    ticket = format_integer(call('ZRANGE', queue_key, rank, rank, 'WITHSCORES')[2])
+  end
+  -- If the server refuses PEXPIRE, the queue might never expire.  So leave the queue again.
+  local reply = redis.pcall('PEXPIRE', queue_key, QUEUE_TTL_MS)
+  if type(reply) ~= 'table' then return ticket, has_joined end
+  leave_queue(entry)
+  return ticket, has_joined, reply
+end
+
+-- The server has lost the queue, for example by FLUSHDB.  Makes all waiters ask again, so that they
+-- get back their places.  Their channels begin like that of `token`, which is one of them.
+local function notify_waiters_of_lost_queue(token)
+  local channels = get_channel(token):sub(1, 14) .. '*'
+  for _, channel in ipairs(redis.pcall('PUBSUB', 'CHANNELS', channels)) do
+    redis.pcall('PUBLISH', channel, 'look')
+  end
+end
 
 -- Returns how many clients have subscribed to the channel of the first waiter: 0 if the waiter has
 -- died.  If PUBSUB is missing or forbidden, this sends the waiter a message instead, since PUBLISH
@@ -57,7 +119,7 @@ local function grant_to_waiters(own_entry, changed)
     if not token or entry ~= own_entry and listeners == 0 then
       call('ZREM', queue_key, entry)
       if token then redis.pcall('PUBLISH', channel, 'look') end
-    elseif once == '1' and call('EXISTS', done_key) == 1 then
+    elseif is_skipped_by_once(once) then
       local reply = redis.pcall('PUBLISH', channel, 'done')
       if type(reply) == 'table' then return own_slot, reply.err end
       call('ZREM', queue_key, entry)
@@ -116,4 +178,13 @@ local function grant_to_waiters_in_steps(changed)
     if refused or not more then return refused end
     changed = true
   end
+end
+
+-- A run is skipped, because its command has already succeeded (--once or --every).  Removes its
+-- entry from the queue, and lets the next waiters have the lock.  If the run was already granted
+-- the lock, member is what find_member_if_holder has returned for it.
+local function remove_skipped_run(entry, member)
+  local changed = leave_queue(entry) or member
+  if member then remove_holder(member) end
+  grant_to_waiters_in_steps(changed)
 end

@@ -1,7 +1,6 @@
 -- release.lua: releases the lock, or leaves the queue, and grants the lock to the next
 -- waiters.
--- The build puts the text of these files in front of this script:
--- include: lock_state.lua holders_and_slots.lua queue.lua
+-- include: lock_state.lua holders.lua min_hold.lua once.lua queue.lua
 --
 -- KEYS: lock_key, queue_key, nested_key (the tokens of nested runs), done_key (the marker of
 -- --once), fence_key (not used here)
@@ -37,13 +36,13 @@ local code = lock_kind and HELD or FREE
 local member = find_member_if_holder(token, ARGV[2])
 if member then
   code = OK
-  local marker_ms = tonumber(ARGV[4])
-  if marker_ms > 0 then
-    -- Record when the command ended, how long it took, and who ran it.
-    call('SET', done_key, format_integer(now) .. ' ' .. ARGV[5] .. ' ' .. token,
-      'PX', format_integer(marker_ms))
+  local min_hold_left_ms, once_ms = tonumber(ARGV[3]), tonumber(ARGV[4])
+  if once_ms > 0 then record_once_marker(token, ARGV[5], once_ms) end
+  if min_hold_left_ms > 0 then
+    replace_holder_by_placeholder(member, token, min_hold_left_ms)
+  else
+    remove_holder(member)
   end
-  remove_holder(member, token, tonumber(ARGV[3]))
 end
 
 local refused, more

@@ -1,7 +1,6 @@
 -- release_job.lua: releases the lock after a run with --every or --history, and records how
 -- the run has ended.
--- The build puts these files in front of this script, and then release.lua as a function:
--- include: lock_state.lua holders_and_slots.lua queue.lua job.lua
+-- include: lock_state.lua queue.lua every.lua history.lua
 -- function release: release.lua
 --
 -- KEYS: 1 the lock, 2 its queue, 3 its nested runs, 4 its --once marker, 5 its fencing token,
@@ -32,38 +31,22 @@ local is_released = answer[1] == OK or answer[1] == ASK_AGAIN and answer[2] == O
 local _, _, _, token = parse_entry(ARGV[1])
 local asked_at = now - ARGV[6]
 
-local function record_job_success()
-  call('SET', job_key, table.concat({
-    ARGV[7], ARGV[8], format_integer(asked_at), format_integer(now), ARGV[5], token
-  }, ' '), 'PX', ARGV[10])
-end
-
-local function record_end_in_history()
-  local acquired_at = call('ZSCORE', runs_key, token)
-  if not acquired_at then return end
-  -- When the run got the lock, only its token was added to the history.  Replace the token by
-  -- an entry that also says how the run ended.
-  -- ZADD comes before ZREM: Redis deletes a set without members, and its expiry with it.
-  if ARGV[13] ~= '' then
-    call('ZADD', runs_key, acquired_at, table.concat({
-      format_integer(math.max(acquired_at - asked_at, 0)), ARGV[5], ARGV[12],
-      is_released and ARGV[13] or 'lost', token
-    }, ' '))
-  end
-  call('ZREM', runs_key, token)
-end
-
--- Calls the function `what`.  If it raises an error, adds the error to the answer instead of
--- failing, since rlock must still learn whether the lock was released.
-local function call_and_add_error_to_answer(what)
-  local ok, problem = pcall(what)
+-- Calls the function `what` with the other arguments.  If it raises an error, adds the error to the
+-- answer instead of failing, since rlock must still learn whether the lock was released.
+local function call_and_add_error_to_answer(what, ...)
+  local ok, problem = pcall(what, ...)
   if ok then return end
   if type(problem) == 'table' then problem = problem.err end
   answer[3] = tostring(problem)
 end
 
-if ARGV[9] ~= '0' then call_and_add_error_to_answer(record_end_in_history) end
+if ARGV[9] ~= '0' then
+  local outcome = ARGV[13]
+  if outcome ~= '' and not is_released then outcome = 'lost' end
+  call_and_add_error_to_answer(record_end_in_history, token, asked_at, ARGV[5], ARGV[12], outcome)
+end
 if ARGV[7] ~= '0' and ARGV[11] == '1' and is_released then
-  call_and_add_error_to_answer(record_job_success)
+  local marker = format_integer(now) .. ' ' .. ARGV[5] .. ' ' .. token
+  call_and_add_error_to_answer(store_job, ARGV[7], ARGV[8], asked_at, marker, ARGV[10])
 end
 return answer

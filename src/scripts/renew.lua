@@ -1,6 +1,5 @@
 -- renew.lua: renews a lock of any kind.
--- The build puts the text of these files in front of this script:
--- include: lock_state.lua
+-- include: lock_state.lua holders.lua
 --
 -- KEYS: 1 lock_key, the lock; 2 nested_key, the set of its holders if there are nested runs.
 --   Otherwise nested_key does not exist, and the caller leaves it out: while a Redis Cluster

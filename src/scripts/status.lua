@@ -1,6 +1,5 @@
 -- status.lua: returns everything about a lock at one moment, and changes nothing.
--- The build puts the text of these files in front of this script:
--- include: lock_state.lua job.lua
+-- include: lock_state.lua queue.lua every.lua history.lua
 --
 -- KEYS: 1 the lock, 2 its queue, 3 its nested runs, 4 its --once marker, 5 its fencing token,
 --   6 not used here, 7 the last success of the job (--every), 8 its last runs (--history)

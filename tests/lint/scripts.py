@@ -7,7 +7,8 @@ they are linked.  They have to compile to the same byte code as the files, which
 does not depend on blanks and on the names of local variables.
 
 It also checks that no script has a blank too many, sets a global (Redis refuses
-that), or reads a global that Redis does not have (a misspelled name).
+that), or reads a global that Redis does not have (a misspelled name), and that
+each function is used by at least one script.
 """
 
 import glob
@@ -25,6 +26,7 @@ TOKEN = re.compile(
          |\.\.\.|\.\.|[=~<>]=|[^\s])""",
     re.X | re.S,
 )
+FUNCTION = re.compile(rb"^local function (\w+)\(.*?^end$", re.M | re.S)
 GLOBALS = set(
     b"redis KEYS ARGV string table math type tonumber tostring pairs ipairs next"
     b" select unpack pcall".split()
@@ -69,16 +71,35 @@ def one_line(text, codes):
     return b" ".join(tokens)
 
 
-def with_included(text):
+def with_included(name):
     """The script after the files that it includes, and the one that it calls."""
-    line = re.search(rb"^-- include: (.*)$", text, re.M)
-    files = line[1].decode().split() if line else []
-    parts = [read("src/scripts/" + file) for file in files]
-    line = re.search(rb"^-- function (\w+): (.*)$", text, re.M)
+    texts = {}
+
+    def include_for(text):
+        for file in b" ".join(re.findall(rb"^-- include: (.*)$", text, re.M)).split():
+            if file not in texts:
+                included = read("src/scripts/" + file.decode())
+                include_for(included)
+                texts[file] = included
+
+    script, called = read(f"src/scripts/{name}.lua"), []
+    include_for(script)
+    line = re.search(rb"^-- function (\w+): (.*)$", script, re.M)
     if line:
-        parts.append(b"local function " + line[1] + b"()")
-        parts.append(read("src/scripts/" + line[2].decode()) + b"end")
-    return b"\n".join(parts + [text])
+        text = read("src/scripts/" + line[2].decode())
+        include_for(text)
+        # With the blanks, FUNCTION does not match this function, but those in it.
+        called = [b" local function " + line[1] + b"()", text + b" end"]
+    return b"\n".join([*texts.values(), *called, script])
+
+
+def without_unused(text):
+    """The script without the functions whose names stand nowhere else in its code."""
+    for function in reversed(list(FUNCTION.finditer(text))):
+        before, after = text[: function.start()], text[function.end() :]
+        if function[1] not in [m["token"] for m in TOKEN.finditer(after)]:
+            text = before + after
+    return text
 
 
 def luac(*arguments, text):
@@ -118,13 +139,18 @@ def main():
     header = read("src/protocol/script.h").decode()
     scripts = re.findall(r"\bscript_(\w+)\[\];", header)
     codes = re.findall(r"\b((?:VERDICT|REFUSAL)_\w+) = ", header)
-    texts = {os.path.basename(f)[:-4]: read(f) for f in glob.glob("src/scripts/*.lua")}
-    bad = []
+    texts = {name: without_unused(with_included(name)) for name in scripts}
+    used = {m[1] for text in texts.values() for m in FUNCTION.finditer(text)}
+    bad = [
+        f"{file}: no script uses {name.decode()}"
+        for file in sorted(glob.glob("src/scripts/*.lua"))
+        for name in FUNCTION.findall(read(file))
+        if name not in used
+    ]
     with tempfile.TemporaryDirectory() as folder:
         embedded, numbers = linked(compiler, build, scripts, codes, folder)
         for name in scripts:
-            text = with_included(texts[name])
-            for line in check(text, embedded[name], numbers, folder):
+            for line in check(texts[name], embedded[name], numbers, folder):
                 bad.append(f"src/scripts/{name}.lua: {line}")
     print("\n".join(bad), end="\n" if bad else "")
     return 1 if bad else 0

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * job: what scripts/job.lua writes is read, nothing else is, and when a job is overdue.
+ * job: what every.lua and history.lua write is read, nothing else is, and when a job is overdue.
  */
 #include "protocol/job.h"
 

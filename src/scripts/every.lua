@@ -1,0 +1,36 @@
+-- every.lua: remembers when a job has last succeeded, so that it runs once in each period of
+-- --every.
+-- include: lock_state.lua
+--
+-- KEYS: 7 job_key, the last success
+--
+-- job_key is a string, 'EVERY OVERDUE_AFTER ASKED ENDED RUN TOKEN':
+--   EVERY and OVERDUE_AFTER are --every and --overdue-after of the last run with --every, in ms.
+--   ASKED is the time at which the last successful run first asked for the lock.
+--   ENDED is the time at which it ended.  Both are in ms by this server's clock.
+--   RUN is how long its command took, in ms, and TOKEN is its token.
+-- Before the first success, ASKED is 0, TOKEN is empty, and ENDED is the time at which the
+-- first run got the lock.
+local job_key = KEYS[7]
+
+-- Splits the text of job_key, which is false if the key does not exist.  Returns ASKED as a number,
+-- and the marker 'ENDED RUN TOKEN'.  Returns 0 and nil if the job has never run.
+local function parse_last_success(text)
+  local last_asked, marker = (text or ''):match('^%d+ %d+ (%d+) (.*)$')
+  return tonumber(last_asked or 0), marker
+end
+
+-- Has the job already succeeded in the period of this run?  asked_at and last_asked are when this
+-- run and the last successful one first asked for the lock.  Start times vary a little, so a run
+-- belongs to the next period if it asked at least half a period later.  last_asked is ignored if it
+-- is half a period or more in the future: the server's clock must have been set back.
+local function has_succeeded_in_period(every_ms, asked_at, last_asked)
+  return asked_at < last_asked + every_ms / 2 and last_asked < now + every_ms / 2
+end
+
+-- Writes job_key, which expires after keep_ms.  marker is 'ENDED RUN TOKEN'.
+local function store_job(every_ms, overdue_after_ms, asked_at, marker, keep_ms)
+  call('SET', job_key, table.concat({
+    every_ms, overdue_after_ms, format_integer(asked_at), marker
+  }, ' '), 'PX', keep_ms)
+end

@@ -1,0 +1,37 @@
+-- history.lua: remembers the last runs of a job, for --history and --runs.
+-- include: lock_state.lua
+--
+-- KEYS: 8 runs_key, the last runs
+--
+-- runs_key is a sorted set with a member for each run.  The score is the time at which the run
+-- got the lock, in ms by this server's clock.  The member is the token of the run.  When the
+-- run has ended, the member becomes 'WAIT RUN STATUS OUTCOME TOKEN': how long the run waited
+-- and how long the command took, in ms, the exit status, and a word such as 'ran' or 'lost'.
+local runs_key = KEYS[8]
+
+-- Adds a run that has just got the lock, and removes all but the last `count` runs.  The history
+-- expires after keep_ms.  If runs_key has the wrong type, this does nothing, so that the command
+-- runs anyway; record_end_in_history reports that error.
+local function add_run_to_history(token, count, keep_ms)
+  if type(redis.pcall('ZADD', runs_key, 'NX', format_integer(now), token)) ~= 'number' then
+    return
+  end
+  call('PEXPIRE', runs_key, keep_ms)
+  for _, oldest in ipairs(call('ZRANGE', runs_key, 0, -count - 1)) do
+    call('ZREM', runs_key, oldest)
+  end
+end
+
+-- Replaces the token of a run by an entry that also says how the run has ended.  asked_at is when
+-- the run first asked for the lock.  If outcome is '', the run is removed from the history.
+local function record_end_in_history(token, asked_at, run_ms, status, outcome)
+  local acquired_at = call('ZSCORE', runs_key, token)
+  if not acquired_at then return end
+  -- ZADD comes before ZREM: Redis deletes a set without members, and its expiry with it.
+  if outcome ~= '' then
+    call('ZADD', runs_key, acquired_at, table.concat({
+      format_integer(math.max(acquired_at - asked_at, 0)), run_ms, status, outcome, token
+    }, ' '))
+  end
+  call('ZREM', runs_key, token)
+end
