@@ -11,7 +11,6 @@
 #include "util/buf.h"
 #include "util/file.h"
 #include "util/log.h"
-#include "util/signals.h"
 #include "util/system.h"
 #include "options/config.h"
 #include "options/command_line.h"
@@ -56,9 +55,9 @@ die_by_signal(int number, bool whole_group)
 	(void)prctl(PR_SET_DUMPABLE, 0);
 	/* Restore the default action.  This fails for SIGKILL, which always has that action. */
 	sigaction(number, &action, NULL);
-	signal_make_set_of_one(&mask, number);
+	system_make_set_of_one_signal(&mask, number);
 	kill(whole_group ? 0 : getpid(), number);
-	signal_mask_change(SIG_UNBLOCK, &mask, NULL);
+	system_change_signal_mask(SIG_UNBLOCK, &mask, NULL);
 }
 
 /* Refuses to run with the privileges of another user or group, which a set-user-ID

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "commands/query.h"
 
-#include "util/signals.h"
 #include "util/system.h"
 #include "redis/resp.h"
 #include "lock/backoff.h"
@@ -106,7 +105,7 @@ query_on_signal(void *arg, const struct signalfd_siginfo *info)
 {
 	struct query *q = arg;
 
-	if (signal_effect_on_self((int)info->ssi_signo) != SIGNAL_TERMINATES)
+	if (system_signal_effect((int)info->ssi_signo) != SIGNAL_TERMINATES)
 		return;
 	q->outcome->kind = OUTCOME_INTERRUPTED;
 	q->outcome->signal = (int)info->ssi_signo;

@@ -18,7 +18,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "util/signals.h"
+#include "util/system.h"
 
 #define MAGIC "rlock local 1\n"
 /* A record can look invalid while another process writes it, so try this many times to read it. */
@@ -63,7 +63,7 @@ write_at(const struct lockfile *f, const char *data, size_t len, off_t at)
 		if (n <= 0) {
 			/* A write beyond the limit of `ulimit -f` also sends
 			 * SIGXFSZ.  Discard that signal. */
-			signal_discard_after_failed_write(errno, NULL);
+			system_discard_signal_of_failed_write(errno, NULL);
 			return -1;
 		}
 	}

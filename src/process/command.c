@@ -10,7 +10,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "util/signals.h"
 #include "util/system.h"
 
 /* The command starts in the process group of this process, the worker.  After this time, the
@@ -44,7 +43,7 @@ exec_command(const struct command_start *start, char *const *argv)
 	 * may have expired. */
 	if (system_now() >= start->until)
 		return ETIME;
-	signal_mask_change(SIG_SETMASK, &start->mask, NULL);
+	system_change_signal_mask(SIG_SETMASK, &start->mask, NULL);
 	execvpe(argv[0], argv, start->envp);
 	return errno;
 }

@@ -122,7 +122,7 @@ front_fork_worker(struct front *f, struct front_memory *memory,
 		0, ends) == -1)
 		return fault_set(fault, FAULT_SYSTEM, errno,
 		    "cannot connect the two processes of rlock");
-	signal_mask_block_all(NULL, NULL);
+	system_block_signals(NULL, NULL);
 	f->fd = ends[0];
 	f->worker = fork();
 	if (f->worker == 0) {

@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #include "util/log.h"
-#include "util/signals.h"
 #include "util/system.h"
 #include "output/holder_text.h"
 #include "output/messages.h"
@@ -210,7 +209,7 @@ locks_show_waiting_time(void *arg)
 void
 locks_handle_signal(struct locks *l, int signal)
 {
-	enum signal_action action = signal_effect_on_self(signal);
+	enum signal_action action = system_signal_effect(signal);
 
 	if (action == SIGNAL_TERMINATES && !l->interrupted) {
 		l->interrupted = true;

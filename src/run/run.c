@@ -12,7 +12,6 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "util/signals.h"
 #include "util/system.h"
 #include "protocol/lease_times.h"
 #include "output/messages.h"
@@ -142,14 +141,14 @@ run_command(const struct config *cfg, unsigned int closed, struct outcome *o)
 {
 	struct command_start start = { .closed = closed };
 
-	signal_mask_change(SIG_SETMASK, NULL, &start.mask);
+	system_change_signal_mask(SIG_SETMASK, NULL, &start.mask);
 	start.ignore_chld = stop_ignoring_sigchld();
 	fork_and_guard_worker(cfg, &start, o);
 	if (cfg->on_unreachable != UNREACHABLE_FAIL &&
 	    no_server_answered(cfg, o)) {
 		/* Restore the signal mask that rlock started with.  If SIGTERM, for example, has
 		 * arrived since the worker ended, it ends rlock here, before the command starts. */
-		signal_mask_change(SIG_SETMASK, &start.mask, NULL);
+		system_change_signal_mask(SIG_SETMASK, &start.mask, NULL);
 		handle_unreachable_server(cfg, &start, o);
 	}
 	add_shell_hint(cfg->command[0], &o->fault);

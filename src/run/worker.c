@@ -17,7 +17,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "util/signals.h"
 #include "util/system.h"
 #include "output/messages.h"
 #include "run/command_environment.h"
@@ -207,11 +206,11 @@ handle_signal(struct worker *w, int signal, bool from_process)
 	case WORKER_RUNNING:
 	case WORKER_PAUSED:
 	case WORKER_STOPPING:
-		if (signal_effect_on_self(signal) != SIGNAL_IGNORED)
+		if (system_signal_effect(signal) != SIGNAL_IGNORED)
 			pass_signal_to_command(w, signal, from_process);
 		break;
 	case WORKER_RELEASING:
-		if (signal_effect_on_self(signal) == SIGNAL_TERMINATES)
+		if (system_signal_effect(signal) == SIGNAL_TERMINATES)
 			locks_stop_waiting_for_release(w->locks);
 		break;
 	}

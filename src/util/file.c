@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "util/signals.h"
+#include "util/system.h"
 
 /* Reads fd to its end, and appends the bytes to *out.  Returns 0, or -1 with errno, which is EFBIG
  * if *out would grow beyond max bytes. */
@@ -68,7 +68,7 @@ file_write_stdout(const struct buf *text, struct fault *fault)
 	if (write_all(STDOUT_FILENO, text) == 0)
 		return 0;
 	error = errno;
-	signal_discard_after_failed_write(error, NULL);
+	system_discard_signal_of_failed_write(error, NULL);
 	return fault_set(fault, FAULT_SYSTEM, error, "can't write to stdout");
 }
 

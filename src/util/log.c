@@ -18,7 +18,6 @@
 #include <unistd.h>
 
 #include "util/json.h"
-#include "util/signals.h"
 #include "util/system.h"
 #include "util/text.h"
 
@@ -143,7 +142,7 @@ write_timed_and_delete_timer(timer_t timer, const char *line, size_t len)
 	 * signal could stay pending, and the rest of rlock would receive it. */
 	timer_delete(timer);
 	sigprocmask(SIG_BLOCK, &set, NULL);
-	signal_discard_after_failed_write(err, &before);
+	system_discard_signal_of_failed_write(err, &before);
 	return done == len;
 }
 

@@ -15,7 +15,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "util/signals.h"
 #include "util/system.h"
 
 /* A watch is a descriptor that the loop waits for.  This many are enough for 16 locks on 15
@@ -54,7 +53,7 @@ loop_new(struct fault *fault)
 		fault_set(fault, FAULT_SYSTEM, errno, "out of memory");
 		return NULL;
 	}
-	signal_mask_block_all(&mask, NULL);
+	system_block_signals(&mask, NULL);
 	loop->armed_at = TIME_NEVER;
 	loop->timer_fd = -1;
 	loop->signal_fd = signalfd(-1, &mask, SFD_NONBLOCK | SFD_CLOEXEC);

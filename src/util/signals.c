@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "util/signals.h"
 
-#include <errno.h>
+#include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/syscall.h>
-#include <time.h>
-#include <unistd.h>
 
 #include "util/parse.h"
 
@@ -108,97 +105,4 @@ signal_name(int number, char *out, size_t cap)
 	else
 		snprintf(out, cap, "signal %d", number);
 	return out;
-}
-
-/* --- what a signal does ---------------------------------------------------- */
-
-/* Returns what the signal would do to this process if it were not blocked. */
-enum signal_action
-signal_effect_on_self(int number)
-{
-	struct sigaction action;
-
-	/* rlock blocks signals and reads them from a signalfd.  That way it also receives
-	 * signals that are set to SIG_IGN, so check for those here. */
-	if (sigaction(number, NULL, &action) == 0 &&
-	    action.sa_handler == SIG_IGN)
-		return SIGNAL_IGNORED;
-	switch (number) {
-	case SIGCHLD:
-	case SIGCONT:
-	case SIGURG:
-	case SIGWINCH:
-		return SIGNAL_HARMLESS;
-	case SIGTSTP:
-	case SIGTTIN:
-	case SIGTTOU:
-		return SIGNAL_PAUSES;
-	}
-	return SIGNAL_TERMINATES;
-}
-
-/* --- the mask -------------------------------------------------------------- */
-
-/* The first 64 bits of a sigset_t are the kernel's signal set, on every Linux but
- * MIPS; the kernel does not read the others. */
-#define KERNEL_SET_SIZE sizeof(uint64_t)
-
-static void
-make_signal_set(sigset_t *set, uint64_t bits)
-{
-	memset(set, 0, sizeof(*set));
-	memcpy(set, &bits, KERNEL_SET_SIZE);
-}
-
-/* Blocks all signals except those that report a crash, such as SIGSEGV. */
-void
-signal_mask_block_all(sigset_t *blocked, sigset_t *old)
-{
-	static const int crashes[] = { SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT,
-		SIGTRAP, SIGSYS };
-	uint64_t bits = UINT64_MAX;
-	sigset_t set;
-	size_t i;
-
-	for (i = 0; i < sizeof(crashes) / sizeof(crashes[0]); i++)
-		bits &= ~(UINT64_C(1) << (crashes[i] - 1));
-	make_signal_set(&set, bits);
-	signal_mask_change(SIG_BLOCK, &set, old);
-	if (blocked != NULL)
-		*blocked = set;
-}
-
-void
-signal_make_set_of_one(sigset_t *set, int number)
-{
-	make_signal_set(set, UINT64_C(1) << (number - 1));
-}
-
-/* Works like sigprocmask(2), but calls the kernel directly, because libc does not let a program
- * block the signals that libc uses itself. */
-int
-signal_mask_change(int how, const sigset_t *set, sigset_t *old)
-{
-	if (old != NULL)
-		memset(old, 0, sizeof(*old));
-	return (int)syscall(SYS_rt_sigprocmask, how, set, old, KERNEL_SET_SIZE);
-}
-
-/* A write that fails with `error` EPIPE or EFBIG also raises SIGPIPE or SIGXFSZ.  This function
- * discards that signal, so that rlock does not take it for one from another process.  It keeps a
- * signal that is in `before`, the set that was pending before the write.  `before` may be NULL. */
-void
-signal_discard_after_failed_write(int error, const sigset_t *before)
-{
-	static const struct timespec at_once = { 0, 0 };
-	int number = error == EPIPE ? SIGPIPE : error == EFBIG ? SIGXFSZ : 0;
-	sigset_t set;
-
-	if (number == 0 || (before != NULL && sigismember(before, number) == 1))
-		return;
-	sigemptyset(&set);
-	sigaddset(&set, number);
-	/* Remove the pending signal that the failed write has raised.  There may be none, for
-	 * example if SIGPIPE is ignored and not blocked, so ignore an error. */
-	(void)sigtimedwait(&set, NULL, &at_once);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * system: what rlock gets from the host: the time, random numbers, the names of the host, the user
- * and the process, and the standard descriptors.
+ * and the process, the standard descriptors, and the signal mask.
  *
  * Times are in milliseconds.  A name that ends in _at is a point in time on CLOCK_BOOTTIME, which
  * continues to count while the host is suspended, as the clock of the server does.  A name that
@@ -13,6 +13,7 @@
 #ifndef RLOCK_SYSTEM_H
 #define RLOCK_SYSTEM_H
 
+#include <signal.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -50,5 +51,52 @@ void system_set_process_name(const char *name);
 /* Opens /dev/null for each of stdin, stdout and stderr that is closed.  Returns which of them were
  * closed (bit n for descriptor n). */
 unsigned int system_open_missing_stdio(void);
+
+/* --- what a signal does ---------------------------------------------------- */
+
+/*
+ * What a signal would do to rlock if it were not blocked.  rlock blocks signals and reads them from
+ * a signalfd, so it has to pause or exit by itself.
+ */
+enum signal_action {
+	SIGNAL_IGNORED,	/* nothing: rlock was started with this signal ignored, as by nohup(1) */
+	SIGNAL_HARMLESS,	/* nothing happens, as for SIGWINCH */
+	SIGNAL_PAUSES,		/* the process is paused, as by Ctrl-Z */
+	SIGNAL_TERMINATES	/* the process ends */
+};
+
+/* Returns SIGNAL_IGNORED if this process ignores the signal, and otherwise its default action. */
+enum signal_action system_signal_effect(int number);
+
+/* --- the signal mask ------------------------------------------------------- */
+
+/*
+ * system_block_signals and system_change_signal_mask make the system call directly.  libc's sigprocmask
+ * can't block the signals that libc uses itself (32 and 33, with musl also 34).  If rlock used
+ * sigprocmask, such a signal could end rlock, and rlock could not pass its exact original mask on
+ * to the command.
+ */
+
+/*
+ * Blocks all signals except those that report a crash of rlock itself, such as
+ * SIGSEGV, which must still end it.  Writes the set of blocked signals to
+ * *blocked, and the mask from before to *old; each may be NULL.
+ */
+void system_block_signals(sigset_t *blocked, sigset_t *old);
+
+/* Makes a set that contains only this signal, 1 to 64. */
+void system_make_set_of_one_signal(sigset_t *set, int number);
+
+/* Does the same as sigprocmask(2), but also works for the signals that libc uses itself. */
+int system_change_signal_mask(int how, const sigset_t *set, sigset_t *old);
+
+/*
+ * A write that fails with EPIPE also sends SIGPIPE, and one that fails with
+ * EFBIG sends SIGXFSZ.  That signal is blocked, so it would stay pending, and
+ * look as if another process had sent it.  This function removes it.  `error`
+ * is the errno of the write.  A signal that was already pending before the
+ * write, according to `before`, is kept; before may be NULL.
+ */
+void system_discard_signal_of_failed_write(int error, const sigset_t *before);
 
 #endif
