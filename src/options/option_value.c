@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "util/parse.h"
-#include "util/signals.h"
+#include "util/signal_names.h"
 
 #define BLANKS " \t\n\r\v\f"
 

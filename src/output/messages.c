@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "util/log.h"
-#include "util/signals.h"
+#include "util/signal_names.h"
 #include "util/text.h"
 #include "protocol/job.h"
 #include "output/holder_text.h"

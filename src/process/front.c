@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "util/signals.h"
+#include "util/signal_names.h"
 #include "util/system.h"
 #include "process/descendants.h"
 #include "process/terminal.h"

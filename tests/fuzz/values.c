@@ -3,7 +3,7 @@
  * values: durations, counts, signals, and the slot of a key.
  */
 #include "util/parse.h"
-#include "util/signals.h"
+#include "util/signal_names.h"
 #include "protocol/keys.h"
 #include "fuzz.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "util/signals.h"
+#include "util/signal_names.h"
 
 #include <signal.h>
 #include <stdint.h>

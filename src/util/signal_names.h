@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * signals: converts between the names and the numbers of signals.
+ * signal_names: converts between the names and the numbers of signals.
  */
-#ifndef RLOCK_SIGNALS_H
-#define RLOCK_SIGNALS_H
+#ifndef RLOCK_SIGNAL_NAMES_H
+#define RLOCK_SIGNAL_NAMES_H
 
 #include <stddef.h>
 

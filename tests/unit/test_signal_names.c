@@ -5,7 +5,7 @@
  */
 #include <signal.h>
 
-#include "util/signals.h"
+#include "util/signal_names.h"
 #include "check.h"
 
 static void
