@@ -62,22 +62,6 @@ config_copy_for_lock(const struct config *cfg, int i, struct config *copy)
 	copy->fence = 0;
 }
 
-/* Copies the settings for --on-unreachable: a local lock, or no lock, replaces the servers. */
-int
-config_copy_for_unreachable(const struct config *cfg, struct config *copy,
-    struct fault *fault)
-{
-	*copy = *cfg;
-	copy->replicas = 0;
-	copy->server_count = 1;
-	copy->every_ms = copy->overdue_after_ms = copy->history = 0;
-	if (endpoint_parse("local:", &copy->endpoint, fault) == -1)
-		return -1;
-	if (cfg->on_unreachable == UNREACHABLE_RUN)
-		copy->endpoint.kind = ENDPOINT_NONE;
-	return 0;
-}
-
 const struct endpoint *
 config_get_server(const struct config *cfg, int i)
 {

@@ -163,15 +163,6 @@ void config_copy_for_lock(const struct config *cfg, int i, struct config *copy);
 void config_free(struct config *cfg);
 
 /*
- * Writes to *copy the settings for a run that can't reach a server, but may go on without a lock
- * or with a local one (--on-unreachable run or local).  The copy has its own `endpoint`, and
- * shares all other memory with cfg.  So call endpoint_free for copy->endpoint, and not
- * config_free for the copy.  Returns 0, or -1 and a fault.
- */
-int config_copy_for_unreachable(const struct config *cfg, struct config *copy,
-    struct fault *fault);
-
-/*
  * If the lease can't be renewed, rlock signals the command, and sends SIGKILL shortly before the
  * lease expires.  Returns how long before SIGKILL the first signal should come: normally the time
  * of --kill-after.  With --on-lost pause, returns the length of the lease, so that the command is

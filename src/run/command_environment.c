@@ -30,7 +30,7 @@ is_set_by_rlock(const char *entry)
  * value is empty, the variable is unset, even if it was inherited.  The tokens of this run are
  * appended to the inherited RLOCK_TOKENS.  Returns NULL if there is no memory. */
 char **
-environment_new(char *const *inherited, const struct run_variables *e)
+command_environment_new(char *const *inherited, const struct run_variables *e)
 {
 	const char *outer = getenv("RLOCK_TOKENS");
 	const struct {

@@ -29,6 +29,6 @@ struct run_variables {
  *
  * Returns NULL if there is no memory.  The caller frees the result with free(3).
  */
-char **environment_new(char *const *inherited, const struct run_variables *e);
+char **command_environment_new(char *const *inherited, const struct run_variables *e);
 
 #endif

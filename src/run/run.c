@@ -2,7 +2,7 @@
 /*
  * run: what the process that the user has started does.  This process, the front, forks the worker,
  * which takes the lock and runs the command.  The front guards the worker, and reports how the run
- * has ended.  If no server was reachable, it also does what --on-unreachable says.
+ * has ended.
  */
 #include "run/run.h"
 
@@ -17,6 +17,7 @@
 #include "output/messages.h"
 #include "output/metrics.h"
 #include "output/report_file.h"
+#include "run/run_private.h"
 #include "run/worker.h"
 
 /* The memory that the front and the worker share. */
@@ -57,8 +58,8 @@ handle_worker_failure(const struct config *cfg, struct outcome *o,
 }
 
 /* Fork a worker, which does the whole run, and guard it until it ends. */
-static void
-fork_and_guard_worker(const struct config *cfg,
+void
+run_fork_and_guard_worker(const struct config *cfg,
     const struct command_start *start, struct outcome *outcome)
 {
 	struct front front;
@@ -87,39 +88,6 @@ fork_and_guard_worker(const struct config *cfg,
 	/* Do not unmap the memory: it is small, and this function runs at most twice. */
 }
 
-/* Has the run failed because no server was available at any time?  If a lock was acquired, or a
- * server has named the holder (o->holder), a server was available. */
-static bool
-no_server_answered(const struct config *cfg, const struct outcome *o)
-{
-	return o->kind == OUTCOME_ERROR && o->fault.code == FAULT_UNAVAILABLE &&
-	    !o->any_acquired && o->holder[0] == '\0' &&
-	    !endpoint_is_serverless(&cfg->endpoint);
-}
-
-/* No server could be reached.  Do what --on-unreachable says: skip the command, run it without
- * any lock, or run it under a lock that is only for this host. */
-static void
-handle_unreachable_server(const struct config *cfg,
-    const struct command_start *start, struct outcome *o)
-{
-	int64_t waited_ms = o->wait_ms;
-	struct fault reason = o->fault;
-	struct config copy;
-
-	message_unreachable_action(&cfg->log, &reason, cfg->on_unreachable);
-	if (cfg->on_unreachable == UNREACHABLE_SKIP) {
-		o->kind = OUTCOME_SKIPPED;
-		o->without_server = true;
-	} else if (config_copy_for_unreachable(cfg, &copy, &o->fault) == 0) {
-		fork_and_guard_worker(&copy, start, o);
-		endpoint_free(&copy.endpoint);
-		o->wait_ms += waited_ms;
-	}
-	if (o->without_server || o->kind == OUTCOME_RAN)
-		o->fault = reason;
-}
-
 /* With rlock -k a "echo hi | cat", rlock looks for a program with the name "echo hi | cat".  The
  * user probably wanted a shell command, so the message recommends -c. */
 static void
@@ -143,14 +111,9 @@ run_command(const struct config *cfg, unsigned int closed, struct outcome *o)
 
 	system_change_signal_mask(SIG_SETMASK, NULL, &start.mask);
 	start.ignore_chld = stop_ignoring_sigchld();
-	fork_and_guard_worker(cfg, &start, o);
-	if (cfg->on_unreachable != UNREACHABLE_FAIL &&
-	    no_server_answered(cfg, o)) {
-		/* Restore the signal mask that rlock started with.  If SIGTERM, for example, has
-		 * arrived since the worker ended, it ends rlock here, before the command starts. */
-		system_change_signal_mask(SIG_SETMASK, &start.mask, NULL);
-		handle_unreachable_server(cfg, &start, o);
-	}
+	run_fork_and_guard_worker(cfg, &start, o);
+	if (cfg->on_unreachable != UNREACHABLE_FAIL)
+		on_unreachable_skip_or_run(cfg, &start, o);
 	add_shell_hint(cfg->command[0], &o->fault);
 	message_outcome(cfg, o);
 	if (cfg->report != NULL)

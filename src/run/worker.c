@@ -2,8 +2,8 @@
 /*
  * worker: the state machine of a run (enum worker_state).  It reacts to three sources of events:
  * the locks, the command, and the front.  The front is the worker's parent process, and passes on
- * signals.  on_lost.c handles a lock that is lost, or in doubt because it was not renewed in time.
- * job_control.c handles Ctrl-Z.
+ * signals, which on_signal.c handles.  on_lost.c handles a lock that is lost, or in doubt because
+ * it was not renewed in time.  job_control.c handles Ctrl-Z.
  *
  * After the command has started, the worker must not exit because of an error.  It has to stay, to
  * stop the command if the lock is lost.
@@ -20,10 +20,6 @@
 #include "util/system.h"
 #include "output/messages.h"
 #include "run/command_environment.h"
-
-/* A second SIGTERM or SIGINT makes rlock kill the command.  But signals within this time count as
- * one, since timeout(1) sends its signal twice: to its child, and to its process group. */
-#define SAME_SIGNAL_MS 200
 
 /* The time at which to kill a command that is asked to end now: --kill-after from now. */
 int64_t
@@ -47,8 +43,7 @@ worker_set_front_kill_time(struct worker *w)
 
 /* --- the end -------------------------------------------------------------- */
 
-/* Returns what the release has to store on the server for --min-hold, --once and --every.  The
- * caller adds how the run has ended, for --history. */
+/* Returns what the release has to store on the server for --min-hold, --once and --every. */
 static struct release_options
 make_release_options(const struct worker *w)
 {
@@ -67,6 +62,28 @@ make_release_options(const struct worker *w)
 	return options;
 }
 
+/* Set the outcome and the exit status that --history stores for this run. */
+static void
+describe_end_for_history(const struct worker *w,
+    struct release_options *options)
+{
+	const struct outcome *o = w->outcome;
+	enum outcome_kind kind = o->kind;
+	int status = w->command.status;
+
+	/* If rlock has passed on a signal such as SIGTERM, the command may exit with 0 although its
+	 * work is not done.  So --history records the run as interrupted. */
+	if (kind == OUTCOME_RAN && o->interrupted)
+		kind = OUTCOME_INTERRUPTED;
+	options->outcome = exit_status_outcome_word(kind, o->fault.code);
+	if (w->state == WORKER_WAITING) /* the command could not be started */
+		options->status = exit_status_of_outcome(o, w->cfg);
+	else if (WIFSIGNALED(status))
+		options->status = 128 + WTERMSIG(status);
+	else
+		options->status = WEXITSTATUS(status);
+}
+
 /* The command has ended, or could not be started.  Write to the outcome how it has ended, and then
  * release the locks.  So if the worker is killed during the release, the front still knows this. */
 static void
@@ -83,17 +100,7 @@ note_end_and_release_locks(struct worker *w)
 	o->by_keyboard =
 	    o->signal != 0 && command_ended_by_keyboard(&w->command);
 	o->command_ended = true;
-	/* If rlock has passed on a signal such as SIGTERM, the command may exit with 0 although its
-	 * work is not done.  So --history records the run as interrupted. */
-	options.outcome = exit_status_outcome_word(o->kind == OUTCOME_RAN &&
-		    w->outcome->interrupted ?
-		OUTCOME_INTERRUPTED :
-		o->kind,
-	    o->fault.code);
-	options.status = w->state == WORKER_WAITING ?
-	    exit_status_of_outcome(o, w->cfg) :
-	    WIFSIGNALED(status) ? 128 + WTERMSIG(status) :
-				  WEXITSTATUS(status);
+	describe_end_for_history(w, &options);
 	w->state = WORKER_RELEASING;
 	loop_timer_clear(w->loop, &w->max_run_timer);
 	loop_timer_clear(w->loop, &w->pause_timer);
@@ -151,71 +158,6 @@ worker_on_command_event(void *arg, enum command_event event)
 
 /* --- signals -------------------------------------------------------------- */
 
-/* A process has sent SIGTERM or SIGINT to rlock, and the command got that signal, too.  Kill the
- * command if it does not end within --kill-after, or if a second signal comes. */
-static void
-kill_later_or_on_second_signal(struct worker *w, int signal)
-{
-	int64_t now = system_now();
-
-	if (w->state == WORKER_RUNNING)
-		w->state = WORKER_STOPPING;
-	if (w->asked_to_end_at == 0) {
-		w->asked_to_end_at = now;
-		command_kill_later(&w->command, signal,
-		    worker_grace_ends_at(w));
-	} else if (now - w->asked_to_end_at >= SAME_SIGNAL_MS)
-		command_kill(&w->command);
-}
-
-/* rlock got a signal: pass it on to the command.  from_process is false if the kernel has sent the
- * signal, for example because of Ctrl-C. */
-static void
-pass_signal_to_command(struct worker *w, int signal, bool from_process)
-{
-	if (signal == SIGTSTP) {
-		if (w->state != WORKER_RUNNING)
-			return; /* the command is paused or ending */
-		w->tstp_at = system_now();
-		if (w->command.suspended) {
-			/* Usually SIGTSTP suspends the command, and worker_suspend_job is
-			   called when rlock notices this.  But this command was already
-			   suspended, so there is nothing to notice. */
-			worker_suspend_job(w, SIGTSTP,
-			    terminal_take_back(&w->command.terminal));
-			return;
-		}
-	}
-	/* Ignore SIGCONT: rlock has paused the command, and resumes it after the next renewal. */
-	if (signal == SIGCONT && w->state == WORKER_PAUSED)
-		return;
-	if (command_signal(&w->command, signal))
-		w->outcome->interrupted = true;
-	if (from_process && (signal == SIGTERM || signal == SIGINT))
-		kill_later_or_on_second_signal(w, signal);
-}
-
-/* rlock got a signal, which the front has passed on. */
-static void
-handle_signal(struct worker *w, int signal, bool from_process)
-{
-	switch (w->state) {
-	case WORKER_WAITING:
-		locks_handle_signal(w->locks, signal);
-		break;
-	case WORKER_RUNNING:
-	case WORKER_PAUSED:
-	case WORKER_STOPPING:
-		if (system_signal_effect(signal) != SIGNAL_IGNORED)
-			pass_signal_to_command(w, signal, from_process);
-		break;
-	case WORKER_RELEASING:
-		if (system_signal_effect(signal) == SIGNAL_TERMINATES)
-			locks_stop_waiting_for_release(w->locks);
-		break;
-	}
-}
-
 static void
 worker_on_front_event(void *arg, enum front_event event, int signal,
     bool from_process)
@@ -224,7 +166,7 @@ worker_on_front_event(void *arg, enum front_event event, int signal,
 
 	switch (event) {
 	case FRONT_SIGNAL:
-		handle_signal(w, signal, from_process);
+		worker_handle_signal(w, signal, from_process);
 		break;
 	case FRONT_RESUMED:
 	case FRONT_NOT_SUSPENDED:
@@ -307,7 +249,7 @@ make_environment(const struct worker *w)
 		variables.tokens[i] = lock->token;
 	if (w->cfg->shard >= 0)
 		snprintf(shard, sizeof(shard), "%d", w->cfg->shard);
-	return environment_new(environ, &variables);
+	return command_environment_new(environ, &variables);
 }
 
 /* All locks are held: start the command.  If that fails, release the locks. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * worker_private: the state of the worker, and functions that stop, pause and resume the command.
- * Only worker.c, on_lost.c and job_control.c may include this header.
+ * Only worker.c, on_signal.c, on_lost.c and job_control.c may include this header.
  *
  * This code runs in the worker, a child of the process that the user has started.  That parent, the
  * front, passes signals on, and kills the command if the worker dies or hangs.
@@ -64,6 +64,10 @@ void worker_set_front_kill_time(struct worker *w);
 void worker_stop_command(struct worker *w, const struct log *log,
     const char *why, int64_t kill_at);
 void worker_kill_command(struct worker *w);
+
+/* React to a signal that rlock got.  from_process is true if a process has sent the signal, and
+ * false if the kernel has, for example because of Ctrl-C. */
+void worker_handle_signal(struct worker *w, int signal, bool from_process);
 
 /* Report that the lock is lost or in doubt, and stop the command, except with --on-lost warn.
  * `certain` is true if the server has said that the lock is lost, and false if no renewal has

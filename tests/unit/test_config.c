@@ -12,6 +12,7 @@
 #include "check.h"
 #include "options/check_options.h"
 #include "options/config.h"
+#include "run/run_private.h"
 
 static char command_word[] = "true";
 static char *command[] = { command_word, NULL };
@@ -637,7 +638,7 @@ without_server(void)
 	cfg.every_ms = 60000;
 	cfg.history = 5;
 	CHECK_EQ(check_options_and_complete(&cfg, &fault), 0);
-	CHECK_EQ(config_copy_for_unreachable(&cfg, &copy, &fault), 0);
+	CHECK_EQ(on_unreachable_copy_config(&cfg, &copy, &fault), 0);
 	CHECK_EQ(copy.endpoint.kind, ENDPOINT_LOCAL);
 	CHECK_EQ(copy.every_ms, 0); /* nobody remembers when the job has run */
 	CHECK_EQ(copy.history, 0);
@@ -645,7 +646,7 @@ without_server(void)
 	CHECK(copy.command == cfg.command);
 	endpoint_free(&copy.endpoint);
 	cfg.on_unreachable = UNREACHABLE_RUN;
-	CHECK_EQ(config_copy_for_unreachable(&cfg, &copy, &fault), 0);
+	CHECK_EQ(on_unreachable_copy_config(&cfg, &copy, &fault), 0);
 	CHECK_EQ(copy.endpoint.kind, ENDPOINT_NONE);
 	endpoint_free(&copy.endpoint);
 	config_free(&cfg);
