@@ -12,10 +12,10 @@
 #include "util/file.h"
 #include "util/log.h"
 #include "util/system.h"
-#include "options/config.h"
+#include "options/check_options.h"
 #include "options/command_line.h"
+#include "options/help.h"
 #include "output/exit_status.h"
-#include "output/messages.h"
 #include "run/run.h"
 #include "commands/commands.h"
 #include "doctor/cmd_doctor.h"
@@ -28,9 +28,9 @@ print_help_or_version(const struct config *cfg, struct outcome *o)
 	if (cfg->verb == VERB_VERSION)
 		buf_puts(&text, "rlock " RLOCK_VERSION "\n");
 	else if (cfg->help_all)
-		options_put_full_help(&text);
+		help_put_full(&text);
 	else
-		options_put_short_help(&text);
+		help_put_short(&text);
 	o->kind = OUTCOME_RAN;
 	if (file_write_stdout(&text, &o->fault) == -1) {
 		log_say(&cfg->log, LOG_LEVEL_NORMAL, "%s", o->fault.text);
@@ -102,8 +102,7 @@ copy_arguments(int argc, char **argv, size_t size)
 static int
 carry_out_verb(const struct config *cfg, unsigned int closed, struct outcome *o)
 {
-	if (cfg->tls.insecure && config_uses_tls(cfg) && cfg->verb < VERB_HELP)
-		message_insecure_tls(&cfg->log, cfg->display_name);
+	check_options_warn_if_unsafe(cfg);
 	switch (cfg->verb) {
 	case VERB_HELP:
 	case VERB_VERSION:

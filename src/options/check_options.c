@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include "options/check_options.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "util/buf.h"
 #include "util/holder_token.h"
 #include "options/shard.h"
+#include "options/shell_command.h"
 
 #define RESERVED_PREFIX "rlock:"
 
@@ -117,16 +117,12 @@ check_keys(struct config *cfg, struct fault *fault)
 	return cfg->key_count > 1 ? check_several_keys(cfg, fault) : 0;
 }
 
-/* Checks -t and --min-hold, and sets the default of -t. */
 static int
-complete_ttl_and_check_min_hold(struct config *cfg, struct fault *fault)
+check_ttl_and_min_hold(const struct config *cfg, struct fault *fault)
 {
-	if (cfg->ttl_ms == 0 &&
-	    (cfg->verb == VERB_ACQUIRE || cfg->verb == VERB_RENEW))
+	if (cfg->ttl_ms == 0)
 		return fault_set_usage(fault,
 		    "missing -t DUR, the time after which the lock expires if it is not renewed (example: -t 15m)");
-	if (cfg->ttl_ms == 0)
-		cfg->ttl_ms = CONFIG_TTL_MS;
 	if (cfg->slots < 0 && cfg->min_hold_ms > 0)
 		return fault_set_usage(fault,
 		    "-s and --min-hold cannot be combined: a shared lock does not keep other readers out");
@@ -155,13 +151,9 @@ check_supersede(const struct config *cfg, struct fault *fault)
 	return 0;
 }
 
-/* Checks --every and --overdue-after, and sets the default of --overdue-after.  Also turns the
- * history of runs off if there is no command to run. */
 static int
-check_and_complete_job_options(struct config *cfg, struct fault *fault)
+check_every_and_overdue_after(const struct config *cfg, struct fault *fault)
 {
-	if (cfg->verb != VERB_RUN)
-		cfg->history = 0; /* ignore RLOCK_HISTORY: no command runs */
 	if (cfg->every_ms == 0) {
 		if (cfg->overdue_after_ms > 0)
 			return fault_set_usage(fault,
@@ -174,8 +166,6 @@ check_and_complete_job_options(struct config *cfg, struct fault *fault)
 	if (cfg->once_ms > 0)
 		return fault_set_usage(fault,
 		    "--every and --once cannot be combined: both skip a job that has succeeded");
-	if (cfg->overdue_after_ms == 0)
-		cfg->overdue_after_ms = 2 * cfg->every_ms;
 	if (cfg->overdue_after_ms < cfg->every_ms)
 		return fault_set_usage(fault,
 		    "--overdue-after is shorter than --every, so the job would be overdue after each run");
@@ -202,8 +192,6 @@ check_token(const struct config *cfg, struct fault *fault)
 static int
 set_command_to_run(struct config *cfg, struct fault *fault)
 {
-	static char shell[] = "/bin/sh", option[] = "-c";
-
 	if (cfg->shell_command != NULL && cfg->command != NULL)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "-c and a command cannot be combined: unexpected argument '%.100s'",
@@ -211,16 +199,7 @@ set_command_to_run(struct config *cfg, struct fault *fault)
 	if (cfg->shell_command == NULL && cfg->command == NULL)
 		return fault_set_usage(fault,
 		    "missing COMMAND (example: rlock -k NAME ./job.sh)");
-	if (cfg->shell_command == NULL)
-		return 0;
-	cfg->owned_command[0] = shell;
-	cfg->owned_command[1] = option;
-	cfg->owned_command[2] = strdup(cfg->shell_command);
-	cfg->owned_command[3] = NULL;
-	if (cfg->owned_command[2] == NULL)
-		return fault_set_no_memory(fault);
-	cfg->command = cfg->owned_command;
-	return 0;
+	return cfg->shell_command == NULL ? 0 : shell_command_build(cfg, fault);
 }
 
 static int
@@ -373,10 +352,7 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 {
 	if (cfg->verb >= VERB_HELP)
 		return 0;
-	cfg->nonblock_connect_ms = cfg->connect_timeout_ms;
-	if (cfg->connect_timeout_ms == 0)
-		cfg->connect_timeout_ms = CONFIG_CONNECT_MS;
-	cfg->key_without_shard = cfg->key;
+	config_set_remaining_defaults(cfg);
 	if (cfg->verb != VERB_LIST && cfg->verb != VERB_OVERDUE &&
 	    cfg->verb != VERB_DOCTOR &&
 	    (check_keys(cfg, fault) == -1 ||
@@ -384,10 +360,10 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 		    apply_and_check_shard(cfg, fault) == -1) ||
 		set_lock_name_for_log(cfg, fault) == -1))
 		return -1;
-	if (complete_ttl_and_check_min_hold(cfg, fault) == -1 ||
+	if (check_ttl_and_min_hold(cfg, fault) == -1 ||
 	    check_supersede(cfg, fault) == -1 ||
 	    check_token(cfg, fault) == -1 ||
-	    check_and_complete_job_options(cfg, fault) == -1)
+	    check_every_and_overdue_after(cfg, fault) == -1)
 		return -1;
 	if (cfg->verb == VERB_RUN && set_command_to_run(cfg, fault) == -1)
 		return -1;
@@ -397,4 +373,18 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 	    check_several_servers(cfg, fault) == -1)
 		return -1;
 	return check_options_needing_server(cfg, fault);
+}
+
+void
+check_options_warn_if_unsafe(const struct config *cfg)
+{
+	if (cfg->verb >= VERB_HELP)
+		return;
+	if (cfg->tls.insecure && config_uses_tls(cfg))
+		log_say(&cfg->log, LOG_LEVEL_NORMAL,
+		    "%s: the certificate is not checked, so anybody could impersonate the server (--tls-insecure)",
+		    cfg->display_name);
+	if (cfg->server_count == 2)
+		log_say(&cfg->log, LOG_LEVEL_NORMAL,
+		    "two servers are no safer than one, because both are needed (use three)");
 }

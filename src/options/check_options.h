@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * check_options: refuses options that exclude each other or lack another option that they need,
- * and fills in the remaining defaults.
+ * and warns about unsafe ones.
  */
 #ifndef RLOCK_CHECK_OPTIONS_H
 #define RLOCK_CHECK_OPTIONS_H
@@ -15,5 +15,8 @@
  * On success, *cfg is ready for use.  A pointer in it may be NULL if its option was not given.
  */
 int check_options_and_complete(struct config *cfg, struct fault *fault);
+
+/* Prints a warning for each setting that is less safe than it seems, such as --tls-insecure. */
+void check_options_warn_if_unsafe(const struct config *cfg);
 
 #endif

@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * command_line: reads the command line with getopt_long(3), and writes the text of --help.  Both use
- * option_table, which has one row for each option.
+ * command_line: reads the command line with getopt_long(3).  It relies on option_table, which has
+ * one row for each option.
  */
 #include "options/command_line.h"
 
 #include <getopt.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "options/check_options.h"
+#include "options/environment.h"
 #include "options/option_table.h"
 #include "options/option_value.h"
 #include "options/password.h"
@@ -19,7 +18,6 @@
  * a short option, it returns the letter. */
 #define FIRST_LONG_VALUE 256
 #define NAME_LEN 80 /* buffer size for "option --NAME"; longer names are cut */
-#define HELP_COLUMN 30
 
 /* The option table as getopt_long wants it. */
 struct getopt_tables {
@@ -181,28 +179,6 @@ store_option(struct config *cfg, int value, char **argv, uint64_t *seen,
 	return error;
 }
 
-/* If an option was not given, but its environment variable is set, uses the value of the variable.
- * Also reads the password in REDISCLI_AUTH, as redis-cli does. */
-static int
-read_environment(struct config *cfg, uint64_t seen, struct fault *fault)
-{
-	const struct option_def *def;
-	const char *value;
-	int row, error = 0;
-
-	for (row = 0; row < option_rows && error == 0; row++) {
-		def = &option_table[row];
-		if (def->env == NULL || (seen >> row & 1) != 0 ||
-		    (value = getenv(def->env)) == NULL)
-			continue;
-		error = option_value_set_from_env(cfg, def, value, fault);
-	}
-	value = getenv("REDISCLI_AUTH");
-	if (value != NULL && *value != '\0')
-		cfg->env_password = value;
-	return error;
-}
-
 /* Whether the option is a verb, such as --status: it says what rlock does instead
  * of running a command. */
 static bool
@@ -324,92 +300,7 @@ command_line_read(struct config *cfg, int argc, char **argv,
 		cfg->command = argv + optind;
 	cfg->history_given = cfg->history > 0;
 	if (check_options_for_verb(cfg, seen, fault) == -1 ||
-	    read_environment(cfg, seen, fault) == -1)
+	    environment_read_options(cfg, seen, fault) == -1)
 		return -1;
 	return check_options_and_complete(cfg, fault);
-}
-
-/* Writes "  -x, -e, --exclusive" or "      --note TEXT" to out.  Of several long
- * names, only the first is used. */
-static void
-format_help_names(const struct option_def *def, char *out, size_t cap)
-{
-	size_t i, n = 0;
-
-	n += (size_t)snprintf(out, cap, "%s",
-	    def->letters[0] == '\0' ? "      " : "  ");
-	for (i = 0; def->letters[i] != '\0'; i++)
-		n += (size_t)snprintf(out + n, cap - n, "-%c, ",
-		    def->letters[i]);
-	snprintf(out + n, cap - n, "--%s%s%s", def->names[0],
-	    def->arg != NULL ? " " : "", def->arg != NULL ? def->arg : "");
-}
-
-static void
-append_help_row(struct buf *out, const struct option_def *def, bool aliases)
-{
-	char names[NAME_LEN];
-	size_t i;
-
-	format_help_names(def, names, sizeof(names));
-	buf_printf(out, "%-*s%s\n", HELP_COLUMN, names, def->help);
-	if (def->env != NULL)
-		buf_printf(out, "%*sor set %s\n", HELP_COLUMN, "", def->env);
-	if (!aliases || def->names[1] == NULL)
-		return;
-	buf_printf(out, "%*salso", HELP_COLUMN, "");
-	for (i = 1; def->names[i] != NULL; i++)
-		buf_printf(out, "%s --%s", i == 1 ? "" : ",", def->names[i]);
-	buf_puts(out, "\n");
-}
-
-#define USAGE "usage: rlock [options] -k KEY [--] COMMAND [ARG...]\n"
-#define PURPOSE "Run a command under a lock on Redis or Valkey.\n"
-#define EXAMPLES \
-	"\nExamples:\n" \
-	"  rlock -k nightly -n ./backup.sh        skip it if it is already running\n" \
-	"  rlock -k deploy -w 10m -- ./deploy.sh  wait for up to ten minutes\n"
-
-void
-options_put_short_help(struct buf *out)
-{
-	int row;
-
-	buf_puts(out, USAGE PURPOSE "\n");
-	for (row = 0; row < option_rows; row++)
-		if (option_table[row].in_short_help)
-			append_help_row(out, &option_table[row], false);
-	buf_puts(out,
-	    EXAMPLES
-	    "\nDUR is a time such as 500ms, 30s, 10m or 12h.  Defaults are in parentheses.\n"
-	    "All options: rlock --help all.  The manual: man rlock\n");
-}
-
-void
-options_put_full_help(struct buf *out)
-{
-	static const char *const titles[] = { [GROUP_LOCK] = "Lock",
-		[GROUP_COMMAND] = "Command",
-		[GROUP_SERVER] = "Server",
-		[GROUP_VERB] = "Instead of a command",
-		[GROUP_OUTPUT] = "Output" };
-	int row;
-
-	buf_puts(out,
-	    USAGE
-	    "       rlock [options] -k KEY -c 'SHELL STRING'\n"
-	    "       rlock --acquire | --renew | --release | --status | --break  KEY\n"
-	    "       rlock --runs | --forget  KEY\n"
-	    "       rlock --list [PATTERN] | --overdue [PATTERN] | --doctor\n" PURPOSE);
-	for (row = 0; row < option_rows; row++) {
-		if (row == 0 ||
-		    option_table[row].group != option_table[row - 1].group)
-			buf_printf(out, "\n%s:\n",
-			    titles[option_table[row].group]);
-		append_help_row(out, &option_table[row], true);
-	}
-	buf_puts(out,
-	    "\nDUR is a number and a unit: ms, s, m, h or d.  Without a unit, it means seconds.\n"
-	    "Defaults are in parentheses.\n" EXAMPLES
-	    "\nThe manual: man rlock\n");
 }

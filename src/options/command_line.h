@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * command_line: read the command line and the environment, and write the text of --help.  To add an
- * option, see option_table.h.
+ * command_line: reads the options and the command from the arguments of rlock.  To add an option,
+ * see option_table.h.
  */
 #ifndef RLOCK_COMMAND_LINE_H
 #define RLOCK_COMMAND_LINE_H
 
-#include "util/buf.h"
 #include "options/config.h"
 
 /*
@@ -19,12 +18,5 @@
  */
 int command_line_read(struct config *cfg, int argc, char **argv,
     struct fault *fault);
-
-/*
- * Append the text of `--help` (short: it fits a screen of 24 lines) or of `--help all` (full) to
- * out.  Lines have at most 80 columns.
- */
-void options_put_short_help(struct buf *out);
-void options_put_full_help(struct buf *out);
 
 #endif

@@ -30,6 +30,24 @@ config_init(struct config *cfg)
 	cfg->command_timeout_ms = 2 * 1000;
 }
 
+/* Sets the defaults that depend on other options, or on whether the user has given a value. */
+void
+config_set_remaining_defaults(struct config *cfg)
+{
+	cfg->key_without_shard = cfg->key;
+	cfg->nonblock_connect_ms = cfg->connect_timeout_ms;
+	if (cfg->connect_timeout_ms == 0)
+		cfg->connect_timeout_ms = CONFIG_CONNECT_MS;
+	/* --acquire and --renew have no default for -t: nothing renews their lease. */
+	if (cfg->ttl_ms == 0 && cfg->verb != VERB_ACQUIRE &&
+	    cfg->verb != VERB_RENEW)
+		cfg->ttl_ms = CONFIG_TTL_MS;
+	if (cfg->overdue_after_ms == 0)
+		cfg->overdue_after_ms = 2 * cfg->every_ms;
+	if (cfg->verb != VERB_RUN)
+		cfg->history = 0; /* ignore RLOCK_HISTORY: no command runs */
+}
+
 int
 config_add_key(struct config *cfg, const char *key)
 {

@@ -131,8 +131,10 @@ struct config {
 	char		*owned_key_names;
 };
 
-/* Sets most defaults.  check_options_and_complete sets the others, such as that of -t. */
+/* Sets most defaults.  Call config_set_remaining_defaults for the others, such as that of -t, after
+ * the options have been read. */
 void config_init(struct config *cfg);
+void config_set_remaining_defaults(struct config *cfg);
 
 /* Server number i, from 0 to cfg->server_count - 1. */
 const struct endpoint *config_get_server(const struct config *cfg, int i);

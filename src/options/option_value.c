@@ -2,13 +2,10 @@
 #include "options/option_value.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "util/parse.h"
 #include "util/signal_names.h"
-
-#define BLANKS " \t\n\r\v\f"
 
 static void
 store_integer(struct config *cfg, const struct option_def *def, int64_t value)
@@ -179,33 +176,4 @@ option_value_set(struct config *cfg, const struct option_def *def,
 		return 0;
 	}
 	return fault_set(fault, FAULT_BUG, 0, "%s: unknown kind", name);
-}
-
-int
-option_value_set_from_env(struct config *cfg, const struct option_def *def,
-    const char *value, struct fault *fault)
-{
-	size_t len;
-	char *url;
-	int error = 0;
-
-	if (def->kind != KIND_URL)
-		return option_value_set(cfg, def, def->env, value, fault);
-	/* RLOCK_URL holds one or more URLs, separated by blanks.  An empty value is an error: it
-	 * probably comes from a missing CI secret, so the default server would be wrong. */
-	value += strspn(value, BLANKS);
-	if (*value == '\0')
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "%s is empty; write redis://HOST:PORT, or unset the variable",
-		    def->env);
-	for (; error == 0 && *value != '\0'; value += strspn(value, BLANKS)) {
-		len = strcspn(value, BLANKS);
-		if ((url = strndup(value, len)) == NULL)
-			return fault_set_no_memory(fault);
-		error = option_value_set(cfg, def, def->env, url, fault);
-		explicit_bzero(url, len);
-		free(url);
-		value += len;
-	}
-	return error;
 }

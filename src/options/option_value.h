@@ -17,9 +17,4 @@
 int option_value_set(struct config *cfg, const struct option_def *def,
     const char *name, const char *value, struct fault *fault);
 
-/* Like option_value_set, for the value of the option's environment variable.  RLOCK_URL, the
- * variable for -u, may contain several URLs, separated by blanks. */
-int option_value_set_from_env(struct config *cfg, const struct option_def *def,
-    const char *value, struct fault *fault);
-
 #endif

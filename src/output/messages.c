@@ -41,21 +41,6 @@ describe_holder(const char *holder, char *out)
 }
 
 void
-message_insecure_tls(const struct log *log, const char *server)
-{
-	log_say(log, LOG_LEVEL_NORMAL,
-	    "%s: the certificate is not checked, so anybody could impersonate the server (--tls-insecure)",
-	    server);
-}
-
-void
-message_two_servers_no_safer(const struct log *log)
-{
-	log_say(log, LOG_LEVEL_NORMAL,
-	    "two servers are no safer than one, because both are needed (use three)");
-}
-
-void
 message_private_tmp(const struct log *log)
 {
 	log_say(log, LOG_LEVEL_NORMAL,

@@ -16,11 +16,6 @@
 #include "options/config.h"
 #include "output/exit_status.h"
 
-void message_insecure_tls(const struct log *log, const char *server);
-
-/* Warns that two servers are no safer than one: a majority of two needs both. */
-void message_two_servers_no_safer(const struct log *log);
-
 /* Warns that a local: lock does not exclude processes outside this systemd service, because its
  * file is in the service's private /tmp (PrivateTmp=yes). */
 void message_private_tmp(const struct log *log);

@@ -36,15 +36,13 @@ check_tls(const struct config *cfg, struct fault *fault)
 	return tls == NULL ? -1 : 0;
 }
 
-/* Fail if TLS is needed but cannot be used.  Warn about settings that are less safe than they
- * seem. */
+/* Fail if TLS is needed but cannot be used.  Warn if the file of a local lock would be in a
+ * /tmp that other services do not see. */
 static int
 check_connection_options(const struct config *cfg, struct fault *fault)
 {
 	if (config_uses_tls(cfg) && check_tls(cfg, fault) == -1)
 		return -1;
-	if (cfg->server_count == 2)
-		message_two_servers_no_safer(&cfg->log);
 	if (cfg->endpoint.kind == ENDPOINT_LOCAL &&
 	    cfg->endpoint.path == NULL && directory_default_in_private_tmp())
 		message_private_tmp(&cfg->log);

@@ -8,11 +8,11 @@
 
 #include <signal.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 #include "util/system.h"
+#include "options/shell_command.h"
 #include "protocol/lease_times.h"
 #include "output/messages.h"
 #include "output/metrics.h"
@@ -88,19 +88,6 @@ run_fork_and_guard_worker(const struct config *cfg,
 	/* Do not unmap the memory: it is small, and this function runs at most twice. */
 }
 
-/* With rlock -k a "echo hi | cat", rlock looks for a program with the name "echo hi | cat".  The
- * user probably wanted a shell command, so the message recommends -c. */
-static void
-add_shell_hint(const char *command, struct fault *fault)
-{
-	if (fault->code == FAULT_NOENT &&
-	    (strpbrk(command, " \t\n|&;<>()$`\"'*?=") != NULL ||
-		strcmp(command, "cd") == 0 || strcmp(command, "export") == 0 ||
-		strcmp(command, "source") == 0))
-		fault_set(fault, FAULT_NOENT, 0,
-		    "%s (use -c to run a shell command)", fault->text);
-}
-
 /* Run the command under the lock, set *o to how the run has ended, and report that.  If bit n of
  * `closed` is set, descriptor n was closed when rlock started, and will be closed for the command,
  * too. */
@@ -114,7 +101,8 @@ run_command(const struct config *cfg, unsigned int closed, struct outcome *o)
 	run_fork_and_guard_worker(cfg, &start, o);
 	if (cfg->on_unreachable != UNREACHABLE_FAIL)
 		on_unreachable_skip_or_run(cfg, &start, o);
-	add_shell_hint(cfg->command[0], &o->fault);
+	if (o->fault.code == FAULT_NOENT)
+		shell_command_add_hint(cfg->command[0], &o->fault);
 	message_outcome(cfg, o);
 	if (cfg->report != NULL)
 		report_file_write(cfg, o, exit_status_of_outcome(o, cfg));

@@ -10,6 +10,7 @@
 #include "check.h"
 #include "options/option_table.h"
 #include "options/command_line.h"
+#include "options/help.h"
 
 #define WORDS_MAX 32
 #define TOKEN "rlock:1:00112233445566778899aabbccddeeff:h:u:1:2:"
@@ -589,7 +590,7 @@ table_is_sound(void)
 	const struct option_def *def;
 	int row, other, i, j;
 
-	options_put_full_help(&help);
+	help_put_full(&help);
 	CHECK(buf_to_string(&help) != NULL);
 	for (row = 0; row < option_rows; row++) {
 		def = &option_table[row];
@@ -615,7 +616,7 @@ table_is_sound(void)
 	buf_free(&help);
 }
 
-/* Ends *help, which options_put_short_help or options_put_full_help has filled, with a NUL;
+/* Ends *help, which help_put_short or help_put_full has filled, with a NUL;
  * returns how many lines it has. */
 static int
 count_lines(struct buf *help)
@@ -647,13 +648,13 @@ help_fits(void)
 	struct buf help = { 0 };
 	size_t i;
 
-	options_put_full_help(&help);
+	help_put_full(&help);
 	CHECK(count_lines(&help) > 60);
 	for (i = 0; i < CHECK_COUNT(titles); i++)
 		CHECK_HAS(help.data, titles[i]);
 	buf_free(&help);
 	/* A screen, with a line for the prompt. */
-	options_put_short_help(&help);
+	help_put_short(&help);
 	CHECK(count_lines(&help) <= 23);
 	CHECK_HAS(help.data, "\n  -k, --key KEY ");
 	CHECK_HAS(help.data, "\n      --status ");

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * environment: reads the settings that come from environment variables, such as RLOCK_URL.
+ */
+#ifndef RLOCK_ENVIRONMENT_H
+#define RLOCK_ENVIRONMENT_H
+
+#include <stdint.h>
+
+#include "options/config.h"
+
+/*
+ * Sets each option that is not on the command line from its variable: RLOCK_URL, RLOCK_PREFIX,
+ * RLOCK_TTL or RLOCK_HISTORY.  Bit n of `seen` is set if the option in row n of option_table is on
+ * the command line.  The value is checked like that of the option, so an empty value is an error,
+ * except in RLOCK_PREFIX.  Also reads the password in REDISCLI_AUTH.  Returns 0, or -1 and a fault.
+ */
+int environment_read_options(struct config *cfg, uint64_t seen, struct fault *fault);
+
+#endif

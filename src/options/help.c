@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: MIT */
+#include "options/help.h"
+
+#include <stdio.h>
+
+#include "options/option_table.h"
+
+#define HELP_COLUMN 30 /* the description of an option begins in this column */
+#define HELP_NAMES_MAX 80
+
+/* Writes "  -x, -e, --exclusive" or "      --note TEXT" to out.  Of several long
+ * names, only the first is used. */
+static void
+format_help_names(const struct option_def *def, char *out, size_t cap)
+{
+	size_t i, n = 0;
+
+	n += (size_t)snprintf(out, cap, "%s",
+	    def->letters[0] == '\0' ? "      " : "  ");
+	for (i = 0; def->letters[i] != '\0'; i++)
+		n += (size_t)snprintf(out + n, cap - n, "-%c, ",
+		    def->letters[i]);
+	snprintf(out + n, cap - n, "--%s%s%s", def->names[0],
+	    def->arg != NULL ? " " : "", def->arg != NULL ? def->arg : "");
+}
+
+static void
+append_help_row(struct buf *out, const struct option_def *def, bool aliases)
+{
+	char names[HELP_NAMES_MAX];
+	size_t i;
+
+	format_help_names(def, names, sizeof(names));
+	buf_printf(out, "%-*s%s\n", HELP_COLUMN, names, def->help);
+	if (def->env != NULL)
+		buf_printf(out, "%*sor set %s\n", HELP_COLUMN, "", def->env);
+	if (!aliases || def->names[1] == NULL)
+		return;
+	buf_printf(out, "%*salso", HELP_COLUMN, "");
+	for (i = 1; def->names[i] != NULL; i++)
+		buf_printf(out, "%s --%s", i == 1 ? "" : ",", def->names[i]);
+	buf_puts(out, "\n");
+}
+
+#define USAGE "usage: rlock [options] -k KEY [--] COMMAND [ARG...]\n"
+#define PURPOSE "Run a command under a lock on Redis or Valkey.\n"
+#define EXAMPLES \
+	"\nExamples:\n" \
+	"  rlock -k nightly -n ./backup.sh        skip it if it is already running\n" \
+	"  rlock -k deploy -w 10m -- ./deploy.sh  wait for up to ten minutes\n"
+
+void
+help_put_short(struct buf *out)
+{
+	int row;
+
+	buf_puts(out, USAGE PURPOSE "\n");
+	for (row = 0; row < option_rows; row++)
+		if (option_table[row].in_short_help)
+			append_help_row(out, &option_table[row], false);
+	buf_puts(out,
+	    EXAMPLES
+	    "\nDUR is a time such as 500ms, 30s, 10m or 12h.  Defaults are in parentheses.\n"
+	    "All options: rlock --help all.  The manual: man rlock\n");
+}
+
+void
+help_put_full(struct buf *out)
+{
+	static const char *const titles[] = { [GROUP_LOCK] = "Lock",
+		[GROUP_COMMAND] = "Command",
+		[GROUP_SERVER] = "Server",
+		[GROUP_VERB] = "Instead of a command",
+		[GROUP_OUTPUT] = "Output" };
+	int row;
+
+	buf_puts(out,
+	    USAGE
+	    "       rlock [options] -k KEY -c 'SHELL STRING'\n"
+	    "       rlock --acquire | --renew | --release | --status | --break  KEY\n"
+	    "       rlock --runs | --forget  KEY\n"
+	    "       rlock --list [PATTERN] | --overdue [PATTERN] | --doctor\n" PURPOSE);
+	for (row = 0; row < option_rows; row++) {
+		if (row == 0 ||
+		    option_table[row].group != option_table[row - 1].group)
+			buf_printf(out, "\n%s:\n",
+			    titles[option_table[row].group]);
+		append_help_row(out, &option_table[row], true);
+	}
+	buf_puts(out,
+	    "\nDUR is a number and a unit: ms, s, m, h or d.  Without a unit, it means seconds.\n"
+	    "Defaults are in parentheses.\n" EXAMPLES
+	    "\nThe manual: man rlock\n");
+}

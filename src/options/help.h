@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * help: makes the text of --help from option_table, which has one row for each option.
+ */
+#ifndef RLOCK_HELP_H
+#define RLOCK_HELP_H
+
+#include "util/buf.h"
+
+/*
+ * Append the text of `--help` (short: it fits a screen of 24 lines) or of `--help all` (full) to
+ * out.  Lines have at most 80 columns.
+ */
+void help_put_short(struct buf *out);
+void help_put_full(struct buf *out);
+
+#endif
