@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "lock/backoff.h"
 
-#include "util/holder_token.h"
+#include <sys/param.h>
+
 #include "util/system.h"
 
 /* When the connection of a waiter in the queue breaks, the waiter first pauses for up to this
@@ -12,6 +13,16 @@
 /* A waiter pauses longer after each failed try or broken connection.  After the server has
  * worked for this long, the pauses start short again. */
 #define WORKING_MS 10000
+
+/* The first waiter in the queue asks for the lock again after at most this time, in case the server
+ * does not notify it when the lock is free. */
+#define FIRST_WAITER_MAX_MS 1000
+/* The other waiters ask again after a time roughly within these limits. */
+#define OTHERS_MIN_MS 2000
+#define OTHERS_MAX_MS 30000
+/* When the holder's lease expires, each waiter delays its next request by 20 ms for every waiter
+ * ahead of it, but by no more than this time. */
+#define SPREAD_MAX_MS 500
 
 /* Returns first_ms doubled n times, but at most max_ms. */
 int64_t
@@ -37,48 +48,6 @@ int64_t
 backoff_connect_pause_ms(int64_t n)
 {
 	return backoff_doubled_ms(50, 1000, n - 1);
-}
-
-/* Has the user told rlock not to wait for a busy lock (-n, -w 0 or -r 0)? */
-bool
-backoff_has_single_try(const struct backoff *b)
-{
-	return config_wait_limit_ms(b->cfg) == 0;
-}
-
-/* Return the time at which the waiter gives up, or TIME_NEVER.  Until the server has said that the
- * lock is busy, the limit is -w or, without -w, --connect-timeout.  After that, it is -w or the
- * time that the retries of -r would take, whichever is shorter; with ignore_retry_limit, only -w
- * counts.  A single try (-n) has a limit only for reaching the server, and only if the user has set
- * --connect-timeout. */
-int64_t
-backoff_wait_ends_at(const struct backoff *b, bool ignore_retry_limit)
-{
-	int64_t limit = ignore_retry_limit || !b->holder_seen ?
-	    b->cfg->wait_ms :
-	    config_wait_limit_ms(b->cfg);
-
-	if (limit == CONFIG_FOREVER && !b->holder_seen)
-		limit = b->cfg->connect_timeout_ms;
-	if (backoff_has_single_try(b))
-		limit = b->holder_seen || b->cfg->nonblock_connect_ms == 0 ?
-		    CONFIG_FOREVER :
-		    b->cfg->nonblock_connect_ms;
-	return limit == CONFIG_FOREVER ? TIME_NEVER :
-					 system_time_plus(b->started_at, limit);
-}
-
-/*
- * May the waiter try again after a failure?  With a single try (-n), it may do so only to reach the
- * server, within a --connect-timeout that the user has set.  Other waiters always may: this
- * function does not check their deadline.
- */
-bool
-backoff_may_retry(const struct backoff *b, int64_t now)
-{
-	return !backoff_has_single_try(b) ||
-	    (!b->holder_seen &&
-		now < b->started_at + b->cfg->nonblock_connect_ms);
 }
 
 /* Return a random time from ms/2 to ms, so that many waiters do not all ask at once. */
@@ -130,4 +99,29 @@ backoff_count_poll_and_get_pause(struct backoff *b)
 	b->polls_in_total++;
 	return randomize_pause(backoff_doubled_ms(b->cfg->retry_delay_ms,
 	    b->cfg->retry_max_ms, b->polls_in_a_row++));
+}
+
+/* Returns how long a waiter in the queue pauses before it asks for the lock again.  The holder's
+ * lease expires in left_ms, or never if that is -1.  jitter is a random number from 0 to 99. */
+int64_t
+backoff_pause_in_queue_ms(int64_t left_ms, int64_t rank, uint32_t jitter)
+{
+	/* rank is the number of waiters before this one, as the server reports it.  Limit it, so
+	 * that `ahead * 40` cannot overflow. */
+	int64_t ahead = MIN(rank, OTHERS_MAX_MS);
+	int64_t latest = MIN(MAX(ahead * 40, 4000), OTHERS_MAX_MS);
+	/* Redis deletes a key 1 ms after its remaining time has reached 0.  Another ms is
+	 * for rounding. */
+	int64_t until_expired_ms = left_ms < 0 || left_ms > OTHERS_MAX_MS ?
+	    OTHERS_MAX_MS :
+	    left_ms + 2;
+
+	if (rank <= 0)
+		return MIN(until_expired_ms, FIRST_WAITER_MAX_MS);
+	/* The time depends on the rank, so that the waiters do not all ask at the same moment.
+	 * Wait at least OTHERS_MIN_MS: with a short lease, they would otherwise ask very often. */
+	until_expired_ms =
+	    MAX(until_expired_ms + MIN(ahead * 20, SPREAD_MAX_MS),
+		OTHERS_MIN_MS);
+	return MIN(until_expired_ms, latest + (int64_t)jitter * 5);
 }

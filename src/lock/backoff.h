@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * backoff: how long rlock pauses between two tries, and how long a waiter waits for its lock.
+ * backoff: how long rlock pauses before it asks the server again, after a failure or for a busy lock.
  */
 #ifndef RLOCK_BACKOFF_H
 #define RLOCK_BACKOFF_H
@@ -21,11 +21,9 @@ int64_t backoff_connect_pause_ms(int64_t n);
 /* Returns a pause that grows with each try: first_ms doubled n times, but at most max_ms. */
 int64_t backoff_doubled_ms(int64_t first_ms, int64_t max_ms, int64_t n);
 
-/* The caller sets cfg and started_at, the start of the wait.  All other fields begin as zeros. */
+/* What a waiter's pauses depend on.  The caller sets cfg, and all other fields begin as zeros. */
 struct backoff {
 	const struct config	*cfg;
-	int64_t	 started_at;
-	bool	 holder_seen;	/* the server has said that somebody holds the lock */
 	bool	 queued;	/* the waiter has entered the queue at least once */
 	int64_t	 failures;	/* failed tries and broken connections, since the
 				   server last worked for ten seconds */
@@ -34,30 +32,6 @@ struct backoff {
 	int64_t	 polls_in_a_row;
 	int64_t	 polls_in_total;
 };
-
-/* Does the waiter try only once, as with -n? */
-bool backoff_has_single_try(const struct backoff *b);
-
-/* May the waiter try again after a failure?  Only a waiter with a single try can get false. */
-bool backoff_may_retry(const struct backoff *b, int64_t now);
-
-/*
- * The time at which the waiter gives up; INT64_MAX means never.
- *
- * With -w LIMIT, the waiter gives up after LIMIT.  Without -w, it gives up after
- * --connect-timeout, but once the server has said that somebody holds the lock, only a limit
- * on the retries (-r) can end the wait.
- *
- * With -n, the waiter tries only once, so it needs no such time, and the result is INT64_MAX.
- * But if --connect-timeout was given as well, the waiter tries for that long to reach a server
- * that is just starting.
- *
- * With -r N, the waiter waits for at most as long as the pauses before N retries take, unless
- * `ignore_retry_limit` is set.  Set it if the waiter polls, that is, asks again after each pause
- * because it cannot rely on being notified.  backoff_count_poll_and_get_pause then counts the
- * retries instead.
- */
-int64_t backoff_wait_ends_at(const struct backoff *b, bool ignore_retry_limit);
 
 /* Note that the server has answered.  It counts as working until the next failure. */
 void backoff_note_server_works(struct backoff *b, int64_t now);
@@ -77,5 +51,17 @@ int64_t backoff_count_failure_and_get_pause(struct backoff *b, int64_t now);
 /* Count a poll, that is, another try for a busy lock by a waiter that cannot rely on being
  * notified.  Returns the pause in ms before that try, or -1 if -r allows no more retries. */
 int64_t backoff_count_poll_and_get_pause(struct backoff *b);
+
+/*
+ * A waiter is notified when it is granted the lock, but not when a lease expires.  So waiters
+ * also poll, and this function returns the pause before the next request.  The holder's lease
+ * expires in left_ms, or never if that is -1.  `rank` is the number of waiters ahead, and jitter a
+ * random number from 0 to 99.
+ *
+ * The first waiter asks when the lease has expired, and at least once a second.  Later waiters ask
+ * every 4 to 30 seconds, depending on their rank.  They also ask soon after the lease has expired,
+ * since the waiters ahead may all be dead.
+ */
+int64_t backoff_pause_in_queue_ms(int64_t left_ms, int64_t rank, uint32_t jitter);
 
 #endif

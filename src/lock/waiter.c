@@ -8,8 +8,8 @@
 #include <stdlib.h>
 
 #include "util/system.h"
+#include "options/wait_limit.h"
 #include "protocol/answer.h"
-#include "protocol/lease_times.h"
 #include "output/messages.h"
 #include "lock/waiter_private.h"
 
@@ -71,7 +71,7 @@ void
 waiter_give_up_as_busy_or_failed(struct waiter *w)
 {
 	waiter_release_and_give_up(w,
-	    w->backoff.holder_seen ? OUTCOME_BUSY : OUTCOME_ERROR);
+	    w->holder_seen ? OUTCOME_BUSY : OUTCOME_ERROR);
 }
 
 /* --- asking for the lock --------------------------------------------------- */
@@ -147,7 +147,7 @@ waiter_ask_later_or_give_up(struct waiter *w, int64_t left_ms, int64_t ahead)
 	}
 	w->backoff.polls_in_a_row = 0;
 	loop_timer_set(w->loop, &w->timer,
-	    system_now_plus(lease_times_ask_again_ms(left_ms, ahead,
+	    system_now_plus(backoff_pause_in_queue_ms(left_ms, ahead,
 		system_random_below(100))));
 }
 
@@ -177,7 +177,9 @@ void
 waiter_retry_or_give_up(struct waiter *w, const struct fault *fault, bool broke)
 {
 	int64_t now = system_now();
-	bool retry = !w->last_try && backoff_may_retry(&w->backoff, now);
+	bool retry = !w->last_try &&
+	    wait_limit_allows_retry(w->cfg, now - w->started_at,
+		w->holder_seen);
 	int64_t pause_ms =
 	    backoff_count_failure_and_get_pause(&w->backoff, now);
 
@@ -198,7 +200,8 @@ void
 waiter_set_deadline(struct waiter *w, bool ignore_retry_limit)
 {
 	loop_timer_set(w->loop, &w->deadline,
-	    backoff_wait_ends_at(&w->backoff, ignore_retry_limit));
+	    wait_limit_ends_at(w->cfg, w->started_at, w->holder_seen,
+		ignore_retry_limit));
 }
 
 static void
@@ -208,11 +211,11 @@ waiter_try_last_time_or_end(void *arg)
 
 	/* With -n (do not wait for the lock), the deadline applies only to connecting.  Once the
 	 * request is sent, wait for its answer, which has a timeout of its own. */
-	if (backoff_has_single_try(&w->backoff) && w->state == STATE_ASKING &&
+	if (wait_limit_is_single_try(w->cfg) && w->state == STATE_ASKING &&
 	    quorum_has_sent_anything(w->quorum))
 		return;
 	/* Ask one last time: the lock may be free, even if no message has said so. */
-	if (!w->last_try && !backoff_has_single_try(&w->backoff)) {
+	if (!w->last_try && !wait_limit_is_single_try(w->cfg)) {
 		w->last_try = true;
 		loop_timer_set(w->loop, &w->deadline,
 		    system_now_plus(LAST_TRY_MS));
@@ -374,8 +377,8 @@ waiter_start(struct waiter *w)
 		.message = waiter_on_message,
 		.failed = waiter_on_failed };
 
-	w->backoff =
-	    (struct backoff) { .cfg = w->cfg, .started_at = system_now() };
+	w->started_at = system_now();
+	w->backoff = (struct backoff) { .cfg = w->cfg };
 	quorum_set_handlers(w->quorum, &handlers, w);
 	waiter_set_deadline(w, false);
 	request_lock(w, waiter_choose_op_for_new_try(w));

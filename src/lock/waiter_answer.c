@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "util/system.h"
+#include "options/wait_limit.h"
 #include "protocol/lease_times.h"
 #include "output/messages.h"
 #include "lock/waiter_private.h"
@@ -39,7 +40,7 @@ waiter_choose_full_op(const struct waiter *w)
 {
 	/* Do not enter the queue if there is only one try (-n).  Several independent servers have
 	 * no common queue that the waiter could enter. */
-	if (backoff_has_single_try(&w->backoff) || w->cfg->server_count > 1)
+	if (wait_limit_is_single_try(w->cfg) || w->cfg->server_count > 1)
 		return LOCK_ACQUIRE_NOW;
 	return w->cannot_subscribe ? LOCK_ACQUIRE_POLLING :
 				     LOCK_ACQUIRE_OR_QUEUE;
@@ -98,7 +99,7 @@ report_waiting_once(struct waiter *w)
 static void
 retry_vote_or_give_up(struct waiter *w)
 {
-	if (backoff_has_single_try(&w->backoff) || w->last_try) {
+	if (wait_limit_is_single_try(w->cfg) || w->last_try) {
 		w->token_may_exist = true;
 		waiter_release_and_give_up(w, OUTCOME_BUSY);
 		return;
@@ -133,11 +134,12 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 	    answer->op == LOCK_ACQUIRE_QUEUED ||
 	    answer->op == LOCK_ACQUIRE_POLLING;
 
-	w->backoff.holder_seen = true;
+	w->holder_seen = true;
 	/* last_try is set when the deadline has passed.  But without -w, that deadline may have
 	 * been --connect-timeout, which no longer applies now that the server has reported a
 	 * holder.  If the new deadline is in the future, go on waiting. */
-	if (backoff_wait_ends_at(&w->backoff, false) > system_now())
+	if (wait_limit_ends_at(w->cfg, w->started_at, w->holder_seen, false) >
+	    system_now())
 		w->last_try = false;
 	/* Record that the server works.  If it keeps working for a while, the pauses after failures
 	 * become short again. */
@@ -152,7 +154,7 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 	}
 	if (w->cfg->server_count > 1)
 		retry_vote_or_give_up(w);
-	else if (backoff_has_single_try(&w->backoff))
+	else if (wait_limit_is_single_try(w->cfg))
 		waiter_give_up_now(w, OUTCOME_BUSY);
 	else if (w->last_try)
 		waiter_release_and_give_up(w, OUTCOME_BUSY);
@@ -318,7 +320,7 @@ waiter_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 	/* The server may still carry out the request and grant the lock, even after a failed login.
 	 * So treat a failed login like a timeout: send a release, and disconnect. */
 	guard_against_late_grant(w, why == SERVER_LOGIN ? SERVER_TIMEOUT : why);
-	if (backoff_has_single_try(&w->backoff) &&
+	if (wait_limit_is_single_try(w->cfg) &&
 	    (why == SERVER_TIMEOUT ||
 		(why == SERVER_BROKEN &&
 		    quorum_answered_last_login(w->quorum)))) {

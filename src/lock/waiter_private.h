@@ -29,6 +29,8 @@ struct waiter {
 	const struct waiter_handlers *handlers;
 	void *arg;
 	enum state state;
+	int64_t started_at;
+	bool holder_seen; /* the server has said that somebody holds the lock */
 	struct backoff backoff;
 	struct loop_timer timer;    /* fires when it is time to ask for the lock again */
 	struct loop_timer deadline; /* fires when the time to wait is over */

@@ -7,6 +7,7 @@
 #include "util/holder_token.h"
 #include "options/shard.h"
 #include "options/shell_command.h"
+#include "options/wait_limit.h"
 
 #define RESERVED_PREFIX "rlock:"
 
@@ -136,7 +137,7 @@ check_supersede(const struct config *cfg, struct fault *fault)
 {
 	if (!cfg->supersede)
 		return 0;
-	if (config_wait_limit_ms(cfg) == 0)
+	if (wait_limit_is_single_try(cfg))
 		return fault_set_usage(fault,
 		    "-n and --supersede cannot be combined: a run that does not wait cannot take the place of the waiters");
 	if (cfg->slots < 0)

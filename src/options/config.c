@@ -187,40 +187,6 @@ config_free(struct config *cfg)
 	cfg->owned_command[2] = NULL;
 }
 
-/* Returns the sum of the pauses between the retries of -r.  Each pause is twice
- * as long as the one before, up to retry_max_ms. */
-static int64_t
-total_retry_pause_ms(const struct config *cfg)
-{
-	int64_t left = cfg->retries, pause = cfg->retry_delay_ms, sum = 0;
-	int64_t rest;
-
-	for (; left > 0 && pause < cfg->retry_max_ms; left--) {
-		if (__builtin_add_overflow(sum, pause, &sum))
-			return INT64_MAX;
-		pause *= 2;
-	}
-	if (__builtin_mul_overflow(left, cfg->retry_max_ms, &rest) ||
-	    __builtin_add_overflow(sum, rest, &sum))
-		return INT64_MAX;
-	return sum;
-}
-
-/* Returns how long rlock may wait for a lock: the time of -w, or the sum of the pauses between the
- * retries of -r, whichever is shorter.  Returns CONFIG_FOREVER if there is no limit. */
-int64_t
-config_wait_limit_ms(const struct config *cfg)
-{
-	int64_t limit;
-
-	if (cfg->retries == CONFIG_FOREVER)
-		return cfg->wait_ms;
-	limit = total_retry_pause_ms(cfg);
-	if (cfg->wait_ms != CONFIG_FOREVER && cfg->wait_ms < limit)
-		return cfg->wait_ms;
-	return limit;
-}
-
 /* If renewals fail, rlock stops or pauses the command, and kills it just before the lease expires.
  * Returns the time wanted between these steps; lease_times_compute limits it to an eighth of the
  * lease.  For --on-lost pause, returns the whole lease, so that this limit is always reached. */

@@ -172,11 +172,4 @@ void config_free(struct config *cfg);
  */
 int64_t config_kill_delay_ms(const struct config *cfg);
 
-/*
- * The longest time that a run waits for the lock.  It is the shortest of the
- * times that -n, -w and -r allow.  For -r N, it is the sum of N pauses, one before
- * each retry.  CONFIG_FOREVER means no limit, and 0 means to ask only once.
- */
-int64_t config_wait_limit_ms(const struct config *cfg);
-
 #endif

@@ -1,16 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "protocol/lease_times.h"
 
-/* The first waiter in the queue asks for the lock again after at most this time, in case the server
- * does not notify it when the lock is free. */
-#define FIRST_WAITER_MAX_MS 1000
-/* The other waiters ask again after a time roughly within these limits. */
-#define OTHERS_MIN_MS 2000
-#define OTHERS_MAX_MS 30000
-/* When the holder's lease expires, each waiter delays its next request by 20 ms for every waiter
- * ahead of it, but by no more than this time. */
-#define SPREAD_MAX_MS 500
-
 static int64_t
 min(int64_t a, int64_t b)
 {
@@ -83,29 +73,4 @@ lease_times_release_deadline(int64_t now, int64_t expires_at,
 	return now +
 	    (now >= expires_at ? timeout_ms :
 				 min(timeout_ms, expires_at - now));
-}
-
-/* Returns how long a waiter in the queue pauses before it asks for the lock again.  The holder's
- * lease expires in left_ms, or never if that is -1.  jitter is a random number from 0 to 99. */
-int64_t
-lease_times_ask_again_ms(int64_t left_ms, int64_t rank, uint32_t jitter)
-{
-	/* rank is the number of waiters before this one, as the server reports it.  Limit it, so
-	 * that `ahead * 40` cannot overflow. */
-	int64_t ahead = min(rank, OTHERS_MAX_MS);
-	int64_t latest = min(max(ahead * 40, 4000), OTHERS_MAX_MS);
-	/* Redis deletes a key 1 ms after its remaining time has reached 0.  Another ms is
-	 * for rounding. */
-	int64_t until_expired_ms = left_ms < 0 || left_ms > OTHERS_MAX_MS ?
-	    OTHERS_MAX_MS :
-	    left_ms + 2;
-
-	if (rank <= 0)
-		return min(until_expired_ms, FIRST_WAITER_MAX_MS);
-	/* The time depends on the rank, so that the waiters do not all ask at the same moment.
-	 * Wait at least OTHERS_MIN_MS: with a short lease, they would otherwise ask very often. */
-	until_expired_ms =
-	    max(until_expired_ms + min(ahead * 20, SPREAD_MAX_MS),
-		OTHERS_MIN_MS);
-	return min(until_expired_ms, latest + (int64_t)jitter * 5);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * lease_times: computes when to renew a lock, and when to stop the command if that fails.  It
- * also computes how long rlock waits for an answer, and when a waiter in the queue asks again.
+ * also computes how long rlock waits for an answer.
  * Most of these times depend on the TTL, which is the length of a lease (-t).
  *
  * rlock starts timing a lease just before it sends the request that acquires or renews the
@@ -59,17 +59,5 @@ int64_t lease_times_vote_timeout_ms(int64_t ttl_ms);
  * timeout_ms, since the release may still have to store the outcome for --history. */
 int64_t lease_times_release_deadline(int64_t now, int64_t expires_at,
     int64_t timeout_ms);
-
-/*
- * A waiter is notified when it is granted the lock, but not when a lease expires.  So waiters
- * also poll, and this function returns the pause before the next request.  The holder's lease
- * expires in left_ms, or never if that is -1.  `rank` is the number of waiters ahead, and jitter a
- * random number from 0 to 99.
- *
- * The first waiter asks when the lease has expired, and at least once a second.  Later waiters ask
- * every 4 to 30 seconds, depending on their rank.  They also ask soon after the lease has expired,
- * since the waiters ahead may all be dead.
- */
-int64_t lease_times_ask_again_ms(int64_t left_ms, int64_t rank, uint32_t jitter);
 
 #endif

@@ -15,6 +15,7 @@
 
 #include "util/log.h"
 #include "util/system.h"
+#include "options/wait_limit.h"
 #include "output/holder_text.h"
 #include "output/messages.h"
 #include "process/terminal.h"
@@ -35,7 +36,7 @@ locks_request_next(struct locks *l)
 	int64_t waited_ms = system_now() - l->started_at;
 	struct one_lock *one = &l->locks[l->acquired_count];
 	int64_t limit_ms =
-	    l->count == 1 ? l->cfg->wait_ms : config_wait_limit_ms(l->cfg);
+	    l->count == 1 ? l->cfg->wait_ms : wait_limit_ms(l->cfg);
 
 	l->waiting = true;
 	/* The time that rlock may wait, from -w or the retries of -r, is for all locks together.

@@ -13,6 +13,7 @@
 #include "options/check_options.h"
 #include "options/config.h"
 #include "run/run_private.h"
+#include "options/wait_limit.h"
 
 static char command_word[] = "true";
 static char *command[] = { command_word, NULL };
@@ -445,7 +446,7 @@ wait_limits(void)
 		cfg.retries = rows[i].retries;
 		cfg.retry_delay_ms = rows[i].delay;
 		cfg.retry_max_ms = rows[i].max;
-		CHECK_EQ(config_wait_limit_ms(&cfg), rows[i].want);
+		CHECK_EQ(wait_limit_ms(&cfg), rows[i].want);
 	}
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * timing: the points of a lease over all lengths of it, pauses, and looks.
+ * lease_times and backoff: the times of a lease and the pauses, for leases of all lengths.
  */
 #include <stdint.h>
 
@@ -178,14 +178,14 @@ static void
 look_of_first(void)
 {
 	/* A key is gone one ms after its PTTL was 0. */
-	CHECK(lease_times_ask_again_ms(0, 0, 0) >= 1);
-	CHECK(lease_times_ask_again_ms(0, 0, 0) <= 5);
-	CHECK(lease_times_ask_again_ms(300, 0, 99) > 300);
-	CHECK(lease_times_ask_again_ms(300, 0, 99) <= 305);
-	CHECK_EQ(lease_times_ask_again_ms(999, 0, 0), 1000);
-	CHECK_EQ(lease_times_ask_again_ms(5000, 0, 0), 1000);
-	CHECK_EQ(lease_times_ask_again_ms(-1, 0, 0), 1000);
-	CHECK_EQ(lease_times_ask_again_ms(YEAR_MS, 0, 99), 1000);
+	CHECK(backoff_pause_in_queue_ms(0, 0, 0) >= 1);
+	CHECK(backoff_pause_in_queue_ms(0, 0, 0) <= 5);
+	CHECK(backoff_pause_in_queue_ms(300, 0, 99) > 300);
+	CHECK(backoff_pause_in_queue_ms(300, 0, 99) <= 305);
+	CHECK_EQ(backoff_pause_in_queue_ms(999, 0, 0), 1000);
+	CHECK_EQ(backoff_pause_in_queue_ms(5000, 0, 0), 1000);
+	CHECK_EQ(backoff_pause_in_queue_ms(-1, 0, 0), 1000);
+	CHECK_EQ(backoff_pause_in_queue_ms(YEAR_MS, 0, 99), 1000);
 }
 
 /*
@@ -201,30 +201,30 @@ look_of_others(void)
 	for (left = -1; left <= YEAR_MS; left = left < 0 ? 0 : left * 3 + 2)
 		for (rank = 1; rank < 1000000; rank *= 31)
 			for (jitter = 0; jitter < 100; jitter += 33) {
-				ms = lease_times_ask_again_ms(left, rank,
+				ms = backoff_pause_in_queue_ms(left, rank,
 				    jitter);
 				CHECK(ms >= 2000 && ms < 30500);
 				CHECK(rank > 100 || ms < 4500);
 			}
-	CHECK_EQ(lease_times_ask_again_ms(2000, 1, 99), 2022);
-	CHECK_EQ(lease_times_ask_again_ms(2000, 2, 0), 2042);
-	CHECK_EQ(lease_times_ask_again_ms(2000, 400, 0), 2502);
-	CHECK_EQ(lease_times_ask_again_ms(300, 1, 99), 2000);
-	CHECK_EQ(lease_times_ask_again_ms(10000, 1, 0), 4000);
-	CHECK_EQ(lease_times_ask_again_ms(-1, 1, 99), 4495);
-	CHECK_EQ(lease_times_ask_again_ms(-1, 500, 0), 20000);
+	CHECK_EQ(backoff_pause_in_queue_ms(2000, 1, 99), 2022);
+	CHECK_EQ(backoff_pause_in_queue_ms(2000, 2, 0), 2042);
+	CHECK_EQ(backoff_pause_in_queue_ms(2000, 400, 0), 2502);
+	CHECK_EQ(backoff_pause_in_queue_ms(300, 1, 99), 2000);
+	CHECK_EQ(backoff_pause_in_queue_ms(10000, 1, 0), 4000);
+	CHECK_EQ(backoff_pause_in_queue_ms(-1, 1, 99), 4495);
+	CHECK_EQ(backoff_pause_in_queue_ms(-1, 500, 0), 20000);
 }
 
 /* A message or a foreign server may say any number. */
 static void
 look_at_odd_numbers(void)
 {
-	CHECK_EQ(lease_times_ask_again_ms(INT64_MAX, 0, 0), 1000);
-	CHECK_EQ(lease_times_ask_again_ms(INT64_MAX - 2, 0, 0), 1000);
-	CHECK_EQ(lease_times_ask_again_ms(INT64_MAX, 5, 0), 4000);
-	CHECK_EQ(lease_times_ask_again_ms(INT64_MIN, 0, 0), 1000);
-	CHECK_EQ(lease_times_ask_again_ms(10, -1, 0), 12);
-	CHECK_EQ(lease_times_ask_again_ms(10, INT64_MAX, 0), 2000);
+	CHECK_EQ(backoff_pause_in_queue_ms(INT64_MAX, 0, 0), 1000);
+	CHECK_EQ(backoff_pause_in_queue_ms(INT64_MAX - 2, 0, 0), 1000);
+	CHECK_EQ(backoff_pause_in_queue_ms(INT64_MAX, 5, 0), 4000);
+	CHECK_EQ(backoff_pause_in_queue_ms(INT64_MIN, 0, 0), 1000);
+	CHECK_EQ(backoff_pause_in_queue_ms(10, -1, 0), 12);
+	CHECK_EQ(backoff_pause_in_queue_ms(10, INT64_MAX, 0), 2000);
 }
 
 /* Nobody but its holder ends a lock of the host. */
