@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "redis/redirect_error.h"
+#include "redis/server_redirect.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "redis/redirect_error.h"
+#include "redis/server_redirect.h"
 
 /* After more redirects in a row than this, the servers probably redirect in a loop. */
 #define REDIRECTS_MAX 5

@@ -3,8 +3,8 @@
  * redirect_error: reads the errors by which a server says that a request has to go to another
  * server: the redirects of a cluster, and the error of a read-only replica.
  */
-#ifndef RLOCK_REDIRECT_ERROR_H
-#define RLOCK_REDIRECT_ERROR_H
+#ifndef RLOCK_SERVER_REDIRECT_H
+#define RLOCK_SERVER_REDIRECT_H
 
 #include <stdbool.h>
 

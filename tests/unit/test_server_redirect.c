@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* redirect: what a node of a cluster may say. */
-#include "redis/redirect_error.h"
+#include "redis/server_redirect.h"
 
 #include <stdlib.h>
 
