@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * redirect_error: reads the errors by which a server says that a request has to go to another
+ * server_redirect: reads the errors by which a server says that a request has to go to another
  * server: the redirects of a cluster, and the error of a read-only replica.
  */
 #ifndef RLOCK_SERVER_REDIRECT_H

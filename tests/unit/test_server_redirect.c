@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* redirect: what a node of a cluster may say. */
+/* server_redirect: what a server of a cluster may say. */
 #include "redis/server_redirect.h"
 
 #include <stdlib.h>
