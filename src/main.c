@@ -118,11 +118,13 @@ carry_out_verb(const struct config *cfg, unsigned int closed, struct outcome *o)
 	case VERB_RELEASE:
 		return cmd_renew_release(cfg, o);
 	case VERB_STATUS:
-	case VERB_LIST:
 	case VERB_RUNS:
+		return cmd_status_runs(cfg, o);
+	case VERB_LIST:
 	case VERB_OVERDUE:
+		return cmd_list_overdue(cfg, o);
 	case VERB_FORGET:
-		return cmd_status_or_forget(cfg, o);
+		return cmd_forget(cfg, o);
 	case VERB_BREAK:
 		return cmd_break(cfg, o);
 	case VERB_DOCTOR:

@@ -12,12 +12,12 @@
 /* Carries out --acquire.  If it does not get the lock, this function prints the reason itself. */
 void cmd_acquire(const struct config *cfg, struct outcome *o);
 
-/* The next three functions return 0, or -1 if they were interrupted or have failed.  After a
- * failure, the caller has to print o->fault. */
+/* The functions below return 0, or -1 if they were interrupted or have failed.  After a failure,
+ * the caller has to print o->fault.  A function with two names carries out what cfg->verb says. */
 int cmd_renew_release(const struct config *cfg, struct outcome *o);
+int cmd_status_runs(const struct config *cfg, struct outcome *o);
+int cmd_list_overdue(const struct config *cfg, struct outcome *o);
+int cmd_forget(const struct config *cfg, struct outcome *o);
 int cmd_break(const struct config *cfg, struct outcome *o);
-
-/* Carries out --status, --runs, --list, --overdue or --forget, as cfg->verb says. */
-int cmd_status_or_forget(const struct config *cfg, struct outcome *o);
 
 #endif

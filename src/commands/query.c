@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "commands/query.h"
 
+#include <errno.h>
+
+#include "util/file.h"
 #include "util/system.h"
 #include "redis/resp.h"
 #include "lock/backoff.h"
@@ -174,4 +177,21 @@ query_ask_redis_command(struct query *q, const char *const *words)
 	q->client.lock.words = words;
 	return query_ask(q, LOCK_REDIS_COMMAND, NULL, NULL) == 0 ? q->reply :
 								   NULL;
+}
+
+/* Print the text to stdout, and free it. */
+int
+query_print(struct query *q, struct buf *text)
+{
+	struct outcome *o = q->outcome;
+	int status = file_write_stdout(text, &o->fault);
+
+	buf_free(text);
+	/* If the program that reads the output has closed the pipe, end by SIGPIPE, as other
+	 * programs do. */
+	if (status == -1 && o->fault.saved_errno == EPIPE) {
+		o->kind = OUTCOME_INTERRUPTED;
+		o->signal = SIGPIPE;
+	}
+	return status;
 }

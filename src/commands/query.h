@@ -61,4 +61,8 @@ int query_ask_about_locks(struct query *q, struct lock *locks, size_t count,
  * reply, which is valid until the next request, or NULL if the request has failed. */
 const struct reply *query_ask_redis_command(struct query *q, const char *const *words);
 
+/* Print the text to stdout, and free it, so that the buffer is empty again.  Returns 0, or -1 and
+ * sets outcome->fault.  If stdout is a pipe that nobody reads, the outcome is that of SIGPIPE. */
+int query_print(struct query *q, struct buf *text);
+
 #endif

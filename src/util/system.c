@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/auxv.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/random.h>
 #include <sys/syscall.h>
@@ -184,6 +185,15 @@ system_open_missing_stdio(void)
 			break;
 	}
 	return closed;
+}
+
+/* Returns the width of the terminal at stdout, or 0 if stdout is not a terminal. */
+size_t
+system_stdout_columns(void)
+{
+	struct winsize size = { 0 };
+
+	return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
 }
 
 /* --- what a signal does ---------------------------------------------------- */

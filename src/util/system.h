@@ -52,6 +52,9 @@ void system_set_process_name(const char *name);
  * closed (bit n for descriptor n). */
 unsigned int system_open_missing_stdio(void);
 
+/* Returns the width of the terminal at stdout, or 0 if stdout is not a terminal. */
+size_t system_stdout_columns(void);
+
 /* --- what a signal does ---------------------------------------------------- */
 
 /*

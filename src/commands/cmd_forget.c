@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * cmd_forget: --forget deletes what the server remembers about a job for --every, --history and
+ * --once.  It does not touch the lock itself.
+ */
+#include "commands/commands.h"
+
+#include "util/log.h"
+#include "commands/query.h"
+
+/* The exit status if the server remembers nothing about the job. */
+#define FOUND_NOTHING 1
+
+static int
+delete_job_keys(struct query *q)
+{
+	const struct keys *keys = &q->client.lock.keys;
+	const char *const words[] = { "DEL", keys->job, keys->runs, keys->done,
+		NULL };
+	const struct reply *deleted = query_ask_redis_command(q, words);
+
+	if (deleted == NULL)
+		return -1;
+	q->outcome->kind = OUTCOME_RAN;
+	if (reply_int(deleted, 0) == 0) {
+		q->outcome->status = FOUND_NOTHING;
+		log_say(&q->cfg.log, LOG_LEVEL_NORMAL,
+		    "the server remembers nothing about this job");
+	}
+	return 0;
+}
+
+int
+cmd_forget(const struct config *cfg, struct outcome *o)
+{
+	struct query q;
+	int status = query_open(&q, cfg, NULL, o);
+
+	if (status == 0)
+		status = delete_job_keys(&q);
+	query_close(&q);
+	return status;
+}

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * cmd_list_overdue: --list prints the locks on a server, and --overdue the jobs that have not
+ * succeeded for too long.  A long list is printed in parts, while rlock is still reading the status
+ * of the other locks.
+ */
+#include "commands/commands.h"
+
+#include <string.h>
+
+#include "util/log.h"
+#include "util/system.h"
+#include "output/job_text.h"
+#include "output/list_text.h"
+#include "output/status_text.h"
+#include "commands/find_locks.h"
+#include "commands/query.h"
+
+/* The exit status of --overdue if a job is overdue, and if the server remembers no job at all. */
+#define IS_OVERDUE 1
+#define NO_JOBS 1
+/* A long list is printed whenever this many bytes of it have been collected. */
+#define PRINT_MIN_BYTES 65536
+
+struct listing {
+	struct query query;
+	const struct config *cfg;
+	struct outcome *outcome;
+	struct buf text; /* the lines that have not been printed yet */
+	size_t columns;	 /* the width of the terminal, or 0 if there is none */
+	size_t jobs;	 /* how many jobs with --every were found so far */
+	bool head_printed; /* the column headings have been written */
+};
+
+/* Print the lines that have been collected, if there are enough of them. */
+static int
+print_if_long(struct listing *list)
+{
+	return list->text.len < PRINT_MIN_BYTES ?
+	    0 :
+	    query_print(&list->query, &list->text);
+}
+
+/* Should --list show this lock?  It shows a free lock only if the server remembers a run of it.
+ * With an empty --prefix, the search also finds the keys of other programs
+ * (LOCK_STATUS_FOREIGN).  Of those, --list shows only strings, which may be locks, too. */
+static bool
+belongs_in_list(const struct listing *list, const struct lock_status *s)
+{
+	if (s->mode == LOCK_STATUS_FREE)
+		return s->run_count > 0;
+	return s->mode != LOCK_STATUS_FOREIGN || list->cfg->prefix[0] != '\0' ||
+	    strcmp(s->type, "string") == 0;
+}
+
+/* --list: print a line for this lock. */
+static int
+print_lock_if_listed(void *arg, const struct find_locks_facts *facts,
+    const char *key, const struct lock_status *s)
+{
+	struct listing *list = arg;
+
+	if (!belongs_in_list(list, s))
+		return 0;
+	if (list->cfg->json)
+		status_text_put_json(&list->text, key, s);
+	else {
+		if (!list->head_printed)
+			list_text_put_header(&list->text, facts->width,
+			    facts->has_extra_key);
+		list_text_put_lock(&list->text, key, facts->width,
+		    list->columns, s);
+	}
+	list->head_printed = true;
+	return print_if_long(list);
+}
+
+/* --overdue: print a line for this job if it is overdue. */
+static int
+print_job_if_overdue(void *arg, const struct find_locks_facts *facts,
+    const char *key, const struct lock_status *s)
+{
+	struct listing *list = arg;
+
+	list->jobs += s->job.every_ms > 0;
+	if (!job_is_overdue(&s->job, s->now_ms))
+		return 0;
+	list->outcome->status = IS_OVERDUE;
+	if (list->cfg->json)
+		job_text_put_overdue_json(&list->text, key, s);
+	else {
+		if (!list->head_printed)
+			job_text_put_overdue_header(&list->text, facts->width);
+		job_text_put_overdue_line(&list->text, key, facts->width,
+		    list->columns, s);
+	}
+	list->head_printed = true;
+	return print_if_long(list);
+}
+
+static int
+list_overdue(struct listing *list)
+{
+	if (find_locks(&list->query, "job", false, print_job_if_overdue,
+		list) == -1)
+		return -1;
+	if (list->jobs == 0) {
+		list->outcome->status = NO_JOBS;
+		log_say(&list->cfg->log, LOG_LEVEL_NORMAL,
+		    "the server has no record of a job with --every%s (has it lost its data?)",
+		    list->cfg->pattern == NULL ? "" :
+						 " that matches the pattern");
+	}
+	return 0;
+}
+
+/* Carries out --list or --overdue, as cfg->verb says. */
+int
+cmd_list_overdue(const struct config *cfg, struct outcome *o)
+{
+	struct listing list = {
+		.cfg = cfg, .outcome = o, .columns = system_stdout_columns()
+	};
+	int status = query_open(&list.query, cfg, NULL, o);
+
+	if (status == 0 && cfg->verb == VERB_OVERDUE)
+		status = list_overdue(&list);
+	else if (status == 0)
+		status = find_locks(&list.query, "runs", true,
+		    print_lock_if_listed, &list);
+	if (status == 0 && (status = query_print(&list.query, &list.text)) == 0)
+		o->kind = OUTCOME_RAN;
+	buf_free(&list.text);
+	query_close(&list.query);
+	return status;
+}
