@@ -6,6 +6,17 @@
 
 #include "util/parse.h"
 
+#define REMEMBER_MIN_MS (30 * 86400 * INT64_C(1000))
+
+/* The server remembers a job for 30 days after its last run, or for ten times --overdue-after if
+ * that is longer. */
+int64_t
+job_remember_ms(int64_t overdue_after_ms)
+{
+	return overdue_after_ms > REMEMBER_MIN_MS / 10 ? 10 * overdue_after_ms :
+							 REMEMBER_MIN_MS;
+}
+
 int
 once_marker_parse(struct once_marker *marker, const char *text)
 {

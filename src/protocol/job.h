@@ -45,6 +45,9 @@ struct job_run {
 	char	 token[TOKEN_MAX];	/* says who ran the command.  A long token is cut */
 };
 
+/* Returns for how long the server remembers a job with --every or --history after its last run. */
+int64_t job_remember_ms(int64_t overdue_after_ms);
+
 /* Parse a string that the server has stored.  These functions return 0, or -1 if the text does
  * not have the right format.  job_run_parse does not set acquired_ms, which is not in the text. */
 int once_marker_parse(struct once_marker *marker, const char *text);

@@ -12,11 +12,8 @@
 #include <string.h>
 
 #include "util/text.h"
+#include "protocol/job.h"
 #include "protocol/script.h"
-
-/* The server remembers a job for 30 days after its last run, or for ten times --overdue-after if
- * that is longer. */
-#define REMEMBER_MIN_MS (30 * 86400 * INT64_C(1000))
 
 /* Return a new string with the valid tokens in text, separated by one blank, and without all
  * other words.  Returns NULL if there is no memory. */
@@ -194,17 +191,14 @@ static void
 add_job_args(const struct lock *lock, struct request *request, int i)
 {
 	const struct job_options *job = &lock->job;
-	int64_t remember_ms = REMEMBER_MIN_MS;
 
 	if (!needs_job_script(lock))
 		return;
-	if (job->overdue_after_ms > REMEMBER_MIN_MS / 10)
-		remember_ms = 10 * job->overdue_after_ms;
 	add_number_arg(request, i, lock->asking_ms);
 	add_number_arg(request, i + 1, job->every_ms);
 	add_number_arg(request, i + 2, job->overdue_after_ms);
 	add_number_arg(request, i + 3, job->history);
-	add_number_arg(request, i + 4, remember_ms);
+	add_number_arg(request, i + 4, job_remember_ms(job->overdue_after_ms));
 }
 
 /* queue_mode tells the script what to do with this run if the lock is held.  "0" keeps it out of
