@@ -16,7 +16,7 @@
 #include "options/command_line.h"
 #include "options/help.h"
 #include "output/exit_status.h"
-#include "run/run.h"
+#include "run/front_main.h"
 #include "commands/commands.h"
 #include "doctor/cmd_doctor.h"
 
@@ -109,7 +109,7 @@ carry_out_verb(const struct config *cfg, unsigned int closed, struct outcome *o)
 		print_help_or_version(cfg, o);
 		break;
 	case VERB_RUN:
-		run_command(cfg, closed, o);
+		front_main(cfg, closed, o);
 		break;
 	case VERB_ACQUIRE:
 		cmd_acquire(cfg, o);
@@ -119,10 +119,10 @@ carry_out_verb(const struct config *cfg, unsigned int closed, struct outcome *o)
 		return cmd_renew_release(cfg, o);
 	case VERB_STATUS:
 	case VERB_RUNS:
-		return cmd_status_runs(cfg, o);
+		return cmd_status_and_runs(cfg, o);
 	case VERB_LIST:
 	case VERB_OVERDUE:
-		return cmd_list_overdue(cfg, o);
+		return cmd_list_and_overdue(cfg, o);
 	case VERB_FORGET:
 		return cmd_forget(cfg, o);
 	case VERB_BREAK:

@@ -3,10 +3,11 @@
  * on_unreachable: does what --on-unreachable says if no server could be reached.  To run the
  * command anyway, it starts a second run with other settings, in which there is no server.
  */
-#include "run/run_private.h"
+#include "run/on_unreachable.h"
 
 #include "util/system.h"
 #include "output/messages.h"
+#include "run/front_main.h"
 
 /* Copies the settings for the second run: a local lock, or no lock, replaces the servers. */
 int
@@ -54,7 +55,7 @@ on_unreachable_skip_or_run(const struct config *cfg,
 		o->kind = OUTCOME_SKIPPED;
 		o->without_server = true;
 	} else if (on_unreachable_copy_config(cfg, &copy, &o->fault) == 0) {
-		run_fork_and_guard_worker(&copy, start, o);
+		front_fork_and_guard_worker(&copy, start, o);
 		endpoint_free(&copy.endpoint);
 		o->wait_ms += waited_ms;
 	}

@@ -99,7 +99,7 @@ exits() {
   local c_code
   c_code=$(awk -f tests/lint/code.awk "${code[@]}" /dev/null)
   grep -E '(^|[^_[:alnum:]])(exit|abort|quick_exit|RLOCK_EXIT) *\(' <<<"$c_code" |
-    grep -vE '^src/(main|run/run)\.c:'
+    grep -vE '^src/(main|run/front_main)\.c:'
   grep -E '(^|[^[:alnum:]])(_exit|_Exit) *\(' <<<"$c_code" |
     grep -vE '^src/process/(command|descendants)\.c:'
 }

@@ -12,7 +12,7 @@
 #include "check.h"
 #include "options/check_options.h"
 #include "options/config.h"
-#include "run/run_private.h"
+#include "run/on_unreachable.h"
 #include "options/wait_limit.h"
 
 static char command_word[] = "true";

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * cmd_status_runs: --status prints who holds a lock and who waits for it, and --runs prints the
+ * cmd_status_and_runs: --status prints who holds a lock and who waits for it, and --runs prints the
  * last runs under that lock.  Both get their data from the script status.lua.
  */
 #include "commands/commands.h"
@@ -56,7 +56,7 @@ print_runs(void *arg, const struct answer *answer)
 
 /* Carries out --status or --runs, as cfg->verb says. */
 int
-cmd_status_runs(const struct config *cfg, struct outcome *o)
+cmd_status_and_runs(const struct config *cfg, struct outcome *o)
 {
 	struct query q;
 	int status = query_open(&q, cfg, NULL, o);

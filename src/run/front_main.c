@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * run: what the process that the user has started does.  This process, the front, forks the worker,
+ * front_main: what the process that the user has started does.  This process, the front, forks the worker,
  * which takes the lock and runs the command.  The front guards the worker, and reports how the run
  * has ended.
  */
-#include "run/run.h"
+#include "run/front_main.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -17,7 +17,7 @@
 #include "output/messages.h"
 #include "output/metrics.h"
 #include "output/report_file.h"
-#include "run/run_private.h"
+#include "run/on_unreachable.h"
 #include "run/worker.h"
 
 /* The memory that the front and the worker share. */
@@ -59,7 +59,7 @@ handle_worker_failure(const struct config *cfg, struct outcome *o,
 
 /* Fork a worker, which does the whole run, and guard it until it ends. */
 void
-run_fork_and_guard_worker(const struct config *cfg,
+front_fork_and_guard_worker(const struct config *cfg,
     const struct command_start *start, struct outcome *outcome)
 {
 	struct front front;
@@ -92,13 +92,13 @@ run_fork_and_guard_worker(const struct config *cfg,
  * `closed` is set, descriptor n was closed when rlock started, and will be closed for the command,
  * too. */
 void
-run_command(const struct config *cfg, unsigned int closed, struct outcome *o)
+front_main(const struct config *cfg, unsigned int closed, struct outcome *o)
 {
 	struct command_start start = { .closed = closed };
 
 	system_change_signal_mask(SIG_SETMASK, NULL, &start.mask);
 	start.ignore_chld = stop_ignoring_sigchld();
-	run_fork_and_guard_worker(cfg, &start, o);
+	front_fork_and_guard_worker(cfg, &start, o);
 	if (cfg->on_unreachable != UNREACHABLE_FAIL)
 		on_unreachable_skip_or_run(cfg, &start, o);
 	if (o->fault.code == FAULT_NOENT)

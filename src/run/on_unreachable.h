@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * run_private: what run.c and on_unreachable.c share.
+ * on_unreachable: skips the command, or runs it without a server, if no server can be reached.
  */
-#ifndef RLOCK_RUN_PRIVATE_H
-#define RLOCK_RUN_PRIVATE_H
+#ifndef RLOCK_ON_UNREACHABLE_H
+#define RLOCK_ON_UNREACHABLE_H
 
 #include "options/config.h"
 #include "output/exit_status.h"
 #include "process/command.h"
-
-/* Fork a worker process, which acquires the lock and runs the command, and guard it until it ends.
- * Sets *outcome to how the run has ended. */
-void run_fork_and_guard_worker(const struct config *cfg,
-    const struct command_start *start, struct outcome *outcome);
 
 /* Call this after a run with --on-unreachable skip, run or local.  If *o says that no server could
  * be reached, this function does what the option says, and updates *o. */

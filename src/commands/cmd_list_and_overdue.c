@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * cmd_list_overdue: --list prints the locks on a server, and --overdue the jobs that have not
+ * cmd_list_and_overdue: --list prints the locks on a server, and --overdue the jobs that have not
  * succeeded for too long.  A long list is printed in parts, while rlock is still reading the status
  * of the other locks.
  */
@@ -116,7 +116,7 @@ list_overdue(struct listing *list)
 
 /* Carries out --list or --overdue, as cfg->verb says. */
 int
-cmd_list_overdue(const struct config *cfg, struct outcome *o)
+cmd_list_and_overdue(const struct config *cfg, struct outcome *o)
 {
 	struct listing list = {
 		.cfg = cfg, .outcome = o, .columns = system_stdout_columns()
