@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * waiter: decides when to ask for the lock, when to ask again, and when to give up.
- * waiter_answer.c chooses the requests and acts on the answers.
+ * waiter_answer.c chooses the requests and acts on the answers, and waiter_retry.c on failures.
  */
 #include "lock/waiter.h"
 
@@ -76,8 +76,8 @@ waiter_give_up_as_busy_or_failed(struct waiter *w)
 
 /* --- asking for the lock --------------------------------------------------- */
 
-static void
-request_lock(struct waiter *w, enum lock_op op)
+void
+waiter_request_lock(struct waiter *w, enum lock_op op)
 {
 	w->state = STATE_ASKING;
 	loop_timer_clear(w->loop, &w->timer);
@@ -91,7 +91,7 @@ request_lock(struct waiter *w, enum lock_op op)
 void
 waiter_send_full_request(struct waiter *w)
 {
-	request_lock(w, waiter_choose_full_op(w));
+	waiter_request_lock(w, waiter_choose_full_op(w));
 }
 
 /* Ask for the lock again on the same connection.  If this waiter is missing from the queue, the
@@ -102,21 +102,8 @@ ask_again_from_queue(struct waiter *w)
 	enum lock_op op = waiter_choose_full_op(w);
 
 	w->retries++;
-	request_lock(w, op == LOCK_ACQUIRE_OR_QUEUE ? LOCK_ACQUIRE_QUEUED : op);
-}
-
-/* Try again after a failure.  If a request has timed out, first send a release for its token.
- * waiter_on_answer then asks for the lock with a new token. */
-static void
-try_again_after_failure(struct waiter *w)
-{
-	w->retries++;
-	if (w->token_timed_out) {
-		w->state = STATE_CLEANING;
-		quorum_ask(w->quorum, w->lock, LOCK_RELEASE,
-		    w->cfg->command_timeout_ms, false);
-	} else
-		request_lock(w, waiter_choose_op_for_new_try(w));
+	waiter_request_lock(w,
+	    op == LOCK_ACQUIRE_OR_QUEUE ? LOCK_ACQUIRE_QUEUED : op);
 }
 
 static void
@@ -151,48 +138,6 @@ waiter_ask_later_or_give_up(struct waiter *w, int64_t left_ms, int64_t ahead)
 		system_random_below(100))));
 }
 
-/*
- * Report that the server is unreachable.  If the connection of a waiter in the queue
- * breaks, do not report that yet: the next try often succeeds, and if it fails, its error
- * explains the problem better.  But after three failures, report the problem in any case.
- */
-static void
-report_unreachable(struct waiter *w, const struct fault *fault, bool broke)
-{
-	bool queued = w->backoff.queued;
-
-	if (w->backoff.failures == 1)
-		w->reported_this_failure = false;
-	if (w->reported_this_failure ||
-	    (queued && broke && w->backoff.failures < 3))
-		return;
-	w->reported_unreachable = w->reported_this_failure = true;
-	if (queued)
-		message_disconnected(&w->cfg->log, fault);
-	else
-		message_retrying(&w->cfg->log, fault);
-}
-
-void
-waiter_retry_or_give_up(struct waiter *w, const struct fault *fault, bool broke)
-{
-	int64_t now = system_now();
-	bool retry = !w->last_try &&
-	    wait_limit_allows_retry(w->cfg, now - w->started_at,
-		w->holder_seen);
-	int64_t pause_ms =
-	    backoff_count_failure_and_get_pause(&w->backoff, now);
-
-	w->fault = *fault;
-	if (!retry) {
-		waiter_give_up_as_busy_or_failed(w);
-		return;
-	}
-	report_unreachable(w, fault, broke);
-	w->state = STATE_PAUSING;
-	loop_timer_set(w->loop, &w->timer, system_time_plus(now, pause_ms));
-}
-
 /* --- events ---------------------------------------------------------------- */
 
 /* Set the timer that ends the wait.  With ignore_retry_limit, --retries does not affect it. */
@@ -222,7 +167,7 @@ waiter_try_last_time_or_end(void *arg)
 		if (w->state == STATE_QUEUED)
 			waiter_send_full_request(w);
 		else if (w->state == STATE_PAUSING)
-			try_again_after_failure(w);
+			waiter_try_again_after_failure(w);
 		return;
 	}
 	/* The wait has timed out.  If an earlier try has failed and the server has not answered
@@ -236,23 +181,6 @@ waiter_try_last_time_or_end(void *arg)
 	waiter_give_up_as_busy_or_failed(w);
 }
 
-/* The server has answered the release for a token whose request timed out.  After a temporary
- * error, repeat the release: the old token may still hold the lock, and this waiter would have to
- * wait until it expires.  Otherwise ask for the lock with a new token. */
-static void
-retry_after_releasing_old_token(struct waiter *w, const struct answer *answer)
-{
-	if (answer->verdict == VERDICT_ERROR &&
-	    answer->fault.code == FAULT_UNAVAILABLE) {
-		waiter_retry_or_give_up(w, &answer->fault, false);
-		return;
-	}
-	if (waiter_make_token(w) == 0)
-		request_lock(w, waiter_choose_op_for_new_try(w));
-	else
-		waiter_give_up_now(w, OUTCOME_ERROR);
-}
-
 static void
 waiter_on_answer(void *arg, const struct answer *answer)
 {
@@ -263,7 +191,7 @@ waiter_on_answer(void *arg, const struct answer *answer)
 		waiter_handle_answer(w, answer);
 		break;
 	case STATE_CLEANING:
-		retry_after_releasing_old_token(w, answer);
+		waiter_retry_after_releasing_old_token(w, answer);
 		break;
 	case STATE_LEAVING:
 		/* The release script checks only a limited number of waiters in its search for a
@@ -297,7 +225,7 @@ waiter_on_message(void *arg, const char *text, size_t len)
 	case MESSAGE_GRANT:
 		/* The server has granted the lock to this waiter, but only for 2 seconds, which may
 		 * be over.  Ask for the lock, to confirm the grant and get the full lease. */
-		request_lock(w, LOCK_ACQUIRE_NOW);
+		waiter_request_lock(w, LOCK_ACQUIRE_NOW);
 		break;
 	case MESSAGE_ASK:
 		waiter_send_full_request(w);
@@ -315,7 +243,7 @@ waiter_on_timer(void *arg)
 		ask_again_from_queue(w);
 		break;
 	case STATE_PAUSING:
-		try_again_after_failure(w);
+		waiter_try_again_after_failure(w);
 		break;
 	case STATE_OVER:
 		/* waiter_cancel has set this timer to report the end. */
@@ -381,7 +309,7 @@ waiter_start(struct waiter *w)
 	w->backoff = (struct backoff) { .cfg = w->cfg };
 	quorum_set_handlers(w->quorum, &handlers, w);
 	waiter_set_deadline(w, false);
-	request_lock(w, waiter_choose_op_for_new_try(w));
+	waiter_request_lock(w, waiter_choose_op_for_new_try(w));
 }
 
 void

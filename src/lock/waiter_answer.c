@@ -1,15 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * waiter_answer: chooses the requests for the lock, and acts on their answers and failures.
- *
- * If a request gets no answer, the server may still carry it out later, and grant the lock to
- * a process that does not know about it.  So a release for the same token follows the request on
- * the same connection.  The next try uses a new token, so the late release does not affect it.
- * That try also sends the ticket, a number that the server gave to this waiter for its place in
- * the queue.  So the waiter keeps this place.
- *
- * The old connection may have lost the release.  So before the next try, the old token is also
- * released on the new connection.
+ * waiter_answer: chooses the requests for the lock, and acts on their answers.
  */
 #include <string.h>
 
@@ -255,80 +246,4 @@ waiter_handle_answer(struct waiter *w, const struct answer *answer)
 	case VERDICT_FREE:
 		break; /* never the answer to a request for the lock */
 	}
-}
-
-/* --- failures -------------------------------------------------------------- */
-
-/* A request for the lock has failed, but the server may still grant the lock.  Prevent that, or
- * make sure that the lock is released, either now or when the waiter gives up. */
-static void
-guard_against_late_grant(struct waiter *w, enum server_failure why)
-{
-	switch (why) {
-	case SERVER_NOT_CONNECTED:
-		/* Nothing was sent.  Disconnect, so that the request cannot be sent later. */
-		quorum_disconnect(w->quorum);
-		break;
-	case SERVER_BROKEN:
-	case SERVER_LOGIN:
-		/* The request may have been carried out, even if the connection broke or the login
-		 * that was sent with it failed.  So the token has to be released later. */
-		w->token_may_exist = true;
-		break;
-	case SERVER_TIMEOUT:
-		/* Send two releases.  The fast one fits into one packet, so it most likely arrives
-		 * even if this process ends soon.  The full one also grants the lock to the next
-		 * waiter. */
-		quorum_release_fast_if_unanswered(w->quorum, w->lock);
-		quorum_release_and_disconnect(w->quorum, w->lock);
-		w->token_may_exist = w->token_timed_out = true;
-		break;
-	}
-}
-
-/* The server has refused the password.  Perhaps somebody is just replacing it, and has changed
- * it on the server but not yet in --password-file, or the other way round.  So a waiter that has a
- * place in the queue tries again. */
-static bool
-should_retry_refused_login(const struct waiter *w)
-{
-	return w->backoff.queued && w->cfg->password_file != NULL;
-}
-
-/* A request has failed, or the connection of an idle waiter broke.  Try again, or give up. */
-void
-waiter_on_failed(void *arg, enum server_failure why, const struct fault *fault)
-{
-	struct waiter *w = arg;
-
-	if (w->state == STATE_OVER)
-		return;
-	if (w->state == STATE_LEAVING) {
-		waiter_give_up_now(w, w->end);
-		return;
-	}
-	if (fault->code == FAULT_SYSTEM ||
-	    (why == SERVER_LOGIN && fault->code != FAULT_UNAVAILABLE &&
-		!should_retry_refused_login(w)) ||
-	    (why == SERVER_NOT_CONNECTED && !w->backoff.queued &&
-		(fault->code == FAULT_REFUSED || fault->code == FAULT_UNFIT))) {
-		guard_against_late_grant(w, why);
-		w->fault = *fault;
-		waiter_release_and_give_up(w, OUTCOME_ERROR);
-		return;
-	}
-	/* The server may still carry out the request and grant the lock, even after a failed login.
-	 * So treat a failed login like a timeout: send a release, and disconnect. */
-	guard_against_late_grant(w, why == SERVER_LOGIN ? SERVER_TIMEOUT : why);
-	if (wait_limit_is_single_try(w->cfg) &&
-	    (why == SERVER_TIMEOUT ||
-		(why == SERVER_BROKEN &&
-		    quorum_answered_last_login(w->quorum)))) {
-		/* The server was reached, but has not answered.  With -n, give up now, instead of
-		   trying again until --connect-timeout is over. */
-		w->fault = *fault;
-		waiter_give_up_as_busy_or_failed(w);
-		return;
-	}
-	waiter_retry_or_give_up(w, fault, why == SERVER_BROKEN);
 }

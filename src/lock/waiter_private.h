@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * waiter_private: the state and the steps of the wait for one lock.  Only waiter.c (when to ask) and
- * waiter_answer.c (what to ask, and what the answer means) may include this header.
+ * waiter_private: the state and the steps of the wait for one lock.  Only waiter.c (when to ask),
+ * waiter_answer.c (what to ask, and what the answer means) and waiter_retry.c (what to do after a
+ * failure) may include this header.
  */
 #ifndef RLOCK_WAITER_PRIVATE_H
 #define RLOCK_WAITER_PRIVATE_H
@@ -73,6 +74,9 @@ void waiter_release_and_give_up(struct waiter *w, enum outcome_kind end);
  * has ever said that somebody holds the lock, and otherwise with OUTCOME_ERROR. */
 void waiter_give_up_as_busy_or_failed(struct waiter *w);
 
+/* Send the request `op` for the lock, and wait for its answer. */
+void waiter_request_lock(struct waiter *w, enum lock_op op);
+
 /* Ask for the lock with the full script.  If somebody else holds the lock, the waiter enters the
  * queue, or keeps its place there.  The queue is not used with -n (do not wait), or with several
  * servers. */
@@ -88,13 +92,6 @@ void waiter_ask_later_or_give_up(struct waiter *w, int64_t left_ms, int64_t ahea
  * polls uses this flag, since it counts its retries instead.  Until the server has said that the
  * lock is held, -r does not count, and --connect-timeout takes the place of a missing -w. */
 void waiter_set_deadline(struct waiter *w, bool ignore_retry_limit);
-
-/* A try has failed, because of `fault`.  If no other try is allowed, end the wait.  Otherwise warn
- * the user, pause, and try again.  `broke` means that an open
- * connection was lost.  A waiter in the queue then does not warn at once, since the next try often
- * succeeds. */
-void waiter_retry_or_give_up(struct waiter *w, const struct fault *fault,
-    bool broke);
 
 /* --- waiter_answer.c ------------------------------------------------------- */
 
@@ -121,7 +118,23 @@ void waiter_send_release(struct waiter *w, int64_t limit_ms);
 /* Act on the answer to a request for the lock. */
 void waiter_handle_answer(struct waiter *w, const struct answer *answer);
 
+/* --- waiter_retry.c -------------------------------------------------------- */
+
 /* Act on a request that has failed, or a connection that broke.  arg is the waiter. */
 void waiter_on_failed(void *arg, enum server_failure why, const struct fault *fault);
+
+/* A try has failed, because of `fault`.  If no other try is allowed, end the wait.  Otherwise warn
+ * the user, pause, and try again.  `broke` means that an open
+ * connection was lost.  A waiter in the queue then does not warn at once, since the next try often
+ * succeeds. */
+void waiter_retry_or_give_up(struct waiter *w, const struct fault *fault,
+    bool broke);
+
+/* The pause after a failure has ended: ask for the lock again.  But if a request has timed out,
+ * first send a release for its token. */
+void waiter_try_again_after_failure(struct waiter *w);
+
+/* Act on the answer to the release that waiter_try_again_after_failure has sent. */
+void waiter_retry_after_releasing_old_token(struct waiter *w, const struct answer *answer);
 
 #endif
