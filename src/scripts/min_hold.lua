@@ -1,5 +1,5 @@
 -- min_hold.lua: keeps a lock or a slot taken after its release, for the rest of --min-hold.
--- include: lock_state.lua nested_run.lua holders.lua
+-- include: lock_state.lua shared_and_slots.lua nested_run.lua
 
 -- Replaces the holder by a placeholder whose lease lasts left_ms.  The placeholder still shows who
 -- held the lock, but nobody can renew it, and only --break can release it.  member is the holder's
@@ -16,13 +16,6 @@ local function replace_holder_by_placeholder(member, token, left_ms)
     lock_value = placeholder
     call('SET', lock_key, placeholder, 'PX', format_integer(left_ms))
   else
-    -- A shared lock has no slots, and gets no placeholder.  ZADD comes before ZREM: Redis deletes
-    -- a set without members, and its expiry with it.
-    local slot = get_slot(member)
-    if slot >= 0 then
-      call('ZADD', lock_key, expires_at, make_member(lock_kind, placeholder, slot))
-    end
-    call('ZREM', lock_key, member)
-    expire_with_last_lease_or_delete()
+    remove_shared_or_slot_holder(member, placeholder, expires_at)
   end
 end
