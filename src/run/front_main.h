@@ -7,7 +7,7 @@
 
 #include "options/config.h"
 #include "output/exit_status.h"
-#include "process/command.h"
+#include "process/command_start_stop.h"
 
 /* Run the command under the lock, by forking a process that does this work.  If bit n of `closed`
  * is set, descriptor n was closed when rlock started, and will be closed for the command, too.

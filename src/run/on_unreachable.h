@@ -7,7 +7,7 @@
 
 #include "options/config.h"
 #include "output/exit_status.h"
-#include "process/command.h"
+#include "process/command_start_stop.h"
 
 /* Call this after a run with --on-unreachable skip, run or local.  If *o says that no server could
  * be reached, this function does what the option says, and updates *o. */

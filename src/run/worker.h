@@ -8,7 +8,7 @@
 
 #include "options/config.h"
 #include "output/exit_status.h"
-#include "process/command.h"
+#include "process/command_start_stop.h"
 #include "process/front.h"
 
 /* Do the whole run, and set *outcome to how it has ended.  `start` has the settings that the

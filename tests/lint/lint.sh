@@ -101,7 +101,7 @@ exits() {
   grep -E '(^|[^_[:alnum:]])(exit|abort|quick_exit|RLOCK_EXIT) *\(' <<<"$c_code" |
     grep -vE '^src/(main|run/front_main)\.c:'
   grep -E '(^|[^[:alnum:]])(_exit|_Exit) *\(' <<<"$c_code" |
-    grep -vE '^src/process/(command|descendants)\.c:'
+    grep -vE '^src/process/(command_start_stop|descendants)\.c:'
 }
 
 # What comes from the host goes through util/system, and only util/loop waits for events.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * worker: the functions of src/process/front.c and src/process/command.c that a
+ * worker: the functions of src/process/front.c and src/process/command_start_stop.c that a
  * run uses, without processes.  The linker takes these instead of the real ones,
  * since an archive gives way to an object.
  */
@@ -15,7 +15,7 @@
 
 #include "util/system.h"
 #include "commands/commands.h"
-#include "process/command.h"
+#include "process/command_start_stop.h"
 #include "process/front.h"
 #include "process.h"
 #include "rules.h"

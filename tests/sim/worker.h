@@ -2,7 +2,7 @@
 /*
  * worker: runs the part of rlock that holds the lock.  worker.c is the only file
  * here that knows how rlock deals with real processes: it stands in for the front
- * (src/process/front.h) and for the command (src/process/command.h).
+ * (src/process/front.h) and for the command (src/process/command_start_stop.h).
  */
 #ifndef SIM_WORKER_H
 #define SIM_WORKER_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "process/command.h"
+#include "process/command_start_stop.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * command: starts the command, passes signals on to it, pauses it, and reports when it has
+ * command_start_stop: starts the command, passes signals on to it, pauses it, and reports when it has
  * ended.
  *
  * If the command ends by itself, processes that it has left in the background go on.  But if
@@ -17,8 +17,8 @@
  * The command's "first process" is the one that rlock starts.  A process "has the terminal" if
  * its group is the terminal's foreground process group.
  */
-#ifndef RLOCK_COMMAND_H
-#define RLOCK_COMMAND_H
+#ifndef RLOCK_COMMAND_START_STOP_H
+#define RLOCK_COMMAND_START_STOP_H
 
 #include <signal.h>
 #include <stdbool.h>
