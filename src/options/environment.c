@@ -62,3 +62,12 @@ environment_read_options(struct config *cfg, uint64_t seen, struct fault *fault)
 		cfg->env_password = value;
 	return error;
 }
+
+/* Returns RLOCK_TOKENS, which an rlock sets for its command, or "" if the variable is not set. */
+const char *
+environment_get_outer_tokens(void)
+{
+	const char *tokens = getenv("RLOCK_TOKENS");
+
+	return tokens == NULL ? "" : tokens;
+}

@@ -17,4 +17,8 @@
  */
 int environment_read_options(struct config *cfg, uint64_t seen, struct fault *fault);
 
+/* If this process was started by the command of other rlock runs, returns their tokens, separated
+ * by blanks (RLOCK_TOKENS).  Otherwise returns "". */
+const char *environment_get_outer_tokens(void);
+
 #endif

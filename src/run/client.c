@@ -5,10 +5,10 @@
  */
 #include "run/client.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "util/text.h"
+#include "options/environment.h"
 #include "output/messages.h"
 #include "local/directory.h"
 #include "redis/tls.h"
@@ -56,7 +56,6 @@ int
 client_init(struct client *c, const struct config *cfg, struct front *front,
     struct loop *loop, struct fault *fault)
 {
-	const char *outer_tokens = getenv("RLOCK_TOKENS");
 	char name[CONNECTION_NAME_MAX];
 
 	*c = (struct client) {
@@ -70,7 +69,7 @@ client_init(struct client *c, const struct config *cfg, struct front *front,
 	if (front != NULL)
 		c->self.pid = front->pid;
 	if (lock_init_without_token(&c->lock, cfg,
-		outer_tokens == NULL ? "" : outer_tokens, fault) == -1)
+		environment_get_outer_tokens(), fault) == -1)
 		return -1;
 	if (cfg->endpoint.kind == ENDPOINT_CLUSTER &&
 	    !keys_share_cluster_slot(&c->lock.keys))

@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "options/environment.h"
+
 static bool
 is_set_by_rlock(const char *entry)
 {
@@ -32,7 +34,7 @@ is_set_by_rlock(const char *entry)
 char **
 command_environment_new(char *const *inherited, const struct run_variables *e)
 {
-	const char *outer = getenv("RLOCK_TOKENS");
+	const char *outer = environment_get_outer_tokens();
 	const struct {
 		const char *name;
 		const char *value;
@@ -43,8 +45,6 @@ command_environment_new(char *const *inherited, const struct run_variables *e)
 	const size_t extra = sizeof(new_variables) / sizeof(new_variables[0]);
 	char **vector, *text;
 
-	if (outer == NULL)
-		outer = "";
 	while (inherited[count] != NULL)
 		count++;
 	for (i = 0; i < extra; i++)
