@@ -176,6 +176,22 @@ directory_default_has_changed(const struct directory *d)
 	return d->prefix[0] != '\0' && access(DEFAULT_PATH, F_OK) == 0;
 }
 
+/* With PrivateTmp=yes, systemd mounts a directory at /tmp whose path contains one of the names
+ * below.  `mounts` is the text of /proc/self/mountinfo, in which the mount point follows that
+ * path. */
+static bool
+has_private_tmp_mount(const char *mounts)
+{
+	const char *p = mounts;
+
+	while ((p = strstr(p, "/systemd-private-")) != NULL) {
+		p += strcspn(p, " ");
+		if (strncmp(p, " /tmp ", strlen(" /tmp ")) == 0)
+			return true;
+	}
+	return strstr(mounts, "/unit-private-tmp ") != NULL;
+}
+
 /* Returns true if the default directory is a /tmp that only this systemd service sees.  Its locks
  * then do not exclude programs outside the service. */
 bool
@@ -187,13 +203,10 @@ directory_default_in_private_tmp(void)
 
 	if (access(DEFAULT_PATH, F_OK) == 0)
 		return false;
-	/* With PrivateTmp=yes, systemd mounts a directory at /tmp whose path
-	 * contains one of the names below. */
 	fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
 	if (fd != -1 && file_read(fd, &mounts, MOUNTS_MAX) == 0 &&
 	    buf_to_string(&mounts) != NULL)
-		is_private = strstr(mounts.data, "/systemd-private-") != NULL ||
-		    strstr(mounts.data, "/unit-private-tmp ") != NULL;
+		is_private = has_private_tmp_mount(mounts.data);
 	if (fd != -1)
 		close(fd);
 	buf_free(&mounts);

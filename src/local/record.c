@@ -21,8 +21,9 @@
 #include "util/text.h"
 
 #define CRC_LEN 9 /* 8 hex digits of the checksum, and a blank */
+#define UNKNOWN_BOOT "-"
 
-/* The ID that the kernel gives to each boot, or "-" if it can't be read. */
+/* The ID that the kernel gives to each boot, or UNKNOWN_BOOT if it can't be read. */
 static const char *
 get_boot_id(void)
 {
@@ -40,7 +41,7 @@ get_boot_id(void)
 	id[n > 0 ? n : 0] = '\0';
 	id[strspn(id, "0123456789abcdef-")] = '\0';
 	if (id[0] == '\0')
-		strcpy(id, "-");
+		strcpy(id, UNKNOWN_BOOT);
 	return id;
 }
 
@@ -110,7 +111,10 @@ record_parse(struct record *r, const char *in)
 int64_t
 record_left_ms(const struct record *r)
 {
-	bool same_boot = strcmp(r->boot, get_boot_id()) == 0;
+	/* If the ID of the boot is not known, the host may have booted since the record was
+	 * written. */
+	bool same_boot = strcmp(r->boot, UNKNOWN_BOOT) != 0 &&
+	    strcmp(r->boot, get_boot_id()) == 0;
 	int64_t now = same_boot ? system_now() : system_wall_ms();
 	int64_t until = same_boot ? r->until_at : r->until_wall_ms;
 

@@ -50,7 +50,7 @@ void record_parse(struct record *r, const char *in);
 
 /*
  * Returns after how many ms the record expires, or 0 if it has expired or never does.  If the
- * host was booted after the record was written, this depends on the wall clock.
+ * host may have booted after the record was written, this depends on the wall clock.
  */
 int64_t record_left_ms(const struct record *r);
 

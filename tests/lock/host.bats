@@ -199,6 +199,15 @@ on_host() { try "${UNSHARE[@]}" -m bash -c "$PRELUDE $1"; }
   is "${lines[2]}" "${lines[0]}"
 }
 
+@test "no warning if only another directory is private" {
+  on_host '
+    mkdir -p -m 1777 /tmp/systemd-private-1-a.service-x/tmp /tmp/other
+    mount --bind /tmp/systemd-private-1-a.service-x/tmp /tmp/other
+    "$rlock" -k "$K" -- true'
+  is "$status" 0
+  is "$output" ''
+}
+
 @test "/tmp that is not sticky is refused" {
   on_host 'chmod 777 /tmp; "$rlock" -k "$K" -- true'
   is "$status" 69

@@ -4,6 +4,9 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "util/system.h"
 #include "check.h"
@@ -94,9 +97,34 @@ times(void)
 	CHECK_EQ(record_left_ms(&r), 0);
 }
 
+/* Without the ID of the boot, nobody can tell whether the host has booted since the record was
+ * written.  So only the wall clock counts.  This test has to come first, and to run in a process
+ * of its own, because a process reads that ID only once. */
+static void
+unknown_boot(void)
+{
+	static const struct rlimit no_files = { 0, 0 };
+	struct record r;
+	int status = -1;
+	pid_t pid = fork();
+
+	if (pid == 0) {
+		if (setrlimit(RLIMIT_NOFILE, &no_files) == -1)
+			_exit(2);
+		record_make(&r, RECORD_MIN_HOLD, "x0", "t", 60000);
+		if (strcmp(r.boot, "-") != 0 || record_left_ms(&r) <= 0)
+			_exit(3);
+		r.until_wall_ms = system_wall_ms() - 1;
+		_exit(record_left_ms(&r) == 0 ? 0 : 1);
+	}
+	CHECK_EQ(waitpid(pid, &status, 0), pid);
+	CHECK_EQ(status, 0);
+}
+
 int
 main(void)
 {
+	CHECK_RUN(unknown_boot);
 	CHECK_RUN(there_and_back);
 	CHECK_RUN(nothing);
 	CHECK_RUN(damaged);
