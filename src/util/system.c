@@ -229,11 +229,18 @@ system_signal_effect(int number)
  * MIPS; the kernel does not read the others. */
 #define KERNEL_SET_SIZE sizeof(uint64_t)
 
+/* Bit n of `bits` stands for the signal n + 1.  A signal set is an array of unsigned long, so copy
+ * the bits word by word: memcpy would swap the two halves on a big-endian machine with 32 bits. */
 static void
 make_signal_set(sigset_t *set, uint64_t bits)
 {
+	unsigned long words[KERNEL_SET_SIZE / sizeof(unsigned long)];
+	size_t i;
+
+	for (i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+		words[i] = (unsigned long)(bits >> i * 8 * sizeof(words[0]));
 	memset(set, 0, sizeof(*set));
-	memcpy(set, &bits, KERNEL_SET_SIZE);
+	memcpy(set, words, sizeof(words));
 }
 
 /* Blocks all signals except those that report a crash, such as SIGSEGV. */
