@@ -242,7 +242,7 @@ find_primaries_of_cluster(struct list *l)
 	}
 	if (l->server_count == 0)
 		return fault_set(l->fault, FAULT_UNFIT, 0,
-		    "cannot list the nodes of the cluster: it has no slots");
+		    "cannot list the servers of the cluster: it has no slots");
 	return 0;
 }
 

@@ -128,7 +128,7 @@ give_up_host(struct asked_host *a, enum fault_code code, const char *why)
 	if (code != FAULT_UNAVAILABLE || d->fault.code == FAULT_NONE ||
 	    d->fault.code == FAULT_UNAVAILABLE)
 		fault_set(&d->fault, code, 0, "%s %.100s:%d: %.260s",
-		    d->key != NULL ? "node" : "sentinel", a->endpoint.host,
+		    d->key != NULL ? "server" : "sentinel", a->endpoint.host,
 		    a->endpoint.port, why);
 	ask_next_host_soon(d);
 }
@@ -273,8 +273,9 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 	}
 	if (reply_count(found) == 0)
 		give_up_host(a, FAULT_UNAVAILABLE,
-		    d->key != NULL ? "no node serves the slot of this lock" :
-				     "does not know a primary with this name");
+		    d->key != NULL ?
+			"no server is responsible for the hash slot of this lock" :
+			"does not know a primary with this name");
 	else if (discovery_read_address(reply_at(found, 0), reply_at(found, 1),
 		     d->key != NULL ? a->endpoint.host : NULL, host,
 		     &port) == -1)

@@ -197,7 +197,7 @@ server_timeout_reason(const struct server *s)
 {
 	if (s->discovery != NULL)
 		return s->endpoint->kind == ENDPOINT_CLUSTER ?
-		    "no node answered in time" :
+		    "no server of the cluster answered in time" :
 		    "no Sentinel answered in time";
 	return conn_timeout_reason(s->current);
 }

@@ -108,7 +108,7 @@ follow_redirect(struct server *s, const struct redirect *to)
 		return;
 	}
 	fault_set(&fault, FAULT_UNAVAILABLE, 0,
-	    "%s: its nodes redirect requests in a loop",
+	    "%s: its servers redirect requests in a loop",
 	    s->endpoint->display_name);
 	server_report_failure(s, SERVER_NOT_CONNECTED, &fault);
 }
