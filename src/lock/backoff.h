@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * backoff: how long rlock pauses before it asks the server again, after a failure or for a busy lock.
+ * backoff: how long rlock pauses before it asks again, after a failure or for a busy lock.
  */
 #ifndef RLOCK_BACKOFF_H
 #define RLOCK_BACKOFF_H

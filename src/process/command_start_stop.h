@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * command_start_stop: starts the command, passes signals on to it, pauses it, and reports when it has
- * ended.
+ * command_start_stop: starts the command, passes signals on to it, pauses it, stops it, and reports
+ * when it has ended.
  *
  * If the command ends by itself, processes that it has left in the background go on.  But if
  * rlock has to stop the command, it also stops all processes that the command has started,

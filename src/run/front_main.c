@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * front_main: what the process that the user has started does.  This process, the front, forks the worker,
- * which takes the lock and runs the command.  The front guards the worker, and reports how the run
- * has ended.
+ * front_main: what the process that the user has started does.  This process, the front, forks the
+ * worker, which takes the lock and runs the command.  The front guards the worker, and reports how
+ * the run has ended.
  */
 #include "run/front_main.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * locks_private: the state of the locks of a run, one lock for each -k.  locks_wait.c acquires them,
- * and locks.c holds and releases them.  No other file may include this header.
+ * locks_private: the state of the locks of a run, one lock for each -k.  locks_wait.c acquires
+ * them, and locks.c holds and releases them.  No other file may include this header.
  */
 #ifndef RLOCK_LOCKS_PRIVATE_H
 #define RLOCK_LOCKS_PRIVATE_H

@@ -74,10 +74,10 @@ enum signal_action system_signal_effect(int number);
 /* --- the signal mask ------------------------------------------------------- */
 
 /*
- * system_block_signals and system_change_signal_mask make the system call directly.  libc's sigprocmask
- * can't block the signals that libc uses itself (32 and 33, with musl also 34).  If rlock used
- * sigprocmask, such a signal could end rlock, and rlock could not pass its exact original mask on
- * to the command.
+ * system_block_signals and system_change_signal_mask make the system call directly.  libc's
+ * sigprocmask can't block the signals that libc uses itself (32 and 33, with musl also 34).  If
+ * rlock used sigprocmask, such a signal could end rlock, and rlock could not pass its exact
+ * original mask on to the command.
  */
 
 /*
