@@ -153,15 +153,18 @@ teardown() { ears_off; }
   local n text
   IFS= read -r -d '' text <"$SCRIPTS/renew_fast" || true
   text=$(tr '\n' ' ' <<<"$text")
-  # Each lease of 1 or 2 ms is asked for, on one connection, until it is over.
+  # The renewals come on one connection, while each lease of 1 or 2 ms runs out.  One in the
+  # last millisecond adds a millisecond, so whether any of them finds the lock free depends on
+  # the speed of the machine.
   for n in {1..60}; do
     echo "set $L$n x px $((n % 2 + 1))"
     for _ in {1..40}; do
       echo "eval \"${text//\"/\\\"}\" 1 $L$n $A 10000"
     done
   done | r >"$REDIS_DIR/out"
-  is "$(sort -u "$REDIS_DIR/out" | line)" ' 1 2 OK x'
+  is "$(grep -vx -e '' -e 2 "$REDIS_DIR/out" | sort -u | line)" '1 OK x'
   wait_until 5 _nothing_left
+  is "$(L=${L}60 renew_fast "$A")" '2 '
 }
 
 _nothing_left() { # nor any that lasts
