@@ -176,9 +176,10 @@ directory_default_has_changed(const struct directory *d)
 	return d->prefix[0] != '\0' && access(DEFAULT_PATH, F_OK) == 0;
 }
 
-/* With PrivateTmp=yes, systemd mounts a directory at /tmp whose path contains one of the names
- * below.  `mounts` is the text of /proc/self/mountinfo, in which the mount point follows that
- * path. */
+/* Has systemd given this service a /tmp of its own (PrivateTmp)?  It then either mounts a directory
+ * with "systemd-private-" in its path at /tmp, or keeps /tmp in a file system that is mounted at
+ * .../unit-private-tmp.  `mounts` is the text of /proc/self/mountinfo, in which the path of a
+ * mounted directory is followed by its mount point. */
 static bool
 has_private_tmp_mount(const char *mounts)
 {

@@ -385,7 +385,8 @@ check_options_warn_if_unsafe(const struct config *cfg)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "%s: the certificate is not checked, so anybody could impersonate the server (--tls-insecure)",
 		    cfg->display_name);
-	if (cfg->server_count == 2)
+	/* --doctor reports this among its findings. */
+	if (cfg->server_count == 2 && cfg->verb != VERB_DOCTOR)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "two servers are no safer than one, because both are needed (use three)");
 }

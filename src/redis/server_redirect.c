@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * server_redirect: finds the server again after a failover, or after the lock has moved
- * to another server of a cluster.
+ * server_redirect: finds the server again after a failover, or after the lock has moved to another
+ * server of a cluster.  It also parses the errors that announce this, such as MOVED.
  */
 #include "redis/server_private.h"
 

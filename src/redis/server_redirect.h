@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * server_redirect: reads the errors by which a server says that a request has to go to another
- * server: the redirects of a cluster, and the error of a read-only replica.
+ * server: the redirects of a cluster, and the error of a read-only replica.  The functions that
+ * follow a redirect are declared in server_private.h.
  */
 #ifndef RLOCK_SERVER_REDIRECT_H
 #define RLOCK_SERVER_REDIRECT_H

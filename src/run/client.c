@@ -5,13 +5,13 @@
  */
 #include "run/client.h"
 
-#include <string.h>
-
 #include "util/text.h"
 #include "options/environment.h"
 #include "output/messages.h"
 #include "local/directory.h"
 #include "redis/tls.h"
+
+#include <string.h>
 
 void
 client_format_connection_name(const char *host, int64_t pid, char *out)

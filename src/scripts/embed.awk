@@ -32,6 +32,12 @@ function fail(why) {
 
 # --- reading -------------------------------------------------------------------
 
+# If the end of a function is not recognized, the code after it would be left out
+# together with the function.
+function check_function_has_ended() {
+  if (current_function != "") fail(current_function " does not end with a line 'end'")
+}
+
 # Append the tokens of a line to those of its file.
 function read_tokens(text,    first) {
   first = 1
@@ -259,6 +265,7 @@ FILENAME ~ /\.h$/ {
 }
 
 FNR == 1 {
+  check_function_has_ended()
   file = FILENAME
   sub(/.*\//, "", file)
   files[++file_count] = file
@@ -277,6 +284,7 @@ FNR == 1 {
 }
 
 /^local function / {
+  check_function_has_ended()
   current_function = $3
   sub(/\(.*/, "", current_function)
 }
@@ -287,6 +295,7 @@ FNR == 1 {
 
 END {
   if (failed) exit 1
+  check_function_has_ended()
   print "#include \"protocol/script.h\""
   for (f = 1; f <= file_count; f++) {
     script = where = files[f]
