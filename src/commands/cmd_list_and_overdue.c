@@ -16,7 +16,7 @@
 #include "commands/find_locks.h"
 #include "commands/query.h"
 
-/* The exit status of --overdue if a job is overdue, and if the server remembers no job at all. */
+/* --overdue exits with 1 in two cases: a job is overdue, or the server remembers no job at all. */
 #define IS_OVERDUE 1
 #define NO_JOBS 1
 /* A long list is printed whenever this many bytes of it have been collected. */
@@ -41,9 +41,10 @@ print_if_long(struct listing *list)
 	    query_print(&list->query, &list->text);
 }
 
-/* Should --list show this lock?  It shows a free lock only if the server remembers a run of it.
- * With an empty --prefix, the search also finds the keys of other programs
- * (LOCK_STATUS_FOREIGN).  Of those, --list shows only strings, which may be locks, too. */
+/* Should --list show this lock?  It shows a free lock only if the server remembers a run of it.  It
+ * also shows a key that another program has written (LOCK_STATUS_FOREIGN).  But with an empty
+ * --prefix, the search finds all keys of the database, so such a key is then shown only if it is a
+ * string, which may be a lock. */
 static bool
 belongs_in_list(const struct listing *list, const struct lock_status *s)
 {
@@ -101,6 +102,8 @@ print_job_if_overdue(void *arg, const struct find_locks_facts *facts,
 static int
 list_overdue(struct listing *list)
 {
+	/* Find the locks that have a key "job", the record of --every, whether or not they are
+	 * held. */
 	if (find_locks(&list->query, "job", false, print_job_if_overdue,
 		list) == -1)
 		return -1;
@@ -126,6 +129,7 @@ cmd_list_and_overdue(const struct config *cfg, struct outcome *o)
 	if (status == 0 && cfg->verb == VERB_OVERDUE)
 		status = list_overdue(&list);
 	else if (status == 0)
+		/* Find the locks that are held, and those that have a key "runs" (--history). */
 		status = find_locks(&list.query, "runs", true,
 		    print_lock_if_listed, &list);
 	if (status == 0 && (status = query_print(&list.query, &list.text)) == 0)

@@ -68,7 +68,7 @@ backoff_note_server_works(struct backoff *b, int64_t now)
 		b->working_since = now;
 }
 
-/* Has there been a failure, and has the server not worked again since then? */
+/* Has a try failed, and has the server not answered since then? */
 bool
 backoff_last_try_failed(const struct backoff *b)
 {

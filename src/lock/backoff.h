@@ -21,7 +21,8 @@ int64_t backoff_connect_pause_ms(int64_t n);
 /* Returns a pause that grows with each try: first_ms doubled n times, but at most max_ms. */
 int64_t backoff_doubled_ms(int64_t first_ms, int64_t max_ms, int64_t n);
 
-/* What a waiter's pauses depend on.  The caller sets cfg, and all other fields begin as zeros. */
+/* What a waiter's pauses depend on.  All fields but cfg begin as zeros.  The waiter itself sets
+ * `queued`, and resets polls_in_a_row when it can rely on being notified again. */
 struct backoff {
 	const struct config	*cfg;
 	bool	 queued;	/* the waiter has entered the queue at least once */
@@ -29,8 +30,8 @@ struct backoff {
 				   server last worked for ten seconds */
 	int64_t	 working_since;	/* when the server first answered after the last
 				   failure, or 0 if it has not answered yet */
-	int64_t	 polls_in_a_row;
-	int64_t	 polls_in_total;
+	int64_t	 polls_in_a_row; /* the pause doubles with each of these tries */
+	int64_t	 polls_in_total; /* -r limits this number */
 };
 
 /* Note that the server has answered.  It counts as working until the next failure. */
@@ -53,14 +54,14 @@ int64_t backoff_count_failure_and_get_pause(struct backoff *b, int64_t now);
 int64_t backoff_count_poll_and_get_pause(struct backoff *b);
 
 /*
- * A waiter is notified when it is granted the lock, but not when a lease expires.  So waiters
- * also poll, and this function returns the pause before the next request.  The holder's lease
- * expires in left_ms, or never if that is -1.  `rank` is the number of waiters ahead, and jitter a
- * random number from 0 to 99.
+ * A waiter is notified when it is granted the lock, but not when a lease expires.  So a waiter in
+ * the queue also asks again from time to time, and this function returns the pause before that.
+ * These requests do not count as retries for -r.  The holder's lease expires in left_ms, or never
+ * if that is -1.  `rank` is the number of waiters ahead, and jitter a random number from 0 to 99.
  *
- * The first waiter asks when the lease has expired, and at least once a second.  Later waiters ask
- * every 4 to 30 seconds, depending on their rank.  They also ask soon after the lease has expired,
- * since the waiters ahead may all be dead.
+ * The first waiter asks when the lease has expired, and at least once a second.  Later waiters
+ * pause for 4 to 30 seconds, depending on their rank.  If the lease expires sooner, they ask
+ * shortly after that, since the waiters ahead may all be dead, but they pause at least 2 seconds.
  */
 int64_t backoff_pause_in_queue_ms(int64_t left_ms, int64_t rank, uint32_t jitter);
 

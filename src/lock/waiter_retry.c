@@ -3,11 +3,12 @@
  * waiter_retry: tries again when a request for the lock has failed, for example because the server
  * is unreachable, or has not answered in time.
  *
- * If a request gets no answer, the server may still carry it out later, and grant the lock to
- * a process that does not know about it.  So a release for the same token follows the request on
- * the same connection.  The next try uses a new token, so the late release does not affect it.
- * That try also sends the ticket, a number that the server gave to this waiter for its place in
- * the queue.  So the waiter keeps this place.
+ * If a request times out, or the login that was sent with it fails, the server may still carry out
+ * the request later, and grant the lock to a process that does not know about it.  So a release for
+ * the same token follows the request on the same connection.  The next try uses a new token, so the
+ * late release does not affect it.  That try also sends the ticket, a number that the server gave
+ * to this waiter for its place in the queue.  So the waiter keeps this place.  If the connection
+ * just breaks, the next try uses the same token.
  *
  * The old connection may have lost the release.  So before the next try, the old token is also
  * released on the new connection.
@@ -156,8 +157,8 @@ waiter_on_failed(void *arg, enum server_failure why, const struct fault *fault)
 	    (why == SERVER_TIMEOUT ||
 		(why == SERVER_BROKEN &&
 		    quorum_answered_last_login(w->quorum)))) {
-		/* The server was reached, but has not answered.  With -n, give up now, instead of
-		   trying again until --connect-timeout is over. */
+		/* The server was reached, but has not answered the request for the lock.  With -n,
+		 * give up now, instead of trying again for the time of --connect-timeout. */
 		w->fault = *fault;
 		waiter_give_up_as_busy_or_failed(w);
 		return;

@@ -76,7 +76,8 @@ check_several_keys(const struct config *cfg, struct fault *fault)
 	return 0;
 }
 
-/* --shard appends a number, so check the name again: "rlock" is allowed, but "rlock:3" is not. */
+/* --shard appends a number, so check the name again.  With an empty --prefix, "rlock" is allowed,
+ * but "rlock:3" is not. */
 static int
 apply_and_check_shard(struct config *cfg, struct fault *fault)
 {
@@ -312,8 +313,8 @@ check_several_servers(const struct config *cfg, struct fault *fault)
 	return 0;
 }
 
-/* With a local: URL, refuses all options that need a server.  With --on-unreachable run or local,
- * refuses only --fence and --supersede. */
+/* With a local: URL, refuses the options that need a server, and that the earlier checks have let
+ * pass.  With --on-unreachable run or local, refuses only --fence and --supersede. */
 static int
 check_options_needing_server(const struct config *cfg, struct fault *fault)
 {

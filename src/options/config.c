@@ -38,7 +38,8 @@ config_set_remaining_defaults(struct config *cfg)
 	cfg->nonblock_connect_ms = cfg->connect_timeout_ms;
 	if (cfg->connect_timeout_ms == 0)
 		cfg->connect_timeout_ms = CONFIG_CONNECT_MS;
-	/* --acquire and --renew have no default for -t: nothing renews their lease. */
+	/* --acquire and --renew have no default for -t.  They exit at once, and do not keep
+	 * renewing the lock, so the user has to say how long it must last. */
 	if (cfg->ttl_ms == 0 && cfg->verb != VERB_ACQUIRE &&
 	    cfg->verb != VERB_RENEW)
 		cfg->ttl_ms = CONFIG_TTL_MS;
@@ -187,9 +188,9 @@ config_free(struct config *cfg)
 	cfg->owned_command[2] = NULL;
 }
 
-/* If renewals fail, rlock stops or pauses the command, and kills it just before the lease expires.
- * Returns the time wanted between these steps; lease_times_compute limits it to an eighth of the
- * lease.  For --on-lost pause, returns the whole lease, so that this limit is always reached. */
+/* If renewals fail, rlock first asks the command to end, or pauses it, and later kills it.  Returns
+ * how long before the kill the first step should come.  rlock never uses more than an eighth of the
+ * lease.  With --on-lost pause, this function returns the whole lease, to get that maximum. */
 int64_t
 config_kill_delay_ms(const struct config *cfg)
 {

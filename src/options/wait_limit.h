@@ -32,9 +32,10 @@ bool wait_limit_is_single_try(const struct config *cfg);
  * With -n, the waiter tries only once, so it needs no such time.  But if --connect-timeout was
  * given as well, the waiter tries for that long to reach a server that is just starting.
  *
- * With -r N, the waiter waits for at most as long as the pauses before N retries take, unless
- * `ignore_retry_limit` is set.  Set it if the waiter polls, that is, asks again after each pause
- * because it cannot rely on being notified.  Such a waiter counts its retries instead.
+ * Once the server has said that somebody holds the lock, -r N limits the wait to the sum of the
+ * pauses before N retries, unless `ignore_retry_limit` is set.  Set it if the waiter polls, that
+ * is, asks again after each pause because it cannot rely on being notified.  Such a waiter counts
+ * its retries instead.
  */
 int64_t wait_limit_ends_at(const struct config *cfg, int64_t started_at, bool holder_seen,
     bool ignore_retry_limit);

@@ -71,7 +71,8 @@ has_form(const struct reply *reply, enum form form)
 	return has_form(reply, FORM_TEXT) || has_form(reply, FORM_NUMBER);
 }
 
-/* Does the list consist of groups of `size` values, which have these forms? */
+/* Does the list consist of groups of `size` values, in which value i has the form forms[i], such as
+ * text or number? */
 static bool
 is_list_of(const struct reply *list, const enum form *forms, size_t size)
 {

@@ -109,7 +109,7 @@ cast_vote(struct quorum_server *s, enum vote vote)
 /* Make the round fail with this fault as soon as cast_vote is called, whatever the other servers
  * answer.  This is for errors that only the user can correct. */
 static void
-fail_round_at_next_vote(struct quorum_server *s, const struct fault *fault)
+note_fatal_error(struct quorum_server *s, const struct fault *fault)
 {
 	struct quorum *q = s->quorum;
 
@@ -149,7 +149,7 @@ handle_acquire_answer(struct quorum_server *s, const struct answer *a)
 			fault_set(&fault, FAULT_UNFIT, 0,
 			    "this is the same server as another one in the list (the servers must be independent)");
 			note_refusal(s, &fault, false);
-			fail_round_at_next_vote(s, &fault);
+			note_fatal_error(s, &fault);
 			cast_vote(s, VOTE_REFUSED);
 			break;
 		}
@@ -164,7 +164,7 @@ handle_acquire_answer(struct quorum_server *s, const struct answer *a)
 		/* FAULT_USAGE means a deadlock: the holder's command has started this run, so the
 		 * holder does not release the lock until this run ends. */
 		if (a->fault.code == FAULT_USAGE)
-			fail_round_at_next_vote(s, &a->fault);
+			note_fatal_error(s, &a->fault);
 		if (a->fault.code != FAULT_UNAVAILABLE)
 			note_refusal(s, &a->fault, false);
 		cast_vote(s,

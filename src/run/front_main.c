@@ -57,7 +57,8 @@ handle_worker_failure(const struct config *cfg, struct outcome *o,
 		message_lost_with_reason(&cfg->log, &o->fault, true);
 }
 
-/* Fork a worker, which does the whole run, and guard it until it ends. */
+/* Fork a worker, which does the whole run, and wait until it ends.  In the meantime, pass signals
+ * on to it, and kill the command if the worker dies or does not renew the lock in time. */
 void
 front_fork_and_guard_worker(const struct config *cfg,
     const struct command_start *start, struct outcome *outcome)
@@ -85,7 +86,8 @@ front_fork_and_guard_worker(const struct config *cfg,
 			handle_worker_failure(cfg, &shared->outcome, &fault);
 		*outcome = shared->outcome;
 	}
-	/* Do not unmap the memory: it is small, and this function runs at most twice. */
+	/* Do not unmap the memory.  It is small, and this function runs only once, or twice if
+	 * --on-unreachable runs the command without a server. */
 }
 
 /* Run the command under the lock, set *o to how the run has ended, and report that.  If bit n of

@@ -15,7 +15,8 @@
 void front_main(const struct config *cfg, unsigned int closed,
     struct outcome *outcome);
 
-/* Fork a worker process, which acquires the lock and runs the command, and guard it until it ends.
+/* Fork a worker process, which acquires the lock and runs the command, and wait until it ends.  If
+ * it dies or hangs, kill the command.  `start` has the signal settings that the command inherits.
  * Sets *outcome to how the run has ended. */
 void front_fork_and_guard_worker(const struct config *cfg,
     const struct command_start *start, struct outcome *outcome);

@@ -96,7 +96,8 @@ struct lease_times locks_earliest_times(const struct locks *l);
  * lock, this is the lease of the first -k. */
 const struct lease *locks_last_failed_lease(const struct locks *l);
 
-/* The log for messages about that same lock.  Its lines begin with the name of this lock alone. */
+/* The log for messages about the lock that was most recently lost or in doubt.  Its lines begin
+ * with the name of this lock alone. */
 const struct log *locks_log_of_last_failed_lock(const struct locks *l);
 
 #endif

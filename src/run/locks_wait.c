@@ -219,7 +219,7 @@ locks_handle_signal(struct locks *l, int signal)
 		l->outcome->signal = signal;
 		if (l->waiting)
 			waiter_cancel(get_awaited_lock(l)->waiter);
-	} else if (action == SIGNAL_PAUSES && l->waiting) {
+	} else if (action == SIGNAL_SUSPENDS && l->waiting) {
 		/* Suspend rlock, as for Ctrl-Z.  This blocks until rlock is resumed.  Then the loop
 		 * runs all timers whose time has passed in the meantime. */
 		log_erase_progress();

@@ -12,8 +12,9 @@
 
 #include "util/system.h"
 
-/* A second SIGTERM or SIGINT makes rlock kill the command.  But signals within this time count as
- * one, since timeout(1) sends its signal twice: to its child, and to its process group. */
+/* If a process sends rlock a second SIGTERM or SIGINT, rlock kills the command; Ctrl-C does not
+ * count.  Signals within this time count as one, since timeout(1) sends its signal twice: to its
+ * child, and to its process group. */
 #define SAME_SIGNAL_MS 200
 
 /* A process has sent SIGTERM or SIGINT to rlock, and the command got that signal, too.  Kill the
@@ -43,15 +44,16 @@ pass_signal_to_command(struct worker *w, int signal, bool from_process)
 			return; /* the command is paused or ending */
 		w->tstp_at = system_now();
 		if (w->command.suspended) {
-			/* Usually SIGTSTP suspends the command, and worker_suspend_job is
-			   called when rlock notices this.  But this command was already
-			   suspended, so there is nothing to notice. */
+			/* Usually SIGTSTP suspends the command, and when rlock notices that, it
+			 * suspends itself, too.  This command is already suspended, so rlock would
+			 * notice nothing, and has to suspend itself now. */
 			worker_suspend_job(w, SIGTSTP,
 			    terminal_take_back(&w->command.terminal));
 			return;
 		}
 	}
-	/* Ignore SIGCONT: rlock has paused the command, and resumes it after the next renewal. */
+	/* If rlock keeps the command paused, after Ctrl-Z or for --on-lost pause, do not pass
+	 * SIGCONT on.  The command may go on only after the lock has been renewed. */
 	if (signal == SIGCONT && w->state == WORKER_PAUSED)
 		return;
 	if (command_signal(&w->command, signal))

@@ -25,10 +25,10 @@ on_unreachable_copy_config(const struct config *cfg, struct config *copy,
 	return 0;
 }
 
-/* Has the run failed because no server was available at any time?  If a lock was acquired, or a
- * server has named the holder (o->holder), a server was available. */
+/* Has the run failed because the server could not be reached, or said that it cannot work at the
+ * moment?  The answer is no if the run got a lock earlier, or was told who holds it (o->holder). */
 static bool
-no_server_answered(const struct config *cfg, const struct outcome *o)
+no_server_was_available(const struct config *cfg, const struct outcome *o)
 {
 	return o->kind == OUTCOME_ERROR && o->fault.code == FAULT_UNAVAILABLE &&
 	    !o->any_acquired && o->holder[0] == '\0' &&
@@ -45,7 +45,7 @@ on_unreachable_skip_or_run(const struct config *cfg,
 	struct fault reason = o->fault;
 	struct config copy;
 
-	if (!no_server_answered(cfg, o))
+	if (!no_server_was_available(cfg, o))
 		return;
 	/* Restore the signal mask that rlock started with.  If SIGTERM, for example, has arrived
 	 * since the worker ended, it ends rlock here, before the command starts. */

@@ -3,9 +3,8 @@
 -- include: lock_state.lua wrong_type.lua shared_and_slots.lua nested_run.lua holders.lua
 -- include: once.lua queue.lua supersede.lua fencing_token.lua
 --
--- KEYS: lock_key, queue_key, nested_key (the tokens of nested runs), done_key (the marker of
--- --once), fence_key (the last fencing token), and
---   6 newest_key  the ticket and the token of the last run with --supersede
+-- KEYS: 1 the lock, 2 its queue, 3 its holders if there are nested runs, 4 the marker of --once,
+--   5 the last fencing token, 6 the ticket and the token of the last run with --supersede
 -- ARGV:
 --   1 the caller's entry for the queue, 'KIND:TTL:ONCE:TOKEN'.  KIND is 'x0' (exclusive), 's0'
 --     (shared) or 'jN' (N slots), TTL is the lease in ms, and ONCE is 1 with --once, otherwise 0
@@ -26,6 +25,7 @@
 --     Somebody else holds the lock, or is next in the queue.  If nobody renews or releases the
 --     lock, it becomes free after this number of ms (-1: never).  The rank is the number of
 --     waiters before the caller.  The ticket is 0 if a new caller does not enter the queue.
+--     If the caller is to ask again soon, the time is 0 or SOON_MS instead.
 --   {DONE, marker}
 --     The command need not run again (--once).  The marker says who has run it, and when.
 --   {SUPERSEDED, token}
@@ -35,7 +35,8 @@
 --     The caller uses --supersede, and has entered the queue.  It has to call the script
 --     again, with this ticket.
 --   {DEADLOCK, kind}
---     An outer run of the caller holds the lock, so the caller would wait forever.
+--     The caller would wait forever for its own outer runs: it wants the lock exclusively while one
+--     of them holds it shared, or they hold all slots.  kind says how the lock is held now.
 --   {WRONG_TYPE, key}
 --     This key has a type or form that rlock cannot use.  Any string in lock_key counts as a lock.
 --   {OTHER_KIND, kind}
@@ -46,7 +47,8 @@
 --
 -- If somebody holds the lock or waits for it, a new caller does what a waiter does: it enters the
 -- queue, grants the lock to the first waiters, and leaves the queue if it does not want to wait.
--- So it overtakes only waiters that count as dead, because they are not subscribed to messages.
+-- So it overtakes only dead waiters.  A waiter counts as dead if nobody listens on the Redis
+-- channel on which it would be notified.
 --
 -- If a server's memory is full, it looks at the first write of a script to decide whether the
 -- script may run.  For a new lock, this has to be a write that needs memory (SET or ZADD), so
@@ -76,8 +78,9 @@ if wrong_key then return reply_wrong_type(wrong_key) end
 
 local newest_ticket, newest_token = read_newest_run()
 if not is_new and tonumber(ticket) < newest_ticket then
-  -- A newer run has superseded the caller.  Even if the caller holds the lock, do not release it:
-  -- this request may be late, and the caller's command may already be running.
+  -- A newer run has superseded the caller.  This script does not release the lock for it: the
+  -- request may have arrived late, when the command is already running.  A caller that is still
+  -- waiting sends a release itself.
   return leave_queue_and_reply(SUPERSEDED, newest_token)
 end
 if supersedes and tonumber(ticket) > newest_ticket then
@@ -100,7 +103,8 @@ if slot_count_differs(kind, lock_kind) then
   return leave_queue_and_reply(OTHER_KIND, lock_kind)
 end
 
--- If an outer run of the caller holds the lock, the caller must not wait in the queue.
+-- If an outer run of the caller holds the lock exclusively, or if both use it shared, the caller
+-- gets it at once.
 local nested_code = check_outer_runs(kind, ARGV[5])
 if nested_code == DEADLOCK then return leave_queue_and_reply(DEADLOCK, lock_kind) end
 if nested_code == OK then

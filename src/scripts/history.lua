@@ -10,8 +10,9 @@
 local runs_key = KEYS[8]
 
 -- Adds a run that has just got the lock, and removes all but the last `count` runs.  The history
--- expires after keep_ms.  If runs_key has the wrong type, this does nothing, so that the command
--- runs anyway; record_end_in_history reports that error.
+-- expires after keep_ms.  If the server refuses to add the run, this does nothing, so that the
+-- command runs anyway.  If the cause is that runs_key has the wrong type, record_end_in_history
+-- fails later, and rlock reports that.
 local function add_run_to_history(token, count, keep_ms)
   if type(redis.pcall('ZADD', runs_key, 'NX', format_integer(now), token)) ~= 'number' then
     return

@@ -4,7 +4,8 @@
 -- An exclusive lock (lock_kind 'x0') is a string, its holder's token, and is handled here.  For
 -- shared locks, slots and nested runs, these functions call those of the included files.
 
--- Gives the lock to this token.  slot and old_member are what get_slot_if_free has returned.
+-- Gives the lock to this token.  slot is the number of a free slot, or -1 for a kind without slots.
+-- old_member is what the slot's last holder has left in the lock's sorted set, or nil.
 local function add_holder(kind, token, ttl_ms, slot, old_member)
   if kind == 'x0' then
     call('SET', lock_key, token, 'PX', ttl_ms)

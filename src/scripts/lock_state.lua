@@ -109,7 +109,8 @@ local function get_holder()
 end
 
 -- Returns after how many ms the lock becomes free if no holder renews or releases it.  If the lock
--- has slots, this is the time until the next slot becomes free.  -1 means never.
+-- has slots, this is the time until the first lease expires, even if another slot is free now.  -1
+-- means never.
 local function ms_until_free()
   if not lock_kind then return 0 end
   if lock_kind == 's0' then return get_highest_score(lock_key) - now end

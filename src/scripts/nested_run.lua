@@ -6,9 +6,10 @@
 -- in which the lock is held now.  While there are nested runs under an exclusive lock, the sorted
 -- set nested_key has the tokens and leases of all holders, including the outer run.
 
--- If an outer run holds the lock, the caller gets it at once, without waiting in the queue.
--- Otherwise there would be a deadlock: the waiters wait for the outer run, which waits for the
--- caller.  outer_list has the tokens of the caller's outer runs, separated by blanks.
+-- If an outer run holds the lock exclusively, or if both runs use it shared, the caller gets it
+-- without waiting in the queue.  Otherwise there would be a deadlock: the waiters wait for the
+-- outer run, which waits for the caller.  outer_list has the tokens of the caller's outer runs,
+-- separated by blanks.
 --
 -- Returns OK if the caller may hold the lock together with an outer run, DEADLOCK if it would wait
 -- forever, and nil if it has to ask for the lock like any other run.
@@ -17,8 +18,8 @@ local function check_outer_runs(kind, outer_list)
   local nested_in_holder = false
   for outer_token in outer_list:gmatch('%S+') do
     outer_tokens[outer_token] = true
-    -- In a lock with slots, each run needs a slot of its own.  The slot '-1' makes this call
-    -- ignore the holders of slots.
+    -- In a lock with slots, each run needs a slot of its own.  Such holders are stored with the
+    -- number of their slot, so this search with '-1', which means no slot, never finds them.
     nested_in_holder = nested_in_holder or find_member_if_holder(outer_token, '-1')
   end
   if nested_in_holder and (lock_kind == 'x0' or kind == 's0') then return OK end

@@ -84,14 +84,15 @@ local function count_subscribers_or_notify(channel)
   return 0, reply.err
 end
 
--- Grants the lock to the first waiters, as long as it is free for them.  Several can get it if
--- it is shared or has slots.  Waiters that have died are removed from the queue, and so are
--- those whose command need not run any more (--once).  The waiter that is then the first in
--- the queue gets a message that says when the lock becomes free.
+-- Grants the lock to the first waiters, as long as it is free for them.  Several can get it if it
+-- is shared or has slots.  On its way from the head of the queue, this function removes the waiters
+-- that have died, and those that --once skips.  The waiter that is then the first in the queue gets
+-- a message that says when the lock becomes free.
 --
 --   own_entry  The queue entry of the process that sent this script, or nil if it is not
---              a waiter.  It counts as alive, although it can't be subscribed while its
---              script runs.  It gets the lock without a message, and for its full TTL.
+--              a waiter.  It counts as alive, although it does not listen on its channel now:
+--              a client has to unsubscribe before it can send a script.  It gets the lock
+--              without a message, and for its full TTL.
 --   changed    true if the first waiter or the lease has changed before this call, so that
 --              the first waiter has to be notified.
 --
@@ -182,7 +183,8 @@ end
 
 -- A run is skipped, because its command has already succeeded (--once or --every).  Removes its
 -- entry from the queue, and lets the next waiters have the lock.  If the run was already granted
--- the lock, member is what find_member_if_holder has returned for it.
+-- the lock, member is its member in the lock's sorted set, or for an exclusive lock its token.
+-- Otherwise member is nil or false.
 local function remove_skipped_run(entry, member)
   local changed = leave_queue(entry) or member
   if member then remove_holder(member) end

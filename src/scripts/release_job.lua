@@ -16,11 +16,13 @@
 --   11       1 if the run has succeeded, otherwise 0
 --   12       the exit status of the command, or that of rlock if the command could not be started
 --   13       how the run has ended, such as 'ran'; '' if rlock has not tried to start the command:
---            the run then does not appear in the history
+--            the run then does not appear in the history.  If the caller no longer holds the lock,
+--            the history says 'lost' instead
 --
 -- Returns what release.lua returns.  If the lock is released, but the server could not record how
 -- the run has ended, the answer is {OK, refused, error}.  `error` says why.  `refused` comes from
--- release.lua: 0, or the error that kept the server from notifying the next waiter.
+-- release.lua: 0, or the error that kept the server from notifying the next waiter.  In any other
+-- answer, `error` also becomes the third value.
 --
 -- A request that arrives twice has the effect of one: the second time, the caller does not hold
 -- the lock any more, and the end of the run is already recorded.

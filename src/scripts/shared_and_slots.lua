@@ -21,8 +21,9 @@ local function get_slot_if_free(kind)
   if slots < tonumber(kind:sub(2)) then return slots end
 end
 
--- All users of a lock with N slots have to use the same N.  Returns true if one of the two kinds
--- has another N, or no slots at all.  other_kind is nil or false if nobody else uses the lock.
+-- All users of a lock with N slots have to use the same N.  Do the two kinds have different numbers
+-- of slots, or does only one of them have slots?  other_kind is nil or false if nobody else uses
+-- the lock.
 local function slot_count_differs(kind, other_kind)
   return other_kind and other_kind ~= kind and (other_kind .. kind):find('j')
 end
@@ -39,7 +40,7 @@ local function expire_with_last_lease_or_delete()
   end
 end
 
--- Adds a holder, and removes expired ones.  slot and old_member are what get_slot_if_free has
+-- Adds a holder, and removes expired ones.  slot and old_member are what get_slot_if_free above has
 -- returned.  The first PEXPIREAT also tests a permission: if the Redis user may not set an expiry,
 -- the script fails there, before it has added a holder to a key that would never expire.
 local function add_shared_or_slot_holder(kind, token, ttl_ms, slot, old_member)

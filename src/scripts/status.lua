@@ -16,13 +16,13 @@
 --   waiting    the length of the queue
 --   waiters    four values for each of the first 1000 waiters: kind, TTL, token, and alive.
 --              alive is 1, unless the server says that nobody listens on the waiter's channel.
---   marker     the last success, for --once, or ''
+--   marker     the last success, for --once (see once.lua), or ''
 --   marker ms  how long until the marker expires; -2 if there is none
 --   fence      the last fencing token, or ''
 --   now        the time of this server's clock, in ms since 1970
---   job        the record of the job's last success, for --every, or ''
+--   job        the record of the job's last success, for --every (see every.lua), or ''
 --   runs       two values for each of the last runs (--history), the oldest run first: its
---              record, and the time at which it got the lock
+--              record (see history.lua), and the time at which it got the lock
 local holders = {}
 local function add_to_holders(token, ms, slot)
   local count = #holders

@@ -3,7 +3,8 @@
 -- include: lock_state.lua
 
 -- Returns a key whose data rlock cannot use, or nil.  `commands` maps each key to a Redis command
--- that reads it, and fails if the key has another type.
+-- that reads it, and fails if the key has another type.  lock_key may be a string or a sorted set,
+-- so for this key, the function looks at lock_kind, which says what the key contains.
 local function find_key_of_wrong_type(commands)
   for key, command in pairs(commands) do
     local _, is_other_type = call_catching_wrongtype(command, key)

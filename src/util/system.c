@@ -218,7 +218,7 @@ system_signal_effect(int number)
 	case SIGTSTP:
 	case SIGTTIN:
 	case SIGTTOU:
-		return SIGNAL_PAUSES;
+		return SIGNAL_SUSPENDS;
 	}
 	return SIGNAL_TERMINATES;
 }

@@ -59,12 +59,12 @@ size_t system_stdout_columns(void);
 
 /*
  * What a signal would do to rlock if it were not blocked.  rlock blocks signals and reads them from
- * a signalfd, so it has to pause or exit by itself.
+ * a signalfd, so it has to suspend itself, or exit.
  */
 enum signal_action {
 	SIGNAL_IGNORED,	/* nothing: rlock was started with this signal ignored, as by nohup(1) */
 	SIGNAL_HARMLESS,	/* nothing happens, as for SIGWINCH */
-	SIGNAL_PAUSES,		/* the process is paused, as by Ctrl-Z */
+	SIGNAL_SUSPENDS,		/* the process is suspended, as by Ctrl-Z */
 	SIGNAL_TERMINATES	/* the process ends */
 };
 
