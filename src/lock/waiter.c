@@ -97,7 +97,7 @@ waiter_send_full_request(struct waiter *w)
 /* Ask for the lock again on the same connection.  If this waiter is missing from the queue, the
  * server has probably lost the queue, and the script notifies all waiters to ask again. */
 static void
-ask_again_from_queue(struct waiter *w)
+ask_again_while_queued(struct waiter *w)
 {
 	enum lock_op op = waiter_choose_full_op(w);
 
@@ -240,7 +240,7 @@ waiter_on_timer(void *arg)
 
 	switch (w->state) {
 	case STATE_QUEUED:
-		ask_again_from_queue(w);
+		ask_again_while_queued(w);
 		break;
 	case STATE_PAUSING:
 		waiter_try_again_after_failure(w);

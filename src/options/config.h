@@ -121,7 +121,7 @@ struct config {
 	const char	*password_file;	/* the path given with --password-file, or NULL */
 	const char	*env_password;	/* the password in $REDISCLI_AUTH, or NULL */
 	/* --- settings for the output --- */
-	struct log	 log;		/* its lock_name has the names of all locks: "a, b" */
+	struct log	 log;		/* log.lock_name lists each -k, as in "a, b" */
 	const char	*report;	/* the file for a JSON report of the run, or NULL */
 	const char	*metrics;	/* the file for Prometheus metrics, or NULL */
 	/* Memory for `command` (with -c), `key` and log.lock_name.  config_free frees it.  In

@@ -12,8 +12,9 @@
 
 #define KEY_SHOWN_MAX 30
 
-/* Describes the first holder, normally as "USER@HOST:PID", and says how many others there are.
- * Without a holder, writes how the last run ended, the type of a key that is not a lock, or "-". */
+/* Describes the first holder.  If that is an rlock, writes "USER@HOST:PID", and how many others
+ * there are.  Without a holder, writes how the last run ended, the type of a key that is not a
+ * lock, or "-". */
 static void
 write_holder_column(const struct lock_status *s, char *out, size_t cap)
 {

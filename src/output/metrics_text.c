@@ -121,8 +121,9 @@ find_end_of_labels(const char *p, const char *end)
 	return NULL;
 }
 
-/* Parses the line NAME{LABELS} VALUE, and appends it to s->samples.  Returns 0, or -1 if the
- * line is invalid or there is no memory.  Sets *why only if there is no memory. */
+/* Parses the line NAME{LABELS} VALUE, and appends it to s->samples.  Returns 0, or -1 if the line
+ * is invalid, if it names an unknown metric, or if there is no memory.  Sets *why only in the last
+ * case. */
 static int
 read_sample(struct metrics_text *s, const char *line, const char *end,
     const char **why)

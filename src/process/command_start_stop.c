@@ -12,8 +12,8 @@
 
 #include "util/system.h"
 
-/* The command starts in the process group of this process, the worker.  After this time, the
- * worker leaves the group, so that a SIGKILL to the group does not hit the worker. */
+/* The command starts in the process group of this process, the worker.  After this time at the
+ * latest, the worker leaves the group, so that a SIGKILL to the group does not hit the worker. */
 #define LEAVE_GROUP_MS 10
 
 /* The shortest and the longest time between two checks that all processes of a paused

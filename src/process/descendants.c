@@ -66,7 +66,7 @@ fork_to_find_newest_pid(void)
 	return pid;
 }
 
-/* If /proc is missing, hides processes, or belongs to another PID namespace, find the
+/* If /proc is missing, hides processes, or belongs to another PID namespace, signal the
  * children by trying one process ID after the other. */
 static void
 signal_children_by_trying_pids(struct signal_round *r)
@@ -293,7 +293,8 @@ descendants_pause(struct descendants_paused *paused)
 	return count;
 }
 
-/* Is any descendant other than the process `except` suspended, for example by SIGSTOP? */
+/* Is any descendant other than the process `except` suspended, for example by SIGSTOP?  If /proc
+ * does not show the descendants, the answer is no. */
 bool
 descendants_any_is_suspended(pid_t except)
 {

@@ -96,7 +96,7 @@ enum message {
 	MESSAGE_ASK,	/* something has changed: ask for the lock again.  Unknown
 			   messages count as this one */
 	MESSAGE_GRANT,	/* the lock is granted to this waiter, which loses it unless
-			   it asks for the lock again within 2 seconds */
+			   it asks for the lock again soon: within 2 seconds at most */
 	MESSAGE_FIRST	/* this waiter is now the first in the queue */
 };
 

@@ -33,8 +33,8 @@ enum verdict {
 
 /* Why a lock cannot be taken, however long rlock waits.  Each of these leads to VERDICT_ERROR. */
 enum refusal {
-	REFUSAL_DEADLOCK = 64,	/* an outer run holds the lock in a way that this nested run
-				   can't share, so this run would wait forever */
+	REFUSAL_DEADLOCK = 64,	/* the rlock whose command has started this run holds the lock in a
+				   way that can't be shared, so this run would wait forever */
 	REFUSAL_WRONG_TYPE = 78, /* a key has data of another type.  But any string in the lock's
 				   main key counts as a holder (VERDICT_HELD) */
 	REFUSAL_OTHER_KIND = 79	/* this run asks for another number of slots (-j) than the holder

@@ -66,9 +66,9 @@ struct quorum {
 	bool endless; /* the lock of `holder`, another process, never expires */
 	struct fault fault;	/* the first fault of this round, or the one that ends it */
 	bool fault_ends_round;		/* `fault` ends the round, whatever the votes are */
-	/* This timer counts the votes right after a renewal or release has begun.  These requests
-	 * go only to servers that may have the lock.  If there are none, no answer arrives, and
-	 * without the timer the round would never end. */
+	/* A renewal or release goes only to the servers that may have the lock.  If there are none,
+	 * no answer would end the round.  So this timer fires at once, and checks whether the round
+	 * is already decided. */
 	struct loop_timer round_timer;
 	/* Two runs that ask at the same time may each get the lock on some servers.  The run
 	 * without a majority, the rival, releases it again.  This timer fires after that, so

@@ -21,7 +21,7 @@
 /* Parses the error by which a cluster redirects a request to another server, "MOVED SLOT HOST:PORT"
  * or "ASK SLOT HOST:PORT", into *to.  Returns false for any other error. */
 bool
-redirect_parse_error(const char *error, struct redirect *to)
+redirect_from_error(const char *error, struct redirect *to)
 {
 	const char *at, *colon;
 	int64_t number;
@@ -124,7 +124,7 @@ server_handle_redirect_or_readonly(struct server *s, const struct conn *c,
 	struct fault fault;
 
 	if (s->endpoint->kind == ENDPOINT_CLUSTER &&
-	    redirect_parse_error(reply_error(reply), &to)) {
+	    redirect_from_error(reply_error(reply), &to)) {
 		/* A connection that has timed out stays open for late replies.  Ignore a
 		 * redirect from there: the question is sent again on a new connection. */
 		if (c == s->current)

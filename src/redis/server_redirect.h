@@ -21,7 +21,7 @@ struct redirect {
  * slot in the cluster, is ignored.  Returns false for any other error, and for NULL.  The format is
  * from the "Redis cluster specification".
  */
-bool redirect_parse_error(const char *error, struct redirect *to);
+bool redirect_from_error(const char *error, struct redirect *to);
 
 /* Is this the error with which a replica refuses a write?  Before Redis 7, that error may be
  * quoted in the middle of the error of a script. */

@@ -159,10 +159,10 @@ local function grant_to_waiters(own_entry, changed)
   return own_slot, false, entry ~= nil
 end
 
--- Calls grant_to_waiters for a process that is not a waiter, for example because it has
--- just released the lock.  Returns the server's error, if there was one, and true if
--- another step is needed.  Never raises an error, since the process must still learn that
--- its lock was released.
+-- Calls grant_to_waiters if the sender of the script is not in the queue, for example because it
+-- has just released the lock.  Returns the server's error, if there was one, and true if another
+-- step is needed.  Never raises an error, since the sender must still learn that its lock was
+-- released.
 local function try_grant_to_waiters(changed)
   local ok, result, refused, more = pcall(grant_to_waiters, nil, changed)
   if ok then return refused, more end

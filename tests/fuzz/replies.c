@@ -72,7 +72,7 @@ read_reply(struct lock *lock, uint8_t asked, const struct reply *reply)
 		answer_parse_notification(lock, text, len, &left);
 		return;
 	}
-	if (redirect_parse_error(reply_error(reply), &where))
+	if (redirect_from_error(reply_error(reply), &where))
 		MUST(where.port >= 1 && where.port <= 65535 &&
 		    memchr(where.host, '\0', sizeof(where.host)) != NULL);
 	(void)redirect_is_replica_error(reply_error(reply));

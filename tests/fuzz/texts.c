@@ -91,7 +91,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	(void)server_info_text(text, "role", part, sizeof(part));
 	(void)server_info_number(text, "uptime_in_seconds", -1);
 	(void)server_info_subfield(text, "lag", part, sizeof(part));
-	(void)redirect_parse_error(text, &where);
+	(void)redirect_from_error(text, &where);
 	if (server_error_explain(text, &fault) != FAULT_NONE)
 		fuzz_show(fault.text);
 	free(text);

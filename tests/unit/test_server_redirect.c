@@ -39,7 +39,7 @@ rows(void)
 	size_t i;
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
-		check_eq(redirect_parse_error(rows[i].error, &to), rows[i].is,
+		check_eq(redirect_from_error(rows[i].error, &to), rows[i].is,
 		    rows[i].error, __FILE__, __LINE__);
 		if (!rows[i].is)
 			continue;
@@ -57,11 +57,11 @@ long_host(void)
 
 	memset(error + 8, 'h', 300);
 	strcpy(error + 308, ":1");
-	CHECK(!redirect_parse_error(error, &to));
+	CHECK(!redirect_from_error(error, &to));
 	memset(error + 8, 0, sizeof(error) - 8);
 	memset(error + 8, 'h', 255);
 	strcpy(error + 263, ":1");
-	CHECK(redirect_parse_error(error, &to));
+	CHECK(redirect_from_error(error, &to));
 	CHECK_EQ(strlen(to.host), 255);
 }
 
