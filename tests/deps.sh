@@ -40,7 +40,7 @@ fi
 
 # A command whose presence shows that something is installed (a/b: either will
 # do), and its packages by system (-: none).  is_there knows the names that are
-# not commands: headers, and modules of Python.
+# not commands: headers, libFuzzer, and modules of Python.
 table() {
 	cat <<-'EOF'
 	command                    apt             dnf                   apk               pacman      brew
@@ -69,6 +69,7 @@ table() {
 	strace                     strace          strace                strace            strace      strace
 	valgrind                   valgrind        valgrind              valgrind          valgrind    valgrind
 	clang                      clang           clang                 clang             clang       llvm
+	libFuzzer                  libclang-rt-dev compiler-rt           -                 compiler-rt -
 	clang-tidy                 clang-tidy      clang-tools-extra     clang-extra-tools clang       llvm
 	cppcheck                   cppcheck        cppcheck              cppcheck          cppcheck    cppcheck
 	shellcheck                 shellcheck      ShellCheck            shellcheck        shellcheck  shellcheck
@@ -89,6 +90,10 @@ is_there() {
 		    [ -e /usr/local/include/hiredis/hiredis.h ]
 		;;
 	lua.h) pkg-config --exists lua5.1 2>/dev/null || pkg-config --exists lua-5.1 2>/dev/null ;;
+	libFuzzer)
+		echo 'int LLVMFuzzerTestOneInput(void) { return 0; }' |
+		    clang -fsanitize=fuzzer -x c -o /dev/null - 2>/dev/null
+		;;
 	python:*) # the first python3 in PATH may not be the system's
 		python3 -c "import ${1#*:}" 2>/dev/null ||
 		    /usr/bin/python3 -c "import ${1#*:}" 2>/dev/null
