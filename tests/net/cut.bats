@@ -220,12 +220,15 @@ release_lost() {
 }
 
 # The late command ignores SIGTERM: rlock can notice the loss before the command has printed.
+# It runs until rlock has reported the loss.  If it ended before rlock sees that its connection
+# is closed, the first release would get no answer, and might have been what removed the lock.
 # shellcheck disable=SC2016
 @test "--break while the grant is under way: the late command has the lower fencing token, and rlock exits with 76" {
   proxy_start
   proxy mute
   begin late env --ignore-signal=TERM "$RLOCK" -k "$K" -u "$PROXY_URL" -t 120 \
-    --command-timeout 30 --fence -c 'echo $RLOCK_FENCE'
+    --command-timeout 30 --max-run 60 --fence -- sh -c 'echo $RLOCK_FENCE
+      until grep -q "lock lost" "$1"; do sleep 0.01; done' sh "$T/late.err"
   wait_until "$WAIT_BOUND" _pttl_above 0
   "$RLOCK" -q --break "$K"
   timed rl -n --fence -c 'echo $RLOCK_FENCE'
