@@ -112,7 +112,10 @@ is() {
 
 # between LOW NUMBER HIGH
 between() {
-  (($1 <= $2 && $2 <= $3)) || { echo "got $2, wanted $1 to $3" >&2; return 1; }
+  if [[ ! $2 =~ ^-?[0-9]+$ ]] || (($2 < $1 || $2 > $3)); then
+    echo "got '$2', wanted $1 to $3" >&2
+    return 1
+  fi
 }
 
 # no_key [KEY]: not there, now.

@@ -1,27 +1,26 @@
 # shellcheck shell=bash
 # script.bash: the Lua scripts on a server, with the very bytes that the build
-# embeds.  For tests/script; load it instead of redis.bash.
+# embeds.  It loads rlock.bash.
 #
 #   load ../lib/script
-#   setup_file()    { redis_start; scripts_get; }
+#   setup_file()    { redis_start && scripts_get; }
 #   teardown_file() { redis_stop; }
 #   setup()         { fresh; }
-#   teardown()      { ears_off; }
+#   teardown()      { rlock_teardown; }
 #
 # fresh gives each test a lock of its own: L, Q (queue), H (holds), D (done), F
-# (fence), N (newest), J (job), R (runs).  Replies are printed as one line, the
-# elements separated by blanks; nil is an empty one.
+# (fence), N (newest), J (job), R (runs), O (outage), P (period).  Replies are
+# printed as one line, the elements separated by blanks; nil is an empty one.
 
-# shellcheck source=tests/lib/redis.bash
-source "${BASH_SOURCE[0]%/*}/redis.bash"
+# shellcheck source=tests/lib/rlock.bash
+source "${BASH_SOURCE[0]%/*}/rlock.bash"
 
-# scripts_get: write the bytes of each script to $SCRIPTS/NAME, by a program
-# that is linked with what the build made of src/scripts.
+# scripts_get: write the bytes of each script that script.h declares to $SCRIPTS/NAME,
+# by a program that is linked with what the build made of src/scripts.
 scripts_get() {
-  local name names
-  names='acquire acquire_fast renew_fast renew release release_fast'
-  names+=' release_shared_or_slot_fast break status acquire_job release_job'
-  names+=' hand_over hand_over_shared_or_slot'
+  local name names src=${BASH_SOURCE[0]%/*}/../../src
+  names=$(sed -n 's/^extern const char script_\([a-z_]*\)\[\];$/\1/p' "$src/protocol/script.h")
+  [[ $names ]] || return 1
   export SCRIPTS=$REDIS_DIR/scripts
   mkdir -p "$SCRIPTS" || return 1
   {
@@ -36,7 +35,7 @@ scripts_get() {
     done
     echo '; }'
   } >"$SCRIPTS/put.c"
-  "${CC:-cc}" -I"${BASH_SOURCE[0]%/*}/../../src" -o "$SCRIPTS/put" \
+  "${CC:-cc}" -I"$src" -o "$SCRIPTS/put" \
     "$SCRIPTS/put.c" "${RLOCK_BUILD:?}/script_data.c" || return 1
   (cd "$SCRIPTS" && ./put) || return 1
   for name in $names; do
@@ -57,24 +56,24 @@ quote() {
   QUOTED="\"$QUOTED\""
 }
 
-# fresh: a lock of its own for this test, three tokens, and a connection.
+# fresh: rlock_setup, and then the names of all keys, three tokens, and a connection.
 # shellcheck disable=SC2034
 fresh() {
-  trace_test_file_only
-  names "t${BATS_TEST_NUMBER:-0}"
+  rlock_setup
+  names "$K"
   token_to A 1
   token_to B 2
   token_to C 3
   connect ours
 }
 
-# connect ours|AS [REDIS-CLI OPTIONS...]: one redis-cli for the test: a thousand of
-# them are most of the time; another one for what is asked AS a user.
+# connect ours|AS [REDIS-CLI OPTIONS...]: start one redis-cli for all scripts of the
+# test, and another one for what is asked AS a user.
 connect() {
-  local dir=$BATS_TEST_TMPDIR/connection.$1
+  local dir=$T/connection.$1
   mkdir "$dir" && mkfifo "$dir"/{asked,answered} || return 1
   "$REDIS_CLI" -s "$REDIS_SOCK" "${@:2}" <"$dir/asked" >"$dir/answered" 2>&1 3>&- &
-  EARS+=($!)
+  STARTED+=($!)
   if [[ $1 == ours ]]; then
     exec 7>"$dir/asked" 8<"$dir/answered"
     CONNECTED=$REDIS_SOCK
@@ -105,34 +104,17 @@ ask_server() {
   return 1
 }
 
-# r ARGUMENTS...: as in redis.bash, by the first connection; what has options, no
-# end, or another server gets a redis-cli of its own.
-r() {
-  local AS=
-  case ${1:-} in
-  -* | '' | *subscribe | monitor) ;;
-  *)
-    if [[ ${CONNECTED:-} == "$REDIS_SOCK" ]]; then
-      ask_server "$@" || return 1
-      ((!${#ANSWER[@]})) || printf '%s\n' "${ANSWER[@]}"
-      return 0
-    fi
-    ;;
-  esac
-  "$REDIS_CLI" -s "$REDIS_SOCK" "$@"
-}
-
 # again N: another lock for this test, and other tokens: in a loop.
 # shellcheck disable=SC2034
 again() {
-  names "t${BATS_TEST_NUMBER:-0}-$1"
+  names "$K-$1"
   token_to A "$1"1
   token_to B "$1"2
   token_to C "$1"3
   token_to W "$1"9
 }
 
-# names KEY: set L, Q, H to the names of this lock.
+# names KEY: set L, Q, H and the others to the names of this lock.
 names() {
   L=lock:$1
   Q="rlock:queue:{$L}"
@@ -142,7 +124,12 @@ names() {
   N="rlock:newest:{$L}"
   J="rlock:job:{$L}"
   R="rlock:runs:{$L}"
+  O="rlock:outage:{$L}"
+  P="rlock:period:{$L}"
 }
+
+# stop_key TOKEN: the key in which a holder finds a request to stop.
+stop_key() { echo "rlock:stop:{$L}:${1:8:32}"; }
 
 # token N: a token; the test's number is in it, so no two tests share a channel.
 token() {
@@ -171,18 +158,23 @@ line() {
   echo "${lines[*]}"
 }
 
+# reply FIELDS TEXT: these elements of a reply, counted as by cut -f.
+reply() { cut -d ' ' -f "$1" <<<"$2"; }
+
 # s NAME [ARGV...]: run script NAME on all keys it takes, AS a user perhaps.
 s() {
   local name=$1 keys=("$L" "$Q" "$H" "$D" "$F")
   shift
   case $name in
   acquire) keys+=("$N") ;;
-  renew_fast) keys=("$L") ;;
+  renew_fast | wake) keys=("$L") ;;
   renew) keys=("$L" "$H") ;;
+  renew_for_retake) keys=("$L" ${NESTED:+"$H"} "$O") ;;
   release_shared_or_slot_fast) keys=("$L" "$Q") ;;
-  hand_over_shared_or_slot) keys+=("$N" "$J" "$R" "rlock:outage:{$L}") ;;
+  hand_over_shared_or_slot) keys+=("$N" "$J" "$R" "$O") ;;
   acquire_fast | release_fast | hand_over) keys=("$L" "$Q" "$H") ;;
-  status | *_job) keys+=("$N" "$J" "$R" "rlock:outage:{$L}" "rlock:period:{$L}") ;;
+  status | retake | *_job) keys+=("$N" "$J" "$R" "$O" "$P") ;;
+  stop) keys+=("$N" "$J" "$R" "$O" "$P" "$(stop_key "$1")") ;;
   esac
   set -- "${#keys[@]}" "${keys[@]}" "$@"
   if [[ $CONNECTED == "$REDIS_SOCK" ]]; then
@@ -206,8 +198,8 @@ acquire_as() {
   s acquire "${KIND:-x0}:${3:-10000}:${ONCE:-0}:$2" "$1" "${4:-0}" "${SLOT:-?}" \
     "${ABOVE:-}" "${FENCE:-0}" "${SUPERSEDE:-0}"
 }
-renew_fast() { s renew_fast "$1" "${2:-10000}" "rlock:stop:{$L}:${1:8:32}"; }
-renew() { s renew "$1" "${2:-10000}" "${SLOT:-?}" "rlock:stop:{$L}:${1:8:32}"; }
+renew_fast() { s renew_fast "$1" "${2:-10000}" "$(stop_key "$1")"; }
+renew() { s renew "$1" "${2:-10000}" "${SLOT:-?}" "$(stop_key "$1")"; }
 release_fast() { s release_fast "$1"; }
 release() {
   s release "${KIND:-x0}:${2:-10000}:${ONCE:-0}:$1" "${SLOT:-?}" "${COOL:-0}" "${DONE:-0}" \
@@ -229,6 +221,24 @@ release_job() {
     "${3:-0}" "${4:-}" "${2:-0}" "${WAITED:-0}" '' ''
 }
 
+# renew_for_retake TOKEN [TTL]: with NESTED, it also names the key of the nested runs.
+renew_for_retake() { s renew_for_retake "$1" "${2:-10000}" "${SLOT:-?}" "$(stop_key "$1")"; }
+
+# retake TOKEN SERVER_ID [TTL]: by a run that has held the lock for HELD ms, and has last
+# renewed it on that server.  WINDOW is the hold-back time in ms.  IN_WINDOW (1) says that the
+# run knows that the server has changed within that time.  It also reads ONCE, EVERY and HISTORY.
+retake() {
+  s retake "$1" "${3:-10000}" "$2" "${WINDOW:-0}" "${IN_WINDOW:-1}" "${ONCE:-0}" "${HELD:-0}" \
+    "${ASKED:-0}" "${EVERY:-0}" $((2 * ${EVERY:-0})) "${HISTORY:-0}" "${KEPT:-2592000000}" \
+    '0 0 0 0 0 0 '
+}
+
+# stop TOKEN WHO [MS]: WHO asks that holder to stop; the server keeps the request for MS.
+stop() { s stop "$1" "$2" "${3:-10000}"; }
+
+# wake TOKEN: of any run of this lock.
+wake() { s wake "$1"; }
+
 # queue: who is in the queue, in order, as the number in the token.
 queue() {
   local member members numbers=()
@@ -239,29 +249,16 @@ queue() {
   echo "${numbers[*]}"
 }
 
-# is WHAT IT IS: compare, and say so.
-is() {
-  [[ $1 == "$2" ]] || { echo "got '$1', not '$2'"; return 1; }
-}
-
 # like TEXT PATTERN: TEXT matches the glob PATTERN.
 like() {
   # shellcheck disable=SC2053
   [[ $1 == $2 ]] || { echo "got '$1', which is not like '$2'"; return 1; }
 }
 
-# between LOW TEXT HIGH: a number, and in between.
-between() {
-  if ! [[ $2 =~ ^-?[0-9]+$ ]] || (($2 < $1 || $2 > $3)); then
-    echo "got '$2', not $1 to $3"
-    return 1
-  fi
-}
-
 # ttls: every key of this lock has an expiry.
 ttls() {
   local key ttl
-  for key in "$L" "$Q" "$H" "$D" "$F" "$N" "$J" "$R"; do
+  for key in "$L" "$Q" "$H" "$D" "$F" "$N" "$J" "$R" "$O" "$P"; do
     AS='' ask_server pttl "$key" || return 1
     ttl=${ANSWER[0]}
     ((ttl != -1)) || { echo "$key: PTTL -1"; return 1; }
@@ -272,15 +269,17 @@ ttls() {
 hear() {
   local file
   file=$REDIS_DIR/$(channel "$1")
-  r subscribe "$(channel "$1")" >"$file" 2>&1 </dev/null 3>&- &
-  EARS+=($!)
+  bg "$REDIS_CLI" -s "$REDIS_SOCK" subscribe "$(channel "$1")" >"$file" 2>&1
   wait_until 5 _hears "$1" "$file"
 }
 
 _hears() { [[ $(r pubsub numsub "$(channel "$1")" | tail -1) == 1 && -s $2 ]]; }
 
 heard() { # each message is three lines; the first one is the subscription
-  awk 'NR > 3 && NR % 3 == 0' "$REDIS_DIR/$(channel "$1")" | line
+  local file
+  file=$REDIS_DIR/$(channel "$1")
+  [[ -e $file ]] || { echo "nobody has subscribed to $(channel "$1")"; return 1; }
+  awk 'NR > 3 && NR % 3 == 0' "$file" | line
 }
 
 _heard_is() { [[ $(heard "$1") == "$2" ]]; }
@@ -296,14 +295,3 @@ hears_like() {
 }
 
 _heard_like() { like "$(heard "$1")" "$2"; }
-
-# ears_off: end all subscribers of this test.
-ears_off() {
-  local pid
-  for pid in ${EARS[@]+"${EARS[@]}"}; do
-    kill "$pid" 2>/dev/null || true
-    wait "$pid" 2>/dev/null || true
-  done
-  EARS=()
-  CONNECTED=
-}

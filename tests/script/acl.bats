@@ -20,7 +20,7 @@ setup() {
   URL=unix://jobs:secret@$REDIS_SOCK
 }
 
-teardown() { ears_off; }
+teardown() { rlock_teardown; }
 
 # The rights of man/rlock-servers.7, one a line.
 rights() {

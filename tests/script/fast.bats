@@ -6,7 +6,7 @@ load ../lib/script
 setup_file() { redis_start && scripts_get; }
 teardown_file() { redis_stop; }
 setup() { fresh; }
-teardown() { ears_off; }
+teardown() { rlock_teardown; }
 
 @test "acquire_fast: a free lock is taken, as SET NX PX would" {
   is "$(acquire_fast "$A" 10000)" 0

@@ -6,7 +6,7 @@ load ../lib/script
 setup_file() { redis_start && scripts_get; }
 teardown_file() { redis_stop; }
 setup() { fresh; W=$(token 9); }
-teardown() { ears_off; }
+teardown() { rlock_teardown; }
 
 cooling() { echo "rlock:1:cooling${1:40}"; }
 

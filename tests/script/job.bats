@@ -9,7 +9,7 @@ setup() { fresh; }
 teardown() {
   r config set maxmemory 0 >/dev/null
   r replicaof no one >/dev/null
-  ears_off
+  rlock_teardown
 }
 
 HOUR=3600000

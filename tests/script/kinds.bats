@@ -6,9 +6,7 @@ load ../lib/script
 setup_file() { redis_start && scripts_get; }
 teardown_file() { redis_stop; }
 setup() { fresh; W=$(token 9); }
-teardown() { ears_off; }
-
-reply() { cut -d ' ' -f "$1" <<<"$2"; }
+teardown() { rlock_teardown; }
 
 shared() { KIND=s0 "$@"; }
 two() { KIND=j2 "$@"; }
@@ -88,7 +86,10 @@ over() { r zadd "$L" 1 "$1" >/dev/null; }
 @test "readers that follow one another are let in together, up to the next writer" {
   local t
   ask "$W"
-  for t in "$A" "$B"; do hear "$t" && shared join "$t"; done
+  for t in "$A" "$B"; do
+    hear "$t"
+    shared join "$t"
+  done
   X=$(token 8) Y=$(token 7)
   hear "$X"
   join "$X"
@@ -365,10 +366,17 @@ _granted() { heard "$1" | grep -q grant; }
   local t n=0
   for KIND in s0 j2; do
     again $((n += 1))
-    for t in "$A" "$B" "$C"; do hear "$t" && join "$t" && ttls; done
-    renew "$A" && ttls
-    release "$A" && ttls
-    release "$B" && ttls
+    for t in "$A" "$B" "$C"; do
+      hear "$t"
+      join "$t"
+      ttls
+    done
+    renew "$A"
+    ttls
+    release "$A"
+    ttls
+    release "$B"
+    ttls
   done
 }
 
@@ -474,8 +482,7 @@ crowd() {
     token_to member $((1000 + i))
     channels+=("rlock:${member:8:32}")
   done
-  r subscribe "${channels[@]}" >"$REDIS_DIR/crowd" 2>&1 </dev/null 3>&- &
-  EARS+=($!)
+  bg "$REDIS_CLI" -s "$REDIS_SOCK" subscribe "${channels[@]}" >"$REDIS_DIR/crowd" 2>&1
   wait_until 10 _hears_all "${channels[-1]}"
 }
 

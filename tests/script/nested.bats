@@ -6,12 +6,16 @@ load ../lib/script
 setup_file() { redis_start && scripts_get; }
 teardown_file() { redis_stop; }
 setup() { fresh; W=$(token 9); }
-teardown() { ears_off; }
+teardown() { rlock_teardown; }
 
 # inner TOKEN [TTL]: enter below A.
 inner() { ABOVE=${ABOVE-$A} ask "$@"; }
 
-not_granted() { ! heard "$1" | grep grant; }
+not_granted() {
+  local messages
+  messages=$(heard "$1")
+  not like "$messages" '*grant*'
+}
 
 holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
 

@@ -6,11 +6,9 @@ load ../lib/script
 setup_file() { redis_start && scripts_get; }
 teardown_file() { redis_stop; }
 setup() { fresh; }
-teardown() { ears_off; }
+teardown() { rlock_teardown; }
 
 # reply N TEXT: element N of a reply, from 1.
-reply() { cut -d ' ' -f "$1" <<<"$2"; }
-
 @test "acquire: a free lock is taken, and nothing else is left" {
   is "$(ask "$A")" '0 0 -1 '
   is "$(r get "$L")" "$A"
@@ -390,8 +388,7 @@ reply() { cut -d ' ' -f "$1" <<<"$2"; }
 }
 
 @test "release: who listens to all channels does not make the dead live" {
-  r psubscribe '*' >"$REDIS_DIR/all" 2>&1 </dev/null 3>&- &
-  EARS+=($!)
+  bg "$REDIS_CLI" -s "$REDIS_SOCK" psubscribe '*' >"$REDIS_DIR/all" 2>&1
   wait_until 5 grep -q psubscribe "$REDIS_DIR/all"
   acquire_fast "$A"
   join "$B"

@@ -20,7 +20,7 @@ teardown_file() {
 setup() { on_primary && fresh; }
 
 teardown() {
-  ears_off
+  rlock_teardown
   on_primary
   r config set maxmemory 0
   r config set save ''
@@ -34,8 +34,9 @@ _linked() {
   "$REDIS_CLI" -s "$REPLICA_SOCK" info replication | grep -q master_link_status:up
 }
 
-# Until the replica has all that the primary has.
-synced() { is "$(r wait 1 5000)" 1; }
+# Until the replica has all that the primary has.  WAIT waits for the writes of its own
+# connection, so a write comes first.
+synced() { is "$(printf 'incr synced\nwait 1 5000\n' | r | tail -1)" 1; }
 
 readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   local name tok got ticket KIND

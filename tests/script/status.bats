@@ -6,10 +6,10 @@ load ../lib/script
 setup_file() { redis_start && scripts_get; }
 teardown_file() { redis_stop; }
 setup() { fresh; W=$(token 9); }
-teardown() { ears_off; }
+teardown() { rlock_teardown; }
 
 # The parts of an answer on one line each; a list is in brackets.
-status() {
+ask_status() {
   local text
   IFS= read -r -d '' text <"$SCRIPTS/status" || true
   r --json eval "$text" 10 "$L" "$Q" "$H" "$D" "$F" "$N" "$J" "$R" outage "rlock:period:{$L}" \
@@ -32,14 +32,14 @@ brk() { s break; }
 nothing_left() { is "$(r exists "$L" "$Q" "$H")" 0; }
 
 @test "status: nothing there" {
-  status
+  ask_status
   is "$(for i in {0..8} 10 11; do part "$i"; done | line)" ' none -2  0   -2   '
   between $(($(now_ms) - 5000)) "$(part 9)" "$(now_ms)"
 }
 
 @test "status: an exclusive one" {
   acquire_fast "$A" 60000
-  status
+  ask_status
   is "$(part 0) $(part 1)" 'x0 string'
   between 50000 "$(part 2)" 60000
   like "$(part 3)" "$A [56]???? -1"
@@ -49,7 +49,7 @@ nothing_left() { is "$(r exists "$L" "$Q" "$H")" 0; }
   KIND=s0 ask "$A" 60000
   KIND=s0 ask "$B" 30000
   r zadd "$L" 1 "s0:$C" >/dev/null
-  status
+  ask_status
   is "$(part 0) $(part 1)" 's0 zset'
   between 50000 "$(part 2)" 60000
   like "$(part 3)" "$B [23]???? -1 $A [56]???? -1"
@@ -61,33 +61,33 @@ nothing_left() { is "$(r exists "$L" "$Q" "$H")" 0; }
   ask "$B" 30000
   ask "$C" 60000
   release "$A"
-  status
+  ask_status
   is "$(part 0)" j3
   like "$(part 3)" "$B [23]???? 1 $C [56]???? 2"
   release "$B"
   release "$C"
-  is "$(status | head -2 | line)" ' none'
+  is "$(ask_status | head -2 | line)" ' none'
 }
 
 @test "status: all are over, and the key is still there" {
   r zadd "$L" 1 "s0:$A" >/dev/null
-  status
+  ask_status
   is "$(part 0)|$(part 1)|$(part 3)" '|zset|'
 }
 
 @test "status: nested runs, without the mark" {
   ask "$A" 60000
   ABOVE=$A ask "$B" 30000
-  status
+  ask_status
   is "$(part 0)" x0
   like "$(part 3)" "$B [23]???? -1 $A [56]???? -1"
   # Their set is gone, or somebody's: the lock's own value tells.
   r del "$H" >/dev/null
-  status
+  ask_status
   like "$(part 3)" "$B * -1"
   not_nested
   r rpush "$H" x >/dev/null
-  status
+  ask_status
   like "$(part 3)" "$B * -1"
   not_nested
 }
@@ -102,13 +102,13 @@ not_nested() {
 @test "status: cooling down, of each kind" {
   ask "$A"
   COOL=60000 release "$A"
-  status
+  ask_status
   like "$(part 0) $(part 3)" "x0 rlock:1:cooling${A:40} * -1"
   again 1
   export KIND=j2
   ask "$A"
   COOL=60000 release "$A"
-  status
+  ask_status
   like "$(part 0) $(part 3)" "j2 rlock:1:cooling${A:40} * 0"
 }
 
@@ -118,7 +118,7 @@ not_nested() {
   KIND=s0 join "$C" 10000 >/dev/null
   r zadd "$Q" 1 "$(entry "$B" 20000)" >/dev/null
   r zadd "$Q" 9e15 'no entry' >/dev/null
-  status
+  ask_status
   is "$(part 4)" 3
   is "$(part 5)" "x0 20000 $B 0 s0 10000 $C 1"
 }
@@ -127,7 +127,7 @@ not_nested() {
   acquire_fast "$A" 60000
   r eval 'for i = 1, 1500 do redis.call("ZADD", KEYS[1], i,
     string.format("x0:1:0:rlock:1:%032x:h:u:1:0:", i)) end' 1 "$Q" >/dev/null
-  status
+  ask_status
   is "$(part 4)" 1500
   is "$(part 5 | wc -w)" 4000
 }
@@ -135,7 +135,7 @@ not_nested() {
 @test "status: the marker and the fence" {
   FENCE=1 ask "$A" >/dev/null
   DONE=60000 RAN=1234 release "$A" >/dev/null
-  status
+  ask_status
   is "$(part 0)" ''
   is "$(part 6)" "$(r get "$D")"
   between 50000 "$(part 7)" 60000
@@ -144,33 +144,33 @@ not_nested() {
 
 @test "status: what is no lock, by its type" {
   r set "$L" 'somebody else' >/dev/null
-  status
+  ask_status
   is "$(part 0) $(part 1) $(part 2) $(part 3)" \
     'x0 string -1 somebody else -1 -1'
   r del "$L" >/dev/null
   r zadd "$L" 99999999999999 player >/dev/null
-  is "$(status | head -4 | line)" 'odd zset -1 []'
+  is "$(ask_status | head -4 | line)" 'odd zset -1 []'
   r del "$L" >/dev/null
   r hset "$L" a b >/dev/null
-  is "$(status | head -4 | line)" 'odd hash -1 []'
+  is "$(ask_status | head -4 | line)" 'odd hash -1 []'
   r del "$L" >/dev/null
   r xadd "$L" '*' a b >/dev/null
-  is "$(status | head -4 | line)" 'odd stream -1 []'
+  is "$(ask_status | head -4 | line)" 'odd stream -1 []'
 }
 
 @test "status: a member that others added, a long value, side keys of other types" {
   KIND=s0 ask "$A" 60000
   r zadd "$L" 99999999999998 'zzz player' >/dev/null
-  status
+  ask_status
   like "$(part 3)" "$A [56]???? -1 zzz player * -1"
   r del "$L" >/dev/null
   r eval 'redis.call("SET", KEYS[1], string.rep("v", 100000))' 1 "$L" >/dev/null
-  status
+  ask_status
   is "$(part 3 | cut -d ' ' -f 1 | tr -d '\n' | wc -c)" 640
   r rpush "$Q" x >/dev/null
   r rpush "$D" x >/dev/null
   r rpush "$F" x >/dev/null
-  status
+  ask_status
   is "$(part 4)|$(part 5)|$(part 6)|$(part 8)" '0|||'
 }
 
@@ -180,7 +180,7 @@ not_nested() {
   ABOVE=$A ask "$B" 30000
   join "$C" >/dev/null
   before=$(r info persistence | grep ^rdb_changes)
-  status
+  ask_status
   after=$(r info persistence | grep ^rdb_changes)
   is "$after" "$before"
 }

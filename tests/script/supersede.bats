@@ -6,7 +6,7 @@ load ../lib/script
 setup_file() { redis_start && scripts_get; }
 teardown_file() { redis_stop; }
 setup() { fresh; }
-teardown() { ears_off; }
+teardown() { rlock_teardown; }
 
 # ticket TEXT: the ticket in a reply, which is the last element.
 ticket() { echo "${1##* }"; }
