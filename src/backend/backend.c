@@ -18,20 +18,34 @@ backend_set_handlers(struct backend *b, const struct backend_handlers *handlers,
 }
 
 void
-backend_ask(struct backend *b, struct lock *lock, enum lock_op op,
-    int64_t limit_ms, bool covers_connect)
+backend_ask(struct backend *b, const struct question *q, int64_t limit_ms,
+    bool covers_connect)
 {
 	if (b->type->ask_one != NULL)
-		b->type->ask_one(b, lock, op, limit_ms, covers_connect);
+		b->type->ask_one(b, q, limit_ms, covers_connect);
 	else
-		b->type->ask(b, lock, 1, op, limit_ms);
+		b->type->ask(b, q, 1, limit_ms);
 }
 
 void
-backend_ask_about_locks(struct backend *b, struct lock *locks, size_t count,
-    enum lock_op op, int64_t limit_ms)
+backend_ask_about_locks(struct backend *b, const struct question *q,
+    size_t count, int64_t limit_ms)
 {
-	b->type->ask(b, locks, count, op, limit_ms);
+	b->type->ask(b, q, count, limit_ms);
+}
+
+void
+backend_command(struct backend *b, struct lock *lock, const char *const *words,
+    int64_t limit_ms, bool covers_connect)
+{
+	b->type->command(b, lock, words, limit_ms, covers_connect);
+}
+
+int
+backend_list(struct backend *b, const char *pattern, struct buf *names,
+    struct fault *fault)
+{
+	return b->type->list(b, pattern, names, fault);
 }
 
 void
@@ -50,19 +64,22 @@ backend_disconnect(struct backend *b)
 }
 
 void
-backend_revoke(struct backend *b, const struct lock *lock)
+backend_revoke(struct backend *b, struct lock *lock)
 {
-	if (b->type->revoke != NULL && !lock->borrowed)
+	if (b->type->revoke != NULL && !lock->spec.borrowed)
 		b->type->revoke(b, lock);
 }
 
 void
-backend_abandon(struct backend *b, const struct lock *lock)
+backend_abandon(struct backend *b, struct lock *lock,
+    const struct release_args *args)
 {
-	if (lock->borrowed)
+	const struct question release = { LOCK_RELEASE, lock, .release = args };
+
+	if (lock->spec.borrowed)
 		backend_disconnect(b);
 	else if (b->type->abandon != NULL)
-		b->type->abandon(b, lock);
+		b->type->abandon(b, &release);
 	else
 		backend_cancel(b);
 }

@@ -15,9 +15,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "util/buf.h"
 #include "util/fault.h"
 #include "protocol/answer.h"
-#include "protocol/request.h"
+#include "protocol/question.h"
 
 /* backend_ask_about_locks takes up to this many locks. */
 #define BACKEND_BATCH_MAX 32
@@ -37,6 +38,9 @@ enum failure {
 struct backend_handlers {
 	/* This may happen even after FAILURE_TIMEOUT. */
 	void	(*answer)(void *arg, const struct answer *answer);
+	/* The reply to backend_command, which may be an error, and the host that has sent it.  To
+	 * keep the reply, copy the pointer, and set *reply to NULL.  May be NULL. */
+	void	(*reply)(void *arg, struct reply **reply, const char *host);
 	/* A notification for a waiter; an empty one means that the lock may be
 	 * free.  May be NULL. */
 	void	(*message)(void *arg, const char *text, size_t len);
@@ -74,16 +78,20 @@ struct backend_type {
 	 * released.  So that release needs a token that no later try uses. */
 	bool	 grants_in_parts;
 
-	void	(*ask)(struct backend *b, struct lock *locks, size_t count,
-		    enum lock_op op, int64_t limit_ms);
+	void	(*ask)(struct backend *b, const struct question *q, size_t count,
+		    int64_t limit_ms);
 	void	(*cancel)(struct backend *b);
 	void	(*destroy)(struct backend *b);
 
-	void	(*ask_one)(struct backend *b, struct lock *lock,
-		    enum lock_op op, int64_t limit_ms, bool covers_connect);
+	void	(*ask_one)(struct backend *b, const struct question *q,
+		    int64_t limit_ms, bool covers_connect);
+	void	(*command)(struct backend *b, struct lock *lock, const char *const *words,
+		    int64_t limit_ms, bool covers_connect);
+	int	(*list)(struct backend *b, const char *pattern, struct buf *names,
+		    struct fault *fault);
 	void	(*disconnect)(struct backend *b);
-	void	(*revoke)(struct backend *b, const struct lock *lock);
-	void	(*abandon)(struct backend *b, const struct lock *lock);
+	void	(*revoke)(struct backend *b, struct lock *lock);
+	void	(*abandon)(struct backend *b, const struct question *release);
 	void	(*describe)(const struct backend *b, struct contact *contact);
 	int	(*lock_file)(const struct backend *b, size_t n);
 	const struct fault *(*next_refusal)(struct backend *b);
@@ -105,20 +113,31 @@ void backend_set_handlers(struct backend *b,
     const struct backend_handlers *handlers, void *arg);
 
 /*
- * Do op with this lock.  The loop then calls `answer` or `failed`, unless the
+ * Ask the question, which is copied.  The loop then calls `answer` or `failed`, unless the
  * next question is asked before that.  A late answer to an older question with
  * the same op counts as the answer to this one.
  *
  * The answer has to come within limit_ms.  Connecting and the login have
  * --connect-timeout on top of that, unless covers_connect is set.
  */
-void backend_ask(struct backend *b, struct lock *lock, enum lock_op op,
+void backend_ask(struct backend *b, const struct question *q, int64_t limit_ms,
+    bool covers_connect);
+
+/* Ask about the `count` locks from q->lock on at once; a majority takes only one.  `answer` is
+ * called for each, in their order, within limit_ms after the one before. */
+void backend_ask_about_locks(struct backend *b, const struct question *q,
+    size_t count, int64_t limit_ms);
+
+/* Send any Redis command to the server that has this lock.  It takes the place of a question, but
+ * the loop calls `reply` instead of `answer`.  `words` ends in NULL.  Only the backend of one
+ * server can do this. */
+void backend_command(struct backend *b, struct lock *lock, const char *const *words,
     int64_t limit_ms, bool covers_connect);
 
-/* Ask about several locks at once; a majority takes only one.  `answer` is
- * called for each, in their order, within limit_ms after the one before. */
-void backend_ask_about_locks(struct backend *b, struct lock *locks,
-    size_t count, enum lock_op op, int64_t limit_ms);
+/* Append the names of the locks that match the pattern, each with a NUL.  Returns 0, or -1 and a
+ * fault.  A server has no such operation, since it needs many commands to search its keys. */
+int backend_list(struct backend *b, const char *pattern, struct buf *names,
+    struct fault *fault);
 
 /* Call no handler for the current question.  It may still be carried out. */
 void backend_cancel(struct backend *b);
@@ -129,11 +148,12 @@ void backend_disconnect(struct backend *b);
 
 /* If a request for the lock has no answer yet, make sure that a late grant is
  * released, even if this process exits at once.  Call this before a release. */
-void backend_revoke(struct backend *b, const struct lock *lock);
+void backend_revoke(struct backend *b, struct lock *lock);
 
 /* Release the lock and disconnect, without waiting for an answer.  Neither this
- * function nor backend_revoke releases a borrowed lock. */
-void backend_abandon(struct backend *b, const struct lock *lock);
+ * function nor backend_revoke releases a borrowed lock.  args may be NULL. */
+void backend_abandon(struct backend *b, struct lock *lock,
+    const struct release_args *args);
 
 struct contact backend_contact(const struct backend *b);
 

@@ -34,7 +34,8 @@ print_tokens(const struct acquire *a)
 	int i, status;
 
 	for (i = 0; (lock = locks_nth_in_name_order(a->locks, i)) != NULL; i++)
-		buf_printf(&tokens, "%s%s", i > 0 ? " " : "", lock->token);
+		buf_printf(&tokens, "%s%s", i > 0 ? " " : "",
+		    lock->grant.token);
 	if (buf_to_string(&tokens) == NULL)
 		status = fault_set_no_memory(&a->outcome->fault);
 	else

@@ -154,6 +154,8 @@ int
 cmd_break(const struct config *cfg, struct outcome *o)
 {
 	struct breaking b = { .count = 0 };
+	const struct question question = { .op = LOCK_BREAK,
+		.lock = &b.query.client.lock };
 	struct fault last_error = { .code = FAULT_NONE };
 	int i, status, answered = 0;
 
@@ -161,8 +163,8 @@ cmd_break(const struct config *cfg, struct outcome *o)
 		b.server = i;
 		if ((status = query_open(&b.query, cfg,
 			 config_get_server(cfg, i), o)) == 0)
-			status = query_ask(&b.query, LOCK_BREAK,
-			    break_on_answer, &b);
+			status =
+			    query_ask(&b.query, &question, break_on_answer, &b);
 		query_close(&b.query);
 		if (status == 0) {
 			answered++;

@@ -14,18 +14,13 @@
 static int
 delete_job_keys(struct query *q)
 {
-	const struct keys *keys = &q->client.lock.keys;
-	/* A proxy with several servers sends a script to that of its first key. */
-	const char *const words[] = { "EVAL",
-		"return redis.call('DEL', KEYS[2], KEYS[3], KEYS[4], KEYS[5])",
-		"5", keys->lock, keys->job, keys->runs, keys->done,
-		keys->period, NULL };
-	const struct reply *deleted = query_ask_redis_command(q, words);
+	const struct question question = { .op = LOCK_FORGET,
+		.lock = &q->client.lock };
 
-	if (deleted == NULL)
+	if (query_ask(q, &question, NULL, NULL) == -1)
 		return -1;
 	q->outcome->kind = OUTCOME_RAN;
-	if (reply_int(deleted, 0) == 0) {
+	if (q->answer.verdict == VERDICT_FREE) {
 		q->outcome->status = FOUND_NOTHING;
 		log_say(&q->cfg->log, LOG_LEVEL_NORMAL,
 		    "the server remembers nothing about this job");

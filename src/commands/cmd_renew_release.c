@@ -16,8 +16,10 @@
 static int
 renew_or_release(struct query *q, struct outcome *o)
 {
-	enum lock_op op =
-	    q->cfg->verb == VERB_RENEW ? LOCK_RENEW : LOCK_RELEASE;
+	const struct question question = {
+		.op = q->cfg->verb == VERB_RENEW ? LOCK_RENEW : LOCK_RELEASE,
+		.lock = &q->client.lock
+	};
 	const struct answer *answer = &q->answer;
 	bool released =
 	    false; /* the lock is released, whatever later answers say */
@@ -25,7 +27,7 @@ renew_or_release(struct query *q, struct outcome *o)
 	/* A release also grants the lock to waiters, and one request handles only a part of a
 	 * long queue.  So repeat it as long as the server asks for that. */
 	do {
-		if (query_ask(q, op, NULL, NULL) == -1)
+		if (query_ask(q, &question, NULL, NULL) == -1)
 			return -1;
 		released = released || answer->released;
 	} while (answer->verdict == VERDICT_ASK_AGAIN);
@@ -54,12 +56,13 @@ renew_or_release_key(const struct config *cfg, const char *key,
 	int status = query_open_for_key(&q, cfg, NULL, key, o);
 
 	if (status == 0) {
-		token_choose(cfg->token, lock->keys.lock, lock->token);
+		token_choose(cfg->token, lock->spec.keys.lock,
+		    lock->grant.token);
 		/* The token does not tell which slot of -j its holder has, or whether nested runs
 		 * share the lock.  So let the server search for the slot, and assume nested runs:
 		 * the script for them also works if there are none. */
 		lock_mark_held_slot_unknown(lock);
-		lock->has_nested_runs = true;
+		lock->grant.has_nested_runs = true;
 		status = renew_or_release(&q, o);
 	}
 	query_close(&q);

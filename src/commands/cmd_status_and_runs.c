@@ -60,12 +60,12 @@ int
 cmd_status_and_runs(const struct config *cfg, struct outcome *o)
 {
 	struct query q;
+	const struct question question = { LOCK_STATUS, &q.client.lock,
+		.runs = cfg->verb == VERB_RUNS ? CONFIG_HISTORY_MAX : 1 };
 	int status = query_open(&q, cfg, NULL, o);
 
-	if (cfg->verb == VERB_RUNS)
-		q.client.lock.job.history = CONFIG_HISTORY_MAX;
 	if (status == 0)
-		status = query_ask(&q, LOCK_STATUS,
+		status = query_ask(&q, &question,
 		    cfg->verb == VERB_RUNS ? print_runs : print_status, &q);
 	if (status == 0)
 		o->kind = OUTCOME_RAN;

@@ -94,21 +94,31 @@ drop_ended_holders(void *arg, const struct answer *answer)
 }
 
 static int
+ask_for_status(struct stopping *s, query_fn fn)
+{
+	const struct question question = { .op = LOCK_STATUS,
+		.lock = &s->query.client.lock };
+
+	return query_ask(&s->query, &question, fn, s);
+}
+
+static int
 ask_on_server(struct stopping *s, int server, bool nudges)
 {
 	const struct lock_status_holder *h,
 	    *first = s->asked.holders, *end = first + s->asked.holder_count;
 	struct query q;
-	struct lock *lock = &q.client.lock;
+	struct stop_args args = { .who = s->who };
+	const struct question question = { LOCK_STOP, &q.client.lock,
+		.stop = &args };
 	char *clients = NULL;
 	int status = query_open(&q, s->cfg, config_get_server(s->cfg, server),
 	    s->outcome);
 
-	lock->stopper = s->who;
 	for (h = first; status == 0 && h < end; h++) {
-		memcpy(lock->token, h->token, sizeof(lock->token));
-		lock->ttl_ms = MAX(h->left_ms, 0) + REQUEST_EXTRA_MS;
-		status = query_ask(&q, LOCK_STOP, NULL, NULL);
+		args.holder = h->token;
+		args.keep_ms = MAX(h->left_ms, 0) + REQUEST_EXTRA_MS;
+		status = query_ask(&q, &question, NULL, NULL);
 	}
 	for (h = first; status == 0 && nudges && h < end; h++)
 		say_about(s, LOG_LEVEL_VERBOSE, h->token,
@@ -146,7 +156,7 @@ wait_for_holders(struct stopping *s, int64_t deadline)
 {
 	int64_t pause_ms = 10, repeat_at = system_now_plus(REPEAT_MS);
 
-	while (query_ask(&s->query, LOCK_STATUS, drop_ended_holders, s) == 0) {
+	while (ask_for_status(s, drop_ended_holders) == 0) {
 		if (s->asked.holder_count == 0 || system_now() >= deadline)
 			return 0;
 		if (system_now() >= repeat_at) {
@@ -171,7 +181,7 @@ stop_holders(struct stopping *s)
 	    system_now_plus(s->cfg->wait_ms);
 	size_t i;
 
-	if (query_ask(&s->query, LOCK_STATUS, note_holders, s) == -1)
+	if (ask_for_status(s, note_holders) == -1)
 		return -1;
 	if (s->asked.holder_count == 0 && !s->has_others) {
 		o->status = NOBODY_HELD_IT;

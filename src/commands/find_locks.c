@@ -83,21 +83,6 @@ add_lock_of_scanned_key(struct list *l, const char *name)
 }
 
 static int
-collect_scanned_names(void *arg, const struct answer *answer)
-{
-	struct list *l = arg;
-	const char *name = answer->names.data;
-	const char *end = name + answer->names.len;
-
-	memcpy(l->query->client.lock.cursor, answer->cursor,
-	    sizeof(answer->cursor));
-	for (; name < end; name += strlen(name) + 1)
-		if (add_lock_of_scanned_key(l, name) == -1)
-			return fault_set_no_memory(l->fault);
-	return 0;
-}
-
-static int
 compare_server_and_name(const void *a, const void *b)
 {
 	const struct name *one = a, *other = b;
@@ -152,22 +137,64 @@ make_scan_pattern(const struct config *cfg, struct buf *out)
 	return buf_to_string(out);
 }
 
+/* Each reply to SCAN is {cursor, {name, ...}}.  The last one has the cursor 0. */
+static int
+scan_server(struct list *l, const char *pattern)
+{
+	char cursor[24] = "0";
+	const char *const words[] = { "SCAN", cursor, "MATCH", pattern, "COUNT",
+		"1000", NULL };
+	const struct reply *reply, *names;
+	const char *name;
+	size_t i, len;
+
+	do {
+		if ((reply = query_ask_redis_command(l->query, words)) == NULL)
+			return -1;
+		reply_copy_text(reply_at(reply, 0), cursor, sizeof(cursor));
+		names = reply_at(reply, 1);
+		if (cursor[0] == '\0' || !reply_is_array(names))
+			return fault_set(l->fault, FAULT_UNFIT, 0,
+			    "unexpected answer to SCAN from the server");
+		for (i = 0; i < reply_count(names); i++) {
+			name = reply_text(reply_at(names, i), &len);
+			/* A name with a NUL cannot belong to a lock. */
+			if (name != NULL && strlen(name) == len &&
+			    add_lock_of_scanned_key(l, name) == -1)
+				return fault_set_no_memory(l->fault);
+		}
+	} while (strcmp(cursor, "0") != 0);
+	return 0;
+}
+
+static int
+list_backend(struct list *l, const char *pattern)
+{
+	struct buf names = { 0 };
+	int status =
+	    backend_list(l->query->client.backend, pattern, &names, l->fault);
+	size_t at;
+
+	for (at = 0; status == 0 && at < names.len;
+	     at += strlen(names.data + at) + 1)
+		if (add_lock_of_scanned_key(l, names.data + at) == -1)
+			status = fault_set_no_memory(l->fault);
+	buf_free(&names);
+	return status;
+}
+
 static int
 scan_for_names(struct list *l)
 {
-	struct lock *lock = &l->query->client.lock;
 	struct buf pattern = { 0 };
 	int status;
 
-	lock->pattern = make_scan_pattern(l->cfg, &pattern);
-	strcpy(lock->cursor, "0");
-	if (lock->pattern == NULL)
+	if (make_scan_pattern(l->cfg, &pattern) == NULL)
 		status = fault_set_no_memory(l->fault);
+	else if (l->query->client.backend->type->list != NULL)
+		status = list_backend(l, pattern.data);
 	else
-		do
-			status = query_ask(l->query, LOCK_SCAN,
-			    collect_scanned_names, l);
-		while (status == 0 && strcmp(lock->cursor, "0") != 0);
+		status = scan_server(l, pattern.data);
 	buf_free(&pattern);
 	return status;
 }
@@ -187,6 +214,8 @@ report_next_lock(void *arg, const struct answer *answer)
 static int
 query_next_status_batch(struct list *l)
 {
+	const struct question question = { .op = LOCK_STATUS,
+		.lock = l->batch };
 	size_t i, n = 0;
 	int status = 0;
 
@@ -195,15 +224,15 @@ query_next_status_batch(struct list *l)
 		n++;
 	memset(l->batch, 0, sizeof(l->batch));
 	for (i = 0; status == 0 && i < n; i++)
-		status = keys_init(&l->batch[i].keys, l->cfg->prefix,
+		status = keys_init(&l->batch[i].spec.keys, l->cfg->prefix,
 		    l->names[l->at + i].text);
 	if (status == -1)
 		fault_set_no_memory(l->fault);
 	else
-		status = query_ask_about_locks(l->query, l->batch, n,
-		    LOCK_STATUS, report_next_lock, l);
+		status = query_ask_about_locks(l->query, &question, n,
+		    report_next_lock, l);
 	for (i = 0; i < n; i++)
-		keys_destroy(&l->batch[i].keys);
+		keys_destroy(&l->batch[i].spec.keys);
 	return status;
 }
 
@@ -225,7 +254,7 @@ find_primaries_of_cluster(struct list *l)
 	for (i = 0; i < reply_count(slots); i++) {
 		if (discovery_read_cluster_server(reply_at(reply_at(slots, i),
 						      2),
-			l->query->answer.host, found.host, &found.port) == -1)
+			l->query->host, found.host, &found.port) == -1)
 			return fault_set(l->fault, FAULT_UNFIT, 0,
 			    "cannot list the servers of the cluster: the address of a primary is unknown");
 		for (k = 0; k < l->server_count; k++)

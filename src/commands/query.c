@@ -19,12 +19,16 @@ end_request(struct query *q, bool failed)
 }
 
 static void
-ask_about_unanswered_locks(void *arg)
+send_request(void *arg)
 {
 	struct query *q = arg;
 
-	backend_ask_about_locks(q->client.backend, q->next_lock, q->unanswered,
-	    q->op, q->cfg->command_timeout_ms);
+	if (q->command != NULL)
+		backend_command(q->client.backend, &q->client.lock, q->command,
+		    q->cfg->command_timeout_ms, false);
+	else
+		backend_ask_about_locks(q->client.backend, &q->question,
+		    q->unanswered, q->cfg->command_timeout_ms);
 }
 
 static void
@@ -41,20 +45,42 @@ retry_later_or_give_up(struct query *q)
 		loop_timer_set(q->client.loop, &q->retry_timer, at);
 }
 
-/* The original answer is freed after query_on_answer. */
-static void
-store_answer(struct query *q, const struct answer *answer)
+/* The server has sent an error.  Returns true if that has ended the request, or makes rlock
+ * repeat it, and false if the error counts as an answer. */
+static bool
+handle_error(struct query *q, const struct fault *fault)
 {
-	q->answer = *answer;
-	q->answer.status = (struct lock_status) { .holders = NULL };
-	q->answer.names = (struct buf) { 0 };
-	q->answer.reply = NULL;
-	q->answer.reply_owner = NULL;
-	if (q->op != LOCK_REDIS_COMMAND)
-		return;
+	if (q->accepts_errors || (q->probing && fault->retry == RETRY_NEVER))
+		return false;
+	q->outcome->fault = *fault;
+	if (fault->retry == RETRY_NEVER) {
+		end_request(q, true);
+		return true;
+	}
+	/* The requests for the remaining locks will be sent again, too.  Disconnect, so
+	 * that rlock does not receive two answers for any of them. */
+	if (q->unanswered > 1)
+		backend_disconnect(q->client.backend);
+	retry_later_or_give_up(q);
+	return true;
+}
+
+static void
+query_on_reply(void *arg, struct reply **reply, const char *host)
+{
+	struct query *q = arg;
+	struct fault fault;
+
+	if (reply_error(*reply) != NULL) {
+		(void)server_error_explain(reply_error(*reply), &fault);
+		if (handle_error(q, &fault))
+			return;
+	}
 	resp_free_reply(q->reply);
-	q->reply = *answer->reply_owner;
-	*answer->reply_owner = NULL;
+	q->reply = *reply;
+	*reply = NULL;
+	q->host = host;
+	end_request(q, false);
 }
 
 static void
@@ -62,25 +88,16 @@ query_on_answer(void *arg, const struct answer *answer)
 {
 	struct query *q = arg;
 
-	if (answer->verdict == VERDICT_ERROR && !q->accepts_errors &&
-	    !(q->probing && answer->fault.retry == RETRY_NEVER)) {
-		q->outcome->fault = answer->fault;
-		if (answer->fault.retry == RETRY_NEVER) {
-			end_request(q, true);
-			return;
-		}
-		/* The requests for the remaining locks will be sent again, too.  Disconnect, so
-		 * that rlock does not receive two answers for any of them. */
-		if (q->unanswered > 1)
-			backend_disconnect(q->client.backend);
-		retry_later_or_give_up(q);
+	if (answer->verdict == VERDICT_ERROR && handle_error(q, &answer->fault))
 		return;
-	}
-	store_answer(q, answer);
+	/* The original is freed after this call. */
+	q->answer = *answer;
+	q->answer.status = (struct lock_status) { .holders = NULL };
+	q->answer.reply = NULL;
 	if (q->fn != NULL && q->fn(q->arg, answer) == -1)
 		end_request(q, true);
 	else {
-		q->next_lock++;
+		q->question.lock++;
 		q->failures = 0;
 		q->deadline = system_now_plus(q->cfg->connect_timeout_ms);
 		if (--q->unanswered == 0)
@@ -105,7 +122,7 @@ query_on_failed(void *arg, enum failure why, const struct fault *fault)
 		end_request(q, false);
 	} else if (fault->retry == RETRY_NEVER)
 		end_request(q, true);
-	else if (q->op == LOCK_BREAK &&
+	else if (q->command == NULL && q->question.op == LOCK_BREAK &&
 	    (why == FAILURE_BROKEN || why == FAILURE_TIMEOUT)) {
 		/* The server may have carried out --break, and the lock may have a new holder.  Do
 		 * not try again: that would take the lock from this holder, too. */
@@ -145,7 +162,7 @@ query_open_for_key(struct query *q, const struct config *cfg,
 	*q = (struct query) { .cfg = cfg,
 		.server = server != NULL ? *server : cfg->endpoint,
 		.outcome = outcome };
-	loop_timer_init(&q->retry_timer, ask_about_unanswered_locks, q);
+	loop_timer_init(&q->retry_timer, send_request, q);
 	q->failed =
 	    client_init(&q->client, cfg, &params, &outcome->fault) == -1;
 	return q->failed ? -1 : 0;
@@ -158,46 +175,50 @@ query_close(struct query *q)
 	resp_free_reply(q->reply);
 }
 
-/* Send the request `op` for all these locks at once, wait for the answers, and pass each to fn.
- * If the server is unreachable, try again for up to --connect-timeout. */
-int
-query_ask_about_locks(struct query *q, struct lock *locks, size_t count,
-    enum lock_op op, query_fn fn, void *arg)
+static int
+send_and_wait(struct query *q)
 {
-	static const struct backend_handlers handlers = {
-		.answer = query_on_answer, .failed = query_on_failed
-	};
+	static const struct backend_handlers handlers = { .answer =
+							      query_on_answer,
+		.reply = query_on_reply,
+		.failed = query_on_failed };
 
 	if (q->failed)
 		return -1;
-	q->op = op;
-	q->next_lock = locks;
 	q->failures = 0;
-	q->unanswered = count;
-	q->fn = fn;
-	q->arg = arg;
 	q->deadline = system_now_plus(q->cfg->connect_timeout_ms);
 	loop_set_signal_handler(q->client.loop, query_on_signal, q);
 	backend_set_handlers(q->client.backend, &handlers, q);
-	ask_about_unanswered_locks(q);
+	send_request(q);
 	loop_run(q->client.loop);
 	return q->failed ? -1 : 0;
 }
 
-/* Send the request `op` for the lock that the user has named, and wait for the answer. */
 int
-query_ask(struct query *q, enum lock_op op, query_fn fn, void *arg)
+query_ask_about_locks(struct query *q, const struct question *question,
+    size_t count, query_fn fn, void *arg)
 {
-	return query_ask_about_locks(q, &q->client.lock, 1, op, fn, arg);
+	q->question = *question;
+	q->command = NULL;
+	q->unanswered = count;
+	q->fn = fn;
+	q->arg = arg;
+	return send_and_wait(q);
 }
 
-/* Send a Redis command, such as INFO, and wait.  Returns the reply, or NULL after a failure. */
+int
+query_ask(struct query *q, const struct question *question, query_fn fn,
+    void *arg)
+{
+	return query_ask_about_locks(q, question, 1, fn, arg);
+}
+
 const struct reply *
 query_ask_redis_command(struct query *q, const char *const *words)
 {
-	q->client.lock.words = words;
-	return query_ask(q, LOCK_REDIS_COMMAND, NULL, NULL) == 0 ? q->reply :
-								   NULL;
+	q->command = words;
+	q->unanswered = 1;
+	return send_and_wait(q) == 0 ? q->reply : NULL;
 }
 
 static void

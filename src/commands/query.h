@@ -32,14 +32,15 @@ struct query {
 	/* The caller may set this.  If the server closes the connection instead of replying, as
 	 * some proxies do at a command that they lack, the reply is NULL, but nothing has failed. */
 	bool		 accepts_close;
-	struct answer	 answer;	/* the last answer, without status, names and reply */
+	struct answer	 answer;	/* the last answer, without status and reply */
 	struct reply	*reply;		/* what query_ask_redis_command has last returned */
+	const char	*host;		/* of the server that has sent it */
 
 	/* Only query.c uses the remaining fields, which describe the current request. */
-	enum lock_op	 op;
+	struct question	 question;	/* its lock is the first one without an answer */
+	const char *const *command;	/* takes the place of the question, or NULL */
 	bool		 probing;	/* a refusal counts as an answer, an outage does not */
 	bool		 pausing;
-	struct lock	*next_lock;	/* the first lock without an answer */
 	size_t		 unanswered;	/* how many locks have no answer yet */
 	query_fn	 fn;
 	void		*arg;
@@ -58,14 +59,14 @@ int query_open_for_key(struct query *q, const struct config *cfg,
     const struct endpoint *server, const char *key, struct outcome *outcome);
 void query_close(struct query *q);
 
-/* Send the request `op` for the lock q->client.lock, and wait for the answer.  Store the answer in
+/* Ask the question, usually about q->client.lock, and wait for the answer.  Store the answer in
  * q->answer, and pass it to fn, unless fn is NULL.  Returns 0, or -1 if the request has failed. */
-int query_ask(struct query *q, enum lock_op op, query_fn fn, void *arg);
+int query_ask(struct query *q, const struct question *question, query_fn fn, void *arg);
 
 /* Like query_ask, but for up to BACKEND_BATCH_MAX locks, with all requests sent at once.  fn is
  * called once for each lock, in the order of the array. */
-int query_ask_about_locks(struct query *q, struct lock *locks, size_t count,
-    enum lock_op op, query_fn fn, void *arg);
+int query_ask_about_locks(struct query *q, const struct question *question,
+    size_t count, query_fn fn, void *arg);
 
 /* Send the Redis command in `words`, a list that ends in NULL, and wait for the reply.  Returns the
  * reply, which is valid until the next request, or NULL if the request has failed. */

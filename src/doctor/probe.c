@@ -45,9 +45,9 @@ probe_round_trip(struct query *q, struct facts *f)
 {
 	int64_t before;
 
-	(void)SEND(q, "EXISTS", q->client.lock.keys.lock);
+	(void)SEND(q, "EXISTS", q->client.lock.spec.keys.lock);
 	before = system_now_us();
-	(void)SEND(q, "EXISTS", q->client.lock.keys.lock);
+	(void)SEND(q, "EXISTS", q->client.lock.spec.keys.lock);
 	f->round_trip_us = system_now_us() - before;
 }
 
@@ -60,7 +60,7 @@ probe_clock(struct query *q, struct facts *f)
 	/* A proxy may lack TIME, but rlock needs it only in scripts. */
 	if (!reply_is_array(time))
 		time = SEND(q, "EVAL", "return redis.call('time')", "1",
-		    q->client.lock.keys.lock);
+		    q->client.lock.spec.keys.lock);
 	s = reply_int(reply_at(time, 0), -1);
 	us = reply_int(reply_at(time, 1), -1);
 	f->has_clock = s >= 0 && us >= 0 && s < INT64_MAX / 2000;
@@ -137,7 +137,7 @@ static const struct reply *
 try_permission(struct query *q, const struct permission *permission,
     const char *channel)
 {
-	const struct keys *keys = &q->client.lock.keys;
+	const struct keys *keys = &q->client.lock.spec.keys;
 	const char *words[7], *word;
 	char database[16];
 	int i;

@@ -78,9 +78,9 @@ party_ask(struct party *p, const struct trial *t, enum lock_mode mode,
 		p->why = t->outcome->fault;
 		return p->state = PARTY_FAILED;
 	}
-	c->lock.ttl_ms = TRIAL_TTL_MS;
-	c->lock.is_trial = true;
-	c->lock.kind = (struct lock_kind) { .mode = mode };
+	c->lock.spec.ttl_ms = TRIAL_TTL_MS;
+	c->is_trial = true;
+	c->lock.spec.kind = (struct lock_kind) { .mode = mode };
 	c->log.level = LOG_LEVEL_QUIET;
 	c->log.json = false;
 	p->waiter = waiter_new(c, &handlers, p, &p->why);
@@ -96,6 +96,8 @@ party_ask(struct party *p, const struct trial *t, enum lock_mode mode,
 static bool
 party_end(struct party *p)
 {
+	const struct question release = { .op = LOCK_RELEASE,
+		.lock = &p->query.client.lock };
 	bool ok = true;
 
 	if (p->state == PARTY_WAITS) {
@@ -103,7 +105,7 @@ party_end(struct party *p)
 		loop_run(p->query.client.loop);
 	}
 	if (p->state == PARTY_HOLDS &&
-	    query_ask(&p->query, LOCK_RELEASE, NULL, NULL) == -1) {
+	    query_ask(&p->query, &release, NULL, NULL) == -1) {
 		p->why = p->query.outcome->fault;
 		ok = false;
 	}

@@ -104,7 +104,7 @@ conflict_find_other_kind(const struct lockset *s, const struct lock *lock,
 	lockset_walk_start(&w, s, 0, LOCKFILE_HOLDERS_MAX);
 	while (lockset_next_claimed(&w))
 		if (w.record.state == RECORD_HELD &&
-		    !kind_equals(w.record.kind, lock->kind)) {
+		    !kind_equals(w.record.kind, lock->spec.kind)) {
 			answer_set_refusal(a, lock, REFUSAL_OTHER_KIND,
 			    w.record.kind);
 			return true;
@@ -124,7 +124,7 @@ conflict_set_busy_or_deadlock(const struct lockset *s, const struct lock *lock,
 	    conflict_find_outer_run(s, lock, entry, entry + 1, &w))
 		entry++;
 	if (entry == count) {
-		answer_set_refusal(a, lock, REFUSAL_DEADLOCK, lock->kind);
+		answer_set_refusal(a, lock, REFUSAL_DEADLOCK, lock->spec.kind);
 		return;
 	}
 	conflict_set_busy(s, a);
@@ -165,10 +165,11 @@ conflict_find_in_tmp_fallback(const struct lockset *s, const struct lock *lock,
 	if (!directory_open_tmp_fallback(s->dir, &dir))
 		return false;
 	lockset_init(&older, &dir);
-	if (lockset_open(&older, lock->keys.lock, false, &fault) == 0 &&
+	if (lockset_open(&older, lock->spec.keys.lock, false, &fault) == 0 &&
 	    !conflict_find_outer_run(&older, lock, 0, LOCKFILE_NESTED_END,
 		&w)) {
-		found = (lock->once && conflict_find_once_marker(&older, a)) ||
+		found =
+		    (lock->spec.once && conflict_find_once_marker(&older, a)) ||
 		    conflict_find_min_hold(&older,
 			(struct lock_kind) { .mode = MODE_EXCLUSIVE }, 0,
 			LOCKFILE_NESTED_END, a);

@@ -12,7 +12,7 @@
 #include <stdbool.h>
 
 #include "protocol/answer.h"
-#include "protocol/request.h"
+#include "protocol/question.h"
 #include "local/lockset.h"
 
 /* Whether --once has recorded a success, so that the command is not to run

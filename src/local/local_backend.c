@@ -7,7 +7,6 @@
 #include "local/local_backend.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "util/system.h"
 #include "local/local_lock.h"
@@ -21,10 +20,8 @@ struct local_backend {
 	struct local_lock lock;
 	struct lockfile_watch watch;
 	struct loop_timer answer_timer;
-	/* the current question: do op for these locks */
-	struct lock *locks;
-	size_t count;
-	enum lock_op op;
+	struct question question;
+	size_t count; /* of its locks */
 	/* counts the questions; if it changes during a handler, the handler has asked a new one */
 	uint32_t question_number;
 	int64_t sent_at;
@@ -36,16 +33,19 @@ acquire_renew_or_release(struct local_backend *l, struct lock *lock,
 {
 	bool watched = false;
 
-	if (l->op == LOCK_RENEW) {
+	if (l->question.op == LOCK_RENEW) {
 		local_lock_check_held(&l->lock, lock, a);
 		return;
 	}
-	if (l->op == LOCK_RELEASE || l->op == LOCK_RELEASE_HELD) {
-		local_lock_release(&l->lock, lock, a);
+	if (l->question.op == LOCK_RELEASE ||
+	    l->question.op == LOCK_RELEASE_HELD) {
+		local_lock_release(&l->lock, lock,
+		    &question_release_args(&l->question)->end, a);
 		return;
 	}
 	/* Watch the file before trying to acquire the lock, so that no later release is missed. */
-	if (l->op == LOCK_ACQUIRE_OR_QUEUE || l->op == LOCK_ACQUIRE_QUEUED)
+	if (l->question.op == LOCK_ACQUIRE_OR_QUEUE ||
+	    l->question.op == LOCK_ACQUIRE_QUEUED)
 		watched = local_lock_open(&l->lock, lock, &a->fault) == 0 &&
 		    lockfile_watch_start(&l->watch, &l->lock.set);
 	local_lock_acquire(&l->lock, lock, a);
@@ -56,7 +56,7 @@ acquire_renew_or_release(struct local_backend *l, struct lock *lock,
 	a->watched = watched;
 	if (a->verdict == VERDICT_OK) {
 		lock_clear_held_slot_and_fence(lock);
-		lock->slot = local_lock_get_slot(&l->lock);
+		lock->grant.slot = local_lock_get_slot(&l->lock);
 	}
 }
 
@@ -65,7 +65,7 @@ carry_out_op(struct local_backend *l, struct lock *lock, struct answer *a)
 {
 	int status = 0;
 
-	switch (l->op) {
+	switch (l->question.op) {
 	case LOCK_ACQUIRE_FIRST:
 	case LOCK_ACQUIRE_OR_QUEUE:
 	case LOCK_ACQUIRE_QUEUED:
@@ -77,15 +77,10 @@ carry_out_op(struct local_backend *l, struct lock *lock, struct answer *a)
 		acquire_renew_or_release(l, lock, a);
 		break;
 	case LOCK_STATUS:
-		status = local_status_read(&l->directory, lock->keys.lock,
+		status = local_status_read(&l->directory, lock->spec.keys.lock,
 		    &a->status, &a->fault);
 		break;
-	case LOCK_SCAN:
-		strcpy(a->cursor, "0"); /* as from SCAN: no more names */
-		status = local_status_list(&l->directory, lock->pattern,
-		    &a->names, &a->fault);
-		break;
-	case LOCK_REDIS_COMMAND:
+	case LOCK_FORGET:
 	case LOCK_RETAKE:
 	case LOCK_WAKE:
 	case LOCK_BREAK:
@@ -110,10 +105,11 @@ local_on_timer(void *arg)
 
 	/* If the handler asks a new question, the old one is dropped. */
 	for (i = 0; i < l->count && l->question_number == question; i++) {
-		answer = (struct answer) { .op = l->op, .sent_at = l->sent_at };
-		carry_out_op(l, &l->locks[i], &answer);
+		answer = (struct answer) { .op = l->question.op,
+			.sent_at = l->sent_at };
+		carry_out_op(l, &l->question.lock[i], &answer);
 		l->backend.handlers->answer(l->backend.arg, &answer);
-		answer_free_status_and_names(&answer);
+		answer_destroy(&answer);
 	}
 }
 
@@ -127,18 +123,26 @@ local_on_file_changed(void *arg)
 }
 
 static void
-local_ask(struct backend *b, struct lock *locks, size_t count, enum lock_op op,
+local_ask(struct backend *b, const struct question *q, size_t count,
     int64_t limit_ms)
 {
 	struct local_backend *l = (struct local_backend *)b;
 
 	(void)limit_ms;
-	l->locks = locks;
+	l->question = *q;
 	l->count = count;
-	l->op = op;
 	l->question_number++;
 	l->sent_at = system_now();
 	loop_timer_set(l->loop, &l->answer_timer, l->sent_at);
+}
+
+static int
+local_list(struct backend *b, const char *pattern, struct buf *names,
+    struct fault *fault)
+{
+	const struct local_backend *l = (const struct local_backend *)b;
+
+	return local_status_list(&l->directory, pattern, names, fault);
 }
 
 static void
@@ -151,13 +155,14 @@ local_cancel(struct backend *b)
 }
 
 static void
-local_abandon(struct backend *b, const struct lock *lock)
+local_abandon(struct backend *b, const struct question *release)
 {
 	struct local_backend *l = (struct local_backend *)b;
 	struct answer ignored;
 
 	local_cancel(b);
-	local_lock_release(&l->lock, lock, &ignored);
+	local_lock_release(&l->lock, release->lock,
+	    &question_release_args(release)->end, &ignored);
 }
 
 static int
@@ -189,6 +194,7 @@ local_backend_new(struct loop *loop, const char *path, struct fault *fault)
 		.ask = local_ask,
 		.cancel = local_cancel,
 		.destroy = local_destroy,
+		.list = local_list,
 		.abandon = local_abandon,
 		.lock_file = local_lock_file,
 	};

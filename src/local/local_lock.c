@@ -54,10 +54,11 @@ local_lock_open(struct local_lock *h, const struct lock *lock,
 	/* This run held the lock with another token, and lost it because somebody removed the
 	 * file.  rlock does not call local_lock_release for a lost lock, so clean up here.
 	 * Otherwise this run would still seem to hold the lock. */
-	if (h->held && strcmp(h->token, lock->token) != 0)
+	if (h->held && strcmp(h->token, lock->grant.token) != 0)
 		release_without_notifying(h);
-	return h->held ? 0 :
-			 lockset_open(&h->set, lock->keys.lock, true, fault);
+	return h->held ?
+	    0 :
+	    lockset_open(&h->set, lock->spec.keys.lock, true, fault);
 }
 
 /* Returns the number of the slot that this run holds, or -1 if the lock has no slots.  The kind of
@@ -223,13 +224,13 @@ open_and_acquire(struct local_lock *h, const struct lock *lock,
 		a->final = true;
 		return;
 	}
-	if (lock->once && conflict_find_once_marker(&h->set, a)) {
+	if (lock->spec.once && conflict_find_once_marker(&h->set, a)) {
 		release_without_notifying(h);
 		return;
 	}
 	if (!h->held) {
-		h->kind = lock->kind;
-		snprintf(h->token, sizeof(h->token), "%s", lock->token);
+		h->kind = lock->spec.kind;
+		snprintf(h->token, sizeof(h->token), "%s", lock->grant.token);
 		try_to_acquire(h, lock, a);
 	}
 	if (!h->held)
@@ -237,7 +238,7 @@ open_and_acquire(struct local_lock *h, const struct lock *lock,
 	a->verdict = VERDICT_OK;
 	/* Check again whether the job is already done (--once): the last holder may have succeeded
 	 * and released the lock since the check above. */
-	if (lock->once && conflict_find_once_marker(&h->set, a))
+	if (lock->spec.once && conflict_find_once_marker(&h->set, a))
 		release_without_notifying(h);
 }
 
@@ -265,7 +266,7 @@ local_lock_check_held(struct local_lock *h, const struct lock *lock,
     struct answer *a)
 {
 	a->verdict = VERDICT_FREE;
-	if (h->held && strcmp(h->token, lock->token) == 0 &&
+	if (h->held && strcmp(h->token, lock->grant.token) == 0 &&
 	    lockfile_is_current(&h->set.main))
 		a->verdict = VERDICT_OK;
 }
@@ -273,8 +274,7 @@ local_lock_check_held(struct local_lock *h, const struct lock *lock,
 /* Removes the record of this run.  With --min-hold, replaces it by one that
  * keeps the lock taken for some more time. */
 static void
-remove_or_replace_record(struct local_lock *h,
-    const struct release_options *release)
+remove_or_replace_record(struct local_lock *h, const struct run_end *release)
 {
 	char token[RECORD_TEXT_MAX];
 	struct record r;
@@ -298,7 +298,7 @@ remove_or_replace_record(struct local_lock *h,
 /* Records the success of the command for --once.  Returns -1 and a fault if
  * that fails. */
 static int
-store_once_marker(struct local_lock *h, const struct release_options *release,
+store_once_marker(struct local_lock *h, const struct run_end *release,
     struct fault *fault)
 {
 	char text[RECORD_TEXT_MAX];
@@ -330,14 +330,13 @@ remove_former_files_if_unused(const struct local_lock *h)
 
 void
 local_lock_release(struct local_lock *h, const struct lock *lock,
-    struct answer *a)
+    const struct run_end *end, struct answer *a)
 {
 	local_lock_check_held(h, lock, a);
 	if (a->verdict != VERDICT_OK)
 		return;
-	a->end_not_recorded =
-	    store_once_marker(h, &lock->release, &a->fault) == -1;
-	remove_or_replace_record(h, &lock->release);
+	a->end_not_recorded = store_once_marker(h, end, &a->fault) == -1;
+	remove_or_replace_record(h, end);
 	lockset_release_entry(&h->set, h->entry);
 	h->held = false;
 	remove_former_files_if_unused(h);

@@ -14,7 +14,7 @@
 
 #include "util/fault.h"
 #include "protocol/answer.h"
-#include "protocol/request.h"
+#include "protocol/question.h"
 #include "local/directory.h"
 #include "local/lockset.h"
 
@@ -53,9 +53,9 @@ int local_lock_get_slot(const struct local_lock *h);
 void local_lock_check_held(struct local_lock *h, const struct lock *lock,
     struct answer *a);
 
-/* Releases the lock, and stores the --min-hold and --once times of lock->release in the file.  The
+/* Releases the lock, and stores the --min-hold and --once times of *end in the file.  The
  * answer is VERDICT_OK.  If this run does not hold the lock, this only answers VERDICT_FREE. */
 void local_lock_release(struct local_lock *h, const struct lock *lock,
-    struct answer *a);
+    const struct run_end *end, struct answer *a);
 
 #endif

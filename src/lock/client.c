@@ -62,11 +62,11 @@ drop_options_that_do_not_apply(struct client *c, bool is_further_key)
 	struct lock *lock = &c->lock;
 
 	if (is_further_key)
-		lock->once = lock->fence = false;
+		lock->spec.once = lock->spec.fence = false;
 	if (is_further_key || !c->backend->type->keeps_jobs)
-		lock->job = (struct job_options) { 0 };
+		lock->spec.job = (struct job_options) { 0 };
 	if (!c->backend->type->expires)
-		lock->retake.wanted = false;
+		lock->spec.retakes = false;
 }
 
 int
@@ -97,7 +97,7 @@ client_init(struct client *c, const struct config *cfg,
 		return -1;
 	if ((server != NULL ? server : &cfg->endpoint)->kind ==
 		ENDPOINT_CLUSTER &&
-	    !keys_share_cluster_slot(&c->lock.keys))
+	    !keys_share_cluster_slot(&c->lock.spec.keys))
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "in a cluster, a '}' without a '{' is allowed in KEY only after a complete hash tag, as in '{shop}:a}'");
 	if ((c->backend = new_backend(c, server, fault)) == NULL)

@@ -15,7 +15,7 @@
 #include "util/loop.h"
 #include "options/config.h"
 #include "protocol/lease_times.h"
-#include "protocol/request.h"
+#include "protocol/question.h"
 #include "backend/backend.h"
 
 struct client {
@@ -26,6 +26,11 @@ struct client {
 	bool			 shares_loop;
 	struct lock		 lock;
 	struct backend		*backend;
+	int64_t			 first_asked_at; /* when the run asked for the first of its locks */
+	int64_t			 outage_at;	/* when rlock last failed to reach the server, or 0 */
+	/* These outlast a waiter: a run that starts over still has to hold back. */
+	struct acquire_args	 acquire;
+	bool			 is_trial;	/* of --doctor: no holder runs a command */
 };
 
 /* In what a client differs from the options.  All fields may be zero. */

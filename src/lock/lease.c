@@ -16,7 +16,7 @@
 enum state { STATE_HELD, STATE_LOST, STATE_RELEASING, STATE_OVER };
 
 struct lease {
-	const struct client *client; /* the next four are parts of it */
+	struct client *client; /* the next four are parts of it */
 	struct loop *loop;
 	const struct config *cfg;
 	struct backend *backend;
@@ -41,7 +41,9 @@ struct lease {
 	bool moved;	   /* another server has become the primary */
 	bool retaking;	   /* the lock was free, and LOCK_RETAKE was sent */
 	bool reported_no_id;
+	struct retake_args retake;
 	/* The remaining fields are used only to release the lock. */
+	struct release_args release;
 	enum lock_op op;	/* LOCK_RELEASE_HELD or LOCK_RELEASE */
 	bool maybe_released;	/* an earlier try may have released it */
 	bool was_lost, expired; /* the lock's state when the release began */
@@ -109,9 +111,10 @@ print_failure_unless_lost(const struct lease *l)
 
 	if (l->was_lost || l->expired)
 		return LEASE_WAS_LOST;
-	if (lock->borrowed)
+	if (lock->spec.borrowed)
 		return LEASE_RELEASE_ENDED;
-	if (lock->release.succeeded && (lock->once || lock->job.every_ms > 0))
+	if (l->release.end.succeeded &&
+	    (lock->spec.once || lock->spec.job.every_ms > 0))
 		message_success_not_recorded(&l->client->log, &l->fault);
 	else
 		message_not_released(&l->client->log, &l->fault,
@@ -179,7 +182,9 @@ note_least_time_left(struct lease *l)
 static void
 send_renewal(struct lease *l, enum lock_op op)
 {
-	backend_ask(l->backend, l->lock, op,
+	const struct question question = { op, l->lock, .retake = &l->retake };
+
+	backend_ask(l->backend, &question,
 	    lease_times_renew_timeout_ms(l->cfg->ttl_ms,
 		l->cfg->command_timeout_ms),
 	    true);
@@ -188,30 +193,30 @@ send_renewal(struct lease *l, enum lock_op op)
 static void
 send_retake(struct lease *l)
 {
-	struct retake *retake = &l->lock->retake;
+	struct retake_args *retake = &l->retake;
 	int64_t now = system_now();
 
 	l->retaking = true;
+	retake->window_ms = lease_times_hold_back_ms(l->cfg);
 	retake->in_window = now -
 		MAX(l->confirmed_at,
 		    backend_contact(l->backend).unchanged_at) <=
 	    retake->window_ms;
 	retake->held_ms = now - l->acquired_at;
-	l->lock->asking_ms = now - l->lock->first_asked_at;
+	retake->asking_ms = now - l->client->first_asked_at;
 	send_renewal(l, LOCK_RETAKE);
 }
 
 static void
 report_retake(struct lease *l)
 {
-	const struct retake *retake = &l->lock->retake;
 	int64_t gap_ms = system_now() - l->sent_at;
 
 	if (l->retaking) {
 		l->facts.gap_ms += gap_ms;
 		message_retaken(&l->client->log, gap_ms);
 	}
-	if (retake->wanted && retake->server_id[0] == '\0' &&
+	if (l->lock->spec.retakes && l->lock->grant.server_id[0] == '\0' &&
 	    !l->reported_no_id) {
 		l->reported_no_id = true;
 		message_cannot_retake(&l->client->log);
@@ -267,7 +272,7 @@ handle_renewal_answer(struct lease *l, const struct answer *answer)
 		handle_renewed(l, answer);
 		break;
 	case VERDICT_FREE:
-		if (l->lock->retake.wanted && answer->op == LOCK_RENEW)
+		if (l->lock->spec.retakes && answer->op == LOCK_RENEW)
 			send_retake(l);
 		else
 			handle_lost(l, answer);
@@ -295,32 +300,46 @@ ended_in_lease(const struct lease *l)
 	return !l->was_lost && !l->expired;
 }
 
+/* Does the release store something that must not get lost: for --once, --every or --history? */
+static bool
+release_has_record(const struct lease *l)
+{
+	const struct job_options *job = &l->lock->spec.job;
+	const struct run_end *end = &l->release.end;
+
+	return end->once_ms > 0 ||
+	    (job->every_ms > 0 &&
+		(end->succeeded || end->stopped_by != NULL)) ||
+	    (job->history > 0 && end->outcome != NULL);
+}
+
 /* Put into the release what the server has to know about an outage. */
 static void
 describe_outage(struct lease *l)
 {
-	struct lock *lock = l->lock;
-
-	lock->release.after_outage = lock->outage_at != 0 &&
-	    (l->outage || system_now() - lock->outage_at < AFTERMATH_MS);
+	l->release.after_outage = l->client->outage_at != 0 &&
+	    (l->outage || system_now() - l->client->outage_at < AFTERMATH_MS);
 	/* If an earlier try has released the lock, the next holder may be the
 	 * one that the waiters have to wait for. */
-	lock->release.stopped = l->backend->type->has_queue &&
+	l->release.has_stopped = l->backend->type->has_queue &&
 	    l->disconnected && !l->maybe_released &&
-	    (l->was_lost || !l->expired) && lock_has_one_holder(lock);
-	lock->release.records_anyway = ended_in_lease(l) &&
-	    lock_release_has_record(lock) && (l->outage || l->maybe_released);
+	    (l->was_lost || !l->expired) && lock_has_one_holder(l->lock);
+	l->release.records_anyway = ended_in_lease(l) &&
+	    release_has_record(l) && (l->outage || l->maybe_released);
 }
 
 static void
 send_release(struct lease *l)
 {
+	struct question question = { .lock = l->lock, .release = &l->release };
+
 	describe_outage(l);
-	if (l->lock->release.stopped) /* the lock may be missing */
+	if (l->release.has_stopped) /* the lock may be missing */
 		l->op = LOCK_RELEASE;
-	l->lock->asking_ms = system_now() - l->lock->first_asked_at;
+	l->release.asking_ms = system_now() - l->client->first_asked_at;
 	/* A last renewal shows whether a borrowed lock was lost unnoticed. */
-	backend_ask(l->backend, l->lock, l->lock->borrowed ? LOCK_RENEW : l->op,
+	question.op = l->lock->spec.borrowed ? LOCK_RENEW : l->op;
+	backend_ask(l->backend, &question,
 	    lease_times_release_try_timeout_ms(l->cfg->ttl_ms,
 		l->cfg->command_timeout_ms),
 	    true);
@@ -329,8 +348,8 @@ send_release(struct lease *l)
 static bool
 repeats_release(const struct lease *l)
 {
-	return ended_in_lease(l) && lock_release_has_record(l->lock) &&
-	    !l->lock->release.in_a_hurry;
+	return ended_in_lease(l) && release_has_record(l) &&
+	    !l->release.end.in_a_hurry;
 }
 
 static void
@@ -350,12 +369,12 @@ release_shows_loss(const struct lease *l, enum verdict verdict)
 {
 	const struct lock *lock = l->lock;
 
-	if (l->maybe_released && !lock->borrowed)
+	if (l->maybe_released && !lock->spec.borrowed)
 		return false;
 	/* The server has forgotten the lock as the command ended, and nobody
 	 * has taken it.  The run is recorded, or was allowed to go on. */
 	return !(verdict == VERDICT_FREE && l->outage && ended_in_lease(l) &&
-	    (lock->release.records_anyway || lock->retake.wanted));
+	    (l->release.records_anyway || lock->spec.retakes));
 }
 
 static void
@@ -385,7 +404,7 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 	case VERDICT_FREE:
 		memcpy(l->facts.holder, answer->holder,
 		    sizeof(l->facts.holder));
-		if (answer->end_not_recorded && l->lock->release.records_anyway)
+		if (answer->end_not_recorded && l->release.records_anyway)
 			message_end_not_recorded(&l->client->log,
 			    &answer->fault);
 		finish_release_and_report(l,
@@ -426,7 +445,7 @@ static void
 note_outage(struct lease *l)
 {
 	l->disconnected = l->outage = true;
-	l->lock->outage_at = system_now();
+	l->client->outage_at = system_now();
 }
 
 static void
@@ -552,7 +571,7 @@ lease_start(struct lease *l, int64_t sent_at)
 	l->confirmed_at = l->acquired_at = sent_at;
 	l->facts.margin_ms = lease_left_ms(l);
 	/* The answer to a renewal says which server this is. */
-	if (l->lock->retake.wanted)
+	if (l->lock->spec.retakes)
 		retry_later(l, 0);
 }
 
@@ -593,7 +612,7 @@ release_deadline(const struct lease *l, int64_t now)
 }
 
 void
-lease_release(struct lease *l, const struct release_options *options)
+lease_release(struct lease *l, const struct run_end *options)
 {
 	int64_t now = system_now();
 
@@ -605,12 +624,12 @@ lease_release(struct lease *l, const struct release_options *options)
 	l->was_lost = l->state == STATE_LOST;
 	l->expired = now >= l->facts.times.expires_at;
 	if (options != NULL)
-		l->lock->release = *options;
-	l->lock->release.gap_ms = l->facts.gap_ms;
+		l->release.end = *options;
+	l->release.gap_ms = l->facts.gap_ms;
 	describe_outage(l);
-	if (!ended_in_lease(l) && l->lock->job.history == 0 &&
-	    !l->lock->release.stopped &&
-	    !(l->was_lost && l->lock->retake.wanted)) {
+	if (!ended_in_lease(l) && l->lock->spec.job.history == 0 &&
+	    !l->release.has_stopped &&
+	    !(l->was_lost && l->lock->spec.retakes)) {
 		finish_release_and_report_soon(l, LEASE_WAS_LOST);
 		return;
 	}
@@ -627,7 +646,7 @@ lease_stop_waiting_for_release(struct lease *l)
 	if (l->state != STATE_RELEASING)
 		return;
 	/* Send the release once more, without waiting for the answer. */
-	backend_abandon(l->backend, l->lock);
+	backend_abandon(l->backend, l->lock, &l->release);
 	if (l->fault.code == FAULT_NONE)
 		fault_set(&l->fault, FAULT_UNAVAILABLE, 0,
 		    "%s: no answer in time", l->cfg->display_name);

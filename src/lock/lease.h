@@ -25,7 +25,7 @@
 #include "options/config.h"
 #include "protocol/job.h"
 #include "protocol/lease_times.h"
-#include "protocol/request.h"
+#include "protocol/question.h"
 #include "lock/client.h"
 
 struct lease;
@@ -86,7 +86,7 @@ void lease_resume_timers(struct lease *l);
  * gives up earlier if the lease expires during the wait.  A release that carries a record is
  * repeated until the lease expires.  options may be NULL.
  */
-void lease_release(struct lease *l, const struct release_options *options);
+void lease_release(struct lease *l, const struct run_end *options);
 
 /* Do not wait for the answer to the release any longer, but send the release once more, in case it
  * has not arrived.  The event LEASE_RELEASE_ENDED follows, or LEASE_WAS_LOST if the lock was lost

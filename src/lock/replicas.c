@@ -25,8 +25,9 @@ get_request_limit_ms(const struct replicas *r)
 static void
 send_renewal(struct replicas *r)
 {
-	backend_ask(r->backend, r->lock, LOCK_RENEW, get_request_limit_ms(r),
-	    true);
+	const struct question renewal = { .op = LOCK_RENEW, .lock = r->lock };
+
+	backend_ask(r->backend, &renewal, get_request_limit_ms(r), true);
 }
 
 /* Send WAIT, which lets the server wait for its replicas for at most 3/4 of rlock's time limit for
@@ -38,13 +39,13 @@ send_wait_command(struct replicas *r)
 
 	snprintf(r->count_text, sizeof(r->count_text), "%d", r->cfg->replicas);
 	snprintf(r->ms_text, sizeof(r->ms_text), "%" PRId64, limit_ms * 3 / 4);
-	r->lock->words = r->words;
-	backend_ask(r->backend, r->lock, LOCK_REDIS_COMMAND, limit_ms, true);
+	backend_command(r->backend, r->lock, r->words, limit_ms, true);
 }
 
 static void
-wait_for_replicas_if_renewed(struct replicas *r, const struct answer *answer)
+wait_for_replicas_if_renewed(void *arg, const struct answer *answer)
 {
+	struct replicas *r = arg;
 	struct fault fault = answer->fault;
 
 	switch (answer->verdict) {
@@ -70,31 +71,25 @@ wait_for_replicas_if_renewed(struct replicas *r, const struct answer *answer)
 }
 
 static void
-report_whether_enough_replicas(struct replicas *r, const struct answer *answer)
+report_whether_enough_replicas(void *arg, struct reply **reply,
+    const char *host)
 {
-	int64_t have = reply_int(answer->reply, -1);
-	struct fault fault = answer->fault;
+	struct replicas *r = arg;
+	int64_t have = reply_int(*reply, -1);
+	struct fault fault;
 
+	(void)host;
 	if (have >= r->cfg->replicas) {
 		r->fn(r->arg, NULL);
 		return;
 	}
-	if (answer->verdict != VERDICT_ERROR)
+	if (reply_error(*reply) != NULL)
+		(void)server_error_explain(reply_error(*reply), &fault);
+	else
 		fault_set(&fault, FAULT_UNAVAILABLE, 0,
 		    "only %d of %d replicas confirmed the lock in time; released it (--replicas)",
 		    (int)(have < 0 ? 0 : have), r->cfg->replicas);
 	r->fn(r->arg, &fault);
-}
-
-static void
-replicas_on_answer(void *arg, const struct answer *answer)
-{
-	struct replicas *r = arg;
-
-	if (answer->op == LOCK_RENEW)
-		wait_for_replicas_if_renewed(r, answer);
-	else
-		report_whether_enough_replicas(r, answer);
 }
 
 static void
@@ -111,7 +106,9 @@ replicas_start_waiting(struct replicas *r, struct client *client,
     replicas_fn fn, void *arg)
 {
 	static const struct backend_handlers handlers = {
-		.answer = replicas_on_answer, .failed = replicas_on_failed
+		.answer = wait_for_replicas_if_renewed,
+		.reply = report_whether_enough_replicas,
+		.failed = replicas_on_failed
 	};
 
 	*r = (struct replicas) { .cfg = client->cfg,

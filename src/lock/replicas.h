@@ -8,7 +8,7 @@
 
 #include "util/fault.h"
 #include "options/config.h"
-#include "protocol/request.h"
+#include "protocol/question.h"
 #include "lock/client.h"
 
 /* fault is NULL if enough replicas have the lock. */

@@ -48,7 +48,7 @@ enum state {
 };
 
 struct waiter {
-	const struct client *client; /* the next four are parts of it */
+	struct client *client; /* the next four are parts of it */
 	struct loop *loop;
 	const struct config *cfg;
 	struct backend *backend;
@@ -115,14 +115,15 @@ static int
 make_token(struct waiter *w)
 {
 	w->token_used = w->token_may_exist = w->token_timed_out = false;
-	if (w->lock->borrowed) {
-		token_choose(w->cfg->token, w->lock->keys.lock, w->lock->token);
+	if (w->lock->spec.borrowed) {
+		token_choose(w->cfg->token, w->lock->spec.keys.lock,
+		    w->lock->grant.token);
 		lock_mark_held_slot_unknown(w->lock);
 		return 0;
 	}
 	lock_clear_held_slot_and_fence(w->lock);
-	if (token_make(&w->client->self, w->lock->keys.lock, w->lock->token) ==
-	    0)
+	if (token_make(&w->client->self, w->lock->spec.keys.lock,
+		w->lock->grant.token) == 0)
 		return 0;
 	return fault_set(&w->fault, FAULT_SYSTEM, 0,
 	    "cannot get random numbers from the system");
@@ -146,7 +147,7 @@ first_op(const struct waiter *w)
 	 * not enter the queue, unless the waiter was in it before.  With
 	 * --supersede it does enter: the waiter needs a place in the queue to
 	 * replace the earlier waiters. */
-	if (w->backoff.queued || w->lock->supersedes ||
+	if (w->backoff.queued || w->lock->spec.supersedes ||
 	    (w->token_used && (w->holder_seen || w->retries > w->free_tries)))
 		return full_op(w);
 	return w->token_used ? LOCK_ACQUIRE_NOW : LOCK_ACQUIRE_FIRST;
@@ -155,13 +156,15 @@ first_op(const struct waiter *w)
 static void
 request_lock(struct waiter *w, enum lock_op op)
 {
-	if (w->lock->borrowed)
-		op = LOCK_RENEW;
+	const struct question question = { w->lock->spec.borrowed ? LOCK_RENEW :
+								    op,
+		w->lock, .acquire = &w->client->acquire };
+
 	w->state = STATE_ASKING;
 	loop_timer_clear(w->loop, &w->timer);
 	w->token_used = true;
-	w->lock->asking_ms = system_now() - w->lock->first_asked_at;
-	backend_ask(w->backend, w->lock, op, w->cfg->command_timeout_ms, false);
+	w->client->acquire.asking_ms = system_now() - w->client->first_asked_at;
+	backend_ask(w->backend, &question, w->cfg->command_timeout_ms, false);
 	lock_mark_held_slot_unknown(w->lock);
 }
 
@@ -188,8 +191,10 @@ ask_again_while_queued(struct waiter *w)
 static void
 send_release(struct waiter *w, int64_t limit_ms)
 {
+	const struct question release = { .op = LOCK_RELEASE, .lock = w->lock };
+
 	backend_revoke(w->backend, w->lock);
-	backend_ask(w->backend, w->lock, LOCK_RELEASE, limit_ms, true);
+	backend_ask(w->backend, &release, limit_ms, true);
 }
 
 /* Is it possible that the server has this waiter as a holder or in the queue?
@@ -197,7 +202,7 @@ send_release(struct waiter *w, int64_t limit_ms)
 static bool
 needs_release(const struct waiter *w)
 {
-	if (w->lock->borrowed)
+	if (w->lock->spec.borrowed)
 		return false;
 	return w->token_may_exist ||
 	    (w->state == STATE_ASKING && backend_contact(w->backend).has_sent);
@@ -319,11 +324,13 @@ ask_later(struct waiter *w, int64_t left_ms, int64_t ahead)
 static void
 try_again(struct waiter *w)
 {
+	const struct question release = { .op = LOCK_RELEASE, .lock = w->lock };
+
 	w->retries++;
-	if (w->token_timed_out && !w->lock->borrowed) {
+	if (w->token_timed_out && !w->lock->spec.borrowed) {
 		w->state = STATE_CLEANING;
-		backend_ask(w->backend, w->lock, LOCK_RELEASE,
-		    w->cfg->command_timeout_ms, false);
+		backend_ask(w->backend, &release, w->cfg->command_timeout_ms,
+		    false);
 	} else
 		request_lock(w, first_op(w));
 }
@@ -414,7 +421,7 @@ guard_against_late_grant(struct waiter *w, enum failure why)
 		break;
 	case FAILURE_TIMEOUT:
 		backend_revoke(w->backend, w->lock);
-		backend_abandon(w->backend, w->lock);
+		backend_abandon(w->backend, w->lock, NULL);
 		w->token_may_exist = w->token_timed_out = true;
 		break;
 	}
@@ -436,8 +443,10 @@ outlasts(const struct waiter *w, enum failure why, const struct fault *fault)
 static void
 note_lost_contact(struct waiter *w)
 {
-	if (w->holder_seen && w->backend->type->has_queue && !w->lock->is_trial)
-		w->lock->hold_back_ms = lease_times_hold_back_ms(w->cfg);
+	if (w->holder_seen && w->backend->type->has_queue &&
+	    !w->client->is_trial)
+		w->client->acquire.hold_back_ms =
+		    lease_times_hold_back_ms(w->cfg);
 }
 
 static void
@@ -446,7 +455,7 @@ waiter_on_moved(void *arg)
 	struct waiter *w = arg;
 
 	note_lost_contact(w);
-	w->lock->outage_at = system_now();
+	w->client->outage_at = system_now();
 	lock_mark_held_slot_unknown(w->lock);
 }
 
@@ -467,7 +476,7 @@ waiter_on_failed(void *arg, enum failure why, const struct fault *fault)
 	if (fault->retry != RETRY_NOW)
 		note_lost_contact(w);
 	if (why == FAILURE_NOT_SENT)
-		w->lock->outage_at = system_now();
+		w->client->outage_at = system_now();
 	if (fault->retry == RETRY_NEVER && !outlasts(w, why, fault)) {
 		guard_against_late_grant(w, why);
 		w->fault = *fault;
@@ -560,7 +569,7 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 
 	w->holder_seen = true;
 	w->watched = answer->watched;
-	w->lock->hold_back_ms = 0;
+	w->client->acquire.hold_back_ms = 0;
 	if (answer->held_back && !w->reported_held_back)
 		message_held_back(&w->client->log, w->holder, answer->left_ms);
 	w->reported_held_back = answer->held_back;
@@ -685,12 +694,12 @@ handle_answer(struct waiter *w, const struct answer *answer)
 		/* With --supersede, this answer means that the server has put
 		 * the waiter in the queue.  So the waiter has to send a release
 		 * if it gives up. */
-		w->token_may_exist = w->lock->supersedes;
+		w->token_may_exist = w->lock->spec.supersedes;
 		send_full_request(w);
 		break;
 	case VERDICT_HELD:
 	case VERDICT_FREE: /* only for a borrowed lock */
-		if (w->lock->borrowed)
+		if (w->lock->spec.borrowed)
 			handle_borrowed_lock_lost(w, answer);
 		else if (!join_section(w))
 			handle_lock_held(w, answer);

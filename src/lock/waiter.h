@@ -14,7 +14,7 @@
 #include "util/holder_token.h"
 #include "util/loop.h"
 #include "options/config.h"
-#include "protocol/request.h"
+#include "protocol/question.h"
 #include "output/exit_status.h"
 #include "lock/client.h"
 

@@ -60,10 +60,10 @@ is_expected_reply(const struct lock *lock, enum lock_op op,
 		 * - A release has found more waiters than one request may handle.  Element 1 is
 		 *   the result code of the release itself. */
 		return op == LOCK_ACQUIRE_FIRST || op == LOCK_RELEASE_HELD ||
-		    (uses_full_acquire_script(op) && lock->supersedes &&
-			lock->ticket == 0 &&
+		    (uses_full_acquire_script(op) && lock->spec.supersedes &&
+			lock->grant.ticket == 0 &&
 			reply_int(reply_at(reply, 1), 0) > 0) ||
-		    (op == LOCK_RENEW && !lock->has_nested_runs) ||
+		    (op == LOCK_RENEW && !lock->grant.has_nested_runs) ||
 		    (op == LOCK_RELEASE &&
 			reply_int(reply_at(reply, 1), -1) >= 0);
 	case VERDICT_DONE:
@@ -114,7 +114,7 @@ read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	answer->rank = reply_int(reply_at(reply, 3), 0);
 	answer->held_back = reply_int(reply_at(reply, 5), 0) == 1;
 	if (uses_full_acquire_script(op))
-		lock->ticket = reply_int(reply_at(reply, 4), 0);
+		lock->grant.ticket = reply_int(reply_at(reply, 4), 0);
 }
 
 /* A script that releases a lock also notifies the next waiter.  If that fails, the element
@@ -152,8 +152,8 @@ read_stop_request(struct lock *lock, const struct reply *who,
 	reply_copy_text(who, answer->stopped_by, sizeof(answer->stopped_by));
 	/* Dragonfly: "script tried accessing undeclared key". */
 	if (error != NULL && strstr(error, "declared") != NULL &&
-	    !lock->declares_stop_key) {
-		lock->declares_stop_key = true;
+	    !lock->grant.declares_stop_key) {
+		lock->grant.declares_stop_key = true;
 		answer->verdict = VERDICT_ASK_AGAIN;
 	}
 }
@@ -165,15 +165,17 @@ read_ok_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	if (op == LOCK_ACQUIRE_FIRST)
 		lock_clear_held_slot_and_fence(lock);
 	else if (uses_full_acquire_script(op)) {
-		lock->has_waiters = reply_int(reply_at(reply, 1), 0) > 0;
-		lock->slot = (int)reply_int(reply_at(reply, 2), SLOT_NONE);
-		lock->fencing_token = reply_int(reply_at(reply, 3), -1);
-	} else if (op == LOCK_RENEW && lock->borrowed) {
-		lock->slot = (int)reply_int(reply_at(reply, 1), SLOT_NONE);
+		lock->grant.has_waiters = reply_int(reply_at(reply, 1), 0) > 0;
+		lock->grant.slot =
+		    (int)reply_int(reply_at(reply, 2), SLOT_NONE);
+		lock->grant.fencing_token = reply_int(reply_at(reply, 3), -1);
+	} else if (op == LOCK_RENEW && lock->spec.borrowed) {
+		lock->grant.slot =
+		    (int)reply_int(reply_at(reply, 1), SLOT_NONE);
 		read_stop_request(lock, reply_at(reply, 2), answer);
 	} else if (op == LOCK_RENEW || op == LOCK_RETAKE) {
-		reply_copy_text(reply_at(reply, 1), lock->retake.server_id,
-		    sizeof(lock->retake.server_id));
+		reply_copy_text(reply_at(reply, 1), lock->grant.server_id,
+		    sizeof(lock->grant.server_id));
 		read_stop_request(lock, reply_at(reply, 2), answer);
 	} else if (op == LOCK_RELEASE) {
 		answer->not_notified =
@@ -216,15 +218,15 @@ answer_set_refusal(struct answer *answer, const struct lock *lock,
 		fault_set(&answer->fault, FAULT_UNFIT, 0,
 		    "already in use %s; cannot take it with %s (choose another KEY)",
 		    describe_kind(held, held_as, sizeof(held_as)),
-		    describe_option_for_kind(lock->kind, wanted,
+		    describe_option_for_kind(lock->spec.kind, wanted,
 			sizeof(wanted)));
 	else
 		fault_set(&answer->fault, FAULT_USAGE, 0,
 		    "deadlock: this command is already running under this lock, taken %s, and is now asking for it with %s (%s)",
 		    describe_kind(held, held_as, sizeof(held_as)),
-		    describe_option_for_kind(lock->kind, wanted,
+		    describe_option_for_kind(lock->spec.kind, wanted,
 			sizeof(wanted)),
-		    lock->kind.mode == MODE_SLOTS ?
+		    lock->spec.kind.mode == MODE_SLOTS ?
 			"choose another KEY, or use more slots" :
 			"choose another KEY, or take the lock with -x from the start");
 }
@@ -301,10 +303,10 @@ read_script_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 			read_record_error(reply_at(reply, 3), answer);
 		break;
 	case VERDICT_ASK_AGAIN:
-		lock->has_nested_runs =
-		    lock->has_nested_runs || op == LOCK_RENEW;
+		lock->grant.has_nested_runs =
+		    lock->grant.has_nested_runs || op == LOCK_RENEW;
 		if (uses_full_acquire_script(op))
-			lock->ticket = reply_int(detail, 0);
+			lock->grant.ticket = reply_int(detail, 0);
 		answer->released = reply_int(detail, -1) == VERDICT_OK;
 		break;
 	case VERDICT_DONE:
@@ -325,34 +327,6 @@ read_script_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 		break;
 	case VERDICT_ERROR:
 		break;
-	}
-}
-
-/* Read the reply to SCAN: {cursor, {name, ...}}. */
-static void
-read_scanned_names(const struct reply *reply, struct answer *answer)
-{
-	const struct reply *names = reply_at(reply, 1);
-	const char *text;
-	size_t i, len;
-
-	reply_copy_text(reply_at(reply, 0), answer->cursor,
-	    sizeof(answer->cursor));
-	if (answer->cursor[0] == '\0' || !reply_is_array(names)) {
-		answer->verdict = VERDICT_ERROR;
-		fault_set(&answer->fault, FAULT_UNFIT, 0,
-		    "unexpected answer to SCAN from the server");
-		return;
-	}
-	for (i = 0; i < reply_count(names); i++) {
-		text = reply_text(reply_at(names, i), &len);
-		/* A name with a NUL can't belong to a lock. */
-		if (text != NULL && memchr(text, '\0', len) == NULL)
-			buf_put(&answer->names, text, len + 1);
-	}
-	if (answer->names.failed) {
-		answer->verdict = VERDICT_ERROR;
-		fault_set_no_memory(&answer->fault);
 	}
 }
 
@@ -388,10 +362,10 @@ answer_read(struct lock *lock, enum lock_op op, const struct reply *reply,
 			&answer->fault) == -1)
 			answer->verdict = VERDICT_ERROR;
 		break;
-	case LOCK_SCAN:
-		read_scanned_names(reply, answer);
+	case LOCK_FORGET:
+		answer->verdict =
+		    reply_int(reply, 0) > 0 ? VERDICT_OK : VERDICT_FREE;
 		break;
-	case LOCK_REDIS_COMMAND:
 	case LOCK_WAKE:
 	case LOCK_BREAK:
 	case LOCK_STOP:
@@ -400,11 +374,10 @@ answer_read(struct lock *lock, enum lock_op op, const struct reply *reply,
 }
 
 void
-answer_free_status_and_names(struct answer *answer)
+answer_destroy(struct answer *answer)
 {
 	if (answer->op == LOCK_STATUS)
 		lock_status_destroy(&answer->status);
-	buf_free(&answer->names);
 }
 
 /* If text consists of `head` and a number, as in "first:250", return the number, otherwise -1. */
@@ -419,7 +392,7 @@ parse_number_after(const char *head, const char *text, size_t len)
 }
 
 /* Parse a notification for a waiter.  "grant" means that the lock is granted to it, and
- * "grant:SLOT" also sets lock->slot.  "first:MS" means that it is the first in the queue, and sets
+ * "grant:SLOT" also sets lock->grant.slot.  "first:MS" means that it is the first in the queue, and sets
  * *left_ms to the time until the lock expires (-1: never).  A text with another beginning
  * means: ask again. */
 enum message
@@ -433,7 +406,7 @@ answer_parse_notification(struct lock *lock, const char *text, size_t len,
 	if (len >= strlen(grant) && memcmp(text, grant, strlen(grant)) == 0) {
 		slot = parse_number_after("grant:", text, len);
 		if (slot >= 0 && slot < 10000)
-			lock->slot = (int)slot;
+			lock->grant.slot = (int)slot;
 		return MESSAGE_GRANT;
 	}
 	if (len <= skip || memcmp(text, first, skip) != 0)

@@ -11,12 +11,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "util/buf.h"
 #include "util/fault.h"
 #include "util/holder_token.h"
 #include "protocol/lock_status.h"
+#include "protocol/question.h"
 #include "protocol/reply.h"
-#include "protocol/request.h"
 #include "protocol/script.h"
 #include "protocol/server_error.h"
 
@@ -67,26 +66,17 @@ struct answer {
 	bool		 end_not_recorded; /* LOCK_RELEASE: how the run ended could not be
 					   recorded, for example for --every */
 	struct lock_status status;	/* LOCK_STATUS: who holds the lock, and who waits */
-	struct buf	 names;		/* LOCK_SCAN: names of keys, each followed by a
-					   NUL */
-	char		 cursor[24];	/* LOCK_SCAN: the cursor for the next SCAN, or
-					   "0" after the last one */
-	const struct reply *reply;	/* the server's reply, for operations whose
-					   reply the caller reads itself */
-	struct reply	**reply_owner;	/* LOCK_REDIS_COMMAND: to keep the reply, copy this
-					   pointer to it, and set the original to NULL */
-	const char	*host;		/* LOCK_REDIS_COMMAND in a cluster: the host of the
-					   server that has answered */
+	const struct reply *reply;	/* LOCK_BREAK: the server's reply, which the caller reads */
 };
 
 /*
  * Interpret the server's reply to the operation op.  This also stores in *lock what later
  * requests need, such as the ticket and the slot.  A reply that makes no sense gives
- * VERDICT_ERROR.  The caller has to call answer_free_status_and_names.
+ * VERDICT_ERROR.  The caller has to call answer_destroy.
  */
 void answer_read(struct lock *lock, enum lock_op op, const struct reply *reply,
     struct answer *answer);
-void answer_free_status_and_names(struct answer *answer);
+void answer_destroy(struct answer *answer);
 
 /* Set the verdict to VERDICT_HELD.  token is the holder's, or "" if it is not known.  left_ms is
  * the time until the lease expires.  -1 means never, and sets answer->endless. */

@@ -105,9 +105,7 @@ void
 job_format_outcome(char out[JOB_OUTCOME_MAX], const char *outcome,
     int64_t gap_ms)
 {
-	if (outcome == NULL)
-		out[0] = '\0';
-	else if (gap_ms <= 0 ||
+	if (gap_ms <= 0 ||
 	    snprintf(out, JOB_OUTCOME_MAX, "%s+%" PRId64, outcome, gap_ms) >=
 		JOB_OUTCOME_MAX)
 		snprintf(out, JOB_OUTCOME_MAX, "%s", outcome);

@@ -83,8 +83,7 @@ int job_parse(struct job *job, const char *text);
 int job_parse_period(struct job *job, const char *text); /* after job_parse */
 int job_run_parse(struct job_run *run, const char *text);
 
-/* Write an outcome as the history stores it: "ran", or "ran+4200" with a gap, if that fits.
- * outcome may be NULL. */
+/* Write an outcome as the history stores it: "ran", or "ran+4200" with a gap, if that fits. */
 void job_format_outcome(char out[JOB_OUTCOME_MAX], const char *outcome, int64_t gap_ms);
 
 /* Fill in a run whose end was not recorded.  If the run still holds the lock, its outcome is

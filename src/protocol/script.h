@@ -59,6 +59,7 @@ extern const char script_retake[];
 extern const char script_wake[];
 extern const char script_break[];
 extern const char script_stop[];
+extern const char script_forget[];
 extern const char script_status[];
 
 #endif

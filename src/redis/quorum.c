@@ -19,6 +19,7 @@
 #include "protocol/answer.h"
 #include "protocol/lease_times.h"
 #include "protocol/lock_status.h"
+#include "protocol/request.h"
 #include "redis/majority.h"
 #include "redis/server.h"
 
@@ -42,6 +43,8 @@ struct quorum_server {
 	const struct endpoint *endpoint;
 	/* a copy of quorum->lock, which only this server's answers update */
 	struct lock lock;
+	struct release_args
+	    release; /* of the last round that has released it */
 	/* as far as rlock knows, this run holds the lock on this server */
 	bool granted;
 	/* a request for the lock has no clear answer.  The server may have
@@ -124,11 +127,15 @@ vote_of(const struct quorum_server *s)
 static void
 ask_server(struct quorum_server *s, enum lock_op op, bool outside_round)
 {
-	s->op = op = lock_op_on_server(&s->lock, op);
+	struct question question = { .op = op, .lock = &s->lock };
+
+	if (op == LOCK_RELEASE_HELD || op == LOCK_RELEASE)
+		question.release = &s->release;
+	s->op = op = question.op = request_choose_op(&question);
 	s->outside_round = outside_round;
 	if (s->unanswered_since == 0)
 		s->unanswered_since = system_now();
-	backend_ask(s->server, &s->lock, op, s->limit_ms, op != LOCK_STATUS);
+	backend_ask(s->server, &question, s->limit_ms, op != LOCK_STATUS);
 	if (op == LOCK_ACQUIRE_FIRST || op == LOCK_ACQUIRE_NOW) {
 		s->maybe_granted = true;
 		s->unanswered = false;
@@ -157,10 +164,10 @@ release_on_server(struct quorum_server *s)
 	 * release script.  It fits into one packet, so it is likely to arrive
 	 * even if rlock exits soon.  Skip it if the lock has to stay held for
 	 * --min-hold: the fast script would delete the lock. */
-	if (s->lock.release.min_hold_left_ms == 0)
+	if (s->release.end.min_hold_left_ms == 0)
 		backend_revoke(s->server, &s->lock);
 	if (s->unanswered)
-		backend_abandon(s->server, &s->lock);
+		backend_abandon(s->server, &s->lock, &s->release);
 	else
 		ask_server_to_release(s, true);
 	s->granted = s->maybe_granted = s->unanswered = false;
@@ -182,7 +189,7 @@ release_everywhere(struct quorum *q)
 static void
 acquire_on_server(struct quorum_server *s)
 {
-	s->lock.has_nested_runs = false;
+	s->lock.grant.has_nested_runs = false;
 	ask_server(s, LOCK_ACQUIRE_NOW, true);
 }
 
@@ -417,7 +424,7 @@ static bool
 is_same_server_twice(const struct quorum_server *s, const struct answer *a)
 {
 	return s->op == LOCK_ACQUIRE_FIRST &&
-	    strcmp(a->holder, s->lock.token) == 0;
+	    strcmp(a->holder, s->lock.grant.token) == 0;
 }
 
 static void
@@ -770,7 +777,8 @@ ask_all_to_acquire(struct quorum *q, const struct lock *lock, enum lock_op op)
 	for (s = q->servers; s < q->servers + q->count; s++) {
 		limit_wait_for_unreachable_server(s);
 		s->lock = *lock;
-		s->lock.ticket = 0; /* there is no common queue */
+		s->release = (struct release_args) { 0 };
+		s->lock.grant.ticket = 0; /* there is no common queue */
 		s->granted = s->released = false;
 		*vote_of(s) = VOTE_OPEN;
 		ask_server(s,
@@ -780,19 +788,17 @@ ask_all_to_acquire(struct quorum *q, const struct lock *lock, enum lock_op op)
 	}
 }
 
-/* Copy lock->release to this server's copy of the lock.  If that copy does not
- * have the token of `lock`, an earlier rlock --acquire has taken the lock, and
- * this is --renew or --release.  Then rlock does not know which servers have
- * granted the lock, and assumes that all have. */
+/* If this server's copy does not have the token of `lock`, an earlier
+ * rlock --acquire has taken the lock, and this is --renew or --release.  Then rlock
+ * does not know which servers have granted the lock, and assumes that all have. */
 static void
-update_lock_or_assume_granted(struct quorum_server *s, const struct lock *lock)
+assume_granted_if_new(struct quorum_server *s, const struct lock *lock)
 {
-	if (strcmp(s->lock.token, lock->token) != 0) {
+	if (strcmp(s->lock.grant.token, lock->grant.token) != 0) {
 		s->lock = *lock;
 		s->granted = true;
 		s->released = false;
 	}
-	s->lock.release = lock->release;
 }
 
 static void
@@ -801,7 +807,7 @@ ask_to_renew(struct quorum *q, const struct lock *lock)
 	struct quorum_server *s;
 
 	for (s = q->servers; s < q->servers + q->count; s++) {
-		update_lock_or_assume_granted(s, lock);
+		assume_granted_if_new(s, lock);
 		*vote_of(s) =
 		    s->granted || s->maybe_granted ? VOTE_OPEN : VOTE_NOT_ASKED;
 		if (*vote_of(s) == VOTE_OPEN)
@@ -834,12 +840,14 @@ release_and_wait_for_straggler(struct quorum_server *s)
 }
 
 static void
-ask_to_release(struct quorum *q, const struct lock *lock)
+ask_to_release(struct quorum *q, const struct lock *lock,
+    const struct release_args *args)
 {
 	struct quorum_server *s;
 
 	for (s = q->servers; s < q->servers + q->count; s++) {
-		update_lock_or_assume_granted(s, lock);
+		assume_granted_if_new(s, lock);
+		s->release = *args;
 		/* A server that has not answered the request for the lock may
 		 * have granted it.  Count it as unreachable: VOTE_NOT_ASKED
 		 * would be a vote that the lock was lost. */
@@ -875,9 +883,10 @@ ask_for_status(struct quorum *q, const struct lock *lock)
 }
 
 static void
-start_round(struct quorum *q, struct lock *lock, enum lock_op op,
-    int64_t limit_ms)
+start_round(struct quorum *q, const struct question *question, int64_t limit_ms)
 {
+	struct lock *lock = question->lock;
+	enum lock_op op = question->op;
 	int i;
 
 	q->lock = lock;
@@ -899,14 +908,13 @@ start_round(struct quorum *q, struct lock *lock, enum lock_op op,
 	case LOCK_RELEASE_HELD:
 	case LOCK_RELEASE:
 		init_round(q, ROUND_RELEASE, op);
-		ask_to_release(q, lock);
+		ask_to_release(q, lock, question_release_args(question));
 		break;
 	case LOCK_STATUS:
 		init_round(q, ROUND_STATUS, op);
 		ask_for_status(q, lock);
 		break;
-	case LOCK_SCAN:
-	case LOCK_REDIS_COMMAND:
+	case LOCK_FORGET:
 	case LOCK_RETAKE:
 	case LOCK_WAKE:
 	case LOCK_BREAK:
@@ -921,29 +929,29 @@ start_round(struct quorum *q, struct lock *lock, enum lock_op op,
 /* --- the operations ----------------------------------------------------- */
 
 static void
-quorum_ask_one(struct backend *b, struct lock *lock, enum lock_op op,
+quorum_ask_one(struct backend *b, const struct question *question,
     int64_t limit_ms, bool limit_covers_connect)
 {
 	struct quorum *q = (struct quorum *)b;
 	int64_t each_ms;
 
 	(void)limit_covers_connect; /* it always does */
-	each_ms = lease_times_vote_timeout_ms(lock->ttl_ms);
+	each_ms = lease_times_vote_timeout_ms(question->lock->spec.ttl_ms);
 	/* The first round includes the handshakes.  They take more round trips
 	 * than the vote, and this process computes them one after the other. */
 	if (q->uses_tls && q->sent_at == 0)
 		each_ms *= 5;
-	start_round(q, lock, op, each_ms < limit_ms ? each_ms : limit_ms);
+	start_round(q, question, each_ms < limit_ms ? each_ms : limit_ms);
 }
 
 static void
-quorum_ask(struct backend *b, struct lock *locks, size_t count, enum lock_op op,
+quorum_ask(struct backend *b, const struct question *question, size_t count,
     int64_t limit_ms)
 {
 	struct quorum *q = (struct quorum *)b;
 
 	(void)count;
-	start_round(q, locks, op, limit_ms);
+	start_round(q, question, limit_ms);
 }
 
 static void
@@ -978,11 +986,11 @@ quorum_next_refusal(struct backend *b)
 }
 
 static void
-quorum_abandon(struct backend *b, const struct lock *lock)
+quorum_abandon(struct backend *b, const struct question *release)
 {
 	struct quorum *q = (struct quorum *)b;
 
-	(void)lock; /* each server has its copy */
+	(void)release; /* each server has its copy */
 	q->asking = false;
 	loop_timer_clear(q->loop, &q->rival_timer);
 	release_everywhere(q);

@@ -27,8 +27,8 @@
  * begins again at 0 if the Sentinels are set up again. */
 #define REMEMBER_MS 60000
 
-/* The tag of a request is its round times QUESTIONS, plus one of these. */
-enum question { ASK_FOR_OTHERS, ASK_FOR_STATE, ASK_FOR_ADDRESS, QUESTIONS };
+/* The tag of a request is its round times TOPICS, plus one of these. */
+enum topic { ASK_FOR_OTHERS, ASK_FOR_STATE, ASK_FOR_ADDRESS, TOPICS };
 
 struct sentinel {
 	struct sentinels *all;
@@ -302,11 +302,11 @@ sentinel_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 	(void)sent_at;
 	(void)subscribe_error;
 	one->late = false;
-	if (tag % QUESTIONS == ASK_FOR_OTHERS)
+	if (tag % TOPICS == ASK_FOR_OTHERS)
 		add_and_ask_others(s, reply);
-	else if (tag / QUESTIONS != s->round)
+	else if (tag / TOPICS != s->round)
 		return;
-	else if (tag % QUESTIONS == ASK_FOR_STATE)
+	else if (tag % TOPICS == ASK_FOR_STATE)
 		read_state(reply, &one->says);
 	else if (read_address(reply, &one->says, &fault) == -1)
 		drop_connection(one, &fault);
@@ -344,7 +344,7 @@ sentinel_on_failed(void *arg, struct conn *c, const struct fault *fault)
 }
 
 static int
-send_question(struct sentinel *one, enum question question)
+send_question(struct sentinel *one, enum topic question)
 {
 	static const char *const words[] = { [ASK_FOR_OTHERS] = "SENTINELS",
 		[ASK_FOR_STATE] = "MASTER",
@@ -353,7 +353,7 @@ send_question(struct sentinel *one, enum question question)
 		.argv = { "SENTINEL", words[question], one->all->url->name } };
 
 	return conn_send(one->conn, &request,
-	    one->all->round * QUESTIONS + question);
+	    one->all->round * TOPICS + question);
 }
 
 static void
@@ -402,7 +402,7 @@ sentinels_on_timer(void *arg)
 		end_round(s);
 		return;
 	}
-	s->round = (s->round + 1) % (UINT32_MAX / QUESTIONS);
+	s->round = (s->round + 1) % (UINT32_MAX / TOPICS);
 	s->asked_at = system_now();
 	s->fault.code = FAULT_NONE;
 	for (i = 0; i < s->count; i++) {

@@ -84,12 +84,12 @@ struct server {
 	bool without_multi;
 	bool multi_was_answered;
 	int closes_at_multi; /* in a row */
-	/* The current "question": the operation `op` that the caller wants for
-	 * these locks. */
-	struct lock *locks;
-	size_t count; /* the number of `locks`; usually 1 */
+	struct question question;
+	/* Unless this is NULL, it is a Redis command that takes the place of the
+	 * question.  Only question.lock counts then: it chooses the server. */
+	const char *const *command;
+	size_t count; /* the number of locks in the question; usually 1 */
 	size_t answers_due;
-	enum lock_op op;
 	bool asking; /* the handlers still expect an answer or a failure */
 	/* Whether an answer that arrives now is passed to the handlers.  Unlike
 	 * `asking`, this stays true after a timeout, so that a late answer
@@ -116,6 +116,12 @@ struct server {
 
 static int open_connection(struct server *s);
 static int discover_and_send(struct server *s);
+
+static bool
+is_asked(const struct server *s, enum lock_op op)
+{
+	return s->command == NULL && s->question.op == op;
+}
 
 static bool
 has_sent_anything(const struct server *s)
@@ -174,10 +180,10 @@ report_failure(struct server *s, enum failure why, const struct fault *fault)
 	s->backend.handlers->failed(s->backend.arg, why, fault);
 }
 
-/* Pass an answer to the caller.  A question about several locks gets one answer
- * for each lock, and the time limit starts again after each answer. */
+/* A question about several locks gets one answer for each lock, and the time
+ * limit starts again after each answer. */
 static void
-deliver_answer(struct server *s, struct answer *answer)
+count_answer(struct server *s)
 {
 	s->redirects = 0;
 	if (--s->answers_due == 0) {
@@ -186,8 +192,14 @@ deliver_answer(struct server *s, struct answer *answer)
 	} else
 		loop_timer_set(s->loop, &s->timer,
 		    system_now_plus(s->limit_ms));
+}
+
+static void
+deliver_answer(struct server *s, struct answer *answer)
+{
+	count_answer(s);
 	s->backend.handlers->answer(s->backend.arg, answer);
-	answer_free_status_and_names(answer);
+	answer_destroy(answer);
 }
 
 /* Send the question on the connection s->current.  Returns 0, or -1 and
@@ -195,12 +207,17 @@ deliver_answer(struct server *s, struct answer *answer)
 static int
 send_question(struct server *s)
 {
+	struct question one = s->question;
 	struct request request;
 	size_t i;
 
 	s->sends_after_login = false;
 	for (i = s->count - s->answers_due; i < s->count; i++) {
-		request_fill(&s->locks[i], s->op, &request);
+		one.lock = &s->question.lock[i];
+		if (s->command != NULL)
+			request_fill_command(s->command, &request);
+		else
+			request_fill(&one, &request);
 		request.subscribe = request.subscribe && !s->without_multi;
 		if (conn_send(s->current, &request, s->tag) == -1)
 			break;
@@ -427,8 +444,7 @@ needs_confirmation(const struct answer *answer)
 	case LOCK_BREAK:
 	case LOCK_STOP:
 	case LOCK_STATUS:
-	case LOCK_SCAN:
-	case LOCK_REDIS_COMMAND:
+	case LOCK_FORGET:
 		break;
 	}
 	return false;
@@ -456,12 +472,14 @@ hold_answer(struct server *s, const struct answer *answer)
 static void
 wake_waiters(struct server *s)
 {
+	const struct question wake = { .op = LOCK_WAKE,
+		.lock = s->question.lock };
 	struct request request;
 
-	if (s->current == NULL || s->op == LOCK_ACQUIRE_OR_QUEUE ||
-	    s->locks->token[0] == '\0')
+	if (s->current == NULL || is_asked(s, LOCK_ACQUIRE_OR_QUEUE) ||
+	    wake.lock->grant.token[0] == '\0')
 		return;
-	request_fill(s->locks, LOCK_WAKE, &request);
+	request_fill(&wake, &request);
 	(void)conn_send(s->current, &request, 0);
 }
 
@@ -549,7 +567,7 @@ discover_and_send(struct server *s)
 	}
 	if (s->discovery == NULL)
 		s->discovery = discovery_start(s->loop, s->endpoint,
-		    &s->more_hosts, s->locks->keys.lock,
+		    &s->more_hosts, s->question.lock->spec.keys.lock,
 		    s->endpoint->tls ? &s->cfg->tls : NULL, s->conn_name,
 		    limit_ms < DISCOVERY_MAX_MS ? limit_ms : DISCOVERY_MAX_MS,
 		    server_on_discovered, s, &s->start_fault);
@@ -563,7 +581,8 @@ discover_and_send(struct server *s)
 static const struct fault *
 check_subscription(struct server *s, const char *error, struct fault *why)
 {
-	if (s->op != LOCK_ACQUIRE_OR_QUEUE && s->op != LOCK_ACQUIRE_QUEUED)
+	if (!is_asked(s, LOCK_ACQUIRE_OR_QUEUE) &&
+	    !is_asked(s, LOCK_ACQUIRE_QUEUED))
 		return NULL;
 	s->multi_was_answered = true;
 	if (s->without_multi)
@@ -597,20 +616,25 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		s->slow = NULL;
 		s->login_answered = true;
 	}
+	if (s->command != NULL) {
+		s->saw_replica = s->saw_replica && reply_error(reply) != NULL;
+		count_answer(s);
+		s->backend.handlers->reply(s->backend.arg, conn_reply_owner(c),
+		    s->target->host);
+		return;
+	}
 	/* A waiter sends its script together with MULTI and SUBSCRIBE.  If
 	 * reply is NULL, the server has refused this request.  The answer
 	 * stays VERDICT_ASK_AGAIN, so that the caller sends the script again
 	 * without them. */
 	if (reply != NULL)
-		answer_read(&s->locks[s->count - s->answers_due], s->op, reply,
-		    &answer);
-	answer.op = s->op;
-	answer.host = s->target->host;
+		answer_read(&s->question.lock[s->count - s->answers_due],
+		    s->question.op, reply, &answer);
+	answer.op = s->question.op;
 	answer.sent_at = sent_at;
-	answer.reply_owner = conn_reply_owner(c);
 	answer.cannot_subscribe = check_subscription(s, subscribe_error, &why);
 	if (answer.verdict != VERDICT_ERROR) {
-		s->has_worked |= s->op != LOCK_REDIS_COMMAND;
+		s->has_worked = true;
 		s->saw_replica = false;
 	}
 	if (s->sentinels != NULL && needs_confirmation(&answer)) {
@@ -687,12 +711,10 @@ guess_unknown_command(struct server *s, const struct conn *c,
 	} else if (conn_is_subscribing(c) && !s->multi_was_answered) {
 		s->without_multi = s->without_name || ++s->closes_at_multi > 1;
 		fault->retry = RETRY_NOW;
-	} else if (s->without_name && s->asking &&
-	    (s->op == LOCK_SCAN || s->op == LOCK_REDIS_COMMAND))
+	} else if (s->without_name && s->asking && s->command != NULL)
 		fault_set(fault, FAULT_UNFIT, 0,
 		    "%s: the server closes the connection at %s (is it a proxy that lacks this command?)",
-		    s->endpoint->display_name,
-		    s->op == LOCK_SCAN ? "SCAN" : s->locks->words[0]);
+		    s->endpoint->display_name, s->command[0]);
 	else {
 		s->without_multi = false;
 		s->closes_at_multi = 0;
@@ -762,8 +784,9 @@ open_connection(struct server *s)
 		.tls = s->endpoint->tls ? &s->cfg->tls : NULL,
 		.known = &s->known,
 		/* --break is never repeated, so it takes no risk. */
-		.name = s->without_name || s->op == LOCK_BREAK ? NULL :
-								 s->conn_name,
+		.name = s->without_name || is_asked(s, LOCK_BREAK) ?
+		    NULL :
+		    s->conn_name,
 		.must_be_primary = s->endpoint->kind == ENDPOINT_SENTINEL };
 
 	s->login_answered = false;
@@ -787,16 +810,14 @@ connect_if_needed_and_send(struct server *s)
 }
 
 static void
-start_question(struct server *s, struct lock *locks, size_t count,
-    enum lock_op op, int64_t limit_ms, bool limit_covers_connect)
+start_question(struct server *s, size_t count, int64_t limit_ms,
+    bool limit_covers_connect)
 {
 	int64_t limit;
 
 	if (s->first_asked_at == 0)
 		s->first_asked_at = system_now();
 	s->tag++;
-	s->locks = locks;
-	s->op = op;
 	s->limit_ms = limit_ms;
 	s->limit_covers_connect = limit_covers_connect;
 	s->answers_due = s->count = count;
@@ -816,39 +837,55 @@ start_question(struct server *s, struct lock *locks, size_t count,
 }
 
 static void
-server_ask_one(struct backend *b, struct lock *lock, enum lock_op op,
-    int64_t limit_ms, bool limit_covers_connect)
+server_ask_one(struct backend *b, const struct question *q, int64_t limit_ms,
+    bool limit_covers_connect)
 {
 	struct server *s = (struct server *)b;
+	enum lock_op op = request_choose_op(q);
 
-	op = lock_op_on_server(lock, op);
-	if (op != s->op || !s->accepting)
+	if (!is_asked(s, op) || !s->accepting)
 		s->first_tag = s->tag + 1;
-	start_question(s, lock, 1, op, limit_ms, limit_covers_connect);
+	s->question = *q;
+	s->question.op = op;
+	s->command = NULL;
+	start_question(s, 1, limit_ms, limit_covers_connect);
 }
 
 static void
-server_ask(struct backend *b, struct lock *locks, size_t count, enum lock_op op,
+server_ask(struct backend *b, const struct question *q, size_t count,
     int64_t limit_ms)
 {
 	struct server *s = (struct server *)b;
 
 	s->first_tag = s->tag + 1;
-	start_question(s, locks, count, op, limit_ms, false);
+	s->question = *q;
+	s->command = NULL;
+	start_question(s, count, limit_ms, false);
 }
 
-/* Send op on each connection on which anything was sent, so that the server
+static void
+server_command(struct backend *b, struct lock *lock, const char *const *words,
+    int64_t limit_ms, bool limit_covers_connect)
+{
+	struct server *s = (struct server *)b;
+
+	s->first_tag = s->tag + 1;
+	s->question.lock = lock;
+	s->command = words;
+	start_question(s, 1, limit_ms, limit_covers_connect);
+}
+
+/* Send q on each connection on which anything was sent, so that the server
  * carries it out after any request that is still under way.  The tag is 0, so
  * the answer is ignored. */
 static void
-send_after_earlier_requests(struct server *s, const struct lock *lock,
-    enum lock_op op)
+send_after_earlier_requests(struct server *s, const struct question *q)
 {
 	struct conn *conns[] = { s->slow, s->current };
 	struct request request;
 	size_t i;
 
-	request_fill(lock, op, &request);
+	request_fill(q, &request);
 	for (i = 0; i < sizeof(conns) / sizeof(conns[0]); i++)
 		if (conns[i] != NULL && conn_has_sent_anything(conns[i]))
 			(void)conn_send(conns[i], &request, 0);
@@ -859,20 +896,22 @@ send_after_earlier_requests(struct server *s, const struct lock *lock,
  * connection.  The fast release fits into one packet, so it has probably
  * arrived by then. */
 static void
-server_revoke(struct backend *b, const struct lock *lock)
+server_revoke(struct backend *b, struct lock *lock)
 {
+	const struct question release = { .op = LOCK_RELEASE_HELD,
+		.lock = lock };
 	struct server *s = (struct server *)b;
 
 	if (s->asking || s->slow != NULL)
-		send_after_earlier_requests(s, lock, LOCK_RELEASE_HELD);
+		send_after_earlier_requests(s, &release);
 }
 
 static void
-server_abandon(struct backend *b, const struct lock *lock)
+server_abandon(struct backend *b, const struct question *release)
 {
 	struct server *s = (struct server *)b;
 
-	send_after_earlier_requests(s, lock, LOCK_RELEASE);
+	send_after_earlier_requests(s, release);
 	server_disconnect(&s->backend);
 }
 
@@ -917,6 +956,7 @@ server_new(struct loop *loop, const struct config *cfg,
 		.cancel = server_cancel,
 		.destroy = server_destroy,
 		.ask_one = server_ask_one,
+		.command = server_command,
 		.disconnect = server_disconnect,
 		.revoke = server_revoke,
 		.abandon = server_abandon,

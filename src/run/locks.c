@@ -57,12 +57,13 @@ struct locks {
 	/* a signal has told rlock to exit: release the locks without waiting
 	 * for the server's answers */
 	bool stopped_waiting;
-	bool asks_if_done;	    /* see ask_if_done */
-	struct one_lock *first_key; /* the lock of the first -k */
+	bool asks_if_done;	     /* see ask_if_done */
+	struct acquire_args if_done; /* the arguments of that question */
+	struct one_lock *first_key;  /* the lock of the first -k */
 	/* This is sent with the release of first_key: the time that is left of
 	 * --min-hold, and the run's result for --once, --every and
 	 * --history. */
-	struct release_options options;
+	struct run_end options;
 	/* acquires the locks again once all are released */
 	struct loop_timer start_over_timer;
 	/* updates the message about the wait */
@@ -143,12 +144,11 @@ continue_release(struct locks *l)
 }
 
 void
-locks_release(struct locks *l, const struct release_options *options)
+locks_release(struct locks *l, const struct run_end *options)
 {
 	int i;
 
-	l->options =
-	    options != NULL ? *options : (struct release_options) { 0 };
+	l->options = options != NULL ? *options : (struct run_end) { 0 };
 	for (i = 0; i < l->count; i++)
 		if (l->locks[i].needs_release && &l->locks[i] != l->first_key)
 			lease_release(l->locks[i].lease, NULL);
@@ -188,7 +188,7 @@ stop_asking_if_done(struct locks *l)
 {
 	if (l->asks_if_done)
 		backend_disconnect(l->first_key->client.backend);
-	l->asks_if_done = l->first_key->client.lock.job.only_asks = false;
+	l->asks_if_done = false;
 }
 
 static void
@@ -234,14 +234,15 @@ ask_if_done(const struct one_lock *busy)
 	};
 	struct locks *l = busy->all;
 	struct client *c = &l->first_key->client;
+	const struct question question = { LOCK_ACQUIRE_NOW, &c->lock,
+		.acquire = &l->if_done };
 
-	if (busy >= l->first_key || c->lock.job.every_ms == 0)
+	if (busy >= l->first_key || c->lock.spec.job.every_ms == 0)
 		return false;
-	l->asks_if_done = c->lock.job.only_asks = true;
-	c->lock.asking_ms = system_now() - c->lock.first_asked_at;
+	l->asks_if_done = l->if_done.only_asks = true;
+	l->if_done.asking_ms = system_now() - c->first_asked_at;
 	backend_set_handlers(c->backend, &handlers, l);
-	backend_ask(c->backend, &c->lock, LOCK_ACQUIRE_NOW,
-	    l->cfg->command_timeout_ms, false);
+	backend_ask(c->backend, &question, l->cfg->command_timeout_ms, false);
 	return true;
 }
 
@@ -356,9 +357,9 @@ locks_handle_signal(struct locks *l, int signal)
 static void
 copy_grant_to_outcome(struct outcome *o, const struct lock *lock)
 {
-	o->slot = lock->slot;
-	o->fence = lock->fencing_token;
-	strcpy(o->token, lock->token);
+	o->slot = lock->grant.slot;
+	o->fence = lock->grant.fencing_token;
+	strcpy(o->token, lock->grant.token);
 }
 
 /* This lock was acquired: renew it from now on.  Then request the next one, or
@@ -441,7 +442,7 @@ locks_on_acquired(void *arg, int64_t sent_at)
 		if (one == l->first_key)
 			copy_grant_to_outcome(l->outcome, &one->client.lock);
 		message_acquired(&one->client.log, l->outcome->wait_ms,
-		    cfg->ttl_ms, one->client.lock.fencing_token);
+		    cfg->ttl_ms, one->client.lock.grant.fencing_token);
 	}
 	if (cfg->replicas > 0 && l->fallback == NULL)
 		replicas_start_waiting(&one->replicas, &one->client,
@@ -732,7 +733,7 @@ locks_start_acquiring(struct locks *l)
 
 	l->started_at = system_now();
 	for (i = 0; i < l->count; i++)
-		l->locks[i].client.lock.first_asked_at = l->started_at;
+		l->locks[i].client.first_asked_at = l->started_at;
 	request_next(l);
 }
 

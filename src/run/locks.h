@@ -22,7 +22,7 @@
 #include "util/loop.h"
 #include "options/config.h"
 #include "protocol/lease_times.h"
-#include "protocol/request.h"
+#include "protocol/question.h"
 #include "output/exit_status.h"
 #include "lock/lease.h"
 #include "process/front.h"
@@ -77,7 +77,7 @@ void locks_handle_signal(struct locks *l, int signal);
 
 /* Start to release all locks; `ended` is called when that is done.  options may be NULL, or says
  * what else the release of the lock of the first -k does, such as storing a success for --once. */
-void locks_release(struct locks *l, const struct release_options *options);
+void locks_release(struct locks *l, const struct run_end *options);
 
 /* After locks_release: still send all releases, but do not wait for their answers. */
 void locks_stop_waiting_for_release(struct locks *l);

@@ -592,12 +592,12 @@ worker_on_own_signal(void *arg, struct loop_signal signal)
 
 /* Returns what the release has to store on the server for --min-hold, --once
  * and --every. */
-static struct release_options
+static struct run_end
 make_release_options(const struct worker *w)
 {
 	const struct config *cfg = w->cfg;
 	int64_t held_ms = system_now() - w->acquired_at;
-	struct release_options options = { .run_ms = held_ms,
+	struct run_end options = { .run_ms = held_ms,
 		.in_a_hurry = w->outcome->interrupted };
 
 	if (w->state == WORKER_WAITING)
@@ -613,8 +613,7 @@ make_release_options(const struct worker *w)
 
 /* Set the outcome and the exit status that --history stores for this run. */
 static void
-describe_end_for_history(const struct worker *w,
-    struct release_options *options)
+describe_end_for_history(const struct worker *w, struct run_end *options)
 {
 	const struct outcome *o = w->outcome;
 	enum outcome_kind kind = o->kind;
@@ -646,7 +645,7 @@ describe_end_for_history(const struct worker *w,
 static void
 note_end_and_release_locks(struct worker *w)
 {
-	struct release_options options = make_release_options(w);
+	struct run_end options = make_release_options(w);
 	struct outcome *o = w->outcome;
 	int status = w->command.status;
 
@@ -738,14 +737,15 @@ make_environment(const struct worker *w)
 {
 	const struct lock *lock = locks_lock_of_first_key(w->locks);
 	struct run_variables variables = { .key = w->cfg->key_without_shard,
-		.token = locks_exclude_others(w->locks) ? lock->token : "",
-		.slot = lock->slot,
-		.fence = lock->fencing_token,
+		.token =
+		    locks_exclude_others(w->locks) ? lock->grant.token : "",
+		.slot = lock->grant.slot,
+		.fence = lock->grant.fencing_token,
 		.shard = w->cfg->shard };
 	int i;
 
 	for (i = 0; (lock = locks_nth_in_name_order(w->locks, i)) != NULL; i++)
-		variables.tokens[i] = lock->token;
+		variables.tokens[i] = lock->grant.token;
 	return command_environment_new(environ, &variables);
 }
 
@@ -764,7 +764,7 @@ begin_section(struct worker *w, const struct command_start *start)
 	if (w->section == NULL)
 		return fault_set_no_memory(&w->outcome->fault);
 	for (i = 0; (lock = locks_nth_in_name_order(w->locks, i)) != NULL; i++)
-		mark_publish_token(start->mark, lock->token);
+		mark_publish_token(start->mark, lock->grant.token);
 	log_let_go_of_pipe(start->mark->script);
 	front_report_section(w->front);
 	return 0;

@@ -3,23 +3,20 @@
 -- include: lock_state.lua wrong_type.lua shared_and_slots.lua nested_run.lua holders.lua
 -- include: once.lua queue.lua supersede.lua fencing_token.lua outage.lua
 --
--- KEYS: 1 the lock, 2 its queue, 3 its holders if there are nested runs, 4 the marker of --once,
---   5 the last fencing token, 6 the ticket and the token of the last run with --supersede, 7 and 8
---   not used here, 9 outage_key
--- ARGV:
---   1 the caller's entry for the queue, 'KIND:TTL:ONCE:TOKEN'.  KIND is 'x0' (exclusive), 's0'
---     (shared) or 'jN' (N slots), TTL is the lease in ms, and ONCE is 1 with --once, otherwise 0
---   2 what to do if the lock is held: 0 leaves the queue; 1 enters it; 2 also enters it, and
---     means that the caller was in the queue before, so that a missing entry shows that the
---     server has lost the queue
---   3 the caller's ticket, or 0 if it has none yet.  The queue is sorted by ticket, lowest first
---   4 the caller's slot, in case the caller already holds the lock: a number, -1 for none, or
---     '?' if it is not known
---   5 the tokens of the outer runs, under which the caller was started, separated by blanks
---   6 1 to get a fencing token, otherwise 0
---   7 1 to remove all waiters with lower tickets (--supersede), otherwise 0
---   last, after those of acquire_job.lua: the hold-back time in ms, if the caller has known a
---     holder before an outage, otherwise 0
+-- Arguments:
+--   entry       the caller's entry for the queue, 'KIND:TTL:ONCE:TOKEN'.  KIND is 'x0' (exclusive),
+--               's0' (shared) or 'jN' (N slots), TTL is the lease, and ONCE is 1 with --once,
+--               otherwise 0
+--   slot        the caller's slot, in case it already holds the lock: a number, -1 for none, or
+--               '?' if it is not known
+--   waits       if the lock is held, the caller enters the queue.  Otherwise it leaves the queue
+--   was_queued  the caller was in the queue before, so a missing entry shows that the server has
+--               lost the queue
+--   ticket      the caller's ticket, if it has one.  The queue is sorted by ticket, lowest first
+--   outer       the tokens of the outer runs, under which the caller was started, with blanks
+--   fence       the caller wants a fencing token
+--   supersedes  remove all waiters with lower tickets
+--   hold_back   the hold-back time, if the caller has known a holder before an outage
 --
 -- Returns:
 --   {OK, number of waiters, slot or -1, fencing token or ''}
@@ -59,13 +56,13 @@
 -- that such a server refuses it.
 local SOON_MS = 50 -- if the queue was lost, older waiters get this time to enter it again
 
-local entry, queue_mode, ticket = ARGV[1], ARGV[2], ARGV[3]
-local is_new, supersedes = ticket == '0', ARGV[7] == '1'
+local entry, ticket = args.entry, args.ticket or '0'
+local is_new, supersedes = ticket == '0', args.supersedes
 local kind, ttl_ms, once, token = parse_entry(entry)
 ttl_ms = tonumber(ttl_ms)
 
 local function reply_acquired(slot)
-  local fence = ARGV[6] == '1' and make_fencing_token() or ''
+  local fence = args.fence and make_fencing_token() or ''
   return {OK, call('ZCARD', queue_key), slot, fence}
 end
 
@@ -97,7 +94,7 @@ if supersedes and tonumber(ticket) > newest_ticket then
   supersede_older_waiters(ticket, token)
 end
 
-local member = find_member_if_holder(token, ARGV[4])
+local member = find_member_if_holder(token, args.slot)
 if is_skipped_by_once(once) then
   remove_skipped_run(entry, member)
   return {DONE, clip(call('GET', done_key))}
@@ -115,7 +112,7 @@ end
 
 -- If an outer run of the caller holds the lock exclusively, or if both use it shared, the caller
 -- gets it at once.
-local nested_code = check_outer_runs(kind, ARGV[5])
+local nested_code = check_outer_runs(kind, args.outer or '')
 if nested_code == DEADLOCK then return leave_queue_and_reply(DEADLOCK, lock_kind) end
 if nested_code == OK then
   if lock_kind == 'x0' then
@@ -127,9 +124,8 @@ if nested_code == OK then
   return reply_acquired(-1)
 end
 
-local hold_back_ms = outage_key and ARGV[#ARGV] or '0'
-if hold_back_ms ~= '0' and get_slot_if_free(kind) then
-  hold_waiters_back(hold_back_ms)
+if args.hold_back and get_slot_if_free(kind) then
+  hold_waiters_back(args.hold_back)
 elseif is_new and not lock_kind and call('ZCARD', queue_key) == 0 and kind == 'x0'
   and not supersedes then
   add_holder(kind, token, ttl_ms)
@@ -148,14 +144,14 @@ is_new = is_new and has_joined
 -- A caller with --supersede first only gets its ticket, and removes the other waiters with its
 -- next request.  If it did both at once, a late copy of the request would get a newer ticket,
 -- and remove waiters that came after the caller, and the caller itself.
-if supersedes and ARGV[3] == '0' then return {ASK_AGAIN, ticket} end
+if supersedes and not args.ticket then return {ASK_AGAIN, ticket} end
 
 -- The caller has a ticket, but was missing from the queue.  Perhaps the server has lost the queue,
 -- another script has removed this waiter because it seemed dead, or the waiter has a new token
 -- after a timeout.  Waiters with older tickets may be missing, too, so do not grant the lock
 -- before they can ask again.  If the server has lost the queue, tell them to do that.
-if has_joined and not is_new and queue_mode ~= '0' then
-  if queue_mode == '2' then notify_all_waiters(token) end
+if has_joined and not is_new and args.waits then
+  if args.was_queued then notify_all_waiters(token) end
   return reply_held(get_slot_if_free(kind) and SOON_MS or ms_until_free(),
     call('ZRANK', queue_key, entry))
 end
@@ -181,7 +177,7 @@ end
 local rank = more and 0 or call('ZRANK', queue_key, entry)
 -- A new caller that does not stay in the queue gets no ticket: once its entry is removed, the next
 -- waiter could get the same number.
-if queue_mode == '0' then
+if not args.waits then
   leave_queue(entry)
   if is_new then ticket = '0' end
 end

@@ -2,23 +2,17 @@
 -- include: lock_state.lua wrong_type.lua queue.lua period.lua
 -- function acquire: acquire.lua
 --
--- KEYS: 1 the lock, 2 its queue, 3 its nested runs, 4 its --once marker, 5 its fencing token,
---   6 the last run with --supersede, 7 the last success (job_key), 8 the last runs (runs_key),
---   9 outage_key, 10 period_key
--- ARGV:
---   1 to 7   for acquire.lua; this script reads only 1, the caller's queue entry, and 4, its slot
---   8 to 13  for read_run in period.lua
---   14       1 if the caller only wants to know whether the job is done, otherwise 0
---   15       for acquire.lua
+-- Arguments: those of acquire.lua, those that period.lua reads, and
+--   only_asks  the caller only wants to know whether the job is done
 --
 -- Returns what acquire.lua returns, such as {OK, ...} or {HELD, ...}, or:
 --   {DONE, marker}        The job has succeeded in this period; marker says when, and in which run.
 --   {DONE, '', attempts}  It has not, and must not start again: it was started so many times, or
 --                         with 0, it was stopped.
 --   {CLOCK_AHEAD, ms}     The caller's scheduled time comes in so many ms by this server's clock.
-local entry = ARGV[1]
+local entry = args.entry
 local _, _, _, token = parse_entry(entry)
-read_run(token, 8)
+read_run(token)
 local odd_key = read_job()
 
 -- The caller is skipped.  If its schedule is new, --overdue must not wait for the old one.
@@ -51,7 +45,7 @@ if run.every > 0 then
   if odd_key then return reply_wrong_type(odd_key) end
   if run.start > now + AHEAD_MS then return {CLOCK_AHEAD, format_integer(run.start - now)} end
   if job.has_news and job.asked > 0 then pcall(remove_missed_row, job.asked) end
-  local member = find_member_if_holder(token, ARGV[4])
+  local member = find_member_if_holder(token, args.slot)
   if is_done() then
     remove_skipped_run(entry, member)
     pcall(record_skip)
@@ -62,7 +56,7 @@ if run.every > 0 then
     remove_skipped_run(entry, member)
     return {DONE, '', job.stopped == 1 and 0 or job.tries}
   end
-  if ARGV[14] == '1' then return {HELD, '', 0, 0, 0} end
+  if args.only_asks then return {HELD, '', 0, 0, 0} end
 end
 
 -- acquire() runs acquire.lua, which the build has made a function of this script.

@@ -1,9 +1,6 @@
 -- break.lua: releases the lock, whoever holds it, and grants it to the next waiters.
 -- include: lock_state.lua queue.lua
 --
--- KEYS: 1 lock_key (the lock), 2 queue_key (its waiters), 3 nested_key (its nested runs),
---       4 done_key (the last success, for --once), 5 fence_key (the last fencing token)
---
 -- Returns:
 --   {OK, refused, token...}  The lock is released.  It was held under these tokens.  refused
 --                            is 0, or the server's error if it refuses to notify a waiter.

@@ -2,8 +2,6 @@
 -- --every.
 -- include: lock_state.lua
 --
--- KEYS: 7 job_key, the last success
---
 -- job_key is a string, 'EVERY OVERDUE_AFTER ASKED ENDED RUN TOKEN':
 --   EVERY and OVERDUE_AFTER are --every and --overdue-after of the last run with --every, in ms.
 --     With a crontab expression, they are the lengths of one period and of two.
@@ -12,7 +10,6 @@
 --   RUN is how long its command took, in ms, and TOKEN is its token.
 -- Before the first success, ASKED is 0, TOKEN is empty, and ENDED is the time at which the
 -- first run asked for the lock.
-local job_key = KEYS[7]
 
 -- Splits the text of job_key, which is false if the key does not exist.  Returns EVERY,
 -- OVERDUE_AFTER and ASKED as numbers, and the marker 'ENDED RUN TOKEN'.  If the job has never run,

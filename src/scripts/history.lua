@@ -1,8 +1,6 @@
 -- history.lua: remembers the last runs of a job, for --history and --runs.
 -- include: lock_state.lua
 --
--- KEYS: 8 runs_key, the last runs
---
 -- runs_key is a sorted set with a member for each run.  The score is the time at which the run
 -- got the lock, in ms by this server's clock.  The member is the token of the run.  When the
 -- run has ended, the member becomes 'WAIT RUN STATUS OUTCOME TOKEN': how long the run waited
@@ -10,7 +8,6 @@
 -- After --on-lost retake, the word ends with '+' and the ms for which the lock was not renewed.
 -- After --stop, ' stopped by WHO' follows the token.  A period in which the lock was busy, and no
 -- run has got it, has a member with the word 'missed'.
-local runs_key = KEYS[8]
 
 -- Adds a run that got the lock at acquired_at, and removes all but the last `count` runs.  The
 -- history expires after keep_ms.  If the server refuses to add the run, this does nothing, so that

@@ -1,11 +1,5 @@
 -- lock_state.lua: what the keys of a lock contain, and functions that read them.
---
--- KEYS, the same in all scripts that include this file, except renew.lua:
---   1 lock_key    the lock
---   2 queue_key   the waiters
---   3 nested_key  the holders, if there are nested runs (see below)
---   4 done_key    the last success, for --once
---   5 fence_key   the last fencing token
+-- include: request.lua
 --
 -- The kind of a lock tells how many can hold it at once: 'x0' is exclusive, for one
 -- holder; 's0' is shared, for any number; and 'jN' has N slots, each for one holder.
@@ -22,8 +16,6 @@
 -- nested runs and the outermost run then hold the lock together.  nested_key is a
 -- sorted set of their tokens, with the same scores as above, and the string of the lock
 -- is one of these tokens followed by '/nested'.
-local lock_key, queue_key, nested_key, done_key, fence_key =
-  KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5]
 local call = redis.call
 local NESTED = '/nested'
 local NOT_A_LOCK = 'odd'

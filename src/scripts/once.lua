@@ -5,7 +5,7 @@
 -- and how long it took, both in ms, and the token of its run.  It expires after the time of --once.
 
 -- Is a run to be skipped because its command has already succeeded?  `once` is '1' if the run uses
--- --once, otherwise '0'.
+-- --once.
 local function is_skipped_by_once(once)
   return once == '1' and call('EXISTS', done_key) == 1
 end

@@ -1,14 +1,13 @@
 -- outage.lua: keeps waiters from starting while the holder from before an outage may still run.
 -- include: lock_state.lua
 --
--- KEYS: 9 outage_key.  It usually does not exist.  Otherwise it is one of these strings:
+-- outage_key usually does not exist.  Otherwise it is one of these strings:
 --   'wait'    A waiter has found the lock free after an outage.  Until the key expires, the lock is
 --             granted to nobody in the queue, so that its holder can return, or stop its command.
 --   'over'    The holder has released the lock after an outage, so waiters that return later have
 --             nothing to wait for.
 --   a token   The holder uses --on-lost retake.  The key expires just before the lock.  So if the
 --             lock is missing while the key is there, somebody has broken the lock.
-local outage_key = KEYS[9]
 local OVER_MS = 10000 -- every waiter that can reach the server has asked again by then
 
 local function read_outage()
@@ -26,9 +25,4 @@ end
 
 local function end_hold_back()
   redis.pcall('SET', outage_key, 'over', 'PX', OVER_MS)
-end
-
--- For the scripts that release the lock: is this word in the last argument?
-local function caller_says(word)
-  return outage_key and ARGV[#ARGV]:find(word)
 end

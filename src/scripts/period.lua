@@ -1,8 +1,6 @@
 -- period.lua: decides whether a run with --every is due, and remembers the attempts of a period.
 -- include: lock_state.lua every.lua history.lua
 --
--- KEYS: 10 period_key
---
 -- period_key is a string: the numbers that FIELDS names, the token of the last attempt or '-', and
 -- the crontab expression, separated by blanks.  Times are in ms since 1970.  An ID stands for an
 -- expression, and is 0 for --every DUR.  A period is an ID, its start, and the next start.
@@ -18,7 +16,6 @@
 --   missed_at, missed_next          the score of the last row 'missed' in the history, and the end
 --                                   of its period
 --   shrink_to                       --history of the last run, if the history was longer than that
-local period_key = KEYS[10]
 local FIELDS = 'every overdue_after asked done_id done_start done_next done_asked id due ' ..
   'due_after timed try_id try_start try_next tries limit stopped missed_at missed_next shrink_to'
 local AHEAD_MS = 300000 -- by so much, the clock of a host may be ahead of this server's
@@ -27,17 +24,12 @@ local EARLY_MS = 5000 -- SCHEDULE_EARLY_MS
 -- run describes the caller.  job has the fields of period_key, and the marker of job_key.
 local run, job = {}, {}
 
--- Fills `run` from the arguments.  Those from number `first` on are: how many ms ago the caller
--- first asked for the lock, --every and --overdue-after in ms, --history, for how many ms the
--- server remembers the job, and 'ID START NEXT AFTER_NEXT ATTEMPTS TIMED EXPRESSION'.
-local function read_run(token, first)
-  local id, start, next_start, after, limit, timed, text =
-    ARGV[first + 5]:match('^(%d+) (%d+) (%d+) (%d+) (%d+) (%d) (.*)')
-  run.token, run.asked, run.every = token, now - ARGV[first], tonumber(ARGV[first + 1])
-  run.overdue_after, run.history = tonumber(ARGV[first + 2]), tonumber(ARGV[first + 3])
-  run.keep, run.limit, run.timed = tonumber(ARGV[first + 4]), tonumber(limit), tonumber(timed)
-  run.id, run.start, run.next = tonumber(id), tonumber(start), tonumber(next_start)
-  run.after, run.text = tonumber(after), text
+-- Fills `run` from the arguments.
+local function read_run(token)
+  for name in ('every overdue_after history keep limit timed id start next after'):gmatch('%S+') do
+    run[name] = number_arg(name)
+  end
+  run.token, run.asked, run.text = token, now - number_arg('asking'), args.text or ''
   if run.id == 0 then run.start, run.next = run.asked, run.asked + math.ceil(run.every / 2) end
 end
 

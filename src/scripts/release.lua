@@ -2,22 +2,16 @@
 -- waiters.
 -- include: lock_state.lua holders.lua min_hold.lua once.lua queue.lua outage.lua
 --
--- KEYS: lock_key, queue_key, nested_key (the tokens of nested runs), done_key (the marker of
--- --once), four that are not used here, outage_key
--- ARGV:
---   1 the caller's entry for the queue, 'KIND:TTL:ONCE:TOKEN'.  The caller is the rlock process
---     that sent the script.  KIND is 'x0' (exclusive), 's0' (shared) or 'jN' (N slots), TTL is
---     the lease in ms, and ONCE is 1 with --once, otherwise 0
---   2 the caller's slot: a number, -1 for none, or '?' if it is not known
---   3 for how many ms the lock stays taken after the release (--min-hold)
---   4 for how many ms the command need not run again (--once); 0 without --once, or if the
---     command has not succeeded
---   5 for how many ms the command has run
---   last, after those of release_job.lua: any of these words
---     outage   the caller has recently seen an outage, so waiters may still be disconnected
---     stopped  the caller was the only holder when its connection broke, and its command has ended
---     record   the command has ended within the lease: record that even if the lock is missing
---     retake   the caller uses --on-lost retake
+-- Arguments:
+--   entry, slot     as for acquire.lua.  The caller is the rlock process that sent the script
+--   min_hold        how long the lock stays taken after the release
+--   once            how long the command need not run again (--once), if it has succeeded
+--   ran             how long the command has run
+--   after_outage    the caller has recently seen an outage, so waiters may still be disconnected
+--   has_stopped     the caller was the only holder when its connection broke, and its command has
+--                   ended
+--   records_anyway  the command has ended within the lease: record that even if the lock is missing
+--   retakes         the caller uses --on-lost retake
 --
 -- Returns:
 --   {OK, refused}            The lock is released.
@@ -34,22 +28,22 @@
 -- ZREM comes first, even if the caller is not in the queue.  A server whose memory is full allows a
 -- script whose first write needs no memory.  And a replica, whose data may be old, refuses this
 -- write, so only the primary can answer.
-local _, is_other_type = call_catching_wrongtype('ZREM', queue_key, ARGV[1])
-local _, _, _, token = parse_entry(ARGV[1])
+local _, is_other_type = call_catching_wrongtype('ZREM', queue_key, args.entry)
+local _, _, _, token = parse_entry(args.entry)
 local other_holder = get_holder()
 local code = lock_kind and HELD or FREE
-local member = find_member_if_holder(token, ARGV[2])
-local once_ms = tonumber(ARGV[4])
-if once_ms > 0 and (member or caller_says('record') and not is_skipped_by_once('1')) then
-  record_once_marker(token, ARGV[5], once_ms)
+local member = find_member_if_holder(token, args.slot)
+local once_ms = number_arg('once')
+if once_ms > 0 and (member or args.records_anyway and not is_skipped_by_once('1')) then
+  record_once_marker(token, args.ran or 0, once_ms)
 end
-if caller_says('retake') and read_outage() == token then call('DEL', outage_key) end
-if not lock_kind and caller_says('stopped') and (caller_says('outage') or hold_back_left_ms()) then
+if args.retakes and read_outage() == token then call('DEL', outage_key) end
+if not lock_kind and args.has_stopped and (args.after_outage or hold_back_left_ms()) then
   end_hold_back()
 end
 if member then
   code = OK
-  local min_hold_left_ms = tonumber(ARGV[3])
+  local min_hold_left_ms = number_arg('min_hold')
   if min_hold_left_ms > 0 then
     replace_holder_by_placeholder(member, token, min_hold_left_ms)
   else
@@ -61,7 +55,7 @@ local refused, more
 if not is_other_type and lock_kind ~= NOT_A_LOCK then
   refused, more = try_grant_to_waiters(true)
 end
-if member and has_dropped_waiter and caller_says('outage') and not hold_back_left_ms() then
+if member and has_dropped_waiter and args.after_outage and not hold_back_left_ms() then
   end_hold_back()
 end
 if more then return {ASK_AGAIN, code} end

@@ -3,21 +3,14 @@
 -- include: lock_state.lua queue.lua period.lua outage.lua
 -- function release: release.lua
 --
--- KEYS: 1 the lock, 2 its queue, 3 its nested runs, 4 its --once marker, 5 its fencing token,
---   6 the last run with --supersede, 7 the last success (job_key), 8 the history (runs_key),
---   9 outage_key, 10 period_key
--- ARGV:
---   1 to 5   for release.lua; this script reads only 1, the caller's queue entry, which contains
---            its token, and 5, for how many ms the command has run
---   6 to 11  for read_run in period.lua
---   12       the exit status of the command, or that of rlock if the command could not be started
---   13       how the run has ended, such as 'ran'; '' if rlock has not tried to start the command:
---            the run then does not appear in the history.  If the caller no longer holds the lock,
---            the history says 'lost' instead
---   14       1 if the run has succeeded, otherwise 0
---   15       for how many ms the run has waited for all its locks
---   16       who has stopped the run with --stop, or ''
---   17       for release.lua
+-- Arguments: those of release.lua, those that period.lua reads, and
+--   outcome     how the run has ended, such as 'ran'.  If rlock has not tried to start the command,
+--               there is none, and the run does not appear in the history.  If the caller no longer
+--               holds the lock, the history says 'lost' instead
+--   status      the exit status of the command, or that of rlock if the command could not be started
+--   succeeded   the run has succeeded
+--   waited      how long the run has waited for all its locks
+--   stopped_by  who has stopped the run with --stop
 --
 -- Returns what release.lua returns.  If the lock is released, but the server could not record how
 -- the run has ended, the answer is {OK, refused, error}.  `error` says why.  `refused` comes from
@@ -27,16 +20,16 @@
 -- A request that arrives twice has the effect of one: the second time, the caller does not hold
 -- the lock any more, and the end of the run is already recorded.
 
-local _, _, _, token = parse_entry(ARGV[1])
-local stopped_by = ARGV[16]
-read_run(token, 6)
+local _, _, _, token = parse_entry(args.entry)
+local stopped_by = args.stopped_by or ''
+read_run(token)
 local has_job = pcall(read_job)
 local is_nested = has_job and other_attempt_runs()
 
 -- release() runs release.lua, which the build has made a function of this script.
 local answer = release()
 local is_released = answer[1] == OK or answer[1] == ASK_AGAIN and answer[2] == OK
-local is_missing = not is_released and caller_says('record')
+local is_missing = not is_released and args.records_anyway
 
 -- Calls the function `what`.  If it raises an error, adds the error to the answer instead of
 -- failing, since rlock must still learn whether the lock was released.
@@ -48,23 +41,23 @@ local function call_and_add_error_to_answer(what)
 end
 
 local function record_end()
-  local outcome, member = ARGV[13], token
+  local outcome, member = args.outcome or '', token
   if is_missing then
     local found = find_in_history(token)
-    if not found then add_row(token, now - ARGV[5]) end
+    if not found then add_row(token, now - number_arg('ran')) end
     -- An earlier try, which knew of no outage yet, may have found the lock missing, too.
     if found and found:find(' lost rlock:') and outcome:sub(1, 4) ~= 'lost' then member = found end
   elseif outcome ~= '' and not is_released then
     outcome = 'lost'
   end
   local who = stopped_by == '' and token or token .. ' stopped by ' .. stopped_by
-  record_end_in_history(member, who, ARGV[15], ARGV[5], ARGV[12], outcome)
+  record_end_in_history(member, who, args.waited or 0, number_arg('ran'), args.status or 0, outcome)
 end
 
 local function record_success()
   -- Without the lock, this may be a repetition, or another run may have succeeded since.
   if is_missing and is_done() then return end
-  job.asked, job.marker = run.asked, format_integer(now) .. ' ' .. ARGV[5] .. ' ' .. token
+  job.asked, job.marker = run.asked, format_integer(now) .. ' ' .. number_arg('ran') .. ' ' .. token
   if run.id ~= 0 then set_done() end
   -- If the server has lost its data, a waiter could not see that this period has a run.
   if job.missed_at < run.next then remove_missed_row(run.start) end
@@ -74,11 +67,11 @@ end
 
 local function record_attempt()
   if not has_job then read_job() end -- raises the error again
-  if ARGV[14] == '1' then return (is_released or is_missing) and record_success() end
+  if args.succeeded then return (is_released or is_missing) and record_success() end
   if job.token ~= token or job.tries == 0 then return end
   if stopped_by ~= '' then
     job.stopped = 1
-  elseif ARGV[13] == '' then
+  elseif not args.outcome then
     -- The command was not started, so this was not an attempt.
     job.tries, job.token = job.tries - 1, nil
   else

@@ -2,12 +2,8 @@
 -- include: lock_state.lua outage.lua server_identity.lua
 -- function renew: renew.lua
 --
--- KEYS: those of renew.lua, and then outage_key
--- ARGV: as for renew.lua
---
--- Returns what renew.lua returns, but with the ID of the server after OK.
-outage_key = KEYS[#KEYS]
+-- The arguments and the answers are those of renew.lua, but with the ID of the server after OK.
 local answer = renew()
 if answer[1] ~= OK then return answer end
-answer[2] = reply_with_identity(ARGV[1], ARGV[2])[2]
+answer[2] = reply_with_identity(args.token, args.ttl)[2]
 return answer

@@ -1,10 +1,7 @@
 -- status.lua: returns everything about a lock at one moment, and changes nothing.
 -- include: lock_state.lua queue.lua every.lua history.lua
 --
--- KEYS: 1 the lock, 2 its queue, 3 its nested runs, 4 its --once marker, 5 its fencing token,
---   6 not used here, 7 the last success of the job (--every), 8 its last runs (--history),
---   9 not used here, 10 its period and attempts
--- ARGV: 1 how many of the last runs are wanted, at least 1
+-- The argument `runs` says how many of the last runs are wanted.  The default is 1.
 --
 -- Returns {kind, type, ms, holders, waiting, waiters, marker, marker ms, fence, now, job,
 -- runs, period}:
@@ -69,12 +66,12 @@ for _, entry in ipairs(call_catching_wrongtype('ZRANGE', queue_key, 0, 999) or {
   end
 end
 
-local runs = call_catching_wrongtype('ZRANGE', runs_key, -ARGV[1], -1, 'WITHSCORES') or {}
+local runs = call_catching_wrongtype('ZRANGE', runs_key, -(args.runs or 1), -1, 'WITHSCORES') or {}
 for i = 2, #runs, 2 do
   runs[i] = format_integer(runs[i])
 end
 
-local period = call_catching_wrongtype('GET', KEYS[10])
+local period = call_catching_wrongtype('GET', period_key)
 return {
   lock_kind or '', call('TYPE', lock_key).ok, ttl_ms, holders,
   call_catching_wrongtype('ZCARD', queue_key) or 0, waiters,

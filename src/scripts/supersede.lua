@@ -1,9 +1,8 @@
 -- supersede.lua: lets a run with --supersede take the place of all waiters that came before it.
 -- include: lock_state.lua queue.lua
 --
--- KEYS: 6 newest_key, a string 'TICKET TOKEN' about the newest run with --supersede.  A ticket is
+-- newest_key is a string 'TICKET TOKEN' about the newest run with --supersede.  A ticket is
 -- the number by which the queue is sorted.  Each waiter with a lower ticket is superseded.
-local newest_key = KEYS[6]
 local NEWEST_TTL_MS = 2592000000 -- the server remembers the newest run for 30 days
 
 -- Returns the ticket and the token of the newest run with --supersede, or 0 if there was none.

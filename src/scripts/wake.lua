@@ -2,6 +2,5 @@
 -- they find out about the new one.
 -- include: lock_state.lua queue.lua
 --
--- KEYS: 1 the lock
--- ARGV: 1 a token of this lock
-notify_all_waiters(ARGV[1])
+-- The argument `token` is any token of this lock.
+notify_all_waiters(args.token)

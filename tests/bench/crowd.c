@@ -99,7 +99,8 @@ ask_lock(struct waiter *w, enum lock_op op)
 	struct buf out = { 0 };
 	struct request request;
 
-	request_fill(&w->lock, op, &request);
+	request_fill(&(struct question) { .op = op, .lock = &w->lock },
+	    &request);
 	w->skip = 0;
 	if (w->listening) {
 		put(&out, 1, unsubscribe);
@@ -185,7 +186,7 @@ static void
 try(struct waiter *w)
 {
 	const char *const words[] = { "EVAL", try_script, "1", "crowd",
-		w->lock.token };
+		w->lock.grant.token };
 	struct buf out = { 0 };
 
 	put(&out, 5, words);
@@ -196,7 +197,7 @@ static void
 let_go(struct waiter *w)
 {
 	const char *const words[] = { "EVAL", let_go_script, "2", "crowd",
-		"crowd:released", w->lock.token };
+		"crowd:released", w->lock.grant.token };
 	struct buf out = { 0 };
 
 	put(&out, 6, words);
@@ -336,7 +337,7 @@ begin(struct waiter *w, int n, const struct token_holder *owner, bool renew)
 	}
 	if (lock_init_without_token(&w->lock, &cfg, cfg.key, "", &fault) ==
 		-1 ||
-	    token_make(owner, "", w->lock.token) == -1 ||
+	    token_make(owner, "", w->lock.grant.token) == -1 ||
 	    (w->resp = resp_new_parser()) == NULL ||
 	    (w->ear = resp_new_parser()) == NULL)
 		die("memory");

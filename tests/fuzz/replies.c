@@ -40,7 +40,7 @@ read_answer(struct lock *lock, enum lock_op op, const struct reply *reply)
 	case VERDICT_ASK_AGAIN:
 		break;
 	}
-	answer_free_status_and_names(&answer);
+	answer_destroy(&answer);
 }
 
 static void
@@ -79,8 +79,7 @@ read_reply(struct lock *lock, uint8_t asked, const struct reply *reply)
 	if (login_check_reply((enum login_step)(asked % LOGIN_STEPS_MAX), reply,
 		&fault) == -1)
 		fuzz_show(fault.text);
-	read_answer(lock, (enum lock_op)(asked % (LOCK_REDIS_COMMAND + 1)),
-	    reply);
+	read_answer(lock, (enum lock_op)(asked % (LOCK_STATUS + 1)), reply);
 	read_status(reply);
 }
 
@@ -102,7 +101,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	cfg.fence = data[1] & 0x40;
 	MUST(resp != NULL &&
 	    lock_init_without_token(&lock, &cfg, cfg.key, "", &fault) == 0);
-	snprintf(lock.token, sizeof(lock.token), "rlock:1:%032d:h:u:1:0:", 7);
+	snprintf(lock.grant.token, sizeof(lock.grant.token),
+	    "rlock:1:%032d:h:u:1:0:", 7);
 	resp_feed(resp, (const char *)data + 2, len - 2);
 	while (resp_next_reply(resp, &reply) == 0 && reply != NULL) {
 		read_reply(&lock, data[0], reply);

@@ -166,15 +166,17 @@ s() {
   local name=$1 keys=("$L" "$Q" "$H" "$D" "$F")
   shift
   case $name in
-  acquire) keys+=("$N") ;;
+  acquire | release | hand_over_shared_or_slot) keys+=("$N" "$J" "$R" "$O") ;;
   renew_fast | wake) keys=("$L") ;;
-  renew) keys=("$L" "$H") ;;
-  renew_for_retake) keys=("$L" ${NESTED:+"$H"} "$O") ;;
+  renew) keys=("$L" "$L" "$H") ;;
+  renew_for_retake)
+    keys=("$L" "$L" "$L" "$L" "$L" "$L" "$L" "$L" "$O")
+    [[ ! ${NESTED:-} ]] || keys[2]=$H
+    ;;
   release_shared_or_slot_fast) keys=("$L" "$Q") ;;
-  hand_over_shared_or_slot) keys+=("$N" "$J" "$R" "$O") ;;
   acquire_fast | release_fast | hand_over) keys=("$L" "$Q" "$H") ;;
-  status | retake | *_job) keys+=("$N" "$J" "$R" "$O" "$P") ;;
-  stop) keys+=("$N" "$J" "$R" "$O" "$P" "$(stop_key "$1")") ;;
+  status | retake | forget | *_job) keys+=("$N" "$J" "$R" "$O" "$P") ;;
+  stop) keys+=("$N" "$J" "$R" "$O" "$P" "$(stop_key "$2")") ;;
   esac
   set -- "${#keys[@]}" "${keys[@]}" "$@"
   if [[ $CONNECTED == "$REDIS_SOCK" ]]; then
@@ -188,56 +190,73 @@ s() {
   fi
 }
 
+# named SCRIPT NAME VALUE...: as s, but like rlock, it leaves out what is 0 or empty.
+named() {
+  local words=("$1")
+  shift
+  while (($#)); do
+    [[ $1 != slot && ($2 == 0 || $2 == '') ]] || words+=("$1" "$2")
+    shift 2
+  done
+  s "${words[@]}"
+}
+
 # The usual arguments: TOKEN [TTL]; join TOKEN [TTL [TICKET]].  What is not said
 # so often is in variables: KIND and ONCE (see entry), SLOT as held (?), ABOVE,
 # FENCE, SUPERSEDE; COOL, DONE, RAN of a release.
 acquire_fast() { s acquire_fast "$1" "${2:-10000}"; }
 ask() { acquire_as 0 "$@"; }
 join() { acquire_as 1 "$@"; }
+
+# acquire_as MODE ...: 0 does not wait, 1 does, and 2 was in the queue before.
 acquire_as() {
-  s acquire "${KIND:-x0}:${3:-10000}:${ONCE:-0}:$2" "$1" "${4:-0}" "${SLOT:-?}" \
-    "${ABOVE:-}" "${FENCE:-0}" "${SUPERSEDE:-0}"
+  named acquire entry "${KIND:-x0}:${3:-10000}:${ONCE:-0}:$2" slot "${SLOT:-?}" \
+    waits $(($1 > 0)) was_queued $(($1 == 2)) ticket "${4:-0}" outer "${ABOVE:-}" \
+    fence "${FENCE:-0}" supersedes "${SUPERSEDE:-0}"
 }
 renew_fast() { s renew_fast "$1" "${2:-10000}" "$(stop_key "$1")"; }
-renew() { s renew "$1" "${2:-10000}" "${SLOT:-?}" "$(stop_key "$1")"; }
+renew() { renew_by renew "$@"; }
+renew_by() { named "$1" token "$2" ttl "${3:-10000}" slot "${SLOT:-?}" stop_key "$(stop_key "$2")"; }
 release_fast() { s release_fast "$1"; }
 release() {
-  s release "${KIND:-x0}:${2:-10000}:${ONCE:-0}:$1" "${SLOT:-?}" "${COOL:-0}" "${DONE:-0}" \
-    "${RAN:-0}"
+  named release entry "${KIND:-x0}:${2:-10000}:${ONCE:-0}:$1" slot "${SLOT:-?}" \
+    min_hold "${COOL:-0}" once "${DONE:-0}" ran "${RAN:-0}"
 }
 
-# ask_job TOKEN [JOIN]: by a run that has been asking for ASKED ms, with EVERY and
-# HISTORY.
+# job_script SCRIPT NAME VALUE...: by a run that has been asking for ASKED ms, with EVERY and HISTORY.
+job_script() {
+  named "$@" asking "${ASKED:-0}" every "${EVERY:-0}" overdue_after $((2 * ${EVERY:-0})) \
+    history "${HISTORY:-0}" keep "${KEPT:-2592000000}"
+}
+
+# ask_job TOKEN [JOIN]
 ask_job() {
-  s acquire_job "${KIND:-x0}:10000:0:$1" "${2:-0}" 0 '?' "${ABOVE:-}" 0 0 "${ASKED:-0}" \
-    "${EVERY:-0}" $((2 * ${EVERY:-0})) "${HISTORY:-0}" "${KEPT:-2592000000}" '0 0 0 0 0 0 ' 0 0
+  job_script acquire_job entry "${KIND:-x0}:10000:0:$1" slot '?' waits "${2:-0}" outer "${ABOVE:-}"
 }
 
 # release_job TOKEN [SUCCEEDED STATUS OUTCOME]: after 70 ms; without an outcome the command
 # was not started.
 release_job() {
-  s release_job "${KIND:-x0}:10000:0:$1" '?' 0 0 70 "${ASKED:-0}" "${EVERY:-0}" \
-    $((2 * ${EVERY:-0})) "${HISTORY:-0}" "${KEPT:-2592000000}" '0 0 0 0 0 0 ' \
-    "${3:-0}" "${4:-}" "${2:-0}" "${WAITED:-0}" '' ''
+  job_script release_job entry "${KIND:-x0}:10000:0:$1" slot '?' ran 70 succeeded "${2:-0}" \
+    status "${3:-0}" outcome "${4:-}" waited "${WAITED:-0}"
 }
 
 # renew_for_retake TOKEN [TTL]: with NESTED, it also names the key of the nested runs.
-renew_for_retake() { s renew_for_retake "$1" "${2:-10000}" "${SLOT:-?}" "$(stop_key "$1")"; }
+renew_for_retake() { renew_by renew_for_retake "$@"; }
 
 # retake TOKEN SERVER_ID [TTL]: by a run that has held the lock for HELD ms, and has last
 # renewed it on that server.  WINDOW is the hold-back time in ms.  IN_WINDOW (1) says that the
 # run knows that the server has changed within that time.  It also reads ONCE, EVERY and HISTORY.
 retake() {
-  s retake "$1" "${3:-10000}" "$2" "${WINDOW:-0}" "${IN_WINDOW:-1}" "${ONCE:-0}" "${HELD:-0}" \
-    "${ASKED:-0}" "${EVERY:-0}" $((2 * ${EVERY:-0})) "${HISTORY:-0}" "${KEPT:-2592000000}" \
-    '0 0 0 0 0 0 '
+  job_script retake token "$1" ttl "${3:-10000}" server_id "$2" window "${WINDOW:-0}" \
+    in_window "${IN_WINDOW:-1}" once "${ONCE:-0}" held "${HELD:-0}"
 }
 
 # stop TOKEN WHO [MS]: WHO asks that holder to stop; the server keeps the request for MS.
-stop() { s stop "$1" "$2" "${3:-10000}"; }
+stop() { s stop holder "$1" who "$2" keep "${3:-10000}"; }
 
 # wake TOKEN: of any run of this lock.
-wake() { s wake "$1"; }
+wake() { s wake token "$1"; }
 
 # queue: who is in the queue, in order, as the number in the token.
 queue() {

@@ -89,7 +89,7 @@ everything_else() {
     KIND=$kind ask "$B"
     KIND=$kind COOL=1000 release "$A"
     ttls
-    s status 1
+    s status
     r del "$L" >/dev/null
   done
   the_last

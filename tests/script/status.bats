@@ -13,7 +13,7 @@ ask_status() {
   local text
   IFS= read -r -d '' text <"$SCRIPTS/status" || true
   r --json eval "$text" 10 "$L" "$Q" "$H" "$D" "$F" "$N" "$J" "$R" outage "rlock:period:{$L}" \
-    "${RUNS:-1}" >"$REDIS_DIR/status.json"
+    runs "${RUNS:-1}" >"$REDIS_DIR/status.json"
   python3 -I -S -c 'import json, sys
 for part in json.load(open(sys.argv[1])):
     print(part)' "$REDIS_DIR/status.json"

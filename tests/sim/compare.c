@@ -25,6 +25,7 @@
 
 #include "protocol/answer.h"
 #include "protocol/request.h"
+#include "protocol/request.h"
 #include "redis.h"
 #include "redis/resp.h"
 
@@ -238,6 +239,9 @@ call_script(struct run *run)
 		{ LOCK_RELEASE, "release", 3 }, { LOCK_STATUS, "status", 1 },
 		{ LOCK_BREAK, "break", 1 } };
 	struct lock *lock = &run->lock;
+	struct acquire_args acquire = { 0 };
+	struct release_args release = { 0 };
+	struct question question = { .lock = lock };
 	struct request request;
 	struct buf out = { 0 };
 	int i = 0, at = pick(17);
@@ -247,21 +251,26 @@ call_script(struct run *run)
 	if (calls[i].op == LOCK_BREAK && pick(4) > 0)
 		return;
 	if (calls[i].op == LOCK_ACQUIRE_FIRST &&
-	    lock->kind.mode != MODE_EXCLUSIVE)
+	    lock->spec.kind.mode != MODE_EXCLUSIVE)
 		return;
-	lock->release = (struct release_options) {
+	release.end = (struct run_end) {
 		.min_hold_left_ms = pick(8) == 0 ? pick(3000) : 0,
-		.once_ms = lock->once && pick(4) == 0 ? 1 + pick(2000) : 0
+		.once_ms = lock->spec.once && pick(4) == 0 ? 1 + pick(2000) : 0
 	};
-	lock->job = (struct job_options) { 0 };
+	lock->spec.job = (struct job_options) { 0 };
 	if (pick(3) == 0) {
-		lock->job.every_ms = pick(2) * (1 + pick(3000));
-		lock->job.history = pick(4);
-		lock->asking_ms = pick(4000);
-		lock->release.succeeded = pick(2) != 0;
-		lock->release.outcome = pick(4) == 0 ? NULL : "ran";
+		lock->spec.job.every_ms = pick(2) * (1 + pick(3000));
+		lock->spec.job.history = pick(4);
+		acquire.asking_ms = release.asking_ms = pick(4000);
+		release.end.succeeded = pick(2) != 0;
+		release.end.outcome = pick(4) == 0 ? NULL : "ran";
 	}
-	request_fill(lock, calls[i].op, &request);
+	question.op = calls[i].op;
+	if (question.op == LOCK_RELEASE)
+		question.release = &release;
+	else if (question.op != LOCK_STATUS)
+		question.acquire = &acquire;
+	request_fill(&question, &request);
 	put_request(run, &request, &out);
 	send_both(run, &out, calls[i].name);
 	if (calls[i].op != LOCK_STATUS && calls[i].op != LOCK_BREAK)
@@ -277,7 +286,7 @@ static void
 write_argument(char letter, char *out, size_t size)
 {
 	static const char *const values[] = { "a", "b", "c", "", "12", "x y" };
-	const struct keys *keys = &runs[0].lock.keys;
+	const struct keys *keys = &runs[0].lock.spec.keys;
 	const char *const names[] = { keys->lock, keys->queue, keys->nested,
 		keys->done, "other", "third" };
 
@@ -291,7 +300,7 @@ write_argument(char letter, char *out, size_t size)
 		break;
 	case 'C': /* channel */
 		snprintf(out, size, "rlock:%.32s",
-		    runs[pick(RUNS)].lock.token + strlen(TOKEN_PREFIX));
+		    runs[pick(RUNS)].lock.grant.token + strlen(TOKEN_PREFIX));
 		break;
 	case 'N': /* number */
 		snprintf(out, size, "%d", pick(3000));
@@ -381,7 +390,7 @@ new_run(int i, const char *path, const char *key, int kind)
 		.once_ms = pick(6) == 0,
 		.fence = pick(4) == 0 };
 	const char *outer_tokens =
-	    i > 0 && pick(5) == 0 ? runs[pick(i)].lock.token : "";
+	    i > 0 && pick(5) == 0 ? runs[pick(i)].lock.grant.token : "";
 	struct token_holder owner;
 	struct fault fault;
 	struct run *run = &runs[i];
@@ -394,7 +403,7 @@ new_run(int i, const char *path, const char *key, int kind)
 	token_holder_init(&owner, "");
 	if (lock_init_without_token(&run->lock, &cfg, cfg.key, outer_tokens,
 		&fault) == -1 ||
-	    token_make(&owner, "lock", run->lock.token) == -1)
+	    token_make(&owner, "lock", run->lock.grant.token) == -1)
 		fail("a token");
 	run->real = connect_to(path);
 	run->simulated = redis_connect(&redis, NULL);

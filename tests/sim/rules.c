@@ -514,6 +514,29 @@ check_granted(const struct run *r)
 		    id_of(r), name_of(r));
 }
 
+/* The value of this argument of a script, or NULL. */
+static const struct text *
+named_argument(const struct words *call, const char *name)
+{
+	int i;
+
+	for (i = 3 + (int)word_number(call, 2); i + 1 < call->count; i += 2)
+		if (strcmp(call->at[i].data, name) == 0)
+			return &call->at[i + 1];
+	return NULL;
+}
+
+/* A fast script gets the token first. */
+static const struct text *
+argument_with_token(const struct words *call)
+{
+	const struct text *found = named_argument(call, "entry");
+
+	if (found == NULL)
+		found = named_argument(call, "token");
+	return found != NULL ? found : &call->at[3 + word_number(call, 2)];
+}
+
 void
 rules_after_script(struct redis_client *client, const struct words *call,
     const char *reply, size_t len)
@@ -521,20 +544,20 @@ rules_after_script(struct redis_client *client, const struct words *call,
 	struct connection *c = client->owner;
 	const struct store *data = server_data(&servers[0]);
 	struct run *r = c->run;
-	const struct text *argv = &call->at[3 + word_number(call, 2)];
+	const struct text *ticket = named_argument(call, "ticket");
 	bool asks = strcmp(call->at[1].data, script_acquire) == 0;
 	bool renews = strcmp(call->at[1].data, script_renew_fast) == 0 ||
 	    strcmp(call->at[1].data, script_renew) == 0;
 	bool asks_fast = strcmp(call->at[1].data, script_acquire_fast) == 0;
-	bool is_new = asks_fast || (asks && strcmp(argv[2].data, "0") == 0);
+	bool is_new = asks_fast || (asks && ticket == NULL);
 	char text[3000];
 	int i, token = 0;
 
 	c->heard = true;
-	c->waits =
-	    asks && argv[1].data[0] != '0' && atoi(reply + 5) == VERDICT_HELD;
+	c->waits = asks && named_argument(call, "waits") != NULL &&
+	    atoi(reply + 5) == VERDICT_HELD;
 	r->asks_again = asks && atoi(reply + 5) == VERDICT_ASK_AGAIN;
-	(void)run_of_token(&argv[0], &token);
+	(void)run_of_token(argument_with_token(call), &token);
 	if (c->process != NULL)
 		r->left_behind = false;
 	if (is_new && token == r->tokens)
@@ -544,7 +567,7 @@ rules_after_script(struct redis_client *client, const struct words *call,
 		r->rank = rank_in(reply);
 		r->asked_at = world_now;
 	}
-	if (asks && strcmp(argv[1].data, "2") == 0 &&
+	if (asks && named_argument(call, "was_queued") != NULL &&
 	    atoi(reply + 5) != VERDICT_SUPERSEDED &&
 	    r->missing_since != NEVER && !servers[0].redis.refuses_publish)
 		rules_waiters_called(r->lock);
@@ -556,7 +579,7 @@ rules_after_script(struct redis_client *client, const struct words *call,
 	if (asks && !is_new) {
 		r->knows_ticket = true;
 		rules_check_told_ticket(&views[r->lock], r, token,
-		    strtod(argv[2].data, NULL));
+		    strtod(ticket->data, NULL));
 	} else if (c->waits)
 		check_joined(r, token, reply);
 	else if (strcmp(call->at[1].data, script_release) == 0 &&

@@ -669,8 +669,8 @@ without_server(void)
 	fallback = on_unreachable_fallback(&cfg, &outcome);
 	CHECK_EQ(client_init(&client, &cfg, &params, &fault), 0);
 	CHECK(!client.backend->type->excludes);
-	CHECK_EQ(client.lock.job.every_ms, 0);
-	CHECK_EQ(client.lock.job.history, 0);
+	CHECK_EQ(client.lock.spec.job.every_ms, 0);
+	CHECK_EQ(client.lock.spec.job.history, 0);
 	client_destroy(&client);
 	config_free(&cfg);
 }

@@ -20,14 +20,12 @@ static enum lease_event last_event;
 
 /* Answer the first question as if it were the request that acquired the lock. */
 static void
-ask(struct backend *b, struct lock *locks, size_t count, enum lock_op op,
-    int64_t limit_ms)
+ask(struct backend *b, const struct question *q, size_t count, int64_t limit_ms)
 {
 	const struct answer late = {
-		.op = op, .verdict = VERDICT_OK, .sent_at = started_at
+		.op = q->op, .verdict = VERDICT_OK, .sent_at = started_at
 	};
 
-	(void)locks;
 	(void)count;
 	(void)limit_ms;
 	if (++asked == 1)
@@ -73,12 +71,12 @@ static void
 renews_after_a_late_answer(void)
 {
 	struct config cfg;
-	struct lock lock = { .ttl_ms = 300 };
+	struct lock lock = { .spec.ttl_ms = 300 };
 	struct fault fault;
 	struct lease *lease;
 
 	config_init(&cfg);
-	cfg.ttl_ms = lock.ttl_ms;
+	cfg.ttl_ms = lock.spec.ttl_ms;
 	loop = loop_new(&fault);
 	lease = lease_new(client_for(&cfg, &lock), on_event, NULL);
 	started_at = system_now();
@@ -95,12 +93,12 @@ static void
 has_0_ms_left_when_it_has_expired(void)
 {
 	struct config cfg;
-	struct lock lock = { .ttl_ms = 300 };
+	struct lock lock = { .spec.ttl_ms = 300 };
 	struct fault fault;
 	struct lease *lease;
 
 	config_init(&cfg);
-	cfg.ttl_ms = lock.ttl_ms;
+	cfg.ttl_ms = lock.spec.ttl_ms;
 	loop = loop_new(&fault);
 	lease = lease_new(client_for(&cfg, &lock), on_event, NULL);
 	lease_start(lease, system_now() - 1000);
@@ -123,16 +121,16 @@ asks_the_server_about_an_expired_lease(void)
 	} rows[] = { { 0, 3, LEASE_RELEASE_ENDED }, { 1, 3, LEASE_WAS_LOST },
 		{ 0, 0, LEASE_WAS_LOST } };
 	struct config cfg;
-	struct lock lock = { .ttl_ms = 300 };
+	struct lock lock = { .spec.ttl_ms = 300 };
 	struct fault fault;
 	struct lease *lease;
 	size_t i;
 
 	config_init(&cfg);
-	cfg.ttl_ms = lock.ttl_ms;
+	cfg.ttl_ms = lock.spec.ttl_ms;
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		loop = loop_new(&fault);
-		lock.job.history = rows[i].history;
+		lock.spec.job.history = rows[i].history;
 		asked = rows[i].asked;
 		last_event = LEASE_RENEWED;
 		lease = lease_new(client_for(&cfg, &lock), on_event, NULL);

@@ -7,6 +7,7 @@
 
 #include "check.h"
 #include "protocol/answer.h"
+#include "protocol/request.h"
 #include "protocol/script.h"
 #include "feed.h"
 
@@ -16,6 +17,8 @@
 #define SHARED "s0:30000:0:" TOKEN
 #define SLOTS "j4096:30000:1:" TOKEN
 #define TWO "j2:30000:0:" TOKEN
+#define STOP_KEY "rlock:stop:{lock:job}:00112233445566778899aabbccddeeff"
+#define JOB_KEYS 10
 #define ABOVE OTHER " " TOKEN
 #define HELD(text, len) "*5\r\n:1\r\n$" len "\r\n" text "\r\n"
 
@@ -24,6 +27,15 @@ static const enum lock_op ops[] = { LOCK_ACQUIRE_FIRST, LOCK_ACQUIRE_OR_QUEUE,
 	LOCK_RELEASE_HELD, LOCK_RELEASE };
 
 static struct lock lock;
+static struct acquire_args acquire;
+static struct release_args release;
+
+static void
+clear_arguments(void)
+{
+	acquire = (struct acquire_args) { 0 };
+	release = (struct release_args) { 0 };
+}
 
 static void
 init(const char *key)
@@ -33,8 +45,9 @@ init(const char *key)
 	};
 	struct fault fault;
 
+	clear_arguments();
 	CHECK_EQ(lock_init_without_token(&lock, &cfg, cfg.key, "", &fault), 0);
-	strcpy(lock.token, TOKEN);
+	strcpy(lock.grant.token, TOKEN);
 }
 
 static struct answer
@@ -72,64 +85,70 @@ static void
 start(void)
 {
 	init("job");
-	CHECK_EQ(lock.ttl_ms, 30000);
-	CHECK_EQ(lock.ttl_ms, 30000);
-	CHECK_EQ(lock.ticket, 0);
-	CHECK(!lock.has_waiters);
-	CHECK_STR(lock.keys.lock, "lock:job");
+	CHECK_EQ(lock.spec.ttl_ms, 30000);
+	CHECK_EQ(lock.spec.ttl_ms, 30000);
+	CHECK_EQ(lock.grant.ticket, 0);
+	CHECK(!lock.grant.has_waiters);
+	CHECK_STR(lock.spec.keys.lock, "lock:job");
 	lock_destroy(&lock);
+}
+
+static const struct question *
+question(enum lock_op op)
+{
+	static struct question q;
+
+	q = (struct question) { .op = op, .lock = &lock };
+	if (op == LOCK_RELEASE || op == LOCK_RELEASE_HELD)
+		q.release = &release;
+	else if (op != LOCK_STATUS)
+		q.acquire = &acquire;
+	return &q;
 }
 
 /* Can the fast script of this operation be used? */
 static bool
 stays(enum lock_op op)
 {
-	return lock_op_on_server(&lock, op) == op;
+	return request_choose_op(question(op)) == op;
 }
 
-static void
-check_args(enum lock_op op, const char *script, const char *nkeys,
-    const char *const *rest, int count)
+/* The arguments from number `first` on, with blanks between them. */
+static const char *
+join_args(const struct request *request, int first)
 {
-	struct request request;
-	int i, keys = atoi(nkeys);
+	static char text[2000];
+	size_t len = 0;
+	int i;
 
-	request_fill(&lock, op, &request);
-	/* With all keys, the last argument is about outages. */
-	CHECK_EQ(request.argc,
-	    3 + keys + count + (op == LOCK_RENEW) +
-		(keys >= 9 && op != LOCK_STATUS));
-	if (keys >= 10)
-		CHECK_STR(request.argv[12], "rlock:period:{lock:job}");
-	if (keys >= 9 && op != LOCK_STATUS) {
-		CHECK_STR(request.argv[11], "rlock:outage:{lock:job}");
-		CHECK_STR(request.argv[request.argc - 1],
-		    op == LOCK_RELEASE ? "" : "0");
-	}
-	if (op == LOCK_RENEW)
-		CHECK(strncmp(request.argv[request.argc - 1],
-			  "rlock:stop:{lock:job}:", 22) == 0);
-	CHECK(request.argc <= REQUEST_ARGS_MAX);
+	text[0] = '\0';
+	for (i = first; i < request->argc; i++)
+		len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s",
+		    i > first ? " " : "", request->argv[i]);
+	return text;
+}
+
+/* The script gets the first `keys` keys, and these arguments. */
+static void
+check_args(enum lock_op op, const char *script, int keys, const char *args)
+{
+	static const char *const kinds[] = { "", "queue", "holds", "done",
+		"fence", "newest", "job", "runs", "outage", "period" };
+	struct request request;
+	char key[100];
+	int i;
+
+	request_fill(question(op), &request);
+	CHECK(!request.too_long);
 	CHECK_STR(request.argv[0], "EVAL");
 	CHECK(request.argv[1] == script);
-	CHECK_STR(request.argv[2], nkeys);
+	CHECK_EQ(atoi(request.argv[2]), keys);
 	CHECK_STR(request.argv[3], "lock:job");
-	if (keys >= 3) {
-		CHECK_STR(request.argv[4], "rlock:queue:{lock:job}");
-		CHECK_STR(request.argv[5], "rlock:holds:{lock:job}");
+	for (i = 1; i < keys; i++) {
+		snprintf(key, sizeof(key), "rlock:%s:{lock:job}", kinds[i]);
+		CHECK_STR(request.argv[3 + i], key);
 	}
-	if (keys >= 5) {
-		CHECK_STR(request.argv[6], "rlock:done:{lock:job}");
-		CHECK_STR(request.argv[7], "rlock:fence:{lock:job}");
-	}
-	if (keys >= 6)
-		CHECK_STR(request.argv[8], "rlock:newest:{lock:job}");
-	if (keys >= 8) {
-		CHECK_STR(request.argv[9], "rlock:job:{lock:job}");
-		CHECK_STR(request.argv[10], "rlock:runs:{lock:job}");
-	}
-	for (i = 0; i < count; i++)
-		CHECK_STR(request.argv[3 + keys + i], rest[i]);
+	CHECK_STR(join_args(&request, 3 + keys), args);
 	CHECK_EQ(request.subscribe,
 	    op == LOCK_ACQUIRE_OR_QUEUE || op == LOCK_ACQUIRE_QUEUED);
 	if (request.subscribe)
@@ -137,77 +156,60 @@ check_args(enum lock_op op, const char *script, const char *nkeys,
 		    "rlock:00112233445566778899aabbccddeeff");
 }
 
-/* Commands of the server, as one text. */
-static void
-check_command(enum lock_op op, const char *want)
-{
-	struct request request;
-	char text[200] = "";
-	int i;
-
-	request_fill(&lock, op, &request);
-	for (i = 0; i < request.argc; i++) {
-		strcat(text, i > 0 ? " " : "");
-		strcat(text, request.argv[i]);
-	}
-	check_str(text, want, "command", __FILE__, __LINE__);
-	CHECK(!request.subscribe);
-}
-
 static void
 commands(void)
 {
-	init("job");
-	strcpy(lock.cursor, "17");
-	lock.pattern = "lock:a*";
-	check_command(LOCK_SCAN, "SCAN 17 MATCH lock:a* COUNT 1000");
-	lock.words =
-	    (const char *const[]) { "CLIENT", "KILL", "ID", "4711", NULL };
-	check_command(LOCK_REDIS_COMMAND, "CLIENT KILL ID 4711");
-	lock_destroy(&lock);
+	struct request request;
+
+	request_fill_command((const char *const[]) { "CLIENT", "KILL", "ID",
+				 "4711", NULL },
+	    &request);
+	CHECK_STR(join_args(&request, 0), "CLIENT KILL ID 4711");
+	CHECK(!request.subscribe);
 }
 
 static void
 requests(void)
 {
-	static const char *const fast[] = { TOKEN, "30000" };
-	static const char *const join[] = { ENTRY, "1", "0", "-1", "", "0",
-		"0" };
-	static const char *const ask[] = { ENTRY, "0", "0", "-1", "", "0",
-		"0" };
-	static const char *const again[] = { ENTRY, "1", "1700", "?", "", "0",
-		"0" };
-	static const char *const look[] = { ENTRY, "2", "1700", "?", "", "0",
-		"0" };
-	static const char *const release[] = { ENTRY, "-1", "0", "0", "0" };
-
 	init("job");
-	check_args(LOCK_ACQUIRE_FIRST, script_acquire_fast, "3", fast, 2);
-	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, "9", join, 7);
-	check_args(LOCK_ACQUIRE_POLLING, script_acquire, "9", join, 7);
-	check_args(LOCK_ACQUIRE_NOW, script_acquire, "9", ask, 7);
-	check_args(LOCK_RENEW, script_renew_fast, "1", fast, 2);
+	check_args(LOCK_ACQUIRE_FIRST, script_acquire_fast, 3, TOKEN " 30000");
+	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 9,
+	    "entry " ENTRY " slot -1 waits 1");
+	check_args(LOCK_ACQUIRE_POLLING, script_acquire, 9,
+	    "entry " ENTRY " slot -1 waits 1");
+	check_args(LOCK_ACQUIRE_NOW, script_acquire, 9,
+	    "entry " ENTRY " slot -1");
+	check_args(LOCK_RENEW, script_renew_fast, 1, TOKEN " 30000 " STOP_KEY);
 	lock_mark_held_slot_unknown(&lock);
-	check_args(LOCK_RELEASE_HELD, script_release_fast, "3", fast, 1);
+	check_args(LOCK_RELEASE_HELD, script_release_fast, 3, TOKEN);
 	lock_clear_held_slot_and_fence(&lock);
-	check_args(LOCK_RELEASE_HELD, script_hand_over, "3", fast, 1);
-	check_args(LOCK_RELEASE, script_release, "9", release, 5);
-	check_args(LOCK_STATUS, script_status, "10",
-	    (const char *const[]) { "1" }, 1);
-	check_args(LOCK_BREAK, script_break, "5", fast, 0);
+	check_args(LOCK_RELEASE_HELD, script_hand_over, 3, TOKEN);
+	check_args(LOCK_RELEASE, script_release, 9, "entry " ENTRY " slot -1");
+	check_args(LOCK_STATUS, script_status, JOB_KEYS, "");
+	check_args(LOCK_FORGET, script_forget, JOB_KEYS, "");
+	check_args(LOCK_BREAK, script_break, 5, "");
 	/* The ticket is brought along, and a slot may be held from now on. */
 	(void)read_as(LOCK_ACQUIRE_OR_QUEUE,
 	    HELD(OTHER, "49") ":5\r\n:0\r\n$4\r\n1700\r\n");
-	CHECK_EQ(lock.ticket, 1700);
+	CHECK_EQ(lock.grant.ticket, 1700);
 	lock_mark_held_slot_unknown(&lock);
-	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, "9", again, 7);
-	check_args(LOCK_ACQUIRE_QUEUED, script_acquire, "9", look, 7);
-	check_args(LOCK_ACQUIRE_POLLING, script_acquire, "9", again, 7);
+	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 9,
+	    "entry " ENTRY " slot ? waits 1 ticket 1700");
+	check_args(LOCK_ACQUIRE_QUEUED, script_acquire, 9,
+	    "entry " ENTRY " slot ? waits 1 was_queued 1 ticket 1700");
+	check_args(LOCK_ACQUIRE_POLLING, script_acquire, 9,
+	    "entry " ENTRY " slot ? waits 1 ticket 1700");
 	/* A new token has no slot yet. */
 	lock_clear_held_slot_and_fence(&lock);
-	check_args(LOCK_ACQUIRE_NOW, script_acquire, "9",
-	    (const char *const[]) { ENTRY, "0", "1700", "-1", "", "0", "0" },
-	    7);
+	acquire.hold_back_ms = 8000;
+	CHECK(!stays(LOCK_ACQUIRE_FIRST));
+	check_args(LOCK_ACQUIRE_NOW, script_acquire, 9,
+	    "entry " ENTRY " slot -1 ticket 1700 hold_back 8000");
+	release.after_outage = release.has_stopped = release.records_anyway =
+	    true;
+	check_args(LOCK_RELEASE, script_release, 9,
+	    "entry " ENTRY
+	    " slot -1 after_outage 1 has_stopped 1 records_anyway 1");
 	lock_destroy(&lock);
 }
 
@@ -222,9 +224,10 @@ init_as(int slots, bool once, bool fence, const char *above)
 		.fence = fence };
 	struct fault fault;
 
+	clear_arguments();
 	CHECK_EQ(lock_init_without_token(&lock, &cfg, cfg.key, above, &fault),
 	    0);
-	strcpy(lock.token, TOKEN);
+	strcpy(lock.grant.token, TOKEN);
 }
 
 /* A run with --every or --history sends scripts of its own, with all that the server has
@@ -232,52 +235,42 @@ init_as(int slots, bool once, bool fence, const char *above)
 static void
 jobs(void)
 {
-	static const char *const ask[] = { ENTRY, "0", "0", "-1", "", "0", "0",
-		"1500", "300000", "600000", "0", "31623000000", "0 0 0 0 0 0 ",
-		"0" };
-	static const char *const release[] = { ENTRY, "-1", "0", "0", "70",
-		"9000", "86400000", "345600000", "30", "31968000000",
-		"0 0 0 0 0 0 ", "3", "ran", "1", "0", "" };
-	static const char *const leave[] = { ENTRY, "-1", "0", "0", "0", "9000",
-		"0", "0", "30", "2592000000", "0 0 0 0 0 0 ", "0", "", "0", "0",
-		"" };
-
 	init("job");
-	lock.job.every_ms = 300000;
-	lock.job.overdue_after_ms = 600000;
-	lock.asking_ms = 1500;
+	lock.spec.job.every_ms = 300000;
+	lock.spec.job.overdue_after_ms = 600000;
+	acquire.asking_ms = 1500;
 	CHECK(!stays(LOCK_ACQUIRE_FIRST));
 	CHECK(!stays(LOCK_RELEASE_HELD));
-	check_args(LOCK_ACQUIRE_NOW, script_acquire_job, "10", ask, 14);
-	lock.job = (struct job_options) { .every_ms = 86400000,
+	check_args(LOCK_ACQUIRE_NOW, script_acquire_job, JOB_KEYS,
+	    "entry " ENTRY
+	    " slot -1 asking 1500 every 300000 overdue_after 600000 keep 31623000000");
+	lock.spec.job = (struct job_options) { .every_ms = 86400000,
 		.overdue_after_ms = 4 * 86400000,
 		.history = 30 };
-	lock.asking_ms = 9000;
-	lock.release = (struct release_options) {
+	release.asking_ms = 9000;
+	release.end = (struct run_end) {
 		.run_ms = 70, .succeeded = true, .status = 3, .outcome = "ran"
 	};
-	check_args(LOCK_RELEASE, script_release_job, "10", release, 16);
-	lock.job = (struct job_options) { .history = 30 };
-	lock.release = (struct release_options) { 0 };
+	check_args(LOCK_RELEASE, script_release_job, JOB_KEYS,
+	    "entry " ENTRY
+	    " slot -1 ran 70 asking 9000 every 86400000 overdue_after 345600000 history 30 keep 31968000000 outcome ran status 3 succeeded 1");
+	lock.spec.job = (struct job_options) { .history = 30 };
+	clear_arguments();
 	CHECK(!stays(LOCK_ACQUIRE_FIRST));
-	check_args(LOCK_RELEASE, script_release_job, "10", leave, 16);
+	check_args(LOCK_RELEASE, script_release_job, JOB_KEYS,
+	    "entry " ENTRY " slot -1 history 30 keep 2592000000");
 	lock_destroy(&lock);
 }
 
 static void
 kinds(void)
 {
-	static const char *const shared[] = { SHARED, "0", "0", "-1", "", "0",
-		"0" };
-	static const char *const slots[] = { SLOTS, "1", "0", "-1", ABOVE, "1",
-		"0" };
-	static const char *const extend[] = { TOKEN, "30000", "-1" };
-	static const char *const terms[] = { TWO, "1", "50", "86400000", "9" };
-
 	init_as(-1, false, false, "");
 	CHECK(!stays(LOCK_ACQUIRE_FIRST) && stays(LOCK_RELEASE_HELD));
-	check_args(LOCK_ACQUIRE_NOW, script_acquire, "9", shared, 7);
-	check_args(LOCK_RENEW, script_renew, "1", extend, 3);
+	check_args(LOCK_ACQUIRE_NOW, script_acquire, 9,
+	    "entry " SHARED " slot -1");
+	check_args(LOCK_RENEW, script_renew, 1,
+	    "token " TOKEN " ttl 30000 slot -1 stop_key " STOP_KEY);
 	lock_destroy(&lock);
 
 	init_as(4096, true, true, "  " OTHER " nonsense  " TOKEN "\t");
@@ -285,18 +278,20 @@ kinds(void)
 	lock_destroy(&lock);
 	init_as(4096, true, true, "  " OTHER " nonsense  " TOKEN " rlock:1:");
 	CHECK(!stays(LOCK_ACQUIRE_FIRST));
-	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, "9", slots, 7);
+	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 9,
+	    "entry " SLOTS " slot -1 waits 1 outer " ABOVE " fence 1");
 	lock_destroy(&lock);
 
 	init_as(2, false, false, "");
 	(void)read_as(LOCK_ACQUIRE_NOW, "*4\r\n:0\r\n:3\r\n:1\r\n$0\r\n\r\n");
-	CHECK_EQ(lock.slot, 1);
-	CHECK_EQ(lock.fencing_token, -1);
-	CHECK(lock.has_waiters);
-	lock.release = (struct release_options) {
+	CHECK_EQ(lock.grant.slot, 1);
+	CHECK_EQ(lock.grant.fencing_token, -1);
+	CHECK(lock.grant.has_waiters);
+	release.end = (struct run_end) {
 		.min_hold_left_ms = 50, .once_ms = 86400000, .run_ms = 9
 	};
-	check_args(LOCK_RELEASE, script_release, "9", terms, 5);
+	check_args(LOCK_RELEASE, script_release, 9,
+	    "entry " TWO " slot 1 min_hold 50 once 86400000 ran 9");
 	lock_destroy(&lock);
 }
 
@@ -314,15 +309,15 @@ messages(void)
 
 	init("job");
 	CHECK_EQ(heard("grant", &left), MESSAGE_GRANT);
-	CHECK_EQ(lock.slot, -1);
+	CHECK_EQ(lock.grant.slot, -1);
 	CHECK_EQ(heard("grant:12", &left), MESSAGE_GRANT);
-	CHECK_EQ(lock.slot, 12);
+	CHECK_EQ(lock.grant.slot, 12);
 	CHECK_EQ(heard("grant:99999999", &left), MESSAGE_GRANT);
 	CHECK_EQ(heard("grant:-1", &left), MESSAGE_GRANT);
-	CHECK_EQ(lock.slot, 12);
+	CHECK_EQ(lock.grant.slot, 12);
 	/* The grant may have expired, and the answer to this may be lost. */
 	lock_mark_held_slot_unknown(&lock);
-	CHECK_EQ(lock.slot, SLOT_UNKNOWN);
+	CHECK_EQ(lock.grant.slot, SLOT_UNKNOWN);
 	CHECK_EQ(heard("first:250", &left), MESSAGE_FIRST);
 	CHECK_EQ(left, 250);
 	CHECK_EQ(heard("first:x", &left), MESSAGE_FIRST);
@@ -340,9 +335,9 @@ not_fast(void)
 {
 	init("job");
 	CHECK(stays(LOCK_ACQUIRE_FIRST) && stays(LOCK_RELEASE_HELD));
-	lock.release.min_hold_left_ms = 1;
+	release.end.min_hold_left_ms = 1;
 	CHECK(!stays(LOCK_RELEASE_HELD));
-	lock.release = (struct release_options) { .once_ms = 1 };
+	release.end = (struct run_end) { .once_ms = 1 };
 	CHECK(!stays(LOCK_RELEASE_HELD));
 	lock_destroy(&lock);
 	init_as(0, true, false, "");
@@ -359,27 +354,26 @@ not_fast(void)
 static void
 nested(void)
 {
-	static const char *const extend[] = { TOKEN, "30000", "-1" };
 	struct request request;
 	struct answer a;
 
 	init("job");
 	a = read_as(LOCK_RENEW, "*1\r\n:9\r\n");
 	CHECK_EQ(a.verdict, VERDICT_ASK_AGAIN);
-	CHECK(lock.has_nested_runs && !stays(LOCK_RELEASE_HELD));
-	request_fill(&lock, LOCK_RENEW, &request);
+	CHECK(lock.grant.has_nested_runs && !stays(LOCK_RELEASE_HELD));
+	request_fill(question(LOCK_RENEW), &request);
 	CHECK(request.argv[1] == script_renew);
-	CHECK_STR(request.argv[2], "2");
-	CHECK_STR(request.argv[4], "rlock:holds:{lock:job}");
-	CHECK_STR(request.argv[5], extend[0]);
-	CHECK_EQ(request.argc, 9);
+	/* The queue may not exist, so the lock takes its place. */
+	CHECK_STR(join_args(&request, 2),
+	    "3 lock:job lock:job rlock:holds:{lock:job} token " TOKEN
+	    " ttl 30000 slot -1 stop_key " STOP_KEY);
 	/* A server may want the key of --stop among the KEYS. */
 	a = read_as(LOCK_RENEW,
 	    "*3\r\n:0\r\n$0\r\n\r\n-ERR undeclared key\r\n");
 	CHECK_EQ(a.verdict, VERDICT_ASK_AGAIN);
-	request_fill(&lock, LOCK_RENEW, &request);
-	CHECK_STR(request.argv[2], "3");
-	CHECK_STR(request.argv[5], request.argv[request.argc - 1]);
+	request_fill(question(LOCK_RENEW), &request);
+	CHECK_EQ(atoi(request.argv[2]), JOB_KEYS + 1);
+	CHECK_STR(request.argv[3 + JOB_KEYS], STOP_KEY);
 	/* It can't be told so again. */
 	a = read_as(LOCK_RENEW, "*1\r\n:9\r\n");
 	CHECK_EQ(a.verdict, VERDICT_ERROR);
@@ -410,25 +404,23 @@ refusals(void)
 static void
 supersedes(void)
 {
-	static const char *const first[] = { ENTRY, "1", "0", "-1", "", "0",
-		"1" };
-	static const char *const then[] = { ENTRY, "1", "1700", "-1", "", "0",
-		"1" };
 	static const char ticket[] = "*2\r\n:9\r\n$4\r\n1700\r\n";
 	struct answer a;
 
 	init("job");
 	a = read_as(LOCK_ACQUIRE_OR_QUEUE, ticket);
 	CHECK_EQ(a.verdict, VERDICT_ERROR); /* it has not asked for that */
-	lock.supersedes = true;
+	lock.spec.supersedes = true;
 	CHECK(!stays(LOCK_ACQUIRE_FIRST));
-	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, "9", first, 7);
+	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 9,
+	    "entry " ENTRY " slot -1 waits 1 supersedes 1");
 	a = read_as(LOCK_ACQUIRE_OR_QUEUE, "*2\r\n:9\r\n$1\r\n0\r\n");
 	CHECK_EQ(a.verdict, VERDICT_ERROR);
 	a = read_as(LOCK_ACQUIRE_OR_QUEUE, ticket);
 	CHECK_EQ(a.verdict, VERDICT_ASK_AGAIN);
-	CHECK_EQ(lock.ticket, 1700);
-	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, "9", then, 7);
+	CHECK_EQ(lock.grant.ticket, 1700);
+	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 9,
+	    "entry " ENTRY " slot -1 waits 1 ticket 1700 supersedes 1");
 	/* No second time: it would ask forever. */
 	a = read_as(LOCK_ACQUIRE_OR_QUEUE, ticket);
 	CHECK_EQ(a.verdict, VERDICT_ERROR);
@@ -450,7 +442,7 @@ long_ttl(void)
 	struct fault fault;
 
 	CHECK_EQ(lock_init_without_token(&lock, &cfg, cfg.key, "", &fault), 0);
-	request_fill(&lock, LOCK_RENEW, &request);
+	request_fill(question(LOCK_RENEW), &request);
 	CHECK_STR(request.argv[5], "9007199254740992");
 	lock_destroy(&lock);
 }
@@ -467,20 +459,20 @@ ours(void)
 	for (i = 0; i < CHECK_COUNT(short_ops); i++) {
 		a = read_as(short_ops[i], "*1\r\n:0\r\n");
 		CHECK_EQ(a.verdict, VERDICT_OK);
-		CHECK(!a.not_notified && !lock.has_waiters);
+		CHECK(!a.not_notified && !lock.grant.has_waiters);
 	}
 	a = read_as(LOCK_ACQUIRE_NOW, "*2\r\n:0\r\n:3\r\n");
 	CHECK_EQ(a.verdict, VERDICT_OK);
-	CHECK(lock.has_waiters);
+	CHECK(lock.grant.has_waiters);
 	a = read_as(LOCK_ACQUIRE_OR_QUEUE, "*2\r\n:0\r\n:0\r\n");
 	CHECK_EQ(a.verdict, VERDICT_OK);
-	CHECK(!lock.has_waiters);
+	CHECK(!lock.grant.has_waiters);
 	a = read_as(LOCK_ACQUIRE_POLLING, "*2\r\n:0\r\n:1\r\n");
-	CHECK(lock.has_waiters);
+	CHECK(lock.grant.has_waiters);
 	/* A renewal knows nothing of who waits. */
 	a = read_as(LOCK_RENEW, "*1\r\n:0\r\n");
 	CHECK_EQ(a.verdict, VERDICT_OK);
-	CHECK(lock.has_waiters);
+	CHECK(lock.grant.has_waiters);
 	a = read_as(LOCK_RELEASE, "*2\r\n:0\r\n:0\r\n");
 	CHECK_EQ(a.verdict, VERDICT_OK);
 	CHECK(!a.not_notified);
@@ -488,7 +480,7 @@ ours(void)
 	CHECK_EQ(a.verdict, VERDICT_OK);
 	CHECK(a.not_notified);
 	CHECK_EQ(a.fault.code, FAULT_REFUSED);
-	CHECK_EQ(lock.ticket, 0);
+	CHECK_EQ(lock.grant.ticket, 0);
 	lock_destroy(&lock);
 }
 
@@ -505,7 +497,7 @@ held(void)
 	CHECK_EQ(a.rank, 7);
 	CHECK(!a.foreign);
 	CHECK_STR(a.holder, OTHER);
-	CHECK_EQ(lock.ticket, 1796080744657388);
+	CHECK_EQ(lock.grant.ticket, 1796080744657388);
 	/* Of another program, without an end. */
 	a = read_as(LOCK_ACQUIRE_NOW,
 	    HELD("8f3c", "4") ":-1\r\n:0\r\n$1\r\n9\r\n");
@@ -514,7 +506,7 @@ held(void)
 	CHECK_EQ(a.rank, 0);
 	CHECK(a.foreign);
 	CHECK_STR(a.holder, "8f3c");
-	CHECK_EQ(lock.ticket, 9);
+	CHECK_EQ(lock.grant.ticket, 9);
 	/* Free, but for another one in the queue. */
 	a = read_as(LOCK_ACQUIRE_POLLING,
 	    HELD("", "0") ":0\r\n:0\r\n$1\r\n9\r\n");
@@ -525,7 +517,7 @@ held(void)
 	a = read_as(LOCK_ACQUIRE_FIRST, "*2\r\n:1\r\n$1\r\nx\r\n");
 	CHECK_EQ(a.verdict, VERDICT_HELD);
 	CHECK(a.foreign);
-	CHECK_EQ(lock.ticket, 9);
+	CHECK_EQ(lock.grant.ticket, 9);
 	a = read_as(LOCK_RENEW, "*2\r\n:1\r\n$49\r\n" OTHER "\r\n");
 	CHECK_EQ(a.verdict, VERDICT_HELD);
 	CHECK_STR(a.holder, OTHER);
@@ -552,7 +544,7 @@ odd_holders(void)
 	CHECK_EQ(strlen(a.holder), TOKEN_MAX - 1);
 	CHECK(a.foreign);
 	CHECK_EQ(a.left_ms, 5);
-	CHECK_EQ(lock.ticket, 42);
+	CHECK_EQ(lock.grant.ticket, 42);
 	/* Just as long as fits, and one more. */
 	for (n = TOKEN_MAX - 1; n <= TOKEN_MAX; n++) {
 		sprintf(text, "*2\r\n:1\r\n$%d\r\n%0*d\r\n", n, n, 0);
@@ -574,15 +566,13 @@ odd_holders(void)
 static void
 odd_tickets(void)
 {
-	struct request request;
-
 	init("job");
 	(void)read_as(LOCK_ACQUIRE_OR_QUEUE,
 	    HELD("x",
 		"1") ":1\r\n:1\r\n$40\r\n1234567890123456789012345678901234567890\r\n");
-	CHECK_EQ(lock.ticket, 0);
-	request_fill(&lock, LOCK_ACQUIRE_OR_QUEUE, &request);
-	CHECK_STR(request.argv[14], "0");
+	CHECK_EQ(lock.grant.ticket, 0);
+	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 9,
+	    "entry " ENTRY " slot -1 waits 1");
 	lock_destroy(&lock);
 }
 
@@ -593,15 +583,12 @@ refuses_too_many_arguments(void)
 	struct request request;
 	int i;
 
-	init("job");
-	lock.words = words;
 	for (i = 0; i <= REQUEST_ARGS_MAX; i++) {
 		words[i] = "x";
-		request_fill(&lock, LOCK_REDIS_COMMAND, &request);
+		request_fill_command(words, &request);
 		CHECK_EQ(request.too_long, i == REQUEST_ARGS_MAX);
 	}
 	CHECK_EQ(request.argc, REQUEST_ARGS_MAX);
-	lock_destroy(&lock);
 }
 
 static void
@@ -693,7 +680,7 @@ nonsense(void)
 	size_t i, j;
 
 	init("job");
-	lock.ticket = 17;
+	lock.grant.ticket = 17;
 	for (i = 0; i < CHECK_COUNT(ops); i++) {
 		for (j = 0; j < CHECK_COUNT(replies); j++) {
 			a = read_as(ops[i], replies[j]);
@@ -706,7 +693,7 @@ nonsense(void)
 		answer_read(&lock, ops[i], NULL, &a);
 		CHECK_EQ(a.verdict, VERDICT_ERROR);
 	}
-	CHECK_EQ(lock.ticket, 17);
+	CHECK_EQ(lock.grant.ticket, 17);
 	lock_destroy(&lock);
 }
 

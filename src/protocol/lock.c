@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: MIT */
+#include "protocol/lock.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Return a new string with the valid tokens in text, separated by one blank, and without all
+ * other words.  Returns NULL if there is no memory. */
+static char *
+copy_valid_tokens(const char *text)
+{
+	/* A variable from a file may have kept its quotes and line ends. */
+	static const char between[] = " \t\r\n\"'";
+	char *out = malloc(strlen(text) + 1), *p = out;
+	size_t len;
+
+	if (out == NULL)
+		return NULL;
+	for (; *text != '\0'; text += len) {
+		text += strspn(text, between);
+		len = strcspn(text, between);
+		if (!token_is_valid(text, len))
+			continue;
+		if (p != out)
+			*p++ = ' ';
+		memcpy(p, text, len);
+		p += len;
+	}
+	*p = '\0';
+	return out;
+}
+
+int
+lock_init_without_token(struct lock *lock, const struct config *cfg,
+    const char *key, const char *outer_tokens, struct fault *fault)
+{
+	memset(lock, 0, sizeof(*lock));
+	if (keys_init(&lock->spec.keys, cfg->prefix, key) == -1 ||
+	    (lock->outer_tokens = copy_valid_tokens(outer_tokens)) == NULL) {
+		keys_destroy(&lock->spec.keys);
+		return fault_set_no_memory(fault);
+	}
+	lock->spec.ttl_ms = cfg->ttl_ms;
+	if (cfg->slots > 0)
+		lock->spec.kind = (struct lock_kind) { MODE_SLOTS, cfg->slots };
+	else if (cfg->slots < 0)
+		lock->spec.kind.mode = MODE_SHARED;
+	lock->spec.once = cfg->once_ms > 0;
+	lock->spec.fence = cfg->fence != 0;
+	lock->spec.supersedes = cfg->supersede != 0;
+	lock->spec.job.every_ms = cfg->every_ms;
+	lock->spec.job.overdue_after_ms = cfg->overdue_after_ms;
+	lock->spec.job.history = cfg->history;
+	lock->spec.job.attempts = cfg->attempts;
+	lock->spec.job.overdue_after_given = cfg->overdue_after_given;
+	lock->spec.job.schedule = cfg->schedule.id != 0 ? &cfg->schedule : NULL;
+	lock->spec.job.period = cfg->period;
+	lock->spec.retakes = cfg->on_lost == ON_LOST_RETAKE;
+	lock->spec.borrowed = cfg->verb == VERB_RUN && cfg->token != NULL;
+	lock_clear_held_slot_and_fence(lock);
+	return 0;
+}
+
+bool
+lock_add_outer_tokens(struct lock *lock, const char *text)
+{
+	char *both, *valid = NULL;
+
+	if (asprintf(&both, "%s %s", lock->outer_tokens, text) == -1)
+		return false;
+	valid = copy_valid_tokens(both);
+	free(both);
+	if (valid == NULL || strcmp(valid, lock->outer_tokens) == 0) {
+		free(valid);
+		return false;
+	}
+	free(lock->outer_tokens);
+	lock->outer_tokens = valid;
+	return true;
+}
+
+void
+lock_destroy(struct lock *lock)
+{
+	keys_destroy(&lock->spec.keys);
+	free(lock->outer_tokens);
+	lock->outer_tokens = NULL;
+}
+
+void
+lock_clear_held_slot_and_fence(struct lock *lock)
+{
+	lock->grant.slot = SLOT_NONE;
+	lock->grant.fencing_token = -1;
+}
+
+void
+lock_mark_held_slot_unknown(struct lock *lock)
+{
+	lock->grant.slot = SLOT_UNKNOWN;
+}
+
+bool
+lock_has_one_holder(const struct lock *lock)
+{
+	/* All tokens of a lock begin alike. */
+	return lock->spec.kind.mode == MODE_EXCLUSIVE && !lock->spec.borrowed &&
+	    memmem(lock->outer_tokens, strlen(lock->outer_tokens),
+		lock->grant.token, strlen(TOKEN_PREFIX) + 8) == NULL;
+}

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * lock: one lock as a run sees it: what the run wants, and what it has got.
+ */
+#ifndef RLOCK_LOCK_H
+#define RLOCK_LOCK_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "util/fault.h"
+#include "util/holder_token.h"
+#include "options/config.h"
+#include "protocol/keys.h"
+#include "protocol/kind.h"
+
+/* The options that say what the server has to remember about the runs of a command. */
+struct job_options {
+	int64_t		 every_ms;	/* --every, or 0 */
+	/* --overdue-after: after this time without a success, --overdue lists the job. */
+	int64_t		 overdue_after_ms;
+	int		 history;	/* how many runs to remember (--history) */
+	int		 attempts;	/* --attempts, or 0 */
+	bool		 overdue_after_given;
+	const struct schedule *schedule;	/* NULL for --every DUR */
+	struct period	 period;	/* with a schedule: that of this run */
+};
+
+/* Which lock the run wants, and how.  This does not change after the first question. */
+struct lock_spec {
+	struct keys	 keys;
+	int64_t		 ttl_ms;
+	struct lock_kind kind;
+	bool		 once;
+	bool		 fence;
+	bool		 supersedes;
+	bool		 retakes;	/* --on-lost retake */
+	/* --token with a command: --acquire has taken the lock.  This run only renews it, never to
+	 * a shorter lease, and does not release it. */
+	bool		 borrowed;
+	struct job_options job;
+};
+
+/* The slot of a lock that has none, and that of a request without an answer. */
+#define SLOT_NONE	(-1)
+#define SLOT_UNKNOWN	(-2)
+
+/* The token by which the server knows the run, and what its answers have said. */
+struct grant {
+	char		 token[TOKEN_MAX];
+	int		 slot;
+	int64_t		 fencing_token;	/* -1 if it has none */
+	int64_t		 ticket;	/* it stays the same when the waiter asks again; 0 if it
+					   has none yet */
+	bool		 has_waiters;	/* others were waiting when the lock was acquired */
+	/* Use the scripts that handle nested runs.  Set when a renewal has found a nested run,
+	 * and for --renew and --release, which cannot know whether there is one. */
+	bool		 has_nested_runs;
+	bool		 declares_stop_key;	/* see scripts/renew_fast.lua */
+	/* With --on-lost retake: the ID of the server that has last renewed the lock, or "". */
+	char		 server_id[48];
+};
+
+struct lock {
+	struct lock_spec spec;
+	struct grant	 grant;
+	char		*outer_tokens;	/* the tokens of the runs under whose locks this
+					   run was started, separated by blanks */
+};
+
+/*
+ * Initialize the lock `key` as cfg describes it.  It has no token yet.  Words in outer_tokens that
+ * are not valid tokens are ignored.  Returns 0, or -1 with a FAULT_SYSTEM if there is no memory.
+ */
+int lock_init_without_token(struct lock *lock, const struct config *cfg,
+    const char *key, const char *outer_tokens, struct fault *fault);
+void lock_destroy(struct lock *lock);
+
+/* Add the valid tokens in this text to those of the outer runs.  Returns whether there were any. */
+bool lock_add_outer_tokens(struct lock *lock, const char *text);
+
+/* Record that this run has no slot and no fencing token. */
+void lock_clear_held_slot_and_fence(struct lock *lock);
+
+/* Record that the slot of this run is not known: rlock has requested the lock, and the server
+ * has not said yet which slot it has granted, if any. */
+void lock_mark_held_slot_unknown(struct lock *lock);
+
+/* Is the lock exclusive, and not shared with a run under which this one was started? */
+bool lock_has_one_holder(const struct lock *lock);
+
+#endif

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * question: an operation on a lock, with the arguments that only this operation has.
+ */
+#ifndef RLOCK_QUESTION_H
+#define RLOCK_QUESTION_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "protocol/lock.h"
+
+enum lock_op {
+	LOCK_ACQUIRE_FIRST,	/* the first request with a new token: acquire the lock if
+				   that is simple; the answer may be ASK_AGAIN */
+	LOCK_ACQUIRE_NOW,	/* acquire the lock, or let the server confirm that it
+				   was granted to this waiter.  If somebody else holds
+				   it, leave the queue */
+	LOCK_ACQUIRE_OR_QUEUE,	/* acquire the lock, or enter the queue and subscribe to the channel
+				   on which the server notifies this waiter */
+	LOCK_ACQUIRE_QUEUED,	/* like LOCK_ACQUIRE_OR_QUEUE, for a waiter that has entered
+				   the queue on this connection before.  If it is not in
+				   the queue any more, the server has probably lost the
+				   queue, so the script tells all waiters to ask again */
+	LOCK_ACQUIRE_POLLING,	/* like LOCK_ACQUIRE_OR_QUEUE, without subscribing */
+	LOCK_RENEW,
+	LOCK_RETAKE,		/* acquire the lock again, ahead of the waiters, if a restart or
+				   a failover has just taken it from this run */
+	LOCK_RELEASE_HELD,	/* release a lock that this run holds, if that is simple;
+				   after ASK_AGAIN, send LOCK_RELEASE */
+	LOCK_RELEASE,		/* release the lock and grant it to the next waiter; if this run is
+				   only waiting, leave the queue */
+	LOCK_WAKE,		/* make all waiters ask again */
+	LOCK_BREAK,		/* release the lock, whoever holds it */
+	LOCK_STOP,		/* ask a holder to stop its command */
+	LOCK_FORGET,		/* delete what the server remembers about the job */
+	LOCK_STATUS		/* read who holds the lock, who waits, and so on */
+};
+
+/*
+ * asking_ms, below, is the time since the run asked for the first of its locks.  For --every, the
+ * server subtracts it from its own clock to learn when the run began.
+ */
+
+struct acquire_args {
+	int64_t		 asking_ms;
+	/* Not 0 if this waiter has known a holder, and then lost contact with the server: if the
+	 * lock is free, no waiter may get it for so long. */
+	int64_t		 hold_back_ms;
+	/* Do not acquire the lock.  The answer is VERDICT_DONE or VERDICT_HELD. */
+	bool		 only_asks;
+};
+
+struct retake_args {
+	int64_t		 asking_ms;
+	int64_t		 window_ms;	/* the hold-back time */
+	bool		 in_window;	/* if the server has changed, it was within window_ms */
+	int64_t		 held_ms;	/* how long ago the lock was acquired */
+};
+
+/* How the run has ended. */
+struct run_end {
+	int64_t		 min_hold_left_ms;	/* --min-hold: how long the lock, or the slot,
+					   stays taken after the release */
+	int64_t		 once_ms;	/* --once: for how long the command is not run
+					   again; 0 if it has not succeeded */
+	int64_t		 run_ms;	/* how long the command took */
+
+	/* The next fields are sent only with --every or --history. */
+	int64_t		 wait_ms;	/* how long the run waited for all its locks */
+	const char	*stopped_by;	/* who has used --stop, or NULL */
+	bool		 succeeded;
+	int		 status;	/* the exit status of the command, or of rlock if the
+					   command did not start */
+	const char	*outcome;	/* such as "ran"; NULL if rlock has not tried to start
+					   the command */
+
+	/* rlock was told to end, so it does not wait long for the server.  This is not sent. */
+	bool		 in_a_hurry;
+};
+
+struct release_args {
+	struct run_end	 end;
+	int64_t		 asking_ms;
+	int64_t		 gap_ms;	/* as in struct job_run, but 0 if there was no gap */
+	/* scripts/release.lua explains these three. */
+	bool		 after_outage, has_stopped, records_anyway;
+};
+
+struct stop_args {
+	const char	*holder;	/* its token */
+	const char	*who;		/* the user that asks */
+	int64_t		 keep_ms;	/* how long the request stays in force */
+};
+
+/*
+ * What a question points to has to stay valid until it is answered or canceled.  The arguments
+ * are read whenever the question is sent, which happens again after a failover.
+ */
+struct question {
+	enum lock_op	 op;
+	struct lock	*lock;
+	/* The member for op, if it has one.  NULL for `acquire` or `release` stands for zeros. */
+	union {
+		const struct acquire_args	*acquire;
+		const struct retake_args	*retake;
+		const struct release_args	*release;
+		const struct stop_args		*stop;
+		int				 runs;	/* LOCK_STATUS: how many of the last runs
+							   to read; 0 means 1 */
+	};
+};
+
+/* These two return the arguments of such a question, never NULL. */
+static inline const struct acquire_args *
+question_acquire_args(const struct question *q)
+{
+	static const struct acquire_args zeros;
+
+	return q->acquire != NULL ? q->acquire : &zeros;
+}
+
+static inline const struct release_args *
+question_release_args(const struct question *q)
+{
+	static const struct release_args zeros;
+
+	return q->release != NULL ? q->release : &zeros;
+}
+
+#endif
