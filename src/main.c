@@ -36,7 +36,8 @@ print_help_or_version(const struct config *cfg, struct outcome *o)
 		help_put_short(&text);
 	o->kind = OUTCOME_RAN;
 	if (file_write_stdout(&text, &o->fault) == -1) {
-		log_say(&cfg->log, LOG_LEVEL_NORMAL, "%s", o->fault.text);
+		log_say(&cfg->log, LOG_LEVEL_NORMAL, "%s",
+		    FAULT_TEXT(&o->fault));
 		o->status = EXIT_FAILURE;
 	}
 	buf_free(&text);
@@ -71,8 +72,9 @@ refuse_setuid_or_setgid(struct fault *fault)
 {
 	if (getuid() == geteuid() && getgid() == getegid())
 		return 0;
-	return fault_set(fault, FAULT_USAGE, 0,
-	    "this program must not be set-user-ID or set-group-ID (use sudo instead)");
+	return fault_set_advised(fault, FAULT_USAGE,
+	    "this program must not be set-user-ID or set-group-ID",
+	    "use sudo instead");
 }
 
 /*
@@ -175,7 +177,8 @@ main(int argc, char **argv)
 	    (outcome.signal = system_pending_fatal_signal()) != 0)
 		outcome.kind = OUTCOME_INTERRUPTED;
 	if (status == -1 && outcome.kind == OUTCOME_ERROR)
-		log_say(&cfg.log, LOG_LEVEL_NORMAL, "%s", outcome.fault.text);
+		log_say(&cfg.log, LOG_LEVEL_NORMAL, "%s",
+		    FAULT_TEXT(&outcome.fault));
 	log_finish(&cfg.log);
 	status = exit_status_of_outcome(&outcome, &cfg);
 	config_free(&cfg);

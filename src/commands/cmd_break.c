@@ -172,7 +172,8 @@ cmd_break(const struct config *cfg, struct outcome *o)
 		}
 		last_error = o->fault;
 		if (o->signal == 0 && cfg->server_count > 1)
-			message_server_left_out(&cfg->log, o->fault.text);
+			message_server_left_out(&cfg->log,
+			    FAULT_TEXT(&o->fault));
 	}
 	for (i = 0; i < cfg->server_count && b.count > 0 && o->signal == 0;
 	     i++) {

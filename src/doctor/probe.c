@@ -336,7 +336,8 @@ probe_server(const struct config *cfg, const struct endpoint *server,
 		status = check_and_try(&trial, channel, result);
 	}
 	if (status == -1)
-		findings_add(out, FINDING_FAIL, "reached", "%s", o->fault.text);
+		findings_add(out, FINDING_FAIL, "reached", "%s",
+		    FAULT_TEXT(&o->fault));
 	return status;
 }
 

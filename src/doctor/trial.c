@@ -123,7 +123,7 @@ trial_lock(const struct trial *t)
 	if (party_end(&p) && granted)
 		return true;
 	findings_add(t->out, FINDING_FAIL, "lock", "cannot %s a lock: %s",
-	    granted ? "release" : "take", p.why.text);
+	    granted ? "release" : "take", FAULT_TEXT(&p.why));
 	return false;
 }
 
@@ -143,14 +143,15 @@ trial_waiting(const struct trial *t)
 		loop_run(next.query.client.loop);
 	if (next.state != PARTY_HOLDS)
 		findings_add(t->out, FINDING_FAIL, "waiting",
-		    "a waiter does not get the lock: %s", next.why.text);
+		    "a waiter does not get the lock: %s",
+		    FAULT_TEXT(&next.why));
 	else if (!waited)
 		findings_add(t->out, FINDING_FAIL, "waiting",
 		    "the server has granted a lock that was already held");
 	else if ((polls = waiter_polling_reason(next.waiter)) != NULL)
 		findings_add(t->out, FINDING_WARN, "waiting",
 		    "waiters have to poll, and get the lock in no fixed order: %s",
-		    polls->text);
+		    FAULT_TEXT(polls));
 	else if (waiter_retry_count(next.waiter) > 0)
 		findings_add(t->out, FINDING_WARN, "waiting",
 		    "the notification did not reach the waiter, so waiters get the lock seconds late");
@@ -167,14 +168,14 @@ trial_shared(const struct trial *t)
 
 	if (party_ask(&holder, t, MODE_SHARED, 0) != PARTY_HOLDS)
 		findings_add(t->out, FINDING_WARN, "shared",
-		    "-s and -j do not work: %s", holder.why.text);
+		    "-s and -j do not work: %s", FAULT_TEXT(&holder.why));
 	else if (party_ask(&next, t, MODE_EXCLUSIVE, 0) == PARTY_HOLDS)
 		findings_add(t->out, FINDING_FAIL, "shared",
 		    "-s and -j are unsafe: the server grants an exclusive lock while a shared one is held");
 	else if (next.state == PARTY_FAILED)
 		findings_add(t->out, FINDING_WARN, "shared",
 		    "a run fails if the lock is held with -s or -j: %s",
-		    next.why.text);
+		    FAULT_TEXT(&next.why));
 	else
 		findings_add(t->out, FINDING_OK, "shared",
 		    "a lock that is held with -s keeps others out");

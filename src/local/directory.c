@@ -44,19 +44,20 @@ static int
 check_type_and_permissions(const char *path, const struct stat *st,
     struct fault *fault)
 {
-	const char *why = NULL;
+	const char *why, *advice = NULL;
 
 	if (S_ISLNK(st->st_mode))
 		why = "it is a symbolic link";
 	else if (!S_ISDIR(st->st_mode))
 		why = "it is not a directory";
 	else if ((st->st_mode & (S_IWGRP | S_IWOTH)) != 0 &&
-	    (st->st_mode & S_ISVTX) == 0)
-		why = "other users can delete files in it (try chmod +t)";
-	if (why == NULL)
+	    (st->st_mode & S_ISVTX) == 0) {
+		why = "other users can delete files in it";
+		advice = "try chmod +t";
+	} else
 		return 0;
-	return fault_set(fault, FAULT_UNAVAILABLE, 0,
-	    "%s is not safe for locks: %s", path, why);
+	return fault_set_advised(fault, FAULT_UNAVAILABLE,
+	    "%s is not safe for locks: %s", advice, path, why);
 }
 
 /* Returns 0 if the directory is open, 1 if it does not exist, or -1 and a fault. */

@@ -125,7 +125,7 @@ client_report_refusing_servers(struct client *c)
 
 	while (c->backend != NULL &&
 	    (fault = backend_next_refusal(c->backend)) != NULL)
-		message_server_left_out(&c->log, fault->text);
+		message_server_left_out(&c->log, FAULT_TEXT(fault));
 }
 
 void

@@ -674,7 +674,7 @@ lease_not_renewed_reason(const struct lease *l)
 	/* If the server does not answer, a renewal fails long before the lock is in doubt.  So if
 	   none has failed, rlock must have been paused when the renewal was due. */
 	static const struct fault paused = { .code = FAULT_SYSTEM,
-		.text = "rlock or this host was paused" };
+		.cause = "rlock or this host was paused" };
 
 	return l->failures > 0 ? &l->renewal_fault : &paused;
 }

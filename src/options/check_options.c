@@ -122,8 +122,9 @@ static int
 check_ttl_and_min_hold(const struct config *cfg, struct fault *fault)
 {
 	if (cfg->ttl_ms == 0)
-		return fault_set_usage(fault,
-		    "missing -t DUR, the time after which the lock expires if it is not renewed (example: -t 15m)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "missing -t DUR, the time after which the lock expires if it is not renewed",
+		    "example: -t 15m");
 	if (cfg->slots < 0 && cfg->min_hold_ms > 0)
 		return fault_set_usage(fault,
 		    "-s and --min-hold cannot be combined: a shared lock does not keep other readers out");
@@ -182,8 +183,9 @@ check_metrics(const struct config *cfg, struct fault *fault)
 	if (cfg->metrics == NULL)
 		return 0;
 	if (cfg->verb == VERB_RUN && strcmp(cfg->metrics, "-") == 0)
-		return fault_set_usage(fault,
-		    "option --metrics: '-' does not mean standard input or output here (for a file of that name, write ./-)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "option --metrics: '-' does not mean standard input or output here",
+		    "for a file of that name, write ./-");
 	if (cfg->json && cfg->verb == VERB_LIST)
 		return fault_set_usage(fault,
 		    "--json and --metrics cannot be combined: --list writes one format");
@@ -211,8 +213,9 @@ check_token(const struct config *cfg, struct fault *fault)
 		return fault_set_usage(fault,
 		    "missing --token T, the token that --acquire printed");
 	if (cfg->token != NULL && !is_list_of_tokens(cfg->token))
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "option --token: '%.100s' is not a token (use the one that --acquire printed)",
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "option --token: '%.100s' is not a token",
+		    "use the one that --acquire printed",
 		    password_safe_quote(cfg->token, shown));
 	return 0;
 }
@@ -257,15 +260,18 @@ check_section(const struct config *cfg, struct fault *fault)
 	if (cfg->section_fd == -1)
 		return 0;
 	if (cfg->once_ms > 0 || cfg->every_ms > 0)
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "%s cannot be used with a section, which has no exit status (give rlock a command to run)",
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "%s cannot be used with a section, which has no exit status",
+		    "give rlock a command to run",
 		    cfg->once_ms > 0 ? "--once" : "--every");
 	if (cfg->on_unreachable == UNREACHABLE_SKIP)
-		return fault_set_usage(fault,
-		    "--on-unreachable skip cannot be used with a section: the script would go on without the lock (rlock exits with 69)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "--on-unreachable skip cannot be used with a section: the script would go on without the lock",
+		    "rlock exits with 69");
 	if (cfg->report != NULL && strcmp(cfg->report, "-") == 0)
-		return fault_set_usage(fault,
-		    "--report - cannot be used with a section, which ends after rlock has exited (name a file, or use --json)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "--report - cannot be used with a section, which ends after rlock has exited",
+		    "name a file, or use --json");
 	return 0;
 }
 
@@ -282,8 +288,8 @@ set_command_to_run(struct config *cfg, struct fault *fault)
 	if (cfg->command != NULL)
 		return 0;
 	if (cfg->shell_command == NULL)
-		return fault_set_usage(fault,
-		    "missing COMMAND (example: rlock -k NAME ./job.sh)");
+		return fault_set_advised(fault, FAULT_USAGE, "missing COMMAND",
+		    "example: rlock -k NAME ./job.sh");
 	cfg->command = cfg->owned_command;
 	cfg->command[0] = shell;
 	cfg->command[1] = option;
@@ -300,8 +306,9 @@ check_tls(const struct config *cfg, struct fault *fault)
 	if (!config_uses_tls(cfg) &&
 	    (cfg->tls.cacert != NULL || cfg->tls.cert != NULL ||
 		cfg->tls.insecure))
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "the --tls options cannot be used with %s (rediss://, sentinels:// and clusters:// use TLS)",
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "the --tls options cannot be used with %s",
+		    "rediss://, sentinels:// and clusters:// use TLS",
 		    cfg->endpoint.display_name);
 	return 0;
 }
@@ -341,12 +348,12 @@ refuse_or_disable_history(struct config *cfg, struct fault *fault)
 	if (what == NULL)
 		return 0;
 	if (local)
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "%s cannot be used with a local: URL (only a server remembers when a job has run)",
-		    what);
-	return fault_set(fault, FAULT_USAGE, 0,
-	    "%s cannot be used with several servers, since none of them knows about all runs (give one URL)",
-	    what);
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "%s cannot be used with a local: URL",
+		    "only a server remembers when a job has run", what);
+	return fault_set_advised(fault, FAULT_USAGE,
+	    "%s cannot be used with several servers, since none of them knows about all runs",
+	    "give one URL", what);
 }
 
 static int
@@ -384,24 +391,29 @@ check_several_servers(const struct config *cfg, struct fault *fault)
 	if (cfg->server_count < 2)
 		return 0;
 	if (cfg->slots != 0)
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "%s cannot be used with several servers, which can grant only exclusive locks (give one URL)",
-		    cfg->slots < 0 ? "-s" : "-j");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "%s cannot be used with several servers, which can grant only exclusive locks",
+		    "give one URL", cfg->slots < 0 ? "-s" : "-j");
 	if (cfg->fence)
-		return fault_set_usage(fault,
-		    "--fence cannot be used with several servers, which have no common counter (give one URL)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "--fence cannot be used with several servers, which have no common counter",
+		    "give one URL");
 	if (cfg->replicas > 0 && cfg->verb != VERB_DOCTOR)
-		return fault_set_usage(fault,
-		    "--replicas cannot be used with several servers, whose majority takes the place of replicas (give one URL)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "--replicas cannot be used with several servers, whose majority takes the place of replicas",
+		    "give one URL");
 	if (cfg->once_ms > 0)
-		return fault_set_usage(fault,
-		    "--once cannot be used with several servers, since none of them knows about all runs (give one URL)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "--once cannot be used with several servers, since none of them knows about all runs",
+		    "give one URL");
 	if (cfg->verb == VERB_LIST)
-		return fault_set_usage(fault,
-		    "--list cannot be used with several servers, since none of them knows about all locks (give one URL)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "--list cannot be used with several servers, since none of them knows about all locks",
+		    "give one URL");
 	if (cfg->supersede)
-		return fault_set_usage(fault,
-		    "--supersede cannot be used with several servers, which have no common queue (give one URL)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "--supersede cannot be used with several servers, which have no common queue",
+		    "give one URL");
 	for (i = 0; i < cfg->server_count; i++) {
 		if (endpoint_is_serverless(config_get_server(cfg, i)))
 			return fault_set_usage(fault,
@@ -410,15 +422,17 @@ check_several_servers(const struct config *cfg, struct fault *fault)
 		 * server: the second request then finds the lock that the first has taken.  With
 		 * different databases, that server would vote twice unnoticed. */
 		if (config_get_server(cfg, i)->db != cfg->endpoint.db)
-			return fault_set(fault, FAULT_UNFIT, 0,
-			    "%s and %s name different databases (use the same number for all servers)",
+			return fault_set_advised(fault, FAULT_UNFIT,
+			    "%s and %s name different databases",
+			    "use the same number for all servers",
 			    cfg->endpoint.display_name,
 			    config_get_server(cfg, i)->display_name);
 		for (k = 0; k < i; k++)
 			if (strcmp(config_get_server(cfg, i)->display_name,
 				config_get_server(cfg, k)->display_name) == 0)
-				return fault_set(fault, FAULT_USAGE, 0,
-				    "%s is given twice (the servers must be independent)",
+				return fault_set_advised(fault, FAULT_USAGE,
+				    "%s is given twice",
+				    "the servers must be independent",
 				    config_get_server(cfg, i)->display_name);
 	}
 	return 0;
@@ -445,17 +459,21 @@ check_options_needing_server(const struct config *cfg, struct fault *fault)
 		return fault_set_usage(fault,
 		    "a local: URL works only with a command, --status and --list, since no server keeps the lock");
 	if (cfg->fence)
-		return fault_set_usage(fault,
-		    "--fence cannot be used with a local: URL (only a server can issue fencing tokens)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "--fence cannot be used with a local: URL",
+		    "only a server can issue fencing tokens");
 	if (cfg->supersede)
-		return fault_set_usage(fault,
-		    "--supersede cannot be used with a local: URL (only a server has a queue)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "--supersede cannot be used with a local: URL",
+		    "only a server has a queue");
 	if (cfg->replicas > 0)
-		return fault_set_usage(fault,
-		    "--replicas cannot be used with a local: URL (there is no server)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "--replicas cannot be used with a local: URL",
+		    "there is no server");
 	if (cfg->password_file != NULL)
-		return fault_set_usage(fault,
-		    "--password-file cannot be used with a local: URL (there is no server)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "--password-file cannot be used with a local: URL",
+		    "there is no server");
 	return 0;
 }
 

@@ -101,10 +101,10 @@ explain_unknown_option(const struct typed *t, struct fault *fault)
 		    "%s is not supported: rlock has to keep running to renew the lock",
 		    t->name);
 	if (t->ambiguous && advice == NULL)
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "%s is ambiguous (try 'rlock --help all')", t->name);
-	return fault_set(fault, FAULT_USAGE, 0, "unknown %s (%s)", t->name,
-	    advice != NULL ? advice : "try 'rlock --help all'");
+		return fault_set_advised(fault, FAULT_USAGE, "%s is ambiguous",
+		    "try 'rlock --help all'", t->name);
+	return fault_set_advised(fault, FAULT_USAGE, "unknown %s",
+	    advice != NULL ? advice : "try 'rlock --help all'", t->name);
 }
 
 /* getopt would read "-key deploy" as the lock "ey" and the command "deploy". */
@@ -119,9 +119,9 @@ refuse_long_name_with_one_dash(const struct typed *t, struct fault *fault)
 	    strncmp(def->names[0], name, len) != 0 ||
 	    def->names[0][len] != '\0' || strcmp(name, "help") == 0)
 		return 0;
-	return fault_set(fault, FAULT_USAGE, 0,
-	    "option -%s needs two dashes (write --%s)", def->names[0],
+	fault_set(fault, FAULT_USAGE, 0, "option -%s needs two dashes",
 	    def->names[0]);
+	return fault_advise(fault, "write --%s", def->names[0]);
 }
 
 /* Returns -1 if the word is not the number of a descriptor. */
@@ -137,28 +137,36 @@ check_value(const struct typed *t, const char *value, struct fault *fault)
 {
 	char shown[PASSWORD_QUOTE_MAX];
 
-	if (value == t->next && mistake_is_option_word(value))
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "%s needs a value (%s), but '%s' follows; is a variable empty? (if that is the value, write --%s=VALUE)",
-		    t->name, t->def->arg, password_safe_quote(value, shown),
-		    t->def->names[0]);
+	if (value == t->next && mistake_is_option_word(value)) {
+		fault_set(fault, FAULT_USAGE, 0,
+		    "%s needs a value (%s), but '%s' follows; is a variable empty?",
+		    t->name, t->def->arg, password_safe_quote(value, shown));
+		return fault_advise(fault,
+		    "if that is the value, write --%s=VALUE", t->def->names[0]);
+	}
 	if (value == t->next ? strcmp(value, "=") == 0 :
-			       !t->is_long && *value == '=')
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "%s would take the '=' as its value, or as part of it (write %s %s or --%s=%s)",
-		    t->name, SPELLING(t), t->def->arg, t->def->names[0],
-		    t->def->arg);
+			       !t->is_long && *value == '=') {
+		fault_set(fault, FAULT_USAGE, 0,
+		    "%s would take the '=' as its value, or as part of it",
+		    t->name);
+		return fault_advise(fault, "write %s %s or --%s=%s",
+		    SPELLING(t), t->def->arg, t->def->names[0], t->def->arg);
+	}
 	/* A longer number is not a descriptor, and could be a password. */
 	if (t->def->kind == KIND_URL && descriptor_number(value) != -1 &&
-	    strlen(value) <= 3)
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "%s names the server, and does not unlock as in flock (to end a section, write 'exec %s>&-')",
-		    t->name, value);
+	    strlen(value) <= 3) {
+		fault_set(fault, FAULT_USAGE, 0,
+		    "%s names the server, and does not unlock as in flock",
+		    t->name);
+		return fault_advise(fault,
+		    "to end a section, write 'exec %s>&-'", value);
+	}
 	/* --password and --pass are abbreviations of --password-file. */
 	if (t->def->offset == offsetof(struct config, password_file) &&
 	    strchr(t->name, 'f') == NULL && access(value, F_OK) == -1)
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "%s is short for --password-file, and there is no such file (put the password into a file, or into REDISCLI_AUTH)",
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "%s is short for --password-file, and there is no such file",
+		    "put the password into a file, or into REDISCLI_AUTH",
 		    t->name);
 	return 0;
 }
@@ -188,9 +196,9 @@ check_help(struct config *cfg, const struct typed *t, struct fault *fault)
 	cfg->help_all = t->next != NULL && strcmp(t->next, "all") == 0;
 	if (cfg->help_all || !is_followed_by_host(t))
 		return 0;
-	return fault_set(fault, FAULT_USAGE, 0,
-	    "%s prints the help, and takes no host (%s)", t->name,
-	    mistake_advice_for_option("--host"));
+	return fault_set_advised(fault, FAULT_USAGE,
+	    "%s prints the help, and takes no host",
+	    mistake_advice_for_option("--host"), t->name);
 }
 
 /* Stores one option in *cfg.  `value` is what getopt_long has returned.  *seen has
@@ -216,8 +224,8 @@ store_option(struct config *cfg, int value, const struct typed *t,
 		    t->name, def->arg);
 	bit = UINT64_C(1) << (def - option_table);
 	if (def->twice_hint != NULL && (*seen & bit) != 0)
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "%s is given twice (%s)", t->name, def->twice_hint);
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "%s is given twice", def->twice_hint, t->name);
 	*seen |= bit;
 	error = def->arg == NULL ? 0 : check_value(t, optarg, fault);
 	if (error == 0)
@@ -236,8 +244,8 @@ refuse_url_as_command(const char *operand, struct fault *fault)
 {
 	if (!endpoint_has_scheme(operand))
 		return 0;
-	return fault_set_usage(fault,
-	    "the command is the URL of a server (write -u before it)");
+	return fault_set_advised(fault, FAULT_USAGE,
+	    "the command is the URL of a server", "write -u before it");
 }
 
 /* Whether the option is a verb, such as --status: it says what rlock does instead
@@ -280,8 +288,8 @@ store_verb_operand(struct config *cfg, const char *operand, struct fault *fault)
 		    has_pattern ? "pattern" : "lock");
 	/* As a name, the URL would be printed with its password. */
 	if (endpoint_has_scheme(operand) && strchr(operand, '@') != NULL)
-		return fault_set_usage(fault,
-		    "an argument is the URL of a server (write -u before it)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "an argument is the URL of a server", "write -u before it");
 	if (!has_pattern)
 		return option_value_set(cfg, option_find_short('k'), "KEY",
 		    operand, fault);

@@ -93,14 +93,15 @@ refuse_name(struct span name, struct span value, struct fault *fault)
 	else if (find_option(name) != NULL ||
 	    (name.len > 0 && name.len <= 40 &&
 		span_count(name, SPAN_LETTERS "-_. ") == name.len &&
-		span_count(value, "=") < value.len))
+		span_count(value, "=") < value.len)) {
+		fault_set(fault, FAULT_USAGE, 0, "unknown name '%.*s'",
+		    (int)name.len, name.at);
+		fault_advise(fault, "this file can set %s", known.data);
+	} else {
 		fault_set(fault, FAULT_USAGE, 0,
-		    "unknown name '%.*s' (this file can set %s)", (int)name.len,
-		    name.at, known.data);
-	else
-		fault_set(fault, FAULT_USAGE, 0,
-		    "this line is not NAME = VALUE (this file can set %s)",
-		    known.data);
+		    "this line is not NAME = VALUE");
+		fault_advise(fault, "this file can set %s", known.data);
+	}
 	buf_free(&known);
 	return -1;
 }
@@ -123,10 +124,11 @@ parse_line(struct span line, struct setting *s, struct fault *fault)
 	s->def = find_option(name);
 	if (s->def == NULL || s->def->in_file == FILE_NEVER)
 		return refuse_name(name, value, fault);
-	if (!s->has_value && s->def->arg != NULL)
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "this line has no value (write %s = %s)", s->def->names[0],
+	if (!s->has_value && s->def->arg != NULL) {
+		fault_set(fault, FAULT_USAGE, 0, "this line has no value");
+		return fault_advise(fault, "write %s = %s", s->def->names[0],
 		    s->def->arg);
+	}
 	return 0;
 }
 
@@ -180,9 +182,9 @@ check_secret_setting(struct file *f, const struct setting *s, const char *name,
 	bool is_tls = strncmp(s->def->names[0], "tls-", 4) == 0;
 
 	if (is_tls && !config_uses_tls(f->cfg))
-		return fault_set(f->fault, FAULT_USAGE, 0,
-		    "%s needs a url with TLS in this file (rediss://, sentinels:// and clusters:// use TLS)",
-		    name);
+		return fault_set_advised(f->fault, FAULT_USAGE,
+		    "%s needs a url with TLS in this file",
+		    "rediss://, sentinels:// and clusters:// use TLS", name);
 	if (!is_tls)
 		f->cfg->password_source = name;
 	/* The value of password-file may be the password, so do not show it. */

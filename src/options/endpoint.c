@@ -30,8 +30,6 @@
 
 #define WRITE_URL \
 	"write redis://HOST:PORT, or rediss://HOST:PORT for TLS (man rlock has the other forms)"
-#define MISPLACED_AT \
-	"the URL has an '@' in the wrong place (in a user name or password, write '@' as %40, '/' as %2F and '?' as %3F)"
 
 /* A scheme is one or more of these words, joined by '+' or '-', as in
  * rediss+sentinel or redis-socket. */
@@ -99,8 +97,9 @@ explain_unknown_scheme(const char *text, struct fault *fault)
 		return fault_set_usage(fault,
 		    "this is a connection string for .NET; with ssl=True write rediss://:PASSWORD@HOST:PORT, otherwise the same with redis://");
 	if (*text == '$')
-		return fault_set_usage(fault,
-		    "this is not a URL, but begins with '$' (a variable was not expanded)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "this is not a URL, but begins with '$'",
+		    "a variable was not expanded");
 	if (len == 0 || len > 30 || strncmp(text + len, "://", 3) != 0)
 		return fault_set_usage(fault, "this is not a URL; " WRITE_URL);
 	return fault_set(fault, FAULT_USAGE, 0,
@@ -209,11 +208,11 @@ check_bytes(const char *text, const char *fragment, struct fault *fault)
 		if (c == '#' && text + i != fragment)
 			what = "is a raw '#'";
 		else if (c == ' ' && text[i + strspn(text + i, " ")] == '#')
-			return fault_set_usage(fault,
-			    "a comment follows the URL (remove it)");
+			return fault_set_advised(fault, FAULT_USAGE,
+			    "a comment follows the URL", "remove it");
 		else if (c == ' ')
-			return fault_set(fault, FAULT_USAGE, 0,
-			    "character %zu of the URL is a space (write %%20)",
+			return fault_set_advised(fault, FAULT_USAGE,
+			    "character %zu of the URL is a space", "write %20",
 			    i + 1);
 		else if (c < ' ' || c == 0x7f)
 			what = "is a control character";
@@ -229,8 +228,9 @@ check_bytes(const char *text, const char *fragment, struct fault *fault)
 	}
 	if (what == NULL)
 		return 0;
-	return fault_set(fault, FAULT_USAGE, 0,
-	    "character %zu of the URL %s (write %%%02X)", i, what, c);
+	fault_set(fault, FAULT_USAGE, 0, "character %zu of the URL %s", i,
+	    what);
+	return fault_advise(fault, "write %%%02X", c);
 }
 
 /* Decodes `value` into *out, unless it is empty.  Fails if *out has another
@@ -300,8 +300,9 @@ parse_ipv6_host(struct endpoint_host *h, struct span text, struct fault *fault)
 
 	host = span_until(span_skip(text, 1), "]", &port);
 	if (port.len == 0)
-		return fault_set_usage(fault,
-		    "the IPv6 address in the URL lacks its ']' (write [::1]:PORT)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "the IPv6 address in the URL lacks its ']'",
+		    "write [::1]:PORT");
 	if (url_decode(host, &h->host, fault) == -1)
 		return -1;
 	/* A '%' (%25 in a URL) and a network interface may follow the address: its "zone" (RFC
@@ -315,8 +316,9 @@ parse_ipv6_host(struct endpoint_host *h, struct span text, struct fault *fault)
 	    (zone != NULL &&
 		(zone[1] == '\0' ||
 		    zone[1 + strspn(zone + 1, HOST_BYTES)] != '\0')))
-		return fault_set_usage(fault,
-		    "the text in brackets is not an IPv6 address (examples: [::1], [fe80::1%25eth0])");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "the text in brackets is not an IPv6 address",
+		    "examples: [::1], [fe80::1%25eth0]");
 	return parse_port(h, span_skip(port, 1), fault);
 }
 
@@ -333,14 +335,17 @@ parse_host(struct endpoint_host *h, struct span text, int port_default,
 		return parse_ipv6_host(h, text, fault);
 	host = span_until(text, ":", &port);
 	if (span_find(span_skip(port, 1), ':') != NULL)
-		return fault_set_usage(fault,
-		    "the host in the URL has several ':' (an IPv6 address needs brackets: [::1]:PORT)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "the host in the URL has several ':'",
+		    "an IPv6 address needs brackets: [::1]:PORT");
 	if (host.len == 0)
-		return fault_set_usage(fault,
-		    "the URL has no host (for a server on this host, write localhost)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "the URL has no host",
+		    "for a server on this host, write localhost");
 	if (span_find(host, '$') != NULL)
-		return fault_set_usage(fault,
-		    "the host in the URL has a '$' (a variable was not expanded)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "the host in the URL has a '$'",
+		    "a variable was not expanded");
 	if (url_decode(host, &h->host, fault) == -1)
 		return -1;
 	bad = h->host + strspn(h->host, HOST_BYTES);
@@ -374,10 +379,13 @@ parse_hosts(struct endpoint *ep, struct span rest, struct fault *fault)
 	struct endpoint_host one = { NULL, 0 };
 	int status;
 
-	if (ep->kind == ENDPOINT_TCP && span_find(rest, ',') != NULL)
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "the URL has a ',' after its host (a list of hosts needs sentinel%s:// or cluster%s://)",
+	if (ep->kind == ENDPOINT_TCP && span_find(rest, ',') != NULL) {
+		fault_set(fault, FAULT_USAGE, 0,
+		    "the URL has a ',' after its host");
+		return fault_advise(fault,
+		    "a list of hosts needs sentinel%s:// or cluster%s://",
 		    ep->tls ? "s" : "", ep->tls ? "s" : "");
+	}
 	if (ep->kind == ENDPOINT_TCP) {
 		status = parse_host(&one, rest, PORT_DEFAULT, fault);
 		/* Store the host even after an error, so that endpoint_free
@@ -436,10 +444,20 @@ has_parameter(struct span query, enum url_parameter wanted)
 }
 
 static int
-refuse_parameter(struct span name, const char *why, struct fault *fault)
+refuse_misplaced_at(struct fault *fault)
 {
-	return fault_set(fault, FAULT_USAGE, 0, "the URL's parameter '%.*s' %s",
-	    (int)name.len, name.at, why);
+	return fault_set_advised(fault, FAULT_USAGE,
+	    "the URL has an '@' in the wrong place",
+	    "in a user name or password, write '@' as %40, '/' as %2F and '?' as %3F");
+}
+
+static int
+refuse_parameter(struct span name, const char *why, const char *advice,
+    struct fault *fault)
+{
+	return fault_set_advised(fault, FAULT_USAGE,
+	    "the URL's parameter '%.*s' %s", advice, (int)name.len, name.at,
+	    why);
 }
 
 /* After a raw '?' or '&' in a password, the rest of the password looks like a
@@ -455,14 +473,15 @@ static int
 refuse_unknown(struct span name, struct span value, struct fault *fault)
 {
 	if (!can_show_name(name, value))
-		return fault_set_usage(fault,
-		    "the URL has an unknown parameter (in a password, write '&' as %26 and '?' as %3F)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "the URL has an unknown parameter",
+		    "in a password, write '&' as %26 and '?' as %3F");
 	if (url_parameter_find(name) == PARAM_OTHER_TLS)
 		return refuse_parameter(name,
-		    "is a setting of TLS that rlock cannot obey (see the --tls options)",
-		    fault);
-	return fault_set(fault, FAULT_USAGE, 0,
-	    "the URL has an unknown parameter '%.*s' (see URLS in man rlock)",
+		    "is a setting of TLS that rlock cannot obey",
+		    "see the --tls options", fault);
+	return fault_set_advised(fault, FAULT_USAGE,
+	    "the URL has an unknown parameter '%.*s'", "see URLS in man rlock",
 	    (int)name.len, name.at);
 }
 
@@ -486,7 +505,7 @@ set_tls_switch(struct endpoint *ep, struct tls_wishes *wishes, struct span name,
 		return refuse_parameter(name,
 		    what == PARAM_VERIFY ? "is neither required nor none" :
 					   "is neither true nor false",
-		    fault);
+		    NULL, fault);
 	if (what == PARAM_TLS && !yes) {
 		wishes->off = name;
 		return 0;
@@ -502,7 +521,7 @@ set_tls_switch(struct endpoint *ep, struct tls_wishes *wishes, struct span name,
 	verify = yes == (what != PARAM_SKIP_VERIFY) ? VERIFY_YES : VERIFY_NO;
 	if (ep->url_tls.verify != VERIFY_UNSAID && ep->url_tls.verify != verify)
 		return refuse_parameter(name, "contradicts an earlier one",
-		    fault);
+		    NULL, fault);
 	ep->url_tls.verify = verify;
 	return 0;
 }
@@ -532,7 +551,7 @@ set_parameter(struct endpoint *ep, struct tls_wishes *wishes, struct span name,
 	if (what >= PARAM_NAME && what <= PARAM_SENTINEL_FILE &&
 	    ep->kind != ENDPOINT_SENTINEL)
 		return refuse_parameter(name,
-		    "is only for sentinel:// and sentinels://", fault);
+		    "is only for sentinel:// and sentinels://", NULL, fault);
 	if (what >= PARAM_CACERT && what <= PARAM_KEY)
 		wishes->needs_tls = name;
 	switch (what) {
@@ -550,8 +569,8 @@ set_parameter(struct endpoint *ep, struct tls_wishes *wishes, struct span name,
 		return add_host_parameter(ep, value, fault);
 	case PARAM_KEY_PREFIX:
 		return refuse_parameter(name,
-		    "would change the name of the lock (remove it, and use --prefix)",
-		    fault);
+		    "would change the name of the lock",
+		    "remove it, and use --prefix", fault);
 	case PARAM_NAME:
 	case PARAM_MASTER_NAME:
 		return set_part_once(value, &ep->name, "primary's name", fault);
@@ -599,15 +618,15 @@ parse_query(struct endpoint *ep, struct span query, struct fault *fault)
 	}
 	if (wishes.off.len > 0 && ep->tls)
 		return refuse_parameter(wishes.off,
-		    "turns TLS off, but the rest of the URL asks for TLS (remove the parameter)",
-		    fault);
+		    "turns TLS off, but the rest of the URL asks for TLS",
+		    "remove the parameter", fault);
 	if (wishes.needs_tls.len > 0 && !ep->tls)
-		return refuse_parameter(wishes.needs_tls,
-		    "needs TLS (rediss://, sentinels:// and clusters:// use TLS)",
-		    fault);
+		return refuse_parameter(wishes.needs_tls, "needs TLS",
+		    "rediss://, sentinels:// and clusters:// use TLS", fault);
 	if (wishes.any_host.len > 0 && ep->url_tls.verify != VERIFY_NO)
 		return refuse_parameter(wishes.any_host,
-		    "turns off the check of the host name, which rlock cannot do (remove it, and use a name that the certificate has)",
+		    "turns off the check of the host name, which rlock cannot do",
+		    "remove it, and use a name that the certificate has",
 		    fault);
 	return 0;
 }
@@ -649,7 +668,7 @@ take_userinfo(struct endpoint *ep, struct span *rest, struct fault *fault)
 	if (span_begins_with(info, "/") ||
 	    span_find(after_first, ',') != NULL ||
 	    (ep->kind == ENDPOINT_SENTINEL && span_find(info, '/') != NULL))
-		return fault_set_usage(fault, MISPLACED_AT);
+		return refuse_misplaced_at(fault);
 	return parse_userinfo(ep, info, fault);
 }
 
@@ -661,8 +680,9 @@ parse_url_with_host(struct endpoint *ep, struct span rest, struct fault *fault)
 
 	rest = span_until(span_until(rest, "#", &fragment), "?", &query);
 	if (span_contains(rest, "://"))
-		return fault_set_usage(fault,
-		    "the URL has a second '://' (separate several URLs with blanks or commas)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "the URL has a second '://'",
+		    "separate several URLs with blanks or commas");
 	/* go-redis has only redis:// and rediss://, and tells by parameters that
 	 * the hosts are Sentinels or a cluster. */
 	go_sentinel =
@@ -686,12 +706,14 @@ parse_url_with_host(struct endpoint *ep, struct span rest, struct fault *fault)
 	    parse_path(ep, path, fault) == -1)
 		/* The likely cause is then a raw '?' in the password. */
 		return span_find(query, '@') != NULL ?
-		    fault_set_usage(fault, MISPLACED_AT) :
+		    refuse_misplaced_at(fault) :
 		    -1;
-	if (ep->kind == ENDPOINT_SENTINEL && ep->name == NULL)
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "the URL lacks the name of the primary (sentinel%s://HOST:PORT/NAME)",
+	if (ep->kind == ENDPOINT_SENTINEL && ep->name == NULL) {
+		fault_set(fault, FAULT_USAGE, 0,
+		    "the URL lacks the name of the primary");
+		return fault_advise(fault, "sentinel%s://HOST:PORT/NAME",
 		    ep->tls ? "s" : "");
+	}
 	return 0;
 }
 
@@ -703,8 +725,9 @@ parse_unix_url(struct endpoint *ep, struct span rest, struct fault *fault)
 
 	info = span_until(rest, "/", &path);
 	if (path.len == 0 || (info.len > 0 && info.at[info.len - 1] != '@'))
-		return fault_set_usage(fault,
-		    "the path of the socket does not begin with '/' (write unix:///PATH, and a '/' in a password as %2F)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "the path of the socket does not begin with '/'",
+		    "write unix:///PATH, and a '/' in a password as %2F");
 	if (info.len > 0) {
 		info.len--;
 		if (parse_userinfo(ep, info, fault) == -1)
@@ -728,11 +751,13 @@ parse_local_url(struct endpoint *ep, struct span rest, struct fault *fault)
 	if (rest.len == 0)
 		return 0;
 	if (rest.at[0] != '/')
-		return fault_set_usage(fault,
-		    "the directory after 'local:' does not begin with '/' (write local:/PATH, or just local:)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "the directory after 'local:' does not begin with '/'",
+		    "write local:/PATH, or just local:");
 	if (span_find(rest, '?') != NULL)
-		return fault_set_usage(fault,
-		    "a local: URL takes no parameters (write a '?' in the name of the directory as %3F)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "a local: URL takes no parameters",
+		    "write a '?' in the name of the directory as %3F");
 	return url_decode(rest, &ep->path, fault);
 }
 

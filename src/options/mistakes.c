@@ -61,7 +61,6 @@ advice_for_stray_word(const char *word)
 	uint32_t first =
 	    clean_find_non_ascii((struct span) { word, strnlen(word, 3) });
 	char as_unit[20];
-	const char *why;
 	int64_t ms;
 
 	/* Word processors turn "-" and "--" into these dashes. */
@@ -71,7 +70,7 @@ advice_for_stray_word(const char *word)
 		return "it has a no-break space instead of a blank";
 	snprintf(as_unit, sizeof(as_unit), "1%s", word);
 	if (*word != '\0' && word[strspn(word, SPAN_DIGITS)] != '\0' &&
-	    parse_duration(as_unit, &ms, &why) == 0)
+	    parse_duration(as_unit, &ms, NULL) == 0)
 		return "write a duration without blanks, such as 1h30m, or put it in quotes";
 	return NULL;
 }
@@ -90,15 +89,16 @@ mistake_explain_missing_key(char *const *command, struct fault *fault)
 			key_follows = strncmp(command[i], "-k", 2) == 0 ||
 			    strncmp(command[i], "--key", 5) == 0;
 		if (advice != NULL || key_follows)
-			return fault_set(fault, FAULT_USAGE, 0,
-			    "'%s' is taken as the command, so the options end there, without -k KEY (%s)",
-			    password_safe_quote(command[0], shown),
+			return fault_set_advised(fault, FAULT_USAGE,
+			    "'%s' is taken as the command, so the options end there, without -k KEY",
 			    advice != NULL ?
 				advice :
-				"put all options before the command");
+				"put all options before the command",
+			    password_safe_quote(command[0], shown));
 	}
-	return fault_set_usage(fault,
-	    "missing -k KEY, the name of the lock (example: rlock -k NAME ./job.sh)");
+	return fault_set_advised(fault, FAULT_USAGE,
+	    "missing -k KEY, the name of the lock",
+	    "example: rlock -k NAME ./job.sh");
 }
 
 void
@@ -113,6 +113,5 @@ mistake_add_command_hint(const char *command, struct fault *fault)
 	else if (span_ends_with(span_from_text(command), "\r"))
 		advice = CRLF_ADVICE;
 	if (advice != NULL)
-		fault_set(fault, FAULT_NOENT, 0, "%s (%s)", fault->text,
-		    advice);
+		fault_advise(fault, "%s", advice);
 }

@@ -45,9 +45,9 @@ format_duration(int64_t ms, char *out, size_t cap)
 }
 
 /* Sets the fault "NAME: 'VALUE' WHY".  A character that is not ASCII is named,
- * since it may look like one that would be right. */
+ * since it may look like one that would be right.  `advice` may be NULL. */
 static int
-refuse(const char *name, const char *value, const char *why,
+refuse(const char *name, const char *value, const char *why, const char *advice,
     struct fault *fault)
 {
 	uint32_t code = clean_find_non_ascii(span_from_text(value));
@@ -55,10 +55,10 @@ refuse(const char *name, const char *value, const char *why,
 
 	password_safe_quote(value, shown);
 	if (code == 0)
-		return fault_set(fault, FAULT_USAGE, 0, "%s: '%s' %s", name,
-		    shown, why);
-	return fault_set(fault, FAULT_USAGE, 0,
-	    "%s: '%s', with the character U+%04X, %s", name, shown,
+		return fault_set_advised(fault, FAULT_USAGE, "%s: '%s' %s",
+		    advice, name, shown, why);
+	return fault_set_advised(fault, FAULT_USAGE,
+	    "%s: '%s', with the character U+%04X, %s", advice, name, shown,
 	    (unsigned)code, why);
 }
 
@@ -67,25 +67,25 @@ set_duration(struct config *cfg, const struct option_def *def, const char *name,
     const char *value, struct fault *fault)
 {
 	char least[32], most[32], range[100];
-	const char *why;
+	struct fault why;
 	int64_t ms;
 
 	if (strcasecmp(value, "infinity") == 0) {
 		if (def->infinity == NULL)
-			return refuse(name, value, "is too large", fault);
+			return refuse(name, value, "is too large", NULL, fault);
 		option_value_store(cfg, def, *def->infinity);
 		return 0;
 	}
 	if (parse_duration(value, &ms, &why) == -1)
-		return refuse(name, value, why, fault);
+		return refuse(name, value, why.cause, why.advice, fault);
 	if (def->max != 0 && (ms < def->min || ms > def->max)) {
 		snprintf(range, sizeof(range), "is not between %s and %s",
 		    format_duration(def->min, least, sizeof(least)),
 		    format_duration(def->max, most, sizeof(most)));
-		return refuse(name, value, range, fault);
+		return refuse(name, value, range, NULL, fault);
 	}
 	if (ms < def->min)
-		return refuse(name, value, "is too short", fault);
+		return refuse(name, value, "is too short", NULL, fault);
 	option_value_store(cfg, def, ms);
 	return 0;
 }
@@ -115,13 +115,13 @@ set_count(struct config *cfg, const struct option_def *def, const char *name,
     const char *value, struct fault *fault)
 {
 	char range[100];
-	const char *why;
+	struct fault why;
 	int64_t n;
 
 	if (parse_count(value, def->min, def->max, &n, &why) == -1) {
-		snprintf(range, sizeof(range), "%s (%lld to %lld)", why,
+		snprintf(range, sizeof(range), "%lld to %lld",
 		    (long long)def->min, (long long)def->max);
-		return refuse(name, value, range, fault);
+		return refuse(name, value, why.cause, range, fault);
 	}
 	option_value_store(cfg, def, n);
 	return 0;
@@ -164,7 +164,7 @@ set_choice(struct config *cfg, const struct option_def *def, const char *name,
 						      ", ",
 		    def->choices[i]);
 	}
-	return refuse(name, value, all, fault);
+	return refuse(name, value, all, NULL, fault);
 }
 
 static int
@@ -174,7 +174,7 @@ set_signal(struct config *cfg, const struct option_def *def, const char *name,
 	int number = signal_parse(value);
 
 	if (number == -1)
-		return refuse(name, value, "is not a signal", fault);
+		return refuse(name, value, "is not a signal", NULL, fault);
 	option_value_store(cfg, def, number);
 	return 0;
 }
@@ -227,7 +227,6 @@ set_shard(struct config *cfg, const char *name, const char *value,
 	const char *slash = strrchr(value, '/');
 	struct span id = span_from_text(value), n = id;
 	int64_t count = -1;
-	char why[100];
 
 	if (slash != NULL) {
 		id.len = (size_t)(slash - value);
@@ -236,13 +235,13 @@ set_shard(struct config *cfg, const char *name, const char *value,
 		count = parse_digits(n.at, n.len, 1, CONFIG_SHARDS_MAX);
 	}
 	if (id.len == 0 || count == -1) {
-		snprintf(why, sizeof(why),
-		    "has no %s (write ID/N, with N from 1 to %d)",
-		    slash == NULL   ? "'/'" :
-			id.len == 0 ? "ID" :
-				      "valid N",
+		refuse(name, value,
+		    slash == NULL   ? "has no '/'" :
+			id.len == 0 ? "has no ID" :
+				      "has no valid N",
+		    NULL, fault);
+		return fault_advise(fault, "write ID/N, with N from 1 to %d",
 		    CONFIG_SHARDS_MAX);
-		return refuse(name, value, why, fault);
 	}
 	warn_about_name(cfg, name, id);
 	cfg->shard = (int)(text_crc32(id.at, id.len) % (uint32_t)count);
@@ -302,8 +301,8 @@ option_value_set(struct config *cfg, const struct option_def *def,
 	case KIND_PATH:
 		if (strcmp(value, "-") == 0)
 			return refuse(name, value,
-			    "does not mean standard input or output here (for a file of that name, write ./-)",
-			    fault);
+			    "does not mean standard input or output here",
+			    "for a file of that name, write ./-", fault);
 		return set_string(cfg, def, name, value, fault);
 	case KIND_STRING:
 	case KIND_WORD:

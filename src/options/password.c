@@ -37,9 +37,8 @@ password_read(const char *path, int64_t *wait_ms, struct fault *fault)
 	if (is_clearly_a_path(path))
 		fault_prefix(fault, "'%s'", password_safe_quote(path, shown));
 	else
-		fault_set(fault, fault->code, 0,
-		    "%s (give the name of a file, not the password itself)",
-		    fault->text);
+		fault_advise(fault,
+		    "give the name of a file, not the password itself");
 	return NULL;
 }
 
@@ -59,14 +58,10 @@ password_read_again(const char *path)
 void
 password_add_hint(const char *password, struct fault *fault)
 {
-	struct span text = span_from_text(fault->text);
-	bool has_hint = span_ends_with(text, ")");
 	char phrase[CLEAN_PHRASE_MAX];
 
 	if (clean_describe_leftover(span_from_text(password), phrase))
-		fault_set(fault, fault->code, 0, "%.*s%sthe password %s)",
-		    (int)text.len - has_hint, text.at, has_hint ? "; " : " (",
-		    phrase);
+		fault_advise(fault, "the password %s", phrase);
 }
 
 static void

@@ -97,9 +97,9 @@ take_tls_path(const char **path, const char *from_url, const char *parameter,
 	if (from_url == NULL)
 		return 0;
 	if (*path != NULL && !is_same_path(*path, from_url))
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "the URL's parameter '%s' and %s name different files (remove one of them)",
-		    parameter, option);
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "the URL's parameter '%s' and %s name different files",
+		    "remove one of them", parameter, option);
 	*path = from_url;
 	return 0;
 }
@@ -117,12 +117,14 @@ take_tls_parameters(struct config *cfg, struct fault *fault)
 		if (!(ep = config_get_server(cfg, i))->tls)
 			continue;
 		if (url != NULL && !is_same_tls(url, &ep->url_tls))
-			return fault_set_usage(fault,
-			    "the URLs have different parameters about TLS (all servers need the same ones)");
+			return fault_set_advised(fault, FAULT_USAGE,
+			    "the URLs have different parameters about TLS",
+			    "all servers need the same ones");
 		url = &ep->url_tls;
 		if (url->verify == VERIFY_YES && cfg->tls.insecure)
-			return fault_set_usage(fault,
-			    "a parameter of the URL demands a check of the certificate, which --tls-insecure turns off (remove --tls-insecure)");
+			return fault_set_advised(fault, FAULT_USAGE,
+			    "a parameter of the URL demands a check of the certificate, which --tls-insecure turns off",
+			    "remove --tls-insecure");
 	}
 	if (url == NULL)
 		return 0;

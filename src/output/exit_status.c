@@ -32,6 +32,13 @@ exit_status_init_outcome(struct outcome *o)
 		.margin_ms = -1 };
 }
 
+bool
+exit_status_is_success(const struct outcome *o)
+{
+	return o->kind == OUTCOME_RAN && o->status == 0 && o->signal == 0 &&
+	    !o->interrupted && !o->went_on_after_loss;
+}
+
 int
 exit_status_of_fault(enum fault_code code)
 {

@@ -81,6 +81,10 @@ struct outcome {
  * caller sets another one. */
 void exit_status_init_outcome(struct outcome *o);
 
+/* Has the command done its work?  Only then do --once, --every and the metrics count the run as a
+ * success.  A command that was asked to end may exit with 0 although its work is not done. */
+bool exit_status_is_success(const struct outcome *o);
+
 /* Returns the exit status for an error of this kind. */
 int exit_status_of_fault(enum fault_code code);
 

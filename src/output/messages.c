@@ -125,14 +125,14 @@ message_lost_while_waiting(const struct log *log, const struct fault *why)
 {
 	log_say(log, LOG_LEVEL_NORMAL,
 	    "lock lost while waiting for another lock: %.300s; waiting for all locks again",
-	    why == NULL ? "it was deleted or has expired" : why->text);
+	    why == NULL ? "it was deleted or has expired" : FAULT_TEXT(why));
 }
 
 void
 message_retrying(const struct log *log, const struct fault *fault)
 {
 	log_say(log, LOG_LEVEL_VERBOSE,
-	    "could not request the lock: %s; trying again", fault->text);
+	    "could not request the lock: %s; trying again", FAULT_TEXT(fault));
 }
 
 void
@@ -148,7 +148,7 @@ message_unreachable_action(const struct log *log, struct fault *shown,
 	};
 
 	fault_prefix(shown, "%s", texts[action]);
-	log_say(log, LOG_LEVEL_NORMAL, "%s", shown->text);
+	log_say(log, LOG_LEVEL_NORMAL, "%s", FAULT_TEXT(shown));
 }
 
 void
@@ -156,7 +156,7 @@ message_disconnected(const struct log *log, const struct fault *fault)
 {
 	log_say(log, LOG_LEVEL_NORMAL,
 	    "waiting: %s; trying again, keeping the place in the queue",
-	    fault->text);
+	    FAULT_TEXT(fault));
 }
 
 void
@@ -170,7 +170,7 @@ message_waiting_by_polling(const struct log *log, const struct fault *fault)
 {
 	log_say(log, LOG_LEVEL_NORMAL,
 	    "asking for the lock again and again, since the server cannot notify rlock: %s",
-	    fault->text);
+	    FAULT_TEXT(fault));
 }
 
 void
@@ -207,7 +207,7 @@ message_renewal_failed(const struct log *log, const struct fault *fault,
 
 	event.left_ms = left_ms;
 	log_say_event(log, LOG_LEVEL_VERBOSE, &event,
-	    "renewal failed: %s; trying again, %s s left", fault->text,
+	    "renewal failed: %s; trying again, %s s left", FAULT_TEXT(fault),
 	    text_format_seconds(left, left_ms));
 }
 
@@ -226,7 +226,7 @@ message_lost(const struct log *log, struct fault *shown, const char *holder,
 	else
 		fault_set(shown, FAULT_NONE, 0, "lock lost: now held by %s; %s",
 		    event.holder = describe_holder(holder, who), then);
-	log_say_event(log, LOG_LEVEL_NORMAL, &event, "%s", shown->text);
+	log_say_event(log, LOG_LEVEL_NORMAL, &event, "%s", FAULT_TEXT(shown));
 }
 
 void
@@ -236,9 +236,9 @@ message_lock_in_doubt(const struct log *log, struct fault *shown,
 	struct log_event event = { LOG_EVENT("lost") };
 
 	fault_set(shown, FAULT_NONE, 0,
-	    "could not renew the lock in time: %.300s; %s", why->text,
+	    "could not renew the lock in time: %.300s; %s", FAULT_TEXT(why),
 	    stopping ? "stopping the command" : "the command continues");
-	log_say_event(log, LOG_LEVEL_NORMAL, &event, "%s", shown->text);
+	log_say_event(log, LOG_LEVEL_NORMAL, &event, "%s", FAULT_TEXT(shown));
 }
 
 void
@@ -260,7 +260,7 @@ message_not_held(const struct log *log, struct fault *shown, const char *holder)
 		fault_set(shown, FAULT_NONE, 0,
 		    "not held under this token: it is held by %s; nothing was changed",
 		    describe_holder(holder, who));
-	log_say(log, LOG_LEVEL_NORMAL, "%s", shown->text);
+	log_say(log, LOG_LEVEL_NORMAL, "%s", FAULT_TEXT(shown));
 }
 
 void
@@ -272,7 +272,7 @@ message_format_busy(struct fault *shown, const char *holder,
 	fault_set(shown, FAULT_NONE, 0, "busy, held by %s%s%s",
 	    describe_holder(holder, who),
 	    failure != NULL ? "; then the last try failed: " : "",
-	    failure != NULL ? failure->text : "");
+	    failure != NULL ? FAULT_TEXT(failure) : "");
 }
 
 void
@@ -307,8 +307,9 @@ void
 message_format_closed(struct fault *shown, int64_t attempts)
 {
 	if (attempts == 0)
-		fault_set(shown, FAULT_NONE, 0,
-		    "not started: the job was stopped with --stop in this period (--forget allows another run)");
+		fault_set_advised(shown, FAULT_NONE,
+		    "not started: the job was stopped with --stop in this period",
+		    "--forget allows another run");
 	else
 		fault_set(shown, FAULT_NONE, 0,
 		    "not started: %lld attempt%s in this period had no success (--attempts)",
@@ -333,7 +334,7 @@ message_max_run_reached(const struct log *log, struct fault *shown,
 	fault_set(shown, FAULT_NONE, 0,
 	    "time limit of %s s reached (--max-run); stopping the command",
 	    text_format_seconds(limit, max_run_ms));
-	log_say(log, LOG_LEVEL_NORMAL, "%s", shown->text);
+	log_say(log, LOG_LEVEL_NORMAL, "%s", FAULT_TEXT(shown));
 }
 
 void
@@ -366,8 +367,8 @@ message_lost_with_reason(const struct log *log, struct fault *shown,
 
 	fault_set(shown, FAULT_NONE, 0,
 	    killed ? "lock lost: %s; killed the command" : "lock lost: %s",
-	    shown->text);
-	log_say_event(log, LOG_LEVEL_NORMAL, &event, "%s", shown->text);
+	    FAULT_TEXT(shown));
+	log_say_event(log, LOG_LEVEL_NORMAL, &event, "%s", FAULT_TEXT(shown));
 }
 
 void
@@ -375,7 +376,7 @@ message_pausing_command(const struct log *log, const struct fault *why)
 {
 	log_say(log, LOG_LEVEL_NORMAL,
 	    "could not renew the lock in time: %.300s; pausing the command until the lock is renewed",
-	    why->text);
+	    FAULT_TEXT(why));
 }
 
 void
@@ -406,14 +407,15 @@ message_not_released(const struct log *log, const struct fault *fault,
 
 	log_say(log, LOG_LEVEL_NORMAL,
 	    "could not release the lock: %s (it expires within %s s)",
-	    fault->text, text_format_seconds(ttl, ttl_ms));
+	    FAULT_TEXT(fault), text_format_seconds(ttl, ttl_ms));
 }
 
 void
 message_waiter_not_notified(const struct log *log, const struct fault *fault)
 {
 	log_say(log, LOG_LEVEL_NORMAL,
-	    "released, but the next waiter was not notified: %s", fault->text);
+	    "released, but the next waiter was not notified: %s",
+	    FAULT_TEXT(fault));
 }
 
 void
@@ -421,7 +423,7 @@ message_end_not_recorded(const struct log *log, const struct fault *fault)
 {
 	log_say(log, LOG_LEVEL_NORMAL,
 	    "could not record how the run ended: %s (--once or --every might not skip the next run)",
-	    fault->text);
+	    FAULT_TEXT(fault));
 }
 
 /* Prints a message at a terminal or in a CI job, where a person reads it.
@@ -463,7 +465,7 @@ void
 message_not_retaken(const struct log *log, const struct fault *why)
 {
 	log_say(log, LOG_LEVEL_NORMAL, "not taking the lock again: %s",
-	    why->text);
+	    FAULT_TEXT(why));
 }
 
 void
@@ -478,11 +480,11 @@ message_repeating_release(const struct log *log, const struct fault *fault,
     int64_t left_ms)
 {
 	const struct log_event event = { LOG_EVENT("note") };
-	char left[24], text[sizeof(fault->text) + 120];
+	char left[24], text[FAULT_TEXT_MAX + 120];
 
 	snprintf(text, sizeof(text),
 	    "could not record the end of the run yet: %s; trying again for %s s",
-	    fault->text, text_format_seconds(left, left_ms));
+	    FAULT_TEXT(fault), text_format_seconds(left, left_ms));
 	print_if_person_reads(log, &event, text, "");
 }
 
@@ -491,7 +493,7 @@ message_success_not_recorded(const struct log *log, const struct fault *fault)
 {
 	log_say(log, LOG_LEVEL_NORMAL,
 	    "could not release the lock, nor record the success: %s; the job may run again",
-	    fault->text);
+	    FAULT_TEXT(fault));
 }
 
 static void
@@ -528,7 +530,8 @@ message_outcome(const struct config *cfg, const struct outcome *o)
 	case OUTCOME_SKIPPED:
 		event.name = "skipped";
 		if (!o->without_server) /* else the skip is already reported */
-			print_if_person_reads(&log, &event, o->fault.text, "");
+			print_if_person_reads(&log, &event,
+			    FAULT_TEXT(&o->fault), "");
 		break;
 	case OUTCOME_BUSY:
 	case OUTCOME_SUPERSEDED:
@@ -537,14 +540,16 @@ message_outcome(const struct config *cfg, const struct outcome *o)
 		event.holder = o->holder;
 		if (o->kind == OUTCOME_SUPERSEDED && cfg->every_ms > 0)
 			log_say_event(&log, LOG_LEVEL_NORMAL, &event,
-			    "%s; the job may miss this period", o->fault.text);
+			    "%s; the job may miss this period",
+			    FAULT_TEXT(&o->fault));
 		else
-			print_if_person_reads(&log, &event, o->fault.text,
+			print_if_person_reads(&log, &event,
+			    FAULT_TEXT(&o->fault),
 			    cfg->wait_ms == 0 ? "; use -w to wait" : "");
 		break;
 	case OUTCOME_CLOSED:
 		event.name = "closed";
-		print_if_person_reads(&log, &event, o->fault.text, "");
+		print_if_person_reads(&log, &event, FAULT_TEXT(&o->fault), "");
 		break;
 	case OUTCOME_LOST:
 	case OUTCOME_TIMEOUT:
@@ -555,7 +560,7 @@ message_outcome(const struct config *cfg, const struct outcome *o)
 		    signal_name(o->signal, name, sizeof(name)));
 		break;
 	case OUTCOME_ERROR:
-		log_say(&log, LOG_LEVEL_NORMAL, "%s", o->fault.text);
+		log_say(&log, LOG_LEVEL_NORMAL, "%s", FAULT_TEXT(&o->fault));
 		break;
 	}
 }

@@ -176,7 +176,7 @@ add_run(struct metrics_text *s, const char *key, const struct outcome *o,
 		    sizeof(hold_bounds) / sizeof(hold_bounds[0]), o->hold_ms);
 	if (o->margin_ms >= 0)
 		*metrics_text_find_or_add(s, MARGIN, key) = o->margin_ms;
-	if (ran && status == 0 && !lost && !o->interrupted)
+	if (exit_status_is_success(o))
 		*metrics_text_find_or_add(s, LAST_SUCCESS, key) = now_ms;
 	*metrics_text_find_or_add(s, LAST_RUN, key) = now_ms;
 	*metrics_text_find_or_add(s, LAST_STATUS, key) = status * ONE;

@@ -44,7 +44,7 @@ put_report(struct buf *out, const struct config *cfg, const struct outcome *o,
 	json_put_number_or_null(out, "retries", o->retries);
 	json_put_number_or_null(out, "gap_ms", o->gap_ms);
 	json_put_text_or_null(out, "holder", o->holder);
-	json_put_text_or_null(out, "message", o->fault.text);
+	json_put_text_or_null(out, "message", FAULT_TEXT(&o->fault));
 	json_close_document(out);
 }
 
@@ -58,7 +58,8 @@ report_file_write(const struct config *cfg, const struct outcome *o, int status)
 	if (strcmp(cfg->report, "-") == 0) {
 		if (file_write_stdout(&text, &fault) == -1)
 			log_say(&cfg->log, LOG_LEVEL_NORMAL,
-			    "could not write the report: %s", fault.text);
+			    "could not write the report: %s",
+			    FAULT_TEXT(&fault));
 	} else if (file_replace(cfg->report, &text) == -1)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "could not write the report to %s: %s", cfg->report,

@@ -211,11 +211,13 @@ mark_check_descriptor(int fd, struct fault *fault)
 
 	if (fd <= STDERR_FILENO)
 		what = "standard input, output or error";
-	else if (fstat(fd, &st) == -1)
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "descriptor %d is not open (write 'exec %d>FILE' first; to run a command named %d, write '-- %d')",
-		    fd, fd, fd, fd);
-	else if (isatty(fd))
+	else if (fstat(fd, &st) == -1) {
+		fault_set(fault, FAULT_USAGE, 0, "descriptor %d is not open",
+		    fd);
+		return fault_advise(fault,
+		    "write 'exec %d>FILE' first; to run a command named %d, write '-- %d'",
+		    fd, fd, fd);
+	} else if (isatty(fd))
 		what = "a terminal";
 	else if (S_ISFIFO(st.st_mode))
 		what = "a pipe";
@@ -224,13 +226,14 @@ mark_check_descriptor(int fd, struct fault *fault)
 	else if (is_on_network(fd))
 		what = "on a network file system";
 	else if (!process_table_is_available())
-		return fault_set_usage(fault,
-		    "a section needs /proc, to find its processes (mount it, or give rlock a command to run)");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "a section needs /proc, to find its processes",
+		    "mount it, or give rlock a command to run");
 	else
 		return 0;
-	return fault_set(fault, FAULT_USAGE, 0,
-	    "descriptor %d is %s, which cannot hold a section (open a local file, as in 'exec 9>/tmp/NAME.lock')",
-	    fd, what);
+	return fault_set_advised(fault, FAULT_USAGE,
+	    "descriptor %d is %s, which cannot hold a section",
+	    "open a local file, as in 'exec 9>/tmp/NAME.lock'", fd, what);
 }
 
 /* Is this a program such as timeout(1), whose last argument is that of rlock? */
@@ -259,10 +262,13 @@ find_script(struct mark *m, int fd, pid_t caller, struct fault *fault)
 	m->oldest = process_read(getpid()).started;
 	for (i = 0; i < ANCESTORS_MAX && p.state != PROCESS_ENDED; i++) {
 		if (mark_is_in_process(m, p.pid)) {
-			if (m->script != 0 && p.session == p.pid)
-				return fault_set(fault, FAULT_USAGE, 0,
-				    "descriptor %d does not belong to this script: process %d, which leads a session, has it open too (write 'exec %d>FILE' in the script)",
-				    fd, (int)p.pid, fd);
+			if (m->script != 0 && p.session == p.pid) {
+				fault_set(fault, FAULT_USAGE, 0,
+				    "descriptor %d does not belong to this script: process %d, which leads a session, has it open too",
+				    fd, (int)p.pid);
+				return fault_advise(fault,
+				    "write 'exec %d>FILE' in the script", fd);
+			}
 			m->oldest = p.started;
 		}
 		if (m->script == 0 && !p.is_fork && !is_wrapper(p.pid, fd))
@@ -289,16 +295,16 @@ lock_byte(struct mark *m, int fd, struct fault *fault)
 		return fault_set(fault, FAULT_USAGE, errno,
 		    "cannot open the file of descriptor %d a second time", fd);
 	if (fcntl(fd, F_OFD_SETLK, &mark) == -1)
-		return fault_set(fault, FAULT_USAGE,
-		    errno == EAGAIN ? 0 : errno,
-		    errno == EAGAIN ?
-			"another program has locked the file of descriptor %d with fcntl(2) (use another file)" :
-			"cannot mark the file of descriptor %d",
-		    fd);
+		return errno == EAGAIN ?
+		    fault_set_advised(fault, FAULT_USAGE,
+			"another program has locked the file of descriptor %d with fcntl(2)",
+			"use another file", fd) :
+		    fault_set(fault, FAULT_USAGE, errno,
+			"cannot mark the file of descriptor %d", fd);
 	if (!mark_is_open(m) || !mark_is_in_process(m, getpid()))
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "this system does not show who has descriptor %d open, which a section needs (give rlock a command to run)",
-		    fd);
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "this system does not show who has descriptor %d open, which a section needs",
+		    "give rlock a command to run", fd);
 	mark.l_start += SHADOW_DISTANCE;
 	(void)fcntl(m->fd, F_OFD_SETLK, &mark);
 	return 0;

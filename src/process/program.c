@@ -76,17 +76,17 @@ program_explain_missing(const char *name, struct fault *fault)
 	if (!read_first_line(name, line))
 		return false;
 	if (is_crlf_script(line))
-		fault_set(fault, FAULT_NOENT, 0,
-		    "can't run %.200s: it has Windows line ends, so the interpreter's name ends in a carriage return (convert it with dos2unix)",
-		    name);
+		fault_set_advised(fault, FAULT_NOENT,
+		    "can't run %.200s: it has Windows line ends, so the interpreter's name ends in a carriage return",
+		    "convert it with dos2unix", name);
 	else if (strncmp(line, "#!", 2) == 0) {
 		interpreter += strspn(interpreter, " \t");
 		fault_set(fault, FAULT_NOENT, 0,
 		    "can't run %.150s: its interpreter %.*s was not found",
 		    name, (int)strcspn(interpreter, " \t\n"), interpreter);
 	} else
-		fault_set(fault, FAULT_NOENT, 0,
-		    "can't run %.200s: it exists, but its loader was not found (was it built for another system?)",
-		    name);
+		fault_set_advised(fault, FAULT_NOENT,
+		    "can't run %.200s: it exists, but its loader was not found",
+		    "was it built for another system?", name);
 	return true;
 }

@@ -215,20 +215,21 @@ answer_set_refusal(struct answer *answer, const struct lock *lock,
 	answer->verdict = VERDICT_ERROR;
 	answer->final = true;
 	if (code == REFUSAL_OTHER_KIND)
-		fault_set(&answer->fault, FAULT_UNFIT, 0,
-		    "already in use %s; cannot take it with %s (choose another KEY)",
+		fault_set_advised(&answer->fault, FAULT_UNFIT,
+		    "already in use %s; cannot take it with %s",
+		    "choose another KEY",
 		    describe_kind(held, held_as, sizeof(held_as)),
 		    describe_option_for_kind(lock->spec.kind, wanted,
 			sizeof(wanted)));
 	else
-		fault_set(&answer->fault, FAULT_USAGE, 0,
-		    "deadlock: this command is already running under this lock, taken %s, and is now asking for it with %s (%s)",
-		    describe_kind(held, held_as, sizeof(held_as)),
-		    describe_option_for_kind(lock->spec.kind, wanted,
-			sizeof(wanted)),
+		fault_set_advised(&answer->fault, FAULT_USAGE,
+		    "deadlock: this command is already running under this lock, taken %s, and is now asking for it with %s",
 		    lock->spec.kind.mode == MODE_SLOTS ?
 			"choose another KEY, or use more slots" :
-			"choose another KEY, or take the lock with -x from the start");
+			"choose another KEY, or take the lock with -x from the start",
+		    describe_kind(held, held_as, sizeof(held_as)),
+		    describe_option_for_kind(lock->spec.kind, wanted,
+			sizeof(wanted)));
 }
 
 static void
@@ -242,15 +243,16 @@ read_refusal(const struct lock *lock, enum refusal code, const char *detail,
 	answer->verdict = VERDICT_ERROR;
 	answer->final = true;
 	if (code == REFUSAL_CLOCK_AHEAD)
-		fault_set(&answer->fault, FAULT_UNFIT, 0,
-		    "the clock of this host is ahead: by the server's clock, the scheduled time of this run comes in %lld s (correct one of the clocks)",
+		fault_set_advised(&answer->fault, FAULT_UNFIT,
+		    "the clock of this host is ahead: by the server's clock, the scheduled time of this run comes in %lld s",
+		    "correct one of the clocks",
 		    (long long)parse_digits(detail, strlen(detail), 0,
 			INT64_MAX) /
 			1000);
 	else
-		fault_set(&answer->fault, FAULT_UNFIT, 0,
-		    "the key %s on the server is not a lock, and was not touched (choose another -k or --prefix)",
-		    detail);
+		fault_set_advised(&answer->fault, FAULT_UNFIT,
+		    "the key %s on the server is not a lock, and was not touched",
+		    "choose another -k or --prefix", detail);
 }
 
 /* Explain a reason of retake.lua for leaving a free lock alone. */

@@ -111,8 +111,8 @@ server_error_explain(const char *error, struct fault *fault)
 			break;
 		}
 	}
-	fault_set(fault, code, 0, "the server says \"%.*s\" (%s)",
-	    len < 160 ? len : 160, error, hint);
+	fault_set_advised(fault, code, "the server says \"%.*s\"", hint,
+	    len < 160 ? len : 160, error);
 	return code;
 }
 
@@ -133,6 +133,6 @@ server_error_is_about_state(const char *error)
 int
 server_error_set_unexpected(struct fault *fault)
 {
-	return fault_set(fault, FAULT_UNFIT, 0,
-	    "unexpected answer from the server (is it Redis 5.0 or later?)");
+	return fault_set_advised(fault, FAULT_UNFIT,
+	    "unexpected answer from the server", "is it Redis 5.0 or later?");
 }

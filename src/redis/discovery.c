@@ -102,7 +102,7 @@ ask_next_host_soon(struct discovery *d)
 
 /* This host has failed, or does not know the address: go on with the next one. */
 static void
-give_up_host(struct asked_host *a, enum fault_code code, const char *why)
+give_up_host(struct asked_host *a, const struct fault *why)
 {
 	struct discovery *d = a->discovery;
 
@@ -112,10 +112,11 @@ give_up_host(struct asked_host *a, enum fault_code code, const char *why)
 	d->hosts_pending--;
 	/* Keep the more useful fault: "unreachable" must not replace an error such as "wrong
 	 * password" from another host. */
-	if (code != FAULT_UNAVAILABLE || d->fault.code == FAULT_NONE ||
+	if (why->code != FAULT_UNAVAILABLE || d->fault.code == FAULT_NONE ||
 	    d->fault.code == FAULT_UNAVAILABLE)
-		fault_set(&d->fault, code, 0, "server %.100s:%d: %.260s",
-		    a->endpoint.host, a->endpoint.port, why);
+		fault_set_advised(&d->fault, why->code,
+		    "server %.100s:%d: %.260s", why->advice, a->endpoint.host,
+		    a->endpoint.port, why->cause);
 	ask_next_host_soon(d);
 }
 
@@ -240,20 +241,23 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 	(void)tag;
 	if (reply_error(reply) != NULL) {
 		(void)server_error_explain(reply_error(reply), &fault);
-		give_up_host(a, fault.code, fault.text);
+		give_up_host(a, &fault);
 		return;
 	}
 	found = find_primary_of_hash_slot(reply, keys_cluster_slot(d->key));
 	remember_cluster_servers(a, reply);
 	if (reply_count(found) == 0)
-		give_up_host(a, FAULT_UNAVAILABLE,
+		fault_set(&fault, FAULT_UNAVAILABLE, 0,
 		    "no server is responsible for the hash slot of this lock");
 	else if (discovery_read_cluster_server(found, a->endpoint.host, host,
 		     &port) == -1)
-		give_up_host(a, FAULT_SETUP,
+		fault_set(&fault, FAULT_SETUP, 0,
 		    "names no valid address for the lock's server");
-	else
+	else {
 		finish_discovery(d, host, port);
+		return;
+	}
+	give_up_host(a, &fault);
 }
 
 static void
@@ -261,22 +265,25 @@ discovery_on_login(void *arg, struct conn *c, const struct fault *fault)
 {
 	(void)c;
 	if (fault != NULL)
-		give_up_host(arg, fault->code, fault->text);
+		give_up_host(arg, fault);
 }
 
 static void
 discovery_on_conn_failed(void *arg, struct conn *c, const struct fault *fault)
 {
 	(void)c;
-	give_up_host(arg, fault->code, fault->text);
+	give_up_host(arg, fault);
 }
 
 static void
 discovery_on_timeout(void *arg)
 {
 	struct asked_host *a = arg;
+	struct fault fault;
 
-	give_up_host(a, FAULT_UNAVAILABLE, conn_timeout_reason(a->conn));
+	fault_set(&fault, FAULT_UNAVAILABLE, 0, "%s",
+	    conn_timeout_reason(a->conn));
+	give_up_host(a, &fault);
 }
 
 /* Start to connect to host number i, and send it the question.  The hosts of the URL come first,

@@ -16,5 +16,5 @@ libraries_put(struct buf *out)
 	if (tls != NULL)
 		buf_printf(out, "TLS: %s\n", tls);
 	else
-		buf_printf(out, "TLS: none; %s\n", fault.text);
+		buf_printf(out, "TLS: none; %s\n", FAULT_TEXT(&fault));
 }

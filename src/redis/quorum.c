@@ -444,8 +444,9 @@ handle_acquire_answer(struct quorum_server *s, const struct answer *a)
 	case VERDICT_HELD:
 		s->maybe_granted = false;
 		if (is_same_server_twice(s, a)) {
-			fault_set(&fault, FAULT_UNFIT, 0,
-			    "this is the same server as another one in the list (the servers must be independent)");
+			fault_set_advised(&fault, FAULT_UNFIT,
+			    "this is the same server as another one in the list",
+			    "the servers must be independent");
 			note_refusal(s, &fault, false);
 			note_fatal_error(s, &fault);
 			cast_vote(s, VOTE_REFUSED);

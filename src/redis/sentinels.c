@@ -322,17 +322,15 @@ static void
 sentinel_on_login(void *arg, struct conn *c, const struct fault *why)
 {
 	struct fault fault;
-	char *advice;
 
 	(void)c;
 	if (why == NULL)
 		return;
-	/* The advice at the end is about the password of the server. */
+	/* The usual advice is about the password of the server. */
 	fault = *why;
-	if ((advice = strstr(fault.text, "\" (")) != NULL)
-		fault_set(&fault, why->code, 0,
-		    "%.*s (see ?sentinel-password-file=FILE in the URL)",
-		    (int)(advice + 1 - fault.text), why->text);
+	if (why->advice[0] != '\0')
+		fault_set_advised(&fault, why->code, "%s",
+		    "see ?sentinel-password-file=FILE in the URL", why->cause);
 	drop_connection(arg, &fault);
 }
 

@@ -674,24 +674,23 @@ server_on_login(void *arg, struct conn *c, const struct fault *fault)
 		    system_now_plus(s->limit_ms));
 }
 
-/* Returns advice to append to the error message if the server was never
- * reached, or "". */
+/* Returns advice if the server was never reached, or NULL. */
 static const char *
 get_hint_for_failure(const struct server *s, const struct fault *fault,
     bool request_was_sent)
 {
 	if (s->was_reached || fault->code == FAULT_SYSTEM || s->endpoint->tls ||
 	    s->uses_discovery)
-		return "";
+		return NULL;
 	if (!request_was_sent)
 		return s->endpoint->is_default ?
-		    " (set RLOCK_URL to the URL of your server, or use -u local:)" :
-		    " (is the server running, and is the URL correct?)";
+		    "set RLOCK_URL to the URL of your server, or use -u local:" :
+		    "is the server running, and is the URL correct?";
 	if (s->endpoint->kind == ENDPOINT_TCP && s->endpoint->db != 0)
-		return " (if it expects TLS, use rediss://; a proxy may have only database 0)";
+		return "if it expects TLS, use rediss://; a proxy may have only database 0";
 	return s->endpoint->kind == ENDPOINT_TCP ?
-	    " (if it expects TLS, use rediss://)" :
-	    "";
+	    "if it expects TLS, use rediss://" :
+	    NULL;
 }
 
 /*
@@ -712,8 +711,9 @@ guess_unknown_command(struct server *s, const struct conn *c,
 		s->without_multi = s->without_name || ++s->closes_at_multi > 1;
 		fault->retry = RETRY_NOW;
 	} else if (s->without_name && s->asking && s->command != NULL)
-		fault_set(fault, FAULT_UNFIT, 0,
-		    "%s: the server closes the connection at %s (is it a proxy that lacks this command?)",
+		fault_set_advised(fault, FAULT_UNFIT,
+		    "%s: the server closes the connection at %s",
+		    "is it a proxy that lacks this command?",
 		    s->endpoint->display_name, s->command[0]);
 	else {
 		s->without_multi = false;
@@ -726,16 +726,17 @@ server_on_conn_failed(void *arg, struct conn *c, const struct fault *fault)
 {
 	struct server *s = arg;
 	bool sent = conn_has_sent_anything(c);
-	struct fault copy;
+	const char *advice = get_hint_for_failure(s, fault, sent);
+	struct fault copy = *fault;
 
 	if (c == s->slow) {
 		conn_close(c);
 		s->slow = NULL;
 		return;
 	}
-	fault_set(&copy, fault->code, 0, "%s: %s%s", s->endpoint->display_name,
-	    fault->text, get_hint_for_failure(s, fault, sent));
-	copy.retry = fault->retry;
+	fault_prefix(&copy, "%s", s->endpoint->display_name);
+	if (advice != NULL)
+		fault_advise(&copy, "%s", advice);
 	if (sent && fault->code == FAULT_UNAVAILABLE)
 		guess_unknown_command(s, c, &copy);
 	conn_close(c);

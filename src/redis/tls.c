@@ -303,15 +303,15 @@ hint_for_verdict(int verdict)
 	switch (verdict) {
 	case X509_V_ERR_HOSTNAME_MISMATCH:
 	case X509_V_ERR_IP_ADDRESS_MISMATCH:
-		return " (it is for another name, not the one in the URL)";
+		return "it is for another name, not the one in the URL";
 	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
 	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
 	case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
 	case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
 	case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-		return " (use --tls-cacert FILE to trust another authority)";
+		return "use --tls-cacert FILE to trust another authority";
 	default:
-		return "";
+		return NULL;
 	}
 }
 
@@ -346,8 +346,9 @@ is_refusal(int alert)
 void
 tls_fail_as_plain(struct tls *t)
 {
-	fault_set(&t->fault, FAULT_SETUP, 0,
-	    "the server does not speak TLS on this port (without TLS, use redis://, sentinel:// or cluster://)");
+	fault_set_advised(&t->fault, FAULT_SETUP,
+	    "the server does not speak TLS on this port",
+	    "without TLS, use redis://, sentinel:// or cluster://");
 }
 
 /* The server has asked for a client certificate, and then ended the connection
@@ -356,9 +357,9 @@ static void
 fail_for_client_certificate(struct tls *t, const char *how)
 {
 	if (shared.identity.cert == NULL)
-		fault_set(&t->fault, FAULT_SETUP, 0,
-		    "TLS: the server requires a client certificate: %s (use --tls-cert and --tls-key)",
-		    how);
+		fault_set_advised(&t->fault, FAULT_SETUP,
+		    "TLS: the server requires a client certificate: %s",
+		    "use --tls-cert and --tls-key", how);
 	else
 		fault_set(&t->fault, FAULT_SETUP, 0,
 		    "TLS: the server has refused the certificate of --tls-cert: %s",
@@ -381,10 +382,10 @@ explain_openssl_error(struct tls *t)
 	    t->first_byte != SSL3_RT_ALERT)
 		tls_fail_as_plain(t);
 	else if (t->verdict != X509_V_OK)
-		fault_set(&t->fault, FAULT_SETUP, 0,
-		    "TLS: the server's certificate cannot be trusted: %s%s",
-		    ossl.X509_verify_cert_error_string(t->verdict),
-		    hint_for_verdict(t->verdict));
+		fault_set_advised(&t->fault, FAULT_SETUP,
+		    "TLS: the server's certificate cannot be trusted: %s",
+		    hint_for_verdict(t->verdict),
+		    ossl.X509_verify_cert_error_string(t->verdict));
 	else if (refused && t->server_has_alerted && t->wants_certificate)
 		fail_for_client_certificate(t, tls_api_error());
 	else
@@ -408,10 +409,10 @@ explain_end(struct tls *t)
 		fault_set(&t->fault, FAULT_UNAVAILABLE, 0,
 		    "the server closed the connection");
 	else
-		fault_set(&t->fault, FAULT_UNAVAILABLE, 0,
-		    "the server closed the connection during the TLS handshake%s",
-		    tls_is_unproven(t) ? " (does it speak TLS on this port?)" :
-					 "");
+		fault_set_advised(&t->fault, FAULT_UNAVAILABLE,
+		    "the server closed the connection during the TLS handshake",
+		    tls_is_unproven(t) ? "does it speak TLS on this port?" :
+					 NULL);
 }
 
 /* --- moving bytes --------------------------------------------------------- */

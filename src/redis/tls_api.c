@@ -57,10 +57,9 @@ tls_api_load(struct fault *fault)
 			snprintf(why, sizeof(why), "%s", dlerror());
 	}
 	if (library == NULL)
-		return fault_set(fault, FAULT_SETUP, 0,
-		    "TLS needs OpenSSL's " WANTED
-		    ": %s (on Debian, install libssl3)",
-		    why);
+		return fault_set_advised(fault, FAULT_SETUP,
+		    "TLS needs OpenSSL's " WANTED ": %s",
+		    "on Debian, install libssl3", why);
 #define LOOK_UP(name) look_up(library, #name, &ossl.name, &missing);
 	TLS_API(LOOK_UP)
 	if (missing != NULL)

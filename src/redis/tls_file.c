@@ -63,43 +63,52 @@ tls_file_contains(const struct tls_file *f, const char *text)
 }
 
 int
-tls_file_fault(const struct tls_file *f, const char *why, struct fault *fault)
+tls_file_fault(const struct tls_file *f, const char *why, const char *advice,
+    struct fault *fault)
 {
-	return fault_set(fault, FAULT_USAGE, 0, "option %s: '%.200s': %s",
-	    f->option, f->path, why);
+	return fault_set_advised(fault, FAULT_USAGE, "option %s: '%.200s': %s",
+	    advice, f->option, f->path, why);
 }
 
 /* Says what a file without a block of PEM is instead. */
-static const char *
-describe_format(const struct buf *text)
+static int
+refuse_format(const struct tls_file *f, struct fault *fault)
 {
+	const struct buf *text = &f->text;
 	const unsigned char *p = (const unsigned char *)text->data;
 	size_t header;
 
 	if (text->len == 0)
-		return "it is empty";
+		return tls_file_fault(f, "it is empty", NULL, fault);
 	if (text->len < 16)
-		return "it is not in PEM format";
+		return tls_file_fault(f, "it is not in PEM format", NULL,
+		    fault);
 	if (memcmp(p, "\xff\xfe", 2) == 0 || memcmp(p, "\xfe\xff", 2) == 0)
-		return "it is in UTF-16 (save it as UTF-8)";
+		return tls_file_fault(f, "it is in UTF-16", "save it as UTF-8",
+		    fault);
 	/* DER begins with the tag of a sequence, and a length.  In PKCS#12, the
 	 * number 3 follows. */
 	if (p[0] != 0x30 || p[1] > 0x84 || memchr(p, 0x02, text->len) == NULL)
-		return "it is not in PEM format";
+		return tls_file_fault(f, "it is not in PEM format", NULL,
+		    fault);
 	header = p[1] < 0x80 ? 2 : 2 + (p[1] & 0x7f);
 	if (memcmp(p + header, "\x02\x01\x03", 3) == 0)
-		return "it is in PKCS#12 format, not PEM (convert it with openssl pkcs12 -nodes)";
-	return "it is in DER format, not PEM (convert it with openssl x509 or openssl pkey, and -inform der)";
+		return tls_file_fault(f, "it is in PKCS#12 format, not PEM",
+		    "convert it with openssl pkcs12 -nodes", fault);
+	return tls_file_fault(f, "it is in DER format, not PEM",
+	    "convert it with openssl x509 or openssl pkey, and -inform der",
+	    fault);
 }
 
 int
 tls_file_check(const struct tls_file *f, struct fault *fault)
 {
 	if (f->error == EFBIG)
-		return tls_file_fault(f, "it is longer than 16 MiB", fault);
+		return tls_file_fault(f, "it is longer than 16 MiB", NULL,
+		    fault);
 	if (f->error != 0)
-		return tls_file_fault(f, strerror(f->error), fault);
+		return tls_file_fault(f, strerror(f->error), NULL, fault);
 	if (!tls_file_contains(f, "-----BEGIN "))
-		return tls_file_fault(f, describe_format(&f->text), fault);
+		return refuse_format(f, fault);
 	return 0;
 }

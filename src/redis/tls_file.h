@@ -27,8 +27,10 @@ bool tls_file_reread(struct tls_file *f);
 
 bool tls_file_contains(const struct tls_file *f, const char *text);
 
-/* Set a FAULT_USAGE that names the option and the file, and then says `why`.  Returns -1. */
-int tls_file_fault(const struct tls_file *f, const char *why, struct fault *fault);
+/* Set a FAULT_USAGE that names the option and the file, and then says `why`.  `advice` may be
+ * NULL.  Returns -1. */
+int tls_file_fault(const struct tls_file *f, const char *why, const char *advice,
+    struct fault *fault);
 
 /* The same for a file that could not be read, or is not in PEM format.  Returns 0 for any other. */
 int tls_file_check(const struct tls_file *f, struct fault *fault);

@@ -27,9 +27,9 @@ refuse_passphrase(char *out, int size, int for_writing, void *was_asked)
 	return -1;
 }
 
-/* Returns NULL, or what is wrong with the file. */
-static const char *
-parse_certificates(struct tls_identity *id, const struct tls_file *f)
+static int
+parse_certificates(struct tls_identity *id, const struct tls_file *f,
+    struct fault *fault)
 {
 	BIO *bio = ossl.BIO_new_mem_buf(f->text.data, (int)f->text.len);
 	X509 *cert;
@@ -47,17 +47,20 @@ parse_certificates(struct tls_identity *id, const struct tls_file *f)
 	}
 	ossl.BIO_free(bio);
 	if (!tls_api_pem_has_ended())
-		return "a certificate in it is damaged";
+		return tls_file_fault(f, "a certificate in it is damaged", NULL,
+		    fault);
 	if (id->cert != NULL)
-		return NULL;
-	return tls_file_contains(f, "PRIVATE KEY-----") ?
-	    "it contains a private key, but no certificate (are --tls-cert and --tls-key swapped?)" :
-	    "it contains no certificate";
+		return 0;
+	if (tls_file_contains(f, "PRIVATE KEY-----"))
+		return tls_file_fault(f,
+		    "it contains a private key, but no certificate",
+		    "are --tls-cert and --tls-key swapped?", fault);
+	return tls_file_fault(f, "it contains no certificate", NULL, fault);
 }
 
-/* Returns NULL, or what is wrong with the file. */
-static const char *
-parse_key(struct tls_identity *id, const struct tls_file *f, bool is_cert_file)
+static int
+parse_key(struct tls_identity *id, const struct tls_file *f, bool is_cert_file,
+    struct fault *fault)
 {
 	BIO *bio = ossl.BIO_new_mem_buf(f->text.data, (int)f->text.len);
 	bool encrypted = false;
@@ -68,29 +71,35 @@ parse_key(struct tls_identity *id, const struct tls_file *f, bool is_cert_file)
 	ossl.BIO_free(bio);
 	if (id->key != NULL)
 		return ossl.X509_check_private_key(id->cert, id->key) == 1 ?
-		    NULL :
-		    "the key does not belong to the first certificate of --tls-cert";
+		    0 :
+		    tls_file_fault(f,
+			"the key does not belong to the first certificate of --tls-cert",
+			NULL, fault);
 	if (encrypted)
-		return "the key is encrypted, and rlock cannot ask for a passphrase (decrypt it with openssl pkey)";
+		return tls_file_fault(f,
+		    "the key is encrypted, and rlock cannot ask for a passphrase",
+		    "decrypt it with openssl pkey", fault);
 	if (tls_file_contains(f, "OPENSSH PRIVATE KEY-----"))
-		return "it is a key for SSH, not for TLS";
+		return tls_file_fault(f, "it is a key for SSH, not for TLS",
+		    NULL, fault);
 	if (tls_file_contains(f, "PRIVATE KEY-----"))
-		return "the key in it is damaged";
-	return is_cert_file ?
-	    "it contains no private key (name the key's file with --tls-key)" :
-	    "it contains no private key";
+		return tls_file_fault(f, "the key in it is damaged", NULL,
+		    fault);
+	return tls_file_fault(f, "it contains no private key",
+	    is_cert_file ? "name the key's file with --tls-key" : NULL, fault);
 }
 
 /* The system's settings may forbid a certificate, for example one with a short
- * key.  Returns NULL, or the reason. */
-static const char *
-try_on_connection(const struct tls_identity *id, SSL_CTX *ctx)
+ * key. */
+static int
+try_on_connection(const struct tls_identity *id, SSL_CTX *ctx,
+    const struct tls_file *f, struct fault *fault)
 {
 	SSL *ssl = ossl.SSL_new(ctx);
 	bool ok = ssl != NULL && tls_identity_use(id, ssl) == 0;
 
 	ossl.SSL_free(ssl);
-	return ok ? NULL : tls_api_error();
+	return ok ? 0 : tls_file_fault(f, tls_api_error(), NULL, fault);
 }
 
 int
@@ -99,20 +108,15 @@ tls_identity_load(struct tls_identity *id, SSL_CTX *ctx,
     struct fault *fault)
 {
 	struct tls_identity fresh = { 0 };
-	const struct tls_file *culprit = cert;
-	const char *why;
 
 	if (tls_file_check(cert, fault) == -1 ||
 	    tls_file_check(key, fault) == -1)
 		return -1;
-	why = parse_certificates(&fresh, cert);
-	if (why == NULL && (why = parse_key(&fresh, key, key == cert)) != NULL)
-		culprit = key;
-	if (why == NULL)
-		why = try_on_connection(&fresh, ctx);
-	if (why != NULL) {
+	if (parse_certificates(&fresh, cert, fault) == -1 ||
+	    parse_key(&fresh, key, key == cert, fault) == -1 ||
+	    try_on_connection(&fresh, ctx, cert, fault) == -1) {
 		free_identity(&fresh);
-		return tls_file_fault(culprit, why, fault);
+		return -1;
 	}
 	free_identity(id);
 	*id = fresh;

@@ -169,7 +169,7 @@ tls_trust_init(struct tls_trust *t, const struct tls_file *cacert,
 	if (tls_file_check(&t->bundle, fault) == -1)
 		return -1;
 	why = list_authorities(t);
-	return why == NULL ? 0 : tls_file_fault(&t->bundle, why, fault);
+	return why == NULL ? 0 : tls_file_fault(&t->bundle, why, NULL, fault);
 }
 
 /* --- the store of one check ----------------------------------------------- */

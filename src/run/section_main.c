@@ -97,8 +97,9 @@ refuse_process_1(const struct config *cfg, const struct mark *m,
 {
 	if (cfg->on_lost == ON_LOST_WARN || !mark_is_in_process(m, 1))
 		return 0;
-	return fault_set_usage(fault,
-	    "the script is process 1, which rlock could not stop if the lock were lost (give rlock the script as its command, or start the container with --init)");
+	return fault_set_advised(fault, FAULT_USAGE,
+	    "the script is process 1, which rlock could not stop if the lock were lost",
+	    "give rlock the script as its command, or start the container with --init");
 }
 
 static void

@@ -604,8 +604,7 @@ make_release_options(const struct worker *w)
 		return options; /* the command did not start */
 	if (held_ms < cfg->min_hold_ms)
 		options.min_hold_left_ms = cfg->min_hold_ms - held_ms;
-	options.succeeded = w->outcome->kind == OUTCOME_RAN &&
-	    w->command.status == 0 && !w->outcome->interrupted;
+	options.succeeded = exit_status_is_success(w->outcome);
 	if (options.succeeded)
 		options.once_ms = cfg->once_ms;
 	return options;
@@ -645,7 +644,7 @@ describe_end_for_history(const struct worker *w, struct run_end *options)
 static void
 note_end_and_release_locks(struct worker *w)
 {
-	struct run_end options = make_release_options(w);
+	struct run_end options;
 	struct outcome *o = w->outcome;
 	int status = w->command.status;
 
@@ -656,6 +655,7 @@ note_end_and_release_locks(struct worker *w)
 	o->by_keyboard =
 	    o->signal != 0 && command_ended_by_keyboard(&w->command);
 	o->command_ended = true;
+	options = make_release_options(w);
 	describe_end_for_history(w, &options);
 	w->state = WORKER_RELEASING;
 	loop_timer_clear(w->loop, &w->max_run_timer);

@@ -16,22 +16,17 @@ append_what_fits(char *text, size_t cap, const char *more)
 	text[len + n] = '\0';
 }
 
-/* Fills *fault, unless fault is NULL.  If err is not 0, strerror(err) is appended to the text.
- * Always returns -1, so that a caller can write "return fault_set(...)". */
-int
-fault_set(struct fault *fault, enum fault_code code, int err, const char *fmt,
-    ...)
+__attribute__((format(printf, 4, 0))) static void
+set_cause(struct fault *fault, enum fault_code code, int err, const char *fmt,
+    va_list ap)
 {
-	/* An argument may point to fault->text, so build the new text in a separate buffer. */
-	char text[sizeof(fault->text)];
-	va_list ap;
+	/* An argument may point into the fault, so build the new text in a separate buffer. */
+	char text[sizeof(fault->cause)];
 
 	if (fault == NULL)
-		return -1;
-	va_start(ap, fmt);
+		return;
 	if (vsnprintf(text, sizeof(text), fmt, ap) < 0)
 		text[0] = '\0';
-	va_end(ap);
 	if (err != 0) {
 		append_what_fits(text, sizeof(text), ": ");
 		append_what_fits(text, sizeof(text), strerror(err));
@@ -39,7 +34,50 @@ fault_set(struct fault *fault, enum fault_code code, int err, const char *fmt,
 	fault->code = code;
 	fault->retry = code == FAULT_UNAVAILABLE ? RETRY_LATER : RETRY_NEVER;
 	fault->saved_errno = err;
-	memcpy(fault->text, text, sizeof(text));
+	memcpy(fault->cause, text, sizeof(text));
+	fault->advice[0] = '\0';
+}
+
+int
+fault_set(struct fault *fault, enum fault_code code, int err, const char *fmt,
+    ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	set_cause(fault, code, err, fmt, ap);
+	va_end(ap);
+	return -1;
+}
+
+int
+fault_set_advised(struct fault *fault, enum fault_code code, const char *fmt,
+    const char *advice, ...)
+{
+	va_list ap;
+
+	va_start(ap, advice);
+	set_cause(fault, code, 0, fmt, ap);
+	va_end(ap);
+	return advice == NULL ? -1 : fault_advise(fault, "%s", advice);
+}
+
+int
+fault_advise(struct fault *fault, const char *fmt, ...)
+{
+	size_t len;
+	va_list ap;
+
+	if (fault == NULL)
+		return -1;
+	if (fault->advice[0] != '\0')
+		append_what_fits(fault->advice, sizeof(fault->advice), "; ");
+	len = strlen(fault->advice);
+	va_start(ap, fmt);
+	if (vsnprintf(fault->advice + len, sizeof(fault->advice) - len, fmt,
+		ap) < 0)
+		fault->advice[len] = '\0';
+	va_end(ap);
 	return -1;
 }
 
@@ -61,7 +99,7 @@ fault_set_no_memory(struct fault *fault)
 int
 fault_prefix(struct fault *fault, const char *fmt, ...)
 {
-	char text[sizeof(fault->text)];
+	char text[sizeof(fault->cause)];
 	va_list ap;
 
 	if (fault == NULL)
@@ -71,7 +109,18 @@ fault_prefix(struct fault *fault, const char *fmt, ...)
 		text[0] = '\0';
 	va_end(ap);
 	append_what_fits(text, sizeof(text), ": ");
-	append_what_fits(text, sizeof(text), fault->text);
-	memcpy(fault->text, text, sizeof(text));
+	append_what_fits(text, sizeof(text), fault->cause);
+	memcpy(fault->cause, text, sizeof(text));
 	return -1;
+}
+
+const char *
+fault_format(const struct fault *fault, char out[FAULT_TEXT_MAX])
+{
+	if (fault->advice[0] == '\0')
+		snprintf(out, FAULT_TEXT_MAX, "%s", fault->cause);
+	else
+		snprintf(out, FAULT_TEXT_MAX, "%s (%s)", fault->cause,
+		    fault->advice);
+	return out;
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * fault: describes an error.  The function that detects an error writes the text.
- * Its callers pass the fault on, and may put a name in front of the text, such as
- * that of an option.  In the end, the text is printed, and the code determines
- * the exit status.
+ * fault: describes an error.  The function that detects an error writes its cause.
+ * Its callers pass the fault on.  They may put a name in front of the cause, such as
+ * that of an option, and they may add advice.  Cause and advice become one sentence
+ * only when that is printed.  The code determines the exit status.
  */
 #ifndef RLOCK_FAULT_H
 #define RLOCK_FAULT_H
@@ -41,16 +41,25 @@ struct fault {
 	enum fault_code	code;
 	enum retry	retry;
 	int		saved_errno;	/* the errno value that caused the fault, or 0 */
-	char		text[400];	/* one sentence, no full stop */
+	char		cause[400];	/* one sentence, no full stop */
+	char		advice[200];	/* what the user can do, or "" */
 };
 
 /*
  * Fills *fault, unless fault is NULL.  If err is not 0, ": " and strerror(err)
- * are appended to the text.  A text that is too long is cut.  Always returns
+ * are appended to the cause.  A text that is too long is cut.  Always returns
  * -1, so that a caller can write "return fault_set(...)".
  */
 int fault_set(struct fault *fault, enum fault_code code, int err,
     const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+
+/* Like fault_set without err.  `advice` is not a format, and may be NULL. */
+int fault_set_advised(struct fault *fault, enum fault_code code, const char *fmt,
+    const char *advice, ...) __attribute__((format(printf, 3, 5)));
+
+/* Adds advice to what *fault already has.  Always returns -1. */
+int fault_advise(struct fault *fault, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
 
 /* Sets a FAULT_USAGE with this text, in which '%' has no special meaning.  Always returns -1. */
 int fault_set_usage(struct fault *fault, const char *text);
@@ -58,9 +67,15 @@ int fault_set_usage(struct fault *fault, const char *text);
 /* Sets the FAULT_SYSTEM "out of memory".  Always returns -1. */
 int fault_set_no_memory(struct fault *fault);
 
-/* Puts the formatted prefix and ": " in front of the text of *fault.  Always
+/* Puts the formatted prefix and ": " in front of the cause of *fault.  Always
  * returns -1. */
 int fault_prefix(struct fault *fault, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
+
+/* Writes "CAUSE (ADVICE)", or only the cause, and returns out.  The result of FAULT_TEXT lasts
+ * until the end of the block. */
+#define FAULT_TEXT_MAX 604
+const char *fault_format(const struct fault *fault, char out[FAULT_TEXT_MAX]);
+#define FAULT_TEXT(fault) fault_format(fault, (char[FAULT_TEXT_MAX]) { 0 })
 
 #endif

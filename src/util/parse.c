@@ -20,8 +20,12 @@
 #define WEEK (7 * DAY)
 #define VARIES (-1) /* a month or a year */
 
-#define NOT_A_DURATION "is not a duration (examples: 30, 500ms, 10m, 1d)"
-#define HAS_MONTHS "has months or years, whose length varies (write days: 30d)"
+static int
+refuse_as_no_duration(struct fault *why)
+{
+	return fault_set_advised(why, FAULT_USAGE, "is not a duration",
+	    "examples: 30, 500ms, 10m, 1d");
+}
 
 /* The units of Go and of systemd, and their usual plurals.  Go takes both the
  * micro sign and the Greek letter mu. */
@@ -165,9 +169,9 @@ add_part(struct sum *sum, const struct decimal *d, int64_t unit_ns)
 	sum->too_large = sum->ms + (sum->ns > 0) > DURATION_MAX_MS;
 }
 
-/* Adds up "30", "1h30m" or "1 hour, 30 min".  Returns NULL, or what is wrong. */
-static const char *
-add_parts(const char *text, struct sum *sum)
+/* Adds up "30", "1h30m" or "1 hour, 30 min". */
+static int
+add_parts(const char *text, struct sum *sum, struct fault *why)
 {
 	struct decimal d;
 	int64_t unit;
@@ -178,33 +182,44 @@ add_parts(const char *text, struct sum *sum)
 		if (!first)
 			text += strspn(text, ", \t");
 		if (!read_decimal(&text, ".", &d))
-			return NOT_A_DURATION;
+			return refuse_as_no_duration(why);
 		if (*text == ',' && count_leading_digits(text + 1) > 0)
-			return "has a comma, which could separate decimals or thousands (write 1.5 or 1500)";
+			return fault_set_advised(why, FAULT_USAGE,
+			    "has a comma, which could separate decimals or thousands",
+			    "write 1.5 or 1500");
 		if (*text == ':' && count_leading_digits(text + 1) > 0)
-			return "has a colon, but no units (write 1h30m or 1m30s)";
+			return fault_set_advised(why, FAULT_USAGE,
+			    "has a colon, but no units",
+			    "write 1h30m or 1m30s");
 		/* For systemd, the 30 in "1h 30" is seconds.  For people, it is
 		 * minutes. */
 		if (*text == '\0' && !first)
-			return "has no unit after its last number (example: 1h30m)";
+			return fault_set_advised(why, FAULT_USAGE,
+			    "has no unit after its last number",
+			    "example: 1h30m");
 		len = strspn(text, " \t");
 		unit = *text == '\0' ? SECOND : 0;
 		text += len;
 		len = strcspn(text, "0123456789., \t");
 		if (len == 1 && *text == 'M')
-			return "has the unit M, which could mean minutes or months (write m for minutes)";
+			return fault_set_advised(why, FAULT_USAGE,
+			    "has the unit M, which could mean minutes or months",
+			    "write m for minutes");
 		if (unit == 0 && (unit = get_unit_ns(text, len)) <= 0)
-			return unit == VARIES ? HAS_MONTHS : NOT_A_DURATION;
+			return unit != VARIES ?
+			    refuse_as_no_duration(why) :
+			    fault_set_advised(why, FAULT_USAGE,
+				"has months or years, whose length varies",
+				"write days: 30d");
 		add_part(sum, &d, unit);
 		text += len;
 	}
-	return NULL;
+	return 0;
 }
 
-/* Adds up what follows the P of ISO 8601, such as "1DT12H".  Returns NULL, or
- * what is wrong. */
-static const char *
-add_iso_parts(const char *text, struct sum *sum)
+/* Adds up what follows the P of ISO 8601, such as "1DT12H". */
+static int
+add_iso_parts(const char *text, struct sum *sum, struct fault *why)
 {
 	static const char order[] = "YMWDTHMS";
 	static const int64_t ns[] = { VARIES, VARIES, WEEK, DAY, 0, HOUR,
@@ -218,33 +233,34 @@ add_iso_parts(const char *text, struct sum *sum)
 			text++;
 		}
 		if (!read_decimal(&text, ".,", &d) || *text == '\0')
-			return NOT_A_DURATION;
+			return refuse_as_no_duration(why);
 		unit = strchr(next, toupper((unsigned char)*text++));
 		if (unit == NULL || (next <= t && unit >= t))
-			return NOT_A_DURATION;
+			return refuse_as_no_duration(why);
 		next = unit + 1;
 		/* Some libraries always write all parts: P0Y0M1DT0H0M0S. */
 		if (ns[unit - order] != VARIES)
 			add_part(sum, &d, ns[unit - order]);
 		else if (strspn(d.whole, "0") < d.whole_len ||
 		    strspn(d.fraction, "0") < d.fraction_len)
-			return "has months or years, whose length varies (five minutes are PT5M)";
+			return fault_set_advised(why, FAULT_USAGE,
+			    "has months or years, whose length varies",
+			    "five minutes are PT5M");
 	} while (*text != '\0');
-	return NULL;
+	return 0;
 }
 
 int
-parse_duration(const char *text, int64_t *ms, const char **why)
+parse_duration(const char *text, int64_t *ms, struct fault *why)
 {
 	struct sum sum = { 0 };
 
 	text += *text == '+';
-	*why = *text == 'P' || *text == 'p' ? add_iso_parts(text + 1, &sum) :
-					      add_parts(text, &sum);
-	if (*why == NULL && sum.too_large)
-		*why = "is too large";
-	if (*why != NULL)
+	if ((*text == 'P' || *text == 'p' ? add_iso_parts(text + 1, &sum, why) :
+					    add_parts(text, &sum, why)) == -1)
 		return -1;
+	if (sum.too_large)
+		return fault_set_usage(why, "is too large");
 	*ms = sum.ms + (sum.ns > 0);
 	return 0;
 }
@@ -259,22 +275,19 @@ parse_yes_or_no(const char *text, size_t len)
 
 int
 parse_count(const char *text, int64_t min, int64_t max, int64_t *value,
-    const char **why)
+    struct fault *why)
 {
 	size_t len = count_leading_digits(text);
 	int64_t n = 0;
 
 	if (len == 0 || text[len] != '\0')
-		*why = "is not a number";
-	else if (!digits_to_number(text, len, INT64_MAX, &n) || n > max)
-		*why = "is too large";
-	else if (n < min)
-		*why = "is too small";
-	else {
-		*value = n;
-		return 0;
-	}
-	return -1;
+		return fault_set_usage(why, "is not a number");
+	if (!digits_to_number(text, len, INT64_MAX, &n) || n > max)
+		return fault_set_usage(why, "is too large");
+	if (n < min)
+		return fault_set_usage(why, "is too small");
+	*value = n;
+	return 0;
 }
 
 /* Returns the number that the len bytes of text spell in decimal digits.  Returns -1 for any other

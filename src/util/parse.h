@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * parse: numbers and durations as users write them, independent of the locale.
- * A function with the argument `why` returns 0, or -1 and sets *why to a constant
- * phrase that completes "VALUE ...", such as "is not a duration".
+ * A function with the argument `why` returns 0, or -1 and a fault whose cause
+ * completes "VALUE ...", such as "is not a duration".
  */
 #ifndef RLOCK_PARSE_H
 #define RLOCK_PARSE_H
@@ -11,6 +11,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "util/fault.h"
+
 /*
  * Parses a duration into milliseconds: a number of seconds, or a text as Go
  * ("1h30m"), systemd ("1h 30min") or ISO 8601 ("PT1H30M") writes it.  Case does
@@ -18,11 +20,11 @@
  * numbers, as for sleep(1).  Fractions of a millisecond are rounded up.  More
  * than 2^53 ms is an error.
  */
-int parse_duration(const char *text, int64_t *ms, const char **why);
+int parse_duration(const char *text, int64_t *ms, struct fault *why);
 
 /* Parses a text that consists only of decimal digits.  A value outside [min, max] is an error. */
 int parse_count(const char *text, int64_t min, int64_t max, int64_t *value,
-    const char **why);
+    struct fault *why);
 
 /* Like parse_count, for a text of len bytes, and a caller that does not need the reason.  Returns
  * the number, or -1.  min is at least 0. */

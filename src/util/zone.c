@@ -72,9 +72,10 @@ zone_enter(struct zone *z, const char *name, struct fault *fault)
 	if (name[0] == '\0')
 		name = getenv("TZ");
 	if (name != NULL && !find_zone(name, z->setting, sizeof(z->setting)))
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "unknown time zone '%.100s' in %s (check the name, and that tzdata is installed)",
-		    name, source);
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "unknown time zone '%.100s' in %s",
+		    "check the name, and that tzdata is installed", name,
+		    source);
 	/* setenv would change what the command inherits. */
 	z->saved_environ = environ;
 	z->own_environ[0] = z->setting;

@@ -28,8 +28,8 @@ apply(const char *text, bool with_other_url)
 		seen = UINT64_C(1) << (url - option_table);
 	}
 	if (config_file_apply(&cfg, seen, "/none/f", text, &fault) == -1) {
-		MUST(strncmp(fault.text, "/none/f:", 8) == 0);
-		fuzz_show(fault.text);
+		MUST(strncmp(FAULT_TEXT(&fault), "/none/f:", 8) == 0);
+		fuzz_show(FAULT_TEXT(&fault));
 	} else if (with_other_url && strstr(text, "invalid") == NULL) {
 		MUST(cfg.server_count == 1 && cfg.password_file == NULL);
 		MUST(cfg.tls.cacert == NULL && cfg.tls.cert == NULL &&

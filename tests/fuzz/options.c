@@ -48,7 +48,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	argv[argc] = NULL;
 	config_init(&cfg);
 	if (command_line_read(&cfg, argc, argv, &fault) == -1)
-		fuzz_show(fault.text);
+		fuzz_show(FAULT_TEXT(&fault));
 	else if (cfg.verb != VERB_HELP && cfg.verb != VERB_VERSION)
 		check(&cfg);
 	config_free(&cfg);

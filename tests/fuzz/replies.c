@@ -34,7 +34,7 @@ read_answer(struct lock *lock, enum lock_op op, const struct reply *reply)
 		break;
 	case VERDICT_ERROR:
 		MUST(answer.fault.code != FAULT_NONE);
-		fuzz_show(answer.fault.text);
+		fuzz_show(FAULT_TEXT(&answer.fault));
 		break;
 	case VERDICT_FREE:
 	case VERDICT_ASK_AGAIN:
@@ -78,7 +78,7 @@ read_reply(struct lock *lock, uint8_t asked, const struct reply *reply)
 	(void)redirect_is_replica_error(reply_error(reply));
 	if (login_check_reply((enum login_step)(asked % LOGIN_STEPS_MAX), reply,
 		&fault) == -1)
-		fuzz_show(fault.text);
+		fuzz_show(FAULT_TEXT(&fault));
 	read_answer(lock, (enum lock_op)(asked % (LOCK_STATUS + 1)), reply);
 	read_status(reply);
 }

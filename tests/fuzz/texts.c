@@ -94,7 +94,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	(void)server_info_subfield(text, "lag", part, sizeof(part));
 	(void)redirect_from_error(text, &where);
 	if (server_error_explain(text, &fault) != FAULT_NONE)
-		fuzz_show(fault.text);
+		fuzz_show(FAULT_TEXT(&fault));
 	free(text);
 	return 0;
 }

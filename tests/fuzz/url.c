@@ -75,7 +75,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		    endpoint_parse(e.display_name, &again, &fault) == 0)
 			MUST(strcmp(e.display_name, again.display_name) == 0);
 	} else
-		fuzz_show(fault.text);
+		fuzz_show(FAULT_TEXT(&fault));
 	password_hide_in_url(copy);
 	MUST(strlen(copy) <= strlen(text));
 	if (e.display_name != NULL) {

@@ -34,7 +34,7 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
 	char *text = fuzz_text(data, len), name[32];
-	const char *why = NULL;
+	struct fault why = { 0 };
 	struct keys keys;
 	int64_t n;
 	int number;
@@ -43,7 +43,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	if (parse_duration(text, &n, &why) == 0)
 		MUST(n >= 0 && n <= INT64_C(1) << 53);
 	else
-		MUST(why != NULL);
+		MUST(why.cause[0] != '\0');
 	if (parse_count(text, -5, 5, &n, &why) == 0)
 		MUST(n >= -5 && n <= 5);
 	if (parse_count(text, INT64_MIN, INT64_MAX, &n, &why) == 0)

@@ -24,7 +24,7 @@ main(void)
 		at = strtoll(line, &text, 10);
 		if (schedule_parse(&s, text, &fault) == -1 ||
 		    schedule_find_period(&s, at * 1000, &p, &fault) == -1)
-			puts(fault.text);
+			puts(FAULT_TEXT(&fault));
 		else
 			printf("%" PRId64 " %" PRId64 " %" PRId64 "\n",
 			    p.start_ms / 1000, p.next_ms / 1000,

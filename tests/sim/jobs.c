@@ -220,7 +220,7 @@ jobs_play_round(uint64_t seed)
 		argv[i] = words[i];
 	config_init(&config);
 	if (command_line_read(&config, WORDS, argv, &fault) == -1) {
-		fprintf(stderr, "sim: %s\n", fault.text);
+		fprintf(stderr, "sim: %s\n", FAULT_TEXT(&fault));
 		exit(EXIT_FAILURE);
 	}
 	for (i = 0; i < 2 * HOSTS; i++) {

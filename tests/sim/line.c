@@ -37,7 +37,7 @@ line_read(struct line *l)
 	config_free(&l->config);
 	config_init(&l->config);
 	if (command_line_read(&l->config, l->argc, l->argv, &fault) == -1) {
-		fprintf(stderr, "sim: %s\n", fault.text);
+		fprintf(stderr, "sim: %s\n", FAULT_TEXT(&fault));
 		exit(EXIT_FAILURE);
 	}
 	current = reader;

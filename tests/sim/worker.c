@@ -51,7 +51,7 @@ worker_run(const struct config *cfg)
 	else
 		worker_main(cfg, NULL, &front, &start, &outcome);
 	if (status == -1 && outcome.kind == OUTCOME_ERROR)
-		trace(current->id, "says: %s", outcome.fault.text);
+		trace(current->id, "says: %s", FAULT_TEXT(&outcome.fault));
 	return exit_status_of_outcome(&outcome, cfg);
 }
 

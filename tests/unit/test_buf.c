@@ -119,7 +119,7 @@ failed_text_is_not_written(void)
 	buf_puts(&b, "abc");
 	buf_put(&b, "x", SIZE_MAX);
 	CHECK_EQ(file_write_stdout(&b, &fault), -1);
-	CHECK_STR(fault.text, "out of memory");
+	CHECK_STR(FAULT_TEXT(&fault), "out of memory");
 	CHECK(mkdtemp(directory) != NULL);
 	snprintf(path, sizeof(path), "%s/report", directory);
 	CHECK_EQ(file_replace(path, &b), -1);

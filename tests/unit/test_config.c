@@ -70,7 +70,7 @@ check_fault(struct config *cfg, const char *says, int line)
 	    says == NULL ? "check_options_and_complete" : says, __FILE__, line);
 	if (says != NULL) {
 		check_eq(fault.code, FAULT_USAGE, says, __FILE__, line);
-		check_has(fault.text, says, true, __FILE__, line);
+		check_has(FAULT_TEXT(&fault), says, true, __FILE__, line);
 	}
 	config_free(cfg);
 }
@@ -229,9 +229,9 @@ password_files(void)
 		CHECK_STR(cfg.endpoint.password, rows[i].password);
 		if (rows[i].says != NULL) {
 			CHECK_EQ(fault.code, FAULT_USAGE);
-			CHECK_HAS(fault.text, rows[i].says);
-			CHECK_HAS(fault.text, path);
-			CHECK_LACKS(fault.text, "S3CRET");
+			CHECK_HAS(FAULT_TEXT(&fault), rows[i].says);
+			CHECK_HAS(FAULT_TEXT(&fault), path);
+			CHECK_LACKS(FAULT_TEXT(&fault), "S3CRET");
 		}
 		config_free(&cfg);
 	}
@@ -269,7 +269,7 @@ password_file_length(void)
 		if (rows[i].fits)
 			CHECK_EQ(strlen(cfg.endpoint.password), rows[i].len);
 		else
-			CHECK_HAS(fault.text, "longer than 1 MiB");
+			CHECK_HAS(FAULT_TEXT(&fault), "longer than 1 MiB");
 		config_free(&cfg);
 	}
 }

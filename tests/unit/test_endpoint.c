@@ -25,7 +25,7 @@ check_good(const struct good *row)
 	int line = __LINE__;
 
 	if (endpoint_parse(row->url, &ep, &fault) == -1) {
-		check_str(fault.text, "", row->url, __FILE__, line);
+		check_str(FAULT_TEXT(&fault), "", row->url, __FILE__, line);
 		return;
 	}
 	check_eq(ep.kind, row->path != NULL ? ENDPOINT_UNIX : ENDPOINT_TCP,
@@ -308,8 +308,8 @@ other_clients(void)
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		if (endpoint_parse(rows[i].url, &ep, &fault) == 0)
-			describe(&ep, fault.text, sizeof(fault.text));
-		check_str(fault.text, rows[i].means, rows[i].url, __FILE__,
+			describe(&ep, fault.cause, sizeof(fault.cause));
+		check_str(fault.cause, rows[i].means, rows[i].url, __FILE__,
 		    __LINE__);
 		endpoint_free(&ep);
 	}
@@ -344,7 +344,7 @@ random_passwords(void)
 			wrong += strcmp(ep.password, password) != 0 ||
 			    strcmp(ep.display_name, "rediss://h:6379/1") != 0;
 		else
-			wrong += strstr(fault.text, "ZZ") != NULL;
+			wrong += strstr(FAULT_TEXT(&fault), "ZZ") != NULL;
 		endpoint_free(&ep);
 		password_hide_in_url(url);
 		/* " /" begins the next URL of a list. */
@@ -366,10 +366,10 @@ path_length(void)
 	for (len = 100; len < 120; len++) {
 		memset(url + 8, 'x', len - 1);
 		url[7 + len] = '\0';
-		fault.text[0] = '\0';
+		fault.cause[0] = '\0';
 		CHECK_EQ(endpoint_parse(url, &ep, &fault), len <= 107 ? 0 : -1);
 		if (len == 108)
-			CHECK_HAS(fault.text, "108 bytes");
+			CHECK_HAS(FAULT_TEXT(&fault), "108 bytes");
 		endpoint_free(&ep);
 	}
 	/* The limit counts decoded bytes. */
@@ -564,7 +564,7 @@ refused(void)
 		check_eq(endpoint_parse(rows[i].url, &ep, &fault), -1,
 		    rows[i].url, __FILE__, __LINE__);
 		CHECK_EQ(fault.code, FAULT_USAGE);
-		CHECK_HAS(fault.text, rows[i].says);
+		CHECK_HAS(FAULT_TEXT(&fault), rows[i].says);
 		CHECK(ep.host == NULL && ep.path == NULL && ep.user == NULL &&
 		    ep.password == NULL && ep.display_name == NULL);
 		CHECK_EQ(endpoint_parse(rows[i].url, &ep, NULL), -1);
@@ -634,7 +634,7 @@ no_secret_in_messages(void)
 			CHECK_LACKS(ep.display_name, "S3CRET");
 			endpoint_free(&ep);
 		}
-		CHECK_LACKS(fault.text, "S3CRET");
+		CHECK_LACKS(FAULT_TEXT(&fault), "S3CRET");
 	}
 }
 

@@ -392,7 +392,7 @@ refusals(void)
 	a = read_as(LOCK_ACQUIRE_NOW, "*2\r\n:79\r\n$2\r\nj4\r\n");
 	CHECK_EQ(a.verdict, VERDICT_ERROR);
 	CHECK_EQ(a.fault.code, FAULT_UNFIT);
-	CHECK_STR(a.fault.text,
+	CHECK_STR(FAULT_TEXT(&a.fault),
 	    "already in use with 4 slots; cannot take it with -x (choose another KEY)");
 	a = read_as(LOCK_ACQUIRE_NOW, "*2\r\n:64\r\n$2\r\ns0\r\n");
 	CHECK_EQ(a.verdict, VERDICT_ERROR);
@@ -620,8 +620,8 @@ misfit(void)
 	CHECK_EQ(a.verdict, VERDICT_ERROR);
 	CHECK(a.final);
 	CHECK_EQ(a.fault.code, FAULT_UNFIT);
-	CHECK_HAS(a.fault.text, "lock:job");
-	CHECK_HAS(a.fault.text, "not touched");
+	CHECK_HAS(FAULT_TEXT(&a.fault), "lock:job");
+	CHECK_HAS(FAULT_TEXT(&a.fault), "not touched");
 	lock_destroy(&lock);
 }
 
@@ -640,7 +640,7 @@ errors(void)
 		CHECK_EQ(a.fault.code, FAULT_REFUSED);
 		a = read_as(ops[i], "-READONLY no\r\n");
 		CHECK_EQ(a.fault.code, FAULT_UNFIT);
-		CHECK_HAS(a.fault.text, "READONLY no");
+		CHECK_HAS(FAULT_TEXT(&a.fault), "READONLY no");
 		CHECK(!a.final);
 	}
 	lock_destroy(&lock);
@@ -687,7 +687,7 @@ nonsense(void)
 			check_eq(a.verdict, VERDICT_ERROR,
 			    label(ops[i], replies[j]), __FILE__, __LINE__);
 			CHECK_EQ(a.fault.code, FAULT_UNFIT);
-			CHECK(a.fault.text[0] != '\0');
+			CHECK(a.fault.cause[0] != '\0');
 		}
 		/* No reply at all: the step was not executed. */
 		answer_read(&lock, ops[i], NULL, &a);

@@ -260,7 +260,8 @@ refused(const struct parts *p, const char *what, int line)
 	    line);
 	lock_status_destroy(&s);
 	check_eq(fault.code, FAULT_UNFIT, what, __FILE__, line);
-	check_has(fault.text, "unexpected answer", true, __FILE__, line);
+	check_has(FAULT_TEXT(&fault), "unexpected answer", true, __FILE__,
+	    line);
 	feed_free(reply);
 }
 

@@ -52,7 +52,7 @@ read_good(struct config *cfg, const char *line)
 
 	snprintf(whole, sizeof(whole), "%s -k k true", line);
 	if (read_line(cfg, whole, &fault) == -1)
-		check_str(fault.text, "", line, __FILE__, __LINE__);
+		check_str(FAULT_TEXT(&fault), "", line, __FILE__, __LINE__);
 }
 
 static void
@@ -246,7 +246,7 @@ operands(void)
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		CHECK_EQ(read_line(&cfg, rows[i].line, &fault), 0);
-		CHECK_STR(fault.text, "");
+		CHECK_STR(FAULT_TEXT(&fault), "");
 		for (j = 0; cfg.command != NULL; j++) {
 			check_str(cfg.command[j], rows[i].words[j],
 			    rows[i].line, __FILE__, __LINE__);
@@ -463,8 +463,8 @@ refused(void)
 		    rows[i].line, __FILE__, __LINE__);
 		check_eq(fault.code, FAULT_USAGE, rows[i].line, __FILE__,
 		    __LINE__);
-		CHECK_HAS(fault.text, rows[i].says);
-		CHECK_LACKS(fault.text, "S3CRET");
+		CHECK_HAS(FAULT_TEXT(&fault), rows[i].says);
+		CHECK_LACKS(FAULT_TEXT(&fault), "S3CRET");
 		for (n = 0; line_words[n] != NULL; n++)
 			if (strstr(line_words[n], "redis:") != NULL)
 				CHECK_LACKS(line_words[n], "S3CRET");
@@ -485,7 +485,7 @@ note_length(void)
 		strcpy(line + start + len, " true");
 		CHECK_EQ(read_line(&cfg, line, &fault), len <= 80 ? 0 : -1);
 		if (len > 80)
-			CHECK_HAS(fault.text, "at most 80");
+			CHECK_HAS(FAULT_TEXT(&fault), "at most 80");
 		config_free(&cfg);
 	}
 }
@@ -626,8 +626,8 @@ environment_refused(void)
 		check_eq(read_line(&cfg, "-k k true", &fault), -1,
 		    rows[i].value, __FILE__, __LINE__);
 		CHECK_EQ(fault.code, FAULT_USAGE);
-		CHECK_HAS(fault.text, rows[i].says);
-		CHECK_LACKS(fault.text, "S3CRET");
+		CHECK_HAS(FAULT_TEXT(&fault), rows[i].says);
+		CHECK_LACKS(FAULT_TEXT(&fault), "S3CRET");
 		config_free(&cfg);
 		clear_environment();
 	}
@@ -795,7 +795,7 @@ no_argv(void)
 
 	config_init(&cfg);
 	CHECK_EQ(command_line_read(&cfg, 0, nothing, &fault), -1);
-	CHECK_HAS(fault.text, "missing -k KEY");
+	CHECK_HAS(FAULT_TEXT(&fault), "missing -k KEY");
 	config_free(&cfg);
 }
 

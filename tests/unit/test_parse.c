@@ -74,7 +74,7 @@ durations(void)
 		{ "00000000000000000000000000000000001", 1000 },
 		{ "104249991d", 9007199222400000 },
 	};
-	const char *why = NULL;
+	struct fault why;
 	int64_t ms;
 	size_t i;
 
@@ -138,22 +138,22 @@ no_durations(void)
 		"99999999999999999999999999999999999999d",
 		"100000000000000000000000000.5ms",
 	};
-	const char *why;
+	struct fault why;
 	int64_t ms = 42;
 	size_t i;
 
 	for (i = 0; i < CHECK_COUNT(bad); i++) {
-		why = NULL;
+		why = (struct fault) { 0 };
 		check_eq(parse_duration(bad[i], &ms, &why), -1, bad[i],
 		    __FILE__, __LINE__);
-		CHECK_STR(why,
+		CHECK_STR(FAULT_TEXT(&why),
 		    "is not a duration (examples: 30, 500ms, 10m, 1d)");
 	}
 	for (i = 0; i < CHECK_COUNT(large); i++) {
-		why = NULL;
+		why = (struct fault) { 0 };
 		check_eq(parse_duration(large[i], &ms, &why), -1, large[i],
 		    __FILE__, __LINE__);
-		CHECK_STR(why, "is too large");
+		CHECK_STR(FAULT_TEXT(&why), "is too large");
 	}
 	CHECK_EQ(ms, 42);
 }
@@ -177,14 +177,14 @@ ambiguous_durations(void)
 		{ "1h 30", "no unit after its last number" },
 		{ "104249991d104249991d", "too large" },
 	};
-	const char *why;
+	struct fault why;
 	int64_t ms;
 	size_t i;
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		check_eq(parse_duration(rows[i].text, &ms, &why), -1,
 		    rows[i].text, __FILE__, __LINE__);
-		CHECK_HAS(why, rows[i].why);
+		CHECK_HAS(FAULT_TEXT(&why), rows[i].why);
 	}
 }
 
@@ -193,7 +193,7 @@ static void
 three_notations(void)
 {
 	char text[3][80];
-	const char *why;
+	struct fault why;
 	unsigned seed = 1;
 	int round, i, d, h, m, s, milli, wrong = 0;
 	int64_t ms, want;
@@ -224,7 +224,7 @@ three_notations(void)
 static void
 every_millisecond(void)
 {
-	const char *why;
+	struct fault why;
 	char text[32];
 	int64_t ms, i, wrong = 0;
 
@@ -265,18 +265,19 @@ counts(void)
 		{ "1\n", 0, 9, 0, "is not a number" },
 		{ "99999999999999999999x", 0, 9, 0, "is not a number" },
 	};
-	const char *why;
+	struct fault why;
 	int64_t value;
 	size_t i;
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
-		why = NULL;
+		why = (struct fault) { 0 };
 		value = -1;
 		check_eq(parse_count(rows[i].text, rows[i].min, rows[i].max,
 			     &value, &why),
 		    rows[i].why == NULL ? 0 : -1, rows[i].text, __FILE__,
 		    __LINE__);
-		check_str(why, rows[i].why, rows[i].text, __FILE__, __LINE__);
+		check_str(why.cause, rows[i].why == NULL ? "" : rows[i].why,
+		    rows[i].text, __FILE__, __LINE__);
 		if (rows[i].why == NULL)
 			CHECK_EQ(value, rows[i].value);
 		check_eq(parse_digits(rows[i].text, strlen(rows[i].text),

@@ -210,11 +210,11 @@ words(void)
 		check_eq(fault.code, rows[i].code, rows[i].error, __FILE__,
 		    __LINE__);
 		CHECK_EQ(fault.saved_errno, 0);
-		CHECK_HAS(fault.text, rows[i].hint);
+		CHECK_HAS(FAULT_TEXT(&fault), rows[i].hint);
 		/* The server's words come first, and are shown; not what follows
 		   an unknown command, such as the text of a script. */
 		snprintf(head, sizeof(head), "%s", rows[i].error);
-		CHECK_HAS(fault.text, head);
+		CHECK_HAS(FAULT_TEXT(&fault), head);
 	}
 }
 
@@ -250,8 +250,8 @@ long_words(void)
 	memcpy(error, "OOM ", 4);
 	CHECK_EQ(server_error_explain(error, &fault), FAULT_UNFIT);
 	/* The hint is not cut off by them. */
-	CHECK_HAS(fault.text, "memory");
-	CHECK(fault.text[strlen(fault.text) - 1] == ')');
+	CHECK_HAS(FAULT_TEXT(&fault), "memory");
+	CHECK(fault.cause[strlen(FAULT_TEXT(&fault)) - 1] == ')');
 	memcpy(error, "BUSY ", 5);
 	CHECK_EQ(server_error_explain(error, NULL),
 	    FAULT_UNAVAILABLE); /* none wanted */
@@ -267,12 +267,12 @@ wrapped_words(void)
 	    WRAPPED("OOM command not allowed when used memory > "
 		    "'maxmemory'."),
 	    &fault);
-	CHECK_HAS(fault.text, "OOM command not allowed");
+	CHECK_HAS(FAULT_TEXT(&fault), "OOM command not allowed");
 	server_error_explain(
 	    WRAPPED("READONLY You can't write against a read only "
 		    "replica."),
 	    &fault);
-	CHECK_HAS(fault.text, "READONLY");
+	CHECK_HAS(FAULT_TEXT(&fault), "READONLY");
 }
 
 int
