@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include "backend/backend.h"
 
+bool
+backend_has(const struct backend *b, enum ability ability)
+{
+	return (b->type->abilities & ability) != 0;
+}
+
 void
 backend_free(struct backend *b)
 {

@@ -17,6 +17,7 @@
 
 #include "util/buf.h"
 #include "util/fault.h"
+#include "options/abilities.h"
 #include "protocol/answer.h"
 #include "protocol/question.h"
 
@@ -72,8 +73,7 @@ struct backend_type {
 	bool	 excludes;	/* a holder keeps others out */
 	bool	 expires;	/* a lease ends unless it is renewed */
 	bool	 notifies;	/* a waiter is told when the lock is free */
-	bool	 has_queue;	/* waiters keep their order, and can be held back */
-	bool	 keeps_jobs;	/* it stores what --every and --history need */
+	unsigned int abilities;	/* what options need, such as HAS_QUEUE */
 	/* A try that fails may still hold a part of the lock, which is then
 	 * released.  So that release needs a token that no later try uses. */
 	bool	 grants_in_parts;
@@ -103,6 +103,8 @@ struct backend {
 	const struct backend_handlers	*handlers;
 	void				*arg;
 };
+
+bool backend_has(const struct backend *b, enum ability ability);
 
 /* b may be NULL.  A lock in a file is released, unless another process has a
  * copy of its descriptor. */

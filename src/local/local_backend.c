@@ -191,6 +191,7 @@ local_backend_new(struct loop *loop, const char *path, struct fault *fault)
 	static const struct backend_type type = {
 		.excludes = true,
 		.notifies = true,
+		.abilities = ABILITIES_OF_LOCAL,
 		.ask = local_ask,
 		.cancel = local_cancel,
 		.destroy = local_destroy,

@@ -56,6 +56,7 @@ new_backend(const struct client *c, const struct endpoint *server,
 	return server_new(c->loop, c->cfg, server, name, fault);
 }
 
+/* The options are checked against the URLs, but --on-unreachable can choose another backend. */
 static void
 drop_options_that_do_not_apply(struct client *c, bool is_further_key)
 {
@@ -63,7 +64,7 @@ drop_options_that_do_not_apply(struct client *c, bool is_further_key)
 
 	if (is_further_key)
 		lock->spec.once = lock->spec.fence = false;
-	if (is_further_key || !c->backend->type->keeps_jobs)
+	if (is_further_key || !backend_has(c->backend, HAS_JOBS))
 		lock->spec.job = (struct job_options) { 0 };
 	if (!c->backend->type->expires)
 		lock->spec.retakes = false;

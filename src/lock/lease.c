@@ -321,7 +321,7 @@ describe_outage(struct lease *l)
 	    (l->outage || system_now() - l->client->outage_at < AFTERMATH_MS);
 	/* If an earlier try has released the lock, the next holder may be the
 	 * one that the waiters have to wait for. */
-	l->release.has_stopped = l->backend->type->has_queue &&
+	l->release.has_stopped = backend_has(l->backend, HAS_QUEUE) &&
 	    l->disconnected && !l->maybe_released &&
 	    (l->was_lost || !l->expired) && lock_has_one_holder(l->lock);
 	l->release.records_anyway = ended_in_lease(l) &&

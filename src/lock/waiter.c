@@ -298,8 +298,9 @@ static void
 ask_later(struct waiter *w, int64_t left_ms, int64_t ahead)
 {
 	w->state = STATE_QUEUED;
-	w->place =
-	    w->backend->type->has_queue && !w->cannot_subscribe ? ahead + 1 : 0;
+	w->place = backend_has(w->backend, HAS_QUEUE) && !w->cannot_subscribe ?
+	    ahead + 1 :
+	    0;
 	/* Poll if rlock cannot rely on a message when the lock becomes free.
 	 * Either this waiter cannot subscribe, or it is first in the queue and
 	 * does not know when the lock expires (left_ms < 0), for example
@@ -443,7 +444,7 @@ outlasts(const struct waiter *w, enum failure why, const struct fault *fault)
 static void
 note_lost_contact(struct waiter *w)
 {
-	if (w->holder_seen && w->backend->type->has_queue &&
+	if (w->holder_seen && backend_has(w->backend, HAS_QUEUE) &&
 	    !w->client->is_trial)
 		w->client->acquire.hold_back_ms =
 		    lease_times_hold_back_ms(w->cfg);

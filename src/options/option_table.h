@@ -26,6 +26,7 @@ enum option_kind {
 				   limit */
 	KIND_SCHEDULE,		/* a KIND_DURATION, or a crontab expression */
 	KIND_COUNT,		/* a number from min to max */
+	/* The next five kinds store a pointer to their text. */
 	KIND_STRING,		/* a text of min to max bytes; max 0 means no limit */
 	KIND_PATH,		/* the name of a file, but not "-" */
 	KIND_WORD,		/* a text that has no blanks or quotes of its own */
@@ -83,6 +84,10 @@ struct option_def {
 	/* The actions (running a command, --status, ...) that accept this option: one bit for each
 	 * value of enum config_verb.  0 means only running a command. */
 	unsigned int		 verbs;
+
+	/* What the option needs from the backend, such as HAS_SERVER (options/abilities.h).  Its
+	 * field has to be 0 or NULL by default.  Of a KIND_CHOICE, only the value `min` needs it. */
+	unsigned int		 needs;
 };
 
 extern const struct option_def option_table[];

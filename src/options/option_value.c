@@ -27,6 +27,27 @@ option_value_store(struct config *cfg, const struct option_def *def,
 		memcpy(field, &value, sizeof(value));
 }
 
+bool
+option_value_is_on(const struct config *cfg, const struct option_def *def)
+{
+	const char *field = (const char *)cfg + def->offset, *text;
+	int64_t value;
+	int narrow;
+
+	if (def->kind >= KIND_STRING && def->kind <= KIND_PREFIX) {
+		memcpy(&text, field, sizeof(text));
+		return text != NULL && text[0] != '\0';
+	}
+	if (def->size == sizeof(narrow)) {
+		memcpy(&narrow, field, sizeof(narrow));
+		value = narrow;
+	} else
+		memcpy(&value, field, sizeof(value));
+	return def->kind == KIND_SET || def->kind == KIND_CHOICE ?
+	    value == def->min :
+	    value > 0;
+}
+
 /* Writes a duration for a message, such as "100ms" or "366d". */
 static const char *
 format_duration(int64_t ms, char *out, size_t cap)

@@ -55,8 +55,8 @@ choose_sentinel_password(struct config *cfg, struct endpoint *ep,
 }
 
 /* The file may be a pipe, so it is read only once for all servers. */
-static int
-choose_passwords(struct config *cfg, struct fault *fault)
+int
+servers_read_passwords(struct config *cfg, struct fault *fault)
 {
 	struct endpoint *ep;
 	char *from_file = NULL;
@@ -139,6 +139,36 @@ take_tls_parameters(struct config *cfg, struct fault *fault)
 	    "--tls-key", fault);
 }
 
+static int
+check_that_servers_are_independent(const struct config *cfg,
+    struct fault *fault)
+{
+	int i, k;
+
+	for (i = 0; cfg->server_count > 1 && i < cfg->server_count; i++) {
+		if (endpoint_is_serverless(config_get_server(cfg, i)))
+			return fault_set_usage(fault,
+			    "a local: URL cannot be combined with other servers");
+		/* Require the same database number everywhere, to detect two URLs that lead to one
+		 * server: the second request then finds the lock that the first has taken.  With
+		 * different databases, that server would vote twice unnoticed. */
+		if (config_get_server(cfg, i)->db != cfg->endpoint.db)
+			return fault_set_advised(fault, FAULT_UNFIT,
+			    "%s and %s name different databases",
+			    "use the same number for all servers",
+			    cfg->endpoint.display_name,
+			    config_get_server(cfg, i)->display_name);
+		for (k = 0; k < i; k++)
+			if (strcmp(config_get_server(cfg, i)->display_name,
+				config_get_server(cfg, k)->display_name) == 0)
+				return fault_set_advised(fault, FAULT_USAGE,
+				    "%s is given twice",
+				    "the servers must be independent",
+				    config_get_server(cfg, i)->display_name);
+	}
+	return 0;
+}
+
 int
 servers_complete(struct config *cfg, struct fault *fault)
 {
@@ -159,5 +189,5 @@ servers_complete(struct config *cfg, struct fault *fault)
 	}
 	if (cfg->display_name == NULL || take_tls_parameters(cfg, fault) == -1)
 		return -1;
-	return choose_passwords(cfg, fault);
+	return check_that_servers_are_independent(cfg, fault);
 }

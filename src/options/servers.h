@@ -8,12 +8,12 @@
 
 #include "options/config.h"
 
-/*
- * Adds the default server if none is given, and sets cfg->display_name.  Adds
- * what the URLs say about TLS to cfg->tls.  Chooses each server's password: that
- * of cfg->password_file, that of its URL, or cfg->env_password.  Returns 0, or
- * -1 and a fault.
- */
+/* Adds the default server if none is given, sets cfg->display_name, and adds what the URLs say
+ * about TLS to cfg->tls.  Returns 0, or -1 and a fault, also if the URLs do not fit together. */
 int servers_complete(struct config *cfg, struct fault *fault);
+
+/* Chooses each server's password: that of cfg->password_file, that of its URL, or
+ * cfg->env_password.  Returns 0, or -1 and a fault. */
+int servers_read_passwords(struct config *cfg, struct fault *fault);
 
 #endif

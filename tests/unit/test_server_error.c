@@ -251,7 +251,7 @@ long_words(void)
 	CHECK_EQ(server_error_explain(error, &fault), FAULT_UNFIT);
 	/* The hint is not cut off by them. */
 	CHECK_HAS(FAULT_TEXT(&fault), "memory");
-	CHECK(fault.cause[strlen(FAULT_TEXT(&fault)) - 1] == ')');
+	CHECK_HAS(FAULT_TEXT(&fault), "or delete some data)");
 	memcpy(error, "BUSY ", 5);
 	CHECK_EQ(server_error_explain(error, NULL),
 	    FAULT_UNAVAILABLE); /* none wanted */

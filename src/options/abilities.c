@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: MIT */
+#include "options/abilities.h"
+
+#include <stdio.h>
+
+#include "options/option_table.h"
+#include "options/option_value.h"
+
+struct offer {
+	unsigned int has;
+	const char *name, *advice;
+};
+
+static const struct {
+	enum ability ability;
+	const char *phrase; /* it completes "since it needs" */
+} phrases[] = {
+	{ HAS_SERVER, "a server" },
+	{ HAS_ONE_PLACE, "one place that knows all about the lock" },
+	{ HAS_QUEUE, "the queue of one server" },
+	{ HAS_COUNTER, "the counter of one server" },
+	{ HAS_JOBS, "one server that remembers all runs" },
+	{ HAS_REPLICAS, "one server with replicas" },
+};
+
+static struct offer
+get_offer(const struct config *cfg)
+{
+	if (cfg->endpoint.kind == ENDPOINT_LOCAL)
+		return (struct offer) { ABILITIES_OF_LOCAL, "a local: URL",
+			"give the URL of a server" };
+	/* --doctor checks several servers one by one. */
+	if (cfg->server_count > 1 && cfg->verb != VERB_DOCTOR)
+		return (struct offer) { ABILITIES_OF_MAJORITY,
+			"several servers", "give one URL" };
+	return (struct offer) { ABILITIES_OF_SERVER, "one server", NULL };
+}
+
+unsigned int
+abilities_of_config(const struct config *cfg)
+{
+	return get_offer(cfg).has;
+}
+
+static int
+refuse(const struct option_def *def, const struct offer *offer,
+    struct fault *fault)
+{
+	char name[80];
+	size_t i = 0;
+
+	while ((phrases[i].ability & def->needs & ~offer->has) == 0)
+		i++;
+	if (def->letters[0] != '\0')
+		snprintf(name, sizeof(name), "-%c", def->letters[0]);
+	else if (def->kind == KIND_CHOICE)
+		snprintf(name, sizeof(name), "--%s %s", def->names[0],
+		    def->choices[def->min]);
+	else
+		snprintf(name, sizeof(name), "--%s", def->names[0]);
+	return fault_set_advised(fault, FAULT_USAGE,
+	    "%s cannot be used with %s, since it needs %s", offer->advice, name,
+	    offer->name, phrases[i].phrase);
+}
+
+int
+abilities_check_options(const struct config *cfg, struct fault *fault)
+{
+	const struct offer offer = get_offer(cfg);
+	const struct option_def *def;
+
+	for (def = option_table; def < option_table + option_rows; def++)
+		if ((def->needs & ~offer.has) != 0 &&
+		    option_value_is_on(cfg, def))
+			return refuse(def, &offer, fault);
+	return 0;
+}

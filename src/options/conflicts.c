@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: MIT */
+#include "options/conflicts.h"
+
+#include <string.h>
+
+#include "options/wait_limit.h"
+
+struct conflict {
+	bool applies;
+	const char *cause, *advice;
+};
+
+/* A run with --token neither takes nor releases the lock. */
+#define TOKEN_AND(option) \
+	"--token and " option \
+	" cannot be combined: the command runs only under the lock that --acquire took"
+#define RETAKE_AND(option) \
+	"--on-lost retake cannot be combined with " option \
+	": it takes one exclusive lock again, on one server"
+
+static bool
+is_dash(const char *file)
+{
+	return file != NULL && strcmp(file, "-") == 0;
+}
+
+int
+conflicts_check(const struct config *c, struct fault *fault)
+{
+	const bool runs = c->verb == VERB_RUN, section = c->section_fd != -1,
+		   token = runs && c->token != NULL, keys = c->key_count > 1,
+		   shared = c->slots<0, slots = c->slots> 0,
+		   once = c->once_ms > 0, every = c->every_ms > 0,
+		   retake = c->on_lost == ON_LOST_RETAKE,
+		   may_lack_server = c->on_unreachable == UNREACHABLE_RUN ||
+	    c->on_unreachable == UNREACHABLE_LOCAL;
+	/* clang-format off */
+	const struct conflict rows[] = {
+	{ runs && is_dash(c->metrics),
+	    "option --metrics: '-' does not mean standard input or output here", "for a file of that name, write ./-" },
+	{ c->verb == VERB_LIST && c->json && c->metrics != NULL,
+	    "--json and --metrics cannot be combined: --list writes one format", NULL },
+	{ runs && !section && c->json,
+	    "option --json cannot be used with a command", NULL },
+	{ c->tls.key != NULL && c->tls.cert == NULL,
+	    "--tls-key needs --tls-cert", NULL },
+
+	{ keys && !runs && c->verb != VERB_ACQUIRE && c->verb != VERB_RENEW && c->verb != VERB_RELEASE,
+	    "-k can be repeated only with a command, --acquire, --renew and --release", NULL },
+	{ keys && slots,
+	    "-j cannot be combined with more than one -k: each lock would need its own number of slots", NULL },
+	{ keys && c->shard != -1,
+	    "--shard cannot be combined with more than one -k", NULL },
+	{ keys && c->supersede,
+	    "--supersede cannot be combined with more than one -k: an older run may be waiting for another of these locks", NULL },
+	{ shared && c->min_hold_ms > 0,
+	    "-s and --min-hold cannot be combined: a shared lock does not keep other readers out", NULL },
+
+	{ c->supersede && wait_limit_is_single_try(c, c->wait_ms),
+	    "-n and --supersede cannot be combined: a run that does not wait cannot take the place of the waiters", NULL },
+	{ c->supersede && shared,
+	    "-s and --supersede cannot be combined: a new reader does not make the others superfluous", NULL },
+	{ c->supersede && every,
+	    "--every and --supersede cannot be combined: the newest run would be skipped if an earlier one succeeded", NULL },
+	{ c->supersede && once,
+	    "--once and --supersede cannot be combined: the newest run would be skipped if an earlier one succeeded", NULL },
+
+	{ section && once,
+	    "--once cannot be used with a section, which has no exit status", "give rlock a command to run" },
+	{ section && every,
+	    "--every cannot be used with a section, which has no exit status", "give rlock a command to run" },
+	{ section && c->on_unreachable == UNREACHABLE_SKIP,
+	    "--on-unreachable skip cannot be used with a section: the script would go on without the lock", "rlock exits with 69" },
+	{ section && is_dash(c->report),
+	    "--report - cannot be used with a section, which ends after rlock has exited", "name a file, or use --json" },
+
+	{ !every && c->overdue_after_ms > 0,
+	    "--overdue-after needs --every, which says how often the job runs", NULL },
+	{ !every && c->attempts > 0,
+	    "--attempts needs --every, which says in which period they count", NULL },
+	{ every && (shared || slots),
+	    "--every cannot be used with -s or -j: two hosts could run the job at the same time", NULL },
+	{ every && once,
+	    "--every and --once cannot be combined: both skip a job that has succeeded", NULL },
+	{ every && c->schedule.id == 0 && c->overdue_after_ms < c->every_ms,
+	    "--overdue-after is shorter than --every, so the job would be overdue after each run", NULL },
+
+	{ token && once, TOKEN_AND("--once"), NULL },
+	{ token && every, TOKEN_AND("--every"), NULL },
+	{ token && c->history_given, TOKEN_AND("--history"), NULL },
+	{ token && c->min_hold_ms > 0, TOKEN_AND("--min-hold"), NULL },
+	{ token && c->fence, TOKEN_AND("--fence"), NULL },
+	{ token && c->supersede, TOKEN_AND("--supersede"), NULL },
+	{ token && retake, TOKEN_AND("--on-lost retake"), NULL },
+	{ token && c->on_unreachable != UNREACHABLE_FAIL, TOKEN_AND("--on-unreachable"), NULL },
+
+	{ retake && c->fence,
+	    "--on-lost retake and --fence cannot be combined: the running command could not get a new fencing token", NULL },
+	{ retake && shared, RETAKE_AND("-s"), NULL },
+	{ retake && slots, RETAKE_AND("-j"), NULL },
+	{ retake && keys, RETAKE_AND("more than one -k"), NULL },
+
+	{ may_lack_server && c->fence,
+	    "--fence and --on-unreachable run or local cannot be combined: only a server can issue fencing tokens", NULL },
+	{ may_lack_server && c->supersede,
+	    "--supersede cannot be combined with --on-unreachable=run or =local: only a server has a queue", NULL },
+	};
+	/* clang-format on */
+	size_t i;
+
+	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+		if (rows[i].applies)
+			return fault_set_advised(fault, FAULT_USAGE, "%s",
+			    rows[i].advice, rows[i].cause);
+	return 0;
+}
