@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "commands/version.h"
 
-#include "redis/libraries.h"
+#include "redis/resp.h"
+#include "redis/tls.h"
 
 #ifndef RLOCK_COMMIT
 #define RLOCK_COMMIT "unknown"
@@ -10,6 +11,13 @@
 void
 version_put(struct buf *out)
 {
+	struct fault fault;
+	const char *tls = tls_library(&fault);
+
 	buf_puts(out, "rlock " RLOCK_VERSION "\ncommit: " RLOCK_COMMIT "\n");
-	libraries_put(out);
+	resp_put_library_version(out);
+	if (tls != NULL)
+		buf_printf(out, "TLS: %s\n", tls);
+	else
+		buf_printf(out, "TLS: none; %s\n", FAULT_TEXT(&fault));
 }

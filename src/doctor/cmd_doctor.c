@@ -65,6 +65,14 @@ put_json_finding(struct buf *out, const struct finding *one, const char *check)
 	json_close_object(out);
 }
 
+/* For release 0.1.0 (ffedea8), whose JSON calls the check of the permissions "rights". */
+static void
+repeat_under_former_name(struct buf *out, const struct finding *one)
+{
+	if (strcmp(one->check, "permissions") == 0)
+		put_json_finding(out, one, "rights");
+}
+
 /* Appends the findings to the output, as text or as the JSON member "findings", and frees them. */
 static void
 put_and_free_findings(struct doctor *d, struct findings *f)
@@ -78,9 +86,7 @@ put_and_free_findings(struct doctor *d, struct findings *f)
 	for (one = f->list; one < f->list + f->count; one++) {
 		if (d->cfg->json) {
 			put_json_finding(out, one, one->check);
-			/* Scripts may know this check by its former name. */
-			if (strcmp(one->check, "permissions") == 0)
-				put_json_finding(out, one, "rights");
+			repeat_under_former_name(out, one);
 			continue;
 		}
 		text_escape(shown, sizeof(shown), one->text, strlen(one->text));

@@ -60,9 +60,8 @@ check_type_and_permissions(const char *path, const struct stat *st,
 	    "%s is not safe for locks: %s", advice, path, why);
 }
 
-/* Returns 0 if the directory is open, 1 if it does not exist, or -1 and a fault. */
-static int
-open_existing(struct directory *d, const char *path, int flags,
+int
+directory_open_existing(struct directory *d, const char *path, int flags,
     struct fault *fault)
 {
 	struct stat st;
@@ -91,7 +90,7 @@ static int
 open_fallback(struct directory *d, struct fault *fault)
 {
 	d->prefix = FALLBACK_PREFIX;
-	return open_existing(d, FALLBACK_PATH, 0, fault);
+	return directory_open_existing(d, FALLBACK_PATH, 0, fault);
 }
 
 /* Opens a directory that the user has named.  If it does not exist, it is
@@ -101,13 +100,13 @@ static int
 open_or_create_named_directory(struct directory *d, const char *path,
     struct fault *fault)
 {
-	int status = open_existing(d, path, O_NOFOLLOW, fault);
+	int status = directory_open_existing(d, path, O_NOFOLLOW, fault);
 
 	if (status != 1)
 		return status;
 	if (mkdir(path, 0700) == -1 && errno != EEXIST)
 		return directory_set_fault(fault, errno, path);
-	return open_existing(d, path, O_NOFOLLOW, fault);
+	return directory_open_existing(d, path, O_NOFOLLOW, fault);
 }
 
 /* Opens the directory `path`, and creates it if it does not exist.  If path is NULL, opens the
@@ -122,7 +121,8 @@ directory_open(struct directory *d, const char *path, struct fault *fault)
 	};
 	if (path != NULL)
 		status = open_or_create_named_directory(d, path, fault);
-	else if ((status = open_existing(d, DEFAULT_PATH, 0, fault)) == 1)
+	else if ((status = directory_open_existing(d, DEFAULT_PATH, 0,
+		      fault)) == 1)
 		status = open_fallback(d, fault);
 	if (status == 1)
 		status = directory_set_fault(fault, ENOENT,
@@ -169,67 +169,6 @@ directory_fault_is_shortage(const struct fault *fault)
 	return fault->code == FAULT_SYSTEM &&
 	    (error == EMFILE || error == ENFILE || error == ENOMEM ||
 		error == 0);
-}
-
-/* Whether both are open, and a lock has the same file in both. */
-static bool
-is_same(const struct directory *a, const struct directory *b)
-{
-	struct stat one, other;
-
-	return a->fd != -1 && b->fd != -1 &&
-	    strcmp(a->prefix, b->prefix) == 0 && fstat(a->fd, &one) == 0 &&
-	    fstat(b->fd, &other) == 0 && one.st_ino == other.st_ino &&
-	    one.st_dev == other.st_dev;
-}
-
-/* The mode is set in the same step, so that no other user is ever refused. */
-static bool
-create_for_all_users(const char *path)
-{
-	mode_t mask = umask(0);
-	bool exists = mkdir(path, 01777) == 0 || errno == EEXIST;
-
-	umask(mask);
-	return exists;
-}
-
-int
-directory_open_former(const struct directory *d,
-    struct directory former[DIRECTORY_FORMER_COUNT], bool make,
-    struct fault *fault)
-{
-	static const char *const paths[DIRECTORY_FORMER_COUNT] = {
-		"/run/lock/rlock", "/var/lock/rlock", "/tmp/rlock"
-	};
-	struct directory *f;
-	struct fault why;
-	bool retired = false, repeated;
-	size_t i, j;
-	int status;
-
-	for (i = 0; d->is_default && i < DIRECTORY_FORMER_COUNT; i++) {
-		f = &former[i];
-		directory_close(f);
-		*f = (struct directory) { .prefix = "", .retired = retired };
-		status = open_existing(f, paths[i], O_NOFOLLOW, &why);
-		if (status == 1 && make && !retired &&
-		    create_for_all_users(paths[i]))
-			status = open_existing(f, paths[i], O_NOFOLLOW, &why);
-		retired = retired || status == 0 || access(paths[i], F_OK) == 0;
-		/* /var/lock is usually a link to /run/lock.  A run that opened
-		 * one file twice would wait for itself. */
-		repeated = is_same(f, d);
-		for (j = 0; j < i; j++)
-			repeated = repeated || is_same(f, &former[j]);
-		if (status != 0 || repeated)
-			directory_close(f);
-		if (status == -1 && directory_fault_is_shortage(&why)) {
-			*fault = why;
-			return -1;
-		}
-	}
-	return 0;
 }
 
 /* Returns false if the directory was deleted or replaced after it was opened. */

@@ -15,7 +15,6 @@
 
 #define DIRECTORY_NAME_MAX	255	/* the longest name of a file, in bytes */
 #define DIRECTORY_KEY_MAX	4000	/* the longest name of a lock with its --prefix, in bytes */
-#define DIRECTORY_FORMER_COUNT	3	/* see directory_open_former */
 
 struct directory {
 	int		 fd;		/* -1 if the directory is not open */
@@ -24,7 +23,7 @@ struct directory {
 					 * lock file; may be "" */
 	bool		 is_default;	/* the user has not named a directory */
 	bool		 shared;	/* every user may create files in it */
-	bool		 retired;	/* a former directory that no new run uses */
+	bool		 retired;	/* see local/former.h */
 };
 
 /*
@@ -64,18 +63,9 @@ bool directory_default_has_changed(const struct directory *d);
 bool directory_open_tmp_fallback(const struct directory *dir,
     struct directory *older);
 
-/*
- * The first release of rlock has other default directories, the former ones.  It uses the first of
- * /run/lock/rlock, /var/lock/rlock and /tmp/rlock that exists or that it can create.  If `make` is
- * set, this function creates that directory in the same way.  Those after it are retired: a run
- * may still use one, if it has started earlier.
- *
- * If d is the default directory, opens each former directory that exists and is safe, instead of
- * what is in `former`.  The others get the descriptor -1.  Returns 0, or -1 and a fault for which
- * directory_fault_is_shortage is true.
- */
-int directory_open_former(const struct directory *d,
-    struct directory former[DIRECTORY_FORMER_COUNT], bool make, struct fault *fault);
+/* Opens `path` with these further flags, if it is safe for locks.  Returns 0, 1 if it does not
+ * exist, or -1 and a fault. */
+int directory_open_existing(struct directory *d, const char *path, int flags, struct fault *fault);
 
 /* Whether this process lacks descriptors or memory.  Another one could then still use the file. */
 bool directory_fault_is_shortage(const struct fault *fault);

@@ -131,17 +131,17 @@ local_status_list(const struct directory *dir, const char *pattern,
     struct buf *names, struct fault *fault)
 {
 	/* The former directories, and /tmp. */
-	struct directory others[DIRECTORY_FORMER_COUNT + 1];
+	struct directory others[FORMER_COUNT + 1];
 	size_t i;
 	int status;
 
-	for (i = 0; i < DIRECTORY_FORMER_COUNT; i++)
+	for (i = 0; i < FORMER_COUNT; i++)
 		others[i] = (struct directory) { .fd = -1 };
 	(void)directory_open_tmp_fallback(dir, &others[i]);
-	status = directory_open_former(dir, others, false, fault);
+	status = former_open_directories(dir, others, false, fault);
 	if (status == 0)
 		status = list_directory(dir, pattern, names, fault);
-	for (i = 0; i <= DIRECTORY_FORMER_COUNT; i++) {
+	for (i = 0; i <= FORMER_COUNT; i++) {
 		if (others[i].fd != -1)
 			(void)list_directory(&others[i], pattern, names, NULL);
 		directory_close(&others[i]);

@@ -9,7 +9,7 @@ lockset_init(struct lockset *s, struct directory *dir)
 	size_t i;
 
 	*s = (struct lockset) { .dir = dir, .main.fd = -1 };
-	for (i = 0; i < DIRECTORY_FORMER_COUNT; i++)
+	for (i = 0; i < FORMER_COUNT; i++)
 		s->former_dirs[i].fd = s->former[i].fd = -1;
 }
 
@@ -19,7 +19,7 @@ lockset_close(struct lockset *s)
 	size_t i;
 
 	lockfile_close(&s->main);
-	for (i = 0; i < DIRECTORY_FORMER_COUNT; i++) {
+	for (i = 0; i < FORMER_COUNT; i++) {
 		lockfile_close(&s->former[i]);
 		directory_close(&s->former_dirs[i]);
 	}
@@ -52,9 +52,9 @@ open_former_files(struct lockset *s, const char *key, bool make,
 	struct fault why;
 	size_t i;
 
-	if (directory_open_former(s->dir, s->former_dirs, make, fault) == -1)
+	if (former_open_directories(s->dir, s->former_dirs, make, fault) == -1)
 		return -1;
-	for (i = 0; i < DIRECTORY_FORMER_COUNT; i++) {
+	for (i = 0; i < FORMER_COUNT; i++) {
 		f = &s->former[i];
 		dir = &s->former_dirs[i];
 		if (f->fd != -1 && (dir->fd == -1 || !lockfile_is_current(f)))
@@ -81,7 +81,7 @@ lockset_open(struct lockset *s, const char *key, bool make, struct fault *fault)
 		return -1;
 	if (s->main.fd != -1)
 		s->files[s->count++] = &s->main;
-	for (i = 0; i < DIRECTORY_FORMER_COUNT; i++)
+	for (i = 0; i < FORMER_COUNT; i++)
 		if (s->former[i].fd != -1)
 			s->files[s->count++] = &s->former[i];
 	return 0;

@@ -2,8 +2,8 @@
 /*
  * lockset: the files of one local lock.  In a directory that the user has
  * named, there is only the main file.  In the default directory, the lock also
- * has a file in each former directory (see directory.h), so that it excludes
- * the runs of the first release.  A holder has the same entry in all of them.
+ * has a file in each former directory (see former.h), so that it excludes
+ * the runs of release 0.1.0 (ffedea8).  A holder has the same entry in all of them.
  *
  * Any user may own a former directory.  So a file there can keep a run waiting,
  * as every user can by holding the lock, but it cannot make a run fail or lose
@@ -20,17 +20,18 @@
 
 #include "util/fault.h"
 #include "local/directory.h"
+#include "local/former.h"
 #include "local/lockfile.h"
 #include "local/record.h"
 
-#define LOCKSET_MAX (1 + DIRECTORY_FORMER_COUNT)
+#define LOCKSET_MAX (1 + FORMER_COUNT)
 
 /* It points into itself, so it must not be copied. */
 struct lockset {
 	struct directory	*dir;
 	struct lockfile		 main;
-	struct directory	 former_dirs[DIRECTORY_FORMER_COUNT];
-	struct lockfile		 former[DIRECTORY_FORMER_COUNT];
+	struct directory	 former_dirs[FORMER_COUNT];
+	struct lockfile		 former[FORMER_COUNT];
 	const struct lockfile	*files[LOCKSET_MAX];	/* those that are open */
 	size_t			 count;
 };

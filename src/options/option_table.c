@@ -43,6 +43,7 @@ static const int64_t no_wait_limit = CONFIG_FOREVER, no_run_limit = 0;
 /* The long names that each release has added, oldest first.  A name that is not
  * here yet is younger than all of them.  Never change an existing entry. */
 static const char *const releases[] = {
+	/* 0.1.0 (ffedea8) */
 	"key ttl exclusive shared slots nonblock nb nonblocking wait timeout "
 	"retries retry-delay retry-max conflict-exit-code note prefix shard "
 	"fence command close on-lost signal kill-after on-unreachable max-run "
@@ -51,7 +52,11 @@ static const char *const releases[] = {
 	"acquire renew release token status list break doctor json report "
 	"metrics log verbose quiet help version",
 
+	/* 0.1.0 (1053dab) */
 	"supersede every overdue-after history runs overdue forget",
+
+	/* 1.0.0 */
+	"attempts stop",
 };
 
 const struct option_def option_table[] = {

@@ -400,6 +400,21 @@ message_signal_not_permitted(const struct log *log)
 }
 
 void
+message_orphans_escape(const struct log *log, enum log_level level, int error)
+{
+	log_say(log, level,
+	    "cannot stop processes that have left the command's process group, so they may outlive the lock: this system has no child subreaper (PR_SET_CHILD_SUBREAPER: %s)",
+	    strerror(error));
+}
+
+void
+message_not_killed(const struct log *log)
+{
+	log_say(log, LOG_LEVEL_NORMAL,
+	    "cannot kill the command: a process of it runs as another user, and is still running (run rlock under sudo, not sudo under rlock)");
+}
+
+void
 message_not_released(const struct log *log, const struct fault *fault,
     int64_t ttl_ms)
 {

@@ -140,6 +140,12 @@ void message_command_needs_terminal(const struct log *log);
 /* The kernel does not permit rlock to send signals to the command. */
 void message_signal_not_permitted(const struct log *log);
 
+/* SIGKILL was refused for a process of the command. */
+void message_not_killed(const struct log *log);
+
+/* rlock cannot adopt the command's orphans.  `error` is the errno of that try. */
+void message_orphans_escape(const struct log *log, enum log_level level, int error);
+
 /* The lock could not be released, and expires with its lease. */
 void message_not_released(const struct log *log, const struct fault *fault,
     int64_t ttl_ms);

@@ -52,7 +52,7 @@ enum job_state { JOB_NONE, JOB_RUNNING, JOB_OK, JOB_FAILED, JOB_OVERDUE };
 /* Room for "USER@HOST:PID", which says who has used --stop. */
 #define JOB_STOPPER_MAX 128
 
-/* Earlier releases skip a run whose outcome does not fit into so many bytes. */
+/* Release 0.1.0 (1053dab) skips a run whose outcome does not fit into so many bytes. */
 #define JOB_OUTCOME_MAX 16
 
 /* One run of a job.  Numbers that are not known yet are -1. */

@@ -282,3 +282,10 @@ reply_int(const struct reply *reply, int64_t fallback)
 	    parse_digits(r->str + minus, strlen(r->str + minus), 0, INT64_MAX);
 	return value == -1 ? fallback : minus ? -value : value;
 }
+
+void
+resp_put_library_version(struct buf *out)
+{
+	buf_printf(out, "hiredis: %d.%d.%d\n", HIREDIS_MAJOR, HIREDIS_MINOR,
+	    HIREDIS_PATCH);
+}

@@ -20,8 +20,6 @@
 #include "output/report_file.h"
 #include "lock/client.h"
 #include "process/program.h"
-#include "run/on_unreachable.h"
-#include "run/warnings.h"
 #include "run/worker.h"
 
 /* The memory that the front and the worker share. */
@@ -62,9 +60,9 @@ handle_worker_failure(const struct config *cfg, const struct front *front,
 		return;
 	message_lost_with_reason(&cfg->log, &o->fault, !front->kill_refused);
 	if (front->kill_refused)
-		warn_not_killed(&cfg->log);
+		message_not_killed(&cfg->log);
 	if (front->adopt_error != 0)
-		warn_orphans_escape(&cfg->log, LOG_LEVEL_NORMAL,
+		message_orphans_escape(&cfg->log, LOG_LEVEL_NORMAL,
 		    front->adopt_error);
 }
 
@@ -113,6 +111,16 @@ fork_and_guard_worker(const struct config *cfg, const struct fallback *fallback,
 	 * --on-unreachable runs the command without a server. */
 }
 
+/* Has the run failed because the server could not be reached, or said that it cannot work at the
+ * moment?  The answer is no if the run got a lock earlier, or was told who holds it. */
+static bool
+has_found_no_server(const struct config *cfg, const struct outcome *o)
+{
+	return o->kind == OUTCOME_ERROR && o->fault.code == FAULT_UNAVAILABLE &&
+	    !o->any_acquired && o->holder[0] == '\0' &&
+	    !endpoint_is_serverless(&cfg->endpoint);
+}
+
 /* If the run has failed because no server could be reached, skip the command, run it without any
  * lock, or run it under a lock that is only for this host.  *o is the outcome of the run. */
 static void
@@ -120,7 +128,12 @@ skip_or_run_without_server(const struct config *cfg,
     struct front_section *section, const struct command_start *start,
     struct outcome *o)
 {
-	const struct fallback fallback = on_unreachable_fallback(cfg, o);
+	const struct fallback fallback = {
+		.endpoint.kind = cfg->on_unreachable == UNREACHABLE_RUN ?
+		    ENDPOINT_NONE :
+		    ENDPOINT_LOCAL,
+		.waited_ms = o->wait_ms
+	};
 	struct fault reason = o->fault;
 
 	/* Restore the signal mask that rlock started with.  If SIGTERM, for example, has arrived
@@ -165,7 +178,7 @@ front_main(const struct config *cfg, unsigned int closed,
 	start.ignore_chld = stop_ignoring_sigchld();
 	fork_and_guard_worker(cfg, NULL, section, &start, o);
 	if (cfg->on_unreachable != UNREACHABLE_FAIL &&
-	    on_unreachable_applies(cfg, o))
+	    has_found_no_server(cfg, o))
 		skip_or_run_without_server(cfg, section, &start, o);
 	if (o->fault.code == FAULT_NOENT && o->fault.saved_errno == ENOENT)
 		mistake_add_command_hint(cfg->command[0], &o->fault);

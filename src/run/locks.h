@@ -26,9 +26,14 @@
 #include "output/exit_status.h"
 #include "lock/lease.h"
 #include "process/front.h"
-#include "run/on_unreachable.h"
 
 struct locks;
+
+/* What takes the place of the servers with --on-unreachable run or local. */
+struct fallback {
+	struct endpoint	 endpoint;	/* it owns no memory */
+	int64_t		 waited_ms;	/* how much of -w the first try has used */
+};
 
 struct locks_handlers {
 	/* All locks are held. */

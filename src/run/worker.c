@@ -19,7 +19,6 @@
 #include "process/section.h"
 #include "run/command_environment.h"
 #include "run/locks.h"
-#include "run/warnings.h"
 
 /* With --on-lost pause, the worker kills the command if the lock stays in doubt
  * for too long.  In case the worker hangs, the front does so, too, but later,
@@ -686,10 +685,10 @@ worker_on_command_event(void *arg, enum command_event event)
 		message_sending_sigkill(&w->cfg->log, w->stop_signal);
 		break;
 	case COMMAND_NOT_KILLED:
-		warn_not_killed(&w->cfg->log);
+		message_not_killed(&w->cfg->log);
 		break;
 	case COMMAND_MAY_ESCAPE:
-		warn_orphans_escape(&w->cfg->log, LOG_LEVEL_NORMAL,
+		message_orphans_escape(&w->cfg->log, LOG_LEVEL_NORMAL,
 		    w->front->adopt_error);
 		break;
 	case COMMAND_NOT_PERMITTED:
@@ -852,7 +851,7 @@ worker_main(const struct config *cfg, const struct fallback *fallback,
 	loop_timer_init(&w.pause_timer, worker_on_pause_timeout, &w);
 	w.pause_timer.urgent = true;
 	if (front->adopt_error != 0)
-		warn_orphans_escape(&cfg->log, LOG_LEVEL_VERBOSE,
+		message_orphans_escape(&cfg->log, LOG_LEVEL_VERBOSE,
 		    front->adopt_error);
 	locks_start_acquiring(w.locks);
 	loop_run(w.loop);

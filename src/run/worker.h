@@ -10,7 +10,7 @@
 #include "output/exit_status.h"
 #include "process/command_start_stop.h"
 #include "process/front.h"
-#include "run/on_unreachable.h"
+#include "run/locks.h"
 
 /* Do the whole run, and set *outcome to how it has ended.  `start` has the settings that the
  * command inherits from whoever started rlock, such as the blocked signals. */

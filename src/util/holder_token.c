@@ -29,7 +29,7 @@
  * that is stored as the value of the lock. */
 #define NESTED "/nested"
 #define NESTED_LEN (sizeof(NESTED) - 1)
-/* Earlier releases see random digits in this mark.  It must not change. */
+/* Release 0.1.0 sees random digits in this mark.  It must not change. */
 #define STOP_MARK "570b01"
 #define STOP_MARK_AT (TOKEN_PREFIX_LEN + TOKEN_ID_LEN - strlen(STOP_MARK))
 #define FIELD_LEN TOKEN_NOTE_MAX /* a decoded field is cut to this many bytes */

@@ -14,7 +14,6 @@
 #include "options/config.h"
 #include "options/text_file.h"
 #include "lock/client.h"
-#include "run/on_unreachable.h"
 #include "options/wait_limit.h"
 
 static char command_word[] = "true";
@@ -650,23 +649,17 @@ many_servers(void)
 static void
 without_server(void)
 {
-	const struct outcome outcome = { .wait_ms = 7 };
+	const struct endpoint none = { .kind = ENDPOINT_NONE };
 	struct config cfg;
 	struct client client;
-	struct fallback fallback;
-	struct client_params params = { .server = &fallback.endpoint };
+	struct client_params params = { .server = &none };
 	struct fault fault;
 
 	init(&cfg);
-	cfg.on_unreachable = UNREACHABLE_LOCAL;
+	cfg.on_unreachable = UNREACHABLE_RUN;
 	cfg.every_ms = 60000;
 	cfg.history = 5;
 	CHECK_EQ(check_options_and_complete(&cfg, &fault), 0);
-	fallback = on_unreachable_fallback(&cfg, &outcome);
-	CHECK_EQ(fallback.endpoint.kind, ENDPOINT_LOCAL);
-	CHECK_EQ(fallback.waited_ms, 7);
-	cfg.on_unreachable = UNREACHABLE_RUN;
-	fallback = on_unreachable_fallback(&cfg, &outcome);
 	CHECK_EQ(client_init(&client, &cfg, &params, &fault), 0);
 	CHECK(!client.backend->type->excludes);
 	CHECK_EQ(client.lock.spec.job.every_ms, 0);
