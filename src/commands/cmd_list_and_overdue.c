@@ -7,17 +7,20 @@
 #include "commands/commands.h"
 
 #include <errno.h>
+#include <fnmatch.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "util/file.h"
 #include "util/log.h"
 #include "util/system.h"
+#include "output/job_text.h"
 #include "output/list_metrics.h"
 #include "output/status_text.h"
 #include "commands/find_locks.h"
 #include "commands/query.h"
 
-/* --overdue exits with 1 in two cases: a job is overdue, or the server remembers no job at all. */
+/* --overdue exits with 1 in two cases: a job is overdue, or a job that it should check is unknown. */
 #define IS_OVERDUE 1
 #define NO_JOBS 1
 /* A long list is printed whenever this many bytes of it have been collected. */
@@ -30,6 +33,8 @@ struct listing {
 	struct buf text; /* the lines that have not been printed yet */
 	size_t columns;	 /* the width of the terminal, or 0 if there is none */
 	size_t jobs;	 /* how many jobs with --every were found so far */
+	bool *
+	    has_matched; /* for each pattern of --overdue: a job has matched it */
 	struct list_metrics metrics;
 	bool head_printed; /* the column headings have been written */
 };
@@ -41,6 +46,18 @@ print_if_long(struct listing *list)
 	return list->text.len < PRINT_MIN_BYTES ?
 	    0 :
 	    query_print(&list->query, &list->text);
+}
+
+static void
+warn_about_two_schedules(const struct listing *list, const char *key,
+    const struct job *job)
+{
+	struct log log = list->cfg->log;
+	char text[JOB_TEXT_MAX];
+
+	log.lock_name = key;
+	if (job_text_describe_rival(job, text) != NULL)
+		log_say(&log, LOG_LEVEL_NORMAL, "%s", text);
 }
 
 /* Should --list show this lock?  It shows a free lock only if the server remembers a run of it.  It
@@ -75,9 +92,23 @@ print_lock_if_listed(void *arg, const struct find_locks_facts *facts,
 			    facts->has_jobs, facts->has_runs);
 		status_text_put_list_line(&list->text, key, facts->width,
 		    list->columns, facts->has_jobs, s);
+		warn_about_two_schedules(list, key, &s->job);
 	}
 	list->head_printed = true;
 	return print_if_long(list);
+}
+
+static void
+note_job(struct listing *list, const char *key)
+{
+	const char *pattern = list->cfg->patterns.data;
+	size_t i;
+
+	list->jobs++;
+	for (i = 0; i < list->cfg->pattern_count;
+	     i++, pattern += strlen(pattern) + 1)
+		list->has_matched[i] =
+		    list->has_matched[i] || fnmatch(pattern, key, 0) == 0;
 }
 
 /* --overdue: print a line for this job if it is overdue. */
@@ -87,8 +118,11 @@ print_job_if_overdue(void *arg, const struct find_locks_facts *facts,
 {
 	struct listing *list = arg;
 
-	list->jobs += s->job.every_ms > 0;
-	if (!lock_status_is_overdue(s))
+	if (s->job.every_ms == 0)
+		return 0;
+	note_job(list, key);
+	warn_about_two_schedules(list, key, &s->job);
+	if (!job_is_overdue(&s->job, s->now_ms))
 		return 0;
 	list->outcome->status = IS_OVERDUE;
 	if (list->cfg->json)
@@ -104,19 +138,43 @@ print_job_if_overdue(void *arg, const struct find_locks_facts *facts,
 	return print_if_long(list);
 }
 
+static void
+report_missing_jobs(const struct listing *list)
+{
+	const struct config *cfg = list->cfg;
+	const char *pattern = cfg->patterns.data;
+	size_t i;
+
+	if (list->jobs == 0 && cfg->pattern_count == 0) {
+		list->outcome->status = NO_JOBS;
+		log_say(&cfg->log, LOG_LEVEL_NORMAL,
+		    "the server has no record of a job with --every (has it lost its data?)");
+	}
+	for (i = 0; i < cfg->pattern_count;
+	     i++, pattern += strlen(pattern) + 1) {
+		if (list->has_matched[i])
+			continue;
+		list->outcome->status = NO_JOBS;
+		log_say(&cfg->log, LOG_LEVEL_NORMAL,
+		    "the server has no record of a job with --every that matches the pattern '%.200s' (check the name; if it is right, the job has never run, or the server has lost its data)",
+		    pattern);
+	}
+}
+
 static int
 list_overdue(struct listing *list)
 {
-	if (find_locks(&list->query, false, print_job_if_overdue, list) == -1)
-		return -1;
-	if (list->jobs == 0) {
-		list->outcome->status = NO_JOBS;
-		log_say(&list->cfg->log, LOG_LEVEL_NORMAL,
-		    "the server has no record of a job with --every%s (has it lost its data?)",
-		    list->cfg->pattern == NULL ? "" :
-						 " that matches the pattern");
-	}
-	return 0;
+	int status;
+
+	list->has_matched =
+	    calloc(list->cfg->pattern_count + 1, sizeof(*list->has_matched));
+	if (list->has_matched == NULL)
+		return fault_set_no_memory(&list->outcome->fault);
+	if ((status = find_locks(&list->query, false, print_job_if_overdue,
+		 list)) == 0)
+		report_missing_jobs(list);
+	free(list->has_matched);
+	return status;
 }
 
 static int

@@ -30,12 +30,23 @@ print_status(void *arg, const struct answer *answer)
 	return query_print(q, &text);
 }
 
+static void
+put_run(struct buf *out, const struct config *cfg, size_t columns,
+    const struct job_run *run)
+{
+	if (cfg->json)
+		status_text_put_run_json(out, cfg->key, run);
+	else
+		status_text_put_history_line(out, columns, run);
+}
+
 /* --runs: print a line for each run that the server remembers. */
 static int
 print_runs(void *arg, const struct answer *answer)
 {
 	struct query *q = arg;
 	const struct lock_status *s = &answer->status;
+	struct job_run gap;
 	size_t i, columns = system_stdout_columns();
 	struct buf text = { 0 };
 
@@ -45,13 +56,10 @@ print_runs(void *arg, const struct answer *answer)
 		    "the server remembers no run of this job (it remembers only runs with --history)");
 	} else if (!q->cfg->json)
 		status_text_put_history_header(&text);
+	if (s->run_count > 0 && job_find_open_gap(&s->job, s->now_ms, &gap))
+		put_run(&text, q->cfg, columns, &gap);
 	for (i = 0; i < s->run_count; i++)
-		if (q->cfg->json)
-			status_text_put_run_json(&text, q->cfg->key,
-			    &s->runs[i]);
-		else
-			status_text_put_history_line(&text, columns,
-			    &s->runs[i]);
+		put_run(&text, q->cfg, columns, &s->runs[i]);
 	return query_print(q, &text);
 }
 

@@ -42,8 +42,20 @@ struct list {
 
 /* --- finding the locks ----------------------------------------------------- */
 
+static bool
+is_wanted(const struct config *cfg, const char *key)
+{
+	const char *pattern = cfg->patterns.data;
+	size_t i;
+
+	for (i = 0; i < cfg->pattern_count; i++, pattern += strlen(pattern) + 1)
+		if (fnmatch(pattern, key, 0) == 0)
+			return true;
+	return cfg->pattern_count == 0;
+}
+
 /* SCAN has found the key `name`, such as rlock:job:{lock:backup}.  Add its lock
- * to l->names, if it is wanted and matches --prefix and the user's pattern. */
+ * to l->names, if it is wanted and matches --prefix and one of the user's patterns. */
 static int
 add_lock_of_scanned_key(struct list *l, const char *name)
 {
@@ -71,7 +83,7 @@ add_lock_of_scanned_key(struct list *l, const char *name)
 	}
 	if ((text = strndup(lock + prefix, len - prefix)) == NULL)
 		return -1;
-	if (l->cfg->pattern != NULL && fnmatch(l->cfg->pattern, text, 0) != 0) {
+	if (!is_wanted(l->cfg, text)) {
 		free(text);
 		return 0;
 	}
@@ -120,7 +132,8 @@ sort_and_measure_unique_names(struct list *l)
  * match a lock's extra keys, too, such as rlock:job:{lock:backup}.
  *
  * SCAN and fnmatch(3) read brackets and backslashes differently.  So the user's pattern is cut
- * before the first of these, and add_lock_of_scanned_key checks the whole pattern later.
+ * before the first of these, and add_lock_of_scanned_key checks the whole pattern later.  With
+ * several patterns, only that check applies.
  */
 static const char *
 make_scan_pattern(const struct config *cfg, struct buf *out)
@@ -131,8 +144,9 @@ make_scan_pattern(const struct config *cfg, struct buf *out)
 	for (p = cfg->prefix; *p != '\0'; p++)
 		buf_printf(out, "%s%c",
 		    strchr("*?[]\\^", *p) != NULL ? "\\" : "", *p);
-	if (cfg->pattern != NULL)
-		buf_put(out, cfg->pattern, strcspn(cfg->pattern, "[\\"));
+	if (cfg->pattern_count == 1)
+		buf_put(out, cfg->patterns.data,
+		    strcspn(cfg->patterns.data, "[\\"));
 	buf_puts(out, "*");
 	return buf_to_string(out);
 }

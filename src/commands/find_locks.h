@@ -26,7 +26,7 @@ typedef int (*find_locks_fn)(void *arg, const struct find_locks_facts *facts,
     const char *key, const struct lock_status *status);
 
 /*
- * Call fn for each lock that matches the user's pattern, and was used with --every.  With `all`,
+ * Call fn for each lock that matches one of the user's patterns, and was used with --every.  With `all`,
  * also call it for those that somebody holds, or that have a history.  The locks are sorted by
  * name; in a cluster, separately for each primary.
  *

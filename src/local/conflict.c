@@ -147,7 +147,7 @@ conflict_find_once_marker(const struct lockset *s, struct answer *a)
 	if (!lockset_next_unexpired(&w))
 		return false;
 	a->verdict = VERDICT_DONE;
-	snprintf(a->marker, sizeof(a->marker), "%.*s", TOKEN_MAX - 1,
+	snprintf(a->skip.marker, sizeof(a->skip.marker), "%.*s", TOKEN_MAX - 1,
 	    w.record.text);
 	return true;
 }

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "util/system.h"
+#include "local/conflict.h"
 #include "local/local_lock.h"
 #include "local/local_status.h"
 #include "local/lockfile_watch.h"
@@ -28,6 +29,20 @@ struct local_backend {
 };
 
 static void
+find_out_if_done(struct local_backend *l, const struct lock *lock,
+    struct answer *a)
+{
+	struct lockset set;
+
+	lockset_init(&set, &l->directory);
+	if (lockset_open(&set, lock->spec.keys.lock, false, &a->fault) == -1)
+		a->verdict = VERDICT_ERROR;
+	else if (!conflict_find_once_marker(&set, a))
+		a->verdict = VERDICT_HELD;
+	lockset_close(&set);
+}
+
+static void
 acquire_renew_or_release(struct local_backend *l, struct lock *lock,
     struct answer *a)
 {
@@ -41,6 +56,10 @@ acquire_renew_or_release(struct local_backend *l, struct lock *lock,
 	    l->question.op == LOCK_RELEASE_HELD) {
 		local_lock_release(&l->lock, lock,
 		    &question_release_args(&l->question)->end, a);
+		return;
+	}
+	if (question_acquire_args(&l->question)->only_asks) {
+		find_out_if_done(l, lock, a);
 		return;
 	}
 	/* Watch the file before trying to acquire the lock, so that no later release is missed. */

@@ -114,7 +114,7 @@ print_failure_unless_lost(const struct lease *l)
 	if (lock->spec.borrowed)
 		return LEASE_RELEASE_ENDED;
 	if (l->release.end.succeeded &&
-	    (lock->spec.once || lock->spec.job.every_ms > 0))
+	    (l->release.end.once_ms > 0 || lock->spec.job.every_ms > 0))
 		message_success_not_recorded(&l->client->log, &l->fault);
 	else
 		message_not_released(&l->client->log, &l->fault,
@@ -628,7 +628,7 @@ lease_release(struct lease *l, const struct run_end *options)
 	l->release.gap_ms = l->facts.gap_ms;
 	describe_outage(l);
 	if (!ended_in_lease(l) && l->lock->spec.job.history == 0 &&
-	    !l->release.has_stopped &&
+	    l->lock->spec.job.every_ms == 0 && !l->release.has_stopped &&
 	    !(l->was_lost && l->lock->spec.retakes)) {
 		finish_release_and_report_soon(l, LEASE_WAS_LOST);
 		return;

@@ -12,8 +12,8 @@
  * - Once the server has said that the lock is lost, rlock does not renew it any more.  With
  *   --on-lost retake, it first tries to take a free lock again.
  * - A lock that was lost, or whose lease has expired, needs no release.  One is sent all the same
- *   if the server has to know that the run has ended: for --history, or for waiters that are held
- *   back after an outage.
+ *   if the server has to know that the run has ended: for --every and --history, or for waiters
+ *   that are held back after an outage.
  */
 #ifndef RLOCK_LEASE_H
 #define RLOCK_LEASE_H

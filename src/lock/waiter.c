@@ -98,6 +98,7 @@ struct waiter {
 
 	/* why the waiter gives up; for handlers->gave_up */
 	enum outcome_kind end;
+	struct skip skip;
 };
 
 static bool
@@ -707,14 +708,7 @@ handle_answer(struct waiter *w, const struct answer *answer)
 		break;
 	case VERDICT_DONE:
 		w->holder[0] = '\0';
-		if (answer->closed) {
-			message_format_closed(&w->fault, answer->attempts);
-			give_up_now(w, OUTCOME_CLOSED);
-			break;
-		}
-		message_format_already_done(&w->fault,
-		    w->cfg->every_ms > 0 ? "--every" : "--once",
-		    answer->marker);
+		w->skip = answer->skip;
 		give_up_now(w, OUTCOME_SKIPPED);
 		break;
 	case VERDICT_SUPERSEDED:
@@ -926,6 +920,12 @@ const char *
 waiter_holder_token(const struct waiter *w)
 {
 	return w->holder;
+}
+
+const struct skip *
+waiter_skip(const struct waiter *w)
+{
+	return &w->skip;
 }
 
 int64_t

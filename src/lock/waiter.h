@@ -28,8 +28,7 @@ struct waiter_handlers {
 	/*
 	 * The wait has ended without the lock.  `why` is the message to print.  `end` is one of:
 	 * - OUTCOME_BUSY: the server has said at least once that somebody else holds the lock;
-	 * - OUTCOME_SKIPPED: another run has done the work (--once or --every);
-	 * - OUTCOME_CLOSED: the job must not start again in this period (--attempts, --stop);
+	 * - OUTCOME_SKIPPED: --once or --every does not let the run start (see waiter_skip);
 	 * - OUTCOME_SUPERSEDED: a newer run takes the place of this one (--supersede);
 	 * - OUTCOME_LOST: a borrowed lock is not held any more.  The message is already printed;
 	 * - OUTCOME_ERROR;
@@ -64,6 +63,9 @@ void waiter_cancel(struct waiter *w);
 /* Returns the token of the holder that the server has named, or "".  After OUTCOME_SUPERSEDED,
  * returns the token of the newer run. */
 const char *waiter_holder_token(const struct waiter *w);
+
+/* After OUTCOME_SKIPPED, which comes without a fault: why --once or --every skips the run. */
+const struct skip *waiter_skip(const struct waiter *w);
 
 /* The place in the queue at the last answer, from 1, or 0 if the waiters have no order. */
 int64_t waiter_place(const struct waiter *w);

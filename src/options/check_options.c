@@ -6,6 +6,7 @@
 
 #include "util/buf.h"
 #include "util/holder_token.h"
+#include "util/system.h"
 #include "options/abilities.h"
 #include "options/conflicts.h"
 #include "options/mistakes.h"
@@ -163,6 +164,24 @@ check_tls(const struct config *cfg, struct fault *fault)
 	return 0;
 }
 
+static int
+place_start(struct config *cfg, struct fault *fault)
+{
+	char shown[PASSWORD_QUOTE_MAX];
+
+	if (cfg->every_ms > 0 || cfg->schedule.id != 0)
+		cfg->start.at_ms = system_wall_ms() + SCHEDULE_EARLY_MS;
+	if (cfg->schedule.id == 0)
+		return 0;
+	if (start_time_place(&cfg->start, &cfg->schedule, cfg->grace_ms,
+		&cfg->warnings, fault) == -1)
+		return fault_prefix(fault, "option --every: '%.100s'",
+		    password_safe_quote(cfg->schedule.text, shown));
+	cfg->every_ms =
+	    cfg->start.watched.next_ms - cfg->start.watched.start_ms;
+	return 0;
+}
+
 int
 check_options_and_complete(struct config *cfg, struct fault *fault)
 {
@@ -171,6 +190,8 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 
 	if (cfg->verb >= VERB_HELP)
 		return 0;
+	if (place_start(cfg, fault) == -1)
+		return -1;
 	config_set_remaining_defaults(cfg);
 	if (names_lock &&
 	    (check_keys(cfg, fault) == -1 ||

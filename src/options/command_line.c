@@ -19,6 +19,7 @@
 #include "options/mistakes.h"
 #include "options/option_table.h"
 #include "options/option_value.h"
+#include "options/other_schedules.h"
 #include "options/password.h"
 
 #define LONG_OPTION 256 /* what getopt_long returns for a long option */
@@ -275,17 +276,17 @@ static int
 store_verb_operand(struct config *cfg, const char *operand, struct fault *fault)
 {
 	bool has_pattern = cfg->verb == VERB_LIST || cfg->verb == VERB_OVERDUE;
+	struct span pattern = clean_line(span_from_text(operand));
 	char shown[PASSWORD_QUOTE_MAX];
 
 	if (cfg->verb == VERB_DOCTOR)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "unexpected argument '%.100s': --doctor checks the server, not a lock",
 		    password_safe_quote(operand, shown));
-	if (has_pattern ? cfg->pattern != NULL : cfg->key_count > 0)
+	if (!has_pattern && cfg->key_count > 0)
 		return fault_set(fault, FAULT_USAGE, 0,
-		    "unexpected argument '%.100s': --%s takes one %s",
-		    password_safe_quote(operand, shown), verb_name(cfg->verb),
-		    has_pattern ? "pattern" : "lock");
+		    "unexpected argument '%.100s': --%s takes one lock",
+		    password_safe_quote(operand, shown), verb_name(cfg->verb));
 	/* As a name, the URL would be printed with its password. */
 	if (endpoint_has_scheme(operand) && strchr(operand, '@') != NULL)
 		return fault_set_advised(fault, FAULT_USAGE,
@@ -293,9 +294,10 @@ store_verb_operand(struct config *cfg, const char *operand, struct fault *fault)
 	if (!has_pattern)
 		return option_value_set(cfg, option_find_short('k'), "KEY",
 		    operand, fault);
-	cfg->pattern = config_keep_part(cfg, operand,
-	    clean_line(span_from_text(operand)), fault);
-	return cfg->pattern == NULL ? -1 : 0;
+	buf_printf(&cfg->patterns, "%.*s%c", (int)pattern.len, pattern.at,
+	    '\0');
+	cfg->pattern_count++;
+	return cfg->patterns.failed ? fault_set_no_memory(fault) : 0;
 }
 
 /* Checks that there is only one verb, and that each option can be used with
@@ -327,9 +329,8 @@ check_options_for_verb(const struct config *cfg, uint64_t seen,
 	return 0;
 }
 
-int
-command_line_read(struct config *cfg, int argc, char **argv,
-    struct fault *fault)
+static int
+read_all_options(struct config *cfg, int argc, char **argv, struct fault *fault)
 {
 	char letters[2 + OPTION_ROWS_MAX * OPTION_LETTERS * 2 + 1];
 	struct typed t;
@@ -357,6 +358,11 @@ command_line_read(struct config *cfg, int argc, char **argv,
 		}
 		if (value == -1)
 			break;
+		if (t.def != NULL && t.def->kind == KIND_SCHEDULE &&
+		    value != ':')
+			cfg->every_looks_unquoted =
+			    strpbrk(optarg, " \t") == NULL &&
+			    other_schedule_is_unquoted(argv + optind);
 		if (store_option(cfg, value, &t, &seen, fault) == -1)
 			return -1;
 		if (cfg->verb >= VERB_HELP)
@@ -375,4 +381,16 @@ command_line_read(struct config *cfg, int argc, char **argv,
 	    config_file_read(cfg, seen, fault) == -1)
 		return -1;
 	return check_options_and_complete(cfg, fault);
+}
+
+int
+command_line_read(struct config *cfg, int argc, char **argv,
+    struct fault *fault)
+{
+	if (read_all_options(cfg, argc, argv, fault) == 0)
+		return 0;
+	/* Whatever is wrong then follows from the missing quotes. */
+	return cfg->every_looks_unquoted ?
+	    other_schedule_refuse_unquoted(fault) :
+	    -1;
 }

@@ -50,7 +50,8 @@ config_set_remaining_defaults(struct config *cfg)
 	if (!cfg->overdue_after_given)
 		cfg->overdue_after_ms = cfg->schedule.id == 0 ?
 		    2 * cfg->every_ms :
-		    cfg->period.after_next_ms - cfg->period.start_ms;
+		    cfg->start.watched.after_next_ms -
+			cfg->start.watched.start_ms;
 	if (cfg->verb != VERB_RUN)
 		cfg->history = 0; /* ignore RLOCK_HISTORY: no command runs */
 }
@@ -155,6 +156,7 @@ config_free(struct config *cfg)
 		cfg->command = NULL;
 	cfg->display_name = "";
 	buf_free(&cfg->warnings);
+	buf_free(&cfg->patterns);
 	while ((kept = cfg->kept) != NULL) {
 		cfg->kept = kept->next;
 		explicit_bzero(kept->text, strlen(kept->text));

@@ -17,6 +17,7 @@
 #include "util/schedule.h"
 #include "options/endpoint.h"
 #include "options/span.h"
+#include "options/start_time.h"
 
 #define CONFIG_TTL_MIN_MS	100
 #define CONFIG_TTL_MAX_MS	(366LL * 86400 * 1000)
@@ -100,9 +101,12 @@ struct config {
 					   the command */
 	int64_t		 every_ms;	/* run the command once per period of this length; 0: off */
 	/* --every with a crontab expression; otherwise its id is 0.  every_ms is then the
-	 * length of `period`, the one in which rlock was started. */
+	 * length of the period in which rlock was started. */
 	struct schedule	 schedule;
-	struct period	 period;
+	struct start_time start;	/* with --every */
+	bool		 every_looks_unquoted;	/* see other_schedule_is_unquoted */
+	int64_t		 grace_ms;	/* how late a start is normal; 0 for the default */
+	int		 force;		/* bool: --once and --every do not skip this run */
 	int		 attempts;	/* how often the job may start in a period; 0: no limit */
 	bool		 overdue_after_given;
 	/* --overdue lists the job after this time without a success; 0 without --every */
@@ -111,8 +115,8 @@ struct config {
 	bool		 history_given;	/* the command line has --history N, with N > 0 */
 	/* --- settings for verbs other than VERB_RUN --- */
 	const char	*token;		/* --token: what --acquire has printed, or NULL */
-	const char	*pattern;	/* the argument of --list or --overdue, or
-					   NULL */
+	struct buf	 patterns;	/* the arguments of --list or --overdue, each with a NUL */
+	size_t		 pattern_count;
 	int		 json;		/* bool: print JSON instead of text (--json) */
 	/* --- settings for the servers --- */
 	struct endpoint	 endpoint;	/* the first server */

@@ -82,7 +82,7 @@ help_put_full(struct buf *out)
 	    "       rlock [options] -k KEY -c 'SHELL STRING'\n"
 	    "       rlock --acquire | --renew | --release | --status | --break  KEY\n"
 	    "       rlock --stop | --runs | --forget  KEY\n"
-	    "       rlock --list [PATTERN] | --overdue [PATTERN] | --doctor\n" PURPOSE);
+	    "       rlock --list [PATTERN...] | --overdue [PATTERN...] | --doctor\n" PURPOSE);
 	for (row = 0; row < option_rows; row++) {
 		if (row == 0 ||
 		    option_table[row].group != option_table[row - 1].group)

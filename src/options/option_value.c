@@ -7,9 +7,9 @@
 
 #include "util/parse.h"
 #include "util/signal_names.h"
-#include "util/system.h"
 #include "util/text.h"
 #include "options/clean.h"
+#include "options/other_schedules.h"
 #include "options/password.h"
 
 void
@@ -48,23 +48,6 @@ option_value_is_on(const struct config *cfg, const struct option_def *def)
 	    value > 0;
 }
 
-/* Writes a duration for a message, such as "100ms" or "366d". */
-static const char *
-format_duration(int64_t ms, char *out, size_t cap)
-{
-	static const struct {
-		const char *name;
-		int64_t ms;
-	} units[] = { { "d", 86400000 }, { "s", 1000 }, { "ms", 1 } };
-	size_t i = 0;
-
-	while (ms % units[i].ms != 0)
-		i++;
-	snprintf(out, cap, "%lld%s", (long long)(ms / units[i].ms),
-	    units[i].name);
-	return out;
-}
-
 /* Sets the fault "NAME: 'VALUE' WHY".  A character that is not ASCII is named,
  * since it may look like one that would be right.  `advice` may be NULL. */
 static int
@@ -87,7 +70,7 @@ static int
 set_duration(struct config *cfg, const struct option_def *def, const char *name,
     const char *value, struct fault *fault)
 {
-	char least[32], most[32], range[100];
+	char least[TEXT_DURATION_MAX], most[TEXT_DURATION_MAX], range[100];
 	struct fault why;
 	int64_t ms;
 
@@ -101,8 +84,8 @@ set_duration(struct config *cfg, const struct option_def *def, const char *name,
 		return refuse(name, value, why.cause, why.advice, fault);
 	if (def->max != 0 && (ms < def->min || ms > def->max)) {
 		snprintf(range, sizeof(range), "is not between %s and %s",
-		    format_duration(def->min, least, sizeof(least)),
-		    format_duration(def->max, most, sizeof(most)));
+		    text_format_exact_duration(def->min, least),
+		    text_format_exact_duration(def->max, most));
 		return refuse(name, value, range, NULL, fault);
 	}
 	if (ms < def->min)
@@ -115,20 +98,27 @@ static int
 set_schedule(struct config *cfg, const struct option_def *def, const char *name,
     const char *value, struct fault *fault)
 {
+	const char *duration = schedule_find_duration(value);
 	char shown[PASSWORD_QUOTE_MAX];
+	struct fault why;
 
 	cfg->schedule.id = 0;
-	cfg->period = (struct period) { 0 };
-	if (!schedule_is_meant(value))
-		return set_duration(cfg, def, name, value, fault);
-	if (schedule_parse(&cfg->schedule, value, fault) == -1 ||
-	    schedule_find_period(&cfg->schedule,
-		system_wall_ms() + SCHEDULE_EARLY_MS, &cfg->period,
-		fault) == -1)
-		return fault_prefix(fault, "%s: '%.100s'", name,
+	if (duration != NULL)
+		return *duration != '\0' ?
+		    set_duration(cfg, def, name, duration, fault) :
+		    refuse(name, value, "lacks its duration",
+			"write --every 1h, for example", fault);
+	if (!schedule_is_meant(value)) {
+		if (set_duration(cfg, def, name, value, fault) == 0)
+			return 0;
+	} else if (schedule_parse(&cfg->schedule, value, fault) == 0)
+		return 0;
+	else
+		fault_prefix(fault, "%s: '%.100s'", name,
 		    password_safe_quote(value, shown));
-	cfg->every_ms = cfg->period.next_ms - cfg->period.start_ms;
-	return 0;
+	return other_schedule_explain(value, &why) ?
+	    refuse(name, value, why.cause, why.advice, fault) :
+	    -1;
 }
 
 static int

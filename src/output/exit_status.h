@@ -43,6 +43,8 @@ struct outcome {
 				 * for OUTCOME_INTERRUPTED: the signal that ended the wait */
 	bool	 without_server; /* for OUTCOME_SKIPPED: no server could be reached,
 				 * and --on-unreachable skip was given */
+	bool	 warns;		/* for OUTCOME_SKIPPED and OUTCOME_CLOSED: print the reason even
+				 * where no person reads it, as under cron */
 	bool	 any_acquired;	/* at least one lock was acquired */
 	bool	 by_keyboard;	/* Ctrl-C or Ctrl-\ ended the command, which was in
 				 * the foreground, so rlock's caller did not get the signal */

@@ -4,10 +4,19 @@
 #include <inttypes.h>
 
 #include "util/system.h"
+#include "output/job_text.h"
 #include "output/metrics.h"
-#include "output/status_text.h"
 
-enum { HOLDERS, WAITERS, STATE, OVERDUE, LAST_SUCCESS, NEXT };
+enum {
+	HOLDERS,
+	WAITERS,
+	STATE,
+	OVERDUE,
+	LAST_SUCCESS,
+	LAST_FAILURE,
+	RUNNING_SINCE,
+	NEXT
+};
 
 static const char *const defs[LIST_METRICS][2] = {
 	[HOLDERS] = { "lock_holders", "Holders of the lock." },
@@ -16,6 +25,10 @@ static const char *const defs[LIST_METRICS][2] = {
 	[OVERDUE] = { "job_overdue", "1 if --overdue reports the job." },
 	[LAST_SUCCESS] = { "job_last_success_timestamp_seconds",
 	    "When the last successful run ended, on any host." },
+	[LAST_FAILURE] = { "job_last_failure_timestamp_seconds",
+	    "When the last attempt without a success ended." },
+	[RUNNING_SINCE] = { "job_running_since_timestamp_seconds",
+	    "When the attempt that is running got the lock." },
 	[NEXT] = { "job_next_timestamp_seconds", "The next scheduled time." },
 };
 
@@ -44,8 +57,8 @@ void
 list_metrics_add(struct list_metrics *m, const char *key,
     const struct lock_status *s)
 {
-	enum job_state state = lock_status_job_state(s), each;
-	int64_t next_ms = status_text_next_ms(s);
+	enum job_state state = job_get_state(&s->job, s->now_ms), each;
+	int64_t next_ms = job_text_next_ms(&s->job, s->now_ms);
 
 	add(m, HOLDERS, key, NULL, (int64_t)s->holder_count);
 	add(m, WAITERS, key, NULL, s->waiting);
@@ -54,9 +67,14 @@ list_metrics_add(struct list_metrics *m, const char *key,
 	m->jobs++;
 	for (each = JOB_RUNNING; each <= JOB_OVERDUE; each++)
 		add(m, STATE, key, job_state_word(each), each == state);
-	add(m, OVERDUE, key, NULL, lock_status_is_overdue(s));
+	add(m, OVERDUE, key, NULL, job_is_overdue(&s->job, s->now_ms));
 	if (s->job.succeeded)
 		add(m, LAST_SUCCESS, key, NULL, s->job.success.ended_ms / 1000);
+	if (s->job.failure.at_ms > 0)
+		add(m, LAST_FAILURE, key, NULL, s->job.failure.at_ms / 1000);
+	if (s->job.running_since_ms > 0)
+		add(m, RUNNING_SINCE, key, NULL,
+		    s->job.running_since_ms / 1000);
 	if (next_ms >= 0)
 		add(m, NEXT, key, NULL, next_ms / 1000);
 }

@@ -284,36 +284,62 @@ message_format_superseded(struct fault *shown, const char *newer)
 	    describe_holder(newer, who));
 }
 
-void
-message_format_already_done(struct fault *shown, const char *option,
-    const char *marker_text)
+/* Writes " at TIME by WHO", or "" if the marker is not valid. */
+static const char *
+describe_success(const char *marker_text, char *out, size_t cap)
 {
 	char who[DESCRIPTION_MAX], when[32];
 	struct once_marker marker;
 
-	if (once_marker_parse(&marker, marker_text) == -1) {
-		fault_set(shown, FAULT_NONE, 0, "skipped (%s): already done",
-		    option);
-		return;
-	}
+	if (once_marker_parse(&marker, marker_text) == -1)
+		return "";
 	holder_text_describe(marker.token, strlen(marker.token), who,
 	    sizeof(who));
-	fault_set(shown, FAULT_NONE, 0,
-	    "skipped (%s): already done at %s by %s", option,
+	snprintf(out, cap, " at %s by %s",
 	    text_format_local_time(marker.ended_ms, when, sizeof(when)), who);
+	return out;
+}
+
+static void
+format_unexpected_skip(struct fault *shown, const struct start_time *start,
+    const struct skip *skip)
+{
+	const char *zone = skip->zone[0] != '\0' ? skip->zone : NULL;
+	/* Other labels are abbreviations, which the time has already. */
+	bool is_place = strchr(skip->zone, '/') != NULL;
+	char scheduled[ZONE_TIME_MAX], started[ZONE_TIME_MAX],
+	    grace[TEXT_DURATION_MAX];
+
+	fault_set_advised(shown, FAULT_NONE,
+	    "skipped: the job has already succeeded for %s%s%s, and this run started at %s, not within %s after that",
+	    "check that --every has the scheduler's times and zone; --grace allows later starts, and --force runs the job again",
+	    zone_format_minute(zone, skip->scheduled_ms, scheduled),
+	    is_place ? " in " : "", is_place ? skip->zone : "",
+	    zone_format_minute(zone, start->at_ms - SCHEDULE_EARLY_MS, started),
+	    text_format_exact_duration(start->grace_ms, grace));
 }
 
 void
-message_format_closed(struct fault *shown, int64_t attempts)
+message_format_skip(struct fault *shown, const struct config *cfg,
+    const struct skip *skip)
 {
-	if (attempts == 0)
+	char success[DESCRIPTION_MAX + 50];
+
+	if (skip->kind == SKIP_STOPPED)
 		fault_set_advised(shown, FAULT_NONE,
 		    "not started: the job was stopped with --stop in this period",
-		    "--forget allows another run");
+		    "add --force to run it");
+	else if (skip->kind == SKIP_NO_ATTEMPT)
+		fault_set_advised(shown, FAULT_NONE,
+		    "not started: %lld attempt%s in this period had no success",
+		    "--attempts allows no more; add --force to run it",
+		    (long long)skip->attempts, skip->attempts == 1 ? "" : "s");
+	else if (skip->warns)
+		format_unexpected_skip(shown, &cfg->start, skip);
 	else
-		fault_set(shown, FAULT_NONE, 0,
-		    "not started: %lld attempt%s in this period had no success (--attempts)",
-		    (long long)attempts, attempts == 1 ? "" : "s");
+		fault_set(shown, FAULT_NONE, 0, "skipped (%s): already done%s",
+		    cfg->every_ms > 0 ? "--every" : "--once",
+		    describe_success(skip->marker, success, sizeof(success)));
 }
 
 void
@@ -529,6 +555,17 @@ print_how_command_ended(const struct log *log, const struct outcome *o)
 		    text_format_seconds(hold, o->hold_ms), o->status);
 }
 
+static void
+print_skip(const struct log *log, const struct log_event *event,
+    const struct outcome *o)
+{
+	if (o->warns)
+		log_say_event(log, LOG_LEVEL_NORMAL, event, "%s",
+		    FAULT_TEXT(&o->fault));
+	else
+		print_if_person_reads(log, event, FAULT_TEXT(&o->fault), "");
+}
+
 void
 message_outcome(const struct config *cfg, const struct outcome *o)
 {
@@ -545,8 +582,7 @@ message_outcome(const struct config *cfg, const struct outcome *o)
 	case OUTCOME_SKIPPED:
 		event.name = "skipped";
 		if (!o->without_server) /* else the skip is already reported */
-			print_if_person_reads(&log, &event,
-			    FAULT_TEXT(&o->fault), "");
+			print_skip(&log, &event, o);
 		break;
 	case OUTCOME_BUSY:
 	case OUTCOME_SUPERSEDED:
@@ -564,7 +600,7 @@ message_outcome(const struct config *cfg, const struct outcome *o)
 		break;
 	case OUTCOME_CLOSED:
 		event.name = "closed";
-		print_if_person_reads(&log, &event, FAULT_TEXT(&o->fault), "");
+		print_skip(&log, &event, o);
 		break;
 	case OUTCOME_LOST:
 	case OUTCOME_TIMEOUT:

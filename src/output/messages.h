@@ -14,6 +14,7 @@
 
 #include "util/fault.h"
 #include "options/config.h"
+#include "protocol/answer.h"
 #include "output/exit_status.h"
 
 /* Warns that a local: lock does not exclude processes outside this systemd service, because its
@@ -106,14 +107,13 @@ void message_not_held(const struct log *log, struct fault *shown, const char *ho
  *
  * message_format_superseded: `newer` is the token of the newer run with --supersede.
  *
- * message_format_already_done: option is "--once" or "--every", and marker_text the text on the
- * server that says who has run the command, and when.
+ * message_format_skip: --once or --every does not let the run start.
  */
 void message_format_busy(struct fault *shown, const char *holder,
     const struct fault *failure);
 void message_format_superseded(struct fault *shown, const char *newer);
-void message_format_already_done(struct fault *shown, const char *option,
-    const char *marker_text);
+void message_format_skip(struct fault *shown, const struct config *cfg,
+    const struct skip *skip);
 
 void message_max_run_reached(const struct log *log, struct fault *shown,
     int64_t max_run_ms);
@@ -173,8 +173,6 @@ void message_cannot_retake(const struct log *log);
 void message_repeating_release(const struct log *log, const struct fault *fault, int64_t left_ms);
 void message_success_not_recorded(const struct log *log, const struct fault *fault);
 
-/* The period of --every is closed after so many attempts, or with 0, by --stop. */
-void message_format_closed(struct fault *shown, int64_t attempts);
 void message_asked_to_stop(const struct log *log, const char *who);
 
 #endif

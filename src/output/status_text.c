@@ -12,6 +12,7 @@
 #include "util/json.h"
 #include "util/text.h"
 #include "output/holder_text.h"
+#include "output/job_text.h"
 
 /* A line has 79 columns, and its label, such as "  holder   ", takes 11 of
  * them. */
@@ -22,40 +23,12 @@
 
 /* --- parts ---------------------------------------------------------------- */
 
-/* Write a duration as "3.2 s", "4.5 min", "2.1 h" or "2.0 d", or "no expiry" if
- * ms is -1.  out needs room for 32 bytes.  Returns out. */
-static const char *
-format_duration(int64_t ms, char *out)
-{
-	/* Minutes are used from 2 min on, hours from 2 h on, and days from 2 d
-	 * on. */
-	static const struct {
-		int64_t ms;
-		const char *name;
-	} units[] = { { 86400000, "d" }, { 3600000, "h" }, { 60000, "min" } };
-	int64_t unit = 1000;
-	const char *name = "s";
-	size_t i;
-
-	if (ms < 0)
-		return strcpy(out, "no expiry");
-	for (i = 0; i < sizeof(units) / sizeof(units[0]); i++)
-		if (ms >= 2 * units[i].ms) {
-			unit = units[i].ms;
-			name = units[i].name;
-			break;
-		}
-	snprintf(out, 32, "%" PRId64 ".%d %s", ms / unit,
-	    (int)(ms % unit * 10 / unit), name);
-	return out;
-}
-
 /* Writes a duration such as "3.2 s", or "-" if ms is negative, which means
  * unknown. */
 static const char *
 format_duration_if_known(int64_t ms, char *out)
 {
-	return ms < 0 ? strcpy(out, "-") : format_duration(ms, out);
+	return ms < 0 ? strcpy(out, "-") : text_format_duration(ms, out);
 }
 
 /* Returns how the lock is held, such as "shared" or "4 slots"; only "N slots"
@@ -100,32 +73,6 @@ describe_state(const struct lock_status *s)
 					      "held";
 }
 
-static void
-write_user_and_host(const char *token, char *out, size_t cap)
-{
-	struct token_fields f;
-
-	token_parse(token, strlen(token), false, &f);
-	snprintf(out, cap, "%s@%s", f.user, f.host);
-}
-
-/* Writes a summary of a run to `out`: when it got the lock, how it ended, and
- * who ran it, as in "2026-12-17 02:00:13, exit 0, root@web1". */
-static void
-summarize_run(const struct job_run *run, char *out, size_t cap)
-{
-	char when[32], who[WHO_MAX], how[32];
-
-	write_user_and_host(run->token, who, sizeof(who));
-	if (strcmp(run->outcome, "ran") == 0)
-		snprintf(how, sizeof(how), "exit %" PRId64, run->status);
-	else
-		snprintf(how, sizeof(how), "%s", run->outcome);
-	snprintf(out, cap, "%s, %s, %s",
-	    text_format_local_time(run->acquired_ms, when, sizeof(when)), how,
-	    who);
-}
-
 /* Returns the time since the last success, or since the first run if the job
  * has never succeeded.  Returns -1 if the server remembers no run with
  * --every. */
@@ -136,45 +83,6 @@ get_time_since_success(const struct lock_status *s)
 
 	/* ms can be negative if the server's clock was set back. */
 	return s->job.every_ms == 0 ? -1 : ms > 0 ? ms : 0;
-}
-
-/* The server knows the two times after the last run.  Later ones need the
- * job's zone; that of this host will do if it leads to the same two times. */
-int64_t
-status_text_next_ms(const struct lock_status *s)
-{
-	const struct job *job = &s->job;
-	struct schedule schedule;
-	struct period p;
-
-	if (job->every_ms == 0 || job->asked_ms > TEXT_TIME_MAX_MS ||
-	    job->every_ms > TEXT_TIME_MAX_MS ||
-	    job->due_ms > TEXT_TIME_MAX_MS || s->now_ms > TEXT_TIME_MAX_MS)
-		return -1;
-	if (job->schedule[0] == '\0')
-		return job->succeeded ? job->asked_ms + job->every_ms : -1;
-	if (job->due_ms > s->now_ms)
-		return job->due_ms;
-	if (job->due_after_ms > s->now_ms)
-		return job->due_after_ms;
-	if (job->attempts_until_ms > s->now_ms)
-		return job->attempts_until_ms;
-	if (schedule_parse(&schedule, job->schedule, NULL) == -1 ||
-	    schedule_find_period(&schedule, job->due_ms, &p, NULL) == -1 ||
-	    p.start_ms != job->due_ms || p.next_ms != job->due_after_ms ||
-	    schedule_find_period(&schedule, s->now_ms, &p, NULL) == -1)
-		return -1;
-	return p.next_ms;
-}
-
-/* Writes a time without its seconds, or "-" if ms is negative. */
-static const char *
-format_minute(int64_t ms, char out[32])
-{
-	if (text_format_local_time(ms, out, 32)[0] == '\0')
-		return strcpy(out, "-");
-	*strrchr(out, ':') = '\0';
-	return out;
 }
 
 /* Returns the width for "%-*s" that pads this key to `longest` columns.
@@ -261,7 +169,7 @@ put_holders(struct buf *out, const struct lock_status *s)
 			snprintf(slot, sizeof(slot), "slot %d, ", (int)h.slot);
 		put_wrapped_line(out, "holder", who);
 		buf_printf(out, "  %-8s %s%s%s\n", "", slot,
-		    format_duration(h.left_ms, left),
+		    text_format_duration(h.left_ms, left),
 		    h.left_ms < 0 ? "" : " left");
 	}
 }
@@ -299,7 +207,7 @@ put_successful_run(struct buf *out, const char *head,
 	holder_text_describe(m->token, strlen(m->token), who, sizeof(who));
 	text_format_local_time(m->ended_ms, when, sizeof(when));
 	snprintf(line, sizeof(line), "%s%safter %s, by", when,
-	    when[0] == '\0' ? "" : ", ", format_duration(m->run_ms, took));
+	    when[0] == '\0' ? "" : ", ", text_format_duration(m->run_ms, took));
 	put_wrapped_line(out, head, line);
 	put_wrapped_line(out, "", who);
 }
@@ -318,41 +226,47 @@ put_once_success(struct buf *out, const struct lock_status *s)
 		buf_printf(out, "  %-8s remembered forever (--once)\n", "");
 	else
 		buf_printf(out, "  %-8s remembered for another %s (--once)\n",
-		    "", format_duration(s->once_marker_left_ms, left));
+		    "", text_format_duration(s->once_marker_left_ms, left));
 }
 
 static void
-put_last_run_and_schedule(struct buf *out, const struct lock_status *s)
+put_schedule(struct buf *out, const struct lock_status *s)
 {
-	char text[DESCRIPTION_MAX + 100], every[32], after[32], next[32];
-	char schedule[4 * SCHEDULE_TEXT_MAX];
+	char text[JOB_TEXT_MAX], every[32], after[32];
 	const struct job *job = &s->job;
 
-	if (s->run_count > 0) {
-		summarize_run(&s->runs[0], text, sizeof(text));
-		put_wrapped_line(out, "last run", text);
-	}
+	if (job->schedule[0] != '\0')
+		put_wrapped_line(out, "every",
+		    job_text_describe_schedule(job, s->now_ms, text));
+	else
+		buf_printf(out,
+		    "  %-8s %s, overdue after %s without success%s\n", "every",
+		    text_format_duration(job->every_ms, every),
+		    text_format_duration(job->overdue_after_ms, after),
+		    job->succeeded ? "" : " (none so far)");
+	if (job_text_describe_rival(job, text) != NULL)
+		put_wrapped_line(out, "warning", text);
+}
+
+static void
+put_job(struct buf *out, const struct lock_status *s)
+{
+	const struct job *job = &s->job;
+	char text[JOB_TEXT_MAX];
+
+	if (s->run_count > 0)
+		put_wrapped_line(out, "last run",
+		    job_text_summarize_run(&s->runs[0], text));
 	if (job->every_ms == 0)
 		return;
 	if (job->succeeded)
 		put_successful_run(out, "success", &job->success);
-	buf_printf(out, "  %-8s %s", "job",
-	    job_state_word(lock_status_job_state(s)));
-	if (job->attempts > 0)
-		buf_printf(out, ", attempt %" PRId64 "%s", job->attempts,
-		    job->closed ? ", the last of its period" : "");
-	buf_puts(out, "\n");
-	if (job->schedule[0] != '\0') {
-		text_escape(schedule, sizeof(schedule), job->schedule,
-		    strlen(job->schedule));
-		buf_printf(out, "  %-8s %s, next at %s\n", "every", schedule,
-		    format_minute(status_text_next_ms(s), next));
-		return;
-	}
-	buf_printf(out, "  %-8s %s, overdue after %s without success%s\n",
-	    "every", format_duration(job->every_ms, every),
-	    format_duration(job->overdue_after_ms, after),
-	    job->succeeded ? "" : " (none so far)");
+	if (job->failure.at_ms > 0)
+		put_wrapped_line(out, "failure",
+		    job_text_summarize_failure(&job->failure, text));
+	put_wrapped_line(out, "job",
+	    job_text_describe_state(job, s->now_ms, text));
+	put_schedule(out, s);
 }
 
 void
@@ -376,25 +290,30 @@ status_text_put_lock(struct buf *out, const char *key,
 	put_holders(out, s);
 	put_waiters(out, s);
 	put_once_success(out, s);
-	put_last_run_and_schedule(out, s);
+	put_job(out, s);
 	if (s->fence >= 0)
 		buf_printf(out, "  fence    %" PRId64 "\n", s->fence);
 }
 
 /* --- the tables of --list, --runs and --overdue --------------------------- */
 
-/* Describes the first holder.  If that is an rlock, writes "USER@HOST:PID", and
- * how many others there are.  Without a holder, writes how the last run ended,
- * the type of a key that is not a lock, or "-". */
+/* Describes the first holder.  If that is an rlock, writes "USER@HOST:PID", how
+ * many others there are, and since when a job runs.  Without a holder, writes how
+ * the job has failed, how the last run ended, the type of a key that is not a lock, or "-". */
 static void
-write_holder_column(const struct lock_status *s, char *out, size_t cap)
+write_holder_column(const struct lock_status *s, char out[JOB_TEXT_MAX])
 {
+	const size_t cap = JOB_TEXT_MAX;
 	struct lock_status_holder h;
 	struct token_fields f;
-	char more[32] = "";
+	char more[32] = "", since[ZONE_TIME_MAX];
 
+	if (s->mode == LOCK_STATUS_FREE && job_has_failed_last(&s->job)) {
+		job_text_summarize_failure(&s->job.failure, out);
+		return;
+	}
 	if (s->mode == LOCK_STATUS_FREE && s->run_count > 0) {
-		summarize_run(&s->runs[0], out, cap);
+		job_text_summarize_run(&s->runs[0], out);
 		return;
 	}
 	if (s->holder_count == 0) {
@@ -411,26 +330,33 @@ write_holder_column(const struct lock_status *s, char *out, size_t cap)
 		holder_text_describe_with_time(h.token, strlen(h.token), out,
 		    cap);
 	else
-		snprintf(out, cap, "%s%s@%s:%" PRId64 "%s",
+		snprintf(out, cap, "%s%s@%s:%" PRId64 "%s%s%s",
 		    f.min_hold ? "--min-hold, " : "", f.user, f.host, f.pid,
-		    more);
+		    more, s->job.running_since_ms > 0 ? ", since " : "",
+		    s->job.running_since_ms > 0 ?
+			zone_format_minute(NULL, s->job.running_since_ms,
+			    since) :
+			"");
 }
 
-#define JOB_COLUMNS "%-7s  %-16s  %-16s  "
+#define JOB_COLUMNS "%-7s  %-21s  %-21s  "
 
 static void
 write_job_columns(const struct lock_status *s, char *out, size_t cap)
 {
-	enum job_state state = lock_status_job_state(s);
-	char last[32], next[32];
+	const struct job *job = &s->job;
+	char last[ZONE_TIME_MAX], next[ZONE_TIME_MAX];
 
-	snprintf(out, cap, JOB_COLUMNS,
-	    state == JOB_NONE ? "-" : job_state_word(state),
-	    state != JOB_NONE && !s->job.succeeded ?
-		"never" :
-		format_minute(state == JOB_NONE ? -1 : s->job.success.ended_ms,
-		    last),
-	    format_minute(status_text_next_ms(s), next));
+	if (job->every_ms == 0)
+		snprintf(out, cap, JOB_COLUMNS, "-", "-", "-");
+	else
+		snprintf(out, cap, JOB_COLUMNS,
+		    job_text_state_word(job, s->now_ms),
+		    job->succeeded ?
+			zone_format_minute(NULL, job->success.ended_ms, last) :
+			"never",
+		    zone_format_minute(NULL, job_text_next_ms(job, s->now_ms),
+			next));
 }
 
 void
@@ -441,25 +367,26 @@ status_text_put_list_header(struct buf *out, size_t width, bool shows_jobs,
 	if (shows_jobs)
 		buf_printf(out, JOB_COLUMNS, "JOB", "LAST SUCCESS", "NEXT");
 	buf_printf(out, "%-10s  %9s  %4s  %s\n", "MODE", "LEFT", "WAIT",
-	    shows_last_runs ? "HOLDER OR LAST RUN" : "HOLDER");
+	    shows_last_runs || shows_jobs ? "HOLDER OR LAST RUN" : "HOLDER");
 }
 
 void
 status_text_put_list_line(struct buf *out, const char *key, size_t width,
     size_t columns, bool shows_jobs, const struct lock_status *s)
 {
-	char shown[4 * 1024 + 1], mode[32], left[32], who[DESCRIPTION_MAX];
-	char line[8 * 1024], job[100] = "";
+	char shown[4 * 1024 + 1], mode[32], left[32], who[JOB_TEXT_MAX];
+	char line[8 * 1024], job[40 + 2 * ZONE_TIME_MAX] = "";
 
 	text_escape(shown, sizeof(shown), key, strlen(key));
-	write_holder_column(s, who, sizeof(who));
+	write_holder_column(s, who);
 	if (shows_jobs)
 		write_job_columns(s, job, sizeof(job));
 	snprintf(line, sizeof(line), "%-*s  %s%-10s  %9s  %4" PRId64 "  %s",
 	    key_field_width(shown, width), shown, job,
 	    describe_mode(s, mode, sizeof(mode)),
-	    s->mode == LOCK_STATUS_FREE ? "-" :
-					  format_duration(s->left_ms, left),
+	    s->mode == LOCK_STATUS_FREE ?
+		"-" :
+		text_format_duration(s->left_ms, left),
 	    s->waiting, who);
 	put_line(out, line, columns);
 }
@@ -471,65 +398,62 @@ status_text_put_history_header(struct buf *out)
 	    "RAN", "EXIT", "OUTCOME", "BY");
 }
 
+/* The column BY. */
+static void
+write_who_has_run(const struct job_run *run, char out[JOB_TEXT_MAX])
+{
+	char length[32], gap[80] = "";
+	struct token_fields f;
+
+	if (strcmp(run->outcome, "unstarted") == 0) {
+		job_text_describe_gap(run, out);
+		return;
+	}
+	if (run->gap_ms >= 0)
+		snprintf(gap, sizeof(gap), "retaken after a gap of %s, ",
+		    text_format_duration(run->gap_ms, length));
+	token_parse(run->token, strlen(run->token), false, &f);
+	snprintf(out, JOB_TEXT_MAX, "%s%s@%s:%" PRId64 "%s%s%s%s", gap, f.user,
+	    f.host, f.pid, f.note[0] == '\0' ? "" : ", ", f.note,
+	    run->stopped_by[0] != '\0' ? ", stopped by " : "", run->stopped_by);
+}
+
 void
 status_text_put_history_line(struct buf *out, size_t columns,
     const struct job_run *run)
 {
-	char when[32], waited[32], ran[32], status[24] = "-", who[WHO_MAX];
-	char line[WHO_MAX + JOB_STOPPER_MAX + 220], length[32], gap[80] = "";
-	struct token_fields f;
+	char when[32], waited[32], ran[32], status[24] = "-", who[JOB_TEXT_MAX];
+	char line[JOB_TEXT_MAX + 200];
 
-	if (run->gap_ms >= 0)
-		snprintf(gap, sizeof(gap), "retaken after a gap of %s, ",
-		    format_duration(run->gap_ms, length));
-	token_parse(run->token, strlen(run->token), false, &f);
-	snprintf(who, sizeof(who), "%s@%s:%" PRId64 "%s%s", f.user, f.host,
-	    f.pid, f.note[0] == '\0' ? "" : ", ", f.note);
+	write_who_has_run(run, who);
 	if (run->status >= 0)
 		snprintf(status, sizeof(status), "%" PRId64, run->status);
-	snprintf(line, sizeof(line), "%-19s  %9s  %9s  %4s  %-11s  %s%s%s%s",
+	snprintf(line, sizeof(line), "%-19s  %9s  %9s  %4s  %-11s  %s",
 	    text_format_local_time(run->acquired_ms, when, sizeof(when)),
 	    format_duration_if_known(run->wait_ms, waited),
-	    format_duration_if_known(run->run_ms, ran), status, run->outcome,
-	    gap, who, run->stopped_by[0] != '\0' ? ", stopped by " : "",
-	    run->stopped_by);
+	    format_duration_if_known(run->run_ms, ran), status,
+	    job_text_outcome_word(run->outcome, run->status), who);
 	put_line(out, line, columns);
 }
 
 void
 status_text_put_overdue_header(struct buf *out, size_t width)
 {
-	buf_printf(out, "%-*s  %14s  %9s  %s\n", key_field_width("KEY", width),
-	    "KEY", "NO SUCCESS FOR", "ALLOWED", "LAST SUCCESS");
+	buf_printf(out, "%-*s  %14s  %s\n", key_field_width("KEY", width),
+	    "KEY", "NO SUCCESS FOR", "WHY");
 }
 
 void
 status_text_put_overdue_line(struct buf *out, const char *key, size_t width,
     size_t columns, const struct lock_status *s)
 {
-	const struct once_marker *last = &s->job.success;
-	bool by_schedule =
-	    s->job.schedule[0] != '\0' && !s->job.overdue_after_given;
-	char shown[4 * 1024 + 1], late[32], allowed[32], when[32];
-	char who[WHO_MAX], line[6 * 1024], due[32], why[80] = "";
+	char shown[4 * 1024 + 1], late[32], why[JOB_TEXT_MAX], line[8 * 1024];
 
 	text_escape(shown, sizeof(shown), key, strlen(key));
-	write_user_and_host(last->token, who, sizeof(who));
-	if (s->job.closed)
-		snprintf(why, sizeof(why), "; given up after attempt %" PRId64,
-		    s->job.attempts);
-	else if (by_schedule)
-		snprintf(why, sizeof(why), "; missed %s",
-		    format_minute(s->job.due_ms, due));
-	snprintf(line, sizeof(line), "%-*s  %14s  %9s  %s%s%s%s",
+	snprintf(line, sizeof(line), "%-*s  %14s  %s",
 	    key_field_width(shown, width), shown,
-	    format_duration(get_time_since_success(s), late),
-	    format_duration_if_known(by_schedule ? -1 : s->job.overdue_after_ms,
-		allowed),
-	    s->job.succeeded ?
-		text_format_local_time(last->ended_ms, when, sizeof(when)) :
-		"never",
-	    s->job.succeeded ? ", " : "", s->job.succeeded ? who : "", why);
+	    text_format_duration(get_time_since_success(s), late),
+	    job_text_explain_overdue(&s->job, why));
 	put_line(out, line, columns);
 }
 
@@ -560,6 +484,7 @@ put_run_json_fields(struct buf *out, const struct job_run *run)
 	json_put_number_or_null(out, "exit_status", run->status);
 	json_put_text_or_null(out, "outcome", run->outcome);
 	json_put_number_or_null(out, "gap_ms", run->gap_ms);
+	json_put_number_or_null(out, "until_ms", run->until_ms);
 	json_put_text_or_null(out, "stopped_by", run->stopped_by);
 	put_token_fields_json(out, run->token);
 }
@@ -578,6 +503,21 @@ put_last_run_json(struct buf *out, const struct lock_status *s)
 	json_close_object(out);
 }
 
+static void
+put_failure_json(struct buf *out, const struct job_failure *f)
+{
+	if (f->at_ms == 0) {
+		json_put_text_or_null(out, "failure", "");
+		return;
+	}
+	json_open_object(out, "failure");
+	json_put_number_or_null(out, "at_ms", f->at_ms);
+	json_put_number_or_null(out, "exit_status", f->status);
+	json_put_text_or_null(out, "outcome", f->outcome);
+	put_token_fields_json(out, f->token);
+	json_close_object(out);
+}
+
 /* Appends the job's --every and --overdue-after, and its last success, to a
  * JSON object. */
 static void
@@ -585,6 +525,7 @@ put_schedule_and_success_json(struct buf *out, const struct lock_status *s)
 {
 	const struct job *job = &s->job;
 	bool known = job->every_ms > 0;
+	char rival[TEXT_DURATION_MAX];
 
 	json_put_number_or_null(out, "every_ms", known ? job->every_ms : -1);
 	json_put_number_or_null(out, "overdue_after_ms",
@@ -592,12 +533,18 @@ put_schedule_and_success_json(struct buf *out, const struct lock_status *s)
 	json_put_number_or_null(out, "no_success_ms",
 	    get_time_since_success(s));
 	json_put_text_or_null(out, "job_state",
-	    job_state_word(lock_status_job_state(s)));
+	    job_state_word(job_get_state(&s->job, s->now_ms)));
 	json_put_text_or_null(out, "schedule", job->schedule);
 	json_put_number_or_null(out, "due_ms",
 	    job->schedule[0] != '\0' ? job->due_ms : -1);
-	json_put_number_or_null(out, "next_ms", status_text_next_ms(s));
+	json_put_number_or_null(out, "next_ms",
+	    job_text_next_ms(&s->job, s->now_ms));
 	json_put_number_or_null(out, "attempts", known ? job->attempts : -1);
+	json_put_text_or_null(out, "zone", job->zone);
+	json_put_number_or_null(out, "running_since_ms", job->running_since_ms);
+	json_put_text_or_null(out, "other_schedule",
+	    job_text_name_rival(job, rival));
+	put_failure_json(out, &job->failure);
 	if (!known || !job->succeeded) {
 		json_put_text_or_null(out, "success", "");
 		return;

@@ -11,10 +11,6 @@
 #include "util/buf.h"
 #include "protocol/lock_status.h"
 
-/* The next scheduled time of the job, or -1 if it is not known.  With --every DUR, this is one
- * period after the last success. */
-int64_t status_text_next_ms(const struct lock_status *s);
-
 /* Appends the lines that --status prints for the lock `key` to out. */
 void status_text_put_lock(struct buf *out, const char *key,
     const struct lock_status *s);

@@ -60,6 +60,14 @@ is_crlf_script(const char *line)
 }
 
 bool
+program_exists(const char *name)
+{
+	char line[LINE_SIZE];
+
+	return read_first_line(name, line);
+}
+
+bool
 program_has_crlf(const char *name)
 {
 	char line[LINE_SIZE];

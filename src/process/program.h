@@ -14,6 +14,8 @@
  * program, or NULL if there is no memory.  The caller frees it. */
 char *program_find(const char *name);
 
+bool program_exists(const char *name);
+
 /* Whether the program is a script whose "#!" line ends as on Windows. */
 bool program_has_crlf(const char *name);
 

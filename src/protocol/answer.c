@@ -255,6 +255,20 @@ read_refusal(const struct lock *lock, enum refusal code, const char *detail,
 		    "choose another -k or --prefix", detail);
 }
 
+/* Read {DONE, marker, attempts, warns, time, zone}, of which only the first two are always there. */
+static void
+read_skip(const struct reply *reply, struct skip *skip)
+{
+	reply_copy_text(reply_at(reply, 1), skip->marker, sizeof(skip->marker));
+	skip->attempts = reply_int(reply_at(reply, 2), -1);
+	skip->kind = skip->attempts < 0 ? SKIP_DONE :
+	    skip->attempts == 0		? SKIP_STOPPED :
+					  SKIP_NO_ATTEMPT;
+	skip->warns = reply_int(reply_at(reply, 3), 0) == 1;
+	skip->scheduled_ms = reply_int(reply_at(reply, 4), -1);
+	reply_copy_text(reply_at(reply, 5), skip->zone, sizeof(skip->zone));
+}
+
 /* Explain a reason of retake.lua for leaving a free lock alone. */
 static const char *
 retake_refusal(const char *reason)
@@ -312,9 +326,7 @@ read_script_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 		answer->released = reply_int(detail, -1) == VERDICT_OK;
 		break;
 	case VERDICT_DONE:
-		reply_copy_text(detail, answer->marker, sizeof(answer->marker));
-		answer->attempts = reply_int(reply_at(reply, 2), -1);
-		answer->closed = answer->attempts >= 0;
+		read_skip(reply, &answer->skip);
 		break;
 	case VERDICT_SUPERSEDED:
 		reply_copy_text(detail, answer->holder, sizeof(answer->holder));

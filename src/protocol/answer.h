@@ -19,6 +19,22 @@
 #include "protocol/script.h"
 #include "protocol/server_error.h"
 
+/* Why --once or --every does not let a run start. */
+struct skip {
+	enum skip_kind {
+		SKIP_DONE,	/* the job has succeeded */
+		SKIP_STOPPED,	/* it has not, but it was stopped in this period */
+		SKIP_NO_ATTEMPT	/* it has used its attempts */
+	}		 kind;
+	char		 marker[TOKEN_MAX];	/* of the success, for once_marker_parse */
+	int64_t		 attempts;
+	/* This run is the one that has to say so, even where no person reads.  With SKIP_DONE, that
+	 * is because it has not started on time for scheduled_ms, which is in this zone. */
+	bool		 warns;
+	int64_t		 scheduled_ms;
+	char		 zone[ZONE_LABEL_MAX];
+};
+
 /* Most fields are only set for one verdict or one operation (enum lock_op).  Their comments
  * begin with that verdict (without VERDICT_) or operation. */
 struct answer {
@@ -50,12 +66,7 @@ struct answer {
 					   it, since its holder may still run after an outage */
 	bool		 unconfirmed;	/* no Sentinel could tell whether the server is
 					   still the primary */
-	char		 marker[TOKEN_MAX]; /* DONE: who ran the command, and when, as
-					   text for once_marker_parse */
-	/* DONE: the period has no success, but is closed, after so many attempts, or
-	 * with 0 by --stop. */
-	bool		 closed;
-	int64_t		 attempts;
+	struct skip	 skip;		/* DONE: why */
 	char		 stopped_by[JOB_STOPPER_MAX]; /* OK, after LOCK_RENEW: the user that
 					   asks this holder to stop, or "" */
 	bool		 released;	/* ASK_AGAIN, after LOCK_RELEASE: the lock is

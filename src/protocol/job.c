@@ -10,32 +10,8 @@
 #include "util/text.h"
 
 #define DAY_MS (86400 * INT64_C(1000))
+#define UNTIL "until:"
 #define STOPPED_BY " stopped by "
-
-/* The numbers in the record of scripts/period.lua. */
-enum {
-	EVERY,
-	OVERDUE_AFTER,
-	ASKED,
-	DONE_ID,
-	DONE_START,
-	DONE_NEXT,
-	DONE_ASKED,
-	ID,
-	DUE,
-	DUE_AFTER,
-	TIMED,
-	TRY_ID,
-	TRY_START,
-	TRY_NEXT,
-	TRIES,
-	LIMIT,
-	STOPPED,
-	MISSED_AT,
-	MISSED_NEXT,
-	SHRINK_TO,
-	PERIOD_NUMBERS
-};
 
 /* A job that has died stays overdue for at least a year. */
 int64_t
@@ -56,49 +32,73 @@ once_marker_parse(struct once_marker *marker, const char *text)
 	return 0;
 }
 
-/* Parses the text that the server stores for --every: the values of --every and --overdue-after,
- * the time at which the last successful run asked for the lock (0 if none has succeeded), and the
- * marker of that run.  Returns 0 or -1. */
-int
-job_parse(struct job *job, const char *text)
+/* A time that no calendar has counts as missing. */
+static int64_t
+read_number(const struct reply *fields, const char *name, int64_t missing)
 {
-	memset(job, 0, sizeof(*job));
-	if (parse_number_and_blank(&text, &job->every_ms) == -1 ||
-	    parse_number_and_blank(&text, &job->overdue_after_ms) == -1 ||
-	    parse_number_and_blank(&text, &job->asked_ms) == -1 ||
-	    once_marker_parse(&job->success, text) == -1)
-		return -1;
-	job->succeeded = job->asked_ms > 0;
-	return 0;
+	int64_t value = reply_int(reply_value_by_name(fields, name), -1);
+
+	return value < 0 || value > TEXT_TIME_MAX_MS ? missing : value;
 }
 
-int
-job_parse_period(struct job *job, const char *text)
+static void
+read_text(const struct reply *fields, const char *name, char *out, size_t cap)
 {
-	int64_t n[PERIOD_NUMBERS];
-	size_t i, len;
+	reply_copy_text(reply_value_by_name(fields, name), out, cap);
+}
 
-	for (i = 0; i < PERIOD_NUMBERS; i++)
-		if (parse_number_and_blank(&text, &n[i]) == -1)
-			return -1;
-	if (text[len = strcspn(text, " ")] == '\0')
-		return -1;
-	/* An earlier release may have recorded a success since, or its own
-	 * --every. */
-	if (n[ASKED] != job->asked_ms)
-		return 0;
-	snprintf(job->token, sizeof(job->token), "%.*s", (int)len, text);
-	job->attempts = n[TRIES];
-	job->attempts_until_ms = n[TRY_NEXT];
-	job->closed = n[STOPPED] != 0 || (n[LIMIT] > 0 && n[TRIES] >= n[LIMIT]);
-	if (n[ID] == 0 || n[EVERY] != job->every_ms ||
-	    n[OVERDUE_AFTER] != job->overdue_after_ms)
-		return 0;
-	snprintf(job->schedule, sizeof(job->schedule), "%s", text + len + 1);
-	job->due_ms = n[DUE];
-	job->due_after_ms = n[DUE_AFTER];
-	job->overdue_after_given = n[TIMED] != 0;
-	return 0;
+static void
+read_failure(struct job_failure *f, const struct reply *fields)
+{
+	f->at_ms = read_number(fields, "failed_at", 0);
+	read_text(fields, "failed_outcome", f->outcome, sizeof(f->outcome));
+	read_text(fields, "failed_token", f->token, sizeof(f->token));
+	f->status = strcmp(f->outcome, "vanished") == 0 ?
+	    -1 :
+	    read_number(fields, "failed_status", 0);
+}
+
+static void
+read_attempts(struct job *job, const struct reply *fields)
+{
+	int64_t limit = read_number(fields, "limit", 0);
+
+	job->attempts = read_number(fields, "tries", 0);
+	job->attempts_until_ms = read_number(fields, "try_next", 0);
+	read_text(fields, "stopped_by", job->stopped_by,
+	    sizeof(job->stopped_by));
+	if (read_number(fields, "stopped", 0) != 0)
+		job->period = PERIOD_STOPPED;
+	else if (limit > 0 && job->attempts >= limit)
+		job->period = PERIOD_USED_UP;
+}
+
+void
+job_read(struct job *job, const struct reply *fields)
+{
+	char marker[TOKEN_MAX + 50];
+
+	*job = (struct job) { .running_since_ms = -1 };
+	read_text(fields, "marker", marker, sizeof(marker));
+	if (once_marker_parse(&job->success, marker) == -1)
+		return;
+	job->every_ms = read_number(fields, "every", 0);
+	job->overdue_after_ms = read_number(fields, "overdue_after", 0);
+	job->overdue_after_given = read_number(fields, "timed", 0) != 0;
+	job->asked_ms = read_number(fields, "asked", 0);
+	job->succeeded = job->asked_ms > 0;
+	job->running_since_ms = read_number(fields, "running", -1);
+	read_failure(&job->failure, fields);
+	read_attempts(job, fields);
+	read_text(fields, "text", job->schedule, sizeof(job->schedule));
+	read_text(fields, "zone", job->zone, sizeof(job->zone));
+	job->due_ms = read_number(fields, "due", 0);
+	job->due_after_ms = read_number(fields, "due_after", 0);
+	job->expected_ms = read_number(fields, "expected", 0);
+	job->grace_ms = schedule_grace_ms(read_number(fields, "grace", 0),
+	    job->due_after_ms - job->due_ms);
+	read_text(fields, "rival_text", job->rival, sizeof(job->rival));
+	job->rival_every_ms = read_number(fields, "rival_every", 0);
 }
 
 void
@@ -129,7 +129,8 @@ job_run_parse(struct job_run *run, const char *text)
 	const char *stop = strstr(text, STOPPED_BY);
 	size_t len;
 
-	run->wait_ms = run->run_ms = run->status = run->gap_ms = -1;
+	run->wait_ms = run->run_ms = run->status = run->gap_ms = run->until_ms =
+	    -1;
 	run->outcome[0] = '\0';
 	/* If the end of the run was not recorded, the text is only its token. */
 	if (!token_is_valid(text, strlen(text))) {
@@ -146,6 +147,15 @@ job_run_parse(struct job_run *run, const char *text)
 		split_gap_from_outcome(run);
 		text += len + 1;
 	}
+	if (strcmp(run->outcome, "unstarted") == 0 &&
+	    strncmp(text, UNTIL, strlen(UNTIL)) == 0) {
+		text += strlen(UNTIL);
+		run->until_ms =
+		    parse_digits(text, strlen(text), 0, TEXT_TIME_MAX_MS);
+		run->wait_ms = run->run_ms = run->status = -1;
+		run->token[0] = run->stopped_by[0] = '\0';
+		return 0;
+	}
 	len =
 	    stop != NULL && stop >= text ? (size_t)(stop - text) : strlen(text);
 	snprintf(run->token, sizeof(run->token), "%.*s", (int)len, text);
@@ -155,41 +165,74 @@ job_run_parse(struct job_run *run, const char *text)
 	return 0;
 }
 
-static bool
-is_late(const struct job *job, bool running, int64_t now_ms)
+bool
+job_find_open_gap(const struct job *job, int64_t now_ms, struct job_run *run)
 {
-	if (job->schedule[0] == '\0' || job->overdue_after_given)
-		return now_ms - job->success.ended_ms > job->overdue_after_ms;
-	return now_ms > job->due_after_ms ||
-	    (!running &&
-		now_ms - job->due_ms >
-		    MIN(JOB_GRACE_MS, (job->due_after_ms - job->due_ms) / 2));
+	*run = (struct job_run) { .acquired_ms = job->expected_ms,
+		.wait_ms = -1,
+		.run_ms = -1,
+		.status = -1,
+		.gap_ms = -1,
+		.until_ms = -1,
+		.outcome = "unstarted" };
+	return job->schedule[0] != '\0' && job->expected_ms > 0 &&
+	    now_ms - job->expected_ms > job->grace_ms;
 }
 
 bool
-job_is_overdue(const struct job *job, bool running, int64_t now_ms)
+job_has_failed_last(const struct job *job)
 {
-	return job->every_ms > 0 &&
-	    ((job->closed && !running) || is_late(job, running, now_ms));
+	return job->failure.at_ms > 0 &&
+	    (!job->succeeded || job->failure.at_ms > job->success.ended_ms);
+}
+
+static bool
+is_running(const struct job *job)
+{
+	return job->running_since_ms >= 0;
+}
+
+static bool
+is_closed(const struct job *job)
+{
+	return job->period != PERIOD_OPEN && !is_running(job);
+}
+
+static bool
+is_late(const struct job *job, int64_t now_ms)
+{
+	if (job->schedule[0] == '\0' || job->overdue_after_given)
+		return now_ms - job->success.ended_ms > job->overdue_after_ms;
+	if (now_ms - job->due_ms <= job->grace_ms)
+		return false;
+	return !is_running(job) || now_ms > job->due_after_ms;
+}
+
+bool
+job_is_overdue(const struct job *job, int64_t now_ms)
+{
+	return job->every_ms > 0 && (is_closed(job) || is_late(job, now_ms));
 }
 
 enum job_state
-job_get_state(const struct job *job, bool running, int64_t now_ms)
+job_get_state(const struct job *job, int64_t now_ms)
 {
 	/* With --every DUR, attempts count for only half of the period. */
 	int64_t slack_ms =
-	    job->schedule[0] == '\0' ? job->every_ms : JOB_GRACE_MS;
+	    job->schedule[0] == '\0' ? job->every_ms : job->grace_ms;
 
 	if (job->every_ms == 0)
 		return JOB_NONE;
-	if (job->closed && !running &&
-	    now_ms - job->attempts_until_ms <= slack_ms)
+	if (is_closed(job) && now_ms - job->attempts_until_ms <= slack_ms)
 		return JOB_FAILED;
-	if (job_is_overdue(job, running, now_ms))
+	if (job_is_overdue(job, now_ms))
 		return JOB_OVERDUE;
-	if (running)
+	if (is_running(job))
 		return JOB_RUNNING;
-	return job->attempts > 0 || !job->succeeded ? JOB_FAILED : JOB_OK;
+	return job->attempts > 0 || !job->succeeded ||
+		job_has_failed_last(job) ?
+	    JOB_FAILED :
+	    JOB_OK;
 }
 
 const char *

@@ -2,7 +2,7 @@
 /*
  * job: what the server remembers about a job, that is, a command that runs with --once, --every
  * or --history.  This is its last success, for --once and --every, and its last runs, for
- * --history.  scripts/every.lua, period.lua and history.lua describe the formats.
+ * --history.  scripts/job_record.lua and history.lua describe the formats.
  */
 #ifndef RLOCK_JOB_H
 #define RLOCK_JOB_H
@@ -12,6 +12,8 @@
 
 #include "util/holder_token.h"
 #include "util/schedule.h"
+#include "util/zone.h"
+#include "protocol/reply.h"
 
 /* A successful run with --once leaves the text "ENDED_MS RUN_MS TOKEN" on the server, so that other
  * hosts do not run the command again.  The text for --every ends with the same three values. */
@@ -21,33 +23,6 @@ struct once_marker {
 	int64_t	 run_ms;	/* how long the command took */
 	char	 token[TOKEN_MAX];	/* says who ran the command.  A long token is cut */
 };
-
-struct job {
-	int64_t	 every_ms;		/* --every of the last run that used it, or 0
-					   if the server remembers none */
-	int64_t	 overdue_after_ms;	/* --overdue-after of the last run with --every */
-	bool	 succeeded;		/* a run with --every has succeeded */
-	struct once_marker success;	/* the last success.  Before the first
-					   success, its ended_ms is the time at which the
-					   first run asked for the lock */
-	int64_t	 asked_ms;		/* when the last success asked for the lock */
-
-	/* The rest is from job_parse_period, and otherwise empty. */
-	char	 schedule[SCHEDULE_TEXT_MAX];	/* "" for --every DUR */
-	int64_t	 due_ms, due_after_ms;	/* with a schedule: its first time without a
-					   success, and the time after that */
-	bool	 overdue_after_given;
-	/* The attempts of the last period that had any, if none has succeeded. */
-	int64_t	 attempts;
-	int64_t	 attempts_until_ms;	/* the end of that period */
-	bool	 closed;		/* it was stopped, or --attempts is used up */
-	char	 token[TOKEN_MAX];	/* of the last attempt */
-};
-
-enum job_state { JOB_NONE, JOB_RUNNING, JOB_OK, JOB_FAILED, JOB_OVERDUE };
-
-/* A job has this long to start after its scheduled time, or half its period if that is less. */
-#define JOB_GRACE_MS (3 * 60 * 1000)
 
 /* Room for "USER@HOST:PID", which says who has used --stop. */
 #define JOB_STOPPER_MAX 128
@@ -66,22 +41,75 @@ struct job_run {
 					   command could not be started */
 	int64_t	 gap_ms;		/* with --on-lost retake: for how long the lock was not
 					   renewed before it was taken again */
+	int64_t	 until_ms;		/* for the outcome "unstarted", whose acquired_ms is the first
+					   scheduled time that no host has started: the next one
+					   that a host did start */
 	char	 outcome[JOB_OUTCOME_MAX]; /* how the run ended, such as "ran" or "lost".
 					   job_run_parse sets "" if no end was recorded */
 	char	 token[TOKEN_MAX];	/* says who ran the command.  A long token is cut */
 	char	 stopped_by[JOB_STOPPER_MAX];	/* who has used --stop, or "" */
 };
 
+/* The last attempt with --every that had no success. */
+struct job_failure {
+	int64_t	 at_ms;			/* when it ended, or began if it has vanished; 0 if
+					   there is no such attempt */
+	int64_t	 status;		/* -1 if it has vanished */
+	char	 outcome[JOB_OUTCOME_MAX];
+	char	 token[TOKEN_MAX];
+};
+
+/* A job with --every, and the schedule that is watched: the one that asked last. */
+struct job {
+	int64_t	 every_ms;		/* 0 if the server remembers no run with --every */
+	int64_t	 overdue_after_ms;
+	bool	 overdue_after_given;
+	bool	 succeeded;		/* under any schedule */
+	struct once_marker success;	/* the last success.  Before the first
+					   success, its ended_ms is the time at which the
+					   first run asked for the lock */
+	int64_t	 asked_ms;		/* when the last success asked for the lock */
+	struct job_failure failure;
+	int64_t	 running_since_ms;	/* when the attempt got the lock; -1 if none holds it */
+
+	char	 schedule[SCHEDULE_TEXT_MAX];	/* "" for --every DUR */
+	char	 zone[ZONE_LABEL_MAX];	/* "" if it is not known */
+	int64_t	 due_ms, due_after_ms;	/* its first time without a success, and the time
+					   after that */
+	int64_t	 expected_ms;		/* its first time that no host has started, or 0 */
+	int64_t	 grace_ms;
+
+	/* The attempts of the last period that had any, if none has succeeded. */
+	int64_t	 attempts;
+	int64_t	 attempts_until_ms;	/* the end of that period */
+	enum job_period { PERIOD_OPEN, PERIOD_STOPPED, PERIOD_USED_UP } period;
+	char	 stopped_by[JOB_STOPPER_MAX];	/* "" if that is not known */
+
+	/* The expression or the duration that takes turns with the watched one, or "" and 0. */
+	char	 rival[SCHEDULE_TEXT_MAX];
+	int64_t	 rival_every_ms;
+};
+
+enum job_state { JOB_NONE, JOB_RUNNING, JOB_OK, JOB_FAILED, JOB_OVERDUE };
+
 /* Returns for how long the server remembers a job after its last run.  overdue_after_ms is 0
  * without --every. */
 int64_t job_remember_ms(int64_t overdue_after_ms);
 
+/* Read the names and values that scripts/status.lua returns. */
+void job_read(struct job *job, const struct reply *fields);
+
 /* Parse a string that the server has stored.  These functions return 0, or -1 if the text does
  * not have the right format.  job_run_parse does not set acquired_ms, which is not in the text. */
 int once_marker_parse(struct once_marker *marker, const char *text);
-int job_parse(struct job *job, const char *text);
-int job_parse_period(struct job *job, const char *text); /* after job_parse */
 int job_run_parse(struct job_run *run, const char *text);
+
+/* If a scheduled time has passed, and no host has started the job since, fill in the row of the
+ * history that says so, and return true. */
+bool job_find_open_gap(const struct job *job, int64_t now_ms, struct job_run *run);
+
+/* Has an attempt failed since the last success? */
+bool job_has_failed_last(const struct job *job);
 
 /* Write an outcome as the history stores it: "ran", or "ran+4200" with a gap, if that fits. */
 void job_format_outcome(char out[JOB_OUTCOME_MAX], const char *outcome, int64_t gap_ms);
@@ -94,13 +122,13 @@ void job_run_set_unfinished(struct job_run *run, bool holds_lock,
 
 /*
  * Does --overdue report the job?  It does if a period was closed without a success, or if a
- * scheduled time was missed.  With --every DUR or --overdue-after, the time since the last success
+ * scheduled time is missed: its grace time has passed.  With --every DUR or --overdue-after, the time since the last success
  * counts instead, or that since the first run.  now_ms is the time of the server's clock.
  */
-bool job_is_overdue(const struct job *job, bool running, int64_t now_ms);
+bool job_is_overdue(const struct job *job, int64_t now_ms);
 
 /* JOB_NONE without --every.  A closed period is JOB_FAILED until the next one is missed, too. */
-enum job_state job_get_state(const struct job *job, bool running, int64_t now_ms);
+enum job_state job_get_state(const struct job *job, int64_t now_ms);
 const char *job_state_word(enum job_state state);
 
 #endif

@@ -61,6 +61,7 @@ keys_init(struct keys *keys, const char *prefix, const char *key)
 	    (keys->job = make_key("job", lock)) != NULL &&
 	    (keys->runs = make_key("runs", lock)) != NULL &&
 	    (keys->period = make_key("period", lock)) != NULL &&
+	    (keys->schedules = make_key("schedules", lock)) != NULL &&
 	    (keys->stop = make_key("stop", lock)) != NULL &&
 	    (keys->outage = make_key("outage", lock)) != NULL)
 		return 0;
@@ -137,6 +138,7 @@ keys_share_cluster_slot(const struct keys *keys)
 	    keys_cluster_slot(keys->job) == slot &&
 	    keys_cluster_slot(keys->runs) == slot &&
 	    keys_cluster_slot(keys->period) == slot &&
+	    keys_cluster_slot(keys->schedules) == slot &&
 	    keys_cluster_slot(keys->outage) == slot;
 }
 
@@ -153,6 +155,7 @@ keys_destroy(struct keys *keys)
 	free(keys->runs);
 	free(keys->outage);
 	free(keys->period);
+	free(keys->schedules);
 	free(keys->stop);
 	memset(keys, 0, sizeof(*keys));
 }

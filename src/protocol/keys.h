@@ -24,10 +24,11 @@ struct keys {
 	/* string: the ticket (place in the queue) and the token of the last run with --supersede.
 	 * Waiters with an older ticket give up. */
 	char	*newest;
-	char	*job;		/* string: the last success, for --every */
+	char	*job;		/* string: the last success of --every, for releases */
 	char	*runs;		/* sorted set: the last runs, for --history */
 	char	*outage;	/* string: whether waiters are held back after an outage */
-	char	*period;	/* string: the schedule and the attempts, for --every */
+	char	*period;	/* string: its schedule and attempts, for release 1.0.0 */
+	char	*schedules;	/* string: what is known about the job, for --every */
 	/* Followed by ':' and the digits of a holder's token, this is a string: the user that
 	 * has asked that holder to stop. */
 	char	*stop;

@@ -46,7 +46,7 @@ lock_init_without_token(struct lock *lock, const struct config *cfg,
 		lock->spec.kind = (struct lock_kind) { MODE_SLOTS, cfg->slots };
 	else if (cfg->slots < 0)
 		lock->spec.kind.mode = MODE_SHARED;
-	lock->spec.once = cfg->once_ms > 0;
+	lock->spec.once = cfg->once_ms > 0 && !cfg->force;
 	lock->spec.fence = cfg->fence != 0;
 	lock->spec.supersedes = cfg->supersede != 0;
 	lock->spec.job.every_ms = cfg->every_ms;
@@ -55,7 +55,10 @@ lock_init_without_token(struct lock *lock, const struct config *cfg,
 	lock->spec.job.attempts = cfg->attempts;
 	lock->spec.job.overdue_after_given = cfg->overdue_after_given;
 	lock->spec.job.schedule = cfg->schedule.id != 0 ? &cfg->schedule : NULL;
-	lock->spec.job.period = cfg->period;
+	lock->spec.job.start = cfg->every_ms > 0 ? &cfg->start : NULL;
+	lock->spec.job.grace_ms = cfg->grace_ms;
+	lock->spec.job.force = cfg->force != 0;
+	lock->spec.job.is_quiet = cfg->log.level == LOG_LEVEL_QUIET;
 	lock->spec.retakes = cfg->on_lost == ON_LOST_RETAKE;
 	lock->spec.borrowed = cfg->verb == VERB_RUN && cfg->token != NULL;
 	lock_clear_held_slot_and_fence(lock);

@@ -22,8 +22,11 @@ struct job_options {
 	int		 history;	/* how many runs to remember (--history) */
 	int		 attempts;	/* --attempts, or 0 */
 	bool		 overdue_after_given;
+	bool		 force;
+	bool		 is_quiet;	/* the run prints no warning */
+	int64_t		 grace_ms;	/* --grace, or 0 */
 	const struct schedule *schedule;	/* NULL for --every DUR */
-	struct period	 period;	/* with a schedule: that of this run */
+	const struct start_time *start;	/* NULL without --every */
 };
 
 /* Which lock the run wants, and how.  This does not change after the first question. */
@@ -31,7 +34,7 @@ struct lock_spec {
 	struct keys	 keys;
 	int64_t		 ttl_ms;
 	struct lock_kind kind;
-	bool		 once;
+	bool		 once;		/* a success of --once makes the server skip the run */
 	bool		 fence;
 	bool		 supersedes;
 	bool		 retakes;	/* --on-lost retake */

@@ -8,7 +8,7 @@
 #include "util/parse.h"
 #include "protocol/server_error.h"
 
-#define VALUES_PER_STATUS 13
+#define VALUES_PER_STATUS 12
 #define VALUES_PER_HOLDER 3
 #define VALUES_PER_WAITER 4
 #define SLOTS_MAX 1000000
@@ -99,9 +99,8 @@ is_status_reply(const struct reply *r)
 		FORM_TIME_LEFT,	     /* 7: until the marker expires */
 		FORM_TEXT_OR_NUMBER, /* 8: the fencing token; a text means none */
 		FORM_NUMBER,	     /* 9: the server's time */
-		FORM_TEXT,	     /* 10: the last success, for --every */
+		FORM_LIST,	     /* 10: the job of --every */
 		FORM_LIST,	     /* 11: the runs of --history */
-		FORM_TEXT,	     /* 12: the period; may be missing */
 	};
 	/* A holder has a token, a time until its lease expires, and a slot. */
 	static const enum form holder[] = { FORM_TEXT, FORM_TIME_LEFT,
@@ -112,10 +111,8 @@ is_status_reply(const struct reply *r)
 		FORM_NUMBER };
 	/* A run has a text that describes it, and the time at which it got the lock. */
 	static const enum form run[] = { FORM_TEXT, FORM_NUMBER };
-	size_t count = reply_count(r);
-
-	return count >= VALUES_PER_STATUS - 1 && count <= VALUES_PER_STATUS &&
-	    is_list_of(r, status, count) &&
+	return reply_count(r) == VALUES_PER_STATUS &&
+	    is_list_of(r, status, VALUES_PER_STATUS) &&
 	    is_list_of(reply_at(r, 3), holder, VALUES_PER_HOLDER) &&
 	    is_list_of(reply_at(r, 5), waiter, VALUES_PER_WAITER) &&
 	    is_list_of(reply_at(r, 11), run, 2);
@@ -126,7 +123,8 @@ lock_status_init(struct lock_status *s)
 {
 	memset(s, 0, sizeof(*s));
 	strcpy(s->type, "none");
-	s->left_ms = s->once_marker_left_ms = s->fence = -1;
+	s->left_ms = s->once_marker_left_ms = s->fence =
+	    s->job.running_since_ms = -1;
 }
 
 void
@@ -288,7 +286,7 @@ int
 lock_status_from_reply(struct lock_status *s, const struct reply *r,
     struct fault *fault)
 {
-	char text[TOKEN_MAX + SCHEDULE_TEXT_MAX + 500];
+	char text[TOKEN_MAX + 500];
 
 	lock_status_init(s);
 	if (reply_error(r) != NULL) {
@@ -309,12 +307,7 @@ lock_status_from_reply(struct lock_status *s, const struct reply *r,
 	reply_copy_text(reply_at(r, 6), text, sizeof(text));
 	lock_status_set_once_marker(s, text, reply_int(reply_at(r, 7), -1));
 	s->fence = reply_int(reply_at(r, 8), -1);
-	reply_copy_text(reply_at(r, 10), text, sizeof(text));
-	if (job_parse(&s->job, text) == -1)
-		s->job.every_ms = 0;
-	reply_copy_text(reply_at(r, 12), text, sizeof(text));
-	if (s->job.every_ms > 0)
-		(void)job_parse_period(&s->job, text);
+	job_read(&s->job, reply_at(r, 10));
 	mark_if_foreign(s);
 	return 0;
 }
@@ -332,27 +325,4 @@ lock_status_is_only_min_hold(const struct lock_status *s)
 			return false;
 	}
 	return s->holder_count > 0;
-}
-
-/* Earlier releases record no attempts, so any of their runs may be the job. */
-static bool
-is_job_running(const struct lock_status *s)
-{
-	const char *token = s->holder_count > 0 ? s->holders[0].token : "";
-
-	return lock_status_has_holder(s, s->job.token) ||
-	    (s->mode == LOCK_STATUS_EXCLUSIVE &&
-		token_is_valid(token, strlen(token)) && !token_can_stop(token));
-}
-
-bool
-lock_status_is_overdue(const struct lock_status *s)
-{
-	return job_is_overdue(&s->job, is_job_running(s), s->now_ms);
-}
-
-enum job_state
-lock_status_job_state(const struct lock_status *s)
-{
-	return job_get_state(&s->job, is_job_running(s), s->now_ms);
 }

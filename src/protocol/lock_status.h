@@ -102,8 +102,4 @@ bool lock_status_is_only_min_hold(const struct lock_status *s);
 /* Is the run with this token among the holders? */
 bool lock_status_has_holder(const struct lock_status *s, const char *token);
 
-/* job_is_overdue and job_get_state for the job of this lock. */
-bool lock_status_is_overdue(const struct lock_status *s);
-enum job_state lock_status_job_state(const struct lock_status *s);
-
 #endif

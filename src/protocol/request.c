@@ -25,13 +25,14 @@ enum key {
 	KEY_RUNS,
 	KEY_OUTAGE,
 	KEY_PERIOD,
+	KEY_SCHEDULES,
 	KEY_STOP
 };
 
 /* Sets of keys. */
 #define ONLY(key) (1U << (key))
 #define UP_TO(key) (2 * ONLY(key) - 1)
-#define JOB_KEYS UP_TO(KEY_PERIOD)
+#define JOB_KEYS UP_TO(KEY_SCHEDULES)
 
 /* --- which script --------------------------------------------------------- */
 
@@ -169,6 +170,7 @@ begin_eval(struct request *request, const char *script, unsigned int set,
 		[KEY_RUNS] = k->runs,
 		[KEY_OUTAGE] = k->outage,
 		[KEY_PERIOD] = k->period,
+		[KEY_SCHEDULES] = k->schedules,
 		[KEY_STOP] = request->stop_key };
 	int i, count = KEY_STOP + 1;
 
@@ -205,6 +207,8 @@ static void
 put_job_options(struct request *request, const struct job_options *job,
     int64_t asking_ms)
 {
+	const struct start_time *start = job->start;
+
 	put_number(request, "asking", asking_ms);
 	put_number(request, "every", job->every_ms);
 	put_number(request, "overdue_after", job->overdue_after_ms);
@@ -212,13 +216,24 @@ put_job_options(struct request *request, const struct job_options *job,
 	put_number(request, "limit", job->attempts);
 	put_number(request, "history", job->history);
 	put_number(request, "keep", job_remember_ms(job->overdue_after_ms));
-	if (job->schedule == NULL)
+	put_flag(request, "force", job->force);
+	put_flag(request, "quiet", job->is_quiet);
+	if (start != NULL)
+		put_number(request, "started", start->at_ms);
+	if (start == NULL || job->schedule == NULL)
 		return;
 	put_number(request, "id", job->schedule->id);
 	put_text(request, "text", job->schedule->text);
-	put_number(request, "start", job->period.start_ms);
-	put_number(request, "next", job->period.next_ms);
-	put_number(request, "after", job->period.after_next_ms);
+	put_number(request, "shortest", job->schedule->shortest_ms);
+	put_number(request, "grace", job->grace_ms);
+	put_number(request, "start", start->scheduled_ms);
+	put_text(request, "zone", start->zone);
+	put_number(request, "next", start->next_ms);
+	put_number(request, "tolerance", start->grace_ms + SCHEDULE_EARLY_MS);
+	put_number(request, "watch_start", start->watched.start_ms);
+	put_number(request, "watch_next", start->watched.next_ms);
+	put_number(request, "watch_after", start->watched.after_next_ms);
+	put_text(request, "watch_zone", start->watched_zone);
 }
 
 /* If the name does not fit, it stays empty, and no holder finds a request. */

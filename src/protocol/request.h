@@ -11,7 +11,7 @@
 
 #include "protocol/question.h"
 
-#define REQUEST_ARGS_MAX 80
+#define REQUEST_ARGS_MAX 96
 #define STOP_KEY_MAX (4 * CONFIG_KEY_MAX)
 
 /*

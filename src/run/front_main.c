@@ -14,6 +14,7 @@
 
 #include "util/system.h"
 #include "options/mistakes.h"
+#include "options/other_schedules.h"
 #include "protocol/lease_times.h"
 #include "output/messages.h"
 #include "output/metrics.h"
@@ -171,6 +172,12 @@ front_main(const struct config *cfg, unsigned int closed,
 	struct command_start start = { .closed = closed,
 		.mark = section != NULL ? &section->mark : NULL };
 
+	/* "--every 30 2 * * *" is a valid duration, and a command named 2. */
+	if (cfg->every_looks_unquoted && !program_exists(cfg->command[0])) {
+		other_schedule_refuse_unquoted(&o->fault);
+		message_outcome(cfg, o);
+		return;
+	}
 	/* Read these now: the worker could not be interrupted while it waits
 	 * for a pipe. */
 	client_read_tls_files(cfg);

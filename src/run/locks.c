@@ -192,21 +192,28 @@ stop_asking_if_done(struct locks *l)
 }
 
 static void
+note_skip(struct locks *l, const struct skip *skip)
+{
+	struct outcome *o = l->outcome;
+
+	o->kind = skip->kind == SKIP_DONE ? OUTCOME_SKIPPED : OUTCOME_CLOSED;
+	o->failed_key = l->first_key->key;
+	o->warns = skip->warns;
+	message_format_skip(&o->fault, l->cfg, skip);
+	l->start_over = false;
+}
+
+static void
 locks_on_answer_if_done(void *arg, const struct answer *answer)
 {
 	struct locks *l = arg;
 	bool done = answer != NULL && answer->verdict == VERDICT_DONE &&
-	    !answer->closed && !l->interrupted;
+	    !l->interrupted;
 
 	if (!l->asks_if_done)
 		return;
-	if (done) {
-		l->outcome->kind = OUTCOME_SKIPPED;
-		l->outcome->failed_key = l->first_key->key;
-		l->start_over = false;
-		message_format_already_done(&l->outcome->fault, "--every",
-		    answer->marker);
-	}
+	if (done)
+		note_skip(l, &answer->skip);
 	stop_asking_if_done(l);
 	if (!l->waiting)
 		locks_release(l, NULL);
@@ -237,7 +244,8 @@ ask_if_done(const struct one_lock *busy)
 	const struct question question = { LOCK_ACQUIRE_NOW, &c->lock,
 		.acquire = &l->if_done };
 
-	if (busy >= l->first_key || c->lock.spec.job.every_ms == 0)
+	if (busy >= l->first_key ||
+	    (c->lock.spec.job.every_ms == 0 && !c->lock.spec.once))
 		return false;
 	l->asks_if_done = l->if_done.only_asks = true;
 	l->if_done.asking_ms = system_now() - c->first_asked_at;
@@ -464,7 +472,9 @@ locks_on_waiter_gave_up(void *arg, enum outcome_kind end,
 	/* OUTCOME_INTERRUPTED means that the wait was canceled, so keep the
 	 * outcome.  After a signal, the outcome is already set.  After
 	 * start_over, the run goes on. */
-	if (end != OUTCOME_INTERRUPTED) {
+	if (end == OUTCOME_SKIPPED)
+		note_skip(l, waiter_skip(one->waiter));
+	else if (end != OUTCOME_INTERRUPTED) {
 		l->outcome->kind = end;
 		l->outcome->fault = *why;
 		l->outcome->failed_key = one->key;

@@ -17,6 +17,7 @@
 --   fence       the caller wants a fencing token
 --   supersedes  remove all waiters with lower tickets
 --   hold_back   the hold-back time, if the caller has known a holder before an outage
+--   only_asks   the caller only wants to know whether it is skipped: the answer is DONE or HELD
 --
 -- Returns:
 --   {OK, number of waiters, slot or -1, fencing token or ''}
@@ -99,6 +100,7 @@ if is_skipped_by_once(once) then
   remove_skipped_run(entry, member)
   return {DONE, clip(call('GET', done_key))}
 end
+if args.only_asks then return {HELD, '', 0, 0, 0} end
 -- The caller already holds the lock if it was granted the lock, or if its request arrives twice.
 if member then
   renew_lease(member, ttl_ms)

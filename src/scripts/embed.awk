@@ -250,7 +250,7 @@ BEGIN {
     "not or repeat return then true until while", word, " ")
   for (i = 1; i <= n; i++) reserved[word[i]] = 1
   n = split("redis KEYS ARGV string table math type tonumber tostring pairs " \
-    "ipairs next select unpack pcall error assert", word, " ")
+    "ipairs next select unpack pcall error assert setmetatable", word, " ")
   for (i = 1; i <= n; i++) globals[word[i]] = 1
 }
 

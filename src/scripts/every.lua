@@ -1,35 +1,198 @@
--- every.lua: remembers when a job has last succeeded, so that it runs once in each period of
--- --every.
--- include: lock_state.lua
+-- every.lua: decides whether a run with --every is due, and records its start.
+-- include: job_store.lua history.lua
 --
--- job_key is a string, 'EVERY OVERDUE_AFTER ASKED ENDED RUN TOKEN':
---   EVERY and OVERDUE_AFTER are --every and --overdue-after of the last run with --every, in ms.
---     With a crontab expression, they are the lengths of one period and of two.
---   ASKED is the time at which the last successful run first asked for the lock.
---   ENDED is the time at which it ended.  Both are in ms by this server's clock.
---   RUN is how long its command took, in ms, and TOKEN is its token.
--- Before the first success, ASKED is 0, TOKEN is empty, and ENDED is the time at which the
--- first run asked for the lock.
+-- A success, an attempt and a stop belong to the schedule of their run, and to its partners (see
+-- job_record.lua).  They cover the runs that start before the next scheduled time, and no later one.
+--
+-- Arguments:
+--   asking         how long ago the caller first asked for the lock
+--   started        when it started, by the clock of its host, plus the time for an early timer
+--   every, overdue_after, timed, grace, limit
+--                  as in job_record.lua
+--   history, keep  --history, and for how long the server remembers the job
+--   force          --force
+-- Only with a crontab expression:
+--   id, text, shortest
+--                  as in job_record.lua
+--   start, zone    the scheduled time for which the caller runs, and its zone
+--   next           the first time that its success does not cover
+--   tolerance      how long after a scheduled time `started` is still on time
+--   watch_start, watch_next, watch_after, watch_zone
+--                  the three scheduled times from the caller's on, in the zone that is watched
+local AHEAD_MS = 300000 -- by so much, the clock of a host may be ahead of this server's
 
--- Splits the text of job_key, which is false if the key does not exist.  Returns EVERY,
--- OVERDUE_AFTER and ASKED as numbers, and the marker 'ENDED RUN TOKEN'.  If the job has never run,
--- they are 0 and nil.
-local function parse_job(text)
-  local every_ms, after_ms, last_asked, marker = (text or ''):match('^(%d+) (%d+) (%d+) (.*)$')
-  return tonumber(every_ms or 0), tonumber(after_ms or 0), tonumber(last_asked or 0), marker
+-- `run` describes the caller, and `own` is its schedule, or nil without --every.
+local run, own = {}
+
+-- Does this schedule's last success ('done'), or the period of its attempts ('try'), cover the
+-- caller?  A period in the future shows that the clocks were set back.
+local function covers(schedule, what)
+  local start, next_start, asked =
+    schedule[what .. '_start'], schedule[what .. '_next'], schedule[what .. '_asked']
+  if next_start == 0 then return false end
+  -- Start times vary a little, so the next period of a duration begins after half of it.
+  if own.id < 0 then return math.max(run.asked - asked, asked - now) < run.every / 2 end
+  if start > now + AHEAD_MS then return false end
+  if schedule.id < 0 then return start >= run.start end
+  return run.started < next_start
 end
 
--- Has the job already succeeded in the period of this run?  asked_at and last_asked are when this
--- run and the last successful one first asked for the lock.  Start times vary a little, so a run
--- belongs to the next period if it asked at least half a period later.  last_asked is ignored if it
--- is half a period or more in the future: the server's clock must have been set back.
-local function has_succeeded_in_period(every_ms, asked_at, last_asked)
-  return asked_at < last_asked + every_ms / 2 and last_asked < now + every_ms / 2
+local function set_period(what)
+  own[what .. '_start'], own[what .. '_next'], own[what .. '_asked'] = run.start, run.next, run.asked
 end
 
--- Writes job_key, which expires after keep_ms.  marker is 'ENDED RUN TOKEN'.
-local function store_job(every_ms, overdue_after_ms, asked_at, marker, keep_ms)
-  call('SET', job_key, table.concat({
-    format_integer(every_ms), format_integer(overdue_after_ms), format_integer(asked_at), marker
-  }, ' '), 'PX', format_integer(keep_ms))
+local function begin_attempts()
+  clear_attempts(own)
+  set_period('try')
+  own.token, own.refusal_teller = nil, nil
+end
+
+local function set_due(due, due_after)
+  own.due, own.due_after, own.zone = due, due_after, args.watch_zone
+end
+
+-- Returns the schedule whose success covers the caller, or nil.
+local function find_success()
+  if covers(own, 'done') then return own end
+  for _, other in ipairs(schedules) do
+    if are_partners(own, other) and covers(other, 'done') then return other end
+  end
+end
+
+-- Lets the caller's schedule know what its partners have done in this period.  A duration gets no
+-- copy of a success, since it would pass that on to other expressions.
+local function learn_from_partners()
+  local success = find_success()
+  if success and success ~= own and own.id > 0 then
+    set_period('done')
+    own.done_asked, own.done_marker, own.done_zone, own.skip_teller =
+      success.done_asked, success.done_marker, args.zone, nil
+    set_due(run.watch_next, run.watch_after)
+  end
+  for _, other in ipairs(schedules) do
+    if are_partners(own, other) and other.tries > 0 and covers(other, 'try') then
+      if not covers(own, 'try') then begin_attempts() end
+      own.tries, own.stopped = math.max(own.tries, other.tries), math.max(own.stopped, other.stopped)
+      own.stopped_by = own.stopped_by or other.stopped_by
+    end
+  end
+end
+
+-- Fills `run` from the arguments, and reads the job.
+local function read_run_and_job(token)
+  for name in ('started every overdue_after timed grace limit history keep id shortest start next ' ..
+    'tolerance watch_start watch_next watch_after'):gmatch('%S+') do
+    run[name] = number_arg(name)
+  end
+  run.token, run.asked = token, now - number_arg('asking')
+  read_job()
+  if run.every == 0 then return end
+  if run.id == 0 then
+    run.id, run.start = -run.every, math.min(run.started, run.asked + AHEAD_MS)
+    run.next = run.asked + math.ceil(run.every / 2)
+  end
+  own = find_or_add_schedule(run.id)
+  own.shortest = run.shortest
+  learn_from_partners()
+end
+
+local function save()
+  write_job(run.keep, not own)
+end
+
+-- Does another run with --every hold the lock?  If the caller does so, too, it is nested in that
+-- run, and only a part of its attempt.
+local function other_attempt_runs()
+  return find_running_attempt(run.token)
+end
+
+-- Adds a row to the history.  One run with a smaller --history removes nothing; the second does.
+local function add_row(member, at)
+  local size, before = count_history(), job.shrink_to
+  local count = run.history
+  job.shrink_to = 0
+  if size > count and before == 0 then
+    job.shrink_to, count = count, size + 1
+  elseif size > count then
+    count = math.max(count, before)
+  end
+  add_run_to_history(member, at, count, run.keep)
+end
+
+-- Removes the row 'missed' of the period in which a run started at this time.
+local function remove_missed_row(at)
+  for _, s in ipairs(schedules) do
+    if (s == own or are_partners(own, s)) and at < s.missed_next and s.missed_at < run.next then
+      remove_from_history(s.missed_at, ' missed ')
+      s.missed_next = 0
+    end
+  end
+end
+
+-- The time that places the caller in a period.
+local function get_time_of_run()
+  return own.id < 0 and run.asked or run.started
+end
+
+-- Watches the caller's schedule if the caller is the last run that has asked.  A schedule that
+-- comes back after another one takes turns with it.
+local function watch_if_last()
+  local first = schedules[1]
+  if first == own or run.asked < first.seen and first.seen <= now then return end
+  if own.expires > 0 and not are_partners(own, first) then own.rival, first.rival = first.id, own.id end
+  watch(own)
+end
+
+-- For a crontab expression: notes which scheduled times have been started, and which one is due.
+local function note_scheduled_time()
+  if run.history > 0 and own.expected > 0 and own.expected < run.watch_start then
+    add_run_to_history('0 0 75 unstarted until:' .. args.watch_start, own.expected,
+      math.max(count_history(), run.history), run.keep)
+  end
+  own.expected = math.max(own.expected, run.watch_next)
+  if find_success() then
+    if own.due == 0 then set_due(run.watch_next, run.watch_after) end
+  elseif own.due == 0 or run.watch_start < own.due
+    and (run.watch_start > own.done_start or own.done_start > now + AHEAD_MS) then
+    -- Otherwise an earlier time that was missed stays the one that is due.
+    set_due(run.watch_start, run.watch_next)
+    own.expected = run.watch_next
+  end
+end
+
+-- A scheduler has started the caller, whatever becomes of it.
+local function note_start()
+  job.marker = job.marker or format_integer(now) .. ' 0 '
+  watch_if_last()
+  if run.asked >= own.seen or own.seen > now then
+    own.seen, own.text, own.every, own.grace = run.asked, args.text, run.every, run.grace
+    own.overdue_after, own.timed = run.overdue_after, run.timed
+    own.expires = own.id < 0 and run.asked + 2 * run.every or run.watch_after + run.tolerance
+  end
+  if own.id > 0 then note_scheduled_time() end
+  for _, other in ipairs(schedules) do
+    if are_partners(own, other) then other.expected = 0 end
+  end
+end
+
+-- The caller has got the lock at acquired_at.  A request that arrives twice counts once.
+local function record_acquired(acquired_at)
+  local is_attempt = own and not other_attempt_runs()
+  if is_attempt then
+    note_start()
+    remove_missed_row(get_time_of_run())
+  end
+  local shrink_to = job.shrink_to
+  if run.history > 0 and not call_catching_wrongtype('ZSCORE', runs_key, run.token) then
+    add_row(run.token, acquired_at)
+  end
+  if not is_attempt then return shrink_to ~= job.shrink_to and save() end
+  note_vanished_attempts()
+  -- With --force, a period that has its success counts no attempts.
+  if not find_success() then
+    if not covers(own, 'try') then begin_attempts() end
+    if own.token ~= run.token then own.tries = own.tries + 1 end
+  end
+  own.token, own.began, own.open, own.limit = run.token, acquired_at, 1, run.limit
+  save()
 end

@@ -2,4 +2,4 @@
 -- include: request.lua
 --
 -- Returns how many keys there were.
-return redis.call('DEL', job_key, runs_key, done_key, period_key)
+return redis.call('DEL', job_key, runs_key, done_key, period_key, schedules_key)

@@ -7,7 +7,13 @@
 -- and how long the command took, in ms, the exit status, and a word such as 'ran' or 'lost'.
 -- After --on-lost retake, the word ends with '+' and the ms for which the lock was not renewed.
 -- After --stop, ' stopped by WHO' follows the token.  A period in which the lock was busy, and no
--- run has got it, has a member with the word 'missed'.
+-- run has got it, has a member with the word 'missed'.  For scheduled times that no host has started,
+-- the score is the first of them, the word is 'unstarted', and 'until:TIME' takes the place of the
+-- token: the next scheduled time that a host did start.
+
+local function count_history()
+  return call_catching_wrongtype('ZCARD', runs_key) or 0
+end
 
 -- Adds a run that got the lock at acquired_at, and removes all but the last `count` runs.  The
 -- history expires after keep_ms.  If the server refuses to add the run, this does nothing, so that
@@ -19,6 +25,14 @@ local function add_run_to_history(token, acquired_at, count, keep_ms)
   call('PEXPIRE', runs_key, format_integer(keep_ms))
   for _, oldest in ipairs(call('ZRANGE', runs_key, 0, -count - 1)) do
     call('ZREM', runs_key, oldest)
+  end
+end
+
+-- Removes the members with this score that contain the text.
+local function remove_from_history(at, text)
+  local score = format_integer(at)
+  for _, row in ipairs(call_catching_wrongtype('ZRANGEBYSCORE', runs_key, score, score) or {}) do
+    if row:find(text, 1, true) then call('ZREM', runs_key, row) end
   end
 end
 

@@ -1,9 +1,9 @@
 -- release_job.lua: releases the lock after a run with --every or --history, and records how
 -- the run has ended.
--- include: lock_state.lua queue.lua period.lua outage.lua
+-- include: lock_state.lua queue.lua every.lua outage.lua
 -- function release: release.lua
 --
--- Arguments: those of release.lua, those that period.lua reads, and
+-- Arguments: those of release.lua, those of every.lua, and
 --   outcome     how the run has ended, such as 'ran'.  If rlock has not tried to start the command,
 --               there is none, and the run does not appear in the history.  If the caller no longer
 --               holds the lock, the history says 'lost' instead
@@ -21,9 +21,7 @@
 -- the lock any more, and the end of the run is already recorded.
 
 local _, _, _, token = parse_entry(args.entry)
-local stopped_by = args.stopped_by or ''
-read_run(token)
-local has_job = pcall(read_job)
+local has_job = pcall(read_run_and_job, token)
 local is_nested = has_job and other_attempt_runs()
 
 -- release() runs release.lua, which the build has made a function of this script.
@@ -50,36 +48,51 @@ local function record_end()
   elseif outcome ~= '' and not is_released then
     outcome = 'lost'
   end
-  local who = stopped_by == '' and token or token .. ' stopped by ' .. stopped_by
-  record_end_in_history(member, who, args.waited or 0, number_arg('ran'), args.status or 0, outcome)
+  local who = args.stopped_by and token .. ' stopped by ' .. args.stopped_by or token
+  record_end_in_history(member, who, args.waited or 0, args.ran or 0, args.status or 0, outcome)
 end
 
 local function record_success()
+  if job.failed_token == token then set_failure(nil, 0, nil, 0) end
   -- Without the lock, this may be a repetition, or another run may have succeeded since.
-  if is_missing and is_done() then return end
-  job.asked, job.marker = run.asked, format_integer(now) .. ' ' .. number_arg('ran') .. ' ' .. token
-  if run.id ~= 0 then set_done() end
+  if is_missing and find_success() then return end
+  -- A run with --force may belong to an earlier period than the last success.
+  local is_latest = not covers(own, 'done') or own.done_next <= run.next
+  if own.expires == 0 then note_start() end -- the server has lost its data
+  if are_partners(own, schedules[1]) then watch(own) end
+  job.asked, job.marker = run.asked, format_integer(now) .. ' ' .. (args.ran or 0) .. ' ' .. token
+  if is_latest then
+    set_period('done')
+    own.done_marker, own.done_zone = job.marker, args.zone
+    set_due(run.watch_next, run.watch_after)
+  end
   -- If the server has lost its data, a waiter could not see that this period has a run.
-  if job.missed_at < run.next then remove_missed_row(run.start) end
-  if job.try_start < run.next then job.tries, job.stopped, job.try_next = 0, 0, 0 end
-  write_job(run.next, run.after)
+  remove_missed_row(get_time_of_run())
+  settle_after_success(own)
 end
 
 local function record_attempt()
-  if not has_job then read_job() end -- raises the error again
-  if args.succeeded then return (is_released or is_missing) and record_success() end
-  if job.token ~= token or job.tries == 0 then return end
-  if stopped_by ~= '' then
-    job.stopped = 1
-  elseif not args.outcome then
+  if not has_job then read_run_and_job(token) end -- raises the error again
+  local is_last = own.token == token
+  local is_open, has_lock = is_last and own.open == 1, is_released or is_missing
+  local has_vanished = job.failed_token == token and job.failed_outcome == 'vanished'
+  if args.succeeded and has_lock then
+    record_success()
+  elseif args.outcome and (is_open or has_vanished) then
+    set_failure(token, now, has_lock and args.outcome:match('^%a*') or 'lost', number_arg('status'))
+  elseif is_open then
     -- The command was not started, so this was not an attempt.
-    job.tries, job.token = job.tries - 1, nil
-  else
+    own.tries, own.token = math.max(own.tries - 1, 0), nil
+  elseif not is_last then
     return
   end
-  write_period(run.keep)
+  if is_last then own.open = 0 end
+  if is_last and args.stopped_by and own.tries > 0 then
+    own.stopped, own.stopped_by = 1, args.stopped_by
+  end
+  save()
 end
 
-if run.history > 0 then call_and_add_error_to_answer(record_end) end
-if run.every > 0 and not is_nested then call_and_add_error_to_answer(record_attempt) end
+if args.history then call_and_add_error_to_answer(record_end) end
+if args.every and not is_nested then call_and_add_error_to_answer(record_attempt) end
 return answer

@@ -1,7 +1,7 @@
 -- retake.lua: takes an exclusive lock again that a restart or a failover has taken from its holder.
--- include: lock_state.lua holders.lua once.lua period.lua outage.lua server_identity.lua
+-- include: lock_state.lua holders.lua once.lua every.lua outage.lua server_identity.lua
 --
--- Arguments: those that period.lua reads, and
+-- Arguments: those of every.lua, and
 --   token, ttl  the caller's token, and the length of its lease
 --   server_id   the ID of the server that has last renewed the lock
 --   window      the hold-back time: if the server has started within it, no waiter has run
@@ -15,7 +15,13 @@
 --   {FREE, '', reason}      The lock is free, but somebody may have had it.  retake_refusal in
 --                           protocol/answer.c explains the reasons.
 local token, ttl_ms, old_id = args.token, number_arg('ttl'), args.server_id
-read_run(token)
+
+-- With --force, only a success since the caller got the lock counts.
+local function is_done_by_other_run()
+  local success = own and find_success()
+  return success and not (args.force
+    and tonumber((success.done_marker or ''):match('^%d+') or 0) < now - number_arg('held'))
+end
 
 local function find_reason_to_refuse()
   local id, up_ms = identify_server()
@@ -24,7 +30,7 @@ local function find_reason_to_refuse()
   if id == '' or not old_id then return 'unknown' end
   if id == old_id then return 'same' end
   if not args.in_window and not (up_ms and up_ms <= number_arg('window')) then return 'late' end
-  if is_skipped_by_once(args.once) or run.every > 0 and is_done() then return 'done' end
+  if is_skipped_by_once(args.once) or is_done_by_other_run() then return 'done' end
   if outage and outage ~= 'wait' then return 'used' end
 end
 
@@ -36,10 +42,10 @@ if find_member_if_holder(token, '-1') then
 end
 if lock_kind then return {HELD, get_holder()} end
 
-read_job()
+read_run_and_job(token)
 local reason = find_reason_to_refuse()
 if reason then return {FREE, '', reason} end
 
 add_holder('x0', token, ttl_ms)
-record_start(now - number_arg('held'))
+record_acquired(now - number_arg('held'))
 return reply_with_identity(token, ttl_ms)

@@ -1,10 +1,10 @@
 -- status.lua: returns everything about a lock at one moment, and changes nothing.
--- include: lock_state.lua queue.lua every.lua history.lua
+-- include: lock_state.lua queue.lua job_store.lua
 --
 -- The argument `runs` says how many of the last runs are wanted.  The default is 1.
 --
 -- Returns {kind, type, ms, holders, waiting, waiters, marker, marker ms, fence, now, job,
--- runs, period}:
+-- runs}:
 --   kind       how the lock is held: 'x0' (exclusive), 's0' (shared) or 'jN' (N slots); '' if it
 --              is free; 'odd' if the key is neither a sorted set made by rlock nor any string
 --   type       the Redis type of the lock's key
@@ -18,10 +18,11 @@
 --   marker ms  how long until the marker expires; -2 if there is none
 --   fence      the last fencing token, or ''
 --   now        the time of this server's clock, in ms since 1970
---   job        the record of the job's last success, for --every (see every.lua), or ''
+--   job        names and values: the fields of the job and of its watched schedule (see
+--              job_record.lua), `running` with the time since when an attempt holds the lock, and
+--              rival_text or rival_every.  It is empty without --every
 --   runs       two values for each of the last runs (--history), the oldest run first: its
 --              record (see history.lua), and the time at which it got the lock
---   period     the text of period_key (see period.lua); missing if there is none
 local holders = {}
 local function add_to_holders(token, ms, slot)
   local count = #holders
@@ -71,11 +72,26 @@ for i = 2, #runs, 2 do
   runs[i] = format_integer(runs[i])
 end
 
-local period = call_catching_wrongtype('GET', period_key)
+local facts = {}
+local function add_fact(name, value)
+  facts[#facts + 1] = name
+  facts[#facts + 1] = type(value) == 'number' and value or clip(value)
+end
+
+read_job()
+if schedules[1] then
+  local running, rival = find_running_attempt(), find_schedule(schedules[1].rival)
+  note_vanished_attempts()
+  each_field(JOB_FIELDS, job, add_fact)
+  each_field(SCHEDULE_FIELDS, schedules[1], add_fact)
+  if running then add_fact('running', running.began) end
+  if rival and rival.id > 0 then add_fact('rival_text', rival.text) end
+  if rival and rival.id < 0 then add_fact('rival_every', -rival.id) end
+end
+
 return {
   lock_kind or '', call('TYPE', lock_key).ok, ttl_ms, holders,
   call_catching_wrongtype('ZCARD', queue_key) or 0, waiters,
   clip(call_catching_wrongtype('GET', done_key)), call('PTTL', done_key),
-  clip(call_catching_wrongtype('GET', fence_key)), format_integer(now),
-  clip(call_catching_wrongtype('GET', job_key)), runs, period and period:sub(1, 1400) or nil
+  clip(call_catching_wrongtype('GET', fence_key)), format_integer(now), facts, runs
 }

@@ -1,5 +1,5 @@
 -- stop.lua: asks one holder to stop its command.  It finds the request when it next renews.
--- include: lock_state.lua period.lua
+-- include: lock_state.lua job_store.lua
 --
 -- Arguments:
 --   holder  the holder's token
@@ -11,8 +11,11 @@ call('SET', stop_key, args.who, 'PX', args.keep)
 
 -- The holder closes its period when it releases the lock, but it may die before that.
 read_job()
-if job.token == args.holder and job.tries > 0 and find_member_if_holder(args.holder, '-1') then
-  job.stopped = 1
-  write_period(args.keep)
+for _, schedule in ipairs(schedules) do
+  if schedule.token == args.holder and schedule.tries > 0
+    and find_member_if_holder(args.holder, '-1') then
+    schedule.stopped, schedule.stopped_by = 1, args.who
+    write_job(number_arg('keep'), true)
+  end
 end
 return {OK}

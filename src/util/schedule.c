@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "util/parse.h"
@@ -23,6 +24,7 @@
 #define CHANGE_MAX (3 * HOUR)
 /* February 29 falls on each weekday at least once in 40 years. */
 #define SEARCH_MAX (41 * 366 * DAY)
+#define GRACE (3 * MINUTE)
 #define BLANKS " \t"
 
 static const char *const months[] = { "january", "february", "march", "april",
@@ -43,6 +45,66 @@ static const struct field {
 	{ "day of the week", 0, 7, weekdays },
 };
 
+/* --- the calendar --------------------------------------------------------- */
+
+static bool
+has(const struct schedule *s, enum schedule_field field, int value)
+{
+	return (s->sets[field] >> value & 1) != 0;
+}
+
+static bool
+has_day(const struct schedule *s, int month, int mday, int wday)
+{
+	bool day = has(s, SCHEDULE_DAY, mday),
+	     weekday = has(s, SCHEDULE_WEEKDAY, wday);
+
+	return has(s, SCHEDULE_MONTH, month) &&
+	    (s->either_day ? day || weekday : day && weekday);
+}
+
+/* The least number of days between two days that match.  The calendar repeats after 28 years,
+ * and this looks at two such cycles, from Monday, January 1, 2001. */
+static int64_t
+count_days_between(const struct schedule *s)
+{
+	static const int lengths[] = { 31, 28, 31, 30, 31, 30, 31, 31, 30, 31,
+		30, 31 };
+	int month, mday, length, day = 0, last = -1, least = 56 * 366;
+
+	for (month = 0; month < 56 * 12 && least > 1; month++) {
+		length = lengths[month % 12] + (month % 48 == 37);
+		for (mday = 1; mday <= length; mday++, day++) {
+			if (!has_day(s, month % 12 + 1, mday, (day + 1) % 7))
+				continue;
+			if (last != -1)
+				least = MIN(least, day - last);
+			last = day;
+		}
+	}
+	return least;
+}
+
+static int64_t
+find_shortest_period(const struct schedule *s)
+{
+	int64_t first = -1, last = -1, least = INT64_MAX,
+		days = count_days_between(s);
+	int minute;
+
+	for (minute = 0; minute < 24 * 60; minute++) {
+		if (!has(s, SCHEDULE_HOUR, minute / 60) ||
+		    !has(s, SCHEDULE_MINUTE, minute % 60))
+			continue;
+		if (first == -1)
+			first = minute;
+		else
+			least = MIN(least, (minute - last) * MINUTE);
+		last = minute;
+	}
+	return MIN(least, days * DAY - (last - first) * MINUTE);
+}
+
 /* --- the text ------------------------------------------------------------- */
 
 bool
@@ -50,7 +112,7 @@ schedule_is_meant(const char *text)
 {
 	size_t words = 0;
 
-	if (strpbrk(text, "@*=") != NULL)
+	if (strpbrk(text, "@*?=") != NULL)
 		return true;
 	/* "1d 2h 3m 4s 5ms" has five words, too, but begins with a unit. */
 	if (strchr(BLANKS ",-/~", text[strspn(text, "0123456789")]) == NULL)
@@ -60,6 +122,36 @@ schedule_is_meant(const char *text)
 		text += strspn(text, BLANKS);
 	}
 	return words >= 4;
+}
+
+/* Returns the length of CRON_TZ= or TZ= at the beginning of the text, or 0. */
+static size_t
+measure_zone_setting(const char *text)
+{
+	return strncmp(text, "CRON_TZ=", 8) == 0 ? 8 :
+	    strncmp(text, "TZ=", 3) == 0	 ? 3 :
+						   0;
+}
+
+const char *
+schedule_skip_zone(const char *text)
+{
+	if (measure_zone_setting(text) == 0)
+		return text;
+	text += strcspn(text, BLANKS);
+	return text + strspn(text, BLANKS);
+}
+
+const char *
+schedule_find_duration(const char *text)
+{
+	size_t len;
+
+	text = schedule_skip_zone(text);
+	len = strcspn(text, BLANKS);
+	if (!parse_is_one_of(text, len, "@every"))
+		return NULL;
+	return text + len + strspn(text + len, BLANKS);
 }
 
 /* Reads a number or a name, and moves *text past it.  Returns -1 for others. */
@@ -84,7 +176,7 @@ read_range(const struct field *f, const char **text, uint64_t *set)
 	int64_t low = f->min, high = f->max, step = 1;
 	size_t len;
 
-	if (**text == '*')
+	if (**text == '*' || **text == '?')
 		++*text;
 	else {
 		low = read_value(f, text);
@@ -121,9 +213,9 @@ read_field(const struct field *f, const char *word, uint64_t *set,
 		at++;
 	if (why == NULL)
 		return 0;
-	return fault_set(fault, FAULT_USAGE, 0,
-	    "the %s '%.*s' %s (values are %d to %d)", f->name,
-	    (int)strcspn(word, " "), word, why, f->min, f->max);
+	fault_set(fault, FAULT_USAGE, 0, "the %s '%.*s' %s", f->name,
+	    (int)strcspn(word, " "), word, why);
+	return fault_advise(fault, "values are %d to %d", f->min, f->max);
 }
 
 static const char *
@@ -193,45 +285,55 @@ read_fields(struct schedule *s, const char *text, struct fault *fault)
 	for (i = 0; i < SCHEDULE_FIELDS; i++) {
 		if (read_field(&fields[i], word[i], &s->sets[i], fault) == -1)
 			return -1;
-		star[i] = word[i][0] == '*';
+		star[i] = word[i][0] == '*' || word[i][0] == '?';
 	}
 	*days = (*days | *days >> 7) & 0x7f; /* 7 is Sunday, too */
 	s->follows_clock = star[SCHEDULE_MINUTE] || star[SCHEDULE_HOUR];
 	s->either_day = !star[SCHEDULE_DAY] && !star[SCHEDULE_WEEKDAY];
 	s->id = compute_id(s);
+	s->shortest_ms = 1000 * find_shortest_period(s);
+	return 0;
+}
+
+/* A crontab may have the zone in quotes. */
+static int
+read_zone(struct schedule *s, struct fault *fault)
+{
+	size_t setting = measure_zone_setting(s->text);
+	const char *zone = s->text + setting;
+	size_t len = strcspn(zone, " ");
+
+	if (setting == 0)
+		return 0;
+	if (len >= 2 && strchr("\"'", zone[0]) != NULL &&
+	    zone[len - 1] == zone[0]) {
+		zone++;
+		len -= 2;
+	}
+	if (len == 0)
+		return fault_set(fault, FAULT_USAGE, 0, "%.*s names no zone",
+		    (int)setting, s->text);
+	memcpy(s->zone, zone, len);
 	return 0;
 }
 
 int
 schedule_parse(struct schedule *s, const char *text, struct fault *fault)
 {
-	size_t len;
-
 	memset(s, 0, sizeof(*s));
 	if (copy_words(s->text, text) == -1)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "a schedule has at most %d bytes", SCHEDULE_TEXT_MAX - 1);
-	text = s->text;
-	if (strncmp(text, "CRON_TZ=", 8) == 0) {
-		text += 8;
-		if ((len = strcspn(text, " ")) == 0)
-			return fault_set_usage(fault, "CRON_TZ= names no zone");
-		memcpy(s->zone, text, len);
-		text += len + (text[len] == ' ');
-	}
+	if (read_zone(s, fault) == -1)
+		return -1;
+	text = schedule_skip_zone(s->text);
 	if (text[0] == '@' && (text = expand_nickname(text)) == NULL)
 		return fault_set_usage(fault,
-		    "the names of schedules are @hourly, @daily, @midnight, @weekly, @monthly, @yearly and @annually");
+		    "the names of schedules are @hourly, @daily, @midnight, @weekly, @monthly, @yearly, @annually and @every DUR");
 	return read_fields(s, text, fault);
 }
 
 /* --- the times ------------------------------------------------------------ */
-
-static bool
-has(const struct schedule *s, enum schedule_field field, int value)
-{
-	return (s->sets[field] >> value & 1) != 0;
-}
 
 /* Returns 0 if the local time matches.  Otherwise returns DAY, HOUR or MINUTE:
  * the largest unit around this time in which nothing matches. */
@@ -239,15 +341,11 @@ static int64_t
 find_mismatch(const struct schedule *s, int64_t local)
 {
 	time_t t = (time_t)local;
-	bool day, weekday;
 	struct tm tm;
 
 	if (gmtime_r(&t, &tm) == NULL)
 		return DAY;
-	day = has(s, SCHEDULE_DAY, tm.tm_mday);
-	weekday = has(s, SCHEDULE_WEEKDAY, tm.tm_wday);
-	if (!has(s, SCHEDULE_MONTH, tm.tm_mon + 1) ||
-	    !(s->either_day ? day || weekday : day && weekday))
+	if (!has_day(s, tm.tm_mon + 1, tm.tm_mday, tm.tm_wday))
 		return DAY;
 	if (!has(s, SCHEDULE_HOUR, tm.tm_hour))
 		return HOUR;
@@ -296,21 +394,27 @@ search(const struct schedule *s, int64_t from, bool forward)
 }
 
 int
-schedule_find_period(const struct schedule *s, int64_t at_ms,
-    struct period *period, struct fault *fault)
+schedule_find_period(const struct schedule *s, const char *zone_name,
+    int64_t at_ms, struct period *period)
 {
 	int64_t at = at_ms / 1000 / MINUTE * MINUTE, start, next, after_next;
 	struct zone zone;
 
-	if (zone_enter(&zone, s->zone, fault) == -1)
+	if (!zone_enter(&zone, zone_name))
 		return -1;
 	start = search(s, at, false);
 	next = start == -1 ? -1 : search(s, at + MINUTE, true);
 	after_next = next == -1 ? -1 : search(s, next + MINUTE, true);
 	zone_leave(&zone);
 	if (after_next == -1)
-		return fault_set_usage(fault, "this time never comes");
+		return -1;
 	*period =
 	    (struct period) { start * 1000, next * 1000, after_next * 1000 };
 	return 0;
+}
+
+int64_t
+schedule_grace_ms(int64_t given_ms, int64_t period_ms)
+{
+	return given_ms > 0 ? given_ms : MIN(1000 * GRACE, period_ms / 2);
 }

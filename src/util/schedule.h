@@ -15,7 +15,7 @@
 #include "util/fault.h"
 
 #define SCHEDULE_TEXT_MAX	256
-/* A timer may fire this much too early.  scripts/period.lua has the same. */
+/* A timer may fire this much too early. */
 #define SCHEDULE_EARLY_MS	5000
 
 enum schedule_field {
@@ -29,7 +29,9 @@ struct schedule {
 	bool	 either_day;	/* the day or the weekday has to match, not both */
 	/* The same for all spellings of these times, in any zone.  Never 0. */
 	int64_t	 id;
-	char	 zone[SCHEDULE_TEXT_MAX];	/* of CRON_TZ=, or "" */
+	/* The shortest time between two scheduled times, while the clocks do not change. */
+	int64_t	 shortest_ms;
+	char	 zone[SCHEDULE_TEXT_MAX];	/* of CRON_TZ= or TZ=, or "" */
 	char	 text[SCHEDULE_TEXT_MAX];	/* with one blank between words */
 };
 
@@ -41,12 +43,22 @@ struct period {
 /* Is the text meant as a crontab expression, rather than as a duration? */
 bool schedule_is_meant(const char *text);
 
+/* Returns what follows a leading CRON_TZ=ZONE or TZ=ZONE, or the whole text. */
+const char *schedule_skip_zone(const char *text);
+
+/* Returns the DUR of "@every DUR", or NULL for any other text. */
+const char *schedule_find_duration(const char *text);
+
 /* Returns 0, or -1 and a FAULT_USAGE. */
 int schedule_parse(struct schedule *s, const char *text, struct fault *fault);
 
-/* Find the period that begins with the last scheduled time up to at_ms.  Returns
- * 0, or -1 and a FAULT_USAGE if the zone is unknown or no time matches. */
-int schedule_find_period(const struct schedule *s, int64_t at_ms,
-    struct period *period, struct fault *fault);
+/* Find the period that begins with the last scheduled time up to at_ms, in this zone (see
+ * util/zone.h).  Returns 0, or -1 if the zone is unknown or no time matches. */
+int schedule_find_period(const struct schedule *s, const char *zone, int64_t at_ms,
+    struct period *period);
+
+/* How late a start is normal.  given_ms is --grace.  If that is 0, the result is three minutes, or
+ * half of the period if that is less. */
+int64_t schedule_grace_ms(int64_t given_ms, int64_t period_ms);
 
 #endif

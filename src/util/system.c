@@ -312,3 +312,9 @@ system_discard_signal_of_failed_write(int error, const sigset_t *before)
 	 * example if SIGPIPE is ignored and not blocked, so ignore an error. */
 	(void)sigtimedwait(&set, NULL, &at_once);
 }
+
+const char *
+system_zone_file(void)
+{
+	return "/etc/localtime";
+}

@@ -106,4 +106,7 @@ int system_change_signal_mask(int how, const sigset_t *set, sigset_t *old);
  */
 void system_discard_signal_of_failed_write(int error, const sigset_t *before);
 
+/* The file with the time zone of this host, whatever TZ says. */
+const char *system_zone_file(void);
+
 #endif

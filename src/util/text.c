@@ -269,3 +269,46 @@ text_format_utc(int64_t wall_ms, char out[TEXT_UTC_MAX])
 	snprintf(out, TEXT_UTC_MAX, "%s.%03dZ", day, (int)(wall_ms % 1000));
 	return out;
 }
+
+const char *
+text_format_duration(int64_t ms, char out[TEXT_DURATION_MAX])
+{
+	/* Minutes are used from 2 min on, hours from 2 h on, and days from 2 d
+	 * on. */
+	static const struct {
+		int64_t ms;
+		const char *name;
+	} units[] = { { 86400000, "d" }, { 3600000, "h" }, { 60000, "min" } };
+	int64_t unit = 1000;
+	const char *name = "s";
+	size_t i;
+
+	if (ms < 0)
+		return strcpy(out, "no expiry");
+	for (i = 0; i < sizeof(units) / sizeof(units[0]); i++)
+		if (ms >= 2 * units[i].ms) {
+			unit = units[i].ms;
+			name = units[i].name;
+			break;
+		}
+	snprintf(out, TEXT_DURATION_MAX, "%" PRId64 ".%d %s", ms / unit,
+	    (int)(ms % unit * 10 / unit), name);
+	return out;
+}
+
+const char *
+text_format_exact_duration(int64_t ms, char out[TEXT_DURATION_MAX])
+{
+	static const struct {
+		const char *name;
+		int64_t ms;
+	} units[] = { { "d", 86400000 }, { "h", 3600000 }, { "m", 60000 },
+		{ "s", 1000 }, { "ms", 1 } };
+	size_t i = 0;
+
+	while (ms % units[i].ms != 0)
+		i++;
+	snprintf(out, TEXT_DURATION_MAX, "%" PRId64 "%s", ms / units[i].ms,
+	    units[i].name);
+	return out;
+}

@@ -48,6 +48,14 @@ size_t text_len_fitting_columns(const char *text, size_t len, size_t columns);
 #define TEXT_SECONDS_MAX 24
 const char *text_format_seconds(char out[TEXT_SECONDS_MAX], int64_t ms);
 
+/* Writes a duration as "3.2 s", "4.5 min", "2.1 h" or "2.0 d", or "no expiry" if ms is -1.
+ * Returns out. */
+#define TEXT_DURATION_MAX 32
+const char *text_format_duration(int64_t ms, char out[TEXT_DURATION_MAX]);
+
+/* Writes a duration as an option takes it, such as "90s" or "366d".  Returns out. */
+const char *text_format_exact_duration(int64_t ms, char out[TEXT_DURATION_MAX]);
+
 /* Returns the CRC-32 of gzip and zlib (RFC 1952, section 8).  --shard uses it to choose one of
  * several locks, and a standard checksum lets other programs make the same choice. */
 uint32_t text_crc32(const void *data, size_t len);

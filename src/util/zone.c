@@ -3,7 +3,6 @@
 
 #include <ctype.h>
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +10,8 @@
 #include <unistd.h>
 
 #include "util/parse.h"
+#include "util/system.h"
+#include "util/text.h"
 
 #define LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 
@@ -58,32 +59,32 @@ find_zone(const char *name, char *setting, size_t cap)
 		return true;
 	if (name[0] == '\0' ||
 	    parse_is_one_of(name, strlen(name), "UTC GMT Etc/UTC Etc/GMT") ||
-	    (strcmp(name, "/etc/localtime") == 0 && access(name, F_OK) == -1))
+	    strcmp(name, system_zone_file()) == 0)
 		name = "UTC0";
 	snprintf(setting, cap, "TZ=%s", name);
 	return is_rule(name);
 }
 
-int
-zone_enter(struct zone *z, const char *name, struct fault *fault)
+bool
+zone_is_known(const char *name)
 {
-	const char *source = name[0] != '\0' ? "CRON_TZ" : "TZ";
+	char setting[PATH_MAX];
 
-	if (name[0] == '\0')
-		name = getenv("TZ");
-	if (name != NULL && !find_zone(name, z->setting, sizeof(z->setting)))
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "unknown time zone '%.100s' in %s",
-		    "check the name, and that tzdata is installed", name,
-		    source);
+	return find_zone(name, setting, sizeof(setting));
+}
+
+bool
+zone_enter(struct zone *z, const char *name)
+{
+	if (!find_zone(name, z->setting, sizeof(z->setting)))
+		return false;
 	/* setenv would change what the command inherits. */
 	z->saved_environ = environ;
 	z->own_environ[0] = z->setting;
 	z->own_environ[1] = NULL;
-	if (name != NULL)
-		environ = z->own_environ;
+	environ = z->own_environ;
 	tzset();
-	return 0;
+	return true;
 }
 
 void
@@ -100,4 +101,52 @@ zone_offset(int64_t at)
 	struct tm tm;
 
 	return localtime_r(&t, &tm) == NULL ? 0 : tm.tm_gmtoff / 60 * 60;
+}
+
+/* With only_zone, this writes just the abbreviation. */
+static void
+format_in_zone(const char *name, int64_t ms, bool only_zone, char *out,
+    size_t cap)
+{
+	time_t t = (time_t)(ms / 1000);
+	struct zone zone;
+	bool has_entered = name != NULL && zone_enter(&zone, name);
+	struct tm tm;
+
+	if (ms < 0 || ms > TEXT_TIME_MAX_MS || localtime_r(&t, &tm) == NULL ||
+	    strftime(out, cap, only_zone ? "%Z" : "%Y-%m-%d %H:%M %Z", &tm) ==
+		0)
+		snprintf(out, cap, "-");
+	if (has_entered)
+		zone_leave(&zone);
+}
+
+void
+zone_write_label(const char *name, int64_t at_ms, char out[ZONE_LABEL_MAX])
+{
+	static const char database[] = "zoneinfo/";
+	char target[PATH_MAX] = "";
+	const char *found;
+
+	name += name[0] == ':';
+	if (name[0] != '/') {
+		snprintf(out, ZONE_LABEL_MAX, "%s",
+		    name[0] != '\0' ? name : "UTC");
+		return;
+	}
+	if ((found = strstr(name, database)) == NULL &&
+	    readlink(name, target, sizeof(target) - 1) > 0)
+		found = strstr(target, database);
+	if (found != NULL)
+		snprintf(out, ZONE_LABEL_MAX, "%.*s", ZONE_LABEL_MAX - 1,
+		    found + strlen(database));
+	else
+		format_in_zone(name, at_ms, true, out, ZONE_LABEL_MAX);
+}
+
+const char *
+zone_format_minute(const char *name, int64_t ms, char out[ZONE_TIME_MAX])
+{
+	format_in_zone(name, ms, false, out, ZONE_TIME_MAX);
+	return out;
 }

@@ -7,9 +7,11 @@
 #define RLOCK_ZONE_H
 
 #include <limits.h>
+#include <stdbool.h>
 #include <stdint.h>
 
-#include "util/fault.h"
+#define ZONE_LABEL_MAX	64
+#define ZONE_TIME_MAX	48
 
 /* Only zone.c uses the fields. */
 struct zone {
@@ -18,17 +20,24 @@ struct zone {
 	char	 setting[PATH_MAX];
 };
 
-/*
- * Use the zone `name`, such as "Europe/Berlin" or "EST5EDT,M3.2.0,M11.1.0".  If
- * name is "", use that of TZ, or else that of the host.  Returns 0, or -1 and a
- * FAULT_USAGE if the zone is unknown.  After 0, the environment must not be
- * used until zone_leave.
- */
-int zone_enter(struct zone *z, const char *name, struct fault *fault);
+/* The name of a zone is what TZ takes: "Europe/Berlin", "EST5EDT,M3.2.0,M11.1.0" or a path. */
+bool zone_is_known(const char *name);
+
+/* Use this zone.  Returns false if it is unknown.  After true, the environment must not be used
+ * until zone_leave. */
+bool zone_enter(struct zone *z, const char *name);
 void zone_leave(const struct zone *z);
 
 /* By how many seconds local time is ahead of UTC at `at`, in seconds since
  * 1970.  The result is a whole number of minutes. */
 int64_t zone_offset(int64_t at);
+
+/* Writes a name that means this zone to people and to other hosts.  For a file that is not a link
+ * to a zone of tzdata, that is its abbreviation at at_ms. */
+void zone_write_label(const char *name, int64_t at_ms, char out[ZONE_LABEL_MAX]);
+
+/* Writes a time such as "2026-12-17 02:00 CET", and returns out.  If the zone is NULL or unknown,
+ * the time is in that of this process.  A time that is negative or too large is "-". */
+const char *zone_format_minute(const char *name, int64_t ms, char out[ZONE_TIME_MAX]);
 
 #endif

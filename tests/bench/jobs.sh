@@ -23,7 +23,7 @@ least() {
 "$RLOCK" -k job0 --every @yearly --history 30 true || exit 1
 printf '%8s %10s %10s %16s\n' jobs --list --overdue '--list --metrics'
 for count in 1000 10000 20000; do
-  r eval 'for i = 1, ARGV[1] - 1 do for _, kind in ipairs({"job", "period", "runs"}) do
+  r eval 'for i = 1, ARGV[1] - 1 do for _, kind in ipairs({"job", "period", "schedules", "runs"}) do
     redis.call("COPY", "rlock:" .. kind .. ":{lock:job0}", "rlock:" .. kind .. ":{lock:job" .. i .. "}")
     end end' 0 "$count" >/dev/null
   [[ $("$RLOCK" --list | grep -c ' ok ') == "$count" ]] || { echo 'jobs are missing' >&2; exit 1; }

@@ -29,8 +29,8 @@ read_answer(struct lock *lock, enum lock_op op, const struct reply *reply)
 		    NULL);
 		break;
 	case VERDICT_DONE:
-		MUST(memchr(answer.marker, '\0', sizeof(answer.marker)) !=
-		    NULL);
+		MUST(memchr(answer.skip.marker, '\0',
+			 sizeof(answer.skip.marker)) != NULL);
 		break;
 	case VERDICT_ERROR:
 		MUST(answer.fault.code != FAULT_NONE);

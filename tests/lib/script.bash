@@ -9,7 +9,8 @@
 #   teardown()      { rlock_teardown; }
 #
 # fresh gives each test a lock of its own: L, Q (queue), H (holds), D (done), F
-# (fence), N (newest), J (job), R (runs), O (outage), P (period).  Replies are
+# (fence), N (newest), J (job), R (runs), O (outage), P (period), S (schedules).
+# Replies are
 # printed as one line, the elements separated by blanks; nil is an empty one.
 
 # shellcheck source=tests/lib/rlock.bash
@@ -126,6 +127,7 @@ names() {
   R="rlock:runs:{$L}"
   O="rlock:outage:{$L}"
   P="rlock:period:{$L}"
+  S="rlock:schedules:{$L}"
 }
 
 # stop_key TOKEN: the key in which a holder finds a request to stop.
@@ -175,8 +177,8 @@ s() {
     ;;
   release_shared_or_slot_fast) keys=("$L" "$Q") ;;
   acquire_fast | release_fast | hand_over) keys=("$L" "$Q" "$H") ;;
-  status | retake | forget | *_job) keys+=("$N" "$J" "$R" "$O" "$P") ;;
-  stop) keys+=("$N" "$J" "$R" "$O" "$P" "$(stop_key "$2")") ;;
+  status | retake | forget | *_job) keys+=("$N" "$J" "$R" "$O" "$P" "$S") ;;
+  stop) keys+=("$N" "$J" "$R" "$O" "$P" "$S" "$(stop_key "$2")") ;;
   esac
   set -- "${#keys[@]}" "${keys[@]}" "$@"
   if [[ $CONNECTED == "$REDIS_SOCK" ]]; then
@@ -277,7 +279,7 @@ like() {
 # ttls: every key of this lock has an expiry.
 ttls() {
   local key ttl
-  for key in "$L" "$Q" "$H" "$D" "$F" "$N" "$J" "$R" "$O" "$P"; do
+  for key in "$L" "$Q" "$H" "$D" "$F" "$N" "$J" "$R" "$O" "$P" "$S"; do
     AS='' ask_server pttl "$key" || return 1
     ttl=${ANSWER[0]}
     ((ttl != -1)) || { echo "$key: PTTL -1"; return 1; }

@@ -29,7 +29,7 @@ TOKEN = re.compile(
 FUNCTION = re.compile(rb"^local function (\w+)\(.*?^end$", re.M | re.S)
 GLOBALS = set(
     b"redis KEYS ARGV string table math type tonumber tostring pairs ipairs next"
-    b" select unpack pcall".split()
+    b" select unpack pcall setmetatable".split()
 )
 
 

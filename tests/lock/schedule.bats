@@ -25,7 +25,7 @@ daily() { date -d "$1 hours ago" '+%-M %-H * * *'; }
 # age HOURS: as if all runs had been so much earlier.
 age() {
   local key text
-  for key in "rlock:job:{$L}" "rlock:period:{$L}"; do
+  for key in "rlock:job:{$L}" "rlock:period:{$L}" "rlock:schedules:{$L}"; do
     text=$(r get "$key" | perl -pe 's/\b\d{13}\b/$& - '$(($1 * HOUR))'/ge')
     r set "$key" "$text" KEEPTTL >/dev/null
   done
@@ -92,13 +92,11 @@ outcomes() { rl --runs --json | perl -MJSON::PP -ne 'print $n++ ? " " : "", deco
   ran 2
 }
 
-@test "a skipped run with a longer period prevents a false alarm" {
-  rl --every 1h true
-  rl --every 1d -c "$NOTE"
-  age 5
-  is "$(state)" 'ok 0'
-  rl --every "$(daily 6)" -c "$NOTE"
+@test "a skipped run with another form of the schedule is the one that is watched" {
+  rl --every 1d true
+  rl --every "$(daily 6)" --grace 7h -c "$NOTE"
   is "$(listed schedule) $(state)" "$(listed schedule | grep '\*') ok 0"
+  between $((17 * HOUR)) $(($(listed due_ms) - $(now_ms))) $((18 * HOUR))
   ran 0
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * periods: for each line "SECONDS EXPRESSION" of stdin, prints the last
+ * periods: for each line "SECONDS CRON_TZ=ZONE FIELDS" of stdin, prints the last
  * scheduled time up to SECONDS and the two after it, or the error.
  */
 #include <inttypes.h>
@@ -22,9 +22,10 @@ main(void)
 	while (fgets(line, sizeof(line), stdin) != NULL) {
 		line[strcspn(line, "\n")] = '\0';
 		at = strtoll(line, &text, 10);
-		if (schedule_parse(&s, text, &fault) == -1 ||
-		    schedule_find_period(&s, at * 1000, &p, &fault) == -1)
+		if (schedule_parse(&s, text, &fault) == -1)
 			puts(FAULT_TEXT(&fault));
+		else if (schedule_find_period(&s, s.zone, at * 1000, &p) == -1)
+			puts("this time never comes");
 		else
 			printf("%" PRId64 " %" PRId64 " %" PRId64 "\n",
 			    p.start_ms / 1000, p.next_ms / 1000,

@@ -69,12 +69,35 @@ members() { r zrange "$R" 0 -1 | line; }
   like "$(ask_job "$C")" '3 *'
 }
 
-@test "--every: a changed crontab counts from the next run on" {
+@test "--every: each duration has successes of its own, and the last one that has asked is watched" {
   EVERY=$HOUR succeed "$A"
-  asked_ago "$HOUR"
-  like "$(EVERY=$DAY ask_job "$B")" '3 *'
-  like "$(EVERY=$((HOUR / 2)) ask_job "$B")" '0 *'
-  like "$(r get "$J")" "$((HOUR / 2)) $HOUR 1*$A"
+  EVERY=$DAY succeed "$B"
+  like "$(r get "$J")" "$DAY $((2 * DAY)) 1*$B"
+  like "$(EVERY=$HOUR ask_job "$C")" "3 * 70 $A"
+  like "$(r get "$J")" "$HOUR $((2 * HOUR)) 1*$B"
+  like "$(EVERY=$DAY ask_job "$C")" "3 * 70 $B"
+}
+
+@test "--every: the server remembers the last twenty schedules, and forgets one that no longer comes" {
+  local i
+  ASKED=$((3 * HOUR)) EVERY=$HOUR succeed "$A"
+  EVERY=$DAY succeed "$B"
+  is "$(r get "$S" | grep -c '^id=')" 1
+  for i in {1..25}; do EVERY=$((DAY + i)) succeed "$B"; done
+  is "$(r get "$S" | grep -c '^id=')" 20
+  like "$(EVERY=$((DAY + 6)) ask_job "$C")" '3 *'
+  like "$(EVERY=$((DAY + 5)) ask_job "$C")" '0 *'
+}
+
+@test "--every: a waiter that asks again writes nothing about the job" {
+  export EVERY=$HOUR HISTORY=3
+  r set "$L" "$A" PX 10000
+  like "$(ask_job "$B")" '1 *'
+  r config resetstat
+  like "$(ASKED=5000 ask_job "$B")" '1 *'
+  r info commandstats >"$BATS_TEST_TMPDIR/calls"
+  grep -q cmdstat_get: "$BATS_TEST_TMPDIR/calls"
+  not grep cmdstat_set: "$BATS_TEST_TMPDIR/calls"
 }
 
 @test "--every: a run that has lost the lock is no success, a repeated release no second one" {

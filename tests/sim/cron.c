@@ -58,6 +58,75 @@ struct crontab crontabs[CRONTABS] = {
 	{ "30 6 * * mon-fri", on_workdays, .has_wildcard = false },
 };
 
+static bool
+hourly(const struct tm *t)
+{
+	return t->tm_min == 0;
+}
+
+static bool
+at_three(const struct tm *t)
+{
+	return t->tm_min == 0 && t->tm_hour == 3;
+}
+
+static bool
+at_nine_and_five(const struct tm *t)
+{
+	return t->tm_min == 0 && (t->tm_hour == 9 || t->tm_hour == 17);
+}
+
+static bool
+in_office_hours(const struct tm *t)
+{
+	return t->tm_min % 15 == 0 && t->tm_hour >= 9 && t->tm_hour <= 17 &&
+	    t->tm_wday >= 1 && t->tm_wday <= 5;
+}
+
+static bool
+on_sundays(const struct tm *t)
+{
+	return at_two(t) && t->tm_wday == 0;
+}
+
+static bool
+except_on_sundays(const struct tm *t)
+{
+	return at_two(t) && t->tm_wday != 0;
+}
+
+static bool
+every_four_hours(const struct tm *t)
+{
+	return t->tm_min == 0 && t->tm_hour % 4 == 0;
+}
+
+static struct crontab more[CRON_ALL - CRONTABS] = {
+	{ "0 * * * *", hourly, .has_wildcard = true },
+	{ "0 3 * * *", at_three, .has_wildcard = false },
+	{ "0 9,17 * * *", at_nine_and_five, .has_wildcard = false },
+	{ "*/15 9-17 * * 1-5", in_office_hours, .has_wildcard = true },
+	{ "0 2 * * 0", on_sundays, .has_wildcard = false },
+	{ "0 2 * * 1-6", except_on_sundays, .has_wildcard = false },
+	{ "0 */4 * * *", every_four_hours, .has_wildcard = true },
+};
+
+struct crontab *
+cron_any(int number)
+{
+	return number < CRONTABS ? &crontabs[number] : &more[number - CRONTABS];
+}
+
+struct crontab *
+cron_daily(bool only_on_workdays)
+{
+	struct crontab *c = crontabs;
+
+	while (c->matches != (only_on_workdays ? on_workdays : at_two))
+		c++;
+	return c;
+}
+
 static void
 find_times(struct crontab *c, int zone)
 {

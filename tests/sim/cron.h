@@ -26,6 +26,13 @@ struct crontab {
 #define CRONTABS 6
 extern struct crontab crontabs[CRONTABS];
 
+/* Those crontabs and some more, by a number below CRON_ALL. */
+#define CRON_ALL (CRONTABS + 7)
+struct crontab *cron_any(int number);
+
+/* A crontab with one time a day, on all days or only on workdays. */
+struct crontab *cron_daily(bool only_on_workdays);
+
 /* The number of the last start that is not after `at`.  It changes TZ. */
 int cron_period(struct crontab *, int zone, int64_t at);
 

@@ -46,6 +46,7 @@ struct process {
 	char		 outer_tokens[1000];	/* its RLOCK_TOKENS, ... */
 	char		 tokens[1000];	/* ... and that of its command */
 	char		 output[400];	/* what it has last written to stdout */
+	bool		 has_warned_of_skip;	/* in a way that cron would mail */
 };
 
 extern struct process processes[PROCESSES_MAX];

@@ -18,7 +18,7 @@
 #include "util/buf.h"
 #include "store.h"
 
-#define WORDS_MAX 80
+#define WORDS_MAX 96
 #define CHANNELS_MAX 4
 
 /* A command: its name and its arguments. */

@@ -35,6 +35,7 @@
 #define MINUTE (60 * SECOND)
 #define DAY (1440 * MINUTE)
 #define CLOCK_ERROR (20 * SECOND)
+#define EARLY (5 * SECOND)
 #define TTL (30 * SECOND)
 #define GRACE (10 * MINUTE) /* until an alarm, at most */
 #define BUSY 75		    /* the exit status */
@@ -49,6 +50,8 @@ struct times {
 static struct actor {
 	struct line line;
 	struct times period; /* of its run */
+	int64_t
+	    started_at; /* by the clock of its host, plus the time for an early timer */
 } actors[STOPPER + 1];
 
 /* What the server knows.  If a host is killed, the rules cannot be sure. */
@@ -98,10 +101,10 @@ find_running(const struct process *but)
 /* --- runs ------------------------------------------------------------------ */
 
 static void
-count_attempt(struct knowledge *k, struct times period)
+count_attempt(struct knowledge *k, const struct actor *a)
 {
-	if (period.start >= k->tried.next)
-		*k = (struct knowledge) { .done = k->done, .tried = period };
+	if (a->started_at >= k->tried.next)
+		*k = (struct knowledge) { .done = k->done, .tried = a->period };
 	k->attempts++;
 }
 
@@ -119,21 +122,21 @@ static void on_probe(const struct event *);
 static void
 command_begins(struct process *p)
 {
-	struct times period = actors[p->id].period;
+	const struct actor *a = &actors[p->id];
 	int64_t at = world_now + between(0, p->run->length_us);
 
 	rules_count_acquisition();
 	if (find_running(p) != NULL)
 		break_rule(0, "exclusion", "rlock %d runs next to rlock %d",
 		    p->id, find_running(p)->id);
-	if (period.start < sure.done.next)
+	if (a->started_at < sure.done.next)
 		break_rule(0, "every", "rlock %d runs the job again", p->id);
-	if (is_closed(&sure, period.start))
+	if (is_closed(&sure, a->started_at))
 		break_rule(0, sure.stopped ? "stop" : "attempts",
 		    "rlock %d starts the job after %d attempts%s", p->id,
 		    sure.attempts, sure.stopped ? " and --stop" : "");
-	count_attempt(&sure, period);
-	count_attempt(&maybe, period);
+	count_attempt(&sure, a);
+	count_attempt(&maybe, a);
 	if (p->run->length_us > TTL)
 		event_at(p->task.ends_at - SECOND, on_probe, NULL, 0);
 	if (p->run->length_us > TTL && one_in(2))
@@ -175,7 +178,7 @@ on_killed(struct process *p)
 {
 	changed_at = world_now;
 	if (p->task.began_at == 0)
-		count_attempt(&maybe, actors[p->id].period);
+		count_attempt(&maybe, &actors[p->id]);
 	else if (p == last_ended && world_now < last_ended_at + TTL) {
 		maybe.tried = before_end.tried;
 		maybe.attempts = MAX(maybe.attempts, before_end.attempts);
@@ -188,7 +191,7 @@ static void
 run_job(struct process *p)
 {
 	int status = worker_run(&actors[p->id].line.config);
-	int64_t start = actors[p->id].period.start;
+	int64_t start = actors[p->id].started_at;
 
 	trace(p->id, "exits with %d", status);
 	p->run->ended = true;
@@ -224,13 +227,15 @@ start_run(const struct event *e)
 	if (p->alive || world_now < dark_until)
 		return;
 	system_wall_offset_us = began_at + clock_errors[host];
-	a->period = period_at(zones[host], server_now() + clock_errors[host]);
+	a->started_at = server_now() + clock_errors[host] + EARLY;
+	a->period = period_at(zones[host], a->started_at);
 	(void)run_new(p, 0, 'x');
 	p->run->ttl_us = TTL;
 	p->run->length_us =
 	    between(0, !is_bad && one_in(15) ? 7 * MINUTE : 2 * SECOND);
 	p->run->status = is_bad || one_in(6) ? 1 << 8 : 0;
-	setenv("TZ", cron_zones[zones[host]], 1);
+	unsetenv("TZ");
+	system_set_host_zone(cron_zones[zones[host]]);
 	line_begin(&a->line);
 	line_add(&a->line, "-kA");
 	line_add(&a->line, "-w6h");

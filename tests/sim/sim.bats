@@ -28,6 +28,10 @@ sim() {
   sim 1 -S -n 12
 }
 
+@test "no run that is due is dropped in silence, whatever the scheduler and the crontab" {
+  sim 1 -T -n 45
+}
+
 @test "all ways to use a lock go together, whatever happens" { sim 1 -m -c 2; }
 
 @test "the same seed is the same round" {

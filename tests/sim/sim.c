@@ -2,7 +2,7 @@
 /*
  * sim: rounds of rlock on a simulated clock, network and server.
  *
- *   sim [-C | -j | -m | -p | -q | -r | -S | -Y] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-t TRACE] [-v]
+ *   sim [-C | -j | -m | -p | -q | -r | -S | -T | -Y] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-t TRACE] [-v]
  *
  * README.md tells how to use it, and how to read a trace.
  *
@@ -11,7 +11,7 @@
  * an end, and nothing may be left on the server.  -j plays the rounds of jobs.c, -m
  * those of mixed.c.  With -q there are three or five independent servers, which vote.  With
  * -r Sentinel knows where the server is, and it has a replica.  With -C there is a cluster,
- * whose slots move.  -p plays the rounds of planned.c, and -S those of schedules.c;
+ * whose slots move.  -p plays the rounds of planned.c, -T those of settings.c, and -S those of schedules.c;
  * with -Y these are long.
  */
 #include <stdio.h>
@@ -30,6 +30,7 @@
 #include "process.h"
 #include "rules.h"
 #include "schedules.h"
+#include "settings.h"
 #include "sentinel.h"
 #include "world.h"
 
@@ -52,7 +53,7 @@ static int64_t faults_until;
 static int64_t statuses[256];
 static bool with_cluster, with_jobs, with_majority, with_sentinel, is_mixed,
     is_planned;
-static bool with_schedules, is_long;
+static bool with_schedules, with_settings, is_long;
 
 /* --- clients --------------------------------------------------------------- */
 
@@ -169,6 +170,8 @@ play_round(uint64_t seed)
 		return jobs_play_round(seed);
 	if (with_schedules)
 		return schedules_play_round(seed, is_long);
+	if (with_settings)
+		return settings_play_round(seed);
 	if (is_mixed)
 		return mixed_play_round(seed);
 	if (is_planned)
@@ -285,6 +288,10 @@ print_sums(void)
 		schedules_print();
 		return;
 	}
+	if (with_settings) {
+		settings_print();
+		return;
+	}
 	if (is_planned) {
 		planned_print();
 		return;
@@ -301,7 +308,7 @@ static int
 usage(void)
 {
 	fprintf(stderr,
-	    "usage: sim [-C | -j | -m | -p | -q | -r | -S | -Y] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-t TRACE] [-v]\n"
+	    "usage: sim [-C | -j | -m | -p | -q | -r | -S | -T | -Y] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-t TRACE] [-v]\n"
 	    "FAULTS: all, none, or some of these with commas in between:\n");
 	faults_list();
 	return 2;
@@ -317,7 +324,7 @@ main(int argc, char **argv)
 	bool kept = true;
 	int option;
 
-	while ((option = getopt(argc, argv, "CSYjmpqrs:c:n:f:t:v")) != -1) {
+	while ((option = getopt(argc, argv, "CSTYjmpqrs:c:n:f:t:v")) != -1) {
 		switch (option) {
 		case 'C':
 			with_cluster = true;
@@ -326,6 +333,9 @@ main(int argc, char **argv)
 		case 'Y':
 			with_schedules = true;
 			is_long = option == 'Y';
+			break;
+		case 'T':
+			with_settings = true;
 			break;
 		case 'j':
 			with_jobs = true;

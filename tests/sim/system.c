@@ -22,6 +22,7 @@
 #include "rules.h"
 #include "runs.h"
 #include "util/file.h"
+#include "util/system.h"
 #include "world.h"
 
 #define TIMER_FD 1000
@@ -83,6 +84,21 @@ sim_getenv(const char *name)
 	if (current == NULL || strcmp(name, "RLOCK_TOKENS") != 0)
 		return getenv(name);
 	return current->outer_tokens;
+}
+
+static char host_zone_file[100] = "/usr/share/zoneinfo/UTC";
+
+void
+system_set_host_zone(const char *name)
+{
+	snprintf(host_zone_file, sizeof(host_zone_file),
+	    "/usr/share/zoneinfo/%s", name);
+}
+
+const char *
+system_zone_file(void)
+{
+	return host_zone_file;
 }
 
 int
@@ -401,8 +417,9 @@ log_say_event(const struct log *log, enum log_level level,
 	va_list ap;
 
 	(void)log;
-	(void)level;
-	(void)event;
+	if (current != NULL && level == LOG_LEVEL_NORMAL &&
+	    strcmp(event->name, "skipped") == 0)
+		current->has_warned_of_skip = true;
 	va_start(ap, fmt);
 	say(fmt, ap);
 	va_end(ap);

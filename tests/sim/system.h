@@ -58,4 +58,7 @@ int sim_setsockopt(int fd, int level, int name, const void *value,
 ssize_t sim_send(int fd, const void *data, size_t len, int flags);
 ssize_t sim_recv(int fd, void *out, size_t size, int flags);
 
+/* The zone of the host whose command line is read next. */
+void system_set_host_zone(const char *name);
+
 #endif

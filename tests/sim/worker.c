@@ -17,6 +17,7 @@
 #include "commands/commands.h"
 #include "process/command_start_stop.h"
 #include "process/front.h"
+#include "output/messages.h"
 #include "process/mark.h"
 #include "process.h"
 #include "rules.h"
@@ -52,6 +53,8 @@ worker_run(const struct config *cfg)
 		worker_main(cfg, NULL, &front, &start, &outcome);
 	if (status == -1 && outcome.kind == OUTCOME_ERROR)
 		trace(current->id, "says: %s", FAULT_TEXT(&outcome.fault));
+	if (outcome.kind == OUTCOME_SKIPPED && cfg->every_ms > 0)
+		message_outcome(cfg, &outcome);
 	return exit_status_of_outcome(&outcome, cfg);
 }
 

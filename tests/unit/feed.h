@@ -44,4 +44,23 @@ feed_free(struct reply *reply)
 		freeReplyObject(reply);
 }
 
+/* The RESP array of the names and values in a text such as "every=300000|marker=1 2 x".  The
+ * result lasts until the next call. */
+static inline const char *
+feed_fields(const char *text)
+{
+	static char out[3000];
+	size_t at = 0, len, count = *text != '\0';
+	const char *p;
+
+	for (p = text; *p != '\0'; p++)
+		count += *p == '=' || *p == '|';
+	at += (size_t)snprintf(out, sizeof(out), "*%zu\r\n", count);
+	for (; count > 0; count--, text += len + 1) {
+		len = strcspn(text, "=|");
+		at += (size_t)snprintf(out + at, sizeof(out) - at, "$%zu\r\n%.*s\r\n", len, (int)len, text);
+	}
+	return out;
+}
+
 #endif

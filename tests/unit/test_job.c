@@ -1,43 +1,82 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * job: what every.lua and history.lua write is read, nothing else is, and when a job is overdue.
+ * job: what job_record.lua and history.lua write is read, nothing else is, and when a job is overdue.
  */
 #include "protocol/job.h"
 
 #include "check.h"
+#include "feed.h"
 
 #define TOKEN "rlock:1:00112233445566778899aabbccddeeff:web1:deploy:7:9:"
+
+static struct job
+job_of(const char *fields)
+{
+	struct reply *reply = feed(feed_fields(fields));
+	struct job job;
+
+	job_read(&job, reply);
+	feed_free(reply);
+	return job;
+}
 
 static void
 jobs(void)
 {
-	struct job job;
+	struct job job = job_of(
+	    "every=300000|overdue_after=600000|asked=1700000000000|marker=1700000009000 900 " TOKEN);
 
-	CHECK_EQ(job_parse(&job,
-		     "300000 600000 1700000000000 1700000009000 900 " TOKEN),
-	    0);
 	CHECK_EQ(job.every_ms, 300000);
 	CHECK_EQ(job.overdue_after_ms, 600000);
 	CHECK(job.succeeded);
 	CHECK_EQ(job.success.ended_ms, 1700000009000);
 	CHECK_EQ(job.success.run_ms, 900);
 	CHECK_STR(job.success.token, TOKEN);
-	CHECK(!job_is_overdue(&job, false, 1700000009000 + 600000));
-	CHECK(job_is_overdue(&job, false, 1700000009000 + 600001));
+	CHECK(!job_is_overdue(&job, 1700000009000 + 600000));
+	CHECK(job_is_overdue(&job, 1700000009000 + 600001));
 	/* The server's clock was set back. */
-	CHECK(!job_is_overdue(&job, false, 1600000000000));
+	CHECK(!job_is_overdue(&job, 1600000000000));
 }
 
 /* It counts from its first run on. */
 static void
 no_success_yet(void)
 {
-	struct job job;
+	struct job job =
+	    job_of("every=300000|overdue_after=600000|marker=1700000000000 0 ");
 
-	CHECK_EQ(job_parse(&job, "300000 600000 0 1700000000000 0 "), 0);
 	CHECK(!job.succeeded);
-	CHECK(!job_is_overdue(&job, false, 1700000600000));
-	CHECK(job_is_overdue(&job, false, 1700000600001));
+	CHECK(!job_is_overdue(&job, 1700000600000));
+	CHECK(job_is_overdue(&job, 1700000600001));
+}
+
+#define HOURLY \
+	"every=3600000|marker=1 0 |asked=1|text=@hourly|due=3600000|due_after=7200000"
+
+static void
+misses_a_time_only_after_the_grace_time(void)
+{
+	static const struct {
+		const char *fields;
+		int64_t last_ms; /* at which the job is not overdue */
+	} rows[] = {
+		{ HOURLY, 3600000 + 180000 },
+		{ HOURLY "|grace=600000", 3600000 + 600000 },
+		{ HOURLY "|grace=7200000", 3600000 + 7200000 },
+		{ HOURLY "|running=3600000", 7200000 },
+		{ HOURLY "|running=3600000|grace=7200000", 3600000 + 7200000 },
+		{ "every=60000|marker=1 0 |text=x|due=60000|due_after=120000",
+		    90000 },
+	};
+	struct job job;
+	size_t i;
+
+	for (i = 0; i < CHECK_COUNT(rows); i++) {
+		job = job_of(rows[i].fields);
+		check_true(!job_is_overdue(&job, rows[i].last_ms) &&
+			job_is_overdue(&job, rows[i].last_ms + 1),
+		    rows[i].fields, __FILE__, __LINE__);
+	}
 }
 
 static void
@@ -67,15 +106,16 @@ nonsense(void)
 		"1 2 3 a-word-that-is-too-long x", "1 2 x ran " TOKEN,
 		"99999999999999999999 2 3 ran x" };
 	struct job_run run;
-	struct job job;
 	size_t i;
 
 	for (i = 0; i < CHECK_COUNT(texts); i++) {
 		check_eq(job_run_parse(&run, texts[i]), -1, texts[i], __FILE__,
 		    __LINE__);
-		check_eq(job_parse(&job, texts[i]), -1, texts[i], __FILE__,
-		    __LINE__);
 	}
+	CHECK_EQ(job_of("").every_ms, 0);
+	CHECK_EQ(job_of("every=1000|marker=1 x").every_ms, 0);
+	CHECK_EQ(job_of("every=-1|marker=1 2 ").every_ms, 0);
+	CHECK_EQ(job_of("every=9000000000000000000|marker=1 2 ").every_ms, 0);
 }
 
 int
@@ -83,6 +123,7 @@ main(void)
 {
 	CHECK_RUN(jobs);
 	CHECK_RUN(no_success_yet);
+	CHECK_RUN(misses_a_time_only_after_the_grace_time);
 	CHECK_RUN(runs);
 	CHECK_RUN(nonsense);
 	return check_done();

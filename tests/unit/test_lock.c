@@ -18,7 +18,7 @@
 #define SLOTS "j4096:30000:1:" TOKEN
 #define TWO "j2:30000:0:" TOKEN
 #define STOP_KEY "rlock:stop:{lock:job}:00112233445566778899aabbccddeeff"
-#define JOB_KEYS 10
+#define JOB_KEYS 11
 #define ABOVE OTHER " " TOKEN
 #define HELD(text, len) "*5\r\n:1\r\n$" len "\r\n" text "\r\n"
 
@@ -133,7 +133,8 @@ static void
 check_args(enum lock_op op, const char *script, int keys, const char *args)
 {
 	static const char *const kinds[] = { "", "queue", "holds", "done",
-		"fence", "newest", "job", "runs", "outage", "period" };
+		"fence", "newest", "job", "runs", "outage", "period",
+		"schedules" };
 	struct request request;
 	char key[100];
 	int i;
@@ -388,7 +389,7 @@ refusals(void)
 	init("job");
 	a = read_as(LOCK_ACQUIRE_NOW, "*2\r\n:3\r\n$3\r\n1 2\r\n");
 	CHECK_EQ(a.verdict, VERDICT_DONE);
-	CHECK_STR(a.marker, "1 2");
+	CHECK_STR(a.skip.marker, "1 2");
 	a = read_as(LOCK_ACQUIRE_NOW, "*2\r\n:79\r\n$2\r\nj4\r\n");
 	CHECK_EQ(a.verdict, VERDICT_ERROR);
 	CHECK_EQ(a.fault.code, FAULT_UNFIT);

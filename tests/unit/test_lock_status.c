@@ -23,7 +23,7 @@ struct parts {
 
 static const struct parts unlocked = { "$0\r\n\r\n", "+none\r\n", ":-2\r\n",
 	"*0\r\n", ":0\r\n", "*0\r\n", "$0\r\n\r\n", ":-2\r\n", "$0\r\n\r\n",
-	"$4\r\n9000\r\n", "$0\r\n\r\n", "*0\r\n" };
+	"$4\r\n9000\r\n", "*0\r\n", "*0\r\n" };
 
 static char resp[4096];
 
@@ -113,7 +113,7 @@ everything(void)
 {
 	struct parts p = { text("j3"), "+zset\r\n", ":900\r\n", "", ":7\r\n",
 		"", text("1700000000123 1500 " TOKEN), ":60000\r\n",
-		text("1700000000123456"), ":9000\r\n", "$0\r\n\r\n", "*0\r\n" };
+		text("1700000000123456"), ":9000\r\n", "*0\r\n", "*0\r\n" };
 	struct lock_status_holder h;
 	struct lock_status_waiter w;
 	struct lock_status s;
@@ -177,7 +177,8 @@ jobs(void)
 	    text(TOKEN));
 	p.kind = text("x0");
 	p.holders = holders;
-	p.job = text("300000 600000 1000 2000 500 " TOKEN);
+	p.job = feed_fields(
+	    "every=300000|overdue_after=600000|asked=1000|marker=2000 500 " TOKEN);
 	p.runs = runs;
 	s = lock_status_of(&p);
 	CHECK_EQ(s.now_ms, 9000);
@@ -241,7 +242,7 @@ odd_side_keys(void)
 
 	p.marker = text("yes");
 	p.fence = text("many");
-	p.job = text("300000 600000");
+	p.job = feed_fields("every=300000|marker=yes");
 	s = lock_status_of(&p);
 	CHECK(!s.done);
 	CHECK_EQ(s.job.every_ms, 0);

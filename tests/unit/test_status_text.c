@@ -23,11 +23,13 @@
 	"\"every_ms\": null, \"overdue_after_ms\": null, " \
 	"\"no_success_ms\": null, \"job_state\": null, \"schedule\": null, " \
 	"\"due_ms\": null, \"next_ms\": null, \"attempts\": null, " \
+	"\"zone\": null, \"running_since_ms\": null, " \
+	"\"other_schedule\": null, \"failure\": null, " \
 	"\"success\": null, \"last_run\": null}\n"
 
 static struct buf out;
 static struct lock_status shown;
-static const char *job = NOTHING, *runs = NOBODY;
+static const char *job = NOBODY, *runs = NOBODY;
 
 /* RESP of a string; it lasts until seven more are made. */
 static const char *
@@ -294,20 +296,21 @@ past_runs(void)
 {
 	char list[400];
 
-	job = str("300000 600000 1699999999000 1700000000000 90000 " TOKEN);
+	job = feed_fields(
+	    "every=300000|overdue_after=600000|asked=1699999999000|marker=1700000000000 90000 " TOKEN);
 	snprintf(list, sizeof(list), "*2\r\n%s$13\r\n1699999910000\r\n",
 	    str("50 90000 3 ran " TOKEN));
 	runs = list;
 	see_free();
 	CHECK_STR(text_of("job"),
 	    "job: free\n"
-	    "  last run 2023-11-14 22:11:50, exit 3, deploy@web1\n"
+	    "  last run 2023-11-14 22:11:50, failed, exit 3, deploy@web1\n"
 	    "  success  2023-11-14 22:13:20, after 90.0 s, by\n"
 	    "           deploy@web1 (pid 4711, build 7)\n"
 	    "  job      ok\n"
 	    "  every    5.0 min, overdue after 10.0 min without success\n");
 	CHECK_STR(line_for("job", 3, 0),
-	    "job  free                -     0  2023-11-14 22:11:50, exit 3, deploy@web1\n");
+	    "job  free                -     0  2023-11-14 22:11:50, failed, exit 3, deploy@web1\n");
 	CHECK_HAS(json_of("job"),
 	    "\"every_ms\": 300000, \"overdue_after_ms\": 600000, "
 	    "\"no_success_ms\": 600000, \"job_state\": \"ok\", ");
@@ -322,15 +325,16 @@ past_runs(void)
 	status_text_put_history_line(&out, 0, &shown.runs[0]);
 	CHECK_STR(text_now(),
 	    "START                   WAITED        RAN  EXIT  OUTCOME      BY\n"
-	    "2023-11-14 22:11:50      0.0 s     90.0 s     3  ran          "
+	    "2023-11-14 22:11:50      0.0 s     90.0 s     3  failed       "
 	    "deploy@web1:4711, build 7\n");
 	buf_free(&out);
 	status_text_put_overdue_header(&out, 3);
 	status_text_put_overdue_line(&out, "job", 3, 0, &shown);
 	CHECK_STR(text_now(),
-	    "KEY  NO SUCCESS FOR    ALLOWED  LAST SUCCESS\n"
-	    "job        10.0 min   10.0 min  2023-11-14 22:13:20, deploy@web1\n");
-	job = str("300000 600000 0 1700000000000 0 ");
+	    "KEY  NO SUCCESS FOR  WHY\n"
+	    "job        10.0 min  only 10.0 min allowed; last success 2023-11-14 22:13 UTC, deploy@web1\n");
+	job = feed_fields(
+	    "every=300000|overdue_after=600000|marker=1700000000000 0 ");
 	runs = NOBODY;
 	see_free();
 	CHECK_STR(text_of("job"),
@@ -339,8 +343,9 @@ past_runs(void)
 	    "  every    5.0 min, overdue after 10.0 min without success (none so far)\n");
 	buf_free(&out);
 	status_text_put_overdue_line(&out, "job", 3, 0, &shown);
-	CHECK_STR(text_now(), "job        10.0 min   10.0 min  never\n");
-	job = NOTHING;
+	CHECK_STR(text_now(),
+	    "job        10.0 min  only 10.0 min allowed; no success so far\n");
+	job = NOBODY;
 }
 
 /* Anything in a token's fields: lines stay lines, and nothing loops. */

@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: MIT */
+#include "options/other_schedules.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "util/parse.h"
+#include "util/schedule.h"
+#include "options/span.h"
+
+#define WORDS_MAX 8
+#define EXAMPLE \
+	"write the five fields of a crontab line, such as '0 2 * * *', or a duration"
+
+/* A copy of a text, cut into words. */
+struct words {
+	char text[SCHEDULE_TEXT_MAX];
+	char *at[WORDS_MAX];
+	int count;
+};
+
+static void
+split(struct words *w, const char *text, size_t len, const char *between)
+{
+	char *rest = w->text, *word;
+
+	snprintf(w->text, sizeof(w->text), "%.*s", (int)len, text);
+	w->count = 0;
+	while (w->count < WORDS_MAX && (word = strsep(&rest, between)) != NULL)
+		if (*word != '\0')
+			w->at[w->count++] = word;
+}
+
+static bool
+has_digit(const char *word)
+{
+	return strpbrk(word, SPAN_DIGITS) != NULL;
+}
+
+/* Advises these five fields if rlock would take them.  `zone` may be NULL. */
+static bool
+advise_fields(struct fault *why, const char *zone,
+    const char *const field[SCHEDULE_FIELDS])
+{
+	char text[2 * SCHEDULE_TEXT_MAX];
+	struct schedule s;
+
+	snprintf(text, sizeof(text), "%s%.60s%s%.80s %.80s %.80s %.80s %.80s",
+	    zone != NULL ? "CRON_TZ=" : "", zone != NULL ? zone : "",
+	    zone != NULL ? " " : "", field[0], field[1], field[2], field[3],
+	    field[4]);
+	if (schedule_parse(&s, text, NULL) == -1)
+		return false;
+	fault_advise(why, "write '%s'", text);
+	return true;
+}
+
+/* --- systemd -------------------------------------------------------------- */
+
+static const char *
+translate_systemd_word(const char *value)
+{
+	static const char *const rows[][2] = { { "minutely", "* * * * *" },
+		{ "hourly", "@hourly" }, { "daily", "@daily" },
+		{ "weekly", "0 0 * * mon" }, { "monthly", "@monthly" },
+		{ "quarterly", "0 0 1 */3 *" },
+		{ "semiannually", "0 0 1 1,7 *" },
+		{ "yearly annually", "@yearly" } };
+	size_t i;
+
+	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+		if (parse_is_one_of(value, strlen(value), rows[i][0]))
+			return rows[i][1];
+	return NULL;
+}
+
+/* Turns "01..05" into "1-5", in place. */
+static const char *
+translate_values(char *word)
+{
+	char *from, *to = word;
+
+	for (from = word; *from != '\0'; from++)
+		if (from[0] == '.' && from[1] == '.') {
+			*to++ = '-';
+			from++;
+		} else if (*from != '0' || !isdigit((unsigned char)from[1]) ||
+		    (to > word && isdigit((unsigned char)to[-1])))
+			*to++ = *from;
+	*to = '\0';
+	return word;
+}
+
+/* The form is [WEEKDAYS] [YEAR-MONTH-DAY] [HOUR:MINUTE[:SECOND]] [ZONE]. */
+static bool
+advise_for_calendar_event(struct words *w, struct fault *why)
+{
+	const char *field[SCHEDULE_FIELDS] = { "0", "0", "*", "*", "*" };
+	struct words date, time;
+	int i = 0;
+
+	if (isalpha((unsigned char)w->at[0][0]))
+		field[SCHEDULE_WEEKDAY] = translate_values(w->at[i++]);
+	if (i < w->count && strchr(w->at[i], '-') != NULL) {
+		split(&date, w->at[i], strlen(w->at[i]), "-");
+		if (date.count != 3 || strcmp(date.at[0], "*") != 0)
+			return false;
+		field[SCHEDULE_MONTH] = translate_values(date.at[1]);
+		field[SCHEDULE_DAY] = translate_values(date.at[2]);
+		i++;
+	}
+	if (i < w->count && strchr(w->at[i], ':') != NULL) {
+		split(&time, w->at[i], strlen(w->at[i]), ":");
+		if (time.count < 2)
+			return false;
+		field[SCHEDULE_HOUR] = translate_values(time.at[0]);
+		field[SCHEDULE_MINUTE] = translate_values(time.at[1]);
+		if (time.count > 2 &&
+		    strcmp(translate_values(time.at[2]), "0") != 0)
+			return false;
+		i++;
+	}
+	/* For systemd both days have to match, and for cron one of them. */
+	if (field[SCHEDULE_DAY][0] != '*' && field[SCHEDULE_WEEKDAY][0] != '*')
+		return false;
+	return i + 1 >= w->count &&
+	    advise_fields(why, i < w->count ? w->at[i] : NULL, field);
+}
+
+static bool
+explain_systemd(const char *value, struct words *w, struct fault *why)
+{
+	const char *same = translate_systemd_word(value);
+	bool is_event = w->count < SCHEDULE_FIELDS &&
+	    (strchr(value, ':') != NULL || strstr(value, "*-") != NULL ||
+		strstr(value, "..") != NULL ||
+		parse_is_one_of(value, strcspn(value, ", "),
+		    "mon tue wed thu fri sat sun"));
+
+	if (same == NULL && !is_event)
+		return false;
+	fault_set_usage(why,
+	    "is a calendar event of systemd, not a crontab expression");
+	if (same != NULL)
+		fault_advise(why, "write '%s'", same);
+	else if (!advise_for_calendar_event(w, why))
+		fault_advise(why, EXAMPLE);
+	if (value[strspn(value, ":" SPAN_DIGITS)] == '\0')
+		fault_advise(why, "a duration needs units, as in 1h30m");
+	return true;
+}
+
+/* --- AWS, Quartz and Jenkins ---------------------------------------------- */
+
+/* AWS and Quartz count the days of the week from 1 for Sunday, but Spring from 0.  So only names
+ * are certain to mean the same here. */
+static void
+advise_for_longer_form(char *const *word, struct fault *why)
+{
+	const char *const field[SCHEDULE_FIELDS] = { word[0], word[1], word[2],
+		word[3], word[4] };
+
+	if (has_digit(field[SCHEDULE_WEEKDAY]))
+		fault_advise(why,
+		    "write only minute, hour, day, month and weekday, and the weekdays as names, such as MON-FRI");
+	else if (!advise_fields(why, NULL, field))
+		fault_advise(why, EXAMPLE);
+}
+
+static bool
+explain_aws(const char *value, struct fault *why)
+{
+	const char *inside = value + strlen("rate(");
+	struct words w;
+	int64_t ms;
+
+	if (strncmp(value, "rate(", 5) == 0) {
+		split(&w, inside, strcspn(inside, ")"), "");
+		fault_set_usage(why, "is a rate expression of AWS");
+		if (parse_duration(w.text, &ms, NULL) == 0)
+			fault_advise(why, "write '%s'", w.text);
+		else
+			fault_advise(why, "write a duration, such as 5m");
+		return true;
+	}
+	if (strncmp(value, "cron(", 5) != 0)
+		return false;
+	split(&w, inside, strcspn(inside, ")"), " \t");
+	fault_set_usage(why,
+	    "is a cron expression of AWS, which has a field for the year");
+	if (w.count >= SCHEDULE_FIELDS)
+		advise_for_longer_form(w.at, why);
+	else
+		fault_advise(why, EXAMPLE);
+	return true;
+}
+
+/* Quartz and AWS demand a '?' in one of the two day fields, which shows where the fields begin. */
+static bool
+explain_longer_form(struct words *w, struct fault *why)
+{
+	const char *last;
+
+	if (w->count != 6 && w->count != 7)
+		return false;
+	last = w->at[w->count - 1];
+	if (w->count == 6 &&
+	    (strcmp(w->at[2], "?") == 0 || strcmp(w->at[4], "?") == 0 ||
+		strspn(last, SPAN_DIGITS) == 4)) {
+		fault_set_usage(why,
+		    "has a sixth field for the year, as for AWS");
+		advise_for_longer_form(w->at, why);
+	} else if (strchr("*?" SPAN_DIGITS, last[0]) == NULL &&
+	    !parse_is_one_of(last, strnlen(last, 3),
+		"mon tue wed thu fri sat sun l"))
+		fault_set_advised(why, FAULT_USAGE,
+		    "has %d words, but a schedule has 5 fields",
+		    "give only the five fields of the crontab line", w->count);
+	else {
+		fault_set(why, FAULT_USAGE, 0,
+		    "has %d fields and begins with the seconds, as for Quartz and Spring",
+		    w->count);
+		if (w->at[0][strspn(w->at[0], SPAN_DIGITS)] != '\0')
+			fault_advise(why,
+			    "for several runs in a minute, write a duration such as 30s");
+		else
+			advise_for_longer_form(w->at + 1, why);
+	}
+	return true;
+}
+
+static bool
+explain_random_time(const struct words *w, struct fault *why)
+{
+	int i;
+
+	for (i = 0; w->count == SCHEDULE_FIELDS && i < w->count; i++) {
+		if (w->at[i][0] == 'H' && !isalpha((unsigned char)w->at[i][1]))
+			fault_set_advised(why, FAULT_USAGE,
+			    "has the H of Jenkins, whose time rlock cannot know",
+			    "write the time between two runs, such as 15m or 1d, or use fixed numbers in both places");
+		else if (strchr(w->at[i], '~') != NULL)
+			fault_set_advised(why, FAULT_USAGE,
+			    "has a random range, whose time rlock cannot know",
+			    "write the first time of the range, and give its length as --grace");
+		else
+			continue;
+		return true;
+	}
+	return false;
+}
+
+bool
+other_schedule_explain(const char *value, struct fault *why)
+{
+	struct words w;
+
+	value = schedule_skip_zone(value);
+	split(&w, value, strlen(value), " \t");
+	return w.count > 0 &&
+	    (explain_aws(value, why) || explain_systemd(value, &w, why) ||
+		explain_longer_form(&w, why) || explain_random_time(&w, why));
+}
+
+/* --- no quotes ------------------------------------------------------------ */
+
+bool
+other_schedule_is_unquoted(char *const *words)
+{
+	bool recurs = false;
+	int count;
+
+	for (count = 0; words[count] != NULL; count++)
+		recurs = recurs ||
+		    (count > 0 && strcmp(words[0], words[count]) == 0);
+	if (count < SCHEDULE_FIELDS - 1 || words[0][0] == '-' ||
+	    words[0][0] == '\0')
+		return false;
+	return words[0][strspn(words[0], "*?,-/" SPAN_DIGITS)] == '\0' ||
+	    (recurs && strchr(words[0], '/') == NULL &&
+		access(words[0], F_OK) == 0);
+}
+
+int
+other_schedule_refuse_unquoted(struct fault *fault)
+{
+	return fault_set_advised(fault, FAULT_USAGE,
+	    "option --every: the schedule has no quotes, so the shell has split it into several arguments",
+	    "write --every '0 2 * * *'");
+}

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: MIT */
+#include "options/start_time.h"
+
+#include <stdlib.h>
+
+#include "util/system.h"
+
+#define CANDIDATES_MAX 3
+
+struct candidate {
+	const char *zone;
+	struct period period;
+	bool fits;
+};
+
+struct search {
+	const struct schedule *schedule;
+	int64_t at_ms, grace_ms;
+	struct candidate found[CANDIDATES_MAX];
+	int count;
+	bool any_fits;
+};
+
+/* `source` says where the name comes from, for the message. */
+static int
+add_candidate(struct search *s, const char *zone, const char *source,
+    struct fault *fault)
+{
+	struct candidate *c = &s->found[s->count];
+
+	if (!zone_is_known(zone))
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "unknown time zone '%.100s' in %s",
+		    "check the name, and that tzdata is installed", zone,
+		    source);
+	if (schedule_find_period(s->schedule, zone, s->at_ms, &c->period) == -1)
+		return fault_set_usage(fault, "this time never comes");
+	c->zone = zone;
+	c->fits = s->at_ms - SCHEDULE_EARLY_MS - c->period.start_ms <=
+	    schedule_grace_ms(s->grace_ms,
+		c->period.next_ms - c->period.start_ms);
+	s->any_fits = s->any_fits || c->fits;
+	s->count++;
+	return 0;
+}
+
+/* The first candidate is the one that is watched if none fits. */
+static int
+add_candidates(struct search *s, struct buf *warnings, struct fault *fault)
+{
+	const char *tz = getenv("TZ"), *cron_tz = getenv("CRON_TZ");
+	struct fault unknown;
+
+	if (s->schedule->zone[0] != '\0')
+		return add_candidate(s, s->schedule->zone, "CRON_TZ", fault);
+	if ((tz != NULL && add_candidate(s, tz, "TZ", fault) == -1) ||
+	    add_candidate(s, system_zone_file(), "the host's settings",
+		fault) == -1)
+		return -1;
+	/* Not every cron obeys this variable, so a job may work although it is wrong. */
+	if (cron_tz != NULL && cron_tz[0] != '\0' &&
+	    add_candidate(s, cron_tz, "the variable CRON_TZ", &unknown) == -1)
+		buf_printf(warnings, "ignoring the %s%c", FAULT_TEXT(&unknown),
+		    '\0');
+	return 0;
+}
+
+int
+start_time_place(struct start_time *start, const struct schedule *schedule,
+    int64_t grace_ms, struct buf *warnings, struct fault *fault)
+{
+	struct search s = { .schedule = schedule,
+		.at_ms = start->at_ms,
+		.grace_ms = grace_ms };
+	const struct candidate *c, *latest, *next, *watched;
+
+	if (add_candidates(&s, warnings, fault) == -1)
+		return -1;
+	for (c = s.found; c->fits != s.any_fits; c++)
+		;
+	for (latest = next = c; c < s.found + s.count; c++) {
+		if (c->fits != s.any_fits)
+			continue;
+		if (c->period.start_ms > latest->period.start_ms)
+			latest = c;
+		if (c->period.next_ms < next->period.next_ms)
+			next = c;
+	}
+	watched = s.any_fits ? next : &s.found[0];
+	start->scheduled_ms = latest->period.start_ms;
+	start->next_ms = next->period.next_ms;
+	start->watched = watched->period;
+	start->grace_ms = schedule_grace_ms(grace_ms,
+	    latest->period.next_ms - latest->period.start_ms);
+	zone_write_label(latest->zone, start->at_ms, start->zone);
+	zone_write_label(watched->zone, start->at_ms, start->watched_zone);
+	return 0;
+}

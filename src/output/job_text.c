@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * job_text: anybody may have written what the server remembers, so its texts are escaped.
+ */
+#include "output/job_text.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/system.h"
+
+__attribute__((format(printf, 2, 3))) static void
+append(char out[JOB_TEXT_MAX], const char *format, ...)
+{
+	size_t len = strlen(out);
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(out + len, JOB_TEXT_MAX - len, format, args);
+	va_end(args);
+}
+
+static void
+append_escaped(char out[JOB_TEXT_MAX], const char *text)
+{
+	size_t len = strlen(out);
+
+	text_escape(out + len, JOB_TEXT_MAX - len, text, strlen(text));
+}
+
+static void
+append_minute(char out[JOB_TEXT_MAX], const char *before, int64_t ms)
+{
+	char time[ZONE_TIME_MAX];
+
+	append(out, "%s%s", before, zone_format_minute(NULL, ms, time));
+}
+
+static void
+append_user_and_host(char out[JOB_TEXT_MAX], const char *token)
+{
+	struct token_fields f;
+
+	token_parse(token, strlen(token), false, &f);
+	append(out, ", %s@%s", f.user, f.host);
+}
+
+/* --- the next time -------------------------------------------------------- */
+
+/* Returns the first scheduled time after now_ms, if the zone leads to the two times that the server
+ * knows, and otherwise -1. */
+static int64_t
+find_next_in_zone(const struct job *job, const struct schedule *s,
+    const char *zone, int64_t now_ms)
+{
+	struct period p;
+
+	if (zone == NULL || zone[0] == '\0' ||
+	    schedule_find_period(s, zone, job->due_ms, &p) == -1 ||
+	    p.start_ms != job->due_ms || p.next_ms != job->due_after_ms ||
+	    schedule_find_period(s, zone, now_ms, &p) == -1)
+		return -1;
+	return p.next_ms;
+}
+
+int64_t
+job_text_next_ms(const struct job *job, int64_t now_ms)
+{
+	struct schedule s;
+	/* The job's zone may be unknown, or have only a label. */
+	const char *const zones[] = { s.zone, job->zone, getenv("TZ"),
+		system_zone_file() };
+	int64_t next_ms = -1;
+	size_t i;
+
+	if (job->every_ms == 0 || now_ms > TEXT_TIME_MAX_MS)
+		return -1;
+	if (job->schedule[0] == '\0')
+		return job->succeeded ? job->asked_ms + job->every_ms : -1;
+	if (job->due_ms > now_ms)
+		return job->due_ms;
+	if (job->due_after_ms > now_ms)
+		return job->due_after_ms;
+	if (job->expected_ms > now_ms)
+		return job->expected_ms;
+	if (schedule_parse(&s, job->schedule, NULL) == -1)
+		return -1;
+	for (i = 0; next_ms == -1 && i < sizeof(zones) / sizeof(zones[0]); i++)
+		next_ms = find_next_in_zone(job, &s, zones[i], now_ms);
+	return next_ms;
+}
+
+/* --- runs ----------------------------------------------------------------- */
+
+const char *
+job_text_outcome_word(const char *outcome, int64_t status)
+{
+	return strcmp(outcome, "ran") == 0 && status > 0 ? "failed" : outcome;
+}
+
+static void
+append_end(char out[JOB_TEXT_MAX], const char *outcome, int64_t status,
+    const char *token)
+{
+	const char *word = job_text_outcome_word(outcome, status);
+
+	if (strcmp(word, "ran") != 0) {
+		append(out, ", ");
+		append_escaped(out, word);
+	}
+	if (status >= 0)
+		append(out, ", exit %" PRId64, status);
+	if (token[0] != '\0')
+		append_user_and_host(out, token);
+}
+
+const char *
+job_text_summarize_run(const struct job_run *run, char out[JOB_TEXT_MAX])
+{
+	text_format_local_time(run->acquired_ms, out, JOB_TEXT_MAX);
+	append_end(out, run->outcome, run->status, run->token);
+	return out;
+}
+
+const char *
+job_text_summarize_failure(const struct job_failure *f, char out[JOB_TEXT_MAX])
+{
+	text_format_local_time(f->at_ms, out, JOB_TEXT_MAX);
+	append_end(out, f->outcome, f->status, f->token);
+	return out;
+}
+
+const char *
+job_text_describe_gap(const struct job_run *run, char out[JOB_TEXT_MAX])
+{
+	strcpy(out, "no host, ");
+	if (run->until_ms >= 0)
+		append_minute(out, "until ", run->until_ms);
+	else
+		append(out, "until now");
+	return out;
+}
+
+/* --- the job -------------------------------------------------------------- */
+
+const char *
+job_text_state_word(const struct job *job, int64_t now_ms)
+{
+	enum job_state state = job_get_state(job, now_ms);
+
+	return state == JOB_FAILED && job->period == PERIOD_STOPPED ?
+	    "stopped" :
+	    job_state_word(state);
+}
+
+static void
+append_stopper(char out[JOB_TEXT_MAX], const struct job *job)
+{
+	if (job->stopped_by[0] == '\0')
+		return;
+	append(out, " by ");
+	append_escaped(out, job->stopped_by);
+}
+
+const char *
+job_text_describe_state(const struct job *job, int64_t now_ms,
+    char out[JOB_TEXT_MAX])
+{
+	enum job_state state = job_get_state(job, now_ms);
+
+	strcpy(out, job_text_state_word(job, now_ms));
+	if (state == JOB_FAILED && job->period == PERIOD_STOPPED)
+		append_stopper(out, job);
+	if (job->running_since_ms > 0)
+		append_minute(out,
+		    state == JOB_RUNNING ? " since " : ", running since ",
+		    job->running_since_ms);
+	if (job->attempts > 0)
+		append(out, ", attempt %" PRId64 "%s", job->attempts,
+		    job->period != PERIOD_OPEN ? ", the last of its period" :
+						 "");
+	return out;
+}
+
+const char *
+job_text_describe_schedule(const struct job *job, int64_t now_ms,
+    char out[JOB_TEXT_MAX])
+{
+	out[0] = '\0';
+	append_escaped(out, job->schedule);
+	if (job->zone[0] != '\0' &&
+	    schedule_skip_zone(job->schedule) == job->schedule) {
+		append(out, " in ");
+		append_escaped(out, job->zone);
+	}
+	append_minute(out, ", next at ", job_text_next_ms(job, now_ms));
+	return out;
+}
+
+const char *
+job_text_name_rival(const struct job *job, char out[TEXT_DURATION_MAX])
+{
+	return job->rival_every_ms > 0 ?
+	    text_format_exact_duration(job->rival_every_ms, out) :
+	    job->rival;
+}
+
+const char *
+job_text_describe_rival(const struct job *job, char out[JOB_TEXT_MAX])
+{
+	char own[TEXT_DURATION_MAX], other[TEXT_DURATION_MAX];
+	const char *rival = job_text_name_rival(job, other);
+
+	if (rival[0] == '\0')
+		return NULL;
+	strcpy(out, "two schedules take turns on this key, '");
+	append_escaped(out,
+	    job->schedule[0] != '\0' ?
+		job->schedule :
+		text_format_exact_duration(job->every_ms, own));
+	append(out, "' and '");
+	append_escaped(out, rival);
+	append(out,
+	    "', and only the one that asked last is watched, so give each job a key of its own: -k JOB -k SHARED");
+	return out;
+}
+
+const char *
+job_text_explain_overdue(const struct job *job, char out[JOB_TEXT_MAX])
+{
+	char allowed[TEXT_DURATION_MAX];
+
+	out[0] = '\0';
+	if (job->period == PERIOD_STOPPED && job->running_since_ms < 0) {
+		append(out, "stopped");
+		append_stopper(out, job);
+	} else if (job->period == PERIOD_USED_UP && job->running_since_ms < 0)
+		append(out, "given up after attempt %" PRId64, job->attempts);
+	else if (job->schedule[0] != '\0' && !job->overdue_after_given)
+		append_minute(out, "missed ", job->due_ms);
+	else
+		append(out, "only %s allowed",
+		    text_format_duration(job->overdue_after_ms, allowed));
+	if (job->running_since_ms > 0)
+		append_minute(out, "; running since ", job->running_since_ms);
+	else if (job_has_failed_last(job)) {
+		append_minute(out, "; last attempt ", job->failure.at_ms);
+		append_end(out, job->failure.outcome, job->failure.status,
+		    job->failure.token);
+	} else if (job->succeeded) {
+		append_minute(out, "; last success ", job->success.ended_ms);
+		append_user_and_host(out, job->success.token);
+	} else
+		append(out, "; no success so far");
+	return out;
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * job_text: the phrases about a job for --status, --list, --runs and --overdue.  Times are in the
+ * zone of this process.  A function with the argument `out` returns that.
+ */
+#ifndef RLOCK_JOB_TEXT_H
+#define RLOCK_JOB_TEXT_H
+
+#include <stdint.h>
+
+#include "util/text.h"
+#include "protocol/job.h"
+
+#define JOB_TEXT_MAX 2400
+
+/* The next scheduled time, or -1 if it is not known.  With --every DUR, this is one period after
+ * the last success. */
+int64_t job_text_next_ms(const struct job *job, int64_t now_ms);
+
+/* The words of the JSON, except that a stopped job is "stopped", and a run whose command has
+ * failed is "failed". */
+const char *job_text_state_word(const struct job *job, int64_t now_ms);
+const char *job_text_outcome_word(const char *outcome, int64_t status);
+
+/* "2026-12-17 02:00:13, failed, exit 3, root@web1" */
+const char *job_text_summarize_run(const struct job_run *run, char out[JOB_TEXT_MAX]);
+const char *job_text_summarize_failure(const struct job_failure *f, char out[JOB_TEXT_MAX]);
+
+/* For a row with the outcome "unstarted". */
+const char *job_text_describe_gap(const struct job_run *run, char out[JOB_TEXT_MAX]);
+
+/* "running since 2026-12-17 02:00 CET, attempt 2" */
+const char *job_text_describe_state(const struct job *job, int64_t now_ms, char out[JOB_TEXT_MAX]);
+
+/* "0 2 * * * in Europe/Berlin, next at 2026-12-18 02:00 CET" */
+const char *job_text_describe_schedule(const struct job *job, int64_t now_ms,
+    char out[JOB_TEXT_MAX]);
+
+/* The schedule that takes turns with the watched one, as --every takes it, or "".  The result may
+ * point into *job. */
+const char *job_text_name_rival(const struct job *job, char out[TEXT_DURATION_MAX]);
+
+/* The warning about that schedule, or NULL if there is none. */
+const char *job_text_describe_rival(const struct job *job, char out[JOB_TEXT_MAX]);
+
+/* Why --overdue reports the job, and its last failure or success. */
+const char *job_text_explain_overdue(const struct job *job, char out[JOB_TEXT_MAX]);
+
+#endif

@@ -1,0 +1,169 @@
+-- job_record.lua: the fields of what the server remembers about a job, and how they are stored.
+-- include: lock_state.lua
+--
+-- schedules_key is a string.  Its first line is about the job, and each further line is about one
+-- schedule: a value of --every that uses this lock.  The one that asked last comes first, and is the
+-- one that is watched.  A line has NAME=VALUE for each field that is not 0 or missing, with tabs in
+-- between.  Times are in ms since 1970, by the server's clock unless they are scheduled times.
+
+-- The fields of the job:
+--   asked, marker   of the last success under any schedule: when it first asked for the lock, and
+--                   'ENDED RUN TOKEN', as for --once.  Before the first success, asked is 0, and
+--                   ENDED is the time of the first run
+--   failed_at, failed_status, failed_outcome, failed_token
+--                   the last attempt without a success
+--   shrink_to       --history of the last run, if the history was longer than that
+local JOB_FIELDS = 'asked marker failed_at failed_status failed_outcome failed_token shrink_to'
+
+-- The fields of a schedule:
+--   id              the ID of a crontab expression, or minus the length of a duration
+--   text, shortest  the expression, and the shortest time between two of its scheduled times
+--   every           the duration, or the length of the expression's last period
+--   overdue_after, timed, grace, limit
+--                   --overdue-after, 1 if that was given, --grace, and --attempts
+--   seen, expires   when its last run first asked for the lock, and when it is forgotten
+--   rival           the id of the schedule with which it takes turns
+--   due, due_after, zone
+--                   the first scheduled time without a success, the time after that, and their zone
+--   expected        the first scheduled time that no host has started yet
+--   done_start, done_next, done_asked
+--                   the period of the last success, and when that first asked for the lock.  With a
+--                   duration, done_start is when it started, by the clock of its host
+--   done_zone, done_marker
+--                   the zone of done_start, and the marker of that success
+--   try_start, try_next, try_asked
+--                   the same for the period of the attempts since the last success
+--   tries, stopped, stopped_by
+--                   their number, 1 after --stop, and who has used that
+--   token, began, open
+--                   the last attempt, when it got the lock, and 1 until it reports its end
+--   missed_at, missed_next
+--                   the score of the last row 'missed' in the history, and the end of its period
+--   skip_teller, refusal_teller
+--                   the run that warns about a skip after this success, or about this closed period
+local SCHEDULE_FIELDS = 'id text shortest every overdue_after timed grace limit seen expires ' ..
+  'rival due due_after zone expected done_start done_next done_asked done_zone done_marker ' ..
+  'try_start try_next try_asked tries stopped stopped_by token began open missed_at missed_next ' ..
+  'skip_teller refusal_teller'
+
+-- These fields are texts.  All others are numbers.
+local IS_TEXT = {
+  marker = 1, failed_outcome = 1, failed_token = 1, text = 1, zone = 1, done_zone = 1,
+  done_marker = 1, stopped_by = 1, token = 1, skip_teller = 1, refusal_teller = 1
+}
+
+local HOUR_MS = 3600000
+local job, schedules
+
+local function get_default(_, name)
+  if not IS_TEXT[name] then return 0 end
+end
+
+-- Returns the fields in a line.  A number that is missing reads as 0, and a text as nil.
+local function parse_line(line)
+  local record = {}
+  for name, value in line:gmatch('([%l_]+)=([^\t]*)') do
+    record[name] = IS_TEXT[name] and value or tonumber(value)
+  end
+  return setmetatable(record, {__index = get_default})
+end
+
+-- Calls put(NAME, VALUE) for each field that is not 0 or missing.
+local function each_field(fields, record, put)
+  for name in fields:gmatch('%S+') do
+    local value = record[name] or 0
+    if value ~= 0 then put(name, value) end
+  end
+end
+
+local function format_line(fields, record)
+  local words = {}
+  each_field(fields, record, function(name, value)
+    words[#words + 1] = name .. '=' .. (IS_TEXT[name] and value:gsub('%c', ' ') or format_integer(value))
+  end)
+  return table.concat(words, '\t')
+end
+
+-- Fills `job` and `schedules` from the text of schedules_key, which may be empty.
+local function parse_record(text)
+  job, schedules = parse_line(text:match('^[^\n]*')), {}
+  for line in text:gmatch('\n([^\n]+)') do
+    schedules[#schedules + 1] = parse_line(line)
+  end
+end
+
+local function format_record()
+  local lines = {format_line(JOB_FIELDS, job)}
+  for i, schedule in ipairs(schedules) do
+    lines[i + 1] = format_line(SCHEDULE_FIELDS, schedule)
+  end
+  return table.concat(lines, '\n')
+end
+
+local function find_schedule(id)
+  for i, schedule in ipairs(schedules) do
+    if schedule.id == id then return schedule, i end
+  end
+end
+
+local function find_or_add_schedule(id)
+  local schedule = find_schedule(id)
+  if not schedule then
+    schedule = parse_line('')
+    schedule.id, schedules[#schedules + 1] = id, schedule
+  end
+  return schedule
+end
+
+local function watch(schedule)
+  local _, i = find_schedule(schedule.id)
+  table.insert(schedules, 1, table.remove(schedules, i))
+end
+
+-- Is one of the two a duration, and the other an expression whose shortest period that is?  Then
+-- they share successes, attempts and stops.  A day may have an hour more or less.
+local function are_partners(one, other)
+  if one.id > 0 then one, other = other, one end
+  return one.id < 0 and other.id > 0
+    and math.abs(other.shortest + one.id) <= (other.shortest >= 24 * HOUR_MS and HOUR_MS or 0)
+end
+
+local function clear_attempts(schedule)
+  schedule.tries, schedule.stopped, schedule.try_next, schedule.stopped_by = 0, 0, 0, nil
+end
+
+-- After a success of this schedule: ends the attempts that it makes up for.  What a partner was
+-- due for is not known any more, until that partner asks again.
+local function settle_after_success(schedule)
+  schedule.skip_teller = nil
+  for _, other in ipairs(schedules) do
+    local is_partner = are_partners(schedule, other)
+    if is_partner then other.due, other.expected = 0, 0 end
+    if (is_partner or other == schedule) and other.try_start < schedule.done_next then
+      clear_attempts(other)
+    end
+  end
+end
+
+-- Returns the schedule whose attempt holds the lock, unless that attempt has this token.
+local function find_running_attempt(but_token)
+  for _, schedule in ipairs(schedules) do
+    local token = schedule.token
+    if token and token ~= but_token and find_member_if_holder(token, '-1') then return schedule end
+  end
+end
+
+local function set_failure(token, at, outcome, status)
+  job.failed_token, job.failed_at, job.failed_outcome, job.failed_status =
+    token, at, outcome, status
+end
+
+-- An attempt that has lost the lock without reporting its end is the last failure.
+local function note_vanished_attempts()
+  for _, schedule in ipairs(schedules) do
+    if schedule.open == 1 and schedule.token and not find_member_if_holder(schedule.token, '-1') then
+      schedule.open = 0
+      set_failure(schedule.token, schedule.began, 'vanished', 0)
+    end
+  end
+end

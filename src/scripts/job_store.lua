@@ -1,0 +1,45 @@
+-- job_store.lua: reads and writes what the server remembers about a job.
+-- include: job_record.lua job_releases.lua
+local SCHEDULES_MAX = 20
+
+-- The texts of the keys as they were read, and the first key that has another type.
+local stored, odd_key = {}
+
+-- Forgets the schedules that no longer come, except the one that is watched.
+local function drop_old_schedules()
+  local kept = {}
+  for _, schedule in ipairs(schedules) do
+    local is_needed = #kept == 0 and schedule.expires > 0 or schedule.expires > now
+    if is_needed and #kept < SCHEDULES_MAX or schedule.open == 1 then kept[#kept + 1] = schedule end
+  end
+  schedules = kept
+end
+
+-- Fills `job` and `schedules`.
+local function read_job()
+  for _, key in ipairs({job_key, period_key, schedules_key}) do
+    local text, is_other_type = call_catching_wrongtype('GET', key)
+    stored[key], odd_key = text or false, odd_key or is_other_type and key
+  end
+  parse_record(stored[schedules_key] or '')
+  local job_text, period_text = format_for_releases()
+  if job_text ~= stored[job_key] or period_text ~= stored[period_key] then
+    read_from_releases(stored[job_key], stored[period_key])
+  end
+  drop_old_schedules()
+end
+
+-- Writes the keys if anything has changed, so that a waiter's questions write nothing.  They expire
+-- together, after keep_ms.  With keeps_expiry, they do not expire earlier than they would have.
+local function write_job(keep_ms, keeps_expiry)
+  if odd_key then return end
+  drop_old_schedules()
+  local text = format_record()
+  if text == stored[schedules_key] then return end
+  if keeps_expiry then keep_ms = math.max(keep_ms, call('PTTL', period_key)) end
+  keep_ms = format_integer(keep_ms)
+  local job_text, period_text = format_for_releases()
+  if job_text then call('SET', job_key, job_text, 'PX', keep_ms) end
+  call('SET', period_key, period_text, 'PX', keep_ms)
+  call('SET', schedules_key, text, 'PX', keep_ms)
+end
