@@ -26,8 +26,8 @@ rlock=/run/test/rlock
 as_root=env
 as_user="setpriv --reuid 65534 --regid 65534 --clear-groups"
 as_other="setpriv --reuid 65533 --regid 65533 --clear-groups"
-# hold WHO...: holds K until let_go, or until the end.
-hold() {
+# hold_by WHO...: holds K until let_go, or until the end.
+hold_by() {
   "$@" "$rlock" -k "$K" -- sh -c "echo \$\$ >/run/test/cmd; exec sleep 30" &
   holder=$!
   wait_pidfile /run/test/cmd >/dev/null
@@ -37,8 +37,9 @@ holder=
 trap "[ ! \"\$holder\" ] || let_go" EXIT
 # Create /run/rlock in one step, as systemd-tmpfiles does.
 create_place() { mkdir -m 1777 /run/new && mv -T /run/new /run/rlock; }
-# status COMMAND...: prints its exit status.
-status() { "$@" 2>>/run/test/err; echo "$?"; }
+# status_of COMMAND...: prints its exit status.
+status_of() { "$@" 2>>/run/test/err; echo "$?"; }
+status() { status_of "$@"; } # for releases/local.bats
 '
 
 # on_host SCRIPT: run it with bash on a host of its own.

@@ -133,9 +133,10 @@ _redis_end() {
 _redis_is_watcher() { grep -qaz "^$REDIS_DIR\$" "/proc/$1/cmdline" 2>/dev/null; }
 
 # r ARGUMENTS...: redis-cli on the server.  With a frozen one, it would never end.
+# The array R_OPTIONS has more options for redis-cli, such as a password.
 r() {
   [[ ! -e $REDIS_DIR/frozen ]] || { echo "frozen: $REDIS_DIR" >&2; return 1; }
-  "$REDIS_CLI" -s "$REDIS_SOCK" "$@"
+  "$REDIS_CLI" -s "$REDIS_SOCK" ${R_OPTIONS[@]+"${R_OPTIONS[@]}"} "$@"
 }
 
 # redis_freeze: stop the process; connections stay, nothing is answered.

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # What is set here is read by the tests; the shells within expand for themselves.
 # shellcheck disable=SC2016,SC2034
-# rlock.bash: what the tests of the command and of the lock share.
+# rlock.bash: what all tests share.
 #
 #   load ../lib/rlock       (it loads redis.bash, which loads wait.bash)
 #   setup_file()    { redis_start; }
@@ -26,19 +26,27 @@ rlock_setup() {
   export SH_HOLD='echo $$ >"$0"; exec sleep 30'
 }
 
-# What bg has started, and is still there, ends; of rlock also the command.
+# What bg has started, and is still there, ends; of rlock also the command.  After a failure,
+# it prints the end of the files in T that have collected stderr.
 rlock_teardown() {
   local pid
+  if [[ ${BATS_TEST_NAME:-} && ! ${BATS_TEST_COMPLETED:-} && -d ${T:-} ]]; then
+    find "$T" -maxdepth 1 -type f -name '*err' ! -empty -exec tail -v -n 20 {} + || true
+  fi
   for pid in ${STARTED[@]+"${STARTED[@]}"}; do
     _wait_ended "$pid" || kill -KILL "$pid" 2>/dev/null || true
     wait "$pid" 2>/dev/null || true # so that the shell does not tell of it
   done
 }
 
+# rl OPTIONS...: rlock on the lock K.
+rl() { "$RLOCK" -k "$K" "$@"; }
+
 # bg COMMAND...: in the background, with PID set to its process.  bats and the
 # shell give a background process INT and QUIT ignored: not here.  Descriptor 3
-# is bats' own, which would wait for its end.
+# is bats' own, which would wait for its end.  COMMAND is a program, or rl.
 bg() {
+  [[ $1 != rl ]] || set -- "$RLOCK" -k "$K" "${@:2}"
   env --default-signal=INT,QUIT "$@" 3>&- &
   PID=$!
   STARTED+=("$PID")
@@ -53,6 +61,30 @@ hold() {
   HOLDER=$PID
   CMD=$(wait_pidfile "$T/hold.pid")
   WORKER=$(worker_of "$HOLDER")
+}
+
+# hold_as NAME [RLOCK OPTIONS...]: for a test with several holders, or one that chooses the exit
+# status.  It holds the lock K with a command that runs until `finish NAME`, or for 60 s.  It sets
+# PID and PID_NAME to the front.  The command's process ID is in $T/NAME.pid, and what rlock prints
+# is in $T/NAME.out and $T/NAME.err.
+hold_as() {
+  local name=$1
+  shift
+  mkdir -p "$T/.bells" # hidden from tests that read all files in T
+  [[ -p $T/.bells/$name ]] || mkfifo "$T/.bells/$name"
+  # The command opens the pipe before it looks at the file, so it cannot miss a finish.
+  bg rl "$@" -- bash -c 'exec 8<>"${1%/*}/.bells/${1##*/}"; echo $$ >"$1.pid"
+    [ -s "$1.go" ] || read -rt 60 -u 8
+    read -r status <"$1.go" && exit "$status"' hold "$T/$name" >"$T/$name.out" 2>"$T/$name.err"
+  printf -v "PID_$name" %s "$PID"
+  wait_pidfile "$T/$name.pid" >/dev/null
+}
+
+# finish NAME [STATUS]: make that command exit, by default with 0.  It does not wait for that.
+finish() {
+  echo "${2:-0}" >"$T/$1.go.new"
+  mv "$T/$1.go.new" "$T/$1.go"
+  [[ ! -p $T/.bells/$1 ]] || echo 1<>"$T/.bells/$1"
 }
 
 # hang PID FILE: stop it as a debugger does, which nobody can undo, until it is
@@ -95,6 +127,10 @@ try() {
   [[ -z $output ]] || mapfile -t lines <<<"$output"
 }
 
+# to_files COMMAND...: with its stdout in $T/out and its stderr in $T/err.  `try to_files COMMAND`
+# is for a test that tells the two apart.
+to_files() { "$@" >"$T/out" 2>"$T/err"; }
+
 # bare COMMAND...: with an empty environment, so without RLOCK_CONFIG, but also without the
 # machine's /etc/rlock.conf.
 bare() {
@@ -118,6 +154,32 @@ between() {
   fi
 }
 
+# said FILE PATTERN: a line of the file matches (grep -E), now.
+said() {
+  grep -qE -e "$2" "$1" || { echo "$1 does not say '$2':"; cat "$1"; return 1; } >&2
+}
+
+# unsaid PATTERN FILE...: the files are there, and none of their lines matches.
+unsaid() {
+  (($# >= 2)) || { echo "unsaid: no file" >&2; return 1; }
+  not grep -HE -e "$1" -- "${@:2}" >&2
+}
+
+# is_empty FILE...: the files are there, and empty.
+is_empty() { unsaid '' "$@"; }
+
+# ran N: so many commands have added a line to $T/ran.
+ran() {
+  [[ -e $T/ran ]] || { is 0 "$1"; return; }
+  is "$(lines "$T/ran")" "$1"
+}
+
+# refused STATUS PATTERN: the last `try to_files` has ended with this status and this message, and
+# its command has not created $T/ran.
+refused() {
+  is "$status" "$1" && said "$T/err" "$2" && not test -e "$T/ran"
+}
+
 # no_key [KEY]: not there, now.
 no_key() { is "$(r exists "${1:-$L}")" 0; }
 
@@ -131,16 +193,28 @@ _waiters() { [[ $(r zcard "$Q") == "$1" ]]; }
 
 # pass_ms MS: let so much time pass, where the fact is that nothing happens.
 pass_ms() {
-  local until_ms=$(($(now_ms) + $1))
-  wait_until 20 _past "$until_ms"
+  local left until_us=$((${EPOCHREALTIME/[.,]/} + $1 * 1000))
+  while left=$((until_us - ${EPOCHREALTIME/[.,]/})) && ((left > 0)); do
+    printf -v left %d.%06d $((left / 1000000)) $((left % 1000000))
+    _wait_pause "$left"
+  done
 }
 
-_past() { (($(now_ms) >= $1)); }
-
+# alive PID: it has not ended.
 alive() { ! _wait_ended "$1"; }
 
-# not COMMAND...: fails when COMMAND succeeds (a bare "!" fails no test).
-not() { ! "$@"; }
+# not COMMAND...: COMMAND answers no (a bare "!" fails no test).  A command that cannot be started
+# has given no answer, and neither has a grep or cmp that cannot read its file.
+not() {
+  local code=0
+  "$@" || code=$?
+  case $code:${1:-} in
+  0:*) echo "this should have failed: $*" >&2 ;;
+  12[67]:* | 2:grep | 2:cmp | 2:test | [23]:pgrep) echo "no answer, but status $code: $*" >&2 ;;
+  *) return 0 ;;
+  esac
+  return 1
+}
 
 # fds PID: what its descriptors are, one a line.
 fds() { find "/proc/$1/fd" -type l -printf '%f %l\n' | sort -n; }

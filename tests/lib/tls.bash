@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # tls.bash: certificates, and servers that show them.
 #
-#   load ../lib/net; load ../lib/tls
+#   load ../lib/rlock; load ../lib/tls
 #   setup_file() { certificates; }
 #
 # In $CERTS: ca.crt; NAME.crt and NAME.key of good (for localhost, 127.0.0.1 and
@@ -70,9 +70,10 @@ tls_server() {
   shift
   for ((try = 0; try < 20; try++)); do
     TLS_PORT=$((10000 + (RANDOM << 4 ^ RANDOM) % 20000))
-    begin "server$TLS_PORT" "$SERVER" ${SENTINEL_CONF:+"$SENTINEL_CONF" --sentinel} --port 0 --tls-port "$TLS_PORT" --save '' \
+    bg "$SERVER" ${SENTINEL_CONF:+"$SENTINEL_CONF" --sentinel} --port 0 --tls-port "$TLS_PORT" --save '' \
       --tls-cert-file "$CERTS/$name.crt" --tls-key-file "$CERTS/$name.key" \
-      --tls-ca-cert-file "$CERTS/ca.crt" --tls-auth-clients no --dir "$T" "$@"
+      --tls-ca-cert-file "$CERTS/ca.crt" --tls-auth-clients no --dir "$T" "$@" \
+      >"$T/server$TLS_PORT.out" 2>"$T/server$TLS_PORT.err"
     wait_until 10 _tls_up "$PID" && ! _wait_ended "$PID" && return 0
   done
   echo "no server with TLS: $(tail -3 "$T/server$TLS_PORT.out")"

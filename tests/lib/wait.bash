@@ -28,6 +28,9 @@ now_ms() {
   printf '%s\n' "${now%???}"
 }
 
+# boot_ms: prints the milliseconds since the system started, the clock of progs/stamp.
+boot_ms() { perl -MTime::HiRes=clock_gettime -e 'printf "%d\n", clock_gettime(7) * 1000'; }
+
 # takes LOW HIGH COMMAND...: COMMAND takes LOW to HIGH milliseconds.  Other work on
 # the machine can delay it now and then, while a fault delays it every time.  So one
 # run of five has to be within HIGH, but none may be shorter than LOW.  If the machine

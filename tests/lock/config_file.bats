@@ -24,8 +24,8 @@ locks() {
   is "$status $output" '0 1'
 }
 
-# refused TEXT [OPTION...]: 64, and the message has the text, but not the password.
-refused() {
+# bad_config TEXT [OPTION...]: 64, and the message has the text, but not the password.
+bad_config() {
   try "$RLOCK" -n -k "$K" "${@:2}" -- touch "$T/ran"
   [[ $status == 64 && $output == *"$1"* && $output != *s3cret* && ! -e $T/ran ]] ||
     { echo "$status $output"; false; }
@@ -112,31 +112,31 @@ with_etc() {
 
 @test "a mistake is an error with file and line, even if an option overrides it" {
   conf '# one' $'\r' 'ulr = redis://:s3cret@h'
-  refused "$RLOCK_CONFIG:3: unknown name 'ulr'" -u "redis://$AT"
+  bad_config "$RLOCK_CONFIG:3: unknown name 'ulr'" -u "redis://$AT"
   conf 'ttl = 5'
-  refused "$RLOCK_CONFIG:1: unknown name 'ttl' (this file can set prefix, url, "
+  bad_config "$RLOCK_CONFIG:1: unknown name 'ttl' (this file can set prefix, url, "
   conf 'password = s3cret'
-  refused "$RLOCK_CONFIG:1: unknown name 'password'"
+  bad_config "$RLOCK_CONFIG:1: unknown name 'password'"
   conf 's3cret'
-  refused "$RLOCK_CONFIG:1: this line is not NAME = VALUE"
+  bad_config "$RLOCK_CONFIG:1: this line is not NAME = VALUE"
   conf 'url'
-  refused "$RLOCK_CONFIG:1: this line has no value"
+  bad_config "$RLOCK_CONFIG:1: this line has no value"
   conf 'url ='
-  refused "$RLOCK_CONFIG:1: url: the URL is empty"
+  bad_config "$RLOCK_CONFIG:1: url: the URL is empty"
   conf '' 'command-timeout = 5M'
-  refused "$RLOCK_CONFIG:2: command-timeout: '5M'" --command-timeout 1
+  bad_config "$RLOCK_CONFIG:2: command-timeout: '5M'" --command-timeout 1
   conf "url = redis://$AT" 'password-file = s3cret'
-  refused "$RLOCK_CONFIG:2: password-file: can't read that file: No such file"
+  bad_config "$RLOCK_CONFIG:2: password-file: can't read that file: No such file"
   conf "url = redis://$AT" 'tls-cacert = /dev/null'
-  refused "$RLOCK_CONFIG:2: tls-cacert needs a url with TLS"
+  bad_config "$RLOCK_CONFIG:2: tls-cacert needs a url with TLS"
 }
 
 @test "a file in RLOCK_CONFIG has to be there, readable and of a sane size" {
-  refused "RLOCK_CONFIG: $RLOCK_CONFIG: No such file or directory" -u "redis://$AT"
+  bad_config "RLOCK_CONFIG: $RLOCK_CONFIG: No such file or directory" -u "redis://$AT"
   "$RLOCK" --version
-  RLOCK_CONFIG=$T refused "$T: Is a directory"
-  RLOCK_CONFIG='' refused 'RLOCK_CONFIG is empty'
-  RLOCK_CONFIG=/dev/zero refused 'line 1 contains a NUL byte'
+  RLOCK_CONFIG=$T bad_config "$T: Is a directory"
+  RLOCK_CONFIG='' bad_config 'RLOCK_CONFIG is empty'
+  RLOCK_CONFIG=/dev/zero bad_config 'line 1 contains a NUL byte'
   yes '#' | head -c 2000000 >"$RLOCK_CONFIG"
-  refused 'longer than 1 MiB'
+  bad_config 'longer than 1 MiB'
 }

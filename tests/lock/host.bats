@@ -16,10 +16,10 @@ teardown() { rlock_teardown; }
 @test "without /run/rlock: root and users exclude each other, whoever comes first" {
   on_host '
     for first in "$as_root" "$as_user"; do
-      hold $first
-      for second in "$as_root" "$as_user" "$as_other"; do status $second "$rlock" -k "$K" -n -- true; done
+      hold_by $first
+      for second in "$as_root" "$as_user" "$as_other"; do status_of $second "$rlock" -k "$K" -n -- true; done
       let_go
-      for second in "$as_other" "$as_root" "$as_user"; do status $second "$rlock" -k "$K" -n -- true; done
+      for second in "$as_other" "$as_root" "$as_user"; do status_of $second "$rlock" -k "$K" -n -- true; done
     done
     cat /run/test/err; ls /tmp'
   is "${output//$'\n'/ }" \
@@ -30,10 +30,10 @@ teardown() { rlock_teardown; }
   on_host '
     create_place
     for first in "$as_user" "$as_root"; do
-      hold $first
-      for second in "$as_root" "$as_user" "$as_other"; do status $second "$rlock" -k "$K" -n -- true; done
+      hold_by $first
+      for second in "$as_root" "$as_user" "$as_other"; do status_of $second "$rlock" -k "$K" -n -- true; done
       let_go
-      for second in "$as_other" "$as_root" "$as_user"; do status $second "$rlock" -k "$K" -n -- true; done
+      for second in "$as_other" "$as_root" "$as_user"; do status_of $second "$rlock" -k "$K" -n -- true; done
     done
     cat /run/test/err; stat -c "%a %U" /run/rlock; ls /run/rlock; find /tmp -type f'
   is "${output//$'\n'/ }" \
@@ -50,7 +50,7 @@ teardown() { rlock_teardown; }
 
 @test "/run/rlock is created while the lock is held in /tmp: it stays held" {
   on_host '
-    hold $as_user
+    hold_by $as_user
     $as_root "$rlock" -v -k "$K" -w 30 -- mkdir /run/test/before 2>/run/test/before.err &
     before=$!
     wait_line /run/test/before.err "waiting"
@@ -58,14 +58,14 @@ teardown() { rlock_teardown; }
     $as_other "$rlock" -v -k "$K" -w 30 -- mkdir /run/test/after 2>/run/test/after.err &
     after=$!
     wait_line /run/test/after.err "waiting"
-    status $as_root "$rlock" -k "$K" -n -- true
-    status $as_root "$rlock" -k "$K" -s -n -- true
+    status_of $as_root "$rlock" -k "$K" -n -- true
+    status_of $as_root "$rlock" -k "$K" -s -n -- true
     "$rlock" --status "$K" | head -1
     ls /run/test/before /run/test/after 2>/dev/null
     let_go
     wait "$before"; echo "$?"; wait "$after"; echo "$?"
     # From now on there is only one place.
-    hold $as_user
+    hold_by $as_user
     ls /run/rlock'
   is "${output//$'\n'/ }" "75 75 $K: held, exclusive 0 0 lock:$K"
 }
@@ -75,9 +75,9 @@ teardown() { rlock_teardown; }
     $as_user "$rlock" -k "$K" --min-hold 1h -- true
     $as_user "$rlock" -k other --once 1h -- true
     create_place
-    status $as_root "$rlock" -k "$K" -n -- true
-    status $as_root "$rlock" -k other --once 1h --once-exit-code 9 -- true
-    status $as_root "$rlock" -k other -- true'
+    status_of $as_root "$rlock" -k "$K" -n -- true
+    status_of $as_root "$rlock" -k other --once 1h --once-exit-code 9 -- true
+    status_of $as_root "$rlock" -k other -- true'
   is "${output//$'\n'/ }" '75 9 0'
 }
 
@@ -98,7 +98,7 @@ teardown() { rlock_teardown; }
     slow=$!
     wait_file /run/test/trace
     create_place
-    hold $as_user
+    hold_by $as_user
     wait "$slow"; echo "$?"
     ls /run/test/ran 2>/dev/null'
   is "$output" 75
@@ -124,18 +124,18 @@ teardown() { rlock_teardown; }
   on_host '
     chmod 1777 /run/lock
     $as_user mkdir -m 700 /run/lock/rlock /tmp/rlock
-    status $as_root "$rlock" -k "$K" -- true
-    hold $as_root
+    status_of $as_root "$rlock" -k "$K" -- true
+    hold_by $as_root
     $as_user rm -f "/tmp/rlock:lock:$K" 2>/dev/null
     $as_user mv "/tmp/rlock:lock:$K" /tmp/x 2>/dev/null
-    status $as_other "$rlock" -k "$K" -n -- true
+    status_of $as_other "$rlock" -k "$K" -n -- true
     let_go
     echo precious >/run/test/precious
     $as_user ln -s /run/test/precious /tmp/rlock:lock:link
     $as_user ln -s /run/test/new /tmp/rlock:lock:new
     $as_user mkfifo /tmp/rlock:lock:fifo
     $as_user mkdir /tmp/rlock:lock:dir
-    for k in link new fifo dir; do status timeout 10 "$rlock" -k "$k" -- touch /run/test/ran; done
+    for k in link new fifo dir; do status_of timeout 10 "$rlock" -k "$k" -- touch /run/test/ran; done
     cat /run/test/precious; ls /run/test/new /run/test/ran 2>/dev/null'
   is "${output//$'\n'/ }" '0 75 78 78 78 71 precious'
 }
@@ -145,7 +145,7 @@ teardown() { rlock_teardown; }
     (umask 077; exec strace -f -qq -o /dev/null -e trace=fchmod,pwrite64 \
       -e inject=fchmod,pwrite64:delay_enter=300000 "$rlock" -k "$K" -w 30 -- true) &
     wait_until 20 test -e "/tmp/rlock:lock:$K"
-    status $as_user "$rlock" -k "$K" -w 30 -- true
+    status_of $as_user "$rlock" -k "$K" -w 30 -- true
     wait "$!"; echo "$?"; cat /run/test/err'
   is "${output//$'\n'/ }" '0 0'
 }
@@ -184,7 +184,7 @@ teardown() { rlock_teardown; }
 @test "--list: the locks in /tmp, and nothing else that is there" {
   on_host '
     echo x >/tmp/file; mkfifo /tmp/fifo; mkfifo /tmp/rlock:fifo
-    hold $as_user
+    hold_by $as_user
     "$rlock" --list'
   is "${#lines[@]}" 2
   [[ ${lines[1]} == "$K "* ]]
@@ -208,21 +208,21 @@ teardown() { rlock_teardown; }
     rm -r /run/lock/rlock
     mkdir /run/test/mine; echo precious >/run/test/precious; : >/run/test/empty
     $as_user ln -s /run/test/mine /run/lock/rlock
-    status "$rlock" -k "$K" --once 1h -- true
+    status_of "$rlock" -k "$K" --once 1h -- true
     rm /run/lock/rlock; $as_user mkdir -m 777 /run/lock/rlock
-    status "$rlock" -k unsafe --once 1h -- true
+    status_of "$rlock" -k unsafe --once 1h -- true
     ls /run/lock/rlock; chmod +t /run/lock/rlock
     $as_user ln -s /run/test/empty /run/lock/rlock/lock:link
     $as_user mkfifo /run/lock/rlock/lock:fifo
     cp /run/test/precious /run/lock/rlock/lock:data
-    for k in link fifo data; do status timeout 10 "$rlock" -k "$k" -- true; done
+    for k in link fifo data; do status_of timeout 10 "$rlock" -k "$k" -- true; done
     cat /run/lock/rlock/lock:data /run/test/empty /run/test/err; ls /run/test/mine'
   is "${output//$'\n'/ }" '75 0 0 0 0 0 0 precious'
 }
 
 @test "/run/lock is full or read-only, or /run/rlock is a link into it: the lock works" {
   on_host '
-    nested() { status "$rlock" -k "$K" -n -- env -u RLOCK_TOKENS "$rlock" -k "$K" -n -E 9 -- true; }
+    nested() { status_of "$rlock" -k "$K" -n -- env -u RLOCK_TOKENS "$rlock" -k "$K" -n -E 9 -- true; }
     mount -t tmpfs -o size=4k tmpfs /run/lock; nested
     mount -t tmpfs -o ro tmpfs /run/lock; nested
     mount -t tmpfs tmpfs /run/lock

@@ -9,8 +9,6 @@ teardown_file() { redis_stop; }
 setup() { rlock_setup; }
 teardown() { rlock_teardown; }
 
-rl() { "$RLOCK" -k "$K" "$@"; }
-
 @test "in again at once, as deep as one likes, and all is gone at the end" {
   try "$RLOCK" -k "$K" -n -- "$RLOCK" -k "$K" -n -- "$RLOCK" -k "$K" -n -- \
     sh -c 'exit 7'

@@ -34,7 +34,6 @@ running() {
   wait_pidfile "$T/$1.pid" >/dev/null
 }
 
-finish() { : >"$T/$1.go"; }
 events() { paste -sd, "$T/events"; }
 says() { wait_until 20 grep -q -e "$2" "$T/$1.err" || { cat "$T/$1.err"; false; }; }
 

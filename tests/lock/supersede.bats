@@ -25,8 +25,8 @@ superseded() {
   grep -qE "superseded by [^ ]* \(pid [0-9]+, $3\)" "$T/$2" || { cat "$T/$2"; return 1; }
 }
 
-# ran TEXT: these have run, and nothing is left on the server but what is remembered.
-ran() {
+# ran_in_order TEXT: these have run, and nothing is left on the server but what is remembered.
+ran_in_order() {
   is "$(paste -sd ' ' "$T/order")" "$1"
   no_key
   no_key "$Q"
@@ -47,7 +47,7 @@ ran() {
   let_go
   ended "$PID"
   is "$status" 0
-  ran third
+  ran_in_order third
 }
 
 @test "who comes later waits for it, and the next newest one supersedes both" {
@@ -63,7 +63,7 @@ ran() {
   waiter after
   let_go
   ended "$PID"
-  ran 'last after'
+  ran_in_order 'last after'
 }
 
 @test "a free lock is taken at once" {
@@ -126,7 +126,7 @@ _left_of() { # COUNT PID...
   superseded "$old" old new
   ended "$PID"
   is "$status" 0
-  ran new
+  ran_in_order new
 }
 
 @test "a waiter that was frozen, and has lost its connection and the queue, is superseded" {
@@ -143,7 +143,7 @@ _left_of() { # COUNT PID...
   is "$status" 0
   thaw_run "$old"
   superseded "$old" old new
-  ran new
+  ran_in_order new
 }
 
 @test "a server that refuses PUBLISH: the waiter learns it when it looks" {
@@ -156,7 +156,7 @@ _left_of() { # COUNT PID...
   superseded "$old" old new
   let_go
   ended "$PID"
-  ran new
+  ran_in_order new
 }
 
 @test "the newest one loses its connection: it supersedes nobody who came after, nor itself" {
@@ -172,7 +172,7 @@ _left_of() { # COUNT PID...
   is "$status" 0
   ended "$PID"
   is "$status" 0
-  ran 'new later'
+  ran_in_order 'new later'
 }
 
 @test "the newest one gets no answer, and comes back with another token: it is the same run" {
@@ -191,7 +191,7 @@ _left_of() { # COUNT PID...
   is "$status" 0
   ended "$PID"
   is "$status" 0
-  ran 'new later'
+  ran_in_order 'new later'
 }
 
 # The first of two waiters has another token than this one.
@@ -241,7 +241,7 @@ _others_first() {
   is "$status" 0
   ended "$PID"
   is "$status" 0
-  ran newer
+  ran_in_order newer
 }
 
 @test "--acquire supersedes, and is superseded" {

@@ -6,82 +6,77 @@ load ../lib/net
 setup_file() { redis_start --tcp; }
 teardown_file() { redis_stop; }
 setup() {
-  net_setup
+  rlock_setup
   AT=127.0.0.1:$REDIS_PORT
 }
-teardown() { net_teardown; }
+teardown() { rlock_teardown; }
 
-# refused URL PATTERN: 64 before any connection is tried, and said so.
-refused() {
-  GOT=0
-  traced "$T/strace" connect,sendto "$RLOCK" -k "$K" -n -u "$1" -- \
-    touch "$T/ran" >"$T/out" 2>"$T/err" || GOT=$?
-  is "$1: 64" "$1: $GOT"
-  is "$1: 1" "$1: $(wc -l <"$T/err")"
-  is "$1: " "$1: $(cat "$T/out")"
-  [ ! -s "$T/strace" ] || { echo "$1:"; cat "$T/strace"; return 1; }
-  [ ! -e "$T/ran" ]
-  [ -z "${2:-}" ] || said err "$2"
+# bad_url URL [PATTERN]: 64 before any connection is tried, and said so.
+bad_url() {
+  echo "URL: $1"
+  try to_files traced "$T/strace" connect,sendto "$RLOCK" -k "$K" -n -u "$1" -- touch "$T/ran"
+  refused 64 "${2:-.}"
+  is "$(wc -l <"$T/err")" 1
+  is_empty "$T/out" "$T/strace"
 }
 
 @test "URLs that are refused: 64 and why, and no connection to a guessed host" {
-  refused "redis://:57#x@$AT/0" '%23'
-  refused "redis://:5%7x@$AT/0" '%25'
-  refused "redis://:5%zz@$AT" '%25'
-  refused "redis://:a b@$AT" '%20'
-  refused $'redis://:a\tb@'"$AT"
-  refused "redis://h:port/" port
-  refused "redis://h:70000" port
-  refused "redis://h:0" port
-  refused "redis://h:-1" port
-  refused "redis://h:+1" port
-  refused "redis://h: 1"
-  refused "redis://h:7001/abc" database
-  refused "redis://h:7001/-1" database
-  refused "redis://h:7001/0/1" database
-  refused "redis://h:7001/99999999999" database
-  refused "redis://" host
-  refused "redis://:7001" host
-  refused "redis:///0" host
-  refused "redis:h"
-  refused "http://h" http
-  refused "h:7001"
-  refused "127.0.0.1"
-  refused ""
-  refused "redis://$AT/0?db=1" twice
-  refused "redis://$AT?db=1&db=2" twice
-  refused "redis://$AT?dbb=1" 'unknown parameter'
-  refused "redis://$AT?timeouts=1" "unknown parameter 'timeouts'"
-  refused "redis://u:p?q@h" '%3F'
-  refused "redis://$AT?ssl_cert_reqs=required" "'ssl_cert_reqs' needs TLS"
-  refused "redis://::1:7001" bracket
-  refused "redis://[::1" ']'
-  refused "redis://[::1]7001" port
-  refused "redis://[nonsense]:7001" IPv6
-  refused "redis://[127.0.0.1]:7001" IPv6
-  refused "redis://h_%00:1"
-  refused "unix://relative/path"
-  refused "unix://"
-  refused "unix:///p?db=x" database
-  refused "sentinel://$AT" 'lacks the name of the primary'
+  bad_url "redis://:57#x@$AT/0" '%23'
+  bad_url "redis://:5%7x@$AT/0" '%25'
+  bad_url "redis://:5%zz@$AT" '%25'
+  bad_url "redis://:a b@$AT" '%20'
+  bad_url $'redis://:a\tb@'"$AT"
+  bad_url "redis://h:port/" port
+  bad_url "redis://h:70000" port
+  bad_url "redis://h:0" port
+  bad_url "redis://h:-1" port
+  bad_url "redis://h:+1" port
+  bad_url "redis://h: 1"
+  bad_url "redis://h:7001/abc" database
+  bad_url "redis://h:7001/-1" database
+  bad_url "redis://h:7001/0/1" database
+  bad_url "redis://h:7001/99999999999" database
+  bad_url "redis://" host
+  bad_url "redis://:7001" host
+  bad_url "redis:///0" host
+  bad_url "redis:h"
+  bad_url "http://h" http
+  bad_url "h:7001"
+  bad_url "127.0.0.1"
+  bad_url ""
+  bad_url "redis://$AT/0?db=1" twice
+  bad_url "redis://$AT?db=1&db=2" twice
+  bad_url "redis://$AT?dbb=1" 'unknown parameter'
+  bad_url "redis://$AT?timeouts=1" "unknown parameter 'timeouts'"
+  bad_url "redis://u:p?q@h" '%3F'
+  bad_url "redis://$AT?ssl_cert_reqs=required" "'ssl_cert_reqs' needs TLS"
+  bad_url "redis://::1:7001" bracket
+  bad_url "redis://[::1" ']'
+  bad_url "redis://[::1]7001" port
+  bad_url "redis://[nonsense]:7001" IPv6
+  bad_url "redis://[127.0.0.1]:7001" IPv6
+  bad_url "redis://h_%00:1"
+  bad_url "unix://relative/path"
+  bad_url "unix://"
+  bad_url "unix:///p?db=x" database
+  bad_url "sentinel://$AT" 'lacks the name of the primary'
 }
 
 @test "two URLs that are one server are refused, the same one before it is asked" {
-  GOT=0
-  traced "$T/strace" connect "$RLOCK" -k "$K" -n -u "redis://$AT" -u "redis://$AT" -- touch "$T/ran" 2>"$T/err" || GOT=$?
-  is 64 "$GOT"
-  is 1 "$(wc -l <"$T/err")"
-  [ ! -s "$T/strace" ]
-  RLOCK_URL="redis://$AT unix://$REDIS_SOCK" timed rl -n -- touch "$T/ran"
-  is 78 "$GOT"
+  try to_files traced "$T/strace" connect "$RLOCK" -k "$K" -n -u "redis://$AT" -u "redis://$AT" -- touch "$T/ran"
+  is "$status" 64
+  is "$(wc -l <"$T/err")" 1
+  is_empty "$T/strace"
+  RLOCK_URL="redis://$AT unix://$REDIS_SOCK" try rl -n -- touch "$T/ran"
+  is "$status" 78
   [ ! -e "$T/ran" ]
 }
 
 @test "a wrong RLOCK_URL is refused as -u is, and -u wins over it" {
-  RLOCK_URL="redis://h:port" timed rl -n -- true
-  is 64 "$GOT"
-  RLOCK_URL="redis://127.0.0.1:1" timed rl -n -u "redis://$AT" -- true
-  is 0 "$GOT"
+  RLOCK_URL="redis://h:port" try rl -n -- true
+  is "$status" 64
+  RLOCK_URL="redis://127.0.0.1:1" try rl -n -u "redis://$AT" -- true
+  is "$status" 0
 }
 
 @test "ways to write the server that is meant" {
@@ -92,8 +87,8 @@ refused() {
     "unix://$REDIS_SOCK" "redis+unix://$REDIS_SOCK?db=2" "unix://$T/so%20ck+x" \
     "valkey://$AT/1/" "redis://$AT?socket_timeout=5&decode_responses=True" \
     "redis-socket://$REDIS_SOCK?database=1" "redis://localhost:$REDIS_PORT"; do
-    timed rl -n -u "$url" -- true
-    is "$url 0" "$url $GOT"
+    try rl -n -u "$url" -- true
+    is "$url $status" "$url 0"
   done
 }
 
@@ -101,18 +96,18 @@ refused() {
   local url=unix://$T/a-socket-with-a-name-that-is-longer-than-most
   ln -s "$REDIS_SOCK" "${url#unix://}"
   redis_freeze
-  timed rl -w 0.2 -u "$url" -- true
+  try to_files rl -w 0.2 -u "$url" -- true
   redis_thaw
-  is 69 "$GOT"
+  is "$status" 69
   grep -F "$url: " "$T/err"
 }
 
 @test "a server on 127.0.0.1 only: localhost finds it; [::1] is refused or unreachable, 69" {
-  takes 0 800 timed rl -n -u "redis://localhost:$REDIS_PORT" -- true
-  is 0 "$GOT"
-  takes 0 800 timed rl -n -u "redis://[::1]:$REDIS_PORT" -- true
-  is 69 "$GOT"
-  said err "\[::1\]:$REDIS_PORT"
+  takes 0 800 try to_files rl -n -u "redis://localhost:$REDIS_PORT" -- true
+  is "$status" 0
+  takes 0 800 try to_files rl -n -u "redis://[::1]:$REDIS_PORT" -- true
+  is "$status" 69
+  said "$T/err" "\[::1\]:$REDIS_PORT"
 }
 
 @test "a server on ::1 only: [::1] and localhost find it, with all that a lock does" {
@@ -120,28 +115,29 @@ refused() {
   # A relay on ::1, since the file's server is on 127.0.0.1.
   PROXY_DIR=$T/proxy
   mkdir "$PROXY_DIR"
-  begin proxy python3 -I -S "$RLOCK_TESTS/progs/proxy.py" --listen '[::1]:0' \
+  bg python3 -I -S "$RLOCK_TESTS/progs/proxy.py" --listen '[::1]:0' \
     --to "$REDIS_SOCK" --dir "$PROXY_DIR" --owner $$
   wait_file "$PROXY_DIR/port"
   port=$(cat "$PROXY_DIR/port")
-  timed rl -n -u "redis://[::1]:$port" -- true
-  is 0 "$GOT"
-  timed rl -n -u "redis://[0:0:0:0:0:0:0:1]:$port/2" -- true
-  is 0 "$GOT"
-  timed rl -n -u "redis://[::1%25lo]:$port" -- true
-  is 0 "$GOT"
-  takes 0 800 timed rl -n -u "redis://localhost:$port" -- true
-  is 0 "$GOT"
-  hold a -u "redis://localhost:$port" -t 600ms
-  begin b rl -u "redis://[::1]:$port" -- touch "$T/ran"
-  queued 1
+  try rl -n -u "redis://[::1]:$port" -- true
+  is "$status" 0
+  try rl -n -u "redis://[0:0:0:0:0:0:0:1]:$port/2" -- true
+  is "$status" 0
+  try rl -n -u "redis://[::1%25lo]:$port" -- true
+  is "$status" 0
+  takes 0 800 try rl -n -u "redis://localhost:$port" -- true
+  is "$status" 0
+  hold_as a -u "redis://localhost:$port" -t 600ms
+  bg rl -u "redis://[::1]:$port" -- touch "$T/ran"
+  PID_b=$PID
+  wait_waiters 1
   proxy cut
   listening 1
   finish a
-  status "$PID_a"
-  is 0 "$GOT"
-  status "$PID_b"
-  is 0 "$GOT"
+  ended "$PID_a"
+  is "$status" 0
+  ended "$PID_b"
+  is "$status" 0
   no_trace
 }
 
@@ -163,10 +159,10 @@ with_hosts() {
 }
 
 private_hosts_or_skip() {
-  WITH=(timed)
+  WITH=(try to_files)
   [[ $(id -u) -eq 0 ]] || NOROOT=1
   with_hosts "" true
-  [[ $GOT -eq 0 ]] || skip "no private mounts here: $(cat "$T/err")"
+  [[ $status -eq 0 ]] || skip "no private mounts here: $(cat "$T/err")"
 }
 
 @test "a name with several addresses, of which the first refuse" {
@@ -175,8 +171,8 @@ private_hosts_or_skip() {
 127.0.0.3 lockhost
 ::1 lockhost
 127.0.0.1 lockhost" rl -n -u "redis://lockhost:$REDIS_PORT" -- true
-  is 0 "$GOT"
-  within 0 "$TOOK" 1500
+  is "$status" 0
+  between 0 "$TOOK" 1500
   no_trace
 }
 
@@ -184,56 +180,57 @@ private_hosts_or_skip() {
   private_hosts_or_skip
   with_hosts "127.0.0.2 lockhost
 127.0.0.3 lockhost" rl -n -u "redis://lockhost:$REDIS_PORT" -- true
-  is 69 "$GOT"
-  within 0 "$TOOK" 1500
-  said err 'lockhost.*refused'
+  is "$status" 69
+  between 0 "$TOOK" 1500
+  said "$T/err" 'lockhost.*refused'
 }
 
 @test "a name: held, reconnected, waited for, released; the resolver may fail meanwhile" {
   private_hosts_or_skip
-  WITH=(begin a)
+  WITH=(bg)
   with_hosts "127.0.0.1 lockhost" rl -u "redis://lockhost:$REDIS_PORT" -t 2 -- \
-    sh -c "echo x >$T/up; exec sleep 3"
+    sh -c "echo x >$T/up; exec sleep 3" 2>"$T/a.err"
+  PID_a=$PID
   wait_file "$T/up"
   # The name is gone; the addresses that were good are kept.
   echo >"$T/hosts"
   for _ in 1 2 3 4 5; do
     r client kill type normal skipme yes >/dev/null
-    let_pass 300
+    pass_ms 300
   done
-  status "$PID_a"
-  is 0 "$GOT"
-  is '' "$(cat "$T/a.err")"
+  ended "$PID_a"
+  is "$status" 0
+  is_empty "$T/a.err"
   no_trace
 }
 
 @test "a name that is not known: 69, which name, bounded by the connect timeout" {
   private_hosts_or_skip
   takes 0 2000 with_hosts "" rl --connect-timeout 0.8 -u "redis://no.such.host.invalid:$REDIS_PORT" -- true
-  is 69 "$GOT"
-  said err 'no\.such\.host\.invalid'
+  is "$status" 69
+  said "$T/err" 'no\.such\.host\.invalid'
   takes 0 2600 with_hosts "" rl -n -u "redis://no.such.host.invalid:$REDIS_PORT" -- true
-  is 69 "$GOT"
+  is "$status" 69
 }
 
 @test "a resolver that never answers: --connect-timeout, -w and TERM end it" {
   private_hosts_or_skip
-  begin dns python3 -I -S -c 'import socket, time
+  bg python3 -I -S -c 'import socket, time
 s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM); s.bind(("127.0.53.7", 53))
-print("up", flush=True); time.sleep(60)'
+print("up", flush=True); time.sleep(60)' >"$T/dns.out"
   wait_until 5 test -s "$T/dns.out" || skip 'port 53 can not be had'
   DNS=127.0.53.7
   takes 500 1800 with_hosts "" rl --connect-timeout 0.6 -u "redis://no.such.host.invalid:$REDIS_PORT" -- true
-  is 69 "$GOT"
+  is "$status" 69
   takes 600 1800 with_hosts "" rl --connect-timeout 20 -w 0.7 -u "redis://no.such.host.invalid:$REDIS_PORT" -- true
-  is 69 "$GOT"
-  WITH=(begin a)
+  is "$status" 69
+  WITH=(bg)
   with_hosts "" rl -w 60 --connect-timeout 60 -u "redis://no.such.host.invalid:$REDIS_PORT" -- true
-  let_pass 400
+  PID_a=$PID
+  pass_ms 400
   kill -TERM "$PID_a"
-  status "$PID_a"
-  is 143 "$GOT"
-  within 0 "$TOOK" 700
+  ended "$PID_a" 0.7
+  is "$status" 143
 }
 
 # A path of N bytes that leads to the server's socket.
@@ -251,15 +248,15 @@ path_of() {
 @test "a socket's path of 107 bytes works, of 108 is refused, not cut" {
   local path
   path=$(path_of 107)
-  timed rl -n -u "unix://$path" -- true
-  is 0 "$GOT"
-  timed rl -n -u "$path" -- true
-  is 0 "$GOT"
+  try to_files rl -n -u "unix://$path" -- true
+  is "$status" 0
+  try to_files rl -n -u "$path" -- true
+  is "$status" 0
   path=$(path_of 108)
-  refused "unix://$path" '108 bytes.*107'
-  refused "$path" '108 bytes.*107'
+  bad_url "unix://$path" '108 bytes.*107'
+  bad_url "$path" '108 bytes.*107'
   path=$(path_of 200)
-  refused "unix://$path" 200
+  bad_url "unix://$path" 200
   no_trace
 }
 
@@ -269,10 +266,10 @@ path_of() {
 socket.socket(socket.AF_UNIX).bind(sys.argv[1])' "$T/stale"
   touch "$T/file"
   for path in "$T/stale" "$T/file" "$T" "$T/none" "$T/none/none"; do
-    takes 0 600 timed rl -n -u "unix://$path" -- touch "$T/ran"
-    is "$path 69" "$path $GOT"
-    is 1 "$(wc -l <"$T/err")"
-    said err "^rlock: $K: unix://$path: "
+    takes 0 600 try to_files rl -n -u "unix://$path" -- touch "$T/ran"
+    is "$path $status" "$path 69"
+    is "$(wc -l <"$T/err")" 1
+    said "$T/err" "^rlock: $K: unix://$path: "
   done
   [ ! -e "$T/ran" ]
 }
@@ -285,23 +282,23 @@ socket.socket(socket.AF_UNIX).bind(sys.argv[1])' "$T/stale"
   cp "$RLOCK" "$dir/rlock"
   chmod 755 "$dir/rlock"
   chmod 700 "$REDIS_DIR"
-  GOT=0
+  status=0
   (cd / && timeout 20 setpriv --reuid=65534 --regid=65534 --clear-groups \
-    "$dir/rlock" -k "$K" -n -u "unix://$REDIS_SOCK" -- true) 2>"$T/err" || GOT=$?
+    "$dir/rlock" -k "$K" -n -u "unix://$REDIS_SOCK" -- true) 2>"$T/err" || status=$?
   rm -rf "$dir"
-  is 69 "$GOT"
-  is 1 "$(wc -l <"$T/err")"
-  said err 'Permission denied'
+  is "$status" 69
+  is "$(wc -l <"$T/err")" 1
+  said "$T/err" 'Permission denied'
 }
 
 @test "something else than Redis: 69 and a guess, not a hang" {
-  begin web python3 -I -S -c 'import socket, time
+  bg python3 -I -S -c 'import socket, time
 s = socket.socket(); s.bind(("127.0.0.1", 0)); s.listen(9)
 print(s.getsockname()[1], flush=True)
 while True:
-    c = s.accept()[0]; c.recv(4096); c.send(b"HTTP/1.1 400 Bad Request\r\n\r\n"); c.close()'
+    c = s.accept()[0]; c.recv(4096); c.send(b"HTTP/1.1 400 Bad Request\r\n\r\n"); c.close()' >"$T/web.out"
   wait_file "$T/web.out"
-  takes 0 2500 timed rl -n -u "redis://127.0.0.1:$(cat "$T/web.out")" -- true
-  is 69 "$GOT"
-  said err 'does not come from a Redis server'
+  takes 0 2500 try to_files rl -n -u "redis://127.0.0.1:$(cat "$T/web.out")" -- true
+  is "$status" 69
+  said "$T/err" 'does not come from a Redis server'
 }

@@ -7,34 +7,25 @@ load ../lib/net
 setup_file() { redis_start --tcp; }
 teardown_file() { redis_stop; }
 setup() {
-  net_setup
+  rlock_setup
   AT=127.0.0.1:$REDIS_PORT
 }
 teardown() {
-  net_teardown
+  rlock_teardown
   r config set requirepass '' >/dev/null
 }
 
 # The server asks for a password from now on; who is in stays in.
 password() { r config set requirepass "$1" >/dev/null; }
 
-# As r, when a password is asked for.
-r() {
-  if [[ ${PASSWORD:-} ]]; then
-    REDISCLI_AUTH=$PASSWORD "$REDIS_CLI" -s "$REDIS_SOCK" "$@"
-  else
-    "$REDIS_CLI" -s "$REDIS_SOCK" "$@"
-  fi
-}
-
 # protect PASSWORD: password, and r goes on working.
 protect() {
   password "$1"
-  PASSWORD=$1
+  R_OPTIONS=(--no-auth-warning -a "$1")
 }
 unprotect() {
   r config set requirepass '' >/dev/null
-  PASSWORD=
+  R_OPTIONS=()
 }
 
 no_trace_anywhere() {
@@ -46,12 +37,12 @@ no_trace_anywhere() {
 
 @test "no password given: 77, NOAUTH and what to do" {
   protect 's3cret'
-  timed rl -u "redis://$AT" -w 5 -- touch "$T/ran"
+  try to_files rl -u "redis://$AT" -w 5 -- touch "$T/ran"
   unprotect
-  is 77 "$GOT"
-  within 0 "$TOOK" 1000
-  said err 'NOAUTH .*--password-file or REDISCLI_AUTH'
-  is 1 "$(wc -l <"$T/err")"
+  is "$status" 77
+  between 0 "$TOOK" 1000
+  said "$T/err" 'NOAUTH .*--password-file or REDISCLI_AUTH'
+  is "$(wc -l <"$T/err")" 1
   [ ! -e "$T/ran" ]
 }
 
@@ -60,27 +51,27 @@ no_trace_anywhere() {
   protect pw
   for options in '--every 5m' '--supersede' '--supersede --on-unreachable skip' '-s'; do
     # shellcheck disable=SC2086
-    timed rl $options -- touch "$T/ran"
-    is 77 "$GOT"
-    said err 'NOAUTH .*--password-file or REDISCLI_AUTH'
+    try to_files rl $options -- touch "$T/ran"
+    is "$status" 77
+    said "$T/err" 'NOAUTH .*--password-file or REDISCLI_AUTH'
   done
-  timed "$RLOCK" --status "$K"
-  is 77 "$GOT"
-  timed "$RLOCK" --doctor
-  said out 'fail  reached .*NOAUTH'
+  try to_files "$RLOCK" --status "$K"
+  is "$status" 77
+  try to_files "$RLOCK" --doctor
+  said "$T/out" 'fail  reached .*NOAUTH'
   unprotect
   [ ! -e "$T/ran" ]
 }
 
 @test "wrong password, wrong user: 77 at once, and the password is not shown" {
   protect 's3cret'
-  takes 0 1000 timed rl -u "redis://:wr0ngpw@$AT" -w 5 -- touch "$T/ran"
-  is 77 "$GOT"
-  said err WRONGPASS
-  timed rl -u "redis://nobody:s3cret@$AT" -w 5 -- touch "$T/ran"
+  takes 0 1000 try to_files rl -u "redis://:wr0ngpw@$AT" -w 5 -- touch "$T/ran"
+  is "$status" 77
+  said "$T/err" WRONGPASS
+  try to_files rl -u "redis://nobody:s3cret@$AT" -w 5 -- touch "$T/ran"
   unprotect
-  is 77 "$GOT"
-  said err WRONGPASS
+  is "$status" 77
+  said "$T/err" WRONGPASS
   [ ! -e "$T/ran" ]
   unsaid 's3cret|wr0ngpw' "$T/err"
 }
@@ -94,22 +85,22 @@ no_trace_anywhere() {
   for url in "redis://:s3cret@$AT" "redis://default:s3cret@$AT" "redis://$AT?password=s3cret" \
     "redis://$AT/0?password=s3cret&user=default" "unix://:s3cret@$REDIS_SOCK" \
     "unix://$REDIS_SOCK?password=s3cret" "redis+unix://default:s3cret@$REDIS_SOCK?db=0"; do
-    timed rl -n -u "$url" -- true
-    is "$url 0" "$url $GOT"
-    RLOCK_URL=$url timed rl -n -- true
-    is "env $url 0" "env $url $GOT"
+    try rl -n -u "$url" -- true
+    is "$url $status" "$url 0"
+    RLOCK_URL=$url try rl -n -- true
+    is "env $url $status" "env $url 0"
   done
-  REDISCLI_AUTH=s3cret timed rl -n -u "redis://$AT" -- true
-  is 0 "$GOT"
+  REDISCLI_AUTH=s3cret try rl -n -u "redis://$AT" -- true
+  is "$status" 0
   for way in pw pw.crlf pw.bare; do
-    timed rl -n -u "redis://$AT" --password-file "$T/$way" -- true
-    is "$way 0" "$way $GOT"
+    try rl -n -u "redis://$AT" --password-file "$T/$way" -- true
+    is "$way $status" "$way 0"
   done
   # The file wins over the URL, the URL over the environment.
-  REDISCLI_AUTH=no timed rl -n -u "redis://:nono@$AT" --password-file "$T/pw" -- true
-  is 0 "$GOT"
-  REDISCLI_AUTH=no timed rl -n -u "redis://:s3cret@$AT" -- true
-  is 0 "$GOT"
+  REDISCLI_AUTH=no try rl -n -u "redis://:nono@$AT" --password-file "$T/pw" -- true
+  is "$status" 0
+  REDISCLI_AUTH=no try rl -n -u "redis://:s3cret@$AT" -- true
+  is "$status" 0
   no_trace
   unprotect
 }
@@ -117,20 +108,20 @@ no_trace_anywhere() {
 @test "redis://X@host: X is a user or a password, and is never shown" {
   r acl setuser lone on nopass '~*' '&*' +@all >/dev/null
   protect s3cret
-  hold a -v -u "redis://s3cret@$AT"
+  hold_as a -v -u "redis://s3cret@$AT"
   ps -eo args >"$T/ps"
   "$RLOCK" --doctor -u "valkey://s3cret@$AT" >"$T/doctor" 2>&1
-  timed rl -n -u "redis://lone@$AT" -- true
-  is 75 "$GOT"
-  timed rl -n -v -u "redis://s3cret2@$AT" -- true
-  is 77 "$GOT"
+  try to_files rl -n -u "redis://lone@$AT" -- true
+  is "$status" 75
+  try to_files rl -n -v -u "redis://s3cret2@$AT" -- true
+  is "$status" 77
   unsaid s3cret "$T/a.err" "$T/doctor" "$T/err"
   unsaid "s3cret@$AT" "$T/ps"
   # With a password from elsewhere, X is only a user.
-  REDISCLI_AUTH=other timed rl -n -u "redis://s3cret@$AT" -- true
-  is 77 "$GOT"
-  VALKEYCLI_AUTH=$'s3cret\r' timed rl -n -u "redis://$AT?username=default" -- true
-  is 75 "$GOT"
+  REDISCLI_AUTH=other try rl -n -u "redis://s3cret@$AT" -- true
+  is "$status" 77
+  VALKEYCLI_AUTH=$'s3cret\r' try rl -n -u "redis://$AT?username=default" -- true
+  is "$status" 75
   unprotect
   r acl deluser lone >/dev/null
 }
@@ -141,15 +132,15 @@ no_trace_anywhere() {
   protect "$pw"
   for form in 'sed s/^/\xef\xbb\xbf/' 'tr \n \r' 'iconv -f UTF-8 -t UTF-16'; do
     echo "$pw" | $form >"$T/pw"
-    timed rl -n -u "redis://$AT" --password-file "$T/pw" -- true
-    is 0 "$GOT"
+    try to_files rl -n -u "redis://$AT" --password-file "$T/pw" -- true
+    is "$status" 0
   done
   echo "$pw " >"$T/pw"
-  timed rl -n -u "redis://$AT" --password-file "$T/pw" -- true
-  is 77 "$GOT"
-  said err 'WRONGPASS.*the password ends with a blank'
-  REDISCLI_AUTH="'$pw'" timed rl -n -u "redis://$AT" -- true
-  said err 'WRONGPASS.*the password begins with a quote'
+  try to_files rl -n -u "redis://$AT" --password-file "$T/pw" -- true
+  is "$status" 77
+  said "$T/err" 'WRONGPASS.*the password ends with a blank'
+  REDISCLI_AUTH="'$pw'" try to_files rl -n -u "redis://$AT" -- true
+  said "$T/err" 'WRONGPASS.*the password begins with a quote'
   unprotect
 }
 
@@ -157,19 +148,19 @@ no_trace_anywhere() {
   local pw='p@s:/w#o?%r&d[] +é=~"x' url='p%40s%3A%2Fw%23o%3F%25r%26d%5B%5D%20+%C3%A9=~%22x'
   r acl setuser 'u:1@x' on ">$pw" '~*' '&*' +@all >/dev/null
   protect "$pw"
-  timed rl -n -u "redis://:$url@$AT" -- true
-  is 0 "$GOT"
-  timed rl -n -u "redis://$AT?password=${url/=/%3D}" -- true
-  is 0 "$GOT"
-  timed rl -n -u "redis://u%3A1%40x:$url@$AT" -- true
-  is 0 "$GOT"
-  timed rl -n -u "unix://u%3A1%40x:$url@$REDIS_SOCK" -- true
-  is 0 "$GOT"
-  REDISCLI_AUTH=$pw timed rl -n -u "redis://u%3a1%40x@$AT" -- true
-  is 0 "$GOT"
+  try rl -n -u "redis://:$url@$AT" -- true
+  is "$status" 0
+  try rl -n -u "redis://$AT?password=${url/=/%3D}" -- true
+  is "$status" 0
+  try rl -n -u "redis://u%3A1%40x:$url@$AT" -- true
+  is "$status" 0
+  try rl -n -u "unix://u%3A1%40x:$url@$REDIS_SOCK" -- true
+  is "$status" 0
+  REDISCLI_AUTH=$pw try rl -n -u "redis://u%3a1%40x@$AT" -- true
+  is "$status" 0
   printf '%s\n' "$pw" >"$T/pw"
-  timed rl -n -u "redis://$AT" --password-file "$T/pw" -- true
-  is 0 "$GOT"
+  try rl -n -u "redis://$AT" --password-file "$T/pw" -- true
+  is "$status" 0
   unprotect
   r acl deluser 'u:1@x' >/dev/null
 }
@@ -180,8 +171,8 @@ no_trace_anywhere() {
     "redis://nobody:pw@$AT/5" "unix://:pw@$REDIS_SOCK?db=7"; do
     for option in '-w 5' -n; do
       # shellcheck disable=SC2086
-      takes 0 1000 timed rl $option -u "$url" -t 60 -- touch "$T/ran"
-      is "$url 77" "$url $GOT"
+      takes 0 1000 try rl $option -u "$url" -t 60 -- touch "$T/ran"
+      is "$url $status" "$url 77"
       no_trace_anywhere
     done
   done
@@ -191,13 +182,13 @@ no_trace_anywhere() {
 @test "wrong password where the default user needs none: the default user accepts it or it is 77; nothing is left" {
   # With nopass the default user takes any password: then it is let in.
   r acl setuser default nopass >/dev/null
-  timed rl -n -u "redis://default:any@$AT" -- true
-  [ "$GOT" -eq 0 ] || [ "$GOT" -eq 77 ]
+  try to_files rl -n -u "redis://default:any@$AT" -- true
+  [ "$status" -eq 0 ] || [ "$status" -eq 77 ]
   no_trace_anywhere
   r acl setuser jobs on '>right' '~*' '&*' +@all >/dev/null
-  timed rl -n -u "redis://jobs:wrong@$AT/2" -t 60 -- touch "$T/ran"
-  is 77 "$GOT"
-  said err WRONGPASS
+  try to_files rl -n -u "redis://jobs:wrong@$AT/2" -t 60 -- touch "$T/ran"
+  is "$status" 77
+  said "$T/err" WRONGPASS
   no_trace_anywhere
   [ ! -e "$T/ran" ]
   r acl deluser jobs >/dev/null
@@ -206,9 +197,9 @@ no_trace_anywhere() {
 @test "a database that is not there: 78, and what the script did in database 0 is undone" {
   for option in '-w 5' -n; do
     # shellcheck disable=SC2086
-    takes 0 1000 timed rl $option -u "redis://$AT/99" -t 60 -- touch "$T/ran"
-    is 78 "$GOT"
-    said err 'DB index'
+    takes 0 1000 try to_files rl $option -u "redis://$AT/99" -t 60 -- touch "$T/ran"
+    is "$status" 78
+    said "$T/err" 'DB index'
     no_trace_anywhere
   done
   [ ! -e "$T/ran" ]
@@ -216,82 +207,84 @@ no_trace_anywhere() {
 
 @test "the undo leaves the locks and queues of others alone" {
   local value
-  hold h -t 60
-  begin b rl -t 60 -- touch "$T/b.ran"
-  queued 1
-  value=$(token)
-  timed rl -u "redis://$AT/99" -t 60 -w 5 -- touch "$T/ran"
-  is 78 "$GOT"
-  timed rl -u "redis://nobody:pw@$AT" -t 60 -w 5 -- touch "$T/ran"
-  is 77 "$GOT"
-  is "$value" "$(token)"
-  queued 1
+  hold_as h -t 60
+  bg rl -t 60 -- touch "$T/b.ran"
+  PID_b=$PID
+  wait_waiters 1
+  value=$(r get "$L")
+  try rl -u "redis://$AT/99" -t 60 -w 5 -- touch "$T/ran"
+  is "$status" 78
+  try rl -u "redis://nobody:pw@$AT" -t 60 -w 5 -- touch "$T/ran"
+  is "$status" 77
+  is "$(r get "$L")" "$value"
+  wait_waiters 1
   [ ! -e "$T/b.ran" ]
   finish h
-  status "$PID_b"
-  is 0 "$GOT"
+  ended "$PID_b"
+  is "$status" 0
   [ ! -e "$T/ran" ]
   no_trace
 }
 
 @test "databases are apart" {
-  hold a -u "redis://$AT/3"
-  is 0 "$(r exists "$L")"
-  is 1 "$(r -n 3 exists "$L")"
-  timed rl -n -u "redis://$AT" -- true
-  is 0 "$GOT"
-  timed rl -n -u "unix://$REDIS_SOCK?db=4" -- true
-  is 0 "$GOT"
-  timed rl -n -u "unix://$REDIS_SOCK?db=3" -- true
-  is 75 "$GOT"
-  begin b rl -u "redis://$AT?db=3" -- touch "$T/ran"
+  hold_as a -u "redis://$AT/3"
+  is "$(r exists "$L")" 0
+  is "$(r -n 3 exists "$L")" 1
+  try rl -n -u "redis://$AT" -- true
+  is "$status" 0
+  try rl -n -u "unix://$REDIS_SOCK?db=4" -- true
+  is "$status" 0
+  try rl -n -u "unix://$REDIS_SOCK?db=3" -- true
+  is "$status" 75
+  bg rl -u "redis://$AT?db=3" -- touch "$T/ran"
+  PID_b=$PID
   wait_until 5 _queued_in 3
   finish a
-  status "$PID_b"
-  is 0 "$GOT"
+  ended "$PID_b"
+  is "$status" 0
   no_trace 0
   no_trace 3
 }
 _queued_in() { [[ $(r -n "$1" zcard "$Q") == 1 ]]; }
 
 @test "the password is changed while the lock is held: the connection stays, the lock too" {
-  hold a -t 1 -u "redis://$AT"
+  hold_as a -t 1 -u "redis://$AT"
   protect newpw
-  let_pass 1500
-  is 1 "$(r exists "$L")"
+  pass_ms 1500
+  is "$(r exists "$L")" 1
   finish a 3
-  status "$PID_a"
-  is 3 "$GOT"
+  ended "$PID_a"
+  is "$status" 3
   unprotect
   no_trace
 }
 
 @test "the password is changed and the connection lost while held: tried again, stopped in time, 76" {
-  begin a rl -t 1500ms -u "redis://$AT" -- "$RLOCK_PROGS/stamp" "$T/log" beat 2
+  bg rl -t 1500ms -u "redis://$AT" -- "$RLOCK_PROGS/stamp" "$T/log" beat 2
+  PID_a=$PID
   wait_file "$T/log"
   protect newpw
   r client kill type normal skipme yes >/dev/null
-  status "$PID_a"
-  is 76 "$GOT"
-  within 500 "$(awk 'NR == 1 { first = $2 } END { printf "%d", ($2 - first) / 1000 }' "$T/log")" 1480
+  ended "$PID_a"
+  is "$status" 76
+  between 500 "$(awk 'NR == 1 { first = $2 } END { printf "%d", ($2 - first) / 1000 }' "$T/log")" 1480
   unprotect
   wait_no_key "$L" 3
   no_trace
 }
 
 @test "the password is changed, the connection lost, and changed back in time: kept" {
-  hold a -t 4 -u "redis://$AT"
+  hold_as a -t 4 -u "redis://$AT"
   protect newpw
   r client kill type normal skipme yes >/dev/null
-  let_pass 1500
+  pass_ms 1500
   unprotect
-  wait_until 3 _pttl_above 3500
+  wait_until 3 pttl_above 3500
   finish a
-  status "$PID_a"
-  is 0 "$GOT"
+  ended "$PID_a"
+  is "$status" 0
   no_trace
 }
-_pttl_above() { (($(r pttl "$L") > $1)); }
 
 # change_password PASSWORD FILE: the server's, then the file, then nobody is
 # connected any more.
@@ -307,17 +300,17 @@ change_password() {
   local token
   protect first
   echo first >"$T/pw"
-  hold a -t 2 -u "redis://$AT" --password-file "$T/pw"
-  token=$(token)
+  hold_as a -t 2 -u "redis://$AT" --password-file "$T/pw"
+  token=$(r get "$L")
   for new in second third; do
     change_password "$new" "$T/pw"
-    let_pass 2000 # longer than the lease
+    pass_ms 2000 # longer than the lease
   done
-  is "$token" "$(token)"
+  is "$(r get "$L")" "$token"
   finish a 3
-  status "$PID_a"
-  is 3 "$GOT"
-  is '' "$(cat "$T/a.err")"
+  ended "$PID_a"
+  is "$status" 3
+  is_empty "$T/a.err"
   no_trace
   unprotect
 }
@@ -325,9 +318,10 @@ change_password() {
 @test "the password and its file are changed while waiting: served, also when the file comes late" {
   protect first
   echo first >"$T/pw"
-  hold h -u "unix://:first@$REDIS_SOCK"
-  begin a rl -u "redis://$AT" --password-file "$T/pw" -- touch "$T/ran"
-  queued 1
+  hold_as h -u "unix://:first@$REDIS_SOCK"
+  bg rl -u "redis://$AT" --password-file "$T/pw" -- touch "$T/ran" 2>"$T/a.err"
+  PID_a=$PID
+  wait_waiters 1
   change_password second "$T/pw"
   listening 1
   protect third
@@ -337,10 +331,10 @@ change_password() {
   listening 1
   change_password first "$T/pw"
   finish h
-  status "$PID_h"
-  is 0 "$GOT"
-  status "$PID_a"
-  is 0 "$GOT"
+  ended "$PID_h"
+  is "$status" 0
+  ended "$PID_a"
+  is "$status" 0
   [ -e "$T/ran" ]
   unsaid 'first|second|third' "$T/a.err"
   no_trace_after_outage
@@ -352,17 +346,17 @@ change_password() {
   mkfifo "$T/pipe"
   echo s3cret >"$T/pw"
   echo s3cret >"$T/pipe" &
-  hold a -s -t 2 -u "redis://$AT" --password-file "$T/pipe"
-  hold b -s -t 2 -u "redis://$AT" --password-file "$T/pw"
+  hold_as a -s -t 2 -u "redis://$AT" --password-file "$T/pipe"
+  hold_as b -s -t 2 -u "redis://$AT" --password-file "$T/pw"
   rm "$T/pw"
   r client kill type normal skipme yes >/dev/null
-  let_pass 2000
+  pass_ms 2000
   for name in a b; do
     finish "$name" 3
     local pid=PID_$name
-    status "${!pid}"
-    is 3 "$GOT"
-    is '' "$(cat "$T/$name.err")"
+    ended "${!pid}"
+    is "$status" 3
+    is_empty "$T/$name.err"
   done
   no_trace
   unprotect
@@ -388,49 +382,53 @@ log_empty() {
   local url=redis://jobs:secret@$AT/2
   user_of_the_manual
   [ "${#RIGHTS[@]}" -gt 20 ]
-  r() { "$REDIS_CLI" -s "$REDIS_SOCK" -n 2 "$@"; }
+  # shellcheck disable=SC2034 # r reads it
+  R_OPTIONS=(-n 2)
   # taken, renewed, busy, waited for in vain, polled for, left by a signal
-  hold a -u "$url" -t 500ms
-  timed rl -u "$url" -n -- true
-  is 75 "$GOT"
-  timed rl -u "$url" -w 0.3 -- true
-  is 75 "$GOT"
-  timed rl -u "$url" -r 2 -- true
-  is 75 "$GOT"
-  begin left rl -u "$url" -- true
-  queued 1
+  hold_as a -u "$url" -t 500ms
+  try rl -u "$url" -n -- true
+  is "$status" 75
+  try rl -u "$url" -w 0.3 -- true
+  is "$status" 75
+  try rl -u "$url" -r 2 -- true
+  is "$status" 75
+  bg rl -u "$url" -- true
+  PID_left=$PID
+  wait_waiters 1
   kill -TERM "$PID_left"
-  status "$PID_left"
-  is 143 "$GOT"
-  queued 0
+  ended "$PID_left"
+  is "$status" 143
+  wait_waiters 0
   # handed over, with one that died in line, and a look
-  begin dead rl -u "$url" -- true
-  queued 1
-  begin b rl -u "$url" -- touch "$T/ran"
-  queued 2
+  bg rl -u "$url" -- true
+  PID_dead=$PID
+  wait_waiters 1
+  bg rl -u "$url" -- touch "$T/ran"
+  PID_b=$PID
+  wait_waiters 2
   vanish "$PID_dead"
-  let_pass 1200
+  pass_ms 1200
   finish a
-  status "$PID_a"
-  is 0 "$GOT"
-  status "$PID_b"
-  is 0 "$GOT"
+  ended "$PID_a"
+  is "$status" 0
+  ended "$PID_b"
+  is "$status" 0
   [ -e "$T/ran" ]
   # lost to another, gone, expired behind a foreign holder
-  hold lost -u "$url" -t 500ms
+  hold_as lost -u "$url" -t 500ms
   r set "$L" another px 300 >/dev/null
-  status "$PID_lost"
-  is 76 "$GOT"
-  timed rl -u "$url" -w 5 -- true
-  is 0 "$GOT"
-  hold gone -u "$url" -t 30
+  ended "$PID_lost"
+  is "$status" 76
+  try rl -u "$url" -w 5 -- true
+  is "$status" 0
+  hold_as gone -u "$url" -t 30
   r del "$L" >/dev/null
   finish gone
-  status "$PID_gone"
-  is 76 "$GOT"
+  ended "$PID_gone"
+  is "$status" 76
   r hset "$L" a b >/dev/null
-  timed rl -u "$url" -n -- true
-  is 78 "$GOT"
+  try rl -u "$url" -n -- true
+  is "$status" 78
   r del "$L" >/dev/null
   log_empty
   no_trace 2
@@ -439,16 +437,17 @@ log_empty() {
 @test "with --prefix the rights change with it" {
   local url=redis://jobs:secret@$AT
   user_of_the_manual
-  timed rl -u "$url" --prefix other: -n -- true
-  is 77 "$GOT"
+  try rl -u "$url" --prefix other: -n -- true
+  is "$status" 77
   user_of_the_manual '~other:*'
-  hold a -u "$url" --prefix other:
+  hold_as a -u "$url" --prefix other:
   Q="rlock:queue:{other:$K}"
-  begin b rl -u "$url" --prefix other: -- true
-  queued 1
+  bg rl -u "$url" --prefix other: -- true
+  PID_b=$PID
+  wait_waiters 1
   finish a
-  status "$PID_b"
-  is 0 "$GOT"
+  ended "$PID_b"
+  is "$status" 0
   log_empty
   no_trace
 }
@@ -458,9 +457,9 @@ log_empty() {
   # Without get or pexpire it could be taken, and not renewed.
   for right in -eval -set -exists -get -pexpire; do
     user_of_the_manual "$right"
-    timed rl -u "redis://jobs:secret@$AT" -w 5 -t 60 -- touch "$T/ran"
-    is "$right 77" "$right $GOT"
-    said err 'rlock --doctor shows which permissions'
+    try to_files rl -u "redis://jobs:secret@$AT" -w 5 -t 60 -- touch "$T/ran"
+    is "$right $status" "$right 77"
+    said "$T/err" 'rlock --doctor shows which permissions'
     no_trace
   done
   [ ! -e "$T/ran" ]
@@ -473,34 +472,36 @@ log_empty() {
     [[ $kind == -[sj]* ]] && right=-pexpireat
     user_of_the_manual "$right"
     # shellcheck disable=SC2086
-    timed rl -u "redis://jobs:secret@$AT" $kind -- touch "$T/ran"
-    is "$kind 77" "$kind $GOT"
-    is 0 "$(r exists "$L")"
+    try rl -u "redis://jobs:secret@$AT" $kind -- touch "$T/ran"
+    is "$kind $status" "$kind 77"
+    is "$(r exists "$L")" 0
   done
   [ ! -e "$T/ran" ]
 }
 
 @test "no right to subscribe: one line, and the lock comes by polling" {
   user_of_the_manual -subscribe
-  hold h
-  begin a rl -u "redis://jobs:secret@$AT" -- touch "$T/ran"
+  hold_as h
+  bg rl -u "redis://jobs:secret@$AT" -- touch "$T/ran" 2>"$T/a.err"
+  PID_a=$PID
   wait_line "$T/a.err" 'again and again'
   finish h
-  status "$PID_a"
-  is 0 "$GOT"
+  ended "$PID_a"
+  is "$status" 0
   [ -e "$T/ran" ]
-  is 1 "$(wc -l <"$T/a.err")"
+  is "$(wc -l <"$T/a.err")" 1
   no_trace
 }
 
 @test "no channel: one line, and the lock comes by polling" {
   user_of_the_manual resetchannels
-  hold h
-  begin a rl -u "redis://jobs:secret@$AT" -- touch "$T/ran"
+  hold_as h
+  bg rl -u "redis://jobs:secret@$AT" -- touch "$T/ran" 2>"$T/a.err"
+  PID_a=$PID
   wait_line "$T/a.err" 'again and again'
   finish h
-  status "$PID_a"
-  is 0 "$GOT"
+  ended "$PID_a"
+  is "$status" 0
   [ -e "$T/ran" ]
   no_trace
 }
@@ -509,18 +510,18 @@ log_empty() {
 secret_run() {
   local name=$1
   shift
-  hold "$name" -v -v --report "$T/$name.report" "$@"
+  hold_as "$name" -v -v --report "$T/$name.report" "$@"
   for pid in "$PID" $(pgrep -P "$PID"); do
     tr '\0' ' ' <"/proc/$pid/cmdline" >>"$T/$name.cmdline"
   done
   r get "$L" >>"$T/$name.value"
   r client list >>"$T/$name.clients"
-  timed rl -n -v -v "$@" -- true # busy
-  is 75 "$GOT"
+  try to_files rl -n -v -v "$@" -- true # busy
+  is "$status" 75
   cat "$T/err" >>"$T/$name.busy"
   finish "$name"
-  status "$PID"
-  is 0 "$GOT"
+  ended "$PID"
+  is "$status" 0
   [ -s "$T/$name.report" ]
   unsaid 's3cr|%73' "$T/$name".*
 }
@@ -543,12 +544,12 @@ secret_run() {
 @test "secrets: not in error messages" {
   local url
   dead=redis://u:s3cr+t@127.0.0.1:1
-  timed rl -n -v -v -u "$dead" --report "$T/rep" -- true
-  is 69 "$GOT"
+  try to_files rl -n -v -v -u "$dead" --report "$T/rep" -- true
+  is "$status" 69
   unsaid s3cr "$T/err" "$T/rep"
   protect pw
-  timed rl -n -v -v -u "redis://u:s3cr+t@$AT/3" --report "$T/rep" -- true
-  is 77 "$GOT"
+  try to_files rl -n -v -v -u "redis://u:s3cr+t@$AT/3" --report "$T/rep" -- true
+  is "$status" 77
   unsaid s3cr "$T/err" "$T/rep"
   for url in "redis://u:s3cr#t@$AT" "redis://u:s3cr%t@$AT" "redis://u:s3cr t@$AT" \
     "redis://u:s3cr?t@$AT" "redis://u:s3cr+t@$AT/x" \
@@ -556,30 +557,30 @@ secret_run() {
     "nono://u:s3cr+t@$AT" "redis://u:s3cr+t@::1:7001" "unix://u:s3cr+t@rel" \
     "redis://u:s3cr+t@$AT?password=s3cr" "rediss://u:s3cr+t@$AT/x" \
     "sentinel://u:s3cr+t@$AT/" "sentinel://$AT/m?sentinel-password=s3cr&x=1"; do
-    timed rl -n -v -v -u "$url" -- true
-    is "$url 64" "$url $GOT"
+    try to_files rl -n -v -v -u "$url" -- true
+    is "$url $status" "$url 64"
     unsaid s3cr "$T/err"
-    RLOCK_URL=$url timed rl -n -v -v -- true
-    is "$url 64" "$url $GOT"
+    RLOCK_URL=$url try to_files rl -n -v -v -- true
+    is "$url $status" "$url 64"
     unsaid s3cr "$T/err"
   done
   unprotect
-  timed rl -v -u "rediss://u:s3cr+t@$AT" --connect-timeout 0.4 -- true
-  is 69 "$GOT"
+  try to_files rl -v -u "rediss://u:s3cr+t@$AT" --connect-timeout 0.4 -- true
+  is "$status" 69
   unsaid s3cr "$T/err"
-  timed rl -v -u "sentinel://u:s3cr+t@$AT/m?sentinel-password=s3cr" -- true
-  is 77 "$GOT"
+  try to_files rl -v -u "sentinel://u:s3cr+t@$AT/m?sentinel-password=s3cr" -- true
+  is "$status" 77
   unsaid s3cr "$T/err"
 }
 
 @test "what -u and --password-file say is not handed to the command" {
   protect 's3cr+t'
   echo 's3cr+t' >"$T/pw"
-  timed env -u RLOCK_URL "$RLOCK" -k "$K" -u "redis://:s3cr+t@$AT" -- env
-  is 0 "$GOT"
+  try to_files env -u RLOCK_URL "$RLOCK" -k "$K" -u "redis://:s3cr+t@$AT" -- env
+  is "$status" 0
   unsaid s3cr "$T/out"
-  timed env -u RLOCK_URL "$RLOCK" -k "$K" -u "redis://$AT" --password-file "$T/pw" -- env
-  is 0 "$GOT"
+  try to_files env -u RLOCK_URL "$RLOCK" -k "$K" -u "redis://$AT" --password-file "$T/pw" -- env
+  is "$status" 0
   unsaid 's3cr|^RLOCK_URL|^REDISCLI_AUTH' "$T/out"
   unprotect
 }

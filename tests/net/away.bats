@@ -6,9 +6,9 @@ load ../lib/net
 
 setup_file() { redis_start --tcp; }
 teardown_file() { redis_stop; }
-setup() { net_setup; }
+setup() { rlock_setup; }
 teardown() {
-  net_teardown
+  rlock_teardown
   _redis_up || redis_up
 }
 
@@ -20,38 +20,38 @@ s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
 
 @test "refused: without -w it is tried for about the connect timeout, then 69" {
   dead_port
-  takes 600 1700 timed rl -u "redis://127.0.0.1:$DEAD" --connect-timeout 0.7 -- touch "$T/ran"
-  is 69 "$GOT"
-  is 1 "$(wc -l <"$T/err")"
-  said err "^rlock: $K: redis://127.0.0.1:$DEAD: Connection refused"
-  takes 600 1700 timed rl -u "unix://$T/none" --connect-timeout 0.7 -- touch "$T/ran"
-  is 69 "$GOT"
-  said err "^rlock: $K: unix://$T/none: No such file"
+  takes 600 1700 try to_files rl -u "redis://127.0.0.1:$DEAD" --connect-timeout 0.7 -- touch "$T/ran"
+  is "$status" 69
+  is "$(wc -l <"$T/err")" 1
+  said "$T/err" "^rlock: $K: redis://127.0.0.1:$DEAD: Connection refused"
+  takes 600 1700 try to_files rl -u "unix://$T/none" --connect-timeout 0.7 -- touch "$T/ran"
+  is "$status" 69
+  said "$T/err" "^rlock: $K: unix://$T/none: No such file"
   [ ! -e "$T/ran" ]
 }
 
 @test "no URL was given, and no server is here: the message says what to do" {
   (($(id -u) == 0)) || skip 'a network of its own takes root'
-  timed env -u RLOCK_URL unshare -n "$RLOCK" -n -k "$K" -- true
-  is 69 "$GOT"
-  said err "^rlock: $K: redis://127.0.0.1:6379: .* \\(set RLOCK_URL to the URL of your server, or use -u local:\\)\$"
+  try to_files env -u RLOCK_URL unshare -n "$RLOCK" -n -k "$K" -- true
+  is "$status" 69
+  said "$T/err" "^rlock: $K: redis://127.0.0.1:6379: .* \\(set RLOCK_URL to the URL of your server, or use -u local:\\)\$"
 }
 
 @test "refused: the default is two seconds" {
   dead_port
-  takes 1800 3500 timed rl -u "redis://127.0.0.1:$DEAD" -- true
-  is 69 "$GOT"
+  takes 1800 3500 try rl -u "redis://127.0.0.1:$DEAD" -- true
+  is "$status" 69
 }
 
 @test "refused: -n and -w 0 at once, -w 1 after one second" {
   dead_port
   for option in -n '-w 0' '-r 0'; do
     # shellcheck disable=SC2086
-    takes 0 600 timed rl -u "redis://127.0.0.1:$DEAD" $option -- true
-    is 69 "$GOT"
+    takes 0 600 try rl -u "redis://127.0.0.1:$DEAD" $option -- true
+    is "$status" 69
   done
-  takes 900 1800 timed rl -u "redis://127.0.0.1:$DEAD" -w 1 -- true
-  is 69 "$GOT"
+  takes 900 1800 try rl -u "redis://127.0.0.1:$DEAD" -w 1 -- true
+  is "$status" 69
 }
 
 @test "-n, -w 0, -r 0: with --connect-timeout a server that is not up yet is waited for" {
@@ -60,26 +60,27 @@ s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
     rm -f "$T/ran"
     redis_down
     # shellcheck disable=SC2086
-    begin a rl $option -v --connect-timeout 20 -- touch "$T/ran"
+    bg rl $option -v --connect-timeout 20 -- touch "$T/ran" 2>"$T/a.err"
+    PID_a=$PID
     wait_line "$T/a.err" 'could not request the lock'
     redis_up
-    status "$PID_a"
-    is 0 "$GOT"
+    ended "$PID_a"
+    is "$status" 0
     [ -e "$T/ran" ]
   done
   # But not for the lock.
-  hold h
-  timed rl -n --connect-timeout 20 -- true
-  is 75 "$GOT"
+  hold_as h
+  try rl -n --connect-timeout 20 -- true
+  is "$status" 75
   dead_port
-  takes 600 1700 timed rl -u "redis://127.0.0.1:$DEAD" -n --connect-timeout 0.7 -- true
-  is 69 "$GOT"
+  takes 600 1700 try rl -u "redis://127.0.0.1:$DEAD" -n --connect-timeout 0.7 -- true
+  is "$status" 69
 }
 
 @test "refused: it is not asked in a busy loop" {
   dead_port
   traced "$T/strace" connect "$RLOCK" -k "$K" -u "redis://127.0.0.1:$DEAD" -w 2 -- true || [ $? -eq 69 ]
-  within 3 "$(grep -c connect "$T/strace")" 20
+  between 3 "$(grep -c connect "$T/strace")" 20
 }
 
 @test "closed right after it was taken: 69, and not in a busy loop" {
@@ -91,109 +92,108 @@ s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
 closed_each_time() {
   local before
   before=$(proxy_count)
-  timed rl -u "$PROXY_URL" -w 1.5 -- true
-  is 69 "$GOT"
-  within 3 $(($(proxy_count) - before)) 15
+  try rl -u "$PROXY_URL" -w 1.5 -- true
+  is "$status" 69
+  between 3 $(($(proxy_count) - before)) 15
 }
 
 @test "it comes up while it is tried: the command runs" {
   redis_down
-  begin a rl -w 20 -- touch "$T/ran"
-  let_pass 400
+  bg rl -w 20 -- touch "$T/ran"
+  pass_ms 400
   [ ! -e "$T/ran" ]
   redis_up
-  status "$PID"
-  is 0 "$GOT"
+  ended "$PID"
+  is "$status" 0
   [ -e "$T/ran" ]
   no_trace
 }
 
 @test "black hole: --connect-timeout, -w and -n bound it" {
   # One that a connect hangs on: its queue is full once a connect stays open.
-  begin hole python3 -I -S -c 'import select, socket, time
+  bg python3 -I -S -c 'import select, socket, time
 s = socket.socket(); s.bind(("127.0.0.1", 0)); s.listen(0)
 full = []
 while True:
     c = socket.socket(); c.setblocking(False); c.connect_ex(s.getsockname())
     full.append(c)
     if not select.select([], [c], [], 0.5)[1]: break
-print(s.getsockname()[1], flush=True); time.sleep(60)'
+print(s.getsockname()[1], flush=True); time.sleep(60)' >"$T/hole.out"
   wait_file "$T/hole.out"
   HOLE=redis://127.0.0.1:$(cat "$T/hole.out")
-  takes 400 1500 timed rl -u "$HOLE" --connect-timeout 0.5 -- true
-  is 69 "$GOT"
-  said err 'could not connect in time'
-  takes 1100 2200 timed rl -u "$HOLE" --connect-timeout 0.3 -w 1.2 -- true
-  is 69 "$GOT"
-  takes 400 1500 timed rl -u "$HOLE" --connect-timeout 30 -w 0.5 -- true
-  is 69 "$GOT"
-  takes 300 1400 timed rl -u "$HOLE" --connect-timeout 0.4 -n -- true
-  is 69 "$GOT"
-  begin a rl -u "$HOLE" -w 30 -- true
-  let_pass 200
+  takes 400 1500 try to_files rl -u "$HOLE" --connect-timeout 0.5 -- true
+  is "$status" 69
+  said "$T/err" 'could not connect in time'
+  takes 1100 2200 try rl -u "$HOLE" --connect-timeout 0.3 -w 1.2 -- true
+  is "$status" 69
+  takes 400 1500 try rl -u "$HOLE" --connect-timeout 30 -w 0.5 -- true
+  is "$status" 69
+  takes 300 1400 try rl -u "$HOLE" --connect-timeout 0.4 -n -- true
+  is "$status" 69
+  bg rl -u "$HOLE" -w 30 -- true
+  PID_a=$PID
+  pass_ms 200
   kill -TERM "$PID_a"
-  status "$PID_a"
-  is 143 "$GOT"
-  within 0 "$TOOK" 700
+  ended "$PID_a" 0.7
+  is "$status" 143
 }
 
 @test "killed and restarted with its data while the lock is held: kept, under the same token" {
   local token
-  hold a -t 6
-  token=$(token)
+  hold_as a -t 6
+  token=$(r get "$L")
   redis_restart --keep
-  let_pass 2500
-  is "$token" "$(token)"
+  pass_ms 2500
+  is "$(r get "$L")" "$token"
   finish a 4
-  status "$PID"
-  is 4 "$GOT"
-  is '' "$(cat "$T/a.err")"
+  ended "$PID"
+  is "$status" 4
+  is_empty "$T/a.err"
   no_trace
 }
 
 @test "killed and restarted empty while the lock is held: the command is stopped, 76" {
-  hold a -t 3
+  hold_as a -t 3
   redis_restart
-  status "$PID"
-  is 76 "$GOT"
-  said a.err 'lock lost'
+  ended "$PID"
+  is "$status" 76
+  said "$T/a.err" 'lock lost'
   wait_gone "$(cat "$T/a.pid")"
   no_trace_after_outage
 }
 
 @test "killed for good while the lock is held: stopped in time, 76" {
-  begin a rl -t 6 -- "$RLOCK_PROGS/stamp" "$T/log" beat 2
+  bg rl -t 6 -- "$RLOCK_PROGS/stamp" "$T/log" beat 2 2>"$T/a.err"
   wait_file "$T/log"
   redis_down
-  status "$PID"
-  is 76 "$GOT"
-  said a.err "^rlock: $K: could not renew the lock in time: $RLOCK_URL: (No such file or directory|Connection refused); stopping the command\$"
+  ended "$PID"
+  is "$status" 76
+  said "$T/a.err" "^rlock: $K: could not renew the lock in time: $RLOCK_URL: (No such file or directory|Connection refused); stopping the command\$"
   # first beat to last: at most the lease, that ends before the server's
-  within 4000 "$(awk 'NR == 1 { first = $2 } END { printf "%d", ($2 - first) / 1000 }' "$T/log")" 5920
+  between 4000 "$(awk 'NR == 1 { first = $2 } END { printf "%d", ($2 - first) / 1000 }' "$T/log")" 5920
 }
 
 @test "away at the release: the command's status and one line" {
-  hold a -t 30 --command-timeout 0.6
+  hold_as a -t 30 --command-timeout 0.6
   redis_down
   finish a 9
-  status "$PID"
-  is 9 "$GOT"
-  within 0 "$TOOK" 2000
-  is 1 "$(wc -l <"$T/a.err")"
-  said a.err 'could not release the lock'
+  ended "$PID" 2
+  is "$status" 9
+  is "$(wc -l <"$T/a.err")" 1
+  said "$T/a.err" 'could not release the lock'
 }
 
 @test "back within the release's time: it is released" {
-  hold a -t 30 --command-timeout 10
-  is 1 "$(r exists "$L")" # and saved, so it will be back
+  hold_as a -t 30 --command-timeout 10
+  is "$(r exists "$L")" 1 # and saved, so it will be back
   r save >/dev/null
   redis_down
   finish a 9
   wait_gone "$(cat "$T/a.pid")"
   redis_up
-  status "$PID"
-  is 9 "$GOT"
-  is '' "$(cat "$T/a.err")"
+  ended "$PID"
+  is "$status" 9
+  is_empty "$T/a.err"
   no_trace
 }
 
@@ -201,43 +201,43 @@ print(s.getsockname()[1], flush=True); time.sleep(60)'
 line_up() {
   local name n=0
   for name in a b c; do
-    begin "$name" rl -u "$PROXY_URL" -t 20 -w 40 -- sh -c "echo $name >>$T/order"
-    queued $((n += 1))
+    bg rl -u "$PROXY_URL" -t 20 -w 40 -- sh -c "echo $name >>$T/order" 2>"$T/$name.err"
+    WAITERS+=("$PID")
+    wait_waiters $((n += 1))
   done
 }
 
 served_in_order() {
-  local name
-  for name in a b c; do
-    local pid=PID_$name
-    status "${!pid}"
-    is 0 "$GOT"
+  local pid
+  for pid in "${WAITERS[@]}"; do
+    ended "$pid" 15
+    is "$status" 0
   done
-  is 'a b c ' "$(tr '\n' ' ' <"$T/order")"
+  is "$(tr '\n' ' ' <"$T/order")" 'a b c '
   no_trace
 }
 
 @test "restarted with its data while waited for: the order is kept, all are served" {
   proxy_start
-  hold h -t 20
+  hold_as h -t 20
   line_up
   proxy refuse
   wait_line "$T/a.err" 'keeping the place in the queue'
   redis_restart --keep
   proxy pass
   listening 3
-  queued 3
+  wait_waiters 3
   finish h
-  status "$PID_h"
-  is 0 "$GOT"
+  ended "$PID_h"
+  is "$status" 0
   served_in_order
-  said a.err 'keeping the place in the queue'
-  is 1 "$(wc -l <"$T/a.err")"
+  said "$T/a.err" 'keeping the place in the queue'
+  is "$(wc -l <"$T/a.err")" 1
 }
 
 @test "restarted empty while waited for: the order is kept by the tickets, all are served" {
   proxy_start
-  hold h -t 20
+  hold_as h -t 20
   line_up
   proxy refuse
   kill -KILL "$PID_h"
@@ -246,55 +246,57 @@ served_in_order() {
   r set "$L" "rlock:1:00000000000000000000000000000000:h:u:1:1:" px 20000 >/dev/null
   proxy pass
   listening 3
-  queued 3
+  wait_waiters 3
   r del "$L" >/dev/null
   served_in_order
 }
 
 @test "restarted empty, holder and waiters all on their own: 76 for the holder, all are served" {
-  hold h -t 20
+  hold_as h -t 20
   PROXY_URL=unix://$REDIS_SOCK
   line_up
   redis_restart
-  for name in a b c; do
-    pid=PID_$name
-    status "${!pid}" 20
-    is 0 "$GOT"
+  for pid in "${WAITERS[@]}"; do
+    ended "$pid" 20
+    is "$status" 0
   done
-  is 3 "$(wc -l <"$T/order")"
-  status "$PID_h" 20
-  is 76 "$GOT"
+  is "$(wc -l <"$T/order")" 3
+  ended "$PID_h" 20
+  is "$status" 76
   no_trace_after_outage
 }
 
 @test "the server stays away: a waiter waits on, at a calm pace, until -w; 75, since a holder was seen" {
-  local before
+  local before from
   proxy_start
-  hold h -t 20
-  begin a rl -v -u "$PROXY_URL" -w 3 -- true
-  queued 1
+  hold_as h -t 20
+  bg rl -v -u "$PROXY_URL" -w 3 -- true 2>"$T/a.err"
+  PID_a=$PID
+  wait_waiters 1
   before=$(proxy_count)
   redis_down
-  status "$PID_a"
-  is 75 "$GOT"
-  within 2000 "$TOOK" 4000
-  within 2 $(($(proxy_count) - before)) 15
-  is 1 "$(grep -c 'keeping the place' "$T/a.err")"
-  said a.err 'busy, held by .*; then the last try failed: unix:.*psock: '
+  from=$(now_ms)
+  ended "$PID_a"
+  is "$status" 75
+  between 2000 $(($(now_ms) - from)) 4000
+  between 2 $(($(proxy_count) - before)) 15
+  is "$(grep -c 'keeping the place' "$T/a.err")" 1
+  said "$T/a.err" 'busy, held by .*; then the last try failed: unix:.*psock: '
 }
 
 @test "the connection is cut and there again at the next try: no message" {
   proxy_start
-  hold h -t 20
-  begin a rl -u "$PROXY_URL" -- true
+  hold_as h -t 20
+  bg rl -u "$PROXY_URL" -- true 2>"$T/a.err"
+  PID_a=$PID
   listening 1
   proxy cut
   wait_until 5 _connected_again
   listening 1
   finish h
-  status "$PID_a"
-  is 0 "$GOT"
-  is '' "$(cat "$T/a.err")"
+  ended "$PID_a"
+  is "$status" 0
+  is_empty "$T/a.err"
   no_trace
 }
 
@@ -303,21 +305,21 @@ _connected_again() { (($(proxy_count) > 1)); }
 @test "slow, every answer late by a quarter of the TTL: the lock is taken, kept and released" {
   proxy_start
   proxy delay 500
-  hold a -u "$PROXY_URL" -t 2
-  let_pass 4500
+  hold_as a -u "$PROXY_URL" -t 2
+  pass_ms 4500
   finish a 3
-  status "$PID"
-  is 3 "$GOT"
+  ended "$PID"
+  is "$status" 3
   no_trace
 }
 
 @test "slow: waiters are served, and nothing is left" {
   proxy_start
   proxy delay 120
-  hold h -u "$PROXY_URL"
+  hold_as h -u "$PROXY_URL"
   line_up
   finish h
-  status "$PID_h"
-  is 0 "$GOT"
+  ended "$PID_h"
+  is "$status" 0
   served_in_order
 }

@@ -9,17 +9,17 @@ setup_file() {
 }
 teardown_file() { redis_stop; }
 setup() {
-  net_setup
+  rlock_setup
   AT=127.0.0.1:$REDIS_PORT
 }
 teardown() {
   REDISCLI_AUTH=s3cret r config set requirepass '' >/dev/null 2>&1
-  net_teardown
+  rlock_teardown
 }
 
 # What clients send from now on, without what scripts do, to $T/monitor.out.
 monitor_start() {
-  begin monitor "$REDIS_CLI" -s "$REDIS_SOCK" monitor
+  bg "$REDIS_CLI" -s "$REDIS_SOCK" monitor >"$T/monitor.out"
   wait_line "$T/monitor.out" OK
 }
 
@@ -41,18 +41,18 @@ sends() {
 
 @test "an uncontended run is two scripts, a name for the connection, and nothing else" {
   monitor_start
-  timed rl -- true
-  is 0 "$GOT"
-  is 'client EVAL EVAL ' "$(commands | sed 's/^CLIENT$/client/' | tr '\n' ' ')"
+  try rl -- true
+  is "$status" 0
+  is "$(commands | sed 's/^CLIENT$/client/' | tr '\n' ' ')" 'client EVAL EVAL '
   no_trace
 }
 
 @test "with password, user and database it is the same, and SELECT" {
   monitor_start
-  timed rl -u "redis://jobs:pw@$AT/3" -- true
-  is 0 "$GOT"
+  try rl -u "redis://jobs:pw@$AT/3" -- true
+  is "$status" 0
   # MONITOR leaves AUTH out.
-  is 'SELECT CLIENT EVAL EVAL ' "$(commands | grep -vi '^auth$' | tr '\n' ' ')"
+  is "$(commands | grep -vi '^auth$' | tr '\n' ' ')" 'SELECT CLIENT EVAL EVAL '
   no_trace 3
   no_trace 0
 }
@@ -61,11 +61,11 @@ sends() {
   local url
   for url in "unix://$REDIS_SOCK" "redis://$AT" "redis://jobs:pw@$AT" "redis://jobs:pw@$AT/3" \
     "unix://$REDIS_SOCK?db=3" "redis://$AT/5" "redis://localhost:$REDIS_PORT"; do
-    is "$url 2" "$url $(sends -u "$url")"
-    is "$url 1" "$url $(grep -cE 'connect(\(| resumed).*(= 0|EINPROGRESS)' "$T/strace")"
+    is "$url $(sends -u "$url")" "$url 2"
+    is "$url $(grep -cE 'connect(\(| resumed).*(= 0|EINPROGRESS)' "$T/strace")" "$url 1"
   done
   r config set requirepass s3cret >/dev/null
-  is 2 "$(REDISCLI_AUTH=s3cret sends -u "redis://$AT/2")"
+  is "$(REDISCLI_AUTH=s3cret sends -u "redis://$AT/2")" 2
   REDISCLI_AUTH=s3cret r config set requirepass '' >/dev/null
   no_trace
 }
@@ -73,13 +73,13 @@ sends() {
 @test "the scripts of an uncontended run are short" {
   local lengths
   monitor_start
-  timed rl -- true
+  try rl -- true
   commands >/dev/null
   mapfile -t lengths < <(sed -En 's/.*"EVAL" "(.*)" "3" "lock:.*/\1/p' "$T/monitor.out" |
     sed 's/\\n/n/g' | awk '{ print length }')
-  is 2 "${#lengths[@]}"
-  within 50 "${lengths[0]}" 400
-  within 50 "${lengths[1]}" 1200 # with keys and token, one packet
+  is "${#lengths[@]}" 2
+  between 50 "${lengths[0]}" 400
+  between 50 "${lengths[1]}" 1200 # with keys and token, one packet
 }
 
 # two_round_trips HOLDER WAITER: the options of both.  The holder's first request and the
@@ -87,19 +87,20 @@ sends() {
 # no second request.  The other round trip is the only script that follows the message.
 two_round_trips() {
   proxy_start
-  hold h -u "$PROXY_URL" -t 600 --command-timeout 100 "$1"
-  begin w rl "$2" -- "$REDIS_CLI" -s "$REDIS_SOCK" get started
-  queued 1
+  hold_as h -u "$PROXY_URL" -t 600 --command-timeout 100 "$1"
+  bg rl "$2" -- "$REDIS_CLI" -s "$REDIS_SOCK" get started
+  PID_w=$PID
+  wait_waiters 1
   monitor_start
   proxy mute
   finish h
-  status "$PID_w"
-  is 0 "$GOT"
+  ended "$PID_w"
+  is "$status" 0
   commands >/dev/null
-  is 1 "$(sed -n '/"PUBLISH" "[^"]*" "grant/,/"get" "started"/p' "$T/monitor.out" | grep -c '"EVAL"')"
+  is "$(sed -n '/"PUBLISH" "[^"]*" "grant/,/"get" "started"/p' "$T/monitor.out" | grep -c '"EVAL"')" 1
   proxy pass
-  status "$PID_h"
-  is 0 "$GOT"
+  ended "$PID_h"
+  is "$status" 0
   no_trace
 }
 
@@ -110,47 +111,47 @@ two_round_trips() {
 
 @test "a renewal is one write and one script" {
   local from passed n
-  hold a -t 1
+  hold_as a -t 1
   from=$(now_ms)
   monitor_start
-  let_pass 1200
+  pass_ms 1200
   r del nothing >/dev/null
   n=$(commands | grep -ciE '^eval$')
   # Three a second, and one if the time begins just before it.
   passed=$(($(now_ms) - from))
-  within 3 "$n" $((passed * 3 / 1000 + 1))
-  is 'EVAL ' "$(commands | grep -vi '^del$' | sort -u | tr '\n' ' ')"
+  between 3 "$n" $((passed * 3 / 1000 + 1))
+  is "$(commands | grep -vi '^del$' | sort -u | tr '\n' ' ')" 'EVAL '
   finish a
-  status "$PID_a"
+  ended "$PID_a"
 }
 
 # hand_over N [OPTIONS...]: so many wait; the hand-overs are counted.
 hand_over() {
-  local n from passed
-  hold h -t 60 "${@:2}"
+  local n from passed pid waiters=()
+  hold_as h -t 60 "${@:2}"
   for n in $(seq "$1"); do
-    begin "w$n" rl -t 60 "${@:2}" -- true
+    bg rl -t 60 "${@:2}" -- true
+    waiters+=("$PID")
     # In order, a few at a time.
-    ((n % 10)) || queued "$n" 20
+    ((n % 10)) || WAIT_BOUND=20 wait_waiters "$n"
   done
-  queued "$1" 20
+  WAIT_BOUND=20 wait_waiters "$1"
   monitor_start
   from=$(now_ms)
   finish h
-  for n in $(seq "$1"); do
-    local pid=PID_w$n
-    status "${!pid}" 30
-    is 0 "$GOT"
+  for pid in "${waiters[@]}"; do
+    ended "$pid" 30
+    is "$status" 0
   done
   passed=$(($(now_ms) - from))
-  status "$PID_h"
+  ended "$PID_h"
   no_trace
   # SCAN is ours, of no_trace.
   commands | grep -viE '^scan$' >"$T/commands"
   echo "# $1 hand-overs: $(wc -l <"$T/commands") commands: $(
     sort "$T/commands" | uniq -c | tr -s ' \n' ' ')" >&3
   # Each waiter also looks every four seconds, by five commands.
-  within "$1" "$(wc -l <"$T/commands")" $(($1 * 4 + $1 * passed * 5 / 4000))
+  between "$1" "$(wc -l <"$T/commands")" $(($1 * 4 + $1 * passed * 5 / 4000))
 }
 
 @test "a hand-over takes at most 4 commands when 10 wait" { hand_over 10; }
@@ -161,17 +162,17 @@ hand_over() {
 
 @test "waiting is cheap: 20 waiters ask six times a second, all together" {
   local n from passed
-  hold h -t 60
+  hold_as h -t 60
   for n in $(seq 20); do
-    begin "w$n" rl -t 60 -- true
+    bg rl -t 60 -- true
   done
-  queued 20
+  wait_waiters 20
   from=$(now_ms)
   monitor_start
-  let_pass 5000
+  pass_ms 5000
   passed=$(($(now_ms) - from))
   # The first one looks every second, the others every four seconds: UNSUBSCRIBE,
   # MULTI, EVAL, SUBSCRIBE, EXEC.
-  within 4 "$(commands | grep -ciE '^eval$')" $((passed * 6 / 1000 + 6))
-  within 20 "$(commands | wc -l)" $((passed * 30 / 1000 + 30))
+  between 4 "$(commands | grep -ciE '^eval$')" $((passed * 6 / 1000 + 6))
+  between 20 "$(commands | wc -l)" $((passed * 30 / 1000 + 30))
 }

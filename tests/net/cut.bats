@@ -5,8 +5,8 @@ load ../lib/net
 
 setup_file() { redis_start; }
 teardown_file() { redis_stop; }
-setup() { net_setup; }
-teardown() { net_teardown; }
+setup() { rlock_setup; }
+teardown() { rlock_teardown; }
 
 kill_clients() {
   local type
@@ -15,64 +15,62 @@ kill_clients() {
   done
 }
 
-_pttl_above() { (($(r pttl "$L") > $1)); }
-
 @test "CLIENT KILL of the holder, twenty times: the lock is kept under the same token" {
   local token
-  hold a -t 2
-  token=$(token)
+  hold_as a -t 2
+  token=$(r get "$L")
   for _ in $(seq 20); do
     kill_clients
-    let_pass 120
-    is "$token" "$(token)"
+    pass_ms 120
+    is "$(r get "$L")" "$token"
   done
   finish a 7
-  status "$PID_a"
-  is 7 "$GOT"
-  is '' "$(cat "$T/a.err")"
+  ended "$PID_a"
+  is "$status" 7
+  is_empty "$T/a.err"
   no_trace
 }
 
 @test "CLIENT KILL of holder and waiters, ten times: all are served in order, no entry twice" {
-  local name n=0
-  hold h -t 5
+  local name n=0 pid waiters=()
+  hold_as h -t 5
   for name in a b c; do
-    begin "$name" rl -t 5 -- sh -c "echo $name >>$T/order"
-    queued $((n += 1))
+    bg rl -t 5 -- sh -c "echo $name >>$T/order"
+    waiters+=("$PID")
+    wait_waiters $((n += 1))
   done
   for _ in $(seq 10); do
     kill_clients
     # Back, each with the place it had.
     listening 3
-    queued 3
+    wait_waiters 3
   done
   finish h 2
-  status "$PID_h"
-  is 2 "$GOT"
-  for name in a b c; do
-    n=PID_$name
-    status "${!n}"
-    is 0 "$GOT"
+  ended "$PID_h"
+  is "$status" 2
+  for pid in "${waiters[@]}"; do
+    ended "$pid"
+    is "$status" 0
   done
-  is 'a b c ' "$(tr '\n' ' ' <"$T/order")"
+  is "$(tr '\n' ' ' <"$T/order")" 'a b c '
   no_trace
 }
 
 @test "the connection is reset every 150 ms: neither memory nor descriptors grow" {
   local fds rss
   proxy_start
-  hold a -u "$PROXY_URL" -t 2
+  hold_as a -u "$PROXY_URL" -t 2
   fds=$(find "/proc/$PID_a/fd" -type l | wc -l)
   rss=$(awk '/^VmRSS/ { print $2 }' "/proc/$PID_a/status")
   for _ in $(seq 25); do
     proxy reset
-    let_pass 150
+    pass_ms 150
   done
-  within 1 "$(find "/proc/$PID_a/fd" -type l | wc -l)" $((fds + 1))
-  within 1 "$(awk '/^VmRSS/ { print $2 }' "/proc/$PID_a/status")" $((rss + 500))
+  between 1 "$(find "/proc/$PID_a/fd" -type l | wc -l)" $((fds + 1))
+  between 1 "$(awk '/^VmRSS/ { print $2 }' "/proc/$PID_a/status")" $((rss + 500))
   finish a
-  status "$PID_a"
-  is 0 "$GOT"
+  ended "$PID_a"
+  is "$status" 0
   no_trace
 }
 
@@ -80,13 +78,12 @@ _pttl_above() { (($(r pttl "$L") > $1)); }
   local how n=0
   proxy_start
   for how in reset cut reset cut; do
-    hold "a$((n += 1))" -u "$PROXY_URL" -t 60
+    hold_as "a$((n += 1))" -u "$PROXY_URL" -t 60
     proxy "$how"
     finish "a$n" 5
-    status "$PID"
-    is 5 "$GOT"
-    within 0 "$TOOK" 1500
-    is '' "$(cat "$T/a$n.err")"
+    ended "$PID" 1.5
+    is "$status" 5
+    is_empty "$T/a$n.err"
     no_trace
   done
 }
@@ -95,12 +92,12 @@ _pttl_above() { (($(r pttl "$L") > $1)); }
   local n
   proxy_start --tcp
   for n in $(seq 20); do
-    begin "a$n" rl -u "$PROXY_URL" -t 60 -- sh -c "echo x >$T/x$n; exit 5"
+    bg rl -u "$PROXY_URL" -t 60 -- sh -c "echo x >$T/x$n; exit 5" 2>"$T/a$n.err"
     wait_file "$T/x$n"
     proxy reset
-    status "$PID"
-    is 5 "$GOT"
-    is '' "$(cat "$T/a$n.err")"
+    ended "$PID"
+    is "$status" 5
+    is_empty "$T/a$n.err"
     no_trace
   done
 }
@@ -109,18 +106,18 @@ _pttl_above() { (($(r pttl "$L") > $1)); }
 take_lost() {
   proxy_start "${2:-}"
   proxy "$1"
-  timed rl -u "$PROXY_URL" -w 20 --connect-timeout 0.4 -t 60 -- sh -c "echo ran >>$T/ran; exit 3"
-  is 3 "$GOT"
-  within 0 "$TOOK" 2500
-  is 1 "$(wc -l <"$T/ran")"
+  try rl -u "$PROXY_URL" -w 20 --connect-timeout 0.4 -t 60 -- sh -c "echo ran >>$T/ran; exit 3"
+  is "$status" 3
+  between 0 "$TOOK" 2500
+  is "$(wc -l <"$T/ran")" 1
   no_trace
   proxy "$1"
-  timed rl -u "$PROXY_URL" -n -t 60 -- touch "$T/ran2"
+  try rl -u "$PROXY_URL" -n -t 60 -- touch "$T/ran2"
   if [[ $1 == swallow ]]; then
-    is 69 "$GOT"
+    is "$status" 69
     [ ! -e "$T/ran2" ]
   else # closed before any reply, as by a proxy that lacks CLIENT: it asks once more
-    is 0 "$GOT"
+    is "$status" 0
     [ -e "$T/ran2" ]
   fi
   # Done before it ended, or on its way then.
@@ -131,7 +128,6 @@ take_lost() {
 @test "the answer to the taking is lost with the connection: no orphan lock" { take_lost lose; }
 @test "the answer to the taking is lost by a reset: no orphan lock" { take_lost lose-reset --tcp; }
 
-evals() { r info commandstats | sed -n 's/^cmdstat_eval:calls=\([0-9]*\).*/\1/p'; }
 _more_evals() { (($(evals) > $1)); }
 
 @test "the taking arrives after rlock has given up: it takes the lock for nobody, but not for long" {
@@ -142,9 +138,9 @@ _more_evals() { (($(evals) > $1)); }
     proxy freeze
     before=$(evals)
     # shellcheck disable=SC2086
-    timed rl -u "$PROXY_URL" -t 1h --connect-timeout 0.3 $option -- touch "$T/ran"
-    is 69 "$GOT"
-    is "$before" "$(evals)"
+    try rl -u "$PROXY_URL" -t 1h --connect-timeout 0.3 $option -- touch "$T/ran"
+    is "$status" 69
+    is "$(evals)" "$before"
     proxy cut-late
     wait_until 5 _more_evals "$before"
     wait_no_key "$L"
@@ -160,12 +156,11 @@ _more_evals() { (($(evals) > $1)); }
   for mode in swallow lose lose-reset; do
     proxy "$mode"
     # When the connection is lost, too, the next try may be faster than TERM.
-    begin "a$mode" rl -u "$PROXY_URL" -w 20 -t 60 --connect-timeout 5 -- sleep 30
+    bg rl -u "$PROXY_URL" -w 20 -t 60 --connect-timeout 5 -- sleep 30
     proxy wait-lost
     kill -TERM "$PID"
-    status "$PID"
-    is 143 "$GOT"
-    within 0 "$TOOK" 700
+    ended "$PID" 0.7
+    is "$status" 143
     wait_until 2 no_trace
   done
 }
@@ -173,18 +168,18 @@ _more_evals() { (($(evals) > $1)); }
 renew_lost() {
   local token
   proxy_start "${2:-}"
-  hold a -u "$PROXY_URL" -t 1500ms
-  token=$(token)
+  hold_as a -u "$PROXY_URL" -t 1500ms
+  token=$(r get "$L")
   for _ in 1 2; do
     proxy "$1"
     proxy wait-lost
-    let_pass 1000
-    is "$token" "$(token)"
+    pass_ms 1000
+    is "$(r get "$L")" "$token"
   done
   finish a 3
-  status "$PID_a"
-  is 3 "$GOT"
-  is '' "$(cat "$T/a.err")"
+  ended "$PID_a"
+  is "$status" 3
+  is_empty "$T/a.err"
   no_trace
 }
 
@@ -194,13 +189,12 @@ renew_lost() {
 
 release_lost() {
   proxy_start "${2:-}"
-  hold a -u "$PROXY_URL" -t 3
+  hold_as a -u "$PROXY_URL" -t 3
   proxy "$1"
   finish a 3
-  status "$PID_a"
-  is 3 "$GOT"
-  within 0 "$TOOK" 2000
-  is '' "$(cat "$T/a.err")"
+  ended "$PID_a" 2
+  is "$status" 3
+  is_empty "$T/a.err"
   no_trace
 }
 
@@ -210,58 +204,61 @@ release_lost() {
 
 @test "the answer to the release is lost and somebody else has the lock since: no false 76, theirs stays" {
   proxy_start
-  hold a -u "$PROXY_URL" -t 3
-  begin b rl -t 30 -- sh -c "echo b >$T/b.ran; exec sleep 20"
-  queued 1
+  hold_as a -u "$PROXY_URL" -t 3
+  bg rl -t 30 -- sh -c "echo b >$T/b.ran; exec sleep 20"
+  PID_b=$PID
+  wait_waiters 1
   proxy lose
   finish a 3
-  status "$PID_a"
-  is 3 "$GOT"
+  ended "$PID_a"
+  is "$status" 3
   wait_file "$T/b.ran"
-  is 1 "$(r exists "$L")"
+  is "$(r exists "$L")" 1
   kill -TERM "$PID_b"
-  status "$PID_b"
+  ended "$PID_b"
   no_trace
 }
 
 # The late command ignores SIGTERM: rlock can notice the loss before the command has printed.
 # It runs until rlock has reported the loss.  If it ended before rlock sees that its connection
 # is closed, the first release would get no answer, and might have been what removed the lock.
-# shellcheck disable=SC2016
+# shellcheck disable=SC2016,SC2094
 @test "--break while the grant is under way: the late command has the lower fencing token, and rlock exits with 76" {
   proxy_start
   proxy mute
-  begin late env --ignore-signal=TERM "$RLOCK" -k "$K" -u "$PROXY_URL" -t 120 \
+  bg env --ignore-signal=TERM "$RLOCK" -k "$K" -u "$PROXY_URL" -t 120 \
     --command-timeout 30 --max-run 60 --fence -- sh -c 'echo $RLOCK_FENCE
-      until grep -q "lock lost" "$1"; do sleep 0.01; done' sh "$T/late.err"
-  wait_until "$WAIT_BOUND" _pttl_above 0
+      until grep -q "lock lost" "$1"; do sleep 0.01; done' sh "$T/late.err" >"$T/late.out" 2>"$T/late.err"
+  PID_late=$PID
+  wait_until "$WAIT_BOUND" pttl_above 0
   "$RLOCK" -q --break "$K"
-  timed rl -n --fence -c 'echo $RLOCK_FENCE'
-  is 0 "$GOT"
+  try to_files rl -n --fence -c 'echo $RLOCK_FENCE'
+  is "$status" 0
   proxy pass
-  status "$PID_late"
-  is 76 "$GOT"
-  within 1 "$(<"$T/late.out")" $(($(<"$T/out") - 1))
+  ended "$PID_late"
+  is "$status" 76
+  between 1 "$(<"$T/late.out")" $(($(<"$T/out") - 1))
 }
 
 # Its answer is held back, and calls for a second question when somebody has come
 # into line: TERM comes before it.
 term_at_release() {
   proxy_start
-  hold a -u "$PROXY_URL" -t 20
+  hold_as a -u "$PROXY_URL" -t 20
   if [[ ${1:-} ]]; then
-    begin b rl -t 20 -- touch "$T/b.ran"
-    queued 1
+    bg rl -t 20 -- touch "$T/b.ran"
+    PID_b=$PID
+    wait_waiters 1
   fi
   proxy mute
   finish a 3
   wait_gone "$(cat "$T/a.pid")"
-  let_pass 100
+  pass_ms 100
   kill -TERM "$PID_a"
-  let_pass 50
+  pass_ms 50
   proxy pass
-  status "$PID_a"
-  is 3 "$GOT"
+  ended "$PID_a"
+  is "$status" 3
 }
 
 @test "TERM while the answer to the release is under way: the lock is free" {
@@ -272,8 +269,8 @@ term_at_release() {
 @test "TERM while the answer to the release is under way: who waits gets the lock" {
   term_at_release somebody
   wait_until 3 test -e "$T/b.ran"
-  status "$PID_b"
-  is 0 "$GOT"
+  ended "$PID_b"
+  is "$status" 0
   no_trace
 }
 
@@ -282,20 +279,20 @@ term_at_release() {
   proxy_start
   for mode in swallow lose lose-reset; do
     rm -f "$T"/h.*
-    hold h
-    begin "a$mode" rl -u "$PROXY_URL" -t 20 --command-timeout 0.3 -- touch "$T/$mode"
-    queued 1
+    hold_as h
+    bg rl -u "$PROXY_URL" -t 20 --command-timeout 0.3 -- touch "$T/$mode"
+    PID_a=$PID
+    wait_waiters 1
     proxy "$mode"
     # It looks after a second.
     proxy wait-lost
     listening 1
-    queued 1
+    wait_waiters 1
     finish h
-    status "$PID_h"
-    is 0 "$GOT"
-    n=PID_a${mode/-/_}
-    status "${!n}"
-    is 0 "$GOT"
+    ended "$PID_h"
+    is "$status" 0
+    ended "$PID_a" 15
+    is "$status" 0
     [ -e "$T/$mode" ]
     no_trace
   done
@@ -303,9 +300,9 @@ term_at_release() {
 
 @test "one answer is missing, and the server has lost its data meanwhile: the waiter holds back" {
   proxy_start
-  hold h -t 5m
-  begin a rl -v -u "$PROXY_URL" -t 20 --command-timeout 1 -- touch "$T/ran"
-  queued 1
+  hold_as h -t 5m
+  bg rl -v -u "$PROXY_URL" -t 20 --command-timeout 1 -- touch "$T/ran" 2>"$T/a.err"
+  wait_waiters 1
   proxy swallow
   proxy wait-lost
   r flushall >/dev/null
@@ -315,34 +312,35 @@ term_at_release() {
 
 @test "the message of the grant is lost: the waiter looks, and is served" {
   proxy_start
-  hold h
-  begin a rl -u "$PROXY_URL" -t 20 --command-timeout 0.3 -- touch "$T/ran"
-  queued 1
+  hold_as h
+  bg rl -u "$PROXY_URL" -t 20 --command-timeout 0.3 -- touch "$T/ran"
+  PID_a=$PID
+  wait_waiters 1
   proxy swallow
   finish h
-  status "$PID_h"
-  status "$PID_a"
-  is 0 "$GOT"
+  ended "$PID_h"
   # The answer to its look is lost, too, so it also holds back.
-  within 0 "$TOOK" $((5000 + 8000))
+  ended "$PID_a" $((5 + 8))
+  is "$status" 0
   [ -e "$T/ran" ]
   no_trace
 }
 
 @test "SCRIPT FLUSH all the time: taken, kept, handed over, released" {
-  hold a -t 600ms
-  begin b rl -t 600ms -- touch "$T/ran"
-  queued 1
+  hold_as a -t 600ms
+  bg rl -t 600ms -- touch "$T/ran"
+  PID_b=$PID
+  wait_waiters 1
   for _ in $(seq 60); do
     r script flush >/dev/null
-    let_pass 20
+    pass_ms 20
   done
   finish a 5
   r script flush >/dev/null
-  status "$PID_a"
-  is 5 "$GOT"
-  status "$PID_b"
-  is 0 "$GOT"
+  ended "$PID_a"
+  is "$status" 5
+  ended "$PID_b"
+  is "$status" 0
   [ -e "$T/ran" ]
   no_trace
 }
@@ -350,60 +348,62 @@ term_at_release() {
 @test "everything the others send is cut for 1 s, twice: the lock is kept, the TTL never exceeded" {
   local n
   proxy_start
-  hold a -u "$PROXY_URL" -t 4
+  hold_as a -u "$PROXY_URL" -t 4
   for _ in 1 2; do
     proxy refuse
-    let_pass 1000
+    pass_ms 1000
     proxy pass
-    wait_until 10 _pttl_above 3700
-    within 1 "$(r pttl "$L")" 4000
+    wait_until 10 pttl_above 3700
+    between 1 "$(r pttl "$L")" 4000
   done
   finish a
-  status "$PID_a"
-  is 0 "$GOT"
+  ended "$PID_a"
+  is "$status" 0
   no_trace
 }
 
 @test "cut off and taken over: the old holder is stopped, and never writes to the lock again" {
   proxy_start
-  begin a rl -u "$PROXY_URL" -t 1500ms -- "$RLOCK_PROGS/stamp" "$T/log" beat 2
+  bg rl -u "$PROXY_URL" -t 1500ms -- "$RLOCK_PROGS/stamp" "$T/log" beat 2
+  PID_a=$PID
   wait_file "$T/log"
   proxy refuse
-  begin b rl -t 30 -- "$RLOCK_PROGS/stamp" "$T/log2" beat 2
+  bg rl -t 30 -- "$RLOCK_PROGS/stamp" "$T/log2" beat 2
+  PID_b=$PID
   wait_file "$T/log2"
-  token=$(token)
+  token=$(r get "$L")
   proxy pass
-  status "$PID_a"
-  is 76 "$GOT"
-  is "$token" "$(token)"
+  ended "$PID_a"
+  is "$status" 76
+  is "$(r get "$L")" "$token"
   # no overlap
-  within 1 "$(awk 'NR == FNR { end = $2; next } { printf "%d", $2 - end; exit }' \
+  between 1 "$(awk 'NR == FNR { end = $2; next } { printf "%d", $2 - end; exit }' \
     "$T/log" "$T/log2")" 2000000
   kill -TERM "$PID_b"
-  status "$PID_b"
+  ended "$PID_b"
   no_trace
 }
 
 @test "the server closes idle connections: kept, and waited on, with no line about it" {
   local token
   r config set timeout 1 >/dev/null
-  hold a -t 9
+  hold_as a -t 9
   token=$(r get "$L")
-  begin b rl -w 60 -- true
-  wait_until 10 _waits
+  bg rl -w 60 -- true 2>"$T/b.err"
+  PID_b=$PID
+  wait_waiters 1
   # Nothing is said for three seconds between two renewals.
   wait_until 20 _closed_twice
-  is "$token" "$(r get "$L")"
+  is "$(r get "$L")" "$token"
   finish a 4
-  status "$PID_a"
-  is 4 "$GOT"
-  status "$PID_b"
-  is 0 "$GOT"
-  is '' "$(cat "$T/a.err")$(cat "$T/b.err")"
+  ended "$PID_a"
+  is "$status" 4
+  ended "$PID_b"
+  is "$status" 0
+  is_empty "$T/a.err" "$T/b.err"
   r config set timeout 0 >/dev/null
 }
 
-_waits() { [[ $(r zcard "$Q") == 1 ]]; }
 _closed_twice() {
   [[ ${FIRST_ID:=$(_holder_id)} ]]
   local id

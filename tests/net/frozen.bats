@@ -8,12 +8,12 @@ load ../lib/net
 setup_file() { redis_start --tcp; }
 teardown_file() { redis_stop; }
 setup() {
-  net_setup
+  rlock_setup
   TCP=redis://127.0.0.1:$REDIS_PORT
 }
 teardown() {
   redis_thaw
-  net_teardown
+  rlock_teardown
 }
 
 # The server has carried out what was sent before.
@@ -28,9 +28,9 @@ _settled() { ! r client list | grep -q ' name=rlock'; }
   local url
   for url in "$RLOCK_URL" "$TCP"; do
     redis_freeze
-    takes 500 2000 timed rl -u "$url" --connect-timeout 0.6 -- touch "$T/ran"
-    is 69 "$GOT"
-    said err 'no answer'
+    takes 500 2000 try to_files rl -u "$url" --connect-timeout 0.6 -- touch "$T/ran"
+    is "$status" 69
+    said "$T/err" 'no answer'
     settled
     no_trace
   done
@@ -39,12 +39,12 @@ _settled() { ! r client list | grep -q ' name=rlock'; }
 
 @test "frozen before connecting: -n is one pass, -w DUR is DUR" {
   redis_freeze
-  takes 300 1500 timed rl -n --connect-timeout 0.4 -- touch "$T/ran"
-  is 69 "$GOT"
-  takes 900 2000 timed rl -w 1 --connect-timeout 0.3 -- touch "$T/ran"
-  is 69 "$GOT"
-  takes 400 1500 timed rl -w 0.5 -- touch "$T/ran"
-  is 69 "$GOT"
+  takes 300 1500 try rl -n --connect-timeout 0.4 -- touch "$T/ran"
+  is "$status" 69
+  takes 900 2000 try rl -w 1 --connect-timeout 0.3 -- touch "$T/ran"
+  is "$status" 69
+  takes 400 1500 try rl -w 0.5 -- touch "$T/ran"
+  is "$status" 69
   settled
   no_trace
   [ ! -e "$T/ran" ]
@@ -52,13 +52,13 @@ _settled() { ! r client list | grep -q ' name=rlock'; }
 
 @test "frozen before connecting, thawed in time: the command runs once, nothing is left" {
   redis_freeze
-  begin a rl -w 20 --connect-timeout 0.3 -- sh -c "echo ran >>$T/ran"
+  bg rl -w 20 --connect-timeout 0.3 -- sh -c "echo ran >>$T/ran"
   # Two tries at least have been abandoned then.
-  let_pass 900
+  pass_ms 900
   redis_thaw
-  status "$PID"
-  is 0 "$GOT"
-  is 1 "$(wc -l <"$T/ran")"
+  ended "$PID"
+  is "$status" 0
+  is "$(wc -l <"$T/ran")" 1
   settled
   no_trace
 }
@@ -74,8 +74,8 @@ _settled() { ! r client list | grep -q ' name=rlock'; }
 # writes_wait OPTIONS...: the server answers the login, but not what writes.
 writes_wait() {
   r client pause 30000 write >/dev/null
-  timed rl "$@" -- touch "$T/ran"
-  is 69 "$GOT"
+  try rl "$@" -- touch "$T/ran"
+  is "$status" 69
   r client unpause >/dev/null
   settled
   no_trace
@@ -84,29 +84,29 @@ writes_wait() {
 
 @test "frozen while holding for longer than the TTL: the command is stopped before the lease ends, 76" {
   local end
-  begin a rl -t 4 -- "$RLOCK_PROGS/stamp" "$T/log" beat 2
+  bg rl -t 4 -- "$RLOCK_PROGS/stamp" "$T/log" beat 2 2>"$T/a.err"
   wait_file "$T/log"
-  wait_until 5 _pttl_above 3700 # so that no renewal comes before the server is frozen
+  wait_until 5 pttl_above 3700 # so that no renewal comes before the server is frozen
   end=$(lease_end)
   redis_freeze
-  status "$PID"
-  is 76 "$GOT"
-  within $((end - 1000)) "$(last_beat)" $((end - 1))
-  said a.err "^rlock: $K: could not renew the lock in time: $RLOCK_URL: no answer in time; stopping the command\$"
+  ended "$PID"
+  is "$status" 76
+  between $((end - 1000)) "$(last_beat)" $((end - 1))
+  said "$T/a.err" "^rlock: $K: could not renew the lock in time: $RLOCK_URL: no answer in time; stopping the command\$"
   settled
   no_trace_after_outage
 }
 
 @test "frozen while holding: a command that ignores TERM is killed before the lease ends, 76" {
   local end
-  begin a rl -t 4 -- "$RLOCK_PROGS/stamp" "$T/log" beat 2 ignore
+  bg rl -t 4 -- "$RLOCK_PROGS/stamp" "$T/log" beat 2 ignore
   wait_file "$T/log"
-  wait_until 5 _pttl_above 3700 # so that no renewal comes before the server is frozen
+  wait_until 5 pttl_above 3700 # so that no renewal comes before the server is frozen
   end=$(lease_end)
   redis_freeze
-  status "$PID"
-  is 76 "$GOT"
-  within $((end - 400)) "$(last_beat)" $((end - 1))
+  ended "$PID"
+  is "$status" 76
+  between $((end - 400)) "$(last_beat)" $((end - 1))
   settled
   no_trace_after_outage
 }
@@ -120,43 +120,42 @@ last_beat() { tail -n 1 "$T/log" | awk '{ printf "%d", $2 / 1000 + 1 }'; }
 
 @test "frozen while holding for less than TTL/2: the lock is kept, the command's status" {
   local token
-  hold a -t 3s
-  token=$(token)
+  hold_as a -t 3s
+  token=$(r get "$L")
   for _ in 1 2; do
     redis_freeze
-    let_pass 1300
+    pass_ms 1300
     redis_thaw
     # A renewal has got through since.
-    wait_until 10 _pttl_above 2500
+    wait_until 10 pttl_above 2500
   done
-  is "$token" "$(token)"
+  is "$(r get "$L")" "$token"
   finish a 7
-  status "$PID"
-  is 7 "$GOT"
-  is '' "$(cat "$T/a.err")"
+  ended "$PID"
+  is "$status" 7
+  is_empty "$T/a.err"
   settled
   no_trace
 }
-_pttl_above() { (($(r pttl "$L") > $1)); }
 
 @test "frozen at the release: the command's status, one line, within --command-timeout" {
   takes 0 2000 release_frozen -t 30 --command-timeout 0.7
-  is 1 "$(wc -l <"$T/a.err")"
-  said a.err "rlock: $K: could not release the lock"
+  is "$(wc -l <"$T/a.err")" 1
+  said "$T/a.err" "rlock: $K: could not release the lock"
 }
 
 @test "frozen at the release: TERM ends it at once" {
   takes 0 900 release_frozen -t 60 --command-timeout 30 TERM
-  said a.err 'could not release the lock'
+  said "$T/a.err" 'could not release the lock'
 }
 
 # release_frozen OPTIONS... [TERM]: the command ends with 3 while the server is
 # frozen; then comes the signal.  TOOK is what rlock takes after that.
 release_frozen() {
-  local signal=
+  local signal='' from
   [[ ${*: -1} != TERM ]] || { signal=TERM; set -- "${@:1:$#-1}"; }
   rm -f "$T"/a.*
-  hold a "$@"
+  hold_as a "$@"
   redis_freeze
   finish a 3
   if [[ $signal ]]; then
@@ -164,46 +163,55 @@ release_frozen() {
     wait_until 10 test ! -e "/proc/$(cat "$T/a.pid")"
     kill -TERM "$PID_a"
   fi
-  status "$PID_a"
-  is 3 "$GOT"
+  from=$(now_ms)
+  ended "$PID_a"
+  TOOK=$(($(now_ms) - from))
+  is "$status" 3
   settled
   no_trace
 }
 
 @test "frozen while waiting: TERM, INT, HUP end the wait at once; after the thaw no key and no entry is left" {
-  hold a -t 60
+  hold_as a -t 60
   takes 0 700 stopped_waiting
-  is 1 "$(r exists "$L")"
+  is "$(r exists "$L")" 1
   finish a
-  status "$PID_a"
-  is 0 "$GOT"
+  ended "$PID_a"
+  is "$status" 0
   settled
   no_trace
   [ ! -e "$T/ran" ]
 }
 
+# ends_by SIGNAL PID: send it, and wait for the end; TOOK is the longest of these waits.
+ends_by() {
+  local from took
+  kill "-$1" "$2"
+  from=$(now_ms)
+  ended "$2"
+  took=$(($(now_ms) - from))
+  TOOK=$((took > ${TOOK:-0} ? took : ${TOOK:-0}))
+}
+
 # Eight waiters; TOOK is what the slowest of them takes to end.
 stopped_waiting() {
-  local url signal want slowest=0 pids=() n=0
+  local url signal want pids=() n=0
   for url in "$RLOCK_URL" "$TCP"; do
     for signal in TERM INT HUP TERM; do
-      begin "w$((n += 1))" env --default-signal=INT "$RLOCK" -k "$K" -u "$url" -- touch "$T/ran"
+      bg rl -u "$url" -- touch "$T/ran"
       pids+=("$PID:$signal")
-      queued "$n"
+      wait_waiters $((n += 1))
     done
   done
   redis_freeze
   for url in "${pids[@]}"; do
     signal=${url#*:}
-    kill "-$signal" "${url%:*}"
-    status "${url%:*}"
-    ((TOOK <= slowest)) || slowest=$TOOK
+    ends_by "$signal" "${url%:*}"
     case $signal in TERM) want=143 ;; INT) want=130 ;; HUP) want=129 ;; esac
-    is "$want" "$GOT"
+    is "$status" "$want"
   done
   redis_thaw
-  queued 0
-  TOOK=$slowest
+  wait_waiters 0
 }
 
 @test "frozen while waiting: the holder's lease ends meanwhile; TERM leaves no grant and no entry" {
@@ -211,34 +219,31 @@ stopped_waiting() {
 }
 
 stopped_after_lease() {
-  local n slowest=0
+  local n
   STARTED=()
   r set "$L" another px 2000 >/dev/null
   for n in 1 2 3 4 5 6; do
-    begin "w$n" rl -u "$TCP" -t 60 -- touch "$T/ran"
-    queued "$n"
+    bg rl -u "$TCP" -t 60 -- touch "$T/ran"
+    wait_waiters "$n"
   done
   redis_freeze
-  let_pass 2000
+  pass_ms 2000
   for n in 1 2 3 4 5 6; do
-    kill -TERM "${STARTED[n - 1]}"
-    status "${STARTED[n - 1]}"
-    is 143 "$GOT"
-    ((TOOK <= slowest)) || slowest=$TOOK
+    ends_by TERM "${STARTED[n - 1]}"
+    is "$status" 143
   done
   settled
   no_trace
   [ ! -e "$T/ran" ]
-  TOOK=$slowest
 }
 
 @test "frozen while waiting: -w ends it, 75 since a holder was seen; nothing is left" {
-  hold a -t 60
+  hold_as a -t 60
   takes 1500 2300 waited_frozen
-  said b.err 'busy, held by .*; then the last try failed: .*no answer in time'
+  said "$T/b.err" 'busy, held by .*; then the last try failed: .*no answer in time'
   finish a
-  status "$PID_a"
-  is 0 "$GOT"
+  ended "$PID_a"
+  is "$status" 0
   settled
   no_trace
   [ ! -e "$T/ran" ]
@@ -247,35 +252,38 @@ stopped_after_lease() {
 waited_frozen() {
   local from
   from=$(now_ms)
-  begin b rl -v -w 1.5 -- touch "$T/ran"
-  queued 1
+  bg rl -v -w 1.5 -- touch "$T/ran" 2>"$T/b.err"
+  PID_b=$PID
+  wait_waiters 1
   redis_freeze
-  status "$PID_b"
+  ended "$PID_b"
   TOOK=$(($(now_ms) - from))
-  is 75 "$GOT"
+  is "$status" 75
   redis_thaw
-  queued 0
+  wait_waiters 0
 }
 
 @test "frozen while waiting, thawed: the place in the queue is kept, and the lock comes" {
-  hold a -t 60
-  begin b rl -u "$TCP" --command-timeout 0.3 -- sh -c "echo b >>$T/order"
-  queued 1
-  begin c rl --command-timeout 0.3 -- sh -c "echo c >>$T/order"
-  queued 2
+  hold_as a -t 60
+  bg rl -u "$TCP" --command-timeout 0.3 -- sh -c "echo b >>$T/order" 2>"$T/b.err"
+  PID_b=$PID
+  wait_waiters 1
+  bg rl --command-timeout 0.3 -- sh -c "echo c >>$T/order"
+  PID_c=$PID
+  wait_waiters 2
   redis_freeze
   # The first one looks every second, in vain.
   wait_line "$T/b.err" 'keeping the place in the queue'
   redis_thaw
   # Who is away when the lock is freed has no turn: back first.
   listening 2
-  queued 2
+  wait_waiters 2
   finish a
-  status "$PID_b"
-  is 0 "$GOT"
-  status "$PID_c"
-  is 0 "$GOT"
-  is 'b c' "$(tr '\n' ' ' <"$T/order" | sed 's/ $//')"
+  ended "$PID_b"
+  is "$status" 0
+  ended "$PID_c"
+  is "$status" 0
+  is "$(tr '\n' ' ' <"$T/order" | sed 's/ $//')" 'b c'
   settled
   no_trace
 }
@@ -286,15 +294,15 @@ waited_frozen() {
   for n in $(seq 20); do
     url=$RLOCK_URL
     ((n % 2)) && url=$TCP
-    begin "w$n" "$RLOCK" -k "$K.$n" -u "$url" -t 60 --connect-timeout 60 -- touch "$T/ran"
+    bg "$RLOCK" -k "$K.$n" -u "$url" -t 60 --connect-timeout 60 -- touch "$T/ran"
   done
-  let_pass 500
+  pass_ms 500
   for n in $(seq 20); do
     kill -TERM "${STARTED[n - 1]}"
   done
   for n in $(seq 20); do
-    status "${STARTED[n - 1]}" 1
-    is 143 "$GOT"
+    ended "${STARTED[n - 1]}" 1
+    is "$status" 143
   done
   settled
   no_trace

@@ -5,8 +5,8 @@ load ../lib/net
 
 setup_file() { redis_start; }
 teardown_file() { redis_stop; }
-setup() { net_setup; }
-teardown() { net_teardown; }
+setup() { rlock_setup; }
+teardown() { rlock_teardown; }
 
 # outcomes: those of the history, the newest one first.
 outcomes() {
@@ -16,8 +16,8 @@ outcomes() {
 
 @test "a run with --every and --history is two scripts, as any other" {
   traced "$T/strace" network "$RLOCK" -k "$K" --every 1h --history 3 -- true
-  is 2 "$(grep -cE 'send(to|msg)\([0-9]+, "\*[0-9]+\\r' "$T/strace")"
-  is ran:0 "$(outcomes)"
+  is "$(grep -cE 'send(to|msg)\([0-9]+, "\*[0-9]+\\r' "$T/strace")" 2
+  is "$(outcomes)" ran:0
 }
 
 @test "the answer to the taking is lost: the history has one run, and not two" {
@@ -25,44 +25,42 @@ outcomes() {
   proxy_start
   for how in swallow lose; do
     proxy "$how"
-    timed rl -u "$PROXY_URL" -w 20 --connect-timeout 0.4 -t 60 --every 1h --history 9 -- \
+    try rl -u "$PROXY_URL" -w 20 --connect-timeout 0.4 -t 60 --every 1h --history 9 -- \
       sh -c 'exit 3'
-    is 3 "$GOT"
+    is "$status" 3
   done
-  is 'ran:3 ran:3' "$(outcomes)"
+  is "$(outcomes)" 'ran:3 ran:3'
 }
 
 @test "the answer to the release is lost: the success counts once, and the history has its end" {
   local how n=0
   proxy_start
   for how in swallow lose; do
-    hold "a$((n += 1))" -u "$PROXY_URL" -t 60 --command-timeout 0.5 --every 1h --history 9
+    hold_as "a$((n += 1))" -u "$PROXY_URL" -t 60 --command-timeout 0.5 --every 1h --history 9
     proxy "$how"
     finish "a$n"
-    status "$PID"
-    is 0 "$GOT"
-    timed rl -n --every 1h --once-exit-code 9 -- true
-    is 9 "$GOT"
+    ended "$PID"
+    is "$status" 0
+    try rl -n --every 1h --once-exit-code 9 -- true
+    is "$status" 9
     rl --forget
   done
-  hold b -u "$PROXY_URL" -t 60 --command-timeout 0.5 --every 1h --history 9
+  hold_as b -u "$PROXY_URL" -t 60 --command-timeout 0.5 --every 1h --history 9
   proxy lose
   finish b
-  status "$PID"
-  is ran:0 "$(outcomes)"
+  ended "$PID"
+  is "$(outcomes)" ran:0
 }
 
 @test "the server is frozen when the run ends: the lock expires, and the run has vanished" {
-  hold a -t 1 --command-timeout 0.3 --every 1h --history 9
+  hold_as a -t 1 --command-timeout 0.3 --every 1h --history 9
   redis_freeze
   finish a
-  status "$PID"
-  is 0 "$GOT"
-  said a.err 'could not release the lock'
+  ended "$PID"
+  is "$status" 0
+  said "$T/a.err" 'could not release the lock'
   redis_thaw
-  wait_until 10 no_lock
+  wait_no_key "$L"
   # The release may arrive after all.
   [[ $(outcomes) == @(ran:0|vanished:-) ]]
 }
-
-no_lock() { [[ $(r exists "$L") == 0 ]]; }

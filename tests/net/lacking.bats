@@ -3,9 +3,9 @@
 
 load ../lib/net
 
-setup() { net_setup; }
+setup() { rlock_setup; }
 teardown() {
-  net_teardown
+  rlock_teardown
   redis_stop
 }
 
@@ -14,27 +14,29 @@ lacks() { redis_start --rename-command "$1" ''; }
 
 # served [MESSAGE]: who waits for a lock gets it, one after the other.  The first one prints MESSAGE.
 served() {
-  hold h
-  begin a rl -- sh -c "echo a >>$T/ran"
-  begin b rl -- sh -c "echo b >>$T/ran"
+  hold_as h
+  bg rl -- sh -c "echo a >>$T/ran" 2>"$T/a.err"
+  PID_a=$PID
+  bg rl -- sh -c "echo b >>$T/ran"
+  PID_b=$PID
   wait_until 5 _have_asked
   [[ ! ${1:-} ]] || wait_line "$T/a.err" "$1"
   finish h
-  status "$PID_h"
-  is 0 "$GOT"
-  status "$PID_a"
-  is 0 "$GOT"
-  status "$PID_b"
-  is 0 "$GOT"
-  is 2 "$(wc -l <"$T/ran")"
+  ended "$PID_h"
+  is "$status" 0
+  ended "$PID_a"
+  is "$status" 0
+  ended "$PID_b"
+  is "$status" 0
+  is "$(wc -l <"$T/ran")" 2
   no_trace
 }
-_have_asked() { (($(r info commandstats | sed -n 's/^cmdstat_eval:calls=\([0-9]*\).*/\1/p') >= 5)); }
+_have_asked() { (($(evals) >= 5)); }
 
 @test "no SUBSCRIBE: waits by polling, and says why" {
   lacks SUBSCRIBE
   served "^rlock: $K: asking for the lock again and again, since the server cannot notify rlock: .*unknown command 'SUBSCRIBE'"
-  is 1 "$(wc -l <"$T/a.err")"
+  is "$(wc -l <"$T/a.err")" 1
 }
 
 @test "neither SUBSCRIBE nor UNSUBSCRIBE: the same" {
@@ -50,72 +52,76 @@ _have_asked() { (($(r info commandstats | sed -n 's/^cmdstat_eval:calls=\([0-9]*
 @test "no MULTI: the same" {
   lacks MULTI
   served "^rlock: $K: asking for the lock again and again, since the server cannot notify rlock: .*unknown command 'MULTI'"
-  is 1 "$(wc -l <"$T/a.err")"
+  is "$(wc -l <"$T/a.err")" 1
 }
 
 @test "no PUBSUB: served at once, in order, and a dead waiter is passed over" {
   lacks PUBSUB
-  hold h -t 60
-  begin dead rl -- true
-  queued 1
-  begin a rl -t 60 -- sh -c "echo a >>$T/order"
-  queued 2
-  begin b rl -t 60 -- sh -c "echo b >>$T/order"
-  queued 3
+  hold_as h -t 60
+  bg rl -- true
+  PID_dead=$PID
+  wait_waiters 1
+  bg rl -t 60 -- sh -c "echo a >>$T/order" 2>"$T/a.err"
+  PID_a=$PID
+  wait_waiters 2
+  bg rl -t 60 -- sh -c "echo b >>$T/order" 2>"$T/b.err"
+  PID_b=$PID
+  wait_waiters 3
   kill -KILL "$PID_dead"
   finish h
-  for name in h a b; do
-    local pid=PID_$name
-    status "${!pid}" 5 # not by a look
-    is 0 "$GOT"
-    is '' "$(cat "$T/$name.err")"
+  for pid in "$PID_h" "$PID_a" "$PID_b"; do
+    ended "$pid" 5 # not by a look
+    is "$status" 0
   done
-  is 'a b ' "$(tr '\n' ' ' <"$T/order")"
+  is_empty "$T"/{h,a,b}.err
+  is "$(tr '\n' ' ' <"$T/order")" 'a b '
   no_trace
 }
 
 @test "no PUBLISH: released, and it says why the next one was not notified" {
   lacks PUBLISH
-  hold h
-  begin a rl -- true
-  queued 1
+  hold_as h
+  bg rl -- true
+  PID_a=$PID
+  wait_waiters 1
   finish h
-  status "$PID_h"
-  is 0 "$GOT"
-  said h.err "^rlock: $K: released, but the next waiter was not notified: .*[Uu]nknown"
-  status "$PID_a"
-  is 0 "$GOT"
+  ended "$PID_h"
+  is "$status" 0
+  said "$T/h.err" "^rlock: $K: released, but the next waiter was not notified: .*[Uu]nknown"
+  ended "$PID_a"
+  is "$status" 0
   no_trace
 }
 
 @test "no PUBLISH, and no place for the history: it says that the run is not recorded, and why" {
   lacks PUBLISH
   r set "rlock:runs:{$L}" theirs >/dev/null
-  hold h --history 3
-  begin a rl -- true
-  queued 1
+  hold_as h --history 3
+  bg rl -- true
+  PID_a=$PID
+  wait_waiters 1
   finish h
-  status "$PID_h"
-  is 0 "$GOT"
-  said h.err "^rlock: $K: could not record how the run ended: .*WRONGTYPE"
-  status "$PID_a"
-  is 0 "$GOT"
+  ended "$PID_h"
+  is "$status" 0
+  said "$T/h.err" "^rlock: $K: could not record how the run ended: .*WRONGTYPE"
+  ended "$PID_a"
+  is "$status" 0
 }
 
 @test "the doctor names what the server lacks" {
   lacks SUBSCRIBE
-  timed "$RLOCK" --doctor
-  is 0 "$GOT"
+  try to_files "$RLOCK" --doctor
+  is "$status" 0
   tr -s ' \n' '  ' <"$T/out" | grep -q 'warn commands waiters may have to poll, because the server does not have these commands: subscribe'
   redis_stop
   lacks MULTI
-  timed "$RLOCK" --doctor
-  is 0 "$GOT"
+  try to_files "$RLOCK" --doctor
+  is "$status" 0
   tr -s ' \n' '  ' <"$T/out" | grep -q 'warn commands waiters may have to poll, because the server does not have these commands: multi'
   redis_stop
   lacks ZRANGE
-  timed "$RLOCK" --doctor
-  is 1 "$GOT"
+  try to_files "$RLOCK" --doctor
+  is "$status" 1
   tr -s ' \n' '  ' <"$T/out" | grep -q 'fail commands the server does not have these commands: zrange'
 }
 
@@ -127,7 +133,7 @@ _have_asked() { (($(r info commandstats | sed -n 's/^cmdstat_eval:calls=\([0-9]*
 @test "the doctor does not blame SELECT or CLIENT SETNAME for polling" {
   redis_start --rename-command SELECT '' --rename-command CLIENT ''
   rl -- true
-  timed "$RLOCK" --doctor
-  is 0 "$GOT"
+  try to_files "$RLOCK" --doctor
+  is "$status" 0
   tr -s ' \n' '  ' <"$T/out" | grep -q 'warn commands the server does not have these optional commands: client|setname select'
 }

@@ -2,18 +2,18 @@
 # rlock under valgrind: no error, and nothing lost, on its usual ways and some
 # others.  (The sanitizers go all ways: make sanitize.)
 
-load ../lib/net
+load ../lib/rlock
 
 setup_file() { redis_start --tcp; }
 teardown_file() { redis_stop; }
 
 setup() {
   [[ ! ${RLOCK_SANITIZE:-} ]] || skip 'valgrind does not run what has the sanitizers'
-  net_setup
+  rlock_setup
   unset MALLOC_PERTURB_ MALLOC_CHECK_
 }
 
-teardown() { [[ ${RLOCK_SANITIZE:-} ]] || net_teardown; }
+teardown() { [[ ${RLOCK_SANITIZE:-} ]] || rlock_teardown; }
 
 # checked STATUS ARGUMENTS...: rlock ends with it, and valgrind has no complaint.
 # Time goes slowly there: leases and limits are long.

@@ -7,9 +7,9 @@ load ../lib/net
 
 setup_file() { redis_start; }
 teardown_file() { redis_stop; }
-setup() { net_setup; }
+setup() { rlock_setup; }
 teardown() {
-  net_teardown
+  rlock_teardown
   r script kill >/dev/null 2>&1
   r client unpause >/dev/null 2>&1
   r replicaof no one >/dev/null
@@ -20,7 +20,7 @@ teardown() {
 # The server blocked by a script that does not write.
 busy_begin() {
   r config set busy-reply-threshold 50 >/dev/null
-  begin loop "$REDIS_CLI" -s "$REDIS_SOCK" eval 'while true do end' 0
+  bg "$REDIS_CLI" -s "$REDIS_SOCK" eval 'while true do end' 0
   wait_until 5 _is_busy
 }
 _is_busy() { r ping | grep -q BUSY; }
@@ -50,8 +50,6 @@ _save_failed() { r info persistence | grep -q 'rdb_last_bgsave_status:err'; }
 replica() { r replicaof 127.0.0.1 1 >/dev/null; }
 primary() { r replicaof no one >/dev/null; }
 
-_pttl_above() { (($(r pttl "$L") > $1)); }
-
 # from_now: the fault is there, the lease ends TTL from now at the latest.
 from_now() {
   read -r FROM _ </proc/uptime
@@ -62,18 +60,18 @@ from_now() {
 in_time() {
   local last
   last=$(awk 'END { printf "%d", $2 / 1000 }' "$T/log")
-  within -5000 "$((last - FROM))" "$1"
+  between -5000 "$((last - FROM))" "$1"
 }
 
 @test "BUSY: tried for the connect timeout, then 69 with the server's words; -n at once" {
   busy_begin
-  takes 500 1700 timed rl --connect-timeout 0.6 -- touch "$T/ran"
-  is 69 "$GOT"
-  said err 'BUSY .*SCRIPT KILL'
-  takes 0 600 timed rl -n -- touch "$T/ran"
-  is 69 "$GOT"
-  takes 400 1500 timed rl -w 0.5 -- touch "$T/ran"
-  is 69 "$GOT"
+  takes 500 1700 try to_files rl --connect-timeout 0.6 -- touch "$T/ran"
+  is "$status" 69
+  said "$T/err" 'BUSY .*SCRIPT KILL'
+  takes 0 600 try rl -n -- touch "$T/ran"
+  is "$status" 69
+  takes 400 1500 try rl -w 0.5 -- touch "$T/ran"
+  is "$status" 69
   busy_end
   no_trace
   [ ! -e "$T/ran" ]
@@ -81,75 +79,77 @@ in_time() {
 
 @test "BUSY for a while: who is willing to wait gets the lock" {
   busy_begin
-  begin a rl -w 20 -- touch "$T/ran"
-  let_pass 600
+  bg rl -w 20 -- touch "$T/ran"
+  PID_a=$PID
+  pass_ms 600
   busy_end
-  status "$PID_a"
-  is 0 "$GOT"
+  ended "$PID_a"
+  is "$status" 0
   [ -e "$T/ran" ]
   no_trace
 }
 
 @test "BUSY while held, for less than TTL/2: kept" {
-  hold a -t 4
+  hold_as a -t 4
   busy_begin
-  let_pass 1800
+  pass_ms 1800
   busy_end
-  wait_until 10 _pttl_above 3500
+  wait_until 10 pttl_above 3500
   finish a 5
-  status "$PID_a"
-  is 5 "$GOT"
+  ended "$PID_a"
+  is "$status" 5
   no_trace
 }
 
 @test "BUSY while held, for longer: the command is stopped in time, 76" {
-  begin a rl -t 1500ms -- "$RLOCK_PROGS/stamp" "$T/log" beat 2
+  bg rl -t 1500ms -- "$RLOCK_PROGS/stamp" "$T/log" beat 2 2>"$T/a.err"
+  PID_a=$PID
   wait_file "$T/log"
   busy_begin
   from_now
-  status "$PID_a"
-  is 76 "$GOT"
-  said a.err 'could not renew the lock in time: the server says ".*BUSY.*; stopping the command$'
+  ended "$PID_a"
+  is "$status" 76
+  said "$T/a.err" 'could not renew the lock in time: the server says ".*BUSY.*; stopping the command$'
   in_time 1500
   busy_end
   no_trace
 }
 
 @test "BUSY at the release: the command's status, within the command timeout" {
-  hold a -t 30 --command-timeout 0.6
+  hold_as a -t 30 --command-timeout 0.6
   busy_begin
   finish a 6
-  status "$PID_a"
-  is 6 "$GOT"
-  within 0 "$TOOK" 1800
-  said a.err 'could not release the lock: .*BUSY'
+  ended "$PID_a" 1.8
+  is "$status" 6
+  said "$T/a.err" 'could not release the lock: .*BUSY'
   busy_end
 }
 
 @test "BUSY at the release, for less than the command timeout: released" {
-  hold a -t 30 --command-timeout 20
+  hold_as a -t 30 --command-timeout 20
   busy_begin
   finish a 6
   wait_gone "$(cat "$T/a.pid")"
-  let_pass 200
+  pass_ms 200
   busy_end
-  status "$PID_a"
-  is 6 "$GOT"
-  is '' "$(cat "$T/a.err")"
+  ended "$PID_a"
+  is "$status" 6
+  is_empty "$T/a.err"
   no_trace
 }
 
 @test "BUSY while waiting: the place is kept, the lock comes" {
-  hold h
-  begin a rl -- true
-  queued 1
+  hold_as h
+  bg rl -- true 2>"$T/a.err"
+  PID_a=$PID
+  wait_waiters 1
   busy_begin
   wait_line "$T/a.err" 'keeping the place in the queue'
   busy_end
   listening 1
   finish h
-  status "$PID_a"
-  is 0 "$GOT"
+  ended "$PID_a"
+  is "$status" 0
   no_trace
 }
 
@@ -173,26 +173,27 @@ loading_end() {
 
 @test "LOADING while held, for less than the lease: kept, under the same token" {
   local token
-  hold a -t 12
+  hold_as a -t 12
   token=$(r get "$L")
   loading_begin
   loading_end
-  wait_until 10 _pttl_above 8500
-  is "$token" "$(r get "$L")"
+  wait_until 10 pttl_above 8500
+  is "$(r get "$L")" "$token"
   finish a 4
-  status "$PID"
-  is 4 "$GOT"
+  ended "$PID"
+  is "$status" 4
   redis_restart
 }
 
 @test "LOADING while held, for longer: the command is stopped in time, 76" {
-  begin a rl -t 1 -- "$RLOCK_PROGS/stamp" "$T/log" beat 2
+  bg rl -t 1 -- "$RLOCK_PROGS/stamp" "$T/log" beat 2 2>"$T/a.err"
+  PID_a=$PID
   wait_file "$T/log"
   loading_begin
   from_now
-  status "$PID_a"
-  is 76 "$GOT"
-  said a.err 'could not renew the lock in time: the server says ".*LOADING.*; stopping the command$'
+  ended "$PID_a"
+  is "$status" 76
+  said "$T/a.err" 'could not renew the lock in time: the server says ".*LOADING.*; stopping the command$'
   in_time 1000
   loading_end
   redis_restart
@@ -200,16 +201,16 @@ loading_end() {
 
 @test "LOADING: waited for, or 69 with the server's words" {
   loading_begin
-  timed rl --connect-timeout 0.4 -- touch "$T/ran"
-  is 69 "$GOT"
-  within 300 "$TOOK" 1400
-  said err LOADING
-  timed rl -n -- touch "$T/ran"
-  is 69 "$GOT"
-  said err LOADING
+  try to_files rl --connect-timeout 0.4 -- touch "$T/ran"
+  is "$status" 69
+  between 300 "$TOOK" 1400
+  said "$T/err" LOADING
+  try to_files rl -n -- touch "$T/ran"
+  is "$status" 69
+  said "$T/err" LOADING
   [ ! -e "$T/ran" ]
-  timed rl -w 30 -- touch "$T/ran"
-  is 0 "$GOT"
+  try rl -w 30 -- touch "$T/ran"
+  is "$status" 0
   [ -e "$T/ran" ]
   loading_end
   no_trace
@@ -220,133 +221,137 @@ _is_loading() { r ping 2>&1 | grep -q LOADING; }
 @test "MISCONF: acquiring is 78" {
   misconf_begin
   misconf yes
-  takes 0 1000 timed rl -w 5 -- touch "$T/ran"
-  is 78 "$GOT"
-  said err MISCONF
+  takes 0 1000 try to_files rl -w 5 -- touch "$T/ran"
+  is "$status" 78
+  said "$T/err" MISCONF
   [ ! -e "$T/ran" ]
   no_trace
 }
 
 @test "MISCONF while held: tried again, kept when it is mended in time" {
   misconf_begin
-  hold a -t 3
+  hold_as a -t 3
   misconf yes
-  let_pass 1300
+  pass_ms 1300
   misconf no
-  wait_until 10 _pttl_above 2500
+  wait_until 10 pttl_above 2500
   finish a
-  status "$PID_a"
-  is 0 "$GOT"
+  ended "$PID_a"
+  is "$status" 0
   no_trace
 }
 
 @test "MISCONF while held, for good: the command is stopped in time, 76" {
   misconf_begin
-  begin a rl -t 1500ms -- "$RLOCK_PROGS/stamp" "$T/log" beat 2
+  bg rl -t 1500ms -- "$RLOCK_PROGS/stamp" "$T/log" beat 2 2>"$T/a.err"
+  PID_a=$PID
   wait_file "$T/log"
   misconf yes
   from_now
-  status "$PID_a"
-  is 76 "$GOT"
-  said a.err 'could not renew the lock in time: the server says ".*MISCONF.*; stopping the command$'
+  ended "$PID_a"
+  is "$status" 76
+  said "$T/a.err" 'could not renew the lock in time: the server says ".*MISCONF.*; stopping the command$'
   in_time 1500
   misconf no
 }
 
 @test "MISCONF at the release: the command's status, and a line that the lock stays" {
   misconf_begin
-  hold a -t 30
+  hold_as a -t 30
   misconf yes
   finish a 6
-  status "$PID_a"
-  is 6 "$GOT"
-  within 0 "$TOOK" 3000
-  said a.err 'could not release the lock: .*MISCONF'
+  ended "$PID_a" 3
+  is "$status" 6
+  said "$T/a.err" 'could not release the lock: .*MISCONF'
   misconf no
 }
 
 @test "OOM: acquiring is 78" {
   r config set maxmemory 1 >/dev/null
-  takes 0 1000 timed rl -w 5 -- touch "$T/ran"
-  is 78 "$GOT"
-  said err 'OOM .*maxmemory'
+  takes 0 1000 try to_files rl -w 5 -- touch "$T/ran"
+  is "$status" 78
+  said "$T/err" 'OOM .*maxmemory'
   [ ! -e "$T/ran" ]
   r config set maxmemory 0 >/dev/null
   no_trace
 }
 
 @test "OOM: so is joining the queue" {
-  hold h
+  hold_as h
   r config set maxmemory 1 >/dev/null
-  timed rl -w 5 -- touch "$T/ran"
-  is 78 "$GOT"
+  try rl -w 5 -- touch "$T/ran"
+  is "$status" 78
   finish h
-  status "$PID_h"
-  is 0 "$GOT"
+  ended "$PID_h"
+  is "$status" 0
   no_trace
 }
 
 @test "OOM: holding and releasing go on" {
-  hold a -t 1
+  hold_as a -t 1
   r config set maxmemory 1 >/dev/null
-  let_pass 2500
-  is 1 "$(r exists "$L")"
+  pass_ms 2500
+  is "$(r exists "$L")" 1
   finish a 5
-  status "$PID_a"
-  is 5 "$GOT"
-  is '' "$(cat "$T/a.err")"
+  ended "$PID_a"
+  is "$status" 5
+  is_empty "$T/a.err"
   no_trace
 }
 
 @test "OOM: who waits is served, and who leaves leaves nothing" {
-  hold h
-  begin a rl -- touch "$T/ran"
-  queued 1
-  begin b rl -- true
-  queued 2
-  begin c rl -w 1 -- true
-  queued 3
+  hold_as h
+  bg rl -- touch "$T/ran"
+  PID_a=$PID
+  wait_waiters 1
+  bg rl -- true
+  PID_b=$PID
+  wait_waiters 2
+  bg rl -w 1 -- true
+  PID_c=$PID
+  wait_waiters 3
   r config set maxmemory 1 >/dev/null
   kill -TERM "$PID_b"
-  status "$PID_b"
-  is 143 "$GOT"
-  status "$PID_c"
-  is 75 "$GOT"
-  queued 1
+  ended "$PID_b"
+  is "$status" 143
+  ended "$PID_c"
+  is "$status" 75
+  wait_waiters 1
   finish h
-  status "$PID_h"
-  is 0 "$GOT"
-  status "$PID_a"
-  is 0 "$GOT"
+  ended "$PID_h"
+  is "$status" 0
+  ended "$PID_a"
+  is "$status" 0
   [ -e "$T/ran" ]
   no_trace
 }
 
 @test "READONLY: 78 and the hint, at once with -n, and after the time of -w" {
   replica
-  takes 0 1000 timed rl -n -- touch "$T/ran"
-  is 78 "$GOT"
-  said err 'READONLY .*use the URL of the primary'
-  timed rl -w 0.5 -- touch "$T/ran"
-  is 78 "$GOT"
-  said err 'READONLY .*use the URL of the primary'
+  takes 0 1000 try to_files rl -n -- touch "$T/ran"
+  is "$status" 78
+  said "$T/err" 'READONLY .*use the URL of the primary'
+  try to_files rl -w 0.5 -- touch "$T/ran"
+  is "$status" 78
+  said "$T/err" 'READONLY .*use the URL of the primary'
   [ ! -e "$T/ran" ]
 }
 
 @test "READONLY for the second lock: tried again, however long the first one took" {
   proxy_start
   proxy mute
-  begin a rl -k "z$K" -u "$PROXY_URL" -w 2m -t 5m --connect-timeout 50 --command-timeout 50 -- true
+  bg rl -k "z$K" -u "$PROXY_URL" -w 2m -t 5m --connect-timeout 50 --command-timeout 50 -- true
+  PID_a=$PID
   wait_key "$L"
   replica
-  let_pass 15500
-  let_pass 15500
+  pass_ms 15500
+  pass_ms 15500
   r config resetstat >/dev/null
   proxy pass
   wait_until 10 eval 'r info errorstats | grep -q READONLY'
   primary
-  status "$PID_a"
-  is 0 "$GOT"
+  ended "$PID_a"
+  is "$status" 0
 }
 
 @test "READONLY for a lock that is held there: 78, never busy" {
@@ -354,51 +359,52 @@ _is_loading() { r ping 2>&1 | grep -q LOADING; }
   replica
   for option in -n '-w 2'; do
     # shellcheck disable=SC2086
-    timed rl $option -- touch "$T/ran"
-    is 78 "$GOT"
+    try rl $option -- touch "$T/ran"
+    is "$status" 78
   done
   primary
   [ ! -e "$T/ran" ]
 }
 
 @test "READONLY while held: tried again, kept when it is a primary again in time" {
-  hold a -t 3
+  hold_as a -t 3
   replica
-  let_pass 1300
+  pass_ms 1300
   primary
-  wait_until 10 _pttl_above 2500
+  wait_until 10 pttl_above 2500
   finish a
-  status "$PID_a"
-  is 0 "$GOT"
+  ended "$PID_a"
+  is "$status" 0
   no_trace
 }
 
 @test "READONLY while held, for good: the command is stopped in time, 76" {
-  begin a rl -t 1500ms -- "$RLOCK_PROGS/stamp" "$T/log" beat 2
+  bg rl -t 1500ms -- "$RLOCK_PROGS/stamp" "$T/log" beat 2 2>"$T/a.err"
+  PID_a=$PID
   wait_file "$T/log"
   replica
   from_now
-  status "$PID_a"
-  is 76 "$GOT"
-  said a.err 'could not renew the lock in time: the server says ".*READONLY.*; stopping the command$'
+  ended "$PID_a"
+  is "$status" 76
+  said "$T/a.err" 'could not renew the lock in time: the server says ".*READONLY.*; stopping the command$'
   in_time 1500
 }
 
 @test "READONLY while waiting: the place is kept, at a calm pace, the lock comes" {
   local before
-  hold h -t 20
-  begin a rl -w 30 -- touch "$T/ran"
-  queued 1
+  hold_as h -t 20
+  bg rl -w 30 -- touch "$T/ran"
+  PID_a=$PID
+  wait_waiters 1
   replica
   before=$(evals)
-  let_pass 3000
-  within 1 $(($(evals) - before)) 20
+  pass_ms 3000
+  between 1 $(($(evals) - before)) 20
   primary
   listening 1
   finish h
-  status "$PID_a"
-  is 0 "$GOT"
+  ended "$PID_a"
+  is "$status" 0
   [ -e "$T/ran" ]
   no_trace
 }
-evals() { r info commandstats | sed -n 's/^cmdstat_eval:calls=\([0-9]*\).*/\1/p'; }

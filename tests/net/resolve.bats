@@ -8,7 +8,7 @@ setup_file() { redis_start --tcp; }
 teardown_file() { redis_stop; }
 
 setup() {
-  net_setup
+  rlock_setup
   "${UNSHARE[@]}" -m true 2>/dev/null || skip 'no mount namespaces here'
   # A name server of this test, where nobody else is.
   NS=127.$((RANDOM % 200 + 20)).$((RANDOM % 250)).$((RANDOM % 250 + 1))
@@ -16,27 +16,27 @@ setup() {
   printf 'hosts: files dns\n' >"$T/nsswitch.conf"
   echo '127.0.0.1 localhost' >"$T/hosts"
   # It takes questions and never answers.
-  begin ns python3 -I -S -c 'import socket, sys, time
+  bg python3 -I -S -c 'import socket, sys, time
 s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 s.bind((sys.argv[1], 53))
 open(sys.argv[2], "w").write("up\n")
 while True: s.recv(999); open(sys.argv[2], "a").write("asked\n")' "$NS" "$T/ns"
+  PID_ns=$PID
   wait_file "$T/ns" || skip 'no port 53 to be had'
   URL=redis://lock.test:$REDIS_PORT
   ONE=${NS%.*}.251 TWO=${NS%.*}.252
 }
 
-teardown() { net_teardown; }
+teardown() { rlock_teardown; }
 
 # rlock with those files; a process id stays the same.
 # shellcheck disable=SC2016
 PRIVATE='for f in resolv.conf hosts nsswitch.conf; do
   mount --bind "$1/$f" "/etc/$f" || exit 99; done; shift; exec "$@"'
-timed_privately() { timed "${UNSHARE[@]}" -m sh -c "$PRIVATE" - "$T" "$RLOCK" -u "$URL" -k "$K" "$@"; }
-begin_privately() {
-  local name=$1
-  shift
-  begin "$name" "${UNSHARE[@]}" -m sh -c "$PRIVATE" - "$T" "$RLOCK" -u "$URL" -k "$K" "$@"
+try_privately() { try to_files "${UNSHARE[@]}" -m sh -c "$PRIVATE" - "$T" "$RLOCK" -u "$URL" -k "$K" "$@"; }
+bg_privately() {
+  bg "${UNSHARE[@]}" -m sh -c "$PRIVATE" - "$T" "$RLOCK" -u "$URL" -k "$K" "$@" 2>"$T/a.err"
+  PID_a=$PID
 }
 
 # hosts ADDRESS...: what lock.test is, from now on (in place: it is mounted).
@@ -53,8 +53,9 @@ asked() { wait_line "$T/ns" asked; }
 # A proxy on an address of its own with the server's port: relay NAME ADDRESS.
 relay() {
   mkdir "$T/$1.d"
-  begin "$1" python3 -I -S "$RLOCK_TESTS/progs/proxy.py" --listen "$2:$REDIS_PORT" \
+  bg python3 -I -S "$RLOCK_TESTS/progs/proxy.py" --listen "$2:$REDIS_PORT" \
     --to "$REDIS_SOCK" --dir "$T/$1.d" --owner $$
+  printf -v "PID_$1" %s "$PID"
   wait_file "$T/$1.d/port"
 }
 order() { # NAME ORDER
@@ -65,62 +66,55 @@ counted() { # NAME N: so many connections at least
   order "$1" count && ((REPLY >= $2))
 }
 
-boot_ms() { perl -MTime::HiRes=clock_gettime -e 'printf "%d\n", clock_gettime(7) * 1000'; }
-stamps() { grep -c '' "$T/log"; }
-more_stamps() { (($(stamps) > $1)); }
-goes_on() { wait_until 5 more_stamps $(($(stamps) + 2)); }
-
 stamp_run() { # OPTIONS: a command that stamps, under a lock by the name
-  begin_privately a "$@" -- "$RLOCK_PROGS/stamp" "$T/log" beat 5
+  bg_privately "$@" -- "$RLOCK_PROGS/stamp" "$T/log" beat 5
   wait_file "$T/log"
 }
 
 @test "the name in the hosts file: it runs" {
   hosts 127.0.0.1
-  begin_privately a -- sh -c 'exit 3'
-  status "$PID"
-  is 3 "$GOT"
+  bg_privately -- sh -c 'exit 3'
+  ended "$PID"
+  is "$status" 3
   no_trace
 }
 
 @test "a resolver that hangs: 69 after --connect-timeout, -n and -w as said" {
-  takes 550 1600 timed_privately --connect-timeout 0.6 -- touch "$T/ran"
-  is 69 "$GOT"
+  takes 550 1600 try_privately --connect-timeout 0.6 -- touch "$T/ran"
+  is "$status" 69
   grep -q asked "$T/ns"
-  said err 'lock.test'
-  takes 350 1400 timed_privately -n --connect-timeout 0.4 -- touch "$T/ran"
-  is 69 "$GOT"
-  takes 900 2000 timed_privately -w 1 --connect-timeout 0.3 -- touch "$T/ran"
-  is 69 "$GOT"
+  said "$T/err" 'lock.test'
+  takes 350 1400 try_privately -n --connect-timeout 0.4 -- touch "$T/ran"
+  is "$status" 69
+  takes 900 2000 try_privately -w 1 --connect-timeout 0.3 -- touch "$T/ran"
+  is "$status" 69
   [ ! -e "$T/ran" ]
 }
 
 @test "a resolver that hangs: TERM ends it within half a second" {
-  begin_privately a -w 60 --connect-timeout 50 -- touch "$T/ran"
+  bg_privately -w 60 --connect-timeout 50 -- touch "$T/ran"
   asked
   kill -TERM "$PID"
-  status "$PID"
-  is 143 "$GOT"
-  within 0 "$TOOK" 800 # half a second, and what it takes to see it
+  ended "$PID" 0.8 # half a second, and what it takes to see it
+  is "$status" 143
   [ ! -e "$T/ran" ]
 }
 
 @test "a waiter whose server has gone, the resolver hangs: TERM ends it within half a second" {
   relay one "$ONE"
   hosts "$ONE"
-  hold h
-  begin_privately a -w 60 -- touch "$T/ran"
-  queued 1
+  hold_as h
+  bg_privately -w 60 -- touch "$T/ran"
+  wait_waiters 1
   no_hosts
   order one refuse
   asked
-  let_pass 400 # the address that was known is being tried by now
+  pass_ms 400 # the address that was known is being tried by now
   kill -TERM "$PID"
-  status "$PID"
-  is 143 "$GOT"
-  within 0 "$TOOK" 800 # half a second, and what it takes to see it
+  ended "$PID" 0.8 # half a second, and what it takes to see it
+  is "$status" 143
   finish h
-  status "$PID_h"
+  ended "$PID_h"
   [ ! -e "$T/ran" ]
 }
 
@@ -131,20 +125,20 @@ stamp_run() { # OPTIONS: a command that stamps, under a lock by the name
     relay one "$ONE"
     hosts "$ONE"
     stamp_run -t "$ttl"
-    token=$(token)
+    token=$(r get "$L")
     no_hosts
     order one cut
     asked
-    let_pass "$(awk "BEGIN { print $ttl * 1300 }")" # beyond the lease at the cut
+    pass_ms "$(awk "BEGIN { print $ttl * 1300 }")" # beyond the lease at the cut
     goes_on
-    is "$token" "$(token)"
-    unsaid . "$T/a.err"
+    is "$(r get "$L")" "$token"
+    is_empty "$T/a.err"
     kill -TERM "$PID_a"
-    status "$PID_a"
-    is 143 "$GOT"
+    ended "$PID_a"
+    is "$status" 143
     no_trace
     kill "$PID_one"
-    status "$PID_one"
+    ended "$PID_one"
   done
 }
 
@@ -157,11 +151,11 @@ stamp_run() { # OPTIONS: a command that stamps, under a lock by the name
   no_hosts
   order one cut
   asked
-  let_pass 900
+  pass_ms 900
   goes_on
   kill -TERM "$PID_a"
-  status "$PID_a"
-  is 143 "$GOT"
+  ended "$PID_a"
+  is "$status" 143
   no_trace
 }
 
@@ -176,12 +170,12 @@ stamp_run() { # OPTIONS: a command that stamps, under a lock by the name
     left=$(r pttl "$L")
     from=$(boot_ms) # the lease ends at from + left, or before
     order one "$mode"
-    status "$PID_a" 5
-    is 76 "$GOT"
+    ended "$PID_a" 5
+    is "$status" 76
     grep -q asked "$T/ns"
     (($(tail -n 1 "$T/log" | cut -d' ' -f2) / 1000 < from + left))
     kill "$PID_one"
-    status "$PID_one"
+    ended "$PID_one"
     wait_no_key "$L"
   done
 }
@@ -193,10 +187,9 @@ stamp_run() { # OPTIONS: a command that stamps, under a lock by the name
   no_hosts
   order one refuse
   kill -TERM "$PID_a"
-  status "$PID_a" 5
-  is 143 "$GOT"
-  within 0 "$TOOK" 2000
-  said a.err 'could not release the lock'
+  ended "$PID_a" 2
+  is "$status" 143
+  said "$T/a.err" 'could not release the lock'
 }
 
 @test "the address behind the name changes: the new one is used, the lock kept" {
@@ -207,21 +200,21 @@ stamp_run() { # OPTIONS: a command that stamps, under a lock by the name
     relay two "$TWO"
     hosts "$ONE"
     stamp_run -t 2
-    token=$(token)
+    token=$(r get "$L")
     hosts "$TWO"
     order one "$mode"
     wait_until 5 counted two 1
-    let_pass 2000
+    pass_ms 2000
     goes_on
-    is "$token" "$(token)"
-    unsaid . "$T/a.err"
+    is "$(r get "$L")" "$token"
+    is_empty "$T/a.err"
     kill -TERM "$PID_a"
-    status "$PID_a"
-    is 143 "$GOT"
+    ended "$PID_a"
+    is "$status" 143
     no_trace
     kill "$PID_one" "$PID_two"
-    status "$PID_one"
-    status "$PID_two"
+    ended "$PID_one"
+    ended "$PID_two"
   done
 }
 
@@ -229,29 +222,29 @@ stamp_run() { # OPTIONS: a command that stamps, under a lock by the name
   relay one "$ONE"
   relay two "$TWO"
   hosts "$ONE"
-  hold h
-  begin_privately a -w 60 -- sh -c 'exit 5'
-  queued 1
+  hold_as h
+  bg_privately -w 60 -- sh -c 'exit 5'
+  wait_waiters 1
   hosts "$TWO"
   order one refuse
   wait_until 10 counted two 1
   finish h
-  status "$PID_h"
-  status "$PID_a"
-  is 5 "$GOT"
+  ended "$PID_h"
+  ended "$PID_a"
+  is "$status" 5
   no_trace
 }
 
 @test "of two addresses the one that is up is used, whichever comes first" {
   relay one "$ONE"
   hosts "$TWO" "$ONE"
-  begin_privately a -- sh -c 'exit 4'
-  status "$PID"
-  is 4 "$GOT"
+  bg_privately -- sh -c 'exit 4'
+  ended "$PID"
+  is "$status" 4
   hosts "$ONE" "$TWO"
-  begin_privately a -- sh -c 'exit 4'
-  status "$PID"
-  is 4 "$GOT"
+  bg_privately -- sh -c 'exit 4'
+  ended "$PID"
+  is "$status" 4
   no_trace
 }
 
@@ -259,9 +252,9 @@ stamp_run() { # OPTIONS: a command that stamps, under a lock by the name
 # and no others.
 answers() {
   kill "$PID_ns"
-  status "$PID_ns"
+  ended "$PID_ns"
   rm "$T/ns"
-  begin ns python3 -I -S -c 'import socket, sys
+  bg python3 -I -S -c 'import socket, sys
 s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 s.bind((sys.argv[1], 53))
 open(sys.argv[2], "w").write("up\n")
@@ -273,16 +266,17 @@ while True:
     s.sendto(q[:2] + bytes([0x81, 0x80, 0, 1, 0, 1, 0, 0, 0, 0]) +
         q[12:end] + bytes([0xc0, 12]) + q[end - 4:end] + bytes([0, 0, 0, 9, 0, len(address)]) + address, who)' \
     "$NS" "$T/ns" "$1"
+  PID_ns=$PID
   wait_file "$T/ns"
 }
 
 @test "a name server that never answers questions for IPv6 addresses, or for IPv4: connected" {
   answers 1
-  timed_privately -n -- sh -c 'exit 6'
-  is 6 "$GOT"
+  try_privately -n -- sh -c 'exit 6'
+  is "$status" 6
   answers 28
-  timed_privately -n -- true
+  try_privately -n -- true
   # At [::1], where nobody listens.
-  said err 'Connection refused|Cannot assign requested address|Network is unreachable'
+  said "$T/err" 'Connection refused|Cannot assign requested address|Network is unreachable'
   no_trace
 }

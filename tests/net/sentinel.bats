@@ -5,8 +5,8 @@ load ../lib/net
 
 setup_file() { redis_start; }
 teardown_file() { redis_stop; }
-setup() { net_setup; }
-teardown() { net_teardown; }
+setup() { rlock_setup; }
+teardown() { rlock_teardown; }
 
 # node NAME ARGUMENTS...: a server on a port of its own; sets PORT.
 node() {
@@ -15,8 +15,9 @@ node() {
   for ((try = 0; try < 20; try++)); do
     PORT=$((10000 + (RANDOM << 4 ^ RANDOM) % 20000))
     mkdir -p "$T/$name"
-    begin "$name" "$SERVER" --port "$PORT" --dir "$T/$name" --save '' \
-      --repl-diskless-sync-delay 0 "$@"
+    bg "$SERVER" --port "$PORT" --dir "$T/$name" --save '' \
+      --repl-diskless-sync-delay 0 "$@" >"$T/$name.out" 2>"$T/$name.err"
+    printf -v "PID_$name" %s "$PID"
     wait_until 10 _up "$name" "$PID"
     kill -0 "$PID" 2>/dev/null && return 0
   done
@@ -34,7 +35,8 @@ sentinel() {
     printf '%s\n' "port $PORT" "dir $T" "sentinel monitor prim 127.0.0.1 $primary 2" \
       'sentinel down-after-milliseconds prim 400' \
       'sentinel failover-timeout prim 2000' "$@" >"$T/$name.conf"
-    begin "$name" "$SERVER" "$T/$name.conf" --sentinel
+    bg "$SERVER" "$T/$name.conf" --sentinel >"$T/$name.out" 2>"$T/$name.err"
+    printf -v "PID_$name" %s "$PID"
     wait_until 10 _watches "$name" "$PID"
     kill -0 "$PID" 2>/dev/null && return 0
   done
@@ -75,26 +77,26 @@ _know_all() {
 
 @test "the primary is found; a sentinel that is dead or silent costs little" {
   deploy
-  timed rl -u "$URL" -- true
-  is 0 "$GOT"
-  is 1 "$(at "$PRIMARY" info commandstats | grep -c 'cmdstat_eval:')"
-  takes 0 1000 timed rl -u "sentinel://127.0.0.1:1,127.0.0.1:${SENTINELS[1]}/prim" -- true
-  is 0 "$GOT"
+  try rl -u "$URL" -- true
+  is "$status" 0
+  is "$(at "$PRIMARY" info commandstats | grep -c 'cmdstat_eval:')" 1
+  takes 0 1000 try rl -u "sentinel://127.0.0.1:1,127.0.0.1:${SENTINELS[1]}/prim" -- true
+  is "$status" 0
   kill -STOP "$PID_sentinel1"
-  timed rl -u "$URL" -- true
+  try rl -u "$URL" -- true
   kill -CONT "$PID_sentinel1"
-  is 0 "$GOT"
-  within 200 "$TOOK" 1500
+  is "$status" 0
+  between 200 "$TOOK" 1500
 }
 
 @test "an unknown name, and nobody there: 69" {
   sentinel alone 1
-  timed rl -u "sentinel://127.0.0.1:$PORT/other" --connect-timeout 0.5 -- touch "$T/ran"
-  is 69 "$GOT"
-  said err 'does not know a primary with this name'
-  timed rl -u sentinel://127.0.0.1:1/prim --connect-timeout 0.5 -- touch "$T/ran"
-  is 69 "$GOT"
-  said err 'sentinel 127.0.0.1:1: Connection refused'
+  try to_files rl -u "sentinel://127.0.0.1:$PORT/other" --connect-timeout 0.5 -- touch "$T/ran"
+  is "$status" 69
+  said "$T/err" 'does not know a primary with this name'
+  try to_files rl -u sentinel://127.0.0.1:1/prim --connect-timeout 0.5 -- touch "$T/ran"
+  is "$status" 69
+  said "$T/err" 'sentinel 127.0.0.1:1: Connection refused'
   [ ! -e "$T/ran" ]
 }
 
@@ -102,10 +104,10 @@ _know_all() {
   local action
   sentinel alone 1
   for action in run skip; do
-    timed rl -u "sentinel://127.0.0.1:1,127.0.0.1:$PORT,127.0.0.1:2/other" \
+    try to_files rl -u "sentinel://127.0.0.1:1,127.0.0.1:$PORT,127.0.0.1:2/other" \
       --on-unreachable "$action" -- touch "$T/ran"
-    is 69 "$GOT"
-    said err 'does not know a primary with this name'
+    is "$status" 69
+    said "$T/err" 'does not know a primary with this name'
   done
   [ ! -e "$T/ran" ]
 }
@@ -113,16 +115,17 @@ _know_all() {
 @test "who is told to be the primary, and is a replica, is not used" {
   deploy
   sentinel liar "${REPLICAS[0]}"
-  timed rl -u "sentinel://127.0.0.1:$PORT/prim" --connect-timeout 0.6 -- touch "$T/ran"
-  is 69 "$GOT"
-  said err 'no longer the primary'
+  try to_files rl -u "sentinel://127.0.0.1:$PORT/prim" --connect-timeout 0.6 -- touch "$T/ran"
+  is "$status" 69
+  said "$T/err" 'no longer the primary'
   [ ! -e "$T/ran" ]
 }
 
 @test "failover while a job runs: it goes on under its lock, and the waiter keeps its place" {
   deploy
-  hold h -u "$URL" -t 30 --replicas 2
-  begin w rl -u "$URL" -t 60 -w 60 -- touch "$T/served"
+  hold_as h -u "$URL" -t 30 --replicas 2
+  bg rl -u "$URL" -t 60 -w 60 -- touch "$T/served"
+  PID_w=$PID
   wait_until 10 _waits "$PRIMARY"
   TOKEN=$(at "$PRIMARY" get "$L")
   kill -KILL "$PRIMARY_PID"
@@ -130,22 +133,22 @@ _know_all() {
   kill -0 "$PID_h"
   wait_until 20 _waits "$NEW"
   renews_at "$NEW"
-  is "$TOKEN" "$(at "$NEW" get "$L")"
+  is "$(at "$NEW" get "$L")" "$TOKEN"
   [ ! -e "$T/served" ]
   finish h 5
-  status "$PID_h"
-  is 5 "$GOT"
-  status "$PID_w" 20
-  is 0 "$GOT"
+  ended "$PID_h"
+  is "$status" 5
+  ended "$PID_w" 20
+  is "$status" 0
   [ -e "$T/served" ]
 }
 
 # renews_at PORT: the holder renews its lock on this server, and so undoes a longer expiry.
 renews_at() {
-  is 1 "$(at "$1" pexpire "$L" 3600000)"
+  is "$(at "$1" pexpire "$L" 3600000)" 1
   wait_until 30 _has_own_expiry "$1"
 }
-_has_own_expiry() { within 1 "$(at "$1" pttl "$L")" 30000 2>/dev/null; }
+_has_own_expiry() { between 1 "$(at "$1" pttl "$L")" 30000 2>/dev/null; }
 
 _waits() { [[ $(at "$1" zcard "$Q") == 1 ]]; }
 
@@ -159,8 +162,9 @@ _moved() { # a replica has become the primary
 @test "the only sentinel of the URL dies, later the primary: the job goes on, the waiter is served" {
   deploy
   URL=sentinel://127.0.0.1:${SENTINELS[0]}/prim
-  hold h -u "$URL" -t 30 --replicas 2
-  begin w rl -u "$URL" -t 60 -w 60 -- touch "$T/served"
+  hold_as h -u "$URL" -t 30 --replicas 2
+  bg rl -u "$URL" -t 60 -w 60 -- touch "$T/served"
+  PID_w=$PID
   wait_until 10 _waits "$PRIMARY"
   kill -KILL "$PID_sentinel1"
   kill -KILL "$PRIMARY_PID"
@@ -168,56 +172,58 @@ _moved() { # a replica has become the primary
   wait_until 20 _waits "$NEW"
   renews_at "$NEW"
   finish h 5
-  status "$PID_h"
-  is 5 "$GOT"
-  status "$PID_w" 20
-  is 0 "$GOT"
+  ended "$PID_h"
+  is "$status" 5
+  ended "$PID_w" 20
+  is "$status" 0
   [ -e "$T/served" ]
 }
 
 @test "failover to a replica that has not got the lock: it is lost, once" {
   deploy
-  hold h -u "$URL" -t 6
+  hold_as h -u "$URL" -t 6
   for port in "${REPLICAS[@]}"; do
     at "$port" replicaof no one >/dev/null
     at "$port" del "$L" >/dev/null
     at "$port" replicaof 127.0.0.1 1 >/dev/null
   done
   kill -KILL "$PRIMARY_PID"
-  status "$PID_h" 20
-  is 76 "$GOT"
+  ended "$PID_h" 20
+  is "$status" 76
 }
 
 @test "replicas: acknowledged, or given back" {
   deploy
-  timed rl -u "$URL" --replicas 2 -- true
-  is 0 "$GOT"
-  timed rl -u "$URL" --replicas 3 -- touch "$T/ran"
-  is 69 "$GOT"
-  said err 'only 2 of 3 replicas confirmed the lock'
+  try to_files rl -u "$URL" --replicas 2 -- true
+  is "$status" 0
+  try to_files rl -u "$URL" --replicas 3 -- touch "$T/ran"
+  is "$status" 69
+  said "$T/err" 'only 2 of 3 replicas confirmed the lock'
   [ ! -e "$T/ran" ]
-  is 0 "$(at "$PRIMARY" exists "$L" "$Q")"
+  is "$(at "$PRIMARY" exists "$L" "$Q")" 0
   # One that hangs acknowledges nothing.
   kill -STOP "$PID_replica1"
-  timed rl -u "$URL" --replicas 2 -t 2 -- touch "$T/ran"
+  try rl -u "$URL" --replicas 2 -t 2 -- touch "$T/ran"
   kill -CONT "$PID_replica1"
-  is 69 "$GOT"
-  within 0 "$TOOK" 2000
-  is 0 "$(at "$PRIMARY" exists "$L" "$Q")"
+  is "$status" 69
+  between 0 "$TOOK" 2000
+  is "$(at "$PRIMARY" exists "$L" "$Q")" 0
 }
 
 @test "replicas: handed over in line, and the next one is served when it fails" {
   node primary
   PRIMARY=$PORT
-  hold h -u "redis://127.0.0.1:$PRIMARY"
-  begin a rl -u "redis://127.0.0.1:$PRIMARY" --replicas 1 -w 20 -- touch "$T/ran"
+  hold_as h -u "redis://127.0.0.1:$PRIMARY"
+  bg rl -u "redis://127.0.0.1:$PRIMARY" --replicas 1 -w 20 -- touch "$T/ran"
+  PID_a=$PID
   wait_until 10 _waits "$PRIMARY"
-  begin b rl -u "redis://127.0.0.1:$PRIMARY" -w 20 -- true
+  bg rl -u "redis://127.0.0.1:$PRIMARY" -w 20 -- true
+  PID_b=$PID
   finish h 0
-  status "$PID_a"
-  is 69 "$GOT"
-  status "$PID_b"
-  is 0 "$GOT"
+  ended "$PID_a"
+  is "$status" 69
+  ended "$PID_b"
+  is "$status" 0
   [ ! -e "$T/ran" ]
 }
 
@@ -226,13 +232,13 @@ _moved() { # a replica has become the primary
   node primary --requirepass datapw
   PRIMARY=$PORT
   sentinel guarded "$PRIMARY" 'sentinel auth-pass prim datapw' 'requirepass sentpw'
-  timed rl -u "sentinel://:datapw@127.0.0.1:$PORT/prim?sentinel-password=sentpw" -- true
-  is 0 "$GOT"
-  timed rl -u "sentinel://:datapw@127.0.0.1:$PORT/prim" --connect-timeout 0.5 -- true
-  is 77 "$GOT"
-  said err 'NOAUTH'
-  timed rl -u "sentinel://:wrong@127.0.0.1:$PORT/prim?sentinel-password=sentpw" -- true
-  is 77 "$GOT"
+  try to_files rl -u "sentinel://:datapw@127.0.0.1:$PORT/prim?sentinel-password=sentpw" -- true
+  is "$status" 0
+  try to_files rl -u "sentinel://:datapw@127.0.0.1:$PORT/prim" --connect-timeout 0.5 -- true
+  is "$status" 77
+  said "$T/err" 'NOAUTH'
+  try to_files rl -u "sentinel://:wrong@127.0.0.1:$PORT/prim?sentinel-password=sentpw" -- true
+  is "$status" 77
   unsaid 'datapw|sentpw|wrong' "$T/err"
 }
 
@@ -240,40 +246,35 @@ _moved() { # a replica has become the primary
   node primary --requirepass datapw
   sentinel named "$PORT" 'sentinel auth-pass prim datapw' 'user default off' \
     'user look on nopass allkeys allchannels +@all'
-  REDISCLI_AUTH=datapw timed rl -u "sentinel://127.0.0.1:$PORT/prim?sentinel-user=look" -- true
-  is 0 "$GOT"
-  REDISCLI_AUTH=datapw timed rl -u "sentinel://127.0.0.1:$PORT/prim" --connect-timeout 0.5 -- true
-  is 77 "$GOT"
-  said err 'NOAUTH'
+  REDISCLI_AUTH=datapw try to_files rl -u "sentinel://127.0.0.1:$PORT/prim?sentinel-user=look" -- true
+  is "$status" 0
+  REDISCLI_AUTH=datapw try to_files rl -u "sentinel://127.0.0.1:$PORT/prim" --connect-timeout 0.5 -- true
+  is "$status" 77
+  said "$T/err" 'NOAUTH'
 }
 
-# found LEVEL CHECK TEXT: of the doctor's lines in "$T/doctor".
-found() { tr '\n' ' ' <"$T/doctor" | tr -s ' ' | grep -q "$1 $2 [^\n]*$3"; }
-
-doctor() {
-  GOT=0
-  "$RLOCK" --doctor "$@" >"$T/doctor" 2>&1 || GOT=$?
-}
+# found LEVEL CHECK TEXT: of the doctor's lines in "$T/out".
+found() { tr '\n' ' ' <"$T/out" | tr -s ' ' | grep -q "$1 $2 [^\n]*$3"; }
 
 @test "the doctor: a good set, a sentinel away, replicas away" {
   deploy
-  doctor -u "$URL" --replicas 2
-  is 0 "$GOT"
+  try to_files "$RLOCK" --doctor -u "$URL" --replicas 2
+  is "$status" 0
   found ok sentinels '3 of 3 agree on the primary; quorum 2 of 3; replicas ready: 2'
   found ok replicas '2 online'
   found warn min-replicas 'min-replicas-to-write 0'
   kill "$PID_sentinel3"
   wait_gone "$PID_sentinel3"
-  doctor -u "$URL" --connect-timeout 300ms --replicas 3
-  is 1 "$GOT"
+  try to_files "$RLOCK" --doctor -u "$URL" --connect-timeout 300ms --replicas 3
+  is "$status" 1
   found warn sentinels 'only 2 of the 3 in the URL answered'
   found fail replicas '2 online, too few for --replicas 3'
 }
 
 @test "the doctor: the sentinels answer, but do not know the name" {
   sentinel alone 1
-  doctor -u "sentinel://127.0.0.1:$PORT/other" --connect-timeout 300ms
-  is 69 "$GOT"
+  try to_files "$RLOCK" --doctor -u "sentinel://127.0.0.1:$PORT/other" --connect-timeout 300ms
+  is "$status" 69
   found fail reached '.*does not know a primary with this name'
   found fail sentinels 'none of the 1 that answered names a primary'
 }
@@ -288,40 +289,41 @@ _fails_over() { [[ $(at "${SENTINELS[2]}" sentinel failover prim) == OK ]]; }
 
 @test "planned failover: the holder renews on the new primary before its lease there ends" {
   deploy
-  hold h -u "$URL" -t 6 --replicas 2
-  begin w rl -u "$URL" -- touch "$T/served"
+  hold_as h -u "$URL" -t 6 --replicas 2
+  bg rl -u "$URL" -- touch "$T/served"
+  PID_w=$PID
   wait_until 10 _waits "$PRIMARY"
   TOKEN=$(at "$PRIMARY" get "$L")
   fail_over
-  let_pass 6500
-  is "$TOKEN" "$(at "$NEW" get "$L")"
-  timed rl -u "$URL" -n -- true
-  is 75 "$GOT"
-  is 1 "$(at "$NEW" pubsub channels 'rlock:*' | grep -c .)"
+  pass_ms 6500
+  is "$(at "$NEW" get "$L")" "$TOKEN"
+  try rl -u "$URL" -n -- true
+  is "$status" 75
+  is "$(at "$NEW" pubsub channels 'rlock:*' | grep -c .)" 1
   [ ! -e "$T/served" ]
   finish h 5
-  status "$PID_h"
-  is 5 "$GOT"
-  status "$PID_w"
-  is 0 "$GOT"
+  ended "$PID_h"
+  is "$status" 5
+  ended "$PID_w"
+  is "$status" 0
 }
 
 @test "planned failover: a success is recorded on the new primary, even if the lock is missing" {
   deploy
-  hold h -u "$URL" --once 1h --replicas 2
+  hold_as h -u "$URL" --once 1h --replicas 2
   fail_over
   at "$NEW" del "$L"
   finish h 0
-  status "$PID_h"
-  is 0 "$GOT"
-  is 1 "$(at "$NEW" exists "rlock:done:{$L}")"
+  ended "$PID_h"
+  is "$status" 0
+  is "$(at "$NEW" exists "rlock:done:{$L}")" 1
 }
 
 @test "planned failover: a run that begins just then gets its lock from the new primary" {
   deploy
   fail_over
-  hold h -u "$URL" --connect-timeout 10
-  is 1 "$(at "$NEW" exists "$L")"
+  hold_as h -u "$URL" --connect-timeout 10
+  is "$(at "$NEW" exists "$L")" 1
 }
 
 @test "a Sentinel that has missed a failover is outweighed, even if it comes first in the URL" {
@@ -331,8 +333,8 @@ _fails_over() { [[ $(at "${SENTINELS[2]}" sentinel failover prim) == OK ]]; }
   node new
   NEW=$PORT
   sentinel informed "$NEW" 'sentinel config-epoch prim 3'
-  hold h -u "sentinel://127.0.0.1:$stale,127.0.0.1:$PORT/prim" -t 30
-  is 1 "$(at "$NEW" exists "$L")"
+  hold_as h -u "sentinel://127.0.0.1:$stale,127.0.0.1:$PORT/prim" -t 30
+  is "$(at "$NEW" exists "$L")" 1
   kill -KILL "$PID_informed"
   at "$NEW" client kill type normal
   renews_at "$NEW"
@@ -342,25 +344,25 @@ _fails_over() { [[ $(at "${SENTINELS[2]}" sentinel failover prim) == OK ]]; }
   node primary
   PRIMARY=$PORT
   sentinel only "$PRIMARY"
-  hold h -u "sentinel://127.0.0.1:$PORT/prim" -t 2
+  hold_as h -u "sentinel://127.0.0.1:$PORT/prim" -t 2
   kill -STOP "$PID_only"
   at "$PRIMARY" client kill type normal
-  let_pass 3000
+  pass_ms 3000
   finish h 5
-  status "$PID_h"
-  is 5 "$GOT"
-  is 0 "$(at "$PRIMARY" exists "$L")"
+  ended "$PID_h"
+  is "$status" 5
+  is "$(at "$PRIMARY" exists "$L")" 0
 }
 
 @test "retake: the lock is taken again on a new primary that never had it" {
   deploy
-  hold h -u "$URL" --on-lost retake --replicas 2
+  hold_as h -u "$URL" --on-lost retake --replicas 2
   fail_over
   at "$NEW" del "$L" "rlock:outage:{$L}"
   wait_until 20 grep -q 'took the lock again' "$T/h.err"
   finish h 5
-  status "$PID_h"
-  is 5 "$GOT"
+  ended "$PID_h"
+  is "$status" 5
 }
 
 @test "a name that leads to a former primary is looked up again, by holder and waiter" {
@@ -370,8 +372,9 @@ _fails_over() { [[ $(at "${SENTINELS[2]}" sentinel failover prim) == OK ]]; }
   NEW=$PORT
   wait_until 15 _replicas 1
   ln -s old.sock "$T/name"
-  hold h -u "unix://$T/name" -t 6 --replicas 1
-  begin w rl -u "unix://$T/name" -- touch "$T/served"
+  hold_as h -u "unix://$T/name" -t 6 --replicas 1
+  bg rl -u "unix://$T/name" -- touch "$T/served"
+  PID_w=$PID
   wait_until 10 _waits "$NEW"
   at "$NEW" replicaof no one
   at "$PRIMARY" replicaof 127.0.0.1 "$NEW"
@@ -379,17 +382,17 @@ _fails_over() { [[ $(at "${SENTINELS[2]}" sentinel failover prim) == OK ]]; }
   renews_at "$NEW"
   wait_until 10 _listens "$NEW"
   finish h 5
-  status "$PID_h"
-  is 5 "$GOT"
-  status "$PID_w"
-  is 0 "$GOT"
+  ended "$PID_h"
+  is "$status" 5
+  ended "$PID_w"
+  is "$status" 0
 }
 _listens() { [[ $(at "$1" pubsub channels 'rlock:*') ]]; }
 
 @test "--stop reaches the holder at once" {
   deploy
-  hold h -u "$URL" -t 1h
+  hold_as h -u "$URL" -t 1h
   "$RLOCK" -u "$URL" --stop -w 20 "$K"
-  status "$PID_h"
-  is 143 "$GOT"
+  ended "$PID_h"
+  is "$status" 143
 }

@@ -7,26 +7,20 @@ load ../lib/tls
 setup_file() { redis_start --tcp && certificates; }
 teardown_file() { redis_stop; rm -rf "$CERTS"; }
 setup() {
-  net_setup
+  rlock_setup
   cd "$CERTS" || return 1
 }
-teardown() { net_teardown; }
+teardown() { rlock_teardown; }
 
 # over PORT [OPTIONS...]: run a command by localhost and that port.
-over() { timed rl -u "rediss://localhost:$1" "${@:2}" -- touch "$T/ran"; }
-
-refused() { # STATUS PATTERN: so, and the command has not run
-  is "$1" "$GOT"
-  said err "$2"
-  [ ! -e "$T/ran" ]
-}
+over() { try to_files rl -u "rediss://localhost:$1" "${@:2}" -- touch "$T/ran"; }
 
 # never_runs PATTERN URL [OPTIONS...]: this is a mistake in the setup, so rlock does not try
 # again until -w ends, and --on-unreachable does not apply.
 never_runs() {
   local action
   for action in run skip; do
-    timed rl -u "${@:2}" -w 1h --on-unreachable "$action" -- touch "$T/ran"
+    try to_files rl -u "${@:2}" -w 1h --on-unreachable "$action" -- touch "$T/ran"
     refused 69 "$1"
   done
 }
@@ -38,9 +32,9 @@ works() {
     settings+=("$1")
     shift
   done
-  timed env ${settings[@]+"${settings[@]}"} "$RLOCK" -k "$K" "${@:2}" -- true
-  is 0 "$GOT"
-  is '' "$(cat "$T/err")"
+  try to_files env ${settings[@]+"${settings[@]}"} "$RLOCK" -k "$K" "${@:2}" -- true
+  is "$status" 0
+  is_empty "$T/err"
 }
 
 # system_trusts DIRECTORY: for the rest of the test; see `authorities`.
@@ -55,14 +49,14 @@ cli() {
 # fake_server PYTHON: runs this for each connection, which is `c`; sets FAKE_URL.  `tls` is a
 # context with the certificate `good`.
 fake_server() {
-  begin fake python3 -I -S -u -c 'import os, socket, ssl, struct, sys, threading, time
+  bg python3 -I -S -u -c 'import os, socket, ssl, struct, sys, threading, time
 tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
 tls.load_cert_chain("good.crt", "good.key")
 s = socket.create_server(("127.0.0.1", 0))
 print(s.getsockname()[1])
 def serve(c):
     with c: exec(sys.argv[1], dict(globals(), c=c))
-while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1"
+while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1" >"$T/fake.out"
   wait_line "$T/fake.out" '^[0-9]+$'
   FAKE_URL=rediss://127.0.0.1:$(head -1 "$T/fake.out")
   mv "$T/fake.out" "$T/fake.log"
@@ -71,41 +65,42 @@ while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1"
 @test "the name, and the address, that the certificate is for" {
   tls_server good
   for host in localhost 127.0.0.1; do
-    timed rl -u "rediss://$host:$TLS_PORT" --tls-cacert ca.crt -- true
-    is 0 "$GOT"
-    is '' "$(cat "$T/err")"
+    try to_files rl -u "rediss://$host:$TLS_PORT" --tls-cacert ca.crt -- true
+    is "$status" 0
+    is_empty "$T/err"
   done
 }
 
 @test "waiting, renewing, handed over, released: as ever" {
   tls_server good
-  hold h -u "rediss://localhost:$TLS_PORT" --tls-cacert ca.crt -t 600ms
-  begin w rl -u "rediss://localhost:$TLS_PORT" --tls-cacert ca.crt -w 20 -- true
-  let_pass 1500
+  hold_as h -u "rediss://localhost:$TLS_PORT" --tls-cacert ca.crt -t 600ms
+  bg rl -u "rediss://localhost:$TLS_PORT" --tls-cacert ca.crt -w 20 -- true
+  PID_w=$PID
+  pass_ms 1500
   kill -0 "$PID_h"
   finish h 0
-  status "$PID_w"
-  is 0 "$GOT"
-  status "$PID_h"
-  is 0 "$GOT"
+  ended "$PID_w"
+  is "$status" 0
+  ended "$PID_h"
+  is "$status" 0
 }
 
 @test "replies that are longer than the buffers arrive whole" {
   tls_server good
   cli eval "for i = 1, 3000 do redis.call('set', 'lock:' .. ('x'):rep(200) .. i, 'a', 'ex', 99) end" 0
-  timed "$RLOCK" -u "rediss://localhost:$TLS_PORT" --tls-cacert ca.crt --list
-  is 0 "$GOT"
-  is 3000 "$(grep -c xxx "$T/out")"
+  try to_files "$RLOCK" -u "rediss://localhost:$TLS_PORT" --tls-cacert ca.crt --list
+  is "$status" 0
+  is "$(grep -c xxx "$T/out")" 3000
 }
 
 @test "TLS 1.2 and 1.3, nothing older" {
   tls_server good --tls-protocols TLSv1.2
   over "$TLS_PORT" --tls-cacert ca.crt
-  is 0 "$GOT"
+  is "$status" 0
   rm "$T/ran"
   tls_server good --tls-protocols TLSv1.3
   over "$TLS_PORT" --tls-cacert ca.crt
-  is 0 "$GOT"
+  is "$status" 0
 }
 
 @test "not by whom we trust: 69, and how to say whom" {
@@ -124,20 +119,20 @@ while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1"
   tls_server other
   over "$TLS_PORT" --tls-cacert ca.crt
   refused 69 'cannot be trusted: .*mismatch \(it is for another name'
-  timed rl -u "rediss://127.0.0.1:$TLS_PORT" --tls-cacert ca.crt -- touch "$T/ran"
+  try to_files rl -u "rediss://127.0.0.1:$TLS_PORT" --tls-cacert ca.crt -- touch "$T/ran"
   refused 69 'cannot be trusted: IP address mismatch'
 }
 
 @test "not checked when that is asked for, and said so each time" {
   tls_server other
   over "$TLS_PORT" --tls-insecure
-  is 0 "$GOT"
-  said err 'is not checked, so anybody could impersonate the server \(--tls-insecure\)'
-  timed rl -u "rediss://localhost:$TLS_PORT" --tls-insecure -t 60 --acquire
-  is 0 "$GOT"
-  timed rl -u "rediss://localhost:$TLS_PORT" --tls-insecure --break
-  is 0 "$GOT"
-  is 1 "$(grep -c 'is not checked' "$T/err")"
+  is "$status" 0
+  said "$T/err" 'is not checked, so anybody could impersonate the server \(--tls-insecure\)'
+  try to_files rl -u "rediss://localhost:$TLS_PORT" --tls-insecure -t 60 --acquire
+  is "$status" 0
+  try to_files rl -u "rediss://localhost:$TLS_PORT" --tls-insecure --break
+  is "$status" 0
+  is "$(grep -c 'is not checked' "$T/err")" 1
 }
 
 @test "--tls-insecure: the server's certificate is not blamed for another error" {
@@ -148,7 +143,7 @@ while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1"
 }
 
 @test "--tls-insecure: no warning with --version, which does not connect" {
-  is "$("$RLOCK" --version)" "$("$RLOCK" -u rediss://localhost --tls-insecure --version 2>&1)"
+  is "$("$RLOCK" -u rediss://localhost --tls-insecure --version 2>&1)" "$("$RLOCK" --version)"
 }
 
 @test "a server that asks for a certificate" {
@@ -156,7 +151,7 @@ while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1"
   over "$TLS_PORT" --tls-cacert ca.crt
   refused 69 'certificate'
   over "$TLS_PORT" --tls-cacert ca.crt --tls-cert client.crt --tls-key client.key
-  is 0 "$GOT"
+  is "$status" 0
 }
 
 @test "the server's certificate and what is trusted are replaced while the lock is held: kept" {
@@ -164,57 +159,59 @@ while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1"
   tls_server good
   cp ca.crt "$T/trusted.crt"
   cli=("$REDIS_CLI" --tls --insecure -h localhost -p "$TLS_PORT")
-  hold h -u "rediss://localhost:$TLS_PORT" --tls-cacert "$T/trusted.crt" -t 2
-  is OK "$("${cli[@]}" config set tls-cert-file "$CERTS/self.crt" tls-key-file "$CERTS/self.key")"
+  hold_as h -u "rediss://localhost:$TLS_PORT" --tls-cacert "$T/trusted.crt" -t 2
+  is "$("${cli[@]}" config set tls-cert-file "$CERTS/self.crt" tls-key-file "$CERTS/self.key")" OK
   cp self.crt "$T/trusted.crt"
   "${cli[@]}" client kill type normal skipme yes >/dev/null
-  let_pass 2500
-  is 1 "$("${cli[@]}" exists "$L")"
+  pass_ms 2500
+  is "$("${cli[@]}" exists "$L")" 1
   finish h 3
-  status "$PID_h"
-  is 3 "$GOT"
-  is '' "$(cat "$T/h.err")"
+  ended "$PID_h"
+  is "$status" 3
+  is_empty "$T/h.err"
 }
 
 @test "plain to a TLS port: the message names TLS" {
   tls_server good
-  timed rl -u "redis://localhost:$TLS_PORT" --connect-timeout 0.7 -- touch "$T/ran"
+  try to_files rl -u "redis://localhost:$TLS_PORT" --connect-timeout 0.7 -- touch "$T/ran"
   refused 69 'TLS'
 }
 
 @test "a handshake that hangs is bounded, and a signal ends it" {
-  begin hang python3 -I -S -c 'import socket, time
+  bg python3 -I -S -c 'import socket, time
 s = socket.socket(); s.bind(("127.0.0.1", 0)); s.listen(9)
 print(s.getsockname()[1], flush=True)
 keep = []
-while True: keep.append(s.accept())'
+while True: keep.append(s.accept())' >"$T/hang.out"
   wait_file "$T/hang.out"
   over "$(cat "$T/hang.out")" --tls-cacert ca.crt --connect-timeout 0.4
   refused 69 'the TLS handshake was not finished in time'
-  within 300 "$TOOK" 1500
-  begin a rl -u "rediss://127.0.0.1:$(cat "$T/hang.out")" --tls-cacert ca.crt -w 30 -- true
-  let_pass 200
+  between 300 "$TOOK" 1500
+  bg rl -u "rediss://127.0.0.1:$(cat "$T/hang.out")" --tls-cacert ca.crt -w 30 -- true
+  PID_a=$PID
+  pass_ms 200
   kill -TERM "$PID_a"
-  status "$PID_a"
-  is 143 "$GOT"
+  ended "$PID_a"
+  is "$status" 143
 }
 
 @test "a server with TLS 1.2 wants to negotiate new keys: it gets an answer" {
   mkfifo "$T/in"
   # shellcheck disable=SC2016
-  begin tls bash -c 'exec openssl s_server -accept 127.0.0.1:0 -tls1_2 -msg \
-    -cert good.crt -key good.key 0<>"$1"' tls "$T/in"
+  bg bash -c 'exec openssl s_server -accept 127.0.0.1:0 -tls1_2 -msg \
+    -cert good.crt -key good.key 0<>"$1"' tls "$T/in" >"$T/tls.out"
   wait_line "$T/tls.out" '^ACCEPT 127'
-  begin a rl -u "rediss://127.0.0.1:$(sed -n 's/^ACCEPT .*://p' "$T/tls.out")" \
+  bg rl -u "rediss://127.0.0.1:$(sed -n 's/^ACCEPT .*://p' "$T/tls.out")" \
     --tls-cacert ca.crt --command-timeout 20 -n -- true
+  PID_a=$PID
   wait_until 10 _received 1 '^EVAL'
   echo r >"$T/in" # renegotiate
   wait_until 10 _received 2 '^<<< .*Finished'
   printf '+OK\r\n*1\r\n:0\r\n' >"$T/in" # the lock is acquired
   wait_until 10 _received 2 '^EVAL'
   printf '*1\r\n:0\r\n' >"$T/in" # and released
-  status "$PID_a"
-  is 0 "$GOT"
+  ended "$PID_a"
+  is "$status" 0
 }
 _received() { (($(grep -c "$2" "$T/tls.out") >= $1)); }
 
@@ -269,14 +266,14 @@ build_with() {
   wait_until 10 _serves "${cli[@]}"
   # It knows no address of its own: the one it was asked at serves.
   url=localhost:$TLS_PORT
-  timed rl -u "clusters://:p@$url" --tls-cacert "$CERTS/ca.crt" -- true
-  is 0 "$GOT"
-  timed rl -u "clusters://:wrong@$url" --tls-cacert "$CERTS/ca.crt" -n -- touch "$T/ran"
-  [[ $GOT == 77 || $GOT == 69 ]]
-  timed rl -u "clusters://:p@$url" -n -- touch "$T/ran"
-  is 69 "$GOT"
-  timed rl -u "cluster://:p@$url" --connect-timeout 1 -n -- touch "$T/ran"
-  is 69 "$GOT"
+  try rl -u "clusters://:p@$url" --tls-cacert "$CERTS/ca.crt" -- true
+  is "$status" 0
+  try rl -u "clusters://:wrong@$url" --tls-cacert "$CERTS/ca.crt" -n -- touch "$T/ran"
+  [[ $status == 77 || $status == 69 ]]
+  try rl -u "clusters://:p@$url" -n -- touch "$T/ran"
+  is "$status" 69
+  try rl -u "cluster://:p@$url" --connect-timeout 1 -n -- touch "$T/ran"
+  is "$status" 69
   [ ! -e "$T/ran" ]
 }
 
@@ -349,8 +346,8 @@ parsed() {
   system_trusts "$T/store"
   for _ in {1..20}; do cat self.crt; done | cat - ca.crt >"$T/store/bundle"
   read -r contexts certificates < <(parsed -k "$K.2" -u "rediss://localhost:$TLS_PORT")
-  is 1 "$contexts"
-  within 1 "$certificates" 4
+  is "$contexts" 1
+  between 1 "$certificates" 4
 }
 
 @test "three servers: the handshakes do not use up the time for the vote" {
@@ -362,8 +359,8 @@ parsed() {
     proxy delay 220 # two round trips are longer than a twentieth of the lease
     urls+=(-u "rediss:${PROXY_URL#*:}")
   done
-  timed rl "${urls[@]}" --tls-cacert ca.crt -n -t 8 -- sh -c 'exit 7'
-  is 7 "$GOT"
+  try rl "${urls[@]}" --tls-cacert ca.crt -n -t 8 -- sh -c 'exit 7'
+  is "$status" 7
 }
 
 # --- a mistake in the setup is not an outage ------------------------------------
@@ -415,8 +412,8 @@ tls.wrap_socket(c, server_side=True).close()'
     'c.recv(9999).startswith(b"PING") and c.send(b"-ERR use TLS\r\n"); time.sleep(9)' \
     'tls.wrap_socket(c, server_side=True).close()'; do
     fake_server "$script"
-    timed rl -u "$FAKE_URL" --tls-cacert ca.crt -n --connect-timeout 0.6 --on-unreachable run -- sh -c 'exit 7'
-    is 7 "$GOT"
+    try rl -u "$FAKE_URL" --tls-cacert ca.crt -n --connect-timeout 0.6 --on-unreachable run -- sh -c 'exit 7'
+    is "$status" 7
   done
 }
 
@@ -437,7 +434,7 @@ tls.wrap_socket(c, server_side=True).close()'
   works rl -u "rediss://localhost.:$TLS_PORT" --tls-cacert ca.crt
   fake_server 'tls.sni_callback = lambda _, name, __: print("name", name)
 tls.wrap_socket(c, server_side=True).close()'
-  timed rl -u "${FAKE_URL/127.0.0.1/localhost.}" --tls-cacert ca.crt -n --connect-timeout 0.5 -- true
+  try rl -u "${FAKE_URL/127.0.0.1/localhost.}" --tls-cacert ca.crt -n --connect-timeout 0.5 -- true
   wait_line "$T/fake.log" '^name localhost$'
 }
 
@@ -465,7 +462,7 @@ sentinel_for() {
   fake_server 'tls.sni_callback = lambda _, name, __: print("name", name)
 tls.wrap_socket(c, server_side=True).close()'
   sentinel_for "${FAKE_URL##*:}"
-  begin a rl -u "sentinels://localhost:$TLS_PORT/primary" --tls-cacert ca.crt -- true
+  bg rl -u "sentinels://localhost:$TLS_PORT/primary" --tls-cacert ca.crt -- true
   wait_line "$T/fake.log" '^name localhost$'
 }
 
@@ -479,13 +476,13 @@ tls.wrap_socket(c, server_side=True).close()'
 
 @test "the files may be pipes, also with several locks and for a new connection" {
   tls_server good --tls-auth-clients yes
-  hold h -u "rediss://localhost:$TLS_PORT" -k "$K.2" --tls-cacert <(cat ca.crt) \
+  hold_as h -u "rediss://localhost:$TLS_PORT" -k "$K.2" --tls-cacert <(cat ca.crt) \
     --tls-cert <(cat client.crt) --tls-key <(cat client.key)
   cli client kill type normal skipme yes
   finish h 0
-  status "$PID_h"
-  is 0 "$GOT"
-  is 0 "$(cli exists "$L" "$L.2")"
+  ended "$PID_h"
+  is "$status" 0
+  is "$(cli exists "$L" "$L.2")" 0
 }
 
 @test "certificate and key may be in one file or pipe, in any order" {
@@ -517,7 +514,7 @@ tls.wrap_socket(c, server_side=True).close()'
     # shellcheck disable=SC2086
     over 1 $options
     refused 64 "$cause"
-    is 1 "$(grep -c '' "$T/err")"
+    is "$(grep -c '' "$T/err")" 1
   done <<'END'
 --tls-cert client.crt --tls-key locked.key|--tls-key: 'locked.key': the key is encrypted
 --tls-cert client.crt --tls-key locked-old.key|--tls-key: 'locked-old.key': the key is encrypted
@@ -543,28 +540,29 @@ END
 @test "SIGTERM ends the wait for a pipe" {
   local writer
   mkfifo "$T/pipe"
-  begin a rl -u rediss://localhost:1 --tls-cacert "$T/pipe" -- true
+  bg rl -u rediss://localhost:1 --tls-cacert "$T/pipe" -- true
+  PID_a=$PID
   exec {writer}>"$T/pipe" # returns once rlock has opened it
   kill -TERM "$PID_a"
-  status "$PID_a"
+  ended "$PID_a"
   exec {writer}>&-
-  is 143 "$GOT"
+  is "$status" 143
 }
 
 # reconnects: the holder h has to connect again to release its lock, and does.
 reconnects() {
   cli client kill type normal skipme yes
   finish h 3
-  status "$PID_h"
-  is 3 "$GOT"
-  is '' "$(cat "$T/h.err")"
-  is 0 "$(cli exists "$L")"
+  ended "$PID_h"
+  is "$status" 3
+  is_empty "$T/h.err"
+  is "$(cli exists "$L")" 0
 }
 
 @test "a renewed client certificate is used for the next connection" {
   tls_server good --tls-auth-clients yes --tls-ca-cert-file "$CERTS/self.crt"
   cp self.crt self.key "$T"
-  hold h -u "rediss://localhost:$TLS_PORT" --tls-cacert ca.crt --tls-cert "$T/self.crt" --tls-key "$T/self.key"
+  hold_as h -u "rediss://localhost:$TLS_PORT" --tls-cacert ca.crt --tls-cert "$T/self.crt" --tls-key "$T/self.key"
   "$REDIS_CLI" --tls --insecure --cert self.crt --key self.key -p "$TLS_PORT" \
     config set tls-ca-cert-file "$CERTS/ca.crt"
   cp client.crt "$T/self.crt"
@@ -575,7 +573,7 @@ reconnects() {
 @test "files that are only half renewed do not cost the connection" {
   tls_server good --tls-auth-clients yes
   cp ca.crt client.crt client.key "$T"
-  hold h -u "rediss://localhost:$TLS_PORT" --tls-cacert "$T/ca.crt" --tls-cert "$T/client.crt" \
+  hold_as h -u "rediss://localhost:$TLS_PORT" --tls-cacert "$T/ca.crt" --tls-cert "$T/client.crt" \
     --tls-key "$T/client.key"
   cp good.crt "$T/client.crt"
   head -3 ca.crt >"$T/ca.crt"
@@ -590,7 +588,7 @@ reconnects() {
     authorities "$T/store" ca.crt
     export SSL_CERT_FILE=$T/none SSL_CERT_DIR=$T/none
     [[ $store == bundle ]] && SSL_CERT_FILE=$T/store/bundle || SSL_CERT_DIR=$T/store/certs
-    hold h -u "rediss://localhost:$TLS_PORT"
+    hold_as h -u "rediss://localhost:$TLS_PORT"
     cli config set tls-cert-file "$CERTS/self.crt" tls-key-file "$CERTS/self.key"
     authorities "$T/store" self.crt
     reconnects
@@ -600,14 +598,14 @@ reconnects() {
 @test "the server's new certificate comes before its authority: the holder tries again, and keeps the lock" {
   tls_server good
   cp ca.crt "$T/trusted.crt"
-  hold h -u "rediss://localhost:$TLS_PORT" --tls-cacert "$T/trusted.crt" -t 9
+  hold_as h -u "rediss://localhost:$TLS_PORT" --tls-cacert "$T/trusted.crt" -t 9
   cli config set tls-cert-file "$CERTS/self.crt" tls-key-file "$CERTS/self.key"
   cli client kill type normal skipme yes
   wait_line "$T/server$TLS_PORT.out" 'unknown ca'
   cp self.crt "$T/trusted.crt"
   wait_until 10 _is_connected
   finish h 3
-  status "$PID_h"
-  is 3 "$GOT"
+  ended "$PID_h"
+  is "$status" 3
 }
 _is_connected() { cli client list | grep -q name=rlock; }

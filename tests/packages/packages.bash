@@ -2,7 +2,7 @@
 # packages.bash: what the tests of a release share.  Each test finds a server that speaks TLS, at
 # TLS_PORT, with a certificate for localhost from the authority $CERTS/ca.crt.
 
-load ../lib/net
+load ../lib/rlock
 load ../lib/tls
 
 setup_file() { redis_start && certificates; }
@@ -13,14 +13,14 @@ teardown_file() {
 }
 
 setup() {
-  net_setup
+  rlock_setup
   ROOT=$(cd "$RLOCK_TESTS/.." && pwd)
   VERSION=$(cat "$ROOT/VERSION")
   RELEASE=$ROOT/build/release
   tls_server good
 }
 
-teardown() { net_teardown; }
+teardown() { rlock_teardown; }
 
 # make, as a user would call it.
 mk() { env -u MAKEFLAGS -u MAKELEVEL -u MFLAGS -u WERROR -u RLOCK make -s -j2 "$@"; }

@@ -82,7 +82,7 @@ worked() {
   local ns=127.$((RANDOM % 200 + 20)).$((RANDOM % 250)).53
   needs_root
   tls_server other
-  begin ns python3 -I -S "$BATS_TEST_DIRNAME/dns.py" "$ns" "$T/ns"
+  bg python3 -I -S "$BATS_TEST_DIRNAME/dns.py" "$ns" "$T/ns"
   wait_file "$T/ns"
   for arch in amd64 arm64; do
     alone "$arch"

@@ -49,8 +49,6 @@ tree() {
 
 all_there() { [[ $(lines "$T/pids") == "$1" ]]; }
 
-boot_ms() { perl -MTime::HiRes=clock_gettime -e 'printf "%d\n", clock_gettime(7) * 1000'; }
-
 # none_left: no leaf runs any more.
 none_left() {
   local pid

@@ -7,33 +7,24 @@ load ../lib/net
 
 setup_file() { redis_start; }
 teardown_file() { redis_stop; }
-setup() {
-  net_setup
-  export T
-}
+setup() { rlock_setup; }
 teardown() {
   redis_thaw
-  net_teardown
+  rlock_teardown
 }
 
-boot_ms() { perl -MTime::HiRes=clock_gettime,CLOCK_BOOTTIME -e 'printf "%d\n", clock_gettime(7) * 1000'; }
-stamps() { grep -c '' "$T/log" || true; }
-more_stamps() { (($(stamps) > $1)); }
-goes_on() { wait_until 5 more_stamps $(($(stamps) + 2)); }
 stands_still() {
   local n
-  n=$(stamps)
-  let_pass "${1:-300}"
-  is "$n" "$(stamps)"
+  n=$(lines "$T/log")
+  pass_ms "${1:-300}"
+  is "$(lines "$T/log")" "$n"
 }
-alive() { not _wait_ended "$1"; }
-not() { ! "$@"; }
 
 # paused_run OPTIONS: rlock through the proxy, its command stamping; sets RL
 # and CMD.
 paused_run() {
   proxy_start
-  begin a "$RLOCK" -u "$PROXY_URL" -k "$K" --on-lost pause "$@" -- "$RLOCK_PROGS/stamp" "$T/log" beat 2
+  bg "$RLOCK" -u "$PROXY_URL" -k "$K" --on-lost pause "$@" -- "$RLOCK_PROGS/stamp" "$T/log" beat 2 2>"$T/a.err"
   RL=$PID
   wait_file "$T/log"
   CMD=$(pgrep -P "$(worker_of "$RL")" -x stamp)
@@ -55,22 +46,22 @@ in_doubt() {
 
 @test "pause: stopped before the end of the lease, continued when the lock is proven" {
   local from left
-  begin a "$RLOCK" -k "$K" -t 5 --on-lost pause -- "$RLOCK_PROGS/stamp" "$T/log" beat 2
+  bg "$RLOCK" -k "$K" -t 5 --on-lost pause -- "$RLOCK_PROGS/stamp" "$T/log" beat 2 2>"$T/a.err"
   wait_file "$T/log"
   left=$(r pttl "$L")
   from=$(boot_ms)
   CMD=$(pgrep -P "$(worker_of "$PID")" -x stamp)
   redis_freeze
   wait_stopped "$CMD"
-  within $((from + left - 1500)) "$(($(tail -n 1 "$T/log" | cut -d' ' -f2) / 1000))" $((from + left - 1))
+  between $((from + left - 1500)) "$(($(tail -n 1 "$T/log" | cut -d' ' -f2) / 1000))" $((from + left - 1))
   redis_thaw
   goes_on
-  said a.err "^rlock: $K: could not renew the lock in time: $RLOCK_URL: no answer in time; pausing the command until the lock is renewed\$"
-  said a.err "^rlock: $K: lock renewed; resuming the command\$"
-  is 2 "$(wc -l <"$T/a.err")"
+  said "$T/a.err" "^rlock: $K: could not renew the lock in time: $RLOCK_URL: no answer in time; pausing the command until the lock is renewed\$"
+  said "$T/a.err" "^rlock: $K: lock renewed; resuming the command\$"
+  is "$(wc -l <"$T/a.err")" 2
   kill -TERM "$PID"
-  status "$PID"
-  is 143 "$GOT"
+  ended "$PID"
+  is "$status" 143
   no_trace
 }
 
@@ -85,9 +76,9 @@ in_doubt() {
   proxy pass
   goes_on
   kill -TERM "$RL"
-  status "$RL"
-  is 143 "$GOT"
-  is 2 "$(grep -c 'lock renewed' "$T/a.err")"
+  ended "$RL"
+  is "$status" 143
+  is "$(grep -c 'lock renewed' "$T/a.err")" 2
   no_trace
 }
 
@@ -100,47 +91,47 @@ in_doubt() {
   proxy pass
   goes_on
   kill -TERM "$RL"
-  status "$RL"
-  is 143 "$GOT"
+  ended "$RL"
+  is "$status" 143
   no_trace
 }
 
 @test "pause: the lock gone when the server is back: KILL without a step, 76" {
   local n
   in_doubt -t 1
-  n=$(stamps)
+  n=$(lines "$T/log")
   r del "$L" >/dev/null
   proxy pass
-  status "$RL" 3
-  is 76 "$GOT"
-  is "$n" "$(stamps)"
+  ended "$RL" 3
+  is "$status" 76
+  is "$(lines "$T/log")" "$n"
   no_trace_after_outage
 }
 
 @test "pause: the lock somebody else's when the server is back: 76, and it stays theirs" {
   local n
   in_doubt -t 1
-  n=$(stamps)
+  n=$(lines "$T/log")
   r set "$L" another >/dev/null
   proxy pass
-  status "$RL" 3
-  is 76 "$GOT"
-  is "$n" "$(stamps)"
-  said a.err 'lock lost: now held by'
-  is another "$(r get "$L")"
+  ended "$RL" 3
+  is "$status" 76
+  is "$(lines "$T/log")" "$n"
+  said "$T/a.err" 'lock lost: now held by'
+  is "$(r get "$L")" another
 }
 
 @test "pause: of two locks one is gone when the server is back: KILL without a step, 76" {
   local n
   in_doubt -k "$K.2" -t 1
-  n=$(stamps)
+  n=$(lines "$T/log")
   r del "$L.2" >/dev/null
   proxy pass
-  status "$RL" 3
-  is 76 "$GOT"
-  is "$n" "$(stamps)"
-  said a.err "^rlock: $K.2: lock lost"
-  is 0 "$(grep -c resuming "$T/a.err")"
+  ended "$RL" 3
+  is "$status" 76
+  is "$(lines "$T/log")" "$n"
+  said "$T/a.err" "^rlock: $K.2: lock lost"
+  is "$(grep -c resuming "$T/a.err")" 0
   L=$L.2 no_trace_after_outage
 }
 
@@ -149,8 +140,8 @@ in_doubt() {
   proxy pass
   goes_on
   kill -TERM "$RL"
-  status "$RL"
-  is 143 "$GOT"
+  ended "$RL"
+  is "$status" 143
   no_trace
 }
 
@@ -160,21 +151,21 @@ in_doubt() {
   in_doubt -t 1
   freeze_run "$RL"
   proxy pass
-  let_pass 1500
-  n=$(stamps)
+  pass_ms 1500
+  n=$(lines "$T/log")
   r set "$L" another >/dev/null
   thaw_run "$RL"
-  status "$RL" 3
-  is 76 "$GOT"
-  is "$n" "$(stamps)"
-  is 0 "$(grep -c resuming "$T/a.err")"
+  ended "$RL" 3
+  is "$status" 76
+  is "$(lines "$T/log")" "$n"
+  is "$(grep -c resuming "$T/a.err")" 0
 }
 
 @test "pause: the loss proven while it runs: it is stopped as with kill, 76" {
   paused_run -t 1
   r del "$L" >/dev/null
-  status "$RL" 3
-  is 76 "$GOT"
+  ended "$RL" 3
+  is "$status" 76
   no_trace
 }
 
@@ -184,13 +175,13 @@ in_doubt() {
   from=$(boot_ms)
   proxy freeze
   wait_stopped "$CMD"
-  n=$(stamps)
+  n=$(lines "$T/log")
   wait_gone "$CMD" 5
   # The lease ended 1 s after a renewal of up to 0.33 s before.
-  within 1200 $(($(boot_ms) - from)) 2600
-  is "$n" "$(stamps)"
-  status "$RL" 5
-  is 76 "$GOT"
+  between 1200 $(($(boot_ms) - from)) 2600
+  is "$(lines "$T/log")" "$n"
+  ended "$RL" 5
+  is "$status" 76
 }
 
 @test "pause: --kill-after 0: KILL at the end of the lease" {
@@ -199,72 +190,72 @@ in_doubt() {
   proxy freeze
   left=$(r pttl "$L")
   from=$(boot_ms)
-  status "$RL" 5
-  is 76 "$GOT"
+  ended "$RL" 5
+  is "$status" 76
   ((($(tail -n 1 "$T/log" | cut -d' ' -f2) / 1000) < from + left))
 }
 
 @test "pause: the command is never stopped when all is well, or only slow" {
   paused_run -t 1
   proxy delay 100
-  let_pass 1500
+  pass_ms 1500
   goes_on
-  unsaid . "$T/a.err"
+  is_empty "$T/a.err"
   kill -TERM "$RL"
-  status "$RL"
-  is 143 "$GOT"
+  ended "$RL"
+  is "$status" 143
   no_trace
 }
 
 @test "pause: TERM while paused: it gets it when the lock is proven, with time to clean up" {
   proxy_start
-  begin a "$RLOCK" -u "$PROXY_URL" -k "$K" -t 1 --kill-after 20 --on-lost pause -- bash -c \
+  bg "$RLOCK" -u "$PROXY_URL" -k "$K" -t 1 --kill-after 20 --on-lost pause -- bash -c \
     'trap "echo >$T/term; exit 3" TERM; echo $$ >"$T/cmd.pid"; while :; do sleep 0.05; done'
   CMD=$(wait_pidfile "$T/cmd.pid")
   proxy freeze
   kept
   wait_stopped "$CMD"
   kill -TERM "$PID"
-  let_pass 300
+  pass_ms 300
   [ ! -e "$T/term" ]
   _wait_state "$CMD" T
   proxy pass
-  status "$PID"
+  ended "$PID"
   [ -e "$T/term" ]
-  is 3 "$GOT"
+  is "$status" 3
   no_trace
 }
 
 @test "pause: TERM while paused and the server stays silent: KILL after --kill-after" {
   in_doubt -t 1 --kill-after 0.7
   local from n
-  n=$(stamps)
+  n=$(lines "$T/log")
   from=$(boot_ms)
   kill -TERM "$RL"
   wait_gone "$CMD" 3
-  within 100 $(($(boot_ms) - from)) 1700
-  is "$n" "$(stamps)"
-  status "$RL" 5
-  [[ $GOT == 137 || $GOT == 76 ]] || { echo "status $GOT"; false; }
+  between 100 $(($(boot_ms) - from)) 1700
+  is "$(lines "$T/log")" "$n"
+  ended "$RL" 5
+  [[ $status == 137 || $status == 76 ]] || { echo "status $status"; false; }
 }
 
 @test "pause: a second TERM while paused: KILL now" {
   in_doubt -t 1 --kill-after 30
   kill -TERM "$RL"
-  let_pass 300
+  pass_ms 300
   alive "$CMD"
   kill -TERM "$RL"
   wait_gone "$CMD" 1
-  status "$RL" 5
+  ended "$RL" 5
 }
 
 @test "pause: --max-run while paused: 124" {
   in_doubt -t 1 --max-run 2 --kill-after 30 --report "$T/report"
   wait_gone "$CMD" 5
   proxy pass
-  status "$RL" 5
-  is 124 "$GOT"
-  said a.err "^rlock: $K: time limit of 2.00 s reached \(--max-run\); stopping the command$"
+  ended "$RL" 5
+  is "$status" 124
+  said "$T/a.err" "^rlock: $K: time limit of 2.00 s reached \(--max-run\); stopping the command$"
   grep -q '"message": "time limit of 2.00 s reached' "$T/report"
   # The lease has ended, but nothing ran without it.
   not grep -q 'lock lost' "$T/a.err"
@@ -272,7 +263,7 @@ in_doubt() {
 
 @test "pause: CONT, USR1 and TSTP to rlock while paused: the command sees nothing before the proof" {
   proxy_start
-  begin a "$RLOCK" -u "$PROXY_URL" -k "$K" -t 1 --kill-after 20 --on-lost pause -- perl -e '
+  bg "$RLOCK" -u "$PROXY_URL" -k "$K" -t 1 --kill-after 20 --on-lost pause -- perl -e '
     $SIG{USR1} = sub { open my $f, ">", "$ENV{T}/usr1" };
     open my $f, ">", "$ENV{T}/p"; print $f "$$\n"; close $f; rename "$ENV{T}/p", "$ENV{T}/cmd.pid";
     select undef, undef, undef, 0.01 until -e "$ENV{T}/usr1"; exit 4'
@@ -283,13 +274,13 @@ in_doubt() {
   kill -USR1 "$PID"
   kill -TSTP "$PID"
   kill -CONT "$PID"
-  let_pass 200
+  pass_ms 200
   [ ! -e "$T/usr1" ]
   _wait_state "$CMD" T
   not _wait_state "$PID" T
   proxy pass
-  status "$PID"
-  is 4 "$GOT"
+  ended "$PID"
+  is "$status" 4
   no_trace
 }
 
@@ -302,31 +293,31 @@ in_doubt() {
 @test "pause: rlock stopped while paused: the worker kills the command after --kill-after" {
   local n
   in_doubt -t 1 --kill-after 0.6
-  n=$(stamps)
+  n=$(lines "$T/log")
   kill -STOP "$RL"
   wait_stopped "$RL"
   wait_gone "$CMD" 4
-  is "$n" "$(stamps)"
+  is "$(lines "$T/log")" "$n"
   kill -CONT "$RL"
-  status "$RL" 5
-  is 76 "$GOT"
+  ended "$RL" 5
+  is "$status" 76
 }
 
 @test "pause: what has left the command's group stands still, too" {
   proxy_start
-  begin a "$RLOCK" -u "$PROXY_URL" -k "$K" -t 1 --on-lost pause -- sh -c \
+  bg "$RLOCK" -u "$PROXY_URL" -k "$K" -t 1 --on-lost pause -- sh -c \
     'echo $$ >"$T/cmd.pid"; timeout 60 "$RLOCK_PROGS/stamp" "$T/log" beat 2; exit'
   CMD=$(wait_pidfile "$T/cmd.pid")
   wait_file "$T/log"
   proxy freeze
   kept
   wait_stopped "$CMD"
-  let_pass 200 # until the lease is over
+  pass_ms 200 # until the lease is over
   stands_still
   proxy pass
   goes_on
   kill -TERM "$PID"
-  status "$PID"
+  ended "$PID"
   no_trace
 }
 
@@ -334,7 +325,7 @@ in_doubt() {
   local worker
   in_doubt -t 1 --kill-after 20
   worker=$(worker_of "$RL")
-  let_pass 200
+  pass_ms 200
   kill -CONT "$CMD"
   wait_stopped "$CMD"
   stands_still 100

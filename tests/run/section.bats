@@ -255,7 +255,7 @@ ctrl_c_while_waiting() {
   nothing_is_left
 }
 
-refused() { # PATTERN SCRIPT
+bad_section() { # PATTERN SCRIPT
   try dash -c "$2"
   # shellcheck disable=SC2053 # it is a pattern
   [[ $status -eq 64 && $output == $1 ]] || { echo "$status $output"; return 1; }
@@ -263,13 +263,13 @@ refused() { # PATTERN SCRIPT
 }
 
 @test "a descriptor that cannot hold a section is a usage error" {
-  refused "*descriptor 9 is not open*'-- 9'*" '"$RLOCK" -k "$K" 9'
-  refused '*descriptor 1 is standard*' '"$RLOCK" -k "$K" 1'
-  refused '*descriptor 9 is a pipe*' 'echo | "$RLOCK" -k "$K" 9 9<&0'
-  refused "*'exec 9>&-'*" '"$RLOCK" -u 9'
-  refused '*--once cannot be used with a section*' '"$RLOCK" -k "$K" --once 1h 9 9>"$T/file"'
-  refused '*--every cannot be used with a section*' '"$RLOCK" -k "$K" --every 1h 9 9>"$T/file"'
-  refused '*would go on without the lock*' '"$RLOCK" -k "$K" --on-unreachable skip 9 9>"$T/file"'
+  bad_section "*descriptor 9 is not open*'-- 9'*" '"$RLOCK" -k "$K" 9'
+  bad_section '*descriptor 1 is standard*' '"$RLOCK" -k "$K" 1'
+  bad_section '*descriptor 9 is a pipe*' 'echo | "$RLOCK" -k "$K" 9 9<&0'
+  bad_section "*'exec 9>&-'*" '"$RLOCK" -u 9'
+  bad_section '*--once cannot be used with a section*' '"$RLOCK" -k "$K" --once 1h 9 9>"$T/file"'
+  bad_section '*--every cannot be used with a section*' '"$RLOCK" -k "$K" --every 1h 9 9>"$T/file"'
+  bad_section '*would go on without the lock*' '"$RLOCK" -k "$K" --on-unreachable skip 9 9>"$T/file"'
 }
 
 @test "a descriptor that the script has only inherited from a login shell is refused" {
