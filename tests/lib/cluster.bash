@@ -43,7 +43,7 @@ _cluster_node() {
 cluster_up() {
   local i=$1 args=()
   mapfile -d '' -t args <"$CLUSTER/$i/args"
-  [[ ${#args[@]} -eq 1 && -z ${args[0]} ]] && args=()
+  [[ ${#args[@]} -ne 1 || ${args[0]} ]] || args=()
   (cd "$CLUSTER/$i" && exec "$SERVER" --port "$(port "$i")" --cluster-enabled yes \
     --cluster-node-timeout 1000 --save '' --appendonly no --logfile log \
     --repl-diskless-sync-delay 0 ${args[@]+"${args[@]}"}) </dev/null >/dev/null 2>&1 3>&- &
@@ -71,7 +71,7 @@ cluster_stop() {
 cluster_down() { # NUMBER
   local pid
   pid=$(cat "$CLUSTER/$1/pid" 2>/dev/null) || return 0
-  _cluster_is_ours "$1" && kill -KILL "$pid"
+  if _cluster_is_ours "$1"; then kill -KILL "$pid"; fi
   wait_gone "$pid"
   rm -f "$CLUSTER/$1/pid"
 }

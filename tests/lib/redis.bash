@@ -27,7 +27,7 @@ _redis_tool() { # NAME...: the first that is there
 # redis_start [--tcp] [SERVER ARGUMENTS...]: start it and wait until it answers.
 redis_start() {
   local tcp='' try
-  [[ ${1:-} == --tcp ]] && { tcp=1; shift; }
+  [[ ${1:-} != --tcp ]] || { tcp=1; shift; }
   SERVER=$(_redis_tool ${SERVER:+"$SERVER"} redis-server valkey-server) || return 1
   REDIS_CLI=$(_redis_tool redis-cli valkey-cli) || return 1
   # Short, since a socket's path may have 107 bytes at most.
@@ -39,7 +39,7 @@ redis_start() {
   for ((try = 0; try < 50; try++)); do
     REDIS_PORT=
     # Below the kernel's own choice of ports; who binds it first has it.
-    [[ $tcp ]] && REDIS_PORT=$((10000 + (RANDOM << 4 ^ RANDOM) % 20000))
+    [[ ! $tcp ]] || REDIS_PORT=$((10000 + (RANDOM << 4 ^ RANDOM) % 20000))
     printf '%s\0' "$@" >"$REDIS_DIR/args"
     _redis_run && return 0
     grep -q 'Failed listening\|Address already in use' "$REDIS_DIR/log" || break
@@ -54,7 +54,7 @@ redis_start() {
 _redis_run() {
   local args=() pid
   mapfile -d '' -t args <"$REDIS_DIR/args"
-  [[ ${#args[@]} -eq 1 && -z ${args[0]} ]] && args=()
+  [[ ${#args[@]} -ne 1 || ${args[0]} ]] || args=()
   rm -f "$REDIS_DIR"/{pid,watcher,sock,log}
   # No descriptor of ours goes along: bats would wait for the one it reads.
   # shellcheck disable=SC2016

@@ -200,8 +200,11 @@ pass_ms() {
   done
 }
 
-# alive PID: it has not ended.
-alive() { ! _wait_ended "$1"; }
+# alive PID: it has not ended.  Without a number, `not alive` fails, too.
+alive() {
+  [[ $1 =~ ^[0-9]+$ ]] || { echo "not a process ID: '$1'" >&2; return 126; }
+  ! _wait_ended "$1"
+}
 
 # not COMMAND...: COMMAND answers no (a bare "!" fails no test).  A command that cannot be started
 # has given no answer, and neither has a grep or cmp that cannot read its file.

@@ -42,7 +42,7 @@ _processes() {
   local environ
   # Exported variables reach /proc only with a new program, so the test's own shells lack K.
   for environ in $(env -u T grep -lxzF "T=$T" /proc/[0-9]*/environ 2>/dev/null); do
-    tr '\0' ' ' <"${environ%/*}/cmdline" 2>/dev/null && echo
+    if tr '\0' ' ' <"${environ%/*}/cmdline" 2>/dev/null; then echo; fi
   done
 }
 

@@ -86,7 +86,7 @@ wait_until() {
 # A number of seconds, as microseconds, into the variable VAR.
 _wait_us() { # SECONDS VAR
   local whole=${1%%.*} part=000000
-  [[ $1 == *.* ]] && part=${1#*.}000000
+  [[ $1 != *.* ]] || part=${1#*.}000000
   printf -v "$2" %d $((10#0$whole * 1000000 + 10#${part:0:6}))
 }
 

@@ -54,3 +54,62 @@ format() { try bash "$RLOCK_TESTS/lint/format.sh" "$@"; }
   done
   [[ $output == *'19 instead of 14'* ]]
 }
+
+# and_lists: prints the numbers of the lines that and_lists.py finds in the text on stdin.
+and_lists() {
+  sed 's/^TEST/@test/' >tests/x.bats
+  python3 -I -B "$RLOCK_TESTS/lint/and_lists.py" tests/x.bats | cut -d: -f2 | xargs
+}
+
+@test "and_lists: a list whose status nothing uses is found, wherever it stands" {
+  and_lists >found <<'END'
+TEST "a && b" {
+  a && b
+  a &&
+    b
+  a || { b && c; }
+  if a; then b && c; fi
+  case $x in
+  *) a && b ;;
+  esac
+  a || b && c
+  a && b; c
+  for x in 1 2; do a && b; done
+}
+helper() {
+  [[ $a && $b ]] && c
+  d
+}
+END
+  is "$(<found)" '2 3 5 6 8 10 11 12 15'
+  try python3 -I -B "$RLOCK_TESTS/lint/and_lists.py" tests/x.bats
+  is "$status" 1
+}
+
+@test "and_lists: conditions, last commands, and text that is not a command pass" {
+  and_lists >found <<'END'
+TEST "one" {
+  [[ $a && $b ]]
+  ((a && b))
+  a && b || skip
+  a && return
+  if a && b; then c; fi
+  until a && b; do c; done
+  (cd x && a)
+  a 'b && c' "d && $(e "f" && g)" # h && i
+  cat <<'TEXT'
+a && b
+TEXT
+  if a; then b && c; else d && e; fi
+}
+helper() { a && b; }
+END
+  is "$(<found)" ''
+  python3 -I -B "$RLOCK_TESTS/lint/and_lists.py" tests/x.bats
+}
+
+@test "and_lists: a file that it cannot parse does not pass" {
+  printf 'helper() {\n  if a; then\n}\n' >tests/x.bats
+  try python3 -I -B "$RLOCK_TESTS/lint/and_lists.py" tests/x.bats
+  [[ $status == 1 && $output == *'cannot be parsed'* ]]
+}

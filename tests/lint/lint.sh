@@ -36,6 +36,8 @@ test_code=(tests/*/*.c tests/*/*.h)
 mapfile -t scripts < <(find .ci src/release tests completions \
   \( -name '*.sh' -o -name '*.bash' -o -path .ci/run \) -type f 2>/dev/null | sort)
 mapfile -t bats < <(find tests -name '*.bats' | sort)
+# complete.bash is a program, which no test loads.
+mapfile -t test_libraries < <(find tests -name '*.bash' ! -name complete.bash | sort)
 mapfile -t lua < <(find src/scripts -name '*.lua' | sort)
 mapfile -t text < <(find Makefile README.md CHANGELOG.md LICENSE .ci src man \
   tests completions .clang-format .editorconfig .gitignore -type f \
@@ -141,6 +143,8 @@ step 'no trailing blanks' none trailing_blanks
 step 'no left-over words' none left_over_words
 step 'no forbidden words' none forbidden_words
 step 'no sleep in tests' none bare_sleeps
+step 'no a && b in the middle of a test' \
+  python3 -I -B tests/lint/and_lists.py "${bats[@]}" "${test_libraries[@]}"
 ((${#lua[@]} == 0)) || step 'luac -p' lua_syntax
 ((${#lua[@]} == 0)) || step 'scripts as embedded' \
   python3 tests/lint/scripts.py "${GCC:-gcc}" "$RLOCK_BUILD"

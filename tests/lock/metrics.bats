@@ -140,7 +140,7 @@ rlock_runs_total{key="job\uFFFDFE",outcome="ran"} 2'
   ln -s good "$T/link"
   ln -s missing "$T/dangling"
   for file in foreign damaged cut fifo folder link dangling none/there; do
-    [[ -f $T/$file ]] && cp "$T/$file" "$T/before"
+    [[ ! -f $T/$file ]] || cp "$T/$file" "$T/before"
     try "$RLOCK" -k "$K" --metrics "$T/$file" -- sh -c 'exit 7'
     is "$status" 7
     [[ $output == "rlock: $K: could not write the metrics to $T/$file: "* ]]

@@ -66,7 +66,8 @@ teardown() { rlock_teardown; }
 @test "--acquire takes several locks, and the other steps take its line as their token" {
   local token keys=(-k "$K" -k "b$K")
   token=$("$RLOCK" --acquire "${keys[@]}" -t 1m)
-  is_key && is_key "lock:b$K"
+  is_key
+  is_key "lock:b$K"
   "$RLOCK" --renew "${keys[@]}" --token "$token" -t 1h
   between 3500000 "$(r pttl "lock:b$K")" 3600000
   is "$("$RLOCK" "${keys[@]}" --token "$token" -- echo ran)" ran

@@ -64,9 +64,11 @@ gives() { # STATUS OPTIONS
 @test "-s: readers share, and keep a writer out" {
   enter a -s
   enter b -s
-  wait_file "$T/a" && wait_file "$T/b"
+  wait_file "$T/a"
+  wait_file "$T/b"
   gives 75 -n
-  leave a && leave b
+  leave a
+  leave b
   nothing_is_left
 }
 
@@ -78,14 +80,16 @@ gives() { # STATUS OPTIONS
   gives 75 '-n -j 2'
   is "$(fact "$T/a.out" slot) $(fact "$T/b.out" slot)" '0 1'
   (($(fact "$T/a.out" fence) < $(fact "$T/b.out" fence)))
-  leave a && leave b
+  leave a
+  leave b
   wait_no_key "$L"
 }
 
 @test "several -k are held and released together" {
   enter a '-k other:$K'
   wait_file "$T/a"
-  is_key && is_key "lock:other:$K"
+  is_key
+  is_key "lock:other:$K"
   leave a
   nothing_is_left
 }

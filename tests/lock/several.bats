@@ -234,7 +234,7 @@ EOF
   for n in "${STARTED[@]}"; do
     ended "$n" 110
   done
-  [[ ! -e $T/wrong ]] || { cat "$T/wrong" && false; }
+  [[ ! -e $T/wrong ]] || { cat "$T/wrong"; false; }
   is "$(lines "$T/done")" 1000
   nothing_left
 }
@@ -245,7 +245,7 @@ EOF
     # shellcheck disable=SC2086
     try "$RLOCK" $row
     is "$status" 64
-    [[ $output == "rlock: $want"* ]] || { echo "$row: $output" && false; }
+    [[ $output == "rlock: $want"* ]] || { echo "$row: $output"; false; }
   done <<'EOF'
 -k a -k b -j 2 true|-j cannot be combined with more than one -k
 -k a -k b --shard x/3 true|--shard cannot be combined with more than one -k

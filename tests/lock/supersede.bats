@@ -85,7 +85,9 @@ ran_in_order() {
   let_go
   for i in "${pids[@]}"; do
     ended "$i"
-    ((status == 75)) || { is "$status" 0 && ran=$((ran + 1)); }
+    ((status != 75)) || continue
+    is "$status" 0
+    ran=$((ran + 1))
   done
   is "$ran $(lines "$T/order")" '1 1'
   no_key "$Q"

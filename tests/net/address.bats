@@ -148,7 +148,7 @@ with_hosts() {
   printf 'nameserver %s\noptions timeout:30 attempts:5\n' "${DNS:-127.0.0.1}" >"$T/resolv.conf"
   printf 'hosts: files dns\n' >"$T/nsswitch.conf"
   shift
-  [[ $1 == rl ]] && set -- "$RLOCK" -k "$K" "${@:2}"
+  [[ $1 != rl ]] || set -- "$RLOCK" -k "$K" "${@:2}"
   # shellcheck disable=SC2016
   set -- "${UNSHARE[@]}" -m${NOROOT:+r} sh -c '
     for file in hosts resolv.conf nsswitch.conf; do

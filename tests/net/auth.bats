@@ -469,7 +469,7 @@ log_empty() {
   local kind right
   for kind in '-t 60' --fence '--once 1m' -s '-j 2'; do
     right=-pexpire
-    [[ $kind == -[sj]* ]] && right=-pexpireat
+    [[ $kind != -[sj]* ]] || right=-pexpireat
     user_of_the_manual "$right"
     # shellcheck disable=SC2086
     try rl -u "redis://jobs:secret@$AT" $kind -- touch "$T/ran"

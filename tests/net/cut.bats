@@ -57,17 +57,18 @@ kill_clients() {
 }
 
 @test "the connection is reset every 150 ms: neither memory nor descriptors grow" {
-  local fds rss
+  local worker fds rss
   proxy_start
   hold_as a -u "$PROXY_URL" -t 2
-  fds=$(find "/proc/$PID_a/fd" -type l | wc -l)
-  rss=$(awk '/^VmRSS/ { print $2 }' "/proc/$PID_a/status")
+  worker=$(worker_of "$PID_a") # it has the connection
+  fds=$(fds "$worker" | wc -l)
+  rss=$(awk '/^VmRSS/ { print $2 }' "/proc/$worker/status")
   for _ in $(seq 25); do
     proxy reset
     pass_ms 150
   done
-  between 1 "$(find "/proc/$PID_a/fd" -type l | wc -l)" $((fds + 1))
-  between 1 "$(awk '/^VmRSS/ { print $2 }' "/proc/$PID_a/status")" $((rss + 500))
+  between 1 "$(fds "$worker" | wc -l)" $((fds + 1))
+  between 1 "$(awk '/^VmRSS/ { print $2 }' "/proc/$worker/status")" $((rss + 500))
   finish a
   ended "$PID_a"
   is "$status" 0
@@ -393,7 +394,9 @@ term_at_release() {
   PID_b=$PID
   wait_waiters 1
   # Nothing is said for three seconds between two renewals.
-  wait_until 20 _closed_twice
+  for _ in 1 2; do
+    wait_until 10 _reconnected "$(_holder_id)"
+  done
   is "$(r get "$L")" "$token"
   finish a 4
   ended "$PID_a"
@@ -404,11 +407,9 @@ term_at_release() {
   r config set timeout 0 >/dev/null
 }
 
-_closed_twice() {
-  [[ ${FIRST_ID:=$(_holder_id)} ]]
+_reconnected() { # ID: the holder has a connection, but not this one
   local id
   id=$(_holder_id)
-  [[ $id && $id != "$FIRST_ID" ]] && ((SEEN = ${SEEN:-0} + 1)) && FIRST_ID=$id
-  ((${SEEN:-0} >= 2))
+  [[ $id && $id != "$1" ]]
 }
 _holder_id() { r client list | sed -n "s/^id=\([0-9]*\) .* name=rlock:[^ ]*:$PID_a .*/\1/p" | head -1; }

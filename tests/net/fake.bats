@@ -15,8 +15,7 @@ setup() {
   trace_test_file_only
   DIR=$(mktemp -d /tmp/rlock.XXXXXX)
   SLACK_MS=1000
-  [[ ${RLOCK_SANITIZE:-} ]] && SLACK_MS=2000
-  return 0
+  [[ ! ${RLOCK_SANITIZE:-} ]] || SLACK_MS=2000
 }
 
 teardown() {
@@ -70,7 +69,7 @@ rows() {
 # no time, unless OPTIONS end in "-- SECONDS".
 run_row() {
   local name=$1 options hold=0 status=0 start
-  [[ $2 == *'-- '* ]] && hold=${2##*-- }
+  [[ $2 != *'-- '* ]] || hold=${2##*-- }
   read -ra options <<<"${2%%-- *}"
   start=$(now_ms)
   timeout -s KILL 8 "$RLOCK" -u "unix://$DIR/$name.sock" -k fake \
@@ -83,7 +82,7 @@ run_row() {
 check_row() { # NAME STATUS RAN
   local name=$1 status ms ran=0
   read -r status ms <"$DIR/$name.status"
-  [[ -e $DIR/$name.ran ]] && ran=$(wc -l <"$DIR/$name.ran")
+  [[ ! -e $DIR/$name.ran ]] || ran=$(wc -l <"$DIR/$name.ran")
   ((ms <= TOOK)) || { TOOK=$ms; echo "$name: $ms ms"; }
   if [[ $status != "$2" || $ran != "$3" || -s $DIR/$name.out ]] ||
     grep -q 'Sanitizer\|runtime error\|assert' "$DIR/$name.err"; then

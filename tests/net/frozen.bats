@@ -293,7 +293,7 @@ waited_frozen() {
   redis_freeze
   for n in $(seq 20); do
     url=$RLOCK_URL
-    ((n % 2)) && url=$TCP
+    ((n % 2 == 0)) || url=$TCP
     bg "$RLOCK" -k "$K.$n" -u "$url" -t 60 --connect-timeout 60 -- touch "$T/ran"
   done
   pass_ms 500

@@ -82,7 +82,10 @@ with_files() {
     echo "$n: $status $output"
     case $status in
     0) [ -e "$T/ran" ] ;;
-    71) [ ! -e "$T/ran" ] && is "${#lines[@]}" 1 ;;
+    71)
+      [ ! -e "$T/ran" ]
+      is "${#lines[@]}" 1
+      ;;
     *) false ;;
     esac
     no_key

@@ -219,7 +219,7 @@ ctrl_c_while_waiting() {
   local child
   child=$(wait_pidfile "$T/child")
   redis_freeze
-  wait_gone "$child" || { redis_thaw && false; }
+  wait_gone "$child" || { redis_thaw; false; }
   redis_thaw
   ended "$PID"
   [ ! -e "$T/next" ]

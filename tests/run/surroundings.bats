@@ -371,7 +371,7 @@ jump() {
   local D mode modes='4755 2755'
   # The sanitizer of a set-group-ID program ignores ASAN_OPTIONS, looks for leaks, and fails,
   # since such a process may not be traced.
-  [[ ${RLOCK_SANITIZE:-} ]] && modes=4755
+  [[ ! ${RLOCK_SANITIZE:-} ]] || modes=4755
   D=$(mktemp -d /tmp/rlock.XXXXXX) # where another user gets to
   chmod 755 "$D"
   for mode in $modes; do

@@ -185,7 +185,7 @@ COUNTS='
     pty_start
     types "\$RLOCK -k \$K -- sh -c \"\$$which\""
     started
-    [[ $which == READS ]] && { types 'x'; sees '^x$'; }
+    [[ $which != READS ]] || { types 'x'; sees '^x$'; }
     presses '\x1a'
     prompts 148
     types 'P=$(jobs -p); kill %1' # by its next prompt, bash may have forgotten the job, but not P
@@ -343,7 +343,7 @@ rests() {
       pty_start
       types '$SHELL_NAME -c "for i in 1 2 3; do $RLOCK -k $K -- sh -c \"\$COMMAND\"; done; echo loop\"\"end"'
       started
-      [[ $command == READS ]] && { types 'x'; sees '^x$'; }
+      [[ $command != READS ]] || { types 'x'; sees '^x$'; }
       presses '\x03'
       prompts 130
       pass_ms 100
@@ -363,7 +363,7 @@ rests() {
       pty_start
       types '$SHELL_NAME -c "$RLOCK -k $K -- sh -c \"\$COMMAND\"; echo status \$?"'
       started
-      [[ $command == READS ]] && { types 'x'; sees '^x$'; }
+      [[ $command != READS ]] || { types 'x'; sees '^x$'; }
       presses '\x1a'
       prompts 148
       wait_stopped "$HOLDER"
@@ -635,14 +635,14 @@ _rests_for() { # MS FILE
     pty_start
     types '$RLOCK -k $K -- sh -c "$COMMAND"'
     started
-    [[ $command == READS ]] && { types 'x'; sees '^x$'; }
+    [[ $command != READS ]] || { types 'x'; sees '^x$'; }
     kill -TSTP "$HOLDER"
     prompts 148
     _wait_state "$CMD" T
     types 'fg'
     sees 'COMMAND"$'
     handed_over
-    [[ $command == READS ]] && { types 'y'; sees '^y$'; }
+    [[ $command != READS ]] || { types 'y'; sees '^y$'; }
     presses '\x03'
     prompts 130
     no_key
@@ -866,7 +866,7 @@ suspended() {
     pty_start
     types '$RLOCK -k $K -- sh -c "$COMMAND"'
     started
-    [[ $command == READS ]] && { types 'x'; sees '^x$'; }
+    [[ $command != READS ]] || { types 'x'; sees '^x$'; }
     hangs_up
     wait_gone "$HOLDER" 3
     not alive "$CMD"
@@ -894,7 +894,7 @@ suspended() {
     pty_open sh -c 'exec "$RLOCK" -k "$K" -- sh -c "$COMMAND"'
     started
     # A cat that begins to read only after the hang-up gets the end of the file, and exits with 0.
-    [[ $command == READS ]] && { types 'x'; sees '^x$'; wait_until 10 _wait_state "$CMD" S; }
+    [[ $command != READS ]] || { types 'x'; sees '^x$'; wait_until 10 _wait_state "$CMD" S; }
     hangs_up
     pty status 3
     # cat may find the terminal gone before it gets HUP.

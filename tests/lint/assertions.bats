@@ -1,0 +1,65 @@
+#!/usr/bin/env bats
+# The assertions of lib/rlock.bash can fail, and fail if there is nothing to look at.
+
+load ../lib/rlock
+
+setup() {
+  rlock_setup
+  cd "$T" || return
+  echo text >file
+  : >empty
+}
+
+# gives STATUS COMMAND...
+gives() {
+  try "${@:2}"
+  is "$* $status" "$* $1"
+}
+
+@test "not: a command has to run, and to answer no" {
+  gives 0 not false
+  gives 0 not sh -c 'exit 75'
+  gives 0 not grep -q other file
+  gives 1 not true
+  gives 1 not no-such-command
+  gives 1 not ./file
+  gives 1 not env no-such-command
+  gives 1 not grep -q other missing
+  gives 1 not cmp file missing
+  gives 1 not
+}
+
+@test "said, unsaid and is_empty: each file has to be there" {
+  gives 0 said file '^te.t$'
+  gives 1 said file other
+  gives 1 said missing .
+  gives 0 unsaid other file empty
+  gives 1 unsaid 'other|text' empty file
+  gives 1 unsaid other file missing
+  gives 1 unsaid other
+  gives 0 is_empty empty
+  gives 1 is_empty missing
+  echo >empty
+  gives 1 is_empty empty
+}
+
+@test "between and alive: an empty text is not a number" {
+  gives 0 between -1 0 0
+  gives 1 between 0 1 0
+  gives 1 between 0 '' 9
+  gives 0 alive $$
+  gives 1 not alive ''
+}
+
+@test "ran and refused look at the file ran" {
+  gives 0 ran 0
+  gives 1 ran 1
+  try to_files sh -c 'echo no >&2; exit 64'
+  refused 64 '^no$'
+  not refused 65 '^no$'
+  not refused 64 other
+  echo >ran
+  not refused 64 '^no$'
+  gives 0 ran 1
+  gives 1 ran 0
+}
