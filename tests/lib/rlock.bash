@@ -200,6 +200,14 @@ pass_ms() {
   done
 }
 
+# clock_ahead SECONDS: an rlock that was started with "${WITH_CLOCK[@]}" in front finds its clock
+# so far ahead from now on.  Call it with 0 first.  It spares a test the wait for a long timer.
+clock_ahead() {
+  WITH_CLOCK=(env LD_PRELOAD="$RLOCK_PROGS/clock_ahead" CLOCK_AHEAD="$T/clock_ahead"
+    ASAN_OPTIONS="${ASAN_OPTIONS:-}:verify_asan_link_order=0")
+  truncate -s "$1" "$T/clock_ahead"
+}
+
 # alive PID: it has not ended.  Without a number, `not alive` fails, too.
 alive() {
   [[ $1 =~ ^[0-9]+$ ]] || { echo "not a process ID: '$1'" >&2; return 126; }

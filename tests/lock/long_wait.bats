@@ -5,8 +5,6 @@
 load ../lib/rlock
 load ../lib/pty
 
-export BATS_TEST_TIMEOUT=120
-
 setup_file() { redis_start; }
 teardown_file() { redis_stop; }
 setup() { rlock_setup; }
@@ -14,10 +12,18 @@ teardown() { pty_stop; rlock_teardown; }
 
 @test "CI: the line is repeated, with the time waited and the place in the queue" {
   "$RLOCK" --acquire -k "$K" -t 5m >/dev/null
-  CI='' bg "$RLOCK" -k "$K" -- true 2>"$T/quiet"
+  clock_ahead 0
+  CI='' bg "${WITH_CLOCK[@]}" "$RLOCK" -k "$K" -- true 2>"$T/quiet"
   wait_waiters 1
-  CI=true bg "$RLOCK" -k "$K" -- true 2>"$T/err"
-  wait_line "$T/err" "^rlock: $K: waiting \\(1 min [0-9]+ s, place 2 in the queue\\) for .*@" 90
+  CI=true bg "${WITH_CLOCK[@]}" "$RLOCK" -k "$K" -- true 2>"$T/err"
+  wait_waiters 2
+  wait_line "$T/err" 'waiting: held by'
+  clock_ahead 50
+  pass_ms 1200 # rlock considers the message once a second
+  is "$(lines "$T/err")" 1
+  clock_ahead 60
+  wait_line "$T/err" "^rlock: $K: waiting \\(1 min [0-9]+ s, place 2 in the queue\\) for .*@"
+  pass_ms 1200
   is "$(lines "$T/err") $(lines "$T/quiet")" '2 0'
 }
 

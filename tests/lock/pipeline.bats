@@ -35,11 +35,11 @@ teardown() { rlock_teardown; }
 
 @test "--token renews a lease that runs short, and stops the command if the lock is lost" {
   local token
-  token=$("$RLOCK" --acquire -k "$K" -t 5)
-  hold --token "$token" -t 60 2>"$T/err"
-  between 50000 "$(r pttl "$L")" 60000
+  token=$("$RLOCK" --acquire -k "$K" -t 3)
+  hold --token "$token" -t 9 2>"$T/err"
+  between 5000 "$(r pttl "$L")" 9000
   "$RLOCK" --break -k "$K" 2>/dev/null
-  ended "$HOLDER" 25
+  ended "$HOLDER" 7 # its next renewal is due within 3 s
   is "$status" 76
   not alive "$CMD"
 }

@@ -99,8 +99,8 @@ closed_each_time() {
 
 @test "it comes up while it is tried: the command runs" {
   redis_down
-  bg rl -w 20 -- touch "$T/ran"
-  pass_ms 400
+  bg rl -v -w 20 -- touch "$T/ran" 2>"$T/a.err"
+  wait_line "$T/a.err" 'could not request the lock'
   [ ! -e "$T/ran" ]
   redis_up
   ended "$PID"

@@ -71,7 +71,7 @@ checked() {
 @test "memcheck: what can't work" {
   checked 64 -k ''
   checked 64 -u nonsense:// -k "$K" -- true
-  checked 69 -n -u unix:///nowhere -k "$K" -- true
+  checked 69 -n --connect-timeout 1 -u unix:///nowhere -k "$K" -- true
   checked 0 --help
   checked 0 --version
 }

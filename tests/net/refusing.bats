@@ -79,9 +79,9 @@ in_time() {
 
 @test "BUSY for a while: who is willing to wait gets the lock" {
   busy_begin
-  bg rl -w 20 -- touch "$T/ran"
+  bg rl -v -w 20 -- touch "$T/ran" 2>"$T/a.err"
   PID_a=$PID
-  pass_ms 600
+  wait_line "$T/a.err" BUSY
   busy_end
   ended "$PID_a"
   is "$status" 0
@@ -340,18 +340,20 @@ _is_loading() { r ping 2>&1 | grep -q LOADING; }
 @test "READONLY for the second lock: tried again, however long the first one took" {
   proxy_start
   proxy mute
-  bg rl -k "z$K" -u "$PROXY_URL" -w 2m -t 5m --connect-timeout 50 --command-timeout 50 -- true
+  clock_ahead 0
+  bg "${WITH_CLOCK[@]}" "$RLOCK" -k "$K" -k "z$K" -u "$PROXY_URL" -w 2m -t 5m --connect-timeout 50 \
+    --command-timeout 50 --report "$T/report" -- true
   PID_a=$PID
   wait_key "$L"
   replica
-  pass_ms 15500
-  pass_ms 15500
+  clock_ahead 31 # rlock waits 30 s for a new primary
   r config resetstat >/dev/null
   proxy pass
   wait_until 10 eval 'r info errorstats | grep -q READONLY'
   primary
   ended "$PID_a"
   is "$status" 0
+  between 31000 "$(fact "$T/report" wait_ms)" 60000
 }
 
 @test "READONLY for a lock that is held there: 78, never busy" {

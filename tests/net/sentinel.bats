@@ -333,7 +333,7 @@ _fails_over() { [[ $(at "${SENTINELS[2]}" sentinel failover prim) == OK ]]; }
   node new
   NEW=$PORT
   sentinel informed "$NEW" 'sentinel config-epoch prim 3'
-  hold_as h -u "sentinel://127.0.0.1:$stale,127.0.0.1:$PORT/prim" -t 30
+  hold_as h -u "sentinel://127.0.0.1:$stale,127.0.0.1:$PORT/prim" -t 9
   is "$(at "$NEW" exists "$L")" 1
   kill -KILL "$PID_informed"
   at "$NEW" client kill type normal
