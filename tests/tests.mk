@@ -19,14 +19,18 @@ EXPORT    = RLOCK='$(RLOCK)' RLOCK_BUILD='$(abspath $(B))' RLOCK_CONFIG=/dev/nul
 TEST_JOBS = $(if $(filter file,$(origin JOBS)),$$(($(JOBS) + 1)),$(JOBS))
 RUN_TESTS = $(EXPORT) JOBS=$(TEST_JOBS) bash tests/lib/run-tests.sh
 
+# What `make check` runs, and what that needs.
+CHECK_PARTS = unit script run lock net releases servers/maintenance.bats docs lint chaos $(if $(SAN),,sim)
+CHECK_NEEDS = $(B)/rlock $(UNITS) $(PROGS) $(B)/chaos/jump.so $(if $(SAN),,$(SIMS))
+
 # A directory with rules of its own has them in a file *.mk.  Those of lint come last, since
 # they need the lists of sources from the others.
 include $(filter-out tests/lint/%,$(sort $(wildcard tests/*/*.mk))) tests/lint/lint.mk
 
 .PHONY: check check-unit check-script check-run soak chaos replies sanitize deps-dev demo
 
-check: $(B)/rlock $(UNITS) $(PROGS) $(B)/chaos/jump.so $(if $(SAN),,$(SIMS)) ## run the tests; T=tests/lock runs some of them
-	@$(RUN_TESTS) $(B)/tap $(or $(T),unit script run lock net releases servers/maintenance.bats docs lint chaos $(if $(SAN),,sim))
+check: $(CHECK_NEEDS) ## run the tests; T=tests/lock runs some of them
+	@$(RUN_TESTS) $(B)/tap $(or $(T),$(CHECK_PARTS))
 
 check-unit: $(UNITS) ## run the unit tests
 	@$(RUN_TESTS) $(B)/tap-unit unit

@@ -1,7 +1,7 @@
 #!/bin/bash
 # lint.sh [--only FILE...]: everything that `make lint` checks beyond the two compilers.  With
 # --only, the slow tools look only at these files.
-# Environment: RLOCK, RLOCK_BUILD, LINT_FLAGS (the compiler's, shell-quoted).
+# Environment: RLOCK, RLOCK_BUILD, LINT_FLAGS (the compiler's, shell-quoted), CHECK_PARTS.
 # The functions below are called through step, step_on and none.
 # shellcheck disable=SC2317
 set -u
@@ -145,6 +145,8 @@ step 'no forbidden words' none forbidden_words
 step 'no sleep in tests' none bare_sleeps
 step 'no a && b in the middle of a test' \
   python3 -I -B tests/lint/and_lists.py "${bats[@]}" "${test_libraries[@]}"
+step 'sources and tests belong together (tests/belongs.txt)' \
+  python3 -I -B tests/lint/belongs.py "$CHECK_PARTS" --check
 ((${#lua[@]} == 0)) || step 'luac -p' lua_syntax
 ((${#lua[@]} == 0)) || step 'scripts as embedded' \
   python3 tests/lint/scripts.py "${GCC:-gcc}" "$RLOCK_BUILD"

@@ -1,0 +1,50 @@
+#!/usr/bin/env bats
+# How `make quick` picks tests, and how `make lint` keeps its table complete, in a small tree.
+
+load ../lib/rlock
+
+setup() {
+  rlock_setup
+  cd "$T" || return
+  mkdir -p src/{a,b} tests/{x,lib,slow}
+  touch src/a/{one,two}.c src/b/three.c tests/x/{all,two}.bats tests/lib/inner.bash tests/slow/long.bats
+  echo 'load ../lib/outer' >tests/x/b.bats
+  # shellcheck disable=SC2016
+  echo 'source "${BASH_SOURCE[0]%/*}/inner.bash"' >tests/lib/outer.bash
+  printf '%s\n' '# a comment' 'src/a/*: x/all' 'src/a/two*:' '  x/two' '' 'src/b/*: x/b*' >tests/belongs.txt
+}
+
+belongs() { try to_files python3 -I -B "$RLOCK_TESTS/lint/belongs.py" x "$@"; }
+
+picks() { # TESTS FILE...
+  belongs "${@:2}"
+  is "$status $(<out)" "0 $1"
+}
+
+@test "a source picks the tests of each row that it matches, and quick says which" {
+  picks ''
+  picks x/all.bats src/a/one.c
+  picks 'x/all.bats x/b.bats x/two.bats' src/a/two.h src/b/new.c
+  said err '^quick: src/a/two.h: x/all.bats x/two.bats$'
+}
+
+@test "a test file picks itself, and a library the files that load it" {
+  picks x/two.bats tests/x/two.bats
+  picks x/b.bats tests/lib/inner.bash
+  picks '' tests/slow/long.bats
+  said err '^quick: tests/slow/long.bats: no test of make check$'
+}
+
+@test "a new directory, a new test file, and a pattern that matches nothing fail the check" {
+  belongs --check
+  is "$status $(<out)" '0 '
+  mkdir src/c
+  mv src/a/two.c src/c
+  mv tests/x/{all,new}.bats
+  belongs --check
+  is "$status" 1
+  said out 'src/c/two.c belongs to no test'
+  said out 'no file matches src/a/two\*'
+  said out 'make check has no tests/x/all.bats'
+  said out 'tests/x/new.bats is in no row'
+}
