@@ -141,9 +141,10 @@ like_cooling() { [[ $(r zrange "$L" 0 -1) == j1:0:rlock:1:cooling:* ]]; }
 }
 
 @test "once: a failure, a signal, a command that is not there leave no marker" {
-  local command
-  for command in false 'kill -TERM $$' /does/not/exist; do
-    try "$RLOCK" -k "$K" --once 1h -c "$command"
+  local row
+  for row in 1:false '143:kill -TERM $$' 127:/does/not/exist; do
+    try "$RLOCK" -k "$K" --once 1h -c "${row#*:}"
+    is "$status" "${row%%:*}"
     is "$(r exists "$D")" 0
   done
 }

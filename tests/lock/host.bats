@@ -170,9 +170,9 @@ teardown() { rlock_teardown; }
   on_host '
     mkdir -p -m 1777 /tmp/systemd-private-1-a.service-x/tmp /tmp/other
     mount --bind /tmp/systemd-private-1-a.service-x/tmp /tmp/other
-    "$rlock" -k "$K" -- true'
+    "$rlock" -k "$K" -- echo ran'
   is "$status" 0
-  is "$output" ''
+  is "$output" ran
 }
 
 @test "/tmp that is not sticky is refused" {

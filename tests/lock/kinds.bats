@@ -96,6 +96,7 @@ teardown() { rlock_teardown; }
     ended "$i" 20
     is "$status" 0
   done
+  is "$(find "$T" -name 'in.*' | wc -l)" 5
   is "$(r exists "$L" "$Q")" 0
 }
 
@@ -149,6 +150,7 @@ teardown() { rlock_teardown; }
 
 @test "what this run has not, is not in the environment" {
   try env RLOCK_SLOT=7 RLOCK_FENCE=7 RLOCK_SHARD=7 "$RLOCK" -k "$K" -- env
+  [[ $output == *RLOCK_TOKEN=rlock:* ]]
   is "$(grep -cE '^RLOCK_(SLOT|FENCE|SHARD)=' <<<"$output" || true)" 0
 }
 

@@ -249,7 +249,8 @@ woken() {
 }
 
 @test "nested: in again at once; the lock is free at the end" {
-  "$RLOCK" -k "$K" -n -- "$RLOCK" -k "$K" -n -- "$RLOCK" -k "$K" -n -- "$RLOCK" -k "$K" -s -n -- true
+  try "$RLOCK" -k "$K" -n -- "$RLOCK" -k "$K" -n -- "$RLOCK" -k "$K" -n -- "$RLOCK" -k "$K" -s -n -- echo in
+  is "$status $output" '0 in'
   try "$RLOCK" -k "$K" -n -- true
   is "$status" 0
 }
@@ -629,7 +630,8 @@ limited() { (ulimit -f "$1" && "$RLOCK" -k "$K" "${@:2}" -- true) 2>&1 | cat; }
 }
 
 @test "no server is asked: nothing is connected to" {
-  strace -f -e trace=connect,socket -o "$T/trace" "$RLOCK" -k "$K" -- true
+  try strace -f -e trace=connect,socket -o "$T/trace" "$RLOCK" -k "$K" -- echo ran
+  is "$status $output" '0 ran'
   not grep -q 'AF_INET\|connect(' "$T/trace"
 }
 

@@ -20,31 +20,28 @@ d = d[0] if len(d) == 1 else d
 print(eval("(" + sys.argv[2] + ")"))' "$1" "$2"
 }
 
-look() { # OPTIONS...: STATUS, and what was said in $T/out and $T/err
-  STATUS=0
-  "$RLOCK" "$@" >"$T/out" 2>"$T/err" || STATUS=$?
-}
+look() { try to_files "$RLOCK" "$@"; }
 
 @test "status: free is 1, held is 0, and who holds it" {
   look --status "$K"
-  is "$STATUS" 1
+  is "$status" 1
   is "$(cat "$T/out")" "$K: free"
   hold --note 'build 17'
   look --status "$K"
-  is "$STATUS" 0
+  is "$status" 0
   is "$(head -1 "$T/out")" "$K: held, exclusive"
   grep -q "pid $HOLDER, build 17), started " "$T/out"
   grep -qE '^ +(2[0-9]|30)\.[0-9] s left$' "$T/out"
   is "$(cat "$T/err")" ''
   look --status -k "$K"
-  is "$STATUS" 0
+  is "$status" 0
 }
 
 @test "status: options and the operand mix, behind the verb" {
   look --status --prefix lock: "$K" -q
-  is "$STATUS" 1
+  is "$status" 1
   look "$K" --status
-  is "$STATUS" 64
+  is "$status" 64
 }
 
 @test "status: shared, slots, waiters in order, each with its kind" {
@@ -92,7 +89,7 @@ look() { # OPTIONS...: STATUS, and what was said in $T/out and $T/err
 @test "status: cooling down, done before, the fence" {
   "$RLOCK" -k "$K" --min-hold 1h --once 1d --fence -- true
   look --status "$K"
-  is "$STATUS" 0
+  is "$status" 0
   is "$(head -1 "$T/out")" "$K: cooling, exclusive"
   grep -q 'holder   --min-hold, after a run by ' "$T/out"
   grep -qE '^  done     20..-' "$T/out"
@@ -107,7 +104,7 @@ look() { # OPTIONS...: STATUS, and what was said in $T/out and $T/err
 @test "status: what other software has made is foreign, whatever it is" {
   r set "$L" 'somebody else' >/dev/null
   look --status "$K"
-  is "$STATUS" 0
+  is "$status" 0
   is "$(head -1 "$T/out")" "$K: not an rlock lock (Redis type: string)"
   grep -q 'another program (somebody else)' "$T/out"
   r del "$L" >/dev/null
@@ -135,7 +132,7 @@ look() { # OPTIONS...: STATUS, and what was said in $T/out and $T/err
   r set "other:$K:4" x >/dev/null
   r zadd "rlock:queue:{lock:$K:1}" 5 x >/dev/null
   look --list "$K:*"
-  is "$STATUS" 0
+  is "$status" 0
   is "$(head -1 "$T/out")" "KEY   MODE             LEFT  WAIT  HOLDER"
   is "$(awk 'NR > 1 { print $1, $2, $5, $6 }' "$T/out" | tr '\n' ';')" \
     "$K:1 exclusive 1 u@h:1;$K:2 exclusive 0 u@h:2;$K:3 exclusive 0 u@h:3;"
@@ -150,7 +147,7 @@ look() { # OPTIONS...: STATUS, and what was said in $T/out and $T/err
   look --list --prefix 'p*:' --json
   is "$(json "$T/out" 'd["key"]')" "$K"
   look --list "none-$K"
-  is "$STATUS" 0
+  is "$status" 0
   is "$(cat "$T/out")" ''
 }
 
@@ -189,9 +186,13 @@ look() { # OPTIONS...: STATUS, and what was said in $T/out and $T/err
 @test "list: what is free, though its key is there, is left out" {
   r zadd "$L" 1 "s0:rlock:1:$(printf %032x 1):h:u:1:0:" >/dev/null
   look --list "$K"
-  is "$STATUS$(cat "$T/out")" 0
+  is "$status$(cat "$T/out")" 0
   look --list "$K" --json
-  is "$STATUS$(cat "$T/out")" 0
+  is "$status$(cat "$T/out")" 0
+  # Only the score has kept it out.
+  r zadd "$L" $(($(now_ms) + 60000)) "s0:rlock:1:$(printf %032x 1):h:u:1:0:" >/dev/null
+  look --list "$K"
+  said "$T/out" "^$K "
 }
 
 @test "list: 100,000 locks among as many other keys, in steps, each once, in order" {
@@ -203,7 +204,7 @@ look() { # OPTIONS...: STATUS, and what was said in $T/out and $T/err
   end' 0 >/dev/null
   before=$(r info commandstats | sed -n 's/^cmdstat_scan:calls=\([0-9]*\).*/\1/p')
   look --list 'steps:*'
-  is "$STATUS" 0
+  is "$status" 0
   is "$(cat "$T/err")" ''
   after=$(r info commandstats | sed -n 's/^cmdstat_scan:calls=\([0-9]*\).*/\1/p')
   calls=$((after - ${before:-0}))
@@ -212,7 +213,7 @@ look() { # OPTIONS...: STATUS, and what was said in $T/out and $T/err
   is "$(lines "$T/names")" 100000
   LC_ALL=C sort -c -u "$T/names"
   # Who reads no further ends it, as it ends others in a pipe.
-  STATUS=0
+  status=0
   "$RLOCK" --list 'steps:*' --json 2>"$T/err" | head -1 >"$T/out" || true
   is "$(json "$T/out" 'd["key"]')" steps:1
   is "$(cat "$T/err")" ''
@@ -250,7 +251,7 @@ look() { # OPTIONS...: STATUS, and what was said in $T/out and $T/err
   bg "$RLOCK" -k "$K" -w 20 -- sh -c "$SH_HOLD" "$T/next"
   wait_waiters 1
   look --break "$K"
-  is "$STATUS" 0
+  is "$status" 0
   grep -qE "^rlock: $K: lock broken; it was held by .*pid $HOLDER\\b.*, who has been notified" "$T/err"
   is "$(lines "$T/err")" 1
   is "$(cat "$T/out")" ''
@@ -263,7 +264,7 @@ look() { # OPTIONS...: STATUS, and what was said in $T/out and $T/err
   r acl setuser meek on '>pw' '~*' '&*' +@all -client >/dev/null
   hold -t 900ms
   look --break "$K" -u "unix://meek:pw@$REDIS_SOCK"
-  is "$STATUS" 0
+  is "$status" 0
   grep -qE "^rlock: $K: lock broken; .*pid $HOLDER\\b.*next renewal" "$T/err"
   is "$(lines "$T/err")" 1
   ended "$HOLDER"
@@ -273,7 +274,7 @@ look() { # OPTIONS...: STATUS, and what was said in $T/out and $T/err
 @test "break: a holder of several locks, with a connection for each, finds out at once" {
   hold -k "$K.b" -t 60
   look --break "$K"
-  is "$STATUS" 0
+  is "$status" 0
   grep -q "pid $HOLDER\\b.*, who has been notified" "$T/err"
   ended "$HOLDER" # long before the 20 s of its next renewal
   is "$status" 76
@@ -289,7 +290,7 @@ look() { # OPTIONS...: STATUS, and what was said in $T/out and $T/err
     bg "$RLOCK" -k "$K" $kind -- sh -c "$SH_HOLD" "$T/pid"
     wait_pidfile "$T/pid" >/dev/null
     look --break "$K"
-    is "$STATUS $(grep -c 'lock broken; it was held by' "$T/err")" '0 2'
+    is "$status $(grep -c 'lock broken; it was held by' "$T/err")" '0 2'
     no_key
     ended "$PID"
     is "$status" 76
@@ -301,7 +302,7 @@ look() { # OPTIONS...: STATUS, and what was said in $T/out and $T/err
     sh -c "$SH_HOLD" "$T/pid"
   wait_pidfile "$T/pid" >/dev/null
   look --break "$K"
-  is "$STATUS $(grep -c 'lock broken; it was held by' "$T/err")" '0 2'
+  is "$status $(grep -c 'lock broken; it was held by' "$T/err")" '0 2'
   grep -q "pid $PID\\b.*has been notified" "$T/err"
   # The outer run may have stopped the inner one before its turn came.
   grep -q ', inner), who ' "$T/err"
@@ -314,28 +315,28 @@ look() { # OPTIONS...: STATUS, and what was said in $T/out and $T/err
 @test "break: what --acquire has taken, and what cools down" {
   "$RLOCK" --acquire -k "$K" -t 60 --note step >"$T/token"
   look --break "$K"
-  is "$STATUS" 0
+  is "$status" 0
   grep -q ', step), who will notice at the next renewal or release$' "$T/err"
   "$RLOCK" -k "$K" --min-hold 1h -- true
   look --break "$K"
-  is "$STATUS" 0
+  is "$status" 0
   grep -q 'it was held by --min-hold, after a run by .*)$' "$T/err"
   no_key
 }
 
 @test "break: nothing there is 1, somebody's data 78 and untouched" {
   look --break "$K"
-  is "$STATUS" 1
+  is "$status" 1
   r zadd "$L" 5 player >/dev/null
   look --break "$K"
-  is "$STATUS" 78
+  is "$status" 78
   grep -q "the key $L on the server is not a lock" "$T/err"
   is "$(r zscore "$L" player)" 5
   r del "$L" >/dev/null
   hold
   r rpush "$Q" x >/dev/null
   look --break "$K"
-  is "$STATUS" 78
+  is "$status" 78
   grep -q "the key $Q on the server is not a lock" "$T/err"
   is_key
   r del "$Q" >/dev/null
@@ -349,7 +350,7 @@ _has_socket() { [[ $(fds "$1") == *socket:* ]]; }
   redis_freeze
   for verb in --status --list --break; do
     look "$verb" "$K" --connect-timeout 0.3 --command-timeout 0.3
-    is "$verb $STATUS" "$verb 69"
+    is "$verb $status" "$verb 69"
     from=$(now_ms)
     bg "$RLOCK" "$verb" "$K" --connect-timeout 60 --command-timeout 60 2>"$T/err"
     wait_until 10 _has_socket "$PID" # beyond its beginnings
@@ -374,14 +375,14 @@ _has_socket() { [[ $(fds "$1") == *socket:* ]]; }
 
 @test "no server: 69 within the time; no right: 77" {
   look --status "$K" -u redis://127.0.0.1:1 --connect-timeout 0.3
-  is "$STATUS" 69
+  is "$status" 69
   look --list -u redis://127.0.0.1:1 --connect-timeout 0.3
-  is "$STATUS" 69
+  is "$status" 69
   r acl setuser poor on '>pw' '~*' '&*' -@all +select >/dev/null
   look --status "$K" -u "unix://poor:pw@$REDIS_SOCK"
-  is "$STATUS" 77
+  is "$status" 77
   look --list -u "unix://poor:pw@$REDIS_SOCK"
-  is "$STATUS" 77
+  is "$status" 77
   is "$(cat "$T/out")" ''
 }
 

@@ -208,6 +208,7 @@ told() {
 @test "the connection is killed at the end of the command: released all the same" {
   try "$RLOCK" -k "$K" -t 60 -- "$REDIS_CLI" -s "$REDIS_SOCK" client kill type normal skipme yes
   is "$status" 0
+  between 1 "$output" 9 # so many connections were closed
   no_key
 }
 

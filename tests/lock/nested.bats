@@ -20,13 +20,13 @@ teardown() { rlock_teardown; }
 @test "the tokens of all are in RLOCK_TOKENS, its own in RLOCK_TOKEN" {
   # shellcheck disable=SC2016
   try "$RLOCK" -k "$K" -- "$RLOCK" -k "$K" -- \
-    sh -c 'set -- $RLOCK_TOKENS; [ $# = 2 ] && [ "$2" = "$RLOCK_TOKEN" ]'
-  is "$status" 0
+    sh -c 'set -- $RLOCK_TOKENS; [ $# = 2 ] && [ "$2" = "$RLOCK_TOKEN" ] && echo both'
+  is "$status $output" '0 both'
 }
 
 @test "two locks nest, and inside the other the first one again" {
-  try "$RLOCK" -k "$K" -n -- "$RLOCK" -k "$K.b" -n -- "$RLOCK" -k "$K" -n -- true
-  is "$status" 0
+  try "$RLOCK" -k "$K" -n -- "$RLOCK" -k "$K.b" -n -- "$RLOCK" -k "$K" -n -- "$REDIS_CLI" -s "$REDIS_SOCK" exists "$L" "$L.b"
+  is "$status $output" '0 2'
   is "$(r exists "$L" "$L.b")" 0
 }
 

@@ -111,11 +111,13 @@ one_waiter() {
 
 forty_runs() {
   local i pids=()
+  rm -f "$T/ran"
   for i in 1 2 3 4; do
-    bg sh -c 'for i in 1 2 3 4 5 6 7 8 9 10; do "$RLOCK" -t 30 -k "$K" -- true || exit; done'
+    bg sh -c 'for i in 1 2 3 4 5 6 7 8 9 10; do "$RLOCK" -t 30 -k "$K" -- echo ran || exit; done' >>"$T/ran"
     pids+=("$PID")
   done
   all_ended "${pids[@]}"
+  ran 40
 }
 
 @test "a newcomer with -n does not overtake, nor one that comes at the release" {
@@ -366,8 +368,8 @@ lose_queue() {
 
 @test "a wait ends with a last try: the lock may have become free a moment ago" {
   r set "$L" other px 200 >/dev/null
-  try "$RLOCK" -w 1 --retry-delay 60 --retry-max 60 -k "$K" -- true
-  is "$status" 0
+  try "$RLOCK" -w 1 --retry-delay 60 --retry-max 60 -k "$K" -- echo ran
+  is "$status $output" '0 ran'
 }
 
 @test "the queue has a TTL, the lock of a granted one too" {

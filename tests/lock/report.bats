@@ -244,9 +244,9 @@ assert d["outcome"] == "ran" and d["token"].startswith("rlock:1:"), d' "$T/r"
 
 @test "free and silent: not a byte without -v" {
   try "$RLOCK" -k "$K" -- true
-  is "$output" ''
+  is "$status $output" '0 '
   try "$RLOCK" -k "$K" -- sh -c 'exit 9'
-  is "$output" ''
+  is "$status $output" '9 '
 }
 
 @test "every error names the lock" {

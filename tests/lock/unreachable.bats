@@ -120,10 +120,12 @@ out() { try "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable
 
 @test "the command gets the signal mask and the descriptors it would have got" {
   "$RLOCK" -k "$K" -- grep -E '^Sig(Blk|Ign)' /proc/self/status >"$T/want"
+  is "$(lines "$T/want")" 2
   "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable run -- \
     grep -E '^Sig(Blk|Ign)' /proc/self/status >"$T/got"
   cmp "$T/want" "$T/got"
   "$RLOCK" -k "$K" -- ls /proc/self/fd >"$T/want"
+  said "$T/want" '^2$'
   "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable run -- ls /proc/self/fd >"$T/got"
   cmp "$T/want" "$T/got"
 }

@@ -87,8 +87,8 @@ bad_url() {
     "unix://$REDIS_SOCK" "redis+unix://$REDIS_SOCK?db=2" "unix://$T/so%20ck+x" \
     "valkey://$AT/1/" "redis://$AT?socket_timeout=5&decode_responses=True" \
     "redis-socket://$REDIS_SOCK?database=1" "redis://localhost:$REDIS_PORT"; do
-    try rl -n -u "$url" -- true
-    is "$url $status" "$url 0"
+    try rl -n -u "$url" -- sh -c 'exit 7'
+    is "$url $status" "$url 7"
   done
 }
 
@@ -170,8 +170,8 @@ private_hosts_or_skip() {
   with_hosts "127.0.0.2 lockhost
 127.0.0.3 lockhost
 ::1 lockhost
-127.0.0.1 lockhost" rl -n -u "redis://lockhost:$REDIS_PORT" -- true
-  is "$status" 0
+127.0.0.1 lockhost" rl -n -u "redis://lockhost:$REDIS_PORT" -- sh -c 'exit 7'
+  is "$status" 7
   between 0 "$TOOK" 1500
   no_trace
 }

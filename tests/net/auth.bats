@@ -85,22 +85,22 @@ no_trace_anywhere() {
   for url in "redis://:s3cret@$AT" "redis://default:s3cret@$AT" "redis://$AT?password=s3cret" \
     "redis://$AT/0?password=s3cret&user=default" "unix://:s3cret@$REDIS_SOCK" \
     "unix://$REDIS_SOCK?password=s3cret" "redis+unix://default:s3cret@$REDIS_SOCK?db=0"; do
-    try rl -n -u "$url" -- true
-    is "$url $status" "$url 0"
-    RLOCK_URL=$url try rl -n -- true
-    is "env $url $status" "env $url 0"
+    try rl -n -u "$url" -- sh -c 'exit 7'
+    is "$url $status" "$url 7"
+    RLOCK_URL=$url try rl -n -- sh -c 'exit 7'
+    is "env $url $status" "env $url 7"
   done
-  REDISCLI_AUTH=s3cret try rl -n -u "redis://$AT" -- true
-  is "$status" 0
+  REDISCLI_AUTH=s3cret try rl -n -u "redis://$AT" -- sh -c 'exit 7'
+  is "$status" 7
   for way in pw pw.crlf pw.bare; do
-    try rl -n -u "redis://$AT" --password-file "$T/$way" -- true
-    is "$way $status" "$way 0"
+    try rl -n -u "redis://$AT" --password-file "$T/$way" -- sh -c 'exit 7'
+    is "$way $status" "$way 7"
   done
   # The file wins over the URL, the URL over the environment.
-  REDISCLI_AUTH=no try rl -n -u "redis://:nono@$AT" --password-file "$T/pw" -- true
-  is "$status" 0
-  REDISCLI_AUTH=no try rl -n -u "redis://:s3cret@$AT" -- true
-  is "$status" 0
+  REDISCLI_AUTH=no try rl -n -u "redis://:nono@$AT" --password-file "$T/pw" -- sh -c 'exit 7'
+  is "$status" 7
+  REDISCLI_AUTH=no try rl -n -u "redis://:s3cret@$AT" -- sh -c 'exit 7'
+  is "$status" 7
   no_trace
   unprotect
 }
@@ -148,19 +148,19 @@ no_trace_anywhere() {
   local pw='p@s:/w#o?%r&d[] +é=~"x' url='p%40s%3A%2Fw%23o%3F%25r%26d%5B%5D%20+%C3%A9=~%22x'
   r acl setuser 'u:1@x' on ">$pw" '~*' '&*' +@all >/dev/null
   protect "$pw"
-  try rl -n -u "redis://:$url@$AT" -- true
-  is "$status" 0
-  try rl -n -u "redis://$AT?password=${url/=/%3D}" -- true
-  is "$status" 0
-  try rl -n -u "redis://u%3A1%40x:$url@$AT" -- true
-  is "$status" 0
-  try rl -n -u "unix://u%3A1%40x:$url@$REDIS_SOCK" -- true
-  is "$status" 0
-  REDISCLI_AUTH=$pw try rl -n -u "redis://u%3a1%40x@$AT" -- true
-  is "$status" 0
+  try rl -n -u "redis://:$url@$AT" -- sh -c 'exit 7'
+  is "$status" 7
+  try rl -n -u "redis://$AT?password=${url/=/%3D}" -- sh -c 'exit 7'
+  is "$status" 7
+  try rl -n -u "redis://u%3A1%40x:$url@$AT" -- sh -c 'exit 7'
+  is "$status" 7
+  try rl -n -u "unix://u%3A1%40x:$url@$REDIS_SOCK" -- sh -c 'exit 7'
+  is "$status" 7
+  REDISCLI_AUTH=$pw try rl -n -u "redis://u%3a1%40x@$AT" -- sh -c 'exit 7'
+  is "$status" 7
   printf '%s\n' "$pw" >"$T/pw"
-  try rl -n -u "redis://$AT" --password-file "$T/pw" -- true
-  is "$status" 0
+  try rl -n -u "redis://$AT" --password-file "$T/pw" -- sh -c 'exit 7'
+  is "$status" 7
   unprotect
   r acl deluser 'u:1@x' >/dev/null
 }
@@ -345,7 +345,7 @@ change_password() {
   protect s3cret
   mkfifo "$T/pipe"
   echo s3cret >"$T/pw"
-  echo s3cret >"$T/pipe" &
+  bg cp "$T/pw" "$T/pipe"
   hold_as a -s -t 2 -u "redis://$AT" --password-file "$T/pipe"
   hold_as b -s -t 2 -u "redis://$AT" --password-file "$T/pw"
   rm "$T/pw"
@@ -578,9 +578,11 @@ secret_run() {
   echo 's3cr+t' >"$T/pw"
   try to_files env -u RLOCK_URL "$RLOCK" -k "$K" -u "redis://:s3cr+t@$AT" -- env
   is "$status" 0
+  said "$T/out" ^RLOCK_TOKEN=
   unsaid s3cr "$T/out"
   try to_files env -u RLOCK_URL "$RLOCK" -k "$K" -u "redis://$AT" --password-file "$T/pw" -- env
   is "$status" 0
+  said "$T/out" ^RLOCK_TOKEN=
   unsaid 's3cr|^RLOCK_URL|^REDISCLI_AUTH' "$T/out"
   unprotect
 }

@@ -17,7 +17,8 @@ in_line() { [[ $(c zcard "$Q") == "$1" ]]; }
   local i k
   for k in a b c d e f; do
     for i in 1 2 3 4 5 6; do
-      "$RLOCK" -u "cluster://127.0.0.1:$(port "$i")" -k "$K$k" -n -- true
+      try "$RLOCK" -u "cluster://127.0.0.1:$(port "$i")" -k "$K$k" -n -- sh -c 'exit 7'
+      is "$status" 7
     done
   done
   for i in 1 2 3; do is "$(n "$i" dbsize)" 0; done
@@ -64,12 +65,13 @@ in_line() { [[ $(c zcard "$Q") == "$1" ]]; }
   for i in 2 3; do is "$(n "$i" config set bind 127.0.0.1)" OK; done
   for k in a b c d e f; do
     for i in cluster redis; do
-      "$RLOCK" -u "$i://127.0.0.2:$(port 1)" -k "$k" -n -- true || failed=1
+      "$RLOCK" -u "$i://127.0.0.2:$(port 1)" -k "$k" -n -- echo ran >>"$T/ran" || failed=1
     done
   done
   "$RLOCK" -u "cluster://127.0.0.2:$(port 1)" --list >/dev/null || failed=1
   for i in 1 2 3 4 5 6; do n "$i" config set cluster-preferred-endpoint-type ip >/dev/null; done
   is "$failed" 0
+  ran 12
 }
 
 @test "the key is on the owner of its slot" {

@@ -111,8 +111,8 @@ held_by() { wait_until 10 _holders "$1"; }
   on 1 redis_down
   on 2 redis_freeze
   # Their time limit is a second.
-  takes 0 900 try "$RLOCK" -k "$K" -t 20 -- true
-  is "$status" 0
+  takes 0 900 try "$RLOCK" -k "$K" -t 20 -- sh -c 'exit 7'
+  is "$status" 7
   on 2 redis_thaw
   # What the frozen one took later was given back behind it.
   wait_until 10 _holders_but_1
@@ -413,8 +413,8 @@ _holders_but_1() {
 @test "the password for all servers comes from one pipe" {
   each r acl setuser piped on '>secret' '~*' '&*' +@all
   try "$RLOCK" -u "$(url 1)?user=piped" -u "$(url 2)?user=piped" -u "$(url 3)?user=piped" \
-    --password-file <(echo secret) -k "$K" -- true
-  is "$status $output" '0 '
+    --password-file <(echo secret) -k "$K" -- echo ran
+  is "$status $output" '0 ran'
 }
 
 @test "16 locks on five servers: rlock still receives signals" {

@@ -32,8 +32,8 @@ works() {
     settings+=("$1")
     shift
   done
-  try to_files env ${settings[@]+"${settings[@]}"} "$RLOCK" -k "$K" "${@:2}" -- true
-  is "$status" 0
+  try to_files env ${settings[@]+"${settings[@]}"} "$RLOCK" -k "$K" "${@:2}" -- sh -c 'exit 7'
+  is "$status" 7
   is_empty "$T/err"
 }
 
@@ -65,8 +65,8 @@ while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1" 
 @test "the name, and the address, that the certificate is for" {
   tls_server good
   for host in localhost 127.0.0.1; do
-    try to_files rl -u "rediss://$host:$TLS_PORT" --tls-cacert ca.crt -- true
-    is "$status" 0
+    try to_files rl -u "rediss://$host:$TLS_PORT" --tls-cacert ca.crt -- sh -c 'exit 7'
+    is "$status" 7
     is_empty "$T/err"
   done
 }
@@ -143,6 +143,7 @@ while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1" 
 }
 
 @test "--tls-insecure: no warning with --version, which does not connect" {
+  [[ $("$RLOCK" --version) == 'rlock '* ]]
   is "$("$RLOCK" -u rediss://localhost --tls-insecure --version 2>&1)" "$("$RLOCK" --version)"
 }
 
@@ -234,28 +235,31 @@ _received() { (($(grep -c "$2" "$T/tls.out") >= $1)); }
 }
 
 @test "a plain run maps no libssl" {
-  traced "$T/trace" openat "$RLOCK" -k "$K" -- true
+  try traced "$T/trace" openat "$RLOCK" -k "$K" -- sh -c 'exit 7'
+  is "$status" 7
   unsaid 'libssl|libcrypto' "$T/trace"
 }
 
-# build_with SETTING...: $T/build/rlock
+# build_with NAME SETTING...: sets BUILT to a program that is built with these settings.  The
+# directory stays, so the next run compiles only what has changed.
 build_with() {
-  env -u MAKEFLAGS make -s -C "$RLOCK_TESTS/.." B="$T/build" CFLAGS=-O0 SAN= "$@" >/dev/null
+  env -u MAKEFLAGS make -s -C "$RLOCK_TESTS/.." B="$RLOCK_BUILD/$1" CFLAGS=-O0 SAN= "${@:2}" >/dev/null
+  BUILT=$RLOCK_BUILD/$1/rlock
 }
 
 @test "a build without TLS says so; the rest of it works" {
-  build_with TLS=0
-  RLOCK=$T/build/rlock never_runs 'built without TLS' rediss://localhost:1
-  "$T/build/rlock" -k "$K" -- true
+  build_with tls-none TLS=0
+  RLOCK=$BUILT never_runs 'built without TLS' rediss://localhost:1
+  "$BUILT" -k "$K" -- true
 }
 
 @test "TLS=link: a static program has TLS" {
-  build_with TLS=link LDFLAGS=-static-pie 2>"$T/build.err"
-  readelf -d "$T/build/rlock" >"$T/dynamic"
+  build_with tls-linked TLS=link LDFLAGS=-static-pie 2>"$T/build.err"
+  readelf -d "$BUILT" >"$T/dynamic"
   unsaid NEEDED "$T/dynamic"
   tls_server good
-  RLOCK=$T/build/rlock works rl -u "rediss://localhost:$TLS_PORT" --tls-cacert ca.crt
-  RLOCK=$T/build/rlock never_runs 'cannot be trusted' "rediss://localhost:$TLS_PORT"
+  RLOCK=$BUILT works rl -u "rediss://localhost:$TLS_PORT" --tls-cacert ca.crt
+  RLOCK=$BUILT never_runs 'cannot be trusted' "rediss://localhost:$TLS_PORT"
 }
 
 @test "clusters://: a node of a cluster, over TLS, with a password" {

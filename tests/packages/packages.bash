@@ -23,7 +23,7 @@ setup() {
 teardown() { rlock_teardown; }
 
 # make, as a user would call it.
-mk() { env -u MAKEFLAGS -u MAKELEVEL -u MFLAGS -u WERROR -u RLOCK make -s -j2 "$@"; }
+mk() { env -u MAKEFLAGS -u MAKELEVEL -u MFLAGS -u WERROR -u RLOCK -u T make -s -j2 "$@"; }
 
 # main_job PROGRAM: over TLS, the command has the lock to itself, its status is passed on, and the
 # lock is free afterwards.

@@ -136,6 +136,7 @@ same_signals() {
 @test "-u and --password-file make no variables" {
   echo pw >"$T/pw"
   env -u RLOCK_URL "$RLOCK" -u "unix://$REDIS_SOCK?db=3" -k "$K" -- env >"$T/got"
+  said "$T/got" ^RLOCK_TOKEN=
   is "$(grep -c '^RLOCK_URL\|^REDISCLI_AUTH' "$T/got" || true)" 0
 }
 

@@ -113,8 +113,9 @@ with_files() {
 @test "no memory: never a key that stays" {
   local kb
   for kb in 3000 4000 5000 6000 8000; do
-    try prlimit --as=$((kb * 1024)) "$RLOCK" -k "$K" -t 60 -- true
+    try prlimit --as=$((kb * 1024)) "$RLOCK" -k "$K" -t 60 -- sh -c 'exit 7'
     echo "$kb: $status $output"
+    ((status != 0))
     no_key
   done
 }
@@ -126,14 +127,19 @@ full() {
   dd if=/dev/zero of="$T/pipe" bs=4096 count=1000 oflag=nonblock 2>/dev/null || true
 }
 
-# renewing COMMAND...: a run of 1.2 s that is renewed every 0.3 s.
+# renewing COMMAND...: a run of 1.2 s that is renewed every 0.3 s.  The checks are in went_on,
+# since one that fails here would wait for the same full pipe.
 renewing() {
   local start
   start=$(now_ms)
   status=0
   "$RLOCK" -v -v -t 0.9 -k "$K" --report "$T/report" -- "$@" || status=$?
+  TOOK=$(($(now_ms) - start))
+}
+
+went_on() {
   is "$status" 5
-  between 1200 $(($(now_ms) - start)) 6000
+  between 1200 "$TOOK" 6000
   (($(fact "$T/report" renewals) >= 2))
   no_key
 }
@@ -141,14 +147,17 @@ renewing() {
 @test "stderr is a full pipe that nobody reads: renewing goes on" {
   full
   renewing sh -c 'sleep 1.2; exit 5' 2>&8
+  went_on
 }
 
 @test "stderr is closed: renewing goes on" {
   renewing sh -c 'sleep 1.2; exit 5' 2>&-
+  went_on
 }
 
 @test "stderr is /dev/full: renewing goes on" {
   renewing sh -c 'sleep 1.2; exit 5' 2>/dev/full
+  went_on
 }
 
 @test "stderr is a pipe without reader: renewing goes on" {
@@ -157,6 +166,7 @@ renewing() {
   exec 9>"$T/pipe"
   exec 8<&-
   renewing sh -c 'sleep 1.2; exit 5' 2>&9
+  went_on
 }
 
 @test "the command fills the pipe that is our stderr: renewing goes on" {
@@ -173,6 +183,7 @@ renewing() {
 @test "stdout is a full pipe: of no matter to rlock" {
   full
   renewing sh -c 'sleep 1.2; exit 5' >&8
+  went_on
 }
 
 @test "a waiter with a full stderr gets its turn" {
