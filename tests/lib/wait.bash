@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# wait.bash: waiting for facts, with a bound.  The only place where tests sleep.
+# wait.bash: waiting for facts, with a bound.
 #
 #   load ../lib/wait        (redis.bash loads it too)
 #
