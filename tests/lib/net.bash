@@ -7,9 +7,10 @@
 # shellcheck source=tests/lib/rlock.bash
 source "${BASH_SOURCE[0]%/*}/rlock.bash"
 
-# traced FILE CALLS COMMAND...: write the calls of COMMAND and its children to FILE.
+# traced FILE CALLS COMMAND...: write the calls of COMMAND and its children to FILE.  Signals
+# are left out: rlock gets one from a timer whenever a write to stderr is slow.
 traced() {
-  strace -f -qq -o "$1" -e "trace=$2" "${@:3}"
+  strace -f -qq -e signal=none -o "$1" -e "trace=$2" "${@:3}"
 }
 
 # no_trace [DB]: the database has no key of this test.
