@@ -50,9 +50,9 @@ start() {
 hand_over() {
   local from
   rm -f "$T"/h.*
-  hold h -u "$1" || return 1
-  begin w rl -u "$1" -- date +%s%6N
-  queued 1 && let_pass $((3 * delay_ms)) || return 1
+  hold_as h -u "$1" || return 1
+  bg rl -u "$1" -- date +%s%6N >"$T/w.out"
+  wait_waiters 1 && pass_ms $((3 * delay_ms)) || return 1
   from=${EPOCHREALTIME/./}
   finish h
   wait "$PID" && echo $(($(<"$T/w.out") - from))

@@ -13,7 +13,7 @@ true=$(type -P true)
 redis_start --tcp || exit 69
 export T=$REDIS_DIR K=hosted Q='rlock:queue:{lock:hosted}'
 STARTED=()
-trap 'net_teardown; redis_stop; rm -rf "${CERTS:-}"' EXIT
+trap 'rlock_teardown; redis_stop; rm -rf "${CERTS:-}"' EXIT
 certificates || exit 1
 
 # A copy of the system's authorities, and the one of the servers here.

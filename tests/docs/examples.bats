@@ -45,8 +45,8 @@ stand_in() { # FILE TEXT
   chmod 755 "$1"
 }
 
-# ran KEY LOCK: the stand-in ran once, under that lock, which is free again.
-ran() {
+# ran_under KEY LOCK: the stand-in ran once, under that lock, which is free again.
+ran_under() {
   is "$(lines ran)" 1
   [[ $(cat ran) == "$1 $2 rlock:1:"* ]] || { cat ran; return 1; }
   is "$(r dbsize)" 0
@@ -249,7 +249,7 @@ example() { # TEXT
     try sh -c "$text"
     wait_no_key lock:deploy:prod
     is "$status $output" '7 '
-    ran '' lock:deploy:prod
+    ran_under '' lock:deploy:prod
     return
     ;;
   'TOKEN='*)
@@ -331,19 +331,19 @@ example() { # TEXT
   is "$output" ''
   case $text in
   'flock '*) is "$status" 7 && rm -f ran ;;
-  *' -c '*'| gzip >stats.gz'*) is "$status" 0 && ran stats lock:stats && is "$(gzip -dc stats.gz)" data ;;
-  *'--note "build 4711"'*) is "$status" 7 && grep -q ':build%204711$' ran && ran deploy:prod lock:deploy:prod ;;
-  *--report*) is "$status" 7 && ran job:recon lock:job:recon &&
+  *' -c '*'| gzip >stats.gz'*) is "$status" 0 && ran_under stats lock:stats && is "$(gzip -dc stats.gz)" data ;;
+  *'--note "build 4711"'*) is "$status" 7 && grep -q ':build%204711$' ran && ran_under deploy:prod lock:deploy:prod ;;
+  *--report*) is "$status" 7 && ran_under job:recon lock:job:recon &&
     is "$(fact recon.json outcome) $(fact recon.json exit_status)" 'ran 7' ;;
   *' -j 4 '*) is "$status" 7 && like 'dumps 0 j4:0:rlock:1:' ;;
   *' -s -k catalog '*) is "$status" 7 && like 'catalog s0:rlock:1:' ;;
-  *' -x -k catalog '*) is "$status" 7 && ran catalog lock:catalog ;;
-  *"--prefix ''"*) is "$status" 7 && ran invoices invoices ;;
-  *' -k deploy:prod '*) is "$status" 7 && ran deploy:prod lock:deploy:prod ;;
+  *' -x -k catalog '*) is "$status" 7 && ran_under catalog lock:catalog ;;
+  *"--prefix ''"*) is "$status" 7 && ran_under invoices invoices ;;
+  *' -k deploy:prod '*) is "$status" 7 && ran_under deploy:prod lock:deploy:prod ;;
   *' -k stock -k invoices '*) is "$status" 7 && ran_under_both ;;
-  *' -k job:recon '*) is "$status" 7 && ran job:recon lock:job:recon ;;
-  *' -k maintenance '*) is "$status" 7 && ran maintenance lock:maintenance ;;
-  *' -k recon '*) is "$status" 7 && ran recon lock:recon ;;
+  *' -k job:recon '*) is "$status" 7 && ran_under job:recon lock:job:recon ;;
+  *' -k maintenance '*) is "$status" 7 && ran_under maintenance lock:maintenance ;;
+  *' -k recon '*) is "$status" 7 && ran_under recon lock:recon ;;
   *) echo 'no test knows this example'; return 1 ;;
   esac
 }
@@ -400,7 +400,7 @@ examples() {
   let_go
   ended "$PID"
   is "$status" 7
-  ran deploy:prod lock:deploy:prod
+  ran_under deploy:prod lock:deploy:prod
 }
 
 any_time() { sed 's/after [0-9.]* s/after TIME/' < <(echo "$1"); }

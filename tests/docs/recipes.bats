@@ -38,8 +38,8 @@ here() {
 
 NOTE='echo "${0##*/} $RLOCK_KEY $*" >>"$T/ran"'
 
-# ran TEXT: what has run since; nothing else is left on the server.
-ran() {
+# ran_since TEXT: what has run since; nothing else is left on the server.
+ran_since() {
   is "$(cat "$T/ran")" "$1"
   rm "$T/ran"
 }
@@ -52,7 +52,7 @@ crontab_line() {
   local line settings=() found=''
   while IFS= read -r line; do
     case $line in
-    [0-9*]*) [[ $line == *$2* ]] && found=$line ;;
+    [0-9*]*) [[ $line != *$2* ]] || found=$line ;;
     *=*) settings+=("$line") ;;
     *) return 1 ;;
     esac
@@ -74,11 +74,11 @@ released() { is "$(r --raw keys 'lock:*')" ''; }
   done
   here notify.sh 'until ! rlock --status deploy:prod >/dev/null; do :; done; echo free >>"$T/ran"'
   timeout 20 ./section.sh
-  ran $'build.sh 1\nmigrate.sh 0\ndeploy.sh 0\nfree'
+  ran_since $'build.sh 1\nmigrate.sh 0\ndeploy.sh 0\nfree'
   here migrate.sh 'rlock --break deploy:prod; exec sleep 30'
   try ./section.sh
   is "$status" 143
-  ran 'build.sh 1'
+  ran_since 'build.sh 1'
 }
 
 @test "a guard: a second copy of the script exits with 75" {
@@ -165,9 +165,9 @@ released() { is "$(r --raw keys 'lock:*')" ''; }
   ended "$PID"
   is "$status" 0
   ended "$first"
-  ran 'migrate migrate:1.4.0 '
+  ran_since 'migrate migrate:1.4.0 '
   "${words[@]/1.4.0/1.5.0}"
-  ran 'migrate migrate:1.5.0 '
+  ran_since 'migrate migrate:1.5.0 '
 }
 
 @test "cron: one host runs each job, after a failure the next one, the others are silent" {
@@ -183,7 +183,7 @@ released() { is "$(r --raw keys 'lock:*')" ''; }
       try crontab_line crontab "${name#*:}"
       is "$status $output" '0 '
     done
-    ran "${name#*:} ${name%:*} "$'\n'"${name#*:} ${name%:*} "
+    ran_since "${name#*:} ${name%:*} "$'\n'"${name#*:} ${name%:*} "
     is "$(rlock --runs "${name%:*}" | grep -c ' ran ')" 2
   done
   released
@@ -215,10 +215,10 @@ released() { is "$(r --raw keys 'lock:*')" ''; }
   let_go
   ended "$waits"
   is "$status" 0
-  ran 'nightly nightly '
+  ran_since 'nightly nightly '
   # What was skipped is no success.
   crontab_line maintenance reconcile
-  ran 'reconcile recon '
+  ran_since 'reconcile recon '
   released
 }
 
@@ -239,7 +239,7 @@ released() { is "$(r --raw keys 'lock:*')" ''; }
   try crontab_line ping nightly
   is "$status $output" '75 '
   is "$(cat "$T/pings")" '-fsS -m 10 -o /dev/null https://ping.shop.example/nightly'
-  ran $'nightly nightly \nnightly nightly '
+  ran_since $'nightly nightly \nnightly nightly '
 }
 
 @test "cron: the report and the metrics, and the alert is a rule" {
@@ -248,7 +248,7 @@ released() { is "$(r --raw keys 'lock:*')" ''; }
   EXTRA=("METRICS=$T/m.prom" "REPORT=$T/r.json")
   try crontab_line watched export
   is "$status $output" '0 '
-  ran 'export export '
+  ran_since 'export export '
   is "$(fact "$T/r.json" outcome)" ran
   grep -qE '^rlock_last_success_timestamp_seconds\{key="export"\} [0-9]' "$T/m.prom"
   recipe alert >rules.yml
@@ -371,7 +371,7 @@ step() { CI=true sh -e -c "$1"; }
   here deploy.sh "$NOTE; exit 7"
   GITHUB_RUN_ID=4711 try step "$run"
   is "$status" 7
-  ran 'deploy.sh deploy:prod '
+  ran_since 'deploy.sh deploy:prod '
   here deploy.sh 'echo up >"$T/up"; exec sleep 30'
   GITHUB_RUN_ID=4711 bg bash -e -c "$run"
   wait_file "$T/up"
@@ -404,7 +404,7 @@ step() { CI=true sh -e -c "$1"; }
     is "$status" 75
     LOCK_TOKEN=$token TOKEN=$token try step "$deploy"
     is "$kind $status" "$kind 7"
-    ran 'deploy.sh deploy:prod '
+    ran_since 'deploy.sh deploy:prod '
     try rlock -n -k deploy:prod true
     is "$kind: between: $status" "$kind: between: 75"
     LOCK_TOKEN=$token TOKEN=$token step "$back" >/dev/null
@@ -422,7 +422,7 @@ step() { CI=true sh -e -c "$1"; }
   here deploy.sh "$NOTE; exit 7"
   CI_JOB_ID=9 try step "$(yaml jobs.yml deploy.script)"
   is "$status" 7
-  ran 'deploy.sh deploy:prod '
+  ran_since 'deploy.sh deploy:prod '
 }
 
 @test "GitLab: of the deploys that wait, the newest wins; one that waits in vain fails" {
@@ -475,7 +475,7 @@ step() { CI=true sh -e -c "$1"; }
   kill -TERM "$(pgrep -P "$PID")"
   ended "$PID" 5
   is "$status" 9
-  ran 'worker worker '
+  ran_since 'worker worker '
   released
 }
 
@@ -488,7 +488,7 @@ step() { CI=true sh -e -c "$1"; }
     yaml cronjob.yml $c.containers.0.args)
   try "${words[@]}"
   is "$status $output" '0 '
-  ran 'reconcile recon '
+  ran_since 'reconcile recon '
   grace=$(yaml cronjob.yml $c.terminationGracePeriodSeconds)
   [[ ${words[*]} =~ --kill-after\ ([0-9]+)s ]]
   ((grace > BASH_REMATCH[1] + 2))
@@ -506,7 +506,7 @@ step() { CI=true sh -e -c "$1"; }
   is "$status" 0
   try "${words[@]}"
   is "$status" 9
-  ran 'migrate migrate:shop '
+  ran_since 'migrate migrate:shop '
 }
 
 @test "make: nested, in parallel, with one job server" {
@@ -517,7 +517,7 @@ step() { CI=true sh -e -c "$1"; }
   echo "$output"
   is "$status" 0
   [[ $output != *jobserver* ]]
-  ran 'publish:docs site index.html'
+  ran_since 'publish:docs site index.html'
   [[ -s notes ]]
   released
 }

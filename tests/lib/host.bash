@@ -39,7 +39,6 @@ trap "[ ! \"\$holder\" ] || let_go" EXIT
 create_place() { mkdir -m 1777 /run/new && mv -T /run/new /run/rlock; }
 # status_of COMMAND...: prints its exit status.
 status_of() { "$@" 2>>/run/test/err; echo "$?"; }
-status() { status_of "$@"; } # for releases/local.bats
 '
 
 # on_host SCRIPT: run it with bash on a host of its own.

@@ -16,14 +16,6 @@ teardown() { rlock_teardown; }
 
 HOUR=3600000
 
-rl() { "$RLOCK" -k "$K" "$@"; }
-
-# ran N: so many commands have run.
-ran() {
-  [[ -e $T/ran ]] || : >"$T/ran"
-  is "$(wc -l <"$T/ran")" "$1"
-}
-
 # age MS: as if the last success had been asked for, and had ended, so much earlier.
 age() {
   local job every after asked ended _

@@ -18,8 +18,6 @@ teardown() { rlock_teardown; }
 
 HOUR=3600000
 
-rl() { "$RLOCK" -k "$K" "$@"; }
-ran() { is "$(lines "$T/ran")" "$1"; }
 daily() { date -d "$1 hours ago" '+%-M %-H * * *'; }
 
 # age HOURS: as if all runs had been so much earlier.

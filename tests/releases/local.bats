@@ -13,15 +13,15 @@ setup() {
 }
 teardown() { rlock_teardown; }
 
-# hold WHO PROGRAM OPTIONS... replaces the function of host.bash.
+# hold_by WHO PROGRAM OPTIONS... replaces the function of host.bash.
 FUNCTIONS='
-hold() {
+hold_by() {
   "$@" -k "$K" -- sh -c "echo \$\$ >/run/test/cmd; exec sleep 30" &
   holder=$!
   wait_pidfile /run/test/cmd >/dev/null
 }
 # ask WHO PROGRAM OPTIONS...: prints the exit status of a run that does not wait.
-ask() { status "$@" -k "$K" -n -- true; }
+ask() { status_of "$@" -k "$K" -n -- true; }
 '
 
 # What a host can look like.  Only on Debian can every user write to /run/lock.
@@ -51,7 +51,7 @@ expect_both_ways() {
   local host
   for host in "$DEBIAN" "$INSTALLED" "$FEDORA" "$CONTAINER" "$ONLY_VAR"; do
     expect "$host" '
-      hold $as_root $first
+      hold_by $as_root $first
       ask $as_root $second; ask $as_user $second
       let_go
       ask $as_user $second; ask $as_root $second' '75 75 0 0'
@@ -63,26 +63,26 @@ expect_both_ways() {
   for host in "$DEBIAN" "$INSTALLED" "$CONTAINER"; do
     expect "$host" '
       umask 077
-      hold $as_user $first
+      hold_by $as_user $first
       ask $as_other $second; ask $as_root $second
       let_go
       ask $as_other $second; ask $as_root $second' '75 75 0 0'
   done
   # The first release moves to /run/lock as soon as root runs it, and then misses its own holders.
   expect "$FEDORA" '
-    hold $as_user $first
+    hold_by $as_user $first
     ask $as_other $second; ask $as_root $rlock; ask $as_other $rlock' '75 75 75'
 }
 
 @test "readers share the lock and keep a writer out; a writer keeps readers out" {
   expect "$INSTALLED" '
-    hold $first -s; ask $second -s; ask $second -x; ask $second -j 2; let_go
-    hold $first -x; ask $second -s; ask $second -j 2' '0 75 78 75 75'
+    hold_by $first -s; ask $second -s; ask $second -x; ask $second -j 2; let_go
+    hold_by $first -x; ask $second -s; ask $second -j 2' '0 75 78 75 75'
 }
 
 @test "slots are counted together, and none is given twice" {
   expect "$INSTALLED" '
-    hold $first -j 2
+    hold_by $first -j 2
     $second -k "$K" -j 2 -n -- sh -c "echo \$RLOCK_SLOT; unset RLOCK_TOKENS
       for p in $first $second; do \$p -k $K -j 2 -n -- true; echo \$?; done"
     ask $second -j 3; ask $second -x' '1 75 75 78 75'
@@ -106,16 +106,16 @@ expect_both_ways() {
 
 @test "--status and --list show the other's holder, once" {
   expect "$INSTALLED" '
-    hold $first
+    hold_by $first
     $second --status "$K" --json | grep -o "\"pid\": $holder," | wc -l
     $second --list | grep -c "^$K "' '1 1'
 }
 
 @test "nested runs join the other's lock, also two at once, and keep it when it has ended" {
   expect "$INSTALLED" '
-    status $first -k "$K" -- $second -k "$K" -n -- $first -k "$K" -n -- true
-    status $first -k "$K" -s -- $second -k "$K" -n -- true
-    hold $first
+    status_of $first -k "$K" -- $second -k "$K" -n -- $first -k "$K" -n -- true
+    status_of $first -k "$K" -s -- $second -k "$K" -n -- true
+    hold_by $first
     token=$($first --status "$K" --json | grep -o "rlock:1:[^\"]*")
     RLOCK_TOKENS=$token $second -k "$K" -n -- sh -c "echo \$\$ >/run/test/in; exec sleep 30" &
     nested=$!
@@ -128,7 +128,7 @@ expect_both_ways() {
 @test "a waiter gets the lock when the other's holder ends, or is killed" {
   expect "$INSTALLED" '
     for signal in TERM KILL; do
-      hold $first
+      hold_by $first
       $second -v -k "$K" -w 20 -- true 2>/run/test/$signal &
       wait_line /run/test/$signal waiting
       { kill -$signal $holder; wait $holder; } 2>/dev/null
@@ -140,13 +140,13 @@ expect_both_ways() {
 @test "--on-unreachable local takes the same lock" {
   expect "$INSTALLED" '
     gone="-u unix:///run/none --connect-timeout 10ms --on-unreachable local -q"
-    hold $first $gone; ask $second $gone; ask $second' '75 75'
+    hold_by $first $gone; ask $second $gone; ask $second' '75 75'
 }
 
 @test "the same in a directory that the user names" {
   expect "$INSTALLED" '
     export RLOCK_URL=local:/run/test/locks
-    hold $first; ask $second; let_go; ask $second; ls /run/lock /run/rlock' \
+    hold_by $first; ask $second; let_go; ask $second; ls /run/lock /run/rlock' \
     '75 0 /run/lock:  /run/rlock:'
 }
 
@@ -169,7 +169,7 @@ take_turns() {
 
 killed_worker() {
   on_host "$FUNCTIONS $INSTALLED"'
-    hold $rlock
+    hold_by $rlock
     worker=$(worker_of $holder)
     wait_until 10 eval "ls -l /proc/$holder/fd | grep /run/lock/rlock/"
     kill -STOP $holder; wait_stopped $holder

@@ -60,7 +60,7 @@ one_queue() {
     pids=()
     for i in 1 2 3 4 5 6; do
       program=$1
-      ((i % 2)) && program=$2
+      ((i % 2 == 0)) || program=$2
       # shellcheck disable=SC2086
       bg "$program" -k "$K" -t 60 $kind -w 40 -- sh -c 'echo "$0" >>"$T/order"' "$i"
       pids+=("$PID")
