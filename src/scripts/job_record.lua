@@ -13,7 +13,8 @@
 --   failed_at, failed_status, failed_outcome, failed_token
 --                   the last attempt without a success
 --   shrink_to       --history of the last run, if the history was longer than that
-local JOB_FIELDS = 'asked marker failed_at failed_status failed_outcome failed_token shrink_to'
+--   copy            what was last written to the keys of the releases (job_releases.lua)
+local JOB_FIELDS = 'asked marker failed_at failed_status failed_outcome failed_token shrink_to copy'
 
 -- The fields of a schedule:
 --   id              the ID of a crontab expression, or minus the length of a duration
@@ -49,7 +50,7 @@ local SCHEDULE_FIELDS = 'id text shortest every overdue_after timed grace limit 
 -- These fields are texts.  All others are numbers.
 local IS_TEXT = {
   marker = 1, failed_outcome = 1, failed_token = 1, text = 1, zone = 1, done_zone = 1,
-  done_marker = 1, stopped_by = 1, token = 1, skip_teller = 1, refusal_teller = 1
+  done_marker = 1, stopped_by = 1, token = 1, skip_teller = 1, refusal_teller = 1, copy = 1
 }
 
 local HOUR_MS = 3600000

@@ -15,6 +15,10 @@ local function drop_old_schedules()
   schedules = kept
 end
 
+local function make_copy(job_text, period_text)
+  return (job_text or '') .. '|' .. (period_text or '')
+end
+
 -- Fills `job` and `schedules`.
 local function read_job()
   for _, key in ipairs({job_key, period_key, schedules_key}) do
@@ -22,8 +26,7 @@ local function read_job()
     stored[key], odd_key = text or false, odd_key or is_other_type and key
   end
   parse_record(stored[schedules_key] or '')
-  local job_text, period_text = format_for_releases()
-  if job_text ~= stored[job_key] or period_text ~= stored[period_key] then
+  if job.copy ~= make_copy(stored[job_key], stored[period_key]) then
     read_from_releases(stored[job_key], stored[period_key])
   end
   drop_old_schedules()
@@ -34,11 +37,14 @@ end
 local function write_job(keep_ms, keeps_expiry)
   if odd_key then return end
   drop_old_schedules()
+  local job_text, period_text = format_for_releases()
+  job.copy = make_copy(job_text, period_text)
   local text = format_record()
-  if text == stored[schedules_key] then return end
+  if text == stored[schedules_key] and job.copy == make_copy(stored[job_key], stored[period_key]) then
+    return
+  end
   if keeps_expiry then keep_ms = math.max(keep_ms, call('PTTL', period_key)) end
   keep_ms = format_integer(keep_ms)
-  local job_text, period_text = format_for_releases()
   if job_text then call('SET', job_key, job_text, 'PX', keep_ms) end
   call('SET', period_key, period_text, 'PX', keep_ms)
   call('SET', schedules_key, text, 'PX', keep_ms)

@@ -18,7 +18,7 @@
 --   marker ms  how long until the marker expires; -2 if there is none
 --   fence      the last fencing token, or ''
 --   now        the time of this server's clock, in ms since 1970
---   job        names and values: the fields of the job and of its watched schedule (see
+--   job        names and values: some fields of the job and of its watched schedule (see
 --              job_record.lua), `running` with the time since when an attempt holds the lock, and
 --              rival_text or rival_every.  It is empty without --every
 --   runs       two values for each of the last runs (--history), the oldest run first: its
@@ -82,8 +82,9 @@ read_job()
 if schedules[1] then
   local running, rival = find_running_attempt(), find_schedule(schedules[1].rival)
   note_vanished_attempts()
-  each_field(JOB_FIELDS, job, add_fact)
-  each_field(SCHEDULE_FIELDS, schedules[1], add_fact)
+  each_field('asked marker failed_at failed_status failed_outcome failed_token', job, add_fact)
+  each_field('text every overdue_after timed grace limit due due_after zone expected tries try_next ' ..
+    'stopped stopped_by', schedules[1], add_fact)
   if running then add_fact('running', running.began) end
   if rival and rival.id > 0 then add_fact('rival_text', rival.text) end
   if rival and rival.id < 0 then add_fact('rival_every', -rival.id) end
