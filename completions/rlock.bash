@@ -3,12 +3,12 @@
 # `make lint` compares the two lists of options with --help all.
 
 _rlock_flags='-x -e --exclusive -s --shared -n --nonblock --nb --nonblocking
-  --fence --supersede -o --close --acquire --renew --release --status --list --runs --overdue --forget
+  --fence --force --supersede -o --close --acquire --renew --release --status --list --runs --overdue --forget
   --stop --break --doctor --json --tls-insecure -v --verbose -q --quiet -h --help -V --version'
 _rlock_valued='-k --key -t --ttl -j --slots -w --wait --timeout -r --retries
   --retry-delay --retry-max -E --conflict-exit-code --note --prefix --shard
   -c --command --on-lost --on-unreachable --signal --kill-after --max-run --min-hold --once
-  --every --attempts --overdue-after --history --once-exit-code
+  --every --grace --attempts --overdue-after --history --once-exit-code
   -u --url --connect-timeout --command-timeout --password-file
   --tls-cacert --tls-cert --tls-key --replicas --token --report --metrics --log'
 _rlock_verbs='--acquire --renew --release --status --list --runs --overdue --forget --stop --break

@@ -306,7 +306,8 @@ format_unexpected_skip(struct fault *shown, const struct start_time *start,
 {
 	const char *zone = skip->zone[0] != '\0' ? skip->zone : NULL;
 	/* Other labels are abbreviations, which the time has already. */
-	bool is_place = strchr(skip->zone, '/') != NULL;
+	bool is_place = strchr(skip->zone, '/') != NULL &&
+	    strncmp(skip->zone, "Etc/", 4) != 0;
 	char scheduled[ZONE_TIME_MAX], started[ZONE_TIME_MAX],
 	    grace[TEXT_DURATION_MAX];
 

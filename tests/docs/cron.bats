@@ -3,6 +3,7 @@
 # What the manual says about schedules, against croniter, a real cron daemon, and moved clocks.
 
 load ../lib/rlock
+load docs
 
 setup_file() { redis_start; }
 teardown_file() { redis_stop; }
@@ -19,7 +20,7 @@ at() { FAKETIME_DONT_FAKE_MONOTONIC=1 faketime "$1" "$RLOCK" -k "$K" "${@:2}"; }
 
 @test "each time of an uneven schedule runs once, also when the clocks change, or a timer is early" {
   local time ran=''
-  type -P faketime >/dev/null || skip 'no faketime'
+  needs_faketime
   export TZ=Europe/Berlin
   for time in 00:00 00:00:20 00:45 00:59:58 01:00:01 01:30 01:45; do
     ran+=$(at "2024-03-01 $time" --every '*/45 * * * *' echo "$time ")
@@ -34,33 +35,127 @@ at() { FAKETIME_DONT_FAKE_MONOTONIC=1 faketime "$1" "$RLOCK" -k "$K" "${@:2}"; }
 }
 
 @test "a host whose clock is ahead is refused, and stores nothing" {
-  type -P faketime >/dev/null || skip 'no faketime'
+  needs_faketime
   try at '+2 days' --every @daily true
   [[ "$status $output" == '78 '*'the clock of this host is ahead'* ]]
   is "$(r keys "*$L*")" ''
 }
 
-@test "a real cron starts the line of four hosts: one fails, one succeeds, and two skip" {
-  local host shift library
-  type -P faketime >/dev/null || skip 'no faketime'
+needs_cron() {
+  needs_faketime
   [[ -x /usr/sbin/cron && $EUID == 0 ]] || skip 'no cron, or not root'
-  # For the daemon and its jobs, a minute begins in three seconds.
-  shift=-$((EPOCHSECONDS % 60 + 3))
-  library=$(faketime now printenv LD_PRELOAD)
-  printf '%s\n' "LD_PRELOAD=$library" "FAKETIME=$shift" FAKETIME_DONT_FAKE_MONOTONIC=1 MAILTO='""' \
-    RLOCK_CONFIG=/dev/null "RLOCK_URL=$RLOCK_URL" "T=$T" >"$T/crontab"
-  for host in 1 2 3 4; do
-    echo "* * * * * root $RLOCK -k $K --note $host --every '* * * * *' --attempts 3 --once-exit-code 9" \
-      "-c '! mkdir \$T/failed'; echo \$? >>\$T/statuses"
-  done >>"$T/crontab"
+}
+
+# real_cron TIME COUNT: runs Debian's cron with $T/lines, until its jobs have written so many lines
+# to $T/statuses.  For the daemon and its jobs, this time (in seconds since 1970) is in three seconds.
+real_cron() {
+  clock_shows "$(($1 - EPOCHSECONDS - 3))"
+  printf '%s\n' "${CLOCK[@]}" MAILTO='""' RLOCK_CONFIG=/dev/null "RLOCK_URL=$RLOCK_URL" "T=$T" |
+    cat - "$T/lines" >"$T/crontab"
   chmod 644 "$T/crontab"
   : >"$T/statuses"
   # The daemon sees none of the machine's crontabs.
   bg "${UNSHARE[@]}" --mount --pid --kill-child sh -ec '
     for dir in /etc/cron.d /var/spool/cron /run; do mount -t tmpfs -o mode=755 none "$dir"; done
     mount --bind "$T/crontab" /etc/crontab
-    exec env LD_PRELOAD="$0" FAKETIME="$1" /usr/sbin/cron -f' "$library" "$shift"
-  wait_until 75 eval '(($(lines "$T/statuses") >= 4))'
+    exec env -u TZ "$@" /usr/sbin/cron -f' - "${CLOCK[@]}"
+  wait_until 75 eval '(($(lines "$T/statuses") >= '"$2"'))'
+  kill -KILL "$PID"
+  ended "$PID"
+}
+
+@test "a real cron starts the line of four hosts: one fails, one succeeds, and two skip" {
+  local host
+  needs_cron
+  for host in 1 2 3 4; do
+    echo "* * * * * root $RLOCK -k $K --note $host --every '* * * * *' --attempts 3 --once-exit-code 9" \
+      "-c '! mkdir \$T/failed'; echo \$? >>\$T/statuses"
+  done >"$T/lines"
+  real_cron $((EPOCHSECONDS - EPOCHSECONDS % 60)) 4
   is "$(sort "$T/statuses" | xargs)" '0 1 9 9'
   "$RLOCK" --overdue "$K"
+}
+
+# fires SCHEDULE TIME...: starts the job at each time, and adds those at which it ran to $T/ran.
+fires() {
+  local time
+  for time in "${@:2}"; do
+    at "$time" --every "$1" echo "$time" >>"$T/ran" 2>>"$T/err"
+  done
+}
+
+@test "with an incremental backup on weekdays and a full one on Sundays under one key, all run" {
+  needs_faketime
+  local day
+  for day in 02 09; do
+    fires '0 2 * * 1-6' "2024-03-$day 02:00"{,:01}
+    fires '0 2 * * 0' "2024-03-$((10#$day + 1)) 02:00"{,:01}
+  done
+  ran 4
+  is_empty "$T/err"
+}
+
+@test "a CRON_TZ or TZ line in the crontab drops no run, whether or not cron obeys it" {
+  local line hours hour
+  needs_faketime
+  for line in CRON_TZ=America/New_York TZ=America/New_York; do
+    for hours in '14 17' '09 12'; do
+      K+=.x
+      : >"$T/ran"
+      for hour in $hours; do
+        (export TZ=UTC "${line?}" && fires '0 9,12 * * *' "2024-01-0"{1,1}" $hour:00 UTC")
+      done
+      ran 2
+    done
+  done
+  is_empty "$T/err"
+}
+
+@test "a run that has started on time does not warn, however long it waits for the lock" {
+  local job=(--every '0 2 * * *' --grace 1s --once-exit-code 9)
+  needs_faketime
+  clock_shows '@2024-01-01 02:00:00'
+  bg env "${CLOCK[@]}" "$RLOCK" -k "$K" "${job[@]}" -c 'until [ -e "$T/end" ]; do sleep 0.05; done'
+  wait_key "$L"
+  bg env "${CLOCK[@]}" "$RLOCK" -k "$K" "${job[@]}" true 2>"$T/err"
+  wait_waiters 1
+  pass_ms 1200
+  touch "$T/end"
+  ended "$PID"
+  is "$status" 9
+  is_empty "$T/err"
+  try at '2024-01-01 02:00:03' "${job[@]}" true
+  [[ "$status $output" == '9 '*'not within 1s after that'* ]]
+}
+
+@test "where a scheduler fires at other times than cron, a skip is not silent" {
+  needs_faketime
+  # supercronic, when the clocks skip 02:00.
+  TZ=America/New_York fires '0 2 * * *' '2024-03-09 02:00' '2024-03-10 01:00' '2024-03-11 02:00'
+  ran 2
+  said "$T/err" 'succeeded for 2024-03-09 02:00 EST in America/New_York, .* started at 2024-03-10 01:00 EST'
+  # Kubernetes, for which one of the two day fields is enough.
+  K+=.k
+  fires '0 3 */2 * 1' 2024-01-0{1,3}' 03:00'
+  said "$T/err" 'succeeded for 2024-01-01 03:00 .* started at 2024-01-03 03:00'
+  # What the manual advises instead.
+  : >"$T/ran"
+  fires '0 3 1-31/2 * 1' 2024-01-0{5,7,8,9}' 03:00'
+  ran 4
+}
+
+@test "Debian's cron obeys neither TZ nor CRON_TZ, and each time of the crontab runs once" {
+  local time host
+  needs_cron
+  printf '%s\n' TZ=America/New_York CRON_TZ=Asia/Tokyo >"$T/lines"
+  for host in 1 2; do
+    echo "0 9,12 * * * root $RLOCK -k $K --note $host --every '0 9,12 * * *' --once-exit-code 9" \
+      "-c 'echo \$TZ \$CRON_TZ >>\$T/ran' 2>>\$T/err; echo \$? >>\$T/statuses"
+  done >>"$T/lines"
+  for time in 09:00 12:00; do
+    real_cron "$(env -u TZ date -d "2024-01-10 $time" +%s)" 2
+    is "$(sort "$T/statuses" | xargs)" '0 9'
+  done
+  is "$(uniq -c "$T/ran" | xargs)" '2 America/New_York Asia/Tokyo'
+  is_empty "$T/err"
 }

@@ -61,3 +61,21 @@ recipe_names() { sed -n 's/^\.\\" recipe \([^ ]*\)$/\1/p' "$RECIPES"; }
 # within_one_period: the examples run at multiples of five minutes.  Wait if one comes too soon
 # for a test that expects all its runs in one period.
 within_one_period() { wait_until 30 eval '(((EPOCHSECONDS + 5) % 300 < 280))'; }
+
+# at_its_time LINE: sets CLOCK to the variables that put a host's clock back to when cron last
+# started this line of a crontab.  For a line that has no --every, the clock does not matter.
+at_its_time() {
+  local back=0
+  case $1 in
+  '*/5 '*) back=$((EPOCHSECONDS % 300)) ;;
+  '0 2 '*) back=$(((EPOCHSECONDS - $(env -u TZ date -d '02:00 yesterday' +%s)) % 86400)) ;;
+  esac
+  clock_shows "-$back"
+}
+
+# clock_shows TIME: sets CLOCK to the variables for this time, in the syntax of FAKETIME.
+clock_shows() {
+  CLOCK=("LD_PRELOAD=$(faketime now printenv LD_PRELOAD)" "FAKETIME=$1" FAKETIME_DONT_FAKE_MONOTONIC=1)
+}
+
+needs_faketime() { type -P faketime >/dev/null || skip 'no faketime'; }

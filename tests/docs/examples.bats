@@ -86,22 +86,25 @@ as_cron() { # LINE
       cp "$3" /opt/jobs/backup.sh
       cd /
       exec env -i RLOCK_CONFIG=/dev/null HOME=/ SHELL=/bin/sh PATH="$6" RLOCK_URL="$4" \
-        T="$5" /bin/sh -c "$1"' x "$line" "$RLOCK" "$T/work/reconcile.sh" "$RLOCK_URL" "$T" \
-      "$CRON_PATH"
+        T="$5" "$7" "$8" "$9" /bin/sh -c "$1"' x "$line" "$RLOCK" "$T/work/reconcile.sh" \
+      "$RLOCK_URL" "$T" "$CRON_PATH" "${CLOCK[@]}"
   else
     line=${line//\/usr\/local\/bin/$T/bin}
     line=${line//\/opt\/jobs/$T/work}
-    env -i RLOCK_CONFIG=/dev/null HOME=/ PATH="${CRON_PATH//\/usr\/local\/bin/$T/bin}" RLOCK_URL="$RLOCK_URL" T="$T" /bin/sh -c "$line"
+    env -i RLOCK_CONFIG=/dev/null HOME=/ PATH="${CRON_PATH//\/usr\/local\/bin/$T/bin}" RLOCK_URL="$RLOCK_URL" T="$T" \
+      "${CLOCK[@]}" /bin/sh -c "$line"
   fi
 }
 
-# Three hosts; the first one's job succeeds while the others wait.  A fourth one is late.
+# Three hosts; the first one's job succeeds while the others wait.  A fourth one comes after that.
 cron() { # LINE
   local command key i pids=()
   [[ $1 =~ ^([0-9*/]+\ ){5}([^%]+)$ ]]
   command=${BASH_REMATCH[2]}
   key=${command#* -k }
   key=${key%% *}
+  needs_faketime
+  at_its_time "$1"
   mkfifo "$T/go"
   stand_in reconcile.sh 'echo "$RLOCK_KEY" >>"$T/jobs"; read line <"$T/go"'
   for i in 1 2 3; do
@@ -120,7 +123,7 @@ cron() { # LINE
   is "late: $status $output" 'late: 0 '
   is "$(cat "$T/mail" "$T/jobs")" "$key"
   # --every is remembered, and the history if there is one, but no lock is left.
-  is "$(r keys '*' | grep -v -E "^rlock:(runs|period):\{lock:$key}\$")" "rlock:job:{lock:$key}"
+  is "$(r keys '*' | grep -v -E "^rlock:(runs|period|schedules):\{lock:$key}\$")" "rlock:job:{lock:$key}"
   r flushall >/dev/null
   rm "$T/go" "$T/jobs" "$T/mail"
   stand_in reconcile.sh "$NOTE_RUN; exit 7"
@@ -241,7 +244,6 @@ example() { # TEXT
     return
     ;;
   [0-9*]*' * * * '*)
-    within_one_period
     cron "${text%$'\n'}"
     return
     ;;
@@ -303,6 +305,20 @@ example() { # TEXT
     sh -c "$text"
     ended "$HOLDER"
     is "$status" 143
+    r flushall >/dev/null
+    return
+    ;;
+  'rlock --acquire '*' paused '*)
+    sh -c "$text" >/dev/null
+    try rlock -k "${text##* }" -n --every @daily true
+    is "$status" 75
+    r flushall >/dev/null
+    return
+    ;;
+  'rlock --break '*)
+    rlock --acquire -t 2d -k "${text##* }" >/dev/null
+    sh -c "$text"
+    rlock -k "${text##* }" -n true
     r flushall >/dev/null
     return
     ;;
@@ -386,7 +402,7 @@ examples() {
 @test "the examples of rlock-internals(7)" { examples 1 manual_examples rlock-internals.7; }
 
 @test "the examples of rlock-recipes(7), beside its recipes" {
-  examples 9 manual_examples rlock-recipes.7
+  examples 11 manual_examples rlock-recipes.7
 }
 
 @test "the examples of the README" { examples 13 readme_examples; }

@@ -46,7 +46,7 @@ ran_since() {
 
 yaml() { "$PYTHON" "$RLOCK_TESTS/docs/recipe.py" "$@"; }
 
-# crontab_line NAME PATTERN: the command of its line, under cron's environment
+# crontab_line NAME PATTERN: the command of its line, at its time, under cron's environment
 # and the table's settings.
 crontab_line() {
   local line settings=() found=''
@@ -57,9 +57,10 @@ crontab_line() {
     *) return 1 ;;
     esac
   done < <(recipe "$1")
-  [[ $found =~ ^([0-9*/]+\ ){5}([^%]*)$ ]] || return 1
+  [[ $found =~ ^([0-9*/-]+\ ){5}([^%]*)$ ]] || return 1
+  at_its_time "$found"
   env -i RLOCK_CONFIG=/dev/null HOME=/ LOGNAME=x SHELL=/bin/sh PATH=/usr/bin:/bin "${settings[@]}" \
-    T="$T" RLOCK_URL="$RLOCK_URL" PATH="$PATH" "${EXTRA[@]}" /bin/sh -c "${BASH_REMATCH[2]}"
+    T="$T" RLOCK_URL="$RLOCK_URL" PATH="$PATH" "${CLOCK[@]}" "${EXTRA[@]}" /bin/sh -c "${BASH_REMATCH[2]}"
 }
 EXTRA=()
 
@@ -172,6 +173,7 @@ released() { is "$(r --raw keys 'lock:*')" ''; }
 
 @test "cron: one host runs each job, after a failure the next one, the others are silent" {
   local i name
+  needs_faketime
   within_one_period
   for name in recon:reconcile nightly:nightly; do
     stand_in "${name#*:}" "$NOTE; exit 4"
@@ -184,24 +186,70 @@ released() { is "$(r --raw keys 'lock:*')" ''; }
       is "$status $output" '0 '
     done
     ran_since "${name#*:} ${name%:*} "$'\n'"${name#*:} ${name%:*} "
-    is "$(rlock --runs "${name%:*}" | grep -c ' ran ')" 2
+    is "$(rlock --runs "${name%:*}" | grep -c -e ' failed ' -e ' ran ')" 2
   done
   released
 }
 
-@test "cron: mail about a job that has not succeeded for too long" {
-  stand_in nightly "$NOTE"
-  crontab_line crontab nightly
-  try crontab_line overdue overdue
-  is "$status $output" '0 '
-  r set 'rlock:job:{lock:nightly}' "86400000 172800000 0 $(($(now_ms) - 172900000)) 0 " >/dev/null
-  try crontab_line overdue overdue
-  is "$status" 1
-  [[ ${lines[1]} == 'nightly '*never ]]
+@test "cron: mail about a job that has missed its time, or that the server does not know" {
+  local name
+  needs_faketime
+  within_one_period
+  for name in recon:reconcile nightly:nightly; do
+    stand_in "${name#*:}" "$NOTE"
+    try crontab_line overdue "overdue ${name%:*}"
+    is "$status" 1
+    # The last run was long ago.
+    EXTRA=('FAKETIME=@2024-03-04 02:00:00')
+    crontab_line crontab "${name#*:}"
+    EXTRA=()
+    try crontab_line overdue "overdue ${name%:*}"
+    is "$status" 1
+    [[ ${lines[1]} == "${name%:*} "*' missed 2024-03-0'[45]' 02:0'* ]]
+    crontab_line crontab "${name#*:}"
+    try crontab_line overdue "overdue ${name%:*}"
+    is "$status $output" '0 '
+  done
+}
+
+@test "cron: a host that skips the job neither empties the file nor uploads it" {
+  needs_faketime
+  stand_in dump 'echo data'
+  stand_in upload "$NOTE"
+  crontab_line whole-line dump
+  crontab_line whole-line dump
+  is "$(cat shared.sql)" data
+  ran_since 'upload dump shared.sql'
+}
+
+@test "cron: the next attempt has to wait, and a warning of rsync is a success" {
+  needs_faketime
+  stand_in rsync "$NOTE; exit 23"
+  try crontab_line attempts mirror
+  is "$status $output" '1 '
+  between 500000 "$(r pttl lock:mirror)" 600000
+  r del lock:mirror >/dev/null # ten minutes later
+  stand_in rsync "$NOTE; exit 24"
+  crontab_line attempts mirror
+  crontab_line attempts mirror
+  ran 2
+  rlock --overdue mirror
+}
+
+@test "cron: two jobs that share a resource both run, and both are watched" {
+  needs_faketime
+  stand_in backup "$NOTE"'; rlock --status db >/dev/null'
+  EXTRA=('FAKETIME=@2024-03-02 02:00:00')
+  crontab_line resource incremental
+  EXTRA=('FAKETIME=@2024-03-03 02:00:00')
+  crontab_line resource full
+  ran_since $'backup incremental incremental\nbackup full full'
+  is "$(rlock --overdue | cut -d' ' -f1 | xargs)" 'KEY full incremental'
 }
 
 @test "cron: maintenance skips one job, and lets the other one wait" {
   local waits
+  needs_faketime
   stand_in nightly "$NOTE"
   stand_in reconcile "$NOTE"
   K=maintenance hold
@@ -223,6 +271,7 @@ released() { is "$(r --raw keys 'lock:*')" ''; }
 }
 
 @test "cron: only the host that has run the job sends the ping" {
+  needs_faketime
   within_one_period
   stand_in curl 'echo "$*" >>"$T/pings"; exit 22'
   EXTRA=("REPORT=$T/r.json")
@@ -244,6 +293,7 @@ released() { is "$(r --raw keys 'lock:*')" ''; }
 
 @test "cron: the report and the metrics, and the alert is a rule" {
   local promtool
+  needs_faketime
   stand_in export "$NOTE"
   EXTRA=("METRICS=$T/m.prom" "REPORT=$T/r.json")
   try crontab_line watched export
@@ -259,6 +309,7 @@ released() { is "$(r --raw keys 'lock:*')" ''; }
 
 @test "cron: one host watches all jobs, and the rules raise an alert for the one that has failed" {
   local promtool
+  needs_faketime
   rlock -k good --every @yearly true
   try rlock -k bad --every @yearly --attempts 1 false
   EXTRA=("METRICS=$T/m.prom")
@@ -560,5 +611,5 @@ step() { CI=true sh -e -c "$1"; }
     grep -qE -- "(recipe|unit|start_of|crontab_line|for name in.*) .*$name|\\\$kind-jobs" "$BATS_TEST_FILENAME" ||
       { echo "no test: $name"; return 1; }
   done
-  is "$(recipe_names | wc -l)" 28
+  is "$(recipe_names | wc -l)" 31
 }
