@@ -289,6 +289,6 @@ is_refused() {
     # shellcheck disable=SC2086
     try "$RLOCK" -k "$K" --on-lost retake $more -- true
     is "$status" 64
-    [[ $output == *'--on-lost retake'*'cannot be combined'* ]]
+    [[ $output == *'--on-lost retake'*'cannot be '@('combined'|'used with several servers')* ]]
   done
 }

@@ -2,44 +2,12 @@
 # shellcheck disable=SC2016 # for the shells within
 # --every with a crontab expression, --attempts, and the state of jobs in --list and --overdue.
 
-load ../lib/rlock
+load schedule
 
 setup_file() { redis_start; }
 teardown_file() { redis_stop; }
-setup() {
-  rlock_setup
-  export TZ=UTC
-  NOTE='echo >>"$T/ran"'
-  : >"$T/ran"
-  # A daily job whose time was 13 hours ago, so that no period ends during a test.
-  DAILY=$(daily 13)
-}
+setup() { schedule_setup; }
 teardown() { rlock_teardown; }
-
-HOUR=3600000
-
-daily() { date -d "$1 hours ago" '+%-M %-H * * *'; }
-
-# age HOURS: as if all runs had been so much earlier.
-age() {
-  local key text
-  for key in "rlock:job:{$L}" "rlock:period:{$L}" "rlock:schedules:{$L}"; do
-    text=$(r get "$key" | perl -pe 's/\b\d{13}\b/$& - '$(($1 * HOUR))'/ge')
-    r set "$key" "$text" KEEPTTL >/dev/null
-  done
-}
-
-# listed NAME: a member of what --list says about the job.
-listed() { "$RLOCK" --list --json "$K" >"$T/list" && fact "$T/list" "$1"; }
-
-# state: that of --list, and the exit status of --overdue.
-state() {
-  local status=0
-  "$RLOCK" --overdue "$K" >/dev/null || status=$?
-  echo "$(listed job_state) $status"
-}
-
-outcomes() { rl --runs --json | perl -MJSON::PP -ne 'print $n++ ? " " : "", decode_json($_)->{outcome}'; }
 
 @test "a period has one success, and a late run does not take the next period" {
   try rl --every "$DAILY" -c "$NOTE; exit 3"

@@ -10,6 +10,7 @@
 RELEASES=(
   ffedea8
   1053dab
+  f4e7003
 )
 
 # shellcheck source=tests/lib/rlock.bash

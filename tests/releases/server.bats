@@ -242,10 +242,12 @@ shares_schedule() {
 @test "hosts with a duration and with a crontab expression share a job" { each shares_schedule --every; }
 
 cannot_be_asked() {
+  # Those that have the option stop: see schedule.bats.
+  ! has_option --stop || return 0
   held_by "$OLD"
   try "$NEW" --stop "$K"
   [[ "$status $output" == '78 '*'cannot be asked to stop: it is an older version'* ]]
   alive "$HOLDER"
   let_go
 }
-@test "--stop says that a release cannot be asked" { each cannot_be_asked; }
+@test "--stop says that a release without it cannot be asked" { each cannot_be_asked; }

@@ -360,3 +360,25 @@ denied() { # COMMAND: refused with 77, the command is named, and nothing left
   "$RLOCK" -u "$URL" -k nokey -n -- true 2>"$REDIS_DIR/said" || STATUS=$?
   is "$STATUS" 77
 }
+
+@test "rlock needs no other rights for all that can happen to a job" {
+  local every
+  export RLOCK_URL=$URL RLOCK_HISTORY=5 K=job T=$BATS_TEST_TMPDIR
+  every=$(date -d '13 hours ago' '+%-M %-H * * *')
+  r acl setuser jobs +scan '+client|list' '+client|kill' >/dev/null # for --list and --stop
+  r acl log reset >/dev/null
+  try rl --every "$every" --attempts 1 false
+  try rl --every "$every" --attempts 1 true
+  is "$status" 75
+  hold --every "$every" --force
+  try rl -n --every 1h true
+  "$RLOCK" --stop "$K"
+  ended "$HOLDER"
+  rl --every "$every" --force true
+  rl --every "$every" true 2>&1 | grep 'already succeeded'
+  "$RLOCK" --list "$K" | grep ' ok '
+  "$RLOCK" --runs "$K" | grep ' stopped '
+  "$RLOCK" --overdue "$K"
+  "$RLOCK" --forget "$K"
+  is "$(r acl log)$(r keys '*job*')" ''
+}

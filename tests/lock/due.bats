@@ -1,0 +1,189 @@
+#!/usr/bin/env bats
+# shellcheck disable=SC2016 # for the shells within
+# A run that is due is not dropped in silence: several schedules on a key, the warning about a skip,
+# --grace and --force.  docs/cron.bats has the cases that need other dates.
+
+load schedule
+
+setup_file() { redis_start; }
+teardown_file() { redis_stop; }
+setup() { schedule_setup; }
+teardown() { rlock_teardown; }
+
+WARNING='^rlock: .*skipped: the job has already succeeded for .* UTC, and this run started at .* UTC, not within'
+
+@test "two schedules on one key: each runs once in its own period" {
+  local other every
+  other=$(daily 0)
+  for every in "$DAILY" "$other" "$DAILY" "$other"; do
+    rl -q --every "$every" echo "$every" >>"$T/ran"
+  done
+  is "$(cat "$T/ran")" "$DAILY"$'\n'"$other"
+}
+
+@test "a duration shares no success with another duration, or with an expression of another period" {
+  rl --every 1d -c "$NOTE"
+  rl --every 7d -c "$NOTE"
+  ran 2
+  rl --every "$(date -d '1 hour ago' '+%-M %-H %-d %-m *')" -c "$NOTE"
+  ran 3
+}
+
+@test "two schedules that take turns are named by --list, --status and --overdue, but one edit is not" {
+  local other look
+  other=$(daily 0)
+  rl --every "$DAILY" true
+  rl --every "$other" true
+  is "$(listed job_state) $(listed other_schedule)" 'ok '
+  rl -q --every "$DAILY" true
+  is "$(listed schedule), $(listed other_schedule)" "$DAILY, $other"
+  for look in --list --status --overdue; do
+    try "$RLOCK" "$look" "$K"
+    [[ $output == *"two schedules take turns on this key, '$DAILY' and '$other'"*'-k JOB -k SHARED'* ]]
+  done
+}
+
+@test "a job that is moved to an earlier time runs at that time" {
+  rl --every "$(daily 23)" -c "$NOTE"
+  rl --every "$(daily 0)" -c "$NOTE"
+  ran 2
+  is "$(state)" 'ok 0'
+}
+
+@test "attempts and a stop belong to their schedule" {
+  local stopped
+  stopped=$(daily 1)
+  try rl --every "$DAILY" --attempts 1 false
+  rl --every "$(daily 0)" --attempts 1 -c "$NOTE"
+  try rl --every "$DAILY" --attempts 1 -c "$NOTE"
+  is "$status" 75
+  hold --every "$stopped"
+  "$RLOCK" --stop "$K"
+  ended "$HOLDER"
+  rl --every "$(daily 2)" -c "$NOTE"
+  try rl --every "$stopped" -c "$NOTE"
+  is "$status" 75
+  ran 2
+}
+
+@test "a run that is skipped on time says nothing" {
+  local now
+  now=$(daily 0)
+  rl --every "$now" true
+  try rl --every "$now" --once-exit-code 9 true
+  is "$status $output" '9 '
+}
+
+@test "of the runs that are skipped at another time, one warns in each period" {
+  local _
+  for _ in first second; do
+    rl --every "$DAILY" true
+    try rl -q --every "$DAILY" --once-exit-code 9 true
+    is "$status $output" '9 '
+    try to_files rl --every "$DAILY" -c "$NOTE"
+    is "$status" 0
+    said "$T/err" "$WARNING 3m after that .*--grace .*--force"
+    try rl --every "$DAILY" --once-exit-code 9 true
+    is "$status $output" '9 '
+    age 24
+  done
+  ran 0
+}
+
+@test "--grace: a later start is on time, and the job is overdue only after it" {
+  local every
+  every=$(daily 2)
+  rl --every "$every" --grace 3h true
+  try rl --every "$every" --grace 3h --once-exit-code 9 true
+  is "$status $output" '9 '
+  try to_files rl --every "$every" --grace 1h true
+  said "$T/err" "$WARNING 1h after"
+  rl --every "$every" --grace 3h true
+  # The next time was two hours ago, and then four.
+  age 24
+  is "$(state)" 'ok 0'
+  age 2
+  is "$(state)" 'overdue 1'
+}
+
+@test "--force runs a job that has succeeded, was stopped, or has used its attempts; its success counts" {
+  local every
+  for every in "$DAILY" 1d; do
+    rl --forget -q || true
+    : >"$T/ran"
+    try rl --every "$every" --attempts 1 --history 9 false
+    try to_files rl --every "$every" --attempts 1 -c "$NOTE"
+    is "$status" 75
+    said "$T/err" 'add --force'
+    rl --every "$every" --attempts 1 --history 9 --force -c "$NOTE"
+    is "$(state)" 'ok 0'
+    rl --every "$every" --attempts 1 --history 9 --force -c "$NOTE"
+    age 24
+    hold --every "$every" --history 9
+    "$RLOCK" --stop "$K"
+    ended "$HOLDER"
+    try to_files rl --every "$every" -c "$NOTE"
+    is "$status" 75
+    said "$T/err" 'stopped with --stop in this period .add --force'
+    rl --every "$every" --history 9 --force -c "$NOTE"
+    try rl -q --every "$every" --once-exit-code 9 -c "$NOTE"
+    is "$status $(state) $(outcomes)" '9 ok 0 ran stopped ran ran ran'
+    ran 3
+  done
+}
+
+@test "--force waits for the lock, and runs after the holder's success" {
+  hold_as first --every "$DAILY"
+  try rl -n --every "$DAILY" --force true
+  is "$status" 75
+  bg rl --every "$DAILY" --force -c "$NOTE"
+  wait_waiters 1
+  ran 0
+  finish first
+  ended "$PID"
+  is "$status" 0
+  ran 1
+}
+
+@test "a forced run that fails leaves the success of its period" {
+  rl --every "$DAILY" true
+  try rl --every "$DAILY" --force -c 'exit 3'
+  is "$status" 3
+  try rl -q --every "$DAILY" --once-exit-code 9 true
+  is "$status" 9
+  "$RLOCK" --overdue "$K"
+}
+
+@test "--force runs a job with --once again, on a server and on this host" {
+  local url
+  for url in "$RLOCK_URL" "local:$T/locks"; do
+    rl -u "$url" --once 1h --force -c "$NOTE"
+    rl -u "$url" --once 1h -c "$NOTE"
+    rl -u "$url" --once 1h --force -c "$NOTE"
+  done
+  ran 4
+}
+
+@test "--force and --grace are refused where they would do nothing" {
+  try rl --force true
+  [[ "$status $output" == '64 '*'--force needs'* ]]
+  try rl --grace 1h true
+  [[ "$status $output" == '64 '*'--grace needs'* ]]
+  try rl --every 1d --grace 1h true
+  [[ "$status $output" == '64 '*'--grace needs'*crontab* ]]
+}
+
+@test "a finished job with --once needs none of its other locks, whatever their names" {
+  local other
+  for RLOCK_URL in "$RLOCK_URL" "local:$T/locks"; do
+    rl --once 1h true
+    for other in "a$K" "z$K"; do
+      K=$other hold
+      try rl -k "$other" -n --once 1h --once-exit-code 9 true
+      is "$status" 9
+      try timeout 20 "$RLOCK" -k "$K" -k "$other" --once 1h --once-exit-code 9 true
+      is "$status" 9
+      let_go
+    done
+  done
+}

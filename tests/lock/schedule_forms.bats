@@ -1,0 +1,67 @@
+#!/usr/bin/env bats
+# The ways in which people write a schedule for --every.
+
+load schedule
+
+setup_file() { redis_start; }
+teardown_file() { redis_stop; }
+setup() { schedule_setup; }
+teardown() { rlock_teardown; }
+
+# same ONE OTHER: the success of the one covers the other.
+same() {
+  rl --forget -q || true
+  rl --every "$1" true
+  try rl -q --every "$2" --once-exit-code 9 true
+  is "$2: $status" "$2: 9"
+}
+
+# explains VALUE CAUSE ADVICE
+explains() {
+  try rl --every "$1" true
+  [[ "$status $output" == '64 '*"$2"*"$3"* ]] || is "$status $output" "64 ... $2 ... $3"
+}
+
+@test "a question mark, TZ=, a quoted zone and @every are accepted" {
+  same "$DAILY" "${DAILY% \* \* \*} ? * ?"
+  same "TZ=Asia/Tokyo $DAILY" "CRON_TZ=Asia/Tokyo $DAILY"
+  is "$(listed zone)" Asia/Tokyo
+  same "CRON_TZ=\"Asia/Tokyo\" $DAILY" "CRON_TZ='Asia/Tokyo' $DAILY"
+  is "$(listed zone)" Asia/Tokyo
+  same '@every 1h30m' 90m
+  is "$(listed every_ms)" $((90 * 60000))
+}
+
+@test "for the form of another scheduler, the message names it and says what to write" {
+  explains daily systemd "write '@daily'"
+  explains '*-*-* 02:15:00' systemd "write '15 2 * * *'"
+  explains 'Mon..Fri 06:30 Europe/Berlin' systemd "write 'CRON_TZ=Europe/Berlin 30 6 * * Mon-Fri'"
+  explains 'Sun *-*-1..7 03:00' systemd 'write the five fields'
+  explains '0 15 10 ? * MON-FRI' Quartz "write '15 10 ? * MON-FRI'"
+  explains '0 0 12 ? * 2' Quartz 'the weekdays as names'
+  explains '*/30 * * * * *' seconds 'a duration such as 30s'
+  explains 'cron(0 12 * * ? *)' AWS "write '0 12 * * ?'"
+  explains 'rate(5 minutes)' AWS write
+  explains 'H/15 * * * *' Jenkins 'the time between two runs'
+  explains '0~30 2 * * *' 'random range' --grace
+}
+
+@test "a schedule without quotes is named as such, whatever the shell makes of its stars" {
+  local words
+  mkdir "$T/empty" "$T/full"
+  touch "$T/full/"{a,b}
+  for words in '0 2 * * *' '*/5 * * * *' '* * * * *' '30 6 * * mon'; do
+    try env -C "$T/empty" sh -c "'$RLOCK' -k $K --every $words true"
+    [[ "$status $output" == '64 '*'the schedule has no quotes'*"write --every '"* ]]
+    try env -C "$T/full" sh -c "'$RLOCK' -k $K --every $words true"
+    [[ "$status $output" == '64 '*'the schedule has no quotes'* ]]
+  done
+  is "$(r keys "*$L*")" ''
+}
+
+@test "an unknown zone in the variable CRON_TZ is a warning, and the job runs" {
+  CRON_TZ=Europe/Berln try to_files rl --every "$DAILY" -c "$NOTE"
+  is "$status" 0
+  said "$T/err" "ignoring the unknown time zone 'Europe/Berln' in the variable CRON_TZ"
+  ran 1
+}

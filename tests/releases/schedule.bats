@@ -1,0 +1,88 @@
+#!/usr/bin/env bats
+# With one schedule on a key, this version and the releases that have crontab expressions run one job
+# together, as while a fleet of hosts is updated.
+# shellcheck disable=SC2016 # for the shells within
+
+load releases
+load ../lock/schedule
+
+setup_file() {
+  releases_build
+  redis_start
+}
+teardown_file() { redis_stop; }
+setup() {
+  releases_setup
+  schedule_setup
+}
+teardown() { rlock_teardown; }
+
+# job PROGRAM OPTIONS...: prints the exit status of a run, which is 9 if it is skipped.
+job() {
+  try "$1" -k "$K" -q -w 20 --every "$EVERY" --once-exit-code 9 "${@:2}"
+  echo "$status"
+}
+
+# both_with_each_form FUNCTION
+both_with_each_form() {
+  local EVERY
+  for EVERY in "$DAILY" 1d; do
+    r flushall >/dev/null
+    both "$1" --attempts
+  done
+}
+
+successes() {
+  is "$(job "$1" true) $(job "$2" true) $(job "$1" true)" '0 9 9'
+  age 24
+  is "$(job "$2" true) $(job "$1" true) $(job "$2" true)" '0 9 9'
+  "$1" --overdue "$K"
+  "$2" --overdue "$K"
+  age 72
+  not "$1" --overdue "$K"
+  not "$2" --overdue "$K"
+}
+@test "each skips the other's success, in this period only" { both_with_each_form successes; }
+
+attempts() {
+  local run=(--attempts 3 sh -c 'exit 3')
+  is "$(job "$1" "${run[@]}") $(job "$2" "${run[@]}") $(job "$1" "${run[@]}")" '3 3 3'
+  is "$(job "$2" "${run[@]}") $(job "$1" "${run[@]}")" '75 75'
+  age 24
+  is "$(job "$2" --attempts 1 false) $(job "$1" --attempts 1 false)" '1 75'
+}
+@test "each counts the other's attempts" { both_with_each_form attempts; }
+
+stops() {
+  rm -f "$T/hold.pid"
+  bg "$1" -k "$K" --every "$EVERY" -- sh -c "$SH_HOLD" "$T/hold.pid"
+  wait_pidfile "$T/hold.pid" >/dev/null
+  is "$(listed job_state) $(RLOCK=$OLD listed job_state)" 'running running'
+  "$2" --stop "$K"
+  ended "$PID"
+  is "$status $(job "$2" true) $(job "$1" true)" '143 75 75'
+  is "$(job "$NEW" --force true) $(job "$OLD" true)" '0 9'
+}
+@test "each obeys the other's --stop, and a release skips after --force" { both_with_each_form stops; }
+
+forgets() {
+  is "$(job "$2" true) $(job "$1" true)" '0 9'
+  "$1" --forget "$K"
+  is "$("$2" --list --json "$K")" ''
+  is "$(job "$1" --attempts 1 false) $(job "$2" --attempts 1 true)" '1 75'
+  "$1" --forget "$K"
+  is "$(job "$2" --attempts 1 true) $(job "$1" true)" '0 9'
+}
+@test "each obeys the other's --forget" { both_with_each_form forgets; }
+
+waits() {
+  rm -f "$T/end" "$T/hold.pid"
+  bg "$1" -k "$K" --every "$EVERY" -c 'echo $$ >"$T/hold.pid"; until [ -e "$T/end" ]; do sleep 0.02; done'
+  wait_pidfile "$T/hold.pid" >/dev/null
+  bg "$2" -k "$K" -q --every "$EVERY" --once-exit-code 9 true
+  wait_waiters 1
+  touch "$T/end"
+  ended "$PID"
+  is "$status" 9
+}
+@test "a waiter learns of the other's success" { both_with_each_form waits; }
