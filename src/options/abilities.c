@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 
-#include "options/option_table.h"
 #include "options/option_value.h"
 
 struct offer {

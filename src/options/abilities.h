@@ -8,15 +8,7 @@
 
 #include "util/fault.h"
 #include "options/config.h"
-
-enum ability {
-	HAS_SERVER = 1 << 0,		/* one server or several, but not local: */
-	HAS_ONE_PLACE = 1 << 1,		/* one server or local:, which knows all about a lock */
-	HAS_QUEUE = 1 << 2,		/* waiters keep their order, and can be held back */
-	HAS_COUNTER = 1 << 3,		/* for fencing tokens */
-	HAS_JOBS = 1 << 4,		/* it remembers runs, for --every and --history */
-	HAS_REPLICAS = 1 << 5
-};
+#include "options/option_table.h"
 
 #define ABILITIES_OF_LOCAL	HAS_ONE_PLACE
 #define ABILITIES_OF_MAJORITY	HAS_SERVER

@@ -24,16 +24,25 @@ is_dash(const char *file)
 	return file != NULL && strcmp(file, "-") == 0;
 }
 
-int
-conflicts_check(const struct config *c, struct fault *fault)
+static int
+refuse_first(const struct conflict *rows, size_t count, struct fault *fault)
 {
-	const bool runs = c->verb == VERB_RUN, section = c->section_fd != -1,
-		   token = runs && c->token != NULL, keys = c->key_count > 1,
-		   shared = c->slots<0, slots = c->slots> 0,
-		   once = c->once_ms > 0, every = c->every_ms > 0,
-		   retake = c->on_lost == ON_LOST_RETAKE,
-		   may_lack_server = c->on_unreachable == UNREACHABLE_RUN ||
-	    c->on_unreachable == UNREACHABLE_LOCAL;
+	size_t i;
+
+	for (i = 0; i < count; i++)
+		if (rows[i].applies)
+			return fault_set_advised(fault, FAULT_USAGE, "%s",
+			    rows[i].advice, rows[i].cause);
+	return 0;
+}
+
+static int
+check_output_and_waiting(const struct config *c, struct fault *fault)
+{
+	const bool runs = c->verb == VERB_RUN;
+	const bool section = c->section_fd != -1;
+	const bool keys = c->key_count > 1;
+	const bool shared = c->slots < 0;
 	/* clang-format off */
 	const struct conflict rows[] = {
 	{ runs && is_dash(c->metrics),
@@ -47,7 +56,7 @@ conflicts_check(const struct config *c, struct fault *fault)
 
 	{ keys && !runs && c->verb != VERB_ACQUIRE && c->verb != VERB_RENEW && c->verb != VERB_RELEASE,
 	    "-k can be repeated only with a command, --acquire, --renew and --release", NULL },
-	{ keys && slots,
+	{ keys && c->slots > 0,
 	    "-j cannot be combined with more than one -k: each lock would need its own number of slots", NULL },
 	{ keys && c->shard != -1,
 	    "--shard cannot be combined with more than one -k", NULL },
@@ -60,11 +69,24 @@ conflicts_check(const struct config *c, struct fault *fault)
 	    "-n and --supersede cannot be combined: a run that does not wait cannot take the place of the waiters", NULL },
 	{ c->supersede && shared,
 	    "-s and --supersede cannot be combined: a new reader does not make the others superfluous", NULL },
-	{ c->supersede && every,
+	{ c->supersede && c->every_ms > 0,
 	    "--every and --supersede cannot be combined: the newest run would be skipped if an earlier one succeeded", NULL },
-	{ c->supersede && once,
+	{ c->supersede && c->once_ms > 0,
 	    "--once and --supersede cannot be combined: the newest run would be skipped if an earlier one succeeded", NULL },
+	};
+	/* clang-format on */
 
+	return refuse_first(rows, sizeof(rows) / sizeof(rows[0]), fault);
+}
+
+static int
+check_sections_and_jobs(const struct config *c, struct fault *fault)
+{
+	const bool section = c->section_fd != -1;
+	const bool once = c->once_ms > 0;
+	const bool every = c->every_ms > 0;
+	/* clang-format off */
+	const struct conflict rows[] = {
 	{ section && once,
 	    "--once cannot be used with a section, which has no exit status", "give rlock a command to run" },
 	{ section && every,
@@ -82,15 +104,29 @@ conflicts_check(const struct config *c, struct fault *fault)
 	    "--grace needs --every with a crontab expression, which says from when it counts", "with a duration, use --overdue-after" },
 	{ c->force && !every && !once,
 	    "--force needs --every or --once: it runs a job that these would skip", "it never takes a lock from its holder" },
-	{ every && (shared || slots),
+	{ every && c->slots != 0,
 	    "--every cannot be used with -s or -j: two hosts could run the job at the same time", NULL },
 	{ every && once,
 	    "--every and --once cannot be combined: both skip a job that has succeeded", NULL },
 	{ every && c->schedule.id == 0 && c->overdue_after_ms < c->every_ms,
 	    "--overdue-after is shorter than --every, so the job would be overdue after each run", NULL },
+	};
+	/* clang-format on */
 
-	{ token && once, TOKEN_AND("--once"), NULL },
-	{ token && every, TOKEN_AND("--every"), NULL },
+	return refuse_first(rows, sizeof(rows) / sizeof(rows[0]), fault);
+}
+
+static int
+check_tokens_and_outages(const struct config *c, struct fault *fault)
+{
+	const bool token = c->verb == VERB_RUN && c->token != NULL;
+	const bool retake = c->on_lost == ON_LOST_RETAKE;
+	const bool may_lack_server = c->on_unreachable == UNREACHABLE_RUN ||
+	    c->on_unreachable == UNREACHABLE_LOCAL;
+	/* clang-format off */
+	const struct conflict rows[] = {
+	{ token && c->once_ms > 0, TOKEN_AND("--once"), NULL },
+	{ token && c->every_ms > 0, TOKEN_AND("--every"), NULL },
 	{ token && c->history_given, TOKEN_AND("--history"), NULL },
 	{ token && c->min_hold_ms > 0, TOKEN_AND("--min-hold"), NULL },
 	{ token && c->fence, TOKEN_AND("--fence"), NULL },
@@ -100,9 +136,9 @@ conflicts_check(const struct config *c, struct fault *fault)
 
 	{ retake && c->fence,
 	    "--on-lost retake and --fence cannot be combined: the running command could not get a new fencing token", NULL },
-	{ retake && shared, RETAKE_AND("-s"), NULL },
-	{ retake && slots, RETAKE_AND("-j"), NULL },
-	{ retake && keys, RETAKE_AND("more than one -k"), NULL },
+	{ retake && c->slots < 0, RETAKE_AND("-s"), NULL },
+	{ retake && c->slots > 0, RETAKE_AND("-j"), NULL },
+	{ retake && c->key_count > 1, RETAKE_AND("more than one -k"), NULL },
 
 	{ may_lack_server && c->fence,
 	    "--fence and --on-unreachable run or local cannot be combined: only a server can issue fencing tokens", NULL },
@@ -110,11 +146,15 @@ conflicts_check(const struct config *c, struct fault *fault)
 	    "--supersede cannot be combined with --on-unreachable=run or =local: only a server has a queue", NULL },
 	};
 	/* clang-format on */
-	size_t i;
 
-	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
-		if (rows[i].applies)
-			return fault_set_advised(fault, FAULT_USAGE, "%s",
-			    rows[i].advice, rows[i].cause);
-	return 0;
+	return refuse_first(rows, sizeof(rows) / sizeof(rows[0]), fault);
+}
+
+int
+conflicts_check(const struct config *c, struct fault *fault)
+{
+	if (check_output_and_waiting(c, fault) == -1 ||
+	    check_sections_and_jobs(c, fault) == -1)
+		return -1;
+	return check_tokens_and_outages(c, fault);
 }

@@ -10,7 +10,6 @@
 #include "util/holder_token.h"
 #include "util/log.h"
 #include "util/parse.h"
-#include "options/abilities.h"
 #include "options/config.h"
 
 /* clang-format off */

@@ -51,6 +51,16 @@ enum option_group {
 	GROUP_OUTPUT
 };
 
+/* What an option can need.  options/abilities.h says which backend has what. */
+enum ability {
+	HAS_SERVER = 1 << 0,		/* one server or several, but not local: */
+	HAS_ONE_PLACE = 1 << 1,		/* one server or local:, which knows all about a lock */
+	HAS_QUEUE = 1 << 2,		/* waiters keep their order, and can be held back */
+	HAS_COUNTER = 1 << 3,		/* for fencing tokens */
+	HAS_JOBS = 1 << 4,		/* it remembers runs, for --every and --history */
+	HAS_REPLICAS = 1 << 5
+};
+
 struct option_def {
 	/* The section of "--help all" that shows the option.  Options of the same group must follow
 	 * each other in the table, or the section's title is printed twice. */
@@ -85,7 +95,7 @@ struct option_def {
 	 * value of enum config_verb.  0 means only running a command. */
 	unsigned int		 verbs;
 
-	/* What the option needs from the backend, such as HAS_SERVER (options/abilities.h).  Its
+	/* What the option needs from the backend, such as HAS_SERVER.  Its
 	 * field has to be 0 or NULL by default.  Of a KIND_CHOICE, only the value `min` needs it. */
 	unsigned int		 needs;
 };

@@ -25,9 +25,10 @@ struct words {
 static void
 split(struct words *w, const char *text, size_t len, const char *between)
 {
-	char *rest = w->text, *word;
+	char *rest, *word;
 
 	snprintf(w->text, sizeof(w->text), "%.*s", (int)len, text);
+	rest = w->text;
 	w->count = 0;
 	while (w->count < WORDS_MAX && (word = strsep(&rest, between)) != NULL)
 		if (*word != '\0')

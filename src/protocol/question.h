@@ -112,20 +112,7 @@ struct question {
 };
 
 /* These two return the arguments of such a question, never NULL. */
-static inline const struct acquire_args *
-question_acquire_args(const struct question *q)
-{
-	static const struct acquire_args zeros;
-
-	return q->acquire != NULL ? q->acquire : &zeros;
-}
-
-static inline const struct release_args *
-question_release_args(const struct question *q)
-{
-	static const struct release_args zeros;
-
-	return q->release != NULL ? q->release : &zeros;
-}
+const struct acquire_args *question_acquire_args(const struct question *q);
+const struct release_args *question_release_args(const struct question *q);
 
 #endif

@@ -21,6 +21,7 @@
 
 #include "bench.h"
 #include "protocol/answer.h"
+#include "protocol/request.h"
 #include "redis/resp.h"
 
 #define LISTENERS_MAX 20000

@@ -74,6 +74,7 @@ at_its_time() {
 }
 
 # clock_shows TIME: sets CLOCK to the variables for this time, in the syntax of FAKETIME.
+# shellcheck disable=SC2034 # the tests read it
 clock_shows() {
   CLOCK=("LD_PRELOAD=$(faketime now printenv LD_PRELOAD)" "FAKETIME=$1" FAKETIME_DONT_FAKE_MONOTONIC=1)
 }

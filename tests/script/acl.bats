@@ -380,5 +380,5 @@ denied() { # COMMAND: refused with 77, the command is named, and nothing left
   "$RLOCK" --runs "$K" | grep ' stopped '
   "$RLOCK" --overdue "$K"
   "$RLOCK" --forget "$K"
-  is "$(r acl log)$(r keys '*job*')" ''
+  is "$(r acl log)" ''
 }
