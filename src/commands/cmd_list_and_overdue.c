@@ -33,8 +33,7 @@ struct listing {
 	struct buf text; /* the lines that have not been printed yet */
 	size_t columns;	 /* the width of the terminal, or 0 if there is none */
 	size_t jobs;	 /* how many jobs with --every were found so far */
-	bool *
-	    has_matched; /* for each pattern of --overdue: a job has matched it */
+	bool *has_job;	 /* for each pattern of --overdue */
 	struct list_metrics metrics;
 	bool head_printed; /* the column headings have been written */
 };
@@ -101,14 +100,12 @@ print_lock_if_listed(void *arg, const struct find_locks_facts *facts,
 static void
 note_job(struct listing *list, const char *key)
 {
-	const char *pattern = list->cfg->patterns.data;
 	size_t i;
 
 	list->jobs++;
-	for (i = 0; i < list->cfg->pattern_count;
-	     i++, pattern += strlen(pattern) + 1)
-		list->has_matched[i] =
-		    list->has_matched[i] || fnmatch(pattern, key, 0) == 0;
+	for (i = 0; i < list->cfg->pattern_count; i++)
+		if (fnmatch(list->cfg->patterns[i], key, 0) == 0)
+			list->has_job[i] = true;
 }
 
 /* --overdue: print a line for this job if it is overdue. */
@@ -142,7 +139,6 @@ static void
 report_missing_jobs(const struct listing *list)
 {
 	const struct config *cfg = list->cfg;
-	const char *pattern = cfg->patterns.data;
 	size_t i;
 
 	if (list->jobs == 0 && cfg->pattern_count == 0) {
@@ -150,14 +146,13 @@ report_missing_jobs(const struct listing *list)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "the server has no record of a job with --every (has it lost its data?)");
 	}
-	for (i = 0; i < cfg->pattern_count;
-	     i++, pattern += strlen(pattern) + 1) {
-		if (list->has_matched[i])
+	for (i = 0; i < cfg->pattern_count; i++) {
+		if (list->has_job[i])
 			continue;
 		list->outcome->status = NO_JOBS;
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "the server has no record of a job with --every that matches the pattern '%.200s' (check the name; if it is right, the job has never run, or the server has lost its data)",
-		    pattern);
+		    cfg->patterns[i]);
 	}
 }
 
@@ -166,14 +161,14 @@ list_overdue(struct listing *list)
 {
 	int status;
 
-	list->has_matched =
-	    calloc(list->cfg->pattern_count + 1, sizeof(*list->has_matched));
-	if (list->has_matched == NULL)
+	list->has_job =
+	    calloc(list->cfg->pattern_count + 1, sizeof(*list->has_job));
+	if (list->has_job == NULL)
 		return fault_set_no_memory(&list->outcome->fault);
 	if ((status = find_locks(&list->query, false, print_job_if_overdue,
 		 list)) == 0)
 		report_missing_jobs(list);
-	free(list->has_matched);
+	free(list->has_job);
 	return status;
 }
 

@@ -45,11 +45,10 @@ struct list {
 static bool
 is_wanted(const struct config *cfg, const char *key)
 {
-	const char *pattern = cfg->patterns.data;
 	size_t i;
 
-	for (i = 0; i < cfg->pattern_count; i++, pattern += strlen(pattern) + 1)
-		if (fnmatch(pattern, key, 0) == 0)
+	for (i = 0; i < cfg->pattern_count; i++)
+		if (fnmatch(cfg->patterns[i], key, 0) == 0)
 			return true;
 	return cfg->pattern_count == 0;
 }
@@ -145,8 +144,8 @@ make_scan_pattern(const struct config *cfg, struct buf *out)
 		buf_printf(out, "%s%c",
 		    strchr("*?[]\\^", *p) != NULL ? "\\" : "", *p);
 	if (cfg->pattern_count == 1)
-		buf_put(out, cfg->patterns.data,
-		    strcspn(cfg->patterns.data, "[\\"));
+		buf_put(out, cfg->patterns[0],
+		    strcspn(cfg->patterns[0], "[\\"));
 	buf_puts(out, "*");
 	return buf_to_string(out);
 }

@@ -8,6 +8,7 @@
 #include <getopt.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -271,12 +272,26 @@ verb_name(enum config_verb verb)
 	return "";
 }
 
+static int
+add_pattern(struct config *cfg, struct span pattern, struct fault *fault)
+{
+	const char *kept = config_keep(cfg, pattern, fault);
+	const char **all;
+
+	if (kept == NULL ||
+	    (all = reallocarray(cfg->patterns, cfg->pattern_count + 1,
+		 sizeof(*all))) == NULL)
+		return fault_set_no_memory(fault);
+	cfg->patterns = all;
+	all[cfg->pattern_count++] = kept;
+	return 0;
+}
+
 /* Stores the operand of a verb, which is a KEY, or for --list and --overdue a PATTERN. */
 static int
 store_verb_operand(struct config *cfg, const char *operand, struct fault *fault)
 {
 	bool has_pattern = cfg->verb == VERB_LIST || cfg->verb == VERB_OVERDUE;
-	struct span pattern = clean_line(span_from_text(operand));
 	char shown[PASSWORD_QUOTE_MAX];
 
 	if (cfg->verb == VERB_DOCTOR)
@@ -294,10 +309,7 @@ store_verb_operand(struct config *cfg, const char *operand, struct fault *fault)
 	if (!has_pattern)
 		return option_value_set(cfg, option_find_short('k'), "KEY",
 		    operand, fault);
-	buf_printf(&cfg->patterns, "%.*s%c", (int)pattern.len, pattern.at,
-	    '\0');
-	cfg->pattern_count++;
-	return cfg->patterns.failed ? fault_set_no_memory(fault) : 0;
+	return add_pattern(cfg, clean_line(span_from_text(operand)), fault);
 }
 
 /* Checks that there is only one verb, and that each option can be used with

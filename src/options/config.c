@@ -156,7 +156,9 @@ config_free(struct config *cfg)
 		cfg->command = NULL;
 	cfg->display_name = "";
 	buf_free(&cfg->warnings);
-	buf_free(&cfg->patterns);
+	free(cfg->patterns);
+	cfg->patterns = NULL;
+	cfg->pattern_count = 0;
 	while ((kept = cfg->kept) != NULL) {
 		cfg->kept = kept->next;
 		explicit_bzero(kept->text, strlen(kept->text));

@@ -115,7 +115,7 @@ struct config {
 	bool		 history_given;	/* the command line has --history N, with N > 0 */
 	/* --- settings for verbs other than VERB_RUN --- */
 	const char	*token;		/* --token: what --acquire has printed, or NULL */
-	struct buf	 patterns;	/* the arguments of --list or --overdue, each with a NUL */
+	const char	**patterns;	/* the arguments of --list or --overdue */
 	size_t		 pattern_count;
 	int		 json;		/* bool: print JSON instead of text (--json) */
 	/* --- settings for the servers --- */

@@ -122,8 +122,9 @@ void job_run_set_unfinished(struct job_run *run, bool holds_lock,
 
 /*
  * Does --overdue report the job?  It does if a period was closed without a success, or if a
- * scheduled time is missed: its grace time has passed.  With --every DUR or --overdue-after, the time since the last success
- * counts instead, or that since the first run.  now_ms is the time of the server's clock.
+ * scheduled time is missed: its grace time has passed.  With --every DUR or --overdue-after, the
+ * time since the last success counts instead, or that since the first run.  now_ms is the time of
+ * the server's clock.
  */
 bool job_is_overdue(const struct job *job, int64_t now_ms);
 
