@@ -86,12 +86,13 @@ def shown(args):
 
 
 def script_of(args):
-    """Which script an EVAL runs: they differ in keys and arguments."""
-    keys = int(args[2])
-    rest = len(args) - 3 - keys
-    if args[-1].startswith(b"rlock:stop"):
+    """Which script an EVAL runs.  The fast ones have few arguments, without names."""
+    rest = args[3 + int(args[2]):]
+    if rest[-1].startswith(b"rlock:stop"):
         return "renew"
-    return {8: "acquire", 6: "release", 2: "take", 1: "free"}[rest]
+    if rest[0] == b"entry":
+        return "acquire" if b".ticket" in args[1] else "release"
+    return {2: "take", 1: "free"}[len(rest)]
 
 
 class Server:
