@@ -7,6 +7,41 @@
 
 #include "util/buf.h"
 
+#define AT(field) offsetof(struct keys, field)
+
+static const struct {
+	const char *kind; /* the word in the name of the key */
+	size_t offset;
+} rows[KEY_COUNT] = {
+	[KEY_LOCK] = { NULL, AT(lock) },
+	[KEY_QUEUE] = { "queue", AT(queue) },
+	[KEY_NESTED] = { "holds", AT(nested) },
+	[KEY_DONE] = { "done", AT(done) },
+	[KEY_FENCE] = { "fence", AT(fence) },
+	[KEY_NEWEST] = { "newest", AT(newest) },
+	[KEY_JOB] = { "job", AT(job) },
+	[KEY_RUNS] = { "runs", AT(runs) },
+	[KEY_OUTAGE] = { "outage", AT(outage) },
+	[KEY_PERIOD] = { "period", AT(period) },
+	[KEY_SCHEDULES] = { "schedules", AT(schedules) },
+	[KEY_STOP] = { "stop", AT(stop) },
+};
+
+static char **
+find_field(struct keys *keys, enum key key)
+{
+	return (void *)((char *)keys + rows[key].offset);
+}
+
+const char *
+keys_get(const struct keys *keys, enum key key)
+{
+	char *const *field =
+	    (const void *)((const char *)keys + rows[key].offset);
+
+	return *field;
+}
+
 /*
  * A hash tag is the text between the first '{' and the next '}' of a key, if it is not empty.  A
  * cluster stores all keys with the same hash tag on the same server.  Source: "Redis cluster
@@ -47,26 +82,19 @@ int
 keys_init(struct keys *keys, const char *prefix, const char *key)
 {
 	struct buf name = { 0 };
-	const char *lock;
+	enum key i;
 
 	memset(keys, 0, sizeof(*keys));
 	buf_printf(&name, "%s%s", prefix, key);
-	if ((lock = keys->lock = take_string(&name)) == NULL)
+	if ((keys->lock = take_string(&name)) == NULL)
 		return -1;
-	if ((keys->queue = make_key("queue", lock)) != NULL &&
-	    (keys->nested = make_key("holds", lock)) != NULL &&
-	    (keys->done = make_key("done", lock)) != NULL &&
-	    (keys->fence = make_key("fence", lock)) != NULL &&
-	    (keys->newest = make_key("newest", lock)) != NULL &&
-	    (keys->job = make_key("job", lock)) != NULL &&
-	    (keys->runs = make_key("runs", lock)) != NULL &&
-	    (keys->period = make_key("period", lock)) != NULL &&
-	    (keys->schedules = make_key("schedules", lock)) != NULL &&
-	    (keys->stop = make_key("stop", lock)) != NULL &&
-	    (keys->outage = make_key("outage", lock)) != NULL)
-		return 0;
-	keys_destroy(keys);
-	return -1;
+	for (i = KEY_QUEUE; i < KEY_COUNT; i++)
+		if ((*find_field(keys, i) =
+			    make_key(rows[i].kind, keys->lock)) == NULL) {
+			keys_destroy(keys);
+			return -1;
+		}
+	return 0;
 }
 
 /* Returns a pointer to LOCK in the key name "rlock:KIND:{LOCK}" or "rlock:KIND=LOCK", and sets *len
@@ -129,33 +157,20 @@ bool
 keys_share_cluster_slot(const struct keys *keys)
 {
 	int slot = keys_cluster_slot(keys->lock);
+	enum key i;
 
-	return keys_cluster_slot(keys->queue) == slot &&
-	    keys_cluster_slot(keys->nested) == slot &&
-	    keys_cluster_slot(keys->done) == slot &&
-	    keys_cluster_slot(keys->fence) == slot &&
-	    keys_cluster_slot(keys->newest) == slot &&
-	    keys_cluster_slot(keys->job) == slot &&
-	    keys_cluster_slot(keys->runs) == slot &&
-	    keys_cluster_slot(keys->period) == slot &&
-	    keys_cluster_slot(keys->schedules) == slot &&
-	    keys_cluster_slot(keys->outage) == slot;
+	for (i = KEY_QUEUE; i < KEY_COUNT; i++)
+		if (keys_cluster_slot(keys_get(keys, i)) != slot)
+			return false;
+	return true;
 }
 
 void
 keys_destroy(struct keys *keys)
 {
-	free(keys->lock);
-	free(keys->queue);
-	free(keys->nested);
-	free(keys->done);
-	free(keys->fence);
-	free(keys->newest);
-	free(keys->job);
-	free(keys->runs);
-	free(keys->outage);
-	free(keys->period);
-	free(keys->schedules);
-	free(keys->stop);
+	enum key i;
+
+	for (i = KEY_LOCK; i < KEY_COUNT; i++)
+		free(*find_field(keys, i));
 	memset(keys, 0, sizeof(*keys));
 }

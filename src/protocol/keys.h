@@ -14,6 +14,23 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+/* The order in which scripts get the keys.  scripts/request.lua has the same. */
+enum key {
+	KEY_LOCK,
+	KEY_QUEUE,
+	KEY_NESTED,
+	KEY_DONE,
+	KEY_FENCE,
+	KEY_NEWEST,
+	KEY_JOB,
+	KEY_RUNS,
+	KEY_OUTAGE,
+	KEY_PERIOD,
+	KEY_SCHEDULES,
+	KEY_STOP,
+	KEY_COUNT
+};
+
 struct keys {
 	char	*lock;		/* the lock itself */
 	char	*queue;		/* sorted set: the waiters */
@@ -38,6 +55,8 @@ struct keys {
  * there is no memory; keys_destroy need not be called then. */
 int keys_init(struct keys *keys, const char *prefix, const char *key);
 void keys_destroy(struct keys *keys);
+
+const char *keys_get(const struct keys *keys, enum key key);
 
 /*
  * Find the name of the lock in the name of one of its other keys.  For the name

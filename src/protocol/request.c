@@ -14,21 +14,6 @@
 #include "protocol/job.h"
 #include "protocol/script.h"
 
-enum key {
-	KEY_LOCK,
-	KEY_QUEUE,
-	KEY_NESTED,
-	KEY_DONE,
-	KEY_FENCE,
-	KEY_NEWEST,
-	KEY_JOB,
-	KEY_RUNS,
-	KEY_OUTAGE,
-	KEY_PERIOD,
-	KEY_SCHEDULES,
-	KEY_STOP
-};
-
 /* Sets of keys. */
 #define ONLY(key) (1U << (key))
 #define UP_TO(key) (2 * ONLY(key) - 1)
@@ -159,28 +144,20 @@ static void
 begin_eval(struct request *request, const char *script, unsigned int set,
     const struct lock *lock)
 {
-	const struct keys *k = &lock->spec.keys;
-	const char *const keys[] = { [KEY_LOCK] = k->lock,
-		[KEY_QUEUE] = k->queue,
-		[KEY_NESTED] = k->nested,
-		[KEY_DONE] = k->done,
-		[KEY_FENCE] = k->fence,
-		[KEY_NEWEST] = k->newest,
-		[KEY_JOB] = k->job,
-		[KEY_RUNS] = k->runs,
-		[KEY_OUTAGE] = k->outage,
-		[KEY_PERIOD] = k->period,
-		[KEY_SCHEDULES] = k->schedules,
-		[KEY_STOP] = request->stop_key };
-	int i, count = KEY_STOP + 1;
+	int i, count = KEY_COUNT;
 
 	while (count > 1 && (set & ONLY(count - 1)) == 0)
 		count--;
 	add_arg(request, "EVAL");
 	add_arg(request, script);
 	add_number_arg(request, count);
-	for (i = 0; i < count; i++)
-		add_arg(request, (set & ONLY(i)) != 0 ? keys[i] : k->lock);
+	for (i = 0; i < count; i++) {
+		enum key key = (set & ONLY(i)) != 0 ? (enum key)i : KEY_LOCK;
+
+		add_arg(request,
+		    key == KEY_STOP ? request->stop_key :
+				      keys_get(&lock->spec.keys, key));
+	}
 }
 
 /* Begin an EVAL of a script that uses the queue: job_script with --every or --history, otherwise

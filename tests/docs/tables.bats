@@ -99,7 +99,9 @@ line() { tr '\n' ' ' | sed 's/ $//'; }
   # The nested run is over: its holds are gone, who waits is there.
   is "$(r keys '*' | sed 's/\.b}:[0-9a-f]\{32\}$/}:ID/' | cat - keys | sort -u)" "$(manual_section 'KEYS ON THE SERVER' |
     sed -n 's/^\.It \(r*lock:[^ ]*\) Ta .*/\1/p' | sort)"
-  is "$(manual_section 'KEYS ON THE SERVER' | grep -c '^\.It r*lock:')" 12
+  # The source knows no key that these runs have not created.
+  is "$(manual_section 'KEYS ON THE SERVER' | grep -c '^\.It r*lock:')" \
+    "$(grep -c '\[KEY_[A-Z]*\] = {.* AT(' "$RLOCK_TESTS/../src/protocol/keys.c")"
 }
 
 @test "ENVIRONMENT: the command gets the variables that are listed, no others" {

@@ -381,7 +381,8 @@ main(int argc, char **argv)
 	setenv("RLOCK_CONFIG", "/dev/null", 1);
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	began = cpu_seconds();
-	while (kept && rounds < count && cpu_seconds() - began < limit)
+	while (kept && rounds < count &&
+	    (rounds == 0 || cpu_seconds() - began < limit))
 		kept = play_round(seed + (uint64_t)rounds++);
 	print_length(rounds, cpu_seconds() - began);
 	if (kept) {
