@@ -35,6 +35,7 @@ struct stopping {
 	char who[JOB_STOPPER_MAX];
 	struct lock_status asked; /* the holders to ask that have not ended */
 	bool has_others;	  /* there were holders that cannot be asked */
+	bool is_only_min_hold;
 };
 
 static void
@@ -59,6 +60,7 @@ note_holders(void *arg, const struct answer *answer)
 		return fault_set(&s->outcome->fault, FAULT_UNFIT, 0,
 		    "the key on the server is not a lock (Redis type: %s)",
 		    status->type);
+	s->is_only_min_hold = lock_status_is_only_min_hold(status);
 	for (i = 0; i < status->holder_count; i++) {
 		token = status->holders[i].token;
 		if (token_is_placeholder(token, strlen(token)))
@@ -185,7 +187,11 @@ stop_holders(struct stopping *s)
 		return -1;
 	if (s->asked.holder_count == 0 && !s->has_others) {
 		o->status = NOBODY_HELD_IT;
-		message_not_held(&s->cfg->log, &o->fault, "");
+		if (s->is_only_min_hold)
+			log_say(&s->cfg->log, LOG_LEVEL_NORMAL,
+			    "nothing to stop: no command is running, and the lock is only kept by --min-hold");
+		else
+			message_not_held(&s->cfg->log, &o->fault, "");
 	}
 	if (s->asked.holder_count > 0 &&
 	    (ask_holders(s, true) == -1 || wait_for_holders(s, deadline) == -1))

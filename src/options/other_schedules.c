@@ -12,6 +12,7 @@
 #include "options/span.h"
 
 #define WORDS_MAX 8
+#define SYSTEMD_SETTING "OnCalendar="
 #define EXAMPLE \
 	"write the five fields of a crontab line, such as '0 2 * * *', or a duration"
 
@@ -257,9 +258,19 @@ explain_random_time(const struct words *w, struct fault *why)
 bool
 other_schedule_explain(const char *value, struct fault *why)
 {
+	const char *rest = schedule_skip_zone(value);
 	struct words w;
+	int64_t ms;
 
-	value = schedule_skip_zone(value);
+	if (rest != value && parse_duration(rest, &ms, NULL) == 0) {
+		fault_set_usage(why,
+		    "names a zone, which a duration does not have");
+		fault_advise(why, "write '%s'", rest);
+		return true;
+	}
+	value = strncmp(rest, SYSTEMD_SETTING, strlen(SYSTEMD_SETTING)) == 0 ?
+	    rest + strlen(SYSTEMD_SETTING) :
+	    rest;
 	split(&w, value, strlen(value), " \t");
 	return w.count > 0 &&
 	    (explain_aws(value, why) || explain_systemd(value, &w, why) ||
@@ -290,5 +301,5 @@ other_schedule_refuse_unquoted(struct fault *fault)
 {
 	return fault_set_advised(fault, FAULT_USAGE,
 	    "option --every: the schedule has no quotes, so the shell has split it into several arguments",
-	    "write --every '0 2 * * *'");
+	    "put it in quotes, as in --every '0 2 * * *'");
 }

@@ -9,6 +9,7 @@
 #ifndef RLOCK_START_TIME_H
 #define RLOCK_START_TIME_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "util/buf.h"
@@ -22,6 +23,8 @@ struct start_time {
 
 	/* The rest is only for a crontab expression. */
 	int64_t		 grace_ms;	/* --grace, or its default for this period */
+	bool		 fits;		/* in at least one zone */
+	bool		 refutes_zone;	/* it fits in one zone, but not in another */
 	/* Of the zones that count: the latest scheduled time up to the start, with its zone, and
 	 * the earliest one after the start.  So a success never covers a time that may be due. */
 	int64_t		 scheduled_ms, next_ms;

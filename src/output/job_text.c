@@ -136,11 +136,11 @@ job_text_summarize_failure(const struct job_failure *f, char out[JOB_TEXT_MAX])
 const char *
 job_text_describe_gap(const struct job_run *run, char out[JOB_TEXT_MAX])
 {
-	strcpy(out, "no host, ");
+	strcpy(out, "no host");
 	if (run->until_ms >= 0)
-		append_minute(out, "until ", run->until_ms);
+		append_minute(out, "; resumed ", run->until_ms);
 	else
-		append(out, "until now");
+		append(out, " since then");
 	return out;
 }
 

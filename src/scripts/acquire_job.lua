@@ -41,14 +41,9 @@ local function record_skip()
   save()
 end
 
--- A lock is busy.  If that lasts, --overdue and the history have to show the period as missed.
 local function record_busy()
   note_start()
-  local has_run = find_success() or covers(own, 'try') and own.tries > 0
-  if run.history > 0 and not has_run and get_time_of_run() >= own.missed_next then
-    add_row('0 0 75 missed ' .. token, now)
-    own.missed_at, own.missed_next = now, run.next
-  end
+  add_missed_row()
   save()
 end
 

@@ -15,6 +15,9 @@
 --   id, text, shortest
 --                  as in job_record.lua
 --   start, zone    the scheduled time for which the caller runs, and its zone
+--   refutes        it has started on time in that zone, but not in another one that it knows
+--   guesses        the zone may not be the scheduler's: the expression names none, and the caller has
+--                  not started on time, or has --force
 --   next           the first time that its success does not cover
 --   tolerance      how long after a scheduled time `started` is still on time
 --   watch_start, watch_next, watch_after, watch_zone
@@ -34,11 +37,14 @@ local function covers(schedule, what)
   if own.id < 0 then return math.max(run.asked - asked, asked - now) < run.every / 2 end
   if start > now + AHEAD_MS then return false end
   if schedule.id < 0 then return start >= run.start end
-  return run.started < next_start
+  -- The caller shows that the crontab has a zone of its own, which a run by hand may have lacked.
+  local guess = schedule[what .. '_guess']
+  return run.started < next_start and not (args.refutes and guess > 0 and run.start > guess)
 end
 
 local function set_period(what)
   own[what .. '_start'], own[what .. '_next'], own[what .. '_asked'] = run.start, run.next, run.asked
+  own[what .. '_guess'] = args.guesses and run.started or 0
 end
 
 local function begin_attempts()
@@ -48,7 +54,7 @@ local function begin_attempts()
 end
 
 local function set_due(due, due_after)
-  own.due, own.due_after, own.zone = due, due_after, args.watch_zone
+  own.due, own.due_after, own.zone = due, due_after, run.watch_zone
 end
 
 -- Returns the schedule whose success covers the caller, or nil.
@@ -78,13 +84,25 @@ local function learn_from_partners()
   end
 end
 
+-- A repair by hand may lack the zone of the crontab.  So it goes by the times that are known.
+local function keep_watched_times()
+  if own.zone == run.watch_zone or own.due_after <= run.started then return end
+  local length = run.watch_after - run.watch_next
+  run.watch_zone, run.watch_start, run.watch_next, run.watch_after =
+    own.zone, own.done_start, own.due, own.due_after
+  if own.due <= run.started then
+    run.watch_start, run.watch_next, run.watch_after = own.due, own.due_after, own.due_after + length
+  end
+  run.next = math.min(run.next, run.watch_next)
+end
+
 -- Fills `run` from the arguments, and reads the job.
 local function read_run_and_job(token)
   for name in ('started every overdue_after timed grace limit history keep id shortest start next ' ..
     'tolerance watch_start watch_next watch_after'):gmatch('%S+') do
     run[name] = number_arg(name)
   end
-  run.token, run.asked = token, now - number_arg('asking')
+  run.token, run.asked, run.watch_zone = token, now - number_arg('asking'), args.watch_zone
   read_job()
   if run.every == 0 then return end
   if run.id == 0 then
@@ -93,6 +111,7 @@ local function read_run_and_job(token)
   end
   own = find_or_add_schedule(run.id)
   own.shortest = run.shortest
+  if args.force and args.guesses then keep_watched_times() end
   learn_from_partners()
 end
 
@@ -134,6 +153,15 @@ local function get_time_of_run()
   return own.id < 0 and run.asked or run.started
 end
 
+-- The caller has not got all its locks.  If that lasts, the history has to show the period as missed.
+local function add_missed_row()
+  local has_run = find_success() or covers(own, 'try') and own.tries > 0
+  if run.history > 0 and not has_run and get_time_of_run() >= own.missed_next then
+    add_row('0 0 75 missed ' .. run.token, now)
+    own.missed_at, own.missed_next = now, run.next
+  end
+end
+
 -- Watches the caller's schedule if the caller is the last run that has asked.  A schedule that
 -- comes back after another one takes turns with it.
 local function watch_if_last()
@@ -146,7 +174,7 @@ end
 -- For a crontab expression: notes which scheduled times have been started, and which one is due.
 local function note_scheduled_time()
   if run.history > 0 and own.expected > 0 and own.expected < run.watch_start then
-    add_run_to_history('0 0 75 unstarted until:' .. args.watch_start, own.expected,
+    add_run_to_history('0 0 75 unstarted until:' .. format_integer(run.watch_start), own.expected,
       math.max(count_history(), run.history), run.keep)
   end
   own.expected = math.max(own.expected, run.watch_next)

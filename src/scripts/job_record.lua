@@ -30,9 +30,10 @@ local JOB_FIELDS = 'asked marker failed_at failed_status failed_outcome failed_t
 --   done_start, done_next, done_asked
 --                   the period of the last success, and when that first asked for the lock.  With a
 --                   duration, done_start is when it started, by the clock of its host
+--   done_guess      when that run started, if its zone was only a guess
 --   done_zone, done_marker
 --                   the zone of done_start, and the marker of that success
---   try_start, try_next, try_asked
+--   try_start, try_next, try_asked, try_guess
 --                   the same for the period of the attempts since the last success
 --   tries, stopped, stopped_by
 --                   their number, 1 after --stop, and who has used that
@@ -43,9 +44,9 @@ local JOB_FIELDS = 'asked marker failed_at failed_status failed_outcome failed_t
 --   skip_teller, refusal_teller
 --                   the run that warns about a skip after this success, or about this closed period
 local SCHEDULE_FIELDS = 'id text shortest every overdue_after timed grace limit seen expires ' ..
-  'rival due due_after zone expected done_start done_next done_asked done_zone done_marker ' ..
-  'try_start try_next try_asked tries stopped stopped_by token began open missed_at missed_next ' ..
-  'skip_teller refusal_teller'
+  'rival due due_after zone expected done_start done_next done_asked done_guess done_zone ' ..
+  'done_marker try_start try_next try_asked try_guess tries stopped stopped_by token began open ' ..
+  'missed_at missed_next skip_teller refusal_teller'
 
 -- These fields are texts.  All others are numbers.
 local IS_TEXT = {
@@ -140,9 +141,8 @@ local function settle_after_success(schedule)
   for _, other in ipairs(schedules) do
     local is_partner = are_partners(schedule, other)
     if is_partner then other.due, other.expected = 0, 0 end
-    if (is_partner or other == schedule) and other.try_start < schedule.done_next then
-      clear_attempts(other)
-    end
+    local tried_at = other.id < 0 and other.try_asked or other.try_start
+    if (is_partner or other == schedule) and tried_at < schedule.done_next then clear_attempts(other) end
   end
 end
 

@@ -59,7 +59,8 @@ local function read_successes(period, every, asked, marker)
     local s = find_or_add_schedule(period.done_id)
     if s.done_next ~= period.done_next then
       s.done_start, s.done_next, s.done_asked = period.done_start, period.done_next, period.done_asked
-      s.done_marker, s.done_zone, s.expires = marker, nil, math.max(s.expires, s.done_next)
+      s.done_marker, s.done_zone, s.done_guess = marker, nil, 0
+      s.expires = math.max(s.expires, s.done_next)
       settle_after_success(s)
     end
   end
@@ -76,7 +77,7 @@ local function read_attempts(period)
   local s = find_or_add_schedule(period.try_id > 0 and period.try_id or -period.every)
   if s.try_next ~= period.try_next then
     s.try_start, s.try_asked, s.try_next = period.try_start, period.try_start, period.try_next
-    s.stopped_by, s.refusal_teller = nil, nil
+    s.stopped_by, s.refusal_teller, s.try_guess = nil, nil, 0
   end
   s.tries, s.limit, s.stopped = period.tries, period.limit, period.stopped
   s.expires = math.max(s.expires, s.try_next)

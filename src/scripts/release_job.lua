@@ -83,6 +83,7 @@ local function record_attempt()
   elseif is_open then
     -- The command was not started, so this was not an attempt.
     own.tries, own.token = math.max(own.tries - 1, 0), nil
+    add_missed_row()
   elseif not is_last then
     return
   end

@@ -111,6 +111,19 @@ fires() {
   is_empty "$T/err"
 }
 
+@test "a run by hand, without the CRON_TZ of the crontab, does not take the next night" {
+  local job=(--every '0 2 * * *' --attempts 1) command
+  needs_faketime
+  export TZ=UTC
+  for command in true false; do
+    K+=.x
+    try at '2024-01-01 09:00' "${job[@]}" "$command"
+    CRON_TZ=Europe/Berlin at '2024-01-02 01:00' "${job[@]}" -c 'echo >>"$T/ran"'
+    CRON_TZ=Europe/Berlin at '2024-01-02 01:00:01' "${job[@]}" -c 'echo >>"$T/ran"'
+  done
+  ran 2
+}
+
 @test "a run that has started on time does not warn, however long it waits for the lock" {
   local job=(--every '0 2 * * *' --grace 1s --once-exit-code 9)
   needs_faketime

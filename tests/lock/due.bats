@@ -39,7 +39,7 @@ WARNING='^rlock: .*skipped: the job has already succeeded for .* UTC, and this r
   is "$(listed schedule), $(listed other_schedule)" "$DAILY, $other"
   for look in --list --status --overdue; do
     try "$RLOCK" "$look" "$K"
-    [[ $output == *"two schedules take turns on this key, '$DAILY' and '$other'"*'-k JOB -k SHARED'* ]]
+    [[ $(tr -s " \n" " " <<<"$output") == *"two schedules take turns on this key, '$DAILY' and '$other'"*'-k JOB -k SHARED'* ]]
   done
 }
 
@@ -143,6 +143,17 @@ WARNING='^rlock: .*skipped: the job has already succeeded for .* UTC, and this r
   ended "$PID"
   is "$status" 0
   ran 1
+}
+
+@test "a repair by hand, without the CRON_TZ of the crontab, leaves the next time of the job as it is" {
+  local every next
+  every=$(TZ=Asia/Tokyo daily 0)
+  CRON_TZ=Asia/Tokyo try rl --every "$every" false
+  next=$(listed next_ms)
+  for _ in 'after a failure' 'after a success'; do
+    rl --every "$every" --force true
+    is "$(listed zone) $(listed next_ms) $(state)" "Asia/Tokyo $next ok 0"
+  done
 }
 
 @test "a forced run that fails leaves the success of its period" {

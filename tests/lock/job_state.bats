@@ -63,6 +63,7 @@ failure() { "$RLOCK" --list --json "$K" | perl -MJSON::PP -ne "print decode_json
   wait_no_key "$L"
   is "$(failure outcome)" vanished
   kill -KILL "$HOLDER" "$WORKER" "$CMD"
+  wait "$HOLDER" 2>/dev/null || true
 }
 
 @test "a run that has failed is called failed in text, and keeps its outcome in JSON" {
@@ -90,10 +91,10 @@ failure() { "$RLOCK" --list --json "$K" | perl -MJSON::PP -ne "print decode_json
   age 72
   r zincrby "rlock:runs:{$L}" $((-72 * HOUR)) "$(r zrange "rlock:runs:{$L}" 0 0)" >/dev/null
   is "$(outcomes)" 'unstarted ran'
-  shows --runs 'unstarted .*no host, until now'
+  shows --runs 'unstarted .*no host since then'
   rl --every "$DAILY" true
   is "$(outcomes)" 'ran unstarted ran'
-  shows --runs "unstarted .*no host, until $MINUTE UTC"
+  shows --runs "unstarted .*no host; resumed $MINUTE UTC"
   "$RLOCK" --runs --json "$K" | sed -n 2p >"$T/gap"
   is $(($(fact "$T/gap" until_ms) - $(fact "$T/gap" acquired_ms))) $((48 * HOUR))
   is "$(fact "$T/gap" until_ms)" $(($(listed next_ms) - 24 * HOUR))
@@ -118,4 +119,22 @@ failure() { "$RLOCK" --list --json "$K" | perl -MJSON::PP -ne "print decode_json
   is "$status" 1
   said "$T/err" "'$K.typo'"
   unsaid "$K\.[ab]" "$T/err"
+}
+
+@test "a job with a short duration is ok after its success" {
+  rl --every 9s --overdue-after 1h true
+  is "$(state) $(listed attempts)" 'ok 0 0'
+}
+
+@test "a period that is lost to another of the job's locks is missed, whatever their names" {
+  local other
+  for other in "a$K" "z$K"; do
+    rl --forget -q || true
+    K=$other hold
+    try rl -k "$other" -n --every "$DAILY" --history 9 true
+    is "$status $(outcomes)" '75 missed'
+    let_go
+    rl -k "$other" --every "$DAILY" --history 9 true
+    is "$(outcomes)" ran
+  done
 }

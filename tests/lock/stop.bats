@@ -46,7 +46,7 @@ teardown() { rlock_teardown; }
   is "$status" 1
   "$RLOCK" -k "$K" --min-hold 1h true
   try "$RLOCK" --stop "$K"
-  is "$status" 1
+  [[ "$status $output" == '1 '*'nothing to stop'*'only kept by --min-hold' ]]
 }
 
 @test "it reaches all readers, all slots, nested runs, a second -k, and --on-lost retake" {

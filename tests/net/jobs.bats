@@ -52,7 +52,7 @@ outcomes() {
   is "$(outcomes)" ran:0
 }
 
-@test "the server is frozen when the run ends: the lock expires, and the run has vanished" {
+@test "the server is frozen when the run ends: the lock expires, and the job runs again unless its success has arrived" {
   hold_as a -t 1 --command-timeout 0.3 --every 1h --history 9
   redis_freeze
   finish a
@@ -61,6 +61,10 @@ outcomes() {
   said "$T/a.err" 'could not release the lock'
   redis_thaw
   wait_no_key "$L"
-  # The release may arrive after all.
-  [[ $(outcomes) == @(ran:0|vanished:-) ]]
+  # The first release may arrive after all, too late, and so may one of its repetitions.
+  case $(outcomes) in
+  ran:0) is "$(rl -n --every 1h echo again)" '' ;;
+  lost:0 | vanished:-) is "$(rl -n --every 1h echo again)" again ;;
+  *) false ;;
+  esac
 }

@@ -7,7 +7,8 @@
  *   dropped    Each start runs, is skipped by a success of its own schedule for that time, or has
  *              a warning: its own, or one since the last success.  And a warning is enough only if
  *              rlock is not told the scheduler's zone.
- *   twice      No scheduled time has two successes.
+ *   twice      No scheduled time has two successes, unless a host starts late and knows a wrong
+ *              zone, in which it may seem to be on time.
  *   warning    A start that is on time, and is rightly skipped, prints nothing.  There is at most
  *              one warning after each success.
  *   exclusion  Two commands never run at once.
@@ -42,7 +43,7 @@ static struct setting {
 	const char *name;
 	enum place host, tz, cron_tz;
 	enum change change;
-	int64_t due, dropped, warnings;
+	int64_t due, dropped, repeated, warnings;
 } settings[] = {
 	{ "plain", .host = RIGHT },
 	{ "supercronic with TZ", .host = WRONG, .tz = RIGHT },
@@ -92,6 +93,13 @@ is_zone_untold(void)
 	    setting->cron_tz != RIGHT;
 }
 
+static bool
+has_wrong_zone(void)
+{
+	return setting->host == WRONG || setting->tz == WRONG ||
+	    setting->cron_tz == WRONG;
+}
+
 /* --- the rules ------------------------------------------------------------- */
 
 static void
@@ -101,7 +109,7 @@ on_command(struct process *p, bool begins)
 	int i;
 
 	if (!begins) {
-		a->entry->times[a->time].succeeded = p->task.status == 0;
+		a->entry->times[a->time].succeeded |= p->task.status == 0;
 		a->entry->has_warned =
 		    a->entry->has_warned && p->task.status != 0;
 		return;
@@ -111,7 +119,9 @@ on_command(struct process *p, bool begins)
 		if (processes[i].task.running && i != p->id)
 			break_rule(0, "exclusion",
 			    "rlock %d runs next to rlock %d", p->id, i);
-	if (a->entry->times[a->time].succeeded)
+	setting->repeated += a->entry->times[a->time].succeeded;
+	if (a->entry->times[a->time].succeeded &&
+	    !(a->is_late && has_wrong_zone()))
 		break_rule(0, "twice", "rlock %d runs the job again", p->id);
 	a->entry->times[a->time].ran = true;
 }
@@ -324,8 +334,10 @@ settings_print(void)
 {
 	const struct setting *s;
 
-	printf("%-32s %9s %9s %9s\n", "setting", "due", "dropped", "warnings");
+	printf("%-32s %9s %9s %9s %9s\n", "setting", "due", "dropped",
+	    "repeated", "warnings");
 	for (s = settings; s < settings + SETTINGS; s++)
-		printf("%-32s %9lld %9lld %9lld\n", s->name, (long long)s->due,
-		    (long long)s->dropped, (long long)s->warnings);
+		printf("%-32s %9lld %9lld %9lld %9lld\n", s->name,
+		    (long long)s->due, (long long)s->dropped,
+		    (long long)s->repeated, (long long)s->warnings);
 }
