@@ -28,9 +28,9 @@ split(struct words *w, const char *text, size_t len, const char *between)
 {
 	char *rest, *word;
 
+	*w = (struct words) { .count = 0 };
 	snprintf(w->text, sizeof(w->text), "%.*s", (int)len, text);
 	rest = w->text;
-	w->count = 0;
 	while (w->count < WORDS_MAX && (word = strsep(&rest, between)) != NULL)
 		if (*word != '\0')
 			w->at[w->count++] = word;
