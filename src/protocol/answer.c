@@ -10,6 +10,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "util/parse.h"
 #include "protocol/script.h"
@@ -111,7 +112,7 @@ read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	/* `endless` means that the lock never expires, which the server reports as -1 ms left.  If
 	 * the reply has no time at all, answer_set_busy has wrongly set it, so correct that. */
 	answer->endless = reply_int(reply_at(reply, 2), 0) == -1;
-	answer->rank = reply_int(reply_at(reply, 3), 0);
+	answer->rank = MIN(reply_int(reply_at(reply, 3), 0), INT32_MAX);
 	answer->held_back = reply_int(reply_at(reply, 5), 0) == 1;
 	if (uses_full_acquire_script(op))
 		lock->grant.ticket = reply_int(reply_at(reply, 4), 0);

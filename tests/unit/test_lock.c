@@ -499,6 +499,10 @@ held(void)
 	CHECK(!a.foreign);
 	CHECK_STR(a.holder, OTHER);
 	CHECK_EQ(lock.grant.ticket, 1796080744657388);
+	/* A waiter adds 1 to the rank, whatever the server has sent. */
+	a = read_as(LOCK_ACQUIRE_OR_QUEUE,
+	    HELD(OTHER, "49") ":1\r\n:9223372036854775807\r\n$1\r\n9\r\n");
+	CHECK_EQ(a.rank, INT32_MAX);
 	/* Of another program, without an end. */
 	a = read_as(LOCK_ACQUIRE_NOW,
 	    HELD("8f3c", "4") ":-1\r\n:0\r\n$1\r\n9\r\n");
