@@ -5,23 +5,11 @@
 #include "output/job_text.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "util/system.h"
-
-__attribute__((format(printf, 2, 3))) static void
-append(char out[JOB_TEXT_MAX], const char *format, ...)
-{
-	size_t len = strlen(out);
-	va_list args;
-
-	va_start(args, format);
-	vsnprintf(out + len, JOB_TEXT_MAX - len, format, args);
-	va_end(args);
-}
 
 static void
 append_escaped(char out[JOB_TEXT_MAX], const char *text)
@@ -36,7 +24,8 @@ append_minute(char out[JOB_TEXT_MAX], const char *before, int64_t ms)
 {
 	char time[ZONE_TIME_MAX];
 
-	append(out, "%s%s", before, zone_format_minute(NULL, ms, time));
+	text_append(out, JOB_TEXT_MAX, "%s%s", before,
+	    zone_format_minute(NULL, ms, time));
 }
 
 static void
@@ -45,7 +34,7 @@ append_user_and_host(char out[JOB_TEXT_MAX], const char *token)
 	struct token_fields f;
 
 	token_parse(token, strlen(token), false, &f);
-	append(out, ", %s@%s", f.user, f.host);
+	text_append(out, JOB_TEXT_MAX, ", %s@%s", f.user, f.host);
 }
 
 /* --- the next time -------------------------------------------------------- */
@@ -108,11 +97,11 @@ append_end(char out[JOB_TEXT_MAX], const char *outcome, int64_t status,
 	const char *word = job_text_outcome_word(outcome, status);
 
 	if (strcmp(word, "ran") != 0) {
-		append(out, ", ");
+		text_append(out, JOB_TEXT_MAX, ", ");
 		append_escaped(out, word);
 	}
 	if (status >= 0)
-		append(out, ", exit %" PRId64, status);
+		text_append(out, JOB_TEXT_MAX, ", exit %" PRId64, status);
 	if (token[0] != '\0')
 		append_user_and_host(out, token);
 }
@@ -140,7 +129,7 @@ job_text_describe_gap(const struct job_run *run, char out[JOB_TEXT_MAX])
 	if (run->until_ms >= 0)
 		append_minute(out, "; resumed ", run->until_ms);
 	else
-		append(out, " since then");
+		text_append(out, JOB_TEXT_MAX, " since then");
 	return out;
 }
 
@@ -161,7 +150,7 @@ append_stopper(char out[JOB_TEXT_MAX], const struct job *job)
 {
 	if (job->stopped_by[0] == '\0')
 		return;
-	append(out, " by ");
+	text_append(out, JOB_TEXT_MAX, " by ");
 	append_escaped(out, job->stopped_by);
 }
 
@@ -179,7 +168,8 @@ job_text_describe_state(const struct job *job, int64_t now_ms,
 		    state == JOB_RUNNING ? " since " : ", running since ",
 		    job->running_since_ms);
 	if (job->attempts > 0)
-		append(out, ", attempt %" PRId64 "%s", job->attempts,
+		text_append(out, JOB_TEXT_MAX, ", attempt %" PRId64 "%s",
+		    job->attempts,
 		    job->period != PERIOD_OPEN ? ", the last of its period" :
 						 "");
 	return out;
@@ -193,7 +183,7 @@ job_text_describe_schedule(const struct job *job, int64_t now_ms,
 	append_escaped(out, job->schedule);
 	if (job->zone[0] != '\0' &&
 	    schedule_skip_zone(job->schedule) == job->schedule) {
-		append(out, " in ");
+		text_append(out, JOB_TEXT_MAX, " in ");
 		append_escaped(out, job->zone);
 	}
 	append_minute(out, ", next at ", job_text_next_ms(job, now_ms));
@@ -221,9 +211,9 @@ job_text_describe_rival(const struct job *job, char out[JOB_TEXT_MAX])
 	    job->schedule[0] != '\0' ?
 		job->schedule :
 		text_format_exact_duration(job->every_ms, own));
-	append(out, "' and '");
+	text_append(out, JOB_TEXT_MAX, "' and '");
 	append_escaped(out, rival);
-	append(out,
+	text_append(out, JOB_TEXT_MAX,
 	    "', and only the one that asked last is watched, so give each job a key of its own: -k JOB -k SHARED");
 	return out;
 }
@@ -235,14 +225,15 @@ job_text_explain_overdue(const struct job *job, char out[JOB_TEXT_MAX])
 
 	out[0] = '\0';
 	if (job->period == PERIOD_STOPPED && job->running_since_ms < 0) {
-		append(out, "stopped");
+		text_append(out, JOB_TEXT_MAX, "stopped");
 		append_stopper(out, job);
 	} else if (job->period == PERIOD_USED_UP && job->running_since_ms < 0)
-		append(out, "given up after attempt %" PRId64, job->attempts);
+		text_append(out, JOB_TEXT_MAX,
+		    "given up after attempt %" PRId64, job->attempts);
 	else if (job->schedule[0] != '\0' && !job->overdue_after_given)
 		append_minute(out, "missed ", job->due_ms);
 	else
-		append(out, "only %s allowed",
+		text_append(out, JOB_TEXT_MAX, "only %s allowed",
 		    text_format_duration(job->overdue_after_ms, allowed));
 	if (job->running_since_ms > 0)
 		append_minute(out, "; running since ", job->running_since_ms);
@@ -254,6 +245,6 @@ job_text_explain_overdue(const struct job *job, char out[JOB_TEXT_MAX])
 		append_minute(out, "; last success ", job->success.ended_ms);
 		append_user_and_host(out, job->success.token);
 	} else
-		append(out, "; no success so far");
+		text_append(out, JOB_TEXT_MAX, "; no success so far");
 	return out;
 }

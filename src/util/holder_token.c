@@ -10,7 +10,6 @@
 #include "util/holder_token.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -50,27 +49,15 @@ token_holder_init(struct token_holder *holder, const char *note)
 	holder->can_stop = false;
 }
 
-/* Appends to the token in out[TOKEN_MAX]. */
-static void __attribute__((format(printf, 2, 3)))
-append(char *out, const char *fmt, ...)
-{
-	size_t len = strlen(out);
-	va_list ap;
-
-	va_start(ap, fmt);
-	vsnprintf(out + len, TOKEN_MAX - len, fmt, ap);
-	va_end(ap);
-}
-
 /* Appends ':' and at most max bytes of text, percent-escaped. */
 static void
 append_field(char *out, const char *text, size_t max)
 {
 	size_t i, len = text_len_fitting_bytes(text, strlen(text), max);
 
-	append(out, ":");
+	text_append(out, TOKEN_MAX, ":");
 	for (i = 0; i < len; i++)
-		append(out,
+		text_append(out, TOKEN_MAX,
 		    strchr(unescaped, text[i]) != NULL ? "%c" : "%%%02X",
 		    (unsigned char)text[i]);
 }
@@ -88,12 +75,13 @@ token_make(const struct token_holder *holder, const char *lock, char *out)
 	snprintf(out, TOKEN_MAX, TOKEN_PREFIX "%08" PRIx32,
 	    text_crc32(lock, strlen(lock)));
 	for (i = 0; i < sizeof(id); i++)
-		append(out, "%02x", id[i]);
+		text_append(out, TOKEN_MAX, "%02x", id[i]);
 	if (holder->can_stop)
 		strcpy(out + STOP_MARK_AT, STOP_MARK);
 	append_field(out, holder->host, sizeof(holder->host) - 1);
 	append_field(out, holder->user, sizeof(holder->user) - 1);
-	append(out, ":%ld:%" PRId64, holder->pid, holder->started_ms);
+	text_append(out, TOKEN_MAX, ":%ld:%" PRId64, holder->pid,
+	    holder->started_ms);
 	append_field(out, holder->note, TOKEN_NOTE_MAX);
 	return 0;
 }

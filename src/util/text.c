@@ -5,6 +5,7 @@
 #include <locale.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -311,4 +312,15 @@ text_format_exact_duration(int64_t ms, char out[TEXT_DURATION_MAX])
 	snprintf(out, TEXT_DURATION_MAX, "%" PRId64 "%s", ms / units[i].ms,
 	    units[i].name);
 	return out;
+}
+
+void
+text_append(char *out, size_t cap, const char *format, ...)
+{
+	size_t len = strlen(out);
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(out + len, cap - len, format, args);
+	va_end(args);
 }

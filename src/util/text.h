@@ -48,6 +48,10 @@ size_t text_len_fitting_columns(const char *text, size_t len, size_t columns);
 #define TEXT_SECONDS_MAX 24
 const char *text_format_seconds(char out[TEXT_SECONDS_MAX], int64_t ms);
 
+/* Appends as much as fits to the string in out[cap]. */
+void text_append(char *out, size_t cap, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
 /* Writes a duration as "3.2 s", "4.5 min", "2.1 h" or "2.0 d", or "no expiry" if ms is -1.
  * Returns out. */
 #define TEXT_DURATION_MAX 32

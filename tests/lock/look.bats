@@ -213,7 +213,6 @@ look() { try to_files "$RLOCK" "$@"; }
   is "$(lines "$T/names")" 100000
   LC_ALL=C sort -c -u "$T/names"
   # Who reads no further ends it, as it ends others in a pipe.
-  status=0
   "$RLOCK" --list 'steps:*' --json 2>"$T/err" | head -1 >"$T/out" || true
   is "$(json "$T/out" 'd["key"]')" steps:1
   is "$(cat "$T/err")" ''

@@ -8,7 +8,6 @@ teardown_file() { redis_stop; }
 setup() { fresh; }
 teardown() { rlock_teardown; }
 
-# reply N TEXT: element N of a reply, from 1.
 @test "acquire: a free lock is taken, and nothing else is left" {
   is "$(ask "$A")" '0 0 -1 '
   is "$(r get "$L")" "$A"

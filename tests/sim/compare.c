@@ -25,7 +25,6 @@
 
 #include "protocol/answer.h"
 #include "protocol/request.h"
-#include "protocol/request.h"
 #include "redis.h"
 #include "redis/resp.h"
 
