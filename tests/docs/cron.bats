@@ -11,7 +11,10 @@ setup() { rlock_setup; }
 teardown() { rlock_teardown; }
 
 # at TIME OPTIONS...: a run on a host whose clock shows this time.
-at() { FAKETIME_DONT_FAKE_MONOTONIC=1 faketime "$1" "$RLOCK" -k "$K" "${@:2}"; }
+at() {
+  clock_shows "$(printf %+d $(($(date -d "$1" +%s) - EPOCHSECONDS)))"
+  env "${CLOCK[@]}" "$RLOCK" -k "$K" "${@:2}"
+}
 
 @test "the times of 3,000 random expressions are croniter's, and cron's where the two differ" {
   /usr/bin/python3 -c 'import croniter' || skip 'no python3-croniter'

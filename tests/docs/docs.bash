@@ -74,9 +74,13 @@ at_its_time() {
 }
 
 # clock_shows TIME: sets CLOCK to the variables for this time, in the syntax of FAKETIME.
+# The program faketime only lends the path of its library.  It would fail if an earlier process with
+# its ID had left a semaphore behind, as one does that preloads the library and then calls exec.
 # shellcheck disable=SC2034 # the tests read it
 clock_shows() {
-  CLOCK=("LD_PRELOAD=$(faketime now printenv LD_PRELOAD)" "FAKETIME=$1" FAKETIME_DONT_FAKE_MONOTONIC=1)
+  local library
+  library=$(LC_ALL=C grep -aom1 '/[!-~]*/libfaketime\.so\.1' "$(type -P faketime)")
+  CLOCK=("LD_PRELOAD=$library" "FAKETIME=$1" FAKETIME_DONT_FAKE_MONOTONIC=1)
 }
 
 needs_faketime() { type -P faketime >/dev/null || skip 'no faketime'; }
