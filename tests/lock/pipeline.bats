@@ -93,6 +93,7 @@ teardown() { rlock_teardown; }
   local orphan
   orphan=$(pgrep -P "$PID")
   kill -KILL "$PID"
+  ended "$PID" # until then, it is still the parent
   let_go
   wait_gone "$orphan"
   no_key

@@ -65,7 +65,11 @@ deploy() {
   URL=sentinel://127.0.0.1:${SENTINELS[0]},127.0.0.1:${SENTINELS[1]},127.0.0.1:${SENTINELS[2]}/prim
 }
 
-_replicas() { [[ $(at "$PRIMARY" info replication | grep -c 'state=online') == "$1" ]]; }
+# A replica that is online gets no writes before its first report, which can take a second.
+_replicas() {
+  [[ $(printf '%s\n' 'set ready 1' 'del ready' "wait $1 100" | at "$PRIMARY" | tail -1) == "$1" ]] &&
+    [[ $(at "$PRIMARY" info replication | grep -c 'state=online') == "$1" ]]
+}
 
 _know_all() {
   local s
