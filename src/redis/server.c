@@ -16,9 +16,8 @@
 
 #include "util/system.h"
 #include "redis/conn.h"
-#include "redis/discovery.h"
+#include "redis/locator.h"
 #include "redis/redirect.h"
-#include "redis/sentinels.h"
 
 _Static_assert(BACKEND_BATCH_MAX <= CONN_PENDING_MAX, "what conn_send takes");
 
@@ -26,15 +25,32 @@ _Static_assert(BACKEND_BATCH_MAX <= CONN_PENDING_MAX, "what conn_send takes");
  * loop. */
 #define REDIRECTS_MAX 5
 
-/* Each Sentinel or server has at most this long to say which server is
- * responsible for the lock. */
-#define DISCOVERY_MAX_MS 1000
-
 /* How long a name may lead to a former primary, as far as a new run cares. */
 #define NEW_PRIMARY_MS 30000
 
 /* While a replica is being promoted, the Sentinels are asked this often. */
 #define SWITCHING_MS 100
+
+/* Where the question is. */
+enum state {
+	STATE_IDLE,
+	STATE_UNSENT, /* it could not be sent; the timer reports start_fault */
+	STATE_LOCATING, /* the locator searches for the primary */
+	STATE_LOGGING_IN, /* it waits for the guess `without_name` to prove right */
+	STATE_SENT,
+	STATE_CONFIRMING, /* `held` waits for the locator to confirm its server */
+	STATE_FAILED,	  /* the caller knows that, but a late answer counts */
+	STATE_CONFIRMING_LATE /* like STATE_CONFIRMING, for such an answer */
+};
+
+/* Some proxies close the connection at a command that they do not know.  This
+ * says what rlock leaves out for that reason. */
+struct proxy {
+	bool without_name; /* CLIENT SETNAME */
+	bool without_multi;
+	bool multi_was_answered;
+	int closes_at_multi; /* in a row */
+};
 
 struct server {
 	struct backend backend;
@@ -42,29 +58,7 @@ struct server {
 	const struct config *cfg;
 	const struct endpoint *endpoint;
 	char *conn_name;
-
-	/* Where to connect: `endpoint`, or `found`, or NULL if the address is
-	 * not known yet. */
-	const struct endpoint *target;
-	/* The IP addresses that the host in `target` had last time.  rlock uses
-	 * them if no name server answers. */
-	struct addresses known;
-	/* If the URL names Sentinels or a cluster, rlock has to ask them for
-	 * the server's address.  This search is called discovery. */
-	bool uses_discovery;
-	/* takes the place of a plain URL that has turned out to name a server
-	 * of a cluster */
-	struct endpoint as_cluster;
-	struct discovery *discovery; /* the search in a cluster, or NULL */
-	struct sentinels *sentinels; /* NULL unless the URL names some */
-	bool switching;	  /* they have said that a replica is being promoted */
-	int64_t named_at; /* when `found` was last named as the primary */
-	int64_t unchanged_at;
-	bool saw_replica; /* since the last answer that was not an error */
-	/* the address that was found; found.host is from malloc(3) */
-	struct endpoint found;
-	/* servers of the cluster that are not in the URL */
-	struct discovery_hosts more_hosts;
+	struct locator *locator;
 
 	struct conn *current;
 	/* an older connection.  It did not answer in time, but may still do
@@ -76,25 +70,16 @@ struct server {
 	int64_t first_asked_at;
 	bool has_worked;  /* it has answered a question without an error */
 	bool was_reached; /* the server has answered a login at least once */
-	/* Some proxies close the connection at a command that they do not know.
-	 * These fields say what rlock leaves out for that reason. */
-	bool without_name; /* CLIENT SETNAME */
-	/* the question waits for that guess to prove right */
-	bool sends_after_login;
-	bool without_multi;
-	bool multi_was_answered;
-	int closes_at_multi; /* in a row */
+	bool saw_replica; /* since the last answer that was not an error */
+	struct proxy proxy;
+
+	enum state state;
 	struct question question;
 	/* Unless this is NULL, it is a Redis command that takes the place of the
 	 * question.  Only question.lock counts then: it chooses the server. */
 	const char *const *command;
 	size_t count; /* the number of locks in the question; usually 1 */
 	size_t answers_due;
-	bool asking; /* the handlers still expect an answer or a failure */
-	/* Whether an answer that arrives now is passed to the handlers.  Unlike
-	 * `asking`, this stays true after a timeout, so that a late answer
-	 * still counts. */
-	bool accepting;
 	uint32_t tag; /* the number of this question */
 	/* Answers with a lower tag are ignored.  If a question is repeated
 	 * after a timeout, first_tag does not change, so that a late answer to
@@ -106,16 +91,33 @@ struct server {
 	bool limit_covers_connect;
 	struct loop_timer timer;
 	struct fault start_fault; /* why the question could not be sent */
-	bool start_failed;
-	/* An answer that waits for the Sentinels to confirm the server. */
-	bool holding;
 	struct answer held;
 	struct fault held_fault; /* for held.cannot_subscribe */
 	int64_t hold_until;
 };
 
 static int open_connection(struct server *s);
-static int discover_and_send(struct server *s);
+
+/* Do the handlers still expect an answer or a failure? */
+static bool
+is_asking(const struct server *s)
+{
+	return s->state != STATE_IDLE && s->state != STATE_FAILED &&
+	    s->state != STATE_CONFIRMING_LATE;
+}
+
+static bool
+is_confirming(const struct server *s)
+{
+	return s->state == STATE_CONFIRMING ||
+	    s->state == STATE_CONFIRMING_LATE;
+}
+
+static const struct locator_traits *
+traits(const struct server *s)
+{
+	return locator_traits(s->locator);
+}
 
 static bool
 is_asked(const struct server *s, enum lock_op op)
@@ -132,23 +134,10 @@ has_sent_anything(const struct server *s)
 static const char *
 timeout_reason(const struct server *s)
 {
-	if (s->discovery != NULL)
-		return "no server of the cluster answered in time";
-	if (s->switching)
-		return "the Sentinels are replacing the primary";
-	if (s->sentinels != NULL && (s->holding || s->current == NULL))
-		return "no Sentinel answered in time";
-	return conn_timeout_reason(s->current);
-}
+	const char *search = locator_delay(s->locator,
+	    s->state == STATE_LOCATING || is_confirming(s));
 
-static void
-cancel_discovery(struct server *s)
-{
-	if (s->discovery != NULL)
-		discovery_cancel(s->discovery);
-	s->discovery = NULL;
-	if (s->sentinels != NULL)
-		sentinels_cancel(s->sentinels);
+	return search != NULL ? search : conn_timeout_reason(s->current);
 }
 
 static void
@@ -156,7 +145,7 @@ server_cancel(struct backend *b)
 {
 	struct server *s = (struct server *)b;
 
-	s->asking = s->accepting = s->holding = false;
+	s->state = STATE_IDLE;
 	loop_timer_clear(s->loop, &s->timer);
 }
 
@@ -165,7 +154,7 @@ server_disconnect(struct backend *b)
 {
 	struct server *s = (struct server *)b;
 
-	cancel_discovery(s);
+	locator_cancel(s->locator);
 	conn_close(s->slow);
 	conn_close(s->current);
 	s->slow = s->current = NULL;
@@ -175,7 +164,8 @@ server_disconnect(struct backend *b)
 static void
 report_failure(struct server *s, enum failure why, const struct fault *fault)
 {
-	s->asking = s->holding = false;
+	if (s->state != STATE_IDLE)
+		s->state = STATE_FAILED;
 	loop_timer_clear(s->loop, &s->timer);
 	s->backend.handlers->failed(s->backend.arg, why, fault);
 }
@@ -187,7 +177,7 @@ count_answer(struct server *s)
 {
 	s->redirects = 0;
 	if (--s->answers_due == 0) {
-		s->asking = s->accepting = false;
+		s->state = STATE_IDLE;
 		loop_timer_clear(s->loop, &s->timer);
 	} else
 		loop_timer_set(s->loop, &s->timer,
@@ -211,14 +201,15 @@ send_question(struct server *s)
 	struct request request;
 	size_t i;
 
-	s->sends_after_login = false;
+	s->state = STATE_SENT;
 	for (i = s->count - s->answers_due; i < s->count; i++) {
 		one.lock = &s->question.lock[i];
 		if (s->command != NULL)
 			request_fill_command(s->command, &request);
 		else
 			request_fill(&one, &request);
-		request.subscribe = request.subscribe && !s->without_multi;
+		request.subscribe =
+		    request.subscribe && !s->proxy.without_multi;
 		if (conn_send(s->current, &request, s->tag) == -1)
 			break;
 	}
@@ -231,53 +222,29 @@ send_question(struct server *s)
 
 /* --- finding the server --------------------------------------------------- */
 
-static bool
-is_target(const struct server *s, const char *host, int port)
-{
-	return s->target != NULL && s->target->port == port &&
-	    strcmp(s->target->host, host) == 0;
-}
-
-/* The Sentinels or the cluster have named this primary, as of the time `at`. */
-static void
-note_primary(struct server *s, const char *host, int port, int64_t at)
-{
-	if (!is_target(s, host, port))
-		s->unchanged_at = s->named_at;
-	s->named_at = at;
-}
-
-/* Use this address for all new connections.  If host is "", only the port
- * changes.  Returns 0, or -1 and s->start_fault. */
+/* Returns 0, or -1 and s->start_fault. */
 static int
-set_address(struct server *s, const char *host, int port)
+ask_locator(struct server *s, int64_t delay_ms)
 {
-	char *copy = strdup(host[0] == '\0' ? s->target->host : host);
-
-	if (copy == NULL)
-		return fault_set_no_memory(&s->start_fault);
-	free(s->found.host);
-	s->found = *s->endpoint;
-	s->found.kind = ENDPOINT_TCP;
-	s->found.host = copy;
-	s->found.port = port;
-	s->target = &s->found;
-	/* Forget the cached IP addresses: they are for the old host and
-	 * port. */
-	s->known.count = 0;
-	return 0;
+	return locator_ask(s->locator, s->question.lock->spec.keys.lock,
+	    delay_ms, s->limit_ms, &s->start_fault);
 }
 
-/* Connect to this address, and send the question (the caller's current request)
- * there. */
+/* The question is sent when the address is known. */
+static int
+locate_and_send(struct server *s)
+{
+	s->state = STATE_LOCATING;
+	return ask_locator(s, 0);
+}
+
+/* Connect to the address that the locator has now, and send the question. */
 static void
-ask_at_address(struct server *s, const char *host, int port,
-    bool send_asking_first)
+connect_and_send(struct server *s, bool send_asking_first)
 {
 	static const struct request ask = { .argc = 1, .argv = { "ASKING" } };
 
-	if ((!is_target(s, host, port) && set_address(s, host, port) == -1) ||
-	    open_connection(s) == -1) {
+	if (open_connection(s) == -1) {
 		report_failure(s, FAILURE_NOT_SENT, &s->start_fault);
 		return;
 	}
@@ -290,22 +257,6 @@ ask_at_address(struct server *s, const char *host, int port,
 		report_failure(s, FAILURE_NOT_SENT, &s->start_fault);
 }
 
-/* Go on as if the plain URL began with cluster://.  `other` is asked, too, if
- * the server of the URL fails. */
-static void
-switch_to_cluster(struct server *s, const struct redirect *other)
-{
-	s->as_cluster = *s->endpoint;
-	s->as_cluster.kind = ENDPOINT_CLUSTER;
-	s->as_cluster.hosts[0] =
-	    (struct endpoint_host) { s->endpoint->host, s->endpoint->port };
-	s->as_cluster.host_count = 1;
-	s->endpoint = &s->as_cluster;
-	s->uses_discovery = true;
-	if (other->host[0] != '\0')
-		discovery_add_host(&s->more_hosts, other->host, other->port);
-}
-
 /* A server of the cluster has answered that `to` is responsible for the lock's
  * keys: ask there. */
 static void
@@ -315,16 +266,14 @@ follow_redirect(struct server *s, const struct redirect *to)
 
 	conn_close(s->current);
 	s->current = NULL;
-	if (s->endpoint->kind == ENDPOINT_TCP)
-		switch_to_cluster(s, to);
 	if (++s->redirects > REDIRECTS_MAX) {
 		fault_set(&fault, FAULT_UNAVAILABLE, 0,
 		    "%s: its servers redirect requests in a loop",
 		    s->endpoint->display_name);
 		report_failure(s, FAILURE_NOT_SENT, &fault);
-	} else if (!to->host_unknown)
-		ask_at_address(s, to->host, to->port, to->asking);
-	else if (discover_and_send(s) == -1)
+	} else if (locator_follow(s->locator, to))
+		connect_and_send(s, to->asking);
+	else if (locate_and_send(s) == -1)
 		report_failure(s, FAILURE_NOT_SENT, &s->start_fault);
 }
 
@@ -335,7 +284,7 @@ drop_former_primary(struct server *s, const char *error)
 {
 	struct fault fault;
 
-	if (s->uses_discovery && redirect_is_replica_error(error))
+	if (traits(s)->searches && redirect_is_replica_error(error))
 		fault_set(&fault, FAULT_UNAVAILABLE, 0,
 		    "no longer the primary");
 	else
@@ -344,8 +293,8 @@ drop_former_primary(struct server *s, const char *error)
 	s->saw_replica = s->saw_replica || redirect_is_replica_error(error);
 	/* A replica loads data, too, while others use its primary. */
 	if (redirect_is_loading_error(error) && !s->saw_replica)
-		s->unchanged_at = system_now();
-	if (s->uses_discovery || s->cfg->server_count > 1)
+		locator_note_loading(s->locator);
+	if (traits(s)->searches || s->cfg->server_count > 1)
 		fault_prefix(&fault, "%s", s->endpoint->display_name);
 	server_disconnect(&s->backend);
 	report_failure(s, FAILURE_NOT_SENT, &fault);
@@ -356,7 +305,7 @@ drop_former_primary(struct server *s, const char *error)
 static bool
 expects_new_primary(const struct server *s)
 {
-	return s->uses_discovery ||
+	return traits(s)->searches ||
 	    (s->cfg->wait_ms > 0 && s->cfg->server_count == 1 &&
 		system_now() - s->first_asked_at < NEW_PRIMARY_MS);
 }
@@ -370,9 +319,7 @@ handle_wrong_server(struct server *s, const struct conn *c,
 	const char *error = reply_error(reply);
 	struct redirect to;
 
-	if ((s->endpoint->kind == ENDPOINT_CLUSTER ||
-		s->endpoint->kind == ENDPOINT_TCP) &&
-	    redirect_from_error(error, &to)) {
+	if (traits(s)->redirects && redirect_from_error(error, &to)) {
 		/* A connection that has timed out stays open for late replies.
 		 * Ignore a redirect from there: the question is sent again on a
 		 * new connection. */
@@ -387,40 +334,7 @@ handle_wrong_server(struct server *s, const struct conn *c,
 	return true;
 }
 
-/* The search for the server that has the lock has ended.  Send the current
- * request to the address that was found, or report `why` the search has
- * failed. */
-static void
-server_on_discovered(void *arg, const char *host, int port,
-    const struct fault *why)
-{
-	struct server *s = arg;
-	struct fault fault;
-
-	s->discovery = NULL;
-	if (why == NULL) {
-		note_primary(s, host, port, system_now());
-		ask_at_address(s, host, port, false);
-		return;
-	}
-	fault = *why;
-	fault_prefix(&fault, "%s", s->endpoint->display_name);
-	report_failure(s, FAILURE_NOT_SENT, &fault);
-}
-
-/* --- Sentinels ------------------------------------------------------------ */
-
-/* Once the server is known, unreachable Sentinels must leave time to use it. */
-static void
-ask_sentinels(struct server *s, int64_t delay_ms)
-{
-	int64_t limit_ms = MIN(s->cfg->connect_timeout_ms, DISCOVERY_MAX_MS);
-
-	if (s->target != NULL)
-		limit_ms =
-		    MIN(limit_ms, MIN(s->limit_ms, s->cfg->ttl_ms / 6) / 2);
-	sentinels_ask(s->sentinels, delay_ms, limit_ms);
-}
+/* --- confirming an answer ------------------------------------------------- */
 
 /* Would harm come of this answer if it were from a former primary? */
 static bool
@@ -460,10 +374,10 @@ hold_answer(struct server *s, const struct answer *answer)
 		s->held_fault = *answer->cannot_subscribe;
 		s->held.cannot_subscribe = &s->held_fault;
 	}
-	s->holding = true;
-	s->hold_until = s->asking ? s->timer.at : system_now();
+	s->hold_until = is_asking(s) ? s->timer.at : system_now();
+	s->state = is_asking(s) ? STATE_CONFIRMING : STATE_CONFIRMING_LATE;
 	loop_timer_clear(s->loop, &s->timer);
-	ask_sentinels(s, 0);
+	(void)ask_locator(s, 0);
 }
 
 /* The waiters on the old primary would not notice the failover for seconds, and
@@ -484,9 +398,9 @@ wake_waiters(struct server *s)
 }
 
 static void
-move_to_new_primary(struct server *s, const struct primary *primary)
+move_to_new_primary(struct server *s)
 {
-	bool was_idle = s->current != NULL && !s->accepting;
+	bool was_idle = s->current != NULL && s->state == STATE_IDLE;
 	struct fault fault;
 
 	wake_waiters(s);
@@ -495,14 +409,13 @@ move_to_new_primary(struct server *s, const struct primary *primary)
 	s->slow = s->current = NULL;
 	if (s->backend.handlers->moved != NULL)
 		s->backend.handlers->moved(s->backend.arg);
-	if (s->holding && s->asking)
+	if (s->state == STATE_CONFIRMING)
 		loop_timer_set(s->loop, &s->timer,
 		    system_now_plus(s->limit_ms));
-	s->holding = false;
-	if (s->asking)
-		ask_at_address(s, primary->host, primary->port, false);
-	else if (set_address(s, primary->host, primary->port) == -1)
-		report_failure(s, FAILURE_NOT_SENT, &s->start_fault);
+	if (is_asking(s))
+		connect_and_send(s, false);
+	else if (s->state == STATE_CONFIRMING_LATE)
+		s->state = STATE_FAILED;
 	else if (was_idle) {
 		fault_set(&fault, FAULT_UNAVAILABLE, 0,
 		    "%s: the primary has changed", s->endpoint->display_name);
@@ -513,65 +426,37 @@ move_to_new_primary(struct server *s, const struct primary *primary)
 static void
 wait_for_promotion(struct server *s)
 {
-	/* Let the question time out as if the server had not answered. */
-	if (s->holding && system_now() >= s->hold_until) {
-		s->holding = false;
-		if (s->asking)
-			loop_timer_set(s->loop, &s->timer, system_now());
-	} else if (s->asking || s->holding || s->current != NULL)
-		ask_sentinels(s, SWITCHING_MS);
+	if (s->state == STATE_CONFIRMING_LATE)
+		s->state = STATE_FAILED;
+	else if (s->state == STATE_CONFIRMING &&
+	    system_now() >= s->hold_until) {
+		/* Let the question time out as if the server had not answered. */
+		s->state = STATE_SENT;
+		loop_timer_set(s->loop, &s->timer, system_now());
+	} else if (is_asking(s) || s->current != NULL)
+		(void)ask_locator(s, SWITCHING_MS);
 }
 
 static void
-server_on_sentinels(void *arg, const struct primary *primary,
-    const struct fault *why)
+server_on_located(void *arg, enum location where, const struct fault *why)
 {
 	struct server *s = arg;
 	struct answer answer;
 
-	s->switching = primary != NULL && primary->switching;
-	if (primary != NULL)
-		note_primary(s, primary->host, primary->port,
-		    primary->asked_at);
-	if (s->switching)
+	if (where == LOCATION_SWITCHING)
 		wait_for_promotion(s);
-	else if (primary != NULL && s->target != NULL &&
-	    !is_target(s, primary->host, primary->port))
-		move_to_new_primary(s, primary);
-	else if (s->holding) {
-		s->holding = false;
+	else if (where == LOCATION_MOVED)
+		move_to_new_primary(s);
+	else if (is_confirming(s)) {
 		answer = s->held;
-		answer.unconfirmed = primary == NULL;
+		answer.unconfirmed = where == LOCATION_UNCONFIRMED;
 		deliver_answer(s, &answer);
-	} else if (!s->asking || s->current != NULL)
+	} else if (s->state != STATE_LOCATING)
 		return;
-	else if (s->target != NULL)
-		ask_at_address(s, s->target->host, s->target->port, false);
-	else if (primary != NULL)
-		ask_at_address(s, primary->host, primary->port, false);
+	else if (where == LOCATION_FAILED)
+		report_failure(s, FAILURE_NOT_SENT, why);
 	else
-		server_on_discovered(s, NULL, 0, why);
-}
-
-/* Start to ask the Sentinels or the cluster which server has the lock.  The
- * current request is sent when the address is known.  Returns -1 and sets
- * s->start_fault if the search cannot start. */
-static int
-discover_and_send(struct server *s)
-{
-	int64_t limit_ms = s->cfg->connect_timeout_ms;
-
-	if (s->sentinels != NULL) {
-		ask_sentinels(s, 0);
-		return 0;
-	}
-	if (s->discovery == NULL)
-		s->discovery = discovery_start(s->loop, s->endpoint,
-		    &s->more_hosts, s->question.lock->spec.keys.lock,
-		    s->endpoint->tls ? &s->cfg->tls : NULL, s->conn_name,
-		    limit_ms < DISCOVERY_MAX_MS ? limit_ms : DISCOVERY_MAX_MS,
-		    server_on_discovered, s, &s->start_fault);
-	return s->discovery == NULL ? -1 : 0;
+		connect_and_send(s, false);
 }
 
 /* --- events --------------------------------------------------------------- */
@@ -584,8 +469,8 @@ check_subscription(struct server *s, const char *error, struct fault *why)
 	if (!is_asked(s, LOCK_ACQUIRE_OR_QUEUE) &&
 	    !is_asked(s, LOCK_ACQUIRE_QUEUED))
 		return NULL;
-	s->multi_was_answered = true;
-	if (s->without_multi)
+	s->proxy.multi_was_answered = true;
+	if (s->proxy.without_multi)
 		fault_set(why, FAULT_UNFIT, 0,
 		    "the server closes the connection at MULTI or SUBSCRIBE");
 	else if (error == NULL)
@@ -604,7 +489,7 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 	struct answer answer = { .verdict = VERDICT_ASK_AGAIN };
 	struct fault why;
 
-	if (!s->accepting || s->holding || tag < s->first_tag)
+	if (s->state == STATE_IDLE || is_confirming(s) || tag < s->first_tag)
 		return;
 	if (handle_wrong_server(s, c, reply))
 		return;
@@ -620,7 +505,7 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		s->saw_replica = s->saw_replica && reply_error(reply) != NULL;
 		count_answer(s);
 		s->backend.handlers->reply(s->backend.arg, conn_reply_owner(c),
-		    s->target->host);
+		    locator_plan(s->locator).endpoint->host);
 		return;
 	}
 	/* A waiter sends its script together with MULTI and SUBSCRIBE.  If
@@ -637,13 +522,13 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		s->has_worked = true;
 		s->saw_replica = false;
 	}
-	if (s->sentinels != NULL && needs_confirmation(&answer)) {
+	if (traits(s)->confirms && needs_confirmation(&answer)) {
 		hold_answer(s, &answer);
 		return;
 	}
 	/* A waiter goes on waiting while the Sentinels are asked. */
-	if (s->sentinels != NULL && answer.verdict == VERDICT_HELD)
-		ask_sentinels(s, 0);
+	if (traits(s)->confirms && answer.verdict == VERDICT_HELD)
+		(void)ask_locator(s, 0);
 	deliver_answer(s, &answer);
 }
 
@@ -665,11 +550,11 @@ server_on_login(void *arg, struct conn *c, const struct fault *fault)
 		return;
 	s->login_answered = s->was_reached = true;
 	if (fault != NULL) {
-		s->accepting = false;
+		s->state = STATE_IDLE;
 		report_failure(s, FAILURE_REFUSED, fault);
-	} else if (s->asking && s->sends_after_login && send_question(s) == -1)
+	} else if (s->state == STATE_LOGGING_IN && send_question(s) == -1)
 		report_failure(s, FAILURE_NOT_SENT, &s->start_fault);
-	else if (s->asking && !s->limit_covers_connect)
+	else if (is_asking(s) && !s->limit_covers_connect)
 		loop_timer_set(s->loop, &s->timer,
 		    system_now_plus(s->limit_ms));
 }
@@ -680,7 +565,7 @@ get_hint_for_failure(const struct server *s, const struct fault *fault,
     bool request_was_sent)
 {
 	if (s->was_reached || fault->code == FAULT_SYSTEM || s->endpoint->tls ||
-	    s->uses_discovery)
+	    traits(s)->searches)
 		return NULL;
 	if (!request_was_sent)
 		return s->endpoint->is_default ?
@@ -704,20 +589,21 @@ guess_unknown_command(struct server *s, const struct conn *c,
     struct fault *fault)
 {
 	if (conn_is_logging_in(c) && !s->was_reached) {
-		s->without_name = !s->without_name;
-		if (s->without_name)
+		s->proxy.without_name = !s->proxy.without_name;
+		if (s->proxy.without_name)
 			fault->retry = RETRY_NOW;
-	} else if (conn_is_subscribing(c) && !s->multi_was_answered) {
-		s->without_multi = s->without_name || ++s->closes_at_multi > 1;
+	} else if (conn_is_subscribing(c) && !s->proxy.multi_was_answered) {
+		s->proxy.without_multi =
+		    s->proxy.without_name || ++s->proxy.closes_at_multi > 1;
 		fault->retry = RETRY_NOW;
-	} else if (s->without_name && s->asking && s->command != NULL)
+	} else if (s->proxy.without_name && is_asking(s) && s->command != NULL)
 		fault_set_advised(fault, FAULT_UNFIT,
 		    "%s: the server closes the connection at %s",
 		    "is it a proxy that lacks this command?",
 		    s->endpoint->display_name, s->command[0]);
 	else {
-		s->without_multi = false;
-		s->closes_at_multi = 0;
+		s->proxy.without_multi = false;
+		s->proxy.closes_at_multi = 0;
 	}
 }
 
@@ -744,8 +630,7 @@ server_on_conn_failed(void *arg, struct conn *c, const struct fault *fault)
 	report_failure(s, sent ? FAILURE_BROKEN : FAILURE_NOT_SENT, &copy);
 }
 
-/* Report that the question got no answer in time, or could not be sent at all
- * (start_failed). */
+/* Report that the question got no answer in time, or could not be sent at all. */
 static void
 server_on_timeout(void *arg)
 {
@@ -753,8 +638,7 @@ server_on_timeout(void *arg)
 	bool sent = has_sent_anything(s);
 	struct fault fault;
 
-	if (s->start_failed) {
-		s->start_failed = false;
+	if (s->state == STATE_UNSENT) {
 		report_failure(s, FAILURE_NOT_SENT, &s->start_fault);
 		return;
 	}
@@ -762,7 +646,7 @@ server_on_timeout(void *arg)
 	 * connection open, since a late answer still counts. */
 	fault_set(&fault, FAULT_UNAVAILABLE, 0, "%s: %s",
 	    s->endpoint->display_name, timeout_reason(s));
-	cancel_discovery(s);
+	locator_cancel(s->locator);
 	conn_close(s->slow);
 	s->slow = s->current;
 	s->current = NULL;
@@ -781,15 +665,11 @@ static const struct conn_handlers handlers = { .answer = server_on_answer,
 static int
 open_connection(struct server *s)
 {
-	const struct conn_plan plan = { .endpoint = s->target,
-		.tls = s->endpoint->tls ? &s->cfg->tls : NULL,
-		.known = &s->known,
-		/* --break is never repeated, so it takes no risk. */
-		.name = s->without_name || is_asked(s, LOCK_BREAK) ?
-		    NULL :
-		    s->conn_name,
-		.must_be_primary = s->endpoint->kind == ENDPOINT_SENTINEL };
+	struct conn_plan plan = locator_plan(s->locator);
 
+	/* --break is never repeated, so it takes no risk. */
+	if (!s->proxy.without_name && !is_asked(s, LOCK_BREAK))
+		plan.name = s->conn_name;
 	s->login_answered = false;
 	s->current = conn_open(s->loop, &plan, &handlers, s, &s->start_fault);
 	return s->current == NULL ? -1 : 0;
@@ -802,12 +682,14 @@ connect_if_needed_and_send(struct server *s)
 {
 	if (s->current != NULL)
 		return send_question(s);
-	if (s->uses_discovery)
-		return discover_and_send(s);
+	if (traits(s)->searches)
+		return locate_and_send(s);
 	if (open_connection(s) == -1)
 		return -1;
-	s->sends_after_login = s->without_name && !s->was_reached;
-	return s->sends_after_login ? 0 : send_question(s);
+	if (!s->proxy.without_name || s->was_reached)
+		return send_question(s);
+	s->state = STATE_LOGGING_IN;
+	return 0;
 }
 
 static void
@@ -823,16 +705,15 @@ start_question(struct server *s, size_t count, int64_t limit_ms,
 	s->limit_covers_connect = limit_covers_connect;
 	s->answers_due = s->count = count;
 	s->redirects = 0;
-	s->asking = s->accepting = true;
-	s->holding = false;
-	s->start_failed = connect_if_needed_and_send(s) == -1;
+	if (connect_if_needed_and_send(s) == -1)
+		s->state = STATE_UNSENT;
 	limit =
 	    limit_covers_connect || (s->current != NULL && s->login_answered) ?
 	    limit_ms :
 	    s->cfg->connect_timeout_ms;
 	/* Let the timer report the failure: the caller does not expect that its
 	 * handler is called before this function returns. */
-	if (s->start_failed)
+	if (s->state == STATE_UNSENT)
 		limit = 0;
 	loop_timer_set(s->loop, &s->timer, system_now_plus(limit));
 }
@@ -844,7 +725,7 @@ server_ask_one(struct backend *b, const struct question *q, int64_t limit_ms,
 	struct server *s = (struct server *)b;
 	enum lock_op op = request_choose_op(q);
 
-	if (!is_asked(s, op) || !s->accepting)
+	if (!is_asked(s, op) || s->state == STATE_IDLE)
 		s->first_tag = s->tag + 1;
 	s->question = *q;
 	s->question.op = op;
@@ -903,7 +784,7 @@ server_revoke(struct backend *b, struct lock *lock)
 		.lock = lock };
 	struct server *s = (struct server *)b;
 
-	if (s->asking || s->slow != NULL)
+	if (is_asking(s) || s->slow != NULL)
 		send_after_earlier_requests(s, &release);
 }
 
@@ -924,7 +805,7 @@ server_describe(const struct backend *b, struct contact *contact)
 	contact->has_sent = has_sent_anything(s);
 	contact->login_answered = s->login_answered;
 	contact->delay = timeout_reason(s);
-	contact->unchanged_at = s->unchanged_at;
+	contact->unchanged_at = locator_unchanged_at(s->locator);
 }
 
 /* --- create and free ------------------------------------------------------ */
@@ -935,11 +816,8 @@ server_destroy(struct backend *b)
 	struct server *s = (struct server *)b;
 
 	server_disconnect(&s->backend);
-	sentinels_free(s->sentinels);
+	locator_free(s->locator);
 	free(s->conn_name);
-	if (s->uses_discovery)
-		discovery_forget_hosts(&s->more_hosts);
-	free(s->found.host);
 	free(s);
 }
 
@@ -964,8 +842,12 @@ server_new(struct loop *loop, const struct config *cfg,
 	};
 	struct server *s = calloc(1, sizeof(*s));
 
-	if (s == NULL || (s->conn_name = strdup(conn_name)) == NULL) {
+	if (s == NULL || (s->conn_name = strdup(conn_name)) == NULL ||
+	    (s->locator = locator_new(loop, cfg, endpoint, s->conn_name,
+		 server_on_located, s)) == NULL) {
 		fault_set_no_memory(fault);
+		if (s != NULL)
+			free(s->conn_name);
 		free(s);
 		return NULL;
 	}
@@ -973,17 +855,7 @@ server_new(struct loop *loop, const struct config *cfg,
 	s->loop = loop;
 	s->cfg = cfg;
 	s->endpoint = endpoint;
-	s->uses_discovery = endpoint->kind == ENDPOINT_SENTINEL ||
-	    endpoint->kind == ENDPOINT_CLUSTER;
-	s->target = s->uses_discovery ? NULL : endpoint;
 	s->first_tag = 1;
 	loop_timer_init(&s->timer, server_on_timeout, s);
-	if (endpoint->kind == ENDPOINT_SENTINEL &&
-	    (s->sentinels = sentinels_new(loop, cfg, endpoint, s->conn_name,
-		 server_on_sentinels, s)) == NULL) {
-		fault_set_no_memory(fault);
-		server_destroy(&s->backend);
-		return NULL;
-	}
 	return &s->backend;
 }

@@ -1,0 +1,295 @@
+/* SPDX-License-Identifier: MIT */
+#include "redis/locator.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "util/system.h"
+#include "redis/discovery.h"
+#include "redis/sentinels.h"
+
+/* Each Sentinel or server has at most this long to say which server is
+ * responsible for the lock. */
+#define DISCOVERY_MAX_MS 1000
+
+struct search {
+	const char *key;
+	int64_t delay_ms, request_ms;
+	struct fault *fault;
+};
+
+struct locator_type {
+	struct locator_traits traits;
+	int (*ask)(struct locator *l, const struct search *search);
+	const char *no_answer;
+};
+
+struct locator {
+	const struct locator_type *type;
+	struct loop *loop;
+	const struct config *cfg;
+	struct endpoint url; /* it owns no memory */
+	const char *conn_name;
+	locator_fn fn;
+	void *arg;
+	/* Where to connect: `url`, or `found`, or NULL if that is not known. */
+	const struct endpoint *target;
+	struct endpoint found;
+	char found_host[DISCOVERY_HOST_MAX];
+	/* The IP addresses that the host in `target` had last time.  rlock uses
+	 * them if no name server answers. */
+	struct addresses known;
+	int64_t named_at; /* when `found` was last named as the primary */
+	int64_t unchanged_at;
+
+	struct sentinels *sentinels;
+	bool switching; /* they have said that a replica is being promoted */
+
+	struct discovery *discovery; /* the search in a cluster, or NULL */
+	/* servers of the cluster that are not in the URL */
+	struct discovery_hosts more_hosts;
+};
+
+static bool
+is_target(const struct locator *l, const char *host, int port)
+{
+	return l->target != NULL && l->target->port == port &&
+	    strcmp(l->target->host, host) == 0;
+}
+
+/* If host is "", only the port changes. */
+static void
+set_target(struct locator *l, const char *host, int port)
+{
+	char copy[DISCOVERY_HOST_MAX];
+
+	if (is_target(l, host, port))
+		return;
+	snprintf(copy, sizeof(copy), "%s",
+	    host[0] == '\0' ? l->target->host : host);
+	memcpy(l->found_host, copy, sizeof(copy));
+	l->found = l->url;
+	l->found.kind = ENDPOINT_TCP;
+	l->found.host = l->found_host;
+	l->found.port = port;
+	l->target = &l->found;
+	l->known.count = 0;
+}
+
+/* The Sentinels or the cluster have named this primary, as of the time `at`. */
+static void
+note_primary(struct locator *l, const char *host, int port, int64_t at)
+{
+	if (!is_target(l, host, port))
+		l->unchanged_at = l->named_at;
+	l->named_at = at;
+}
+
+static void
+report_failure(const struct locator *l, const struct fault *why)
+{
+	struct fault fault = *why;
+
+	fault_prefix(&fault, "%s", l->url.display_name);
+	l->fn(l->arg, LOCATION_FAILED, &fault);
+}
+
+static int64_t
+search_limit_ms(const struct locator *l)
+{
+	return MIN(l->cfg->connect_timeout_ms, DISCOVERY_MAX_MS);
+}
+
+/* --- Sentinels ------------------------------------------------------------ */
+
+static void
+locator_on_sentinels(void *arg, const struct primary *primary,
+    const struct fault *why)
+{
+	struct locator *l = arg;
+	enum location where = LOCATION_UNCONFIRMED;
+
+	l->switching = primary != NULL && primary->switching;
+	if (primary == NULL && l->target == NULL) {
+		report_failure(l, why);
+		return;
+	}
+	if (primary != NULL)
+		note_primary(l, primary->host, primary->port,
+		    primary->asked_at);
+	if (l->switching)
+		where = LOCATION_SWITCHING;
+	else if (primary != NULL) {
+		where = l->target == NULL ||
+			is_target(l, primary->host, primary->port) ?
+		    LOCATION_FOUND :
+		    LOCATION_MOVED;
+		set_target(l, primary->host, primary->port);
+	}
+	l->fn(l->arg, where, NULL);
+}
+
+/* Once the server is known, unreachable Sentinels must leave time to use it. */
+static int
+ask_sentinels(struct locator *l, const struct search *search)
+{
+	int64_t limit_ms = search_limit_ms(l);
+
+	if (l->target != NULL)
+		limit_ms = MIN(limit_ms,
+		    MIN(search->request_ms, l->cfg->ttl_ms / 6) / 2);
+	sentinels_ask(l->sentinels, search->delay_ms, limit_ms);
+	return 0;
+}
+
+/* --- a cluster ------------------------------------------------------------ */
+
+static void
+locator_on_discovered(void *arg, const char *host, int port,
+    const struct fault *why)
+{
+	struct locator *l = arg;
+
+	l->discovery = NULL;
+	if (why != NULL) {
+		report_failure(l, why);
+		return;
+	}
+	note_primary(l, host, port, system_now());
+	set_target(l, host, port);
+	l->fn(l->arg, LOCATION_FOUND, NULL);
+}
+
+static int
+ask_cluster(struct locator *l, const struct search *search)
+{
+	if (l->discovery == NULL)
+		l->discovery = discovery_start(l->loop, &l->url, &l->more_hosts,
+		    search->key, l->url.tls ? &l->cfg->tls : NULL, l->conn_name,
+		    search_limit_ms(l), locator_on_discovered, l,
+		    search->fault);
+	return l->discovery == NULL ? -1 : 0;
+}
+
+/* --- the interface -------------------------------------------------------- */
+
+static const struct locator_type unix_socket = { .ask = NULL };
+static const struct locator_type address = { .traits.redirects = true };
+static const struct locator_type sentinels = { .traits = { .searches = true,
+						   .confirms = true },
+	.ask = ask_sentinels,
+	.no_answer = "no Sentinel answered in time" };
+static const struct locator_type cluster = { .traits = { .searches = true,
+						 .redirects = true },
+	.ask = ask_cluster,
+	.no_answer = "no server of the cluster answered in time" };
+
+struct locator *
+locator_new(struct loop *loop, const struct config *cfg,
+    const struct endpoint *url, const char *conn_name, locator_fn fn, void *arg)
+{
+	struct locator *l = calloc(1, sizeof(*l));
+
+	if (l == NULL)
+		return NULL;
+	l->type = url->kind == ENDPOINT_SENTINEL ? &sentinels :
+	    url->kind == ENDPOINT_CLUSTER	 ? &cluster :
+	    url->kind == ENDPOINT_TCP		 ? &address :
+						   &unix_socket;
+	l->loop = loop;
+	l->cfg = cfg;
+	l->url = *url;
+	l->conn_name = conn_name;
+	l->fn = fn;
+	l->arg = arg;
+	l->target = l->type->traits.searches ? NULL : &l->url;
+	if (l->type != &sentinels ||
+	    (l->sentinels = sentinels_new(loop, cfg, &l->url, conn_name,
+		 locator_on_sentinels, l)) != NULL)
+		return l;
+	free(l);
+	return NULL;
+}
+
+void
+locator_free(struct locator *l)
+{
+	if (l == NULL)
+		return;
+	locator_cancel(l);
+	sentinels_free(l->sentinels);
+	discovery_forget_hosts(&l->more_hosts);
+	free(l);
+}
+
+const struct locator_traits *
+locator_traits(const struct locator *l)
+{
+	return &l->type->traits;
+}
+
+int
+locator_ask(struct locator *l, const char *key, int64_t delay_ms,
+    int64_t request_ms, struct fault *fault)
+{
+	const struct search search = { key, delay_ms, request_ms, fault };
+
+	return l->type->ask(l, &search);
+}
+
+void
+locator_cancel(struct locator *l)
+{
+	discovery_cancel(l->discovery);
+	l->discovery = NULL;
+	if (l->sentinels != NULL)
+		sentinels_cancel(l->sentinels);
+}
+
+bool
+locator_follow(struct locator *l, const struct redirect *to)
+{
+	if (l->type == &address) {
+		l->type = &cluster;
+		l->url.hosts[0] =
+		    (struct endpoint_host) { l->url.host, l->url.port };
+		l->url.host_count = 1;
+		/* Ask this one, too, if the server of the URL fails. */
+		if (to->host[0] != '\0')
+			discovery_add_host(&l->more_hosts, to->host, to->port);
+	}
+	if (!to->host_unknown)
+		set_target(l, to->host, to->port);
+	return !to->host_unknown;
+}
+
+struct conn_plan
+locator_plan(struct locator *l)
+{
+	return (struct conn_plan) { .endpoint = l->target,
+		.tls = l->url.tls ? &l->cfg->tls : NULL,
+		.known = &l->known,
+		.must_be_primary = l->type->traits.confirms };
+}
+
+void
+locator_note_loading(struct locator *l)
+{
+	l->unchanged_at = system_now();
+}
+
+int64_t
+locator_unchanged_at(const struct locator *l)
+{
+	return l->unchanged_at;
+}
+
+const char *
+locator_delay(const struct locator *l, bool is_awaited)
+{
+	if (l->switching)
+		return "the Sentinels are replacing the primary";
+	return is_awaited ? l->type->no_answer : NULL;
+}
