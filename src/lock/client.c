@@ -113,6 +113,14 @@ client_read_tls_files(const struct config *cfg)
 	tls_read_files(&cfg->tls);
 }
 
+enum outage_event
+client_outage_event(enum failure why)
+{
+	return why == FAILURE_NOT_SENT ? OUTAGE_NOT_SENT :
+	    why == FAILURE_BROKEN      ? OUTAGE_BROKEN :
+					 OUTAGE_NO_ANSWER;
+}
+
 struct lease_times
 client_lease_times(const struct client *c, int64_t sent_at)
 {

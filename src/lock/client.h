@@ -15,6 +15,7 @@
 #include "util/loop.h"
 #include "options/config.h"
 #include "protocol/lease_times.h"
+#include "protocol/outage.h"
 #include "protocol/question.h"
 #include "backend/backend.h"
 
@@ -27,9 +28,7 @@ struct client {
 	struct lock		 lock;
 	struct backend		*backend;
 	int64_t			 first_asked_at; /* when the run asked for the first of its locks */
-	int64_t			 outage_at;	/* when rlock last failed to reach the server, or 0 */
-	/* These outlast a waiter: a run that starts over still has to hold back. */
-	struct acquire_args	 acquire;
+	struct outage		 outage;
 	bool			 is_trial;	/* of --doctor: no holder runs a command */
 };
 
@@ -54,6 +53,9 @@ void client_destroy(struct client *c);
 
 /* Read the certificates and the key now, so that no client has to. */
 void client_read_tls_files(const struct config *cfg);
+
+/* The same failure in the terms of protocol/outage. */
+enum outage_event client_outage_event(enum failure why);
 
 /* The times of a lease whose request was sent at sent_at. */
 struct lease_times client_lease_times(const struct client *c, int64_t sent_at);

@@ -10,17 +10,15 @@
 #include "output/messages.h"
 #include "lock/backoff.h"
 
-/* For this long after an outage, a waiter may not have noticed its end. */
-#define AFTERMATH_MS 10000
-
 enum state { STATE_HELD, STATE_LOST, STATE_RELEASING, STATE_OVER };
 
 struct lease {
-	struct client *client; /* the next four are parts of it */
+	struct client *client; /* the next five are parts of it */
 	struct loop *loop;
 	const struct config *cfg;
 	struct backend *backend;
 	struct lock *lock;
+	struct outage *outage;
 	lease_fn fn;
 	void *arg;
 	enum state state;
@@ -35,18 +33,12 @@ struct lease {
 	int64_t failures;	      /* failed tries in a row */
 	int64_t disconnects;	      /* connections that broke recently */
 	struct fault renewal_fault;   /* why the last renewal failed */
-	/* What has happened since the last renewal. */
-	bool disconnected; /* a connection broke, or a request has failed */
-	bool outage;	   /* and the next connection did not work at once */
-	bool moved;	   /* another server has become the primary */
-	bool retaking;	   /* the lock was free, and LOCK_RETAKE was sent */
+	bool retaking; /* the lock was free, and LOCK_RETAKE was sent */
 	bool reported_no_id;
 	struct retake_args retake;
 	/* The remaining fields are used only to release the lock. */
 	struct release_args release;
-	enum lock_op op;	/* LOCK_RELEASE_HELD or LOCK_RELEASE */
-	bool maybe_released;	/* an earlier try may have released it */
-	bool was_lost, expired; /* the lock's state when the release began */
+	enum lock_op op; /* LOCK_RELEASE_HELD or LOCK_RELEASE */
 	bool reported_repeating;
 	struct loop_timer release_timeout;
 	enum lease_event result; /* how the release has ended */
@@ -99,7 +91,7 @@ finish_release(struct lease *l, enum lease_event event)
 	clear_timers(l);
 	backend_cancel(l->backend);
 	l->state = STATE_OVER;
-	l->result = l->was_lost ? LEASE_WAS_LOST : event;
+	l->result = outage_is_lost(l->outage) ? LEASE_WAS_LOST : event;
 }
 
 /* The release has failed because of l->fault.  Print that, unless the lock is lost or has expired
@@ -109,7 +101,7 @@ print_failure_unless_lost(const struct lease *l)
 {
 	const struct lock *lock = l->lock;
 
-	if (l->was_lost || l->expired)
+	if (!outage_ended_in_lease(l->outage))
 		return LEASE_WAS_LOST;
 	if (lock->spec.borrowed)
 		return LEASE_RELEASE_ENDED;
@@ -143,7 +135,8 @@ finish_release_and_report_soon(struct lease *l, enum lease_event event)
 static void
 forget_unconfirmed_renewals(struct lease *l)
 {
-	if (!l->moved || l->confirmed_at == l->sent_at)
+	if (l->outage->contact != CONTACT_MOVED ||
+	    l->confirmed_at == l->sent_at)
 		return;
 	l->sent_at = l->confirmed_at;
 	set_lease_times_and_timers(l, l->sent_at);
@@ -228,7 +221,8 @@ handle_renewed(struct lease *l, const struct answer *answer)
 {
 	report_retake(l);
 	l->failures = 0;
-	l->disconnected = l->outage = l->moved = l->retaking = false;
+	l->retaking = false;
+	outage_note_lease(l->outage);
 	/* A broken connection causes an early renewal.  This one was not early,
 	 * so the connection is stable again: forget the earlier breaks. */
 	if (answer->sent_at >= l->facts.times.renew_at)
@@ -255,9 +249,7 @@ handle_lost(struct lease *l, const struct answer *answer)
 	if (answer->op == LOCK_RETAKE && answer->verdict == VERDICT_FREE)
 		message_not_retaken(&l->client->log, &answer->fault);
 	memcpy(l->facts.holder, answer->holder, sizeof(l->facts.holder));
-	/* If another run holds the lock, the waiters have to wait for that. */
-	if (answer->verdict == VERDICT_HELD)
-		l->disconnected = false;
+	outage_note_loss(l->outage, answer->verdict);
 	forget_unconfirmed_renewals(l);
 	clear_timers(l);
 	l->state = STATE_LOST;
@@ -293,13 +285,6 @@ handle_renewal_answer(struct lease *l, const struct answer *answer)
 	}
 }
 
-/* Has the command ended under the lock, as far as rlock could know? */
-static bool
-ended_in_lease(const struct lease *l)
-{
-	return !l->was_lost && !l->expired;
-}
-
 /* Does the release store something that must not get lost: for --once, --every or --history? */
 static bool
 release_has_record(const struct lease *l)
@@ -313,19 +298,14 @@ release_has_record(const struct lease *l)
 	    (job->history > 0 && end->outcome != NULL);
 }
 
-/* Put into the release what the server has to know about an outage. */
 static void
 describe_outage(struct lease *l)
 {
-	l->release.after_outage = l->client->outage_at != 0 &&
-	    (l->outage || system_now() - l->client->outage_at < AFTERMATH_MS);
-	/* If an earlier try has released the lock, the next holder may be the
-	 * one that the waiters have to wait for. */
-	l->release.has_stopped = backend_has(l->backend, HAS_QUEUE) &&
-	    l->disconnected && !l->maybe_released &&
-	    (l->was_lost || !l->expired) && lock_has_one_holder(l->lock);
-	l->release.records_anyway = ended_in_lease(l) &&
-	    release_has_record(l) && (l->outage || l->maybe_released);
+	outage_fill_release(l->outage, l->lock, release_has_record(l),
+	    system_now(), &l->release);
+	/* Only a queue can be held back. */
+	if (!backend_has(l->backend, HAS_QUEUE))
+		l->release.has_stopped = false;
 }
 
 static void
@@ -348,7 +328,7 @@ send_release(struct lease *l)
 static bool
 repeats_release(const struct lease *l)
 {
-	return ended_in_lease(l) && release_has_record(l) &&
+	return outage_ended_in_lease(l->outage) && release_has_record(l) &&
 	    !l->release.end.in_a_hurry;
 }
 
@@ -363,20 +343,6 @@ retry_release(struct lease *l, int64_t pause_ms)
 	retry_later(l, pause_ms);
 }
 
-/* The server says that this run does not hold the lock.  Was it lost? */
-static bool
-release_shows_loss(const struct lease *l, enum verdict verdict)
-{
-	const struct lock *lock = l->lock;
-
-	if (l->maybe_released && !lock->spec.borrowed)
-		return false;
-	/* The server has forgotten the lock as the command ended, and nobody
-	 * has taken it.  The run is recorded, or was allowed to go on. */
-	return !(verdict == VERDICT_FREE && l->outage && ended_in_lease(l) &&
-	    (l->release.records_anyway || lock->spec.retakes));
-}
-
 static void
 handle_release_answer(struct lease *l, const struct answer *answer)
 {
@@ -384,10 +350,10 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 	case VERDICT_OK:
 		/* The release also records how the run ended, and notifies the next waiter.  If
 		 * both have failed, report only that the end was not recorded. */
-		if (answer->end_not_recorded && !l->was_lost)
+		if (answer->end_not_recorded && !outage_is_lost(l->outage))
 			message_end_not_recorded(&l->client->log,
 			    &answer->fault);
-		else if (answer->not_notified && !l->was_lost)
+		else if (answer->not_notified && !outage_is_lost(l->outage))
 			message_waiter_not_notified(&l->client->log,
 			    &answer->fault);
 		finish_release_and_report(l, LEASE_RELEASE_ENDED);
@@ -396,7 +362,8 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 		/* The release was not simple, or it has not found a live waiter
 		 * yet.  If it has released the lock, remember that, or the next
 		 * answer would look like a loss. */
-		l->maybe_released = l->maybe_released || answer->released;
+		if (answer->released)
+			outage_note_released(l->outage);
 		l->op = LOCK_RELEASE;
 		send_release(l);
 		break;
@@ -408,7 +375,8 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 			message_end_not_recorded(&l->client->log,
 			    &answer->fault);
 		finish_release_and_report(l,
-		    release_shows_loss(l, answer->verdict) ?
+		    outage_release_shows_loss(l->outage, l->lock, &l->release,
+			answer->verdict) ?
 			LEASE_WAS_LOST :
 			LEASE_RELEASE_ENDED);
 		break;
@@ -442,25 +410,14 @@ lease_on_answer(void *arg, const struct answer *answer)
 }
 
 static void
-note_outage(struct lease *l)
-{
-	l->disconnected = l->outage = true;
-	l->client->outage_at = system_now();
-}
-
-static void
 lease_on_moved(void *arg)
 {
 	struct lease *l = arg;
 
-	note_outage(l);
-	l->moved = true;
-	if (l->state != STATE_RELEASING)
-		return;
-	/* The old primary may have released the lock in time for the new one to
-	 * know. */
-	l->maybe_released = l->maybe_released || !l->expired;
-	describe_outage(l);
+	outage_note_holder_event(l->outage, OUTAGE_MOVED,
+	    l->state == STATE_RELEASING, system_now());
+	if (l->state == STATE_RELEASING)
+		describe_outage(l);
 }
 
 static void
@@ -472,20 +429,12 @@ lease_on_failed(void *arg, enum failure why, const struct fault *fault)
 	   in another database.  The lock does not exist there, so it would look lost. */
 	if (why == FAILURE_REFUSED)
 		backend_disconnect(l->backend);
-	if (l->state == STATE_LOST) {
-		/* This outage may concern the next holder, not this run. */
-		l->disconnected = false;
-		return;
-	}
-	if (l->disconnected || why != FAILURE_BROKEN)
-		note_outage(l);
-	l->disconnected = true;
+	outage_note_holder_event(l->outage, client_outage_event(why),
+	    l->state == STATE_RELEASING, system_now());
 	if (l->state == STATE_HELD)
 		retry_failed_renewal(l, fault, why == FAILURE_BROKEN);
 	else if (l->state == STATE_RELEASING) {
 		l->fault = *fault;
-		if (why != FAILURE_NOT_SENT && !l->expired)
-			l->maybe_released = true;
 		retry_release(l,
 		    l->failures++ == 0 ?
 			0 :
@@ -547,6 +496,7 @@ lease_new(struct client *client, lease_fn fn, void *arg)
 	l->cfg = client->cfg;
 	l->backend = client->backend;
 	l->lock = &client->lock;
+	l->outage = &client->outage;
 	l->fn = fn;
 	l->arg = arg;
 	loop_timer_init(&l->next_timer, lease_on_timer, l);
@@ -567,6 +517,7 @@ lease_start(struct lease *l, int64_t sent_at)
 	};
 
 	backend_set_handlers(l->backend, &handlers, l);
+	outage_note_lease(l->outage);
 	set_lease_times_and_timers(l, sent_at);
 	l->confirmed_at = l->acquired_at = sent_at;
 	l->facts.margin_ms = lease_left_ms(l);
@@ -607,7 +558,8 @@ release_deadline(const struct lease *l, int64_t now)
 
 	if (repeats_release(l) && expires_at != TIME_NEVER)
 		return expires_at;
-	return lease_times_release_deadline(now, l->was_lost ? now : expires_at,
+	return lease_times_release_deadline(now,
+	    outage_is_lost(l->outage) ? now : expires_at,
 	    l->cfg->command_timeout_ms);
 }
 
@@ -621,15 +573,16 @@ lease_release(struct lease *l, const struct run_end *options)
 	backend_cancel(l->backend);
 	l->failures = 0;
 	l->suspended = false;
-	l->was_lost = l->state == STATE_LOST;
-	l->expired = now >= l->facts.times.expires_at;
+	if (now >= l->facts.times.expires_at)
+		outage_note_expiry(l->outage);
 	if (options != NULL)
 		l->release.end = *options;
 	l->release.gap_ms = l->facts.gap_ms;
 	describe_outage(l);
-	if (!ended_in_lease(l) && l->lock->spec.job.history == 0 &&
-	    l->lock->spec.job.every_ms == 0 && !l->release.has_stopped &&
-	    !(l->was_lost && l->lock->spec.retakes)) {
+	if (!outage_ended_in_lease(l->outage) &&
+	    l->lock->spec.job.history == 0 && l->lock->spec.job.every_ms == 0 &&
+	    !l->release.has_stopped &&
+	    !(outage_is_lost(l->outage) && l->lock->spec.retakes)) {
 		finish_release_and_report_soon(l, LEASE_WAS_LOST);
 		return;
 	}

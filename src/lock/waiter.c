@@ -59,6 +59,7 @@ struct waiter {
 	int64_t started_at;
 	int64_t wait_ms;
 	bool holder_seen; /* the server has said that somebody holds the lock */
+	struct acquire_args args;
 	struct backoff backoff;
 	/* fires when it is time to ask for the lock again */
 	struct loop_timer timer;
@@ -159,12 +160,13 @@ request_lock(struct waiter *w, enum lock_op op)
 {
 	const struct question question = { w->lock->spec.borrowed ? LOCK_RENEW :
 								    op,
-		w->lock, .acquire = &w->client->acquire };
+		w->lock, .acquire = &w->args };
 
 	w->state = STATE_ASKING;
 	loop_timer_clear(w->loop, &w->timer);
 	w->token_used = true;
-	w->client->acquire.asking_ms = system_now() - w->client->first_asked_at;
+	w->args.asking_ms = system_now() - w->client->first_asked_at;
+	outage_fill_acquire(&w->client->outage, w->cfg, &w->args);
 	backend_ask(w->backend, &question, w->cfg->command_timeout_ms, false);
 	lock_mark_held_slot_unknown(w->lock);
 }
@@ -440,15 +442,13 @@ outlasts(const struct waiter *w, enum failure why, const struct fault *fault)
 		w->cfg->endpoint.sentinel_password_file != NULL);
 }
 
-/* The server may come back without the lock, while its holder still runs.  So
- * the next request asks it to hold the waiters back if the lock is free. */
 static void
-note_lost_contact(struct waiter *w)
+note_lost_contact(struct waiter *w, enum outage_event event)
 {
-	if (w->holder_seen && backend_has(w->backend, HAS_QUEUE) &&
-	    !w->client->is_trial)
-		w->client->acquire.hold_back_ms =
-		    lease_times_hold_back_ms(w->cfg);
+	outage_note_waiter_event(&w->client->outage, event,
+	    w->holder_seen && backend_has(w->backend, HAS_QUEUE) &&
+		!w->client->is_trial,
+	    system_now());
 }
 
 static void
@@ -456,8 +456,8 @@ waiter_on_moved(void *arg)
 {
 	struct waiter *w = arg;
 
-	note_lost_contact(w);
-	w->client->outage_at = system_now();
+	note_lost_contact(w, OUTAGE_MOVED);
+	outage_fill_acquire(&w->client->outage, w->cfg, &w->args);
 	lock_mark_held_slot_unknown(w->lock);
 }
 
@@ -474,11 +474,8 @@ waiter_on_failed(void *arg, enum failure why, const struct fault *fault)
 		give_up_now(w, w->end);
 		return;
 	}
-	/* A whole restart fits into one missing answer. */
 	if (fault->retry != RETRY_NOW)
-		note_lost_contact(w);
-	if (why == FAILURE_NOT_SENT)
-		w->client->outage_at = system_now();
+		note_lost_contact(w, client_outage_event(why));
 	if (fault->retry == RETRY_NEVER && !outlasts(w, why, fault)) {
 		guard_against_late_grant(w, why);
 		w->fault = *fault;
@@ -571,7 +568,7 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 
 	w->holder_seen = true;
 	w->watched = answer->watched;
-	w->client->acquire.hold_back_ms = 0;
+	outage_note_held(&w->client->outage);
 	if (answer->held_back && !w->reported_held_back)
 		message_held_back(&w->client->log, w->holder, answer->left_ms);
 	w->reported_held_back = answer->held_back;
