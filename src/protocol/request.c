@@ -171,7 +171,7 @@ begin_eval_with_queue_entry(struct request *request, const char *script,
 	if (needs_job_script(lock))
 		begin_eval(request, job_script, JOB_KEYS, lock);
 	else
-		begin_eval(request, script, UP_TO(KEY_OUTAGE), lock);
+		begin_eval(request, script, UP_TO(KEY_NEWEST), lock);
 	add_arg(request, "entry");
 	add_formatted_arg(request, "%s:%" PRId64 ":%d:%s",
 	    kind_format(lock->spec.kind, kind), lock->spec.ttl_ms,

@@ -1,5 +1,5 @@
 -- outage.lua: keeps waiters from starting while the holder from before an outage may still run.
--- include: lock_state.lua
+-- include: lock_state.lua may_grant.lua
 --
 -- outage_key usually does not exist.  Otherwise it is one of these strings:
 --   'wait'    A waiter has found the lock free after an outage.  Until the key expires, the lock is
@@ -11,12 +11,12 @@
 local OVER_MS = 10000 -- every waiter that can reach the server has asked again by then
 
 local function read_outage()
-  return outage_key and redis.pcall('GET', outage_key)
+  return redis.pcall('GET', outage_key)
 end
 
 -- Returns for how many ms waiters are still held back, or false.
 local function hold_back_left_ms()
-  return read_outage() == 'wait' and call('PTTL', outage_key)
+  return not may_grant() and call('PTTL', outage_key)
 end
 
 local function hold_waiters_back(ms)

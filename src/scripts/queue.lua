@@ -120,7 +120,7 @@ local function grant_to_waiters(own_entry, changed)
       call('ZREM', queue_key, entry)
     else
       local slot, old_member = get_slot_if_free(kind)
-      if not slot or hold_back_left_ms() then
+      if not slot or not may_grant() then
         if changed and entry ~= own_entry then
           redis.pcall('PUBLISH', channel, 'first:' .. format_integer(ms_until_free()))
         end

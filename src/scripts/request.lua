@@ -5,17 +5,17 @@
 --   lock_key       the lock (lock_state.lua)
 --   queue_key      the waiters (queue.lua)
 --   nested_key     the holders, if there are nested runs (lock_state.lua)
+--   outage_key     whether waiters are held back (outage.lua)
 --   done_key       the last success, for --once (once.lua)
 --   fence_key      the last fencing token
 --   newest_key     the last run with --supersede (supersede.lua)
 --   job_key        the last success of --every, for earlier releases (job_releases.lua)
 --   runs_key       the last runs, for --history (history.lua)
---   outage_key     whether waiters are held back (outage.lua)
 --   period_key     its schedule and attempts, for earlier releases (job_releases.lua)
 --   schedules_key  what is known about the job, for --every (job_record.lua)
 --   stop_key       who asks one holder to stop (stop.lua)
-local lock_key, queue_key, nested_key, done_key, fence_key, newest_key, job_key, runs_key,
-  outage_key, period_key, schedules_key, stop_key = unpack(KEYS)
+local lock_key, queue_key, nested_key, outage_key, done_key, fence_key, newest_key, job_key,
+  runs_key, period_key, schedules_key, stop_key = unpack(KEYS)
 
 -- The arguments are pairs of a name and a value.  The caller leaves out a flag that is not set, a
 -- number that is 0, and an empty text.  Times are in ms.

@@ -165,20 +165,21 @@ reply() { cut -d ' ' -f "$1" <<<"$2"; }
 
 # s NAME [ARGV...]: run script NAME on all keys it takes, AS a user perhaps.
 s() {
-  local name=$1 keys=("$L" "$Q" "$H" "$D" "$F")
+  local name=$1 keys=("$L" "$Q" "$H" "$O")
   shift
   case $name in
-  acquire | release | hand_over_shared_or_slot) keys+=("$N" "$J" "$R" "$O") ;;
+  acquire | release) keys+=("$D" "$F" "$N") ;;
+  break) keys+=("$D" "$F") ;;
   renew_fast | wake) keys=("$L") ;;
   renew) keys=("$L" "$L" "$H") ;;
   renew_for_retake)
-    keys=("$L" "$L" "$L" "$L" "$L" "$L" "$L" "$L" "$O")
+    keys=("$L" "$L" "$L" "$O")
     [[ ! ${NESTED:-} ]] || keys[2]=$H
     ;;
   release_shared_or_slot_fast) keys=("$L" "$Q") ;;
-  acquire_fast | release_fast | hand_over) keys=("$L" "$Q" "$H") ;;
-  status | retake | forget | *_job) keys+=("$N" "$J" "$R" "$O" "$P" "$S") ;;
-  stop) keys+=("$N" "$J" "$R" "$O" "$P" "$S" "$(stop_key "$2")") ;;
+  release_fast) keys=("$L" "$Q" "$H") ;;
+  status | retake | forget | *_job) keys+=("$D" "$F" "$N" "$J" "$R" "$P" "$S") ;;
+  stop) keys+=("$D" "$F" "$N" "$J" "$R" "$P" "$S" "$(stop_key "$2")") ;;
   esac
   set -- "${#keys[@]}" "${keys[@]}" "$@"
   if [[ $CONNECTED == "$REDIS_SOCK" ]]; then

@@ -132,8 +132,8 @@ join_args(const struct request *request, int first)
 static void
 check_args(enum lock_op op, const char *script, int keys, const char *args)
 {
-	static const char *const kinds[] = { "", "queue", "holds", "done",
-		"fence", "newest", "job", "runs", "outage", "period",
+	static const char *const kinds[] = { "", "queue", "holds", "outage",
+		"done", "fence", "newest", "job", "runs", "period",
 		"schedules" };
 	struct request request;
 	char key[100];
@@ -174,41 +174,41 @@ requests(void)
 {
 	init("job");
 	check_args(LOCK_ACQUIRE_FIRST, script_acquire_fast, 3, TOKEN " 30000");
-	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 9,
+	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 7,
 	    "entry " ENTRY " slot -1 waits 1");
-	check_args(LOCK_ACQUIRE_POLLING, script_acquire, 9,
+	check_args(LOCK_ACQUIRE_POLLING, script_acquire, 7,
 	    "entry " ENTRY " slot -1 waits 1");
-	check_args(LOCK_ACQUIRE_NOW, script_acquire, 9,
+	check_args(LOCK_ACQUIRE_NOW, script_acquire, 7,
 	    "entry " ENTRY " slot -1");
 	check_args(LOCK_RENEW, script_renew_fast, 1, TOKEN " 30000 " STOP_KEY);
 	lock_mark_held_slot_unknown(&lock);
 	check_args(LOCK_RELEASE_HELD, script_release_fast, 3, TOKEN);
 	lock_clear_held_slot_and_fence(&lock);
 	check_args(LOCK_RELEASE_HELD, script_hand_over, 3, TOKEN);
-	check_args(LOCK_RELEASE, script_release, 9, "entry " ENTRY " slot -1");
+	check_args(LOCK_RELEASE, script_release, 7, "entry " ENTRY " slot -1");
 	check_args(LOCK_STATUS, script_status, JOB_KEYS, "");
 	check_args(LOCK_FORGET, script_forget, JOB_KEYS, "");
-	check_args(LOCK_BREAK, script_break, 5, "");
+	check_args(LOCK_BREAK, script_break, 6, "");
 	/* The ticket is brought along, and a slot may be held from now on. */
 	(void)read_as(LOCK_ACQUIRE_OR_QUEUE,
 	    HELD(OTHER, "49") ":5\r\n:0\r\n$4\r\n1700\r\n");
 	CHECK_EQ(lock.grant.ticket, 1700);
 	lock_mark_held_slot_unknown(&lock);
-	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 9,
+	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 7,
 	    "entry " ENTRY " slot ? waits 1 ticket 1700");
-	check_args(LOCK_ACQUIRE_QUEUED, script_acquire, 9,
+	check_args(LOCK_ACQUIRE_QUEUED, script_acquire, 7,
 	    "entry " ENTRY " slot ? waits 1 was_queued 1 ticket 1700");
-	check_args(LOCK_ACQUIRE_POLLING, script_acquire, 9,
+	check_args(LOCK_ACQUIRE_POLLING, script_acquire, 7,
 	    "entry " ENTRY " slot ? waits 1 ticket 1700");
 	/* A new token has no slot yet. */
 	lock_clear_held_slot_and_fence(&lock);
 	acquire.hold_back_ms = 8000;
 	CHECK(!stays(LOCK_ACQUIRE_FIRST));
-	check_args(LOCK_ACQUIRE_NOW, script_acquire, 9,
+	check_args(LOCK_ACQUIRE_NOW, script_acquire, 7,
 	    "entry " ENTRY " slot -1 ticket 1700 hold_back 8000");
 	release.after_outage = release.has_stopped = release.records_anyway =
 	    true;
-	check_args(LOCK_RELEASE, script_release, 9,
+	check_args(LOCK_RELEASE, script_release, 7,
 	    "entry " ENTRY
 	    " slot -1 after_outage 1 has_stopped 1 records_anyway 1");
 	lock_destroy(&lock);
@@ -268,7 +268,7 @@ kinds(void)
 {
 	init_as(-1, false, false, "");
 	CHECK(!stays(LOCK_ACQUIRE_FIRST) && stays(LOCK_RELEASE_HELD));
-	check_args(LOCK_ACQUIRE_NOW, script_acquire, 9,
+	check_args(LOCK_ACQUIRE_NOW, script_acquire, 7,
 	    "entry " SHARED " slot -1");
 	check_args(LOCK_RENEW, script_renew, 1,
 	    "token " TOKEN " ttl 30000 slot -1 stop_key " STOP_KEY);
@@ -279,7 +279,7 @@ kinds(void)
 	lock_destroy(&lock);
 	init_as(4096, true, true, "  " OTHER " nonsense  " TOKEN " rlock:1:");
 	CHECK(!stays(LOCK_ACQUIRE_FIRST));
-	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 9,
+	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 7,
 	    "entry " SLOTS " slot -1 waits 1 outer " ABOVE " fence 1");
 	lock_destroy(&lock);
 
@@ -291,7 +291,7 @@ kinds(void)
 	release.end = (struct run_end) {
 		.min_hold_left_ms = 50, .once_ms = 86400000, .run_ms = 9
 	};
-	check_args(LOCK_RELEASE, script_release, 9,
+	check_args(LOCK_RELEASE, script_release, 7,
 	    "entry " TWO " slot 1 min_hold 50 once 86400000 ran 9");
 	lock_destroy(&lock);
 }
@@ -413,14 +413,14 @@ supersedes(void)
 	CHECK_EQ(a.verdict, VERDICT_ERROR); /* it has not asked for that */
 	lock.spec.supersedes = true;
 	CHECK(!stays(LOCK_ACQUIRE_FIRST));
-	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 9,
+	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 7,
 	    "entry " ENTRY " slot -1 waits 1 supersedes 1");
 	a = read_as(LOCK_ACQUIRE_OR_QUEUE, "*2\r\n:9\r\n$1\r\n0\r\n");
 	CHECK_EQ(a.verdict, VERDICT_ERROR);
 	a = read_as(LOCK_ACQUIRE_OR_QUEUE, ticket);
 	CHECK_EQ(a.verdict, VERDICT_ASK_AGAIN);
 	CHECK_EQ(lock.grant.ticket, 1700);
-	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 9,
+	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 7,
 	    "entry " ENTRY " slot -1 waits 1 ticket 1700 supersedes 1");
 	/* No second time: it would ask forever. */
 	a = read_as(LOCK_ACQUIRE_OR_QUEUE, ticket);
@@ -576,7 +576,7 @@ odd_tickets(void)
 	    HELD("x",
 		"1") ":1\r\n:1\r\n$40\r\n1234567890123456789012345678901234567890\r\n");
 	CHECK_EQ(lock.grant.ticket, 0);
-	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 9,
+	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 7,
 	    "entry " ENTRY " slot -1 waits 1");
 	lock_destroy(&lock);
 }
