@@ -63,6 +63,10 @@ struct contact {
 	 * yet: the Sentinels or the cluster still named the old one, or the
 	 * server was loading its data.  0 if there is no such time. */
 	int64_t	 unchanged_at;
+	/* If those who would replace the primary have just answered: how long after its death they
+	 * begin with that, and from which setting rlock knows this.  Otherwise 0. */
+	int64_t	 detect_ms;
+	const char *detect_setting;
 };
 
 struct backend;

@@ -106,6 +106,8 @@ cmd_acquire(const struct config *cfg, struct outcome *o)
 		locks_start_acquiring(a.locks);
 		acquire_check_caller(&a);
 		loop_run(locks_loop(a.locks));
+		loop_timer_clear(locks_loop(a.locks), &a.caller_timer);
+		locks_release_in_background(a.locks);
 	}
 	if (o->kind != OUTCOME_RAN)
 		message_outcome(cfg, o);

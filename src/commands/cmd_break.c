@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * cmd_break: releases a lock that somebody else holds, and notifies that holder.
+ * cmd_break: releases a lock that somebody else holds, and notifies that holder.  It also ends a
+ * hold-back.
  */
 #include "commands/commands.h"
 
@@ -30,9 +31,9 @@ struct former_holder {
 struct breaking {
 	struct query query;
 	int server; /* the index of the server that is being asked */
-	int servers_without_lock; /* on how many servers nobody held the lock */
 	struct former_holder *former_holders;
 	size_t count;
+	bool ended_hold_back;
 };
 
 /* Add the holders whose lock was broken on this server to b->former_holders.  The reply of
@@ -77,9 +78,10 @@ break_on_answer(void *arg, const struct answer *answer)
 		if (answer_read_notify_error(reply_at(reply, 1), &not_notified))
 			message_waiter_not_notified(&b->query.cfg->log,
 			    &not_notified);
+		b->ended_hold_back =
+		    b->ended_hold_back || reply_count(reply) == 2;
 		return add_former_holders(b, reply, fault);
 	case VERDICT_FREE:
-		b->servers_without_lock++;
 		return 0;
 	case REFUSAL_WRONG_TYPE:
 		text = reply_text(reply_at(reply, 1), &len);
@@ -90,18 +92,40 @@ break_on_answer(void *arg, const struct answer *answer)
 	return server_error_set_unexpected(fault);
 }
 
-/* Notify the former holders on the current server. */
+/* If the server was replaced in the meantime, the new primary may still have the lock.  It may also
+ * have granted it to the next waiter, so the second request names the holder. */
+static int
+break_on_server(struct breaking *b)
+{
+	struct question question = { .op = LOCK_BREAK,
+		.lock = &b->query.client.lock };
+	char only[TOKEN_MAX];
+
+	while (query_ask(&b->query, &question, break_on_answer, b) == 0) {
+		if (b->query.answer.standing != STANDING_REPLACED)
+			return 0;
+		if (b->count > 0) {
+			memcpy(only, b->former_holders[0].token, sizeof(only));
+			question.only = only;
+		}
+	}
+	return -1;
+}
+
+/* Notify the former holders on the current server, and the commands under their tokens. */
 static void
 disconnect_former_holders(struct breaking *b)
 {
-	struct former_holder *h;
-	char *clients = NULL;
+	struct former_holder *h, *end = b->former_holders + b->count;
+	struct nudge nudge = { .query = &b->query };
 
-	for (h = b->former_holders; h < b->former_holders + b->count; h++)
+	for (h = b->former_holders; h < end; h++)
 		if (h->server == b->server)
-			h->notified =
-			    nudge_holder(&b->query, h->token, &clients);
-	free(clients);
+			h->notified = nudge_holder(&nudge, h->token);
+	for (h = b->former_holders; h < end; h++)
+		if (h->server == b->server && nudge_steps(&nudge, h->token))
+			h->notified = true;
+	nudge_destroy(&nudge);
 }
 
 static void
@@ -154,8 +178,6 @@ int
 cmd_break(const struct config *cfg, struct outcome *o)
 {
 	struct breaking b = { .count = 0 };
-	const struct question question = { .op = LOCK_BREAK,
-		.lock = &b.query.client.lock };
 	struct fault last_error = { .code = FAULT_NONE };
 	int i, status, answered = 0;
 
@@ -163,8 +185,7 @@ cmd_break(const struct config *cfg, struct outcome *o)
 		b.server = i;
 		if ((status = query_open(&b.query, cfg,
 			 config_get_server(cfg, i), o)) == 0)
-			status =
-			    query_ask(&b.query, &question, break_on_answer, &b);
+			status = break_on_server(&b);
 		query_close(&b.query);
 		if (status == 0) {
 			answered++;
@@ -189,7 +210,10 @@ cmd_break(const struct config *cfg, struct outcome *o)
 	if (o->signal != 0 || answered < majority_size(cfg->server_count))
 		return -1;
 	o->kind = OUTCOME_RAN;
-	if (b.servers_without_lock == answered) {
+	if (b.ended_hold_back)
+		log_say(&cfg->log, LOG_LEVEL_NORMAL,
+		    "hold-back ended; a holder from before the outage may still be running");
+	else if (b.count == 0) {
 		o->status = NOBODY_HELD_IT;
 		message_not_held(&cfg->log, &o->fault, "");
 	}

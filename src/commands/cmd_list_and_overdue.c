@@ -59,15 +59,16 @@ warn_about_two_schedules(const struct listing *list, const char *key,
 		log_say(&log, LOG_LEVEL_NORMAL, "%s", text);
 }
 
-/* Should --list show this lock?  It shows a free lock only if the server remembers a run of it.  It
- * also shows a key that another program has written (LOCK_STATUS_FOREIGN).  But with an empty
+/* Should --list show this lock?  It shows a free lock only if it is held back, or if the server
+ * remembers a run of it.  It also shows a key that another program has written (LOCK_STATUS_FOREIGN).  But with an empty
  * --prefix, the search finds all keys of the database, so such a key is then shown only if it is a
  * string, which may be a lock. */
 static bool
 belongs_in_list(const struct listing *list, const struct lock_status *s)
 {
 	if (s->mode == LOCK_STATUS_FREE)
-		return s->run_count > 0 || s->job.every_ms > 0;
+		return s->run_count > 0 || s->job.every_ms > 0 ||
+		    s->held_back_ms > 0;
 	return s->mode != LOCK_STATUS_FOREIGN || list->cfg->prefix[0] != '\0' ||
 	    strcmp(s->type, "string") == 0;
 }

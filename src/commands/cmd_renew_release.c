@@ -21,19 +21,22 @@ renew_or_release(struct query *q, struct outcome *o)
 		.lock = &q->client.lock
 	};
 	const struct answer *answer = &q->answer;
-	bool released =
-	    false; /* the lock is released, whatever later answers say */
+	struct outage *outage = &q->client.outage;
 
 	/* A release also grants the lock to waiters, and one request handles only a part of a
 	 * long queue.  So repeat it as long as the server asks for that. */
 	do {
 		if (query_ask(q, &question, NULL, NULL) == -1)
 			return -1;
-		released = released || answer->released;
+		if (answer->released)
+			outage_note_released(outage);
 	} while (answer->verdict == VERDICT_ASK_AGAIN);
 
 	o->kind = OUTCOME_RAN;
-	if (released || answer->verdict == VERDICT_OK) {
+	if (answer->verdict == VERDICT_OK ||
+	    (question.op == LOCK_RELEASE &&
+		!outage_release_shows_loss(outage, question.lock, &q->release,
+		    answer->verdict))) {
 		if (answer->not_notified)
 			message_waiter_not_notified(&q->client.log,
 			    &answer->fault);
@@ -49,13 +52,14 @@ renew_or_release(struct query *q, struct outcome *o)
 
 static int
 renew_or_release_key(const struct config *cfg, const char *key,
-    struct outcome *o)
+    int64_t waits_until, struct outcome *o)
 {
 	struct query q;
 	struct lock *lock = &q.client.lock;
 	int status = query_open_for_key(&q, cfg, NULL, key, o);
 
 	if (status == 0) {
+		q.waits_until = waits_until;
 		token_choose(cfg->token, lock->spec.keys.lock,
 		    lock->grant.token);
 		/* The token does not tell which slot of -j its holder has, or whether nested runs
@@ -73,13 +77,14 @@ renew_or_release_key(const struct config *cfg, const char *key,
 int
 cmd_renew_release(const struct config *cfg, struct outcome *o)
 {
+	int64_t waits_until = query_end_of_wait(cfg);
 	struct outcome one;
 	int i, status, result = 0;
 
 	for (i = 0; i < cfg->key_count && o->signal == 0; i++) {
 		exit_status_init_outcome(&one);
-		status =
-		    renew_or_release_key(cfg, config_get_key(cfg, i), &one);
+		status = renew_or_release_key(cfg, config_get_key(cfg, i),
+		    waits_until, &one);
 		if (i == 0 ||
 		    exit_status_of_outcome(&one, cfg) >
 			exit_status_of_outcome(o, cfg)) {

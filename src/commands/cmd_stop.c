@@ -3,7 +3,8 @@
  * cmd_stop: --stop asks the holders of a lock to stop their commands, and waits
  * until they have released it.  It first reads who the holders are, and each
  * request names one of them.  So a request may be repeated, and never reaches a
- * waiter that has taken over.
+ * waiter that has taken over.  The lock of --acquire has no process: the request
+ * reaches its steps, the commands under its token, and the lock stays.
  */
 #include "commands/commands.h"
 
@@ -17,6 +18,7 @@
 #include "output/holder_text.h"
 #include "output/messages.h"
 #include "redis/majority.h"
+#include "lock/backoff.h"
 #include "commands/nudge.h"
 #include "commands/query.h"
 
@@ -28,14 +30,25 @@
  * granted the lock does not have its full lease yet. */
 #define REQUEST_EXTRA_MS (10 * 60 * 1000)
 
+struct target {
+	char token[TOKEN_MAX];
+	int64_t left_ms;
+	bool had_step;
+};
+
 struct stopping {
 	const struct config *cfg;
 	struct outcome *outcome;
 	struct query query;
 	char who[JOB_STOPPER_MAX];
-	struct lock_status asked; /* the holders to ask that have not ended */
-	bool has_others;	  /* there were holders that cannot be asked */
-	bool is_only_min_hold;
+	struct target *targets; /* the holders to ask that have not ended */
+	size_t count;
+	bool has_others; /* there were holders that cannot be asked */
+	bool is_only_min_hold, is_held_back;
+	bool has_nudged, all_notified;
+	/* If the holder uses --on-lost retake: when its lease ends, as last seen.  Otherwise 0. */
+	int64_t retaker_expires_at;
+	bool may_be_paused; /* that holder has vanished without a release */
 };
 
 static void
@@ -48,50 +61,101 @@ say_about(const struct stopping *s, enum log_level level, const char *token,
 	log_say(&s->cfg->log, level, "%s %s", who, what);
 }
 
+static void
+note_retaker(struct stopping *s, const struct answer *answer)
+{
+	if (answer->status.retakes)
+		s->retaker_expires_at = system_time_plus(answer->sent_at,
+		    MAX(answer->status.left_ms, 0));
+	outage_note_lease(&s->query.client.outage);
+}
+
 static int
 note_holders(void *arg, const struct answer *answer)
 {
 	const struct lock_status *status = &answer->status;
+	const struct lock_status_holder *h;
 	struct stopping *s = arg;
-	const char *token;
+	struct target *t;
 	size_t i;
 
 	if (status->mode == LOCK_STATUS_FOREIGN && status->holder_count == 0)
 		return fault_set(&s->outcome->fault, FAULT_UNFIT, 0,
 		    "the key on the server is not a lock (Redis type: %s)",
 		    status->type);
+	if ((s->targets = calloc(status->holder_count + 1, sizeof(*t))) == NULL)
+		return fault_set_no_memory(&s->outcome->fault);
 	s->is_only_min_hold = lock_status_is_only_min_hold(status);
+	s->is_held_back = status->held_back_ms > 0;
 	for (i = 0; i < status->holder_count; i++) {
-		token = status->holders[i].token;
-		if (token_is_placeholder(token, strlen(token)))
-			continue;
-		if (!token_can_stop(token)) {
+		h = &status->holders[i];
+		if (token_is_valid(h->token, strlen(h->token))) {
+			t = &s->targets[s->count++];
+			memcpy(t->token, h->token, sizeof(t->token));
+			t->left_ms = h->left_ms;
+			t->had_step = lock_status_next_step(status, h->token,
+					  NULL) != NULL;
+		} else if (!token_is_placeholder(h->token, strlen(h->token))) {
 			s->has_others = true;
-			say_about(s, LOG_LEVEL_NORMAL, token,
-			    token_is_valid(token, strlen(token)) ?
-				"cannot be asked to stop: it is an older version of rlock, or has used --acquire" :
-				"cannot be asked to stop: it is not rlock");
-		} else if (lock_status_add_holder(&s->asked, token,
-			       status->holders[i].left_ms, -1) == -1)
-			return fault_set_no_memory(&s->outcome->fault);
+			say_about(s, LOG_LEVEL_NORMAL, h->token,
+			    "cannot be asked to stop: it is not rlock");
+		}
 	}
+	note_retaker(s, answer);
 	return 0;
+}
+
+/* Any other holder stops its command when it loses the lock. */
+static void
+report_missing_holder(struct stopping *s, const struct target *t)
+{
+	s->may_be_paused = s->retaker_expires_at != 0 &&
+	    (system_now() >= s->retaker_expires_at ||
+		s->query.client.outage.contact != CONTACT_STEADY);
+	say_about(s, LOG_LEVEL_NORMAL, t->token,
+	    s->may_be_paused ?
+		"has lost the lock without an answer, and uses --on-lost retake: its command may resume if the server loses its data (end it on that host)" :
+		"no longer holds the lock");
+}
+
+/* Returns whether there is still a command to wait for.  If not, says why. */
+static bool
+is_running(struct stopping *s, struct target *t,
+    const struct lock_status *status)
+{
+	bool has_step = lock_status_next_step(status, t->token, NULL) != NULL;
+
+	t->had_step = t->had_step || has_step;
+	if (!lock_status_has_holder(status, t->token)) {
+		report_missing_holder(s, t);
+		return s->may_be_paused;
+	}
+	if (has_step || token_can_stop(t->token))
+		return true;
+	if (t->had_step)
+		say_about(s, LOG_LEVEL_NORMAL, t->token,
+		    "keeps the lock until --release; the commands under its token have ended");
+	else {
+		s->has_others = true;
+		say_about(s, LOG_LEVEL_NORMAL, t->token,
+		    "cannot be asked to stop: it has used --acquire, or is an older version of rlock; no further command starts under its token");
+	}
+	return false;
 }
 
 static int
 drop_ended_holders(void *arg, const struct answer *answer)
 {
 	struct stopping *s = arg;
-	struct lock_status_holder *h = s->asked.holders;
-	size_t i, left = 0;
+	size_t i = 0;
 
-	for (i = 0; i < s->asked.holder_count; i++)
-		if (lock_status_has_holder(&answer->status, h[i].token))
-			memmove(&h[left++], &h[i], sizeof(*h));
+	while (i < s->count)
+		if (is_running(s, &s->targets[i], &answer->status))
+			i++;
 		else
-			say_about(s, LOG_LEVEL_NORMAL, h[i].token,
-			    "no longer holds the lock");
-	s->asked.holder_count = left;
+			memmove(&s->targets[i], &s->targets[i + 1],
+			    (--s->count - i) * sizeof(*s->targets));
+	note_retaker(s, answer);
 	return 0;
 }
 
@@ -104,53 +168,88 @@ ask_for_status(struct stopping *s, query_fn fn)
 	return query_ask(&s->query, &question, fn, s);
 }
 
+static void
+notify_holders(struct stopping *s, struct query *q)
+{
+	struct nudge nudge = { .query = q };
+	const struct target *t;
+	bool notified;
+
+	for (t = s->targets; t < s->targets + s->count; t++) {
+		notified = nudge_holder(&nudge, t->token);
+		notified = nudge_steps(&nudge, t->token) || notified;
+		s->all_notified = s->all_notified && notified;
+		if (!s->has_nudged && (t->had_step || token_can_stop(t->token)))
+			say_about(s, LOG_LEVEL_VERBOSE, t->token,
+			    notified ?
+				"was asked to stop, and has been notified" :
+				"was asked to stop, and will notice at the next renewal");
+	}
+	nudge_destroy(&nudge);
+}
+
 static int
 ask_on_server(struct stopping *s, int server, bool nudges)
 {
-	const struct lock_status_holder *h,
-	    *first = s->asked.holders, *end = first + s->asked.holder_count;
+	const struct target *t;
 	struct query q;
 	struct stop_args args = { .who = s->who };
 	const struct question question = { LOCK_STOP, &q.client.lock,
 		.stop = &args };
-	char *clients = NULL;
 	int status = query_open(&q, s->cfg, config_get_server(s->cfg, server),
 	    s->outcome);
 
-	for (h = first; status == 0 && h < end; h++) {
-		args.holder = h->token;
-		args.keep_ms = MAX(h->left_ms, 0) + REQUEST_EXTRA_MS;
+	for (t = s->targets; status == 0 && t < s->targets + s->count; t++) {
+		args.holder = t->token;
+		args.keep_ms = MAX(t->left_ms, 0) + REQUEST_EXTRA_MS;
 		status = query_ask(&q, &question, NULL, NULL);
 	}
-	for (h = first; status == 0 && nudges && h < end; h++)
-		say_about(s, LOG_LEVEL_VERBOSE, h->token,
-		    nudge_holder(&q, h->token, &clients) ?
-			"was asked to stop, and has been notified" :
-			"was asked to stop, and will notice at the next renewal");
-	free(clients);
+	if (status == 0 && nudges)
+		notify_holders(s, &q);
 	query_close(&q);
 	return status;
 }
 
 /* A renewal hears from a majority of the servers, so a majority has to have the
- * request. */
+ * request.  A holder that had no connection is notified the next time. */
 static int
-ask_holders(struct stopping *s, bool nudges)
+ask_majority(struct stopping *s)
 {
 	struct outcome *o = s->outcome;
 	struct fault last_error = { .code = FAULT_NONE };
+	bool nudges = !s->all_notified;
 	int i, answered = 0;
 
+	s->all_notified = true;
 	for (i = 0; i < s->cfg->server_count && o->signal == 0; i++)
 		if (ask_on_server(s, i, nudges) == 0)
 			answered++;
 		else
 			last_error = o->fault;
 	o->fault = last_error;
-	return o->signal == 0 &&
-		answered >= majority_size(s->cfg->server_count) ?
-	    0 :
-	    -1;
+	if (o->signal != 0 || answered < majority_size(s->cfg->server_count)) {
+		s->all_notified = false;
+		return -1;
+	}
+	s->has_nudged = true;
+	return 0;
+}
+
+/* The time of -w is for all servers together: one that is down must not use it up. */
+static int
+ask_holders(struct stopping *s)
+{
+	int64_t failures = 0;
+
+	while (ask_majority(s) == -1) {
+		if (s->outcome->signal != 0 ||
+		    s->outcome->fault.retry == RETRY_NEVER ||
+		    system_now() >= s->query.waits_until)
+			return -1;
+		query_pause(&s->query,
+		    system_now_plus(backoff_connect_pause_ms(++failures)));
+	}
+	return 0;
 }
 
 static int
@@ -159,10 +258,13 @@ wait_for_holders(struct stopping *s, int64_t deadline)
 	int64_t pause_ms = 10, repeat_at = system_now_plus(REPEAT_MS);
 
 	while (ask_for_status(s, drop_ended_holders) == 0) {
-		if (s->asked.holder_count == 0 || system_now() >= deadline)
+		/* The server may have lost the request along with the lock. */
+		if (s->may_be_paused)
+			return ask_holders(s);
+		if (s->count == 0 || system_now() >= deadline)
 			return 0;
 		if (system_now() >= repeat_at) {
-			if (ask_holders(s, false) == -1)
+			if (ask_holders(s) == -1)
 				break;
 			repeat_at = system_now_plus(REPEAT_MS);
 		}
@@ -183,23 +285,27 @@ stop_holders(struct stopping *s)
 	    system_now_plus(s->cfg->wait_ms);
 	size_t i;
 
+	s->query.waits_until = query_end_of_wait(s->cfg);
 	if (ask_for_status(s, note_holders) == -1)
 		return -1;
-	if (s->asked.holder_count == 0 && !s->has_others) {
+	if (s->count == 0 && !s->has_others) {
 		o->status = NOBODY_HELD_IT;
 		if (s->is_only_min_hold)
 			log_say(&s->cfg->log, LOG_LEVEL_NORMAL,
 			    "nothing to stop: no command is running, and the lock is only kept by --min-hold");
+		else if (s->is_held_back)
+			log_say(&s->cfg->log, LOG_LEVEL_NORMAL,
+			    "not held, but held back: a holder that the server has forgotten may still be running");
 		else
 			message_not_held(&s->cfg->log, &o->fault, "");
 	}
-	if (s->asked.holder_count > 0 &&
-	    (ask_holders(s, true) == -1 || wait_for_holders(s, deadline) == -1))
+	if (s->count > 0 &&
+	    (ask_holders(s) == -1 || wait_for_holders(s, deadline) == -1))
 		return -1;
-	for (i = 0; i < s->asked.holder_count; i++)
-		say_about(s, LOG_LEVEL_NORMAL, s->asked.holders[i].token,
+	for (i = 0; i < s->count && !s->may_be_paused; i++)
+		say_about(s, LOG_LEVEL_NORMAL, s->targets[i].token,
 		    "was asked to stop, but has not ended yet");
-	o->kind = s->asked.holder_count > 0 ? OUTCOME_BUSY : OUTCOME_RAN;
+	o->kind = s->count > 0 ? OUTCOME_BUSY : OUTCOME_RAN;
 	if (s->has_others)
 		o->status = exit_status_of_fault(FAULT_UNFIT);
 	return 0;
@@ -216,7 +322,7 @@ cmd_stop(const struct config *cfg, struct outcome *o)
 	    self->pid);
 	if (status == 0)
 		status = stop_holders(&s);
-	lock_status_destroy(&s.asked);
+	free(s.targets);
 	query_close(&s.query);
 	return status;
 }

@@ -60,12 +60,16 @@ add_lock_of_scanned_key(struct list *l, const char *name)
 {
 	size_t prefix = strlen(l->cfg->prefix), cap = 2 * l->cap + 64, len;
 	const char *lock = keys_find_lock_name(name, "job", &len);
-	bool is_job = lock != NULL;
+	bool is_job = lock != NULL, has_runs = false;
 	struct name *names;
 	char *text;
 
-	if (lock == NULL && l->all)
+	if (lock == NULL && l->all) {
 		lock = keys_find_lock_name(name, "runs", &len);
+		has_runs = lock != NULL;
+	}
+	if (lock == NULL && l->all)
+		lock = keys_find_lock_name(name, "outage", &len);
 	if (lock == NULL && l->all && strncmp(name, "rlock:", 6) != 0) {
 		lock = name;
 		len = strlen(name);
@@ -89,7 +93,7 @@ add_lock_of_scanned_key(struct list *l, const char *name)
 	l->names[l->count].server = l->server;
 	l->names[l->count++].text = text;
 	l->facts.has_jobs = l->facts.has_jobs || is_job;
-	l->facts.has_runs = l->facts.has_runs || (!is_job && lock != name);
+	l->facts.has_runs = l->facts.has_runs || has_runs;
 	return 0;
 }
 

@@ -2,6 +2,7 @@
 #include "commands/nudge.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* CLIENT LIST has a line such as "id=3 addr=... name=rlock:web1:4711 ..." for
@@ -30,7 +31,7 @@ close_connections(struct query *q, const char *name, const char *clients)
 }
 
 bool
-nudge_holder(struct query *q, const char *token, char **clients)
+nudge_holder(struct nudge *n, const char *token)
 {
 	static const char *const words[] = { "CLIENT", "LIST", NULL };
 	char name[CONNECTION_NAME_MAX];
@@ -41,12 +42,53 @@ nudge_holder(struct query *q, const char *token, char **clients)
 	token_parse(token, strlen(token), true, &f);
 	if (!f.valid || f.min_hold || f.host[0] == '\0' || f.pid <= 0)
 		return false;
-	q->accepts_close = true;
-	if (*clients == NULL) {
-		text = reply_text(query_ask_redis_command(q, words), &len);
-		if ((*clients = strdup(text != NULL ? text : "")) == NULL)
+	n->query->accepts_close = true;
+	if (n->clients == NULL) {
+		text =
+		    reply_text(query_ask_redis_command(n->query, words), &len);
+		if ((n->clients = strdup(text != NULL ? text : "")) == NULL)
 			return false;
 	}
 	client_format_connection_name(f.host, f.pid, name);
-	return close_connections(q, name, *clients);
+	return close_connections(n->query, name, n->clients);
+}
+
+static int
+copy_steps(void *arg, const struct answer *answer)
+{
+	const struct lock_status *from = &answer->status;
+	struct lock_status *to = arg;
+
+	if (from->step_count > 0 &&
+	    (to->steps = calloc(from->step_count, sizeof(*to->steps))) !=
+		NULL) {
+		memcpy(to->steps, from->steps,
+		    from->step_count * sizeof(*to->steps));
+		to->step_count = from->step_count;
+	}
+	return 0;
+}
+
+bool
+nudge_steps(struct nudge *n, const char *token)
+{
+	const struct question status = { .op = LOCK_STATUS,
+		.lock = &n->query->client.lock };
+	const struct lock_status_step *step = NULL;
+	size_t count = 0, notified = 0;
+
+	if (!n->has_steps && n->clients != NULL && n->clients[0] != '\0')
+		(void)query_ask(n->query, &status, copy_steps, &n->steps);
+	n->has_steps = true;
+	for (; (step = lock_status_next_step(&n->steps, token, step)) != NULL;
+	     count++)
+		notified += nudge_holder(n, step->token);
+	return count > 0 && notified == count;
+}
+
+void
+nudge_destroy(struct nudge *n)
+{
+	free(n->clients);
+	lock_status_destroy(&n->steps);
 }

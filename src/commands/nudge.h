@@ -14,9 +14,22 @@
 
 #include "commands/query.h"
 
-/* Returns whether the server of q has closed a connection of the holder with
- * this token.  *clients keeps the list of connections for the next call with q.
- * It is NULL at first, and the caller frees it. */
-bool nudge_holder(struct query *q, const char *token, char **clients);
+/* The caller sets `query`, and the rest to zeros.  The lists are read once, when they are first
+ * needed. */
+struct nudge {
+	struct query	*query;
+	char		*clients;
+	bool		 has_steps;
+	struct lock_status steps;	/* has nothing but these */
+};
+
+/* Returns whether the server has closed a connection of the holder with this token. */
+bool nudge_holder(struct nudge *n, const char *token);
+
+/* The same for the commands under this token: returns whether there are any, and all were
+ * notified.  Call it after nudge_holder. */
+bool nudge_steps(struct nudge *n, const char *token);
+
+void nudge_destroy(struct nudge *n);
 
 #endif

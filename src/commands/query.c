@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "util/file.h"
 #include "util/system.h"
@@ -19,10 +20,24 @@ end_request(struct query *q, bool failed)
 }
 
 static void
+describe_outage(struct query *q)
+{
+	outage_fill_release(&q->client.outage, &q->client.lock, false,
+	    system_now(), &q->release);
+	q->release.after_outage =
+	    q->release.after_outage && client_can_hold_back(&q->client);
+	/* The token does not tell whether the lock had other holders. */
+	q->release.has_stopped = false;
+	q->question.release = &q->release;
+}
+
+static void
 send_request(void *arg)
 {
 	struct query *q = arg;
 
+	if (q->command == NULL && q->question.op == LOCK_RELEASE)
+		describe_outage(q);
 	if (q->command != NULL)
 		backend_command(q->client.backend, &q->client.lock, q->command,
 		    q->cfg->command_timeout_ms, false);
@@ -39,10 +54,13 @@ retry_later_or_give_up(struct query *q)
 	if (q->outcome->fault.retry == RETRY_NOW &&
 	    q->failures <= RETRY_NOW_MAX)
 		loop_timer_set(q->client.loop, &q->retry_timer, system_now());
-	else if (at >= q->deadline)
-		end_request(q, true);
-	else
+	else if (at < q->deadline)
 		loop_timer_set(q->client.loop, &q->retry_timer, at);
+	else if (system_now() < q->waits_until)
+		loop_timer_set(q->client.loop, &q->retry_timer,
+		    MIN(at, q->waits_until));
+	else
+		end_request(q, true);
 }
 
 /* The server has sent an error.  Returns true if that has ended the request, or makes rlock
@@ -111,6 +129,9 @@ query_on_failed(void *arg, enum failure why, const struct fault *fault)
 	struct query *q = arg;
 
 	backend_disconnect(q->client.backend);
+	if (fault->retry != RETRY_NOW)
+		outage_note_holder_event(&q->client.outage,
+		    client_outage_event(why), true, system_now());
 	if (q->pausing)
 		return; /* an idle connection has broken */
 	q->outcome->fault = *fault;
@@ -131,6 +152,15 @@ query_on_failed(void *arg, enum failure why, const struct fault *fault)
 		end_request(q, true);
 	} else
 		retry_later_or_give_up(q);
+}
+
+static void
+query_on_moved(void *arg)
+{
+	struct query *q = arg;
+
+	outage_note_holder_event(&q->client.outage, OUTAGE_MOVED, true,
+	    system_now());
 }
 
 static void
@@ -168,6 +198,13 @@ query_open_for_key(struct query *q, const struct config *cfg,
 	return q->failed ? -1 : 0;
 }
 
+int64_t
+query_end_of_wait(const struct config *cfg)
+{
+	return cfg->wait_ms == CONFIG_FOREVER ? 0 :
+						system_now_plus(cfg->wait_ms);
+}
+
 void
 query_close(struct query *q)
 {
@@ -181,7 +218,8 @@ send_and_wait(struct query *q)
 	static const struct backend_handlers handlers = { .answer =
 							      query_on_answer,
 		.reply = query_on_reply,
-		.failed = query_on_failed };
+		.failed = query_on_failed,
+		.moved = query_on_moved };
 
 	if (q->failed)
 		return -1;

@@ -32,6 +32,9 @@ struct query {
 	/* The caller may set this.  If the server closes the connection instead of replying, as
 	 * some proxies do at a command that they lack, the reply is NULL, but nothing has failed. */
 	bool		 accepts_close;
+	/* The caller may set this.  Until then, a request is repeated for longer than
+	 * --connect-timeout. */
+	int64_t		 waits_until;
 	struct answer	 answer;	/* the last answer, without status and reply */
 	struct reply	*reply;		/* what query_ask_redis_command has last returned */
 	const char	*host;		/* of the server that has sent it */
@@ -39,6 +42,7 @@ struct query {
 	/* Only query.c uses the remaining fields, which describe the current request. */
 	struct question	 question;	/* its lock is the first one without an answer */
 	const char *const *command;	/* takes the place of the question, or NULL */
+	struct release_args release;	/* for LOCK_RELEASE; the caller gives none */
 	bool		 probing;	/* a refusal counts as an answer, an outage does not */
 	bool		 pausing;
 	size_t		 unanswered;	/* how many locks have no answer yet */
@@ -58,6 +62,9 @@ int query_open(struct query *q, const struct config *cfg, const struct endpoint 
 int query_open_for_key(struct query *q, const struct config *cfg,
     const struct endpoint *server, const char *key, struct outcome *outcome);
 void query_close(struct query *q);
+
+/* The value for waits_until: when the time of -w ends, counted from now, or 0 without -w. */
+int64_t query_end_of_wait(const struct config *cfg);
 
 /* Ask the question, usually about q->client.lock, and wait for the answer.  Store the answer in
  * q->answer, and pass it to fn, unless fn is NULL.  Returns 0, or -1 if the request has failed. */

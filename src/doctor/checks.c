@@ -27,11 +27,6 @@
 #define BUSY_LEAST_MS 100
 #define VALUE_MAX 64 /* the size of a buffer for one value from INFO */
 
-/* How long a failover takes once the primary counts as dead: the election, the
- * promotion, and rlock's next try. */
-#define FAILOVER_MS 7000
-#define TTL_STEP_MS 5000 /* the -t that is advised is a multiple of this */
-
 static void
 report_connection(const struct facts *f, struct findings *out)
 {
@@ -334,34 +329,21 @@ check_permissions(const struct facts *f, struct findings *out)
 		    "user %s lacks%s", f->user, some);
 }
 
-/* The longest outage that a command survives.  At worst, it begins just before
- * a renewal is due. */
-static int64_t
-outage_covered_ms(const struct config *cfg, int64_t ttl_ms)
-{
-	struct lease_times lease =
-	    lease_times_compute(0, ttl_ms, config_kill_delay_ms(cfg));
-
-	return lease.stop_at - lease.renew_at;
-}
-
 /* Does the lease outlast a failover?  With `setting` at value_ms, the failover
  * begins up to detect_ms after the primary has died. */
 static void
 check_failover(const struct config *cfg, const char *setting, int64_t value_ms,
     int64_t detect_ms, struct findings *out)
 {
-	int64_t outage_ms = detect_ms + FAILOVER_MS;
-	int64_t enough_ms = outage_ms / 2 * 3 / TTL_STEP_MS * TTL_STEP_MS;
+	int64_t enough_ms =
+	    lease_times_ttl_for_failover_ms(cfg, cfg->ttl_ms, detect_ms);
 
-	if (outage_covered_ms(cfg, cfg->ttl_ms) >= outage_ms) {
+	if (enough_ms == 0) {
 		findings_add(out, FINDING_OK, "failover",
 		    "%s %" PRId64 ": a lease of %g s outlasts a failover",
 		    setting, value_ms, (double)cfg->ttl_ms / 1000);
 		return;
 	}
-	while (outage_covered_ms(cfg, enough_ms) < outage_ms)
-		enough_ms += TTL_STEP_MS;
 	findings_add(out, FINDING_WARN, "failover",
 	    "%s %" PRId64
 	    ": if the primary dies, a command with a lease of %g s can be stopped before the failover has finished (use -t %" PRId64
@@ -374,10 +356,9 @@ check_node_timeout(const struct facts *f, struct findings *out)
 {
 	int64_t ms = strtol(f->setting[FACTS_NODE_TIMEOUT], NULL, 10);
 
-	/* The ping that stays unanswered is sent up to half the timeout late. */
 	if (ms > 0 && ms <= INT32_MAX)
-		check_failover(f->cfg, "cluster-node-timeout", ms, ms + ms / 2,
-		    out);
+		check_failover(f->cfg, "cluster-node-timeout", ms,
+		    lease_times_cluster_detect_ms(ms), out);
 }
 
 static void

@@ -54,7 +54,7 @@ const struct permission permissions_table[PERMISSIONS_COUNT] = {
 	{ "role", { "ROLE" }, "sentinel://", false },
 	{ "cluster|slots", { "CLUSTER", "SLOTS" }, "cluster://", false },
 	{ "asking", { "ASKING" }, "cluster://", false },
-	{ "info", { "INFO", "server" }, "--on-lost retake and --doctor", false },
+	{ "info", { "INFO", "server" }, "outages, --on-lost retake and --doctor", false },
 	{ "cluster|info", { "CLUSTER", "INFO" }, "--doctor", false },
 	{ "config|get", { "CONFIG", "GET", "appendfsync" }, "--doctor", false },
 	{ "slowlog|get", { "SLOWLOG", "GET", "1" }, "--doctor", false },

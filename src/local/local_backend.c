@@ -99,6 +99,7 @@ carry_out_op(struct local_backend *l, struct lock *lock, struct answer *a)
 		status = local_status_read(&l->directory, lock->spec.keys.lock,
 		    &a->status, &a->fault);
 		break;
+	case LOCK_LOOK:
 	case LOCK_FORGET:
 	case LOCK_RETAKE:
 	case LOCK_WAKE:

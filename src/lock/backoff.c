@@ -14,10 +14,7 @@
  * worked for this long, the pauses start short again. */
 #define WORKING_MS 10000
 
-/* The first waiter in the queue asks for the lock again after at most this time, in case the server
- * does not notify it when the lock is free. */
-#define FIRST_WAITER_MAX_MS 1000
-/* The other waiters ask again after a time roughly within these limits. */
+/* Waiters other than the first ask again after a time roughly within these limits. */
 #define OTHERS_MIN_MS 2000
 #define OTHERS_MAX_MS 30000
 /* When the holder's lease expires, each waiter delays its next request by 20 ms for every waiter
@@ -107,9 +104,8 @@ int64_t
 backoff_pause_in_queue_ms(int64_t left_ms, int64_t rank, uint32_t jitter)
 {
 	/* rank is the number of waiters before this one, as the server reports it.  Limit it, so
-	 * that `ahead * 40` cannot overflow. */
+	 * that `ahead * 20` cannot overflow. */
 	int64_t ahead = MIN(rank, OTHERS_MAX_MS);
-	int64_t latest = MIN(MAX(ahead * 40, 4000), OTHERS_MAX_MS);
 	/* Redis deletes a key 1 ms after its remaining time has reached 0.  Another ms is
 	 * for rounding. */
 	int64_t until_expired_ms = left_ms < 0 || left_ms > OTHERS_MAX_MS ?
@@ -117,11 +113,11 @@ backoff_pause_in_queue_ms(int64_t left_ms, int64_t rank, uint32_t jitter)
 	    left_ms + 2;
 
 	if (rank <= 0)
-		return MIN(until_expired_ms, FIRST_WAITER_MAX_MS);
+		return MIN(until_expired_ms, BACKOFF_FIRST_WAITER_MS);
 	/* The time depends on the rank, so that the waiters do not all ask at the same moment.
 	 * Wait at least OTHERS_MIN_MS: with a short lease, they would otherwise ask very often. */
 	until_expired_ms =
 	    MAX(until_expired_ms + MIN(ahead * 20, SPREAD_MAX_MS),
 		OTHERS_MIN_MS);
-	return MIN(until_expired_ms, latest + (int64_t)jitter * 5);
+	return MIN(until_expired_ms, OTHERS_MAX_MS + (int64_t)jitter * 5);
 }

@@ -113,6 +113,13 @@ client_read_tls_files(const struct config *cfg)
 	tls_read_files(&cfg->tls);
 }
 
+bool
+client_can_hold_back(const struct client *c)
+{
+	return backend_has(c->backend, HAS_QUEUE) &&
+	    c->backend->type->expires && !c->is_trial;
+}
+
 enum outage_event
 client_outage_event(enum failure why)
 {
@@ -124,7 +131,8 @@ client_outage_event(enum failure why)
 struct lease_times
 client_lease_times(const struct client *c, int64_t sent_at)
 {
-	return lease_times_for_run(c->cfg, c->backend->type->expires, sent_at);
+	return lease_times_for_run(c->cfg, c->backend->type->expires, sent_at,
+	    c->lock.grant.lease_ms);
 }
 
 void

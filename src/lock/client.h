@@ -54,10 +54,13 @@ void client_destroy(struct client *c);
 /* Read the certificates and the key now, so that no client has to. */
 void client_read_tls_files(const struct config *cfg);
 
+/* Do the waiters of this lock hold back after an outage? */
+bool client_can_hold_back(const struct client *c);
+
 /* The same failure in the terms of protocol/outage. */
 enum outage_event client_outage_event(enum failure why);
 
-/* The times of a lease whose request was sent at sent_at. */
+/* The times of the lease in the last answer, whose request was sent at sent_at. */
 struct lease_times client_lease_times(const struct client *c, int64_t sent_at);
 
 /* With several servers: warn once about each server that refuses rlock's requests, for example

@@ -10,7 +10,16 @@
 #include "output/messages.h"
 #include "lock/backoff.h"
 
-enum state { STATE_HELD, STATE_LOST, STATE_RELEASING, STATE_OVER };
+/* A release is repeated while the lease lasts, but no longer than this. */
+#define RELEASE_MAX_MS (10 * 60 * 1000)
+
+enum state {
+	STATE_HELD,
+	STATE_LOST,
+	STATE_RELEASING,
+	STATE_ABANDONED, /* like STATE_OVER, but a later release may succeed */
+	STATE_OVER
+};
 
 struct lease {
 	struct client *client; /* the next five are parts of it */
@@ -25,6 +34,7 @@ struct lease {
 	struct lease_facts facts;
 	int64_t sent_at; /* when the request that began this lease was sent */
 	int64_t confirmed_at; /* the same, of the last one that is certain */
+	struct lease_times confirmed;
 	int64_t acquired_at;
 	bool suspended;
 	struct loop_timer next_timer; /* fires to renew, release or report */
@@ -40,6 +50,7 @@ struct lease {
 	struct release_args release;
 	enum lock_op op; /* LOCK_RELEASE_HELD or LOCK_RELEASE */
 	bool reported_repeating;
+	int64_t repeat_until; /* 0 if the release is not worth repeating */
 	struct loop_timer release_timeout;
 	enum lease_event result; /* how the release has ended */
 	struct fault fault;	 /* why the last try to release has failed */
@@ -60,10 +71,18 @@ static void
 set_lease_times_and_timers(struct lease *l, int64_t sent_at)
 {
 	/* An answer can be late, and a newer request may have been answered already. */
-	if (sent_at > l->sent_at)
+	if (sent_at >= l->sent_at) {
 		l->sent_at = sent_at;
-	l->facts.times = client_lease_times(l->client, l->sent_at);
+		l->facts.times = client_lease_times(l->client, sent_at);
+	}
 	set_timers(l, l->facts.times.renew_at);
+}
+
+static void
+note_confirmed(struct lease *l)
+{
+	l->confirmed_at = l->sent_at;
+	l->confirmed = l->facts.times;
 }
 
 static void
@@ -95,9 +114,9 @@ finish_release(struct lease *l, enum lease_event event)
 }
 
 /* The release has failed because of l->fault.  Print that, unless the lock is lost or has expired
- * anyway.  Returns the result of the release. */
+ * anyway.  `repeats` says that lease_repeat_release follows.  Returns the result of the release. */
 static enum lease_event
-print_failure_unless_lost(const struct lease *l)
+print_failure_unless_lost(const struct lease *l, bool repeats)
 {
 	const struct lock *lock = l->lock;
 
@@ -107,10 +126,11 @@ print_failure_unless_lost(const struct lease *l)
 		return LEASE_RELEASE_ENDED;
 	if (l->release.end.succeeded &&
 	    (l->release.end.once_ms > 0 || lock->spec.job.every_ms > 0))
-		message_success_not_recorded(&l->client->log, &l->fault);
+		message_success_not_recorded(&l->client->log, &l->fault,
+		    repeats);
 	else
-		message_not_released(&l->client->log, &l->fault,
-		    l->cfg->ttl_ms);
+		message_not_released(&l->client->log, &l->fault, l->cfg->ttl_ms,
+		    repeats);
 	return LEASE_RELEASE_ENDED;
 }
 
@@ -139,7 +159,8 @@ forget_unconfirmed_renewals(struct lease *l)
 	    l->confirmed_at == l->sent_at)
 		return;
 	l->sent_at = l->confirmed_at;
-	set_lease_times_and_timers(l, l->sent_at);
+	l->facts.times = l->confirmed;
+	set_timers(l, l->confirmed.renew_at);
 }
 
 /* If the connection broke, the server may have restarted without its data, and somebody else could
@@ -230,8 +251,8 @@ handle_renewed(struct lease *l, const struct answer *answer)
 	l->facts.renewals++;
 	note_least_time_left(l);
 	set_lease_times_and_timers(l, answer->sent_at);
-	if (!answer->unconfirmed)
-		l->confirmed_at = l->sent_at;
+	if (answer->standing == STANDING_PRIMARY)
+		note_confirmed(l);
 	/* If rlock was paused before it read this answer, even the renewed
 	 * lease may be nearly over.  Then stop_timer reports the doubt. */
 	if (system_now() < l->facts.times.stop_at)
@@ -249,7 +270,7 @@ handle_lost(struct lease *l, const struct answer *answer)
 	if (answer->op == LOCK_RETAKE && answer->verdict == VERDICT_FREE)
 		message_not_retaken(&l->client->log, &answer->fault);
 	memcpy(l->facts.holder, answer->holder, sizeof(l->facts.holder));
-	outage_note_loss(l->outage, answer->verdict);
+	outage_note_loss(l->outage);
 	forget_unconfirmed_renewals(l);
 	clear_timers(l);
 	l->state = STATE_LOST;
@@ -303,44 +324,91 @@ describe_outage(struct lease *l)
 {
 	outage_fill_release(l->outage, l->lock, release_has_record(l),
 	    system_now(), &l->release);
-	/* Only a queue can be held back. */
-	if (!backend_has(l->backend, HAS_QUEUE))
-		l->release.has_stopped = false;
+	if (!client_can_hold_back(l->client))
+		l->release.after_outage = l->release.has_stopped = false;
 }
 
 static void
 send_release(struct lease *l)
 {
-	struct question question = { .lock = l->lock, .release = &l->release };
+	const struct question question = { l->op, l->lock,
+		.release = &l->release };
 
 	describe_outage(l);
-	if (l->release.has_stopped) /* the lock may be missing */
-		l->op = LOCK_RELEASE;
 	l->release.asking_ms = system_now() - l->client->first_asked_at;
-	/* A last renewal shows whether a borrowed lock was lost unnoticed. */
-	question.op = l->lock->spec.borrowed ? LOCK_RENEW : l->op;
 	backend_ask(l->backend, &question,
 	    lease_times_release_try_timeout_ms(l->cfg->ttl_ms,
 		l->cfg->command_timeout_ms),
 	    true);
 }
 
+/* Does this process try until repeat_until?  A run waits only for a record. */
 static bool
-repeats_release(const struct lease *l)
+waits_for_release(const struct lease *l)
 {
-	return outage_ended_in_lease(l->outage) && release_has_record(l) &&
-	    !l->release.end.in_a_hurry;
+	return l->repeat_until != 0 &&
+	    (l->release.was_abandoned ||
+		(release_has_record(l) && !l->release.end.in_a_hurry));
+}
+
+/* The run does not wait any longer. */
+static void
+abandon_release(struct lease *l)
+{
+	bool repeats = system_now() < l->repeat_until;
+
+	finish_release_and_report_soon(l,
+	    print_failure_unless_lost(l, repeats));
+	if (repeats)
+		l->state = STATE_ABANDONED;
 }
 
 static void
 retry_release(struct lease *l, int64_t pause_ms)
 {
-	if (repeats_release(l) && l->failures > 1 && !l->reported_repeating) {
+	if (waits_for_release(l) && l->failures > 1 && !l->reported_repeating) {
 		l->reported_repeating = true;
 		message_repeating_release(&l->client->log, &l->fault,
-		    lease_left_ms(l));
+		    MAX(l->repeat_until - system_now(), 0));
 	}
 	retry_later(l, pause_ms);
+}
+
+static void
+handle_not_held_at_release(struct lease *l, const struct answer *answer)
+{
+	/* Only the full script tells the waiters that the command has ended. */
+	if (answer->op == LOCK_RELEASE_HELD &&
+	    answer->verdict == VERDICT_FREE && l->release.has_stopped) {
+		outage_note_loss(l->outage);
+		l->op = LOCK_RELEASE;
+		send_release(l);
+		return;
+	}
+	memcpy(l->facts.holder, answer->holder, sizeof(l->facts.holder));
+	if (answer->end_not_recorded && l->release.records_anyway)
+		message_end_not_recorded(&l->client->log, &answer->fault);
+	finish_release_and_report(l,
+	    outage_release_shows_loss(l->outage, l->lock, &l->release,
+		answer->verdict) ?
+		LEASE_WAS_LOST :
+		LEASE_RELEASE_ENDED);
+}
+
+static void
+handle_release_error(struct lease *l, const struct fault *fault)
+{
+	l->fault = *fault;
+	/* A server that refuses writes may soon accept them again. */
+	if (fault->retry != RETRY_NEVER ||
+	    (fault->code == FAULT_UNFIT && waits_for_release(l)))
+		retry_release(l,
+		    backoff_lease_retry_ms(l->cfg->ttl_ms, ++l->failures));
+	else if (fault->code == FAULT_UNFIT)
+		abandon_release(l);
+	else
+		finish_release_and_report(l,
+		    print_failure_unless_lost(l, false));
 }
 
 static void
@@ -369,31 +437,12 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 		break;
 	case VERDICT_HELD:
 	case VERDICT_FREE:
-		memcpy(l->facts.holder, answer->holder,
-		    sizeof(l->facts.holder));
-		if (answer->end_not_recorded && l->release.records_anyway)
-			message_end_not_recorded(&l->client->log,
-			    &answer->fault);
-		finish_release_and_report(l,
-		    outage_release_shows_loss(l->outage, l->lock, &l->release,
-			answer->verdict) ?
-			LEASE_WAS_LOST :
-			LEASE_RELEASE_ENDED);
+		handle_not_held_at_release(l, answer);
 		break;
 	case VERDICT_DONE: /* DONE and SUPERSEDED never answer a release */
 	case VERDICT_SUPERSEDED:
 	case VERDICT_ERROR:
-		l->fault = answer->fault;
-		/* A server that refuses writes may soon accept them again. */
-		if (answer->fault.retry == RETRY_NEVER &&
-		    !(repeats_release(l) &&
-			answer->fault.code == FAULT_UNFIT)) {
-			finish_release_and_report(l,
-			    print_failure_unless_lost(l));
-			break;
-		}
-		retry_release(l,
-		    backoff_lease_retry_ms(l->cfg->ttl_ms, ++l->failures));
+		handle_release_error(l, &answer->fault);
 		break;
 	}
 }
@@ -454,6 +503,7 @@ lease_on_timer(void *arg)
 	case STATE_RELEASING:
 		send_release(l);
 		break;
+	case STATE_ABANDONED:
 	case STATE_OVER: /* report the result of the release */
 		l->fn(l->arg, l->result);
 		break;
@@ -466,7 +516,17 @@ static void
 lease_on_stop_time(void *arg)
 {
 	struct lease *l = arg;
+	struct contact contact = backend_contact(l->backend);
+	int64_t enough_ms = contact.detect_ms <= 0 ?
+	    0 :
+	    lease_times_ttl_for_failover_ms(l->cfg,
+		MAX(l->cfg->ttl_ms, l->lock->grant.lease_ms),
+		contact.detect_ms);
 
+	if (enough_ms > 0)
+		fault_advise(&l->renewal_fault,
+		    "-t %llds would outlast a failover with %s",
+		    (long long)enough_ms / 1000, contact.detect_setting);
 	l->fn(l->arg, LEASE_IN_DOUBT);
 }
 
@@ -519,7 +579,8 @@ lease_start(struct lease *l, int64_t sent_at)
 	backend_set_handlers(l->backend, &handlers, l);
 	outage_note_lease(l->outage);
 	set_lease_times_and_timers(l, sent_at);
-	l->confirmed_at = l->acquired_at = sent_at;
+	note_confirmed(l);
+	l->acquired_at = sent_at;
 	l->facts.margin_ms = lease_left_ms(l);
 	/* The answer to a renewal says which server this is. */
 	if (l->lock->spec.retakes)
@@ -556,8 +617,8 @@ release_deadline(const struct lease *l, int64_t now)
 {
 	int64_t expires_at = l->facts.times.expires_at;
 
-	if (repeats_release(l) && expires_at != TIME_NEVER)
-		return expires_at;
+	if (waits_for_release(l))
+		return l->repeat_until;
 	return lease_times_release_deadline(now,
 	    outage_is_lost(l->outage) ? now : expires_at,
 	    l->cfg->command_timeout_ms);
@@ -587,7 +648,12 @@ lease_release(struct lease *l, const struct run_end *options)
 		return;
 	}
 	l->state = STATE_RELEASING;
-	l->op = LOCK_RELEASE_HELD;
+	l->op = outage_is_lost(l->outage) && l->release.has_stopped ?
+	    LOCK_RELEASE :
+	    LOCK_RELEASE_HELD;
+	if (outage_ended_in_lease(l->outage) && l->backend->type->expires)
+		l->repeat_until =
+		    MIN(l->facts.times.expires_at, now + RELEASE_MAX_MS);
 	loop_timer_set(l->loop, &l->release_timeout, release_deadline(l, now));
 	l->fault.code = FAULT_NONE;
 	send_release(l);
@@ -599,11 +665,34 @@ lease_stop_waiting_for_release(struct lease *l)
 	if (l->state != STATE_RELEASING)
 		return;
 	/* Send the release once more, without waiting for the answer. */
+	if (backend_contact(l->backend).has_sent)
+		outage_note_released(l->outage);
+	describe_outage(l);
 	backend_abandon(l->backend, l->lock, &l->release);
 	if (l->fault.code == FAULT_NONE)
 		fault_set(&l->fault, FAULT_UNAVAILABLE, 0,
 		    "%s: no answer in time", l->cfg->display_name);
-	finish_release_and_report_soon(l, print_failure_unless_lost(l));
+	abandon_release(l);
+}
+
+bool
+lease_is_unreleased(const struct lease *l)
+{
+	return l->state == STATE_ABANDONED && system_now() < l->repeat_until;
+}
+
+void
+lease_repeat_release(struct lease *l, lease_fn fn, void *arg)
+{
+	l->fn = fn;
+	l->arg = arg;
+	l->state = STATE_RELEASING;
+	l->op = LOCK_RELEASE;
+	l->release.was_abandoned = true;
+	l->client->log.level = LOG_LEVEL_QUIET;
+	backend_disconnect(l->backend);
+	loop_timer_set(l->loop, &l->release_timeout, l->repeat_until);
+	retry_later(l, backoff_lease_retry_ms(l->cfg->ttl_ms, l->failures));
 }
 
 const struct lease_facts *

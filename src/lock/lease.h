@@ -13,7 +13,7 @@
  *   --on-lost retake, it first tries to take a free lock again.
  * - A lock that was lost, or whose lease has expired, needs no release.  One is sent all the same
  *   if the server has to know that the run has ended: for --every and --history, or for waiters
- *   that are held back after an outage.
+ *   that may be held back.
  */
 #ifndef RLOCK_LEASE_H
 #define RLOCK_LEASE_H
@@ -84,7 +84,7 @@ void lease_resume_timers(struct lease *l);
 /*
  * Stop renewing, and release the lock.  rlock waits for the answer for up to --command-timeout, but
  * gives up earlier if the lease expires during the wait.  A release that carries a record is
- * repeated until the lease expires.  options may be NULL.
+ * repeated until the lease expires, for at most ten minutes.  options may be NULL.
  */
 void lease_release(struct lease *l, const struct run_end *options);
 
@@ -92,6 +92,14 @@ void lease_release(struct lease *l, const struct run_end *options);
  * has not arrived.  The event LEASE_RELEASE_ENDED follows, or LEASE_WAS_LOST if the lock was lost
  * or had expired before the release.  Does nothing if no release is under way. */
 void lease_stop_waiting_for_release(struct lease *l);
+
+/* After LEASE_RELEASE_ENDED: has the release failed in a way that another try may cure, and does
+ * the lease still last? */
+bool lease_is_unreleased(const struct lease *l);
+
+/* If so, repeat it for as long as one with a record, without messages.  The event that ends it goes
+ * to this function. */
+void lease_repeat_release(struct lease *l, lease_fn fn, void *arg);
 
 /* What is known about the lease so far.  The result stays up to date until lease_free. */
 const struct lease_facts *lease_get_facts(const struct lease *l);

@@ -17,6 +17,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "util/system.h"
 #include "options/wait_limit.h"
@@ -32,11 +33,16 @@
 /* How long the last try may take, after the time to wait is over. */
 #define LAST_TRY_MS 300
 
+/* A look at lock files costs nothing, and not every file system reports changes. */
+#define LOCAL_LOOK_MS 1000
+
 enum state {
 	STATE_ASKING, /* waiting for the answer to a request for the lock */
 	/* the lock is busy: waiting for a message, or for the time to ask
 	 * again. Also used with several servers, which have no queue */
 	STATE_QUEUED,
+	/* the same, but outside the queue, because of HOLD_BACK_OWN */
+	STATE_SUSPECTING,
 	/* not started yet, or waiting to try again after a failure */
 	STATE_PAUSING,
 	/* after a timeout: waiting for the answer to a release for the old
@@ -81,8 +87,11 @@ struct waiter {
 	bool cannot_subscribe; /* the server refuses SUBSCRIBE, so poll */
 	struct fault polling_reason;
 	bool looked_for_sections;
-	int64_t place; /* in the queue, from 1; 0 if it is in none */
-	bool watched;  /* as in the last answer */
+	int64_t place;		  /* in the queue, from 1; 0 if it is in none */
+	bool watched;		  /* as in the last answer */
+	enum hold_back hold_back; /* the same */
+	int64_t held_back_until;
+	bool was_notified; /* since the last request was sent */
 
 	/* These flags say what the user was already told, so that no message is
 	 * repeated. */
@@ -92,7 +101,6 @@ struct waiter {
 	/* a failure was reported: report no other until the server has worked
 	 * for 10 s, or until this waiter enters the queue */
 	bool reported_this_failure;
-	bool reported_held_back;
 	bool reported_waiting; /* somebody else holds the lock */
 	/* the warning that the holder's lock never expires */
 	bool reported_endless;
@@ -121,11 +129,11 @@ make_token(struct waiter *w)
 		token_choose(w->cfg->token, w->lock->spec.keys.lock,
 		    w->lock->grant.token);
 		lock_mark_held_slot_unknown(w->lock);
-		return 0;
-	}
-	lock_clear_held_slot_and_fence(w->lock);
+	} else
+		lock_clear_held_slot_and_fence(w->lock);
 	if (token_make(&w->client->self, w->lock->spec.keys.lock,
-		w->lock->grant.token) == 0)
+		w->lock->spec.borrowed ? w->lock->grant.step :
+					 w->lock->grant.token) == 0)
 		return 0;
 	return fault_set(&w->fault, FAULT_SYSTEM, 0,
 	    "cannot get random numbers from the system");
@@ -155,6 +163,23 @@ first_op(const struct waiter *w)
 	return w->token_used ? LOCK_ACQUIRE_NOW : LOCK_ACQUIRE_FIRST;
 }
 
+/* When the waiter gives up if the lock stays busy. */
+static int64_t
+gives_up_at(const struct waiter *w)
+{
+	return is_single_try(w) ?
+	    w->started_at :
+	    wait_limit_ends_at(w->cfg, w->wait_ms, w->started_at, true, false);
+}
+
+static void
+describe_outage(struct waiter *w)
+{
+	if (client_can_hold_back(w->client))
+		outage_fill_acquire(&w->client->outage, w->cfg, w->holder,
+		    system_now(), gives_up_at(w), &w->args);
+}
+
 static void
 request_lock(struct waiter *w, enum lock_op op)
 {
@@ -165,8 +190,9 @@ request_lock(struct waiter *w, enum lock_op op)
 	w->state = STATE_ASKING;
 	loop_timer_clear(w->loop, &w->timer);
 	w->token_used = true;
+	w->was_notified = false;
 	w->args.asking_ms = system_now() - w->client->first_asked_at;
-	outage_fill_acquire(&w->client->outage, w->cfg, &w->args);
+	describe_outage(w);
 	backend_ask(w->backend, &question, w->cfg->command_timeout_ms, false);
 	lock_mark_held_slot_unknown(w->lock);
 }
@@ -177,16 +203,11 @@ send_full_request(struct waiter *w)
 	request_lock(w, full_op(w));
 }
 
-/* Ask for the lock again on the same connection.  If this waiter is missing
- * from the queue, the server has probably lost the queue, and the script
- * notifies all waiters to ask again. */
+/* Ask again on the same connection, with `op` if this waiter listens there. */
 static void
-ask_again_while_queued(struct waiter *w)
+ask_while_queued(struct waiter *w, enum lock_op op)
 {
-	enum lock_op op = full_op(w);
-
-	w->retries++;
-	request_lock(w, op == LOCK_ACQUIRE_OR_QUEUE ? LOCK_ACQUIRE_QUEUED : op);
+	request_lock(w, full_op(w) == LOCK_ACQUIRE_OR_QUEUE ? op : full_op(w));
 }
 
 /* Release the lock if the server has granted it, and leave the queue.  The
@@ -205,8 +226,6 @@ send_release(struct waiter *w, int64_t limit_ms)
 static bool
 needs_release(const struct waiter *w)
 {
-	if (w->lock->spec.borrowed)
-		return false;
 	return w->token_may_exist ||
 	    (w->state == STATE_ASKING && backend_contact(w->backend).has_sent);
 }
@@ -236,6 +255,7 @@ give_up_now(struct waiter *w, enum outcome_kind end)
 	end_without_callback(w);
 	if (end == OUTCOME_BUSY)
 		message_format_busy(&w->fault, w->holder,
+		    waiter_held_back_ms(w),
 		    backoff_last_try_failed(&w->backoff) ? &w->fault : NULL);
 	w->handlers->gave_up(w->arg, end, &w->fault);
 }
@@ -293,6 +313,19 @@ poll_later(struct waiter *w)
 		loop_timer_set(w->loop, &w->timer, system_now_plus(ms));
 }
 
+static int64_t
+pause_in_queue_ms(const struct waiter *w, int64_t left_ms, int64_t ahead)
+{
+	/* A reader behind a writer could start at once if that one has died. */
+	bool is_next = ahead == 1 && w->lock->spec.kind.mode == MODE_SHARED;
+	int64_t ms =
+	    backoff_pause_in_queue_ms(left_ms, ahead, system_random_below(100));
+
+	if (!backend_has(w->backend, HAS_SERVER))
+		return MIN(ms, LOCAL_LOOK_MS);
+	return is_next ? MIN(ms, BACKOFF_FIRST_WAITER_MS) : ms;
+}
+
 /* Set the timer for the next request, or give up if polling has used up the
  * retries of -r.  The holder's lease expires in left_ms; -1 means never, or
  * that the time is not known.  `ahead` is the number of waiters that come
@@ -316,8 +349,7 @@ ask_later(struct waiter *w, int64_t left_ms, int64_t ahead)
 	}
 	w->backoff.polls_in_a_row = 0;
 	loop_timer_set(w->loop, &w->timer,
-	    system_now_plus(backoff_pause_in_queue_ms(left_ms, ahead,
-		system_random_below(100))));
+	    system_now_plus(pause_in_queue_ms(w, left_ms, ahead)));
 }
 
 /* --- failures ------------------------------------------------------------- */
@@ -443,21 +475,13 @@ outlasts(const struct waiter *w, enum failure why, const struct fault *fault)
 }
 
 static void
-note_lost_contact(struct waiter *w, enum outage_event event)
-{
-	outage_note_waiter_event(&w->client->outage, event,
-	    w->holder_seen && backend_has(w->backend, HAS_QUEUE) &&
-		!w->client->is_trial,
-	    system_now());
-}
-
-static void
 waiter_on_moved(void *arg)
 {
 	struct waiter *w = arg;
 
-	note_lost_contact(w, OUTAGE_MOVED);
-	outage_fill_acquire(&w->client->outage, w->cfg, &w->args);
+	outage_note_waiter_event(&w->client->outage, OUTAGE_MOVED,
+	    system_now());
+	describe_outage(w);
 	lock_mark_held_slot_unknown(w->lock);
 }
 
@@ -475,7 +499,8 @@ waiter_on_failed(void *arg, enum failure why, const struct fault *fault)
 		return;
 	}
 	if (fault->retry != RETRY_NOW)
-		note_lost_contact(w, client_outage_event(why));
+		outage_note_waiter_event(&w->client->outage,
+		    client_outage_event(why), system_now());
 	if (fault->retry == RETRY_NEVER && !outlasts(w, why, fault)) {
 		guard_against_late_grant(w, why);
 		w->fault = *fault;
@@ -517,7 +542,8 @@ report_waiting_once(struct waiter *w)
 	if (w->reported_waiting)
 		return;
 	w->reported_waiting = true;
-	message_waiting(&w->client->log, w->holder);
+	message_waiting(&w->client->log, w->holder,
+	    w->hold_back != HOLD_BACK_NONE);
 	w->handlers->waits(w->arg);
 }
 
@@ -559,19 +585,45 @@ report_and_wait_in_queue(struct waiter *w, const struct answer *answer)
 	ask_later(w, answer->foreign ? -1 : answer->left_ms, answer->rank);
 }
 
+static int64_t
+suspicion_ends_at(const struct waiter *w)
+{
+	return outage_suspicion_ends_at(&w->client->outage, gives_up_at(w));
+}
+
+static void
+note_hold_back(struct waiter *w, const struct answer *answer)
+{
+	bool is_news = answer->hold_back != w->hold_back;
+
+	w->hold_back = answer->hold_back;
+	w->held_back_until = system_now_plus(MAX(answer->left_ms, 0));
+	if (is_news && w->hold_back == HOLD_BACK_ALL)
+		message_held_back(&w->client->log, w->holder, answer->left_ms);
+	else if (is_news && w->hold_back == HOLD_BACK_OWN)
+		message_suspecting(&w->client->log,
+		    MAX(suspicion_ends_at(w) - system_now(), 0));
+}
+
+/* A holder that releases the lock in the meantime notifies this waiter. */
+static void
+wait_outside_queue(struct waiter *w)
+{
+	report_waiting_once(w);
+	w->state = STATE_SUSPECTING;
+	loop_timer_set(w->loop, &w->timer, suspicion_ends_at(w));
+}
+
 static void
 handle_lock_held(struct waiter *w, const struct answer *answer)
 {
-	bool joined = answer->op == LOCK_ACQUIRE_OR_QUEUE ||
-	    answer->op == LOCK_ACQUIRE_QUEUED ||
+	bool joined = question_subscribes(answer->op) ||
 	    answer->op == LOCK_ACQUIRE_POLLING;
 
 	w->holder_seen = true;
 	w->watched = answer->watched;
-	outage_note_held(&w->client->outage);
-	if (answer->held_back && !w->reported_held_back)
-		message_held_back(&w->client->log, w->holder, answer->left_ms);
-	w->reported_held_back = answer->held_back;
+	outage_note_held(&w->client->outage, answer, system_now());
+	note_hold_back(w, answer);
 	/* last_try is set when the deadline has passed.  But without -w, that
 	 * deadline may have been --connect-timeout, which no longer applies now
 	 * that the server has reported a holder.  If the new deadline is in the
@@ -582,7 +634,7 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 	/* Record that the server works.  If it keeps working for a while, the
 	 * pauses after failures become short again. */
 	backoff_note_server_works(&w->backoff, system_now());
-	w->token_may_exist = joined;
+	w->token_may_exist = joined && w->hold_back != HOLD_BACK_OWN;
 	if (answer->holder[0] != '\0')
 		memcpy(w->holder, answer->holder, sizeof(w->holder));
 	if (answer->endless && !w->reported_endless &&
@@ -598,10 +650,12 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 		release_and_give_up(w, OUTCOME_BUSY);
 	else {
 		set_deadline(w, false);
-		if (joined)
-			report_and_wait_in_queue(w, answer);
-		else
+		if (!joined)
 			send_full_request(w);
+		else if (w->hold_back == HOLD_BACK_OWN)
+			wait_outside_queue(w);
+		else
+			report_and_wait_in_queue(w, answer);
 	}
 }
 
@@ -621,12 +675,18 @@ handle_lock_granted(struct waiter *w, int64_t sent_at)
 		retry_or_give_up(w, &fault, false);
 		return;
 	}
+	if (w->hold_back == HOLD_BACK_OWN && w->args.suspects_ms == 0 &&
+	    sent_at < w->client->outage.suspects_until)
+		message_suspicion_cut_short(&w->client->log);
 	end_with_lock(w, sent_at);
 }
 
 static void
 handle_error(struct waiter *w, const struct answer *answer)
 {
+	if (answer->fault.code == FAULT_UNAVAILABLE)
+		outage_note_waiter_event(&w->client->outage, OUTAGE_NOT_SENT,
+		    system_now());
 	/* Try again if the server is unavailable.  A waiter that has entered
 	 * the queue also tries again if the server refuses writes
 	 * (FAULT_UNFIT), as after a failover or with a full disk, unless
@@ -652,6 +712,40 @@ handle_borrowed_lock_lost(struct waiter *w, const struct answer *answer)
 	memcpy(w->holder, answer->holder, sizeof(w->holder));
 	message_not_held(&w->client->log, &w->fault, w->holder);
 	give_up_now(w, OUTCOME_LOST);
+}
+
+static void
+handle_borrowed_lock_stopped(struct waiter *w, const struct answer *answer)
+{
+	w->skip.kind = SKIP_TOKEN_STOPPED;
+	w->skip.warns = true;
+	memcpy(w->skip.stopped_by, answer->stopped_by,
+	    sizeof(w->skip.stopped_by));
+	give_up_now(w, OUTCOME_SKIPPED);
+}
+
+/* Does the answer to LOCK_LOOK leave a question open?  Only the full request
+ * finds out what an outage means, or whether the last holder has done the job. */
+static bool
+needs_full_request(const struct waiter *w, const struct answer *answer)
+{
+	return answer->verdict != VERDICT_HELD ||
+	    w->client->outage.doubt != DOUBT_NONE ||
+	    ((w->lock->spec.once || w->lock->spec.job.every_ms > 0) &&
+		strcmp(answer->holder, w->holder) != 0);
+}
+
+static void
+handle_look(struct waiter *w, const struct answer *answer)
+{
+	/* A script that removes a waiter notifies it, but only on its own server for sure. */
+	if (answer->verdict == VERDICT_FREE && !w->was_notified &&
+	    !answer->redirected)
+		outage_note_entry_gone(&w->client->outage, system_now());
+	if (needs_full_request(w, answer))
+		ask_while_queued(w, LOCK_ACQUIRE_QUEUED);
+	else
+		handle_lock_held(w, answer);
 }
 
 /* The holder may be a section that this run is part of.  Finding that out takes
@@ -685,9 +779,16 @@ handle_answer(struct waiter *w, const struct answer *answer)
 			message_reconnected(&w->client->log);
 		w->reported_unreachable = false;
 	}
+	if (answer->op == LOCK_LOOK && answer->verdict != VERDICT_ERROR) {
+		handle_look(w, answer);
+		return;
+	}
 	switch (answer->verdict) {
 	case VERDICT_OK:
-		handle_lock_granted(w, answer->sent_at);
+		if (answer->stopped_by[0] != '\0')
+			handle_borrowed_lock_stopped(w, answer);
+		else
+			handle_lock_granted(w, answer->sent_at);
 		break;
 	case VERDICT_ASK_AGAIN:
 		/* With --supersede, this answer means that the server has put
@@ -740,7 +841,7 @@ waiter_on_deadline(void *arg)
 		w->last_try = true;
 		loop_timer_set(w->loop, &w->deadline,
 		    system_now_plus(LAST_TRY_MS));
-		if (w->state == STATE_QUEUED)
+		if (w->state == STATE_QUEUED || w->state == STATE_SUSPECTING)
 			send_full_request(w);
 		else if (w->state == STATE_PAUSING)
 			try_again(w);
@@ -781,6 +882,7 @@ waiter_on_answer(void *arg, const struct answer *answer)
 			give_up_now(w, w->end);
 		break;
 	case STATE_QUEUED:
+	case STATE_SUSPECTING:
 	case STATE_PAUSING:
 	case STATE_OVER:
 		break; /* a late answer, which does not matter any more */
@@ -791,16 +893,23 @@ static void
 waiter_on_message(void *arg, const char *text, size_t len)
 {
 	struct waiter *w = arg;
-	int64_t left_ms;
+	int64_t left_ms, rank, due_at = w->timer.at;
 
+	w->was_notified = true;
+	if (w->state == STATE_SUSPECTING)
+		send_full_request(w);
 	/* A message matters only while the waiter is idle in the queue.
 	 * Otherwise the wait has ended, or the answer to the current or next
 	 * request will be more recent. */
 	if (w->state != STATE_QUEUED)
 		return;
-	switch (answer_parse_notification(w->lock, text, len, &left_ms)) {
-	case MESSAGE_FIRST:
-		ask_later(w, left_ms, 0);
+	switch (answer_parse_notification(w->lock, text, len, &left_ms,
+	    &rank)) {
+	case MESSAGE_PLACE:
+		ask_later(w, left_ms, rank);
+		/* The message may be old, if rlock was paused. */
+		if (w->state == STATE_QUEUED && due_at < w->timer.at)
+			loop_timer_set(w->loop, &w->timer, due_at);
 		break;
 	case MESSAGE_GRANT:
 		/* The server has granted the lock to this waiter, but only for
@@ -821,7 +930,13 @@ waiter_on_timer(void *arg)
 
 	switch (w->state) {
 	case STATE_QUEUED:
-		ask_again_while_queued(w);
+		w->retries++;
+		ask_while_queued(w,
+		    backend_has(w->backend, HAS_QUEUE) ? LOCK_LOOK :
+							 LOCK_ACQUIRE_QUEUED);
+		break;
+	case STATE_SUSPECTING:
+		send_full_request(w);
 		break;
 	case STATE_PAUSING:
 		try_again(w);
@@ -923,6 +1038,14 @@ const struct skip *
 waiter_skip(const struct waiter *w)
 {
 	return &w->skip;
+}
+
+int64_t
+waiter_held_back_ms(const struct waiter *w)
+{
+	return w->hold_back == HOLD_BACK_ALL ?
+	    MAX(w->held_back_until - system_now(), 1) :
+	    0;
 }
 
 int64_t

@@ -28,7 +28,7 @@ struct waiter_handlers {
 	/*
 	 * The wait has ended without the lock.  `why` is the message to print.  `end` is one of:
 	 * - OUTCOME_BUSY: the server has said at least once that somebody else holds the lock;
-	 * - OUTCOME_SKIPPED: --once or --every does not let the run start (see waiter_skip);
+	 * - OUTCOME_SKIPPED: --once, --every or --stop does not let the run start (see waiter_skip);
 	 * - OUTCOME_SUPERSEDED: a newer run takes the place of this one (--supersede);
 	 * - OUTCOME_LOST: a borrowed lock is not held any more.  The message is already printed;
 	 * - OUTCOME_ERROR;
@@ -64,8 +64,11 @@ void waiter_cancel(struct waiter *w);
  * returns the token of the newer run. */
 const char *waiter_holder_token(const struct waiter *w);
 
-/* After OUTCOME_SKIPPED, which comes without a fault: why --once or --every skips the run. */
+/* After OUTCOME_SKIPPED, which comes without a fault: why the run does not start. */
 const struct skip *waiter_skip(const struct waiter *w);
+
+/* For how much longer the last answer has said that the lock is free, but held back; or 0. */
+int64_t waiter_held_back_ms(const struct waiter *w);
 
 /* The place in the queue at the last answer, from 1, or 0 if the waiters have no order. */
 int64_t waiter_place(const struct waiter *w);

@@ -70,7 +70,7 @@ const struct option_def option_table[] = {
 	{ GROUP_LOCK, "w", { "wait", "timeout" }, "DUR",
 	    KIND_DURATION, AT(wait_ms), 0, 0, .infinity = &no_wait_limit,
 	    .in_short_help = 1, .help = "give up after DUR (default: no limit)",
-	    .verbs = BIT(VERB_STOP) | TAKES_LOCK },
+	    .verbs = BIT(VERB_STOP) | BIT(VERB_RENEW) | BIT(VERB_RELEASE) | TAKES_LOCK },
 	{ GROUP_LOCK, "t", { "ttl" }, "DUR",
 	    KIND_DURATION, AT(ttl_ms), CONFIG_TTL_MIN_MS, CONFIG_TTL_MAX_MS,
 	    .help = "length of the lease, which rlock renews (30s)",

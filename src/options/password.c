@@ -8,6 +8,7 @@
 #include <strings.h>
 #include <sys/stat.h>
 
+#include "util/file.h"
 #include "util/text.h"
 #include "options/clean.h"
 #include "options/text_file.h"
@@ -47,7 +48,9 @@ password_read_again(const char *path)
 {
 	struct fault ignored;
 	struct stat st;
+	char full[PATH_MAX];
 
+	path = file_full_path(path, full);
 	/* Do not open a pipe, such as that of <(COMMAND), again: this could
 	 * block, or take data that another process waits for. */
 	if (stat(path, &st) == -1 || !S_ISREG(st.st_mode))

@@ -47,6 +47,7 @@ exit_status_of_fault(enum fault_code code)
 		return STATUS_USAGE;
 	case FAULT_UNAVAILABLE:
 	case FAULT_SETUP:
+	case FAULT_TURNED_AWAY:
 		return STATUS_UNAVAILABLE;
 	case FAULT_REFUSED:
 		return STATUS_REFUSED;
@@ -115,7 +116,7 @@ exit_status_outcome_word(enum outcome_kind kind, enum fault_code code)
 	case OUTCOME_ERROR:
 		break;
 	}
-	if (code == FAULT_UNAVAILABLE || code == FAULT_SETUP)
+	if (exit_status_of_fault(code) == STATUS_UNAVAILABLE)
 		return "unavailable";
 	if (code == FAULT_REFUSED || code == FAULT_UNFIT)
 		return "refused";

@@ -22,7 +22,7 @@ enum outcome_kind {
 	OUTCOME_SUPERSEDED,	/* a newer run, with --supersede, has removed
 				 * this run from the queue */
 	OUTCOME_CLOSED,		/* --every: the attempts of this period are used up, or
-				 * the job was stopped in it */
+				 * the job was stopped in it.  --token: --stop has reached it */
 	OUTCOME_LOST,		/* the lock was lost or not renewed in time, or the worker died
 				 * during the command, or --renew/--release found another holder */
 	OUTCOME_TIMEOUT,	/* the time limit of --max-run was reached */
@@ -43,8 +43,8 @@ struct outcome {
 				 * for OUTCOME_INTERRUPTED: the signal that ended the wait */
 	bool	 without_server; /* for OUTCOME_SKIPPED: no server could be reached,
 				 * and --on-unreachable skip was given */
-	bool	 warns;		/* for OUTCOME_SKIPPED and OUTCOME_CLOSED: print the reason even
-				 * where no person reads it, as under cron */
+	bool	 warns;		/* for OUTCOME_SKIPPED, OUTCOME_CLOSED and OUTCOME_BUSY: print the
+				 * reason even where no person reads it, as under cron */
 	bool	 any_acquired;	/* at least one lock was acquired */
 	bool	 by_keyboard;	/* Ctrl-C or Ctrl-\ ended the command, which was in
 				 * the foreground, so rlock's caller did not get the signal */

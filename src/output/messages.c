@@ -67,14 +67,18 @@ level_of_waiting(void)
 }
 
 void
-message_waiting(const struct log *log, const char *holder)
+message_waiting(const struct log *log, const char *holder, bool held_back)
 {
 	char who[DESCRIPTION_MAX];
 	const struct log_event event = { LOG_EVENT("waiting"),
 		.holder = describe_holder(holder, who) };
 
-	log_say_event(log, level_of_waiting(), &event, "waiting: held by %s",
-	    event.holder);
+	if (held_back && holder[0] == '\0')
+		log_say_event(log, level_of_waiting(), &event,
+		    "waiting: held back after an outage");
+	else
+		log_say_event(log, level_of_waiting(), &event,
+		    "waiting: held by %s", event.holder);
 }
 
 /* Writes "12 s, place 2 in the queue".  These come before the holder, which is
@@ -265,14 +269,20 @@ message_not_held(const struct log *log, struct fault *shown, const char *holder)
 
 void
 message_format_busy(struct fault *shown, const char *holder,
-    const struct fault *failure)
+    int64_t held_back_ms, const struct fault *failure)
 {
-	char who[DESCRIPTION_MAX];
+	char who[DESCRIPTION_MAX], left[24];
 
-	fault_set(shown, FAULT_NONE, 0, "busy, held by %s%s%s",
-	    describe_holder(holder, who),
-	    failure != NULL ? "; then the last try failed: " : "",
-	    failure != NULL ? FAULT_TEXT(failure) : "");
+	if (held_back_ms > 0 && failure == NULL)
+		fault_set_advised(shown, FAULT_NONE,
+		    "busy: the lock is free, but held back for another %s s, since its holder from before an outage may still be running",
+		    "wait longer with -w, or end the hold-back with --break",
+		    text_format_seconds(left, held_back_ms));
+	else
+		fault_set(shown, FAULT_NONE, 0, "busy, held by %s%s%s",
+		    describe_holder(holder, who),
+		    failure != NULL ? "; then the last try failed: " : "",
+		    failure != NULL ? FAULT_TEXT(failure) : "");
 }
 
 void
@@ -326,7 +336,11 @@ message_format_skip(struct fault *shown, const struct config *cfg,
 {
 	char success[DESCRIPTION_MAX + 50];
 
-	if (skip->kind == SKIP_STOPPED)
+	if (skip->kind == SKIP_TOKEN_STOPPED)
+		fault_set_advised(shown, FAULT_NONE,
+		    "not started: %s has stopped the commands under this token with --stop",
+		    "the lock stays until --release", skip->stopped_by);
+	else if (skip->kind == SKIP_STOPPED)
 		fault_set_advised(shown, FAULT_NONE,
 		    "not started: the job was stopped with --stop in this period",
 		    "add --force to run it");
@@ -443,13 +457,15 @@ message_not_killed(const struct log *log)
 
 void
 message_not_released(const struct log *log, const struct fault *fault,
-    int64_t ttl_ms)
+    int64_t ttl_ms, bool repeats)
 {
 	char ttl[24];
 
 	log_say(log, LOG_LEVEL_NORMAL,
-	    "could not release the lock: %s (it expires within %s s)",
-	    FAULT_TEXT(fault), text_format_seconds(ttl, ttl_ms));
+	    "could not release the lock: %s%s (it expires within %s s)",
+	    FAULT_TEXT(fault),
+	    repeats ? "; trying again in the background" : "",
+	    text_format_seconds(ttl, ttl_ms));
 }
 
 void
@@ -493,6 +509,25 @@ message_held_back(const struct log *log, const char *holder, int64_t left_ms)
 }
 
 void
+message_suspecting(const struct log *log, int64_t left_ms)
+{
+	const struct log_event event = { LOG_EVENT("note") };
+	char left[24], text[160];
+
+	snprintf(text, sizeof(text),
+	    "the server has just started, and may have forgotten a holder; giving it up to %s s to return or to stop",
+	    text_format_seconds(left, left_ms));
+	print_if_person_reads(log, &event, text, "");
+}
+
+void
+message_suspicion_cut_short(const struct log *log)
+{
+	log_say(log, LOG_LEVEL_NORMAL,
+	    "taking the lock, although the server has just started, and may have forgotten a holder; a longer -w would wait for that holder");
+}
+
+void
 message_retaken(const struct log *log, int64_t gap_ms)
 {
 	const struct log_event event = { LOG_EVENT("retaken") };
@@ -531,11 +566,13 @@ message_repeating_release(const struct log *log, const struct fault *fault,
 }
 
 void
-message_success_not_recorded(const struct log *log, const struct fault *fault)
+message_success_not_recorded(const struct log *log, const struct fault *fault,
+    bool repeats)
 {
 	log_say(log, LOG_LEVEL_NORMAL,
-	    "could not release the lock, nor record the success: %s; the job may run again",
-	    FAULT_TEXT(fault));
+	    "could not release the lock, nor record the success: %s; %sthe job may run again",
+	    FAULT_TEXT(fault),
+	    repeats ? "trying again in the background, but " : "");
 }
 
 static void
@@ -594,6 +631,8 @@ message_outcome(const struct config *cfg, const struct outcome *o)
 			log_say_event(&log, LOG_LEVEL_NORMAL, &event,
 			    "%s; the job may miss this period",
 			    FAULT_TEXT(&o->fault));
+		else if (o->warns)
+			print_skip(&log, &event, o);
 		else
 			print_if_person_reads(&log, &event,
 			    FAULT_TEXT(&o->fault),

@@ -27,7 +27,7 @@ void message_no_expiry(const struct log *log, const char *holder);
 
 /* This run waits for the lock.  `holder` is the holder's token, or "" if it is not known.  This is
  * printed even without -v in a CI job, and on a terminal that can't show the waiting time. */
-void message_waiting(const struct log *log, const char *holder);
+void message_waiting(const struct log *log, const char *holder, bool held_back);
 
 struct wait_facts {
 	const char	*holder;
@@ -103,13 +103,14 @@ void message_not_held(const struct log *log, struct fault *shown, const char *ho
  * it.
  *
  * message_format_busy: the time to wait is over.  `holder` is the holder's token, or
- * "".  `failure` says why the last try failed, or is NULL.
+ * "".  held_back_ms is not 0 if the lock is free, but held back.  `failure` says
+ * why the last try failed, or is NULL.
  *
  * message_format_superseded: `newer` is the token of the newer run with --supersede.
  *
- * message_format_skip: --once or --every does not let the run start.
+ * message_format_skip: --once, --every or --stop does not let the run start.
  */
-void message_format_busy(struct fault *shown, const char *holder,
+void message_format_busy(struct fault *shown, const char *holder, int64_t held_back_ms,
     const struct fault *failure);
 void message_format_superseded(struct fault *shown, const char *newer);
 void message_format_skip(struct fault *shown, const struct config *cfg,
@@ -146,9 +147,9 @@ void message_not_killed(const struct log *log);
 /* rlock cannot adopt the command's orphans.  `error` is the errno of that try. */
 void message_orphans_escape(const struct log *log, enum log_level level, int error);
 
-/* The lock could not be released, and expires with its lease. */
+/* The lock could not be released.  `repeats` says that a process in the background goes on trying. */
 void message_not_released(const struct log *log, const struct fault *fault,
-    int64_t ttl_ms);
+    int64_t ttl_ms, bool repeats);
 
 void message_waiter_not_notified(const struct log *log, const struct fault *fault);
 
@@ -164,6 +165,12 @@ void message_outcome(const struct config *cfg, const struct outcome *o);
 /* The lock is free, but no waiter gets it for left_ms.  `holder` is the last known one. */
 void message_held_back(const struct log *log, const char *holder, int64_t left_ms);
 
+/* This run has started during an outage, and waits for left_ms on its own. */
+void message_suspecting(const struct log *log, int64_t left_ms);
+
+/* It has taken the lock before that time was over, since it may not wait any longer. */
+void message_suspicion_cut_short(const struct log *log);
+
 /* --on-lost retake has taken the lock again, has refused to, or will not be able to. */
 void message_retaken(const struct log *log, int64_t gap_ms);
 void message_not_retaken(const struct log *log, const struct fault *why);
@@ -171,7 +178,7 @@ void message_cannot_retake(const struct log *log);
 
 /* A release that carries a record has failed, and rlock repeats it for left_ms, or gives up. */
 void message_repeating_release(const struct log *log, const struct fault *fault, int64_t left_ms);
-void message_success_not_recorded(const struct log *log, const struct fault *fault);
+void message_success_not_recorded(const struct log *log, const struct fault *fault, bool repeats);
 
 void message_asked_to_stop(const struct log *log, const char *who);
 

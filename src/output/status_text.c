@@ -39,7 +39,7 @@ describe_mode(const struct lock_status *s, char *out, size_t cap)
 {
 	switch (s->mode) {
 	case LOCK_STATUS_FREE:
-		return "free";
+		return s->held_back_ms > 0 ? "held back" : "free";
 	case LOCK_STATUS_EXCLUSIVE:
 		return "exclusive";
 	case LOCK_STATUS_SHARED:
@@ -154,6 +154,19 @@ put_wrapped_line(struct buf *out, const char *head, const char *text)
 }
 
 static void
+put_steps(struct buf *out, const struct lock_status *s, const char *holder)
+{
+	const struct lock_status_step *step = NULL;
+	char who[DESCRIPTION_MAX];
+
+	while ((step = lock_status_next_step(s, holder, step)) != NULL) {
+		holder_text_describe_with_time(step->token, strlen(step->token),
+		    who, sizeof(who));
+		put_wrapped_line(out, "--token", who);
+	}
+}
+
+static void
 put_holders(struct buf *out, const struct lock_status *s)
 {
 	char who[DESCRIPTION_MAX], left[32], slot[32];
@@ -171,7 +184,21 @@ put_holders(struct buf *out, const struct lock_status *s)
 		buf_printf(out, "  %-8s %s%s%s\n", "", slot,
 		    text_format_duration(h.left_ms, left),
 		    h.left_ms < 0 ? "" : " left");
+		put_steps(out, s, h.token);
 	}
+}
+
+static void
+put_hold_back(struct buf *out, const struct lock_status *s)
+{
+	char left[32], line[160];
+
+	if (s->held_back_ms == 0)
+		return;
+	snprintf(line, sizeof(line),
+	    "nobody gets the lock for another %s, since an earlier holder may still be running, unless you use --break",
+	    text_format_duration(s->held_back_ms, left));
+	put_wrapped_line(out, "outage", line);
 }
 
 static void
@@ -277,7 +304,8 @@ status_text_put_lock(struct buf *out, const char *key,
 
 	text_escape(shown, sizeof(shown), key, strlen(key));
 	if (s->mode == LOCK_STATUS_FREE)
-		buf_printf(out, "%s: free\n", shown);
+		buf_printf(out, "%s: free%s\n", shown,
+		    s->held_back_ms > 0 ? ", but held back" : "");
 	else if (s->mode == LOCK_STATUS_FOREIGN)
 		buf_printf(out, "%s: not an rlock lock (Redis type: %s)\n",
 		    shown, s->type);
@@ -288,6 +316,7 @@ status_text_put_lock(struct buf *out, const char *key,
 			", by nested runs" :
 			"");
 	put_holders(out, s);
+	put_hold_back(out, s);
 	put_waiters(out, s);
 	put_once_success(out, s);
 	put_job(out, s);
@@ -308,6 +337,11 @@ write_holder_column(const struct lock_status *s, char out[JOB_TEXT_MAX])
 	struct token_fields f;
 	char more[32] = "", since[ZONE_TIME_MAX];
 
+	if (s->mode == LOCK_STATUS_FREE && s->held_back_ms > 0) {
+		snprintf(out, cap,
+		    "a holder from before an outage may still be running");
+		return;
+	}
 	if (s->mode == LOCK_STATUS_FREE && job_has_failed_last(&s->job)) {
 		job_text_summarize_failure(&s->job.failure, out);
 		return;
@@ -384,9 +418,11 @@ status_text_put_list_line(struct buf *out, const char *key, size_t width,
 	snprintf(line, sizeof(line), "%-*s  %s%-10s  %9s  %4" PRId64 "  %s",
 	    key_field_width(shown, width), shown, job,
 	    describe_mode(s, mode, sizeof(mode)),
-	    s->mode == LOCK_STATUS_FREE ?
-		"-" :
-		text_format_duration(s->left_ms, left),
+	    s->mode != LOCK_STATUS_FREE ?
+		text_format_duration(s->left_ms, left) :
+		s->held_back_ms > 0 ?
+		text_format_duration(s->held_back_ms, left) :
+		"-",
 	    s->waiting, who);
 	put_line(out, line, columns);
 }
@@ -635,6 +671,8 @@ status_text_put_json(struct buf *out, const char *key,
 	json_put_number_or_null(out, "fence", s->fence);
 	put_schedule_and_success_json(out, s);
 	put_last_run_json(out, s);
+	json_put_number_or_null(out, "held_back_ms",
+	    s->held_back_ms > 0 ? s->held_back_ms : -1);
 	json_close_document(out);
 }
 

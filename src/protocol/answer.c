@@ -23,12 +23,17 @@ uses_full_acquire_script(enum lock_op op)
 	    op == LOCK_ACQUIRE_POLLING || op == LOCK_ACQUIRE_NOW;
 }
 
-/* A ticket is a number greater than 0, which stands for a place in the queue.  Only the reply to
- * LOCK_ACQUIRE_NOW may contain 0 (no ticket), since that request does not wait in the queue. */
+/* Is this {HELD, holder, ms, rank, ticket, ...}?  A ticket is a number greater than 0, which stands
+ * for a place in the queue.  It is 0 if the request has not put the caller there. */
 static bool
-is_valid_ticket(enum lock_op op, const struct reply *reply)
+has_place_in_queue(enum lock_op op, const struct reply *reply)
 {
-	return reply_int(reply, -1) >= (op == LOCK_ACQUIRE_NOW ? 0 : 1);
+	bool joins = op != LOCK_ACQUIRE_NOW && op != LOCK_LOOK &&
+	    reply_int(reply_at(reply, 5), 0) != HOLD_BACK_OWN;
+
+	return reply_int(reply_at(reply, 2), -2) >= -1 &&
+	    reply_int(reply_at(reply, 3), -1) >= 0 &&
+	    reply_int(reply_at(reply, 4), -1) >= (joins ? 1 : 0);
 }
 
 /* Can the script for this operation have sent this reply?  If not, the server is probably not a
@@ -41,14 +46,12 @@ is_expected_reply(const struct lock *lock, enum lock_op op,
 
 	switch (reply_int(reply_at(reply, 0), -1)) {
 	case VERDICT_OK:
-		return true;
+		return op != LOCK_LOOK;
 	case VERDICT_HELD:
 		if (reply_text(reply_at(reply, 1), &len) == NULL)
 			return false;
-		return !uses_full_acquire_script(op) ||
-		    (reply_int(reply_at(reply, 2), -2) >= -1 &&
-			reply_int(reply_at(reply, 3), -1) >= 0 &&
-			is_valid_ticket(op, reply_at(reply, 4)));
+		return (!uses_full_acquire_script(op) && op != LOCK_LOOK) ||
+		    has_place_in_queue(op, reply);
 	case VERDICT_FREE:
 		return op != LOCK_ACQUIRE_FIRST &&
 		    !uses_full_acquire_script(op);
@@ -61,6 +64,7 @@ is_expected_reply(const struct lock *lock, enum lock_op op,
 		 * - A release has found more waiters than one request may handle.  Element 1 is
 		 *   the result code of the release itself. */
 		return op == LOCK_ACQUIRE_FIRST || op == LOCK_RELEASE_HELD ||
+		    op == LOCK_LOOK ||
 		    (uses_full_acquire_script(op) && lock->spec.supersedes &&
 			lock->grant.ticket == 0 &&
 			reply_int(reply_at(reply, 1), 0) > 0) ||
@@ -95,8 +99,8 @@ answer_set_busy(struct answer *answer, const char *token, int64_t left_ms)
 	answer->endless = left_ms == -1;
 }
 
-/* Read {HELD, holder, ms left, rank, ticket}; the rank is the number of waiters ahead.  Only
- * acquire.lua and acquire_job.lua return all of these. */
+/* Read {HELD, holder, ms left, rank, ticket, hold-back, ID}; the rank is the number of waiters
+ * ahead.  Only the scripts for a waiter return all of these. */
 static void
 read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
     struct answer *answer)
@@ -104,6 +108,7 @@ read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	char holder[TOKEN_MAX];
 	size_t len;
 	const char *text = reply_text(reply_at(reply, 1), &len);
+	int64_t hold_back = reply_int(reply_at(reply, 5), HOLD_BACK_NONE);
 
 	reply_copy_text(reply_at(reply, 1), holder, sizeof(holder));
 	answer_set_busy(answer, holder, reply_int(reply_at(reply, 2), -1));
@@ -113,7 +118,10 @@ read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	 * the reply has no time at all, answer_set_busy has wrongly set it, so correct that. */
 	answer->endless = reply_int(reply_at(reply, 2), 0) == -1;
 	answer->rank = MIN(reply_int(reply_at(reply, 3), 0), INT32_MAX);
-	answer->held_back = reply_int(reply_at(reply, 5), 0) == 1;
+	if (hold_back == HOLD_BACK_ALL || hold_back == HOLD_BACK_OWN)
+		answer->hold_back = (enum hold_back)hold_back;
+	reply_copy_text(reply_at(reply, 6), answer->server_id,
+	    sizeof(answer->server_id));
 	if (uses_full_acquire_script(op))
 		lock->grant.ticket = reply_int(reply_at(reply, 4), 0);
 }
@@ -173,6 +181,8 @@ read_ok_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	} else if (op == LOCK_RENEW && lock->spec.borrowed) {
 		lock->grant.slot =
 		    (int)reply_int(reply_at(reply, 1), SLOT_NONE);
+		lock->grant.lease_ms =
+		    MIN(reply_int(reply_at(reply, 3), 0), CONFIG_TTL_MAX_MS);
 		read_stop_request(lock, reply_at(reply, 2), answer);
 	} else if (op == LOCK_RENEW || op == LOCK_RETAKE) {
 		reply_copy_text(reply_at(reply, 1), lock->grant.server_id,
@@ -276,6 +286,7 @@ retake_refusal(const char *reason)
 {
 	static const char *const texts[][2] = {
 		{ "broken", "it was broken or deleted" },
+		{ "stopped", "somebody has used --stop" },
 		{ "same", "the server has neither restarted nor changed" },
 		{ "late",
 		    "the server has changed, but perhaps so long ago that another run has had the lock" },
@@ -366,6 +377,7 @@ answer_read(struct lock *lock, enum lock_op op, const struct reply *reply,
 	case LOCK_ACQUIRE_QUEUED:
 	case LOCK_ACQUIRE_NOW:
 	case LOCK_ACQUIRE_POLLING:
+	case LOCK_LOOK:
 	case LOCK_RENEW:
 	case LOCK_RETAKE:
 	case LOCK_RELEASE_HELD:
@@ -406,16 +418,13 @@ parse_number_after(const char *head, const char *text, size_t len)
 	return parse_digits(text + skip, len - skip, 0, INT64_MAX);
 }
 
-/* Parse a notification for a waiter.  "grant" means that the lock is granted to it, and
- * "grant:SLOT" also sets lock->grant.slot.  "first:MS" means that it is the first in the queue, and sets
- * *left_ms to the time until the lock expires (-1: never).  A text with another beginning
- * means: ask again. */
+/* scripts/queue.lua describes the messages. */
 enum message
 answer_parse_notification(struct lock *lock, const char *text, size_t len,
-    int64_t *left_ms)
+    int64_t *left_ms, int64_t *rank)
 {
 	static const char first[] = "first:", grant[] = "grant";
-	size_t skip = strlen(first);
+	const char *last_colon = memrchr(text, ':', len);
 	int64_t slot;
 
 	if (len >= strlen(grant) && memcmp(text, grant, strlen(grant)) == 0) {
@@ -424,8 +433,15 @@ answer_parse_notification(struct lock *lock, const char *text, size_t len,
 			lock->grant.slot = (int)slot;
 		return MESSAGE_GRANT;
 	}
-	if (len <= skip || memcmp(text, first, skip) != 0)
+	if (last_colon == NULL)
 		return MESSAGE_ASK;
-	*left_ms = parse_number_after(first, text, len);
-	return MESSAGE_FIRST;
+	*rank = len > strlen(first) && memcmp(text, first, strlen(first)) == 0 ?
+	    0 :
+	    MIN(parse_number_after("next:", text, (size_t)(last_colon - text)),
+		INT32_MAX);
+	if (*rank == -1)
+		return MESSAGE_ASK;
+	*left_ms = parse_number_after(":", last_colon,
+	    len - (size_t)(last_colon - text));
+	return MESSAGE_PLACE;
 }

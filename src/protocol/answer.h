@@ -19,20 +19,38 @@
 #include "protocol/script.h"
 #include "protocol/server_error.h"
 
-/* Why --once or --every does not let a run start. */
+/* Why --once, --every or --stop does not let a run start. */
 struct skip {
 	enum skip_kind {
 		SKIP_DONE,	/* the job has succeeded */
 		SKIP_STOPPED,	/* it has not, but it was stopped in this period */
-		SKIP_NO_ATTEMPT	/* it has used its attempts */
+		SKIP_NO_ATTEMPT,	/* it has used its attempts */
+		SKIP_TOKEN_STOPPED	/* --stop has reached the token of a borrowed lock */
 	}		 kind;
 	char		 marker[TOKEN_MAX];	/* of the success, for once_marker_parse */
 	int64_t		 attempts;
+	char		 stopped_by[JOB_STOPPER_MAX];	/* for SKIP_TOKEN_STOPPED */
 	/* This run is the one that has to say so, even where no person reads.  With SKIP_DONE, that
 	 * is because it has not started on time for scheduled_ms, which is in this zone. */
 	bool		 warns;
 	int64_t		 scheduled_ms;
 	char		 zone[ZONE_LABEL_MAX];
+};
+
+/* Why a run has to wait although no holder may be in its way.  The numbers are those of
+ * scripts/acquire.lua. */
+enum hold_back {
+	HOLD_BACK_NONE = 0,
+	HOLD_BACK_ALL = 1,	/* the lock is free, but nobody is granted it */
+	HOLD_BACK_OWN = 2	/* only this run waits, outside the queue */
+};
+
+/* What the Sentinels have said about the server after its answer. */
+enum standing {
+	STANDING_PRIMARY,	/* also without Sentinels */
+	STANDING_UNCONFIRMED,	/* none of them has answered */
+	STANDING_REPLACED	/* only after LOCK_BREAK: it may have had no effect on the new
+				   primary, which gets the next question */
 };
 
 /* Most fields are only set for one verdict or one operation (enum lock_op).  Their comments
@@ -62,10 +80,10 @@ struct answer {
 	bool		 watched;	/* HELD: the waiter is notified of any change, so it need
 					   not poll even if left_ms is -1 */
 	bool		 endless;	/* HELD: the key has no expiry time */
-	bool		 held_back;	/* HELD: the lock is free, but for left_ms no waiter gets
-					   it, since its holder may still run after an outage */
-	bool		 unconfirmed;	/* no Sentinel could tell whether the server is
-					   still the primary */
+	enum hold_back	 hold_back;	/* HELD: it lasts for left_ms */
+	char		 server_id[SERVER_ID_MAX]; /* HELD, for a waiter; "" if it is not known */
+	enum standing	 standing;
+	bool		 redirected;	/* a cluster has sent the request on to this server */
 	struct skip	 skip;		/* DONE: why */
 	char		 stopped_by[JOB_STOPPER_MAX]; /* OK, after LOCK_RENEW: the user that
 					   asks this holder to stop, or "" */
@@ -111,12 +129,13 @@ enum message {
 			   messages count as this one */
 	MESSAGE_GRANT,	/* the lock is granted to this waiter, which loses it unless
 			   it asks for the lock again soon: within 2 seconds at most */
-	MESSAGE_FIRST	/* this waiter is now the first in the queue */
+	MESSAGE_PLACE	/* this waiter has moved up, or the lease has changed */
 };
 
-/* Interpret a message.  MESSAGE_GRANT stores the granted slot in *lock.  MESSAGE_FIRST sets
- * *left_ms to the time until the holder's lease expires, or to -1 if it never does. */
+/* Interpret a message.  MESSAGE_GRANT stores the granted slot in *lock.  MESSAGE_PLACE sets
+ * *left_ms to the time until the holder's lease expires, or to -1 if it never does, and *rank to
+ * the number of waiters ahead. */
 enum message answer_parse_notification(struct lock *lock, const char *text, size_t len,
-    int64_t *left_ms);
+    int64_t *left_ms, int64_t *rank);
 
 #endif

@@ -24,6 +24,7 @@ static const struct {
 	[KEY_RUNS] = { "runs", AT(runs) },
 	[KEY_PERIOD] = { "period", AT(period) },
 	[KEY_SCHEDULES] = { "schedules", AT(schedules) },
+	[KEY_STEPS] = { "steps", AT(steps) },
 	[KEY_STOP] = { "stop", AT(stop) },
 };
 

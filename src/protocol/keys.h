@@ -27,6 +27,7 @@ enum key {
 	KEY_RUNS,
 	KEY_PERIOD,
 	KEY_SCHEDULES,
+	KEY_STEPS,
 	KEY_STOP,
 	KEY_COUNT
 };
@@ -46,6 +47,7 @@ struct keys {
 	char	*outage;	/* string: whether waiters are held back after an outage */
 	char	*period;	/* string: its schedule and attempts, for release 1.0.0 */
 	char	*schedules;	/* string: what is known about the job, for --every */
+	char	*steps;		/* sorted set: the commands that run under --token */
 	/* Followed by ':' and the digits of a holder's token, this is a string: the user that
 	 * has asked that holder to stop. */
 	char	*stop;

@@ -5,6 +5,11 @@
  * recent, so it must be much younger than the hold-back time. */
 #define RETAKE_RENEW_MS 2000
 
+/* How long a failover takes once the primary counts as dead: the election, the
+ * promotion, and rlock's next try. */
+#define FAILOVER_MS 7000
+#define TTL_STEP_MS 5000 /* the -t that is advised is a multiple of this */
+
 static int64_t
 min(int64_t a, int64_t b)
 {
@@ -33,11 +38,13 @@ lease_times_compute(int64_t sent_at, int64_t ttl_ms, int64_t kill_after_ms)
 }
 
 struct lease_times
-lease_times_for_run(const struct config *cfg, bool expires, int64_t sent_at)
+lease_times_for_run(const struct config *cfg, bool expires, int64_t sent_at,
+    int64_t lease_ms)
 {
-	struct lease_times lease = lease_times_compute(sent_at, cfg->ttl_ms,
-	    config_kill_delay_ms(cfg));
+	struct lease_times lease = lease_times_compute(sent_at,
+	    max(lease_ms, cfg->ttl_ms), config_kill_delay_ms(cfg));
 
+	lease.renew_at = sent_at + cfg->ttl_ms / 3;
 	if (!expires)
 		lease.expires_at = lease.kill_at = lease.stop_at = INT64_MAX;
 	else if (cfg->on_lost == ON_LOST_RETAKE)
@@ -48,8 +55,48 @@ lease_times_for_run(const struct config *cfg, bool expires, int64_t sent_at)
 int64_t
 lease_times_hold_back_ms(const struct config *cfg)
 {
-	return LEASE_RETRY_MAX_MS + cfg->connect_timeout_ms +
-	    CONFIG_KILL_AFTER_MS;
+	return min(LEASE_RETRY_MAX_MS + cfg->connect_timeout_ms +
+		CONFIG_KILL_AFTER_MS,
+	    LEASE_HOLD_BACK_MAX_MS);
+}
+
+/* A holder renews after a third of its lease, so two thirds were left at least. */
+int64_t
+lease_times_hold_back_until_renewal_ms(int64_t left_ms)
+{
+	return min(left_ms / 2 + CONFIG_KILL_AFTER_MS, LEASE_HOLD_BACK_MAX_MS);
+}
+
+/* The longest outage that a command survives.  At worst, it begins just before
+ * a renewal is due. */
+static int64_t
+outage_covered_ms(const struct config *cfg, int64_t ttl_ms)
+{
+	struct lease_times lease =
+	    lease_times_compute(0, ttl_ms, config_kill_delay_ms(cfg));
+
+	return lease.stop_at - lease.renew_at;
+}
+
+int64_t
+lease_times_ttl_for_failover_ms(const struct config *cfg, int64_t ttl_ms,
+    int64_t detect_ms)
+{
+	int64_t outage_ms = detect_ms + FAILOVER_MS;
+	int64_t enough_ms = outage_ms / 2 * 3 / TTL_STEP_MS * TTL_STEP_MS;
+
+	if (outage_covered_ms(cfg, ttl_ms) >= outage_ms)
+		return 0;
+	while (outage_covered_ms(cfg, enough_ms) < outage_ms)
+		enough_ms += TTL_STEP_MS;
+	return enough_ms;
+}
+
+/* The ping that stays unanswered is sent up to half the timeout late. */
+int64_t
+lease_times_cluster_detect_ms(int64_t node_timeout_ms)
+{
+	return node_timeout_ms + node_timeout_ms / 2;
 }
 
 /* Returns how long one try to renew the lock may take.  The limit of a sixth of the lease leaves

@@ -38,16 +38,31 @@ struct lease_times lease_times_compute(int64_t sent_at, int64_t ttl_ms,
 /*
  * The times of a lease for a run with these options.  If it never expires, as in a file, all times
  * but renew_at are INT64_MAX.  At renew_at, rlock then checks that nobody has removed the lock file.
+ * lease_ms is 0, or the length of a lease that is longer than -t.  That is renewed just as often.
  */
 struct lease_times lease_times_for_run(const struct config *cfg, bool expires,
-    int64_t sent_at);
+    int64_t sent_at, int64_t lease_ms);
 
 /* A holder without a connection pauses at most this long between its tries. */
 #define LEASE_RETRY_MAX_MS 1000
 
+/* No hold-back is longer than this. */
+#define LEASE_HOLD_BACK_MAX_MS (2 * 60 * 1000)
+
 /* The hold-back time: how long a holder needs after an outage to come back to the server, and to
  * stop its command if the lock is lost. */
 int64_t lease_times_hold_back_ms(const struct config *cfg);
+
+/* The same for a holder that has kept its connection, and so notices the loss at its next renewal.
+ * Its lease was last seen with left_ms to go. */
+int64_t lease_times_hold_back_until_renewal_ms(int64_t left_ms);
+
+/* Returns the -t that outlasts a failover, if the primary counts as dead detect_ms after it has
+ * died, or 0 if ttl_ms does. */
+int64_t lease_times_ttl_for_failover_ms(const struct config *cfg, int64_t ttl_ms, int64_t detect_ms);
+
+/* The same detect_ms for a cluster with this cluster-node-timeout. */
+int64_t lease_times_cluster_detect_ms(int64_t node_timeout_ms);
 
 /* How long rlock waits for the answer to a renewal before it tries again on a new
  * connection: --command-timeout, but at most TTL/6. */

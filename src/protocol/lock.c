@@ -61,6 +61,7 @@ lock_init_without_token(struct lock *lock, const struct config *cfg,
 	lock->spec.job.is_quiet = cfg->log.level == LOG_LEVEL_QUIET;
 	lock->spec.retakes = cfg->on_lost == ON_LOST_RETAKE;
 	lock->spec.borrowed = cfg->verb == VERB_RUN && cfg->token != NULL;
+	lock->spec.may_shorten = cfg->verb == VERB_RENEW;
 	lock_clear_held_slot_and_fence(lock);
 	return 0;
 }
@@ -108,7 +109,9 @@ bool
 lock_has_one_holder(const struct lock *lock)
 {
 	/* All tokens of a lock begin alike. */
-	return lock->spec.kind.mode == MODE_EXCLUSIVE && !lock->spec.borrowed &&
+	return (lock->spec.kind.mode == MODE_EXCLUSIVE ||
+		   lock->spec.kind.slots == 1) &&
+	    !lock->spec.borrowed &&
 	    memmem(lock->outer_tokens, strlen(lock->outer_tokens),
 		lock->grant.token, strlen(TOKEN_PREFIX) + 8) == NULL;
 }

@@ -41,12 +41,15 @@ struct lock_spec {
 	/* --token with a command: --acquire has taken the lock.  This run only renews it, never to
 	 * a shorter lease, and does not release it. */
 	bool		 borrowed;
+	bool		 may_shorten;	/* --renew: the new lease may end before the old one */
 	struct job_options job;
 };
 
 /* The slot of a lock that has none, and that of a request without an answer. */
 #define SLOT_NONE	(-1)
 #define SLOT_UNKNOWN	(-2)
+
+#define SERVER_ID_MAX	48
 
 /* The token by which the server knows the run, and what its answers have said. */
 struct grant {
@@ -61,7 +64,11 @@ struct grant {
 	bool		 has_nested_runs;
 	bool		 declares_stop_key;	/* see scripts/renew_fast.lua */
 	/* With --on-lost retake: the ID of the server that has last renewed the lock, or "". */
-	char		 server_id[48];
+	char		 server_id[SERVER_ID_MAX];
+	/* For a borrowed lock: a token that describes this run, and for how long the last renewal
+	 * lasts, which is at least ttl_ms.  Otherwise "" and 0. */
+	char		 step[TOKEN_MAX];
+	int64_t		 lease_ms;
 };
 
 struct lock {
@@ -89,7 +96,7 @@ void lock_clear_held_slot_and_fence(struct lock *lock);
  * has not said yet which slot it has granted, if any. */
 void lock_mark_held_slot_unknown(struct lock *lock);
 
-/* Is the lock exclusive, and not shared with a run under which this one was started? */
+/* Is the lock for one holder, and not shared with a run under which this one was started? */
 bool lock_has_one_holder(const struct lock *lock);
 
 #endif

@@ -8,7 +8,7 @@
 #include "util/parse.h"
 #include "protocol/server_error.h"
 
-#define VALUES_PER_STATUS 12
+#define VALUES_PER_STATUS 15
 #define VALUES_PER_HOLDER 3
 #define VALUES_PER_WAITER 4
 #define SLOTS_MAX 1000000
@@ -101,6 +101,9 @@ is_status_reply(const struct reply *r)
 		FORM_NUMBER,	     /* 9: the server's time */
 		FORM_LIST,	     /* 10: the job of --every */
 		FORM_LIST,	     /* 11: the runs of --history */
+		FORM_NUMBER,	     /* 12: how long the lock is held back */
+		FORM_NUMBER, /* 13: whether the holder uses --on-lost retake */
+		FORM_LIST,   /* 14: the steps */
 	};
 	/* A holder has a token, a time until its lease expires, and a slot. */
 	static const enum form holder[] = { FORM_TEXT, FORM_TIME_LEFT,
@@ -133,10 +136,12 @@ lock_status_destroy(struct lock_status *s)
 	free(s->holders);
 	free(s->waiters);
 	free(s->runs);
+	free(s->steps);
 	s->holders = NULL;
 	s->waiters = NULL;
 	s->runs = NULL;
-	s->holder_count = s->waiter_count = s->run_count = 0;
+	s->steps = NULL;
+	s->holder_count = s->waiter_count = s->run_count = s->step_count = 0;
 }
 
 int
@@ -197,6 +202,43 @@ read_holders(struct lock_status *s, const struct reply *list)
 			return -1;
 	}
 	return 0;
+}
+
+static int
+read_steps(struct lock_status *s, const struct reply *list)
+{
+	char text[TOKEN_ID_LEN + TOKEN_MAX];
+	struct lock_status_step *step;
+	size_t i;
+
+	if (reply_count(list) > 0 &&
+	    (s->steps = calloc(reply_count(list), sizeof(*s->steps))) == NULL)
+		return -1;
+	for (i = 0; i < reply_count(list); i++) {
+		reply_copy_text(reply_at(list, i), text, sizeof(text));
+		if (strlen(text) <= TOKEN_ID_LEN)
+			continue;
+		step = &s->steps[s->step_count++];
+		memcpy(step->holder_id, text, TOKEN_ID_LEN);
+		snprintf(step->token, sizeof(step->token), "%s",
+		    text + TOKEN_ID_LEN);
+	}
+	return 0;
+}
+
+const struct lock_status_step *
+lock_status_next_step(const struct lock_status *s, const char *token,
+    const struct lock_status_step *step)
+{
+	size_t i = step == NULL ? 0 : (size_t)(step - s->steps) + 1;
+
+	if (!token_is_valid(token, strlen(token)))
+		return NULL;
+	for (; i < s->step_count; i++)
+		if (memcmp(s->steps[i].holder_id, token + strlen(TOKEN_PREFIX),
+			TOKEN_ID_LEN) == 0)
+			return &s->steps[i];
+	return NULL;
 }
 
 static struct lock_kind
@@ -299,7 +341,8 @@ lock_status_from_reply(struct lock_status *s, const struct reply *r,
 	s->now_ms = reply_int(reply_at(r, 9), 0);
 	if (read_holders(s, reply_at(r, 3)) == -1 ||
 	    read_waiters(s, reply_at(r, 5)) == -1 ||
-	    read_runs_newest_first(s, reply_at(r, 11)) == -1)
+	    read_runs_newest_first(s, reply_at(r, 11)) == -1 ||
+	    read_steps(s, reply_at(r, 14)) == -1)
 		return fault_set_no_memory(fault);
 	reply_copy_text(reply_at(r, 1), s->type, sizeof(s->type));
 	s->left_ms = reply_int(reply_at(r, 2), -1);
@@ -308,6 +351,8 @@ lock_status_from_reply(struct lock_status *s, const struct reply *r,
 	lock_status_set_once_marker(s, text, reply_int(reply_at(r, 7), -1));
 	s->fence = reply_int(reply_at(r, 8), -1);
 	job_read(&s->job, reply_at(r, 10));
+	s->held_back_ms = reply_int(reply_at(r, 12), 0);
+	s->retakes = reply_int(reply_at(r, 13), 0) == 1;
 	mark_if_foreign(s);
 	return 0;
 }

@@ -43,6 +43,12 @@ struct lock_status_waiter {
 	bool	 listens;
 };
 
+/* A command that runs under --token. */
+struct lock_status_step {
+	char	 holder_id[TOKEN_ID_LEN + 1];	/* the digits of the token that it was given */
+	char	 token[TOKEN_MAX];		/* describes its rlock */
+};
+
 struct lock_status {
 	enum lock_status_mode	 mode;
 	int			 slots;		/* the number of slots, if the mode is
@@ -68,6 +74,10 @@ struct lock_status {
 	struct job		 job;
 	struct job_run		*runs;		/* the last runs, the newest one first */
 	size_t			 run_count;
+	int64_t			 held_back_ms;	/* nobody is granted the lock for so long */
+	bool			 retakes;	/* the holder uses --on-lost retake */
+	struct lock_status_step	*steps;
+	size_t			 step_count;
 };
 
 /*
@@ -98,6 +108,10 @@ void lock_status_set_once_marker(struct lock_status *s, const char *marker,
 
 /* Is the lock still taken only because of --min-hold, although its run has ended? */
 bool lock_status_is_only_min_hold(const struct lock_status *s);
+
+/* Returns the first step after `step`, or after NULL, that runs under this token; or NULL. */
+const struct lock_status_step *lock_status_next_step(const struct lock_status *s,
+    const char *token, const struct lock_status_step *step);
 
 /* Is the run with this token among the holders? */
 bool lock_status_has_holder(const struct lock_status *s, const char *token);

@@ -1,36 +1,110 @@
 /* SPDX-License-Identifier: MIT */
 #include "protocol/outage.h"
 
+#include <string.h>
+#include <sys/param.h>
+
 #include "protocol/lease_times.h"
 
 /* For this long after an outage, a waiter may not have noticed its end. */
 #define AFTERMATH_MS 10000
 
+/* A run ends its own suspicion so long before it gives up. */
+#define LAST_REQUEST_MS 500
+
+/* GRANT_MS of scripts/grant.lua.  A lease that is not longer may be that of a
+ * waiter that has yet to confirm the lock.  Then the run's own lease stands in for it. */
+#define GRANT_MS 2000
+
+/* A queue that nobody asks about expires after two minutes, so an entry that
+ * has not been confirmed for this long may be gone for that reason. */
+#define ENTRY_LASTS_MS 110000
+
 /* --- a waiter ------------------------------------------------------------- */
 
 /* A whole restart fits into one missing answer, so each event counts. */
 void
-outage_note_waiter_event(struct outage *o, enum outage_event event,
-    bool knows_holder, int64_t now)
+outage_note_waiter_event(struct outage *o, enum outage_event event, int64_t now)
 {
-	if (knows_holder)
+	o->has_missed_server = true;
+	o->suspects_until = 0;
+	if (o->held_at == 0) {
+		o->doubt = DOUBT_STARTED_IN_OUTAGE;
+		return;
+	}
+	if (o->doubt != DOUBT_ENTRY_GONE)
 		o->doubt = DOUBT_LOST_CONTACT;
 	if (event == OUTAGE_NOT_SENT || event == OUTAGE_MOVED)
 		o->last_at = now;
 }
 
 void
-outage_note_held(struct outage *o)
+outage_note_held(struct outage *o, const struct answer *answer, int64_t now)
 {
+	if (answer->hold_back == HOLD_BACK_OWN) {
+		if (o->suspects_until == 0)
+			o->suspects_until =
+			    now + MIN(answer->left_ms, LEASE_HOLD_BACK_MAX_MS);
+		return;
+	}
 	o->doubt = DOUBT_NONE;
+	o->held_at = now;
+	if (answer->server_id[0] != '\0')
+		memcpy(o->server_id, answer->server_id, SERVER_ID_MAX);
+	if (answer->hold_back == HOLD_BACK_NONE)
+		o->holder_left_ms = answer->left_ms;
+}
+
+void
+outage_note_entry_gone(struct outage *o, int64_t now)
+{
+	if (o->doubt == DOUBT_NONE && now - o->held_at < ENTRY_LASTS_MS)
+		o->doubt = DOUBT_ENTRY_GONE;
+}
+
+void
+outage_pass_on(const struct outage *from, struct outage *to)
+{
+	if (from->has_missed_server && to->held_at == 0) {
+		to->has_missed_server = true;
+		to->doubt = DOUBT_STARTED_IN_OUTAGE;
+	}
+}
+
+int64_t
+outage_suspicion_ends_at(const struct outage *o, int64_t gives_up_at)
+{
+	return MIN(o->suspects_until != 0 ? o->suspects_until : INT64_MAX,
+	    gives_up_at - LAST_REQUEST_MS);
 }
 
 void
 outage_fill_acquire(const struct outage *o, const struct config *cfg,
+    const char *holder, int64_t now, int64_t gives_up_at,
     struct acquire_args *args)
 {
-	args->hold_back_ms =
-	    o->doubt == DOUBT_NONE ? 0 : lease_times_hold_back_ms(cfg);
+	args->hold_back_ms = args->suspects_ms = 0;
+	args->entry_gone = o->doubt == DOUBT_ENTRY_GONE;
+	switch (o->doubt) {
+	case DOUBT_NONE:
+		break;
+	case DOUBT_STARTED_IN_OUTAGE:
+		if (now < outage_suspicion_ends_at(o, gives_up_at))
+			args->suspects_ms = lease_times_hold_back_ms(cfg);
+		break;
+	case DOUBT_LOST_CONTACT:
+		args->hold_back_ms = lease_times_hold_back_ms(cfg);
+		break;
+	case DOUBT_ENTRY_GONE:
+		args->hold_back_ms =
+		    lease_times_hold_back_until_renewal_ms(o->holder_left_ms >
+				GRANT_MS ?
+			    o->holder_left_ms :
+			    MAX(cfg->ttl_ms, GRANT_MS));
+		break;
+	}
+	args->server_id = args->hold_back_ms > 0 ? o->server_id : NULL;
+	args->holder = args->hold_back_ms > 0 ? holder : NULL;
 }
 
 /* --- a holder ------------------------------------------------------------- */
@@ -38,6 +112,8 @@ outage_fill_acquire(const struct outage *o, const struct config *cfg,
 void
 outage_note_lease(struct outage *o)
 {
+	o->doubt = DOUBT_NONE;
+	o->held_at = 0;
 	o->contact = CONTACT_STEADY;
 	o->hold = HOLD_HELD;
 }
@@ -46,7 +122,6 @@ void
 outage_note_holder_event(struct outage *o, enum outage_event event,
     bool is_releasing, int64_t now)
 {
-	/* This outage may concern the next holder, not this run. */
 	if (outage_is_lost(o) && !is_releasing && event != OUTAGE_MOVED) {
 		o->hold = HOLD_GONE;
 		return;
@@ -64,9 +139,9 @@ outage_note_holder_event(struct outage *o, enum outage_event event,
 }
 
 void
-outage_note_loss(struct outage *o, enum verdict verdict)
+outage_note_loss(struct outage *o)
 {
-	o->hold = verdict == VERDICT_FREE ? HOLD_MISSING : HOLD_GONE;
+	o->hold = HOLD_LOST;
 }
 
 void
@@ -81,14 +156,14 @@ outage_note_released(struct outage *o)
 {
 	if (o->hold == HOLD_HELD)
 		o->hold = HOLD_MAYBE_RELEASED;
-	else if (o->hold == HOLD_MISSING)
+	else if (o->hold == HOLD_LOST)
 		o->hold = HOLD_GONE;
 }
 
 bool
 outage_is_lost(const struct outage *o)
 {
-	return o->hold == HOLD_MISSING || o->hold == HOLD_GONE;
+	return o->hold == HOLD_LOST || o->hold == HOLD_GONE;
 }
 
 bool
@@ -103,8 +178,7 @@ outage_fill_release(const struct outage *o, const struct lock *lock,
 {
 	args->after_outage = o->contact >= CONTACT_OUTAGE ||
 	    (o->last_at != 0 && now - o->last_at < AFTERMATH_MS);
-	args->has_stopped = o->contact != CONTACT_STEADY &&
-	    (o->hold == HOLD_HELD || o->hold == HOLD_MISSING) &&
+	args->has_stopped = (o->hold == HOLD_HELD || o->hold == HOLD_LOST) &&
 	    lock_has_one_holder(lock);
 	args->records_anyway = has_record && outage_ended_in_lease(o) &&
 	    (o->contact >= CONTACT_OUTAGE || o->hold == HOLD_MAYBE_RELEASED);

@@ -23,7 +23,10 @@ enum outage_event {
 /* Why a waiter doubts that a free lock has no command running under it. */
 enum outage_doubt {
 	DOUBT_NONE,
-	DOUBT_LOST_CONTACT	/* it has known a holder, and then lost contact */
+	DOUBT_STARTED_IN_OUTAGE, /* it has missed the server, and knows no holder */
+	DOUBT_LOST_CONTACT,	/* it has known a holder, and then missed the server */
+	DOUBT_ENTRY_GONE	/* the server has dropped its place in the queue
+				   without a message, as FLUSHALL does */
 };
 
 /* What has happened to a holder since its last renewal.  Only a renewal leads
@@ -40,28 +43,47 @@ enum outage_hold {
 	HOLD_HELD,
 	HOLD_MAYBE_RELEASED,	/* by an earlier try, so another run may have it */
 	HOLD_EXPIRED,		/* before the release began */
-	HOLD_MISSING,		/* the server has just said that the lock is free */
-	HOLD_GONE		/* it is lost, and another run may have had it since */
+	HOLD_LOST,		/* the server has just said so */
+	HOLD_GONE		/* the same, but an outage since then may concern the next holder */
 };
 
 /* Begins as zeros.  It outlasts a waiter: a run that starts over still has to
  * hold back. */
 struct outage {
-	int64_t		 last_at;	/* when rlock last failed to reach the server, or 0 */
 	enum outage_doubt doubt;
+	bool		 has_missed_server;	/* at any time while it waited */
+	int64_t		 suspects_until;	/* for DOUBT_STARTED_IN_OUTAGE; 0: not known */
+	/* From the last answer that has told the waiter to wait.  held_at is 0 if there is none. */
+	int64_t		 held_at;
+	int64_t		 holder_left_ms;
+	char		 server_id[SERVER_ID_MAX];
+
 	enum outage_contact contact;
 	enum outage_hold hold;
+	/* When the run last missed the server as a holder, or as a waiter that knew one; or 0. */
+	int64_t		 last_at;
 };
 
 /* --- a waiter --- */
 
-void outage_note_waiter_event(struct outage *o, enum outage_event event,
-    bool knows_holder, int64_t now);
-void outage_note_held(struct outage *o);
+void outage_note_waiter_event(struct outage *o, enum outage_event event, int64_t now);
 
-/* Set the fields of *args that are about outages. */
-void outage_fill_acquire(const struct outage *o, const struct config *cfg,
-    struct acquire_args *args);
+/* The answer to a request for the lock is VERDICT_HELD. */
+void outage_note_held(struct outage *o, const struct answer *answer, int64_t now);
+
+/* The answer to LOCK_LOOK is VERDICT_FREE, and no message has come before it. */
+void outage_note_entry_gone(struct outage *o, int64_t now);
+
+/* The run has got one lock, and is about to ask for the next. */
+void outage_pass_on(const struct outage *from, struct outage *to);
+
+/* After HOLD_BACK_OWN: when a waiter that gives up at gives_up_at takes a free lock after all. */
+int64_t outage_suspicion_ends_at(const struct outage *o, int64_t gives_up_at);
+
+/* Set the fields of *args that are about outages.  `holder` is the last one that the server has
+ * named.  *args points to it, and into *o. */
+void outage_fill_acquire(const struct outage *o, const struct config *cfg, const char *holder,
+    int64_t now, int64_t gives_up_at, struct acquire_args *args);
 
 /* --- a holder --- */
 
@@ -71,7 +93,7 @@ void outage_note_holder_event(struct outage *o, enum outage_event event,
     bool is_releasing, int64_t now);
 
 /* A renewal has been answered with VERDICT_HELD or VERDICT_FREE. */
-void outage_note_loss(struct outage *o, enum verdict verdict);
+void outage_note_loss(struct outage *o);
 void outage_note_expiry(struct outage *o);
 void outage_note_released(struct outage *o);
 

@@ -1,6 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include "protocol/question.h"
 
+bool
+question_subscribes(enum lock_op op)
+{
+	return op == LOCK_ACQUIRE_OR_QUEUE || op == LOCK_ACQUIRE_QUEUED ||
+	    op == LOCK_LOOK;
+}
+
 const struct acquire_args *
 question_acquire_args(const struct question *q)
 {

@@ -23,13 +23,16 @@ enum lock_op {
 				   the queue any more, the server has probably lost the
 				   queue, so the script tells all waiters to ask again */
 	LOCK_ACQUIRE_POLLING,	/* like LOCK_ACQUIRE_OR_QUEUE, without subscribing */
+	LOCK_LOOK,		/* like LOCK_ACQUIRE_QUEUED, if nothing has changed.  Otherwise the
+				   answer is ASK_AGAIN, or FREE if the waiter is not in the queue */
 	LOCK_RENEW,
 	LOCK_RETAKE,		/* acquire the lock again, ahead of the waiters, if a restart or
 				   a failover has just taken it from this run */
 	LOCK_RELEASE_HELD,	/* release a lock that this run holds, if that is simple;
 				   after ASK_AGAIN, send LOCK_RELEASE */
 	LOCK_RELEASE,		/* release the lock and grant it to the next waiter; if this run is
-				   only waiting, leave the queue */
+				   only waiting, leave the queue.  A borrowed lock is renewed a last
+				   time instead */
 	LOCK_WAKE,		/* make all waiters ask again */
 	LOCK_BREAK,		/* release the lock, whoever holds it */
 	LOCK_STOP,		/* ask a holder to stop its command */
@@ -44,9 +47,10 @@ enum lock_op {
 
 struct acquire_args {
 	int64_t		 asking_ms;
-	/* Not 0 if this waiter has known a holder, and then lost contact with the server: if the
-	 * lock is free, no waiter may get it for so long. */
-	int64_t		 hold_back_ms;
+	/* scripts/acquire.lua explains these five.  The texts may be NULL. */
+	int64_t		 hold_back_ms, suspects_ms;
+	bool		 entry_gone;
+	const char	*server_id, *holder;
 	/* Do not acquire the lock.  The answer is VERDICT_DONE or VERDICT_HELD. */
 	bool		 only_asks;
 };
@@ -85,6 +89,8 @@ struct release_args {
 	int64_t		 gap_ms;	/* as in struct job_run, but 0 if there was no gap */
 	/* scripts/release.lua explains these three. */
 	bool		 after_outage, has_stopped, records_anyway;
+	/* The release was abandoned before, so it is not known which servers still have the lock. */
+	bool		 was_abandoned;
 };
 
 struct stop_args {
@@ -106,10 +112,15 @@ struct question {
 		const struct retake_args	*retake;
 		const struct release_args	*release;
 		const struct stop_args		*stop;
+		const char			*only;	/* LOCK_BREAK: the token that has to hold
+							   the lock, or NULL */
 		int				 runs;	/* LOCK_STATUS: how many of the last runs
 							   to read; 0 means 1 */
 	};
 };
+
+/* Does the request for this operation subscribe to the waiter's channel? */
+bool question_subscribes(enum lock_op op);
 
 /* These two return the arguments of such a question, never NULL. */
 const struct acquire_args *question_acquire_args(const struct question *q);

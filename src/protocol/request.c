@@ -42,18 +42,19 @@ can_acquire_fast(const struct lock *lock, const struct acquire_args *args)
 {
 	return is_exclusive(lock) && !lock->spec.once && !lock->spec.fence &&
 	    !lock->spec.supersedes && !needs_job_script(lock) &&
-	    lock->outer_tokens[0] == '\0' && args->hold_back_ms == 0;
+	    lock->outer_tokens[0] == '\0' && args->hold_back_ms == 0 &&
+	    args->suspects_ms == 0;
 }
 
 /* Whether rlock may try release_fast.lua or release_shared_or_slot_fast.lua.  These short scripts
  * need to know the slot, grant the lock to at most one waiter, and record nothing about the run. */
 static bool
-can_release_fast(const struct lock *lock, const struct run_end *end)
+can_release_fast(const struct lock *lock, const struct release_args *args)
 {
 	return lock->grant.slot != SLOT_UNKNOWN && !lock->grant.has_waiters &&
 	    !lock->grant.has_nested_runs && !needs_job_script(lock) &&
-	    end->min_hold_left_ms == 0 && end->once_ms == 0 &&
-	    !lock->spec.retakes;
+	    args->end.min_hold_left_ms == 0 && args->end.once_ms == 0 &&
+	    !args->after_outage && !lock->spec.retakes && !lock->spec.borrowed;
 }
 
 enum lock_op
@@ -63,7 +64,7 @@ request_choose_op(const struct question *q)
 	    !can_acquire_fast(q->lock, question_acquire_args(q)))
 		return LOCK_ACQUIRE_NOW;
 	if (q->op == LOCK_RELEASE_HELD &&
-	    !can_release_fast(q->lock, &question_release_args(q)->end))
+	    !can_release_fast(q->lock, question_release_args(q)))
 		return LOCK_RELEASE;
 	return q->op;
 }
@@ -160,22 +161,28 @@ begin_eval(struct request *request, const char *script, unsigned int set,
 	}
 }
 
+static void
+put_queue_entry(struct request *request, const struct lock *lock)
+{
+	char kind[KIND_TEXT_MAX];
+
+	add_arg(request, "entry");
+	add_formatted_arg(request, "%s:%" PRId64 ":%d:%s",
+	    kind_format(lock->spec.kind, kind), lock->spec.ttl_ms,
+	    lock->spec.once ? 1 : 0, lock->grant.token);
+}
+
 /* Begin an EVAL of a script that uses the queue: job_script with --every or --history, otherwise
  * `script`. */
 static void
 begin_eval_with_queue_entry(struct request *request, const char *script,
     const char *job_script, const struct lock *lock)
 {
-	char kind[KIND_TEXT_MAX];
-
 	if (needs_job_script(lock))
 		begin_eval(request, job_script, JOB_KEYS, lock);
 	else
 		begin_eval(request, script, UP_TO(KEY_NEWEST), lock);
-	add_arg(request, "entry");
-	add_formatted_arg(request, "%s:%" PRId64 ":%d:%s",
-	    kind_format(lock->spec.kind, kind), lock->spec.ttl_ms,
-	    lock->spec.once ? 1 : 0, lock->grant.token);
+	put_queue_entry(request, lock);
 	put_slot(request, lock);
 }
 
@@ -235,11 +242,6 @@ fill_acquire(const struct question *q, struct request *request)
 	const struct acquire_args *args = question_acquire_args(q);
 	const struct lock *lock = q->lock;
 
-	request->subscribe =
-	    q->op == LOCK_ACQUIRE_OR_QUEUE || q->op == LOCK_ACQUIRE_QUEUED;
-	if (request->subscribe)
-		snprintf(request->channel, sizeof(request->channel),
-		    "rlock:%.32s", lock->grant.token + strlen(TOKEN_PREFIX));
 	begin_eval_with_queue_entry(request, script_acquire, script_acquire_job,
 	    lock);
 	put_flag(request, "waits", q->op != LOCK_ACQUIRE_NOW);
@@ -249,6 +251,10 @@ fill_acquire(const struct question *q, struct request *request)
 	put_flag(request, "fence", lock->spec.fence);
 	put_flag(request, "supersedes", lock->spec.supersedes);
 	put_number(request, "hold_back", args->hold_back_ms);
+	put_flag(request, "entry_gone", args->entry_gone);
+	put_text(request, "server_id", args->server_id);
+	put_text(request, "holder", args->holder);
+	put_number(request, "suspects", args->suspects_ms);
 	put_flag(request, "only_asks", args->only_asks);
 	if (needs_job_script(lock))
 		put_job_options(request, &lock->spec.job, args->asking_ms);
@@ -265,33 +271,47 @@ fill_stop(const struct question *q, struct request *request)
 	request->too_long = request->too_long || request->stop_key[0] == '\0';
 }
 
+static const char *
+choose_renew_script(const struct lock *lock, unsigned int keys)
+{
+	if (lock->spec.borrowed || lock->spec.may_shorten)
+		return script_renew_token;
+	if (lock->spec.retakes)
+		return script_renew_for_retake;
+	return keys == ONLY(KEY_LOCK) && is_exclusive(lock) ?
+	    script_renew_fast :
+	    script_renew;
+}
+
+/* `leaves` is for the last renewal of a borrowed lock. */
 static void
-fill_renew(const struct lock *lock, struct request *request)
+fill_renew(const struct lock *lock, bool leaves, struct request *request)
 {
 	const struct grant *grant = &lock->grant;
 	unsigned int keys = ONLY(KEY_LOCK) |
-	    (grant->has_nested_runs ? ONLY(KEY_NESTED) : 0) |
+	    (grant->has_nested_runs || leaves ? ONLY(KEY_NESTED) : 0) |
 	    (lock->spec.retakes ? ONLY(KEY_OUTAGE) : 0) |
-	    (grant->declares_stop_key ? ONLY(KEY_STOP) : 0);
+	    (grant->declares_stop_key ? ONLY(KEY_STEPS) | ONLY(KEY_STOP) : 0);
+	const char *script = choose_renew_script(lock, keys);
 
 	set_stop_key(request, lock, grant->token);
-	if (keys == ONLY(KEY_LOCK) && is_exclusive(lock) &&
-	    !lock->spec.borrowed) {
-		begin_eval(request, script_renew_fast, keys, lock);
+	begin_eval(request, script, keys, lock);
+	if (script == script_renew_fast) {
 		add_arg(request, grant->token);
 		add_number_arg(request, lock->spec.ttl_ms);
 		add_arg(request, request->stop_key);
 		return;
 	}
-	begin_eval(request,
-	    lock->spec.retakes ? script_renew_for_retake : script_renew, keys,
-	    lock);
 	put_text(request, "token", grant->token);
 	put_number(request, "ttl", lock->spec.ttl_ms);
 	put_slot(request, lock);
+	if (lock->spec.borrowed) {
+		put_text(request, "step", grant->step);
+		put_text(request, "steps_key", lock->spec.keys.steps);
+		put_flag(request, "leaves", leaves);
+	}
 	add_arg(request, "stop_key");
 	add_arg(request, request->stop_key);
-	put_flag(request, "borrowed", lock->spec.borrowed);
 }
 
 static void
@@ -299,7 +319,8 @@ fill_retake(const struct question *q, struct request *request)
 {
 	const struct lock *lock = q->lock;
 
-	begin_eval(request, script_retake, JOB_KEYS, lock);
+	set_stop_key(request, lock, lock->grant.token);
+	begin_eval(request, script_retake, JOB_KEYS | ONLY(KEY_STOP), lock);
 	put_text(request, "token", lock->grant.token);
 	put_number(request, "ttl", lock->spec.ttl_ms);
 	put_text(request, "server_id", lock->grant.server_id);
@@ -326,7 +347,7 @@ fill_release_fast(const struct lock *lock, struct request *request)
 	if (is_exclusive(lock)) {
 		begin_eval(request,
 		    unanswered ? script_release_fast : script_hand_over,
-		    UP_TO(KEY_NESTED), lock);
+		    UP_TO(unanswered ? KEY_NESTED : KEY_OUTAGE), lock);
 		add_arg(request, lock->grant.token);
 		return;
 	}
@@ -395,9 +416,13 @@ request_fill(const struct question *q, struct request *request)
 	const struct lock *lock = q->lock;
 
 	clear(request);
+	request->subscribe = question_subscribes(q->op);
+	if (request->subscribe)
+		snprintf(request->channel, sizeof(request->channel),
+		    "rlock:%.32s", lock->grant.token + strlen(TOKEN_PREFIX));
 	switch (q->op) {
 	case LOCK_ACQUIRE_FIRST:
-		begin_eval(request, script_acquire_fast, UP_TO(KEY_NESTED),
+		begin_eval(request, script_acquire_fast, UP_TO(KEY_OUTAGE),
 		    lock);
 		add_arg(request, lock->grant.token);
 		add_number_arg(request, lock->spec.ttl_ms);
@@ -408,8 +433,12 @@ request_fill(const struct question *q, struct request *request)
 	case LOCK_ACQUIRE_NOW:
 		fill_acquire(q, request);
 		break;
+	case LOCK_LOOK:
+		begin_eval(request, script_look, UP_TO(KEY_QUEUE), lock);
+		put_queue_entry(request, lock);
+		break;
 	case LOCK_RENEW:
-		fill_renew(lock, request);
+		fill_renew(lock, false, request);
 		break;
 	case LOCK_RETAKE:
 		fill_retake(q, request);
@@ -422,10 +451,13 @@ request_fill(const struct question *q, struct request *request)
 		fill_release_fast(lock, request);
 		break;
 	case LOCK_RELEASE:
-		fill_release(q, request);
+		if (lock->spec.borrowed)
+			fill_renew(lock, true, request);
+		else
+			fill_release(q, request);
 		break;
 	case LOCK_STATUS:
-		begin_eval(request, script_status, JOB_KEYS, lock);
+		begin_eval(request, script_status, UP_TO(KEY_STEPS), lock);
 		put_number(request, "runs", q->runs);
 		break;
 	case LOCK_STOP:
@@ -436,6 +468,7 @@ request_fill(const struct question *q, struct request *request)
 		break;
 	case LOCK_BREAK:
 		begin_eval(request, script_break, UP_TO(KEY_FENCE), lock);
+		put_text(request, "only", q->only);
 		break;
 	}
 }

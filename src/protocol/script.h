@@ -55,6 +55,8 @@ extern const char script_hand_over_shared_or_slot[];
 extern const char script_acquire_job[];
 extern const char script_release_job[];
 extern const char script_renew_for_retake[];
+extern const char script_renew_token[];
+extern const char script_look[];
 extern const char script_retake[];
 extern const char script_wake[];
 extern const char script_break[];

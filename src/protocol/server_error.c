@@ -41,16 +41,20 @@ static const struct row rows[] = {
 	    "rlock --doctor shows which permissions are missing" },
 	{ "ACL failure in script", true, FAULT_REFUSED,
 	    "rlock --doctor shows which permissions are missing" },
+	{ "a script cannot call TIME", true, FAULT_UNFIT,
+	    "rlock needs TIME in scripts for anything but a free exclusive lock: use another server" },
 	{ "LOADING", true, FAULT_UNAVAILABLE, "it is still loading its data: try again later" },
 	{ "BUSY ", false, FAULT_UNAVAILABLE,
 	    "another script is blocking it: use SCRIPT KILL, or try again later" },
 	{ " BUSY ", true, FAULT_UNAVAILABLE,
 	    "another script is blocking it: use SCRIPT KILL, or try again later" },
 	{ "MASTERDOWN", true, FAULT_UNAVAILABLE, "it is a replica that cannot reach its primary" },
-	{ "TRYAGAIN", true, FAULT_UNAVAILABLE, "the cluster is moving this slot: try again later" },
+	{ "TRYAGAIN", true, FAULT_TURNED_AWAY, "the cluster is moving this slot: try again later" },
 	{ "CLUSTERDOWN", true, FAULT_UNAVAILABLE, "part of the cluster is down" },
-	{ "ERR max number of clients", false, FAULT_UNAVAILABLE,
+	{ "ERR max number of clients", false, FAULT_TURNED_AWAY,
 	    "raise maxclients, or try again later" },
+	{ "ERR max concurrent connections", false, FAULT_TURNED_AWAY,
+	    "the service allows no more connections: try again later" },
 	{ "UNBLOCKED", false, FAULT_UNAVAILABLE, "its role has just changed" },
 	{ "READONLY", true, FAULT_UNFIT,
 	    "it is a replica: use the URL of the primary" },
@@ -120,13 +124,13 @@ bool
 server_error_is_about_state(const char *error)
 {
 	static const char *const words[] = { "READONLY", "MISCONF", "OOM ",
-		"NOREPLICAS", "WRONGTYPE", "MOVED ", "ASK " };
+		"NOREPLICAS", "WRONGTYPE", "MOVED ", "ASK ", "NOAUTH" };
 	size_t i;
 
 	for (i = 0; i < sizeof(words) / sizeof(words[0]); i++)
 		if (strstr(error, words[i]) != NULL)
 			return true;
-	return server_error_explain(error, NULL) == FAULT_UNAVAILABLE;
+	return fault_is_passing(server_error_explain(error, NULL));
 }
 
 /* Sets the fault for a reply that the script cannot have sent.  Always returns -1. */

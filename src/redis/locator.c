@@ -7,12 +7,11 @@
 #include <sys/param.h>
 
 #include "util/system.h"
+#include "protocol/lease_times.h"
 #include "redis/discovery.h"
 #include "redis/sentinels.h"
 
-/* Each Sentinel or server has at most this long to say which server is
- * responsible for the lock. */
-#define DISCOVERY_MAX_MS 1000
+#define DEFAULT_NODE_TIMEOUT_MS 15000
 
 struct search {
 	const char *key;
@@ -23,7 +22,7 @@ struct search {
 struct locator_type {
 	struct locator_traits traits;
 	int (*ask)(struct locator *l, const struct search *search);
-	const char *no_answer;
+	const char *no_answer, *detect_setting;
 };
 
 struct locator {
@@ -43,6 +42,7 @@ struct locator {
 	struct addresses known;
 	int64_t named_at; /* when `found` was last named as the primary */
 	int64_t unchanged_at;
+	int64_t detect_ms; /* as in struct contact */
 
 	struct sentinels *sentinels;
 	bool switching; /* they have said that a replica is being promoted */
@@ -96,10 +96,12 @@ report_failure(const struct locator *l, const struct fault *why)
 	l->fn(l->arg, LOCATION_FAILED, &fault);
 }
 
+/* The search ends just before --connect-timeout, so that the message can name
+ * the host that has not answered. */
 static int64_t
 search_limit_ms(const struct locator *l)
 {
-	return MIN(l->cfg->connect_timeout_ms, DISCOVERY_MAX_MS);
+	return l->cfg->connect_timeout_ms - l->cfg->connect_timeout_ms / 20;
 }
 
 /* --- Sentinels ------------------------------------------------------------ */
@@ -112,6 +114,7 @@ locator_on_sentinels(void *arg, const struct primary *primary,
 	enum location where = LOCATION_UNCONFIRMED;
 
 	l->switching = primary != NULL && primary->switching;
+	l->detect_ms = primary != NULL ? primary->down_after_ms : 0;
 	if (primary == NULL && l->target == NULL) {
 		report_failure(l, why);
 		return;
@@ -153,6 +156,9 @@ locator_on_discovered(void *arg, const char *host, int port,
 	struct locator *l = arg;
 
 	l->discovery = NULL;
+	l->detect_ms = why != NULL ?
+	    0 :
+	    lease_times_cluster_detect_ms(DEFAULT_NODE_TIMEOUT_MS);
 	if (why != NULL) {
 		report_failure(l, why);
 		return;
@@ -180,11 +186,13 @@ static const struct locator_type address = { .traits.redirects = true };
 static const struct locator_type sentinels = { .traits = { .searches = true,
 						   .confirms = true },
 	.ask = ask_sentinels,
-	.no_answer = "no Sentinel answered in time" };
+	.no_answer = "no Sentinel answered in time",
+	.detect_setting = "this down-after-milliseconds" };
 static const struct locator_type cluster = { .traits = { .searches = true,
 						 .redirects = true },
 	.ask = ask_cluster,
-	.no_answer = "no server of the cluster answered in time" };
+	.no_answer = "no server of the cluster answered in time",
+	.detect_setting = "the default cluster-node-timeout" };
 
 struct locator *
 locator_new(struct loop *loop, const struct config *cfg,
@@ -280,10 +288,12 @@ locator_note_loading(struct locator *l)
 	l->unchanged_at = system_now();
 }
 
-int64_t
-locator_unchanged_at(const struct locator *l)
+void
+locator_describe(const struct locator *l, struct contact *contact)
 {
-	return l->unchanged_at;
+	contact->unchanged_at = l->unchanged_at;
+	contact->detect_ms = l->detect_ms;
+	contact->detect_setting = l->type->detect_setting;
 }
 
 const char *

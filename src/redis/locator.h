@@ -14,6 +14,7 @@
 #include "util/fault.h"
 #include "util/loop.h"
 #include "options/config.h"
+#include "backend/backend.h"
 #include "redis/conn.h"
 #include "redis/redirect.h"
 
@@ -68,8 +69,8 @@ struct conn_plan locator_plan(struct locator *l);
 /* The server is still loading its data, so nobody has used it yet. */
 void locator_note_loading(struct locator *l);
 
-/* As in struct contact. */
-int64_t locator_unchanged_at(const struct locator *l);
+/* Set the fields of *contact that are about failovers. */
+void locator_describe(const struct locator *l, struct contact *contact);
 
 /* If a request without a result is delayed by the search, returns why, and
  * otherwise NULL.  is_awaited says that the request waits for locator_ask. */

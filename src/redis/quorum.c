@@ -252,6 +252,20 @@ report_failure(struct quorum *q, enum failure why)
 	    q->fault_ends_round ? &q->final_fault : &fault);
 }
 
+/* A borrowed lock may last longer on some of the servers that have renewed it. */
+static int64_t
+shortest_lease_ms(const struct quorum *q)
+{
+	int64_t ms = INT64_MAX;
+	int i;
+
+	for (i = 0; i < q->count; i++)
+		if (q->votes[i] == VOTE_OK &&
+		    q->servers[i].lock.grant.lease_ms < ms)
+			ms = q->servers[i].lock.grant.lease_ms;
+	return ms;
+}
+
 static void
 report_answer(struct quorum *q, enum vote result)
 {
@@ -269,6 +283,8 @@ report_answer(struct quorum *q, enum vote result)
 		if (q->votes[i] == VOTE_OK &&
 		    q->servers[i].sent_at < answer.sent_at)
 			answer.sent_at = q->servers[i].sent_at;
+	if (result == VOTE_OK && q->round == ROUND_RENEW)
+		q->lock->grant.lease_ms = shortest_lease_ms(q);
 	if (result == VOTE_HELD) {
 		/* Report the time left on the holder's lease as unknown (-1):
 		 * it may differ between the servers, and the waiter polls
@@ -849,6 +865,8 @@ ask_to_release(struct quorum *q, const struct lock *lock,
 	for (s = q->servers; s < q->servers + q->count; s++) {
 		assume_granted_if_new(s, lock);
 		s->release = *args;
+		if (args->was_abandoned)
+			s->granted = true;
 		/* A server that has not answered the request for the lock may
 		 * have granted it.  Count it as unreachable: VOTE_NOT_ASKED
 		 * would be a vote that the lock was lost. */
@@ -915,6 +933,7 @@ start_round(struct quorum *q, const struct question *question, int64_t limit_ms)
 		init_round(q, ROUND_STATUS, op);
 		ask_for_status(q, lock);
 		break;
+	case LOCK_LOOK: /* there is no queue */
 	case LOCK_FORGET:
 	case LOCK_RETAKE:
 	case LOCK_WAKE:

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "util/system.h"
 #include "protocol/server_error.h"
@@ -19,7 +20,7 @@
 /* After the first answer, a round waits this long for the others. */
 #define STRAGGLER_MS 300
 
-/* A connection is replaced if an answer takes longer than this. */
+/* A connection is replaced if an answer takes longer than this, and than its round. */
 #define ANSWER_MS 1000
 
 /* For this long, the result of a round outweighs answers with an older epoch.
@@ -262,6 +263,10 @@ read_state(const struct reply *reply, struct primary *says)
 	char state[40];
 
 	says->epoch = reply_int(reply_value_by_name(reply, "config-epoch"), 0);
+	says->down_after_ms =
+	    MIN(reply_int(reply_value_by_name(reply, "down-after-milliseconds"),
+		    0),
+		INT32_MAX);
 	reply_copy_text(reply_value_by_name(reply, "failover-state"), state,
 	    sizeof(state));
 	says->switching = strcmp(state, "select_slave") == 0 ||
@@ -385,7 +390,7 @@ ask_one(struct sentinel *one)
 	one->pending = true;
 	if (one->timeout.at == TIME_NEVER)
 		loop_timer_set(s->loop, &one->timeout,
-		    system_now_plus(ANSWER_MS));
+		    system_now_plus(MAX(ANSWER_MS, s->limit_ms)));
 }
 
 /* --- rounds --------------------------------------------------------------- */

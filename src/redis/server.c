@@ -18,6 +18,7 @@
 #include "redis/conn.h"
 #include "redis/locator.h"
 #include "redis/redirect.h"
+#include "redis/resp.h"
 
 _Static_assert(BACKEND_BATCH_MAX <= CONN_PENDING_MAX, "what conn_send takes");
 
@@ -30,6 +31,11 @@ _Static_assert(BACKEND_BATCH_MAX <= CONN_PENDING_MAX, "what conn_send takes");
 
 /* While a replica is being promoted, the Sentinels are asked this often. */
 #define SWITCHING_MS 100
+
+/* A holder without a name tries to get one so long after an answer.  A short
+ * command has ended by then. */
+#define NAME_AGAIN_MS 100
+#define NAME_TAG UINT32_MAX
 
 /* Where the question is. */
 enum state {
@@ -47,6 +53,8 @@ enum state {
  * says what rlock leaves out for that reason. */
 struct proxy {
 	bool without_name; /* CLIENT SETNAME */
+	bool name_was_retried;
+	struct loop_timer name_timer;
 	bool without_multi;
 	bool multi_was_answered;
 	int closes_at_multi; /* in a row */
@@ -92,6 +100,7 @@ struct server {
 	struct loop_timer timer;
 	struct fault start_fault; /* why the question could not be sent */
 	struct answer held;
+	struct reply *held_reply;
 	struct fault held_fault; /* for held.cannot_subscribe */
 	int64_t hold_until;
 };
@@ -155,6 +164,7 @@ server_disconnect(struct backend *b)
 	struct server *s = (struct server *)b;
 
 	locator_cancel(s->locator);
+	loop_timer_clear(s->loop, &s->proxy.name_timer);
 	conn_close(s->slow);
 	conn_close(s->current);
 	s->slow = s->current = NULL;
@@ -277,6 +287,23 @@ follow_redirect(struct server *s, const struct redirect *to)
 		report_failure(s, FAILURE_NOT_SENT, &s->start_fault);
 }
 
+/* The waiters on the old primary would not notice the failover before their next look, and
+ * could lose their turn.  A waiter that a message has woken need not wake the
+ * others again. */
+static void
+wake_waiters(struct server *s)
+{
+	const struct question wake = { .op = LOCK_WAKE,
+		.lock = s->question.lock };
+	struct request request;
+
+	if (s->current == NULL || is_asked(s, LOCK_ACQUIRE_OR_QUEUE) ||
+	    wake.lock->grant.token[0] == '\0')
+		return;
+	request_fill(&wake, &request);
+	(void)conn_send(s->current, &request, 0);
+}
+
 /* A server that has worked says `error`, which a new connection may cure.  The
  * next question looks the server up again, connects, and logs in. */
 static void
@@ -296,6 +323,8 @@ drop_former_primary(struct server *s, const char *error)
 		locator_note_loading(s->locator);
 	if (traits(s)->searches || s->cfg->server_count > 1)
 		fault_prefix(&fault, "%s", s->endpoint->display_name);
+	if (s->has_worked && redirect_is_replica_error(error))
+		wake_waiters(s);
 	server_disconnect(&s->backend);
 	report_failure(s, FAILURE_NOT_SENT, &fault);
 }
@@ -354,8 +383,10 @@ needs_confirmation(const struct answer *answer)
 	case LOCK_RELEASE_HELD:
 	case LOCK_RELEASE:
 		return answer->verdict != VERDICT_ASK_AGAIN;
-	case LOCK_WAKE:
 	case LOCK_BREAK:
+		return true;
+	case LOCK_LOOK:
+	case LOCK_WAKE:
 	case LOCK_STOP:
 	case LOCK_STATUS:
 	case LOCK_FORGET:
@@ -366,10 +397,13 @@ needs_confirmation(const struct answer *answer)
 
 /* Keep the answer until a round that begins after it has ended. */
 static void
-hold_answer(struct server *s, const struct answer *answer)
+hold_answer(struct server *s, struct conn *c, const struct answer *answer)
 {
 	s->held = *answer;
-	s->held.reply = NULL;
+	/* The answer may point to the reply, which the connection would free. */
+	resp_free_reply(s->held_reply);
+	s->held_reply = *conn_reply_owner(c);
+	*conn_reply_owner(c) = NULL;
 	if (answer->cannot_subscribe != NULL) {
 		s->held_fault = *answer->cannot_subscribe;
 		s->held.cannot_subscribe = &s->held_fault;
@@ -380,21 +414,13 @@ hold_answer(struct server *s, const struct answer *answer)
 	(void)ask_locator(s, 0);
 }
 
-/* The waiters on the old primary would not notice the failover for seconds, and
- * could lose their turn.  A waiter that a message has woken need not wake the
- * others again. */
 static void
-wake_waiters(struct server *s)
+deliver_held_answer(struct server *s, enum standing standing)
 {
-	const struct question wake = { .op = LOCK_WAKE,
-		.lock = s->question.lock };
-	struct request request;
+	struct answer answer = s->held;
 
-	if (s->current == NULL || is_asked(s, LOCK_ACQUIRE_OR_QUEUE) ||
-	    wake.lock->grant.token[0] == '\0')
-		return;
-	request_fill(&wake, &request);
-	(void)conn_send(s->current, &request, 0);
+	answer.standing = standing;
+	deliver_answer(s, &answer);
 }
 
 static void
@@ -412,7 +438,10 @@ move_to_new_primary(struct server *s)
 	if (s->state == STATE_CONFIRMING)
 		loop_timer_set(s->loop, &s->timer,
 		    system_now_plus(s->limit_ms));
-	if (is_asking(s))
+	/* The same question again could break the lock of the next holder. */
+	if (is_confirming(s) && is_asked(s, LOCK_BREAK))
+		deliver_held_answer(s, STANDING_REPLACED);
+	else if (is_asking(s))
 		connect_and_send(s, false);
 	else if (s->state == STATE_CONFIRMING_LATE)
 		s->state = STATE_FAILED;
@@ -441,17 +470,15 @@ static void
 server_on_located(void *arg, enum location where, const struct fault *why)
 {
 	struct server *s = arg;
-	struct answer answer;
-
 	if (where == LOCATION_SWITCHING)
 		wait_for_promotion(s);
 	else if (where == LOCATION_MOVED)
 		move_to_new_primary(s);
-	else if (is_confirming(s)) {
-		answer = s->held;
-		answer.unconfirmed = where == LOCATION_UNCONFIRMED;
-		deliver_answer(s, &answer);
-	} else if (s->state != STATE_LOCATING)
+	else if (is_confirming(s))
+		deliver_held_answer(s,
+		    where == LOCATION_FOUND ? STANDING_PRIMARY :
+					      STANDING_UNCONFIRMED);
+	else if (s->state != STATE_LOCATING)
 		return;
 	else if (where == LOCATION_FAILED)
 		report_failure(s, FAILURE_NOT_SENT, why);
@@ -466,8 +493,7 @@ server_on_located(void *arg, enum location where, const struct fault *why)
 static const struct fault *
 check_subscription(struct server *s, const char *error, struct fault *why)
 {
-	if (!is_asked(s, LOCK_ACQUIRE_OR_QUEUE) &&
-	    !is_asked(s, LOCK_ACQUIRE_QUEUED))
+	if (s->command != NULL || !question_subscribes(s->question.op))
 		return NULL;
 	s->proxy.multi_was_answered = true;
 	if (s->proxy.without_multi)
@@ -489,7 +515,10 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 	struct answer answer = { .verdict = VERDICT_ASK_AGAIN };
 	struct fault why;
 
-	if (s->state == STATE_IDLE || is_confirming(s) || tag < s->first_tag)
+	if (tag == NAME_TAG)
+		s->proxy.without_name = false;
+	if (s->state == STATE_IDLE || is_confirming(s) || tag < s->first_tag ||
+	    tag == NAME_TAG)
 		return;
 	if (handle_wrong_server(s, c, reply))
 		return;
@@ -517,13 +546,18 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		    s->question.op, reply, &answer);
 	answer.op = s->question.op;
 	answer.sent_at = sent_at;
+	answer.redirected = s->redirects > 0;
 	answer.cannot_subscribe = check_subscription(s, subscribe_error, &why);
 	if (answer.verdict != VERDICT_ERROR) {
 		s->has_worked = true;
 		s->saw_replica = false;
 	}
+	if (answer.verdict == VERDICT_OK && s->proxy.without_name &&
+	    !s->proxy.name_was_retried)
+		loop_timer_set(s->loop, &s->proxy.name_timer,
+		    system_now_plus(NAME_AGAIN_MS));
 	if (traits(s)->confirms && needs_confirmation(&answer)) {
-		hold_answer(s, &answer);
+		hold_answer(s, c, &answer);
 		return;
 	}
 	/* A waiter goes on waiting while the Sentinels are asked. */
@@ -605,6 +639,22 @@ guess_unknown_command(struct server *s, const struct conn *c,
 		s->proxy.without_multi = false;
 		s->proxy.closes_at_multi = 0;
 	}
+}
+
+/* The server works without the name, but the connection may have closed for
+ * another reason.  --stop and --break find a holder by its name, so try once
+ * more.  If that closes the connection, the holder opens a new one. */
+static void
+server_retry_name(void *arg)
+{
+	struct server *s = arg;
+	const struct request name = { .argc = 3,
+		.argv = { "CLIENT", "SETNAME", s->conn_name } };
+
+	if (s->current == NULL)
+		return;
+	s->proxy.name_was_retried = true;
+	(void)conn_send(s->current, &name, NAME_TAG);
 }
 
 static void
@@ -701,6 +751,7 @@ start_question(struct server *s, size_t count, int64_t limit_ms,
 	if (s->first_asked_at == 0)
 		s->first_asked_at = system_now();
 	s->tag++;
+	loop_timer_clear(s->loop, &s->proxy.name_timer);
 	s->limit_ms = limit_ms;
 	s->limit_covers_connect = limit_covers_connect;
 	s->answers_due = s->count = count;
@@ -805,7 +856,7 @@ server_describe(const struct backend *b, struct contact *contact)
 	contact->has_sent = has_sent_anything(s);
 	contact->login_answered = s->login_answered;
 	contact->delay = timeout_reason(s);
-	contact->unchanged_at = locator_unchanged_at(s->locator);
+	locator_describe(s->locator, contact);
 }
 
 /* --- create and free ------------------------------------------------------ */
@@ -817,6 +868,7 @@ server_destroy(struct backend *b)
 
 	server_disconnect(&s->backend);
 	locator_free(s->locator);
+	resp_free_reply(s->held_reply);
 	free(s->conn_name);
 	free(s);
 }
@@ -857,5 +909,6 @@ server_new(struct loop *loop, const struct config *cfg,
 	s->endpoint = endpoint;
 	s->first_tag = 1;
 	loop_timer_init(&s->timer, server_on_timeout, s);
+	loop_timer_init(&s->proxy.name_timer, server_retry_name, s);
 	return &s->backend;
 }

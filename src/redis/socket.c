@@ -221,25 +221,41 @@ socket_on_attempt_done(void *arg, short revents)
 	try_next_or_report_failure(s);
 }
 
+/* TCP_NODELAY makes requests faster.  The others let the kernel probe an idle
+ * connection, which keeps firewalls from dropping it, and shows within 7 seconds
+ * that the server's host has vanished.  If that host has rebooted, the next probe
+ * shows it, early enough for the holder to stop within the hold-back time.
+ * rlock also works without these options. */
+static void
+set_tcp_options(int fd)
+{
+	static const struct {
+		int level, name, value;
+	} options[] = {
+		{ IPPROTO_TCP, TCP_NODELAY, 1 },
+		{ SOL_SOCKET, SO_KEEPALIVE, 1 },
+		{ IPPROTO_TCP, TCP_KEEPIDLE, 2 },
+		{ IPPROTO_TCP, TCP_KEEPINTVL, 1 },
+		{ IPPROTO_TCP, TCP_KEEPCNT, 5 },
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(options) / sizeof(options[0]); i++)
+		(void)setsockopt(fd, options[i].level, options[i].name,
+		    &options[i].value, sizeof(options[i].value));
+}
+
 static int
 start_connect(const struct address *address)
 {
-	int one = 1, idle = 60, fd, saved;
+	int fd, saved;
 
 	fd = socket(address->u.sa.sa_family,
 	    SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd == -1)
 		return -1;
-	if (address->u.sa.sa_family != AF_UNIX) {
-		/* TCP_NODELAY makes requests faster.  The other options keep firewalls from
-		   dropping an idle connection.  rlock also works without these options. */
-		(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one,
-		    sizeof(one));
-		(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &one,
-		    sizeof(one));
-		(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle,
-		    sizeof(idle));
-	}
+	if (address->u.sa.sa_family != AF_UNIX)
+		set_tcp_options(fd);
 	if (connect(fd, &address->u.sa, address->len) == -1 &&
 	    errno != EINPROGRESS) {
 		saved = errno;

@@ -40,10 +40,12 @@ tls_file_reread(struct tls_file *f)
 {
 	struct buf text = { 0 };
 	struct stat st;
+	char full[PATH_MAX];
+	const char *path =
+	    f->path == NULL ? NULL : file_full_path(f->path, full);
 
-	if (f->path == NULL || stat(f->path, &st) == -1 ||
-	    !S_ISREG(st.st_mode) ||
-	    read_text(f->path, O_NONBLOCK, &text) != 0 || text.len == 0 ||
+	if (path == NULL || stat(path, &st) == -1 || !S_ISREG(st.st_mode) ||
+	    read_text(path, O_NONBLOCK, &text) != 0 || text.len == 0 ||
 	    (text.len == f->text.len &&
 		memcmp(text.data, f->text.data, text.len) == 0)) {
 		buf_free(&text);

@@ -49,7 +49,7 @@ handle_worker_failure(const struct config *cfg, const struct front *front,
     struct outcome *o, const struct fault *fault)
 {
 	if (o->command_ended) {
-		message_not_released(&cfg->log, fault, cfg->ttl_ms);
+		message_not_released(&cfg->log, fault, cfg->ttl_ms, false);
 		return;
 	}
 	if (o->kind == OUTCOME_RAN || o->kind == OUTCOME_TIMEOUT)
@@ -89,7 +89,7 @@ fork_and_guard_worker(const struct config *cfg, const struct fallback *fallback,
 	exit_status_init_outcome(&shared->outcome);
 	log_move_backlog(&shared->backlog);
 	switch (front_fork_worker(&front, &shared->front,
-	    lease_times_for_run(cfg, expires, system_now()).kill_at,
+	    lease_times_for_run(cfg, expires, system_now(), 0).kill_at,
 	    &outcome->fault)) {
 	case 0:
 		if (section != NULL && section->mark.script != 0)

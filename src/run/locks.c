@@ -13,6 +13,7 @@
 #include "output/messages.h"
 #include "lock/replicas.h"
 #include "lock/waiter.h"
+#include "process/background.h"
 #include "process/mark.h"
 #include "process/terminal.h"
 #include "lock/client.h"
@@ -49,7 +50,8 @@ struct locks {
 	struct one_lock *locks; /* in the order in which they are acquired */
 	int count;
 	int acquired_count; /* how many were acquired; reset on starting over */
-	bool waiting;	    /* rlock waits for locks[acquired_count] */
+	int unreleased_count; /* how many the background still tries to release */
+	bool waiting;	      /* rlock waits for locks[acquired_count] */
 	/* a lock was lost during the wait for another one: release all locks,
 	 * and then acquire them again */
 	bool start_over;
@@ -165,6 +167,43 @@ locks_stop_waiting_for_release(struct locks *l)
 		lease_stop_waiting_for_release(l->locks[i].lease);
 }
 
+static void
+locks_on_late_release(void *arg, enum lease_event event)
+{
+	struct locks *l = arg;
+
+	(void)event;
+	if (--l->unreleased_count == 0)
+		loop_stop(locks_loop(l));
+}
+
+static void
+repeat_releases(void *arg)
+{
+	struct locks *l = arg;
+	int i;
+
+	for (i = 0; i < l->count; i++)
+		if (l->locks[i].needs_release)
+			lease_repeat_release(l->locks[i].lease,
+			    locks_on_late_release, l);
+}
+
+void
+locks_release_in_background(struct locks *l)
+{
+	struct one_lock *one;
+
+	for (one = l->locks; one < l->locks + l->count; one++) {
+		one->needs_release =
+		    one->lease != NULL && lease_is_unreleased(one->lease);
+		l->unreleased_count += one->needs_release;
+	}
+	if (l->unreleased_count > 0)
+		background_run(locks_loop(l), "lock-release", repeat_releases,
+		    l);
+}
+
 /* --- the wait ------------------------------------------------------------- */
 
 /* Returns the lock for which rlock is waiting.  Call this only if l->waiting is
@@ -269,6 +308,8 @@ request_next(struct locks *l)
 	 * all locks together.  Even if it is used up, rlock tries once. */
 	if (l->count > 1)
 		wait_ms = wait_limit_ms(l->cfg, wait_ms);
+	if (one > l->locks)
+		outage_pass_on(&one[-1].client.outage, &one->client.outage);
 	l->waiting = true;
 	waiter_start(one->waiter, time_left(wait_ms, waited_ms));
 }
@@ -477,6 +518,7 @@ locks_on_waiter_gave_up(void *arg, enum outcome_kind end,
 	else if (end != OUTCOME_INTERRUPTED) {
 		l->outcome->kind = end;
 		l->outcome->fault = *why;
+		l->outcome->warns = waiter_held_back_ms(one->waiter) > 0;
 		l->outcome->failed_key = one->key;
 		l->start_over = false;
 	}

@@ -87,6 +87,10 @@ void locks_release(struct locks *l, const struct run_end *options);
 /* After locks_release: still send all releases, but do not wait for their answers. */
 void locks_stop_waiting_for_release(struct locks *l);
 
+/* After `ended`: if a release has failed while the lease lasts, leave a process behind that repeats
+ * it.  The caller has removed its own timers and watches from the loop. */
+void locks_release_in_background(struct locks *l);
+
 /* Stop renewing while the shell job that contains rlock is suspended, and renew all locks
  * when the job is resumed. */
 void locks_suspend_renewals(struct locks *l);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "run/section_main.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -16,6 +15,7 @@
 #include "output/messages.h"
 #include "output/report_file.h"
 #include "lock/client.h"
+#include "process/background.h"
 #include "process/section.h"
 #include "run/front_main.h"
 
@@ -65,29 +65,14 @@ on_worker_died(void *arg)
 	return !b->began || section_kill_now(&b->section.mark);
 }
 
-/* The background must keep no section open, and no pipe that somebody reads to
- * its end.  The numbers stay taken, since an option may name /dev/fd/N. */
-static int
-drop_inherited_files(const struct background *b, struct fault *fault)
+/* The background must keep no section open. */
+static bool
+is_needed(const void *arg, int fd)
 {
-	const struct mark *m = &b->section.mark;
-	int fd, null = open("/dev/null", O_RDWR | O_CLOEXEC);
-	DIR *dir = opendir("/proc/self/fd");
-	const struct dirent *entry;
+	const struct background *b = arg;
 
-	if (dir == NULL)
-		return fault_set(fault, FAULT_SYSTEM, errno,
-		    "cannot list the open files");
-	while ((entry = readdir(dir)) != NULL) {
-		fd = atoi(entry->d_name);
-		if (entry->d_name[0] != '.' && fd != STDERR_FILENO &&
-		    fd != null && fd != dirfd(dir) && fd != b->starter_fd &&
-		    fd != m->fd && fd != m->tokens_fd && dup2(null, fd) == -1)
-			close(fd);
-	}
-	closedir(dir);
-	close(null);
-	return 0;
+	return fd == STDERR_FILENO || fd == b->starter_fd ||
+	    fd == b->section.mark.fd || fd == b->section.mark.tokens_fd;
 }
 
 /* The kernel lets nobody in a container kill its first process. */
@@ -114,10 +99,10 @@ run_front(const struct config *cfg, pid_t caller, int starter_fd,
 		    .kill = on_worker_died,
 		    .arg = &b };
 	if (mark_place(mark, cfg->section_fd, caller, &o->fault) == -1 ||
-	    refuse_process_1(cfg, mark, &o->fault) == -1 ||
-	    drop_inherited_files(&b, &o->fault) == -1)
+	    refuse_process_1(cfg, mark, &o->fault) == -1)
 		message_outcome(cfg, o);
 	else {
+		background_drop_files(is_needed, &b);
 		/* In a loop, -n must not fail because of the last round. */
 		if (cfg->wait_ms == 0)
 			mark_wait_for_releases(mark);

@@ -291,16 +291,17 @@ handle_loss(struct worker *w, bool certain)
 	int64_t kill_at = locks_earliest_times(w->locks).kill_at,
 		at = grace_ends_at(w);
 	bool warn = w->cfg->on_lost == ON_LOST_WARN;
+	bool is_news = w->outcome->kind != OUTCOME_LOST;
 
 	if (w->state == WORKER_RELEASING ||
 	    (warn && w->state == WORKER_STOPPING))
 		return;
-	if (w->outcome->kind != OUTCOME_LOST && certain)
+	if (is_news && certain)
 		message_lost(locks_log_of_last_failed_lock(w->locks),
 		    &w->outcome->fault,
 		    lease_get_facts(locks_last_failed_lease(w->locks))->holder,
 		    !warn);
-	else if (w->outcome->kind != OUTCOME_LOST)
+	else if (is_news)
 		message_lock_in_doubt(locks_log_of_last_failed_lock(w->locks),
 		    &w->outcome->fault,
 		    lease_not_renewed_reason(locks_last_failed_lease(w->locks)),
@@ -313,12 +314,15 @@ handle_loss(struct worker *w, bool certain)
 		return;
 	}
 	w->outcome->kind = OUTCOME_LOST;
-	if (w->state == WORKER_RUNNING)
+	if (w->state == WORKER_STOPPING && is_news)
+		/* It was asked to end for another reason, and may finish its cleanup. */
+		kill_later(w, w->stop_signal, at < kill_at ? at : kill_at);
+	else if (w->state == WORKER_RUNNING)
 		stop_command(w, locks_log_of_last_failed_lock(w->locks),
 		    certain ? "the lock is lost" : "the lock is in doubt",
 		    at < kill_at ? at : kill_at);
 	else
-		/* The command already got a signal to end, or it is paused.
+		/* The command was already being stopped for a doubt, or it is paused.
 		 * Only SIGKILL ends a paused process. */
 		kill_command(w);
 }
@@ -860,5 +864,7 @@ worker_main(const struct config *cfg, const struct fallback *fallback,
 	sched_yield();
 	section_free(w.section);
 	command_destroy(&w.command);
+	loop_watch_remove(w.loop, &front->watch);
+	locks_release_in_background(w.locks);
 	locks_free(w.locks);
 }

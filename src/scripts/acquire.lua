@@ -16,18 +16,23 @@
 --   outer       the tokens of the outer runs, under which the caller was started, with blanks
 --   fence       the caller wants a fencing token
 --   supersedes  remove all waiters with lower tickets
---   hold_back   the hold-back time, if the caller has known a holder before an outage
+--   hold_back   the length of a hold-back, if the caller has known a holder, and then lost contact
+--   entry_gone  it has not lost contact, but its entry has vanished without a message
+--   server_id   with hold_back: the ID of the server that has named the holder
+--   holder      with hold_back: that holder
+--   suspects    the hold-back time, if the caller has started during an outage
 --   only_asks   the caller only wants to know whether it is skipped: the answer is DONE or HELD
 --
 -- Returns:
 --   {OK, number of waiters, slot or -1, fencing token or ''}
 --     The caller holds the lock, and its lease begins now.
---   {HELD, holder, ms or -1, rank, ticket, 1 or nothing}
+--   {HELD, holder, ms or -1, rank, ticket, why, ID of the server}
 --     Somebody else holds the lock, or is next in the queue.  If nobody renews or releases the
 --     lock, it becomes free after this number of ms (-1: never).  The rank is the number of
 --     waiters before the caller.  The ticket is 0 if a new caller does not enter the queue.
---     If the caller is to ask again soon, the time is 0 or SOON_MS instead.  1 says that
---     the lock is free, but waiters are held back for this time.
+--     If the caller is to ask again soon, the time is 0 or SOON_MS instead.  `why` is 1 if the lock
+--     is free, but held back for this time, and 2 if the caller stays out of the queue for this time
+--     because of `suspects`.  The last two values may be missing if the caller does not wait.
 --   {DONE, marker}
 --     The command need not run again (--once).  The marker says who has run it, and when.
 --   {SUPERSEDED, token}
@@ -70,7 +75,8 @@ end
 -- left_ms is for the case that waiters are not held back.
 local function reply_held(left_ms, rank)
   local held_back_ms = get_slot_if_free(kind) and hold_back_left_ms()
-  return {HELD, get_holder(), held_back_ms or left_ms, rank, ticket, held_back_ms and 1 or nil}
+  local id = args.waits and identify_server()
+  return {HELD, get_holder(), held_back_ms or left_ms, rank, ticket, held_back_ms and 1 or id and 0, id}
 end
 
 local function leave_queue_and_reply(code, detail)
@@ -126,10 +132,15 @@ if nested_code == OK then
   return reply_acquired(-1)
 end
 
-if args.hold_back and get_slot_if_free(kind) then
-  hold_waiters_back(args.hold_back)
-elseif is_new and not lock_kind and call('ZCARD', queue_key) == 0 and kind == 'x0'
-  and not supersedes then
+local suspicion_ms = args.suspects and suspicion_left_ms(number_arg('suspects'))
+if suspicion_ms then
+  leave_queue(entry)
+  return {HELD, get_holder(), suspicion_ms, 0, ticket, 2}
+end
+if args.hold_back and may_have_forgotten(kind, entry) then begin_hold_back(args.hold_back) end
+
+if is_new and not lock_kind and call('ZCARD', queue_key) == 0 and kind == 'x0'
+  and not supersedes and may_grant() then
   add_holder(kind, token, ttl_ms)
   -- Renew as a test: if the Redis user lacks the permission to renew, the error comes now, and not
   -- when the command is already running.

@@ -1,18 +1,19 @@
 -- acquire_fast.lua: acquires an exclusive lock that nobody holds or waits for.  Most runs need
 -- only this script, so it is short.  To join the queue, the caller has to call acquire.lua.
+-- include: may_grant.lua
 --
--- KEYS: 1 the lock, 2 its queue, 3 its nested runs
+-- KEYS: 1 the lock, 2 its queue, 3 its nested runs, 4 the key of outage.lua
 -- ARGV: 1 the caller's token, 2 the TTL in ms
 --
 -- Returns:
 --   {OK}                The caller holds the lock.
 --   {HELD, holder}      Somebody else holds the lock, or the caller already does.
 --   {HELD, holder, -1}  The same, and the lock never expires.
---   {ASK_AGAIN}         Call acquire.lua: somebody waits, there are nested runs, or the
---                       key is not a string.
+--   {ASK_AGAIN}         Call acquire.lua: somebody waits, there are nested runs, the lock is
+--                       held back, or the key is not a string.
 local call, try, lock_key, token, ttl_ms =
   redis.call, redis.pcall, KEYS[1], ARGV[1], ARGV[2]
-if call('EXISTS', KEYS[2], KEYS[3]) > 0 then return {ASK_AGAIN} end
+if call('EXISTS', KEYS[2], KEYS[3]) > 0 or not may_grant() then return {ASK_AGAIN} end
 
 -- GET comes first: on Kvrocks, SET NX overwrites a key of another type, such as a shared lock.
 local holder = try('GET', lock_key)

@@ -1,9 +1,13 @@
--- break.lua: releases the lock, whoever holds it, and grants it to the next waiters.
+-- break.lua: releases the lock, whoever holds it, ends a hold-back, and grants the lock to the next
+-- waiters.
 -- include: lock_state.lua queue.lua
 --
+-- With the argument `only`, nothing changes unless that token holds the lock.
+--
 -- Returns:
---   {OK, refused, token...}  The lock is released.  It was held under these tokens.  refused
---                            is 0, or the server's error if it refuses to notify a waiter.
+--   {OK, refused, token...}  The lock is released.  It was held under these tokens, or without any,
+--                            it was held back.  refused is 0, or the server's error if it refuses to
+--                            notify a waiter.
 --   {FREE}                   Nobody holds the lock.
 --   {WRONG_TYPE, key}        This key holds data of the wrong type.  Nothing was changed.
 --
@@ -12,7 +16,12 @@
 local _, is_other_type = call_catching_wrongtype('ZREM', queue_key, '')
 if is_other_type then return {WRONG_TYPE, queue_key} end
 if lock_kind == NOT_A_LOCK then return {WRONG_TYPE, lock_key} end
-if not lock_kind then return {FREE} end
+if args.only and not find_member_if_holder(args.only, '?') then return {FREE} end
+if not may_grant() then
+  end_hold_back()
+elseif not lock_kind then
+  return {FREE}
+end
 
 local answer = {OK, 0}
 if lock_has_nested_runs() then
@@ -29,7 +38,7 @@ if lock_has_nested_runs() then
 elseif lock_kind == 'x0' then
   -- The lock is exclusive, and its value is the holder's token, or another program's string.
   answer[3] = clip(lock_value)
-else
+elseif lock_kind then
   for _, member in ipairs(call('ZRANGEBYSCORE', lock_key, after_now, '+inf')) do
     answer[#answer + 1] = member:match('rlock:1:.*$') or member
   end

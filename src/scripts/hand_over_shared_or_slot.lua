@@ -1,6 +1,6 @@
 -- hand_over_shared_or_slot.lua: like release_shared_or_slot_fast.lua, but if somebody waits, it
 -- grants the slot to the first waiter.  The last reader grants the lock to a writer.
--- include: grant.lua may_grant.lua
+-- include: grant.lua
 -- function release: release_shared_or_slot_fast.lua
 --
 -- KEYS: 1 the lock, 2 its queue, 4 the key of outage.lua
@@ -8,7 +8,7 @@
 --   {ASK_AGAIN, OK}  The first waiter has the lock.  Call release.lua for the other waiters.
 local call, lock_key = redis.call, KEYS[1]
 local answer = release()
-if answer[1] == OK or not may_grant() then return answer end
+if answer[1] == OK then return answer end
 local time = call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 if (tonumber(redis.pcall('ZSCORE', lock_key, ARGV[1])) or 0) <= now then return answer end

@@ -32,7 +32,8 @@ local function clip(value)
   return (value or ''):sub(1, 1024)
 end
 
-local time = call('TIME')
+local time = redis.pcall('TIME')
+if time.err then return {err = 'ERR a script cannot call TIME: ' .. time.err} end
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 -- Score limits for commands such as ZRANGEBYSCORE: expired leases have scores up to now_text, and
 -- valid leases have scores from after_now on.  For Redis, '(' excludes the limit itself.
@@ -124,6 +125,11 @@ end
 
 local function lock_has_nested_runs()
   return lock_kind == 'x0' and lock_value:sub(-#NESTED) == NESTED
+end
+
+-- A renewal names nested_key only after it has been told that there are nested runs.
+local function needs_nested_key()
+  return lock_has_nested_runs() and (nested_key or lock_key) == lock_key
 end
 
 local function has_valid_lease(set, member)

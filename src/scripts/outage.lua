@@ -1,11 +1,13 @@
--- outage.lua: keeps waiters from starting while the holder from before an outage may still run.
--- include: lock_state.lua may_grant.lua
+-- outage.lua: keeps runs from starting while a holder that the server has forgotten may still run.
+-- protocol/outage.c decides what a run tells these functions.
+-- include: lock_state.lua shared_and_slots.lua may_grant.lua server_identity.lua
 --
 -- outage_key usually does not exist.  Otherwise it is one of these strings:
---   'wait'    A waiter has found the lock free after an outage.  Until the key expires, the lock is
---             granted to nobody in the queue, so that its holder can return, or stop its command.
---   'over'    The holder has released the lock after an outage, so waiters that return later have
---             nothing to wait for.
+--   'wait'    The hold-back: a waiter has found that the server may have forgotten the holder.
+--             Until the key expires, nobody is granted the lock, so that the holder can return, or
+--             stop its command.
+--   'over'    The holder has released the lock since the outage, or somebody has used --break.  So
+--             runs that return later have nothing to wait for.
 --   a token   The holder uses --on-lost retake.  The key expires just before the lock.  So if the
 --             lock is missing while the key is there, somebody has broken the lock.
 local OVER_MS = 10000 -- every waiter that can reach the server has asked again by then
@@ -14,15 +16,45 @@ local function read_outage()
   return redis.pcall('GET', outage_key)
 end
 
--- Returns for how many ms waiters are still held back, or false.
+-- Returns for how many ms the hold-back lasts, or false.
 local function hold_back_left_ms()
   return not may_grant() and call('PTTL', outage_key)
 end
 
-local function hold_waiters_back(ms)
+-- The caller is a waiter with this kind and entry, and has lost contact or found its entry gone.
+-- May the server have forgotten the holder that it knows?
+local function may_have_forgotten(kind, entry)
+  if kind == 's0' and lock_kind == 's0' then return false end
+  local id, age_ms = identify_server()
+  if id == args.server_id and not args.entry_gone then return false end
+  if get_slot_if_free(kind) then return true end
+  -- A run that knew of nothing may have taken the lock, and would hand it over too soon.
+  return (args.entry_gone or age_ms and age_ms < number_arg('hold_back'))
+    and not call('ZSCORE', queue_key, entry)
+    and not find_member_if_holder((args.holder or ''):gsub('/nested$', ''), '?')
+end
+
+local function begin_hold_back(ms)
   call('SET', outage_key, 'wait', 'NX', 'PX', ms)
 end
 
+-- The caller has started during an outage.  Returns for how many ms it stays out of the queue,
+-- because the server is younger than hold_back_ms and knows of no holder from before, or nil.
+local function suspicion_left_ms(hold_back_ms)
+  local _, age_ms = identify_server()
+  if age_ms and age_ms < hold_back_ms and not read_outage() then return hold_back_ms - age_ms end
+end
+
+-- Returns whether this is news.
 local function end_hold_back()
+  local was_over = read_outage() == 'over'
   redis.pcall('SET', outage_key, 'over', 'PX', OVER_MS)
+  return not was_over
+end
+
+-- For --on-lost retake: notes that the holder may come back for its lock, and returns the answer
+-- {OK, ID of the server}.
+local function reply_with_identity(token, ttl_ms)
+  call('SET', outage_key, token, 'PX', format_integer(ttl_ms - 20))
+  return {OK, (identify_server())}
 end

@@ -12,6 +12,7 @@
 --                          by asking for the lock again.
 --   'first:MS'             The waiter is the first in the queue, and the lock becomes free after
 --                          MS ms if nobody renews or releases it, or never if MS is -1.
+--   'next:RANK:MS'         The same for a waiter that has RANK others before it.
 --   'look', 'done'         Something has changed, and the waiter has to ask for the lock again.
 
 -- The queue expires this long after the last request of a waiter.
@@ -20,6 +21,8 @@ local QUEUE_TTL_MS = 120000
 -- server does nothing else while a script runs, so rlock normally sends a new request
 -- for the next step.
 local STEP_WAITERS = 1000
+-- So many waiters at the head of the queue are told of each change.
+local TOLD_WAITERS = 8
 local has_dropped_waiter -- grant_to_waiters has removed a waiter that was not listening
 
 -- Splits an entry of the queue into the kind, the TTL in ms, '1' for --once, and the token.
@@ -57,12 +60,37 @@ local function enter_queue(entry, ticket)
   return ticket, has_joined, reply
 end
 
--- Makes all waiters ask again, even if the server has lost the queue.  Their channels begin like
+-- Returns the channels of all waiters, even of those that are not in the queue.  They begin like
 -- that of `token`, which is any token of this lock.
+local function find_channels(token)
+  return redis.pcall('PUBSUB', 'CHANNELS', get_channel(token):sub(1, 14) .. '*')
+end
+
+-- Makes all waiters ask again.
 local function notify_all_waiters(token)
-  local channels = get_channel(token):sub(1, 14) .. '*'
-  for _, channel in ipairs(redis.pcall('PUBSUB', 'CHANNELS', channels)) do
+  for _, channel in ipairs(find_channels(token)) do
     redis.pcall('PUBLISH', channel, 'look')
+  end
+end
+
+-- Tells the next waiters when the lock becomes free.  A waiter that was granted the lock may be
+-- frozen, and so may those after it; then any of the others moves the queue on.  Telling all of them
+-- would make a hand-over slow in a long queue, so the last one stands for the rest.
+local function tell_next_waiters(own_entry)
+  local left_ms = format_integer(ms_until_free())
+  local function tell(entry, rank)
+    local _, _, _, token = parse_entry(entry)
+    if token and entry ~= own_entry then
+      redis.pcall('PUBLISH', get_channel(token),
+        (rank == 0 and 'first:' or 'next:' .. rank .. ':') .. left_ms)
+    end
+  end
+  local entries = call('ZRANGE', queue_key, 0, TOLD_WAITERS)
+  for rank = 0, math.min(#entries, TOLD_WAITERS) - 1 do
+    tell(entries[rank + 1], rank)
+  end
+  if #entries > TOLD_WAITERS then
+    tell(call('ZRANGE', queue_key, -1, -1)[1], call('ZCARD', queue_key) - 1)
   end
 end
 
@@ -79,15 +107,15 @@ end
 
 -- Grants the lock to the first waiters, as long as it is free for them.  Several can get it if it
 -- is shared or has slots.  On its way from the head of the queue, this function removes the waiters
--- that have died, and those that --once skips.  The waiter that is then the first in the queue gets
--- a message that says when the lock becomes free.
+-- that have died, and those that --once skips.  The waiters that are next then get a message that
+-- says when the lock becomes free.
 --
 --   own_entry  The queue entry of the process that sent this script, or nil if it is not
 --              a waiter.  It counts as alive, although it does not listen on its channel now:
 --              a client has to unsubscribe before it can send a script.  It gets the lock
 --              without a message, and for its full TTL.
 --   changed    true if the first waiter or the lease has changed before this call, so that
---              the first waiter has to be notified.
+--              the next waiters have to be notified.
 --
 -- Returns three values: the slot that own_entry got (-1 for a kind without slots), or nil
 -- if it did not get the lock; the error if the server refuses to notify a waiter; and
@@ -121,9 +149,7 @@ local function grant_to_waiters(own_entry, changed)
     else
       local slot, old_member = get_slot_if_free(kind)
       if not slot or not may_grant() then
-        if changed and entry ~= own_entry then
-          redis.pcall('PUBLISH', channel, 'first:' .. format_integer(ms_until_free()))
-        end
+        if changed then tell_next_waiters(own_entry) end
         return own_slot
       end
       if entry == own_entry then

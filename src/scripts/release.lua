@@ -8,8 +8,8 @@
 --   once            how long the command need not run again (--once), if it has succeeded
 --   ran             how long the command has run
 --   after_outage    the caller has recently seen an outage, so waiters may still be disconnected
---   has_stopped     the caller was the only holder when its connection broke, and its command has
---                   ended
+--   has_stopped     the caller was the only holder, as far as it knows also the last one, and its
+--                   command has ended
 --   records_anyway  the command has ended within the lease: record that even if the lock is missing
 --   retakes         the caller uses --on-lost retake
 --
@@ -38,9 +38,21 @@ if once_ms > 0 and (member or args.records_anyway and not is_skipped_by_once('1'
   record_once_marker(token, args.ran or 0, once_ms)
 end
 if args.retakes and read_outage() == token then call('DEL', outage_key) end
-if not lock_kind and args.has_stopped and (args.after_outage or hold_back_left_ms()) then
-  end_hold_back()
+
+-- Does a run wait outside the queue, because it has lost its entry or has started in an outage?
+local function has_waiter_outside_queue()
+  return not is_other_type and #find_channels(token) > call('ZCARD', queue_key)
 end
+
+-- Does the release end a hold-back, or spare somebody one?  Either the server has kept the lock
+-- through an outage, or it has forgotten the caller, whose command has now ended.
+local function ends_hold_back()
+  if not may_grant() then return args.has_stopped and (args.after_outage or not member) end
+  if member then return args.after_outage and has_waiter_outside_queue() end
+  return args.has_stopped and not lock_kind and (args.after_outage or has_waiter_outside_queue())
+end
+
+local is_news = ends_hold_back() and end_hold_back()
 if member then
   code = OK
   local min_hold_left_ms = number_arg('min_hold')
@@ -55,9 +67,9 @@ local refused, more
 if not is_other_type and lock_kind ~= NOT_A_LOCK then
   refused, more = try_grant_to_waiters(true)
 end
-if member and has_dropped_waiter and args.after_outage and not hold_back_left_ms() then
-  end_hold_back()
-end
+-- A waiter that seemed dead may not be back yet.
+if member and has_dropped_waiter and args.after_outage and may_grant() then end_hold_back() end
+if is_news then notify_all_waiters(token) end
 if more then return {ASK_AGAIN, code} end
 if code == OK then return {OK, refused or 0} end
 return {code, other_holder, refused or 0}

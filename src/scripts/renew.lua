@@ -8,25 +8,18 @@
 --   token, ttl  the caller's token, and the length of its lease
 --   slot        as for acquire.lua
 --   stop_key    as in renew_fast.lua.  If the server demands it, this is also among the KEYS
---   borrowed    a lease that is longer than ttl has to stay
 --
 -- Returns:
 --   {OK}            The lock is renewed: the lease lasts its full time again.
 --   {OK, '', who}   As in renew_fast.lua.
---   {OK, slot, who} With `borrowed`.  who is missing if nobody has asked for a stop.
 --   {HELD, holder}  Somebody else holds the lock.
 --   {FREE, ''}      Nobody holds the lock.
 --   {ASK_AGAIN}     There are nested runs: call the script again, with nested_key.  It has
 --                   changed nothing.
-if lock_has_nested_runs() and (nested_key or lock_key) == lock_key then return {ASK_AGAIN} end
+if needs_nested_key() then return {ASK_AGAIN} end
 
 local member = find_member_if_holder(args.token, args.slot)
-if member and args.borrowed then
-  local set = lock_has_nested_runs() and nested_key or lock_kind ~= 'x0' and lock_key
-  local left_ms = set and call('ZSCORE', set, member) - now or ms_until_free()
-  renew_lease(member, math.max(left_ms, args.ttl))
-  return {OK, get_slot(member), redis.pcall('GET', args.stop_key) or nil}
-elseif member then
+if member then
   renew_lease(member, tonumber(args.ttl))
   local who = redis.pcall('GET', args.stop_key)
   return who and {OK, '', who} or {OK}

@@ -1,5 +1,5 @@
 -- renew_for_retake.lua: renews the lock of a run with --on-lost retake.
--- include: lock_state.lua outage.lua server_identity.lua
+-- include: lock_state.lua outage.lua
 -- function renew: renew.lua
 --
 -- The arguments and the answers are those of renew.lua, but with the ID of the server after OK.

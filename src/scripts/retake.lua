@@ -1,5 +1,5 @@
 -- retake.lua: takes an exclusive lock again that a restart or a failover has taken from its holder.
--- include: lock_state.lua holders.lua once.lua every.lua outage.lua server_identity.lua
+-- include: lock_state.lua holders.lua once.lua every.lua outage.lua
 --
 -- Arguments: those of every.lua, and
 --   token, ttl  the caller's token, and the length of its lease
@@ -16,17 +16,20 @@
 --                           protocol/answer.c explains the reasons.
 local token, ttl_ms, old_id = args.token, number_arg('ttl'), args.server_id
 
--- With --force, only a success since the caller got the lock counts.
+-- A success from before the caller got the lock does not count.  It can cover the caller because of
+-- --force, or because the request for the lock was slow, and so seemed to be from a later period.
 local function is_done_by_other_run()
   local success = own and find_success()
-  return success and not (args.force
-    and tonumber((success.done_marker or ''):match('^%d+') or 0) < now - number_arg('held'))
+  local done_at = success and tonumber((success.done_marker or ''):match('^%d+'))
+  if not done_at then return success and not args.force end
+  return done_at >= now - number_arg('held')
 end
 
 local function find_reason_to_refuse()
-  local id, up_ms = identify_server()
+  local id, _, up_ms = identify_server()
   local outage = read_outage()
   if outage == token then return 'broken' end
+  if call('EXISTS', stop_key) == 1 then return 'stopped' end
   if id == '' or not old_id then return 'unknown' end
   if id == old_id then return 'same' end
   if not args.in_window and not (up_ms and up_ms <= number_arg('window')) then return 'late' end

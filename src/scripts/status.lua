@@ -4,7 +4,7 @@
 -- The argument `runs` says how many of the last runs are wanted.  The default is 1.
 --
 -- Returns {kind, type, ms, holders, waiting, waiters, marker, marker ms, fence, now, job,
--- runs}:
+-- runs, held back, retakes, steps}:
 --   kind       how the lock is held: 'x0' (exclusive), 's0' (shared) or 'jN' (N slots); '' if it
 --              is free; 'odd' if the key is neither a sorted set made by rlock nor any string
 --   type       the Redis type of the lock's key
@@ -23,6 +23,9 @@
 --              rival_text or rival_every.  It is empty without --every
 --   runs       two values for each of the last runs (--history), the oldest run first: its
 --              record (see history.lua), and the time at which it got the lock
+--   held back  for how many ms nobody is granted the lock (outage.lua), or 0
+--   retakes    1 if the holder uses --on-lost retake, otherwise 0
+--   steps      the commands that run under --token, as renew_token.lua stores them
 local holders = {}
 local function add_to_holders(token, ms, slot)
   local count = #holders
@@ -94,5 +97,7 @@ return {
   lock_kind or '', call('TYPE', lock_key).ok, ttl_ms, holders,
   call_catching_wrongtype('ZCARD', queue_key) or 0, waiters,
   clip(call_catching_wrongtype('GET', done_key)), call('PTTL', done_key),
-  clip(call_catching_wrongtype('GET', fence_key)), format_integer(now), facts, runs
+  clip(call_catching_wrongtype('GET', fence_key)), format_integer(now), facts, runs,
+  math.max(hold_back_left_ms() or 0, 0), holders[1] and read_outage() == holders[1] and 1 or 0,
+  call_catching_wrongtype('ZRANGEBYSCORE', steps_key, after_now, '+inf', 'LIMIT', 0, 1000) or {}
 }

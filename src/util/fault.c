@@ -32,7 +32,7 @@ set_cause(struct fault *fault, enum fault_code code, int err, const char *fmt,
 		append_what_fits(text, sizeof(text), strerror(err));
 	}
 	fault->code = code;
-	fault->retry = code == FAULT_UNAVAILABLE ? RETRY_LATER : RETRY_NEVER;
+	fault->retry = fault_is_passing(code) ? RETRY_LATER : RETRY_NEVER;
 	fault->saved_errno = err;
 	memcpy(fault->cause, text, sizeof(text));
 	fault->advice[0] = '\0';
@@ -123,4 +123,10 @@ fault_format(const struct fault *fault, char out[FAULT_TEXT_MAX])
 		snprintf(out, FAULT_TEXT_MAX, "%s (%s)", fault->cause,
 		    fault->advice);
 	return out;
+}
+
+bool
+fault_is_passing(enum fault_code code)
+{
+	return code == FAULT_UNAVAILABLE || code == FAULT_TURNED_AWAY;
 }

@@ -8,6 +8,8 @@
 #ifndef RLOCK_FAULT_H
 #define RLOCK_FAULT_H
 
+#include <stdbool.h>
+
 enum fault_code {
 	FAULT_NONE = 0,
 	FAULT_USAGE,		/* wrong command line or environment */
@@ -17,6 +19,9 @@ enum fault_code {
 	/* The server can't be reached because of a mistake in the setup, such as a certificate
 	 * that is not trusted.  Users see the same status as above, but it is not an outage. */
 	FAULT_SETUP,
+	/* The server goes on renewing the locks of its holders, but turns this request away for the
+	 * moment.  This has the same status, and is not an outage either. */
+	FAULT_TURNED_AWAY,
 	FAULT_REFUSED,		/* wrong password, or missing permissions */
 	/* The server or the key is unsuitable for locks, like a replica, or a key with a list. */
 	FAULT_UNFIT,
@@ -26,13 +31,17 @@ enum fault_code {
 	FAULT_BUG		/* a bug in rlock itself */
 };
 
-/* Whether it can help to try again.  fault_set says RETRY_LATER for FAULT_UNAVAILABLE, and
- * RETRY_NEVER for the other codes.  Only the function that detects the error may change that. */
+/* Whether it can help to try again.  fault_set says RETRY_LATER for FAULT_UNAVAILABLE and
+ * FAULT_TURNED_AWAY, and RETRY_NEVER for the other codes.
+ * Only the function that detects the error may change that. */
 enum retry {
 	RETRY_NEVER,
 	RETRY_LATER,
 	RETRY_NOW	/* the next try is made in another way, and does not count as one */
 };
+
+/* Can the same request succeed later, without any change by the user? */
+bool fault_is_passing(enum fault_code code);
 
 /* So many faults with RETRY_NOW are believed.  Any more count as RETRY_LATER. */
 #define RETRY_NOW_MAX 3

@@ -171,3 +171,25 @@ file_replace(const char *target, const struct buf *text)
 	errno = saved;
 	return status;
 }
+
+static char left_directory[PATH_MAX];
+
+void
+file_leave_directory(void)
+{
+	if (getcwd(left_directory, sizeof(left_directory)) == NULL)
+		strcpy(left_directory,
+		    "/dev/null"); /* no file is found there */
+	if (chdir("/") == -1)
+		left_directory[0] = '\0';
+}
+
+const char *
+file_full_path(const char *path, char out[PATH_MAX])
+{
+	if (path[0] == '/' || left_directory[0] == '\0')
+		return path;
+	if (snprintf(out, PATH_MAX, "%s/%s", left_directory, path) >= PATH_MAX)
+		out[0] = '\0';
+	return out;
+}

@@ -6,6 +6,7 @@
 #ifndef RLOCK_FILE_H
 #define RLOCK_FILE_H
 
+#include <limits.h>
 #include <stddef.h>
 
 #include "util/buf.h"
@@ -26,6 +27,11 @@ int file_read(int fd, struct buf *out, size_t max);
  * exists and is not a regular file.
  */
 int file_replace(const char *target, const struct buf *text);
+
+/* Makes / the working directory.  After that, file_full_path still finds a file whose path is
+ * relative to the old one.  It returns either `path` or out. */
+void file_leave_directory(void);
+const char *file_full_path(const char *path, char out[PATH_MAX]);
 
 /* Describes an errno of file_replace, or of open(2) with O_NOFOLLOW. */
 const char *file_error_text(int error);

@@ -136,6 +136,17 @@ loop_watch_remove(struct loop *loop, struct loop_watch *w)
 	w->fd = -1;
 }
 
+bool
+loop_uses(const struct loop *loop, int fd)
+{
+	const struct loop_watch *w;
+
+	for (w = loop->watches; w != NULL; w = w->next)
+		if (w->fd == fd)
+			return true;
+	return fd == loop->signal_fd || fd == loop->timer_fd;
+}
+
 void
 loop_timer_init(struct loop_timer *t, loop_timer_fn fn, void *arg)
 {

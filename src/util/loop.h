@@ -77,6 +77,9 @@ void loop_watch_add(struct loop *loop, struct loop_watch *w);
 /* Stops watching w->fd, and sets it to -1 without closing it.  w need not have been added. */
 void loop_watch_remove(struct loop *loop, struct loop_watch *w);
 
+/* Is fd one of the loop's own descriptors, or is it watched? */
+bool loop_uses(const struct loop *loop, int fd);
+
 /* Initializes a timer, but does not set it.  Must be called before anything
  * else is done with the timer, and never while it is set. */
 void loop_timer_init(struct loop_timer *t, loop_timer_fn fn, void *arg);

@@ -141,13 +141,13 @@ heard(struct waiter *w, const struct reply *reply)
 {
 	struct answer answer;
 	const char *text;
-	int64_t left;
+	int64_t left, rank;
 	size_t len;
 
 	if (resp_is_message(reply, &text, &len)) {
 		if (w->state == WAITING &&
-		    answer_parse_notification(&w->lock, text, len, &left) ==
-			MESSAGE_GRANT) {
+		    answer_parse_notification(&w->lock, text, len, &left,
+			&rank) == MESSAGE_GRANT) {
 			w->state = PROVING;
 			ask_lock(w, LOCK_ACQUIRE_NOW);
 		}

@@ -65,11 +65,11 @@ read_reply(struct lock *lock, uint8_t asked, const struct reply *reply)
 	struct redirect where;
 	struct fault fault;
 	const char *text;
-	int64_t left;
+	int64_t left, rank;
 	size_t len;
 
 	if (resp_is_message(reply, &text, &len)) {
-		answer_parse_notification(lock, text, len, &left);
+		answer_parse_notification(lock, text, len, &left, &rank);
 		return;
 	}
 	if (redirect_from_error(reply_error(reply), &where))

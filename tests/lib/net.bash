@@ -57,7 +57,7 @@ proxy_start() {
   PROXY_DIR=$T/proxy
   mkdir "$PROXY_DIR"
   bg python3 -I -S "$RLOCK_TESTS/progs/proxy.py" --listen "$listen" \
-    --to "$REDIS_SOCK" --dir "$PROXY_DIR" --owner $$ >"$T/proxy.out" 2>"$T/proxy.err"
+    --to "${PROXY_TO:-$REDIS_SOCK}" --dir "$PROXY_DIR" --owner $$ >"$T/proxy.out" 2>"$T/proxy.err"
   wait_file "$PROXY_DIR/port" || { cat "$T/proxy.err"; return 1; }
   PROXY_URL=unix://$T/psock
   [[ ${1:-} != --tcp ]] || PROXY_URL=redis://127.0.0.1:$(<"$PROXY_DIR/port")
@@ -74,3 +74,10 @@ proxy() {
 }
 
 proxy_count() { _proxy count && echo "$REPLY"; }
+
+# slow_proxy PORT MS: a proxy that delays the replies of that port.  SLOW is its address.
+slow_proxy() {
+  PROXY_TO=127.0.0.1:$1 proxy_start --tcp
+  proxy delay "$2"
+  SLOW=${PROXY_URL#redis://}
+}

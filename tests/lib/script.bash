@@ -9,9 +9,8 @@
 #   teardown()      { rlock_teardown; }
 #
 # fresh gives each test a lock of its own: L, Q (queue), H (holds), D (done), F
-# (fence), N (newest), J (job), R (runs), O (outage), P (period), S (schedules).
-# Replies are
-# printed as one line, the elements separated by blanks; nil is an empty one.
+# (fence), N (newest), J (job), R (runs), O (outage), P (period), S (schedules),
+# STEPS.  Replies are printed as one line, the elements separated by blanks; nil is an empty one.
 
 # shellcheck source=tests/lib/rlock.bash
 source "${BASH_SOURCE[0]%/*}/rlock.bash"
@@ -128,6 +127,7 @@ names() {
   O="rlock:outage:{$L}"
   P="rlock:period:{$L}"
   S="rlock:schedules:{$L}"
+  STEPS="rlock:steps:{$L}"
 }
 
 # stop_key TOKEN: the key in which a holder finds a request to stop.
@@ -171,15 +171,16 @@ s() {
   acquire | release) keys+=("$D" "$F" "$N") ;;
   break) keys+=("$D" "$F") ;;
   renew_fast | wake) keys=("$L") ;;
-  renew) keys=("$L" "$L" "$H") ;;
+  renew | renew_token) keys=("$L" "$L" "$H") ;;
   renew_for_retake)
     keys=("$L" "$L" "$L" "$O")
     [[ ! ${NESTED:-} ]] || keys[2]=$H
     ;;
-  release_shared_or_slot_fast) keys=("$L" "$Q") ;;
+  release_shared_or_slot_fast | look) keys=("$L" "$Q") ;;
   release_fast) keys=("$L" "$Q" "$H") ;;
-  status | retake | forget | *_job) keys+=("$D" "$F" "$N" "$J" "$R" "$P" "$S") ;;
-  stop) keys+=("$D" "$F" "$N" "$J" "$R" "$P" "$S" "$(stop_key "$2")") ;;
+  forget | *_job) keys+=("$D" "$F" "$N" "$J" "$R" "$P" "$S") ;;
+  status) keys+=("$D" "$F" "$N" "$J" "$R" "$P" "$S" "$STEPS") ;;
+  retake | stop) keys+=("$D" "$F" "$N" "$J" "$R" "$P" "$S" "$STEPS" "$(stop_key "$2")") ;;
   esac
   set -- "${#keys[@]}" "${keys[@]}" "$@"
   if [[ $CONNECTED == "$REDIS_SOCK" ]]; then
@@ -213,9 +214,13 @@ join() { acquire_as 1 "$@"; }
 
 # acquire_as MODE ...: 0 does not wait, 1 does, and 2 was in the queue before.
 acquire_as() {
-  named acquire entry "${KIND:-x0}:${3:-10000}:${ONCE:-0}:$2" slot "${SLOT:-?}" \
+  local answer
+  answer=$(named acquire entry "${KIND:-x0}:${3:-10000}:${ONCE:-0}:$2" slot "${SLOT:-?}" \
     waits $(($1 > 0)) was_queued $(($1 == 2)) ticket "${4:-0}" outer "${ABOVE:-}" \
-    fence "${FENCE:-0}" supersedes "${SUPERSEDE:-0}"
+    fence "${FENCE:-0}" supersedes "${SUPERSEDE:-0}" "${@:5}")
+  # The last two values of HELD are about outages.  WITH_OUTAGE keeps them.
+  [[ ${WITH_OUTAGE:-} || ! $answer =~ ^(1\ .*)\ 0\ ([0-9a-f]{40})?$ ]] || answer=${BASH_REMATCH[1]}
+  echo "$answer"
 }
 renew_fast() { s renew_fast "$1" "${2:-10000}" "$(stop_key "$1")"; }
 renew() { renew_by renew "$@"; }
@@ -280,7 +285,7 @@ like() {
 # ttls: every key of this lock has an expiry.
 ttls() {
   local key ttl
-  for key in "$L" "$Q" "$H" "$D" "$F" "$N" "$J" "$R" "$O" "$P" "$S"; do
+  for key in "$L" "$Q" "$H" "$D" "$F" "$N" "$J" "$R" "$O" "$P" "$S" "$STEPS"; do
     AS='' ask_server pttl "$key" || return 1
     ttl=${ANSWER[0]}
     ((ttl != -1)) || { echo "$key: PTTL -1"; return 1; }

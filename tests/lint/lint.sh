@@ -109,7 +109,7 @@ exits() {
   grep -E '(^|[^_[:alnum:]])(exit|abort|quick_exit) *\(' <<<"$c_code" |
     grep -vE '^src/(main|run/front_main)\.c:'
   grep -E '(^|[^[:alnum:]])(_exit|_Exit) *\(' <<<"$c_code" |
-    grep -vE '^src/(process/(command_start_stop|descendants)|util/log)\.c:'
+    grep -vE '^src/(process/(background|command_start_stop|descendants)|util/log)\.c:'
 }
 
 # What comes from the host goes through util/system, and only util/loop waits for events.
@@ -125,12 +125,13 @@ calls_to_the_outside() {
 }
 
 # All state belongs to objects, so that the simulator can play many runs in one process.  The
-# exceptions are what a process has only once: stderr, a signal handler, the locale, OpenSSL, and
-# the ID of the boot.  A static string may lack the const, since exec(3) wants it that way.
+# exceptions are what a process has only once: stderr, a signal handler, the locale, OpenSSL, its
+# directory, and the ID of the boot.  A static string may lack the const, since exec(3) wants it that
+# way.
 static_variables() {
   awk -f tests/lint/code.awk "${code[@]}" /dev/null |
     grep -E '^[^ ]* [[:blank:]]*static [^(]*[=;]' | grep -vE 'static const |\[\] = ""' |
-    grep -vE '^src/(util/(log|timed_write|text)|redis/tls|local/record)\.c:'
+    grep -vE '^src/(util/(file|log|timed_write|text)|redis/tls|local/record)\.c:'
 }
 
 step 'layers (src/layers)' \

@@ -227,7 +227,7 @@ as_user() {
   wait_waiters 1
   let_go
   is "$status" 143
-  ended "$waiter" 3 # by its look, within a second
+  ended "$waiter" 10 # by its look, within five seconds
   is "$status" 0
 }
 
@@ -236,7 +236,7 @@ as_user() {
     +publish '+pubsub|numsub' +get +set +del +exists +time +pttl +pexpire \
     +pexpireat +persist +zadd +zcard +zrange +zrank +zrangebyscore \
     +zremrangebyscore +zrem +zscore +zcount '~lock:*' '~rlock:*' '&rlock:*' \
-    +auth +select '+client|setname'
+    +auth +select '+client|setname' +info
   r acl log reset >/dev/null
   hold -t 0.9
   bg "$RLOCK" -k "$K" -- touch "$T/ran"

@@ -1,51 +1,8 @@
 #!/usr/bin/env bats
-# The server restarts, or is down for a while: records, the hold-back of waiters, and
-# --on-lost retake.
+# The server restarts, or is down for a while: the release, --stop, and --on-lost retake.
 # shellcheck disable=SC2016
 
-load ../lib/rlock
-
-setup() {
-  redis_start --appendonly yes --appendfsync always
-  rlock_setup
-}
-
-teardown() {
-  rlock_teardown
-  redis_stop
-}
-
-# job NAME OPTIONS...: run a command that notes its start and its end in $T/events.  It ends
-# at `finish NAME`; SIGTERM only makes it write $T/NAME.stopping.  Sets PID.
-job() {
-  local name=$1
-  shift
-  let_in "$name"
-  bg "$RLOCK" -u "unix://$T/$name.sock" -k "$K" -v "$@" -- sh -c '
-    trap "echo >$0/$1.stopping" TERM
-    echo "$1 starts" >>"$0/events"
-    echo $$ >"$0/$1.pid"
-    until [ -e "$0/$1.go" ]; do sleep 0.02; done
-    echo "$1 ends" >>"$0/events"' "$T" "$name" 2>"$T/$name.err"
-}
-
-running() {
-  job "$@"
-  wait_pidfile "$T/$1.pid" >/dev/null
-}
-
-events() { paste -sd, "$T/events"; }
-says() { wait_until 20 grep -q -e "$2" "$T/$1.err" || { cat "$T/$1.err"; false; }; }
-
-down_and_empty() {
-  redis_down
-  rm -rf "$REDIS_DIR"/appendonly*
-}
-
-# cut_off NAME: that run cannot connect again until `let_in NAME`.  So the test decides who
-# reaches the server first after a restart.
-cut_off() { rm "$T/$1.sock"; }
-let_in() { ln -s "$REDIS_SOCK" "$T/$1.sock"; }
+load outage
 
 @test "a job that ends while the server is down is recorded, and the next host skips it" {
   running a --every 1d --history 5 --command-timeout 0.3
@@ -107,58 +64,129 @@ let_in() { ln -s "$REDIS_SOCK" "$T/$1.sock"; }
   wait_until 25 _failures # pauses that went on doubling would add up to 100 s
 }
 
-@test "after a restart without data, waiters start when the holder has stopped, in their order" {
-  running a --kill-after 50
-  local a=$PID
-  # The hold-back time is longer than the test may take, so only the release can end it.
-  job b --connect-timeout 100
-  wait_waiters 1
-  job c --connect-timeout 100
-  wait_waiters 2
-  down_and_empty
-  redis_up
-  wait_file "$T/a.stopping"
-  says b 'free after an outage'
-  says c 'free after an outage'
-  try "$RLOCK" -k "$K" -n -- true
-  is "$status" 75
-  finish a
-  finish b
-  finish c
-  ended "$a"
-  is "$status" 76
-  ended "$PID"
-  is "$(events)" 'a starts,a ends,b starts,b ends,c starts,c ends'
+# left_behind: prints the process that repeats the release of a run that was started in $T.
+left_behind() {
+  local pid
+  for pid in $(pgrep -x lock-release); do
+    ! grep -qaz "^T=$T\$" "/proc/$pid/environ" 2>/dev/null || echo "$pid"
+  done
 }
 
-@test "a waiter that comes back after the holder's release does not hold back" {
-  running a
-  local a=$PID
+@test "a run exits during an outage, and its release follows when the server is back" {
+  running a -t 1h --command-timeout 0.3
+  local a=$PID behind
   job b --connect-timeout 100
   wait_waiters 1
-  cut_off b
-  down_and_empty
-  says a 'Connection refused'
-  redis_up
-  wait_file "$T/a.stopping"
+  redis_down
   finish a
   ended "$a"
-  let_in b
+  is "$status" 0
+  says a 'could not release the lock: .*; trying again in the background'
+  behind=$(left_behind)
+  redis_up
   wait_pidfile "$T/b.pid"
-  not grep -q 'free after an outage' "$T/b.err"
+  wait_gone "$behind"
 }
 
-@test "if the holder never comes back, the waiter starts after the hold-back time" {
-  running a -s
-  cut_off a
-  job b --connect-timeout 0.5
-  wait_waiters 1
-  down_and_empty
-  local from
-  from=$(now_ms)
+@test "what repeats a release has no descriptor, directory or session of the caller" {
+  local behind
+  mkdir "$T/dir"
+  cd "$T/dir"
+  running a -t 1h --command-timeout 0.3 7>"$T/dir/file"
+  cd /
+  redis_down
+  finish a
+  ended "$PID"
+  behind=$(left_behind)
+  is "$(readlink "/proc/$behind/cwd") $(ps -o sid= -p "$behind" | tr -d ' ')" "/ $behind"
+  fds "$behind" 2>/dev/null | grep -Ev 'anon_inode|socket:' | cut -d ' ' -f 2 | sort -u >"$T/files"
+  is "$(<"$T/files")" /dev/null
+  kill -TERM "$behind"
+  wait_gone "$behind"
+}
+
+@test "the background gives up when the lease expires, and after ten minutes" {
+  local long short
+  clock_ahead 0
+  bg "${WITH_CLOCK[@]}" "$RLOCK" -k "long$K" -t 1h --command-timeout 0.3 -- sh -c "$SH_HOLD" "$T/pid"
+  local first=$PID command
+  command=$(wait_pidfile "$T/pid")
+  running a -t 5 --command-timeout 0.3
+  redis_down
+  kill -TERM "$command"
+  ended "$first"
+  long=$(left_behind)
+  finish a
+  ended "$PID"
+  short=$(left_behind | grep -vx "$long")
+  wait_gone "$short"
+  alive "$long"
+  clock_ahead 600
+  wait_gone "$long"
+}
+
+@test "a section, several locks, and a password file with a relative path are released later, too" {
+  r acl setuser u on '>old' '~*' '&*' +@all
+  r acl setuser admin on '>admin' '~*' '&*' +@all
+  # shellcheck disable=SC2034 # r reads it
+  R_OPTIONS=(--user admin --pass admin --no-auth-warning)
+  r acl setuser default off
+  cd "$T"
+  echo old >password
+  bg bash -c 'exec 9>file; "$RLOCK" "$@" 9; echo $$ >pid; exec sleep 30' - -k "$K" -k "2$K" -t 1h \
+    -u "unix://u@$REDIS_SOCK" --password-file password --command-timeout 0.3 2>a.err
+  wait_pidfile pid >/dev/null
+  r acl setuser u resetpass '>new'
+  r client kill user u
+  kill -TERM "$PID"
+  wait_until 10 _is_behind
+  is_key
+  echo new >password
+  wait_no_key "$L"
+  wait_no_key "lock:2$K"
+}
+_is_behind() { [[ $(left_behind) ]]; }
+
+@test "--release, --renew and --stop outlast an outage for the time of -w" {
+  local token verbs=() pid
+  token=$("$RLOCK" --acquire -k "r$K" -t 1h)
+  local other
+  other=$("$RLOCK" --acquire -k "n$K" -t 1m)
+  running a -t 1h
+  redis_down
+  try "$RLOCK" --release -k "r$K" --token "$token" --connect-timeout 0.1 -w 0.5
+  is "$status" 69
+  ((TOOK >= 500))
+  bg "$RLOCK" --release -k "r$K" --token "$token" --connect-timeout 0.1 -w 60
+  verbs+=("$PID")
+  bg "$RLOCK" --renew -k "n$K" --token "$other" -t 1h --connect-timeout 0.1 -w 60
+  verbs+=("$PID")
+  bg "$RLOCK" --stop "$K" --connect-timeout 0.1 -w 60
+  verbs+=("$PID")
+  pass_ms 500 # longer than --connect-timeout
   redis_up
-  wait_until 30 test -e "$T/b.pid"
-  (($(now_ms) - from >= 6500))
+  wait_file "$T/a.stopping"
+  finish a
+  for pid in "${verbs[@]}"; do
+    ended "$pid"
+    is "$status" 0
+  done
+  no_key "lock:r$K"
+  between 3000000 "$(r pttl "lock:n$K")" 3600000
+}
+
+@test "a cleanup that --stop has begun keeps its --kill-after if the lock is lost" {
+  running a --kill-after 20
+  local a=$PID
+  bg "$RLOCK" --stop "$K"
+  wait_file "$T/a.stopping"
+  down_and_empty
+  redis_up
+  says a 'lock lost'
+  pass_ms 300
+  finish a
+  ended "$a"
+  is "$status $(events)" '76 a starts,a ends'
 }
 
 @test "retake: the command survives a restart without data, and report and history show the gap" {
@@ -240,6 +268,18 @@ is_refused() {
   "$RLOCK" --break "$K"
   is_refused 'it was broken'
   no_key
+}
+
+@test "retake: a job that was stopped while it was cut off stays stopped, and --stop says what it knows" {
+  retaker -t 1
+  local a=$PID
+  r client kill type normal
+  try "$RLOCK" --stop "$K"
+  [[ "$status $output" == '75 '*'has lost the lock without an answer, and uses --on-lost retake'* ]]
+  redis_down
+  redis_up
+  PID=$a
+  is_refused 'somebody has used --stop'
 }
 
 @test "retake: a lock that another run has taken after the restart is lost" {

@@ -140,6 +140,7 @@ _left_of() { # COUNT PID...
   r client kill type pubsub skipme yes >/dev/null
   waiter new --supersede
   r del "$Q" >/dev/null
+  wait_waiters 1 # otherwise it could not tell this from FLUSHALL
   let_go
   ended "$PID"
   is "$status" 0

@@ -3,7 +3,7 @@
 # What the shells within are to expand stands in single quotes.
 # shellcheck disable=SC2016,SC2034,SC2153
 
-load ../lib/rlock
+load ../lib/net
 load ../lib/cluster
 
 setup_file() { redis_start; cluster_start; }
@@ -221,6 +221,23 @@ handed() {
   migrate_end "$slot" "$at" "$to"
   let_go
   is "$status" 143
+}
+
+@test "a slot that is on its way is no outage" {
+  local at to slot
+  slot=$(slot "$L") at=$(owner "$(slot "$L")")
+  to=$((at % 3 + 1))
+  hold
+  migrate_begin "$slot" "$at" "$to"
+  migrate_keys "$slot" "$at" "$to"
+  try to_files rl -n --on-unreachable run -- touch "$T/ran"
+  migrate_end "$slot" "$at" "$to"
+  refused 69 TRYAGAIN
+}
+
+@test "--connect-timeout holds for a node that is slow" {
+  slow_proxy "$(port 1)" 1200
+  rl -u "cluster://$SLOW" --connect-timeout 10 -n -- true
 }
 
 @test "free while the slot is on its way: not taken twice, and taken when it is there" {

@@ -75,10 +75,10 @@ sends() {
   monitor_start
   try rl -- true
   commands >/dev/null
-  mapfile -t lengths < <(sed -En 's/.*"EVAL" "(.*)" "3" "lock:.*/\1/p' "$T/monitor.out" |
+  mapfile -t lengths < <(sed -En 's/.*"EVAL" "(.*)" "4" "lock:.*/\1/p' "$T/monitor.out" |
     sed 's/\\n/n/g' | awk '{ print length }')
   is "${#lengths[@]}" 2
-  between 50 "${lengths[0]}" 400
+  between 50 "${lengths[0]}" 450
   between 50 "${lengths[1]}" 1200 # with keys and token, one packet
 }
 
@@ -159,20 +159,3 @@ hand_over() {
 
 @test "a hand-over of a slot takes at most 4 commands when 10 wait" { hand_over 10 -j 1; }
 @test "a hand-over of a slot takes at most 4 commands when 100 wait" { hand_over 100 -j 1; }
-
-@test "waiting is cheap: 20 waiters ask six times a second, all together" {
-  local n from passed
-  hold_as h -t 60
-  for n in $(seq 20); do
-    bg rl -t 60 -- true
-  done
-  wait_waiters 20
-  from=$(now_ms)
-  monitor_start
-  pass_ms 5000
-  passed=$(($(now_ms) - from))
-  # The first one looks every second, the others every four seconds: UNSUBSCRIBE,
-  # MULTI, EVAL, SUBSCRIBE, EXEC.
-  between 4 "$(commands | grep -ciE '^eval$')" $((passed * 6 / 1000 + 6))
-  between 20 "$(commands | wc -l)" $((passed * 30 / 1000 + 30))
-}

@@ -299,14 +299,15 @@ term_at_release() {
   done
 }
 
-@test "one answer is missing, and the server has lost its data meanwhile: the waiter holds back" {
+@test "one answer is missing, and the server has restarted meanwhile: the waiter holds back" {
   proxy_start
-  hold_as h -t 5m
+  "$RLOCK" --acquire -k "$K" -t 5m >/dev/null
   bg rl -v -u "$PROXY_URL" -t 20 --command-timeout 1 -- touch "$T/ran" 2>"$T/a.err"
   wait_waiters 1
   proxy swallow
+  r publish "$(r pubsub channels 'rlock:*')" look
   proxy wait-lost
-  r flushall >/dev/null
+  redis_restart
   wait_line "$T/a.err" 'free after an outage'
   [ ! -e "$T/ran" ]
 }
@@ -413,3 +414,14 @@ _reconnected() { # ID: the holder has a connection, but not this one
   [[ $id && $id != "$1" ]]
 }
 _holder_id() { r client list | sed -n "s/^id=\([0-9]*\) .* name=rlock:[^ ]*:$PID_a .*/\1/p" | head -1; }
+
+@test "a connection that closes during the login does not make the holder deaf to --stop" {
+  proxy_start
+  proxy lose
+  hold -u "$PROXY_URL" -t 1h
+  _has_name() { r client list | grep -q " name=rlock:[^ ]*:$HOLDER "; }
+  wait_until 10 _has_name
+  "$RLOCK" --stop -w 20 "$K"
+  ended "$HOLDER"
+  is "$status" 143
+}

@@ -294,6 +294,14 @@ ROWS
   grep -q 'before Redis 6 there are no users' "$DIR/five.err"
 }
 
+@test "a waiter that is logged out as it enters the queue does not poll afterward" {
+  table <<'ROWS'
+logout | 0 | 1 | -v -w 5s | take=held multi=-NOAUTH~x|ok exec=-NOAUTH~x|ok
+ROWS
+  [[ $(<"$DIR/logout.err") != *'again and again'* ]]
+  [[ $(grep -ci '^multi' "$DIR/logout.log") == 2 ]]
+}
+
 @test "the queue's step: MULTI, SUBSCRIBE or EXEC refused" {
   table <<'ROWS'
 multi     | 0 | 1 | -w 2s | take=held multi=-ERR~unknown~command~'MULTI' exec=-ERR~EXEC~without~MULTI

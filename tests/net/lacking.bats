@@ -137,3 +137,20 @@ _have_asked() { (($(evals) >= 5)); }
   is "$status" 0
   tr -s ' \n' '  ' <"$T/out" | grep -q 'warn commands the server does not have these optional commands: client|setname select'
 }
+
+@test "no TIME in scripts: the message names it" {
+  lacks TIME
+  try to_files rl -s -- touch "$T/ran"
+  refused 78 'a script cannot call TIME: .*rlock needs TIME in scripts'
+}
+
+@test "a server with too many clients is not unreachable" {
+  local action
+  redis_start --maxclients 1
+  wait_until 10 rl -n -- true
+  hold
+  for action in run skip local; do
+    try to_files rl -n --on-unreachable "$action" -- touch "$T/ran"
+    refused 69 'max number of clients reached'
+  done
+}

@@ -338,11 +338,13 @@ _is_loading() { r ping 2>&1 | grep -q LOADING; }
 }
 
 @test "READONLY for the second lock: tried again, however long the first one took" {
-  proxy_start
+  # A run that may ask for the age of this server would hold back.
+  r acl setuser blind on '>pw' '~*' '&*' +@all -info
+  proxy_start --tcp
   proxy mute
   clock_ahead 0
-  bg "${WITH_CLOCK[@]}" "$RLOCK" -k "$K" -k "z$K" -u "$PROXY_URL" -w 2m -t 5m --connect-timeout 50 \
-    --command-timeout 50 --report "$T/report" -- true
+  bg "${WITH_CLOCK[@]}" "$RLOCK" -k "$K" -k "z$K" -u "redis://blind:pw@${PROXY_URL#redis://}" \
+    -w 2m -t 5m --connect-timeout 50 --command-timeout 50 --report "$T/report" -- true
   PID_a=$PID
   wait_key "$L"
   replica
@@ -400,6 +402,7 @@ _is_loading() { r ping 2>&1 | grep -q LOADING; }
   wait_waiters 1
   replica
   before=$(evals)
+  r publish "$(r pubsub channels 'rlock:*')" look
   pass_ms 3000
   between 1 $(($(evals) - before)) 20
   primary

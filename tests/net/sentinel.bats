@@ -400,3 +400,42 @@ _listens() { [[ $(at "$1" pubsub channels 'rlock:*') ]]; }
   ended "$PID_h"
   is "$status" 143
 }
+
+@test "--connect-timeout holds for a Sentinel that is slow" {
+  node primary
+  sentinel alone "$PORT"
+  slow_proxy "$PORT" 1200
+  rl -u "sentinel://$SLOW/prim" --connect-timeout 10 -n -- true
+}
+
+@test "a job that a failover outlasts is told which -t would do" {
+  node primary
+  local primary=$PID
+  sentinel alone "$PORT" 'sentinel down-after-milliseconds prim 30000'
+  hold_as h -u "sentinel://127.0.0.1:$PORT/prim" -t 3
+  kill -KILL "$primary"
+  ended "$PID_h"
+  is "$status" 76
+  said "$T/h.err" '[(]-t 6[05]s would outlast a failover with this down-after-milliseconds[)]'
+}
+
+@test "--break counts only on the server that the Sentinels name afterward" {
+  local token
+  node old
+  PRIMARY=$PORT
+  node new
+  NEW=$PORT
+  sentinel alone "$PRIMARY"
+  at "$PORT" sentinel set prim down-after-milliseconds 60000
+  token=$("$RLOCK" -u "redis://127.0.0.1:$PRIMARY" --acquire -k "$K" -t 1h)
+  at "$NEW" set "$L" "$token" px 3600000
+  at "$PRIMARY" client pause 60000 write
+  bg "$RLOCK" -u "sentinel://127.0.0.1:$PORT/prim" --command-timeout 60 --break "$K"
+  _is_paused() { at "$PRIMARY" info clients | grep -q '^blocked_clients:1'; }
+  wait_until 10 _is_paused
+  at "$PORT" sentinel remove prim
+  at "$PORT" sentinel monitor prim 127.0.0.1 "$NEW" 2
+  at "$PRIMARY" client unpause
+  ended "$PID"
+  is "$status $(at "$NEW" exists "$L")" '0 0'
+}

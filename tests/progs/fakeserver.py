@@ -11,7 +11,7 @@ are separated by blanks; an ACTION with a list A|B|C is A the first time, then
 B, and C from then on (counted over all connections).  A "~" stands for a
 blank, and Python's escapes (\x00, \r) work.
 
-WHAT: accept (a connection); auth select client; take acquire renew free
+WHAT: accept (a connection); auth select client; take acquire look renew free
 release (the scripts, told apart by their arguments); multi, queued (the answer
 to EVAL inside MULTI), subscribe (inside MULTI or not), exec, unsubscribe, and
 eval for all scripts at once.
@@ -63,10 +63,11 @@ GOOD = {
     "take": {"ok": [0], "held": [1, HOLDER], "gone": [2, b""], "full": [9]},
     "acquire": {
         "ok": [0, 0, -1, b""],
-        "held": [1, HOLDER, 10000, 0, b"1700000000000000"],
+        "held": [1, HOLDER, 1000, 0, b"1700000000000000"],
         "gone": [2, b""],
         "full": [9],
     },
+    "look": {"ok": [9], "held": [1, HOLDER, 10000, 0, 0], "gone": [2], "full": [9]},
     "renew": {"ok": [0], "held": [1, HOLDER], "gone": [2, b""], "full": [9]},
     "free": {"ok": [0], "held": [1, HOLDER], "gone": [2, b""], "full": [9]},
     "release": {
@@ -90,6 +91,8 @@ def script_of(args):
     rest = args[3 + int(args[2]):]
     if rest[-1].startswith(b"rlock:stop"):
         return "renew"
+    if rest[0] == b"entry" and len(rest) == 2:
+        return "look"
     if rest[0] == b"entry":
         return "acquire" if b".ticket" in args[1] else "release"
     return {2: "take", 1: "free"}[len(rest)]

@@ -246,8 +246,57 @@ cannot_be_asked() {
   ! has_option --stop || return 0
   held_by "$OLD"
   try "$NEW" --stop "$K"
-  [[ "$status $output" == '78 '*'cannot be asked to stop: it is an older version'* ]]
+  [[ "$status $output" == '78 '*'cannot be asked to stop: '*'is an older version'* ]]
   alive "$HOLDER"
   let_go
 }
 @test "--stop says that a release without it cannot be asked" { each cannot_be_asked; }
+
+_is_held_back() { [[ $(r get "rlock:outage:{$L}") == wait ]]; }
+
+holds_back() {
+  "$1" --acquire -k "$K" -t 1h >/dev/null
+  bg "$1" -k "$K" --connect-timeout 100 -- true
+  local first=$PID
+  wait_waiters 1
+  redis_restart
+  wait_until 10 _is_held_back
+  bg "$2" -k "$K" -- touch "$T/$K"
+  wait_waiters 2
+  try "$2" -k "$K" -n -- true
+  is "$status" 75
+  "$NEW" --break "$K"
+  ended "$first"
+  is "$status" 0
+  ended "$PID"
+  is "$status" 0
+}
+
+@test "each respects the other's hold-back, and --break ends it" { both holds_back --stop; }
+
+ends_hold_back() {
+  held_by "$1" -t 1h
+  bg "$2" -k "$K" --connect-timeout 100 -- true
+  wait_waiters 1
+  redis_down
+  pass_ms 200 # both have found the server down
+  redis_up
+  ended "$HOLDER"
+  is "$status" 76
+  ended "$PID"
+  is "$status" 0
+}
+
+@test "each ends the other's hold-back when its command has stopped" { both ends_hold_back --stop; }
+
+stopped_step() {
+  local token
+  token=$("$OLD" --acquire -k "$K" -t 1h)
+  held_by "$NEW" --token "$token" -t 1h
+  "$NEW" --stop -w 20 "$K"
+  ended "$HOLDER"
+  is "$status" 143
+  "$OLD" --release -k "$K" --token "$token"
+}
+
+@test "--stop reaches a command under the token of a release" { each stopped_step; }

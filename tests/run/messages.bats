@@ -45,15 +45,21 @@ drain() {
   [[ $output == *--nonsense* && $output == *"can't run /nonexistent"* ]]
 }
 
+# Sets pid.  Other tests have such processes, too.
+_find_message_process() {
+  for pid in $(pgrep -x lock-message); do
+    [[ ! /proc/$pid/fd/2 -ef $T/pipe ]] || return 0
+  done
+  return 1
+}
+
 @test "the process that waits for stderr holds nothing else, and ends with the reader" {
   local pid
   full_pipe
   # The substitution ends only when nobody has its pipe open.
   is "$("$RLOCK" -u "local:$T/locks" -k "$K" -v -- echo ran 2>&8 7<&-)" ran
   "$RLOCK" -u "local:$T/locks" -k "$K" -n -- true
-  for pid in $(pgrep -x lock-message); do
-    [[ ! /proc/$pid/fd/2 -ef $T/pipe ]] || break
-  done
+  wait_until 10 _find_message_process
   is "$(fds "$pid" | grep -v signalfd)" "2 $T/pipe"
   exec 7<&-
   wait_gone "$pid"

@@ -224,6 +224,11 @@ lacks() {
   is "$(heard "$B")" ''
 }
 
+@test "without +info a waiter is told no ID, and holds back on any server" {
+  user +info
+  like "$(WITH_OUTAGE=1 acquire_as 1 "$A" 10000 7 hold_back 8000)" '1  [78]??? 0 7 1 '
+}
+
 @test "without +eval" { lacks +eval; }
 @test "without the lock's keys" { lacks '~lock:*'; }
 @test "without the side keys" { lacks '~rlock:*'; }
@@ -232,7 +237,7 @@ lacks() {
   for right in "${RIGHTS[@]}"; do
     case $right in
     resetchannels | -@all | '+client|setname' | +select | +multi | +exec | \
-      +subscribe | +unsubscribe | +publish | '+pubsub|numsub' | '+pubsub|channels' | '&rlock:*')
+      +subscribe | +unsubscribe | +publish | '+pubsub|numsub' | '+pubsub|channels' | '&rlock:*' | +info)
       continue ;; # below
     esac
     grep -qF "lacks $right;" "$BATS_TEST_FILENAME" ||

@@ -247,15 +247,13 @@ _nothing_left() { # nor any that lasts
 as_on_kvrocks() {
   local name prelude="local real = redis
     local function kvrocks(run) return function(command, key, ...)
+      if not key then return run(command) end
       if command == 'SET' and real.call('TYPE', key).ok ~= 'string' then real.call('DEL', key) end
       local reply = run(command, key, ...)
       if type(reply) == 'table' and reply.err then reply.err = 'Invalid argument: ' .. reply.err end
       return reply
     end end
-    local redis = {pcall = kvrocks(real.pcall), call = function(...)
-      if select('#', ...) == 1 then return real.call(...) end
-      return kvrocks(real.call)(...)
-    end} "
+    local redis = {pcall = kvrocks(real.pcall), call = kvrocks(real.call)} "
   for name; do
     quote "$prelude$(cat "$SCRIPTS/$name")"
     printf '%s\n' "$QUOTED" >"$BATS_TEST_TMPDIR/$name.quoted"

@@ -126,8 +126,15 @@ HOUR=3600000
 @test "retake: with --every it is refused after the success of another run in the period" {
   EVERY=$HOUR ask_job "$B"
   EVERY=$HOUR release_job "$B" 1 0 ran
-  is "$(EVERY=$HOUR retake "$A" "$OLD_ID")" '2  done'
+  is "$(EVERY=$HOUR HELD=60000 retake "$A" "$OLD_ID")" '2  done'
   no_key
+}
+
+@test "retake: a success from before the caller got the lock does not count" {
+  EVERY=$HOUR ask_job "$B"
+  EVERY=$HOUR release_job "$B" 1 0 ran
+  pass_ms 20
+  is "$(EVERY=$HOUR HELD=10 retake "$A" "$OLD_ID")" "0 $ID"
 }
 
 @test "retake: with --history the run is recorded again, with the time at which it began" {

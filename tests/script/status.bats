@@ -12,7 +12,7 @@ teardown() { rlock_teardown; }
 ask_status() {
   local text
   IFS= read -r -d '' text <"$SCRIPTS/status" || true
-  r --json eval "$text" 11 "$L" "$Q" "$H" "$D" "$F" "$N" "$J" "$R" outage "$P" "$S" \
+  r --json eval "$text" 12 "$L" "$Q" "$H" "$O" "$D" "$F" "$N" "$J" "$R" "$P" "$S" "$STEPS" \
     runs "${RUNS:-1}" >"$REDIS_DIR/status.json"
   python3 -I -S -c 'import json, sys
 for part in json.load(open(sys.argv[1])):

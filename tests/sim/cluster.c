@@ -181,3 +181,9 @@ cluster_exists(void)
 {
 	return servers[0].redis.redirect == redirect_script;
 }
+
+bool
+cluster_is_moving(int lock)
+{
+	return cluster_exists() && slots[lock].to != 0;
+}

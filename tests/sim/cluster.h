@@ -17,6 +17,9 @@ void cluster_begin(void);
 /* Does this round have a cluster? */
 bool cluster_exists(void);
 
+/* Is a slot of this lock moving? */
+bool cluster_is_moving(int lock);
+
 /* Move the hash slot of the lock to another server, which takes `us`.  Returns false if the
  * slot is already moving. */
 bool cluster_move_slot(int lock, int64_t us);

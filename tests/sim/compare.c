@@ -91,6 +91,8 @@ static const struct {
 	/* When several keys are of another type, which of them a script names:
 	 * the order of Lua's pairs() is the server's own. */
 	{ ":78\r\n$", 3 },
+	/* The ID of the server: no other text has 40 bytes. */
+	{ "$40\r\n", 2 },
 };
 
 static size_t
@@ -233,7 +235,7 @@ call_script(struct run *run)
 	} calls[] = { { LOCK_ACQUIRE_FIRST, "take", 2 },
 		{ LOCK_ACQUIRE_OR_QUEUE, "join", 3 },
 		{ LOCK_ACQUIRE_NOW, "acquire", 2 },
-		{ LOCK_ACQUIRE_POLLING, "queue", 1 },
+		{ LOCK_ACQUIRE_POLLING, "queue", 1 }, { LOCK_LOOK, "look", 2 },
 		{ LOCK_RENEW, "renew", 2 }, { LOCK_RELEASE_HELD, "free", 2 },
 		{ LOCK_RELEASE, "release", 3 }, { LOCK_STATUS, "status", 1 },
 		{ LOCK_BREAK, "break", 1 } };
@@ -243,7 +245,7 @@ call_script(struct run *run)
 	struct question question = { .lock = lock };
 	struct request request;
 	struct buf out = { 0 };
-	int i = 0, at = pick(17);
+	int i = 0, at = pick(19);
 
 	while (at >= calls[i].weight)
 		at -= calls[i++].weight;

@@ -27,7 +27,7 @@
 /* It takes that long to notice that a connection is dead, and to be back. */
 #define NOTICE (40 * SECOND)
 /* A waiter that hears nothing looks after that time. */
-#define SILENCE (5 * SECOND)
+#define SILENCE OTHERS_LOOK
 /* In one round: each may stay in the queue as a dead waiter. */
 #define VANISHED_MAX 12
 
@@ -453,6 +453,7 @@ static struct {
 	{ "logout", "-p: open connections get NOAUTH", 0, NULL, 0 },
 	{ "shard", "-p: CLUSTER FAILOVER", 0, NULL, 0 },
 	{ "outage", "-p: the server is down for up to two leases", 0, NULL, 0 },
+	{ "flush", "-p: FLUSHALL", 0, NULL, 0 },
 	{ "isolate", "-p: a host is cut off for up to two leases", 0, NULL, 0 },
 	{ "break", "-p: somebody runs rlock --break", 0, NULL, 0 },
 };

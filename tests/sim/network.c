@@ -242,13 +242,36 @@ server_kill_clients(struct server *s)
 		server_kill_client(s->redis.clients);
 }
 
+/* The kernel probes an idle connection to a host that has vanished.  A host that is up again
+ * resets it.  e->number counts the probes without an answer. */
+static void
+on_probe(const struct event *e)
+{
+	struct connection *c = e->object;
+
+	if (c->process == NULL || c->error != 0)
+		return;
+	if (c->server->up || e->number == c->probe_count) {
+		c->error = ECONNRESET;
+		process_wake(c->process);
+	} else
+		event_at(world_now + c->probe_interval_us, on_probe, c,
+		    e->number + 1);
+}
+
 void
 server_stop(struct server *s, bool silently)
 {
+	struct connection *c;
+
 	if (!silently)
 		server_kill_clients(s);
-	while (s->redis.clients != NULL)
-		close_server_end(s->redis.clients->owner);
+	while (s->redis.clients != NULL) {
+		c = s->redis.clients->owner;
+		event_at(world_now + between(0, c->probes_after_us), on_probe,
+		    c, 0);
+		close_server_end(c);
+	}
 	s->up = false;
 	s->is_silent = silently;
 }
@@ -273,6 +296,9 @@ connection_new(struct process *p, int slot)
 	c->process = p;
 	c->slot = slot;
 	c->run = p->run;
+	c->probes_after_us = 7200 * SECOND; /* the defaults of Linux */
+	c->probe_interval_us = 75 * SECOND;
+	c->probe_count = 9;
 	return c;
 }
 

@@ -33,6 +33,8 @@ struct connection {
 	struct buf	 arrived;
 	int64_t		 opened_at;
 	int64_t		 sent_at;	/* by the process, the last time */
+	int64_t		 probes_after_us, probe_interval_us;	/* TCP keepalive */
+	int		 probe_count;
 	/* the server's end */
 	struct redis_client *client;	/* NULL: not accepted, or closed */
 	bool		 heard;		/* a script was carried out */

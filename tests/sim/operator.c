@@ -10,6 +10,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "faults.h"
 #include "network.h"
@@ -430,6 +431,36 @@ restart_slowly(void)
 }
 
 static void
+on_stall_ended(const struct event *e)
+{
+	trace(TRACE_FAULT, "server %d answers again", number_of(e->object));
+}
+
+static void
+stall(void)
+{
+	int64_t us = between(MS, MIN(ttl_us / 3 - 1, 4 * SECOND));
+
+	trace(TRACE_FAULT, "server %d answers nobody for %.3f s",
+	    number_of(primary), (double)us / 1e6);
+	tell_outage(&(struct outage) {
+	    .until = world_now + us, .is_short = true, .stays_up = true });
+	primary->busy_until = world_now + us;
+	step(us, on_stall_ended, primary);
+}
+
+static void
+flush(void)
+{
+	trace(TRACE_FAULT, "FLUSHALL on server %d", number_of(primary));
+	tell_outage(&(struct outage) {
+	    .until = world_now, .loses_data = true, .stays_up = true });
+	store_clear(server_data(primary));
+	primary->redis.info.offset++;
+	replication_send();
+}
+
+static void
 restart_replica(void)
 {
 	replication_disconnect();
@@ -470,6 +501,8 @@ static const struct work {
 	{ "restart", ANY, 2, restart },
 	{ "empty", ANY, 1, restart_empty },
 	{ "outage", ANY, 1, restart_slowly },
+	{ "busy", ANY, 1, stall },
+	{ "flush", ANY, 1, flush },
 	{ "replica", SENTINEL | PROXY | CLUSTER, 1, restart_replica },
 	{ "sentinel", SENTINEL, 1, restart_sentinels },
 	{ "logout", PROXY, 2, log_out },

@@ -15,6 +15,7 @@ struct outage {
 	bool		 is_short;	/* less than a third of a lease */
 	bool		 is_silent;	/* it refuses no connection */
 	bool		 loses_data;
+	bool		 stays_up;	/* it is the same server afterward */
 };
 
 /*

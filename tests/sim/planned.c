@@ -5,8 +5,11 @@
  * primary, so the rules look at the commands, and hardly at the keys.
  *
  *   exclusion  Two commands never run at once under a lock that forbids it.
- *              After a restart without data, that holds for each waiter that
- *              knew of a holder.
+ *              After a loss of data, that holds for each waiter that knew of a
+ *              holder, and for each run that began while the server was down
+ *              and may wait.
+ *   holdback   See rules_hold_back.c.  A run with -w does not give up because
+ *              of its own suspicion.
  *   survive    No command is stopped, and no run fails, because of a failover,
  *              a short restart with data, or unreachable Sentinels.  With
  *              --on-lost retake, a command survives any restart, unless
@@ -17,7 +20,8 @@
  *   retake     A lock is not taken again, and its command not resumed, if the
  *              lock was broken, if the job was finished, or if the lease has
  *              expired and the server has not just restarted or changed.
- *   follow     A lock that somebody waits for is soon in use again.
+ *   follow     A lock that somebody waits for is soon in use again, even if its
+ *              holder has ended during an outage.
  *   handover   After the release by an exclusive holder, waiters are neither
  *              held back nor left on the old primary.
  *   signal     SIGTERM ends the repetition of a release.
@@ -51,7 +55,7 @@
 /* What is known of a run, by its number. */
 static struct fact {
 	struct run *run;
-	bool breaks, retakes, has_two_locks;
+	bool breaks, retakes, has_two_locks, waits_briefly;
 	int64_t started_at, began_at, ended_at; /* the last two: its command */
 	bool succeeded;
 	/* what the servers have told it */
@@ -64,7 +68,13 @@ static struct fact {
 	bool has_expired;	     /* while the server stayed the same */
 	/* what has happened to it */
 	bool may_be_stopped, may_lose_record; /* by a long outage */
-	int64_t wiped_at;  /* the server lost its lock with all data; 0: no */
+	int64_t wiped_at; /* the server lost its lock with all data; 0: no */
+	int64_t
+	    back_at;   /* the server, after that; as wiped_at after FLUSHALL */
+	bool suspects; /* the last answer has kept it out of the queue */
+	const struct server *asked; /* by its last script */
+	int64_t moved_at;  /* when it came to that server from another one */
+	bool was_flushed;  /* the server lost its lock without any outage */
 	bool is_too_young; /* to know the server from before the outage */
 	bool was_cut_off;  /* from a server or a Sentinel */
 	int64_t broken_at;
@@ -92,6 +102,8 @@ static int64_t blocked_until;	   /* by a lease that nobody releases */
 static int64_t released_at[LOCKS]; /* and nothing has happened since; or 0 */
 static int64_t unsure_until;	   /* 'handover' does not hold before */
 static int64_t outage_until;	   /* of the last one */
+static int64_t
+    unnoticed_at[LOCKS]; /* a FLUSHALL that a waiter could not notice */
 static int64_t broken_holder_at[LOCKS]; /* one ran when the data were lost */
 static bool hosts_fail;
 static int64_t resumed, retaken, statuses[256];
@@ -110,11 +122,15 @@ is_running(const struct process *p)
 
 /* --- exclusion ------------------------------------------------------------- */
 
-/* Did `other` know of no holder when the server lost the lock of `holder`? */
+/* Had `other` no reason to think that the server has lost the lock of `holder`? */
 static bool
 is_newcomer(const struct fact *other, const struct fact *holder)
 {
-	return holder->wiped_at != 0 &&
+	bool missed_server = other->started_at > holder->wiped_at &&
+	    other->started_at < holder->back_at - UNDER_WAY &&
+	    !other->waits_briefly && !other->run->hit;
+
+	return holder->wiped_at != 0 && !missed_server &&
 	    (other->saw_holder_at == 0 ||
 		other->saw_holder_at > holder->wiped_at - UNDER_WAY);
 }
@@ -125,7 +141,7 @@ overlap_is_excused(const struct fact *holder, const struct fact *other)
 {
 	if (holder->broken_at != 0)
 		return excused(EXCLUSION_BROKEN);
-	/* The release by a holder whose lock was broken ends the hold-back. */
+	/* The release by a holder whose lock was broken, or lost earlier, ends the hold-back. */
 	if (holder->wiped_at != 0 &&
 	    broken_holder_at[holder->run->lock] == holder->wiped_at)
 		return excused(EXCLUSION_BROKEN);
@@ -133,7 +149,12 @@ overlap_is_excused(const struct fact *holder, const struct fact *other)
 		return excused(EXCLUSION_NO_SENTINEL);
 	if (holder->wiped_at == 0)
 		return false;
-	if (holder->met_newcomer || is_newcomer(other, holder))
+	if (holder->was_flushed &&
+	    unnoticed_at[holder->run->lock] == holder->wiped_at)
+		return excused(EXCLUSION_UNNOTICED);
+	if (is_newcomer(other, holder) ||
+	    (holder->met_newcomer &&
+		(other->run->kind == 's' || retake_odds > 0)))
 		return excused(EXCLUSION_NEWCOMER);
 	return holder->run->hit && excused(EXCLUSION_CUT_OFF);
 }
@@ -167,7 +188,8 @@ static bool
 record_may_be_missing(const struct fact *f)
 {
 	if (f->ended_at < wiped_at ||
-	    (f->wiped_at != 0 && (f->knows_loss || f->met_newcomer)))
+	    (f->wiped_at != 0 &&
+		(f->knows_loss || f->met_newcomer || f->was_flushed)))
 		return excused(REPEAT_WIPED);
 	if (f->may_lose_record)
 		return excused(REPEAT_OUTAGE);
@@ -247,7 +269,10 @@ command_ends(struct process *p)
 	if (f->succeeded || p->run->hit || f->broken_at != 0)
 		return;
 	if ((f->may_be_stopped || f->wiped_at != 0) &&
-	    (!f->retakes || f->was_overtaken) && excused(SURVIVE_OUTAGE))
+	    (!f->retakes || f->was_overtaken || f->was_flushed ||
+		(f->wiped_at != 0 &&
+		    broken_holder_at[p->run->lock] == f->wiped_at)) &&
+	    excused(SURVIVE_OUTAGE))
 		return;
 	if (f->retakes && f->is_too_young && excused(SURVIVE_YOUNG))
 		return;
@@ -373,8 +398,10 @@ note_lease(struct fact *f, const struct server *s)
 	if (f->broken_at != 0 &&
 	    (f->was_overtaken || world_now > f->renewed_at + ttl_us - SLACK))
 		f->break_is_forgotten = true;
-	if (f->began_at == 0)
+	if (f->began_at == 0) {
 		f->wiped_at = f->broken_at = released_at[f->run->lock] = 0;
+		f->was_flushed = false;
+	}
 	f->server = s;
 	f->is_on_old_primary = s != primary;
 	f->renewed_before = f->renewed_at == 0 ? world_now : f->renewed_at;
@@ -396,14 +423,19 @@ note_lease(struct fact *f, const struct server *s)
 	}
 }
 
-/* The answer to --break has the tokens of the holders. */
+/* The answer to --break has the tokens of the holders.  It also ends the hold-back for those that
+ * the server has forgotten. */
 static void
-note_break(const char *reply, size_t len)
+note_break(int lock, const char *reply, size_t len)
 {
 	const char *end = reply + len, *at = reply;
 	struct text text;
-	int token;
+	int token, i;
 
+	for (i = 0; i < actor_count && atoi(reply + 5) == VERDICT_OK; i++)
+		if (processes[i].alive && processes[i].run->lock == lock &&
+		    fact_of(&processes[i])->wiped_at != 0)
+			fact_of(&processes[i])->broken_at = world_now;
 	while ((at = memmem(at, (size_t)(end - at), "rlock:1:", 8)) != NULL) {
 		text = (struct text) { (char *)(uintptr_t)at++, 40 };
 		facts[run_of_token(&text, &token)->number].broken_at =
@@ -428,6 +460,33 @@ note_verdict(struct fact *f, struct server *s, int verdict)
 		f->knows_loss = true;
 }
 
+/* A waiter whose request has arrived only in part is not subscribed, and so seems dead. */
+static void
+note_dropped_waiters(const struct server *s, int lock)
+{
+	const struct redis_client *client;
+	const struct connection *c;
+
+	for (client = s->redis.clients; client != NULL; client = client->next) {
+		c = client->owner;
+		if (client->unsubscribed && c->run->lock == lock)
+			c->run->dropped_at = world_now;
+	}
+}
+
+/* A waiter notices FLUSHALL only by a look, which may be half a minute later. */
+static void
+note_request_after_flush(const struct fact *f, const struct words *call)
+{
+	bool holds_back = rules_named_argument(call, "hold_back") != NULL;
+
+	if (rules_named_argument(call, "entry_gone") != NULL)
+		blocked_until = MAX(blocked_until, world_now + ttl_us / 2);
+	else if (f->saw_holder_at != 0 && f->saw_holder_at < wiped_at &&
+	    (holds_back || world_now < MAX(wiped_at, f->moved_at) + UNDER_WAY))
+		unnoticed_at[f->run->lock] = wiped_at;
+}
+
 static void
 after_script(struct redis_client *client, const struct words *call,
     const char *reply, size_t len)
@@ -436,10 +495,24 @@ after_script(struct redis_client *client, const struct words *call,
 	struct fact *f = &facts[c->run->number];
 	int code = *reply == '*' ? atoi(strchr(reply, '\n') + 2) : -1;
 
-	if (f->breaks && c->server == primary)
-		note_break(reply, len);
-	else if (!f->breaks && !word_is(call, 3, "lock:C"))
-		note_verdict(f, c->server, code);
+	if (f->asked != NULL && f->asked != c->server)
+		f->moved_at = world_now;
+	f->asked = c->server;
+	if (f->breaks && c->server == primary &&
+	    strcmp(call->at[1].data, script_break) == 0)
+		note_break(f->run->lock, reply, len);
+	else if (!f->breaks && !word_is(call, 3, "lock:C")) {
+		rules_note_outage_key(f->run, c->server, call, reply, len);
+		note_dropped_waiters(c->server, f->run->lock);
+		if (strcmp(call->at[1].data, script_acquire) == 0 ||
+		    strcmp(call->at[1].data, script_acquire_job) == 0) {
+			f->suspects = rules_is_suspicion(reply, len);
+			note_request_after_flush(f, call);
+		}
+		if (!rules_is_suspicion(reply, len) &&
+		    strcmp(call->at[1].data, script_look) != 0)
+			note_verdict(f, c->server, code);
+	}
 	if (hosts_fail && world_now < operator_done_at() && one_in(40))
 		event_at(world_now + pick(400), on_fault_of, c->run->process,
 		    0);
@@ -473,24 +546,33 @@ on_outage(const struct outage *o)
 	if (o->loses_data)
 		wiped_at = world_now;
 	memset(released_at, 0, sizeof(released_at));
-	/* A release without a record is not repeated for long. */
-	blocked_until = MAX(blocked_until, world_now + ttl_us);
+	/* The holder's next renewal ends the hold-back. */
+	if (o->loses_data && o->stays_up)
+		blocked_until =
+		    MAX(blocked_until, world_now + ttl_us / 2 + FIRST_LOOK);
 	for (i = 0; i < actor_count; i++) {
 		if (!processes[i].alive)
 			continue;
 		f = fact_of(&processes[i]);
-		/* The holder cannot know of a waiter that is not in the queue. */
-		if (f->started_at > world_now - UNDER_WAY)
+		/* The holder cannot know of a waiter that is not in the queue.  And one
+		 * that has lost its lock before may not be the last holder. */
+		if (f->started_at > world_now - UNDER_WAY ||
+		    (f->knows_loss && f->began_at != 0))
 			unsure_until =
 			    MAX(unsure_until, back_at + HOLD_BACK + SECOND);
+		if (o->loses_data)
+			f->run->entry_lost_at = world_now;
 		if (f->renewed_at == 0)
 			continue;
 		if (hosts_fail)
 			hit_in_outage(&processes[i], o->until - world_now);
-		if (o->loses_data)
-			f->wiped_at = world_now;
-		if (o->loses_data && f->broken_at != 0)
+		if (o->loses_data && (f->broken_at != 0 || f->wiped_at != 0))
 			broken_holder_at[f->run->lock] = world_now;
+		if (o->loses_data) {
+			f->wiped_at = world_now;
+			f->back_at = o->until;
+			f->was_flushed |= o->stays_up;
+		}
 		/* It has not followed the last failover yet, so it notices nothing. */
 		if (o->loses_data && f->server != primary) {
 			run_hit(f->run, world_now);
@@ -528,6 +610,10 @@ must_hand_over(const struct fact *f)
 	    f->may_be_stopped || used_at[f->run->lock] > f->ended_at ||
 	    (f->run->lock != JOB_LOCK && kind_of_a != 'x'))
 		return false;
+	/* A newcomer's release says nothing about the holder that was forgotten. */
+	if (wiped_at != 0 && f->wiped_at == 0 &&
+	    f->released_at < wiped_at + ttl_us / 2 + 2 * HOLD_BACK)
+		return false;
 	if (f->released_at > changed_at + 2 * HOLD_BACK)
 		return true;
 	/* A release that was under way may have succeeded, for all rlock knows. */
@@ -552,7 +638,7 @@ on_tick(const struct event *e)
 			continue;
 		since = MAX(MAX(used_at[p->run->lock], blocked_until),
 		    MAX(fact_of(p)->started_at, operator_done_at()));
-		if (world_now > since + HOLD_BACK + OTHERS_LOOK)
+		if (world_now > since + HOLD_BACK + FIRST_LOOK)
 			break_rule(p->run->lock, "follow",
 			    "rlock %d waits, and no command has run for %.1f s",
 			    p->id, (double)(world_now - since) / 1e6);
@@ -596,12 +682,21 @@ run_rlock(struct process *p)
 	if (f->released_at != 0 && must_hand_over(f))
 		released_at[p->run->lock] = world_now;
 	if (f->terminated_at != 0 &&
-	    world_now >
+	    (p->run->left_at != 0 ? p->run->left_at : world_now) >
 		MAX(f->terminated_at, f->ended_at) + 2 * CONNECT + SLACK)
 		break_rule(p->run->lock, "signal",
 		    "rlock %d has got SIGTERM at %.4f s, and exits only now",
 		    p->id, (double)f->terminated_at / 1e6);
-	if (status != 0 && !f->breaks && !p->run->hit && !f->may_be_stopped &&
+	/* It has given up without knowing that its last request was granted. */
+	if (f->began_at == 0 && f->renewed_at != 0)
+		blocked_until = MAX(blocked_until, f->renewed_at + ttl_us);
+	if (status == 75 && f->suspects && !p->run->hit &&
+	    world_now > operator_done_at() + SECOND)
+		break_rule(p->run->lock, "holdback",
+		    "rlock %d gives up because of its own suspicion", p->id);
+	if (status != 0 && !f->breaks &&
+	    !(f->waits_briefly && f->began_at == 0) && !p->run->hit &&
+	    !f->may_be_stopped &&
 	    !(p->run->wants_replica && f->began_at == 0) && f->wiped_at == 0 &&
 	    f->broken_at == 0)
 		break_rule(p->run->lock, "survive", "rlock %d exits with %d",
@@ -617,7 +712,8 @@ add_options_of_run(struct actor *a, struct fact *f)
 	struct run *r = f->run;
 
 	line_add(&a->line, "-t%llds", (long long)(ttl_us / SECOND));
-	line_add(&a->line, "-w1d");
+	f->waits_briefly = one_in(10);
+	line_add(&a->line, f->waits_briefly ? "-w4s" : "-w1d");
 	if (r->lock == JOB_LOCK) {
 		line_add(&a->line, uses_once ? "--once=%llds" : "--every=%llds",
 		    (uses_once ? ONCE : EVERY) / SECOND);
@@ -720,6 +816,7 @@ planned_play_round(uint64_t seed)
 	fact_count = 0;
 	last_success = NULL;
 	memset(broken_holder_at, 0, sizeof(broken_holder_at));
+	memset(unnoticed_at, 0, sizeof(unnoticed_at));
 	outage_until = 0;
 	wiped_at = blocked_until = unsure_until = 0;
 	memset(released_at, 0, sizeof(released_at));

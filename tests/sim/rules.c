@@ -17,8 +17,8 @@
  *              fault of a round within 10 milliseconds.
  *   first      If nobody holds the lock, a first waiter that is alive has it within
  *              1.1 seconds, since it has been told that it is the first.
- *   holdback   Only a waiter that a fault has hit holds a free lock back, and for
- *              eight seconds at most.
+ *   holdback   Only a waiter whose server has restarted, changed or lost its place in the
+ *              queue holds a lock back, and no longer than the holder needs to stop.
  *   idle       In a round without faults, a lock is free for at most 1 % of the time for
  *              which somebody waits for it.
  *   released   rlock leaves nothing on the server that it could have removed.
@@ -35,8 +35,8 @@
  * The table below has the exceptions.  The output counts how often each of them
  * was needed: the rule would have been broken without it.
  *
- * This file looks at the server, and has the rules 'lease', 'dead', 'grant', 'holdback',
- * 'released' and 'expiry'.
+ * This file looks at the server, and has the rules 'lease', 'dead', 'grant', 'released'
+ * and 'expiry'.  rules_hold_back.c has 'holdback'.
  * rules_queue.c has 'order', 'ticket' and 'queue', rules_prompt.c has 'prompt',
  * 'first' and 'idle', rules_newest.c has 'newest', and rules_run.c has those for the runs and
  * their commands.
@@ -49,6 +49,7 @@
 #include <string.h>
 
 #include "protocol/script.h"
+#include "cluster.h"
 #include "network.h"
 #include "process.h"
 #include "sentinel.h"
@@ -71,7 +72,10 @@ static struct {
 	    "--break took the lock away: the first command runs on until rlock notices",
 	    0 },
 	[EXCLUSION_NEWCOMER] = { "exclusion",
-	    "the server restarted without data, and a run that had not known of a holder got the lock",
+	    "the server lost its data, and the lock went to a run that had seen neither a holder nor the outage, or could not wait; after such a run, also to a reader, or if it used --on-lost retake",
+	    0 },
+	[EXCLUSION_UNNOTICED] = { "exclusion",
+	    "after FLUSHALL, a waiter lost contact or was redirected before its next look, or its request for the lock was under way",
 	    0 },
 	[EXCLUSION_CUT_OFF] = { "exclusion",
 	    "the server restarted without data while the holder was paused, cut off, or still connected to the primary before it",
@@ -115,13 +119,22 @@ static struct {
 	    "a cluster has moved the lock, and the waiter seems dead, since it listens on the old server; it is notified",
 	    0 },
 	[PROMPT_QUEUE] = { "prompt",
-	    "the lock or the queue was lost while the first waiter was dead or the lock had moved, and the others look every four seconds",
+	    "the lock or the queue was lost while the first waiter was dead or the lock had moved, and the others look every 30 seconds",
 	    0 },
 	[PROMPT_FAR_BACK] = { "prompt",
-	    "the lock was granted to a dead waiter, and the next live one was so far back in the queue that it asks less often",
+	    "the lock was granted to a dead waiter, and the next live one was so far back in the queue that it was not told",
 	    0 },
 	[PROMPT_ASKING] = { "prompt",
 	    "the first waiter was asking, and its request arrived in two pieces, so it was removed from the queue, and asks again after 50 ms",
+	    0 },
+	[PROMPT_LOST] = { "prompt, first",
+	    "a fault took the lock away, moved its expiry, or delayed or prevented a message, and the first waiter looks every five seconds",
+	    0 },
+	[HOLDBACK_NO_ID] = { "holdback",
+	    "the waiter lost contact before it had learned the ID of the server",
+	    0 },
+	[HOLDBACK_UNHEARD] = { "holdback",
+	    "the waiter was removed from the queue while its request arrived in two pieces, or while the server refused PUBLISH",
 	    0 },
 	[PROMPT_SERVER] = { "prompt",
 	    "the server was down or busy, refused PUBLISH, or moved the lock in the meantime",
@@ -307,22 +320,6 @@ compare(struct view *before, struct view *now, const struct run *caller,
 			rules_check_removed(now, w);
 }
 
-/* The rules 'prompt' and 'first' take a lock that is held back for taken. */
-static void
-check_hold_back(const struct view *before, const struct view *now,
-    const struct run *caller)
-{
-	if (caller == NULL ||
-	    now->held_back_until <= before->held_back_until + MS)
-		return;
-	if (!caller->hit || now->held_back_until > world_now + HOLD_BACK + MS)
-		break_rule(caller->lock, "holdback",
-		    "rlock %d holds lock %c back for %.3f s%s", id_of(caller),
-		    name_of(caller),
-		    (double)(now->held_back_until - world_now) / 1e6,
-		    caller->hit ? "" : ", and nothing had happened to it");
-}
-
 static void
 look(int lock, const struct run *caller, int token, bool renews)
 {
@@ -333,7 +330,6 @@ look(int lock, const struct run *caller, int token, bool renews)
 	view_read(now, lock);
 	rules_note_newest(lock);
 	compare(&before, now, caller, token, renews);
-	check_hold_back(&before, now, caller);
 	rules_check_waiters(now, lock);
 	rules_check_prompt(now, lock);
 }
@@ -373,6 +369,10 @@ forgive(struct view *before, struct view *now)
 		} else
 			h->restored = true;
 	}
+	for (w = before->waiters; w < before->waiters + before->waiter_count;
+	     w++)
+		if (!view_has_waiter(now, w->run, w->token))
+			w->run->entry_lost_at = world_now;
 	for (w = now->waiters; w < now->waiters + now->waiter_count; w++) {
 		w->run->restored =
 		    w->run->restored || !view_has_waiter(before, w->run, 0);
@@ -436,7 +436,9 @@ rules_script_name(const struct text *script)
 		{ "hand_over", script_hand_over },
 		{ "hand_over_shared_or_slot", script_hand_over_shared_or_slot },
 		{ "renew_for_retake", script_renew_for_retake },
-		{ "retake", script_retake }, { "wake", script_wake },
+		{ "retake", script_retake }, { "look", script_look },
+		{ "renew_token", script_renew_token },
+		{ "status", script_status }, { "wake", script_wake },
 		{ "break", script_break } };
 	size_t i;
 
@@ -514,9 +516,8 @@ check_granted(const struct run *r)
 		    id_of(r), name_of(r));
 }
 
-/* The value of this argument of a script, or NULL. */
-static const struct text *
-named_argument(const struct words *call, const char *name)
+const struct text *
+rules_named_argument(const struct words *call, const char *name)
 {
 	int i;
 
@@ -530,11 +531,23 @@ named_argument(const struct words *call, const char *name)
 static const struct text *
 argument_with_token(const struct words *call)
 {
-	const struct text *found = named_argument(call, "entry");
+	const struct text *found = rules_named_argument(call, "entry");
 
 	if (found == NULL)
-		found = named_argument(call, "token");
+		found = rules_named_argument(call, "token");
 	return found != NULL ? found : &call->at[3 + word_number(call, 2)];
+}
+
+static void
+note_who_was_told(const struct run *r, const struct words *call,
+    const char *reply)
+{
+	if (strcmp(call->at[1].data, script_release) == 0)
+		rules_note_untold(r->lock, false);
+	else if (strncmp(rules_script_name(&call->at[1]), "hand_over", 9) ==
+		0 &&
+	    strncmp(reply, "*2\r\n:9\r", 7) == 0)
+		rules_note_untold(r->lock, true);
 }
 
 void
@@ -544,21 +557,25 @@ rules_after_script(struct redis_client *client, const struct words *call,
 	struct connection *c = client->owner;
 	const struct store *data = server_data(&servers[0]);
 	struct run *r = c->run;
-	const struct text *ticket = named_argument(call, "ticket");
+	const struct text *ticket = rules_named_argument(call, "ticket");
 	bool asks = strcmp(call->at[1].data, script_acquire) == 0;
 	bool renews = strcmp(call->at[1].data, script_renew_fast) == 0 ||
 	    strcmp(call->at[1].data, script_renew) == 0;
 	bool asks_fast = strcmp(call->at[1].data, script_acquire_fast) == 0;
+	bool looks = strcmp(call->at[1].data, script_look) == 0;
 	bool is_new = asks_fast || (asks && ticket == NULL);
 	char text[3000];
 	int i, token = 0;
 
 	c->heard = true;
-	c->waits = asks && named_argument(call, "waits") != NULL &&
-	    atoi(reply + 5) == VERDICT_HELD;
-	r->asks_again = asks && atoi(reply + 5) == VERDICT_ASK_AGAIN;
+	c->waits =
+	    (looks || (asks && rules_named_argument(call, "waits") != NULL)) &&
+	    atoi(reply + 5) == VERDICT_HELD && !rules_is_suspicion(reply, len);
+	r->asks_again = (asks && atoi(reply + 5) == VERDICT_ASK_AGAIN) ||
+	    (looks && !c->waits);
 	(void)run_of_token(argument_with_token(call), &token);
-	if (c->process != NULL)
+	/* The old server answers a look for as long as it has both keys. */
+	if (c->process != NULL && !(looks && cluster_is_moving(r->lock)))
 		r->left_behind = false;
 	if (is_new && token == r->tokens)
 		rules_asked_as_new(r);
@@ -567,11 +584,13 @@ rules_after_script(struct redis_client *client, const struct words *call,
 		r->rank = rank_in(reply);
 		r->asked_at = world_now;
 	}
-	if (asks && named_argument(call, "was_queued") != NULL &&
+	if (asks && rules_named_argument(call, "was_queued") != NULL &&
 	    atoi(reply + 5) != VERDICT_SUPERSEDED &&
 	    r->missing_since != NEVER && !servers[0].redis.refuses_publish)
 		rules_waiters_called(r->lock);
 	look(r->lock, r, token, renews);
+	rules_note_outage_key(r, c->server, call, reply, len);
+	note_who_was_told(r, call, reply);
 	if (asks)
 		rules_fence_issued(r->lock);
 	if (asks || asks_fast || renews)
@@ -580,7 +599,7 @@ rules_after_script(struct redis_client *client, const struct words *call,
 		r->knows_ticket = true;
 		rules_check_told_ticket(&views[r->lock], r, token,
 		    strtod(ticket->data, NULL));
-	} else if (c->waits)
+	} else if (c->waits && !looks)
 		check_joined(r, token, reply);
 	else if (strcmp(call->at[1].data, script_release) == 0 &&
 	    strncmp(reply + 4, ":0\r", 3) == 0)
@@ -611,6 +630,7 @@ rules_begin(uint64_t round_seed, int slots)
 	memset(views, 0, sizeof(views));
 	rules_queue_begin();
 	rules_prompt_begin();
+	rules_hold_back_begin();
 	rules_fences_begin();
 	seed = round_seed;
 	broken_lock = -1;

@@ -66,13 +66,15 @@ void rules_print_exceptions(void);
 /* --- between the files of the rules ---------------------------------------- */
 
 #define HOLD_BACK (8 * SECOND) /* after an outage, by default */
-#define OTHERS_LOOK (5 * SECOND) /* all waiters look by then */
+#define FIRST_LOOK (5100 * MS) /* the first waiter looks by then */
+#define OTHERS_LOOK (31 * SECOND) /* and all others */
 
 enum exception {
 	EXCLUSION_FAULT,
 	EXCLUSION_BROKEN,
 	EXCLUSION_FEW,
 	EXCLUSION_NEWCOMER,
+	EXCLUSION_UNNOTICED,
 	EXCLUSION_CUT_OFF,
 	EXCLUSION_NO_SENTINEL,
 	SURVIVE_OUTAGE,
@@ -92,6 +94,9 @@ enum exception {
 	PROMPT_QUEUE,
 	PROMPT_FAR_BACK,
 	PROMPT_ASKING,
+	PROMPT_LOST,
+	HOLDBACK_NO_ID,
+	HOLDBACK_UNHEARD,
 	FIRST_SERVER,
 	TICKET_LOST,
 	RELEASED_HIT,
@@ -155,12 +160,26 @@ void rules_waiters_called(int lock);
 /* Has r not had the time to come back to a queue that was lost? */
 bool rules_is_coming_back(const struct view *, const struct run *);
 
+/* rules_hold_back.c: look at a script that this server has carried out for the run. */
+void rules_hold_back_begin(void);
+void rules_note_outage_key(struct run *, struct server *, const struct words *call,
+    const char *reply, size_t len);
+
+/* Does this answer of acquire.lua keep its caller out of the queue, because the server is young? */
+bool rules_is_suspicion(const char *reply, size_t len);
+
+/* The value of this argument of a script, or NULL. */
+const struct text *rules_named_argument(const struct words *call, const char *name);
+
 void rules_prompt_begin(void);
 void rules_check_prompt(struct view *, int lock);
 /* The server's clock was set: each lease ends earlier or later now. */
 void rules_prompt_restart(void);
 /* A fault has taken the lock away from a run. */
 void rules_lock_lost(int lock);
+/* A hand-over has granted the lock, and the release that tells the other waiters is still to come;
+ * or it has come. */
+void rules_note_untold(int lock, bool is_untold);
 int64_t rules_longest_wait(void);
 void rules_print_idle(void);
 

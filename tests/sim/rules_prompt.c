@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "faults.h"
 #include "network.h"
@@ -18,6 +19,7 @@
 #define PROMPT_UNDISTURBED (10 * MS)
 #define FIRST_LOOKS (1100 * MS)
 #define HAND_OVER 300
+#define TOLD_WAITERS 8
 #define IDLE (20 * MS) /* and 1 % of the time that it is wanted */
 
 static struct free_lock {
@@ -27,7 +29,8 @@ static struct free_lock {
 	int dead_grants;	 /* since then, ... */
 	int dead;		 /* and how many dead waiters were ahead */
 	int64_t lost_at;	 /* by a fault, the last time; 0: never */
-	int64_t far_back_at;	 /* when asks_less_often last applied */
+	int64_t untold_at;	 /* see rules_note_untold; 0: they were told */
+	int64_t far_back_at;	 /* when was_not_told last applied */
 	/* for the rule 'first' */
 	const struct run *head; /* of the queue, while nobody holds the lock */
 	int64_t head_since;
@@ -53,12 +56,20 @@ rules_prompt_restart(void)
 
 	for (i = 0; i < LOCKS; i++)
 		free_locks[i].free_since = NEVER;
+	for (i = 0; i < LOCKS; i++)
+		rules_lock_lost(i);
 }
 
 void
 rules_lock_lost(int lock)
 {
 	free_locks[lock].lost_at = world_now;
+}
+
+void
+rules_note_untold(int lock, bool is_untold)
+{
+	free_locks[lock].untold_at = is_untold ? world_now : 0;
 }
 
 int64_t
@@ -180,24 +191,37 @@ rules_print_idle(void)
 	    100.0 * (double)idle_us / (double)wanted_us);
 }
 
+/* Is r wrong about the end of the lease, until its next look? */
+static bool
+is_misinformed(const struct free_lock *l, const struct run *r, int64_t limit)
+{
+	int64_t since = MAX(MAX(l->lost_at, l->untold_at), r->unwell_at);
+
+	return since != 0 && world_now < since + FIRST_LOOK + limit;
+}
+
 /* Nobody tells the waiters that a lock was lost.  If the first one is dead, the next one
  * finds out when it looks. */
 static bool
 was_lost_behind_dead(const struct free_lock *l, int64_t limit)
 {
-	return l->dead > 0 && l->lost_at != 0 &&
-	    world_now < l->lost_at + OTHERS_LOOK + limit;
+	int64_t since = MAX(l->lost_at, l->untold_at);
+
+	return l->dead > 0 && since != 0 &&
+	    world_now < since + OTHERS_LOOK + limit;
 }
 
-/* Behind more than 100 others, a waiter pauses for 40 ms for each of them, up to 30 seconds.  It
- * does not learn that the queue has become short in the meantime.  Does that pause still last? */
+/* A grant is told to the next waiters, and to the last one.  Does r, which is none of them, still
+ * pause since it last asked? */
 static bool
-asks_less_often(const struct run *r)
+was_not_told(const struct view *v, const struct run *r)
 {
-	int64_t passed = world_now - r->asked_at;
+	int rank = 0;
 
-	return r->rank > 100 && passed < r->rank * 40 * MS &&
-	    passed < 30 * SECOND;
+	while (rank < v->waiter_count && v->waiters[rank].run != r)
+		rank++;
+	return rank >= TOLD_WAITERS && rank < v->waiter_count - 1 &&
+	    world_now - r->asked_at < OTHERS_LOOK;
 }
 
 static void
@@ -224,7 +248,7 @@ check_prompt(struct view *v, int lock)
 	}
 	if (l->free_since == NEVER)
 		l->free_since = world_now;
-	if (l->dead_grants > 0 && asks_less_often(first))
+	if (l->dead_grants > 0 && was_not_told(v, first))
 		l->far_back_at = world_now;
 	/* A waiter may die after the lock was granted to it, too. */
 	for (h = v->holders; h < v->holders + v->holder_count; h++) {
@@ -248,6 +272,7 @@ check_prompt(struct view *v, int lock)
 	    !((rules_is_coming_back(v, first) ||
 		  was_lost_behind_dead(l, limit)) &&
 		excused(PROMPT_QUEUE)) &&
+	    !(is_misinformed(l, first, limit) && excused(PROMPT_LOST)) &&
 	    !(world_now < l->far_back_at + limit && excused(PROMPT_FAR_BACK)) &&
 	    !(world_now < first->asks_soon_by && excused(PROMPT_ASKING)))
 		break_rule(lock, "prompt",
@@ -271,7 +296,8 @@ check_first(const struct view *v, int lock)
 	l->head = head;
 	if (world_now > l->head_since + FIRST_LOOKS &&
 	    !(world_now < runs_server_well_since() + FIRST_LOOKS &&
-		excused(FIRST_SERVER)))
+		excused(FIRST_SERVER)) &&
+	    !(is_misinformed(l, head, 0) && excused(PROMPT_LOST)))
 		break_rule(lock, "first",
 		    "nobody has held lock %c for %.3f s, and rlock %d is the first waiter",
 		    'A' + lock, (double)(world_now - l->head_since) / 1e6,

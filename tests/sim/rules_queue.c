@@ -63,15 +63,13 @@ bool
 rules_is_coming_back(const struct view *v, const struct run *r)
 {
 	int64_t called = called_at[r->lock];
-	/* Who is far back in the queue asks less often. */
-	int64_t asks_within = OTHERS_LOOK + r->rank * 40 * MS;
 
 	if (world_now < called + COME_BACK)
 		return true;
 	return !view_has_waiter(v, r, 0) &&
-	    (called < r->missing_since || r->left_behind ||
+	    (called < r->missing_since || r->left_behind || r->asks_again ||
 		world_now < r->back_by) &&
-	    world_now - asks_within <
+	    world_now - OTHERS_LOOK <
 	    (r->unwell_at > r->missing_since ? r->unwell_at : r->missing_since);
 }
 
@@ -148,8 +146,12 @@ rules_check_told_ticket(const struct view *v, struct run *r, int token,
 void
 rules_check_removed(struct view *now, const struct waiter *w)
 {
-	const struct run *r = w->run;
+	struct run *r = w->run;
 
+	if ((!run_listens(r) ||
+		(r->left_behind && servers[0].redis.refuses_publish)) &&
+	    !view_has_waiter(now, r, 0) && view_holder(now, r, 0) == NULL)
+		r->dropped_at = world_now;
 	if (w->token == r->tokens && run_current(r->process->id) == r &&
 	    !r->superseded && run_listens(r) && !view_has_waiter(now, r, 0) &&
 	    view_holder(now, r, 0) == NULL &&

@@ -40,6 +40,7 @@ struct run {
 	int		 tokens;	/* how many it has made */
 	bool		 ended;
 	int64_t		 ended_at;	/* by itself */
+	int64_t		 left_at;	/* for its caller, if its release went on after that; or 0 */
 	bool		 ended_well;	/* by itself, and after all faults */
 	bool		 too_late_to_release; /* by rlock's count, the lease had expired when it
 					 * saw the end of its command */
@@ -50,6 +51,9 @@ struct run {
 	int64_t		 first_joined_at;	/* with any */
 	int64_t		 asked_at;	/* for the lock, the last time that it had to wait */
 	int		 rank;		/* in the queue, when it last asked */
+	int		 server_id;	/* of the server that has named holders to it; -1: of several */
+	int64_t		 entry_lost_at;	/* by a fault, the last time; 0: never */
+	int64_t		 dropped_at;	/* from the queue, while it could not hear that; 0: never */
 	bool		 left_behind;	/* a cluster has begun to move its lock, and no script of
 					   the run has been carried out since */
 	bool		 missed_redirect; /* by a cluster, on a connection that it had closed */

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -350,11 +351,18 @@ sim_getsockopt(int fd, int level, int name, void *value, socklen_t *len)
 int
 sim_setsockopt(int fd, int level, int name, const void *value, socklen_t len)
 {
-	(void)fd;
-	(void)level;
-	(void)name;
-	(void)value;
-	(void)len;
+	struct connection *c = socket_of(fd);
+	int number;
+
+	if (c == NULL || level != IPPROTO_TCP || len != sizeof(number))
+		return 0;
+	memcpy(&number, value, sizeof(number));
+	if (name == TCP_KEEPIDLE)
+		c->probes_after_us = number * SECOND;
+	else if (name == TCP_KEEPINTVL)
+		c->probe_interval_us = number * SECOND;
+	else if (name == TCP_KEEPCNT)
+		c->probe_count = number;
 	return 0;
 }
 

@@ -15,6 +15,7 @@
 
 #include "util/system.h"
 #include "commands/commands.h"
+#include "process/background.h"
 #include "process/command_start_stop.h"
 #include "process/front.h"
 #include "output/messages.h"
@@ -227,6 +228,25 @@ front_suspend_and_wait(struct front *f, int signal)
 {
 	(void)f;
 	(void)signal;
+}
+
+/* The process goes on in place of the one that it would fork. */
+void
+background_run(struct loop *loop, const char *name, void (*start)(void *arg),
+    void *arg)
+{
+	(void)name;
+	trace(current->id, "leaves a process in the background");
+	current->run->left_at = world_now;
+	start(arg);
+	loop_run(loop);
+}
+
+void
+background_drop_files(bool (*keeps)(const void *arg, int fd), const void *arg)
+{
+	(void)keeps;
+	(void)arg;
 }
 
 /* --- command --------------------------------------------------------------- */

@@ -89,6 +89,7 @@ words_for_errors(void)
 		[FAULT_USAGE] = "error",
 		[FAULT_UNAVAILABLE] = "unavailable",
 		[FAULT_SETUP] = "unavailable",
+		[FAULT_TURNED_AWAY] = "unavailable",
 		[FAULT_REFUSED] = "refused",
 		[FAULT_UNFIT] = "refused",
 		[FAULT_SYSTEM] = "error",

@@ -184,10 +184,10 @@ look_of_first(void)
 	CHECK(backoff_pause_in_queue_ms(0, 0, 0) <= 5);
 	CHECK(backoff_pause_in_queue_ms(300, 0, 99) > 300);
 	CHECK(backoff_pause_in_queue_ms(300, 0, 99) <= 305);
-	CHECK_EQ(backoff_pause_in_queue_ms(999, 0, 0), 1000);
-	CHECK_EQ(backoff_pause_in_queue_ms(5000, 0, 0), 1000);
-	CHECK_EQ(backoff_pause_in_queue_ms(-1, 0, 0), 1000);
-	CHECK_EQ(backoff_pause_in_queue_ms(YEAR_MS, 0, 99), 1000);
+	CHECK_EQ(backoff_pause_in_queue_ms(4999, 0, 0), 5000);
+	CHECK_EQ(backoff_pause_in_queue_ms(9000, 0, 0), 5000);
+	CHECK_EQ(backoff_pause_in_queue_ms(-1, 0, 0), 5000);
+	CHECK_EQ(backoff_pause_in_queue_ms(YEAR_MS, 0, 99), 5000);
 }
 
 /*
@@ -206,25 +206,24 @@ look_of_others(void)
 				ms = backoff_pause_in_queue_ms(left, rank,
 				    jitter);
 				CHECK(ms >= 2000 && ms < 30500);
-				CHECK(rank > 100 || ms < 4500);
 			}
 	CHECK_EQ(backoff_pause_in_queue_ms(2000, 1, 99), 2022);
 	CHECK_EQ(backoff_pause_in_queue_ms(2000, 2, 0), 2042);
 	CHECK_EQ(backoff_pause_in_queue_ms(2000, 400, 0), 2502);
 	CHECK_EQ(backoff_pause_in_queue_ms(300, 1, 99), 2000);
-	CHECK_EQ(backoff_pause_in_queue_ms(10000, 1, 0), 4000);
-	CHECK_EQ(backoff_pause_in_queue_ms(-1, 1, 99), 4495);
-	CHECK_EQ(backoff_pause_in_queue_ms(-1, 500, 0), 20000);
+	CHECK_EQ(backoff_pause_in_queue_ms(10000, 1, 0), 10022);
+	CHECK_EQ(backoff_pause_in_queue_ms(-1, 1, 99), 30020);
+	CHECK_EQ(backoff_pause_in_queue_ms(-1, 500, 0), 30000);
 }
 
 /* A message or a foreign server may say any number. */
 static void
 look_at_odd_numbers(void)
 {
-	CHECK_EQ(backoff_pause_in_queue_ms(INT64_MAX, 0, 0), 1000);
-	CHECK_EQ(backoff_pause_in_queue_ms(INT64_MAX - 2, 0, 0), 1000);
-	CHECK_EQ(backoff_pause_in_queue_ms(INT64_MAX, 5, 0), 4000);
-	CHECK_EQ(backoff_pause_in_queue_ms(INT64_MIN, 0, 0), 1000);
+	CHECK_EQ(backoff_pause_in_queue_ms(INT64_MAX, 0, 0), 5000);
+	CHECK_EQ(backoff_pause_in_queue_ms(INT64_MAX - 2, 0, 0), 5000);
+	CHECK_EQ(backoff_pause_in_queue_ms(INT64_MAX, 5, 0), 30000);
+	CHECK_EQ(backoff_pause_in_queue_ms(INT64_MIN, 0, 0), 5000);
 	CHECK_EQ(backoff_pause_in_queue_ms(10, -1, 0), 12);
 	CHECK_EQ(backoff_pause_in_queue_ms(10, INT64_MAX, 0), 2000);
 }
@@ -234,12 +233,12 @@ static void
 without_server(void)
 {
 	struct config cfg = { .ttl_ms = 30000, .kill_after_ms = 5000 };
-	struct lease_times lease = lease_times_for_run(&cfg, true, 1000);
+	struct lease_times lease = lease_times_for_run(&cfg, true, 1000, 0);
 
 	CHECK_EQ(lease.expires_at,
 	    lease_times_compute(1000, 30000, 5000).expires_at);
 	CHECK_EQ(lease.stop_at, lease_times_compute(1000, 30000, 5000).stop_at);
-	lease = lease_times_for_run(&cfg, false, 1000);
+	lease = lease_times_for_run(&cfg, false, 1000, 0);
 	CHECK_EQ(lease.expires_at, INT64_MAX);
 	CHECK_EQ(lease.kill_at, INT64_MAX);
 	CHECK_EQ(lease.stop_at, INT64_MAX);

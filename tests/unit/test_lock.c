@@ -101,7 +101,7 @@ question(enum lock_op op)
 	q = (struct question) { .op = op, .lock = &lock };
 	if (op == LOCK_RELEASE || op == LOCK_RELEASE_HELD)
 		q.release = &release;
-	else if (op != LOCK_STATUS)
+	else if (op != LOCK_STATUS && op != LOCK_BREAK)
 		q.acquire = &acquire;
 	return &q;
 }
@@ -133,8 +133,8 @@ static void
 check_args(enum lock_op op, const char *script, int keys, const char *args)
 {
 	static const char *const kinds[] = { "", "queue", "holds", "outage",
-		"done", "fence", "newest", "job", "runs", "period",
-		"schedules" };
+		"done", "fence", "newest", "job", "runs", "period", "schedules",
+		"steps" };
 	struct request request;
 	char key[100];
 	int i;
@@ -151,7 +151,8 @@ check_args(enum lock_op op, const char *script, int keys, const char *args)
 	}
 	CHECK_STR(join_args(&request, 3 + keys), args);
 	CHECK_EQ(request.subscribe,
-	    op == LOCK_ACQUIRE_OR_QUEUE || op == LOCK_ACQUIRE_QUEUED);
+	    op == LOCK_ACQUIRE_OR_QUEUE || op == LOCK_ACQUIRE_QUEUED ||
+		op == LOCK_LOOK);
 	if (request.subscribe)
 		CHECK_STR(request.channel,
 		    "rlock:00112233445566778899aabbccddeeff");
@@ -173,20 +174,21 @@ static void
 requests(void)
 {
 	init("job");
-	check_args(LOCK_ACQUIRE_FIRST, script_acquire_fast, 3, TOKEN " 30000");
+	check_args(LOCK_ACQUIRE_FIRST, script_acquire_fast, 4, TOKEN " 30000");
 	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 7,
 	    "entry " ENTRY " slot -1 waits 1");
 	check_args(LOCK_ACQUIRE_POLLING, script_acquire, 7,
 	    "entry " ENTRY " slot -1 waits 1");
 	check_args(LOCK_ACQUIRE_NOW, script_acquire, 7,
 	    "entry " ENTRY " slot -1");
+	check_args(LOCK_LOOK, script_look, 2, "entry " ENTRY);
 	check_args(LOCK_RENEW, script_renew_fast, 1, TOKEN " 30000 " STOP_KEY);
 	lock_mark_held_slot_unknown(&lock);
 	check_args(LOCK_RELEASE_HELD, script_release_fast, 3, TOKEN);
 	lock_clear_held_slot_and_fence(&lock);
-	check_args(LOCK_RELEASE_HELD, script_hand_over, 3, TOKEN);
+	check_args(LOCK_RELEASE_HELD, script_hand_over, 4, TOKEN);
 	check_args(LOCK_RELEASE, script_release, 7, "entry " ENTRY " slot -1");
-	check_args(LOCK_STATUS, script_status, JOB_KEYS, "");
+	check_args(LOCK_STATUS, script_status, JOB_KEYS + 1, "");
 	check_args(LOCK_FORGET, script_forget, JOB_KEYS, "");
 	check_args(LOCK_BREAK, script_break, 6, "");
 	/* The ticket is brought along, and a slot may be held from now on. */
@@ -296,11 +298,14 @@ kinds(void)
 	lock_destroy(&lock);
 }
 
+static int64_t rank;
+
 static enum message
 heard(const char *text, int64_t *left_ms)
 {
 	*left_ms = -7;
-	return answer_parse_notification(&lock, text, strlen(text), left_ms);
+	return answer_parse_notification(&lock, text, strlen(text), left_ms,
+	    &rank);
 }
 
 static void
@@ -319,9 +324,17 @@ messages(void)
 	/* The grant may have expired, and the answer to this may be lost. */
 	lock_mark_held_slot_unknown(&lock);
 	CHECK_EQ(lock.grant.slot, SLOT_UNKNOWN);
-	CHECK_EQ(heard("first:250", &left), MESSAGE_FIRST);
+	CHECK_EQ(heard("first:250", &left), MESSAGE_PLACE);
 	CHECK_EQ(left, 250);
-	CHECK_EQ(heard("first:x", &left), MESSAGE_FIRST);
+	CHECK_EQ(rank, 0);
+	CHECK_EQ(heard("next:3:2000", &left), MESSAGE_PLACE);
+	CHECK_EQ(left, 2000);
+	CHECK_EQ(rank, 3);
+	CHECK_EQ(heard("next:1:-1", &left), MESSAGE_PLACE);
+	CHECK_EQ(left, -1);
+	CHECK_EQ(heard("next:2000", &left), MESSAGE_ASK);
+	CHECK_EQ(heard("next:x:2000", &left), MESSAGE_ASK);
+	CHECK_EQ(heard("first:x", &left), MESSAGE_PLACE);
 	CHECK_EQ(left, -1);
 	CHECK_EQ(heard("first:", &left), MESSAGE_ASK);
 	CHECK_EQ(heard("look", &left), MESSAGE_ASK);
@@ -373,8 +386,8 @@ nested(void)
 	    "*3\r\n:0\r\n$0\r\n\r\n-ERR undeclared key\r\n");
 	CHECK_EQ(a.verdict, VERDICT_ASK_AGAIN);
 	request_fill(question(LOCK_RENEW), &request);
-	CHECK_EQ(atoi(request.argv[2]), JOB_KEYS + 1);
-	CHECK_STR(request.argv[3 + JOB_KEYS], STOP_KEY);
+	CHECK_EQ(atoi(request.argv[2]), JOB_KEYS + 2);
+	CHECK_STR(request.argv[4 + JOB_KEYS], STOP_KEY);
 	/* It can't be told so again. */
 	a = read_as(LOCK_RENEW, "*1\r\n:9\r\n");
 	CHECK_EQ(a.verdict, VERDICT_ERROR);

@@ -18,12 +18,12 @@
 /* The parts of an answer, as RESP. */
 struct parts {
 	const char *kind, *type, *left, *holders, *waiting, *waiters, *marker,
-	    *once_marker_left, *fence, *now, *job, *runs;
+	    *once_marker_left, *fence, *now, *job, *runs, *rest;
 };
 
 static const struct parts unlocked = { "$0\r\n\r\n", "+none\r\n", ":-2\r\n",
 	"*0\r\n", ":0\r\n", "*0\r\n", "$0\r\n\r\n", ":-2\r\n", "$0\r\n\r\n",
-	"$4\r\n9000\r\n", "*0\r\n", "*0\r\n" };
+	"$4\r\n9000\r\n", "*0\r\n", "*0\r\n", ":0\r\n:0\r\n*0\r\n" };
 
 static char resp[4096];
 
@@ -42,9 +42,10 @@ text(const char *s)
 static struct reply *
 answer_of(const struct parts *p)
 {
-	snprintf(resp, sizeof(resp), "*12\r\n%s%s%s%s%s%s%s%s%s%s%s%s", p->kind,
-	    p->type, p->left, p->holders, p->waiting, p->waiters, p->marker,
-	    p->once_marker_left, p->fence, p->now, p->job, p->runs);
+	snprintf(resp, sizeof(resp), "*15\r\n%s%s%s%s%s%s%s%s%s%s%s%s%s",
+	    p->kind, p->type, p->left, p->holders, p->waiting, p->waiters,
+	    p->marker, p->once_marker_left, p->fence, p->now, p->job, p->runs,
+	    p->rest);
 	return feed(resp);
 }
 
@@ -113,7 +114,8 @@ everything(void)
 {
 	struct parts p = { text("j3"), "+zset\r\n", ":900\r\n", "", ":7\r\n",
 		"", text("1700000000123 1500 " TOKEN), ":60000\r\n",
-		text("1700000000123456"), ":9000\r\n", "*0\r\n", "*0\r\n" };
+		text("1700000000123456"), ":9000\r\n", "*0\r\n", "*0\r\n",
+		":0\r\n:0\r\n*0\r\n" };
 	struct lock_status_holder h;
 	struct lock_status_waiter w;
 	struct lock_status s;

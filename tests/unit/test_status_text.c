@@ -25,7 +25,7 @@
 	"\"due_ms\": null, \"next_ms\": null, \"attempts\": null, " \
 	"\"zone\": null, \"running_since_ms\": null, " \
 	"\"other_schedule\": null, \"failure\": null, " \
-	"\"success\": null, \"last_run\": null}\n"
+	"\"success\": null, \"last_run\": null, \"held_back_ms\": null}\n"
 
 static struct buf out;
 static struct lock_status shown;
@@ -54,7 +54,7 @@ see(const char *kind, const char *type, int left, const char *holders,
 
 	lock_status_destroy(&shown);
 	snprintf(resp, sizeof(resp),
-	    "*12\r\n%s+%s\r\n:%d\r\n%s:%d\r\n%s%s%s%s:1700000600000\r\n%s%s",
+	    "*15\r\n%s+%s\r\n:%d\r\n%s:%d\r\n%s%s%s%s:1700000600000\r\n%s%s:0\r\n:0\r\n*0\r\n",
 	    str(kind), type, left, holders, waiting, waiters, marker,
 	    strcmp(marker, NOTHING) == 0 ? ":-2\r\n" : ":5000\r\n", fence, job,
 	    runs);

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: MIT */
+#include "process/background.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "util/file.h"
+#include "util/system.h"
+
+/* Without /proc, rlock tries the descriptors below this number. */
+#define DESCRIPTORS_MAX 65536
+
+static void
+drop(int fd, int null)
+{
+	if (fd != null && dup2(null, fd) == -1)
+		close(fd);
+}
+
+void
+background_drop_files(bool (*keeps)(const void *arg, int fd), const void *arg)
+{
+	int fd, null = open("/dev/null", O_RDWR | O_CLOEXEC);
+	DIR *dir = opendir("/proc/self/fd");
+	const struct dirent *entry;
+
+	for (fd = 0; dir == NULL && fd < DESCRIPTORS_MAX; fd++)
+		if (fcntl(fd, F_GETFD) != -1 && !keeps(arg, fd))
+			drop(fd, null);
+	while (dir != NULL && (entry = readdir(dir)) != NULL) {
+		fd = atoi(entry->d_name);
+		if (entry->d_name[0] != '.' && fd != dirfd(dir) &&
+		    !keeps(arg, fd))
+			drop(fd, null);
+	}
+	if (dir != NULL)
+		closedir(dir);
+	close(null);
+}
+
+struct kept {
+	const struct loop *loop;
+	int ready_fd;
+};
+
+static bool
+is_kept(const void *arg, int fd)
+{
+	const struct kept *kept = arg;
+
+	return fd == kept->ready_fd || loop_uses(kept->loop, fd);
+}
+
+static void
+background_on_signal(void *loop, struct loop_signal signal)
+{
+	if (system_signal_effect(signal.number) == SIGNAL_TERMINATES)
+		loop_stop(loop);
+}
+
+void
+background_run(struct loop *loop, const char *name, void (*start)(void *arg),
+    void *arg)
+{
+	int ends[2];
+	char byte;
+
+	if (pipe2(ends, O_CLOEXEC) == -1)
+		return;
+	if (fork() == 0) {
+		(void)setsid();
+		system_set_process_name(name);
+		file_leave_directory();
+		background_drop_files(is_kept,
+		    &(struct kept) { loop, ends[1] });
+		close(ends[1]);
+		loop_set_signal_handler(loop, background_on_signal, loop);
+		start(arg);
+		loop_run(loop);
+		_exit(EXIT_SUCCESS);
+	}
+	close(ends[1]);
+	while (read(ends[0], &byte, 1) == -1 && errno == EINTR)
+		continue;
+	close(ends[0]);
+}

@@ -1,0 +1,22 @@
+-- look.lua: the question that a waiter asks from time to time.  Usually nothing has changed, so
+-- this script is short, and leaves everything else to acquire.lua.
+-- include: lock_state.lua shared_and_slots.lua queue.lua server_identity.lua
+--
+-- KEYS: the lock and its queue.  The argument `entry` is that of acquire.lua.
+--
+-- Returns:
+--   {HELD, ...}  As from acquire.lua, but with 0 for the ticket.
+--   {FREE}       The caller is not in the queue.
+--   {ASK_AGAIN}  Call acquire.lua: the first waiter can get the lock, or has died.
+--
+-- A replica, whose data may be old, refuses the PEXPIRE.
+if call_catching_wrongtype('ZCARD', queue_key) == nil then return {ASK_AGAIN} end
+call('PEXPIRE', queue_key, QUEUE_TTL_MS)
+local rank = call('ZRANK', queue_key, args.entry)
+if not rank then return {FREE} end
+local kind, _, _, token = parse_entry(call('ZRANGE', queue_key, 0, 0)[1])
+if not kind or lock_kind == NOT_A_LOCK or get_slot_if_free(kind)
+  or rank > 0 and redis.pcall('PUBSUB', 'NUMSUB', get_channel(token))[2] ~= 1 then
+  return {ASK_AGAIN}
+end
+return {HELD, get_holder(), ms_until_free(), rank, 0, 0, (identify_server())}

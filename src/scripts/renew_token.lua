@@ -1,0 +1,45 @@
+-- renew_token.lua: renews a lock for a process that was given its token: for --renew, or for a
+-- step, which is a command under --token.
+-- include: lock_state.lua queue.lua
+-- function renew: renew.lua
+--
+-- The steps of a lock are a sorted set, so that --stop and --break can find them.  A member is the
+-- 32 digits of the holder's token, followed by a token that describes the step.  Its score is the
+-- end of the lease, as the step knows it.
+--
+-- Arguments: those of renew.lua, and for a step, which never shortens the lease,
+--   step       the token that describes it
+--   steps_key  like stop_key, this is among the KEYS only if the server demands it
+--   leaves     its command has ended
+--
+-- Returns what renew.lua returns, but after a renewal:
+--   {OK, slot, who or '', ms}  The lease lasts for this time.
+--   {OK}                       With `leaves`.
+local STOP_EXTRA_MS = 600000 -- a request to stop outlasts the lease by this time
+
+if needs_nested_key() then return {ASK_AGAIN} end
+local member = find_member_if_holder(args.token, args.slot)
+local set = lock_has_nested_runs() and nested_key or lock_kind ~= 'x0' and lock_key
+local left_ms = member and (set and call('ZSCORE', set, member) - now or ms_until_free()) or 0
+if args.step then args.ttl = math.max(left_ms, args.ttl) end
+local lease_ms = tonumber(args.ttl)
+
+local answer = renew()
+local is_stopped = type(answer[3]) == 'string'
+if is_stopped then redis.pcall('PEXPIRE', args.stop_key, format_integer(lease_ms + STOP_EXTRA_MS)) end
+if lease_ms < left_ms then notify_all_waiters(args.token) end
+
+local function update_steps(key, step)
+  -- After a request to stop, a new step does not start.
+  if args.leaves or not member or is_stopped and not call('ZSCORE', key, step) then
+    call('ZREM', key, step)
+  else
+    call('ZADD', key, format_integer(now + lease_ms), step)
+    call('PEXPIREAT', key, format_integer(get_highest_score(key)))
+  end
+end
+
+-- While a cluster moves the lock, it refuses a missing key.  The renewal counts all the same.
+if args.step then pcall(update_steps, args.steps_key, args.token:sub(9, 40) .. args.step) end
+if not member then return answer end
+return args.leaves and {OK} or {OK, get_slot(member), answer[3] or '', lease_ms}

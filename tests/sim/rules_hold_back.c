@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * rules_hold_back: the rule 'holdback'.  A waiter holds a lock back only if the server may
+ * have forgotten its holder, and no longer than that holder needs to stop.  The hold-back
+ * binds every run.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "network.h"
+#include "protocol/script.h"
+#include "rules.h"
+
+#define TO_STOP (5 * SECOND)
+#define TTL_MAX (30 * SECOND) /* of any run */
+
+/* When the last hold-back ends, by the server's clock.  Two waiters may ask in the same ms. */
+static int64_t last_end_ms[LOCKS];
+
+static bool
+is_shared(struct server *s, const struct run *r)
+{
+	const char *key = r->lock == 0 ? "lock:A" : "lock:B";
+	const struct object *o = store_find(server_data(s), key, strlen(key));
+
+	return o != NULL && o->is_set && o->count > 0 &&
+	    o->members[0].name.data[0] == 's' &&
+	    o->members[o->count - 1].score > (double)server_data(s)->now_ms;
+}
+
+/* Returns why the hold-back is needless, or NULL. */
+static const char *
+check_reason(const struct run *r, const struct words *call, struct server *s)
+{
+	const struct text *id = rules_named_argument(call, "server_id");
+	int64_t run_id = s->redis.info.run_id;
+
+	if (r->server_id == 0)
+		return "it has known no holder";
+	if (r->kind == 's' && is_shared(s, r))
+		return "it is a reader among readers";
+	if (rules_named_argument(call, "entry_gone") != NULL)
+		return r->entry_lost_at != 0 ||
+			(r->dropped_at != 0 && excused(HOLDBACK_UNHEARD)) ?
+		    NULL :
+		    "the server has not lost its place in the queue";
+	if (id == NULL)
+		return rules_named_argument(call, "ticket") == NULL &&
+			excused(HOLDBACK_NO_ID) ?
+		    NULL :
+		    "it does not say which server it knows";
+	return r->server_id == run_id || strtol(id->data, NULL, 16) == run_id ?
+	    "the server is the same" :
+	    NULL;
+}
+
+static void
+check_hold_back(const struct run *r, const struct words *call, struct server *s,
+    int64_t until)
+{
+	const char *why = check_reason(r, call, s);
+	int64_t most = rules_named_argument(call, "entry_gone") != NULL ?
+	    (TTL_MAX + rules_clock_back_us) / 2 + TO_STOP :
+	    HOLD_BACK;
+
+	if (why == NULL && until > world_now + most + MS)
+		why = "that is too long";
+	if (why != NULL)
+		break_rule(r->lock, "holdback",
+		    "rlock %d holds lock %c back for %.3f s, and %s", id_of(r),
+		    name_of(r), (double)(until - world_now) / 1e6, why);
+}
+
+bool
+rules_is_suspicion(const char *reply, size_t len)
+{
+	return strncmp(reply, "*6\r\n:1\r", 7) == 0 &&
+	    memcmp(reply + len - 4, ":2\r\n", 4) == 0;
+}
+
+void
+rules_hold_back_begin(void)
+{
+	memset(last_end_ms, 0, sizeof(last_end_ms));
+}
+
+void
+rules_note_outage_key(struct run *r, struct server *s, const struct words *call,
+    const char *reply, size_t len)
+{
+	const struct text *ms = rules_named_argument(call, "hold_back");
+	struct store *data = server_data(s);
+	const struct object *o;
+	char key[40];
+
+	snprintf(key, sizeof(key), "rlock:outage:{lock:%c}", name_of(r));
+	o = store_find(data, key, strlen(key));
+	if (o != NULL && strcmp(o->value.data, "wait") != 0)
+		o = NULL;
+	if (o != NULL && strcmp(call->at[1].data, script_acquire_fast) == 0 &&
+	    strncmp(reply, "*1\r\n:0\r", 7) == 0)
+		break_rule(r->lock, "holdback",
+		    "rlock %d takes lock %c, which is held back", id_of(r),
+		    name_of(r));
+	if (o != NULL && ms != NULL &&
+	    o->expires_at == data->now_ms + atoll(ms->data) &&
+	    o->expires_at != last_end_ms[r->lock]) {
+		last_end_ms[r->lock] = o->expires_at;
+		check_hold_back(r, call, s, world_now + atoll(ms->data) * MS);
+	}
+	if (rules_is_suspicion(reply, len)) {
+		if (s->redis.now_us >
+		    s->redis.info.started_us + HOLD_BACK + SECOND)
+			break_rule(r->lock, "holdback",
+			    "rlock %d stays out of the queue, and the server is old",
+			    id_of(r));
+	} else if (*reply == '*' && atoi(reply + 5) == VERDICT_HELD)
+		r->server_id =
+		    r->server_id == 0 || r->server_id == s->redis.info.run_id ?
+		    s->redis.info.run_id :
+		    -1;
+}

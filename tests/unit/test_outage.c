@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * outage: what a sequence of events makes a run tell the server.  Each letter is
+ * an event, one second after the one before:
+ *
+ *   n  a request was not sent     b  a connection broke
+ *   t  no answer came             m  the primary has changed
+ *   h  the lock is held, for 30 s more     g  the same for 2 s, as after a grant
+ *   s  the server is young: wait 5 s on your own
+ *   q  the entry in the queue is gone      .  a minute passes
+ *   a  the lock is acquired or renewed     l  a renewal finds it lost
+ *   e  the lease has expired               r  the release begins
+ */
+#include "protocol/outage.h"
+
+#include "check.h"
+
+#define NEVER INT64_MAX
+
+static int64_t now;
+
+static void
+note_held(struct outage *o, enum hold_back hold_back, int64_t left_ms)
+{
+	const struct answer answer = { .verdict = VERDICT_HELD,
+		.hold_back = hold_back,
+		.left_ms = left_ms,
+		.server_id = "id" };
+
+	outage_note_held(o, &answer, now);
+}
+
+static struct outage
+play(const char *events)
+{
+	static const char failures[] = "nbtm"; /* as in enum outage_event */
+	struct outage o = { 0 };
+	bool holds = false, releases = false;
+	const char *failure;
+
+	for (now = 1000000; *events != '\0'; events++) {
+		now += *events == '.' ? 60000 : 1000;
+		holds = holds || *events == 'a';
+		releases = releases || *events == 'r';
+		if ((failure = strchr(failures, *events)) != NULL && holds)
+			outage_note_holder_event(&o,
+			    (enum outage_event)(failure - failures), releases,
+			    now);
+		else if (failure != NULL)
+			outage_note_waiter_event(&o,
+			    (enum outage_event)(failure - failures), now);
+		else if (*events == 'h' || *events == 'g')
+			note_held(&o, HOLD_BACK_NONE,
+			    *events == 'h' ? 30000 : 2000);
+		else if (*events == 's')
+			note_held(&o, HOLD_BACK_OWN, 5000);
+		else if (*events == 'q')
+			outage_note_entry_gone(&o, now);
+		else if (*events == 'a')
+			outage_note_lease(&o);
+		else if (*events == 'l')
+			outage_note_loss(&o);
+		else if (*events == 'e')
+			outage_note_expiry(&o);
+	}
+	return o;
+}
+
+static struct acquire_args
+acquire_args_after(const struct outage *o, int64_t wait_left_ms,
+    int64_t connect_ms)
+{
+	const struct config cfg = { .connect_timeout_ms = connect_ms,
+		.ttl_ms = 10000 };
+	struct acquire_args args = { 0 };
+
+	outage_fill_acquire(o, &cfg, "holder", now,
+	    wait_left_ms == NEVER ? NEVER : now + wait_left_ms, &args);
+	return args;
+}
+
+static void
+waiters(void)
+{
+	static const struct {
+		const char *events;
+		int64_t wait_left_ms;
+		const char
+		    *tells; /* hold_back, entry_gone, suspects, server_id */
+	} rows[] = {
+		{ "", NEVER, "0 0 0 -" },
+		{ "h", NEVER, "0 0 0 -" },
+		{ "hb", NEVER, "8000 0 0 id" },
+		{ "ht", 0, "8000 0 0 id" },
+		{ "hm", NEVER, "8000 0 0 id" },
+		{ "hnnh", NEVER, "0 0 0 -" },
+		{ "n", NEVER, "0 0 8000 -" },
+		{ "t", 4000, "0 0 8000 -" },
+		{ "n", 500, "0 0 0 -" },
+		{ "ns", NEVER, "0 0 8000 -" },
+		{ "nsssss", NEVER, "0 0 8000 -" },
+		{ "nssssss", NEVER, "0 0 0 -" },
+		{ "ns.n", NEVER, "0 0 8000 -" },
+		{ "nh", NEVER, "0 0 0 -" },
+		{ "hq", NEVER, "20000 1 0 id" },
+		{ "ghq", NEVER, "20000 1 0 id" },
+		{ "gq", NEVER, "10000 1 0 id" },
+		{ "hqb", NEVER, "20000 1 0 id" },
+		{ "hmq", NEVER, "8000 0 0 id" },
+		{ "h.q", NEVER, "20000 1 0 id" },
+		{ "h..q", NEVER, "0 0 0 -" },
+		{ "hba", NEVER, "0 0 0 -" },
+	};
+	struct acquire_args args;
+	struct outage o;
+	char got[100], want[100];
+	size_t i;
+
+	for (i = 0; i < CHECK_COUNT(rows); i++) {
+		o = play(rows[i].events);
+		args = acquire_args_after(&o, rows[i].wait_left_ms, 2000);
+		snprintf(got, sizeof(got), "%s: %d %d %d %s", rows[i].events,
+		    (int)args.hold_back_ms, args.entry_gone,
+		    (int)args.suspects_ms,
+		    args.server_id != NULL ? args.server_id : "-");
+		snprintf(want, sizeof(want), "%s: %s", rows[i].events,
+		    rows[i].tells);
+		CHECK_STR(got, want);
+	}
+}
+
+static void
+a_hold_back_has_a_cap(void)
+{
+	struct outage o = play("hb");
+
+	CHECK_EQ(acquire_args_after(&o, NEVER, 600000).hold_back_ms, 120000);
+	note_held(&o, HOLD_BACK_NONE, 3600000);
+	outage_note_entry_gone(&o, now);
+	CHECK_EQ(acquire_args_after(&o, NEVER, 2000).hold_back_ms, 120000);
+}
+
+static void
+the_next_lock_is_suspect_too(void)
+{
+	struct outage next = { 0 }, first = play("ha");
+
+	outage_pass_on(&first, &next);
+	CHECK_EQ(acquire_args_after(&next, NEVER, 2000).suspects_ms, 0);
+	first = play("na");
+	outage_pass_on(&first, &next);
+	CHECK_EQ(acquire_args_after(&next, NEVER, 2000).suspects_ms, 8000);
+}
+
+static void
+holders(void)
+{
+	static const struct {
+		const char *events;
+		/* after_outage, has_stopped, records_anyway, and whether a free lock was lost */
+		const char *tells;
+	} rows[] = {
+		{ "ar", "0101" },
+		{ "abr", "0101" },
+		{ "abbr", "1110" },
+		{ "anr", "1110" },
+		{ "amr", "1110" },
+		{ "anar", "1101" },
+		{ "ana.r", "0101" },
+		{ "nar", "0101" },
+		{ "hnar", "1101" },
+		{ "arn", "1110" },
+		{ "arb", "0010" },
+		{ "art", "1010" },
+		{ "arm", "1010" },
+		{ "alr", "0101" },
+		{ "anlr", "1101" },
+		{ "albr", "0001" },
+		{ "alrt", "1001" },
+		{ "aner", "1001" },
+	};
+	const struct lock lock = { .outer_tokens = (char[]) { "" },
+		.spec.kind.mode = MODE_EXCLUSIVE,
+		.grant.token = TOKEN_PREFIX "00112233" };
+	struct release_args args = { 0 };
+	struct outage o;
+	char got[100], want[100];
+	size_t i;
+
+	for (i = 0; i < CHECK_COUNT(rows); i++) {
+		o = play(rows[i].events);
+		outage_fill_release(&o, &lock, true, now, &args);
+		snprintf(got, sizeof(got), "%s: %d%d%d%d", rows[i].events,
+		    args.after_outage, args.has_stopped, args.records_anyway,
+		    outage_release_shows_loss(&o, &lock, &args, VERDICT_FREE));
+		snprintf(want, sizeof(want), "%s: %s", rows[i].events,
+		    rows[i].tells);
+		CHECK_STR(got, want);
+	}
+}
+
+int
+main(void)
+{
+	CHECK_RUN(waiters);
+	CHECK_RUN(a_hold_back_has_a_cap);
+	CHECK_RUN(the_next_lock_is_suspect_too);
+	CHECK_RUN(holders);
+	return check_done();
+}
