@@ -39,15 +39,17 @@ SIDE_BY_SIDE = 8  # rounds
 # When the job ends, in seconds after the maintenance has begun; one value for each round.
 ENDS = (0.5, 0, 0.2, 1, -0.05, 2, 0.1, 4, 0.05, 1.4)
 
-# The command runs for $1 seconds, or until its input is closed.
+# The command runs for $1 seconds, or until its input is closed, and takes $2 seconds to stop.
 COMMAND = '''log() { echo "$1 ${EPOCHREALTIME/,/.} $0" >>commands; }
-trap 'log end; exit 143' TERM
+trap 'sleep "$2"; log end; exit 143' TERM
 log begin; read -rt "$1"; log end'''
 
 Span = collections.namedtuple("Span", "begin end name")
 
 
 class Round:
+    ttl, to_stop = TTL, 0
+
     def __init__(self, place, setup):
         self.place, self.setup = place, setup
         self.runs = {}
@@ -55,10 +57,11 @@ class Round:
     def run(self, lock, who, seconds=90):
         name = f"{lock}-{who}"
         self.runs[name] = self.place.start(name, [
-            RLOCK, "-u", self.setup.url, "-k", "{m}" + lock, "-t", TTL, "-w", 45, "-v",
+            RLOCK, "-u", self.setup.url, "-k", "{m}" + lock, "-t", self.ttl, "-w", 45, "-v",
             "--log", "json", *(["--every", "1d"] if lock == "job" else []),
             *os.environ.get("RLOCK_OPTIONS", "").split(),
-            "--", "bash", "-c", COMMAND, name, f"{seconds:.2f}"], stdin=subprocess.PIPE)
+            "--", "bash", "-c", COMMAND, name, f"{seconds:.2f}", self.to_stop],
+            stdin=subprocess.PIPE)
 
     def end_in(self, seconds, name):
         threading.Timer(seconds, self.runs[name].stdin.close).start()
@@ -71,6 +74,9 @@ class Round:
             self.run("long", f"waiter{n}", 0.05)
             self.run("short", f"waiter{n}", random.uniform(0.1, 1))
         self.run("job", "waiter", 0.05)
+        self.wait_for_waiters()
+
+    def wait_for_waiters(self):
         wait_for(lambda: all('"waiting"' in self.place.read(name + ".log")
                              for name in self.runs if "waiter" in name), "the waiters")
 
@@ -103,32 +109,42 @@ class Round:
                 times[name].append(float(at))
         return sorted(Span(at[0], at[-1], name) for name, at in times.items())
 
+    def may_overlap(self, one, other):
+        return False
+
+    def overlaps(self, lock):
+        spans, runs = self.spans(lock), sum(name.startswith(lock) for name in self.runs)
+        if len(spans) != runs:
+            yield f"{len(spans)} of {runs} commands ran under the lock {lock}"
+        for n, one in enumerate(spans):
+            for other in spans[n + 1:]:
+                if other.begin < one.end and not self.may_overlap(one, other):
+                    yield "%s and %s overlapped for %.2f s" % (
+                        one.name, other.name, min(one.end, other.end) - other.begin)
+
+    def repeats(self):
+        if len(self.spans("job")) != 1:
+            yield "the job ran as " + " and ".join(span.name for span in self.spans("job"))
+
     def faults(self, note):
         for name, run in self.runs.items():
             if run.returncode != 0:
                 yield f"{name} exited with {run.returncode}"
         for lock in ("long", "short", "free"):
-            spans, runs = self.spans(lock), sum(name.startswith(lock) for name in self.runs)
-            if len(spans) != runs:
-                yield f"{len(spans)} of {runs} commands ran under the lock {lock}"
-            for n, one in enumerate(spans):
-                for other in spans[n + 1:]:
-                    if other.begin < one.end:
-                        yield "%s and %s overlapped for %.2f s" % (
-                            one.name, other.name, min(one.end, other.end) - other.begin)
+            yield from self.overlaps(lock)
+            spans = self.spans(lock)
             note(f"the longest pause between two commands of the lock {lock}",
                  max((b.begin - a.end for a, b in zip(spans, spans[1:])), default=0) * 1000)
-        if len(self.spans("job")) != 1:
-            yield "the job ran as " + " and ".join(span.name for span in self.spans("job"))
+        yield from self.repeats()
 
 
-def play_round(kind, number, figures):
+def play_round(kind, number, figures, setup, round_class):
     def note(what, ms):
         figures.add(f"{kind}: {what}", ms)
 
     place = Place(tempfile.mkdtemp(prefix=f"rlock-{kind}-{number}."))
     try:
-        one = Round(place, SETUPS[kind](place))
+        one = round_class(place, setup(place))
         one.play(number, note)
         faults = list(one.faults(note))
     except (OSError, subprocess.TimeoutExpired) as error:
@@ -142,10 +158,10 @@ def play_round(kind, number, figures):
     return not faults
 
 
-def main():
-    rounds, kinds, figures = int(sys.argv[1]), sys.argv[2:] or SETUPS, Figures()
+def main(setups, round_class):
+    rounds, kinds, figures = int(sys.argv[1]), sys.argv[2:] or setups, Figures()
     with concurrent.futures.ThreadPoolExecutor(SIDE_BY_SIDE) as pool:
-        results = [pool.submit(play_round, kind, number, figures)
+        results = [pool.submit(play_round, kind, number, figures, setups[kind], round_class)
                    for number in range(rounds) for kind in kinds]
     passed = sum(result.result() for result in results)
     for name in sorted(figures.values):
@@ -155,4 +171,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(SETUPS, Round))

@@ -10,5 +10,8 @@ check-servers: $(B)/rlock ## test with other versions of Redis, Valkey, Kvrocks,
 deps-servers: deps-dev ## install what check-servers needs (on Debian, about 1 GB)
 	@sh tests/servers/deps.sh '$(SERVERS_DIR)'
 
-check-maintenance: $(B)/rlock ## fail over and restart real servers under running jobs; ROUNDS=20
+check-maintenance: $(B)/rlock ## fail over, restart and stall real servers under running jobs (needs deps-servers); ROUNDS=20
 	@$(EXPORT) python3 -I -S -B tests/servers/maintenance.py $(or $(ROUNDS),20)
+	@$(EXPORT) python3 -I -S -B tests/servers/outages.py $(or $(ROUNDS),20)
+	@$(EXPORT) SERVER='$(SERVERS_DIR)/valkey/bin/valkey-server' \
+	    python3 -I -S -B tests/servers/outages.py $(or $(ROUNDS),20)
