@@ -336,7 +336,7 @@ tell_recovery() {
   recovery killed-holder 'holder killed, TTL 2 s, 100 wait: from the end of the lease' 20
   recovery killed-waiters 'five killed waiters ahead: from the release' 20
   recovery frozen-waiter 'a frozen waiter ahead: from the release' 2500
-  recovery deleted-key 'key deleted by hand, 10 wait: from there' 1500
+  recovery deleted-key 'key deleted by hand, 10 wait: from there' 5500
 }
 
 tell_memory() {
