@@ -36,6 +36,9 @@
 /* A look at lock files costs nothing, and not every file system reports changes. */
 #define LOCAL_LOOK_MS 1000
 
+/* A shorter time in an answer may be a pause that the server asks for. */
+#define LONG_TIME_MS 1000
+
 enum state {
 	STATE_ASKING, /* waiting for the answer to a request for the lock */
 	/* the lock is busy: waiting for a message, or for the time to ask
@@ -570,6 +573,16 @@ retry_vote_or_give_up(struct waiter *w)
 	ask_later(w, -1, 0);
 }
 
+/* A busy host reads an answer late.  If a long time counts from the request instead, the next
+ * request is early at worst, and its answer is more exact. */
+static int64_t
+left_ms_from_now(const struct answer *answer)
+{
+	if (answer->left_ms <= LONG_TIME_MS)
+		return answer->left_ms;
+	return MAX(answer->left_ms - (system_now() - answer->sent_at), 0);
+}
+
 /* The server has put this waiter in the queue.  The first time, report that it
  * has to wait.  Then wait for a message from the server, or until it is time to
  * ask again. */
@@ -582,7 +595,8 @@ report_and_wait_in_queue(struct waiter *w, const struct answer *answer)
 		w->reported_this_failure = false;
 	report_waiting_once(w);
 	w->backoff.queued = true;
-	ask_later(w, answer->foreign ? -1 : answer->left_ms, answer->rank);
+	ask_later(w, answer->foreign ? -1 : left_ms_from_now(answer),
+	    answer->rank);
 }
 
 static int64_t
