@@ -573,6 +573,8 @@ rules_after_script(struct redis_client *client, const struct words *call,
 	    atoi(reply + 5) == VERDICT_HELD && !rules_is_suspicion(reply, len);
 	r->asks_again = (asks && atoi(reply + 5) == VERDICT_ASK_AGAIN) ||
 	    (looks && !c->waits);
+	if (asks)
+		rules_note_suspicion(r, rules_is_suspicion(reply, len));
 	(void)run_of_token(argument_with_token(call), &token);
 	/* The old server answers a look for as long as it has both keys. */
 	if (c->process != NULL && !(looks && cluster_is_moving(r->lock)))

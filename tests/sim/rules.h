@@ -159,6 +159,7 @@ void rules_note_missing(struct view *, int lock);
 void rules_waiters_called(int lock);
 /* Has r not had the time to come back to a queue that was lost? */
 bool rules_is_coming_back(const struct view *, const struct run *);
+void rules_note_suspicion(struct run *r, bool suspects);
 
 /* rules_hold_back.c: look at a script that this server has carried out for the run. */
 void rules_hold_back_begin(void);

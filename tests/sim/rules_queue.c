@@ -54,6 +54,15 @@ rules_note_missing(struct view *v, int lock)
 	}
 }
 
+/* A run that had a ticket before its suspicion comes back like one that was dropped. */
+void
+rules_note_suspicion(struct run *r, bool suspects)
+{
+	if (r->suspects && !suspects)
+		r->asks_soon_by = world_now + ASKS_SOON;
+	r->suspects = suspects;
+}
+
 /*
  * The queue was lost, and the first waiter that notices it calls the others.  Has r
  * not had the time to come back?  In a cluster, the call does not reach a waiter that
