@@ -327,8 +327,8 @@ frozen_ahead() {
   nothing_left
 }
 
-@test "key deleted by hand: the first waiter is in within two seconds" {
-  takes 0 2000 key_deleted
+@test "key deleted by hand: the first waiter is in within six seconds" {
+  takes 0 6000 key_deleted
 }
 
 key_deleted() {

@@ -272,7 +272,7 @@ waited_frozen() {
   PID_c=$PID
   wait_waiters 2
   redis_freeze
-  # The first one looks every second, in vain.
+  # The first one gets no answer to its next look.
   wait_line "$T/b.err" 'keeping the place in the queue'
   redis_thaw
   # Who is away when the lock is freed has no turn: back first.
