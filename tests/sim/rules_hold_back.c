@@ -46,7 +46,8 @@ check_reason(const struct run *r, const struct words *call, struct server *s)
 		    NULL :
 		    "the server has not lost its place in the queue";
 	if (id == NULL)
-		return rules_named_argument(call, "ticket") == NULL &&
+		return (!r->was_told_id ||
+			   rules_named_argument(call, "ticket") == NULL) &&
 			excused(HOLDBACK_NO_ID) ?
 		    NULL :
 		    "it does not say which server it knows";
@@ -109,6 +110,9 @@ rules_note_outage_key(struct run *r, struct server *s, const struct words *call,
 		last_end_ms[r->lock] = o->expires_at;
 		check_hold_back(r, call, s, world_now + atoll(ms->data) * MS);
 	}
+	if (ms == NULL && rules_named_argument(call, "ticket") == NULL &&
+	    *reply == '*' && atoi(reply + 1) >= 5)
+		r->was_told_id = memmem(reply, len, "$40\r\n", 5) != NULL;
 	if (rules_is_suspicion(reply, len)) {
 		if (s->redis.now_us >
 		    s->redis.info.started_us + HOLD_BACK + SECOND)

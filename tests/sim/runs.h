@@ -58,6 +58,7 @@ struct run {
 					   the run has been carried out since */
 	bool		 missed_redirect; /* by a cluster, on a connection that it had closed */
 	bool		 polls;		/* since connections have broken at MULTI */
+	bool		 was_told_id;	/* of the server, together with its ticket */
 	bool		 suspects;	/* by the last answer, it stays out of the queue */
 	bool		 asks_again;	/* the server has told it to, at once */
 	int64_t		 missing_since;	/* from the queue; NEVER: it is not */
