@@ -168,7 +168,7 @@ void message_held_back(const struct log *log, const char *holder, int64_t left_m
 /* This run has started during an outage, and waits for left_ms on its own. */
 void message_suspecting(const struct log *log, int64_t left_ms);
 
-/* It has taken the lock before that time was over, since it may not wait any longer. */
+/* It has taken the lock before the end of that time, since it may not wait any longer. */
 void message_suspicion_cut_short(const struct log *log);
 
 /* --on-lost retake has taken the lock again, has refused to, or will not be able to. */

@@ -17,7 +17,7 @@
 #define GRANT_MS 2000
 
 /* A queue that nobody asks about expires after two minutes, so an entry that
- * has not been confirmed for this long may be gone for that reason. */
+ * has not been confirmed for this long may be missing for that reason. */
 #define ENTRY_LASTS_MS 110000
 
 /* --- a waiter ------------------------------------------------------------- */

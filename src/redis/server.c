@@ -470,6 +470,7 @@ static void
 server_on_located(void *arg, enum location where, const struct fault *why)
 {
 	struct server *s = arg;
+
 	if (where == LOCATION_SWITCHING)
 		wait_for_promotion(s);
 	else if (where == LOCATION_MOVED)
@@ -717,7 +718,7 @@ open_connection(struct server *s)
 {
 	struct conn_plan plan = locator_plan(s->locator);
 
-	/* --break is never repeated, so it takes no risk. */
+	/* --break is not repeated after a broken connection, so it takes no risk. */
 	if (!s->proxy.without_name && !is_asked(s, LOCK_BREAK))
 		plan.name = s->conn_name;
 	s->login_answered = false;

@@ -21,7 +21,7 @@ local QUEUE_TTL_MS = 120000
 -- server does nothing else while a script runs, so rlock normally sends a new request
 -- for the next step.
 local STEP_WAITERS = 1000
--- So many waiters at the head of the queue are told of each change.
+-- This number of waiters at the head of the queue get a message at each change.
 local TOLD_WAITERS = 8
 local has_dropped_waiter -- grant_to_waiters has removed a waiter that was not listening
 

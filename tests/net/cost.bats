@@ -150,7 +150,7 @@ hand_over() {
   commands | grep -viE '^scan$' >"$T/commands"
   echo "# $1 hand-overs: $(wc -l <"$T/commands") commands: $(
     sort "$T/commands" | uniq -c | tr -s ' \n' ' ')" >&3
-  # Each waiter also looks every four seconds, by five commands.
+  # Each waiter may also look, by five commands, but less often than every four seconds.
   between "$1" "$(wc -l <"$T/commands")" $(($1 * 4 + $1 * passed * 5 / 4000))
 }
 

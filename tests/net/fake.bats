@@ -340,7 +340,7 @@ ROWS
 
 @test "messages behind the subscription: granted, look, first, garbage" {
   # The message follows the reply to EXEC.  Without it the sixth in the queue
-  # would ask again after four seconds, which is too late.
+  # would ask again only after a pause, which is too late.
   # shellcheck disable=SC2016
   local step='<*2\r\n*5\r\n:1\r\n$1\r\nx\r\n:60000\r\n:5\r\n$2\r\n17\r\n*3\r\n$9\r\nsubscribe\r\n$1\r\nx\r\n:1\r\n'
   # shellcheck disable=SC2016

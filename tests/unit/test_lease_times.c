@@ -191,8 +191,8 @@ look_of_first(void)
 }
 
 /*
- * With two dead waiters ahead, one of which was granted the lock for two seconds:
- * the first look comes within 4.5 s, and the next one when that grant has ended.
+ * A waiter behind others looks within about 30 s, or sooner when the lease has ended,
+ * such as the two seconds of a grant to a dead waiter.
  */
 static void
 look_of_others(void)
