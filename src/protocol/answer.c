@@ -393,6 +393,7 @@ answer_read(struct lock *lock, enum lock_op op, const struct reply *reply,
 		answer->verdict =
 		    reply_int(reply, 0) > 0 ? VERDICT_OK : VERDICT_FREE;
 		break;
+	case LOCK_LEAVE:
 	case LOCK_WAKE:
 	case LOCK_BREAK:
 	case LOCK_STOP:

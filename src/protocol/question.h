@@ -33,6 +33,7 @@ enum lock_op {
 	LOCK_RELEASE,		/* release the lock and grant it to the next waiter; if this run is
 				   only waiting, leave the queue.  A borrowed lock is renewed a last
 				   time instead */
+	LOCK_LEAVE,		/* leave the queue if nobody else is in it */
 	LOCK_WAKE,		/* make all waiters ask again */
 	LOCK_BREAK,		/* release the lock, whoever holds it */
 	LOCK_STOP,		/* ask a holder to stop its command */

@@ -162,14 +162,20 @@ begin_eval(struct request *request, const char *script, unsigned int set,
 }
 
 static void
-put_queue_entry(struct request *request, const struct lock *lock)
+add_queue_entry_arg(struct request *request, const struct lock *lock)
 {
 	char kind[KIND_TEXT_MAX];
 
-	add_arg(request, "entry");
 	add_formatted_arg(request, "%s:%" PRId64 ":%d:%s",
 	    kind_format(lock->spec.kind, kind), lock->spec.ttl_ms,
 	    lock->spec.once ? 1 : 0, lock->grant.token);
+}
+
+static void
+put_queue_entry(struct request *request, const struct lock *lock)
+{
+	add_arg(request, "entry");
+	add_queue_entry_arg(request, lock);
 }
 
 /* Begin an EVAL of a script that uses the queue: job_script with --every or --history, otherwise
@@ -442,6 +448,10 @@ request_fill(const struct question *q, struct request *request)
 		break;
 	case LOCK_RETAKE:
 		fill_retake(q, request);
+		break;
+	case LOCK_LEAVE:
+		begin_eval(request, script_leave, UP_TO(KEY_QUEUE), lock);
+		add_queue_entry_arg(request, lock);
 		break;
 	case LOCK_WAKE:
 		begin_eval(request, script_wake, ONLY(KEY_LOCK), lock);

@@ -58,6 +58,7 @@ extern const char script_renew_for_retake[];
 extern const char script_renew_token[];
 extern const char script_look[];
 extern const char script_retake[];
+extern const char script_leave[];
 extern const char script_wake[];
 extern const char script_break[];
 extern const char script_stop[];

@@ -386,6 +386,7 @@ needs_confirmation(const struct answer *answer)
 	case LOCK_BREAK:
 		return true;
 	case LOCK_LOOK:
+	case LOCK_LEAVE:
 	case LOCK_WAKE:
 	case LOCK_STOP:
 	case LOCK_STATUS:
@@ -834,10 +835,13 @@ server_revoke(struct backend *b, struct lock *lock)
 {
 	const struct question release = { .op = LOCK_RELEASE_HELD,
 		.lock = lock };
+	const struct question leave = { .op = LOCK_LEAVE, .lock = lock };
 	struct server *s = (struct server *)b;
 
-	if (is_asking(s) || s->slow != NULL)
-		send_after_earlier_requests(s, &release);
+	if (!is_asking(s) && s->slow == NULL)
+		return;
+	send_after_earlier_requests(s, &release);
+	send_after_earlier_requests(s, &leave);
 }
 
 static void

@@ -176,7 +176,7 @@ s() {
     keys=("$L" "$L" "$L" "$O")
     [[ ! ${NESTED:-} ]] || keys[2]=$H
     ;;
-  release_shared_or_slot_fast | look) keys=("$L" "$Q") ;;
+  release_shared_or_slot_fast | look | leave) keys=("$L" "$Q") ;;
   release_fast) keys=("$L" "$Q" "$H") ;;
   forget | *_job) keys+=("$D" "$F" "$N" "$J" "$R" "$P" "$S") ;;
   status) keys+=("$D" "$F" "$N" "$J" "$R" "$P" "$S" "$STEPS") ;;

@@ -263,6 +263,28 @@ waited_frozen() {
   wait_waiters 0
 }
 
+# The server shrinks the buffer of a connection that is idle for 2 s, and then reads only 16 KiB
+# before it finds the connection closed.  The last try and the full release are longer together.
+@test "frozen after a long wait: a waiter that gives up leaves no queue behind" {
+  local kind holder
+  for kind in -x -j1; do
+    hold_as "a${kind#-}" "$kind" -t 60
+    holder=$PID
+    bg rl "$kind" -w 4 -- touch "$T/ran"
+    PID_b=$PID
+    wait_waiters 1
+    wait_until 10 _buffers_are_small
+    redis_freeze
+    ended "$PID_b"
+    is "$status" 75
+    redis_thaw
+    wait_waiters 0
+    finish "a${kind#-}"
+    ended "$holder"
+  done
+}
+_buffers_are_small() { ! r client list type pubsub | grep -Eq ' qbuf-free=[0-9]{4}'; }
+
 @test "frozen while waiting, thawed: the place in the queue is kept, and the lock comes" {
   hold_as a -t 60
   bg rl -u "$TCP" --command-timeout 0.3 -- sh -c "echo b >>$T/order" 2>"$T/b.err"

@@ -439,7 +439,7 @@ rules_script_name(const struct text *script)
 		{ "retake", script_retake }, { "look", script_look },
 		{ "renew_token", script_renew_token },
 		{ "status", script_status }, { "wake", script_wake },
-		{ "break", script_break } };
+		{ "leave", script_leave }, { "break", script_break } };
 	size_t i;
 
 	for (i = 0; i < sizeof(scripts) / sizeof(scripts[0]); i++)
