@@ -6,7 +6,7 @@ set -g __rlock_letters
 set -g __rlock_names
 # What takes no command, but a lock's name or a pattern.
 set -g __rlock_verbs --acquire --renew --release --status --list --runs --overdue --forget \
-    --stop --break --doctor --help
+    --stop --break --doctor --unlock --help
 
 # Succeed where the command is to be completed; print its words so far.
 function __rlock_command
@@ -102,6 +102,7 @@ __rlock_option -l tls-cert -r -F -d 'Client certificate'
 __rlock_option -l tls-key -r -F -d 'Private key of the client certificate'
 __rlock_option -l tls-insecure -d 'Do not check the certificate of the server'
 __rlock_option -l replicas -x -d 'Number of replicas that must confirm the lock (0)'
+__rlock_option -l unlock -d 'End the sections on a descriptor'
 __rlock_option -l acquire -d 'Take the lock, leave it held, and print its token'
 __rlock_option -l renew -d 'Renew the lock (needs --token)'
 __rlock_option -l release -d 'Release the lock (needs --token)'

@@ -19,6 +19,7 @@
 #include "output/exit_status.h"
 #include "run/front_main.h"
 #include "run/section_main.h"
+#include "run/unlock_main.h"
 #include "commands/commands.h"
 #include "commands/version.h"
 #include "doctor/cmd_doctor.h"
@@ -119,6 +120,8 @@ carry_out_verb(const struct config *cfg, unsigned int closed, struct outcome *o)
 		else
 			front_main(cfg, closed, NULL, o);
 		break;
+	case VERB_UNLOCK:
+		return unlock_main(cfg, o);
 	case VERB_ACQUIRE:
 		cmd_acquire(cfg, o);
 		break;

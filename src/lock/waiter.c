@@ -89,7 +89,6 @@ struct waiter {
 	bool token_timed_out;
 	bool cannot_subscribe; /* the server refuses SUBSCRIBE, so poll */
 	struct fault polling_reason;
-	bool looked_for_sections;
 	int64_t place;		  /* in the queue, from 1; 0 if it is in none */
 	bool watched;		  /* as in the last answer */
 	enum hold_back hold_back; /* the same */
@@ -768,10 +767,7 @@ handle_look(struct waiter *w, const struct answer *answer)
 static bool
 join_section(struct waiter *w)
 {
-	if (w->looked_for_sections || w->handlers->find_sections == NULL)
-		return false;
-	w->looked_for_sections = true;
-	if (!w->handlers->find_sections(w->arg))
+	if (w->handlers->refused == NULL || !w->handlers->refused(w->arg))
 		return false;
 	if (w->backend->type->grants_in_parts && make_token(w) == -1)
 		give_up_now(w, OUTCOME_ERROR);
@@ -1023,6 +1019,18 @@ waiter_start(struct waiter *w, int64_t wait_ms)
 	backend_set_handlers(w->backend, &handlers, w);
 	set_deadline(w, false);
 	request_lock(w, first_op(w));
+}
+
+bool
+waiter_is_idle(const struct waiter *w)
+{
+	return w->state == STATE_QUEUED;
+}
+
+void
+waiter_ask_now(struct waiter *w)
+{
+	send_full_request(w);
 }
 
 void

@@ -37,9 +37,9 @@ struct waiter_handlers {
 	void	(*gave_up)(void *arg, enum outcome_kind end, const struct fault *why);
 	/* Somebody else holds the lock, so the waiter has to wait.  This is called at most once. */
 	void	(*waits)(void *arg);
-	/* Add the tokens of the sections around this run to the lock, and return whether there were
-	 * any.  May be NULL. */
-	bool	(*find_sections)(void *arg);
+	/* The server has refused the lock.  Return true after adding outer tokens to it: the waiter
+	 * then asks again at once.  May be NULL. */
+	bool	(*refused)(void *arg);
 };
 
 /*
@@ -53,6 +53,11 @@ void waiter_free(struct waiter *w);
 
 /* Begin the wait: send the first request for the lock.  wait_ms is what is left of -w. */
 void waiter_start(struct waiter *w, int64_t wait_ms);
+
+/* Is the waiter in the queue, with no request under way?  Only then may waiter_ask_now be called,
+ * which is for a lock that has got new outer tokens. */
+bool waiter_is_idle(const struct waiter *w);
+void waiter_ask_now(struct waiter *w);
 
 /*
  * Give up: leave the queue, and release the lock if the server has just granted it.  Later,

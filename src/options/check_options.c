@@ -224,7 +224,7 @@ check_options_warn_if_unsafe(const struct config *cfg)
 	const struct buf *w = &cfg->warnings;
 	size_t at;
 
-	if (cfg->verb >= VERB_HELP)
+	if (cfg->verb >= VERB_UNLOCK)
 		return;
 	for (at = 0; at < w->len && !w->failed; at += strlen(w->data + at) + 1)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL, "%s", w->data + at);

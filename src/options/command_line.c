@@ -161,7 +161,7 @@ check_value(const struct typed *t, const char *value, struct fault *fault)
 		    "%s names the server, and does not unlock as in flock",
 		    t->name);
 		return fault_advise(fault,
-		    "to end a section, write 'exec %s>&-'", value);
+		    "to end a section, write 'rlock --unlock %s'", value);
 	}
 	/* --password and --pass are abbreviations of --password-file. */
 	if (t->def->offset == offsetof(struct config, password_file) &&
@@ -287,6 +287,20 @@ add_pattern(struct config *cfg, struct span pattern, struct fault *fault)
 	return 0;
 }
 
+static int
+store_descriptor(struct config *cfg, const char *operand, struct fault *fault)
+{
+	char shown[PASSWORD_QUOTE_MAX];
+
+	if (cfg->section_fd == -1 &&
+	    (cfg->section_fd = descriptor_number(operand)) != -1)
+		return 0;
+	return fault_set_advised(fault, FAULT_USAGE,
+	    "unexpected argument '%.100s': --unlock takes the number of one descriptor",
+	    "for a lock of --acquire, use --release; for that of somebody else, --stop",
+	    password_safe_quote(operand, shown));
+}
+
 /* Stores the operand of a verb, which is a KEY, or for --list and --overdue a PATTERN. */
 static int
 store_verb_operand(struct config *cfg, const char *operand, struct fault *fault)
@@ -294,6 +308,8 @@ store_verb_operand(struct config *cfg, const char *operand, struct fault *fault)
 	bool has_pattern = cfg->verb == VERB_LIST || cfg->verb == VERB_OVERDUE;
 	char shown[PASSWORD_QUOTE_MAX];
 
+	if (cfg->verb == VERB_UNLOCK)
+		return store_descriptor(cfg, operand, fault);
 	if (cfg->verb == VERB_DOCTOR)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "unexpected argument '%.100s': --doctor checks the server, not a lock",
@@ -388,8 +404,16 @@ read_all_options(struct config *cfg, int argc, char **argv, struct fault *fault)
 			return -1;
 	}
 	cfg->history_given = cfg->history > 0;
-	if (check_options_for_verb(cfg, seen, fault) == -1 ||
-	    environment_read_options(cfg, &seen, fault) == -1 ||
+	if (cfg->verb == VERB_UNLOCK && cfg->section_fd == -1)
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "--unlock needs the number of a section's descriptor",
+		    "example: rlock --unlock 9");
+	if (check_options_for_verb(cfg, seen, fault) == -1)
+		return -1;
+	/* A broken setting must not keep a script from ending its section. */
+	if (cfg->verb == VERB_UNLOCK)
+		return 0;
+	if (environment_read_options(cfg, &seen, fault) == -1 ||
 	    config_file_read(cfg, seen, fault) == -1)
 		return -1;
 	return check_options_and_complete(cfg, fault);

@@ -44,6 +44,7 @@ enum config_verb {
 	VERB_ACQUIRE, VERB_RENEW, VERB_RELEASE,
 	VERB_STATUS, VERB_LIST, VERB_BREAK, VERB_STOP, VERB_DOCTOR,
 	VERB_RUNS, VERB_OVERDUE, VERB_FORGET,	/* these show or forget past runs */
+	VERB_UNLOCK,				/* this and the following need no server */
 	VERB_HELP, VERB_VERSION
 };
 

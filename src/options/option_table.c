@@ -26,7 +26,7 @@
 			BIT(VERB_BREAK) | BIT(VERB_STOP) | BIT(VERB_RUNS) | \
 			BIT(VERB_FORGET))
 #define ALL		(NAMES_LOCK | BIT(VERB_LIST) | BIT(VERB_OVERDUE) | \
-			BIT(VERB_DOCTOR))
+			BIT(VERB_DOCTOR) | BIT(VERB_UNLOCK))
 
 /* The values of --on-lost, in the order of enum config_on_lost. */
 static const char *const on_lost_choices[] = { "kill", "warn", "pause", "retake", NULL };
@@ -219,6 +219,9 @@ const struct option_def option_table[] = {
 	    .verbs = TAKES_LOCK | BIT(VERB_DOCTOR),
 	    .needs = HAS_REPLICAS },
 
+	{ GROUP_VERB, "", { "unlock" }, NULL,
+	    KIND_SET, AT(verb), VERB_UNLOCK, 0,
+	    .help = "end the sections on a descriptor: --unlock 9", .verbs = ALL },
 	{ GROUP_VERB, "", { "acquire" }, NULL,
 	    KIND_SET, AT(verb), VERB_ACQUIRE, 0,
 	    .help = "take the lock, leave it held, and print its token",

@@ -36,7 +36,13 @@ bool
 exit_status_is_success(const struct outcome *o)
 {
 	return o->kind == OUTCOME_RAN && o->status == 0 && o->signal == 0 &&
-	    !o->interrupted && !o->went_on_after_loss;
+	    !o->interrupted && !o->went_on_after_loss && !o->lacks_status;
+}
+
+bool
+exit_status_is_loss(const struct outcome *o)
+{
+	return o->kind == OUTCOME_LOST || o->went_on_after_loss;
 }
 
 int
@@ -91,6 +97,14 @@ exit_status_of_outcome(const struct outcome *outcome, const struct config *cfg)
 		return exit_status_of_fault(outcome->fault.code);
 	}
 	return STATUS_BUG;
+}
+
+int
+exit_status_to_record(const struct outcome *outcome, const struct config *cfg)
+{
+	return outcome->kind == OUTCOME_RAN && outcome->lacks_status ?
+	    -1 :
+	    exit_status_of_outcome(outcome, cfg);
 }
 
 const char *

@@ -41,6 +41,7 @@ struct outcome {
 				 * of an action such as --status */
 	int	 signal;	/* for OUTCOME_RAN: the signal that ended the command, or 0;
 				 * for OUTCOME_INTERRUPTED: the signal that ended the wait */
+	bool	 lacks_status;	/* a section has begun, so there is no exit status to learn */
 	bool	 without_server; /* for OUTCOME_SKIPPED: no server could be reached,
 				 * and --on-unreachable skip was given */
 	bool	 warns;		/* for OUTCOME_SKIPPED, OUTCOME_CLOSED and OUTCOME_BUSY: print the
@@ -87,6 +88,9 @@ void exit_status_init_outcome(struct outcome *o);
  * success.  A command that was asked to end may exit with 0 although its work is not done. */
 bool exit_status_is_success(const struct outcome *o);
 
+/* Was the lock lost, even if the command was allowed to go on? */
+bool exit_status_is_loss(const struct outcome *o);
+
 /* Returns the exit status for an error of this kind. */
 int exit_status_of_fault(enum fault_code code);
 
@@ -97,6 +101,9 @@ int exit_status_of_fault(enum fault_code code);
  */
 int exit_status_of_outcome(const struct outcome *outcome,
     const struct config *cfg);
+
+/* The same for --report and --metrics, but -1 for a section that has ended without an error. */
+int exit_status_to_record(const struct outcome *outcome, const struct config *cfg);
 
 /* The word for an outcome in --report and --metrics, such as "ran" or "busy".  `code` says
  * which kind of error it was, and only matters for OUTCOME_ERROR. */

@@ -456,6 +456,54 @@ message_not_killed(const struct log *log)
 }
 
 void
+message_copy_not_found(const struct log *log)
+{
+	log_say(log, LOG_LEVEL_NORMAL,
+	    "cannot stop the whole section: a process that /proc hides still has the descriptor, such as ssh-agent or one of another user (close the descriptor for it, as in 'ssh-agent 9>&-')");
+}
+
+void
+message_front_killed(const struct log *log)
+{
+	log_say(log, LOG_LEVEL_NORMAL,
+	    "killed the section, since one of rlock's two background processes was killed");
+}
+
+void
+message_interactive_shell(const struct log *log, int number)
+{
+	log_say(log, LOG_LEVEL_NORMAL,
+	    "this shell is interactive, so it goes on even if the lock is lost; rlock stops only the commands that run at that time (use a script or a subshell: ( rlock ... %d && ... ) %d>FILE)",
+	    number, number);
+}
+
+void
+message_waiting_for_ancestor(const struct log *log, pid_t ancestor)
+{
+	log_say(log, LOG_LEVEL_NORMAL,
+	    "waiting for a section of process %d, which is an ancestor of this run, and may be waiting for it (to join the section, do not close or reuse its descriptor; or end it first with rlock --unlock)",
+	    (int)ancestor);
+}
+
+void
+message_lost_before_unlock(const struct log *log, int number)
+{
+	const struct log_event event = { LOG_EVENT("lost") };
+
+	log_say_event(log, LOG_LEVEL_NORMAL, &event,
+	    "the section on descriptor %d had lost its lock before --unlock; check what else ran in the meantime",
+	    number);
+}
+
+void
+message_background_suspended(const struct log *log, pid_t front)
+{
+	log_say(log, LOG_LEVEL_NORMAL,
+	    "could not wait for the release: the section's background process %d is suspended (send it SIGCONT)",
+	    (int)front);
+}
+
+void
 message_not_released(const struct log *log, const struct fault *fault,
     int64_t ttl_ms, bool repeats)
 {
@@ -582,7 +630,11 @@ print_how_command_ended(const struct log *log, const struct outcome *o)
 	char hold[24], name[32];
 
 	event.hold_ms = o->hold_ms;
-	if (o->signal != 0)
+	if (o->lacks_status)
+		log_say_event(log, LOG_LEVEL_VERBOSE, &event,
+		    "section ended after %s s",
+		    text_format_seconds(hold, o->hold_ms));
+	else if (o->signal != 0)
 		log_say_event(log, LOG_LEVEL_VERBOSE, &event,
 		    "ended after %s s, killed by %s",
 		    text_format_seconds(hold, o->hold_ms),

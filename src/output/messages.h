@@ -144,6 +144,14 @@ void message_signal_not_permitted(const struct log *log);
 /* SIGKILL was refused for a process of the command. */
 void message_not_killed(const struct log *log);
 
+/* About sections.  `number` is that of the descriptor. */
+void message_copy_not_found(const struct log *log);
+void message_front_killed(const struct log *log);
+void message_interactive_shell(const struct log *log, int number);
+void message_waiting_for_ancestor(const struct log *log, pid_t ancestor);
+void message_lost_before_unlock(const struct log *log, int number);
+void message_background_suspended(const struct log *log, pid_t front);
+
 /* rlock cannot adopt the command's orphans.  `error` is the errno of that try. */
 void message_orphans_escape(const struct log *log, enum log_level level, int error);
 

@@ -159,12 +159,12 @@ add_run(struct metrics_text *s, const char *key, const struct outcome *o,
     int status, int64_t now_ms)
 {
 	bool ran = o->kind == OUTCOME_RAN;
-	bool lost = o->kind == OUTCOME_LOST || o->went_on_after_loss;
+	bool lost = exit_status_is_loss(o);
 
 	add_to_labeled_counter(s, RUNS, key, "outcome",
 	    exit_status_outcome_word(o->kind, o->fault.code), 1);
 	*metrics_text_find_or_add(s, FAILURES, key) +=
-	    ran && status != 0 ? ONE : 0;
+	    ran && status > 0 ? ONE : 0;
 	*metrics_text_find_or_add(s, CONFLICTS, key) +=
 	    o->kind == OUTCOME_BUSY ? ONE : 0;
 	*metrics_text_find_or_add(s, LOST, key) += lost ? ONE : 0;
@@ -179,7 +179,10 @@ add_run(struct metrics_text *s, const char *key, const struct outcome *o,
 	if (exit_status_is_success(o))
 		*metrics_text_find_or_add(s, LAST_SUCCESS, key) = now_ms;
 	*metrics_text_find_or_add(s, LAST_RUN, key) = now_ms;
-	*metrics_text_find_or_add(s, LAST_STATUS, key) = status * ONE;
+	if (status >= 0)
+		*metrics_text_find_or_add(s, LAST_STATUS, key) = status * ONE;
+	else
+		metrics_text_remove(s, LAST_STATUS, key);
 }
 
 /* Opens and locks the file at this path.  Returns its descriptor, or -1.  The
@@ -226,8 +229,8 @@ open_and_lock(const char *path, const char **why)
 /* Reads the metrics from fd, adds this run, and replaces the file.  Returns 0, or -1 with the
  * reason in *why, or in errno if *why is NULL. */
 static int
-update_file(int fd, const struct config *cfg, const struct outcome *o,
-    int status, int64_t now_ms, const char **why)
+update_file(int fd, const char *path, const struct config *cfg,
+    const struct outcome *o, int status, int64_t now_ms, const char **why)
 {
 	struct buf key = { 0 }, old = { 0 }, new = { 0 };
 	struct metrics_text s;
@@ -251,7 +254,7 @@ update_file(int fd, const struct config *cfg, const struct outcome *o,
 		if (new.len > FILE_MAX_BYTES)
 			*why = TOO_LARGE;
 		else
-			error = file_replace(cfg->metrics, &new);
+			error = file_replace(path, &new);
 	}
 	metrics_text_free(&s);
 	buf_free(&key);
@@ -266,11 +269,12 @@ void
 metrics_add_run(const struct config *cfg, const struct outcome *o, int status,
     int64_t now_ms)
 {
-	const char *why;
-	int fd = open_and_lock(cfg->metrics, &why), error = -1;
+	char full[PATH_MAX];
+	const char *why, *path = file_full_path(cfg->metrics, full);
+	int fd = open_and_lock(path, &why), error = -1;
 
 	if (fd != -1) {
-		error = update_file(fd, cfg, o, status, now_ms, &why);
+		error = update_file(fd, path, cfg, o, status, now_ms, &why);
 		if (error == -1 && why == NULL)
 			why = file_error_text(errno);
 		close(fd);

@@ -75,6 +75,20 @@ metrics_text_find_or_add(struct metrics_text *s, size_t def, const char *labels)
 	return sample == NULL ? &s->unused_value : &sample->value;
 }
 
+void
+metrics_text_remove(struct metrics_text *s, size_t def, const char *labels)
+{
+	size_t i, kept = 0;
+
+	for (i = 0; i < s->count; i++)
+		if (s->samples[i].def == def &&
+		    strcmp(s->samples[i].labels, labels) == 0)
+			free(s->samples[i].labels);
+		else
+			s->samples[kept++] = s->samples[i];
+	s->count = kept;
+}
+
 /* Parses DIGITS[.DIGITS] into thousandths, with at most three digits after the
  * point.  Returns 0 or -1. */
 static int

@@ -55,6 +55,9 @@ int metrics_text_parse(struct metrics_text *s, const char *text, size_t len,
 int64_t *metrics_text_find_or_add(struct metrics_text *s, size_t def,
     const char *labels);
 
+/* Removes that line, if there is one. */
+void metrics_text_remove(struct metrics_text *s, size_t def, const char *labels);
+
 /* Appends the text of the file, with all values in s, to *out.  If s has failed, *out is marked
  * as failed, too. */
 void metrics_text_format(const struct metrics_text *s, struct buf *out);

@@ -16,11 +16,6 @@
 #define LEAVE_GROUP_MS 10
 #define ORPHANS_AGAIN_MS 20 /* see group_has_orphans */
 
-/* The shortest and the longest time between two checks that all processes of a paused
- * command are still paused. */
-#define PAUSE_AGAIN_MIN_MS 1
-#define PAUSE_AGAIN_MAX_MS 512
-
 /* --- start ---------------------------------------------------------------- */
 
 /* Turn this new process into the command.  This function only returns if that has
@@ -133,7 +128,7 @@ command_start(struct command *c, const struct command_start *start,
 	if (pid == 0)
 		return set_exec_fault(start->argv[0], errno, fault);
 	c->pid = pid;
-	loop_timer_set(c->loop, &c->leave_group_timer,
+	loop_timer_set(c->supervisor->loop, &c->leave_group_timer,
 	    system_now_plus(LEAVE_GROUP_MS));
 	return 0;
 }
@@ -185,38 +180,19 @@ group_of_first_process(const struct command *c)
  * process itself, too, but not that group.  SIGKILL and SIGSTOP would also hit the worker, so they
  * go to the first group only if the worker has been able to leave it. */
 static void
-signal_group_and_first_process(struct command *c, int signal)
+signal_group_and_first_process(void *arg, int signal)
 {
+	struct command *c = arg;
 	pid_t own = group_of_first_process(c);
 
-	if (c->pid > 0 && kill(c->pid, 0) == -1 && errno == EPERM &&
-	    !c->not_permitted) {
-		c->not_permitted = true;
-		c->fn(c->arg, COMMAND_NOT_PERMITTED);
-	}
+	if (c->pid > 0 && kill(c->pid, 0) == -1 && errno == EPERM)
+		supervisor_report(c->supervisor, SUPERVISOR_NOT_PERMITTED);
 	if (signal == SIGKILL || signal == SIGSTOP)
 		leave_command_group(c);
 	if (!c->worker_in_group || (signal != SIGKILL && signal != SIGSTOP))
 		kill(-c->group, signal);
 	if (own != c->group)
 		kill(own == c->pid ? -own : c->pid, signal);
-}
-
-/* Sends the signal to the command.  Returns true for a signal that asks it to end.  Such a signal
- * is followed by SIGCONT, so that a suspended command can react, unless rlock has paused it. */
-bool
-command_signal(struct command *c, int signal)
-{
-	bool asks_to_end = signal == SIGHUP || signal == SIGINT ||
-	    signal == SIGQUIT || signal == SIGTERM;
-
-	if (signal == SIGCONT)
-		command_resume(c);
-	else
-		signal_group_and_first_process(c, signal);
-	if (asks_to_end && !c->paused)
-		signal_group_and_first_process(c, SIGCONT);
-	return asks_to_end;
 }
 
 /* --- end ------------------------------------------------------------------ */
@@ -228,74 +204,21 @@ kill_children(struct command *c)
 	struct descendants_count count =
 	    descendants_signal_children(SIGKILL, 0);
 
-	if (count.refused > 0 && !c->not_killed) {
-		c->not_killed = true;
-		c->fn(c->arg, COMMAND_NOT_KILLED);
-	}
+	if (count.refused > 0)
+		supervisor_report(c->supervisor, SUPERVISOR_NOT_KILLED);
 	return count.refused == 0 || count.refused < count.children;
 }
 
-/* Call this before c->killed or c->stop_signal is set. */
-static void
-warn_if_orphans_escape(struct command *c)
-{
-	if (!c->adopts_orphans && !c->killed && c->stop_signal == 0)
-		c->fn(c->arg, COMMAND_MAY_ESCAPE);
-}
-
-/* Returns whether a process was killed, or none is left. */
 static bool
-kill_all(struct command *c)
+command_kill(void *arg)
 {
-	warn_if_orphans_escape(c);
-	loop_timer_clear(c->loop, &c->kill_timer);
-	c->killed = true;
-	c->paused = false;
+	struct command *c = arg;
+
 	/* Take the terminal back first: if the worker's parent was killed, the shell that
 	 * has started rlock may already be reading from it. */
 	(void)terminal_take_back(&c->terminal);
 	signal_group_and_first_process(c, SIGKILL);
-	/* Usually a SIGCHLD now leads to command_handle_sigchld.  But if all processes have ended
-	 * already, none will come.  So set pause_again_timer, which also calls that function. */
-	loop_timer_set(c->loop, &c->pause_again_timer, system_now());
 	return kill_children(c);
-}
-
-void
-command_kill(struct command *c)
-{
-	(void)kill_all(c);
-}
-
-static void
-command_on_kill_time(void *arg)
-{
-	struct command *c = arg;
-
-	if (kill_all(c))
-		c->fn(c->arg, COMMAND_KILLED);
-}
-
-/* Kills the command at kill_at at the latest.  `signal` is what the caller has sent to stop it. */
-void
-command_kill_later(struct command *c, int signal, int64_t kill_at)
-{
-	warn_if_orphans_escape(c);
-	c->stop_signal = signal;
-	if (c->killed)
-		return;
-	if (kill_at <= system_now())
-		command_kill(c);
-	else if (kill_at < c->kill_timer.at)
-		loop_timer_set(c->loop, &c->kill_timer, kill_at);
-}
-
-static void
-clear_timers(struct command *c)
-{
-	loop_timer_clear(c->loop, &c->kill_timer);
-	loop_timer_clear(c->loop, &c->pause_again_timer);
-	loop_timer_clear(c->loop, &c->leave_group_timer);
 }
 
 /* Orphans that the worker has not adopted cause no SIGCHLD.  But those in the
@@ -303,125 +226,100 @@ clear_timers(struct command *c)
 static bool
 group_has_orphans(struct command *c)
 {
-	if (c->adopts_orphans || c->killed)
+	if (c->adopts_orphans || c->supervisor->killed)
 		return false;
 	leave_command_group(c);
 	return kill(-c->group, 0) == 0;
 }
 
-/* Reaps the worker's children, and calls c->fn if the command has ended or was suspended. */
-void
-command_handle_sigchld(struct command *c)
+/* What waitpid(2) has reported. */
+struct reaped {
+	bool anything, first_ended, first_suspended;
+	bool childless; /* no child is left */
+};
+
+static struct reaped
+reap_children(struct command *c)
 {
-	bool first_ended = false, first_suspended = false, changed = false;
-	bool has_to_end, childless;
+	struct reaped r = { .anything = false };
 	int status;
 	pid_t pid;
 
 	while ((pid = waitpid(-1, &status, WNOHANG | WUNTRACED | WCONTINUED)) >
 	    0) {
-		changed = true;
+		r.anything = true;
 		if (pid != c->pid)
 			continue;
-		c->suspended = first_suspended = WIFSTOPPED(status);
+		c->suspended = r.first_suspended = WIFSTOPPED(status);
 		if (c->suspended)
 			c->suspended_by = WSTOPSIG(status);
 		else if (!WIFCONTINUED(status)) {
 			c->pid = 0;
-			c->status = status;
+			c->supervisor->status = status;
 			c->had_terminal = *c->terminal.lent &&
 			    terminal_take_back(&c->terminal);
-			first_ended = true;
+			r.first_ended = true;
 		}
 	}
-	childless = pid == -1 && errno == ECHILD;
+	r.childless = pid == -1 && errno == ECHILD;
+	return r;
+}
+
+static void
+command_look(void *arg)
+{
+	struct command *c = arg;
+	struct supervisor *s = c->supervisor;
+	struct reaped r = reap_children(c);
+	bool has_to_end;
+
 	/* If somebody else has killed the first process, this is probably meant for
 	 * the whole command.  So kill the other processes, too. */
-	if (first_ended && WIFSIGNALED(c->status) &&
-	    WTERMSIG(c->status) == SIGKILL) {
-		if (!c->adopts_orphans)
-			command_kill(c);
-		c->killed = changed = true;
-	}
+	if (r.first_ended && WIFSIGNALED(s->status) &&
+	    WTERMSIG(s->status) == SIGKILL)
+		supervisor_kill(s);
 	/* Normally, the command has ended when its first process has ended.  But if
 	 * rlock stops the command, it has ended when no child is left. */
-	has_to_end = c->killed || c->stop_signal != 0;
-	if (has_to_end && childless && group_has_orphans(c))
-		loop_timer_set(c->loop, &c->pause_again_timer,
-		    system_now_plus(ORPHANS_AGAIN_MS));
-	else if (has_to_end ? childless : first_ended) {
-		clear_timers(c);
-		c->fn(c->arg, COMMAND_ENDED);
-	} else if (c->killed && changed)
+	has_to_end = s->killed || s->stop_signal != 0;
+	if (has_to_end && !c->adopts_orphans)
+		supervisor_report(s, SUPERVISOR_MAY_ESCAPE);
+	if (has_to_end && r.childless && group_has_orphans(c))
+		supervisor_look_within(s, ORPHANS_AGAIN_MS);
+	else if (has_to_end ? r.childless : r.first_ended) {
+		loop_timer_clear(s->loop, &c->leave_group_timer);
+		supervisor_report_end(s);
+	} else if (s->killed && r.anything)
 		/* The worker adopts the children of a process that has ended
 		 * (PR_SET_CHILD_SUBREAPER).  Kill them, too. */
 		(void)kill_children(c);
-	else if (first_ended && !c->paused)
+	else if (r.first_ended && !s->paused)
 		/* rlock is stopping the command, and the first process has ended.  Send the same
 		 * signal to the children that it has left behind, except those in c->group, which
 		 * have already got it. */
-		(void)descendants_signal_children(c->stop_signal, c->group);
-	else if (first_suspended && !c->paused)
-		c->fn(c->arg, COMMAND_SUSPENDED);
-	else if (c->paused && changed)
-		command_pause_again(c);
+		(void)descendants_signal_children(s->stop_signal, c->group);
+	else if (r.first_suspended && !s->paused)
+		supervisor_report(s, SUPERVISOR_SUSPENDED);
+	else if (r.anything)
+		supervisor_pause_again(s);
 }
 
 /* --- pause ---------------------------------------------------------------- */
 
-/* Pause all processes of the command that still run.  This can miss a process that was
- * just started, so a timer repeats it: after 1 ms if any process was still running, and
- * otherwise after twice the previous time, up to PAUSE_AGAIN_MAX_MS. */
+static int
+command_pause(void *arg, bool is_first)
+{
+	struct command *c = arg;
+
+	if (is_first)
+		signal_group_and_first_process(c, SIGSTOP);
+	return descendants_pause(&c->supervisor->paused_list);
+}
+
+/* The group gets SIGCONT even if somebody other than rlock has paused it. */
 static void
-pause_running_processes(struct command *c)
+command_resume(void *arg)
 {
-	if (c->pause_again_ms < PAUSE_AGAIN_MAX_MS)
-		c->pause_again_ms *= 2;
-	if (descendants_pause(&c->paused_others) > 0)
-		c->pause_again_ms = PAUSE_AGAIN_MIN_MS;
-	loop_timer_set(c->loop, &c->pause_again_timer,
-	    system_now_plus(c->pause_again_ms));
-}
-
-void
-command_pause(struct command *c)
-{
-	c->paused = true;
-	c->pause_again_ms = PAUSE_AGAIN_MIN_MS;
-	signal_group_and_first_process(c, SIGSTOP);
-	pause_running_processes(c);
-}
-
-void
-command_resume(struct command *c)
-{
-	command_stop_repeating_pause(c);
-	descendants_resume(&c->paused_others);
-	signal_group_and_first_process(c, SIGCONT);
-}
-
-/* From now on, rlock does not pause a process again if somebody resumes it.  This resumes none. */
-void
-command_stop_repeating_pause(struct command *c)
-{
-	c->paused = false;
-	loop_timer_clear(c->loop, &c->pause_again_timer);
-}
-
-/* If the command is paused, pauses any of its processes that were started or resumed since then. */
-void
-command_pause_again(struct command *c)
-{
-	if (c->paused)
-		pause_running_processes(c);
-}
-
-/* Repeats the pause if the command is paused, and checks whether its processes have ended. */
-static void
-command_repeat_pause_and_reap(void *arg)
-{
-	command_pause_again(arg);
-	command_handle_sigchld(arg);
+	signal_group_and_first_process(arg, SIGCONT);
 }
 
 /* --- the terminal --------------------------------------------------------- */
@@ -432,26 +330,33 @@ command_resume_with_terminal(struct command *c)
 {
 	if (!terminal_lend(&c->terminal, group_of_first_process(c)))
 		return false;
-	command_resume(c);
+	supervisor_resume(c->supervisor);
 	return true;
 }
 
 bool
 command_ended_by_keyboard(const struct command *c)
 {
-	return c->had_terminal && WIFSIGNALED(c->status) &&
-	    (WTERMSIG(c->status) == SIGINT || WTERMSIG(c->status) == SIGQUIT);
+	int status = c->supervisor->status;
+
+	return c->had_terminal && WIFSIGNALED(status) &&
+	    (WTERMSIG(status) == SIGINT || WTERMSIG(status) == SIGQUIT);
 }
 
 /* --- life of the object --------------------------------------------------- */
 
 void
-command_init(struct command *c, struct loop *loop, struct front *front,
-    command_fn fn, void *arg)
+command_init(struct command *c, struct supervisor *s, struct front *front)
 {
-	*c = (struct command) { .loop = loop,
-		.fn = fn,
-		.arg = arg,
+	static const struct supervisor_type type = { .has_status = true,
+		.takes_signals = true,
+		.signal = signal_group_and_first_process,
+		.kill = command_kill,
+		.pause = command_pause,
+		.resume = command_resume,
+		.look = command_look };
+
+	*c = (struct command) { .supervisor = s,
 		.group = getpid(),
 		.worker_in_group = true,
 		.adopts_orphans = front->adopt_error == 0,
@@ -459,17 +364,13 @@ command_init(struct command *c, struct loop *loop, struct front *front,
 		    .job_group = front->job_group,
 		    .lent = &front->memory->terminal_lent } };
 	loop_timer_init(&c->leave_group_timer, leave_command_group, c);
-	loop_timer_init(&c->kill_timer, command_on_kill_time, c);
-	loop_timer_init(&c->pause_again_timer, command_repeat_pause_and_reap,
-	    c);
-	c->kill_timer.urgent = true;
+	supervisor_set_type(s, &type, c);
 }
 
 void
 command_destroy(struct command *c)
 {
-	clear_timers(c);
+	loop_timer_clear(c->supervisor->loop, &c->leave_group_timer);
 	if (c->terminal.fd != -1)
 		close(c->terminal.fd);
-	free(c->paused_others.pids);
 }

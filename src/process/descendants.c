@@ -160,9 +160,9 @@ remember_paused(struct descendants_paused *paused, pid_t pid)
 	paused->pids[paused->count++] = pid;
 }
 
-/* Returns whether SIGSTOP was sent to the process. */
-static bool
-pause_if_running(struct descendants_paused *paused, const struct process *p)
+bool
+descendants_pause_one(struct descendants_paused *paused,
+    const struct process *p)
 {
 	/* Assume that the other threads run until rlock has paused them. */
 	bool running = p->state == PROCESS_RUNNING ||
@@ -189,24 +189,15 @@ choose_descendants(void)
 }
 
 int
-descendants_pause_chosen(const struct process_table *t,
-    struct descendants_paused *paused)
-{
-	int count = 0;
-	size_t i;
-
-	for (i = 0; i < t->count; i++)
-		count += t->processes[i].chosen &&
-		    pause_if_running(paused, &t->processes[i]);
-	return count;
-}
-
-int
 descendants_pause(struct descendants_paused *paused)
 {
 	struct process_table t = choose_descendants();
-	int count = descendants_pause_chosen(&t, paused);
+	int count = 0;
+	size_t i;
 
+	for (i = 0; i < t.count; i++)
+		count += t.processes[i].chosen &&
+		    descendants_pause_one(paused, &t.processes[i]);
 	free(t.processes);
 	return count;
 }

@@ -21,7 +21,7 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-struct process_table;
+struct process;
 
 /* Makes this process a child subreaper.  Returns 0, or the errno if the system cannot do that, as
  * in qemu-user. */
@@ -54,8 +54,8 @@ struct descendants_paused {
  */
 int descendants_pause(struct descendants_paused *paused);
 
-/* The same for the processes that are chosen in this table. */
-int descendants_pause_chosen(const struct process_table *t, struct descendants_paused *paused);
+/* The same for one process.  Returns whether it got SIGSTOP. */
+bool descendants_pause_one(struct descendants_paused *paused, const struct process *p);
 
 /* Resume the processes in *paused, the last one first.  This usually resumes a child before its
  * parent, so that the parent does not notice that the child was paused. */

@@ -64,8 +64,12 @@ struct front_hooks {
 	void	*arg;
 };
 
+struct section_setup;
+
 struct front {
 	struct front_memory	*memory;
+	/* NULL, unless the caller sets it: the section that takes the command's place. */
+	const struct section_setup *section;
 	pid_t			 pid;		/* the front's process ID */
 	pid_t			 holder;	/* the process that tokens name: the front,
 						   or the script of a section */

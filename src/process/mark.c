@@ -10,12 +10,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "util/file.h"
 #include "util/system.h"
 #include "process/process_table.h"
 
@@ -24,113 +24,151 @@
 #define PID_BITS 22
 #define RANDOM_BITS 26
 
-#define SHADOW_DISTANCE (INT64_C(1) << (PID_BITS + RANDOM_BITS))
+/* The next ranges of this size are for the shadows, and then for the turns. */
+#define RANGE (INT64_C(1) << (PID_BITS + RANDOM_BITS))
+#define TURN_RANGES 3000
+
 #define RELEASE_MAX_MS 1000
-
-#define TOKENS_NAME "rlock-section-%" PRId64
-#define MARKS_MAX 64
-#define ANCESTORS_MAX 256
-
-struct marks {
-	int count;
-	int64_t bytes[MARKS_MAX];
-};
+#define FDINFO_MAX (16 * 1024 * 1024)
 
 /* --- marks in /proc ------------------------------------------------------- */
 
-/* Reads a small file into text, which is "" if that fails. */
-static size_t
-read_text(int dir, const char *path, char *text, size_t cap)
+bool
+mark_list_has(const struct mark_list *list, int64_t byte)
 {
-	int fd = openat(dir, path, O_RDONLY | O_CLOEXEC);
-	ssize_t n = fd == -1 ? 0 : read(fd, text, cap - 1);
+	size_t i;
 
-	if (fd != -1)
-		close(fd);
-	text[n > 0 ? n : 0] = '\0';
-	return n > 0 ? (size_t)n : 0;
-}
-
-static bool
-has_byte(const struct marks *marks, int64_t byte)
-{
-	int i;
-
-	for (i = 0; i < marks->count; i++)
-		if (marks->bytes[i] == byte)
+	for (i = 0; i < list->count; i++)
+		if (list->bytes[i] == byte)
 			return true;
 	return false;
 }
 
-static DIR *
-open_proc_directory(pid_t pid, const char *name)
+/* A lock is a line such as "lock: 1: OFDLCK ADVISORY WRITE -1 00:06:5 FIRST
+ * LAST". */
+static void
+add_marks_in_text(struct mark_list *list, const char *at)
 {
-	char path[48];
+	int64_t byte, *more;
 
-	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, name);
-	return opendir(path);
+	for (; at != NULL && (at = strstr(at, " OFDLCK ")) != NULL; at++) {
+		if (sscanf(at, "%*s %*s %*s %*s %*s %" SCNd64, &byte) != 1 ||
+		    byte / RANGE != MAGIC || mark_list_has(list, byte) ||
+		    (more = reallocarray(list->bytes, list->count + 1,
+			 sizeof(byte))) == NULL)
+			continue;
+		list->bytes = more;
+		list->bytes[list->count++] = byte;
+	}
 }
 
-/* A lock is a line such as "lock: 1: OFDLCK ADVISORY WRITE -1 00:06:5 FIRST
- * LAST".  Unlike stat(2), reading these files never waits for a file system. */
+/* Unlike stat(2), reading these files never waits for a file system. */
 static void
-read_marks(pid_t pid, struct marks *marks)
+add_marks_in_fdinfo(struct mark_list *list, int dir, const char *path)
 {
-	DIR *dir = open_proc_directory(pid, "fdinfo");
-	const struct dirent *entry;
-	char text[8192];
-	const char *at;
-	int64_t byte;
+	int fd = openat(dir, path, O_RDONLY | O_CLOEXEC);
+	struct buf all = { 0 };
+	char start[4096];
+	ssize_t n;
 
-	marks->count = 0;
-	while (dir != NULL && (entry = readdir(dir)) != NULL) {
-		read_text(dirfd(dir), entry->d_name, text, sizeof(text));
-		for (at = text; (at = strstr(at, " OFDLCK ")) != NULL; at++)
-			if (sscanf(at, "%*s %*s %*s %*s %*s %" SCNd64, &byte) ==
-				1 &&
-			    byte >> (PID_BITS + RANDOM_BITS) == MAGIC &&
-			    marks->count < MARKS_MAX && !has_byte(marks, byte))
-				marks->bytes[marks->count++] = byte;
+	if (fd == -1)
+		return;
+	n = read(fd, start, sizeof(start));
+	/* The locks come before the lines of an epoll set, which can be many. */
+	if (n > 0 && memmem(start, (size_t)n, "\nlock:", 6) != NULL) {
+		buf_put(&all, start, (size_t)n);
+		(void)file_read(fd, &all, FDINFO_MAX);
+		add_marks_in_text(list, buf_to_string(&all));
+		buf_free(&all);
 	}
-	if (dir != NULL)
-		closedir(dir);
+	close(fd);
+}
+
+void
+mark_list_add(struct mark_list *list, pid_t pid, int number)
+{
+	const struct dirent *entry;
+	char path[48];
+	DIR *dir;
+
+	if (number != -1) {
+		snprintf(path, sizeof(path), "/proc/%d/fdinfo/%d", (int)pid,
+		    number);
+		add_marks_in_fdinfo(list, AT_FDCWD, path);
+		return;
+	}
+	snprintf(path, sizeof(path), "/proc/%d/fdinfo", (int)pid);
+	if ((dir = opendir(path)) == NULL)
+		return;
+	while ((entry = readdir(dir)) != NULL)
+		if (entry->d_name[0] != '.')
+			add_marks_in_fdinfo(list, dirfd(dir), entry->d_name);
+	closedir(dir);
+}
+
+static bool
+is_on_descriptor(const struct mark *m, pid_t pid, int number)
+{
+	struct mark_list list = { 0 };
+	bool found;
+
+	mark_list_add(&list, pid, number);
+	found = mark_list_has(&list, m->byte);
+	free(list.bytes);
+	return found;
+}
+
+bool
+mark_is_at_its_number(const struct mark *m, pid_t pid)
+{
+	return is_on_descriptor(m, pid, m->number);
 }
 
 bool
 mark_is_in_process(const struct mark *m, pid_t pid)
 {
-	struct marks marks;
-
-	read_marks(pid, &marks);
-	return has_byte(&marks, m->byte);
+	return mark_is_at_its_number(m, pid) || is_on_descriptor(m, pid, -1);
 }
 
 /* --- the mark itself ------------------------------------------------------ */
 
-static pid_t
-front_of(int64_t byte)
+pid_t
+mark_front(int64_t byte)
 {
 	return (pid_t)(byte >> RANDOM_BITS & ((1 << PID_BITS) - 1));
 }
 
-pid_t
-mark_front(const struct mark *m)
+static struct flock
+lock_on_byte(int64_t byte, short type)
 {
-	return front_of(m->byte);
+	return (struct flock) { .l_type = type, .l_start = byte, .l_len = 1 };
 }
 
-static struct flock
-lock_on_byte(const struct mark *m, short type)
+static int
+set_lock(int fd, int64_t byte, short type)
 {
-	return (struct flock) {
-		.l_type = type, .l_start = m->byte, .l_len = 1
-	};
+	struct flock lock = lock_on_byte(byte, type);
+
+	return fcntl(fd, F_OFD_SETLK, &lock);
+}
+
+/* The kind of lock that the descriptor's mode allows. */
+static short
+lock_type(const struct mark *m)
+{
+	return m->can_wait ? F_WRLCK : F_RDLCK;
+}
+
+void
+mark_remove(int number, int64_t byte)
+{
+	(void)set_lock(number, byte, F_UNLCK);
 }
 
 bool
 mark_is_open(const struct mark *m)
 {
-	struct flock seen = lock_on_byte(m, F_WRLCK);
+	struct flock seen = lock_on_byte(m->byte, F_WRLCK);
 
 	if (fcntl(m->fd, F_OFD_GETLK, &seen) == -1)
 		return true;
@@ -144,7 +182,7 @@ mark_is_open(const struct mark *m)
 void
 mark_wait(const struct mark *m)
 {
-	struct flock wanted = lock_on_byte(m, F_WRLCK);
+	struct flock wanted = lock_on_byte(m->byte, F_WRLCK);
 
 	wanted.l_len = 2; /* so that nobody takes this lock for a mark */
 	(void)fcntl(m->fd, F_OFD_SETLKW, &wanted);
@@ -164,12 +202,18 @@ find_locked_byte(int fd, int64_t from, int64_t to)
 	    0;
 }
 
+bool
+mark_has_shadow(int fd, int64_t byte)
+{
+	return find_locked_byte(fd, byte + RANGE, byte + RANGE + 1) != 0;
+}
+
 /* Is there a shadow in this range whose mark has gone? */
 static bool
 is_release_due(int fd, int64_t from, int64_t to)
 {
 	int64_t shadow = find_locked_byte(fd, from, to);
-	int64_t byte = shadow - SHADOW_DISTANCE;
+	int64_t byte = shadow - RANGE;
 
 	return shadow != 0 &&
 	    (find_locked_byte(fd, byte, byte + 1) == 0 ||
@@ -181,12 +225,61 @@ void
 mark_wait_for_releases(const struct mark *m)
 {
 	const struct timespec pause = { .tv_nsec = 500000 };
-	int64_t first = (MAGIC + 1) * SHADOW_DISTANCE;
+	int64_t first = (MAGIC + 1) * RANGE;
 	int64_t until = system_now_plus(RELEASE_MAX_MS);
 
-	while (is_release_due(m->fd, first, first + SHADOW_DISTANCE) &&
+	while (is_release_due(m->fd, first, first + RANGE) &&
 	    system_now() < until)
 		nanosleep(&pause, NULL);
+}
+
+/* --- turns ---------------------------------------------------------------- */
+
+/* How far the byte for a turn is from the section's mark.  Two locks may share
+ * a range; their sections then only wait more than they have to. */
+static int64_t
+turn_distance(uint32_t hash)
+{
+	return (2 + hash % TURN_RANGES) * RANGE;
+}
+
+/* Does a section whose mark is in this range, but not in `except`, want the
+ * turn? */
+static bool
+is_turn_wanted(const struct mark *m, int64_t distance, int64_t from, int64_t to,
+    const struct mark_list *except)
+{
+	int64_t found = find_locked_byte(m->fd, from + distance, to + distance);
+	int64_t byte = found - distance;
+
+	return found != 0 &&
+	    (!mark_list_has(except, byte) ||
+		is_turn_wanted(m, distance, from, byte, except) ||
+		is_turn_wanted(m, distance, byte + 1, to, except));
+}
+
+/* A descriptor that is open for reading cannot take a lock that excludes others.
+ * So each section locks a byte of its own, and then looks for those of others.
+ * Of two that do so at the same time, at least one sees the other. */
+bool
+mark_take_turn(const struct mark *m, uint32_t hash,
+    const struct mark_list *except)
+{
+	int64_t distance = turn_distance(hash), from = MAGIC * RANGE;
+
+	if (is_turn_wanted(m, distance, from, from + RANGE, except) ||
+	    set_lock(m->fd, m->byte + distance, lock_type(m)) == -1)
+		return false;
+	if (!is_turn_wanted(m, distance, from, from + RANGE, except))
+		return true;
+	mark_leave_turn(m, hash);
+	return false;
+}
+
+void
+mark_leave_turn(const struct mark *m, uint32_t hash)
+{
+	(void)set_lock(m->fd, m->byte + turn_distance(hash), F_UNLCK);
 }
 
 /* --- placing it ----------------------------------------------------------- */
@@ -204,26 +297,26 @@ is_on_network(int fd)
 }
 
 int
-mark_check_descriptor(int fd, struct fault *fault)
+mark_check_descriptor(int number, struct fault *fault)
 {
 	const char *what;
 	struct stat st;
 
-	if (fd <= STDERR_FILENO)
+	if (number <= STDERR_FILENO)
 		what = "standard input, output or error";
-	else if (fstat(fd, &st) == -1) {
+	else if (fstat(number, &st) == -1) {
 		fault_set(fault, FAULT_USAGE, 0, "descriptor %d is not open",
-		    fd);
+		    number);
 		return fault_advise(fault,
 		    "write 'exec %d>FILE' first; to run a command named %d, write '-- %d'",
-		    fd, fd, fd);
-	} else if (isatty(fd))
+		    number, number, number);
+	} else if (isatty(number))
 		what = "a terminal";
 	else if (S_ISFIFO(st.st_mode))
 		what = "a pipe";
 	else if (S_ISSOCK(st.st_mode))
 		what = "a socket";
-	else if (is_on_network(fd))
+	else if (is_on_network(number))
 		what = "on a network file system";
 	else if (!process_table_is_available())
 		return fault_set_advised(fault, FAULT_USAGE,
@@ -233,166 +326,66 @@ mark_check_descriptor(int fd, struct fault *fault)
 		return 0;
 	return fault_set_advised(fault, FAULT_USAGE,
 	    "descriptor %d is %s, which cannot hold a section",
-	    "open a local file, as in 'exec 9>/tmp/NAME.lock'", fd, what);
-}
-
-/* Is this a program such as timeout(1), whose last argument is that of rlock? */
-static bool
-is_wrapper(pid_t pid, int fd)
-{
-	char path[40], text[4096], number[16];
-	size_t len, n = (size_t)snprintf(number, sizeof(number), "%d", fd) + 1;
-
-	snprintf(path, sizeof(path), "/proc/%d/cmdline", (int)pid);
-	len = read_text(AT_FDCWD, path, text, sizeof(text));
-	return len > n && text[len - n - 1] == '\0' &&
-	    memcmp(text + len - n, number, n) == 0 &&
-	    memmem(text, len, "rlock", 5) != NULL;
-}
-
-/* Finds the script above subshells and wrappers.  If the leader of a session
- * above it has a copy, the script has only inherited the descriptor: that copy
- * would never be closed, and a loss would kill a login shell or a runner. */
-static int
-find_script(struct mark *m, int fd, pid_t caller, struct fault *fault)
-{
-	struct process p = process_read(caller);
-	int i;
-
-	m->oldest = process_read(getpid()).started;
-	for (i = 0; i < ANCESTORS_MAX && p.state != PROCESS_ENDED; i++) {
-		if (mark_is_in_process(m, p.pid)) {
-			if (m->script != 0 && p.session == p.pid) {
-				fault_set(fault, FAULT_USAGE, 0,
-				    "descriptor %d does not belong to this script: process %d, which leads a session, has it open too",
-				    fd, (int)p.pid);
-				return fault_advise(fault,
-				    "write 'exec %d>FILE' in the script", fd);
-			}
-			m->oldest = p.started;
-		}
-		if (m->script == 0 && !p.is_fork && !is_wrapper(p.pid, fd))
-			m->script = p.pid;
-		p = process_read(p.parent);
-	}
-	return 0;
+	    "open a local file, as in 'exec 9>/tmp/NAME.lock'", number, what);
 }
 
 static int
-lock_byte(struct mark *m, int fd, struct fault *fault)
+refuse_system(const char *what, struct fault *fault)
 {
-	bool read_only = (fcntl(fd, F_GETFL) & O_ACCMODE) == O_RDONLY;
-	struct flock mark = lock_on_byte(m, read_only ? F_RDLCK : F_WRLCK);
+	return fault_set_advised(fault, FAULT_USAGE,
+	    "a section cannot work on this system: %s, as in gVisor and in Linux before 4.1",
+	    "give rlock the script as its command: rlock -k KEY ./script",
+	    what);
+}
+
+static int
+explain_refused_lock(int number, struct fault *fault)
+{
+	if (errno == EINVAL || errno == ENOSYS)
+		return refuse_system("the kernel has no locks for open files",
+		    fault);
+	if (errno == EAGAIN)
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "another program has locked the file of descriptor %d with fcntl(2)",
+		    "use another file", number);
+	return fault_set(fault, FAULT_USAGE, errno,
+	    "cannot mark the file of descriptor %d", number);
+}
+
+int
+mark_init(struct mark *m, int number, struct fault *fault)
+{
 	char path[40];
 
+	m->number = number;
+	m->byte = (MAGIC << PID_BITS | getpid()) << RANDOM_BITS |
+	    system_random_below(1U << RANDOM_BITS);
 	/* A file that is open only for reading may be the script itself, which
 	 * nobody could start any more if rlock opened it for writing. */
-	m->can_wait = !read_only;
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	m->can_wait = (fcntl(number, F_GETFL) & O_ACCMODE) != O_RDONLY;
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", number);
 	m->fd = open(path,
-	    (read_only ? O_RDONLY : O_WRONLY | O_APPEND) | O_CLOEXEC);
+	    (m->can_wait ? O_WRONLY | O_APPEND : O_RDONLY) | O_CLOEXEC);
 	if (m->fd == -1)
 		return fault_set(fault, FAULT_USAGE, errno,
-		    "cannot open the file of descriptor %d a second time", fd);
-	if (fcntl(fd, F_OFD_SETLK, &mark) == -1)
-		return errno == EAGAIN ?
-		    fault_set_advised(fault, FAULT_USAGE,
-			"another program has locked the file of descriptor %d with fcntl(2)",
-			"use another file", fd) :
-		    fault_set(fault, FAULT_USAGE, errno,
-			"cannot mark the file of descriptor %d", fd);
-	if (!mark_is_open(m) || !mark_is_in_process(m, getpid()))
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "this system does not show who has descriptor %d open, which a section needs",
-		    "give rlock a command to run", fd);
-	mark.l_start += SHADOW_DISTANCE;
-	(void)fcntl(m->fd, F_OFD_SETLK, &mark);
+		    "cannot open the file of descriptor %d a second time",
+		    number);
 	return 0;
 }
 
 int
-mark_place(struct mark *m, int fd, pid_t caller, struct fault *fault)
+mark_place(const struct mark *m, struct fault *fault)
 {
-	char name[48];
-
-	*m = (struct mark) { .fd = -1, .tokens_fd = -1 };
-	m->byte = (MAGIC << PID_BITS | getpid()) << RANDOM_BITS |
-	    system_random_below(1U << RANDOM_BITS);
-	if (lock_byte(m, fd, fault) == -1 ||
-	    find_script(m, fd, caller, fault) == -1)
-		return -1;
-	snprintf(name, sizeof(name), TOKENS_NAME, m->byte);
-	if ((m->tokens_fd = memfd_create(name, MFD_CLOEXEC)) == -1)
-		return fault_set(fault, FAULT_SYSTEM, errno,
-		    "cannot make a file in memory");
-	/* The first line is the script's process ID. */
-	(void)dprintf(m->tokens_fd, "%d\n", (int)m->script);
-	return 0;
-}
-
-/* --- tokens for nested runs ----------------------------------------------- */
-
-void
-mark_publish_token(const struct mark *m, const char *token)
-{
-	(void)dprintf(m->tokens_fd, " %s", token);
-}
-
-/* Reads the file of tokens that belongs to this byte. */
-static void
-read_tokens_file(int64_t byte, char *text, size_t cap)
-{
-	DIR *dir = open_proc_directory(front_of(byte), "fd");
-	const struct dirent *entry;
-	char name[48], target[100];
-	ssize_t n;
-
-	text[0] = '\0';
-	snprintf(name, sizeof(name), TOKENS_NAME, byte);
-	while (dir != NULL && (entry = readdir(dir)) != NULL) {
-		n = readlinkat(dirfd(dir), entry->d_name, target,
-		    sizeof(target));
-		if (n > 0 &&
-		    memmem(target, (size_t)n, name, strlen(name)) != NULL)
-			read_text(dirfd(dir), entry->d_name, text, cap);
-	}
-	if (dir != NULL)
-		closedir(dir);
-}
-
-static bool
-is_script_or_subshell(struct process p, pid_t script)
-{
-	while (p.pid != script && p.is_fork)
-		p = process_read(p.parent);
-	return p.pid == script;
+	if (set_lock(m->number, m->byte, lock_type(m)) == -1)
+		return explain_refused_lock(m->number, fault);
+	if (mark_is_open(m) && mark_is_at_its_number(m, getpid()))
+		return 0;
+	mark_remove(m->number, m->byte);
+	return refuse_system("/proc does not show the locks on a file", fault);
 }
 
 void
-mark_find_outer_tokens(struct buf *out)
+mark_place_shadow(const struct mark *m)
 {
-	struct marks seen = { .count = 0 }, here;
-	struct process p = { .state = PROCESS_ENDED };
-	char text[16384], *tokens;
-	pid_t script;
-	int depth, i;
-
-	if (process_table_is_available())
-		p = process_read(getpid());
-	for (depth = 0; depth < ANCESTORS_MAX && p.state != PROCESS_ENDED;
-	     depth++, p = process_read(p.parent)) {
-		read_marks(p.pid, &here);
-		for (i = 0; i < here.count && seen.count < MARKS_MAX; i++) {
-			if (has_byte(&seen, here.bytes[i]))
-				continue;
-			seen.bytes[seen.count++] = here.bytes[i];
-			read_tokens_file(here.bytes[i], text, sizeof(text));
-			script = (pid_t)strtol(text, &tokens, 10);
-			/* The script itself has closed the descriptor for this
-			 * run, as in "rlock ... 9>&-", to keep it out. */
-			if (*tokens == '\n' &&
-			    (depth == 0 || !is_script_or_subshell(p, script)))
-				buf_puts(out, tokens + 1);
-		}
-	}
+	(void)set_lock(m->fd, m->byte + RANGE, lock_type(m));
 }

@@ -8,63 +8,84 @@
  * /proc/PID/fdinfo shows it in each process that has a copy.  Nobody else wants
  * this byte, so scripts that use the same file do not disturb each other.
  *
- * The byte's number also contains the process ID of the section's front.  That
- * process has a file in memory with the tokens, where nested runs find them.
- * rlock locks a second byte, the shadow, until it has released the lock.
+ * The byte's number also contains the process ID of the section's front.
+ * From the beginning of the section until that process ends, it locks a second
+ * byte, the shadow.  A section that has its turn among others on the same file
+ * locks a third.
  */
 #ifndef RLOCK_MARK_H
 #define RLOCK_MARK_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "util/buf.h"
 #include "util/fault.h"
 
 struct mark {
 	int64_t	 byte;
+	int	 number;	/* of the script's descriptor */
 	int	 fd;		/* the same file, opened again */
 	bool	 can_wait;	/* fd is writable, as mark_wait needs it */
-	int	 tokens_fd;
-	pid_t	 script;	/* the shell that has called rlock */
-	/* When the oldest process with a copy has started. */
-	uint64_t oldest;
 };
 
-/* Returns 0, or -1 and a FAULT_USAGE if fd is not open, or is not suitable. */
-int mark_check_descriptor(int fd, struct fault *fault);
+/* The bytes of some marks.  A struct of zeros is empty, and the caller frees `bytes`. */
+struct mark_list {
+	int64_t	*bytes;
+	size_t	 count;
+};
 
-/*
- * Put a mark on descriptor fd, for a section of which this process will be the
- * front.  `caller` is the parent of the rlock that the script has started.
- * Returns 0, or -1 and a fault: FAULT_USAGE if the descriptor cannot be
- * marked, or does not belong to the script.
- */
-int mark_place(struct mark *m, int fd, pid_t caller, struct fault *fault);
+/* Returns 0, or -1 and a FAULT_USAGE if the descriptor is not open, or is not suitable. */
+int mark_check_descriptor(int number, struct fault *fault);
+
+/* Choose a mark for a section of which this process will be the front.  Returns 0, or -1 and a
+ * FAULT_USAGE. */
+int mark_init(struct mark *m, int number, struct fault *fault);
+
+/* Put it on the descriptor, of which this process needs a copy.  Returns as mark_init does. */
+int mark_place(const struct mark *m, struct fault *fault);
+
+/* From now on, --unlock and the next section with -n wait for the background processes. */
+void mark_place_shadow(const struct mark *m);
+
+/* Remove the mark from all copies.  This process needs one of them. */
+void mark_remove(int number, int64_t byte);
 
 /* The process ID of the section's front. */
-pid_t mark_front(const struct mark *m);
+pid_t mark_front(int64_t byte);
 
-/* Is a copy of the descriptor still open anywhere? */
+/* Is the mark still there, on some copy of the descriptor? */
 bool mark_is_open(const struct mark *m);
 
-/* Block until no copy is open.  This may return early. */
+/* Block until it is not.  This may return early. */
 void mark_wait(const struct mark *m);
+
+/* Are the background processes of this section still there?  fd is any descriptor of the file. */
+bool mark_has_shadow(int fd, int64_t byte);
 
 /* Wait, for a second at most, until the sections on this file that have ended
  * have released their locks. */
 void mark_wait_for_releases(const struct mark *m);
 
-/* Does this process have a copy?  False if /proc does not tell. */
+/*
+ * Take the turn among the sections that use this file for the lock with this hash.  Returns false
+ * if one that is not in `except` has it.  The turn lasts until mark_leave_turn, or until the
+ * background processes end.
+ */
+bool mark_take_turn(const struct mark *m, uint32_t hash, const struct mark_list *except);
+void mark_leave_turn(const struct mark *m, uint32_t hash);
+
+/* --- marks in /proc.  If it does not tell, a process has none. --- */
+
+/* Add the marks on one descriptor of a process, or on all of them if number is -1. */
+void mark_list_add(struct mark_list *list, pid_t pid, int number);
+bool mark_list_has(const struct mark_list *list, int64_t byte);
+
+/* Does the process have a copy with the same number as in the script? */
+bool mark_is_at_its_number(const struct mark *m, pid_t pid);
+
+/* Does it have any copy?  This reads a file for each descriptor of the process. */
 bool mark_is_in_process(const struct mark *m, pid_t pid);
-
-/* Add the token of one of the section's locks. */
-void mark_publish_token(const struct mark *m, const char *token);
-
-/* Append the tokens of the sections that this process is part of, each after a
- * blank.  It is part of a section if it has a copy of the descriptor, or if a
- * program such as sudo has closed the copy on its way from the script. */
-void mark_find_outer_tokens(struct buf *out);
 
 #endif

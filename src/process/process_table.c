@@ -5,12 +5,16 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #define PF_FORKNOEXEC 0x40 /* from the kernel's sched.h */
+
+#define ANCESTORS_MAX 256
+#define SIGNAL_BIT(signal) (UINT64_C(1) << ((signal)-1))
 
 bool
 process_table_is_available(void)
@@ -21,14 +25,28 @@ process_table_is_available(void)
 	    atoi(self) == getpid();
 }
 
+/* A shell with job control leads a process group, and ignores the signals that
+ * would suspend it.  That is also true for a script with "set -m", but only an
+ * interactive shell also keeps SIGTERM and SIGQUIT from ending it. */
+static bool
+has_signals_of_interactive_shell(uint64_t ignored, uint64_t caught)
+{
+	const uint64_t suspend = SIGNAL_BIT(SIGTSTP) | SIGNAL_BIT(SIGTTOU);
+	const uint64_t end = SIGNAL_BIT(SIGTERM) | SIGNAL_BIT(SIGQUIT);
+
+	return (ignored & suspend) == suspend &&
+	    ((ignored | caught) & end) == end;
+}
+
 struct process
 process_read(pid_t pid)
 {
 	struct process p = { .pid = pid };
-	char path[40], text[512], state;
-	const char *end;
+	char path[40], text[1024], state;
+	const char *name, *end;
 	unsigned int flags;
-	int fd, parent, session, threads;
+	int fd, parent, group, session, terminal, threads;
+	uint64_t ignored, caught;
 	ssize_t n;
 
 	snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
@@ -43,13 +61,22 @@ process_read(pid_t pid)
 	end = strrchr(text, ')');
 	if (end == NULL ||
 	    sscanf(end + 1,
-		" %c %d %*d %d %*d %*d %u %*u %*u %*u %*u %*u %*u %*d %*d "
-		"%*d %*d %d %*d %" SCNu64,
-		&state, &parent, &session, &flags, &threads, &p.started) != 6)
+		" %c %d %d %d %d %*d %u %*u %*u %*u %*u %*u %*u %*d %*d "
+		"%*d %*d %d %*d %" SCNu64 " %*s %*s %*s %*s %*s %*s %*s %*s "
+		"%*s %*s %" SCNu64 " %" SCNu64,
+		&state, &parent, &group, &session, &terminal, &flags, &threads,
+		&p.started, &ignored, &caught) != 10)
 		return p;
+	name = strchr(text, '(');
+	if (name != NULL && name < end)
+		snprintf(p.name, sizeof(p.name), "%.*s", (int)(end - name - 1),
+		    name + 1);
 	p.parent = parent;
 	p.session = session;
+	p.is_asleep = state != 'R';
 	p.is_fork = (flags & PF_FORKNOEXEC) != 0;
+	p.is_interactive = terminal != 0 && group == pid && !p.is_fork &&
+	    has_signals_of_interactive_shell(ignored, caught);
 	if (state == 'T' || state == 't')
 		p.state = PROCESS_SUSPENDED;
 	else if (state == 'Z' && threads > 1)
@@ -59,31 +86,86 @@ process_read(pid_t pid)
 	return p;
 }
 
+bool
+process_table_append(struct process_table *t, struct process p)
+{
+	struct process *more;
+
+	if (t->count == t->room) {
+		more = realloc(t->processes, (t->room + 256) * sizeof(*more));
+		if (more == NULL)
+			return false;
+		t->processes = more;
+		t->room += 256;
+	}
+	t->processes[t->count++] = p;
+	return true;
+}
+
 struct process_table
 process_table_read(void)
 {
 	struct process_table t = { .count = 0 };
-	struct process *more;
 	struct dirent *entry;
 	DIR *dir;
 
 	if (!process_table_is_available() || (dir = opendir("/proc")) == NULL)
 		return t;
-	while ((entry = readdir(dir)) != NULL) {
-		if (!isdigit((unsigned char)entry->d_name[0]))
-			continue;
-		if (t.count == t.room) {
-			more = realloc(t.processes,
-			    (t.room + 256) * sizeof(*more));
-			if (more == NULL)
-				break;
-			t.processes = more;
-			t.room += 256;
-		}
-		t.processes[t.count++] = process_read(atoi(entry->d_name));
-	}
+	while ((entry = readdir(dir)) != NULL)
+		if (isdigit((unsigned char)entry->d_name[0]) &&
+		    !process_table_append(&t,
+			process_read(atoi(entry->d_name))))
+			break;
 	closedir(dir);
 	return t;
+}
+
+struct process_table
+process_table_read_ancestors(pid_t pid)
+{
+	struct process_table t = { .count = 0 };
+	struct process p;
+
+	if (!process_table_is_available())
+		return t;
+	p = process_read(pid);
+	while (p.state != PROCESS_ENDED && t.count < ANCESTORS_MAX &&
+	    process_table_append(&t, p))
+		p = process_read(p.parent);
+	return t;
+}
+
+bool
+process_table_can_list_children(void)
+{
+	return access("/proc/thread-self/children", R_OK) == 0;
+}
+
+/* Each thread has children of its own. */
+void
+process_table_append_children(struct process_table *t, pid_t parent)
+{
+	const struct dirent *entry;
+	char path[64];
+	FILE *children;
+	DIR *dir;
+	int pid;
+
+	snprintf(path, sizeof(path), "/proc/%d/task", (int)parent);
+	if ((dir = opendir(path)) == NULL)
+		return;
+	while ((entry = readdir(dir)) != NULL) {
+		snprintf(path, sizeof(path), "/proc/%d/task/%d/children",
+		    (int)parent, atoi(entry->d_name));
+		if (entry->d_name[0] == '.' ||
+		    (children = fopen(path, "re")) == NULL)
+			continue;
+		while (fscanf(children, "%d", &pid) == 1)
+			(void)process_table_append(t,
+			    (struct process) { .pid = pid });
+		fclose(children);
+	}
+	closedir(dir);
 }
 
 static int

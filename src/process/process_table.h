@@ -23,8 +23,11 @@ struct process {
 	pid_t	 pid;
 	pid_t	 parent;	/* 0 if there is none */
 	pid_t	 session;
+	char	 name[16];	/* of its program, cut to this size */
 	uint64_t started;	/* in ticks; tells apart processes with one ID */
 	enum process_state state;
+	bool	 is_asleep;	/* PROCESS_RUNNING, but it waits for something */
+	bool	 is_interactive; /* a shell that reads commands at a terminal */
 	bool	 is_fork;	/* it runs its parent's program, as a subshell does */
 	bool	 chosen;	/* for the caller */
 };
@@ -41,6 +44,19 @@ struct process process_read(pid_t pid);
 
 /* The table is empty if it is not available. */
 struct process_table process_table_read(void);
+
+/* The process and its ancestors, the nearest first, and so not sorted by ID. */
+struct process_table process_table_read_ancestors(pid_t pid);
+
+/* Append a process, and so perhaps end the order by ID.  Returns false if there is no memory. */
+bool process_table_append(struct process_table *t, struct process p);
+
+/* Can process_table_append_children be used?  That depends on how the kernel was built. */
+bool process_table_can_list_children(void);
+
+/* Append the children of a process, with nothing but their IDs.  Unlike process_table_read, this
+ * takes no longer on a host with many processes. */
+void process_table_append_children(struct process_table *t, pid_t parent);
 
 /* Returns NULL if there is no such process. */
 struct process *process_table_find(const struct process_table *t, pid_t pid);

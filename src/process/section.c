@@ -1,165 +1,308 @@
 /* SPDX-License-Identifier: MIT */
 #include "process/section.h"
 
-#include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "util/file.h"
+#include "util/log.h"
 #include "util/system.h"
-#include "process/process_table.h"
+#include "process/copy_search.h"
+#include "process/members.h"
+#include "process/section_notes.h"
 
 /* The pause between two looks doubles from 1 ms up to one of these. */
-#define LOOK_MAX_MS 16	     /* the only way to notice the end */
-#define SLOW_LOOK_MAX_MS 256 /* a look reads all of /proc, or a thread waits */
+#define LOOK_MAX_MS 16	     /* nothing else tells about a change */
+#define SLOW_LOOK_MAX_MS 256 /* a thread waits for the end */
 
-#define KILL_ROUNDS_MAX 100
+/* Looks take at most a fifth of the time, however many members there are. */
+#define LOOK_TIME_FACTOR 4
 
-/* The processes of a section, and all that were looked at. */
-struct members {
-	const struct mark *mark;
-	struct process_table table; /* those of the section are chosen */
-};
+#define SEARCH_PAUSE_MS 256
 
 struct section {
-	struct loop *loop;
-	command_fn fn;
-	void *arg;
-	struct members members;
-	struct loop_watch closed; /* the thread's event */
-	struct loop_timer look_timer, kill_timer;
+	struct supervisor *supervisor;
+	const struct section_setup *setup;
+	struct loop_watch closed; /* the event of the thread that waits */
 	int64_t look_ms;
-	bool stopping, killed, paused, reported_refusal;
-	struct descendants_paused paused_list;
+
+	/* The rest is used only while rlock stops or pauses the section. */
+	bool has_to_end;
+	struct members members;
+	struct copy_search search;
+	struct loop_watch found; /* the socket of a search that is under way */
+	int64_t next_search_at;
+	bool search_has_found; /* this search has added a member */
+	bool searched_for_end; /* a search has ended since has_to_end was set */
 };
 
-/* --- the processes -------------------------------------------------------- */
+/* --- acting on the members ------------------------------------------------ */
 
-/* A process can only inherit the descriptor, so one look at its files is
- * enough.  Once chosen, it stays so, even if its parent has died. */
-static bool
-is_member(const struct members *m, const struct process *p)
+static struct members
+no_members(const struct section_setup *setup)
 {
-	const struct process *before = process_table_find(&m->table, p->pid);
-
-	if (before != NULL && before->started == p->started)
-		return before->chosen;
-	return p->started >= m->mark->oldest &&
-	    mark_is_in_process(m->mark, p->pid);
+	return (struct members) { .front = mark_front(setup->mark.byte) };
 }
 
 static void
-update_members(struct members *m)
+add_script(struct members *m, const struct section_setup *setup)
 {
-	struct process_table t = process_table_read();
-	size_t i;
+	const struct ancestry *a = &setup->ancestry;
+	int i;
 
-	if (t.count == 0)
-		return; /* no descriptor or memory is free: keep what is known */
-	for (i = 0; i < t.count; i++)
-		t.processes[i].chosen = is_member(m, &t.processes[i]);
-	process_table_choose_descendants(&t);
-	/* If the script adopts orphans, rlock descends from it, too. */
-	for (i = 0; i < t.count; i++)
-		if (t.processes[i].state == PROCESS_ENDED ||
-		    t.processes[i].pid == getpid() ||
-		    t.processes[i].pid == mark_front(m->mark))
-			t.processes[i].chosen = false;
-	free(m->table.processes);
-	m->table = t;
+	for (i = a->copy_count - 1; i >= 0; i--)
+		if (mark_is_in_process(&setup->mark, a->copies[i].pid))
+			members_add(m, &a->copies[i]);
 }
 
-/* The script comes first: if its child died before it, it would go on with the
- * next line.  With signal 0, this only counts. */
 static struct descendants_count
-signal_members(const struct members *m, int signal)
+signal_while_still(struct members *m, int signal)
 {
-	struct descendants_count count = { 0 };
-	const struct process *p, *parent;
-	int pass;
-
-	for (pass = 0; pass < 2; pass++)
-		for (p = m->table.processes;
-		     p < m->table.processes + m->table.count; p++) {
-			parent = process_table_find(&m->table, p->parent);
-			if (!p->chosen ||
-			    (parent != NULL && parent->chosen) != (pass == 1))
-				continue;
-			count.children++;
-			if (kill(p->pid, signal) == -1 && errno == EPERM)
-				count.refused++;
-		}
-	return count;
-}
-
-bool
-section_kill_now(const struct mark *mark)
-{
-	struct members m = { .mark = mark };
 	struct descendants_paused paused = { 0 };
 	struct descendants_count count;
-	int round = 0;
 
-	/* Pause them first, so that none starts a child that is then missed. */
-	do
-		update_members(&m);
-	while (descendants_pause_chosen(&m.table, &paused) > 0 &&
-	    ++round < KILL_ROUNDS_MAX);
-	count = signal_members(&m, SIGKILL);
+	members_hold_still(m, &paused);
+	count = members_signal(m, signal);
+	descendants_resume(&paused);
 	free(paused.pids);
-	free(m.table.processes);
-	return count.refused == 0;
+	return count;
 }
-
-/* --- watching ------------------------------------------------------------- */
 
 static void
 look_soon(struct section *s)
 {
 	s->look_ms = 1;
-	loop_timer_set(s->loop, &s->look_timer, system_now());
-}
-
-/* Returns how many processes are left, and kills or pauses any new ones. */
-static int
-enforce(struct section *s)
-{
-	struct descendants_count count;
-
-	update_members(&s->members);
-	if (s->paused &&
-	    descendants_pause_chosen(&s->members.table, &s->paused_list) > 0)
-		s->look_ms = 1;
-	count = signal_members(&s->members, s->killed ? SIGKILL : 0);
-	/* /proc hides the descriptors of another user's processes. */
-	if (s->killed && !s->reported_refusal &&
-	    (count.refused > 0 ||
-		(count.children == 0 && s->look_ms == SLOW_LOOK_MAX_MS &&
-		    mark_is_open(s->members.mark)))) {
-		s->reported_refusal = true;
-		s->fn(s->arg, COMMAND_NOT_KILLED);
-	}
-	return count.children;
+	supervisor_look_within(s->supervisor, 0);
 }
 
 static void
-section_on_look(void *arg)
+section_signal(void *arg, int signal)
 {
 	struct section *s = arg;
-	bool acts = s->stopping || s->paused;
-	int left = acts ? enforce(s) : 0;
 
-	if (left == 0 && !mark_is_open(s->members.mark)) {
-		loop_timer_clear(s->loop, &s->kill_timer);
-		s->fn(s->arg, COMMAND_ENDED);
+	if (signal == SIGCONT) {
+		(void)members_signal(&s->members, signal);
 		return;
 	}
-	loop_timer_set(s->loop, &s->look_timer, system_now_plus(s->look_ms));
+	s->has_to_end = true;
+	add_script(&s->members, s->setup);
+	/* Without the lock, paused processes must not run, not even briefly. */
+	if (s->supervisor->paused)
+		(void)members_signal(&s->members, signal);
+	else
+		(void)signal_while_still(&s->members, signal);
+	look_soon(s);
+}
+
+static bool
+kill_members(struct section *s)
+{
+	struct descendants_count count =
+	    signal_while_still(&s->members, SIGKILL);
+
+	if (count.refused > 0)
+		supervisor_report(s->supervisor, SUPERVISOR_NOT_KILLED);
+	return count.children > count.refused;
+}
+
+static bool
+section_kill(void *arg)
+{
+	struct section *s = arg;
+
+	s->has_to_end = true;
+	s->look_ms = 1;
+	add_script(&s->members, s->setup);
+	return kill_members(s);
+}
+
+static int
+section_pause(void *arg, bool is_first)
+{
+	struct section *s = arg;
+
+	if (is_first) {
+		add_script(&s->members, s->setup);
+		look_soon(s);
+	}
+	return members_pause(&s->members, &s->supervisor->paused_list);
+}
+
+/* --- the search for other copies ------------------------------------------ */
+
+static void
+end_search(struct section *s)
+{
+	int fd = s->found.fd;
+
+	loop_watch_remove(s->supervisor->loop, &s->found);
+	if (fd != -1)
+		close(fd);
+}
+
+/* Do to this process and its descendants what was done to the others. */
+static void
+add_latecomer(struct section *s, const struct process *p)
+{
+	const struct supervisor *v = s->supervisor;
+	struct members late = no_members(s->setup);
+	size_t i;
+
+	members_add(&late, p);
+	if (v->stop_signal != 0 && !v->killed && !v->paused) {
+		(void)signal_while_still(&late, v->stop_signal);
+		(void)members_signal(&late, SIGCONT);
+	}
+	for (i = 0; i < late.table.count; i++)
+		members_add(&s->members, &late.table.processes[i]);
+	s->search_has_found = s->search_has_found || late.table.count > 0;
+	free(late.table.processes);
+	supervisor_pause_again(s->supervisor);
+	look_soon(s);
+}
+
+static void
+note_end_of_search(struct section *s, uint64_t since)
+{
+	end_search(s);
+	s->search.since = since;
+	s->next_search_at = system_now_plus(SEARCH_PAUSE_MS);
+	s->searched_for_end = s->has_to_end;
+	/* /proc hides the descriptors of other users, and of ssh-agent. */
+	if (s->supervisor->killed && !s->search_has_found &&
+	    s->setup->ancestry.shell == 0 && members_update(&s->members) == 0 &&
+	    mark_is_open(&s->setup->mark))
+		supervisor_report(s->supervisor, SUPERVISOR_NOT_FOUND);
+}
+
+static void
+section_on_found(void *arg, const struct process *p)
+{
+	struct section *s = arg;
+
+	if (p->pid == 0)
+		note_end_of_search(s, p->started);
+	else if (!members_have(&s->members, p->pid)) {
+		/* What a member starts for its cleanup gets no signal. */
+		(void)members_update(&s->members);
+		if (!members_have(&s->members, p->pid))
+			add_latecomer(s, p);
+	}
+}
+
+static void
+section_on_search_message(void *arg, short revents)
+{
+	struct section *s = arg;
+	struct process p;
+
+	(void)revents;
+	if (read(s->found.fd, &p, sizeof(p)) == sizeof(p))
+		section_on_found(s, &p);
+	else
+		end_search(s);
+}
+
+/* An interactive shell keeps its copy, and hands it to whatever its user types
+ * next.  So there, one search has to be enough. */
+static bool
+has_searched_enough(const struct section *s)
+{
+	return s->setup->ancestry.shell != 0 && s->searched_for_end;
+}
+
+static void
+search_if_due(struct section *s)
+{
+	if (s->found.fd != -1 || system_now() < s->next_search_at ||
+	    has_searched_enough(s))
+		return;
+	s->search_has_found = false;
+	s->found = (struct loop_watch) { .fd = copy_search_start(&s->search),
+		.events = POLLIN,
+		.fn = section_on_search_message,
+		.arg = s };
+	if (s->found.fd != -1)
+		loop_watch_add(s->supervisor->loop, &s->found);
+	else /* a late timer does less harm than a process that is not found */
+		copy_search_run(&s->search, section_on_found, s);
+}
+
+static void
+section_resume(void *arg)
+{
+	struct section *s = arg;
+
+	if (s->has_to_end) {
+		(void)members_signal(&s->members, SIGCONT);
+		return;
+	}
+	/* Processes may close their copies and leave while the section runs. */
+	end_search(s);
+	s->members.table.count = 0;
+	s->search.since = 0;
+	s->next_search_at = 0;
+}
+
+/* --- the end -------------------------------------------------------------- */
+
+/* A script that rlock stops may call --unlock in its trap.  That call and its
+ * ancestors wait for the section's end, so the section must not wait for them. */
+static size_t
+count_members_that_wait_for_end(const struct section *s)
+{
+	struct section_notes notes;
+	struct process_table line;
+	size_t i, count = 0;
+
+	section_notes_read(s->setup->notes_fd, &notes);
+	if (notes.unlocker == 0)
+		return 0;
+	line = process_table_read_ancestors(notes.unlocker);
+	for (i = 0; i < line.count; i++)
+		count += members_have(&s->members, line.processes[i].pid);
+	free(line.processes);
+	return count;
+}
+
+static bool
+has_ended(const struct section *s, size_t member_count)
+{
+	if (mark_is_open(&s->setup->mark))
+		return member_count == 0 && has_searched_enough(s);
+	return member_count == 0 ||
+	    member_count == count_members_that_wait_for_end(s);
+}
+
+static void
+section_look(void *arg)
+{
+	struct section *s = arg;
+	bool acts = s->has_to_end || s->supervisor->paused;
+	int64_t began_at = system_now();
+
+	if (s->supervisor->killed)
+		(void)kill_members(s);
+	if (has_ended(s, acts ? members_update(&s->members) : 0)) {
+		end_search(s);
+		loop_watch_remove(s->supervisor->loop, &s->closed);
+		supervisor_report_end(s->supervisor);
+		return;
+	}
+	supervisor_look_within(s->supervisor,
+	    MAX(s->look_ms,
+		LOOK_TIME_FACTOR *
+		    MIN(system_now() - began_at, SLOW_LOOK_MAX_MS)));
 	s->look_ms = MIN(2 * s->look_ms,
-	    acts || s->closed.fd != -1 ? SLOW_LOOK_MAX_MS : LOOK_MAX_MS);
+	    acts || s->closed.fd == -1 ? LOOK_MAX_MS : SLOW_LOOK_MAX_MS);
+	if (acts)
+		search_if_due(s);
 }
 
 static void
@@ -168,9 +311,8 @@ section_on_closed(void *arg, short revents)
 	struct section *s = arg;
 
 	(void)revents;
-	loop_watch_remove(s->loop, &s->closed);
-	if (s->look_timer.at != TIME_NEVER) /* else the end is reported */
-		look_soon(s);
+	loop_watch_remove(s->supervisor->loop, &s->closed);
+	look_soon(s);
 }
 
 /* What the thread needs.  It may outlive the section, so it frees this. */
@@ -212,90 +354,37 @@ start_thread(struct section *s, const struct mark *mark)
 	s->closed = (struct loop_watch) {
 		.fd = fd, .events = POLLIN, .fn = section_on_closed, .arg = s
 	};
-	loop_watch_add(s->loop, &s->closed);
+	loop_watch_add(s->supervisor->loop, &s->closed);
 }
 
-/* --- stopping and pausing ------------------------------------------------- */
-
-void
-section_signal(struct section *s, int signal)
-{
-	s->stopping = true;
-	update_members(&s->members);
-	(void)signal_members(&s->members, signal);
-	if (!s->paused)
-		(void)signal_members(&s->members, SIGCONT);
-	look_soon(s);
-}
-
-void
-section_kill(struct section *s)
-{
-	loop_timer_clear(s->loop, &s->kill_timer);
-	s->stopping = s->killed = true;
-	s->paused = false;
-	look_soon(s);
-	(void)enforce(s);
-}
-
-static void
-section_on_kill_time(void *arg)
-{
-	struct section *s = arg;
-	struct descendants_count count;
-
-	section_kill(s);
-	count = signal_members(&s->members, 0);
-	if (count.children > count.refused)
-		s->fn(s->arg, COMMAND_KILLED);
-}
-
-void
-section_kill_later(struct section *s, int64_t kill_at)
-{
-	if (s->killed)
-		return;
-	if (kill_at <= system_now())
-		section_kill(s);
-	else if (kill_at < s->kill_timer.at)
-		loop_timer_set(s->loop, &s->kill_timer, kill_at);
-}
-
-void
-section_pause(struct section *s)
-{
-	s->paused = true;
-	look_soon(s);
-	(void)enforce(s);
-}
-
-void
-section_resume(struct section *s)
-{
-	s->paused = false;
-	descendants_resume(&s->paused_list);
-	/* Processes may close their copies and leave while the section runs. */
-	if (!s->stopping)
-		s->members.table.count = 0;
-}
+/* --- the functions of section.h ------------------------------------------- */
 
 struct section *
-section_start(struct loop *loop, const struct mark *mark, command_fn fn,
-    void *arg)
+section_start(struct supervisor *supervisor, const struct section_setup *setup,
+    struct fault *fault)
 {
-	struct section *s = calloc(1, sizeof(*s));
+	static const struct supervisor_type type = { .signal = section_signal,
+		.kill = section_kill,
+		.pause = section_pause,
+		.resume = section_resume,
+		.look = section_look };
+	struct section *s;
 
-	if (s == NULL)
+	if (mark_place(&setup->mark, fault) == -1)
 		return NULL;
-	s->loop = loop;
-	s->fn = fn;
-	s->arg = arg;
-	s->members.mark = mark;
-	s->closed.fd = -1;
-	loop_timer_init(&s->look_timer, section_on_look, s);
-	loop_timer_init(&s->kill_timer, section_on_kill_time, s);
-	s->kill_timer.urgent = true;
-	start_thread(s, mark);
+	if ((s = malloc(sizeof(*s))) == NULL) {
+		fault_set_no_memory(fault);
+		return NULL;
+	}
+	mark_place_shadow(&setup->mark);
+	*s = (struct section) { .supervisor = supervisor,
+		.setup = setup,
+		.closed.fd = -1,
+		.members = no_members(setup),
+		.search = { setup->mark, setup->ancestry, 0 },
+		.found.fd = -1 };
+	supervisor_set_type(supervisor, &type, s);
+	start_thread(s, &setup->mark);
 	look_soon(s);
 	return s;
 }
@@ -305,10 +394,68 @@ section_free(struct section *s)
 {
 	if (s == NULL)
 		return;
-	loop_timer_clear(s->loop, &s->look_timer);
-	loop_timer_clear(s->loop, &s->kill_timer);
-	loop_watch_remove(s->loop, &s->closed);
+	end_search(s);
+	loop_watch_remove(s->supervisor->loop, &s->closed);
 	free(s->members.table.processes);
-	free(s->paused_list.pids);
 	free(s);
+}
+
+/* After "exec 9>>job.log 2>&9", stderr is a copy, too. */
+static void
+reopen_stderr_if_marked(void)
+{
+	struct mark_list marks = { 0 };
+	int fd = -1;
+
+	mark_list_add(&marks, getpid(), STDERR_FILENO);
+	free(marks.bytes);
+	if (marks.count == 0)
+		return;
+	if ((fcntl(STDERR_FILENO, F_GETFL) & O_ACCMODE) != O_RDONLY)
+		fd = open("/proc/self/fd/2", O_WRONLY | O_APPEND | O_CLOEXEC);
+	dup2(fd != -1 ? fd : STDIN_FILENO, STDERR_FILENO);
+	if (fd != -1)
+		close(fd);
+}
+
+void
+section_detach(const struct section_setup *setup)
+{
+	dup2(STDIN_FILENO, setup->mark.number); /* that is /dev/null */
+	reopen_stderr_if_marked();
+	log_let_go_of_pipe(setup->ancestry.script);
+	file_leave_directory();
+}
+
+struct killing {
+	struct members members;
+	bool has_found, was_refused;
+};
+
+static void
+kill_found(void *arg, const struct process *p)
+{
+	struct killing *k = arg;
+
+	if (p->pid == 0 || members_have(&k->members, p->pid))
+		return;
+	k->has_found = true;
+	members_add(&k->members, p);
+	k->was_refused |= signal_while_still(&k->members, SIGKILL).refused > 0;
+}
+
+bool
+section_kill_now(const struct section_setup *setup)
+{
+	const struct copy_search search = { setup->mark, setup->ancestry, 0 };
+	struct killing k = { .members = no_members(setup) };
+
+	add_script(&k.members, setup);
+	k.was_refused = signal_while_still(&k.members, SIGKILL).refused > 0;
+	do {
+		k.has_found = false;
+		copy_search_run(&search, kill_found, &k);
+	} while (k.has_found && !k.was_refused && setup->ancestry.shell == 0);
+	free(k.members.table.processes);
+	return !k.was_refused;
 }

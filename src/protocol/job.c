@@ -145,6 +145,8 @@ job_run_parse(struct job_run *run, const char *text)
 		memcpy(run->outcome, text, len);
 		run->outcome[len] = '\0';
 		split_gap_from_outcome(run);
+		if (run->status == JOB_NO_STATUS)
+			run->status = -1;
 		text += len + 1;
 	}
 	if (strcmp(run->outcome, "unstarted") == 0 &&

@@ -30,6 +30,10 @@ struct once_marker {
 /* Release 0.1.0 (1053dab) skips a run whose outcome does not fit into so many bytes. */
 #define JOB_OUTCOME_MAX 16
 
+/* Stands in the history for the status of a section, which has none.  Release 0.1.0 and release
+ * 1.0.0 can only read a number there. */
+#define JOB_NO_STATUS	256
+
 /* One run of a job.  Numbers that are not known yet are -1. */
 struct job_run {
 	int64_t	 acquired_ms;		/* when the run got the lock, by the server's

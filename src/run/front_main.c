@@ -92,8 +92,9 @@ fork_and_guard_worker(const struct config *cfg, const struct fallback *fallback,
 	    lease_times_for_run(cfg, expires, system_now(), 0).kill_at,
 	    &outcome->fault)) {
 	case 0:
-		if (section != NULL && section->mark.script != 0)
-			front.holder = section->mark.script;
+		front.section = section != NULL ? &section->setup : NULL;
+		if (section != NULL && section->setup.ancestry.script != 0)
+			front.holder = section->setup.ancestry.script;
 		worker_main(cfg, fallback, &front, start, &shared->outcome);
 		exit(EXIT_SUCCESS);
 	case -1:
@@ -169,8 +170,7 @@ void
 front_main(const struct config *cfg, unsigned int closed,
     struct front_section *section, struct outcome *o)
 {
-	struct command_start start = { .closed = closed,
-		.mark = section != NULL ? &section->mark : NULL };
+	struct command_start start = { .closed = closed };
 
 	/* "--every 30 2 * * *" is a valid duration, and a command named 2. */
 	if (cfg->every_looks_unquoted && !program_exists(cfg->command[0])) {
@@ -192,8 +192,8 @@ front_main(const struct config *cfg, unsigned int closed,
 	warn_if_crlf(cfg, o);
 	message_outcome(cfg, o);
 	if (cfg->report != NULL)
-		report_file_write(cfg, o, exit_status_of_outcome(o, cfg));
+		report_file_write(cfg, o, exit_status_to_record(o, cfg));
 	if (cfg->metrics != NULL)
-		metrics_add_run(cfg, o, exit_status_of_outcome(o, cfg),
+		metrics_add_run(cfg, o, exit_status_to_record(o, cfg),
 		    system_wall_ms());
 }

@@ -8,11 +8,11 @@
 #include "options/config.h"
 #include "output/exit_status.h"
 #include "process/front.h"
-#include "process/mark.h"
+#include "process/section.h"
 
 /* A section that takes the place of the command. */
 struct front_section {
-	struct mark		 mark;
+	struct section_setup	 setup;
 	struct front_hooks	 hooks;
 	/* For the hooks: what the worker has noted so far. */
 	const struct outcome	*outcome;

@@ -14,9 +14,9 @@
 #include "lock/replicas.h"
 #include "lock/waiter.h"
 #include "process/background.h"
-#include "process/mark.h"
 #include "process/terminal.h"
 #include "lock/client.h"
+#include "run/joining.h"
 
 /* How often to update the message about the wait. */
 #define MESSAGE_INTERVAL_MS 1000
@@ -30,6 +30,7 @@ struct one_lock {
 	const char *key;
 	struct client client;
 	struct waiter *waiter;
+	struct joining joining;
 	struct replicas replicas;
 	int64_t sent_at; /* when the request that acquired the lock was sent */
 	struct lease *lease;
@@ -335,23 +336,18 @@ locks_on_waiter_waits(void *arg)
 {
 	struct one_lock *one = arg;
 
+	joining_warn_if_blocked(&one->joining);
 	(void)ask_if_done(one);
 	loop_timer_set(one->client.loop, &one->all->message_timer,
 	    system_time_plus(one->all->started_at, MESSAGE_INTERVAL_MS));
 }
 
 static bool
-locks_find_sections(void *arg)
+locks_on_refusal(void *arg)
 {
 	struct one_lock *one = arg;
-	struct buf tokens = { 0 };
-	bool found;
 
-	mark_find_outer_tokens(&tokens);
-	found = tokens.len > 0 && buf_to_string(&tokens) != NULL &&
-	    lock_add_outer_tokens(&one->client.lock, tokens.data);
-	buf_free(&tokens);
-	return found;
+	return joining_handle_refusal(&one->joining);
 }
 
 static void
@@ -469,6 +465,7 @@ note_end_of_wait(struct one_lock *one)
 
 	loop_timer_clear(one->client.loop, &l->message_timer);
 	log_erase_progress();
+	joining_stop(&one->joining);
 	stop_asking_if_done(l);
 	o->retries += waiter_retry_count(one->waiter);
 	o->wait_ms = system_now() - l->started_at;
@@ -628,13 +625,15 @@ make_waiter(struct one_lock *one)
 		.acquired = locks_on_acquired,
 		.gave_up = locks_on_waiter_gave_up,
 		.waits = locks_on_waiter_waits,
-		.find_sections = locks_find_sections,
+		.refused = locks_on_refusal,
 	};
 
 	loop_timer_init(&one->all->message_timer, locks_show_waiting_time,
 	    one->all);
 	one->waiter =
 	    waiter_new(&one->client, &handlers, one, &one->all->outcome->fault);
+	joining_init(&one->joining, &one->client, one->waiter,
+	    one->all->front != NULL ? one->all->front->section : NULL);
 	return one->waiter == NULL ? -1 : 0;
 }
 
@@ -649,6 +648,7 @@ replace_waiter_and_lease(struct one_lock *one)
 	 * the old waiter or lease, so a connection that broke would use freed
 	 * memory. */
 	backend_disconnect(c->backend);
+	joining_leave_turn(&one->joining);
 	waiter_free(one->waiter);
 	one->waiter = NULL;
 	lease_free(one->lease);

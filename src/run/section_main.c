@@ -17,6 +17,8 @@
 #include "lock/client.h"
 #include "process/background.h"
 #include "process/section.h"
+#include "process/section_notes.h"
+#include "process/terminal.h"
 #include "run/front_main.h"
 
 _Static_assert(sizeof(struct outcome) <= PIPE_BUF, "one write to the starter");
@@ -50,7 +52,7 @@ on_section_began(void *arg)
 
 	/* Leave the script's job, so that Ctrl-C and Ctrl-Z miss the front. */
 	(void)setsid();
-	log_let_go_of_pipe(b->section.mark.script);
+	section_detach(&b->section.setup);
 	b->began = true;
 	held.kind = OUTCOME_RAN;
 	held.command_ended = false;
@@ -62,52 +64,83 @@ on_worker_died(void *arg)
 {
 	const struct background *b = arg;
 
-	return !b->began || section_kill_now(&b->section.mark);
+	return !b->began || section_kill_now(&b->section.setup);
 }
 
-/* The background must keep no section open. */
+/* The background must keep no other section open.  It needs a copy of its own
+ * descriptor until the section begins, to place the mark. */
 static bool
 is_needed(const void *arg, int fd)
 {
 	const struct background *b = arg;
+	const struct section_setup *s = &b->section.setup;
 
 	return fd == STDERR_FILENO || fd == b->starter_fd ||
-	    fd == b->section.mark.fd || fd == b->section.mark.tokens_fd;
+	    fd == s->mark.number || fd == s->mark.fd || fd == s->notes_fd;
 }
 
-/* The kernel lets nobody in a container kill its first process. */
 static int
-refuse_process_1(const struct config *cfg, const struct mark *m,
+check_script_can_be_stopped(const struct config *cfg,
+    const struct section_setup *s, struct fault *fault)
+{
+	if (cfg->on_lost == ON_LOST_WARN)
+		return 0;
+	if (s->ancestry.shell != 0)
+		message_interactive_shell(&cfg->log, s->mark.number);
+	/* The kernel lets nobody in a container kill its first process. */
+	else if (mark_is_in_process(&s->mark, 1))
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "the script is process 1, which rlock could not stop if the lock were lost",
+		    "give rlock the script as its command, or start the container with --init");
+	return 0;
+}
+
+/* The mark shows which ancestors have a copy.  It does not stay during the wait,
+ * so a try that fails leaves nothing behind, even if it is killed. */
+static int
+set_up(const struct config *cfg, pid_t starter, struct section_setup *s,
     struct fault *fault)
 {
-	if (cfg->on_lost == ON_LOST_WARN || !mark_is_in_process(m, 1))
-		return 0;
-	return fault_set_advised(fault, FAULT_USAGE,
-	    "the script is process 1, which rlock could not stop if the lock were lost",
-	    "give rlock the script as its command, or start the container with --init");
+	bool is_refused;
+
+	if (mark_init(&s->mark, cfg->section_fd, fault) == -1 ||
+	    mark_place(&s->mark, fault) == -1)
+		return -1;
+	is_refused =
+	    ancestry_read(&s->ancestry, &s->mark, starter, fault) == -1 ||
+	    check_script_can_be_stopped(cfg, s, fault) == -1;
+	mark_remove(s->mark.number, s->mark.byte);
+	if (is_refused)
+		return -1;
+	s->notes_fd = section_notes_create(s->mark.byte, s->ancestry.script,
+	    s->ancestry.owner, fault);
+	return s->notes_fd == -1 ? -1 : 0;
 }
 
 static void
-run_front(const struct config *cfg, pid_t caller, int starter_fd,
+run_front(const struct config *cfg, pid_t starter, int starter_fd,
     struct outcome *o)
 {
 	struct background b = { .starter_fd = starter_fd };
-	struct mark *mark = &b.section.mark;
+	struct section_setup *s = &b.section.setup;
 
 	b.section.hooks =
 	    (struct front_hooks) { .section_began = on_section_began,
 		    .kill = on_worker_died,
 		    .arg = &b };
-	if (mark_place(mark, cfg->section_fd, caller, &o->fault) == -1 ||
-	    refuse_process_1(cfg, mark, &o->fault) == -1)
+	if (set_up(cfg, starter, s, &o->fault) == -1)
 		message_outcome(cfg, o);
 	else {
 		background_drop_files(is_needed, &b);
 		/* In a loop, -n must not fail because of the last round. */
 		if (cfg->wait_ms == 0)
-			mark_wait_for_releases(mark);
+			mark_wait_for_releases(&s->mark);
 		front_main(cfg, 0, &b.section, o);
+		if (exit_status_is_loss(o))
+			section_notes_add_loss(s->notes_fd);
 	}
+	if (!b.began) /* the worker may have failed just after placing it */
+		mark_remove(s->mark.number, s->mark.byte);
 	tell_starter(&b, o);
 }
 
@@ -116,17 +149,19 @@ run_front(const struct config *cfg, pid_t caller, int starter_fd,
 struct starter {
 	struct loop *loop;
 	pid_t front;
+	int signal; /* the last one that it has passed on, or 0 */
 };
 
 static void
 starter_on_signal(void *arg, struct loop_signal signal)
 {
-	const struct starter *s = arg;
+	struct starter *s = arg;
 	enum signal_action action = system_signal_effect(signal.number);
 
-	if (action == SIGNAL_TERMINATES)
+	if (action == SIGNAL_TERMINATES) {
+		s->signal = signal.number;
 		kill(s->front, signal.number);
-	else if (action == SIGNAL_SUSPENDS)
+	} else if (action == SIGNAL_SUSPENDS)
 		(void)terminal_suspend_self(signal.number, false);
 }
 
@@ -160,7 +195,12 @@ wait_for_outcome(const struct config *cfg, pid_t front, int fd,
 		message_outcome(cfg, o);
 	} else if (o->kind != OUTCOME_RAN)
 		(void)waitpid(front, NULL, 0); /* leave no process behind */
-	else if (cfg->json && report_print_grant(cfg, o, o->token) == -1) {
+	else if (s.signal != 0) {
+		/* The signal came too late to end the wait.  After Ctrl-C, a
+		 * shell ends only if its child has ended by that signal. */
+		o->kind = OUTCOME_INTERRUPTED;
+		o->signal = s.signal;
+	} else if (cfg->json && report_print_grant(cfg, o, o->token) == -1) {
 		o->kind = OUTCOME_ERROR;
 		message_outcome(cfg, o);
 	}
@@ -169,7 +209,7 @@ wait_for_outcome(const struct config *cfg, pid_t front, int fd,
 void
 section_main(const struct config *cfg, struct outcome *o)
 {
-	pid_t caller = getppid(), starter = getpid(), front;
+	pid_t starter = getpid(), front;
 	int ends[2];
 
 	if (mark_check_descriptor(cfg->section_fd, &o->fault) == -1) {
@@ -191,5 +231,5 @@ section_main(const struct config *cfg, struct outcome *o)
 	}
 	(void)prctl(PR_SET_PDEATHSIG, SIGTERM);
 	if (getppid() == starter)
-		run_front(cfg, caller, ends[1], o);
+		run_front(cfg, starter, ends[1], o);
 }

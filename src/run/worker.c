@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * worker: the state machine of a run.  It reacts to three sources of events:
- * the locks, the command, and the front.
+ * the locks, the command, and the front.  A section counts as a command here.
  *
  * After the command has started, the worker must not exit because of an error.
  * It has to stay, to stop the command if the lock is lost.
@@ -17,6 +17,7 @@
 #include "util/system.h"
 #include "output/messages.h"
 #include "process/section.h"
+#include "process/section_notes.h"
 #include "run/command_environment.h"
 #include "run/locks.h"
 
@@ -57,9 +58,9 @@ struct worker {
 	struct outcome *outcome;
 	struct loop *loop;
 	struct locks *locks;
+	struct supervisor supervisor; /* acts on one of the next two */
 	struct command command;
-	struct section *section; /* takes the place of the command, or NULL */
-	int stop_signal;	 /* the signal that has asked it to end, or 0 */
+	struct section *section;
 	enum worker_state state;
 	struct loop_timer max_run_timer; /* stops the command after --max-run */
 	/* for --on-lost pause: kills the paused command if no renewal succeeds
@@ -85,55 +86,6 @@ struct worker {
 	 * on resuming. */
 	bool lend_again;
 };
-
-/* --- a command, or a section ---------------------------------------------- */
-
-/* Returns whether the signal asks a program to end. */
-static bool
-send_signal(struct worker *w, int signal)
-{
-	if (w->section == NULL)
-		return command_signal(&w->command, signal);
-	section_signal(w->section, signal);
-	return true;
-}
-
-static void
-kill_later(struct worker *w, int signal, int64_t kill_at)
-{
-	w->stop_signal = signal;
-	if (w->section != NULL)
-		section_kill_later(w->section, kill_at);
-	else
-		command_kill_later(&w->command, signal, kill_at);
-}
-
-static void
-kill_now(struct worker *w)
-{
-	if (w->section != NULL)
-		section_kill(w->section);
-	else
-		command_kill(&w->command);
-}
-
-static void
-pause_now(struct worker *w)
-{
-	if (w->section != NULL)
-		section_pause(w->section);
-	else
-		command_pause(&w->command);
-}
-
-static void
-resume_now(struct worker *w)
-{
-	if (w->section != NULL)
-		section_resume(w->section);
-	else
-		command_resume(&w->command);
-}
 
 /* --- stopping and resuming the command ------------------------------------ */
 
@@ -163,7 +115,7 @@ static void
 kill_command(struct worker *w)
 {
 	w->state = WORKER_STOPPING;
-	kill_now(w);
+	supervisor_kill(&w->supervisor);
 }
 
 /* Ask the command to end with the signal of --signal.  Also send SIGCONT, since
@@ -177,9 +129,9 @@ stop_command(struct worker *w, const struct log *log, const char *why,
 
 	w->state = WORKER_STOPPING;
 	message_stopping(log, why, signal);
-	send_signal(w, signal);
-	resume_now(w);
-	kill_later(w, signal, kill_at);
+	supervisor_signal(&w->supervisor, signal);
+	supervisor_resume(&w->supervisor);
+	supervisor_kill_later(&w->supervisor, signal, kill_at);
 }
 
 /* Resume the paused command: the lock was renewed, or --on-lost warn lets the
@@ -192,7 +144,7 @@ resume_command(struct worker *w)
 	w->paused_in_doubt = false;
 	w->state = w->asked_to_end_at != 0 ? WORKER_STOPPING : WORKER_RUNNING;
 	if (!w->lend_again || !command_resume_with_terminal(&w->command))
-		resume_now(w);
+		supervisor_resume(&w->supervisor);
 	w->lend_again = false;
 }
 
@@ -209,7 +161,7 @@ suspend_job(struct worker *w, int signal, bool had_terminal)
 	w->state = WORKER_PAUSED;
 	w->suspended_by = signal;
 	w->lend_again = had_terminal;
-	pause_now(w);
+	supervisor_pause(&w->supervisor);
 	locks_suspend_renewals(w->locks);
 	front_set_kill_time(w->front, TIME_NEVER);
 	/* Ctrl-Z suspends the process group that has the terminal.  If this was
@@ -239,7 +191,7 @@ end_suspension(struct worker *w, bool could_suspend)
 		 * Do not resume the command: it would only be suspended
 		 * again. */
 		message_command_needs_terminal(&w->cfg->log);
-		command_stop_repeating_pause(&w->command);
+		supervisor_stop_repeating_pause(&w->supervisor);
 		w->state = WORKER_RUNNING;
 		set_front_kill_time(w);
 	}
@@ -316,7 +268,8 @@ handle_loss(struct worker *w, bool certain)
 	w->outcome->kind = OUTCOME_LOST;
 	if (w->state == WORKER_STOPPING && is_news)
 		/* It was asked to end for another reason, and may finish its cleanup. */
-		kill_later(w, w->stop_signal, at < kill_at ? at : kill_at);
+		supervisor_kill_later(&w->supervisor, w->supervisor.stop_signal,
+		    at < kill_at ? at : kill_at);
 	else if (w->state == WORKER_RUNNING)
 		stop_command(w, locks_log_of_last_failed_lock(w->locks),
 		    certain ? "the lock is lost" : "the lock is in doubt",
@@ -359,7 +312,7 @@ pause_while_in_doubt(struct worker *w)
 	    lease_not_renewed_reason(locks_last_failed_lease(w->locks)));
 	front_set_kill_time(w->front, system_time_plus(until, FRONT_AFTER_MS));
 	w->state = WORKER_PAUSED;
-	pause_now(w);
+	supervisor_pause(&w->supervisor);
 	loop_timer_set(w->loop, &w->pause_timer, until);
 }
 
@@ -379,7 +332,8 @@ handle_doubt(struct worker *w)
 			handle_loss(w, false);
 	} else if (w->state == WORKER_STOPPING &&
 	    w->cfg->on_lost != ON_LOST_WARN)
-		kill_later(w, w->stop_signal, kill_at);
+		supervisor_kill_later(&w->supervisor, w->supervisor.stop_signal,
+		    kill_at);
 }
 
 /* The lease is about to expire without a renewal: this is the last moment to
@@ -470,13 +424,13 @@ kill_later_or_on_second_signal(struct worker *w, int signal)
 		w->state = WORKER_STOPPING;
 	if (w->asked_to_end_at == 0) {
 		w->asked_to_end_at = now;
-		kill_later(w, signal, grace_ends_at(w));
+		supervisor_kill_later(&w->supervisor, signal, grace_ends_at(w));
 	} else if (w->only_asked_by_stop) {
 		/* An outer run may be passing on the same request. */
 		w->only_asked_by_stop = false;
 		w->asked_to_end_at = now;
 	} else if (now - w->asked_to_end_at >= SAME_SIGNAL_MS)
-		kill_now(w);
+		supervisor_kill(&w->supervisor);
 }
 
 /* rlock got a signal: pass it on to the command.  from_process is false if the
@@ -484,9 +438,6 @@ kill_later_or_on_second_signal(struct worker *w, int signal)
 static void
 pass_signal_to_command(struct worker *w, int signal, bool from_process)
 {
-	/* The script gets its signals directly.  These two stop a section. */
-	if (w->section != NULL && signal != SIGTERM && signal != SIGINT)
-		return;
 	if (signal == SIGTSTP) {
 		if (w->state != WORKER_RUNNING)
 			return; /* the command is paused or ending */
@@ -506,7 +457,7 @@ pass_signal_to_command(struct worker *w, int signal, bool from_process)
 	 * lock has been renewed. */
 	if (signal == SIGCONT && w->state == WORKER_PAUSED)
 		return;
-	if (send_signal(w, signal))
+	if (supervisor_signal(&w->supervisor, signal))
 		w->outcome->interrupted = true;
 	if (from_process && (signal == SIGTERM || signal == SIGINT))
 		kill_later_or_on_second_signal(w, signal);
@@ -515,6 +466,10 @@ pass_signal_to_command(struct worker *w, int signal, bool from_process)
 static void
 handle_signal(struct worker *w, int signal, bool from_process)
 {
+	/* systemd sends SIGTERM to all processes of a unit.  A script that gets
+	 * its own signals needs the lock until it has cleaned up. */
+	if (!w->supervisor.type->takes_signals)
+		return;
 	switch (w->state) {
 	case WORKER_WAITING:
 		locks_handle_signal(w->locks, signal);
@@ -564,8 +519,12 @@ worker_on_front_event(void *arg, enum front_event event, int signal,
 			/* Stop waiting for the lock, as if the front had passed
 			 * on a signal. */
 			locks_handle_signal(w->locks, SIGKILL);
-		else if (w->state != WORKER_RELEASING)
+		else if (w->state != WORKER_RELEASING) {
 			kill_command(w);
+			/* Otherwise the caller sees how the front has ended. */
+			if (!w->supervisor.type->has_status)
+				message_front_killed(&w->cfg->log);
+		}
 		break;
 	}
 }
@@ -580,15 +539,13 @@ worker_on_own_signal(void *arg, struct loop_signal signal)
 {
 	struct worker *w = arg;
 
-	if (w->section != NULL)
-		return; /* it has no children, and repeats its pause by itself */
 	if (signal.number == SIGCHLD)
-		command_handle_sigchld(&w->command);
+		supervisor_look(&w->supervisor);
 	else if (signal.number == SIGCONT)
 		/* Whoever has sent SIGCONT may have resumed the command as
 		 * well.  If rlock had paused the command until the lock is
 		 * renewed, pause it again. */
-		command_pause_again(&w->command);
+		supervisor_pause_again(&w->supervisor);
 }
 
 /* --- the end -------------------------------------------------------------- */
@@ -619,7 +576,7 @@ describe_end_for_history(const struct worker *w, struct run_end *options)
 {
 	const struct outcome *o = w->outcome;
 	enum outcome_kind kind = o->kind;
-	int status = w->command.status;
+	int status = w->supervisor.status;
 
 	/* If rlock has passed on a signal such as SIGTERM, the command may exit
 	 * with 0 although its work is not done.  So --history records the run
@@ -635,6 +592,8 @@ describe_end_for_history(const struct worker *w, struct run_end *options)
 	}
 	if (w->state == WORKER_WAITING) /* the command could not be started */
 		options->status = exit_status_of_outcome(o, w->cfg);
+	else if (o->lacks_status)
+		options->status = JOB_NO_STATUS;
 	else if (WIFSIGNALED(status))
 		options->status = 128 + WTERMSIG(status);
 	else
@@ -649,7 +608,7 @@ note_end_and_release_locks(struct worker *w)
 {
 	struct run_end options;
 	struct outcome *o = w->outcome;
-	int status = w->command.status;
+	int status = w->supervisor.status;
 
 	if (o->kind == OUTCOME_RAN && WIFSIGNALED(status))
 		o->signal = WTERMSIG(status);
@@ -668,12 +627,12 @@ note_end_and_release_locks(struct worker *w)
 }
 
 static void
-worker_on_command_event(void *arg, enum command_event event)
+worker_on_supervisor_event(void *arg, enum supervisor_event event)
 {
 	struct worker *w = arg;
 
 	switch (event) {
-	case COMMAND_ENDED:
+	case SUPERVISOR_ENDED:
 		/* The process that rlock has started has ended.  If the command
 		 * is paused, nobody would resume its remaining processes, so
 		 * kill them. */
@@ -682,20 +641,24 @@ worker_on_command_event(void *arg, enum command_event event)
 		else if (w->state != WORKER_RELEASING)
 			note_end_and_release_locks(w);
 		break;
-	case COMMAND_SUSPENDED:
+	case SUPERVISOR_SUSPENDED:
 		handle_command_suspended(w);
 		break;
-	case COMMAND_KILLED:
-		message_sending_sigkill(&w->cfg->log, w->stop_signal);
+	case SUPERVISOR_KILLED:
+		message_sending_sigkill(&w->cfg->log,
+		    w->supervisor.stop_signal);
 		break;
-	case COMMAND_NOT_KILLED:
+	case SUPERVISOR_NOT_KILLED:
 		message_not_killed(&w->cfg->log);
 		break;
-	case COMMAND_MAY_ESCAPE:
+	case SUPERVISOR_NOT_FOUND:
+		message_copy_not_found(&w->cfg->log);
+		break;
+	case SUPERVISOR_MAY_ESCAPE:
 		message_orphans_escape(&w->cfg->log, LOG_LEVEL_NORMAL,
 		    w->front->adopt_error);
 		break;
-	case COMMAND_NOT_PERMITTED:
+	case SUPERVISOR_NOT_PERMITTED:
 		message_signal_not_permitted(&w->cfg->log);
 		break;
 	}
@@ -756,19 +719,20 @@ make_environment(const struct worker *w)
 static int
 begin_section(struct worker *w, const struct command_start *start)
 {
+	const struct section_setup *setup = w->front->section;
 	const struct lock *lock;
 	int i;
 
 	if (system_now() >= start->until)
 		return fault_set(&w->outcome->fault, FAULT_UNAVAILABLE, 0,
 		    "the lease expired before the section could begin");
-	w->section =
-	    section_start(w->loop, start->mark, worker_on_command_event, w);
+	w->section = section_start(&w->supervisor, setup, &w->outcome->fault);
 	if (w->section == NULL)
-		return fault_set_no_memory(&w->outcome->fault);
+		return -1;
 	for (i = 0; (lock = locks_nth_in_name_order(w->locks, i)) != NULL; i++)
-		mark_publish_token(start->mark, lock->grant.token);
-	log_let_go_of_pipe(start->mark->script);
+		section_notes_add_token(setup->notes_fd, lock->grant.token);
+	w->outcome->lacks_status = true;
+	section_detach(setup);
 	front_report_section(w->front);
 	return 0;
 }
@@ -789,9 +753,9 @@ start_command(struct worker *w, char *const *environment)
 	/* Set this before the start: if the worker is killed at any time after
 	 * this, the front has to assume that the command ran. */
 	w->outcome->kind = OUTCOME_RAN;
-	if ((start.mark != NULL ? begin_section(w, &start) :
-				  command_start(&w->command, &start,
-				      &w->outcome->fault)) == -1) {
+	if ((w->front->section != NULL ? begin_section(w, &start) :
+					 command_start(&w->command, &start,
+					     &w->outcome->fault)) == -1) {
 		w->outcome->kind = OUTCOME_ERROR;
 		if (w->outcome->fault.code == FAULT_UNAVAILABLE) {
 			w->outcome->kind = OUTCOME_LOST;
@@ -850,7 +814,8 @@ worker_main(const struct config *cfg, const struct fallback *fallback,
 	w.loop = locks_loop(w.locks);
 	loop_set_signal_handler(w.loop, worker_on_own_signal, &w);
 	front_set_event_handler(front, w.loop, worker_on_front_event, &w);
-	command_init(&w.command, w.loop, front, worker_on_command_event, &w);
+	supervisor_init(&w.supervisor, w.loop, worker_on_supervisor_event, &w);
+	command_init(&w.command, &w.supervisor, front);
 	loop_timer_init(&w.max_run_timer, worker_on_max_run, &w);
 	loop_timer_init(&w.pause_timer, worker_on_pause_timeout, &w);
 	w.pause_timer.urgent = true;
@@ -864,6 +829,7 @@ worker_main(const struct config *cfg, const struct fallback *fallback,
 	sched_yield();
 	section_free(w.section);
 	command_destroy(&w.command);
+	supervisor_destroy(&w.supervisor);
 	loop_watch_remove(w.loop, &front->watch);
 	locks_release_in_background(w.locks);
 	locks_free(w.locks);

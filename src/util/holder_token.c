@@ -73,7 +73,7 @@ token_make(const struct token_holder *holder, const char *lock, char *out)
 	if (system_random_bytes(id, sizeof(id)) == -1)
 		return -1;
 	snprintf(out, TOKEN_MAX, TOKEN_PREFIX "%08" PRIx32,
-	    text_crc32(lock, strlen(lock)));
+	    token_hash_of_lock(lock));
 	for (i = 0; i < sizeof(id); i++)
 		text_append(out, TOKEN_MAX, "%02x", id[i]);
 	if (holder->can_stop)
@@ -199,15 +199,28 @@ token_parse(const char *text, size_t len, bool raw, struct token_fields *f)
 		read_fields(text + head, len - head, raw, f);
 }
 
+uint32_t
+token_hash_of_lock(const char *lock)
+{
+	return text_crc32(lock, strlen(lock));
+}
+
+const char *
+token_find(const char *list, const char *lock)
+{
+	char start[sizeof(TOKEN_PREFIX) + 8];
+
+	snprintf(start, sizeof(start), TOKEN_PREFIX "%08" PRIx32,
+	    token_hash_of_lock(lock));
+	return strstr(list, start);
+}
+
 void
 token_choose(const char *list, const char *lock, char *out)
 {
-	char start[sizeof(TOKEN_PREFIX) + 8];
-	const char *at;
+	const char *at = token_find(list, lock);
 
-	snprintf(start, sizeof(start), TOKEN_PREFIX "%08" PRIx32,
-	    text_crc32(lock, strlen(lock)));
-	if ((at = strstr(list, start)) == NULL)
+	if (at == NULL)
 		at = list;
 	snprintf(out, TOKEN_MAX, "%.*s", (int)strcspn(at, " "), at);
 }

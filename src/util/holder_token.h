@@ -50,6 +50,12 @@ bool token_can_stop(const char *text);
  * lock, it copies the first one, which the server will then not know. */
 void token_choose(const char *list, const char *lock, char *out);
 
+/* Returns where the list has a token for this lock, or NULL. */
+const char *token_find(const char *list, const char *lock);
+
+/* The number with which the digits of each token for this lock begin. */
+uint32_t token_hash_of_lock(const char *lock);
+
 /* Whether text is the placeholder that keeps a lock taken after its run has ended,
  * until the time of --min-hold is over.  It begins with "rlock:1:cooling:". */
 bool token_is_placeholder(const char *text, size_t len);

@@ -47,3 +47,14 @@ _processes() {
 }
 
 _no_process() { ! env -u T grep -qxzF "T=$T" /proc/[0-9]*/environ 2>/dev/null; }
+
+# A script's usual first lines, and what an operator does to its lock.
+TAKE='"$RLOCK" -k "$K" 9 || exit'
+OPEN='exec 9>"$T/file"'
+break_lock() { "$RLOCK" --break -k "$K" 2>/dev/null; }
+
+# background_of OPTIONS...: sets FRONT and WORKER to the processes of `rlock -k $K OPTIONS`.
+background_of() {
+  FRONT=$(pgrep -fx "$RLOCK -k $K $*")
+  WORKER=$(worker_of "$FRONT")
+}

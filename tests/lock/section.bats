@@ -139,6 +139,27 @@ gives() { # STATUS OPTIONS
   is "$(fact "$T/report" key) $(fact "$T/report" outcome)" "$K ran"
 }
 
+@test "a section has no status: the history, the report and the metrics never call it a success" {
+  local options='--history 5 --metrics $T/m.prom --report $T/report'
+  hold
+  gives 75 "-n $options"
+  said "$T/m.prom" '^rlock_last_exit_status.* 75$'
+  let_go
+  try dash -c "$OPEN; ${TAKE/9/$options 9}; exit 3"
+  wait_until "$WAIT_BOUND" _no_process
+  is "$(fact "$T/report" outcome) [$(fact "$T/report" exit_status)]" 'ran []'
+  said "$T/m.prom" '^rlock_runs_total.*outcome="ran".* 1$'
+  said "$T/m.prom" '^rlock_command_failures_total.* 0$'
+  unsaid '^rlock_last_(success|exit)' "$T/m.prom"
+  enter a "--max-run 0.1 $options"
+  ended "$PID"
+  wait_until "$WAIT_BOUND" _no_process
+  "$RLOCK" --runs "$K" >"$T/runs"
+  said "$T/runs" ' - +ran '
+  said "$T/runs" ' - +timeout '
+  is "$("$RLOCK" --runs "$K" --json | grep -o '"exit_status":[^,]*' | sort -u)" '"exit_status": null'
+}
+
 joins() {
   script a 'exec 9>"$T/file"; "$RLOCK" -k "$K" 9 || exit
     "$RLOCK" -k "$K" -n -- echo nested

@@ -2,6 +2,7 @@
 # Sentinels: three of them, a primary and two replicas.
 
 load ../lib/net
+load ../lib/section
 
 setup_file() { redis_start; }
 teardown_file() { redis_stop; }
@@ -145,6 +146,25 @@ _know_all() {
   ended "$PID_w" 20
   is "$status" 0
   [ -e "$T/served" ]
+}
+
+@test "failover during a section: it goes on, keeps a waiter out, and --unlock hands the lock over" {
+  deploy
+  script a "$OPEN; ${TAKE/9/-u $URL --replicas 2 9}; reach held; await end
+    \"\$RLOCK\" --unlock 9 && await served"
+  start a
+  PID_h=$PID
+  wait_file "$T/held"
+  bg rl -u "$URL" -w 60 -- touch "$T/served"
+  wait_until 10 _waits "$PRIMARY"
+  kill -KILL "$PRIMARY_PID"
+  wait_until 20 _moved
+  wait_until 20 _waits "$NEW"
+  renews_at "$NEW"
+  [ ! -e "$T/served" ]
+  touch "$T/end"
+  ended "$PID_h" 20
+  is "$status" 0
 }
 
 # renews_at PORT: the holder renews its lock on this server, and so undoes a longer expiry.

@@ -3,6 +3,7 @@
 
 load ../lib/net
 load ../lib/tls
+load ../lib/section
 
 setup_file() { redis_start --tcp && certificates; }
 teardown_file() { redis_stop; rm -rf "$CERTS"; }
@@ -613,3 +614,20 @@ reconnects() {
   is "$status" 3
 }
 _is_connected() { cli client list | grep -q name=rlock; }
+
+@test "a section connects again after it has left the directory of its certificates, and is stopped by a loss" {
+  tls_server good --tls-auth-clients yes
+  script a "$OPEN; ${TAKE/9/-u rediss://localhost:$TLS_PORT -t 3 --tls-cacert ca.crt \
+    --tls-cert client.crt --tls-key client.key 9}; work child; reach next"
+  start a
+  wait_file "$T/child"
+  is "$(cli client kill type normal)" 1
+  is "$(cli pexpire "$L" 3600000)" 1
+  wait_until "$WAIT_BOUND" _has_short_lease
+  is "$(cli del "$L")" 1
+  ended "$PID"
+  is "$status" 143
+  said "$T/err" 'lock lost: it was deleted'
+  [ ! -e "$T/next" ]
+}
+_has_short_lease() { between 1 "$(cli pttl "$L")" 3000 2>/dev/null; }

@@ -300,3 +300,18 @@ stopped_step() {
 }
 
 @test "--stop reaches a command under the token of a release" { each stopped_step; }
+
+# The outer section and the one that joins it are from different versions.
+sections_work_together() {
+  try dash -c 'exec 9>"$T/file"; "$0" -k "$K" --history 5 9 || exit
+    "$1" -k "$K" -n -- echo command
+    ( "$1" -k "$K" -n 8 && echo section ) 8>"$T/file"
+    "$2" --unlock 9; echo "unlock $?"
+    "$1" -k "$K" -w 10 -- echo free
+    "$1" --runs "$K" | grep -c " ran "' "$1" "$2" "$NEW"
+  is "${lines[*]}" 'command section unlock 0 free 1'
+  wait_no_key "$L"
+}
+@test "each joins a section of the other, and reads its history; --unlock ends both" {
+  both sections_work_together --stop
+}

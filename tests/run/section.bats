@@ -11,8 +11,6 @@ teardown_file() { redis_stop; }
 setup() { rlock_setup; }
 teardown() { pty_stop; rlock_teardown; }
 
-TAKE='"$RLOCK" -k "$K" 9 || exit'
-
 # Each form is a script in which BODY stands for what runs under the lock.
 holds_and_releases() {
   : >"$T/file"
@@ -114,7 +112,6 @@ killed_with_a_child() {
 }
 
 renewed() { (($(r pttl "$L") > 900)); }
-break_lock() { "$RLOCK" --break -k "$K" 2>/dev/null; }
 
 @test "the script is killed: its child keeps the lock until it ends, or loses it" {
   in_each_shell killed_with_a_child kill
@@ -266,7 +263,7 @@ bad_section() { # PATTERN SCRIPT
   bad_section "*descriptor 9 is not open*'-- 9'*" '"$RLOCK" -k "$K" 9'
   bad_section '*descriptor 1 is standard*' '"$RLOCK" -k "$K" 1'
   bad_section '*descriptor 9 is a pipe*' 'echo | "$RLOCK" -k "$K" 9 9<&0'
-  bad_section "*'exec 9>&-'*" '"$RLOCK" -u 9'
+  bad_section "*'rlock --unlock 9'*" '"$RLOCK" -u 9'
   bad_section '*--once cannot be used with a section*' '"$RLOCK" -k "$K" --once 1h 9 9>"$T/file"'
   bad_section '*--every cannot be used with a section*' '"$RLOCK" -k "$K" --every 1h 9 9>"$T/file"'
   bad_section '*would go on without the lock*' '"$RLOCK" -k "$K" --on-unreachable skip 9 9>"$T/file"'
@@ -281,6 +278,21 @@ bad_section() { # PATTERN SCRIPT
   types '$RLOCK -k $K 8 8<&0'
   sees 'is a terminal'
   no_key
+}
+
+@test "a try that fails leaves no mark, so a loop can try for as long as it likes" {
+  hold
+  script a "$OPEN"'; for i in $(seq 80); do "$RLOCK" -k "$K" -n 9; [ $? = 75 ] || exit; done
+    timeout -s KILL 0.2 "$RLOCK" -k "$K" 9; reach tried; await free; '"$TAKE"
+  start a
+  local script=$PID
+  wait_file "$T/tried" 60
+  wait_until "$WAIT_BOUND" not grep -q lock: "/proc/$script/fdinfo/9"
+  let_go
+  touch "$T/free"
+  ended "$script"
+  is "$status" 0
+  nothing_is_left
 }
 
 @test "after --, a number is a command" {

@@ -19,7 +19,6 @@
 #include "process/command_start_stop.h"
 #include "process/front.h"
 #include "output/messages.h"
-#include "process/mark.h"
 #include "process.h"
 #include "rules.h"
 #include "system.h"
@@ -251,32 +250,6 @@ background_drop_files(bool (*keeps)(const void *arg, int fd), const void *arg)
 
 /* --- command --------------------------------------------------------------- */
 
-static void
-on_kill(void *arg)
-{
-	struct command *c = arg;
-
-	command_kill(c);
-	c->fn(c->arg, COMMAND_KILLED);
-}
-
-void
-command_init(struct command *c, struct loop *loop, struct front *front,
-    command_fn fn, void *arg)
-{
-	*c = (struct command) { .loop = loop, .fn = fn, .arg = arg };
-	loop_timer_init(&c->kill_timer, on_kill, c);
-	c->kill_timer.urgent = true;
-	c->terminal = (struct terminal) { .fd = -1,
-		.lent = &front->memory->terminal_lent };
-}
-
-void
-command_destroy(struct command *c)
-{
-	loop_timer_clear(c->loop, &c->kill_timer);
-}
-
 int
 command_start(struct command *c, const struct command_start *start,
     struct fault *fault)
@@ -308,74 +281,64 @@ command_start(struct command *c, const struct command_start *start,
 	return 0;
 }
 
-void
-command_handle_sigchld(struct command *c)
+static void
+command_look(void *arg)
 {
-	if (current->task.running || current->task.reaped)
+	struct command *c = arg;
+
+	/* After SIGKILL, the real one reports the end once more. */
+	if (current->task.running ||
+	    (current->task.reaped && !c->supervisor->killed))
 		return;
 	current->task.reaped = true;
-	c->status = current->task.status;
-	loop_timer_clear(c->loop, &c->kill_timer);
-	c->fn(c->arg, COMMAND_ENDED);
+	c->supervisor->status = current->task.status;
+	supervisor_report_end(c->supervisor);
 }
 
-bool
-command_signal(struct command *c, int signal)
+static void
+command_signal(void *arg, int signal)
 {
-	(void)c;
+	(void)arg;
 	if (signal != SIGTERM || !current->task.running)
-		return signal == SIGTERM;
+		return;
 	trace(current->id, "sends SIGTERM to its command");
 	current->task.got_term = true;
 	if (!current->task.ignores_term && current->task.paused_at == 0)
 		end_after(current, between(100, 20 * MS), SIGTERM);
+}
+
+static bool
+command_kill(void *arg)
+{
+	(void)arg;
+	if (current->task.running)
+		end_after(current, pick(300), SIGKILL);
 	return true;
 }
 
-void
-command_kill_later(struct command *c, int signal, int64_t kill_at)
+static int
+command_pause(void *arg, bool is_first)
 {
-	c->stop_signal = signal;
-	if (c->killed)
-		return;
-	if (kill_at <= system_now())
-		command_kill(c);
-	else if (kill_at < c->kill_timer.at)
-		loop_timer_set(c->loop, &c->kill_timer, kill_at);
-}
-
-void
-command_kill(struct command *c)
-{
-	loop_timer_clear(c->loop, &c->kill_timer);
-	c->killed = true;
-	if (current->task.running)
-		end_after(current, pick(300), SIGKILL);
-	else { /* the real one then reports the end once more */
-		current->task.reaped = false;
-		current->has_sigchld = true;
-	}
-}
-
-void
-command_pause(struct command *c)
-{
+	const struct command *c = arg;
 	struct task *t = &current->task;
 
-	if (!t->running || t->paused_at != 0 || c->killed)
-		return;
+	(void)is_first;
+	if (!t->running || t->paused_at != 0 || c->supervisor->killed)
+		return 0;
 	trace(current->id, "pauses its command");
 	t->paused_at = world_now;
 	t->left_us = t->ends_at - world_now;
 	t->ends_at = NEVER;
+	return 1;
 }
 
-void
-command_resume(struct command *c)
+static void
+command_resume(void *arg)
 {
+	const struct command *c = arg;
 	struct task *t = &current->task;
 
-	if (!t->running || t->paused_at == 0 || c->killed)
+	if (!t->running || t->paused_at == 0 || c->supervisor->killed)
 		return;
 	trace(current->id, "resumes its command");
 	if (current->on_resume != NULL)
@@ -385,13 +348,24 @@ command_resume(struct command *c)
 }
 
 void
-command_stop_repeating_pause(struct command *c)
+command_init(struct command *c, struct supervisor *s, struct front *front)
 {
-	(void)c;
+	static const struct supervisor_type type = { .has_status = true,
+		.takes_signals = true,
+		.signal = command_signal,
+		.kill = command_kill,
+		.pause = command_pause,
+		.resume = command_resume,
+		.look = command_look };
+
+	*c = (struct command) { .supervisor = s,
+		.terminal = {
+		    .fd = -1, .lent = &front->memory->terminal_lent } };
+	supervisor_set_type(s, &type, c);
 }
 
 void
-command_pause_again(struct command *c)
+command_destroy(struct command *c)
 {
 	(void)c;
 }
@@ -414,11 +388,4 @@ void
 front_report_section(struct front *f)
 {
 	(void)f;
-}
-
-/* No run is part of a section, and /proc is not simulated. */
-void
-mark_find_outer_tokens(struct buf *out)
-{
-	(void)out;
 }

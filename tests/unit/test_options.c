@@ -334,7 +334,7 @@ refused(void)
 		{ "--no-fork",
 		    "option --no-fork is not supported: rlock has to" },
 		{ "-u 9",
-		    "option -u names the server, and does not unlock as in flock (to end a section, write 'exec 9>&-')" },
+		    "option -u names the server, and does not unlock as in flock (to end a section, write 'rlock --unlock 9')" },
 		{ "-u ''", "option -u: the URL is empty" },
 		{ "--url=http://h",
 		    "option --url: unknown URL scheme http://" },

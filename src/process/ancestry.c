@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: MIT */
+#include "process/ancestry.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "util/holder_token.h"
+#include "process/section_notes.h"
+
+/* --- the script of a new section ------------------------------------------ */
+
+/* Is this a program such as timeout(1), whose last argument is that of rlock? */
+static bool
+is_wrapper(pid_t pid, int number)
+{
+	char path[40], text[4096], last[16];
+	size_t n = (size_t)snprintf(last, sizeof(last), "%d", number) + 1, len;
+	ssize_t got;
+	int fd;
+
+	snprintf(path, sizeof(path), "/proc/%d/cmdline", (int)pid);
+	if ((fd = open(path, O_RDONLY | O_CLOEXEC)) == -1)
+		return false;
+	got = read(fd, text, sizeof(text));
+	close(fd);
+	len = got > 0 ? (size_t)got : 0;
+	return len > n && text[len - n - 1] == '\0' &&
+	    memcmp(text + len - n, last, n) == 0 &&
+	    memmem(text, len, "rlock", 5) != NULL;
+}
+
+/* That shell would not close its copy when the script ends. */
+static int
+refuse_login_shell(const struct mark *m, pid_t shell, struct fault *fault)
+{
+	fault_set(fault, FAULT_USAGE, 0,
+	    "descriptor %d does not belong to this script: the interactive shell with process ID %d has it open too",
+	    m->number, (int)shell);
+	return fault_advise(fault, "write 'exec %d>FILE' in the script",
+	    m->number);
+}
+
+static pid_t
+find_script(const struct process_table *line, int number)
+{
+	size_t i;
+
+	for (i = 1; i < line->count; i++)
+		if (!line->processes[i].is_fork &&
+		    !is_wrapper(line->processes[i].pid, number))
+			return line->processes[i].pid;
+	return 0;
+}
+
+int
+ancestry_read(struct ancestry *a, const struct mark *m, pid_t starter,
+    struct fault *fault)
+{
+	struct process_table line = process_table_read_ancestors(starter);
+	const struct process *p;
+	int status = 0;
+	size_t i;
+
+	*a = (struct ancestry) { .starter = starter,
+		.script = find_script(&line, m->number),
+		.oldest = process_read(starter) };
+	for (i = 1; i < line.count && a->shell == 0; i++) {
+		p = &line.processes[i];
+		if (!mark_is_in_process(m, p->pid))
+			continue;
+		a->owner = p->pid;
+		if (p->is_interactive) {
+			a->shell = p->pid;
+			if (p->session == p->pid && p->pid != a->script)
+				status = refuse_login_shell(m, p->pid, fault);
+			continue;
+		}
+		a->oldest = *p;
+		if (a->copy_count < ANCESTRY_COPIES_MAX)
+			a->copies[a->copy_count++] = *p;
+	}
+	free(line.processes);
+	return status;
+}
+
+/* --- the sections around a run -------------------------------------------- */
+
+/* `line` is the run and its ancestors.  Of these, the one at `nearest` is the
+ * first with a copy. */
+static bool
+may_join(const struct process_table *line, size_t nearest,
+    const struct section_notes *notes)
+{
+	const struct process *p = &line->processes[nearest],
+			     *end = line->processes + line->count;
+	bool is_subshell = true;
+
+	if (nearest == 0)
+		return true;
+	for (; p < end; p++) {
+		if (p->pid == notes->script)
+			return !is_subshell;
+		is_subshell = is_subshell && p->is_fork;
+	}
+	/* The script has ended, but a subshell of it, or its caller, may be the
+	 * process that has opened the file. */
+	for (p = &line->processes[nearest]; p < end; p++)
+		if (p->pid == notes->owner)
+			return true;
+	return false;
+}
+
+void
+ancestry_find_outer_sections(pid_t run, const char *lock,
+    struct outer_sections *out)
+{
+	struct process_table line = process_table_read_ancestors(run);
+	struct section_notes notes;
+	size_t i, next = 0;
+	int fd;
+
+	for (i = 0; i < line.count; i++) {
+		mark_list_add(&out->marks, line.processes[i].pid, -1);
+		for (; next < out->marks.count; next++) {
+			if ((fd = section_notes_open(out->marks.bytes[next])) ==
+			    -1)
+				continue;
+			section_notes_read(fd, &notes);
+			close(fd);
+			if (token_find(notes.words, lock) == NULL)
+				continue;
+			if (may_join(&line, i, &notes))
+				buf_puts(&out->tokens, notes.words);
+			else if (out->blocker == 0)
+				out->blocker = line.processes[i].pid;
+		}
+	}
+	free(line.processes);
+}

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * ancestry: what the ancestors of a run show about sections: which script a new section belongs to,
+ * and which sections the run is part of.
+ */
+#ifndef RLOCK_ANCESTRY_H
+#define RLOCK_ANCESTRY_H
+
+#include <sys/types.h>
+
+#include "util/buf.h"
+#include "util/fault.h"
+#include "process/mark.h"
+#include "process/process_table.h"
+
+#define ANCESTRY_COPIES_MAX 16
+
+/* The processes above a new section. */
+struct ancestry {
+	pid_t		 starter;	/* the rlock that the script has called */
+	pid_t		 script;	/* its caller, above subshells and wrappers, or 0 */
+	/* An interactive shell that has a copy of the descriptor, or 0.  Neither it nor its
+	 * ancestors belong to the section. */
+	pid_t		 shell;
+	/* The ancestors below that shell that have a copy, the nearest first. */
+	struct process	 copies[ANCESTRY_COPIES_MAX];
+	int		 copy_count;
+	pid_t		 owner;		/* the oldest ancestor with a copy, or 0 */
+	struct process	 oldest;	/* no process of the section is older than this one */
+};
+
+/* Fill in *a for a mark that was just placed.  Returns 0, or -1 and a FAULT_USAGE if the script has
+ * only inherited the descriptor from a login shell. */
+int ancestry_read(struct ancestry *a, const struct mark *m, pid_t starter, struct fault *fault);
+
+/* The sections of a run's ancestors.  A struct of zeros is empty. */
+struct outer_sections {
+	struct mark_list marks;		/* of all, whatever their locks */
+	struct buf	 tokens;	/* of those that the run may join, among other words */
+	pid_t		 blocker;	/* has a copy of one that the run may not join, or 0 */
+};
+
+/*
+ * Find the sections that hold `lock`, a key on the server, for the rlock with the ID `run`.  It may
+ * join one if it has a copy of the descriptor.  It also may if it descends from the script, and a
+ * program on the way, such as sudo, has closed the copy.  The script itself does that to keep a
+ * process out, as in "daemon 9>&-".
+ */
+void ancestry_find_outer_sections(pid_t run, const char *lock, struct outer_sections *out);
+
+#endif

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: MIT */
+#include "process/copy_search.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#define DEPTH_MAX 256
+
+static bool
+is_too_old(const struct copy_search *s, const struct process *p)
+{
+	const struct process *oldest = &s->ancestry.oldest;
+
+	/* Within one tick, only the ID tells a shell's older job from a newer. */
+	return p->started < oldest->started ||
+	    (s->ancestry.shell != 0 && p->started == oldest->started &&
+		p->pid < oldest->pid);
+}
+
+static void
+report_with_ancestors(const struct copy_search *s, struct process p,
+    copy_search_fn fn, void *arg)
+{
+	int depth;
+
+	for (depth = 0; depth < DEPTH_MAX && p.parent != s->ancestry.shell &&
+	     mark_is_in_process(&s->mark, p.parent);
+	     depth++)
+		p = process_read(p.parent);
+	if (p.state != PROCESS_ENDED && p.pid != s->ancestry.shell &&
+	    !is_too_old(s, &p))
+		fn(arg, &p);
+}
+
+static void
+search_once(const struct copy_search *s, bool at_all_numbers, copy_search_fn fn,
+    void *arg)
+{
+	DIR *dir = opendir("/proc");
+	const struct dirent *entry;
+	struct process p;
+	pid_t pid;
+
+	if (dir == NULL)
+		return;
+	while ((entry = readdir(dir)) != NULL && mark_is_open(&s->mark)) {
+		pid = atoi(entry->d_name);
+		if (pid == 0 ||
+		    (!at_all_numbers && !mark_is_at_its_number(&s->mark, pid)))
+			continue;
+		p = process_read(pid);
+		if (p.started >= s->since && !is_too_old(s, &p) &&
+		    (!at_all_numbers || mark_is_in_process(&s->mark, pid)))
+			report_with_ancestors(s, p, fn, arg);
+	}
+	closedir(dir);
+}
+
+void
+copy_search_run(const struct copy_search *s, copy_search_fn fn, void *arg)
+{
+	/* The search is no older than its thread. */
+	const struct process end = {
+		.started = process_read((pid_t)syscall(SYS_gettid)).started
+	};
+
+	/* Nearly all copies keep their number, and these are found quickly. */
+	if (s->since == 0)
+		search_once(s, false, fn, arg);
+	search_once(s, true, fn, arg);
+	fn(arg, &end);
+}
+
+/* What the thread needs.  It may outlive the section, so it frees this. */
+struct task {
+	struct copy_search search;
+	int fd;
+};
+
+static void
+send_found(void *arg, const struct process *found)
+{
+	const struct task *t = arg;
+
+	(void)send(t->fd, found, sizeof(*found), MSG_NOSIGNAL);
+}
+
+static void *
+run_task(void *arg)
+{
+	struct task *t = arg;
+
+	copy_search_run(&t->search, send_found, t);
+	close(t->fd);
+	free(t);
+	return NULL;
+}
+
+int
+copy_search_start(const struct copy_search *search)
+{
+	struct task *t = malloc(sizeof(*t));
+	pthread_t thread;
+	int ends[2];
+
+	if (t == NULL ||
+	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == -1) {
+		free(t);
+		return -1;
+	}
+	*t = (struct task) { *search, ends[1] };
+	if (fcntl(ends[0], F_SETFL, O_NONBLOCK) == 0 &&
+	    pthread_create(&thread, NULL, run_task, t) == 0) {
+		pthread_detach(thread);
+		return ends[0];
+	}
+	close(ends[0]);
+	close(ends[1]);
+	free(t);
+	return -1;
+}

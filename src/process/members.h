@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * members: processes of a section, with their descendants.  A process stays a member when its parent
+ * ends.  But rlock is not their ancestor, so it has to see a process before that happens.
+ */
+#ifndef RLOCK_MEMBERS_H
+#define RLOCK_MEMBERS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "process/descendants.h"
+#include "process/process_table.h"
+
+/* To begin, set `front` and leave the rest zero.  The caller frees table.processes. */
+struct members {
+	pid_t			 front;	/* like this process, it never becomes a member */
+	struct process_table	 table;	/* as they were found, so parents come first */
+};
+
+bool members_have(const struct members *m, pid_t pid);
+
+/* Add a process, unless it has ended since *p was read. */
+void members_add(struct members *m, const struct process *p);
+
+/* Drop those that have ended, and add new descendants.  Returns the number of members. */
+size_t members_update(struct members *m);
+
+/* Update them, send SIGSTOP to those that run, add these to *paused, and return their number. */
+int members_pause(struct members *m, struct descendants_paused *paused);
+
+/*
+ * Pause them until no new descendant turns up, so that a signal misses none.  This takes about
+ * 40 ms at most, unless they are many.
+ *
+ * Some parents react if their child is paused: su and sudo suspend themselves for good, and an
+ * interactive shell takes the terminal back.  Under these, the members are first watched for 10 ms,
+ * and paused only if they start a process in that time.
+ */
+void members_hold_still(struct members *m, struct descendants_paused *paused);
+
+/* Parents get the signal first: a script whose child died before it would go on with the next
+ * line. */
+struct descendants_count members_signal(struct members *m, int signal);
+
+#endif

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: MIT */
+#include "process/section_notes.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "util/holder_token.h"
+#include "process/mark.h"
+
+#define NAME "rlock-section-%" PRId64
+#define OWNER " owner="
+#define UNLOCKER " unlocker="
+#define LOST " lost"
+
+int
+section_notes_create(int64_t byte, pid_t script, pid_t owner,
+    struct fault *fault)
+{
+	char name[48];
+	int fd;
+
+	snprintf(name, sizeof(name), NAME, byte);
+	if ((fd = memfd_create(name, MFD_CLOEXEC)) == -1)
+		return fault_set(fault, FAULT_SYSTEM, errno,
+		    "cannot make a file in memory");
+	(void)fcntl(fd, F_SETFL, O_APPEND);
+	(void)dprintf(fd, "%d\n" OWNER "%d", (int)script, (int)owner);
+	return fd;
+}
+
+int
+section_notes_open(int64_t byte)
+{
+	char path[40], name[48], target[100];
+	const struct dirent *entry;
+	int fd = -1;
+	DIR *dir;
+	ssize_t n;
+
+	snprintf(name, sizeof(name), NAME, byte);
+	snprintf(path, sizeof(path), "/proc/%d/fd", (int)mark_front(byte));
+	if ((dir = opendir(path)) == NULL)
+		return -1;
+	while (fd == -1 && (entry = readdir(dir)) != NULL) {
+		n = readlinkat(dirfd(dir), entry->d_name, target,
+		    sizeof(target));
+		if (n > 0 &&
+		    memmem(target, (size_t)n, name, strlen(name)) != NULL)
+			fd = openat(dirfd(dir), entry->d_name,
+			    O_RDWR | O_APPEND | O_CLOEXEC);
+	}
+	closedir(dir);
+	return fd;
+}
+
+void
+section_notes_add_token(int fd, const char *token)
+{
+	(void)dprintf(fd, " %s", token);
+}
+
+void
+section_notes_add_unlocker(int fd)
+{
+	(void)dprintf(fd, UNLOCKER "%d", (int)getpid());
+}
+
+void
+section_notes_add_loss(int fd)
+{
+	(void)dprintf(fd, LOST);
+}
+
+static pid_t
+find_last_pid(const char *at, const char *name)
+{
+	pid_t pid = 0;
+
+	for (; (at = strstr(at, name)) != NULL; at++)
+		pid = atoi(at + strlen(name));
+	return pid;
+}
+
+void
+section_notes_read(int fd, struct section_notes *notes)
+{
+	char *words = notes->words;
+	ssize_t n =
+	    fd == -1 ? 0 : pread(fd, words, sizeof(notes->words) - 1, 0);
+	size_t first_line;
+
+	words[n > 0 ? n : 0] = '\0';
+	notes->script = atoi(words);
+	first_line = strcspn(words, " ");
+	memmove(words, words + first_line, strlen(words + first_line) + 1);
+	notes->owner = find_last_pid(words, OWNER);
+	notes->unlocker = find_last_pid(words, UNLOCKER);
+	notes->has_begun = strstr(words, " " TOKEN_PREFIX) != NULL;
+	notes->is_lost = strstr(words, LOST) != NULL;
+}

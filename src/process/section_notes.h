@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * section_notes: what the background processes of a section and other runs of rlock tell each other.
+ *
+ * The notes are a file in memory that the section's front has open.  Other processes of the same
+ * user reach it through /proc.  The first line is the process ID of the script.  Words follow, each
+ * after a blank: the tokens, "owner=PID", "unlocker=PID" and "lost".  Release 1.0.0 writes only
+ * tokens, and skips other words.
+ */
+#ifndef RLOCK_SECTION_NOTES_H
+#define RLOCK_SECTION_NOTES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#include "util/fault.h"
+
+struct section_notes {
+	pid_t	 script, owner;	/* as in struct ancestry, or 0 */
+	pid_t	 unlocker;	/* the last "rlock --unlock", or 0 */
+	bool	 has_begun;	/* the section has got its locks */
+	bool	 is_lost;	/* it has ended after a loss */
+	char	 words[16384];	/* the tokens are among them */
+};
+
+/* Returns the descriptor of new notes for the mark with this byte, or -1 and a fault. */
+int section_notes_create(int64_t byte, pid_t script, pid_t owner, struct fault *fault);
+
+/* Returns a descriptor of the notes of another section, or -1. */
+int section_notes_open(int64_t byte);
+
+void section_notes_add_token(int fd, const char *token);
+void section_notes_add_unlocker(int fd);
+void section_notes_add_loss(int fd);
+
+/* If fd is -1, the notes are empty. */
+void section_notes_read(int fd, struct section_notes *notes);
+
+#endif

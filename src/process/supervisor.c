@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: MIT */
+#include "process/supervisor.h"
+
+#include <signal.h>
+#include <stdlib.h>
+
+#include "util/system.h"
+
+/* The shortest and the longest time between two checks that all paused
+ * processes are still paused. */
+#define PAUSE_AGAIN_MIN_MS 1
+#define PAUSE_AGAIN_MAX_MS 512
+
+/* --- the end -------------------------------------------------------------- */
+
+void
+supervisor_report(struct supervisor *s, enum supervisor_event event)
+{
+	unsigned int bit = event >= SUPERVISOR_NOT_KILLED ? 1U << event : 0;
+
+	if ((s->reported & bit) != 0)
+		return;
+	s->reported |= bit;
+	s->fn(s->arg, event);
+}
+
+static void
+clear_timers(struct supervisor *s)
+{
+	loop_timer_clear(s->loop, &s->look_timer);
+	loop_timer_clear(s->loop, &s->kill_timer);
+	loop_timer_clear(s->loop, &s->pause_timer);
+}
+
+void
+supervisor_report_end(struct supervisor *s)
+{
+	clear_timers(s);
+	supervisor_report(s, SUPERVISOR_ENDED);
+}
+
+void
+supervisor_look(struct supervisor *s)
+{
+	s->type->look(s->processes);
+}
+
+static void
+supervisor_on_look_time(void *arg)
+{
+	supervisor_look(arg);
+}
+
+void
+supervisor_look_within(struct supervisor *s, int64_t ms)
+{
+	int64_t at = system_now_plus(ms);
+
+	if (at < s->look_timer.at)
+		loop_timer_set(s->loop, &s->look_timer, at);
+}
+
+/* --- stopping ------------------------------------------------------------- */
+
+bool
+supervisor_signal(struct supervisor *s, int signal)
+{
+	bool asks_to_end = signal == SIGHUP || signal == SIGINT ||
+	    signal == SIGQUIT || signal == SIGTERM;
+
+	if (signal == SIGCONT)
+		supervisor_resume(s);
+	else
+		s->type->signal(s->processes, signal);
+	if (asks_to_end && !s->paused)
+		s->type->signal(s->processes, SIGCONT);
+	return asks_to_end;
+}
+
+static bool
+kill_all(struct supervisor *s)
+{
+	loop_timer_clear(s->loop, &s->kill_timer);
+	supervisor_stop_repeating_pause(s);
+	s->killed = true;
+	/* If all processes have ended already, no SIGCHLD will come. */
+	supervisor_look_within(s, 0);
+	return s->type->kill(s->processes);
+}
+
+void
+supervisor_kill(struct supervisor *s)
+{
+	(void)kill_all(s);
+}
+
+static void
+supervisor_on_kill_time(void *arg)
+{
+	if (kill_all(arg))
+		supervisor_report(arg, SUPERVISOR_KILLED);
+}
+
+void
+supervisor_kill_later(struct supervisor *s, int signal, int64_t kill_at)
+{
+	s->stop_signal = signal;
+	if (s->killed)
+		return;
+	supervisor_look_within(s, 0);
+	if (kill_at <= system_now())
+		supervisor_kill(s);
+	else if (kill_at < s->kill_timer.at)
+		loop_timer_set(s->loop, &s->kill_timer, kill_at);
+}
+
+/* --- pausing -------------------------------------------------------------- */
+
+/* This can miss a process that was just started, so a timer repeats it: after
+ * 1 ms if any process was still running, and otherwise after twice the previous
+ * time. */
+static void
+pause_running_processes(struct supervisor *s, bool is_first)
+{
+	if (s->pause_again_ms < PAUSE_AGAIN_MAX_MS)
+		s->pause_again_ms *= 2;
+	if (s->type->pause(s->processes, is_first) > 0)
+		s->pause_again_ms = PAUSE_AGAIN_MIN_MS;
+	loop_timer_set(s->loop, &s->pause_timer,
+	    system_now_plus(s->pause_again_ms));
+}
+
+void
+supervisor_pause(struct supervisor *s)
+{
+	s->paused = true;
+	s->pause_again_ms = PAUSE_AGAIN_MIN_MS;
+	pause_running_processes(s, true);
+}
+
+void
+supervisor_pause_again(struct supervisor *s)
+{
+	if (s->paused)
+		pause_running_processes(s, false);
+}
+
+static void
+supervisor_on_pause_time(void *arg)
+{
+	supervisor_pause_again(arg);
+	supervisor_look(arg);
+}
+
+void
+supervisor_stop_repeating_pause(struct supervisor *s)
+{
+	s->paused = false;
+	loop_timer_clear(s->loop, &s->pause_timer);
+}
+
+void
+supervisor_resume(struct supervisor *s)
+{
+	supervisor_stop_repeating_pause(s);
+	descendants_resume(&s->paused_list);
+	s->type->resume(s->processes);
+}
+
+/* --- life of the object --------------------------------------------------- */
+
+void
+supervisor_init(struct supervisor *s, struct loop *loop, supervisor_fn fn,
+    void *arg)
+{
+	*s = (struct supervisor) { .loop = loop, .fn = fn, .arg = arg };
+	loop_timer_init(&s->look_timer, supervisor_on_look_time, s);
+	loop_timer_init(&s->kill_timer, supervisor_on_kill_time, s);
+	loop_timer_init(&s->pause_timer, supervisor_on_pause_time, s);
+	s->kill_timer.urgent = true;
+}
+
+void
+supervisor_set_type(struct supervisor *s, const struct supervisor_type *type,
+    void *processes)
+{
+	s->type = type;
+	s->processes = processes;
+}
+
+void
+supervisor_destroy(struct supervisor *s)
+{
+	clear_timers(s);
+	free(s->paused_list.pids);
+}

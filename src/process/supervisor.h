@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * supervisor: stops, pauses and kills what runs under the lock, and reports when it has ended.
+ *
+ * That is a command or a section.  They differ in how their processes are found, which is all that
+ * a struct supervisor_type does.  The state and the timers are here.
+ */
+#ifndef RLOCK_SUPERVISOR_H
+#define RLOCK_SUPERVISOR_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "util/loop.h"
+#include "process/descendants.h"
+
+enum supervisor_event {
+	SUPERVISOR_ENDED,
+	SUPERVISOR_SUSPENDED,	/* a signal has suspended the command's first process, for
+				   example after Ctrl-Z; not reported for supervisor_pause */
+	SUPERVISOR_KILLED,	/* the timer of supervisor_kill_later has sent SIGKILL */
+
+	/* Each of the following is reported once. */
+	SUPERVISOR_NOT_KILLED,	/* rlock may not send SIGKILL to a process, since it runs
+				   as another user */
+	SUPERVISOR_NOT_FOUND,	/* a process that /proc does not show keeps the section open */
+	SUPERVISOR_MAY_ESCAPE,	/* rlock stops the command, but cannot find the processes
+				   that have left its group (front.adopt_error) */
+	SUPERVISOR_NOT_PERMITTED /* rlock cannot send signals to the command, since it
+				   runs as another user */
+};
+
+typedef void (*supervisor_fn)(void *arg, enum supervisor_event event);
+
+/* The functions get supervisor.processes. */
+struct supervisor_type {
+	bool	 has_status;	/* rlock learns the exit status */
+	bool	 takes_signals;	/* a signal to rlock is meant for these processes */
+
+	void	(*signal)(void *processes, int signal);
+	/* Send SIGKILL.  Returns false if it is known that this has ended nothing. */
+	bool	(*kill)(void *processes);
+	/* Send SIGSTOP to those that run, add them to supervisor.paused_list, and return their
+	 * number.  is_first is false if this only repeats a pause. */
+	int	(*pause)(void *processes, bool is_first);
+	/* The processes of paused_list have just got SIGCONT: resume any others. */
+	void	(*resume)(void *processes);
+	/* Call supervisor_report_end if they have ended.  Otherwise do to new processes what was
+	 * done to the others. */
+	void	(*look)(void *processes);
+};
+
+/* Only the functions below change the fields, except `status`. */
+struct supervisor {
+	const struct supervisor_type *type;
+	void			*processes;
+	struct loop		*loop;
+	supervisor_fn		 fn;
+	void			*arg;
+	unsigned int		 reported;	/* a bit for each event that is reported once */
+	int			 status;	/* as in waitpid(2), after the end; else 0 */
+	struct loop_timer	 look_timer;
+
+	int			 stop_signal;	/* the signal that has asked them to end, or 0 */
+	struct loop_timer	 kill_timer;
+	bool			 killed;
+
+	bool			 paused;
+	struct descendants_paused paused_list;
+	struct loop_timer	 pause_timer;	/* pauses what somebody has started or resumed */
+	int64_t			 pause_again_ms;
+};
+
+/* fn is called for each event, either by the loop or by one of the functions below.  They need a
+ * type: command_init and section_start set one. */
+void supervisor_init(struct supervisor *s, struct loop *loop, supervisor_fn fn, void *arg);
+void supervisor_destroy(struct supervisor *s);
+
+/*
+ * Pass a signal on.  Returns whether it asks a program to end (SIGHUP, SIGINT, SIGQUIT or SIGTERM).
+ * Such a signal is followed by SIGCONT, since a suspended process could not react, but not while
+ * rlock has paused the processes.  Passing on SIGCONT is the same as calling supervisor_resume.
+ */
+bool supervisor_signal(struct supervisor *s, int signal);
+
+/* Kill the processes at kill_at, unless all of them have ended by then.  The caller has already sent
+ * `signal`, which asks them to end.  If this is called again, the earliest kill_at counts. */
+void supervisor_kill_later(struct supervisor *s, int signal, int64_t kill_at);
+void supervisor_kill(struct supervisor *s);
+
+/* Pause all processes.  If somebody else resumes one of them, it is paused again. */
+void supervisor_pause(struct supervisor *s);
+
+/* If supervisor_pause is in effect, pause the processes that were started or resumed since then. */
+void supervisor_pause_again(struct supervisor *s);
+
+/* Stop enforcing supervisor_pause.  This resumes nothing. */
+void supervisor_stop_repeating_pause(struct supervisor *s);
+void supervisor_resume(struct supervisor *s);
+
+/* Check now whether the processes have ended, as after a SIGCHLD. */
+void supervisor_look(struct supervisor *s);
+
+/* --- for the types --- */
+
+void supervisor_set_type(struct supervisor *s, const struct supervisor_type *type,
+    void *processes);
+
+/* Call supervisor_look after at most this time. */
+void supervisor_look_within(struct supervisor *s, int64_t ms);
+
+void supervisor_report(struct supervisor *s, enum supervisor_event event);
+void supervisor_report_end(struct supervisor *s);
+
+#endif

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: MIT */
+#include "run/joining.h"
+
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "util/system.h"
+#include "output/messages.h"
+
+/* Nothing reports the end of a turn, so a run tries again after a random time up to this. */
+#define TURN_PAUSE_MAX_MS 20
+
+static uint32_t
+hash_of_lock(const struct joining *j)
+{
+	return token_hash_of_lock(j->client->lock.spec.keys.lock);
+}
+
+static bool
+needs_turn(const struct joining *j)
+{
+	struct stat st;
+
+	return j->section != NULL &&
+	    j->client->lock.spec.kind.mode == MODE_EXCLUSIVE &&
+	    fstat(j->section->mark.fd, &st) == 0 && S_ISREG(st.st_mode);
+}
+
+void
+joining_leave_turn(const struct joining *j)
+{
+	if (j->section != NULL)
+		mark_leave_turn(&j->section->mark, hash_of_lock(j));
+}
+
+static void
+give_up(struct joining *j)
+{
+	j->state = JOINING_IMPOSSIBLE;
+	joining_leave_turn(j);
+}
+
+static void
+try_later(struct joining *j)
+{
+	j->state = JOINING_WAITS_FOR_TURN;
+	loop_timer_set(j->client->loop, &j->turn_timer,
+	    system_now_plus(1 + system_random_below(TURN_PAUSE_MAX_MS)));
+}
+
+/* Returns whether the lock has new outer tokens now. */
+static bool
+try_to_join(struct joining *j)
+{
+	if (needs_turn(j) &&
+	    !mark_take_turn(&j->section->mark, hash_of_lock(j),
+		&j->outer.marks))
+		try_later(j);
+	else if (lock_add_outer_tokens(&j->client->lock, j->outer.tokens.data))
+		j->state = JOINING_ASKS;
+	else
+		give_up(j);
+	return j->state == JOINING_ASKS;
+}
+
+static void
+joining_on_turn_time(void *arg)
+{
+	struct joining *j = arg;
+
+	if (!waiter_is_idle(j->waiter))
+		try_later(j);
+	else if (try_to_join(j))
+		waiter_ask_now(j->waiter);
+}
+
+bool
+joining_handle_refusal(struct joining *j)
+{
+	if (j->state == JOINING_ASKS)
+		give_up(j);
+	if (j->state != JOINING_UNKNOWN)
+		return false;
+	/* The background of a section has no copies of other descriptors. */
+	ancestry_find_outer_sections(j->section != NULL ?
+		j->section->ancestry.starter :
+		getpid(),
+	    j->client->lock.spec.keys.lock, &j->outer);
+	j->state = JOINING_IMPOSSIBLE;
+	return j->outer.tokens.len > 0 &&
+	    buf_to_string(&j->outer.tokens) != NULL && try_to_join(j);
+}
+
+void
+joining_warn_if_blocked(const struct joining *j)
+{
+	/* With several slots, the run may just as well wait for another one. */
+	if (j->state == JOINING_IMPOSSIBLE && j->outer.blocker != 0 &&
+	    j->client->cfg->slots <= 1)
+		message_waiting_for_ancestor(&j->client->log, j->outer.blocker);
+}
+
+void
+joining_init(struct joining *j, struct client *client, struct waiter *waiter,
+    const struct section_setup *section)
+{
+	*j = (struct joining) {
+		.client = client, .waiter = waiter, .section = section
+	};
+	loop_timer_init(&j->turn_timer, joining_on_turn_time, j);
+}
+
+void
+joining_stop(struct joining *j)
+{
+	loop_timer_clear(j->client->loop, &j->turn_timer);
+	free(j->outer.marks.bytes);
+	buf_free(&j->outer.tokens);
+	j->outer = (struct outer_sections) { .blocker = 0 };
+}

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: MIT */
+#include "run/unlock_main.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "util/system.h"
+#include "output/messages.h"
+#include "process/mark.h"
+#include "process/process_table.h"
+#include "process/section_notes.h"
+
+#define PAUSE_MIN_NS 250000
+#define PAUSE_MAX_NS 16000000
+
+/* The release has time limits of its own, unless somebody has suspended rlock. */
+#define SUSPENDED_MAX_MS 2000
+
+/* Returns false if the front stays suspended. */
+static bool
+wait_for_background(int number, int64_t byte)
+{
+	struct timespec pause = { .tv_nsec = PAUSE_MIN_NS };
+	int64_t ran_at = system_now();
+
+	while (mark_has_shadow(number, byte)) {
+		if (process_read(mark_front(byte)).state != PROCESS_SUSPENDED)
+			ran_at = system_now();
+		else if (system_now() - ran_at > SUSPENDED_MAX_MS)
+			return false;
+		nanosleep(&pause, NULL);
+		pause.tv_nsec = MIN(pause.tv_nsec * 5 / 4, PAUSE_MAX_NS);
+	}
+	return true;
+}
+
+struct ending {
+	int64_t byte;
+	int notes_fd;  /* -1 if the section belongs to another user */
+	bool was_gone; /* its background processes had ended before */
+};
+
+/* Returns false for a run that is not a section yet: release 1.0.0 places its
+ * mark before it waits for the lock. */
+static bool
+begin_ending(struct ending *e, int number, int64_t byte)
+{
+	struct section_notes notes;
+
+	*e = (struct ending) { byte, section_notes_open(byte),
+		!mark_has_shadow(number, byte) };
+	section_notes_read(e->notes_fd, &notes);
+	if (e->notes_fd != -1 && !notes.has_begun) {
+		close(e->notes_fd);
+		return false;
+	}
+	if (e->notes_fd != -1)
+		section_notes_add_unlocker(e->notes_fd);
+	mark_remove(number, byte);
+	return true;
+}
+
+/* Returns whether the lock was lost. */
+static bool
+finish_ending(const struct config *cfg, const struct ending *e)
+{
+	struct section_notes notes;
+
+	if (!wait_for_background(cfg->section_fd, e->byte))
+		message_background_suspended(&cfg->log, mark_front(e->byte));
+	section_notes_read(e->notes_fd, &notes);
+	if (e->notes_fd != -1)
+		close(e->notes_fd);
+	return e->was_gone || notes.is_lost;
+}
+
+int
+unlock_main(const struct config *cfg, struct outcome *o)
+{
+	struct mark_list marks = { 0 };
+	struct ending *endings;
+	size_t i, count = 0;
+	bool is_lost = false;
+
+	if (fcntl(cfg->section_fd, F_GETFD) == -1)
+		return fault_set_advised(&o->fault, FAULT_USAGE,
+		    "descriptor %d is not open",
+		    "call --unlock before the descriptor is closed",
+		    cfg->section_fd);
+	if (process_table_is_available())
+		mark_list_add(&marks, getpid(), cfg->section_fd);
+	if ((endings = calloc(marks.count + 1, sizeof(*endings))) == NULL) {
+		free(marks.bytes);
+		return fault_set_no_memory(&o->fault);
+	}
+	for (i = 0; i < marks.count; i++)
+		count += begin_ending(&endings[count], cfg->section_fd,
+		    marks.bytes[i]);
+	for (i = 0; i < count; i++)
+		is_lost |= finish_ending(cfg, &endings[i]);
+	free(endings);
+	free(marks.bytes);
+	o->kind = is_lost ? OUTCOME_LOST : OUTCOME_RAN;
+	if (is_lost)
+		message_lost_before_unlock(&cfg->log, cfg->section_fd);
+	return 0;
+}

@@ -1,0 +1,248 @@
+#!/usr/bin/env bats
+# What rlock stops when a section ends against its will, and what it leaves alone.
+# shellcheck disable=SC2016,SC2153
+
+load ../lib/rlock
+load ../lib/pty
+load ../lib/section
+
+setup_file() { redis_start; }
+teardown_file() { redis_stop; }
+setup() { rlock_setup; }
+teardown() {
+  r acl setuser default +eval >/dev/null
+  pty_stop
+  rlock_teardown
+}
+
+# tamper PATH INJECTION: from now on, strace changes the worker's calls that name this path.
+tamper() {
+  local PID
+  [[ -z ${RLOCK_SANITIZE:-} ]] || skip 'the sanitizers do not work under strace'
+  bg strace -f -p "$WORKER" -o "$T/trace" -P "$1" -e "inject=$2" 2>"$T/strace"
+  wait_line "$T/strace" 'attached|not permitted'
+  grep -q attached "$T/strace" || skip 'strace may not attach to a process'
+}
+
+@test "a search of /proc that never ends delays neither the signal, nor SIGKILL, nor a renewal" {
+  local script child deaf
+  script a "$OPEN; ${TAKE/9/-t 1 --kill-after 0.3 9}
+    (trap '' TERM; work deaf) & work child; reach next"
+  start a
+  script=$PID child=$(wait_pidfile "$T/child") deaf=$(wait_pidfile "$T/deaf")
+  background_of -t 1 --kill-after 0.3 9
+  bg sleep 60
+  tamper "/proc/$PID/fdinfo" openat:delay_enter=60s
+  "$RLOCK" --stop -k "$K" -n 2>/dev/null || true
+  wait_gone "$script"
+  wait_gone "$child"
+  wait_gone "$deaf"
+  said "$T/trace" "/proc/$PID/fdinfo"
+  wait_no_key "$L"
+  unsaid 'lost|in time' "$T/err"
+  [ ! -e "$T/next" ]
+}
+
+# The script starts children without a copy, which only it can lead rlock to.
+stops_all_children() { # WHAT_THE_LOOP_DOES_BESIDES [COMMAND...]
+  script a "$OPEN; ${TAKE/9/--kill-after 20 9}; reach held; await go; i=0
+    while [ \$((i += 1)) -le 500 ]; do sleep 30 9>&- & [ \$i != 20 ] || reach many; $1; done; wait"
+  start a
+  wait_file "$T/held"
+  background_of --kill-after 20 9
+  "${@:2}"
+  touch "$T/go"
+  wait_file "$T/many"
+  break_lock
+  ended "$PID"
+  is "$status" 143
+}
+
+@test "children that are started during the stop get the signal, too" {
+  in_each_shell stops_all_children 'sleep 0.002' true
+  in_each_shell stops_all_children : true
+}
+
+@test "the same on a kernel that does not list the children of a process" {
+  stops_all_children 'sleep 0.002' tamper /proc/thread-self/children access:error=ENOENT
+  nothing_is_left
+  said "$T/trace" INJECTED
+}
+
+@test "an orphan is found and signaled, even if its copy has another number" {
+  local same other
+  script b 'trap "reach $1.told; exit" TERM; reach $1; await never'
+  script a "$OPEN; ${TAKE/9/--kill-after 20 9}; dash \"\$T/b\" same &
+    dash \"\$T/b\" other 5>&9 9>&- &"
+  start a
+  ended "$PID"
+  same=$(wait_pidfile "$T/same") other=$(wait_pidfile "$T/other")
+  break_lock
+  wait_gone "$same"
+  wait_gone "$other"
+  [ -e "$T/same.told" ]
+  [ -e "$T/other.told" ]
+  nothing_is_left
+}
+
+@test "--on-lost pause pauses the script and an orphan, and resumes both" {
+  local child orphan
+  script a "$OPEN; ${TAKE/9/-t 1 --on-lost pause --kill-after 30 9}; (work orphan &); work child"
+  start a
+  child=$(wait_pidfile "$T/child") orphan=$(wait_pidfile "$T/orphan")
+  # The server refuses the renewals, but keeps the lock.
+  r acl setuser default -eval >/dev/null
+  r persist "$L" >/dev/null
+  wait_stopped "$PID"
+  wait_stopped "$child"
+  wait_stopped "$orphan"
+  r acl setuser default +eval >/dev/null
+  wait_line "$T/err" resuming
+  kill "$child" "$orphan"
+  nothing_is_left
+}
+
+@test "runuser, which suspends itself if its child is paused, ends with the script" {
+  needs_root
+  script a "$OPEN; $TAKE; work child"
+  bg runuser -m -u root -- bash "$T/a" 2>"$T/err"
+  wait_file "$T/child"
+  break_lock
+  ended "$PID"
+  is "$status" 143
+  nothing_is_left
+}
+
+@test "at a terminal, the script is not shown as suspended, and its child can clean up" {
+  script b 'trap "sleep 0.1; reach cleaned; exit" TERM; reach child; sleep 30 & wait'
+  script a "$OPEN; $TAKE; dash \"\$T/b\"; reach next"
+  pty_start
+  types 'dash $T/a'
+  wait_file "$T/child"
+  wait_until "$WAIT_BOUND" pgrep -P "$(<"$T/child")" -x sleep
+  break_lock
+  prompts 143
+  wait_file "$T/cleaned"
+}
+
+@test "SIGTERM to all processes, as from systemd: the lock is held until the script has cleaned up" {
+  local child
+  script a "$OPEN; ${TAKE/9/-t 1 --kill-after 0.1 9}
+    trap 'reach cleaning; await cleaned; reach done' EXIT; work child"
+  SH=bash start a
+  child=$(wait_pidfile "$T/child")
+  background_of -t 1 --kill-after 0.1 9
+  kill -TERM "$PID" "$child" "$FRONT" "$WORKER"
+  wait_file "$T/cleaning"
+  kill -INT "$FRONT"
+  pass_ms 1200
+  is_key
+  touch "$T/cleaned"
+  ended "$PID"
+  [ -e "$T/done" ]
+  unsaid rlock: "$T/err"
+  nothing_is_left
+}
+
+@test "the background keeps no copy as its stderr, and still writes there" {
+  local mode
+  for mode in '>>' '>'; do
+    try bash -c "exec 9$mode\"\$T/log\" 2>&9; \"\$RLOCK\" -v -k \"\$K\" 9"
+    nothing_is_left
+    said "$T/log" 'section ended after'
+  done
+}
+
+@test "the background leaves the working directory, and still finds the files of its options" {
+  mkdir "$T/dir"
+  script a "cd \"\$T/dir\"; $OPEN; ${TAKE/9/--report report --metrics m.prom 9}; reach held; await end"
+  start a
+  wait_file "$T/held"
+  background_of --report report --metrics m.prom 9
+  is "$(readlink "/proc/$FRONT/cwd") $(readlink "/proc/$WORKER/cwd")" '/ /'
+  touch "$T/end"
+  nothing_is_left
+  is "$(fact "$T/dir/report" outcome)" ran
+  said "$T/dir/m.prom" '^rlock_runs_total'
+}
+
+@test "a descriptor of a script that leads a session can be locked by its helper" {
+  script helper "${TAKE/9/-n 9}"
+  script a "$OPEN; dash \"\$T/helper\" || exit; work child; reach next"
+  bg setsid -w bash "$T/a" 2>"$T/err"
+  wait_file "$T/child"
+  is_key
+  break_lock
+  ended "$PID"
+  [ ! -e "$T/next" ]
+  nothing_is_left
+}
+
+in_interactive_shell() {
+  local older child shell=${SH/zsh/zsh -f +Z}
+  # shellcheck disable=SC2086 # it is several words
+  pty_open env HISTFILE= ENV= ${shell/bash/bash --norc --noediting} -i
+  types 'exec 9>$T/file; sh -c "$SH_HOLD" $T/older &'
+  older=$(wait_pidfile "$T/older")
+  types '$RLOCK -k $K --kill-after 0.1 9; sh -c "$SH_HOLD" $T/child'
+  sees 'this shell is interactive'
+  child=$(wait_pidfile "$T/child")
+  background_of --kill-after 0.1 9
+  break_lock
+  sees 'lock lost'
+  wait_gone "$child"
+  wait_gone "$FRONT"
+  alive "$older"
+  types '$RLOCK --unlock 9; echo still $?'
+  sees 'still 76'
+  kill "$older"
+  pty_stop
+}
+
+@test "in an interactive shell, rlock warns, and a loss spares the shell and its older jobs" {
+  in_each_shell in_interactive_shell
+}
+
+@test "a subshell at the prompt, and a script with job control, get no warning and are stopped" {
+  local line child
+  script a "set -m; $OPEN; $TAKE; work child; reach next"
+  pty_start
+  for line in '( $RLOCK -k $K 9; sh -c "$SH_HOLD" $T/child; touch $T/next ) 9>$T/file' 'dash $T/a'; do
+    rm -f "$T/child"
+    types "$line"
+    child=$(wait_pidfile "$T/child")
+    unseen interactive
+    break_lock
+    wait_gone "$child"
+    sees '\]> '
+    [ ! -e "$T/next" ]
+  done
+}
+
+@test "a hidden process with a copy is reported as such" {
+  local hidden
+  script a "$OPEN; ${TAKE/9/--kill-after 0.1 9}
+    python3 -I -S -c 'import ctypes, os, sys, time
+ctypes.CDLL(None).prctl(4, 0, 0, 0, 0) # PR_SET_DUMPABLE, as in ssh-agent
+print(os.getpid(), flush=True); time.sleep(30)' >\"\$T/hidden\" &"
+  if [[ $(id -u) -eq 0 ]]; then
+    bg setpriv --bounding-set -sys_ptrace,-dac_override,-dac_read_search dash "$T/a" 2>"$T/err"
+  else
+    start a
+  fi
+  ended "$PID"
+  hidden=$(wait_pidfile "$T/hidden")
+  break_lock
+  wait_line "$T/err" 'a process that /proc hides still has the descriptor'
+  kill "$hidden"
+  nothing_is_left
+}
+
+@test "without locks for open files, the message names the systems and the wrapped form" {
+  [[ -z ${RLOCK_SANITIZE:-} ]] || skip 'the sanitizers do not work under strace'
+  : >"$T/file"
+  try strace -f -o /dev/null -P "$T/file" -e inject=fcntl:error=EINVAL "$RLOCK" -k "$K" 9 9>"$T/file"
+  is "$status" 64
+  [[ $output == *'gVisor'*'Linux before 4.1'*'rlock -k KEY ./script'* ]]
+  no_key
+}
