@@ -10,8 +10,8 @@
 
 #include "util/buf.h"
 #include "util/fault.h"
+#include "util/process_table.h"
 #include "process/mark.h"
-#include "process/process_table.h"
 
 #define ANCESTRY_COPIES_MAX 16
 

@@ -11,7 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "process/process_table.h"
+#include "util/process_table.h"
 
 #define PID_LIMIT 4194304 /* no process ID is higher on 64-bit Linux */
 

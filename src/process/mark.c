@@ -16,8 +16,8 @@
 #include <unistd.h>
 
 #include "util/file.h"
+#include "util/process_table.h"
 #include "util/system.h"
-#include "process/process_table.h"
 
 /* The number of the byte: MAGIC, a process ID, and random bits. */
 #define MAGIC INT64_C(0x726c)

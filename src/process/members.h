@@ -9,8 +9,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "util/process_table.h"
 #include "process/descendants.h"
-#include "process/process_table.h"
 
 /* To begin, set `front` and leave the rest zero.  The caller frees table.processes. */
 struct members {

@@ -7,10 +7,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "util/process_table.h"
 #include "util/system.h"
 #include "output/messages.h"
 #include "process/mark.h"
-#include "process/process_table.h"
 #include "process/section_notes.h"
 
 #define PAUSE_MIN_NS 250000

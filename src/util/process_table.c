@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "process/process_table.h"
+#include "util/process_table.h"
 
 #include <ctype.h>
 #include <dirent.h>
