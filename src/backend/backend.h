@@ -77,6 +77,7 @@ struct backend_type {
 	bool	 excludes;	/* a holder keeps others out */
 	bool	 expires;	/* a lease ends unless it is renewed */
 	bool	 notifies;	/* a waiter is told when the lock is free */
+	bool	 keeps_order;	/* waiters have a place in a queue */
 	unsigned int abilities;	/* what options need, such as HAS_QUEUE */
 	/* A try that fails may still hold a part of the lock, which is then
 	 * released.  So that release needs a token that no later try uses. */

@@ -2,7 +2,11 @@
 #include "local/conflict.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
+
+#include "util/process_table.h"
 
 /* A waiter is not notified of changes in /tmp once /run/rlock exists.  So it
  * polls at this interval while a run still holds the lock there. */
@@ -110,6 +114,70 @@ conflict_find_other_kind(const struct lockset *s, const struct lock *lock,
 			return true;
 		}
 	return false;
+}
+
+void
+conflict_set_busy_or_other_kind(const struct lockset *s,
+    const struct lock *lock, struct answer *a)
+{
+	struct lockset_walk w;
+
+	lockset_walk_start(&w, s, 0, LOCKFILE_HOLDERS_MAX);
+	if (lock->spec.kind.mode != MODE_EXCLUSIVE &&
+	    lockset_next_claimed(&w) && w.record.state == RECORD_HELD &&
+	    w.record.kind.mode != MODE_EXCLUSIVE &&
+	    !kind_equals(w.record.kind, lock->spec.kind))
+		answer_set_refusal(a, lock, REFUSAL_OTHER_KIND, w.record.kind);
+	else
+		conflict_set_busy(s, a);
+}
+
+bool
+conflict_may_have_room(const struct lockset *s, struct lock_kind kind)
+{
+	struct lockset_walk w;
+	int slot;
+
+	lockset_walk_start(&w, s, 0, LOCKFILE_NESTED_END);
+	if (!lockset_next_claimed(&w))
+		return true;
+	if (kind.mode == MODE_EXCLUSIVE || !kind_equals(w.record.kind, kind))
+		return false;
+	for (slot = 0; slot < kind.slots; slot++)
+		if (!lockfile_has_claimed_entry(&s->main, slot, slot + 1))
+			return true;
+	return kind.mode == MODE_SHARED;
+}
+
+/* The tokens in the environment do not get through sudo(8) or "env -i". */
+static bool
+is_ancestor(const struct process_table *ancestors, const char *token)
+{
+	struct token_fields f;
+	size_t i;
+
+	token_parse(token, strlen(token), false, &f);
+	for (i = 0; f.valid && i < ancestors->count; i++)
+		if (ancestors->processes[i].pid == f.pid)
+			return true;
+	return false;
+}
+
+bool
+conflict_is_below_holder(const struct lockset *s, const struct lock *lock)
+{
+	struct process_table ancestors =
+	    process_table_read_ancestors(getppid());
+	struct lockset_walk w;
+	bool found = false;
+
+	lockset_walk_start(&w, s, 0, LOCKFILE_NESTED_END);
+	while (!found && lockset_next_claimed(&w))
+		found = w.record.state == RECORD_HELD &&
+		    (is_outer_run(lock, w.record.text) ||
+			is_ancestor(&ancestors, w.record.text));
+	free(ancestors.processes);
+	return found;
 }
 
 void

@@ -40,6 +40,18 @@ bool conflict_find_other_kind(const struct lockset *s, const struct lock *lock,
 /* Sets the answer to "somebody else holds the lock", with a holder if one is known. */
 void conflict_set_busy(const struct lockset *s, struct answer *a);
 
+/* The same for a run that has not tried to take the lock, but an error if it could not share the
+ * lock with the present holders in any case, as in conflict_find_other_kind. */
+void conflict_set_busy_or_other_kind(const struct lockset *s, const struct lock *lock,
+    struct answer *a);
+
+/* Whether the holders leave room for a run of this kind, as far as a quick look shows. */
+bool conflict_may_have_room(const struct lockset *s, struct lock_kind kind);
+
+/* Whether this run descends from a holder.  That holder may be waiting for it, so it must not wait
+ * behind others that wait for the holder. */
+bool conflict_is_below_holder(const struct lockset *s, const struct lock *lock);
+
 /* Call this if all `count` entries that this run could use are taken.  Sets *a to "somebody else
  * holds the lock".  But if every holder is an outer run (an ancestor of this process), sets *a to
  * an error: the holders wait for this run to end, so it would wait forever. */

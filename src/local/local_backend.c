@@ -7,19 +7,31 @@
 #include "local/local_backend.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "util/system.h"
 #include "local/conflict.h"
 #include "local/local_lock.h"
+#include "local/local_queue.h"
 #include "local/local_status.h"
-#include "local/lockfile_watch.h"
+
+/* If somebody keeps removing the lock file, the lock counts as busy after this many tries. */
+#define REMOVED_TRIES 10
+
+/* Nobody is notified if a holder or the first waiter is killed, nor by a holder of release 1.0.0.
+ * So the waiters also look by themselves, the less often the farther back they are. */
+#define FIRST_LOOK_MS 50
+#define SECOND_LOOK_MS 250
+#define NEAR_LOOK_MS 1000
+#define FAR_LOOK_MS 5000
+#define NEAR_RANK_MAX 32
 
 struct local_backend {
 	struct backend backend;
 	struct loop *loop;
 	struct directory directory;
 	struct local_lock lock;
-	struct lockfile_watch watch;
+	struct local_queue queue;
 	struct loop_timer answer_timer;
 	struct question question;
 	size_t count; /* of its locks */
@@ -42,41 +54,88 @@ find_out_if_done(struct local_backend *l, const struct lock *lock,
 	lockset_close(&set);
 }
 
+/* Returns the entry of the waiter that this run has to let go first, or -1. */
+static int
+find_waiter_to_yield_to(struct local_backend *l, const struct lock *lock)
+{
+	const struct lockset *set = &l->lock.set;
+	int first = local_queue_first_ahead(&l->queue);
+	bool has_room;
+
+	if (first == -1)
+		return -1;
+	/* Even without room, a nested run has to try: it may be a deadlock. */
+	has_room = conflict_may_have_room(set, lock->spec.kind);
+	if ((has_room || lock->outer_tokens[0] != '\0') &&
+	    conflict_is_below_holder(set, lock))
+		return -1;
+	if (has_room && question_acquire_args(&l->question)->is_single_try &&
+	    !local_queue_has_live_waiter(&l->queue))
+		return -1;
+	return first;
+}
+
+/* The lock is busy, and the run is in the queue.  Say when it has to look again. */
 static void
-acquire_renew_or_release(struct local_backend *l, struct lock *lock,
+plan_next_look(struct local_backend *l, const struct lock *lock, int first,
     struct answer *a)
 {
-	bool watched = false;
+	int64_t ms;
 
-	if (l->question.op == LOCK_RENEW) {
-		local_lock_check_held(&l->lock, lock, a);
-		return;
+	a->rank = local_queue_rank(&l->queue);
+	a->look_ms = first == -1     ? FIRST_LOOK_MS :
+	    a->rank == 1	     ? SECOND_LOOK_MS :
+	    a->rank <= NEAR_RANK_MAX ? NEAR_LOOK_MS :
+				       FAR_LOOK_MS;
+	if (!local_queue_listen(&l->queue))
+		a->look_ms = MIN(a->look_ms, SECOND_LOOK_MS);
+	/* Only the queue keeps this run waiting, so find out whether its head is frozen. */
+	if (first != -1 &&
+	    conflict_may_have_room(&l->lock.set, lock->spec.kind)) {
+		ms = local_queue_notify(&l->queue, first);
+		a->look_ms = MIN(a->look_ms, ms);
 	}
-	if (l->question.op == LOCK_RELEASE ||
-	    l->question.op == LOCK_RELEASE_HELD) {
-		local_lock_release(&l->lock, lock,
-		    &question_release_args(&l->question)->end, a);
-		return;
-	}
-	if (question_acquire_args(&l->question)->only_asks) {
-		find_out_if_done(l, lock, a);
-		return;
-	}
-	/* Watch the file before trying to acquire the lock, so that no later release is missed. */
-	if (l->question.op == LOCK_ACQUIRE_OR_QUEUE ||
-	    l->question.op == LOCK_ACQUIRE_QUEUED)
-		watched = local_lock_open(&l->lock, lock, &a->fault) == 0 &&
-		    lockfile_watch_start(&l->watch, &l->lock.set);
-	local_lock_acquire(&l->lock, lock, a);
-	/* If the file was replaced in the meantime, local_lock_acquire has opened the new file.
-	   So watch that one. */
-	if (a->verdict == VERDICT_HELD && watched)
-		watched = lockfile_watch_start(&l->watch, &l->lock.set);
-	a->watched = watched;
+}
+
+static void
+acquire(struct local_backend *l, struct lock *lock, struct answer *a)
+{
+	bool waits = question_subscribes(l->question.op);
+	int tries = 0, first = -1;
+
+	do {
+		if (local_lock_open(&l->lock, lock, &a->fault) == -1) {
+			a->verdict = VERDICT_ERROR;
+			a->final = true;
+			break;
+		}
+		/* This comes before the try, so that no later release is missed. */
+		if (waits)
+			local_queue_stay(&l->queue, lock);
+		first = find_waiter_to_yield_to(l, lock);
+		local_lock_acquire(&l->lock, lock, first == -1, a);
+	} while (a->verdict == VERDICT_FREE && ++tries < REMOVED_TRIES);
+	if (a->verdict == VERDICT_FREE)
+		answer_set_busy(a, "", -1);
+	if (a->verdict == VERDICT_HELD && waits)
+		plan_next_look(l, lock, first, a);
+	else
+		local_queue_leave(&l->queue);
 	if (a->verdict == VERDICT_OK) {
 		lock_clear_held_slot_and_fence(lock);
 		lock->grant.slot = local_lock_get_slot(&l->lock);
 	}
+}
+
+static void
+release_or_leave(struct local_backend *l, const struct question *q,
+    struct answer *a)
+{
+	local_queue_leave(&l->queue);
+	local_lock_release(&l->lock, q->lock, &question_release_args(q)->end,
+	    a);
+	if (a->verdict == VERDICT_OK)
+		local_queue_notify_first(&l->queue);
 }
 
 static void
@@ -90,10 +149,17 @@ carry_out_op(struct local_backend *l, struct lock *lock, struct answer *a)
 	case LOCK_ACQUIRE_QUEUED:
 	case LOCK_ACQUIRE_NOW:
 	case LOCK_ACQUIRE_POLLING:
+		if (question_acquire_args(&l->question)->only_asks)
+			find_out_if_done(l, lock, a);
+		else
+			acquire(l, lock, a);
+		break;
 	case LOCK_RENEW:
+		local_lock_check_held(&l->lock, lock, a);
+		break;
 	case LOCK_RELEASE_HELD:
 	case LOCK_RELEASE:
-		acquire_renew_or_release(l, lock, a);
+		release_or_leave(l, &l->question, a);
 		break;
 	case LOCK_STATUS:
 		status = local_status_read(&l->directory, lock->spec.keys.lock,
@@ -135,7 +201,7 @@ local_on_timer(void *arg)
 }
 
 static void
-local_on_file_changed(void *arg)
+local_on_bell(void *arg)
 {
 	const struct backend *b = arg;
 
@@ -182,8 +248,7 @@ local_abandon(struct backend *b, const struct question *release)
 	struct answer ignored;
 
 	local_cancel(b);
-	local_lock_release(&l->lock, release->lock,
-	    &question_release_args(release)->end, &ignored);
+	release_or_leave(l, release, &ignored);
 }
 
 static int
@@ -200,7 +265,7 @@ local_destroy(struct backend *b)
 	struct local_backend *l = (struct local_backend *)b;
 
 	local_cancel(b);
-	lockfile_watch_destroy(&l->watch);
+	local_queue_leave(&l->queue);
 	local_lock_close(&l->lock);
 	directory_close(&l->directory);
 	free(l);
@@ -212,6 +277,7 @@ local_backend_new(struct loop *loop, const char *path, struct fault *fault)
 	static const struct backend_type type = {
 		.excludes = true,
 		.notifies = true,
+		.keeps_order = true,
 		.abilities = ABILITIES_OF_LOCAL,
 		.ask = local_ask,
 		.cancel = local_cancel,
@@ -234,7 +300,7 @@ local_backend_new(struct loop *loop, const char *path, struct fault *fault)
 	l->backend.type = &type;
 	l->loop = loop;
 	local_lock_init(&l->lock, &l->directory);
-	lockfile_watch_init(&l->watch, loop, local_on_file_changed, l);
+	local_queue_init(&l->queue, &l->lock.set, loop, local_on_bell, l);
 	loop_timer_init(&l->answer_timer, local_on_timer, l);
 	return &l->backend;
 }

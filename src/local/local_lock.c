@@ -19,9 +19,6 @@
 #include "util/system.h"
 #include "local/conflict.h"
 
-/* If somebody keeps removing the lock file, local_lock_acquire stops after this many tries. */
-#define REMOVED_TRIES 10
-
 void
 local_lock_init(struct local_lock *h, struct directory *dir)
 {
@@ -69,6 +66,14 @@ local_lock_get_slot(const struct local_lock *h)
 	return h->kind.mode == MODE_SLOTS ? h->entry : -1;
 }
 
+/* a->fault has the reason already. */
+static void
+set_error(struct answer *a)
+{
+	a->verdict = VERDICT_ERROR;
+	a->final = true;
+}
+
 /* Makes this run a holder of the lock: writes its record (kind and token) to `entry`, the
  * place in the lock file that it has claimed.  If that fails, for example because the disk is
  * full, the run does not hold the lock, and this function returns -1 with the error in *a. */
@@ -83,21 +88,30 @@ become_holder(struct local_lock *h, int entry, struct answer *a)
 	if (lockset_write_record(&h->set, entry, &r, &a->fault) == 0)
 		return 0;
 	release_without_notifying(h);
-	a->verdict = VERDICT_ERROR;
-	a->final = true;
+	set_error(a);
 	return -1;
 }
 
-/* Claims the entry, unless another run has it, or an earlier run's --min-hold still lasts. */
-static bool
-claim_entry_if_free(struct local_lock *h, int entry)
+/* Claims the first entry in [from, to) that no other run has, nor an earlier run's --min-hold.
+ * Returns it, or `to` if there is none, or -1 with the error in *a. */
+static int
+claim_free_entry(struct local_lock *h, int from, int to, struct answer *a)
 {
-	if (!lockset_claim_entry(&h->set, entry))
-		return false;
-	if (!conflict_is_taken_by_min_hold(&h->set, entry))
-		return true;
-	lockset_release_entry(&h->set, entry);
-	return false;
+	int status;
+
+	for (; from < to; from++) {
+		if ((status = lockset_claim_entry(&h->set, from, &a->fault)) ==
+		    -1) {
+			set_error(a);
+			return -1;
+		}
+		if (status == LOCKFILE_BUSY)
+			continue;
+		if (!conflict_is_taken_by_min_hold(&h->set, from))
+			break;
+		lockset_release_entry(&h->set, from);
+	}
+	return from;
 }
 
 /*
@@ -111,13 +125,12 @@ join_outer_run(struct local_lock *h, const struct lock *lock,
     const struct lockset_walk *outer, struct answer *a)
 {
 	struct lockset_walk again;
-	int at = LOCKFILE_FIRST_NESTED;
+	int at =
+	    claim_free_entry(h, LOCKFILE_FIRST_NESTED, LOCKFILE_NESTED_END, a);
 
-	while (at < LOCKFILE_NESTED_END && !claim_entry_if_free(h, at))
-		at++;
 	if (at == LOCKFILE_NESTED_END)
 		return false;
-	if (become_holder(h, at, a) == -1)
+	if (at == -1 || become_holder(h, at, a) == -1)
 		return true;
 	/* The record of this run is written, so others see it from now on.
 	 * Check that the outer run still holds the lock.  If so, no other run
@@ -178,22 +191,33 @@ become_holder_of_free_entry(struct local_lock *h, const struct lock *lock,
 		count = 1;
 	else if (h->kind.mode == MODE_SLOTS)
 		count = h->kind.slots;
-	for (entry = 0; entry < count; entry++)
-		if (claim_entry_if_free(h, entry))
-			return become_holder(h, entry, a) == 0;
+	if ((entry = claim_free_entry(h, 0, count, a)) < count)
+		return entry != -1 && become_holder(h, entry, a) == 0;
 	conflict_set_busy_or_deadlock(&h->set, lock, count, a);
 	return false;
 }
 
 static void
-try_to_acquire(struct local_lock *h, const struct lock *lock, struct answer *a)
+try_to_acquire(struct local_lock *h, const struct lock *lock, bool has_turn,
+    struct answer *a)
 {
+	int status;
+
 	if (conflict_find_in_tmp_fallback(&h->set, lock, a))
 		return;
 	if (join_or_refuse_if_nested(h, lock, a))
 		return;
-	if (!lockset_try_lock(&h->set, h->kind.mode == MODE_EXCLUSIVE)) {
-		conflict_set_busy(&h->set, a);
+	if (!has_turn) {
+		conflict_set_busy_or_other_kind(&h->set, lock, a);
+		return;
+	}
+	status = lockset_try_lock(&h->set, h->kind.mode == MODE_EXCLUSIVE,
+	    &a->fault);
+	if (status != 0) {
+		if (status == LOCKFILE_BUSY)
+			conflict_set_busy(&h->set, a);
+		else
+			set_error(a);
 		return;
 	}
 	if (become_holder_of_free_entry(h, lock, a) &&
@@ -205,7 +229,7 @@ try_to_acquire(struct local_lock *h, const struct lock *lock, struct answer *a)
 		/* This check must come last.  If the file is still current now,
 		 * every process that starts later opens the same file, and sees
 		 * that the lock is taken.  If the file was removed or replaced,
-		 * VERDICT_FREE makes local_lock_acquire try again. */
+		 * VERDICT_FREE makes the caller try again. */
 		a->verdict =
 		    lockset_is_current(&h->set) ? VERDICT_OK : VERDICT_FREE;
 		if (a->verdict == VERDICT_OK)
@@ -214,16 +238,11 @@ try_to_acquire(struct local_lock *h, const struct lock *lock, struct answer *a)
 	release_without_notifying(h);
 }
 
-static void
-open_and_acquire(struct local_lock *h, const struct lock *lock,
+void
+local_lock_acquire(struct local_lock *h, const struct lock *lock, bool has_turn,
     struct answer *a)
 {
 	a->verdict = VERDICT_FREE;
-	if (local_lock_open(h, lock, &a->fault) == -1) {
-		a->verdict = VERDICT_ERROR;
-		a->final = true;
-		return;
-	}
 	if (lock->spec.once && conflict_find_once_marker(&h->set, a)) {
 		release_without_notifying(h);
 		return;
@@ -231,7 +250,7 @@ open_and_acquire(struct local_lock *h, const struct lock *lock,
 	if (!h->held) {
 		h->kind = lock->spec.kind;
 		snprintf(h->token, sizeof(h->token), "%s", lock->grant.token);
-		try_to_acquire(h, lock, a);
+		try_to_acquire(h, lock, has_turn, a);
 	}
 	if (!h->held)
 		return;
@@ -240,23 +259,6 @@ open_and_acquire(struct local_lock *h, const struct lock *lock,
 	 * and released the lock since the check above. */
 	if (lock->spec.once && conflict_find_once_marker(&h->set, a))
 		release_without_notifying(h);
-}
-
-/* Tries to take the lock, without waiting.  The answer is VERDICT_OK if this run gets the lock or
- * already holds it. */
-void
-local_lock_acquire(struct local_lock *h, const struct lock *lock,
-    struct answer *a)
-{
-	int tries = 0;
-
-	do
-		open_and_acquire(h, lock, a);
-	while (a->verdict == VERDICT_FREE && ++tries < REMOVED_TRIES);
-	/* If the file was removed during every try, report the lock as busy. */
-	if (a->verdict == VERDICT_FREE) {
-		answer_set_busy(a, "", -1);
-	}
 }
 
 /* Answers VERDICT_OK if this run still holds the lock, and otherwise VERDICT_FREE.  The lock is

@@ -35,13 +35,14 @@ void local_lock_init(struct local_lock *h, struct directory *dir);
  * closed.  During a run, both processes of rlock have a copy. */
 void local_lock_close(struct local_lock *h);
 
-/* Opens the files of the lock without taking the lock, so that the caller can start to watch
- * them for a release before its first try.  Returns 0, or -1 and a fault. */
+/* Opens the files that the lock has now.  Returns 0, or -1 and a fault. */
 int local_lock_open(struct local_lock *h, const struct lock *lock,
     struct fault *fault);
 
-/* Tries to take the lock.  The answer is VERDICT_OK if this run gets it or already holds it. */
-void local_lock_acquire(struct local_lock *h, const struct lock *lock,
+/* Tries to take the lock, after local_lock_open.  The answer is VERDICT_OK if this run gets it or
+ * already holds it, and VERDICT_FREE if a file was removed in the meantime.  Without has_turn, the
+ * run only joins an outer run. */
+void local_lock_acquire(struct local_lock *h, const struct lock *lock, bool has_turn,
     struct answer *a);
 
 /* The number of the slot that this run holds, or -1 if the lock has no slots.  Call this only

@@ -70,16 +70,31 @@ read_holders_and_marker(const struct lockset *set, struct lock_status *s)
 }
 
 static int
+read_waiters(const struct lockset *set, struct lock_status *s)
+{
+	struct lockset_walk w;
+
+	lockset_walk_start(&w, set, LOCKFILE_FIRST_WAITER, LOCKFILE_QUEUE_END);
+	while (lockset_next_claimed(&w))
+		if (w.record.state == RECORD_WAITS &&
+		    lock_status_add_waiter(s, w.record.text, w.record.kind) ==
+			-1)
+			return -1;
+	return 0;
+}
+
+static int
 read_status_in_directory(struct directory *dir, const char *name,
     struct lock_status *s, struct fault *fault)
 {
 	struct lockset set;
 	int status;
 
-	lock_status_init(s);
 	lockset_init(&set, dir);
 	status = lockset_open(&set, name, false, fault);
-	if (status == 0 && read_holders_and_marker(&set, s) == -1)
+	if (status == 0 &&
+	    (read_holders_and_marker(&set, s) == -1 ||
+		read_waiters(&set, s) == -1))
 		status = fault_set_no_memory(fault);
 	lockset_close(&set);
 	return status;
@@ -91,8 +106,10 @@ local_status_read(struct directory *dir, const char *name,
 {
 	struct directory older;
 	struct fault ignored;
-	int status = read_status_in_directory(dir, name, s, fault);
+	int status;
 
+	lock_status_init(s);
+	status = read_status_in_directory(dir, name, s, fault);
 	/* A run that began before /run/rlock was created may hold the lock in
 	 * /tmp. */
 	if (status == 0 && s->holder_count == 0 && !s->done &&

@@ -27,8 +27,8 @@
 _Static_assert(sizeof(MAGIC) + DIRECTORY_KEY_MAX <= LOCKFILE_HEADER_SIZE,
     "the key fits");
 
-static off_t
-offset_of_entry(int entry)
+off_t
+lockfile_offset_of_entry(int entry)
 {
 	return LOCKFILE_HEADER_SIZE + (off_t)entry * RECORD_SIZE;
 }
@@ -185,10 +185,24 @@ lockfile_is_current(const struct lockfile *f)
 	    ours.st_ino == there.st_ino && ours.st_dev == there.st_dev;
 }
 
-bool
-lockfile_try_lock_whole_file(const struct lockfile *f, bool exclusive)
+/* `status` is what flock(2) or fcntl(2) has returned. */
+static int
+check_lock_call(const struct lockfile *f, int status, struct fault *fault)
 {
-	return flock(f->fd, (exclusive ? LOCK_EX : LOCK_SH) | LOCK_NB) == 0;
+	if (status == 0)
+		return 0;
+	if (errno == EAGAIN || errno == EACCES)
+		return LOCKFILE_BUSY;
+	return fault_set(fault, FAULT_SYSTEM, errno, "cannot lock %.60s/%.200s",
+	    f->dir->path, f->name);
+}
+
+int
+lockfile_try_lock_whole_file(const struct lockfile *f, bool exclusive,
+    struct fault *fault)
+{
+	return check_lock_call(f,
+	    flock(f->fd, (exclusive ? LOCK_EX : LOCK_SH) | LOCK_NB), fault);
 }
 
 void
@@ -197,22 +211,22 @@ lockfile_unlock_whole_file(const struct lockfile *f)
 	(void)flock(f->fd, LOCK_UN); /* can't fail for an open file */
 }
 
-static bool
+static int
 set_entry_lock(const struct lockfile *f, int entry, short type)
 {
 	struct flock range = { .l_type = type,
 		.l_whence = SEEK_SET,
-		.l_start = offset_of_entry(entry),
+		.l_start = lockfile_offset_of_entry(entry),
 		.l_len = 1 };
 
 	/* F_OFD_SETLK needs Linux 3.15 or later. */
-	return fcntl(f->fd, F_OFD_SETLK, &range) == 0;
+	return fcntl(f->fd, F_OFD_SETLK, &range);
 }
 
-bool
-lockfile_claim_entry(const struct lockfile *f, int entry)
+int
+lockfile_claim_entry(const struct lockfile *f, int entry, struct fault *fault)
 {
-	return set_entry_lock(f, entry, F_WRLCK);
+	return check_lock_call(f, set_entry_lock(f, entry, F_WRLCK), fault);
 }
 
 void
@@ -221,28 +235,49 @@ lockfile_release_entry(const struct lockfile *f, int entry)
 	(void)set_entry_lock(f, entry, F_UNLCK);
 }
 
-/* Returns the first entry in [from, to) that another holder has claimed, or -1.  F_OFD_GETLK
- * reports any one of the locks in a range, not always the first.  So ask again for the range before
- * the reported lock, until there is no lock in it. */
+/* Returns any entry in [from, to) that another run has claimed, or -1. */
+static int
+find_claimed_entry(const struct lockfile *f, int from, int to)
+{
+	off_t start = lockfile_offset_of_entry(from);
+	struct flock range = { .l_type = F_WRLCK,
+		.l_whence = SEEK_SET,
+		.l_start = start,
+		.l_len = lockfile_offset_of_entry(to) - start };
+
+	if (from >= to || fcntl(f->fd, F_OFD_GETLK, &range) == -1 ||
+	    range.l_type == F_UNLCK || range.l_start < start)
+		return -1;
+	return (int)((range.l_start - LOCKFILE_HEADER_SIZE) / RECORD_SIZE);
+}
+
+bool
+lockfile_has_claimed_entry(const struct lockfile *f, int from, int to)
+{
+	return find_claimed_entry(f, from, to) != -1;
+}
+
+/* F_OFD_GETLK reports any one of the locks in a range, not always the first.  So ask again for the
+ * range before the reported lock, until there is no lock in it. */
 int
 lockfile_next_claimed_by_other(const struct lockfile *f, int from, int to)
 {
-	struct flock range;
 	int found = -1;
 
-	while (from < to) {
-		range = (struct flock) { .l_type = F_WRLCK,
-			.l_whence = SEEK_SET,
-			.l_start = offset_of_entry(from),
-			.l_len = offset_of_entry(to) - offset_of_entry(from) };
-		if (fcntl(f->fd, F_OFD_GETLK, &range) == -1 ||
-		    range.l_type == F_UNLCK ||
-		    range.l_start < offset_of_entry(from))
-			break;
-		found = to =
-		    (int)((range.l_start - LOCKFILE_HEADER_SIZE) / RECORD_SIZE);
-	}
+	while ((to = find_claimed_entry(f, from, to)) != -1)
+		found = to;
 	return found;
+}
+
+void
+lockfile_discard_queue(const struct lockfile *f, int to)
+{
+	off_t start = lockfile_offset_of_entry(LOCKFILE_FIRST_WAITER);
+
+	if (to != LOCKFILE_QUEUE_END || ftruncate(f->fd, start) == -1)
+		(void)fallocate(f->fd,
+		    FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, start,
+		    lockfile_offset_of_entry(to) - start);
 }
 
 /* Returns the first entry in [from, to) that may contain a record, or -1 if there is none. */
@@ -255,7 +290,7 @@ lockfile_next_possible_record(const struct lockfile *f, int from, int to)
 	if (from >= to)
 		return -1;
 	/* The file is sparse, and SEEK_DATA skips the blocks that were never written. */
-	at = lseek(f->fd, offset_of_entry(from), SEEK_DATA);
+	at = lseek(f->fd, lockfile_offset_of_entry(from), SEEK_DATA);
 	if (at == -1)
 		return -1;
 	entry = (int)((at - LOCKFILE_HEADER_SIZE) / RECORD_SIZE);
@@ -271,7 +306,8 @@ lockfile_write_record(const struct lockfile *f, int entry,
 	char line[RECORD_SIZE];
 
 	record_format(r == NULL ? &none : r, line);
-	if (write_at(f, line, sizeof(line), offset_of_entry(entry)) == 0)
+	if (write_at(f, line, sizeof(line), lockfile_offset_of_entry(entry)) ==
+	    0)
 		return 0;
 	return set_file_fault(f, errno, fault);
 }
@@ -285,8 +321,8 @@ lockfile_read_record(const struct lockfile *f, int entry, struct record *r)
 	r->state = RECORD_NONE;
 	for (tries = 0; tries < READ_TRIES && r->state == RECORD_NONE;
 	     tries++) {
-		if (pread(f->fd, line, sizeof(line), offset_of_entry(entry)) <=
-		    0)
+		if (pread(f->fd, line, sizeof(line),
+			lockfile_offset_of_entry(entry)) <= 0)
 			break;
 		record_parse(r, line);
 		if (line[0] == '\0')
@@ -297,8 +333,7 @@ lockfile_read_record(const struct lockfile *f, int entry, struct record *r)
 void
 lockfile_notify_waiters(const struct lockfile *f)
 {
-	/* The waiters watch the file with inotify(7), so new timestamps wake them.  An error only
-	 * delays them, since they also poll. */
+	/* An error only delays them, since they also poll. */
 	(void)futimens(f->fd, NULL);
 }
 

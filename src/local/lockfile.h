@@ -15,6 +15,7 @@
 #define RLOCK_LOCKFILE_H
 
 #include <stdbool.h>
+#include <sys/types.h>
 
 #include "util/fault.h"
 #include "local/directory.h"
@@ -23,11 +24,15 @@
 #define LOCKFILE_HEADER_SIZE	4096	/* the bytes at the beginning, with the lock's name */
 
 /* The entries are numbered from 0.  First come the holders, then the nested runs, which
- * were started under a holder and share its lock, and then one entry for --once. */
+ * were started under a holder and share its lock, then one entry for --once, and the waiters. */
 #define LOCKFILE_HOLDERS_MAX	4096	/* how many holders there can be, without nested runs */
 #define LOCKFILE_FIRST_NESTED	LOCKFILE_HOLDERS_MAX	/* the first entry for a nested run */
 #define LOCKFILE_NESTED_END (2 * LOCKFILE_HOLDERS_MAX)	/* one past the last nested entry */
 #define LOCKFILE_DONE	LOCKFILE_NESTED_END	/* the entry for the last success (--once) */
+#define LOCKFILE_FIRST_WAITER	(LOCKFILE_DONE + 4)	/* it begins a block of the file */
+#define LOCKFILE_QUEUE_END	(1 << 20)	/* so the file stays below 2 GiB */
+
+#define LOCKFILE_BUSY		1
 
 struct lockfile {
 	const struct directory *dir;
@@ -48,19 +53,25 @@ void lockfile_close(struct lockfile *f);
 /* Whether the file was neither removed nor replaced since it was opened. */
 bool lockfile_is_current(const struct lockfile *f);
 
-/* Locks the file with flock(2), exclusive or shared, without waiting.  Returns
- * whether that was possible. */
-bool lockfile_try_lock_whole_file(const struct lockfile *f, bool exclusive);
+/* Locks the file with flock(2), exclusive or shared, without waiting.  Returns 0,
+ * LOCKFILE_BUSY if another run has locked it, or -1 and a FAULT_SYSTEM. */
+int lockfile_try_lock_whole_file(const struct lockfile *f, bool exclusive, struct fault *fault);
 void lockfile_unlock_whole_file(const struct lockfile *f);
 
 /* Claim an entry by locking its first byte, or release the entry.  lockfile_claim_entry returns
- * false if another run has already claimed the entry. */
-bool lockfile_claim_entry(const struct lockfile *f, int entry);
+ * the same as lockfile_try_lock_whole_file. */
+int lockfile_claim_entry(const struct lockfile *f, int entry, struct fault *fault);
 void lockfile_release_entry(const struct lockfile *f, int entry);
 
 /* Returns the first entry from `from` to `to` - 1 that another process has
  * claimed, or -1. */
 int lockfile_next_claimed_by_other(const struct lockfile *f, int from, int to);
+bool lockfile_has_claimed_entry(const struct lockfile *f, int from, int to);
+
+off_t lockfile_offset_of_entry(int entry);
+
+/* Gives the disk space of the waiters' entries before `to` back, if the file system can do that. */
+void lockfile_discard_queue(const struct lockfile *f, int to);
 
 /* Returns the first entry from `from` to `to` - 1 that may contain a record, or -1.  The file is
  * sparse, and this function only skips its holes, so the entry may still be empty. */
@@ -73,8 +84,8 @@ int lockfile_write_record(const struct lockfile *f, int entry,
 void lockfile_read_record(const struct lockfile *f, int entry,
     struct record *r);
 
-/* Notifies the waiters, which watch the file with inotify(7).  To do so, this function
- * changes the timestamps of the file, which causes the event IN_ATTRIB. */
+/* Notifies the waiters of release 0.1.0 and release 1.0.0, which watch the file with inotify(7).
+ * To do so, this function changes the timestamps of the file. */
 void lockfile_notify_waiters(const struct lockfile *f);
 
 /* Reads the name of the lock from the file `name` in dir, and writes it to key.  Returns 0,

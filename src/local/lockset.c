@@ -38,11 +38,12 @@ open_main_file(struct lockset *s, const char *key, bool make,
 		if (directory_reopen(s->dir, fault) == -1)
 			return -1;
 	}
+	s->opening++;
 	return lockfile_open(&s->main, s->dir, key, make, fault);
 }
 
-/* A file that is still current stays open: closing it would wake all waiters,
- * and each of them would wake the others again. */
+/* A file that is still current stays open: closing it would wake all waiters
+ * of release 0.1.0. */
 static int
 open_former_files(struct lockset *s, const char *key, bool make,
     struct fault *fault)
@@ -98,17 +99,18 @@ lockset_is_current(const struct lockset *s)
 	return !directory_default_has_changed(s->dir);
 }
 
-bool
-lockset_try_lock(const struct lockset *s, bool exclusive)
+int
+lockset_try_lock(const struct lockset *s, bool exclusive, struct fault *fault)
 {
+	int status = 0;
 	size_t i;
 
-	for (i = 0; i < s->count; i++)
-		if (!lockfile_try_lock_whole_file(s->files[i], exclusive)) {
-			lockset_unlock(s);
-			return false;
-		}
-	return true;
+	for (i = 0; i < s->count && status == 0; i++)
+		status =
+		    lockfile_try_lock_whole_file(s->files[i], exclusive, fault);
+	if (status != 0)
+		lockset_unlock(s);
+	return status;
 }
 
 /* The main file is locked first and unlocked last, so a run that gets it does
@@ -122,17 +124,17 @@ lockset_unlock(const struct lockset *s)
 		lockfile_unlock_whole_file(s->files[i]);
 }
 
-bool
-lockset_claim_entry(const struct lockset *s, int entry)
+int
+lockset_claim_entry(const struct lockset *s, int entry, struct fault *fault)
 {
+	int status = 0;
 	size_t i;
 
-	for (i = 0; i < s->count; i++)
-		if (!lockfile_claim_entry(s->files[i], entry)) {
-			lockset_release_entry(s, entry);
-			return false;
-		}
-	return true;
+	for (i = 0; i < s->count && status == 0; i++)
+		status = lockfile_claim_entry(s->files[i], entry, fault);
+	if (status != 0)
+		lockset_release_entry(s, entry);
+	return status;
 }
 
 void

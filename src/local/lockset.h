@@ -34,6 +34,7 @@ struct lockset {
 	struct lockfile		 former[FORMER_COUNT];
 	const struct lockfile	*files[LOCKSET_MAX];	/* those that are open */
 	size_t			 count;
+	unsigned int		 opening;	/* changes when main is opened again */
 };
 
 /* dir must exist as long as *s.  No file is opened yet. */
@@ -52,9 +53,9 @@ int lockset_open(struct lockset *s, const char *key, bool make,
 bool lockset_is_current(const struct lockset *s);
 
 /* These do for all files what the functions in lockfile.h do for one. */
-bool lockset_try_lock(const struct lockset *s, bool exclusive);
+int lockset_try_lock(const struct lockset *s, bool exclusive, struct fault *fault);
 void lockset_unlock(const struct lockset *s);
-bool lockset_claim_entry(const struct lockset *s, int entry);
+int lockset_claim_entry(const struct lockset *s, int entry, struct fault *fault);
 void lockset_release_entry(const struct lockset *s, int entry);
 int lockset_write_record(const struct lockset *s, int entry,
     const struct record *r, struct fault *fault);

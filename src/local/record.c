@@ -102,7 +102,7 @@ record_parse(struct record *r, const char *in)
 	if (sscanf(line + CRC_LEN, "%d %7s %39s %" SCNd64 " %" SCNd64 " %n",
 		&state, kind, r->boot, &r->until_at, &r->until_wall_ms,
 		&text) != 5 ||
-	    text == 0 || state < RECORD_HELD || state > RECORD_DONE) {
+	    text == 0 || state < RECORD_HELD || state > RECORD_WAITS) {
 		memset(r, 0, sizeof(*r));
 		return;
 	}

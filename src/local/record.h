@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * record: one entry in the file of a lock.  It says who holds the lock, or that --min-hold or
- * --once still applies after a run.  One process may read an entry while another one writes it,
- * so each entry has a checksum: an entry that is only half written counts as empty.
+ * record: one entry in the file of a lock.  It says who holds the lock or waits for it, or that
+ * --min-hold or --once still applies after a run.  One process may read an entry while another one
+ * writes it, so each entry has a checksum: one that is only half written counts as empty.
  */
 #ifndef RLOCK_RECORD_H
 #define RLOCK_RECORD_H
@@ -20,8 +20,9 @@ enum record_state {
 	RECORD_HELD,	/* text is the token of the holder, which may have died */
 	RECORD_MIN_HOLD, /* --min-hold keeps the lock taken after a run; text is the last
 			    holder's token, with the word "cooling" in place of its unique ID */
-	RECORD_DONE	/* the command need not run again (--once); text is "END_MS RUN_MS TOKEN":
+	RECORD_DONE,	/* the command need not run again (--once); text is "END_MS RUN_MS TOKEN":
 			   when the command ended, how long it took, and who ran it */
+	RECORD_WAITS	/* text is the token of a waiter, which may have died */
 };
 
 struct record {

@@ -33,9 +33,6 @@
 /* How long the last try may take, after the time to wait is over. */
 #define LAST_TRY_MS 300
 
-/* A look at lock files costs nothing, and not every file system reports changes. */
-#define LOCAL_LOOK_MS 1000
-
 /* A shorter time in an answer may be a pause that the server asks for. */
 #define LONG_TIME_MS 1000
 
@@ -90,7 +87,7 @@ struct waiter {
 	bool cannot_subscribe; /* the server refuses SUBSCRIBE, so poll */
 	struct fault polling_reason;
 	int64_t place;		  /* in the queue, from 1; 0 if it is in none */
-	bool watched;		  /* as in the last answer */
+	int64_t look_ms;	  /* as in the last answer */
 	enum hold_back hold_back; /* the same */
 	int64_t held_back_until;
 	bool was_notified; /* since the last request was sent */
@@ -323,8 +320,8 @@ pause_in_queue_ms(const struct waiter *w, int64_t left_ms, int64_t ahead)
 	int64_t ms =
 	    backoff_pause_in_queue_ms(left_ms, ahead, system_random_below(100));
 
-	if (!backend_has(w->backend, HAS_SERVER))
-		return MIN(ms, LOCAL_LOOK_MS);
+	if (w->look_ms != 0)
+		return MIN(ms, w->look_ms);
 	return is_next ? MIN(ms, BACKOFF_FIRST_WAITER_MS) : ms;
 }
 
@@ -336,7 +333,7 @@ static void
 ask_later(struct waiter *w, int64_t left_ms, int64_t ahead)
 {
 	w->state = STATE_QUEUED;
-	w->place = backend_has(w->backend, HAS_QUEUE) && !w->cannot_subscribe ?
+	w->place = w->backend->type->keeps_order && !w->cannot_subscribe ?
 	    ahead + 1 :
 	    0;
 	/* Poll if rlock cannot rely on a message when the lock becomes free.
@@ -344,7 +341,8 @@ ask_later(struct waiter *w, int64_t left_ms, int64_t ahead)
 	 * does not know when the lock expires (left_ms < 0), for example
 	 * because the holder is another program.  With several servers, which
 	 * have no queue, left_ms is always -1 and `ahead` is 0. */
-	if (w->cannot_subscribe || (left_ms < 0 && ahead == 0 && !w->watched)) {
+	if (w->cannot_subscribe ||
+	    (left_ms < 0 && ahead == 0 && w->look_ms == 0)) {
 		set_deadline(w, true);
 		poll_later(w);
 		return;
@@ -634,7 +632,7 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 	    answer->op == LOCK_ACQUIRE_POLLING;
 
 	w->holder_seen = true;
-	w->watched = answer->watched;
+	w->look_ms = answer->look_ms;
 	outage_note_held(&w->client->outage, answer, system_now());
 	note_hold_back(w, answer);
 	/* last_try is set when the deadline has passed.  But without -w, that
@@ -1014,6 +1012,7 @@ waiter_start(struct waiter *w, int64_t wait_ms)
 	};
 
 	w->wait_ms = wait_ms;
+	w->args.is_single_try = is_single_try(w);
 	w->started_at = system_now();
 	w->backoff = (struct backoff) { .cfg = w->cfg };
 	backend_set_handlers(w->backend, &handlers, w);

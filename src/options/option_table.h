@@ -55,7 +55,7 @@ enum option_group {
 enum ability {
 	HAS_SERVER = 1 << 0,		/* one server or several, but not local: */
 	HAS_ONE_PLACE = 1 << 1,		/* one server or local:, which knows all about a lock */
-	HAS_QUEUE = 1 << 2,		/* waiters keep their order, and can be held back */
+	HAS_QUEUE = 1 << 2,		/* it can remove waiters from its queue, or hold them back */
 	HAS_COUNTER = 1 << 3,		/* for fencing tokens */
 	HAS_JOBS = 1 << 4,		/* it remembers runs, for --every and --history */
 	HAS_REPLICAS = 1 << 5

@@ -77,8 +77,8 @@ struct answer {
 	int64_t		 rank;		/* HELD: how many waiters are ahead */
 	bool		 foreign;	/* HELD: the key does not contain a token of rlock, so
 					   another program counts as the holder */
-	bool		 watched;	/* HELD: the waiter is notified of any change, so it need
-					   not poll even if left_ms is -1 */
+	int64_t		 look_ms;	/* HELD: if it is not 0, the waiter has to ask again after
+					   this time, and that is not a retry */
 	bool		 endless;	/* HELD: the key has no expiry time */
 	enum hold_back	 hold_back;	/* HELD: it lasts for left_ms */
 	char		 server_id[SERVER_ID_MAX]; /* HELD, for a waiter; "" if it is not known */

@@ -11,6 +11,7 @@
 #define VALUES_PER_STATUS 15
 #define VALUES_PER_HOLDER 3
 #define VALUES_PER_WAITER 4
+#define WAITERS_SHOWN 1000 /* as in scripts/status.lua */
 #define SLOTS_MAX 1000000
 
 /* What a value in the reply of status.lua has to be. */
@@ -158,6 +159,24 @@ lock_status_add_holder(struct lock_status *s, const char *token,
 	snprintf(more->token, sizeof(more->token), "%s", token);
 	more->left_ms = left_ms;
 	more->slot = slot;
+	return 0;
+}
+
+int
+lock_status_add_waiter(struct lock_status *s, const char *token,
+    struct lock_kind kind)
+{
+	struct lock_status_waiter *more;
+
+	if (s->waiting++ >= WAITERS_SHOWN)
+		return 0;
+	if ((more = realloc(s->waiters,
+		 (s->waiter_count + 1) * sizeof(*more))) == NULL)
+		return -1;
+	s->waiters = more;
+	more += s->waiter_count++;
+	*more = (struct lock_status_waiter) { .kind = kind, .listens = true };
+	snprintf(more->token, sizeof(more->token), "%s", token);
 	return 0;
 }
 

@@ -89,7 +89,7 @@ int lock_status_from_reply(struct lock_status *s, const struct reply *reply,
     struct fault *fault);
 void lock_status_destroy(struct lock_status *s);
 
-/* The next four functions build a status without a reply from a server, for example for a local
+/* The next five functions build a status without a reply from a server, for example for a local
  * lock.  lock_status_init makes the status of a free lock. */
 void lock_status_init(struct lock_status *s);
 
@@ -100,6 +100,9 @@ int lock_status_set_mode(struct lock_status *s, const char *kind);
 /* Add a holder.  Returns 0, or -1 if there is no memory. */
 int lock_status_add_holder(struct lock_status *s, const char *token,
     int64_t left_ms, int64_t slot);
+
+/* The same for a waiter. */
+int lock_status_add_waiter(struct lock_status *s, const char *token, struct lock_kind kind);
 
 /* Set the last success for --once.  marker is "ENDED_MS RUN_MS TOKEN" (when the run ended, how
  * long it took, and who ran it), or "" if there was no success.  The marker expires in left_ms. */

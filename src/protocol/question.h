@@ -54,6 +54,7 @@ struct acquire_args {
 	const char	*server_id, *holder;
 	/* Do not acquire the lock.  The answer is VERDICT_DONE or VERDICT_HELD. */
 	bool		 only_asks;
+	bool		 is_single_try;	/* the run gives up if the lock is busy */
 };
 
 struct retake_args {

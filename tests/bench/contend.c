@@ -6,6 +6,7 @@
  *   contend others ROUNDS N...     the same with etcdctl and redis-py
  *   contend kinds ROUNDS N...      the same of one lock, two slots, and readers
  *                                  behind a writer
+ *   contend local ROUNDS N...      the same with local:, next to flock
  *   contend turns EACH N...        N want it again and again: how fair is it?
  *   contend idle N SECONDS         N wait, and nothing happens
  *   contend recover ROUNDS         the holder or who is first in line is gone
@@ -33,13 +34,14 @@
 #define CELLS_MAX 40
 #define BOUND_MS 60000
 
-enum tool { RLOCK, FLOCK, SLOTS, READERS, ETCDCTL, REDIS_PY };
+enum tool { RLOCK, FLOCK, SLOTS, READERS, LOCAL, ETCDCTL, REDIS_PY };
 
 static const char *const tool_names[] = { "rlock", "flock", "slots", "readers",
-	"etcdctl", "redis-py" };
+	"local", "etcdctl", "redis-py" };
 
 static int server, dev_null;
 static const char *rlock, *mark, *dir;
+static char local_url[PATH_MAX];
 
 /* One lock and who wants it. */
 struct scene {
@@ -117,11 +119,14 @@ start_in(const struct scene *s, const char *leash)
 						  "-x";
 	const char *with_rlock[] = { rlock, "-k", s->key, "-t", s->ttl, kind,
 		"--", mark, leash, NULL };
+	const char *with_local[] = { rlock, "-k", s->key, "-u", local_url, "--",
+		mark, leash, NULL };
 	const char *with_flock[] = { "flock", s->lock, mark, leash, NULL };
 
 	if (s->tool == ETCDCTL || s->tool == REDIS_PY)
 		return start_other(s, leash);
 	return start((char *const *)(uintptr_t)(s->tool == FLOCK ? with_flock :
+			     s->tool == LOCAL			 ? with_local :
 								   with_rlock),
 	    dev_null, s->out);
 }
@@ -156,6 +161,25 @@ connections(void)
 	return at == NULL ? 0 : atoi(at + strlen("connected_clients:"));
 }
 
+/* With local:, the holder and each waiter lock one byte of the file. */
+static int
+count_locks(const struct scene *s, const char *kind)
+{
+	char inode[40], line[WAITERS_MAX + 200]; /* a list, indented */
+	struct stat st;
+	FILE *locks = NULL;
+	int n = 0;
+
+	if (fstat(s->lock_fd, &st) == -1 ||
+	    (locks = fopen("/proc/locks", "re")) == NULL)
+		die("/proc/locks");
+	snprintf(inode, sizeof(inode), ":%llu ", (unsigned long long)st.st_ino);
+	while (fgets(line, sizeof(line), locks) != NULL)
+		n += strstr(line, kind) != NULL && strstr(line, inode) != NULL;
+	fclose(locks);
+	return n;
+}
+
 static bool
 is_held(const struct scene *s)
 {
@@ -167,6 +191,8 @@ is_held(const struct scene *s)
 		return ask_number(server, 2, zcard) == s->held;
 	if (s->tool == ETCDCTL)
 		return in_etcd(s) == 1;
+	if (s->tool == LOCAL)
+		return count_locks(s, "OFDLCK") == 1;
 	if (s->tool != FLOCK)
 		return ask_number(server, 2, exists) == 1;
 	if (flock(s->lock_fd, LOCK_EX | LOCK_NB) == -1)
@@ -188,7 +214,7 @@ scene_new(struct scene *s, enum tool tool, const char *ttl)
 	snprintf(s->key, sizeof(s->key), "bench%d", ++number);
 	snprintf(s->name, sizeof(s->name), "lock:%s", s->key);
 	snprintf(s->queue, sizeof(s->queue), "rlock:queue:{%s}", s->name);
-	snprintf(s->lock, sizeof(s->lock), "%s/lock%d", dir, number);
+	snprintf(s->lock, sizeof(s->lock), "%s/%s", dir, s->name);
 	snprintf(path, sizeof(path), "%s.out", s->lock);
 	s->lock_fd = open(s->lock, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
 	s->out =
@@ -222,25 +248,16 @@ static int
 waiting(const struct scene *s)
 {
 	const char *zcard[] = { "ZCARD", s->queue };
-	char inode[40], line[WAITERS_MAX + 200]; /* a list, indented */
-	struct stat st;
-	FILE *locks = NULL;
-	int n = 0;
 
 	if (s->tool == ETCDCTL)
 		return in_etcd(s) - 1;
 	if (s->tool == REDIS_PY)
 		return connections() - s->connected;
-	if (s->tool != FLOCK)
-		return (int)ask_number(server, 2, zcard);
-	if (fstat(s->lock_fd, &st) == -1 ||
-	    (locks = fopen("/proc/locks", "re")) == NULL)
-		die("/proc/locks");
-	snprintf(inode, sizeof(inode), ":%llu ", (unsigned long long)st.st_ino);
-	while (fgets(line, sizeof(line), locks) != NULL)
-		n += strstr(line, "->") != NULL && strstr(line, inode) != NULL;
-	fclose(locks);
-	return n;
+	if (s->tool == LOCAL)
+		return count_locks(s, "OFDLCK") - 1;
+	if (s->tool == FLOCK)
+		return count_locks(s, "->");
+	return (int)ask_number(server, 2, zcard);
 }
 
 /* n more come and wait. */
@@ -753,6 +770,7 @@ int
 main(int argc, char **argv)
 {
 	static const enum tool both[] = { RLOCK, FLOCK },
+			       local[] = { LOCAL, FLOCK },
 			       kinds[] = { SLOTS, READERS, RLOCK };
 	int first = argc > 2 ? atoi(argv[2]) : 0;
 
@@ -767,6 +785,7 @@ main(int argc, char **argv)
 	(void)must_have("RLOCK_URL");
 	mark = must_have("BENCH_MARK");
 	dir = must_have("BENCH_DIR");
+	snprintf(local_url, sizeof(local_url), "local:%s", dir);
 	server = dial(must_have("BENCH_SERVER"));
 	if ((dev_null = open("/dev/null", O_RDWR | O_CLOEXEC)) == -1)
 		die("/dev/null");
@@ -776,6 +795,8 @@ main(int argc, char **argv)
 		return do_others(first, argv + 3);
 	if (strcmp(argv[1], "kinds") == 0 && argc > 3)
 		return do_handover(first, kinds, 3, argv + 3);
+	if (strcmp(argv[1], "local") == 0 && argc > 3)
+		return do_handover(first, local, 2, argv + 3);
 	if (strcmp(argv[1], "turns") == 0 && argc > 3)
 		return do_turns(first, argv + 3);
 	if (strcmp(argv[1], "idle") == 0 && argc > 3)

@@ -618,17 +618,6 @@ limited() { (ulimit -f "$1" && "$RLOCK" -k "$K" "${@:2}" -- true) 2>&1 | cat; }
   is "$status" 75
 }
 
-@test "no watch is left in the system: who waits polls, and gets it" {
-  hold
-  bg strace -f -qq -o "$T/trace" -e trace=inotify_init1 -e inject=inotify_init1:error=EMFILE \
-    "$RLOCK" -v -k "$K" -w 30 -- true 2>"$T/err"
-  wait_line "$T/err" 'waiting: held by'
-  grep -q 'INJECTED' "$T/trace"
-  let_go
-  ended "$PID"
-  is "$status" 0
-}
-
 @test "no server is asked: nothing is connected to" {
   try strace -f -e trace=connect,socket -o "$T/trace" "$RLOCK" -k "$K" -- echo ran
   is "$status $output" '0 ran'

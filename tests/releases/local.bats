@@ -5,6 +5,7 @@
 
 load releases
 load ../lib/host
+load ../lib/local_queue
 
 setup_file() { releases_build; }
 setup() {
@@ -178,4 +179,24 @@ killed_worker() {
     kill -CONT $holder; wait $holder; holder=
     ask /run/test/old'
   is "${lines[0]} ${lines[-1]}" '75 0'
+}
+
+crowd_next_to_release() {
+  local n T=$T/$K
+  mkdir "$T"
+  local_queue_setup
+  crowd 40
+  for n in {1..10}; do
+    bg "$OLD" -k "$K" -- sh -c "$ALONE; sleep 0.01" old >>"$T/log"
+  done
+  let_go
+  wait_until 60 _log_has 45
+  thaw_run "$FROZEN"
+  wait_line "$T/log" '^20$'
+  is "$(grep -c old "$T/log")" 10
+  is "$(grep -v old "$T/log")" "$(seq 40 | grep -vxE '[0-9]*7|20'; echo 20)"
+}
+@test "waiters in the queue keep their order next to the release's, and none overlaps" {
+  needs_root
+  each crowd_next_to_release
 }

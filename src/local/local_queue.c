@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: MIT */
+#include "local/local_queue.h"
+
+#include <sys/param.h>
+#include <time.h>
+
+/* A waiter is passed over if it has not reacted for this long. */
+#define PATIENCE_MS 2000
+#define SINGLE_TRY_PATIENCE_MS 200
+
+/* Each question to the kernel takes longer the more waiters there are.  So a
+ * waiter counts those before it only up to this distance. */
+#define COUNTED_MAX 32
+
+#define ENTER_TRIES 100
+
+/* The entries before the first waiter are given back in steps of this many. */
+#define DISCARD_STEP 64
+
+static const struct lockfile *
+file_of(const struct local_queue *q)
+{
+	return &q->set->main;
+}
+
+/* An entry ends with the file in which it was claimed. */
+static bool
+is_in_queue(const struct local_queue *q)
+{
+	return q->entry != -1 && q->opening == q->set->opening &&
+	    file_of(q)->fd != -1;
+}
+
+static int
+next_waiter(const struct local_queue *q, int from, int to)
+{
+	return file_of(q)->fd == -1 ?
+	    -1 :
+	    lockfile_next_claimed_by_other(file_of(q), from, to);
+}
+
+/* The waiters before this run have lower entries than this. */
+static int
+own_place(const struct local_queue *q)
+{
+	return is_in_queue(q) ? q->entry : LOCKFILE_QUEUE_END;
+}
+
+static off_t
+place_of_bell(int entry)
+{
+	return lockfile_offset_of_entry(entry + 1) - (off_t)sizeof(uint32_t);
+}
+
+static int64_t
+notified_ms_ago(const struct local_queue *q, int entry)
+{
+	return bell_rung_ms_ago(file_of(q)->fd, place_of_bell(entry));
+}
+
+/* --- entering and leaving ------------------------------------------------- */
+
+/* A binary search, since the kernel tells only whether a range has a waiter. */
+static int
+entry_after_last_waiter(const struct local_queue *q)
+{
+	int low = LOCKFILE_FIRST_WAITER, high = LOCKFILE_QUEUE_END, middle;
+
+	for (middle = low; low < high; middle = low + (high - low) / 2)
+		if (lockfile_has_claimed_entry(file_of(q), middle, high))
+			low = middle + 1;
+		else
+			high = middle;
+	return low;
+}
+
+static void
+enter(struct local_queue *q)
+{
+	int tries, entry, status = LOCKFILE_BUSY;
+
+	(void)bell_stop_listening(&q->listener);
+	q->entry = -1;
+	q->opening = q->set->opening;
+	for (tries = 0; tries < ENTER_TRIES && status == LOCKFILE_BUSY &&
+	     (entry = entry_after_last_waiter(q)) < LOCKFILE_QUEUE_END;
+	     tries++)
+		if ((status = lockfile_claim_entry(file_of(q), entry, NULL)) ==
+		    0)
+			q->entry = entry;
+}
+
+static void
+give_up_entry(struct local_queue *q)
+{
+	if (bell_stop_listening(&q->listener) && is_in_queue(q))
+		bell_ring(file_of(q)->fd, place_of_bell(q->entry));
+	if (is_in_queue(q))
+		lockfile_release_entry(file_of(q), q->entry);
+	q->entry = -1;
+}
+
+void
+local_queue_stay(struct local_queue *q, const struct lock *lock)
+{
+	struct record r;
+
+	if (is_in_queue(q)) {
+		/* The waiter that was the last may have cut the record off. */
+		lockfile_read_record(file_of(q), q->entry, &r);
+		if (r.state == RECORD_WAITS &&
+		    notified_ms_ago(q, q->entry) == -1)
+			return;
+	} else
+		enter(q);
+	record_make(&r, RECORD_WAITS, lock->spec.kind, lock->grant.token, 0);
+	/* A record ends with zeros, so this also resets the bell. */
+	if (is_in_queue(q) &&
+	    lockfile_write_record(file_of(q), q->entry, &r, NULL) == -1)
+		give_up_entry(q);
+}
+
+void
+local_queue_leave(struct local_queue *q)
+{
+	int own = own_place(q), first;
+
+	give_up_entry(q);
+	if (own == LOCKFILE_QUEUE_END)
+		return;
+	first = next_waiter(q, LOCKFILE_FIRST_WAITER, LOCKFILE_QUEUE_END);
+	if (first == -1) {
+		lockfile_discard_queue(file_of(q), LOCKFILE_QUEUE_END);
+		return;
+	}
+	local_queue_notify_first(q);
+	if (first / DISCARD_STEP > own / DISCARD_STEP)
+		lockfile_discard_queue(file_of(q), first);
+}
+
+void
+local_queue_init(struct local_queue *q, const struct lockset *set,
+    struct loop *loop, void (*fn)(void *), void *arg)
+{
+	*q = (struct local_queue) { .set = set, .entry = -1 };
+	bell_listener_init(&q->listener, loop, fn, arg);
+}
+
+bool
+local_queue_listen(struct local_queue *q)
+{
+	return is_in_queue(q) &&
+	    bell_listen(&q->listener, file_of(q)->fd, place_of_bell(q->entry));
+}
+
+/* --- the other waiters ---------------------------------------------------- */
+
+static int
+first_that_may_react(const struct local_queue *q, int64_t patience_ms)
+{
+	int entry = LOCKFILE_FIRST_WAITER - 1;
+
+	do
+		entry = next_waiter(q, entry + 1, own_place(q));
+	while (entry != -1 && notified_ms_ago(q, entry) >= patience_ms);
+	return entry;
+}
+
+int
+local_queue_first_ahead(const struct local_queue *q)
+{
+	return first_that_may_react(q, PATIENCE_MS);
+}
+
+int64_t
+local_queue_notify(const struct local_queue *q, int entry)
+{
+	int64_t ms = notified_ms_ago(q, entry);
+
+	if (ms == -1)
+		bell_ring(file_of(q)->fd, place_of_bell(entry));
+	return MAX(PATIENCE_MS - MAX(ms, 0), 1);
+}
+
+void
+local_queue_notify_first(const struct local_queue *q)
+{
+	int first = local_queue_first_ahead(q);
+
+	if (first != -1)
+		(void)local_queue_notify(q, first);
+}
+
+bool
+local_queue_has_live_waiter(const struct local_queue *q)
+{
+	const struct timespec pause = { .tv_nsec = 500000 };
+	int entry, notified = -1;
+
+	while ((entry = first_that_may_react(q, SINGLE_TRY_PATIENCE_MS)) !=
+	    -1) {
+		if (entry == notified && notified_ms_ago(q, entry) == -1)
+			return true;
+		(void)local_queue_notify(q, entry);
+		/* A waiter that has left has probably taken the lock. */
+		if (notified != -1 &&
+		    next_waiter(q, notified, notified + 1) == -1)
+			return true;
+		notified = entry;
+		nanosleep(&pause, NULL);
+	}
+	return false;
+}
+
+int
+local_queue_rank(const struct local_queue *q)
+{
+	int end = is_in_queue(q) ? q->entry : entry_after_last_waiter(q);
+	int entry = next_waiter(q, LOCKFILE_FIRST_WAITER, end), rank = 0;
+
+	if (entry != -1 && end - entry > COUNTED_MAX)
+		return end - entry;
+	for (; entry != -1; entry = next_waiter(q, entry + 1, end))
+		rank++;
+	return rank;
+}

@@ -1,0 +1,42 @@
+#!/bin/bash
+# local.sh: prints what the queue of local: costs: a hand-over with few and with many waiters, and an
+# uncontended run next to release 1.0.0.  Environment: RLOCK, RLOCK_BUILD, ROUNDS (300).
+set -u -o pipefail
+unset LANG LANGUAGE "${!LC_@}"
+here=$(cd "${BASH_SOURCE[0]%/*}" && pwd)
+# shellcheck source=tests/lib/redis.bash
+source "$here/../lib/redis.bash"
+
+# contend needs a server, although local: does not.
+# shellcheck disable=SC2119 # it needs no options
+redis_start || exit 69
+trap redis_stop EXIT
+export RLOCK_CONFIG=/dev/null BENCH_SERVER=unix:$REDIS_SOCK BENCH_MARK=$RLOCK_BUILD/bench/mark
+export BENCH_DIR=$REDIS_DIR/local
+mkdir "$BENCH_DIR" "$REDIS_DIR/old"
+true=$(type -P true)
+
+# The tests build the releases without optimization, so this builds its own.
+git -C "$here/../.." archive f4e7003 | tar -x -C "$REDIS_DIR/old" &&
+  make -s -C "$REDIS_DIR/old" -j "$(nproc)" all >&2 || exit 69
+install "$REDIS_DIR/old/build/rlock" "$REDIS_DIR/rlock-old"
+install "$RLOCK" "$REDIS_DIR/rlock-new"
+
+{
+  taskset -c 0 "$RLOCK_BUILD/bench/contend" local 3 10 1000 &&
+    taskset -c 0 "$RLOCK_BUILD/bench/paired" "$((${ROUNDS:-300} * 3))" \
+      new "$REDIS_DIR/rlock-new" -u "local:$BENCH_DIR" -k u -- "$true" + \
+      old "$REDIS_DIR/rlock-old" -u "local:$BENCH_DIR" -k u -- "$true"
+} >"$REDIS_DIR/results" || exit 1
+
+# get WORDS...: the figure that follows them in a line of the results.
+get() { sed -n "s/^$* \([^ ]*\).*/\1/p" "$REDIS_DIR/results"; }
+
+cat <<END
+| local: | measured |
+|---|---|
+| hand-over, 10 wait | $(get handover local.10) µs |
+| hand-over, 1000 wait / 10 wait | $(get ratio local.1000 local.10) |
+| hand-over, 10 wait / flock | $(get ratio local.10 flock.10) |
+| uncontended run / release 1.0.0 | $(get ratio new old) |
+END

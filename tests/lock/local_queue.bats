@@ -1,0 +1,235 @@
+#!/usr/bin/env bats
+# The queue of local:.
+# shellcheck disable=SC2016,SC2153
+
+load ../lib/rlock
+load ../lib/local_queue
+
+setup() {
+  rlock_setup
+  local_queue_setup
+}
+teardown() { rlock_teardown; }
+
+@test "waiters start in the order of their arrival, whatever their kind" {
+  local kind n
+  for kind in -x -j1; do
+    : >"$T/log"
+    hold "$kind"
+    for n in {1..8}; do queues "$n" "$kind"; done
+    let_go
+    log_is "$(seq 8)"
+  done
+}
+
+@test "a writer gets its turn between readers, and the readers after it share the lock" {
+  local writer
+  hold -s
+  queues writer -x
+  writer=$PID
+  try rl -s -n -- true
+  is "$status" 75
+  bg rl -s -- sh -c 'echo reader >>"$T/log"; exec sleep 30'
+  wait_queue 2
+  bg rl -s -- sh -c 'echo reader >>"$T/log"; exec sleep 30'
+  wait_queue 3
+  queues last -x
+  is_empty "$T/log"
+  let_go
+  ended "$writer"
+  log_is $'writer\nreader\nreader'
+  wait_queue 1
+}
+
+@test "two slots that become free together go to the first two waiters" {
+  local first n
+  hold -j2
+  first=$HOLDER
+  hold -j2
+  for n in 1 2 3; do
+    bg rl -j2 -- sh -c "echo $n >>\"\$T/log\"; exec sleep 30"
+    wait_queue "$n"
+  done
+  kill "$first" "$HOLDER"
+  wait_queue 1
+  wait_until "$WAIT_BOUND" eval '[[ $(sort "$T/log" | xargs) == "1 2" ]]'
+}
+
+@test "a reader that descends from a holder passes a writer, also without its environment" {
+  bg rl -s -- sh -c 'echo $$ >"$T/held"; until [ -e "$T/go" ]; do sleep 0.02; done
+    "$RLOCK" -k "$K" -s -- echo nested >>"$T/log"
+    env -u RLOCK_TOKENS "$RLOCK" -k "$K" -s -- echo bare >>"$T/log"'
+  wait_file "$T/held"
+  queues writer -x
+  touch "$T/go"
+  log_is $'nested\nbare\nwriter'
+}
+
+@test "with waiters, a deadlock and another number of slots are still refused at once" {
+  bg rl -j1 -- sh -c 'echo $$ >"$T/held"; until [ -e "$T/go" ]; do sleep 0.02; done
+    "$RLOCK" -k "$K" -j1 -- true; echo $? >>"$T/log"' 2>"$T/err"
+  wait_file "$T/held"
+  queues next -j1
+  try rl -j2 -- true
+  is "$status" 78
+  touch "$T/go"
+  log_is $'64\nnext'
+}
+
+@test "--status, its JSON and --list show the waiters in their order" {
+  local first
+  hold
+  queues a -s --note 'build 1'
+  first=$PID
+  queues b --note 'build 2'
+  "$RLOCK" --status "$K" >"$T/status"
+  said "$T/status" '^  waiting  2$'
+  said "$T/status" "^ +1\\. +shared, .*pid $first, build 1"
+  said "$T/status" "^ +2\\. +exclusive, .*pid $PID, build 2"
+  "$RLOCK" --status "$K" --json >"$T/json"
+  said "$T/json" '"waiting": 2.*"build 1".*"build 2"'
+  "$RLOCK" --list >"$T/list"
+  said "$T/list" "^$K +exclusive +no expiry +2  "
+}
+
+@test "a waiter that gives up, gets a signal or is killed leaves the queue" {
+  local signal
+  hold
+  try rl -w 0.1 -- true
+  is "$status $(waiting)" '75 0'
+  for signal in TERM KILL; do
+    queues gone
+    kill "-$signal" "$PID"
+    wait_queue 0
+  done
+  queues gone
+  vanish "$PID"
+  wait_queue 0
+  queues next
+  let_go
+  log_is next
+}
+
+@test "a release wakes the first waiter, and no other" {
+  local first
+  [[ -z ${RLOCK_SANITIZE:-} ]] || skip 'the sanitizers do not work under strace'
+  bg strace -f -qq -o "$T/trace" -e trace=futex "$RLOCK" -k "$K" -- sh -c "$SH_HOLD" "$T/holder"
+  wait_pidfile "$T/holder" >/dev/null
+  queues 1
+  first=$(worker_of "$PID")
+  queues 2
+  wait_until "$WAIT_BOUND" two_threads_sleep "$first"
+  # This stops only the main thread, so the waiter cannot find the lock free by itself.
+  hang "$first" "$T/hung"
+  wait_file "$T/hung"
+  kill "$(<"$T/holder")"
+  wait_line "$T/trace" 'FUTEX_WAKE, [0-9]+\) += 1$'
+  is "$(grep -c 'FUTEX_WAKE, ' "$T/trace")" 1
+}
+
+two_threads_sleep() { (($(cat "/proc/$1"/task/*/status | grep -c '^State:.S') == 2)); }
+
+@test "a frozen waiter is passed over after two seconds, and by -n at once, but keeps its place" {
+  local frozen from
+  hold
+  queues frozen
+  frozen=$PID
+  queues second
+  freeze_run "$frozen"
+  from=$(now_ms)
+  let_go
+  log_is second
+  (($(now_ms) - from >= 1900))
+  rl -n -- true
+  hold
+  queues third
+  thaw_run "$frozen"
+  wait_until "$WAIT_BOUND" has_reacted
+  let_go
+  log_is $'second\nfrozen\nthird'
+}
+
+# The first waiter has set its bell, the last four bytes of its entry, to 0 again.
+has_reacted() { [[ $(od -An -tu4 -j $((4096 + 8197 * 1024 - 4)) -N4 "$F") -eq 0 ]]; }
+
+@test "-n gets a lock that only a frozen waiter wants, even if nobody has noticed that yet" {
+  hold -s
+  queues writer -x
+  freeze_run "$PID"
+  rl -s -n -- true
+  thaw_run "$PID"
+  let_go
+  log_is writer
+}
+
+@test "a waiter that Ctrl-Z has suspended does not block the others" {
+  local suspended
+  hold
+  set -m
+  queues suspended
+  set +m
+  suspended=$PID
+  queues second
+  kill -TSTP "$suspended"
+  wait_stopped "$suspended"
+  let_go
+  log_is second
+  kill -CONT "$suspended"
+  log_is $'second\nsuspended'
+}
+
+@test "the waiters use no inotify instance and no file of their own, and give their space back" {
+  local n before
+  hold
+  before=$(stat -c %b "$F")
+  for n in {1..70}; do queues "$n"; done
+  not grep -q inotify <(fds "$(worker_of "$PID")")
+  is "$(ls "$D")" "${F##*/}"
+  let_go
+  log_is "$(seq 70)"
+  ended "$PID"
+  is "$(stat -c %b "$F")" "$before"
+}
+
+@test "if the file is removed or cut short, the waiters queue again, and none crashes" {
+  local n
+  hold -t 1h
+  for n in 1 2; do queues "$n"; done
+  truncate -s 8192 "$F"
+  wait_queue 2
+  rm "$F"
+  wait_until "$WAIT_BOUND" eval '[[ $(sort "$T/log" | xargs) == "1 2" ]]'
+  kill -KILL "$HOLDER"
+}
+
+@test "a waiter that cannot write its entry, or cannot be notified, still gets the lock" {
+  [[ -z ${RLOCK_SANITIZE:-} ]] || skip 'the sanitizers do not work under strace'
+  hold
+  bg bash -c 'ulimit -f 100; exec "$RLOCK" -v -k "$K" -- touch "$T/small"' 2>"$T/small.err"
+  wait_line "$T/small.err" waiting
+  bg strace -f -qq -o "$T/trace" -e trace=pipe2 -e inject=pipe2:error=EMFILE \
+    "$RLOCK" -k "$K" -- touch "$T/deaf"
+  wait_line "$T/trace" INJECTED
+  let_go
+  wait_until "$WAIT_BOUND" test -e "$T/small" -a -e "$T/deaf"
+}
+
+@test "only a lock of another run means busy: any other error exits with 71 and the reason" {
+  local call
+  [[ -z ${RLOCK_SANITIZE:-} ]] || skip 'the sanitizers do not work under strace'
+  rl -- true
+  for call in flock:error=ENOLCK fcntl:error=EINVAL; do
+    try to_files strace -f -qq -o /dev/null -P "$F" -e "inject=$call" \
+      "$RLOCK" -k "$K" -n -E 0 -- touch "$T/ran"
+    refused 71 "cannot lock $F: (No locks available|Invalid argument)"
+  done
+}
+
+@test "200 waiters of two users start in order, although some are killed and one is frozen" {
+  needs_root
+  crowd 200
+  let_go
+  log_is "$(seq 200 | grep -vxE '[0-9]*7|100')" 120
+  thaw_run "$FROZEN"
+  wait_line "$T/log" '^100$'
+}
