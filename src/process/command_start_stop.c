@@ -352,7 +352,7 @@ command_init(struct command *c, struct supervisor *s, struct front *front)
 		.takes_signals = true,
 		.signal = signal_group_and_first_process,
 		.kill = command_kill,
-		.pause = command_pause,
+		.pause_running = command_pause,
 		.resume = command_resume,
 		.look = command_look };
 

@@ -49,6 +49,17 @@ members_add(struct members *m, const struct process *p)
 		add_if_new(m, p->pid);
 }
 
+void
+members_remove(struct members *m, pid_t pid)
+{
+	size_t i, kept = 0;
+
+	for (i = 0; i < m->table.count; i++)
+		if (m->table.processes[i].pid != pid)
+			m->table.processes[kept++] = m->table.processes[i];
+	m->table.count = kept;
+}
+
 static void
 add_children(struct members *m, pid_t parent)
 {
@@ -125,24 +136,30 @@ members_pause(struct members *m, struct descendants_paused *paused)
 }
 
 static bool
-has_parent_that_reacts_to_pause(const struct members *m)
+has_parent_that_reacts_to_pause(const struct members *m,
+    const struct process *p)
 {
-	const struct process *p;
 	struct process parent;
+
+	if (p->parent == 0 || members_have(m, p->parent))
+		return false;
+	/* With hidepid, /proc does not show su. */
+	parent = process_read(p->parent);
+	return parent.state == PROCESS_ENDED || parent.is_interactive ||
+	    parse_is_one_of(parent.name, strlen(parent.name),
+		"su sudo runuser script");
+}
+
+/* Returns the member that must not be paused, or 0. */
+static pid_t
+find_watched_member(const struct members *m)
+{
 	size_t i;
 
-	for (i = 0; i < m->table.count; i++) {
-		p = &m->table.processes[i];
-		if (p->parent == 0 || members_have(m, p->parent))
-			continue;
-		/* With hidepid, /proc does not show su. */
-		parent = process_read(p->parent);
-		if (parent.state == PROCESS_ENDED || parent.is_interactive ||
-		    parse_is_one_of(parent.name, strlen(parent.name),
-			"su sudo runuser script"))
-			return true;
-	}
-	return false;
+	for (i = 0; i < m->table.count; i++)
+		if (has_parent_that_reacts_to_pause(m, &m->table.processes[i]))
+			return m->table.processes[i].pid;
+	return 0;
 }
 
 static void
@@ -168,7 +185,8 @@ stay_as_they_are(struct members *m)
 
 /* Returns whether one of them may still be completing a fork. */
 static bool
-pause_known_members(struct members *m, struct descendants_paused *paused)
+pause_known_members(struct members *m, pid_t except,
+    struct descendants_paused *paused)
 {
 	const struct process *p;
 	bool is_busy = false;
@@ -176,7 +194,9 @@ pause_known_members(struct members *m, struct descendants_paused *paused)
 
 	for (i = 0; i < m->table.count; i++) {
 		p = &m->table.processes[i];
-		is_busy |= descendants_pause_one(paused, p) && !p->is_asleep;
+		is_busy |=
+		    (p->pid == except || descendants_pause_one(paused, p)) &&
+		    !p->is_asleep;
 	}
 	return is_busy;
 }
@@ -184,21 +204,24 @@ pause_known_members(struct members *m, struct descendants_paused *paused)
 void
 members_hold_still(struct members *m, struct descendants_paused *paused)
 {
+	pid_t watched = find_watched_member(m);
+	bool is_busy, has_grown;
 	size_t first_new;
 	int64_t until;
-	bool is_busy;
 	int round;
 
-	if (has_parent_that_reacts_to_pause(m) && members_update(m) > 0 &&
-	    stay_as_they_are(m))
+	/* If the script ends while its children are paused, the kernel may send
+	 * them SIGHUP, which cuts their cleanup short. */
+	if (watched != 0 && members_update(m) > 0 && stay_as_they_are(m))
 		return;
 	until = system_now_plus(STOP_WAIT_MS);
-	(void)pause_known_members(m, paused);
+	(void)pause_known_members(m, watched, paused);
 	for (round = 0; round < ROUNDS_MAX; round++) {
 		first_new = update(m);
-		is_busy = pause_known_members(m, paused);
-		if (first_new == m->table.count &&
-		    (!is_busy || system_now() >= until))
+		has_grown = first_new < m->table.count;
+		is_busy = pause_known_members(m, watched, paused);
+		if (system_now() < until ? !has_grown && !is_busy :
+					   !has_grown || watched != 0)
 			return;
 		if (is_busy)
 			let_them_run();

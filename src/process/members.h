@@ -22,6 +22,7 @@ bool members_have(const struct members *m, pid_t pid);
 
 /* Add a process, unless it has ended since *p was read. */
 void members_add(struct members *m, const struct process *p);
+void members_remove(struct members *m, pid_t pid);
 
 /* Drop those that have ended, and add new descendants.  Returns the number of members. */
 size_t members_update(struct members *m);
@@ -34,8 +35,8 @@ int members_pause(struct members *m, struct descendants_paused *paused);
  * 40 ms at most, unless they are many.
  *
  * Some parents react if their child is paused: su and sudo suspend themselves for good, and an
- * interactive shell takes the terminal back.  Under these, the members are first watched for 10 ms,
- * and paused only if they start a process in that time.
+ * interactive shell takes the terminal back.  Their child is never paused, and its descendants only
+ * if a process is started within 10 ms.  A shell then waits for its paused child.
  */
 void members_hold_still(struct members *m, struct descendants_paused *paused);
 

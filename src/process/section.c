@@ -74,6 +74,26 @@ signal_while_still(struct members *m, int signal)
 	return count;
 }
 
+/* Returns how many members are left.  A script that rlock stops may call --unlock
+ * in its trap.  That call and its ancestors have then left the section, and wait
+ * for its end. */
+static size_t
+update_members(struct section *s)
+{
+	struct section_notes notes;
+	struct process_table line;
+	size_t i;
+
+	if (members_update(&s->members) == 0 || mark_is_open(&s->setup->mark))
+		return s->members.table.count;
+	section_notes_read(s->setup->notes_fd, &notes);
+	line = process_table_read_ancestors(notes.unlocker);
+	for (i = 0; i < line.count; i++)
+		members_remove(&s->members, line.processes[i].pid);
+	free(line.processes);
+	return s->members.table.count;
+}
+
 static void
 look_soon(struct section *s)
 {
@@ -103,9 +123,10 @@ section_signal(void *arg, int signal)
 static bool
 kill_members(struct section *s)
 {
-	struct descendants_count count =
-	    signal_while_still(&s->members, SIGKILL);
+	struct descendants_count count;
 
+	(void)update_members(s);
+	count = signal_while_still(&s->members, SIGKILL);
 	if (count.refused > 0)
 		supervisor_report(s->supervisor, SUPERVISOR_NOT_KILLED);
 	return count.children > count.refused;
@@ -252,34 +273,6 @@ section_resume(void *arg)
 
 /* --- the end -------------------------------------------------------------- */
 
-/* A script that rlock stops may call --unlock in its trap.  That call and its
- * ancestors wait for the section's end, so the section must not wait for them. */
-static size_t
-count_members_that_wait_for_end(const struct section *s)
-{
-	struct section_notes notes;
-	struct process_table line;
-	size_t i, count = 0;
-
-	section_notes_read(s->setup->notes_fd, &notes);
-	if (notes.unlocker == 0)
-		return 0;
-	line = process_table_read_ancestors(notes.unlocker);
-	for (i = 0; i < line.count; i++)
-		count += members_have(&s->members, line.processes[i].pid);
-	free(line.processes);
-	return count;
-}
-
-static bool
-has_ended(const struct section *s, size_t member_count)
-{
-	if (mark_is_open(&s->setup->mark))
-		return member_count == 0 && has_searched_enough(s);
-	return member_count == 0 ||
-	    member_count == count_members_that_wait_for_end(s);
-}
-
 static void
 section_look(void *arg)
 {
@@ -289,7 +282,8 @@ section_look(void *arg)
 
 	if (s->supervisor->killed)
 		(void)kill_members(s);
-	if (has_ended(s, acts ? members_update(&s->members) : 0)) {
+	if ((!acts || update_members(s) == 0) &&
+	    (!mark_is_open(&s->setup->mark) || has_searched_enough(s))) {
 		end_search(s);
 		loop_watch_remove(s->supervisor->loop, &s->closed);
 		supervisor_report_end(s->supervisor);
@@ -365,7 +359,7 @@ section_start(struct supervisor *supervisor, const struct section_setup *setup,
 {
 	static const struct supervisor_type type = { .signal = section_signal,
 		.kill = section_kill,
-		.pause = section_pause,
+		.pause_running = section_pause,
 		.resume = section_resume,
 		.look = section_look };
 	struct section *s;

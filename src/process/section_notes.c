@@ -91,17 +91,14 @@ find_last_pid(const char *at, const char *name)
 void
 section_notes_read(int fd, struct section_notes *notes)
 {
-	char *words = notes->words;
-	ssize_t n =
-	    fd == -1 ? 0 : pread(fd, words, sizeof(notes->words) - 1, 0);
-	size_t first_line;
+	char text[sizeof(notes->words)];
+	ssize_t n = fd == -1 ? 0 : pread(fd, text, sizeof(text) - 1, 0);
 
-	words[n > 0 ? n : 0] = '\0';
-	notes->script = atoi(words);
-	first_line = strcspn(words, " ");
-	memmove(words, words + first_line, strlen(words + first_line) + 1);
-	notes->owner = find_last_pid(words, OWNER);
-	notes->unlocker = find_last_pid(words, UNLOCKER);
-	notes->has_begun = strstr(words, " " TOKEN_PREFIX) != NULL;
-	notes->is_lost = strstr(words, LOST) != NULL;
+	text[n > 0 ? n : 0] = '\0';
+	notes->script = atoi(text);
+	notes->owner = find_last_pid(text, OWNER);
+	notes->unlocker = find_last_pid(text, UNLOCKER);
+	notes->has_begun = strstr(text, " " TOKEN_PREFIX) != NULL;
+	notes->is_lost = strstr(text, LOST) != NULL;
+	strcpy(notes->words, text + strcspn(text, " "));
 }

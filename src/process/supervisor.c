@@ -124,7 +124,7 @@ pause_running_processes(struct supervisor *s, bool is_first)
 {
 	if (s->pause_again_ms < PAUSE_AGAIN_MAX_MS)
 		s->pause_again_ms *= 2;
-	if (s->type->pause(s->processes, is_first) > 0)
+	if (s->type->pause_running(s->processes, is_first) > 0)
 		s->pause_again_ms = PAUSE_AGAIN_MIN_MS;
 	loop_timer_set(s->loop, &s->pause_timer,
 	    system_now_plus(s->pause_again_ms));

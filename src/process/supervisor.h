@@ -42,7 +42,7 @@ struct supervisor_type {
 	bool	(*kill)(void *processes);
 	/* Send SIGSTOP to those that run, add them to supervisor.paused_list, and return their
 	 * number.  is_first is false if this only repeats a pause. */
-	int	(*pause)(void *processes, bool is_first);
+	int	(*pause_running)(void *processes, bool is_first);
 	/* The processes of paused_list have just got SIGCONT: resume any others. */
 	void	(*resume)(void *processes);
 	/* Call supervisor_report_end if they have ended.  Otherwise do to new processes what was

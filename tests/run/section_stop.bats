@@ -103,14 +103,18 @@ stops_all_children() { # WHAT_THE_LOOP_DOES_BESIDES [COMMAND...]
 }
 
 @test "runuser, which suspends itself if its child is paused, ends with the script" {
+  local body
   needs_root
-  script a "$OPEN; $TAKE; work child"
-  bg runuser -m -u root -- bash "$T/a" 2>"$T/err"
-  wait_file "$T/child"
-  break_lock
-  ended "$PID"
-  is "$status" 143
-  nothing_is_left
+  for body in 'work child' 'reach child; while :; do /bin/true; done'; do
+    rm -f "$T/child"
+    script a "$OPEN; $TAKE; $body"
+    bg runuser -m -u root -- bash "$T/a" 2>"$T/err"
+    wait_file "$T/child"
+    break_lock
+    ended "$PID"
+    is "$status" 143
+    nothing_is_left
+  done
 }
 
 @test "at a terminal, the script is not shown as suspended, and its child can clean up" {
@@ -240,8 +244,8 @@ print(os.getpid(), flush=True); time.sleep(30)' >\"\$T/hidden\" &"
 
 @test "without locks for open files, the message names the systems and the wrapped form" {
   [[ -z ${RLOCK_SANITIZE:-} ]] || skip 'the sanitizers do not work under strace'
-  : >"$T/file"
-  try strace -f -o /dev/null -P "$T/file" -e inject=fcntl:error=EINVAL "$RLOCK" -k "$K" 9 9>"$T/file"
+  exec 9>"$T/file"
+  try strace -f -o /dev/null -P "$T/file" -e inject=fcntl:error=EINVAL "$RLOCK" -k "$K" 9
   is "$status" 64
   [[ $output == *'gVisor'*'Linux before 4.1'*'rlock -k KEY ./script'* ]]
   no_key

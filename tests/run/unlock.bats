@@ -160,6 +160,16 @@ in_the_trap() { # STATUS VERB
   in_each_shell in_the_trap 0 --stop -n
 }
 
+@test "in that trap, the script is spared if another process has to be killed" {
+  script a "$OPEN; ${TAKE/9/--kill-after 3 9}; trap '$UNLOCK; exit' TERM
+    (trap '' TERM; work deaf) & wait"
+  start a
+  wait_file "$T/deaf"
+  break_lock
+  unlocks_with 76
+  not alive "$(<"$T/deaf")"
+}
+
 @test "if the server does not answer, it warns, and the release is repeated" {
   script a "$OPEN; ${TAKE/9/-t 1h --command-timeout 0.2 9}; reach held; await frozen; $UNLOCK"
   start a
