@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * cmd_list_and_overdue: --list prints the locks on a server, and --overdue the jobs that have missed
- * their time.  A long list is printed in parts, while rlock is still reading the status
- * of the other locks.
+ * their time.  Without a terminal, a long list is printed in parts, while rlock is still reading
+ * the status of the other locks.
  */
 #include "commands/commands.h"
 
@@ -13,9 +13,9 @@
 
 #include "util/file.h"
 #include "util/log.h"
-#include "util/system.h"
 #include "output/job_text.h"
 #include "output/list_metrics.h"
+#include "output/status_tables.h"
 #include "output/status_text.h"
 #include "commands/find_locks.h"
 #include "commands/query.h"
@@ -31,11 +31,10 @@ struct listing {
 	const struct config *cfg;
 	struct outcome *outcome;
 	struct buf text; /* the lines that have not been printed yet */
-	size_t columns;	 /* the width of the terminal, or 0 if there is none */
-	size_t jobs;	 /* how many jobs with --every were found so far */
-	bool *has_job;	 /* for each pattern of --overdue */
+	struct table table;
+	size_t jobs;   /* how many jobs with --every were found so far */
+	bool *has_job; /* for each pattern of --overdue */
 	struct list_metrics metrics;
-	bool head_printed; /* the column headings have been written */
 };
 
 /* Print the lines that have been collected, if there are enough of them. */
@@ -87,14 +86,12 @@ print_lock_if_listed(void *arg, const struct find_locks_facts *facts,
 	else if (list->cfg->json)
 		status_text_put_json(&list->text, key, s);
 	else {
-		if (!list->head_printed)
-			status_text_put_list_header(&list->text, facts->width,
-			    facts->has_jobs, facts->has_runs);
-		status_text_put_list_line(&list->text, key, facts->width,
-		    list->columns, facts->has_jobs, s);
+		if (list->table.row_count == 0)
+			list->table = status_tables_list(screen_of_stdout(),
+			    facts->width, facts->has_jobs, facts->has_runs);
+		status_tables_add_lock(&list->table, &list->text, key, s);
 		warn_about_two_schedules(list, key, &s->job);
 	}
-	list->head_printed = true;
 	return print_if_long(list);
 }
 
@@ -126,13 +123,11 @@ print_job_if_overdue(void *arg, const struct find_locks_facts *facts,
 	if (list->cfg->json)
 		status_text_put_overdue_json(&list->text, key, s);
 	else {
-		if (!list->head_printed)
-			status_text_put_overdue_header(&list->text,
+		if (list->table.row_count == 0)
+			list->table = status_tables_overdue(screen_of_stdout(),
 			    facts->width);
-		status_text_put_overdue_line(&list->text, key, facts->width,
-		    list->columns, s);
+		status_tables_add_overdue(&list->table, &list->text, key, s);
 	}
-	list->head_printed = true;
 	return print_if_long(list);
 }
 
@@ -196,15 +191,14 @@ list_all(struct listing *list)
 int
 cmd_list_and_overdue(const struct config *cfg, struct outcome *o)
 {
-	struct listing list = {
-		.cfg = cfg, .outcome = o, .columns = system_stdout_columns()
-	};
+	struct listing list = { .cfg = cfg, .outcome = o };
 	int status = query_open(&list.query, cfg, NULL, o);
 
 	if (status == 0 && cfg->verb == VERB_OVERDUE)
 		status = list_overdue(&list);
 	else if (status == 0)
 		status = list_all(&list);
+	table_finish(&list.table, &list.text);
 	if (status == 0 && (status = query_print(&list.query, &list.text)) == 0)
 		o->kind = OUTCOME_RAN;
 	buf_free(&list.text);

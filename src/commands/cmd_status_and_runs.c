@@ -6,7 +6,7 @@
 #include "commands/commands.h"
 
 #include "util/log.h"
-#include "util/system.h"
+#include "output/status_tables.h"
 #include "output/status_text.h"
 #include "commands/query.h"
 
@@ -26,18 +26,18 @@ print_status(void *arg, const struct answer *answer)
 	if (q->cfg->json)
 		status_text_put_json(&text, q->cfg->key, s);
 	else
-		status_text_put_lock(&text, q->cfg->key, s);
+		status_text_put_lock(&text, screen_of_stdout(), q->cfg->key, s);
 	return query_print(q, &text);
 }
 
 static void
-put_run(struct buf *out, const struct config *cfg, size_t columns,
+put_run(struct buf *out, const struct config *cfg, struct table *table,
     const struct job_run *run)
 {
 	if (cfg->json)
 		status_text_put_run_json(out, cfg->key, run);
 	else
-		status_text_put_history_line(out, columns, run);
+		status_tables_add_run(table, out, run);
 }
 
 /* --runs: print a line for each run that the server remembers. */
@@ -47,19 +47,20 @@ print_runs(void *arg, const struct answer *answer)
 	struct query *q = arg;
 	const struct lock_status *s = &answer->status;
 	struct job_run gap;
-	size_t i, columns = system_stdout_columns();
+	struct table table = status_tables_runs(screen_of_stdout());
 	struct buf text = { 0 };
+	size_t i;
 
 	if (s->run_count == 0) {
 		q->outcome->status = FOUND_NOTHING;
 		log_say(&q->cfg->log, LOG_LEVEL_NORMAL,
 		    "the server remembers no run of this job (it remembers only runs with --history)");
-	} else if (!q->cfg->json)
-		status_text_put_history_header(&text);
+	}
 	if (s->run_count > 0 && job_find_open_gap(&s->job, s->now_ms, &gap))
-		put_run(&text, q->cfg, columns, &gap);
+		put_run(&text, q->cfg, &table, &gap);
 	for (i = 0; i < s->run_count; i++)
-		put_run(&text, q->cfg, columns, &s->runs[i]);
+		put_run(&text, q->cfg, &table, &s->runs[i]);
+	table_finish(&table, &text);
 	return query_print(q, &text);
 }
 

@@ -13,6 +13,7 @@
 #include "util/json.h"
 #include "util/text.h"
 #include "output/exit_status.h"
+#include "output/screen.h"
 #include "redis/majority.h"
 #include "doctor/permissions.h"
 #include "doctor/probe.h"
@@ -28,7 +29,11 @@ struct doctor {
 	struct outcome *outcome;
 	struct buf out;
 	struct probe_result results[CONFIG_SERVERS_MAX];
-	size_t failed;	 /* how many findings are failures */
+	size_t failed; /* how many findings are failures */
+	size_t warned;
+	struct finding worst; /* the first of those with the highest level */
+	bool lacks_permission;
+	struct screen screen;
 	int unreachable; /* how many servers could not be reached */
 };
 
@@ -73,26 +78,45 @@ repeat_under_former_name(struct buf *out, const struct finding *one)
 		put_json_finding(out, one, "rights");
 }
 
+static void
+put_finding(struct doctor *d, const struct finding *one)
+{
+	const char *level = finding_level_name(one->level);
+	char shown[4 * sizeof(one->text)];
+
+	text_escape(shown, sizeof(shown), one->text, strlen(one->text));
+	screen_put_marked(&d->out, d->screen, level, strlen(level));
+	buf_printf(&d->out, "%*s%-12s ", (int)(6 - strlen(level)), "",
+	    one->check);
+	put_wrapped_text(&d->out, shown, TEXT_COLUMN);
+}
+
+static void
+count_finding(struct doctor *d, const struct finding *one)
+{
+	d->warned += one->level == FINDING_WARN;
+	if (one->level > d->worst.level)
+		d->worst = *one;
+	if (one->level != FINDING_OK && strcmp(one->check, "permissions") == 0)
+		d->lacks_permission = true;
+}
+
 /* Appends the findings to the output, as text or as the JSON member "findings", and frees them. */
 static void
 put_and_free_findings(struct doctor *d, struct findings *f)
 {
-	char shown[4 * sizeof(f->list->text)];
 	const struct finding *one;
 	struct buf *out = &d->out;
 
 	if (d->cfg->json)
 		json_open_list(out, "findings");
 	for (one = f->list; one < f->list + f->count; one++) {
+		count_finding(d, one);
 		if (d->cfg->json) {
 			put_json_finding(out, one, one->check);
 			repeat_under_former_name(out, one);
-			continue;
-		}
-		text_escape(shown, sizeof(shown), one->text, strlen(one->text));
-		buf_printf(out, "%-4s  %-12s ", finding_level_name(one->level),
-		    one->check);
-		put_wrapped_text(out, shown, TEXT_COLUMN);
+		} else
+			put_finding(d, one);
 	}
 	if (d->cfg->json)
 		json_close_list(out);
@@ -196,12 +220,36 @@ put_report_footer(struct doctor *d)
 		json_put_text_or_null(&d->out, "acl", acl.data);
 		json_put_number_or_null(&d->out, "failed", (int64_t)d->failed);
 		json_close_document(&d->out);
-	} else if (!d->results[0].lacks_acl)
+	} else if (!d->results[0].lacks_acl &&
+	    (d->lacks_permission || d->cfg->log.level == LOG_LEVEL_VERBOSE))
 		buf_printf(&d->out,
 		    "\nRun this to create a user with the permissions that rlock needs, except some\n"
 		    "that only --doctor uses.  Give it a password, too:\n\n    redis-cli ACL SETUSER %s\n",
 		    acl.data);
 	buf_free(&acl);
+}
+
+static void
+put_verdict(struct doctor *d)
+{
+	if (d->unreachable == d->cfg->server_count)
+		buf_puts(&d->out,
+		    "\nVerdict: none, since no server could be reached.");
+	else if (d->failed > 0)
+		buf_printf(&d->out,
+		    "\nVerdict: not safe for locks, with %zu failure%s.",
+		    d->failed, d->failed == 1 ? "" : "s");
+	else if (d->warned > 0)
+		buf_printf(&d->out,
+		    "\nVerdict: locks work, with %zu warning%s.", d->warned,
+		    d->warned == 1 ? "" : "s");
+	else {
+		buf_puts(&d->out,
+		    "\nVerdict: safe for locks.  There is nothing to do.\n");
+		return;
+	}
+	buf_puts(&d->out, "  Begin with this:\n");
+	put_finding(d, &d->worst);
 }
 
 static void
@@ -220,12 +268,16 @@ run_checks_and_make_report(struct doctor *d)
 	if (d->cfg->server_count > 1)
 		check_quorum(d);
 	put_report_footer(d);
+	if (!d->cfg->json)
+		put_verdict(d);
 }
 
 int
 cmd_doctor(const struct config *cfg, struct outcome *o)
 {
-	struct doctor d = { .cfg = cfg, .outcome = o };
+	struct doctor d = {
+		.cfg = cfg, .outcome = o, .screen = screen_of_stdout()
+	};
 
 	run_checks_and_make_report(&d);
 	if (o->signal == 0 && file_write_stdout(&d.out, &o->fault) == 0)

@@ -156,7 +156,7 @@ check_tls(const struct config *cfg, struct fault *fault)
 {
 	if (!config_uses_tls(cfg) &&
 	    (cfg->tls.cacert != NULL || cfg->tls.cert != NULL ||
-		cfg->tls.insecure))
+		cfg->tls.servername != NULL || cfg->tls.insecure))
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "the --tls options cannot be used with %s",
 		    "rediss://, sentinels:// and clusters:// use TLS",
@@ -206,8 +206,14 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 	    (cfg->verb == VERB_RUN && set_command_to_run(cfg, fault) == -1))
 		return -1;
 	/* A URL can set TLS options, so the servers come before the conflicts. */
-	if (servers_complete(cfg, fault) == -1 ||
-	    conflicts_check(cfg, fault) == -1 || check_tls(cfg, fault) == -1)
+	if (servers_complete(cfg, fault) == -1)
+		return cfg->url_from_file ?
+		    fault_prefix(fault, "%s", cfg->url_source) :
+		    -1;
+	if (cfg->tls.key_source != NULL && cfg->tls.cert == NULL)
+		return fault_set(fault, FAULT_USAGE, 0, "%s needs tls-cert",
+		    cfg->tls.key_source);
+	if (conflicts_check(cfg, fault) == -1 || check_tls(cfg, fault) == -1)
 		return -1;
 	/* RLOCK_HISTORY may be set for a whole crontab, with jobs that cannot use it. */
 	if (!cfg->history_given &&

@@ -95,7 +95,7 @@ read_option(int argc, char **argv, const char *letters, struct typed *t)
 static int
 explain_unknown_option(const struct typed *t, struct fault *fault)
 {
-	const char *advice = mistake_advice_for_option(SPELLING(t));
+	const char *advice = mistake_advice_for_option(SPELLING(t)), *similar;
 
 	if (strcmp(SPELLING(t), "-F") == 0 ||
 	    strcmp(SPELLING(t), "--no-fork") == 0)
@@ -105,6 +105,11 @@ explain_unknown_option(const struct typed *t, struct fault *fault)
 	if (t->ambiguous && advice == NULL)
 		return fault_set_advised(fault, FAULT_USAGE, "%s is ambiguous",
 		    "try 'rlock --help all'", t->name);
+	if (advice == NULL && t->is_long &&
+	    (similar = mistake_find_similar_option(SPELLING(t) + 2)) != NULL) {
+		fault_set(fault, FAULT_USAGE, 0, "unknown %s", t->name);
+		return fault_advise(fault, "did you mean --%s?", similar);
+	}
 	return fault_set_advised(fault, FAULT_USAGE, "unknown %s",
 	    advice != NULL ? advice : "try 'rlock --help all'", t->name);
 }
@@ -203,6 +208,16 @@ check_help(struct config *cfg, const struct typed *t, struct fault *fault)
 	    mistake_advice_for_option("--host"), t->name);
 }
 
+/* "-j 3 --slot 1" looks as if it chose a slot, but --slot is short for --slots. */
+static void
+warn_if_slots_differ(struct config *cfg, const struct typed *t, int before)
+{
+	if (before > 0 && cfg->slots > 0 && cfg->slots != before)
+		buf_printf(&cfg->warnings,
+		    "two different numbers of slots are given, %d and %d; using %d (%s sets how many slots there are, and does not choose one)%c",
+		    before, cfg->slots, cfg->slots, SPELLING(t), '\0');
+}
+
 /* Stores one option in *cfg.  `value` is what getopt_long has returned.  *seen has
  * a bit for each row of the option table, which is set if the option was given.  If the
  * argument is a server URL, its password is overwritten in argv, so that ps does not show it. */
@@ -211,8 +226,8 @@ store_option(struct config *cfg, int value, const struct typed *t,
     uint64_t *seen, struct fault *fault)
 {
 	const struct option_def *def = t->def;
+	int error, slots = cfg->slots;
 	uint64_t bit;
-	int error;
 
 	if (refuse_long_name_with_one_dash(t, fault) == -1)
 		return -1;
@@ -232,6 +247,7 @@ store_option(struct config *cfg, int value, const struct typed *t,
 	error = def->arg == NULL ? 0 : check_value(t, optarg, fault);
 	if (error == 0)
 		error = option_value_set(cfg, def, t->name, optarg, fault);
+	warn_if_slots_differ(cfg, t, slots);
 	if (def->kind == KIND_URL) {
 		password_hide_in_url(optarg);
 		cfg->url_source = "option -u";

@@ -54,6 +54,10 @@ struct tls_options {
 	const char	*cert;		/* the file with the client certificate, or NULL */
 	const char	*key;		/* the file with the private key for cert */
 	int		 insecure;	/* bool: do not check the server's certificate */
+	const char	*servername;	/* what the certificate must be valid for;
+					   NULL: a host of the URL */
+	/* The lines of the configuration file that name the three files, or NULL. */
+	const char	*cacert_source, *cert_source, *key_source;
 };
 
 /* An int that is marked "bool" holds 0 or 1.  Its type is not bool, since the option parser can
@@ -138,6 +142,8 @@ struct config {
 	const char	*password_file;	/* the path given with --password-file, or NULL */
 	const char	*password_source;	/* the option or line that gave that path */
 	const char	*env_password;	/* from $REDISCLI_AUTH or $VALKEYCLI_AUTH, or NULL */
+	const char	*config_path;	/* the configuration file that was read, or NULL */
+	bool		 url_from_file;
 	/* The configuration file, if its password or TLS settings are not used
 	 * because they belong to another URL; otherwise NULL. */
 	const char	*other_servers_file;

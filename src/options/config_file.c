@@ -173,8 +173,21 @@ keep_value(struct file *f, struct config *to, const struct setting *s)
 	return keep_formatted(to, &text, f->fault);
 }
 
-/* Checks a password or TLS setting that is going to be used.  Later messages
- * could not name the line. */
+/* For errors in the contents of the file that the setting names. */
+static void
+note_source(struct config *cfg, const struct option_def *def, const char *name)
+{
+	if (def->offset == offsetof(struct config, password_file))
+		cfg->password_source = name;
+	else if (def->offset == offsetof(struct config, tls.cacert))
+		cfg->tls.cacert_source = name;
+	else if (def->offset == offsetof(struct config, tls.cert))
+		cfg->tls.cert_source = name;
+	else if (def->offset == offsetof(struct config, tls.key))
+		cfg->tls.key_source = name;
+}
+
+/* Checks a password or TLS setting that is going to be used. */
 static int
 check_secret_setting(struct file *f, const struct setting *s, const char *name,
     const char *value)
@@ -185,8 +198,11 @@ check_secret_setting(struct file *f, const struct setting *s, const char *name,
 		return fault_set_advised(f->fault, FAULT_USAGE,
 		    "%s needs a url with TLS in this file",
 		    "rediss://, sentinels:// and clusters:// use TLS", name);
-	if (!is_tls)
-		f->cfg->password_source = name;
+	if (!is_tls && endpoint_is_serverless(&f->cfg->endpoint))
+		return fault_set(f->fault, FAULT_USAGE, 0,
+		    "%s cannot be used with a local: URL, since it needs a server",
+		    name);
+	note_source(f->cfg, s->def, name);
 	/* The value of password-file may be the password, so do not show it. */
 	if (s->def->kind == KIND_PATH && access(value, R_OK) == -1)
 		return fault_set(f->fault, FAULT_USAGE, errno,
@@ -289,7 +305,8 @@ config_file_apply(struct config *cfg, uint64_t seen, const char *path,
 	config_init(&f.unused);
 	cfg->url_source = NULL;
 	status = apply_lines(&f, span_from_text(text), true);
-	if (cfg->url_source == NULL)
+	cfg->url_from_file = cfg->url_source != NULL;
+	if (!cfg->url_from_file)
 		cfg->url_source = source;
 	f.url_in_use = !url_given || has_same_urls(cfg, &f.unused);
 	if (status == 0)
@@ -322,6 +339,8 @@ config_file_read(struct config *cfg, uint64_t seen, struct fault *fault)
 		return fault_prefix(fault, "%s%s",
 		    named != NULL ? "RLOCK_CONFIG: " : "",
 		    password_safe_quote(path, shown));
+	if (strcmp(path, "/dev/null") != 0)
+		cfg->config_path = path;
 	status = config_file_apply(cfg, seen, path, text, fault);
 	text_free_secret(text);
 	return status;

@@ -9,6 +9,7 @@
 
 #include <arpa/inet.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -166,6 +167,21 @@ endpoint_has_scheme(const char *text)
 
 	return strstr(text, "://") != NULL && *text != '/' &&
 	    parse_scheme(text, &ep, &rest);
+}
+
+bool
+endpoint_lacks_only_scheme(const char *text)
+{
+	size_t len;
+
+	if (strncmp(text, "//", 2) != 0 ||
+	    (len = strspn(text + 2, HOST_BYTES)) == 0 || text[2 + len] != ':')
+		return false;
+	text += 2 + len + 1;
+	if ((len = strspn(text, SPAN_DIGITS)) == 0)
+		return false;
+	text += len + (text[len] == '/');
+	return text[strspn(text, SPAN_DIGITS)] == '\0';
 }
 
 /* --- user, password, host and database --- */
@@ -411,8 +427,9 @@ parse_db(struct endpoint *ep, struct span value, struct fault *fault)
 		return fault_set_usage(fault,
 		    "the database in the URL is not a number from 0 to 2147483647");
 	if (ep->db != DB_UNSET && ep->db != n)
-		return fault_set_usage(fault,
-		    "the URL gives the database twice");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "the URL gives the database twice",
+		    "clients differ in which one counts, so remove the other");
 	ep->db = (int)n;
 	return 0;
 }
@@ -562,6 +579,7 @@ set_parameter(struct endpoint *ep, struct tls_wishes *wishes, struct span name,
 	case PARAM_USER:
 		return set_part_once(value, &ep->user, "user", fault);
 	case PARAM_PASSWORD:
+		ep->plus_in_password = span_find(value, '+') != NULL;
 		return set_part_once(value, &ep->password, "password", fault);
 	case PARAM_ADDR:
 		if (ep->kind == ENDPOINT_UNIX)
@@ -604,6 +622,45 @@ set_parameter(struct endpoint *ep, struct tls_wishes *wishes, struct span name,
 	return refuse_unknown(name, value, fault);
 }
 
+/* Lettuce also separates parameters with ';'.  Returns the name of the first one in this value
+ * that means at least `least`, or an empty span. */
+static struct span
+find_after_semicolon(struct span value, enum url_parameter least)
+{
+	struct span name, rest;
+	enum url_parameter what;
+
+	for (span_until(value, ";", &value); value.len > 0;) {
+		name = span_until(span_until(span_skip(value, 1), ";", &value),
+		    "=", &rest);
+		what = url_parameter_find(name);
+		/* Database 0 is the default. */
+		if (rest.len > 0 && what >= least &&
+		    (what != PARAM_DB || least != PARAM_DB ||
+			!is_one_of(rest, "=0")))
+			return name;
+	}
+	return (struct span) { "", 0 };
+}
+
+/* A URL with a ';' that works keeps its meaning, so that all hosts take the same lock. */
+static int
+set_parameter_up_to_ampersand(struct endpoint *ep, struct tls_wishes *wishes,
+    struct span name, struct span value, struct fault *fault)
+{
+	struct span hidden = find_after_semicolon(value, PARAM_DB);
+
+	if (hidden.len > 0)
+		snprintf(ep->hidden_parameter, sizeof(ep->hidden_parameter),
+		    "%.*s", (int)hidden.len, hidden.at);
+	if (set_parameter(ep, wishes, name, value, fault) == 0)
+		return 0;
+	if (find_after_semicolon(value, PARAM_HARMLESS).len > 0)
+		fault_set_advised(fault, FAULT_USAGE,
+		    "the URL separates its parameters with ';'", "write '&'");
+	return -1;
+}
+
 static int
 parse_query(struct endpoint *ep, struct span query, struct fault *fault)
 {
@@ -613,7 +670,8 @@ parse_query(struct endpoint *ep, struct span query, struct fault *fault)
 	while (query.len > 0) {
 		name = next_parameter(&query, &value);
 		if (name.len + value.len > 0 &&
-		    set_parameter(ep, &wishes, name, value, fault) == -1)
+		    set_parameter_up_to_ampersand(ep, &wishes, name, value,
+			fault) == -1)
 			return -1;
 	}
 	if (wishes.off.len > 0 && ep->tls)
@@ -626,7 +684,7 @@ parse_query(struct endpoint *ep, struct span query, struct fault *fault)
 	if (wishes.any_host.len > 0 && ep->url_tls.verify != VERIFY_NO)
 		return refuse_parameter(wishes.any_host,
 		    "turns off the check of the host name, which rlock cannot do",
-		    "remove it, and use a name that the certificate has",
+		    "remove it, and give the name that the certificate has with --tls-servername",
 		    fault);
 	return 0;
 }

@@ -50,7 +50,8 @@ append_help_row(struct buf *out, const struct option_def *def, bool aliases)
 #define EXAMPLES \
 	"\n" \
 	"  rlock -k nightly -n ./backup.sh        skip it if it is already running\n" \
-	"  rlock -k deploy -w 10m -- ./deploy.sh  wait for up to ten minutes\n"
+	"  rlock -k deploy -w 10m -- ./deploy.sh  wait for up to ten minutes\n" \
+	"  rlock -u local: -k demo sleep 10       try it on this host, without a server\n"
 
 void
 help_put_short(struct buf *out)
@@ -63,8 +64,8 @@ help_put_short(struct buf *out)
 			append_help_row(out, &option_table[row], false);
 	buf_puts(out,
 	    EXAMPLES
-	    "\nDUR is a time such as 500ms, 30s, 10m or 1h30m.  Defaults are in parentheses.\n"
-	    "All options: rlock --help all.  The manual: man rlock\n");
+	    "DUR is a time such as 500ms, 30s, 10m or 1h30m.  Defaults are in parentheses.\n"
+	    "Also --list and --doctor.  All options: rlock --help all.  Manual: man rlock\n");
 }
 
 void
@@ -82,6 +83,7 @@ help_put_full(struct buf *out)
 	    "       rlock [options] -k KEY -c 'SHELL STRING'\n"
 	    "       rlock --acquire | --renew | --release | --status | --break  KEY\n"
 	    "       rlock --stop | --runs | --forget  KEY\n"
+	    "       rlock --unlock NUMBER\n"
 	    "       rlock --list [PATTERN...] | --overdue [PATTERN...] | --doctor\n" PURPOSE);
 	for (row = 0; row < option_rows; row++) {
 		if (row == 0 ||

@@ -3,12 +3,15 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "util/parse.h"
 #include "options/clean.h"
+#include "options/config.h"
 #include "options/option_table.h"
 #include "options/password.h"
 
+#define NAME_LEN_MAX 32
 #define CRLF_ADVICE "the script that starts rlock has Windows line ends"
 
 bool
@@ -54,6 +57,56 @@ mistake_advice_for_option(const char *option)
 	return NULL;
 }
 
+/* How many letters have to be added, removed, replaced or swapped. */
+static size_t
+count_typos(const char *a, const char *b)
+{
+	size_t d[NAME_LEN_MAX + 1][NAME_LEN_MAX + 1], i, k;
+	size_t m = strnlen(a, NAME_LEN_MAX), n = strnlen(b, NAME_LEN_MAX);
+
+	for (i = 0; i <= m; i++)
+		for (k = 0; k <= n; k++) {
+			if (i == 0 || k == 0) {
+				d[i][k] = i + k;
+				continue;
+			}
+			d[i][k] = MIN(MIN(d[i - 1][k], d[i][k - 1]) + 1,
+			    d[i - 1][k - 1] + (a[i - 1] != b[k - 1]));
+			if (i > 1 && k > 1 && a[i - 1] == b[k - 2] &&
+			    a[i - 2] == b[k - 1])
+				d[i][k] = MIN(d[i][k], d[i - 2][k - 2] + 1);
+		}
+	return d[m][n];
+}
+
+const char *
+mistake_find_similar_option(const char *name)
+{
+	size_t typos, least = strlen(name) < 3 ? 0 : strlen(name) < 6 ? 2 : 3;
+	const char *const *n, *best = NULL;
+	int row;
+
+	for (row = 0; row < option_rows; row++)
+		for (n = option_table[row].names; *n != NULL; n++)
+			if ((typos = count_typos(name, *n)) < least) {
+				least = typos;
+				best = *n;
+			}
+	return best;
+}
+
+/* Is the word an action without its dashes, as in "rlock status KEY"? */
+static bool
+is_action(const char *word)
+{
+	const struct option_def *def =
+	    option_find_long(word, strlen(word), NULL);
+
+	return def != NULL && strcmp(def->names[0], word) == 0 &&
+	    def->kind == KIND_SET &&
+	    def->offset == offsetof(struct config, verb);
+}
+
 /* Returns advice if a word that ended the options was meant to be one of them. */
 static const char *
 advice_for_stray_word(const char *word)
@@ -83,19 +136,30 @@ mistake_explain_missing_key(char *const *command, struct fault *fault)
 	char shown[PASSWORD_QUOTE_MAX];
 	int i;
 
-	if (command != NULL) {
-		advice = advice_for_stray_word(command[0]);
-		for (i = 1; command[i] != NULL && !key_follows; i++)
-			key_follows = strncmp(command[i], "-k", 2) == 0 ||
-			    strncmp(command[i], "--key", 5) == 0;
-		if (advice != NULL || key_follows)
-			return fault_set_advised(fault, FAULT_USAGE,
-			    "'%s' is taken as the command, so the options end there, without -k KEY",
-			    advice != NULL ?
-				advice :
-				"put all options before the command",
-			    password_safe_quote(command[0], shown));
+	if (command == NULL)
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "missing -k KEY, the name of the lock",
+		    "example: rlock -k NAME ./job.sh; for more, type 'rlock --help'");
+	if (is_action(command[0])) {
+		fault_set(fault, FAULT_USAGE, 0,
+		    "'%s' is taken as a command to run, without -k KEY",
+		    command[0]);
+		return fault_advise(fault, "type 'rlock --%s%s%.100s'",
+		    command[0], command[1] != NULL ? " " : "",
+		    command[1] != NULL ?
+			password_safe_quote(command[1], shown) :
+			"");
 	}
+	advice = advice_for_stray_word(command[0]);
+	for (i = 1; command[i] != NULL && !key_follows; i++)
+		key_follows = strncmp(command[i], "-k", 2) == 0 ||
+		    strncmp(command[i], "--key", 5) == 0;
+	if (advice != NULL || key_follows)
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "'%s' is taken as the command, so the options end there, without -k KEY",
+		    advice != NULL ? advice :
+				     "put all options before the command",
+		    password_safe_quote(command[0], shown));
 	return fault_set_advised(fault, FAULT_USAGE,
 	    "missing -k KEY, the name of the lock",
 	    "example: rlock -k NAME ./job.sh");

@@ -18,6 +18,9 @@ bool mistake_is_option_word(const char *word);
 /* Returns advice for an option that rlock lacks, such as "-p" or "--host", or NULL. */
 const char *mistake_advice_for_option(const char *option);
 
+/* Returns the long name that is most like this unknown one, both without dashes, or NULL. */
+const char *mistake_find_similar_option(const char *name);
+
 /* Explains why there is no -k, given the words that were taken for the command,
  * or NULL.  Always returns -1. */
 int mistake_explain_missing_key(char *const *command, struct fault *fault);

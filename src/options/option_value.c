@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "util/parse.h"
 #include "util/signal_names.h"
@@ -190,6 +191,18 @@ set_signal(struct config *cfg, const struct option_def *def, const char *name,
 	return 0;
 }
 
+/* //HOST:PORT is a URL, unless it is the path of a socket. */
+static const char *
+add_scheme_if_missing(struct config *cfg, const char *text, struct fault *fault)
+{
+	char url[300];
+
+	if (!endpoint_lacks_only_scheme(text) || access(text, F_OK) == 0 ||
+	    snprintf(url, sizeof(url), "redis:%s", text) >= (int)sizeof(url))
+		return text;
+	return config_keep(cfg, span_from_text(url), fault);
+}
+
 static int
 add_servers(struct config *cfg, const char *name, const char *value,
     struct fault *fault)
@@ -201,9 +214,14 @@ add_servers(struct config *cfg, const char *name, const char *value,
 	do {
 		url = clean_next_url(&list);
 		if ((text = config_keep_part(cfg, value, url, fault)) == NULL ||
+		    (text = add_scheme_if_missing(cfg, text, fault)) == NULL ||
 		    (next = config_add_server(cfg, fault)) == NULL ||
 		    endpoint_parse(text, next, fault) == -1)
 			return fault_prefix(fault, "%s", name);
+		if (next->hidden_parameter[0] != '\0')
+			buf_printf(&cfg->warnings,
+			    "%s: the parameter '%s' has no effect, since a ';' comes before it (write '&', on all hosts at the same time)%c",
+			    name, next->hidden_parameter, '\0');
 	} while (list.len > 0);
 	return 0;
 }

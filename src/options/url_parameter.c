@@ -38,7 +38,8 @@ static const struct {
 	    "health-check-interval decode-responses encoding encoding-errors "
 	    "charset client-name lib-name lib-version protocol "
 	    "single-connection-client read-from-replicas require-full-coverage "
-	    "skip-full-coverage-check cluster-error-retry-attempts" },
+	    "skip-full-coverage-check cluster-error-retry-attempts "
+	    "legacy-responses" },
 	/* go-redis */
 	{ PARAM_HARMLESS,
 	    "dial-timeout dialer-* read-timeout write-timeout "

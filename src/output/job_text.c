@@ -91,6 +91,16 @@ job_text_outcome_word(const char *outcome, int64_t status)
 }
 
 static void
+append_status_and_runner(char out[JOB_TEXT_MAX], int64_t status,
+    const char *token)
+{
+	if (status >= 0)
+		text_append(out, JOB_TEXT_MAX, ", exit %" PRId64, status);
+	if (token[0] != '\0')
+		append_user_and_host(out, token);
+}
+
+static void
 append_end(char out[JOB_TEXT_MAX], const char *outcome, int64_t status,
     const char *token)
 {
@@ -100,10 +110,17 @@ append_end(char out[JOB_TEXT_MAX], const char *outcome, int64_t status,
 		text_append(out, JOB_TEXT_MAX, ", ");
 		append_escaped(out, word);
 	}
-	if (status >= 0)
-		text_append(out, JOB_TEXT_MAX, ", exit %" PRId64, status);
-	if (token[0] != '\0')
-		append_user_and_host(out, token);
+	append_status_and_runner(out, status, token);
+}
+
+const char *
+job_text_describe_end(const char *outcome, int64_t status, const char *token,
+    char out[JOB_TEXT_MAX])
+{
+	out[0] = '\0';
+	append_escaped(out, job_text_outcome_word(outcome, status));
+	append_status_and_runner(out, status, token);
+	return out;
 }
 
 const char *
@@ -219,7 +236,7 @@ job_text_describe_rival(const struct job *job, char out[JOB_TEXT_MAX])
 }
 
 const char *
-job_text_explain_overdue(const struct job *job, char out[JOB_TEXT_MAX])
+job_text_overdue_reason(const struct job *job, char out[JOB_TEXT_MAX])
 {
 	char allowed[TEXT_DURATION_MAX];
 
@@ -235,6 +252,13 @@ job_text_explain_overdue(const struct job *job, char out[JOB_TEXT_MAX])
 	else
 		text_append(out, JOB_TEXT_MAX, "only %s allowed",
 		    text_format_duration(job->overdue_after_ms, allowed));
+	return out;
+}
+
+const char *
+job_text_explain_overdue(const struct job *job, char out[JOB_TEXT_MAX])
+{
+	job_text_overdue_reason(job, out);
 	if (job->running_since_ms > 0)
 		append_minute(out, "; running since ", job->running_since_ms);
 	else if (job_has_failed_last(job)) {

@@ -46,4 +46,11 @@ const char *job_text_describe_rival(const struct job *job, char out[JOB_TEXT_MAX
 /* Why --overdue reports the job, and its last failure or success. */
 const char *job_text_explain_overdue(const struct job *job, char out[JOB_TEXT_MAX]);
 
+/* Only the first part of that: why the job is overdue. */
+const char *job_text_overdue_reason(const struct job *job, char out[JOB_TEXT_MAX]);
+
+/* How a run has ended, and where, such as "failed, exit 3, ann@web1".  status may be -1. */
+const char *job_text_describe_end(const char *outcome, int64_t status, const char *token,
+    char out[JOB_TEXT_MAX]);
+
 #endif

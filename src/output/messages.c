@@ -18,6 +18,7 @@
 #include "output/holder_text.h"
 
 #define DESCRIPTION_MAX 400
+#define IN_THE_QUEUE " in the queue"
 
 /* In a job of a CI system, some messages are printed even without -v.  Otherwise, readers of its
  * log would not know why the job does nothing for minutes, and then exits with 75 (lock busy). */
@@ -81,17 +82,18 @@ message_waiting(const struct log *log, const char *holder, bool held_back)
 		    "waiting: held by %s", event.holder);
 }
 
-/* Writes "12 s, place 2 in the queue".  These come before the holder, which is
- * what a narrow window cuts off. */
+/* Writes "12 s, place 2", and after the place `where`.  These come before the
+ * holder, which is what a narrow window cuts off. */
 static const char *
-describe_wait(const struct wait_facts *wait, char *out, size_t cap)
+describe_wait(const struct wait_facts *wait, const char *where, char *out,
+    size_t cap)
 {
 	int64_t s = wait->ms / 1000;
 	char place[48] = "";
 
 	if (wait->place > 0)
-		snprintf(place, sizeof(place),
-		    ", place %" PRId64 " in the queue", wait->place);
+		snprintf(place, sizeof(place), ", place %" PRId64 "%s",
+		    wait->place, where);
 	if (s < 60)
 		snprintf(out, cap, "%" PRId64 " s%s", s, place);
 	else
@@ -100,15 +102,41 @@ describe_wait(const struct wait_facts *wait, char *out, size_t cap)
 	return out;
 }
 
+/* The note says most about the holder.  So if the line is too long for it,
+ * leave out the rest, and then even the name of the lock. */
+static void
+show_wait_for_note(const struct log *log, const struct wait_facts *wait,
+    const struct token_fields *f)
+{
+	char facts[100], text[4 * TOKEN_FIELD_MAX];
+	struct log shown = *log;
+
+	describe_wait(wait, "", facts, sizeof(facts));
+	snprintf(text, sizeof(text), "waiting (%s) for %s...", facts, f->note);
+	if (!log_progress_fits(log, text))
+		shown.lock_name = NULL;
+	log_show_progress(&shown, "waiting (%s) for %s (%s@%s)", facts, f->note,
+	    f->user, f->host);
+}
+
 void
 message_show_waiting_time(const struct log *log, const struct wait_facts *wait,
     pid_t job_group)
 {
-	char who[DESCRIPTION_MAX], facts[100];
+	char who[DESCRIPTION_MAX], facts[100], text[DESCRIPTION_MAX + 120];
+	struct token_fields f;
 
-	if (isatty(STDERR_FILENO) && tcgetpgrp(STDERR_FILENO) == job_group)
-		log_show_progress(log, "waiting (%s) for %s",
-		    describe_wait(wait, facts, sizeof(facts)),
+	if (!isatty(STDERR_FILENO) || tcgetpgrp(STDERR_FILENO) != job_group)
+		return;
+	describe_wait(wait, IN_THE_QUEUE, facts, sizeof(facts));
+	token_parse(wait->holder, strlen(wait->holder), false, &f);
+	holder_text_describe(wait->holder, strlen(wait->holder), who,
+	    sizeof(who));
+	snprintf(text, sizeof(text), "waiting (%s) for %s...", facts, who);
+	if (f.valid && f.note[0] != '\0' && !log_progress_fits(log, text))
+		show_wait_for_note(log, wait, &f);
+	else
+		log_show_progress(log, "waiting (%s) for %s", facts,
 		    describe_holder(wait->holder, who));
 }
 
@@ -121,7 +149,8 @@ message_still_waiting(const struct log *log, const struct wait_facts *wait)
 
 	event.wait_ms = wait->ms;
 	log_say_event(log, level_of_waiting(), &event, "waiting (%s) for %s",
-	    describe_wait(wait, facts, sizeof(facts)), event.holder);
+	    describe_wait(wait, IN_THE_QUEUE, facts, sizeof(facts)),
+	    event.holder);
 }
 
 void

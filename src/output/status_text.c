@@ -17,25 +17,13 @@
 /* A line has 79 columns, and its label, such as "  holder   ", takes 11 of
  * them. */
 #define TEXT_WIDTH (79 - 11)
-#define KEY_SHOWN_MAX 30
 #define WHO_MAX (3 * TOKEN_FIELD_MAX + 40)
 #define DESCRIPTION_MAX (WHO_MAX + 100)
 
 /* --- parts ---------------------------------------------------------------- */
 
-/* Writes a duration such as "3.2 s", or "-" if ms is negative, which means
- * unknown. */
-static const char *
-format_duration_if_known(int64_t ms, char *out)
-{
-	return ms < 0 ? strcpy(out, "-") : text_format_duration(ms, out);
-}
-
-/* Returns how the lock is held, such as "shared" or "4 slots"; only "N slots"
- * is stored in out.  "foreign" means that another program has written the key,
- * as its own lock or as other data. */
-static const char *
-describe_mode(const struct lock_status *s, char *out, size_t cap)
+const char *
+status_text_describe_mode(const struct lock_status *s, char *out, size_t cap)
 {
 	switch (s->mode) {
 	case LOCK_STATUS_FREE:
@@ -47,7 +35,8 @@ describe_mode(const struct lock_status *s, char *out, size_t cap)
 	case LOCK_STATUS_FOREIGN:
 		return "foreign";
 	case LOCK_STATUS_SLOTS:
-		snprintf(out, cap, "%d slots", s->slots);
+		snprintf(out, cap, "%d slot%s", s->slots,
+		    s->slots == 1 ? "" : "s");
 		return out;
 	}
 	return "";
@@ -73,45 +62,13 @@ describe_state(const struct lock_status *s)
 					      "held";
 }
 
-/* Returns the time since the last success, or since the first run if the job
- * has never succeeded.  Returns -1 if the server remembers no run with
- * --every. */
-static int64_t
-get_time_since_success(const struct lock_status *s)
+int64_t
+status_text_ms_since_success(const struct lock_status *s)
 {
 	int64_t ms = s->now_ms - s->job.success.ended_ms;
 
 	/* ms can be negative if the server's clock was set back. */
 	return s->job.every_ms == 0 ? -1 : ms > 0 ? ms : 0;
-}
-
-/* Returns the width for "%-*s" that pads this key to `longest` columns.
- * printf(3) counts bytes, so the result is larger if the key has multibyte
- * characters.  Keys are padded to at most 30 columns; a longer key moves the
- * rest of its line to the right. */
-static int
-key_field_width(const char *key, size_t longest)
-{
-	size_t len = strlen(key);
-	size_t width = longest < 3  ? 3 :
-	    longest < KEY_SHOWN_MAX ? longest :
-				      KEY_SHOWN_MAX;
-	size_t columns = text_count_columns(key, len);
-
-	return (int)(len + (columns < width ? width - columns : 0));
-}
-
-/* Append `line` and a newline.  The line is cut to `columns`, the width of the
- * terminal, unless that is 0. */
-static void
-put_line(struct buf *out, const char *line, size_t columns)
-{
-	size_t len = strlen(line);
-
-	if (columns > 0)
-		len = text_len_fitting_columns(line, len, columns);
-	buf_put(out, line, len);
-	buf_puts(out, "\n");
 }
 
 /* --- --status ------------------------------------------------------------- */
@@ -141,16 +98,25 @@ length_of_next_line(const char *text)
 /* Writes `head`, such as "holder", and the text next to it.  If the line is
  * longer than 79 columns, the text continues on the next lines. */
 static void
-put_wrapped_line(struct buf *out, const char *head, const char *text)
+put_marked_line(struct buf *out, struct screen screen, const char *head,
+    const char *text)
 {
 	size_t len = length_of_next_line(text);
 
-	buf_printf(out, "  %-8s %.*s\n", head, (int)len, text);
+	buf_printf(out, "  %-8s ", head);
+	screen_put_marked(out, screen, text, len);
+	buf_puts(out, "\n");
 	for (text += len; *text != '\0'; text += len) {
 		text += strspn(text, " ");
 		len = length_of_next_line(text);
 		buf_printf(out, "  %-8s %.*s\n", "", (int)len, text);
 	}
+}
+
+static void
+put_wrapped_line(struct buf *out, const char *head, const char *text)
+{
+	put_marked_line(out, (struct screen) { 0 }, head, text);
 }
 
 static void
@@ -276,7 +242,7 @@ put_schedule(struct buf *out, const struct lock_status *s)
 }
 
 static void
-put_job(struct buf *out, const struct lock_status *s)
+put_job(struct buf *out, struct screen screen, const struct lock_status *s)
 {
 	const struct job *job = &s->job;
 	char text[JOB_TEXT_MAX];
@@ -291,13 +257,13 @@ put_job(struct buf *out, const struct lock_status *s)
 	if (job->failure.at_ms > 0)
 		put_wrapped_line(out, "failure",
 		    job_text_summarize_failure(&job->failure, text));
-	put_wrapped_line(out, "job",
+	put_marked_line(out, screen, "job",
 	    job_text_describe_state(job, s->now_ms, text));
 	put_schedule(out, s);
 }
 
 void
-status_text_put_lock(struct buf *out, const char *key,
+status_text_put_lock(struct buf *out, struct screen screen, const char *key,
     const struct lock_status *s)
 {
 	char shown[4 * 1024 + 1], mode[32];
@@ -311,7 +277,7 @@ status_text_put_lock(struct buf *out, const char *key,
 		    shown, s->type);
 	else
 		buf_printf(out, "%s: %s, %s%s\n", shown, describe_state(s),
-		    describe_mode(s, mode, sizeof(mode)),
+		    status_text_describe_mode(s, mode, sizeof(mode)),
 		    s->holder_count > 1 && s->mode == LOCK_STATUS_EXCLUSIVE ?
 			", by nested runs" :
 			"");
@@ -319,178 +285,9 @@ status_text_put_lock(struct buf *out, const char *key,
 	put_hold_back(out, s);
 	put_waiters(out, s);
 	put_once_success(out, s);
-	put_job(out, s);
+	put_job(out, screen, s);
 	if (s->fence >= 0)
 		buf_printf(out, "  fence    %" PRId64 "\n", s->fence);
-}
-
-/* --- the tables of --list, --runs and --overdue --------------------------- */
-
-/* Describes the first holder.  If that is an rlock, writes "USER@HOST:PID", how
- * many others there are, and since when a job runs.  Without a holder, writes how
- * the job has failed, how the last run ended, the type of a key that is not a lock, or "-". */
-static void
-write_holder_column(const struct lock_status *s, char out[JOB_TEXT_MAX])
-{
-	const size_t cap = JOB_TEXT_MAX;
-	struct lock_status_holder h;
-	struct token_fields f;
-	char more[32] = "", since[ZONE_TIME_MAX];
-
-	if (s->mode == LOCK_STATUS_FREE && s->held_back_ms > 0) {
-		snprintf(out, cap,
-		    "a holder from before an outage may still be running");
-		return;
-	}
-	if (s->mode == LOCK_STATUS_FREE && job_has_failed_last(&s->job)) {
-		job_text_summarize_failure(&s->job.failure, out);
-		return;
-	}
-	if (s->mode == LOCK_STATUS_FREE && s->run_count > 0) {
-		job_text_summarize_run(&s->runs[0], out);
-		return;
-	}
-	if (s->holder_count == 0) {
-		snprintf(out, cap, "%s",
-		    s->mode == LOCK_STATUS_FOREIGN ? s->type : "-");
-		return;
-	}
-	h = s->holders[0];
-	token_parse(h.token, strlen(h.token), false, &f);
-	if (s->holder_count > 1)
-		snprintf(more, sizeof(more), " and %zu more",
-		    s->holder_count - 1);
-	if (!f.valid)
-		holder_text_describe_with_time(h.token, strlen(h.token), out,
-		    cap);
-	else
-		snprintf(out, cap, "%s%s@%s:%" PRId64 "%s%s%s",
-		    f.min_hold ? "--min-hold, " : "", f.user, f.host, f.pid,
-		    more, s->job.running_since_ms > 0 ? ", since " : "",
-		    s->job.running_since_ms > 0 ?
-			zone_format_minute(NULL, s->job.running_since_ms,
-			    since) :
-			"");
-}
-
-#define JOB_COLUMNS "%-7s  %-21s  %-21s  "
-
-static void
-write_job_columns(const struct lock_status *s, char *out, size_t cap)
-{
-	const struct job *job = &s->job;
-	char last[ZONE_TIME_MAX], next[ZONE_TIME_MAX];
-
-	if (job->every_ms == 0)
-		snprintf(out, cap, JOB_COLUMNS, "-", "-", "-");
-	else
-		snprintf(out, cap, JOB_COLUMNS,
-		    job_text_state_word(job, s->now_ms),
-		    job->succeeded ?
-			zone_format_minute(NULL, job->success.ended_ms, last) :
-			"never",
-		    zone_format_minute(NULL, job_text_next_ms(job, s->now_ms),
-			next));
-}
-
-void
-status_text_put_list_header(struct buf *out, size_t width, bool shows_jobs,
-    bool shows_last_runs)
-{
-	buf_printf(out, "%-*s  ", key_field_width("KEY", width), "KEY");
-	if (shows_jobs)
-		buf_printf(out, JOB_COLUMNS, "JOB", "LAST SUCCESS", "NEXT");
-	buf_printf(out, "%-10s  %9s  %4s  %s\n", "MODE", "LEFT", "WAIT",
-	    shows_last_runs || shows_jobs ? "HOLDER OR LAST RUN" : "HOLDER");
-}
-
-void
-status_text_put_list_line(struct buf *out, const char *key, size_t width,
-    size_t columns, bool shows_jobs, const struct lock_status *s)
-{
-	char shown[4 * 1024 + 1], mode[32], left[32], who[JOB_TEXT_MAX];
-	char line[8 * 1024], job[40 + 2 * ZONE_TIME_MAX] = "";
-
-	text_escape(shown, sizeof(shown), key, strlen(key));
-	write_holder_column(s, who);
-	if (shows_jobs)
-		write_job_columns(s, job, sizeof(job));
-	snprintf(line, sizeof(line), "%-*s  %s%-10s  %9s  %4" PRId64 "  %s",
-	    key_field_width(shown, width), shown, job,
-	    describe_mode(s, mode, sizeof(mode)),
-	    s->mode != LOCK_STATUS_FREE ?
-		text_format_duration(s->left_ms, left) :
-		s->held_back_ms > 0 ?
-		text_format_duration(s->held_back_ms, left) :
-		"-",
-	    s->waiting, who);
-	put_line(out, line, columns);
-}
-
-void
-status_text_put_history_header(struct buf *out)
-{
-	buf_printf(out, "%-19s  %9s  %9s  %4s  %-11s  %s\n", "START", "WAITED",
-	    "RAN", "EXIT", "OUTCOME", "BY");
-}
-
-/* The column BY. */
-static void
-write_who_has_run(const struct job_run *run, char out[JOB_TEXT_MAX])
-{
-	char length[32], gap[80] = "";
-	struct token_fields f;
-
-	if (strcmp(run->outcome, "unstarted") == 0) {
-		job_text_describe_gap(run, out);
-		return;
-	}
-	if (run->gap_ms >= 0)
-		snprintf(gap, sizeof(gap), "retaken after a gap of %s, ",
-		    text_format_duration(run->gap_ms, length));
-	token_parse(run->token, strlen(run->token), false, &f);
-	snprintf(out, JOB_TEXT_MAX, "%s%s@%s:%" PRId64 "%s%s%s%s", gap, f.user,
-	    f.host, f.pid, f.note[0] == '\0' ? "" : ", ", f.note,
-	    run->stopped_by[0] != '\0' ? ", stopped by " : "", run->stopped_by);
-}
-
-void
-status_text_put_history_line(struct buf *out, size_t columns,
-    const struct job_run *run)
-{
-	char when[32], waited[32], ran[32], status[24] = "-", who[JOB_TEXT_MAX];
-	char line[JOB_TEXT_MAX + 200];
-
-	write_who_has_run(run, who);
-	if (run->status >= 0)
-		snprintf(status, sizeof(status), "%" PRId64, run->status);
-	snprintf(line, sizeof(line), "%-19s  %9s  %9s  %4s  %-11s  %s",
-	    text_format_local_time(run->acquired_ms, when, sizeof(when)),
-	    format_duration_if_known(run->wait_ms, waited),
-	    format_duration_if_known(run->run_ms, ran), status,
-	    job_text_outcome_word(run->outcome, run->status), who);
-	put_line(out, line, columns);
-}
-
-void
-status_text_put_overdue_header(struct buf *out, size_t width)
-{
-	buf_printf(out, "%-*s  %14s  %s\n", key_field_width("KEY", width),
-	    "KEY", "NO SUCCESS FOR", "WHY");
-}
-
-void
-status_text_put_overdue_line(struct buf *out, const char *key, size_t width,
-    size_t columns, const struct lock_status *s)
-{
-	char shown[4 * 1024 + 1], late[32], why[JOB_TEXT_MAX], line[8 * 1024];
-
-	text_escape(shown, sizeof(shown), key, strlen(key));
-	snprintf(line, sizeof(line), "%-*s  %14s  %s",
-	    key_field_width(shown, width), shown,
-	    text_format_duration(get_time_since_success(s), late),
-	    job_text_explain_overdue(&s->job, why));
-	put_line(out, line, columns);
 }
 
 /* --- JSON ----------------------------------------------------------------- */
@@ -567,7 +364,7 @@ put_schedule_and_success_json(struct buf *out, const struct lock_status *s)
 	json_put_number_or_null(out, "overdue_after_ms",
 	    known ? job->overdue_after_ms : -1);
 	json_put_number_or_null(out, "no_success_ms",
-	    get_time_since_success(s));
+	    status_text_ms_since_success(s));
 	json_put_text_or_null(out, "job_state",
 	    job_state_word(job_get_state(&s->job, s->now_ms)));
 	json_put_text_or_null(out, "schedule", job->schedule);
@@ -654,7 +451,7 @@ status_text_put_json(struct buf *out, const char *key,
 	    "slots" :
 	    s->mode == LOCK_STATUS_FREE || s->mode == LOCK_STATUS_FOREIGN ?
 	    "" :
-	    describe_mode(s, mode, sizeof(mode));
+	    status_text_describe_mode(s, mode, sizeof(mode));
 
 	json_open_object(out, NULL);
 	json_put_text_or_null(out, "key", key);

@@ -62,8 +62,10 @@ struct conn {
 	/* a ring of `count` pending replies; the next to arrive is expected[head] */
 	struct expect expected[EXPECTED_MAX];
 	unsigned int head, count;
-	const char *password; /* for a hint, if the server refuses it */
-	bool user_accepted;   /* LOGIN_TRY_USER has succeeded */
+	/* for a hint, if the server refuses the password */
+	const char *password;
+	bool plus_in_password;
+	bool user_accepted; /* LOGIN_TRY_USER has succeeded */
 	bool login_failed;
 	struct fault login_fault;
 	/* A request that subscribes is a transaction: after MULTI, the server queues the script
@@ -192,8 +194,12 @@ check_login_reply(struct conn *c, enum login_step step, const struct reply *r)
 		    sizeof(c->possible_close_reason), "%s", reply_error(r));
 	if (c->login_failed || login_check_reply(step, r, &fault) == 0)
 		return;
-	if (step == LOGIN_AUTH && fault.code == FAULT_REFUSED)
+	if (step == LOGIN_AUTH && fault.code == FAULT_REFUSED) {
+		if (c->plus_in_password)
+			fault_advise(&fault,
+			    "if a '+' in the URL's password stands for a blank, write %%20");
 		password_add_hint(c->password, &fault);
+	}
 	c->login_failed = true;
 	c->login_fault = fault;
 }
@@ -407,6 +413,8 @@ append_login(struct conn *c, const struct conn_plan *plan)
 	count = login_append_commands(&c->out, plan->endpoint, plan->name,
 	    plan->must_be_primary, steps, &c->may_send);
 	c->password = plan->endpoint->password;
+	c->plus_in_password = plan->endpoint->plus_in_password &&
+	    plan->endpoint->password_file == NULL;
 	for (i = 0; i < count; i++)
 		expect_reply(c, EXPECT_LOGIN, steps[i]);
 }

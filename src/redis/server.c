@@ -595,23 +595,42 @@ server_on_login(void *arg, struct conn *c, const struct fault *fault)
 		    system_now_plus(s->limit_ms));
 }
 
-/* Returns advice if the server was never reached, or NULL. */
-static const char *
-get_hint_for_failure(const struct server *s, const struct fault *fault,
+/* Nothing was sent, so the URL may be wrong.  Say where it comes from. */
+static void
+advise_about_url(const struct server *s, struct fault *fault)
+{
+	const struct config *cfg = s->cfg;
+
+	if (s->endpoint->is_default && cfg->config_path != NULL)
+		fault_advise(fault,
+		    "%.100s has no url; add one, set RLOCK_URL, or use -u local:",
+		    cfg->config_path);
+	else if (s->endpoint->is_default)
+		fault_advise(fault,
+		    "set RLOCK_URL to the URL of your server, or use -u local:");
+	else if (cfg->url_from_file)
+		fault_advise(fault,
+		    "is the server running, and is the URL in %.100s correct?",
+		    cfg->url_source);
+	else
+		fault_advise(fault,
+		    "is the server running, and is the URL correct?");
+}
+
+static void
+advise_if_never_reached(const struct server *s, struct fault *fault,
     bool request_was_sent)
 {
 	if (s->was_reached || fault->code == FAULT_SYSTEM || s->endpoint->tls ||
 	    traits(s)->searches)
-		return NULL;
+		return;
 	if (!request_was_sent)
-		return s->endpoint->is_default ?
-		    "set RLOCK_URL to the URL of your server, or use -u local:" :
-		    "is the server running, and is the URL correct?";
-	if (s->endpoint->kind == ENDPOINT_TCP && s->endpoint->db != 0)
-		return "if it expects TLS, use rediss://; a proxy may have only database 0";
-	return s->endpoint->kind == ENDPOINT_TCP ?
-	    "if it expects TLS, use rediss://" :
-	    NULL;
+		advise_about_url(s, fault);
+	else if (s->endpoint->kind == ENDPOINT_TCP && s->endpoint->db != 0)
+		fault_advise(fault,
+		    "if it expects TLS, use rediss://; a proxy may have only database 0");
+	else if (s->endpoint->kind == ENDPOINT_TCP)
+		fault_advise(fault, "if it expects TLS, use rediss://");
 }
 
 /*
@@ -664,7 +683,6 @@ server_on_conn_failed(void *arg, struct conn *c, const struct fault *fault)
 {
 	struct server *s = arg;
 	bool sent = conn_has_sent_anything(c);
-	const char *advice = get_hint_for_failure(s, fault, sent);
 	struct fault copy = *fault;
 
 	if (c == s->slow) {
@@ -673,8 +691,7 @@ server_on_conn_failed(void *arg, struct conn *c, const struct fault *fault)
 		return;
 	}
 	fault_prefix(&copy, "%s", s->endpoint->display_name);
-	if (advice != NULL)
-		fault_advise(&copy, "%s", advice);
+	advise_if_never_reached(s, &copy, sent);
 	if (sent && fault->code == FAULT_UNAVAILABLE)
 		guess_unknown_command(s, c, &copy);
 	conn_close(c);

@@ -88,9 +88,14 @@ tls_read_files(const struct tls_options *o)
 	if (shared.has_files)
 		return;
 	shared.has_files = true;
-	tls_file_read(&shared.cert, "--tls-cert", o->cert);
-	read_or_copy(&shared.key, "--tls-key", o->key);
-	read_or_copy(&shared.cacert, "--tls-cacert", o->cacert);
+	tls_file_read(&shared.cert,
+	    o->cert_source != NULL ? o->cert_source : "option --tls-cert",
+	    o->cert);
+	read_or_copy(&shared.key,
+	    o->key_source != NULL ? o->key_source : "option --tls-key", o->key);
+	read_or_copy(&shared.cacert,
+	    o->cacert_source != NULL ? o->cacert_source : "option --tls-cacert",
+	    o->cacert);
 }
 
 static int
@@ -155,6 +160,7 @@ prepare(const struct tls_options *o, struct fault *fault)
 		    "TLS: can't set up OpenSSL: %s", tls_api_error());
 	if (tls_trust_init(&shared.trust, &shared.cacert, fault) == -1)
 		return -1;
+	shared.trust.has_servername = o->servername != NULL;
 	return load_identity(fault);
 }
 
@@ -261,8 +267,9 @@ tls_new(const struct tls_options *o, const struct endpoint *server,
 	    server->port);
 	/* Sentinels and clusters often announce addresses, although the
 	 * certificate is only for the name that the user was given. */
-	add_name(&t->names, server->host);
-	for (i = 0; i < server->host_count; i++)
+	add_name(&t->names,
+	    o->servername != NULL ? o->servername : server->host);
+	for (i = 0; o->servername == NULL && i < server->host_count; i++)
 		add_name(&t->names, server->hosts[i].host);
 	ossl.ERR_clear_error();
 	if (t->names.failed)
@@ -303,7 +310,9 @@ hint_for_verdict(int verdict)
 	switch (verdict) {
 	case X509_V_ERR_HOSTNAME_MISMATCH:
 	case X509_V_ERR_IP_ADDRESS_MISMATCH:
-		return "it is for another name, not the one in the URL";
+		return shared.trust.has_servername ?
+		    "it is for another name, not that of --tls-servername" :
+		    "it is for another name, not the one in the URL; --tls-servername names the right one";
 	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
 	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
 	case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:

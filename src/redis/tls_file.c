@@ -68,8 +68,8 @@ int
 tls_file_fault(const struct tls_file *f, const char *why, const char *advice,
     struct fault *fault)
 {
-	return fault_set_advised(fault, FAULT_USAGE, "option %s: '%.200s': %s",
-	    advice, f->option, f->path, why);
+	return fault_set_advised(fault, FAULT_USAGE, "%s: '%.200s': %s", advice,
+	    f->option, f->path, why);
 }
 
 /* Says what a file without a block of PEM is instead. */

@@ -12,7 +12,7 @@
 #include "util/fault.h"
 
 struct tls_file {
-	const char	*option;	/* such as "--tls-cert", for messages */
+	const char	*option;	/* such as "option --tls-cert", for messages */
 	const char	*path;		/* NULL: the option was not given */
 	struct buf	 text;
 	int		 error;		/* the errno value if there is no text, or 0 */

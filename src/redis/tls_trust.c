@@ -248,7 +248,7 @@ tls_trust_is_address(const char *name)
 /* X509_verify_cert can use a context only once, so this works on a copy. */
 static int
 verify(struct tls_trust *t, X509_STORE *store, X509_STORE_CTX *peer,
-    const char *name)
+    const char *name, bool is_address)
 {
 	X509_STORE_CTX *ctx = ossl.X509_STORE_CTX_new();
 	int verdict = X509_V_ERR_OUT_OF_MEM;
@@ -270,7 +270,7 @@ verify(struct tls_trust *t, X509_STORE *store, X509_STORE_CTX *peer,
 	    X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
 	/* OpenSSL would take an empty name to mean that any name will do. */
 	if (name[0] == '\0' ||
-	    (tls_trust_is_address(name) ?
+	    (is_address ?
 		    ossl.X509_VERIFY_PARAM_set1_ip_asc(param, name) :
 		    ossl.X509_VERIFY_PARAM_set1_host(param, name, 0)) != 1)
 		verdict = X509_V_ERR_HOSTNAME_MISMATCH;
@@ -301,7 +301,10 @@ check(struct tls_trust *t, bool with_bundle, X509_STORE_CTX *peer,
 	     (verdict == X509_V_ERR_HOSTNAME_MISMATCH ||
 		 verdict == X509_V_ERR_IP_ADDRESS_MISMATCH);
 	     at += strlen(names->data + at) + 1)
-		verdict = verify(t, store, peer, names->data + at);
+		verdict = verify(t, store, peer, names->data + at,
+		    tls_trust_is_address(names->data + at));
+	if (verdict == X509_V_ERR_IP_ADDRESS_MISMATCH && t->has_servername)
+		verdict = verify(t, store, peer, names->data, false);
 	ossl.X509_STORE_free(store);
 	return verdict;
 }

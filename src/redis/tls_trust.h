@@ -18,6 +18,9 @@
 struct tls_authority;
 
 struct tls_trust {
+	/* The user has chosen the name.  If it is an address, it may then also be the
+	 * certificate's common name, as with some private authorities. */
+	bool		 has_servername;
 	struct tls_file		 bundle;
 	bool			 is_system;
 	bool			 is_listed;	/* `list` was made after the bundle's last change */

@@ -337,14 +337,34 @@ cut_at_word(char *line, size_t len, size_t columns)
 	return end + 3;
 }
 
+/* Leave three columns free: the terminal echoes ^C or ^Z there, and that must
+ * not wrap the line. */
+static size_t
+columns_for_progress(void)
+{
+	struct winsize size = { 0 };
+
+	if (ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == -1 || size.ws_col == 0)
+		size.ws_col = 80;
+	return size.ws_col > 8 ? size.ws_col - 3U : size.ws_col;
+}
+
+bool
+log_progress_fits(const struct log *log, const char *text)
+{
+	char line[LINE_LEN + 1];
+	size_t len = compose_line(log->lock_name, line, text, strlen(text)) - 1;
+
+	return text_count_columns(line, len) <= columns_for_progress();
+}
+
 /* Shows a temporary line on the terminal, such as a countdown.  The next line replaces it. */
 void
 log_show_progress(const struct log *log, const char *fmt, ...)
 {
 	static const char erase[] = "\033[K";
 	char text[LINE_LEN + 64], line[LINE_LEN + 12];
-	struct winsize size = { 0 };
-	size_t len, columns;
+	size_t len;
 	va_list ap;
 	int n;
 
@@ -358,16 +378,9 @@ log_show_progress(const struct log *log, const char *fmt, ...)
 	len = n < 0		     ? 0 :
 	    (size_t)n < sizeof(text) ? (size_t)n :
 				       sizeof(text) - 1;
-	columns =
-	    ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ?
-	    size.ws_col :
-	    80;
 	line[0] = '\r';
 	len = compose_line(log->lock_name, line + 1, text, len) - 1;
-	/* Leave three columns free: the terminal echoes ^C or ^Z here, and that
-	 * must not wrap the line. */
-	len =
-	    1 + cut_at_word(line + 1, len, columns > 8 ? columns - 3 : columns);
+	len = 1 + cut_at_word(line + 1, len, columns_for_progress());
 	memcpy(line + len, erase, sizeof(erase) - 1);
 	if (write_some(line, len + sizeof(erase) - 1) > 0)
 		progress_drawn = true;

@@ -81,6 +81,9 @@ void log_say_event(const struct log *log, enum log_level level,
  */
 void log_show_progress(const struct log *log, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
+
+/* Returns whether log_show_progress would show all of this text. */
+bool log_progress_fits(const struct log *log, const char *text);
 bool log_can_show_progress(void);
 void log_erase_progress(void);
 

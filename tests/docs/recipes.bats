@@ -335,6 +335,14 @@ END
   "$promtool" test rules test.yml
 }
 
+@test "the list of a second prefix has a label of its own on every series" {
+  rlock --prefix eu: -k 'a job' --every 1h -- true
+  sh -ec "$(recipe second-list.sh)"
+  said eu.prom '^rlock_job_overdue\{list="eu",key="a job"\} 0$'
+  said eu.prom '^rlock_jobs\{list="eu"\} 1$'
+  is "$(grep -cvE '^(# |rlock_[a-z_]+\{list="eu"[,}])' eu.prom)" 0
+}
+
 @test "a runner installs the program only if its sum is right" {
   mkdir "$T/files"
   cp "$RLOCK" "$T/files/$(recipe runner | sed -n 's/^file=//p')"

@@ -59,7 +59,7 @@ as_user() {
 
 @test "for people: a line each, 80 columns, the ACL line" {
   local line
-  try "$RLOCK" --doctor
+  try "$RLOCK" --doctor -v
   is "$status" 0
   for line in "${lines[@]}"; do
     [[ ${#line} -le 80 || $line == *'ACL SETUSER'* ]]
@@ -282,7 +282,7 @@ sentinel() {
 
 @test "the ACL line is enough for everything, and no more" {
   local line as token
-  line=$("$RLOCK" --doctor | sed -n 's/^ *redis-cli ACL SETUSER rlock //p')
+  line=$("$RLOCK" --doctor -v | sed -n 's/^ *redis-cli ACL SETUSER rlock //p')
   eval "r acl setuser some $line '>p'" >/dev/null
   as="unix://some:p@$REDIS_SOCK"
   doctor -u "$as"
@@ -319,7 +319,7 @@ sentinel() {
 }
 
 @test "another prefix is in the ACL line, as it is" {
-  [[ $("$RLOCK" --doctor --prefix "a'b*c:") == *"'~a'\\''b\\*c:*'"* ]]
+  [[ $("$RLOCK" --doctor -v --prefix "a'b*c:") == *"'~a'\\''b\\*c:*'"* ]]
 }
 
 @test "what belongs to a lock or a run has no meaning" {

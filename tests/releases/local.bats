@@ -182,11 +182,11 @@ killed_worker() {
 }
 
 crowd_next_to_release() {
-  local n T=$T/$K
+  local T=$T/$K
   mkdir "$T"
   local_queue_setup
   crowd 40
-  for n in {1..10}; do
+  for _ in {1..10}; do
     bg "$OLD" -k "$K" -- sh -c "$ALONE; sleep 0.01" old >>"$T/log"
   done
   let_go

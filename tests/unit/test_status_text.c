@@ -3,6 +3,7 @@
  * show: the text for people, which fits 80 columns and a terminal, and the
  * JSON for programs.
  */
+#include "output/status_tables.h"
 #include "output/status_text.h"
 
 #include <stdlib.h>
@@ -79,7 +80,7 @@ static const char *
 text_of(const char *key)
 {
 	buf_free(&out);
-	status_text_put_lock(&out, key, &shown);
+	status_text_put_lock(&out, (struct screen) { 0 }, key, &shown);
 	CHECK(buf_to_string(&out) != NULL);
 	return out.data;
 }
@@ -96,10 +97,14 @@ json_of(const char *key)
 static const char *
 line_for(const char *key, size_t width, size_t columns)
 {
+	struct table t = status_tables_list((struct screen) { columns, false },
+	    width, false, true);
+
 	buf_free(&out);
-	status_text_put_list_line(&out, key, width, columns, false, &shown);
+	status_tables_add_lock(&t, &out, key, &shown);
+	table_finish(&t, &out);
 	CHECK(buf_to_string(&out) != NULL);
-	return out.data;
+	return strchr(out.data, '\n') + 1; /* after the titles */
 }
 
 /* No line of text has more than max bytes, a tab, or a blank at its end. */
@@ -154,10 +159,10 @@ held(void)
 	    "\"slot\": null, \"left_ms\": 12345}], \"waiting\": 0, "
 	    "\"waiters\": [], \"done\": null, \"fence\": 1700000000123456, " NO_JOB);
 	CHECK_STR(line_for("job", 3, 0),
-	    "job  exclusive      12.3 s     0  deploy@web1:4711\n");
+	    "job  exclusive      12.3 s     0  deploy@web1:4711, build 7\n");
 	/* Characters count, not bytes. */
-	CHECK_STR(line_for("\xc3\xa9t\xc3\xa9", 4, 12),
-	    "\xc3\xa9t\xc3\xa9   exclus\n");
+	CHECK_STR(line_for("\xc3\xa9t\xc3\xa9", 4, 0),
+	    "\xc3\xa9t\xc3\xa9   exclusive      12.3 s     0  deploy@web1:4711, build 7\n");
 }
 
 static void
@@ -172,7 +177,7 @@ slots(void)
 	CHECK_HAS(json_of("job"), "\"mode\": \"slots\", \"slots\": 4,");
 	CHECK_HAS(json_of("job"), "\"slot\": 3,");
 	CHECK_STR(line_for("job", 3, 0),
-	    "job  4 slots        60.0 s     0  deploy@web1:4711\n");
+	    "job  4 slots        60.0 s     0  deploy@web1:4711, build 7\n");
 }
 
 static void
@@ -278,10 +283,7 @@ columns(void)
 	check_lines(line_for(key, 1024, 80), 80);
 	CHECK_HAS(line_for(key, 1024, 0), key);
 	check_lines(line_for("job", 3, 80), 80);
-	buf_free(&out);
-	status_text_put_list_header(&out, 1024, false, true);
-	CHECK(buf_to_string(&out) != NULL);
-	check_lines(out.data, 79);
+	check_lines(out.data, 80);
 }
 
 static const char *
@@ -295,6 +297,7 @@ static void
 past_runs(void)
 {
 	char list[400];
+	struct table t;
 
 	job = feed_fields(
 	    "every=300000|overdue_after=600000|asked=1699999999000|marker=1700000000000 90000 " TOKEN);
@@ -321,15 +324,15 @@ past_runs(void)
 	    "\"last_run\": {\"acquired_ms\": 1699999910000, \"wait_ms\": 50, "
 	    "\"run_ms\": 90000, \"exit_status\": 3, \"outcome\": \"ran\", ");
 	buf_free(&out);
-	status_text_put_history_header(&out);
-	status_text_put_history_line(&out, 0, &shown.runs[0]);
+	t = status_tables_runs((struct screen) { 0 });
+	status_tables_add_run(&t, &out, &shown.runs[0]);
 	CHECK_STR(text_now(),
 	    "START                   WAITED        RAN  EXIT  OUTCOME      BY\n"
 	    "2023-11-14 22:11:50      0.0 s     90.0 s     3  failed       "
 	    "deploy@web1:4711, build 7\n");
 	buf_free(&out);
-	status_text_put_overdue_header(&out, 3);
-	status_text_put_overdue_line(&out, "job", 3, 0, &shown);
+	t = status_tables_overdue((struct screen) { 0 }, 3);
+	status_tables_add_overdue(&t, &out, "job", &shown);
 	CHECK_STR(text_now(),
 	    "KEY  NO SUCCESS FOR  WHY\n"
 	    "job        10.0 min  only 10.0 min allowed; last success 2023-11-14 22:13 UTC, deploy@web1\n");
@@ -342,7 +345,7 @@ past_runs(void)
 	    "  job      failed\n"
 	    "  every    5.0 min, overdue after 10.0 min without success (none so far)\n");
 	buf_free(&out);
-	status_text_put_overdue_line(&out, "job", 3, 0, &shown);
+	status_tables_add_overdue(&t, &out, "job", &shown);
 	CHECK_STR(text_now(),
 	    "job        10.0 min  only 10.0 min allowed; no success so far\n");
 	job = NOBODY;

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: MIT */
+#include "output/screen.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "util/log.h"
+#include "util/parse.h"
+#include "util/system.h"
+
+#define RED "\033[31m"
+#define YELLOW "\033[33m"
+#define PLAIN "\033[0m"
+
+struct screen
+screen_of_stdout(void)
+{
+	const char *no_color = getenv("NO_COLOR");
+
+	return (struct screen) { .columns = system_stdout_columns(),
+		.has_color = isatty(STDOUT_FILENO) && log_can_show_progress() &&
+		    (no_color == NULL || no_color[0] == '\0') };
+}
+
+void
+screen_put_marked(struct buf *out, struct screen screen, const char *text,
+    size_t len)
+{
+	size_t word = 0;
+
+	while (word < len && text[word] != ' ' && text[word] != ',')
+		word++;
+	if (screen.has_color &&
+	    parse_is_one_of(text, word, "warn fail failed overdue")) {
+		buf_printf(out, "%s%.*s" PLAIN, text[0] == 'w' ? YELLOW : RED,
+		    (int)word, text);
+		text += word;
+		len -= word;
+	}
+	buf_put(out, text, len);
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * screen: how wide stdout is, and whether it shows color.
+ */
+#ifndef RLOCK_SCREEN_H
+#define RLOCK_SCREEN_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "util/buf.h"
+
+/* A struct of zeros is a file or a pipe. */
+struct screen {
+	size_t	 columns;	/* 0 if there is no limit */
+	bool	 has_color;
+};
+
+struct screen screen_of_stdout(void);
+
+/* Append the text.  Its first word gets a color if it is "warn", "fail", "failed" or "overdue", so
+ * this is only for texts that begin with a word of rlock's own. */
+void screen_put_marked(struct buf *out, struct screen screen, const char *text, size_t len);
+
+#endif

@@ -1,0 +1,292 @@
+/* SPDX-License-Identifier: MIT */
+#include "output/status_tables.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "util/text.h"
+#include "output/holder_text.h"
+#include "output/job_text.h"
+#include "output/status_text.h"
+
+/* Without a terminal, a longer key moves the rest of its line to the right. */
+#define KEY_WIDTH_MAX 30
+#define KEY_TEXT_MAX (4 * 1024 + 1)
+#define LAST 1 /* the width of the last column does not matter */
+
+/* The last cells of a row. */
+struct who {
+	char text[JOB_TEXT_MAX];
+	char note[TOKEN_FIELD_MAX];
+	char more[JOB_TEXT_MAX]; /* what a narrow terminal leaves out */
+};
+
+static struct table_column
+key_column(size_t width)
+{
+	return (struct table_column) { .title = "KEY",
+		.content = TABLE_NAME,
+		.width = MIN(MAX(width, 3), KEY_WIDTH_MAX) };
+}
+
+static const char *
+escape_key(const char *key, char out[KEY_TEXT_MAX])
+{
+	text_escape(out, KEY_TEXT_MAX, key, strlen(key));
+	return out;
+}
+
+static const char *
+format_duration_if_known(int64_t ms, char out[TEXT_DURATION_MAX])
+{
+	return ms < 0 ? "-" : text_format_duration(ms, out);
+}
+
+static void
+copy_note(struct who *w, const char *token)
+{
+	struct token_fields f;
+
+	token_parse(token, strlen(token), false, &f);
+	snprintf(w->note, sizeof(w->note), "%s", f.note);
+}
+
+/* Without a terminal, all of it goes into the last column. */
+static void
+join_unless_terminal(const struct table *t, struct who *w)
+{
+	if (t->screen.columns > 0)
+		return;
+	if (w->note[0] != '\0')
+		text_append(w->text, sizeof(w->text), ", %s", w->note);
+	if (w->more[0] != '\0')
+		text_append(w->text, sizeof(w->text), ", %s", w->more);
+}
+
+/* How a run has ended, for a terminal. */
+static void
+describe_end(struct who *w, const char *outcome, int64_t status,
+    const char *token, int64_t at_ms)
+{
+	job_text_describe_end(outcome, status, token, w->text);
+	copy_note(w, token);
+	zone_format_minute(NULL, at_ms, w->more);
+}
+
+/* --- --list --------------------------------------------------------------- */
+
+static void
+describe_holders(const struct table *t, const struct lock_status *s,
+    struct who *w)
+{
+	const char *token = s->holders[0].token;
+	char since[ZONE_TIME_MAX];
+	struct token_fields f;
+
+	token_parse(token, strlen(token), false, &f);
+	if (!f.valid) {
+		holder_text_describe(token, strlen(token), w->text,
+		    sizeof(w->text));
+		return;
+	}
+	snprintf(w->text, sizeof(w->text), "%s%s@%s:%" PRId64,
+	    f.min_hold ? "--min-hold, " : "", f.user, f.host, f.pid);
+	if (s->holder_count > 1)
+		text_append(w->text, sizeof(w->text), " and %zu more",
+		    s->holder_count - 1);
+	copy_note(w, token);
+	if (s->job.running_since_ms > 0)
+		snprintf(w->more, sizeof(w->more), "since %s",
+		    zone_format_minute(NULL, s->job.running_since_ms, since));
+	join_unless_terminal(t, w);
+}
+
+static void
+describe_free_lock(const struct table *t, const struct lock_status *s,
+    struct who *w)
+{
+	const struct job_failure *f = &s->job.failure;
+	const struct job_run *run = s->runs;
+	bool is_terminal = t->screen.columns > 0;
+
+	if (s->held_back_ms > 0)
+		strcpy(w->text,
+		    "a holder from before an outage may still be running");
+	else if (job_has_failed_last(&s->job) && is_terminal)
+		describe_end(w, f->outcome, f->status, f->token, f->at_ms);
+	else if (job_has_failed_last(&s->job))
+		job_text_summarize_failure(f, w->text);
+	else if (s->run_count > 0 && is_terminal)
+		describe_end(w, run->outcome, run->status, run->token,
+		    run->acquired_ms);
+	else if (s->run_count > 0)
+		job_text_summarize_run(run, w->text);
+}
+
+struct table
+status_tables_list(struct screen screen, size_t width, bool shows_jobs,
+    bool shows_last_runs)
+{
+	/* clang-format off */
+	return (struct table) { .screen = screen, .columns = {
+	    key_column(width),
+	    { shows_jobs ? "JOB" : NULL, TABLE_WORD, 7, 0, true },
+	    { shows_jobs ? "LAST SUCCESS" : NULL, TABLE_WORD, 21, 2, false },
+	    { shows_jobs ? "NEXT" : NULL, TABLE_WORD, 21, 4, false },
+	    { "MODE", TABLE_WORD, 10, 0, false },
+	    { "LEFT", TABLE_NUMBER, 9, 5, false },
+	    { "WAIT", TABLE_NUMBER, 4, 1, false },
+	    { shows_jobs || shows_last_runs ? "HOLDER OR LAST RUN" : "HOLDER", TABLE_TEXT, LAST, 0, true },
+	    { "NOTE", TABLE_TEXT, 0, 0, false },
+	    { "WHEN", TABLE_WORD, 0, 3, false } } };
+	/* clang-format on */
+}
+
+void
+status_tables_add_lock(struct table *t, struct buf *out, const char *key,
+    const struct lock_status *s)
+{
+	char shown[KEY_TEXT_MAX], last[ZONE_TIME_MAX] = "-",
+				  next[ZONE_TIME_MAX] = "-";
+	char mode[32], left[TEXT_DURATION_MAX] = "-", waiting[24];
+	const struct job *job = &s->job;
+	struct who w = { .text = "-" };
+
+	if (s->mode == LOCK_STATUS_FREE)
+		describe_free_lock(t, s, &w);
+	else if (s->holder_count > 0)
+		describe_holders(t, s, &w);
+	else if (s->mode == LOCK_STATUS_FOREIGN)
+		snprintf(w.text, sizeof(w.text), "%s", s->type);
+	if (s->mode != LOCK_STATUS_FREE || s->held_back_ms > 0)
+		text_format_duration(s->mode != LOCK_STATUS_FREE ?
+			s->left_ms :
+			s->held_back_ms,
+		    left);
+	if (job->every_ms > 0) {
+		strcpy(last, "never");
+		if (job->succeeded)
+			zone_format_minute(NULL, job->success.ended_ms, last);
+		zone_format_minute(NULL, job_text_next_ms(job, s->now_ms),
+		    next);
+	}
+	snprintf(waiting, sizeof(waiting), "%" PRId64, s->waiting);
+	table_add(t, out,
+	    (const char *[TABLE_COLUMNS_MAX]) { escape_key(key, shown),
+		job->every_ms > 0 ? job_text_state_word(job, s->now_ms) : "-",
+		last, next, status_text_describe_mode(s, mode, sizeof(mode)),
+		left, waiting, w.text, w.note, w.more });
+}
+
+/* --- --runs --------------------------------------------------------------- */
+
+static void
+describe_runner(const struct job_run *run, struct who *w)
+{
+	char gap[TEXT_DURATION_MAX];
+	struct token_fields f;
+
+	if (strcmp(run->outcome, "unstarted") == 0) {
+		job_text_describe_gap(run, w->text);
+		return;
+	}
+	token_parse(run->token, strlen(run->token), false, &f);
+	snprintf(w->text, sizeof(w->text), "%s@%s:%" PRId64, f.user, f.host,
+	    f.pid);
+	copy_note(w, run->token);
+	if (run->gap_ms >= 0)
+		snprintf(w->more, sizeof(w->more), "retaken after a gap of %s",
+		    text_format_duration(run->gap_ms, gap));
+	if (run->stopped_by[0] != '\0')
+		text_append(w->more, sizeof(w->more), "%sstopped by %s",
+		    w->more[0] != '\0' ? ", " : "", run->stopped_by);
+}
+
+struct table
+status_tables_runs(struct screen screen)
+{
+	/* clang-format off */
+	return (struct table) { .screen = screen, .columns = {
+	    { "START", TABLE_WORD, 19, 0, false },
+	    { "WAITED", TABLE_NUMBER, 9, 4, false },
+	    { "RAN", TABLE_NUMBER, 9, 2, false },
+	    { "EXIT", TABLE_NUMBER, 4, 1, false },
+	    { "OUTCOME", TABLE_WORD, 11, 0, true },
+	    { "BY", TABLE_TEXT, LAST, 0, false },
+	    { "NOTE", TABLE_TEXT, 0, 0, false },
+	    { "REMARK", TABLE_TEXT, 0, 3, false } } };
+	/* clang-format on */
+}
+
+void
+status_tables_add_run(struct table *t, struct buf *out,
+    const struct job_run *run)
+{
+	char when[32], waited[TEXT_DURATION_MAX], ran[TEXT_DURATION_MAX];
+	char status[24] = "-", outcome[4 * JOB_OUTCOME_MAX];
+	const char *word = job_text_outcome_word(run->outcome, run->status);
+	struct who w = { .text = "" };
+
+	describe_runner(run, &w);
+	join_unless_terminal(t, &w);
+	if (run->status >= 0)
+		snprintf(status, sizeof(status), "%" PRId64, run->status);
+	text_escape(outcome, sizeof(outcome), word, strlen(word));
+	table_add(t, out,
+	    (const char *[TABLE_COLUMNS_MAX]) {
+		text_format_local_time(run->acquired_ms, when, sizeof(when)),
+		format_duration_if_known(run->wait_ms, waited),
+		format_duration_if_known(run->run_ms, ran), status, outcome,
+		w.text, w.note, w.more });
+}
+
+/* --- --overdue ------------------------------------------------------------ */
+
+static void
+describe_last_attempt(const struct lock_status *s, struct who *w)
+{
+	const struct job *job = &s->job;
+	const struct job_failure *f = &job->failure;
+
+	if (job->running_since_ms > 0)
+		describe_end(w, "running", -1,
+		    s->holder_count > 0 ? s->holders[0].token : "",
+		    job->running_since_ms);
+	else if (job_has_failed_last(job))
+		describe_end(w, f->outcome, f->status, f->token, f->at_ms);
+	else if (job->succeeded)
+		describe_end(w, "ok", -1, job->success.token,
+		    job->success.ended_ms);
+}
+
+struct table
+status_tables_overdue(struct screen screen, size_t width)
+{
+	/* clang-format off */
+	return (struct table) { .screen = screen, .columns = {
+	    key_column(width),
+	    { "NO SUCCESS FOR", TABLE_NUMBER, 14, 2, false },
+	    { "WHY", TABLE_TEXT, LAST, 0, false },
+	    { "LAST ATTEMPT", TABLE_TEXT, 0, 0, true },
+	    { "NOTE", TABLE_TEXT, 0, 0, false },
+	    { "WHEN", TABLE_WORD, 0, 3, false } } };
+	/* clang-format on */
+}
+
+void
+status_tables_add_overdue(struct table *t, struct buf *out, const char *key,
+    const struct lock_status *s)
+{
+	char shown[KEY_TEXT_MAX], late[TEXT_DURATION_MAX], why[JOB_TEXT_MAX];
+	struct who w = { .text = "-" };
+
+	describe_last_attempt(s, &w);
+	table_add(t, out,
+	    (const char *[TABLE_COLUMNS_MAX]) { escape_key(key, shown),
+		text_format_duration(status_text_ms_since_success(s), late),
+		t->screen.columns > 0 ? job_text_overdue_reason(&s->job, why) :
+					job_text_explain_overdue(&s->job, why),
+		w.text, w.note, w.more });
+}

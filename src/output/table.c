@@ -1,0 +1,234 @@
+/* SPDX-License-Identifier: MIT */
+#include "output/table.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "util/text.h"
+
+#define GAP 2
+#define CUT_MARK "..."
+#define CUT_MARK_WIDTH (sizeof(CUT_MARK) - 1)
+
+/* A column is left out rather than that a text gets less than this.  The second
+ * is for a column with drop_order 1. */
+#define WIDE_ENOUGH 40
+#define JUST_ENOUGH 16
+
+/* A width of 0 leaves a column out. */
+struct layout {
+	size_t widths[TABLE_COLUMNS_MAX];
+	bool says_nothing[TABLE_COLUMNS_MAX]; /* all its cells are "-" or "0" */
+};
+
+static size_t
+width_of(const char *text)
+{
+	return text_count_columns(text, strlen(text));
+}
+
+/* --- writing a row -------------------------------------------------------- */
+
+/* Returns the longest end of the text that fits. */
+static const char *
+find_end_that_fits(const char *text, size_t width)
+{
+	while (*text != '\0' &&
+	    (width_of(text) > width ||
+		text_len_fitting_columns(text, strlen(text), 0) > 0))
+		text += MAX(text_char_len(text, strlen(text)), 1);
+	return text;
+}
+
+/* Returns the width of what it has written. */
+static size_t
+put_cut(const struct table *t, struct buf *out, const struct table_column *c,
+    const char *text, size_t width)
+{
+	size_t room = width > CUT_MARK_WIDTH ? width - CUT_MARK_WIDTH : 0;
+	size_t len = strlen(text);
+	const char *end = "", *mark = "";
+
+	if (t->screen.columns > 0 && width_of(text) > width) {
+		mark = CUT_MARK;
+		if (c->content == TABLE_NAME)
+			end = find_end_that_fits(text, room / 2);
+		len = text_len_fitting_columns(text, len, room - width_of(end));
+	}
+	screen_put_marked(out, c->is_marked ? t->screen : (struct screen) { 0 },
+	    text, len);
+	buf_printf(out, "%s%s", mark, end);
+	return text_count_columns(text, len) + strlen(mark) + width_of(end);
+}
+
+static void
+put_row(const struct table *t, struct buf *out, const struct layout *l,
+    const char *const *cells)
+{
+	size_t i, spare, used, blanks = 0;
+	const char *text;
+
+	for (i = 0; i < TABLE_COLUMNS_MAX; i++) {
+		if (l->widths[i] == 0)
+			continue;
+		text = cells[i] != NULL ? cells[i] : "";
+		spare = l->widths[i] - MIN(width_of(text), l->widths[i]);
+		used = t->columns[i].content == TABLE_NUMBER ? spare : 0;
+		/* A line does not end with blanks. */
+		if (text[0] != '\0') {
+			buf_printf(out, "%*s", (int)(blanks + used), "");
+			used +=
+			    put_cut(t, out, &t->columns[i], text, l->widths[i]);
+			blanks = 0;
+		} else
+			used = 0;
+		blanks += l->widths[i] - MIN(used, l->widths[i]) + GAP;
+	}
+	buf_puts(out, "\n");
+}
+
+static void
+put_titles(const struct table *t, struct buf *out, const struct layout *l)
+{
+	const char *titles[TABLE_COLUMNS_MAX];
+	struct table plain = *t;
+	size_t i;
+
+	plain.screen.has_color = false;
+	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
+		titles[i] = t->columns[i].title;
+	put_row(&plain, out, l, titles);
+}
+
+/* --- the widths for a terminal -------------------------------------------- */
+
+/* Returns where the next row begins. */
+static const char *
+read_row(const char *at, const char **cells)
+{
+	size_t i;
+
+	for (i = 0; i < TABLE_COLUMNS_MAX; i++, at += strlen(at) + 1)
+		cells[i] = at;
+	return at;
+}
+
+static struct layout
+measure(const struct table *t)
+{
+	const char *cells[TABLE_COLUMNS_MAX], *at = t->cells.data;
+	struct layout l = { .widths = { 0 } };
+	size_t row, i;
+
+	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
+		l.says_nothing[i] = true;
+	for (row = 0; row < t->row_count; row++) {
+		at = read_row(at, cells);
+		for (i = 0; i < TABLE_COLUMNS_MAX; i++) {
+			if (cells[i][0] == '\0' || t->columns[i].title == NULL)
+				continue;
+			l.widths[i] = MAX(l.widths[i],
+			    MAX(width_of(cells[i]),
+				strlen(t->columns[i].title)));
+			l.says_nothing[i] &= strcmp(cells[i], "-") == 0 ||
+			    strcmp(cells[i], "0") == 0;
+		}
+	}
+	return l;
+}
+
+static bool
+can_be_cut(const struct table_column *c)
+{
+	return c->content == TABLE_TEXT || c->content == TABLE_NAME;
+}
+
+/* Does the table fit if its texts are cut to this width? */
+static bool
+fits(const struct table *t, const struct layout *l, size_t text_width)
+{
+	size_t i, total = 0;
+
+	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
+		if (l->widths[i] > 0)
+			total += GAP +
+			    (can_be_cut(&t->columns[i]) ?
+				    MIN(l->widths[i], text_width) :
+				    l->widths[i]);
+	return total <= t->screen.columns + GAP;
+}
+
+static void
+drop_columns(const struct table *t, struct layout *l)
+{
+	int order;
+	size_t i;
+
+	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
+		if (t->columns[i].drop_order > 0 && l->says_nothing[i] &&
+		    !fits(t, l, WIDE_ENOUGH))
+			l->widths[i] = 0;
+	for (order = TABLE_COLUMNS_MAX; order > 0; order--)
+		for (i = 0; i < TABLE_COLUMNS_MAX; i++)
+			if (t->columns[i].drop_order == order &&
+			    !fits(t, l, order == 1 ? JUST_ENOUGH : WIDE_ENOUGH))
+				l->widths[i] = 0;
+}
+
+/* The widest texts lose the most. */
+static void
+cut_columns(const struct table *t, struct layout *l)
+{
+	size_t i, most = t->screen.columns;
+
+	while (most > CUT_MARK_WIDTH + 1 && !fits(t, l, most))
+		most--;
+	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
+		if (can_be_cut(&t->columns[i]))
+			l->widths[i] = MIN(l->widths[i], most);
+}
+
+/* --- the functions of table.h --------------------------------------------- */
+
+void
+table_add(struct table *t, struct buf *out,
+    const char *const cells[TABLE_COLUMNS_MAX])
+{
+	struct layout l = { .widths = { 0 } };
+	size_t i;
+
+	t->row_count++;
+	if (t->screen.columns > 0) {
+		for (i = 0; i < TABLE_COLUMNS_MAX; i++)
+			buf_printf(&t->cells, "%s%c",
+			    cells[i] != NULL ? cells[i] : "", '\0');
+		return;
+	}
+	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
+		if (t->columns[i].title != NULL)
+			l.widths[i] = t->columns[i].width;
+	if (t->row_count == 1)
+		put_titles(t, out, &l);
+	put_row(t, out, &l, cells);
+}
+
+void
+table_finish(struct table *t, struct buf *out)
+{
+	const char *cells[TABLE_COLUMNS_MAX], *at = t->cells.data;
+	struct layout l;
+	size_t row;
+
+	out->failed = out->failed || t->cells.failed;
+	if (t->cells.len > 0 && !out->failed) {
+		l = measure(t);
+		drop_columns(t, &l);
+		cut_columns(t, &l);
+		put_titles(t, out, &l);
+		for (row = 0; row < t->row_count; row++) {
+			at = read_row(at, cells);
+			put_row(t, out, &l, cells);
+		}
+	}
+	buf_free(&t->cells);
+}

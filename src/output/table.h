@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * table: rows in columns, which fit the terminal.
+ *
+ * Without a terminal, each row is written at once, the columns have fixed widths, and nothing is
+ * cut.  For a terminal, the rows are collected, and each column is as wide as its cells.  If that is
+ * too wide, the least important columns are left out, and then texts are cut, and end with "...".
+ */
+#ifndef RLOCK_TABLE_H
+#define RLOCK_TABLE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "util/buf.h"
+#include "output/screen.h"
+
+#define TABLE_COLUMNS_MAX 10
+
+enum table_content {
+	TABLE_WORD,	/* never cut */
+	TABLE_NUMBER,	/* the same, and aligned to the right */
+	TABLE_TEXT,	/* its end may be cut */
+	TABLE_NAME	/* its middle may be cut, since names often differ at the end */
+};
+
+struct table_column {
+	const char		*title;		/* NULL: the table does not have this column */
+	enum table_content	 content;
+	size_t			 width;		/* without a terminal; 0: only for a terminal */
+	/* Columns are left out from the highest number down; 0: never.  One with 1 stays for as
+	 * long as the others can be cut to a useful width. */
+	int			 drop_order;
+	bool			 is_marked;	/* its cells may get a color */
+};
+
+/* To begin, set `screen` and `columns`, and leave the rest zero. */
+struct table {
+	struct screen		 screen;
+	struct table_column	 columns[TABLE_COLUMNS_MAX];
+	size_t			 row_count;
+	struct buf		 cells;		/* for a terminal; each with a NUL */
+};
+
+/* Add a row.  The cells have no control characters, and NULL is like "". */
+void table_add(struct table *t, struct buf *out, const char *const cells[TABLE_COLUMNS_MAX]);
+
+/* Write what is not written yet, and free it.  A table without rows has no titles either. */
+void table_finish(struct table *t, struct buf *out);
+
+#endif

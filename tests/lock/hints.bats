@@ -1,0 +1,150 @@
+#!/usr/bin/env bats
+# A mistake gets the right next step, and a URL or a file is not misread in silence.
+
+load ../lib/rlock
+load ../lib/tls
+
+setup_file() { redis_start --tcp && certificates; }
+teardown_file() { redis_stop; rm -rf "$CERTS"; }
+setup() {
+  rlock_setup
+  AT=127.0.0.1:$REDIS_PORT
+}
+teardown() { rlock_teardown; }
+
+says() { # STATUS PATTERN ARGUMENTS...
+  try to_files "$RLOCK" "${@:3}"
+  refused "$1" "$2"
+}
+
+@test "a misspelled option gets a suggestion, and a strange one gets none" {
+  says 64 'unknown option --stauts \(did you mean --status\?\)' --stauts x
+  says 64 'did you mean --list\?' --lsit
+  says 64 'did you mean --wait\?' --wiat=3 -k x true
+  says 64 'did you mean --max-run\?' --maxrun 3 -k x true
+  says 64 "unknown option --banana \\(try 'rlock --help all'\\)" --banana
+}
+
+@test "an action without dashes, and a bare rlock, say what to type" {
+  says 64 "type 'rlock --status X'" status X
+  says 64 "type 'rlock --help'" help
+  says 64 "type 'rlock --doctor'" doctor
+  says 64 "missing -k KEY.*'rlock --help'"
+  says 64 'missing -k KEY, the name of the lock \(example: rlock -k NAME ./job.sh\)' stat X
+}
+
+@test "two different numbers of slots print a warning, and the last one counts as before" {
+  try to_files rl -j 3 --slot 1 -- "$RLOCK" --status "$K"
+  is "$status" 0
+  said "$T/err" 'two different numbers of slots are given, 3 and 1; using 1 \(--slot sets how many'
+  said "$T/out" 'held, 1 slot$'
+  try rl -j 3 --slots 3 -- true
+  is "$status $output" '0 '
+}
+
+@test "--help fits a screen, and names local:, --list and --doctor" {
+  "$RLOCK" --help >"$T/out"
+  between 1 "$(lines "$T/out")" 23
+  said "$T/out" 'rlock -u local: .*without a server'
+  said "$T/out" '--list.*--doctor'
+}
+
+@test "--doctor ends with its verdict and the first thing to do" {
+  "$RLOCK" --doctor >"$T/out"
+  sed -n '/^Verdict/,$p' "$T/out" >"$T/end"
+  said "$T/end" '^Verdict: locks work, with [0-9]+ warnings?\.  Begin with this:$'
+  is "$(grep -cE '^(ok|warn|fail) ' "$T/end")" 1
+  unsaid 'ACL SETUSER' "$T/out"
+  "$RLOCK" --doctor -v >"$T/out" 2>/dev/null
+  said "$T/out" 'ACL SETUSER'
+  try to_files "$RLOCK" --doctor -u "unix://$T/none"
+  said "$T/out" '^Verdict: none, since no server could be reached'
+}
+
+@test "--doctor prints the ACL command if a permission is missing, and a failure comes first" {
+  r acl setuser weak on '>pw' '~*' '&*' +@all -zadd >/dev/null
+  try to_files "$RLOCK" --doctor -u "redis://weak:pw@$AT"
+  is "$status" 1
+  said "$T/out" 'ACL SETUSER'
+  sed -n '/^Verdict/,$p' "$T/out" >"$T/end"
+  said "$T/end" '^Verdict: not safe for locks'
+  said "$T/end" '^fail '
+}
+
+@test "a ';' that hides a parameter gets a warning, and the URL keeps its meaning" {
+  try to_files rl -u "redis://$AT?timeout=10s;database=1" -- "$RLOCK" --status "$K"
+  is "$status" 0
+  said "$T/err" "the parameter 'database' has no effect, since a ';' comes before it \\(write '&'"
+  try rl -u "redis://$AT?timeout=10s;clientName=a;database=0" -- true
+  is "$status $output" '0 '
+  says 64 "separates its parameters with ';' \\(write '&'\\)" -k x -u "redis://$AT?database=1;timeout=10s" true
+}
+
+@test "the URLs of other clients work, or the message names the cause" {
+  rl -u "redis://$AT?legacy_responses=true" -- "$RLOCK" --status "$K" >/dev/null
+  rl -u "//$AT" -- "$RLOCK" --status "$K" >/dev/null
+  rl -u "//$AT/2" -- "$RLOCK" -u "redis://$AT/2" --status "$K" >/dev/null
+  rl -u "/$REDIS_SOCK" -- true
+  says 64 'gives the database twice \(clients differ' -k x -u "redis://$AT/1?db=2" true
+  says 64 'has no host .*localhost' -k x -u "redis://:$REDIS_PORT" true
+  says 64 "is a '%' .*write %25" -k x -u "redis://:a%z@$AT" true
+  says 64 "'ssl_min_version' is a setting of TLS" -k x -u "rediss://$AT?ssl_min_version=771" true
+  says 64 "write redis://$AT" -k x -u "$AT" true
+  says 64 '--tls-servername' -k x -u "rediss://$AT?ssl_check_hostname=false" true
+}
+
+@test "a '+' in ?password= stays a plus, and a refusal says what to write for a blank" {
+  r acl setuser plus on '>a+b' '~*' '&*' +@all >/dev/null
+  r acl setuser blank on '>a b' '~*' '&*' +@all >/dev/null
+  rl -u "redis://$AT?user=plus&password=a+b" -- true
+  says 77 "stands for a blank, write %20" -k x -u "redis://$AT?user=blank&password=a+b" true
+}
+
+@test "--tls-servername takes the place of the URL's host, also in the configuration file" {
+  tls_server other
+  local url=rediss://localhost:$TLS_PORT ca=(--tls-cacert "$CERTS/ca.crt")
+  says 69 'another name.*--tls-servername' -k x -u "$url" "${ca[@]}" true
+  try rl -u "$url" "${ca[@]}" --tls-servername other.example -- true
+  is "$status $output" '0 '
+  printf '%s\n' "url = $url" "tls-cacert = $CERTS/ca.crt" 'tls-servername = other.example' >"$T/conf"
+  env -u RLOCK_URL RLOCK_CONFIG="$T/conf" "$RLOCK" -k "$K" -- true
+  says 69 'cannot be trusted' -k x -u "$url" --tls-servername other.example true
+  says 64 '--tls options cannot be used' -k x --tls-servername other.example true
+  tls_server good
+  says 69 'not that of --tls-servername' -k x -u "rediss://localhost:$TLS_PORT" "${ca[@]}" \
+    --tls-servername other.example true
+}
+
+@test "--tls-servername also finds an address that is only the certificate's common name" {
+  (cd "$CERTS" && openssl req -x509 -new -key self.key -subj /CN=127.0.0.1 -days 2 -out bare.crt &&
+    cp self.key bare.key)
+  tls_server bare
+  local options=(-u "rediss://127.0.0.1:$TLS_PORT" --tls-cacert "$CERTS/bare.crt")
+  says 69 'another name' -k x "${options[@]}" true
+  says 69 'another name' -k x "${options[@]}" --tls-servername 127.0.0.2 true
+  rl "${options[@]}" --tls-servername 127.0.0.1 -- true
+}
+
+with_file() { # STATUS PATTERN LINES...
+  printf '%s\n' "${@:3}" >"$T/conf"
+  try to_files env -u RLOCK_URL RLOCK_CONFIG="$T/conf" "$RLOCK" -n -k x -- touch "$T/ran"
+  refused "$1" "$2"
+}
+
+@test "an error in the configuration file names its line, also one that shows only later" {
+  echo nonsense >"$T/bad.pem"
+  with_file 64 "$T/conf:2: tls-cacert: .*not in PEM" "url = rediss://$AT" 'tls-cacert = bad.pem'
+  with_file 64 "$T/conf:3: tls-cert: .*not in PEM" "url = rediss://$AT" '' 'tls-cert = bad.pem'
+  with_file 64 "$T/conf:2: tls-key needs tls-cert" "url = rediss://$AT" 'tls-key = bad.pem'
+  with_file 64 "$T/conf:2: password-file cannot be used with a local:" 'url = local:' 'password-file = bad.pem'
+  with_file 64 "$T/conf:1: .*is given twice" "url = redis://$AT" "url = redis://$AT"
+}
+
+@test "if there is no server, the message names the file that was read" {
+  with_file 69 "is the URL in $T/conf:2 correct" '# ours' "url = unix://$T/none"
+  needs_root
+  # In a network of its own, nothing listens at the default address.
+  echo 'prefix = a:' >"$T/conf"
+  try to_files "${UNSHARE[@]}" -n env -u RLOCK_URL RLOCK_CONFIG="$T/conf" "$RLOCK" -n -k x -- true
+  refused 69 "$T/conf has no url"
+}

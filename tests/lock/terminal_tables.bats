@@ -1,0 +1,143 @@
+#!/usr/bin/env bats
+# What a person sees: the tables, the waiting line and the colors, on terminals of several widths.
+# shellcheck disable=SC2016
+
+load ../lib/rlock
+load ../lib/pty
+
+LONG=deploy:production:europe-west-1:frontend:canary
+WIDE=备份:数据库:生产环境:欧洲西部:主要的:夜间
+
+setup_file() {
+  redis_start
+  export RLOCK_CONFIG=/dev/null
+  "$RLOCK" -k good --every '0 2 * * *' --history 3 -- true
+  "$RLOCK" -k "$WIDE" --every 1s --history 3 --note 'full dump' -- sh -c 'exit 3' || true
+  "$RLOCK" --acquire -k "$LONG" -t 1h --note 'build 4711' >/dev/null
+  "$RLOCK" -k notes --history 3 --note "$(printf '很长%.0s' {1..13})" -- true
+  wait_until 10 _is_overdue
+}
+_is_overdue() { ! "$RLOCK" --overdue >/dev/null; }
+teardown_file() { redis_stop; }
+setup() { rlock_setup; }
+teardown() { pty_stop; rlock_teardown; }
+
+# shows COLUMNS [VARIABLE=VALUE] ARGUMENTS...: $T/raw is what rlock writes to such a terminal, and
+# $T/text the same without colors.  No line may be wider.
+shows() {
+  local columns=$1 settings=(TERM=xterm)
+  shift
+  while [[ $1 == *=* ]]; do
+    settings+=("$1")
+    shift
+  done
+  python3 -I -S -c '
+import fcntl, os, pty, re, struct, subprocess, sys, termios, unicodedata
+columns, directory = int(sys.argv[1]), sys.argv[2]
+master, slave = pty.openpty()
+fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("4H", 50, columns, 0, 0))
+program = subprocess.Popen(sys.argv[3:], stdout=slave)
+os.close(slave)
+raw = b""
+try:
+    while part := os.read(master, 4096): raw += part
+except OSError:
+    program.wait()
+raw = raw.replace(b"\r\n", b"\n")
+text = re.sub(rb"\033\[\d+m", b"", raw)
+open(directory + "/raw", "wb").write(raw)
+open(directory + "/text", "wb").write(text)
+for line in text.decode().splitlines():
+    if sum(1 + (unicodedata.east_asian_width(c) == "W") for c in line) > columns:
+        sys.exit("too wide: " + line)' "$columns" "$T" env -u NO_COLOR "${settings[@]}" "$RLOCK" "$@"
+}
+
+@test "--list at 80 columns: name, state, who and note; whole columns go, and cuts are marked" {
+  shows 80 --list
+  is "$(lines "$T/text")" 5
+  said "$T/text" '^KEY +JOB +MODE +HOLDER OR LAST RUN +NOTE$'
+  said "$T/text" '^deploy:.*\.\.\..*canary +- +exclusive +[^ ]+@.* build 4711$'
+  said "$T/text" '^备份.*\.\.\..*夜间 +overdue +free +failed, exit 3.* full dump$'
+  said "$T/text" '^notes .* 很长.*\.\.\.$'
+}
+
+@test "--list at 200 columns: all columns, and nothing is cut" {
+  shows 200 --list 'deploy*' '备*' good
+  said "$T/text" '^KEY +JOB +LAST SUCCESS +NEXT +MODE +LEFT +WAIT +HOLDER OR LAST RUN +NOTE +WHEN$'
+  said "$T/text" "^$LONG +- "
+  said "$T/text" "^$WIDE +overdue +never "
+  unsaid '\.\.\.' "$T/text"
+}
+
+@test "--runs at 80 and at 200 columns" {
+  shows 80 --runs notes
+  said "$T/text" '^START .*OUTCOME +BY +NOTE$'
+  said "$T/text" ' ran +[^ ]+@.* 很长.*'
+  shows 200 --runs "$WIDE"
+  said "$T/text" '^START +WAITED +RAN +EXIT +OUTCOME +BY +NOTE$'
+  said "$T/text" ' 3  failed +[^ ]+@[^ ]+ +full dump$'
+}
+
+@test "--overdue at 80 and at 200 columns" {
+  shows 80 --overdue
+  said "$T/text" '^KEY +WHY +LAST ATTEMPT +NOTE$'
+  said "$T/text" '^备份.*\.\.\..*夜间 +only 2.0 s allowed +failed, exit 3.* full dump$'
+  shows 200 --overdue
+  said "$T/text" '^KEY +NO SUCCESS FOR +WHY +LAST ATTEMPT +NOTE +WHEN$'
+  said "$T/text" "^$WIDE "
+}
+
+@test "no line is wider than the terminal, whatever its width" {
+  local columns
+  for columns in 50 60 70 100 120 150; do
+    shows "$columns" --list
+    shows "$columns" --runs notes
+    shows "$columns" --overdue
+  done
+}
+
+@test "without a terminal, nothing is cut or colored, and --list has the note" {
+  TERM=xterm COLUMNS=40 "$RLOCK" --list >"$T/out"
+  said "$T/out" "^$LONG .*, build 4711\$"
+  said "$T/out" "^$WIDE +overdue "
+  unsaid $'\\.\\.\\.|\033' "$T/out"
+}
+
+@test "color marks overdue, failed, warn and fail, unless NO_COLOR is set" {
+  local red=$'\033\\[31m' yellow=$'\033\\[33m' plain=$'\033\\[0m' setting
+  shows 200 --list
+  said "$T/raw" "${red}overdue$plain .*${red}failed$plain, exit 3"
+  shows 200 --runs "$WIDE"
+  said "$T/raw" "${red}failed$plain"
+  shows 200 --status "$WIDE"
+  said "$T/raw" "job +${red}overdue$plain"
+  shows 200 --doctor
+  said "$T/raw" "^${yellow}warn$plain  persistence"
+  shows 200 --doctor -u "unix://$T/none"
+  said "$T/raw" "^${red}fail$plain  reached"
+  for setting in NO_COLOR=1 TERM=dumb; do
+    shows 200 "$setting" --list
+    unsaid $'\033' "$T/raw"
+  done
+}
+
+@test "the waiting line keeps the note at 80 columns, also for a long name" {
+  local key
+  "$RLOCK" --acquire -k deploy:prod:web -t 1h --note 'build 4711' >/dev/null
+  for key in deploy:prod:web "$LONG"; do
+    pty_open --size 24x80 env TERM=xterm "$RLOCK" -k "$key" -- true
+    sees 'waiting \(\d+ s, place 1[^)]*\) for [^\r]*build 4711'
+    pty_stop
+  done
+  "$RLOCK" --break deploy:prod:web 2>/dev/null
+}
+
+@test "with local:, the waiting line shows the place in the queue" {
+  export RLOCK_URL=local:$T/locks
+  hold
+  bg rl -v -- true 2>"$T/first"
+  wait_line "$T/first" waiting
+  wait_until "$WAIT_BOUND" eval '"$RLOCK" --status "$K" | grep -q "waiting  1"'
+  pty_open --size 24x200 env TERM=xterm "$RLOCK" -k "$K" -- true
+  sees 'waiting \(\d+ s, place 2 in the queue\) for '
+}
