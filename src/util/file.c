@@ -177,6 +177,8 @@ static char left_directory[PATH_MAX];
 void
 file_leave_directory(void)
 {
+	if (left_directory[0] != '\0')
+		return;
 	if (getcwd(left_directory, sizeof(left_directory)) == NULL)
 		strcpy(left_directory,
 		    "/dev/null"); /* no file is found there */
