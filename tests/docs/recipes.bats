@@ -447,7 +447,7 @@ step() { CI=true sh -e -c "$1"; }
     recipe "$kind-jobs" >jobs.yml
     if [[ $kind == github ]]; then
       take=$(yaml jobs.yml jobs.take.steps.0.run)
-      deploy=$(yaml jobs.yml jobs.deploy.steps.0.run)
+      deploy=$(yaml jobs.yml jobs.deploy.steps.1.run)
       back=$(yaml jobs.yml jobs.give-back.steps.0.run)
     else
       take=$(yaml jobs.yml take.script)
@@ -476,12 +476,14 @@ step() { CI=true sh -e -c "$1"; }
   done
 }
 
-@test "GitLab: the job runs" {
+@test "GitLab: the job runs in a section" {
   recipe gitlab >jobs.yml
-  here deploy.sh "$NOTE; exit 7"
-  CI_JOB_ID=9 try step "$(yaml jobs.yml deploy.script)"
+  here migrate.sh :
+  here deploy.sh 'rlock --status deploy:prod >"$T/status" && exit 7'
+  CI_JOB_ID=9 try step "$(yaml jobs.yml deploy.before_script && yaml jobs.yml deploy.script)"
   is "$status" 7
-  ran_since 'deploy.sh deploy:prod '
+  said "$T/status" 'job 9'
+  wait_no_key lock:deploy:prod
 }
 
 @test "GitLab: of the deploys that wait, the newest wins; one that waits in vain fails" {
@@ -511,7 +513,7 @@ step() { CI=true sh -e -c "$1"; }
   K=deploy:prod hold --note first
   export GITHUB_OUTPUT=/dev/null
   for step in 'github jobs.deploy.steps.1.run' 'github-jobs jobs.take.steps.0.run' \
-    'gitlab deploy.script' 'gitlab-jobs take.script'; do
+    'gitlab deploy.before_script' 'gitlab-jobs take.script'; do
     recipe "${step% *}" >jobs.yml
     step=$(yaml jobs.yml "${step#* }")
     try step "${step/-w 20m/-w 0.1}"
@@ -616,8 +618,8 @@ step() { CI=true sh -e -c "$1"; }
 @test "all recipes are tested" {
   local name
   for name in $(recipe_names); do
-    grep -qE -- "(recipe|unit|start_of|crontab_line|for name in.*) .*$name|\\\$kind-jobs" "$BATS_TEST_FILENAME" ||
-      { echo "no test: $name"; return 1; }
+    grep -qE -- "(recipe|unit|start_of|crontab_line|for name in.*) .*$name|\\\$kind-jobs" "$BATS_TEST_FILENAME" \
+      "$RLOCK_TESTS/pipelines/action.bats" || { echo "no test: $name"; return 1; }
   done
-  is "$(recipe_names | wc -l)" 31
+  is "$(recipe_names | wc -l)" 33
 }

@@ -31,6 +31,6 @@ teardown() { pty_stop; rlock_teardown; }
   LOGNAME=ann hold --note 'a long note about the deployment of the whole shop'
   pty_start --size 24x60
   types '$RLOCK -k $K -- true'
-  sees "rlock: $K: waiting \\([0-9] s, place 1 in the queue\\) for( \\S+@\\S+)?\\.\\.\\."
+  sees 'rlock: waiting \([0-9] s, place 1\) for a long note about\.\.\.'
   unseen 'shop'
 }

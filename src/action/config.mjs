@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: MIT
+// config: writes the configuration file by which rlock and all later steps find the same server.
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { takesPath } from './inputs.mjs';
+
+const HOST_FILE = '/etc/rlock.conf';
+
+/** @typedef {import('./inputs.mjs').Setting} Setting */
+
+/** The file that rlock reads without the Action. */
+export function formerConfig() {
+  return process.env.RLOCK_CONFIG || (existsSync(HOST_FILE) ? HOST_FILE : '/dev/null');
+}
+
+/**
+ * Reads it as src/options/config_file.c does.  rlock finds any error later, in the copy.
+ * @param {string} path
+ * @returns {Setting[]}
+ */
+function readSettings(path) {
+  return readFileSync(path, 'utf8').split('\n').flatMap((line) => {
+    const found = /^\s*(?:--)?([\w-]+)\s*(?:=\s*(?:"(.*?)"|'(.*?)'|(.*?)))?\s*(?:(?<=\s)#.*)?$/.exec(line.trimEnd());
+    if (!found && /^\s*([#;]|$)/.test(line)) return [];
+    if (!found) throw new Error(`${path} has a line that is not NAME = VALUE`);
+    const name = found[1].toLowerCase().replaceAll('_', '-');
+    const value = found[2] ?? found[3] ?? found[4] ?? 'yes';
+    return [[name, takesPath(name) ? resolve(dirname(path), value) : value]];
+  });
+}
+
+/** @param {Setting} setting */
+function formatSetting([name, value]) {
+  const quote = value.includes('"') ? "'" : '"';
+  if (/[\r\n]/.test(value) || value.includes(quote)) {
+    throw new Error(`${name}: the value has a line break, or both kinds of quotes`);
+  }
+  return `${name} = ${quote}${value}${quote}\n`;
+}
+
+/**
+ * The file has what the former one has.  But its password and TLS settings belong to its own URL,
+ * and never reach another server.
+ * @param {string} path
+ * @param {string} url may be empty, or have several
+ * @param {Setting[]} settings
+ */
+export function writeConfig(path, url, settings) {
+  let former = readSettings(formerConfig());
+  const urls = url.split(/\s+/).filter(Boolean);
+  const formerUrls = former.filter(([name]) => name === 'url').map(([, value]) => value);
+  if (urls.length > 0 && urls.join(' ') !== formerUrls.join(' ')) {
+    former = former.filter(([name]) => !/^(url|password-file|tls-.*)$/.test(name));
+    former.unshift(...urls.map((one) => /** @type {Setting} */ (['url', one])));
+  }
+  writeFileSync(path, [...former, ...settings].map(formatSetting).join(''), { mode: 0o600 });
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: MIT
+// inputs: turns the inputs into arguments of rlock, which checks their values.
+import { resolve } from 'node:path';
+import { input } from './workflow.mjs';
+
+/**
+ * What each option takes.  Later steps need a setting to find the same lock.
+ * @type {Record<string, {value?: 'text' | 'path', isSetting?: boolean}>}
+ */
+const OPTIONS = {
+  shared: {},
+  fence: {},
+  supersede: {},
+  slots: { value: 'text' },
+  'max-run': { value: 'text' },
+  'kill-after': { value: 'text' },
+  replicas: { value: 'text' },
+  prefix: { value: 'text', isSetting: true },
+  'connect-timeout': { value: 'text', isSetting: true },
+  'command-timeout': { value: 'text', isSetting: true },
+  'password-file': { value: 'path', isSetting: true },
+  'tls-cacert': { value: 'path', isSetting: true },
+  'tls-cert': { value: 'path', isSetting: true },
+  'tls-key': { value: 'path', isSetting: true },
+  'tls-servername': { value: 'text', isSetting: true },
+  'tls-insecure': { isSetting: true },
+};
+/** @type {Record<string, string>} */
+const LETTERS = { s: 'shared', j: 'slots', E: 'conflict-exit-code' };
+const UNSAFE = ['conflict-exit-code', 'once', 'every', 'on-lost', 'on-unreachable'];
+const NOTE_MAX_BYTES = 80;
+
+/** @typedef {[name: string, value: string]} Setting */
+
+/** @param {string} name */
+export function takesPath(name) {
+  return OPTIONS[name]?.value === 'path';
+}
+
+/**
+ * Splits at blanks, except within quotes.  Nothing is expanded.
+ * @param {string} text
+ */
+function splitWords(text) {
+  const quoted = /"([^"]*)"|'([^']*)'/g;
+  if (/["']/.test(text.replace(quoted, ''))) throw new Error('options: a quote is not closed');
+  const words = text.match(/(?:"[^"]*"|'[^']*'|[^\s"'])+/g) ?? [];
+  return words.map((word) => word.replace(quoted, '$1$2'));
+}
+
+/**
+ * @param {string} word
+ * @returns {{typed: string, name: string, value: string | undefined}}
+ */
+function parseOption(word) {
+  const [, typed, value] = /^(--[a-z-]+)(?:=(.*))?$/s.exec(word) ?? /^(-[a-zA-Z])(.+)?$/s.exec(word) ?? [];
+  // The word could be a password, so it is not shown.
+  if (!typed) throw new Error('options: there is a word that is neither an option nor its value');
+  const name = typed.length > 2 ? typed.slice(2) : LETTERS[typed[1]] ?? '';
+  if (UNSAFE.includes(name)) {
+    throw new Error(`options: ${typed} is refused, since the job could then go on without the lock`);
+  }
+  if (!Object.hasOwn(OPTIONS, name)) {
+    throw new Error(`options: ${typed} is not one of --${Object.keys(OPTIONS).join(', --')}`);
+  }
+  return { typed, name, value };
+}
+
+/** @param {string} text */
+function readOptions(text) {
+  /** @type {string[]} */
+  const args = [];
+  /** @type {Setting[]} */
+  const settings = [];
+  const words = splitWords(text);
+  for (let word = words.shift(); word !== undefined; word = words.shift()) {
+    const { typed, name, value: attached } = parseOption(word);
+    const option = OPTIONS[name];
+    let value = attached ?? (option.value && !words[0]?.startsWith('-') ? words.shift() : undefined);
+    if (!option.value !== (value === undefined)) {
+      throw new Error(`options: ${typed} ${option.value ? 'needs a' : 'takes no'} value`);
+    }
+    if (value && option.value === 'path') value = resolve(value);
+    args.push(value === undefined ? `--${name}` : `--${name}=${value}`);
+    if (option.isSetting) settings.push([name, value ?? 'yes']);
+  }
+  return { args, settings };
+}
+
+/** The names of repositories have only ASCII characters. */
+function defaultNote() {
+  const { GITHUB_REPOSITORY: repository = '', GITHUB_RUN_ID: run = '' } = process.env;
+  return `${repository} run ${run}`.slice(-NOTE_MAX_BYTES).trim();
+}
+
+export function readInputs() {
+  const keys = input('key').split(/[\r\n]/).map((key) => key.trim()).filter(Boolean);
+  if (keys.length === 0) throw new Error('key: the name of the lock is missing');
+  const { args, settings } = readOptions(input('options'));
+  args.push(...keys.map((key) => `--key=${key}`), `--note=${input('note') || defaultNote()}`);
+  for (const name of ['wait', 'ttl']) {
+    if (input(name)) args.push(`--${name}=${input(name)}`);
+  }
+  return { keys, args, settings, url: input('url') };
+}

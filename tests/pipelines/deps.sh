@@ -1,0 +1,36 @@
+#!/bin/sh
+# deps.sh DIRECTORY: install act, actionlint and Node.js from conda-forge, and gitlab-ci-local,
+# TypeScript and ESLint from npm, into DIRECTORY.  That needs micromamba, which Debian does not have.
+set -eu
+
+PATH=$1/bin:$PATH:/usr/sbin
+
+has() { command -v "$1" >/dev/null; }
+
+run() {
+	echo "+ $*"
+	"$@"
+}
+
+if ! has micromamba; then
+	echo "deps-pipelines: micromamba is not installed, so the Action will be neither linted nor tested"
+	exit 0
+fi
+if ! has rsync || ! has ip; then
+	if ! has apt-get; then
+		echo "deps-pipelines: install rsync and iproute2" >&2
+		exit 69
+	fi
+	as_root=
+	[ "$(id -u)" -eq 0 ] || as_root=sudo
+	run $as_root apt-get update -q
+	run $as_root env DEBIAN_FRONTEND=noninteractive \
+	    apt-get install -y -q --no-install-recommends rsync iproute2
+fi
+[ -x "$1/bin/act" ] || run micromamba create -q -y -p "$1" --override-channels -c conda-forge \
+    act=0.2.87 actionlint=1.7.12 nodejs=24
+[ -x "$1/node_modules/.bin/gitlab-ci-local" ] ||
+    run npm install --prefix "$1" --no-audit --no-fund --ignore-scripts --loglevel error \
+	gitlab-ci-local@4.75.1 typescript@7.1.2 @types/node@24.19.5 \
+	eslint@10.17.0 @eslint/js@10.0.1 globals@17.15.1
+echo "deps-pipelines: everything is installed"

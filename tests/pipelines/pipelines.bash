@@ -1,0 +1,54 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2016,SC2034
+# pipelines.bash: a project with workflows, for a bats file that has loaded rlock.bash and docs.bash.
+
+WAIT_BOUND=30
+
+# project_setup: the working directory is a repository, and rlock is in the PATH.  deploy.sh and
+# migrate.sh write their name and the status of deploy:prod to $T/ran.
+project_setup() {
+  local name
+  [[ -x ${PIPELINE_TOOLS:-}/bin/act ]] || skip 'the tools are missing: make deps-pipelines'
+  rlock_setup
+  K=deploy:prod L=lock:deploy:prod Q='rlock:queue:{lock:deploy:prod}'
+  r flushall >/dev/null
+  mkdir "$T/bin" "$T/home" "$T/project"
+  ln -s "$RLOCK" "$T/bin/rlock"
+  export HOME=$T/home PATH=$T/bin:$PIPELINE_TOOLS/bin:$PIPELINE_TOOLS/node_modules/.bin:$PATH
+  unset XDG_CACHE_HOME XDG_CONFIG_HOME
+  cd "$T/project" || return 1
+  for name in migrate deploy; do
+    program "$name.sh" 'rlock --status deploy:prod >/dev/null; echo "${0##*/} $?" >>"$T/ran"'
+  done
+  git init -q
+  git remote add origin https://git.example/shop/web.git
+  git add .
+  git -c user.name=test -c user.email=test@shop.example commit -qm start
+}
+
+program() { # FILE TEXT
+  printf '#!/bin/sh\n%s\n' "$2" >"$1"
+  chmod 755 "$1"
+}
+
+# project_teardown: after a failure, prints the end of the logs.
+project_teardown() {
+  [[ ${BATS_TEST_COMPLETED:-} ]] || tail -v -n 40 "$T"/*.log || true
+  rlock_teardown
+}
+
+# ends_with STATUS [PID]: of the last program that was started.
+ends_with() {
+  ended "${2:-$PID}" 100
+  is "$status" "$1"
+}
+
+# nothing_is_left: no key, no process of the job, and no file of the Action.
+nothing_is_left() {
+  wait_until "$WAIT_BOUND" _no_process
+  is "$(r keys 'lock:*' && r keys 'rlock:queue*')" ''
+  is "$(find "$T" -type d -name 'rlock-??????')" ''
+}
+
+# The test's own shells have T, too, but not in /proc.
+_no_process() { ! env -u T grep -qxzF "T=$T" /proc/[0-9]*/environ 2>/dev/null; }
