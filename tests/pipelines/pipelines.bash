@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# shellcheck disable=SC2016,SC2034
+# shellcheck disable=SC2016,SC2034,SC2154
 # pipelines.bash: a project with workflows, for a bats file that has loaded rlock.bash and docs.bash.
 
 WAIT_BOUND=30
