@@ -75,6 +75,17 @@ find_waiter_to_yield_to(struct local_backend *l, const struct lock *lock)
 	return first;
 }
 
+/* A free lock is kept for the first waiter.  So that waiter counts as its holder, as on a server. */
+static void
+name_waiter_as_holder(struct local_backend *l, int first, struct answer *a)
+{
+	struct record r;
+
+	local_queue_read(&l->queue, first, &r);
+	if (r.state == RECORD_WAITS)
+		answer_set_busy(a, r.text, -1);
+}
+
 /* The lock is busy, and the run is in the queue.  Say when it has to look again. */
 static void
 plan_next_look(struct local_backend *l, const struct lock *lock, int first,
@@ -117,6 +128,8 @@ acquire(struct local_backend *l, struct lock *lock, struct answer *a)
 	} while (a->verdict == VERDICT_FREE && ++tries < REMOVED_TRIES);
 	if (a->verdict == VERDICT_FREE)
 		answer_set_busy(a, "", -1);
+	if (a->verdict == VERDICT_HELD && a->holder[0] == '\0' && first != -1)
+		name_waiter_as_holder(l, first, a);
 	if (a->verdict == VERDICT_HELD && waits)
 		plan_next_look(l, lock, first, a);
 	else

@@ -50,6 +50,9 @@ bool local_queue_has_live_waiter(const struct local_queue *q);
 /* Notify this waiter, unless somebody has.  Returns after how many ms it will be passed over. */
 int64_t local_queue_notify(const struct local_queue *q, int entry);
 
+/* Reads the record of this waiter. */
+void local_queue_read(const struct local_queue *q, int entry, struct record *r);
+
 /* Returns the number of waiters before this run.  A high number is an upper bound. */
 int local_queue_rank(const struct local_queue *q);
 

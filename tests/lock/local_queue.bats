@@ -162,6 +162,20 @@ has_reacted() { [[ $(od -An -tu4 -j $((4096 + 8197 * 1024 - 4)) -N4 "$F") -eq 0 
   log_is writer
 }
 
+@test "a run that gives up behind a frozen waiter names that waiter" {
+  local frozen
+  hold -s
+  queues writer -x --note 'the writer'
+  frozen=$PID
+  freeze_run "$frozen"
+  let_go
+  try rl -v -w 0.3 -- true
+  is "$status" 75
+  said <(echo "$output") 'busy, held by .*the writer'
+  thaw_run "$frozen"
+  log_is writer
+}
+
 @test "a waiter that Ctrl-Z has suspended does not block the others" {
   local suspended
   hold
