@@ -7,6 +7,7 @@ inputs:
     required: true
   url:
     description: The server; by default RLOCK_URL, or the host's configuration file
+    default: default
   wait:
     description: Give up after this time, such as 20m; by default never
   ttl:

@@ -28,6 +28,8 @@ const OPTIONS = {
 /** @type {Record<string, string>} */
 const LETTERS = { s: 'shared', j: 'slots', E: 'conflict-exit-code' };
 const UNSAFE = ['conflict-exit-code', 'once', 'every', 'on-lost', 'on-unreachable'];
+/** @type {Record<string, string>} */
+const INPUTS = { '-n': 'wait: 0', '-w': 'wait', '-t': 'ttl', '-k': 'key', '-u': 'url', '--wait': 'wait', '--ttl': 'ttl', '--note': 'note' };
 const NOTE_MAX_BYTES = 80;
 
 /** @typedef {[name: string, value: string]} Setting */
@@ -60,6 +62,7 @@ function parseOption(word) {
   if (UNSAFE.includes(name)) {
     throw new Error(`options: ${typed} is refused, since the job could then go on without the lock`);
   }
+  if (Object.hasOwn(INPUTS, typed)) throw new Error(`options: instead of ${typed}, use the input ${INPUTS[typed]}`);
   if (!Object.hasOwn(OPTIONS, name)) {
     throw new Error(`options: ${typed} is not one of --${Object.keys(OPTIONS).join(', --')}`);
   }
@@ -93,6 +96,19 @@ function defaultNote() {
   return `${repository} run ${run}`.slice(-NOTE_MAX_BYTES).trim();
 }
 
+/**
+ * A missing secret is empty, and must not lead to another server.  The default in action.yml tells it
+ * apart from an input that was left out.
+ */
+function readUrl() {
+  const isDefault = process.env.INPUT_URL === undefined || input('url') === 'default';
+  if (!isDefault && !input('url')) throw new Error('url: it is empty (is a secret missing or misspelled?)');
+  if (isDefault && process.env.RLOCK_URL?.trim() === '') {
+    throw new Error('RLOCK_URL is empty (is a secret missing or misspelled?)');
+  }
+  return isDefault ? '' : input('url');
+}
+
 export function readInputs() {
   const keys = input('key').split(/[\r\n]/).map((key) => key.trim()).filter(Boolean);
   if (keys.length === 0) throw new Error('key: the name of the lock is missing');
@@ -101,5 +117,5 @@ export function readInputs() {
   for (const name of ['wait', 'ttl']) {
     if (input(name)) args.push(`--${name}=${input(name)}`);
   }
-  return { keys, args, settings, url: input('url') };
+  return { keys, args, settings, url: readUrl() };
 }

@@ -9,7 +9,7 @@ import { input } from './workflow.mjs';
  */
 export function hideServer(line) {
   for (const url of `${input('url')} ${process.env.RLOCK_URL ?? ''}`.split(/\s+/)) {
-    if (url && url !== 'local:') line = line.replaceAll(url, '***');
+    if (!['', 'local:', 'default'].includes(url)) line = line.replaceAll(url, '***');
   }
   return line.replace(/\b(?:rediss?|sentinels?|clusters?|unix):\/\/(?!HOST|[\s,)]|$)\S*?(?=[:,)]?(?:\s|$))/g, 'the server');
 }

@@ -108,6 +108,9 @@ fails() {
   fails 'key: the name of the lock is missing' INPUT_KEY=' '
   fails '--on-l is not one of --shared' 'INPUT_OPTIONS=--on-l warn'
   fails 'neither an option nor its value' 'INPUT_OPTIONS=--fence true'
+  fails 'instead of -n, use the input wait: 0' INPUT_OPTIONS=-n
+  fails 'url: it is empty' INPUT_URL=
+  fails 'RLOCK_URL is empty' INPUT_URL=default RLOCK_URL=
   fails '-j needs a value' 'INPUT_OPTIONS=-j --fence'
   fails '-s takes no value' INPUT_OPTIONS=-sE0
   fails 'a quote is not closed' "INPUT_OPTIONS=--prefix 'a"
@@ -119,6 +122,13 @@ fails() {
   fails 'busy, held by .*exited with 75' INPUT_WAIT=0.1
   let_go
   nothing_is_left
+}
+
+@test "a secret that is missing fails the job, although RLOCK_URL names a server" {
+  job a '{uses: OWNER/rlock@v1, env: {RLOCK_URL: "local:${{ env.T }}"}, with: {key: a, url: "${{ secrets.MISSPELLED }}"}}' "$(note a)"
+  ends_with 1
+  said "$T/a.log" 'url: it is empty'
+  [ ! -e "$T/ran" ]
 }
 
 # Takes rlock out of the PATH, even one that is installed.
