@@ -103,7 +103,9 @@ install: all ## install into $(DESTDIR)$(PREFIX)
 	install -d '$(DESTDIR)$(BINDIR)'
 	install -m 755 $(B)/rlock '$(DESTDIR)$(BINDIR)/rlock'
 	$(call install-file,man/rlock.1,$(MANDIR)/man1)
+	$(call install-file,man/rlock-formats.5,$(MANDIR)/man5)
 	$(call install-file,man/rlock-internals.7,$(MANDIR)/man7)
+	$(call install-file,man/rlock-jobs.7,$(MANDIR)/man7)
 	$(call install-file,man/rlock-recipes.7,$(MANDIR)/man7)
 	$(call install-file,man/rlock-servers.7,$(MANDIR)/man7)
 	$(call install-file,completions/rlock.bash,$(BASHCOMPDIR),rlock)
@@ -118,7 +120,9 @@ create-run-rlock = @systemd-tmpfiles --create rlock.conf 2>/dev/null || true
 
 uninstall: ## remove what install has installed
 	rm -f '$(DESTDIR)$(BINDIR)/rlock' '$(DESTDIR)$(MANDIR)/man1/rlock.1' \
+	    '$(DESTDIR)$(MANDIR)/man5/rlock-formats.5' \
 	    '$(DESTDIR)$(MANDIR)/man7/rlock-internals.7' \
+	    '$(DESTDIR)$(MANDIR)/man7/rlock-jobs.7' \
 	    '$(DESTDIR)$(MANDIR)/man7/rlock-recipes.7' \
 	    '$(DESTDIR)$(MANDIR)/man7/rlock-servers.7' \
 	    '$(DESTDIR)$(BASHCOMPDIR)/rlock' '$(DESTDIR)$(ZSHCOMPDIR)/_rlock' \

@@ -30,7 +30,7 @@
 #define SCHEME_BYTES SPAN_LETTERS SPAN_DIGITS "+-."
 
 #define WRITE_URL \
-	"write redis://HOST:PORT, or rediss://HOST:PORT for TLS (man rlock has the other forms)"
+	"write redis://HOST:PORT, or rediss://HOST:PORT for TLS (man rlock-servers has the other forms)"
 
 /* A scheme is one or more of these words, joined by '+' or '-', as in
  * rediss+sentinel or redis-socket. */
@@ -498,7 +498,7 @@ refuse_unknown(struct span name, struct span value, struct fault *fault)
 		    "is a setting of TLS that rlock cannot obey",
 		    "see the --tls options", fault);
 	return fault_set_advised(fault, FAULT_USAGE,
-	    "the URL has an unknown parameter '%.*s'", "see URLS in man rlock",
+	    "the URL has an unknown parameter '%.*s'", "see URLS in man rlock-servers",
 	    (int)name.len, name.at);
 }
 

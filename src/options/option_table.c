@@ -56,6 +56,9 @@ static const char *const releases[] = {
 
 	/* 1.0.0 */
 	"attempts stop",
+
+	/* 1.1.0 */
+	"grace force unlock tls-servername",
 };
 
 const struct option_def option_table[] = {

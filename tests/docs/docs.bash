@@ -3,7 +3,6 @@
 # file that has loaded rlock.bash.
 
 MANUAL=$RLOCK_TESTS/../man
-RECIPES=$MANUAL/rlock-recipes.7
 README=$RLOCK_TESTS/../README.md
 
 # manual_section NAME: its lines, from the page that has it.
@@ -28,12 +27,12 @@ manual_examples() {
     on { text = text plain($0) "\n" }' "$MANUAL/$1"
 }
 
-# readme_examples: the indented commands, each ended by a NUL; a crontab is one.
+# readme_examples [FILE]: the indented commands, each ended by a NUL; a crontab is one.
 readme_examples() {
   awk '/^```/ { fenced = !fenced }
     /^    PATH=/ { crontab = 1 }
     /^$/ { if (crontab) printf "%c", 0; crontab = 0 }
-    !fenced && /^    / { printf "%s%c", substr($0, 5), crontab ? "\n" : 0 }' "$README"
+    !fenced && /^    / { printf "%s%c", substr($0, 5), crontab ? "\n" : 0 }' "${1:-$README}"
 }
 
 # readme_session TEXT: the terminal session, with its prompts, or the script that contains TEXT.
@@ -46,17 +45,17 @@ readme_session() {
 # manual_statuses: the numbers of EXIT STATUS, one a line.
 manual_statuses() { manual_section 'EXIT STATUS' | sed -n 's/^\.It \([0-9]*\)$/\1/p'; }
 
-# recipe NAME: the block of the recipes' page behind the line that names it.
+# recipe NAME: the block of the manual after the line that names it.
 recipe() {
   awk -v name="$1" '
     $0 == ".\\\" recipe " name { found = 1 }
     found && /^\.Ed/ { exit }
     on { gsub(/\\&/, ""); gsub(/\\e/, "\\"); print }
-    found && /^\.Bd/ { on = 1 }' "$RECIPES"
+    found && /^\.Bd/ { on = 1 }' "$MANUAL"/*.[1-9]
 }
 
 # recipe_names: all of them.
-recipe_names() { sed -n 's/^\.\\" recipe \([^ ]*\)$/\1/p' "$RECIPES"; }
+recipe_names() { sed -n 's/^\.\\" recipe \([^ ]*\)$/\1/p' "$MANUAL"/*.[1-9]; }
 
 # within_one_period: the examples run at multiples of five minutes.  Wait if one comes too soon
 # for a test that expects all its runs in one period.

@@ -23,13 +23,8 @@ setup() {
   ln -s reconcile.sh backup.sh
   stand_in collect.sh "$NOTE_RUN; echo data"
   stand_in dump.sh 'echo "$RLOCK_KEY $RLOCK_SLOT $(redis-cli zrange lock:dumps 0 -1)" >>ran; exit 7'
-  stand_in submit.sh 'echo "$RLOCK_KEY" >>ran'
-  stand_in move.sh "$NOTE_RUN; exit 7"
   stand_in migrate.sh "$NOTE_RUN; exit 7"
   stand_in take.sh 'echo "$RLOCK_KEY $RLOCK_SHARD $(redis-cli keys "*")" >>ran; exit 7'
-  stand_in read.sh 'echo "$RLOCK_KEY $(redis-cli zrange lock:catalog 0 -1)" >>ran; exit 7'
-  stand_in write.sh "$NOTE_RUN; exit 7"
-  stand_in store.sh 'echo "$RLOCK_KEY $RLOCK_FENCE" >>ran; exit 7'
   export PATH=$T/bin:$PATH
 }
 
@@ -49,13 +44,6 @@ stand_in() { # FILE TEXT
 ran_under() {
   is "$(lines ran)" 1
   [[ $(cat ran) == "$1 $2 rlock:1:"* ]] || { cat ran; return 1; }
-  is "$(r dbsize)" 0
-  rm ran
-}
-
-# The stand-in ran once, under the locks "stock" and "invoices".
-ran_under_both() {
-  is "$(sed 's/ rlock:1:.*//' ran | sort | paste -sd ' ')" 'stock lock:invoices stock lock:stock'
   is "$(r dbsize)" 0
   rm ran
 }
@@ -141,17 +129,6 @@ crontab() { # LINES
   done <<<"${1%$'\n'}"
 }
 
-# The second click is one too many.
-form() { # COMMAND
-  try sh -c "$1"
-  is "$status $output" '0 '
-  try sh -c "$1"
-  is "$status $output $(cat ran)" '9  submit:u42'
-  between 80000000 "$(r pttl 'rlock:done:{lock:submit:u42}')" 86400000
-  r flushall >/dev/null
-  rm ran
-}
-
 # The order's shelf, as another program finds it.
 shelf() { # COMMAND
   local want
@@ -172,17 +149,6 @@ steps() { # COMMANDS
   stand_in deploy.sh "$NOTE_RUN; exit 7"
 }
 
-# Each acquisition has a greater number.
-fenced() { # COMMAND
-  sh -c "$1" || is "$?" 7
-  sh -c "$1" || is "$?" 7
-  is "$(lines ran) $(sort -u ran | wc -l)" '2 2'
-  sort -n -k2 ran | cmp - ran
-  grep -qxE 'invoices [0-9]{16}' ran
-  r flushall >/dev/null
-  rm ran
-}
-
 # Somebody holds it when it is asked for, or broken.
 by_hand() { # COMMAND
   local key=${1##* }
@@ -201,15 +167,6 @@ by_hand() { # COMMAND
 
 hold_key() { K=$1 hold -t 1; }
 
-# Both locks are held by the one command.
-two_locks() { # COMMAND
-  try sh -c "$1"
-  is "$status $output" '7 '
-  is "$(cut -d' ' -f1,2 ran | sort)" $'invoices lock:invoices\ninvoices lock:stock'
-  is "$(r dbsize)" 0
-  rm ran
-}
-
 # locks_itself TEXT: a script that begins with it.  What it leaves running takes the lock like
 # anybody else.
 locks_itself() {
@@ -225,15 +182,6 @@ several() { # COMMAND
   try sh -c "$1; rlock -v --connect-timeout 100ms -n -k a true"
   is "$status" 69
   [[ $output == *"of $(wc -w <<<"${1#*=}") servers"* ]]
-}
-
-# Under the lock of this host: no key on the server.
-on_host() { # COMMAND
-  stand_in reconcile.sh "$(locally 'rlock -u local: --status "$RLOCK_KEY" >>ran; exit 7')"
-  try sh -c "$(locally "$1")"
-  is "$status $output $(head -1 ran)" '7  recon: held, exclusive'
-  rm ran
-  stand_in reconcile.sh "$NOTE_RUN; exit 7"
 }
 
 example() { # TEXT
@@ -258,31 +206,15 @@ example() { # TEXT
     steps "$text"
     return
     ;;
-  *' --once '*)
-    form "$text"
-    return
-    ;;
   *' --shard '*)
     shelf "$text"
-    return
-    ;;
-  *' --fence '*)
-    fenced "$text"
-    return
-    ;;
-  *' -u local: '*)
-    on_host "$text"
-    return
-    ;;
-  *'rlock '*' rlock '*)
-    two_locks "$text"
     return
     ;;
   'python3 '*) # the two ways to compute the number of a shard
     is "$(sh -c "$text")" $'8\n8'
     return
     ;;
-  *'./store.sh'\') return ;; # recipes.bats has its storage
+  *'./store.sh'\' | *' -u local: '* | *' --metrics '* | *restart:failed) return ;; # recipes.bats runs these
   '[ '*)
     locks_itself "$text"
     return
@@ -339,24 +271,14 @@ example() { # TEXT
     release_file "$text"
     return
     ;;
-  'flock '*)
-    text=${text//\/tmp\//$T/} # what comes before has to work, too
-    ;;
   esac
   try sh -c "$text"
   is "$output" ''
   case $text in
-  'flock '*) is "$status" 7 && rm -f ran ;;
   *' -c '*'| gzip >stats.gz'*) is "$status" 0 && ran_under stats lock:stats && is "$(gzip -dc stats.gz)" data ;;
-  *'--note "build 4711"'*) is "$status" 7 && grep -q ':build%204711$' ran && ran_under deploy:prod lock:deploy:prod ;;
-  *--report*) is "$status" 7 && ran_under job:recon lock:job:recon &&
-    is "$(fact recon.json outcome) $(fact recon.json exit_status)" 'ran 7' ;;
   *' -j 4 '*) is "$status" 7 && like 'dumps 0 j4:0:rlock:1:' ;;
-  *' -s -k catalog '*) is "$status" 7 && like 'catalog s0:rlock:1:' ;;
-  *' -x -k catalog '*) is "$status" 7 && ran_under catalog lock:catalog ;;
   *"--prefix ''"*) is "$status" 7 && ran_under invoices invoices ;;
   *' -k deploy:prod '*) is "$status" 7 && ran_under deploy:prod lock:deploy:prod ;;
-  *' -k stock -k invoices '*) is "$status" 7 && ran_under_both ;;
   *' -k job:recon '*) is "$status" 7 && ran_under job:recon lock:job:recon ;;
   *' -k maintenance '*) is "$status" 7 && ran_under maintenance lock:maintenance ;;
   *' -k recon '*) is "$status" 7 && ran_under recon lock:recon ;;
@@ -395,17 +317,28 @@ examples() {
   between "$1" "$count" 30
 }
 
-@test "the examples of rlock(1)" { examples 19 manual_examples rlock.1; }
+@test "the examples of rlock(1)" { examples 11 manual_examples rlock.1; }
 
 @test "the examples of rlock-servers(7)" { examples 2 manual_examples rlock-servers.7; }
 
-@test "the examples of rlock-internals(7)" { examples 1 manual_examples rlock-internals.7; }
+@test "the examples of rlock-formats(5)" { examples 1 manual_examples rlock-formats.5; }
 
-@test "the examples of rlock-recipes(7), beside its recipes" {
-  examples 11 manual_examples rlock-recipes.7
+@test "the examples of rlock-jobs(7), beside its recipes" { examples 6 manual_examples rlock-jobs.7; }
+
+@test "rlock-internals(7) has no example that would need a test" {
+  said "$MANUAL/rlock-internals.7" '^\.Bd'
+  is "$(manual_examples rlock-internals.7 | wc -c)" 0
 }
 
-@test "the examples of the README" { examples 13 readme_examples; }
+@test "the examples of rlock-recipes(7), beside its recipes" {
+  examples 6 manual_examples rlock-recipes.7
+}
+
+@test "the examples of the README" { examples 6 readme_examples; }
+
+@test "the examples of the page for packagers" {
+  examples 3 readme_examples "$RLOCK_TESTS/../src/release/README.md"
+}
 
 @test "a deploy that finds the lock held waits its turn" {
   local text
@@ -433,24 +366,6 @@ alike() {
   sed -E 's/[^ ]+@[^ ]+ \(pid [0-9]+/HOLDER/; s/started [0-9-]+ [0-9:]+/STARTED/; s/[0-9.]+ s( left|,|$)/TIME\1/'
 }
 
-@test "README: the second command waits for the first" {
-  local shown first second
-  shown=$(readme_session 'my turn')
-  { read -r first; read -r second; } <<<"$shown"
-  # The pause lets the first one get the lock, also if both lines are pasted.
-  is "${first: -10}" ' & sleep 1'
-  # The first command lasts until the second one waits.
-  stand_in "$T/bin/sleep" "until grep -q waiting: '$PWD/said'; do $(type -P sleep) 0.1; done"
-  touch said
-  LOGNAME=ann bg sh -c "exec $(locally "${first% & sleep 1}")"
-  wait_until 10 rlock -u "local:$T/locks" --status demo
-  sh -c "$(locally "$second")" >said 2>&1
-  same_session "$first"$'\n'"$second"$'\n'"$(sed "s,local:$T/locks,local:," said)" "$shown"
-}
-
-# locally COMMAND: without the prompt, and with locks that only this test sees.
-locally() { sed "s,^\$ ,,; s,local:,local:$T/locks," <<<"$1"; }
-
 @test "README: --status shows the holder and who waits" {
   local shown
   shown=$(readme_session '--status')
@@ -470,11 +385,14 @@ locally() { sed "s,^\$ ,,; s,local:,local:$T/locks," <<<"$1"; }
   wait_until 10 not rlock --status deploy
 }
 
-@test "README: each exit status is one of the manual" {
-  local statuses
-  statuses=$(sed -n 's/^| \([0-9][0-9]*\) |.*/\1/p' "$README")
-  between 7 "$(wc -l <<<"$statuses")" 20
-  is "$(grep -vxFf <(manual_statuses) <<<"$statuses")" ''
+@test "README: each link leads to a file, and to a heading in it" {
+  local link file count=0
+  for link in $(grep -oE '\]\([^)]+\)' "$README" | tr -d ']()'); do
+    file=${README%/*}/${link%#*} count=$((count + 1))
+    [ -f "$file" ]
+    [[ $link != *'#'* ]] || said <(sed -n 's/^##* //p' "$file" | tr 'A-Z ' 'a-z-') "^${link#*#}\$"
+  done
+  between 20 "$count" 100
 }
 
 @test "README: .ci/run runs its command for the tests" {
@@ -492,13 +410,12 @@ locally() { sed "s,^\$ ,,; s,local:,local:$T/locks," <<<"$1"; }
   [[ $output == *'a throw-away server'*'did not overlap.' ]]
 }
 
-@test "the pictures of a lease, in README and rlock(1), have the times of THE LEASE" {
+@test "the picture of a lease in rlock(1) has the times of THE LEASE" {
   local renewed first last times
   read -r _ renewed first last _ < <(manual_section 'THE LEASE' |
     sed -n 's/ Ta//g; s/^\.It 30s/30s/p')
   times=$(LC_ALL=C printf '0 s %d s %.1f s %.1f s 30 s' "${renewed%s}" "${first%s}" "${last%s}")
-  is "$(grep -m1 '^0 s  ' "$README" | tr -s ' ')" "$times"
-  is "$(manual_section 'WHEN THE SERVER FAILS' | grep -oE '^ ?[0-9.]+ s ' | tr -d '\n' | xargs)" "$times"
+  is "$(manual_section 'CAVEATS AND LIMITS' | grep -oE '^ ?[0-9.]+ s ' | tr -d '\n' | xargs)" "$times"
 }
 
 @test "README: redis-cli exits with 0 even if the key is taken" {

@@ -13,7 +13,9 @@ lib/tmpfiles.d/rlock.conf
 share/bash-completion/completions/rlock
 share/fish/vendor_completions.d/rlock.fish
 share/man/man1/rlock.1
+share/man/man5/rlock-formats.5
 share/man/man7/rlock-internals.7
+share/man/man7/rlock-jobs.7
 share/man/man7/rlock-recipes.7
 share/man/man7/rlock-servers.7
 share/zsh/site-functions/_rlock'
@@ -40,7 +42,7 @@ same() {
   cmp "$ROOT/completions/rlock.fish" "$1/share/fish/vendor_completions.d/rlock.fish"
   cmp "$ROOT/src/local/tmpfiles.conf" "$1/lib/tmpfiles.d/rlock.conf"
   [[ $(cd "$1" && find . -type f -printf '%m ' | tr ' ' '\n' | sort | uniq -c |
-    awk '{ print $1 "x" $2 }' | tr '\n' ' ') == '8x644 1x755 ' ]]
+    awk '{ print $1 "x" $2 }' | tr '\n' ' ') == '10x644 1x755 ' ]]
 }
 
 # built: the files of the build, with their times.
@@ -49,14 +51,14 @@ built() {
     -not -path '*/lint/*' -not -path '*/san/*' -printf '%p %T@\n' | sort
 }
 
-@test "install: nine files, nothing is built; uninstall: none, others' stay" {
+@test "install: eleven files, nothing is built; uninstall: none, others' stay" {
   local before
   before=$(built)
   run mk -C "$ROOT" install DESTDIR="$T/a b" PREFIX=/opt/x
   [[ $status == 0 && $output != *' CC '* && $output != *' LD '* ]]
   [[ $(built) == "$before" ]]
   [[ $(files "$T/a b/opt/x") == "$PLACES" ]]
-  [[ $(files "$T/a b" | wc -l) == 9 ]]
+  [[ $(files "$T/a b" | wc -l) == 11 ]]
   same "$T/a b/opt/x"
   touch "$T/a b/opt/x/bin/other"
   mk -C "$ROOT" uninstall DESTDIR="$T/a b" PREFIX=/opt/x
@@ -67,10 +69,10 @@ built() {
 @test "install: the default is /usr/local; the folders can be chosen" {
   mk -C "$ROOT" install DESTDIR="$T/d"
   [[ $(files "$T/d/usr/local") == "$PLACES" ]]
-  [[ $(files "$T/d" | wc -l) == 9 ]]
+  [[ $(files "$T/d" | wc -l) == 11 ]]
   mk -C "$ROOT" install DESTDIR="$T/e" BINDIR=/b MANDIR=/m BASHCOMPDIR=/c1 \
     ZSHCOMPDIR=/c2 FISHCOMPDIR=/c3 TMPFILESDIR=/t
-  [[ $(files "$T/e" | tr '\n' ' ') == 'b/rlock c1/rlock c2/_rlock c3/rlock.fish m/man1/rlock.1 m/man7/rlock-internals.7 m/man7/rlock-recipes.7 m/man7/rlock-servers.7 t/rlock.conf ' ]]
+  [[ $(files "$T/e" | tr '\n' ' ') == 'b/rlock c1/rlock c2/_rlock c3/rlock.fish m/man1/rlock.1 m/man5/rlock-formats.5 m/man7/rlock-internals.7 m/man7/rlock-jobs.7 m/man7/rlock-recipes.7 m/man7/rlock-servers.7 t/rlock.conf ' ]]
 }
 
 @test "install: /run/rlock is there at once, for local: locks" {

@@ -33,7 +33,7 @@ bare() { LC_ALL=C sed -E 's/^ *[0-9]+\.  +//' | LC_ALL=C tr -cd '!#-&(-,.-_a-~';
     html "$page.md" >out
     is "$(grep -c '<table>' out)" "$(grep -c '^\.Bl -column' "$page")"
     (($(grep -o 'href="[^"]*#' out | wc -l) >= $(grep '^\.[A-Z]' "$page" | grep -ow Sx | wc -l)))
-    is "$(grep -o 'href="rlock[a-z-]*\.[17]\.md"' out | wc -l)" "$(grep -o 'Xr rlock' "$page" | wc -l)"
+    is "$(grep -o 'href="rlock[a-z-]*\.[157]\.md"' out | wc -l)" "$(grep -o 'Xr rlock' "$page" | wc -l)"
   done
 }
 

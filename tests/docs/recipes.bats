@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The recipes of rlock-recipes(7), taken out of the page and run as far as one
+# The recipes of the manual, taken out of their pages and run as far as one
 # machine can run them; reconcile and the like are stand-ins.
 # What the shells within are to expand stands in single quotes.
 # shellcheck disable=SC2016,SC2153
@@ -64,6 +64,9 @@ crontab_line() {
 }
 EXTRA=()
 
+# example_with PAGE TEXT: the example that contains the text.
+example_with() { manual_examples "$1" | tr '\0' '\n' | grep -F -- "$2"; }
+
 # released: no lock is left; what guards leave behind may be.
 released() { is "$(r --raw keys 'lock:*')" ''; }
 
@@ -95,16 +98,106 @@ released() { is "$(r --raw keys 'lock:*')" ''; }
   wait_no_key lock:nightly
 }
 
-@test "test environments: three runs have one each, and the fourth gets the first that is free" {
-  local i
+@test "one machine: builds start in the order of their arrival, and --status shows them" {
+  local user status_line
+  status_line=$(example_with rlock-recipes.7 local: | sed "s,local:,local:$T/work,")
+  stand_in make 'echo "$USER" >>"$T/ran"; until [ -e "$T/end" ]; do sleep 0.02; done'
+  shows() { $status_line | grep -q "$1's build"; }
+  for user in a b c d; do
+    USER=$user bg sh -c "exec $(recipe builds | sed "s,local:,local:$T/work,")"
+    wait_until 10 shows "$user"
+  done
+  touch "$T/end"
+  ended "$PID"
+  ran_since $'a\nb\nc\nd'
+}
+
+# has_run COUNT: so many stand-ins have started.
+has_run() { wait_until 10 eval "((\$(lines \"\$T/ran\") == $1))"; }
+
+pool_setup() {
+  recipe pool.sh | install -m 755 /dev/stdin pool.sh
   here test.sh 'echo "$1" >>"$T/ran"; until rm "$T/$1" 2>/dev/null; do sleep 0.02; done'
-  for i in 1 2 3 4; do bg sh -c "exec $(recipe environments)"; done
-  Q='rlock:queue:{lock:testenv}' wait_waiters 1
-  wait_until 10 eval '(($(lines "$T/ran") == 3))'
-  is "$(sort "$T/ran" | xargs)" 'test0.shop.example test1.shop.example test2.shop.example'
-  touch "$T/test1.shop.example"
-  wait_until 10 eval '(($(lines "$T/ran") == 4))'
-  is "$(tail -1 "$T/ran")" test1.shop.example
+  Q='rlock:queue:{lock:testenv}'
+}
+
+@test "environments: three runs have one each, and the fourth gets the first that is free" {
+  pool_setup
+  for _ in 1 2 3 4; do bg ./pool.sh; done
+  wait_waiters 1
+  has_run 3
+  is "$(sort "$T/ran" | xargs)" 'blue green red'
+  touch "$T/green"
+  has_run 4
+  is "$(tail -1 "$T/ran")" green
+}
+
+@test "environments: one is taken out of service after its test, and put back" {
+  local out
+  pool_setup
+  for _ in 1 2; do bg ./pool.sh; done
+  has_run 2
+  bg sh -ec "$(recipe take-out)"
+  out=$PID
+  Q='rlock:queue:{lock:testenv:green}' wait_waiters 1
+  touch "$T/green"
+  ended "$out"
+  is "$status" 0
+  for _ in 1 2; do bg ./pool.sh; done
+  has_run 3
+  wait_waiters 1
+  is "$(tail -1 "$T/ran")" blue
+  sh -ec "$(recipe put-back)"
+  has_run 4
+  is "$(tail -1 "$T/ran")" green
+}
+
+@test "a rolling restart: two at a time, and none begins after a failure" {
+  local host pids=()
+  recipe restart.sh | install -m 755 /dev/stdin restart.sh
+  stand_in systemctl 'echo "$HOST" >>"$T/ran"; until [ -s "$T/$HOST" ]; do sleep 0.02; done'
+  here healthy.sh 'exit "$(cat "$T/$HOST")"'
+  for host in 1 2 3 4; do
+    HOST=$host bg ./restart.sh 2>>"$T/err"
+    pids[host]=$PID
+    if ((host <= 2)); then has_run "$host"; else Q='rlock:queue:{lock:restart}' wait_waiters $((host - 2)); fi
+  done
+  echo 0 >"$T/1"
+  has_run 3
+  echo 1 >"$T/2"
+  ended "${pids[4]}"
+  is "$status $(<"$T/err")" '1 see rlock --status restart:failed'
+  echo 0 >"$T/3"
+  ended "${pids[3]}"
+  is "$status" 0
+  ran_since $'1\n2\n3'
+  sh -c "$(example_with rlock-recipes.7 restart:failed)"
+  HOST=1 ./restart.sh
+  ran_since 1
+}
+
+@test "a reboot: the next host waits for the boot, also after a second try and a refusal" {
+  local host name
+  for host in a b; do
+    mkdir "$host"
+    for name in reboot.sh booted.sh; do
+      recipe "$name" | sed "s,/var/lib,$PWD/$host," | install -m 755 /dev/stdin "$host/$name"
+    done
+  done
+  stand_in systemctl 'echo "$HOST $1" >>"$T/ran"'
+  HOST=a a/reboot.sh
+  HOST=b bg b/reboot.sh
+  Q='rlock:queue:{lock:reboot}' wait_waiters 1
+  HOST=a timeout 10 a/reboot.sh
+  RLOCK_URL=unix://nobody:x@$REDIS_SOCK try a/reboot.sh
+  is "$status" 77
+  ran_since $'a reboot\na reboot'
+  a/booted.sh
+  ended "$PID"
+  ran_since 'b reboot'
+  b/booted.sh
+  b/booted.sh # an ordinary boot
+  released
 }
 
 @test "ssh: the remote command ends with the lock, but only with -tt" {
@@ -270,69 +363,18 @@ released() { is "$(r --raw keys 'lock:*')" ''; }
   released
 }
 
-@test "cron: only the host that has run the job sends the ping" {
-  needs_faketime
-  within_one_period
-  stand_in curl 'echo "$*" >>"$T/pings"; exit 22'
-  EXTRA=("REPORT=$T/r.json")
-  # The job is told to end, and exits with 0.  Its parent's parent is rlock.
-  stand_in nightly 'trap "exit 0" TERM; kill $(ps -o ppid= -p $PPID); while :; do sleep 0.05; done'
-  try crontab_line ping nightly
-  is "$status" 1
-  stand_in nightly "$NOTE; exit 4"
-  try crontab_line ping nightly
-  is "$status $output" '4 '
-  stand_in nightly "$NOTE"
-  try crontab_line ping nightly
-  is "$status" 22
-  try crontab_line ping nightly
-  is "$status $output" '75 '
-  is "$(cat "$T/pings")" '-fsS -m 10 -o /dev/null https://ping.shop.example/nightly'
-  ran_since $'nightly nightly \nnightly nightly '
-}
-
-@test "cron: the report and the metrics, and the alert is a rule" {
+@test "cron: the list for Prometheus has the metrics that the alerts need" {
   local promtool
-  needs_faketime
-  stand_in export "$NOTE"
-  EXTRA=("METRICS=$T/m.prom" "REPORT=$T/r.json")
-  try crontab_line watched export
-  is "$status $output" '0 '
-  ran_since 'export export '
-  is "$(fact "$T/r.json" outcome)" ran
-  grep -qE '^rlock_last_success_timestamp_seconds\{key="export"\} [0-9]' "$T/m.prom"
-  recipe alert >rules.yml
-  promtool=$(type -P promtool || echo "$RLOCK_TESTS/../build/tools/promtool")
-  [[ -x $promtool ]] || skip 'no promtool'
-  "$promtool" check rules rules.yml
-}
-
-@test "cron: one host watches all jobs, and the rules raise an alert for the one that has failed" {
-  local promtool
-  needs_faketime
   rlock -k good --every @yearly true
   try rlock -k bad --every @yearly --attempts 1 false
-  EXTRA=("METRICS=$T/m.prom")
-  try crontab_line fleet list
-  is "$status $output" '0 '
-  recipe fleet-alerts >rules.yml
+  sh -c "$(example_with rlock-jobs.7 --metrics)"
+  said rlock-jobs.prom '^rlock_job_overdue\{key="good"\} 0$'
+  said rlock-jobs.prom '^rlock_job_overdue\{key="bad"\} 1$'
+  said rlock-jobs.prom '^rlock_jobs 2$'
+  said rlock-jobs.prom '^rlock_list_timestamp_seconds [0-9]'
   promtool=$(type -P promtool || echo "$RLOCK_TESTS/../build/tools/promtool")
   [[ -x $promtool ]] || skip 'no promtool'
-  "$promtool" check metrics <"$T/m.prom"
-  cat >test.yml <<END
-rule_files: [rules.yml]
-tests:
-- interval: 1m
-  input_series:
-$(sed -n "s/^\(rlock_.*\) \(.*\)/  - {series: '\1', values: '\2+0x10'}/p" "$T/m.prom")
-  alert_rule_test:
-  - {eval_time: 9m, alertname: JobsNotWatched}
-  - eval_time: 9m
-    alertname: JobOverdue
-    exp_alerts: [{exp_labels: {key: bad}, exp_annotations: {summary: bad has missed its time}}]
-  - {eval_time: 30m, alertname: JobsNotWatched, exp_alerts: [{}]}
-END
-  "$promtool" test rules test.yml
+  "$promtool" check metrics <rlock-jobs.prom
 }
 
 @test "the list of a second prefix has a label of its own on every series" {
@@ -585,7 +627,7 @@ step() { CI=true sh -e -c "$1"; }
 
 @test "the store that checks: who comes too late is refused" {
   local command
-  command=$(manual_examples rlock-recipes.7 | tr '\0' '\n' | grep -F './store.sh')
+  command=$(example_with rlock-recipes.7 ./store.sh)
   recipe store.sh | install -m 755 /dev/stdin store.sh
   here report.sh 'echo "report $RLOCK_FENCE"'
   sh -c "$command"
@@ -621,5 +663,5 @@ step() { CI=true sh -e -c "$1"; }
     grep -qE -- "(recipe|unit|start_of|crontab_line|for name in.*) .*$name|\\\$kind-jobs" "$BATS_TEST_FILENAME" \
       "$RLOCK_TESTS/pipelines/action.bats" || { echo "no test: $name"; return 1; }
   done
-  is "$(recipe_names | wc -l)" 33
+  is "$(recipe_names | wc -l)" 34
 }

@@ -107,7 +107,7 @@ line() { tr '\n' ' ' | sed 's/ $//'; }
 
 @test "ENVIRONMENT: the command gets the variables that are listed, no others" {
   local given url
-  given=$(manual_section ENVIRONMENT |
+  given=$(manual_section 'ENVIRONMENT VARIABLES' |
     awk '/^sets these variables/ { on = 1 } on && /^\.El/ { exit } on && /^\.It Ev/ { print $3 }' | sort | line)
   # Compared with the environment of rlock itself: what is not rlock's is in both.
   url=$RLOCK_URL
@@ -122,26 +122,25 @@ line() { tr '\n' ' ' | sed 's/ $//'; }
 }
 
 @test "FORMATS: the outcomes that are listed are those that the program knows" {
-  is "$(manual_section FORMATS | awk '/^\.It Cm outcome/ { on = 1; next }
+  is "$(manual_section 'THE REPORT' | awk '/^\.It Cm outcome/ { on = 1; next }
     /^\.It/ { on = 0 } on && /^\.Cm/ { print $2 }' | sort | line)" \
     "$(sed -n '/^exit_status_outcome_word/,$s/.*return "\([a-z]*\)";.*/\1/p' \
       "$RLOCK_TESTS/../src/output/exit_status.c" | sort -u | line)"
 }
 
-# listed_after TEXT: the words of the list in FORMATS that follows it.
-listed_after() {
-  manual_section FORMATS | awk -v text="$1" 'index($0, text) == 1 { on = 1 }
-    on && /^\.El/ { exit } on && sub(/^\.It Cm /, "")' | tr -d ',' | tr -s ' ' '\n' | line
+# listed_in SECTION: the words of its first list.
+listed_in() {
+  manual_section "$1" | awk '/^\.El/ { exit } sub(/^\.It Cm /, "")' | tr -d ',' | tr -s ' ' '\n' | line
 }
 
 @test "FORMATS: the metrics that are listed are those that are written, in that order" {
   "$RLOCK" -k "$K" --metrics "$T/metrics" true
-  is "$(sed -n 's/^# TYPE \([a-z_]*\) .*/\1/p' "$T/metrics" | line)" "$(listed_after '.Ss Metrics')"
+  is "$(sed -n 's/^# TYPE \([a-z_]*\) .*/\1/p' "$T/metrics" | line)" "$(listed_in METRICS)"
 }
 
 @test "FORMATS: the report has the members that are listed, in that order" {
   local listed
-  listed=$(listed_after '.Ss The report')
+  listed=$(listed_in 'THE REPORT')
   "$RLOCK" -k "$K" --report "$T/report" true
   is "$(python3 -c 'import json, sys; print(*json.load(sys.stdin))' <"$T/report")" "$listed"
   is "$(grep -o ': null' "$T/report" | grep -c .)" 8
@@ -151,10 +150,9 @@ listed_after() {
 # printed OPTIONS...: the names in the JSON object that rlock prints, in order.
 printed() { "$RLOCK" "$@" --json | python3 -c 'import json, sys; print(*json.load(sys.stdin))'; }
 
-# object OPTION: the names that "Other objects" lists for it.
+# object OPTION: the names that OTHER OBJECTS lists for it.
 object() {
-  manual_section FORMATS | awk -v name="$1" '/^\.Ss / { other = $2 == "Other" }
-    /^\.It/ { on = other && index($0 " ", " Fl " name " ") }
+  manual_section 'OTHER OBJECTS' | awk -v name="$1" '/^\.It/ { on = index($0 " ", " Fl " name " ") }
     on && sub(/^\.Cm /, "") { print; exit }' | tr -d ',' | tr -s ' ' '\n' | line
 }
 
@@ -171,8 +169,7 @@ object() {
 }
 
 @test "FORMATS: the events of the log are those that the program knows" {
-  is "$(manual_section FORMATS | awk '/^\.Ss The log/ { on = 1 }
-      on && /^\.El/ { exit } on && sub(/^\.It Cm /, "")' | tr -d ',' | tr -s ' ' '\n' | sort | line)" \
+  is "$(listed_in 'THE LOG' | tr ' ' '\n' | sort | line)" \
     "$( (grep -rhoE 'LOG_EVENT\("[a-z_]+"\)|event\.name = .*' "$RLOCK_TESTS/../src" |
       grep -oE '"[a-z_]+"' | tr -d '"'; echo note) | sort -u | line)"
 }
@@ -197,18 +194,18 @@ object() {
     END { exit bad || rows != 3 }'
 }
 
-@test "DIAGNOSTICS: the program has the messages that are explained" {
+@test "MESSAGES: the program has the messages that are explained" {
   local text count=0 said
   said=$(cat "$RLOCK_TESTS"/../src/{,*/}*.c | tr -d '\n\t' | sed 's/" *"//g')
   while IFS= read -r text; do
     count=$((count + 1))
     grep -qF -- "$text" <<<"$said" || { echo "no such message: $text"; return 1; }
-  done < <(manual_section DIAGNOSTICS | sed -n 's/ Ar .*//; s/^\.It //p')
+  done < <(manual_section MESSAGES | sed -n 's/ Ar .*//; s/^\.It //p')
   ((count > 5))
 }
 
-@test "THE DOCTOR: the checks are those that the program makes" {
-  is "$(manual_section 'THE DOCTOR' | sed -n 's/^\.It Cm //p' | tr -d ',' | tr -s ' ' '\n' | sort | line)" \
+@test "FORMATS: the checks of --doctor are those that the program makes" {
+  is "$(manual_section 'OTHER OBJECTS' | sed -n 's/^\.Cm url /url /p' | tr -d ',.' | tr -s ' ' '\n' | sort | line)" \
     "$(cat "$RLOCK_TESTS"/../src/{,*/}*.c | tr -d '\n\t' | grep -oE 'findings_add\([^"]*"[a-z-]+"' |
       grep -oE '"[a-z-]+"' | tr -d '"' | sort -u | line)"
 }
