@@ -64,7 +64,7 @@ search_once(const struct copy_search *s, bool at_all_numbers, copy_search_fn fn,
 void
 copy_search_run(const struct copy_search *s, copy_search_fn fn, void *arg)
 {
-	/* The search is no older than its thread. */
+	/* The start of this thread stands for that of the search. */
 	const struct process end = {
 		.started = process_read((pid_t)syscall(SYS_gettid)).started
 	};

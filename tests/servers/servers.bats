@@ -49,7 +49,7 @@ everything_works() {
 
 # A user with the permissions that the doctor advises can do everything.
 use_advised_user() {
-  eval "r acl setuser $("$RLOCK" --doctor | sed -n 's/^ *redis-cli ACL SETUSER //p') '>p'"
+  eval "r acl setuser $("$RLOCK" --doctor -v | sed -n 's/^ *redis-cli ACL SETUSER //p') '>p'"
   RLOCK_URL=redis://rlock:p@127.0.0.1:$REDIS_PORT
 }
 
