@@ -498,8 +498,8 @@ refuse_unknown(struct span name, struct span value, struct fault *fault)
 		    "is a setting of TLS that rlock cannot obey",
 		    "see the --tls options", fault);
 	return fault_set_advised(fault, FAULT_USAGE,
-	    "the URL has an unknown parameter '%.*s'", "see URLS in man rlock-servers",
-	    (int)name.len, name.at);
+	    "the URL has an unknown parameter '%.*s'",
+	    "see URLS in man rlock-servers", (int)name.len, name.at);
 }
 
 /* Handles a parameter that turns TLS, or one of its checks, on or off. */

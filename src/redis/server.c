@@ -858,7 +858,8 @@ server_revoke(struct backend *b, struct lock *lock)
 	if (!is_asking(s) && s->slow == NULL)
 		return;
 	send_after_earlier_requests(s, &release);
-	send_after_earlier_requests(s, &leave);
+	if (s->cfg->server_count == 1) /* several servers have no queue */
+		send_after_earlier_requests(s, &leave);
 }
 
 static void
