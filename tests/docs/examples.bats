@@ -214,7 +214,7 @@ example() { # TEXT
     is "$(sh -c "$text")" $'8\n8'
     return
     ;;
-  *'./store.sh'\' | *' -u local: '* | *' --metrics '* | *restart:failed) return ;; # recipes.bats runs these
+  *'./store.sh'\' | *' -u local: '* | *' --metrics '* | *' --force '* | *restart:failed) return ;; # recipes.bats runs these
   '[ '*)
     locks_itself "$text"
     return
@@ -323,7 +323,7 @@ examples() {
 
 @test "the examples of rlock-formats(5)" { examples 1 manual_examples rlock-formats.5; }
 
-@test "the examples of rlock-jobs(7), beside its recipes" { examples 6 manual_examples rlock-jobs.7; }
+@test "the examples of rlock-jobs(7), beside its recipes" { examples 7 manual_examples rlock-jobs.7; }
 
 @test "rlock-internals(7) has no example that would need a test" {
   said "$MANUAL/rlock-internals.7" '^\.Bd'

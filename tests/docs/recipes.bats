@@ -118,6 +118,7 @@ has_run() { wait_until 10 eval "((\$(lines \"\$T/ran\") == $1))"; }
 pool_setup() {
   recipe pool.sh | install -m 755 /dev/stdin pool.sh
   here test.sh 'echo "$1" >>"$T/ran"; until rm "$T/$1" 2>/dev/null; do sleep 0.02; done'
+  # shellcheck disable=SC2034 # wait_waiters reads it
   Q='rlock:queue:{lock:testenv}'
 }
 
@@ -147,6 +148,8 @@ pool_setup() {
   has_run 3
   wait_waiters 1
   is "$(tail -1 "$T/ran")" blue
+  try timeout 0.5 sh -c "$(recipe take-out)" # a second try loses no token
+  is "$status" 124
   sh -ec "$(recipe put-back)"
   has_run 4
   is "$(tail -1 "$T/ran")" green
@@ -192,6 +195,8 @@ pool_setup() {
   RLOCK_URL=unix://nobody:x@$REDIS_SOCK try a/reboot.sh
   is "$status" 77
   ran_since $'a reboot\na reboot'
+  RLOCK_URL=unix://nobody:x@$REDIS_SOCK try a/booted.sh
+  is "$status" 1
   a/booted.sh
   ended "$PID"
   ran_since 'b reboot'
@@ -282,6 +287,17 @@ pool_setup() {
     is "$(rlock --runs "${name%:*}" | grep -c -e ' failed ' -e ' ran ')" 2
   done
   released
+}
+
+@test "cron: a repair by hand runs after the last attempt, and is the job's last run" {
+  needs_faketime
+  stand_in nightly "$NOTE; exit 4"
+  for _ in 1 2 3 4; do try crontab_line crontab nightly; done
+  is "$status" 75
+  stand_in nightly "$NOTE"
+  sh -c "$(example_with rlock-jobs.7 --force)"
+  rlock --list nightly >list
+  said list '^nightly +ok .*exit 0'
 }
 
 @test "cron: mail about a job that has missed its time, or that the server does not know" {
