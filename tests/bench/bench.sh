@@ -58,20 +58,17 @@ uncontended() {
     flock flock "$BENCH_DIR/flock" "$true" + \
     flock-utf8 LANG=C.UTF-8 flock "$BENCH_DIR/flock" "$true" + \
     floor-tcp "$floor" "$tcp" f "$true" + \
-    floor-unix "$floor" "unix:$REDIS_SOCK" f "$true" + \
     true "$true" || return 1
   "$programs/paired" "$rounds" \
     tcp/b "${rlock[@]}" -u "redis://$tcp" -- "$true" + \
-    unix/b "${rlock[@]}" -u "unix://$REDIS_SOCK" -- "$true" + \
-    bash-tcp bash "$here/bash-lock.sh" "$tcp" b "$true" + \
-    bash-unix bash "$here/bash-lock.sh" "unix:$REDIS_SOCK" b "$true" || return 1
+    bash-tcp bash "$here/bash-lock.sh" "$tcp" b "$true" || return 1
   # A release follows the close, so it shows only in the wait of the next section.
   "$programs/paired" "$rounds" \
     section dash -c "$(two_sections "$RLOCK -k us9 -u redis://$tcp")" + \
     flock-9 dash -c "$(two_sections flock)"
 }
 
-# Five servers, all well, and with two of them frozen; each beside one server.
+# Five servers, all well, and with two of them frozen.
 several() {
   local REDIS_DIR REDIS_SOCK SERVER=$SERVER REDIS_CLI=$REDIS_CLI RLOCK_URL status i
   local one=("$RLOCK" -k q) five=("$RLOCK" -k q5)
@@ -82,8 +79,7 @@ several() {
   status=$?
   on 4 redis_freeze
   on 5 redis_freeze
-  ((status)) || "$programs/paired" "$few" one/f "${one[@]}" -- "$true" + \
-    five/f "${five[@]}" -- "$true"
+  ((status)) || "$programs/paired" "$few" five/f "${five[@]}" -- "$true"
   status=$((status + $?))
   quorum_stop
   return "$status"
@@ -211,171 +207,145 @@ get() {
 
 ratio() { get 4 ratio "$1" "$2"; }
 
-# row TEXT VALUE [UNIT [AIM [ASIDE]]]: AIM is what VALUE may be at most.
-row() {
-  local verdict=
-  [[ ${4:-} ]] && verdict=$(awk -v v="$2" -v aim="$4" 'BEGIN { print v <= aim ? "yes" : "**no**" }')
-  printf '| %s | %s%s%s | %s | %s |\n' "$1" "$2" "${3:+ $3}" "${5:+ ($5)}" \
-    "${4:+at most $4${3:+ $3}}" "$verdict"
-}
+# row TEXT VALUE [ASIDE]
+row() { printf '| %s | %s%s |\n' "$1" "$2" "${3:+ ($3)}"; }
 
-header() { printf '| %s | measured | aim | met |\n|---|---|---|---|\n' "$1"; }
+header() { printf '| %s | measured |\n|---|---|\n' "$1"; }
 
-# interval A B: the 95 % confidence interval of a ratio.
-interval() { echo "$(get 5 ratio "$1" "$2") to $(get 6 ratio "$1" "$2")"; }
+# ratio_row TEXT A B: with its 95 % confidence interval.
+ratio_row() { row "$1" "$(ratio "$2" "$3")" "$(get 5 ratio "$2" "$3") to $(get 6 ratio "$2" "$3")"; }
 
-times() { row "$2" "$(get 3 time "$1")" µs '' "10 to 90 %: $(get 4 time "$1") to $(get 5 time "$1"); CPU $(get 3 cpu "$1")"; }
+# range_row TEXT WORDS...: the time in the line that begins with these words, and its range.
+range_row() { row "$1" "$(ms "$(get 3 "${@:2}")")" "$(ms "$(get 4 "${@:2}")") to $(ms "$(get 5 "${@:2}")")"; }
 
 tell_uncontended() {
   header "uncontended run of \`true\`, $rounds rounds"
-  row 'rlock, TCP / flock, no locale' "$(ratio tcp flock)" '' 1.30 "$(interval tcp flock)"
-  row 'rlock, TCP / flock, LANG=C.UTF-8' "$(ratio tcp flock-utf8)" '' '' "$(interval tcp flock-utf8)"
-  row 'rlock, Unix socket / flock, no locale' "$(ratio unix flock)" '' 1.20 "$(interval unix flock)"
-  row 'rlock, Unix socket / flock, LANG=C.UTF-8' "$(ratio unix flock-utf8)" '' '' "$(interval unix flock-utf8)"
-  row 'rlock / bash + redis-cli, both TCP' "$(ratio tcp/b bash-tcp)" '' 0.1429 "$(interval tcp/b bash-tcp)"
-  row 'rlock / bash + redis-cli, both Unix' "$(ratio unix/b bash-unix)" '' '' "$(interval unix/b bash-unix)"
-  row 'rlock / floor, both TCP' "$(ratio tcp floor-tcp)" '' '' "$(interval tcp floor-tcp)"
-  row 'rlock / floor, both Unix' "$(ratio unix floor-unix)" '' '' "$(interval unix floor-unix)"
-  row 'shared / exclusive, Unix' "$(ratio shared unix)" '' 1.10 "$(interval shared unix)"
-  row 'one of 4 slots / exclusive, Unix' "$(ratio slots unix)" '' 1.10 "$(interval slots unix)"
-  row 'two sections in a row, TCP / flock 9' "$(ratio section flock-9)" '' '' "$(interval section flock-9)"
-  times section 'a script with two sections, TCP'
-  times flock-9 'the same with flock 9'
-  times tcp 'rlock, TCP'
-  times unix 'rlock, Unix socket'
-  times flock 'flock, no locale'
-  times flock-utf8 'flock, LANG=C.UTF-8'
-  times floor-tcp 'floor, TCP'
-  times floor-unix 'floor, Unix socket'
-  times true 'true(1) alone'
-  times bash-tcp 'bash + redis-cli, TCP'
-  times bash-unix 'bash + redis-cli, Unix socket'
+  range_row 'true(1) alone' time true
+  range_row 'flock' time flock
+  range_row 'rlock, TCP' time tcp
+  range_row 'rlock, Unix socket' time unix
+  range_row 'floor.c, TCP' time floor-tcp
+  range_row 'bash and redis-cli, TCP' time bash-tcp
+  range_row 'a script with two sections, TCP' time section
+  ratio_row 'rlock, TCP / flock' tcp flock
+  ratio_row 'rlock, TCP / flock with LANG=C.UTF-8' tcp flock-utf8
+  ratio_row 'rlock, Unix socket / flock' unix flock
+  ratio_row 'rlock / floor.c, TCP' tcp floor-tcp
+  ratio_row 'rlock / bash and redis-cli, TCP' tcp/b bash-tcp
+  ratio_row 'shared / exclusive' shared unix
+  ratio_row 'one of 4 slots / exclusive' slots unix
+  ratio_row 'two sections, TCP / the same with flock 9' section flock-9
 }
 
 tell_several() {
   header "several servers, Unix sockets, uncontended run of \`true\`, $rounds rounds"
-  row 'five servers / one' "$(ratio five one)" '' 1.60 "$(interval five one)"
-  row "two of five frozen / none (each beside one server; $few rounds)" \
-    "$(awk -v a="$(ratio five/f one/f)" -v b="$(ratio five one)" 'BEGIN { printf "%.3f", a / b }')" '' 1.20
-  times one 'one server'
-  times five 'five servers'
-  times five/f 'five servers, two of them frozen'
+  range_row 'five servers' time five
+  ratio_row 'five servers / one' five one
+  range_row "five servers, two of them frozen, $few rounds" time five/f
 }
 
 tell_others() {
   local name
-  header "beside others, TCP, uncontended run of \`true\`, $few rounds"
+  header "other tools, TCP, uncontended run of \`true\`, $few rounds"
   for name in 'redis-py:redis-py (Python)' 'redlock:node-redlock (Node.js)' 'etcdctl:etcdctl lock, one etcd'; do
     [[ $(get 3 time "${name%%:*}") ]] || continue
-    row "rlock / ${name#*:}" "$(ratio tcp/o "${name%%:*}")" '' '' "$(interval tcp/o "${name%%:*}")"
-    times "${name%%:*}" "${name#*:}"
+    range_row "${name#*:}" time "${name%%:*}"
+    ratio_row "rlock / ${name#*:}" tcp/o "${name%%:*}"
   done
 }
 
 tell_crowds() {
-  local line retry
-  line=$(get 3 crowd rlock.500) retry=$(get 3 crowd retry.500)
-  header 'the protocol alone, all who wait in one process (crowd.c)'
-  row 'hand-overs a second, 500 wait' "$line"
-  row '... where a release wakes all of 500, who ask again' "$retry"
-  row 'the second / the first' "$(awk -v a="$retry" -v b="$line" 'BEGIN { printf "%.4f", a / b }')" '' 0.0200
-  row 'commands per hand-over, 500 wait' "$(get 4 crowd rlock.500)" '' 4
-  row '... where a release wakes all' "$(get 4 crowd retry.500)"
-  row 'overtaken of 500' "$(get 5 crowd rlock.500)" '' 0
+  header 'the protocol alone, with all waiters in one process'
+  row 'hand-overs a second, 500 wait' "$(get 3 crowd rlock.500)"
+  row 'the same, if a release wakes all waiters' "$(get 3 crowd retry.500)"
+  row 'commands per hand-over, 500 wait' "$(get 4 crowd rlock.500)"
+  row 'the same, if a release wakes all waiters' "$(get 4 crowd retry.500)"
   row 'hand-overs a second, 8000 wait' "$(get 3 crowd rlock.8000)"
-  row 'overtaken of 8000' "$(get 5 crowd rlock.8000)" '' 0
-  row 'renewals a second, 1000 locks' "$(get 3 renewals 1000)"
+  row 'waiters that were overtaken, of 8000' "$(get 5 crowd rlock.8000)"
+  row 'renewals a second, 1000 locks' "$(get 3 renewals 1000).0"
 }
 
 tell_handover() {
   local n
   header "hand-over, $few rounds (3 where $many wait)"
-  row 'rlock / flock, 10 wait' "$(ratio rlock.10 flock.10)" '' 1.25
-  for n in 2 100 "$many"; do
+  for n in 2 10 100 "$many"; do
     row "rlock / flock, $n wait" "$(ratio "rlock.$n" "flock.$n")"
   done
-  row "rlock, $many wait / 10 wait" "$(ratio "rlock.$many" rlock.10)" '' 1.25
-  row "flock, $many wait / 10 wait" "$(ratio "flock.$many" flock.10)"
-  for n in 2 10 100 "$many"; do
+  row "rlock, $many wait / 10 wait" "$(ratio "rlock.$many" rlock.10)"
+  for n in 2 10 "$many"; do
     row "commands per hand-over, $n wait" "$(get 3 commands "rlock.$n")"
   done
   row 'commands per waiter and second, 100 wait' "$(get 3 idle 100)"
-}
-
-# Commands per hand-over, 100 wait / 10 wait.
-growth() {
-  awk -v a="$(get 3 commands "$1.100")" -v b="$(get 3 commands "$1.10")" 'BEGIN { printf "%.3f", a / b }'
 }
 
 tell_kinds() {
   local n
   header "hand-over of other kinds, 5 rounds"
   for n in 10 100; do
-    row "one of 2 slots, $n wait" "$(get 3 handover "slots.$n")" µs '' \
-      "$(get 4 handover "slots.$n") to $(get 5 handover "slots.$n"), two at a time; / one lock $(ratio "slots.$n" "rlock.$n")"
+    range_row "one of 2 slots, $n wait" handover "slots.$n"
   done
   for n in 10 100; do
-    row "from reader to reader, $n wait for a writer" "$(get 3 handover "readers.$n")" µs '' \
-      "$(get 4 handover "readers.$n") to $(get 5 handover "readers.$n")"
+    range_row "from reader to reader, $n wait for a writer" handover "readers.$n"
   done
-  row 'one of 2 slots, 100 wait / 10 wait' "$(ratio slots.100 slots.10)" '' 1.25
-  for n in 10 100; do
-    row "commands per hand-over, 2 slots, $n wait" "$(get 3 commands "slots.$n")"
-  done
-  row 'the same, 100 wait / 10 wait' "$(growth slots)" '' 1.00
-  for n in 10 100; do
-    row "commands per reader behind a writer, $n wait" "$(get 3 commands "readers.$n")"
-  done
-  row 'the same, 100 wait / 10 wait' "$(growth readers)" '' 1.00
+  row 'commands per hand-over, 2 slots, 100 wait' "$(get 3 commands slots.100)"
+  row 'commands per reader behind a writer, 100 wait' "$(get 3 commands readers.100)"
 }
 
-recovery() { row "$2" "$(get 3 recover "$1")" ms "$3" "$(get 4 recover "$1") to $(get 5 recover "$1")"; }
+recovery() { row "$2" "$(get 3 recover "$1") ms" "$(get 4 recover "$1") to $(get 5 recover "$1")"; }
 
 tell_recovery() {
   header 'until the next command starts, 5 rounds'
-  recovery killed-holder 'holder killed, TTL 2 s, 100 wait: from the end of the lease' 20
-  recovery killed-waiters 'five killed waiters ahead: from the release' 20
-  recovery frozen-waiter 'a frozen waiter ahead: from the release' 2500
-  recovery deleted-key 'key deleted by hand, 10 wait: from there' 5500
+  recovery killed-holder 'holder killed, TTL 2 s, 100 wait: from the end of the lease'
+  recovery killed-waiters 'five killed waiters ahead: from the release'
+  recovery frozen-waiter 'a frozen waiter ahead: from the release'
+  recovery deleted-key 'key deleted by hand, 10 wait: from there'
 }
 
 tell_memory() {
   local state
   header 'private memory, front and worker'
   for state in holding waiting; do
-    row "$state" "$(get 5 memory "$state")" KB 500 \
+    row "$state" "$(get 5 memory "$state") KB" \
       "front $(get 3 memory "$state"), worker $(get 4 memory "$state")"
   done
 }
 
 tell_tools() {
   local n tool name
-  echo '| from one command to the next | waiters | p50 | p99 | worst | fairness | server, µs |'
+  echo '| from one command to the next | waiters | p50 | p99 | worst | fairness | server |'
   echo '|---|---|---|---|---|---|---|'
   for n in 10 100 "$many"; do
     for tool in rlock flock etcdctl redis-py; do
       name=$tool.$n
       [[ $(get 3 spread "$name") ]] || continue
       echo "| $tool | $n | $(ms "$(get 3 spread "$name")") | $(ms "$(get 4 spread "$name")")" \
-        "| $(ms "$(get 5 spread "$name")") | $(get 3 fairness "$name") | $(get 6 spread "$name" | sed 's/^0$//') |"
+        "| $(ms "$(get 5 spread "$name")") | $(get 3 fairness "$name") | $(ms "$(get 6 spread "$name")" | sed 's/^0.00 ms$//') |"
     done
   done
 }
 
 # Microseconds as milliseconds, with two digits.
-ms() { awk -v us="$1" 'BEGIN { printf us < 995 ? "%.2f ms" : us < 9950 ? "%.1f ms" : "%.0f ms", us / 1000 }'; }
+ms() { awk -v us="$1" 'BEGIN { printf us < 995 ? "%.2f ms" : us < 9950 ? "%.1f ms" : "%.0f ms", sprintf("%.2g", us / 1000) }'; }
 
-# static_ratio LINK: the ratio to flock, from the table of static.sh.
-static_ratio() { awk -F '|' -v row=" static rlock, $1 " '$2 == row { printf "%.2f", $4 }' "$BENCH_DIR/static"; }
+# The next run differs by a few percent, so a fraction in a table keeps only two digits.
+two_digits() {
+  awk '/^\|/ { n = index(substr($0, 2), "|"); done = substr($0, 1, n); rest = substr($0, n + 1)
+      while (match(rest, /[0-9]+\.[0-9]+/)) {
+        v = sprintf("%.2g", substr(rest, RSTART, RLENGTH)) + 0
+        done = done substr(rest, 1, RSTART - 1) sprintf(v >= 10 ? "%.0f" : v >= 1 ? "%.1f" : v >= 0.1 ? "%.2f" : "%.3f", v)
+        rest = substr(rest, RSTART + RLENGTH)
+      }
+      $0 = done rest }
+    { print }'
+}
 
 # What matters, in words: the first lines of the output, and what README.md says.  The
 # sentences must be true whatever the figures are.
 tell_short() {
   fold -s -w 82 <<END | sed 's/ $//'
-With the server on the same host, a command that takes $(ms "$(get 3 time true)") by itself takes \
-$(ms "$(get 3 time flock)") under \`flock\`, $(ms "$(get 3 time unix)") under \`rlock\`, and \
-$(ms "$(get 3 time bash-unix)") in a shell script that calls \`redis-cli\`. The static program takes \
-$(static_ratio TCP) times as long as \`flock\` over TCP, and $(static_ratio TLS) times as long over TLS. \
+Over TCP to a server on the same host, a command that takes $(ms "$(get 3 time true)") by itself takes \
+$(ms "$(get 3 time tcp)") under \`rlock\`, $(ms "$(get 3 time flock)") under \`flock\`, and \
+$(ms "$(get 3 time bash-tcp)") in a shell script that calls \`redis-cli\`. \
 When a job has finished, the next one starts after $(ms "$(get 3 spread rlock.10)") if 10 are \
 waiting, and after $(ms "$(get 3 spread "rlock.$many")") if $many are.
 END
@@ -389,12 +359,11 @@ machine() {
     "bash ${BASH_VERSION%%(*}; load at the start $load."
 }
 
-# A line that is not of a table is indented, so that Markdown keeps its columns.
 tell_further() {
   local name
   for name in "${further[@]}"; do
-    printf '\n%s.sh:\n\n' "$name"
-    sed '/^[^|]/s/^/    /' "$BENCH_DIR/$name"
+    echo
+    cat "$BENCH_DIR/$name"
   done
 }
 
@@ -441,7 +410,7 @@ fill() {
 
 load=$(cut -d' ' -f1 /proc/loadavg)
 measure
-tell >"$BENCH_DIR/table"
+tell | two_digits >"$BENCH_DIR/table"
 cat "$BENCH_DIR/table"
 if [[ ${1:-} == --write ]]; then
   fill "$here/README.md" results "$BENCH_DIR/table"

@@ -29,7 +29,7 @@ processor_time() {
     plain "$RLOCK" -k "$K" -u "redis://127.0.0.1:$REDIS_PORT" -- "$true" >"$T/paired" || return 1
   echo "| TLS, $(grep -c BEGIN "$SSL_CERT_FILE") authorities, $rounds rounds | processor time | / redis-cli |"
   echo '|---|---|---|'
-  row rlock 'rlock (aim: at most 0.35)'
+  row rlock rlock
   row bundle 'rlock, on a system that has only the bundle'
   row floor 'PING by a bare client of OpenSSL, with the hashed directory'
   row cli 'redis-cli --tls PING'

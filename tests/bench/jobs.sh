@@ -9,24 +9,24 @@ source "$here/../lib/redis.bash"
 redis_start || exit 69
 trap redis_stop EXIT
 
-# least OPTIONS...: the shortest of five times, in ms.
+# least OPTIONS...: the shortest of five times, in seconds.
 least() {
   local from
   for _ in {1..5}; do
     from=${EPOCHREALTIME/[.,]/}
     "$RLOCK" "$@" >/dev/null || return 1
     echo $(((${EPOCHREALTIME/[.,]/} - from) / 1000))
-  done | sort -n | sed -n 1p
+  done | sort -n | sed -n '1s/$/e-3/p'
 }
 
 # The other jobs are copies of a real one.
 "$RLOCK" -k job0 --every @yearly --history 30 true || exit 1
-printf '%8s %10s %10s %16s\n' jobs --list --overdue '--list --metrics'
+printf '%s\n' '| jobs on the server, best of 5 runs | --list | --overdue | --list --metrics |' '|---|---|---|---|'
 for count in 1000 10000 20000; do
   r eval 'for i = 1, ARGV[1] - 1 do for _, kind in ipairs({"job", "period", "schedules", "runs"}) do
     redis.call("COPY", "rlock:" .. kind .. ":{lock:job0}", "rlock:" .. kind .. ":{lock:job" .. i .. "}")
     end end' 0 "$count" >/dev/null
   [[ $("$RLOCK" --list | grep -c ' ok ') == "$count" ]] || { echo 'jobs are missing' >&2; exit 1; }
-  printf '%8d %7d ms %7d ms %13d ms\n' "$count" "$(least --list)" "$(least --overdue)" \
+  printf '| %d | %.1f s | %.1f s | %.1f s |\n' "$count" "$(least --list)" "$(least --overdue)" \
     "$(least --list --metrics -)"
 done

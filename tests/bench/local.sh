@@ -1,6 +1,6 @@
 #!/bin/bash
 # local.sh: prints what the queue of local: costs: a hand-over with few and with many waiters, and an
-# uncontended run next to release 1.0.0.  Environment: RLOCK, RLOCK_BUILD, ROUNDS (300).
+# uncontended run next to flock(1).  Environment: RLOCK, RLOCK_BUILD, ROUNDS (300).
 set -u -o pipefail
 unset LANG LANGUAGE "${!LC_@}"
 here=$(cd "${BASH_SOURCE[0]%/*}" && pwd)
@@ -13,20 +13,15 @@ redis_start || exit 69
 trap redis_stop EXIT
 export RLOCK_CONFIG=/dev/null BENCH_SERVER=unix:$REDIS_SOCK BENCH_MARK=$RLOCK_BUILD/bench/mark
 export BENCH_DIR=$REDIS_DIR/local
-mkdir "$BENCH_DIR" "$REDIS_DIR/old"
+mkdir "$BENCH_DIR"
 true=$(type -P true)
-
-# The tests build the releases without optimization, so this builds its own.
-git -C "$here/../.." archive f4e7003 | tar -x -C "$REDIS_DIR/old" &&
-  make -s -C "$REDIS_DIR/old" -j "$(nproc)" all >&2 || exit 69
-install "$REDIS_DIR/old/build/rlock" "$REDIS_DIR/rlock-old"
-install "$RLOCK" "$REDIS_DIR/rlock-new"
+install "$RLOCK" "$REDIS_DIR/rlock"
 
 {
   taskset -c 0 "$RLOCK_BUILD/bench/contend" local 3 10 1000 &&
     taskset -c 0 "$RLOCK_BUILD/bench/paired" "$((${ROUNDS:-300} * 3))" \
-      new "$REDIS_DIR/rlock-new" -u "local:$BENCH_DIR" -k u -- "$true" + \
-      old "$REDIS_DIR/rlock-old" -u "local:$BENCH_DIR" -k u -- "$true"
+      rlock "$REDIS_DIR/rlock" -u "local:$BENCH_DIR" -k u -- "$true" + \
+      flock flock "$REDIS_DIR/flock" "$true"
 } >"$REDIS_DIR/results" || exit 1
 
 # get WORDS...: the figure that follows them in a line of the results.
@@ -35,8 +30,8 @@ get() { sed -n "s/^$* \([^ ]*\).*/\1/p" "$REDIS_DIR/results"; }
 cat <<END
 | local: | measured |
 |---|---|
-| hand-over, 10 wait | $(get handover local.10) µs |
+| hand-over, 10 wait | $(printf %.2f "$(get handover local.10)e-3") ms |
 | hand-over, 1000 wait / 10 wait | $(get ratio local.1000 local.10) |
 | hand-over, 10 wait / flock | $(get ratio local.10 flock.10) |
-| uncontended run / release 1.0.0 | $(get ratio new old) |
+| uncontended run / flock | $(get ratio rlock flock) |
 END

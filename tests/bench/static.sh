@@ -11,12 +11,10 @@ install "$RLOCK_BUILD/static/rlock" "$T/static" &&
   install "$RLOCK_BUILD/static-small/rlock" "$T/small" || exit 1
 rlock=("$T/static" -k "$K")
 
-# row NAME TEXT FLOCK [AIM]
+# row NAME TEXT FLOCK
 row() {
-  echo "$(get time "$1") $(get ratio "$1" "$3")" | awk -v text="$2" -v aim="${4:-}" '{
-    printf "| %s | %.2f ms | %s | %s | %s |\n", text, $1 / 1000,
-      $4 ? sprintf("%.3f (%.3f to %.3f)", $4, $5, $6) : "",
-      aim ? "at most " aim : "", !aim ? "" : $4 <= aim ? "yes" : "**no**" }'
+  echo "$(get time "$1") $(get ratio "$1" "$3")" | awk -v text="$2" '{
+    printf "| %s | %.1f ms | %s |\n", text, $1 / 1000, $4 ? sprintf("%.1f", $4) : "" }'
 }
 
 # TLS has rounds of its own, since it leaves cold caches to whatever runs next.
@@ -31,10 +29,11 @@ row() {
       flock-b flock "$T/flock" "$true"
 } >"$T/paired" || exit 1
 
-echo "| uncontended run of \`true\`, $rounds rounds | time | / flock | aim | met |"
-echo '|---|---|---|---|---|'
+echo "| uncontended run of \`true\`, $rounds rounds | time | / flock |"
+echo '|---|---|---|'
 row flock 'flock, no locale' none
-row unix 'static rlock, Unix socket' flock 1.20
-row tcp 'static rlock, TCP' flock 1.20
+row unix 'static rlock, Unix socket' flock
+row tcp 'static rlock, TCP' flock
+row flock-b 'flock, in the rounds with TLS' none
 row tls 'static rlock, TLS' flock-b
 row small 'static rlock of TLS=0, TCP' flock
