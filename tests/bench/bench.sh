@@ -327,7 +327,7 @@ tell_tools() {
 # Microseconds as milliseconds, with two digits.
 ms() { awk -v us="$1" 'BEGIN { printf us < 995 ? "%.2f ms" : us < 9950 ? "%.1f ms" : "%.0f ms", sprintf("%.2g", us / 1000) }'; }
 
-# The next run differs by a few percent, so a fraction in a table keeps only two digits.
+# No two runs agree in the third digit, so a fraction in a table keeps only two digits.
 two_digits() {
   awk '/^\|/ { n = index(substr($0, 2), "|"); done = substr($0, 1, n); rest = substr($0, n + 1)
       while (match(rest, /[0-9]+\.[0-9]+/)) {

@@ -27,6 +27,6 @@ for count in 1000 10000 20000; do
     redis.call("COPY", "rlock:" .. kind .. ":{lock:job0}", "rlock:" .. kind .. ":{lock:job" .. i .. "}")
     end end' 0 "$count" >/dev/null
   [[ $("$RLOCK" --list | grep -c ' ok ') == "$count" ]] || { echo 'jobs are missing' >&2; exit 1; }
-  printf '| %d | %.1f s | %.1f s | %.1f s |\n' "$count" "$(least --list)" "$(least --overdue)" \
+  printf '| %d | %.2f s | %.2f s | %.2f s |\n' "$count" "$(least --list)" "$(least --overdue)" \
     "$(least --list --metrics -)"
 done
