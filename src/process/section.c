@@ -74,20 +74,42 @@ signal_while_still(struct members *m, int signal)
 	return count;
 }
 
-/* Returns how many members are left.  A script that rlock stops may call --unlock
- * in its trap.  That call and its ancestors have then left the section, and wait
- * for its end. */
+/* A script that rlock stops may call --unlock in its trap.  That call and its
+ * ancestors have then left the section, and wait for its end. */
+static struct process_table
+read_unlockers(const struct section *s)
+{
+	struct section_notes notes;
+
+	if (mark_is_open(&s->setup->mark))
+		return (struct process_table) { .count = 0 };
+	section_notes_read(s->setup->notes_fd, &notes);
+	return process_table_read_ancestors(notes.unlocker);
+}
+
+static bool
+has_unlocked(const struct section *s, pid_t pid)
+{
+	struct process_table line = read_unlockers(s);
+	bool found = false;
+	size_t i;
+
+	for (i = 0; i < line.count; i++)
+		found = found || line.processes[i].pid == pid;
+	free(line.processes);
+	return found;
+}
+
+/* Returns how many members are left. */
 static size_t
 update_members(struct section *s)
 {
-	struct section_notes notes;
 	struct process_table line;
 	size_t i;
 
-	if (members_update(&s->members) == 0 || mark_is_open(&s->setup->mark))
-		return s->members.table.count;
-	section_notes_read(s->setup->notes_fd, &notes);
-	line = process_table_read_ancestors(notes.unlocker);
+	if (members_update(&s->members) == 0)
+		return 0;
+	line = read_unlockers(s);
 	for (i = 0; i < line.count; i++)
 		members_remove(&s->members, line.processes[i].pid);
 	free(line.processes);
@@ -210,9 +232,11 @@ section_on_found(void *arg, const struct process *p)
 	if (p->pid == 0)
 		note_end_of_search(s, p->started);
 	else if (!members_have(&s->members, p->pid)) {
-		/* What a member starts for its cleanup gets no signal. */
+		/* What a member starts for its cleanup gets no signal.  Nor does
+		 * a script that was found just before it called --unlock. */
 		(void)members_update(&s->members);
-		if (!members_have(&s->members, p->pid))
+		if (!members_have(&s->members, p->pid) &&
+		    !has_unlocked(s, p->pid))
 			add_latecomer(s, p);
 	}
 }

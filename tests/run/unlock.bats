@@ -160,6 +160,24 @@ in_the_trap() { # STATUS VERB
   in_each_shell in_the_trap 0 --stop -n
 }
 
+# That search runs at the same time as the trap, so one round shows little.
+@test "in that trap, the script gets no second signal from the search for copies" {
+  local round
+  script b 'trap "await cleaned; exit" TERM; reach child; await never'
+  script a "$OPEN; ${TAKE/9/--kill-after 30 9}
+    trap 'echo signal >>\"\$T/signals\"; $UNLOCK; exit' TERM; dash \"\$T/b\" & wait"
+  for round in {1..50}; do
+    rm -f "$T"/{child,cleaned,signals,status}
+    start a
+    wait_file "$T/child"
+    break_lock
+    pass_ms 30
+    touch "$T/cleaned"
+    ended "$PID"
+    is "$round: $(<"$T/signals") $(<"$T/status")" "$round: signal 76"
+  done
+}
+
 @test "in that trap, the script is spared if another process has to be killed" {
   script a "$OPEN; ${TAKE/9/--kill-after 3 9}; trap '$UNLOCK; exit' TERM
     (trap '' TERM; work deaf) & wait"
