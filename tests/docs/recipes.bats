@@ -220,9 +220,11 @@ pool_setup() {
   wait_line "$T/log" 'Not backgrounding'
   stand_in ssh "exec $(type -P ssh) -F none -i '$T/id' -p $port -o HostName=127.0.0.1 \
     -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null \"\$@\""
+  # Since 2024.85, Dropbear closes the terminal at the end of stdin, as the manual says.
+  mkfifo "$T/stdin"
   lose() {
     rm -f "$T/remote"
-    bg sh -c "exec $1"
+    bg sh -c "exec $1 <>'$T/stdin'"
     remote=$(wait_pidfile "$T/remote")
     rlock --break deploy:prod
     ended "$PID"
