@@ -154,13 +154,9 @@ static bool
 is_ancestor(const struct process_table *ancestors, const char *token)
 {
 	struct token_fields f;
-	size_t i;
 
 	token_parse(token, strlen(token), false, &f);
-	for (i = 0; f.valid && i < ancestors->count; i++)
-		if (ancestors->processes[i].pid == f.pid)
-			return true;
-	return false;
+	return f.valid && process_table_has(ancestors, f.pid);
 }
 
 bool

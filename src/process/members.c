@@ -21,12 +21,7 @@
 bool
 members_have(const struct members *m, pid_t pid)
 {
-	size_t i;
-
-	for (i = 0; i < m->table.count; i++)
-		if (m->table.processes[i].pid == pid)
-			return true;
-	return false;
+	return process_table_has(&m->table, pid);
 }
 
 /* If the script adopts orphans, rlock descends from it, too. */

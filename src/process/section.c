@@ -91,11 +91,8 @@ static bool
 has_unlocked(const struct section *s, pid_t pid)
 {
 	struct process_table line = read_unlockers(s);
-	bool found = false;
-	size_t i;
+	bool found = process_table_has(&line, pid);
 
-	for (i = 0; i < line.count; i++)
-		found = found || line.processes[i].pid == pid;
 	free(line.processes);
 	return found;
 }

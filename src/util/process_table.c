@@ -185,6 +185,17 @@ process_table_find(const struct process_table *t, pid_t pid)
 	    bsearch(&key, t->processes, t->count, sizeof(key), compare_pids);
 }
 
+bool
+process_table_has(const struct process_table *t, int64_t pid)
+{
+	size_t i;
+
+	for (i = 0; i < t->count; i++)
+		if (t->processes[i].pid == pid)
+			return true;
+	return false;
+}
+
 void
 process_table_choose_descendants(struct process_table *t)
 {

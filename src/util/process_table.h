@@ -61,6 +61,10 @@ void process_table_append_children(struct process_table *t, pid_t parent);
 /* Returns NULL if there is no such process. */
 struct process *process_table_find(const struct process_table *t, pid_t pid);
 
+/* Unlike process_table_find, this does not need the order by ID.  pid may come from a token, and
+ * be too large for a pid_t. */
+bool process_table_has(const struct process_table *t, int64_t pid);
+
 /* Also choose all descendants of the processes that are chosen. */
 void process_table_choose_descendants(struct process_table *t);
 
