@@ -11,17 +11,17 @@ inputs:
   wait:
     description: Give up after this time, such as 20m; by default never
   ttl:
-    description: The length of the lease, which rlock renews; by default 30s
+    description: The length of the lease, which rlock renews; by default RLOCK_TTL, or 2m
   note:
-    description: What waiters see; by default the repository and the run
+    description: What waiters see; by default the repository, the job and the run
   options:
     description: >-
       Further options of rlock: -s, -j, --fence, --supersede, --prefix, --max-run, --kill-after,
       and those for the server
   download:
-    description: The address of the static rlock program, for a runner that has none in its PATH
+    description: The URL of the static rlock binary; by default rlock comes from PATH, or from this repository's release
   sha256:
-    description: The SHA-256 of that program
+    description: The SHA-256 checksum of that binary
 outputs:
   key:
     description: The name of the first lock

@@ -3,21 +3,25 @@
 //
 // The later steps are not rlock's command, so a small script stands in for them.  If rlock sends it
 // SIGTERM, this process does the same to the steps, and lets the script end when they have.  If
-// rlock kills it, since the lease is about to expire, this process kills the steps.
+// rlock kills it, since the lease is about to expire, this process kills the steps.  At the end of
+// the job, it stops what the steps have left running, which the runner would do only after the
+// release.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { findSteps, isAlive, readProcess, signalIfAlive } from './processes.mjs';
+import { JobProcesses } from './job_processes.mjs';
+import { isAlive, readProcess, signalIfAlive } from './processes.mjs';
 
 /**
  * @typedef {import('./processes.mjs').Process} Process
- * @typedef {{program: string, args: string[], directory: string, runner?: Process}} Order
+ * @typedef {{program: string, args: string[], directory: string, killAfterMs: number, runner?: Process}} Order
  * @typedef {{tokens: string, slot: string, fence: string}} Grant
- * @typedef {{status: number | string, messages: string[]}} Result the status is a signal's name if
- *   rlock was killed
+ * @typedef {import('./job_processes.mjs').Names} Names
+ * @typedef {{status: number | string, messages: string[], names?: Names}} Result the status is a
+ *   signal's name if rlock was killed
  * @typedef {{line?: string, grant?: Grant, result?: Result}} Report
  */
 
@@ -28,6 +32,8 @@ exit "\${status:-0}"`;
 const LOOK_MS = 10;
 const RUNNER_LOOK_MS = 250;
 const MESSAGES_MAX = 20;
+/** rlock releases the lock once it has killed the stand-in, so the steps have to be killed earlier. */
+const STAND_IN_LASTS_LONGER_MS = 2000;
 
 const job = {
   /** The step has stored the token, so the job relies on the lock. */
@@ -39,6 +45,8 @@ const job = {
   token: '',
   /** @type {Process | undefined} */
   standIn: undefined,
+  /** @type {JobProcesses | undefined} */
+  processes: undefined,
 };
 
 /** @param {Report} report */
@@ -48,34 +56,39 @@ function tellStep(report) {
 }
 
 /**
- * Stops the step that runs, or else the next one, and whatever else carries the token.
+ * Stops the job's processes, and lets rlock release the lock once they have ended:
+ * - What runs now gets SIGTERM.  What it starts in order to clean up does not.
+ * - If no step runs now, the next step is stopped, too, because a failed step ends the job.
+ * - The steps after that go on, since the workflow wants them to run after a failure.
+ * - SIGKILL follows after --kill-after, or as soon as the stand-in has ended.
  * @param {Order} order
  * @param {() => void} release lets the stand-in end
  */
 async function stopSteps(order, release) {
-  /** @type {Map<number, Process>} */
-  const known = new Map();
-  const since = readProcess(process.pid)?.started ?? 0;
-  /** @type {Process | undefined} */
-  let step;
+  const killAt = performance.now() + order.killAfterMs;
+  const processes = job.processes = new JobProcesses(job.token, order.runner);
+  let hasStoppedStep = false;
   for (let isFirst = true; ; isFirst = false) {
-    const found = findSteps(known, job.token, since);
-    // After the step has failed, those that the workflow runs in that case go on.
-    for (const p of found) {
-      if (step && (p.parent === step.parent || !known.has(p.parent))) known.delete(p.pid);
-      else if (p.parent === (order.runner?.pid ?? 0)) step = p;
+    const countBefore = processes.count;
+    const found = processes.update({ withNewSteps: !hasStoppedStep });
+    const hasFoundStep = found.some((p) => processes.isStep(p));
+    const isTimeToKill = performance.now() >= killAt || !isAlive(job.standIn);
+    hasStoppedStep ||= hasFoundStep;
+    if (isTimeToKill) processes.kill();
+    else if (isFirst || hasFoundStep) found.forEach((p) => signalIfAlive(p, 'SIGTERM'));
+    // The last process may have left a child that is invisible while it calls exec, so look twice.
+    if (countBefore === 0 && processes.count === 0) {
+      release();
+      if (hasStoppedStep || job.hasEnded) return;
     }
-    if (!isAlive(job.standIn)) known.forEach((p) => signalIfAlive(p, 'SIGKILL'));
-    else if (isFirst) known.forEach((p) => signalIfAlive(p, 'SIGTERM'));
-    if (known.size === 0) release();
-    if ((known.size === 0 || !isAlive(job.standIn)) && (step || job.hasEnded)) return;
     await sleep(LOOK_MS);
   }
 }
 
 /** @param {Order} order */
 async function hold(order) {
-  const rlock = spawn(order.program, [...order.args, '--', '/bin/sh', '-c', STAND_IN]);
+  const killAfter = `--kill-after=${order.killAfterMs + STAND_IN_LASTS_LONGER_MS}ms`;
+  const rlock = spawn(order.program, [...order.args, killAfter, '--', '/bin/sh', '-c', STAND_IN]);
   const release = () => void rlock.stdin.end();
   /** @type {string[]} */
   const messages = [];
@@ -111,18 +124,18 @@ async function hold(order) {
   process.on('SIGTERM', abandon);
   process.on('SIGUSR2', () => {
     job.hasEnded = true;
-    if (!job.hasLock) abandon();
-    else if (!stopping) release();
+    if (job.hasLock) stop();
+    else abandon();
   });
   const watch = setInterval(() => {
     if (order.runner && !job.isOrphaned && !isAlive(order.runner)) abandon();
   }, RUNNER_LOOK_MS);
-  rlock.on('exit', () => (job.hasEnded && !job.isOrphaned) || stop());
+  rlock.on('exit', stop);
   if (!process.connected) abandon();
 
   /** @type {Result} */
   const result = await once(rlock, 'close').then(
-    ([code, signal]) => ({ status: code ?? signal, messages }),
+    ([code, signal]) => ({ status: code ?? signal, messages, names: job.processes?.names }),
     (error) => ({ status: 'no start', messages: [`cannot run rlock: ${error.code}`] }));
   writeFileSync(join(order.directory, 'result'), JSON.stringify(result));
   tellStep({ result });

@@ -29,6 +29,14 @@ function readSettings(path) {
   });
 }
 
+export function formerConfigNamesServer() {
+  try {
+    return readSettings(formerConfig()).some(([name]) => name === 'url');
+  } catch {
+    return true; // rlock reads more forms of the file, and reports its errors
+  }
+}
+
 /** @param {Setting} setting */
 function formatSetting([name, value]) {
   const quote = value.includes('"') ? "'" : '"';

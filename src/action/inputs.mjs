@@ -31,6 +31,11 @@ const UNSAFE = ['conflict-exit-code', 'once', 'every', 'on-lost', 'on-unreachabl
 /** @type {Record<string, string>} */
 const INPUTS = { '-n': 'wait: 0', '-w': 'wait', '-t': 'ttl', '-k': 'key', '-u': 'url', '--wait': 'wait', '--ttl': 'ttl', '--note': 'note' };
 const NOTE_MAX_BYTES = 80;
+/** A deploy should survive an outage of half a minute, which rlock's own default does not allow. */
+const DEFAULT_TTL = '2m';
+const DEFAULT_KILL_AFTER = '5s';
+/** @type {[beginning: RegExp, ms: number][]} */
+const UNITS = [[/^n/, 1e-6], [/^([uµμ]|mic)/, 1e-3], [/^(ms|mil)/, 1], [/^m/, 60e3], [/^h/, 3600e3], [/^d/, 86400e3], [/^w/, 604800e3]];
 
 /** @typedef {[name: string, value: string]} Setting */
 
@@ -90,10 +95,24 @@ function readOptions(text) {
   return { args, settings };
 }
 
-/** The names of repositories have only ASCII characters. */
-function defaultNote() {
-  const { GITHUB_REPOSITORY: repository = '', GITHUB_RUN_ID: run = '' } = process.env;
-  return `${repository} run ${run}`.slice(-NOTE_MAX_BYTES).trim();
+/**
+ * Converts a duration of src/util/parse.c.  It checks nothing, since rlock gets the same text.
+ * @param {string} text
+ */
+export function durationToMs(text) {
+  let ms = 0;
+  for (const [, number, unit] of text.toLowerCase().matchAll(/(\d+[.,]\d+|\.?\d+)\.?\s*([a-zµμ]*)/g)) {
+    ms += Number(number.replace(',', '.')) * (UNITS.find(([beginning]) => beginning.test(unit))?.[1] ?? 1000);
+  }
+  return Math.round(ms);
+}
+
+/** The default has only ASCII characters, and its end matters most. */
+function readNote() {
+  const { GITHUB_REPOSITORY: repository = '', GITHUB_JOB: job = '', GITHUB_RUN_ID: run = '' } = process.env;
+  const note = input('note') || `${repository} ${job} run ${run}`.slice(-NOTE_MAX_BYTES);
+  const { read } = new TextEncoder().encodeInto(note, new Uint8Array(NOTE_MAX_BYTES));
+  return note.slice(0, read).trim();
 }
 
 /**
@@ -113,9 +132,9 @@ export function readInputs() {
   const keys = input('key').split(/[\r\n]/).map((key) => key.trim()).filter(Boolean);
   if (keys.length === 0) throw new Error('key: the name of the lock is missing');
   const { args, settings } = readOptions(input('options'));
-  args.push(...keys.map((key) => `--key=${key}`), `--note=${input('note') || defaultNote()}`);
-  for (const name of ['wait', 'ttl']) {
-    if (input(name)) args.push(`--${name}=${input(name)}`);
-  }
-  return { keys, args, settings, url: readUrl() };
+  args.push(...keys.map((key) => `--key=${key}`), `--note=${readNote()}`);
+  if (input('wait')) args.push(`--wait=${input('wait')}`);
+  if (input('ttl') || !process.env.RLOCK_TTL?.trim()) args.push(`--ttl=${input('ttl') || DEFAULT_TTL}`);
+  const killAfter = args.findLast((arg) => arg.startsWith('--kill-after=')) ?? DEFAULT_KILL_AFTER;
+  return { keys, args, settings, url: readUrl(), killAfterMs: durationToMs(killAfter) };
 }

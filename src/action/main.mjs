@@ -3,7 +3,7 @@
 import { fork } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { formerConfig, writeConfig } from './config.mjs';
+import { formerConfig, formerConfigNamesServer, writeConfig } from './config.mjs';
 import { readInputs } from './inputs.mjs';
 import { explain, hideServer } from './messages.mjs';
 import { BACKGROUND, findRunner, readProcess } from './processes.mjs';
@@ -63,20 +63,24 @@ function waitForLock(order, env) {
 
 runStep(async () => {
   if (process.platform !== 'linux') throw new Error(`rlock needs a Linux runner, and this one is ${process.platform}`);
-  const { keys, args, settings, url } = readInputs();
+  const { keys, args, settings, url, killAfterMs } = readInputs();
   const directory = mkdtempSync(join(required('RUNNER_TEMP'), 'rlock-'));
   store('STATE', 'directory', directory);
+  store('STATE', 'killAfterMs', String(killAfterMs));
   const program = await provideProgram(directory);
 
   const variable = process.env.RLOCK_URL?.trim() ?? '';
   if (url && variable && url !== variable) {
     annotate('warning', 'url and RLOCK_URL differ, so an rlock in a later step will use another server');
   }
+  if (!url && !variable && !formerConfigNamesServer()) {
+    annotate('warning', "neither url nor RLOCK_URL names a server, so rlock uses the runner's own at 127.0.0.1:6379; if that is the job's test database, the lock excludes no other job");
+  }
   const config = url || variable || settings.length > 0 ? join(directory, 'rlock.conf') : undefined;
   if (config) writeConfig(config, url || variable, settings);
 
   const runner = findRunner(required('GITHUB_STATE'));
-  const grant = await waitForLock({ program, args, directory, runner }, environmentOfBackground(config));
+  const grant = await waitForLock({ program, args, directory, killAfterMs, runner }, environmentOfBackground(config));
   store('STATE', 'held', 'yes');
   store('ENV', 'RLOCK_TOKENS', grant.tokens);
   if (config) {

@@ -1,21 +1,41 @@
 // SPDX-License-Identifier: MIT
-// post: the Action's post step.  It lets rlock release the lock, and goes by its exit status.
+// post: the Action's post step.  It has the background process stop what is left of the job and
+// release the lock, and goes by the exit status of rlock.
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { explain, hideServer } from './messages.mjs';
 import { isAlive, signalIfAlive } from './processes.mjs';
-import { runStep, say, store } from './workflow.mjs';
+import { annotate, runStep, say, store } from './workflow.mjs';
 
-const END_MS = 60_000;
+const RELEASE_MS = 60_000;
+const NAMES_MAX = 10;
 
-/** @param {import('./processes.mjs').Process | undefined} background */
-async function endBackground(background) {
-  const until = performance.now() + END_MS;
+/**
+ * @param {import('./processes.mjs').Process | undefined} background
+ * @param {number} killAfterMs
+ */
+async function endBackground(background, killAfterMs) {
+  const until = performance.now() + killAfterMs + RELEASE_MS;
   signalIfAlive(background, 'SIGUSR2');
   while (isAlive(background) && performance.now() < until) await sleep(2);
   // Its end makes rlock release the lock, if that can still do anything.
   signalIfAlive(background, 'SIGKILL');
+}
+
+/** @param {import('./job_processes.mjs').Names} names */
+function tellOfProcesses({ stopped, spared, refused }) {
+  if (stopped.length > 0) say(`rlock: stopped ${list(stopped)}`);
+  if (spared.length > 0) say(`rlock: spared because of RUNNER_TRACKING_ID: ${list(spared)}`);
+  if (refused.length > 0) {
+    annotate('warning', `rlock is not permitted to stop ${list(refused)}, which may go on without the lock`);
+  }
+}
+
+/** @param {string[]} names */
+function list(names) {
+  const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : '';
+  return names.slice(0, NAMES_MAX).join(', ') + more;
 }
 
 /** @param {string} path */
@@ -25,6 +45,7 @@ function judge(path) {
   }
   /** @type {import('./background.mjs').Result} */
   const result = JSON.parse(readFileSync(path, 'utf8'));
+  if (result.names) tellOfProcesses(result.names);
   if (result.status !== 0) throw new Error(`the job has not held its lock to the end:\n${explain(result)}`);
   result.messages.forEach((line) => say(hideServer(line)));
 }
@@ -33,7 +54,7 @@ runStep(async () => {
   const { STATE_directory: directory, STATE_background: background, STATE_held: held, STATE_config: config } = process.env;
   if (!directory) return;
   try {
-    await endBackground(JSON.parse(background || 'null') ?? undefined);
+    await endBackground(JSON.parse(background || 'null') ?? undefined, Number(process.env.STATE_killAfterMs));
     if (held) judge(join(directory, 'result'));
   } finally {
     rmSync(directory, { recursive: true, force: true });

@@ -7,18 +7,19 @@ export const BACKGROUND = 'RLOCK_ACTION_BACKGROUND';
 
 /**
  * `started` tells apart two processes with one ID.
- * @typedef {{pid: number, parent: number, started: number}} Process
+ * @typedef {{pid: number, parent: number, group: number, started: number, name: string}} Process
  */
 
 /**
+ * Returns nothing if the process has ended, or if the file is closed to this user.
  * @param {number} pid
- * @param {string} name
+ * @param {'stat' | 'environ' | 'cmdline'} name
  */
-function readOrEmpty(pid, name) {
+export function readFileOf(pid, name) {
   try {
     return readFileSync(`/proc/${pid}/${name}`, 'latin1');
   } catch {
-    return ''; // it has ended, or belongs to another user
+    return undefined;
   }
 }
 
@@ -27,10 +28,19 @@ function readOrEmpty(pid, name) {
  * @returns {Process | undefined} nothing if it has ended
  */
 export function readProcess(pid) {
-  const text = readOrEmpty(pid, 'stat');
-  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
-  if (!text || fields[0] === 'Z') return undefined;
-  return { pid, parent: Number(fields[1]), started: Number(fields[19]) };
+  const [, name, rest] = /^\d+ \((.*)\) (.*)$/s.exec(readFileOf(pid, 'stat') ?? '') ?? [];
+  const fields = rest?.split(' ');
+  if (!fields || fields[0] === 'Z') return undefined;
+  return { pid, parent: Number(fields[1]), group: Number(fields[2]), started: Number(fields[19]), name };
+}
+
+/** Lists the processes that are younger than this one, the oldest first. */
+export function listNewerProcesses() {
+  const since = readProcess(process.pid)?.started ?? 0;
+  return readdirSync('/proc').filter((name) => /^\d+$/.test(name))
+    .flatMap((name) => readProcess(Number(name)) ?? [])
+    .filter((p) => p.started >= since)
+    .sort((a, b) => a.started - b.started || a.pid - b.pid);
 }
 
 /** @param {Process | undefined} p */
@@ -39,51 +49,25 @@ export function isAlive(p) {
 }
 
 /**
+ * Returns false if the process has ended, or may not be signaled.
  * @param {Process | undefined} p
- * @param {NodeJS.Signals} signal
+ * @param {NodeJS.Signals | 0} signal
  */
 export function signalIfAlive(p, signal) {
   try {
-    if (p && isAlive(p)) process.kill(p.pid, signal);
+    return p !== undefined && isAlive(p) && process.kill(p.pid, signal);
   } catch {
-    // It has just ended, or belongs to root.
+    return false;
   }
 }
 
 /**
  * The runner is the first ancestor that was not started for this step.  In a job's container, there
  * is none.
- * @param {string} mark a value that only this step has in its environment
+ * @param {string} value a value that only this step has in its environment
  */
-export function findRunner(mark) {
+export function findRunner(value) {
   let p = readProcess(process.ppid);
-  while (p && readOrEmpty(p.pid, 'environ').includes(mark)) p = readProcess(p.parent);
+  while (p && readFileOf(p.pid, 'environ')?.includes(value)) p = readProcess(p.parent);
   return p?.parent ? p : undefined;
-}
-
-/**
- * Adds the processes that carry the token, and their descendants, to `known`, and removes those that
- * have ended.  Returns the new ones, the oldest first.
- * @param {Map<number, Process>} known
- * @param {string} token
- * @param {number} since no process that started before this is looked at
- */
-export function findSteps(known, token, since) {
-  const all = readdirSync('/proc').filter((name) => /^\d+$/.test(name))
-    .flatMap((name) => readProcess(Number(name)) ?? [])
-    .filter((p) => p.started >= since)
-    .sort((a, b) => a.started - b.started || a.pid - b.pid);
-  for (const [pid, p] of known) {
-    if (!isAlive(p)) known.delete(pid);
-  }
-  return all.filter((p) => {
-    if (known.has(p.pid)) return false;
-    const environment = readOrEmpty(p.pid, 'environ');
-    if (!environment.includes(token) && !known.has(p.parent)) return false;
-    // While a process starts a program, its command line is empty for a moment.
-    const command = readOrEmpty(p.pid, 'cmdline');
-    if (!command || command.includes('src/action/post.mjs') || environment.includes(`${BACKGROUND}=`)) return false;
-    known.set(p.pid, p);
-    return true;
-  });
 }

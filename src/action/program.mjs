@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: MIT
-// program: finds, downloads or builds rlock.
-import { spawnSync } from 'node:child_process';
-import { accessSync, constants, mkdirSync, renameSync, statSync, writeFileSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
+// program: decides where the rlock binary comes from: the input download, the PATH, the Action's
+// release, or a build.  The modules for HTTP and checksums are slow to load, so only a job that
+// needs them imports them.
+import { accessSync, constants, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { addToPath, input, say } from './workflow.mjs';
-
-const DOWNLOAD_MS = 120_000;
+import { build, SOURCE } from './build.mjs';
+import { addToPath, annotate, input, messageOf, say } from './workflow.mjs';
 
 /** @param {string} path */
 function isProgram(path) {
@@ -18,41 +17,66 @@ function isProgram(path) {
   }
 }
 
-/**
- * The address may contain a password, so no message has it.
- * @param {string} path
- */
-async function download(path) {
-  let bytes;
-  try {
-    const response = await fetch(input('download'), { signal: AbortSignal.timeout(DOWNLOAD_MS) });
-    if (!response.ok) throw Object.assign(new Error(), { code: `HTTP status ${response.status}` });
-    bytes = Buffer.from(await response.arrayBuffer());
-  } catch (error) {
-    const { code, name, cause } = /** @type {Error & {code?: unknown, cause?: {code?: string}}} */ (error);
-    throw new Error(`download: failed: ${cause?.code ?? (typeof code === 'string' ? code : name)}`, { cause: error });
-  }
-  const { createHash } = await import('node:crypto');
-  const sum = createHash('sha256').update(bytes).digest('hex');
-  if (sum !== input('sha256').toLowerCase()) throw new Error(`sha256: the download has another sum, ${sum}`);
-  writeFileSync(path, bytes, { mode: 0o755 });
+/** @param {Buffer} bytes */
+async function checksumOf(bytes) {
+  return (await import('node:crypto')).createHash('sha256').update(bytes).digest('hex');
+}
+
+/** @param {string} url */
+async function download(url) {
+  return (await import('./download.mjs')).download(url);
 }
 
 /**
- * @param {string} path
- * @param {string} directory for the files of the build
+ * Returns the binary of the inputs download and sha256, or nothing if the installed one is to be used.
+ * @param {string | undefined} installed
  */
-function build(path, directory) {
-  /** @param {string[]} args */
-  const make = (...args) => spawnSync('make', ['-s', '-C', join(import.meta.dirname, '../..'), `B=${directory}`, ...args],
-    { stdio: ['ignore', 'inherit', 'inherit'] }).status === 0;
-  say('rlock is not in the PATH, so the Action builds it; the inputs download and sha256 are faster');
-  // Only GitHub's own runners are thrown away after the job, with whatever was installed.
-  if (process.env.RUNNER_ENVIRONMENT === 'github-hosted') make('deps');
-  if (!make(`-j${availableParallelism()}`, 'all')) {
-    throw new Error('cannot build rlock, which needs make, a C compiler, and the headers of hiredis and OpenSSL (install rlock on the runner, or give download and sha256)');
+async function getPinned(installed) {
+  const wanted = input('sha256').toLowerCase();
+  if (!input('download') || !/^[0-9a-f]{64}$/.test(wanted)) {
+    throw new Error('download and sha256 go together, and the checksum has 64 hexadecimal digits');
   }
-  renameSync(join(directory, 'rlock'), path);
+  if (installed && await checksumOf(readFileSync(installed)) === wanted) return undefined;
+  let bytes;
+  try {
+    bytes = await download(input('download'));
+  } catch (error) {
+    if (!installed) throw new Error(`download: failed: ${messageOf(error)}`, { cause: error });
+    annotate('warning', `download: failed: ${messageOf(error)}; using ${installed}, which has another checksum`);
+    return undefined;
+  }
+  const checksum = await checksumOf(bytes);
+  if (checksum !== wanted) throw new Error(`sha256: the download has another checksum, ${checksum}`);
+  return bytes;
+}
+
+/** Downloads the binary for the Action's version, and looks up which checksum it should have. */
+async function downloadRelease() {
+  const { GITHUB_SERVER_URL: server, GITHUB_ACTION_REPOSITORY: repository } = process.env;
+  if (!server || !repository) throw new Error('the runner names no repository for the Action');
+  const version = readFileSync(join(SOURCE, 'VERSION'), 'utf8').trim();
+  const release = `${server}/${repository}/releases/download/v${version}`;
+  const name = `rlock-${version}-linux-${process.arch === 'x64' ? 'amd64' : process.arch}`;
+  const lines = String(await download(`${release}/SHA256SUMS`)).split('\n');
+  const wanted = lines.map((line) => line.trim().split(/ [ *]/)).find(([, file]) => file === name)?.[0];
+  if (!wanted) throw new Error(`SHA256SUMS does not list ${name}`);
+  return { name, wanted, bytes: await download(`${release}/${name}`) };
+}
+
+/** @param {string} directory the Action's own */
+async function getReleasedOrBuilt(directory) {
+  let release;
+  try {
+    release = await downloadRelease();
+  } catch (error) {
+    say(`rlock is not in the PATH, and its release cannot be downloaded (${messageOf(error)}), so the Action builds it`);
+    return readFileSync(build(join(directory, 'build')));
+  }
+  const checksum = await checksumOf(release.bytes);
+  if (checksum !== release.wanted) {
+    throw new Error(`${release.name} has the checksum ${checksum}, which differs from the release's SHA256SUMS`);
+  }
+  return release.bytes;
 }
 
 /**
@@ -60,16 +84,12 @@ function build(path, directory) {
  * @param {string} directory the Action's own
  */
 export async function provideProgram(directory) {
-  if ((input('download') || input('sha256')) && !(input('download') && /^[0-9a-f]{64}$/i.test(input('sha256')))) {
-    throw new Error('download and sha256 go together, and the sum has 64 hexadecimal digits');
-  }
-  const found = (process.env.PATH ?? '').split(':').filter(Boolean).map((entry) => resolve(entry, 'rlock')).find(isProgram);
-  if (found) return found;
+  const installed = (process.env.PATH ?? '').split(':').filter(Boolean).map((entry) => resolve(entry, 'rlock')).find(isProgram);
+  const pinned = input('download') || input('sha256') ? await getPinned(installed) : undefined;
+  if (installed && !pinned) return installed;
   const bin = join(directory, 'bin');
-  const path = join(bin, 'rlock');
   mkdirSync(bin);
-  if (input('download')) await download(path);
-  else build(path, join(directory, 'build'));
+  writeFileSync(join(bin, 'rlock'), pinned ?? await getReleasedOrBuilt(directory), { mode: 0o755 });
   addToPath(bin);
-  return path;
+  return join(bin, 'rlock');
 }

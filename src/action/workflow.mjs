@@ -47,6 +47,11 @@ export function required(name) {
   return value;
 }
 
+/** @param {unknown} error */
+export function messageOf(error) {
+  return error instanceof Error ? error.message : String(error);
+}
+
 /**
  * Runs a step, which fails with the message of any error.
  * @param {() => Promise<void>} step
@@ -56,5 +61,5 @@ export function runStep(step) {
   process.exitCode = 1;
   step().then(
     () => (process.exitCode = 0),
-    (error) => annotate('error', error instanceof Error ? error.message : String(error)));
+    (error) => annotate('error', messageOf(error)));
 }

@@ -486,7 +486,7 @@ step() { CI=true sh -e -c "$1"; }
 @test "GitHub: the job runs; one that is cancelled ends and lets go" {
   recipe github >jobs.yml
   local run
-  run=$(yaml jobs.yml jobs.deploy.steps.1.run)
+  run=$(yaml jobs.yml jobs.deploy.steps.2.run)
   here deploy.sh "$NOTE; exit 7"
   GITHUB_RUN_ID=4711 try step "$run"
   is "$status" 7
@@ -506,9 +506,9 @@ step() { CI=true sh -e -c "$1"; }
   for kind in github gitlab; do
     recipe "$kind-jobs" >jobs.yml
     if [[ $kind == github ]]; then
-      take=$(yaml jobs.yml jobs.take.steps.0.run)
-      deploy=$(yaml jobs.yml jobs.deploy.steps.1.run)
-      back=$(yaml jobs.yml jobs.give-back.steps.0.run)
+      take=$(yaml jobs.yml jobs.take.steps.1.run)
+      deploy=$(yaml jobs.yml jobs.deploy.steps.2.run)
+      back=$(yaml jobs.yml jobs.give-back.steps.1.run)
     else
       take=$(yaml jobs.yml take.script)
       deploy=$(yaml jobs.yml deploy.script)
@@ -536,11 +536,34 @@ step() { CI=true sh -e -c "$1"; }
   done
 }
 
+@test "every --release in the manual outlasts a restart of the server" {
+  local forms line options token
+  mapfile -t forms < <(sed -n 's/.*rlock \(--release.*\) -k .*--token.*/\1/p' "$MANUAL"/*.[1-9] | sort -u)
+  for line in "${forms[@]}"; do
+    read -ra options <<<"$line"
+    token=$(rlock --acquire -k "$K" -t 1h)
+    # The socket comes back later than a release without -w would try.
+    mv "$REDIS_SOCK" "$T/away"
+    bg rl "${options[@]}" --connect-timeout 0.1 --token "$token"
+    pass_ms 500
+    mv "$T/away" "$REDIS_SOCK"
+    ended "$PID"
+    is "$line $status" "$line 0"
+    no_key
+  done
+  [[ $token ]]
+}
+
+@test "the recipes download the current version" {
+  is "$(grep -ohE '(download/v|rlock[-_])[0-9]+(\.[0-9]+){2}' "$MANUAL"/*.[1-9] | sed 's/^[^0-9]*//' | sort -u)" \
+    "$(<"$RLOCK_TESTS/../VERSION")"
+}
+
 @test "GitLab: the job runs in a section" {
   recipe gitlab >jobs.yml
   here migrate.sh :
   here deploy.sh 'rlock --status deploy:prod >"$T/status" && exit 7'
-  CI_JOB_ID=9 try step "$(yaml jobs.yml deploy.before_script && yaml jobs.yml deploy.script)"
+  CI_JOB_ID=9 try step "$(yaml jobs.yml deploy.script)"
   is "$status" 7
   said "$T/status" 'job 9'
   wait_no_key lock:deploy:prod
@@ -572,8 +595,8 @@ step() { CI=true sh -e -c "$1"; }
   here deploy.sh "$NOTE"
   K=deploy:prod hold --note first
   export GITHUB_OUTPUT=/dev/null
-  for step in 'github jobs.deploy.steps.1.run' 'github-jobs jobs.take.steps.0.run' \
-    'gitlab deploy.before_script' 'gitlab-jobs take.script'; do
+  for step in 'github jobs.deploy.steps.2.run' 'github-jobs jobs.take.steps.1.run' \
+    'gitlab deploy.script' 'gitlab-jobs take.script'; do
     recipe "${step% *}" >jobs.yml
     step=$(yaml jobs.yml "${step#* }")
     try step "${step/-w 20m/-w 0.1}"
@@ -679,7 +702,7 @@ step() { CI=true sh -e -c "$1"; }
   local name
   for name in $(recipe_names); do
     grep -qE -- "(recipe|unit|start_of|crontab_line|for name in.*) .*$name|\\\$kind-jobs" "$BATS_TEST_FILENAME" \
-      "$RLOCK_TESTS/pipelines/action.bats" || { echo "no test: $name"; return 1; }
+      "$RLOCK_TESTS"/pipelines/*.bats || { echo "no test: $name"; return 1; }
   done
-  is "$(recipe_names | wc -l)" 34
+  is "$(recipe_names | wc -l)" 36
 }

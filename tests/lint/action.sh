@@ -22,6 +22,8 @@ for name in github-action github github-jobs; do
   # actionlint checks the inputs of an action only if it has its files.
   recipe "$name" | sed 's,OWNER/rlock@v1,./,' >"$work/.github/workflows/$name.yml"
 done
+{ recipe github-action | sed '/steps:/q' && recipe github-terraform | sed 's,^,      ,; s,OWNER/rlock@v1,./,'; } \
+  >"$work/.github/workflows/terraform.yml"
 cd "$work"
 cat >eslint.config.mjs <<'END'
 import js from '@eslint/js';

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The GitHub Action under act: its inputs, and the ways to get the program.
+# The GitHub Action under act: its inputs and outputs.
 # shellcheck disable=SC2016,SC2153
 
 load ../lib/rlock
@@ -18,7 +18,7 @@ teardown() { project_teardown; }
   wait_line "$T/a.log" 'waiting: held by .*build 4711'
   wait_waiters 1
   "$RLOCK" --status "$K" >"$T/status"
-  said "$T/status" 'shop/web[^ ]* run [0-9]+'
+  said "$T/status" 'shop/web[^ ]* deploy run [0-9]+'
   let_go
   ends_with 0
   is "$(<"$T/ran")" $'migrate.sh 0\ndeploy.sh 0'
@@ -131,39 +131,49 @@ fails() {
   [ ! -e "$T/ran" ]
 }
 
-# Takes rlock out of the PATH, even one that is installed.
-hide_program() {
-  local entry entries
-  IFS=: read -ra entries <<<"$PATH"
-  rm "$T/bin/rlock"
-  for entry in "${entries[@]}"; do
-    [[ ! -e $entry/rlock ]] || skip "rlock is installed in $entry"
+@test "the lease is 2m, unless ttl or RLOCK_TTL says otherwise" {
+  local lease='run: redis-cli -s $SOCKET pttl lock:deploy:prod >>$T/leases' leases
+  export SOCKET=$REDIS_SOCK
+  program "$T/bin/redis-cli" "exec $(type -P redis-cli || type -P valkey-cli) \"\$@\""
+  job a "$(lock)" "$lease"
+  ends_with 0
+  RLOCK_TTL=1h job b "$(lock)" "$lease"
+  ends_with 0
+  RLOCK_TTL=1h job c "$(lock 'ttl: 10m')" "$lease"
+  ends_with 0
+  mapfile -t leases <"$T/leases"
+  between 60000 "${leases[0]}" 120000
+  between 3000000 "${leases[1]}" 3600000
+  between 300000 "${leases[2]}" 600000
+}
+
+@test "a long note is cut between two characters" {
+  job a "$(lock "note: 'a$(printf 'é%.0s' {1..60})'")" 'run: rlock --status --json deploy:prod >$T/status'
+  ends_with 0
+  said "$T/status" "\"a$(printf 'é%.0s' {1..39})\""
+}
+
+@test "if nothing names a server, the step warns, and uses the runner's own" {
+  local step='{uses: OWNER/rlock@v1, with: {key: a, redis-url: "${{ secrets.RLOCK_URL }}"}}'
+  # The tests have a network namespace of their own, so this port is free.
+  bg env -u T "$(type -P redis-server || type -P valkey-server)" --bind 127.0.0.1 --port 6379 --save '' >"$T/server"
+  wait_line "$T/server" 'eady to accept'
+  RUNNER=host job a "$step" 'run: rlock -u redis://127.0.0.1:6379 --status a'
+  ends_with 0
+  said "$T/a.log" "^::warning::neither url nor RLOCK_URL names a server.*the job's test database"
+  echo "url = $RLOCK_URL" >"$T/host.conf"
+  RLOCK_CONFIG=$T/host.conf RUNNER=host job b "$step"
+  ends_with 0
+  unsaid warning "$T/b.log"
+}
+
+@test "the Action and rlock agree on the length of --kill-after" {
+  local text ms
+  for text in 90 90.5 .5h 2m 1m30s '1 min, 30 sec' 90000ms 90000msec 90000000us 90000000µs 90000000000ns \
+    2Minutes 1h 1d 1w PT2M pt1,5m P1DT1H30S; do
+    ms=$(node -e 'import(process.argv[1]).then((m) => console.log(m.durationToMs(process.argv[2])))' \
+      "$ACTION/src/action/inputs.mjs" "$text")
+    "$RLOCK" --acquire -k "$text" -t "$text" >/dev/null
+    between $((ms - 20000)) "$(r pttl "lock:$text")" "$ms"
   done
-}
-
-@test "it downloads the program, if its sum is right" {
-  local port server
-  hide_program
-  mkdir "$T/files"
-  cp "$RLOCK" "$T/files/static"
-  bg env -u T python3 -I -S -u -m http.server -b 127.0.0.1 -d "$T/files" 0 >"$T/http" 2>&1
-  server=$PID
-  wait_line "$T/http" 'port [0-9]+'
-  port=$(sed -n 's/.* port \([0-9]*\) .*/\1/p' "$T/http")
-  job a "$(lock "download: 'http://127.0.0.1:$port/static', sha256: $(sha256sum <"$RLOCK" | cut -c-64)")" \
-    'run: cmp "$(command -v rlock)" $T/files/static && rlock --status deploy:prod'
-  ends_with 0
-  fails 'the download has another sum' "INPUT_DOWNLOAD=http://127.0.0.1:$port/static" "INPUT_SHA256=$(printf 'a%.0s' {1..64})"
-  fails 'download: failed: HTTP status 404' "INPUT_DOWNLOAD=http://127.0.0.1:$port/none" "INPUT_SHA256=$(printf 'a%.0s' {1..64})"
-  kill "$server"
-  nothing_is_left
-}
-
-@test "it builds the program from its own source" {
-  hide_program
-  CFLAGS=-O0 job a "$(lock)" 'run: rlock --status deploy:prod'
-  ends_with 0
-  said "$T/a.log" 'the Action builds it'
-  CC=false fails 'cannot build rlock'
-  nothing_is_left
 }

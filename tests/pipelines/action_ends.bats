@@ -65,6 +65,13 @@ teardown() {
   nothing_is_left
 }
 
+@test "the orphan of a step is stopped at the end of the job" {
+  job a "$(lock)" 'run: trap "" HUP; sleep 90 >/dev/null 2>&1 & echo $! >$T/orphan' "$(note next)"
+  ends_with 0
+  said "$T/a.log" "rlock: stopped sleep \\(pid $(<"$T/orphan")\\)"
+  nothing_is_left
+}
+
 @test "a loss between two steps stops the next one" {
   local runner
   job a "$(lock)" "$(await go)" "run: sleep 20; echo next >>\$T/ran"

@@ -15,7 +15,8 @@ project_setup() {
   mkdir "$T/bin" "$T/home" "$T/project"
   ln -s "$RLOCK" "$T/bin/rlock"
   export HOME=$T/home PATH=$T/bin:$PIPELINE_TOOLS/bin:$PIPELINE_TOOLS/node_modules/.bin:$PATH
-  unset XDG_CACHE_HOME XDG_CONFIG_HOME
+  unset XDG_CACHE_HOME XDG_CONFIG_HOME RUNNER_TRACKING_ID {http,https,no}_proxy {HTTP,HTTPS,NO}_PROXY
+  unset GITHUB_SERVER_URL GITHUB_ACTION_REPOSITORY
   cd "$T/project" || return 1
   for name in migrate deploy; do
     program "$name.sh" 'rlock --status deploy:prod >/dev/null; echo "${0##*/} $?" >>"$T/ran"'
@@ -29,6 +30,27 @@ project_setup() {
 program() { # FILE TEXT
   printf '#!/bin/sh\n%s\n' "$2" >"$1"
   chmod 755 "$1"
+}
+
+# hide_program: takes rlock out of the PATH, even one that is installed.
+hide_program() {
+  local entry entries
+  IFS=: read -ra entries <<<"$PATH"
+  rm "$T/bin/rlock"
+  for entry in "${entries[@]}"; do
+    [[ ! -e $entry/rlock ]] || skip "rlock is installed in $entry"
+  done
+}
+
+# serve_releases [CERTIFICATE KEY]: starts releases.py, and sets GITHUB_SERVER_URL to it, PROXY to
+# its proxy, and RELEASE_FILES to the empty directory of this version's release.  Its log is $T/http.
+serve_releases() {
+  RELEASE_FILES=$T/site/OWNER/rlock/releases/download/v$(<"$RLOCK_TESTS/../VERSION")
+  mkdir -p "$RELEASE_FILES"
+  bg env -u T python3 -I -S -u "$RLOCK_TESTS/pipelines/releases.py" "$T/site" "$@" >"$T/http" 2>&1
+  wait_line "$T/http" '^http'
+  read -r GITHUB_SERVER_URL PROXY <"$T/http"
+  export GITHUB_SERVER_URL
 }
 
 # project_teardown: after a failure, prints the end of the logs.

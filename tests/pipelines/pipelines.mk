@@ -5,7 +5,7 @@ export PIPELINE_TOOLS
 
 .PHONY: check-pipelines deps-pipelines
 
-check-pipelines: $(B)/rlock ## run the Action and the CI recipes under act and gitlab-ci-local, without a network
+check-pipelines: $(B)/rlock ## run the Action and the CI recipes under act, runner.py and gitlab-ci-local, without a network
 	@$(EXPORT) JOBS=$(TEST_JOBS) BATS_TEST_TIMEOUT=180 sh tests/pipelines/offline.sh \
 	    bash tests/lib/run-tests.sh $(B)/tap-pipelines pipelines
 

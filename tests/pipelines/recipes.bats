@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
-# The recipes for CI that do without the Action, under act and gitlab-ci-local.
+# The recipes for CI that do without the Action, under act and gitlab-ci-local.  The runner has
+# no rlock, so each recipe has to download it.
 # shellcheck disable=SC2016,SC2153
 
 load ../lib/rlock
@@ -9,7 +10,14 @@ load github
 
 setup_file() { redis_start && copy_action; }
 teardown_file() { redis_stop; }
-setup() { project_setup; }
+setup() {
+  project_setup
+  hide_program
+  serve_releases
+  cp "$RLOCK" "$RELEASE_FILES/rlock-$(<"$ACTION/VERSION")-linux-amd64"
+  mkdir "$T/tmp"
+  export TMPDIR=$T/tmp
+}
 teardown() { project_teardown; }
 
 # pipeline NAME: starts gitlab-ci-local on the file from stdin, in a copy of the project.
@@ -22,8 +30,14 @@ pipeline() {
 
 # starts RECIPE [NAME]
 starts() {
-  if [[ $1 == github* ]]; then runs "${2:-$1}"; else pipeline "${2:-$1}"; fi < <(recipe "$1")
+  if [[ $1 == github* ]]; then
+    runs "${2:-$1}" < <(local_recipe "$1")
+  else
+    pipeline "${2:-$1}" < <(local_recipe gitlab-install && recipe "$1")
+  fi
 }
+
+local_recipe() { recipe "$1" | sed "s,https://github.com,$GITHUB_SERVER_URL,"; }
 
 waits_and_runs() { # RECIPE WHAT_RUNS
   hold --note first
