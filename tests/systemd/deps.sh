@@ -1,0 +1,25 @@
+#!/bin/sh
+# deps.sh: installs what `make check-systemd` needs, on Debian: the tools that build the package
+# and the guest's image, qemu, and bats.
+set -eu
+PATH=$PATH:/usr/sbin
+
+if ! command -v apt-get >/dev/null; then
+  echo "deps-systemd: needs apt-get" >&2
+  exit 69
+fi
+as_root=
+[ "$(id -u)" -eq 0 ] || as_root=sudo
+
+set --
+for pair in g++:build-essential dh:debhelper git:git mmdebstrap:mmdebstrap debugfs:e2fsprogs \
+  qemu-system-x86_64:qemu-system-x86 mount:mount bats:bats prove:perl ps:procps; do
+  command -v "${pair%:*}" >/dev/null || set -- "$@" "${pair#*:}"
+done
+
+# Even if nothing is missing: image.sh finds the mirror in apt's lists.
+$as_root apt-get update -q
+if [ $# -gt 0 ]; then
+  echo "+ apt-get install $*"
+  $as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "$@"
+fi

@@ -1,0 +1,41 @@
+#!/bin/bash
+# guest.sh IMAGE PACKAGE COMMAND...: boots a copy of the image that image.sh has built, and installs
+# the package in it.  Then it runs COMMAND on the host, and discards the guest.  COMMAND finds the
+# guest through the variable GUEST, as channel.bash does.
+set -eu
+PATH=$PATH:/usr/sbin
+source "${BASH_SOURCE[0]%/*}/channel.bash"
+image=$1 package=$2
+shift 2
+
+if ! command -v qemu-system-x86_64 >/dev/null; then
+  echo 'check-systemd: no qemu-system-x86_64 (run make deps-systemd)' >&2
+  exit 69
+fi
+
+finish() {
+  [[ ! $qemu ]] || { kill -KILL "$qemu" && wait "$qemu"; } 2>/dev/null || true
+  rm -rf "$GUEST"
+}
+
+qemu=
+GUEST=$(mktemp -d)
+trap finish EXIT
+mkfifo "$GUEST"/agent.{in,out}
+cp --sparse=always "$image/disk" "$GUEST/disk"
+cp "$package" "$GUEST/rlock.deb"
+(cd "$GUEST" && debugfs -w -R 'write rlock.deb rlock.deb' disk &>console)
+
+# NVMe and ext4 are built into Debian's cloud kernel, so it needs no initrd.  With --pdeathsig, qemu
+# ends even if this script is killed.
+setpriv --pdeathsig KILL qemu-system-x86_64 -accel tcg -smp 1 -m 1024 -nodefaults -display none \
+  -kernel "$image/kernel" -append 'root=/dev/nvme0n1 rw console=ttyS0 quiet mitigations=off' \
+  -drive "file=$GUEST/disk,format=raw,if=none,id=disk,cache=unsafe" -device nvme,drive=disk,serial=1 \
+  -serial "file:$GUEST/console" -serial "pipe:$GUEST/agent" &
+qemu=$!
+
+guest_reply boot
+guest dpkg -i /rlock.deb >"$GUEST/dpkg" || { cat "$GUEST/dpkg" >&2; exit 1; }
+echo "check-systemd: the guest is ready after $SECONDS s, with $(guest rlock --version | head -1)"
+export GUEST
+"$@"
