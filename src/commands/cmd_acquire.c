@@ -87,6 +87,8 @@ acquire_on_signal(void *arg, struct loop_signal signal)
 {
 	struct acquire *a = arg;
 
+	if (signal.number == SIGTERM)
+		locks_shorten_release(a->locks);
 	locks_handle_signal(a->locks, signal.number);
 }
 
@@ -107,7 +109,7 @@ cmd_acquire(const struct config *cfg, struct outcome *o)
 		acquire_check_caller(&a);
 		loop_run(locks_loop(a.locks));
 		loop_timer_clear(locks_loop(a.locks), &a.caller_timer);
-		locks_release_in_background(a.locks);
+		locks_repeat_failed_releases(a.locks);
 	}
 	if (o->kind != OUTCOME_RAN)
 		message_outcome(cfg, o);

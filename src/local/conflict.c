@@ -149,14 +149,40 @@ conflict_may_have_room(const struct lockset *s, struct lock_kind kind)
 	return kind.mode == MODE_SHARED;
 }
 
-/* The tokens in the environment do not get through sudo(8) or "env -i". */
 static bool
-is_ancestor(const struct process_table *ancestors, const char *token)
+hides_its_descriptors(pid_t pid)
 {
+	char path[40];
+
+	snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
+	return access(path, R_OK) == -1;
+}
+
+/*
+ * The tokens in the environment do not get through sudo(8) or "env -i", so look
+ * for the token's process among the ancestors.  A command descends from its
+ * holder through the worker.  But the token of a section names the script, and
+ * only those of the script's children that have the descriptor are inside the
+ * section.  Another user cannot see that, and assumes it to avoid a deadlock.
+ * Process 1 in a token is that of a container, not this host's.
+ */
+static bool
+is_ancestor(const struct process_table *ancestors, const struct lock *lock,
+    const char *token)
+{
+	const struct process *p = ancestors->processes;
 	struct token_fields f;
+	size_t i;
 
 	token_parse(token, strlen(token), false, &f);
-	return f.valid && process_table_has(ancestors, f.pid);
+	for (i = 0; f.valid && i < ancestors->count; i++)
+		if (p[i].pid == f.pid)
+			return (i > 0 &&
+				   strcmp(p[i - 1].name, PROCESS_WORKER_NAME) ==
+				       0) ||
+			    lock->is_below_section ||
+			    (p[i].pid != 1 && hides_its_descriptors(p[i].pid));
+	return false;
 }
 
 bool
@@ -171,7 +197,7 @@ conflict_is_below_holder(const struct lockset *s, const struct lock *lock)
 	while (!found && lockset_next_claimed(&w))
 		found = w.record.state == RECORD_HELD &&
 		    (is_outer_run(lock, w.record.text) ||
-			is_ancestor(&ancestors, w.record.text));
+			is_ancestor(&ancestors, lock, w.record.text));
 	free(ancestors.processes);
 	return found;
 }

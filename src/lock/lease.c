@@ -13,6 +13,9 @@
 /* A release is repeated while the lease lasts, but no longer than this. */
 #define RELEASE_MAX_MS (10 * 60 * 1000)
 
+/* After SIGTERM, the host may be shutting down, and would wait for the repeats. */
+#define SHORT_RELEASE_MS (10 * 1000)
+
 enum state {
 	STATE_HELD,
 	STATE_LOST,
@@ -50,6 +53,7 @@ struct lease {
 	struct release_args release;
 	enum lock_op op; /* LOCK_RELEASE_HELD or LOCK_RELEASE */
 	bool reported_repeating;
+	int64_t repeat_max_ms;
 	int64_t repeat_until; /* 0 if the release is not worth repeating */
 	struct loop_timer release_timeout;
 	enum lease_event result; /* how the release has ended */
@@ -119,18 +123,16 @@ static enum lease_event
 print_failure_unless_lost(const struct lease *l, bool repeats)
 {
 	const struct lock *lock = l->lock;
+	int64_t repeat_ms = repeats ? l->repeat_until - system_now() : 0;
 
 	if (!outage_ended_in_lease(l->outage))
 		return LEASE_WAS_LOST;
 	if (lock->spec.borrowed)
 		return LEASE_RELEASE_ENDED;
-	if (l->release.end.succeeded &&
-	    (l->release.end.once_ms > 0 || lock->spec.job.every_ms > 0))
-		message_success_not_recorded(&l->client->log, &l->fault,
-		    repeats);
-	else
-		message_not_released(&l->client->log, &l->fault, l->cfg->ttl_ms,
-		    repeats);
+	message_not_released(&l->client->log, l->cfg, &l->fault,
+	    l->release.end.succeeded &&
+		(l->release.end.once_ms > 0 || lock->spec.job.every_ms > 0),
+	    repeat_ms);
 	return LEASE_RELEASE_ENDED;
 }
 
@@ -355,7 +357,8 @@ waits_for_release(const struct lease *l)
 static void
 abandon_release(struct lease *l)
 {
-	bool repeats = system_now() < l->repeat_until;
+	bool repeats =
+	    !l->release.was_abandoned && system_now() < l->repeat_until;
 
 	finish_release_and_report_soon(l,
 	    print_failure_unless_lost(l, repeats));
@@ -559,6 +562,7 @@ lease_new(struct client *client, lease_fn fn, void *arg)
 	l->outage = &client->outage;
 	l->fn = fn;
 	l->arg = arg;
+	l->repeat_max_ms = RELEASE_MAX_MS;
 	loop_timer_init(&l->next_timer, lease_on_timer, l);
 	loop_timer_init(&l->stop_timer, lease_on_stop_time, l);
 	loop_timer_init(&l->kill_timer, lease_on_kill_time, l);
@@ -653,7 +657,7 @@ lease_release(struct lease *l, const struct run_end *options)
 	    LOCK_RELEASE_HELD;
 	if (outage_ended_in_lease(l->outage) && l->backend->type->expires)
 		l->repeat_until =
-		    MIN(l->facts.times.expires_at, now + RELEASE_MAX_MS);
+		    MIN(l->facts.times.expires_at, now + l->repeat_max_ms);
 	loop_timer_set(l->loop, &l->release_timeout, release_deadline(l, now));
 	l->fault.code = FAULT_NONE;
 	send_release(l);
@@ -675,6 +679,16 @@ lease_stop_waiting_for_release(struct lease *l)
 	abandon_release(l);
 }
 
+void
+lease_shorten_release(struct lease *l)
+{
+	l->repeat_max_ms = SHORT_RELEASE_MS;
+	l->repeat_until =
+	    MIN(l->repeat_until, system_now_plus(SHORT_RELEASE_MS));
+	if (l->state == STATE_RELEASING && waits_for_release(l))
+		loop_timer_set(l->loop, &l->release_timeout, l->repeat_until);
+}
+
 bool
 lease_is_unreleased(const struct lease *l)
 {
@@ -688,8 +702,7 @@ lease_repeat_release(struct lease *l, lease_fn fn, void *arg)
 	l->arg = arg;
 	l->state = STATE_RELEASING;
 	l->op = LOCK_RELEASE;
-	l->release.was_abandoned = true;
-	l->client->log.level = LOG_LEVEL_QUIET;
+	l->release.was_abandoned = l->reported_repeating = true;
 	backend_disconnect(l->backend);
 	loop_timer_set(l->loop, &l->release_timeout, l->repeat_until);
 	retry_later(l, backoff_lease_retry_ms(l->cfg->ttl_ms, l->failures));

@@ -93,12 +93,15 @@ void lease_release(struct lease *l, const struct run_end *options);
  * or had expired before the release.  Does nothing if no release is under way. */
 void lease_stop_waiting_for_release(struct lease *l);
 
+/* Repeat a release that fails for at most ten seconds: from now, or from its start if that is later. */
+void lease_shorten_release(struct lease *l);
+
 /* After LEASE_RELEASE_ENDED: has the release failed in a way that another try may cure, and does
  * the lease still last? */
 bool lease_is_unreleased(const struct lease *l);
 
-/* If so, repeat it for as long as one with a record, without messages.  The event that ends it goes
- * to this function. */
+/* If so, repeat it for as long as one with a record.  The event that ends it goes to this
+ * function. */
 void lease_repeat_release(struct lease *l, lease_fn fn, void *arg);
 
 /* What is known about the lease so far.  The result stays up to date until lease_free. */

@@ -543,7 +543,7 @@ report_waiting_once(struct waiter *w)
 		return;
 	w->reported_waiting = true;
 	message_waiting(&w->client->log, w->holder,
-	    w->hold_back != HOLD_BACK_NONE);
+	    w->hold_back != HOLD_BACK_NONE, lock_is_below_slot(w->lock));
 	w->handlers->waits(w->arg);
 }
 

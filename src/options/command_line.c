@@ -420,6 +420,10 @@ read_all_options(struct config *cfg, int argc, char **argv, struct fault *fault)
 			return -1;
 	}
 	cfg->history_given = cfg->history > 0;
+	/* An endless wait for the server would never get to --on-unreachable. */
+	if (cfg->wait_ms == CONFIG_INFINITY_MS &&
+	    cfg->on_unreachable != UNREACHABLE_FAIL)
+		cfg->wait_ms = CONFIG_FOREVER;
 	if (cfg->verb == VERB_UNLOCK && cfg->section_fd == -1)
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "--unlock needs the number of a section's descriptor",

@@ -30,6 +30,8 @@
 #define CONFIG_SERVERS_MAX	15
 #define CONFIG_HISTORY_MAX	1000
 #define CONFIG_FOREVER		(-1)	/* for wait_ms and retries: no limit */
+/* -w infinity.  Unlike a missing -w, it also applies to a server that is down. */
+#define CONFIG_INFINITY_MS	(INT64_C(1) << 53)
 
 enum config_on_lost { ON_LOST_KILL, ON_LOST_WARN, ON_LOST_PAUSE, ON_LOST_RETAKE };
 
@@ -95,6 +97,7 @@ struct config {
 	/* The command and its arguments, followed by NULL.  With -c, this is /bin/sh -c STRING. */
 	char		**command;
 	int		 section_fd;	/* the NUMBER of a section, or -1 */
+	bool		 is_main_of_unit; /* systemd kills all that is left when this process ends */
 	enum config_on_lost on_lost;
 	enum config_unreachable on_unreachable;
 	int		 signal;	/* the signal sent to stop the command, before SIGKILL */

@@ -2,6 +2,7 @@
 #include "options/environment.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "options/clean.h"
 #include "options/option_table.h"
@@ -52,6 +53,7 @@ int
 environment_read_options(struct config *cfg, uint64_t *seen,
     struct fault *fault)
 {
+	const char *main_pid = getenv("SYSTEMD_EXEC_PID");
 	int row, set;
 
 	for (row = 0; row < option_rows; row++) {
@@ -61,6 +63,7 @@ environment_read_options(struct config *cfg, uint64_t *seen,
 			return -1;
 		*seen |= (uint64_t)set << row;
 	}
+	cfg->is_main_of_unit = main_pid != NULL && atol(main_pid) == getpid();
 	if (read_password(cfg, "REDISCLI_AUTH", fault) == -1)
 		return -1;
 	return read_password(cfg, "VALKEYCLI_AUTH", fault);

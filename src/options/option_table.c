@@ -37,7 +37,7 @@ static const char *const unreachable_choices[] = { "fail", "skip", "run",
 
 static const char *const log_choices[] = { "text", "json", NULL };
 
-static const int64_t no_wait_limit = CONFIG_FOREVER, no_run_limit = 0;
+static const int64_t no_wait_limit = CONFIG_INFINITY_MS, no_run_limit = 0;
 
 /* The long names that each release has added, oldest first.  A name that is not
  * here yet is younger than all of them.  Never change an existing entry. */

@@ -18,7 +18,9 @@
 #include "output/holder_text.h"
 
 #define DESCRIPTION_MAX 400
+#define FACTS_MAX 130
 #define IN_THE_QUEUE " in the queue"
+#define BELOW_SLOT "an ancestor of this run holds a slot"
 
 /* In a job of a CI system, some messages are printed even without -v.  Otherwise, readers of its
  * log would not know why the job does nothing for minutes, and then exits with 75 (lock busy). */
@@ -68,7 +70,8 @@ level_of_waiting(void)
 }
 
 void
-message_waiting(const struct log *log, const char *holder, bool held_back)
+message_waiting(const struct log *log, const char *holder, bool held_back,
+    bool is_below_slot)
 {
 	char who[DESCRIPTION_MAX];
 	const struct log_event event = { LOG_EVENT("waiting"),
@@ -79,7 +82,10 @@ message_waiting(const struct log *log, const char *holder, bool held_back)
 		    "waiting: held back after an outage");
 	else
 		log_say_event(log, level_of_waiting(), &event,
-		    "waiting: held by %s", event.holder);
+		    "waiting: held by %s%s", event.holder,
+		    is_below_slot ? "; " BELOW_SLOT
+				    ", and may be waiting for it" :
+				    "");
 }
 
 /* Writes "12 s, place 2", and after the place `where`.  These come before the
@@ -89,11 +95,13 @@ describe_wait(const struct wait_facts *wait, const char *where, char *out,
     size_t cap)
 {
 	int64_t s = wait->ms / 1000;
-	char place[48] = "";
+	char place[80] = "";
 
 	if (wait->place > 0)
 		snprintf(place, sizeof(place), ", place %" PRId64 "%s",
 		    wait->place, where);
+	if (wait->is_below_slot)
+		text_append(place, sizeof(place), "; " BELOW_SLOT);
 	if (s < 60)
 		snprintf(out, cap, "%" PRId64 " s%s", s, place);
 	else
@@ -108,7 +116,7 @@ static void
 show_wait_for_note(const struct log *log, const struct wait_facts *wait,
     const struct token_fields *f)
 {
-	char facts[100], text[4 * TOKEN_FIELD_MAX];
+	char facts[FACTS_MAX], text[4 * TOKEN_FIELD_MAX];
 	struct log shown = *log;
 
 	describe_wait(wait, "", facts, sizeof(facts));
@@ -123,7 +131,8 @@ void
 message_show_waiting_time(const struct log *log, const struct wait_facts *wait,
     pid_t job_group)
 {
-	char who[DESCRIPTION_MAX], facts[100], text[DESCRIPTION_MAX + 120];
+	char who[DESCRIPTION_MAX], facts[FACTS_MAX],
+	    text[DESCRIPTION_MAX + FACTS_MAX + 20];
 	struct token_fields f;
 
 	if (!isatty(STDERR_FILENO) || tcgetpgrp(STDERR_FILENO) != job_group)
@@ -143,7 +152,7 @@ message_show_waiting_time(const struct log *log, const struct wait_facts *wait,
 void
 message_still_waiting(const struct log *log, const struct wait_facts *wait)
 {
-	char who[DESCRIPTION_MAX], facts[100];
+	char who[DESCRIPTION_MAX], facts[FACTS_MAX];
 	struct log_event event = { LOG_EVENT("waiting"),
 		.holder = describe_holder(wait->holder, who) };
 
@@ -533,16 +542,25 @@ message_background_suspended(const struct log *log, pid_t front)
 }
 
 void
-message_not_released(const struct log *log, const struct fault *fault,
-    int64_t ttl_ms, bool repeats)
+message_not_released(const struct log *log, const struct config *cfg,
+    const struct fault *fault, bool has_success, int64_t repeat_ms)
 {
-	char ttl[24];
+	char ttl[24], limit[24], then[80] = "";
 
-	log_say(log, LOG_LEVEL_NORMAL,
-	    "could not release the lock: %s%s (it expires within %s s)",
-	    FAULT_TEXT(fault),
-	    repeats ? "; trying again in the background" : "",
-	    text_format_seconds(ttl, ttl_ms));
+	if (repeat_ms > 0)
+		snprintf(then, sizeof(then), "; trying again %sfor up to %s s",
+		    cfg->is_main_of_unit ? "" : "in the background ",
+		    text_format_seconds(limit,
+			(repeat_ms + 999) / 1000 * 1000));
+	text_format_seconds(ttl, cfg->ttl_ms);
+	if (has_success)
+		log_say(log, LOG_LEVEL_NORMAL,
+		    "could not release the lock, nor record the success: %s%s (the job may run again, and the lock expires within %s s)",
+		    FAULT_TEXT(fault), then, ttl);
+	else
+		log_say(log, LOG_LEVEL_NORMAL,
+		    "could not release the lock: %s%s (it expires within %s s)",
+		    FAULT_TEXT(fault), then, ttl);
 }
 
 void
@@ -640,16 +658,6 @@ message_repeating_release(const struct log *log, const struct fault *fault,
 	    "could not record the end of the run yet: %s; trying again for %s s",
 	    FAULT_TEXT(fault), text_format_seconds(left, left_ms));
 	print_if_person_reads(log, &event, text, "");
-}
-
-void
-message_success_not_recorded(const struct log *log, const struct fault *fault,
-    bool repeats)
-{
-	log_say(log, LOG_LEVEL_NORMAL,
-	    "could not release the lock, nor record the success: %s; %sthe job may run again",
-	    FAULT_TEXT(fault),
-	    repeats ? "trying again in the background, but " : "");
 }
 
 static void

@@ -27,12 +27,14 @@ void message_no_expiry(const struct log *log, const char *holder);
 
 /* This run waits for the lock.  `holder` is the holder's token, or "" if it is not known.  This is
  * printed even without -v in a CI job, and on a terminal that can't show the waiting time. */
-void message_waiting(const struct log *log, const char *holder, bool held_back);
+void message_waiting(const struct log *log, const char *holder, bool held_back,
+    bool is_below_slot);
 
 struct wait_facts {
 	const char	*holder;
 	int64_t		 ms;
 	int64_t		 place;		/* in the queue, from 1, or 0 */
+	bool		 is_below_slot;	/* see lock_is_below_slot */
 };
 
 /* Update the line at the terminal, if job_group is in its foreground. */
@@ -155,9 +157,10 @@ void message_background_suspended(const struct log *log, pid_t front);
 /* rlock cannot adopt the command's orphans.  `error` is the errno of that try. */
 void message_orphans_escape(const struct log *log, enum log_level level, int error);
 
-/* The lock could not be released.  `repeats` says that a process in the background goes on trying. */
-void message_not_released(const struct log *log, const struct fault *fault,
-    int64_t ttl_ms, bool repeats);
+/* The lock could not be released.  With has_success, that release was also to record a success.
+ * rlock goes on trying for repeat_ms, which may be 0. */
+void message_not_released(const struct log *log, const struct config *cfg,
+    const struct fault *fault, bool has_success, int64_t repeat_ms);
 
 void message_waiter_not_notified(const struct log *log, const struct fault *fault);
 
@@ -184,9 +187,8 @@ void message_retaken(const struct log *log, int64_t gap_ms);
 void message_not_retaken(const struct log *log, const struct fault *why);
 void message_cannot_retake(const struct log *log);
 
-/* A release that carries a record has failed, and rlock repeats it for left_ms, or gives up. */
+/* A release that carries a record has failed, and rlock repeats it for left_ms. */
 void message_repeating_release(const struct log *log, const struct fault *fault, int64_t left_ms);
-void message_success_not_recorded(const struct log *log, const struct fault *fault, bool repeats);
 
 void message_asked_to_stop(const struct log *log, const char *who);
 

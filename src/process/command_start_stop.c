@@ -38,6 +38,7 @@ exec_command(const struct command_start *start, char *const *argv)
 	 * may have expired. */
 	if (system_now() >= start->until)
 		return ETIME;
+	pid_variables_fill(start->pid_variables);
 	system_change_signal_mask(SIG_SETMASK, &start->mask, NULL);
 	execvpe(argv[0], argv, start->envp);
 	return errno;

@@ -28,6 +28,7 @@
 #include "util/fault.h"
 #include "util/loop.h"
 #include "process/front.h"
+#include "process/pid_variables.h"
 #include "process/supervisor.h"
 #include "process/terminal.h"
 
@@ -53,6 +54,7 @@ struct command {
 struct command_start {
 	char *const	*argv;
 	char *const	*envp;
+	struct pid_variables *pid_variables;	/* entries of envp that name the command */
 	sigset_t	 mask;		/* the blocked signals */
 	bool		 ignore_chld;	/* ignore SIGCHLD, as rlock's caller did */
 	unsigned int	 closed;	/* if bit n (0 to 2) is set, close descriptor n */

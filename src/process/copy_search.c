@@ -2,6 +2,7 @@
 #include "process/copy_search.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -87,7 +88,8 @@ send_found(void *arg, const struct process *found)
 {
 	const struct task *t = arg;
 
-	(void)send(t->fd, found, sizeof(*found), MSG_NOSIGNAL);
+	if (write(t->fd, found, sizeof(*found)) == -1)
+		errno = 0; /* the section has ended */
 }
 
 static void *

@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "util/process_table.h"
 #include "util/signal_names.h"
 #include "util/system.h"
 #include "process/descendants.h"
@@ -26,6 +27,7 @@ enum request {
 	REQUEST_READ_KILL_AT = FRONT_DIED + 1,
 	REQUEST_KEEP_FILE_OPEN, /* keep open the lock file that is sent with the message */
 	REQUEST_BEGIN_SECTION,
+	REQUEST_ANSWER_UNLOCK,
 	REQUEST_SUSPEND /* the front has to suspend itself */
 };
 
@@ -38,17 +40,20 @@ struct message {
 };
 
 /*
- * Send a message from the front to the worker, or the other way.  Sending fails if the receiver is
- * dead, or was suspended for so long that the socket is full.  Ignore that: the caller cannot do
- * anything about it, and each process notices the death of the other one.
+ * Send a message from the front to the worker, or the other way, and return whether that has
+ * worked.  It fails if the receiver is dead, which each process notices by itself, or has hung for
+ * so long that the socket is full.  Sandboxes that forbid send(2) still allow write(2).
  */
-static void
+static bool
 send_message(const struct front *f, int kind, int signal, bool flag)
 {
-	const struct message message = { kind, signal, flag };
+	struct message message;
 
-	(void)send(f->fd, &message, sizeof(message),
-	    MSG_DONTWAIT | MSG_NOSIGNAL);
+	memset(&message, 0, sizeof(message)); /* including its padding */
+	message.kind = kind;
+	message.signal = signal;
+	message.flag = flag;
+	return write(f->fd, &message, sizeof(message)) == sizeof(message);
 }
 
 /* What sendmsg(2) and recvmsg(2) need for a message that can contain a descriptor. */
@@ -85,7 +90,7 @@ become_worker(struct front *f, int fd)
 	(void)prctl(PR_SET_PDEATHSIG, SIGCONT);
 	/* Hide the command line.  So "pkill -KILL -f deploy.sh" kills the front and the script, but
 	 * not the worker.  The worker then kills the other processes of the command. */
-	system_set_process_name("lock-worker");
+	system_set_process_name(PROCESS_WORKER_NAME);
 }
 
 static void
@@ -184,6 +189,22 @@ front_on_sigchld(struct front *f)
 	}
 }
 
+/* If a signal such as SIGTERM does not reach the worker, a canceled run would go on, or start
+ * later.  Stop the loop instead, so that front_guard_worker kills the worker and the command. */
+static void
+pass_on_signal(struct front *f, struct loop_signal signal)
+{
+	bool cancels = system_signal_asks_to_end(signal.number) &&
+	    system_signal_effect(signal.number) != SIGNAL_IGNORED;
+	bool is_sent = send_message(f, FRONT_SIGNAL, signal.number,
+	    signal.sender == LOOP_SENT_BY_PROCESS);
+
+	if (cancels && !is_sent) {
+		f->send_error = errno;
+		loop_stop(f->loop);
+	}
+}
+
 /* Pass a signal on to the worker, unless it is meant for the front itself: SIGCHLD, or a timer
  * signal (rlock's log uses a timer to interrupt a write that blocks). */
 static void
@@ -194,8 +215,7 @@ front_on_signal(void *arg, struct loop_signal signal)
 	if (signal.number == SIGCHLD)
 		front_on_sigchld(f);
 	else if (signal.sender != LOOP_SENT_BY_TIMER)
-		send_message(f, FRONT_SIGNAL, signal.number,
-		    signal.sender == LOOP_SENT_BY_PROCESS);
+		pass_on_signal(f, signal);
 }
 
 /* kill_at, in shared memory, is a deadline that the worker postpones with each renewal.  If it has
@@ -221,6 +241,20 @@ front_check_kill_time(void *arg)
 		loop_stop(f->loop);
 }
 
+/* In a sandbox that forbids recvmsg(2), a message arrives without its file. */
+static ssize_t
+receive_from_worker(const struct front *f, struct envelope *e,
+    struct message *message)
+{
+	ssize_t n =
+	    recvmsg(f->fd, prepare_msghdr(e, message), MSG_CMSG_CLOEXEC);
+
+	if (n != -1)
+		return n;
+	e->header.msg_controllen = 0;
+	return read(f->fd, message, sizeof(*message));
+}
+
 static void
 front_on_message_from_worker(void *arg, short revents)
 {
@@ -230,8 +264,7 @@ front_on_message_from_worker(void *arg, short revents)
 	bool suspended;
 
 	(void)revents;
-	if (recvmsg(f->fd, prepare_msghdr(&e, &message), MSG_CMSG_CLOEXEC) !=
-	    sizeof(message))
+	if (receive_from_worker(f, &e, &message) != sizeof(message))
 		/* Reading has failed, for example because the kernel has no memory.  Stop
 		 * reading: SIGCHLD still tells when the worker ends. */
 		loop_watch_remove(f->loop, &f->watch);
@@ -239,6 +272,8 @@ front_on_message_from_worker(void *arg, short revents)
 		front_check_kill_time(f);
 	else if (message.kind == REQUEST_BEGIN_SECTION)
 		f->hooks->section_began(f->hooks->arg);
+	else if (message.kind == REQUEST_ANSWER_UNLOCK)
+		f->hooks->unlock_waits(f->hooks->arg);
 	else if (message.kind == REQUEST_KEEP_FILE_OPEN) {
 		/* If the front has too many open files, the message arrives without the file. */
 		if (CMSG_FIRSTHDR(&e.header) != NULL)
@@ -290,6 +325,9 @@ kill_unless_worker_finished(struct front *f, struct fault *fault)
 		return 0;
 	}
 	kill_worker_and_command(f);
+	if (f->send_error != 0)
+		return fault_set(fault, FAULT_SYSTEM, f->send_error,
+		    "cannot pass a signal on to the worker process");
 	if (f->worker_status == -1)
 		return fault_set(fault, FAULT_SYSTEM, 0,
 		    "the worker process did not renew the lock in time");
@@ -351,7 +389,7 @@ static void
 handle_next_message(struct front *f)
 {
 	struct message message;
-	ssize_t n = recv(f->fd, &message, sizeof(message), 0);
+	ssize_t n = read(f->fd, &message, sizeof(message));
 
 	if (n == sizeof(message)) {
 		if (message.kind != FRONT_SIGNAL)
@@ -422,10 +460,19 @@ front_keep_file_open(struct front *f, int fd)
 	(void)sendmsg(f->fd, header, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-void
-front_report_section(struct front *f)
+int
+front_report_section(struct front *f, struct fault *fault)
 {
-	send_message(f, REQUEST_BEGIN_SECTION, 0, false);
+	if (send_message(f, REQUEST_BEGIN_SECTION, 0, false))
+		return 0;
+	return fault_set(fault, FAULT_SYSTEM, errno,
+	    "the two processes of rlock cannot reach each other");
+}
+
+void
+front_report_unlock(struct front *f)
+{
+	send_message(f, REQUEST_ANSWER_UNLOCK, 0, false);
 }
 
 /* Ask the front to suspend itself, or the whole shell job.  Do not wait for its answer. */

@@ -56,9 +56,10 @@ enum front_event {
 typedef void (*front_fn)(void *arg, enum front_event event, int signal,
     bool from_process);
 
-/* What the front of a section does besides.  Both functions get `arg`. */
+/* What the front of a section does besides.  All functions get `arg`. */
 struct front_hooks {
 	void	(*section_began)(void *arg);
+	void	(*unlock_waits)(void *arg);
 	/* The worker is dead: kill the section.  Returns false if that is not permitted. */
 	bool	(*kill)(void *arg);
 	void	*arg;
@@ -101,6 +102,7 @@ struct front {
 	bool			 kill_refused;	/* processes of another user have survived */
 	struct buf		 lock_fds;	/* the open files of local locks, as ints */
 	int			 worker_status;	/* as in waitpid(2); -1: it still runs */
+	int			 send_error;	/* why a signal could not be passed on, or 0 */
 };
 
 /*
@@ -144,8 +146,11 @@ void front_set_kill_time(struct front *f, int64_t at);
  */
 void front_keep_file_open(struct front *f, int fd);
 
-/* Make the front call its hook section_began. */
-void front_report_section(struct front *f);
+/* Make the front call its hook section_began.  Returns 0, or -1 and a fault. */
+int front_report_section(struct front *f, struct fault *fault);
+
+/* Make it call its hook unlock_waits. */
+void front_report_unlock(struct front *f);
 
 /*
  * Ask the front to suspend itself by this signal, as Ctrl-Z would do.  With whole_job, it

@@ -4,17 +4,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <string.h>
-#include <time.h>
 #include <unistd.h>
-
-#include "util/parse.h"
-#include "util/system.h"
-
-#define WATCH_MS 10
-#define STOP_WAIT_MS 30 /* how long it may take until SIGSTOP takes effect */
-#define ROUNDS_MAX 200
-#define ROUND_PAUSE_NS 200000
 
 /* --- finding them --------------------------------------------------------- */
 
@@ -44,17 +34,6 @@ members_add(struct members *m, const struct process *p)
 		add_if_new(m, p->pid);
 }
 
-void
-members_remove(struct members *m, pid_t pid)
-{
-	size_t i, kept = 0;
-
-	for (i = 0; i < m->table.count; i++)
-		if (m->table.processes[i].pid != pid)
-			m->table.processes[kept++] = m->table.processes[i];
-	m->table.count = kept;
-}
-
 static void
 add_children(struct members *m, pid_t parent)
 {
@@ -82,10 +61,8 @@ add_descendants_from_all_processes(struct members *m)
 	free(all.processes);
 }
 
-/* Returns the index of the first new member.  The states are read before the
- * children, so a member that did not run has no child that is missing. */
-static size_t
-update(struct members *m)
+size_t
+members_update(struct members *m)
 {
 	struct process_table *t = &m->table;
 	size_t i, kept = 0;
@@ -106,14 +83,7 @@ update(struct members *m)
 			add_children(m, t->processes[i].pid);
 	else
 		add_descendants_from_all_processes(m);
-	return kept;
-}
-
-size_t
-members_update(struct members *m)
-{
-	(void)update(m);
-	return m->table.count;
+	return t->count;
 }
 
 /* --- pausing them --------------------------------------------------------- */
@@ -130,116 +100,81 @@ members_pause(struct members *m, struct descendants_paused *paused)
 	return running;
 }
 
-static bool
-has_parent_that_reacts_to_pause(const struct members *m,
-    const struct process *p)
-{
-	struct process parent;
-
-	if (p->parent == 0 || members_have(m, p->parent))
-		return false;
-	/* With hidepid, /proc does not show su. */
-	parent = process_read(p->parent);
-	return parent.state == PROCESS_ENDED || parent.is_interactive ||
-	    parse_is_one_of(parent.name, strlen(parent.name),
-		"su sudo runuser script");
-}
-
-/* Returns the member that must not be paused, or 0. */
-static pid_t
-find_watched_member(const struct members *m)
+void
+members_resume(const struct members *m)
 {
 	size_t i;
 
 	for (i = 0; i < m->table.count; i++)
-		if (has_parent_that_reacts_to_pause(m, &m->table.processes[i]))
-			return m->table.processes[i].pid;
-	return 0;
-}
-
-static void
-let_them_run(void)
-{
-	const struct timespec pause = { .tv_nsec = ROUND_PAUSE_NS };
-
-	nanosleep(&pause, NULL);
-}
-
-static bool
-stay_as_they_are(struct members *m)
-{
-	int64_t until = system_now_plus(WATCH_MS);
-	size_t first_new;
-
-	do {
-		let_them_run();
-		first_new = update(m);
-	} while (first_new == m->table.count && system_now() < until);
-	return first_new == m->table.count;
-}
-
-/* Returns whether one of them may still be completing a fork. */
-static bool
-pause_known_members(struct members *m, pid_t except,
-    struct descendants_paused *paused)
-{
-	const struct process *p;
-	bool is_busy = false;
-	size_t i;
-
-	for (i = 0; i < m->table.count; i++) {
-		p = &m->table.processes[i];
-		is_busy |=
-		    (p->pid == except || descendants_pause_one(paused, p)) &&
-		    !p->is_asleep;
-	}
-	return is_busy;
-}
-
-void
-members_hold_still(struct members *m, struct descendants_paused *paused)
-{
-	pid_t watched = find_watched_member(m);
-	bool is_busy, has_grown;
-	size_t first_new;
-	int64_t until;
-	int round;
-
-	/* If the script ends while its children are paused, the kernel may send
-	 * them SIGHUP, which cuts their cleanup short. */
-	if (watched != 0 && members_update(m) > 0 && stay_as_they_are(m))
-		return;
-	until = system_now_plus(STOP_WAIT_MS);
-	(void)pause_known_members(m, watched, paused);
-	for (round = 0; round < ROUNDS_MAX; round++) {
-		first_new = update(m);
-		has_grown = first_new < m->table.count;
-		is_busy = pause_known_members(m, watched, paused);
-		if (system_now() < until ? !has_grown && !is_busy :
-					   !has_grown || watched != 0)
-			return;
-		if (is_busy)
-			let_them_run();
-	}
+		kill(m->table.processes[i].pid, SIGCONT);
 }
 
 /* --- signaling them ------------------------------------------------------- */
 
+/* The front is an orphan, so its parent adopts the script's orphans, too. */
+static pid_t
+find_adopter(const struct members *m)
+{
+	return getppid() == m->front ? process_read(m->front).parent :
+				       getppid();
+}
+
+/* Has p been started by the member at `index`, or by one after it? */
+static bool
+has_parent_from(const struct members *m, size_t index, const struct process *p)
+{
+	for (; index < m->table.count; index++)
+		if (m->table.processes[index].pid == p->parent)
+			return true;
+	return false;
+}
+
+/*
+ * The member at `index` has just got the signal, and may have forked after rlock
+ * had read its children.  If it has died since, no list shows that child.  But
+ * the child's ID is in (from, to], and it is an orphan in the member's session.
+ * `adopter` is the parent of such orphans, or -1 if they are not to be added.
+ */
+static void
+add_last_children(struct members *m, size_t index, pid_t from, pid_t to,
+    pid_t adopter)
+{
+	pid_t session = m->table.processes[index].session;
+	struct process p;
+
+	while (from > 0 && from < to) {
+		p = process_read(++from);
+		if (p.state != PROCESS_ENDED && !p.is_thread &&
+		    (has_parent_from(m, index, &p) ||
+			(p.parent == adopter && p.session == session)))
+			add_if_new(m, p.pid);
+	}
+}
+
 struct descendants_count
 members_signal(struct members *m, int signal)
 {
+	pid_t pid, from = process_newest_pid(), before,
+		   adopter = find_adopter(m);
 	struct descendants_count count = { 0 };
+	bool has_trap;
 	size_t i;
-	pid_t pid;
 
-	for (i = 0; i < m->table.count; i++) {
+	(void)members_update(m);
+	for (i = 0; i < m->table.count; i++, from = before) {
 		pid = m->table.processes[i].pid;
-		/* Not after the signal: what a trap starts must not get it. */
-		if (m->table.processes[i].state != PROCESS_SUSPENDED)
-			add_children(m, pid);
+		has_trap = process_catches(&m->table.processes[i], signal);
+		add_children(m, pid);
+		before = process_newest_pid();
 		count.children++;
 		if (kill(pid, signal) == -1 && errno == EPERM)
 			count.refused++;
+		/* What a trap starts must not get the signal.  Once a trap runs,
+		 * any new orphan may be one of those. */
+		add_last_children(m, i, from,
+		    has_trap ? before : process_newest_pid(), adopter);
+		if (has_trap)
+			adopter = -1;
 	}
 	return count;
 }

@@ -22,7 +22,6 @@ bool members_have(const struct members *m, pid_t pid);
 
 /* Add a process, unless it has ended since *p was read. */
 void members_add(struct members *m, const struct process *p);
-void members_remove(struct members *m, pid_t pid);
 
 /* Drop those that have ended, and add new descendants.  Returns the number of members. */
 size_t members_update(struct members *m);
@@ -30,18 +29,16 @@ size_t members_update(struct members *m);
 /* Update them, send SIGSTOP to those that run, add these to *paused, and return their number. */
 int members_pause(struct members *m, struct descendants_paused *paused);
 
-/*
- * Pause them until no new descendant turns up, so that a signal misses none.  This takes about
- * 40 ms at most, unless they are many.
- *
- * Some parents react if their child is paused: su and sudo suspend themselves for good, and an
- * interactive shell takes the terminal back.  Their child is never paused, and its descendants only
- * if a process is started within 10 ms.  A shell then waits for its paused child.
- */
-void members_hold_still(struct members *m, struct descendants_paused *paused);
+/* Send SIGCONT to all of them. */
+void members_resume(const struct members *m);
 
-/* Parents get the signal first: a script whose child died before it would go on with the next
- * line. */
+/*
+ * Update them, and send the signal to those that exist at that moment.  Parents get it first: a
+ * script whose child died before it would go on with the next line.
+ *
+ * None is paused for that, since its parent could notice: su and nsenter suspend themselves for
+ * good, and a shell with job control goes on with its next command.
+ */
 struct descendants_count members_signal(struct members *m, int signal);
 
 #endif

@@ -34,6 +34,8 @@ struct section {
 
 	/* The rest is used only while rlock stops or pauses the section. */
 	bool has_to_end;
+	pid_t
+	    newest_before_stop; /* the newest process when has_to_end was set */
 	struct members members;
 	struct copy_search search;
 	struct loop_watch found; /* the socket of a search that is under way */
@@ -61,63 +63,23 @@ add_script(struct members *m, const struct section_setup *setup)
 			members_add(m, &a->copies[i]);
 }
 
-static struct descendants_count
-signal_while_still(struct members *m, int signal)
-{
-	struct descendants_paused paused = { 0 };
-	struct descendants_count count;
-
-	members_hold_still(m, &paused);
-	count = members_signal(m, signal);
-	descendants_resume(&paused);
-	free(paused.pids);
-	return count;
-}
-
-/* A script that rlock stops may call --unlock in its trap.  That call and its
- * ancestors have then left the section, and wait for its end. */
-static struct process_table
-read_unlockers(const struct section *s)
-{
-	struct section_notes notes;
-
-	if (mark_is_open(&s->setup->mark))
-		return (struct process_table) { .count = 0 };
-	section_notes_read(s->setup->notes_fd, &notes);
-	return process_table_read_ancestors(notes.unlocker);
-}
-
-static bool
-has_unlocked(const struct section *s, pid_t pid)
-{
-	struct process_table line = read_unlockers(s);
-	bool found = process_table_has(&line, pid);
-
-	free(line.processes);
-	return found;
-}
-
-/* Returns how many members are left. */
-static size_t
-update_members(struct section *s)
-{
-	struct process_table line;
-	size_t i;
-
-	if (members_update(&s->members) == 0)
-		return 0;
-	line = read_unlockers(s);
-	for (i = 0; i < line.count; i++)
-		members_remove(&s->members, line.processes[i].pid);
-	free(line.processes);
-	return s->members.table.count;
-}
-
 static void
 look_soon(struct section *s)
 {
 	s->look_ms = 1;
 	supervisor_look_within(s->supervisor, 0);
+}
+
+/* The note comes before the first signal, so that --unlock in a trap finds it. */
+static void
+begin_to_stop(struct section *s)
+{
+	if (!s->has_to_end) {
+		section_notes_add_stop(s->setup->notes_fd);
+		s->newest_before_stop = process_newest_pid();
+	}
+	s->has_to_end = true;
+	add_script(&s->members, s->setup);
 }
 
 static void
@@ -126,26 +88,19 @@ section_signal(void *arg, int signal)
 	struct section *s = arg;
 
 	if (signal == SIGCONT) {
-		(void)members_signal(&s->members, signal);
+		members_resume(&s->members);
 		return;
 	}
-	s->has_to_end = true;
-	add_script(&s->members, s->setup);
-	/* Without the lock, paused processes must not run, not even briefly. */
-	if (s->supervisor->paused)
-		(void)members_signal(&s->members, signal);
-	else
-		(void)signal_while_still(&s->members, signal);
+	begin_to_stop(s);
+	(void)members_signal(&s->members, signal);
 	look_soon(s);
 }
 
 static bool
 kill_members(struct section *s)
 {
-	struct descendants_count count;
+	struct descendants_count count = members_signal(&s->members, SIGKILL);
 
-	(void)update_members(s);
-	count = signal_while_still(&s->members, SIGKILL);
 	if (count.refused > 0)
 		supervisor_report(s->supervisor, SUPERVISOR_NOT_KILLED);
 	return count.children > count.refused;
@@ -156,9 +111,8 @@ section_kill(void *arg)
 {
 	struct section *s = arg;
 
-	s->has_to_end = true;
+	begin_to_stop(s);
 	s->look_ms = 1;
-	add_script(&s->members, s->setup);
 	return kill_members(s);
 }
 
@@ -186,6 +140,13 @@ end_search(struct section *s)
 		close(fd);
 }
 
+/* A trap may have started such a process, and exited.  It gets only SIGKILL. */
+static bool
+is_newer_than_stop(const struct section *s, pid_t pid)
+{
+	return pid > s->newest_before_stop && pid <= process_newest_pid();
+}
+
 /* Do to this process and its descendants what was done to the others. */
 static void
 add_latecomer(struct section *s, const struct process *p)
@@ -195,9 +156,10 @@ add_latecomer(struct section *s, const struct process *p)
 	size_t i;
 
 	members_add(&late, p);
-	if (v->stop_signal != 0 && !v->killed && !v->paused) {
-		(void)signal_while_still(&late, v->stop_signal);
-		(void)members_signal(&late, SIGCONT);
+	if (v->stop_signal != 0 && !v->killed && !v->paused &&
+	    !is_newer_than_stop(s, p->pid)) {
+		(void)members_signal(&late, v->stop_signal);
+		members_resume(&late);
 	}
 	for (i = 0; i < late.table.count; i++)
 		members_add(&s->members, &late.table.processes[i]);
@@ -229,11 +191,9 @@ section_on_found(void *arg, const struct process *p)
 	if (p->pid == 0)
 		note_end_of_search(s, p->started);
 	else if (!members_have(&s->members, p->pid)) {
-		/* What a member starts for its cleanup gets no signal.  Nor does
-		 * a script that was found just before it called --unlock. */
+		/* What a member starts for its cleanup gets no signal. */
 		(void)members_update(&s->members);
-		if (!members_have(&s->members, p->pid) &&
-		    !has_unlocked(s, p->pid))
+		if (!members_have(&s->members, p->pid))
 			add_latecomer(s, p);
 	}
 }
@@ -282,7 +242,7 @@ section_resume(void *arg)
 	struct section *s = arg;
 
 	if (s->has_to_end) {
-		(void)members_signal(&s->members, SIGCONT);
+		members_resume(&s->members);
 		return;
 	}
 	/* Processes may close their copies and leave while the section runs. */
@@ -294,6 +254,15 @@ section_resume(void *arg)
 
 /* --- the end -------------------------------------------------------------- */
 
+static bool
+has_waiting_unlock(const struct section *s)
+{
+	struct section_notes notes;
+
+	section_notes_read(s->setup->notes_fd, &notes);
+	return notes.has_waiting_unlock;
+}
+
 static void
 section_look(void *arg)
 {
@@ -303,13 +272,15 @@ section_look(void *arg)
 
 	if (s->supervisor->killed)
 		(void)kill_members(s);
-	if ((!acts || update_members(s) == 0) &&
+	if ((!acts || members_update(&s->members) == 0) &&
 	    (!mark_is_open(&s->setup->mark) || has_searched_enough(s))) {
 		end_search(s);
 		loop_watch_remove(s->supervisor->loop, &s->closed);
 		supervisor_report_end(s->supervisor);
 		return;
 	}
+	if (s->has_to_end && has_waiting_unlock(s))
+		supervisor_report(s->supervisor, SUPERVISOR_UNLOCK_WAITS);
 	supervisor_look_within(s->supervisor,
 	    MAX(s->look_ms,
 		LOOK_TIME_FACTOR *
@@ -456,7 +427,7 @@ kill_found(void *arg, const struct process *p)
 		return;
 	k->has_found = true;
 	members_add(&k->members, p);
-	k->was_refused |= signal_while_still(&k->members, SIGKILL).refused > 0;
+	k->was_refused |= members_signal(&k->members, SIGKILL).refused > 0;
 }
 
 bool
@@ -466,7 +437,7 @@ section_kill_now(const struct section_setup *setup)
 	struct killing k = { .members = no_members(setup) };
 
 	add_script(&k.members, setup);
-	k.was_refused = signal_while_still(&k.members, SIGKILL).refused > 0;
+	k.was_refused = members_signal(&k.members, SIGKILL).refused > 0;
 	do {
 		k.has_found = false;
 		copy_search_run(&search, kill_found, &k);

@@ -8,6 +8,7 @@
  * script and its descendants at once, and on the others when a thread has found
  * them.  Once rlock stops the section, it has ended only when all of them have,
  * since the first signal may close the last copy while descendants still work.
+ * --unlock cannot take that back.
  */
 #ifndef RLOCK_SECTION_H
 #define RLOCK_SECTION_H

@@ -17,6 +17,8 @@
 #define NAME "rlock-section-%" PRId64
 #define OWNER " owner="
 #define UNLOCKER " unlocker="
+#define STOPPING " stopping"
+#define ANSWERED " answered"
 #define LOST " lost"
 
 int
@@ -78,14 +80,26 @@ section_notes_add_loss(int fd)
 	(void)dprintf(fd, LOST);
 }
 
-static pid_t
-find_last_pid(const char *at, const char *name)
+void
+section_notes_add_stop(int fd)
 {
-	pid_t pid = 0;
+	(void)dprintf(fd, STOPPING);
+}
 
-	for (; (at = strstr(at, name)) != NULL; at++)
-		pid = atoi(at + strlen(name));
-	return pid;
+void
+section_notes_add_answer(int fd)
+{
+	(void)dprintf(fd, ANSWERED);
+}
+
+static const char *
+find_last(const char *text, const char *word)
+{
+	const char *last = NULL;
+
+	for (; (text = strstr(text, word)) != NULL; text++)
+		last = text;
+	return last;
 }
 
 void
@@ -93,11 +107,16 @@ section_notes_read(int fd, struct section_notes *notes)
 {
 	char text[sizeof(notes->words)];
 	ssize_t n = fd == -1 ? 0 : pread(fd, text, sizeof(text) - 1, 0);
+	const char *owner, *unlocker;
 
 	text[n > 0 ? n : 0] = '\0';
 	notes->script = atoi(text);
-	notes->owner = find_last_pid(text, OWNER);
-	notes->unlocker = find_last_pid(text, UNLOCKER);
+	owner = find_last(text, OWNER);
+	notes->owner = owner != NULL ? atoi(owner + strlen(OWNER)) : 0;
+	unlocker = find_last(text, UNLOCKER);
+	notes->has_waiting_unlock =
+	    unlocker != NULL && strstr(unlocker, ANSWERED) == NULL;
+	notes->is_stopping = strstr(text, STOPPING) != NULL;
 	notes->has_begun = strstr(text, " " TOKEN_PREFIX) != NULL;
 	notes->is_lost = strstr(text, LOST) != NULL;
 	strcpy(notes->words, text + strcspn(text, " "));

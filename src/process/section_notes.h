@@ -4,8 +4,8 @@
  *
  * The notes are a file in memory that the section's front has open.  Other processes of the same
  * user reach it through /proc.  The first line is the process ID of the script.  Words follow, each
- * after a blank: the tokens, "owner=PID", "unlocker=PID" and "lost".  Release 1.0.0 writes only
- * tokens, and skips other words.
+ * after a space: the tokens, "owner=PID", "stopping", "unlocker=PID", "lost" and "answered".
+ * Release 1.0.0 writes only tokens, and each version skips the words that it does not know.
  */
 #ifndef RLOCK_SECTION_NOTES_H
 #define RLOCK_SECTION_NOTES_H
@@ -18,9 +18,10 @@
 
 struct section_notes {
 	pid_t	 script, owner;	/* as in struct ancestry, or 0 */
-	pid_t	 unlocker;	/* the last "rlock --unlock", or 0 */
 	bool	 has_begun;	/* the section has got its locks */
-	bool	 is_lost;	/* it has ended after a loss */
+	bool	 is_stopping;	/* rlock has begun to stop it */
+	bool	 has_waiting_unlock; /* the last "rlock --unlock" has no answer yet */
+	bool	 is_lost;	/* the lock is lost; noted at the end, and before an answer */
 	char	 words[16384];	/* the tokens are among them */
 };
 
@@ -33,6 +34,10 @@ int section_notes_open(int64_t byte);
 void section_notes_add_token(int fd, const char *token);
 void section_notes_add_unlocker(int fd);
 void section_notes_add_loss(int fd);
+void section_notes_add_stop(int fd);
+
+/* Let --unlock return, although the section has not ended. */
+void section_notes_add_answer(int fd);
 
 /* If fd is -1, the notes are empty. */
 void section_notes_read(int fd, struct section_notes *notes);

@@ -65,8 +65,7 @@ supervisor_look_within(struct supervisor *s, int64_t ms)
 bool
 supervisor_signal(struct supervisor *s, int signal)
 {
-	bool asks_to_end = signal == SIGHUP || signal == SIGINT ||
-	    signal == SIGQUIT || signal == SIGTERM;
+	bool asks_to_end = system_signal_asks_to_end(signal);
 
 	if (signal == SIGCONT)
 		supervisor_resume(s);

@@ -19,6 +19,7 @@ enum supervisor_event {
 	SUPERVISOR_SUSPENDED,	/* a signal has suspended the command's first process, for
 				   example after Ctrl-Z; not reported for supervisor_pause */
 	SUPERVISOR_KILLED,	/* the timer of supervisor_kill_later has sent SIGKILL */
+	SUPERVISOR_UNLOCK_WAITS, /* a section that is being stopped has called --unlock */
 
 	/* Each of the following is reported once. */
 	SUPERVISOR_NOT_KILLED,	/* rlock may not send SIGKILL to a process, since it runs

@@ -115,3 +115,11 @@ lock_has_one_holder(const struct lock *lock)
 	    memmem(lock->outer_tokens, strlen(lock->outer_tokens),
 		lock->grant.token, strlen(TOKEN_PREFIX) + 8) == NULL;
 }
+
+bool
+lock_is_below_slot(const struct lock *lock)
+{
+	return lock->spec.kind.mode == MODE_SLOTS &&
+	    (lock->is_below_section ||
+		token_find(lock->outer_tokens, lock->spec.keys.lock) != NULL);
+}

@@ -76,6 +76,8 @@ struct lock {
 	struct grant	 grant;
 	char		*outer_tokens;	/* the tokens of the runs under whose locks this
 					   run was started, separated by blanks */
+	bool		 is_below_section; /* an ancestor has the descriptor of a section on
+					   this lock, which the run may not join */
 };
 
 /*
@@ -98,5 +100,8 @@ void lock_mark_held_slot_unknown(struct lock *lock);
 
 /* Is the lock for one holder, and not shared with a run under which this one was started? */
 bool lock_has_one_holder(const struct lock *lock);
+
+/* Does the run want a slot, although one of its ancestors holds a slot of this lock? */
+bool lock_is_below_slot(const struct lock *lock);
 
 #endif

@@ -49,7 +49,7 @@ handle_worker_failure(const struct config *cfg, const struct front *front,
     struct outcome *o, const struct fault *fault)
 {
 	if (o->command_ended) {
-		message_not_released(&cfg->log, fault, cfg->ttl_ms, false);
+		message_not_released(&cfg->log, cfg, fault, false, 0);
 		return;
 	}
 	if (o->kind == OUTCOME_RAN || o->kind == OUTCOME_TIMEOUT)

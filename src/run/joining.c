@@ -88,8 +88,11 @@ joining_handle_refusal(struct joining *j)
 		getpid(),
 	    j->client->lock.spec.keys.lock, &j->outer);
 	j->state = JOINING_IMPOSSIBLE;
-	return j->outer.tokens.len > 0 &&
-	    buf_to_string(&j->outer.tokens) != NULL && try_to_join(j);
+	j->client->lock.is_below_section = j->outer.blocker != 0;
+	if (j->outer.tokens.len > 0 && buf_to_string(&j->outer.tokens) != NULL)
+		return try_to_join(j);
+	/* With local:, a run below a section may pass the queue, so ask again. */
+	return j->outer.blocker != 0;
 }
 
 void

@@ -51,7 +51,7 @@ struct locks {
 	struct one_lock *locks; /* in the order in which they are acquired */
 	int count;
 	int acquired_count; /* how many were acquired; reset on starting over */
-	int unreleased_count; /* how many the background still tries to release */
+	int unreleased_count; /* how many releases are still being repeated */
 	bool waiting;	      /* rlock waits for locks[acquired_count] */
 	/* a lock was lost during the wait for another one: release all locks,
 	 * and then acquire them again */
@@ -88,11 +88,8 @@ locks_loop(const struct locks *l)
 
 /* --- the release ---------------------------------------------------------- */
 
-/* Note in the outcome how long the locks were held, how often they were
- * renewed, the least time that was left of a lease, and, after a loss, who
- * holds the lost lock now. */
-static void
-note_hold_time_and_renewals(const struct locks *l)
+void
+locks_note_hold_time_and_renewals(const struct locks *l)
 {
 	struct outcome *o = l->outcome;
 	const char *holder = lease_get_facts(l->affected->lease)->holder;
@@ -141,7 +138,7 @@ continue_release(struct locks *l)
 		    system_now());
 	else {
 		if (l->acquired_at != 0)
-			note_hold_time_and_renewals(l);
+			locks_note_hold_time_and_renewals(l);
 		l->handlers->ended(l->arg);
 	}
 }
@@ -168,6 +165,15 @@ locks_stop_waiting_for_release(struct locks *l)
 		lease_stop_waiting_for_release(l->locks[i].lease);
 }
 
+void
+locks_shorten_release(struct locks *l)
+{
+	int i;
+
+	for (i = 0; i < l->count; i++)
+		lease_shorten_release(l->locks[i].lease);
+}
+
 static void
 locks_on_late_release(void *arg, enum lease_event event)
 {
@@ -190,8 +196,52 @@ repeat_releases(void *arg)
 			    locks_on_late_release, l);
 }
 
+static void
+repeat_releases_quietly(void *arg)
+{
+	struct locks *l = arg;
+	int i;
+
+	for (i = 0; i < l->count; i++)
+		l->locks[i].client.log.level = LOG_LEVEL_QUIET;
+	repeat_releases(l);
+}
+
+static void
+locks_on_late_signal(void *arg, struct loop_signal signal)
+{
+	if (signal.number == SIGTERM)
+		locks_shorten_release(arg);
+	else if (system_signal_asks_to_end(signal.number) &&
+	    system_signal_effect(signal.number) != SIGNAL_IGNORED)
+		locks_stop_waiting_for_release(arg);
+}
+
+static void
+locks_on_late_front_event(void *arg, enum front_event event, int signal,
+    bool from_process)
+{
+	(void)from_process;
+	if (event == FRONT_SIGNAL)
+		locks_on_late_signal(arg,
+		    (struct loop_signal) { .number = signal });
+}
+
+static void
+repeat_releases_in_foreground(struct locks *l)
+{
+	struct loop *loop = locks_loop(l);
+
+	loop_set_signal_handler(loop, locks_on_late_signal, l);
+	if (l->front != NULL)
+		front_set_event_handler(l->front, loop,
+		    locks_on_late_front_event, l);
+	repeat_releases(l);
+	loop_run(loop);
+}
+
 void
-locks_release_in_background(struct locks *l)
+locks_repeat_failed_releases(struct locks *l)
 {
 	struct one_lock *one;
 
@@ -200,9 +250,13 @@ locks_release_in_background(struct locks *l)
 		    one->lease != NULL && lease_is_unreleased(one->lease);
 		l->unreleased_count += one->needs_release;
 	}
-	if (l->unreleased_count > 0)
-		background_run(locks_loop(l), "lock-release", repeat_releases,
-		    l);
+	if (l->unreleased_count == 0)
+		return;
+	if (l->cfg->is_main_of_unit)
+		repeat_releases_in_foreground(l);
+	else
+		background_run(locks_loop(l), "lock-release",
+		    repeat_releases_quietly, l);
 }
 
 /* --- the wait ------------------------------------------------------------- */
@@ -359,7 +413,8 @@ locks_show_waiting_time(void *arg)
 	const struct wait_facts wait = { .holder =
 					     waiter_holder_token(one->waiter),
 		.ms = now - l->started_at,
-		.place = waiter_place(one->waiter) };
+		.place = waiter_place(one->waiter),
+		.is_below_slot = lock_is_below_slot(&one->client.lock) };
 
 	message_show_waiting_time(&one->client.log, &wait,
 	    l->front != NULL ? l->front->job_group : getpgrp());

@@ -84,12 +84,20 @@ void locks_handle_signal(struct locks *l, int signal);
  * what else the release of the lock of the first -k does, such as storing a success for --once. */
 void locks_release(struct locks *l, const struct run_end *options);
 
+/* Note in the outcome how long the locks have been held, how often they were renewed, the least time
+ * that was left of a lease, and who holds a lost lock now.  The release does this by itself. */
+void locks_note_hold_time_and_renewals(const struct locks *l);
+
 /* After locks_release: still send all releases, but do not wait for their answers. */
 void locks_stop_waiting_for_release(struct locks *l);
 
+/* rlock has got SIGTERM: see lease_shorten_release. */
+void locks_shorten_release(struct locks *l);
+
 /* After `ended`: if a release has failed while the lease lasts, leave a process behind that repeats
- * it.  The caller has removed its own timers and watches from the loop. */
-void locks_release_in_background(struct locks *l);
+ * it.  systemd would kill that process together with a unit's main process, so such a run repeats
+ * the release itself.  The caller has removed its own timers and watches from the loop. */
+void locks_repeat_failed_releases(struct locks *l);
 
 /* Stop renewing while the shell job that contains rlock is suspended, and renew all locks
  * when the job is resumed. */

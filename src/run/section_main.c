@@ -26,6 +26,7 @@ _Static_assert(sizeof(struct outcome) <= PIPE_BUF, "one write to the starter");
 /* --- the front ------------------------------------------------------------ */
 
 struct background {
+	const struct config *cfg;
 	struct front_section section;
 	int starter_fd; /* -1 after the starter has its outcome */
 	bool began;
@@ -57,6 +58,27 @@ on_section_began(void *arg)
 	held.kind = OUTCOME_RAN;
 	held.command_ended = false;
 	tell_starter(b, &held);
+}
+
+/* The script's trap may read --report after --unlock.  The worker must not
+ * write it, since a slow disk would then delay SIGKILL. */
+static void
+on_unlock_waits(void *arg)
+{
+	const struct background *b = arg;
+	const struct outcome o = *b->section.outcome;
+	int fd = b->section.setup.notes_fd;
+	struct section_notes notes;
+
+	section_notes_read(fd, &notes);
+	if (!notes.has_waiting_unlock)
+		return; /* the worker asks until it sees the answer */
+	if (b->cfg->report != NULL)
+		report_file_write(b->cfg, &o,
+		    exit_status_to_record(&o, b->cfg));
+	if (exit_status_is_loss(&o))
+		section_notes_add_loss(fd);
+	section_notes_add_answer(fd);
 }
 
 static bool
@@ -121,11 +143,12 @@ static void
 run_front(const struct config *cfg, pid_t starter, int starter_fd,
     struct outcome *o)
 {
-	struct background b = { .starter_fd = starter_fd };
+	struct background b = { .cfg = cfg, .starter_fd = starter_fd };
 	struct section_setup *s = &b.section.setup;
 
 	b.section.hooks =
 	    (struct front_hooks) { .section_began = on_section_began,
+		    .unlock_waits = on_unlock_waits,
 		    .kill = on_worker_died,
 		    .arg = &b };
 	if (set_up(cfg, starter, s, &o->fault) == -1)

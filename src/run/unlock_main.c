@@ -19,15 +19,33 @@
 /* The release has time limits of its own, unless somebody has suspended rlock. */
 #define SUSPENDED_MAX_MS 2000
 
+struct ending {
+	int64_t byte;
+	int notes_fd;  /* -1 if the section belongs to another user */
+	bool was_gone; /* its background processes had ended before */
+};
+
+/* A section that rlock is stopping ends only after the script, which may be
+ * waiting for this call in its trap.  Its front answers instead. */
+static bool
+is_answered(const struct ending *e)
+{
+	struct section_notes notes;
+
+	section_notes_read(e->notes_fd, &notes);
+	return notes.is_stopping && !notes.has_waiting_unlock;
+}
+
 /* Returns false if the front stays suspended. */
 static bool
-wait_for_background(int number, int64_t byte)
+wait_for_background(int number, const struct ending *e)
 {
 	struct timespec pause = { .tv_nsec = PAUSE_MIN_NS };
 	int64_t ran_at = system_now();
 
-	while (mark_has_shadow(number, byte)) {
-		if (process_read(mark_front(byte)).state != PROCESS_SUSPENDED)
+	while (mark_has_shadow(number, e->byte) && !is_answered(e)) {
+		if (process_read(mark_front(e->byte)).state !=
+		    PROCESS_SUSPENDED)
 			ran_at = system_now();
 		else if (system_now() - ran_at > SUSPENDED_MAX_MS)
 			return false;
@@ -36,12 +54,6 @@ wait_for_background(int number, int64_t byte)
 	}
 	return true;
 }
-
-struct ending {
-	int64_t byte;
-	int notes_fd;  /* -1 if the section belongs to another user */
-	bool was_gone; /* its background processes had ended before */
-};
 
 /* Returns false for a run that is not a section yet: release 1.0.0 places its
  * mark before it waits for the lock. */
@@ -59,7 +71,9 @@ begin_ending(struct ending *e, int number, int64_t byte)
 	}
 	if (e->notes_fd != -1)
 		section_notes_add_unlocker(e->notes_fd);
-	mark_remove(number, byte);
+	/* Without the mark, rlock could not find the rest of what it stops. */
+	if (!notes.is_stopping)
+		mark_remove(number, byte);
 	return true;
 }
 
@@ -69,7 +83,7 @@ finish_ending(const struct config *cfg, const struct ending *e)
 {
 	struct section_notes notes;
 
-	if (!wait_for_background(cfg->section_fd, e->byte))
+	if (!wait_for_background(cfg->section_fd, e))
 		message_background_suspended(&cfg->log, mark_front(e->byte));
 	section_notes_read(e->notes_fd, &notes);
 	if (e->notes_fd != -1)

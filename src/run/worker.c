@@ -508,6 +508,8 @@ worker_on_front_event(void *arg, enum front_event event, int signal,
 
 	switch (event) {
 	case FRONT_SIGNAL:
+		if (signal == SIGTERM)
+			locks_shorten_release(w->locks);
 		handle_signal(w, signal, from_process);
 		break;
 	case FRONT_RESUMED:
@@ -648,6 +650,10 @@ worker_on_supervisor_event(void *arg, enum supervisor_event event)
 		message_sending_sigkill(&w->cfg->log,
 		    w->supervisor.stop_signal);
 		break;
+	case SUPERVISOR_UNLOCK_WAITS:
+		locks_note_hold_time_and_renewals(w->locks);
+		front_report_unlock(w->front);
+		break;
 	case SUPERVISOR_NOT_KILLED:
 		message_not_killed(&w->cfg->log);
 		break;
@@ -733,16 +739,18 @@ begin_section(struct worker *w, const struct command_start *start)
 		section_notes_add_token(setup->notes_fd, lock->grant.token);
 	w->outcome->lacks_status = true;
 	section_detach(setup);
-	front_report_section(w->front);
-	return 0;
+	return front_report_section(w->front, &w->outcome->fault);
 }
 
 /* All locks are held: start the command.  If that fails, release the locks. */
 static void
-start_command(struct worker *w, char *const *environment)
+start_command(struct worker *w, char **environment)
 {
 	struct command_start start = *w->start;
+	struct pid_variables pid_variables;
 
+	pid_variables_prepare(&pid_variables, environment, w->front->pid);
+	start.pid_variables = &pid_variables;
 	start.argv = w->cfg->command;
 	start.envp = environment;
 	w->acquired_at = system_now();
@@ -831,6 +839,6 @@ worker_main(const struct config *cfg, const struct fallback *fallback,
 	command_destroy(&w.command);
 	supervisor_destroy(&w.supervisor);
 	loop_watch_remove(w.loop, &front->watch);
-	locks_release_in_background(w.locks);
+	locks_repeat_failed_releases(w.locks);
 	locks_free(w.locks);
 }

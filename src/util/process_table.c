@@ -45,8 +45,8 @@ process_read(pid_t pid)
 	char path[40], text[1024], state;
 	const char *name, *end;
 	unsigned int flags;
-	int fd, parent, group, session, terminal, threads;
-	uint64_t ignored, caught;
+	int fd, parent, group, session, terminal, threads, exit_signal;
+	uint64_t ignored;
 	ssize_t n;
 
 	snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
@@ -63,9 +63,9 @@ process_read(pid_t pid)
 	    sscanf(end + 1,
 		" %c %d %d %d %d %*d %u %*u %*u %*u %*u %*u %*u %*d %*d "
 		"%*d %*d %d %*d %" SCNu64 " %*s %*s %*s %*s %*s %*s %*s %*s "
-		"%*s %*s %" SCNu64 " %" SCNu64,
+		"%*s %*s %" SCNu64 " %" SCNu64 " %*s %*s %*s %d",
 		&state, &parent, &group, &session, &terminal, &flags, &threads,
-		&p.started, &ignored, &caught) != 10)
+		&p.started, &ignored, &p.caught, &exit_signal) != 11)
 		return p;
 	name = strchr(text, '(');
 	if (name != NULL && name < end)
@@ -73,10 +73,10 @@ process_read(pid_t pid)
 		    name + 1);
 	p.parent = parent;
 	p.session = session;
-	p.is_asleep = state != 'R';
+	p.is_thread = exit_signal == -1;
 	p.is_fork = (flags & PF_FORKNOEXEC) != 0;
 	p.is_interactive = terminal != 0 && group == pid && !p.is_fork &&
-	    has_signals_of_interactive_shell(ignored, caught);
+	    has_signals_of_interactive_shell(ignored, p.caught);
 	if (state == 'T' || state == 't')
 		p.state = PROCESS_SUSPENDED;
 	else if (state == 'Z' && threads > 1)
@@ -84,6 +84,26 @@ process_read(pid_t pid)
 	else if (state != 'Z' && state != 'X')
 		p.state = PROCESS_RUNNING;
 	return p;
+}
+
+bool
+process_catches(const struct process *p, int signal)
+{
+	return (p->caught & SIGNAL_BIT(signal)) != 0;
+}
+
+pid_t
+process_newest_pid(void)
+{
+	int fd = open("/proc/loadavg", O_RDONLY | O_CLOEXEC);
+	char text[100] = "";
+	const char *last;
+
+	if (fd == -1)
+		return 0;
+	last = read(fd, text, sizeof(text) - 1) > 0 ? strrchr(text, ' ') : NULL;
+	close(fd);
+	return last != NULL ? atoi(last) : 0;
 }
 
 bool

@@ -10,6 +10,9 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+/* What ps(1) shows for the worker of a run.  Runs of other versions look for this name. */
+#define PROCESS_WORKER_NAME "lock-worker"
+
 enum process_state {
 	PROCESS_ENDED,		/* or /proc could not be read */
 	PROCESS_RUNNING,
@@ -26,7 +29,8 @@ struct process {
 	char	 name[16];	/* of its program, cut to this size */
 	uint64_t started;	/* in ticks; tells apart processes with one ID */
 	enum process_state state;
-	bool	 is_asleep;	/* PROCESS_RUNNING, but it waits for something */
+	uint64_t caught;	/* a bit for each signal that has a handler */
+	bool	 is_thread;	/* the ID is that of a process's further thread */
 	bool	 is_interactive; /* a shell that reads commands at a terminal */
 	bool	 is_fork;	/* it runs its parent's program, as a subshell does */
 	bool	 chosen;	/* for the caller */
@@ -41,6 +45,12 @@ struct process_table {
 bool process_table_is_available(void);
 
 struct process process_read(pid_t pid);
+
+bool process_catches(const struct process *p, int signal);
+
+/* The ID that the kernel has given out last, or 0 if /proc does not show it.  IDs grow until they
+ * reach the kernel's limit. */
+pid_t process_newest_pid(void);
 
 /* The table is empty if it is not available. */
 struct process_table process_table_read(void);

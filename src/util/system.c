@@ -226,6 +226,13 @@ system_signal_effect(int number)
 	return SIGNAL_TERMINATES;
 }
 
+bool
+system_signal_asks_to_end(int number)
+{
+	return number == SIGHUP || number == SIGINT || number == SIGQUIT ||
+	    number == SIGTERM;
+}
+
 int
 system_pending_fatal_signal(void)
 {

@@ -14,6 +14,7 @@
 #define RLOCK_SYSTEM_H
 
 #include <signal.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -70,6 +71,9 @@ enum signal_action {
 
 /* Returns SIGNAL_IGNORED if this process ignores the signal, and otherwise its default action. */
 enum signal_action system_signal_effect(int number);
+
+/* Is this SIGHUP, SIGINT, SIGQUIT or SIGTERM? */
+bool system_signal_asks_to_end(int number);
 
 /* Returns a signal that has arrived, and that would end this process if it were not blocked, or 0.
  * The signal stays pending. */

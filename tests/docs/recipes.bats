@@ -70,32 +70,43 @@ example_with() { manual_examples "$1" | tr '\0' '\n' | grep -F -- "$2"; }
 # released: no lock is left; what guards leave behind may be.
 released() { is "$(r --raw keys 'lock:*')" ''; }
 
-@test "a section: only the block is locked, and a loss ends the script" {
+@test "a section: it ends with the script, although a daemon has a copy, and a loss ends the script" {
   local name
   recipe section.sh | install -m 755 /dev/stdin section.sh
   for name in build migrate deploy; do
     here "$name.sh" 'rlock --status deploy:prod >/dev/null; echo "${0##*/} $?" >>"$T/ran"'
   done
-  here notify.sh 'until ! rlock --status deploy:prod >/dev/null; do :; done; echo free >>"$T/ran"'
-  timeout 20 ./section.sh
-  ran_since $'build.sh 1\nmigrate.sh 0\ndeploy.sh 0\nfree'
+  echo 'sleep 30 >/dev/null 2>&1 3>&- & echo $! >"$T/daemon"; exit 7' >>deploy.sh
+  try ./section.sh
+  is "$status" 7
+  released
+  kill "$(<"$T/daemon")"
+  ran_since $'build.sh 1\nmigrate.sh 0\ndeploy.sh 0'
   here migrate.sh 'rlock --break deploy:prod; exec sleep 30'
   try ./section.sh
   is "$status" 143
   ran_since 'build.sh 1'
 }
 
-@test "a guard: a second copy of the script exits with 75" {
-  recipe guard.sh | install -m 755 /dev/stdin guard.sh
-  stand_in nightly 'echo up >>"$T/up"; until [ -e "$T/end" ]; do sleep 0.02; done'
-  bg ./guard.sh
-  wait_file "$T/up"
-  try ./guard.sh
-  is "$status $(cat "$T/up")" '75 up'
-  touch "$T/end"
-  ended "$PID"
-  is "$status" 0
-  wait_no_key lock:nightly
+@test "a section in a unit: a loss gives 76, and SIGTERM to all its processes ends it by that signal" {
+  local shell child
+  recipe unit-section.sh >unit-section.sh
+  here sync.sh 'echo $$ >"$T/child"; exec sleep 30'
+  for shell in dash bash; do
+    bg "$shell" -e unit-section.sh 2>"$T/err"
+    wait_file "$T/child"
+    rm "$T/child"
+    rlock --break sync 2>/dev/null
+    ended "$PID"
+    is "$shell $status" "$shell 76"
+    bg "$shell" -e unit-section.sh 2>"$T/err"
+    child=$(wait_pidfile "$T/child")
+    rm "$T/child"
+    kill -TERM "$PID" "$child"
+    ended "$PID"
+    is "$shell $status" "$shell 143"
+    released
+  done
 }
 
 @test "one machine: builds start in the order of their arrival, and --status shows them" {

@@ -53,6 +53,9 @@ TAKE='"$RLOCK" -k "$K" 9 || exit'
 OPEN='exec 9>"$T/file"'
 break_lock() { "$RLOCK" --break -k "$K" 2>/dev/null; }
 
+# forget_stop_request: rlock leaves the request of --stop to expire.
+forget_stop_request() { r keys "rlock:stop:{$L}*" | xargs -r "$REDIS_CLI" -s "$REDIS_SOCK" del >/dev/null; }
+
 # background_of OPTIONS...: sets FRONT and WORKER to the processes of `rlock -k $K OPTIONS`.
 background_of() {
   FRONT=$(pgrep -fx "$RLOCK -k $K $*")

@@ -65,6 +65,52 @@ teardown() { rlock_teardown; }
   log_is $'nested\nbare\nwriter'
 }
 
+# reader_in_section LINE: a script runs this line, in which `held FILE` takes the lock as a reader
+# and waits for that file.  $READ writes the status of a reader that does not wait to $T/status.
+reader_in_section() {
+  export READ='"$RLOCK" -k "$K" -s -n -- true; echo $? >"$T/status"'
+  rm -f "$T"/{held,go,status}
+  : >"$T/log"
+  bg bash -c 'held() { "$RLOCK" -k "$K" -s 9 && echo >"$T/held" && until [ -e "$T/$1" ]; do sleep 0.02; done; }
+    '"$1"
+  wait_file "$T/held"
+  queues writer -x
+  touch "$T/go"
+  log_is writer
+}
+
+@test "the sibling of a section does not pass a writer" {
+  reader_in_section '(held status) 9>"$T/file" & until [ -e "$T/go" ]; do sleep 0.02; done; eval "$READ"; wait'
+  is "$(<"$T/status")" 75
+}
+
+@test "a reader inside a section passes a writer, even without its environment or the descriptor" {
+  local line
+  for line in 'env -i RLOCK="$RLOCK" RLOCK_CONFIG=/dev/null RLOCK_URL="$RLOCK_URL" K="$K" T="$T" sh -c "$READ"' \
+    'sh -c "$READ" 9>&-'; do
+    reader_in_section 'exec 9>"$T/file"; held go; '"$line; true"
+    is "$(<"$T/status")" 0
+  done
+}
+
+@test "a reader inside a section passes a writer as another user, who cannot see the descriptor" {
+  needs_root
+  chmod 755 "$BATS_RUN_TMPDIR" "$BATS_RUN_TMPDIR"/* 2>/dev/null || true
+  chmod 777 "$T"
+  install "$RLOCK" "$T/rlock"
+  reader_in_section 'exec 9>"$T/file"; held go; RLOCK=$T/rlock setpriv --reuid 65534 sh -c "$READ" 9>&-; true'
+  is "$(<"$T/status")" 0
+}
+
+@test "a reader that is process 1 of a container is no ancestor of the host's readers" {
+  needs_root
+  bg "${UNSHARE[@]}" -pf --kill-child --mount-proc "$RLOCK" -k "$K" -s -- sh -c "$SH_HOLD" "$T/held"
+  wait_file "$T/held"
+  queues writer -x
+  try rl -s -n -- true
+  is "$status" 75
+}
+
 @test "with waiters, a deadlock and another number of slots are still refused at once" {
   bg rl -j1 -- sh -c 'echo $$ >"$T/held"; until [ -e "$T/go" ]; do sleep 0.02; done
     "$RLOCK" -k "$K" -j1 -- true; echo $? >>"$T/log"' 2>"$T/err"

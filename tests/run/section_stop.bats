@@ -117,6 +117,44 @@ stops_all_children() { # WHAT_THE_LOOP_DOES_BESIDES [COMMAND...]
   done
 }
 
+@test "the script is never paused, whoever its parent is" {
+  local body
+  for body in 'work child' 'reach child; while :; do /bin/true; done'; do
+    rm -f "$T/child"
+    script a "$OPEN; $TAKE; trap 'exit 9' TERM; $body"
+    # The kernel sends the parent SIGCHLD for each pause, however short.
+    bg python3 -I -S -c 'import os, signal, sys
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGCHLD])
+os.posix_spawnp("dash", ["dash", sys.argv[1]], os.environ, setsigmask=[])
+info = signal.sigwaitinfo([signal.SIGCHLD])
+sys.exit(info.si_status if info.si_code == os.CLD_EXITED else 99)' "$T/a" 2>"$T/err"
+    wait_file "$T/child"
+    break_lock
+    ended "$PID"
+    is "$status" 9
+    nothing_is_left
+  done
+}
+
+cleans_up_in_background() {
+  script b 'reach cleaning; await go; reach cleaned'
+  script a "$OPEN; ${TAKE/9/--kill-after 30 9}; trap 'dash \"\$T/b\" & exit' TERM; work child & wait"
+  start a
+  wait_file "$T/child"
+  "$RLOCK" --stop -n -k "$K" 2>/dev/null || true
+  wait_file "$T/cleaning"
+  pass_ms 600 # two searches for copies
+  is_key
+  touch "$T/go"
+  wait_file "$T/cleaned"
+  wait_no_key "$L"
+  forget_stop_request
+}
+
+@test "what a trap starts gets no signal, even if the script exits at once" {
+  in_each_shell cleans_up_in_background
+}
+
 @test "at a terminal, the script is not shown as suspended, and its child can clean up" {
   script b 'trap "sleep 0.1; reach cleaned; exit" TERM; reach child; sleep 30 & wait'
   script a "$OPEN; $TAKE; dash \"\$T/b\"; reach next"

@@ -137,27 +137,44 @@ bad_unlock() { # PATTERN ARGUMENTS...
   unlocks_with 76
 }
 
-in_the_trap() { # STATUS VERB
+in_the_trap() { # STATUS OUTCOME VERB
   script b 'trap "reach told; await cleaned; exit" TERM; reach child; await never'
-  script a "$OPEN; ${TAKE/9/--kill-after 30 9}; trap 'reach trapped; $UNLOCK; exit' TERM
-    dash \"\$T/b\" & wait"
+  script a "$OPEN; ${TAKE/9/--kill-after 30 --report \"\$T/report\" 9}
+    trap '\"\$RLOCK\" --unlock 9; cp \"\$T/report\" \"\$T/seen\"; $UNLOCK; exit' TERM; dash \"\$T/b\" & wait"
   start a
   wait_file "$T/child"
-  "$RLOCK" "${@:2}" -k "$K" 2>/dev/null || true
-  wait_file "$T/told"
-  wait_until "$WAIT_BOUND" not grep -q lock: "/proc/$PID/fdinfo/9"
-  [[ $1 == 76 ]] || is_key
-  [ ! -e "$T/status" ]
-  touch "$T/cleaned"
+  "$RLOCK" "${@:3}" -k "$K" 2>/dev/null || true
   unlocks_with "$1"
-  no_key
-  # The request of --stop is left to expire.
-  r keys "rlock:stop:{$L}*" | xargs -r "$REDIS_CLI" -s "$REDIS_SOCK" del >/dev/null
+  is "$(fact "$T/seen" outcome)" "$2"
+  between 0 "$(fact "$T/seen" hold_ms)" 60000
+  ended "$PID"
+  wait_file "$T/told"
+  [[ $1 == 76 ]] || is_key
+  touch "$T/cleaned"
+  wait_no_key "$L"
+  forget_stop_request
 }
 
-@test "in the trap of a script that rlock stops, it waits only for the other processes" {
-  in_each_shell in_the_trap 76 --break
-  in_each_shell in_the_trap 0 --stop -n
+@test "in the trap of a script that rlock stops, it has the report written, returns, and releases nothing" {
+  in_each_shell in_the_trap 76 lost --break
+  in_each_shell in_the_trap 0 ran --stop -n
+}
+
+survives_its_trap() { # VERB
+  script a "$OPEN; ${TAKE/9/--kill-after 0.5 9}; trap '\"\$RLOCK\" --unlock 9' EXIT INT TERM
+    work migrate; await never"
+  start a
+  wait_file "$T/migrate"
+  "$RLOCK" "$1" -k "$K" 2>/dev/null
+  [[ $1 == --break ]] || not alive "$PID"
+  ended "$PID"
+  is "$status" 137
+  forget_stop_request
+}
+
+@test "a trap that calls it and does not exit gets SIGKILL, and --stop waits for that" {
+  in_each_shell survives_its_trap --break
+  in_each_shell survives_its_trap --stop
 }
 
 # That search runs at the same time as the trap, so one round shows little.
@@ -178,14 +195,14 @@ in_the_trap() { # STATUS VERB
   done
 }
 
-@test "in that trap, the script is spared if another process has to be killed" {
+@test "after that trap, a process that ignores the signal is still killed" {
   script a "$OPEN; ${TAKE/9/--kill-after 3 9}; trap '$UNLOCK; exit' TERM
     (trap '' TERM; work deaf) & wait"
   start a
   wait_file "$T/deaf"
   break_lock
   unlocks_with 76
-  not alive "$(<"$T/deaf")"
+  wait_gone "$(<"$T/deaf")"
 }
 
 @test "if the server does not answer, it warns, and the release is repeated" {

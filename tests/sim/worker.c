@@ -384,8 +384,16 @@ command_ended_by_keyboard(const struct command *c)
 	return false;
 }
 
+int
+front_report_section(struct front *f, struct fault *fault)
+{
+	(void)f;
+	(void)fault;
+	return 0;
+}
+
 void
-front_report_section(struct front *f)
+front_report_unlock(struct front *f)
 {
 	(void)f;
 }

@@ -124,7 +124,7 @@ numbers(void)
 		{ "--conflict-exit-code 9", AT(conflict_status), 9 },
 		{ "--on-lost kill", AT(on_lost), ON_LOST_KILL },
 		{ "--on-lost WARN", AT(on_lost), ON_LOST_WARN },
-		{ "-w infinity", AT(wait_ms), CONFIG_FOREVER },
+		{ "-w infinity", AT(wait_ms), CONFIG_INFINITY_MS },
 		{ "--max-run 5 --max-run infinity", AT(max_run_ms), 0 },
 		{ "-j '4'\r", AT(slots), 4 },
 		{ "--signal \"INT\"", AT(signal), SIGINT },

@@ -1,0 +1,82 @@
+#!/usr/bin/env bats
+# Signals and sections in a sandbox that forbids the calls for sockets, as those of coding agents do.
+# shellcheck disable=SC2016,SC2153
+
+load ../lib/rlock
+load ../lib/local_queue
+load ../lib/section
+
+setup() {
+  rlock_setup
+  local_queue_setup
+}
+teardown() { rlock_teardown; }
+
+# in_sandbox CALLS COMMAND...: starts it in the background.  progs/forbid.c explains CALLS.
+in_sandbox() { bg "$RLOCK_PROGS/forbid" "$@" 2>"$T/err"; }
+
+# holder_gets_sigterm CALLS, waiter_gets_sigterm CALLS: set status.
+holder_gets_sigterm() {
+  local command
+  rm -f "$T/pid"
+  in_sandbox "$1" "$RLOCK" -k "$K" -- sh -c "$SH_HOLD" "$T/pid"
+  command=$(wait_pidfile "$T/pid")
+  kill -TERM "$PID"
+  ended "$PID"
+  wait_gone "$command"
+}
+
+waiter_gets_sigterm() {
+  local waiter result
+  hold
+  in_sandbox "$1" "$RLOCK" -k "$K" -- touch "$T/ran"
+  waiter=$PID
+  wait_queue 1
+  kill -TERM "$waiter"
+  ended "$waiter"
+  result=$status
+  wait_queue 0
+  let_go
+  rl -w 10 -- true
+  [ ! -e "$T/ran" ]
+  status=$result
+}
+
+@test "without send(2), SIGTERM stops the command, and takes a waiter out of the queue" {
+  local calls
+  for calls in s sm; do
+    holder_gets_sigterm "$calls"
+    is "$calls $status" "$calls 143"
+    waiter_gets_sigterm "$calls"
+    is "$calls $status" "$calls 143"
+  done
+}
+
+@test "without send(2), a section begins, and --max-run finds and stops its orphan" {
+  local calls
+  script a "$OPEN; ${TAKE/9/--max-run 1 --kill-after 30 9}; (work orphan &); await orphan"
+  for calls in s sm; do
+    rm -f "$T/orphan"
+    in_sandbox "$calls" dash "$T/a"
+    wait_line "$T/err" 'time limit'
+    wait_until "$WAIT_BOUND" _no_process
+  done
+}
+
+@test "if the front cannot reach the worker at all, SIGTERM ends the run with the reason" {
+  holder_gets_sigterm smw
+  is "$status" 76
+  said "$T/err" 'cannot pass a signal on to the worker process: Operation not permitted; killed the command'
+  waiter_gets_sigterm smw
+  is "$status" 71
+  said "$T/err" 'cannot pass a signal on to the worker process'
+}
+
+@test "if the worker cannot reach the front, a section fails instead of hanging" {
+  script a "$OPEN; $TAKE; reach next"
+  in_sandbox smw dash "$T/a"
+  ended "$PID"
+  is "$status" 71
+  said "$T/err" 'the two processes of rlock cannot reach each other'
+  rl -w 10 -- true
+}
