@@ -579,7 +579,9 @@ rules_after_script(struct redis_client *client, const struct words *call,
 	/* The old server answers a look for as long as it has both keys. */
 	if (c->process != NULL && !(looks && cluster_is_moving(r->lock)))
 		r->left_behind = false;
-	if (is_new && token == r->tokens)
+	/* A newer run removes only so many entries, and one that is left keeps its ticket. */
+	if (is_new && token == r->tokens &&
+	    !view_has_waiter(&views[r->lock], r, token))
 		rules_asked_as_new(r);
 	if (c->waits) {
 		r->polls = r->hit && !client->in_multi;
