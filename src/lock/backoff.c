@@ -14,9 +14,14 @@
  * worked for this long, the pauses start short again. */
 #define WORKING_MS 10000
 
-/* Waiters other than the first ask again after a time roughly within these limits. */
+/* A waiter in the queue asks again after this time, in case no message reaches it.  Far back in a
+ * long queue, it pauses for LOOK_PER_WAITER_MS for each waiter ahead, up to LOOK_MAX_MS. */
+#define LOOK_MS 5000
+#define LOOK_PER_WAITER_MS 40
+#define LOOK_MAX_MS 30000
+
+/* Waiters other than the first pause at least this long, however short the lease is. */
 #define OTHERS_MIN_MS 2000
-#define OTHERS_MAX_MS 30000
 /* When the holder's lease expires, each waiter delays its next request by 20 ms for every waiter
  * ahead of it, but by no more than this time. */
 #define SPREAD_MAX_MS 500
@@ -104,20 +109,20 @@ int64_t
 backoff_pause_in_queue_ms(int64_t left_ms, int64_t rank, uint32_t jitter)
 {
 	/* rank is the number of waiters before this one, as the server reports it.  Limit it, so
-	 * that `ahead * 20` cannot overflow. */
-	int64_t ahead = MIN(rank, OTHERS_MAX_MS);
+	 * that the products cannot overflow. */
+	int64_t ahead = MAX(MIN(rank, LOOK_MAX_MS), 0);
+	int64_t look_ms =
+	    MIN(MAX(ahead * LOOK_PER_WAITER_MS, LOOK_MS), LOOK_MAX_MS);
 	/* Redis deletes a key 1 ms after its remaining time has reached 0.  Another ms is
 	 * for rounding. */
-	int64_t until_expired_ms = left_ms < 0 || left_ms > OTHERS_MAX_MS ?
-	    OTHERS_MAX_MS :
-	    left_ms + 2;
+	int64_t until_expired_ms =
+	    left_ms < 0 || left_ms > look_ms ? look_ms : left_ms + 2;
 
-	if (rank <= 0)
-		return MIN(until_expired_ms, BACKOFF_FIRST_WAITER_MS);
-	/* The time depends on the rank, so that the waiters do not all ask at the same moment.
-	 * Wait at least OTHERS_MIN_MS: with a short lease, they would otherwise ask very often. */
+	if (ahead == 0)
+		return MIN(until_expired_ms, look_ms);
+	/* The time depends on the rank, so that the waiters do not all ask at the same moment. */
 	until_expired_ms =
 	    MAX(until_expired_ms + MIN(ahead * 20, SPREAD_MAX_MS),
 		OTHERS_MIN_MS);
-	return MIN(until_expired_ms, OTHERS_MAX_MS + (int64_t)jitter * 5);
+	return MIN(until_expired_ms, look_ms + (int64_t)jitter * 5);
 }

@@ -10,10 +10,6 @@
 
 #include "options/config.h"
 
-/* The first waiter in the queue asks for the lock again after at most this time, in case the server
- * does not notify it when the lock is free. */
-#define BACKOFF_FIRST_WAITER_MS 5000
-
 /* The pause after n failed renewals or releases, n >= 1: 50 ms, or TTL/20 if that is shorter,
  * and twice as long each time, up to TTL/10 or 1 s. */
 int64_t backoff_lease_retry_ms(int64_t ttl_ms, int64_t n);
@@ -63,9 +59,9 @@ int64_t backoff_count_poll_and_get_pause(struct backoff *b);
  * These requests do not count as retries for -r.  The holder's lease expires in left_ms, or never
  * if that is -1.  `rank` is the number of waiters ahead, and jitter a random number from 0 to 99.
  *
- * The first waiter asks when the lease has expired, and at least every 5 seconds.  Later waiters
- * pause for 30 seconds.  If the lease expires sooner, they ask shortly after that, since the
- * waiters ahead may all be dead, but they pause at least 2 seconds.
+ * Every waiter asks about every 5 seconds, and less often only behind more than 125 others.  If the
+ * lease expires sooner, the first waiter asks then, and the others shortly after that, since the
+ * waiters ahead may all be dead.
  */
 int64_t backoff_pause_in_queue_ms(int64_t left_ms, int64_t rank, uint32_t jitter);
 

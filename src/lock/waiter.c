@@ -315,14 +315,10 @@ poll_later(struct waiter *w)
 static int64_t
 pause_in_queue_ms(const struct waiter *w, int64_t left_ms, int64_t ahead)
 {
-	/* A reader behind a writer could start at once if that one has died. */
-	bool is_next = ahead == 1 && w->lock->spec.kind.mode == MODE_SHARED;
 	int64_t ms =
 	    backoff_pause_in_queue_ms(left_ms, ahead, system_random_below(100));
 
-	if (w->look_ms != 0)
-		return MIN(ms, w->look_ms);
-	return is_next ? MIN(ms, BACKOFF_FIRST_WAITER_MS) : ms;
+	return w->look_ms != 0 ? MIN(ms, w->look_ms) : ms;
 }
 
 /* Set the timer for the next request, or give up if polling has used up the

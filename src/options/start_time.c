@@ -18,7 +18,7 @@ struct search {
 	int64_t at_ms, grace_ms;
 	struct candidate found[CANDIDATES_MAX];
 	int count;
-	bool any_fits, any_misses;
+	bool any_fits;
 };
 
 /* `source` says where the name comes from, for the message. */
@@ -40,7 +40,6 @@ add_candidate(struct search *s, const char *zone, const char *source,
 	    schedule_grace_ms(s->grace_ms,
 		c->period.next_ms - c->period.start_ms);
 	s->any_fits = s->any_fits || c->fits;
-	s->any_misses = s->any_misses || !c->fits;
 	s->count++;
 	return 0;
 }
@@ -89,7 +88,6 @@ start_time_place(struct start_time *start, const struct schedule *schedule,
 	}
 	watched = s.any_fits ? next : &s.found[0];
 	start->fits = s.any_fits;
-	start->refutes_zone = s.any_fits && s.any_misses;
 	start->scheduled_ms = latest->period.start_ms;
 	start->next_ms = next->period.next_ms;
 	start->watched = watched->period;

@@ -24,7 +24,6 @@ struct start_time {
 	/* The rest is only for a crontab expression. */
 	int64_t		 grace_ms;	/* --grace, or its default for this period */
 	bool		 fits;		/* in at least one zone */
-	bool		 refutes_zone;	/* it fits in one zone, but not in another */
 	/* Of the zones that count: the latest scheduled time up to the start, with its zone, and
 	 * the earliest one after the start.  So a success never covers a time that may be due. */
 	int64_t		 scheduled_ms, next_ms;

@@ -218,7 +218,6 @@ put_job_options(struct request *request, const struct job_options *job,
 	put_number(request, "grace", job->grace_ms);
 	put_number(request, "start", start->scheduled_ms);
 	put_text(request, "zone", start->zone);
-	put_flag(request, "refutes", start->refutes_zone);
 	put_flag(request, "guesses",
 	    job->schedule->zone[0] == '\0' && (!start->fits || job->force));
 	put_number(request, "next", start->next_ms);

@@ -27,12 +27,12 @@ local function is_teller(field)
 end
 
 local function is_on_time()
-  local late_ms = run.started - own.done_start
+  local late_ms = run.host_started - own.done_start
   return own.id < 0 or late_ms >= 0 and late_ms <= run.tolerance
 end
 
 local function is_closed()
-  return own.token ~= token and covers(own, 'try')
+  return own.token ~= token and attempts_cover(own)
     and (own.stopped == 1 or run.limit > 0 and own.tries >= run.limit)
 end
 
@@ -63,7 +63,7 @@ end
 
 if own then
   if odd_key then return reply_wrong_type(odd_key) end
-  if run.start > now + AHEAD_MS then return {CLOCK_AHEAD, format_integer(run.start - now)} end
+  if run.host_start > now + AHEAD_MS then return {CLOCK_AHEAD, format_integer(run.host_start - now)} end
   if released_success_at then pcall(remove_missed_row, released_success_at) end
   local member = find_member_if_holder(token, args.slot)
   local skip = not args.force and find_reason_to_skip(member)

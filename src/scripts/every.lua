@@ -15,7 +15,6 @@
 --   id, text, shortest
 --                  as in job_record.lua
 --   start, zone    the scheduled time for which the caller runs, and its zone
---   refutes        it has started on time in that zone, but not in another one that it knows
 --   guesses        the zone may not be the scheduler's: the expression names none, and the caller has
 --                  not started on time, or has --force
 --   next           the first time that its success does not cover
@@ -24,27 +23,54 @@
 --                  the three scheduled times from the caller's on, in the zone that is watched
 local AHEAD_MS = 300000 -- by so much, the clock of a host may be ahead of this server's
 
--- `run` describes the caller, and `own` is its schedule, or nil without --every.
+-- `run` describes the caller, and `own` is its schedule, or nil without --every.  A time whose name
+-- begins with server_ is by this server's clock, as `now` is.  One with host_ is by the clock of the
+-- host that ran the job, and so are the watched times.  run.next is on the clock that places the
+-- caller in a period: the server's for a duration, and the host's for an expression.
 local run, own = {}
 
--- Does this schedule's last success ('done'), or the period of its attempts ('try'), cover the
--- caller?  A period in the future shows that the clocks were set back.
-local function covers(schedule, what)
-  local start, next_start, asked =
-    schedule[what .. '_start'], schedule[what .. '_next'], schedule[what .. '_asked']
-  if next_start == 0 then return false end
-  -- Start times vary a little, so the next period of a duration begins after half of it.
-  if own.id < 0 then return math.max(run.asked - asked, asked - now) < run.every / 2 end
-  if start > now + AHEAD_MS then return false end
-  if schedule.id < 0 then return start >= run.start end
-  -- The caller shows that the crontab has a zone of its own, which a run by hand may have lacked.
-  local guess = schedule[what .. '_guess']
-  return run.started < next_start and not (args.refutes and guess > 0 and run.start > guess)
+local function get_period_of_success(s)
+  return s.done_next > 0 and {
+    is_duration = s.id < 0, server_asked = s.done_asked,
+    host_start = s.done_start, host_next = s.done_next, host_guess = s.done_guess
+  }
+end
+
+local function get_period_of_attempts(s)
+  return s.try_next > 0 and {
+    is_duration = s.id < 0, server_asked = s.try_asked,
+    host_start = s.try_start, host_next = s.try_next, host_guess = s.try_guess
+  }
+end
+
+-- Does this period cover the caller?  The numbers are the rows of the table in README.md.
+local function covers(period)
+  if not period then return false end -- 1
+  local has_duration = own.id < 0
+  local server_apart_ms = math.max(run.server_asked - period.server_asked, period.server_asked - now)
+  local is_in_future = period.host_start > now + AHEAD_MS
+  local is_due_after_guess = period.host_guess > 0 and run.host_start > period.host_guess
+  local knows_its_zone = not args.guesses
+
+  if has_duration then return server_apart_ms < run.every / 2 end -- 2
+  if is_in_future then return false end -- 3
+  if period.is_duration then return period.host_start >= run.host_start end -- 4
+  if is_due_after_guess and knows_its_zone then return false end -- 5
+  return run.host_started < period.host_next -- 6
+end
+
+local function success_covers(schedule)
+  return covers(get_period_of_success(schedule))
+end
+
+local function attempts_cover(schedule)
+  return covers(get_period_of_attempts(schedule))
 end
 
 local function set_period(what)
-  own[what .. '_start'], own[what .. '_next'], own[what .. '_asked'] = run.start, run.next, run.asked
-  own[what .. '_guess'] = args.guesses and run.started or 0
+  own[what .. '_start'], own[what .. '_next'] = run.host_start, run.next
+  own[what .. '_asked'] = run.server_asked
+  own[what .. '_guess'] = args.guesses and run.host_started or 0
 end
 
 local function begin_attempts()
@@ -59,9 +85,9 @@ end
 
 -- Returns the schedule whose success covers the caller, or nil.
 local function find_success()
-  if covers(own, 'done') then return own end
+  if success_covers(own) then return own end
   for _, other in ipairs(schedules) do
-    if are_partners(own, other) and covers(other, 'done') then return other end
+    if are_partners(own, other) and success_covers(other) then return other end
   end
 end
 
@@ -76,8 +102,8 @@ local function learn_from_partners()
     set_due(run.watch_next, run.watch_after)
   end
   for _, other in ipairs(schedules) do
-    if are_partners(own, other) and other.tries > 0 and covers(other, 'try') then
-      if not covers(own, 'try') then begin_attempts() end
+    if are_partners(own, other) and other.tries > 0 and attempts_cover(other) then
+      if not attempts_cover(own) then begin_attempts() end
       own.tries, own.stopped = math.max(own.tries, other.tries), math.max(own.stopped, other.stopped)
       own.stopped_by = own.stopped_by or other.stopped_by
     end
@@ -86,28 +112,30 @@ end
 
 -- A repair by hand may lack the zone of the crontab.  So it goes by the times that are known.
 local function keep_watched_times()
-  if own.zone == run.watch_zone or own.due_after <= run.started then return end
+  local last_known = math.max(own.due_after, own.expected)
+  if own.due == 0 or own.zone == run.watch_zone or last_known <= run.host_started then return end
   local length = run.watch_after - run.watch_next
-  run.watch_zone, run.watch_start, run.watch_next, run.watch_after =
-    own.zone, own.done_start, own.due, own.due_after
-  if own.due <= run.started then
-    run.watch_start, run.watch_next, run.watch_after = own.due, own.due_after, own.due_after + length
-  end
+  local from, to, after = own.done_start, own.due, own.due_after
+  if to <= run.host_started then from, to, after = to, after, after + length end
+  if to <= run.host_started then from, to, after = to, last_known, last_known + length end
+  run.watch_zone, run.watch_start, run.watch_next, run.watch_after = own.zone, from, to, after
   run.next = math.min(run.next, run.watch_next)
 end
 
 -- Fills `run` from the arguments, and reads the job.
 local function read_run_and_job(token)
-  for name in ('started every overdue_after timed grace limit history keep id shortest start next ' ..
+  for name in ('every overdue_after timed grace limit history keep id shortest next ' ..
     'tolerance watch_start watch_next watch_after'):gmatch('%S+') do
     run[name] = number_arg(name)
   end
-  run.token, run.asked, run.watch_zone = token, now - number_arg('asking'), args.watch_zone
+  run.token, run.watch_zone = token, args.watch_zone
+  run.server_asked = now - number_arg('asking')
+  run.host_started, run.host_start = number_arg('started'), number_arg('start')
   read_job()
   if run.every == 0 then return end
   if run.id == 0 then
-    run.id, run.start = -run.every, math.min(run.started, run.asked + AHEAD_MS)
-    run.next = run.asked + math.ceil(run.every / 2)
+    run.id, run.host_start = -run.every, math.min(run.host_started, run.server_asked + AHEAD_MS)
+    run.next = run.server_asked + math.ceil(run.every / 2)
   end
   own = find_or_add_schedule(run.id)
   own.shortest = run.shortest
@@ -116,7 +144,7 @@ local function read_run_and_job(token)
 end
 
 local function save()
-  write_job(run.keep, not own)
+  write_job(run.keep, not own or args.force)
 end
 
 -- Does another run with --every hold the lock?  If the caller does so, too, it is nested in that
@@ -150,12 +178,12 @@ end
 
 -- The time that places the caller in a period.
 local function get_time_of_run()
-  return own.id < 0 and run.asked or run.started
+  return own.id < 0 and run.server_asked or run.host_started
 end
 
 -- The caller has not got all its locks.  If that lasts, the history has to show the period as missed.
 local function add_missed_row()
-  local has_run = find_success() or covers(own, 'try') and own.tries > 0
+  local has_run = find_success() or attempts_cover(own) and own.tries > 0
   if run.history > 0 and not has_run and get_time_of_run() >= own.missed_next then
     add_row('0 0 75 missed ' .. run.token, now)
     own.missed_at, own.missed_next = now, run.next
@@ -163,11 +191,12 @@ local function add_missed_row()
 end
 
 -- Watches the caller's schedule if the caller is the last run that has asked.  A schedule that
--- comes back after another one takes turns with it.
+-- comes back after another one takes turns with it, unless one of them was only run with --force.
 local function watch_if_last()
   local first = schedules[1]
-  if first == own or run.asked < first.seen and first.seen <= now then return end
-  if own.expires > 0 and not are_partners(own, first) then own.rival, first.rival = first.id, own.id end
+  if first == own or run.server_asked < first.seen and first.seen <= now then return end
+  local comes_back = own.seen > 0 and first.seen > 0 and not args.force
+  if comes_back and not are_partners(own, first) then own.rival, first.rival = first.id, own.id end
   watch(own)
 end
 
@@ -188,14 +217,26 @@ local function note_scheduled_time()
   end
 end
 
--- A scheduler has started the caller, whatever becomes of it.
+local function store_settings()
+  own.text, own.every, own.grace = args.text, run.every, run.grace
+  own.overdue_after, own.timed = run.overdue_after, run.timed
+end
+
+-- The caller has been started, whatever becomes of it.  The last run that has asked decides the
+-- settings.  A run with --force is typed by hand and may lack some, so it only fills a new record.
 local function note_start()
+  local expires = own.id < 0 and run.server_asked + 2 * run.every or run.watch_after + run.tolerance
   job.marker = job.marker or format_integer(now) .. ' 0 '
   watch_if_last()
-  if run.asked >= own.seen or own.seen > now then
-    own.seen, own.text, own.every, own.grace = run.asked, args.text, run.every, run.grace
-    own.overdue_after, own.timed = run.overdue_after, run.timed
-    own.expires = own.id < 0 and run.asked + 2 * run.every or run.watch_after + run.tolerance
+  if own.every == 0 then
+    store_settings()
+    own.limit = run.limit
+  end
+  if args.force then
+    own.expires = math.max(own.expires, expires)
+  elseif run.server_asked >= own.seen or own.seen > now then
+    store_settings()
+    own.seen, own.expires = run.server_asked, expires
   end
   if own.id > 0 then note_scheduled_time() end
   for _, other in ipairs(schedules) do
@@ -218,9 +259,10 @@ local function record_acquired(acquired_at)
   note_vanished_attempts()
   -- With --force, a period that has its success counts no attempts.
   if not find_success() then
-    if not covers(own, 'try') then begin_attempts() end
+    if not attempts_cover(own) then begin_attempts() end
     if own.token ~= run.token then own.tries = own.tries + 1 end
   end
-  own.token, own.began, own.open, own.limit = run.token, acquired_at, 1, run.limit
+  own.token, own.began, own.open = run.token, acquired_at, 1
+  if not args.force then own.limit = run.limit end
   save()
 end

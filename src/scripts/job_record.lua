@@ -22,7 +22,7 @@ local JOB_FIELDS = 'asked marker failed_at failed_status failed_outcome failed_t
 --   every           the duration, or the length of the expression's last period
 --   overdue_after, timed, grace, limit
 --                   --overdue-after, 1 if that was given, --grace, and --attempts
---   seen, expires   when its last run first asked for the lock, and when it is forgotten
+--   seen, expires   when its last run without --force first asked, and when it is forgotten
 --   rival           the id of the schedule with which it takes turns
 --   due, due_after, zone
 --                   the first scheduled time without a success, the time after that, and their zone

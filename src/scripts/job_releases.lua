@@ -106,6 +106,7 @@ local function read_from_releases(job_text, period_text)
   local s = find_or_add_schedule(has_expression and period.id or -every)
   watch(s)
   s.every, s.overdue_after, s.expires = every, overdue_after, math.max(s.expires, now + 2 * every)
+  s.seen = math.max(s.seen, 1) -- it has come, but the keys do not say when
   if is_current and period.try_next > 0 then read_attempts(period) end
   if is_current then s.missed_at, s.missed_next = period.missed_at, period.missed_next end
   if not has_expression then return end

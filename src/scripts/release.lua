@@ -44,12 +44,18 @@ local function has_waiter_outside_queue()
   return not is_other_type and #find_channels(token) > call('ZCARD', queue_key)
 end
 
--- Does the release end a hold-back, or spare somebody one?  Either the server has kept the lock
--- through an outage, or it has forgotten the caller, whose command has now ended.
+local is_held_back = not may_grant()
+local is_forgotten = not member
+local is_from_before_outage = is_forgotten or args.after_outage
+
+-- Does the release end a hold-back, or spare somebody one?  The numbers are the rows of the table
+-- in README.md.  Row 6 follows below, since it depends on the hand-over.
 local function ends_hold_back()
-  if not may_grant() then return args.has_stopped and (args.after_outage or not member) end
-  if member then return args.after_outage and has_waiter_outside_queue() end
-  return args.has_stopped and not lock_kind and (args.after_outage or has_waiter_outside_queue())
+  if is_held_back and not args.has_stopped then return false end -- 1
+  if is_held_back then return is_from_before_outage end -- 2
+  if is_forgotten and (lock_kind or not args.has_stopped) then return false end -- 3
+  if is_forgotten then return args.after_outage or has_waiter_outside_queue() end -- 4
+  return args.after_outage and has_waiter_outside_queue() -- 5
 end
 
 local is_news = ends_hold_back() and end_hold_back()
@@ -67,8 +73,7 @@ local refused, more
 if not is_other_type and lock_kind ~= NOT_A_LOCK then
   refused, more = try_grant_to_waiters(true)
 end
--- A waiter that seemed dead may not be back yet.
-if member and has_dropped_waiter and args.after_outage and may_grant() then end_hold_back() end
+if not is_held_back and not is_forgotten and has_dropped_waiter then end_hold_back() end -- 6
 if is_news then notify_all_waiters(token) end
 if more then return {ASK_AGAIN, code} end
 if code == OK then return {OK, refused or 0} end

@@ -57,10 +57,10 @@ local function record_success()
   -- Without the lock, this may be a repetition, or another run may have succeeded since.
   if is_missing and find_success() then return end
   -- A run with --force may belong to an earlier period than the last success.
-  local is_latest = not covers(own, 'done') or own.done_next <= run.next
+  local is_latest = not success_covers(own) or own.done_next <= run.next
   if own.expires == 0 then note_start() end -- the server has lost its data
   if are_partners(own, schedules[1]) then watch(own) end
-  job.asked, job.marker = run.asked, format_integer(now) .. ' ' .. (args.ran or 0) .. ' ' .. token
+  job.asked, job.marker = run.server_asked, format_integer(now) .. ' ' .. (args.ran or 0) .. ' ' .. token
   if is_latest then
     set_period('done')
     own.done_marker, own.done_zone = job.marker, args.zone

@@ -60,7 +60,8 @@ load outage
 }
 
 # misses_the_release NAME: that waiter loses its connection, and its holder releases the lock before
-# it is back.  The holder has used --acquire, so its release says nothing about an outage.
+# it is back.  The release tells late waiters that the holder has ended, but only for ten seconds:
+# this one comes later.
 misses_the_release() {
   local token
   token=$("$RLOCK" --acquire -k "$K" -t 1h)
@@ -69,6 +70,8 @@ misses_the_release() {
   cut_off "$1"
   r client kill type pubsub
   "$RLOCK" --release -k "$K" --token "$token"
+  is "$(outage_key)" over
+  r del "rlock:outage:{$L}"
   let_in "$1"
 }
 

@@ -22,15 +22,17 @@ waiters() {
 
 bytes() { r info stats | sed -n 's/^total_net_input_bytes:\([0-9]*\).*/\1/p'; }
 
-@test "the first waiter asks every five seconds, with a short script, and the others less often" {
+@test "every waiter asks every five seconds, with a short script" {
   "$RLOCK" --acquire -k "$K" -t 1h >/dev/null
   waiters 20
   local from took
   from=$(now_ms)
   r config resetstat
-  pass_ms 6000
+  _all_have_asked() { (($(evals) >= 20)); }
+  wait_until 15 _all_have_asked
+  pass_ms 2000
   took=$(($(now_ms) - from))
-  between 1 "$(evals)" $((took / 5000 + 1))
+  between 20 "$(evals)" $((20 * (took / 5000 + 1)))
   between 1 "$(bytes)" $((3500 * $(evals)))
 }
 

@@ -191,7 +191,7 @@ look_of_first(void)
 }
 
 /*
- * A waiter behind others looks within about 30 s, or sooner when the lease has ended,
+ * A waiter behind others looks after about 5 s, up to 30 s in a long queue, or sooner when the lease has ended,
  * such as the two seconds of a grant to a dead waiter.
  */
 static void
@@ -211,9 +211,11 @@ look_of_others(void)
 	CHECK_EQ(backoff_pause_in_queue_ms(2000, 2, 0), 2042);
 	CHECK_EQ(backoff_pause_in_queue_ms(2000, 400, 0), 2502);
 	CHECK_EQ(backoff_pause_in_queue_ms(300, 1, 99), 2000);
-	CHECK_EQ(backoff_pause_in_queue_ms(10000, 1, 0), 10022);
-	CHECK_EQ(backoff_pause_in_queue_ms(-1, 1, 99), 30020);
-	CHECK_EQ(backoff_pause_in_queue_ms(-1, 500, 0), 30000);
+	CHECK_EQ(backoff_pause_in_queue_ms(10000, 1, 0), 5000);
+	CHECK_EQ(backoff_pause_in_queue_ms(-1, 1, 99), 5020);
+	CHECK_EQ(backoff_pause_in_queue_ms(-1, 125, 0), 5000);
+	CHECK_EQ(backoff_pause_in_queue_ms(-1, 500, 0), 20000);
+	CHECK_EQ(backoff_pause_in_queue_ms(-1, 5000, 0), 30000);
 }
 
 /* A message or a foreign server may say any number. */
@@ -222,7 +224,7 @@ look_at_odd_numbers(void)
 {
 	CHECK_EQ(backoff_pause_in_queue_ms(INT64_MAX, 0, 0), 5000);
 	CHECK_EQ(backoff_pause_in_queue_ms(INT64_MAX - 2, 0, 0), 5000);
-	CHECK_EQ(backoff_pause_in_queue_ms(INT64_MAX, 5, 0), 30000);
+	CHECK_EQ(backoff_pause_in_queue_ms(INT64_MAX, 5, 0), 5000);
 	CHECK_EQ(backoff_pause_in_queue_ms(INT64_MIN, 0, 0), 5000);
 	CHECK_EQ(backoff_pause_in_queue_ms(10, -1, 0), 12);
 	CHECK_EQ(backoff_pause_in_queue_ms(10, INT64_MAX, 0), 2000);
