@@ -50,6 +50,18 @@ renew_or_release(struct query *q, struct outcome *o)
 	return 0;
 }
 
+static void
+explain_failed_release(const struct config *cfg, struct fault *fault)
+{
+	fault_prefix(fault, "the lock stays taken until its lease ends");
+	if (fault->retry == RETRY_NEVER)
+		return;
+	if (cfg->wait_ms > 0 && cfg->wait_ms != CONFIG_FOREVER)
+		fault_advise(fault, "a longer -w keeps trying");
+	else
+		fault_advise(fault, "with -w 5m, --release keeps trying");
+}
+
 static int
 renew_or_release_key(const struct config *cfg, const char *key,
     int64_t waits_until, struct outcome *o)
@@ -68,6 +80,8 @@ renew_or_release_key(const struct config *cfg, const char *key,
 		lock_mark_held_slot_unknown(lock);
 		lock->grant.has_nested_runs = true;
 		status = renew_or_release(&q, o);
+		if (status == -1 && cfg->verb == VERB_RELEASE)
+			explain_failed_release(cfg, &o->fault);
 	}
 	query_close(&q);
 	return status;

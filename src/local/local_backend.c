@@ -181,6 +181,7 @@ carry_out_op(struct local_backend *l, struct lock *lock, struct answer *a)
 	case LOCK_LOOK:
 	case LOCK_FORGET:
 	case LOCK_RETAKE:
+	case LOCK_START:
 	case LOCK_LEAVE:
 	case LOCK_WAKE:
 	case LOCK_BREAK:

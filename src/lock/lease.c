@@ -49,6 +49,8 @@ struct lease {
 	bool retaking; /* the lock was free, and LOCK_RETAKE was sent */
 	bool reported_no_id;
 	struct retake_args retake;
+	int64_t started_at; /* when lease_record_start was called */
+	struct start_args start;
 	/* The remaining fields are used only to release the lock. */
 	struct release_args release;
 	enum lock_op op; /* LOCK_RELEASE_HELD or LOCK_RELEASE */
@@ -196,14 +198,34 @@ note_least_time_left(struct lease *l)
 }
 
 static void
+ask_while_held(struct lease *l, const struct question *question)
+{
+	backend_ask(l->backend, question,
+	    lease_times_renew_timeout_ms(l->cfg->ttl_ms,
+		l->cfg->command_timeout_ms),
+	    true);
+}
+
+static void
 send_renewal(struct lease *l, enum lock_op op)
 {
 	const struct question question = { op, l->lock, .retake = &l->retake };
 
-	backend_ask(l->backend, &question,
-	    lease_times_renew_timeout_ms(l->cfg->ttl_ms,
-		l->cfg->command_timeout_ms),
-	    true);
+	ask_while_held(l, &question);
+}
+
+/* A renewal goes first: it replaces this request if it falls due, or if this one fails.  The start
+ * is then sent again after it, or with the release. */
+static void
+send_start(struct lease *l)
+{
+	const struct question question = { LOCK_START, l->lock,
+		.start = &l->start };
+	int64_t now = system_now();
+
+	l->start.asking_ms = now - l->client->first_asked_at;
+	l->start.held_ms = now - l->started_at;
+	ask_while_held(l, &question);
 }
 
 static void
@@ -255,6 +277,8 @@ handle_renewed(struct lease *l, const struct answer *answer)
 	set_lease_times_and_timers(l, answer->sent_at);
 	if (answer->standing == STANDING_PRIMARY)
 		note_confirmed(l);
+	if (l->release.owes_start)
+		send_start(l);
 	/* If rlock was paused before it read this answer, even the renewed
 	 * lease may be nearly over.  Then stop_timer reports the doubt. */
 	if (system_now() < l->facts.times.stop_at)
@@ -455,7 +479,9 @@ lease_on_answer(void *arg, const struct answer *answer)
 {
 	struct lease *l = arg;
 
-	if (l->state == STATE_HELD)
+	if (answer->op == LOCK_START)
+		l->release.owes_start = answer->verdict != VERDICT_OK;
+	else if (l->state == STATE_HELD)
 		handle_renewal_answer(l, answer);
 	else if (l->state == STATE_RELEASING)
 		handle_release_answer(l, answer);
@@ -592,6 +618,17 @@ lease_start(struct lease *l, int64_t sent_at)
 }
 
 void
+lease_record_start(struct lease *l)
+{
+	l->lock->waits_on = false;
+	l->release.owes_start = true;
+	l->started_at = system_now();
+	/* Without a timer, a renewal is under way. */
+	if (l->next_timer.at != TIME_NEVER && l->failures == 0)
+		send_start(l);
+}
+
+void
 lease_free(struct lease *l)
 {
 	if (l == NULL)
@@ -644,8 +681,7 @@ lease_release(struct lease *l, const struct run_end *options)
 		l->release.end = *options;
 	l->release.gap_ms = l->facts.gap_ms;
 	describe_outage(l);
-	if (!outage_ended_in_lease(l->outage) &&
-	    l->lock->spec.job.history == 0 && l->lock->spec.job.every_ms == 0 &&
+	if (!outage_ended_in_lease(l->outage) && !lock_is_of_job(l->lock) &&
 	    !l->release.has_stopped &&
 	    !(outage_is_lost(l->outage) && l->lock->spec.retakes)) {
 		finish_release_and_report_soon(l, LEASE_WAS_LOST);

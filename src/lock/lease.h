@@ -73,6 +73,10 @@ void lease_free(struct lease *l);
  * from now on. */
 void lease_start(struct lease *l, int64_t sent_at);
 
+/* The lock is a job's, and the run has now got the locks that follow it.  Tell the server that the
+ * job starts.  Nothing waits for the answer. */
+void lease_record_start(struct lease *l);
+
 /*
  * lease_suspend_timers stops all renewals and timed events, because rlock is being suspended
  * (Ctrl-Z).  lease_resume_timers undoes this, and tries to renew the lock at once.  If the lease

@@ -36,6 +36,9 @@
 /* A shorter time in an answer may be a pause that the server asks for. */
 #define LONG_TIME_MS 1000
 
+/* A waiter in the queue warns about an outage once it has lasted this long. */
+#define LONG_OUTAGE_MS 60000
+
 enum state {
 	STATE_ASKING, /* waiting for the answer to a request for the lock */
 	/* the lock is busy: waiting for a message, or for the time to ask
@@ -90,7 +93,8 @@ struct waiter {
 	int64_t look_ms;	  /* as in the last answer */
 	enum hold_back hold_back; /* the same */
 	int64_t held_back_until;
-	bool was_notified; /* since the last request was sent */
+	int64_t failing_since; /* the first failure since the last answer */
+	bool was_notified;     /* since the last request was sent */
 
 	/* These flags say what the user was already told, so that no message is
 	 * repeated. */
@@ -100,6 +104,7 @@ struct waiter {
 	/* a failure was reported: report no other until the server has worked
 	 * for 10 s, or until this waiter enters the queue */
 	bool reported_this_failure;
+	bool reported_long_outage;
 	bool reported_waiting; /* somebody else holds the lock */
 	/* the warning that the holder's lock never expires */
 	bool reported_endless;
@@ -371,21 +376,27 @@ try_again(struct waiter *w)
  * Report that the server is unreachable.  If the connection of a waiter in the
  * queue breaks, do not report that yet: the next try often succeeds, and if it
  * fails, its error explains the problem better.  But after three failures,
- * report the problem in any case.
+ * report the problem in any case.  Such a waiter has lost nothing yet, so cron
+ * hears of it only if the outage is long.
  */
 static void
 report_unreachable(struct waiter *w, const struct fault *fault, bool broke)
 {
 	bool queued = w->backoff.queued;
+	bool is_early = queued && broke && w->backoff.failures < 3;
+	bool is_long =
+	    queued && system_now() - w->failing_since >= LONG_OUTAGE_MS;
 
 	if (w->backoff.failures == 1)
 		w->reported_this_failure = false;
-	if (w->reported_this_failure ||
-	    (queued && broke && w->backoff.failures < 3))
+	if (is_long && w->reported_long_outage)
+		return;
+	if (!is_long && (w->reported_this_failure || is_early))
 		return;
 	w->reported_unreachable = w->reported_this_failure = true;
+	w->reported_long_outage = is_long;
 	if (queued)
-		message_disconnected(&w->client->log, fault);
+		message_disconnected(&w->client->log, fault, is_long);
 	else
 		message_retrying(&w->client->log, fault);
 }
@@ -401,9 +412,13 @@ retry_or_give_up(struct waiter *w, const struct fault *fault, bool broke)
 	bool retry = !w->last_try &&
 	    wait_limit_allows_retry(w->cfg, w->wait_ms, now - w->started_at,
 		w->holder_seen);
-	int64_t pause_ms =
-	    backoff_count_failure_and_get_pause(&w->backoff, now);
+	int64_t pause_ms;
 
+	if (!backoff_last_try_failed(&w->backoff)) {
+		w->failing_since = now;
+		w->reported_long_outage = false;
+	}
+	pause_ms = backoff_count_failure_and_get_pause(&w->backoff, now);
 	w->fault = *fault;
 	if (!retry) {
 		give_up_waiting(w);
@@ -1063,6 +1078,12 @@ waiter_held_back_ms(const struct waiter *w)
 	return w->hold_back == HOLD_BACK_ALL ?
 	    MAX(w->held_back_until - system_now(), 1) :
 	    0;
+}
+
+bool
+waiter_is_in_outage(const struct waiter *w)
+{
+	return w->backoff.queued && backoff_last_try_failed(&w->backoff);
 }
 
 int64_t

@@ -75,6 +75,9 @@ const struct skip *waiter_skip(const struct waiter *w);
 /* For how much longer the last answer has said that the lock is free, but held back; or 0. */
 int64_t waiter_held_back_ms(const struct waiter *w);
 
+/* Has the waiter been in the queue, and has the server not answered since a try failed? */
+bool waiter_is_in_outage(const struct waiter *w);
+
 /* The place in the queue at the last answer, from 1, or 0 if the waiters have no order. */
 int64_t waiter_place(const struct waiter *w);
 

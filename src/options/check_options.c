@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "util/buf.h"
 #include "util/holder_token.h"
@@ -164,6 +165,22 @@ check_tls(const struct config *cfg, struct fault *fault)
 	return 0;
 }
 
+/* In TZ, the offset is the time to add to reach UTC.  People write the opposite. */
+static void
+warn_about_offset(struct config *cfg)
+{
+	const char *zone = cfg->schedule.zone;
+
+	if ((strncmp(zone, "UTC", 3) != 0 && strncmp(zone, "GMT", 3) != 0) ||
+	    (zone[3] != '+' && zone[3] != '-') ||
+	    strpbrk(zone, "123456789") == NULL)
+		return;
+	if (cfg->log.level == LOG_LEVEL_VERBOSE || isatty(STDERR_FILENO))
+		buf_printf(&cfg->warnings,
+		    "option --every: POSIX reverses the sign, so %.40s is %s of Greenwich (name a place instead, such as Asia/Shanghai)%c",
+		    zone, zone[3] == '+' ? "west" : "east", '\0');
+}
+
 static int
 place_start(struct config *cfg, struct fault *fault)
 {
@@ -177,6 +194,7 @@ place_start(struct config *cfg, struct fault *fault)
 		&cfg->warnings, fault) == -1)
 		return fault_prefix(fault, "option --every: '%.100s'",
 		    password_safe_quote(cfg->schedule.text, shown));
+	warn_about_offset(cfg);
 	cfg->every_ms =
 	    cfg->start.watched.next_ms - cfg->start.watched.start_ms;
 	return 0;

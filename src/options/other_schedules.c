@@ -5,10 +5,12 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "util/parse.h"
 #include "util/schedule.h"
+#include "util/zone.h"
 #include "options/span.h"
 
 #define WORDS_MAX 8
@@ -215,6 +217,15 @@ explain_longer_form(struct words *w, struct fault *why)
 		fault_set_usage(why,
 		    "has a sixth field for the year, as for AWS");
 		advise_for_longer_form(w->at, why);
+	} else if (w->count == 6 && isalpha((unsigned char)last[0]) &&
+	    zone_is_known(last)) {
+		fault_set_usage(why, "has its zone at the end");
+		if (!advise_fields(why, last, (const char *const *)w->at))
+			fault_advise(why, "begin with CRON_TZ=%.60s", last);
+	} else if (isalpha((unsigned char)w->at[0][0]) && w->at[0][0] != 'H') {
+		fault_set_advised(why, FAULT_USAGE,
+		    "has a word before its five fields",
+		    "write a zone without blanks, as in 'TZ=America/New_York 0 2 * * *'");
 	} else if (strchr("*?" SPAN_DIGITS, last[0]) == NULL &&
 	    !parse_is_one_of(last, strnlen(last, 3),
 		"mon tue wed thu fri sat sun l"))
@@ -255,10 +266,26 @@ explain_random_time(const struct words *w, struct fault *why)
 	return false;
 }
 
+/* The advice is for the value without its setting of the zone, so put that back. */
+static void
+keep_zone_in_advice(const char *setting, int len, struct fault *why)
+{
+	static const char head[] = "write '";
+	char advice[sizeof(why->advice)];
+
+	if (len == 0 || strncmp(why->advice, head, strlen(head)) != 0 ||
+	    !schedule_is_meant(why->advice + strlen(head)) ||
+	    strstr(why->advice, "TZ=") != NULL)
+		return;
+	strcpy(advice, why->advice + strlen(head));
+	why->advice[0] = '\0';
+	fault_advise(why, "%s%.*s%s", head, MIN(len, 70), setting, advice);
+}
+
 bool
 other_schedule_explain(const char *value, struct fault *why)
 {
-	const char *rest = schedule_skip_zone(value);
+	const char *rest = schedule_skip_zone(value), *fields;
 	struct words w;
 	int64_t ms;
 
@@ -268,13 +295,16 @@ other_schedule_explain(const char *value, struct fault *why)
 		fault_advise(why, "write '%s'", rest);
 		return true;
 	}
-	value = strncmp(rest, SYSTEMD_SETTING, strlen(SYSTEMD_SETTING)) == 0 ?
+	fields = strncmp(rest, SYSTEMD_SETTING, strlen(SYSTEMD_SETTING)) == 0 ?
 	    rest + strlen(SYSTEMD_SETTING) :
 	    rest;
-	split(&w, value, strlen(value), " \t");
-	return w.count > 0 &&
-	    (explain_aws(value, why) || explain_systemd(value, &w, why) ||
-		explain_longer_form(&w, why) || explain_random_time(&w, why));
+	split(&w, fields, strlen(fields), " \t");
+	if (w.count == 0 ||
+	    !(explain_aws(fields, why) || explain_systemd(fields, &w, why) ||
+		explain_longer_form(&w, why) || explain_random_time(&w, why)))
+		return false;
+	keep_zone_in_advice(value, (int)(rest - value), why);
+	return true;
 }
 
 /* --- no quotes ------------------------------------------------------------ */

@@ -52,7 +52,8 @@ add_candidates(struct search *s, struct buf *warnings, struct fault *fault)
 	struct fault unknown;
 
 	if (s->schedule->zone[0] != '\0')
-		return add_candidate(s, s->schedule->zone, "CRON_TZ", fault);
+		return add_candidate(s, s->schedule->zone, "the schedule",
+		    fault);
 	if ((tz != NULL && add_candidate(s, tz, "TZ", fault) == -1) ||
 	    add_candidate(s, system_zone_file(), "the host's settings",
 		fault) == -1)

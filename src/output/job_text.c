@@ -231,7 +231,7 @@ job_text_describe_rival(const struct job *job, char out[JOB_TEXT_MAX])
 	text_append(out, JOB_TEXT_MAX, "' and '");
 	append_escaped(out, rival);
 	text_append(out, JOB_TEXT_MAX,
-	    "', and only the one that asked last is watched, so give each job a key of its own: -k JOB -k SHARED");
+	    "', and only the one that asked last is watched: a host has an old crontab, or two jobs need keys of their own (-k JOB -k SHARED)");
 	return out;
 }
 

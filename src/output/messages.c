@@ -69,6 +69,14 @@ level_of_waiting(void)
 	    LOG_LEVEL_VERBOSE;
 }
 
+/* For what a person wants to read, but is not worth a mail from cron. */
+static enum log_level
+level_for_person(void)
+{
+	return isatty(STDERR_FILENO) || runs_in_ci() ? LOG_LEVEL_NORMAL :
+						       LOG_LEVEL_VERBOSE;
+}
+
 void
 message_waiting(const struct log *log, const char *holder, bool held_back,
     bool is_below_slot)
@@ -194,11 +202,13 @@ message_unreachable_action(const struct log *log, struct fault *shown,
 }
 
 void
-message_disconnected(const struct log *log, const struct fault *fault)
+message_disconnected(const struct log *log, const struct fault *fault,
+    bool is_long)
 {
-	log_say(log, LOG_LEVEL_NORMAL,
-	    "waiting: %s; trying again, keeping the place in the queue",
-	    FAULT_TEXT(fault));
+	log_say(log, is_long ? LOG_LEVEL_NORMAL : level_for_person(),
+	    "waiting: %s; %s, keeping the place in the queue",
+	    FAULT_TEXT(fault),
+	    is_long ? "still trying after a minute" : "trying again");
 }
 
 void
@@ -585,10 +595,7 @@ static void
 print_if_person_reads(const struct log *log, const struct log_event *event,
     const char *text, const char *hint)
 {
-	bool person = isatty(STDERR_FILENO) || runs_in_ci();
-
-	log_say_event(log, person ? LOG_LEVEL_NORMAL : LOG_LEVEL_VERBOSE, event,
-	    "%s%s", text, hint);
+	log_say_event(log, level_for_person(), event, "%s%s", text, hint);
 }
 
 void

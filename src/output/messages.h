@@ -57,8 +57,9 @@ void message_retrying(const struct log *log, const struct fault *fault);
 void message_unreachable_action(const struct log *log, struct fault *shown,
     enum config_unreachable action);
 
-/* The server has become unreachable while this run waits in the queue. */
-void message_disconnected(const struct log *log, const struct fault *fault);
+/* The server has become unreachable while this run waits in the queue.  This is only for a person,
+ * unless is_long says that it has been so for a minute. */
+void message_disconnected(const struct log *log, const struct fault *fault, bool is_long);
 
 /* The server answers again, after it was unreachable during the wait. */
 void message_reconnected(const struct log *log);

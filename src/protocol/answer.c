@@ -380,6 +380,7 @@ answer_read(struct lock *lock, enum lock_op op, const struct reply *reply,
 	case LOCK_LOOK:
 	case LOCK_RENEW:
 	case LOCK_RETAKE:
+	case LOCK_START:
 	case LOCK_RELEASE_HELD:
 	case LOCK_RELEASE:
 		read_script_reply(lock, op, reply, answer);

@@ -106,6 +106,12 @@ lock_mark_held_slot_unknown(struct lock *lock)
 }
 
 bool
+lock_is_of_job(const struct lock *lock)
+{
+	return lock->spec.job.every_ms > 0 || lock->spec.job.history > 0;
+}
+
+bool
 lock_has_one_holder(const struct lock *lock)
 {
 	/* All tokens of a lock begin alike. */

@@ -76,6 +76,7 @@ struct lock {
 	struct grant	 grant;
 	char		*outer_tokens;	/* the tokens of the runs under whose locks this
 					   run was started, separated by blanks */
+	bool		 waits_on;	/* the run has yet to get the locks that follow this one */
 	bool		 is_below_section; /* an ancestor has the descriptor of a section on
 					   this lock, which the run may not join */
 };
@@ -97,6 +98,9 @@ void lock_clear_held_slot_and_fence(struct lock *lock);
 /* Record that the slot of this run is not known: rlock has requested the lock, and the server
  * has not said yet which slot it has granted, if any. */
 void lock_mark_held_slot_unknown(struct lock *lock);
+
+/* Does the server record the runs under this lock, for --every or --history? */
+bool lock_is_of_job(const struct lock *lock);
 
 /* Is the lock for one holder, and not shared with a run under which this one was started? */
 bool lock_has_one_holder(const struct lock *lock);

@@ -332,7 +332,8 @@ read_runs_newest_first(struct lock_status *s, const struct reply *list)
 			    lock_status_has_holder(s, run->token), s->now_ms);
 		if (strcmp(run->outcome, "missed") == 0) {
 			run->wait_ms = run->run_ms = run->status = -1;
-			if (has_waiter(s, run->token))
+			if (has_waiter(s, run->token) ||
+			    lock_status_has_holder(s, run->token))
 				strcpy(run->outcome, "waiting");
 		}
 		run++;

@@ -28,6 +28,7 @@ enum lock_op {
 	LOCK_RENEW,
 	LOCK_RETAKE,		/* acquire the lock again, ahead of the waiters, if a restart or
 				   a failover has just taken it from this run */
+	LOCK_START,		/* record that the job starts, now that it has its other locks */
 	LOCK_RELEASE_HELD,	/* release a lock that this run holds, if that is simple;
 				   after ASK_AGAIN, send LOCK_RELEASE */
 	LOCK_RELEASE,		/* release the lock and grant it to the next waiter; if this run is
@@ -64,6 +65,11 @@ struct retake_args {
 	int64_t		 held_ms;	/* how long ago the lock was acquired */
 };
 
+struct start_args {
+	int64_t		 asking_ms;
+	int64_t		 held_ms;	/* how long ago the run got the last of its locks */
+};
+
 /* How the run has ended. */
 struct run_end {
 	int64_t		 min_hold_left_ms;	/* --min-hold: how long the lock, or the slot,
@@ -91,6 +97,7 @@ struct release_args {
 	int64_t		 gap_ms;	/* as in struct job_run, but 0 if there was no gap */
 	/* scripts/release.lua explains these three. */
 	bool		 after_outage, has_stopped, records_anyway;
+	bool		 owes_start;	/* LOCK_START has not been answered */
 	/* The release was abandoned before, so it is not known which servers still have the lock. */
 	bool		 was_abandoned;
 };
@@ -112,6 +119,7 @@ struct question {
 	union {
 		const struct acquire_args	*acquire;
 		const struct retake_args	*retake;
+		const struct start_args		*start;
 		const struct release_args	*release;
 		const struct stop_args		*stop;
 		const char			*only;	/* LOCK_BREAK: the token that has to hold

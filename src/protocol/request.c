@@ -29,19 +29,13 @@ is_exclusive(const struct lock *lock)
 
 /* With --every or --history, the server has to remember the run.  Only acquire_job.lua and
  * release_job.lua do that. */
-static bool
-needs_job_script(const struct lock *lock)
-{
-	return lock->spec.job.every_ms > 0 || lock->spec.job.history > 0;
-}
-
 /* Whether rlock may try the short script acquire_fast.lua.  It acquires only exclusive locks, and
  * supports neither nested runs nor options such as --once and --fence. */
 static bool
 can_acquire_fast(const struct lock *lock, const struct acquire_args *args)
 {
 	return is_exclusive(lock) && !lock->spec.once && !lock->spec.fence &&
-	    !lock->spec.supersedes && !needs_job_script(lock) &&
+	    !lock->spec.supersedes && !lock_is_of_job(lock) &&
 	    lock->outer_tokens[0] == '\0' && args->hold_back_ms == 0 &&
 	    args->suspects_ms == 0;
 }
@@ -52,7 +46,7 @@ static bool
 can_release_fast(const struct lock *lock, const struct release_args *args)
 {
 	return lock->grant.slot != SLOT_UNKNOWN && !lock->grant.has_waiters &&
-	    !lock->grant.has_nested_runs && !needs_job_script(lock) &&
+	    !lock->grant.has_nested_runs && !lock_is_of_job(lock) &&
 	    args->end.min_hold_left_ms == 0 && args->end.once_ms == 0 &&
 	    !args->after_outage && !lock->spec.retakes && !lock->spec.borrowed;
 }
@@ -184,7 +178,7 @@ static void
 begin_eval_with_queue_entry(struct request *request, const char *script,
     const char *job_script, const struct lock *lock)
 {
-	if (needs_job_script(lock))
+	if (lock_is_of_job(lock))
 		begin_eval(request, job_script, JOB_KEYS, lock);
 	else
 		begin_eval(request, script, UP_TO(KEY_NEWEST), lock);
@@ -194,9 +188,10 @@ begin_eval_with_queue_entry(struct request *request, const char *script,
 
 /* Add the arguments that all scripts for --every and --history have. */
 static void
-put_job_options(struct request *request, const struct job_options *job,
+put_job_options(struct request *request, const struct lock *lock,
     int64_t asking_ms)
 {
+	const struct job_options *job = &lock->spec.job;
 	const struct start_time *start = job->start;
 
 	put_number(request, "asking", asking_ms);
@@ -208,6 +203,7 @@ put_job_options(struct request *request, const struct job_options *job,
 	put_number(request, "keep", job_remember_ms(job->overdue_after_ms));
 	put_flag(request, "force", job->force);
 	put_flag(request, "quiet", job->is_quiet);
+	put_flag(request, "waits_on", lock->waits_on);
 	if (start != NULL)
 		put_number(request, "started", start->at_ms);
 	if (start == NULL || job->schedule == NULL)
@@ -261,8 +257,8 @@ fill_acquire(const struct question *q, struct request *request)
 	put_text(request, "holder", args->holder);
 	put_number(request, "suspects", args->suspects_ms);
 	put_flag(request, "only_asks", args->only_asks);
-	if (needs_job_script(lock))
-		put_job_options(request, &lock->spec.job, args->asking_ms);
+	if (lock_is_of_job(lock))
+		put_job_options(request, lock, args->asking_ms);
 }
 
 static void
@@ -333,7 +329,16 @@ fill_retake(const struct question *q, struct request *request)
 	put_flag(request, "in_window", q->retake->in_window);
 	put_flag(request, "once", lock->spec.once);
 	put_number(request, "held", q->retake->held_ms);
-	put_job_options(request, &lock->spec.job, q->retake->asking_ms);
+	put_job_options(request, lock, q->retake->asking_ms);
+}
+
+static void
+fill_start(const struct question *q, struct request *request)
+{
+	begin_eval(request, script_start_job, JOB_KEYS, q->lock);
+	put_text(request, "token", q->lock->grant.token);
+	put_number(request, "held", q->start->held_ms);
+	put_job_options(request, q->lock, q->start->asking_ms);
 }
 
 /* Request a release by one of the fast scripts, which handle the usual cases.  On the server, a
@@ -384,6 +389,7 @@ put_end_of_job(struct request *request, const struct release_args *args)
 	put_flag(request, "succeeded", args->end.succeeded);
 	put_number(request, "waited", args->end.wait_ms);
 	put_text(request, "stopped_by", args->end.stopped_by);
+	put_flag(request, "owes_start", args->owes_start);
 }
 
 static void
@@ -401,8 +407,8 @@ fill_release(const struct question *q, struct request *request)
 	put_flag(request, "has_stopped", args->has_stopped);
 	put_flag(request, "records_anyway", args->records_anyway);
 	put_flag(request, "retakes", lock->spec.retakes);
-	if (needs_job_script(lock)) {
-		put_job_options(request, &lock->spec.job, args->asking_ms);
+	if (lock_is_of_job(lock)) {
+		put_job_options(request, lock, args->asking_ms);
 		put_end_of_job(request, args);
 	}
 }
@@ -447,6 +453,9 @@ request_fill(const struct question *q, struct request *request)
 		break;
 	case LOCK_RETAKE:
 		fill_retake(q, request);
+		break;
+	case LOCK_START:
+		fill_start(q, request);
 		break;
 	case LOCK_LEAVE:
 		begin_eval(request, script_leave, UP_TO(KEY_QUEUE), lock);

@@ -53,6 +53,7 @@ extern const char script_release_shared_or_slot_fast[];
 extern const char script_hand_over[];
 extern const char script_hand_over_shared_or_slot[];
 extern const char script_acquire_job[];
+extern const char script_start_job[];
 extern const char script_release_job[];
 extern const char script_renew_for_retake[];
 extern const char script_renew_token[];

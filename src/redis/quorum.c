@@ -936,6 +936,7 @@ start_round(struct quorum *q, const struct question *question, int64_t limit_ms)
 	case LOCK_LOOK: /* there is no queue */
 	case LOCK_FORGET:
 	case LOCK_RETAKE:
+	case LOCK_START:
 	case LOCK_LEAVE:
 	case LOCK_WAKE:
 	case LOCK_BREAK:

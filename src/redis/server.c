@@ -380,6 +380,7 @@ needs_confirmation(const struct answer *answer)
 		return answer->verdict == VERDICT_OK;
 	case LOCK_RENEW:
 	case LOCK_RETAKE:
+	case LOCK_START:
 	case LOCK_RELEASE_HELD:
 	case LOCK_RELEASE:
 		return answer->verdict != VERDICT_ASK_AGAIN;

@@ -414,14 +414,15 @@ explain_end(struct tls *t)
 	else if (t->error != 0)
 		fault_set(&t->fault, FAULT_UNAVAILABLE, t->error,
 		    "TLS: the connection was lost");
-	else if (t->handshake_done)
-		fault_set(&t->fault, FAULT_UNAVAILABLE, 0,
-		    "the server closed the connection");
 	else
-		fault_set_advised(&t->fault, FAULT_UNAVAILABLE,
-		    "the server closed the connection during the TLS handshake",
-		    tls_is_unproven(t) ? "does it speak TLS on this port?" :
-					 NULL);
+		fault_set(&t->fault, FAULT_UNAVAILABLE, 0,
+		    "the server closed the connection%s",
+		    t->handshake_done ? "" : " during the TLS handshake");
+	/* A full server sends nothing, so it looks like a proxy without a backend. */
+	if (t->fault.code == FAULT_UNAVAILABLE && t->first_byte == -1)
+		fault_advise(&t->fault, "has it reached maxclients%s",
+		    tls_is_unproven(t) ? "? does it speak TLS on this port?" :
+					 "?");
 }
 
 /* --- moving bytes --------------------------------------------------------- */

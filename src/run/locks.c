@@ -490,6 +490,8 @@ hold_and_continue_or_release(struct one_lock *one, bool replicas_failed)
 		request_next(l);
 	else {
 		l->acquired_at = system_now();
+		if (l->first_key->client.lock.waits_on)
+			lease_record_start(l->first_key->lease);
 		l->handlers->acquired(l->arg);
 	}
 }
@@ -570,7 +572,8 @@ locks_on_waiter_gave_up(void *arg, enum outcome_kind end,
 	else if (end != OUTCOME_INTERRUPTED) {
 		l->outcome->kind = end;
 		l->outcome->fault = *why;
-		l->outcome->warns = waiter_held_back_ms(one->waiter) > 0;
+		l->outcome->warns = waiter_held_back_ms(one->waiter) > 0 ||
+		    waiter_is_in_outage(one->waiter);
 		l->outcome->failed_key = one->key;
 		l->start_over = false;
 	}
@@ -780,6 +783,8 @@ prepare_lock(struct locks *l, int i)
 		l->first_key = one;
 	if (client_init(&one->client, l->cfg, &params, fault) == -1)
 		return -1;
+	one->client.lock.waits_on =
+	    lock_is_of_job(&one->client.lock) && i < l->count - 1;
 	return replace_waiter_and_lease(one);
 }
 

@@ -41,12 +41,6 @@ local function record_skip()
   save()
 end
 
-local function record_busy()
-  note_start()
-  add_missed_row()
-  save()
-end
-
 -- Returns the answer for a caller that must not run, or nil.
 local function find_reason_to_skip(member)
   local success = find_success()

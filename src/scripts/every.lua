@@ -11,6 +11,7 @@
 --                  as in job_record.lua
 --   history, keep  --history, and for how long the server remembers the job
 --   force          --force
+--   waits_on       the caller needs further locks after this one, so it cannot start yet
 -- Only with a crontab expression:
 --   id, text, shortest
 --                  as in job_record.lua
@@ -166,14 +167,30 @@ local function add_row(member, at)
   add_run_to_history(member, at, count, run.keep)
 end
 
+local function is_missed_row(row)
+  return row:find(' missed ', 1, true)
+end
+
 -- Removes the row 'missed' of the period in which a run started at this time.
 local function remove_missed_row(at)
   for _, s in ipairs(schedules) do
     if (s == own or are_partners(own, s)) and at < s.missed_next and s.missed_at < run.next then
-      remove_from_history(s.missed_at, ' missed ')
+      remove_from_history(s.missed_at, s.missed_at, is_missed_row)
       s.missed_next = 0
     end
   end
+end
+
+-- The caller may have waited so long that later periods have a row 'missed', too.  The record
+-- knows only the last of these rows, so search for the caller's.
+local function remove_earlier_missed_row()
+  if own.missed_at <= run.server_asked then return end
+  remove_from_history(run.server_asked - run.every, own.missed_at - 1, function(row, server_at)
+    if not is_missed_row(row) then return false end
+    if own.id < 0 then return math.abs(server_at - run.server_asked) < run.every / 2 end
+    local host_started = (get_start(row) or 0) + EARLY_MS
+    return host_started >= run.host_start and host_started < run.next
+  end)
 end
 
 -- The time that places the caller in a period.
@@ -244,11 +261,19 @@ local function note_start()
   end
 end
 
--- The caller has got the lock at acquired_at.  A request that arrives twice counts once.
+local function record_busy()
+  note_start()
+  add_missed_row()
+  save()
+end
+
+-- The caller has got all its locks at acquired_at.  A request that arrives twice counts once.
 local function record_acquired(acquired_at)
+  if args.waits_on then return own and not other_attempt_runs() and record_busy() end
   local is_attempt = own and not other_attempt_runs()
   if is_attempt then
     note_start()
+    remove_earlier_missed_row()
     remove_missed_row(get_time_of_run())
   end
   local shrink_to = job.shrink_to

@@ -28,11 +28,12 @@ local function add_run_to_history(token, acquired_at, count, keep_ms)
   end
 end
 
--- Removes the members with this score that contain the text.
-local function remove_from_history(at, text)
-  local score = format_integer(at)
-  for _, row in ipairs(call_catching_wrongtype('ZRANGEBYSCORE', runs_key, score, score) or {}) do
-    if row:find(text, 1, true) then call('ZREM', runs_key, row) end
+-- Removes the members with a score from first_at to last_at for which matches(member, score) is true.
+local function remove_from_history(first_at, last_at, matches)
+  local rows = call_catching_wrongtype('ZRANGEBYSCORE', runs_key, format_integer(first_at),
+    format_integer(last_at), 'WITHSCORES') or {}
+  for i = 1, #rows, 2 do
+    if matches(rows[i], tonumber(rows[i + 1])) then call('ZREM', runs_key, rows[i]) end
   end
 end
 

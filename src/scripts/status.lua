@@ -26,6 +26,8 @@
 --   held back  for how many ms nobody is granted the lock (outage.lua), or 0
 --   retakes    1 if the holder uses --on-lost retake, otherwise 0
 --   steps      the commands that run under --token, as renew_token.lua stores them
+local GRACE_MS = 180000 -- the default of --grace
+
 local holders = {}
 local function add_to_holders(token, ms, slot)
   local count = #holders
@@ -81,9 +83,21 @@ local function add_fact(name, value)
   facts[#facts + 1] = type(value) == 'number' and value or clip(value)
 end
 
+-- Has a scheduler started this schedule when it last should have?
+local function still_comes(schedule)
+  local expected = schedule.id > 0 and schedule.expected or schedule.seen + schedule.every
+  local grace = schedule.id < 0 and schedule.every / 2 or math.max(schedule.grace, GRACE_MS)
+  return now <= expected + grace
+end
+
+local function find_rival()
+  local rival = find_schedule(schedules[1].rival)
+  return rival and still_comes(rival) and still_comes(schedules[1]) and rival
+end
+
 read_job()
 if schedules[1] then
-  local running, rival = find_running_attempt(), find_schedule(schedules[1].rival)
+  local running, rival = find_running_attempt(), find_rival()
   note_vanished_attempts()
   each_field('asked marker failed_at failed_status failed_outcome failed_token', job, add_fact)
   each_field('text every overdue_after timed grace limit due due_after zone expected tries try_next ' ..
