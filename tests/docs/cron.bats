@@ -4,6 +4,7 @@
 
 load ../lib/rlock
 load docs
+load ../lock/schedule
 
 setup_file() { redis_start; }
 teardown_file() { redis_stop; }
@@ -125,6 +126,52 @@ fires() {
     CRON_TZ=Europe/Berlin at '2024-01-02 01:00:01' "${job[@]}" -c 'echo >>"$T/ran"'
   done
   ran 2
+}
+
+# on_host ZONE TIME OPTIONS...: as `at`, on a host that has this zone, and no variable for another.
+on_host() {
+  clock_shows "$(printf %+d $(($(date -ud "$2" +%s) - EPOCHSECONDS)))"
+  "${UNSHARE[@]}" --mount sh -ec 'mount --bind "/usr/share/zoneinfo/$0" /etc/localtime; exec env -u TZ "$@"' \
+    "$1" "${CLOCK[@]}" "$RLOCK" -k "$K" --every '0 2 * * *' "${@:3}"
+}
+
+@test "a repair from a host in another zone does not take the next night" {
+  local story night
+  needs_faketime
+  "${UNSHARE[@]}" --mount mount --bind /dev/null /etc/localtime || skip 'no mount namespaces here'
+  # The nights that have failed before the repair, and its option.
+  for story in '03 -v' '03 --force' '02,03 --force' 'none --force'; do
+    K+=.x
+    : >"$T/ran"
+    for night in 02 03; do
+      [[ $story == *$night* ]] || continue
+      try on_host Europe/Berlin "2024-01-$night 01:00" false
+    done
+    on_host America/New_York '2024-01-03 15:00' "${story#* }" true
+    for _ in first second; do
+      on_host Europe/Berlin '2024-01-04 01:00' -c 'echo >>"$T/ran"' 2>>"$T/err"
+    done
+    is "$story: $(lines "$T/ran")" "$story: 1"
+  done
+  is_empty "$T/err"
+}
+
+@test "a period that has run late is not also missed" {
+  local every hours pid pids
+  needs_faketime
+  every=$(date -d '1 minute ago' '+%-M * * * *')
+  hold
+  # Each run is started by a host whose clock shows another hour.
+  for hours in 3 2 1; do
+    clock_shows $((-hours * 3600))
+    bg env "${CLOCK[@]}" "$RLOCK" -k "$K" --every "$every" --history 9 true
+    pids+=("$PID")
+    wait_waiters $((4 - hours))
+  done
+  is "$(outcomes)" 'waiting waiting waiting'
+  let_go
+  for pid in "${pids[@]}"; do ended "$pid"; done
+  is "$(outcomes)" 'ran ran ran'
 }
 
 @test "a run that has started on time does not warn, however long it waits for the lock" {

@@ -39,7 +39,37 @@ WARNING='^rlock: .*skipped: the job has already succeeded for .* UTC, and this r
   is "$(listed schedule), $(listed other_schedule)" "$DAILY, $other"
   for look in --list --status --overdue; do
     try "$RLOCK" "$look" "$K"
-    [[ $(tr -s " \n" " " <<<"$output") == *"two schedules take turns on this key, '$DAILY' and '$other'"*'-k JOB -k SHARED'* ]]
+    [[ $(tr -s " \n" " " <<<"$output") == *"two schedules take turns on this key, '$DAILY' and '$other'"*'an old crontab'*'-k JOB -k SHARED'* ]]
+  done
+}
+
+@test "the warning about two schedules ends when one of them has stopped coming" {
+  local every old new
+  old=$(daily 1) new=$(daily 0)
+  for every in "$new" "$old" "$new"; do rl -q --every "$every" true; done
+  is "$(listed other_schedule)" "$old"
+  age 24
+  rl --every "$new" true
+  is "$(listed other_schedule) $(state)" ' ok 0'
+}
+
+@test "a repair with another schedule causes no warning about two schedules" {
+  rl --every "$DAILY" true
+  rl --every "$(daily 0)" --force true
+  rl -q --every "$DAILY" true
+  is "$(listed schedule), $(listed other_schedule)" "$DAILY, "
+}
+
+@test "--force leaves the settings of a job alone, unless it has none" {
+  local every first
+  every=$(daily 2)
+  for first in -q --force; do
+    rl --forget -q || true
+    rl --every "$every" --grace 3h --attempts 2 "$first" true
+    rl --every "$every" --force true
+    age 24
+    is "$(state)" 'ok 0'
+    r get "rlock:schedules:{$L}" | grep -w limit=2
   done
 }
 
@@ -154,6 +184,13 @@ WARNING='^rlock: .*skipped: the job has already succeeded for .* UTC, and this r
     rl --every "$every" --force true
     is "$(listed zone) $(listed next_ms) $(state)" "Asia/Tokyo $next ok 0"
   done
+  for _ in 'one failed night' two; do
+    age 24
+    CRON_TZ=Asia/Tokyo try rl --every "$every" false
+  done
+  age 1
+  rl --every "$every" --force true
+  is "$(listed zone) $(listed due_ms)" "Asia/Tokyo $((next - HOUR))"
 }
 
 @test "a forced run that fails leaves the success of its period" {

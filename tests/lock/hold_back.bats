@@ -300,3 +300,18 @@ held_back() {
   [[ "$status $output" == '0 '*'hold-back ended'* ]]
   wait_pidfile "$T/b.pid"
 }
+
+@test "a release that meets a waiter in the middle of its request starts no hold-back" {
+  running a -t 1h
+  local a=$PID
+  bg python3 -I -S "$RLOCK_TESTS/progs/two_parts.py" "$T/relay" "$REDIS_SOCK" "$T/gap"
+  wait_until 10 test -S "$T/relay"
+  REDIS_SOCK=$T/relay job b --command-timeout 30
+  _is_in_gap() { [[ -e $T/gap && -z $(r pubsub channels 'rlock:*') ]]; }
+  wait_until 20 _is_in_gap
+  finish a
+  ended "$a"
+  rm "$T/gap"
+  wait_pidfile "$T/b.pid"
+  unsaid 'free after an outage' "$T/b.err"
+}

@@ -332,3 +332,49 @@ is_refused() {
     [[ $output == *'--on-lost retake'*'cannot be '@('combined'|'used with several servers')* ]]
   done
 }
+
+# waits_quietly NAME OPTIONS...: a waiter as cron starts it, with a clock that the test can move.
+waits_quietly() {
+  clock_ahead 0
+  CI='' bg "${WITH_CLOCK[@]}" "$RLOCK" -k "$K" "${@:2}" -- true 2>"$T/$1.err"
+  wait_waiters 1
+}
+
+@test "a waiter says nothing about an outage that it survives, but a person is told" {
+  "$RLOCK" --acquire -k "$K" -t 1h >/dev/null
+  waits_quietly cron
+  local cron=$PID
+  job person
+  wait_waiters 2
+  redis_down
+  says person 'keeping the place'
+  pass_ms 500
+  redis_up
+  "$RLOCK" --break "$K"
+  finish person
+  ended "$cron"
+  is "$status" 0
+  is_empty "$T/cron.err"
+}
+
+@test "a waiter warns once about an outage that has lasted a minute, and if it gives up in one" {
+  "$RLOCK" --acquire -k "$K" -t 1h >/dev/null
+  waits_quietly cron -w 5m
+  redis_down
+  pass_ms 1000
+  is_empty "$T/cron.err"
+  clock_ahead 61
+  says cron 'still trying after a minute, keeping the place'
+  clock_ahead 301
+  ended "$PID"
+  is "$status $(lines "$T/cron.err")" '75 2'
+  says cron 'busy, held by .*the last try failed'
+}
+
+@test "a --release that fails says that the lock stays taken, and names -w" {
+  local token
+  token=$("$RLOCK" --acquire -k "$K" -t 1h)
+  redis_down
+  try "$RLOCK" --release -k "$K" --token "$token" --connect-timeout 0.1
+  [[ "$status $output" == '69 '*'the lock stays taken'*'-w 5m'* ]]
+}

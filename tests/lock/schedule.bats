@@ -152,6 +152,27 @@ teardown() { rlock_teardown; }
   no_key
 }
 
+@test "a job runs only once it has all its locks, whatever their names" {
+  local other job
+  for other in "a$K" "z$K"; do
+    rl --forget -q || true
+    rm -f "$T/job.pid"
+    K=$other hold
+    bg rl -k "$other" --every "$DAILY" --history 3 -- sh -c "$SH_HOLD" "$T/job.pid"
+    job=$PID
+    Q="rlock:queue:{lock:$other}" wait_waiters 1
+    wait_key "rlock:job:{$L}"
+    is "$(state) $(listed attempts)" 'overdue 1 0'
+    [[ $other == a* ]] || is "$(outcomes)" waiting
+    let_go
+    _is_running() { [[ "$(state) $(listed attempts) $(outcomes)" == 'running 0 1 running' ]]; }
+    wait_until 10 _is_running
+    kill "$(wait_pidfile "$T/job.pid")"
+    ended "$job"
+    is "$(listed attempts) $(outcomes)" '1 ran'
+  done
+}
+
 @test "--runs shows the wait for all locks" {
   K=z$K hold
   bg "$RLOCK" -k "$K" -k "z$K" --history 3 true

@@ -48,6 +48,26 @@ explains() {
   explains '0~30 2 * * *' 'random range' --grace
 }
 
+@test "advice keeps the zone, or names it as the mistake" {
+  local value
+  explains 'TZ=Europe/Berlin 0 0 2 * * *' seconds "write 'TZ=Europe/Berlin 0 2 * * *'"
+  explains 'CRON_TZ=Europe/Berlin daily' systemd "write 'CRON_TZ=Europe/Berlin @daily'"
+  explains '0 2 * * * Europe/Berlin' 'zone at the end' "write 'CRON_TZ=Europe/Berlin 0 2 * * *'"
+  explains 'TZ=Europe/Berln 0 2 * * *' "'Europe/Berln' in the schedule" tzdata
+  for value in 'TZ=America/New York' tz=Europe/Berlin 'TZ= Europe/Berlin'; do
+    explains "$value 0 2 * * *" 'a word before its five fields' TZ=America/New_York
+  done
+}
+
+@test "TZ=UTC+8 works as POSIX says, and -v warns that this reverses the sign" {
+  try to_files rl -v --every "TZ=UTC+8 $DAILY" true
+  said "$T/err" 'POSIX reverses the sign, so UTC\+8 is west of Greenwich'
+  try rl --force --every "TZ=UTC+8 $DAILY" true
+  is "$status $output" '0 '
+  try to_files rl -v --force --every "TZ=UTC0 $DAILY" true
+  unsaid POSIX "$T/err"
+}
+
 @test "a schedule without quotes is named as such, whatever the shell makes of its stars" {
   local words
   mkdir "$T/empty" "$T/full"

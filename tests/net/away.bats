@@ -220,7 +220,7 @@ served_in_order() {
 @test "restarted with its data while waited for: the order is kept, all are served" {
   proxy_start
   hold_as h -t 20
-  line_up
+  CI=true line_up
   proxy refuse
   wait_line "$T/a.err" 'keeping the place in the queue'
   redis_restart --keep
@@ -231,8 +231,7 @@ served_in_order() {
   ended "$PID_h"
   is "$status" 0
   served_in_order
-  said "$T/a.err" 'keeping the place in the queue'
-  is "$(wc -l <"$T/a.err")" 1
+  is "$(grep -v 'waiting: held by' "$T/a.err" | grep -c .)" 1
 }
 
 @test "restarted empty while waited for: the order is kept by the tickets, all are served" {

@@ -287,7 +287,7 @@ _buffers_are_small() { ! r client list type pubsub | grep -Eq ' qbuf-free=[0-9]{
 
 @test "frozen while waiting, thawed: the place in the queue is kept, and the lock comes" {
   hold_as a -t 60
-  bg rl -u "$TCP" --command-timeout 0.3 -- sh -c "echo b >>$T/order" 2>"$T/b.err"
+  bg rl -v -u "$TCP" --command-timeout 0.3 -- sh -c "echo b >>$T/order" 2>"$T/b.err"
   PID_b=$PID
   wait_waiters 1
   bg rl --command-timeout 0.3 -- sh -c "echo c >>$T/order"

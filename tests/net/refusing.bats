@@ -140,7 +140,7 @@ in_time() {
 
 @test "BUSY while waiting: the place is kept, the lock comes" {
   hold_as h
-  bg rl -- true 2>"$T/a.err"
+  bg rl -v -- true 2>"$T/a.err"
   PID_a=$PID
   wait_waiters 1
   busy_begin

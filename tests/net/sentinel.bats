@@ -148,6 +148,22 @@ _know_all() {
   [ -e "$T/served" ]
 }
 
+@test "the primary hangs: every waiter follows the failover, long before half a minute is over" {
+  local i token
+  deploy
+  token=$("$RLOCK" --acquire -k "$K" -u "$URL" -t 1h --replicas 2)
+  _all_wait() { [[ $(at "$1" pubsub channels 'rlock:*' | grep -c .) == 3 ]]; }
+  for i in 1 2 3; do bg rl -u "$URL" -- sh -c "echo $i >>$T/ran"; done
+  wait_until 10 _all_wait "$PRIMARY"
+  kill -STOP "$PRIMARY_PID"
+  wait_until 20 _moved
+  wait_until 20 _all_wait "$NEW"
+  kill -KILL "$PRIMARY_PID"
+  "$RLOCK" --release -k "$K" -u "$URL" -w 20 --token "$token"
+  _all_ran() { (($(lines "$T/ran") == 3)); }
+  wait_until 20 _all_ran
+}
+
 @test "failover during a section: it goes on, keeps a waiter out, and --unlock hands the lock over" {
   deploy
   script a "$OPEN; ${TAKE/9/-u $URL --replicas 2 9}; reach held; await end

@@ -409,6 +409,13 @@ tls.wrap_socket(c, server_side=True).close()'
   never_runs 'does not speak TLS on this port' "$FAKE_URL"
 }
 
+@test "a full server closes the connection in the handshake, and the message names maxclients" {
+  tls_server good --maxclients 1
+  hold -u "rediss://localhost:$TLS_PORT" --tls-cacert ca.crt
+  over "$TLS_PORT" -n --tls-cacert ca.crt
+  refused 69 maxclients
+}
+
 @test "a reset, a close, silence or an internal error during the handshake is an outage" {
   local script
   for script in 'c.recv(9999)' 'time.sleep(9)' \

@@ -11,6 +11,7 @@ RELEASES=(
   ffedea8
   1053dab
   f4e7003
+  4374054
 )
 
 # shellcheck source=tests/lib/rlock.bash

@@ -86,3 +86,12 @@ waits() {
   is "$status" 9
 }
 @test "a waiter learns of the other's success" { both_with_each_form waits; }
+
+further_lock() {
+  local run=(-k "z$K" --attempts 2 --history 9)
+  is "$(job "$1" "${run[@]}" false) $(job "$2" "${run[@]}" false) $(job "$1" "${run[@]}" true)" '1 1 75'
+  age 24
+  is "$(job "$1" "${run[@]}" true) $(job "$2" "${run[@]}" true)" '0 9'
+  is "$(RLOCK=$2 outcomes)" 'ran ran ran'
+}
+@test "they share a job that takes a further lock after its own" { both_with_each_form further_lock; }

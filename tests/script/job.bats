@@ -154,6 +154,21 @@ members() { r zrange "$R" 0 -1 | line; }
   is "$(r exists "$L" "$Q")" 0
 }
 
+@test "a job with further locks starts with start_job, or else with its release, and counts once" {
+  export EVERY=$HOUR HISTORY=5
+  local starts run=(entry "$(entry "$A")" slot '?')
+  for starts in 0 1 2; do
+    s forget
+    like "$(job_script acquire_job "${run[@]}" waits_on 1)" '0 *'
+    not grep -e tries= -e open= <<<"$(r get "$S")"
+    for _ in $(seq "$starts"); do is "$(job_script start_job token "$A")" 0; done
+    is "$(job_script release_job "${run[@]}" ran 70 status 3 outcome ran owes_start 1)" '0 0'
+    like "$(r get "$S")" $'*\tfailed_status=3\t*\ttries=1\t*'
+    is "$(members)" "0 70 3 ran $A"
+  done
+  is "$(job_script start_job token "$B") $(members)" "0 0 70 3 ran $A"
+}
+
 @test "--history: the last runs, from their start on" {
   export HISTORY=3
   local token i
