@@ -36,7 +36,7 @@
 /* A shorter time in an answer may be a pause that the server asks for. */
 #define LONG_TIME_MS 1000
 
-/* A waiter in the queue warns about an outage once it has lasted this long. */
+/* A waiter warns about an outage once it has lasted this long. */
 #define LONG_OUTAGE_MS 60000
 
 enum state {
@@ -376,7 +376,7 @@ try_again(struct waiter *w)
  * Report that the server is unreachable.  If the connection of a waiter in the
  * queue breaks, do not report that yet: the next try often succeeds, and if it
  * fails, its error explains the problem better.  But after three failures,
- * report the problem in any case.  Such a waiter has lost nothing yet, so cron
+ * report the problem in any case.  A waiter has lost nothing yet, so cron
  * hears of it only if the outage is long.
  */
 static void
@@ -384,8 +384,7 @@ report_unreachable(struct waiter *w, const struct fault *fault, bool broke)
 {
 	bool queued = w->backoff.queued;
 	bool is_early = queued && broke && w->backoff.failures < 3;
-	bool is_long =
-	    queued && system_now() - w->failing_since >= LONG_OUTAGE_MS;
+	bool is_long = system_now() - w->failing_since >= LONG_OUTAGE_MS;
 
 	if (w->backoff.failures == 1)
 		w->reported_this_failure = false;
@@ -398,7 +397,7 @@ report_unreachable(struct waiter *w, const struct fault *fault, bool broke)
 	if (queued)
 		message_disconnected(&w->client->log, fault, is_long);
 	else
-		message_retrying(&w->client->log, fault);
+		message_retrying(&w->client->log, fault, is_long);
 }
 
 /* A try has failed, because of `fault`.  If no other try is allowed, end the

@@ -171,6 +171,8 @@ warn_about_offset(struct config *cfg)
 {
 	const char *zone = cfg->schedule.zone;
 
+	if (strncmp(zone, "Etc/", 4) == 0)
+		zone += 4;
 	if ((strncmp(zone, "UTC", 3) != 0 && strncmp(zone, "GMT", 3) != 0) ||
 	    (zone[3] != '+' && zone[3] != '-') ||
 	    strpbrk(zone, "123456789") == NULL)

@@ -206,26 +206,27 @@ explain_aws(const char *value, struct fault *why)
 static bool
 explain_longer_form(struct words *w, struct fault *why)
 {
-	const char *last;
+	const char *last, *zone;
 
 	if (w->count != 6 && w->count != 7)
 		return false;
 	last = w->at[w->count - 1];
+	zone = strstr(last, "TZ=") != NULL ? strchr(last, '=') + 1 : last;
 	if (w->count == 6 &&
 	    (strcmp(w->at[2], "?") == 0 || strcmp(w->at[4], "?") == 0 ||
 		strspn(last, SPAN_DIGITS) == 4)) {
 		fault_set_usage(why,
 		    "has a sixth field for the year, as for AWS");
 		advise_for_longer_form(w->at, why);
-	} else if (w->count == 6 && isalpha((unsigned char)last[0]) &&
-	    zone_is_known(last)) {
+	} else if (w->count == 6 && isalpha((unsigned char)zone[0]) &&
+	    zone_is_known(zone)) {
 		fault_set_usage(why, "has its zone at the end");
-		if (!advise_fields(why, last, (const char *const *)w->at))
-			fault_advise(why, "begin with CRON_TZ=%.60s", last);
+		if (!advise_fields(why, zone, (const char *const *)w->at))
+			fault_advise(why, "begin with CRON_TZ=%.60s", zone);
 	} else if (isalpha((unsigned char)w->at[0][0]) && w->at[0][0] != 'H') {
 		fault_set_advised(why, FAULT_USAGE,
 		    "has a word before its five fields",
-		    "write a zone without blanks, as in 'TZ=America/New_York 0 2 * * *'");
+		    "name a zone exactly as in 'TZ=America/New_York 0 2 * * *'");
 	} else if (strchr("*?" SPAN_DIGITS, last[0]) == NULL &&
 	    !parse_is_one_of(last, strnlen(last, 3),
 		"mon tue wed thu fri sat sun l"))

@@ -179,10 +179,11 @@ message_lost_while_waiting(const struct log *log, const struct fault *why)
 }
 
 void
-message_retrying(const struct log *log, const struct fault *fault)
+message_retrying(const struct log *log, const struct fault *fault, bool is_long)
 {
-	log_say(log, LOG_LEVEL_VERBOSE,
-	    "could not request the lock: %s; trying again", FAULT_TEXT(fault));
+	log_say(log, is_long ? LOG_LEVEL_NORMAL : LOG_LEVEL_VERBOSE,
+	    "could not request the lock: %s; %s", FAULT_TEXT(fault),
+	    is_long ? "still trying after a minute" : "trying again");
 }
 
 void

@@ -50,7 +50,7 @@ void message_lost_while_waiting(const struct log *log, const struct fault *why);
 
 /* A request for the lock has failed, and rlock tries again.  This is for a run without a place in
  * the queue; otherwise message_disconnected is called. */
-void message_retrying(const struct log *log, const struct fault *fault);
+void message_retrying(const struct log *log, const struct fault *fault, bool is_long);
 
 /* No server could be reached, and rlock does what --on-unreachable says.
  * Before the call, *shown must contain the reason.  action is not UNREACHABLE_FAIL. */

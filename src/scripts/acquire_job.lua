@@ -26,8 +26,9 @@ local function is_teller(field)
   return own[field] == who
 end
 
+-- The scheduled time of a success that has guessed its zone may be in no crontab.
 local function is_on_time()
-  local late_ms = run.host_started - own.done_start
+  local late_ms = run.host_started - (own.done_guess > 0 and run.host_start or own.done_start)
   return own.id < 0 or late_ms >= 0 and late_ms <= run.tolerance
 end
 
@@ -38,6 +39,12 @@ end
 
 local function record_skip()
   note_start()
+  save()
+end
+
+local function record_busy()
+  note_start()
+  add_missed_row()
   save()
 end
 

@@ -261,16 +261,24 @@ local function note_start()
   end
 end
 
-local function record_busy()
+local function is_counted()
+  return own.token == run.token and own.open ~= WAITS
+end
+
+-- The caller holds the job's lock, but needs further ones.  --stop can already close its period.
+local function record_waiting()
   note_start()
   add_missed_row()
+  note_vanished_attempts()
+  if not find_success() and not attempts_cover(own) then begin_attempts() end
+  own.token, own.began, own.open = run.token, now, WAITS
   save()
 end
 
--- The caller has got all its locks at acquired_at.  A request that arrives twice counts once.
+-- The caller has got the lock at acquired_at.  A request that arrives twice counts once.
 local function record_acquired(acquired_at)
-  if args.waits_on then return own and not other_attempt_runs() and record_busy() end
   local is_attempt = own and not other_attempt_runs()
+  if args.waits_on then return is_attempt and not is_counted() and record_waiting() end
   if is_attempt then
     note_start()
     remove_earlier_missed_row()
@@ -285,7 +293,7 @@ local function record_acquired(acquired_at)
   -- With --force, a period that has its success counts no attempts.
   if not find_success() then
     if not attempts_cover(own) then begin_attempts() end
-    if own.token ~= run.token then own.tries = own.tries + 1 end
+    if not is_counted() then own.tries = own.tries + 1 end
   end
   own.token, own.began, own.open = run.token, acquired_at, 1
   if not args.force then own.limit = run.limit end

@@ -38,7 +38,8 @@ local JOB_FIELDS = 'asked marker failed_at failed_status failed_outcome failed_t
 --   tries, stopped, stopped_by
 --                   their number, 1 after --stop, and who has used that
 --   token, began, open
---                   the last attempt, when it got the lock, and 1 until it reports its end
+--                   the last attempt, when it got the lock, and 1 until it reports its end.  open
+--                   is WAITS while it needs further locks, and is not counted in `tries` yet
 --   missed_at, missed_next
 --                   the score of the last row 'missed' in the history, and the end of its period
 --   skip_teller, refusal_teller
@@ -55,6 +56,7 @@ local IS_TEXT = {
 }
 
 local HOUR_MS = 3600000
+local WAITS = 2
 local job, schedules
 
 local function get_default(_, name)

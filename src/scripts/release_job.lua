@@ -40,7 +40,7 @@ local function call_and_add_error_to_answer(what)
 end
 
 local function record_start()
-  if not (own and own.token == token) then record_acquired(now - number_arg('ran')) end
+  if not (own and is_counted()) then record_acquired(now - number_arg('ran')) end
 end
 
 local function record_end()

@@ -102,7 +102,7 @@ if schedules[1] then
   each_field('asked marker failed_at failed_status failed_outcome failed_token', job, add_fact)
   each_field('text every overdue_after timed grace limit due due_after zone expected tries try_next ' ..
     'stopped stopped_by', schedules[1], add_fact)
-  if running then add_fact('running', running.began) end
+  if running and running.open ~= WAITS then add_fact('running', running.began) end
   if rival and rival.id > 0 then add_fact('rival_text', rival.text) end
   if rival and rival.id < 0 then add_fact('rival_every', -rival.id) end
 end

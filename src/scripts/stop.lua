@@ -12,8 +12,8 @@ call('SET', stop_key, args.who, 'PX', args.keep)
 -- The holder closes its period when it releases the lock, but it may die before that.
 read_job()
 for _, schedule in ipairs(schedules) do
-  if schedule.token == args.holder and schedule.tries > 0
-    and find_member_if_holder(args.holder, '-1') then
+  local has_period = schedule.tries > 0 or schedule.open == WAITS and schedule.try_next > 0
+  if schedule.token == args.holder and has_period and find_member_if_holder(args.holder, '-1') then
     schedule.stopped, schedule.stopped_by = 1, args.who
     write_job(number_arg('keep'), true)
   end

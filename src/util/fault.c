@@ -70,8 +70,10 @@ fault_advise(struct fault *fault, const char *fmt, ...)
 
 	if (fault == NULL)
 		return -1;
-	if (fault->advice[0] != '\0')
-		append_what_fits(fault->advice, sizeof(fault->advice), "; ");
+	len = strlen(fault->advice);
+	if (len > 0)
+		append_what_fits(fault->advice, sizeof(fault->advice),
+		    fault->advice[len - 1] == '?' ? " " : "; ");
 	len = strlen(fault->advice);
 	va_start(ap, fmt);
 	if (vsnprintf(fault->advice + len, sizeof(fault->advice) - len, fmt,

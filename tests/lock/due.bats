@@ -193,6 +193,14 @@ WARNING='^rlock: .*skipped: the job has already succeeded for .* UTC, and this r
   is "$(listed zone) $(listed due_ms)" "Asia/Tokyo $((next - HOUR))"
 }
 
+@test "a run that is on time is skipped in silence after a repair in its period, from whatever zone" {
+  local every
+  every=$(TZ=Asia/Tokyo daily 0)
+  rl --every "$every" --force true
+  CRON_TZ=Asia/Tokyo try rl --every "$every" --once-exit-code 9 true
+  is "$status $output" '9 '
+}
+
 @test "a forced run that fails leaves the success of its period" {
   rl --every "$DAILY" true
   try rl --every "$DAILY" --force -c 'exit 3'

@@ -378,3 +378,12 @@ waits_quietly() {
   try "$RLOCK" --release -k "$K" --token "$token" --connect-timeout 0.1
   [[ "$status $output" == '69 '*'the lock stays taken'*'-w 5m'* ]]
 }
+
+@test "a run that has never reached the server warns after a minute, too" {
+  clock_ahead 0
+  CI='' bg "${WITH_CLOCK[@]}" "$RLOCK" -k "$K" -u "unix://$T/typo" -w infinity -- true 2>"$T/cron.err"
+  _warns() { clock_ahead $((ahead += 61)) && grep -q 'typo.*still trying after a minute' "$T/cron.err"; }
+  local ahead=0
+  wait_until 20 _warns
+  is "$(lines "$T/cron.err")" 1
+}

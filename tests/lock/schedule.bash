@@ -26,6 +26,8 @@ age() {
     text=$(r get "$key" | perl -pe 's/\b\d{13}\b/$& - '$(($1 * HOUR))'/ge')
     r set "$key" "$text" KEEPTTL >/dev/null
   done
+  r eval 'for _, row in ipairs(redis.call("ZRANGE", KEYS[1], 0, -1)) do
+    redis.call("ZINCRBY", KEYS[1], ARGV[1], row) end' 1 "rlock:runs:{$L}" $((-$1 * HOUR)) >/dev/null
 }
 
 # listed NAME: a member of what --list says about the job.

@@ -173,6 +173,17 @@ teardown() { rlock_teardown; }
   done
 }
 
+@test "--stop closes the period of a job that holds its own lock, and waits for another" {
+  K=z$K hold
+  bg rl -k "z$K" --every "$DAILY" -c "$NOTE"
+  Q="rlock:queue:{lock:z$K}" wait_waiters 1
+  "$RLOCK" --stop "$K"
+  let_go
+  try rl -k "z$K" --every "$DAILY" -c "$NOTE"
+  is "$status $(state)" '75 failed 1'
+  ran 0
+}
+
 @test "--runs shows the wait for all locks" {
   K=z$K hold
   bg "$RLOCK" -k "$K" -k "z$K" --history 3 true

@@ -52,7 +52,9 @@ explains() {
   local value
   explains 'TZ=Europe/Berlin 0 0 2 * * *' seconds "write 'TZ=Europe/Berlin 0 2 * * *'"
   explains 'CRON_TZ=Europe/Berlin daily' systemd "write 'CRON_TZ=Europe/Berlin @daily'"
-  explains '0 2 * * * Europe/Berlin' 'zone at the end' "write 'CRON_TZ=Europe/Berlin 0 2 * * *'"
+  for value in Europe/Berlin TZ=Europe/Berlin; do
+    explains "0 2 * * * $value" 'zone at the end' "write 'CRON_TZ=Europe/Berlin 0 2 * * *'"
+  done
   explains 'TZ=Europe/Berln 0 2 * * *' "'Europe/Berln' in the schedule" tzdata
   for value in 'TZ=America/New York' tz=Europe/Berlin 'TZ= Europe/Berlin'; do
     explains "$value 0 2 * * *" 'a word before its five fields' TZ=America/New_York

@@ -5,6 +5,9 @@
 
 load releases
 
+# Each test does all its work once for each release.
+export BATS_TEST_TIMEOUT=$((60 * ${#RELEASES[@]}))
+
 setup_file() {
   releases_build
   cd "$BATS_FILE_TMPDIR" || return
