@@ -2,13 +2,16 @@
 /*
  * settings: three hosts start the lines of a crontab for nine days around a change of the clocks,
  * or for a hundred periods if that is less.  Half of the starts are five or ten minutes late.
- * Commands fail, and connections break.
+ * Commands fail, and connections break.  In two settings, half of the periods fail on all hosts,
+ * and somebody runs the line by hand on a host in another time zone.  Such a repair counts only for
+ * the period in which it starts.
  *
  *   dropped    Each start runs, is skipped by a success of its own schedule for that time, or has
  *              a warning: its own, or one since the last success.  And a warning is enough only if
- *              rlock is not told the scheduler's zone.
+ *              rlock is not told the scheduler's zone, or if the start is late and the last success
+ *              is a repair.
  *   twice      No scheduled time has two successes, unless a host starts late and knows a wrong
- *              zone, in which it may seem to be on time.
+ *              zone, in which it may seem to be on time, or a repair has used a wrong zone.
  *   warning    A start that is on time, and is rightly skipped, prints nothing.  There is at most
  *              one warning after each success.
  *   exclusion  Two commands never run at once.
@@ -39,10 +42,13 @@ enum place { NOWHERE, RIGHT, WRONG };
 
 enum change { ONE_LINE, TWO_LINES, EDITED, FROM_DURATION };
 
+enum starter { SCHEDULER, BY_HAND, BY_FORCE };
+
 static struct setting {
 	const char *name;
 	enum place host, tz, cron_tz;
 	enum change change;
+	enum starter repairs; /* SCHEDULER: there are none */
 	int64_t due, dropped, repeated, warnings;
 } settings[] = {
 	{ "plain", .host = RIGHT },
@@ -55,6 +61,8 @@ static struct setting {
 	{ "a zone that rlock is not told", .host = WRONG },
 	{ "hosts move from a duration", .host = RIGHT,
 	    .change = FROM_DURATION },
+	{ "a repair from another zone", .host = RIGHT, .repairs = BY_HAND },
+	{ "the same with --force", .host = RIGHT, .repairs = BY_FORCE },
 };
 
 #define SETTINGS (sizeof(settings) / sizeof(settings[0]))
@@ -64,16 +72,18 @@ static struct entry {
 	struct crontab *crontab;
 	int first;
 	struct {
-		bool started, ran, succeeded;
+		bool started, ran, succeeded, repaired;
+		bool fails; /* on all hosts, but not in a repair */
 	} times[PERIODS];
-	bool has_warned; /* since the last success */
+	bool has_warned;  /* since the last success */
+	bool is_repaired; /* the last success is a repair */
 } entries[LINES];
 
 static struct actor {
 	struct line line;
 	struct entry *entry;
 	int time;
-	bool is_late;
+	bool is_late, is_repair;
 } actors[PROCESSES_MAX];
 
 static struct setting *setting;
@@ -103,15 +113,25 @@ has_wrong_zone(void)
 /* --- the rules ------------------------------------------------------------- */
 
 static void
+note_success(const struct actor *a)
+{
+	if (a->is_repair)
+		a->entry->times[a->time].repaired = true;
+	else
+		a->entry->times[a->time].succeeded = true;
+	a->entry->is_repaired = a->is_repair;
+	a->entry->has_warned = false;
+}
+
+static void
 on_command(struct process *p, bool begins)
 {
 	struct actor *a = &actors[p->id];
 	int i;
 
 	if (!begins) {
-		a->entry->times[a->time].succeeded |= p->task.status == 0;
-		a->entry->has_warned =
-		    a->entry->has_warned && p->task.status != 0;
+		if (p->task.status == 0)
+			note_success(a);
 		return;
 	}
 	rules_count_acquisition();
@@ -119,9 +139,11 @@ on_command(struct process *p, bool begins)
 		if (processes[i].task.running && i != p->id)
 			break_rule(0, "exclusion",
 			    "rlock %d runs next to rlock %d", p->id, i);
+	if (a->is_repair)
+		return;
 	setting->repeated += a->entry->times[a->time].succeeded;
 	if (a->entry->times[a->time].succeeded &&
-	    !(a->is_late && has_wrong_zone()))
+	    !(a->is_late && (has_wrong_zone() || a->entry->is_repaired)))
 		break_rule(0, "twice", "rlock %d runs the job again", p->id);
 	a->entry->times[a->time].ran = true;
 }
@@ -129,19 +151,23 @@ on_command(struct process *p, bool begins)
 static void
 judge_skip(const struct process *p, const struct actor *a)
 {
-	bool is_done = a->entry->times[a->time].succeeded;
+	bool is_done = a->is_repair || a->entry->times[a->time].succeeded ||
+	    a->entry->times[a->time].repaired;
+	bool may_be_dropped =
+	    is_zone_untold() || (a->is_late && a->entry->is_repaired);
+	bool is_warned = a->entry->has_warned || p->has_warned_of_skip;
 
+	if (!is_done && !(may_be_dropped && is_warned))
+		break_rule(0, "dropped",
+		    "rlock %d is skipped%s, and its time has no success", p->id,
+		    is_warned ? "" : " in silence");
 	if (p->has_warned_of_skip && a->entry->has_warned)
 		break_rule(0, "warning", "rlock %d repeats a warning", p->id);
 	if (p->has_warned_of_skip && !a->is_late && !is_zone_untold())
 		break_rule(0, "warning", "rlock %d is on time, and warns",
 		    p->id);
-	a->entry->has_warned = a->entry->has_warned || p->has_warned_of_skip;
+	a->entry->has_warned = is_warned;
 	setting->warnings += p->has_warned_of_skip;
-	if (!is_done && !(is_zone_untold() && a->entry->has_warned))
-		break_rule(0, "dropped",
-		    "rlock %d is skipped%s, and its time has no success", p->id,
-		    a->entry->has_warned ? "" : " in silence");
 }
 
 static void
@@ -180,7 +206,7 @@ on_cut(const struct event *e)
 }
 
 static void
-start_run(struct entry *entry, int host, int time, bool is_late)
+start_run(struct entry *entry, int host, int time, enum starter starter)
 {
 	struct process *p = processes;
 	struct actor *a;
@@ -190,17 +216,21 @@ start_run(struct entry *entry, int host, int time, bool is_late)
 	a = &actors[p->id];
 	a->entry = entry;
 	a->time = time;
-	a->is_late = is_late;
-	entry->times[time].started = true;
+	a->is_repair = starter != SCHEDULER;
+	a->is_late = a->is_repair ||
+	    began_at + world_now - time_of(entry, time) > MINUTE;
+	entry->times[time].started |= !a->is_repair;
 	(void)run_new(p, 0, 'x');
 	p->on_command = on_command;
 	p->run->ttl_us = 30 * SECOND;
 	p->run->length_us = between(0, 2 * SECOND);
-	p->run->status = one_in(6) ? 1 << 8 : 0;
+	p->run->status =
+	    one_in(6) || (entry->times[time].fails && !a->is_repair) ? 1 << 8 :
+								       0;
 	set_variable("TZ", setting->tz);
 	set_variable("CRON_TZ", setting->cron_tz);
-	system_set_host_zone(cron_zones[setting->host == RIGHT ? zone :
-								 wrong_zone]);
+	system_set_host_zone(cron_zones
+		[setting->host == RIGHT && !a->is_repair ? zone : wrong_zone]);
 	line_begin(&a->line);
 	line_add(&a->line, "-kA");
 	line_add(&a->line, "-w6h");
@@ -211,8 +241,13 @@ start_run(struct entry *entry, int host, int time, bool is_late)
 		"1d" :
 		entry->crontab->expression);
 	line_add(&a->line, "-uredis://127.0.0.1");
+	if (starter == BY_FORCE)
+		line_add(&a->line, "--force");
 	trace(p->id, "starts%s with %s, for its time %d",
-	    is_late ? " late" : "", a->line.words[4], time);
+	    a->is_repair   ? " by hand" :
+		a->is_late ? " late" :
+			     "",
+	    a->line.words[4], time);
 	line_add(&a->line, "true");
 	line_read(&a->line);
 	process_start(p, run_job);
@@ -227,8 +262,7 @@ on_start(const struct event *e)
 	int host = (int)(e->number / LINES % HOSTS),
 	    time = (int)(e->number / LINES / HOSTS);
 
-	start_run(entry, host, time,
-	    began_at + world_now - time_of(entry, time) > MINUTE);
+	start_run(entry, host, time, SCHEDULER);
 }
 
 static void
@@ -247,6 +281,38 @@ plan_starts(int line, int host)
 			late = 0;
 		event_at(at + late + between(0, SECOND) - began_at, on_start,
 		    NULL, (time * HOSTS + host) * LINES + line);
+	}
+}
+
+static void
+on_repair(const struct event *e)
+{
+	start_run(entries, 0, (int)e->number, setting->repairs);
+}
+
+/* Without --force, rlock cannot tell a repair at this time from the start by a scheduler. */
+static bool
+seems_scheduled(struct crontab *c, int64_t at)
+{
+	int period = cron_period(c, wrong_zone, at + 2 * MINUTE);
+
+	return at - c->times[wrong_zone][period] < 4 * MINUTE;
+}
+
+static void
+plan_repairs(void)
+{
+	int64_t at;
+	int time;
+
+	for (time = 0; time_of(entries, time) < ends_at; time++) {
+		entries->times[time].fails = one_in(2);
+		at = between(time_of(entries, time) + MINUTE,
+		    time_of(entries, time + 1) - 2 * MINUTE);
+		if (one_in(2) &&
+		    (setting->repairs == BY_FORCE ||
+			!seems_scheduled(entries->crontab, at)))
+			event_at(at - began_at, on_repair, NULL, time);
 	}
 }
 
@@ -319,6 +385,8 @@ settings_play_round(uint64_t seed)
 		for (line = 0; line < lines; line++)
 			plan_starts(line, host);
 	}
+	if (setting->repairs != SCHEDULER)
+		plan_repairs();
 	while (rules_broken_lock() == -1 && world_step())
 		;
 	if (rules_broken_lock() == -1)

@@ -29,7 +29,7 @@ sim() {
 }
 
 @test "no run that is due is dropped in silence, whatever the scheduler and the crontab" {
-  sim 1 -T -n 45
+  sim 1 -T -n 55
 }
 
 @test "all ways to use a lock go together, whatever happens" { sim 1 -m -c 2; }
