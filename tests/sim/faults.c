@@ -24,10 +24,10 @@
 
 /* A waiter that knows that its connection broke is back after that time. */
 #define RECONNECT (2 * SECOND)
+/* A waiter that hears nothing looks after that time.  Only a crowd makes a queue long. */
+#define SILENCE (is_active("crowd") ? LONGEST_LOOK : OTHERS_LOOK)
 /* It takes that long to notice that a connection is dead, and to be back. */
-#define NOTICE (40 * SECOND)
-/* A waiter that hears nothing looks after that time. */
-#define SILENCE OTHERS_LOOK
+#define NOTICE (SILENCE + 9 * SECOND)
 /* In one round: each may stay in the queue as a dead waiter. */
 #define VANISHED_MAX 12
 
@@ -35,9 +35,11 @@ static int process_count;
 static int64_t faults_end;
 static int64_t mean_pause;	/* between two faults */
 static int before_send_odds;	/* one in so many requests */
-static unsigned chosen, active; /* a bit for each */
+static uint64_t chosen, active; /* a bit for each */
 static bool any;
 static int vanished;
+
+static bool is_active(const char *);
 
 /* --- faults of one process ------------------------------------------------- */
 
@@ -164,6 +166,33 @@ hang(struct process *p)
 	run_lose_server(p->run, c->server, c->held_until + RECONNECT);
 	trace(TRACE_FAULT, "the connection of rlock %d to %s hangs for %.3f s",
 	    p->id, server_name(c->server), (double)us / 1e6);
+}
+
+static void
+split(struct process *p)
+{
+	struct connection *c = any_connection(p);
+
+	if (c != NULL)
+		c->splits = true;
+}
+
+void
+faults_between_parts(struct connection *c)
+{
+	bool splits = c->splits;
+	int64_t us;
+
+	c->splits = false;
+	if (!splits || world_now >= faults_end)
+		return;
+	us = between(0, 400 * MS);
+	if (c->held_until < world_now + us)
+		c->held_until = world_now + us;
+	run_lose_server(c->run, c->server, c->held_until + RECONNECT);
+	trace(TRACE_FAULT,
+	    "the second part of a request by rlock %d to %s is %.3f s late",
+	    id_of(c->run), server_name(c->server), (double)us / 1e6);
 }
 
 /* --- faults of the server -------------------------------------------------- */
@@ -444,8 +473,12 @@ static struct {
 	    refuse_scripts, 0 },
 	{ "move", "a cluster moves a lock to another server", 20, move_slot,
 	    0 },
+	{ "split", "a request arrives in two parts, up to 400 ms apart", 12,
+	    split, 0 },
 	/* Only operator.c brings these about. */
 	{ "promote", "-p: SENTINEL FAILOVER", 0, NULL, 0 },
+	{ "hung", "-p: the primary hangs, and the replica takes over", 0, NULL,
+	    0 },
 	{ "sentinel", "-p: Sentinels are unreachable", 0, NULL, 0 },
 	{ "replica", "-p: the replica is down", 0, NULL, 0 },
 	{ "swap", "-p: two servers change roles behind one address", 0, NULL,
@@ -460,6 +493,7 @@ static struct {
 
 #define FAULTS ((int)(sizeof(faults) / sizeof(faults[0])))
 #define BEFORE_SEND 6
+#define BIT(fault) (UINT64_C(1) << (fault))
 
 bool
 faults_choose(const char *names)
@@ -467,7 +501,7 @@ faults_choose(const char *names)
 	char copy[200], *name, *rest;
 	int i;
 
-	chosen = strcmp(names, "all") == 0 ? (1u << FAULTS) - 1 : 0;
+	chosen = strcmp(names, "all") == 0 ? BIT(FAULTS) - 1 : 0;
 	if (chosen != 0 || strcmp(names, "none") == 0)
 		return true;
 	snprintf(copy, sizeof(copy), "%s", names);
@@ -477,7 +511,7 @@ faults_choose(const char *names)
 			i++;
 		if (i == FAULTS)
 			return false;
-		chosen |= 1u << i;
+		chosen |= BIT(i);
 	}
 	return true;
 }
@@ -539,7 +573,7 @@ is_active(const char *name)
 bool
 faults_only_move_slots(void)
 {
-	return active == 1u << find_fault("move");
+	return active == BIT(find_fault("move"));
 }
 
 static int
@@ -625,17 +659,17 @@ faults_before_serve(struct server *s, const struct run *r)
 void
 faults_begin(int count, int64_t until)
 {
-	unsigned move = 1u << find_fault("move");
+	uint64_t move = BIT(find_fault("move"));
 
 	process_count = count;
 	faults_end = until;
 	any = false;
 	vanished = 0;
-	active = chosen & ((1u << find_fault("promote")) - 1);
+	active = chosen & (BIT(find_fault("promote")) - 1);
 	if (!one_in(3))
-		active &= (unsigned)pick_bits();
+		active &= pick_bits();
 	if (one_in(3))
-		active &= (unsigned)pick_bits();
+		active &= pick_bits();
 	if (!cluster_exists())
 		active &= ~move;
 	else /* the rule 'move' needs rounds without other faults */

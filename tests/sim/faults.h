@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct connection;
 struct process;
 struct run;
 struct server;
@@ -37,6 +38,9 @@ bool faults_only_move_slots(void);
 
 /* A process is about to send: a fault may hit it now, or a moment later. */
 void faults_before_send(struct process *);
+
+/* The first part of a request is on its way: a fault may delay the second part. */
+void faults_between_parts(struct connection *);
 
 /* Data from a server has reached a process, which is about to read it: a signal may come
  * at the same moment, or a moment later. */

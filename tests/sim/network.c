@@ -122,7 +122,7 @@ arrive(struct connection *c, const struct event *e)
 	} else if (e->number == END) {
 		c->finished = c->client != NULL;
 		close_server_end(c);
-	} else if (c->client != NULL) {
+	} else if (c->client != NULL && !s->hangs) {
 		server_data(s);
 		redis_receive(c->client, e->data, e->len);
 		server_send_answers(s);
@@ -185,6 +185,7 @@ server_start(struct server *s)
 
 	server_data(s);
 	s->up = true;
+	s->hangs = false;
 	info->started_us = s->redis.now_us;
 	info->run_id = server_new_id();
 	info->replid = server_new_id();
@@ -324,7 +325,7 @@ connection_send(struct connection *c, const void *data, size_t len)
 	}
 	/* A request is longer than a packet: the server may read it in two, also
 	 * between two commands. */
-	if (one_in(50))
+	if (c->splits || one_in(50))
 		first = (size_t)pick((int)len);
 	if (first < len && one_in(2)) {
 		next =
@@ -336,6 +337,7 @@ connection_send(struct connection *c, const void *data, size_t len)
 		send_up(c, BYTES, data, first);
 	if (first < len) {
 		c->last_up += pick(400);
+		faults_between_parts(c);
 		send_up(c, BYTES, (const char *)data + first, len - first);
 	}
 	return (ssize_t)len;

@@ -45,6 +45,7 @@ struct connection {
 	/* in between */
 	int64_t		 last_up, last_down;	/* nothing overtakes */
 	int64_t		 held_until;	/* nothing arrives before */
+	bool		 splits;	/* the next request arrives in two parts, far apart */
 	bool		 loses_up;	/* what is sent to the server is lost */
 	bool		 loses_down;	/* and what the server sends */
 };
@@ -57,6 +58,7 @@ struct server {
 	int64_t		 back_by;	/* ... and everybody is back by then */
 	bool		 up;
 	bool		 is_silent;	/* while down: refuses nothing */
+	bool		 hangs;		/* it accepts connections, and reads nothing */
 	struct store	 replica;	/* the data as a replica has it */
 	int64_t		 failover_at;	/* the last one began then */
 };

@@ -25,7 +25,7 @@ enum setup { SINGLE = 1, SENTINEL = 2, PROXY = 4, CLUSTER = 8, ANY = 15 };
 
 static enum setup setup;
 static int replica_count;
-static int64_t ttl_us, ends_at, done_at, changed_at;
+static int64_t ttl_us, ends_at, done_at, changed_at, hangs_until;
 static bool waits_for_script;
 static void (*tell_outage)(const struct outage *);
 
@@ -381,6 +381,49 @@ fail_over_in_cluster(void)
 		step(promoted + between(1, SECOND), on_learn, s);
 }
 
+static void
+on_hung_primary_replaced(const struct event *e)
+{
+	(void)e;
+	promote();
+	replication_move_second();
+}
+
+static void
+on_hung_server_restarts(const struct event *e)
+{
+	server_stop(e->object, false);
+	demote(e->object);
+	on_up(e);
+}
+
+/*
+ * The primary accepts connections, but answers nobody and passes on no message.
+ * The replica has all writes when it takes over, a few seconds later.  The work
+ * is done once everybody can find the new primary; the old one hangs for longer
+ * than any waiter pauses.
+ */
+static void
+fail_over_from_hung_primary(void)
+{
+	int64_t promoted = between(SECOND, 3 * SECOND);
+	int64_t known = promoted + between(MS, SECOND);
+	struct server *s;
+
+	trace(TRACE_FAULT, "server %d hangs", number_of(primary));
+	tell_outage(&(struct outage) {
+	    .until = world_now + known, .is_silent = true, .hangs = true });
+	primary->hangs = true;
+	step(promoted, on_hung_primary_replaced, NULL);
+	if (setup == PROXY)
+		step(known, on_proxy_switches, NULL);
+	else
+		for (s = FIRST_GUIDE; s < FIRST_GUIDE + GUIDES; s++)
+			step(between(promoted + 1, known), on_learn, s);
+	hangs_until = world_now + 40 * SECOND;
+	event_at(hangs_until, on_hung_server_restarts, primary, 0);
+}
+
 /* --- restarts -------------------------------------------------------------- */
 
 static void
@@ -498,6 +541,7 @@ static const struct work {
 	{ "promote", SENTINEL, 12, fail_over_by_sentinel },
 	{ "swap", PROXY, 8, swap_roles },
 	{ "shard", CLUSTER, 8, fail_over_in_cluster },
+	{ "hung", SENTINEL | PROXY, 3, fail_over_from_hung_primary },
 	{ "restart", ANY, 2, restart },
 	{ "empty", ANY, 1, restart_empty },
 	{ "outage", ANY, 1, restart_slowly },
@@ -536,7 +580,8 @@ on_work(const struct event *e)
 	faults_count(w->fault);
 	done_at = world_now;
 	w->begin();
-	event_at(done_at + 5 * SECOND + between(MS, ttl_us), on_ready, NULL, 0);
+	event_at(MAX(done_at, hangs_until) + 5 * SECOND + between(MS, ttl_us),
+	    on_ready, NULL, 0);
 }
 
 static void
@@ -594,7 +639,7 @@ operator_begin(int64_t lease_us, int64_t until,
 	ttl_us = lease_us;
 	ends_at = until;
 	tell_outage = on_outage;
-	done_at = changed_at = epoch = 0;
+	done_at = changed_at = hangs_until = epoch = 0;
 	waits_for_script = false;
 	event_at(between(0, ttl_us), on_ready, NULL, 0);
 	if (setup == SENTINEL)

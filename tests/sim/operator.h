@@ -14,6 +14,7 @@ struct outage {
 	int64_t		 until;
 	bool		 is_short;	/* less than a third of a lease */
 	bool		 is_silent;	/* it refuses no connection */
+	bool		 hangs;		/* waiters notice nothing until they ask */
 	bool		 loses_data;
 	bool		 stays_up;	/* it is the same server afterward */
 };

@@ -23,7 +23,8 @@
  *   follow     A lock that somebody waits for is soon in use again, even if its
  *              holder has ended during an outage.
  *   handover   After the release by an exclusive holder, waiters are neither
- *              held back nor left on the old primary.
+ *              held back nor left on the old primary.  If that server hangs,
+ *              each waiter leaves it with its next look.
  *   signal     SIGTERM ends the repetition of a release.
  *   end        Every run ends.
  */
@@ -101,6 +102,7 @@ static int64_t used_at[LOCKS];	   /* by a command, the last time */
 static int64_t blocked_until;	   /* by a lease that nobody releases */
 static int64_t released_at[LOCKS]; /* and nothing has happened since; or 0 */
 static int64_t unsure_until;	   /* 'handover' does not hold before */
+static int64_t waiters_back_at;	   /* from a primary that hangs */
 static int64_t outage_until;	   /* of the last one */
 static int64_t
     unnoticed_at[LOCKS]; /* a FLUSHALL that a waiter could not notice */
@@ -460,7 +462,8 @@ note_verdict(struct fact *f, struct server *s, int verdict)
 		f->knows_loss = true;
 }
 
-/* A waiter whose request has arrived only in part is not subscribed, and so seems dead. */
+/* A waiter whose request has arrived only in part is not subscribed, and so seems dead.  A
+ * holder's release that drops such a waiter has to spare it the hold-back. */
 static void
 note_dropped_waiters(const struct server *s, int lock)
 {
@@ -474,7 +477,7 @@ note_dropped_waiters(const struct server *s, int lock)
 	}
 }
 
-/* A waiter notices FLUSHALL only by a look, which may be half a minute later. */
+/* A waiter notices FLUSHALL only by a look, which may be five seconds later. */
 static void
 note_request_after_flush(const struct fact *f, const struct words *call)
 {
@@ -503,7 +506,8 @@ after_script(struct redis_client *client, const struct words *call,
 		note_break(f->run->lock, reply, len);
 	else if (!f->breaks && !word_is(call, 3, "lock:C")) {
 		rules_note_outage_key(f->run, c->server, call, reply, len);
-		note_dropped_waiters(c->server, f->run->lock);
+		if (f->ended_at == 0 || code != VERDICT_OK)
+			note_dropped_waiters(c->server, f->run->lock);
 		if (strcmp(call->at[1].data, script_acquire) == 0 ||
 		    strcmp(call->at[1].data, script_acquire_job) == 0) {
 			f->suspects = rules_is_suspicion(reply, len);
@@ -546,6 +550,12 @@ on_outage(const struct outage *o)
 	if (o->loses_data)
 		wiped_at = world_now;
 	memset(released_at, 0, sizeof(released_at));
+	/* A look gets no answer, and the next try may still go to the old primary. */
+	if (o->hangs) {
+		waiters_back_at = world_now + OTHERS_LOOK + 2 * CONNECT;
+		blocked_until =
+		    MAX(blocked_until, waiters_back_at - FIRST_LOOK);
+	}
 	/* The holder's next renewal ends the hold-back. */
 	if (o->loses_data && o->stays_up)
 		blocked_until =
@@ -643,7 +653,8 @@ on_tick(const struct event *e)
 			    "rlock %d waits, and no command has run for %.1f s",
 			    p->id, (double)(world_now - since) / 1e6);
 		since = released_at[p->run->lock];
-		if (since > unsure_until && world_now > since + HANDOVER &&
+		if (since > unsure_until &&
+		    world_now > MAX(since, waiters_back_at) + HANDOVER &&
 		    fact_of(p)->saw_holder_at != 0 &&
 		    fact_of(p)->saw_holder_at < since && !p->run->wants_replica)
 			break_rule(p->run->lock, "handover",
@@ -817,7 +828,7 @@ planned_play_round(uint64_t seed)
 	last_success = NULL;
 	memset(broken_holder_at, 0, sizeof(broken_holder_at));
 	memset(unnoticed_at, 0, sizeof(unnoticed_at));
-	outage_until = 0;
+	outage_until = waiters_back_at = 0;
 	wiped_at = blocked_until = unsure_until = 0;
 	memset(released_at, 0, sizeof(released_at));
 	memset(used_at, 0, sizeof(used_at));

@@ -119,7 +119,7 @@ static struct {
 	    "a cluster has moved the lock, and the waiter seems dead, since it listens on the old server; it is notified",
 	    0 },
 	[PROMPT_QUEUE] = { "prompt",
-	    "the lock or the queue was lost while the first waiter was dead or the lock had moved, and the others look every 30 seconds",
+	    "the lock or the queue was lost while the first waiter was dead or the lock had moved, and the others look every five seconds, or less often in a very long queue",
 	    0 },
 	[PROMPT_FAR_BACK] = { "prompt",
 	    "the lock was granted to a dead waiter, and the next live one was so far back in the queue that it was not told",
@@ -134,7 +134,7 @@ static struct {
 	    "the waiter lost contact before it had learned the ID of the server",
 	    0 },
 	[HOLDBACK_UNHEARD] = { "holdback",
-	    "the waiter was removed from the queue while its request arrived in two pieces, or while the server refused PUBLISH",
+	    "a script other than a holder's release removed the waiter from the queue while its request arrived in two pieces, or while the server refused PUBLISH",
 	    0 },
 	[PROMPT_SERVER] = { "prompt",
 	    "the server was down or busy, refused PUBLISH, or moved the lock in the meantime",
@@ -270,6 +270,7 @@ compare(struct view *before, struct view *now, const struct run *caller,
 {
 	struct holder *h, *old;
 	const struct waiter *w;
+	bool is_release = false;
 
 	for (h = now->holders; h < now->holders + now->holder_count; h++) {
 		old = view_holder(before, h->run, h->token);
@@ -313,11 +314,13 @@ compare(struct view *before, struct view *now, const struct run *caller,
 			break_rule(h->run->lock, "lease",
 			    "rlock %d takes lock %c away from rlock %d",
 			    id_of(caller), name_of(h->run), id_of(h->run));
+		else
+			is_release = true;
 	}
 	for (w = before->waiters; w < before->waiters + before->waiter_count;
 	     w++)
 		if (w->run != caller)
-			rules_check_removed(now, w);
+			rules_check_removed(now, w, is_release);
 }
 
 static void
@@ -585,7 +588,7 @@ rules_after_script(struct redis_client *client, const struct words *call,
 		rules_asked_as_new(r);
 	if (c->waits) {
 		r->polls = r->hit && !client->in_multi;
-		r->rank = rank_in(reply);
+		rules_note_rank(r, rank_in(reply));
 		r->asked_at = world_now;
 	}
 	if (asks && rules_named_argument(call, "was_queued") != NULL &&

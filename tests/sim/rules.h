@@ -67,7 +67,8 @@ void rules_print_exceptions(void);
 
 #define HOLD_BACK (8 * SECOND) /* after an outage, by default */
 #define FIRST_LOOK (5100 * MS) /* the first waiter looks by then */
-#define OTHERS_LOOK (31 * SECOND) /* and all others */
+#define OTHERS_LOOK (5600 * MS) /* and the others, ... */
+#define LONGEST_LOOK (30600 * MS) /* ... unless the queue is very long */
 
 enum exception {
 	EXCLUSION_FAULT,
@@ -148,8 +149,13 @@ void rules_check_waiters(struct view *, int lock);
 /* A new holder gets the lock: nobody who joined the queue earlier is left waiting. */
 void rules_check_order(const struct view *before, struct view *now,
     const struct holder *);
-/* w was in the queue, and somebody else's script was carried out. */
-void rules_check_removed(struct view *now, const struct waiter *);
+/* w was in the queue, and somebody else's script was carried out.  by_release: a holder has
+ * released the lock with that script. */
+void rules_check_removed(struct view *now, const struct waiter *, bool by_release);
+/* The server has told a waiter its rank. */
+void rules_note_rank(struct run *, int rank);
+/* Every waiter for the lock looks within this time, given the longest queue so far. */
+int64_t rules_look_us(int lock);
 /* Who asks for the lock tells which ticket it has, if it knows. */
 void rules_check_told_ticket(const struct view *, struct run *, int token,
     double ticket);

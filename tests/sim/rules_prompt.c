@@ -139,7 +139,7 @@ count_dead(const struct view *v, const struct run *first, int64_t free_since)
 
 	for (w = v->waiters; w < v->waiters + v->waiter_count; w++)
 		dead += w->ticket < first->ticket && !run_is_well(w->run) &&
-		    (w->run->hit_at > free_since - OTHERS_LOOK ||
+		    (w->run->hit_at > free_since - rules_look_us(first->lock) ||
 			network_listens(w->run));
 	return dead;
 }
@@ -208,7 +208,7 @@ was_lost_behind_dead(const struct free_lock *l, int64_t limit)
 	int64_t since = MAX(l->lost_at, l->untold_at);
 
 	return l->dead > 0 && since != 0 &&
-	    world_now < since + OTHERS_LOOK + limit;
+	    world_now < since + rules_look_us(l->first->lock) + limit;
 }
 
 /* A grant is told to the next waiters, and to the last one.  Does r, which is none of them, still
@@ -221,7 +221,7 @@ was_not_told(const struct view *v, const struct run *r)
 	while (rank < v->waiter_count && v->waiters[rank].run != r)
 		rank++;
 	return rank >= TOLD_WAITERS && rank < v->waiter_count - 1 &&
-	    world_now - r->asked_at < OTHERS_LOOK;
+	    world_now - r->asked_at < rules_look_us(r->lock);
 }
 
 static void

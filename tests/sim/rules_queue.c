@@ -2,6 +2,8 @@
 /*
  * rules_queue: the rules for the queue: order, ticket and queue.
  */
+#include <sys/param.h>
+
 #include "network.h"
 #include "process.h"
 #include "rules.h"
@@ -12,6 +14,10 @@
 
 #define ASKS_SOON (60 * MS) /* SOON_MS in acquire.lua, and the way there */
 
+#define LOOK_PER_WAITER (40 * MS) /* for each one ahead, in a long queue */
+#define LOOK_JITTER (600 * MS)	  /* and the way to the server */
+
+static int highest_rank[LOCKS];
 static int64_t last_joined_at;
 static int64_t called_at[LOCKS]; /* a waiter came back to a lost queue */
 
@@ -21,8 +27,25 @@ rules_queue_begin(void)
 	int i;
 
 	last_joined_at = 0;
-	for (i = 0; i < LOCKS; i++)
+	for (i = 0; i < LOCKS; i++) {
 		called_at[i] = -COME_BACK;
+		highest_rank[i] = 0;
+	}
+}
+
+void
+rules_note_rank(struct run *r, int rank)
+{
+	r->rank = rank;
+	highest_rank[r->lock] = MAX(highest_rank[r->lock], rank);
+}
+
+int64_t
+rules_look_us(int lock)
+{
+	int64_t us = highest_rank[lock] * LOOK_PER_WAITER + LOOK_JITTER;
+
+	return MIN(MAX(us, OTHERS_LOOK), LONGEST_LOOK);
 }
 
 void
@@ -78,7 +101,7 @@ rules_is_coming_back(const struct view *v, const struct run *r)
 	return !view_has_waiter(v, r, 0) &&
 	    (called < r->missing_since || r->left_behind || r->asks_again ||
 		world_now < r->back_by) &&
-	    world_now - OTHERS_LOOK <
+	    world_now - rules_look_us(r->lock) <
 	    (r->unwell_at > r->missing_since ? r->unwell_at : r->missing_since);
 }
 
@@ -153,14 +176,14 @@ rules_check_told_ticket(const struct view *v, struct run *r, int token,
 }
 
 void
-rules_check_removed(struct view *now, const struct waiter *w)
+rules_check_removed(struct view *now, const struct waiter *w, bool by_release)
 {
 	struct run *r = w->run;
 
 	if ((!run_listens(r) ||
 		(r->left_behind && servers[0].redis.refuses_publish)) &&
 	    !view_has_waiter(now, r, 0) && view_holder(now, r, 0) == NULL)
-		r->dropped_at = world_now;
+		r->dropped_at = by_release ? 0 : world_now;
 	if (w->token == r->tokens && run_current(r->process->id) == r &&
 	    !r->superseded && run_listens(r) && !view_has_waiter(now, r, 0) &&
 	    view_holder(now, r, 0) == NULL &&

@@ -53,7 +53,8 @@ struct run {
 	int		 rank;		/* in the queue, when it last asked */
 	int		 server_id;	/* of the server that has named holders to it; -1: of several */
 	int64_t		 entry_lost_at;	/* by a fault, the last time; 0: never */
-	int64_t		 dropped_at;	/* from the queue, while it could not hear that; 0: never */
+	int64_t		 dropped_at;	/* from the queue, while it could not hear that, and not by
+					   a holder's release; or 0 */
 	bool		 left_behind;	/* a cluster has begun to move its lock, and no script of
 					   the run has been carried out since */
 	bool		 missed_redirect; /* by a cluster, on a connection that it had closed */
