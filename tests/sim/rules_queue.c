@@ -84,19 +84,21 @@ rules_note_suspicion(struct run *r, bool suspects)
 	if (r->suspects && !suspects)
 		r->asks_soon_by = world_now + ASKS_SOON;
 	r->suspects = suspects;
+	r->suspects_until = suspects ? world_now + HOLD_BACK + COME_BACK : 0;
 }
 
 /*
  * The queue was lost, and the first waiter that notices it calls the others.  Has r
  * not had the time to come back?  In a cluster, the call does not reach a waiter that
- * still listens on the old server of the lock.
+ * still listens on the old server of the lock.  A run that suspects a young server
+ * stays out of the queue on purpose.
  */
 bool
 rules_is_coming_back(const struct view *v, const struct run *r)
 {
 	int64_t called = called_at[r->lock];
 
-	if (world_now < called + COME_BACK)
+	if (world_now < called + COME_BACK || world_now < r->suspects_until)
 		return true;
 	return !view_has_waiter(v, r, 0) &&
 	    (called < r->missing_since || r->left_behind || r->asks_again ||

@@ -61,6 +61,7 @@ struct run {
 	bool		 polls;		/* since connections have broken at MULTI */
 	bool		 was_told_id;	/* of the server, together with its ticket */
 	bool		 suspects;	/* by the last answer, it stays out of the queue */
+	int64_t		 suspects_until; /* at most, by that answer */
 	bool		 asks_again;	/* the server has told it to, at once */
 	int64_t		 missing_since;	/* from the queue; NEVER: it is not */
 	int64_t		 unwell_at;	/* when a look at the server last found it paused, or cut
