@@ -24,7 +24,8 @@
  *              holder has ended during an outage.
  *   handover   After the release by an exclusive holder, waiters are neither
  *              held back nor left on the old primary.  If that server hangs,
- *              each waiter leaves it with its next look.
+ *              each waiter leaves it with its next look.  If it has become a
+ *              replica, they leave it as soon as a holder notices that.
  *   signal     SIGTERM ends the repetition of a release.
  *   end        Every run ends.
  */
@@ -490,6 +491,36 @@ note_request_after_flush(const struct fact *f, const struct words *call)
 		unnoticed_at[f->run->lock] = wiped_at;
 }
 
+/* A moment ago, the server answered READONLY to a holder on this connection. */
+static void
+on_holder_saw_replica(const struct event *e)
+{
+	const struct connection *holder = e->object, *c;
+	const struct redis_client *client;
+
+	for (client = holder->server->redis.clients;
+	     client != NULL && !holder->run->hit; client = client->next) {
+		c = client->owner;
+		if (client->channel_count > 0 && c->process != NULL &&
+		    c->run->lock == holder->run->lock && !c->run->hit &&
+		    facts[c->run->number].renewed_at == 0 &&
+		    c->sent_at < world_now - UNDER_WAY)
+			break_rule(c->run->lock, "handover",
+			    "rlock %d still waits on a server that rlock %d knows to be a replica",
+			    id_of(c->run), id_of(holder->run));
+	}
+}
+
+static bool
+holder_sees_replica(const struct connection *c, const char *reply)
+{
+	const struct fact *f = &facts[c->run->number];
+
+	return strncmp(reply, "-READONLY", 9) == 0 && c->process != NULL &&
+	    f->began_at != 0 && f->server == c->server &&
+	    c->opened_at < f->renewed_at;
+}
+
 static void
 after_script(struct redis_client *client, const struct words *call,
     const char *reply, size_t len)
@@ -506,6 +537,9 @@ after_script(struct redis_client *client, const struct words *call,
 		note_break(f->run->lock, reply, len);
 	else if (!f->breaks && !word_is(call, 3, "lock:C")) {
 		rules_note_outage_key(f->run, c->server, call, reply, len);
+		if (holder_sees_replica(c, reply))
+			event_at(world_now + UNDER_WAY, on_holder_saw_replica,
+			    client->owner, 0);
 		if (f->ended_at == 0 || code != VERDICT_OK)
 			note_dropped_waiters(c->server, f->run->lock);
 		if (strcmp(call->at[1].data, script_acquire) == 0 ||

@@ -11,7 +11,8 @@
  *   queue      Only dead and superseded waiters are removed from the queue.
  *   dead       A waiter that does not listen any more is not granted the lock, and
  *              does not stay the first one when another joins the queue.
- *   grant      A release does not leave the lock free while somebody is in the queue.
+ *   grant      A release does not leave the lock free while somebody is in the queue, and
+ *              notifies the second waiter, too.
  *   prompt     A free lock that somebody waits for is in use within two seconds,
  *              plus 2.5 seconds for each dead waiter ahead; before the first
  *              fault of a round within 10 milliseconds.
@@ -507,6 +508,19 @@ check_joined(struct run *r, int token, const char *reply)
 		    id_of(v->waiters[0].run));
 }
 
+/* A waiter that was granted the lock may be frozen, and so may the next one. */
+static void
+check_second_notified(const struct view *v)
+{
+	const struct run *r = v->waiter_count > 1 ? v->waiters[1].run : NULL;
+
+	if (r != NULL && !r->hit && !r->left_behind && network_listens(r) &&
+	    !servers[0].redis.refuses_publish && !network_has_message_for(r))
+		break_rule(r->lock, "grant",
+		    "rlock %d is the second waiter, and is not notified of a release",
+		    id_of(r));
+}
+
 static void
 check_granted(const struct run *r)
 {
@@ -518,6 +532,7 @@ check_granted(const struct run *r)
 		break_rule(r->lock, "grant",
 		    "rlock %d releases lock %c, and no waiter gets it",
 		    id_of(r), name_of(r));
+	check_second_notified(v);
 }
 
 const struct text *
