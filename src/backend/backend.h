@@ -56,6 +56,8 @@ struct backend_handlers {
 /* How far the contact with the servers has got. */
 struct contact {
 	bool	 has_sent;	/* anything was sent on a current connection */
+	bool	 sends_late;	/* a question has timed out on a connection that is still being
+				   opened, and will go out if that succeeds */
 	bool	 login_answered; /* the last login was accepted or refused */
 	/* Why the question has no result yet, such as "no answer in time". */
 	const char *delay;

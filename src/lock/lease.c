@@ -512,6 +512,9 @@ lease_on_failed(void *arg, enum failure why, const struct fault *fault)
 	if (l->state == STATE_HELD)
 		retry_failed_renewal(l, fault, why == FAILURE_BROKEN);
 	else if (l->state == STATE_RELEASING) {
+		/* If this try overtakes the next, that one finds the lock released. */
+		if (backend_contact(l->backend).sends_late)
+			outage_note_released(l->outage);
 		l->fault = *fault;
 		retry_release(l,
 		    l->failures++ == 0 ?

@@ -878,6 +878,8 @@ server_describe(const struct backend *b, struct contact *contact)
 	const struct server *s = (const struct server *)b;
 
 	contact->has_sent = has_sent_anything(s);
+	contact->sends_late =
+	    s->slow != NULL && !conn_has_sent_anything(s->slow);
 	contact->login_answered = s->login_answered;
 	contact->delay = timeout_reason(s);
 	locator_describe(s->locator, contact);
