@@ -90,16 +90,16 @@ released() { is "$(r --raw keys 'lock:*')" ''; }
 
 @test "a section in a unit: a loss gives 76, and SIGTERM to all its processes ends it by that signal" {
   local shell child
-  recipe unit-section.sh >unit-section.sh
+  recipe unit-section.sh >unit.sh
   here sync.sh 'echo $$ >"$T/child"; exec sleep 30'
   for shell in dash bash; do
-    bg "$shell" -e unit-section.sh 2>"$T/err"
+    bg "$shell" -e unit.sh 2>"$T/err"
     wait_file "$T/child"
     rm "$T/child"
     rlock --break sync 2>/dev/null
     ended "$PID"
     is "$shell $status" "$shell 76"
-    bg "$shell" -e unit-section.sh 2>"$T/err"
+    bg "$shell" -e unit.sh 2>"$T/err"
     child=$(wait_pidfile "$T/child")
     rm "$T/child"
     kill -TERM "$PID" "$child"
