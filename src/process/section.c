@@ -34,8 +34,8 @@ struct section {
 
 	/* The rest is used only while rlock stops or pauses the section. */
 	bool has_to_end;
-	pid_t
-	    newest_before_stop; /* the newest process when has_to_end was set */
+	/* the newest process when has_to_end was set */
+	pid_t newest_before_stop;
 	struct members members;
 	struct copy_search search;
 	struct loop_watch found; /* the socket of a search that is under way */

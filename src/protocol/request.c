@@ -27,8 +27,6 @@ is_exclusive(const struct lock *lock)
 	return lock->spec.kind.mode == MODE_EXCLUSIVE;
 }
 
-/* With --every or --history, the server has to remember the run.  Only acquire_job.lua and
- * release_job.lua do that. */
 /* Whether rlock may try the short script acquire_fast.lua.  It acquires only exclusive locks, and
  * supports neither nested runs nor options such as --once and --fence. */
 static bool
