@@ -8,8 +8,8 @@ imitates these behaviors of github.com/actions/runner, each with the file that h
   when its process has exited and the pipes are closed, or 5 s after the exit.  (ProcessInvoker.cs)
 - A cancellation sends SIGINT to that one process, SIGTERM after 7.5 s, and SIGKILL after 2.5 s
   more.  Its children get nothing.  (ProcessInvoker.cs)
-- After a failure or a cancellation, only steps with `if: always()` and post steps run.  Post steps
-  run last, in reverse order.  (StepsRunner.cs)
+- After a failure or a cancellation, a step runs only if its condition says so; this program knows
+  `if: always()`.  Post steps run last, in reverse order.  (StepsRunner.cs)
 - Background steps run next to the others.  The failure of one counts only when the job waits for
   it, which happens before the post steps at the latest.  (BackgroundStepCoordinator.cs)
 - On the host, all steps have RUNNER_TRACKING_ID=github_UUID.  After the post steps, each process
