@@ -66,6 +66,7 @@ table() {
 	git                        git             git                   git               git         git
 	setpriv                    util-linux      util-linux            setpriv           util-linux  util-linux
 	ps                         procps          procps-ng             procps            procps-ng   procps
+	jq                         jq              jq                    jq                jq          jq
 	less                       less            less                  less              less        less
 	strace                     strace          strace                strace            strace      strace
 	valgrind                   valgrind        valgrind              valgrind          valgrind    valgrind

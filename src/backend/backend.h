@@ -80,6 +80,7 @@ struct backend_type {
 	bool	 expires;	/* a lease ends unless it is renewed */
 	bool	 notifies;	/* a waiter is told when the lock is free */
 	bool	 keeps_order;	/* waiters have a place in a queue */
+	int	 rank_max;	/* if not 0, it counts at most so many waiters ahead */
 	unsigned int abilities;	/* what options need, such as HAS_QUEUE */
 	/* A try that fails may still hold a part of the lock, which is then
 	 * released.  So that release needs a token that no later try uses. */

@@ -58,8 +58,8 @@ warn_about_two_schedules(const struct listing *list, const char *key,
 		log_say(&log, LOG_LEVEL_NORMAL, "%s", text);
 }
 
-/* Should --list show this lock?  It shows a free lock only if it is held back, or if the server
- * remembers a run of it.  It also shows a key that another program has written (LOCK_STATUS_FOREIGN).  But with an empty
+/* Should --list show this lock?  It shows a free lock only if it is held back or has waiters, or if
+ * the server remembers a run of it.  It also shows a key of another program.  But with an empty
  * --prefix, the search finds all keys of the database, so such a key is then shown only if it is a
  * string, which may be a lock. */
 static bool
@@ -67,7 +67,7 @@ belongs_in_list(const struct listing *list, const struct lock_status *s)
 {
 	if (s->mode == LOCK_STATUS_FREE)
 		return s->run_count > 0 || s->job.every_ms > 0 ||
-		    s->held_back_ms > 0;
+		    s->held_back_ms > 0 || s->waiting > 0;
 	return s->mode != LOCK_STATUS_FOREIGN || list->cfg->prefix[0] != '\0' ||
 	    strcmp(s->type, "string") == 0;
 }
@@ -88,7 +88,8 @@ print_lock_if_listed(void *arg, const struct find_locks_facts *facts,
 	else {
 		if (list->table.row_count == 0)
 			list->table = status_tables_list(screen_of_stdout(),
-			    facts->width, facts->has_jobs, facts->has_runs);
+			    facts->width, facts->has_jobs, facts->has_runs,
+			    list->query.client.backend->type->expires);
 		status_tables_add_lock(&list->table, &list->text, key, s);
 		warn_about_two_schedules(list, key, &s->job);
 	}

@@ -134,11 +134,11 @@ is_running(struct stopping *s, struct target *t,
 		return true;
 	if (t->had_step)
 		say_about(s, LOG_LEVEL_NORMAL, t->token,
-		    "keeps the lock until --release; the commands under its token have ended");
+		    "keeps the lock until --release or --break; the commands under its token have ended");
 	else {
 		s->has_others = true;
 		say_about(s, LOG_LEVEL_NORMAL, t->token,
-		    "cannot be asked to stop: it has used --acquire, or is an older version of rlock; no further command starts under its token");
+		    "cannot be asked to stop: it has used --acquire, or is an older version of rlock; no further command starts under its token (--break releases the lock)");
 	}
 	return false;
 }

@@ -12,10 +12,13 @@
  * polls at this interval while a run still holds the lock there. */
 #define OLDER_RETRY_MS 1000
 
-static void
-set_busy_from_record(struct answer *a, const struct record *r, int64_t left_ms)
+void
+conflict_set_busy_from_record(struct answer *a, const struct record *r,
+    int64_t left_ms)
 {
 	answer_set_busy(a, r->state == RECORD_NONE ? "" : r->text, left_ms);
+	if (record_has_foreign_pid(r))
+		token_remove_pid(a->holder);
 }
 
 bool
@@ -37,7 +40,7 @@ conflict_find_min_hold(const struct lockset *s, struct lock_kind kind, int from,
 	while (lockset_next_unexpired(&w))
 		if (kind.mode == MODE_EXCLUSIVE ||
 		    !kind_equals(w.record.kind, kind)) {
-			set_busy_from_record(a, &w.record,
+			conflict_set_busy_from_record(a, &w.record,
 			    record_left_ms(&w.record));
 			return true;
 		}
@@ -53,7 +56,7 @@ find_holder(const struct lockset *s, int from, int to, struct answer *a)
 	lockset_walk_start(&w, s, from, to);
 	if (!lockset_next_claimed(&w))
 		return false;
-	set_busy_from_record(a, &w.record, -1);
+	conflict_set_busy_from_record(a, &w.record, -1);
 	return true;
 }
 
@@ -224,7 +227,7 @@ conflict_set_busy_or_deadlock(const struct lockset *s, const struct lock *lock,
 	while (lockset_next_unexpired(&w)) {
 		left_ms = record_left_ms(&w.record);
 		if (a->left_ms < 0 || left_ms < a->left_ms)
-			set_busy_from_record(a, &w.record, left_ms);
+			conflict_set_busy_from_record(a, &w.record, left_ms);
 	}
 }
 

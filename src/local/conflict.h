@@ -72,4 +72,7 @@ bool conflict_find_outer_run(const struct lockset *s, const struct lock *lock,
 bool conflict_find_in_tmp_fallback(const struct lockset *s,
     const struct lock *lock, struct answer *a);
 
+/* Answers that the lock is busy because of this record, which expires in left_ms, or never if -1. */
+void conflict_set_busy_from_record(struct answer *a, const struct record *r, int64_t left_ms);
+
 #endif

@@ -28,18 +28,21 @@
 /* the most bytes to read from /proc/self/mountinfo */
 #define MOUNTS_MAX (1024 * 1024)
 
-/* Fills in a fault about a system call that has failed for the file or directory `what`.  `error`
- * is its errno.  Returns -1. */
 int
 directory_set_fault(struct fault *fault, int error, const char *what)
 {
-	if (error == EACCES || error == EPERM || error == EROFS)
-		return fault_set(fault, FAULT_REFUSED, error, "%s", what);
-	return fault_set(fault, FAULT_SYSTEM, error, "%s", what);
+	if (error != EACCES && error != EPERM && error != EROFS)
+		return fault_set(fault, FAULT_SYSTEM, error, "%s", what);
+	fault_set(fault, FAULT_REFUSED, error, "%s", what);
+	return fault_advise(fault,
+	    "make the directory writable%s, or give all runs another one with -u local:DIR",
+	    error == EROFS ?
+		" in the sandbox or with systemd's ReadWritePaths=" :
+		"");
 }
 
-/* Returns -1 and a fault if path is not a directory, or if anybody but its owner and root could
- * replace or delete other users' lock files in it. */
+/* Returns -1 and a fault if path is not a directory, or if every user could replace or delete the
+ * lock files in it. */
 static int
 check_type_and_permissions(const char *path, const struct stat *st,
     struct fault *fault)
@@ -50,8 +53,7 @@ check_type_and_permissions(const char *path, const struct stat *st,
 		why = "it is a symbolic link";
 	else if (!S_ISDIR(st->st_mode))
 		why = "it is not a directory";
-	else if ((st->st_mode & (S_IWGRP | S_IWOTH)) != 0 &&
-	    (st->st_mode & S_ISVTX) == 0) {
+	else if ((st->st_mode & (S_IWOTH | S_ISVTX)) == S_IWOTH) {
 		why = "other users can delete files in it";
 		advice = "try chmod +t";
 	} else
@@ -80,7 +82,6 @@ directory_open_existing(struct directory *d, const char *path, int flags,
 		return directory_set_fault(fault, errno, path);
 	if (check_type_and_permissions(path, &st, fault) == -1)
 		return -1;
-	d->shared = (st.st_mode & S_IWOTH) != 0;
 	if ((d->path = strdup(path)) == NULL)
 		return fault_set_no_memory(fault);
 	return 0;

@@ -22,7 +22,6 @@ struct directory {
 	const char	*prefix;	/* the beginning of the name of each
 					 * lock file; may be "" */
 	bool		 is_default;	/* the user has not named a directory */
-	bool		 shared;	/* every user may create files in it */
 	bool		 retired;	/* see local/former.h */
 };
 
@@ -31,8 +30,8 @@ struct directory {
  * NULL, opens /run/rlock or, if that does not exist, /tmp, where the names of
  * lock files begin with "rlock:".
  *
- * Returns 0, or -1 and a fault.  Its code is FAULT_UNAVAILABLE if users other than the
- * owner of the directory could delete lock files in it, if path is not a directory, or if path is
+ * Returns 0, or -1 and a fault.  Its code is FAULT_UNAVAILABLE if every user
+ * could delete lock files in the directory, if path is not a directory, or if path is
  * a symbolic link, which another user may have made.  The code is
  * FAULT_REFUSED if permissions are missing or the file system is read-only, and
  * FAULT_SYSTEM for all other errors.

@@ -24,7 +24,6 @@
 #define SECOND_LOOK_MS 250
 #define NEAR_LOOK_MS 1000
 #define FAR_LOOK_MS 5000
-#define NEAR_RANK_MAX 32
 
 struct local_backend {
 	struct backend backend;
@@ -83,7 +82,7 @@ name_waiter_as_holder(struct local_backend *l, int first, struct answer *a)
 
 	local_queue_read(&l->queue, first, &r);
 	if (r.state == RECORD_WAITS)
-		answer_set_busy(a, r.text, -1);
+		conflict_set_busy_from_record(a, &r, -1);
 }
 
 /* The lock is busy, and the run is in the queue.  Say when it has to look again. */
@@ -94,10 +93,10 @@ plan_next_look(struct local_backend *l, const struct lock *lock, int first,
 	int64_t ms;
 
 	a->rank = local_queue_rank(&l->queue);
-	a->look_ms = first == -1     ? FIRST_LOOK_MS :
-	    a->rank == 1	     ? SECOND_LOOK_MS :
-	    a->rank <= NEAR_RANK_MAX ? NEAR_LOOK_MS :
-				       FAR_LOOK_MS;
+	a->look_ms = first == -1	   ? FIRST_LOOK_MS :
+	    a->rank == 1		   ? SECOND_LOOK_MS :
+	    a->rank < LOCAL_QUEUE_RANK_MAX ? NEAR_LOOK_MS :
+					     FAR_LOOK_MS;
 	if (!local_queue_listen(&l->queue))
 		a->look_ms = MIN(a->look_ms, SECOND_LOOK_MS);
 	/* Only the queue keeps this run waiting, so find out whether its head is frozen. */
@@ -292,6 +291,7 @@ local_backend_new(struct loop *loop, const char *path, struct fault *fault)
 		.excludes = true,
 		.notifies = true,
 		.keeps_order = true,
+		.rank_max = LOCAL_QUEUE_RANK_MAX,
 		.abilities = ABILITIES_OF_LOCAL,
 		.ask = local_ask,
 		.cancel = local_cancel,

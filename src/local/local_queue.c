@@ -8,10 +8,6 @@
 #define PATIENCE_MS 2000
 #define SINGLE_TRY_PATIENCE_MS 200
 
-/* Each question to the kernel takes longer the more waiters there are.  So a
- * waiter counts those before it only up to this distance. */
-#define COUNTED_MAX 32
-
 #define ENTER_TRIES 100
 
 /* The entries before the first waiter are given back in steps of this many. */
@@ -221,12 +217,10 @@ local_queue_read(const struct local_queue *q, int entry, struct record *r)
 int
 local_queue_rank(const struct local_queue *q)
 {
-	int end = is_in_queue(q) ? q->entry : entry_after_last_waiter(q);
-	int entry = next_waiter(q, LOCKFILE_FIRST_WAITER, end), rank = 0;
+	int entry = LOCKFILE_FIRST_WAITER - 1, rank = 0;
 
-	if (entry != -1 && end - entry > COUNTED_MAX)
-		return end - entry;
-	for (; entry != -1; entry = next_waiter(q, entry + 1, end))
+	while (rank < LOCAL_QUEUE_RANK_MAX &&
+	    (entry = next_waiter(q, entry + 1, own_place(q))) != -1)
 		rank++;
 	return rank;
 }

@@ -19,6 +19,9 @@
 #include "local/bell.h"
 #include "local/lockset.h"
 
+/* Counting takes a system call for each waiter, so a waiter counts only this many. */
+#define LOCAL_QUEUE_RANK_MAX 32
+
 struct local_queue {
 	const struct lockset	*set;
 	int			 entry;		/* of this run, or -1 */
@@ -53,7 +56,7 @@ int64_t local_queue_notify(const struct local_queue *q, int entry);
 /* Reads the record of this waiter. */
 void local_queue_read(const struct local_queue *q, int entry, struct record *r);
 
-/* Returns the number of waiters before this run.  A high number is an upper bound. */
+/* Returns the number of waiters before this run, up to LOCAL_QUEUE_RANK_MAX. */
 int local_queue_rank(const struct local_queue *q);
 
 /* Returns false if this run cannot be notified. */

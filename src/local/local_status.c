@@ -7,8 +7,11 @@
 #include <fnmatch.h>
 #include <stdbool.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
+#include "util/process_table.h"
+#include "util/system.h"
 #include "local/lockset.h"
 
 /* Whether an earlier file of the set has the same record in this entry. */
@@ -28,16 +31,42 @@ is_repeated(const struct lockset_walk *w)
 	return false;
 }
 
+static enum presence
+find_presence(const struct record *r)
+{
+	struct token_fields f;
+
+	if (record_has_foreign_pid(r))
+		return PRESENCE_OTHER_NAMESPACE;
+	/* In these cases, /proc may show an unrelated process under the token's ID. */
+	if (r->state == RECORD_MIN_HOLD || r->pid_namespace == 0 ||
+	    !process_table_is_available())
+		return PRESENCE_PLAIN;
+	token_parse(r->text, strlen(r->text), false, &f);
+	return process_read((pid_t)f.pid).state == PROCESS_SUSPENDED ?
+	    PRESENCE_SUSPENDED :
+	    PRESENCE_PLAIN;
+}
+
 static int
 add_holder(struct lock_status *s, const struct lockset_walk *w, int64_t left_ms)
 {
+	const struct record *r = &w->record;
+	struct lock_status_holder *h;
+
 	if (is_repeated(w))
 		return 0;
 	(void)lock_status_set_mode(s,
-	    kind_format(w->record.kind, (char[KIND_TEXT_MAX]) { 0 }));
+	    kind_format(r->kind, (char[KIND_TEXT_MAX]) { 0 }));
 	strcpy(s->type, "file");
-	return lock_status_add_holder(s, w->record.text, left_ms,
-	    w->record.kind.mode == MODE_SLOTS ? w->entry : -1);
+	if (lock_status_add_holder(s, r->text, left_ms,
+		r->kind.mode == MODE_SLOTS ? w->entry : -1) == -1)
+		return -1;
+	h = &s->holders[s->holder_count - 1];
+	h->presence = find_presence(r);
+	if (r->state == RECORD_HELD && r->written_wall_ms > 0)
+		h->held_ms = MAX(system_wall_ms() - r->written_wall_ms, 0);
+	return 0;
 }
 
 static int
@@ -77,8 +106,8 @@ read_waiters(const struct lockset *set, struct lock_status *s)
 	lockset_walk_start(&w, set, LOCKFILE_FIRST_WAITER, LOCKFILE_QUEUE_END);
 	while (lockset_next_claimed(&w))
 		if (w.record.state == RECORD_WAITS &&
-		    lock_status_add_waiter(s, w.record.text, w.record.kind) ==
-			-1)
+		    lock_status_add_waiter(s, w.record.text, w.record.kind,
+			find_presence(&w.record)) == -1)
 			return -1;
 	return 0;
 }

@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "util/system.h"
+#include "local/new_file.h"
 
 #define MAGIC "rlock local 1\n"
 /* A record can look invalid while another process writes it, so try this many times to read it. */
@@ -72,7 +73,7 @@ write_at(const struct lockfile *f, const char *data, size_t len, off_t at)
 
 /* Writes the header of a new file, or checks that of an existing one. */
 static int
-write_or_check_header(const struct lockfile *f, const char *key,
+write_or_check_header(const struct lockfile *f, const char *key, bool may_write,
     struct fault *fault)
 {
 	static const char blank[LOCKFILE_HEADER_SIZE];
@@ -96,7 +97,7 @@ write_or_check_header(const struct lockfile *f, const char *key,
 	    memcmp(head, blank, (size_t)n) != 0)
 		return set_not_a_lock_file_fault(f, "it contains other data",
 		    fault);
-	if (n == (ssize_t)sizeof(head) && head[0] != '\0')
+	if (!may_write || (n == (ssize_t)sizeof(head) && head[0] != '\0'))
 		return 0;
 	/* The file is new, or its header is not complete, because the disk was full
 	 * when it was created, or the host lost power. */
@@ -105,24 +106,8 @@ write_or_check_header(const struct lockfile *f, const char *key,
 	return 0;
 }
 
-/*
- * In a shared directory, the new file must be writable for all users, so clear the umask.  A later
- * fchmod(2) would leave a moment in which other users can't open the file.
- */
 static int
-create_empty_file(struct lockfile *f)
-{
-	mode_t mask = umask(0);
-
-	f->fd = openat(f->dir->fd, f->name,
-	    O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC | O_NOCTTY,
-	    f->dir->shared ? 0666 : 0600);
-	umask(mask);
-	return f->fd == -1 ? -1 : 0;
-}
-
-static int
-open_or_create(struct lockfile *f, bool make)
+open_or_create(struct lockfile *f, int access_mode, bool creates)
 {
 	int tries;
 
@@ -131,36 +116,57 @@ open_or_create(struct lockfile *f, bool make)
 		 * that all users can write to, the kernel may forbid it
 		 * (protected_regular, proc_sys_fs(5)). */
 		f->fd = openat(f->dir->fd, f->name,
-		    O_RDWR | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-		if (f->fd != -1 || errno != ENOENT || !make)
+		    access_mode | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK |
+			O_NOCTTY);
+		if (f->fd != -1 || errno != ENOENT || !creates)
 			break;
-		if (create_empty_file(f) == 0 || errno != EEXIST)
+		f->fd = new_file_create(f->dir->fd, f->name);
+		if (f->fd != -1 || errno != EEXIST)
 			break;
 	}
 	return f->fd == -1 ? -1 : 0;
 }
 
-/* Opens the file of the lock named `key`.  If the file does not exist, creates it if `make` is set,
- * and otherwise returns 1.  Returns 0 if the file is open, or -1 and a fault. */
+/* Would the directory let this user in, although the mode of the file does not? */
+static bool
+has_stricter_mode_than_directory(const struct lockfile *f)
+{
+	return faccessat(f->dir->fd, ".", W_OK, 0) == 0 &&
+	    faccessat(f->dir->fd, f->name, R_OK | W_OK, 0) == -1 &&
+	    errno == EACCES;
+}
+
+static int
+explain_failed_open(const struct lockfile *f, int error, struct fault *fault)
+{
+	if (error == ELOOP)
+		return set_not_a_lock_file_fault(f, "it is a symbolic link",
+		    fault);
+	if (error == EACCES && has_stricter_mode_than_directory(f))
+		return fault_set_advised(fault, FAULT_REFUSED,
+		    "the lock file %.60s/%.200s: %s",
+		    "give it the directory's owner and group with chown, and for a team, run chmod g+rw on it",
+		    f->dir->path, f->name, strerror(error));
+	return set_file_fault(f, error, fault);
+}
+
 int
 lockfile_open(struct lockfile *f, const struct directory *dir, const char *key,
     bool make, struct fault *fault)
 {
+	bool creates = make && !dir->retired;
+
 	*f = (struct lockfile) { .dir = dir, .fd = -1 };
 	if (strlen(key) > DIRECTORY_KEY_MAX)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "the name of the lock, with its prefix, is longer than %d bytes",
 		    DIRECTORY_KEY_MAX);
 	directory_file_name(dir, key, f->name);
-	if (open_or_create(f, make) == -1) {
-		if (errno == ENOENT && !make)
-			return 1;
-		if (errno == ELOOP)
-			return set_not_a_lock_file_fault(f,
-			    "it is a symbolic link", fault);
-		return set_file_fault(f, errno, fault);
-	}
-	if (write_or_check_header(f, key, fault) == 0)
+	if (open_or_create(f, make ? O_RDWR : O_RDONLY, creates) == -1)
+		return errno == ENOENT && !creates ?
+		    1 :
+		    explain_failed_open(f, errno, fault);
+	if (write_or_check_header(f, key, make, fault) == 0)
 		return 0;
 	lockfile_close(f);
 	return -1;

@@ -41,10 +41,10 @@ struct lockfile {
 };
 
 /*
- * Opens the file for the lock `key` in dir.  If the file does not exist, creates it if `make`
- * is set, and otherwise returns 1.  Returns 0 if the file is open, or -1 and a fault.  Its code
- * is FAULT_REFUSED if permissions are missing, and FAULT_UNFIT if the file is not a lock file of
- * rlock.  Such a file is left unchanged.  An empty file gets a header, even if `make` is not set.
+ * Opens the file for the lock `key` in dir.  With `make`, opens it for writing, and creates it
+ * unless the directory is retired.  Without, only reads it.  Returns 0 if the file is open, 1 if
+ * there is none, or -1 and a fault.  Its code is FAULT_REFUSED if permissions are missing, and
+ * FAULT_UNFIT if the file is not a lock file of rlock.  Such a file is left unchanged.
  */
 int lockfile_open(struct lockfile *f, const struct directory *dir,
     const char *key, bool make, struct fault *fault);

@@ -61,8 +61,7 @@ open_former_files(struct lockset *s, const char *key, bool make,
 		if (f->fd != -1 && (dir->fd == -1 || !lockfile_is_current(f)))
 			lockfile_close(f);
 		if (f->fd == -1 && dir->fd != -1 &&
-		    lockfile_open(f, dir, key, make && !dir->retired, &why) ==
-			-1 &&
+		    lockfile_open(f, dir, key, make, &why) == -1 &&
 		    directory_fault_is_shortage(&why)) {
 			*fault = why;
 			return -1;

@@ -43,8 +43,9 @@ void lockset_close(struct lockset *s);
 
 /*
  * Opens the files that a run would use now for the lock `key`, and closes those
- * that were removed or replaced.  Creates files and directories only if `make`
- * is set.  The caller must not hold the lock.  Returns 0, or -1 and a fault.
+ * that were removed or replaced.  Without `make`, it creates nothing, and the
+ * files can only be read.  The caller must not hold the lock.  Returns 0,
+ * or -1 and a fault.
  */
 int lockset_open(struct lockset *s, const char *key, bool make,
     struct fault *fault);

@@ -6,6 +6,9 @@
  * record expires at UNTIL by system_now or, after a reboot, at UNTIL_WALL by the wall clock.
  * STATE says whether the record is for a holder, for --min-hold or for --once.  KIND is the kind of
  * lock.  TEXT is the holder's token; for --once, it says when the command ran, and who ran it.
+ *
+ * A second line, "WRITTEN_WALL PID_NAMESPACE", is only for display, so it has no checksum.  Older
+ * versions neither write nor read it.
  */
 #include "local/record.h"
 
@@ -17,6 +20,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "util/process_table.h"
 #include "util/system.h"
 #include "util/text.h"
 
@@ -55,9 +59,11 @@ record_make(struct record *r, enum record_state state, struct lock_kind kind,
 	r->kind = kind;
 	snprintf(r->boot, sizeof(r->boot), "%s", get_boot_id());
 	snprintf(r->text, sizeof(r->text), "%s", text);
+	r->written_wall_ms = system_wall_ms();
+	r->pid_namespace = process_pid_namespace();
 	if (ms > 0) {
 		r->until_at = system_now_plus(ms);
-		r->until_wall_ms = system_time_plus(system_wall_ms(), ms);
+		r->until_wall_ms = system_time_plus(r->written_wall_ms, ms);
 	}
 }
 
@@ -77,6 +83,8 @@ record_format(const struct record *r, char *out)
 	snprintf(out, CRC_LEN, "%08" PRIx32,
 	    text_crc32(out + CRC_LEN, (size_t)len));
 	out[CRC_LEN - 1] = ' ';
+	text_append(out, RECORD_SIZE, "%" PRId64 " %" PRIu64 "\n",
+	    r->written_wall_ms, r->pid_namespace);
 }
 
 /* Parses the RECORD_SIZE bytes at `in`.  If they are not a valid record, r->state is
@@ -110,6 +118,16 @@ record_parse(struct record *r, const char *in)
 	r->kind = kind_parse(kind);
 	snprintf(r->text, sizeof(r->text), "%.*s", (int)sizeof(r->text) - 1,
 	    line + CRC_LEN + text);
+	r->written_wall_ms = strtoll(end + 1, &end, 10);
+	r->pid_namespace = strtoull(end, NULL, 10);
+}
+
+bool
+record_has_foreign_pid(const struct record *r)
+{
+	uint64_t own = process_pid_namespace();
+
+	return own != 0 && r->pid_namespace != 0 && r->pid_namespace != own;
 }
 
 int64_t

@@ -7,6 +7,7 @@
 #ifndef RLOCK_RECORD_H
 #define RLOCK_RECORD_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "util/holder_token.h"
@@ -36,6 +37,9 @@ struct record {
 					   reboot */
 	/* What the text means depends on the state, see above.  It contains no line feed. */
 	char	 text[RECORD_TEXT_MAX];
+	/* Both are 0 in a record of version 1.1.0 or older. */
+	int64_t	 written_wall_ms;
+	uint64_t pid_namespace;		/* in which the token's process ID is valid */
 };
 
 /* Makes a record that expires after `ms` milliseconds, or never if ms is 0. */
@@ -54,5 +58,8 @@ void record_parse(struct record *r, const char *in);
  * host may have booted after the record was written, this depends on the wall clock.
  */
 int64_t record_left_ms(const struct record *r);
+
+/* Is the process ID in the token known to be from another PID namespace, such as a sandbox's? */
+bool record_has_foreign_pid(const struct record *r);
 
 #endif

@@ -948,7 +948,8 @@ waiter_on_timer(void *arg)
 
 	switch (w->state) {
 	case STATE_QUEUED:
-		w->retries++;
+		if (w->look_ms == 0) /* the polling of local: is not a retry */
+			w->retries++;
 		ask_while_queued(w,
 		    backend_has(w->backend, HAS_QUEUE) ? LOCK_LOOK :
 							 LOCK_ACQUIRE_QUEUED);

@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "util/buf.h"
 #include "util/holder_token.h"
@@ -119,8 +118,11 @@ check_token(const struct config *cfg, struct fault *fault)
 
 	if (cfg->token == NULL &&
 	    (cfg->verb == VERB_RENEW || cfg->verb == VERB_RELEASE))
-		return fault_set_usage(fault,
-		    "missing --token T, the token that --acquire printed");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "missing --token T, the token that --acquire printed",
+		    cfg->verb == VERB_RELEASE ?
+			"--break releases the lock without a token, whoever holds it" :
+			NULL);
 	if (cfg->token != NULL && !is_list_of_tokens(cfg->token))
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "option --token: '%.100s' is not a token",
@@ -177,7 +179,7 @@ warn_about_offset(struct config *cfg)
 	    (zone[3] != '+' && zone[3] != '-') ||
 	    strpbrk(zone, "123456789") == NULL)
 		return;
-	if (cfg->log.level == LOG_LEVEL_VERBOSE || isatty(STDERR_FILENO))
+	if (config_wants_hints(cfg))
 		buf_printf(&cfg->warnings,
 		    "option --every: POSIX reverses the sign, so %.40s is %s of Greenwich (name a place instead, such as Asia/Shanghai)%c",
 		    zone, zone[3] == '+' ? "west" : "east", '\0');

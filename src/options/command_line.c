@@ -344,6 +344,20 @@ store_verb_operand(struct config *cfg, const char *operand, struct fault *fault)
 	return add_pattern(cfg, clean_line(span_from_text(operand)), fault);
 }
 
+static int
+refuse_option_for_verb(const struct config *cfg, const struct option_def *def,
+    struct fault *fault)
+{
+	fault_set(fault, FAULT_USAGE, 0, "option --%s cannot be used with %s%s",
+	    def->names[0], cfg->verb == VERB_RUN ? "a command" : "--",
+	    verb_name(cfg->verb));
+	if (cfg->verb == VERB_UNLOCK)
+		fault_advise(fault,
+		    "write 'rlock --unlock %d', which ends all sections on that descriptor",
+		    cfg->section_fd);
+	return -1;
+}
+
 /* Checks that there is only one verb, and that each option can be used with
  * it. */
 static int
@@ -364,11 +378,7 @@ check_options_for_verb(const struct config *cfg, uint64_t seen,
 			    verb_name(cfg->verb));
 		verbs = def->verbs == 0 ? 1U << VERB_RUN : def->verbs;
 		if ((verbs >> cfg->verb & 1) == 0)
-			return fault_set(fault, FAULT_USAGE, 0,
-			    "option --%s cannot be used with %s%s",
-			    def->names[0],
-			    cfg->verb == VERB_RUN ? "a command" : "--",
-			    verb_name(cfg->verb));
+			return refuse_option_for_verb(cfg, def, fault);
 	}
 	return 0;
 }

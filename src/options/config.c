@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/system.h"
+
 struct config_text {
 	struct config_text *next;
 	char text[];
@@ -179,4 +181,10 @@ bool
 config_pauses_in_doubt(const struct config *cfg)
 {
 	return cfg->on_lost == ON_LOST_PAUSE || cfg->on_lost == ON_LOST_RETAKE;
+}
+
+bool
+config_wants_hints(const struct config *cfg)
+{
+	return cfg->log.level == LOG_LEVEL_VERBOSE || system_has_terminal();
 }

@@ -205,4 +205,8 @@ bool config_pauses_in_doubt(const struct config *cfg);
  */
 int64_t config_kill_delay_ms(const struct config *cfg);
 
+/* Should rlock warn about a setting that works, but may not be what was meant?  It does so on a
+ * terminal and with -v, since cron would send a mail for each run. */
+bool config_wants_hints(const struct config *cfg);
+
 #endif

@@ -7,6 +7,7 @@
  */
 #include "options/config_file.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -210,6 +211,22 @@ check_secret_setting(struct file *f, const struct setting *s, const char *name,
 	return 0;
 }
 
+/* The prefix has to keep its ';', or hosts with older versions would use other locks. */
+static void
+warn_about_unquoted_prefix(struct config *cfg, const char *name)
+{
+	const char *at = strchr(cfg->prefix, ';');
+	bool seems_comment = at != NULL &&
+	    (at == cfg->prefix || isblank((unsigned char)at[-1]) ||
+		at[1] == '\0' || isblank((unsigned char)at[1]));
+
+	option_value_warn_if_no_prefix(cfg, name);
+	if (seems_comment && config_wants_hints(cfg))
+		buf_printf(&cfg->warnings,
+		    "%s: ';' does not begin a comment here, so the prefix is '%.100s' (quote it to keep it, or write '#' on all hosts at the same time)%c",
+		    name, cfg->prefix, '\0');
+}
+
 static int
 apply_setting(struct file *f, const struct setting *s)
 {
@@ -234,7 +251,7 @@ apply_setting(struct file *f, const struct setting *s)
 	if (option_value_set(to, def, name, value, f->fault) == -1)
 		return -1;
 	if (def->kind == KIND_PREFIX && !s->quoted)
-		option_value_warn_if_no_prefix(to, name);
+		warn_about_unquoted_prefix(to, name);
 	if (def->kind == KIND_URL && used && to->url_source == NULL &&
 	    (to->url_source = keep_place(f, to, NULL)) == NULL)
 		return -1;

@@ -64,6 +64,7 @@ environment_read_options(struct config *cfg, uint64_t *seen,
 		*seen |= (uint64_t)set << row;
 	}
 	cfg->is_main_of_unit = main_pid != NULL && atol(main_pid) == getpid();
+	cfg->log.owns_line = getpgrp() == getpid();
 	if (read_password(cfg, "REDISCLI_AUTH", fault) == -1)
 		return -1;
 	return read_password(cfg, "VALKEYCLI_AUTH", fault);

@@ -14,8 +14,8 @@
  * RLOCK_URL.  Bit n of *seen says that the option in row n of option_table is
  * set; the bits of the variables are added.  An empty variable counts as unset,
  * except RLOCK_URL (an error) and RLOCK_PREFIX (no prefix).  Also reads the
- * password in REDISCLI_AUTH or VALKEYCLI_AUTH, and SYSTEMD_EXEC_PID.  Returns 0,
- * or -1 and a fault.
+ * password in REDISCLI_AUTH or VALKEYCLI_AUTH, and notes whether rlock is the
+ * main process of a unit or of a shell job.  Returns 0, or -1 and a fault.
  */
 int environment_read_options(struct config *cfg, uint64_t *seen, struct fault *fault);
 

@@ -7,7 +7,6 @@
 
 #include <string.h>
 
-#include "util/holder_token.h"
 #include "util/log.h"
 #include "util/parse.h"
 #include "options/config.h"
@@ -112,8 +111,8 @@ const struct option_def option_table[] = {
 	    .verbs = TAKES_LOCK,
 	    .needs = HAS_QUEUE },
 	{ GROUP_LOCK, "", { "note" }, "TEXT",
-	    KIND_STRING, AT(note), 0, TOKEN_NOTE_MAX,
-	    .help = "tell those who wait TEXT (up to 80 bytes)",
+	    KIND_STRING, AT(note), 0, 0,
+	    .help = "tell those who wait TEXT (cut to 80 bytes)",
 	    .verbs = TAKES_LOCK },
 	{ GROUP_LOCK, "", { "prefix" }, "STR",
 	    KIND_PREFIX, AT(prefix), 0, 0, .in_file = FILE_ALWAYS,
@@ -130,7 +129,7 @@ const struct option_def option_table[] = {
 
 	{ GROUP_COMMAND, "c", { "command" }, "STR",
 	    KIND_SCRIPT, AT(shell_command), 0, 0,
-	    .in_short_help = 1, .help = "run STR with /bin/sh -c",
+	    .help = "run STR with /bin/sh -c",
 	    .twice_hint = "join the two with && or ;" },
 	{ GROUP_COMMAND, "o", { "close" }, NULL,
 	    KIND_IGNORED, NO_FIELD, 0, 0,
@@ -158,11 +157,11 @@ const struct option_def option_table[] = {
 	    .help = "hold the lock for at least DUR"},
 	{ GROUP_COMMAND, "", { "once" }, "DUR",
 	    KIND_DURATION, AT(once_ms), 0, CONFIG_TTL_MAX_MS,
-	    .help = "skip the command if it succeeded in the last DUR",
+	    .in_short_help = 1, .help = "skip the command if it succeeded in the last DUR",
 	    .needs = HAS_ONE_PLACE },
 	{ GROUP_COMMAND, "", { "every" }, "WHEN",
 	    KIND_SCHEDULE, AT(every_ms), 1000, CONFIG_TTL_MAX_MS,
-	    .in_short_help = 1, .help = "run once per '0 2 * * *' or DUR, across all hosts",
+	    .in_short_help = 1, .help = "run on one host per scheduled time: '0 2 * * *'",
 	    .needs = HAS_JOBS },
 	{ GROUP_COMMAND, "", { "grace" }, "DUR",
 	    KIND_DURATION, AT(grace_ms), 1000, CONFIG_TTL_MAX_MS,
@@ -214,7 +213,7 @@ const struct option_def option_table[] = {
 	    KIND_PATH, AT(tls.key), 1, 0, .in_file = FILE_WITH_ITS_URL,
 	    .help = "private key of the client certificate", .verbs = ALL },
 	{ GROUP_SERVER, "", { "tls-servername" }, "NAME",
-	    KIND_STRING, AT(tls.servername), 1, 253, .in_file = FILE_WITH_ITS_URL,
+	    KIND_WORD, AT(tls.servername), 1, 253, .in_file = FILE_WITH_ITS_URL,
 	    .help = "name in the server's certificate (the URL's host)", .verbs = ALL },
 	{ GROUP_SERVER, "", { "tls-insecure" }, NULL,
 	    KIND_SET, AT(tls.insecure), 1, 0, .in_file = FILE_WITH_ITS_URL,

@@ -286,8 +286,10 @@ clean_for_kind(enum option_kind kind, struct span value)
 	case KIND_COUNT:
 	case KIND_CHOICE:
 	case KIND_SIGNAL:
-	case KIND_WORD:
 		return clean_word(value);
+	case KIND_WORD: /* cleaning must not make it empty, which is an error */
+		return clean_word(value).len > 0 ? clean_word(value) :
+						   clean_line(value);
 	case KIND_STRING:
 	case KIND_PATH:
 	case KIND_PREFIX:

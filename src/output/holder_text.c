@@ -35,7 +35,7 @@ describe_holder(const char *token, size_t len, bool with_time, char *out,
 	    f.min_hold ? "--min-hold, after a run by " : "",
 	    f.user[0] != '\0' ? f.user : "somebody",
 	    f.host[0] != '\0' ? "@" : "", f.host, known ? " (" : "", pid,
-	    f.note, known ? ")" : "", when[0] != '\0' ? ", started " : "",
+	    f.note, known ? ")" : "", when[0] != '\0' ? ", asked at " : "",
 	    when);
 }
 
@@ -46,7 +46,6 @@ holder_text_describe(const char *token, size_t len, char *out, size_t cap)
 	describe_holder(token, len, false, out, cap);
 }
 
-/* Like holder_text_describe, but also says when the process started. */
 void
 holder_text_describe_with_time(const char *token, size_t len, char *out,
     size_t cap)

@@ -15,8 +15,8 @@
  */
 void holder_text_describe(const char *token, size_t len, char *out, size_t cap);
 
-/* Like holder_text_describe, but appends ", started TIME" if the token says when its process
- * started.  TIME is in the local time zone. */
+/* Like holder_text_describe, but appends ", asked at TIME" if the token says when its process
+ * began to wait.  TIME is in the local time zone. */
 void holder_text_describe_with_time(const char *token, size_t len, char *out,
     size_t cap);
 

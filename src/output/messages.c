@@ -13,6 +13,7 @@
 
 #include "util/log.h"
 #include "util/signal_names.h"
+#include "util/system.h"
 #include "util/text.h"
 #include "protocol/job.h"
 #include "output/holder_text.h"
@@ -60,11 +61,13 @@ message_no_expiry(const struct log *log, const char *holder)
 	    describe_holder(holder, who));
 }
 
+/* Where the waiting line cannot be redrawn, a terminal gets whole lines, as CI does. */
 static enum log_level
-level_of_waiting(void)
+level_of_waiting(const struct log *log)
 {
-	return runs_in_ci() ||
-		(isatty(STDERR_FILENO) && !log_can_show_progress()) ?
+	bool redraws = log->owns_line && log_can_show_progress();
+
+	return runs_in_ci() || (isatty(STDERR_FILENO) && !redraws) ?
 	    LOG_LEVEL_NORMAL :
 	    LOG_LEVEL_VERBOSE;
 }
@@ -73,7 +76,7 @@ level_of_waiting(void)
 static enum log_level
 level_for_person(void)
 {
-	return isatty(STDERR_FILENO) || runs_in_ci() ? LOG_LEVEL_NORMAL :
+	return runs_in_ci() || system_has_terminal() ? LOG_LEVEL_NORMAL :
 						       LOG_LEVEL_VERBOSE;
 }
 
@@ -86,10 +89,10 @@ message_waiting(const struct log *log, const char *holder, bool held_back,
 		.holder = describe_holder(holder, who) };
 
 	if (held_back && holder[0] == '\0')
-		log_say_event(log, level_of_waiting(), &event,
+		log_say_event(log, level_of_waiting(log), &event,
 		    "waiting: held back after an outage");
 	else
-		log_say_event(log, level_of_waiting(), &event,
+		log_say_event(log, level_of_waiting(log), &event,
 		    "waiting: held by %s%s", event.holder,
 		    is_below_slot ? "; " BELOW_SLOT
 				    ", and may be waiting for it" :
@@ -105,7 +108,10 @@ describe_wait(const struct wait_facts *wait, const char *where, char *out,
 	int64_t s = wait->ms / 1000;
 	char place[80] = "";
 
-	if (wait->place > 0)
+	if (wait->place_max > 0 && wait->place > wait->place_max)
+		snprintf(place, sizeof(place), ", place over %d%s",
+		    wait->place_max, where);
+	else if (wait->place > 0)
 		snprintf(place, sizeof(place), ", place %" PRId64 "%s",
 		    wait->place, where);
 	if (wait->is_below_slot)
@@ -143,7 +149,7 @@ message_show_waiting_time(const struct log *log, const struct wait_facts *wait,
 	    text[DESCRIPTION_MAX + FACTS_MAX + 20];
 	struct token_fields f;
 
-	if (!isatty(STDERR_FILENO) || tcgetpgrp(STDERR_FILENO) != job_group)
+	if (!log->owns_line || tcgetpgrp(STDERR_FILENO) != job_group)
 		return;
 	describe_wait(wait, IN_THE_QUEUE, facts, sizeof(facts));
 	token_parse(wait->holder, strlen(wait->holder), false, &f);
@@ -165,7 +171,7 @@ message_still_waiting(const struct log *log, const struct wait_facts *wait)
 		.holder = describe_holder(wait->holder, who) };
 
 	event.wait_ms = wait->ms;
-	log_say_event(log, level_of_waiting(), &event, "waiting (%s) for %s",
+	log_say_event(log, level_of_waiting(log), &event, "waiting (%s) for %s",
 	    describe_wait(wait, IN_THE_QUEUE, facts, sizeof(facts)),
 	    event.holder);
 }
@@ -590,37 +596,26 @@ message_end_not_recorded(const struct log *log, const struct fault *fault)
 	    FAULT_TEXT(fault));
 }
 
-/* Prints a message at a terminal or in a CI job, where a person reads it.
- * Elsewhere, prints it only with -v, since cron would send a mail for it. */
-static void
-print_if_person_reads(const struct log *log, const struct log_event *event,
-    const char *text, const char *hint)
-{
-	log_say_event(log, level_for_person(), event, "%s%s", text, hint);
-}
-
 void
 message_held_back(const struct log *log, const char *holder, int64_t left_ms)
 {
 	const struct log_event event = { LOG_EVENT("note") };
-	char who[DESCRIPTION_MAX], left[24], text[DESCRIPTION_MAX + 120];
+	char who[DESCRIPTION_MAX], left[24];
 
-	snprintf(text, sizeof(text),
+	log_say_event(log, level_for_person(), &event,
 	    "the lock is free after an outage; giving %s up to %s s to return or to stop",
 	    describe_holder(holder, who), text_format_seconds(left, left_ms));
-	print_if_person_reads(log, &event, text, "");
 }
 
 void
 message_suspecting(const struct log *log, int64_t left_ms)
 {
 	const struct log_event event = { LOG_EVENT("note") };
-	char left[24], text[160];
+	char left[24];
 
-	snprintf(text, sizeof(text),
+	log_say_event(log, level_for_person(), &event,
 	    "the server has just started, and may have forgotten a holder; giving it up to %s s to return or to stop",
 	    text_format_seconds(left, left_ms));
-	print_if_person_reads(log, &event, text, "");
 }
 
 void
@@ -660,12 +655,11 @@ message_repeating_release(const struct log *log, const struct fault *fault,
     int64_t left_ms)
 {
 	const struct log_event event = { LOG_EVENT("note") };
-	char left[24], text[FAULT_TEXT_MAX + 120];
+	char left[24];
 
-	snprintf(text, sizeof(text),
+	log_say_event(log, level_for_person(), &event,
 	    "could not record the end of the run yet: %s; trying again for %s s",
 	    FAULT_TEXT(fault), text_format_seconds(left, left_ms));
-	print_if_person_reads(log, &event, text, "");
 }
 
 static void
@@ -694,11 +688,8 @@ static void
 print_skip(const struct log *log, const struct log_event *event,
     const struct outcome *o)
 {
-	if (o->warns)
-		log_say_event(log, LOG_LEVEL_NORMAL, event, "%s",
-		    FAULT_TEXT(&o->fault));
-	else
-		print_if_person_reads(log, event, FAULT_TEXT(&o->fault), "");
+	log_say_event(log, o->warns ? LOG_LEVEL_NORMAL : level_for_person(),
+	    event, "%s", FAULT_TEXT(&o->fault));
 }
 
 void
@@ -731,7 +722,7 @@ message_outcome(const struct config *cfg, const struct outcome *o)
 		else if (o->warns)
 			print_skip(&log, &event, o);
 		else
-			print_if_person_reads(&log, &event,
+			log_say_event(&log, level_for_person(), &event, "%s%s",
 			    FAULT_TEXT(&o->fault),
 			    cfg->wait_ms == 0 ? "; use -w to wait" : "");
 		break;

@@ -34,10 +34,11 @@ struct wait_facts {
 	const char	*holder;
 	int64_t		 ms;
 	int64_t		 place;		/* in the queue, from 1, or 0 */
+	int		 place_max;	/* if not 0, a higher place is not exact */
 	bool		 is_below_slot;	/* see lock_is_below_slot */
 };
 
-/* Update the line at the terminal, if job_group is in its foreground. */
+/* Update the line at the terminal, if rlock owns it and job_group is in the foreground. */
 void message_show_waiting_time(const struct log *log, const struct wait_facts *wait,
     pid_t job_group);
 

@@ -77,11 +77,39 @@ describe_end(struct who *w, const char *outcome, int64_t status,
 
 /* --- --list --------------------------------------------------------------- */
 
+/* A row has room for one holder.  A suspended one matters most, and then the oldest. */
+static const struct lock_status_holder *
+choose_holder(const struct lock_status *s)
+{
+	const struct lock_status_holder *h, *oldest = s->holders;
+
+	for (h = s->holders; h < s->holders + s->holder_count; h++) {
+		if (h->presence == PRESENCE_SUSPENDED)
+			return h;
+		if (h->held_ms > oldest->held_ms)
+			oldest = h;
+	}
+	return oldest;
+}
+
+static void
+describe_waiters(const struct lock_status *s, char *out, size_t cap)
+{
+	size_t i, suspended = 0;
+
+	for (i = 0; i < s->waiter_count; i++)
+		suspended += s->waiters[i].presence == PRESENCE_SUSPENDED;
+	snprintf(out, cap, "%" PRId64, s->waiting);
+	if (suspended > 0)
+		text_append(out, cap, " (%zu suspended)", suspended);
+}
+
 static void
 describe_holders(const struct table *t, const struct lock_status *s,
     struct who *w)
 {
-	const char *token = s->holders[0].token;
+	const struct lock_status_holder *h = choose_holder(s);
+	const char *token = h->token;
 	char since[ZONE_TIME_MAX];
 	struct token_fields f;
 
@@ -91,8 +119,11 @@ describe_holders(const struct table *t, const struct lock_status *s,
 		    sizeof(w->text));
 		return;
 	}
-	snprintf(w->text, sizeof(w->text), "%s%s@%s:%" PRId64,
-	    f.min_hold ? "--min-hold, " : "", f.user, f.host, f.pid);
+	snprintf(w->text, sizeof(w->text), "%s%s%s@%s",
+	    h->presence == PRESENCE_SUSPENDED ? "suspended, " : "",
+	    f.min_hold ? "--min-hold, " : "", f.user, f.host);
+	if (h->presence != PRESENCE_OTHER_NAMESPACE)
+		text_append(w->text, sizeof(w->text), ":%" PRId64, f.pid);
 	if (s->holder_count > 1)
 		text_append(w->text, sizeof(w->text), " and %zu more",
 		    s->holder_count - 1);
@@ -127,7 +158,7 @@ describe_free_lock(const struct table *t, const struct lock_status *s,
 
 struct table
 status_tables_list(struct screen screen, size_t width, bool shows_jobs,
-    bool shows_last_runs)
+    bool shows_last_runs, bool has_leases)
 {
 	/* clang-format off */
 	return (struct table) { .screen = screen, .columns = {
@@ -135,9 +166,10 @@ status_tables_list(struct screen screen, size_t width, bool shows_jobs,
 	    { shows_jobs ? "JOB" : NULL, TABLE_WORD, 7, 0, true },
 	    { shows_jobs ? "LAST SUCCESS" : NULL, TABLE_WORD, 21, 2, false },
 	    { shows_jobs ? "NEXT" : NULL, TABLE_WORD, 21, 4, false },
-	    { "MODE", TABLE_WORD, 10, 0, false },
-	    { "LEFT", TABLE_NUMBER, 9, 5, false },
-	    { "WAIT", TABLE_NUMBER, 4, 1, false },
+	    { "MODE", TABLE_WORD, 10, has_leases ? 0 : 2, false },
+	    { has_leases ? "LEASE" : NULL, TABLE_NUMBER, 9, 5, false },
+	    { has_leases ? NULL : "HELD FOR", TABLE_NUMBER, 9, 1, false },
+	    { "WAITERS", TABLE_NUMBER, 7, 1, false },
 	    { shows_jobs || shows_last_runs ? "HOLDER OR LAST RUN" : "HOLDER", TABLE_TEXT, LAST, 0, true },
 	    { "NOTE", TABLE_TEXT, 0, 0, false },
 	    { "WHEN", TABLE_WORD, 0, 3, false } } };
@@ -150,7 +182,9 @@ status_tables_add_lock(struct table *t, struct buf *out, const char *key,
 {
 	char shown[KEY_TEXT_MAX], last[ZONE_TIME_MAX] = "-",
 				  next[ZONE_TIME_MAX] = "-";
-	char mode[32], left[TEXT_DURATION_MAX] = "-", waiting[24];
+	char mode[32], left[TEXT_DURATION_MAX] = "-", held[TEXT_DURATION_MAX],
+		       waiting[64];
+	int64_t held_ms = s->holder_count > 0 ? choose_holder(s)->held_ms : -1;
 	const struct job *job = &s->job;
 	struct who w = { .text = "-" };
 
@@ -172,12 +206,13 @@ status_tables_add_lock(struct table *t, struct buf *out, const char *key,
 		zone_format_minute(NULL, job_text_next_ms(job, s->now_ms),
 		    next);
 	}
-	snprintf(waiting, sizeof(waiting), "%" PRId64, s->waiting);
+	describe_waiters(s, waiting, sizeof(waiting));
 	table_add(t, out,
 	    (const char *[TABLE_COLUMNS_MAX]) { escape_key(key, shown),
 		job->every_ms > 0 ? job_text_state_word(job, s->now_ms) : "-",
 		last, next, status_text_describe_mode(s, mode, sizeof(mode)),
-		left, waiting, w.text, w.note, w.more });
+		left, format_duration_if_known(held_ms, held), waiting, w.text,
+		w.note, w.more });
 }
 
 /* --- --runs --------------------------------------------------------------- */

@@ -15,9 +15,10 @@
 #include "protocol/lock_status.h"
 #include "output/table.h"
 
-/* shows_jobs adds the columns for --every.  With shows_last_runs, a free lock has a last run. */
+/* shows_jobs adds the columns for --every.  With shows_last_runs, a free lock has a last run.
+ * Without has_leases, the table shows how long each lock has been held. */
 struct table status_tables_list(struct screen screen, size_t width, bool shows_jobs,
-    bool shows_last_runs);
+    bool shows_last_runs, bool has_leases);
 void status_tables_add_lock(struct table *t, struct buf *out, const char *key,
     const struct lock_status *s);
 

@@ -133,24 +133,53 @@ put_steps(struct buf *out, const struct lock_status *s, const char *holder)
 }
 
 static void
+describe_process(const char *token, enum presence presence,
+    char out[DESCRIPTION_MAX])
+{
+	static const char *const remarks[] = { [PRESENCE_PLAIN] = "",
+		[PRESENCE_SUSPENDED] = ", suspended",
+		[PRESENCE_OTHER_NAMESPACE] = ", in another PID namespace" };
+	char shown[TOKEN_MAX];
+
+	snprintf(shown, sizeof(shown), "%s", token);
+	if (presence == PRESENCE_OTHER_NAMESPACE)
+		token_remove_pid(shown);
+	holder_text_describe_with_time(shown, strlen(shown), out,
+	    DESCRIPTION_MAX);
+	text_append(out, DESCRIPTION_MAX, "%s", remarks[presence]);
+}
+
+static void
+put_slot_and_time(struct buf *out, const struct lock_status_holder *h)
+{
+	char time[TEXT_DURATION_MAX];
+
+	buf_printf(out, "  %-8s ", "");
+	if (h->slot >= 0)
+		buf_printf(out, "slot %d, ", (int)h->slot);
+	text_format_duration(h->held_ms >= 0 ? h->held_ms : h->left_ms, time);
+	if (h->held_ms >= 0)
+		buf_printf(out, "held for %s\n", time);
+	else if (h->left_ms < 0)
+		buf_puts(out, "no expiry\n");
+	else if (token_is_placeholder(h->token, strlen(h->token)))
+		buf_printf(out, "ends in %s\n", time);
+	else
+		buf_printf(out, "lease expires in %s unless renewed\n", time);
+}
+
+static void
 put_holders(struct buf *out, const struct lock_status *s)
 {
-	char who[DESCRIPTION_MAX], left[32], slot[32];
-	struct lock_status_holder h;
+	char who[DESCRIPTION_MAX];
 	size_t i;
 
 	for (i = 0; i < s->holder_count; i++) {
-		h = s->holders[i];
-		holder_text_describe_with_time(h.token, strlen(h.token), who,
-		    sizeof(who));
-		slot[0] = '\0';
-		if (h.slot >= 0)
-			snprintf(slot, sizeof(slot), "slot %d, ", (int)h.slot);
+		describe_process(s->holders[i].token, s->holders[i].presence,
+		    who);
 		put_wrapped_line(out, "holder", who);
-		buf_printf(out, "  %-8s %s%s%s\n", "", slot,
-		    text_format_duration(h.left_ms, left),
-		    h.left_ms < 0 ? "" : " left");
-		put_steps(out, s, h.token);
+		put_slot_and_time(out, &s->holders[i]);
+		put_steps(out, s, s->holders[i].token);
 	}
 }
 
@@ -178,8 +207,7 @@ put_waiters(struct buf *out, const struct lock_status *s)
 		buf_printf(out, "  waiting  %" PRId64 "\n", s->waiting);
 	for (i = 0; i < s->waiter_count; i++) {
 		w = s->waiters[i];
-		holder_text_describe_with_time(w.token, strlen(w.token), who,
-		    sizeof(who));
+		describe_process(w.token, w.presence, who);
 		snprintf(number, sizeof(number), "%5zu.", i + 1);
 		snprintf(line, sizeof(line), "%s, %s%s",
 		    describe_waiter_kind(w.kind), who,
@@ -295,7 +323,8 @@ status_text_put_lock(struct buf *out, struct screen screen, const char *key,
 /* Append the members "token", "host", "user", "pid", "started_ms" and "note" to
  * a JSON object. */
 static void
-put_token_fields_json(struct buf *out, const char *token)
+put_token_fields_json(struct buf *out, const char *token,
+    enum presence presence)
 {
 	struct token_fields f;
 
@@ -303,7 +332,8 @@ put_token_fields_json(struct buf *out, const char *token)
 	json_put_text_or_null(out, "token", token);
 	json_put_text_or_null(out, "host", f.host);
 	json_put_text_or_null(out, "user", f.user);
-	json_put_number_or_null(out, "pid", f.pid);
+	json_put_number_or_null(out, "pid",
+	    presence == PRESENCE_OTHER_NAMESPACE ? -1 : f.pid);
 	json_put_number_or_null(out, "started_ms", f.started_ms);
 	json_put_text_or_null(out, "note", f.note);
 }
@@ -319,7 +349,7 @@ put_run_json_fields(struct buf *out, const struct job_run *run)
 	json_put_number_or_null(out, "gap_ms", run->gap_ms);
 	json_put_number_or_null(out, "until_ms", run->until_ms);
 	json_put_text_or_null(out, "stopped_by", run->stopped_by);
-	put_token_fields_json(out, run->token);
+	put_token_fields_json(out, run->token, PRESENCE_PLAIN);
 }
 
 /* Appends the member "last_run" to a JSON object.  It is null if the server
@@ -347,7 +377,7 @@ put_failure_json(struct buf *out, const struct job_failure *f)
 	json_put_number_or_null(out, "at_ms", f->at_ms);
 	json_put_number_or_null(out, "exit_status", f->status);
 	json_put_text_or_null(out, "outcome", f->outcome);
-	put_token_fields_json(out, f->token);
+	put_token_fields_json(out, f->token, PRESENCE_PLAIN);
 	json_close_object(out);
 }
 
@@ -385,7 +415,7 @@ put_schedule_and_success_json(struct buf *out, const struct lock_status *s)
 	json_open_object(out, "success");
 	json_put_number_or_null(out, "ended_ms", job->success.ended_ms);
 	json_put_number_or_null(out, "run_ms", job->success.run_ms);
-	put_token_fields_json(out, job->success.token);
+	put_token_fields_json(out, job->success.token, PRESENCE_PLAIN);
 	json_close_object(out);
 }
 
@@ -399,7 +429,7 @@ put_holders_json(struct buf *out, const struct lock_status *s)
 	for (i = 0; i < s->holder_count; i++) {
 		h = s->holders[i];
 		json_open_object(out, NULL);
-		put_token_fields_json(out, h.token);
+		put_token_fields_json(out, h.token, h.presence);
 		json_put_number_or_null(out, "slot", h.slot);
 		json_put_number_or_null(out, "left_ms", h.left_ms);
 		json_close_object(out);
@@ -420,7 +450,7 @@ put_waiters_json(struct buf *out, const struct lock_status *s)
 		json_open_object(out, NULL);
 		json_put_text_or_null(out, "mode",
 		    describe_waiter_kind(w.kind));
-		put_token_fields_json(out, w.token);
+		put_token_fields_json(out, w.token, w.presence);
 		json_put_bool(out, "listens", w.listens);
 		json_close_object(out);
 	}
@@ -438,7 +468,7 @@ put_once_success_json(struct buf *out, const struct lock_status *s)
 	json_put_number_or_null(out, "ended_ms", s->marker.ended_ms);
 	json_put_number_or_null(out, "run_ms", s->marker.run_ms);
 	json_put_number_or_null(out, "left_ms", s->once_marker_left_ms);
-	put_token_fields_json(out, s->marker.token);
+	put_token_fields_json(out, s->marker.token, PRESENCE_PLAIN);
 	json_close_object(out);
 }
 

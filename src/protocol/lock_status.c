@@ -159,12 +159,14 @@ lock_status_add_holder(struct lock_status *s, const char *token,
 	snprintf(more->token, sizeof(more->token), "%s", token);
 	more->left_ms = left_ms;
 	more->slot = slot;
+	more->held_ms = -1;
+	more->presence = PRESENCE_PLAIN;
 	return 0;
 }
 
 int
 lock_status_add_waiter(struct lock_status *s, const char *token,
-    struct lock_kind kind)
+    struct lock_kind kind, enum presence presence)
 {
 	struct lock_status_waiter *more;
 
@@ -175,7 +177,9 @@ lock_status_add_waiter(struct lock_status *s, const char *token,
 		return -1;
 	s->waiters = more;
 	more += s->waiter_count++;
-	*more = (struct lock_status_waiter) { .kind = kind, .listens = true };
+	*more = (struct lock_status_waiter) {
+		.kind = kind, .listens = true, .presence = presence
+	};
 	snprintf(more->token, sizeof(more->token), "%s", token);
 	return 0;
 }

@@ -25,6 +25,9 @@ enum lock_status_mode {
 				 * hold the lock or to store other data */
 };
 
+/* What this host can see of a holder or waiter.  A server knows none of this. */
+enum presence { PRESENCE_PLAIN, PRESENCE_SUSPENDED, PRESENCE_OTHER_NAMESPACE };
+
 struct lock_status_holder {
 	/* The holder's token.  If a program other than rlock holds the lock, this is the
 	 * beginning of the value that the program has stored in the lock's key. */
@@ -32,6 +35,8 @@ struct lock_status_holder {
 	int64_t	 left_ms;		/* time until the lease expires, or -1 if it
 					   never does */
 	int64_t	 slot;			/* -1 if the lock has no slots */
+	int64_t	 held_ms;		/* since it got a local lock, or -1 */
+	enum presence presence;
 };
 
 struct lock_status_waiter {
@@ -41,6 +46,7 @@ struct lock_status_waiter {
 	 * false, the waiter has died, or asks for the lock at intervals instead.  Also true if
 	 * the subscription could not be checked. */
 	bool	 listens;
+	enum presence presence;
 };
 
 /* A command that runs under --token. */
@@ -102,7 +108,8 @@ int lock_status_add_holder(struct lock_status *s, const char *token,
     int64_t left_ms, int64_t slot);
 
 /* The same for a waiter. */
-int lock_status_add_waiter(struct lock_status *s, const char *token, struct lock_kind kind);
+int lock_status_add_waiter(struct lock_status *s, const char *token, struct lock_kind kind,
+    enum presence presence);
 
 /* Set the last success for --once.  marker is "ENDED_MS RUN_MS TOKEN" (when the run ended, how
  * long it took, and who ran it), or "" if there was no success.  The marker expires in left_ms. */

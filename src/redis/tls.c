@@ -14,6 +14,7 @@
 #include <sys/socket.h>
 
 #include "util/buf.h"
+#include "options/password.h"
 #include "redis/tls_api.h"
 #include "redis/tls_file.h"
 #include "redis/tls_identity.h"
@@ -304,23 +305,34 @@ has_worked(const struct tls *t)
 		strlen(t->server)) != NULL;
 }
 
-static const char *
-hint_for_verdict(int verdict)
+static void
+fail_for_server_certificate(struct tls *t)
 {
-	switch (verdict) {
+	fault_set(&t->fault, FAULT_SETUP, 0,
+	    "TLS: the server's certificate cannot be trusted: %s",
+	    ossl.X509_verify_cert_error_string(t->verdict));
+	switch (t->verdict) {
 	case X509_V_ERR_HOSTNAME_MISMATCH:
 	case X509_V_ERR_IP_ADDRESS_MISMATCH:
-		return shared.trust.has_servername ?
-		    "it is for another name, not that of --tls-servername" :
-		    "it is for another name, not the one in the URL; --tls-servername names the right one";
+		if (shared.trust.has_servername)
+			fault_advise(&t->fault,
+			    "it is for another name, not for '%.100s' from --tls-servername",
+			    password_safe_quote(t->names.data,
+				(char[PASSWORD_QUOTE_MAX]) { 0 }));
+		else
+			fault_advise(&t->fault,
+			    "it is for another name, not the one in the URL; --tls-servername names the right one");
+		break;
 	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
 	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
 	case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
 	case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
 	case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-		return "use --tls-cacert FILE to trust another authority";
+		fault_advise(&t->fault,
+		    "use --tls-cacert FILE to trust another authority");
+		break;
 	default:
-		return NULL;
+		break;
 	}
 }
 
@@ -391,10 +403,7 @@ explain_openssl_error(struct tls *t)
 	    t->first_byte != SSL3_RT_ALERT)
 		tls_fail_as_plain(t);
 	else if (t->verdict != X509_V_OK)
-		fault_set_advised(&t->fault, FAULT_SETUP,
-		    "TLS: the server's certificate cannot be trusted: %s",
-		    hint_for_verdict(t->verdict),
-		    ossl.X509_verify_cert_error_string(t->verdict));
+		fail_for_server_certificate(t);
 	else if (refused && t->server_has_alerted && t->wants_certificate)
 		fail_for_client_certificate(t, tls_api_error());
 	else

@@ -414,6 +414,7 @@ locks_show_waiting_time(void *arg)
 					     waiter_holder_token(one->waiter),
 		.ms = now - l->started_at,
 		.place = waiter_place(one->waiter),
+		.place_max = one->client.backend->type->rank_max,
 		.is_below_slot = lock_is_below_slot(&one->client.lock) };
 
 	message_show_waiting_time(&one->client.log, &wait,

@@ -199,6 +199,17 @@ token_parse(const char *text, size_t len, bool raw, struct token_fields *f)
 		read_fields(text + head, len - head, raw, f);
 }
 
+void
+token_remove_pid(char *token)
+{
+	int start = 0, end = 0;
+
+	(void)sscanf(token, TOKEN_PREFIX "%*[^:]:%*[^:]:%*[^:]:%n%*[0-9]%n",
+	    &start, &end);
+	if (end > start)
+		memmove(token + start, token + end, strlen(token + end) + 1);
+}
+
 uint32_t
 token_hash_of_lock(const char *lock)
 {

@@ -50,6 +50,9 @@ bool token_can_stop(const char *text);
  * lock, it copies the first one, which the server will then not know. */
 void token_choose(const char *list, const char *lock, char *out);
 
+/* Empties the field PID of a token or placeholder, so that no description of it has that number. */
+void token_remove_pid(char *token);
+
 /* Returns where the list has a token for this lock, or NULL. */
 const char *token_find(const char *list, const char *lock);
 

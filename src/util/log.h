@@ -25,6 +25,9 @@ struct log {
 	/* The name of the lock that follows "rlock: " in every line, or NULL.  Only the first 100
 	 * bytes of a longer name are shown, with "..." after them. */
 	const char	*lock_name;
+	/* rlock leads its process group, as when it is typed at a prompt.  Under make -j or in a
+	 * script, a line that is redrawn would erase the output of other programs. */
+	bool		 owns_line;
 };
 
 /*

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define PF_FORKNOEXEC 0x40 /* from the kernel's sched.h */
@@ -84,6 +85,14 @@ process_read(pid_t pid)
 	else if (state != 'Z' && state != 'X')
 		p.state = PROCESS_RUNNING;
 	return p;
+}
+
+uint64_t
+process_pid_namespace(void)
+{
+	struct stat st;
+
+	return stat("/proc/self/ns/pid", &st) == 0 ? st.st_ino : 0;
 }
 
 bool

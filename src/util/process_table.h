@@ -46,6 +46,9 @@ bool process_table_is_available(void);
 
 struct process process_read(pid_t pid);
 
+/* A number that identifies the PID namespace of this process, or 0 if /proc does not show it. */
+uint64_t process_pid_namespace(void);
+
 bool process_catches(const struct process *p, int signal);
 
 /* The ID that the kernel has given out last, or 0 if /proc does not show it.  IDs grow until they

@@ -199,6 +199,16 @@ system_stdout_columns(void)
 	return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
 }
 
+bool
+system_has_terminal(void)
+{
+	int fd = open("/dev/tty", O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+
+	if (fd != -1)
+		close(fd);
+	return fd != -1 || isatty(STDERR_FILENO);
+}
+
 /* --- what a signal does ---------------------------------------------------- */
 
 /* Returns what the signal would do to this process if it were not blocked. */

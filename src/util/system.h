@@ -56,6 +56,10 @@ unsigned int system_open_missing_stdio(void);
 /* Returns the width of the terminal at stdout, or 0 if stdout is not a terminal. */
 size_t system_stdout_columns(void);
 
+/* Was this process started from a terminal, even if its output is redirected?  A job of cron or
+ * systemd has no controlling terminal. */
+bool system_has_terminal(void);
+
 /* --- what a signal does ---------------------------------------------------- */
 
 /*

@@ -363,7 +363,7 @@ same_session() {
 }
 
 alike() {
-  sed -E 's/[^ ]+@[^ ]+ \(pid [0-9]+/HOLDER/; s/started [0-9-]+ [0-9:]+/STARTED/; s/[0-9.]+ s( left|,|$)/TIME\1/'
+  sed -E 's/[^ ]+@[^ ]+ \(pid [0-9]+/HOLDER/; s/asked at [0-9-]+ [0-9:]+/ASKED/; s/[0-9.]+ s( unless|,|$)/TIME\1/'
 }
 
 @test "README: --status shows the holder and who waits" {

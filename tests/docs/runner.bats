@@ -29,6 +29,13 @@ tests() {
   [[ $output == *'shaky.bats'*'at first'* ]]
 }
 
+@test "the tests have no controlling terminal, even if make check has one" {
+  echo 'echo 1..1; if (: </dev/tty) 2>/dev/null; then echo not ok 1; else echo ok 1; fi' >tests/lock/tty.bats
+  run env PATH="$T/bin:$PATH" RLOCK_BUILD="$T" python3 -I -S -c 'import pty, sys; pty.spawn(sys.argv[1:])' \
+    bash "$RLOCK_TESTS/lib/run-tests.sh" "$T/tap" lock </dev/null
+  [[ $output == *'2 passed, 0 failed'* ]]
+}
+
 @test "a failed test names its line, although bats does not trace tests/lib" {
   printf '%s\n' "load $RLOCK_TESTS/lib/rlock" 'setup() { rlock_setup; }' \
     'inner() {' 'true' 'is 1 2' 'true' '}' \

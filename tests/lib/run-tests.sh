@@ -72,6 +72,19 @@ what_failed() {
   echo
 }
 
+# without_terminal COMMAND...: rlock prints more if it has a controlling terminal.  Unlike setsid,
+# this keeps the process group, so Ctrl-C still stops the tests.
+without_terminal() {
+  if { : </dev/tty; } 2>/dev/null; then
+    set -- python3 -I -S -c 'import fcntl, os, signal, sys, termios
+fcntl.ioctl(os.open("/dev/tty", os.O_RDONLY), termios.TIOCNOTTY)
+for ignored_by_python in signal.SIGPIPE, signal.SIGXFSZ:
+    signal.signal(ignored_by_python, signal.SIG_DFL)
+os.execvp(sys.argv[1], sys.argv[1:])' "$@"
+  fi
+  "$@"
+}
+
 status=0
 shopt -s nullglob
 if ((${#files[@]})); then
@@ -80,7 +93,7 @@ if ((${#files[@]})); then
   for tool in "${tools[@]}"; do
     command -v "$tool" >/dev/null || { echo "no $tool: make deps-dev" >&2; exit 69; }
   done
-  prove -j"${JOBS:-2}" --exec "bash $here/run-one.sh" "${files[@]}" </dev/null || status=$?
+  without_terminal prove -j"${JOBS:-2}" --exec "bash $here/run-one.sh" "${files[@]}" </dev/null || status=$?
 else
   echo "no tests in: $*"
 fi

@@ -14,8 +14,8 @@ teardown() { rlock_teardown; }
   hold --note 'build 4711'
   CI=true try "$RLOCK" -k "$K" -w 0.3 -- touch "$T/ran"
   is "$status ${#lines[@]}" '75 2'
-  [[ ${lines[0]} == "rlock: $K: waiting: held by "*"@"*", build 4711), started "* ]]
-  [[ ${lines[1]} == "rlock: $K: busy, held by "*"@"*", build 4711), started "* ]]
+  [[ ${lines[0]} == "rlock: $K: waiting: held by "*"@"*", build 4711), asked at "* ]]
+  [[ ${lines[1]} == "rlock: $K: busy, held by "*"@"*", build 4711), asked at "* ]]
   CI=1 try "$RLOCK" -k "$K" -n -- touch "$T/ran"
   is "$status ${#lines[@]}" '75 1'
   [[ $output == "rlock: $K: busy, held by "*'; use -w to wait' ]]

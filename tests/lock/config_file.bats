@@ -140,3 +140,18 @@ with_etc() {
   yes '#' | head -c 2000000 >"$RLOCK_CONFIG"
   bad_config 'longer than 1 MiB'
 }
+
+@test "a prefix that seems to end in a ; comment keeps its meaning, and -v warns about it" {
+  local prefix
+  for prefix in 'shop: ; ours' 'shop: ;ours' 'shop:; ours' 'shop:;'; do
+    conf "url = redis://$AT" "prefix = $prefix"
+    locks "$prefix$K" 0
+    to_files rl -v true
+    said "$T/err" "rlock.conf:2: prefix: ';' does not begin a comment here, so the prefix is '$prefix'"
+  done
+  for prefix in '"shop: ; ours"' 'a;b:' 'shop: # a; b'; do
+    conf "url = redis://$AT" "prefix = $prefix"
+    to_files rl -v true
+    unsaid comment "$T/err"
+  done
+}

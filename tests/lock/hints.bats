@@ -111,8 +111,32 @@ says() { # STATUS PATTERN ARGUMENTS...
   says 69 'cannot be trusted' -k x -u "$url" --tls-servername other.example true
   says 64 '--tls options cannot be used' -k x --tls-servername other.example true
   tls_server good
-  says 69 'not that of --tls-servername' -k x -u "rediss://localhost:$TLS_PORT" "${ca[@]}" \
+  says 69 "not for 'other.example' from --tls-servername" -k x -u "rediss://localhost:$TLS_PORT" "${ca[@]}" \
     --tls-servername other.example true
+}
+
+@test "--tls-servername drops spaces and quotes at its edges" {
+  local name
+  tls_server other
+  for name in ' other.example ' '"other.example"' $'other.example\r'; do
+    rl -u "rediss://localhost:$TLS_PORT" --tls-cacert "$CERTS/ca.crt" --tls-servername "$name" -- true
+  done
+  rl -u "rediss://localhost:$TLS_PORT" --tls-insecure --tls-servername '""' -- true
+}
+
+@test "--unlock with a key says what to type" {
+  says 64 "write 'rlock --unlock 7'" -k "$K" --unlock 7
+}
+
+@test "--release without a token, and --stop on a lock of --acquire, name --break" {
+  "$RLOCK" --acquire -t 1h "$K"
+  says 64 'missing --token.*--break' --release "$K"
+  says 78 'cannot be asked to stop.*--break' --stop "$K"
+}
+
+@test "the short help has --once" {
+  to_files "$RLOCK" --help
+  said "$T/out" '^ +--once DUR'
 }
 
 @test "--tls-servername also finds an address that is only the certificate's common name" {

@@ -348,7 +348,7 @@ END
   try "$RLOCK" -k "$K" -j 2 -n -- true
   is "$status" 75
   # The lock as a whole is taken for as long as the holder wants.
-  [[ $("$RLOCK" --list) == *"2 slots     no expiry "* ]]
+  [[ $("$RLOCK" --list) =~ '2 slots'\ +[0-9.]+' s ' ]]
   try "$RLOCK" -k "$K" -x -n -- true
   is "$status" 75
 }

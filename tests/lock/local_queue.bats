@@ -135,7 +135,7 @@ reader_in_section() {
   "$RLOCK" --status "$K" --json >"$T/json"
   said "$T/json" '"waiting": 2.*"build 1".*"build 2"'
   "$RLOCK" --list >"$T/list"
-  said "$T/list" "^$K +exclusive +no expiry +2  "
+  said "$T/list" "^$K +exclusive +[0-9.]+ s +2  "
 }
 
 @test "a waiter that gives up, gets a signal or is killed leaves the queue" {
@@ -292,4 +292,43 @@ has_reacted() { [[ $(od -An -tu4 -j $((4096 + 8197 * 1024 - 4)) -N4 "$F") -eq 0 
   log_is "$(seq 200 | grep -vxE '[0-9]*7|100')" 120
   thaw_run "$FROZEN"
   wait_line "$T/log" '^100$'
+}
+
+@test "--status and --list count the age of a lock from the end of its holder's wait" {
+  local from age
+  hold
+  bg rl -- sh -c "$SH_HOLD" "$T/next"
+  wait_queue 1
+  pass_ms 1000
+  from=$(now_ms)
+  let_go
+  wait_file "$T/next"
+  pass_ms 400
+  age=$(rl --status | awk '/^ +held for [0-9.]+ s$/ { print $3 * 1000 }')
+  between 300 "$age" $(($(now_ms) - from + 100))
+  to_files "$RLOCK" --list
+  said "$T/out" '^KEY +MODE +HELD FOR +WAITERS +HOLDER$'
+  between "$age" "$(awk 'NR == 2 { print $3 * 1000 }' "$T/out")" $(($(now_ms) - from + 100))
+}
+
+@test "--status and --list mark a suspended holder or waiter, even if the lock is free" {
+  hold
+  queues frozen
+  { rl --status && "$RLOCK" --list; } >"$T/out"
+  unsaid suspended "$T/out"
+  freeze_run "$HOLDER"
+  freeze_run "$PID"
+  is "$(rl --status | grep -c 'suspended$')" 2
+  to_files "$RLOCK" --list
+  said "$T/out" " 1 \(1 suspended\) +suspended, .*:$HOLDER\$"
+  thaw_run "$HOLDER"
+  let_go
+  to_files "$RLOCK" --list
+  said "$T/out" "^$K +free +- +1 \(1 suspended\)"
+}
+
+@test "--report does not count the polling of a local lock as retries" {
+  hold
+  try rl -w 0.5 --report "$T/report" true
+  is "$status $(fact "$T/report" retries)" '75 0'
 }

@@ -30,8 +30,8 @@ look() { try to_files "$RLOCK" "$@"; }
   look --status "$K"
   is "$status" 0
   is "$(head -1 "$T/out")" "$K: held, exclusive"
-  grep -q "pid $HOLDER, build 17), started " "$T/out"
-  grep -qE '^ +(2[0-9]|30)\.[0-9] s left$' "$T/out"
+  grep -q "pid $HOLDER, build 17), asked at " "$T/out"
+  grep -qE '^ +lease expires in (2[0-9]|30)\.[0-9] s unless renewed$' "$T/out"
   is "$(cat "$T/err")" ''
   look --status -k "$K"
   is "$status" 0
@@ -79,7 +79,7 @@ look() { try to_files "$RLOCK" "$@"; }
   look --status "$K"
   is "$(head -1 "$T/out")" "$K: held, exclusive, by nested runs"
   is "$(grep -c '^  holder ' "$T/out")" 2
-  grep -q ', inner), started ' "$T/out"
+  grep -q ', inner), asked at ' "$T/out"
   not grep -q nested/ "$T/out"
   look --status "$K" --json
   is "$(json "$T/out" 'len(d["holders"]), sorted(str(h["note"]) for h in d["holders"])')" \
@@ -133,7 +133,7 @@ look() { try to_files "$RLOCK" "$@"; }
   r zadd "rlock:queue:{lock:$K:1}" 5 x >/dev/null
   look --list "$K:*"
   is "$status" 0
-  is "$(head -1 "$T/out")" "KEY   MODE             LEFT  WAIT  HOLDER"
+  is "$(head -1 "$T/out")" "KEY   MODE            LEASE  WAITERS  HOLDER"
   is "$(awk 'NR > 1 { print $1, $2, $5, $6 }' "$T/out" | tr '\n' ';')" \
     "$K:1 exclusive 1 u@h:1;$K:2 exclusive 0 u@h:2;$K:3 exclusive 0 u@h:3;"
   not grep -qE '.{81}' "$T/out"
@@ -242,7 +242,7 @@ look() { try to_files "$RLOCK" "$@"; }
   hold --note "$note"
   look --status "$K"
   not grep -qE '.{80}' "$T/out"
-  is "$(sed -n 2,4p "$T/out" | tr -s ' \n' ' ' | grep -c "pid $HOLDER, $note), started ")" 1
+  is "$(sed -n 2,4p "$T/out" | tr -s ' \n' ' ' | grep -c "pid $HOLDER, $note), asked at ")" 1
 }
 
 @test "break: the holder finds out at once, the next one runs, and it is said who lost it" {

@@ -141,11 +141,13 @@ named() {
   is "$(sort -u "$T/random" | wc -l | tr -d ' ')" 50
 }
 
-@test "--note: 80 bytes, not more" {
-  try "$RLOCK" --note "$(printf '%080d' 0)" -k "$K" -- true
-  is "$status" 0
-  try "$RLOCK" -u unix:///nonexistent --note "$(printf '%081d' 0)" -k "$K" -- true
-  is "$status" 64
+@test "a long --note is cut to 80 bytes, between two characters" {
+  local start
+  start=$(printf '%079d' 0)
+  try rl --note "${start}ab" -- printenv RLOCK_TOKEN
+  is "$status ${output##*:}" "0 ${start}a"
+  try rl --note "${start}é$(printf '%05000d' 0)" -- printenv RLOCK_TOKEN
+  is "$status ${output##*:}" "0 $start"
 }
 
 @test "-h and -V: on stdout, status 0, no server, no key" {

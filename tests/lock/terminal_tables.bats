@@ -63,7 +63,7 @@ for line in text.decode().splitlines():
 
 @test "--list at 200 columns: all columns, and nothing is cut" {
   shows 200 --list 'deploy*' '备*' good
-  said "$T/text" '^KEY +JOB +LAST SUCCESS +NEXT +MODE +LEFT +WAIT +HOLDER OR LAST RUN +NOTE +WHEN$'
+  said "$T/text" '^KEY +JOB +LAST SUCCESS +NEXT +MODE +LEASE +WAITERS +HOLDER OR LAST RUN +NOTE +WHEN$'
   said "$T/text" "^$LONG +- "
   said "$T/text" "^$WIDE +overdue +never "
   unsaid '\.\.\.' "$T/text"

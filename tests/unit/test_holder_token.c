@@ -124,9 +124,9 @@ describe(void)
 		const char *text, *want;
 	} rows[] = {
 		{ ID ":web1:deploy:4711:1700000000123:build%207",
-		    "deploy@web1 (pid 4711, build 7), started 2023-11-14 22:13:20" },
+		    "deploy@web1 (pid 4711, build 7), asked at 2023-11-14 22:13:20" },
 		{ ID ":web1:deploy:4711:0:",
-		    "deploy@web1 (pid 4711), started 1970-01-01 00:00:00" },
+		    "deploy@web1 (pid 4711), asked at 1970-01-01 00:00:00" },
 		{ ID, "somebody" },
 		{ ID ":", "somebody" },
 		{ ID "::::::", "somebody (:)" },
@@ -137,14 +137,14 @@ describe(void)
 		{ ID ":h:u:0:99999999999999999999:n", "u@h (n)" },
 		{ ID ":h:u:99999999999:253402300800000:", "u@h" },
 		{ ID ":h:u:1:253402300799999:",
-		    "u@h (pid 1), started 9999-12-31 23:59:59" },
+		    "u@h (pid 1), asked at 9999-12-31 23:59:59" },
 		{ ID ":h%1b[2J:%0a%00%9b:1::%C2%9B%7F\xff%C3%A9",
 		    "\\n\\x00\\x9b@h\\x1b[2J (pid 1, "
 		    "\\xc2\\x9b\\x7f\\xff\xc3\xa9)" },
 		{ ID ":%:%4:%zz::a:b:c%", "%4@% (a:b:c%)" },
 		{ "rlock:1:cooling:web1:deploy:4711:0:n",
 		    "--min-hold, after a run by deploy@web1 (pid 4711, n), "
-		    "started 1970-01-01 00:00:00" },
+		    "asked at 1970-01-01 00:00:00" },
 		{ "rlock:1:cooling:", "--min-hold, after a run by somebody" },
 		{ "rlock:1:cooling", "another program (rlock:1:cooling)" },
 		{ "my-token", "another program (my-token)" },

@@ -488,9 +488,7 @@ note_length(void)
 	for (len = 79; len < 83; len++) {
 		memset(line + start, 'n', len);
 		strcpy(line + start + len, " true");
-		CHECK_EQ(read_line(&cfg, line, &fault), len <= 80 ? 0 : -1);
-		if (len > 80)
-			CHECK_HAS(FAULT_TEXT(&fault), "at most 80");
+		CHECK_EQ(read_line(&cfg, line, &fault), 0);
 		config_free(&cfg);
 	}
 }

@@ -25,6 +25,15 @@ there_and_back(void)
 	CHECK_EQ(again.kind.slots, 4096);
 	CHECK_STR(again.text, "rlock:1:0:h ost:%");
 	CHECK_EQ(record_left_ms(&again), 0);
+	CHECK_EQ(again.written_wall_ms, r.written_wall_ms);
+	CHECK(!record_has_foreign_pid(&again));
+
+	/* Version 1.1.0 writes only the first line. */
+	strchr(line, '\n')[1] = '\0';
+	record_parse(&again, line);
+	CHECK_EQ(again.state, RECORD_HELD);
+	CHECK_EQ(again.written_wall_ms, 0);
+	CHECK(!record_has_foreign_pid(&again));
 
 	memset(text, 'x', sizeof(text) - 1);
 	text[sizeof(text) - 1] = '\0';
@@ -58,7 +67,7 @@ nothing(void)
 	CHECK_EQ(r.state, RECORD_NONE);
 }
 
-/* Any byte that is another makes it none. */
+/* A change to any byte of the first line makes the record invalid. */
 static void
 damaged(void)
 {
@@ -69,7 +78,7 @@ damaged(void)
 	record_make(&r, RECORD_MIN_HOLD, kind_parse("x0"),
 	    "rlock:1:cooling:h:u:1:2:", 5);
 	record_format(&r, line);
-	len = strlen(line);
+	len = strcspn(line, "\n") + 1;
 	for (i = 0; i < len; i++) {
 		memcpy(copy, line, sizeof(copy));
 		copy[i] ^= 1;

@@ -15,7 +15,7 @@
 
 #define ID "rlock:1:00112233445566778899aabbccddeeff"
 #define TOKEN ID ":web1:deploy:4711:1700000000123:build%207"
-#define WHO "deploy@web1 (pid 4711, build 7), started 2023-11-14 22:13:20"
+#define WHO "deploy@web1 (pid 4711, build 7), asked at 2023-11-14 22:13:20"
 #define NOBODY "*0\r\n"
 #define NOTHING "$0\r\n\r\n"
 
@@ -98,7 +98,7 @@ static const char *
 line_for(const char *key, size_t width, size_t columns)
 {
 	struct table t = status_tables_list((struct screen) { columns, false },
-	    width, false, true);
+	    width, false, true, true);
 
 	buf_free(&out);
 	status_tables_add_lock(&t, &out, key, &shown);
@@ -148,7 +148,7 @@ held(void)
 	CHECK_STR(text_of("job"),
 	    "job: held, exclusive\n"
 	    "  holder   " WHO "\n"
-	    "           12.3 s left\n"
+	    "           lease expires in 12.3 s unless renewed\n"
 	    "  fence    1700000000123456\n");
 	CHECK_STR(json_of("job"),
 	    "{\"key\": \"job\", \"state\": \"held\", \"mode\": \"exclusive\", "
@@ -159,10 +159,10 @@ held(void)
 	    "\"slot\": null, \"left_ms\": 12345}], \"waiting\": 0, "
 	    "\"waiters\": [], \"done\": null, \"fence\": 1700000000123456, " NO_JOB);
 	CHECK_STR(line_for("job", 3, 0),
-	    "job  exclusive      12.3 s     0  deploy@web1:4711, build 7\n");
+	    "job  exclusive      12.3 s        0  deploy@web1:4711, build 7\n");
 	/* Characters count, not bytes. */
 	CHECK_STR(line_for("\xc3\xa9t\xc3\xa9", 4, 0),
-	    "\xc3\xa9t\xc3\xa9   exclusive      12.3 s     0  deploy@web1:4711, build 7\n");
+	    "\xc3\xa9t\xc3\xa9   exclusive      12.3 s        0  deploy@web1:4711, build 7\n");
 }
 
 static void
@@ -173,11 +173,11 @@ slots(void)
 	CHECK_STR(text_of("job"),
 	    "job: held, 4 slots\n"
 	    "  holder   " WHO "\n"
-	    "           slot 3, 60.0 s left\n");
+	    "           slot 3, lease expires in 60.0 s unless renewed\n");
 	CHECK_HAS(json_of("job"), "\"mode\": \"slots\", \"slots\": 4,");
 	CHECK_HAS(json_of("job"), "\"slot\": 3,");
 	CHECK_STR(line_for("job", 3, 0),
-	    "job  4 slots        60.0 s     0  deploy@web1:4711, build 7\n");
+	    "job  4 slots        60.0 s        0  deploy@web1:4711, build 7\n");
 }
 
 static void
@@ -193,7 +193,7 @@ who_waits(void)
 	CHECK_STR(text_of("job"),
 	    "job: held, shared\n"
 	    "  holder   " WHO "\n"
-	    "           0.0 s left\n"
+	    "           lease expires in 0.0 s unless renewed\n"
 	    "  waiting  5\n"
 	    "      1.   exclusive, b@a (pid 1)\n"
 	    "      2.   shared, d@c (pid 2), polling or dead\n"
@@ -214,8 +214,8 @@ cooling_and_done(void)
 	CHECK_STR(text_of("job"),
 	    "job: cooling, exclusive\n"
 	    "  holder   --min-hold, after a run by deploy@web1 (pid 4711),\n"
-	    "           started 1970-01-01 00:00:00\n"
-	    "           2.0 h left\n"
+	    "           asked at 1970-01-01 00:00:00\n"
+	    "           ends in 2.0 h\n"
 	    "  done     2023-11-14 22:13:20, after 90.0 s, by\n"
 	    "           deploy@web1 (pid 4711, build 7)\n"
 	    "           remembered for another 5.0 s (--once)\n");
@@ -224,7 +224,7 @@ cooling_and_done(void)
 	    "\"done\": {\"ended_ms\": 1700000000123, \"run_ms\": 90000, "
 	    "\"left_ms\": 5000, \"token\": \"" TOKEN "\"");
 	CHECK_STR(line_for("job", 3, 0),
-	    "job  exclusive       2.0 h     0  --min-hold, deploy@web1:4711\n");
+	    "job  exclusive       2.0 h        0  --min-hold, deploy@web1:4711\n");
 }
 
 static void
@@ -245,7 +245,7 @@ foreign(void)
 	CHECK_STR(text_of("job"),
 	    "job: not an rlock lock (Redis type: hash)\n");
 	CHECK_STR(line_for("job", 3, 0),
-	    "job  foreign     no expiry     0  hash\n");
+	    "job  foreign     no expiry        0  hash\n");
 }
 
 /* For a terminal it is escaped, for JSON by its own rules. */
@@ -313,7 +313,7 @@ past_runs(void)
 	    "  job      ok\n"
 	    "  every    5.0 min, overdue after 10.0 min without success\n");
 	CHECK_STR(line_for("job", 3, 0),
-	    "job  free                -     0  2023-11-14 22:11:50, failed, exit 3, deploy@web1\n");
+	    "job  free                -        0  2023-11-14 22:11:50, failed, exit 3, deploy@web1\n");
 	CHECK_HAS(json_of("job"),
 	    "\"every_ms\": 300000, \"overdue_after_ms\": 600000, "
 	    "\"no_success_ms\": 600000, \"job_state\": \"ok\", ");

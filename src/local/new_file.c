@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: MIT */
+#include "local/new_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "util/system.h"
+
+#ifndef RENAME_NOREPLACE /* musl has neither this flag nor renameat2(2) */
+#define RENAME_NOREPLACE 1
+#endif
+
+static int
+create_with_mode(int dir_fd, const char *name, mode_t mode)
+{
+	mode_t mask = umask(0);
+	int fd = openat(dir_fd, name,
+	    O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC | O_NOCTTY,
+	    mode);
+
+	umask(mask);
+	return fd;
+}
+
+/* Only root can give a file away, and only a member can give it to a group.  If
+ * that fails, the file stays private. */
+static int
+create_and_chown(int dir_fd, const char *name, const struct stat *dir,
+    mode_t mode)
+{
+	uid_t owner = geteuid() == 0 ? dir->st_uid : (uid_t)-1;
+	int fd = create_with_mode(dir_fd, name, 0600);
+
+	if (fd != -1 && fchown(fd, (uid_t)-1, dir->st_gid) == 0)
+		(void)fchmod(fd, mode);
+	if (fd != -1 && fchown(fd, owner, (gid_t)-1) == -1)
+		errno = 0;
+	return fd;
+}
+
+/* Another user who opened the file before its chown would be refused, so it gets
+ * its name last.  No lock file has a name that begins with a dot. */
+static int
+create_under_other_name(int dir_fd, const char *name, const struct stat *dir,
+    mode_t mode)
+{
+	char draft[32];
+	int fd;
+
+	snprintf(draft, sizeof(draft), ".new-%" PRIu32,
+	    system_random_below(INT32_MAX));
+	fd = create_and_chown(dir_fd, draft, dir, mode);
+	if (fd == -1 ||
+	    syscall(SYS_renameat2, dir_fd, draft, dir_fd, name,
+		RENAME_NOREPLACE) == 0)
+		return fd;
+	close(fd);
+	(void)unlinkat(dir_fd, draft, 0);
+	/* Either the name is taken by now, or the file system lacks this kind of rename. */
+	return create_and_chown(dir_fd, name, dir, mode);
+}
+
+int
+new_file_create(int dir_fd, const char *name)
+{
+	bool is_for_group, needs_group, needs_owner;
+	struct stat dir;
+	mode_t mode;
+
+	if (fstat(dir_fd, &dir) == -1)
+		return -1;
+	if ((dir.st_mode & S_IWOTH) != 0)
+		return create_with_mode(dir_fd, name, 0666);
+	is_for_group = (dir.st_mode & S_IWGRP) != 0;
+	needs_group = is_for_group && (dir.st_mode & S_ISGID) == 0 &&
+	    dir.st_gid != getegid();
+	needs_owner = geteuid() == 0 && dir.st_uid != 0;
+	mode = is_for_group ? 0660 : 0600;
+	/* Avoid a needless chown: a unit's SystemCallFilter may kill rlock for it. */
+	return needs_group || needs_owner ?
+	    create_under_other_name(dir_fd, name, &dir, mode) :
+	    create_with_mode(dir_fd, name, mode);
+}
