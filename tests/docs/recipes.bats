@@ -113,14 +113,113 @@ released() { is "$(r --raw keys 'lock:*')" ''; }
   local user status_line
   status_line=$(example_with rlock-recipes.7 local: | sed "s,local:,local:$T/work,")
   stand_in make 'echo "$USER" >>"$T/ran"; until [ -e "$T/end" ]; do sleep 0.02; done'
-  shows() { $status_line | grep -q "$1's build"; }
+  shows() { $status_line | grep -q "/cwd/$1)"; }
   for user in a b c d; do
-    USER=$user bg sh -c "exec $(recipe builds | sed "s,local:,local:$T/work,")"
+    mkdir "$user" # reached through /proc, since the path of T may be too long for a note
+    USER=$user bg sh -c "cd /proc/$BASHPID/cwd/$user; exec $(recipe builds | sed "s,local:,local:$T/work,")" 2>"$T/$user.err"
     wait_until 10 shows "$user"
   done
   touch "$T/end"
   ended "$PID"
   ran_since $'a\nb\nc\nd'
+  said "$T/d.err" 'waiting: held by .*/cwd/a\)'
+}
+
+# queues_for KEY N: so many runs wait for this lock.
+queues_for() { Q="rlock:queue:{lock:$1}" wait_waiters "$2"; }
+
+# A stand-in that notes its NAME, and runs until the file of that name exists.
+NAMED='echo "$NAME" >>"$T/ran"; until [ -e "$T/$NAME" ]; do sleep 0.02; done'
+
+@test "Python: the block holds the lock, an exception releases it, and a loss ends the program" {
+  recipe locked.py >locked.py
+  here deploy.sh 'rlock --status deploy:prod >"$T/status"; exit 7'
+  try python3 locked.py
+  [[ "$status $output" == '1 '*'exit status 7'* ]]
+  said "$T/status" 'held, exclusive'
+  released
+  here deploy.sh 'rlock --break deploy:prod; exec sleep 30'
+  try python3 locked.py
+  is "$status" 143
+}
+
+@test "wait until free: it returns when the holder has ended, and leaves the lock free" {
+  K=deploy:prod hold
+  bg sh -c "exec $(recipe until-free)"
+  queues_for deploy:prod 1
+  let_go
+  ended "$PID"
+  is "$status" 0
+  released
+}
+
+@test "freeze deploys: a hook without a terminal prints the reason, and anybody can lift the freeze" {
+  here deploy.sh "$NOTE"
+  sh -c "$(recipe freeze)"
+  try sh -c "$(recipe hook | sed 's/-w 10s/-w 1s/')"
+  [[ "$status ${lines[-1]}" == '75 '*'busy, held by'*'INC-42: db down'* ]]
+  ran 0
+  sh -c "$(recipe thaw)"
+  sh -c "$(recipe hook)"
+  ran 1
+}
+
+@test "an urgent run passes the ordinary runs that wait" {
+  here build.sh "$NAMED"
+  NAME=first bg sh -c "exec $(recipe urgent | grep '# ordinary')"
+  has_run 1
+  NAME=second bg sh -c "exec $(recipe urgent | grep '# ordinary')"
+  queues_for build:gate 1
+  NAME=urgent bg sh -c "exec $(recipe urgent | grep '# urgent')"
+  queues_for build 1
+  touch "$T"/{first,second,urgent}
+  has_run 3
+  ran_since $'first\nurgent\nsecond'
+}
+
+@test "the whole pool: a job that needs it runs alone, and a drained pool starts no job" {
+  starts() { NAME=$1 bg sh -c "exec $(recipe whole-pool | grep "# $2")"; }
+  here train.sh "$NAMED"
+  here benchmark.sh "$NAMED"
+  starts early 'one slot'
+  starts early 'one slot'
+  has_run 2
+  starts whole 'all slots'
+  queues_for gpu:all 1
+  starts drain drain
+  local drain=$PID
+  queues_for gpu:all 2
+  starts late 'one slot'
+  queues_for gpu:all 3
+  touch "$T"/{early,whole,late}
+  ended "$drain"
+  queues_for gpu:all 1
+  ran_since $'early\nearly\nwhole'
+  rlock --break gpu:all
+  ended "$PID"
+  ran_since late
+}
+
+@test "one dead host: only its slot is released" {
+  local alive
+  "${UNSHARE[@]}" -u true || skip 'no UTS namespaces here'
+  alive=$(rlock --acquire -j 2 -t 1d reboot)
+  "${UNSHARE[@]}" -u sh -ec 'python3 -c "import socket; socket.sethostname(\"web3\")"
+    rlock --acquire -j 2 -t 1d reboot'
+  sh -c "$(recipe dead-host)"
+  is "$(rlock --status --json reboot | jq -r '.holders[].token')" "$alive"
+}
+
+@test "at most every ten minutes: further starts do nothing, during the job and after it" {
+  here reindex.sh "$NAMED"
+  NAME=job bg sh -c "exec $(recipe throttle)"
+  has_run 1
+  sh -c "$(recipe throttle)"
+  touch "$T/job"
+  ended "$PID"
+  sh -c "$(recipe throttle)"
+  ran_since job
+  between 500000 "$(rlock --status --json reindex | jq .done.left_ms)" 600000
 }
 
 # has_run COUNT: so many stand-ins have started.
@@ -715,5 +814,5 @@ step() { CI=true sh -e -c "$1"; }
     grep -qE -- "(recipe|unit|start_of|crontab_line|for name in.*) .*$name|\\\$kind-jobs" "$BATS_TEST_FILENAME" \
       "$RLOCK_TESTS"/pipelines/*.bats || { echo "no test: $name"; return 1; }
   done
-  is "$(recipe_names | wc -l)" 36
+  is "$(recipe_names | wc -l)" 45
 }
