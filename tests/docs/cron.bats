@@ -6,6 +6,9 @@ load ../lib/rlock
 load docs
 load ../lock/schedule
 
+# On a busy machine, croniter alone needs more than the usual minute.
+export BATS_TEST_TIMEOUT=300
+
 setup_file() { redis_start; }
 teardown_file() { redis_stop; }
 setup() { rlock_setup; }

@@ -133,7 +133,12 @@ _wait_look() { # PID
 }
 
 # wait_stopped PID [SECONDS]: until the process is stopped (SIGSTOP).
-wait_stopped() { wait_until "${2:-$WAIT_BOUND}" _wait_state "$1" T; }
+wait_stopped() { wait_until "${2:-$WAIT_BOUND}" _wait_is_stopped "$1"; }
+
+# A shell that is stopped together with its child in the middle of vfork(2) stays in state D.
+_wait_is_stopped() {
+  _wait_state "$1" T || { _wait_state "$1" D && [[ $(ps -o state= --ppid "$1") == T ]]; }
+}
 
 _wait_state() {
   local state

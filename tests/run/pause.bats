@@ -105,7 +105,7 @@ in_doubt() {
   ended "$RL" 3
   is "$status" 76
   is "$(lines "$T/log")" "$n"
-  no_trace_after_outage
+  no_trace_but_note
 }
 
 @test "pause: the lock somebody else's when the server is back: 76, and it stays theirs" {
@@ -132,7 +132,7 @@ in_doubt() {
   is "$(lines "$T/log")" "$n"
   said "$T/a.err" "^rlock: $K.2: lock lost"
   is "$(grep -c resuming "$T/a.err")" 0
-  L=$L.2 no_trace_after_outage
+  L=$L.2 no_trace_but_note
 }
 
 @test "pause: two locks, both renewed: it goes on" {
@@ -218,7 +218,7 @@ in_doubt() {
   kill -TERM "$PID"
   pass_ms 300
   [ ! -e "$T/term" ]
-  _wait_state "$CMD" T
+  _wait_is_stopped "$CMD"
   proxy pass
   ended "$PID"
   [ -e "$T/term" ]
@@ -276,7 +276,7 @@ in_doubt() {
   kill -CONT "$PID"
   pass_ms 200
   [ ! -e "$T/usr1" ]
-  _wait_state "$CMD" T
+  _wait_is_stopped "$CMD"
   not _wait_state "$PID" T
   proxy pass
   ended "$PID"

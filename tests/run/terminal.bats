@@ -161,7 +161,7 @@ COUNTS='
   started
   presses '\x1a'
   prompts 148
-  _wait_state "$CMD" T
+  _wait_is_stopped "$CMD"
   _wait_state "$HOLDER" T
   types 'bg'
   prompts 0
@@ -232,7 +232,7 @@ COUNTS='
   prompts 0
   started
   wait_stopped "$HOLDER"
-  _wait_state "$CMD" T
+  _wait_is_stopped "$CMD"
   types 'jobs'
   sees 'Stopped .*READS'
   prompts 0
@@ -574,7 +574,7 @@ rests() {
   prompts 148
   redis_thaw
   pass_ms 300
-  _wait_state "$CMD" T
+  _wait_is_stopped "$CMD"
   types 'fg'
   wait_until 5 _wait_state "$CMD" S
   handed_over
@@ -638,7 +638,7 @@ _rests_for() { # MS FILE
     [[ $command != READS ]] || { types 'x'; sees '^x$'; }
     kill -TSTP "$HOLDER"
     prompts 148
-    _wait_state "$CMD" T
+    _wait_is_stopped "$CMD"
     types 'fg'
     sees 'COMMAND"$'
     handed_over
@@ -1051,7 +1051,7 @@ suspended() {
   [[ $REPLY != *waiting* ]] || { echo "$REPLY"; false; }
 }
 
-@test "busy: at a terminal a line says who holds it, else none does" {
+@test "busy: a run from a terminal says who holds the lock, except with -q" {
   hold
   pty_start
   types '$RLOCK -n -k $K -- true'
@@ -1063,7 +1063,7 @@ suspended() {
   [[ $REPLY =~ 'true|rlock: '"$K"': busy, held by '[^|]*'|[75]> '$ ]] || { echo "$REPLY"; false; }
   types '$RLOCK -n -k $K -- true 2>$T/said; $RLOCK -q -n -k $K -- true'
   prompts 75
-  [ ! -s "$T/said" ]
+  said "$T/said" 'busy, held by'
   pty count 'busy,'
   is "$REPLY" 2
 }
