@@ -269,8 +269,11 @@ try_locks(struct query *q, const struct facts *f, const struct trial *t)
 	/* Several servers have neither a queue nor shared locks. */
 	if (!f->one_of_several && t->outcome->signal == 0)
 		trial_waiting(t);
-	if (!f->one_of_several && t->outcome->signal == 0)
+	if (!f->one_of_several && t->outcome->signal == 0) {
+		/* A release leaves this key for ten seconds if the waiter had to poll. */
+		(void)SEND(q, "DEL", q->client.lock.spec.keys.outage);
 		trial_shared(t);
+	}
 }
 
 /* Returns 0, or -1 if the server could not be asked. */

@@ -21,15 +21,15 @@ no_trace() {
   [[ -z $keys ]] || { echo "left behind in db ${1:-0}: $keys"; return 1; }
 }
 
-# no_trace_after_outage: the same, but for the note that tells waiters, for ten
-# seconds, that the holder has stopped.
-no_trace_after_outage() {
-  local key="rlock:outage:{$L}"
-  if [[ $(r get "$key") == over ]]; then
-    between 1 "$(r pttl "$key")" 10000 || return 1
-    r del "$key" >/dev/null
+# no_trace_but_note [DB]: the same, but for the note that tells waiters, for ten seconds, that the
+# holder has stopped.  A release leaves it after an outage, or if it drops a waiter that does not listen.
+no_trace_but_note() {
+  local key="rlock:outage:{$L}" db=${1:-0}
+  if [[ $(r -n "$db" get "$key") == over ]]; then
+    between 1 "$(r -n "$db" pttl "$key")" 10000 || return 1
+    r -n "$db" del "$key" >/dev/null
   fi
-  no_trace
+  no_trace "$db"
 }
 
 # listening N [SECONDS]: until so many waiters listen to their channels.

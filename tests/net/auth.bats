@@ -319,7 +319,7 @@ change_password() {
   protect first
   echo first >"$T/pw"
   hold_as h -u "unix://:first@$REDIS_SOCK"
-  bg rl -u "redis://$AT" --password-file "$T/pw" -- touch "$T/ran" 2>"$T/a.err"
+  bg rl -v -u "redis://$AT" --password-file "$T/pw" -- touch "$T/ran" 2>"$T/a.err"
   PID_a=$PID
   wait_waiters 1
   change_password second "$T/pw"
@@ -337,7 +337,7 @@ change_password() {
   is "$status" 0
   [ -e "$T/ran" ]
   unsaid 'first|second|third' "$T/a.err"
-  no_trace_after_outage
+  no_trace_but_note
   unprotect
 }
 
@@ -431,7 +431,7 @@ log_empty() {
   is "$status" 78
   r del "$L" >/dev/null
   log_empty
-  no_trace 2
+  no_trace_but_note 2
 }
 
 @test "with --prefix the rights change with it" {
@@ -490,7 +490,7 @@ log_empty() {
   is "$status" 0
   [ -e "$T/ran" ]
   is "$(wc -l <"$T/a.err")" 1
-  no_trace
+  no_trace_but_note
 }
 
 @test "no channel: one line, and the lock comes by polling" {
@@ -503,7 +503,7 @@ log_empty() {
   ended "$PID_a"
   is "$status" 0
   [ -e "$T/ran" ]
-  no_trace
+  no_trace_but_note
 }
 
 # A run under way never shows PASSWORD to others.

@@ -159,7 +159,7 @@ print(s.getsockname()[1], flush=True); time.sleep(60)' >"$T/hole.out"
   is "$status" 76
   said "$T/a.err" 'lock lost'
   wait_gone "$(cat "$T/a.pid")"
-  no_trace_after_outage
+  no_trace_but_note
 }
 
 @test "killed for good while the lock is held: stopped in time, 76" {
@@ -262,7 +262,7 @@ served_in_order() {
   is "$(wc -l <"$T/order")" 3
   ended "$PID_h" 20
   is "$status" 76
-  no_trace_after_outage
+  no_trace_but_note
 }
 
 @test "the server stays away: a waiter waits on, at a calm pace, until -w; 75, since a holder was seen" {

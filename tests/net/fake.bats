@@ -383,13 +383,13 @@ ROWS
   # shellcheck disable=SC2016
   local step='<*2\r\n*5\r\n:1\r\n$1\r\nx\r\n:60000\r\n:0\r\n$2\r\n17\r\n*3\r\n$9\r\nsubscribe\r\n$1\r\nx\r\n:1\r\n'
   table <<ROWS
-waits     | 75 | 0 | -w 3s | take=held acquire=held exec=$step&close
+waits     | 75 | 0 | -v -w 3s | take=held acquire=held exec=$step&close
 holds     | 0 | 1 | -n -t 2 -- 3 | renew=ok&close
 ROWS
   # Without growing pauses: about 30, and about 4000.
   (($(grep -c '^EVAL acquire' "$DIR/waits.log") < 15))
   (($(grep -c '^EVAL renew' "$DIR/holds.log") < 30))
-  [[ $(grep -c 'closed the connection' "$DIR/waits.err") == 1 ]]
+  [[ $(grep -c 'waiting: .*closed the connection' "$DIR/waits.err") == 1 ]]
   [[ ! -s $DIR/holds.err ]]
 }
 

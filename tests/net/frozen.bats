@@ -94,7 +94,7 @@ writes_wait() {
   between $((end - 1000)) "$(last_beat)" $((end - 1))
   said "$T/a.err" "^rlock: $K: could not renew the lock in time: $RLOCK_URL: no answer in time; stopping the command\$"
   settled
-  no_trace_after_outage
+  no_trace_but_note
 }
 
 @test "frozen while holding: a command that ignores TERM is killed before the lease ends, 76" {
@@ -108,7 +108,7 @@ writes_wait() {
   is "$status" 76
   between $((end - 400)) "$(last_beat)" $((end - 1))
   settled
-  no_trace_after_outage
+  no_trace_but_note
 }
 
 # lease_end: when the server will drop the lock, by the clock of stamp.

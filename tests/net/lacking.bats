@@ -29,7 +29,7 @@ served() {
   ended "$PID_b"
   is "$status" 0
   is "$(wc -l <"$T/ran")" 2
-  no_trace
+  no_trace_but_note
 }
 _have_asked() { (($(evals) >= 5)); }
 

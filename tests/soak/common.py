@@ -193,6 +193,14 @@ def keys_left(redis, key):
                      "rlock:queue:{lock:%s}" % key)
 
 
+def lasting_keys(redis):
+    """All keys, but for the note that a release leaves for ten seconds if it drops a waiter."""
+    def is_note(key):
+        return (key.startswith("rlock:outage:") and redis.ask("get", key) in ("over", None)
+                and redis.ask("pttl", key) in (-2, *range(10001)))
+    return [key for key in redis.ask("keys", "*") if not is_note(key)]
+
+
 class Figures:
     """Numbers and what was broken; printed at the end."""
 

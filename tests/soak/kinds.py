@@ -21,8 +21,8 @@ import random
 import threading
 import time
 
-from common import (BOUND, RLOCK, STAMP, Redis, boot, done, in_parallel, rlock,
-                    stamps, wait_for)
+from common import (BOUND, RLOCK, STAMP, Redis, boot, done, in_parallel,
+                    lasting_keys, rlock, stamps, wait_for)
 
 NEVER = float("inf")
 LOOPS = 16
@@ -193,10 +193,10 @@ def mix(rounds, folder, figures):
         if done(runs.start(random.Random(), kind, name, 0)) != 0:
             figures.fault("%s, the last one, failed" % name)
     wait_for(lambda: all(key.startswith("rlock:fence:")
-                         for key in redis.ask("keys", "*")),
+                         for key in lasting_keys(redis)),
              "the last leases to end", 5)
     looks = watch.finish()
-    for key in redis.ask("keys", "*"):
+    for key in lasting_keys(redis):
         if int(redis.ask("pttl", key)) <= 0:
             figures.fault("%s has no expiry" % key)
     if redis.ask("pubsub", "channels"):

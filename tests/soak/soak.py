@@ -52,8 +52,8 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(HERE, "..", "progs")]
 import proxy  # noqa: E402
 from common import (STAMP, Connection, Figures, Redis, boot,  # noqa: E402
-                    done, end_all, in_parallel, keys_left, named, rlock,
-                    stamps, wait_for)
+                    done, end_all, in_parallel, keys_left, lasting_keys, named,
+                    rlock, stamps, wait_for)
 from cluster import cluster  # noqa: E402,F401
 from failover import failover  # noqa: E402,F401
 from kinds import mix  # noqa: E402,F401
@@ -346,7 +346,7 @@ def signals(rounds, folder, figures):
                  for name, at in sent.items()]))
 
     in_parallel(rounds, 8, one, figures)
-    left = redis.ask("dbsize")
+    left = len(lasting_keys(redis))
     if left:
         figures.fault("%d keys are left" % left)
     print("signals: %d rounds of 3 runs, %d TERM sent; the command was or had "
