@@ -144,8 +144,9 @@ void backend_ask_about_locks(struct backend *b, const struct question *q,
 void backend_command(struct backend *b, struct lock *lock, const char *const *words,
     int64_t limit_ms, bool covers_connect);
 
-/* Append the names of the locks that match the pattern, each with a NUL.  Returns 0, or -1 and a
- * fault.  A server has no such operation, since it needs many commands to search its keys. */
+/* Append the names of the locks that match the pattern, each with a NUL.  Returns how many files
+ * this user may not read, or -1 and a fault.  A server has no such operation, since it needs
+ * many commands to search its keys. */
 int backend_list(struct backend *b, const char *pattern, struct buf *names,
     struct fault *fault);
 

@@ -192,6 +192,12 @@ list_backend(struct list *l, const char *pattern)
 	    backend_list(l->query->client.backend, pattern, &names, l->fault);
 	size_t at;
 
+	if (status > 0) {
+		log_say(&l->query->client.log, LOG_LEVEL_NORMAL,
+		    "the list may be incomplete: this user may not read %d of the directory's files",
+		    status);
+		status = 0;
+	}
 	for (at = 0; status == 0 && at < names.len;
 	     at += strlen(names.data + at) + 1)
 		if (add_lock_of_scanned_key(l, names.data + at) == -1)

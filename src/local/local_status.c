@@ -157,6 +157,7 @@ list_directory(const struct directory *d, const char *pattern,
 	DIR *dir = fd == -1 ? NULL : fdopendir(fd);
 	char key[LOCKFILE_HEADER_SIZE];
 	struct dirent *entry;
+	int status, unreadable = 0;
 
 	if (dir == NULL) {
 		directory_set_fault(fault, errno, d->path);
@@ -164,12 +165,14 @@ list_directory(const struct directory *d, const char *pattern,
 			close(fd);
 		return -1;
 	}
-	while ((entry = readdir(dir)) != NULL)
-		if (lockfile_read_key(d, entry->d_name, key) == 0 &&
-		    fnmatch(pattern, key, 0) == 0)
+	while ((entry = readdir(dir)) != NULL) {
+		status = lockfile_read_key(d, entry->d_name, key);
+		if (status == 0 && fnmatch(pattern, key, 0) == 0)
 			buf_put(names, key, strlen(key) + 1);
+		unreadable += status == 1;
+	}
 	closedir(dir);
-	return 0;
+	return unreadable;
 }
 
 int
@@ -192,6 +195,6 @@ local_status_list(const struct directory *dir, const char *pattern,
 			(void)list_directory(&others[i], pattern, names, NULL);
 		directory_close(&others[i]);
 	}
-	return status == 0 && names->failed ? fault_set_no_memory(fault) :
-					      status;
+	return status != -1 && names->failed ? fault_set_no_memory(fault) :
+					       status;
 }

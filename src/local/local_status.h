@@ -17,7 +17,7 @@ int local_status_read(struct directory *dir, const char *name,
     struct lock_status *status, struct fault *fault);
 
 /* Appends the name of each lock that has a file and matches the pattern to *names, each with a NUL.
- * A name may appear more than once.  Returns 0, or -1 and a fault. */
+ * A name may appear more than once.  Returns what backend_list returns. */
 int local_status_list(const struct directory *dir, const char *pattern,
     struct buf *names, struct fault *fault);
 

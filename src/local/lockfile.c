@@ -145,7 +145,7 @@ explain_failed_open(const struct lockfile *f, int error, struct fault *fault)
 	if (error == EACCES && has_stricter_mode_than_directory(f))
 		return fault_set_advised(fault, FAULT_REFUSED,
 		    "the lock file %.60s/%.200s: %s",
-		    "give it the directory's owner and group with chown, and for a team, run chmod g+rw on it",
+		    "open it to the directory's users with chown and chmod, such as chmod g+rw for a team",
 		    f->dir->path, f->name, strerror(error));
 	return set_file_fault(f, error, fault);
 }
@@ -343,8 +343,6 @@ lockfile_notify_waiters(const struct lockfile *f)
 	(void)futimens(f->fd, NULL);
 }
 
-/* Reads the name of the lock from the header of the file `name`, and writes it to key.
- * Returns 0, or -1 if the file is not a readable lock file. */
 int
 lockfile_read_key(const struct directory *dir, const char *name,
     char key[LOCKFILE_HEADER_SIZE])
@@ -352,7 +350,7 @@ lockfile_read_key(const struct directory *dir, const char *name,
 	struct lockfile f = { .dir = dir };
 	char head[LOCKFILE_HEADER_SIZE + 1] = "", again[DIRECTORY_NAME_MAX + 1];
 	const char *text = head + strlen(MAGIC);
-	ssize_t n = -1;
+	ssize_t n;
 
 	/* The directory may be /tmp.  There, the names of lock files have a prefix that sets them
 	 * apart from the files of other programs. */
@@ -360,8 +358,9 @@ lockfile_read_key(const struct directory *dir, const char *name,
 		return -1;
 	f.fd = openat(dir->fd, name,
 	    O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-	if (f.fd != -1)
-		n = pread(f.fd, head, LOCKFILE_HEADER_SIZE, 0);
+	if (f.fd == -1)
+		return errno == EACCES && name[0] != '.' ? 1 : -1;
+	n = pread(f.fd, head, LOCKFILE_HEADER_SIZE, 0);
 	lockfile_close(&f);
 	if (n != LOCKFILE_HEADER_SIZE ||
 	    memcmp(head, MAGIC, strlen(MAGIC)) != 0)

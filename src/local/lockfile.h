@@ -89,7 +89,7 @@ void lockfile_read_record(const struct lockfile *f, int entry,
 void lockfile_notify_waiters(const struct lockfile *f);
 
 /* Reads the name of the lock from the file `name` in dir, and writes it to key.  Returns 0,
- * or -1 if the file is not a readable lock file. */
+ * 1 if this user may not read the file, or -1 if it is not a lock file. */
 int lockfile_read_key(const struct directory *dir, const char *name,
     char key[LOCKFILE_HEADER_SIZE]);
 

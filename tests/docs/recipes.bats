@@ -132,14 +132,14 @@ queues_for() { Q="rlock:queue:{lock:$1}" wait_waiters "$2"; }
 NAMED='echo "$NAME" >>"$T/ran"; until [ -e "$T/$NAME" ]; do sleep 0.02; done'
 
 @test "Python: the block holds the lock, an exception releases it, and a loss ends the program" {
-  recipe locked.py >locked.py
-  here deploy.sh 'rlock --status deploy:prod >"$T/status"; exit 7'
-  try python3 locked.py
+  recipe locked.py >job.py
+  here deploy.sh 'rlock --status deploy:prod >"$T/status"; rlock -n -k deploy:prod true && exit 7'
+  try python3 job.py
   [[ "$status $output" == '1 '*'exit status 7'* ]]
   said "$T/status" 'held, exclusive'
   released
   here deploy.sh 'rlock --break deploy:prod; exec sleep 30'
-  try python3 locked.py
+  try python3 job.py
   is "$status" 143
 }
 

@@ -314,7 +314,8 @@ has_reacted() { [[ $(od -An -tu4 -j $((4096 + 8197 * 1024 - 4)) -N4 "$F") -eq 0 
 @test "--status and --list mark a suspended holder or waiter, even if the lock is free" {
   hold
   queues frozen
-  { rl --status && "$RLOCK" --list; } >"$T/out"
+  rl --status >"$T/out"
+  "$RLOCK" --list >>"$T/out"
   unsaid suspended "$T/out"
   freeze_run "$HOLDER"
   freeze_run "$PID"

@@ -86,6 +86,13 @@ as() {
   as "$BEN" true
 }
 
+@test "--list warns a stranger that it cannot show the team's locks" {
+  owned_by "0:$TEAM" 2775
+  hold
+  try setpriv --reuid "$STRANGER" "$T/rlock" --list
+  is "$status $output" "0 rlock: the list may be incomplete: this user may not read 1 of the directory's files"
+}
+
 read_only() { "${UNSHARE[@]}" -m sh -c 'mount --bind -o ro "$0" "$0" && exec "$@"' "$D" "$RLOCK" "$@"; }
 
 @test "in a read-only directory, a run says what to do, and --status and --list work" {
