@@ -67,7 +67,8 @@ static struct fact {
 	bool is_on_old_primary;	     /* ... and was no longer the primary */
 	bool knows_loss;	     /* and no lease was granted since */
 	int64_t released_at;	     /* on the primary; 0: not yet */
-	bool has_expired;	     /* while the server stayed the same */
+	bool released_on_old_primary;
+	bool has_expired; /* while the server stayed the same */
 	/* what has happened to it */
 	bool may_be_stopped, may_lose_record; /* by a long outage */
 	int64_t wiped_at; /* the server lost its lock with all data; 0: no */
@@ -457,9 +458,10 @@ note_verdict(struct fact *f, struct server *s, int verdict)
 	if (verdict != VERDICT_OK && verdict != VERDICT_HELD &&
 	    verdict != VERDICT_FREE)
 		return;
-	if (f->ended_at != 0)
+	if (f->ended_at != 0) {
 		f->released_at = s == primary ? world_now : 0;
-	else if (verdict != VERDICT_OK)
+		f->released_on_old_primary |= s != primary;
+	} else if (verdict != VERDICT_OK)
 		f->knows_loss = true;
 }
 
@@ -653,6 +655,9 @@ must_hand_over(const struct fact *f)
 	if (f->released_at < outage_until || f->was_overtaken ||
 	    f->may_be_stopped || used_at[f->run->lock] > f->ended_at ||
 	    (f->run->lock != JOB_LOCK && kind_of_a != 'x'))
+		return false;
+	/* The failover came after the loss, so a hold-back may be for a later holder. */
+	if (f->knows_loss && f->released_on_old_primary)
 		return false;
 	/* A newcomer's release says nothing about the holder that was forgotten. */
 	if (wiped_at != 0 && f->wiped_at == 0 &&
