@@ -43,7 +43,7 @@ $(B)/sim/rlock.a: $(B)/librlock.a tests/sim/sim.mk
 	$(call sim-rename,$<,$@)
 
 # Empty where hiredis is a shared library.
-$(B)/sim/hiredis.a: tests/sim/sim.mk
+$(B)/sim/hiredis.a: tests/sim/sim.mk $(B)/flags
 	@mkdir -p $(@D)
 	$(if $(HIREDIS_A),$(call sim-rename,$(HIREDIS_A),$@),$(Q)rm -f $@ && $(AR) rcs $@)
 
