@@ -7,7 +7,8 @@
  *
  *   exclusion  Two commands never run at once.
  *   every      A command does not start in a period that has had a success, and
- *              a run is not skipped in any other.
+ *              a run is not skipped in any other.  The period of a late run ends
+ *              early for a host in another time zone that starts on time.
  *   attempts   With --attempts, no more commands start in a period, and no run
  *              is refused before that.
  *   stop       No command starts in a period that was stopped, and --stop
@@ -36,6 +37,7 @@
 #define DAY (1440 * MINUTE)
 #define CLOCK_ERROR (20 * SECOND)
 #define EARLY (5 * SECOND)
+#define ON_TIME (3 * MINUTE) /* the default of --grace */
 #define TTL (30 * SECOND)
 #define GRACE (10 * MINUTE) /* until an alarm, at most */
 #define BUSY 75		    /* the exit status */
@@ -45,6 +47,7 @@ _Static_assert(STOPPER < PROCESSES_MAX, "a process for each");
 /* Scheduled times, by the server's clock. */
 struct times {
 	int64_t start, next, after_next;
+	int64_t late_at; /* the start of its run, if that was late; or 0 */
 };
 
 static struct actor {
@@ -84,7 +87,7 @@ period_at(int zone, int64_t at)
 	int i = cron_period(crontab, zone, at);
 	const int64_t *t = crontab->times[zone] + i;
 
-	return (struct times) { t[0], t[1], t[2] };
+	return (struct times) { t[0], t[1], t[2], 0 };
 }
 
 static struct process *
@@ -100,18 +103,28 @@ find_running(const struct process *but)
 
 /* --- runs ------------------------------------------------------------------ */
 
+/* A late run only guesses its time zone, so it covers no later time of a run that is on time. */
+static bool
+covers(const struct times *period, const struct actor *a)
+{
+	bool is_due_after_guess = period->late_at != 0 &&
+	    a->period.late_at == 0 && a->period.start > period->late_at;
+
+	return a->started_at < period->next && !is_due_after_guess;
+}
+
 static void
 count_attempt(struct knowledge *k, const struct actor *a)
 {
-	if (a->started_at >= k->tried.next)
+	if (!covers(&k->tried, a))
 		*k = (struct knowledge) { .done = k->done, .tried = a->period };
 	k->attempts++;
 }
 
 static bool
-is_closed(const struct knowledge *k, int64_t start)
+is_closed(const struct knowledge *k)
 {
-	return start < k->tried.next &&
+	return k->tried.next != 0 &&
 	    (k->stopped || (attempts_max > 0 && k->attempts >= attempts_max));
 }
 
@@ -129,9 +142,9 @@ command_begins(struct process *p)
 	if (find_running(p) != NULL)
 		break_rule(0, "exclusion", "rlock %d runs next to rlock %d",
 		    p->id, find_running(p)->id);
-	if (a->started_at < sure.done.next)
+	if (covers(&sure.done, a))
 		break_rule(0, "every", "rlock %d runs the job again", p->id);
-	if (is_closed(&sure, a->started_at))
+	if (covers(&sure.tried, a) && is_closed(&sure))
 		break_rule(0, sure.stopped ? "stop" : "attempts",
 		    "rlock %d starts the job after %d attempts%s", p->id,
 		    sure.attempts, sure.stopped ? " and --stop" : "");
@@ -191,16 +204,16 @@ static void
 run_job(struct process *p)
 {
 	int status = worker_run(&actors[p->id].line.config);
-	int64_t start = actors[p->id].started_at;
+	const struct actor *a = &actors[p->id];
 
 	trace(p->id, "exits with %d", status);
 	p->run->ended = true;
 	if (p == last_ended)
 		last_ended = NULL;
-	if (p->task.began_at != 0 || (status == 0 && start < maybe.done.next))
+	if (p->task.began_at != 0 || (status == 0 && covers(&maybe.done, a)))
 		return;
 	refused++;
-	if (status != BUSY || !is_closed(&maybe, start))
+	if (status != BUSY || !covers(&maybe.tried, a) || !is_closed(&maybe))
 		break_rule(0, status == BUSY ? "attempts" : "every",
 		    "rlock %d exits with %d, and its job is due", p->id,
 		    status);
@@ -229,6 +242,8 @@ start_run(const struct event *e)
 	system_wall_offset_us = began_at + clock_errors[host];
 	a->started_at = server_now() + clock_errors[host] + EARLY;
 	a->period = period_at(zones[host], a->started_at);
+	if (a->started_at - a->period.start > EARLY + ON_TIME)
+		a->period.late_at = a->started_at;
 	(void)run_new(p, 0, 'x');
 	p->run->ttl_us = TTL;
 	p->run->length_us =
@@ -315,7 +330,7 @@ may_be_overdue(void)
 {
 	int64_t now = server_now();
 
-	if (is_closed(&maybe, maybe.tried.start) && find_running(NULL) == NULL)
+	if (is_closed(&maybe) && find_running(NULL) == NULL)
 		return true;
 	return now > sure.done.after_next ||
 	    (now > sure.done.next + MINUTE && find_running(NULL) == NULL);
