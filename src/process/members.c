@@ -4,7 +4,13 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <time.h>
 #include <unistd.h>
+
+#include "util/system.h"
+
+/* In total, a stop waits this long for members that block the signal. */
+#define BLOCKED_MAX_MS 100
 
 /* --- finding them --------------------------------------------------------- */
 
@@ -130,24 +136,44 @@ has_parent_from(const struct members *m, size_t index, const struct process *p)
 }
 
 /*
- * The member at `index` has just got the signal, and may have forked after rlock
- * had read its children.  If it has died since, no list shows that child.  But
- * the child's ID is in (from, to], and it is an orphan in the member's session.
+ * The member at `index` may have forked after rlock had read its children.  If
+ * the signal has killed it since, no list shows that child.  But the child's ID
+ * is in (from, to], and it is an orphan in the member's session.
  * `adopter` is the parent of such orphans, or -1 if they are not to be added.
+ * Returns the highest of these IDs that is in use, or `from`.
  */
-static void
+static pid_t
 add_last_children(struct members *m, size_t index, pid_t from, pid_t to,
     pid_t adopter)
 {
-	pid_t session = m->table.processes[index].session;
+	pid_t session = m->table.processes[index].session, last = from;
 	struct process p;
 
 	while (from > 0 && from < to) {
 		p = process_read(++from);
-		if (p.state != PROCESS_ENDED && !p.is_thread &&
+		if (p.state == PROCESS_ENDED)
+			continue;
+		last = from;
+		if (!p.is_thread &&
 		    (has_parent_from(m, index, &p) ||
 			(p.parent == adopter && p.session == session)))
 			add_if_new(m, p.pid);
+	}
+	return last;
+}
+
+/* bash blocks SIGTERM while it forks, so it can start one more child after the
+ * signal was sent.  That child would outlive the section. */
+static void
+wait_while_blocked(pid_t pid, int signal, int64_t until)
+{
+	const struct timespec pause = { .tv_nsec = 200000 };
+	struct process p = process_read(pid);
+
+	while (p.is_active && process_blocks(&p, signal) &&
+	    system_now() < until) {
+		nanosleep(&pause, NULL);
+		p = process_read(pid);
 	}
 }
 
@@ -157,22 +183,31 @@ members_signal(struct members *m, int signal)
 	pid_t pid, from = process_newest_pid(), before,
 		   adopter = find_adopter(m);
 	struct descendants_count count = { 0 };
-	bool has_trap;
+	int64_t until;
+	bool has_trap, may_fork;
 	size_t i;
 
 	(void)members_update(m);
+	until = system_now_plus(BLOCKED_MAX_MS);
 	for (i = 0; i < m->table.count; i++, from = before) {
 		pid = m->table.processes[i].pid;
 		has_trap = process_catches(&m->table.processes[i], signal);
 		add_children(m, pid);
+		/* A new orphan may also be another program's.  So settle what the
+		 * parents still show, and expect no orphan of a sleeping child. */
+		from = add_last_children(m, i, from, process_newest_pid(), -1);
+		may_fork = i == 0 || process_read(pid).is_active;
 		before = process_newest_pid();
 		count.children++;
 		if (kill(pid, signal) == -1 && errno == EPERM)
 			count.refused++;
+		else if (may_fork && !has_trap)
+			wait_while_blocked(pid, signal, until);
 		/* What a trap starts must not get the signal.  Once a trap runs,
 		 * any new orphan may be one of those. */
-		add_last_children(m, i, from,
-		    has_trap ? before : process_newest_pid(), adopter);
+		(void)add_last_children(m, i, from,
+		    has_trap ? before : process_newest_pid(),
+		    may_fork ? adopter : -1);
 		if (has_trap)
 			adopter = -1;
 	}

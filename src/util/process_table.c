@@ -64,9 +64,10 @@ process_read(pid_t pid)
 	    sscanf(end + 1,
 		" %c %d %d %d %d %*d %u %*u %*u %*u %*u %*u %*u %*d %*d "
 		"%*d %*d %d %*d %" SCNu64 " %*s %*s %*s %*s %*s %*s %*s %*s "
-		"%*s %*s %" SCNu64 " %" SCNu64 " %*s %*s %*s %d",
+		"%*s %" SCNu64 " %" SCNu64 " %" SCNu64 " %*s %*s %*s %d",
 		&state, &parent, &group, &session, &terminal, &flags, &threads,
-		&p.started, &ignored, &p.caught, &exit_signal) != 11)
+		&p.started, &p.blocked, &ignored, &p.caught,
+		&exit_signal) != 12)
 		return p;
 	name = strchr(text, '(');
 	if (name != NULL && name < end)
@@ -74,6 +75,7 @@ process_read(pid_t pid)
 		    name + 1);
 	p.parent = parent;
 	p.session = session;
+	p.is_active = state == 'R' || state == 'D';
 	p.is_thread = exit_signal == -1;
 	p.is_fork = (flags & PF_FORKNOEXEC) != 0;
 	p.is_interactive = terminal != 0 && group == pid && !p.is_fork &&
@@ -99,6 +101,12 @@ bool
 process_catches(const struct process *p, int signal)
 {
 	return (p->caught & SIGNAL_BIT(signal)) != 0;
+}
+
+bool
+process_blocks(const struct process *p, int signal)
+{
+	return (p->blocked & SIGNAL_BIT(signal)) != 0;
 }
 
 pid_t

@@ -30,6 +30,8 @@ struct process {
 	uint64_t started;	/* in ticks; tells apart processes with one ID */
 	enum process_state state;
 	uint64_t caught;	/* a bit for each signal that has a handler */
+	uint64_t blocked;	/* a bit for each signal that it blocks */
+	bool	 is_active;	/* it runs, or is in a system call that no signal interrupts */
 	bool	 is_thread;	/* the ID is that of a process's further thread */
 	bool	 is_interactive; /* a shell that reads commands at a terminal */
 	bool	 is_fork;	/* it runs its parent's program, as a subshell does */
@@ -50,6 +52,7 @@ struct process process_read(pid_t pid);
 uint64_t process_pid_namespace(void);
 
 bool process_catches(const struct process *p, int signal);
+bool process_blocks(const struct process *p, int signal);
 
 /* The ID that the kernel has given out last, or 0 if /proc does not show it.  IDs grow until they
  * reach the kernel's limit. */

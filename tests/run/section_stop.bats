@@ -63,7 +63,31 @@ stops_all_children() { # WHAT_THE_LOOP_DOES_BESIDES [COMMAND...]
   in_each_shell stops_all_children : true
 }
 
-@test "the same on a kernel that does not list the children of a process" {
+@test "a child that the script forks while it blocks the signal, as bash does, is stopped, too" {
+  cat >"$T/forks.py" <<'END'
+import os, signal, time
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+os.write(1, b"blocks\n")
+while not signal.sigpending():
+    pass
+os.close(9)
+until = time.monotonic() + 0.003
+while time.monotonic() < until:
+    pass
+os.fork()
+signal.pthread_sigmask(signal.SIG_SETMASK, [])
+time.sleep(30)
+END
+  script a "$OPEN; ${TAKE/9/--kill-after 20 9}; exec python3 -I -S \"\$T/forks.py\" >\"\$T/blocks\""
+  start a
+  wait_file "$T/blocks"
+  break_lock
+  ended "$PID"
+  is "$status" 143
+  nothing_is_left
+}
+
+@test "children that are started during the stop get the signal on a kernel that does not list the children of a process" {
   stops_all_children 'sleep 0.002' tamper /proc/thread-self/children access:error=ENOENT
   nothing_is_left
   said "$T/trace" INJECTED
