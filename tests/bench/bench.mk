@@ -5,13 +5,13 @@ BENCHES  := $(BENCH_SRC:tests/%.c=$(B)/%)
 
 .PHONY: bench deps-bench .bench-static
 
-bench: $(B)/rlock $(BENCHES) $(if $(filter-out static,$(PART)),,.bench-static) ## measure rlock next to flock; ROUNDS=1000; PART=static: one part; WRITE=1 updates README.md
+bench: $(B)/rlock $(BENCHES) $(if $(filter-out static,$(PART)),,.bench-static)
 	@ROUNDS=$(ROUNDS) $(EXPORT) bash tests/bench/$(or $(PART),bench).sh $(if $(WRITE),--write)
 
 .bench-static: static
 	@$(MAKE) --no-print-directory static TLS=0
 
-deps-bench: ## install etcd and redlock, which bench compares with rlock
+deps-bench:
 	@sh tests/bench/deps.sh
 
 # Static, where libc can be: what starts a program is not to be measured.
@@ -19,12 +19,6 @@ $(B)/bench/mark: tests/bench/mark.c $(B)/flags
 	@mkdir -p $(@D)
 	$(call show,CC)
 	$(Q)$(COMPILE) $(DEPEND) -static -o $@ $< 2>/dev/null || $(COMPILE) $(DEPEND) -o $@ $<
-
-# rlock's core alone, of all that is in the archive.
-$(B)/bench/crowd: tests/bench/crowd.c $(B)/librlock.a $(B)/flags
-	@mkdir -p $(@D)
-	$(call show,CC)
-	$(Q)$(COMPILE) $(DEPEND) $(RLOCK_LDFLAGS) $(LDFLAGS) -o $@ $< $(B)/librlock.a $(LIBS)
 
 $(B)/bench/tls_floor: private LIBS = $(OPENSSL_LIBS) $(LDLIBS)
 

@@ -34,7 +34,6 @@ true=$(type -P true)
 # pieces than one that the linker has written, which takes 3 % less time.
 install "$RLOCK" "$BENCH_DIR/bench-rlock"
 install "$programs/floor" "$BENCH_DIR/bench-floor"
-install "$true" "$BENCH_DIR/bench-true"
 RLOCK=$BENCH_DIR/bench-rlock
 floor=$BENCH_DIR/bench-floor
 
@@ -117,22 +116,6 @@ others() {
   return "$status"
 }
 
-# Where the time goes, next to floor.c.  Needs perf, and the right to use it.
-account() {
-  if ! perf record -q -a -e cpu-clock -o "$BENCH_DIR/perf" true; then
-    echo 'bench: without perf, nothing tells where the time goes' >&2
-    return 0
-  fi 2>/dev/null
-  python3 -I -S -B "$here/account.py" "$rounds" "$(redis_pid)" "$REDIS_SOCK" \
-    "$programs/paired" "$RLOCK" "$floor" "$BENCH_DIR/bench-true" >"$BENCH_DIR/account"
-}
-
-# The protocol alone, next to one that wakes all who wait.
-crowds() {
-  "$programs/crowd" rlock 500 && "$programs/crowd" retry 500 &&
-    "$programs/crowd" rlock 8000 && "$programs/crowd" renew 1000 2
-}
-
 # private_kb PID...: what belongs to them alone, together.
 private_kb() {
   local pid
@@ -171,7 +154,7 @@ table() { RLOCK=$RLOCK bash "$here/$1.sh" >"$BENCH_DIR/$1"; }
 
 # Any other script of this directory is such a part, too.
 mapfile -t further < <(cd "$here" && printf '%s\n' *.sh | sed 's/\.sh$//' |
-  grep -vxE 'bench|deps|bash-lock|static|hosted|counts')
+  grep -vxE 'bench|deps|bash-lock|static|hosted')
 
 hand_overs() {
   "$programs/contend" handover "$few" 10 2 100 && "$programs/contend" handover 3 10 "$many" &&
@@ -186,13 +169,9 @@ measure() {
   part 'hosted servers' table hosted
   part 'other tools' others
   part 'hand-overs' hand_overs
-  part 'the protocol alone' crowds
-  part 'waiting' "$programs/contend" idle 100 5
   # The holder of a key that was deleted complains, as it should.
   part 'recoveries' "$programs/contend" recover 5
   part 'memory' memory
-  part 'where the time goes' account
-  part 'counts' table counts
   for name in "${further[@]}"; do part "$name" table "$name"; done
 }
 
@@ -254,17 +233,6 @@ tell_others() {
   done
 }
 
-tell_crowds() {
-  header 'the protocol alone, with all waiters in one process'
-  row 'hand-overs a second, 500 wait' "$(get 3 crowd rlock.500)"
-  row 'the same, if a release wakes all waiters' "$(get 3 crowd retry.500)"
-  row 'commands per hand-over, 500 wait' "$(get 4 crowd rlock.500)"
-  row 'the same, if a release wakes all waiters' "$(get 4 crowd retry.500)"
-  row 'hand-overs a second, 8000 wait' "$(get 3 crowd rlock.8000)"
-  row 'waiters that were overtaken, of 8000' "$(get 5 crowd rlock.8000)"
-  row 'renewals a second, 1000 locks' "$(get 3 renewals 1000).0"
-}
-
 tell_handover() {
   local n
   header "hand-over, $few rounds (3 where $many wait)"
@@ -275,7 +243,6 @@ tell_handover() {
   for n in 2 10 "$many"; do
     row "commands per hand-over, $n wait" "$(get 3 commands "rlock.$n")"
   done
-  row 'commands per waiter and second, 100 wait' "$(get 3 idle 100)"
 }
 
 tell_kinds() {
@@ -386,17 +353,12 @@ tell() {
   echo
   tell_handover
   echo
-  tell_crowds
-  echo
   tell_kinds
   echo
   tell_recovery
   echo
   tell_memory
   tell_further
-  echo
-  cat "$BENCH_DIR/counts"
-  [[ ! -s $BENCH_DIR/account ]] || { echo; cat "$BENCH_DIR/account"; }
 }
 
 # fill FILE MARK TEXT: what is between <!-- MARK --> and its end.

@@ -8,7 +8,6 @@
  *                                  behind a writer
  *   contend local ROUNDS N...      the same with local:, next to flock
  *   contend turns EACH N...        N want it again and again: how fair is it?
- *   contend idle N SECONDS         N wait, and nothing happens
  *   contend recover ROUNDS         the holder or who is first in line is gone
  *
  * Environment: RLOCK, RLOCK_URL (rlock's), BENCH_SERVER (unix:PATH, the same
@@ -580,26 +579,6 @@ do_turns(int each, char **numbers)
 	return 0;
 }
 
-/* --- idle ----------------------------------------------------------------- */
-
-static int
-do_idle(int n, int seconds)
-{
-	struct scene s;
-	int64_t sent;
-
-	if (n < 1 || n > WAITERS_MAX || seconds < 1)
-		return 64;
-	scene_open(&s, RLOCK, "60");
-	scene_wait(&s, n);
-	count_anew();
-	pause_ms(seconds * 1000L);
-	sent = commands();
-	scene_close(&s);
-	printf("idle %d %.3f\n", n, (double)sent / n / seconds);
-	return 0;
-}
-
 /* --- recover -------------------------------------------------------------- */
 
 /* The child of a process: the worker of a front, or its command. */
@@ -799,8 +778,6 @@ main(int argc, char **argv)
 		return do_handover(first, local, 2, argv + 3);
 	if (strcmp(argv[1], "turns") == 0 && argc > 3)
 		return do_turns(first, argv + 3);
-	if (strcmp(argv[1], "idle") == 0 && argc > 3)
-		return do_idle(first, atoi(argv[3]));
 	if (strcmp(argv[1], "recover") == 0)
 		return do_recover(first);
 	return 64;
