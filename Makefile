@@ -1,4 +1,4 @@
-# Builds and installs rlock: GNU make, no configure.  `make help` lists the targets.
+# Builds and installs rlock: GNU make, no configure.  `make help` lists the main targets.
 # The rules for packages and tests are in the files that are included at the end.
 #
 # CC CFLAGS CPPFLAGS LDFLAGS LDLIBS AR are the user's and come last.
@@ -97,9 +97,9 @@ LIBS    = $(RLOCK_LDLIBS) $(LDLIBS)
 
 .PHONY: all install uninstall clean deps help FORCE
 
-all: $(B)/rlock ## build build/rlock (the default)
+all: $(B)/rlock
 
-install: all ## install into $(DESTDIR)$(PREFIX)
+install: all
 	install -d '$(DESTDIR)$(BINDIR)'
 	install -m 755 $(B)/rlock '$(DESTDIR)$(BINDIR)/rlock'
 	$(call install-file,man/rlock.1,$(MANDIR)/man1)
@@ -118,7 +118,7 @@ install: all ## install into $(DESTDIR)$(PREFIX)
 # boot, so that an installation elsewhere changes nothing.
 create-run-rlock = @systemd-tmpfiles --create rlock.conf 2>/dev/null || true
 
-uninstall: ## remove what install has installed
+uninstall:
 	rm -f '$(DESTDIR)$(BINDIR)/rlock' '$(DESTDIR)$(MANDIR)/man1/rlock.1' \
 	    '$(DESTDIR)$(MANDIR)/man5/rlock-formats.5' \
 	    '$(DESTDIR)$(MANDIR)/man7/rlock-internals.7' \
@@ -132,14 +132,25 @@ uninstall: ## remove what install has installed
 # install-file FILE,FOLDER[,NAME]: if FILE exists
 install-file = $(if $(wildcard $(1)),install -d '$(DESTDIR)$(2)' && install -m 644 $(1) '$(DESTDIR)$(2)/$(or $(3),$(notdir $(1)))')
 
-clean: ## remove build
+clean:
 	rm -rf build
 
-deps: ## install what the build needs: a compiler, make, pkg-config, hiredis, OpenSSL
+deps:
 	@sh tests/deps.sh
 
-help: ## print this list
-	@$(AWK) -F ':.*## ' '/^[a-z][a-z-]*:.*## / { printf "  %-16s%s\n", $$1, $$2 }' $(filter Makefile %.mk,$(MAKEFILE_LIST))
+help:
+	@printf '  make %-12s%s\n' \
+	    deps       'install what the build needs: a compiler, hiredis, OpenSSL' \
+	    all        'build build/rlock (the default)' \
+	    demo       'show rlock at work; needs no server' \
+	    install    'install into PREFIX ($(PREFIX)); uninstall removes it' \
+	    deps-check 'install what the tests need' \
+	    check      'run the tests; T=lock/queue.bats runs one file' \
+	    deps-dev   'install the linters as well' \
+	    quick      'lint and test what you have changed' \
+	    lint       'run all linters; format fixes the layout of C files' \
+	    clean      'remove the build directory'
+	@echo 'More targets: tests/README.md (tests), src/release/README.md (packages).'
 
 # --- building -----------------------------------------------------------------
 

@@ -6,7 +6,7 @@ BARE   = env -u MAKEFLAGS -u MAKELEVEL -u MFLAGS
 SOURCE = sh src/release/source.sh
 DIST   = rlock-$(VERSION)
 
-dist: ## build build/rlock-VERSION.tar.gz, the same bytes from the same commit
+dist:
 	@mkdir -p build
 	$(SOURCE) archive build/$(DIST).tar.gz
 
@@ -23,7 +23,7 @@ STATIC       = $(B)/static$(if $(filter 0,$(TLS)),-small)
 MUSL_GCC    ?= $(shell command -v musl-gcc)
 HIREDIS_SRC ?= $(shell ls -d build/tools/hiredis 2>/dev/null)
 
-static: ## build build/static/rlock, one file for any Linux; TLS=0: build/static-small/rlock
+static:
 	@$(MAKE) --no-print-directory .static-$(if $(and $(filter 0,$(TLS)),$(MUSL_GCC),$(HIREDIS_SRC)),musl,glibc)
 
 .static-musl:
@@ -46,7 +46,7 @@ UNPACKED = $(wildcard build/tools/$(TRIPLET)/usr)
 
 # By Debian's own tools, out of the source archive.
 DEB = build/deb/$(DIST)
-deb: dist ## build build/rlock_VERSION-1_ARCH.deb, a Debian package
+deb: dist
 	rm -rf build/deb
 	mkdir -p build/deb
 	tar -xzf build/$(DIST).tar.gz -C build/deb
@@ -67,7 +67,7 @@ triplet-arm64 = aarch64-linux-gnu
 	@[ -d build/tools/$(triplet-$*) ] || { echo 'release: run make deps-packages first' >&2; exit 1; }
 	@$(MAKE) --no-print-directory .static-glibc TLS=link CC=$(triplet-$*)-gcc STATIC=build/static-$*
 
-release: .static-amd64 .static-arm64 deb ## build all that is published into build/release
+release: .static-amd64 .static-arm64 deb
 	rm -rf build/release
 	mkdir build/release
 	install build/static-amd64/rlock build/release/$(DIST)-linux-amd64

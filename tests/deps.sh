@@ -1,13 +1,14 @@
 #!/bin/sh
-# deps.sh [dev]: install what building and running rlock need, by the system's
-# package manager; with "dev" also what testing and linting need.  It prints the
-# commands that it runs, and does nothing if all is installed.
+# deps.sh [check|dev]: install what building and running rlock need, by the system's
+# package manager; with "check" also what `make check` needs, and with "dev" the
+# linters and the tools of the other tests as well.  It prints the commands that it
+# runs, and does nothing if all is installed.
 #
-# With "dev", some systems start a Redis service when its package is installed.
+# Some systems start a Redis service when its package is installed.
 # The tests neither need that service nor talk to it.
 set -eu
 
-dev=${1:-}
+level=${1:-}
 
 has() { command -v "$1" >/dev/null 2>&1; }
 
@@ -51,7 +52,7 @@ table() {
 	ssl.h                      libssl-dev      openssl-devel         openssl-dev       openssl     openssl
 	bash                       bash            bash                  bash              bash        bash
 	EOF
-	[ -z "$dev" ] || cat <<-'EOF'
+	[ -z "$level" ] || cat <<-'EOF'
 	gcc                        gcc             gcc                   gcc               gcc         gcc
 	redis-server/valkey-server redis-server    valkey                valkey            valkey      redis
 	redis-cli/valkey-cli       redis-tools     valkey                valkey-cli        valkey      redis
@@ -62,13 +63,25 @@ table() {
 	python:redis               python3-redis   python3-redis         py3-redis         python-redis -
 	python:yaml                python3-yaml    python3-pyyaml        py3-yaml          python-yaml -
 	python:prometheus_client   python3-prometheus-client python3-prometheus_client py3-prometheus-client python-prometheus_client -
-	systemd-analyze            systemd         systemd               -                 -           -
 	git                        git             git                   git               git         git
 	setpriv                    util-linux      util-linux            setpriv           util-linux  util-linux
 	ps                         procps          procps-ng             procps            procps-ng   procps
 	jq                         jq              jq                    jq                jq          jq
 	less                       less            less                  less              less        less
 	strace                     strace          strace                strace            strace      strace
+	mandoc                     mandoc          mandoc                mandoc            mandoc      mandoc
+	lua.h                      liblua5.1-0-dev compat-lua-devel      lua5.1-dev        lua51       -
+	cmark-gfm                  cmark-gfm       -                     -                 cmark-gfm   cmark-gfm
+	python:croniter            python3-croniter python3-croniter     py3-croniter      python-croniter -
+	faketime                   faketime        libfaketime           libfaketime       libfaketime -
+	/usr/share/zoneinfo/UTC    tzdata          tzdata                tzdata            tzdata      -
+	busybox                    busybox         busybox               busybox           busybox     -
+	ssh                        openssh-client  openssh-clients       openssh-client    openssh     -
+	/usr/sbin/dropbear         dropbear-bin    dropbear              dropbear          -           -
+	zsh                        zsh             zsh                   zsh               zsh         zsh
+	fish                       fish            fish                  fish              fish        fish
+	EOF
+	[ "$level" != dev ] || cat <<-'EOF'
 	valgrind                   valgrind        valgrind              valgrind          valgrind    valgrind
 	clang                      clang           clang                 clang             clang       llvm
 	libFuzzer                  libclang-rt-dev compiler-rt           -                 compiler-rt -
@@ -77,21 +90,11 @@ table() {
 	flake8                     flake8          python3-flake8        py3-flake8        flake8      flake8
 	cppcheck                   cppcheck        cppcheck              cppcheck          cppcheck    cppcheck
 	shellcheck                 shellcheck      ShellCheck            shellcheck        shellcheck  shellcheck
-	mandoc                     mandoc          mandoc                mandoc            mandoc      mandoc
 	luac5.1/luac               lua5.1          lua                   lua5.1            lua51       lua
-	lua.h                      liblua5.1-0-dev compat-lua-devel      lua5.1-dev        lua51       -
-	cmark-gfm                  cmark-gfm       -                     -                 cmark-gfm   cmark-gfm
-	python:croniter            python3-croniter python3-croniter     py3-croniter      python-croniter -
-	faketime                   faketime        libfaketime           libfaketime       libfaketime -
-	/usr/sbin/cron             cron            -                     -                 -           -
-	/usr/share/zoneinfo/UTC    tzdata          tzdata                tzdata            tzdata      -
-	busybox                    busybox         busybox               busybox           busybox     -
 	/usr/include/zlib.h        zlib1g-dev      -                     -                 -           -
 	/usr/include/zstd.h        libzstd-dev     -                     -                 -           -
-	ssh                        openssh-client  openssh-clients       openssh-client    openssh     -
-	/usr/sbin/dropbear         dropbear-bin    dropbear              dropbear          -           -
-	zsh                        zsh             zsh                   zsh               zsh         zsh
-	fish                       fish            fish                  fish              fish        fish
+	systemd-analyze            systemd         systemd               -                 -           -
+	/usr/sbin/cron             cron            -                     -                 -           -
 	EOF
 }
 
@@ -143,7 +146,7 @@ apt_offers() {
 # the program out of the package without installing it.
 promtool=build/tools/promtool
 needs_promtool() {
-	[ "$dev" ] && [ "$system" = apt ] && ! has promtool && [ ! -x "$promtool" ]
+	[ "$level" = dev ] && [ "$system" = apt ] && ! has promtool && [ ! -x "$promtool" ]
 }
 
 unpack_promtool() {

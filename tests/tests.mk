@@ -3,6 +3,8 @@
 JOBS    ?= $(shell nproc 2>/dev/null || echo 2)
 ROUNDS  ?=
 T       ?=
+TITLE   :=
+export RLOCK_TITLE = $(value TITLE)
 RLOCK   ?= $(abspath $(B))/rlock
 GCC     ?= gcc
 CLANG   ?= clang
@@ -15,61 +17,61 @@ PROGS    := $(PROG_SRC:tests/%.c=$(B)/%)
 LIB_OBJS := $(filter-out $(B)/src/main.o,$(OBJS))
 
 EXPORT    = RLOCK='$(RLOCK)' RLOCK_BUILD='$(abspath $(B))' RLOCK_CONFIG=/dev/null
-# The tests wait for much of their time, so one more file runs than there are processors.
-TEST_JOBS = $(if $(filter file,$(origin JOBS)),$$(($(JOBS) + 1)),$(JOBS))
+# TEST_JOBS files run at the same time.  Those of `make check` wait for most of their time.
+given-or  = $(if $(filter file,$(origin JOBS)),$$(($(1))),$(JOBS))
+TEST_JOBS = $(call given-or,$(JOBS) + 1)
+check quick: TEST_JOBS = $(call given-or,$(JOBS) * $(if $(SAN),2,4))
 RUN_TESTS = $(EXPORT) JOBS=$(TEST_JOBS) bash tests/lib/run-tests.sh
 
 # What `make check` runs, and what that needs.
-CHECK_PARTS = unit script run lock net releases servers/maintenance.bats docs lint chaos $(if $(SAN),,sim)
+CHECK_PARTS = net releases run lock docs script $(if $(SAN),,sim) unit
 CHECK_NEEDS = $(B)/rlock $(UNITS) $(PROGS) $(B)/chaos/jump.so $(if $(SAN),,$(SIMS))
+# What `make check-slow` runs: slow tests, those of the tools, and each file that reads LARGE.
+SLOW_PARTS  = slow lint chaos $(shell cd tests && grep -lw LARGE */*.bats)
 
 # A directory with rules of its own has them in a file *.mk.  Those of lint come last, since
 # they need the lists of sources from the others.
 include $(filter-out tests/lint/%,$(sort $(wildcard tests/*/*.mk))) tests/lint/lint.mk
 
-.PHONY: check check-unit check-script check-run soak chaos replies sanitize deps-dev demo
+.PHONY: check check-unit check-slow chaos replies sanitize deps-check deps-dev demo
 
-check: $(CHECK_NEEDS) ## run the tests; T=tests/lock runs some of them
+check: $(CHECK_NEEDS)
 	@$(RUN_TESTS) $(B)/tap $(or $(T),$(CHECK_PARTS))
 
-check-unit: $(UNITS) ## run the unit tests
+check-unit: $(UNITS)
 	@$(RUN_TESTS) $(B)/tap-unit unit
 
-check-script: $(PROGS) $(if $(LUA),$(B)/script_data.c) ## run the tests of the Lua scripts
-	@$(RUN_TESTS) $(B)/tap-script script
+check-slow: $(CHECK_NEEDS)
+	@LARGE=1 $(RUN_TESTS) $(B)/tap-slow $(or $(T),$(SLOW_PARTS))
 
-check-run: $(B)/rlock $(PROGS) ## run the tests of processes and locks
-	@$(RUN_TESTS) $(B)/tap-run run lock
-
-soak: $(B)/rlock $(PROGS) ## repeat partitions, crashes and failovers by the hundred; ROUNDS=20
-	@ROUNDS=$(ROUNDS) BATS_TEST_TIMEOUT=860 $(EXPORT) JOBS=1 \
-	    bash tests/lib/run-tests.sh $(B)/tap-soak soak; s=$$?; \
-	sed -n 's/^# = //p' $(B)/tap-soak/*.tap; exit $$s
-
-SECONDS ?=
-SEED    ?=
-chaos: $(B)/rlock $(PROGS) $(B)/chaos/jump.so ## cause random faults, and look for two holders; SECONDS=60, SEED=N[/ROUND]
-	@$(EXPORT) python3 -I -S -B tests/chaos/chaos.py '$(SECONDS)' '$(SEED)'
+SECONDS   ?=
+SEED      ?=
+SCENARIOS ?=
+chaos: $(B)/rlock $(PROGS) $(B)/chaos/jump.so
+	@$(EXPORT) python3 -I -S -B tests/chaos/chaos.py $(or $(ROUNDS),2) '$(SEED)' $(SCENARIOS)
 
 PART ?=
-replies: $(B)/rlock ## damage the replies of a server in every way; PART=1/10, SEED=N
+replies: $(B)/rlock
 	@$(EXPORT) python3 -I -S -B tests/chaos/replies.py '$(PART)' '$(SEED)'
 
-sanitize: ## run the tests under the address and undefined behavior sanitizers
+sanitize:
 	@rm -f build/san/report.*
 	@ASAN_OPTIONS=exitcode=99:log_path=$(abspath build/san)/report \
 	UBSAN_OPTIONS=print_stacktrace=1:log_path=$(abspath build/san)/report \
 	$(MAKE) --no-print-directory B=build/san SAN=1 CFLAGS='-O1 -g' \
 	    RLOCK=$(abspath build/san)/rlock RLOCK_SANITIZE=1 \
-	    T='$(or $(T),unit run lock net chaos)' check; s=$$?; \
+	    T='$(or $(T),net run lock chaos unit)' check; s=$$?; \
 	for r in build/san/report.*; do \
 		if [ -e "$$r" ]; then s=1; echo "sanitize: $$r"; cat "$$r"; fi; \
 	done; exit $$s
 
-deps-dev: ## install what testing and linting need as well (about 600 MB)
+deps-check:
+	@sh tests/deps.sh check
+
+deps-dev:
 	@sh tests/deps.sh dev
 
-demo: $(B)/rlock ## show rlock at work; needs no server
+demo: $(B)/rlock
 	@$(EXPORT) bash tests/demo.sh
 
 # A test may bring its own version of a module: an archive gives way to it.

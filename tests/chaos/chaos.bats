@@ -1,13 +1,11 @@
 #!/usr/bin/env bats
-# Short forms of make chaos and make replies, and that their judges see.
+# Short forms of make chaos and make replies, and a test of their checks.
 
 # one SCRIPT ARGUMENTS...: what it says goes to the test's output.
-one() {
-  timeout -k 10 100 python3 -I -S -B "$RLOCK_TESTS/chaos/$1" "${@:2}" 2>&1 3>&-
-}
+one() { python3 -I -S -B "$RLOCK_TESTS/chaos/$1" "${@:2}" 2>&1 3>&-; }
 
-@test "the judges tell what is broken, and only that" { one selftest.py; }
+@test "the checks of make chaos report each broken promise, and nothing else" { one selftest.py; }
 
-@test "a few random histories" { one chaos.py 5; }
+@test "two storms of random faults break no promise" { one chaos.py 2 100 storm; }
 
-@test "answers spoilt in every way, a few of them" { one replies.py 1/30; }
+@test "a sample of damaged replies causes no crash and no hang" { one replies.py 1/30; }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""history.py: what a round of chaos.py has left, judged.
+"""history.py: what a round of storm.py has left, judged.
 
 A Run is a run of rlock: what it was to do, what was done to it, how it ended.
 What its command has done comes from the log: begin, beats, end; a command that

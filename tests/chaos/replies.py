@@ -31,7 +31,7 @@ import time
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "soak")]
+sys.path[:0] = [HERE]
 from common import (RLOCK, Figures, Redis, end_all, in_parallel, start,  # noqa: E402
                     wait_for)
 

@@ -10,7 +10,7 @@ import sys
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(HERE, "..", "soak")]
+sys.path[:0] = [HERE]
 from history import LOOK, Removal, Run, judge  # noqa: E402
 from replies import MODES, Case, parse  # noqa: E402
 

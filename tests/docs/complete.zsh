@@ -19,7 +19,7 @@ compadd() {
 }
 fpath=($FOLDER $fpath)
 autoload -Uz compinit
-compinit -D -u
+compinit -u -d $BATS_FILE_TMPDIR/zcompdump
 xcmd() { }
 _xcmd() { compadd -- one two --three }
 compdef _xcmd xcmd
@@ -35,7 +35,7 @@ await_end() {
   local junk i
   for i in {1..1500}; do
     zpty -rt shell junk # else the shell waits for its reader
-    [[ $(tail -n 1 $HITS) == end ]] && return
+    [[ $(<$HITS) == (|*$'\n')end ]] && return
     zselect -t 2
   done
   print -u 2 'zsh: no answer in 30 s'

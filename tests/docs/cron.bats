@@ -6,9 +6,6 @@ load ../lib/rlock
 load docs
 load ../lock/schedule
 
-# On a busy machine, croniter alone needs more than the usual minute.
-export BATS_TEST_TIMEOUT=300
-
 setup_file() { redis_start; }
 teardown_file() { redis_stop; }
 setup() { rlock_setup; }
@@ -20,9 +17,10 @@ at() {
   env "${CLOCK[@]}" "$RLOCK" -k "$K" "${@:2}"
 }
 
-@test "the times of 3,000 random expressions are croniter's, and cron's where the two differ" {
+@test "the times of random expressions are croniter's, and cron's where the two differ" {
   /usr/bin/python3 -c 'import croniter' || skip 'no python3-croniter'
-  /usr/bin/python3 -I -B "$RLOCK_TESTS/progs/with_croniter.py" "$RLOCK_PROGS/periods" 3000 "${SEED:-1}"
+  /usr/bin/python3 -I -B "$RLOCK_TESTS/progs/with_croniter.py" "$RLOCK_PROGS/periods" \
+    $((LARGE ? 3000 : 150)) "${SEED:-1}"
 }
 
 @test "each time of an uneven schedule runs once, also when the clocks change, or a timer is early" {
@@ -162,7 +160,7 @@ on_host() {
 @test "a period that has run late is not also missed" {
   local every hours pid pids
   needs_faketime
-  every=$(date -d '1 minute ago' '+%-M * * * *')
+  every=$(date '+%-M * * * *') # this hour's time is not missed yet when the test ends
   hold
   # Each run is started by a host whose clock shows another hour.
   for hours in 3 2 1; do

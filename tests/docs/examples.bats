@@ -291,7 +291,7 @@ targets() {
   local target help
   help=$(env -u MAKEFLAGS -u MAKELEVEL make -s -C "$RLOCK_TESTS/.." help)
   for target in ${1#*make}; do
-    grep -q "^  $target " <<<"$help"
+    grep -q "^  make $target " <<<"$help"
   done
 }
 

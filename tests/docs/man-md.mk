@@ -2,5 +2,5 @@
 
 .PHONY: man-md
 
-man-md: ## write each manual page as man/PAGE.md
+man-md:
 	python3 -I -S -B tests/docs/man_md.py man/*.[1-9]

@@ -561,7 +561,7 @@ start_of() {
   rlock=$PID
   wait_file "$T/up"
   kill -TERM "$rlock"
-  ended "$rlock" 5
+  ended "$rlock"
   is "$status $(cat "$T/got")" '0 TERM'
   kill_after=$(start_of recon.service | sed 's/.*--kill-after \([0-9]*\)s.*/\1/')
   unit recon.service | grep -qx KillMode=mixed
@@ -581,12 +581,12 @@ start_of() {
   Q='rlock:queue:{lock:leader:mailer}' wait_waiters 1
   [[ $(rlock --status leader:mailer) == *"pid $first"* ]]
   kill -TERM "$first"
-  ended "$first" 5
+  ended "$first"
   is "$status" 0
   wait_until 10 eval '(($(wc -l <"$T/leaders") == 2))'
   [[ $(rlock --status leader:mailer) == *"pid $second"* ]]
   rlock --break leader:mailer 2>/dev/null
-  ended "$second" 5
+  ended "$second"
   is "$status" 76
 }
 
@@ -605,7 +605,7 @@ step() { CI=true sh -e -c "$1"; }
   GITHUB_RUN_ID=4711 bg bash -e -c "$run"
   wait_file "$T/up"
   kill -INT "$PID" # the process that the runner started
-  ended "$PID" 5
+  ended "$PID"
   is "$status" 130
   released
 }
@@ -727,7 +727,7 @@ step() { CI=true sh -e -c "$1"; }
   bg "${UNSHARE[@]}" --fork --pid --mount-proc --kill-child -- "${words[@]}"
   wait_file "$T/up"
   kill -TERM "$(pgrep -P "$PID")"
-  ended "$PID" 5
+  ended "$PID"
   is "$status" 9
   ran_since 'worker worker '
   released

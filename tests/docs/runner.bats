@@ -7,7 +7,7 @@ setup() {
   mkdir -p "$T/bin" "$T/tests/lock"
   cd "$T" || return
   # shellcheck disable=SC2016
-  printf '#!/bin/sh\nexec sh "$2"\n' >bin/bats
+  printf '#!/bin/sh\nexec sh "$3"\n' >bin/bats
   chmod 755 bin/bats
   echo 'echo 1..1; echo ok 1' >tests/lock/good.bats
 }
@@ -36,7 +36,7 @@ tests() {
   [[ $output == *'2 passed, 0 failed'* ]]
 }
 
-@test "a failed test names its line, although bats does not trace tests/lib" {
+@test "a failed test names its line, although bats does not trace each command" {
   printf '%s\n' "load $RLOCK_TESTS/lib/rlock" 'setup() { rlock_setup; }' \
     'inner() {' 'true' 'is 1 2' 'true' '}' \
     '@test function {' 'inner' 'true' '}' \

@@ -7,7 +7,7 @@ FUZZ_SRC := $(sort $(wildcard tests/fuzz/*.c))
 # libFuzzer's counters are in all of src; the rest as in sanitize.
 FUZZ_RUNS  ?=
 FUZZ_SAN   := -fsanitize=address$(comma)undefined -fno-sanitize-recover=all
-fuzz: ## feed random input to the parsers, under sanitizers; FUZZ_RUNS=100000
+fuzz:
 	@$(MAKE) --no-print-directory B=build/fuzzed CC=$(CLANG) \
 	    CFLAGS='-O1 -g -fsanitize=fuzzer-no-link $(FUZZ_SAN)' \
 	    $(FUZZ_SRC:tests/%.c=build/fuzzed/%)

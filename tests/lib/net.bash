@@ -44,7 +44,7 @@ pttl_above() { (($(r pttl "$L") > $1)); }
 evals() { r info commandstats | sed -n 's/^cmdstat_eval:calls=\([0-9]*\).*/\1/p'; }
 
 # goes_on: wait until progs/stamp has added three lines to $T/log.
-goes_on() { wait_until 5 _more_stamps $(($(lines "$T/log") + 2)); }
+goes_on() { wait_until 10 _more_stamps $(($(lines "$T/log") + 2)); }
 
 _more_stamps() { (($(lines "$T/log") > $1)); }
 
@@ -65,7 +65,7 @@ proxy_start() {
 
 _proxy() {
   echo "$*" >"$PROXY_DIR/ctl"
-  read -rt 10 REPLY <"$PROXY_DIR/ack"
+  read -rt 30 REPLY <"$PROXY_DIR/ack"
 }
 
 proxy() {

@@ -20,7 +20,7 @@ _redis_tool() { # NAME...: the first that is there
   for name; do
     command -v "$name" && return 0
   done
-  echo "none of these is there: $* (make deps-dev)" >&2
+  echo "none of these is there: $* (make deps-check)" >&2
   return 1
 }
 
@@ -136,7 +136,12 @@ _redis_is_watcher() { grep -qaz "^$REDIS_DIR\$" "/proc/$1/cmdline" 2>/dev/null; 
 # The array R_OPTIONS has more options for redis-cli, such as a password.
 r() {
   [[ ! -e $REDIS_DIR/frozen ]] || { echo "frozen: $REDIS_DIR" >&2; return 1; }
-  "$REDIS_CLI" -s "$REDIS_SOCK" ${R_OPTIONS[@]+"${R_OPTIONS[@]}"} "$@"
+  set -- ${R_OPTIONS[@]+"${R_OPTIONS[@]}"} "$@"
+  if [[ ${1:-} != -* && -x ${RLOCK_PROGS:-}/ask ]]; then # it has no options
+    "$RLOCK_PROGS/ask" "$REDIS_SOCK" "$@"
+  else
+    "$REDIS_CLI" -s "$REDIS_SOCK" "$@"
+  fi
 }
 
 # redis_freeze: stop the process; connections stay, nothing is answered.

@@ -3,7 +3,7 @@
 # shellcheck disable=SC2016,SC2034
 # rlock.bash: what all tests share.
 #
-#   load ../lib/rlock       (it loads redis.bash, which loads wait.bash)
+#   load ../lib/rlock       (it loads redis.bash, wait.bash and timers.bash)
 #   setup_file()    { redis_start; }
 #   teardown_file() { redis_stop; }
 #   setup()         { rlock_setup; }
@@ -14,14 +14,16 @@
 
 # shellcheck source=tests/lib/redis.bash
 source "${BASH_SOURCE[0]%/*}/redis.bash"
+# shellcheck source=tests/lib/timers.bash
+source "${BASH_SOURCE[0]%/*}/timers.bash"
 
 rlock_setup() {
-  trace_test_file_only
+  trace_failures_only
   K=k$BATS_TEST_NUMBER
   L=lock:$K
   Q="rlock:queue:{$L}"
   T=$BATS_TEST_TMPDIR
-  STARTED=()
+  STARTED=() TEST_BEGAN=${EPOCHREALTIME/[.,]/}
   export K L Q T
   export SH_HOLD='echo $$ >"$0"; exec sleep 30'
 }
@@ -116,13 +118,22 @@ ended() {
   wait "$1" || status=$?
 }
 
+# times_out timeout ARGUMENTS...: its time runs out once the command has written $T/cmd.pid.
+times_out() {
+  rm -f "$T/cmd.pid"
+  bg "$@"
+  wait_file "$T/cmd.pid"
+  kill -ALRM "$PID"
+  ended "$PID"
+}
+
 # try COMMAND...: as bats' run, without its warnings about a 127; sets status,
 # output and lines, and TOOK, the milliseconds that it took.
 try() {
   local from=${EPOCHREALTIME/[.,]/}
   status=0
   output=$("$@" 2>&1) || status=$?
-  TOOK=$(((${EPOCHREALTIME/[.,]/} - from) / 1000))
+  measured $((from / 1000))
   lines=()
   [[ -z $output ]] || mapfile -t lines <<<"$output"
 }
@@ -152,6 +163,15 @@ between() {
     echo "got '$2', wanted $1 to $3" >&2
     return 1
   fi
+}
+
+# test_age_ms: prints how long this test has been running, rounded up.
+test_age_ms() { echo $(((${EPOCHREALTIME/[.,]/} - TEST_BEGAN) / 1000 + 2)); }
+
+# left_of MS NUMBER: NUMBER is what is left of MS milliseconds that began during this test.
+left_of() {
+  local least=$(($1 - $(test_age_ms)))
+  between $((least > 1 ? least : 1)) "$2" "$1"
 }
 
 # said FILE PATTERN: a line of the file matches (grep -E), now.

@@ -2,20 +2,26 @@
 # run-one.sh FILE: run one test file or program, for prove --exec.  Its TAP goes
 # to stdout and to $RLOCK_TAP_DIR/NAME.tap.
 set -u
-SECONDS=0
-name=$RLOCK_TAP_DIR/$(basename "${1%/*}")-$(basename "$1")
-case $1 in
-*.bats)
+tap=$RLOCK_TAP_DIR/$(basename "${1%/*}")-${1##*/}.tap
+if [[ $1 == *.bats ]]; then
   # A sanitizer looks for leaks when a process ends, and hangs if the process gets a
-  # signal just then.  In these tests, valgrind looks for them (tests/net/memcheck.bats).
+  # signal just then.  In these tests, valgrind looks for them (tests/slow/memcheck.bats).
   export ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}detect_leaks=0
-  timeout --foreground -k 10 900 bats --tap "$1"
-  ;;
-*) timeout --foreground -k 10 300 "$1" ;;
-esac | tee "$name.tap"
-status=${PIPESTATUS[0]}
-{
-  echo "# exit $status"
-  echo "# took $SECONDS s"
-} >>"$name.tap"
+  set -- bats --tap --timing ${RLOCK_TITLE:+--filter "$RLOCK_TITLE"} "$1"
+  unset RLOCK_TITLE
+fi
+
+# Each file has a session of its own.  rlock prints more if it has a controlling terminal, and
+# when it stops a section, it looks for new orphans in the session.  Ctrl-C does not reach that
+# session, so timeout ends it when this script is gone.
+exec 3> >(tee "$tap")
+copier=$!
+setsid setpriv --pdeathsig TERM timeout -k 10 900 "$@" >&3 3>&- &
+exec 3>&-
+TIMEFORMAT='# took %0R s; processor: %1U s user, %1S s system'
+{ time wait $!; } 2>"$tap.time"
+status=$?
+wait "$copier"
+printf '# exit %d\n%s\n' "$status" "$(<"$tap.time")" >>"$tap"
+rm "$tap.time"
 exit "$status"

@@ -7,11 +7,13 @@
 #
 # Environment: RLOCK (the binary), RLOCK_BUILD (where the unit tests are), JOBS,
 # SKIPS_AS_FAILS=1 (a skipped test is a failure; .ci/run sets it: what a test
-# needs beyond packages, root above all, it has there), BATS_TEST_TIMEOUT.
+# needs beyond packages, root above all, it has there), BATS_TEST_TIMEOUT, and
+# RLOCK_TITLE (only the tests whose title matches this regular expression).
 set -u
 [[ -d /usr/bin/core_perl ]] && PATH=$PATH:/usr/bin/core_perl # prove, on Arch
 
-export BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:-60}
+# This ends a test that hangs.  No test comes near it, even on a busy machine.
+export BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:-300}
 here=$(cd "${BASH_SOURCE[0]%/*}" && pwd)
 export RLOCK_TESTS=${here%/*} RLOCK_PROGS=$RLOCK_BUILD/progs
 # What the caller's environment says about servers is not for the tests.
@@ -46,11 +48,6 @@ add_part() {
     done
     ;;
   tests/unit/*) files+=("$RLOCK_BUILD/unit/$(basename "$part" .c)") ;;
-  tests/script | tests/run | tests/lock | tests/net | tests/docs | tests/chaos | tests/soak)
-    while IFS= read -r found; do # may be absent, until it has a test
-      files+=("$found")
-    done < <(find "$part" -name '*.bats' 2>/dev/null | LC_ALL=C sort)
-    ;;
   *)
     [[ -e $part ]] || { echo "no such tests: $part" >&2; exit 64; }
     while IFS= read -r found; do
@@ -72,28 +69,15 @@ what_failed() {
   echo
 }
 
-# without_terminal COMMAND...: rlock prints more if it has a controlling terminal.  Unlike setsid,
-# this keeps the process group, so Ctrl-C still stops the tests.
-without_terminal() {
-  if { : </dev/tty; } 2>/dev/null; then
-    set -- python3 -I -S -c 'import fcntl, os, signal, sys, termios
-fcntl.ioctl(os.open("/dev/tty", os.O_RDONLY), termios.TIOCNOTTY)
-for ignored_by_python in signal.SIGPIPE, signal.SIGXFSZ:
-    signal.signal(ignored_by_python, signal.SIG_DFL)
-os.execvp(sys.argv[1], sys.argv[1:])' "$@"
-  fi
-  "$@"
-}
-
 status=0
 shopt -s nullglob
 if ((${#files[@]})); then
   tools=(prove)
   [[ ${files[*]} != *.bats* ]] || tools+=(bats)
   for tool in "${tools[@]}"; do
-    command -v "$tool" >/dev/null || { echo "no $tool: make deps-dev" >&2; exit 69; }
+    command -v "$tool" >/dev/null || { echo "no $tool: make deps-check" >&2; exit 69; }
   done
-  without_terminal prove -j"${JOBS:-2}" --exec "bash $here/run-one.sh" "${files[@]}" </dev/null || status=$?
+  prove -j"${JOBS:-2}" --exec "bash $here/run-one.sh" "${files[@]}" </dev/null || status=$?
 else
   echo "no tests in: $*"
 fi
@@ -102,4 +86,8 @@ awk -v strict="${SKIPS_AS_FAILS:-0}" \
   -v allowed="skip.*shallow clone|skip.*micromamba is not installed${RLOCK_SANITIZE:+|skip.*sanitizers}" -f "$here/count.awk" \
   "$RLOCK_TAP_DIR"/*.tap /dev/null >"$RLOCK_TAP_DIR/summary" || status=1
 cat "$RLOCK_TAP_DIR/summary"
+if [[ $(<"$RLOCK_TAP_DIR/summary") == '0 passed, 0 failed' ]]; then
+  echo "no test ran${RLOCK_TITLE:+: no title matches $RLOCK_TITLE}" >&2
+  exit 64
+fi
 exit "$status"

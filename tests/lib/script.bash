@@ -15,6 +15,9 @@
 # shellcheck source=tests/lib/rlock.bash
 source "${BASH_SOURCE[0]%/*}/rlock.bash"
 
+# bash handles long strings much faster without UTF-8.
+LC_ALL=C
+
 # scripts_get: write the bytes of each script that script.h declares to $SCRIPTS/NAME,
 # by a program that is linked with what the build made of src/scripts.
 scripts_get() {
@@ -39,7 +42,7 @@ scripts_get() {
     "$SCRIPTS/put.c" "${RLOCK_BUILD:?}/script_data.c" || return 1
   (cd "$SCRIPTS" && ./put) || return 1
   for name in $names; do
-    quote "$(cat "$SCRIPTS/$name")"
+    quote "$(<"$SCRIPTS/$name")"
     printf '%s\n' "$QUOTED" >"$SCRIPTS/$name.quoted"
   done
 }
@@ -67,18 +70,20 @@ fresh() {
   connect ours
 }
 
-# connect ours|AS [REDIS-CLI OPTIONS...]: start one redis-cli for all scripts of the
+# connect ours|AS [USER PASSWORD]: open one connection for all scripts of the
 # test, and another one for what is asked AS a user.
 connect() {
   local dir=$T/connection.$1
   mkdir "$dir" && mkfifo "$dir"/{asked,answered} || return 1
-  "$REDIS_CLI" -s "$REDIS_SOCK" "${@:2}" <"$dir/asked" >"$dir/answered" 2>&1 3>&- &
+  "$RLOCK_PROGS/ask" "$REDIS_SOCK" <"$dir/asked" >"$dir/answered" 2>&1 3>&- &
   STARTED+=($!)
   if [[ $1 == ours ]]; then
     exec 7>"$dir/asked" 8<"$dir/answered"
     CONNECTED=$REDIS_SOCK
   else
     exec 5>"$dir/asked" 6<"$dir/answered"
+    AS=$2 ask_server auth "$2" "$3"
+    is "${ANSWER[*]}" OK
   fi
 }
 
@@ -297,7 +302,7 @@ hear() {
   local file
   file=$REDIS_DIR/$(channel "$1")
   bg "$REDIS_CLI" -s "$REDIS_SOCK" subscribe "$(channel "$1")" >"$file" 2>&1
-  wait_until 5 _hears "$1" "$file"
+  wait_until 10 _hears "$1" "$file"
 }
 
 _hears() { [[ $(r pubsub numsub "$(channel "$1")" | tail -1) == 1 && -s $2 ]]; }
@@ -313,12 +318,12 @@ _heard_is() { [[ $(heard "$1") == "$2" ]]; }
 
 # hears TOKEN MESSAGES: wait until just these have been heard.
 hears() {
-  wait_until 5 _heard_is "$@" || { heard "$1"; return 1; }
+  wait_until 10 _heard_is "$@" || { heard "$1"; return 1; }
 }
 
 # hears_like TOKEN PATTERN: wait until what has been heard is like PATTERN.
 hears_like() {
-  wait_until 5 _heard_like "$@" || { heard "$1"; return 1; }
+  wait_until 10 _heard_like "$@" || { heard "$1"; return 1; }
 }
 
 _heard_like() { like "$(heard "$1")" "$2"; }

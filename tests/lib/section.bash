@@ -9,7 +9,7 @@ SHELLS=(dash bash zsh 'busybox sh')
 script() {
   cat >"$T/$1" <<'EOF'
 reach() { echo $$ >"$T/$1"; }
-await() { until [ -e "$T/$1" ]; do sleep 0.02; done; }
+await() { until [ -e "$T/$1" ]; do sleep 0.05; done; }
 work() { sh -c "$SH_HOLD" "$T/$1"; }
 EOF
   printf '%s\n' "$2" >>"$T/$1"
@@ -56,8 +56,20 @@ break_lock() { "$RLOCK" --break -k "$K" 2>/dev/null; }
 # forget_stop_request: rlock leaves the request of --stop to expire.
 forget_stop_request() { r keys "rlock:stop:{$L}*" | xargs -r "$REDIS_CLI" -s "$REDIS_SOCK" del >/dev/null; }
 
+# fronts_of OPTIONS...: prints the processes `rlock -k $K OPTIONS` of this test.  A test of another
+# file can have the same command line at the same time.
+fronts_of() {
+  local pid status=1
+  for pid in $(pgrep -fx "$RLOCK -k $K $*"); do
+    grep -qsxzF "T=$T" "/proc/$pid/environ" || continue
+    echo "$pid"
+    status=0
+  done
+  return "$status"
+}
+
 # background_of OPTIONS...: sets FRONT and WORKER to the processes of `rlock -k $K OPTIONS`.
 background_of() {
-  FRONT=$(pgrep -fx "$RLOCK -k $K $*")
+  FRONT=$(fronts_of "$@")
   WORKER=$(worker_of "$FRONT")
 }

@@ -83,3 +83,26 @@ tls_server() {
 _tls_up() { # it listens, or is gone
   _wait_ended "$1" || grep -q 'Ready to accept\|Server initialized\|+monitor' "$T/server$TLS_PORT.out"
 }
+
+# never_runs PATTERN URL [OPTIONS...]: this is a mistake in the setup, so rlock does not try
+# again until -w ends, and --on-unreachable does not apply.
+never_runs() {
+  local action
+  for action in run skip; do
+    try to_files rl -u "${@:2}" -w 1h --on-unreachable "$action" -- touch "$T/ran"
+    refused 69 "$1"
+  done
+}
+
+# works [VARIABLE=VALUE...] rl ARGUMENTS...: runs a command, and prints nothing.
+works() {
+  local settings=()
+  while [[ $1 != rl ]]; do
+    settings+=("$1")
+    shift
+  done
+  try to_files env ${settings[@]+"${settings[@]}"} "$RLOCK" -k "$K" "${@:2}" -- sh -c 'exit 7'
+  # shellcheck disable=SC2154 # try sets it
+  is "$status" 7
+  is_empty "$T/err"
+}

@@ -3,23 +3,20 @@
 #
 #   load ../lib/wait        (redis.bash loads it too)
 #
-# Each wait looks every 10 ms, after half a second every 40 ms; past its bound
+# Each wait looks after 10 ms, and then less often, down to every 50 ms; past its bound
 # it says what it waited for, and fails.  SECONDS may have a fraction; the
 # default bound is WAIT_BOUND.  Who waits starts no processes but those of the
 # look itself, lest the tests slow down what they wait for.
 
 : "${WAIT_BOUND:=10}"
 
-# trace_test_file_only: call this in setup.  To name the line that has failed, bats
-# records the call stack before each command, which takes longer than most commands do.
-# From here on it does so only in the functions of the test file, and not in tests/lib.
-trace_test_file_only() {
-  set +T
-  # The three functions of bats stop the recording after a failure, and need -t for that.
-  # shellcheck disable=SC2046 # one word for each function
-  declare -ft bats_error_trap bats_check_status_from_trap bats_teardown_trap "$BATS_TEST_NAME" \
-    $(sed -n 's/^\([a-z_0-9]*\)() .*/\1/p' "$BATS_TEST_FILENAME") ||
-    true # a function in a here-document is not defined
+# trace_failures_only: call this in setup.  To name the line that has failed, bats records the call
+# stack before each command, which takes longer than most commands do.  From here on it does so
+# only after a failure or a timeout.  That takes two calls, since bats goes back one record.
+trace_failures_only() {
+  trap - DEBUG
+  trap 'bats_debug_trap ""; bats_debug_trap ""; bats_error_trap' ERR
+  trap 'bats_debug_trap ""; bats_debug_trap ""; bats_timeout_trap' ABRT
 }
 
 # now_ms: prints the wall clock in milliseconds.
@@ -30,41 +27,6 @@ now_ms() {
 
 # boot_ms: prints the milliseconds since the system started, the clock of progs/stamp.
 boot_ms() { perl -MTime::HiRes=clock_gettime -e 'printf "%d\n", clock_gettime(7) * 1000'; }
-
-# takes LOW HIGH COMMAND...: COMMAND takes LOW to HIGH milliseconds.  Other work on
-# the machine can delay it now and then, while a fault delays it every time.  So one
-# run of five has to be within HIGH, but none may be shorter than LOW.  If the machine
-# was busy all the time, the share of the last run in which processes had to wait for
-# a CPU does not count.  A COMMAND that does more than what is to be measured sets TOOK.
-takes() {
-  local low=$1 high=$2 round from waited all
-  shift 2
-  for round in 1 2 3 4 5; do
-    TOOK=
-    from=$(now_ms)
-    waited=$(_cpu_wait_ms)
-    "$@"
-    all=$(($(now_ms) - from + 1))
-    : "${TOOK:=$all}"
-    if ((TOOK < low)); then
-      echo "took $TOOK ms, not $low at least: $*" >&2
-      return 1
-    fi
-    ((TOOK > high)) || return 0
-  done
-  waited=$(($(_cpu_wait_ms) - waited))
-  echo "took $TOOK ms in run $round, not $high at most: $*; waited for a CPU: $waited of $all ms" >&2
-  ((TOOK * (all - waited) / all <= high))
-}
-
-# How long processes have waited for a CPU since the system started; 0 if the kernel
-# does not say.
-_cpu_wait_ms() {
-  local total=
-  read -r _ _ _ _ total 2>/dev/null </proc/pressure/cpu || true
-  total=${total#total=}
-  echo $((${total:-0} / 1000))
-}
 
 # wait_until SECONDS COMMAND...: until COMMAND succeeds.
 wait_until() {
@@ -79,7 +41,7 @@ wait_until() {
       echo "waited $bound s in vain for: $*" >&2
       return 1
     fi
-    if ((now - begin < 500000)); then _wait_pause 0.01; else _wait_pause 0.04; fi
+    _wait_pause "0.0$((now - begin < 200000 ? 1 + (now - begin) / 50000 : 5))"
   done
 }
 
@@ -169,9 +131,16 @@ needs_root() { [[ $(id -u) -eq 0 ]] || skip "becoming another user takes root"; 
 
 # A run of rlock is caller -> front -> worker -> command; the caller knows the
 # front.  worker_of FRONT and front_of COMMAND print a process ID.
-worker_of() { pgrep -P "$1" -x lock-worker; }
+worker_of() {
+  local children child
+  read -ra children <"/proc/$1/task/$1/children" || true # it has no newline
+  for child in "${children[@]}"; do
+    [[ $(<"/proc/$child/comm") == lock-worker ]] && echo "$child" && return 0
+  done
+  return 1
+}
 front_of() { parent_of "$(parent_of "$1")"; }
-parent_of() { ps -o ppid= -p "$1" | tr -d ' '; }
+parent_of() { sed -n 's/^PPid:.//p' "/proc/$1/status"; }
 
 # freeze_run FRONT: both processes of that rlock stand still, as when their host is
 # paused.  thaw_run continues them.

@@ -63,3 +63,29 @@ gives() {
   gives 0 ran 1
   gives 1 ran 0
 }
+
+@test "takes counts the timers of rlock, and not the time that others take" {
+  local slow_command=(rl -u "local:$T" -- sleep 0.4) timeout=(try rl -u "unix://$T/none" -w 2 -- true)
+  gives 1 takes 0 1000 true # rlock has not run
+  gives 0 takes 400 100 "${slow_command[@]}"
+  gives 1 takes 60000 70000 "${slow_command[@]}"
+  gives 0 takes 2000 2400 "${timeout[@]}"
+  gives 1 took 0 500
+}
+
+@test "left_of allows for the time that the test has taken, and no more" {
+  pass_ms 100
+  gives 0 left_of 600000 599900
+  gives 1 left_of 600000 600001
+  gives 1 left_of 600000 300000
+  gives 1 left_of 50 -2
+}
+
+@test "r prints what redis-cli prints" {
+  local reply
+  redis_start
+  for reply in 7 '"a\nb"' nil '{}' '{1, {"a", false, {}}, "b"}' '{ok="OK"}' '{err="NO way"}'; do
+    is "$(r eval "return $reply" 0)" "$("$REDIS_CLI" -s "$REDIS_SOCK" eval "return $reply" 0)"
+  done
+  redis_stop
+}

@@ -6,20 +6,20 @@ HEADERS  := $(sort $(wildcard src/*/*.h))
 
 # run-lint OBJECTS,ARGUMENTS: compile with both compilers, and run lint.sh in any case.
 run-lint = s=0; $(if $(1),$(MAKE) --no-print-directory -k $(1) || s=1;) \
-	$(EXPORT) CHECK_PARTS='$(CHECK_PARTS)' LINT_FLAGS="-std=c11 -Isrc $(subst ",\",$(RLOCK_CPPFLAGS))" \
+	$(EXPORT) CHECK_PARTS='$(CHECK_PARTS) $(SLOW_PARTS)' LINT_FLAGS="-std=c11 -Isrc $(subst ",\",$(RLOCK_CPPFLAGS))" \
 	    bash tests/lint/lint.sh $(2) || s=1; exit $$s
 
-lint: $(B)/rlock $(if $(LUA),$(B)/script_data.o) .lint-tools ## run the linters, and check that manual, help and completions agree
+lint: $(B)/rlock $(if $(LUA),$(B)/script_data.o) .lint-tools
 	+@$(call run-lint,$(LINT_OBJS))
 
 BASE    ?=
 CHANGED  = $(call once,CHANGED,bash tests/lint/changed.sh $(BASE))
-quick: $(CHECK_NEEDS) .lint-tools ## lint what has changed, and run the tests that belong to it; BASE=COMMIT: changed since then
+quick: $(CHECK_NEEDS) .lint-tools
 	+@$(call run-lint,$(filter $(CHANGED:%=$(B)/lint/gcc/%.o) $(CHANGED:%=$(B)/lint/clang/%.o),$(LINT_OBJS)),--only $(CHANGED))
-	@tests=$$(python3 -I -B tests/lint/belongs.py '$(CHECK_PARTS)' $(CHANGED)) && \
+	@tests=$$(python3 -I -B tests/lint/belongs.py '$(CHECK_PARTS) $(SLOW_PARTS)' $(CHANGED)) && \
 	$(RUN_TESTS) $(B)/tap-quick unit $$tests
 
-format: ## format the C files with clang-format
+format:
 	bash tests/lint/format.sh -i
 
 # Every source with both compilers, and every header alone; warnings are errors.

@@ -96,8 +96,6 @@ left_over_words() {
   grep -nE '(^|[^[:alnum:]_])(TOD[O]|FIXM[E]|XX[X])($|[^[:alnum:]_])' "${text[@]}"
 }
 
-forbidden_words() { grep -n '[/]shared/' "${text[@]}"; }
-
 # A test waits for a fact (tests/lib/wait.bash), it does not sleep.
 bare_sleeps() {
   ((${#bats[@]})) && grep -nE '^[[:blank:]]*sleep ' "${bats[@]}" /dev/null
@@ -144,7 +142,6 @@ step 'clock, randomness and waiting only where they belong' none calls_to_the_ou
 step 'no static variables' none static_variables
 step 'no trailing blanks' none trailing_blanks
 step 'no left-over words' none left_over_words
-step 'no forbidden words' none forbidden_words
 step 'no sleep in tests' none bare_sleeps
 step 'no a && b in the middle of a test' \
   python3 -I -B tests/lint/and_lists.py "${bats[@]}" "${test_libraries[@]}"

@@ -46,13 +46,14 @@ gives_up() {
 }
 
 @test "-w: it is not the last try that is too late" {
+  record_timers
   hold
   "$RLOCK" -k "$K" -w 5 -- touch "$T/ran" 3>&- &
   local waiter=$!
   STARTED+=("$waiter")
   wait_waiters 1
   let_go
-  ended "$waiter" 2
+  takes 0 2000 ended "$waiter"
   is "$status" 0
   [ -e "$T/ran" ]
 }

@@ -23,24 +23,26 @@ teardown() { rlock_teardown; }
 }
 
 @test "CI: a job that gets its turn has said what it waited for, and no more" {
+  record_timers
   hold
   CI=true bg "$RLOCK" -k "$K" -- true 2>"$T/err"
   local waiter=$PID
   wait_line "$T/err" 'waiting: held by'
   let_go
-  ended "$waiter" 2
+  takes 0 2000 ended "$waiter"
   is "$status $(lines "$T/err")" '0 1'
   CI=true try "$RLOCK" -k "$K" -- true
   is "$status $output" '0 '
 }
 
 @test "CI: --acquire says it, too, and its token stands alone on stdout" {
+  record_timers
   hold
   CI=true bg "$RLOCK" --acquire -k "$K" -t 9 2>"$T/err" >"$T/out"
   local waiter=$PID
   wait_line "$T/err" 'waiting: held by'
   let_go
-  ended "$waiter" 2
+  takes 0 2000 ended "$waiter"
   is "$status $(lines "$T/err") $(lines "$T/out")" '0 1 1'
 }
 

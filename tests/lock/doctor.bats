@@ -290,10 +290,10 @@ sentinel() {
   is "$(grep -c '^fail' <<<"$FOUND")" 0
   finds warn busy "can't read"
   export RLOCK_URL=$as
-  "$RLOCK" -k "$K" -t 300ms -- sh -c 'exec sleep 0.5'
+  "$RLOCK" -k "$K" -t 2 -- sh -c 'exec sleep 2.4'
   "$RLOCK" -k "$K" --fence --once 1 --min-hold 10ms -- "$RLOCK" -k "$K" -- true
-  "$RLOCK" -k s -s -t 300ms -- sh -c 'exec sleep 0.5'
-  "$RLOCK" -k j -j 2 -t 300ms -- sh -c 'exec sleep 0.5'
+  "$RLOCK" -k s -s -t 2 -- sh -c 'exec sleep 2.4'
+  "$RLOCK" -k j -j 2 -t 2 -- sh -c 'exec sleep 2.4'
   hold
   bg "$RLOCK" -v -k "$K" -w 20 -- true 2>"$T/err"
   wait_line "$T/err" 'waiting: held by'
@@ -340,12 +340,12 @@ sentinel() {
 
 @test "several servers: independent, an even number, one away, the same twice" {
   ln -s "$REDIS_SOCK" "$T/twin"
-  doctor -u "unix://$REDIS_SOCK" -u "$T/twin" -u "$T/nobody" --connect-timeout 100ms
+  doctor -u "unix://$REDIS_SOCK" -u "$T/twin" -u "$T/nobody" --connect-timeout 1
   is "$status" 1
   finds fail quorum 'the same server as'
   finds fail reached
   finds ok role
-  doctor -u "unix://$REDIS_SOCK" -u "$T/nobody" --connect-timeout 100ms
+  doctor -u "unix://$REDIS_SOCK" -u "$T/nobody" --connect-timeout 1
   finds warn quorum '2 servers'
   finds fail quorum "can't reach 1 of 2 servers"
   try "$RLOCK" --doctor -u "unix://$REDIS_SOCK" -u "$T/twin"

@@ -15,7 +15,7 @@ teardown() { rlock_teardown; }
   try "$RLOCK" -n -k "$K" -- true
   is "$status $output" '75 '
   is "$(r get "$L")" foreign
-  between 15000 "$(r pttl "$L")" 20000
+  left_of 20000 "$(r pttl "$L")"
   takes 0 1300 foreign_lease
 }
 
@@ -25,7 +25,7 @@ foreign_lease() {
   r set "$L" foreign px 600 >/dev/null
   end=$(r pexpiretime "$L")
   try "$RLOCK" -k "$K" -- "$REDIS_CLI" -s "$REDIS_SOCK" get "$L"
-  TOOK=$(($(now_ms) - end))
+  measured "$end"
   is "$status" 0
   [[ $output == rlock:1:* ]]
   no_key
@@ -44,7 +44,7 @@ deleted() {
   from=$(now_ms)
   r del "$L" >/dev/null
   ended "$PID"
-  TOOK=$(($(now_ms) - from))
+  measured "$from"
   is "$status" 0
 }
 
@@ -91,13 +91,14 @@ deleted() {
 
 @test "a value of 100 MB is a holder, too, and rlock needs no memory for it" {
   local limit=(prlimit --as=100000000) options
+  local patient=(--connect-timeout 1m --command-timeout 1m) # a script copies the value
   [[ ! ${RLOCK_SANITIZE:-} ]] || limit=() # the sanitizers reserve terabytes
   r setrange "$L" 100000000 x >/dev/null
   for options in -x -s; do
-    try "${limit[@]}" "$RLOCK" -n "$options" -k "$K" -- true
+    try "${limit[@]}" "$RLOCK" "${patient[@]}" -n "$options" -k "$K" -- true
     is "$status" 75
   done
-  try "${limit[@]}" "$RLOCK" --break "$K"
+  try "${limit[@]}" "$RLOCK" "${patient[@]}" --break "$K"
   is "$status" 0
   no_key
 }
@@ -196,7 +197,7 @@ as_user() {
   pass_ms 300
   kill -TERM "$HOLDER"
   ended "$HOLDER"
-  ended "$waiter" 5
+  ended "$waiter"
   is "$status" 0
   is "$(lines "$T/err")" 1
   grep -q 'again and again' "$T/err"
@@ -211,7 +212,7 @@ as_user() {
   local waiter=$PID
   wait_waiters 1
   let_go
-  ended "$waiter" 5
+  ended "$waiter"
   is "$status" 0
   no_key "$Q"
 }
@@ -238,13 +239,13 @@ as_user() {
     +zremrangebyscore +zrem +zscore +zcount '~lock:*' '~rlock:*' '&rlock:*' \
     +auth +select '+client|setname' +info
   r acl log reset >/dev/null
-  hold -t 0.9
+  hold -t 2
   bg "$RLOCK" -k "$K" -- touch "$T/ran"
   local waiter=$PID
   wait_waiters 1
   try "$RLOCK" -n -k "$K" -- true
   is "$status" 75
-  pass_ms 900
+  pass_ms 2000
   let_go
   ended "$waiter"
   is "$status" 0

@@ -54,11 +54,11 @@ failure() { "$RLOCK" --list --json "$K" | perl -MJSON::PP -ne "print decode_json
 }
 
 @test "an attempt that has lost the lock, or whose host has died, is the last failure" {
-  hold --every "$DAILY" -t 1
+  hold --every "$DAILY" -t 2
   r del "$L" >/dev/null
   ended "$HOLDER"
   is "$status $(failure outcome)" '76 lost'
-  hold --every "$DAILY" -t 1
+  hold --every "$DAILY" -t 2
   kill -STOP "$HOLDER" "$WORKER"
   wait_no_key "$L"
   is "$(failure outcome)" vanished

@@ -70,7 +70,7 @@ outcomes() {
   ended "$PID"
   is "$status $(outcomes)" '0 interrupted:0'
   # With "warn", the command goes on without the lock.
-  bg "$RLOCK" -k "$K" -t 1 --every 1h --on-lost warn -c "$NOTE; until [ -e '$T/go' ]; do sleep 0.05; done"
+  bg "$RLOCK" -k "$K" -t 2 --every 1h --on-lost warn -c "$NOTE; until [ -e '$T/go' ]; do sleep 0.05; done"
   wait_until 10 eval '(($(wc -l <"$T/ran") == 3))'
   waiter=$PID
   r del "$L" >/dev/null
@@ -99,7 +99,7 @@ outcomes() {
 }
 
 @test "--every: a host that dies is no success" {
-  hold --every 1h --history 5 -t 1
+  hold --every 1h --history 5 -t 2
   vanish "$HOLDER"
   try rl --every 1h --history 5 -w 20 -c "$NOTE"
   is "$status" 0
@@ -131,7 +131,7 @@ outcomes() {
   try rl sh -c 'kill -KILL $$'
   try rl --max-run 0.1 sleep 30
   try rl /nowhere/job
-  hold -t 1
+  hold -t 2
   is "$(outcomes)" 'running error:127 timeout:143 ran:137 ran:3 ran:0'
   r set "$L" somebody PX 60000 >/dev/null
   ended "$HOLDER"

@@ -14,7 +14,7 @@ setup() {
   for PYTHON in python3 /usr/bin/python3 ''; do # the first may not be the system's
     ! "${PYTHON:-true}" -c 'import redis' 2>/dev/null || break
   done
-  [[ $PYTHON ]] || skip 'no redis-py (make deps-dev)'
+  [[ $PYTHON ]] || skip 'no redis-py (make deps-check)'
   K=py:$K
   export GO=$T/go
   # py OPERATION: one step of the library.  get: take it for 20 s, or don't
@@ -127,7 +127,7 @@ KINDS=(-x -s '-j 3')
     local waiter=$PID
     Q="rlock:queue:{$K}" wait_waiters 1
     py_release
-    ended "$waiter" 5
+    ended "$waiter"
     is "$kind $status" "$kind 3"
     no_key "$K"
   done

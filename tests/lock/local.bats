@@ -43,15 +43,16 @@ waits() {
 
 @test "-w gives up in time, -r by the sum of its pauses" {
   local from
+  record_timers
   hold
   from=$(now_ms)
   try "$RLOCK" -k "$K" -w 300ms -- touch "$T/ran"
   is "$status" 75
-  between 280 $(($(now_ms) - from)) 3000
+  took 280 3000 "$from"
   from=$(now_ms)
   try "$RLOCK" -k "$K" -r 2 -- touch "$T/ran"
   is "$status" 75
-  between 280 $(($(now_ms) - from)) 3000
+  took 280 3000 "$from"
   [[ ! -e $T/ran ]]
 }
 
@@ -68,7 +69,7 @@ woken() {
   from=$(now_ms)
   let_go
   ended "$PID"
-  TOOK=$(($(now_ms) - from))
+  measured "$from"
   is "$status" 0
   is "$(cat "$T/log")" second
 }
@@ -103,7 +104,7 @@ woken() {
   hold
   NAME=never waits
   kill -TERM "$PID"
-  ended "$PID" 2
+  ended "$PID"
   is "$status" 143
   [[ ! -e $T/log ]]
 }
@@ -168,7 +169,7 @@ woken() {
   bg "$RLOCK" -k "$K" -t 600ms -- sh -c "$SH_HOLD" "$T/hold.pid" 2>"$T/err"
   CMD=$(wait_pidfile "$T/hold.pid")
   rm "$F"
-  ended "$PID" 5
+  ended "$PID"
   is "$status" 76
   grep -q "^rlock: $K: lock lost: " "$T/err"
 }
@@ -177,7 +178,7 @@ woken() {
   bg "$RLOCK" -k "$K" -t 600ms -- sh -c "$SH_HOLD" "$T/hold.pid" 2>"$T/err"
   CMD=$(wait_pidfile "$T/hold.pid")
   mv "$D" "$D.old"
-  ended "$PID" 5
+  ended "$PID"
   is "$status" 76
 }
 
@@ -284,7 +285,7 @@ END
 @test "nested: one that outlives the outer run keeps the lock" {
   local inner
   "$RLOCK" -k "$K" -- sh -c '"$RLOCK" -k "$K" -- sh -c "$SH_HOLD" "$T/in.pid" >/dev/null 2>&1 3>&- &
-    echo $! >"$T/rlock"; while [ ! -s "$T/in.pid" ]; do :; done'
+    echo $! >"$T/rlock"; while [ ! -s "$T/in.pid" ]; do sleep 0.02; done'
   inner=$(cat "$T/rlock")
   STARTED+=("$inner")
   try "$RLOCK" -k "$K" -n -- true
@@ -330,6 +331,7 @@ END
 
 @test "--min-hold: the lock stays taken, rlock does not" {
   local from
+  record_timers
   from=$(now_ms)
   "$RLOCK" -k "$K" --min-hold 1500ms -- true
   try "$RLOCK" -k "$K" -n -- true
@@ -338,7 +340,7 @@ END
   is "$status" 75
   try "$RLOCK" -k "$K" -w 30 -- true
   is "$status" 0
-  between 1450 $(($(now_ms) - from)) 6000
+  took 1450 6000 "$from"
 }
 
 @test "--min-hold: a slot stays taken, the others don't" {

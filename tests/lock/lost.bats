@@ -24,72 +24,74 @@ told() {
 
 @test "key deleted: the signal within a renewal interval; 76, also after an exit 0" {
   local start
+  record_timers
   told -t 1.5
   start=$(now_ms)
   is "$(r del "$L")" 1
-  ended "$HOLDER" 3
+  ended "$HOLDER"
   is "$status" 76
-  between 0 $(($(cat "$T/told") - start)) 1000
+  measured "$start" "$(cat "$T/told")"
+  took 0 1000
   is "$(lines "$T/err")" 1
   grep -q "^rlock: $K: lock lost: " "$T/err"
   no_key
 }
 
 @test "key overwritten: 76, the other's key is not touched, the line names it" {
-  told -t 0.9
+  told -t 2
   r set "$L" 'somebody else' px 20000 >/dev/null
-  ended "$HOLDER" 3
+  ended "$HOLDER"
   is "$status" 76
   is "$(r get "$L")" 'somebody else'
-  between 15000 "$(r pttl "$L")" 20000
+  left_of 20000 "$(r pttl "$L")"
   grep -q "^rlock: $K: lock lost: .*somebody else" "$T/err"
 }
 
 @test "key overwritten without a lease: it gets none from us" {
-  told -t 0.6
+  told -t 2
   r set "$L" forever >/dev/null
-  ended "$HOLDER" 3
+  ended "$HOLDER"
   is "$status" 76
   is "$(r get "$L") $(r pttl "$L")" 'forever -1'
 }
 
 @test "another one's lease falls steadily, we never add to it" {
-  told -t 0.9 --on-lost warn
-  r set "$L" other px 700 >/dev/null
-  wait_no_key "$L" 1.5
+  told -t 2 --on-lost warn
+  r set "$L" other px 1500 >/dev/null
+  wait_no_key "$L"
   alive "$CMD"
   touch "$T/end"
   ended "$HOLDER"
 }
 
 @test "key of another type: 76, the data is not touched" {
-  told -t 0.6
+  told -t 2
   r del "$L" >/dev/null
   r rpush "$L" a b c >/dev/null
-  ended "$HOLDER" 3
+  ended "$HOLDER"
   is "$status" 76
   is "$(r lrange "$L" 0 -1)" $'a\nb\nc'
   is "$(r pttl "$L")" -1
 }
 
 @test "a command that ignores the TERM of a loss is killed; 76" {
-  bg "$RLOCK" -t 0.9 --kill-after 0.2 -k "$K" -- sh -c 'trap "" TERM; '"$SH_HOLD" "$T/pid"
+  bg "$RLOCK" -t 2 --kill-after 0.2 -k "$K" -- sh -c 'trap "" TERM; '"$SH_HOLD" "$T/pid"
   local rlock=$PID
   wait_pidfile "$T/pid"
   r del "$L"
-  ended "$rlock" 2
+  ended "$rlock"
   is "$status" 76
 }
 
 @test "--on-lost warn: one line, the command's own status, nothing taken again" {
-  told -t 0.6 --on-lost warn
+  told -t 2 --on-lost warn
   r del "$L"
-  wait_line "$T/err" 'lock lost' 2
-  pass_ms 500
+  wait_line "$T/err" 'lock lost'
+  pass_ms 1700
   alive "$CMD"
   no_key
   touch "$T/end"
-  ended "$HOLDER" 3
+  ended "$HOLDER"
   is "$status" 9
   [ ! -e "$T/told" ]
   # what is found out at the release is the same loss, told already
@@ -97,23 +99,23 @@ told() {
 }
 
 @test "--on-lost warn, overwritten: the other's key stays" {
-  told -t 0.6 --on-lost warn
+  told -t 2 --on-lost warn
   r set "$L" other px 20000 >/dev/null
-  wait_line "$T/err" 'lock lost' 2
+  wait_line "$T/err" 'lock lost'
   touch "$T/end"
-  ended "$HOLDER" 3
+  ended "$HOLDER"
   is "$status" 9
   is "$(r get "$L")" other
 }
 
 @test "--on-lost warn, rlock paused beyond the lease: the line says so" {
-  told -t 0.6 --on-lost warn
+  told -t 2 --on-lost warn
   freeze_run "$HOLDER"
   wait_no_key "$L"
   thaw_run "$HOLDER"
   wait_line "$T/err" "^rlock: $K: could not renew the lock in time: rlock or this host was paused; the command continues\$"
   touch "$T/end"
-  ended "$HOLDER" 3
+  ended "$HOLDER"
   is "$status" 9
 }
 
@@ -143,25 +145,26 @@ told() {
 }
 
 @test "lost while --max-run or a TERM stops it" {
-  bg "$RLOCK" -t 0.6 -k "$K" --kill-after 20 -- bash -c 'trap "echo >\"$0.term\"" TERM
+  bg "$RLOCK" -t 2 -k "$K" --kill-after 20 -- bash -c 'trap "echo >\"$0.term\"" TERM
     echo $$ >"$0"; while :; do sleep 0.02; done' "$T/pid"
   local rlock=$PID
   wait_pidfile "$T/pid"
   kill -TERM "$rlock"
-  wait_until 5 test -e "$T/pid.term"
+  wait_until 10 test -e "$T/pid.term"
   r set "$L" other >/dev/null
-  ended "$rlock" 2
+  ended "$rlock"
   is "$status" 76
   is "$(r get "$L")" other
 }
 
 @test "the lease is renewed for several TTLs: never above the TTL, never without" {
-  hold -t 0.6
-  r -r 90 -i 0.02 pttl "$L" >"$T/samples"
-  awk '$1 < 1 || $1 > 600 { print; bad = 1 } END { exit bad }' "$T/samples"
+  hold -t 1.5
+  r -r 90 -i 0.04 pttl "$L" >"$T/samples"
+  awk '$1 < 1 || $1 > 1500 { print; bad = 1 } END { exit bad }' "$T/samples"
   is "$(lines "$T/samples")" 90
   # renewed: the lease has grown from one sample to the next, several times
-  between 6 "$(awk 'NR > 1 && $1 > last { n++ } { last = $1 } END { print n }' "$T/samples")" 12
+  between 4 "$(awk 'NR > 1 && $1 > last { n++ } { last = $1 } END { print n }' "$T/samples")" \
+    $(($(test_age_ms) / 500))
   let_go
   is "$status" 143
   no_key
@@ -175,27 +178,27 @@ told() {
     between $((${ttl#*=} - 1000)) "$output" "${ttl#*=}"
   done
   try "$RLOCK" -k "$K" -- "$REDIS_CLI" -s "$REDIS_SOCK" pttl "$L"
-  between 29000 "$output" 30000
+  left_of 30000 "$output"
   RLOCK_TTL=7s try "$RLOCK" -k "$K" -- "$REDIS_CLI" -s "$REDIS_SOCK" pttl "$L"
-  between 6000 "$output" 7000
+  left_of 7000 "$output"
 }
 
 @test "a lease made shorter by hand is set again" {
-  hold -t 1.5
-  r pexpire "$L" 900 >/dev/null
-  wait_until 1 eval '(($(r pttl "$L") > 1000))'
+  hold -t 3
+  r pexpire "$L" 2000 >/dev/null
+  wait_until 10 eval '(($(r pttl "$L") > 2000))'
   r persist "$L" >/dev/null
-  wait_until 1 eval '(($(r pttl "$L") > 1000))'
+  wait_until 10 eval '(($(r pttl "$L") > 1000))'
   let_go
 }
 
 @test "scripts flushed, the connection killed: nothing happens" {
-  hold -t 0.6
+  hold -t 2
   local i
   for i in 1 2 3 4 5 6; do
     r script flush >/dev/null
     r client kill type normal skipme yes >/dev/null
-    pass_ms 100
+    pass_ms 400
   done
   alive "$CMD"
   is_key
@@ -219,8 +222,8 @@ told() {
   STARTED+=("$monitor")
   wait_line "$T/log" OK
   for i in $(seq 30); do
-    # 0.3 s: the moment of a renewal
-    "$RLOCK" -k "$K.$i" -t 0.9 -- sleep "0.$((295 + i % 10))" 3>&- &
+    # the moment of a renewal
+    "$RLOCK" -k "$K.$i" -t 2 -- sleep "0.$((662 + i % 10))" 3>&- &
     STARTED+=("$!")
   done
   for i in "${STARTED[@]:1}"; do
@@ -243,7 +246,7 @@ told() {
 }
 
 @test "taken in one step, with a lease from the first instant" {
-  r monitor >"$T/log" 3>&- &
+  "$REDIS_CLI" -s "$REDIS_SOCK" monitor >"$T/log" 3>&- &
   local monitor=$!
   STARTED+=("$monitor")
   wait_line "$T/log" OK
@@ -259,7 +262,7 @@ told() {
 }
 
 @test "SIGTERM, then the lease cannot be renewed: lost, 76, and the reason" {
-  bg "$RLOCK" -t 1 --kill-after 30 -k "$K" --report "$T/report" -- sh -c 'trap "" TERM; '"$SH_HOLD" "$T/pid" 2>"$T/err"
+  bg "$RLOCK" -t 2 --kill-after 30 -k "$K" --report "$T/report" -- sh -c 'trap "" TERM; '"$SH_HOLD" "$T/pid" 2>"$T/err"
   local rlock=$PID
   wait_pidfile "$T/pid"
   kill -TERM "$rlock"
@@ -284,7 +287,7 @@ told() {
 }
 
 @test "--max-run, then the lock is lost: outcome and message agree" {
-  bg "$RLOCK" -t 1 --kill-after 30 --max-run 0.1 -k "$K" --report "$T/report" -- \
+  bg "$RLOCK" -t 2 --kill-after 30 --max-run 1 -k "$K" --report "$T/report" -- \
     sh -c 'trap "" TERM; '"$SH_HOLD" "$T/pid" 2>"$T/err"
   local rlock=$PID
   wait_line "$T/err" --max-run

@@ -54,18 +54,18 @@ rlock_runs_total{key="job\uFFFDFE",outcome="ran"} 2'
 }
 
 @test "renewals, what was left of the lease, a loss" {
-  hold -t 600ms --metrics "$M"
-  pass_ms 700
+  hold -t 2 --metrics "$M"
+  pass_ms 2300
   r del "$L" >/dev/null
   ended "$HOLDER"
   is "$(metric rlock_lost_total '')" 1
   (("$(metric rlock_renewals_total '')" >= 2))
   is "$(metric rlock_last_success_timestamp_seconds '')" ''
-  [[ $(metric rlock_lease_margin_seconds '') == 0.* ]]
+  [[ $(metric rlock_lease_margin_seconds '') == [01].* ]]
 }
 
 @test "a run that was lost or interrupted is no success, even if it exits with 0" {
-  bg "$RLOCK" -k "$K" -t 600ms --on-lost warn --metrics "$M" -- sh -c 'until [ -e "$T/go" ]; do sleep 0.05; done' 2>"$T/err"
+  bg "$RLOCK" -k "$K" -t 2 --on-lost warn --metrics "$M" -- sh -c 'until [ -e "$T/go" ]; do sleep 0.05; done' 2>"$T/err"
   wait_key "$L"
   r del "$L" >/dev/null
   wait_line "$T/err" 'lock lost'
@@ -77,7 +77,7 @@ rlock_runs_total{key="job\uFFFDFE",outcome="ran"} 2'
   "$RLOCK" -k "$K" --on-lost warn --metrics "$M" -- "$REDIS_CLI" -s "$REDIS_SOCK" del "$L"
   is "$(metric rlock_lost_total '')" 2
   bg "$RLOCK" -k "$K" --metrics "$M" -- sh -c 'trap "exit 0" TERM; touch "$T/trap"; while :; do sleep 0.05; done'
-  wait_until 5 test -e "$T/trap"
+  wait_until 10 test -e "$T/trap"
   kill -TERM "$PID"
   ended "$PID"
   is "$status" 0
@@ -99,7 +99,7 @@ rlock_runs_total{key="job\uFFFDFE",outcome="ran"} 2'
   is "$(metric rlock_runs_total 'outcome="ran"')" 50
   is "$(metric rlock_wait_seconds_count '')" 50
   is "$(metric rlock_hold_seconds_bucket 'le="+Inf"')" 50
-  for i in $(seq 50); do is "$(fact "$T/report.$i" outcome)" ran; done
+  is "$(jq -r .outcome "$T"/report.* | grep -cx ran)" 50
 }
 
 @test "a reader in between never sees half a file" {
@@ -184,9 +184,8 @@ for line in open(sys.argv[1]):
 @test "log: each event is a line of JSON" {
   "$RLOCK" -k "$K" --log json -- true 2>"$T/err"
   is "$(events "$T/err")" 'acquired released '
-  "$RLOCK" -k "$K" --log json -v -t 600ms -- sh -c 'exec sleep 0.5' 2>"$T/err"
-  is "$(events "$T/err")" 'note acquired renewed renewed released ' ||
-    is "$(events "$T/err")" 'note acquired renewed released '
+  "$RLOCK" -k "$K" --log json -v -t 2 -- sh -c 'exec sleep 1.7' 2>"$T/err"
+  [[ $(events "$T/err") =~ ^'note acquired '('renewed ')+'released '$ ]]
   hold
   try sh -c '"$RLOCK" -k "$K" --log json -n -- true 2>"$T/err"'
   is "$(events "$T/err")" 'busy '
@@ -198,7 +197,7 @@ for line in open(sys.argv[1]):
 }
 
 @test "log: a loss, and the way to it" {
-  bg sh -c 'exec "$RLOCK" -k "$K" --log json -t 600ms -- sh -c "$SH_HOLD" "$T/pid" 2>"$T/err"'
+  bg sh -c 'exec "$RLOCK" -k "$K" --log json -t 2 -- sh -c "$SH_HOLD" "$T/pid" 2>"$T/err"'
   wait_pidfile "$T/pid" >/dev/null
   r del "$L" >/dev/null
   ended "$PID"
@@ -223,9 +222,9 @@ all_kinds() {
   "$RLOCK" -k "$K" --metrics "$M" -- true
   "$RLOCK" -k $'odd "\\\n\xff name' --metrics "$M" -- true
   try "$RLOCK" -k "$K" --metrics "$M" --max-run 50ms -- sleep 5
-  hold -t 300ms --metrics "$M"
+  hold -t 2 --metrics "$M"
   try "$RLOCK" -k "$K" --metrics "$M" -n -- true
-  pass_ms 400
+  pass_ms 2400
   let_go
   try "$RLOCK" -u "unix://$T/nobody" --connect-timeout 50ms -k "$K" --metrics "$M" -- true
   "$RLOCK" -u "local:$T/locks" -k "$K" --metrics "$M" --once 1h -- true
@@ -245,7 +244,7 @@ all_kinds() {
 @test "the parser of Prometheus' own library reads it, with what we meant" {
   local python
   for python in python3 /usr/bin/python3 ''; do
-    [[ $python ]] || skip 'python3-prometheus-client is not there (make deps-dev)'
+    [[ $python ]] || skip 'python3-prometheus-client is not there (make deps-check)'
     "$python" -c 'import prometheus_client' 2>/dev/null && break
   done
   all_kinds

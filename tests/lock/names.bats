@@ -14,6 +14,7 @@ teardown() { rlock_teardown; }
 # and is served.
 named() {
   local K=$1 L=lock:$1 HOLDER PID
+  record_timers
   rm -f "$T/hold.pid"
   bg "$RLOCK" --key="$K" -t 20 -- sh -c "$SH_HOLD" "$T/hold.pid"
   HOLDER=$PID # let_go reads it
@@ -30,7 +31,7 @@ named() {
   wait_until 10 eval '[[ $(r --raw keys "rlock:queue*" | grep -c .) -ge 1 ]]'
   let_go
   is "$status" 143
-  ended "$waiter" 3
+  takes 0 3000 ended "$waiter"
   is "$status" 0
   printf %s "$K" | cmp - "$T/key"
   no_key "$L"
@@ -121,13 +122,14 @@ named() {
 }
 
 @test "the tag of a name decides the side keys' name" {
+  record_timers
   K="a{b}$K" L="lock:$K"
   hold
   bg "$RLOCK" -k "$K" -- true
   local waiter=$PID
   wait_key "rlock:queue=$L"
   let_go
-  ended "$waiter" 3
+  takes 0 3000 ended "$waiter"
   is "$status" 0
   no_key "rlock:queue=$L"
 }

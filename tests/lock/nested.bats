@@ -48,10 +48,10 @@ teardown() { rlock_teardown; }
 }
 
 @test "one that outlives the outer run keeps the lock, renews it, then frees it" {
-  bg "$RLOCK" -k "$K" -t 1 -- sh -c 'setsid -f "$RLOCK" -t 1 -k "$K" -- \
+  bg "$RLOCK" -k "$K" -t 2 -- sh -c 'setsid -f "$RLOCK" -t 2 -k "$K" -- \
     sh -c "exec sh -c \"\$SH_HOLD\" \"\$T/inner\"" \
     >"$T/out" 2>&1 3>&-
-    while [ ! -s "$T/inner" ]; do :; done'
+    while [ ! -s "$T/inner" ]; do sleep 0.02; done'
   OUTER=$PID
   INNER=$(wait_pidfile "$T/inner")
   ended "$OUTER"
@@ -59,14 +59,14 @@ teardown() { rlock_teardown; }
   local inner_front
   inner_front=$(front_of "$INNER")
   STARTED+=("$inner_front")
-  pass_ms 1300 # longer than the lease of either
+  pass_ms 2400 # longer than the lease of either
   alive "$INNER"
   try rl -n -- true
   is "$status" 75
   is "$(r exists "rlock:holds:{$L}")" 0
   kill -TERM "$inner_front"
   wait_gone "$INNER"
-  wait_no_key "$L" 1
+  wait_no_key "$L"
 }
 
 @test "the outer rlock is killed: what it ran ends, nested or not, and the lock is free" {
@@ -74,14 +74,14 @@ teardown() { rlock_teardown; }
     sh -c "$SH_HOLD" "$T/inner"
   INNER=$(wait_pidfile "$T/inner")
   kill -KILL "$PID"
-  wait_gone "$INNER" 5
-  wait_no_key "$L" 5
+  wait_gone "$INNER"
+  wait_no_key "$L"
   is "$(r exists "rlock:holds:{$L}")" 0
 }
 
 @test "after a loss the tokens of the run are worth nothing" {
-  bg "$RLOCK" -k "$K" -t 600ms --on-lost warn -- sh -c 'echo $$ >"$T/pid"
-    until [ -e "$T/go" ]; do :; done; "$RLOCK" -n -k "$K" -- true; echo $? >"$T/status"'
+  bg "$RLOCK" -k "$K" -t 2 --on-lost warn -- sh -c 'echo $$ >"$T/pid"
+    until [ -e "$T/go" ]; do sleep 0.02; done; "$RLOCK" -n -k "$K" -- true; echo $? >"$T/status"'
   wait_pidfile "$T/pid" >/dev/null
   r set "$L" other px 60000 >/dev/null
   : >"$T/go"
@@ -92,7 +92,7 @@ teardown() { rlock_teardown; }
 
 @test "who waits is served when the last of all is out, not before" {
   bg "$RLOCK" -k "$K" -- sh -c '"$RLOCK" -k "$K" -- sh -c "echo \$\$ >\$T/pid
-      until [ -e \$T/go ]; do :; done; echo inner >>\$T/order"
+      until [ -e \$T/go ]; do sleep 0.02; done; echo inner >>\$T/order"
     "$RLOCK" -k "$K" -n -- sh -c "echo again >>\$T/order"'
   OUTER=$PID
   wait_pidfile "$T/pid" >/dev/null
@@ -109,8 +109,8 @@ teardown() { rlock_teardown; }
 
 @test "each nested run has its own status, also when they end out of order" {
   try "$RLOCK" -k "$K" -- bash -c '
-    "$RLOCK" -k "$K" -n -- sh -c "until [ -e \"\$T/a\" ]; do :; done; exit 3" & a=$!
-    "$RLOCK" -k "$K" -n -- sh -c "until [ -e \"\$T/b\" ]; do :; done; exit 4" & b=$!
+    "$RLOCK" -k "$K" -n -- sh -c "until [ -e \"\$T/a\" ]; do sleep 0.02; done; exit 3" & a=$!
+    "$RLOCK" -k "$K" -n -- sh -c "until [ -e \"\$T/b\" ]; do sleep 0.02; done; exit 4" & b=$!
     : >"$T/b"; wait $b; echo $?; : >"$T/a"; wait $a; echo $?'
   is "$output" '4
 3'
@@ -118,7 +118,7 @@ teardown() { rlock_teardown; }
 }
 
 @test "a killed inner run costs the outer one nothing" {
-  bg "$RLOCK" -k "$K" -t 1 -- sh -c '"$RLOCK" -k "$K" -t 1 -- sh -c "$SH_HOLD" "$T/inner" &
+  bg "$RLOCK" -k "$K" -t 2 -- sh -c '"$RLOCK" -k "$K" -t 2 -- sh -c "$SH_HOLD" "$T/inner" &
     echo $! >"$T/pid"; wait; exec sh -c "$SH_HOLD" "$T/outer"'
   OUTER=$PID
   wait_pidfile "$T/inner" >/dev/null

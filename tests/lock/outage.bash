@@ -25,7 +25,7 @@ job() {
     trap "echo >$0/$1.stopping" TERM
     echo "$1 starts" >>"$0/events"
     echo $$ >"$0/$1.pid"
-    until [ -e "$0/$1.go" ]; do sleep 0.02; done
+    until [ -e "$0/$1.go" ]; do sleep 0.1; done
     echo "$1 ends" >>"$0/events"' "$T" "$name" 2>"$T/$name.err"
 }
 

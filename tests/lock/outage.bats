@@ -5,7 +5,7 @@
 load outage
 
 @test "a job that ends while the server is down is recorded, and the next host skips it" {
-  running a --every 1d --history 5 --command-timeout 0.3
+  running a --every 1d --history 5 --command-timeout 1
   local a=$PID
   job b --every 1d -w 50
   wait_waiters 1
@@ -73,7 +73,7 @@ left_behind() {
 }
 
 @test "a run exits during an outage, and its release follows when the server is back" {
-  running a -t 1h --command-timeout 0.3
+  running a -t 1h --command-timeout 1
   local a=$PID behind
   job b --connect-timeout 100
   wait_waiters 1
@@ -92,7 +92,7 @@ left_behind() {
   local behind
   mkdir "$T/dir"
   cd "$T/dir"
-  running a -t 1h --command-timeout 0.3 7>"$T/dir/file"
+  running a -t 1h --command-timeout 1 7>"$T/dir/file"
   cd /
   redis_down
   finish a
@@ -108,10 +108,10 @@ left_behind() {
 @test "the background gives up when the lease expires, and after ten minutes" {
   local long short
   clock_ahead 0
-  bg "${WITH_CLOCK[@]}" "$RLOCK" -k "long$K" -t 1h --command-timeout 0.3 -- sh -c "$SH_HOLD" "$T/pid"
+  bg "${WITH_CLOCK[@]}" "$RLOCK" -k "long$K" -t 1h --command-timeout 1 -- sh -c "$SH_HOLD" "$T/pid"
   local first=$PID command
   command=$(wait_pidfile "$T/pid")
-  running a -t 5 --command-timeout 0.3
+  running a -t 5 --command-timeout 1
   redis_down
   kill -TERM "$command"
   ended "$first"
@@ -134,7 +134,7 @@ left_behind() {
   cd "$T"
   echo old >password
   bg bash -c 'exec 9>file; "$RLOCK" "$@" 9; echo $$ >pid; exec sleep 30' - -k "$K" -k "2$K" -t 1h \
-    -u "unix://u@$REDIS_SOCK" --password-file password --command-timeout 0.3 2>a.err
+    -u "unix://u@$REDIS_SOCK" --password-file password --command-timeout 1 2>a.err
   wait_pidfile pid >/dev/null
   r acl setuser u resetpass '>new'
   r client kill user u
@@ -215,11 +215,11 @@ _is_behind() { [[ $(left_behind) ]]; }
 }
 
 @test "retake: the command is paused for an outage that is longer than its lease, and goes on" {
-  running a --on-lost retake -t 1 --kill-after 0.1
+  running a --on-lost retake -t 2 --kill-after 0.1
   wait_until 10 is_key "rlock:outage:{$L}"
   redis_down
   wait_stopped "$(cat "$T/a.pid")"
-  pass_ms 1200 # --on-lost pause would give up
+  pass_ms 2400 # --on-lost pause would give up
   redis_up
   says a 'took the lock again'
   finish a
@@ -228,7 +228,7 @@ _is_behind() { [[ $(left_behind) ]]; }
 }
 
 @test "retake: --max-run ends a pause" {
-  running a --on-lost retake -t 1 --max-run 3
+  running a --on-lost retake -t 2 --max-run 4
   redis_down
   ended "$PID"
   is "$status" 124
@@ -249,11 +249,11 @@ is_refused() {
 }
 
 @test "retake: a host that was merely cut off does not get its lock again" {
-  running a --on-lost retake -t 1
+  running a --on-lost retake -t 2
   wait_until 10 is_key "rlock:outage:{$L}"
   redis_freeze
   wait_stopped "$(cat "$T/a.pid")"
-  pass_ms 1000 # the lease expires
+  pass_ms 2000 # the lease expires
   redis_thaw
   ended "$PID"
   is "$status" 76
@@ -271,7 +271,7 @@ is_refused() {
 }
 
 @test "retake: a job that was stopped while it was cut off stays stopped, and --stop says what it knows" {
-  retaker -t 1
+  retaker -t 2
   local a=$PID
   r client kill type normal
   try "$RLOCK" --stop "$K"

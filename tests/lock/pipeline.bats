@@ -37,9 +37,9 @@ teardown() { rlock_teardown; }
   local token
   token=$("$RLOCK" --acquire -k "$K" -t 3)
   hold --token "$token" -t 9 2>"$T/err"
-  between 5000 "$(r pttl "$L")" 9000
+  left_of 9000 "$(r pttl "$L")"
   "$RLOCK" --break -k "$K" 2>/dev/null
-  ended "$HOLDER" 7 # its next renewal is due within 3 s
+  ended "$HOLDER" # its next renewal is due within 3 s
   is "$status" 76
   not alive "$CMD"
 }

@@ -40,7 +40,7 @@ hand_over() {
   from=$(now_ms)
   let_go
   ended "$1"
-  TOOK=$(($(now_ms) - from))
+  measured "$from"
   is "$status" 0
   nothing_left
 }
@@ -105,7 +105,7 @@ one_waiter() {
 }
 
 @test "forty hand-overs in a row between four, each at once" {
-  takes 0 5000 forty_runs
+  takes 0 4000 forty_runs
   nothing_left
 }
 
@@ -121,6 +121,7 @@ forty_runs() {
 }
 
 @test "a newcomer with -n does not overtake, nor one that comes at the release" {
+  record_timers
   hold
   waiter first
   local first=$PID
@@ -129,7 +130,7 @@ forty_runs() {
   try "$RLOCK" -n -k "$K" -- true
   is "$status" 75
   thaw_run "$first"
-  ended "$first" 3
+  takes 0 3000 ended "$first"
   is "$status" 0
 }
 
@@ -189,7 +190,7 @@ all_dead() {
   end=$(r pexpiretime "$L")
   ((end > 0))
   try "$RLOCK" -w 10 -k "$K" -- true
-  TOOK=$(($(now_ms) - end))
+  measured "$end"
   is "$status" 0
   nothing_left
 }
@@ -209,7 +210,7 @@ holder_dead() {
   ((end > 0))
   ended "$next"
   is "$status" 0
-  TOOK=$(($(cat "$T/ran") - end))
+  measured "$end" "$(cat "$T/ran")"
 }
 
 @test "TERM, INT, HUP, QUIT end a waiter: no entry, no command, the signal's status" {
@@ -231,12 +232,13 @@ stopped_by() { # SIGNAL
   from=$(now_ms)
   kill -s "$1" "$PID"
   ended "$PID"
-  TOOK=$(($(now_ms) - from))
+  measured "$from"
   is "$1 $status" "$1 $((128 + $(kill -l "$1")))"
   no_key "$Q"
 }
 
 @test "signals that end nothing do not end the wait" {
+  record_timers
   hold
   waiter next
   local next=$PID s
@@ -246,7 +248,7 @@ stopped_by() { # SIGNAL
   pass_ms 100
   alive "$next"
   let_go
-  ended "$next" 2
+  takes 0 2000 ended "$next"
   is "$status" 0
 }
 
@@ -265,13 +267,14 @@ stopped_while_frozen() {
   from=$(now_ms)
   kill -TERM "$PID"
   ended "$PID"
-  TOOK=$(($(now_ms) - from))
+  measured "$from"
   redis_thaw
   is "$status" 143
   wait_waiters 0
 }
 
 @test "the first leaves by TERM, the second gets the lock" {
+  record_timers
   hold
   waiter first
   local first=$PID second
@@ -281,13 +284,14 @@ stopped_while_frozen() {
   ended "$first"
   wait_waiters 1
   let_go
-  ended "$second" 2
+  takes 0 2000 ended "$second"
   is "$status" 0
   is "$(cat "$T/order")" second
   nothing_left
 }
 
 @test "-w over in the queue: no entry, the next one keeps its place" {
+  record_timers
   hold
   bg "$RLOCK" -k "$K" -w 3 -- touch "$T/ran"
   local first=$PID
@@ -298,7 +302,7 @@ stopped_while_frozen() {
   is "$status" 75
   wait_waiters 1
   let_go
-  ended "$second" 2
+  takes 0 2000 ended "$second"
   is "$status" 0
   [ ! -e "$T/ran" ]
 }
@@ -318,7 +322,7 @@ frozen_ahead() {
   from=$(now_ms)
   let_go
   ended "$PID"
-  TOOK=$(($(now_ms) - from))
+  measured "$from"
   is "$status" 0
   thaw_run "$stopped"
   ended "$stopped"
@@ -338,7 +342,7 @@ key_deleted() {
   from=$(now_ms)
   r del "$L" >/dev/null
   ended "$PID"
-  TOOK=$(($(now_ms) - from))
+  measured "$from"
   is "$status" 0
   let_go
 }
@@ -373,6 +377,7 @@ lose_queue() {
 }
 
 @test "the queue has a TTL, the lock of a granted one too" {
+  record_timers
   hold
   waiter next
   local next=$PID
@@ -381,7 +386,7 @@ lose_queue() {
   let_go
   between 0 "$(r pttl "$L")" 2000
   thaw_run "$next"
-  ended "$next" 4
+  takes 0 4000 ended "$next"
   is "$status" 0
 }
 
@@ -393,7 +398,7 @@ lose_queue() {
   let_go
   ended "$next"
   is "$status" 0
-  between 19000 "$(cat "$T/pttl")" 20000
+  left_of 20000 "$(cat "$T/pttl")"
 }
 
 @test "an idle waiter asks seldom" {
@@ -418,7 +423,7 @@ lose_queue() {
   done
   r client kill type pubsub skipme yes >/dev/null
   pass_ms 50
-  wait_until 3 eval '[[ $(r pubsub channels | grep -c .) == 3 ]]'
+  wait_until 10 eval '[[ $(r pubsub channels | grep -c .) == 3 ]]'
   let_go
   all_ended "${pids[@]}"
   is "$(paste -sd ' ' "$T/order")" '1 2 3'

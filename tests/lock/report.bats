@@ -48,12 +48,12 @@ assert d["outcome"] == "ran" and d["token"].startswith("rlock:1:"), d' "$T/r"
 
 @test "--report: ran" {
   R=$T/report.json
-  try "$RLOCK" -k "$K" -t 0.9 --report "$R" -- sh -c 'sleep 1.3; exit 5'
+  try "$RLOCK" -k "$K" -t 2 --report "$R" -- sh -c 'sleep 2.4; exit 5'
   is "$status" 5
   says outcome ran exit_status 5 signal '' key "$K" retries 0 holder '' message ''
-  between 1300 "$(fact "$R" hold_ms)" 4000
-  between 0 "$(fact "$R" wait_ms)" 1000
-  between 2 "$(fact "$R" renewals)" 6
+  between 2400 "$(fact "$R" hold_ms)" "$TOOK"
+  between 0 "$(fact "$R" wait_ms)" $((TOOK - 2400))
+  between 2 "$(fact "$R" renewals)" $((TOOK / 660))
   try "$RLOCK" -k "$K" --report "$R" -- sh -c 'kill $$'
   says outcome ran exit_status 143 signal 15
 }
@@ -66,7 +66,7 @@ assert d["outcome"] == "ran" and d["token"].startswith("rlock:1:"), d' "$T/r"
   [[ $(fact "$R" holder) == *"$HOLDER"* ]]
   try "$RLOCK" -w 0.3 -k "$K" --report "$R" -- true
   says outcome busy exit_status 75
-  between 300 "$(fact "$R" wait_ms)" 900
+  between 300 "$(fact "$R" wait_ms)" "$TOOK"
 }
 
 @test "--report: a waiter that got its turn names who was in the way" {

@@ -11,7 +11,7 @@ OWN_PID=(bash -c 'while [[ $1 != -- ]]; do export "$1=$$"; shift; done; exec "${
 # holds [VARIABLE]: a run with a long lease and a clock that the test can move.  Its server is down.
 holds() {
   clock_ahead 0
-  bg "${WITH_CLOCK[@]}" "${OWN_PID[@]}" "$@" -- "$RLOCK" -k "$K" -t 1h --command-timeout 0.3 \
+  bg "${WITH_CLOCK[@]}" "${OWN_PID[@]}" "$@" -- "$RLOCK" -k "$K" -t 1h --command-timeout 1 \
     -- sh -c 'echo $$ >"$T/pid"; until [ -e "$T/go" ]; do sleep 0.02; done; exit 7' 2>"$T/a.err"
   wait_file "$T/pid"
   redis_down

@@ -98,7 +98,7 @@ acquire() { TOKEN=$("$RLOCK" --acquire -k "$K" -t "$1" "${@:2}"); }
 
 @test "a step that ends during an outage is not waited for afterward" {
   acquire 1h
-  step a --command-timeout 0.3
+  step a --command-timeout 1
   redis_down
   finish a
   ended "$PID"

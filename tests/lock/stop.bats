@@ -18,7 +18,7 @@ teardown() { rlock_teardown; }
   bg "$RLOCK" -k "$K" -t 1h --kill-after 60 --history 3 --report "$T/report" -c "$SLOW" 2>"$T/said"
   holder=$PID
   wait_file "$T/up"
-  bg "$RLOCK" -k "$K" -t 1 -c 'echo >"$T/next"; sleep 0.7'
+  bg "$RLOCK" -k "$K" -t 2 -c 'echo >"$T/next"; sleep 1.4'
   waiter=$PID
   wait_waiters 1
   try "$RLOCK" --stop -w 0.2 "$K"

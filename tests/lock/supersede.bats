@@ -169,7 +169,7 @@ _left_of() { # COUNT PID...
   new=$PID
   waiter later
   r client kill type pubsub skipme yes >/dev/null
-  wait_until 5 eval '[[ $(r pubsub channels | grep -c .) == 2 ]]'
+  wait_until 10 eval '[[ $(r pubsub channels | grep -c .) == 2 ]]'
   let_go
   ended "$new"
   is "$status" 0

@@ -160,7 +160,7 @@ out() { try "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable
   bg "$RLOCK" -v -u "$GONE" -k "$K" -w 30 --on-unreachable run -- touch "$T/ran" 2>"$T/err"
   wait_line "$T/err" 'could not request the lock: .*trying again'
   kill -TERM "$PID"
-  ended "$PID" 3
+  ended "$PID"
   is "$status" 143
   [[ ! -e $T/ran ]]
 }

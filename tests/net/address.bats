@@ -127,7 +127,7 @@ bad_url() {
   is "$status" 0
   takes 0 800 try rl -n -u "redis://localhost:$port" -- true
   is "$status" 0
-  hold_as a -u "redis://localhost:$port" -t 600ms
+  hold_as a -u "redis://localhost:$port" -t 2
   bg rl -u "redis://[::1]:$port" -- touch "$T/ran"
   PID_b=$PID
   wait_waiters 1
@@ -166,22 +166,24 @@ private_hosts_or_skip() {
 }
 
 @test "a name with several addresses, of which the first refuse" {
+  record_timers
   private_hosts_or_skip
   with_hosts "127.0.0.2 lockhost
 127.0.0.3 lockhost
 ::1 lockhost
 127.0.0.1 lockhost" rl -n -u "redis://lockhost:$REDIS_PORT" -- sh -c 'exit 7'
   is "$status" 7
-  between 0 "$TOOK" 1500
+  took 0 1500
   no_trace
 }
 
 @test "a name with several addresses that all refuse: 69" {
+  record_timers
   private_hosts_or_skip
   with_hosts "127.0.0.2 lockhost
 127.0.0.3 lockhost" rl -n -u "redis://lockhost:$REDIS_PORT" -- true
   is "$status" 69
-  between 0 "$TOOK" 1500
+  took 0 1500
   said "$T/err" 'lockhost.*refused'
 }
 
@@ -214,11 +216,14 @@ private_hosts_or_skip() {
 }
 
 @test "a resolver that never answers: --connect-timeout, -w and TERM end it" {
+  record_timers
   private_hosts_or_skip
   bg python3 -I -S -c 'import socket, time
 s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM); s.bind(("127.0.53.7", 53))
 print("up", flush=True); time.sleep(60)' >"$T/dns.out"
-  wait_until 5 test -s "$T/dns.out" || skip 'port 53 can not be had'
+  # shellcheck disable=SC2016
+  wait_until 10 eval '[[ -s $T/dns.out ]] || ! alive "$PID"'
+  [[ -s $T/dns.out ]] || skip 'port 53 can not be had'
   DNS=127.0.53.7
   takes 500 1800 with_hosts "" rl --connect-timeout 0.6 -u "redis://no.such.host.invalid:$REDIS_PORT" -- true
   is "$status" 69
@@ -229,7 +234,7 @@ print("up", flush=True); time.sleep(60)' >"$T/dns.out"
   PID_a=$PID
   pass_ms 400
   kill -TERM "$PID_a"
-  ended "$PID_a" 0.7
+  takes 0 700 ended "$PID_a"
   is "$status" 143
 }
 

@@ -36,11 +36,12 @@ no_trace_anywhere() {
 }
 
 @test "no password given: 77, NOAUTH and what to do" {
+  record_timers
   protect 's3cret'
   try to_files rl -u "redis://$AT" -w 5 -- touch "$T/ran"
   unprotect
   is "$status" 77
-  between 0 "$TOOK" 1000
+  took 0 1000
   said "$T/err" 'NOAUTH .*--password-file or REDISCLI_AUTH'
   is "$(wc -l <"$T/err")" 1
   [ ! -e "$T/ran" ]
@@ -238,7 +239,7 @@ no_trace_anywhere() {
   is "$status" 75
   bg rl -u "redis://$AT?db=3" -- touch "$T/ran"
   PID_b=$PID
-  wait_until 5 _queued_in 3
+  wait_until 10 _queued_in 3
   finish a
   ended "$PID_b"
   is "$status" 0
@@ -248,9 +249,9 @@ no_trace_anywhere() {
 _queued_in() { [[ $(r -n "$1" zcard "$Q") == 1 ]]; }
 
 @test "the password is changed while the lock is held: the connection stays, the lock too" {
-  hold_as a -t 1 -u "redis://$AT"
+  hold_as a -t 2 -u "redis://$AT"
   protect newpw
-  pass_ms 1500
+  pass_ms 2400
   is "$(r exists "$L")" 1
   finish a 3
   ended "$PID_a"
@@ -269,7 +270,7 @@ _queued_in() { [[ $(r -n "$1" zcard "$Q") == 1 ]]; }
   is "$status" 76
   between 500 "$(awk 'NR == 1 { first = $2 } END { printf "%d", ($2 - first) / 1000 }' "$T/log")" 1480
   unprotect
-  wait_no_key "$L" 3
+  wait_no_key "$L"
   no_trace
 }
 
@@ -279,7 +280,7 @@ _queued_in() { [[ $(r -n "$1" zcard "$Q") == 1 ]]; }
   r client kill type normal skipme yes >/dev/null
   pass_ms 1500
   unprotect
-  wait_until 3 pttl_above 3500
+  wait_until 10 pttl_above 3500
   finish a
   ended "$PID_a"
   is "$status" 0
@@ -385,7 +386,7 @@ log_empty() {
   # shellcheck disable=SC2034 # r reads it
   R_OPTIONS=(-n 2)
   # taken, renewed, busy, waited for in vain, polled for, left by a signal
-  hold_as a -u "$url" -t 500ms
+  hold_as a -u "$url" -t 2
   try rl -u "$url" -n -- true
   is "$status" 75
   try rl -u "$url" -w 0.3 -- true
@@ -407,7 +408,7 @@ log_empty() {
   PID_b=$PID
   wait_waiters 2
   vanish "$PID_dead"
-  pass_ms 1200
+  pass_ms 2400
   finish a
   ended "$PID_a"
   is "$status" 0
@@ -415,8 +416,8 @@ log_empty() {
   is "$status" 0
   [ -e "$T/ran" ]
   # lost to another, gone, expired behind a foreign holder
-  hold_as lost -u "$url" -t 500ms
-  r set "$L" another px 300 >/dev/null
+  hold_as lost -u "$url" -t 2
+  r set "$L" another px 1500 >/dev/null
   ended "$PID_lost"
   is "$status" 76
   try rl -u "$url" -w 5 -- true

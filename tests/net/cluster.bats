@@ -167,7 +167,7 @@ handed() {
   from=$(now_ms)
   let_go
   ended "$PID"
-  TOOK=$(($(now_ms) - from))
+  measured "$from"
   is "$status" 0
 }
 

@@ -111,15 +111,15 @@ two_round_trips() {
 
 @test "a renewal is one write and one script" {
   local from passed n
-  hold_as a -t 1
+  hold_as a -t 2
   from=$(now_ms)
   monitor_start
-  pass_ms 1200
+  pass_ms 3000
   r del nothing >/dev/null
   n=$(commands | grep -ciE '^eval$')
-  # Three a second, and one if the time begins just before it.
+  # Three in two seconds, and one if the time begins just before it.
   passed=$(($(now_ms) - from))
-  between 3 "$n" $((passed * 3 / 1000 + 1))
+  between 3 "$n" $((passed * 3 / 1990 + 1))
   is "$(commands | grep -vi '^del$' | sort -u | tr '\n' ' ')" 'EVAL '
   finish a
   ended "$PID_a"

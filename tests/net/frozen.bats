@@ -86,7 +86,7 @@ writes_wait() {
   local end
   bg rl -t 4 -- "$RLOCK_PROGS/stamp" "$T/log" beat 2 2>"$T/a.err"
   wait_file "$T/log"
-  wait_until 5 pttl_above 3700 # so that no renewal comes before the server is frozen
+  wait_until 10 pttl_above 3700 # so that no renewal comes before the server is frozen
   end=$(lease_end)
   redis_freeze
   ended "$PID"
@@ -101,7 +101,7 @@ writes_wait() {
   local end
   bg rl -t 4 -- "$RLOCK_PROGS/stamp" "$T/log" beat 2 ignore
   wait_file "$T/log"
-  wait_until 5 pttl_above 3700 # so that no renewal comes before the server is frozen
+  wait_until 10 pttl_above 3700 # so that no renewal comes before the server is frozen
   end=$(lease_end)
   redis_freeze
   ended "$PID"
@@ -165,7 +165,7 @@ release_frozen() {
   fi
   from=$(now_ms)
   ended "$PID_a"
-  TOOK=$(($(now_ms) - from))
+  measured "$from"
   is "$status" 3
   settled
   no_trace
@@ -173,7 +173,8 @@ release_frozen() {
 
 @test "frozen while waiting: TERM, INT, HUP end the wait at once; after the thaw no key and no entry is left" {
   hold_as a -t 60
-  takes 0 700 stopped_waiting
+  record_timers
+  stopped_waiting
   is "$(r exists "$L")" 1
   finish a
   ended "$PID_a"
@@ -183,17 +184,13 @@ release_frozen() {
   [ ! -e "$T/ran" ]
 }
 
-# ends_by SIGNAL PID: send it, and wait for the end; TOOK is the longest of these waits.
+# ends_by SIGNAL PID: send it; rlock ends at once.
 ends_by() {
-  local from took
   kill "-$1" "$2"
-  from=$(now_ms)
-  ended "$2"
-  took=$(($(now_ms) - from))
-  TOOK=$((took > ${TOOK:-0} ? took : ${TOOK:-0}))
+  takes 0 700 ended "$2"
 }
 
-# Eight waiters; TOOK is what the slowest of them takes to end.
+# Eight waiters.
 stopped_waiting() {
   local url signal want pids=() n=0
   for url in "$RLOCK_URL" "$TCP"; do
@@ -215,7 +212,8 @@ stopped_waiting() {
 }
 
 @test "frozen while waiting: the holder's lease ends meanwhile; TERM leaves no grant and no entry" {
-  takes 0 700 stopped_after_lease
+  record_timers
+  stopped_after_lease
 }
 
 stopped_after_lease() {
@@ -257,7 +255,7 @@ waited_frozen() {
   wait_waiters 1
   redis_freeze
   ended "$PID_b"
-  TOOK=$(($(now_ms) - from))
+  measured "$from"
   is "$status" 75
   redis_thaw
   wait_waiters 0

@@ -53,7 +53,7 @@ outcomes() {
 }
 
 @test "the server is frozen when the run ends: the lock expires, and the job runs again unless its success has arrived" {
-  hold_as a -t 1 --command-timeout 0.3 --every 1h --history 9
+  hold_as a -t 2 --command-timeout 0.3 --every 1h --history 9
   redis_freeze
   finish a
   ended "$PID"

@@ -86,7 +86,7 @@ held_by() { wait_until 10 _holders "$1"; }
   bg "$RLOCK" -v -k "$K" -- touch "$T/ran" 2>"$T/err"
   wait_line "$T/err" 'waiting: held by'
   kill -TERM "$PID"
-  ended "$PID" 2
+  ended "$PID"
   is "$status" 143
   let_go
   is "$(holders)" 0
@@ -199,7 +199,7 @@ _holders_but_1() {
   for i in 1 2 3; do on "$i" r del "$L" >/dev/null; done
   thaw_run "$PID"
   on 1 r client kill type normal >/dev/null # so that the lock is renewed now
-  ended "$PID" 5
+  ended "$PID"
   is "$status" 76
   grep -q "^rlock: $K: lock lost: " "$T/err"
   held_by 0 # the other two have released it
@@ -213,7 +213,7 @@ _holders_but_1() {
   freeze_run "$PID"
   for i in 1 2 3; do on "$i" r set "$L" other px 60000 >/dev/null; done
   thaw_run "$PID"
-  ended "$PID" 5
+  ended "$PID"
   is "$status" 76
   grep -q 'another program (other)' "$T/err"
   for i in 1 2 3; do is "$(on "$i" r get "$L")" other; done
@@ -221,6 +221,7 @@ _holders_but_1() {
 
 @test "three frozen while it is held: stopped in time, 76" {
   local from
+  record_timers
   bg "$RLOCK" -k "$K" -t 3 -- sh -c "$SH_HOLD" "$T/hold.pid" 2>"$T/err"
   CMD=$(wait_pidfile "$T/hold.pid")
   held_by 5
@@ -228,7 +229,7 @@ _holders_but_1() {
   for i in 1 2 3; do on "$i" redis_freeze; done
   ended "$PID"
   is "$status" 76
-  between 1000 $(($(now_ms) - from)) 3200
+  took 1000 3200 "$from"
   grep -q "^rlock: $K: could not renew the lock in time: only . of 5 servers renewed the lock: .*: no answer in time; stopping the command\$" "$T/err"
   not alive "$CMD"
 }
@@ -269,7 +270,7 @@ _holders_but_1() {
   hold -t 3
   held_by 5
   kill -KILL "$HOLDER"
-  wait_gone "$CMD" 2
+  wait_gone "$CMD"
   try "$RLOCK" -k "$K" -w 10 -- true
   is "$status" 0
 }
@@ -278,7 +279,7 @@ _holders_but_1() {
   "$RLOCK" -k "$K" -- "$RLOCK" -k "$K" -n -- "$RLOCK" -k "$K" -n -- true
   is "$(holders)" 0
   "$RLOCK" -k "$K" -t 3 -- sh -c '"$RLOCK" -k "$K" -t 3 -- sh -c "$SH_HOLD" "$T/in.pid" >/dev/null 2>&1 3>&- &
-    echo $! >"$T/rlock"; while [ ! -s "$T/in.pid" ]; do :; done'
+    echo $! >"$T/rlock"; while [ ! -s "$T/in.pid" ]; do sleep 0.02; done'
   STARTED+=("$(cat "$T/rlock")")
   pass_ms 3500
   try "$RLOCK" -k "$K" -n -- true
@@ -328,7 +329,7 @@ _holders_but_1() {
   try "$RLOCK" --status "$K"
   is "$status" 1
   on 3 redis_down
-  try "$RLOCK" --status "$K" --connect-timeout 300ms
+  try "$RLOCK" --status "$K" --connect-timeout 1
   is "$status" 69
 }
 
@@ -340,7 +341,7 @@ _holders_but_1() {
   is "$status" 0
   is "${#lines[@]}" 1
   [[ $output == *"lock broken; it was held by "*"pid $PID)"* ]]
-  ended "$PID" 5
+  ended "$PID"
   is "$status" 76
   is "$(holders)" 0
   try "$RLOCK" --break "$K"
@@ -350,7 +351,7 @@ _holders_but_1() {
 @test "--break exits with 69 if too few servers answer, even if the last one does" {
   local i
   for i in 1 2 3; do on "$i" redis_down; done
-  try "$RLOCK" --break "$K" --connect-timeout 300ms
+  try "$RLOCK" --break "$K" --connect-timeout 1
   is "$status" 69
   [[ ${lines[-1]} == *"$(url 3): "* ]]
 }
@@ -553,7 +554,7 @@ on_gone() { [[ $(on "$1" r exists "$L") == 0 ]]; }
   hold -t 1h
   held_by 5
   on 1 redis_down
-  "$RLOCK" --stop -w 20 --connect-timeout 300ms "$K"
+  "$RLOCK" --stop -w 20 --connect-timeout 1 "$K"
   ended "$HOLDER"
   is "$status" 143
 }

@@ -92,15 +92,17 @@ stamp_run() { # OPTIONS: a command that stamps, under a lock by the name
 }
 
 @test "a resolver that hangs: TERM ends it within half a second" {
+  record_timers
   bg_privately -w 60 --connect-timeout 50 -- touch "$T/ran"
   asked
   kill -TERM "$PID"
-  ended "$PID" 0.8 # half a second, and what it takes to see it
+  takes 0 800 ended "$PID"
   is "$status" 143
   [ ! -e "$T/ran" ]
 }
 
 @test "a waiter whose server has gone, the resolver hangs: TERM ends it within half a second" {
+  record_timers
   relay one "$ONE"
   hosts "$ONE"
   hold_as h
@@ -111,7 +113,7 @@ stamp_run() { # OPTIONS: a command that stamps, under a lock by the name
   asked
   pass_ms 400 # the address that was known is being tried by now
   kill -TERM "$PID"
-  ended "$PID" 0.8 # half a second, and what it takes to see it
+  takes 0 800 ended "$PID"
   is "$status" 143
   finish h
   ended "$PID_h"
@@ -147,11 +149,11 @@ stamp_run() { # OPTIONS: a command that stamps, under a lock by the name
   # usually has.
   relay one "$ONE"
   hosts "$ONE"
-  stamp_run -t 0.6
+  stamp_run -t 1.4
   no_hosts
   order one cut
   asked
-  pass_ms 900
+  pass_ms 1800
   goes_on
   kill -TERM "$PID_a"
   ended "$PID_a"
@@ -170,7 +172,7 @@ stamp_run() { # OPTIONS: a command that stamps, under a lock by the name
     left=$(r pttl "$L")
     from=$(boot_ms) # the lease ends at from + left, or before
     order one "$mode"
-    ended "$PID_a" 5
+    ended "$PID_a"
     is "$status" 76
     grep -q asked "$T/ns"
     (($(tail -n 1 "$T/log" | cut -d' ' -f2) / 1000 < from + left))
@@ -181,13 +183,14 @@ stamp_run() { # OPTIONS: a command that stamps, under a lock by the name
 }
 
 @test "the server is gone, the resolver hangs: TERM ends command and run" {
+  record_timers
   relay one "$ONE"
   hosts "$ONE"
   stamp_run -t 30 --command-timeout 1
   no_hosts
   order one refuse
   kill -TERM "$PID_a"
-  ended "$PID_a" 2
+  takes 0 2000 ended "$PID_a"
   is "$status" 143
   said "$T/a.err" 'could not release the lock'
 }
@@ -203,7 +206,7 @@ stamp_run() { # OPTIONS: a command that stamps, under a lock by the name
     token=$(r get "$L")
     hosts "$TWO"
     order one "$mode"
-    wait_until 5 counted two 1
+    wait_until 10 counted two 1
     pass_ms 2000
     goes_on
     is "$(r get "$L")" "$token"

@@ -81,6 +81,7 @@ _know_all() {
 }
 
 @test "the primary is found; a sentinel that is dead or silent costs little" {
+  record_timers
   deploy
   try rl -u "$URL" -- true
   is "$status" 0
@@ -91,7 +92,7 @@ _know_all() {
   try rl -u "$URL" -- true
   kill -CONT "$PID_sentinel1"
   is "$status" 0
-  between 200 "$TOOK" 1500
+  took 200 1500
 }
 
 @test "an unknown name, and nobody there: 69" {
@@ -233,6 +234,7 @@ _moved() { # a replica has become the primary
 }
 
 @test "replicas: acknowledged, or given back" {
+  record_timers
   deploy
   try to_files rl -u "$URL" --replicas 2 -- true
   is "$status" 0
@@ -246,7 +248,7 @@ _moved() { # a replica has become the primary
   try rl -u "$URL" --replicas 2 -t 2 -- touch "$T/ran"
   kill -CONT "$PID_replica1"
   is "$status" 69
-  between 0 "$TOOK" 2000
+  took 0 2000
   is "$(at "$PRIMARY" exists "$L" "$Q")" 0
 }
 
@@ -305,7 +307,7 @@ found() { tr '\n' ' ' <"$T/out" | tr -s ' ' | grep -q "$1 $2 [^\n]*$3"; }
   found warn min-replicas 'min-replicas-to-write 0'
   kill "$PID_sentinel3"
   wait_gone "$PID_sentinel3"
-  try to_files "$RLOCK" --doctor -u "$URL" --connect-timeout 300ms --replicas 3
+  try to_files "$RLOCK" --doctor -u "$URL" --connect-timeout 1 --replicas 3
   is "$status" 1
   found warn sentinels 'only 2 of the 3 in the URL answered'
   found fail replicas '2 online, too few for --replicas 3'
@@ -313,7 +315,7 @@ found() { tr '\n' ' ' <"$T/out" | tr -s ' ' | grep -q "$1 $2 [^\n]*$3"; }
 
 @test "the doctor: the sentinels answer, but do not know the name" {
   sentinel alone 1
-  try to_files "$RLOCK" --doctor -u "sentinel://127.0.0.1:$PORT/other" --connect-timeout 300ms
+  try to_files "$RLOCK" --doctor -u "sentinel://127.0.0.1:$PORT/other" --connect-timeout 1
   is "$status" 69
   found fail reached '.*does not know a primary with this name'
   found fail sentinels 'none of the 1 that answered names a primary'

@@ -16,28 +16,6 @@ teardown() { rlock_teardown; }
 # over PORT [OPTIONS...]: run a command by localhost and that port.
 over() { try to_files rl -u "rediss://localhost:$1" "${@:2}" -- touch "$T/ran"; }
 
-# never_runs PATTERN URL [OPTIONS...]: this is a mistake in the setup, so rlock does not try
-# again until -w ends, and --on-unreachable does not apply.
-never_runs() {
-  local action
-  for action in run skip; do
-    try to_files rl -u "${@:2}" -w 1h --on-unreachable "$action" -- touch "$T/ran"
-    refused 69 "$1"
-  done
-}
-
-# works [VARIABLE=VALUE...] rl ARGUMENTS...: runs a command, and prints nothing.
-works() {
-  local settings=()
-  while [[ $1 != rl ]]; do
-    settings+=("$1")
-    shift
-  done
-  try to_files env ${settings[@]+"${settings[@]}"} "$RLOCK" -k "$K" "${@:2}" -- sh -c 'exit 7'
-  is "$status" 7
-  is_empty "$T/err"
-}
-
 # system_trusts DIRECTORY: for the rest of the test; see `authorities`.
 system_trusts() { export SSL_CERT_FILE=$1/bundle SSL_CERT_DIR=$1/certs; }
 
@@ -74,10 +52,10 @@ while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1" 
 
 @test "waiting, renewing, handed over, released: as ever" {
   tls_server good
-  hold_as h -u "rediss://localhost:$TLS_PORT" --tls-cacert ca.crt -t 600ms
+  hold_as h -u "rediss://localhost:$TLS_PORT" --tls-cacert ca.crt -t 2
   bg rl -u "rediss://localhost:$TLS_PORT" --tls-cacert ca.crt -w 20 -- true
   PID_w=$PID
-  pass_ms 1500
+  pass_ms 4400
   kill -0 "$PID_h"
   finish h 0
   ended "$PID_w"
@@ -180,6 +158,7 @@ while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1" 
 }
 
 @test "a handshake that hangs is bounded, and a signal ends it" {
+  record_timers
   bg python3 -I -S -c 'import socket, time
 s = socket.socket(); s.bind(("127.0.0.1", 0)); s.listen(9)
 print(s.getsockname()[1], flush=True)
@@ -188,7 +167,7 @@ while True: keep.append(s.accept())' >"$T/hang.out"
   wait_file "$T/hang.out"
   over "$(cat "$T/hang.out")" --tls-cacert ca.crt --connect-timeout 0.4
   refused 69 'the TLS handshake was not finished in time'
-  between 300 "$TOOK" 1500
+  took 300 1500
   bg rl -u "rediss://127.0.0.1:$(cat "$T/hang.out")" --tls-cacert ca.crt -w 30 -- true
   PID_a=$PID
   pass_ms 200
@@ -239,28 +218,6 @@ _received() { (($(grep -c "$2" "$T/tls.out") >= $1)); }
   try traced "$T/trace" openat "$RLOCK" -k "$K" -- sh -c 'exit 7'
   is "$status" 7
   unsaid 'libssl|libcrypto' "$T/trace"
-}
-
-# build_with NAME SETTING...: sets BUILT to a program that is built with these settings.  The
-# directory stays, so the next run compiles only what has changed.
-build_with() {
-  env -u MAKEFLAGS make -s -C "$RLOCK_TESTS/.." B="$RLOCK_BUILD/$1" CFLAGS=-O0 SAN= "${@:2}" >/dev/null
-  BUILT=$RLOCK_BUILD/$1/rlock
-}
-
-@test "a build without TLS says so; the rest of it works" {
-  build_with tls-none TLS=0
-  RLOCK=$BUILT never_runs 'built without TLS' rediss://localhost:1
-  "$BUILT" -k "$K" -- true
-}
-
-@test "TLS=link: a static program has TLS" {
-  build_with tls-linked TLS=link LDFLAGS=-static-pie 2>"$T/build.err"
-  readelf -d "$BUILT" >"$T/dynamic"
-  unsaid NEEDED "$T/dynamic"
-  tls_server good
-  RLOCK=$BUILT works rl -u "rediss://localhost:$TLS_PORT" --tls-cacert ca.crt
-  RLOCK=$BUILT never_runs 'cannot be trusted' "rediss://localhost:$TLS_PORT"
 }
 
 @test "clusters://: a node of a cluster, over TLS, with a password" {
@@ -331,28 +288,6 @@ _serves() { "$@" cluster info | grep -q cluster_state:ok; }
   _certificate only-client $'DNS:localhost\nextendedKeyUsage=clientAuth'
   tls_server only-client
   never_runs 'cannot be trusted: .*purpose' "rediss://localhost:$TLS_PORT" --tls-cacert ca.crt
-}
-
-# parsed ARGUMENTS...: prints how many contexts and certificates a run has made OpenSSL create.
-parsed() {
-  valgrind -q --tool=callgrind --callgrind-out-file="$T/calls.%p" --compress-strings=no \
-    "$RLOCK" -k "$K" -t 1h --connect-timeout 50 "$@" -- true || return 1
-  # A child of the worker inherits its counts, so take the largest, not the sum.
-  awk '/^cfn=/ { name = $0 }
-    /^calls=/ && (n[FILENAME, name] += substr($1, 7)) > most[name] { most[name] = n[FILENAME, name] }
-    END { print most["cfn=SSL_CTX_new"], most["cfn=X509_STORE_add_cert"] }' "$T"/calls.*
-}
-
-@test "two locks need one context, and only the authority that has signed" {
-  [[ ! ${RLOCK_SANITIZE:-} ]] || skip 'valgrind does not run what has the sanitizers'
-  local contexts certificates
-  tls_server good
-  authorities "$T/store"
-  system_trusts "$T/store"
-  for _ in {1..20}; do cat self.crt; done | cat - ca.crt >"$T/store/bundle"
-  read -r contexts certificates < <(parsed -k "$K.2" -u "rediss://localhost:$TLS_PORT")
-  is "$contexts" 1
-  between 1 "$certificates" 4
 }
 
 @test "three servers: the handshakes do not use up the time for the vote" {

@@ -5,9 +5,9 @@ export PIPELINE_TOOLS
 
 .PHONY: check-pipelines deps-pipelines
 
-check-pipelines: $(B)/rlock ## run the Action and the CI recipes under act, runner.py and gitlab-ci-local, without a network
+check-pipelines: $(B)/rlock
 	@$(EXPORT) JOBS=$(TEST_JOBS) BATS_TEST_TIMEOUT=180 sh tests/pipelines/offline.sh \
 	    bash tests/lib/run-tests.sh $(B)/tap-pipelines pipelines
 
-deps-pipelines: deps-dev ## install what check-pipelines and the Action's linters need (with micromamba, about 600 MB)
+deps-pipelines: deps-dev
 	@sh tests/pipelines/deps.sh '$(PIPELINE_TOOLS)'

@@ -6,8 +6,14 @@ $(B)/progs/periods: tests/progs/periods.c $(B)/librlock.a $(B)/flags
 	$(call show,CC)
 	$(Q)$(COMPILE) $(DEPEND) $(RLOCK_LDFLAGS) $(LDFLAGS) -o $@ $< $(B)/librlock.a $(LIBS)
 
-# A library to be preloaded.  It has no sanitizers, since rlock's command loads it, too.
-$(B)/progs/clock_ahead: tests/progs/clock_ahead.c $(B)/flags
+# It has no sanitizers, since it has to start quickly.
+$(B)/progs/ask: tests/progs/ask.c $(B)/flags
+	@mkdir -p $(@D)
+	$(call show,CC)
+	$(Q)$(filter-out $(SANITIZE),$(COMPILE)) $(LDFLAGS) -o $@ $< $(HIREDIS_LIBS)
+
+# Libraries to be preloaded.  They have no sanitizers, since rlock's command loads them, too.
+$(B)/progs/clock_ahead $(B)/progs/timers: $(B)/progs/%: tests/progs/%.c $(B)/flags
 	@mkdir -p $(@D)
 	$(call show,CC)
 	$(Q)$(filter-out $(SANITIZE),$(COMPILE)) -fPIC -shared $(LDFLAGS) -o $@ $<

@@ -379,7 +379,7 @@ def obey(relay, line):
     words = line.split()
     try:
         if words == ["wait-lost"]:
-            return "ok" if relay.lost.wait(5) else "no reply was lost"
+            return "ok" if relay.lost.wait(20) else "no reply was lost"
         return str(relay.set(words[0], *map(int, words[1:])))
     except Exception as error:  # the caller sees it
         return "proxy: %s: %s" % (line, error)

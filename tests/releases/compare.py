@@ -1,12 +1,13 @@
 """Compares what a release of rlock does with what this version does.
 
     compare.py options OLD              print the options in OLD's help, one a line
-    compare.py abbreviations OLD NEW    each one that OLD takes means the same to NEW
+    compare.py abbreviations NEW OLD... each one that OLD takes means the same to NEW
     compare.py names FILE FILE          the second file has all JSON names of the first
     compare.py values FILE FILE         and also their values
 
 It prints each difference, and exits with 1 if there is one, or if there was nothing to compare.
 """
+import functools
 import json
 import re
 import subprocess
@@ -37,6 +38,7 @@ def options(program):
     return found
 
 
+@functools.cache
 def behavior(program, typed, name):
     """What the program says about this option with no, a wrong and a plausible value."""
     results = []
@@ -107,7 +109,7 @@ def main(task, *arguments):
         print(*(name for spellings in options(*arguments) for name in spellings), sep='\n')
         return 0
     if task == 'abbreviations':
-        found = list(abbreviations(*arguments))
+        found = [line for old in arguments[1:] for line in abbreviations(old, arguments[0])]
     else:
         old, new = map(documents, arguments)
         if not old:

@@ -5,9 +5,6 @@
 
 load releases
 
-# Each test does all its work once for each release.
-export BATS_TEST_TIMEOUT=$((60 * ${#RELEASES[@]}))
-
 setup_file() {
   releases_build
   cd "$BATS_FILE_TMPDIR" || return
@@ -30,21 +27,23 @@ outcome() {
   local out status=0
   rm -rf "$BATS_FILE_TMPDIR/work"
   mkdir "$BATS_FILE_TMPDIR/work"
-  printf 'flushall\nset lock:busy other\n' | r >/dev/null
+  r flushall >/dev/null
+  r set lock:busy other >/dev/null
   out=$(cd "$BATS_FILE_TMPDIR/work" && K=job BUSY=busy GONE=unix:///nonexistent \
     PATH=${1%/*}:$T/bin:$PATH sh -c "$2" 2>"$T/err" </dev/null) || status=$?
   echo "$status ${out//$'\n'/ }"
 }
 
 command_lines() {
-  local wanted line old option
+  local wanted line old option number=0
   : >"$T/working"
   while read -r wanted line; do
+    number=$((number + 1))
     old=$(outcome "$OLD" "$line")
     [[ ${old%% *} == "$wanted" ]] || continue
     echo "$line" | tee -a "$T/any" >>"$T/working"
-    [[ -e $T/new/$(cksum <<<"$line") ]] || outcome "$T/new/rlock" "$line" >"$T/new/$(cksum <<<"$line")"
-    is "$line: $(<"$T/new/$(cksum <<<"$line")")" "$line: $old"
+    [[ -e $T/new/$number ]] || outcome "$T/new/rlock" "$line" >"$T/new/$number"
+    is "$line: $(<"$T/new/$number")" "$line: $old"
   done <"$T/lines"
   for option in $(compare options "$OLD"); do
     grep -qE -e " $option( |=|$)" "$T/working" || is "no line for $option" 'a line'
@@ -62,12 +61,12 @@ command_lines() {
   is "$(cut -c5- "$T/lines" | grep -vxFf "$T/any" || true)" ''
 }
 
-abbreviations() {
+@test "every abbreviation of an option keeps its meaning" {
+  local directories=("${RELEASES[@]/#/$BUILT/}")
   cd "$T" || return
   echo secret | tee % 1 # the values that compare.py tries, as files
-  RLOCK_URL=local:$T/locks compare abbreviations "$OLD" "$NEW"
+  RLOCK_URL=local:$T/locks compare abbreviations "$NEW" "${directories[@]/%//build/rlock}"
 }
-@test "every abbreviation of an option keeps its meaning" { each abbreviations; }
 
 # json PROGRAM DIRECTORY: writes each kind of JSON, and the metrics, into a file of its own.
 json() {
@@ -87,7 +86,7 @@ json() {
   keep "${run[@]}" -- /nonexistent
   keep "${run[@]}" --max-run 10ms -- sleep 30
   keep "${run[@]}" -u unix:///nonexistent --connect-timeout 10ms -- true
-  keep "${run[@]}" -t 0.9 -- sh -c 'until grep -q renewed log.json; do sleep 0.05; done
+  keep "${run[@]}" -t 2 -- sh -c 'until grep -q renewed log.json; do sleep 0.05; done
     "$0" --break "$K" >/dev/null; exec sleep 30' "$rlock"
   "$rlock" --status "$K" --json >status.json || is $? 1
   "$rlock" --acquire "$K" -t 1m -j 1 --fence --note first --json >acquire.json

@@ -128,7 +128,7 @@ nests() {
     [ "$(r zcard "rlock:holds:{$0}")" = 3 ]' "$L"
   no_key
   # Renewed by each, the inner one first gone.
-  "$1" -k "$K" -t 0.6 -- sh -c '"$0" -k "$K" -n -t 0.6 -- sleep 1; exec sleep 1' "$2"
+  "$1" -k "$K" -t 2 -- sh -c '"$0" -k "$K" -n -t 2 -- sleep 2.4; exec sleep 2.4' "$2"
   no_key
 }
 @test "nested runs" { both nests; }

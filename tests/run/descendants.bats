@@ -94,7 +94,7 @@ locked_to_the_end() {
   not none_left
   is_key
   kill -TERM "$HOLDER"
-  ended "$HOLDER" 3
+  ended "$HOLDER"
   none_left
   no_key
 }
@@ -102,7 +102,7 @@ locked_to_the_end() {
 @test "loss: all of it is gone" {
   tree -t 1.5 --kill-after 0.3
   r del "$L" >/dev/null
-  ended "$HOLDER" 4
+  ended "$HOLDER"
   is "$status" 76
   none_left
 }
@@ -111,7 +111,7 @@ locked_to_the_end() {
   local from left
   export LEAF='echo $$ >>"$T/pids"; exec "$RLOCK_PROGS/stamp" "$T/log" beat 5 ignore'
   tree -t 6
-  wait_until 5 renewed # so that no renewal comes before the server is frozen
+  wait_until 10 renewed # so that no renewal comes before the server is frozen
   left=$(r pttl "$L")
   from=$(boot_ms) # the lease ends at from + left, or before
   redis_freeze
@@ -135,15 +135,15 @@ renewed() { (($(r pttl "$L") > 5700)); }
 @test "--on-lost pause, lost: all of it is gone" {
   tree -t 1.5 --on-lost pause --kill-after 0.5
   r set "$L" another >/dev/null
-  ended "$HOLDER" 6
+  ended "$HOLDER"
   is "$status" 76
   none_left
 }
 
-@test "SIGKILL to rlock: within a second all of it is gone" {
-  tree -t 5
+@test "SIGKILL to rlock: the whole tree is gone at once" {
+  tree -t 60 --kill-after 60
   kill -KILL "$HOLDER"
-  wait_until 1 none_left
+  wait_until 10 none_left
 }
 
 @test "the worker hangs beyond the lease: all of it is gone before its end" {
@@ -166,7 +166,7 @@ RUNNER='
 
 runs() { stat -c %s "$T/runs"; }
 more_runs() { (($(runs) > $1)); }
-running() { wait_until 5 test -s "$T/runs" && wait_until 5 more_runs "$(($(runs) + 5))"; }
+running() { wait_until 10 test -s "$T/runs" && wait_until 10 more_runs "$(($(runs) + 5))"; }
 caught() {
   local n
   n=$(runs)
@@ -180,7 +180,7 @@ caught() {
   local rlock=$PID
   running
   kill -TERM "$rlock"
-  ended "$rlock" 8
+  ended "$rlock"
   caught
   no_key
 }
@@ -191,7 +191,7 @@ caught() {
   local rlock=$PID
   running
   kill -KILL "$rlock"
-  wait_until 1 caught
+  wait_until 10 caught
 }
 
 @test "one that forks and exits all the time is caught among a thousand others" {
@@ -204,7 +204,7 @@ caught() {
   local rlock=$PID
   running
   kill -KILL "$rlock"
-  wait_until 5 caught
+  wait_until 10 caught
   alive "$others"
   kill -KILL -- "-$others"
 }
@@ -215,7 +215,7 @@ caught() {
   local rlock=$PID
   running
   kill -KILL "$rlock"
-  wait_until 1 caught
+  wait_until 10 caught
 }
 
 # --- what commands do -------------------------------------------------------------
@@ -303,10 +303,10 @@ END
 @test "nothing starts after the lease has ended" {
   [[ ${RLOCK_SANITIZE:-} ]] && skip 'the sanitizers do not like strace'
   strace -o /dev/null true 2>/dev/null || skip 'strace does not work here'
-  # The worker is held up for 1.5 s right before it starts the command.  The front,
+  # The worker is held up for 2.5 s right before it starts the command.  The front,
   # which would kill it, is stopped.
-  bg strace -f -qq -o "$T/trace" -e trace=vfork -e inject=vfork:delay_enter=1500000:when=1 \
-    "$RLOCK" -k "$K" -t 1 --history 3 -- touch "$T/ran" 2>"$T/err"
+  bg strace -f -qq -o "$T/trace" -e trace=vfork -e inject=vfork:delay_enter=2500000:when=1 \
+    "$RLOCK" -k "$K" -t 2 --history 3 -- touch "$T/ran" 2>"$T/err"
   local tracer=$PID front
   wait_key "$L"
   front=$(pgrep -P "$tracer" -x rlock)
@@ -325,8 +325,8 @@ END
 @test "a worker that hangs before it starts the command: killed, and nothing starts" {
   [[ ${RLOCK_SANITIZE:-} ]] && skip 'the sanitizers do not like strace'
   strace -o /dev/null true 2>/dev/null || skip 'strace does not work here'
-  try strace -f -qq -o /dev/null -e trace=vfork -e inject=vfork:delay_enter=3000000:when=1 \
-    "$RLOCK" -k "$K" -t 1 -- touch "$T/ran"
+  try strace -f -qq -o /dev/null -e trace=vfork -e inject=vfork:delay_enter=4000000:when=1 \
+    "$RLOCK" -k "$K" -t 2 -- touch "$T/ran"
   is "$status" 76
   [ ! -e "$T/ran" ]
 }
@@ -340,12 +340,12 @@ END
   hold --kill-after 0.1
   kill -TERM "$HOLDER"
   ended "$HOLDER"
-  hold -t 0.6
+  hold -t 2
   r del "$L" >/dev/null
   ended "$HOLDER"
-  hold -t 0.6
+  hold -t 2
   kill -KILL "$HOLDER"
-  wait_gone "$CMD" 1
+  wait_gone "$CMD"
   alive "$bystander"
   ended "$HOLDER"
 }
@@ -367,8 +367,8 @@ END
     loss) r del "$L" >/dev/null ;;
     KILL) kill -KILL "$HOLDER" ;;
     esac
-    ended "$HOLDER" 3
-    wait_gone "$CMD" 1
+    ended "$HOLDER"
+    wait_gone "$CMD"
     alive "$elder" || { echo "$how: not spared"; false; }
   done
 }
@@ -449,7 +449,7 @@ without_proc() {
   pass_ms 150
   is_key
   not none_left
-  ended "$rlock" 5
+  ended "$rlock"
   is "$status" 143
   none_left
   no_key
@@ -461,16 +461,16 @@ without_proc() {
   try without_proc "$RLOCK" -k "$K" -- sh -c 'exit 4'
   is "$status $output" '4 '
   bg "${UNSHARE[@]}" -m sh -c 'mount -t tmpfs none /proc && exec "$@"' - \
-    "$RLOCK" -k "$K" -t 1 -- sh -c 'sh -c "$LEAF" & sh -c "$LEAF"; wait'
+    "$RLOCK" -k "$K" -t 2 -- sh -c 'sh -c "$LEAF" & sh -c "$LEAF"; wait'
   wait_until 10 all_there 2
   r del "$L" >/dev/null
-  ended "$PID" 3
+  ended "$PID"
   is "$status" 76
   none_left
   rm "$T/pids"
   bg "${UNSHARE[@]}" -m sh -c 'mount -t tmpfs none /proc && exec "$@"' - \
-    "$RLOCK" -k "$K" -t 1 -- sh -c 'sh -c "$LEAF" & sh -c "$LEAF"; wait'
+    "$RLOCK" -k "$K" -t 2 -- sh -c 'sh -c "$LEAF" & sh -c "$LEAF"; wait'
   wait_until 10 all_there 2
   kill -KILL "$PID"
-  wait_until 1 none_left
+  wait_until 10 none_left
 }

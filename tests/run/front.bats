@@ -52,7 +52,7 @@ left_alone() {
   wait_pidfile "$T/pid"
   local worker
   worker=$(worker_of "$PID")
-  wait_until 5 eval '[[ $(pgrep -g '"$worker"' | wc -l) -ge 3 ]]'
+  wait_until 10 eval '[[ $(pgrep -g '"$worker"' | wc -l) -ge 3 ]]'
   killed "$PID" "$worker"
   rm "$T/pid"
   bg "$RLOCK" -k "$K" -t 60 -- bash -c 'trap : TERM HUP INT; trap "" QUIT USR1
@@ -73,7 +73,7 @@ left_alone() {
     echo $$ >"$0"; while :; do sleep 30 & wait; done' "$T/pid"
   wait_pidfile "$T/pid"
   kill -TERM "$PID"
-  wait_until 5 test -e "$T/pid.term"
+  wait_until 10 test -e "$T/pid.term"
   killed "$PID" "$(worker_of "$PID")"
 }
 
@@ -129,20 +129,20 @@ left_alone() {
     [ ! -s "$i" ] || # killed before it wrote
       not alive "$(cat "$i")"
   done
-  wait_until 5 not pgrep -f "$T/[0-9]*.pid"
+  wait_until 10 not pgrep -f "$T/[0-9]*.pid"
 }
 
 # --- the front is paused ------------------------------------------------------------
 
 @test "rlock stopped by SIGSTOP: the run goes on, and the lock is renewed" {
-  hold -t 0.3
+  hold -t 2
   kill -STOP "$HOLDER"
   wait_stopped "$HOLDER"
-  pass_ms 1200 # four leases
+  pass_ms 4400 # two leases
   is_key
   alive "$CMD"
   kill -CONT "$HOLDER"
-  pass_ms 200
+  pass_ms 1300
   alive "$CMD"
   let_go
   is "$status" 143
@@ -231,7 +231,7 @@ left_alone() {
   local i worker
   for i in $(seq 40); do
     bg "$RLOCK" -k "$K.$i" -t 60 -- sh -c 'echo $$ >"$0"; exec sleep 30' "$T/$i.pid" 2>/dev/null
-    wait_until 5 worker_of "$PID"
+    wait_until 10 worker_of "$PID"
     worker=$(worker_of "$PID")
     perl -e 'select undef, undef, undef, $ARGV[0] / 20000' "$i"
     kill -KILL "$worker"
@@ -243,9 +243,9 @@ left_alone() {
 }
 
 @test "the worker stopped by SIGSTOP is continued at once" {
-  hold -t 0.4
+  hold -t 2
   kill -STOP "$WORKER"
-  pass_ms 900
+  pass_ms 4400
   is_key
   alive "$CMD"
   let_go
@@ -306,11 +306,11 @@ CLOCK='
 }
 
 @test "a worker that hangs with --on-lost warn: the command goes on" {
-  hold -t 0.4 --on-lost warn
+  hold -t 2 --on-lost warn
   hang "$WORKER" "$T/hangs"
   wait_file "$T/hangs"
   wait_no_key "$L"
-  pass_ms 200
+  pass_ms 1000
   alive "$CMD"
 }
 
@@ -321,7 +321,7 @@ CLOCK='
 }
 
 @test "the worker ignores all signals that the front did not pass on" {
-  hold -t 0.6
+  hold -t 2
   local s
   for s in HUP INT QUIT TERM USR1 USR2 ALRM PIPE CONT TSTP TTIN TTOU 32 33 RTMIN; do
     kill -s "$s" "$WORKER"

@@ -51,7 +51,7 @@ same_signals() {
 @test "SIGCHLD ignored or blocked by the caller does not matter" {
   local how
   for how in --ignore-signal=CHLD --block-signal=CHLD --block-signal=ALRM --block-signal --ignore-signal; do
-    try env "$how" "$RLOCK" -t 0.8 -k "$K" --report "$T/report" -- sh -c 'sleep 1; exit 5'
+    try env "$how" "$RLOCK" -t 2 -k "$K" --report "$T/report" -- sh -c 'sleep 2.4; exit 5'
     is "$how $status $output" "$how 5 "
     (($(fact "$T/report" renewals) >= 2))
     no_key

@@ -27,13 +27,13 @@ as_init() { "${AS_INIT[@]}" "$@"; }
 }
 
 @test "as PID 1: no false death of the parent, renewing works" {
-  try as_init "$RLOCK" -k "$K" -t 0.8 -- sh -c 'sleep 1.2; exit 4'
+  try as_init "$RLOCK" -k "$K" -t 2 -- sh -c 'sleep 2.4; exit 4'
   is "$status $output" '4 '
   no_key
 }
 
 @test "below PID 1 of an unshare, and with a sub-reaper" {
-  try as_init sh -c '"$RLOCK" -k "$K" -t 0.8 -- sh -c "sleep 1; exit 5"; exit $?'
+  try as_init sh -c '"$RLOCK" -k "$K" -t 2 -- sh -c "sleep 2.4; exit 5"; exit $?'
   is "$status" 5
 }
 
@@ -65,7 +65,7 @@ as_init() { "${AS_INIT[@]}" "$@"; }
     wait_file "$T/pid"
     init=$(pgrep -P "$PID")
     kill -s "$s" "$init"
-    ended "$PID" 3
+    ended "$PID"
     is "$s $status" "$s $((128 + $(kill -l "$s")))"
     no_key
   done
@@ -77,7 +77,7 @@ as_init() { "${AS_INIT[@]}" "$@"; }
   local waiter=$PID
   wait_waiters 1
   kill -TERM "$(pgrep -P "$waiter")"
-  ended "$waiter" 2
+  ended "$waiter"
   is "$status" 143
   wait_waiters 0
   let_go

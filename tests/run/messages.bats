@@ -35,7 +35,7 @@ drain() {
 
 @test "stderr is full: every kind of reason arrives, once and in order" {
   full_pipe
-  "$RLOCK" --log json -k "$K" -t 0.6 -- sh -c '"$REDIS_CLI" -s "$REDIS_SOCK" del "$L" >/dev/null
+  "$RLOCK" --log json -k "$K" -t 2 -- sh -c '"$REDIS_CLI" -s "$REDIS_SOCK" del "$L" >/dev/null
     exec sleep 30' 2>&8 || is $? 76
   "$RLOCK" --nonsense 2>&8 || is $? 64
   "$RLOCK" -k "$K" -- /nonexistent 2>&8 || is $? 127

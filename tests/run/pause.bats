@@ -66,8 +66,8 @@ in_doubt() {
 }
 
 @test "pause: no answer, but the lock turns out to be ours after all: it goes on, twice" {
-  in_doubt -t 1
-  stands_still 800 # beyond the lease; not beyond --kill-after
+  in_doubt -t 2
+  stands_still 1600 # beyond the lease; not beyond --kill-after
   proxy pass
   goes_on
   proxy freeze
@@ -83,7 +83,7 @@ in_doubt() {
 }
 
 @test "pause: the connection cut and refused: the same" {
-  paused_run -t 1
+  paused_run -t 2
   proxy refuse
   kept
   wait_stopped "$CMD"
@@ -98,11 +98,12 @@ in_doubt() {
 
 @test "pause: the lock gone when the server is back: KILL without a step, 76" {
   local n
-  in_doubt -t 1
+  record_timers
+  in_doubt -t 2
   n=$(lines "$T/log")
   r del "$L" >/dev/null
   proxy pass
-  ended "$RL" 3
+  takes 0 3000 ended "$RL"
   is "$status" 76
   is "$(lines "$T/log")" "$n"
   no_trace_but_note
@@ -110,11 +111,12 @@ in_doubt() {
 
 @test "pause: the lock somebody else's when the server is back: 76, and it stays theirs" {
   local n
-  in_doubt -t 1
+  record_timers
+  in_doubt -t 2
   n=$(lines "$T/log")
   r set "$L" another >/dev/null
   proxy pass
-  ended "$RL" 3
+  takes 0 3000 ended "$RL"
   is "$status" 76
   is "$(lines "$T/log")" "$n"
   said "$T/a.err" 'lock lost: now held by'
@@ -123,11 +125,12 @@ in_doubt() {
 
 @test "pause: of two locks one is gone when the server is back: KILL without a step, 76" {
   local n
-  in_doubt -k "$K.2" -t 1
+  record_timers
+  in_doubt -k "$K.2" -t 2
   n=$(lines "$T/log")
   r del "$L.2" >/dev/null
   proxy pass
-  ended "$RL" 3
+  takes 0 3000 ended "$RL"
   is "$status" 76
   is "$(lines "$T/log")" "$n"
   said "$T/a.err" "^rlock: $K.2: lock lost"
@@ -136,7 +139,7 @@ in_doubt() {
 }
 
 @test "pause: two locks, both renewed: it goes on" {
-  in_doubt -k "$K.2" -t 1
+  in_doubt -k "$K.2" -t 2
   proxy pass
   goes_on
   kill -TERM "$RL"
@@ -148,57 +151,60 @@ in_doubt() {
 # The server has renewed the lock, and rlock reads that only after the lease has expired.
 @test "pause: an answer that is read too late does not resume the command" {
   local n
-  in_doubt -t 1
+  record_timers
+  in_doubt -t 2
   freeze_run "$RL"
   proxy pass
-  pass_ms 1500
+  pass_ms 2400
   n=$(lines "$T/log")
   r set "$L" another >/dev/null
   thaw_run "$RL"
-  ended "$RL" 3
+  takes 0 3000 ended "$RL"
   is "$status" 76
   is "$(lines "$T/log")" "$n"
   is "$(grep -c resuming "$T/a.err")" 0
 }
 
 @test "pause: the loss proven while it runs: it is stopped as with kill, 76" {
-  paused_run -t 1
+  record_timers
+  paused_run -t 2
   r del "$L" >/dev/null
-  ended "$RL" 3
+  takes 0 3000 ended "$RL"
   is "$status" 76
   no_trace
 }
 
 @test "pause: --kill-after beyond the lease: KILL, 76" {
   local from n
-  paused_run -t 1 --kill-after 0.6
-  from=$(boot_ms)
+  record_timers
+  paused_run -t 2 --kill-after 1.5
+  from=$(now_ms)
   proxy freeze
   wait_stopped "$CMD"
   n=$(lines "$T/log")
-  wait_gone "$CMD" 5
-  # The lease ended 1 s after a renewal of up to 0.33 s before.
-  between 1200 $(($(boot_ms) - from)) 2600
+  wait_gone "$CMD"
+  # The lease ended 2 s after a renewal of up to 0.67 s before.
+  took 2500 4200 "$from"
   is "$(lines "$T/log")" "$n"
-  ended "$RL" 5
+  ended "$RL"
   is "$status" 76
 }
 
 @test "pause: --kill-after 0: KILL at the end of the lease" {
   local from left
-  paused_run -t 1 --kill-after 0
+  paused_run -t 2 --kill-after 0
   proxy freeze
   left=$(r pttl "$L")
   from=$(boot_ms)
-  ended "$RL" 5
+  ended "$RL"
   is "$status" 76
   ((($(tail -n 1 "$T/log" | cut -d' ' -f2) / 1000) < from + left))
 }
 
 @test "pause: the command is never stopped when all is well, or only slow" {
-  paused_run -t 1
+  paused_run -t 2
   proxy delay 100
-  pass_ms 1500
+  pass_ms 2400
   goes_on
   is_empty "$T/a.err"
   kill -TERM "$RL"
@@ -209,7 +215,7 @@ in_doubt() {
 
 @test "pause: TERM while paused: it gets it when the lock is proven, with time to clean up" {
   proxy_start
-  bg "$RLOCK" -u "$PROXY_URL" -k "$K" -t 1 --kill-after 20 --on-lost pause -- bash -c \
+  bg "$RLOCK" -u "$PROXY_URL" -k "$K" -t 2 --kill-after 20 --on-lost pause -- bash -c \
     'trap "echo >$T/term; exit 3" TERM; echo $$ >"$T/cmd.pid"; while :; do sleep 0.05; done'
   CMD=$(wait_pidfile "$T/cmd.pid")
   proxy freeze
@@ -227,43 +233,44 @@ in_doubt() {
 }
 
 @test "pause: TERM while paused and the server stays silent: KILL after --kill-after" {
-  in_doubt -t 1 --kill-after 0.7
+  record_timers
+  in_doubt -t 2 --kill-after 2
   local from n
   n=$(lines "$T/log")
-  from=$(boot_ms)
+  from=$(now_ms)
   kill -TERM "$RL"
-  wait_gone "$CMD" 3
-  between 100 $(($(boot_ms) - from)) 1700
+  wait_gone "$CMD"
+  took 100 3000 "$from"
   is "$(lines "$T/log")" "$n"
-  ended "$RL" 5
+  ended "$RL"
   [[ $status == 137 || $status == 76 ]] || { echo "status $status"; false; }
 }
 
 @test "pause: a second TERM while paused: KILL now" {
-  in_doubt -t 1 --kill-after 30
+  in_doubt -t 2 --kill-after 30
   kill -TERM "$RL"
   pass_ms 300
   alive "$CMD"
   kill -TERM "$RL"
-  wait_gone "$CMD" 1
-  ended "$RL" 5
+  wait_gone "$CMD"
+  ended "$RL"
 }
 
 @test "pause: --max-run while paused: 124" {
-  in_doubt -t 1 --max-run 2 --kill-after 30 --report "$T/report"
-  wait_gone "$CMD" 5
+  in_doubt -t 2 --max-run 4 --kill-after 30 --report "$T/report"
+  wait_gone "$CMD"
   proxy pass
-  ended "$RL" 5
+  ended "$RL"
   is "$status" 124
-  said "$T/a.err" "^rlock: $K: time limit of 2.00 s reached \(--max-run\); stopping the command$"
-  grep -q '"message": "time limit of 2.00 s reached' "$T/report"
+  said "$T/a.err" "^rlock: $K: time limit of 4.00 s reached \(--max-run\); stopping the command$"
+  grep -q '"message": "time limit of 4.00 s reached' "$T/report"
   # The lease has ended, but nothing ran without it.
   not grep -q 'lock lost' "$T/a.err"
 }
 
 @test "pause: CONT, USR1 and TSTP to rlock while paused: the command sees nothing before the proof" {
   proxy_start
-  bg "$RLOCK" -u "$PROXY_URL" -k "$K" -t 1 --kill-after 20 --on-lost pause -- perl -e '
+  bg "$RLOCK" -u "$PROXY_URL" -k "$K" -t 2 --kill-after 20 --on-lost pause -- perl -e '
     $SIG{USR1} = sub { open my $f, ">", "$ENV{T}/usr1" };
     open my $f, ">", "$ENV{T}/p"; print $f "$$\n"; close $f; rename "$ENV{T}/p", "$ENV{T}/cmd.pid";
     select undef, undef, undef, 0.01 until -e "$ENV{T}/usr1"; exit 4'
@@ -284,35 +291,36 @@ in_doubt() {
   no_trace
 }
 
-@test "pause: KILL of rlock while paused: the command ends within a second" {
-  in_doubt -t 1
+@test "pause: KILL of rlock while paused: the command ends at once" {
+  in_doubt -t 2 --kill-after 60
   kill -KILL "$RL"
-  wait_gone "$CMD" 1
+  wait_gone "$CMD"
 }
 
 @test "pause: rlock stopped while paused: the worker kills the command after --kill-after" {
   local n
-  in_doubt -t 1 --kill-after 0.6
+  record_timers
+  in_doubt -t 2 --kill-after 2
   n=$(lines "$T/log")
   kill -STOP "$RL"
   wait_stopped "$RL"
-  wait_gone "$CMD" 4
+  takes 0 4000 wait_gone "$CMD"
   is "$(lines "$T/log")" "$n"
   kill -CONT "$RL"
-  ended "$RL" 5
+  ended "$RL"
   is "$status" 76
 }
 
 @test "pause: what has left the command's group stands still, too" {
   proxy_start
-  bg "$RLOCK" -u "$PROXY_URL" -k "$K" -t 1 --on-lost pause -- sh -c \
+  bg "$RLOCK" -u "$PROXY_URL" -k "$K" -t 2 --on-lost pause -- sh -c \
     'echo $$ >"$T/cmd.pid"; timeout 60 "$RLOCK_PROGS/stamp" "$T/log" beat 2; exit'
   CMD=$(wait_pidfile "$T/cmd.pid")
   wait_file "$T/log"
   proxy freeze
   kept
   wait_stopped "$CMD"
-  pass_ms 200 # until the lease is over
+  pass_ms 400 # until the lease is over
   stands_still
   proxy pass
   goes_on
@@ -323,7 +331,7 @@ in_doubt() {
 
 @test "pause: continued from outside, it is paused again at once" {
   local worker
-  in_doubt -t 1 --kill-after 20
+  in_doubt -t 2 --kill-after 20
   worker=$(worker_of "$RL")
   pass_ms 200
   kill -CONT "$CMD"

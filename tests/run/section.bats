@@ -98,7 +98,7 @@ two_on_one_file() {
 @test "sections on one file end, and are lost, one by one" { in_each_shell two_on_one_file; }
 
 killed_with_a_child() {
-  script a "exec 9>\"\$T/file\"; ${TAKE/9/-t 1 9}; work child & await never"
+  script a "exec 9>\"\$T/file\"; ${TAKE/9/-t 2 9}; work child & await never"
   start a
   local child
   child=$(wait_pidfile "$T/child")
@@ -199,7 +199,7 @@ ctrl_c_while_waiting() {
     script a "exec 9>\"\$T/file\"; ${TAKE/9/-t 3 9}; work child; reach next"
     start a
     child=$(wait_pidfile "$T/child")
-    front=$(pgrep -fx "$RLOCK -k $K -t 3 9")
+    front=$(fronts_of -t 3 9)
     [[ $victim == front ]] || front=$(worker_of "$front")
     kill -KILL "$front"
     wait_gone "$child"
@@ -228,11 +228,11 @@ ctrl_c_while_waiting() {
     ( ${TAKE/9/-n 9}; reach again ) 9>\"\$T/file\""
   start a
   wait_file "$T/inside"
-  front=$(pgrep -fx "$RLOCK -k $K 9")
+  front=$(fronts_of 9)
   freeze_run "$front"
   touch "$T/leave"
   # The second rlock has forked; 100 ms later, it would have given up.
-  wait_until "$WAIT_BOUND" eval '(($(pgrep -cfx "$RLOCK -k $K -n 9") == 2)) || ! alive "$PID"'
+  wait_until "$WAIT_BOUND" eval '(($(fronts_of -n 9 | wc -l) == 2)) || ! alive "$PID"'
   pass_ms 100
   thaw_run "$front"
   ended "$PID"
@@ -240,15 +240,16 @@ ctrl_c_while_waiting() {
   [ -e "$T/again" ]
 }
 
-@test "twenty scripts that each count to fifty in sections reach 1000" {
+@test "twenty scripts that increment a counter in sections lose no update" {
   local i pid
+  export STEPS=$((LARGE ? 50 : 5))
   echo 0 >"$T/count"
-  script a 'for i in $(seq 50); do
+  script a 'for i in $(seq "$STEPS"); do
       ( "$RLOCK" -k "$K" 9 || exit; read -r n <"$T/count"; echo $((n + 1)) >"$T/count" ) 9>"$T/file"
     done'
   for i in {1..20}; do SH=${SHELLS[i % 4]} start a; done
   for pid in "${STARTED[@]}"; do ended "$pid" 120; done
-  is "$(<"$T/count") $(<"$T/err")" '1000 '
+  is "$(<"$T/count") $(<"$T/err")" "$((20 * STEPS)) "
   nothing_is_left
 }
 

@@ -26,18 +26,18 @@ tamper() {
 
 @test "a search of /proc that never ends delays neither the signal, nor SIGKILL, nor a renewal" {
   local script child deaf
-  script a "$OPEN; ${TAKE/9/-t 1 --kill-after 0.3 9}
+  script a "$OPEN; ${TAKE/9/-t 3 --kill-after 5 9}
     (trap '' TERM; work deaf) & work child; reach next"
   start a
   script=$PID child=$(wait_pidfile "$T/child") deaf=$(wait_pidfile "$T/deaf")
-  background_of -t 1 --kill-after 0.3 9
+  background_of -t 3 --kill-after 5 9
   bg sleep 60
   tamper "/proc/$PID/fdinfo" openat:delay_enter=60s
   "$RLOCK" --stop -k "$K" -n 2>/dev/null || true
   wait_gone "$script"
   wait_gone "$child"
-  wait_gone "$deaf"
-  said "$T/trace" "/proc/$PID/fdinfo"
+  wait_line "$T/trace" "/proc/$PID/fdinfo"
+  wait_gone "$deaf" 20
   wait_no_key "$L"
   unsaid 'lost|in time' "$T/err"
   [ ! -e "$T/next" ]
@@ -111,7 +111,7 @@ END
 
 @test "--on-lost pause pauses the script and an orphan, and resumes both" {
   local child orphan
-  script a "$OPEN; ${TAKE/9/-t 1 --on-lost pause --kill-after 30 9}; (work orphan &); work child"
+  script a "$OPEN; ${TAKE/9/-t 2 --on-lost pause --kill-after 30 9}; (work orphan &); work child"
   start a
   child=$(wait_pidfile "$T/child") orphan=$(wait_pidfile "$T/orphan")
   # The server refuses the renewals, but keeps the lock.
@@ -193,15 +193,15 @@ cleans_up_in_background() {
 
 @test "SIGTERM to all processes, as from systemd: the lock is held until the script has cleaned up" {
   local child
-  script a "$OPEN; ${TAKE/9/-t 1 --kill-after 0.1 9}
+  script a "$OPEN; ${TAKE/9/-t 2 --kill-after 0.1 9}
     trap 'reach cleaning; await cleaned; reach done' EXIT; work child"
   SH=bash start a
   child=$(wait_pidfile "$T/child")
-  background_of -t 1 --kill-after 0.1 9
+  background_of -t 2 --kill-after 0.1 9
   kill -TERM "$PID" "$child" "$FRONT" "$WORKER"
   wait_file "$T/cleaning"
   kill -INT "$FRONT"
-  pass_ms 1200
+  pass_ms 2400
   is_key
   touch "$T/cleaned"
   ended "$PID"

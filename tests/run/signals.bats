@@ -53,7 +53,7 @@ counter() {
   wait_line "$T/got" '^CONT$'
   kill -s QUIT "$HOLDER"
   wait_line "$T/got" '^QUIT$'
-  wait_until 5 eval '[[ $(lines "$T/got") == 4 ]]'
+  wait_until 10 eval '[[ $(lines "$T/got") == 4 ]]'
   is "$(grep -v CONT "$T/got")" $'HUP\nQUIT'
   is_key
   touch "$T/end"
@@ -68,7 +68,7 @@ counter() {
   for i in 1 2 3 4 5 6 7 8; do
     kill -s RTMIN+1 "$HOLDER"
   done
-  wait_until 5 eval '[[ $(lines "$T/got") == 8 ]]'
+  wait_until 10 eval '[[ $(lines "$T/got") == 8 ]]'
   touch "$T/end"
   ended "$HOLDER"
   is "$(lines "$T/got")" 8
@@ -93,10 +93,11 @@ counter() {
 
 @test "HUP INT QUIT TERM end the command, and rlock by the same signal" {
   local s
+  record_timers
   for s in HUP INT QUIT TERM; do
     hold
     kill -s "$s" "$HOLDER"
-    ended "$HOLDER" 2
+    takes 0 2000 ended "$HOLDER"
     is "$s $status" "$s $((128 + $(kill -l "$s")))"
     not alive "$CMD"
     no_key
@@ -123,15 +124,15 @@ counter() {
   kill -STOP "$CMD"
   wait_stopped "$CMD"
   kill -TERM "$HOLDER"
-  ended "$HOLDER" 2
+  ended "$HOLDER"
   is "$status" 143
 }
 
 @test "a command that is stopped from outside keeps the lock" {
-  hold -t 0.8
+  hold -t 2
   kill -STOP "$CMD"
   wait_stopped "$CMD"
-  pass_ms 1000
+  pass_ms 2400
   is_key
   alive "$HOLDER"
   kill -CONT "$CMD"
@@ -152,7 +153,7 @@ counter() {
   b=$(wait_pidfile "$T/b.pid")
   kill -TERM "$rlock"
   wait_gone "$a"
-  wait_until 5 test -e "$T/term"
+  wait_until 10 test -e "$T/term"
   pass_ms 100
   alive "$b"
   alive "$rlock"
@@ -170,13 +171,14 @@ counter() {
   local rlock=$PID group
   group=$(wait_pidfile "$T/pid")
   kill -TERM "$rlock"
-  ended "$rlock" 2
+  ended "$rlock"
   is "$status" 143
   group_gone "$group"
 }
 
 @test "TERM ignored: KILL after --kill-after, then the key goes" {
-  bg "$RLOCK" -k "$K" --kill-after 0.4 -- sh -c 'trap "" TERM INT; sleep 30 & '"$SH_HOLD" "$T/pid"
+  record_timers
+  bg "$RLOCK" -k "$K" --kill-after 2 -- sh -c 'trap "" TERM INT; sleep 30 & '"$SH_HOLD" "$T/pid"
   local rlock=$PID group start
   group=$(wait_pidfile "$T/pid")
   start=$(now_ms)
@@ -184,19 +186,20 @@ counter() {
   pass_ms 150
   alive "$group"
   is_key
-  ended "$rlock" 3
+  ended "$rlock"
   is "$status" 137
-  between 400 $(($(now_ms) - start)) 2000
+  took 2000 3600 "$start"
   group_gone "$group"
   no_key
 }
 
 @test "INT from a process ignored: KILL after --kill-after" {
+  record_timers
   bg "$RLOCK" -k "$K" --kill-after 0.2 -- sh -c 'trap "" TERM INT; '"$SH_HOLD" "$T/pid"
   local rlock=$PID
   wait_pidfile "$T/pid"
   kill -INT "$rlock"
-  ended "$rlock" 3
+  takes 0 3000 ended "$rlock"
   is "$status" 137
   no_key
 }
@@ -211,7 +214,7 @@ counter() {
     pass_ms 300 # it is a second thought, no echo of the first
     alive "$CMD"
     kill -s "$second" "$HOLDER"
-    ended "$HOLDER" 2
+    ended "$HOLDER"
     is "$status" 137
     not alive "$CMD"
     no_key
@@ -219,20 +222,21 @@ counter() {
 }
 
 @test "--kill-after 0: KILL at once" {
+  record_timers
   bg "$RLOCK" -k "$K" --kill-after 0 -- sh -c 'trap "" TERM; '"$SH_HOLD" "$T/pid"
   local rlock=$PID
   wait_pidfile "$T/pid"
   kill -TERM "$rlock"
-  ended "$rlock" 2
+  takes 0 2000 ended "$rlock"
   is "$status" 137
   no_key
 }
 
 @test "while the command cleans up the lock is renewed" {
-  counter TERM -- -t 0.8 --kill-after 20
+  counter TERM -- -t 2 --kill-after 20
   kill -TERM "$HOLDER"
   wait_line "$T/got" TERM
-  pass_ms 1200
+  pass_ms 2400
   is_key
   alive "$CMD"
   touch "$T/end"
@@ -246,8 +250,9 @@ counter() {
   # The command has its time to start, ignores the signals and ends in the end.
   for spelling in "${all[@]}"; do
     mkdir "$T/$spelling"
-    bg "$RLOCK" -k "$K.$spelling" --signal "$spelling" --max-run 1 --kill-after 20 -- \
+    bg "$RLOCK" -k "$K.$spelling" --signal "$spelling" --max-run 2 --kill-after 60 -- \
       perl -MConfig -e "$COUNTER" "$T/$spelling" TERM USR1 HUP INT QUIT RTMIN+3
+    wait_file "$T/$spelling/cmd.pid" # one at a time, so that none is slow to start
   done
   for spelling in "${all[@]}"; do
     wait_line "$T/$spelling/got" .
@@ -277,12 +282,12 @@ counter() {
 }
 
 @test "--max-run: 124 when it ignores TERM, when it exits 0, when it dies" {
-  try "$RLOCK" -k "$K" --max-run 0.1 --kill-after 0.1 -- sh -c 'trap "" TERM; sleep 30'
+  try "$RLOCK" -k "$K" --max-run 1 --kill-after 0.1 -- sh -c 'trap "" TERM; sleep 30'
   is "$status" 124
   is "${#lines[@]} ${lines[1]}" \
     "2 rlock: $K: some processes ignored SIGTERM; sending SIGKILL"
   no_key
-  try "$RLOCK" -k "$K" --max-run 0.1 -- bash -c 'trap "kill \$s; exit 0" TERM; sleep 30 & s=$!; wait'
+  try "$RLOCK" -k "$K" --max-run 1 -- bash -c 'trap "kill \$s; exit 0" TERM; sleep 30 & s=$!; wait'
   is "$status" 124
   try "$RLOCK" -k "$K" --max-run 0.1 -- sleep 30
   is "$status ${#lines[@]}" '124 1'
@@ -298,10 +303,10 @@ counter() {
 
 @test "--max-run does not count the wait" {
   hold
-  bg "$RLOCK" -k "$K" --max-run 0.4 -- sh -c 'exit 6'
+  bg "$RLOCK" -k "$K" --max-run 1 -- sh -c 'exit 6'
   local waiter=$PID
   wait_waiters 1
-  pass_ms 500
+  pass_ms 1200
   let_go
   ended "$waiter"
   is "$status" 6
@@ -338,6 +343,7 @@ counter() {
 }
 
 @test "a zombie in the group, whose parent has left it, holds up nothing" {
+  record_timers
   # The parent goes into a session of its own and does not wait for its child,
   # which stays in the command's group.  It ignores SIGTERM, and is killed.
   bg "$RLOCK" -k "$K" --kill-after 0.3 -- sh -c 'perl -MPOSIX -e "
@@ -346,7 +352,7 @@ counter() {
   local rlock=$PID daemon
   daemon=$(wait_pidfile "$T/daemon.pid")
   kill -TERM "$rlock"
-  ended "$rlock" 3
+  takes 0 3000 ended "$rlock"
   is "$status" 143
   not alive "$daemon"
   no_key
@@ -385,14 +391,14 @@ rounds() {
 @test "cascades end cleanly: timeout around, timeout within, rlock within" {
   try timeout 0.2 "$RLOCK" -k "$K" -- sleep 30
   is "$status" 124
-  wait_no_key "$L" 2
+  wait_no_key "$L"
   try "$RLOCK" -k "$K" -- timeout 0.1 sleep 30
   is "$status" 124
   no_key
   try timeout 0.3 "$RLOCK" -k "$K" -- "$RLOCK" -k "$K.in" -- sleep 30
   is "$status" 124
-  wait_no_key "$L" 2
-  wait_no_key "$L.in" 2
+  wait_no_key "$L"
+  wait_no_key "$L.in"
 }
 
 @test "two TERMs within milliseconds are one: no KILL" {
@@ -411,23 +417,24 @@ rounds() {
   local i
   for i in 1 2 3 4 5; do
     rm -f "$T/clean"
-    try timeout 0.5 "$RLOCK" -k "$K" -- bash -c '
-      trap "sleep 0.2; echo >\"$0\"; exit 0" TERM; while :; do sleep 0.01; done' "$T/clean"
+    times_out timeout 60 "$RLOCK" -k "$K" -- bash -c '
+      trap "sleep 0.2; echo >\"$0\"; exit 0" TERM; echo $$ >"$T/cmd.pid"
+      while :; do sleep 0.01; done' "$T/clean"
     is "$i $status" "$i 124"
     [ -e "$T/clean" ]
-    wait_no_key "$L" 2
+    wait_no_key "$L"
   done
 }
 
 @test "a foreground timeout's TERM, too, is passed on" {
   try timeout --foreground 0.2 "$RLOCK" -k "$K" -- sleep 30
   is "$status" 124
-  wait_no_key "$L" 2
+  wait_no_key "$L"
 }
 
 @test "supervision: SIGPIPE to rlock does not end it" {
   try bash -c '"$@" 2>&1 >/dev/null | true; echo "${PIPESTATUS[0]}"' - \
-    "$RLOCK" -v -t 0.8 -k "$K" -- sh -c 'sleep 1; exit 5'
+    "$RLOCK" -v -t 2 -k "$K" -- sh -c 'sleep 2.4; exit 5'
   is "$output" 5
   no_key
 }

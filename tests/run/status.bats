@@ -149,6 +149,7 @@ as_env() {
 }
 
 @test "a command that fails to start wakes who waits" {
+  record_timers
   hold
   bg "$RLOCK" -k "$K" -- /nonexistent
   local first=$PID
@@ -159,7 +160,7 @@ as_env() {
   let_go
   ended "$first"
   is "$status" 127
-  ended "$second" 2
+  takes 0 2000 ended "$second"
   is "$status" 0
   [ -e "$T/ran" ]
 }

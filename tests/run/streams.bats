@@ -139,10 +139,11 @@ teardown() { rlock_teardown; }
 
 @test "a command that ends while another keeps stdout: rlock returns at once" {
   local start
+  record_timers
   start=$(now_ms)
   "$RLOCK" -k "$K" -- sh -c 'sleep 20 & echo $! >"$0"; exit 3' "$T/pid" >"$T/out" 3>&- || status=$?
   is "$status" 3
-  between 0 $(($(now_ms) - start)) 2000
+  took 0 2000 "$start"
   no_key
   alive "$(cat "$T/pid")"
   kill "$(cat "$T/pid")"

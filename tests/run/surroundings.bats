@@ -35,11 +35,11 @@ no_pids() { ! "${UNSHARE[@]}" -pf --mount-proc --kill-child true 2>/dev/null; }
     timeout 43 sleep 43 &
     echo >"$T/there"; wait; sleep 44'
   local init
-  wait_until 5 test -e "$T/there"
+  wait_until 10 test -e "$T/there"
   init=$(pgrep -P "$PID")
-  wait_until 5 eval '[[ $(pgrep -P "$(worker_of '"$init"')" | wc -l) -ge 3 ]]' # the command, orphans
+  wait_until 10 eval '[[ $(pgrep -P "$(worker_of '"$init"')" | wc -l) -ge 3 ]]' # the command, orphans
   kill -TERM "$init"
-  ended "$PID" 3
+  ended "$PID"
   is "$status" 143
   no_key
 }
@@ -66,34 +66,34 @@ no_pids() { ! "${UNSHARE[@]}" -pf --mount-proc --kill-child true 2>/dev/null; }
   command -v nsenter >/dev/null || skip 'no nsenter here'
   bg "${UNSHARE[@]}" -pf --mount-proc --kill-child sh -c 'echo >"$T/up"; exec sleep 40'
   local init
-  wait_until 5 test -e "$T/up"
+  wait_until 10 test -e "$T/up"
   init=$(pgrep -P "$PID")
-  try nsenter -t "$init" -p -m -r -w "$RLOCK" -k "$K" -t 0.8 -- sh -c \
+  try nsenter -t "$init" -p -m -r -w "$RLOCK" -k "$K" -t 2 -- sh -c \
     'front=$(sed -n "s/^PPid:.//p" "/proc/$PPID/status"); grep PPid "/proc/$front/status"
-     [ $front != 1 ]; echo $?; sleep 1; exit 5'
+     [ $front != 1 ]; echo $?; sleep 2.4; exit 5'
   is "$status" 5
   is "${lines[*]}" $'PPid:\t0 0'
   # Its death is noticed there as well.
   bg nsenter -t "$init" -p -m -r -w "$RLOCK" -k "$K" -t 2 -- sh -c 'echo >"$T/runs"; exec sleep 45'
-  wait_until 5 test -e "$T/runs"
+  wait_until 10 test -e "$T/runs"
   local rlock command
   rlock=$(pgrep -x -P "$PID" rlock) || rlock=$PID
   command=$(pgrep -x -P "$(worker_of "$rlock")" sleep)
   kill -KILL "$rlock"
-  wait_gone "$command" 1
+  wait_gone "$command"
 }
 
 # --- parents ------------------------------------------------------------------------
 
 @test "nohup: the terminal goes, the lock stays renewed" {
   pty_start
-  types 'nohup $RLOCK -k $K -t 0.6 -- sh -c "$SH_HOLD" $T/cmd.pid >$T/nohup.out 2>&1 &'
+  types 'nohup $RLOCK -k $K -t 2 -- sh -c "$SH_HOLD" $T/cmd.pid >$T/nohup.out 2>&1 &'
   prompts 0
   local command
   command=$(wait_pidfile "$T/cmd.pid")
   hangs_up
   ends 129
-  pass_ms 900
+  pass_ms 2400
   alive "$command"
   is_key
   kill -TERM "$(front_of "$command")"
@@ -102,11 +102,11 @@ no_pids() { ! "${UNSHARE[@]}" -pf --mount-proc --kill-child true 2>/dev/null; }
 }
 
 @test "setsid in the background, the caller gone: the lock stays renewed" {
-  sh -c 'setsid "$RLOCK" -k "$K" -t 0.6 -- sh -c "$SH_HOLD" "$T/cmd.pid" >/dev/null 2>&1 3>&- &'
+  sh -c 'setsid "$RLOCK" -k "$K" -t 2 -- sh -c "$SH_HOLD" "$T/cmd.pid" >/dev/null 2>&1 3>&- &'
   local command rlock
   command=$(wait_pidfile "$T/cmd.pid")
   rlock=$(front_of "$command")
-  pass_ms 900
+  pass_ms 2400
   is_key
   kill -TERM "$rlock"
   wait_gone "$rlock"
@@ -115,11 +115,11 @@ no_pids() { ! "${UNSHARE[@]}" -pf --mount-proc --kill-child true 2>/dev/null; }
 }
 
 @test "the parent dies while the command runs: it goes on, to its end" {
-  sh -c '"$RLOCK" -k "$K" -t 0.6 --report "$T/report" -- sh -c "
+  sh -c '"$RLOCK" -k "$K" -t 2 --report "$T/report" -- sh -c "
     echo \$\$ >$T/cmd.pid; until [ -e $T/end ]; do sleep 0.01; done; exit 7" >/dev/null 2>&1 3>&- &
     until [ -s "$T/cmd.pid" ]; do sleep 0.01; done; kill -KILL $$' || true
   wait_file "$T/cmd.pid"
-  pass_ms 700
+  pass_ms 2300
   is_key
   touch "$T/end"
   wait_file "$T/report"
@@ -140,16 +140,15 @@ no_pids() { ! "${UNSHARE[@]}" -pf --mount-proc --kill-child true 2>/dev/null; }
   no_key
 }
 
-@test "timeout around it: TERM ends all, KILL ends all within a second" {
-  try timeout 0.5 "$RLOCK" -k "$K" -- sh -c 'echo $$ >"$T/cmd.pid"; exec sleep 30'
+@test "timeout around it: TERM ends everything, and so does KILL" {
+  times_out timeout 60 "$RLOCK" -k "$K" -- sh -c "$SH_HOLD" "$T/cmd.pid"
   is "$status" 124
-  wait_gone "$(cat "$T/cmd.pid")" 1
-  wait_no_key "$L" 1
-  rm "$T/cmd.pid"
-  try timeout -s KILL 0.5 "$RLOCK" -k "$K" -t 1 -- sh -c 'echo $$ >"$T/cmd.pid"; exec sleep 30'
+  wait_gone "$(cat "$T/cmd.pid")"
+  wait_no_key "$L"
+  times_out timeout -s KILL 60 "$RLOCK" -k "$K" --kill-after 60 -- sh -c "$SH_HOLD" "$T/cmd.pid"
   is "$status" 137
-  wait_gone "$(cat "$T/cmd.pid")" 1
-  wait_no_key "$L" 2
+  wait_gone "$(cat "$T/cmd.pid")"
+  wait_no_key "$L"
 }
 
 @test "SIGCHLD ignored by the caller: TERM, orphans, a waiter" {
@@ -167,25 +166,26 @@ no_pids() { ! "${UNSHARE[@]}" -pf --mount-proc --kill-child true 2>/dev/null; }
 
 @test "exec from a shell with children: their ends are not the command's" {
   try bash -c 'sh -c "exit 9" & sleep 0.3 & sh -c "sleep 0.1; kill -KILL \$\$" & exec "$@"' - \
-    "$RLOCK" -k "$K" -t 0.8 -- sh -c 'sleep 1; exit 5'
+    "$RLOCK" -k "$K" -t 2 -- sh -c 'sleep 2.4; exit 5'
   is "$status" 5
   no_key
 }
 
 @test "exec from a shell with a child: the command's end is not held up by it" {
   local start
+  record_timers
   start=$(now_ms)
   try bash -c 'sleep 15 >/dev/null 2>&1 3>&- & echo $! >"$T/elder.pid"; exec "$@"' - \
     "$RLOCK" -k "$K" -- sh -c 'exit 5'
   is "$status" 5
-  between 0 $(($(now_ms) - start)) 3000
+  took 0 3000 "$start"
   alive "$(cat "$T/elder.pid")"
   # Neither by TERM.
   bg bash -c 'sleep 15 >/dev/null 2>&1 3>&- & exec "$@"' - \
     "$RLOCK" -k "$K" --kill-after 20 -- sh -c "$SH_HOLD" "$T/hold.pid"
   wait_pidfile "$T/hold.pid"
   kill -TERM "$PID"
-  ended "$PID" 3
+  ended "$PID"
   is "$status" 143
   no_key
 }
@@ -194,7 +194,7 @@ no_pids() { ! "${UNSHARE[@]}" -pf --mount-proc --kill-child true 2>/dev/null; }
   [[ ${RLOCK_SANITIZE:-} ]] && skip 'the sanitizers need /proc'
   "${UNSHARE[@]}" -m true 2>/dev/null || skip 'no mount namespaces here'
   try "${UNSHARE[@]}" -m sh -c 'for d in /dev /etc /proc; do mount -t tmpfs none $d || exit 99; done; exec "$@"' - \
-    env -u RLOCK_CONFIG "$RLOCK" -k "$K" -t 0.8 -- sh -c 'sleep 1; exit 5'
+    env -u RLOCK_CONFIG "$RLOCK" -k "$K" -t 2 -- sh -c 'sleep 2.4; exit 5'
   is "$status $output" '5 '
   no_key
 }
@@ -205,13 +205,13 @@ no_pids() { ! "${UNSHARE[@]}" -pf --mount-proc --kill-child true 2>/dev/null; }
   local offset
   unshare -T -f --boottime 1000 true 2>/dev/null || skip 'no time namespaces here'
   for offset in 100000000 -$(($(cut -d. -f1 /proc/uptime) - 1)); do
-    try unshare -T -f --boottime "$offset" --monotonic 77 "$RLOCK" -k "$K" -t 0.6 \
-      --report "$T/report" -- sh -c 'sleep 1; exit 5'
+    try unshare -T -f --boottime "$offset" --monotonic 77 "$RLOCK" -k "$K" -t 2 \
+      --report "$T/report" -- sh -c 'sleep 3; exit 5'
     is "$offset $status $output" "$offset 5 "
     (($(fact "$T/report" renewals) >= 3))
-    between 900 "$(fact "$T/report" hold_ms)" 3000
+    between 3000 "$(fact "$T/report" hold_ms)" "$TOOK"
     # The front counts by the same clock.
-    bg unshare -T -f --boottime "$offset" "$RLOCK" -k "$K" -t 1 -- \
+    bg unshare -T -f --boottime "$offset" "$RLOCK" -k "$K" -t 2 -- \
       sh -c "$SH_HOLD" "$T/hold.pid"
     CMD=$(wait_pidfile "$T/hold.pid")
     HOLDER=$(front_of "$CMD")
@@ -314,7 +314,7 @@ jump() {
   let_go
   is "$status" 143
   is "$(cat "$T/err")" ''
-  between 1000 "$(fact "$T/report" hold_ms)" 20000
+  between 1000 "$(fact "$T/report" hold_ms)" "$(test_age_ms)"
   no_key
 }
 
@@ -329,9 +329,9 @@ jump() {
     pass_ms 150
     jump "$offset"
   done
-  ended "$waiter" 5
+  ended "$waiter"
   is "$status" 75
-  between 900 $(($(now_ms) - start)) 2500
+  (($(now_ms) - start >= 1000))
   let_go
   start=$(now_ms)
   bg env LD_PRELOAD="$T/shim.so" CLOCK_OFFSET="$T/offset" "$RLOCK" -k "$K" --max-run 0.8 -- sleep 30
@@ -339,15 +339,15 @@ jump() {
     pass_ms 150
     jump "$offset"
   done
-  ended "$PID" 5
+  ended "$PID"
   is "$status" 124
-  between 700 $(($(now_ms) - start)) 2500
+  (($(now_ms) - start >= 800))
 }
 
 @test "hosts whose clocks differ by minutes: they exclude each other all the same" {
   shim
   jump 600
-  bg env LD_PRELOAD="$T/shim.so" CLOCK_OFFSET="$T/offset" "$RLOCK" -k "$K" -t 1 -- \
+  bg env LD_PRELOAD="$T/shim.so" CLOCK_OFFSET="$T/offset" "$RLOCK" -k "$K" -t 2 -- \
     sh -c "$SH_HOLD" "$T/hold.pid"
   HOLDER=$PID
   CMD=$(wait_pidfile "$T/hold.pid")

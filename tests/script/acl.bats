@@ -16,7 +16,7 @@ setup() {
   user
   # shellcheck disable=SC2034 # read by tests/lib/script.bash
   AS='jobs'
-  connect AS --user jobs --pass secret --no-auth-warning
+  connect AS jobs secret
   URL=unix://jobs:secret@$REDIS_SOCK
 }
 

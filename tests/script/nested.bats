@@ -24,10 +24,10 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   is "$(inner "$B" 5000)" '0 0 -1 '
   is "$(r get "$L")" "$B/nested"
   is "$(holds)" '2 1'
-  between 49000 "$(r pttl "$L")" 50000
-  between 49000 "$(r pttl "$H")" 50000
+  left_of 50000 "$(r pttl "$L")"
+  left_of 50000 "$(r pttl "$H")"
   is "$(inner "$C" 90000)" '0 0 -1 '
-  between 89000 "$(r pttl "$L")" 90000
+  left_of 90000 "$(r pttl "$L")"
   ttls
 }
 
@@ -36,10 +36,10 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   inner "$B" 5000
   is "$(renew_fast "$A" 60000)" 9
   is "$(renew "$A" 60000)" 0
-  between 59000 "$(r pttl "$L")" 60000
+  left_of 60000 "$(r pttl "$L")"
   is "$(renew "$B" 70000)" 0
   is "$(renew "$W" 70000)" "1 $(r get "$L")"
-  between 69000 "$(r pttl "$L")" 70000
+  left_of 70000 "$(r pttl "$L")"
 }
 
 @test "without the key of nested runs nothing is renewed, but told" {
@@ -47,7 +47,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   inner "$B"
   IFS= read -r -d '' text <"$SCRIPTS/renew" || true
   is "$(r eval "$text" 1 "$L" "$A" 1000 -1 | line)" 9
-  between 9000 "$(r pttl "$L")" 10000
+  left_of 10000 "$(r pttl "$L")"
 }
 
 @test "inner first, outer first: the last one frees it" {

@@ -86,7 +86,7 @@ HOUR=3600000
 
 @test "retake: it is refused if the server does not tell its ID" {
   r acl setuser no-info reset on nopass '~*' +@all -info
-  connect AS --user no-info --pass any --no-auth-warning
+  connect AS no-info any
   is "$(AS=no-info retake "$A" "$OLD_ID")" '2  unknown'
   no_key
 }

@@ -203,9 +203,9 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   acquire_fast "$A" 5000
   r config set maxmemory 1
   is "$(ask "$A")" '0 0 -1 '
-  between 9000 "$(r pttl "$L")" 10000
+  left_of 10000 "$(r pttl "$L")"
   is "$(renew_fast "$A" 20000)" 0
-  between 19000 "$(r pttl "$L")" 20000
+  left_of 20000 "$(r pttl "$L")"
   is "$(release_fast "$A")" 0
   is "$(r exists "$L")" 0
 }

@@ -34,7 +34,7 @@ nothing_left() { is "$(r exists "$L" "$Q" "$H")" 0; }
 @test "status: nothing there" {
   ask_status
   is "$(for i in {0..8} 10 11; do part "$i"; done | line)" ' none -2  0   -2   '
-  between $(($(now_ms) - 5000)) "$(part 9)" "$(now_ms)"
+  between $((TEST_BEGAN / 1000)) "$(part 9)" "$(now_ms)"
 }
 
 @test "status: an exclusive one" {

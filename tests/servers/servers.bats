@@ -7,8 +7,6 @@ load ../lib/rlock
 load ../lib/doctor
 load features
 
-export BATS_TEST_TIMEOUT=200
-
 setup() {
   rlock_setup
   PATH=$PATH:/usr/sbin
@@ -82,7 +80,7 @@ use_advised_user() {
   local name
   for name in redis-old redis-new valkey; do
     use "$name" redis-server
-    SERVER=$SERVER bg python3 -I -S -B "$RLOCK_TESTS/servers/maintenance.py" 1
+    SERVER=$SERVER bg python3 -I -S -B "$RLOCK_TESTS/chaos/chaos.py" 1 0 maintenance
   done
   for PID in "${STARTED[@]}"; do
     ended "$PID" 180

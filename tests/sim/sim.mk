@@ -7,11 +7,11 @@ SIMS     := $(addprefix $(B)/sim/,sim compare stopped_clock.so)
 
 FAULTS ?=
 MODE   ?=
-sim: $(B)/sim/sim ## simulate rlock, with random faults; SECONDS=60 of CPU; SEED=N: that round first; FAULTS=kill,pause; MODE=-q: only several servers
+sim: $(B)/sim/sim
 	@$(EXPORT) JOBS=$(JOBS) bash tests/sim/sim.sh '$(SECONDS)' '$(SEED)' '$(FAULTS)' '$(MODE)'
 
 BUGS ?=
-sim-bugs: $(B)/sim/sim ## plant bugs, and see that the simulator finds them; BUGS='NAME NAME' plants only these
+sim-bugs: $(B)/sim/sim
 	@RLOCK_BUILD='$(B)' JOBS=$(JOBS) MAKE='$(MAKE)' bash tests/sim/bugs.sh $(BUGS)
 
 # The simulated Redis, and what compares it with a real one (tests/sim).

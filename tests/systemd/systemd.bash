@@ -11,7 +11,7 @@ source "${BASH_SOURCE[0]%/*}/channel.bash"
 UNITS=/etc/systemd/system
 
 setup() {
-  trace_test_file_only
+  trace_failures_only
   : "${GUEST:?run make check-systemd, or make systemd-shell}"
   guest eval 'systemctl start redis@6379 && redis-cli flushall && rm -f /root/* &&
     journalctl -q --rotate --vacuum-files=1' >/dev/null

@@ -8,14 +8,14 @@ WITH_GUEST   = bash tests/systemd/guest.sh $(GUEST_IMAGE) \
 
 .PHONY: check-systemd systemd-shell deps-systemd
 
-check-systemd: $(GUEST_NEEDS) ## run the manual's units, podman and a reboot under qemu; PACKAGE=FILE.deb, T=FILE
+check-systemd: $(GUEST_NEEDS)
 	@$(EXPORT) JOBS=1 BATS_TEST_TIMEOUT=600 $(WITH_GUEST) \
 	    bash tests/lib/run-tests.sh $(B)/tap-systemd $(or $(T),systemd)
 
-systemd-shell: $(GUEST_NEEDS) ## boot the guest of check-systemd, and start a shell that has `guest COMMAND`
+systemd-shell: $(GUEST_NEEDS)
 	@$(WITH_GUEST) bash --rcfile tests/systemd/channel.bash
 
-deps-systemd: deps ## install what check-systemd needs (on Debian)
+deps-systemd: deps
 	@sh tests/systemd/deps.sh
 
 $(GUEST_IMAGE)/disk: tests/systemd/image.sh tests/systemd/agent.sh

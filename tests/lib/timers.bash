@@ -1,0 +1,43 @@
+# shellcheck shell=bash
+# timers.bash: checks of how long something takes, which hold on a busy machine.
+#
+# Load can only make a step longer, so a lower bound is checked by the clock.  An upper bound is
+# checked against the time that rlock has spent waiting for its own timers (progs/timers.c).
+
+# record_timers: of each rlock that the test starts from now on.
+record_timers() {
+  export LD_PRELOAD=$RLOCK_PROGS/timers TIMERS=$BATS_TEST_TMPDIR/.timers \
+    ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0
+  : >>"$TIMERS"
+}
+
+# takes LOW HIGH COMMAND...: COMMAND takes at least LOW milliseconds, and meanwhile no process of
+# rlock waits more than HIGH for timers.  If rlock starts before COMMAND, call record_timers first.
+# A COMMAND that does more than what is to be measured calls `measured`, as `try` does.
+takes() {
+  local began=$((${EPOCHREALTIME/[.,]/} / 1000))
+  record_timers
+  TOOK=
+  "${@:3}"
+  [[ $TOOK ]] || measured "$began"
+  took "$1" "$2"
+}
+
+# measured FROM [TO]: the step lasted from this now_ms until TO, or until now.  Sets TOOK.
+measured() { TOOK_FROM=$1 TOOK=$((${2:-${EPOCHREALTIME/[.,]/} / 1000} - $1)); }
+
+# took LOW HIGH [FROM]: the check of `takes`, for the step that was measured last, or for the time
+# since FROM.  A call that blocks needs no timer, so the step also has the limit of every wait.
+took() {
+  local waited
+  [[ ! ${3:-} ]] || measured "$3"
+  [[ -s ${TIMERS:-} ]] || { echo 'no rlock has run since record_timers' >&2; return 1; }
+  waited=$(awk -v from="$TOOK_FROM" -v to=$((TOOK_FROM + TOOK)) '
+    { ms = ($3 < to ? $3 : to) - ($2 > from ? $2 : from) }
+    ms > 0 && (sum[$1] += ms) > most { most = sum[$1] }
+    END { print most + 0 }' "$TIMERS")
+  if ((TOOK < $1 || waited > $2 || TOOK > $2 + WAIT_BOUND * 1000)); then
+    echo "took $TOOK ms, $waited of them for timers; wanted $1 to $2" >&2
+    return 1
+  fi
+}

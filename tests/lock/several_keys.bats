@@ -1,0 +1,262 @@
+#!/usr/bin/env bats
+# shellcheck disable=SC2016 # for the shells within
+# Several -k: all of the locks, or none.
+
+load ../lib/rlock
+
+setup_file() { redis_start; }
+teardown_file() { redis_stop; }
+setup() {
+  rlock_setup
+  A=$K.a B=$K.b C=$K.c
+  export A B C
+}
+teardown() { rlock_teardown; }
+
+# hold_one KEY: somebody else holds that lock; sets OTHER.
+hold_one() {
+  rm -f "$T/other"
+  bg "$RLOCK" -k "$1" -- sh -c "$SH_HOLD" "$T/other"
+  OTHER=$PID
+  wait_pidfile "$T/other" >/dev/null
+}
+
+end_other() {
+  kill -TERM "$OTHER"
+  ended "$OTHER"
+}
+
+nothing_left() { is "$(r keys "*$K.*")" ''; }
+
+@test "the command starts when all are held, and all are released at its end" {
+  try "$RLOCK" -k "$B" -k "$A" -- sh -c '
+    "$RLOCK" --status "$A" && "$RLOCK" --status "$B" && set -- $RLOCK_TOKENS &&
+    [ $# = 2 ] && [ "$2" = "$RLOCK_TOKEN" ] && [ "$RLOCK_KEY" = "$B" ]'
+  is "$status" 0
+  is "$(grep -c ': held, exclusive$' <<<"$output")" 2
+  nothing_left
+}
+
+@test "they are taken in the byte order of their names, and none before its turn" {
+  hold_one "$B"
+  bg "$RLOCK" -k "$C" -k "$B" -k "$A" -- true
+  wait_key "rlock:queue:{lock:$B}"
+  is_key "lock:$A"
+  no_key "lock:$C"
+  end_other
+  ended "$PID"
+  is "$status" 0
+  nothing_left
+}
+
+@test "-n gives up if one of them is busy, names that one, and releases the others" {
+  hold_one "$B"
+  try env CI=1 "$RLOCK" -n -k "$A" -k "$B" --report "$T/report" -- touch "$T/ran"
+  is "$status" 75
+  [[ $output == "rlock: $B: busy, held by "* ]]
+  is "$(fact "$T/report" failed_key)" "$B"
+  no_key "lock:$A"
+  [[ ! -e $T/ran ]]
+  end_other
+  nothing_left
+}
+
+@test "-w is for all of them together" {
+  hold_one "$A"
+  local first=$OTHER run
+  record_timers
+  bg "$RLOCK" -w 2 -k "$A" -k "$B" --report "$T/report" -- touch "$T/ran"
+  run=$PID
+  wait_key "rlock:queue:{lock:$A}"
+  pass_ms 700
+  hold_one "$B"
+  kill -TERM "$first"
+  takes 0 1700 ended "$run"
+  is "$status" 75
+  (($(fact "$T/report" wait_ms) >= 2000))
+  no_key "lock:$A"
+  [[ ! -e $T/ran ]]
+}
+
+@test "-r is for all of them together" {
+  hold_one "$A"
+  local first=$OTHER run
+  record_timers
+  bg "$RLOCK" -r 3 --retry-delay 1s --retry-max 1s -k "$A" -k "$B" \
+    --report "$T/report" -- touch "$T/ran"
+  run=$PID
+  wait_key "rlock:queue:{lock:$A}"
+  pass_ms 1500
+  hold_one "$B"
+  kill -TERM "$first"
+  takes 0 2500 ended "$run"
+  is "$status" 75
+  (($(fact "$T/report" wait_ms) >= 3000))
+  [[ ! -e $T/ran ]]
+}
+
+@test "those that are held are renewed while it waits for the next one" {
+  local token
+  hold_one "$B"
+  bg "$RLOCK" -t 2 -k "$A" -k "$B" -- true
+  wait_key "rlock:queue:{lock:$B}"
+  token=$(r get "lock:$A")
+  pass_ms 4400
+  is "$(r get "lock:$A")" "$token"
+  end_other
+  ended "$PID"
+  is "$status" 0
+}
+
+@test "one is lost while it waits: it waits for all of them again" {
+  hold_one "$B"
+  bg "$RLOCK" -t 2 -k "$A" -k "$B" --report "$T/report" -- "$RLOCK" --status "$A" >"$T/out" 2>&1
+  wait_key "rlock:queue:{lock:$B}"
+  r del "lock:$A" >/dev/null
+  wait_line "$T/out" "^rlock: $A: lock lost while waiting for another lock: it was deleted or has expired; waiting for all locks again$"
+  end_other
+  ended "$PID"
+  is "$status" 0
+  is "$(fact "$T/report" failed_key)" ''
+  wait_line "$T/out" "^$A: held, exclusive$"
+  nothing_left
+}
+
+@test "while it waits for all of them again, a connection breaks" {
+  hold_one "$K.c"
+  bg "$RLOCK" -t 2 -k "$A" -k "$B" -k "$K.c" -- true >"$T/out" 2>&1
+  wait_key "rlock:queue:{lock:$K.c}"
+  r set "lock:$A" other px 100000 >/dev/null
+  wait_line "$T/out" "waiting for all locks again$"
+  wait_key "rlock:queue:{lock:$A}"
+  r client kill type normal >/dev/null # it has not asked for the other two locks yet
+  r del "lock:$A" >/dev/null
+  wait_key "rlock:queue:{lock:$K.c}"
+  end_other
+  ended "$PID"
+  is "$status" 0
+  nothing_left
+}
+
+@test "losing one of them stops the command, and releases the others" {
+  bg "$RLOCK" -t 2 -k "$A" -k "$B" --report "$T/report" -- sh -c "$SH_HOLD" "$T/pid" 2>"$T/err"
+  local run=$PID
+  wait_pidfile "$T/pid" >/dev/null
+  r set "lock:$B" other px 100000 >/dev/null
+  ended "$run"
+  is "$status" 76
+  wait_line "$T/err" "^rlock: $B: lock lost: now held by another program \(other\); stopping the command$"
+  is "$(fact "$T/report" failed_key)" "$B"
+  no_key "lock:$A"
+  is "$(r get "lock:$B")" other
+}
+
+@test "the second was lost unnoticed: 76, and --once does not count the run" {
+  try "$RLOCK" --once 1h -k "$A" -k "$B" -- "$REDIS_CLI" -s "$REDIS_SOCK" del "lock:$B"
+  is "$status" 76
+  nothing_left
+  try "$RLOCK" --once 1h -k "$A" -k "$B" -- true
+  is "$status" 0
+  is "$(r keys "*$K.*")" "rlock:done:{lock:$A}"
+  try "$RLOCK" --once 1h -k "$A" -k "$B" -- touch "$T/ran"
+  is "$status" 0
+  [[ ! -e $T/ran ]]
+}
+
+@test "SIGTERM while it waits releases those that are held" {
+  hold_one "$B"
+  bg "$RLOCK" -k "$A" -k "$B" -- touch "$T/ran"
+  wait_key "rlock:queue:{lock:$B}"
+  kill -TERM "$PID"
+  ended "$PID"
+  is "$status" 143
+  no_key "lock:$A"
+  no_key "rlock:queue:{lock:$B}"
+  [[ ! -e $T/ran ]]
+}
+
+@test "locks of this host: all of them" {
+  export RLOCK_URL=local:
+  try "$RLOCK" -k "$B" -k "$A" -- sh -c '
+    "$RLOCK" -k "$A" -n -E 3 -- true || exit
+    RLOCK_TOKENS= "$RLOCK" -k "$A" -n -E 3 -- true; echo $?
+    RLOCK_TOKENS= "$RLOCK" -k "$B" -n -E 3 -- true; echo $?'
+  is "$status" 0
+  is "$output" $'3\n3'
+  try "$RLOCK" -n -k "$A" -k "$B" -- true
+  is "$status" 0
+}
+
+@test "--on-unreachable run: the command does not run once the server has granted a lock" {
+  r config set maxclients 2 >/dev/null # enough for two of the three locks
+  try "$RLOCK" -k "$A" -k "$B" -k "$C" -w 2 --on-unreachable run -- touch "$T/ran"
+  wait_until 10 _allows_more_clients
+  is "$status" 69
+  [[ ! -e $T/ran ]]
+  nothing_left
+}
+_allows_more_clients() { [[ $(r config set maxclients 500) == OK ]]; }
+
+@test "locks of this host: one is taken by another run while it waits" {
+  export RLOCK_URL=local:$T/locks
+  local run first err=$T/err
+  hold_one "$B"
+  first=$OTHER
+  bg "$RLOCK" -v -t 2 -k "$A" -k "$B" -- true 2>"$err"
+  run=$PID
+  wait_line "$err" "^rlock: $B: waiting: held by"
+  freeze_run "$run"
+  rm "$T/locks/lock:$A"
+  hold_one "$A"
+  thaw_run "$run"
+  wait_line "$err" "^rlock: $A: waiting: held by"
+  end_other
+  kill -TERM "$first"
+  ended "$run"
+  is "$status" 0
+}
+
+# Twenty loops, whose runs take two of five locks in random order.  Each command
+# makes a directory for each of its locks, which fails if another one has it.
+@test "many runs with two of five locks in random order: no deadlock, no overlap" {
+  local n runs=$((LARGE ? 50 : 5))
+  mkdir "$T/in"
+  cat >"$T/loop" <<'EOF'
+RANDOM=$1
+for ((i = 0; i < $2; i++)); do
+  ((one = RANDOM % 5, two = (one + 1 + RANDOM % 4) % 5))
+  "$RLOCK" -w 100 -k "$K.$one" -k "$K.$two" -- \
+    sh -c 'mkdir "$0" "$1" && rmdir "$0" "$1" && echo >>"$T/done"' "$T/in/$one" "$T/in/$two" ||
+    echo "$1: $one $two: $?" >>"$T/wrong"
+done
+EOF
+  for n in $(seq 20); do
+    bg bash "$T/loop" "$n" "$runs"
+  done
+  for n in "${STARTED[@]}"; do
+    ended "$n" 110
+  done
+  [[ ! -e $T/wrong ]] || { cat "$T/wrong"; false; }
+  is "$(lines "$T/done")" $((20 * runs))
+  nothing_left
+}
+
+@test "what has no meaning with several locks is a usage error" {
+  local row
+  while IFS='|' read -r row want; do
+    # shellcheck disable=SC2086
+    try "$RLOCK" $row
+    is "$status" 64
+    [[ $output == "rlock: $want"* ]] || { echo "$row: $output"; false; }
+  done <<'EOF'
+-k a -k b -j 2 true|-j cannot be combined with more than one -k
+-k a -k b --shard x/3 true|--shard cannot be combined with more than one -k
+-k a -k b --supersede true|--supersede cannot be combined with more than one -k
+--break -k a -k b|-k can be repeated only with a command, --acquire, --renew and --release
+--status -k a b|unexpected argument 'b': --status takes one lock
+EOF
+  # shellcheck disable=SC2046
+  try "$RLOCK" $(printf -- '-k %s ' $(seq 17)) true
+  is "$status" 64
+  is "$output" 'rlock: option -k: more than 16 locks'
+}
