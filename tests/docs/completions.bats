@@ -43,7 +43,7 @@ offers() {
   done
 }
 
-@test "options, by their beginning" {
+@test "an option is completed from its first letters" {
   offers 'rlock --max-r' '--max-run' \
     'rlock -k a -t 30 --non' '--nonblock --nonblocking' \
     'rlock --prefi' '--prefix'
@@ -59,7 +59,7 @@ offers() {
   done
 }
 
-@test "--on-lost: the choices that rlock names, as a word or behind =" {
+@test "--on-lost offers the choices that rlock accepts, as a separate word or after =" {
   local choices
   choices=$("$RLOCK" --on-lost x 2>&1) || true
   choices=${choices##*is not }
@@ -82,7 +82,7 @@ offers() {
   done
 }
 
-@test "--password-file and --report: files" {
+@test "--password-file and --report complete file names" {
   mkdir folder
   touch secret.txt
   [[ $(offered bash 'rlock --report f') == folder ]]
@@ -92,7 +92,7 @@ offers() {
     'rlock -n --report=se' 'secret.txt'
 }
 
-@test "other values: nothing is guessed" {
+@test "nothing is offered for an option value that cannot be guessed" {
   local option pairs=()
   touch 30 deploy
   for option in -k -t -j -w -r -E -u -c --note --prefix --shard --kill-after --max-run \
@@ -102,13 +102,13 @@ offers() {
   offers "${pairs[@]}"
 }
 
-@test "behind the options: a command" {
+@test "command names are offered after the options" {
   offers 'rlock -k deploy:prod -t 30 xcm' 'xcmd' \
     'rlock -nk a xcm' 'xcmd' \
     'rlock -k a --wait=3 -- xcm' 'xcmd'
 }
 
-@test "behind the command: its own completion" {
+@test "the command's own completion is used for its arguments" {
   offers 'rlock -k deploy:prod -w 10m -- xcmd o' 'one' \
     'rlock -k a -u redis://h:6379/1 xcmd t' 'two' \
     'rlock --key=a:b -n xcmd one o' 'one'
@@ -118,12 +118,12 @@ offers() {
   offers 'rlock -vnk a xcmd --t' '--three'
 }
 
-@test "-c has a string: no command, options still" {
+@test "after -c STRING, options are offered but commands are not" {
   offers "rlock -k a -c 'x | y' xcm" '' \
     "rlock -k a -c 'x | y' --max-r" '--max-run'
 }
 
-@test "behind a verb: no command, no file; options before and after its operand" {
+@test "after an action such as --status, options are offered, but no commands or files" {
   local verb pairs=()
   touch deploy xcmd-file
   for verb in --acquire --renew --release --status --list --break --doctor; do
@@ -139,12 +139,12 @@ offers() {
   offers 'rlock -k a xcmd --status o' 'one'
 }
 
-@test "behind --help: all, and no command" {
+@test "after --help, only the word 'all' is offered" {
   touch all-files
   offers 'rlock --help ' 'all' 'rlock -h ' 'all' 'rlock --help xcm' ''
 }
 
-@test "-j and --shard: a value each, then the command" {
+@test "-j and --shard each take one value, and the command is completed after it" {
   offers 'rlock -k a -j 4 xcm' 'xcmd' \
     'rlock -j4 -k a -- xcm' 'xcmd' \
     'rlock -k a --slots=4 xcmd o' 'one' \
@@ -153,7 +153,7 @@ offers() {
     'rlock -k a --shar' '--shard --shared'
 }
 
-@test "bash without bash-completion: commands, then files" {
+@test "bash without bash-completion offers file names as the command's arguments" {
   touch folder-or-file
   run bash --norc -c '
     source "$1/rlock.bash"
@@ -164,7 +164,7 @@ offers() {
   is "$output" folder-or-file
 }
 
-@test "the files are sound, and say nothing when they are read" {
+@test "the completion files load without errors or output" {
   run bash --norc -c 'set -u; source "$1/rlock.bash"' x "$SHELLS"
   is "$status $output" '0 '
   run fish --no-config "$SHELLS/rlock.fish"

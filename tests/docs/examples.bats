@@ -323,14 +323,14 @@ examples() {
 
 @test "the examples of rlock-formats(5)" { examples 1 manual_examples rlock-formats.5; }
 
-@test "the examples of rlock-jobs(7), beside its recipes" { examples 7 manual_examples rlock-jobs.7; }
+@test "the examples of rlock-jobs(7), other than its recipes, work" { examples 7 manual_examples rlock-jobs.7; }
 
 @test "rlock-internals(7) has no example that would need a test" {
   said "$MANUAL/rlock-internals.7" '^\.Bd'
   is "$(manual_examples rlock-internals.7 | wc -c)" 0
 }
 
-@test "the examples of rlock-recipes(7), beside its recipes" {
+@test "the examples of rlock-recipes(7), other than its recipes, work" {
   examples 6 manual_examples rlock-recipes.7
 }
 
@@ -366,7 +366,7 @@ alike() {
   sed -E 's/[^ ]+@[^ ]+ \(pid [0-9]+/HOLDER/; s/asked at [0-9-]+ [0-9:]+/ASKED/; s/[0-9.]+ s( unless|,|$)/TIME\1/'
 }
 
-@test "README: --status shows the holder and who waits" {
+@test "README: --status shows the holder and the waiters" {
   local shown
   shown=$(readme_session '--status')
   K=deploy:prod hold --note 'build 4711'

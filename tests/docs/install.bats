@@ -51,7 +51,7 @@ built() {
     -not -path '*/lint/*' -not -path '*/san/*' -printf '%p %T@\n' | sort
 }
 
-@test "install: eleven files, nothing is built; uninstall: none, others' stay" {
+@test "install copies eleven files and builds nothing; uninstall removes only those files" {
   local before
   before=$(built)
   run mk -C "$ROOT" install DESTDIR="$T/a b" PREFIX=/opt/x
@@ -87,7 +87,7 @@ built() {
   [[ $output == '1777 0 directory' ]]
 }
 
-@test "install: twice, under a narrow umask, over a program that runs" {
+@test "install works twice, with umask 077, and over a binary that is running" {
   umask 077
   mk -C "$ROOT" install PREFIX="$T/p"
   cp "$(type -P sleep)" "$T/p/bin/rlock"

@@ -570,7 +570,7 @@ start_of() {
   [[ $(rlock --status recon) == *'cooling'* ]]
 }
 
-@test "systemd: a leader that stops is followed by who stands by" {
+@test "systemd: a standby takes over when the leader stops" {
   stand_in mailer 'trap "exit 0" TERM; echo "$$ $1" >>"$T/leaders"; while :; do sleep 0.05; done'
   local first second
   bg sh -c "exec $(start_of mailer.service)"
@@ -593,7 +593,7 @@ start_of() {
 # As the runners do: a shell that ends at the first failure, and CI is set.
 step() { CI=true sh -e -c "$1"; }
 
-@test "GitHub: the job runs; one that is cancelled ends and lets go" {
+@test "GitHub: the job runs, and a canceled job stops and releases the lock" {
   recipe github >jobs.yml
   local run
   run=$(yaml jobs.yml jobs.deploy.steps.2.run)
@@ -733,7 +733,7 @@ step() { CI=true sh -e -c "$1"; }
   released
 }
 
-@test "Kubernetes: the command, and the time that it has to end" {
+@test "Kubernetes: the recipe's command works, and has enough time to stop" {
   recipe kubernetes >cronjob.yml
   local c=spec.jobTemplate.spec.template.spec words=() word grace
   stand_in reconcile "$NOTE"
@@ -748,7 +748,7 @@ step() { CI=true sh -e -c "$1"; }
   ((grace > BASH_REMATCH[1] + 2))
 }
 
-@test "Ansible: changed once, then done before, both no failure" {
+@test "Ansible: the first run migrates, and the second exits with the status for already done" {
   recipe ansible >play.yml
   local words=() word
   mkdir shop
@@ -776,7 +776,7 @@ step() { CI=true sh -e -c "$1"; }
   released
 }
 
-@test "the store that checks: who comes too late is refused" {
+@test "the fencing recipe refuses a write with an outdated fencing token" {
   local command
   command=$(example_with rlock-recipes.7 ./store.sh)
   recipe store.sh | install -m 755 /dev/stdin store.sh

@@ -47,7 +47,7 @@ status_127() { try "$RLOCK" -k "$K" no-such-command-anywhere; }
   is "$seen" "$(declare -F | grep -c ' status_[0-9]')"
 }
 
-@test "EXIT STATUS: the command's, and 128+N for it and for the wait" {
+@test "EXIT STATUS: the command's status passes, and a signal to it or to a waiter gives 128+N" {
   try "$RLOCK" -k "$K" -- sh -c 'exit 5'
   is "$status" 5
   try "$RLOCK" -k "$K" -- sh -c 'kill -KILL $$'

@@ -51,7 +51,7 @@ gives() {
   gives 1 not alive ''
 }
 
-@test "ran and refused look at the file ran" {
+@test "the helpers 'ran' and 'refused' check the file that records whether the command ran" {
   gives 0 ran 0
   gives 1 ran 1
   try to_files sh -c 'echo no >&2; exit 64'

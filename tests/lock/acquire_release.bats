@@ -14,7 +14,7 @@ verb() { # VERB TOKEN [OPTIONS...]
   try "$RLOCK" "--$1" "$K" --token "$2" "${@:3}"
 }
 
-@test "take it, set its lease again, free it: of every kind" {
+@test "--acquire, --renew and --release work on exclusive locks, shared locks and slots" {
   local kind token
   for kind in -x -s '-j 2'; do
     # shellcheck disable=SC2086
@@ -33,7 +33,7 @@ verb() { # VERB TOKEN [OPTIONS...]
   done
 }
 
-@test "of what is not ours: 76, who has it, and untouched" {
+@test "--release and --renew with an old token exit with 76 and leave the new holder's lock alone" {
   local old
   old=$(acquire)
   verb release "$old"
@@ -48,7 +48,7 @@ verb() { # VERB TOKEN [OPTIONS...]
   between 1 "$(r pttl "$L")" 30000
 }
 
-@test "who waits is served by the release" {
+@test "--release grants the lock to the next waiter" {
   local token
   record_timers
   token=$(acquire)
@@ -88,7 +88,7 @@ dead_waiters() {
   no_key "$Q"
 }
 
-@test "json: all of it, and nothing else" {
+@test "--acquire --json prints one line with the key, token, slot and fencing token" {
   acquire -j 3 --fence --json >"$T/out"
   is "$(lines "$T/out")" 1
   is "$(fact "$T/out" slot)" 0
@@ -98,7 +98,7 @@ dead_waiters() {
   is "$status" 0
 }
 
-@test "busy: 75 or -E, nothing on stdout" {
+@test "--acquire on a busy lock exits with 75 or the status of -E, and prints nothing on stdout" {
   hold
   try acquire -n
   is "$status$output" 75
@@ -106,7 +106,7 @@ dead_waiters() {
   is "$status$output" 9
 }
 
-@test "interrupted in line: nothing is left, the status is the signal's" {
+@test "a signal ends a waiting --acquire with that signal's status, and nothing is left" {
   local signal
   hold
   for signal in TERM INT HUP; do
@@ -134,7 +134,7 @@ start_taking() {
   bg sh -c 'exec "$RLOCK" --acquire -k "$K" -t 20 $KIND >"$T/token"'
 }
 
-@test "interrupted at any moment, of every kind: a token was printed, or nothing is there" {
+@test "--acquire interrupted at any moment either prints a token or leaves no lock" {
   local i kind=(-x -s '-j 1') from took rounds=48
   export KIND=-x
   start_taking
@@ -152,7 +152,7 @@ start_taking() {
   done
 }
 
-@test "interrupted just when it is granted, of every kind: a token, or nothing" {
+@test "--acquire interrupted just as the lock is granted either prints a token or leaves no lock" {
   local i kind=(-x -s '-j 1') first from took=0 rounds=48
   export KIND
   for i in $(seq 0 $rounds); do
@@ -190,7 +190,7 @@ given_or_nothing() {
   is "$(r exists "$Q")" 0
 }
 
-@test "nobody gets the token, stdout closed, full, or its reader gone: given back" {
+@test "--acquire releases the lock if stdout is closed, full or has no reader for the token" {
   local kind out
   export KIND OUT
   for KIND in -x -s '-j 2' '--fence --json'; do
@@ -205,7 +205,7 @@ given_or_nothing() {
   done
 }
 
-@test "a release serves who waits, of every kind" {
+@test "--release grants every kind of lock to the next waiter" {
   local kind token
   record_timers
   for kind in -s '-j 1'; do
@@ -222,7 +222,7 @@ given_or_nothing() {
   done
 }
 
-@test "of what others have, in every kind: 76, and untouched" {
+@test "an old token cannot release or renew another holder's shared lock or slot, and gives 76" {
   local kind old before
   for kind in -s '-j 1'; do
     # shellcheck disable=SC2086
@@ -241,7 +241,7 @@ given_or_nothing() {
   done
 }
 
-@test "not renewed, it ends by itself; the token is worth nothing then" {
+@test "an acquired lock expires unless it is renewed, and its token then stops working" {
   local token
   token=$("$RLOCK" --acquire -k "$K" -t 300ms)
   wait_no_key "$L"
@@ -254,7 +254,7 @@ given_or_nothing() {
   is_key
 }
 
-@test "released while a nested run goes on: that one has it, and the last frees it" {
+@test "after --release, a nested run keeps the lock until it ends" {
   local token
   token=$(acquire)
   bg env RLOCK_TOKENS="$token" "$RLOCK" -k "$K" -t 5 -- sh -c "$SH_HOLD" "$T/pid"
@@ -274,7 +274,7 @@ given_or_nothing() {
   no_key
 }
 
-@test "taken below one that was taken, each is given back by its own token" {
+@test "an outer and a nested --acquire are each released with their own token" {
   local outer inner
   outer=$(acquire)
   inner=$(RLOCK_TOKENS=$outer acquire -n)
@@ -289,7 +289,7 @@ given_or_nothing() {
   no_key
 }
 
-@test "a key that is no lock: refused, or not held; and as it was" {
+@test "on a key with other data, --acquire gives 78, --renew and --release 76, and the data stays" {
   local token
   token=$(acquire)
   verb release "$token"
@@ -304,7 +304,7 @@ given_or_nothing() {
   is "$(r pttl "$L")" -1
 }
 
-@test "server away: 69; a renewal and a release too" {
+@test "--renew and --release exit with 69 if the server is unreachable" {
   local token with
   token=$(acquire)
   for verb in renew release; do

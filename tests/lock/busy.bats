@@ -39,13 +39,13 @@ gives_up() {
   busy 300 600 --timeout 0.3 --retry-delay 1m --retry-max 1m
 }
 
-@test "-w 0.3 against a foreign holder: no oversleep either" {
+@test "-w gives up on time behind a foreign holder, even with a long --retry-delay" {
   r set "$L" foreign px 20000 >/dev/null
   busy 300 600 -w 0.3
   busy 300 600 -w 0.3 --retry-delay 1m --retry-max 1m
 }
 
-@test "-w: it is not the last try that is too late" {
+@test "a waiter with -w gets the lock soon after its release, not at the end of the wait" {
   record_timers
   hold
   "$RLOCK" -k "$K" -w 5 -- touch "$T/ran" 3>&- &
@@ -58,7 +58,7 @@ gives_up() {
   [ -e "$T/ran" ]
 }
 
-@test "-r: so many pauses; the shorter of -r and -w wins" {
+@test "-r limits the number of retries, and the shorter of -r and -w wins" {
   hold
   busy 50 900 -r 2 --retry-delay 100ms     # 100 + 200, jittered by half
   busy 200 500 -w 0.2 -r 1000
@@ -88,7 +88,7 @@ gives_up() {
   [ ! -e "$T/ran" ]
 }
 
-@test "-E: what is no status is a usage error, before the server is asked" {
+@test "an invalid status for -E is a usage error, before rlock contacts the server" {
   local n
   for n in 256 600 -1 7x '' 1.5 '7 7' 0x7 99999999999999999999; do
     try "$RLOCK" -u unix:///nonexistent -n -E "$n" -k "$K" -- true
@@ -108,7 +108,7 @@ gives_up() {
   is "$status" 127
 }
 
-@test "a server that is away: -n at once, the default after --connect-timeout, -w at its end" {
+@test "without a server, rlock gives up at once with -n, or else after -w or --connect-timeout" {
   takes 0 500 unreachable -n
   takes 500 900 unreachable --connect-timeout 0.5
   takes 400 800 unreachable -w 0.4
@@ -119,7 +119,7 @@ unreachable() {
   is "$status ${#lines[@]}" '69 1'
 }
 
-@test "-v says who holds it, without -v nothing is said" {
+@test "rlock names the holder of a busy lock with -v, and prints nothing without -v" {
   hold --note 'a note'
   try "$RLOCK" -n -v -k "$K" -- true
   is "$status" 75
@@ -146,7 +146,7 @@ unreachable() {
   [[ $output != *$'\e'* ]]
 }
 
-@test "free: no option waits" {
+@test "a free lock is taken at once, with or without -n, -w or -r" {
   local n
   for n in -n '-w 5' '-r 3' ''; do
     # shellcheck disable=SC2086
@@ -185,7 +185,7 @@ runs() {
   is "$status $output" '3 '
 }
 
-@test "durations: what is none is a usage error that names option and value" {
+@test "an invalid duration is a usage error that names the option and the value" {
   local d o
   for o in -t -w --kill-after --max-run --retry-delay --retry-max --connect-timeout --command-timeout; do
     for d in '' x 1x -1 ++1 1e3 0x10 '1 1' 1s2 . .s 1,5 99999999999999999999 9999999999999d inf nan; do

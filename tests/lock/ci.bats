@@ -35,7 +35,7 @@ teardown() { rlock_teardown; }
   is "$status $output" '0 '
 }
 
-@test "CI: --acquire says it, too, and its token stands alone on stdout" {
+@test "CI: --acquire reports its wait, and prints only the token on stdout" {
   record_timers
   hold
   CI=true bg "$RLOCK" --acquire -k "$K" -t 9 2>"$T/err" >"$T/out"

@@ -70,7 +70,7 @@ with_etc() {
   is "$status $output" '64 rlock: /etc/rlock.conf: No such file or directory'
 }
 
-@test "comments, quotes, any line ends, a byte order mark and UTF-16" {
+@test "the file may have comments, quotes, any line endings, a byte order mark, or be UTF-16" {
   local form
   printf '%s\n' "URL=\"redis://$AT/1\" # production" '' '# prefix = no:' '; nor this' \
     $'\tprefix = \'a #b:\'  ' 'connect_timeout = 1min' 'tls-insecure = no' >"$T/plain"
@@ -81,7 +81,7 @@ with_etc() {
   done
 }
 
-@test "the password: --password-file, the file's password-file, the URL, REDISCLI_AUTH" {
+@test "password precedence is --password-file, the file's password-file, the URL, REDISCLI_AUTH" {
   echo s3cret >"$T/right"
   echo wrong >"$T/wrong"
   conf "url = redis://ann:wrong@$AT" 'password-file = wrong'

@@ -57,7 +57,7 @@ as_user() {
   is "$(r dbsize)" 0
 }
 
-@test "for people: a line each, 80 columns, the ACL line" {
+@test "the text output has one line per check, fits 80 columns, and shows the ACL command with -v" {
   local line
   try "$RLOCK" --doctor -v
   is "$status" 0
@@ -68,7 +68,7 @@ as_user() {
   [[ $output == *'redis-cli ACL SETUSER rlock on '* ]]
 }
 
-@test "persistence: none, appendfsync no, saved now and then" {
+@test "--doctor warns about no persistence, snapshots only, and appendfsync no" {
   doctor
   finds warn persistence 'nothing is saved: a restart loses all locks'
   r config set save '3600 1' >/dev/null
@@ -85,7 +85,7 @@ as_user() {
   is "$status" 0
 }
 
-@test "memory: a policy that evicts, and a server that is nearly full" {
+@test "--doctor reports an eviction policy, and a server whose memory is nearly full" {
   r config set maxmemory 100mb maxmemory-policy allkeys-lru >/dev/null
   doctor
   finds warn memory 'maxmemory-policy allkeys-lru can remove a lock'
@@ -124,7 +124,7 @@ _save_failed() { r info persistence | grep -q rdb_last_bgsave_status:err; }
   finds fail lock MISCONF
 }
 
-@test "a waiter is tried: one that has to poll is a warning, one that fails a failure" {
+@test "--doctor warns if waiters have to poll, and fails if a waiter cannot get the lock" {
   as_user '~*' '&*' +@all -subscribe
   doctor "${AS[@]}"
   finds warn waiting 'have to poll'
@@ -143,7 +143,7 @@ _save_failed() { r info persistence | grep -q rdb_last_bgsave_status:err; }
   finds ok url '/nobody (from option -u)$'
 }
 
-@test "a script finds the check permissions under the name rights, too; it fails once" {
+@test "scripts also find the check 'permissions' under the name 'rights', and it fails only once" {
   as_user '~*' '&*' +@all -zscore -scan
   doctor "${AS[@]}"
   finds fail rights '+zscore$'
@@ -208,7 +208,7 @@ sentinel() {
   finds fail replicas '0 online, too few for --replicas 1'
 }
 
-@test "scripts that are often busy, and slow ones of ours" {
+@test "--doctor warns about a low busy-reply-threshold, and about rlock scripts in the slow log" {
   r config set lua-time-limit 5 >/dev/null
   doctor
   finds warn busy 'busy-reply-threshold 5 ms'
@@ -243,14 +243,14 @@ sentinel() {
   finds warn permissions 'setname (for --break, to notify the holder), +select (for a database other than 0)'
 }
 
-@test "permissions: without multi nothing is subscribed to" {
+@test "permissions: a user without +multi fails the check, which names +multi" {
   as_user '~*' '&*' +@all -multi
   doctor "${AS[@]}"
   is "$status" 1
   finds fail permissions '+multi$'
 }
 
-@test "INFO, CONFIG, SLOWLOG and TIME refused: can't tell, no failure" {
+@test "if INFO, CONFIG, SLOWLOG and TIME are refused, --doctor says it cannot tell and does not fail" {
   as_user '~*' '&*' +@all -info -config -slowlog
   doctor "${AS[@]}"
   is "$status" 0
@@ -266,7 +266,7 @@ sentinel() {
   finds warn persistence "can't tell how often"
 }
 
-@test "a wrong password is a failure, 1; no server is 69; both say so" {
+@test "--doctor exits with 1 for a wrong password and with 69 without a server, and says why" {
   as_user '~*' '&*' +@all
   doctor -u "unix://some:wrong@$REDIS_SOCK"
   is "$status" 1
@@ -318,11 +318,11 @@ sentinel() {
   is "$(r --user some --pass p flushall 2>&1 | grep -c NOPERM)" 1
 }
 
-@test "another prefix is in the ACL line, as it is" {
+@test "the suggested ACL command contains a custom prefix unchanged" {
   [[ $("$RLOCK" --doctor -v --prefix "a'b*c:") == *"'~a'\\''b\\*c:*'"* ]]
 }
 
-@test "what belongs to a lock or a run has no meaning" {
+@test "--doctor with a key, a command, options of a run or local: is a usage error" {
   local options
   for options in '-k a' 'a' '-n' '-- true' '--report x'; do
     # shellcheck disable=SC2086
@@ -338,7 +338,7 @@ sentinel() {
   is "$status" 71
 }
 
-@test "several servers: independent, an even number, one away, the same twice" {
+@test "with several servers, --doctor reports a duplicate, an unreachable one and an even number" {
   ln -s "$REDIS_SOCK" "$T/twin"
   doctor -u "unix://$REDIS_SOCK" -u "$T/twin" -u "$T/nobody" --connect-timeout 1
   is "$status" 1

@@ -48,7 +48,7 @@ deleted() {
   is "$status" 0
 }
 
-@test "a foreign holder without a lease: busy, its key untouched; in when it goes" {
+@test "a foreign lock without a lease is busy and left alone, and rlock gets it once it is deleted" {
   r set "$L" foreign >/dev/null
   try "$RLOCK" -w 0.3 -k "$K" -- true
   is "$status ${#lines[@]}" '75 1'
@@ -217,7 +217,7 @@ as_user() {
   no_key "$Q"
 }
 
-@test "without the right to publish: released, and it says who is not told" {
+@test "without the permission to publish, the lock is released and the waiter still gets it" {
   as_user mute '~*' '+@all' -publish '&*'
   bg "$RLOCK" -k "$K" -- sh -c "$SH_HOLD" "$T/hold.pid" 2>"$T/err"
   HOLDER=$PID
@@ -232,7 +232,7 @@ as_user() {
   is "$status" 0
 }
 
-@test "the rights of the manual are enough, and none is asked for in vain" {
+@test "the permissions in the manual are enough, and rlock tries nothing that they forbid" {
   as_user exact resetchannels -@all +eval +multi +exec +subscribe +unsubscribe \
     +publish '+pubsub|numsub' +get +set +del +exists +time +pttl +pexpire \
     +pexpireat +persist +zadd +zcard +zrange +zrank +zrangebyscore \

@@ -88,7 +88,7 @@ held_back() {
   no_key "$Q"
 }
 
-@test "a waiter that has missed the same server does not hold back" {
+@test "a waiter that reconnects to a server that has not restarted does not hold back" {
   misses_the_release b --connect-timeout 100
   wait_pidfile "$T/b.pid"
   is "$(outage_key)" ''
@@ -148,7 +148,7 @@ held_back() {
   is "$status" 0
 }
 
-@test "its own suspicion makes no run give up, holds up no other run, and covers all its locks" {
+@test "a run's wait after a server start ends within -w, covers all its locks, and blocks no other run" {
   down_and_empty
   job b --connect-timeout 100 -w 4 -k "2$K"
   says b 'trying again'
@@ -162,7 +162,7 @@ held_back() {
   says b 'taking the lock, although the server has just started'
 }
 
-@test "a run that has missed an old server does not wait" {
+@test "a run that could not connect at first does not hold back if the server has been up for long" {
   _is_old() { (($(r info server | sed -n 's/^uptime_in_seconds:\([0-9]*\).*/\1/p') > 8)); }
   wait_until 20 _is_old
   bg "$RLOCK" -v -u "unix://$T/late" -k "$K" -w 1m -- true 2>"$T/b.err"

@@ -169,7 +169,7 @@ outcomes() {
   between 1000 "$waited" 20000
 }
 
-@test "--history: a run that gets no lock is not in it, and one that is interrupted too early" {
+@test "--history does not record a run that gives up or is interrupted while it waits" {
   hold
   try rl --history 3 -n true
   is "$status" 75

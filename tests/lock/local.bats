@@ -56,7 +56,7 @@ waits() {
   [[ ! -e $T/ran ]]
 }
 
-@test "who waits is woken by the release" {
+@test "a release wakes the waiter" {
   # The look that comes without one is a second away.
   takes 0 900 woken
 }
@@ -119,7 +119,7 @@ woken() {
   not alive "$CMD"
 }
 
-@test "both processes of rlock are killed: free as well" {
+@test "the lock becomes free if both processes of rlock are killed" {
   hold
   kill -KILL "$HOLDER" "$WORKER"
   ended "$HOLDER"
@@ -140,7 +140,7 @@ woken() {
   is "$status" 0
 }
 
-@test "no descriptor of it is the command's, or what it leaves behind holds" {
+@test "the command inherits no descriptor of the lock, so its background processes do not hold it" {
   "$RLOCK" -k "$K" -- sh -c 'ls -l /proc/self/fd >"$T/fds"; sleep 30 >/dev/null 2>&1 3>&- &
     echo $! >"$T/left"'
   STARTED+=("$(cat "$T/left")")
@@ -150,7 +150,7 @@ woken() {
   is "$status" 0
 }
 
-@test "stopped beyond the TTL it keeps the lock: nothing can take it" {
+@test "a holder that is suspended for longer than the TTL keeps its local lock" {
   hold -t 200ms
   kill -STOP "$HOLDER"
   wait_stopped "$HOLDER"
@@ -182,7 +182,7 @@ woken() {
   is "$status" 76
 }
 
-@test "the file is removed while one waits: it goes on with the new one" {
+@test "if the lock file is removed, a waiter continues with the new file" {
   hold -t 1h
   NAME=second waits -w 30
   rm "$F"
@@ -217,7 +217,7 @@ woken() {
   is "$status" 0
 }
 
-@test "-j: so many at once, each in a slot of its own, the lowest free one" {
+@test "-j N admits N holders at once, each in the lowest free slot" {
   local first
   hold -j 2
   first=$HOLDER
@@ -230,7 +230,7 @@ woken() {
   is "$("$RLOCK" -k "$K" -j 2 -n -- sh -c 'echo $RLOCK_SLOT')" 0
 }
 
-@test "-j: who waits is woken when a slot is free" {
+@test "-j: a waiter is woken when a slot becomes free" {
   hold -j 1
   NAME=second waits -j 1 -w 30
   let_go
@@ -238,7 +238,7 @@ woken() {
   is "$status" 0
 }
 
-@test "kinds that can't meet: 78, told apart from busy; a writer waits for both" {
+@test "on a lock with slots, -s or another -j exits with 78, and an exclusive run finds it busy" {
   hold -j 2
   try "$RLOCK" -k "$K" -j 3 -n -- true
   is "$status" 78
@@ -249,7 +249,7 @@ woken() {
   is "$status" 75
 }
 
-@test "nested: in again at once; the lock is free at the end" {
+@test "a nested run gets the lock at once, and the lock is free after the outer run" {
   try "$RLOCK" -k "$K" -n -- "$RLOCK" -k "$K" -n -- "$RLOCK" -k "$K" -n -- "$RLOCK" -k "$K" -s -n -- echo in
   is "$status $output" '0 in'
   try "$RLOCK" -k "$K" -n -- true
@@ -311,7 +311,7 @@ END
   is "$status" 0
 }
 
-@test "nested: exclusive below shared, and slots that are full of runs above: 64" {
+@test "a nested run exits with 64 if it would deadlock on its ancestors' shared lock or slots" {
   try "$RLOCK" -k "$K" -s -- "$RLOCK" -k "$K" -x -w 30 -- true
   is "$status" 64
   [[ $output == *'deadlock: '* ]]
@@ -321,7 +321,7 @@ END
   is "$status" 64
 }
 
-@test "nested: the tokens of a run that is over are worth nothing" {
+@test "nested: the token of a finished run does not let another run join the lock" {
   local tokens
   tokens=$("$RLOCK" -k "$K" -- sh -c 'echo "$RLOCK_TOKENS"')
   hold
@@ -329,7 +329,7 @@ END
   is "$status" 75
 }
 
-@test "--min-hold: the lock stays taken, rlock does not" {
+@test "--min-hold keeps the lock taken after rlock has exited" {
   local from
   record_timers
   from=$(now_ms)
@@ -355,7 +355,7 @@ END
   is "$status" 75
 }
 
-@test "--min-hold: of a nested run" {
+@test "--min-hold of a nested run keeps the lock taken after the outer run" {
   "$RLOCK" -k "$K" -- "$RLOCK" -k "$K" --min-hold 1h -- true
   try "$RLOCK" -k "$K" -n -- true
   is "$status" 75
@@ -372,7 +372,7 @@ END
   [[ -e $T/ran ]]
 }
 
-@test "--once: who waits is told when the other has done it; over, it is done again" {
+@test "--once: a waiter runs after a failure, and its success skips other runs until it expires" {
   hold --once 1
   NAME=again waits --once 1 -w 30
   kill -KILL "$CMD" # no success
@@ -385,7 +385,7 @@ END
   is "$(tail -1 "$T/log")" third
 }
 
-@test "after a boot the wall clock counts" {
+@test "after a reboot, the --once marker expires by the wall clock" {
   local line
   "$RLOCK" -k "$K" --once 1h -- true
   # The marker as it would be read after a boot, made here by hand.
@@ -411,7 +411,7 @@ remade() {
     seek $f, $at, 0; print $f $out . "\0" x (1024 - length $out); print $out' "$F" "$1"
 }
 
-@test "--shard, --note, RLOCK_KEY, RLOCK_TOKEN and the report as ever" {
+@test "--shard, --note, RLOCK_KEY, RLOCK_TOKEN and --report work with a local lock" {
   "$RLOCK" -k "$K" --shard u7/4 --note hello --report "$T/report" -- sh -c 'env >"$T/env"'
   grep -qE '^RLOCK_SHARD=[0-3]$' "$T/env"
   grep -q "^RLOCK_KEY=$K\$" "$T/env"
@@ -419,12 +419,12 @@ remade() {
   is "$(fact "$T/report" outcome)" ran
 }
 
-@test "--max-run and --signal as ever" {
+@test "--max-run and --signal work with a local lock" {
   try "$RLOCK" -k "$K" --max-run 100ms -- sleep 30
   is "$status" 124
 }
 
-@test "--status: who holds it, cooling down, done, free" {
+@test "--status shows whether a local lock is held, cooling down, done or free" {
   try "$RLOCK" --status "$K"
   is "$status" 1
   hold --note 'build 7'
@@ -441,7 +441,7 @@ remade() {
   is "$(perl -MJSON::PP -e 'my $d = decode_json($ARGV[0]); print $d->{mode}, scalar @{$d->{holders}}' "$output")" shared1
 }
 
-@test "--list: those under the prefix that are held, by pattern" {
+@test "--list shows the held locks under the prefix, and filters them by pattern" {
   hold
   "$RLOCK" -k free -- true
   "$RLOCK" --prefix other: -k "$K" --min-hold 1h -- true
@@ -481,7 +481,7 @@ remade() {
   is "${#lines[@]}" 1
 }
 
-@test "a prefix beyond all measure is a usage error" {
+@test "a prefix that is too long is a usage error" {
   try "$RLOCK" --prefix "$(printf '%05000d' 0)" -k "$K" -- true
   is "$status" 64
 }
@@ -507,7 +507,7 @@ remade() {
   [[ ! -e $T/ran ]]
 }
 
-@test "a file that is not ours is refused, and not touched" {
+@test "a file that is not a lock file of rlock is refused and left unchanged" {
   mkdir -m 700 "$D"
   echo precious >"$F"
   try "$RLOCK" -k "$K" -- touch "$T/ran"
@@ -547,7 +547,7 @@ remade() {
   is "$status" 75
 }
 
-@test "users meet in a directory that all can write to; nobody else's can" {
+@test "users share locks in a world-writable directory, and an inaccessible lock file gives 77" {
   needs_root
   local as=(setpriv --reuid 65534 --regid 65534 --clear-groups env)
   chmod 755 "$T" "$BATS_RUN_TMPDIR" "$BATS_RUN_TMPDIR"/* 2>/dev/null || true
@@ -566,7 +566,7 @@ remade() {
   [[ $output == *'Permission denied'* ]]
 }
 
-@test "a full disk: no lock, no command, 71; never a lock by half" {
+@test "on a full disk, rlock exits with 71 and does not run the command" {
   needs_root
   "${UNSHARE[@]}" -m true || skip 'no mounts can be made here'
   mkdir "$D"
@@ -595,7 +595,7 @@ remade() {
 # limited BLOCKS RLOCK_OPTIONS...: with ulimit -f, in units of 1024 bytes.
 limited() { (ulimit -f "$1" && "$RLOCK" -k "$K" "${@:2}" -- true) 2>&1 | cat; }
 
-@test "--once below a limit for the size of files: the same warning" {
+@test "--once prints a warning if a file size limit keeps it from recording the success" {
   [[ $(limited 100 --once 1h) == "rlock: $K: could not record how the run ended: "*'File too large'* ]]
   "$RLOCK" -k "$K" --once 1h -- touch "$T/ran"
   [[ -e $T/ran ]]
@@ -610,7 +610,7 @@ limited() { (ulimit -f "$1" && "$RLOCK" -k "$K" "${@:2}" -- true) 2>&1 | cat; }
   done
 }
 
-@test "a head that was lost with the power is written again" {
+@test "a lock file whose header was zeroed, as by a power failure, works again" {
   "$RLOCK" -k "$K" -- true
   truncate -s 0 "$F"
   truncate -s 10M "$F"

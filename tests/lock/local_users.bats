@@ -26,7 +26,7 @@ teardown() { rlock_teardown; }
     "75 75 75 0 0 0 75 75 75 0 0 0 rlock:lock:$K"
 }
 
-@test "with /run/rlock: the same" {
+@test "with /run/rlock, root and users exclude each other, whoever comes first" {
   on_host '
     create_place
     for first in "$as_user" "$as_root"; do
@@ -40,7 +40,7 @@ teardown() { rlock_teardown; }
     "75 75 75 0 0 0 75 75 75 0 0 0 1777 root lock:$K"
 }
 
-@test "the place is the same whatever the environment says" {
+@test "the default lock directory does not depend on the environment" {
   on_host '
     export TMPDIR=/run/test HOME=/run/test XDG_RUNTIME_DIR=/run/test
     "$rlock" -k "$K" -- env -i RLOCK_CONFIG=/dev/null "$rlock" -u local: -k "$K" -n -- true

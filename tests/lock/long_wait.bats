@@ -27,7 +27,7 @@ teardown() { pty_stop; rlock_teardown; }
   is "$(lines "$T/err") $(lines "$T/quiet")" '2 0'
 }
 
-@test "a terminal shows the same, and a narrow window cuts the line between words" {
+@test "a terminal shows the time waited and the place in the queue, cut between words if narrow" {
   LOGNAME=ann hold --note 'a long note about the deployment of the whole shop'
   pty_start --size 24x60
   types '$RLOCK -k $K -- true'

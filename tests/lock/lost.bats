@@ -22,7 +22,7 @@ told() {
   CMD=$(wait_pidfile "$T/told.pid")
 }
 
-@test "key deleted: the signal within a renewal interval; 76, also after an exit 0" {
+@test "a deleted key stops the command within a renewal interval, and gives 76 even after exit 0" {
   local start
   record_timers
   told -t 1.5
@@ -37,7 +37,7 @@ told() {
   no_key
 }
 
-@test "key overwritten: 76, the other's key is not touched, the line names it" {
+@test "an overwritten key gives 76 and is left alone, and the message names the new holder" {
   told -t 2
   r set "$L" 'somebody else' px 20000 >/dev/null
   ended "$HOLDER"
@@ -47,7 +47,7 @@ told() {
   grep -q "^rlock: $K: lock lost: .*somebody else" "$T/err"
 }
 
-@test "key overwritten without a lease: it gets none from us" {
+@test "rlock sets no expiry on a key that was overwritten without one" {
   told -t 2
   r set "$L" forever >/dev/null
   ended "$HOLDER"
@@ -55,7 +55,7 @@ told() {
   is "$(r get "$L") $(r pttl "$L")" 'forever -1'
 }
 
-@test "another one's lease falls steadily, we never add to it" {
+@test "after a loss, rlock never renews the new holder's lease" {
   told -t 2 --on-lost warn
   r set "$L" other px 1500 >/dev/null
   wait_no_key "$L"
@@ -119,7 +119,7 @@ told() {
   is "$status" 9
 }
 
-@test "gone or taken at the end only: 76, a line; with warn the own status" {
+@test "a loss noticed only at the release gives 76, or the command's status with --on-lost warn" {
   local change
   for change in "del $L" "set $L another" "set $L another px 20000"; do
     r del "$L" >/dev/null
@@ -137,14 +137,14 @@ told() {
   done
 }
 
-@test "gone at the end: 76 also when the command died of a signal, or with a status" {
+@test "a loss noticed at the release gives 76 even if the command failed or died of a signal" {
   try "$RLOCK" -k "$K" -- sh -c '"$REDIS_CLI" -s "$REDIS_SOCK" del "$L"; exit 5'
   is "$status" 76
   try "$RLOCK" -k "$K" -- sh -c '"$REDIS_CLI" -s "$REDIS_SOCK" del "$L"; kill $$'
   is "$status" 76
 }
 
-@test "lost while --max-run or a TERM stops it" {
+@test "a lock that is lost while SIGTERM is stopping the command gives 76" {
   bg "$RLOCK" -t 2 -k "$K" --kill-after 20 -- bash -c 'trap "echo >\"$0.term\"" TERM
     echo $$ >"$0"; while :; do sleep 0.02; done' "$T/pid"
   local rlock=$PID
@@ -157,7 +157,7 @@ told() {
   is "$(r get "$L")" other
 }
 
-@test "the lease is renewed for several TTLs: never above the TTL, never without" {
+@test "over several renewals, the key always has an expiry, and never one above the TTL" {
   hold -t 1.5
   r -r 90 -i 0.04 pttl "$L" >"$T/samples"
   awk '$1 < 1 || $1 > 1500 { print; bad = 1 } END { exit bad }' "$T/samples"
@@ -192,7 +192,7 @@ told() {
   let_go
 }
 
-@test "scripts flushed, the connection killed: nothing happens" {
+@test "a holder keeps the lock when scripts are flushed and its connection is killed" {
   hold -t 2
   local i
   for i in 1 2 3 4 5 6; do

@@ -53,7 +53,7 @@ END
 rlock_runs_total{key="job\uFFFDFE",outcome="ran"} 2'
 }
 
-@test "renewals, what was left of the lease, a loss" {
+@test "the metrics record renewals, the lease margin and a lost lock" {
   hold -t 2 --metrics "$M"
   pass_ms 2300
   r del "$L" >/dev/null
@@ -127,7 +127,7 @@ rlock_runs_total{key="job\uFFFDFE",outcome="ran"} 2'
   is "$(grep -c '^# TYPE' "$M")" "$(grep '^# TYPE' "$M" | sort -u | grep -c .)"
 }
 
-@test "what rlock has not written, or is damaged, is left alone; the run is well" {
+@test "a foreign or damaged metrics file is left alone, and the run is not affected" {
   local file
   echo 'node_load1 0.5' >"$T/foreign"
   "$RLOCK" -k "$K" --metrics "$T/damaged" -- true
@@ -196,7 +196,7 @@ for line in open(sys.argv[1]):
   is "$(events "$T/err")" 'waiting acquired released '
 }
 
-@test "log: a loss, and the way to it" {
+@test "log: a lost lock produces the events acquired, lost and stopping" {
   bg sh -c 'exec "$RLOCK" -k "$K" --log json -t 2 -- sh -c "$SH_HOLD" "$T/pid" 2>"$T/err"'
   wait_pidfile "$T/pid" >/dev/null
   r del "$L" >/dev/null
@@ -205,7 +205,7 @@ for line in open(sys.argv[1]):
   is "$(events "$T/err")" 'acquired lost stopping '
 }
 
-@test "log: done before, errors, odd names, nothing at all with -q" {
+@test "log: skips, errors and unusual names are logged as JSON, and -q logs nothing" {
   "$RLOCK" -k "$K" --once 1h -- true
   "$RLOCK" -k "$K" --once 1h --log json -- true 2>"$T/err"
   is "$(events "$T/err")" 'skipped '
@@ -241,7 +241,7 @@ all_kinds() {
   [[ ! -s $T/said ]]
 }
 
-@test "the parser of Prometheus' own library reads it, with what we meant" {
+@test "the Prometheus client library parses the metrics file to the intended values" {
   local python
   for python in python3 /usr/bin/python3 ''; do
     [[ $python ]] || skip 'python3-prometheus-client is not there (make deps-check)'

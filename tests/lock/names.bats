@@ -37,7 +37,7 @@ named() {
   no_key "$L"
 }
 
-@test "odd names" {
+@test "a name may contain spaces, control bytes, braces, quotes and invalid UTF-8" {
   local name
   # shellcheck disable=SC1003
   for name in 'a b' '50%s' '%n%n' '%b' '日本語' $'a\nb' $'\xff\xfe' '"q"' "'" '*' \
@@ -77,7 +77,7 @@ named() {
   is "$output" 1
 }
 
-@test "1024 bytes are a name, and only itself" {
+@test "a name may have 1024 bytes, and even the last byte distinguishes two locks" {
   local long
   long=$(printf '%01023d' 0)
   named "${long}a"
@@ -90,7 +90,7 @@ named() {
   let_go
 }
 
-@test "1025 bytes, and none: usage errors" {
+@test "an empty name and a name of 1025 bytes are usage errors" {
   try "$RLOCK" -u unix:///nonexistent -k "$(printf '%01025d' 0)" -- true
   is "$status ${#lines[@]}" '64 1'
   try "$RLOCK" -u unix:///nonexistent -k '' -- true
@@ -121,7 +121,7 @@ named() {
   is "$output" 1
 }
 
-@test "the tag of a name decides the side keys' name" {
+@test "the queue of a lock with a hash tag in its name uses that tag" {
   record_timers
   K="a{b}$K" L="lock:$K"
   hold

@@ -9,7 +9,7 @@ teardown_file() { redis_stop; }
 setup() { rlock_setup; }
 teardown() { rlock_teardown; }
 
-@test "in again at once, as deep as one likes, and all is gone at the end" {
+@test "nested runs get the lock at once at any depth, and no key is left at the end" {
   try "$RLOCK" -k "$K" -n -- "$RLOCK" -k "$K" -n -- "$RLOCK" -k "$K" -n -- \
     sh -c 'exit 7'
   is "$status" 7
@@ -17,20 +17,20 @@ teardown() { rlock_teardown; }
   is "$(r exists "$L" "$Q" "rlock:holds:{$L}")" 0
 }
 
-@test "the tokens of all are in RLOCK_TOKENS, its own in RLOCK_TOKEN" {
+@test "RLOCK_TOKENS has the tokens of all enclosing runs, and RLOCK_TOKEN the run's own" {
   # shellcheck disable=SC2016
   try "$RLOCK" -k "$K" -- "$RLOCK" -k "$K" -- \
     sh -c 'set -- $RLOCK_TOKENS; [ $# = 2 ] && [ "$2" = "$RLOCK_TOKEN" ] && echo both'
   is "$status $output" '0 both'
 }
 
-@test "two locks nest, and inside the other the first one again" {
+@test "a nested run joins the outer lock through a run that holds a different lock" {
   try "$RLOCK" -k "$K" -n -- "$RLOCK" -k "$K.b" -n -- "$RLOCK" -k "$K" -n -- "$REDIS_CLI" -s "$REDIS_SOCK" exists "$L" "$L.b"
   is "$status $output" '0 2'
   is "$(r exists "$L" "$L.b")" 0
 }
 
-@test "through sh, xargs -P, make -j and a pool of workers" {
+@test "nested runs join the lock through sh, xargs -P, make -j and a pool of workers" {
   # shellcheck disable=SC2016
   try "$RLOCK" -k "$K" -- sh -c 'seq 8 | xargs -P 4 -I@ "$RLOCK" -n -k "$K" -- sh -c "echo @ >>$T/xargs"'
   is "$status" 0
@@ -79,7 +79,7 @@ teardown() { rlock_teardown; }
   is "$(r exists "rlock:holds:{$L}")" 0
 }
 
-@test "after a loss the tokens of the run are worth nothing" {
+@test "the tokens of a run that has lost the lock do not let a nested run join" {
   bg "$RLOCK" -k "$K" -t 2 --on-lost warn -- sh -c 'echo $$ >"$T/pid"
     until [ -e "$T/go" ]; do sleep 0.02; done; "$RLOCK" -n -k "$K" -- true; echo $? >"$T/status"'
   wait_pidfile "$T/pid" >/dev/null
@@ -90,7 +90,7 @@ teardown() { rlock_teardown; }
   is "$(r get "$L")" other
 }
 
-@test "who waits is served when the last of all is out, not before" {
+@test "a waiter gets the lock only after the outer run and all nested runs have ended" {
   bg "$RLOCK" -k "$K" -- sh -c '"$RLOCK" -k "$K" -- sh -c "echo \$\$ >\$T/pid
       until [ -e \$T/go ]; do sleep 0.02; done; echo inner >>\$T/order"
     "$RLOCK" -k "$K" -n -- sh -c "echo again >>\$T/order"'
@@ -159,7 +159,7 @@ teardown() { rlock_teardown; }
   no_key
 }
 
-@test "slots that are full of runs above: refused at once; else one more" {
+@test "a nested run takes another slot, or exits with 64 if its ancestors hold all slots" {
   try rl -j 2 -- "$RLOCK" -k "$K" -j 2 -n -- sh -c 'exit $RLOCK_SLOT'
   is "$status" 1
   try rl -j 1 -- "$RLOCK" -k "$K" -j 1 -- true

@@ -9,7 +9,7 @@ teardown_file() { redis_stop; }
 setup() { rlock_setup; D="rlock:done:{$L}"; }
 teardown() { rlock_teardown; }
 
-@test "min-hold: the lock stays taken, rlock does not" {
+@test "--min-hold keeps the lock taken after rlock has exited" {
   try "$RLOCK" -k "$K" --min-hold 1h -t 5 -- sh -c 'exit 3'
   is "$status" 3
   between 3500000 "$(r pttl "$L")" 3600000
@@ -17,14 +17,14 @@ teardown() { rlock_teardown; }
   is "$status" 75
 }
 
-@test "min-hold: counted from when it was taken; over, nothing is left" {
+@test "--min-hold counts from when the lock was taken, so a longer run leaves no key" {
   "$RLOCK" -k "$K" --min-hold 300ms -- sh -c 'exec sleep 0.4'
   no_key
   "$RLOCK" -k "$K" --min-hold 1 -- true
   between 1 "$(r pttl "$L")" 1000
 }
 
-@test "min-hold: who waits is served when it is over" {
+@test "a waiter gets the lock when --min-hold expires" {
   local from
   record_timers
   from=$(now_ms)
@@ -43,7 +43,7 @@ teardown() { rlock_teardown; }
   no_key
 }
 
-@test "min-hold: a run that was interrupted in line leaves nothing of it" {
+@test "--min-hold does not apply to a run that is interrupted while it waits" {
   hold
   bg "$RLOCK" -k "$K" --min-hold 1h -- true
   wait_waiters 1
@@ -53,7 +53,7 @@ teardown() { rlock_teardown; }
   no_key
 }
 
-@test "min-hold: a slot" {
+@test "--min-hold with -j keeps only the run's own slot taken" {
   "$RLOCK" -k "$K" -j 2 --min-hold 1h -- true
   "$RLOCK" -k "$K" -j 2 -n -- sh -c '[ "$RLOCK_SLOT" = 1 ]'
   hold -j 2
@@ -61,7 +61,7 @@ teardown() { rlock_teardown; }
   is "$status" 75
 }
 
-@test "min-hold: a slot goes on to who waits for it when it is over" {
+@test "a waiter gets the slot when its --min-hold expires" {
   local from
   record_timers
   from=$(now_ms)
@@ -78,7 +78,7 @@ teardown() { rlock_teardown; }
 
 like_cooling() { [[ $(r zrange "$L" 0 -1) == j1:0:rlock:1:cooling:* ]]; }
 
-@test "min-hold: also of a command that was stopped, by a signal or --max-run" {
+@test "--min-hold also applies if a signal or --max-run has stopped the command" {
   hold --min-hold 1h
   let_go
   is "$status" 143
@@ -95,7 +95,7 @@ like_cooling() { [[ $(r zrange "$L" 0 -1) == j1:0:rlock:1:cooling:* ]]; }
 # long it stays taken from then on by the server, in PX.  The wall clock is in
 # the token alone, as START_MS, for --status to show.  So what is left to be
 # shown here is that whoever comes before the time is over, comes too late.
-@test "min-hold: one line in the crontabs of many: run once, whenever they come" {
+@test "with --min-hold, hosts that start the same crontab line at different moments run it once" {
   local i
   for i in 1 2 3 4 5 6; do
     bg "$RLOCK" -n -E 0 -k "$K" -t 5 --min-hold 1h -- sh -c 'echo ran >>"$T/log"'
@@ -120,7 +120,7 @@ like_cooling() { [[ $(r zrange "$L" 0 -1) == j1:0:rlock:1:cooling:* ]]; }
   is "$(r get "$L")" other
 }
 
-@test "min-hold: of a nested run" {
+@test "--min-hold of a nested run keeps the lock taken after the outer run" {
   "$RLOCK" -k "$K" -- "$RLOCK" -k "$K" --min-hold 1h -- true
   try "$RLOCK" -k "$K" -n -- true
   is "$status" 75
@@ -206,7 +206,7 @@ in'
   is "$(r exists "$L" "$Q")" 0
 }
 
-@test "once: when it fails, the next in line tries" {
+@test "--once: if the command fails, the next waiter runs it" {
   local i
   for i in $(seq 5); do
     bg "$RLOCK" -k "$K" --once 1h -w 20 -- \
@@ -216,7 +216,7 @@ in'
   is "$(lines "$T/log")" 3
 }
 
-@test "once: with min-hold, shared, slots and nested runs" {
+@test "--once works with --min-hold, shared locks, slots and nested runs" {
   local kind
   for kind in '' -s '-j 2' '--min-hold 200ms'; do
     r del "$D" >/dev/null

@@ -88,7 +88,7 @@ left_behind() {
   wait_gone "$behind"
 }
 
-@test "what repeats a release has no descriptor, directory or session of the caller" {
+@test "the process that repeats a release keeps no descriptor, directory or session of the caller" {
   local behind
   mkdir "$T/dir"
   cd "$T/dir"
@@ -105,7 +105,7 @@ left_behind() {
   wait_gone "$behind"
 }
 
-@test "the background gives up when the lease expires, and after ten minutes" {
+@test "the background process stops repeating a release when the lease expires, or after ten minutes" {
   local long short
   clock_ahead 0
   bg "${WITH_CLOCK[@]}" "$RLOCK" -k "long$K" -t 1h --command-timeout 1 -- sh -c "$SH_HOLD" "$T/pid"
@@ -299,7 +299,7 @@ is_refused() {
   is_refused 'has done the job'
 }
 
-@test "retake: nor is one whose scheduled period another host has done" {
+@test "retake: a job is not resumed if another host has completed its scheduled period" {
   local daily
   daily=$(date -d '13 hours ago' '+%-M %-H * * *')
   retaker --every "$daily"
@@ -340,7 +340,7 @@ waits_quietly() {
   wait_waiters 1
 }
 
-@test "a waiter says nothing about an outage that it survives, but a person is told" {
+@test "a waiter under cron says nothing about an outage that it survives, but a person is notified" {
   "$RLOCK" --acquire -k "$K" -t 1h >/dev/null
   waits_quietly cron
   local cron=$PID

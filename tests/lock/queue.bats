@@ -58,7 +58,7 @@ hand_over() {
   nothing_left
 }
 
-@test "more dead ahead than one release drops: who lives is served all the same, at once" {
+@test "a live waiter gets the lock at once, even behind more dead waiters than one release removes" {
   takes 0 2000 many_dead_ahead
 }
 
@@ -156,7 +156,7 @@ five_dead_ahead() {
   is "$(cat "$T/order")" last
 }
 
-@test "killed ones between the living: the order is kept" {
+@test "live waiters keep their order when waiters between them are killed" {
   hold
   local i pids=()
   for i in 1 2 3 4 5 6; do
@@ -173,7 +173,7 @@ five_dead_ahead() {
   nothing_left
 }
 
-@test "all waiters and the holder killed: a newcomer is in after the lease" {
+@test "if the holder and all waiters are killed, a new run gets the lock when the lease expires" {
   takes 0 1000 all_dead
 }
 
@@ -290,7 +290,7 @@ stopped_while_frozen() {
   nothing_left
 }
 
-@test "-w over in the queue: no entry, the next one keeps its place" {
+@test "a waiter whose -w expires leaves the queue, and the next waiter keeps its place" {
   record_timers
   hold
   bg "$RLOCK" -k "$K" -w 3 -- touch "$T/ran"
@@ -366,9 +366,9 @@ lose_queue() {
 }
 
 @test "the key of the queue is deleted: ten waiters run in their order" { lose_queue -x "$Q"; }
-@test "the same with slots" { lose_queue -j1 "$Q"; }
+@test "ten waiters for a slot run in order after the key of the queue is deleted" { lose_queue -j1 "$Q"; }
 @test "all keys are deleted: ten waiters run in their order" { lose_queue -x "$L" "$Q"; }
-@test "the same with slots (2)" { lose_queue -j1 "$L" "$Q"; }
+@test "ten waiters for a slot run in order after all keys are deleted" { lose_queue -j1 "$L" "$Q"; }
 
 @test "a wait ends with a last try: the lock may have become free a moment ago" {
   r set "$L" other px 200 >/dev/null
@@ -376,7 +376,7 @@ lose_queue() {
   is "$status $output" '0 ran'
 }
 
-@test "the queue has a TTL, the lock of a granted one too" {
+@test "the queue has a TTL, and so has a lock that was just granted to a waiter" {
   record_timers
   hold
   waiter next
@@ -390,7 +390,7 @@ lose_queue() {
   is "$status" 0
 }
 
-@test "the command of a granted one runs under its full lease" {
+@test "a waiter that is granted the lock starts its command with a full lease" {
   hold
   bg "$RLOCK" -t 20 -k "$K" -- "$REDIS_CLI" -s "$REDIS_SOCK" pttl "$L" >"$T/pttl"
   local next=$PID
@@ -430,7 +430,7 @@ lose_queue() {
   nothing_left
 }
 
-@test "the database is as empty as before after waits that were in vain" {
+@test "waiters that give up leave no keys in the database" {
   hold
   local i pids=()
   for i in $(seq 20); do

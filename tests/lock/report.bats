@@ -28,7 +28,7 @@ says() {
   done
 }
 
-@test "--report: valid JSON, to python's mind too" {
+@test "--report writes JSON that Python accepts as valid" {
   command -v python3 >/dev/null || skip "no python3"
   "$RLOCK" -k $'odd "\\ \x01\xff\n é' --report "$T/r" -- true
   python3 -m json.tool "$T/r" >/dev/null
@@ -41,12 +41,12 @@ assert d["signal"] is None and d["holder"] is None and d["message"] is None, d
 assert d["outcome"] == "ran" and d["token"].startswith("rlock:1:"), d' "$T/r"
 }
 
-@test "--report: all the fields" {
+@test "--report writes all the fields" {
   "$RLOCK" -k "$K" --report "$T/report.json" -- true
   report
 }
 
-@test "--report: ran" {
+@test "--report records the status, signal, times and renewals of a command that ran" {
   R=$T/report.json
   try "$RLOCK" -k "$K" -t 2 --report "$R" -- sh -c 'sleep 2.4; exit 5'
   is "$status" 5
@@ -81,7 +81,7 @@ assert d["outcome"] == "ran" and d["token"].startswith("rlock:1:"), d' "$T/r"
   [[ $(fact "$R" holder) == *"$HOLDER"* ]]
 }
 
-@test "--report: where and when, whatever came of it" {
+@test "--report records the host and the end time, even if the server is unreachable" {
   local before after R=$T/report.json
   before=$(date -u +%FT%T)
   try "$RLOCK" -n -u unix:///nonexistent -k "$K" --report "$R" -- true
@@ -91,7 +91,7 @@ assert d["outcome"] == "ran" and d["token"].startswith("rlock:1:"), d' "$T/r"
   [[ $(fact "$R" ended) =~ ^20[0-9-]+T[0-9:]+\.[0-9]{3}Z$ ]]
 }
 
-@test "--report: lost, timeout, interrupted, error, unavailable, refused" {
+@test "--report records the outcomes lost, timeout, interrupted, error, unavailable and refused" {
   R=$T/report.json
   try "$RLOCK" -k "$K" --report "$R" -- "$REDIS_CLI" -s "$REDIS_SOCK" del "$L"
   says outcome lost exit_status 76
@@ -126,7 +126,7 @@ assert d["outcome"] == "ran" and d["token"].startswith("rlock:1:"), d' "$T/r"
   done
 }
 
-@test "--report: what is no regular file is left alone, status unchanged" {
+@test "--report leaves a path that is not a regular file alone, and keeps the exit status" {
   mkfifo "$T/fifo"
   mkdir "$T/dir"
   local target
@@ -184,7 +184,7 @@ assert d["outcome"] == "ran" and d["token"].startswith("rlock:1:"), d' "$T/r"
   is "$(find "$T" -name 'r.*' | wc -l | tr -d ' ')" 0
 }
 
-@test "--report: a read-only folder, a full disk: a line, status and lock as ever" {
+@test "--report on a full disk prints a warning, keeps the exit status, and releases the lock" {
   "${UNSHARE[@]}" -m true 2>/dev/null || skip "no mount namespaces here (they take root)"
   try "${UNSHARE[@]}" -m sh -c 'mkdir "$T/small" && mount -t tmpfs -o size=4k none "$T/small" &&
     head -c 4096 /dev/zero >"$T/small/fill"
@@ -242,7 +242,7 @@ assert d["outcome"] == "ran" and d["token"].startswith("rlock:1:"), d' "$T/r"
   grep -q 'done after .* s, exit status 3$' "$T/err"
 }
 
-@test "free and silent: not a byte without -v" {
+@test "a run on a free lock prints nothing without -v" {
   try "$RLOCK" -k "$K" -- true
   is "$status $output" '0 '
   try "$RLOCK" -k "$K" -- sh -c 'exit 9'
@@ -275,7 +275,7 @@ assert d["outcome"] == "ran" and d["token"].startswith("rlock:1:"), d' "$T/r"
   [[ $output == *"$T/none"* ]]
 }
 
-@test "password file over URL over REDISCLI_AUTH; the latter passes to the command" {
+@test "a password file overrides the URL, which overrides REDISCLI_AUTH; the command inherits that" {
   r acl setuser pwuser2 reset on '>right' '~*' '&*' '+@all' >/dev/null
   printf 'right\n' >"$T/pw"
   local url=unix://pwuser2@$REDIS_SOCK

@@ -93,7 +93,7 @@ teardown() { rlock_teardown; }
   TZDIR=/nowhere rl --every @daily true
 }
 
-@test "--attempts: of many hosts so many start a job that fails, until the next period" {
+@test "--attempts limits how many hosts start a failing job in one period" {
   local every pid pids statuses
   for every in "$DAILY" 1d; do
     pids=() statuses=''

@@ -195,16 +195,16 @@ excludes_and_hands_over() {
   joins
 }
 
-@test "local:" {
+@test "a section on a local lock keeps others out, and hands the lock over" {
   RLOCK_URL=local:$T excludes_and_hands_over
 }
 
-@test "a majority of servers" {
+@test "a section on a majority of servers keeps others out, and hands the lock over" {
   quorum_start 3
   T=$(mktemp -d "$T/XXXXXX") excludes_and_hands_over
 }
 
-@test "Redis Cluster" {
+@test "a section on Redis Cluster keeps others out, and hands the lock over" {
   cluster_start
   T=$(mktemp -d "$T/XXXXXX") excludes_and_hands_over
 }

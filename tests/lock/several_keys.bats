@@ -61,7 +61,7 @@ nothing_left() { is "$(r keys "*$K.*")" ''; }
   nothing_left
 }
 
-@test "-w is for all of them together" {
+@test "-w limits the total wait for all locks" {
   hold_one "$A"
   local first=$OTHER run
   record_timers
@@ -78,7 +78,7 @@ nothing_left() { is "$(r keys "*$K.*")" ''; }
   [[ ! -e $T/ran ]]
 }
 
-@test "-r is for all of them together" {
+@test "-r limits the total number of retries for all locks" {
   hold_one "$A"
   local first=$OTHER run
   record_timers
@@ -95,7 +95,7 @@ nothing_left() { is "$(r keys "*$K.*")" ''; }
   [[ ! -e $T/ran ]]
 }
 
-@test "those that are held are renewed while it waits for the next one" {
+@test "the locks already held are renewed while rlock waits for the next lock" {
   local token
   hold_one "$B"
   bg "$RLOCK" -t 2 -k "$A" -k "$B" -- true
@@ -108,7 +108,7 @@ nothing_left() { is "$(r keys "*$K.*")" ''; }
   is "$status" 0
 }
 
-@test "one is lost while it waits: it waits for all of them again" {
+@test "if one lock is lost while rlock waits for another, it waits for all locks again" {
   hold_one "$B"
   bg "$RLOCK" -t 2 -k "$A" -k "$B" --report "$T/report" -- "$RLOCK" --status "$A" >"$T/out" 2>&1
   wait_key "rlock:queue:{lock:$B}"
@@ -122,7 +122,7 @@ nothing_left() { is "$(r keys "*$K.*")" ''; }
   nothing_left
 }
 
-@test "while it waits for all of them again, a connection breaks" {
+@test "a run survives a broken connection while it waits for all locks again after a loss" {
   hold_one "$K.c"
   bg "$RLOCK" -t 2 -k "$A" -k "$B" -k "$K.c" -- true >"$T/out" 2>&1
   wait_key "rlock:queue:{lock:$K.c}"
@@ -175,7 +175,7 @@ nothing_left() { is "$(r keys "*$K.*")" ''; }
   [[ ! -e $T/ran ]]
 }
 
-@test "locks of this host: all of them" {
+@test "with local:, all locks are held during the command and released after it" {
   export RLOCK_URL=local:
   try "$RLOCK" -k "$B" -k "$A" -- sh -c '
     "$RLOCK" -k "$A" -n -E 3 -- true || exit
@@ -197,7 +197,7 @@ nothing_left() { is "$(r keys "*$K.*")" ''; }
 }
 _allows_more_clients() { [[ $(r config set maxclients 500) == OK ]]; }
 
-@test "locks of this host: one is taken by another run while it waits" {
+@test "with local:, a run waits again for a lock that another run took during its wait" {
   export RLOCK_URL=local:$T/locks
   local run first err=$T/err
   hold_one "$B"

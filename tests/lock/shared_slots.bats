@@ -27,14 +27,14 @@ teardown() { rlock_teardown; }
   is "$(r exists "$L" "$Q")" 0
 }
 
-@test "slots: a killed holder's is free when its lease is over" {
+@test "the slot of a killed holder becomes free when its lease expires" {
   hold -j 1 -t 2
   vanish "$HOLDER"
   try "$RLOCK" -k "$K" -j 1 -w 10 -- sh -c 'exit "$RLOCK_SLOT"'
   is "$status" 0
 }
 
-@test "shared: together; a writer waits for all, and readers behind it for the writer" {
+@test "readers share the lock, a writer waits for them all, and later readers wait for the writer" {
   hold -s
   FIRST=$HOLDER
   hold -s
@@ -67,7 +67,7 @@ teardown() { rlock_teardown; }
   is "$(r exists "$Q")" 0
 }
 
-@test "shared: renewed as any, and told when it is lost" {
+@test "a shared lock is renewed, and its holder exits with 76 when it is lost" {
   hold -s -t 2
   pass_ms 2400
   is_key
@@ -76,7 +76,7 @@ teardown() { rlock_teardown; }
   is "$status" 76
 }
 
-@test "kinds that can't meet: 78, with both named" {
+@test "incompatible kinds of lock give 78, and the message names both kinds" {
   hold -j 4
   try "$RLOCK" -k "$K" -- true
   is "$status" 78
@@ -132,7 +132,7 @@ teardown() { rlock_teardown; }
   no_key
 }
 
-@test "slots: a killed holder's goes on to who waits, the other stays where it is" {
+@test "the slot of a killed holder goes to a waiter, and the other holder keeps its slot" {
   hold -j 2 -t 20
   FIRST=$HOLDER
   hold -j 2 -t 2
@@ -148,7 +148,7 @@ teardown() { rlock_teardown; }
   no_key
 }
 
-@test "what this run has not, is not in the environment" {
+@test "inherited RLOCK_SLOT, RLOCK_FENCE and RLOCK_SHARD are removed if they do not apply" {
   try env RLOCK_SLOT=7 RLOCK_FENCE=7 RLOCK_SHARD=7 "$RLOCK" -k "$K" -- env
   [[ $output == *RLOCK_TOKEN=rlock:* ]]
   is "$(grep -cE '^RLOCK_(SLOT|FENCE|SHARD)=' <<<"$output" || true)" 0
@@ -171,7 +171,7 @@ teardown() { rlock_teardown; }
   is "$(grep -c =no <<<"$output" || true)" 0
 }
 
-@test "fence: in the environment and the report, growing" {
+@test "the fencing token increases, and appears in the environment and the report" {
   local a b
   a=$("$RLOCK" -k "$K" --fence --report "$T/report" -- printenv RLOCK_FENCE)
   is "$(fact "$T/report" fence)" "$a"

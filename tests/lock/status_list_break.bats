@@ -22,7 +22,7 @@ print(eval("(" + sys.argv[2] + ")"))' "$1" "$2"
 
 look() { try to_files "$RLOCK" "$@"; }
 
-@test "status: free is 1, held is 0, and who holds it" {
+@test "--status exits with 1 for a free lock, and with 0 for a held lock, whose holder it names" {
   look --status "$K"
   is "$status" 1
   is "$(cat "$T/out")" "$K: free"
@@ -37,7 +37,7 @@ look() { try to_files "$RLOCK" "$@"; }
   is "$status" 0
 }
 
-@test "status: options and the operand mix, behind the verb" {
+@test "--status accepts options before and after the key, but the key must follow --status" {
   look --status --prefix lock: "$K" -q
   is "$status" 1
   look "$K" --status
@@ -64,7 +64,7 @@ look() { try to_files "$RLOCK" "$@"; }
   let_go
 }
 
-@test "status: slots" {
+@test "--status --json shows the number of slots and the slot of each holder" {
   hold -j 3
   look --status "$K" --json
   is "$(json "$T/out" 'd["state"], d["mode"], d["slots"],
@@ -72,7 +72,7 @@ look() { try to_files "$RLOCK" "$@"; }
     "('held', 'slots', 3, [(0, $HOLDER)])"
 }
 
-@test "status: nested runs, each of them, and no mark of it shown" {
+@test "--status shows each nested run as a holder, without the internal nesting marker" {
   bg "$RLOCK" -k "$K" -- "$RLOCK" -k "$K" --note inner -- \
     sh -c "$SH_HOLD" "$T/pid"
   wait_pidfile "$T/pid" >/dev/null
@@ -86,7 +86,7 @@ look() { try to_files "$RLOCK" "$@"; }
     "(2, ['None', 'inner'])"
 }
 
-@test "status: cooling down, done before, the fence" {
+@test "--status shows --min-hold, the --once marker and the fencing token" {
   "$RLOCK" -k "$K" --min-hold 1h --once 1d --fence -- true
   look --status "$K"
   is "$status" 0
@@ -141,7 +141,7 @@ look() { try to_files "$RLOCK" "$@"; }
   is "$(json "$T/out" '[e["key"] for e in d]')" "['$K:1', '$K:2', '$K:3']"
 }
 
-@test "list: a pattern is for the name, and the prefix is itself" {
+@test "--list matches a pattern against the name, and takes the prefix literally" {
   r set "p*:$K" "rlock:1:$(printf %032x 1):h:u:1:0:" px 60000 >/dev/null
   r set "px:$K" "rlock:1:$(printf %032x 2):h:u:2:0:" px 60000 >/dev/null
   look --list --prefix 'p*:' --json
@@ -160,7 +160,7 @@ look() { try to_files "$RLOCK" "$@"; }
   is "$(json "$T/out" 'd["key"]')" "$K:a*"
 }
 
-@test "list: without a prefix, side keys are no locks" {
+@test "--list with an empty prefix does not show rlock's auxiliary keys as locks" {
   hold --prefix '' -s
   bg "$RLOCK" -k "$K" --prefix '' -w 20 -- true
   export Q="rlock:queue:{$K}"
@@ -183,7 +183,7 @@ look() { try to_files "$RLOCK" "$@"; }
     'board foreign;list foreign;shared shared;string foreign;'
 }
 
-@test "list: what is free, though its key is there, is left out" {
+@test "--list omits a lock whose holders have all expired, even if its key still exists" {
   r zadd "$L" 1 "s0:rlock:1:$(printf %032x 1):h:u:1:0:" >/dev/null
   look --list "$K"
   is "$status$(cat "$T/out")" 0
@@ -245,7 +245,7 @@ look() { try to_files "$RLOCK" "$@"; }
   is "$(sed -n 2,4p "$T/out" | tr -s ' \n' ' ' | grep -c "pid $HOLDER, $note), asked at ")" 1
 }
 
-@test "break: the holder finds out at once, the next one runs, and it is said who lost it" {
+@test "--break names the holder and notifies it at once, and the next waiter runs" {
   hold -t 60
   bg "$RLOCK" -k "$K" -w 20 -- sh -c "$SH_HOLD" "$T/next"
   wait_waiters 1
@@ -259,7 +259,7 @@ look() { try to_files "$RLOCK" "$@"; }
   is "$status" 76
 }
 
-@test "break: by a user that may not see who is connected, the next renewal tells" {
+@test "after --break by a user who may not list clients, the holder finds out at its next renewal" {
   r acl setuser meek on '>pw' '~*' '&*' +@all -client >/dev/null
   hold -t 2
   look --break "$K" -u "unix://meek:pw@$REDIS_SOCK"
@@ -279,7 +279,7 @@ look() { try to_files "$RLOCK" "$@"; }
   is "$status" 76
 }
 
-@test "break: all that share it, or are in its slots, or in it by nesting" {
+@test "--break takes the lock from all readers, slot holders and nested runs" {
   local kind
   for kind in -s '-j 2'; do
     rm -f "$T/pid"
@@ -311,7 +311,7 @@ look() { try to_files "$RLOCK" "$@"; }
   is "$status" 76
 }
 
-@test "break: what --acquire has taken, and what cools down" {
+@test "--break removes a lock taken by --acquire or kept by --min-hold" {
   "$RLOCK" --acquire -k "$K" -t 60 --note step >"$T/token"
   look --break "$K"
   is "$status" 0
@@ -323,7 +323,7 @@ look() { try to_files "$RLOCK" "$@"; }
   no_key
 }
 
-@test "break: nothing there is 1, somebody's data 78 and untouched" {
+@test "--break exits with 1 for a free lock, and with 78 for other data, which it leaves alone" {
   look --break "$K"
   is "$status" 1
   r zadd "$L" 5 player >/dev/null
@@ -370,7 +370,7 @@ _has_socket() { [[ $(fds "$1") == *socket:* ]]; }
   is "$status $(cat "$T/err")" '143 '
 }
 
-@test "no server: 69 within the time; no right: 77" {
+@test "an unreachable server gives 69 in time, and a missing permission gives 77" {
   look --status "$K" -u redis://127.0.0.1:1 --connect-timeout 0.3
   is "$status" 69
   look --list -u redis://127.0.0.1:1 --connect-timeout 0.3

@@ -13,7 +13,7 @@ setup() {
 }
 teardown() { rlock_teardown; }
 
-@test "the holder learns of it at once, and the waiter starts only after its end" {
+@test "the holder learns of --stop at once, and the waiter starts only after the holder has ended" {
   local holder waiter
   bg "$RLOCK" -k "$K" -t 1h --kill-after 60 --history 3 --report "$T/report" -c "$SLOW" 2>"$T/said"
   holder=$PID

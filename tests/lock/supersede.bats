@@ -50,7 +50,7 @@ ran_in_order() {
   ran_in_order third
 }
 
-@test "who comes later waits for it, and the next newest one supersedes both" {
+@test "a later waiter queues behind a --supersede run, and the next such run supersedes both" {
   local newest later
   hold
   waiter newest --supersede
@@ -162,7 +162,7 @@ _left_of() { # COUNT PID...
   ran_in_order new
 }
 
-@test "the newest one loses its connection: it supersedes nobody who came after, nor itself" {
+@test "a --supersede run that reconnects supersedes neither itself nor later waiters" {
   local new
   hold
   waiter new --supersede
@@ -202,7 +202,7 @@ _others_first() {
   [[ $(r zcard "$Q") == 2 && $(r zrange "$Q" 0 0) == *:new && $(r zrange "$Q" 0 0) != *"$1" ]]
 }
 
-@test "the newest one gives up: those that it has superseded stay away" {
+@test "superseded waiters do not run, even if the run that superseded them gives up" {
   local old
   hold
   waiter old
@@ -233,7 +233,7 @@ _others_first() {
   is "$status $(cat "$T/order")" '0 new'
 }
 
-@test "a nested run supersedes nobody: who waits came after the outer one" {
+@test "a nested run supersedes no waiter, because the waiters came after the outer run" {
   bg "$RLOCK" -k "$K" -- sh -c 'echo $$ >"$0.pid"; until [ -e "$0" ]; do sleep 0.05; done
     exec "$RLOCK" -k "$K" --supersede -- true' "$T/go"
   local outer=$PID

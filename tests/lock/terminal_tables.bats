@@ -69,7 +69,7 @@ for line in text.decode().splitlines():
   unsaid '\.\.\.' "$T/text"
 }
 
-@test "--runs at 80 and at 200 columns" {
+@test "--runs drops columns on a terminal of width 80, and shows them all at width 200" {
   shows 80 --runs notes
   said "$T/text" '^START .*OUTCOME +BY +NOTE$'
   said "$T/text" ' ran +[^ ]+@.* 很长.*'
@@ -78,7 +78,7 @@ for line in text.decode().splitlines():
   said "$T/text" ' 3  failed +[^ ]+@[^ ]+ +full dump$'
 }
 
-@test "--overdue at 80 and at 200 columns" {
+@test "--overdue drops columns on a terminal of width 80, and shows them all at width 200" {
   shows 80 --overdue
   said "$T/text" '^KEY +WHY +LAST ATTEMPT +NOTE$'
   said "$T/text" '^备份.*\.\.\..*夜间 +only 2.0 s allowed +failed, exit 3.* full dump$'

@@ -16,7 +16,7 @@ teardown() { rlock_teardown; }
 # out ACTION [ARGUMENT...]: a run that finds no server.
 out() { try "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable "$@"; }
 
-@test "fail, the default: 69, and the command is not run" {
+@test "--on-unreachable fail, the default, exits with 69 and does not run the command" {
   out fail -- touch "$T/ran"
   is "$status" 69
   try "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" -- touch "$T/ran"
@@ -24,7 +24,7 @@ out() { try "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable
   [[ ! -e $T/ran ]]
 }
 
-@test "skip: 0, one line, and the command is not run" {
+@test "--on-unreachable skip prints one line, exits with 0 and does not run the command" {
   out skip --once-exit-code 9 --report "$T/report" -- touch "$T/ran"
   is "$status" 0
   is "${#lines[@]}" 1
@@ -34,7 +34,7 @@ out() { try "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable
   is "$(fact "$T/report" message)" "${output#rlock: "$K": }"
 }
 
-@test "run: the command runs without a lock, a line each time, its own status" {
+@test "--on-unreachable run warns each time, runs the command without a lock and passes its status" {
   out run --report "$T/report" -- sh -c 'env >"$T/env"; exit 3'
   is "$status" 3
   is "${#lines[@]}" 1
@@ -47,7 +47,7 @@ out() { try "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable
   is "$status" 137
 }
 
-@test "run: nobody is kept out" {
+@test "--on-unreachable run does not keep other runs out" {
   bg "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable run -- sh -c "$SH_HOLD" "$T/hold.pid"
   HOLDER=$PID
   CMD=$(wait_pidfile "$T/hold.pid")
@@ -58,7 +58,7 @@ out() { try "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable
   group_gone "$CMD"
 }
 
-@test "run: --max-run, signals and SIGKILL to rlock are as ever" {
+@test "with --on-unreachable run, --max-run, signals and SIGKILL to rlock still stop the command" {
   out run --max-run 100ms -- sleep 30
   is "$status" 124
   bg "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable run -t 200ms -- sh -c "$SH_HOLD" "$T/hold.pid"
@@ -69,7 +69,7 @@ out() { try "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable
   wait_gone "$CMD"
 }
 
-@test "local: the lock of this host, whose busy is busy" {
+@test "--on-unreachable local takes a local lock, and exits with 75 if that lock is busy" {
   needs_root
   "${UNSHARE[@]}" -m true || skip 'no mounts can be made here'
   try "${UNSHARE[@]}" -m sh -c '
@@ -96,7 +96,7 @@ out() { try "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable
   [[ $(fact "$T/report" message) == 'skipped (--once): already done at '* ]]
 }
 
-@test "local: -w is for both waits together" {
+@test "with --on-unreachable local, -w limits the total wait for the server and the local lock" {
   needs_root
   "${UNSHARE[@]}" -m true || skip 'no mounts can be made here'
   try "${UNSHARE[@]}" -m sh -c '
@@ -108,7 +108,7 @@ out() { try "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable
   [[ $output == *'on this host only'* && $output != *waiting:* ]]
 }
 
-@test "several servers: a majority that refuses us is no outage, though another is down" {
+@test "--on-unreachable does not apply if a majority refuses rlock, even with another server down" {
   r config set requirepass secret >/dev/null
   ln -s "$REDIS_SOCK" "$T/second"
   try "$RLOCK" -u "$GONE" -u "unix://$REDIS_SOCK" -u "unix://$T/second" -k "$K" -n \
@@ -130,7 +130,7 @@ out() { try "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable
   cmp "$T/want" "$T/got"
 }
 
-@test "a server that holds the lock, refuses us or can't is no reason" {
+@test "--on-unreachable does not apply to a busy lock, a key of another type or a refused login" {
   hold
   try "$RLOCK" -k "$K" -n --on-unreachable run -- touch "$T/ran"
   is "$status" 75
@@ -145,7 +145,7 @@ out() { try "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable
   [[ ! -e $T/ran ]]
 }
 
-@test "who was told of a holder ends as busy, not without a server" {
+@test "a waiter that has seen a holder exits with 75 instead of falling back during an outage" {
   hold
   bg "$RLOCK" -v -k "$K" -w 2 --on-unreachable run -- touch "$T/ran" 2>"$T/err"
   wait_line "$T/err" 'waiting: held by'
@@ -165,7 +165,7 @@ out() { try "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable
   [[ ! -e $T/ran ]]
 }
 
-@test "too few replicas is no reason: the lock was there" {
+@test "--on-unreachable does not apply if too few replicas confirm the lock" {
   try "$RLOCK" -k "$K" -t 1 --replicas 1 --on-unreachable run -- touch "$T/ran"
   is "$status" 69
   [[ ! -e $T/ran ]]

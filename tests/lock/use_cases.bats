@@ -157,7 +157,7 @@ line() { tr '\n' ' ' | sed 's/ $//'; }
   wait_gone "$(cat pid)"
 }
 
-@test "form: ten clicks at once are one submission, and again when the time is over" {
+@test "form: ten simultaneous clicks submit once, and another works after --once expires" {
   local i pids=()
   job submit.sh 'echo ran >>runs'
   gate submit:u42
@@ -311,7 +311,7 @@ READ='[ "$(uniq -c file | tr -s " " | cut -d" " -f2 | head -1)" = 2 ] || echo ha
   is "$(line <runs)" 'step step other'
 }
 
-@test "CI: a step that comes when the lock is lost, or stays when its lease is over" {
+@test "CI: a step cannot use, renew or release a lock with a token that has expired or was lost" {
   local token
   token=$("$RLOCK" --acquire -k release -t 0.5)
   # The lease of the step outlives that of --acquire, and is the last.
@@ -331,7 +331,7 @@ READ='[ "$(uniq -c file | tr -s " " | cut -d" " -f2 | head -1)" = 2 ] || echo ha
   let_go
 }
 
-@test "a lock that cools down: who holds it is said, and who waits gets it then" {
+@test "a lock kept by --min-hold names its last holder, and then goes to a waiter" {
   local start
   record_timers
   "$RLOCK" -k "$K" --min-hold 1.5 -- true

@@ -62,7 +62,7 @@ bad_url() {
   bad_url "sentinel://$AT" 'lacks the name of the primary'
 }
 
-@test "two URLs that are one server are refused, the same one before it is asked" {
+@test "the same URL twice gives 64 without connecting, and two URLs of one server give 78" {
   try to_files traced "$T/strace" connect "$RLOCK" -k "$K" -n -u "redis://$AT" -u "redis://$AT" -- touch "$T/ran"
   is "$status" 64
   is "$(wc -l <"$T/err")" 1
@@ -79,7 +79,7 @@ bad_url() {
   is "$status" 0
 }
 
-@test "ways to write the server that is meant" {
+@test "all supported spellings of a URL reach the server" {
   local url
   ln -s "$REDIS_SOCK" "$T/so ck+x"
   for url in "redis://$AT" "redis://$AT/" "redis://$AT/0" "REDIS://$AT" \
@@ -165,7 +165,7 @@ private_hosts_or_skip() {
   [[ $status -eq 0 ]] || skip "no private mounts here: $(cat "$T/err")"
 }
 
-@test "a name with several addresses, of which the first refuse" {
+@test "rlock tries the next address of a host name if the first ones refuse the connection" {
   record_timers
   private_hosts_or_skip
   with_hosts "127.0.0.2 lockhost
@@ -187,7 +187,7 @@ private_hosts_or_skip() {
   said "$T/err" 'lockhost.*refused'
 }
 
-@test "a name: held, reconnected, waited for, released; the resolver may fail meanwhile" {
+@test "a holder reconnects to the last good address when the host name no longer resolves" {
   private_hosts_or_skip
   WITH=(bg)
   with_hosts "127.0.0.1 lockhost" rl -u "redis://lockhost:$REDIS_PORT" -t 2 -- \
@@ -206,7 +206,7 @@ private_hosts_or_skip() {
   no_trace
 }
 
-@test "a name that is not known: 69, which name, bounded by the connect timeout" {
+@test "an unknown host name gives 69 within the connect timeout, and the message names it" {
   private_hosts_or_skip
   takes 0 2000 with_hosts "" rl --connect-timeout 0.8 -u "redis://no.such.host.invalid:$REDIS_PORT" -- true
   is "$status" 69
@@ -296,7 +296,7 @@ socket.socket(socket.AF_UNIX).bind(sys.argv[1])' "$T/stale"
   said "$T/err" 'Permission denied'
 }
 
-@test "something else than Redis: 69 and a guess, not a hang" {
+@test "a server that is not Redis gives 69 and a guess at what it is, and rlock does not hang" {
   bg python3 -I -S -c 'import socket, time
 s = socket.socket(); s.bind(("127.0.0.1", 0)); s.listen(9)
 print(s.getsockname()[1], flush=True)

@@ -47,7 +47,7 @@ no_trace_anywhere() {
   [ ! -e "$T/ran" ]
 }
 
-@test "no password given: the same with long scripts, which the server refuses by closing the connection" {
+@test "a missing password gives 77 even if the server closes the connection on a long script" {
   local options
   protect pw
   for options in '--every 5m' '--supersede' '--supersede --on-unreachable skip' '-s'; do
@@ -180,7 +180,7 @@ no_trace_anywhere() {
   [ ! -e "$T/ran" ]
 }
 
-@test "wrong password where the default user needs none: the default user accepts it or it is 77; nothing is left" {
+@test "if the default user needs no password, a wrong one for another user gives 77 and no lock" {
   # With nopass the default user takes any password: then it is let in.
   r acl setuser default nopass >/dev/null
   try to_files rl -n -u "redis://default:any@$AT" -- true
@@ -206,7 +206,7 @@ no_trace_anywhere() {
   [ ! -e "$T/ran" ]
 }
 
-@test "the undo leaves the locks and queues of others alone" {
+@test "the cleanup after a failed login leaves the locks and queues of others alone" {
   local value
   hold_as h -t 60
   bg rl -t 60 -- touch "$T/b.ran"
@@ -227,7 +227,7 @@ no_trace_anywhere() {
   no_trace
 }
 
-@test "databases are apart" {
+@test "locks in different databases are independent" {
   hold_as a -u "redis://$AT/3"
   is "$(r exists "$L")" 0
   is "$(r -n 3 exists "$L")" 1
@@ -297,7 +297,7 @@ change_password() {
   r client kill type pubsub skipme yes >/dev/null
 }
 
-@test "the password and its file are changed while the lock is held: kept, twice" {
+@test "a holder keeps the lock through two changes of the password and its file" {
   local token
   protect first
   echo first >"$T/pw"
@@ -316,7 +316,7 @@ change_password() {
   unprotect
 }
 
-@test "the password and its file are changed while waiting: served, also when the file comes late" {
+@test "a waiter gets the lock after a password change, even if the password file is updated late" {
   protect first
   echo first >"$T/pw"
   hold_as h -u "unix://:first@$REDIS_SOCK"
@@ -342,7 +342,7 @@ change_password() {
   unprotect
 }
 
-@test "a password from a pipe, or from a file that is gone: the one that was read goes on" {
+@test "a password read from a pipe or a since deleted file is reused to reconnect" {
   protect s3cret
   mkfifo "$T/pipe"
   echo s3cret >"$T/pw"
@@ -435,7 +435,7 @@ log_empty() {
   no_trace_but_note 2
 }
 
-@test "with --prefix the rights change with it" {
+@test "the permissions that rlock needs follow --prefix" {
   local url=redis://jobs:secret@$AT
   user_of_the_manual
   try rl -u "$url" --prefix other: -n -- true
@@ -466,7 +466,7 @@ log_empty() {
   [ ! -e "$T/ran" ]
 }
 
-@test "the right to renew is missing: 77 before the command starts, of every kind" {
+@test "without the permission to renew, every kind of lock gives 77 before the command starts" {
   local kind right
   for kind in '-t 60' --fence '--once 1m' -s '-j 2'; do
     right=-pexpire
@@ -494,7 +494,7 @@ log_empty() {
   no_trace_but_note
 }
 
-@test "no channel: one line, and the lock comes by polling" {
+@test "without channel permissions, a waiter warns once and gets the lock by polling" {
   user_of_the_manual resetchannels
   hold_as h
   bg rl -u "redis://jobs:secret@$AT" -- touch "$T/ran" 2>"$T/a.err"

@@ -102,7 +102,7 @@ busywait  | 75 | 0 | -w 200ms | take=held acquire=held
 ROWS
 }
 
-@test "errors to the first script: 77, 78 or, tried again, 69" {
+@test "an error reply to the first script gives 77 or 78, or 69 after retries if it is temporary" {
   table <<'ROWS'
 noauth    | 77 | 0 | | eval=-NOAUTH~Authentication~required.
 noauth-n  | 77 | 0 | -n | eval=-NOAUTH~Authentication~required.
@@ -177,7 +177,7 @@ deep      | 69 | 0 | -n | take=<*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n
 ROWS
 }
 
-@test "refused at the door: 77" {
+@test "a server in protected mode that refuses the connection gives 77" {
   # The server may have closed before we write: its word is there all the same.
   table <<'ROWS'
 denied    | 77 | 0 | | accept=-DENIED~Redis~is~running~in~protected~mode&close
@@ -230,7 +230,7 @@ ROWS
   [[ $(cat "$DIR"/{string,array,arrays}.err | grep -c 'larger than the limit of 64 MiB') == 3 ]]
 }
 
-@test "an answer that is right in form only never hangs it" {
+@test "replies that are well-formed but impossible or too late never make rlock hang" {
   table <<'ROWS'
 acqfull   | 78 | 0 | -w 5s | take=full acquire=full
 acqfull-n | 78 | 0 | -n | take=full acquire=full
@@ -240,7 +240,7 @@ late      | 69 | 0 | -t 100ms | take=late:150:ok acquire=late:150:ok
 ROWS
 }
 
-@test "login: what fails there decides, whatever the script says" {
+@test "a server that refuses CLIENT SETNAME at login does not keep the command from running" {
   # The URL has no password: the server is told to refuse what is sent first.
   table <<'ROWS'
 oldclient | 0 | 1 | -n | client=-ERR~unknown~command~'CLIENT'
@@ -300,7 +300,7 @@ ROWS
   [[ $(grep -ci '^multi' "$DIR/logout.log") == 2 ]]
 }
 
-@test "the queue's step: MULTI, SUBSCRIBE or EXEC refused" {
+@test "rlock polls or fails cleanly if MULTI, SUBSCRIBE or EXEC fails as it joins the queue" {
   table <<'ROWS'
 multi     | 0 | 1 | -w 2s | take=held multi=-ERR~unknown~command~'MULTI' exec=-ERR~EXEC~without~MULTI
 multiacl  | 0 | 1 | -w 2s | take=held multi=-NOPERM~this~user~has~no~permissions~to~run~the~'multi'~command exec=-ERR~EXEC~without~MULTI
@@ -336,7 +336,7 @@ ROWS
   [[ $(grep -c '^SUBSCRIBE' "$DIR/oom.log") == 3 ]]
 }
 
-@test "messages behind the subscription: granted, look, first, garbage" {
+@test "a waiter handles grant, look, first and garbage messages right after it subscribes" {
   # The message follows the reply to EXEC.  Without it the sixth in the queue
   # would ask again only after a pause, which is too late.
   # shellcheck disable=SC2016
@@ -355,7 +355,7 @@ pmessage  | 75 | 0 | -w 500ms | take=held exec=${step}*4\r\n\$8\r\npmessage\r\n\
 ROWS
 }
 
-@test "held: no error of a renewal ends the run, an answer of loss does" {
+@test "a holder survives one failed renewal, but exits with 76 after a loss or if all renewals fail" {
   HELD_MS=4000
   table <<'ROWS'
 oom       | 0 | 1 | -n -t 3s -- 3.5 | renew=-OOM~command~not~allowed|ok
@@ -376,7 +376,7 @@ allclosed | 76 | 1 | -n -t 3s -- 6 | renew=close accept=<|close
 ROWS
 }
 
-@test "closed after every answer: it comes back in growing pauses, and says so once" {
+@test "if the server closes after each reply, rlock reconnects with growing pauses and says so once" {
   HELD_MS=3500
   # shellcheck disable=SC2016
   local step='<*2\r\n*5\r\n:1\r\n$1\r\nx\r\n:60000\r\n:0\r\n$2\r\n17\r\n*3\r\n$9\r\nsubscribe\r\n$1\r\nx\r\n:1\r\n'
@@ -411,7 +411,7 @@ taken     | 76 | 1 | -n | free=held
 ROWS
 }
 
-@test "a lock asked for and not heard of is released behind the question" {
+@test "an unanswered lock request is followed by a release on the same connection" {
   table <<'ROWS'
 noanswer  | 69 | 0 | -n | take=nothing
 ROWS

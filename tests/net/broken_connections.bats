@@ -127,13 +127,13 @@ take_lost() {
   wait_until 10 no_trace
 }
 
-@test "the answer to the taking is swallowed: no orphan lock" { take_lost swallow; }
-@test "the answer to the taking is lost with the connection: no orphan lock" { take_lost lose; }
-@test "the answer to the taking is lost by a reset: no orphan lock" { take_lost lose-reset --tcp; }
+@test "no orphan lock is left if the reply to the lock request never arrives" { take_lost swallow; }
+@test "no orphan lock is left if the connection closes before the reply to the lock request" { take_lost lose; }
+@test "no orphan lock is left if the connection is reset before the reply to the lock request" { take_lost lose-reset --tcp; }
 
 _more_evals() { (($(evals) > $1)); }
 
-@test "the taking arrives after rlock has given up: it takes the lock for nobody, but not for long" {
+@test "a lock request that arrives after rlock has given up leaves only a short-lived lock" {
   local before option
   r eval 'return 1' 0 >/dev/null
   proxy_start
@@ -153,7 +153,7 @@ _more_evals() { (($(evals) > $1)); }
   no_trace
 }
 
-@test "the answer to the taking is lost, and TERM comes: no orphan lock" {
+@test "no orphan lock is left if the reply to the lock request is lost and SIGTERM arrives" {
   local mode
   record_timers
   proxy_start
@@ -271,7 +271,7 @@ term_at_release() {
   wait_no_key "$L"
 }
 
-@test "TERM while the answer to the release is under way: who waits gets the lock" {
+@test "a waiter gets the lock if the holder receives SIGTERM before the reply to its release" {
   record_timers
   term_at_release somebody
   takes 0 3000 ended "$PID_b"
@@ -280,7 +280,7 @@ term_at_release() {
   no_trace
 }
 
-@test "a waiter's answers are lost while it stands in line: it is served, nothing is left" {
+@test "a waiter whose replies are lost still gets the lock, and nothing is left" {
   local mode
   proxy_start
   for mode in swallow lose lose-reset; do
@@ -333,7 +333,7 @@ term_at_release() {
   no_trace
 }
 
-@test "SCRIPT FLUSH all the time: taken, kept, handed over, released" {
+@test "a lock is taken, renewed, handed over and released despite constant SCRIPT FLUSH" {
   hold_as a -t 2
   bg rl -t 2 -- touch "$T/ran"
   PID_b=$PID
@@ -352,7 +352,7 @@ term_at_release() {
   no_trace
 }
 
-@test "everything the others send is cut for 1 s, twice: the lock is kept, the TTL never exceeded" {
+@test "a holder keeps the lock through two outages of 1 s, and its lease never exceeds the TTL" {
   local n
   proxy_start
   hold_as a -u "$PROXY_URL" -t 4
@@ -391,7 +391,7 @@ term_at_release() {
   no_trace
 }
 
-@test "the server closes idle connections: kept, and waited on, with no line about it" {
+@test "holders and waiters continue without a message if the server closes idle connections" {
   local token
   r config set timeout 1 >/dev/null
   hold_as a -t 9

@@ -13,7 +13,7 @@ teardown() { rlock_teardown; }
 
 in_line() { [[ $(c zcard "$Q") == "$1" ]]; }
 
-@test "the owner is found from any node; nothing is left" {
+@test "any server of the cluster leads rlock to the lock's primary, and no key is left" {
   local i k
   for k in a b c d e f; do
     for i in 1 2 3 4 5 6; do
@@ -37,7 +37,7 @@ in_line() { [[ $(c zcard "$Q") == "$1" ]]; }
   for k in a b c d e f; do "$RLOCK" -u "$url" --forget "$K$k"; done
 }
 
-@test "a plain URL: who waits is handed the lock, and a holder finds its server again" {
+@test "with a plain URL, a waiter is granted the lock, and a holder finds its server again" {
   local url at
   at=$(owner "$(slot "$L")")
   url=redis://127.0.0.1:$(port $((at % 3 + 1)))
@@ -91,7 +91,7 @@ in_line() { [[ $(c zcard "$Q") == "$1" ]]; }
   wait_until 20 cluster_ready
 }
 
-@test "all kinds, nested, guards, verbs" {
+@test "all kinds of lock, nested runs, --once, --min-hold, --fence and the actions work on a cluster" {
   local token
   "$RLOCK" -k "$K" -- "$RLOCK" -k "$K" -n -- true
   "$RLOCK" -k "$K" --fence --once 1h -- sh -c '[ -n "$RLOCK_FENCE" ]'
@@ -154,7 +154,7 @@ in_line() { [[ $(c zcard "$Q") == "$1" ]]; }
 
 _serves_all() { r cluster info | grep -q cluster_state:ok; }
 
-@test "who waits is handed the lock" {
+@test "a waiter is granted the lock on a cluster" {
   takes 0 900 handed
 }
 
@@ -185,7 +185,7 @@ handed() {
   is "$status" 0
 }
 
-@test "--replicas: the owner's" {
+@test "--replicas counts the replicas of the primary that has the lock's hash slot" {
   "$RLOCK" -k "$K" -t 6 --replicas 1 -- true
   try "$RLOCK" -k "$K" -t 1 --replicas 2 -- true
   is "$status" 69
@@ -205,7 +205,7 @@ handed() {
   is "$(n "$to" exists "$L")" 0
 }
 
-@test "held while the slot is on its way for longer than the TTL: renewed by ASK" {
+@test "a lock is renewed through ASK while its hash slot migrates for longer than the TTL" {
   local at to slot
   hold -t 1500ms
   slot=$(slot "$L") at=$(owner "$(slot "$L")")
@@ -223,7 +223,7 @@ handed() {
   is "$status" 143
 }
 
-@test "a slot that is on its way is no outage" {
+@test "a migrating hash slot does not count as an outage" {
   local at to slot
   slot=$(slot "$L") at=$(owner "$(slot "$L")")
   to=$((at % 3 + 1))
@@ -240,7 +240,7 @@ handed() {
   rl -u "cluster://$SLOW" --connect-timeout 10 -n -- true
 }
 
-@test "free while the slot is on its way: not taken twice, and taken when it is there" {
+@test "a free lock requested while its hash slot migrates ends up on the new primary" {
   local at to slot
   slot=$(slot "$L") at=$(owner "$(slot "$L")")
   to=$((at % 3 + 1))
@@ -300,7 +300,7 @@ answers() {
   n "$to" del "$L" "$Q"
 }
 
-@test "keys with braces of their own" {
+@test "names with braces work, unless they prevent a common hash tag, which gives 64" {
   local k
   for k in 'a{b}c' '{x}' 'a{' '{{b}}' 'x{y}z}'; do
     "$RLOCK" -k "$k" -n --once 1s --fence -- "$RLOCK" -k "$k" -n -- true
@@ -314,7 +314,7 @@ answers() {
   for i in 1 2 3; do is "$(n "$i" keys 'rlock:queue*' | grep -c .)" 0; done
 }
 
-@test "failover while a job runs: it goes on, and who waits waits on" {
+@test "the job keeps running and the waiter keeps waiting through a failover" {
   local at rep
   at=$(owner "$(slot "$L")")
   rep=$((at + 3))
@@ -364,7 +364,7 @@ other_replica() {
   return 1
 }
 
-@test "the only node of the URL dies, later the owner: the job goes on, and who waits is served" {
+@test "job and waiter survive the death of the only server in the URL, and then of the lock's primary" {
   local at only new url
   at=$(owner "$(slot "$L")")
   only=$(other_replica "$at")
@@ -422,7 +422,7 @@ other_replica() {
   [[ $output == *NOAUTH* && ! -e $T/ran ]]
 }
 
-@test "--doctor: the cluster is ok; a node that is away is told" {
+@test "--doctor passes a healthy cluster, and reports an unreachable server" {
   try "$RLOCK" --doctor
   is "$status" 0
   tr -s ' \n' '  ' <<<"$output" | grep -q 'ok cluster 3 primaries serve all slots'

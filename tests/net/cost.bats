@@ -47,7 +47,7 @@ sends() {
   no_trace
 }
 
-@test "with password, user and database it is the same, and SELECT" {
+@test "a user, password and database add only AUTH and SELECT to an uncontended run" {
   monitor_start
   try rl -u "redis://jobs:pw@$AT/3" -- true
   is "$status" 0

@@ -37,7 +37,7 @@ _settled() { ! r client list | grep -q ' name=rlock'; }
   [ ! -e "$T/ran" ]
 }
 
-@test "frozen before connecting: -n is one pass, -w DUR is DUR" {
+@test "with a server frozen before connecting, -n tries once and -w gives up on time" {
   redis_freeze
   takes 300 1500 try rl -n --connect-timeout 0.4 -- touch "$T/ran"
   is "$status" 69
@@ -63,11 +63,11 @@ _settled() { ! r client list | grep -q ' name=rlock'; }
   no_trace
 }
 
-@test "acquire under way, the login answered: 69 after --connect-timeout, nothing is left" {
+@test "if the server answers the login but not the lock request, --connect-timeout ends it with 69" {
   takes 700 1450 writes_wait --connect-timeout 0.8 --command-timeout 0.3
 }
 
-@test "acquire under way, the login answered: --command-timeout bounds the answer" {
+@test "if the server answers the login but not the lock request, --command-timeout limits the wait" {
   takes 150 1500 writes_wait -n --connect-timeout 10 --command-timeout 0.2
 }
 

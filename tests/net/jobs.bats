@@ -14,13 +14,13 @@ outcomes() {
     printf "%s%s:%s", $n++ ? " " : "", $r->{outcome}, $r->{exit_status} // "-"'
 }
 
-@test "a run with --every and --history is two scripts, as any other" {
+@test "a run with --every and --history needs only two scripts, like any other run" {
   traced "$T/strace" network "$RLOCK" -k "$K" --every 1h --history 3 -- true
   is "$(grep -cE 'send(to|msg)\([0-9]+, "\*[0-9]+\\r' "$T/strace")" 2
   is "$(outcomes)" ran:0
 }
 
-@test "the answer to the taking is lost: the history has one run, and not two" {
+@test "the history records the run only once if the reply to the lock request is lost" {
   local how
   proxy_start
   for how in swallow lose; do

@@ -39,17 +39,17 @@ _have_asked() { (($(evals) >= 5)); }
   is "$(wc -l <"$T/a.err")" 1
 }
 
-@test "neither SUBSCRIBE nor UNSUBSCRIBE: the same" {
+@test "without SUBSCRIBE and UNSUBSCRIBE, a waiter polls and says why" {
   redis_start --rename-command SUBSCRIBE '' --rename-command UNSUBSCRIBE ''
   served "^rlock: $K: asking for the lock again and again, .*unknown command 'SUBSCRIBE'"
 }
 
-@test "neither SUBSCRIBE nor UNSUBSCRIBE nor MULTI: the same" {
+@test "without SUBSCRIBE, UNSUBSCRIBE and MULTI, a waiter polls and says why" {
   redis_start --rename-command SUBSCRIBE '' --rename-command UNSUBSCRIBE '' --rename-command MULTI ''
   served "^rlock: $K: asking for the lock again and again, .*unknown command 'MULTI'"
 }
 
-@test "no MULTI: the same" {
+@test "without MULTI, a waiter polls and says why" {
   lacks MULTI
   served "^rlock: $K: asking for the lock again and again, since the server cannot notify rlock: .*unknown command 'MULTI'"
   is "$(wc -l <"$T/a.err")" 1
@@ -126,7 +126,7 @@ _have_asked() { (($(evals) >= 5)); }
   tr -s ' \n' '  ' <"$T/out" | grep -q 'fail commands the server does not have these commands: zrange'
 }
 
-@test "neither PUBSUB nor PUBLISH nor SUBSCRIBE: the lock is released, and who polls gets it" {
+@test "without PUBSUB, PUBLISH and SUBSCRIBE, the lock is released and a polling waiter gets it" {
   redis_start --rename-command PUBSUB '' --rename-command PUBLISH '' --rename-command SUBSCRIBE ''
   served
 }

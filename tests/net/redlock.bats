@@ -58,7 +58,7 @@ held_by() { wait_until 10 _holders "$1"; }
   is "$(each r get "$L" | sort -u | wc -l)" 1
 }
 
-@test "who waits polls, and gets it when it is released" {
+@test "a waiter polls, and gets the lock after its release" {
   hold
   bg "$RLOCK" -v -k "$K" -w 30 -- true 2>"$T/err"
   wait_line "$T/err" 'waiting: held by'
@@ -136,7 +136,7 @@ _holders_but_1() {
   held_by 0
 }
 
-@test "a minority that is held is no reason to be busy, a majority is" {
+@test "a lock is busy if it is held on a majority of the servers, but not on a minority" {
   local i
   for i in 1 2; do on "$i" r set "$L" other px 60000 >/dev/null; done
   try "$RLOCK" -k "$K" -n -- true
@@ -158,7 +158,7 @@ _holders_but_1() {
   is "$(holders)" 2
 }
 
-@test "taken on three while another run has the others: it gets those soon, too" {
+@test "a holder with three of five servers takes the other two soon after they become free" {
   local i
   for i in 1 2; do on "$i" r set "$L" other px 500 >/dev/null; done
   hold -t 60 # the first renewal would come after 20 s
@@ -167,7 +167,7 @@ _holders_but_1() {
   held_by 0
 }
 
-@test "renewed by a majority while two are away; they get the key again" {
+@test "a majority renews the lock while two servers are down, and both get the key again later" {
   hold -t 3
   held_by 5
   on 1 redis_down
@@ -234,7 +234,7 @@ _holders_but_1() {
   not alive "$CMD"
 }
 
-@test "three frozen for less than the lease: it goes on" {
+@test "the command keeps running if three of five servers freeze for less than the lease" {
   hold -t 3
   held_by 5
   for i in 1 2 3; do on "$i" redis_freeze; done
@@ -275,7 +275,7 @@ _holders_but_1() {
   is "$status" 0
 }
 
-@test "nested runs, and a signal to them" {
+@test "nested runs join a majority lock, and one that outlives the outer run releases it on SIGTERM" {
   "$RLOCK" -k "$K" -- "$RLOCK" -k "$K" -n -- "$RLOCK" -k "$K" -n -- true
   is "$(holders)" 0
   "$RLOCK" -k "$K" -t 3 -- sh -c '"$RLOCK" -k "$K" -t 3 -- sh -c "$SH_HOLD" "$T/in.pid" >/dev/null 2>&1 3>&- &
@@ -289,7 +289,7 @@ _holders_but_1() {
   held_by 0
 }
 
-@test "--min-hold" {
+@test "--min-hold keeps the lock taken on all servers" {
   "$RLOCK" -k "$K" --min-hold 1h -- true
   is "$(holders)" 5
   try "$RLOCK" -k "$K" -n -- true
@@ -298,7 +298,7 @@ _holders_but_1() {
   [[ $output == *cooling* ]]
 }
 
-@test "--acquire, --renew, --release by a token" {
+@test "--acquire, --renew and --release work on a majority of servers" {
   local token
   token=$("$RLOCK" --acquire "$K" -t 20)
   is "$(holders)" 5
@@ -356,7 +356,7 @@ _holders_but_1() {
   [[ ${lines[-1]} == *"$(url 3): "* ]]
 }
 
-@test "the same server by two names, or too few real ones: 78" {
+@test "several URLs that lead to the same server give 78" {
   ln -s "${QUORUM##* }/sock" "$T/twin"
   ln -s "${QUORUM##* }/sock" "$T/third"
   try "$RLOCK" -u "$(url 5)" -u "$T/twin" -u "$T/third" -k "$K" -- touch "$T/ran"
@@ -365,7 +365,7 @@ _holders_but_1() {
   held_by 0
 }
 
-@test "the same server by another database: 78" {
+@test "URLs for different databases of the same server give 78" {
   try "$RLOCK" -u "$(url 5)" -u "$(url 5)?db=1" -u "$(url 1)" -k "$K" -- touch "$T/ran"
   is "$status" 78
   [[ $output == *'name different databases'* && ! -e $T/ran ]]
@@ -440,7 +440,7 @@ _holders_but_1() {
 
 _granted_by_3() { [[ $(on 3 r exists "$L") == 1 ]]; }
 
-@test "a replica of another one: its vote never counts" {
+@test "the vote of a server that is a replica of another never counts" {
   on 2 r replicaof 127.0.0.1 1 >/dev/null
   on 3 r replicaof 127.0.0.1 1 >/dev/null
   try "$RLOCK" -u "$(url 1)" -u "$(url 2)" -u "$(url 3)" -k "$K" -n -- touch "$T/ran"
@@ -459,7 +459,7 @@ _granted_by_3() { [[ $(on 3 r exists "$L") == 1 ]]; }
   is "$status" 0
 }
 
-@test "one refuses us: the others are enough; three do: 77" {
+@test "the lock is taken if one of five servers refuses access, and three refusals give 77" {
   on 1 r config set requirepass secret >/dev/null
   try "$RLOCK" -k "$K" -n -- true
   is "$status" 0
@@ -504,14 +504,14 @@ slow_fifth() {
   held_by 0
 }
 
-@test "a database that is not there: what was taken in the first one is undone" {
+@test "a database that does not exist gives 78, and leaves no lock in database 0" {
   try "$RLOCK" -u "$(url 1)?db=99" -u "$(url 2)?db=99" -u "$(url 3)?db=99" -k "$K" -n -- touch "$T/ran"
   is "$status" 78
   [[ ! -e $T/ran ]]
   held_by 0
 }
 
-@test "two servers: a line that says so; both are needed" {
+@test "with only two servers, rlock prints a warning and needs both" {
   try "$RLOCK" -u "$(url 1)" -u "$(url 2)" -k "$K" -- true
   is "$status" 0
   [[ $output == *'two servers are no safer than one'* ]]
@@ -537,7 +537,7 @@ slow_fifth() {
   [[ $output != *S3CRET* ]]
 }
 
-@test "--on-unreachable: no quorum is no server" {
+@test "--on-unreachable applies if no majority of the servers is reachable" {
   for i in 1 2 3; do on "$i" redis_down; done
   try "$RLOCK" -k "$K" --connect-timeout 200ms --on-unreachable run -- sh -c 'exit 3'
   is "$status" 3

@@ -79,7 +79,7 @@ stamp_run() { # OPTIONS: a command that stamps, under a lock by the name
   no_trace
 }
 
-@test "a resolver that hangs: 69 after --connect-timeout, -n and -w as said" {
+@test "a resolver that hangs gives 69 within the time that --connect-timeout, -n or -w allows" {
   takes 550 1600 try_privately --connect-timeout 0.6 -- touch "$T/ran"
   is "$status" 69
   grep -q asked "$T/ns"
@@ -221,7 +221,7 @@ stamp_run() { # OPTIONS: a command that stamps, under a lock by the name
   done
 }
 
-@test "the address behind the name changes while waiting: its turn comes by the new one" {
+@test "a waiter gets the lock through the new address when the host name's address changes" {
   relay one "$ONE"
   relay two "$TWO"
   hosts "$ONE"

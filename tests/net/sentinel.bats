@@ -95,7 +95,7 @@ _know_all() {
   took 200 1500
 }
 
-@test "an unknown name, and nobody there: 69" {
+@test "an unknown primary name or unreachable Sentinels give 69" {
   sentinel alone 1
   try to_files rl -u "sentinel://127.0.0.1:$PORT/other" --connect-timeout 0.5 -- touch "$T/ran"
   is "$status" 69
@@ -118,7 +118,7 @@ _know_all() {
   [ ! -e "$T/ran" ]
 }
 
-@test "who is told to be the primary, and is a replica, is not used" {
+@test "a replica is not used, even if a Sentinel names it as the primary" {
   deploy
   sentinel liar "${REPLICAS[0]}"
   try to_files rl -u "sentinel://127.0.0.1:$PORT/prim" --connect-timeout 0.6 -- touch "$T/ran"
@@ -220,7 +220,7 @@ _moved() { # a replica has become the primary
   [ -e "$T/served" ]
 }
 
-@test "failover to a replica that has not got the lock: it is lost, once" {
+@test "a failover to a replica that lacks the lock makes the holder exit with 76" {
   deploy
   hold_as h -u "$URL" -t 6
   for port in "${REPLICAS[@]}"; do
@@ -233,7 +233,7 @@ _moved() { # a replica has become the primary
   is "$status" 76
 }
 
-@test "replicas: acknowledged, or given back" {
+@test "--replicas releases the lock and exits with 69 if too few replicas confirm it" {
   record_timers
   deploy
   try to_files rl -u "$URL" --replicas 2 -- true
@@ -252,7 +252,7 @@ _moved() { # a replica has become the primary
   is "$(at "$PRIMARY" exists "$L" "$Q")" 0
 }
 
-@test "replicas: handed over in line, and the next one is served when it fails" {
+@test "if a waiter is granted the lock but --replicas fails, the next waiter gets it" {
   node primary
   PRIMARY=$PORT
   hold_as h -u "redis://127.0.0.1:$PRIMARY"
@@ -269,7 +269,7 @@ _moved() { # a replica has become the primary
   [ ! -e "$T/ran" ]
 }
 
-@test "passwords of the sentinels and of the servers" {
+@test "Sentinels and servers have separate passwords, and a missing or wrong one gives 77" {
   local i
   node primary --requirepass datapw
   PRIMARY=$PORT
@@ -284,7 +284,7 @@ _moved() { # a replica has become the primary
   unsaid 'datapw|sentpw|wrong' "$T/err"
 }
 
-@test "a user of the sentinels who has no password; REDISCLI_AUTH is for the servers" {
+@test "a Sentinel user may have no password, and REDISCLI_AUTH applies only to the servers" {
   node primary --requirepass datapw
   sentinel named "$PORT" 'sentinel auth-pass prim datapw' 'user default off' \
     'user look on nopass allkeys allchannels +@all'
@@ -298,7 +298,7 @@ _moved() { # a replica has become the primary
 # found LEVEL CHECK TEXT: of the doctor's lines in "$T/out".
 found() { tr '\n' ' ' <"$T/out" | tr -s ' ' | grep -q "$1 $2 [^\n]*$3"; }
 
-@test "the doctor: a good set, a sentinel away, replicas away" {
+@test "--doctor passes a healthy setup, warns about a dead Sentinel, and fails on too few replicas" {
   deploy
   try to_files "$RLOCK" --doctor -u "$URL" --replicas 2
   is "$status" 0

@@ -37,7 +37,7 @@ s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
   said "$T/err" "^rlock: $K: redis://127.0.0.1:6379: .* \\(set RLOCK_URL to the URL of your server, or use -u local:\\)\$"
 }
 
-@test "refused: the default is two seconds" {
+@test "a refused connection is retried for two seconds by default" {
   dead_port
   takes 1800 3500 try rl -u "redis://127.0.0.1:$DEAD" -- true
   is "$status" 69
@@ -77,13 +77,13 @@ s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
   is "$status" 69
 }
 
-@test "refused: it is not asked in a busy loop" {
+@test "a refused connection is not retried in a busy loop" {
   dead_port
   traced "$T/strace" connect "$RLOCK" -k "$K" -u "redis://127.0.0.1:$DEAD" -w 2 -- true || [ $? -eq 69 ]
   between 3 "$(grep -c connect "$T/strace")" 20
 }
 
-@test "closed right after it was taken: 69, and not in a busy loop" {
+@test "a server that closes each connection at once gives 69, without a busy loop" {
   proxy_start
   redis_down
   takes 1400 2500 closed_each_time
@@ -97,7 +97,7 @@ closed_each_time() {
   between 3 $(($(proxy_count) - before)) 15
 }
 
-@test "it comes up while it is tried: the command runs" {
+@test "the command runs if the server comes up while rlock is retrying" {
   redis_down
   bg rl -v -w 20 -- touch "$T/ran" 2>"$T/a.err"
   wait_line "$T/a.err" 'could not request the lock'
@@ -174,7 +174,7 @@ print(s.getsockname()[1], flush=True); time.sleep(60)' >"$T/hole.out"
   between 4000 "$(awk 'NR == 1 { first = $2 } END { printf "%d", ($2 - first) / 1000 }' "$T/log")" 5920
 }
 
-@test "away at the release: the command's status and one line" {
+@test "if the server is down at the release, rlock warns once and exits with the command's status" {
   record_timers
   hold_as a -t 30 --command-timeout 0.6
   redis_down
@@ -185,7 +185,7 @@ print(s.getsockname()[1], flush=True); time.sleep(60)' >"$T/hole.out"
   said "$T/a.err" 'could not release the lock'
 }
 
-@test "back within the release's time: it is released" {
+@test "the lock is released if the server returns before the release times out" {
   hold_as a -t 30 --command-timeout 10
   is "$(r exists "$L")" 1 # and saved, so it will be back
   r save >/dev/null
@@ -252,7 +252,7 @@ served_in_order() {
   served_in_order
 }
 
-@test "restarted empty, holder and waiters all on their own: 76 for the holder, all are served" {
+@test "after a restart without data, the holder exits with 76 and all waiters get the lock" {
   hold_as h -t 20
   PROXY_URL=unix://$REDIS_SOCK
   line_up

@@ -77,7 +77,7 @@ in_time() {
   [ ! -e "$T/ran" ]
 }
 
-@test "BUSY for a while: who is willing to wait gets the lock" {
+@test "a run that may wait gets the lock after a temporary BUSY error" {
   busy_begin
   bg rl -v -w 20 -- touch "$T/ran" 2>"$T/a.err"
   PID_a=$PID
@@ -89,7 +89,7 @@ in_time() {
   no_trace
 }
 
-@test "BUSY while held, for less than TTL/2: kept" {
+@test "a holder keeps the lock if the server is BUSY for less than half the TTL" {
   hold_as a -t 4
   busy_begin
   pass_ms 1800
@@ -101,7 +101,7 @@ in_time() {
   no_trace
 }
 
-@test "BUSY while held, for longer: the command is stopped in time, 76" {
+@test "if the server stays BUSY, the holder stops the command in time and exits with 76" {
   bg rl -t 1500ms -- "$RLOCK_PROGS/stamp" "$T/log" beat 2 2>"$T/a.err"
   PID_a=$PID
   wait_file "$T/log"
@@ -186,7 +186,7 @@ loading_end() {
   redis_restart
 }
 
-@test "LOADING while held, for longer: the command is stopped in time, 76" {
+@test "if the server stays LOADING, the holder stops the command in time and exits with 76" {
   bg rl -t 2 -- "$RLOCK_PROGS/stamp" "$T/log" beat 2 2>"$T/a.err"
   PID_a=$PID
   wait_file "$T/log"
@@ -230,7 +230,7 @@ _is_loading() { r ping 2>&1 | grep -q LOADING; }
   no_trace
 }
 
-@test "MISCONF while held: tried again, kept when it is mended in time" {
+@test "a holder retries after MISCONF, and keeps the lock if the error is fixed in time" {
   misconf_begin
   hold_as a -t 3
   misconf yes
@@ -279,7 +279,7 @@ _is_loading() { r ping 2>&1 | grep -q LOADING; }
   no_trace
 }
 
-@test "OOM: so is joining the queue" {
+@test "OOM: a run that tries to join the queue exits with 78" {
   hold_as h
   r config set maxmemory 1 >/dev/null
   try rl -w 5 -- touch "$T/ran"
@@ -302,7 +302,7 @@ _is_loading() { r ping 2>&1 | grep -q LOADING; }
   no_trace
 }
 
-@test "OOM: who waits is served, and who leaves leaves nothing" {
+@test "OOM: a waiter still gets the lock, and a waiter that gives up leaves nothing" {
   hold_as h
   bg rl -- touch "$T/ran"
   PID_a=$PID

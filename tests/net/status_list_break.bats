@@ -68,7 +68,7 @@ teardown() { rlock_teardown; }
 
 connected() { _proxy open && [[ $REPLY == 1 ]]; }
 
-@test "list: far away it costs a round trip for many locks, not one for each" {
+@test "--list reads many locks in one round trip to a distant server" {
   r eval 'for i = 1, 1000 do redis.call("SET", "lock:f:" .. i, "x", "PX", 600000) end' 0 >/dev/null
   proxy_start
   proxy delay 50

@@ -41,7 +41,7 @@ while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1" 
   mv "$T/fake.out" "$T/fake.log"
 }
 
-@test "the name, and the address, that the certificate is for" {
+@test "a certificate is accepted for both its host name and its IP address" {
   tls_server good
   for host in localhost 127.0.0.1; do
     try to_files rl -u "rediss://$host:$TLS_PORT" --tls-cacert ca.crt -- sh -c 'exit 7'
@@ -50,7 +50,7 @@ while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1" 
   done
 }
 
-@test "waiting, renewing, handed over, released: as ever" {
+@test "waiting, renewal, hand-over and release work over TLS" {
   tls_server good
   hold_as h -u "rediss://localhost:$TLS_PORT" --tls-cacert ca.crt -t 2
   bg rl -u "rediss://localhost:$TLS_PORT" --tls-cacert ca.crt -w 20 -- true
@@ -82,7 +82,7 @@ while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1" 
   is "$status" 0
 }
 
-@test "not by whom we trust: 69, and how to say whom" {
+@test "a certificate from an untrusted CA gives 69, and the message suggests --tls-cacert" {
   tls_server good
   over "$TLS_PORT"
   refused 69 'certificate cannot be trusted: .*\(use --tls-cacert FILE to trust another authority\)'
@@ -91,7 +91,7 @@ while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1" 
   refused 69 'cannot be trusted: self.signed certificate'
 }
 
-@test "expired, or for another name: 69" {
+@test "a certificate that has expired or is for another name gives 69" {
   tls_server old
   over "$TLS_PORT" --tls-cacert ca.crt
   refused 69 'cannot be trusted: certificate has expired'
@@ -102,7 +102,7 @@ while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1" 
   refused 69 'cannot be trusted: IP address mismatch'
 }
 
-@test "not checked when that is asked for, and said so each time" {
+@test "--tls-insecure skips the certificate check, and prints a warning each time" {
   tls_server other
   over "$TLS_PORT" --tls-insecure
   is "$status" 0
@@ -126,7 +126,7 @@ while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1" 
   is "$("$RLOCK" -u rediss://localhost --tls-insecure --version 2>&1)" "$("$RLOCK" --version)"
 }
 
-@test "a server that asks for a certificate" {
+@test "a server that requires a client certificate works with --tls-cert, and gives 69 without" {
   tls_server good --tls-auth-clients yes
   over "$TLS_PORT" --tls-cacert ca.crt
   refused 69 'certificate'
@@ -134,7 +134,7 @@ while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1" 
   is "$status" 0
 }
 
-@test "the server's certificate and what is trusted are replaced while the lock is held: kept" {
+@test "a holder keeps the lock when the server's certificate and the trusted CA are replaced" {
   local cli
   tls_server good
   cp ca.crt "$T/trusted.crt"
@@ -204,7 +204,7 @@ _received() { (($(grep -c "$2" "$T/tls.out") >= $1)); }
   LD_LIBRARY_PATH=$T/lib never_runs 'TLS needs OpenSSL' rediss://localhost:1
 }
 
-@test "libssl.so.4 will do as well" {
+@test "rlock also works with libssl.so.4" {
   local libssl
   libssl=$(ldd "$(type -P openssl)" | awk '/libssl/ { print $3 }')
   tls_server good

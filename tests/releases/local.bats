@@ -48,7 +48,7 @@ expect_both_ways() {
   done
 }
 
-@test "they exclude each other from the first run after a boot, on every kind of host" {
+@test "old and new versions exclude each other from the first run after a boot, on every kind of host" {
   local host
   for host in "$DEBIAN" "$INSTALLED" "$FEDORA" "$CONTAINER" "$ONLY_VAR"; do
     expect "$host" '
@@ -59,7 +59,7 @@ expect_both_ways() {
   done
 }
 
-@test "the same if an ordinary user comes first" {
+@test "old and new versions exclude each other if an ordinary user runs first after a boot" {
   local host
   for host in "$DEBIAN" "$INSTALLED" "$CONTAINER"; do
     expect "$host" '
@@ -89,7 +89,7 @@ expect_both_ways() {
     ask $second -j 3; ask $second -x' '1 75 75 78 75'
 }
 
-@test "--once and --min-hold of one count for the other, and --status shows them" {
+@test "old and new versions respect each other's --once and --min-hold, and --status shows them" {
   local host
   for host in "$DEBIAN" "$INSTALLED"; do
     expect "$host" '
@@ -105,14 +105,14 @@ expect_both_ways() {
   done
 }
 
-@test "--status and --list show the other's holder, once" {
+@test "--status and --list show a holder of the other version exactly once" {
   expect "$INSTALLED" '
     hold_by $first
     $second --status "$K" --json | grep -o "\"pid\": $holder," | wc -l
     $second --list | grep -c "^$K "' '1 1'
 }
 
-@test "nested runs join the other's lock, also two at once, and keep it when it has ended" {
+@test "nested runs join the other version's lock, even two at once, and keep it after the outer run" {
   expect "$INSTALLED" '
     status_of $first -k "$K" -- $second -k "$K" -n -- $first -k "$K" -n -- true
     status_of $first -k "$K" -s -- $second -k "$K" -n -- true
@@ -126,7 +126,7 @@ expect_both_ways() {
     ask $first; ask $second' '0 64 0 75 75'
 }
 
-@test "a waiter gets the lock when the other's holder ends, or is killed" {
+@test "a waiter gets the lock when a holder of the other version ends or is killed" {
   expect "$INSTALLED" '
     for signal in TERM KILL; do
       hold_by $first
@@ -144,7 +144,7 @@ expect_both_ways() {
     hold_by $first $gone; ask $second $gone; ask $second' '75 75'
 }
 
-@test "the same in a directory that the user names" {
+@test "old and new versions exclude each other in a directory given as local:DIR" {
   expect "$INSTALLED" '
     export RLOCK_URL=local:/run/test/locks
     hold_by $first; ask $second; let_go; ask $second; ls /run/lock /run/rlock' \
@@ -162,7 +162,7 @@ take_turns() {
     wait; wc -l </run/test/ran'
   is "$output" 100
 }
-@test "many runs of both take turns: never two at once, and none is stuck" { each take_turns; }
+@test "many runs of old and new versions take turns, and none overlaps or gets stuck" { each take_turns; }
 
 @test "if the worker is killed, the lock stays taken until the front has killed the command" {
   each killed_worker
@@ -196,7 +196,7 @@ crowd_next_to_release() {
   is "$(grep -c old "$T/log")" 10
   is "$(grep -v old "$T/log")" "$(seq 40 | grep -vxE '[0-9]*7|20'; echo 20)"
 }
-@test "waiters in the queue keep their order next to the release's, and none overlaps" {
+@test "waiters keep their order next to waiters of an old version, and no runs overlap" {
   needs_root
   each crowd_next_to_release
 }

@@ -42,7 +42,7 @@ successes() {
   not "$1" --overdue "$K"
   not "$2" --overdue "$K"
 }
-@test "each skips the other's success, in this period only" { both_with_each_form successes; }
+@test "old and new versions skip a job after each other's success, in that period only" { both_with_each_form successes; }
 
 attempts() {
   local run=(--attempts 3 sh -c 'exit 3')
@@ -51,7 +51,7 @@ attempts() {
   age 24
   is "$(job "$2" --attempts 1 false) $(job "$1" --attempts 1 false)" '1 75'
 }
-@test "each counts the other's attempts" { both_with_each_form attempts; }
+@test "old and new versions count each other's attempts" { both_with_each_form attempts; }
 
 stops() {
   rm -f "$T/hold.pid"
@@ -63,7 +63,7 @@ stops() {
   is "$status $(job "$2" true) $(job "$1" true)" '143 75 75'
   is "$(job "$NEW" --force true) $(job "$OLD" true)" '0 9'
 }
-@test "each obeys the other's --stop, and a release skips after --force" { both_with_each_form stops; }
+@test "old and new versions obey each other's --stop, and the old one skips a job after --force" { both_with_each_form stops; }
 
 forgets() {
   is "$(job "$2" true) $(job "$1" true)" '0 9'
@@ -73,7 +73,7 @@ forgets() {
   "$1" --forget "$K"
   is "$(job "$2" --attempts 1 true) $(job "$1" true)" '0 9'
 }
-@test "each obeys the other's --forget" { both_with_each_form forgets; }
+@test "old and new versions obey each other's --forget" { both_with_each_form forgets; }
 
 waits() {
   rm -f "$T/end" "$T/hold.pid"
@@ -85,7 +85,7 @@ waits() {
   ended "$PID"
   is "$status" 9
 }
-@test "a waiter learns of the other's success" { both_with_each_form waits; }
+@test "a waiter learns that the job has succeeded under the other version" { both_with_each_form waits; }
 
 further_lock() {
   local run=(-k "z$K" --attempts 2 --history 9)
@@ -94,4 +94,4 @@ further_lock() {
   is "$(job "$1" "${run[@]}" true) $(job "$2" "${run[@]}" true)" '0 9'
   is "$(RLOCK=$2 outcomes)" 'ran ran ran'
 }
-@test "they share a job that takes a further lock after its own" { both_with_each_form further_lock; }
+@test "old and new versions share a job that takes a second lock after its own" { both_with_each_form further_lock; }

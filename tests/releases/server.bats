@@ -36,7 +36,7 @@ excludes() {
     no_key
   done
 }
-@test "each keeps the other out, of every kind, and leaves the lock free" { both excludes; }
+@test "old and new versions exclude each other with every kind of lock, and leave it free" { both excludes; }
 
 shares() {
   held_by "$1" -s
@@ -76,7 +76,7 @@ one_queue() {
     no_key "$Q"
   done
 }
-@test "in one queue all are served in order" { both one_queue; }
+@test "waiters of old and new versions share one queue and run in order" { both one_queue; }
 
 killed_in_queue() {
   local dead
@@ -91,7 +91,7 @@ killed_in_queue() {
   is "$status" 0
   no_key
 }
-@test "a holder and a waiter that are killed are got over" { both killed_in_queue; }
+@test "old and new versions recover from each other's killed holders and waiters" { both killed_in_queue; }
 
 tokens() {
   local kind token
@@ -108,7 +108,7 @@ tokens() {
     is "$status" 1
   done
 }
-@test "each renews and releases what the other has acquired" { both tokens; }
+@test "old and new versions renew and release each other's acquired locks" { both tokens; }
 
 breaks() {
   held_by "$1" -t 30
@@ -121,7 +121,7 @@ breaks() {
   is "$status" 76
   no_key
 }
-@test "each sees and breaks the other's lock, and its holder is told" { both breaks; }
+@test "old and new versions see and break each other's locks, and the holder is notified" { both breaks; }
 
 nests() {
   "$1" -k "$K" -t 20 -- "$2" -k "$K" -n -t 5 -- "$1" -k "$K" -n -t 5 -- sh -c 'r() { "$REDIS_CLI" -s "$REDIS_SOCK" "$@"; }
@@ -131,7 +131,7 @@ nests() {
   "$1" -k "$K" -t 2 -- sh -c '"$0" -k "$K" -n -t 2 -- sleep 2.4; exec sleep 2.4' "$2"
   no_key
 }
-@test "nested runs" { both nests; }
+@test "nested runs of old and new versions join each other's locks" { both nests; }
 
 markers() {
   local a b
@@ -145,7 +145,7 @@ markers() {
   try "$2" -k "$K" -n -- true
   is "$status" 75
 }
-@test "fencing tokens grow, --once and --min-hold count for both" { both markers; }
+@test "fencing tokens, --once and --min-hold work across old and new versions" { both markers; }
 
 not_superseded() {
   local old
@@ -182,14 +182,14 @@ superseded() {
   is "$status" 0
   [[ ! -e $T/ran ]]
 }
-@test "each supersedes the other's waiter" { both superseded --supersede; }
+@test "old and new versions supersede each other's waiters" { both superseded --supersede; }
 
 periods() {
   "$1" -k "$K" --every 365d -- true
   try "$2" -k "$K" --every 365d --once-exit-code 9 -- true
   is "$status" 9
 }
-@test "a period of --every that one has done is done for the other" { both periods --every; }
+@test "an --every period that one version has completed is skipped by the other version" { both periods --every; }
 
 # Of two waiters, the one with this note is the first.
 _is_back() { [[ $(r zcard "$Q") == 2 && $(r zrange "$Q" 0 0) == *:"$1" ]]; }
@@ -215,7 +215,7 @@ jobs() {
   "$OLD" -k "$K" -n -- true
   no_key "$Q"
 }
-@test "a job with --every in one queue with runs of a release" { each jobs; }
+@test "a job with --every shares a queue with runs of an old version" { each jobs; }
 
 shares_schedule() {
   local daily
@@ -250,7 +250,7 @@ cannot_be_asked() {
   alive "$HOLDER"
   let_go
 }
-@test "--stop says that a release without it cannot be asked" { each cannot_be_asked; }
+@test "--stop says that it cannot stop a holder whose version lacks --stop" { each cannot_be_asked; }
 
 _is_held_back() { [[ $(r get "rlock:outage:{$L}") == wait ]]; }
 
@@ -272,7 +272,7 @@ holds_back() {
   is "$status" 0
 }
 
-@test "each respects the other's hold-back, and --break ends it" { both holds_back --stop; }
+@test "old and new versions respect each other's hold-back, and --break ends it" { both holds_back --stop; }
 
 ends_hold_back() {
   held_by "$1" -t 1h
@@ -287,7 +287,7 @@ ends_hold_back() {
   is "$status" 0
 }
 
-@test "each ends the other's hold-back when its command has stopped" { both ends_hold_back --stop; }
+@test "a holder ends the other version's hold-back when its command has stopped" { both ends_hold_back --stop; }
 
 stopped_step() {
   local token
@@ -299,7 +299,7 @@ stopped_step() {
   "$OLD" --release -k "$K" --token "$token"
 }
 
-@test "--stop reaches a command under the token of a release" { each stopped_step; }
+@test "--stop reaches a command that runs under a token from an old version" { each stopped_step; }
 
 # The outer section and the one that joins it are from different versions.
 sections_work_together() {
@@ -312,6 +312,6 @@ sections_work_together() {
   is "${lines[*]}" 'command section unlock 0 free 1'
   wait_no_key "$L"
 }
-@test "each joins a section of the other, and reads its history; --unlock ends both" {
+@test "old and new versions join each other's sections and read their history; --unlock ends both" {
   both sections_work_together --stop
 }

@@ -45,9 +45,9 @@ holders_and_markers() {
   reads_all '"slot": 1' --list "$key*"
 }
 
-@test "holders of every kind, --once and --min-hold on a server" { each holders_and_markers; }
+@test "rlock reads the holders, --once and --min-hold that an old version stored on a server" { each holders_and_markers; }
 
-@test "the same in a directory" {
+@test "rlock reads the holders, --once and --min-hold that an old version stored in a directory" {
   export RLOCK_URL=local:$T/locks
   each holders_and_markers
 }
@@ -63,7 +63,7 @@ queue() {
   fence=$("$OLD" -k "$K.fence" --fence -- printenv RLOCK_FENCE)
   reads_all "\"fence\": $fence" --status "$K.fence"
 }
-@test "nested runs, waiters and fencing tokens" { each queue; }
+@test "rlock reads the nested runs, waiters and fencing tokens that an old version stored" { each queue; }
 
 jobs() {
   local job=(-k "$K" --history 10 --note "$NOTE")
@@ -81,7 +81,7 @@ jobs() {
   reads_all '"exit_status": 3' --runs "$K"
   compare values "$T/runs" <(tail -n +2 "$T/new")
 }
-@test "the history and the schedule of a job" { each jobs --every; }
+@test "rlock reads the job history and schedule that an old version stored" { each jobs --every; }
 
 metrics() {
   local file=$T/$K.prom odd='a"b\cé'
@@ -95,4 +95,4 @@ metrics() {
   "$OLD" -k "$K" --metrics "$file" -- true
   grep -qxF "rlock_runs_total{key=\"$K\",outcome=\"ran\"} 3" "$file"
 }
-@test "the file of --metrics: counters go on, also with the release again" { each metrics; }
+@test "old and new versions continue each other's counters in a --metrics file" { each metrics; }

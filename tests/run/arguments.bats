@@ -21,13 +21,13 @@ teardown() { rlock_teardown; }
   cmp "$T/want" "$T/got"
 }
 
-@test "no shell: a name with a blank is a name" {
+@test "a command name with a space is not split, because no shell is involved" {
   try "$RLOCK" -k "$K" -- 'echo hi'
   is "$status" 127
   no_key
 }
 
-@test "100000 arguments" {
+@test "a command can have 100000 arguments" {
   local args
   mapfile -t args < <(seq 100000)
   "$RLOCK" -k "$K" -- perl -e 'print scalar(@ARGV), " $ARGV[-1]\n"' "${args[@]}" >"$T/got"
@@ -73,7 +73,7 @@ teardown() { rlock_teardown; }
   done
 }
 
-@test "-c takes no operands, and is no empty command" {
+@test "-c with extra operands or without a string is a usage error" {
   try "$RLOCK" -k "$K" -c true more
   is "$status" 64
   try "$RLOCK" -k "$K" -c true -- more
@@ -101,7 +101,7 @@ teardown() { rlock_teardown; }
   is "$output" '-v -q'
 }
 
-@test "without a command: 64, nothing asked" {
+@test "a missing command gives 64 before rlock contacts the server" {
   try "$RLOCK" -u unix:///nonexistent -k "$K"
   is "$status" 64
   try "$RLOCK" -u unix:///nonexistent -k "$K" --

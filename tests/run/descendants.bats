@@ -66,7 +66,7 @@ locked_to_the_end() {
   if (($# > 1)); then not alive "$2"; else none_left; fi
 }
 
-@test "TERM: after --kill-after all of it is gone, and only then the lock" {
+@test "after SIGTERM and --kill-after, all descendants are gone before the lock is released" {
   tree -t 20 --kill-after 0.5
   kill -TERM "$HOLDER"
   locked_to_the_end $((SECONDS + 10))
@@ -75,7 +75,7 @@ locked_to_the_end() {
   wait_no_key "$L.in"
 }
 
-@test "TERM ignored by all of it: the same" {
+@test "descendants that all ignore SIGTERM are killed before the lock is released" {
   bg "$RLOCK" -k "$K" -t 20 --kill-after 0.4 -- env --ignore-signal=TERM sh -c "$TREE"
   HOLDER=$PID
   wait_until 10 all_there "$LEAVES"
@@ -85,7 +85,7 @@ locked_to_the_end() {
   is "$status" 137
 }
 
-@test "a second TERM: all of it is gone at once" {
+@test "a second SIGTERM kills all descendants at once" {
   bg "$RLOCK" -k "$K" -t 20 --kill-after 30 -- env --ignore-signal=TERM sh -c "$TREE"
   HOLDER=$PID
   wait_until 10 all_there "$LEAVES"
@@ -99,7 +99,7 @@ locked_to_the_end() {
   no_key
 }
 
-@test "loss: all of it is gone" {
+@test "a lost lock stops all descendants" {
   tree -t 1.5 --kill-after 0.3
   r del "$L" >/dev/null
   ended "$HOLDER"
@@ -107,7 +107,7 @@ locked_to_the_end() {
   none_left
 }
 
-@test "doubt: all of it is gone before the lease ends" {
+@test "a lock in doubt stops all descendants before the lease expires" {
   local from left
   export LEAF='echo $$ >>"$T/pids"; exec "$RLOCK_PROGS/stamp" "$T/log" beat 5 ignore'
   tree -t 6
@@ -124,7 +124,7 @@ locked_to_the_end() {
 
 renewed() { (($(r pttl "$L") > 5700)); }
 
-@test "--max-run: 124, and all of it is gone" {
+@test "--max-run stops all descendants, and rlock exits with 124" {
   tree -t 20 --max-run 2 --kill-after 0.3
   ended "$HOLDER" 10
   is "$status" 124
@@ -132,7 +132,7 @@ renewed() { (($(r pttl "$L") > 5700)); }
   no_key
 }
 
-@test "--on-lost pause, lost: all of it is gone" {
+@test "with --on-lost pause, a lost lock stops all descendants" {
   tree -t 1.5 --on-lost pause --kill-after 0.5
   r set "$L" another >/dev/null
   ended "$HOLDER"
@@ -146,7 +146,7 @@ renewed() { (($(r pttl "$L") > 5700)); }
   wait_until 10 none_left
 }
 
-@test "the worker hangs beyond the lease: all of it is gone before its end" {
+@test "if the worker hangs, all descendants are killed before the lease expires" {
   tree -t 3
   hang "$(worker_of "$HOLDER")" "$T/hangs"
   wait_no_key "$L"
@@ -174,7 +174,7 @@ caught() {
   is "$(runs)" "$n"
 }
 
-@test "one that forks and exits all the time is caught by TERM" {
+@test "SIGTERM to rlock stops a descendant that keeps forking and exiting" {
   export RUNNER
   bg "$RLOCK" -k "$K" --kill-after 0.2 -- sh -c 'perl -e "$RUNNER" away & sleep 40'
   local rlock=$PID
@@ -185,7 +185,7 @@ caught() {
   no_key
 }
 
-@test "one that forks and exits all the time is caught at SIGKILL to rlock" {
+@test "SIGKILL to rlock stops a descendant that keeps forking and exiting" {
   export RUNNER
   bg "$RLOCK" -k "$K" -- sh -c 'perl -e "$RUNNER" away & sleep 40'
   local rlock=$PID
@@ -194,7 +194,7 @@ caught() {
   wait_until 10 caught
 }
 
-@test "one that forks and exits all the time is caught among a thousand others" {
+@test "a descendant that keeps forking and exiting is caught among a thousand other processes" {
   export RUNNER NAP=0.0002
   bg perl -e 'setpgrp; for (1 .. 1000) { fork or do { sleep 55; exit } }
     open my $f, ">", "$ENV{T}/all"; syswrite $f, "."; 1 while wait > 0'
@@ -209,7 +209,7 @@ caught() {
   kill -KILL -- "-$others"
 }
 
-@test "one that forks all the time in the group is caught at SIGKILL to rlock" {
+@test "SIGKILL to rlock stops a descendant that keeps forking within the process group" {
   export RUNNER
   bg "$RLOCK" -k "$K" -- sh -c 'perl -e "$RUNNER" & sleep 40'
   local rlock=$PID
@@ -290,7 +290,7 @@ END
   ended "$rlock"
 }
 
-@test "300 processes in sessions of their own" {
+@test "SIGKILL to rlock stops 300 descendants that each have their own session" {
   bg "$RLOCK" -k "$K" -t 60 -- perl -MPOSIX -e '
     for (1 .. 300) { fork and next; setsid; open F, ">>", "$ENV{T}/pids"; syswrite F, "$$\n"; close F; sleep 40; exit }; sleep 40'
   local rlock=$PID
@@ -373,7 +373,7 @@ END
   done
 }
 
-@test "at a normal end strays are spared as the group is" {
+@test "descendants outside the process group are spared when the command ends normally" {
   try "$RLOCK" -k "$K" -- bash -c 'set -m; sh -c "$LEAF" >/dev/null 2>&1 3>&- &
     until [ -s "$T/pids" ]; do sleep 0.01; done; exit 3'
   is "$status" 3
@@ -437,7 +437,7 @@ without_proc() {
   "${UNSHARE[@]}" -m sh -c 'mount -t tmpfs none /proc && exec "$@"' - "$@"
 }
 
-@test "/proc not mounted: all of it ends, and then the lock is released" {
+@test "without /proc, all descendants are stopped before the lock is released" {
   [[ ${RLOCK_SANITIZE:-} ]] && skip 'the sanitizers need /proc'
   without_proc true 2>/dev/null || skip 'no mount namespaces here'
   bg "${UNSHARE[@]}" -m sh -c 'mount -t tmpfs none /proc && exec "$@"' - \
@@ -455,7 +455,7 @@ without_proc() {
   no_key
 }
 
-@test "/proc not mounted: loss, SIGKILL to rlock, a plain run" {
+@test "without /proc, a plain run works, and a loss or SIGKILL to rlock stops all descendants" {
   [[ ${RLOCK_SANITIZE:-} ]] && skip 'the sanitizers need /proc'
   without_proc true 2>/dev/null || skip 'no mount namespaces here'
   try without_proc "$RLOCK" -k "$K" -- sh -c 'exit 4'

@@ -47,7 +47,7 @@ left_alone() {
   is "$status" 4
 }
 
-@test "SIGKILL to rlock: a pipeline, and shells that ignore signals" {
+@test "SIGKILL to rlock kills a whole pipeline, and shells that ignore signals" {
   bg "$RLOCK" -k "$K" -t 60 -- sh -c 'echo $$ >"$0"; sleep 30 | cat | cat' "$T/pid"
   wait_pidfile "$T/pid"
   local worker
@@ -61,14 +61,14 @@ left_alone() {
   killed "$PID" "$(worker_of "$PID")"
 }
 
-@test "SIGKILL to rlock: a command that is stopped" {
+@test "SIGKILL to rlock kills a command that is paused" {
   hold -t 60
   kill -STOP "$CMD"
   wait_stopped "$CMD"
   killed "$HOLDER" "$WORKER"
 }
 
-@test "SIGKILL to rlock while it stops the command" {
+@test "SIGKILL to rlock kills a command that is still cleaning up after SIGTERM" {
   bg "$RLOCK" -k "$K" -t 60 --kill-after 30 -- bash -c 'trap "echo >\"$0.term\"" TERM
     echo $$ >"$0"; while :; do sleep 30 & wait; done' "$T/pid"
   wait_pidfile "$T/pid"
@@ -77,7 +77,7 @@ left_alone() {
   killed "$PID" "$(worker_of "$PID")"
 }
 
-@test "SIGKILL to rlock's whole process group" {
+@test "SIGKILL to rlock's whole process group kills the command and releases the lock" {
   bg setsid "$RLOCK" -k "$K" -t 60 -- sh -c "$SH_HOLD" "$T/pid"
   local rlock=$PID worker
   wait_pidfile "$T/pid"
@@ -87,7 +87,7 @@ left_alone() {
   wait_no_key "$L"
 }
 
-@test "SIGKILL to rlock with --on-lost warn" {
+@test "SIGKILL to rlock kills the command even with --on-lost warn" {
   hold -t 60 --on-lost warn
   killed "$HOLDER" "$WORKER"
 }
@@ -314,7 +314,7 @@ CLOCK='
   alive "$CMD"
 }
 
-@test "SIGKILL to both at the same moment: the command's first process ends" {
+@test "SIGKILL to front and worker at the same moment ends the command's first process" {
   hold -t 60
   kill -KILL "$HOLDER" "$WORKER"
   wait_gone "$CMD"
@@ -344,7 +344,7 @@ CLOCK='
 
 # --- what is seen of the two ------------------------------------------------------------
 
-@test "both are gone at the end, and no zombie is left" {
+@test "front and worker are both gone after a run, and no zombie is left" {
   bg "$RLOCK" -k "$K" -- sh -c 'echo $$ >"$0"; until [ -e "$0.end" ]; do sleep 0.01; done' "$T/pid"
   local worker
   wait_pidfile "$T/pid"

@@ -34,7 +34,7 @@ same_signals() {
   [[ ${RLOCK_SANITIZE:-} ]] || same_signals env --ignore-signal
 }
 
-@test "after a wait as well" {
+@test "the command gets the caller's signal mask and ignored signals after a wait, too" {
   env --ignore-signal=HUP,CHLD,USR1 --block-signal=ALRM,TERM \
     grep '^Sig[BI]' /proc/self/status >"$T/want"
   hold
@@ -102,7 +102,7 @@ same_signals() {
   not is "$(ps -o pgid= -p "$HOLDER" | tr -d ' ')" "$WORKER"
 }
 
-@test "a session leader, a group leader, and neither" {
+@test "rlock works as a session leader, as a process group leader, and as neither" {
   try setsid -w "$RLOCK" -k "$K" -- sh -c 'exit 5'
   is "$status $output" '5 '
   try bash -c 'set -m; "$@" & wait $! 2>/dev/null' - "$RLOCK" -k "$K" -- sh -c 'exit 6'
@@ -146,20 +146,20 @@ same_signals() {
   printf '%s\n' "PATH=$PATH" 'A=b c' EMPTY= "RLOCK_URL=$RLOCK_URL" | sort | diff - "$T/rest"
 }
 
-@test "cron's environment" {
+@test "rlock works in the minimal environment of cron" {
   try env -i RLOCK_CONFIG=/dev/null PATH=/usr/bin:/bin SHELL=/bin/sh setsid -w \
     "$RLOCK" -u "$RLOCK_URL" -k "$K" -- sh -c 'echo ok' </dev/null
   is "$status $output" '0 ok'
 }
 
-@test "no environment at all" {
+@test "rlock works with an empty environment" {
   try bare "$RLOCK" -u "$RLOCK_URL" -k "$K" -- /bin/echo ok
   is "$status $output" '0 ok'
   try bare "$RLOCK" -u "$RLOCK_URL" -k "$K" -- echo ok # the system's own PATH
   is "$status $output" '0 ok'
 }
 
-@test "a user that nobody knows, without a home" {
+@test "rlock works for a user ID without a passwd entry or home directory" {
   needs_root
   chmod 755 "$REDIS_DIR"
   chmod 777 "$REDIS_SOCK"
@@ -171,7 +171,7 @@ same_signals() {
   [[ $output =~ rlock:1:[0-9a-f]{32}:[^:]*:1234567: ]] || { echo "$output"; false; }
 }
 
-@test "the working folder, removed or not, and the umask" {
+@test "the command inherits the umask and the working directory, even a removed one" {
   mkdir "$T/gone"
   cd "$T/gone"
   is "$("$RLOCK" -k "$K" -- pwd)" "$T/gone"

@@ -26,13 +26,13 @@ as_init() { "${AS_INIT[@]}" "$@"; }
   no_key
 }
 
-@test "as PID 1: no false death of the parent, renewing works" {
+@test "as PID 1, rlock keeps renewing the lock and does not assume that its parent has died" {
   try as_init "$RLOCK" -k "$K" -t 2 -- sh -c 'sleep 2.4; exit 4'
   is "$status $output" '4 '
   no_key
 }
 
-@test "below PID 1 of an unshare, and with a sub-reaper" {
+@test "rlock works as a child of PID 1 in a new PID namespace" {
   try as_init sh -c '"$RLOCK" -k "$K" -t 2 -- sh -c "sleep 2.4; exit 5"; exit $?'
   is "$status" 5
 }
@@ -49,7 +49,7 @@ as_init() { "${AS_INIT[@]}" "$@"; }
   is "$status" 3
 }
 
-@test "as PID 1: an orphan that ends right before the command" {
+@test "as PID 1, an orphan that exits just before the command does not change the exit status" {
   local _
   for _ in 1 2 3 4 5 6 7 8 9 10; do
     try as_init "$RLOCK" -k "$K" -- sh -c '(sh -c "exit 7" &); exit 3'
@@ -71,7 +71,7 @@ as_init() { "${AS_INIT[@]}" "$@"; }
   done
 }
 
-@test "as PID 1: the end of a waiter by TERM" {
+@test "as PID 1, a waiter leaves the queue on SIGTERM and exits with 143" {
   hold
   bg "${AS_INIT[@]}" "$RLOCK" -k "$K" -- touch "$T/ran"
   local waiter=$PID

@@ -44,7 +44,7 @@ in_doubt() {
   wait_stopped "$CMD"
 }
 
-@test "pause: stopped before the end of the lease, continued when the lock is proven" {
+@test "the command is paused before the lease expires, and resumed after a successful renewal" {
   local from left
   bg "$RLOCK" -k "$K" -t 5 --on-lost pause -- "$RLOCK_PROGS/stamp" "$T/log" beat 2 2>"$T/a.err"
   wait_file "$T/log"
@@ -65,7 +65,7 @@ in_doubt() {
   no_trace
 }
 
-@test "pause: no answer, but the lock turns out to be ours after all: it goes on, twice" {
+@test "the command is paused and resumed twice if the lock survives two outages" {
   in_doubt -t 2
   stands_still 1600 # beyond the lease; not beyond --kill-after
   proxy pass
@@ -82,7 +82,7 @@ in_doubt() {
   no_trace
 }
 
-@test "pause: the connection cut and refused: the same" {
+@test "the command is paused while connections are refused, and resumed when the server is back" {
   paused_run -t 2
   proxy refuse
   kept
@@ -96,7 +96,7 @@ in_doubt() {
   no_trace
 }
 
-@test "pause: the lock gone when the server is back: KILL without a step, 76" {
+@test "a paused command is killed without resuming if the lock is gone, and rlock exits with 76" {
   local n
   record_timers
   in_doubt -t 2
@@ -123,7 +123,7 @@ in_doubt() {
   is "$(r get "$L")" another
 }
 
-@test "pause: of two locks one is gone when the server is back: KILL without a step, 76" {
+@test "a paused command is killed without resuming if one of two locks is gone, with status 76" {
   local n
   record_timers
   in_doubt -k "$K.2" -t 2
@@ -138,7 +138,7 @@ in_doubt() {
   L=$L.2 no_trace_but_note
 }
 
-@test "pause: two locks, both renewed: it goes on" {
+@test "a paused command with two locks resumes when both are renewed" {
   in_doubt -k "$K.2" -t 2
   proxy pass
   goes_on
@@ -165,7 +165,7 @@ in_doubt() {
   is "$(grep -c resuming "$T/a.err")" 0
 }
 
-@test "pause: the loss proven while it runs: it is stopped as with kill, 76" {
+@test "with --on-lost pause, a definite loss stops a running command, and rlock exits with 76" {
   record_timers
   paused_run -t 2
   r del "$L" >/dev/null
@@ -174,7 +174,7 @@ in_doubt() {
   no_trace
 }
 
-@test "pause: --kill-after beyond the lease: KILL, 76" {
+@test "a paused command is killed --kill-after later than the lease expires, with status 76" {
   local from n
   record_timers
   paused_run -t 2 --kill-after 1.5
@@ -213,7 +213,7 @@ in_doubt() {
   no_trace
 }
 
-@test "pause: TERM while paused: it gets it when the lock is proven, with time to clean up" {
+@test "SIGTERM during a pause reaches the command after a renewal, with time to clean up" {
   proxy_start
   bg "$RLOCK" -u "$PROXY_URL" -k "$K" -t 2 --kill-after 20 --on-lost pause -- bash -c \
     'trap "echo >$T/term; exit 3" TERM; echo $$ >"$T/cmd.pid"; while :; do sleep 0.05; done'
@@ -268,7 +268,7 @@ in_doubt() {
   not grep -q 'lock lost' "$T/a.err"
 }
 
-@test "pause: CONT, USR1 and TSTP to rlock while paused: the command sees nothing before the proof" {
+@test "SIGCONT, SIGUSR1 and SIGTSTP to rlock do not reach a paused command before a renewal" {
   proxy_start
   bg "$RLOCK" -u "$PROXY_URL" -k "$K" -t 2 --kill-after 20 --on-lost pause -- perl -e '
     $SIG{USR1} = sub { open my $f, ">", "$ENV{T}/usr1" };
@@ -311,7 +311,7 @@ in_doubt() {
   is "$status" 76
 }
 
-@test "pause: what has left the command's group stands still, too" {
+@test "descendants that have left the command's process group are paused, too" {
   proxy_start
   bg "$RLOCK" -u "$PROXY_URL" -k "$K" -t 2 --on-lost pause -- sh -c \
     'echo $$ >"$T/cmd.pid"; timeout 60 "$RLOCK_PROGS/stamp" "$T/log" beat 2; exit'

@@ -180,7 +180,7 @@ went_on() {
   no_key
 }
 
-@test "stdout is a full pipe: of no matter to rlock" {
+@test "a full pipe on stdout does not block rlock" {
   full
   renewing sh -c 'sleep 2.4; exit 5' >&8
   went_on

@@ -49,21 +49,21 @@ form() {
   in_each_shell stops_at_a_loss "$1"
 }
 
-@test "exec 9>" { form "exec 9>\"\$T/file\"; $TAKE; BODY; exec 9>&-"; }
+@test "a section opened with exec 9>FILE holds and releases the lock, and stops on a loss" { form "exec 9>\"\$T/file\"; $TAKE; BODY; exec 9>&-"; }
 
-@test "exec 9>>" { form "exec 9>>\"\$T/file\"; $TAKE; BODY; exec 9>&-"; }
+@test "a section opened with exec 9>>FILE holds and releases the lock, and stops on a loss" { form "exec 9>>\"\$T/file\"; $TAKE; BODY; exec 9>&-"; }
 
-@test "exec 9<" { form "exec 9<\"\$T/file\"; $TAKE; BODY; exec 9<&-"; }
+@test "a section opened with exec 9<FILE holds and releases the lock, and stops on a loss" { form "exec 9<\"\$T/file\"; $TAKE; BODY; exec 9<&-"; }
 
-@test "a directory" { form "exec 9<\"\$T\"; $TAKE; BODY; exec 9<&-"; }
+@test "a section on a directory's descriptor holds and releases the lock, and stops on a loss" { form "exec 9<\"\$T\"; $TAKE; BODY; exec 9<&-"; }
 
-@test "a block in a subshell" { form "( $TAKE; BODY ) 9>\"\$T/file\""; }
+@test "a section in a subshell holds and releases the lock, and stops on a loss" { form "( $TAKE; BODY ) 9>\"\$T/file\""; }
 
-@test "a block in braces" {
+@test "a section in braces holds and releases the lock, and stops on a loss" {
   form "{ $TAKE; BODY; } 9>\"\$T/file\""
 }
 
-@test "a function" {
+@test "a section in a function holds and releases the lock, and stops on a loss" {
   form "locked() { $TAKE; BODY; }; locked 9>\"\$T/file\""
 }
 

@@ -104,7 +104,7 @@ counter() {
   done
 }
 
-@test "HUP, QUIT, USR1 start no clock" {
+@test "SIGHUP, SIGQUIT and SIGUSR1 do not start the --kill-after timer" {
   counter HUP QUIT USR1 -- --kill-after 50ms
   kill -s HUP "$HOLDER"
   wait_line "$T/got" HUP
@@ -273,7 +273,7 @@ counter() {
   done
 }
 
-@test "--signal: what is none is a usage error" {
+@test "an invalid signal for --signal is a usage error" {
   local s
   for s in NONE SIG '' 0 -1 65 1.5 'TE RM' RTMIN+99 15x; do
     try "$RLOCK" -u unix:///nonexistent -k "$K" --signal "$s" -- true

@@ -47,7 +47,7 @@ waited() {
   done
 }
 
-@test "it dies of that signal though the caller has it ignored or blocked" {
+@test "rlock dies of the command's signal even if the caller has ignored or blocked it" {
   local how
   for how in --ignore-signal=TERM --block-signal=TERM '--ignore-signal --block-signal'; do
     # shellcheck disable=SC2086
@@ -57,7 +57,7 @@ waited() {
   done
 }
 
-@test "the shell sees 128 and the number" {
+@test "the shell sees status 128+N when the command dies of signal N" {
   local s
   for s in HUP INT KILL SEGV PIPE TERM; do
     try env --default-signal "$RLOCK" -k "$K" -- sh -c "kill -$s \$\$"
@@ -148,7 +148,7 @@ as_env() {
   no_key
 }
 
-@test "a command that fails to start wakes who waits" {
+@test "a waiter is woken if the holder's command fails to start" {
   record_timers
   hold
   bg "$RLOCK" -k "$K" -- /nonexistent

@@ -91,7 +91,7 @@ teardown() { rlock_teardown; }
   diff "$T/want" "$T/list"
 }
 
-@test "of 0 1 2, what is closed stays closed and gets no message" {
+@test "a closed stdin, stdout or stderr stays closed, and gets no message" {
   local look='o=; for f in 0 1 2; do [ -e "/proc/$$/fd/$f" ] && o+=$f; done
     echo "[$o]" >"$0"' closed open f n
   for n in 0 1 2 3 4 5 6 7; do
@@ -107,7 +107,7 @@ teardown() { rlock_teardown; }
   done
 }
 
-@test "of 0 1 2, what is closed never becomes our connection" {
+@test "a closed stdin, stdout or stderr is never reused for the server connection" {
   local closed
   for closed in '0>&-' '0>&- 1>&-' '0>&- 1>&- 2>&-' '2>&-' '1>&- 2>&-'; do
     rm -f "$T/hold.pid"

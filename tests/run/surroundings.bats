@@ -52,7 +52,7 @@ no_pids() { ! "${UNSHARE[@]}" -pf --mount-proc --kill-child true 2>/dev/null; }
   no_key
 }
 
-@test "as PID 1: a command that is killed, and --max-run" {
+@test "as PID 1, rlock exits with 137 for a killed command and with 124 after --max-run" {
   no_pids && skip 'no PID namespaces here'
   try "${UNSHARE[@]}" -pf --mount-proc --kill-child "$RLOCK" -k "$K" -- sh -c 'kill -KILL $$'
   is "$status" 137
@@ -61,7 +61,7 @@ no_pids() { ! "${UNSHARE[@]}" -pf --mount-proc --kill-child true 2>/dev/null; }
   no_key
 }
 
-@test "the parent is in another PID namespace (getppid is 0), and rlock is not PID 1" {
+@test "rlock works if its parent is in another PID namespace, so that getppid returns 0" {
   no_pids && skip 'no PID namespaces here'
   command -v nsenter >/dev/null || skip 'no nsenter here'
   bg "${UNSHARE[@]}" -pf --mount-proc --kill-child sh -c 'echo >"$T/up"; exec sleep 40'
@@ -127,7 +127,7 @@ no_pids() { ! "${UNSHARE[@]}" -pf --mount-proc --kill-child true 2>/dev/null; }
   no_key
 }
 
-@test "below a sub-reaper, which becomes its parent: no false death" {
+@test "the run continues when a subreaper adopts rlock" {
   try perl -e '
     syscall(157, 36, 1, 0, 0, 0) == 0 or exit 99; # PR_SET_CHILD_SUBREAPER
     unless (fork) {
@@ -151,7 +151,7 @@ no_pids() { ! "${UNSHARE[@]}" -pf --mount-proc --kill-child true 2>/dev/null; }
   wait_no_key "$L"
 }
 
-@test "SIGCHLD ignored by the caller: TERM, orphans, a waiter" {
+@test "SIGTERM, orphans and waiting work even if the caller ignores SIGCHLD" {
   bg env --ignore-signal=CHLD "$RLOCK" -k "$K" -- sh -c '(sleep 0.1 &); '"$SH_HOLD" "$T/hold.pid"
   HOLDER=$PID
   CMD=$(wait_pidfile "$T/hold.pid")
@@ -190,7 +190,7 @@ no_pids() { ! "${UNSHARE[@]}" -pf --mount-proc --kill-child true 2>/dev/null; }
   no_key
 }
 
-@test "no /dev, no /etc, no /proc" {
+@test "rlock works without /dev, /etc and /proc" {
   [[ ${RLOCK_SANITIZE:-} ]] && skip 'the sanitizers need /proc'
   "${UNSHARE[@]}" -m true 2>/dev/null || skip 'no mount namespaces here'
   try "${UNSHARE[@]}" -m sh -c 'for d in /dev /etc /proc; do mount -t tmpfs none $d || exit 99; done; exec "$@"' - \
@@ -201,7 +201,7 @@ no_pids() { ! "${UNSHARE[@]}" -pf --mount-proc --kill-child true 2>/dev/null; }
 
 # --- clocks -------------------------------------------------------------------------
 
-@test "a time namespace whose boot time is another" {
+@test "renewals and deadlines work in a time namespace with a different boot time" {
   local offset
   unshare -T -f --boottime 1000 true 2>/dev/null || skip 'no time namespaces here'
   for offset in 100000000 -$(($(cut -d. -f1 /proc/uptime) - 1)); do
@@ -297,7 +297,7 @@ jump() {
   mv "$T/offset.new" "$T/offset"
 }
 
-@test "the wall clock jumps by hours: lock, command and status are as ever" {
+@test "a wall clock jump of hours does not affect the lock, the command or the exit status" {
   shim
   rm -f "$T/hold.pid"
   bg env LD_PRELOAD="$T/shim.so" CLOCK_OFFSET="$T/offset" "$RLOCK" -k "$K" -t 2 \
@@ -318,7 +318,7 @@ jump() {
   no_key
 }
 
-@test "the wall clock jumps while waiting: -w and --max-run are as long as ever" {
+@test "a wall clock jump during a wait does not change the length of -w or --max-run" {
   shim
   hold
   local start offset

@@ -42,7 +42,7 @@ goes_on() {
 
 _longer() { (($(lines "$1") >= $2)); }
 
-@test "Ctrl-Z, jobs, fg, Ctrl-C" {
+@test "Ctrl-Z suspends a run, jobs lists it, fg resumes it, and Ctrl-C ends it" {
   pty_start
   types '$RLOCK -k $K -- cat'
   wait_key "$L"
@@ -251,7 +251,7 @@ COUNTS='
   prompts 0
 }
 
-@test "tostop: in the background it stops as any job, and rlock's words are no reason" {
+@test "with tostop, a background run is suspended by the command's output, but not by rlock's" {
   pty_start
   types 'stty tostop'
   prompts 0
@@ -326,7 +326,7 @@ rests() {
   modes 'echo icanon isig -tostop'
 }
 
-@test "a pipeline whose reader has had enough" {
+@test "a run in a pipeline ends with SIGPIPE and releases the lock when the reader exits" {
   pty_start
   types 'yes | $RLOCK -k $K -- cat | head -1; echo ${PIPESTATUS[@]}'
   sees '^y\n141 141 0$'
@@ -385,7 +385,7 @@ rests() {
   done
 }
 
-@test "a shell with job control below rlock" {
+@test "an interactive shell run by rlock has working job control" {
   pty_start
   types '$RLOCK -k $K -- bash --norc --noprofile --noediting -i'
   prompts 0
@@ -412,7 +412,7 @@ rests() {
   sees '^outer$'
 }
 
-@test "two runs, one in the other, and the terminal goes through both" {
+@test "input, Ctrl-Z, fg and Ctrl-C reach the command through two levels of rlock" {
   pty_start
   types '$RLOCK -k $K -- $RLOCK -k $K.in -- cat'
   types 'hi'
@@ -432,7 +432,7 @@ rests() {
   no_key "$L.in"
 }
 
-@test "a session leader without a shell: keys, and no job control to hang in" {
+@test "as a session leader without a shell, rlock passes input on and does not hang on Ctrl-Z" {
   pty_open sh -c 'exec "$RLOCK" -k "$K" -t 2 -- sh -c "$READS"'
   started
   types 'hi'
@@ -447,7 +447,7 @@ rests() {
   no_key
 }
 
-@test "a session leader without a shell: Ctrl-Z of a command that does not read" {
+@test "with rlock as session leader, Ctrl-Z does not hang a command that reads no input" {
   pty_open "$RLOCK" -k "$K" -t 2 -- "$RLOCK_PROGS/stamp" "$T/log" beat 10
   goes_on "$T/log"
   presses '\x1a'
@@ -525,7 +525,7 @@ rests() {
   done
 }
 
-@test "Ctrl-Z with 80 processes in groups of their own: none works on" {
+@test "Ctrl-Z suspends all of 80 processes that have their own process groups" {
   export MANY='
     open my $f, ">>", "$ENV{T}/beats";
     for (1 .. 80) { fork and next; setpgrp 0, 0;
@@ -612,7 +612,7 @@ _rests_for() { # MS FILE
   no_key
 }
 
-@test "Ctrl-Z of a command that was stopped before" {
+@test "Ctrl-Z and fg work on a command that SIGSTOP has already paused" {
   pty_start
   types '$RLOCK -k $K -- sh -c "$SLEEPS"'
   started
@@ -705,7 +705,7 @@ suspended() {
   STAMPS=$(lines "$T/log")
 }
 
-@test "Ctrl-Z for less than the TTL: it goes on, the lock proven" {
+@test "after Ctrl-Z for less than the TTL, the lock is renewed and the command resumes" {
   suspended -t 2
   pass_ms 700
   is "$(lines "$T/log")" "$STAMPS"
@@ -761,7 +761,7 @@ suspended() {
   prompts 130
 }
 
-@test "Ctrl-Z for longer than the TTL: what has left the command's group sees nothing more, either" {
+@test "after Ctrl-Z for longer than the TTL, descendants outside the process group never resume" {
   pty_start
   types '$RLOCK -k $K -t 2 -- sh -c "timeout 60 $RLOCK_PROGS/stamp $T/log beat 2; exit"'
   goes_on "$T/log"
@@ -782,7 +782,7 @@ suspended() {
   is "$(lines "$T/log")" "$STAMPS"
 }
 
-@test "Ctrl-Z, and at fg the server is silent for a while: it goes on when proven" {
+@test "if the server is briefly unreachable at fg, the command resumes after a renewal succeeds" {
   suspended -t 4
   redis_freeze
   types 'fg'
@@ -794,7 +794,7 @@ suspended() {
   prompts 130
 }
 
-@test "Ctrl-C between fg and the proof of the lock: it ends" {
+@test "Ctrl-C ends a run that is still waiting for a renewal after fg" {
   suspended -t 6
   redis_freeze
   types 'fg'
@@ -823,7 +823,7 @@ suspended() {
   no_key
 }
 
-@test "Ctrl-Z while waiting, the lock free at fg, and later ones do not wait for it" {
+@test "a waiter suspended by Ctrl-Z does not block later waiters, and gets the lock after fg" {
   hold
   pty_start
   types '$RLOCK -k $K -t 2 -- echo got'
@@ -842,7 +842,7 @@ suspended() {
   no_key
 }
 
-@test "Ctrl-C and Ctrl-\\ while waiting" {
+@test "SIGINT and SIGQUIT from the keyboard end a waiter and remove it from the queue" {
   hold
   pty_start
   types '$RLOCK -k $K -- touch $T/ran'
@@ -904,7 +904,7 @@ suspended() {
   done
 }
 
-@test "the terminal hangs up: who ignores HUP keeps the lock, renewed" {
+@test "after a terminal hangup, a command that ignores SIGHUP keeps its lock renewed" {
   pty_open "$RLOCK" -k "$K" -t 2 -- env --ignore-signal=HUP "$RLOCK_PROGS/stamp" "$T/log" beat 10
   goes_on "$T/log"
   hangs_up
@@ -916,7 +916,7 @@ suspended() {
   no_key
 }
 
-@test "a command that touches the terminal's modes, from a script" {
+@test "a command can change the terminal's modes, even when run from a script" {
   pty_start
   types 'bash -c '\''$RLOCK -k $K -- stty sane; $RLOCK -k $K -- stty -a >/dev/null; echo done'\'
   sees '^done$'
@@ -935,7 +935,7 @@ suspended() {
   prompts 130
 }
 
-@test "stdin from elsewhere, the command asks the terminal" {
+@test "a command can read /dev/tty while its stdin is a pipe" {
   pty_start
   types 'echo data | $RLOCK -k $K -- sh -c "read d; read t </dev/tty; echo [\$d \$t]"'
   types 'key'
@@ -945,7 +945,7 @@ suspended() {
 
 # --- what rlock says at a terminal ------------------------------------------------
 
-@test "the line of who waits is cut by characters, not by bytes" {
+@test "the waiting line is truncated by characters, not by bytes" {
   K=$(printf 'é%.0s' {1..45})
   hold
   pty_start
@@ -955,7 +955,7 @@ suspended() {
   prompts 130
 }
 
-@test "the line of who waits: from a second on, once a second, erased" {
+@test "the waiting line appears after a second, is updated every second, and is then erased" {
   local t
   hold
   pty_start
@@ -976,7 +976,7 @@ suspended() {
   [[ $REPLY == *'|got|[0]> ' ]]
 }
 
-@test "the line of who waits: none before a second, none when the wait is short" {
+@test "no waiting line appears during a wait of less than a second" {
   hold
   pty_start
   types '$RLOCK -k $K -- echo got'
@@ -989,7 +989,7 @@ suspended() {
   is "$REPLY" 0
 }
 
-@test "the line of who waits: cut to the width" {
+@test "the waiting line is truncated to the terminal's width" {
   local row rows
   hold
   pty_start --size 24x40
@@ -1007,7 +1007,7 @@ suspended() {
   between 20 "${#row}" 29
 }
 
-@test "the line of who waits: none in a pipe, with -q, in the background; a dumb terminal gets a plain one" {
+@test "the waiting line is off in a pipe, with -q or in the background, and plain on a dumb terminal" {
   hold
   pty_start
   types '$RLOCK -k $K -w 1.4 -- true 2>&1 | cat; echo ${PIPESTATUS[0]}'
@@ -1034,7 +1034,7 @@ suspended() {
   prompts 0
 }
 
-@test "the line of who waits goes before rlock stops, and before it dies" {
+@test "the waiting line is erased before rlock is suspended or dies" {
   hold
   pty_start
   types '$RLOCK -k $K -- true'

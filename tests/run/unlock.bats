@@ -178,7 +178,7 @@ survives_its_trap() { # VERB
 }
 
 # That search runs at the same time as the trap, so one round shows little.
-@test "in that trap, the script gets no second signal from the search for copies" {
+@test "a script that calls --unlock in its trap during a stop gets no second signal" {
   local round
   script b 'trap "await cleaned; exit" TERM; reach child; await never'
   script a "$OPEN; ${TAKE/9/--kill-after 30 9}
@@ -195,7 +195,7 @@ survives_its_trap() { # VERB
   done
 }
 
-@test "after that trap, a process that ignores the signal is still killed" {
+@test "after --unlock in a trap during a stop, a process that ignores the signal is still killed" {
   script a "$OPEN; ${TAKE/9/--kill-after 3 9}; trap '$UNLOCK; exit' TERM
     (trap '' TERM; work deaf) & wait"
   start a

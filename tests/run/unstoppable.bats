@@ -65,7 +65,7 @@ as_other() {
   done
 }
 
-@test "the same if the worker was killed" {
+@test "if the worker is killed, rlock does not claim to have killed another user's command" {
   as_other '$SUDO "$0"; exit'
   kill -KILL "$(worker_of "$PID")"
   ended "$PID"

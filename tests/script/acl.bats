@@ -150,14 +150,14 @@ the_last() {
   r del "$L" >/dev/null
 }
 
-@test "the manual's list is found" {
+@test "the tests find the list of permissions in the manual" {
   _rights_cover
   printf '%s\n' "${RIGHTS[@]}" | grep -qx '+eval'
   printf '%s\n' "${RIGHTS[@]}" | grep -qx '&rlock:\*'
   printf '%s\n' "${RIGHTS[@]}" | grep -qx -- '-@all'
 }
 
-@test "with these rights all scripts can do everything" {
+@test "all scripts work with the permissions that the manual lists" {
   hear "$B"
   got=$(everything)
   is "$(grep -E 'NOPERM|ACL|ERR|PTTL|permission' <<<"$got")" ''
@@ -184,25 +184,25 @@ lacks() {
 }
 
 # One test a right: the scripts'.
-@test "without +get" { lacks +get; }
-@test "without +set" { lacks +set; }
-@test "without +del" { lacks +del; }
-@test "without +exists" { lacks +exists; }
-@test "without +type" { lacks +type; }
-@test "without +time" { lacks +time; }
-@test "without +pttl" { lacks +pttl; }
-@test "without +pexpire" { lacks +pexpire; }
-@test "without +pexpireat" { lacks +pexpireat; }
-@test "without +persist" { lacks +persist; }
-@test "without +zadd" { lacks +zadd; }
-@test "without +zcard" { lacks +zcard; }
-@test "without +zrange" { lacks +zrange; }
-@test "without +zrank" { lacks +zrank; }
-@test "without +zrangebyscore" { lacks +zrangebyscore; }
-@test "without +zremrangebyscore" { lacks +zremrangebyscore; }
-@test "without +zrem" { lacks +zrem; }
-@test "without +zscore" { lacks +zscore; }
-@test "without +zcount" { lacks +zcount; }
+@test "without +get, the scripts report an ACL error, and every key still expires" { lacks +get; }
+@test "without +set, the scripts report an ACL error, and every key still expires" { lacks +set; }
+@test "without +del, the scripts report an ACL error, and every key still expires" { lacks +del; }
+@test "without +exists, the scripts report an ACL error, and every key still expires" { lacks +exists; }
+@test "without +type, the scripts report an ACL error, and every key still expires" { lacks +type; }
+@test "without +time, the scripts report an ACL error, and every key still expires" { lacks +time; }
+@test "without +pttl, the scripts report an ACL error, and every key still expires" { lacks +pttl; }
+@test "without +pexpire, the scripts report an ACL error, and every key still expires" { lacks +pexpire; }
+@test "without +pexpireat, the scripts report an ACL error, and every key still expires" { lacks +pexpireat; }
+@test "without +persist, the scripts report an ACL error, and every key still expires" { lacks +persist; }
+@test "without +zadd, the scripts report an ACL error, and every key still expires" { lacks +zadd; }
+@test "without +zcard, the scripts report an ACL error, and every key still expires" { lacks +zcard; }
+@test "without +zrange, the scripts report an ACL error, and every key still expires" { lacks +zrange; }
+@test "without +zrank, the scripts report an ACL error, and every key still expires" { lacks +zrank; }
+@test "without +zrangebyscore, the scripts report an ACL error, and every key still expires" { lacks +zrangebyscore; }
+@test "without +zremrangebyscore, the scripts report an ACL error, and every key still expires" { lacks +zremrangebyscore; }
+@test "without +zrem, the scripts report an ACL error, and every key still expires" { lacks +zrem; }
+@test "without +zscore, the scripts report an ACL error, and every key still expires" { lacks +zscore; }
+@test "without +zcount, the scripts report an ACL error, and every key still expires" { lacks +zcount; }
 
 @test "without +pubsub|numsub PUBLISH counts who listens: a dead waiter is dropped, a live one served" {
   user '+pubsub|numsub'
@@ -229,11 +229,11 @@ lacks() {
   like "$(WITH_OUTAGE=1 acquire_as 1 "$A" 10000 7 hold_back 8000)" '1  [78]??? 0 7 1 '
 }
 
-@test "without +eval" { lacks +eval; }
-@test "without the lock's keys" { lacks '~lock:*'; }
-@test "without the side keys" { lacks '~rlock:*'; }
+@test "without +eval, the scripts report an ACL error, and every key still expires" { lacks +eval; }
+@test "without access to lock:* keys, the scripts report an ACL error, and every key still expires" { lacks '~lock:*'; }
+@test "without access to rlock:* keys, the scripts report an ACL error, and every key still expires" { lacks '~rlock:*'; }
 
-@test "the list names no right that these tests don't take away" {
+@test "every permission that the manual lists has a test that removes it" {
   for right in "${RIGHTS[@]}"; do
     case $right in
     resetchannels | -@all | '+client|setname' | +select | +multi | +exec | \
@@ -265,17 +265,17 @@ unheard() {
   is "$(r exists "$Q")" 0
 }
 
-@test "without +publish: said in the reply, the queue is left, the lock is free" {
+@test "without +publish, a release frees the lock, keeps the queue, and reports the error" {
   user +publish
   unheard
 }
 
-@test "without &rlock:*: said in the reply, the queue is left, the lock is free" {
+@test "without &rlock:*, a release frees the lock, keeps the queue, and reports the error" {
   user '&rlock:*'
   unheard
 }
 
-@test "without channels dead ones are dropped all the same" {
+@test "dead waiters are removed from the queue even without channel permissions" {
   user '&rlock:*'
   hear "$C"
   r set "$L" "$A" PX 10000
@@ -303,7 +303,7 @@ denied() { # COMMAND: refused with 77, the command is named, and nothing left
   is "$(r exists "$Q")" 0
 }
 
-@test "rlock with these rights waits, is granted, and runs" {
+@test "with the manual's permissions, rlock waits, is granted the lock, and runs the command" {
   wait_as none
   is "$STATUS" 0
   is "$(cat "$REDIS_DIR/ran")" ran
@@ -366,7 +366,7 @@ denied() { # COMMAND: refused with 77, the command is named, and nothing left
   is "$STATUS" 77
 }
 
-@test "rlock needs no other rights for all that can happen to a job" {
+@test "the manual's permissions are enough for everything that can happen to a job" {
   local every
   export RLOCK_URL=$URL RLOCK_HISTORY=5 K=job T=$BATS_TEST_TMPDIR
   every=$(date -d '13 hours ago' '+%-M %-H * * *')

@@ -24,13 +24,13 @@ teardown() { rlock_teardown; }
   left_of 10000 "$(r pttl "$L")"
 }
 
-@test "acquire_fast: sent twice is not taken twice, and names us" {
+@test "acquire_fast sent twice names the caller as the holder, and does not renew the lease" {
   is "$(acquire_fast "$A" 10000)" 0
   is "$(acquire_fast "$A" 20000)" "1 $A"
   left_of 10000 "$(r pttl "$L")"
 }
 
-@test "acquire_fast: after the lease somebody else's turn" {
+@test "acquire_fast takes a lock whose lease has expired" {
   acquire_fast "$A" 20
   wait_no_key "$L"
   is "$(acquire_fast "$B")" 0
@@ -63,13 +63,13 @@ teardown() { rlock_teardown; }
   is "$(r pttl "$L")" -1
 }
 
-@test "release_fast: ours is gone" {
+@test "release_fast deletes the caller's lock" {
   acquire_fast "$A"
   is "$(release_fast "$A")" 0
   is "$(r exists "$L" "$Q" "$H")" 0
 }
 
-@test "release_fast: somebody else's stays, with its lease" {
+@test "release_fast leaves another holder's lock and lease alone" {
   acquire_fast "$A" 10000
   is "$(release_fast "$B")" "1 $A"
   is "$(r get "$L")" "$A"
@@ -83,7 +83,7 @@ teardown() { rlock_teardown; }
   is "$(r get "$L")" "$A"
 }
 
-@test "release_fast: sent twice says gone, and spares who came in between" {
+@test "release_fast sent twice reports the lock as gone, and spares a new holder" {
   acquire_fast "$A"
   is "$(release_fast "$A")" 0
   is "$(release_fast "$A")" '2 '
@@ -127,7 +127,7 @@ teardown() { rlock_teardown; }
   is "$(queue)" 3
 }
 
-@test "hand_over: not while there are nested runs, nor to another kind" {
+@test "hand_over grants nothing while there are nested runs, or to a waiter of another kind" {
   acquire_fast "$A"
   hear "$B"
   r zadd "$Q" 1 "$(KIND=j2 entry "$B")"
@@ -171,7 +171,7 @@ teardown() { rlock_teardown; }
   is "$(queue)" 2
 }
 
-@test "renew_fast: ours gets the full lease" {
+@test "renew_fast gives the caller's lock a full lease" {
   acquire_fast "$A" 1000
   is "$(renew_fast "$A" 10000)" 0
   left_of 10000 "$(r pttl "$L")"
@@ -179,7 +179,7 @@ teardown() { rlock_teardown; }
   is "$(r get "$L")" "$A"
 }
 
-@test "renew_fast: somebody else's keeps its lease" {
+@test "renew_fast does not change another holder's lease" {
   acquire_fast "$A" 10000
   is "$(renew_fast "$B" 50000)" "1 $A"
   left_of 10000 "$(r pttl "$L")"
@@ -204,14 +204,14 @@ teardown() { rlock_teardown; }
   is "$(r lrange "$L" 0 -1)" x
 }
 
-@test "renew_fast: after the lease it is gone, and not taken anew" {
+@test "renew_fast reports an expired lock as gone, and does not take it again" {
   acquire_fast "$A" 20
   wait_no_key "$L"
   is "$(renew_fast "$A")" '2 '
   is "$(r exists "$L")" 0
 }
 
-@test "renew_fast: a no in the last millisecond of another's lease never makes it last" {
+@test "renew_fast refused in the last millisecond of another's lease never makes that lock permanent" {
   local n text
   IFS= read -r -d '' text <"$SCRIPTS/renew_fast" || true
   text=$(tr '\n' ' ' <<<"$text")

@@ -169,7 +169,7 @@ members() { r zrange "$R" 0 -1 | line; }
   is "$(job_script start_job token "$B") $(members)" "0 0 70 3 ran $A"
 }
 
-@test "--history: the last runs, from their start on" {
+@test "--history records each run once at its start, and keeps only the latest runs" {
   export HISTORY=3
   local token i
   ask_job "$A"
@@ -196,14 +196,14 @@ members() { r zrange "$R" 0 -1 | line; }
   is "$(r exists "$R" "$L")" 0
 }
 
-@test "--history: the time that it waited" {
+@test "--history records how long the run waited" {
   export HISTORY=3
   ASKED=5000 ask_job "$A"
   WAITED=5000 release_job "$A" 0 0 ran
   like "$(members)" "5000 70 0 ran $A"
 }
 
-@test "--history: slots and readers have one, too" {
+@test "--history also records slot holders and readers" {
   export HISTORY=9 KIND=j2
   ask_job "$A"
   ask_job "$B"
@@ -238,7 +238,7 @@ members() { r zrange "$R" 0 -1 | line; }
   like "$(members)" "* 70 0 ran $A"
 }
 
-@test "a replica answers nothing" {
+@test "a replica answers a job's request and release with READONLY" {
   export EVERY=$HOUR HISTORY=3
   succeed "$A"
   r config set replica-read-only yes >/dev/null

@@ -19,7 +19,7 @@ not_granted() {
 
 holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
 
-@test "in by the token above, with a lease of its own; none is shortened" {
+@test "a nested run joins by the outer token with its own lease, and shortens no other lease" {
   ask "$A" 50000
   is "$(inner "$B" 5000)" '0 0 -1 '
   is "$(r get "$L")" "$B/nested"
@@ -31,7 +31,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   ttls
 }
 
-@test "renewing: the fast way says so, each renews its own" {
+@test "with nested runs, renew_fast defers to renew, which renews each run's own lease" {
   ask "$A" 5000
   inner "$B" 5000
   is "$(renew_fast "$A" 60000)" 9
@@ -42,7 +42,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   left_of 70000 "$(r pttl "$L")"
 }
 
-@test "without the key of nested runs nothing is renewed, but told" {
+@test "renew called without the key of nested runs asks for that key, and renews nothing" {
   ask "$A"
   inner "$B"
   IFS= read -r -d '' text <"$SCRIPTS/renew" || true
@@ -50,7 +50,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   left_of 10000 "$(r pttl "$L")"
 }
 
-@test "inner first, outer first: the last one frees it" {
+@test "the last run to release frees the lock, whether it is the inner or the outer run" {
   for order in 'B A' 'A B'; do
     names "${BATS_TEST_NUMBER}${order// /}"
     ask "$A"
@@ -68,7 +68,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   done
 }
 
-@test "three deep, in any order" {
+@test "three nested runs can release in any order, and the lock stays until the last one does" {
   local order t
   for order in 'A B C' 'A C B' 'B A C' 'B C A' 'C A B' 'C B A'; do
     names "${BATS_TEST_NUMBER}${order// /}"
@@ -85,7 +85,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   done
 }
 
-@test "given back twice is counted once" {
+@test "a repeated release by the outer run does not release the nested run's lock" {
   ask "$A"
   inner "$B"
   is "$(release "$A")" '0 0'
@@ -93,7 +93,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   is "$(r get "$L")" "$B"
 }
 
-@test "entered twice is one" {
+@test "a nested run that joins twice is counted once" {
   ask "$A"
   inner "$B"
   inner "$B" 60000
@@ -102,7 +102,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   is "$(r get "$L")" "$A"
 }
 
-@test "a killed one lapses by itself" {
+@test "the lease of a killed inner or outer run expires, and the other run keeps the lock" {
   ask "$A" 60000
   inner "$B"
   r zadd "$H" 1 "$B" >/dev/null
@@ -117,7 +117,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   is "$(r get "$L")" "$B"
 }
 
-@test "a token that holds nothing is worth nothing" {
+@test "a token that no longer holds the lock does not let a nested run join" {
   ask "$A"
   release "$A"
   ask "$W"
@@ -131,7 +131,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   is "$(ABOVE="$A $B" ask "$C")" '0 0 -1 '
 }
 
-@test "past the queue, and the waiters are served when all are out" {
+@test "a nested run bypasses the queue, and a waiter gets the lock only after all have released" {
   ask "$A"
   hear "$W"
   join "$W"
@@ -142,7 +142,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   hears_like "$W" '*grant'
 }
 
-@test "taken anew, what was left of nested runs is gone" {
+@test "taking a free lock removes leftover records of nested runs" {
   ask "$A"
   inner "$B"
   r del "$L" >/dev/null
@@ -164,7 +164,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   like "$(ABOVE=$C ask "$B")" "1 $A * 0 *"
 }
 
-@test "slots below another kind, or another N, are refused as beside it" {
+@test "a nested run is refused if it mixes slots with another kind or another number of slots" {
   ask "$A"
   is "$(KIND=j2 inner "$B")" '79 x0'
   is "$(r exists "$H" "$Q")" 0
@@ -190,7 +190,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   hears_like "$W" '*grant'
 }
 
-@test "slots that are full of runs above would wait for themselves" {
+@test "a nested run is refused as a deadlock if its ancestors hold all slots" {
   export KIND=j2
   ask "$A"
   is "$(inner "$B")" '0 0 1 '
@@ -200,7 +200,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   is "$(r exists "$Q")" 0
 }
 
-@test "out of memory: entered, renewed, left" {
+@test "a nested run can join, renew and release while the server is out of memory" {
   ask "$A"
   r config set maxmemory 1 >/dev/null
   got="$(inner "$B"); $(renew "$B"); $(renew "$A"); $(release "$B"); $(release "$A")"
@@ -208,7 +208,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   is "$got" '0 0 -1 ; 0; 0; 0 0; 0 0'
 }
 
-@test "every key ends, and no lease is shortened, at each step of a deep one" {
+@test "with three nested runs, every key has an expiry, and no step shortens the outer lease" {
   local t last
   ask "$A" 60000
   ABOVE=$A ask "$B" 5000
@@ -224,7 +224,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   between 50000 "$(r pttl "$L")" 60000
 }
 
-@test "what would be done twice is done once: entered, renewed, left, by any" {
+@test "joining, renewing and releasing are idempotent for outer and nested runs" {
   local t
   ask "$A"
   for t in "$B" "$B" "$C" "$C" "$B"; do is "$(inner "$t")" '0 0 -1 '; done
@@ -254,7 +254,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   hears_like "$W" '*grant'
 }
 
-@test "no two share it by a token that was released, cooled, broken or lapsed" {
+@test "a token whose lock was broken or is kept only by --min-hold does not let a nested run join" {
   ask "$A"
   COOL=60000 release "$A"
   like "$(inner "$B")" '1 *'
@@ -270,7 +270,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   is "$(ABOVE="$A $B $C" ask "$C" | cut -d ' ' -f 1)" 1
 }
 
-@test "a reader's token that has lapsed is worth nothing beside living ones" {
+@test "an expired reader's token does not let a nested run pass a waiting writer" {
   KIND=s0
   ask "$A"
   ask "$B" 60000
@@ -281,7 +281,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   is "$(ABOVE=$B ask "$C")" '0 1 -1 '
 }
 
-@test "two keys: the tokens of one are nothing to the other" {
+@test "a token for one lock does not let a nested run join another lock" {
   ask "$A"
   names "${BATS_TEST_NUMBER}b"
   ask "$W"
@@ -289,7 +289,7 @@ holds() { r zrange "$H" 0 -1 | sed 's/.*:user:\([0-9]*\):.*/\1/' | line; }
   is "$(ABOVE="$A $W" ask "$B")" '0 0 -1 '
 }
 
-@test "their key is of another type: refused, named, untouched" {
+@test "if the key of nested runs has another type, it is refused, named and left unchanged" {
   ask "$A"
   inner "$B"
   r del "$H" >/dev/null

@@ -10,7 +10,7 @@ teardown() { rlock_teardown; }
 
 cooling() { echo "rlock:1:cooling${1:40}"; }
 
-@test "cooling: nobody's, for the time that is left, and of no use to the old token" {
+@test "a lock kept by --min-hold cannot be renewed, joined or released with the old token" {
   ask "$A" 60000
   is "$(COOL=5000 release "$A")" '0 0'
   is "$(r get "$L")" "$(cooling "$A")"
@@ -22,7 +22,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   left_of 5000 "$(r pttl "$L")"
 }
 
-@test "cooling: the first waiter is told when it ends" {
+@test "the first waiter is notified of when --min-hold expires" {
   ask "$A" 60000
   hear "$B"
   join "$B"
@@ -32,7 +32,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   is "$(queue)" 2
 }
 
-@test "cooling: a slot" {
+@test "a slot kept by --min-hold stays taken until that time expires" {
   KIND=j2
   ask "$A"
   ask "$B" 60000
@@ -43,7 +43,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   is "$(ask "$C")" '0 0 0 '
 }
 
-@test "cooling: of one of nested runs, the place stays taken after the others" {
+@test "--min-hold of the outer run keeps the lock after a nested run has released it" {
   ask "$A" 60000
   ABOVE=$A ask "$B" 2000
   COOL=50000 release "$A"
@@ -65,7 +65,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   is "$(DONE=60000 release "$A")" '2  0'
 }
 
-@test "once: who asks is told; who does not ask for it is not kept out" {
+@test "a --once marker skips requests with --once, and does not block other requests" {
   ask "$A"
   DONE=60000 release "$A"
   is "$(ONCE=1 ask "$B")" "3 $(r get "$D")"
@@ -74,7 +74,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   is "$(ask "$B")" '0 0 -1 '
 }
 
-@test "once: waiters that asked for it are told and leave; the others are served" {
+@test "after a success, waiters with --once are notified and leave, and the others get the lock" {
   ask "$A"
   hear "$B"
   ONCE=1 join "$B"
@@ -91,7 +91,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   is "$(r exists "$Q" "$L")" 0
 }
 
-@test "once: the first in line leaves, and the next is told when to look" {
+@test "when the first waiter leaves because of --once, the next one learns when to check again" {
   ask "$A"
   hear "$B"
   ONCE=1 join "$B"
@@ -104,7 +104,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   is "$(queue)" 3
 }
 
-@test "once: one that was granted before gives it back, and the next is served" {
+@test "a waiter that is granted the lock but finds the --once marker passes the lock on" {
   ask "$A"
   hear "$B"
   ONCE=1 join "$B"
@@ -152,7 +152,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   is "$(FENCE=1 ask "$A")" '0 0 -1 9000000000000002'
 }
 
-@test "fence: of every kind, and of nested runs" {
+@test "every kind of lock and every nested run gets an increasing fencing token" {
   local last=0 n
   for KIND in x0 s0 j2; do
     names "$BATS_TEST_NUMBER$KIND"
@@ -166,7 +166,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   done
 }
 
-@test "break: whatever kind, and who waits is served" {
+@test "break removes every kind of lock, and grants it to the next waiter" {
   local n=0
   for KIND in x0 s0 j1; do
     again $((n += 1))
@@ -180,7 +180,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   done
 }
 
-@test "break: nested runs, nothing, not a lock" {
+@test "break removes nested runs, reports a free lock, and refuses a key that is not a lock" {
   is "$(s break)" 2
   ask "$A"
   ABOVE=$A ask "$B"
@@ -191,7 +191,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   is "$(r scard "$L")" 1
 }
 
-@test "cooling: of two nested runs, the longer one counts, whatever their order" {
+@test "the longer --min-hold of two nested runs counts, whichever releases first" {
   local n=0 first
   for first in 50000 5000; do
     again $((n += 1))
@@ -206,7 +206,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   done
 }
 
-@test "cooling: the old token sent again changes nothing, in a slot neither" {
+@test "requests with the old token do not change a slot that --min-hold keeps" {
   KIND=j1
   ask "$A"
   COOL=5000 release "$A"
@@ -230,7 +230,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   done
 }
 
-@test "once: by a nested run, and by a late one that has lapsed" {
+@test "a nested run sets the --once marker, unless its lease has expired" {
   ask "$A" 60000
   ABOVE=$A ask "$B"
   is "$(DONE=60000 release "$B")" '0 0'
@@ -242,7 +242,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   is "$(r exists "$D")" 0
 }
 
-@test "once: a holder that asks again when it is done gives back, of every kind" {
+@test "a holder of any kind that asks again and finds the --once marker releases the lock" {
   for KIND in x0 s0 j2; do
     names "$BATS_TEST_NUMBER$KIND"
     ask "$A"
@@ -252,7 +252,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   done
 }
 
-@test "fence: a number each, in the order in which they were let in, also from the queue" {
+@test "readers get increasing fencing tokens, and a request without --fence uses none" {
   local last=0 n t
   KIND=s0
   ask "$A"
@@ -267,7 +267,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   is "$(r get "$F")" "$last"
 }
 
-@test "fence: what is busy, done or refused uses no number up" {
+@test "a request that is busy, already done or refused uses no fencing token" {
   ask "$A"
   FENCE=1 ask "$B" >/dev/null
   FENCE=1 KIND=j2 ask "$B" >/dev/null
@@ -277,7 +277,7 @@ cooling() { echo "rlock:1:cooling${1:40}"; }
   is "$(r exists "$F")" 0
 }
 
-@test "every key of the guards has an end" {
+@test "every key that --once, --min-hold and --fence write has an expiry" {
   local t
   for KIND in x0 s0 j2; do
     names "$BATS_TEST_NUMBER$KIND"

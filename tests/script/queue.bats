@@ -24,13 +24,13 @@ teardown() { rlock_teardown; }
   is "$(r exists "$Q")" 0
 }
 
-@test "acquire: taken anew, a leftover of nested runs goes" {
+@test "acquire: taking a free lock removes leftover records of nested runs" {
   r zadd "$H" 1 "$B"
   is "$(ask "$A")" '0 0 -1 '
   is "$(r exists "$H")" 0
 }
 
-@test "acquire: the holder proves the lock and gets the full lease, however often" {
+@test "acquire: each repeated request by the holder gives it a full lease" {
   acquire_fast "$A" 1000
   is "$(ask "$A")" '0 0 -1 '
   left_of 10000 "$(r pttl "$L")"
@@ -47,7 +47,7 @@ teardown() { rlock_teardown; }
   is "$(queue)" 2
 }
 
-@test "acquire: who finds the queue lost calls the others, and the first of them gets the lock" {
+@test "acquire: a waiter that finds the queue lost notifies the others, and the first gets the lock" {
   hear "$B"
   hear "$C"
   is "$(acquire_as 2 "$C" 10000 7)" '1  50 0 7'
@@ -126,7 +126,7 @@ teardown() { rlock_teardown; }
   is "$(r zscore "$Q" "$(entry "$B")")" "$got"
 }
 
-@test "acquire: who brings a ticket along gets its old place" {
+@test "acquire: a waiter that returns with its ticket gets its old place" {
   acquire_fast "$A"
   hear "$B"
   hear "$C"
@@ -227,7 +227,7 @@ teardown() { rlock_teardown; }
   is "$(ask "$A")" "78 $Q"
 }
 
-@test "acquire: a foreign holder without a lease: left -1, and it gets none" {
+@test "acquire: a foreign lock without an expiry is reported with -1, and gets no expiry" {
   r set "$L" forever
   like "$(join "$B")" '1 forever -1 0 *'
   is "$(r pttl "$L")" -1
@@ -235,7 +235,7 @@ teardown() { rlock_teardown; }
   ttls
 }
 
-@test "acquire: dead ones ahead are dropped, and told to look" {
+@test "acquire: dead waiters ahead are removed, and notified to check again" {
   acquire_fast "$A"
   join "$B" # never subscribed
   got=$(join "$C")
@@ -250,7 +250,7 @@ teardown() { rlock_teardown; }
   is "$(queue)" 2
 }
 
-@test "release: ours is gone, and the queue with it" {
+@test "release: the caller's lock is deleted, and no other key is left" {
   acquire_fast "$A"
   is "$(release "$A")" '0 0'
   is "$(r exists "$L" "$Q" "$H")" 0
@@ -263,7 +263,7 @@ teardown() { rlock_teardown; }
   is "$(r exists "$L" "$H")" 0
 }
 
-@test "release: somebody else's stays, a missing one is gone" {
+@test "release: another holder's lock stays, and a missing lock is reported as gone" {
   is "$(release "$B")" '2  0'
   acquire_fast "$A" 10000
   is "$(release "$B")" "1 $A 0"
@@ -271,7 +271,7 @@ teardown() { rlock_teardown; }
   left_of 10000 "$(r pttl "$L")"
 }
 
-@test "release: sent twice says gone, or the next holder, and spares it" {
+@test "release: a repeated release reports a missing lock or the next holder, and changes nothing" {
   acquire_fast "$A"
   is "$(release "$A")" '0 0'
   is "$(release "$A")" '2  0'
@@ -348,7 +348,7 @@ teardown() { rlock_teardown; }
   between 8000 "${got#first:}" 10000
 }
 
-@test "release: who leaves with a grant that came gives it to the next" {
+@test "release: a waiter that leaves after it was granted the lock passes it to the next waiter" {
   acquire_fast "$A"
   hear "$B"
   hear "$C"
@@ -361,7 +361,7 @@ teardown() { rlock_teardown; }
   hears_like "$C" 'first:* grant'
 }
 
-@test "release: the ttl names the entry" {
+@test "release: a live waiter's entry is removed only if the request has the same TTL" {
   acquire_fast "$A"
   join "$B" 4321
   release "$B" 1234
@@ -386,7 +386,7 @@ teardown() { rlock_teardown; }
   hears "$C" grant
 }
 
-@test "release: who listens to all channels does not make the dead live" {
+@test "release: a subscriber to all channels does not make dead waiters look alive" {
   bg "$REDIS_CLI" -s "$REDIS_SOCK" psubscribe '*' >"$REDIS_DIR/all" 2>&1
   wait_until 10 grep -q psubscribe "$REDIS_DIR/all"
   acquire_fast "$A"
@@ -400,7 +400,7 @@ teardown() { rlock_teardown; }
   is "$(grep -A1 -x "$(channel "$B")" "$REDIS_DIR/all" | tail -1)" look
 }
 
-@test "release: only dead ones: the lock is free and the queue empty" {
+@test "release: if all waiters are dead, the lock becomes free and the queue empty" {
   acquire_fast "$A"
   r zadd "$Q" 1 "$(entry "$B")" 2 "$(entry "$C")"
   is "$(release "$A")" '0 0'
@@ -438,7 +438,7 @@ many() {
   end" 1 "$Q" "$1"
 }
 
-@test "more than 1000 dead ones: a release drops so many, its own lock is free" {
+@test "a release frees the lock, but removes at most 1000 dead waiters in one call" {
   acquire_fast "$A"
   many 1500
   hear "$B"
@@ -452,7 +452,7 @@ many() {
   is "$(r exists "$Q")" 0
 }
 
-@test "more than 1000 dead ones: who asks is told to ask again at once" {
+@test "a request behind more than 1000 dead waiters is told to retry at once" {
   many 1500
   got=$(join "$B")
   like "$got" '1  0 0 *'
@@ -462,7 +462,7 @@ many() {
   is "$(r exists "$Q")" 0
 }
 
-@test "more than 1000 dead ones: while it is held too" {
+@test "a request behind more than 1000 dead waiters retries at once even if the lock is held" {
   acquire_fast "$A"
   many 1001
   got=$(join "$B")
@@ -472,13 +472,13 @@ many() {
   is "$(queue)" 2
 }
 
-@test "more than 1000 dead ones: without join none of ours stays" {
+@test "a request that does not join the queue leaves no entry behind more than 1000 dead waiters" {
   many 1500
   like "$(ask "$B")" '1  0 0 *'
   is "$(r zscore "$Q" "$(entry "$B")")" ''
 }
 
-@test "just 1000 dead ones: served in one step, or told that there is more" {
+@test "a live waiter behind exactly 1000 dead ones gets the lock within two release calls" {
   acquire_fast "$A"
   many 1000
   hear "$B"
@@ -495,7 +495,7 @@ many() {
   is "$(reply 5 "$(join "$B" 10000 99)")" "$(reply 5 "$got")"
 }
 
-@test "1000 dead ones and two that live: one is granted, the next is told when to look" {
+@test "behind 1000 dead waiters, one live waiter gets the lock and the next learns when to check" {
   acquire_fast "$A"
   many 1000
   hear "$B"

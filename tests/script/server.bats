@@ -60,23 +60,23 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   done
 }
 
-@test "replica: no lock there: READONLY, not gone" {
+@test "a replica answers READONLY for a missing lock, instead of reporting it as gone" {
   readonly_all acquire_fast release_fast renew_fast renew ask join release
 }
 
-@test "replica: a lock of ours or another's: READONLY, not yes or no" {
+@test "a replica answers READONLY for a held lock, both to the holder and to others" {
   acquire_fast "$A"
   synced
   readonly_all acquire_fast release_fast renew_fast renew ask join release
 }
 
-@test "replica: a lock without a lease: READONLY" {
+@test "a replica answers READONLY for a lock without an expiry" {
   r set "$L" forever
   synced
   readonly_all acquire_fast release_fast renew_fast renew ask join release
 }
 
-@test "replica: somebody waits: READONLY, or ask the full script" {
+@test "on a replica with waiters, scripts answer READONLY or defer to the full script" {
   acquire_fast "$A"
   hear "$B"
   join "$B"
@@ -88,14 +88,14 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   is "$(s release_fast "$A")" 9
 }
 
-@test "replica: a free lock and a queue: READONLY" {
+@test "a replica answers READONLY for a free lock that has a queue" {
   hear "$C"
   r zadd "$Q" 9000000000000000 "$(entry "$C")"
   synced
   readonly_all renew_fast renew ask join release
 }
 
-@test "replica: a lock of another type: READONLY, never a no" {
+@test "a replica answers READONLY even if the lock's key has another type" {
   r rpush "$L" x
   synced
   is "$(acquire_fast "$A")" 9
@@ -103,7 +103,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   like "$(join "$A")" '*READONLY*'
 }
 
-@test "replica: a queue of another type: READONLY, never a no" {
+@test "a replica answers READONLY even if the queue's key has another type" {
   r set "$Q" x
   acquire_fast "$A"
   r set "$L" "$A" PX 10000
@@ -112,7 +112,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   like "$(join "$A")" '*READONLY*'
 }
 
-@test "replica: shared locks and slots of ours and of others: READONLY" {
+@test "a replica answers READONLY for shared locks and slots, both to holders and to others" {
   local KIND n=0
   for KIND in s0 j1 j2; do
     on_primary
@@ -127,7 +127,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   done
 }
 
-@test "replica: nested runs: READONLY, or ask the full script" {
+@test "on a replica with nested runs, scripts answer READONLY or defer to the full script" {
   ask "$A" 60000
   ABOVE=$A ask "$B" 60000
   synced
@@ -146,7 +146,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   like "$(KIND=x0 ABOVE=$A ask "$B")" '*READONLY*' # would be 64
 }
 
-@test "replica: done before, cooling, a fence: READONLY" {
+@test "a replica answers READONLY even with a --once marker, --min-hold or --fence" {
   ask "$A"
   COOL=60000 DONE=60000 release "$A"
   synced
@@ -159,14 +159,14 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   like "$(s break)" '*READONLY*'
 }
 
-@test "replica: what is no lock: READONLY" {
+@test "a replica answers READONLY even if the keys hold data that is not a lock" {
   r zadd "$L" 5 anna
   r rpush "$D" x
   synced
   readonly_all ask join release renew renew_fast
 }
 
-@test "out of memory: no new reader or slot, and not for a place in line" {
+@test "a server that is out of memory refuses new readers, slot holders and waiters" {
   local KIND n=0
   for KIND in s0 j2; do
     again $((n += 1))
@@ -199,7 +199,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   is "$(r exists "$Q")" 0
 }
 
-@test "out of memory: the holder proves, renews and releases" {
+@test "a holder can confirm, renew and release its lock while the server is out of memory" {
   acquire_fast "$A" 5000
   r config set maxmemory 1
   is "$(ask "$A")" '0 0 -1 '
@@ -210,7 +210,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   is "$(r exists "$L")" 0
 }
 
-@test "out of memory: a release serves who waits, who proves and releases" {
+@test "waiters are granted the lock and can release it while the server is out of memory" {
   acquire_fast "$A"
   hear "$B"
   join "$B"
@@ -227,7 +227,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   is "$(r exists "$L" "$Q")" 0
 }
 
-@test "out of memory: leaving the queue" {
+@test "a waiter can leave the queue while the server is out of memory" {
   acquire_fast "$A"
   hear "$B"
   join "$B"
@@ -236,7 +236,7 @@ readonly_all() { # SCRIPTS...: each answers READONLY, to holder and stranger
   is "$(r exists "$Q")" 0
 }
 
-@test "out of memory: no is no" {
+@test "a server that is out of memory still reports a lock as gone or held by another run" {
   acquire_fast "$A"
   r config set maxmemory 1
   is "$(renew_fast "$B")" "1 $A"

@@ -39,7 +39,7 @@ over() { r zadd "$L" 1 "$1" >/dev/null; }
   is "$(members)" 's0:1'
 }
 
-@test "shared: the key ends with the longest that is left" {
+@test "shared: the key expires with the longest remaining lease" {
   shared ask "$A" 60000
   shared ask "$B" 5000
   is "$(shared release "$A")" '0 0'
@@ -48,7 +48,7 @@ over() { r zadd "$L" 1 "$1" >/dev/null; }
   is "$(r exists "$L" "$Q" "$H")" 0
 }
 
-@test "shared: a dead one lapses, whatever the others renew" {
+@test "shared: a dead reader's lease expires even if the other readers keep renewing" {
   shared ask "$A"
   shared ask "$B" 60000
   over "s0:$A"
@@ -122,7 +122,7 @@ over() { r zadd "$L" 1 "$1" >/dev/null; }
   is "$(r exists "$Q")" 0
 }
 
-@test "slots: idempotent, with the slot, without it, or searched for" {
+@test "slots: a repeated request returns the same slot, whether or not it names the slot" {
   two ask "$A"
   two ask "$B"
   is "$(SLOT=1 two ask "$B")" '0 0 1 '
@@ -132,7 +132,7 @@ over() { r zadd "$L" 1 "$1" >/dev/null; }
   is "$(SLOT=0 renew "$B")" "1 $A"
 }
 
-@test "slots: one that is given back stays, free, and is taken next" {
+@test "slots: a released slot stays recorded as free, and is the next to be taken" {
   two ask "$A"
   two ask "$B" 60000
   is "$(two release "$A")" '0 0'
@@ -145,7 +145,7 @@ over() { r zadd "$L" 1 "$1" >/dev/null; }
   is "$(r exists "$L")" 0
 }
 
-@test "slots: a dead one's is taken over, and its late holder gets nothing back" {
+@test "slots: an expired slot is taken over, and its former holder does not get it back" {
   two ask "$A"
   two ask "$B" 60000
   over "j2:0:$A"
@@ -157,7 +157,7 @@ over() { r zadd "$L" 1 "$1" >/dev/null; }
   is "$(members | tr ' ' '\n' | sort | line)" 'j2:0:3 j2:1:2'
 }
 
-@test "slots: the waiter hears which one, and proves it with its whole lease" {
+@test "slots: a waiter is notified of its slot, and gets a full lease when it confirms" {
   two ask "$A"
   two ask "$B" 60000
   hear "$C"
@@ -185,7 +185,7 @@ over() { r zadd "$L" 1 "$1" >/dev/null; }
   is "$(r zcard "$L")" 3
 }
 
-@test "the time to look: of slots the first to end, of readers the last" {
+@test "a waiter is told to check again when the first slot or the last reader expires" {
   two ask "$A" 5000
   two ask "$B" 60000
   got=$(two ask "$C")
@@ -197,7 +197,7 @@ over() { r zadd "$L" 1 "$1" >/dev/null; }
   left_of 60000 "$(reply 3 "$got")"
 }
 
-@test "another kind, another N: refused with what is there, and untouched" {
+@test "a request for another kind or number of slots is refused, and the reply names the current kind" {
   two ask "$A"
   before=$(r zrange "$L" 0 -1 withscores)
   is "$(KIND=j3 ask "$B")" '79 j2'
@@ -213,7 +213,7 @@ over() { r zadd "$L" 1 "$1" >/dev/null; }
   is "$(two ask "$B")" '79 s0'
 }
 
-@test "of another kind, but dead: a waiter stops nobody" {
+@test "a dead waiter for another kind of lock does not block a request for a slot" {
   local n=0
   for KIND in x0 s0 j3; do
     again $((n += 1))
@@ -227,7 +227,7 @@ over() { r zadd "$L" 1 "$1" >/dev/null; }
   done
 }
 
-@test "of another kind, in line for what is free: served first, then it is refused" {
+@test "a free lock goes to its exclusive waiter first, and a request for a slot is then refused" {
   ask "$A"
   hear "$W"
   join "$W"
@@ -292,7 +292,7 @@ _granted() { heard "$1" | grep -q grant; }
   is "$(members)" 'j2:1:23 j2:0:21'
 }
 
-@test "somebody's sorted set is no lock: 78, and as it was" {
+@test "another program's sorted set is refused with 78, and left unchanged" {
   local first before
   # What comes first is all that tells.
   for first in anna j2:me s0:x j2:0:x j0:0:rlock:1: x0:rlock:1: j2::rlock:1:; do
@@ -319,7 +319,7 @@ _granted() { heard "$1" | grep -q grant; }
   is "$(renew "$B")" '1 '
 }
 
-@test "when all are over it is free for any kind, also in the key's last millisecond" {
+@test "once all leases have expired, any kind can take the lock, even in the key's last millisecond" {
   local next
   for KIND in s0 j2; do
     for next in x0 s0 j2 j3; do
@@ -336,7 +336,7 @@ _granted() { heard "$1" | grep -q grant; }
   done
 }
 
-@test "shared: what the dead leave goes with the next that comes" {
+@test "shared: a new reader removes the entries of expired readers" {
   local i
   shared ask "$C" 60000
   for i in 1 2 3; do
@@ -349,7 +349,7 @@ _granted() { heard "$1" | grep -q grant; }
   is "$(members | tr ' ' '\n' | sort | line)" 's0:3 s0:9'
 }
 
-@test "a side key of another type is named, and as it was" {
+@test "an auxiliary key of another type is named in the reply, and left unchanged" {
   local key
   for key in "$Q" "$H" "$D" "$F"; do
     r del "$Q" "$H" "$D" "$F" >/dev/null
@@ -380,7 +380,7 @@ _granted() { heard "$1" | grep -q grant; }
   done
 }
 
-@test "release_shared_or_slot_fast: the fast way back, and what it leaves to the full one" {
+@test "release_shared_or_slot_fast handles simple releases, and defers the rest to the full script" {
   shared ask "$A" 60000
   shared ask "$B" 5000
   is "$(s release_shared_or_slot_fast "s0:$A" '')" 0
@@ -408,7 +408,7 @@ _granted() { heard "$1" | grep -q grant; }
   is "$(r get "$L")" x
 }
 
-@test "release_shared_or_slot_fast: when out of memory, too; the time of the others stays" {
+@test "release_shared_or_slot_fast works when out of memory, and keeps the other holders' leases" {
   two ask "$A" 60000
   two ask "$B" 5000
   r config set maxmemory 1 >/dev/null
@@ -441,7 +441,7 @@ local redis = setmetatable({call = make_newer("call"), pcall = make_newer("pcall
     grep -cx 9000000000000)" 1
 }
 
-@test "given back twice is given back once" {
+@test "a repeated release has no further effect" {
   for KIND in s0 j2; do
     names "${BATS_TEST_NUMBER}$KIND"
     ask "$A"
@@ -455,7 +455,7 @@ local redis = setmetatable({call = make_newer("call"), pcall = make_newer("pcall
   done
 }
 
-@test "out of memory: no new lock, but renewed and given back, and the next one served" {
+@test "a server that is out of memory refuses new locks, but renews, releases and hands over" {
   local n=0
   for KIND in s0 j2; do
     again $((n += 1))
@@ -488,7 +488,7 @@ crowd() {
 
 _hears_all() { [[ $(r pubsub numsub "$1" | tail -1) == 1 ]]; }
 
-@test "who is let in first serves all behind, also beyond one step" {
+@test "the first reader admits all readers behind it, even more than one call can handle" {
   crowd s0 1005
   KIND=s0 hear "$A"
   is "$(KIND=s0 join "$A" 10000 5)" '1  50 0 5' # back first, and looks again soon
@@ -496,14 +496,14 @@ _hears_all() { [[ $(r pubsub numsub "$1" | tail -1) == 1 ]]; }
   is "$(r zcard "$L") $(r zcard "$Q")" '1006 0'
 }
 
-@test "who asks when it is done tells all who wait for that, also beyond one step" {
+@test "a request that finds the --once marker dismisses all --once waiters, even more than 1000" {
   r set "$D" "1 2 $C" px 60000 >/dev/null
   crowd x0 1005 1
   ONCE=1 ask "$A" >/dev/null
   is "$(r zcard "$Q")" 0
 }
 
-@test "a step that is not the last tells the next one to go on" {
+@test "a release that stops after 1000 dead waiters notifies the next waiter to continue" {
   acquire_fast "$A"
   hear "$B"
   join "$B" 10000 5000 >/dev/null

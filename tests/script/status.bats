@@ -31,13 +31,13 @@ brk() { s break; }
 # What a dead lock leaves: its queue, of nobody.
 nothing_left() { is "$(r exists "$L" "$Q" "$H")" 0; }
 
-@test "status: nothing there" {
+@test "status reports a missing lock as free, with the server's time" {
   ask_status
   is "$(for i in {0..8} 10 11; do part "$i"; done | line)" ' none -2  0   -2   '
   between $((TEST_BEGAN / 1000)) "$(part 9)" "$(now_ms)"
 }
 
-@test "status: an exclusive one" {
+@test "status reports the holder and lease of an exclusive lock" {
   acquire_fast "$A" 60000
   ask_status
   is "$(part 0) $(part 1)" 'x0 string'
@@ -45,7 +45,7 @@ nothing_left() { is "$(r exists "$L" "$Q" "$H")" 0; }
   like "$(part 3)" "$A [56]???? -1"
 }
 
-@test "status: shared, who has lapsed is not shown" {
+@test "status lists the readers of a shared lock, except expired ones" {
   KIND=s0 ask "$A" 60000
   KIND=s0 ask "$B" 30000
   r zadd "$L" 1 "s0:$C" >/dev/null
@@ -55,7 +55,7 @@ nothing_left() { is "$(r exists "$L" "$Q" "$H")" 0; }
   like "$(part 3)" "$B [23]???? -1 $A [56]???? -1"
 }
 
-@test "status: slots, those that were given back are free" {
+@test "status lists the held slots, but not the released ones" {
   export KIND=j3
   ask "$A" 60000
   ask "$B" 30000
@@ -69,13 +69,13 @@ nothing_left() { is "$(r exists "$L" "$Q" "$H")" 0; }
   is "$(ask_status | head -2 | line)" ' none'
 }
 
-@test "status: all are over, and the key is still there" {
+@test "status reports no holder if all leases have expired but the key still exists" {
   r zadd "$L" 1 "s0:$A" >/dev/null
   ask_status
   is "$(part 0)|$(part 1)|$(part 3)" '|zset|'
 }
 
-@test "status: nested runs, without the mark" {
+@test "status lists nested runs without the internal nesting marker" {
   ask "$A" 60000
   ABOVE=$A ask "$B" 30000
   ask_status
@@ -99,7 +99,7 @@ not_nested() {
   fi
 }
 
-@test "status: cooling down, of each kind" {
+@test "status reports an exclusive lock or a slot that --min-hold keeps" {
   ask "$A"
   COOL=60000 release "$A"
   ask_status
@@ -112,7 +112,7 @@ not_nested() {
   like "$(part 0) $(part 3)" "j2 rlock:1:cooling${A:40} * 0"
 }
 
-@test "status: who waits, in order, each with its kind, and whether it listens" {
+@test "status lists the waiters in order, each with its kind and whether it is subscribed" {
   acquire_fast "$A" 60000
   hear "$C"
   KIND=s0 join "$C" 10000 >/dev/null
@@ -123,7 +123,7 @@ not_nested() {
   is "$(part 5)" "x0 20000 $B 0 s0 10000 $C 1"
 }
 
-@test "status: of very many who wait, the first thousand" {
+@test "status counts all waiters, but lists only the first thousand" {
   acquire_fast "$A" 60000
   r eval 'for i = 1, 1500 do redis.call("ZADD", KEYS[1], i,
     string.format("x0:1:0:rlock:1:%032x:h:u:1:0:", i)) end' 1 "$Q" >/dev/null
@@ -132,7 +132,7 @@ not_nested() {
   is "$(part 5 | wc -w)" 4000
 }
 
-@test "status: the marker and the fence" {
+@test "status reports the --once marker and the fencing token" {
   FENCE=1 ask "$A" >/dev/null
   DONE=60000 RAN=1234 release "$A" >/dev/null
   ask_status
@@ -142,7 +142,7 @@ not_nested() {
   is "$(part 8)" "$(r get "$F")"
 }
 
-@test "status: what is no lock, by its type" {
+@test "status reports the type of a key that is not a lock" {
   r set "$L" 'somebody else' >/dev/null
   ask_status
   is "$(part 0) $(part 1) $(part 2) $(part 3)" \
@@ -158,7 +158,7 @@ not_nested() {
   is "$(ask_status | head -4 | line)" 'odd stream -1 []'
 }
 
-@test "status: a member that others added, a long value, side keys of other types" {
+@test "status copes with foreign members, very long values and auxiliary keys of other types" {
   KIND=s0 ask "$A" 60000
   r zadd "$L" 99999999999998 'zzz player' >/dev/null
   ask_status
@@ -185,7 +185,7 @@ not_nested() {
   is "$after" "$before"
 }
 
-@test "break: an exclusive one, and what stays" {
+@test "break removes an exclusive lock, but keeps its fencing token" {
   FENCE=1 ask "$A" >/dev/null
   is "$(brk)" "0 0 $A"
   nothing_left
@@ -194,7 +194,7 @@ not_nested() {
   is "$(brk)" 2
 }
 
-@test "break: all that share it, or are in its slots, but none that has lapsed" {
+@test "break removes all readers or slot holders, and names only the current ones" {
   KIND=s0 ask "$A" 60000
   KIND=s0 ask "$B" 30000
   r zadd "$L" 1 "s0:$C" >/dev/null
@@ -208,7 +208,7 @@ not_nested() {
   nothing_left
 }
 
-@test "break: nested runs, all at once" {
+@test "break removes the outer run and its nested runs at once" {
   ask "$A" 60000
   ABOVE=$A ask "$B" 30000
   is "$(brk)" "0 0 $B $A"
@@ -216,7 +216,7 @@ not_nested() {
   is "$(renew "$B")" '2 '
 }
 
-@test "break: nested runs whose set was lost, or is somebody's" {
+@test "break works if the key of nested runs is missing, and gives 78 if it has another type" {
   ask "$A" 60000
   ABOVE=$A ask "$B" 30000
   r del "$H" >/dev/null
@@ -230,14 +230,14 @@ not_nested() {
   is "$(r lrange "$H" 0 -1)" x
 }
 
-@test "break: one that cools down" {
+@test "break removes a lock that --min-hold keeps" {
   ask "$A"
   COOL=60000 release "$A"
   is "$(brk)" "0 0 rlock:1:cooling${A:40}"
   nothing_left
 }
 
-@test "break: the first who waits is served, the dead are dropped" {
+@test "break removes dead waiters, and grants the lock to the first live one" {
   acquire_fast "$A" 60000
   hear "$C"
   join "$C" >/dev/null
@@ -251,7 +251,7 @@ not_nested() {
   is "$(queue)" 9
 }
 
-@test "break: more than one step of dead ones" {
+@test "break grants the lock to a live waiter behind 2500 dead ones" {
   acquire_fast "$A" 60000
   r eval 'for i = 1, 2500 do redis.call("ZADD", KEYS[1], i,
     string.format("x0:1:0:rlock:1:%032x:h:u:1:0:", i)) end' 1 "$Q" >/dev/null
@@ -262,13 +262,13 @@ not_nested() {
   is "$(r get "$L")" "$C"
 }
 
-@test "break: a foreign string is one that is broken, too" {
+@test "break also removes a string lock that another program has set" {
   r set "$L" 'somebody else' >/dev/null
   is "$(brk)" '0 0 somebody else'
   nothing_left
 }
 
-@test "break: what is no lock stays: 78" {
+@test "break refuses a key that is not a lock with 78, and leaves it alone" {
   r zadd "$L" 5 player >/dev/null
   is "$(brk)" "78 $L"
   is "$(r zscore "$L" player)" 5

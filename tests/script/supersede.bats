@@ -33,7 +33,7 @@ supersede() {
   is "$(queue)" 3
 }
 
-@test "the second one sends away who came before, not the holder, and not who came after" {
+@test "a run's second request supersedes earlier waiters, but not the holder or later waiters" {
   local later
   later=$(token 4)
   hear "$B"
@@ -68,7 +68,7 @@ supersede() {
   is "$(r exists "$L" "$Q")" 0
 }
 
-@test "who is granted the lock between its two requests supersedes others as well" {
+@test "a run that is granted the lock between its two requests still supersedes other waiters" {
   hear "$C"
   acquire_fast "$A"
   old=$(ticket "$(join "$B")") # dead at once
@@ -94,7 +94,7 @@ supersede() {
   is "$(r get "$L")" "$C"
 }
 
-@test "of two, the later one wins" {
+@test "of two runs with --supersede, the later one supersedes the earlier one" {
   local last
   last=$(token 4)
   hear "$C"
@@ -125,7 +125,7 @@ supersede() {
   like "$(SUPERSEDE=1 join "$B" 10000 "$T_NEW")" "1 $A *"
 }
 
-@test "with a new token it is the same run, and supersedes neither itself nor who came after" {
+@test "a run that returns with a new token supersedes neither itself nor later waiters" {
   local renamed
   renamed=$(token 4)
   hear "$C"
@@ -173,7 +173,7 @@ supersede() {
   is "$(r zcard "$L")" 2
 }
 
-@test "more waiters than one step deals with: the others learn it when they ask" {
+@test "superseded waiters beyond the limit of one call find out at their next request" {
   local left
   printf -v left 'rlock:1:%032x:h:u:%d:0:' 1001 1001
   hear "$left"

@@ -76,7 +76,7 @@ use_advised_user() {
   finds ok version Valkey
 }
 
-@test "these three: failovers and a restart cost nothing" {
+@test "runs survive failovers and a restart on the oldest and newest Redis, and on Valkey" {
   local name
   for name in redis-old redis-new valkey; do
     use "$name" redis-server

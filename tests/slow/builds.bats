@@ -31,7 +31,7 @@ build_with() {
   RLOCK=$BUILT never_runs 'cannot be trusted' "rediss://localhost:$TLS_PORT"
 }
 
-@test "dist: twice the same bytes, and what is in it builds by itself" {
+@test "dist: the archive is reproducible, and builds on its own" {
   local first version
   # A clone, since only what is committed counts, and without the rest.
   git clone -q "$RLOCK_TESTS/.." "$T/clone" 2>/dev/null || skip 'no git checkout'

@@ -28,7 +28,7 @@ checked() {
   [[ $status == "$want" && ! $(cat "$T"/valgrind.*) ]]
 }
 
-@test "memcheck: taken, busy, with all that is written" {
+@test "memcheck finds no errors with free and busy locks, reports, metrics and logs" {
   checked 7 -u "unix://$REDIS_SOCK" -k "$K" --report "$T/report" --metrics "$T/metrics" \
     --log json -v -- sh -c 'exit 7'
   checked 0 -u "redis://127.0.0.1:$REDIS_PORT" -k "$K" --fence --once 1m --note x -- true
@@ -39,7 +39,7 @@ checked() {
   checked 75 -n -s -k "$K" -- true
 }
 
-@test "memcheck: handed over, renewed, lost, given up" {
+@test "memcheck finds no errors in a wait, a renewal, a loss, a timeout or a missing command" {
   r set "lock:$K" foreign px 1500 >/dev/null
   checked 0 -w 30 -t 3 -k "$K" -- sleep 1.5
   checked 76 -t 3 -k "$K" -c "'$REDIS_CLI' -s '$REDIS_SOCK' del 'lock:$K' >/dev/null; sleep 5"
@@ -47,14 +47,14 @@ checked() {
   checked 127 -k "$K" -- /nowhere
 }
 
-@test "memcheck: shared, slots, nested, on this host" {
+@test "memcheck finds no errors with shared locks, slots, nested runs and local locks" {
   checked 0 -s -k "$K" -- true
   checked 0 -j 3 -k "$K" -- true
   checked 0 -k "$K" -- "$RLOCK" -k "$K" -- true
   checked 0 -u "local:$T" -k "$K" --once 1m -- true
 }
 
-@test "memcheck: the verbs" {
+@test "memcheck finds no errors in --acquire, --status, --doctor and the other actions" {
   local token
   checked 0 --acquire -t 60 "$K"
   token=$(cat "$T/out")
@@ -68,7 +68,7 @@ checked() {
   checked 0 --doctor
 }
 
-@test "memcheck: what can't work" {
+@test "memcheck finds no errors with bad usage, an unreachable server, --help and --version" {
   checked 64 -k ''
   checked 64 -u nonsense:// -k "$K" -- true
   checked 69 -n --connect-timeout 1 -u unix:///nowhere -k "$K" -- true
