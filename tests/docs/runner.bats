@@ -7,7 +7,7 @@ setup() {
   mkdir -p "$T/bin" "$T/tests/lock"
   cd "$T" || return
   # shellcheck disable=SC2016
-  printf '#!/bin/sh\nexec sh "$3"\n' >bin/bats
+  printf '#!/bin/sh\nexec sh "$2"\n' >bin/bats
   chmod 755 bin/bats
   echo 'echo 1..1; echo ok 1' >tests/lock/good.bats
 }
@@ -29,6 +29,12 @@ tests() {
   [[ $output == *'shaky.bats'*'at first'* ]]
 }
 
+@test "the tests inherit no ignored signal" {
+  echo 'echo 1..1; if grep -q "SigIgn.*[1-9a-f].\?.\?.\?$" /proc/$$/status; then echo not ok 1; else echo ok 1; fi' >tests/lock/hup.bats
+  trap '' HUP USR2
+  tests '0 2 passed, 0 failed'
+}
+
 @test "the tests have no controlling terminal, even if make check has one" {
   echo 'echo 1..1; if (: </dev/tty) 2>/dev/null; then echo not ok 1; else echo ok 1; fi' >tests/lock/tty.bats
   run env PATH="$T/bin:$PATH" RLOCK_BUILD="$T" python3 -I -S -c 'import pty, sys; pty.spawn(sys.argv[1:])' \
@@ -44,4 +50,11 @@ tests() {
   run bats --tap lines.bats
   echo "$output"
   [[ $output == *'not ok 1'*'line 5,'*'line 9)'*'not ok 2'*'line 14)'* ]]
+}
+
+@test "TITLE picks a test by a title that begins with a dash, and a failure says what it took" {
+  rm bin/bats
+  printf '%s\n' '@test "-w waits" {' 'echo took 5 ms' false '}' '@test other {' true '}' >tests/lock/good.bats
+  RLOCK_TITLE='-w wait' tests '1 0 passed, 1 failed'
+  [[ $output == *'took 5 ms'* ]]
 }

@@ -82,7 +82,7 @@ port() { cat "$CLUSTER/$1/port"; }
 n() {
   local i=$1
   shift
-  "$REDIS_CLI" -h 127.0.0.1 -p "$(port "$i")" ${CLUSTER_AUTH:+--no-auth-warning -a "$CLUSTER_AUTH"} "$@"
+  r_at "$(port "$i")" ${CLUSTER_AUTH:+--no-auth-warning -a "$CLUSTER_AUTH"} "$@"
 }
 
 # c WORDS...: on whatever node it belongs to.

@@ -97,7 +97,7 @@ _redis_run() {
 }
 
 _redis_up() { # NOAUTH and the like are answers too
-  "$REDIS_CLI" -s "$REDIS_SOCK" ping 2>&1 | grep -qE 'PONG|NOAUTH|NOPERM|DENIED|MASTERDOWN'
+  [[ -S $REDIS_SOCK && $(r_at "$REDIS_SOCK" ping 2>&1) =~ PONG|NOAUTH|NOPERM|DENIED|MASTERDOWN ]]
 }
 
 _redis_up_or_gone() { _redis_up || _wait_ended "$1"; }
@@ -136,11 +136,17 @@ _redis_is_watcher() { grep -qaz "^$REDIS_DIR\$" "/proc/$1/cmdline" 2>/dev/null; 
 # The array R_OPTIONS has more options for redis-cli, such as a password.
 r() {
   [[ ! -e $REDIS_DIR/frozen ]] || { echo "frozen: $REDIS_DIR" >&2; return 1; }
-  set -- ${R_OPTIONS[@]+"${R_OPTIONS[@]}"} "$@"
-  if [[ ${1:-} != -* && -x ${RLOCK_PROGS:-}/ask ]]; then # it has no options
-    "$RLOCK_PROGS/ask" "$REDIS_SOCK" "$@"
+  r_at "$REDIS_SOCK" ${R_OPTIONS[@]+"${R_OPTIONS[@]}"} "$@"
+}
+
+# r_at SOCKET|PORT ARGUMENTS...: redis-cli on that server.  progs/ask is faster, but has no options.
+r_at() {
+  if [[ ${2:-} != -* && ! ${REDISCLI_AUTH:-} && -x ${RLOCK_PROGS:-}/ask ]]; then
+    "$RLOCK_PROGS/ask" "$@"
+  elif [[ $1 == /* ]]; then
+    "$REDIS_CLI" -s "$@"
   else
-    "$REDIS_CLI" -s "$REDIS_SOCK" "$@"
+    "$REDIS_CLI" -h 127.0.0.1 -p "$@"
   fi
 }
 

@@ -65,7 +65,7 @@ what_failed() {
   awk 'FNR == 1 { show = shown = 0 }
     /^(not )?ok / { show = /^not/; if (show) { shown = 1; print "\n" FILENAME } }
     /^# exit [1-9]/ && !shown { print "\n" FILENAME "\n" $0 }
-    show && !/^# (exit|took) / && !/^1\.\./' "$@" /dev/null
+    show && !/^# (exit [0-9]+$|took [0-9]+ s;)/ && !/^1\.\./' "$@" /dev/null
   echo
 }
 

@@ -19,6 +19,9 @@ trace_failures_only() {
   trap 'bats_debug_trap ""; bats_debug_trap ""; bats_timeout_trap' ABRT
 }
 
+# The shell that runs setup_file records the stack, too, even between the tests.
+[[ ${0##*/} != bats-exec-file ]] || trace_failures_only
+
 # now_ms: prints the wall clock in milliseconds.
 now_ms() {
   local now=${EPOCHREALTIME/[.,]/}

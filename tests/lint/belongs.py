@@ -3,7 +3,8 @@
 belongs.py PARTS --check    prints what is wrong with that table
 belongs.py PARTS FILE...    prints the test files for these changed files, and on stderr why
 
-PARTS is one word, the directories and files of `make check`.  No other tests are picked.
+PARTS is one word, the directories and files of `make check` and `make check-slow`.  No other
+tests are picked.
 """
 import glob
 import os

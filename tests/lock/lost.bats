@@ -158,13 +158,13 @@ told() {
 }
 
 @test "over several renewals, the key always has an expiry, and never one above the TTL" {
-  hold -t 1.5
-  r -r 90 -i 0.04 pttl "$L" >"$T/samples"
-  awk '$1 < 1 || $1 > 1500 { print; bad = 1 } END { exit bad }' "$T/samples"
+  hold -t 2
+  r -r 90 -i 0.06 pttl "$L" >"$T/samples"
+  awk '$1 < 1 || $1 > 2000 { print; bad = 1 } END { exit bad }' "$T/samples"
   is "$(lines "$T/samples")" 90
   # renewed: the lease has grown from one sample to the next, several times
-  between 4 "$(awk 'NR > 1 && $1 > last { n++ } { last = $1 } END { print n }' "$T/samples")" \
-    $(($(test_age_ms) / 500))
+  between 6 "$(awk 'NR > 1 && $1 > last { n++ } { last = $1 } END { print n }' "$T/samples")" \
+    $(($(test_age_ms) / 660))
   let_go
   is "$status" 143
   no_key
@@ -223,7 +223,7 @@ told() {
   wait_line "$T/log" OK
   for i in $(seq 30); do
     # the moment of a renewal
-    "$RLOCK" -k "$K.$i" -t 2 -- sleep "0.$((662 + i % 10))" 3>&- &
+    "$RLOCK" -k "$K.$i" -t 5 -- sleep "1.$((662 + i % 10))" 3>&- &
     STARTED+=("$!")
   done
   for i in "${STARTED[@]:1}"; do

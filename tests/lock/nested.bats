@@ -65,8 +65,8 @@ teardown() { rlock_teardown; }
   is "$status" 75
   is "$(r exists "rlock:holds:{$L}")" 0
   kill -TERM "$inner_front"
-  wait_gone "$INNER"
-  wait_no_key "$L"
+  wait_gone "$inner_front"
+  no_key
 }
 
 @test "the outer rlock is killed: what it ran ends, nested or not, and the lock is free" {

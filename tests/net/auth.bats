@@ -261,14 +261,14 @@ _queued_in() { [[ $(r -n "$1" zcard "$Q") == 1 ]]; }
 }
 
 @test "the password is changed and the connection lost while held: tried again, stopped in time, 76" {
-  bg rl -t 1500ms -u "redis://$AT" -- "$RLOCK_PROGS/stamp" "$T/log" beat 2
+  bg rl -t 6 -u "redis://$AT" -- "$RLOCK_PROGS/stamp" "$T/log" beat 2
   PID_a=$PID
   wait_file "$T/log"
   protect newpw
   r client kill type normal skipme yes >/dev/null
   ended "$PID_a"
   is "$status" 76
-  between 500 "$(awk 'NR == 1 { first = $2 } END { printf "%d", ($2 - first) / 1000 }' "$T/log")" 1480
+  between 4000 "$(awk 'NR == 1 { first = $2 } END { printf "%d", ($2 - first) / 1000 }' "$T/log")" 5920
   unprotect
   wait_no_key "$L"
   no_trace

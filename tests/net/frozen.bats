@@ -99,14 +99,14 @@ writes_wait() {
 
 @test "frozen while holding: a command that ignores TERM is killed before the lease ends, 76" {
   local end
-  bg rl -t 4 -- "$RLOCK_PROGS/stamp" "$T/log" beat 2 ignore
+  bg rl -t 8 -- "$RLOCK_PROGS/stamp" "$T/log" beat 2 ignore
   wait_file "$T/log"
-  wait_until 10 pttl_above 3700 # so that no renewal comes before the server is frozen
+  wait_until 10 pttl_above 7400 # so that no renewal comes before the server is frozen
   end=$(lease_end)
   redis_freeze
-  ended "$PID"
+  ended "$PID" 20
   is "$status" 76
-  between $((end - 400)) "$(last_beat)" $((end - 1))
+  between $((end - 1000)) "$(last_beat)" $((end - 1))
   settled
   no_trace_but_note
 }
@@ -219,13 +219,13 @@ stopped_waiting() {
 stopped_after_lease() {
   local n
   STARTED=()
-  r set "$L" another px 2000 >/dev/null
+  r set "$L" another px 4000 >/dev/null
   for n in 1 2 3 4 5 6; do
     bg rl -u "$TCP" -t 60 -- touch "$T/ran"
     wait_waiters "$n"
   done
   redis_freeze
-  pass_ms 2000
+  pass_ms 4000
   for n in 1 2 3 4 5 6; do
     ends_by TERM "${STARTED[n - 1]}"
     is "$status" 143

@@ -46,7 +46,7 @@ sentinel() {
 
 _watches() { ! kill -0 "$2" 2>/dev/null || grep -q '+monitor' "$T/$1.out"; }
 
-at() { "$REDIS_CLI" -h 127.0.0.1 -p "$@"; }
+at() { r_at "$@"; }
 
 # The whole set; sets PRIMARY and REPLICAS (ports), SENTINELS, URL.
 deploy() {

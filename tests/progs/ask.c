@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * ask SOCKET [COMMAND [ARGUMENT...]]: sends this command, or each line of stdin, and prints the
+ * ask SOCKET|PORT [WORD...]: sends this command, or each line of stdin, and prints the
  * replies as redis-cli does to a pipe.  The tests ask thousands of times, and redis-cli takes five
  * times as long to start.  Before it reads stdin, it also downloads the help for all commands.
  */
@@ -47,7 +47,11 @@ main(int argc, char **argv)
 	char *line = NULL;
 	size_t size;
 
-	if (argc < 2 || (server = redisConnectUnix(argv[1])) == NULL)
+	if (argc < 2)
+		return 2;
+	server = argv[1][0] == '/' ? redisConnectUnix(argv[1]) :
+				     redisConnect("127.0.0.1", atoi(argv[1]));
+	if (server == NULL)
 		return 2;
 	if (argc > 2) {
 		ask(server, argc - 2, argv + 2);

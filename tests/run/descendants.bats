@@ -187,7 +187,7 @@ caught() {
 
 @test "SIGKILL to rlock stops a descendant that keeps forking and exiting" {
   export RUNNER
-  bg "$RLOCK" -k "$K" -- sh -c 'perl -e "$RUNNER" away & sleep 40'
+  bg "$RLOCK" -k "$K" --kill-after 60 -- sh -c 'perl -e "$RUNNER" away & sleep 40'
   local rlock=$PID
   running
   kill -KILL "$rlock"
@@ -200,7 +200,7 @@ caught() {
     open my $f, ">", "$ENV{T}/all"; syswrite $f, "."; 1 while wait > 0'
   local others=$PID
   wait_file "$T/all" 40
-  bg "$RLOCK" -k "$K" -- sh -c 'perl -e "$RUNNER" away & sleep 40'
+  bg "$RLOCK" -k "$K" --kill-after 60 -- sh -c 'perl -e "$RUNNER" away & sleep 40'
   local rlock=$PID
   running
   kill -KILL "$rlock"
@@ -211,7 +211,7 @@ caught() {
 
 @test "SIGKILL to rlock stops a descendant that keeps forking within the process group" {
   export RUNNER
-  bg "$RLOCK" -k "$K" -- sh -c 'perl -e "$RUNNER" & sleep 40'
+  bg "$RLOCK" -k "$K" --kill-after 60 -- sh -c 'perl -e "$RUNNER" & sleep 40'
   local rlock=$PID
   running
   kill -KILL "$rlock"

@@ -54,13 +54,14 @@ as_poor() {
     prlimit --nproc=2 "$REDIS_DIR/rlock" -k "$K" -t 60 -- true
   local poor=$PID
   wait_waiters 1
+  record_timers
   bg "$RLOCK" -k "$K" -- sh -c 'exit 4'
   local next=$PID
   wait_waiters 2
   let_go
   ended "$poor"
   is "$status" 71
-  ended "$next"
+  takes 0 2000 ended "$next"
   is "$status" 4
 }
 

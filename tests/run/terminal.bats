@@ -706,12 +706,12 @@ suspended() {
 }
 
 @test "after Ctrl-Z for less than the TTL, the lock is renewed and the command resumes" {
-  suspended -t 2
-  pass_ms 700
+  suspended -t 8
+  pass_ms 2000
   is "$(lines "$T/log")" "$STAMPS"
   types 'fg'
   goes_on "$T/log"
-  between 1500 "$(r pttl "$L")" 2000
+  between 6001 "$(r pttl "$L")" 8000
   presses '\x03'
   prompts 130
   no_key

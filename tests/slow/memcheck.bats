@@ -8,12 +8,11 @@ setup_file() { redis_start --tcp; }
 teardown_file() { redis_stop; }
 
 setup() {
-  [[ ! ${RLOCK_SANITIZE:-} ]] || skip 'valgrind does not run what has the sanitizers'
   rlock_setup
   unset MALLOC_PERTURB_ MALLOC_CHECK_
 }
 
-teardown() { [[ ${RLOCK_SANITIZE:-} ]] || rlock_teardown; }
+teardown() { rlock_teardown; }
 
 # checked STATUS ARGUMENTS...: rlock ends with it, and valgrind has no complaint.
 # Time goes slowly there: leases and limits are long.
