@@ -184,8 +184,9 @@ end
 -- The caller may have waited so long that later periods have a row 'missed', too.  The record
 -- knows only the last of these rows, so search for the caller's.
 local function remove_earlier_missed_row()
-  if own.missed_at < run.server_asked then return end
-  remove_from_history(run.server_asked - run.every, own.missed_at, function(row, server_at)
+  local earliest = run.server_asked - run.every
+  if own.missed_at < earliest then return end
+  remove_from_history(earliest, own.missed_at, function(row, server_at)
     if not is_missed_row(row) then return false end
     if own.id < 0 then return math.abs(server_at - run.server_asked) < run.every / 2 end
     local host_started = (get_start(row) or 0) + EARLY_MS

@@ -157,15 +157,16 @@ on_host() {
   is_empty "$T/err"
 }
 
-@test "a period that has run late is not also missed" {
+@test "a period that has run late is not also missed, even if a request is slow" {
+  local slow=(strace -f -o /dev/null -e trace=sendto -e inject=sendto:delay_enter=200000:when=2+)
   local every hours pid pids
   needs_faketime
-  every=$(date '+%-M * * * *') # this hour's time is not missed yet when the test ends
+  every=$(date '+%-M * * * *')
   hold
   # Each run is started by a host whose clock shows another hour.
   for hours in 3 2 1; do
     clock_shows $((-hours * 3600))
-    bg env "${CLOCK[@]}" "$RLOCK" -k "$K" --every "$every" --history 9 true
+    bg "${slow[@]}" env "${CLOCK[@]}" "$RLOCK" -k "$K" --every "$every" --history 9 true
     pids+=("$PID")
     wait_waiters $((4 - hours))
   done
