@@ -286,12 +286,13 @@ example() { # TEXT
   esac
 }
 
-# targets COMMAND: `make help` lists the targets that it names.
+# targets COMMAND: `make help` lists the targets that it names, and make has a rule for each.
 targets() {
   local target help
   help=$(env -u MAKEFLAGS -u MAKELEVEL make -s -C "$RLOCK_TESTS/.." help)
   for target in ${1#*make}; do
     grep -q "^  make $target " <<<"$help"
+    grep -q "^$target:" "$RLOCK_TESTS/../Makefile" "$RLOCK_TESTS"/{.,*}/*.mk
   done
 }
 

@@ -3,20 +3,22 @@
 # to stdout and to $RLOCK_TAP_DIR/NAME.tap.
 set -u
 tap=$RLOCK_TAP_DIR/$(basename "${1%/*}")-${1##*/}.tap
+runner=(timeout -k 10 900)
 if [[ $1 == *.bats ]]; then
   # A sanitizer looks for leaks when a process ends, and hangs if the process gets a
   # signal just then.  In these tests, valgrind looks for them (tests/slow/memcheck.bats).
   export ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}detect_leaks=0
   set -- bats --tap ${RLOCK_TITLE:+--filter "($RLOCK_TITLE)"} "$1"
   unset RLOCK_TITLE
+  # Each file has its own session: rlock prints more if it has a controlling terminal, and when
+  # it stops a section, it looks for new orphans in the session.  Ctrl-C does not reach that
+  # session, so timeout ends it when this script is gone.  No signal stays ignored, as under nohup.
+  runner=(env --default-signal setsid setpriv --pdeathsig TERM "${runner[@]}")
 fi
 
-# Each file has a session of its own.  rlock prints more if it has a controlling terminal, and
-# when it stops a section, it looks for new orphans in the session.  Ctrl-C does not reach that
-# session, so timeout ends it when this script is gone.  No signal stays ignored, as under nohup.
 exec 3> >(tee "$tap")
 copier=$!
-env --default-signal setsid setpriv --pdeathsig TERM timeout -k 10 900 "$@" >&3 3>&- &
+"${runner[@]}" "$@" >&3 3>&- &
 exec 3>&-
 TIMEFORMAT='# took %0R s; processor: %1U s user, %1S s system'
 { time wait $!; } 2>"$tap.time"

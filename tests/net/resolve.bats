@@ -91,7 +91,7 @@ stamp_run() { # OPTIONS: a command that stamps, under a lock by the name
   [ ! -e "$T/ran" ]
 }
 
-@test "a resolver that hangs: TERM ends it within half a second" {
+@test "SIGTERM ends rlock at once while the resolver hangs" {
   record_timers
   bg_privately -w 60 --connect-timeout 50 -- touch "$T/ran"
   asked
@@ -101,7 +101,7 @@ stamp_run() { # OPTIONS: a command that stamps, under a lock by the name
   [ ! -e "$T/ran" ]
 }
 
-@test "a waiter whose server has gone, the resolver hangs: TERM ends it within half a second" {
+@test "SIGTERM ends a waiter at once while its server is gone and the resolver hangs" {
   record_timers
   relay one "$ONE"
   hosts "$ONE"
