@@ -13,7 +13,7 @@
 --   failed_at, failed_status, failed_outcome, failed_token
 --                   the last attempt without a success
 --   shrink_to       --history of the last run, if the history was longer than that
---   copy            what was last written to the keys of the releases (job_releases.lua)
+--   copy            what was last written to the keys of the releases (job_compat.lua)
 local JOB_FIELDS = 'asked marker failed_at failed_status failed_outcome failed_token shrink_to copy'
 
 -- The fields of a schedule:

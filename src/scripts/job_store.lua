@@ -1,5 +1,5 @@
 -- job_store.lua: reads and writes what the server remembers about a job.
--- include: job_record.lua job_releases.lua
+-- include: job_record.lua job_compat.lua
 local SCHEDULES_MAX = 20
 
 -- The texts of the keys as they were read, and the first key that has another type.

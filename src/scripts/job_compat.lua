@@ -1,4 +1,4 @@
--- job_releases.lua: for release 0.1.0 (1053dab) and release 1.0.0, which know one schedule for each
+-- job_compat.lua: for release 0.1.0 (1053dab) and release 1.0.0, which know one schedule for each
 -- lock, and keep it in other keys.  This version writes the watched schedule there, too.  If those
 -- keys differ from what it has written, a release has run since, and they are the newer truth.
 -- include: job_record.lua
