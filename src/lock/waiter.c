@@ -44,8 +44,8 @@ enum state {
 	/* the lock is busy: waiting for a message, or for the time to ask
 	 * again. Also used with several servers, which have no queue */
 	STATE_QUEUED,
-	/* the same, but outside the queue, because of HOLD_BACK_OWN */
-	STATE_SUSPECTING,
+	/* the same, but outside the queue, because of HOLD_BACK_SUSPICION */
+	STATE_SUSPICION,
 	/* not started yet, or waiting to try again after a failure */
 	STATE_PAUSING,
 	/* after a timeout: waiting for the answer to a release for the old
@@ -621,7 +621,7 @@ note_hold_back(struct waiter *w, const struct answer *answer)
 	w->held_back_until = system_now_plus(MAX(answer->left_ms, 0));
 	if (is_news && w->hold_back == HOLD_BACK_ALL)
 		message_held_back(&w->client->log, w->holder, answer->left_ms);
-	else if (is_news && w->hold_back == HOLD_BACK_OWN)
+	else if (is_news && w->hold_back == HOLD_BACK_SUSPICION)
 		message_suspecting(&w->client->log,
 		    MAX(suspicion_ends_at(w) - system_now(), 0));
 }
@@ -631,7 +631,7 @@ static void
 wait_outside_queue(struct waiter *w)
 {
 	report_waiting_once(w);
-	w->state = STATE_SUSPECTING;
+	w->state = STATE_SUSPICION;
 	loop_timer_set(w->loop, &w->timer, suspicion_ends_at(w));
 }
 
@@ -655,7 +655,7 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 	/* Record that the server works.  If it keeps working for a while, the
 	 * pauses after failures become short again. */
 	backoff_note_server_works(&w->backoff, system_now());
-	w->token_may_exist = joined && w->hold_back != HOLD_BACK_OWN;
+	w->token_may_exist = joined && w->hold_back != HOLD_BACK_SUSPICION;
 	if (answer->holder[0] != '\0')
 		memcpy(w->holder, answer->holder, sizeof(w->holder));
 	if (answer->endless && !w->reported_endless &&
@@ -673,7 +673,7 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 		set_deadline(w, false);
 		if (!joined)
 			send_full_request(w);
-		else if (w->hold_back == HOLD_BACK_OWN)
+		else if (w->hold_back == HOLD_BACK_SUSPICION)
 			wait_outside_queue(w);
 		else
 			report_and_wait_in_queue(w, answer);
@@ -696,8 +696,8 @@ handle_lock_granted(struct waiter *w, int64_t sent_at)
 		retry_or_give_up(w, &fault, false);
 		return;
 	}
-	if (w->hold_back == HOLD_BACK_OWN && w->args.suspects_ms == 0 &&
-	    sent_at < w->client->outage.suspects_until)
+	if (w->hold_back == HOLD_BACK_SUSPICION && w->args.suspicion_ms == 0 &&
+	    sent_at < w->client->outage.suspicion_until)
 		message_suspicion_cut_short(&w->client->log);
 	end_with_lock(w, sent_at);
 }
@@ -751,7 +751,7 @@ static bool
 needs_full_request(const struct waiter *w, const struct answer *answer)
 {
 	return answer->verdict != VERDICT_HELD ||
-	    w->client->outage.doubt != DOUBT_NONE ||
+	    w->client->outage.risk != RISK_NONE ||
 	    ((w->lock->spec.once || w->lock->spec.job.every_ms > 0) &&
 		strcmp(answer->holder, w->holder) != 0);
 }
@@ -859,7 +859,7 @@ waiter_on_deadline(void *arg)
 		w->last_try = true;
 		loop_timer_set(w->loop, &w->deadline,
 		    system_now_plus(LAST_TRY_MS));
-		if (w->state == STATE_QUEUED || w->state == STATE_SUSPECTING)
+		if (w->state == STATE_QUEUED || w->state == STATE_SUSPICION)
 			send_full_request(w);
 		else if (w->state == STATE_PAUSING)
 			try_again(w);
@@ -900,7 +900,7 @@ waiter_on_answer(void *arg, const struct answer *answer)
 			give_up_now(w, w->end);
 		break;
 	case STATE_QUEUED:
-	case STATE_SUSPECTING:
+	case STATE_SUSPICION:
 	case STATE_PAUSING:
 	case STATE_OVER:
 		break; /* a late answer, which does not matter any more */
@@ -914,7 +914,7 @@ waiter_on_message(void *arg, const char *text, size_t len)
 	int64_t left_ms, rank, due_at = w->timer.at;
 
 	w->was_notified = true;
-	if (w->state == STATE_SUSPECTING)
+	if (w->state == STATE_SUSPICION)
 		send_full_request(w);
 	/* A message matters only while the waiter is idle in the queue.
 	 * Otherwise the wait has ended, or the answer to the current or next
@@ -954,7 +954,7 @@ waiter_on_timer(void *arg)
 		    backend_has(w->backend, HAS_QUEUE) ? LOCK_LOOK :
 							 LOCK_ACQUIRE_QUEUED);
 		break;
-	case STATE_SUSPECTING:
+	case STATE_SUSPICION:
 		send_full_request(w);
 		break;
 	case STATE_PAUSING:

@@ -29,7 +29,7 @@ static bool
 has_place_in_queue(enum lock_op op, const struct reply *reply)
 {
 	bool joins = op != LOCK_ACQUIRE_NOW && op != LOCK_LOOK &&
-	    reply_int(reply_at(reply, 5), 0) != HOLD_BACK_OWN;
+	    reply_int(reply_at(reply, 5), 0) != HOLD_BACK_SUSPICION;
 
 	return reply_int(reply_at(reply, 2), -2) >= -1 &&
 	    reply_int(reply_at(reply, 3), -1) >= 0 &&
@@ -118,7 +118,7 @@ read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	 * the reply has no time at all, answer_set_busy has wrongly set it, so correct that. */
 	answer->endless = reply_int(reply_at(reply, 2), 0) == -1;
 	answer->rank = MIN(reply_int(reply_at(reply, 3), 0), INT32_MAX);
-	if (hold_back == HOLD_BACK_ALL || hold_back == HOLD_BACK_OWN)
+	if (hold_back == HOLD_BACK_ALL || hold_back == HOLD_BACK_SUSPICION)
 		answer->hold_back = (enum hold_back)hold_back;
 	reply_copy_text(reply_at(reply, 6), answer->server_id,
 	    sizeof(answer->server_id));

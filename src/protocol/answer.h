@@ -42,7 +42,7 @@ struct skip {
 enum hold_back {
 	HOLD_BACK_NONE = 0,
 	HOLD_BACK_ALL = 1,	/* the lock is free, but nobody is granted it */
-	HOLD_BACK_OWN = 2	/* only this run waits, outside the queue */
+	HOLD_BACK_SUSPICION = 2	/* only this run waits, outside the queue */
 };
 
 /* What the Sentinels have said about the server after its answer. */

@@ -27,13 +27,13 @@ void
 outage_note_waiter_event(struct outage *o, enum outage_event event, int64_t now)
 {
 	o->has_missed_server = true;
-	o->suspects_until = 0;
+	o->suspicion_until = 0;
 	if (o->held_at == 0) {
-		o->doubt = DOUBT_STARTED_IN_OUTAGE;
+		o->risk = RISK_SUSPICION;
 		return;
 	}
-	if (o->doubt != DOUBT_ENTRY_GONE)
-		o->doubt = DOUBT_LOST_CONTACT;
+	if (o->risk != RISK_ENTRY_GONE)
+		o->risk = RISK_LOST_CONTACT;
 	if (event == OUTAGE_NOT_SENT || event == OUTAGE_MOVED)
 		o->last_at = now;
 }
@@ -41,13 +41,13 @@ outage_note_waiter_event(struct outage *o, enum outage_event event, int64_t now)
 void
 outage_note_held(struct outage *o, const struct answer *answer, int64_t now)
 {
-	if (answer->hold_back == HOLD_BACK_OWN) {
-		if (o->suspects_until == 0)
-			o->suspects_until =
+	if (answer->hold_back == HOLD_BACK_SUSPICION) {
+		if (o->suspicion_until == 0)
+			o->suspicion_until =
 			    now + MIN(answer->left_ms, LEASE_HOLD_BACK_MAX_MS);
 		return;
 	}
-	o->doubt = DOUBT_NONE;
+	o->risk = RISK_NONE;
 	o->held_at = now;
 	if (answer->server_id[0] != '\0')
 		memcpy(o->server_id, answer->server_id, SERVER_ID_MAX);
@@ -58,8 +58,8 @@ outage_note_held(struct outage *o, const struct answer *answer, int64_t now)
 void
 outage_note_entry_gone(struct outage *o, int64_t now)
 {
-	if (o->doubt == DOUBT_NONE && now - o->held_at < ENTRY_LASTS_MS)
-		o->doubt = DOUBT_ENTRY_GONE;
+	if (o->risk == RISK_NONE && now - o->held_at < ENTRY_LASTS_MS)
+		o->risk = RISK_ENTRY_GONE;
 }
 
 void
@@ -67,14 +67,14 @@ outage_pass_on(const struct outage *from, struct outage *to)
 {
 	if (from->has_missed_server && to->held_at == 0) {
 		to->has_missed_server = true;
-		to->doubt = DOUBT_STARTED_IN_OUTAGE;
+		to->risk = RISK_SUSPICION;
 	}
 }
 
 int64_t
 outage_suspicion_ends_at(const struct outage *o, int64_t gives_up_at)
 {
-	return MIN(o->suspects_until != 0 ? o->suspects_until : INT64_MAX,
+	return MIN(o->suspicion_until != 0 ? o->suspicion_until : INT64_MAX,
 	    gives_up_at - LAST_REQUEST_MS);
 }
 
@@ -83,19 +83,19 @@ outage_fill_acquire(const struct outage *o, const struct config *cfg,
     const char *holder, int64_t now, int64_t gives_up_at,
     struct acquire_args *args)
 {
-	args->hold_back_ms = args->suspects_ms = 0;
-	args->entry_gone = o->doubt == DOUBT_ENTRY_GONE;
-	switch (o->doubt) {
-	case DOUBT_NONE:
+	args->hold_back_ms = args->suspicion_ms = 0;
+	args->entry_gone = o->risk == RISK_ENTRY_GONE;
+	switch (o->risk) {
+	case RISK_NONE:
 		break;
-	case DOUBT_STARTED_IN_OUTAGE:
+	case RISK_SUSPICION:
 		if (now < outage_suspicion_ends_at(o, gives_up_at))
-			args->suspects_ms = lease_times_hold_back_ms(cfg);
+			args->suspicion_ms = lease_times_hold_back_ms(cfg);
 		break;
-	case DOUBT_LOST_CONTACT:
+	case RISK_LOST_CONTACT:
 		args->hold_back_ms = lease_times_hold_back_ms(cfg);
 		break;
-	case DOUBT_ENTRY_GONE:
+	case RISK_ENTRY_GONE:
 		args->hold_back_ms =
 		    lease_times_hold_back_until_renewal_ms(o->holder_left_ms >
 				GRANT_MS ?
@@ -112,7 +112,7 @@ outage_fill_acquire(const struct outage *o, const struct config *cfg,
 void
 outage_note_lease(struct outage *o)
 {
-	o->doubt = DOUBT_NONE;
+	o->risk = RISK_NONE;
 	o->held_at = 0;
 	o->contact = CONTACT_STEADY;
 	o->hold = HOLD_HELD;

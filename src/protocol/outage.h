@@ -21,11 +21,11 @@ enum outage_event {
 };
 
 /* Why a waiter doubts that a free lock has no command running under it. */
-enum outage_doubt {
-	DOUBT_NONE,
-	DOUBT_STARTED_IN_OUTAGE, /* it has missed the server, and knows no holder */
-	DOUBT_LOST_CONTACT,	/* it has known a holder, and then missed the server */
-	DOUBT_ENTRY_GONE	/* the server has dropped its place in the queue
+enum outage_risk {
+	RISK_NONE,
+	RISK_SUSPICION, /* it has missed the server, and knows no holder */
+	RISK_LOST_CONTACT,	/* it has known a holder, and then missed the server */
+	RISK_ENTRY_GONE	/* the server has dropped its place in the queue
 				   without a message, as FLUSHALL does */
 };
 
@@ -50,9 +50,9 @@ enum outage_hold {
 /* Begins as zeros.  It outlasts a waiter: a run that starts over still has to
  * hold back. */
 struct outage {
-	enum outage_doubt doubt;
+	enum outage_risk risk;
 	bool		 has_missed_server;	/* at any time while it waited */
-	int64_t		 suspects_until;	/* for DOUBT_STARTED_IN_OUTAGE; 0: not known */
+	int64_t		 suspicion_until;	/* for RISK_SUSPICION; 0: not known */
 	/* From the last answer that has told the waiter to wait.  held_at is 0 if there is none. */
 	int64_t		 held_at;
 	int64_t		 holder_left_ms;
@@ -77,7 +77,7 @@ void outage_note_entry_gone(struct outage *o, int64_t now);
 /* The run has got one lock, and is about to ask for the next. */
 void outage_pass_on(const struct outage *from, struct outage *to);
 
-/* After HOLD_BACK_OWN: when a waiter that gives up at gives_up_at takes a free lock after all. */
+/* After HOLD_BACK_SUSPICION: when a waiter that gives up at gives_up_at takes a free lock after all. */
 int64_t outage_suspicion_ends_at(const struct outage *o, int64_t gives_up_at);
 
 /* Set the fields of *args that are about outages.  `holder` is the last one that the server has

@@ -50,7 +50,7 @@ enum lock_op {
 struct acquire_args {
 	int64_t		 asking_ms;
 	/* scripts/acquire.lua explains these five.  The texts may be NULL. */
-	int64_t		 hold_back_ms, suspects_ms;
+	int64_t		 hold_back_ms, suspicion_ms;
 	bool		 entry_gone;
 	const char	*server_id, *holder;
 	/* Do not acquire the lock.  The answer is VERDICT_DONE or VERDICT_HELD. */

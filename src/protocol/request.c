@@ -35,7 +35,7 @@ can_acquire_fast(const struct lock *lock, const struct acquire_args *args)
 	return is_exclusive(lock) && !lock->spec.once && !lock->spec.fence &&
 	    !lock->spec.supersedes && !lock_is_of_job(lock) &&
 	    lock->outer_tokens[0] == '\0' && args->hold_back_ms == 0 &&
-	    args->suspects_ms == 0;
+	    args->suspicion_ms == 0;
 }
 
 /* Whether rlock may try release_fast.lua or release_shared_or_slot_fast.lua.  These short scripts
@@ -253,7 +253,7 @@ fill_acquire(const struct question *q, struct request *request)
 	put_flag(request, "entry_gone", args->entry_gone);
 	put_text(request, "server_id", args->server_id);
 	put_text(request, "holder", args->holder);
-	put_number(request, "suspects", args->suspects_ms);
+	put_number(request, "suspicion", args->suspicion_ms);
 	put_flag(request, "only_asks", args->only_asks);
 	if (lock_is_of_job(lock))
 		put_job_options(request, lock, args->asking_ms);

@@ -20,7 +20,7 @@
 --   entry_gone  it has not lost contact, but its entry has vanished without a message
 --   server_id   with hold_back: the ID of the server that has named the holder
 --   holder      with hold_back: that holder
---   suspects    the hold-back time, if the caller has started during an outage
+--   suspicion   the hold-back time, if the caller has started during an outage
 --   only_asks   the caller only wants to know whether it is skipped: the answer is DONE or HELD
 --
 -- Returns:
@@ -32,7 +32,7 @@
 --     waiters before the caller.  The ticket is 0 if a new caller does not enter the queue.
 --     If the caller is to ask again soon, the time is 0 or SOON_MS instead.  `why` is 1 if the lock
 --     is free, but held back for this time, and 2 if the caller stays out of the queue for this time
---     because of `suspects`.  The last two values may be missing if the caller does not wait.
+--     because of `suspicion`.  The last two values may be missing if the caller does not wait.
 --   {DONE, marker}
 --     The command need not run again (--once).  The marker says who has run it, and when.
 --   {SUPERSEDED, token}
@@ -132,7 +132,7 @@ if nested_code == OK then
   return reply_acquired(-1)
 end
 
-local suspicion_ms = args.suspects and suspicion_left_ms(number_arg('suspects'))
+local suspicion_ms = args.suspicion and suspicion_left_ms(number_arg('suspicion'))
 if suspicion_ms then
   leave_queue(entry)
   return {HELD, get_holder(), suspicion_ms, 0, ticket, 2}

@@ -12,10 +12,10 @@ local PERIOD_FIELDS = 'every overdue_after asked done_id done_start done_next do
 local EARLY_MS = 5000 -- SCHEDULE_EARLY_MS
 
 -- When a success with a duration first asked for the lock, if a release has just recorded one.
-local released_success_at
+local compat_success_at
 
 -- Returns the texts for job_key, which is false without --every, and for period_key.
-local function format_for_releases()
+local function format_compat_keys()
   local watched = schedules[1] or parse_line('')
   local id = math.max(watched.id, 0)
   local values = {
@@ -68,7 +68,7 @@ local function read_successes(period, every, asked, marker)
     local s = find_or_add_schedule(-every)
     s.done_start = math.min(get_start(marker) or asked, asked + 300000) + EARLY_MS
     s.done_next, s.done_asked, s.done_marker = asked + math.ceil(every / 2), asked, marker
-    s.expires, released_success_at = asked + 2 * every, asked
+    s.expires, compat_success_at = asked + 2 * every, asked
     settle_after_success(s)
   end
 end
@@ -88,7 +88,7 @@ local function read_attempts(period)
 end
 
 -- Updates `job` and `schedules` from the two keys, which are false if they do not exist.
-local function read_from_releases(job_text, period_text)
+local function read_compat_keys(job_text, period_text)
   local every, overdue_after, asked, marker = (job_text or ''):match('^([1-9]%d*) (%d+) (%d+) (.*)$')
   local period = parse_period(period_text or '')
   every, overdue_after, asked = tonumber(every or 0), tonumber(overdue_after or 0), tonumber(asked or 0)

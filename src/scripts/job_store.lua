@@ -27,7 +27,7 @@ local function read_job()
   end
   parse_record(stored[schedules_key] or '')
   if job.copy ~= make_copy(stored[job_key], stored[period_key]) then
-    read_from_releases(stored[job_key], stored[period_key])
+    read_compat_keys(stored[job_key], stored[period_key])
   end
   drop_old_schedules()
 end
@@ -37,7 +37,7 @@ end
 local function write_job(keep_ms, keeps_expiry)
   if odd_key then return end
   drop_old_schedules()
-  local job_text, period_text = format_for_releases()
+  local job_text, period_text = format_compat_keys()
   job.copy = make_copy(job_text, period_text)
   local text = format_record()
   if text == stored[schedules_key] and job.copy == make_copy(stored[job_key], stored[period_key]) then

@@ -82,10 +82,10 @@ step() {
 }
 
 @test "a run that suspects a young server stays out of the queue, unless the server knows more" {
-  like "$(WITH_OUTAGE=1 acquire_as 1 "$A" 10000 0 suspects "$HOUR")" '1  3?????? 0 0 2'
+  like "$(WITH_OUTAGE=1 acquire_as 1 "$A" 10000 0 suspicion "$HOUR")" '1  3?????? 0 0 2'
   is "$(r exists "$L" "$Q" "$O")" 0
   r set "$O" over px 10000
-  like "$(acquire_as 1 "$A" 10000 0 suspects "$HOUR")" '0 *'
+  like "$(acquire_as 1 "$A" 10000 0 suspicion "$HOUR")" '0 *'
 }
 
 @test "a grant is told to the next eight waiters and to the last one" {

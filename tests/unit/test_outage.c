@@ -53,7 +53,7 @@ play(const char *events)
 			note_held(&o, HOLD_BACK_NONE,
 			    *events == 'h' ? 30000 : 2000);
 		else if (*events == 's')
-			note_held(&o, HOLD_BACK_OWN, 5000);
+			note_held(&o, HOLD_BACK_SUSPICION, 5000);
 		else if (*events == 'q')
 			outage_note_entry_gone(&o, now);
 		else if (*events == 'a')
@@ -86,7 +86,7 @@ waiters(void)
 		const char *events;
 		int64_t wait_left_ms;
 		const char
-		    *tells; /* hold_back, entry_gone, suspects, server_id */
+		    *tells; /* hold_back, entry_gone, suspicion, server_id */
 	} rows[] = {
 		{ "", NEVER, "0 0 0 -" },
 		{ "h", NEVER, "0 0 0 -" },
@@ -121,7 +121,7 @@ waiters(void)
 		args = acquire_args_after(&o, rows[i].wait_left_ms, 2000);
 		snprintf(got, sizeof(got), "%s: %d %d %d %s", rows[i].events,
 		    (int)args.hold_back_ms, args.entry_gone,
-		    (int)args.suspects_ms,
+		    (int)args.suspicion_ms,
 		    args.server_id != NULL ? args.server_id : "-");
 		snprintf(want, sizeof(want), "%s: %s", rows[i].events,
 		    rows[i].tells);
@@ -146,10 +146,10 @@ the_next_lock_is_suspect_too(void)
 	struct outage next = { 0 }, first = play("ha");
 
 	outage_pass_on(&first, &next);
-	CHECK_EQ(acquire_args_after(&next, NEVER, 2000).suspects_ms, 0);
+	CHECK_EQ(acquire_args_after(&next, NEVER, 2000).suspicion_ms, 0);
 	first = play("na");
 	outage_pass_on(&first, &next);
-	CHECK_EQ(acquire_args_after(&next, NEVER, 2000).suspects_ms, 8000);
+	CHECK_EQ(acquire_args_after(&next, NEVER, 2000).suspicion_ms, 8000);
 }
 
 static void
