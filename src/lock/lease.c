@@ -668,6 +668,19 @@ release_deadline(const struct lease *l, int64_t now)
 	    l->cfg->command_timeout_ms);
 }
 
+/* A lock that is lost or has expired needs a release only if the server has to learn that the run
+ * has ended.  With --on-lost retake, the outage key may still contain the run's token. */
+static bool
+needs_release(const struct lease *l)
+{
+	bool may_be_held = outage_ended_in_lease(l->outage);
+	bool records_end = lock_is_of_job(l->lock);
+	bool may_end_hold_back = l->release.has_stopped;
+	bool clears_token = outage_is_lost(l->outage) && l->lock->spec.retakes;
+
+	return may_be_held || records_end || may_end_hold_back || clears_token;
+}
+
 void
 lease_release(struct lease *l, const struct run_end *options)
 {
@@ -684,9 +697,7 @@ lease_release(struct lease *l, const struct run_end *options)
 		l->release.end = *options;
 	l->release.gap_ms = l->facts.gap_ms;
 	describe_outage(l);
-	if (!outage_ended_in_lease(l->outage) && !lock_is_of_job(l->lock) &&
-	    !l->release.has_stopped &&
-	    !(outage_is_lost(l->outage) && l->lock->spec.retakes)) {
+	if (!needs_release(l)) {
 		finish_release_and_report_soon(l, LEASE_WAS_LOST);
 		return;
 	}

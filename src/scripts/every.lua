@@ -22,7 +22,6 @@
 --   tolerance      how long after a scheduled time `started` is still on time
 --   watch_start, watch_next, watch_after, watch_zone
 --                  the three scheduled times from the caller's on, in the zone that is watched
-local AHEAD_MS = 300000 -- by so much, the clock of a host may be ahead of this server's
 
 -- `run` describes the caller, and `own` is its schedule, or nil without --every.  A time whose name
 -- begins with server_ is by this server's clock, as `now` is.  One with host_ is by the clock of the

@@ -55,7 +55,10 @@ local function get_start(text)
 end
 
 local function read_successes(period, every, asked, marker)
-  if period.done_id > 0 and period.done_next > 0 then
+  local expression_has_succeeded = period.done_id > 0 and period.done_next > 0
+  local last_is_new = asked ~= job.asked
+  local last_had_duration = period.done_id == 0 or asked ~= period.done_asked
+  if expression_has_succeeded then
     local s = find_or_add_schedule(period.done_id)
     if s.done_next ~= period.done_next then
       s.done_start, s.done_next, s.done_asked = period.done_start, period.done_next, period.done_asked
@@ -64,9 +67,9 @@ local function read_successes(period, every, asked, marker)
       settle_after_success(s)
     end
   end
-  if asked ~= job.asked and (period.done_id == 0 or asked ~= period.done_asked) then
+  if last_is_new and last_had_duration then
     local s = find_or_add_schedule(-every)
-    s.done_start = math.min(get_start(marker) or asked, asked + 300000) + EARLY_MS
+    s.done_start = math.min(get_start(marker) or asked, asked + AHEAD_MS) + EARLY_MS
     s.done_next, s.done_asked, s.done_marker = asked + math.ceil(every / 2), asked, marker
     s.expires, compat_success_at = asked + 2 * every, asked
     settle_after_success(s)
@@ -92,8 +95,10 @@ local function read_compat_keys(job_text, period_text)
   local every, overdue_after, asked, marker = (job_text or ''):match('^([1-9]%d*) (%d+) (%d+) (.*)$')
   local period = parse_period(period_text or '')
   every, overdue_after, asked = tonumber(every or 0), tonumber(overdue_after or 0), tonumber(asked or 0)
-  -- --forget of a release does not know schedules_key.
-  if not marker or not period_text or asked == 0 and job.asked > 0 then parse_record('') end
+  -- The --forget of an old version leaves schedules_key behind, so discard that record here.
+  local is_key_missing = not marker or not period_text
+  local has_started_over = asked == 0 and job.asked > 0
+  if is_key_missing or has_started_over then parse_record('') end
   job.shrink_to = period.shrink_to
   if not marker then return end
   if asked > 0 then read_successes(period, every, asked, marker) end
@@ -101,8 +106,8 @@ local function read_compat_keys(job_text, period_text)
 
   -- Release 0.1.0 writes only job_key.
   local is_current = period.asked == asked
-  local has_expression = is_current and period.id > 0 and period.every == every
-    and period.overdue_after == overdue_after
+  local has_same_settings = period.every == every and period.overdue_after == overdue_after
+  local has_expression = is_current and has_same_settings and period.id > 0
   local s = find_or_add_schedule(has_expression and period.id or -every)
   watch(s)
   s.every, s.overdue_after, s.expires = every, overdue_after, math.max(s.expires, now + 2 * every)

@@ -56,6 +56,7 @@ local IS_TEXT = {
 }
 
 local HOUR_MS = 3600000
+local AHEAD_MS = 300000 -- how far the clock of a host may be ahead of the server's
 local WAITS = 2
 local job, schedules
 

@@ -51,14 +51,15 @@ local is_from_before_outage = is_forgotten or args.after_outage
 -- Does the release end a hold-back, or spare somebody one?  The numbers are the rows of the table
 -- in README.md.  Row 6 follows below, since it depends on the hand-over.
 local function ends_hold_back()
+  local command_may_run = lock_kind or not args.has_stopped
   if is_held_back and not args.has_stopped then return false end -- 1
   if is_held_back then return is_from_before_outage end -- 2
-  if is_forgotten and (lock_kind or not args.has_stopped) then return false end -- 3
+  if is_forgotten and command_may_run then return false end -- 3
   if is_forgotten then return args.after_outage or has_waiter_outside_queue() end -- 4
   return args.after_outage and has_waiter_outside_queue() -- 5
 end
 
-local is_news = ends_hold_back() and end_hold_back()
+local must_notify = ends_hold_back() and end_hold_back()
 if member then
   code = OK
   local min_hold_left_ms = number_arg('min_hold')
@@ -74,7 +75,7 @@ if not is_other_type and lock_kind ~= NOT_A_LOCK then
   refused, more = try_grant_to_waiters(true)
 end
 if not is_held_back and not is_forgotten and has_dropped_waiter then end_hold_back() end -- 6
-if is_news then notify_all_waiters(token) end
+if must_notify then notify_all_waiters(token) end
 if more then return {ASK_AGAIN, code} end
 if code == OK then return {OK, refused or 0} end
 return {code, other_holder, refused or 0}
