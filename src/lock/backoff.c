@@ -34,14 +34,14 @@ backoff_doubled_ms(int64_t first_ms, int64_t max_ms, int64_t n)
 
 	while (n-- > 0 && pause < max_ms)
 		pause *= 2;
-	return pause < max_ms ? pause : max_ms;
+	return MIN(pause, max_ms);
 }
 
 /* The pause before the next try, after a renewal or release has failed n times in a row. */
 int64_t
 backoff_lease_retry_ms(int64_t ttl_ms, int64_t n)
 {
-	return backoff_doubled_ms(ttl_ms / 20 < 50 ? ttl_ms / 20 : 50,
+	return backoff_doubled_ms(MIN(ttl_ms / 20, 50),
 	    MIN(ttl_ms / 10, LEASE_RETRY_MAX_MS), n - 1);
 }
 

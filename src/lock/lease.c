@@ -179,7 +179,7 @@ retry_failed_renewal(struct lease *l, const struct fault *fault, bool broken)
 	l->failures++;
 	l->disconnects += broken;
 	l->renewal_fault = *fault;
-	n = l->failures > l->disconnects ? l->failures : l->disconnects;
+	n = MAX(l->failures, l->disconnects);
 	retry_later(l,
 	    broken && n == 1 ? 0 : backoff_lease_retry_ms(l->cfg->ttl_ms, n));
 	message_renewal_failed(&l->client->log, fault, lease_left_ms(l));
