@@ -218,16 +218,15 @@ warn_if_slots_differ(struct config *cfg, const struct typed *t, int before)
 		    before, cfg->slots, cfg->slots, SPELLING(t), '\0');
 }
 
-/* Stores one option in *cfg.  `value` is what getopt_long has returned.  *seen has
- * a bit for each row of the option table, which is set if the option was given.  If the
- * argument is a server URL, its password is overwritten in argv, so that ps does not show it. */
+/* Stores one option in *cfg, and sets given[] for its row of option_table.  `value` is what
+ * getopt_long has returned.  If the argument is a server URL, its password is overwritten in argv,
+ * so that ps does not show it. */
 static int
-store_option(struct config *cfg, int value, const struct typed *t,
-    uint64_t *seen, struct fault *fault)
+store_option(struct config *cfg, int value, const struct typed *t, bool *given,
+    struct fault *fault)
 {
 	const struct option_def *def = t->def;
 	int error, slots = cfg->slots;
-	uint64_t bit;
 
 	if (refuse_long_name_with_one_dash(t, fault) == -1)
 		return -1;
@@ -239,11 +238,10 @@ store_option(struct config *cfg, int value, const struct typed *t,
 	if (value == ':')
 		return fault_set(fault, FAULT_USAGE, 0, "%s needs a value (%s)",
 		    t->name, def->arg);
-	bit = UINT64_C(1) << (def - option_table);
-	if (def->twice_hint != NULL && (*seen & bit) != 0)
+	if (def->twice_hint != NULL && given[def - option_table])
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "%s is given twice", def->twice_hint, t->name);
-	*seen |= bit;
+	given[def - option_table] = true;
 	error = def->arg == NULL ? 0 : check_value(t, optarg, fault);
 	if (error == 0)
 		error = option_value_set(cfg, def, t->name, optarg, fault);
@@ -361,7 +359,7 @@ refuse_option_for_verb(const struct config *cfg, const struct option_def *def,
 /* Checks that there is only one verb, and that each option can be used with
  * it. */
 static int
-check_options_for_verb(const struct config *cfg, uint64_t seen,
+check_options_for_verb(const struct config *cfg, const bool *given,
     struct fault *fault)
 {
 	const struct option_def *def;
@@ -370,7 +368,7 @@ check_options_for_verb(const struct config *cfg, uint64_t seen,
 
 	for (row = 0; row < option_rows; row++) {
 		def = &option_table[row];
-		if ((seen >> row & 1) == 0)
+		if (!given[row])
 			continue;
 		if (is_verb(def) && def->min != (int64_t)cfg->verb)
 			return fault_set(fault, FAULT_USAGE, 0,
@@ -384,11 +382,11 @@ check_options_for_verb(const struct config *cfg, uint64_t seen,
 }
 
 static int
-read_all_options(struct config *cfg, int argc, char **argv, struct fault *fault)
+read_all_options(struct config *cfg, int argc, char **argv, bool *given,
+    struct fault *fault)
 {
-	char letters[2 + OPTION_ROWS_MAX * OPTION_LETTERS * 2 + 1];
+	char letters[sizeof("+:") + 2 * UCHAR_MAX]; /* no letter occurs twice */
 	struct typed t;
-	uint64_t seen = 0;
 	bool only_operands;
 	int value;
 
@@ -417,7 +415,7 @@ read_all_options(struct config *cfg, int argc, char **argv, struct fault *fault)
 			cfg->every_looks_unquoted =
 			    strpbrk(optarg, " \t") == NULL &&
 			    other_schedule_is_unquoted(argv + optind);
-		if (store_option(cfg, value, &t, &seen, fault) == -1)
+		if (store_option(cfg, value, &t, given, fault) == -1)
 			return -1;
 		if (cfg->verb >= VERB_HELP)
 			return 0;
@@ -438,13 +436,13 @@ read_all_options(struct config *cfg, int argc, char **argv, struct fault *fault)
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "--unlock needs the number of a section's descriptor",
 		    "example: rlock --unlock 9");
-	if (check_options_for_verb(cfg, seen, fault) == -1)
+	if (check_options_for_verb(cfg, given, fault) == -1)
 		return -1;
 	/* A broken setting must not keep a script from ending its section. */
 	if (cfg->verb == VERB_UNLOCK)
 		return 0;
-	if (environment_read_options(cfg, &seen, fault) == -1 ||
-	    config_file_read(cfg, seen, fault) == -1)
+	if (environment_read_options(cfg, given, fault) == -1 ||
+	    config_file_read(cfg, given, fault) == -1)
 		return -1;
 	return check_options_and_complete(cfg, fault);
 }
@@ -453,10 +451,15 @@ int
 command_line_read(struct config *cfg, int argc, char **argv,
     struct fault *fault)
 {
-	if (read_all_options(cfg, argc, argv, fault) == 0)
-		return 0;
-	/* Whatever is wrong then follows from the missing quotes. */
-	return cfg->every_looks_unquoted ?
-	    other_schedule_refuse_unquoted(fault) :
-	    -1;
+	bool *given = calloc((size_t)option_rows, sizeof(*given));
+	int status;
+
+	if (given == NULL)
+		return fault_set_no_memory(fault);
+	status = read_all_options(cfg, argc, argv, given, fault);
+	free(given);
+	/* A schedule without quotes causes all kinds of errors, so report the real cause. */
+	if (status != 0 && cfg->every_looks_unquoted)
+		return other_schedule_refuse_unquoted(fault);
+	return status;
 }

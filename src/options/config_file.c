@@ -27,7 +27,7 @@
 struct file {
 	struct config *cfg;
 	struct config unused; /* gets the values that cfg does not get */
-	uint64_t seen;
+	const bool *given;
 	const char *path;
 	int line;
 	bool url_in_use; /* the URL of cfg is the file's */
@@ -232,7 +232,7 @@ apply_setting(struct file *f, const struct setting *s)
 {
 	const struct option_def *def = s->def;
 	bool foreign = def->in_file == FILE_WITH_ITS_URL && !f->url_in_use;
-	bool used = (f->seen >> (def - option_table) & 1) == 0 && !foreign;
+	bool used = !f->given[def - option_table] && !foreign;
 	struct config *to = used ? f->cfg : &f->unused;
 	const char *name, *value;
 	int on = 1;
@@ -309,11 +309,11 @@ has_same_urls(const struct config *given, const struct config *file)
 }
 
 int
-config_file_apply(struct config *cfg, uint64_t seen, const char *path,
+config_file_apply(struct config *cfg, const bool *given, const char *path,
     const char *text, struct fault *fault)
 {
 	struct file f = {
-		.cfg = cfg, .seen = seen, .path = path, .fault = fault
+		.cfg = cfg, .given = given, .path = path, .fault = fault
 	};
 	const char *source = cfg->url_source;
 	bool url_given = cfg->server_count > 0;
@@ -333,7 +333,7 @@ config_file_apply(struct config *cfg, uint64_t seen, const char *path,
 }
 
 int
-config_file_read(struct config *cfg, uint64_t seen, struct fault *fault)
+config_file_read(struct config *cfg, const bool *given, struct fault *fault)
 {
 	const char *named = getenv("RLOCK_CONFIG"), *path = DEFAULT_PATH;
 	char *text, shown[PASSWORD_QUOTE_MAX];
@@ -358,7 +358,7 @@ config_file_read(struct config *cfg, uint64_t seen, struct fault *fault)
 		    password_safe_quote(path, shown));
 	if (strcmp(path, "/dev/null") != 0)
 		cfg->config_path = path;
-	status = config_file_apply(cfg, seen, path, text, fault);
+	status = config_file_apply(cfg, given, path, text, fault);
 	text_free_secret(text);
 	return status;
 }

@@ -6,20 +6,18 @@
 #ifndef RLOCK_CONFIG_FILE_H
 #define RLOCK_CONFIG_FILE_H
 
-#include <stdint.h>
-
 #include "options/config.h"
 
 /*
  * Sets the options that neither the command line nor the environment has set.
- * Bit n of `seen` is set if they have set the option in row n of option_table.
+ * given[n] is true if they have set the option in row n of option_table.
  * The file's password and TLS settings are used only with the file's own URL.
  * Returns 0, or -1 and a fault that names the file and the line.
  */
-int config_file_read(struct config *cfg, uint64_t seen, struct fault *fault);
+int config_file_read(struct config *cfg, const bool *given, struct fault *fault);
 
 /* Does the same for a file that has been read.  Its lines end in LF. */
-int config_file_apply(struct config *cfg, uint64_t seen, const char *path,
+int config_file_apply(struct config *cfg, const bool *given, const char *path,
     const char *text, struct fault *fault);
 
 #endif

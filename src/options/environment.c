@@ -50,18 +50,17 @@ read_password(struct config *cfg, const char *name, struct fault *fault)
 }
 
 int
-environment_read_options(struct config *cfg, uint64_t *seen,
-    struct fault *fault)
+environment_read_options(struct config *cfg, bool *given, struct fault *fault)
 {
 	const char *main_pid = getenv("SYSTEMD_EXEC_PID");
 	int row, set;
 
 	for (row = 0; row < option_rows; row++) {
-		if (option_table[row].env == NULL || (*seen >> row & 1) != 0)
+		if (option_table[row].env == NULL || given[row])
 			continue;
 		if ((set = read_variable(cfg, &option_table[row], fault)) == -1)
 			return -1;
-		*seen |= (uint64_t)set << row;
+		given[row] = set == 1;
 	}
 	cfg->is_main_of_unit = main_pid != NULL && atol(main_pid) == getpid();
 	cfg->log.owns_line = getpgrp() == getpid();

@@ -5,19 +5,16 @@
 #ifndef RLOCK_ENVIRONMENT_H
 #define RLOCK_ENVIRONMENT_H
 
-#include <stdint.h>
-
 #include "options/config.h"
 
 /*
- * Sets each option that is not on the command line from its variable, such as
- * RLOCK_URL.  Bit n of *seen says that the option in row n of option_table is
- * set; the bits of the variables are added.  An empty variable counts as unset,
- * except RLOCK_URL (an error) and RLOCK_PREFIX (no prefix).  Also reads the
- * password in REDISCLI_AUTH or VALKEYCLI_AUTH, and notes whether rlock is the
- * main process of a unit or of a shell job.  Returns 0, or -1 and a fault.
+ * Sets each option that is not on the command line from its variable, such as RLOCK_URL.  given[n]
+ * says whether the option in row n of option_table is set, and is updated.  An empty variable
+ * counts as unset, except RLOCK_URL (an error) and RLOCK_PREFIX (no prefix).  Also reads the
+ * password in REDISCLI_AUTH or VALKEYCLI_AUTH, and notes whether rlock is the main process of a
+ * systemd unit or of a shell job.  Returns 0, or -1 and a fault.
  */
-int environment_read_options(struct config *cfg, uint64_t *seen, struct fault *fault);
+int environment_read_options(struct config *cfg, bool *given, struct fault *fault);
 
 /* If this process was started by the command of other rlock runs, returns their tokens, separated
  * by blanks (RLOCK_TOKENS).  Otherwise returns "". */

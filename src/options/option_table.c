@@ -317,7 +317,6 @@ const struct option_def option_table[] = {
 /* clang-format on */
 
 #define ROWS (sizeof(option_table) / sizeof(option_table[0]))
-_Static_assert(ROWS <= OPTION_ROWS_MAX, "too many options");
 const int option_rows = ROWS;
 
 #define RELEASES (sizeof(releases) / sizeof(releases[0]))

@@ -12,8 +12,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The table can have at most 64 rows, since each option that is given sets a bit in a uint64_t. */
-#define OPTION_ROWS_MAX	64
 #define OPTION_NAMES	3	/* how many long names an option can have */
 #define OPTION_LETTERS	2	/* how many short names an option can have */
 

@@ -20,14 +20,15 @@ apply(const char *text, bool with_other_url)
 	const struct option_def *url = option_find_short('u');
 	struct config cfg;
 	struct fault fault;
-	uint64_t seen = 0;
+	bool *given = calloc((size_t)option_rows, sizeof(*given));
 
+	MUST(given != NULL);
 	config_init(&cfg);
 	if (with_other_url) {
 		MUST(option_value_set(&cfg, url, "-u", OTHER_URL, &fault) == 0);
-		seen = UINT64_C(1) << (url - option_table);
+		given[url - option_table] = true;
 	}
-	if (config_file_apply(&cfg, seen, "/none/f", text, &fault) == -1) {
+	if (config_file_apply(&cfg, given, "/none/f", text, &fault) == -1) {
 		MUST(strncmp(FAULT_TEXT(&fault), "/none/f:", 8) == 0);
 		fuzz_show(FAULT_TEXT(&fault));
 	} else if (with_other_url && strstr(text, "invalid") == NULL) {
@@ -37,6 +38,7 @@ apply(const char *text, bool with_other_url)
 	}
 	MUST(cfg.command_timeout_ms > 0 && cfg.url_source != NULL);
 	config_free(&cfg);
+	free(given);
 }
 
 int
