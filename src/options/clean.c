@@ -6,68 +6,68 @@
 
 #include "util/text.h"
 
-/* A function that drops one kind also drops those before it. */
-enum mark_kind { MARK_LINE, MARK_BLANK, MARK_QUOTE };
+/* Stray characters around a value.  A function that drops one kind also drops the earlier kinds. */
+enum stray_kind { STRAY_LINE, STRAY_BLANK, STRAY_QUOTE };
 
-static const struct mark {
-	enum mark_kind kind;
+static const struct stray {
+	enum stray_kind kind;
 	const char *bytes, *name;
 	const char *closed_by; /* for a quote that can open a pair */
-} marks[] = {
-	{ MARK_LINE, "\r", "a carriage return", NULL },
-	{ MARK_LINE, "\n", "a line feed", NULL },
-	{ MARK_LINE, "\xef\xbb\xbf", "a byte order mark (U+FEFF)", NULL },
-	{ MARK_BLANK, " ", "a blank", NULL },
-	{ MARK_BLANK, "\t", "a tab", NULL },
-	{ MARK_BLANK, "\v", "a vertical tab", NULL },
-	{ MARK_BLANK, "\f", "a form feed", NULL },
-	{ MARK_BLANK, "\xc2\xa0", "a no-break space (U+00A0)", NULL },
-	{ MARK_BLANK, "\xe2\x80\x89", "a thin space (U+2009)", NULL },
-	{ MARK_BLANK, "\xe2\x80\x8b", "a zero-width space (U+200B)", NULL },
-	{ MARK_BLANK, "\xe2\x80\x8e", "an invisible mark (U+200E)", NULL },
-	{ MARK_BLANK, "\xe2\x80\x8f", "an invisible mark (U+200F)", NULL },
-	{ MARK_BLANK, "\xe2\x80\xaf", "a no-break space (U+202F)", NULL },
-	{ MARK_BLANK, "\xe2\x81\xa0", "an invisible mark (U+2060)", NULL },
-	{ MARK_BLANK, "\xe3\x80\x80", "a wide space (U+3000)", NULL },
-	{ MARK_QUOTE, "\"", "a quote (\")", "\"" },
-	{ MARK_QUOTE, "'", "a quote (')", "'" },
-	{ MARK_QUOTE, "`", "a quote (`)", "`" },
-	{ MARK_QUOTE, "\xe2\x80\x98", "a quote (U+2018)", "\xe2\x80\x99" },
-	{ MARK_QUOTE, "\xe2\x80\x99", "a quote (U+2019)", NULL },
-	{ MARK_QUOTE, "\xe2\x80\x9c", "a quote (U+201C)", "\xe2\x80\x9d" },
-	{ MARK_QUOTE, "\xe2\x80\x9d", "a quote (U+201D)", "\xe2\x80\x9d" },
-	{ MARK_QUOTE, "\xe2\x80\x9e", "a quote (U+201E)", "\xe2\x80\x9c" },
+} strays[] = {
+	{ STRAY_LINE, "\r", "a carriage return", NULL },
+	{ STRAY_LINE, "\n", "a line feed", NULL },
+	{ STRAY_LINE, "\xef\xbb\xbf", "a byte order mark (U+FEFF)", NULL },
+	{ STRAY_BLANK, " ", "a blank", NULL },
+	{ STRAY_BLANK, "\t", "a tab", NULL },
+	{ STRAY_BLANK, "\v", "a vertical tab", NULL },
+	{ STRAY_BLANK, "\f", "a form feed", NULL },
+	{ STRAY_BLANK, "\xc2\xa0", "a no-break space (U+00A0)", NULL },
+	{ STRAY_BLANK, "\xe2\x80\x89", "a thin space (U+2009)", NULL },
+	{ STRAY_BLANK, "\xe2\x80\x8b", "a zero-width space (U+200B)", NULL },
+	{ STRAY_BLANK, "\xe2\x80\x8e", "an invisible mark (U+200E)", NULL },
+	{ STRAY_BLANK, "\xe2\x80\x8f", "an invisible mark (U+200F)", NULL },
+	{ STRAY_BLANK, "\xe2\x80\xaf", "a no-break space (U+202F)", NULL },
+	{ STRAY_BLANK, "\xe2\x81\xa0", "an invisible mark (U+2060)", NULL },
+	{ STRAY_BLANK, "\xe3\x80\x80", "a wide space (U+3000)", NULL },
+	{ STRAY_QUOTE, "\"", "a quote (\")", "\"" },
+	{ STRAY_QUOTE, "'", "a quote (')", "'" },
+	{ STRAY_QUOTE, "`", "a quote (`)", "`" },
+	{ STRAY_QUOTE, "\xe2\x80\x98", "a quote (U+2018)", "\xe2\x80\x99" },
+	{ STRAY_QUOTE, "\xe2\x80\x99", "a quote (U+2019)", NULL },
+	{ STRAY_QUOTE, "\xe2\x80\x9c", "a quote (U+201C)", "\xe2\x80\x9d" },
+	{ STRAY_QUOTE, "\xe2\x80\x9d", "a quote (U+201D)", "\xe2\x80\x9d" },
+	{ STRAY_QUOTE, "\xe2\x80\x9e", "a quote (U+201E)", "\xe2\x80\x9c" },
 };
 
-#define MARKS_END (marks + sizeof(marks) / sizeof(marks[0]))
+#define STRAYS_END (strays + sizeof(strays) / sizeof(strays[0]))
 
-/* Finds the mark, of a kind up to `most`, with which the text begins or ends. */
-static const struct mark *
-find_mark(struct span text, bool (*is_at_edge)(struct span, const char *),
-    enum mark_kind most)
+/* Finds the stray character, of a kind up to `most`, with which the text begins or ends. */
+static const struct stray *
+find_stray(struct span text, bool (*is_at_edge)(struct span, const char *),
+    enum stray_kind most)
 {
-	const struct mark *m;
+	const struct stray *s;
 
-	for (m = marks; m < MARKS_END && m->kind <= most; m++)
-		if (is_at_edge(text, m->bytes))
-			return m;
+	for (s = strays; s < STRAYS_END && s->kind <= most; s++)
+		if (is_at_edge(text, s->bytes))
+			return s;
 	return NULL;
 }
 
 static struct span
-skip_marks(struct span text, enum mark_kind most)
+skip_strays(struct span text, enum stray_kind most)
 {
-	const struct mark *m;
+	const struct stray *s;
 
-	while ((m = find_mark(text, span_begins_with, most)) != NULL)
-		text = span_skip(text, strlen(m->bytes));
+	while ((s = find_stray(text, span_begins_with, most)) != NULL)
+		text = span_skip(text, strlen(s->bytes));
 	return text;
 }
 
 static struct span
-trim(struct span text, enum mark_kind most)
+trim(struct span text, enum stray_kind most)
 {
-	const struct mark *m;
+	const struct stray *s;
 
 	/* $(cat FILE) drops the NUL bytes of a file in UTF-16.  This leaves its
 	 * ASCII text, after the byte order mark of UTF-16. */
@@ -75,38 +75,38 @@ trim(struct span text, enum mark_kind most)
 	    (span_begins_with(text, "\xff\xfe") ||
 		span_begins_with(text, "\xfe\xff")))
 		text = span_skip(text, 2);
-	text = skip_marks(text, most);
-	while ((m = find_mark(text, span_ends_with, most)) != NULL)
-		text.len -= strlen(m->bytes);
+	text = skip_strays(text, most);
+	while ((s = find_stray(text, span_ends_with, most)) != NULL)
+		text.len -= strlen(s->bytes);
 	return text;
 }
 
 struct span
 clean_line(struct span text)
 {
-	return trim(text, MARK_LINE);
+	return trim(text, STRAY_LINE);
 }
 
 struct span
 clean_blanks(struct span text)
 {
-	return trim(text, MARK_BLANK);
+	return trim(text, STRAY_BLANK);
 }
 
 struct span
 clean_quotes(struct span text)
 {
-	const struct mark *m = find_mark(text, span_begins_with, MARK_QUOTE);
+	const struct stray *s = find_stray(text, span_begins_with, STRAY_QUOTE);
 	struct span inner;
 
-	if (m == NULL || m->closed_by == NULL)
+	if (s == NULL || s->closed_by == NULL)
 		return text;
-	inner = span_skip(text, strlen(m->bytes));
-	if (!span_ends_with(inner, m->closed_by))
+	inner = span_skip(text, strlen(s->bytes));
+	if (!span_ends_with(inner, s->closed_by))
 		return text;
-	inner.len -= strlen(m->closed_by);
+	inner.len -= strlen(s->closed_by);
 	/* "a" "b" is two texts in quotes, not one. */
-	return span_contains(inner, m->closed_by) ? text : inner;
+	return span_contains(inner, s->closed_by) ? text : inner;
 }
 
 struct span
@@ -120,11 +120,11 @@ clean_word(struct span text)
 static bool
 begins_url(struct span text, bool after_blank)
 {
-	const struct mark *m = find_mark(text, span_begins_with, MARK_QUOTE);
+	const struct stray *s = find_stray(text, span_begins_with, STRAY_QUOTE);
 	size_t len;
 
-	if (m != NULL)
-		text = span_skip(text, strlen(m->bytes));
+	if (s != NULL)
+		text = span_skip(text, strlen(s->bytes));
 	len = span_count(text, SPAN_LETTERS "+-");
 	return (len > 0 && span_begins_with(span_skip(text, len), "://")) ||
 	    span_begins_with(text, "local:") ||
@@ -142,9 +142,9 @@ clean_next_url(struct span *list)
 		url = clean_word((struct span) { url.at + 1, url.len - 2 });
 	rest = url;
 	while (rest.len > 0) {
-		next = skip_marks(rest, MARK_BLANK);
+		next = skip_strays(rest, STRAY_BLANK);
 		if (span_begins_with(next, ","))
-			next = skip_marks(span_skip(next, 1), MARK_BLANK);
+			next = skip_strays(span_skip(next, 1), STRAY_BLANK);
 		if (next.at == rest.at)
 			rest = span_skip(rest, 1);
 		else if (!begins_url(next, next.at[-1] != ','))
@@ -162,21 +162,21 @@ clean_next_url(struct span *list)
 bool
 clean_describe_leftover(struct span text, char out[CLEAN_PHRASE_MAX])
 {
-	const struct mark *m;
+	const struct stray *s;
 	const char *where = "begins with";
 
-	if ((m = find_mark(text, span_begins_with, MARK_QUOTE)) == NULL) {
+	if ((s = find_stray(text, span_begins_with, STRAY_QUOTE)) == NULL) {
 		where = "ends with";
-		m = find_mark(text, span_ends_with, MARK_QUOTE);
+		s = find_stray(text, span_ends_with, STRAY_QUOTE);
 	}
-	for (; m == NULL && text.len > 0; text = span_skip(text, 1)) {
+	for (; s == NULL && text.len > 0; text = span_skip(text, 1)) {
 		where = "contains";
 		if (*text.at != '\n')
-			m = find_mark(text, span_begins_with, MARK_LINE);
+			s = find_stray(text, span_begins_with, STRAY_LINE);
 	}
-	if (m == NULL)
+	if (s == NULL)
 		return false;
-	snprintf(out, CLEAN_PHRASE_MAX, "%s %s", where, m->name);
+	snprintf(out, CLEAN_PHRASE_MAX, "%s %s", where, s->name);
 	return true;
 }
 

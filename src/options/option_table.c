@@ -38,9 +38,9 @@ static const char *const log_choices[] = { "text", "json", NULL };
 
 static const int64_t no_wait_limit = CONFIG_INFINITY_MS, no_run_limit = 0;
 
-/* The long names that each release has added, oldest first.  A name that is not
+/* The long names that each version has added, oldest first.  A name that is not
  * here yet is younger than all of them.  Never change an existing entry. */
-static const char *const releases[] = {
+static const char *const versions[] = {
 	/* 0.1.0 (ffedea8) */
 	"key ttl exclusive shared slots nonblock nb nonblocking wait timeout "
 	"retries retry-delay retry-max conflict-exit-code note prefix shard "
@@ -319,7 +319,7 @@ const struct option_def option_table[] = {
 #define ROWS (sizeof(option_table) / sizeof(option_table[0]))
 const int option_rows = ROWS;
 
-#define RELEASES (sizeof(releases) / sizeof(releases[0]))
+#define VERSIONS (sizeof(versions) / sizeof(versions[0]))
 
 const struct option_def *
 option_find_short(int letter)
@@ -333,12 +333,12 @@ option_find_short(int letter)
 }
 
 static size_t
-find_first_release(const char *name)
+find_first_version(const char *name)
 {
 	size_t i = 0;
 
-	while (i < RELEASES &&
-	    !parse_is_one_of(name, strlen(name), releases[i]))
+	while (i < VERSIONS &&
+	    !parse_is_one_of(name, strlen(name), versions[i]))
 		i++;
 	return i;
 }
@@ -355,8 +355,8 @@ option_find_long(const char *name, size_t len, bool *ambiguous)
 		for (n = def->names; *n != NULL; n++) {
 			if (strncmp(*n, name, len) != 0)
 				continue;
-			/* Within one release, a whole name comes first. */
-			rank = 2 * find_first_release(*n) + ((*n)[len] != '\0');
+			/* Within one version, a whole name comes first. */
+			rank = 2 * find_first_version(*n) + ((*n)[len] != '\0');
 			if (rank > best)
 				continue;
 			several = rank == best && (several || def != found);

@@ -106,7 +106,7 @@ const struct option_def *option_find_short(int letter);
 
 /*
  * Returns the option with this long name or abbreviation, which has no dashes,
- * or NULL.  An abbreviation means what it meant in the first release that had an
+ * or NULL.  An abbreviation means what it meant in the first version that had an
  * option beginning with it, so no later option can change its meaning.  Unless
  * `ambiguous` is NULL, it is set to whether several options fit.
  */

@@ -3,7 +3,7 @@
  * holder_token: makes and parses tokens.  A token is "rlock:1:", 32 hex digits, and the fields
  * ":HOST:USER:PID:START_MS:NOTE".  The fields are cut and percent-escaped, so a new token fits
  * in TOKEN_MAX bytes, and contains no blanks or control characters.  The first 8 digits are the
- * CRC-32 of the lock's key, and the other 24 are random, or end in STOP_MARK.
+ * CRC-32 of the lock's key, and the other 24 are random, or end in STOP_DIGITS.
  *
  * A nested run is an rlock that a holder's command has started for the same lock.
  */
@@ -29,8 +29,8 @@
 #define NESTED "/nested"
 #define NESTED_LEN (sizeof(NESTED) - 1)
 /* Release 0.1.0 sees random digits in this mark.  It must not change. */
-#define STOP_MARK "570b01"
-#define STOP_MARK_AT (TOKEN_PREFIX_LEN + TOKEN_ID_LEN - strlen(STOP_MARK))
+#define STOP_DIGITS "570b01"
+#define STOP_DIGITS_AT (TOKEN_PREFIX_LEN + TOKEN_ID_LEN - strlen(STOP_DIGITS))
 #define FIELD_LEN TOKEN_NOTE_MAX /* a decoded field is cut to this many bytes */
 
 static const char unescaped[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -77,7 +77,7 @@ token_make(const struct token_holder *holder, const char *lock, char *out)
 	for (i = 0; i < sizeof(id); i++)
 		text_append(out, TOKEN_MAX, "%02x", id[i]);
 	if (holder->can_stop)
-		strcpy(out + STOP_MARK_AT, STOP_MARK);
+		strcpy(out + STOP_DIGITS_AT, STOP_DIGITS);
 	append_field(out, holder->host, sizeof(holder->host) - 1);
 	append_field(out, holder->user, sizeof(holder->user) - 1);
 	text_append(out, TOKEN_MAX, ":%ld:%" PRId64, holder->pid,
@@ -106,7 +106,8 @@ bool
 token_can_stop(const char *text)
 {
 	return token_is_valid(text, strlen(text)) &&
-	    strncmp(text + STOP_MARK_AT, STOP_MARK, strlen(STOP_MARK)) == 0;
+	    strncmp(text + STOP_DIGITS_AT, STOP_DIGITS, strlen(STOP_DIGITS)) ==
+	    0;
 }
 
 /* Returns whether text is the value that keeps a lock taken after a run, for --min-hold. */
