@@ -136,13 +136,13 @@ clean:
 	rm -rf build
 
 deps:
-	@sh tests/deps.sh
+	@sh tests/deps.sh demo
 
 help:
 	@printf '  make %-12s%s\n' \
-	    deps       'install what the build needs: a compiler, hiredis, OpenSSL' \
+	    deps       'install a compiler, hiredis, OpenSSL, and Redis for the demo' \
 	    all        'build build/rlock (the default)' \
-	    demo       'show rlock at work; needs no server' \
+	    demo       'show rlock at work, on a temporary server' \
 	    install    'install into PREFIX ($(PREFIX)); uninstall removes it' \
 	    deps-check 'install what the tests need' \
 	    check      'run the tests; T=lock/queue.bats runs one file' \

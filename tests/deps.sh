@@ -1,10 +1,10 @@
 #!/bin/sh
-# deps.sh [check|dev]: install what building and running rlock need, by the system's
-# package manager; with "check" also what `make check` needs, and with "dev" the
-# linters and the tools of the other tests as well.  It prints the commands that it
-# runs, and does nothing if all is installed.
+# deps.sh [demo|check|dev]: install what building and running rlock need, with the system's
+# package manager.  Each level adds to the one before it: a server for `make demo`, what
+# `make check` needs, and the linters and the tools of the other tests.  It prints the commands
+# that it runs, and does nothing if all is installed.
 #
-# Some systems start a Redis service when its package is installed.
+# From "check" on, some systems start a Redis service when its package is installed.
 # The tests neither need that service nor talk to it.
 set -eu
 
@@ -52,10 +52,15 @@ table() {
 	ssl.h                      libssl-dev      openssl-devel         openssl-dev       openssl     openssl
 	bash                       bash            bash                  bash              bash        bash
 	EOF
-	[ -z "$level" ] || cat <<-'EOF'
+	[ "$level" ] || return 0
+	cat <<-'EOF'
+	redis-check-rdb/valkey-server redis-tools  valkey                valkey            valkey      redis
+	redis-cli/valkey-cli       redis-tools     valkey                valkey-cli        valkey      redis
+	setpriv                    util-linux      util-linux            setpriv           util-linux  util-linux
+	EOF
+	[ "$level" = demo ] || cat <<-'EOF'
 	gcc                        gcc             gcc                   gcc               gcc         gcc
 	redis-server/valkey-server redis-server    valkey                valkey            valkey      redis
-	redis-cli/valkey-cli       redis-tools     valkey                valkey-cli        valkey      redis
 	bats                       bats            bats                  bats              bats        bats-core
 	prove                      perl            perl-Test-Harness     perl-utils        perl        perl
 	python3                    python3         python3               python3           python      python
@@ -64,7 +69,6 @@ table() {
 	python:yaml                python3-yaml    python3-pyyaml        py3-yaml          python-yaml -
 	python:prometheus_client   python3-prometheus-client python3-prometheus_client py3-prometheus-client python-prometheus_client -
 	git                        git             git                   git               git         git
-	setpriv                    util-linux      util-linux            setpriv           util-linux  util-linux
 	ps                         procps          procps-ng             procps            procps-ng   procps
 	jq                         jq              jq                    jq                jq          jq
 	less                       less            less                  less              less        less

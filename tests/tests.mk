@@ -33,7 +33,7 @@ SLOW_PARTS  = slow lint chaos $(shell cd tests && grep -lw LARGE */*.bats)
 # they need the lists of sources from the others.
 include $(filter-out tests/lint/%,$(sort $(wildcard tests/*/*.mk))) tests/lint/lint.mk
 
-.PHONY: check check-unit check-slow chaos replies sanitize deps-check deps-dev demo
+.PHONY: check check-unit check-slow chaos replies sanitize deps-check deps-dev
 
 check: $(CHECK_NEEDS)
 	@$(RUN_TESTS) $(B)/tap $(or $(T),$(CHECK_PARTS))
@@ -70,9 +70,6 @@ deps-check:
 
 deps-dev:
 	@sh tests/deps.sh dev
-
-demo: $(B)/rlock
-	@$(EXPORT) bash tests/demo.sh
 
 # A test may bring its own version of a module: an archive gives way to it.
 $(B)/librlock.a: $(LIB_OBJS) $(B)/objs

@@ -405,12 +405,6 @@ alike() {
   done
 }
 
-@test "make demo, on a throw-away server" {
-  try env -u RLOCK_URL bash "$RLOCK_TESTS/demo.sh"
-  is "$status" 0
-  [[ $output == *'a throw-away server'*'did not overlap.' ]]
-}
-
 @test "the picture of a lease in rlock(1) has the times of THE LEASE" {
   local renewed first last times
   read -r _ renewed first last _ < <(manual_section 'THE LEASE' |

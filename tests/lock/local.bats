@@ -625,9 +625,3 @@ limited() { (ulimit -f "$1" && "$RLOCK" -k "$K" "${@:2}" -- true) 2>&1 | cat; }
   is "$status $output" '0 ran'
   not grep -q 'AF_INET\|connect(' "$T/trace"
 }
-
-@test "make demo needs no server" {
-  try bash "$BATS_TEST_DIRNAME/../demo.sh"
-  is "$status" 0
-  [[ $output == *'locks on this machine only'*'did not overlap.' ]]
-}

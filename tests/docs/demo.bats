@@ -1,0 +1,49 @@
+#!/usr/bin/env bats
+# `make demo`, and its recording in the README.
+# shellcheck disable=SC2016
+
+load ../lib/rlock
+
+setup_file() { redis_start; }
+teardown_file() { redis_stop; }
+teardown() { rlock_teardown; }
+
+setup() {
+  rlock_setup
+  DEMO=$RLOCK_TESTS/demo
+}
+
+# demo_with OPTIONS: runs the demo with an rlock that adds these options to each job.
+demo_with() {
+  printf '#!/bin/sh\n[ "$1" != -k ] || set -- %s "$@"\nexec "%s" "$@"\n' "$1" "$RLOCK" >"$T/rlock"
+  chmod +x "$T/rlock"
+  try env RLOCK="$T/rlock" bash "$DEMO/demo.sh"
+}
+
+# The headings and commands of a recording.  Times and the cause of an error differ between runs.
+story() { sed -nE 's/.*(#f2cc60">|>\$)//p'; }
+
+@test "the demo passes its checks, and the README's picture tells the same story" {
+  try bash "$DEMO/demo.sh"
+  is "$status ${lines[-1]}" '0 Checked: the two jobs never overlapped.'
+  is "$(story <"$DEMO/demo.svg" | wc -l)" 7
+  is "$(awk -f "$DEMO/svg.awk" <<<"$output" | story)" "$(story <"$DEMO/demo.svg")"
+}
+
+@test "the demo fails if the lock lets both hosts in" {
+  demo_with --shared
+  is "$status ${lines[-1]}" '1 demo: host-b did not join the queue'
+}
+
+@test "the demo fails if the job goes on without the server" {
+  demo_with '--on-lost warn'
+  is "$status ${lines[-1]}" '1 demo: the job on host-b was not stopped'
+}
+
+@test "without a server, the demo says how to install one" {
+  local tool
+  mkdir "$T/path"
+  for tool in readlink mktemp mkdir ln rm; do ln -s "$(type -P "$tool")" "$T/path"; done
+  try env PATH="$T/path" "$BASH" "$DEMO/demo.sh"
+  is "$status $output" '69 demo: neither Redis nor Valkey is installed (run: make deps)'
+}
