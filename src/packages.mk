@@ -1,6 +1,6 @@
 # The source archive, the static programs, the Debian package, and a release of them all.
 
-.PHONY: dist static deb release .static-musl .static-glibc .static-amd64 .static-arm64
+.PHONY: dist static deb release publish .static-musl .static-glibc .static-amd64 .static-arm64
 
 BARE   = env -u MAKEFLAGS -u MAKELEVEL -u MFLAGS
 SOURCE = sh src/release/source.sh
@@ -75,3 +75,6 @@ release: .static-amd64 .static-arm64 deb
 	cp build/deb/rlock_*.deb build/$(DIST).tar.gz build/release
 	sh src/release/libraries.sh amd64 $(triplet-amd64) arm64 $(triplet-arm64) >build/release/LIBRARIES.txt
 	cd build/release && export LC_ALL=C && sha256sum -- * >../SHA256SUMS && mv ../SHA256SUMS .
+
+publish: | $(filter release,$(MAKECMDGOALS))
+	@sh src/release/publish.sh

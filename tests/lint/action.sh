@@ -1,6 +1,6 @@
 #!/bin/bash
-# action.sh: check the types and the style of the GitHub Action, and the workflows of the manual that
-# use it.  Environment: PIPELINE_TOOLS (see tests/pipelines/deps.sh).
+# action.sh: check the types and the style of the GitHub Action, and the workflows in .github and
+# in the manual.  Environment: PIPELINE_TOOLS (see tests/pipelines/deps.sh).
 set -eu
 RLOCK_TESTS=$PWD/tests
 # shellcheck source=tests/docs/docs.bash
@@ -16,7 +16,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$work"/{.git,.github/workflows,src}
 cp -r src/action "$work/src"
-cp action.yml "$work"
+cp -r action.yml .github "$work"
 ln -s "$PIPELINE_TOOLS/node_modules" "$work"
 for name in github-action github github-jobs; do
   # actionlint checks the inputs of an action only if it has its files.

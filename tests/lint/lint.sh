@@ -39,7 +39,7 @@ mapfile -t bats < <(find tests -name '*.bats' | sort)
 # complete.bash is a program, which no test loads.
 mapfile -t test_libraries < <(find tests -name '*.bash' ! -name complete.bash | sort)
 mapfile -t lua < <(find src/scripts -name '*.lua' | sort)
-mapfile -t text < <(find Makefile action.yml README.md CHANGELOG.md LICENSE .ci src man \
+mapfile -t text < <(find Makefile action.yml README.md CHANGELOG.md LICENSE .ci .github src man \
   tests completions .clang-format .editorconfig .gitignore -type f \
   ! -name '*.pyc' 2>/dev/null | sort)
 mapfile -t python < <(find tests -name '*.py' | grep -vxFf tests/lint/old-python.txt | sort)
@@ -156,7 +156,8 @@ step_on 'cppcheck' cpp_check "${code[@]}" "${test_code[@]}"
 step_on 'shellcheck' shell_check "${scripts[@]}"
 step_on 'shellcheck, bats' bats_check "${bats[@]}"
 step_on 'flake8' python_check "${python[@]}"
-step_on 'the Action (tsc, eslint, actionlint)' action_check action.yml src/action/* man/rlock-recipes.7
+step_on 'the Action (tsc, eslint, actionlint)' action_check action.yml src/action/* \
+  .github/workflows/* man/rlock-recipes.7
 for page in man/*.[1-9]; do
   step "mandoc -Tlint $page" mandoc -Tlint -W warning "$page"
   step "options: --help and $page" bash tests/lint/options.sh "$RLOCK" "$page"

@@ -1,6 +1,6 @@
 #!/bin/sh
 # deps.sh: what a release and its check need, on Debian and its kind.  It installs
-# debhelper, lintian, qemu and the compilers.  It unpacks the libraries of the
+# debhelper, lintian, gh, qemu and the compilers.  It unpacks the libraries of the
 # static programs into build/tools/TRIPLET, and the source of hiredis into
 # build/tools/hiredis.  It fetches only what is missing: to get the libraries'
 # updates, run `make clean` first.
@@ -18,7 +18,7 @@ as_root=
 
 packages=
 for pair in g++:build-essential dh:debhelper lintian:lintian musl-gcc:musl-tools \
-    fakeroot:fakeroot file:file qemu-aarch64:qemu-user \
+    fakeroot:fakeroot file:file gh:gh qemu-aarch64:qemu-user \
     'x86_64-linux-gnu-gcc:gcc-x86-64-linux-gnu libc6-dev-amd64-cross' \
     'aarch64-linux-gnu-gcc:gcc-aarch64-linux-gnu libc6-dev-arm64-cross'; do
 	command -v "${pair%:*}" >/dev/null || packages="$packages ${pair#*:}"

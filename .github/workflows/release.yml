@@ -1,0 +1,38 @@
+# Turns a tag such as v1.2.0 into a release. See src/release/README.md.
+name: release
+
+on:
+  push:
+    tags: ['v[0-9]+.[0-9]+.[0-9]+']
+
+permissions:
+  contents: read
+
+env:
+  # In a container, the checkout belongs to another user, and git would refuse to read it.
+  GIT_CONFIG_COUNT: 1
+  GIT_CONFIG_KEY_0: safe.directory
+  GIT_CONFIG_VALUE_0: '*'
+
+jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+
+  publish:
+    needs: test
+    runs-on: ubuntu-latest
+    container: buildpack-deps:trixie # the Debian package depends on this version's libraries
+    timeout-minutes: 30
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # all tags, so that v1 never moves to an older version
+          persist-credentials: false
+      - run: make deps-packages
+      - run: make -j4 release
+      - run: make publish
+        env:
+          GH_REPO: ${{ github.repository }}
+          GH_TOKEN: ${{ github.token }}

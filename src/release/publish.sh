@@ -1,0 +1,57 @@
+#!/bin/sh
+# publish.sh: publishes the files in build/release on GitHub, and moves the major version's tag,
+# such as v1.  The tag moves last, because the Action at that tag downloads these files.  After a
+# failure it is safe to run again, and it never replaces a published file.
+# Environment: GH_TOKEN and GH_REPO, as for gh(1).
+set -eu
+
+version=$(cat VERSION)
+tag=v$version
+major=${tag%%.*}
+commit=$(git rev-parse HEAD)
+files=build/release
+api='repos/{owner}/{repo}'
+
+fail() {
+	echo "publish: $*" >&2
+	exit 1
+}
+
+# Succeeds if GitHub has this resource.  Only a 404 shows that it does not.
+exists() {
+	error=$(gh api --silent "$api/$1" 2>&1) && return 0
+	case $error in
+	*'HTTP 404'*) return 1 ;;
+	*) fail "cannot look up $1: $error" ;;
+	esac
+}
+
+[ "$(git rev-parse -q --verify "refs/tags/$tag^{commit}")" = "$commit" ] ||
+    fail "VERSION is $version, but this commit does not have the tag $tag"
+notes=$(awk -v version="$version" '$1 == "##" { on = $2 == version; next } on' CHANGELOG.md)
+[ "$notes" ] || fail "CHANGELOG.md has no section for $version"
+built=$(tar -xzOf "$files/rlock-$version.tar.gz" "rlock-$version/src/release/contents" | sed -n 1p)
+[ "$built" = "$(printf %.12s "$commit")" ] ||
+    fail "$files was not built from a clean checkout of this commit (run: make release)"
+(cd "$files" && sha256sum --quiet -c SHA256SUMS) || fail "$files does not match its SHA256SUMS"
+
+# gh keeps the release a draft until all files are uploaded, and this lookup finds no drafts.
+if exists "releases/tags/$tag"; then
+	published=$(gh api "$api/releases/tags/$tag" --jq '.assets[].name')
+	for file in "$files"/*; do
+		echo "$published" | grep -qxF "${file##*/}" ||
+		    fail "the release $tag exists, but lacks ${file##*/} (delete the release, and retry)"
+	done
+	echo "publish: $tag is already published"
+else
+	gh release create "$tag" --verify-tag --title "rlock $version" --notes "$notes" "$files"/*
+fi
+
+newest=$(git tag --sort=version:refname | grep -xE "${major}(\.[0-9]+){2}" | tail -1)
+if [ "$newest" != "$tag" ]; then
+	echo "publish: not moving $major, because $newest is newer"
+elif exists "git/ref/tags/$major"; then
+	gh api --silent -X PATCH "$api/git/refs/tags/$major" -f sha="$commit" -F force=true
+else
+	gh api --silent "$api/git/refs" -f ref="refs/tags/$major" -f sha="$commit"
+fi

@@ -1,0 +1,96 @@
+#!/usr/bin/env bats
+# `make publish`, with the real gh(1) and a mock of GitHub's API.
+
+load ../lib/rlock
+
+setup_file() { redis_start; }
+teardown_file() { redis_stop; }
+teardown() { rlock_teardown; }
+
+# A small repository at the tag v1.9.0, with its release built.
+setup() {
+  rlock_setup
+  SITE=$T/site
+  mkdir -p "$SITE" "$T/project"/{src,build/release}
+  bg python3 -I -S -B "$RLOCK_TESTS/packages/github_api.py" "$SITE" 2>"$T/requests"
+  wait_file "$SITE/config.yml"
+  export GH_CONFIG_DIR=$SITE GH_HOST=github.localhost GH_REPO=OWNER/rlock GH_TOKEN=test
+  export GH_NO_UPDATE_NOTIFIER=1 HOME=$T
+  cd "$T/project" || return 1
+  cp -r "$RLOCK_TESTS/../src/release" src
+  echo 1.9.0 >VERSION
+  printf '%s\n' '# Changelog' '## 1.9.0' 'New.' '### More' '## 1.8.0' 'Old.' >CHANGELOG.md
+  git init -q
+  git config user.name test
+  git config user.email test@shop.example
+  git add VERSION CHANGELOG.md
+  git commit -qm start
+  git tag -am 1.9.0 v1.9.0
+  sh src/release/source.sh archive build/release/rlock-1.9.0.tar.gz
+  cp "$RLOCK" build/release/rlock-1.9.0-linux-amd64
+  (cd build/release && sha256sum rlock* >SHA256SUMS)
+}
+
+publishes() {
+  sh src/release/publish.sh
+  diff -r build/release "$SITE/release"
+}
+
+fails() { # PATTERN
+  try sh src/release/publish.sh
+  is "$status" 1
+  said <(echo "$output") "$1"
+  [ ! -e "$SITE/v1" ]
+}
+
+@test "publish uploads each file under its name, with this version's notes, and creates v1" {
+  publishes
+  is "$(jq -r '.tag_name, .body' "$SITE/release.json")" $'v1.9.0\nNew.\n### More'
+  is "$(<"$SITE/v1")" "$(git rev-parse HEAD)"
+}
+
+@test "publish moves v1, even if there is a v2 or a newer release candidate" {
+  echo old >"$SITE/v1"
+  git tag v2.0.0
+  git tag v1.10.0-rc1
+  publishes
+  is "$(<"$SITE/v1")" "$(git rev-parse HEAD)"
+}
+
+@test "publishing a fix for an older version leaves v1 alone" {
+  echo newer >"$SITE/v1"
+  git tag v1.10.0
+  publishes
+  is "$(<"$SITE/v1")" newer
+}
+
+@test "after a failure at any step, publish can run again, and v1 moves only at the end" {
+  echo releases/tags >"$SITE/refuse"
+  fails 'cannot look up releases/tags/v1.9.0: .*403'
+  echo amd64 >"$SITE/refuse"
+  fails 403
+  [ ! -e "$SITE/release" ]
+  echo git/refs >"$SITE/refuse"
+  fails 403
+  rm "$SITE/refuse" "$SITE/release.json"
+  publishes
+  [ ! -e "$SITE/release.json" ]
+  is "$(<"$SITE/v1")" "$(git rev-parse HEAD)"
+}
+
+@test "publish does not point v1 at an existing release that lacks files" {
+  mkdir "$SITE/release"
+  fails 'the release v1.9.0 exists, but lacks'
+}
+
+@test "publish sends nothing if the files, the tag or the changelog do not fit the commit" {
+  echo >>build/release/rlock-1.9.0-linux-amd64
+  fails 'does not match its SHA256SUMS'
+  git commit -qm later --allow-empty
+  fails 'this commit does not have the tag v1.9.0'
+  git tag -f v1.9.0
+  fails 'was not built from a clean checkout of this commit'
+  sed -i s/1.9.0/Unreleased/ CHANGELOG.md
+  fails 'CHANGELOG.md has no section for 1.9.0'
+  is_empty "$T/requests"
+}
