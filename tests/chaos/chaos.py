@@ -20,6 +20,7 @@ import concurrent.futures
 import os
 import random
 import shutil
+import signal
 import sys
 import tempfile
 import traceback
@@ -75,7 +76,14 @@ def main(rounds, seed, *wanted):
     return not (results and all(results))
 
 
+def terminate(number, _frame):
+    """Exits at once, since sys.exit would wait for the threads and their remaining rounds."""
+    end_all()
+    os._exit(128 + number)
+
+
 if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, terminate)
     try:
         sys.exit(main(*sys.argv[1:]))
     finally:

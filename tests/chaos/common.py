@@ -227,9 +227,6 @@ class Figures:
               *(values[int(p * (len(values) - 1))]
                 for p in (.05, .5, .95, .99)), values[-1]))
 
-    def count(self, name):
-        return len(self.values[name])
-
 
 def in_parallel(rounds, width, one, figures):
     """one(n) for each round; what it raises is a fault."""

@@ -39,8 +39,6 @@ table() {
 # rows: run those of the table.
 rows() {
   local name status ran options rules rows=() jobs=() job bad=0
-  stop_server
-  find "$DIR" -mindepth 1 ! -name table -delete
   while IFS='|' read -r name status ran options rules; do
     name=${name// /}
     [[ -z $name || $name == \#* ]] && continue
