@@ -183,16 +183,10 @@ clean_describe_leftover(struct span text, char out[CLEAN_PHRASE_MAX])
 uint32_t
 clean_find_non_ascii(struct span text)
 {
-	uint32_t code;
-	size_t len, i;
+	size_t len;
 
-	for (; text.len > 0; text = span_skip(text, 1)) {
-		if ((len = text_char_len(text.at, text.len)) < 2)
-			continue;
-		code = (unsigned char)text.at[0] & (0x7fu >> len);
-		for (i = 1; i < len; i++)
-			code = code << 6 | ((unsigned char)text.at[i] & 0x3fu);
-		return code;
-	}
+	for (; text.len > 0; text = span_skip(text, 1))
+		if ((len = text_char_len(text.at, text.len)) > 1)
+			return text_code_point(text.at, len);
 	return 0;
 }

@@ -279,12 +279,6 @@ apply_lines(struct file *f, struct span text, bool urls)
 	return 0;
 }
 
-static bool
-is_same_text(const char *a, const char *b)
-{
-	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
-}
-
 /* An option or a variable may repeat the file's URL.  But with a user or a
  * password of its own, it is another URL. */
 static bool
@@ -297,10 +291,10 @@ has_same_urls(const struct config *given, const struct config *file)
 		for (k = 0; k < file->server_count; k++) {
 			a = config_get_server(given, i);
 			b = config_get_server(file, k);
-			if (is_same_text(a->display_name, b->display_name) &&
-			    is_same_text(a->user, b->user) &&
+			if (text_is_same(a->display_name, b->display_name) &&
+			    text_is_same(a->user, b->user) &&
 			    (a->password == NULL ||
-				is_same_text(a->password, b->password))) {
+				text_is_same(a->password, b->password))) {
 				found++;
 				break;
 			}

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "options/conflicts.h"
 
-#include <string.h>
-
+#include "util/text.h"
 #include "options/wait_limit.h"
 
 struct conflict {
@@ -17,12 +16,6 @@ struct conflict {
 #define RETAKE_AND(option) \
 	"--on-lost retake cannot be combined with " option \
 	": it takes one exclusive lock again, on one server"
-
-static bool
-is_dash(const char *file)
-{
-	return file != NULL && strcmp(file, "-") == 0;
-}
 
 static int
 refuse_first(const struct conflict *rows, size_t count, struct fault *fault)
@@ -45,7 +38,7 @@ check_output_and_waiting(const struct config *c, struct fault *fault)
 	const bool shared = c->slots < 0;
 	/* clang-format off */
 	const struct conflict rows[] = {
-	{ runs && is_dash(c->metrics),
+	{ runs && text_is_same(c->metrics, "-"),
 	    "option --metrics: '-' does not mean standard input or output here", "for a file of that name, write ./-" },
 	{ c->verb == VERB_LIST && c->json && c->metrics != NULL,
 	    "--json and --metrics cannot be combined: --list writes one format", NULL },
@@ -93,7 +86,7 @@ check_sections_and_jobs(const struct config *c, struct fault *fault)
 	    "--every cannot be used with a section, which has no exit status", "give rlock a command to run" },
 	{ section && c->on_unreachable == UNREACHABLE_SKIP,
 	    "--on-unreachable skip cannot be used with a section: the script would go on without the lock", "rlock exits with 69" },
-	{ section && is_dash(c->report),
+	{ section && text_is_same(c->report, "-"),
 	    "--report - cannot be used with a section, which ends after rlock has exited", "name a file, or use --json" },
 
 	{ !every && c->overdue_after_ms > 0,

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "util/text.h"
 #include "options/option_table.h"
 
 #define HELP_COLUMN 30 /* the description of an option begins in this column */
@@ -13,14 +14,12 @@
 static void
 format_help_names(const struct option_def *def, char *out, size_t cap)
 {
-	size_t i, n = 0;
+	size_t i;
 
-	n += (size_t)snprintf(out, cap, "%s",
-	    def->letters[0] == '\0' ? "      " : "  ");
+	snprintf(out, cap, "%s", def->letters[0] == '\0' ? "      " : "  ");
 	for (i = 0; def->letters[i] != '\0'; i++)
-		n += (size_t)snprintf(out + n, cap - n, "-%c, ",
-		    def->letters[i]);
-	snprintf(out + n, cap - n, "--%s%s%s", def->names[0],
+		text_append(out, cap, "-%c, ", def->letters[i]);
+	text_append(out, cap, "--%s%s%s", def->names[0],
 	    def->arg != NULL ? " " : "", def->arg != NULL ? def->arg : "");
 }
 

@@ -170,7 +170,7 @@ set_choice(struct config *cfg, const struct option_def *def, const char *name,
 			option_value_store(cfg, def, i);
 			return 0;
 		}
-		snprintf(all + strlen(all), sizeof(all) - strlen(all), "%s%s",
+		text_append(all, sizeof(all), "%s%s",
 		    i == 0			    ? "" :
 			def->choices[i + 1] == NULL ? " or " :
 						      ", ",

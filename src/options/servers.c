@@ -77,17 +77,11 @@ servers_read_passwords(struct config *cfg, struct fault *fault)
 }
 
 static bool
-is_same_path(const char *a, const char *b)
-{
-	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
-}
-
-static bool
 is_same_tls(const struct endpoint_tls *a, const struct endpoint_tls *b)
 {
 	return (a->verify == VERIFY_NO) == (b->verify == VERIFY_NO) &&
-	    is_same_path(a->cacert, b->cacert) &&
-	    is_same_path(a->cert, b->cert) && is_same_path(a->key, b->key);
+	    text_is_same(a->cacert, b->cacert) &&
+	    text_is_same(a->cert, b->cert) && text_is_same(a->key, b->key);
 }
 
 static int
@@ -96,7 +90,7 @@ take_tls_path(const char **path, const char *from_url, const char *parameter,
 {
 	if (from_url == NULL)
 		return 0;
-	if (*path != NULL && !is_same_path(*path, from_url))
+	if (*path != NULL && !text_is_same(*path, from_url))
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "the URL's parameter '%s' and %s name different files",
 		    "remove one of them", parameter, option);

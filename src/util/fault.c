@@ -5,16 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static void
-append_what_fits(char *text, size_t cap, const char *more)
-{
-	size_t len = strlen(text), n = strlen(more);
-
-	if (n > cap - 1 - len)
-		n = cap - 1 - len;
-	memcpy(text + len, more, n);
-	text[len + n] = '\0';
-}
+#include "util/text.h"
 
 __attribute__((format(printf, 4, 0))) static void
 set_cause(struct fault *fault, enum fault_code code, int err, const char *fmt,
@@ -27,10 +18,8 @@ set_cause(struct fault *fault, enum fault_code code, int err, const char *fmt,
 		return;
 	if (vsnprintf(text, sizeof(text), fmt, ap) < 0)
 		text[0] = '\0';
-	if (err != 0) {
-		append_what_fits(text, sizeof(text), ": ");
-		append_what_fits(text, sizeof(text), strerror(err));
-	}
+	if (err != 0)
+		text_append(text, sizeof(text), ": %s", strerror(err));
 	fault->code = code;
 	fault->retry = fault_is_passing(code) ? RETRY_LATER : RETRY_NEVER;
 	fault->saved_errno = err;
@@ -72,7 +61,7 @@ fault_advise(struct fault *fault, const char *fmt, ...)
 		return -1;
 	len = strlen(fault->advice);
 	if (len > 0)
-		append_what_fits(fault->advice, sizeof(fault->advice),
+		text_append(fault->advice, sizeof(fault->advice),
 		    fault->advice[len - 1] == '?' ? " " : "; ");
 	len = strlen(fault->advice);
 	va_start(ap, fmt);
@@ -110,8 +99,7 @@ fault_prefix(struct fault *fault, const char *fmt, ...)
 	if (vsnprintf(text, sizeof(text), fmt, ap) < 0)
 		text[0] = '\0';
 	va_end(ap);
-	append_what_fits(text, sizeof(text), ": ");
-	append_what_fits(text, sizeof(text), fault->cause);
+	text_append(text, sizeof(text), ": %s", fault->cause);
 	memcpy(fault->cause, text, sizeof(text));
 	return -1;
 }

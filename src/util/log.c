@@ -246,11 +246,7 @@ should_print(const struct log *log, enum log_level level,
 	return level <= log->level;
 }
 
-static void print_event(const struct log *log, enum log_level level,
-    const struct log_event *event, const char *fmt, va_list ap)
-    __attribute__((format(printf, 4, 0)));
-
-static void
+__attribute__((format(printf, 4, 0))) static void
 print_event(const struct log *log, enum log_level level,
     const struct log_event *event, const char *fmt, va_list ap)
 {

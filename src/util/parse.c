@@ -60,11 +60,7 @@ struct sum {
 static size_t
 count_leading_digits(const char *text)
 {
-	size_t n = 0;
-
-	while (text[n] >= '0' && text[n] <= '9')
-		n++;
-	return n;
+	return strspn(text, "0123456789");
 }
 
 bool

@@ -323,8 +323,7 @@ system_discard_signal_of_failed_write(int error, const sigset_t *before)
 
 	if (number == 0 || (before != NULL && sigismember(before, number) == 1))
 		return;
-	sigemptyset(&set);
-	sigaddset(&set, number);
+	system_make_set_of_one_signal(&set, number);
 	/* Remove the pending signal that the failed write has raised.  There may be none, for
 	 * example if SIGPIPE is ignored and not blocked, so ignore an error. */
 	(void)sigtimedwait(&set, NULL, &at_once);

@@ -3,8 +3,6 @@
 
 #include <inttypes.h>
 #include <locale.h>
-#include <stdbool.h>
-#include <stdint.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -216,6 +214,12 @@ text_format_seconds(char out[TEXT_SECONDS_MAX], int64_t ms)
 	snprintf(out, TEXT_SECONDS_MAX, "%" PRId64 ".%02d", ms / 1000,
 	    abs((int)(ms % 1000)) / 10);
 	return out;
+}
+
+bool
+text_is_same(const char *a, const char *b)
+{
+	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
 void

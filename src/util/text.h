@@ -64,6 +64,9 @@ const char *text_format_exact_duration(int64_t ms, char out[TEXT_DURATION_MAX]);
  * several locks, and a standard checksum lets other programs make the same choice. */
 uint32_t text_crc32(const void *data, size_t len);
 
+/* Whether the strings are equal, or both NULL. */
+bool text_is_same(const char *a, const char *b);
+
 /* Overwrites a password, so that it does not get into a core dump, and frees its memory.
  * secret may be NULL. */
 void text_free_secret(char *secret);
