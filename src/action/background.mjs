@@ -29,8 +29,8 @@ const STAND_IN = `trap 'echo stop; status=143 again=1' TERM
 echo "$$,$RLOCK_SLOT,$RLOCK_FENCE,$RLOCK_TOKEN,$RLOCK_TOKENS"
 until again=; read -r line || [ -z "$again" ]; do :; done
 exit "\${status:-0}"`;
-const LOOK_MS = 10;
-const RUNNER_LOOK_MS = 250;
+const POLL_MS = 10;
+const RUNNER_POLL_MS = 250;
 const MESSAGES_MAX = 20;
 /** rlock releases the lock once it has killed the stand-in, so the steps have to be killed earlier. */
 const STAND_IN_LASTS_LONGER_MS = 2000;
@@ -81,7 +81,7 @@ async function stopSteps(order, release) {
       release();
       if (hasStoppedStep || job.hasEnded) return;
     }
-    await sleep(LOOK_MS);
+    await sleep(POLL_MS);
   }
 }
 
@@ -129,7 +129,7 @@ async function hold(order) {
   });
   const watch = setInterval(() => {
     if (order.runner && !job.isOrphaned && !isAlive(order.runner)) abandon();
-  }, RUNNER_LOOK_MS);
+  }, RUNNER_POLL_MS);
   rlock.on('exit', stop);
   if (!process.connected) abandon();
 
@@ -140,7 +140,7 @@ async function hold(order) {
   writeFileSync(join(order.directory, 'result'), JSON.stringify(result));
   tellStep({ result });
   await stopping;
-  while (!job.hasEnded) await sleep(LOOK_MS * 5);
+  while (!job.hasEnded) await sleep(POLL_MS * 5);
   clearInterval(watch);
   if (job.isOrphaned) rmSync(order.directory, { recursive: true, force: true });
 }

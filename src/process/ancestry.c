@@ -44,14 +44,14 @@ refuse_login_shell(const struct mark *m, pid_t shell, struct fault *fault)
 }
 
 static pid_t
-find_script(const struct process_table *line, int number)
+find_script(const struct process_table *chain, int number)
 {
 	size_t i;
 
-	for (i = 1; i < line->count; i++)
-		if (!line->processes[i].is_fork &&
-		    !is_wrapper(line->processes[i].pid, number))
-			return line->processes[i].pid;
+	for (i = 1; i < chain->count; i++)
+		if (!chain->processes[i].is_fork &&
+		    !is_wrapper(chain->processes[i].pid, number))
+			return chain->processes[i].pid;
 	return 0;
 }
 
@@ -59,16 +59,16 @@ int
 ancestry_read(struct ancestry *a, const struct mark *m, pid_t starter,
     struct fault *fault)
 {
-	struct process_table line = process_table_read_ancestors(starter);
+	struct process_table chain = process_table_read_ancestors(starter);
 	const struct process *p;
 	int status = 0;
 	size_t i;
 
 	*a = (struct ancestry) { .starter = starter,
-		.script = find_script(&line, m->number),
+		.script = find_script(&chain, m->number),
 		.oldest = process_read(starter) };
-	for (i = 1; i < line.count && a->shell == 0; i++) {
-		p = &line.processes[i];
+	for (i = 1; i < chain.count && a->shell == 0; i++) {
+		p = &chain.processes[i];
 		if (!mark_is_in_process(m, p->pid))
 			continue;
 		a->owner = p->pid;
@@ -82,20 +82,20 @@ ancestry_read(struct ancestry *a, const struct mark *m, pid_t starter,
 		if (a->copy_count < ANCESTRY_COPIES_MAX)
 			a->copies[a->copy_count++] = *p;
 	}
-	free(line.processes);
+	free(chain.processes);
 	return status;
 }
 
 /* --- the sections around a run -------------------------------------------- */
 
-/* `line` is the run and its ancestors.  Of these, the one at `nearest` is the
+/* `chain` is the run and its ancestors.  Of these, the one at `nearest` is the
  * first with a copy. */
 static bool
-may_join(const struct process_table *line, size_t nearest,
+may_join(const struct process_table *chain, size_t nearest,
     const struct section_notes *notes)
 {
-	const struct process *p = &line->processes[nearest],
-			     *end = line->processes + line->count;
+	const struct process *p = &chain->processes[nearest],
+			     *end = chain->processes + chain->count;
 	bool is_subshell = true;
 
 	if (nearest == 0)
@@ -107,7 +107,7 @@ may_join(const struct process_table *line, size_t nearest,
 	}
 	/* The script has ended, but a subshell of it, or its caller, may be the
 	 * process that has opened the file. */
-	for (p = &line->processes[nearest]; p < end; p++)
+	for (p = &chain->processes[nearest]; p < end; p++)
 		if (p->pid == notes->owner)
 			return true;
 	return false;
@@ -117,13 +117,13 @@ void
 ancestry_find_outer_sections(pid_t run, const char *lock,
     struct outer_sections *out)
 {
-	struct process_table line = process_table_read_ancestors(run);
+	struct process_table chain = process_table_read_ancestors(run);
 	struct section_notes notes;
 	size_t i, next = 0;
 	int fd;
 
-	for (i = 0; i < line.count; i++) {
-		mark_list_add(&out->marks, line.processes[i].pid, -1);
+	for (i = 0; i < chain.count; i++) {
+		mark_list_add(&out->marks, chain.processes[i].pid, -1);
 		for (; next < out->marks.count; next++) {
 			if ((fd = section_notes_open(out->marks.bytes[next])) ==
 			    -1)
@@ -132,11 +132,11 @@ ancestry_find_outer_sections(pid_t run, const char *lock,
 			close(fd);
 			if (token_find(notes.words, lock) == NULL)
 				continue;
-			if (may_join(&line, i, &notes))
+			if (may_join(&chain, i, &notes))
 				buf_puts(&out->tokens, notes.words);
 			else if (out->blocker == 0)
-				out->blocker = line.processes[i].pid;
+				out->blocker = chain.processes[i].pid;
 		}
 	}
-	free(line.processes);
+	free(chain.processes);
 }

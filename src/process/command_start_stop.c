@@ -267,7 +267,7 @@ reap_children(struct command *c)
 }
 
 static void
-command_look(void *arg)
+command_check(void *arg)
 {
 	struct command *c = arg;
 	struct supervisor *s = c->supervisor;
@@ -285,7 +285,7 @@ command_look(void *arg)
 	if (has_to_end && !c->adopts_orphans)
 		supervisor_report(s, SUPERVISOR_MAY_ESCAPE);
 	if (has_to_end && r.childless && group_has_orphans(c))
-		supervisor_look_within(s, ORPHANS_AGAIN_MS);
+		supervisor_check_within(s, ORPHANS_AGAIN_MS);
 	else if (has_to_end ? r.childless : r.first_ended) {
 		loop_timer_clear(s->loop, &c->leave_group_timer);
 		supervisor_report_end(s);
@@ -339,9 +339,9 @@ bool
 command_ended_by_keyboard(const struct command *c)
 {
 	int status = c->supervisor->status;
+	int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
 
-	return c->had_terminal && WIFSIGNALED(status) &&
-	    (WTERMSIG(status) == SIGINT || WTERMSIG(status) == SIGQUIT);
+	return c->had_terminal && (signal == SIGINT || signal == SIGQUIT);
 }
 
 /* --- life of the object --------------------------------------------------- */
@@ -355,7 +355,7 @@ command_init(struct command *c, struct supervisor *s, struct front *front)
 		.kill = command_kill,
 		.pause_running = command_pause,
 		.resume = command_resume,
-		.look = command_look };
+		.check = command_check };
 
 	*c = (struct command) { .supervisor = s,
 		.group = getpid(),

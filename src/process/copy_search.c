@@ -16,11 +16,11 @@ static bool
 is_too_old(const struct copy_search *s, const struct process *p)
 {
 	const struct process *oldest = &s->ancestry.oldest;
+	/* Within one clock tick, only the process ID shows which job of a shell is older. */
+	bool is_older_job = s->ancestry.shell != 0 &&
+	    p->started == oldest->started && p->pid < oldest->pid;
 
-	/* Within one tick, only the ID tells a shell's older job from a newer. */
-	return p->started < oldest->started ||
-	    (s->ancestry.shell != 0 && p->started == oldest->started &&
-		p->pid < oldest->pid);
+	return p->started < oldest->started || is_older_job;
 }
 
 static void
@@ -45,6 +45,7 @@ search_once(const struct copy_search *s, bool at_all_numbers, copy_search_fn fn,
 	DIR *dir = opendir("/proc");
 	const struct dirent *entry;
 	struct process p;
+	bool is_candidate;
 	pid_t pid;
 
 	if (dir == NULL)
@@ -55,7 +56,8 @@ search_once(const struct copy_search *s, bool at_all_numbers, copy_search_fn fn,
 		    (!at_all_numbers && !mark_is_at_its_number(&s->mark, pid)))
 			continue;
 		p = process_read(pid);
-		if (p.started >= s->since && !is_too_old(s, &p) &&
+		is_candidate = p.started >= s->since && !is_too_old(s, &p);
+		if (is_candidate &&
 		    (!at_all_numbers || mark_is_in_process(&s->mark, pid)))
 			report_with_ancestors(s, p, fn, arg);
 	}

@@ -50,10 +50,13 @@ static void
 add_marks_in_text(struct mark_list *list, const char *at)
 {
 	int64_t byte, *more;
+	bool is_mark;
 
 	for (; at != NULL && (at = strstr(at, " OFDLCK ")) != NULL; at++) {
-		if (sscanf(at, "%*s %*s %*s %*s %*s %" SCNd64, &byte) != 1 ||
-		    byte / RANGE != MAGIC || mark_list_has(list, byte) ||
+		is_mark =
+		    sscanf(at, "%*s %*s %*s %*s %*s %" SCNd64, &byte) == 1 &&
+		    byte / RANGE == MAGIC;
+		if (!is_mark || mark_list_has(list, byte) ||
 		    (more = reallocarray(list->bytes, list->count + 1,
 			 sizeof(byte))) == NULL)
 			continue;

@@ -148,15 +148,16 @@ add_last_children(struct members *m, size_t index, pid_t from, pid_t to,
 {
 	pid_t session = m->table.processes[index].session, last = from;
 	struct process p;
+	bool is_orphan;
 
 	while (from > 0 && from < to) {
 		p = process_read(++from);
 		if (p.state == PROCESS_ENDED)
 			continue;
 		last = from;
+		is_orphan = p.parent == adopter && p.session == session;
 		if (!p.is_thread &&
-		    (has_parent_from(m, index, &p) ||
-			(p.parent == adopter && p.session == session)))
+		    (has_parent_from(m, index, &p) || is_orphan))
 			add_if_new(m, p.pid);
 	}
 	return last;

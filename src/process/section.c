@@ -18,11 +18,11 @@
 #include "process/section_notes.h"
 
 /* The pause between two looks doubles from 1 ms up to one of these. */
-#define LOOK_MAX_MS 16	     /* nothing else tells about a change */
-#define SLOW_LOOK_MAX_MS 256 /* a thread waits for the end */
+#define CHECK_MAX_MS 16	      /* nothing else tells about a change */
+#define SLOW_CHECK_MAX_MS 256 /* a thread waits for the end */
 
 /* Looks take at most a fifth of the time, however many members there are. */
-#define LOOK_TIME_FACTOR 4
+#define CHECK_TIME_FACTOR 4
 
 #define SEARCH_PAUSE_MS 256
 
@@ -30,7 +30,7 @@ struct section {
 	struct supervisor *supervisor;
 	const struct section_setup *setup;
 	struct loop_watch closed; /* the event of the thread that waits */
-	int64_t look_ms;
+	int64_t check_ms;
 
 	/* The rest is used only while rlock stops or pauses the section. */
 	bool has_to_end;
@@ -47,7 +47,7 @@ struct section {
 /* --- acting on the members ------------------------------------------------ */
 
 static struct members
-no_members(const struct section_setup *setup)
+empty_members(const struct section_setup *setup)
 {
 	return (struct members) { .front = mark_front(setup->mark.byte) };
 }
@@ -64,10 +64,10 @@ add_script(struct members *m, const struct section_setup *setup)
 }
 
 static void
-look_soon(struct section *s)
+check_soon(struct section *s)
 {
-	s->look_ms = 1;
-	supervisor_look_within(s->supervisor, 0);
+	s->check_ms = 1;
+	supervisor_check_within(s->supervisor, 0);
 }
 
 /* The note comes before the first signal, so that --unlock in a trap finds it. */
@@ -93,7 +93,7 @@ section_signal(void *arg, int signal)
 	}
 	begin_to_stop(s);
 	(void)members_signal(&s->members, signal);
-	look_soon(s);
+	check_soon(s);
 }
 
 static bool
@@ -112,7 +112,7 @@ section_kill(void *arg)
 	struct section *s = arg;
 
 	begin_to_stop(s);
-	s->look_ms = 1;
+	s->check_ms = 1;
 	return kill_members(s);
 }
 
@@ -123,7 +123,7 @@ section_pause(void *arg, bool is_first)
 
 	if (is_first) {
 		add_script(&s->members, s->setup);
-		look_soon(s);
+		check_soon(s);
 	}
 	return members_pause(&s->members, &s->supervisor->paused_list);
 }
@@ -152,12 +152,12 @@ static void
 add_latecomer(struct section *s, const struct process *p)
 {
 	const struct supervisor *v = s->supervisor;
-	struct members late = no_members(s->setup);
+	bool in_grace_period = v->stop_signal != 0 && !v->killed;
+	struct members late = empty_members(s->setup);
 	size_t i;
 
 	members_add(&late, p);
-	if (v->stop_signal != 0 && !v->killed && !v->paused &&
-	    !is_newer_than_stop(s, p->pid)) {
+	if (in_grace_period && !v->paused && !is_newer_than_stop(s, p->pid)) {
 		(void)members_signal(&late, v->stop_signal);
 		members_resume(&late);
 	}
@@ -166,7 +166,16 @@ add_latecomer(struct section *s, const struct process *p)
 	s->search_has_found = s->search_has_found || late.table.count > 0;
 	free(late.table.processes);
 	supervisor_pause_again(s->supervisor);
-	look_soon(s);
+	check_soon(s);
+}
+
+/* Is the descriptor still open, although rlock knows of no process that has it?  /proc hides the
+ * descriptors of other users, and of ssh-agent. */
+static bool
+has_hidden_copy(struct section *s)
+{
+	return s->setup->ancestry.shell == 0 &&
+	    members_update(&s->members) == 0 && mark_is_open(&s->setup->mark);
 }
 
 static void
@@ -176,10 +185,7 @@ note_end_of_search(struct section *s, uint64_t since)
 	s->search.since = since;
 	s->next_search_at = system_now_plus(SEARCH_PAUSE_MS);
 	s->searched_for_end = s->has_to_end;
-	/* /proc hides the descriptors of other users, and of ssh-agent. */
-	if (s->supervisor->killed && !s->search_has_found &&
-	    s->setup->ancestry.shell == 0 && members_update(&s->members) == 0 &&
-	    mark_is_open(&s->setup->mark))
+	if (s->supervisor->killed && !s->search_has_found && has_hidden_copy(s))
 		supervisor_report(s->supervisor, SUPERVISOR_NOT_FOUND);
 }
 
@@ -264,15 +270,17 @@ has_waiting_unlock(const struct section *s)
 }
 
 static void
-section_look(void *arg)
+section_check(void *arg)
 {
 	struct section *s = arg;
 	bool acts = s->has_to_end || s->supervisor->paused;
 	int64_t began_at = system_now();
+	bool waits_for_members;
 
 	if (s->supervisor->killed)
 		(void)kill_members(s);
-	if ((!acts || members_update(&s->members) == 0) &&
+	waits_for_members = acts && members_update(&s->members) > 0;
+	if (!waits_for_members &&
 	    (!mark_is_open(&s->setup->mark) || has_searched_enough(s))) {
 		end_search(s);
 		loop_watch_remove(s->supervisor->loop, &s->closed);
@@ -281,12 +289,12 @@ section_look(void *arg)
 	}
 	if (s->has_to_end && has_waiting_unlock(s))
 		supervisor_report(s->supervisor, SUPERVISOR_UNLOCK_WAITS);
-	supervisor_look_within(s->supervisor,
-	    MAX(s->look_ms,
-		LOOK_TIME_FACTOR *
-		    MIN(system_now() - began_at, SLOW_LOOK_MAX_MS)));
-	s->look_ms = MIN(2 * s->look_ms,
-	    acts || s->closed.fd == -1 ? LOOK_MAX_MS : SLOW_LOOK_MAX_MS);
+	supervisor_check_within(s->supervisor,
+	    MAX(s->check_ms,
+		CHECK_TIME_FACTOR *
+		    MIN(system_now() - began_at, SLOW_CHECK_MAX_MS)));
+	s->check_ms = MIN(2 * s->check_ms,
+	    acts || s->closed.fd == -1 ? CHECK_MAX_MS : SLOW_CHECK_MAX_MS);
 	if (acts)
 		search_if_due(s);
 }
@@ -298,7 +306,7 @@ section_on_closed(void *arg, short revents)
 
 	(void)revents;
 	loop_watch_remove(s->supervisor->loop, &s->closed);
-	look_soon(s);
+	check_soon(s);
 }
 
 /* What the thread needs.  It may outlive the section, so it frees this. */
@@ -353,7 +361,7 @@ section_start(struct supervisor *supervisor, const struct section_setup *setup,
 		.kill = section_kill,
 		.pause_running = section_pause,
 		.resume = section_resume,
-		.look = section_look };
+		.check = section_check };
 	struct section *s;
 
 	if (mark_place(&setup->mark, fault) == -1)
@@ -366,12 +374,12 @@ section_start(struct supervisor *supervisor, const struct section_setup *setup,
 	*s = (struct section) { .supervisor = supervisor,
 		.setup = setup,
 		.closed.fd = -1,
-		.members = no_members(setup),
+		.members = empty_members(setup),
 		.search = { setup->mark, setup->ancestry, 0 },
 		.found.fd = -1 };
 	supervisor_set_type(supervisor, &type, s);
 	start_thread(s, &setup->mark);
-	look_soon(s);
+	check_soon(s);
 	return s;
 }
 
@@ -434,7 +442,7 @@ bool
 section_kill_now(const struct section_setup *setup)
 {
 	const struct copy_search search = { setup->mark, setup->ancestry, 0 };
-	struct killing k = { .members = no_members(setup) };
+	struct killing k = { .members = empty_members(setup) };
 
 	add_script(&k.members, setup);
 	k.was_refused = members_signal(&k.members, SIGKILL).refused > 0;

@@ -27,7 +27,7 @@ supervisor_report(struct supervisor *s, enum supervisor_event event)
 static void
 clear_timers(struct supervisor *s)
 {
-	loop_timer_clear(s->loop, &s->look_timer);
+	loop_timer_clear(s->loop, &s->check_timer);
 	loop_timer_clear(s->loop, &s->kill_timer);
 	loop_timer_clear(s->loop, &s->pause_timer);
 }
@@ -40,24 +40,24 @@ supervisor_report_end(struct supervisor *s)
 }
 
 void
-supervisor_look(struct supervisor *s)
+supervisor_check(struct supervisor *s)
 {
-	s->type->look(s->processes);
+	s->type->check(s->processes);
 }
 
 static void
-supervisor_on_look_time(void *arg)
+supervisor_on_check_time(void *arg)
 {
-	supervisor_look(arg);
+	supervisor_check(arg);
 }
 
 void
-supervisor_look_within(struct supervisor *s, int64_t ms)
+supervisor_check_within(struct supervisor *s, int64_t ms)
 {
 	int64_t at = system_now_plus(ms);
 
-	if (at < s->look_timer.at)
-		loop_timer_set(s->loop, &s->look_timer, at);
+	if (at < s->check_timer.at)
+		loop_timer_set(s->loop, &s->check_timer, at);
 }
 
 /* --- stopping ------------------------------------------------------------- */
@@ -76,27 +76,21 @@ supervisor_signal(struct supervisor *s, int signal)
 	return asks_to_end;
 }
 
-static bool
-kill_all(struct supervisor *s)
+bool
+supervisor_kill(struct supervisor *s)
 {
 	loop_timer_clear(s->loop, &s->kill_timer);
 	supervisor_stop_repeating_pause(s);
 	s->killed = true;
 	/* If all processes have ended already, no SIGCHLD will come. */
-	supervisor_look_within(s, 0);
+	supervisor_check_within(s, 0);
 	return s->type->kill(s->processes);
-}
-
-void
-supervisor_kill(struct supervisor *s)
-{
-	(void)kill_all(s);
 }
 
 static void
 supervisor_on_kill_time(void *arg)
 {
-	if (kill_all(arg))
+	if (supervisor_kill(arg))
 		supervisor_report(arg, SUPERVISOR_KILLED);
 }
 
@@ -106,7 +100,7 @@ supervisor_kill_later(struct supervisor *s, int signal, int64_t kill_at)
 	s->stop_signal = signal;
 	if (s->killed)
 		return;
-	supervisor_look_within(s, 0);
+	supervisor_check_within(s, 0);
 	if (kill_at <= system_now())
 		supervisor_kill(s);
 	else if (kill_at < s->kill_timer.at)
@@ -148,7 +142,7 @@ static void
 supervisor_on_pause_time(void *arg)
 {
 	supervisor_pause_again(arg);
-	supervisor_look(arg);
+	supervisor_check(arg);
 }
 
 void
@@ -173,7 +167,7 @@ supervisor_init(struct supervisor *s, struct loop *loop, supervisor_fn fn,
     void *arg)
 {
 	*s = (struct supervisor) { .loop = loop, .fn = fn, .arg = arg };
-	loop_timer_init(&s->look_timer, supervisor_on_look_time, s);
+	loop_timer_init(&s->check_timer, supervisor_on_check_time, s);
 	loop_timer_init(&s->kill_timer, supervisor_on_kill_time, s);
 	loop_timer_init(&s->pause_timer, supervisor_on_pause_time, s);
 	s->kill_timer.urgent = true;

@@ -48,7 +48,7 @@ struct supervisor_type {
 	void	(*resume)(void *processes);
 	/* Call supervisor_report_end if they have ended.  Otherwise do to new processes what was
 	 * done to the others. */
-	void	(*look)(void *processes);
+	void	(*check)(void *processes);
 };
 
 /* Only the functions below change the fields, except `status`. */
@@ -60,7 +60,7 @@ struct supervisor {
 	void			*arg;
 	unsigned int		 reported;	/* a bit for each event that is reported once */
 	int			 status;	/* as in waitpid(2), after the end; else 0 */
-	struct loop_timer	 look_timer;
+	struct loop_timer	 check_timer;
 
 	int			 stop_signal;	/* the signal that has asked them to end, or 0 */
 	struct loop_timer	 kill_timer;
@@ -87,7 +87,9 @@ bool supervisor_signal(struct supervisor *s, int signal);
 /* Kill the processes at kill_at, unless all of them have ended by then.  The caller has already sent
  * `signal`, which asks them to end.  If this is called again, the earliest kill_at counts. */
 void supervisor_kill_later(struct supervisor *s, int signal, int64_t kill_at);
-void supervisor_kill(struct supervisor *s);
+
+/* Kill the processes now.  Returns false if SIGKILL is known to have reached none. */
+bool supervisor_kill(struct supervisor *s);
 
 /* Pause all processes.  If somebody else resumes one of them, it is paused again. */
 void supervisor_pause(struct supervisor *s);
@@ -100,15 +102,15 @@ void supervisor_stop_repeating_pause(struct supervisor *s);
 void supervisor_resume(struct supervisor *s);
 
 /* Check now whether the processes have ended, as after a SIGCHLD. */
-void supervisor_look(struct supervisor *s);
+void supervisor_check(struct supervisor *s);
 
 /* --- for the types --- */
 
 void supervisor_set_type(struct supervisor *s, const struct supervisor_type *type,
     void *processes);
 
-/* Call supervisor_look after at most this time. */
-void supervisor_look_within(struct supervisor *s, int64_t ms);
+/* Call supervisor_check after at most this time. */
+void supervisor_check_within(struct supervisor *s, int64_t ms);
 
 void supervisor_report(struct supervisor *s, enum supervisor_event event);
 void supervisor_report_end(struct supervisor *s);

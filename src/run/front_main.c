@@ -10,7 +10,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <unistd.h>
 
 #include "util/system.h"
 #include "options/mistakes.h"
@@ -118,8 +117,11 @@ fork_and_guard_worker(const struct config *cfg, const struct fallback *fallback,
 static bool
 has_found_no_server(const struct config *cfg, const struct outcome *o)
 {
-	return o->kind == OUTCOME_ERROR && o->fault.code == FAULT_UNAVAILABLE &&
-	    !o->any_acquired && o->holder[0] == '\0' &&
+	bool is_unavailable =
+	    o->kind == OUTCOME_ERROR && o->fault.code == FAULT_UNAVAILABLE;
+	bool had_answer = o->any_acquired || o->holder[0] != '\0';
+
+	return is_unavailable && !had_answer &&
 	    !endpoint_is_serverless(&cfg->endpoint);
 }
 

@@ -20,11 +20,12 @@ hash_of_lock(const struct joining *j)
 static bool
 needs_turn(const struct joining *j)
 {
+	bool is_exclusive_section = j->section != NULL &&
+	    j->client->lock.spec.kind.mode == MODE_EXCLUSIVE;
 	struct stat st;
 
-	return j->section != NULL &&
-	    j->client->lock.spec.kind.mode == MODE_EXCLUSIVE &&
-	    fstat(j->section->mark.fd, &st) == 0 && S_ISREG(st.st_mode);
+	return is_exclusive_section && fstat(j->section->mark.fd, &st) == 0 &&
+	    S_ISREG(st.st_mode);
 }
 
 void

@@ -18,7 +18,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "util/fault.h"
 #include "util/loop.h"
 #include "options/config.h"
 #include "protocol/lease_times.h"

@@ -96,9 +96,10 @@ is_needed(const void *arg, int fd)
 {
 	const struct background *b = arg;
 	const struct section_setup *s = &b->section.setup;
-
-	return fd == STDERR_FILENO || fd == b->starter_fd ||
+	bool is_section_fd =
 	    fd == s->mark.number || fd == s->mark.fd || fd == s->notes_fd;
+
+	return is_section_fd || fd == STDERR_FILENO || fd == b->starter_fd;
 }
 
 static int

@@ -542,7 +542,7 @@ worker_on_own_signal(void *arg, struct loop_signal signal)
 	struct worker *w = arg;
 
 	if (signal.number == SIGCHLD)
-		supervisor_look(&w->supervisor);
+		supervisor_check(&w->supervisor);
 	else if (signal.number == SIGCONT)
 		/* Whoever has sent SIGCONT may have resumed the command as
 		 * well.  If rlock had paused the command until the lock is
