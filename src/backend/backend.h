@@ -40,7 +40,7 @@ struct backend_handlers {
 	/* This may happen even after FAILURE_TIMEOUT. */
 	void	(*answer)(void *arg, const struct answer *answer);
 	/* The reply to backend_command, which may be an error, and the host that has sent it.  To
-	 * keep the reply, copy the pointer, and set *reply to NULL.  May be NULL. */
+	 * keep the reply, copy the pointer, and set *reply to NULL.  This handler may be NULL. */
 	void	(*reply)(void *arg, struct reply **reply, const char *host);
 	/* A notification for a waiter; an empty one means that the lock may be
 	 * free.  May be NULL. */
@@ -65,8 +65,9 @@ struct contact {
 	 * yet: the Sentinels or the cluster still named the old one, or the
 	 * server was loading its data.  0 if there is no such time. */
 	int64_t	 unchanged_at;
-	/* If those who would replace the primary have just answered: how long after its death they
-	 * begin with that, and from which setting rlock knows this.  Otherwise 0. */
+	/* How long the Sentinels or the cluster take to detect a dead primary and begin a failover,
+	 * or 0 if they did not answer the last search.  detect_setting names the setting that this
+	 * time comes from, for messages. */
 	int64_t	 detect_ms;
 	const char *detect_setting;
 };
@@ -80,8 +81,8 @@ struct backend_type {
 	bool	 expires;	/* a lease ends unless it is renewed */
 	bool	 notifies;	/* a waiter is told when the lock is free */
 	bool	 keeps_order;	/* waiters have a place in a queue */
-	int	 rank_max;	/* if not 0, it counts at most so many waiters ahead */
-	unsigned int abilities;	/* what options need, such as HAS_QUEUE */
+	int	 rank_max;	/* if not 0, at most this many waiters ahead are counted */
+	unsigned int abilities;	/* the features that options can require, such as HAS_QUEUE */
 	/* A try that fails may still hold a part of the lock, which is then
 	 * released.  So that release needs a token that no later try uses. */
 	bool	 grants_in_parts;
@@ -133,20 +134,20 @@ void backend_set_handlers(struct backend *b,
 void backend_ask(struct backend *b, const struct question *q, int64_t limit_ms,
     bool covers_connect);
 
-/* Ask about the `count` locks from q->lock on at once; a majority takes only one.  `answer` is
- * called for each, in their order, within limit_ms after the one before. */
+/* Ask about all `count` locks of the array q->lock at once; with several servers, count must be 1.
+ * `answer` is called for each, in their order, within limit_ms after the one before. */
 void backend_ask_about_locks(struct backend *b, const struct question *q,
     size_t count, int64_t limit_ms);
 
 /* Send any Redis command to the server that has this lock.  It takes the place of a question, but
- * the loop calls `reply` instead of `answer`.  `words` ends in NULL.  Only the backend of one
- * server can do this. */
+ * the loop calls `reply` instead of `answer`.  `words` ends in NULL.  Only the single-server
+ * backend can do this. */
 void backend_command(struct backend *b, struct lock *lock, const char *const *words,
     int64_t limit_ms, bool covers_connect);
 
 /* Append the names of the locks that match the pattern, each with a NUL.  Returns how many files
- * this user may not read, or -1 and a fault.  A server has no such operation, since it needs
- * many commands to search its keys. */
+ * this user may not read, or -1 and a fault.  Only the local backend can do this, because searching
+ * the keys of a server takes many commands. */
 int backend_list(struct backend *b, const char *pattern, struct buf *names,
     struct fault *fault);
 
@@ -161,8 +162,8 @@ void backend_disconnect(struct backend *b);
  * released, even if this process exits at once.  Call this before a release. */
 void backend_revoke(struct backend *b, struct lock *lock);
 
-/* Release the lock and disconnect, without waiting for an answer.  Neither this
- * function nor backend_revoke releases a borrowed lock.  args may be NULL. */
+/* Release the lock and disconnect, without waiting for an answer.  Neither this function nor
+ * backend_revoke releases a lock that is borrowed with --token.  args may be NULL. */
 void backend_abandon(struct backend *b, struct lock *lock,
     const struct release_args *args);
 

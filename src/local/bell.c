@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * bell: another user may cut the file short at any time.  So only the kernel reads the memory that
- * is mapped here, and reports EFAULT where this process would get SIGBUS.
+ * bell: another user may truncate the file at any time, and reading the mapped memory would then
+ * raise SIGBUS.  So only futex(2) reads that memory, and fails with EFAULT instead.
  */
 #include "local/bell.h"
 
@@ -17,18 +17,18 @@
 
 #include "util/system.h"
 
-/* From linux/futex.h, which musl does not bring along. */
+/* From linux/futex.h, which musl does not provide. */
 #define FUTEX_WAIT 0
 #define FUTEX_WAKE 1
 
-/* The newest 32-bit systems have only this call. */
+/* The newest 32-bit systems have only futex_time64. */
 #ifndef SYS_futex
 #define SYS_futex SYS_futex_time64
 #endif
 
 struct mapping {
 	char *page;
-	size_t offset; /* of the bell in it */
+	size_t offset; /* of the bell in the page */
 };
 
 static bool
@@ -79,7 +79,7 @@ bell_rung_ms_ago(int fd, off_t at)
 	return (uint32_t)((uint32_t)system_now() - rung_at);
 }
 
-/* What the thread needs.  It may outlive the listener, so it frees this. */
+/* The argument of the thread.  The thread frees it, because it may outlive the listener. */
 struct listening {
 	struct mapping bell;
 	int pipe_fd;
@@ -123,7 +123,7 @@ bell_on_end_of_thread(void *arg, short revents)
 		l->fn(l->arg);
 }
 
-/* Returns the end of the pipe that the thread writes to, or -1. */
+/* Returns the read end of a pipe that the thread writes to, or -1. */
 static int
 start_thread(struct listening *t)
 {

@@ -162,12 +162,12 @@ hides_its_descriptors(pid_t pid)
 }
 
 /*
- * The tokens in the environment do not get through sudo(8) or "env -i", so look
- * for the token's process among the ancestors.  A command descends from its
- * holder through the worker.  But the token of a section names the script, and
- * only those of the script's children that have the descriptor are inside the
- * section.  Another user cannot see that, and assumes it to avoid a deadlock.
- * Process 1 in a token is that of a container, not this host's.
+ * sudo(8) and "env -i" remove the tokens from the environment, so search the ancestors for the
+ * token's process.  A command descends from its holder through the worker.  A section's token names
+ * the script instead, whose children are inside the section only if they have its descriptor.  If
+ * /proc hides the script's descriptors, as it does from another user, assume that this run is
+ * inside, to avoid a deadlock.  PID 1 is exempt: in a token, it is a container's first process, not
+ * this host's init.
  */
 static bool
 is_ancestor(const struct process_table *ancestors, const struct lock *lock,

@@ -40,16 +40,17 @@ bool conflict_find_other_kind(const struct lockset *s, const struct lock *lock,
 /* Sets the answer to "somebody else holds the lock", with a holder if one is known. */
 void conflict_set_busy(const struct lockset *s, struct answer *a);
 
-/* The same for a run that has not tried to take the lock, but an error if it could not share the
- * lock with the present holders in any case, as in conflict_find_other_kind. */
+/* Like conflict_set_busy, for a run that has not tried to take the lock.  Sets an error instead if
+ * both this run and a holder use -s or -j, but not the same kind of lock. */
 void conflict_set_busy_or_other_kind(const struct lockset *s, const struct lock *lock,
     struct answer *a);
 
-/* Whether the holders leave room for a run of this kind, as far as a quick look shows. */
+/* Whether the holders leave room for a run of this kind.  This is only an estimate: it locks
+ * nothing, and ignores --min-hold. */
 bool conflict_may_have_room(const struct lockset *s, struct lock_kind kind);
 
-/* Whether this run descends from a holder.  That holder may be waiting for it, so it must not wait
- * behind others that wait for the holder. */
+/* Whether this run descends from a holder.  The holder may be waiting for this run to end, so
+ * queuing after others that wait for the holder could deadlock. */
 bool conflict_is_below_holder(const struct lockset *s, const struct lock *lock);
 
 /* Call this if all `count` entries that this run could use are taken.  Sets *a to "somebody else
@@ -72,7 +73,7 @@ bool conflict_find_outer_run(const struct lockset *s, const struct lock *lock,
 bool conflict_find_in_tmp_fallback(const struct lockset *s,
     const struct lock *lock, struct answer *a);
 
-/* Answers that the lock is busy because of this record, which expires in left_ms, or never if -1. */
+/* Answers that the lock is busy because of the record r, which expires in left_ms (-1: never). */
 void conflict_set_busy_from_record(struct answer *a, const struct record *r, int64_t left_ms);
 
 #endif

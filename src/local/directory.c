@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * directory: opens the directory for the files of local locks.  The default is /run/rlock, or /tmp
- * if that does not exist.  rlock never creates either of them.
+ * directory: the default is /run/rlock, or /tmp if that does not exist.  rlock never creates either
+ * of them.
  *
  * The default must be the same for all users, and must not belong to any of them.  Only root can
  * create /run/rlock, replace /tmp, or delete the files of other users in /tmp.
@@ -110,8 +110,6 @@ open_or_create_named_directory(struct directory *d, const char *path,
 	return directory_open_existing(d, path, O_NOFOLLOW, fault);
 }
 
-/* Opens the directory `path`, and creates it if it does not exist.  If path is NULL, opens the
- * default directory.  Returns 0, or -1 and a fault. */
 int
 directory_open(struct directory *d, const char *path, struct fault *fault)
 {
@@ -133,8 +131,6 @@ directory_open(struct directory *d, const char *path, struct fault *fault)
 	return status;
 }
 
-/* Opens the directory again, since it may have been replaced, or the default may have changed from
- * /tmp to /run/rlock.  If that fails, *d is unchanged. */
 int
 directory_reopen(struct directory *d, struct fault *fault)
 {
@@ -147,8 +143,6 @@ directory_reopen(struct directory *d, struct fault *fault)
 	return 0;
 }
 
-/* If d is the default directory /run/rlock, opens /tmp as *older.  Runs that started before
- * /run/rlock was created may still hold locks there.  Returns whether /tmp was opened. */
 bool
 directory_open_tmp_fallback(const struct directory *d, struct directory *older)
 {
@@ -172,7 +166,6 @@ directory_fault_is_shortage(const struct fault *fault)
 		error == 0);
 }
 
-/* Returns false if the directory was deleted or replaced after it was opened. */
 bool
 directory_is_current(const struct directory *d)
 {
@@ -182,7 +175,6 @@ directory_is_current(const struct directory *d)
 	    ours.st_ino == there.st_ino && ours.st_dev == there.st_dev;
 }
 
-/* Returns true if d is the fallback, /tmp, and /run/rlock has been created in the meantime. */
 bool
 directory_default_has_changed(const struct directory *d)
 {
@@ -206,8 +198,6 @@ has_private_tmp_mount(const char *mounts)
 	return strstr(mounts, "/unit-private-tmp ") != NULL;
 }
 
-/* Returns true if the default directory is a /tmp that only this systemd service sees.  Its locks
- * then do not exclude programs outside the service. */
 bool
 directory_default_in_private_tmp(void)
 {
@@ -247,8 +237,6 @@ hash_fnv1a(const char *text)
 	return h;
 }
 
-/* Writes the name of the file for the lock `key` to out.  Special characters are percent-encoded.
- * A long name is cut, and ends in a hash of the whole key. */
 void
 directory_file_name(const struct directory *d, const char *key, char *out)
 {

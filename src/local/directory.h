@@ -62,8 +62,8 @@ bool directory_default_has_changed(const struct directory *d);
 bool directory_open_tmp_fallback(const struct directory *dir,
     struct directory *older);
 
-/* Opens `path` with these further flags, if it is safe for locks.  Returns 0, 1 if it does not
- * exist, or -1 and a fault. */
+/* Opens `path` with `flags` added to the flags of open(2), and checks that it is safe for locks.
+ * Returns 0, 1 if it does not exist, or -1 and a fault. */
 int directory_open_existing(struct directory *d, const char *path, int flags, struct fault *fault);
 
 /* Whether this process lacks descriptors or memory.  Another one could then still use the file. */

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Whether both are open, and a lock has the same file in both. */
+/* Whether both directories are open, and would use the same file for a lock. */
 static bool
 is_same(const struct directory *a, const struct directory *b)
 {
@@ -19,7 +19,7 @@ is_same(const struct directory *a, const struct directory *b)
 	    one.st_dev == other.st_dev;
 }
 
-/* The mode is set in the same step, so that no other user is ever refused. */
+/* Clear the umask instead of calling chmod afterward: in between, other users would get EACCES. */
 static bool
 create_for_all_users(const char *path)
 {

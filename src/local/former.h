@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * former: for release 0.1.0 (ffedea8), which has other default directories for local locks, the
- * former ones.  It uses the first of /run/lock/rlock, /var/lock/rlock and /tmp/rlock that exists
- * or that it can create.  Those after it are retired: a run may still use one, if it has started
- * earlier.
+ * former: the default directories in which version 0.1.0 (ffedea8) keeps local locks.  That version
+ * uses the first of /run/lock/rlock, /var/lock/rlock and /tmp/rlock that exists or that it can
+ * create.  The directories later in this list are "retired": rlock creates no files there, but a
+ * run that started earlier may still hold a lock there.
  */
 #ifndef RLOCK_FORMER_H
 #define RLOCK_FORMER_H
@@ -15,9 +15,9 @@
 #define FORMER_COUNT 3
 
 /*
- * If d is the default directory, opens each former directory that exists and is safe, instead of
- * what is in `former`.  The others get the descriptor -1.  If `make` is set, this creates the
- * directory that the release would create.  Returns 0, or -1 and a fault for which
+ * If d is the default directory, opens each former directory that exists and is safe, and closes
+ * what `former` had open before.  The other elements get the descriptor -1.  If `make` is set, this
+ * creates the directory that version 0.1.0 would create.  Returns 0, or -1 and a fault for which
  * directory_fault_is_shortage is true.
  */
 int former_open_directories(const struct directory *d, struct directory former[FORMER_COUNT],

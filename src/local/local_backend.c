@@ -18,8 +18,8 @@
 /* If somebody keeps removing the lock file, the lock counts as busy after this many tries. */
 #define REMOVED_TRIES 10
 
-/* Nobody is notified if a holder or the first waiter is killed, nor by a holder of release 1.0.0.
- * So the waiters also look by themselves, the less often the farther back they are. */
+/* No waiter is notified if a holder or the first waiter is killed, or if version 1.0.0 releases the
+ * lock.  So the waiters also poll, at longer intervals farther back in the queue. */
 #define FIRST_LOOK_MS 50
 #define SECOND_LOOK_MS 250
 #define NEAR_LOOK_MS 1000
@@ -33,7 +33,7 @@ struct local_backend {
 	struct local_queue queue;
 	struct loop_timer answer_timer;
 	struct question question;
-	size_t count; /* of its locks */
+	size_t count; /* the number of locks in the question */
 	/* counts the questions; if it changes during a handler, the handler has asked a new one */
 	uint32_t question_number;
 	int64_t sent_at;
@@ -63,7 +63,8 @@ find_waiter_to_yield_to(struct local_backend *l, const struct lock *lock)
 
 	if (first == -1)
 		return -1;
-	/* Even without room, a nested run has to try: it may be a deadlock. */
+	/* A run that descends from a holder bypasses the queue.  A nested run does so even if the
+	 * lock is full, because only trying to take the lock detects a deadlock. */
 	has_room = conflict_may_have_room(set, lock->spec.kind);
 	if ((has_room || lock->outer_tokens[0] != '\0') &&
 	    conflict_is_below_holder(set, lock))
@@ -74,7 +75,7 @@ find_waiter_to_yield_to(struct local_backend *l, const struct lock *lock)
 	return first;
 }
 
-/* A free lock is kept for the first waiter.  So that waiter counts as its holder, as on a server. */
+/* A free lock is reserved for the first waiter, so report it as the holder, as a server does. */
 static void
 name_waiter_as_holder(struct local_backend *l, int first, struct answer *a)
 {
@@ -85,7 +86,7 @@ name_waiter_as_holder(struct local_backend *l, int first, struct answer *a)
 		conflict_set_busy_from_record(a, &r, -1);
 }
 
-/* The lock is busy, and the run is in the queue.  Say when it has to look again. */
+/* The lock is busy, and this run waits.  Listen for its bell, and set the time until it polls. */
 static void
 plan_next_look(struct local_backend *l, const struct lock *lock, int first,
     struct answer *a)
@@ -99,7 +100,8 @@ plan_next_look(struct local_backend *l, const struct lock *lock, int first,
 					     FAR_LOOK_MS;
 	if (!local_queue_listen(&l->queue))
 		a->look_ms = MIN(a->look_ms, SECOND_LOOK_MS);
-	/* Only the queue keeps this run waiting, so find out whether its head is frozen. */
+	/* The lock seems available, but a waiter ahead has not taken it, and may be suspended.
+	 * Notify that waiter, and poll again when it can be skipped. */
 	if (first != -1 &&
 	    conflict_may_have_room(&l->lock.set, lock->spec.kind)) {
 		ms = local_queue_notify(&l->queue, first);
@@ -119,7 +121,7 @@ acquire(struct local_backend *l, struct lock *lock, struct answer *a)
 			a->final = true;
 			break;
 		}
-		/* This comes before the try, so that no later release is missed. */
+		/* Enter the queue first, or a release just after the try would be missed. */
 		if (waits)
 			local_queue_stay(&l->queue, lock);
 		first = find_waiter_to_yield_to(l, lock);

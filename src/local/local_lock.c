@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * local_lock: takes and releases a lock in a file on this host.  The file has numbered entries.
- * Each holder claims one with a kernel lock, and writes a record with its token to it.  Functions
- * put their result into *a, in the same form as the answer of a server.
+ * local_lock: each holder claims an entry of the file, and writes a record with its token to it.
  *
- * The order of the steps matters.  A run that takes the lock first writes its own record, and
- * then reads the records of others.  So if two runs take the lock at the same time, at least one
- * of them sees the other.  A run that releases the lock removes its record before it gives up
- * its entry in the file.  Otherwise it could remove the record of the next holder, which may use
- * the same entry.
+ * The order of the steps matters.  A run that takes the lock first writes its own record, and then
+ * reads the records of others.  So if two runs take the lock at the same time, at least one of them
+ * sees the other.  A run that releases the lock removes its record before it gives up its entry in
+ * the file.  Otherwise it could remove the record of the next holder, which may use the same entry.
  */
 #include "local/local_lock.h"
 
@@ -58,15 +55,13 @@ local_lock_open(struct local_lock *h, const struct lock *lock,
 	    lockset_open(&h->set, lock->spec.keys.lock, true, fault);
 }
 
-/* Returns the number of the slot that this run holds, or -1 if the lock has no slots.  The kind of
- * a lock with N slots is "jN". */
 int
 local_lock_get_slot(const struct local_lock *h)
 {
 	return h->kind.mode == MODE_SLOTS ? h->entry : -1;
 }
 
-/* a->fault has the reason already. */
+/* The caller has already set a->fault. */
 static void
 set_error(struct answer *a)
 {
@@ -92,8 +87,8 @@ become_holder(struct local_lock *h, int entry, struct answer *a)
 	return -1;
 }
 
-/* Claims the first entry in [from, to) that no other run has, nor an earlier run's --min-hold.
- * Returns it, or `to` if there is none, or -1 with the error in *a. */
+/* Claims the first entry in [from, to) that is taken neither by another run nor by --min-hold.
+ * Returns the entry, or `to` if all are taken, or -1 with the error in *a. */
 static int
 claim_free_entry(struct local_lock *h, int from, int to, struct answer *a)
 {
@@ -261,8 +256,6 @@ local_lock_acquire(struct local_lock *h, const struct lock *lock, bool has_turn,
 		release_without_notifying(h);
 }
 
-/* Answers VERDICT_OK if this run still holds the lock, and otherwise VERDICT_FREE.  The lock is
- * lost if somebody removes or replaces its file. */
 void
 local_lock_check_held(struct local_lock *h, const struct lock *lock,
     struct answer *a)

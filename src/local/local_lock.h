@@ -35,13 +35,13 @@ void local_lock_init(struct local_lock *h, struct directory *dir);
  * closed.  During a run, both processes of rlock have a copy. */
 void local_lock_close(struct local_lock *h);
 
-/* Opens the files that the lock has now.  Returns 0, or -1 and a fault. */
+/* Opens the lock's files, or reopens them if they were replaced.  Returns 0, or -1 and a fault. */
 int local_lock_open(struct local_lock *h, const struct lock *lock,
     struct fault *fault);
 
 /* Tries to take the lock, after local_lock_open.  The answer is VERDICT_OK if this run gets it or
- * already holds it, and VERDICT_FREE if a file was removed in the meantime.  Without has_turn, the
- * run only joins an outer run. */
+ * already holds it, and VERDICT_FREE if a file was removed in the meantime.  has_turn is false if a
+ * waiter goes first; this run can then get the lock only by joining an outer run. */
 void local_lock_acquire(struct local_lock *h, const struct lock *lock, bool has_turn,
     struct answer *a);
 
@@ -50,7 +50,8 @@ void local_lock_acquire(struct local_lock *h, const struct lock *lock, bool has_
 int local_lock_get_slot(const struct local_lock *h);
 
 /* Answers VERDICT_OK if this run still holds the lock, otherwise VERDICT_FREE, even if another run
- * holds it now.  The lock never expires, but it is lost if somebody removes its file. */
+ * holds it now.  The lock never expires, but it is lost if somebody removes or replaces its
+ * file. */
 void local_lock_check_held(struct local_lock *h, const struct lock *lock,
     struct answer *a);
 

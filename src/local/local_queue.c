@@ -4,13 +4,13 @@
 #include <sys/param.h>
 #include <time.h>
 
-/* A waiter is passed over if it has not reacted for this long. */
+/* A waiter is skipped if it has not responded to its bell for this long. */
 #define PATIENCE_MS 2000
 #define SINGLE_TRY_PATIENCE_MS 200
 
 #define ENTER_TRIES 100
 
-/* The entries before the first waiter are given back in steps of this many. */
+/* The disk space before the first waiter is freed in batches of this many entries. */
 #define DISCARD_STEP 64
 
 static const struct lockfile *
@@ -19,7 +19,7 @@ file_of(const struct local_queue *q)
 	return &q->set->main;
 }
 
-/* An entry ends with the file in which it was claimed. */
+/* Closing the file drops the claim on the entry, even if the file is then opened again. */
 static bool
 is_in_queue(const struct local_queue *q)
 {
@@ -102,7 +102,8 @@ local_queue_stay(struct local_queue *q, const struct lock *lock)
 	struct record r;
 
 	if (is_in_queue(q)) {
-		/* The waiter that was the last may have cut the record off. */
+		/* Check the record, too: a waiter that left and found the queue empty may have
+		 * truncated the file just after this run entered. */
 		lockfile_read_record(file_of(q), q->entry, &r);
 		if (r.state == RECORD_WAITS &&
 		    notified_ms_ago(q, q->entry) == -1)

@@ -38,7 +38,8 @@ find_presence(const struct record *r)
 
 	if (record_has_foreign_pid(r))
 		return PRESENCE_OTHER_NAMESPACE;
-	/* In these cases, /proc may show an unrelated process under the token's ID. */
+	/* If the run has ended, or its PID namespace may differ from the namespace of /proc, the
+	 * token's process ID may belong to an unrelated process. */
 	if (r->state == RECORD_MIN_HOLD || r->pid_namespace == 0 ||
 	    !process_table_is_available())
 		return PRESENCE_PLAIN;

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * lockfile: the file of a local lock begins with LOCKFILE_HEADER_SIZE bytes that contain the name
- * of the lock.  Entries of RECORD_SIZE bytes follow.  A holder claims an entry by locking its first
- * byte with fcntl(2), and writes a record there that says who it is.
- *
- * In a shared directory, other users can write to the file, or put another file in its place.  So
- * rlock does not trust the contents, and never writes to a file that begins with other data.
+ * lockfile: in a shared directory, other users can write to the file, or put another file in its
+ * place.  So rlock does not trust the contents, and never writes to a file that begins with other
+ * data.
  */
 #include "local/lockfile.h"
 
@@ -127,7 +124,7 @@ open_or_create(struct lockfile *f, int access_mode, bool creates)
 	return f->fd == -1 ? -1 : 0;
 }
 
-/* Would the directory let this user in, although the mode of the file does not? */
+/* May this user write to the directory, but not read and write the file? */
 static bool
 has_stricter_mode_than_directory(const struct lockfile *f)
 {
@@ -180,7 +177,6 @@ lockfile_close(struct lockfile *f)
 	f->fd = -1;
 }
 
-/* Returns false if the file or its directory was deleted or replaced after it was opened. */
 bool
 lockfile_is_current(const struct lockfile *f)
 {
@@ -263,13 +259,13 @@ lockfile_has_claimed_entry(const struct lockfile *f, int from, int to)
 	return find_claimed_entry(f, from, to) != -1;
 }
 
-/* F_OFD_GETLK reports any one of the locks in a range, not always the first.  So ask again for the
- * range before the reported lock, until there is no lock in it. */
 int
 lockfile_next_claimed_by_other(const struct lockfile *f, int from, int to)
 {
 	int found = -1;
 
+	/* F_OFD_GETLK reports any one of the locks in a range, not always the first.  So ask again
+	 * for the range before the reported lock, until there is no lock in it. */
 	while ((to = find_claimed_entry(f, from, to)) != -1)
 		found = to;
 	return found;
@@ -286,7 +282,6 @@ lockfile_discard_queue(const struct lockfile *f, int to)
 		    lockfile_offset_of_entry(to) - start);
 }
 
-/* Returns the first entry in [from, to) that may contain a record, or -1 if there is none. */
 int
 lockfile_next_possible_record(const struct lockfile *f, int from, int to)
 {
@@ -303,7 +298,6 @@ lockfile_next_possible_record(const struct lockfile *f, int from, int to)
 	return entry < to ? entry : -1;
 }
 
-/* Writes *r into the entry.  If r is NULL, erases the record that is there. */
 int
 lockfile_write_record(const struct lockfile *f, int entry,
     const struct record *r, struct fault *fault)
@@ -339,7 +333,7 @@ lockfile_read_record(const struct lockfile *f, int entry, struct record *r)
 void
 lockfile_notify_waiters(const struct lockfile *f)
 {
-	/* An error only delays them, since they also poll. */
+	/* An error only delays the waiters, since they also poll. */
 	(void)futimens(f->fd, NULL);
 }
 

@@ -29,7 +29,7 @@
 #define LOCKFILE_FIRST_NESTED	LOCKFILE_HOLDERS_MAX	/* the first entry for a nested run */
 #define LOCKFILE_NESTED_END (2 * LOCKFILE_HOLDERS_MAX)	/* one past the last nested entry */
 #define LOCKFILE_DONE	LOCKFILE_NESTED_END	/* the entry for the last success (--once) */
-#define LOCKFILE_FIRST_WAITER	(LOCKFILE_DONE + 4)	/* it begins a block of the file */
+#define LOCKFILE_FIRST_WAITER	(LOCKFILE_DONE + 4)	/* aligned to a 4 KiB block */
 #define LOCKFILE_QUEUE_END	(1 << 20)	/* so the file stays below 2 GiB */
 
 #define LOCKFILE_BUSY		1
@@ -42,7 +42,7 @@ struct lockfile {
 
 /*
  * Opens the file for the lock `key` in dir.  With `make`, opens it for writing, and creates it
- * unless the directory is retired.  Without, only reads it.  Returns 0 if the file is open, 1 if
+ * unless dir->retired is set; otherwise opens it read-only.  Returns 0 if the file is open, 1 if
  * there is none, or -1 and a fault.  Its code is FAULT_REFUSED if permissions are missing, and
  * FAULT_UNFIT if the file is not a lock file of rlock.  Such a file is left unchanged.
  */
@@ -50,7 +50,7 @@ int lockfile_open(struct lockfile *f, const struct directory *dir,
     const char *key, bool make, struct fault *fault);
 void lockfile_close(struct lockfile *f);
 
-/* Whether the file was neither removed nor replaced since it was opened. */
+/* Returns false if the file or its directory was deleted or replaced after it was opened. */
 bool lockfile_is_current(const struct lockfile *f);
 
 /* Locks the file with flock(2), exclusive or shared, without waiting.  Returns 0,
@@ -70,7 +70,7 @@ bool lockfile_has_claimed_entry(const struct lockfile *f, int from, int to);
 
 off_t lockfile_offset_of_entry(int entry);
 
-/* Gives the disk space of the waiters' entries before `to` back, if the file system can do that. */
+/* Frees the disk space of the waiters' entries before `to`, if the file system supports that. */
 void lockfile_discard_queue(const struct lockfile *f, int to);
 
 /* Returns the first entry from `from` to `to` - 1 that may contain a record, or -1.  The file is
@@ -84,7 +84,7 @@ int lockfile_write_record(const struct lockfile *f, int entry,
 void lockfile_read_record(const struct lockfile *f, int entry,
     struct record *r);
 
-/* Notifies the waiters of release 0.1.0 and release 1.0.0, which watch the file with inotify(7).
+/* Notifies the waiters of version 0.1.0 and version 1.0.0, which watch the file with inotify(7).
  * To do so, this function changes the timestamps of the file. */
 void lockfile_notify_waiters(const struct lockfile *f);
 

@@ -42,8 +42,7 @@ open_main_file(struct lockset *s, const char *key, bool make,
 	return lockfile_open(&s->main, s->dir, key, make, fault);
 }
 
-/* A file that is still current stays open: closing it would wake all waiters
- * of release 0.1.0. */
+/* A file that is still current stays open: closing it would wake all waiters of version 0.1.0. */
 static int
 open_former_files(struct lockset *s, const char *key, bool make,
     struct fault *fault)
@@ -112,13 +111,13 @@ lockset_try_lock(const struct lockset *s, bool exclusive, struct fault *fault)
 	return status;
 }
 
-/* The main file is locked first and unlocked last, so a run that gets it does
- * not find the others still locked by the previous holder. */
 void
 lockset_unlock(const struct lockset *s)
 {
 	size_t i;
 
+	/* The main file is locked first and unlocked last, so a run that gets it does not find the
+	 * others still locked by the previous holder. */
 	for (i = s->count; i-- > 0;)
 		lockfile_unlock_whole_file(s->files[i]);
 }

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * lockset: the files of one local lock.  In a directory that the user has
- * named, there is only the main file.  In the default directory, the lock also
- * has a file in each former directory (see former.h), so that it excludes
- * the runs of release 0.1.0 (ffedea8).  A holder has the same entry in all of them.
+ * lockset: the files of one local lock.  In a directory that the user has named, there is only the
+ * main file.  In the default directory, the lock also has a file in each former directory (see
+ * former.h), so that it excludes the runs of version 0.1.0 (ffedea8).  A holder has the same entry
+ * in all of them.
  *
- * Any user may own a former directory.  So a file there can keep a run waiting,
- * as every user can by holding the lock, but it cannot make a run fail or lose
- * its lock: a file that cannot be used is left out.
+ * Any user may own a former directory.  So a file there can keep a run waiting, as every user can
+ * by holding the lock, but it cannot make a run fail or lose its lock: a file that cannot be used
+ * is left out.
  *
- * No function waits, and each takes its kernel lock in all files or in none.
- * So runs cannot deadlock, whichever of the files they use.
+ * No function waits, and each takes its kernel lock in all files or in none.  So runs cannot
+ * deadlock, whichever of the files they use.
  */
 #ifndef RLOCK_LOCKSET_H
 #define RLOCK_LOCKSET_H
@@ -34,7 +34,7 @@ struct lockset {
 	struct lockfile		 former[FORMER_COUNT];
 	const struct lockfile	*files[LOCKSET_MAX];	/* those that are open */
 	size_t			 count;
-	unsigned int		 opening;	/* changes when main is opened again */
+	unsigned int		 opening;	/* incremented each time `main` is opened */
 };
 
 /* dir must exist as long as *s.  No file is opened yet. */

@@ -28,8 +28,8 @@ create_with_mode(int dir_fd, const char *name, mode_t mode)
 	return fd;
 }
 
-/* Only root can give a file away, and only a member can give it to a group.  If
- * that fails, the file stays private. */
+/* Only root can change the owner of a file, and other users can only choose a group that they
+ * belong to.  If the group cannot be set, the file keeps mode 0600. */
 static int
 create_and_chown(int dir_fd, const char *name, const struct stat *dir,
     mode_t mode)
@@ -44,8 +44,8 @@ create_and_chown(int dir_fd, const char *name, const struct stat *dir,
 	return fd;
 }
 
-/* Another user who opened the file before its chown would be refused, so it gets
- * its name last.  No lock file has a name that begins with a dot. */
+/* Another user who opened the file before the chown would get EACCES, so create the file under a
+ * temporary name, and rename it last.  No lock file has a name that begins with a dot. */
 static int
 create_under_other_name(int dir_fd, const char *name, const struct stat *dir,
     mode_t mode)
@@ -62,7 +62,7 @@ create_under_other_name(int dir_fd, const char *name, const struct stat *dir,
 		return fd;
 	close(fd);
 	(void)unlinkat(dir_fd, draft, 0);
-	/* Either the name is taken by now, or the file system lacks this kind of rename. */
+	/* Either the name is taken by now, or the file system lacks RENAME_NOREPLACE. */
 	return create_and_chown(dir_fd, name, dir, mode);
 }
 
@@ -82,7 +82,7 @@ new_file_create(int dir_fd, const char *name)
 	    dir.st_gid != getegid();
 	needs_owner = geteuid() == 0 && dir.st_uid != 0;
 	mode = is_for_group ? 0660 : 0600;
-	/* Avoid a needless chown: a unit's SystemCallFilter may kill rlock for it. */
+	/* Avoid a needless chown: systemd's SystemCallFilter may kill rlock for it. */
 	return needs_group || needs_owner ?
 	    create_under_other_name(dir_fd, name, &dir, mode) :
 	    create_with_mode(dir_fd, name, mode);

@@ -2,7 +2,7 @@
 /*
  * new_file: creates a lock file for the users who may write to its directory, whatever the umask.
  * Lock files are never deleted, so a stricter mode would lock those users out for good.  With a
- * looser mode, a stranger could hold the lock, or store a success for --once.
+ * looser mode, any other user could hold the lock, or store a success for --once.
  */
 #ifndef RLOCK_NEW_FILE_H
 #define RLOCK_NEW_FILE_H

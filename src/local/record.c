@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * record: formats and parses a record in a lock file, which says who holds the lock, or that
- * --min-hold or --once still applies.  It is one line, "CRC STATE KIND BOOT UNTIL UNTIL_WALL TEXT".
- * CRC is the checksum of the rest, and BOOT the ID of the boot during which it was written.  The
- * record expires at UNTIL by system_now or, after a reboot, at UNTIL_WALL by the wall clock.
- * STATE says whether the record is for a holder, for --min-hold or for --once.  KIND is the kind of
- * lock.  TEXT is the holder's token; for --once, it says when the command ran, and who ran it.
+ * record: a record begins with the line "CRC STATE KIND BOOT UNTIL UNTIL_WALL TEXT".  CRC is the
+ * checksum of the rest, and BOOT the ID of the boot during which it was written.  The record
+ * expires at UNTIL by system_now or, after a reboot, at UNTIL_WALL by the wall clock.  STATE is an
+ * enum record_state.  KIND is the kind of lock.  TEXT is the token of the holder or waiter; for
+ * --once, it says when the command ran, and who ran it.
  *
- * A second line, "WRITTEN_WALL PID_NAMESPACE", is only for display, so it has no checksum.  Older
- * versions neither write nor read it.
+ * A second line, "WRITTEN_WALL PID_NAMESPACE", is only for display, so it has no checksum.  Version
+ * 1.1.0 and older neither write nor read it.
  */
 #include "local/record.h"
 
@@ -49,7 +48,6 @@ get_boot_id(void)
 	return id;
 }
 
-/* Fills *r with a record that expires in `ms` ms.  A holder passes 0: its record has no expiry. */
 void
 record_make(struct record *r, enum record_state state, struct lock_kind kind,
     const char *text, int64_t ms)
@@ -87,8 +85,6 @@ record_format(const struct record *r, char *out)
 	    r->written_wall_ms, r->pid_namespace);
 }
 
-/* Parses the RECORD_SIZE bytes at `in`.  If they are not a valid record, r->state is
- * RECORD_NONE. */
 void
 record_parse(struct record *r, const char *in)
 {

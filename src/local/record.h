@@ -2,7 +2,7 @@
 /*
  * record: one entry in the file of a lock.  It says who holds the lock or waits for it, or that
  * --min-hold or --once still applies after a run.  One process may read an entry while another one
- * writes it, so each entry has a checksum: one that is only half written counts as empty.
+ * writes it, so each entry has a checksum, and a half-written entry counts as empty.
  */
 #ifndef RLOCK_RECORD_H
 #define RLOCK_RECORD_H
@@ -39,7 +39,7 @@ struct record {
 	char	 text[RECORD_TEXT_MAX];
 	/* Both are 0 in a record of version 1.1.0 or older. */
 	int64_t	 written_wall_ms;
-	uint64_t pid_namespace;		/* in which the token's process ID is valid */
+	uint64_t pid_namespace;		/* the PID namespace of the process ID in the token */
 };
 
 /* Makes a record that expires after `ms` milliseconds, or never if ms is 0. */

@@ -106,13 +106,13 @@ free_conn(struct conn *c)
 	free(c);
 }
 
-/* Close and free the connection.  If one of its handlers is running, this happens afterward. */
 void
 conn_close(struct conn *c)
 {
 	if (c == NULL)
 		return;
 	c->dead = true;
+	/* If a handler is running, c is freed after the handler has returned. */
 	if (c->busy == 0)
 		free_conn(c);
 }
@@ -419,7 +419,6 @@ append_login(struct conn *c, const struct conn_plan *plan)
 		expect_reply(c, EXPECT_LOGIN, steps[i]);
 }
 
-/* Start to connect and to log in, without waiting.  Returns NULL and a fault if it cannot start. */
 struct conn *
 conn_open(struct loop *loop, const struct conn_plan *plan,
     const struct conn_handlers *handlers, void *arg, struct fault *fault)
@@ -478,7 +477,6 @@ append_request(struct conn *c, const struct request *request, uint32_t tag)
 	c->subscribed = true;
 }
 
-/* Send the request as soon as possible.  The handler `answer` gets `tag` back with the reply. */
 int
 conn_send(struct conn *c, const struct request *request, uint32_t tag)
 {
@@ -528,7 +526,6 @@ conn_has_sent_anything(const struct conn *c)
 	return c->has_sent;
 }
 
-/* Returns the error text for a request that has timed out on this connection.  c may be NULL. */
 const char *
 conn_timeout_reason(const struct conn *c)
 {

@@ -53,7 +53,6 @@ discovery_forget_hosts(struct discovery_hosts *more_hosts)
 		free(more_hosts->at[--more_hosts->count].host);
 }
 
-/* Closes all connections and frees d, without calling d->fn. */
 void
 discovery_cancel(struct discovery *d)
 {
@@ -344,9 +343,6 @@ discovery_ask_next_or_give_up(void *arg)
 		finish_discovery(d, NULL, 0);
 }
 
-/* Starts to ask the hosts of the URL, and then more_hosts, for the server's address.  Later, the
- * discovery frees itself, and calls fn once, with the address or a fault.  If there is no memory,
- * this returns NULL and a fault instead. */
 struct discovery *
 discovery_start(struct loop *loop, const struct endpoint *url,
     struct discovery_hosts *more_hosts, const char *key,

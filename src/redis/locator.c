@@ -29,7 +29,7 @@ struct locator {
 	const struct locator_type *type;
 	struct loop *loop;
 	const struct config *cfg;
-	struct endpoint url; /* it owns no memory */
+	struct endpoint url; /* a shallow copy */
 	const char *conn_name;
 	locator_fn fn;
 	void *arg;
@@ -45,7 +45,7 @@ struct locator {
 	int64_t detect_ms; /* as in struct contact */
 
 	struct sentinels *sentinels;
-	bool switching; /* they have said that a replica is being promoted */
+	bool switching; /* the Sentinels are promoting a replica */
 
 	struct discovery *discovery; /* the search in a cluster, or NULL */
 	/* servers of the cluster that are not in the URL */
@@ -134,7 +134,8 @@ locator_on_sentinels(void *arg, const struct primary *primary,
 	l->fn(l->arg, where, NULL);
 }
 
-/* Once the server is known, unreachable Sentinels must leave time to use it. */
+/* If an address is already known, use a short timeout.  Otherwise unreachable Sentinels would use
+ * up the time that the request to the server needs. */
 static int
 ask_sentinels(struct locator *l, const struct search *search)
 {
@@ -264,7 +265,7 @@ locator_follow(struct locator *l, const struct redirect *to)
 		l->url.hosts[0] =
 		    (struct endpoint_host) { l->url.host, l->url.port };
 		l->url.host_count = 1;
-		/* Ask this one, too, if the server of the URL fails. */
+		/* Remember the new server, in case the server in the URL fails. */
 		if (to->host[0] != '\0')
 			discovery_add_host(&l->more_hosts, to->host, to->port);
 	}

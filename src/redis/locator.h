@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * locator: knows where the primary of a lock is.  A fixed address says so
- * itself.  Sentinels have to be asked, before the first request and after each
- * one that matters.  The servers of a cluster have to be asked once, and then
- * redirect a request that reaches the wrong one.
+ * locator: finds the primary that stores a lock.  A plain URL names the primary directly.
+ * Sentinels have to be asked before the first request, and again to confirm an answer such as a
+ * grant.  A cluster is asked before connecting, and then redirects any request that reaches the
+ * wrong server.
  */
 #ifndef RLOCK_LOCATOR_H
 #define RLOCK_LOCATOR_H
@@ -22,9 +22,8 @@ struct locator;
 
 /* The result of locator_ask. */
 enum location {
-	LOCATION_FOUND,		/* locator_plan leads to the primary */
-	LOCATION_MOVED,		/* the same, but the Sentinels have replaced the
-				   primary that it led to before */
+	LOCATION_FOUND,		/* locator_plan has the address of the primary */
+	LOCATION_MOVED,		/* the same, but the address has changed in a Sentinel failover */
 	LOCATION_SWITCHING,	/* a replica is being promoted, so whatever the
 				   old primary accepts now may be lost */
 	LOCATION_UNCONFIRMED,	/* no Sentinel has answered; the address stays */
@@ -34,7 +33,7 @@ enum location {
 typedef void (*locator_fn)(void *arg, enum location where,
     const struct fault *fault);
 
-/* What the way to the primary is like. */
+/* What the caller has to do for this kind of URL. */
 struct locator_traits {
 	bool	 searches;	/* locator_ask has to precede each connection */
 	bool	 confirms;	/* a former primary goes on answering, so an
@@ -50,30 +49,30 @@ void locator_free(struct locator *l);
 
 const struct locator_traits *locator_traits(const struct locator *l);
 
-/* Ask where the primary of `key` is; Sentinels after delay_ms.  The caller's
- * request has request_ms for its answer.  The loop calls fn.  Returns 0, or -1
- * and a fault. */
+/* Start to search for the primary that stores `key`.  The loop calls fn with the result.  Sentinels
+ * are asked after delay_ms; if an address is already known, they get at most half of request_ms,
+ * the timeout of the caller's request.  Returns 0, or -1 and a fault. */
 int locator_ask(struct locator *l, const char *key, int64_t delay_ms,
     int64_t request_ms, struct fault *fault);
 
 /* Do not call fn for the search that is under way. */
 void locator_cancel(struct locator *l);
 
-/* A server of a cluster has named another one.  A plain URL counts as
- * cluster:// from now on.  Returns false if locator_ask has to find its host. */
+/* Follow the redirect of a cluster.  A plain URL counts as cluster:// from now on.  Returns false
+ * if the new server's host is unknown, so that the caller has to use locator_ask. */
 bool locator_follow(struct locator *l, const struct redirect *to);
 
-/* How to connect to the primary.  The caller adds the name. */
+/* How to connect to the primary.  The caller adds the name of the connection. */
 struct conn_plan locator_plan(struct locator *l);
 
-/* The server is still loading its data, so nobody has used it yet. */
+/* Note that the server is still loading its data, and so cannot have granted a lock yet. */
 void locator_note_loading(struct locator *l);
 
 /* Set the fields of *contact that are about failovers. */
 void locator_describe(const struct locator *l, struct contact *contact);
 
-/* If a request without a result is delayed by the search, returns why, and
- * otherwise NULL.  is_awaited says that the request waits for locator_ask. */
+/* Returns the reason for a timeout message if a search or a failover delays the request, and
+ * otherwise NULL.  is_awaited says that the request waits for the result of locator_ask. */
 const char *locator_delay(const struct locator *l, bool is_awaited);
 
 #endif

@@ -27,10 +27,6 @@ append_auth(struct buf *out, const struct endpoint *e)
 	text_free_secret(fresh);
 }
 
-/* Appends the commands that rlock sends first on a connection to out, and lists them in `steps`.
- * `name` is for CLIENT SETNAME.  With must_be_primary, ROLE asks whether the server is the primary.
- * Sets *first_part to the length of LOGIN_TRY_USER, or to SIZE_MAX without that step.  Returns the
- * number of commands. */
 int
 login_append_commands(struct buf *out, const struct endpoint *e,
     const char *name, bool must_be_primary,
@@ -74,8 +70,6 @@ login_append_commands(struct buf *out, const struct endpoint *e,
 	return n;
 }
 
-/* Checks the reply to one command of the login.  Returns 0, or -1 and a fault if the reply means
- * that rlock cannot use the connection. */
 int
 login_check_reply(enum login_step step, const struct reply *r,
     struct fault *fault)
@@ -115,7 +109,6 @@ login_check_reply(enum login_step step, const struct reply *r,
 	return 0;
 }
 
-/* Is this reply an error that could be the reason why the server closes the connection? */
 bool
 login_may_explain_close(enum login_step step, const struct reply *reply)
 {

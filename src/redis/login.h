@@ -21,7 +21,8 @@ enum login_step { LOGIN_AUTH, LOGIN_SELECT, LOGIN_NAME, LOGIN_ROLE, LOGIN_TRY_US
 /*
  * Append the commands to out: AUTH if e has a password, SELECT unless its database is 0, CLIENT
  * SETNAME to give the connection this name (PING if it is NULL), and ROLE if must_be_primary is
- * true.  steps[i] is set to the step of the i-th command.  Returns how many commands there are.
+ * true.  steps[i] is set to the step of the i-th command.  *first_part is set to the length in
+ * bytes of LOGIN_TRY_USER, or to SIZE_MAX without that step.  Returns how many commands there are.
  */
 int login_append_commands(struct buf *out, const struct endpoint *e,
     const char *name, bool must_be_primary,

@@ -43,8 +43,6 @@ majority_size(int servers)
 	return servers / 2 + 1;
 }
 
-/* Combines the servers' votes on a request for the lock.  VOTE_OK means that a majority has granted
- * it.  VOTE_OPEN means that the result depends on answers that are still missing. */
 enum vote
 majority_result_of_acquire(const enum vote *votes, int count)
 {
@@ -69,8 +67,6 @@ majority_result_of_acquire(const enum vote *votes, int count)
 						       VOTE_UNREACHABLE;
 }
 
-/* Combines the servers' votes on a renewal.  The lock is lost (VOTE_HELD or VOTE_FREE) only if this
- * run would lack a majority even with all the servers that have failed or not answered. */
 enum vote
 majority_result_of_renew(const enum vote *votes, int count)
 {
@@ -84,8 +80,6 @@ majority_result_of_renew(const enum vote *votes, int count)
 	return c.open > 0 ? VOTE_OPEN : VOTE_UNREACHABLE;
 }
 
-/* Combines the servers' votes on a release, once each has answered or failed.  VOTE_HELD and
- * VOTE_FREE mean that the lock was already lost before the release. */
 enum vote
 majority_result_of_release(const enum vote *votes, int count)
 {

@@ -43,8 +43,7 @@ struct quorum_server {
 	const struct endpoint *endpoint;
 	/* a copy of quorum->lock, which only this server's answers update */
 	struct lock lock;
-	struct release_args
-	    release; /* of the last round that has released it */
+	struct release_args release; /* from the last ROUND_RELEASE */
 	/* as far as rlock knows, this run holds the lock on this server */
 	bool granted;
 	/* a request for the lock has no clear answer.  The server may have
@@ -252,7 +251,8 @@ report_failure(struct quorum *q, enum failure why)
 	    q->fault_ends_round ? &q->final_fault : &fault);
 }
 
-/* A borrowed lock may last longer on some of the servers that have renewed it. */
+/* Under --token, a renewal never shortens the lease, so the servers that have renewed the lock may
+ * report different leases.  Only the shortest is safe to rely on. */
 static int64_t
 shortest_lease_ms(const struct quorum *q)
 {

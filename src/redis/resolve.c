@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * resolve: looks up the addresses of a host name.  getaddrinfo(3) blocks, so it runs in threads.
- * The threads share nothing with the loop but a pipe.  Each has its own copy of the
- * host name and its own end of the pipe, and writes one result.  So rlock can stop waiting for
- * a thread at any moment, without ending it.
+ * resolve: getaddrinfo(3) blocks, so it runs in threads.  The threads share nothing with the loop
+ * but a pipe.  Each has its own copy of the host name and its own end of the pipe, and writes one
+ * result.  So rlock can stop waiting for a thread at any moment, without ending it.
  *
- * getaddrinfo(3) asks for IPv4 and IPv6 addresses together, and waits for both answers.  Some
- * name servers never answer one of the two questions.  So if there is no result after 250 ms,
- * two more threads ask for IPv4 and for IPv6 addresses alone.  The first result with an
- * address counts.
+ * getaddrinfo(3) asks for IPv4 and IPv6 addresses together, and waits for both answers.  Some name
+ * servers never answer one of the two questions.  So if there is no result after 250 ms, two more
+ * threads ask for IPv4 and for IPv6 addresses alone.  The first result with an address counts.
  */
 #include "redis/resolve.h"
 
@@ -89,7 +87,6 @@ add_ipv6(struct addresses *out, const struct in6_addr *ip, unsigned int zone,
 	a->u.in6.sin6_scope_id = zone;
 }
 
-/* If host is an IP address or "localhost", no name server is needed: set *out, and return true. */
 bool
 resolve_without_lookup(const char *host, int port, struct addresses *out)
 {
@@ -312,7 +309,6 @@ out:
 	return NULL;
 }
 
-/* Stop waiting for the lookup, and free r.  Threads that still run end by themselves. */
 void
 resolve_free(struct resolve *r)
 {

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * resp: writes commands in RESP, the protocol of Redis, and parses the replies with hiredis.  It
- * also implements protocol/reply.h: only this file knows that a struct reply is a redisReply.
+ * resp: only this file knows that a struct reply is a redisReply, so it also implements
+ * protocol/reply.h.
  *
- * hiredis has no limits, and searches a line from its beginning whenever more
- * bytes arrive.  So this file measures each reply before hiredis sees it.
+ * hiredis has no limits, and searches a line from its beginning whenever more bytes arrive.  So
+ * this file measures each reply before hiredis sees it.
  */
 #include "redis/resp.h"
 
@@ -179,7 +179,6 @@ resp_free_reply(struct reply *reply)
 		freeReplyObject(reply);
 }
 
-/* Is the reply a message from a subscribed channel?  If so, *text and *len are its content. */
 bool
 resp_is_message(const struct reply *reply, const char **text, size_t *len)
 {
@@ -209,7 +208,6 @@ reply_is_array(const struct reply *reply)
 	    as_redis_reply(reply)->type == REDIS_REPLY_ARRAY;
 }
 
-/* Returns the number of elements of an array, or 0 if the reply is not an array. */
 size_t
 reply_count(const struct reply *reply)
 {
@@ -248,8 +246,6 @@ reply_copy_text(const struct reply *reply, char *out, size_t cap)
 	    text == NULL ? "" : text);
 }
 
-/* `pairs` is an array in which names and values alternate.  Returns the value that follows `name`,
- * or NULL. */
 const struct reply *
 reply_value_by_name(const struct reply *pairs, const char *name)
 {
@@ -265,7 +261,6 @@ reply_value_by_name(const struct reply *pairs, const char *name)
 	return NULL;
 }
 
-/* Returns the reply's number, which may also be sent as a string, or `fallback` if it has none. */
 int64_t
 reply_int(const struct reply *reply, int64_t fallback)
 {

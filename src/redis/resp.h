@@ -39,7 +39,7 @@ void resp_free_reply(struct reply *reply);
  * to a request.  *text and *len are then set to the content of the message. */
 bool resp_is_message(const struct reply *reply, const char **text, size_t *len);
 
-/* Append the line of --version about hiredis. */
+/* Append the "hiredis:" line of --version. */
 void resp_put_library_version(struct buf *out);
 
 #endif

@@ -20,7 +20,7 @@
 /* After the first answer, a round waits this long for the others. */
 #define STRAGGLER_MS 300
 
-/* A connection is replaced if an answer takes longer than this, and than its round. */
+/* A connection is replaced if an answer takes longer than both this and the round's timeout. */
 #define ANSWER_MS 1000
 
 /* For this long, the result of a round outweighs answers with an older epoch.
@@ -331,7 +331,7 @@ sentinel_on_login(void *arg, struct conn *c, const struct fault *why)
 	(void)c;
 	if (why == NULL)
 		return;
-	/* The usual advice is about the password of the server. */
+	/* Replace the advice, which is about the server's password, not the Sentinel's. */
 	fault = *why;
 	if (why->advice[0] != '\0')
 		fault_set_advised(&fault, why->code, "%s",

@@ -27,7 +27,7 @@ struct primary {
 	int64_t	 epoch;		/* grows with each failover; 0 if not known */
 	bool	 switching;	/* a replica is being promoted, so whatever this
 				   server accepts now may be lost */
-	int64_t	 down_after_ms;	/* when it counts as dead; 0 if not known */
+	int64_t	 down_after_ms;	/* down-after-milliseconds of the Sentinels; 0 if not known */
 	int64_t	 asked_at;	/* when the round began */
 };
 

@@ -32,25 +32,25 @@ _Static_assert(BACKEND_BATCH_MAX <= CONN_PENDING_MAX, "what conn_send takes");
 /* While a replica is being promoted, the Sentinels are asked this often. */
 #define SWITCHING_MS 100
 
-/* A holder without a name tries to get one so long after an answer.  A short
- * command has ended by then. */
+/* If the login has left out CLIENT SETNAME, a holder retries it this long after an answer.  A short
+ * command has ended by then, and needs no retry. */
 #define NAME_AGAIN_MS 100
 #define NAME_TAG UINT32_MAX
 
-/* Where the question is. */
+/* The progress of the current question. */
 enum state {
 	STATE_IDLE,
-	STATE_UNSENT, /* it could not be sent; the timer reports start_fault */
+	STATE_UNSENT,	/* sending has failed; the timer reports start_fault */
 	STATE_LOCATING, /* the locator searches for the primary */
-	STATE_LOGGING_IN, /* it waits for the guess `without_name` to prove right */
+	STATE_LOGGING_IN, /* held until a login without CLIENT SETNAME has succeeded */
 	STATE_SENT,
 	STATE_CONFIRMING, /* `held` waits for the locator to confirm its server */
-	STATE_FAILED,	  /* the caller knows that, but a late answer counts */
-	STATE_CONFIRMING_LATE /* like STATE_CONFIRMING, for such an answer */
+	STATE_FAILED, /* the failure was reported, but a late answer counts */
+	STATE_CONFIRMING_LATE /* like STATE_CONFIRMING, for a late answer */
 };
 
-/* Some proxies close the connection at a command that they do not know.  This
- * says what rlock leaves out for that reason. */
+/* Some proxies close the connection when they get a command that they do not know.  This struct
+ * tracks which commands rlock leaves out for that reason. */
 struct proxy {
 	bool without_name; /* CLIENT SETNAME */
 	bool name_was_retried;
@@ -83,8 +83,8 @@ struct server {
 
 	enum state state;
 	struct question question;
-	/* Unless this is NULL, it is a Redis command that takes the place of the
-	 * question.  Only question.lock counts then: it chooses the server. */
+	/* A Redis command to send instead of the question, or NULL.  With a command, only
+	 * question.lock is used, to choose the server. */
 	const char *const *command;
 	size_t count; /* the number of locks in the question; usually 1 */
 	size_t answers_due;
@@ -287,9 +287,9 @@ follow_redirect(struct server *s, const struct redirect *to)
 		report_failure(s, FAILURE_NOT_SENT, &s->start_fault);
 }
 
-/* The waiters on the old primary would not notice the failover before their next look, and
- * could lose their turn.  A waiter that a message has woken need not wake the
- * others again. */
+/* Notify the waiters on the old primary.  Otherwise they would not notice the failover until they
+ * next poll, and other runs could overtake them.  A waiter that was itself woken by a message need
+ * not wake the others again. */
 static void
 wake_waiters(struct server *s)
 {
@@ -596,7 +596,7 @@ server_on_login(void *arg, struct conn *c, const struct fault *fault)
 		    system_now_plus(s->limit_ms));
 }
 
-/* Nothing was sent, so the URL may be wrong.  Say where it comes from. */
+/* rlock could not connect, so the URL may be wrong.  Tell the user where the URL is set. */
 static void
 advise_about_url(const struct server *s, struct fault *fault)
 {
@@ -663,9 +663,9 @@ guess_unknown_command(struct server *s, const struct conn *c,
 	}
 }
 
-/* The server works without the name, but the connection may have closed for
- * another reason.  --stop and --break find a holder by its name, so try once
- * more.  If that closes the connection, the holder opens a new one. */
+/* The login works without CLIENT SETNAME, but the first connection may have closed for another
+ * reason.  --stop and --break find a holder by the name of its connection, so retry the command
+ * once.  If the server then closes the connection, the holder reconnects. */
 static void
 server_retry_name(void *arg)
 {
@@ -737,7 +737,8 @@ open_connection(struct server *s)
 {
 	struct conn_plan plan = locator_plan(s->locator);
 
-	/* --break is not repeated after a broken connection, so it takes no risk. */
+	/* A proxy may close the connection at CLIENT SETNAME, and --break is not retried after a
+	 * broken connection.  So --break does not name its connection. */
 	if (!s->proxy.without_name && !is_asked(s, LOCK_BREAK))
 		plan.name = s->conn_name;
 	s->login_answered = false;

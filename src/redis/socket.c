@@ -221,11 +221,10 @@ socket_on_attempt_done(void *arg, short revents)
 	try_next_or_report_failure(s);
 }
 
-/* TCP_NODELAY makes requests faster.  The others let the kernel probe an idle
- * connection, which keeps firewalls from dropping it, and shows within 7 seconds
- * that the server's host has vanished.  If that host has rebooted, the next probe
- * shows it, early enough for the holder to stop within the hold-back time.
- * rlock also works without these options. */
+/* TCP_NODELAY makes requests faster.  Keepalive probes stop firewalls from dropping an idle
+ * connection, and detect within 7 seconds that the server's host is down.  If that host has
+ * rebooted, the next probe fails, early enough for the holder to stop its command within the
+ * hold-back time.  Errors are ignored, since rlock also works without these options. */
 static void
 set_tcp_options(int fd)
 {
@@ -363,8 +362,6 @@ find_addresses(struct socket *s, struct fault *fault)
 	return 0;
 }
 
-/* Start to connect.  The loop later calls the handler `ready` or `failed`.  `known` keeps the
- * server's IP addresses between connections, in case a DNS lookup fails or is slow. */
 struct socket *
 socket_open(struct loop *loop, const struct endpoint *endpoint,
     const struct tls_options *tls, struct addresses *known,
@@ -415,8 +412,6 @@ socket_close(struct socket *s)
 	free(s);
 }
 
-/* Like send(2).  With a single address and no TLS, this tries to send even before the loop has
- * reported the connection, since a server on the same host accepts it at once. */
 ssize_t
 socket_send(struct socket *s, const void *data, size_t len)
 {
@@ -431,6 +426,8 @@ socket_send(struct socket *s, const void *data, size_t len)
 		errno = EAGAIN;
 		return -1;
 	}
+	/* With a single address and no TLS, try to send even before the loop has reported the
+	 * connection, since a server on the same host accepts it at once. */
 	n = send(only->watch.fd, data, len, MSG_DONTWAIT | MSG_NOSIGNAL);
 	if (n > 0)
 		keep_connected_attempt(s, only);
@@ -461,7 +458,6 @@ socket_recv(struct socket *s, void *data, size_t cap)
 				recv(s->fd, data, cap, MSG_DONTWAIT);
 }
 
-/* Set whether the handler `ready` is also called when the socket is writable. */
 void
 socket_want_write(struct socket *s, bool want)
 {
@@ -483,7 +479,6 @@ socket_connect_timeout_reason(const struct socket *s)
 	       "this port?)";
 }
 
-/* Returns why TLS has failed, or NULL if it has not failed or is not used. */
 const struct fault *
 socket_tls_fault(const struct socket *s)
 {

@@ -56,8 +56,8 @@ ssize_t socket_recv(struct socket *s, void *data, size_t cap);
  * error message, which says whether connecting or the TLS handshake took too long. */
 const char *socket_connect_timeout_reason(const struct socket *s);
 
-/* Why the connection broke, if socket_send or socket_recv has failed with EPROTO.  NULL for a
- * connection without TLS. */
+/* Why the connection broke, if socket_send or socket_recv has failed with EPROTO.  NULL if TLS has
+ * not failed or is not used. */
 const struct fault *socket_tls_fault(const struct socket *s);
 
 /* If want is set, `ready` is also called when bytes can be sent.  With TLS, want is ignored: it

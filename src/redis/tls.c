@@ -427,7 +427,8 @@ explain_end(struct tls *t)
 		fault_set(&t->fault, FAULT_UNAVAILABLE, 0,
 		    "the server closed the connection%s",
 		    t->handshake_done ? "" : " during the TLS handshake");
-	/* A full server sends nothing, so it looks like a proxy without a backend. */
+	/* A server that has reached maxclients closes the connection without sending anything, so
+	 * rlock cannot tell it from a proxy whose server is down. */
 	if (t->fault.code == FAULT_UNAVAILABLE && t->first_byte == -1)
 		fault_advise(&t->fault, "has it reached maxclients%s",
 		    tls_is_unproven(t) ? "? does it speak TLS on this port?" :
@@ -518,9 +519,6 @@ tls_handshake(struct tls *t, int fd)
 	return t->fault.code != FAULT_NONE ? -1 : t->handshake_done;
 }
 
-/* Bytes that the socket does not take at once wait in t->unsent, and count as
- * sent.  If the socket is broken, the next tls_recv reports that, after it has
- * read what the server had to say. */
 ssize_t
 tls_send(struct tls *t, int fd, const void *data, size_t len)
 {
@@ -533,9 +531,6 @@ tls_send(struct tls *t, int fd, const void *data, size_t len)
 	    ossl.SSL_write(t->ssl, data, len > INT_MAX ? INT_MAX : (int)len));
 }
 
-/* Decrypt until `data` is full or nothing is left.  If `data` is not full, the
- * caller waits in poll(2) before it reads again, and bytes left inside OpenSSL
- * would not wake it up. */
 ssize_t
 tls_recv(struct tls *t, int fd, void *data, size_t cap)
 {
@@ -547,6 +542,8 @@ tls_recv(struct tls *t, int fd, void *data, size_t cap)
 	}
 	receive_encrypted(t, fd);
 	ossl.ERR_clear_error();
+	/* Decrypt until `data` is full or nothing is left.  If `data` is not full, the caller waits
+	 * in poll(2) before it reads again, and bytes left inside OpenSSL would not wake it up. */
 	do
 		n = ossl.SSL_read(t->ssl, (char *)data + done, room - done);
 	while (n > 0 && (done += n) < room);

@@ -48,7 +48,9 @@ void tls_delete(struct tls *t);
 int tls_handshake(struct tls *t, int fd);
 
 /* Like send(2) and recv(2) on fd.  They fail with EAGAIN before the handshake is done.  If the
- * connection has ended, they fail with EPROTO, and tls_fault says why. */
+ * connection has ended, they fail with EPROTO, and tls_fault says why.  Bytes that the socket does
+ * not take at once are buffered, and count as sent.  If the socket breaks while sending, the next
+ * tls_recv reports the error, after it has read what the server has sent. */
 ssize_t tls_send(struct tls *t, int fd, const void *data,
     size_t len);
 ssize_t tls_recv(struct tls *t, int fd, void *data, size_t cap);

@@ -18,8 +18,8 @@
 struct tls_authority;
 
 struct tls_trust {
-	/* The user has chosen the name.  If it is an address, it may then also be the
-	 * certificate's common name, as with some private authorities. */
+	/* --tls-servername was given.  If it is an IP address, it may also match the certificate's
+	 * common name, which is where some private CAs put the address. */
 	bool		 has_servername;
 	struct tls_file		 bundle;
 	bool			 is_system;
