@@ -12,7 +12,7 @@ struct offer {
 
 static const struct {
 	enum ability ability;
-	const char *phrase; /* it completes "since it needs" */
+	const char *phrase; /* follows "since it needs" in the message */
 } phrases[] = {
 	{ HAS_SERVER, "a server" },
 	{ HAS_ONE_PLACE, "one place that knows all about the lock" },

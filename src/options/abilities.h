@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * abilities: what each backend has to offer.  An option names what it needs in its row of
- * options/option_table.c, and rlock refuses it if the backend lacks that.
+ * abilities: the features that each backend supports.  Each row of option_table lists the abilities
+ * that its option needs, and rlock refuses the option if the backend lacks any of them.
  */
 #ifndef RLOCK_ABILITIES_H
 #define RLOCK_ABILITIES_H
@@ -18,7 +18,7 @@
 /* The abilities of the backend that the URLs name. */
 unsigned int abilities_of_config(const struct config *cfg);
 
-/* Returns 0, or -1 and a FAULT_USAGE if an option needs what that backend lacks. */
+/* Returns 0, or -1 and a FAULT_USAGE if an option needs an ability that the backend lacks. */
 int abilities_check_options(const struct config *cfg, struct fault *fault);
 
 #endif

@@ -167,7 +167,7 @@ check_tls(const struct config *cfg, struct fault *fault)
 	return 0;
 }
 
-/* In TZ, the offset is the time to add to reach UTC.  People write the opposite. */
+/* In TZ, UTC+8 means eight hours behind UTC, but users who write it usually mean ahead. */
 static void
 warn_about_offset(struct config *cfg)
 {
@@ -227,7 +227,7 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 	if (check_token(cfg, fault) == -1 ||
 	    (cfg->verb == VERB_RUN && set_command_to_run(cfg, fault) == -1))
 		return -1;
-	/* A URL can set TLS options, so the servers come before the conflicts. */
+	/* A URL can set TLS options, so complete the servers before checking for conflicts. */
 	if (servers_complete(cfg, fault) == -1)
 		return cfg->url_from_file ?
 		    fault_prefix(fault, "%s", cfg->url_source) :
@@ -237,7 +237,7 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 		    cfg->tls.key_source);
 	if (conflicts_check(cfg, fault) == -1 || check_tls(cfg, fault) == -1)
 		return -1;
-	/* RLOCK_HISTORY may be set for a whole crontab, with jobs that cannot use it. */
+	/* RLOCK_HISTORY may be set for a whole crontab, so ignore it where it cannot work. */
 	if (!cfg->history_given &&
 	    (cfg->token != NULL || (abilities_of_config(cfg) & HAS_JOBS) == 0))
 		cfg->history = 0;

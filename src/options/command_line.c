@@ -1,8 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * command_line: reads the command line with getopt_long(3).  It relies on option_table, which has
- * one row for each option.
- */
 #include "options/command_line.h"
 
 #include <getopt.h>
@@ -428,7 +424,7 @@ read_all_options(struct config *cfg, int argc, char **argv, bool *given,
 			return -1;
 	}
 	cfg->history_given = cfg->history > 0;
-	/* An endless wait for the server would never get to --on-unreachable. */
+	/* -w infinity would wait forever for the server, and --on-unreachable would never apply. */
 	if (cfg->wait_ms == CONFIG_INFINITY_MS &&
 	    cfg->on_unreachable != UNREACHABLE_FAIL)
 		cfg->wait_ms = CONFIG_FOREVER;

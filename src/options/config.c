@@ -35,7 +35,6 @@ config_init(struct config *cfg)
 	cfg->command_timeout_ms = 2 * 1000;
 }
 
-/* Sets the defaults that depend on other options, or on whether the user has given a value. */
 void
 config_set_remaining_defaults(struct config *cfg)
 {
@@ -87,7 +86,6 @@ config_get_server(const struct config *cfg, int i)
 	return i == 0 ? &cfg->endpoint : &cfg->other_servers[i - 1];
 }
 
-/* Adds an empty entry to the list of servers, and returns it for the caller to fill in. */
 struct endpoint *
 config_add_server(struct config *cfg, struct fault *fault)
 {
@@ -168,9 +166,6 @@ config_free(struct config *cfg)
 	}
 }
 
-/* If renewals fail, rlock first asks the command to end, or pauses it, and later kills it.  Returns
- * how long before the kill the first step should come.  rlock never uses more than an eighth of the
- * lease.  With --on-lost pause, this function returns the whole lease, to get that maximum. */
 int64_t
 config_kill_delay_ms(const struct config *cfg)
 {

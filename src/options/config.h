@@ -30,7 +30,7 @@
 #define CONFIG_SERVERS_MAX	15
 #define CONFIG_HISTORY_MAX	1000
 #define CONFIG_FOREVER		(-1)	/* for wait_ms and retries: no limit */
-/* -w infinity.  Unlike a missing -w, it also applies to a server that is down. */
+/* -w infinity: unlike without -w, rlock also waits forever for an unreachable server. */
 #define CONFIG_INFINITY_MS	(INT64_C(1) << 53)
 
 enum config_on_lost { ON_LOST_KILL, ON_LOST_WARN, ON_LOST_PAUSE, ON_LOST_RETAKE };
@@ -46,7 +46,7 @@ enum config_verb {
 	VERB_ACQUIRE, VERB_RENEW, VERB_RELEASE,
 	VERB_STATUS, VERB_LIST, VERB_BREAK, VERB_STOP, VERB_DOCTOR,
 	VERB_RUNS, VERB_OVERDUE, VERB_FORGET,	/* these show or forget past runs */
-	VERB_UNLOCK,				/* this and the following need no server */
+	VERB_UNLOCK,				/* the verbs from here on need no server */
 	VERB_HELP, VERB_VERSION
 };
 
@@ -56,9 +56,9 @@ struct tls_options {
 	const char	*cert;		/* the file with the client certificate, or NULL */
 	const char	*key;		/* the file with the private key for cert */
 	int		 insecure;	/* bool: do not check the server's certificate */
-	const char	*servername;	/* what the certificate must be valid for;
-					   NULL: a host of the URL */
-	/* The lines of the configuration file that name the three files, or NULL. */
+	const char	*servername;	/* the host name expected in the certificate; NULL: a host
+					   from the URL */
+	/* Where the configuration file sets cacert, cert and key ("FILE:LINE: NAME"), or NULL. */
 	const char	*cacert_source, *cert_source, *key_source;
 };
 
@@ -97,7 +97,7 @@ struct config {
 	/* The command and its arguments, followed by NULL.  With -c, this is /bin/sh -c STRING. */
 	char		**command;
 	int		 section_fd;	/* the NUMBER of a section, or -1 */
-	bool		 is_main_of_unit; /* systemd kills all that is left when this process ends */
+	bool		 is_main_of_unit; /* systemd kills the whole unit when rlock exits */
 	enum config_on_lost on_lost;
 	enum config_unreachable on_unreachable;
 	int		 signal;	/* the signal sent to stop the command, before SIGKILL */
@@ -113,7 +113,7 @@ struct config {
 	struct schedule	 schedule;
 	struct start_time start;	/* with --every */
 	bool		 every_looks_unquoted;	/* see other_schedule_is_unquoted */
-	int64_t		 grace_ms;	/* how late a start is normal; 0 for the default */
+	int64_t		 grace_ms;	/* --grace, or 0 for the default */
 	int		 force;		/* bool: --once and --every do not skip this run */
 	int		 attempts;	/* how often the job may start in a period; 0: no limit */
 	bool		 overdue_after_given;
@@ -161,8 +161,8 @@ struct config {
 	struct config_text *kept;	/* see config_keep */
 };
 
-/* Sets most defaults.  Call config_set_remaining_defaults for the others, such as that of -t, after
- * the options have been read. */
+/* config_init sets most defaults.  After reading the options, call config_set_remaining_defaults
+ * for the defaults that depend on which options were given. */
 void config_init(struct config *cfg);
 void config_set_remaining_defaults(struct config *cfg);
 
@@ -205,8 +205,8 @@ bool config_pauses_in_doubt(const struct config *cfg);
  */
 int64_t config_kill_delay_ms(const struct config *cfg);
 
-/* Should rlock warn about a setting that works, but may not be what was meant?  It does so on a
- * terminal and with -v, since cron would send a mail for each run. */
+/* Should rlock warn about a setting that works, but may be a mistake?  It warns only on a terminal
+ * or with -v, since cron would otherwise send a mail for each run. */
 bool config_wants_hints(const struct config *cfg);
 
 #endif

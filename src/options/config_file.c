@@ -174,7 +174,8 @@ keep_value(struct file *f, struct config *to, const struct setting *s)
 	return keep_formatted(to, &text, f->fault);
 }
 
-/* For errors in the contents of the file that the setting names. */
+/* Remembers which line names a password or TLS file, so that later errors can point to that
+ * line. */
 static void
 note_source(struct config *cfg, const struct option_def *def, const char *name)
 {
@@ -211,7 +212,8 @@ check_secret_setting(struct file *f, const struct setting *s, const char *name,
 	return 0;
 }
 
-/* The prefix has to keep its ';', or hosts with older versions would use other locks. */
+/* A ';' may be meant as a comment, but rlock only warns.  Older versions take it as part of the
+ * prefix, so removing it would make them and this version use different locks. */
 static void
 warn_about_unquoted_prefix(struct config *cfg, const char *name)
 {

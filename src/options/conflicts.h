@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * conflicts: the options that cannot be combined, and those that need another one.
+ * conflicts: finds options that cannot be combined, or that require another option.
  */
 #ifndef RLOCK_CONFLICTS_H
 #define RLOCK_CONFLICTS_H

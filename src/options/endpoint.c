@@ -622,8 +622,8 @@ set_parameter(struct endpoint *ep, struct tls_wishes *wishes, struct span name,
 	return refuse_unknown(name, value, fault);
 }
 
-/* Lettuce also separates parameters with ';'.  Returns the name of the first one in this value
- * that means at least `least`, or an empty span. */
+/* Lettuce also separates parameters with ';'.  Returns the name of the first such parameter in
+ * `value` whose enum url_parameter is `least` or higher, or an empty span. */
 static struct span
 find_after_semicolon(struct span value, enum url_parameter least)
 {
@@ -634,7 +634,7 @@ find_after_semicolon(struct span value, enum url_parameter least)
 		name = span_until(span_until(span_skip(value, 1), ";", &value),
 		    "=", &rest);
 		what = url_parameter_find(name);
-		/* Database 0 is the default. */
+		/* Ignoring ";db=0" does no harm, since 0 is the default. */
 		if (rest.len > 0 && what >= least &&
 		    (what != PARAM_DB || least != PARAM_DB ||
 			!is_one_of(rest, "=0")))
@@ -643,7 +643,8 @@ find_after_semicolon(struct span value, enum url_parameter least)
 	return (struct span) { "", 0 };
 }
 
-/* A URL with a ';' that works keeps its meaning, so that all hosts take the same lock. */
+/* Only '&' ends a value.  Splitting at ';' could select another database than older versions do,
+ * and so another lock.  A ';' therefore only leads to a warning, or to a clearer error. */
 static int
 set_parameter_up_to_ampersand(struct endpoint *ep, struct tls_wishes *wishes,
     struct span name, struct span value, struct fault *fault)
@@ -947,7 +948,6 @@ endpoint_free(struct endpoint *ep)
 	memset(ep, 0, sizeof(*ep));
 }
 
-/* No server is used for a local: URL, or for a run without a lock (--on-unreachable run). */
 bool
 endpoint_is_serverless(const struct endpoint *ep)
 {

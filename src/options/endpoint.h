@@ -62,10 +62,10 @@ struct endpoint {
 	/* From --password-file, the URL or REDISCLI_AUTH.  If none of them gives a password, this
 	 * is "" if `user` is set, and otherwise NULL. */
 	char			*password;
-	bool			 plus_in_password; /* ?password= has a '+', which is a blank
-						   for redis-py */
-	/* The name of a parameter that would have an effect, but follows a ';' and so is
-	 * part of another's value; or "". */
+	bool			 plus_in_password; /* ?password= has a '+', which redis-py decodes
+						      as a space */
+	/* The name of a parameter that has no effect because it follows a ';' instead of a '&',
+	 * which makes it part of the previous value; or "". */
 	char			 hidden_parameter[32];
 	const char		*password_file;	/* the path of --password-file, or NULL.
 						   rlock reads the file again at each login */
@@ -93,7 +93,7 @@ int endpoint_parse(const char *text, struct endpoint *ep, struct fault *fault);
 /* Whether text begins with a scheme that rlock knows, and "://". */
 bool endpoint_has_scheme(const char *text);
 
-/* Whether text is //HOST:PORT or //HOST:PORT/DB, as ioredis takes it. */
+/* Whether text is //HOST:PORT or //HOST:PORT/DB, which ioredis accepts as a URL. */
 bool endpoint_lacks_only_scheme(const char *text);
 
 void endpoint_free(struct endpoint *ep);

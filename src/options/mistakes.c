@@ -57,7 +57,7 @@ mistake_advice_for_option(const char *option)
 	return NULL;
 }
 
-/* How many letters have to be added, removed, replaced or swapped. */
+/* The edit distance: how many insertions, deletions, replacements and swaps turn a into b. */
 static size_t
 count_typos(const char *a, const char *b)
 {

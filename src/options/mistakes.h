@@ -18,7 +18,7 @@ bool mistake_is_option_word(const char *word);
 /* Returns advice for an option that rlock lacks, such as "-p" or "--host", or NULL. */
 const char *mistake_advice_for_option(const char *option);
 
-/* Returns the long name that is most like this unknown one, both without dashes, or NULL. */
+/* Returns the long option closest to the unknown `name`, or NULL.  Both lack the leading "--". */
 const char *mistake_find_similar_option(const char *name);
 
 /* Explains why there is no -k, given the words that were taken for the command,

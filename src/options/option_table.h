@@ -49,13 +49,14 @@ enum option_group {
 	GROUP_OUTPUT
 };
 
-/* What an option can need.  options/abilities.h says which backend has what. */
+/* The features that an option can require.  options/abilities.h lists them for each backend. */
 enum ability {
 	HAS_SERVER = 1 << 0,		/* one server or several, but not local: */
-	HAS_ONE_PLACE = 1 << 1,		/* one server or local:, which knows all about a lock */
-	HAS_QUEUE = 1 << 2,		/* it can remove waiters from its queue, or hold them back */
+	HAS_ONE_PLACE = 1 << 1,		/* one server or local:, so a lock's state is in one
+					   place */
+	HAS_QUEUE = 1 << 2,		/* waiters can be removed from the queue, or held back */
 	HAS_COUNTER = 1 << 3,		/* for fencing tokens */
-	HAS_JOBS = 1 << 4,		/* it remembers runs, for --every and --history */
+	HAS_JOBS = 1 << 4,		/* past runs are stored, for --every and --history */
 	HAS_REPLICAS = 1 << 5
 };
 
@@ -93,8 +94,8 @@ struct option_def {
 	 * value of enum config_verb.  0 means only running a command. */
 	unsigned int		 verbs;
 
-	/* What the option needs from the backend, such as HAS_SERVER.  Its
-	 * field has to be 0 or NULL by default.  Of a KIND_CHOICE, only the value `min` needs it. */
+	/* The abilities that the option requires, such as HAS_SERVER.  The option's field must then
+	 * default to 0 or NULL.  For a KIND_CHOICE, only the choice `min` requires them. */
 	unsigned int		 needs;
 };
 

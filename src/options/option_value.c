@@ -49,8 +49,8 @@ option_value_is_on(const struct config *cfg, const struct option_def *def)
 	    value > 0;
 }
 
-/* Sets the fault "NAME: 'VALUE' WHY".  A character that is not ASCII is named,
- * since it may look like one that would be right.  `advice` may be NULL. */
+/* Sets the fault "NAME: 'VALUE' WHY".  The message names the first non-ASCII character, which may
+ * look just like a valid one.  `advice` may be NULL. */
 static int
 refuse(const char *name, const char *value, const char *why, const char *advice,
     struct fault *fault)
@@ -287,7 +287,7 @@ clean_for_kind(enum option_kind kind, struct span value)
 	case KIND_CHOICE:
 	case KIND_SIGNAL:
 		return clean_word(value);
-	case KIND_WORD: /* cleaning must not make it empty, which is an error */
+	case KIND_WORD: /* an empty value is an error, so keep a lone "" or space */
 		return clean_word(value).len > 0 ? clean_word(value) :
 						   clean_line(value);
 	case KIND_STRING:

@@ -27,8 +27,8 @@ void option_value_store(struct config *cfg, const struct option_def *def,
  * could be empty by mistake. */
 void option_value_warn_if_no_prefix(struct config *cfg, const char *name);
 
-/* Does the option have an effect?  It has none with a number up to 0, without a text, or if a
- * later option has set the same field.  A KIND_CHOICE counts if its value is def->min. */
+/* Is the option in effect?  A text must not be empty, and a number must be positive.  For KIND_SET
+ * and KIND_CHOICE, the field must equal def->min; a later option may have overwritten it. */
 bool option_value_is_on(const struct config *cfg, const struct option_def *def);
 
 #endif

@@ -44,7 +44,7 @@ has_digit(const char *word)
 	return strpbrk(word, SPAN_DIGITS) != NULL;
 }
 
-/* Advises these five fields if rlock would take them.  `zone` may be NULL. */
+/* Suggests these five fields, or returns false if they are not valid.  `zone` may be NULL. */
 static bool
 advise_fields(struct fault *why, const char *zone,
     const char *const field[SCHEDULE_FIELDS])
@@ -127,7 +127,7 @@ advise_for_calendar_event(struct words *w, struct fault *why)
 			return false;
 		i++;
 	}
-	/* For systemd both days have to match, and for cron one of them. */
+	/* systemd requires both day and weekday to match, but cron only one of them. */
 	if (field[SCHEDULE_DAY][0] != '*' && field[SCHEDULE_WEEKDAY][0] != '*')
 		return false;
 	return i + 1 >= w->count &&
@@ -159,8 +159,8 @@ explain_systemd(const char *value, struct words *w, struct fault *why)
 
 /* --- AWS, Quartz and Jenkins ---------------------------------------------- */
 
-/* AWS and Quartz count the days of the week from 1 for Sunday, but Spring from 0.  So only names
- * are certain to mean the same here. */
+/* Sunday is 1 for AWS and Quartz, but 0 for Spring.  Only weekdays that are given by name can
+ * therefore be translated safely. */
 static void
 advise_for_longer_form(char *const *word, struct fault *why)
 {
@@ -267,7 +267,7 @@ explain_random_time(const struct words *w, struct fault *why)
 	return false;
 }
 
-/* The advice is for the value without its setting of the zone, so put that back. */
+/* Puts the user's TZ= or CRON_TZ= back in front of the suggested schedule. */
 static void
 keep_zone_in_advice(const char *setting, int len, struct fault *why)
 {

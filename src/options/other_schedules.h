@@ -14,11 +14,12 @@
  * FAULT_USAGE whose cause completes "VALUE ...", and returns true. */
 bool other_schedule_explain(const char *value, struct fault *why);
 
-/* Do these words, which follow the value of --every and end in NULL, look like the other four
- * fields?  The shell may have replaced each '*' by the names of the files in this directory. */
+/* `words` are the arguments after the value of --every, ending in NULL.  Do they look like the
+ * other four fields of a crontab expression?  The shell may have expanded each '*' to file
+ * names. */
 bool other_schedule_is_unquoted(char *const *words);
 
-/* Sets the FAULT_USAGE for that case.  Returns -1. */
+/* Sets a FAULT_USAGE that tells the user to quote the schedule.  Returns -1. */
 int other_schedule_refuse_unquoted(struct fault *fault);
 
 #endif

@@ -54,7 +54,6 @@ choose_sentinel_password(struct config *cfg, struct endpoint *ep,
 	return 0;
 }
 
-/* The file may be a pipe, so it is read only once for all servers. */
 int
 servers_read_passwords(struct config *cfg, struct fault *fault)
 {
@@ -62,6 +61,7 @@ servers_read_passwords(struct config *cfg, struct fault *fault)
 	char *from_file = NULL;
 	int i, status = 0;
 
+	/* The file may be a pipe, so read it only once for all servers. */
 	if (cfg->password_file != NULL &&
 	    (from_file = password_read(cfg->password_file, &cfg->wait_ms,
 		 fault)) == NULL)

@@ -8,11 +8,11 @@
 
 #include "options/config.h"
 
-/* Adds the default server if none is given, sets cfg->display_name, and adds what the URLs say
- * about TLS to cfg->tls.  Returns 0, or -1 and a fault, also if the URLs do not fit together. */
+/* Adds the default server if none is given, sets cfg->display_name, and adds the TLS parameters of
+ * the URLs to cfg->tls.  Returns 0, or -1 and a fault, for example if the URLs conflict. */
 int servers_complete(struct config *cfg, struct fault *fault);
 
-/* Chooses each server's password: that of cfg->password_file, that of its URL, or
+/* Takes each server's password from cfg->password_file, or else from its URL, or else from
  * cfg->env_password.  Returns 0, or -1 and a fault. */
 int servers_read_passwords(struct config *cfg, struct fault *fault);
 

@@ -21,7 +21,7 @@ struct search {
 	bool any_fits;
 };
 
-/* `source` says where the name comes from, for the message. */
+/* `source` says where the name of the time zone comes from, for the error message. */
 static int
 add_candidate(struct search *s, const char *zone, const char *source,
     struct fault *fault)
@@ -44,7 +44,7 @@ add_candidate(struct search *s, const char *zone, const char *source,
 	return 0;
 }
 
-/* The first candidate is the one that is watched if none fits. */
+/* The order matters: if no time zone fits, --overdue uses the first candidate. */
 static int
 add_candidates(struct search *s, struct buf *warnings, struct fault *fault)
 {
@@ -58,7 +58,7 @@ add_candidates(struct search *s, struct buf *warnings, struct fault *fault)
 	    add_candidate(s, system_zone_file(), "the host's settings",
 		fault) == -1)
 		return -1;
-	/* Not every cron obeys this variable, so a job may work although it is wrong. */
+	/* Some crons ignore CRON_TZ, so a working job may have an invalid value.  Only warn. */
 	if (cron_tz != NULL && cron_tz[0] != '\0' &&
 	    add_candidate(s, cron_tz, "the variable CRON_TZ", &unknown) == -1)
 		buf_printf(warnings, "ignoring the %s%c", FAULT_TEXT(&unknown),

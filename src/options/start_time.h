@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * start_time: for which scheduled time a run with --every was started, and in which zone.
+ * start_time: finds the scheduled time, and the time zone, that a run with --every was started for.
  *
- * Schedulers differ in the zone that they use.  Unless the expression names one, the candidates are
- * those of the variables CRON_TZ and TZ, and that of the host.  A zone fits if one of its scheduled
- * times lies within the grace time before the start.  If none fits, all of them count.
+ * Schedulers differ in the time zone that they use.  Unless the expression names a zone, the
+ * candidates are $CRON_TZ, $TZ and the host's zone.  A zone "fits" if the run started within the
+ * grace time after a scheduled time in that zone.  rlock uses the zones that fit, or all candidates
+ * if none fits.
  */
 #ifndef RLOCK_START_TIME_H
 #define RLOCK_START_TIME_H
@@ -23,20 +24,21 @@ struct start_time {
 
 	/* The rest is only for a crontab expression. */
 	int64_t		 grace_ms;	/* --grace, or its default for this period */
-	bool		 fits;		/* in at least one zone */
-	/* Of the zones that count: the latest scheduled time up to the start, with its zone, and
-	 * the earliest one after the start.  So a success never covers a time that may be due. */
+	bool		 fits;		/* at least one time zone fits */
+	/* Across the zones in use: the latest scheduled time up to the start (in `zone`), and the
+	 * earliest after it.  With a longer period, a success could make rlock skip a due run. */
 	int64_t		 scheduled_ms, next_ms;
 	char		 zone[ZONE_LABEL_MAX];
-	/* The period by which --overdue goes: that of the zone that fits and comes next, or else
-	 * that of TZ or the host. */
+	/* The period that --overdue checks.  It comes from the fitting zone whose next scheduled
+	 * time is earliest.  If no zone fits, it comes from the expression's zone, or else $TZ, or
+	 * else the host's zone. */
 	struct period	 watched;
 	char		 watched_zone[ZONE_LABEL_MAX];
 };
 
 /*
- * Fills in the rest from start->at_ms.  grace_ms is --grace, or 0.  A warning is appended to
- * *warnings, with a NUL.  Returns 0, or -1 and a FAULT_USAGE.
+ * Fills in the other fields from start->at_ms.  grace_ms is --grace, or 0.  May append a
+ * NUL-terminated warning to *warnings.  Returns 0, or -1 and a FAULT_USAGE.
  */
 int start_time_place(struct start_time *start, const struct schedule *s, int64_t grace_ms,
     struct buf *warnings, struct fault *fault);

@@ -22,8 +22,6 @@ total_retry_pause_ms(const struct config *cfg)
 	return sum;
 }
 
-/* Returns how long rlock may wait for a lock: the time of -w, or the sum of the pauses between the
- * retries of -r, whichever is shorter.  Returns CONFIG_FOREVER if there is no limit. */
 int64_t
 wait_limit_ms(const struct config *cfg, int64_t wait_ms)
 {
@@ -37,15 +35,12 @@ wait_limit_ms(const struct config *cfg, int64_t wait_ms)
 	return limit;
 }
 
-/* Has the user told rlock not to wait for a busy lock (-n, -w 0 or -r 0)? */
 bool
 wait_limit_is_single_try(const struct config *cfg, int64_t wait_ms)
 {
 	return wait_limit_ms(cfg, wait_ms) == 0;
 }
 
-/* Returns the time at which a waiter that has begun at started_at gives up, or TIME_NEVER.
- * holder_seen is true once the server has said that somebody holds the lock. */
 int64_t
 wait_limit_ends_at(const struct config *cfg, int64_t wait_ms,
     int64_t started_at, bool holder_seen, bool ignore_retry_limit)
@@ -67,8 +62,6 @@ wait_limit_ends_at(const struct config *cfg, int64_t wait_ms,
 					 system_time_plus(started_at, limit);
 }
 
-/* May a waiter try again after a failure?  With a single try (-n), it may do so only to reach the
- * server, within a --connect-timeout that the user has set. */
 bool
 wait_limit_allows_retry(const struct config *cfg, int64_t wait_ms,
     int64_t waited_ms, bool holder_seen)

@@ -20,7 +20,7 @@
  */
 int64_t wait_limit_ms(const struct config *cfg, int64_t wait_ms);
 
-/* Does the run try only once, as with -n? */
+/* Does the run try only once (-n, -w 0 or -r 0)? */
 bool wait_limit_is_single_try(const struct config *cfg, int64_t wait_ms);
 
 /*
@@ -41,8 +41,9 @@ bool wait_limit_is_single_try(const struct config *cfg, int64_t wait_ms);
 int64_t wait_limit_ends_at(const struct config *cfg, int64_t wait_ms, int64_t started_at, bool holder_seen,
     bool ignore_retry_limit);
 
-/* May a waiter that has waited for waited_ms try again after a failure?  This does not check the
- * time of wait_limit_ends_at, so only a waiter with a single try can get false. */
+/* May a waiter that has waited for waited_ms retry after a failure?  With a single try, it may only
+ * retry to reach the server, within a --connect-timeout that the user has set.  Any other waiter
+ * gets true, since wait_limit_ends_at is not checked. */
 bool wait_limit_allows_retry(const struct config *cfg, int64_t wait_ms, int64_t waited_ms, bool holder_seen);
 
 #endif

@@ -1,7 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * buf: a buffer of bytes that doubles its capacity when it is full.  len <= cap always holds.
- */
 #include "util/buf.h"
 
 #include <stdarg.h>
@@ -49,7 +46,6 @@ buf_put(struct buf *b, const void *data, size_t len)
 	b->len += len;
 }
 
-/* Appends the string without its NUL.  Unlike puts(3), this adds no line feed. */
 void
 buf_puts(struct buf *b, const char *text)
 {
@@ -76,7 +72,6 @@ buf_printf(struct buf *b, const char *fmt, ...)
 	b->len += (size_t)len;
 }
 
-/* Appends a NUL, and returns the bytes as a string, or NULL if memory has run out. */
 char *
 buf_to_string(struct buf *b)
 {

@@ -13,7 +13,7 @@
 #include <stddef.h>
 
 struct buf {
-	char	*data;		/* len bytes in use, no terminating NUL */
+	char	*data;		/* len <= cap bytes in use, no terminating NUL */
 	size_t	 len;
 	size_t	 cap;
 	bool	 failed;	/* memory ran out, so bytes are missing at the end */
@@ -22,7 +22,7 @@ struct buf {
 /* Frees the bytes; *b is then an empty buffer. */
 void buf_free(struct buf *b);
 
-/* Append bytes, a string without its NUL, or formatted text. */
+/* Append bytes, a string (without a NUL or a line feed after it), or formatted text. */
 void buf_put(struct buf *b, const void *data, size_t len);
 void buf_puts(struct buf *b, const char *text);
 void buf_printf(struct buf *b, const char *fmt, ...)

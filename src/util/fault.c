@@ -72,21 +72,18 @@ fault_advise(struct fault *fault, const char *fmt, ...)
 	return -1;
 }
 
-/* Sets a fault for a mistake in the command line or the environment.  Always returns -1. */
 int
 fault_set_usage(struct fault *fault, const char *text)
 {
 	return fault_set(fault, FAULT_USAGE, 0, "%s", text);
 }
 
-/* Sets the fault "out of memory".  Always returns -1. */
 int
 fault_set_no_memory(struct fault *fault)
 {
 	return fault_set(fault, FAULT_SYSTEM, 0, "out of memory");
 }
 
-/* Puts the formatted text and ": " in front of the text of *fault.  Always returns -1. */
 int
 fault_prefix(struct fault *fault, const char *fmt, ...)
 {

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * fault: describes an error.  The function that detects an error writes its cause.
- * Its callers pass the fault on.  They may put a name in front of the cause, such as
- * that of an option, and they may add advice.  Cause and advice become one sentence
- * only when that is printed.  The code determines the exit status.
+ * fault: describes an error.  The function that detects an error writes its cause.  Its callers
+ * pass the fault on.  They may add advice, and a prefix such as the name of an option.  Cause and
+ * advice are joined only when the fault is printed.  The code determines the exit status.
  */
 #ifndef RLOCK_FAULT_H
 #define RLOCK_FAULT_H
@@ -19,8 +18,8 @@ enum fault_code {
 	/* The server can't be reached because of a mistake in the setup, such as a certificate
 	 * that is not trusted.  Users see the same status as above, but it is not an outage. */
 	FAULT_SETUP,
-	/* The server goes on renewing the locks of its holders, but turns this request away for the
-	 * moment.  This has the same status, and is not an outage either. */
+	/* The server rejects this request for now (too many clients, for example), but holders can
+	 * still renew.  The exit status is the same again, and this is not an outage either. */
 	FAULT_TURNED_AWAY,
 	FAULT_REFUSED,		/* wrong password, or missing permissions */
 	/* The server or the key is unsuitable for locks, like a replica, or a key with a list. */

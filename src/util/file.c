@@ -14,8 +14,6 @@
 #include "util/system.h"
 #include "util/timed_write.h"
 
-/* Reads fd to its end, and appends the bytes to *out.  Returns 0, or -1 with errno, which is EFBIG
- * if *out would grow beyond max bytes. */
 int
 file_read(int fd, struct buf *out, size_t max)
 {
@@ -128,7 +126,6 @@ write_and_rename(int fd, const struct buf *text, const char *name,
 	return -1;
 }
 
-/* Like strerror(3), but with the meanings that file_replace gives to EINVAL and ELOOP. */
 const char *
 file_error_text(int error)
 {
@@ -139,8 +136,6 @@ file_error_text(int error)
 	return strerror(error);
 }
 
-/* Creates or replaces the file `target` in one step, so that no reader sees only a part of the
- * text.  Returns 0, or -1 with errno. */
 int
 file_replace(const char *target, const struct buf *text)
 {
@@ -181,7 +176,7 @@ file_leave_directory(void)
 		return;
 	if (getcwd(left_directory, sizeof(left_directory)) == NULL)
 		strcpy(left_directory,
-		    "/dev/null"); /* no file is found there */
+		    "/dev/null"); /* makes relative paths fail */
 	if (chdir("/") == -1)
 		left_directory[0] = '\0';
 }

@@ -28,12 +28,12 @@ int file_read(int fd, struct buf *out, size_t max);
  */
 int file_replace(const char *target, const struct buf *text);
 
-/* Makes / the working directory.  After that, file_full_path still finds a file whose path is
- * relative to the old one.  It returns either `path` or out. */
+/* file_leave_directory changes the working directory to /.  After that, file_full_path resolves a
+ * relative path against the old directory; it returns either `path` or out. */
 void file_leave_directory(void);
 const char *file_full_path(const char *path, char out[PATH_MAX]);
 
-/* Describes an errno of file_replace, or of open(2) with O_NOFOLLOW. */
+/* Like strerror(3), for an errno of file_replace, or of open(2) with O_NOFOLLOW. */
 const char *file_error_text(int error);
 
 /* Writes the whole text to stdout.  Returns 0, or -1 and sets *fault, for example when the disk is

@@ -1,12 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * holder_token: makes and parses tokens.  A token is "rlock:1:", 32 hex digits, and the fields
- * ":HOST:USER:PID:START_MS:NOTE".  The fields are cut and percent-escaped, so a new token fits
- * in TOKEN_MAX bytes, and contains no blanks or control characters.  The first 8 digits are the
- * CRC-32 of the lock's key, and the other 24 are random, or end in STOP_DIGITS.
- *
- * A nested run is an rlock that a holder's command has started for the same lock.
- */
 #include "util/holder_token.h"
 
 #include <inttypes.h>
@@ -28,7 +20,8 @@
  * that is stored as the value of the lock. */
 #define NESTED "/nested"
 #define NESTED_LEN (sizeof(NESTED) - 1)
-/* Release 0.1.0 sees random digits in this mark.  It must not change. */
+/* The last hex digits in the token of a run that obeys --stop.  Version 0.1.0 takes them for random
+ * digits.  Later versions look for them, so they must not change. */
 #define STOP_DIGITS "570b01"
 #define STOP_DIGITS_AT (TOKEN_PREFIX_LEN + TOKEN_ID_LEN - strlen(STOP_DIGITS))
 #define FIELD_LEN TOKEN_NOTE_MAX /* a decoded field is cut to this many bytes */
@@ -36,8 +29,6 @@
 static const char unescaped[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 				"abcdefghijklmnopqrstuvwxyz0123456789._-@+";
 
-/* Collects what a token says about this process: its host, user and PID, and the current time as
- * its start time.  note may be NULL, and is not copied. */
 void
 token_holder_init(struct token_holder *holder, const char *note)
 {
@@ -62,8 +53,6 @@ append_field(char *out, const char *text, size_t max)
 		    (unsigned char)text[i]);
 }
 
-/* Writes a new token to out[TOKEN_MAX].  `lock` is the key of the lock.  Returns 0, or -1 if the
- * system has no random numbers. */
 int
 token_make(const struct token_holder *holder, const char *lock, char *out)
 {
@@ -86,7 +75,6 @@ token_make(const struct token_holder *holder, const char *lock, char *out)
 	return 0;
 }
 
-/* Returns whether text has the form of a token.  The fields after the digits are not checked. */
 bool
 token_is_valid(const char *text, size_t len)
 {
@@ -110,7 +98,6 @@ token_can_stop(const char *text)
 	    0;
 }
 
-/* Returns whether text is the value that keeps a lock taken after a run, for --min-hold. */
 bool
 token_is_placeholder(const char *text, size_t len)
 {
@@ -184,8 +171,6 @@ read_fields(const char *text, size_t len, bool raw, struct token_fields *f)
 	decode_field(&text, &len, FIELD_LAST, raw, f->note);
 }
 
-/* Splits a token, or the placeholder of --min-hold, into its fields.  For any other text, f->valid
- * is false.  Control characters in the fields are escaped, unless `raw` is true. */
 void
 token_parse(const char *text, size_t len, bool raw, struct token_fields *f)
 {

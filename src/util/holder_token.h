@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * holder_token: the value that identifies one holder or waiter of a lock on the
- * server: "rlock:1:", 32 hex digits and ":HOST:USER:PID:START_MS:NOTE".  In the
- * last five fields, every character but letters, digits and ._-@+ is
- * percent-escaped.  The digits make a token unique.  The fields after them tell
- * people who holds the lock.
+ * holder_token: the value that identifies one holder or waiter of a lock on the server: "rlock:1:",
+ * 32 hex digits and ":HOST:USER:PID:START_MS:NOTE".  The last five fields are cut to fit TOKEN_MAX,
+ * and every character in them but letters, digits and ._-@+ is percent-escaped.  The digits make a
+ * token unique.  The fields after them tell people who holds the lock.
  */
 #ifndef RLOCK_HOLDER_TOKEN_H
 #define RLOCK_HOLDER_TOKEN_H
@@ -29,14 +28,13 @@ struct token_holder {
 	bool	 can_stop;	/* the process obeys --stop */
 };
 
-/* Collects the data of this process.  note may be NULL, and is not copied. */
+/* Collects the data of this process; started_ms is now.  note may be NULL, and is not copied. */
 void token_holder_init(struct token_holder *holder, const char *note);
 
 /* Writes a new token to out[TOKEN_MAX].  The first eight hex digits are the CRC-32 of `lock`, the
- * lock's key; the others are random, except for a mark at their end if holder->can_stop.
- * A waiter's Pub/Sub channel is named after all the digits, so
- * a script can find the waiters of a lock by the first eight, even if the queue is lost.  Returns
- * 0, or -1 if the system has no random numbers. */
+ * lock's key; the others are random, but the last six are fixed if holder->can_stop.  A waiter's
+ * Pub/Sub channel is named after all the digits, so a script can find the waiters of a lock by the
+ * first eight, even if the queue is lost.  Returns 0, or -1 if the system has no random numbers. */
 int token_make(const struct token_holder *holder, const char *lock, char *out);
 
 /* Whether text has the form of a token: "rlock:1:", 32 lower-case hex digits, and then ':' or the
@@ -50,13 +48,13 @@ bool token_can_stop(const char *text);
  * lock, it copies the first one, which the server will then not know. */
 void token_choose(const char *list, const char *lock, char *out);
 
-/* Empties the field PID of a token or placeholder, so that no description of it has that number. */
+/* Empties the PID field of a token or placeholder, so that messages do not show the PID. */
 void token_remove_pid(char *token);
 
-/* Returns where the list has a token for this lock, or NULL. */
+/* Returns a pointer to this lock's token in the list, or NULL. */
 const char *token_find(const char *list, const char *lock);
 
-/* The number with which the digits of each token for this lock begin. */
+/* The CRC-32 that forms the first eight hex digits of each token for this lock. */
 uint32_t token_hash_of_lock(const char *lock);
 
 /* Whether text is the placeholder that keeps a lock taken after its run has ended,

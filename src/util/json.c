@@ -57,7 +57,6 @@ json_close_object(struct buf *out)
 	buf_puts(out, "}");
 }
 
-/* Closes the outermost object, and ends its line. */
 void
 json_close_document(struct buf *out)
 {
@@ -77,7 +76,6 @@ json_close_list(struct buf *out)
 	buf_puts(out, "]");
 }
 
-/* Writes the text as a JSON string, or null if the text is empty. */
 void
 json_put_text_or_null(struct buf *out, const char *name, const char *text)
 {
@@ -88,7 +86,6 @@ json_put_text_or_null(struct buf *out, const char *name, const char *text)
 		put_string(out, text);
 }
 
-/* Writes the number, or null if it is negative. */
 void
 json_put_number_or_null(struct buf *out, const char *name, int64_t value)
 {

@@ -289,8 +289,6 @@ log_say(const struct log *log, enum log_level level, const char *fmt, ...)
 	va_end(ap);
 }
 
-/* Prints a message, as log_say does.  With --log json, the line also has the name and the fields of
- * the event, and `level` is ignored: the line needs -v only if event->detail is true. */
 void
 log_say_event(const struct log *log, enum log_level level,
     const struct log_event *event, const char *fmt, ...)
@@ -304,8 +302,6 @@ log_say_event(const struct log *log, enum log_level level,
 	va_end(ap);
 }
 
-/* Returns whether TERM names a terminal that can erase a line, which a progress line needs.  This
- * does not check that stderr is a terminal. */
 bool
 log_can_show_progress(void)
 {
@@ -354,7 +350,6 @@ log_progress_fits(const struct log *log, const char *text)
 	return text_count_columns(line, len) <= columns_for_progress();
 }
 
-/* Shows a temporary line on the terminal, such as a countdown.  The next line replaces it. */
 void
 log_show_progress(const struct log *log, const char *fmt, ...)
 {

@@ -25,8 +25,8 @@ struct log {
 	/* The name of the lock that follows "rlock: " in every line, or NULL.  Only the first 100
 	 * bytes of a longer name are shown, with "..." after them. */
 	const char	*lock_name;
-	/* rlock leads its process group, as when it is typed at a prompt.  Under make -j or in a
-	 * script, a line that is redrawn would erase the output of other programs. */
+	/* rlock may redraw a line, because it leads its process group, as when started at a prompt.
+	 * Under make -j or in a script, redrawing would erase the output of other programs. */
 	bool		 owns_line;
 };
 
@@ -87,6 +87,8 @@ void log_show_progress(const struct log *log, const char *fmt, ...)
 
 /* Returns whether log_show_progress would show all of this text. */
 bool log_progress_fits(const struct log *log, const char *text);
+
+/* Whether TERM names a terminal that can erase a line.  stderr itself is not checked. */
 bool log_can_show_progress(void);
 void log_erase_progress(void);
 

@@ -1,11 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * loop: waits for descriptors, signals and timers with poll(2), and calls their callbacks.
- *
- * All timers share one timerfd, which is set to the earliest of them.  When that timer is
- * cleared or set to a later time, the timerfd is not changed.  This saves a system
- * call, and at most wakes the process up once too often.
- */
 #include "util/loop.h"
 
 #include <errno.h>
@@ -39,8 +32,6 @@ struct loop {
 	struct pollfd *fds; /* the array for poll(2) */
 };
 
-/* Makes a loop.  It also blocks all signals, except those of a crash such as SIGSEGV, so that the
- * loop can read them from a signalfd. */
 struct loop *
 loop_new(struct fault *fault)
 {
@@ -209,6 +200,8 @@ arm_timerfd(struct loop *loop)
 	for (t = loop->timers; t != NULL; t = t->next)
 		if (t->at < at)
 			at = t->at;
+	/* If the earliest timer was cleared or postponed, leave the timerfd as it is.  This saves a
+	 * system call, and at most wakes the process once too often. */
 	if (at >= loop->armed_at)
 		return;
 	/* The time 0 would switch the timerfd off.  The time 1, which is 1 ms after boot, is also
@@ -312,7 +305,6 @@ loop_stop(struct loop *loop)
 	loop->stopped = true;
 }
 
-/* Waits until w->fd is ready, and calls w->fn.  No other callback runs in the meantime. */
 void
 loop_wait_for_one_watch(struct loop_watch *w)
 {

@@ -24,7 +24,7 @@ struct loop;
 enum loop_sender {
 	LOOP_SENT_BY_PROCESS,	/* with kill(2), or the like */
 	LOOP_SENT_BY_KERNEL,	/* for example because of Ctrl-C, or the end of a child */
-	LOOP_SENT_BY_TIMER	/* by a timer of this process, see util/log */
+	LOOP_SENT_BY_TIMER	/* by a timer of this process, see util/timed_write */
 };
 
 struct loop_signal {

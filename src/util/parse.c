@@ -286,8 +286,6 @@ parse_count(const char *text, int64_t min, int64_t max, int64_t *value,
 	return 0;
 }
 
-/* Returns the number that the len bytes of text spell in decimal digits.  Returns -1 for any other
- * text, and if the number is not from min to max. */
 int64_t
 parse_digits(const char *text, size_t len, int64_t min, int64_t max)
 {
@@ -297,8 +295,6 @@ parse_digits(const char *text, size_t len, int64_t min, int64_t max)
 									     -1;
 }
 
-/* Parses the number at the start of *text, which must be followed by a blank, and moves *text past
- * that blank.  Returns 0 or -1. */
 int
 parse_number_and_blank(const char **text, int64_t *value)
 {

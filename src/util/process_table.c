@@ -178,7 +178,6 @@ process_table_can_list_children(void)
 	return access("/proc/thread-self/children", R_OK) == 0;
 }
 
-/* Each thread has children of its own. */
 void
 process_table_append_children(struct process_table *t, pid_t parent)
 {
@@ -188,6 +187,7 @@ process_table_append_children(struct process_table *t, pid_t parent)
 	DIR *dir;
 	int pid;
 
+	/* /proc lists the children of each thread separately. */
 	snprintf(path, sizeof(path), "/proc/%d/task", (int)parent);
 	if ((dir = opendir(path)) == NULL)
 		return;

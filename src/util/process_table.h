@@ -26,13 +26,13 @@ struct process {
 	pid_t	 pid;
 	pid_t	 parent;	/* 0 if there is none */
 	pid_t	 session;
-	char	 name[16];	/* of its program, cut to this size */
+	char	 name[16];	/* the program's name, cut to fit */
 	uint64_t started;	/* in ticks; tells apart processes with one ID */
 	enum process_state state;
 	uint64_t caught;	/* a bit for each signal that has a handler */
-	uint64_t blocked;	/* a bit for each signal that it blocks */
-	bool	 is_active;	/* it runs, or is in a system call that no signal interrupts */
-	bool	 is_thread;	/* the ID is that of a process's further thread */
+	uint64_t blocked;	/* a bit for each blocked signal */
+	bool	 is_active;	/* running, or in uninterruptible sleep (state R or D) */
+	bool	 is_thread;	/* `pid` is a thread other than the main thread */
 	bool	 is_interactive; /* a shell that reads commands at a terminal */
 	bool	 is_fork;	/* it runs its parent's program, as a subshell does */
 	bool	 chosen;	/* for the caller */
@@ -54,31 +54,31 @@ uint64_t process_pid_namespace(void);
 bool process_catches(const struct process *p, int signal);
 bool process_blocks(const struct process *p, int signal);
 
-/* The ID that the kernel has given out last, or 0 if /proc does not show it.  IDs grow until they
- * reach the kernel's limit. */
+/* The PID that the kernel has assigned last, or 0 if /proc does not show it.  PIDs increase until
+ * they wrap around at the kernel's limit. */
 pid_t process_newest_pid(void);
 
 /* The table is empty if it is not available. */
 struct process_table process_table_read(void);
 
-/* The process and its ancestors, the nearest first, and so not sorted by ID. */
+/* Returns the process and its ancestors, nearest first.  The table is not sorted by ID. */
 struct process_table process_table_read_ancestors(pid_t pid);
 
-/* Append a process, and so perhaps end the order by ID.  Returns false if there is no memory. */
+/* Appends a process, which may leave the table unsorted.  Returns false if there is no memory. */
 bool process_table_append(struct process_table *t, struct process p);
 
 /* Can process_table_append_children be used?  That depends on how the kernel was built. */
 bool process_table_can_list_children(void);
 
-/* Append the children of a process, with nothing but their IDs.  Unlike process_table_read, this
- * takes no longer on a host with many processes. */
+/* Appends the children of a process, and sets only their `pid`.  Unlike process_table_read, this
+ * does not get slower on a host with many processes. */
 void process_table_append_children(struct process_table *t, pid_t parent);
 
 /* Returns NULL if there is no such process. */
 struct process *process_table_find(const struct process_table *t, pid_t pid);
 
-/* Unlike process_table_find, this does not need the order by ID.  pid may come from a token, and
- * be too large for a pid_t. */
+/* Unlike process_table_find, this works on an unsorted table.  pid is an int64_t because it may
+ * come from a token, and be too large for a pid_t. */
 bool process_table_has(const struct process_table *t, int64_t pid);
 
 /* Also choose all descendants of the processes that are chosen. */

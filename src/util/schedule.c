@@ -20,7 +20,7 @@
 #define MINUTE INT64_C(60)
 #define HOUR (60 * MINUTE)
 #define DAY (24 * HOUR)
-/* cron takes a larger change for a correction of the clock. */
+/* cron treats a larger jump of the clock as a correction, not as daylight saving time. */
 #define CHANGE_MAX (3 * HOUR)
 /* February 29 falls on each weekday at least once in 40 years. */
 #define SEARCH_MAX (41 * 366 * DAY)
@@ -63,8 +63,8 @@ has_day(const struct schedule *s, int month, int mday, int wday)
 	    (s->either_day ? day || weekday : day && weekday);
 }
 
-/* The least number of days between two days that match.  The calendar repeats after 28 years,
- * and this looks at two such cycles, from Monday, January 1, 2001. */
+/* Returns the smallest gap, in days, between two matching days.  The calendar repeats after 28
+ * years, and the loop covers two such cycles, from Monday, January 1, 2001. */
 static int64_t
 count_days_between(const struct schedule *s)
 {
@@ -295,7 +295,7 @@ read_fields(struct schedule *s, const char *text, struct fault *fault)
 	return 0;
 }
 
-/* A crontab may have the zone in quotes. */
+/* Copies the time zone to s->zone, without the quotes that a crontab allows around it. */
 static int
 read_zone(struct schedule *s, struct fault *fault)
 {

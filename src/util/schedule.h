@@ -15,7 +15,7 @@
 #include "util/fault.h"
 
 #define SCHEDULE_TEXT_MAX	256
-/* A timer may fire this much too early. */
+/* A scheduler may start a job this long before its scheduled time. */
 #define SCHEDULE_EARLY_MS	5000
 
 enum schedule_field {
@@ -29,9 +29,9 @@ struct schedule {
 	bool	 either_day;	/* the day or the weekday has to match, not both */
 	/* The same for all spellings of these times, in any zone.  Never 0. */
 	int64_t	 id;
-	/* The shortest time between two scheduled times, while the clocks do not change. */
+	/* The shortest gap between two scheduled times, ignoring daylight saving time. */
 	int64_t	 shortest_ms;
-	char	 zone[SCHEDULE_TEXT_MAX];	/* of CRON_TZ= or TZ=, or "" */
+	char	 zone[SCHEDULE_TEXT_MAX];	/* from CRON_TZ= or TZ=, or "" */
 	char	 text[SCHEDULE_TEXT_MAX];	/* with one blank between words */
 };
 
@@ -52,13 +52,13 @@ const char *schedule_find_duration(const char *text);
 /* Returns 0, or -1 and a FAULT_USAGE. */
 int schedule_parse(struct schedule *s, const char *text, struct fault *fault);
 
-/* Find the period that begins with the last scheduled time up to at_ms, in this zone (see
+/* Finds the period that begins with the last scheduled time up to at_ms, in this time zone (see
  * util/zone.h).  Returns 0, or -1 if the zone is unknown or no time matches. */
 int schedule_find_period(const struct schedule *s, const char *zone, int64_t at_ms,
     struct period *period);
 
-/* How late a start is normal.  given_ms is --grace.  If that is 0, the result is three minutes, or
- * half of the period if that is less. */
+/* Returns how late a run may start and still be on time: given_ms (--grace), or if that is 0, three
+ * minutes or half the period, whichever is shorter. */
 int64_t schedule_grace_ms(int64_t given_ms, int64_t period_ms);
 
 #endif

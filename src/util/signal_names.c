@@ -63,8 +63,6 @@ parse_realtime_offset(const char *text, char sign, int base)
 	return sign == '+' ? base + (int)n : base - (int)n;
 }
 
-/* Returns the number of a signal given as "TERM", "SIGTERM", "15" or "RTMIN+3", or -1 if there is
- * no such signal. */
 int
 signal_parse(const char *text)
 {

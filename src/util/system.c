@@ -31,7 +31,6 @@ read_clock_us(clockid_t id)
 	return (int64_t)ts.tv_sec * 1000000 + ts.tv_nsec / 1000;
 }
 
-/* Returns the milliseconds since the host has booted, including the time that it was suspended. */
 int64_t
 system_now(void)
 {
@@ -50,7 +49,6 @@ system_wall_ms(void)
 	return read_clock_us(CLOCK_REALTIME) / 1000;
 }
 
-/* Returns `at` plus `ms`.  If the sum overflows, returns TIME_NEVER, a time that never comes. */
 int64_t
 system_time_plus(int64_t at, int64_t ms)
 {
@@ -59,7 +57,6 @@ system_time_plus(int64_t at, int64_t ms)
 	return __builtin_add_overflow(at, ms, &sum) ? TIME_NEVER : sum;
 }
 
-/* Returns the point in time that is `ms` milliseconds from now. */
 int64_t
 system_now_plus(int64_t ms)
 {
@@ -85,7 +82,6 @@ system_random_bytes(void *out, size_t len)
 	return get_random_bytes(out, len, 0);
 }
 
-/* Returns a random number from 0 to bound - 1, or 0 if bound is 0. */
 uint32_t
 system_random_below(uint32_t bound)
 {
@@ -140,7 +136,6 @@ system_user_name(char *out, size_t cap)
 		    user);
 }
 
-/* Makes ps(1) and pkill(1) see `name` instead of the name and the arguments of this process. */
 void
 system_set_process_name(const char *name)
 {
@@ -162,12 +157,6 @@ system_set_process_name(const char *name)
 	memcpy(from, name, size < strlen(name) ? size : strlen(name));
 }
 
-/*
- * Opens /dev/null for each of stdin, stdout and stderr that is closed.  Otherwise the next file or
- * connection that rlock opens would get this descriptor, and messages would be written into it.
- * stdout is opened for reading only: writes to it must still fail, or --acquire would succeed
- * although nobody gets its token.  Returns which descriptors were closed (bit n for descriptor n).
- */
 unsigned int
 system_open_missing_stdio(void)
 {
@@ -190,7 +179,6 @@ system_open_missing_stdio(void)
 	return closed;
 }
 
-/* Returns the width of the terminal at stdout, or 0 if stdout is not a terminal. */
 size_t
 system_stdout_columns(void)
 {
@@ -211,7 +199,6 @@ system_has_terminal(void)
 
 /* --- what a signal does ---------------------------------------------------- */
 
-/* Returns what the signal would do to this process if it were not blocked. */
 enum signal_action
 system_signal_effect(int number)
 {
@@ -277,7 +264,6 @@ make_signal_set(sigset_t *set, uint64_t bits)
 	memcpy(set, words, sizeof(words));
 }
 
-/* Blocks all signals except those that report a crash, such as SIGSEGV. */
 void
 system_block_signals(sigset_t *blocked, sigset_t *old)
 {
@@ -301,8 +287,6 @@ system_make_set_of_one_signal(sigset_t *set, int number)
 	make_signal_set(set, UINT64_C(1) << (number - 1));
 }
 
-/* Works like sigprocmask(2), but calls the kernel directly, because libc does not let a program
- * block the signals that libc uses itself. */
 int
 system_change_signal_mask(int how, const sigset_t *set, sigset_t *old)
 {
@@ -311,9 +295,6 @@ system_change_signal_mask(int how, const sigset_t *set, sigset_t *old)
 	return (int)syscall(SYS_rt_sigprocmask, how, set, old, KERNEL_SET_SIZE);
 }
 
-/* A write that fails with `error` EPIPE or EFBIG also raises SIGPIPE or SIGXFSZ.  This function
- * discards that signal, so that rlock does not take it for one from another process.  It keeps a
- * signal that is in `before`, the set that was pending before the write.  `before` may be NULL. */
 void
 system_discard_signal_of_failed_write(int error, const sigset_t *before)
 {

@@ -36,7 +36,7 @@ int64_t system_now_plus(int64_t ms);
 int system_random_bytes(void *out, size_t len);
 
 /* Returns a random number from 0 to bound - 1, evenly distributed, to spread
- * retries.  It never fails: without random numbers it uses the clock. */
+ * retries.  It never fails: without random numbers it uses the clock.  A bound of 0 gives 0. */
 uint32_t system_random_below(uint32_t bound);
 
 /* Write the name of this host, or of the user who runs rlock, to out.  A name that is too long is
@@ -49,8 +49,10 @@ void system_user_name(char *out, size_t cap);
  * This overwrites the strings that main got in argv. */
 void system_set_process_name(const char *name);
 
-/* Opens /dev/null for each of stdin, stdout and stderr that is closed.  Returns which of them were
- * closed (bit n for descriptor n). */
+/* Opens /dev/null for each of stdin, stdout and stderr that is closed.  Otherwise the next file or
+ * connection would get that descriptor, and messages would be written into it.  stdout is opened
+ * read-only: writes must still fail, or --acquire would succeed although nobody gets its token.
+ * Returns which descriptors were closed (bit n for descriptor n). */
 unsigned int system_open_missing_stdio(void);
 
 /* Returns the width of the terminal at stdout, or 0 if stdout is not a terminal. */

@@ -10,7 +10,6 @@
 #include <time.h>
 #include <wchar.h>
 
-/* Returns the number of bytes of the first UTF-8 character of text, or 0 if it is not valid. */
 size_t
 text_char_len(const char *text, size_t len)
 {
@@ -87,8 +86,6 @@ escape_byte(char c, char *out, size_t cap)
 	    (unsigned)(unsigned char)c);
 }
 
-/* Copies as much of text as fits to out, and escapes control characters and invalid UTF-8.  Sets
- * *used to the number of bytes taken from text, and returns the length of the result. */
 size_t
 text_escape_part(char *out, size_t cap, const char *text, size_t len,
     size_t *used)
@@ -119,8 +116,6 @@ text_escape_part(char *out, size_t cap, const char *text, size_t len,
 	return done;
 }
 
-/* Makes text safe to print: copies as much as fits to out, and writes control characters and
- * invalid UTF-8 as escapes, such as \n or \x1b.  Returns the length of the result. */
 size_t
 text_escape(char *out, size_t cap, const char *text, size_t len)
 {
@@ -129,7 +124,6 @@ text_escape(char *out, size_t cap, const char *text, size_t len)
 	return text_escape_part(out, cap, text, len, &used);
 }
 
-/* Returns how many bytes of text fit into max bytes without splitting a UTF-8 character. */
 size_t
 text_len_fitting_bytes(const char *text, size_t len, size_t max)
 {
@@ -230,8 +224,6 @@ text_free_secret(char *secret)
 	free(secret);
 }
 
-/* This works bit by bit, without the usual table.  That is fast enough, since all texts are
- * short, such as the name of a lock. */
 uint32_t
 text_crc32(const void *data, size_t len)
 {
@@ -239,6 +231,7 @@ text_crc32(const void *data, size_t len)
 	uint32_t crc = UINT32_MAX;
 	int bit;
 
+	/* The usual table is not needed, since all texts are short, such as the name of a lock. */
 	for (; len > 0; len--) {
 		crc ^= *p++;
 		for (bit = 0; bit < 8; bit++)
@@ -247,7 +240,6 @@ text_crc32(const void *data, size_t len)
 	return ~crc;
 }
 
-/* Writes a time in ms since 1970 as the local date and time, or "" if it is not valid. */
 const char *
 text_format_local_time(int64_t ms, char *out, size_t cap)
 {
@@ -260,7 +252,6 @@ text_format_local_time(int64_t ms, char *out, size_t cap)
 	return out;
 }
 
-/* Writes a time in ms since 1970 as UTC, such as "2026-12-17T07:19:29.250Z". */
 const char *
 text_format_utc(int64_t wall_ms, char out[TEXT_UTC_MAX])
 {
@@ -278,8 +269,7 @@ text_format_utc(int64_t wall_ms, char out[TEXT_UTC_MAX])
 const char *
 text_format_duration(int64_t ms, char out[TEXT_DURATION_MAX])
 {
-	/* Minutes are used from 2 min on, hours from 2 h on, and days from 2 d
-	 * on. */
+	/* Use the largest unit that gives a number of at least 2. */
 	static const struct {
 		int64_t ms;
 		const char *name;

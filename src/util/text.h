@@ -57,7 +57,7 @@ void text_append(char *out, size_t cap, const char *format, ...)
 #define TEXT_DURATION_MAX 32
 const char *text_format_duration(int64_t ms, char out[TEXT_DURATION_MAX]);
 
-/* Writes a duration as an option takes it, such as "90s" or "366d".  Returns out. */
+/* Writes a duration in the syntax of the options, such as "90s" or "366d".  Returns out. */
 const char *text_format_exact_duration(int64_t ms, char out[TEXT_DURATION_MAX]);
 
 /* Returns the CRC-32 of gzip and zlib (RFC 1952, section 8).  --shard uses it to choose one of
@@ -77,8 +77,8 @@ void text_free_secret(char *secret);
  * Writes "" if the time is negative or after TEXT_TIME_MAX_MS.  Returns out. */
 const char *text_format_local_time(int64_t ms, char *out, size_t cap);
 
-/* Writes a time, given in ms since 1970, to out in UTC and the format of RFC 3339, with
- * milliseconds.  Returns out, or "" if the year does not fit into an int. */
+/* Writes a time, given in ms since 1970, to out as in "2026-12-17T07:19:29.250Z" (RFC 3339).
+ * Returns out, or "" if the year does not fit into an int. */
 #define TEXT_UTC_MAX 48
 const char *text_format_utc(int64_t wall_ms, char out[TEXT_UTC_MAX]);
 

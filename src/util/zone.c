@@ -103,7 +103,7 @@ zone_offset(int64_t at)
 	return localtime_r(&t, &tm) == NULL ? 0 : tm.tm_gmtoff / 60 * 60;
 }
 
-/* With only_zone, this writes just the abbreviation. */
+/* Writes the time in the zone `name`, or with only_zone just the zone's abbreviation. */
 static void
 format_in_zone(const char *name, int64_t ms, bool only_zone, char *out,
     size_t cap)

@@ -20,11 +20,11 @@ struct zone {
 	char	 setting[PATH_MAX];
 };
 
-/* The name of a zone is what TZ takes: "Europe/Berlin", "EST5EDT,M3.2.0,M11.1.0" or a path. */
+/* A time zone is named as in TZ: "Europe/Berlin", "EST5EDT,M3.2.0,M11.1.0" or a path. */
 bool zone_is_known(const char *name);
 
-/* Use this zone.  Returns false if it is unknown.  After true, the environment must not be used
- * until zone_leave. */
+/* Switches the process to this time zone, or returns false if the zone is unknown.  This replaces
+ * `environ`, so do not use the environment until zone_leave. */
 bool zone_enter(struct zone *z, const char *name);
 void zone_leave(const struct zone *z);
 
@@ -32,12 +32,12 @@ void zone_leave(const struct zone *z);
  * 1970.  The result is a whole number of minutes. */
 int64_t zone_offset(int64_t at);
 
-/* Writes a name that means this zone to people and to other hosts.  For a file that is not a link
- * to a zone of tzdata, that is its abbreviation at at_ms. */
+/* Writes a name for the time zone that people and other hosts understand.  For a file that is
+ * neither in tzdata nor a link to it, writes the abbreviation in effect at at_ms, such as "CET". */
 void zone_write_label(const char *name, int64_t at_ms, char out[ZONE_LABEL_MAX]);
 
-/* Writes a time such as "2026-12-17 02:00 CET", and returns out.  If the zone is NULL or unknown,
- * the time is in that of this process.  A time that is negative or too large is "-". */
+/* Writes a time such as "2026-12-17 02:00 CET", or "-" if ms is negative or too large, and returns
+ * out.  If `name` is NULL or unknown, uses the time zone of this process. */
 const char *zone_format_minute(const char *name, int64_t ms, char out[ZONE_TIME_MAX]);
 
 #endif
