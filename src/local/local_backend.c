@@ -81,7 +81,7 @@ name_waiter_as_holder(struct local_backend *l, int first, struct answer *a)
 {
 	struct record r;
 
-	local_queue_read(&l->queue, first, &r);
+	lockfile_read_record(&l->lock.set.main, first, &r);
 	if (r.state == RECORD_WAITS)
 		conflict_set_busy_from_record(a, &r, -1);
 }
@@ -308,7 +308,6 @@ local_backend_new(struct loop *loop, const char *path, struct fault *fault)
 		fault_set_no_memory(fault);
 		return NULL;
 	}
-	l->directory.fd = -1;
 	if (directory_open(&l->directory, path, fault) == -1) {
 		free(l);
 		return NULL;

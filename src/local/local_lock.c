@@ -10,7 +10,6 @@
 #include "local/local_lock.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "util/system.h"

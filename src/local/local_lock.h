@@ -9,8 +9,6 @@
 #define RLOCK_LOCAL_LOCK_H
 
 #include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 
 #include "util/fault.h"
 #include "protocol/answer.h"

@@ -209,12 +209,6 @@ local_queue_has_live_waiter(const struct local_queue *q)
 	return false;
 }
 
-void
-local_queue_read(const struct local_queue *q, int entry, struct record *r)
-{
-	lockfile_read_record(file_of(q), entry, r);
-}
-
 int
 local_queue_rank(const struct local_queue *q)
 {

@@ -54,9 +54,6 @@ bool local_queue_has_live_waiter(const struct local_queue *q);
 /* Notify this waiter, unless its bell is already rung.  Returns the ms until it will be skipped. */
 int64_t local_queue_notify(const struct local_queue *q, int entry);
 
-/* Reads the record of this waiter. */
-void local_queue_read(const struct local_queue *q, int entry, struct record *r);
-
 /* Returns the number of waiters before this run, up to LOCAL_QUEUE_RANK_MAX. */
 int local_queue_rank(const struct local_queue *q);
 

@@ -78,10 +78,7 @@ finish_discovery(struct discovery *d, const char *host, int port)
 	void *arg = d->arg;
 	struct fault fault = d->fault;
 	struct discovery_hosts swap;
-	char name[DISCOVERY_HOST_MAX] = "";
 
-	if (host != NULL)
-		snprintf(name, sizeof(name), "%s", host);
 	if (d->new_hosts.count > 0) {
 		swap = *d->more_hosts;
 		*d->more_hosts = d->new_hosts;
@@ -90,7 +87,7 @@ finish_discovery(struct discovery *d, const char *host, int port)
 		d->new_hosts = swap;
 	}
 	discovery_cancel(d);
-	fn(arg, host == NULL ? NULL : name, port, host == NULL ? &fault : NULL);
+	fn(arg, host, port, host == NULL ? &fault : NULL);
 }
 
 static void

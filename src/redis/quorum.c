@@ -142,12 +142,6 @@ ask_server(struct quorum_server *s, enum lock_op op, bool outside_round)
 	}
 }
 
-static void
-ask_server_to_release(struct quorum_server *s, bool outside_round)
-{
-	ask_server(s, LOCK_RELEASE_HELD, outside_round);
-}
-
 /*
  * Release the lock on this server, which has granted it, or may still do so.
  * The release follows the request for the lock on the same connection.
@@ -168,7 +162,7 @@ release_on_server(struct quorum_server *s)
 	if (s->unanswered)
 		backend_abandon(s->server, &s->lock, &s->release);
 	else
-		ask_server_to_release(s, true);
+		ask_server(s, LOCK_RELEASE_HELD, true);
 	s->granted = s->maybe_granted = s->unanswered = false;
 }
 
@@ -879,7 +873,7 @@ ask_to_release(struct quorum *q, const struct lock *lock,
 		if (is_being_released(s))
 			s->outside_round = false;
 		else if (s->granted)
-			ask_server_to_release(s, false);
+			ask_server(s, LOCK_RELEASE_HELD, false);
 		else if (s->maybe_granted && !s->unanswered &&
 		    backend_contact(s->server).has_sent)
 			release_and_wait_for_straggler(s);

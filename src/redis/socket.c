@@ -145,8 +145,7 @@ cancel_attempts_and_lookup(struct socket *s)
 	for (i = 0; i < ADDRESSES_MAX; i++)
 		unwatch_and_close(s, &s->attempts[i].watch);
 	loop_timer_clear(s->loop, &s->timer);
-	if (s->resolve != NULL)
-		resolve_free(s->resolve);
+	resolve_free(s->resolve);
 	s->resolve = NULL;
 }
 
@@ -386,11 +385,8 @@ socket_open(struct loop *loop, const struct endpoint *endpoint,
 	}
 	loop_timer_init(&s->timer, socket_on_timer, s);
 	loop_timer_init(&s->probe_timer, socket_on_probe_timer, s);
-	if (tls != NULL && (s->tls = tls_new(tls, endpoint, fault)) == NULL) {
-		socket_close(s);
-		return NULL;
-	}
-	if (find_addresses(s, fault) == -1) {
+	if ((tls != NULL && (s->tls = tls_new(tls, endpoint, fault)) == NULL) ||
+	    find_addresses(s, fault) == -1) {
 		socket_close(s);
 		return NULL;
 	}
