@@ -7,7 +7,7 @@
 #ifndef RLOCK_NEW_FILE_H
 #define RLOCK_NEW_FILE_H
 
-/* Returns a descriptor of the empty file, or -1 with errno, which is EEXIST if the name is taken. */
+/* Returns a descriptor of the empty file, or -1 with errno (EEXIST if the name is taken). */
 int new_file_create(int dir_fd, const char *name);
 
 #endif
