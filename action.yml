@@ -3,30 +3,30 @@ description: Hold a lock on Redis or Valkey from this step to the end of the job
 branding: {icon: lock, color: gray-dark}
 inputs:
   key:
-    description: The name of the lock, or several names, one a line
+    description: The name of the lock, or several names, one per line
     required: true
   url:
-    description: The server; by default RLOCK_URL, or the host's configuration file
+    description: The server URL. Defaults to RLOCK_URL, or to the URL in the host's configuration file
     default: default
   wait:
-    description: Give up after this time, such as 20m; by default never
+    description: How long to wait for the lock, such as 20m. By default, there is no limit
   ttl:
-    description: The length of the lease, which rlock renews; by default RLOCK_TTL, or 2m
+    description: The length of the lease, which rlock renews. Defaults to RLOCK_TTL, or to 2m
   note:
-    description: What waiters see; by default the repository, the job and the run
+    description: A note shown to waiters. Defaults to the repository, job and run ID
   options:
     description: >-
-      Further options of rlock: -s, -j, --fence, --supersede, --prefix, --max-run, --kill-after,
-      and those for the server
+      Additional rlock options: -s, -j, --fence, --supersede, --prefix, --max-run, --kill-after,
+      --replicas, --password-file, --connect-timeout, --command-timeout and the TLS options
   download:
-    description: The URL of the static rlock binary; by default rlock comes from PATH, or from this repository's release
+    description: The URL of a static rlock binary. By default, rlock comes from PATH or this repository's release
   sha256:
-    description: The SHA-256 checksum of that binary
+    description: The SHA-256 checksum of the downloaded binary. Required with download
 outputs:
   key:
     description: The name of the first lock
   slot:
-    description: With -j, the number of the slot
+    description: With -j, the slot number
   fence:
     description: With --fence, the fencing token
 runs:

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
-// background: stays from the Action's step to its post step, and runs rlock.
+// background: the process that runs rlock from the Action's main step until its post step.
 //
-// The later steps are not rlock's command, so a small script stands in for them.  If rlock sends it
-// SIGTERM, this process does the same to the steps, and lets the script end when they have.  If
-// rlock kills it, since the lease is about to expire, this process kills the steps.  At the end of
-// the job, it stops what the steps have left running, which the runner would do only after the
-// release.
+// The later steps are not rlock's command, so a small script stands in for them.  If rlock sends
+// the stand-in SIGTERM, this process sends SIGTERM to the steps, and lets the stand-in exit after
+// them.  If rlock kills the stand-in because the lease is about to expire, this process kills the
+// steps.  At the end of the job, it stops any processes that the steps have left running, because
+// the runner would do so only after the lock is released.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
@@ -32,7 +32,7 @@ exit "\${status:-0}"`;
 const POLL_MS = 10;
 const RUNNER_POLL_MS = 250;
 const MESSAGES_MAX = 20;
-/** rlock releases the lock once it has killed the stand-in, so the steps have to be killed earlier. */
+/** rlock releases the lock once it has killed the stand-in, so the steps must be killed earlier. */
 const STAND_IN_LASTS_LONGER_MS = 2000;
 
 const job = {
@@ -40,7 +40,7 @@ const job = {
   hasLock: false,
   /** No further step will come. */
   hasEnded: false,
-  /** Nor will the post step. */
+  /** The post step will not run either, so this process has to clean up. */
   isOrphaned: false,
   token: '',
   /** @type {Process | undefined} */
@@ -51,13 +51,13 @@ const job = {
 
 /** @param {Report} report */
 function tellStep(report) {
-  // The callback takes the error if the step has ended.
+  // The callback swallows the error that occurs if the step has ended.
   if (process.connected) process.send?.(report, () => {});
 }
 
 /**
  * Stops the job's processes, and lets rlock release the lock once they have ended:
- * - What runs now gets SIGTERM.  What it starts in order to clean up does not.
+ * - Running processes get SIGTERM, but the cleanup commands that they start do not.
  * - If no step runs now, the next step is stopped, too, because a failed step ends the job.
  * - The steps after that go on, since the workflow wants them to run after a failure.
  * - SIGKILL follows after --kill-after, or as soon as the stand-in has ended.
@@ -76,7 +76,7 @@ async function stopSteps(order, release) {
     hasStoppedStep ||= hasFoundStep;
     if (isTimeToKill) processes.kill();
     else if (isFirst || hasFoundStep) found.forEach((p) => signalIfAlive(p, 'SIGTERM'));
-    // The last process may have left a child that is invisible while it calls exec, so look twice.
+    // The last process may have left a child that is invisible during exec, so check twice.
     if (countBefore === 0 && processes.count === 0) {
       release();
       if (hasStoppedStep || job.hasEnded) return;
@@ -115,7 +115,7 @@ async function hold(order) {
     messages.length = 0;
     tellStep({ grant: { tokens, slot, fence } });
   });
-  // The step answers a grant before it stores the token.  Without that answer, it was canceled.
+  // The step confirms a grant before storing the token.  If it disconnects first, it was canceled.
   process.on('message', () => {
     job.hasLock = !rlock.stdin.writableEnded && rlock.exitCode === null && rlock.signalCode === null;
     if (job.hasLock) process.disconnect();

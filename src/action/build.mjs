@@ -11,8 +11,8 @@ const TOOLCHAIN = /^(CC|CPATH|C_INCLUDE_PATH|(LD_)?LIBRARY_PATH|LD_RUN_PATH|PKG_
 const SEARCH_PATH_FLAG = /(?<!\S)(-I|-L|-isystem|-Wl,-rpath[,=])\s*\S+/g;
 
 /**
- * make reads its variables from the environment, where the job has those for its own build, such as
- * the LDFLAGS of Go.  A self-hosted runner may need its own compiler and search paths, though.
+ * Hides the job's own build variables, such as LDFLAGS for Go, which could break rlock's build.
+ * A self-hosted runner keeps its compiler and search paths, which the build may need.
  * @param {boolean} isHosted
  */
 function environmentOfMake(isHosted) {
@@ -28,7 +28,7 @@ function environmentOfMake(isHosted) {
  * @param {string} directory for the files of the build
  */
 export function build(directory) {
-  // Only GitHub's own runners are thrown away after the job, with whatever was installed.
+  // Install packages only on GitHub-hosted runners, which are discarded after the job.
   const isHosted = process.env.RUNNER_ENVIRONMENT === 'github-hosted';
   if (isHosted) spawnSync('sh', ['tests/deps.sh'], { cwd: SOURCE, stdio: ['ignore', 'inherit', 'inherit'] });
   const { status } = spawnSync('make', ['-s', `-j${availableParallelism()}`, `B=${directory}`, 'all'],

@@ -14,7 +14,7 @@ export function formerConfig() {
 }
 
 /**
- * Reads it as src/options/config_file.c does.  rlock finds any error later, in the copy.
+ * Parses a file as src/options/config_file.c does.  rlock validates the settings in the copy.
  * @param {string} path
  * @returns {Setting[]}
  */
@@ -33,7 +33,7 @@ export function formerConfigNamesServer() {
   try {
     return readSettings(formerConfig()).some(([name]) => name === 'url');
   } catch {
-    return true; // rlock reads more forms of the file, and reports its errors
+    return true; // rlock accepts more syntax than readSettings, and reports real errors itself
   }
 }
 
@@ -47,10 +47,10 @@ function formatSetting([name, value]) {
 }
 
 /**
- * The file has what the former one has.  But its password and TLS settings belong to its own URL,
- * and never reach another server.
+ * Writes the former configuration plus `settings`.  If `url` differs from the former URL, the
+ * former password and TLS settings are dropped, so that they never reach another server.
  * @param {string} path
- * @param {string} url may be empty, or have several
+ * @param {string} url zero or more URLs, separated by whitespace
  * @param {Setting[]} settings
  */
 export function writeConfig(path, url, settings) {

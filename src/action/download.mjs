@@ -39,7 +39,7 @@ async function followRedirects(url) {
     if (statusCode === 200) return buffer(response);
     response.destroy();
     if (statusCode < 300 || statusCode > 399 || !location) throw failure(`HTTP status ${statusCode}`);
-    // A location that names a host drops the password.
+    // A redirect that names a host does not inherit the URL's password.
     url = new URL(location, url);
   }
   throw failure('too many redirects');

@@ -4,7 +4,8 @@ import { resolve } from 'node:path';
 import { input } from './workflow.mjs';
 
 /**
- * What each option takes.  Later steps need a setting to find the same lock.
+ * The allowed options.  A setting also goes into the configuration file, because later steps need
+ * it to find the same lock.
  * @type {Record<string, {value?: 'text' | 'path', isSetting?: boolean}>}
  */
 const OPTIONS = {
@@ -45,7 +46,7 @@ export function takesPath(name) {
 }
 
 /**
- * Splits at blanks, except within quotes.  Nothing is expanded.
+ * Splits at whitespace, except within quotes.  Nothing is expanded.
  * @param {string} text
  */
 function splitWords(text) {
@@ -96,7 +97,7 @@ function readOptions(text) {
 }
 
 /**
- * Converts a duration of src/util/parse.c.  It checks nothing, since rlock gets the same text.
+ * Parses a duration as src/util/parse.c does, but leaves validation to rlock.
  * @param {string} text
  */
 export function durationToMs(text) {
@@ -107,7 +108,7 @@ export function durationToMs(text) {
   return Math.round(ms);
 }
 
-/** The default has only ASCII characters, and its end matters most. */
+/** A long default note is cut at the start, to keep the run ID.  It is ASCII, so slice is safe. */
 function readNote() {
   const { GITHUB_REPOSITORY: repository = '', GITHUB_JOB: job = '', GITHUB_RUN_ID: run = '' } = process.env;
   const note = input('note') || `${repository} ${job} run ${run}`.slice(-NOTE_MAX_BYTES);
@@ -116,8 +117,8 @@ function readNote() {
 }
 
 /**
- * A missing secret is empty, and must not lead to another server.  The default in action.yml tells it
- * apart from an input that was left out.
+ * A missing secret expands to an empty string, which must not silently select the default server.
+ * An omitted input is not empty, because action.yml gives it the value "default".
  */
 function readUrl() {
   const isDefault = process.env.INPUT_URL === undefined || input('url') === 'default';

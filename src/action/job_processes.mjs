@@ -16,7 +16,7 @@ import { BACKGROUND, isAlive, listNewerProcesses, readFileOf, signalIfAlive } fr
  */
 function endsWithJob(id) {
   const { RUNNER_TRACKING_ID: own, ACT } = process.env;
-  // A workflow can change it for all steps, including the Action's.  Under act, it is empty anyway.
+  // A workflow can override the ID for all steps, including this one.  Under act, the ID is empty.
   const isRunners = own?.startsWith('github_') || ACT !== undefined;
   return own === undefined || (isRunners && id === own);
 }
@@ -38,7 +38,7 @@ export class JobProcesses {
 
   /**
    * @param {string} token
-   * @param {Process | undefined} runner nothing in a container, where a step has no parent
+   * @param {Process | undefined} runner undefined in a container, where a step has no parent
    */
   constructor(token, runner) {
     this.#token = token;
@@ -90,7 +90,7 @@ export class JobProcesses {
     const environment = readFileOf(p.pid, 'environ');
     const hasToken = environment?.includes(this.#token);
     const isOfJob = hasToken || parent !== undefined;
-    // What sudo has started hides its environment, but stays in the runner's process group.
+    // A process under sudo hides its environment, but stays in the runner's process group.
     const mayBeOfJob = environment === undefined && p.group === this.#runner?.group;
     if (!isOfJob && !mayBeOfJob) return;
     // The command line is empty while a process starts a program, or exits.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// main: the Action's step.  It starts the background process, and ends when that has the lock.
+// main: the Action's main step.  It starts the background process, and ends once the lock is held.
 import { fork } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,8 +17,8 @@ import { annotate, required, runStep, say, store } from './workflow.mjs';
  */
 
 /**
- * The URL is in the file instead.  A history would record the stand-in's status as that of the job,
- * and the job's settings for Node.js would only slow the start down.
+ * Drops the inputs and RLOCK_URL, since the URL is in the configuration file.  RLOCK_HISTORY would
+ * record the stand-in's exit status as the job's, and NODE_* would only slow down the start.
  * @param {string | undefined} config
  */
 function environmentOfBackground(config) {

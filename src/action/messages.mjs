@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
-// messages: what the Action passes on of rlock's messages.
+// messages: prepares rlock's messages for the job's log.
 import { input } from './workflow.mjs';
 
 /**
- * rlock names its server without the password.  But the whole URL is often a secret, and the runner
- * hides it only as it was written.
+ * The whole URL is often a secret.  The runner masks only exact matches, so it would miss the URL
+ * as rlock prints it, without the password.
  * @param {string} line
  */
 export function hideServer(line) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // post: the Action's post step.  It has the background process stop what is left of the job and
-// release the lock, and goes by the exit status of rlock.
+// release the lock, and fails unless rlock exits with 0.
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -19,7 +19,7 @@ async function endBackground(background, killAfterMs) {
   const until = performance.now() + killAfterMs + RELEASE_MS;
   signalIfAlive(background, 'SIGUSR2');
   while (isAlive(background) && performance.now() < until) await sleep(2);
-  // Its end makes rlock release the lock, if that can still do anything.
+  // If the background process hangs, killing it ends the stand-in, so rlock can release the lock.
   signalIfAlive(background, 'SIGKILL');
 }
 
@@ -58,7 +58,7 @@ runStep(async () => {
     if (held) judge(join(directory, 'result'));
   } finally {
     rmSync(directory, { recursive: true, force: true });
-    // For the post steps that follow.
+    // Later post steps must not use the configuration file that was just deleted.
     if (config) store('ENV', 'RLOCK_CONFIG', config);
   }
 });

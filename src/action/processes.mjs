@@ -2,7 +2,7 @@
 // processes: what /proc says about the runner and the steps of a job.
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** A variable that marks the Action's background processes, which a loss must not stop. */
+/** This variable identifies the Action's background processes, which must survive a lost lock. */
 export const BACKGROUND = 'RLOCK_ACTION_BACKGROUND';
 
 /**
@@ -11,7 +11,7 @@ export const BACKGROUND = 'RLOCK_ACTION_BACKGROUND';
  */
 
 /**
- * Returns nothing if the process has ended, or if the file is closed to this user.
+ * Returns undefined if the process has ended, or if this user may not read the file.
  * @param {number} pid
  * @param {'stat' | 'environ' | 'cmdline'} name
  */
@@ -25,7 +25,7 @@ export function readFileOf(pid, name) {
 
 /**
  * @param {number} pid
- * @returns {Process | undefined} nothing if it has ended
+ * @returns {Process | undefined} undefined if the process has ended
  */
 export function readProcess(pid) {
   const [, name, rest] = /^\d+ \((.*)\) (.*)$/s.exec(readFileOf(pid, 'stat') ?? '') ?? [];

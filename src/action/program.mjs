@@ -28,7 +28,7 @@ async function download(url) {
 }
 
 /**
- * Returns the binary of the inputs download and sha256, or nothing if the installed one is to be used.
+ * Returns the binary that `download` and `sha256` pin, or undefined to use the installed binary.
  * @param {string | undefined} installed
  */
 async function getPinned(installed) {
@@ -63,7 +63,7 @@ async function downloadRelease() {
   return { name, wanted, bytes: await download(`${release}/${name}`) };
 }
 
-/** @param {string} directory the Action's own */
+/** @param {string} directory the Action's temporary directory */
 async function getReleasedOrBuilt(directory) {
   let release;
   try {
@@ -81,7 +81,7 @@ async function getReleasedOrBuilt(directory) {
 
 /**
  * Returns the path of rlock, which later steps then have in their PATH.
- * @param {string} directory the Action's own
+ * @param {string} directory the Action's temporary directory
  */
 export async function provideProgram(directory) {
   const installed = (process.env.PATH ?? '').split(':').filter(Boolean).map((entry) => resolve(entry, 'rlock')).find(isProgram);

@@ -8,8 +8,8 @@ export function input(name) {
 }
 
 /**
- * Prints a line that may quote a holder's note.  The runner takes "::" at the beginning of a line,
- * and "##[" anywhere in it, for a command.
+ * Prints a line that may quote a holder's note.  A leading "::" and any "##[" are broken up,
+ * because the runner would execute them as workflow commands.
  * @param {string} line
  */
 export function say(line) {

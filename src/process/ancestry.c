@@ -12,7 +12,8 @@
 
 /* --- the script of a new section ------------------------------------------ */
 
-/* Is this a program such as timeout(1), whose last argument is that of rlock? */
+/* Is this process a wrapper, as in "timeout 5 rlock -k KEY 9"?  A wrapper's command line contains
+ * "rlock" and ends with the descriptor's number. */
 static bool
 is_wrapper(pid_t pid, int number)
 {
@@ -32,7 +33,7 @@ is_wrapper(pid_t pid, int number)
 	    memmem(text, len, "rlock", 5) != NULL;
 }
 
-/* That shell would not close its copy when the script ends. */
+/* A login shell keeps its copy open after the script ends, so the lock would stay held. */
 static int
 refuse_login_shell(const struct mark *m, pid_t shell, struct fault *fault)
 {
@@ -88,8 +89,8 @@ ancestry_read(struct ancestry *a, const struct mark *m, pid_t starter,
 
 /* --- the sections around a run -------------------------------------------- */
 
-/* `chain` is the run and its ancestors.  Of these, the one at `nearest` is the
- * first with a copy. */
+/* `chain` lists the run and its ancestors.  `nearest` is the index of the first process in it that
+ * has a copy of the descriptor. */
 static bool
 may_join(const struct process_table *chain, size_t nearest,
     const struct section_notes *notes)
@@ -105,8 +106,8 @@ may_join(const struct process_table *chain, size_t nearest,
 			return !is_subshell;
 		is_subshell = is_subshell && p->is_fork;
 	}
-	/* The script has ended, but a subshell of it, or its caller, may be the
-	 * process that has opened the file. */
+	/* The script has ended.  The run may still join if it descends from the process that opened
+	 * the file, which can be a subshell of the script, or the script's caller. */
 	for (p = &chain->processes[nearest]; p < end; p++)
 		if (p->pid == notes->owner)
 			return true;

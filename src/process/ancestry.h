@@ -15,14 +15,14 @@
 
 #define ANCESTRY_COPIES_MAX 16
 
-/* The processes above a new section. */
+/* The ancestors of a new section. */
 struct ancestry {
 	pid_t		 starter;	/* the rlock that the script has called */
-	pid_t		 script;	/* its caller, above subshells and wrappers, or 0 */
+	pid_t		 script;	/* its caller, skipping subshells and wrappers, or 0 */
 	/* An interactive shell that has a copy of the descriptor, or 0.  Neither it nor its
 	 * ancestors belong to the section. */
 	pid_t		 shell;
-	/* The ancestors below that shell that have a copy, the nearest first. */
+	/* The ancestors that have a copy, nearest first, up to but excluding `shell`. */
 	struct process	 copies[ANCESTRY_COPIES_MAX];
 	int		 copy_count;
 	pid_t		 owner;		/* the oldest ancestor with a copy, or 0 */
@@ -35,16 +35,16 @@ int ancestry_read(struct ancestry *a, const struct mark *m, pid_t starter, struc
 
 /* The sections of a run's ancestors.  A struct of zeros is empty. */
 struct outer_sections {
-	struct mark_list marks;		/* of all, whatever their locks */
-	struct buf	 tokens;	/* of those that the run may join, among other words */
-	pid_t		 blocker;	/* has a copy of one that the run may not join, or 0 */
+	struct mark_list marks;		/* the marks of all these sections, for any lock */
+	struct buf	 tokens;	/* section_notes.words of each section open to the run */
+	pid_t		 blocker;	/* an ancestor in a section closed to the run, or 0 */
 };
 
 /*
- * Find the sections that hold `lock`, a key on the server, for the rlock with the ID `run`.  It may
- * join one if it has a copy of the descriptor.  It also may if it descends from the script, and a
- * program on the way, such as sudo, has closed the copy.  The script itself does that to keep a
- * process out, as in "daemon 9>&-".
+ * Find the sections that hold `lock`, a key on the server, among the process `run` and its
+ * ancestors.  The run may join a section if it has a copy of the descriptor, or if it descends from
+ * the script and a program in between, such as sudo, closed the copy.  It may not join if the
+ * script itself closed the copy to keep the run out, as in "daemon 9>&-".
  */
 void ancestry_find_outer_sections(pid_t run, const char *lock, struct outer_sections *out);
 

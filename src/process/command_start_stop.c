@@ -325,7 +325,6 @@ command_resume(void *arg)
 
 /* --- the terminal --------------------------------------------------------- */
 
-/* Lends the terminal to the command and resumes it.  If lending fails, only returns false. */
 bool
 command_resume_with_terminal(struct command *c)
 {

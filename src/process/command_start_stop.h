@@ -4,9 +4,9 @@
  *
  * If the command ends by itself, processes that it has left in the background go on.  But if
  * rlock has to stop the command, it also stops all processes that the command has started,
- * directly or not, whatever their process group or session.  It has then ended only after the last
- * of them has.  When the first process ends, the children that it has left behind outside of the
- * command's process group get the signal, too.
+ * directly or not, whatever their process group or session.  The command then counts as running
+ * until all of them have ended.  When the first process ends, the children that it has left outside
+ * the command's process group get the signal, too.
  *
  * The command starts in the process group of this process, the worker, and does not lead that
  * group.  If it did, "setsid ./job.sh" would end at once, since setsid(1) forks if it leads a
@@ -54,7 +54,7 @@ struct command {
 struct command_start {
 	char *const	*argv;
 	char *const	*envp;
-	struct pid_variables *pid_variables;	/* entries of envp that name the command */
+	struct pid_variables *pid_variables;	/* entries of envp that get the command's PID */
 	sigset_t	 mask;		/* the blocked signals */
 	bool		 ignore_chld;	/* ignore SIGCHLD, as rlock's caller did */
 	unsigned int	 closed;	/* if bit n (0 to 2) is set, close descriptor n */

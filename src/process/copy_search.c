@@ -67,19 +67,19 @@ search_once(const struct copy_search *s, bool at_all_numbers, copy_search_fn fn,
 void
 copy_search_run(const struct copy_search *s, copy_search_fn fn, void *arg)
 {
-	/* The start of this thread stands for that of the search. */
+	/* The thread's start time serves as the start time of the search. */
 	const struct process end = {
 		.started = process_read((pid_t)syscall(SYS_gettid)).started
 	};
 
-	/* Nearly all copies keep their number, and these are found quickly. */
+	/* Nearly all copies keep their descriptor number, so a quick pass checks it first. */
 	if (s->since == 0)
 		search_once(s, false, fn, arg);
 	search_once(s, true, fn, arg);
 	fn(arg, &end);
 }
 
-/* What the thread needs.  It may outlive the section, so it frees this. */
+/* The thread's arguments.  The thread frees them, because it may outlive the section. */
 struct task {
 	struct copy_search search;
 	int fd;

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * copy_search: looks in all of /proc for processes with a copy of a section's descriptor.  On a host
- * with many open files, that takes seconds.
+ * copy_search: scans all of /proc for processes that have a copy of a section's descriptor.  On a
+ * host with many open files, a scan takes seconds.
  *
- * For each one, the search reports the oldest ancestor that has passed the copy on to it, so it may
- * report a process more than once.  It leaves out an interactive shell and its older jobs, and ends
- * early if the mark has gone.
+ * For each process found, the search follows the parents for as long as they have a copy, too, and
+ * reports the oldest, so it may report a process more than once.  It skips an interactive shell and
+ * that shell's older jobs, and ends early if the mark is gone.
  */
 #ifndef RLOCK_COPY_SEARCH_H
 #define RLOCK_COPY_SEARCH_H
@@ -18,19 +18,19 @@
 struct copy_search {
 	struct mark	 mark;
 	struct ancestry	 ancestry;
-	/* An earlier search has seen the processes that started before this tick.  A process can
-	 * only inherit the descriptor, so one look is enough. */
+	/* Skip processes that started before this clock tick.  An earlier search has checked them,
+	 * and a process gets the descriptor only by inheriting it. */
 	uint64_t	 since;
 };
 
-/* The last call has a process with the ID 0, whose `started` is `since` for the next search. */
+/* In the last call, found->pid is 0, and found->started is the `since` for the next search. */
 typedef void (*copy_search_fn)(void *arg, const struct process *found);
 
-/* Search now, and return at the end. */
+/* Search in the calling thread, blocking until the search is complete. */
 void copy_search_run(const struct copy_search *search, copy_search_fn fn, void *arg);
 
-/* Search in a thread.  Returns a socket that does not block, with one message for each struct
- * process, or -1.  The caller may close it at any time. */
+/* Search in a new thread.  Returns a non-blocking socket that delivers one struct process per
+ * message, or -1.  The caller may close the socket at any time. */
 int copy_search_start(const struct copy_search *search);
 
 #endif

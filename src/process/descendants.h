@@ -54,7 +54,7 @@ struct descendants_paused {
  */
 int descendants_pause(struct descendants_paused *paused);
 
-/* The same for one process.  Returns whether it got SIGSTOP. */
+/* Like descendants_pause, for a single process.  Returns whether SIGSTOP was sent. */
 bool descendants_pause_one(struct descendants_paused *paused, const struct process *p);
 
 /* Resume the processes in *paused, the last one first.  This usually resumes a child before its

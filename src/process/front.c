@@ -1,8 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * front: the process that the user has started is the front.  It forks the worker, which acquires
- * the lock and runs the command.  The two guard each other, and exchange messages.
- */
 #include "process/front.h"
 
 #include <errno.h>
@@ -100,8 +96,6 @@ close_socket_pair(struct front *f)
 	close(f->worker_fd);
 }
 
-/* Block signals, fork the worker, and return as fork(2) does.  At the time check_at, the front
- * first reads memory->kill_at, the deadline at which it has to kill the worker and the command. */
 pid_t
 front_fork_worker(struct front *f, struct front_memory *memory,
     int64_t check_at, struct fault *fault)
@@ -241,7 +235,7 @@ front_check_kill_time(void *arg)
 		loop_stop(f->loop);
 }
 
-/* In a sandbox that forbids recvmsg(2), a message arrives without its file. */
+/* If a sandbox forbids recvmsg(2), fall back to read(2), which drops an attached descriptor. */
 static ssize_t
 receive_from_worker(const struct front *f, struct envelope *e,
     struct message *message)
@@ -352,8 +346,6 @@ close_lock_files(struct front *f)
 	buf_free(&f->lock_fds);
 }
 
-/* Pass signals on to the worker until it ends, and return 0 if it has finished its work.  If it
- * dies, or does not renew the lock in time, kill it and the command, and return -1 and a fault. */
 int
 front_guard_worker(struct front *f, struct fault *fault)
 {
@@ -410,7 +402,6 @@ worker_on_message_from_front(void *arg, short revents)
 	handle_next_message(arg);
 }
 
-/* Let the worker's loop call fn for each message from the front, and if the front dies. */
 void
 front_set_event_handler(struct front *f, struct loop *loop, front_fn fn,
     void *arg)
@@ -434,8 +425,6 @@ front_handle_pending_messages(struct front *f)
 		handle_next_message(f);
 }
 
-/* Set the time at which the front kills the worker and the command.  The worker postpones this time
- * with each renewal. */
 void
 front_set_kill_time(struct front *f, int64_t at)
 {
@@ -444,7 +433,6 @@ front_set_kill_time(struct front *f, int64_t at)
 		send_message(f, REQUEST_READ_KILL_AT, 0, false);
 }
 
-/* Send a local lock's file to the front.  If the worker dies, the open file keeps the lock held. */
 void
 front_keep_file_open(struct front *f, int fd)
 {
@@ -475,7 +463,6 @@ front_report_unlock(struct front *f)
 	send_message(f, REQUEST_ANSWER_UNLOCK, 0, false);
 }
 
-/* Ask the front to suspend itself, or the whole shell job.  Do not wait for its answer. */
 void
 front_ask_to_suspend(struct front *f, int signal, bool whole_job)
 {
@@ -483,7 +470,6 @@ front_ask_to_suspend(struct front *f, int signal, bool whole_job)
 	send_message(f, REQUEST_SUSPEND, signal, whole_job);
 }
 
-/* Ask the front to suspend itself.  Block until it is resumed, fails to suspend itself, or dies. */
 void
 front_suspend_and_wait(struct front *f, int signal)
 {

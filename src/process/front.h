@@ -56,7 +56,7 @@ enum front_event {
 typedef void (*front_fn)(void *arg, enum front_event event, int signal,
     bool from_process);
 
-/* What the front of a section does besides.  All functions get `arg`. */
+/* Extra work that the front does for a section.  Each hook is called with `arg`. */
 struct front_hooks {
 	void	(*section_began)(void *arg);
 	void	(*unlock_waits)(void *arg);
@@ -69,7 +69,7 @@ struct section_setup;
 
 struct front {
 	struct front_memory	*memory;
-	/* NULL, unless the caller sets it: the section that takes the command's place. */
+	/* The section that takes the command's place, or NULL.  The caller sets this field. */
 	const struct section_setup *section;
 	pid_t			 pid;		/* the front's process ID */
 	pid_t			 holder;	/* the process that tokens name: the front,
@@ -135,8 +135,8 @@ void front_set_event_handler(struct front *f, struct loop *loop, front_fn fn,
 /* Call the event handler now for all messages from the front that have already arrived. */
 void front_handle_pending_messages(struct front *f);
 
-/* Set the time at which the front kills the worker and the command, replacing the previous time.
- * TIME_NEVER sets no limit; the front still kills the command if the worker dies. */
+/* Set the time at which the front kills the worker and the command; each renewal postpones it.
+ * TIME_NEVER sets no limit, but the front still kills the command if the worker dies. */
 void front_set_kill_time(struct front *f, int64_t at);
 
 /*
@@ -149,13 +149,13 @@ void front_keep_file_open(struct front *f, int fd);
 /* Make the front call its hook section_began.  Returns 0, or -1 and a fault. */
 int front_report_section(struct front *f, struct fault *fault);
 
-/* Make it call its hook unlock_waits. */
+/* Make the front call its hook unlock_waits. */
 void front_report_unlock(struct front *f);
 
 /*
  * Ask the front to suspend itself by this signal, as Ctrl-Z would do.  With whole_job, it
- * suspends the whole shell job that contains rlock.  The answer is FRONT_RESUMED or
- * FRONT_NOT_SUSPENDED.
+ * suspends the whole shell job that contains rlock.  This does not wait for the answer, which is
+ * FRONT_RESUMED or FRONT_NOT_SUSPENDED.
  */
 void front_ask_to_suspend(struct front *f, int signal, bool whole_job);
 

@@ -24,7 +24,7 @@
 #define PID_BITS 22
 #define RANDOM_BITS 26
 
-/* The next ranges of this size are for the shadows, and then for the turns. */
+/* All marks lie in one range of this size.  A range for shadows follows, then the turn ranges. */
 #define RANGE (INT64_C(1) << (PID_BITS + RANDOM_BITS))
 #define TURN_RANGES 3000
 
@@ -44,8 +44,7 @@ mark_list_has(const struct mark_list *list, int64_t byte)
 	return false;
 }
 
-/* A lock is a line such as "lock: 1: OFDLCK ADVISORY WRITE -1 00:06:5 FIRST
- * LAST". */
+/* fdinfo shows a lock as a line such as "lock: 1: OFDLCK ADVISORY WRITE -1 00:06:5 FIRST LAST". */
 static void
 add_marks_in_text(struct mark_list *list, const char *at)
 {
@@ -65,7 +64,7 @@ add_marks_in_text(struct mark_list *list, const char *at)
 	}
 }
 
-/* Unlike stat(2), reading these files never waits for a file system. */
+/* Unlike stat(2), reading fdinfo never blocks on a hung file system. */
 static void
 add_marks_in_fdinfo(struct mark_list *list, int dir, const char *path)
 {
@@ -77,7 +76,7 @@ add_marks_in_fdinfo(struct mark_list *list, int dir, const char *path)
 	if (fd == -1)
 		return;
 	n = read(fd, start, sizeof(start));
-	/* The locks come before the lines of an epoll set, which can be many. */
+	/* Locks come first.  If there are none, skip the rest, which can be long for epoll. */
 	if (n > 0 && memmem(start, (size_t)n, "\nlock:", 6) != NULL) {
 		buf_put(&all, start, (size_t)n);
 		(void)file_read(fd, &all, FDINFO_MAX);
@@ -238,16 +237,15 @@ mark_wait_for_releases(const struct mark *m)
 
 /* --- turns ---------------------------------------------------------------- */
 
-/* How far the byte for a turn is from the section's mark.  Two locks may share
- * a range; their sections then only wait more than they have to. */
+/* The offset from a section's mark to its turn byte.  If two locks hash to the same range, the only
+ * harm is that their sections wait for each other. */
 static int64_t
 turn_distance(uint32_t hash)
 {
 	return (2 + hash % TURN_RANGES) * RANGE;
 }
 
-/* Does a section whose mark is in this range, but not in `except`, want the
- * turn? */
+/* Has another section whose mark is in [from, to), but not in `except`, locked its turn byte? */
 static bool
 is_turn_wanted(const struct mark *m, int64_t distance, int64_t from, int64_t to,
     const struct mark_list *except)
@@ -261,15 +259,15 @@ is_turn_wanted(const struct mark *m, int64_t distance, int64_t from, int64_t to,
 		is_turn_wanted(m, distance, byte + 1, to, except));
 }
 
-/* A descriptor that is open for reading cannot take a lock that excludes others.
- * So each section locks a byte of its own, and then looks for those of others.
- * Of two that do so at the same time, at least one sees the other. */
 bool
 mark_take_turn(const struct mark *m, uint32_t hash,
     const struct mark_list *except)
 {
 	int64_t distance = turn_distance(hash), from = MAGIC * RANGE;
 
+	/* A read-only descriptor cannot take an exclusive lock, so each section locks a byte of its
+	 * own, and then checks for the bytes of other sections.  If two sections do this at the
+	 * same time, at least one sees the other. */
 	if (is_turn_wanted(m, distance, from, from + RANGE, except) ||
 	    set_lock(m->fd, m->byte + distance, lock_type(m)) == -1)
 		return false;

@@ -9,9 +9,9 @@
  * this byte, so scripts that use the same file do not disturb each other.
  *
  * The byte's number also contains the process ID of the section's front.
- * From the beginning of the section until that process ends, it locks a second
- * byte, the shadow.  A section that has its turn among others on the same file
- * locks a third.
+ * A second byte, the shadow, stays locked from the start of the section until the
+ * front and the worker have exited.  A section locks a third byte while it has
+ * the turn (see run/joining.h).
  */
 #ifndef RLOCK_MARK_H
 #define RLOCK_MARK_H
@@ -25,7 +25,7 @@
 
 struct mark {
 	int64_t	 byte;
-	int	 number;	/* of the script's descriptor */
+	int	 number;	/* the script's descriptor, such as 9 */
 	int	 fd;		/* the same file, opened again */
 	bool	 can_wait;	/* fd is writable, as mark_wait needs it */
 };
@@ -43,13 +43,13 @@ int mark_check_descriptor(int number, struct fault *fault);
  * FAULT_USAGE. */
 int mark_init(struct mark *m, int number, struct fault *fault);
 
-/* Put it on the descriptor, of which this process needs a copy.  Returns as mark_init does. */
+/* Place the mark.  This process needs a copy of the descriptor.  Returns as mark_init does. */
 int mark_place(const struct mark *m, struct fault *fault);
 
-/* From now on, --unlock and the next section with -n wait for the background processes. */
+/* The shadow makes --unlock, and the next section with -n, wait for the background processes. */
 void mark_place_shadow(const struct mark *m);
 
-/* Remove the mark from all copies.  This process needs one of them. */
+/* Remove the mark from the descriptor `number`, and thereby from all its copies. */
 void mark_remove(int number, int64_t byte);
 
 /* The process ID of the section's front. */
@@ -58,7 +58,7 @@ pid_t mark_front(int64_t byte);
 /* Is the mark still there, on some copy of the descriptor? */
 bool mark_is_open(const struct mark *m);
 
-/* Block until it is not.  This may return early. */
+/* Block until the mark is gone.  This may return early. */
 void mark_wait(const struct mark *m);
 
 /* Are the background processes of this section still there?  fd is any descriptor of the file. */
@@ -70,13 +70,13 @@ void mark_wait_for_releases(const struct mark *m);
 
 /*
  * Take the turn among the sections that use this file for the lock with this hash.  Returns false
- * if one that is not in `except` has it.  The turn lasts until mark_leave_turn, or until the
- * background processes end.
+ * if another section has the turn, unless its mark is in `except`.  The turn lasts until
+ * mark_leave_turn, or until the background processes end.
  */
 bool mark_take_turn(const struct mark *m, uint32_t hash, const struct mark_list *except);
 void mark_leave_turn(const struct mark *m, uint32_t hash);
 
-/* --- marks in /proc.  If it does not tell, a process has none. --- */
+/* --- marks in /proc; a process whose fdinfo is unreadable counts as having none --- */
 
 /* Add the marks on one descriptor of a process, or on all of them if number is -1. */
 void mark_list_add(struct mark_list *list, pid_t pid, int number);
@@ -85,7 +85,7 @@ bool mark_list_has(const struct mark_list *list, int64_t byte);
 /* Does the process have a copy with the same number as in the script? */
 bool mark_is_at_its_number(const struct mark *m, pid_t pid);
 
-/* Does it have any copy?  This reads a file for each descriptor of the process. */
+/* Does the process have a copy under any number?  This reads one file for each descriptor. */
 bool mark_is_in_process(const struct mark *m, pid_t pid);
 
 #endif

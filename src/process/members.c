@@ -9,10 +9,10 @@
 
 #include "util/system.h"
 
-/* In total, a stop waits this long for members that block the signal. */
+/* The total time that members_signal waits for members to unblock the signal. */
 #define BLOCKED_MAX_MS 100
 
-/* --- finding them --------------------------------------------------------- */
+/* --- finding members ------------------------------------------------------ */
 
 bool
 members_have(const struct members *m, pid_t pid)
@@ -20,7 +20,7 @@ members_have(const struct members *m, pid_t pid)
 	return process_table_has(&m->table, pid);
 }
 
-/* If the script adopts orphans, rlock descends from it, too. */
+/* Skip rlock's own processes, which are descendants of the script if the script adopts orphans. */
 static void
 add_if_new(struct members *m, pid_t pid)
 {
@@ -74,7 +74,7 @@ members_update(struct members *m)
 	size_t i, kept = 0;
 	struct process p;
 
-	/* If no descriptor is free, all would seem to have ended. */
+	/* If rlock is out of descriptors, it cannot read /proc, and all members would seem dead. */
 	if (t->count == 0 || process_read(getpid()).state == PROCESS_ENDED)
 		return t->count;
 	for (i = 0; i < t->count; i++) {
@@ -92,7 +92,7 @@ members_update(struct members *m)
 	return t->count;
 }
 
-/* --- pausing them --------------------------------------------------------- */
+/* --- pausing members ------------------------------------------------------ */
 
 int
 members_pause(struct members *m, struct descendants_paused *paused)
@@ -115,7 +115,7 @@ members_resume(const struct members *m)
 		kill(m->table.processes[i].pid, SIGCONT);
 }
 
-/* --- signaling them ------------------------------------------------------- */
+/* --- signaling members ---------------------------------------------------- */
 
 /* The front is an orphan, so its parent adopts the script's orphans, too. */
 static pid_t
@@ -136,11 +136,10 @@ has_parent_from(const struct members *m, size_t index, const struct process *p)
 }
 
 /*
- * The member at `index` may have forked after rlock had read its children.  If
- * the signal has killed it since, no list shows that child.  But the child's ID
- * is in (from, to], and it is an orphan in the member's session.
- * `adopter` is the parent of such orphans, or -1 if they are not to be added.
- * Returns the highest of these IDs that is in use, or `from`.
+ * Add the children that the member at `index` forked after rlock had listed its children.  If the
+ * signal has killed the member, /proc no longer links them to it, so try each process ID in (from,
+ * to].  A child of `adopter` in the member's session counts as the member's orphan; pass -1 to add
+ * no orphans.  Returns the highest ID in the range that is in use, or `from`.
  */
 static pid_t
 add_last_children(struct members *m, size_t index, pid_t from, pid_t to,
@@ -194,8 +193,9 @@ members_signal(struct members *m, int signal)
 		pid = m->table.processes[i].pid;
 		has_trap = process_catches(&m->table.processes[i], signal);
 		add_children(m, pid);
-		/* A new orphan may also be another program's.  So settle what the
-		 * parents still show, and expect no orphan of a sleeping child. */
+		/* A new orphan may belong to an unrelated program.  To avoid signaling it, first
+		 * assign the existing processes by their parents, and accept later orphans only
+		 * from the first member or from a member that is not asleep. */
 		from = add_last_children(m, i, from, process_newest_pid(), -1);
 		may_fork = i == 0 || process_read(pid).is_active;
 		before = process_newest_pid();
@@ -204,8 +204,8 @@ members_signal(struct members *m, int signal)
 			count.refused++;
 		else if (may_fork && !has_trap)
 			wait_while_blocked(pid, signal, until);
-		/* What a trap starts must not get the signal.  Once a trap runs,
-		 * any new orphan may be one of those. */
+		/* Cleanup commands that a trap starts must not get the signal.  Once a trap runs,
+		 * any new orphan may be such a command. */
 		(void)add_last_children(m, i, from,
 		    has_trap ? before : process_newest_pid(),
 		    may_fork ? adopter : -1);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * members: processes of a section, with their descendants.  A process stays a member when its parent
- * ends.  But rlock is not their ancestor, so it has to see a process before that happens.
+ * members: the processes of a section, and their descendants.  A process stays a member when its
+ * parent exits.  rlock cannot adopt these orphans, so it has to find them while the parent lives.
  */
 #ifndef RLOCK_MEMBERS_H
 #define RLOCK_MEMBERS_H
@@ -14,8 +14,8 @@
 
 /* To begin, set `front` and leave the rest zero.  The caller frees table.processes. */
 struct members {
-	pid_t			 front;	/* like this process, it never becomes a member */
-	struct process_table	 table;	/* as they were found, so parents come first */
+	pid_t			 front;	/* the front and this process are never members */
+	struct process_table	 table;	/* in order of discovery, so parents come first */
 };
 
 bool members_have(const struct members *m, pid_t pid);
@@ -23,21 +23,21 @@ bool members_have(const struct members *m, pid_t pid);
 /* Add a process, unless it has ended since *p was read. */
 void members_add(struct members *m, const struct process *p);
 
-/* Drop those that have ended, and add new descendants.  Returns the number of members. */
+/* Drop the members that have ended, and add new descendants.  Returns the number of members. */
 size_t members_update(struct members *m);
 
-/* Update them, send SIGSTOP to those that run, add these to *paused, and return their number. */
+/* Update the list, pause the running members, and add them to *paused.  Returns their number. */
 int members_pause(struct members *m, struct descendants_paused *paused);
 
-/* Send SIGCONT to all of them. */
+/* Send SIGCONT to all members. */
 void members_resume(const struct members *m);
 
 /*
- * Update them, and send the signal to those that exist at that moment.  Parents get it first: a
- * script whose child died before it would go on with the next line.
+ * Update the list, and send the signal to all current members.  Parents get it first, because a
+ * script whose child died first would go on with its next line.
  *
- * None is paused for that, since its parent could notice: su and nsenter suspend themselves for
- * good, and a shell with job control goes on with its next command.
+ * The members are not paused in the meantime, because their parents could notice: su and nsenter
+ * would suspend themselves forever, and a shell with job control would run its next command.
  */
 struct descendants_count members_signal(struct members *m, int signal);
 

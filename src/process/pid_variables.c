@@ -29,8 +29,8 @@ pid_variables_prepare(struct pid_variables *v, char **envp, pid_t front)
 		if (*entry != NULL && strcmp(*entry, of_front) == 0)
 			*entry = strcpy(v->entries[i], names[i]);
 	}
-	/* Newer versions of systemd also identify the process of LISTEN_PID by
-	 * this variable, which a daemon checks only if it is there. */
+	/* Newer versions of systemd also set LISTEN_PIDFDID, which would still identify rlock.
+	 * Remove it: a daemon checks this variable only if it is set. */
 	if (v->entries[0][0] != '\0')
 		for (entry = find_entry(envp, "LISTEN_PIDFDID=");
 		     *entry != NULL; entry++)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * pid_variables: systemd says in LISTEN_PID and WATCHDOG_PID for which process a unit's sockets and
- * watchdog are meant, and a daemon ignores them if that is another process.  If these variables
- * name rlock, they have to name the command instead.
+ * pid_variables: systemd sets LISTEN_PID and WATCHDOG_PID to the process that may use a unit's
+ * sockets and watchdog.  A daemon uses neither unless it finds its own process ID there, so rlock
+ * replaces its ID in these variables with the command's.
  */
 #ifndef RLOCK_PID_VARIABLES_H
 #define RLOCK_PID_VARIABLES_H
@@ -16,10 +16,10 @@ struct pid_variables {
 	char	 entries[PID_VARIABLES_COUNT][32];
 };
 
-/* Replace the entries of envp that name `front` with those of *v, which have no value yet. */
+/* Point the entries of envp whose value is `front` into *v.  pid_variables_fill adds the values. */
 void pid_variables_prepare(struct pid_variables *v, char **envp, pid_t front);
 
-/* Give them the ID of this process.  This is safe between vfork(2) and exec. */
+/* Write this process's ID into the entries.  This is safe between vfork(2) and exec. */
 void pid_variables_fill(struct pid_variables *v);
 
 #endif

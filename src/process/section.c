@@ -17,11 +17,11 @@
 #include "process/members.h"
 #include "process/section_notes.h"
 
-/* The pause between two looks doubles from 1 ms up to one of these. */
-#define CHECK_MAX_MS 16	      /* nothing else tells about a change */
-#define SLOW_CHECK_MAX_MS 256 /* a thread waits for the end */
+/* The interval between checks doubles from 1 ms up to one of these limits. */
+#define CHECK_MAX_MS 16	      /* if only polling can detect a change */
+#define SLOW_CHECK_MAX_MS 256 /* if a thread waits for the last close */
 
-/* Looks take at most a fifth of the time, however many members there are. */
+/* Checks take at most a fifth of the time, however many members there are. */
 #define CHECK_TIME_FACTOR 4
 
 #define SEARCH_PAUSE_MS 256
@@ -29,7 +29,7 @@
 struct section {
 	struct supervisor *supervisor;
 	const struct section_setup *setup;
-	struct loop_watch closed; /* the event of the thread that waits */
+	struct loop_watch closed; /* the eventfd of wait_for_last_close */
 	int64_t check_ms;
 
 	/* The rest is used only while rlock stops or pauses the section. */
@@ -70,7 +70,7 @@ check_soon(struct section *s)
 	supervisor_check_within(s->supervisor, 0);
 }
 
-/* The note comes before the first signal, so that --unlock in a trap finds it. */
+/* Write the "stopping" note before the first signal, so that --unlock in a trap sees the note. */
 static void
 begin_to_stop(struct section *s)
 {
@@ -140,14 +140,15 @@ end_search(struct section *s)
 		close(fd);
 }
 
-/* A trap may have started such a process, and exited.  It gets only SIGKILL. */
+/* A process that started after the stop began may be cleaning up for a trap that has exited.  It is
+ * spared the stop signal, but not SIGKILL. */
 static bool
 is_newer_than_stop(const struct section *s, pid_t pid)
 {
 	return pid > s->newest_before_stop && pid <= process_newest_pid();
 }
 
-/* Do to this process and its descendants what was done to the others. */
+/* The search has found a new member.  Stop or pause it and its descendants like the others. */
 static void
 add_latecomer(struct section *s, const struct process *p)
 {
@@ -197,7 +198,7 @@ section_on_found(void *arg, const struct process *p)
 	if (p->pid == 0)
 		note_end_of_search(s, p->started);
 	else if (!members_have(&s->members, p->pid)) {
-		/* What a member starts for its cleanup gets no signal. */
+		/* Update first, or a member's cleanup command would be signaled, too. */
 		(void)members_update(&s->members);
 		if (!members_have(&s->members, p->pid))
 			add_latecomer(s, p);
@@ -217,8 +218,8 @@ section_on_search_message(void *arg, short revents)
 		end_search(s);
 }
 
-/* An interactive shell keeps its copy, and hands it to whatever its user types
- * next.  So there, one search has to be enough. */
+/* An interactive shell keeps its copy, and each command that its user types inherits it.  Search
+ * only once in that case, or rlock would stop those commands, too. */
 static bool
 has_searched_enough(const struct section *s)
 {
@@ -238,7 +239,7 @@ search_if_due(struct section *s)
 		.arg = s };
 	if (s->found.fd != -1)
 		loop_watch_add(s->supervisor->loop, &s->found);
-	else /* a late timer does less harm than a process that is not found */
+	else /* no thread: blocking the loop does less harm than missing a process */
 		copy_search_run(&s->search, section_on_found, s);
 }
 
@@ -251,7 +252,7 @@ section_resume(void *arg)
 		members_resume(&s->members);
 		return;
 	}
-	/* Processes may close their copies and leave while the section runs. */
+	/* Forget the members: once resumed, a process may close its copy and leave the section. */
 	end_search(s);
 	s->members.table.count = 0;
 	s->search.since = 0;
@@ -415,7 +416,7 @@ reopen_stderr_if_marked(void)
 void
 section_detach(const struct section_setup *setup)
 {
-	dup2(STDIN_FILENO, setup->mark.number); /* that is /dev/null */
+	dup2(STDIN_FILENO, setup->mark.number); /* stdin is /dev/null */
 	reopen_stderr_if_marked();
 	log_let_go_of_pipe(setup->ancestry.script);
 	file_leave_directory();

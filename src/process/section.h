@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * section: takes the place of the command if a script holds the lock through a
- * descriptor, and finds its processes for the supervisor.  It has ended when the
- * mark has gone: with the last copy of the descriptor, or by --unlock.
+ * section: takes the place of the command if a script holds the lock through a descriptor, and
+ * finds the section's processes for the supervisor.  A section ends when its mark is gone, because
+ * the last copy of the descriptor was closed or --unlock was called.
  *
- * Its processes are those with a copy, and their descendants.  rlock acts on the
- * script and its descendants at once, and on the others when a thread has found
- * them.  Once rlock stops the section, it has ended only when all of them have,
- * since the first signal may close the last copy while descendants still work.
- * --unlock cannot take that back.
+ * The section consists of the processes that have a copy, and their descendants.  rlock signals the
+ * script and its descendants at once, and other processes as a search thread finds them.  A section
+ * that rlock is stopping ends only when all its processes have exited, even after --unlock, because
+ * the first signal may close the last copy while descendants are still working.
  */
 #ifndef RLOCK_SECTION_H
 #define RLOCK_SECTION_H
@@ -26,14 +25,14 @@ struct section_setup {
 
 struct section;
 
-/* Place the mark, and let the supervisor act on this section from now on.  The setup has to outlive
- * it.  Returns NULL and a fault if that fails. */
+/* Place the mark, and let the supervisor act on this section from now on.  *setup has to outlive
+ * the section.  Returns NULL and a fault on failure. */
 struct section *section_start(struct supervisor *supervisor, const struct section_setup *setup,
     struct fault *fault);
 void section_free(struct section *s);
 
-/* Each background process calls this when the section begins.  It then has no copy of the
- * descriptor, no working directory but /, and keeps no pipe open. */
+/* The front and the worker each call this when the section begins.  It closes their copies of the
+ * descriptor, closes stderr if that is a pipe, and changes to /. */
 void section_detach(const struct section_setup *setup);
 
 /* For the front, if the worker has died: kill the processes, and return when

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * section_notes: what the background processes of a section and other runs of rlock tell each other.
+ * section_notes: the state that a section's background processes share with other runs of rlock.
  *
  * The notes are a file in memory that the section's front has open.  Other processes of the same
  * user reach it through /proc.  The first line is the process ID of the script.  Words follow, each
  * after a space: the tokens, "owner=PID", "stopping", "unlocker=PID", "lost" and "answered".
- * Release 1.0.0 writes only tokens, and each version skips the words that it does not know.
+ * Version 1.0.0 writes only tokens, and each version skips the words that it does not know.
  */
 #ifndef RLOCK_SECTION_NOTES_H
 #define RLOCK_SECTION_NOTES_H
@@ -21,8 +21,8 @@ struct section_notes {
 	bool	 has_begun;	/* the section has got its locks */
 	bool	 is_stopping;	/* rlock has begun to stop it */
 	bool	 has_waiting_unlock; /* the last "rlock --unlock" has no answer yet */
-	bool	 is_lost;	/* the lock is lost; noted at the end, and before an answer */
-	char	 words[16384];	/* the tokens are among them */
+	bool	 is_lost;	/* the lock is lost; written at the end, or before "answered" */
+	char	 words[16384];	/* all words, including the tokens */
 };
 
 /* Returns the descriptor of new notes for the mark with this byte, or -1 and a fault. */

@@ -109,9 +109,8 @@ supervisor_kill_later(struct supervisor *s, int signal, int64_t kill_at)
 
 /* --- pausing -------------------------------------------------------------- */
 
-/* This can miss a process that was just started, so a timer repeats it: after
- * 1 ms if any process was still running, and otherwise after twice the previous
- * time. */
+/* One pass can miss a process that has just started, so a timer repeats the pass: after 1 ms if any
+ * process was still running, and otherwise after twice the previous interval. */
 static void
 pause_running_processes(struct supervisor *s, bool is_first)
 {

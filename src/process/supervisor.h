@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * supervisor: stops, pauses and kills what runs under the lock, and reports when it has ended.
- *
- * That is a command or a section.  They differ in how their processes are found, which is all that
- * a struct supervisor_type does.  The state and the timers are here.
+ * supervisor: stops, pauses and kills the command or section that runs under the lock, and reports
+ * when it has ended.  Commands and sections differ only in how their processes are found, so each
+ * provides a struct supervisor_type.  The supervisor keeps the state and the timers for both.
  */
 #ifndef RLOCK_SUPERVISOR_H
 #define RLOCK_SUPERVISOR_H
@@ -33,21 +32,21 @@ enum supervisor_event {
 
 typedef void (*supervisor_fn)(void *arg, enum supervisor_event event);
 
-/* The functions get supervisor.processes. */
+/* Each function is called with supervisor.processes. */
 struct supervisor_type {
 	bool	 has_status;	/* rlock learns the exit status */
 	bool	 takes_signals;	/* a signal to rlock is meant for these processes */
 
 	void	(*signal)(void *processes, int signal);
-	/* Send SIGKILL.  Returns false if it is known that this has ended nothing. */
+	/* Send SIGKILL.  Returns false if the signal is known to have reached no process. */
 	bool	(*kill)(void *processes);
-	/* Send SIGSTOP to those that run, add them to supervisor.paused_list, and return their
-	 * number.  is_first is false if this only repeats a pause. */
+	/* Send SIGSTOP to the running processes, add them to supervisor.paused_list, and return
+	 * their number.  is_first is false if this call only repeats a pause. */
 	int	(*pause_running)(void *processes, bool is_first);
 	/* The processes of paused_list have just got SIGCONT: resume any others. */
 	void	(*resume)(void *processes);
-	/* Call supervisor_report_end if they have ended.  Otherwise do to new processes what was
-	 * done to the others. */
+	/* Call supervisor_report_end if the processes have ended.  Otherwise apply the current
+	 * stop, kill or pause to any new processes. */
 	void	(*check)(void *processes);
 };
 
@@ -62,18 +61,18 @@ struct supervisor {
 	int			 status;	/* as in waitpid(2), after the end; else 0 */
 	struct loop_timer	 check_timer;
 
-	int			 stop_signal;	/* the signal that has asked them to end, or 0 */
+	int			 stop_signal;	/* the signal that began the stop, or 0 */
 	struct loop_timer	 kill_timer;
 	bool			 killed;
 
 	bool			 paused;
 	struct descendants_paused paused_list;
-	struct loop_timer	 pause_timer;	/* pauses what somebody has started or resumed */
+	struct loop_timer	 pause_timer;	/* pauses new or resumed processes */
 	int64_t			 pause_again_ms;
 };
 
-/* fn is called for each event, either by the loop or by one of the functions below.  They need a
- * type: command_init and section_start set one. */
+/* fn is called for each event, by the loop or by one of the functions below.  Before using those
+ * functions, call command_init or section_start, which set the supervisor's type. */
 void supervisor_init(struct supervisor *s, struct loop *loop, supervisor_fn fn, void *arg);
 void supervisor_destroy(struct supervisor *s);
 
@@ -84,7 +83,7 @@ void supervisor_destroy(struct supervisor *s);
  */
 bool supervisor_signal(struct supervisor *s, int signal);
 
-/* Kill the processes at kill_at, unless all of them have ended by then.  The caller has already sent
+/* Kill the processes at kill_at, unless all have ended by then.  The caller has already sent
  * `signal`, which asks them to end.  If this is called again, the earliest kill_at counts. */
 void supervisor_kill_later(struct supervisor *s, int signal, int64_t kill_at);
 
@@ -104,7 +103,7 @@ void supervisor_resume(struct supervisor *s);
 /* Check now whether the processes have ended, as after a SIGCHLD. */
 void supervisor_check(struct supervisor *s);
 
-/* --- for the types --- */
+/* --- for implementations of struct supervisor_type --- */
 
 void supervisor_set_type(struct supervisor *s, const struct supervisor_type *type,
     void *processes);

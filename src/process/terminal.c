@@ -12,8 +12,6 @@ open_terminal(void)
 	return open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 }
 
-/* Lend the terminal to the command: make `group` the foreground process group, but only if the
- * shell job that contains rlock is in the foreground now.  Returns whether that was done. */
 bool
 terminal_lend(struct terminal *t, pid_t group)
 {
@@ -26,8 +24,6 @@ terminal_lend(struct terminal *t, pid_t group)
 	return *t->lent;
 }
 
-/* If terminal_lend has put the command in the foreground, put the shell job that contains rlock
- * there again, and return true. */
 bool
 terminal_take_back(struct terminal *t)
 {
@@ -40,7 +36,6 @@ terminal_take_back(struct terminal *t)
 	return lent;
 }
 
-/* Make the process group `job` the foreground group of the terminal. */
 void
 terminal_give_to_job(pid_t job)
 {
@@ -52,8 +47,6 @@ terminal_give_to_job(pid_t job)
 	close(fd);
 }
 
-/* Suspend this process, or its whole process group, by a signal such as SIGTSTP.  Returns true
- * after the process was resumed, or false if the kernel has not suspended it. */
 bool
 terminal_suspend_self(int signal, bool whole_group)
 {

@@ -23,8 +23,8 @@ struct terminal {
 				 * so that the parent process sees it if this one dies */
 };
 
-/* Lend the terminal to a process group, if the shell job that contains rlock has it.
- * SIGTTOU must be blocked.  Returns whether the terminal was lent. */
+/* Make `group` the terminal's foreground process group, if the shell job that contains rlock is in
+ * the foreground now.  SIGTTOU must be blocked.  Returns whether the terminal was lent. */
 bool terminal_lend(struct terminal *t, pid_t group);
 
 /* Give the terminal back to the shell job that contains rlock, and return true.  If the terminal is

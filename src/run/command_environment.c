@@ -1,9 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * command_environment: builds the environment of the command: the inherited variables, and those
- * that rlock sets, such as RLOCK_KEY.  The result is a single block of memory: an array of
- * pointers, followed by the new strings.  Inherited strings are not copied.
- */
 #include "run/command_environment.h"
 
 #include <inttypes.h>

@@ -29,7 +29,8 @@ struct run_variables {
  * RLOCK_TOKENS lists the tokens of this run and of all runs that it is nested in, with spaces in
  * between.
  *
- * Returns NULL if there is no memory.  The caller frees the result with free(3).
+ * Returns NULL if there is no memory.  The result is one block, which the caller frees with
+ * free(3): an array of pointers, followed by the new strings.  Inherited strings are not copied.
  */
 char **command_environment_new(char *const *inherited, const struct run_variables *e);
 

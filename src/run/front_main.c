@@ -1,9 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * front_main: what the process that the user has started does.  This process, the front, forks the
- * worker, which takes the lock and runs the command.  The front guards the worker, and reports how
- * the run has ended.
- */
 #include "run/front_main.h"
 
 #include <errno.h>
@@ -174,7 +169,7 @@ front_main(const struct config *cfg, unsigned int closed,
 {
 	struct command_start start = { .closed = closed };
 
-	/* "--every 30 2 * * *" is a valid duration, and a command named 2. */
+	/* Without quotes, "--every 30 2 * * *" parses as the duration 30 and a command named 2. */
 	if (cfg->every_looks_unquoted && !program_exists(cfg->command[0])) {
 		other_schedule_refuse_unquoted(&o->fault);
 		message_outcome(cfg, o);

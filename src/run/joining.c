@@ -8,7 +8,7 @@
 #include "util/system.h"
 #include "output/messages.h"
 
-/* Nothing reports the end of a turn, so a run tries again after a random time up to this. */
+/* No event signals the end of a turn, so a run polls at random intervals up to this limit. */
 #define TURN_PAUSE_MAX_MS 20
 
 static uint32_t
@@ -83,7 +83,7 @@ joining_handle_refusal(struct joining *j)
 		give_up(j);
 	if (j->state != JOINING_UNKNOWN)
 		return false;
-	/* The background of a section has no copies of other descriptors. */
+	/* A section's worker has dropped its inherited descriptors, so search from the starter. */
 	ancestry_find_outer_sections(j->section != NULL ?
 		j->section->ancestry.starter :
 		getpid(),
@@ -92,14 +92,14 @@ joining_handle_refusal(struct joining *j)
 	j->client->lock.is_below_section = j->outer.blocker != 0;
 	if (j->outer.tokens.len > 0 && buf_to_string(&j->outer.tokens) != NULL)
 		return try_to_join(j);
-	/* With local:, a run below a section may pass the queue, so ask again. */
+	/* With local:, a descendant of a section may bypass the queue, so ask again. */
 	return j->outer.blocker != 0;
 }
 
 void
 joining_warn_if_blocked(const struct joining *j)
 {
-	/* With several slots, the run may just as well wait for another one. */
+	/* With several slots, another slot may become free, so the wait need not be a deadlock. */
 	if (j->state == JOINING_IMPOSSIBLE && j->outer.blocker != 0 &&
 	    j->client->cfg->slots <= 1)
 		message_waiting_for_ancestor(&j->client->log, j->outer.blocker);

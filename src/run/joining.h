@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * joining: lets a run join a section of its ancestors that holds the lock.
+ * joining: lets a run join an ancestor's section that already holds the lock.
  *
- * Exclusive sections on the same regular file join one at a time, as they would get it from
- * flock(1), unless one descends from the other.  Until it has its turn, such a run waits in the queue
- * like any other.  So if the outer section ends, it gets the lock in the usual way.
+ * Exclusive inner sections on the same regular file take turns, as they would with flock(1), unless
+ * one descends from the other.  Until its turn comes, an inner section waits in the queue like any
+ * other waiter, so it acquires the lock in the usual way if the outer section ends.
  */
 #ifndef RLOCK_JOINING_H
 #define RLOCK_JOINING_H
@@ -17,8 +17,8 @@
 enum joining_state {
 	JOINING_UNKNOWN,	/* the server has not refused the lock yet */
 	JOINING_WAITS_FOR_TURN,
-	JOINING_ASKS,		/* the lock has the tokens of the outer sections */
-	JOINING_IMPOSSIBLE	/* there is no such section, or it does not hold the lock */
+	JOINING_ASKS,		/* the run asks again with the outer sections' tokens */
+	JOINING_IMPOSSIBLE	/* no section that the run may join holds the lock */
 };
 
 struct joining {
@@ -33,16 +33,16 @@ struct joining {
 void joining_init(struct joining *j, struct client *client, struct waiter *waiter,
     const struct section_setup *section);
 
-/* The handler `refused` of the waiter. */
+/* Call this when the server has refused the lock.  Returns whether to ask again at once. */
 bool joining_handle_refusal(struct joining *j);
 
-/* The waiter has to wait: print a warning if that may be for an ancestor. */
+/* Call this when the wait begins.  It warns if the run may be waiting for its own ancestor. */
 void joining_warn_if_blocked(const struct joining *j);
 
-/* The wait has ended.  A turn that the run has got stays. */
+/* Call this when the wait has ended.  If the run has the turn, it keeps the turn. */
 void joining_stop(struct joining *j);
 
-/* Give up the turn.  A struct of zeros is allowed. */
+/* Give up the turn.  This is safe on a zeroed struct. */
 void joining_leave_turn(const struct joining *j);
 
 #endif

@@ -60,7 +60,7 @@ struct locks {
 	 * for the server's answers */
 	bool stopped_waiting;
 	bool asks_if_done;	     /* see ask_if_done */
-	struct acquire_args if_done; /* the arguments of that question */
+	struct acquire_args if_done; /* the arguments that ask_if_done sends */
 	struct one_lock *first_key;  /* the lock of the first -k */
 	/* This is sent with the release of first_key: the time that is left of
 	 * --min-hold, and the run's result for --once, --every and

@@ -83,8 +83,8 @@ void locks_handle_signal(struct locks *l, int signal);
  * what else the release of the lock of the first -k does, such as storing a success for --once. */
 void locks_release(struct locks *l, const struct run_end *options);
 
-/* Note in the outcome how long the locks have been held, how often they were renewed, the least time
- * that was left of a lease, and who holds a lost lock now.  The release does this by itself. */
+/* Note in the outcome how long the locks were held, how often they were renewed, the least time
+ * that was left of a lease, and who holds a lost lock now.  locks_release does this, too. */
 void locks_note_hold_time_and_renewals(const struct locks *l);
 
 /* After locks_release: still send all releases, but do not wait for their answers. */
@@ -93,9 +93,9 @@ void locks_stop_waiting_for_release(struct locks *l);
 /* rlock has got SIGTERM: see lease_shorten_release. */
 void locks_shorten_release(struct locks *l);
 
-/* After `ended`: if a release has failed while the lease lasts, leave a process behind that repeats
- * it.  systemd would kill that process together with a unit's main process, so such a run repeats
- * the release itself.  The caller has removed its own timers and watches from the loop. */
+/* Call this after `ended`, with the caller's timers and watches removed from the loop.  If a
+ * release has failed and the lease has not expired, a background process retries the release.  A
+ * systemd unit's main process retries by itself, as systemd would kill a background process. */
 void locks_repeat_failed_releases(struct locks *l);
 
 /* Stop renewing while the shell job that contains rlock is suspended, and renew all locks

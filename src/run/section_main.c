@@ -60,8 +60,8 @@ on_section_began(void *arg)
 	tell_starter(b, &held);
 }
 
-/* The script's trap may read --report after --unlock.  The worker must not
- * write it, since a slow disk would then delay SIGKILL. */
+/* Write --report before --unlock returns, because the script's trap may read it next.  The front
+ * does this, since in the worker a slow disk would delay SIGKILL. */
 static void
 on_unlock_waits(void *arg)
 {
@@ -89,8 +89,8 @@ on_worker_died(void *arg)
 	return !b->began || section_kill_now(&b->section.setup);
 }
 
-/* The background must keep no other section open.  It needs a copy of its own
- * descriptor until the section begins, to place the mark. */
+/* The background processes drop all other descriptors, which could keep another section open.  They
+ * keep this section's descriptor until the section begins, to place the mark. */
 static bool
 is_needed(const void *arg, int fd)
 {
@@ -118,8 +118,8 @@ check_script_can_be_stopped(const struct config *cfg,
 	return 0;
 }
 
-/* The mark shows which ancestors have a copy.  It does not stay during the wait,
- * so a try that fails leaves nothing behind, even if it is killed. */
+/* Place the mark just long enough to see which ancestors have a copy.  If it stayed during the
+ * wait, a run that fails or is killed would leave a stale mark on the descriptor. */
 static int
 set_up(const struct config *cfg, pid_t starter, struct section_setup *s,
     struct fault *fault)
@@ -163,7 +163,7 @@ run_front(const struct config *cfg, pid_t starter, int starter_fd,
 		if (exit_status_is_loss(o))
 			section_notes_add_loss(s->notes_fd);
 	}
-	if (!b.began) /* the worker may have failed just after placing it */
+	if (!b.began) /* the worker may have failed just after placing the mark */
 		mark_remove(s->mark.number, s->mark.byte);
 	tell_starter(&b, o);
 }
@@ -173,7 +173,7 @@ run_front(const struct config *cfg, pid_t starter, int starter_fd,
 struct starter {
 	struct loop *loop;
 	pid_t front;
-	int signal; /* the last one that it has passed on, or 0 */
+	int signal; /* the last signal passed on to the front, or 0 */
 };
 
 static void
@@ -220,8 +220,8 @@ wait_for_outcome(const struct config *cfg, pid_t front, int fd,
 	} else if (o->kind != OUTCOME_RAN)
 		(void)waitpid(front, NULL, 0); /* leave no process behind */
 	else if (s.signal != 0) {
-		/* The signal came too late to end the wait.  After Ctrl-C, a
-		 * shell ends only if its child has ended by that signal. */
+		/* The signal came too late to end the wait.  Die by it anyway: after Ctrl-C, a
+		 * shell aborts its script only if the child has died by SIGINT. */
 		o->kind = OUTCOME_INTERRUPTED;
 		o->signal = s.signal;
 	} else if (cfg->json && report_print_grant(cfg, o, o->token) == -1) {

@@ -16,17 +16,17 @@
 #define PAUSE_MIN_NS 250000
 #define PAUSE_MAX_NS 16000000
 
-/* The release has time limits of its own, unless somebody has suspended rlock. */
+/* How long to wait for a suspended front.  Otherwise the release's own timeouts end the wait. */
 #define SUSPENDED_MAX_MS 2000
 
 struct ending {
 	int64_t byte;
 	int notes_fd;  /* -1 if the section belongs to another user */
-	bool was_gone; /* its background processes had ended before */
+	bool was_gone; /* the background processes had died before --unlock */
 };
 
-/* A section that rlock is stopping ends only after the script, which may be
- * waiting for this call in its trap.  Its front answers instead. */
+/* A section that rlock is stopping ends only after the script does, so --unlock in a trap would
+ * deadlock if it waited for that end.  It waits for the front's answer in the notes instead. */
 static bool
 is_answered(const struct ending *e)
 {
@@ -55,7 +55,7 @@ wait_for_background(int number, const struct ending *e)
 	return true;
 }
 
-/* Returns false for a run that is not a section yet: release 1.0.0 places its
+/* Returns false for a run that is not a section yet: version 1.0.0 places its
  * mark before it waits for the lock. */
 static bool
 begin_ending(struct ending *e, int number, int64_t byte)
@@ -71,7 +71,7 @@ begin_ending(struct ending *e, int number, int64_t byte)
 	}
 	if (e->notes_fd != -1)
 		section_notes_add_unlocker(e->notes_fd);
-	/* Without the mark, rlock could not find the rest of what it stops. */
+	/* While rlock stops the section, it needs the mark to find the remaining processes. */
 	if (!notes.is_stopping)
 		mark_remove(number, byte);
 	return true;

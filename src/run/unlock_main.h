@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * unlock_main: what "rlock --unlock 9" does.  It removes the marks from the descriptor, which for
- * their sections is like the last close, and waits until the background processes have ended.  These
- * release the locks, so this process needs no server.
+ * unlock_main: what "rlock --unlock 9" does.  It removes the marks from the descriptor, which ends
+ * their sections as closing the last copy would, and waits for the background processes to exit.
+ * The background processes release the locks, so --unlock needs no server.
  */
 #ifndef RLOCK_UNLOCK_MAIN_H
 #define RLOCK_UNLOCK_MAIN_H

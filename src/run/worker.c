@@ -58,7 +58,7 @@ struct worker {
 	struct outcome *outcome;
 	struct loop *loop;
 	struct locks *locks;
-	struct supervisor supervisor; /* acts on one of the next two */
+	struct supervisor supervisor; /* acts on `command` or `section` */
 	struct command command;
 	struct section *section;
 	enum worker_state state;
@@ -267,7 +267,7 @@ handle_loss(struct worker *w, bool certain)
 	}
 	w->outcome->kind = OUTCOME_LOST;
 	if (w->state == WORKER_STOPPING && is_news)
-		/* It was asked to end for another reason, and may finish its cleanup. */
+		/* The command is already stopping for another reason: let it finish its cleanup. */
 		supervisor_kill_later(&w->supervisor, w->supervisor.stop_signal,
 		    at < kill_at ? at : kill_at);
 	else if (w->state == WORKER_RUNNING)
@@ -275,8 +275,8 @@ handle_loss(struct worker *w, bool certain)
 		    certain ? "the lock is lost" : "the lock is in doubt",
 		    at < kill_at ? at : kill_at);
 	else
-		/* The command was already being stopped for a doubt, or it is paused.
-		 * Only SIGKILL ends a paused process. */
+		/* The command was already being stopped because the lock was in doubt, or it is
+		 * paused.  Only SIGKILL ends a paused process. */
 		kill_command(w);
 }
 
@@ -466,8 +466,8 @@ pass_signal_to_command(struct worker *w, int signal, bool from_process)
 static void
 handle_signal(struct worker *w, int signal, bool from_process)
 {
-	/* systemd sends SIGTERM to all processes of a unit.  A script that gets
-	 * its own signals needs the lock until it has cleaned up. */
+	/* A section ignores signals to rlock.  systemd sends SIGTERM to all processes of a unit,
+	 * and the script needs the lock until it has cleaned up. */
 	if (!w->supervisor.type->takes_signals)
 		return;
 	switch (w->state) {
@@ -523,7 +523,7 @@ worker_on_front_event(void *arg, enum front_event event, int signal,
 			locks_handle_signal(w->locks, SIGKILL);
 		else if (w->state != WORKER_RELEASING) {
 			kill_command(w);
-			/* Otherwise the caller sees how the front has ended. */
+			/* Nobody sees the exit status of a section's front, so print a message. */
 			if (!w->supervisor.type->has_status)
 				message_front_killed(&w->cfg->log);
 		}
