@@ -26,7 +26,6 @@
  * ahead of it, but by no more than this time. */
 #define SPREAD_MAX_MS 500
 
-/* Returns first_ms doubled n times, but at most max_ms. */
 int64_t
 backoff_doubled_ms(int64_t first_ms, int64_t max_ms, int64_t n)
 {
@@ -37,7 +36,6 @@ backoff_doubled_ms(int64_t first_ms, int64_t max_ms, int64_t n)
 	return MIN(pause, max_ms);
 }
 
-/* The pause before the next try, after a renewal or release has failed n times in a row. */
 int64_t
 backoff_lease_retry_ms(int64_t ttl_ms, int64_t n)
 {
@@ -45,7 +43,6 @@ backoff_lease_retry_ms(int64_t ttl_ms, int64_t n)
 	    MIN(ttl_ms / 10, LEASE_RETRY_MAX_MS), n - 1);
 }
 
-/* Returns the pause before the next try, after n tries in a row have failed to reach a server. */
 int64_t
 backoff_connect_pause_ms(int64_t n)
 {
@@ -61,8 +58,6 @@ randomize_pause(int64_t ms)
 	return ms - system_random_below((uint32_t)half + 1);
 }
 
-/* Note since when the server has been answering.  If it goes on for WORKING_MS without a failure,
- * the pauses after failures start short again. */
 void
 backoff_note_server_works(struct backoff *b, int64_t now)
 {
@@ -70,14 +65,12 @@ backoff_note_server_works(struct backoff *b, int64_t now)
 		b->working_since = now;
 }
 
-/* Has a try failed, and has the server not answered since then? */
 bool
 backoff_last_try_failed(const struct backoff *b)
 {
 	return b->failures > 0 && b->working_since == 0;
 }
 
-/* Count a failed try or a broken connection, and return the pause in ms before the next try. */
 int64_t
 backoff_count_failure_and_get_pause(struct backoff *b, int64_t now)
 {
@@ -90,8 +83,6 @@ backoff_count_failure_and_get_pause(struct backoff *b, int64_t now)
 		backoff_connect_pause_ms(b->failures));
 }
 
-/* Count another try for a busy lock.  Return the pause in ms before that try, or -1 if the retries
- * that --retries allows are used up. */
 int64_t
 backoff_count_poll_and_get_pause(struct backoff *b)
 {
@@ -103,8 +94,6 @@ backoff_count_poll_and_get_pause(struct backoff *b)
 	    b->cfg->retry_max_ms, b->polls_in_a_row++));
 }
 
-/* Returns how long a waiter in the queue pauses before it asks for the lock again.  The holder's
- * lease expires in left_ms, or never if that is -1.  jitter is a random number from 0 to 99. */
 int64_t
 backoff_pause_in_queue_ms(int64_t left_ms, int64_t rank, uint32_t jitter)
 {

@@ -59,7 +59,7 @@ int64_t backoff_count_poll_and_get_pause(struct backoff *b);
  * These requests do not count as retries for -r.  The holder's lease expires in left_ms, or never
  * if that is -1.  `rank` is the number of waiters ahead, and jitter a random number from 0 to 99.
  *
- * Every waiter asks about every 5 seconds, and less often only behind more than 125 others.  If the
+ * A waiter asks about every 5 seconds, or less often if more than 125 others are ahead.  If the
  * lease expires sooner, the first waiter asks then, and the others shortly after that, since the
  * waiters ahead may all be dead.
  */

@@ -29,7 +29,7 @@ struct client {
 	struct backend		*backend;
 	int64_t			 first_asked_at; /* when the run asked for the first of its locks */
 	struct outage		 outage;
-	bool			 is_trial;	/* of --doctor: no holder runs a command */
+	bool			 is_trial;	/* a test lock of --doctor: no command runs */
 };
 
 /* In what a client differs from the options.  All fields may be zero. */
@@ -57,7 +57,7 @@ void client_read_tls_files(const struct config *cfg);
 /* Do the waiters of this lock hold back after an outage? */
 bool client_can_hold_back(const struct client *c);
 
-/* The same failure in the terms of protocol/outage. */
+/* Translate a failure of the backend into an event for protocol/outage. */
 enum outage_event client_outage_event(enum failure why);
 
 /* The times of the lease in the last answer, whose request was sent at sent_at. */

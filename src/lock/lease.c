@@ -13,7 +13,7 @@
 /* A release is repeated while the lease lasts, but no longer than this. */
 #define RELEASE_MAX_MS (10 * 60 * 1000)
 
-/* After SIGTERM, the host may be shutting down, and would wait for the repeats. */
+/* The limit after SIGTERM: the host may be shutting down, and retries would delay that. */
 #define SHORT_RELEASE_MS (10 * 1000)
 
 enum state {
@@ -25,7 +25,8 @@ enum state {
 };
 
 struct lease {
-	struct client *client; /* the next five are parts of it */
+	struct client
+	    *client; /* the next five fields are shortcuts into the client */
 	struct loop *loop;
 	const struct config *cfg;
 	struct backend *backend;
@@ -214,8 +215,8 @@ send_renewal(struct lease *l, enum lock_op op)
 	ask_while_held(l, &question);
 }
 
-/* A renewal goes first: it replaces this request if it falls due, or if this one fails.  The start
- * is then sent again after it, or with the release. */
+/* Renewals take priority: a renewal replaces this request if one becomes due, or if this request
+ * fails.  The start is then sent again after the renewal, or with the release. */
 static void
 send_start(struct lease *l)
 {
@@ -368,7 +369,8 @@ send_release(struct lease *l)
 	    true);
 }
 
-/* Does this process try until repeat_until?  A run waits only for a record. */
+/* Does this process retry the release until repeat_until?  A run does so only if the release
+ * carries a record.  Otherwise it leaves the retries to lease_repeat_release. */
 static bool
 waits_for_release(const struct lease *l)
 {
@@ -377,7 +379,7 @@ waits_for_release(const struct lease *l)
 		(release_has_record(l) && !l->release.end.in_a_hurry));
 }
 
-/* The run does not wait any longer. */
+/* Stop waiting for the release.  If time is left, lease_repeat_release can retry it. */
 static void
 abandon_release(struct lease *l)
 {
@@ -512,7 +514,8 @@ lease_on_failed(void *arg, enum failure why, const struct fault *fault)
 	if (l->state == STATE_HELD)
 		retry_failed_renewal(l, fault, why == FAILURE_BROKEN);
 	else if (l->state == STATE_RELEASING) {
-		/* If this try overtakes the next, that one finds the lock released. */
+		/* The failed request may still be sent, and release the lock.  The retry would then
+		 * find the lock missing, which must not count as a loss. */
 		if (backend_contact(l->backend).sends_late)
 			outage_note_released(l->outage);
 		l->fault = *fault;
@@ -626,7 +629,7 @@ lease_record_start(struct lease *l)
 	l->lock->waits_on = false;
 	l->release.owes_start = true;
 	l->started_at = system_now();
-	/* Without a timer, a renewal is under way. */
+	/* If the timer is not set, a renewal is under way, and handle_renewed sends the start. */
 	if (l->next_timer.at != TIME_NEVER && l->failures == 0)
 		send_start(l);
 }
@@ -647,7 +650,6 @@ lease_suspend_timers(struct lease *l)
 	clear_timers(l);
 }
 
-/* Undo lease_suspend_timers.  If the lock is still held, the next renewal is due at once. */
 void
 lease_resume_timers(struct lease *l)
 {
@@ -764,7 +766,6 @@ lease_get_facts(const struct lease *l)
 	return &l->facts;
 }
 
-/* Returns the time until the lease expires: 0 if it has expired, and -1 if it never does. */
 int64_t
 lease_left_ms(const struct lease *l)
 {

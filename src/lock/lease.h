@@ -73,8 +73,8 @@ void lease_free(struct lease *l);
  * from now on. */
 void lease_start(struct lease *l, int64_t sent_at);
 
-/* The lock is a job's, and the run has now got the locks that follow it.  Tell the server that the
- * job starts.  Nothing waits for the answer. */
+/* Tell the server that the job starts.  Call this for a job's lock once the run has all its other
+ * locks.  It does not wait for the answer. */
 void lease_record_start(struct lease *l);
 
 /*
@@ -97,15 +97,15 @@ void lease_release(struct lease *l, const struct run_end *options);
  * or had expired before the release.  Does nothing if no release is under way. */
 void lease_stop_waiting_for_release(struct lease *l);
 
-/* Repeat a release that fails for at most ten seconds: from now, or from its start if that is later. */
+/* Limit the retries of a release to ten seconds from now, or from its start if that is later. */
 void lease_shorten_release(struct lease *l);
 
-/* After LEASE_RELEASE_ENDED: has the release failed in a way that another try may cure, and does
- * the lease still last? */
+/* After LEASE_RELEASE_ENDED: has the release failed, and could a retry still succeed before the
+ * lease expires? */
 bool lease_is_unreleased(const struct lease *l);
 
-/* If so, repeat it for as long as one with a record.  The event that ends it goes to this
- * function. */
+/* If lease_is_unreleased, retry the release until the lease expires, within the same limit as for a
+ * release with a record.  The final event goes to fn. */
 void lease_repeat_release(struct lease *l, lease_fn fn, void *arg);
 
 /* What is known about the lease so far.  The result stays up to date until lease_free. */

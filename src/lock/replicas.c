@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * replicas: waits until enough replicas have a copy of the lock (--replicas).
- *
  * The Redis command WAIT tells how many replicas have the writes of this connection.
  * But the lock may have been acquired on another connection.  So this code first renews the
  * lock, which is a write, and then sends WAIT.  A replica that has the renewal also has the

@@ -25,9 +25,8 @@ struct replicas {
 };
 
 /*
- * Start to wait for the replicas, with the Redis command WAIT.  WAIT covers only the writes of its
- * own connection, so this first renews the lock there.  It replaces the handlers of the backend.  The
- * loop calls fn once, with the result.  All pointers have to stay valid until then.
+ * Start to wait for the replicas.  This renews the lock, and replaces the handlers of the backend.
+ * The loop calls fn once, with the result.  All pointers have to stay valid until then.
  */
 void replicas_start_waiting(struct replicas *r, struct client *client,
     replicas_fn fn, void *arg);

@@ -33,7 +33,7 @@
 /* How long the last try may take, after the time to wait is over. */
 #define LAST_TRY_MS 300
 
-/* A shorter time in an answer may be a pause that the server asks for. */
+/* Up to this value, left_ms in an answer may be a pause that the server asks for, not a lease. */
 #define LONG_TIME_MS 1000
 
 /* A waiter warns about an outage once it has lasted this long. */
@@ -57,7 +57,8 @@ enum state {
 };
 
 struct waiter {
-	struct client *client; /* the next four are parts of it */
+	struct client
+	    *client; /* the next four fields are shortcuts into the client */
 	struct loop *loop;
 	const struct config *cfg;
 	struct backend *backend;
@@ -89,9 +90,9 @@ struct waiter {
 	bool token_timed_out;
 	bool cannot_subscribe; /* the server refuses SUBSCRIBE, so poll */
 	struct fault polling_reason;
-	int64_t place;		  /* in the queue, from 1; 0 if it is in none */
+	int64_t place;		  /* in the queue, from 1; 0 if not queued */
 	int64_t look_ms;	  /* as in the last answer */
-	enum hold_back hold_back; /* the same */
+	enum hold_back hold_back; /* as in the last answer */
 	int64_t held_back_until;
 	int64_t failing_since; /* the first failure since the last answer */
 	bool was_notified;     /* since the last request was sent */
@@ -207,7 +208,7 @@ send_full_request(struct waiter *w)
 	request_lock(w, full_op(w));
 }
 
-/* Ask again on the same connection, with `op` if this waiter listens there. */
+/* Ask again on the same connection.  Use `op` if the waiter is subscribed, otherwise full_op. */
 static void
 ask_while_queued(struct waiter *w, enum lock_op op)
 {
@@ -376,8 +377,8 @@ try_again(struct waiter *w)
  * Report that the server is unreachable.  If the connection of a waiter in the
  * queue breaks, do not report that yet: the next try often succeeds, and if it
  * fails, its error explains the problem better.  But after three failures,
- * report the problem in any case.  A waiter has lost nothing yet, so cron
- * hears of it only if the outage is long.
+ * report the problem in any case.  A waiter has lost nothing yet, so only a
+ * long outage is worth a warning, which cron would mail.
  */
 static void
 report_unreachable(struct waiter *w, const struct fault *fault, bool broke)
@@ -580,8 +581,9 @@ retry_vote_or_give_up(struct waiter *w)
 	ask_later(w, -1, 0);
 }
 
-/* A busy host reads an answer late.  If a long time counts from the request instead, the next
- * request is early at worst, and its answer is more exact. */
+/* A busy host may read an answer late, and would then ask again too late.  So count a long left_ms
+ * from when the request was sent.  At worst, the next request is early, and gets a more exact
+ * time. */
 static int64_t
 left_ms_from_now(const struct answer *answer)
 {
@@ -626,7 +628,7 @@ note_hold_back(struct waiter *w, const struct answer *answer)
 		    MAX(suspicion_ends_at(w) - system_now(), 0));
 }
 
-/* A holder that releases the lock in the meantime notifies this waiter. */
+/* Wait until the suspicion ends, or until a holder releases the lock and notifies this waiter. */
 static void
 wait_outside_queue(struct waiter *w)
 {
@@ -745,8 +747,8 @@ handle_borrowed_lock_stopped(struct waiter *w, const struct answer *answer)
 	give_up_now(w, OUTCOME_SKIPPED);
 }
 
-/* Does the answer to LOCK_LOOK leave a question open?  Only the full request
- * finds out what an outage means, or whether the last holder has done the job. */
+/* Does a full request have to follow this answer to LOCK_LOOK?  Only the full script checks whether
+ * an outage calls for a hold-back, or whether the last holder has done the job. */
 static bool
 needs_full_request(const struct waiter *w, const struct answer *answer)
 {
@@ -759,7 +761,8 @@ needs_full_request(const struct waiter *w, const struct answer *answer)
 static void
 handle_look(struct waiter *w, const struct answer *answer)
 {
-	/* A script that removes a waiter notifies it, but only on its own server for sure. */
+	/* A script that removes a waiter notifies it, so an entry that vanishes silently means data
+	 * loss.  After a redirect, however, the message may not have reached this waiter. */
 	if (answer->verdict == VERDICT_FREE && !w->was_notified &&
 	    !answer->redirected)
 		outage_note_entry_gone(&w->client->outage, system_now());
@@ -925,7 +928,7 @@ waiter_on_message(void *arg, const char *text, size_t len)
 	    &rank)) {
 	case MESSAGE_PLACE:
 		ask_later(w, left_ms, rank);
-		/* The message may be old, if rlock was paused. */
+		/* If rlock was paused, the message may be old, so never postpone the timer. */
 		if (w->state == STATE_QUEUED && due_at < w->timer.at)
 			loop_timer_set(w->loop, &w->timer, due_at);
 		break;

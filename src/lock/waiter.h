@@ -37,8 +37,8 @@ struct waiter_handlers {
 	void	(*gave_up)(void *arg, enum outcome_kind end, const struct fault *why);
 	/* Somebody else holds the lock, so the waiter has to wait.  This is called at most once. */
 	void	(*waits)(void *arg);
-	/* The server has refused the lock.  Return true after adding outer tokens to it: the waiter
-	 * then asks again at once.  May be NULL. */
+	/* The lock is busy.  If the handler adds outer tokens to the lock, it returns true, and the
+	 * waiter asks again at once.  May be NULL. */
 	bool	(*refused)(void *arg);
 };
 
@@ -55,7 +55,7 @@ void waiter_free(struct waiter *w);
 void waiter_start(struct waiter *w, int64_t wait_ms);
 
 /* Is the waiter in the queue, with no request under way?  Only then may waiter_ask_now be called,
- * which is for a lock that has got new outer tokens. */
+ * which asks for the lock again after outer tokens were added. */
 bool waiter_is_idle(const struct waiter *w);
 void waiter_ask_now(struct waiter *w);
 
@@ -72,10 +72,10 @@ const char *waiter_holder_token(const struct waiter *w);
 /* After OUTCOME_SKIPPED, which comes without a fault: why the run does not start. */
 const struct skip *waiter_skip(const struct waiter *w);
 
-/* For how much longer the last answer has said that the lock is free, but held back; or 0. */
+/* The time left of the hold-back that the last answer reported for a free lock, or 0. */
 int64_t waiter_held_back_ms(const struct waiter *w);
 
-/* Has the waiter been in the queue, and has the server not answered since a try failed? */
+/* Has the waiter entered the queue, and is the server failing now? */
 bool waiter_is_in_outage(const struct waiter *w);
 
 /* The place in the queue at the last answer, from 1, or 0 if the waiters have no order. */

@@ -126,8 +126,6 @@ read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 		lock->grant.ticket = reply_int(reply_at(reply, 4), 0);
 }
 
-/* A script that releases a lock also notifies the next waiter.  If that fails, the element
- * `refused` of its reply is the server's error.  In that case, fill *fault and return true. */
 bool
 answer_read_notify_error(const struct reply *refused, struct fault *fault)
 {
@@ -266,7 +264,7 @@ read_refusal(const struct lock *lock, enum refusal code, const char *detail,
 		    "choose another -k or --prefix", detail);
 }
 
-/* Read {DONE, marker, attempts, warns, time, zone}, of which only the first two are always there. */
+/* Read {DONE, marker, attempts, warns, time, zone}.  The last four values are optional. */
 static void
 read_skip(const struct reply *reply, struct skip *skip)
 {
@@ -356,7 +354,6 @@ read_script_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	}
 }
 
-/* Fill *answer from the reply, and store in *lock what later requests need, such as the ticket. */
 void
 answer_read(struct lock *lock, enum lock_op op, const struct reply *reply,
     struct answer *answer)
@@ -420,7 +417,6 @@ parse_number_after(const char *head, const char *text, size_t len)
 	return parse_digits(text + skip, len - skip, 0, INT64_MAX);
 }
 
-/* scripts/queue.lua describes the messages. */
 enum message
 answer_parse_notification(struct lock *lock, const char *text, size_t len,
     int64_t *left_ms, int64_t *rank)

@@ -23,22 +23,21 @@
 struct skip {
 	enum skip_kind {
 		SKIP_DONE,	/* the job has succeeded */
-		SKIP_STOPPED,	/* it has not, but it was stopped in this period */
-		SKIP_NO_ATTEMPT,	/* it has used its attempts */
-		SKIP_TOKEN_STOPPED	/* --stop has reached the token of a borrowed lock */
+		SKIP_STOPPED,	/* the job was stopped in this period, without a success */
+		SKIP_NO_ATTEMPT,	/* the job has used up its attempts */
+		SKIP_TOKEN_STOPPED	/* --stop was used on the token given with --token */
 	}		 kind;
 	char		 marker[TOKEN_MAX];	/* of the success, for once_marker_parse */
 	int64_t		 attempts;
 	char		 stopped_by[JOB_STOPPER_MAX];	/* for SKIP_TOKEN_STOPPED */
-	/* This run is the one that has to say so, even where no person reads.  With SKIP_DONE, that
-	 * is because it has not started on time for scheduled_ms, which is in this zone. */
+	/* This run has to warn about the skip, even if it runs unattended.  With SKIP_DONE, the
+	 * reason is that it did not start on time for scheduled_ms, in the time zone `zone`. */
 	bool		 warns;
 	int64_t		 scheduled_ms;
 	char		 zone[ZONE_LABEL_MAX];
 };
 
-/* Why a run has to wait although no holder may be in its way.  The numbers are those of
- * scripts/acquire.lua. */
+/* Why a run has to wait even if nobody holds the lock.  scripts/acquire.lua uses these numbers. */
 enum hold_back {
 	HOLD_BACK_NONE = 0,
 	HOLD_BACK_ALL = 1,	/* the lock is free, but nobody is granted it */
@@ -47,9 +46,9 @@ enum hold_back {
 
 /* What the Sentinels have said about the server after its answer. */
 enum standing {
-	STANDING_PRIMARY,	/* also without Sentinels */
-	STANDING_UNCONFIRMED,	/* none of them has answered */
-	STANDING_REPLACED	/* only after LOCK_BREAK: it may have had no effect on the new
+	STANDING_PRIMARY,	/* it is the primary, or there are no Sentinels */
+	STANDING_UNCONFIRMED,	/* no Sentinel has answered */
+	STANDING_REPLACED	/* only after LOCK_BREAK: the break may not have reached the new
 				   primary, which gets the next question */
 };
 
@@ -77,13 +76,13 @@ struct answer {
 	int64_t		 rank;		/* HELD: how many waiters are ahead */
 	bool		 foreign;	/* HELD: the key does not contain a token of rlock, so
 					   another program counts as the holder */
-	int64_t		 look_ms;	/* HELD: if it is not 0, the waiter has to ask again after
-					   this time, and that is not a retry */
+	int64_t		 look_ms;	/* HELD: unless this is 0, the waiter has to poll after
+					   this time, which does not count as a retry */
 	bool		 endless;	/* HELD: the key has no expiry time */
-	enum hold_back	 hold_back;	/* HELD: it lasts for left_ms */
+	enum hold_back	 hold_back;	/* HELD: a hold-back that lasts for left_ms */
 	char		 server_id[SERVER_ID_MAX]; /* HELD, for a waiter; "" if it is not known */
 	enum standing	 standing;
-	bool		 redirected;	/* a cluster has sent the request on to this server */
+	bool		 redirected;	/* a cluster redirected the request to this server */
 	struct skip	 skip;		/* DONE: why */
 	char		 stopped_by[JOB_STOPPER_MAX]; /* OK, after LOCK_RENEW: the user that
 					   asks this holder to stop, or "" */
@@ -132,9 +131,9 @@ enum message {
 	MESSAGE_PLACE	/* this waiter has moved up, or the lease has changed */
 };
 
-/* Interpret a message.  MESSAGE_GRANT stores the granted slot in *lock.  MESSAGE_PLACE sets
- * *left_ms to the time until the holder's lease expires, or to -1 if it never does, and *rank to
- * the number of waiters ahead. */
+/* Interpret a message from scripts/queue.lua.  MESSAGE_GRANT stores the granted slot in *lock.
+ * MESSAGE_PLACE sets *left_ms to the time until the holder's lease expires, or to -1 if it never
+ * does, and *rank to the number of waiters ahead. */
 enum message answer_parse_notification(struct lock *lock, const char *text, size_t len,
     int64_t *left_ms, int64_t *rank);
 

@@ -13,7 +13,6 @@
 #define UNTIL "until:"
 #define STOPPED_BY " stopped by "
 
-/* A job that has died stays overdue for at least a year. */
 int64_t
 job_remember_ms(int64_t overdue_after_ms)
 {
@@ -32,7 +31,7 @@ once_marker_parse(struct once_marker *marker, const char *text)
 	return 0;
 }
 
-/* A time that no calendar has counts as missing. */
+/* A value that is negative, or too large to be printed as a date, counts as missing. */
 static int64_t
 read_number(const struct reply *fields, const char *name, int64_t missing)
 {
@@ -122,7 +121,6 @@ split_gap_from_outcome(struct job_run *run)
 	run->gap_ms = parse_digits(plus, strlen(plus), 0, INT64_MAX);
 }
 
-/* Parses one run of --history, "WAIT_MS RUN_MS STATUS OUTCOME TOKEN".  Returns 0 or -1. */
 int
 job_run_parse(struct job_run *run, const char *text)
 {
@@ -249,8 +247,6 @@ job_state_word(enum job_state state)
 	return words[state];
 }
 
-/* Fills in a run whose end was not recorded.  If the run holds the lock, it is still running.
- * Otherwise it has died or lost the lock, and its outcome is "vanished". */
 void
 job_run_set_unfinished(struct job_run *run, bool holds_lock, int64_t now_ms)
 {

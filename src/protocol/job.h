@@ -27,11 +27,11 @@ struct once_marker {
 /* Room for "USER@HOST:PID", which says who has used --stop. */
 #define JOB_STOPPER_MAX 128
 
-/* Release 0.1.0 (1053dab) skips a run whose outcome does not fit into so many bytes. */
+/* Version 0.1.0 (1053dab) ignores a history entry whose outcome does not fit into this size. */
 #define JOB_OUTCOME_MAX 16
 
-/* Stands in the history for the status of a section, which has none.  Release 0.1.0 and release
- * 1.0.0 can only read a number there. */
+/* A section has no exit status, so the history stores this value instead.  Version 0.1.0 and
+ * version 1.0.0 can only read a number there. */
 #define JOB_NO_STATUS	256
 
 /* One run of a job.  Numbers that are not known yet are -1. */
@@ -45,16 +45,15 @@ struct job_run {
 					   command could not be started */
 	int64_t	 gap_ms;		/* with --on-lost retake: for how long the lock was not
 					   renewed before it was taken again */
-	int64_t	 until_ms;		/* for the outcome "unstarted", whose acquired_ms is the first
-					   scheduled time that no host has started: the next one
-					   that a host did start */
+	int64_t	 until_ms;		/* for the outcome "unstarted": no host started the job
+					   from the scheduled time acquired_ms until this one */
 	char	 outcome[JOB_OUTCOME_MAX]; /* how the run ended, such as "ran" or "lost".
 					   job_run_parse sets "" if no end was recorded */
 	char	 token[TOKEN_MAX];	/* says who ran the command.  A long token is cut */
 	char	 stopped_by[JOB_STOPPER_MAX];	/* who has used --stop, or "" */
 };
 
-/* The last attempt with --every that had no success. */
+/* The last failed attempt of a job with --every. */
 struct job_failure {
 	int64_t	 at_ms;			/* when it ended, or began if it has vanished; 0 if
 					   there is no such attempt */
@@ -63,7 +62,7 @@ struct job_failure {
 	char	 token[TOKEN_MAX];
 };
 
-/* A job with --every, and the schedule that is watched: the one that asked last. */
+/* A job with --every, and its watched schedule, which is the schedule of its most recent run. */
 struct job {
 	int64_t	 every_ms;		/* 0 if the server remembers no run with --every */
 	int64_t	 overdue_after_ms;
@@ -78,9 +77,9 @@ struct job {
 
 	char	 schedule[SCHEDULE_TEXT_MAX];	/* "" for --every DUR */
 	char	 zone[ZONE_LABEL_MAX];	/* "" if it is not known */
-	int64_t	 due_ms, due_after_ms;	/* its first time without a success, and the time
-					   after that */
-	int64_t	 expected_ms;		/* its first time that no host has started, or 0 */
+	int64_t	 due_ms, due_after_ms;	/* the first scheduled time without a success, and the
+					   next one */
+	int64_t	 expected_ms;		/* the first scheduled time without a start, or 0 */
 	int64_t	 grace_ms;
 
 	/* The attempts of the last period that had any, if none has succeeded. */
@@ -89,7 +88,7 @@ struct job {
 	enum job_period { PERIOD_OPEN, PERIOD_STOPPED, PERIOD_USED_UP } period;
 	char	 stopped_by[JOB_STOPPER_MAX];	/* "" if that is not known */
 
-	/* The expression or the duration that takes turns with the watched one, or "" and 0. */
+	/* The expression or the duration that alternates with the watched schedule, or "" and 0. */
 	char	 rival[SCHEDULE_TEXT_MAX];
 	int64_t	 rival_every_ms;
 };
@@ -97,14 +96,15 @@ struct job {
 enum job_state { JOB_NONE, JOB_RUNNING, JOB_OK, JOB_FAILED, JOB_OVERDUE };
 
 /* Returns for how long the server remembers a job after its last run.  overdue_after_ms is 0
- * without --every. */
+ * without --every.  A job that no longer runs stays overdue for at least a year. */
 int64_t job_remember_ms(int64_t overdue_after_ms);
 
 /* Read the names and values that scripts/status.lua returns. */
 void job_read(struct job *job, const struct reply *fields);
 
-/* Parse a string that the server has stored.  These functions return 0, or -1 if the text does
- * not have the right format.  job_run_parse does not set acquired_ms, which is not in the text. */
+/* Parse a string that the server has stored.  These functions return 0, or -1 if the text does not
+ * have the right format.  job_run_parse reads one run of --history, "WAIT_MS RUN_MS STATUS OUTCOME
+ * TOKEN".  It does not set acquired_ms, which is not in the text. */
 int once_marker_parse(struct once_marker *marker, const char *text);
 int job_run_parse(struct job_run *run, const char *text);
 
@@ -127,8 +127,8 @@ void job_run_set_unfinished(struct job_run *run, bool holds_lock,
 /*
  * Does --overdue report the job?  It does if a period was closed without a success, or if a
  * scheduled time is missed: its grace time has passed.  With --every DUR or --overdue-after, the
- * time since the last success counts instead, or that since the first run.  now_ms is the time of
- * the server's clock.
+ * time since the last success counts instead, or the time since the first run if none has
+ * succeeded.  now_ms is the time of the server's clock.
  */
 bool job_is_overdue(const struct job *job, int64_t now_ms);
 

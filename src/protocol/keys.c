@@ -98,8 +98,6 @@ keys_init(struct keys *keys, const char *prefix, const char *key)
 	return 0;
 }
 
-/* Returns a pointer to LOCK in the key name "rlock:KIND:{LOCK}" or "rlock:KIND=LOCK", and sets *len
- * to the length of LOCK.  Returns NULL if the name has another form or another KIND. */
 const char *
 keys_find_lock_name(const char *name, const char *kind, size_t *len)
 {
@@ -139,8 +137,6 @@ compute_crc16(const void *data, size_t len)
 	return (uint16_t)crc;
 }
 
-/* Returns the hash slot of a key: the number by which a cluster chooses the server that stores
- * it. */
 int
 keys_cluster_slot(const char *key)
 {
@@ -153,7 +149,6 @@ keys_cluster_slot(const char *key)
 	return compute_crc16(key, len) % 16384;
 }
 
-/* Do all keys of the lock have the same hash slot?  If not, a cluster refuses rlock's scripts. */
 bool
 keys_share_cluster_slot(const struct keys *keys)
 {

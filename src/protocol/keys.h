@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* The order in which scripts get the keys.  scripts/request.lua has the same. */
+/* The order in which scripts get the keys.  It has to match scripts/request.lua. */
 enum key {
 	KEY_LOCK,
 	KEY_QUEUE,
@@ -42,10 +42,10 @@ struct keys {
 	/* string: the ticket (place in the queue) and the token of the last run with --supersede.
 	 * Waiters with an older ticket give up. */
 	char	*newest;
-	char	*job;		/* string: the last success of --every, for releases */
+	char	*job;		/* string: the last success of --every, for old versions */
 	char	*runs;		/* sorted set: the last runs, for --history */
 	char	*outage;	/* string: whether waiters are held back after an outage */
-	char	*period;	/* string: its schedule and attempts, for release 1.0.0 */
+	char	*period;	/* string: the job's schedule and attempts, for version 1.0.0 */
 	char	*schedules;	/* string: what is known about the job, for --every */
 	char	*steps;		/* sorted set: the commands that run under --token */
 	/* Followed by ':' and the digits of a holder's token, this is a string: the user that

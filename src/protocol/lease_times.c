@@ -3,18 +3,15 @@
 
 #include <sys/param.h>
 
-/* With --on-lost retake, the last renewal has to show that a failover is
- * recent, so it must be much younger than the hold-back time. */
+/* --on-lost retake takes a lock again only if the failover was within the hold-back time.  The last
+ * renewal is the proof of that, so renewals have to be much more frequent. */
 #define RETAKE_RENEW_MS 2000
 
 /* How long a failover takes once the primary counts as dead: the election, the
  * promotion, and rlock's next try. */
 #define FAILOVER_MS 7000
-#define TTL_STEP_MS 5000 /* the -t that is advised is a multiple of this */
+#define TTL_STEP_MS 5000 /* rlock suggests a -t that is a multiple of this */
 
-/* Computes when to renew a lease of ttl_ms that was requested at sent_at, and when to stop and kill
- * the command if no renewal succeeds.  expires_at is about 1% early, since the server's clock may
- * run faster. */
 struct lease_times
 lease_times_compute(int64_t sent_at, int64_t ttl_ms, int64_t kill_after_ms)
 {
@@ -50,10 +47,11 @@ lease_times_hold_back_ms(const struct config *cfg)
 	    LEASE_HOLD_BACK_MAX_MS);
 }
 
-/* A holder renews after a third of its lease, so two thirds were left at least. */
 int64_t
 lease_times_hold_back_until_renewal_ms(int64_t left_ms)
 {
+	/* A holder renews after a third of its lease, so left_ms is at least two thirds of the
+	 * lease, and the next renewal is at most left_ms / 2 away. */
 	return MIN(left_ms / 2 + CONFIG_KILL_AFTER_MS, LEASE_HOLD_BACK_MAX_MS);
 }
 
@@ -82,38 +80,31 @@ lease_times_ttl_for_failover_ms(const struct config *cfg, int64_t ttl_ms,
 	return enough_ms;
 }
 
-/* The ping that stays unanswered is sent up to half the timeout late. */
 int64_t
 lease_times_cluster_detect_ms(int64_t node_timeout_ms)
 {
+	/* The timeout starts with the next ping, up to half a timeout after the primary died. */
 	return node_timeout_ms + node_timeout_ms / 2;
 }
 
-/* Returns how long one try to renew the lock may take.  The limit of a sixth of the lease leaves
- * time for further tries. */
 int64_t
 lease_times_renew_timeout_ms(int64_t ttl_ms, int64_t command_timeout_ms)
 {
 	return MIN(command_timeout_ms, ttl_ms / 6);
 }
 
-/* Returns how long one try to release the lock may take.  All tries together have
- * command_timeout_ms, so one try gets at most half of that, to leave time for a second. */
 int64_t
 lease_times_release_try_timeout_ms(int64_t ttl_ms, int64_t command_timeout_ms)
 {
 	return MAX(MIN(command_timeout_ms / 2, ttl_ms / 6), 1);
 }
 
-/* Returns how long each server may take to answer, if several servers vote on the lock. */
 int64_t
 lease_times_vote_timeout_ms(int64_t ttl_ms)
 {
 	return MIN(MAX(ttl_ms / 20, 50), 1000);
 }
 
-/* Returns when rlock gives up all tries to release the lock: after timeout_ms, or when the lease
- * expires, if that is sooner.  If it has already expired, only timeout_ms counts. */
 int64_t
 lease_times_release_deadline(int64_t now, int64_t expires_at,
     int64_t timeout_ms)

@@ -38,7 +38,7 @@ struct lease_times lease_times_compute(int64_t sent_at, int64_t ttl_ms,
 /*
  * The times of a lease for a run with these options.  If it never expires, as in a file, all times
  * but renew_at are INT64_MAX.  At renew_at, rlock then checks that nobody has removed the lock file.
- * lease_ms is 0, or the length of a lease that is longer than -t.  That is renewed just as often.
+ * lease_ms is 0, or the length of a lease that is longer than -t.  It does not affect renew_at.
  */
 struct lease_times lease_times_for_run(const struct config *cfg, bool expires,
     int64_t sent_at, int64_t lease_ms);
@@ -53,19 +53,19 @@ struct lease_times lease_times_for_run(const struct config *cfg, bool expires,
  * stop its command if the lock is lost. */
 int64_t lease_times_hold_back_ms(const struct config *cfg);
 
-/* The same for a holder that has kept its connection, and so notices the loss at its next renewal.
- * Its lease was last seen with left_ms to go. */
+/* The hold-back time if the holder is still connected, and so notices the loss only at its next
+ * renewal.  left_ms is what was left of its lease when the waiter last asked. */
 int64_t lease_times_hold_back_until_renewal_ms(int64_t left_ms);
 
-/* Returns the -t that outlasts a failover, if the primary counts as dead detect_ms after it has
- * died, or 0 if ttl_ms does. */
+/* Returns a -t that is long enough to survive a failover, or 0 if ttl_ms is long enough.  detect_ms
+ * is how long it takes to detect that the primary has died. */
 int64_t lease_times_ttl_for_failover_ms(const struct config *cfg, int64_t ttl_ms, int64_t detect_ms);
 
-/* The same detect_ms for a cluster with this cluster-node-timeout. */
+/* Returns detect_ms for a cluster with this cluster-node-timeout. */
 int64_t lease_times_cluster_detect_ms(int64_t node_timeout_ms);
 
-/* How long rlock waits for the answer to a renewal before it tries again on a new
- * connection: --command-timeout, but at most TTL/6. */
+/* How long rlock waits for the answer to a renewal before it tries again on a new connection:
+ * --command-timeout, but at most TTL/6, which leaves time for further tries. */
 int64_t lease_times_renew_timeout_ms(int64_t ttl_ms, int64_t command_timeout_ms);
 
 /* How long one try to release the lock may take: half of --command-timeout, but at most TTL/6.

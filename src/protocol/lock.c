@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Return a new string with the valid tokens in text, separated by one blank, and without all
- * other words.  Returns NULL if there is no memory. */
+/* Return a new string with only the valid tokens in text, separated by single spaces.  Returns NULL
+ * if there is no memory. */
 static char *
 copy_valid_tokens(const char *text)
 {
-	/* A variable from a file may have kept its quotes and line ends. */
+	/* A variable that was read from a file may still contain quotes and newlines. */
 	static const char between[] = " \t\r\n\"'";
 	char *out = malloc(strlen(text) + 1), *p = out;
 	size_t len;
@@ -114,7 +114,7 @@ lock_is_of_job(const struct lock *lock)
 bool
 lock_has_one_holder(const struct lock *lock)
 {
-	/* All tokens of a lock begin alike. */
+	/* All tokens of a lock have the same first eight digits, so this finds any outer run. */
 	return (lock->spec.kind.mode == MODE_EXCLUSIVE ||
 		   lock->spec.kind.slots == 1) &&
 	    !lock->spec.borrowed &&

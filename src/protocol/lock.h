@@ -45,7 +45,7 @@ struct lock_spec {
 	struct job_options job;
 };
 
-/* The slot of a lock that has none, and that of a request without an answer. */
+/* Special slots: the lock has no slots, or the request for a slot has not been answered. */
 #define SLOT_NONE	(-1)
 #define SLOT_UNKNOWN	(-2)
 
@@ -56,8 +56,8 @@ struct grant {
 	char		 token[TOKEN_MAX];
 	int		 slot;
 	int64_t		 fencing_token;	/* -1 if it has none */
-	int64_t		 ticket;	/* it stays the same when the waiter asks again; 0 if it
-					   has none yet */
+	int64_t		 ticket;	/* the waiter's place in the queue, which it keeps when it
+					   asks again; 0 if it has none yet */
 	bool		 has_waiters;	/* others were waiting when the lock was acquired */
 	/* Use the scripts that handle nested runs.  Set when a renewal has found a nested run,
 	 * and for --renew and --release, which cannot know whether there is one. */
@@ -65,8 +65,8 @@ struct grant {
 	bool		 declares_stop_key;	/* see scripts/renew_fast.lua */
 	/* With --on-lost retake: the ID of the server that has last renewed the lock, or "". */
 	char		 server_id[SERVER_ID_MAX];
-	/* For a borrowed lock: a token that describes this run, and for how long the last renewal
-	 * lasts, which is at least ttl_ms.  Otherwise "" and 0. */
+	/* For a borrowed lock: a token that describes this run, and the length of the lease after
+	 * the last renewal, which is at least ttl_ms.  Otherwise "" and 0. */
 	char		 step[TOKEN_MAX];
 	int64_t		 lease_ms;
 };
@@ -75,10 +75,10 @@ struct lock {
 	struct lock_spec spec;
 	struct grant	 grant;
 	char		*outer_tokens;	/* the tokens of the runs under whose locks this
-					   run was started, separated by blanks */
+					   run was started, separated by spaces */
 	bool		 waits_on;	/* the run has yet to get the locks that follow this one */
 	bool		 is_below_section; /* an ancestor has the descriptor of a section on
-					   this lock, which the run may not join */
+					   this lock, but the run may not join that section */
 };
 
 /*
@@ -89,7 +89,7 @@ int lock_init_without_token(struct lock *lock, const struct config *cfg,
     const char *key, const char *outer_tokens, struct fault *fault);
 void lock_destroy(struct lock *lock);
 
-/* Add the valid tokens in this text to those of the outer runs.  Returns whether there were any. */
+/* Add the valid tokens in text to lock->outer_tokens.  Returns whether there were any. */
 bool lock_add_outer_tokens(struct lock *lock, const char *text);
 
 /* Record that this run has no slot and no fencing token. */
@@ -102,7 +102,7 @@ void lock_mark_held_slot_unknown(struct lock *lock);
 /* Does the server record the runs under this lock, for --every or --history? */
 bool lock_is_of_job(const struct lock *lock);
 
-/* Is the lock for one holder, and not shared with a run under which this one was started? */
+/* Does the lock allow only one holder, and does this run not share it with an outer run? */
 bool lock_has_one_holder(const struct lock *lock);
 
 /* Does the run want a slot, although one of its ancestors holds a slot of this lock? */

@@ -24,8 +24,6 @@ enum form {
 	FORM_TEXT_OR_NUMBER
 };
 
-/* Sets s->mode and s->slots from `kind`: "" (free), "x0" (exclusive), "s0" (shared), "jN" (N slots)
- * or "odd" (the Redis key contains data that is not a lock).  Returns -1 for any other text. */
 int
 lock_status_set_mode(struct lock_status *s, const char *kind)
 {
@@ -184,8 +182,6 @@ lock_status_add_waiter(struct lock_status *s, const char *token,
 	return 0;
 }
 
-/* Parses the marker of --once, which expires in left_ms.  If it is valid, the job has succeeded
- * before, and s->done is set. */
 void
 lock_status_set_once_marker(struct lock_status *s, const char *marker,
     int64_t left_ms)
@@ -346,8 +342,6 @@ read_runs_newest_first(struct lock_status *s, const struct reply *list)
 	return 0;
 }
 
-/* Fills *s from the server's reply to the status script.  Returns 0, or -1 and a fault.  In both
- * cases, the caller has to call lock_status_destroy. */
 int
 lock_status_from_reply(struct lock_status *s, const struct reply *r,
     struct fault *fault)
@@ -381,7 +375,6 @@ lock_status_from_reply(struct lock_status *s, const struct reply *r,
 	return 0;
 }
 
-/* Have all holders released the lock, so that only --min-hold keeps it taken? */
 bool
 lock_status_is_only_min_hold(const struct lock_status *s)
 {

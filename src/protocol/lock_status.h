@@ -25,7 +25,7 @@ enum lock_status_mode {
 				 * hold the lock or to store other data */
 };
 
-/* What this host can see of a holder or waiter.  A server knows none of this. */
+/* The state of the process that holds or waits for a lock.  It is known only for local locks. */
 enum presence { PRESENCE_PLAIN, PRESENCE_SUSPENDED, PRESENCE_OTHER_NAMESPACE };
 
 struct lock_status_holder {
@@ -35,7 +35,7 @@ struct lock_status_holder {
 	int64_t	 left_ms;		/* time until the lease expires, or -1 if it
 					   never does */
 	int64_t	 slot;			/* -1 if the lock has no slots */
-	int64_t	 held_ms;		/* since it got a local lock, or -1 */
+	int64_t	 held_ms;		/* how long a local lock has been held, or -1 */
 	enum presence presence;
 };
 
@@ -51,8 +51,8 @@ struct lock_status_waiter {
 
 /* A command that runs under --token. */
 struct lock_status_step {
-	char	 holder_id[TOKEN_ID_LEN + 1];	/* the digits of the token that it was given */
-	char	 token[TOKEN_MAX];		/* describes its rlock */
+	char	 holder_id[TOKEN_ID_LEN + 1];	/* the digits of the token given with --token */
+	char	 token[TOKEN_MAX];		/* identifies the rlock that runs the command */
 };
 
 struct lock_status {
@@ -80,7 +80,7 @@ struct lock_status {
 	struct job		 job;
 	struct job_run		*runs;		/* the last runs, the newest one first */
 	size_t			 run_count;
-	int64_t			 held_back_ms;	/* nobody is granted the lock for so long */
+	int64_t			 held_back_ms;	/* time until the hold-back ends, or 0 */
 	bool			 retakes;	/* the holder uses --on-lost retake */
 	struct lock_status_step	*steps;
 	size_t			 step_count;
@@ -111,15 +111,16 @@ int lock_status_add_holder(struct lock_status *s, const char *token,
 int lock_status_add_waiter(struct lock_status *s, const char *token, struct lock_kind kind,
     enum presence presence);
 
-/* Set the last success for --once.  marker is "ENDED_MS RUN_MS TOKEN" (when the run ended, how
- * long it took, and who ran it), or "" if there was no success.  The marker expires in left_ms. */
+/* Set the last success for --once.  marker is "ENDED_MS RUN_MS TOKEN" (when the run ended, how long
+ * it took, and who ran it), or "" if there was no success.  The marker expires in left_ms.  If it
+ * is valid, s->done is set. */
 void lock_status_set_once_marker(struct lock_status *s, const char *marker,
     int64_t left_ms);
 
 /* Is the lock still taken only because of --min-hold, although its run has ended? */
 bool lock_status_is_only_min_hold(const struct lock_status *s);
 
-/* Returns the first step after `step`, or after NULL, that runs under this token; or NULL. */
+/* Returns the next step under this token, or NULL.  Pass NULL as `step` to get the first one. */
 const struct lock_status_step *lock_status_next_step(const struct lock_status *s,
     const char *token, const struct lock_status_step *step);
 

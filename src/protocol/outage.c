@@ -6,26 +6,26 @@
 
 #include "protocol/lease_times.h"
 
-/* For this long after an outage, a waiter may not have noticed its end. */
+/* For this long after an outage, some waiters may not have reconnected yet. */
 #define AFTERMATH_MS 10000
 
-/* A run ends its own suspicion so long before it gives up. */
+/* A run ends its suspicion this long before it gives up, to leave time for a last request. */
 #define LAST_REQUEST_MS 500
 
-/* GRANT_MS of scripts/grant.lua.  A lease that is not longer may be that of a
- * waiter that has yet to confirm the lock.  Then the run's own lease stands in for it. */
+/* GRANT_MS of scripts/grant.lua.  A lease this short may be an unconfirmed grant, which says
+ * nothing about the holder's full lease.  The run then assumes that the holder has the same -t. */
 #define GRANT_MS 2000
 
-/* A queue that nobody asks about expires after two minutes, so an entry that
- * has not been confirmed for this long may be missing for that reason. */
+/* A queue expires two minutes after the last request.  If a waiter has had no answer for this long,
+ * a missing entry does not prove that the server has lost data. */
 #define ENTRY_LASTS_MS 110000
 
 /* --- a waiter ------------------------------------------------------------- */
 
-/* A whole restart fits into one missing answer, so each event counts. */
 void
 outage_note_waiter_event(struct outage *o, enum outage_event event, int64_t now)
 {
+	/* Every event counts, because the server can restart during a single failed request. */
 	o->has_missed_server = true;
 	o->suspicion_until = 0;
 	if (o->held_at == 0) {
@@ -190,8 +190,8 @@ outage_release_shows_loss(const struct outage *o, const struct lock *lock,
 {
 	if (o->hold == HOLD_MAYBE_RELEASED && !lock->spec.borrowed)
 		return false;
-	/* The server has forgotten the lock as the command ended, and nobody
-	 * has taken it.  The run is recorded, or was allowed to go on. */
+	/* It is not a loss if the server forgot the lock just as the command ended, nobody has
+	 * taken it, and the run is either recorded anyway or uses --on-lost retake. */
 	return !(verdict == VERDICT_FREE && o->contact >= CONTACT_OUTAGE &&
 	    outage_ended_in_lease(o) &&
 	    (args->records_anyway || lock->spec.retakes));

@@ -20,17 +20,17 @@ enum outage_event {
 	OUTAGE_MOVED		/* another server has become the primary */
 };
 
-/* Why a waiter doubts that a free lock has no command running under it. */
+/* Why a waiter has to assume that a command may still be running, even if the lock is free. */
 enum outage_risk {
 	RISK_NONE,
-	RISK_SUSPICION, /* it has missed the server, and knows no holder */
-	RISK_LOST_CONTACT,	/* it has known a holder, and then missed the server */
-	RISK_ENTRY_GONE	/* the server has dropped its place in the queue
+	RISK_SUSPICION,		/* the server was unreachable before the waiter saw any holder */
+	RISK_LOST_CONTACT,	/* the waiter saw a holder, and then lost contact */
+	RISK_ENTRY_GONE		/* the server has dropped the waiter from the queue
 				   without a message, as FLUSHALL does */
 };
 
-/* What has happened to a holder since its last renewal.  Only a renewal leads
- * back to an earlier value. */
+/* What has happened to a holder's connection since its last renewal.  The value only increases,
+ * until a renewal resets it. */
 enum outage_contact {
 	CONTACT_STEADY,
 	CONTACT_BROKE_ONCE,	/* a new connection may work at once */
@@ -41,17 +41,16 @@ enum outage_contact {
 /* What a holder knows about its lock. */
 enum outage_hold {
 	HOLD_HELD,
-	HOLD_MAYBE_RELEASED,	/* by an earlier try, so another run may have it */
-	HOLD_EXPIRED,		/* before the release began */
-	HOLD_LOST,		/* the server has just said so */
-	HOLD_GONE		/* the same, but an outage since then may concern the next holder */
+	HOLD_MAYBE_RELEASED,	/* an earlier try may have released it to another run */
+	HOLD_EXPIRED,		/* the lease expired before the release began */
+	HOLD_LOST,		/* the server has just said that the lock is lost */
+	HOLD_GONE		/* lost earlier: a hold-back may now protect a later holder */
 };
 
-/* Begins as zeros.  It outlasts a waiter: a run that starts over still has to
- * hold back. */
+/* Starts zeroed.  It outlives the waiter, because a run that starts over still has to hold back. */
 struct outage {
 	enum outage_risk risk;
-	bool		 has_missed_server;	/* at any time while it waited */
+	bool		 has_missed_server;	/* the server was unreachable during the wait */
 	int64_t		 suspicion_until;	/* for RISK_SUSPICION; 0: not known */
 	/* From the last answer that has told the waiter to wait.  held_at is 0 if there is none. */
 	int64_t		 held_at;
@@ -60,7 +59,7 @@ struct outage {
 
 	enum outage_contact contact;
 	enum outage_hold hold;
-	/* When the run last missed the server as a holder, or as a waiter that knew one; or 0. */
+	/* When the run last lost contact as a holder, or as a waiter that had seen one; or 0. */
 	int64_t		 last_at;
 };
 
@@ -74,14 +73,14 @@ void outage_note_held(struct outage *o, const struct answer *answer, int64_t now
 /* The answer to LOCK_LOOK is VERDICT_FREE, and no message has come before it. */
 void outage_note_entry_gone(struct outage *o, int64_t now);
 
-/* The run has got one lock, and is about to ask for the next. */
+/* Before the run asks for its next lock, turn an outage during the last wait into a suspicion. */
 void outage_pass_on(const struct outage *from, struct outage *to);
 
-/* After HOLD_BACK_SUSPICION: when a waiter that gives up at gives_up_at takes a free lock after all. */
+/* After HOLD_BACK_SUSPICION: when the waiter may take a free lock.  This is before gives_up_at. */
 int64_t outage_suspicion_ends_at(const struct outage *o, int64_t gives_up_at);
 
-/* Set the fields of *args that are about outages.  `holder` is the last one that the server has
- * named.  *args points to it, and into *o. */
+/* Set the fields of *args that are about outages.  `holder` is the last holder that the server has
+ * reported.  *args keeps pointers to `holder` and into *o. */
 void outage_fill_acquire(const struct outage *o, const struct config *cfg, const char *holder,
     int64_t now, int64_t gives_up_at, struct acquire_args *args);
 

@@ -49,7 +49,7 @@ enum lock_op {
 
 struct acquire_args {
 	int64_t		 asking_ms;
-	/* scripts/acquire.lua explains these five.  The texts may be NULL. */
+	/* scripts/acquire.lua explains these five.  The strings may be NULL. */
 	int64_t		 hold_back_ms, suspicion_ms;
 	bool		 entry_gone;
 	const char	*server_id, *holder;
@@ -87,7 +87,7 @@ struct run_end {
 	const char	*outcome;	/* such as "ran"; NULL if rlock has not tried to start
 					   the command */
 
-	/* rlock was told to end, so it does not wait long for the server.  This is not sent. */
+	/* rlock was asked to exit, so it does not wait long for the server.  This is not sent. */
 	bool		 in_a_hurry;
 };
 
@@ -98,12 +98,12 @@ struct release_args {
 	/* scripts/release.lua explains these three. */
 	bool		 after_outage, has_stopped, records_anyway;
 	bool		 owes_start;	/* LOCK_START has not been answered */
-	/* The release was abandoned before, so it is not known which servers still have the lock. */
+	/* An earlier release was abandoned, so it is unknown which servers still have the lock. */
 	bool		 was_abandoned;
 };
 
 struct stop_args {
-	const char	*holder;	/* its token */
+	const char	*holder;	/* the holder's token */
 	const char	*who;		/* the user that asks */
 	int64_t		 keep_ms;	/* how long the request stays in force */
 };
@@ -132,7 +132,7 @@ struct question {
 /* Does the request for this operation subscribe to the waiter's channel? */
 bool question_subscribes(enum lock_op op);
 
-/* These two return the arguments of such a question, never NULL. */
+/* Return the arguments of a question that acquires or releases a lock, never NULL. */
 const struct acquire_args *question_acquire_args(const struct question *q);
 const struct release_args *question_release_args(const struct question *q);
 

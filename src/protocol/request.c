@@ -222,7 +222,7 @@ put_job_options(struct request *request, const struct lock *lock,
 	put_text(request, "watch_zone", start->watched_zone);
 }
 
-/* If the name does not fit, it stays empty, and no holder finds a request. */
+/* If the key's name is too long, it stays empty, so the holder never finds a request to stop. */
 static void
 set_stop_key(struct request *request, const struct lock *lock,
     const char *token)

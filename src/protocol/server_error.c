@@ -95,8 +95,6 @@ error_matches_row(const struct row *row, const char *error)
 	return strncmp(error, row->words, strlen(row->words)) == 0;
 }
 
-/* Turns an error from the server into a fault that quotes it and adds a hint for the user.  Returns
- * the code of the fault.  `fault` may be NULL if only the code is needed. */
 enum fault_code
 server_error_explain(const char *error, struct fault *fault)
 {
@@ -133,7 +131,6 @@ server_error_is_about_state(const char *error)
 	return fault_is_passing(server_error_explain(error, NULL));
 }
 
-/* Sets the fault for a reply that the script cannot have sent.  Always returns -1. */
 int
 server_error_set_unexpected(struct fault *fault)
 {

@@ -15,7 +15,7 @@
  *
  *	FAULT_UNAVAILABLE  another try may succeed, for example because the server is still
  *			   loading its data
- *	FAULT_TURNED_AWAY  the same, but the server works for those that hold a lock
+ *	FAULT_TURNED_AWAY  the same, but the server still renews the locks of its holders
  *	FAULT_REFUSED	   the password, the user or its permissions are wrong
  *	FAULT_UNFIT	   the server can't be used, for example because it is a replica or
  *			   its memory is full

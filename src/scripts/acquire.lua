@@ -13,14 +13,14 @@
 --   was_queued  the caller was in the queue before, so a missing entry shows that the server has
 --               lost the queue
 --   ticket      the caller's ticket, if it has one.  The queue is sorted by ticket, lowest first
---   outer       the tokens of the outer runs, under which the caller was started, with blanks
+--   outer       the tokens of the caller's outer runs, separated by spaces
 --   fence       the caller wants a fencing token
 --   supersedes  remove all waiters with lower tickets
---   hold_back   the length of a hold-back, if the caller has known a holder, and then lost contact
---   entry_gone  it has not lost contact, but its entry has vanished without a message
---   server_id   with hold_back: the ID of the server that has named the holder
---   holder      with hold_back: that holder
---   suspicion   the hold-back time, if the caller has started during an outage
+--   hold_back   the length of a hold-back, if the caller saw a holder and then lost contact
+--   entry_gone  with hold_back: the caller was connected, but its entry vanished without a message
+--   server_id   with hold_back: the ID of the server that reported the holder
+--   holder      with hold_back: the token of that holder
+--   suspicion   the hold-back time, if the caller started during an outage
 --   only_asks   the caller only wants to know whether it is skipped: the answer is DONE or HELD
 --
 -- Returns:
@@ -31,8 +31,8 @@
 --     lock, it becomes free after this number of ms (-1: never).  The rank is the number of
 --     waiters before the caller.  The ticket is 0 if a new caller does not enter the queue.
 --     If the caller is to ask again soon, the time is 0 or SOON_MS instead.  `why` is 1 if the lock
---     is free, but held back for this time, and 2 if the caller stays out of the queue for this time
---     because of `suspicion`.  The last two values may be missing if the caller does not wait.
+--     is free, but held back for this time, and 2 if a suspicion keeps the caller out of the queue
+--     for this time.  The last two values may be missing if the caller does not wait.
 --   {DONE, marker}
 --     The command need not run again (--once).  The marker says who has run it, and when.
 --   {SUPERSEDED, token}

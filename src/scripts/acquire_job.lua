@@ -3,30 +3,31 @@
 -- function acquire: acquire.lua
 --
 -- Arguments: those of acquire.lua and every.lua, and
---   quiet  the caller would not print a warning
+--   quiet  the caller runs with --quiet, so another run has to print any warning
 --
 -- Returns what acquire.lua returns, such as {OK, ...} or {HELD, ...}, or:
 --   {DONE, marker}     The job has succeeded in this period; marker says when, and in which run.
 --   {DONE, marker, -1, 1, time, zone}
---                      The same, but the caller did not start on time for the scheduled time that
---                      has succeeded.  It has to print a warning, as the only run in this period.
+--                      The same, but the caller was not on time for the scheduled time of that
+--                      success.  It is the one run in this period that has to print a warning.
 --   {DONE, '', attempts, 1 or nothing}
---                      The job has not succeeded, and must not start again: it was started so many
---                      times, or with 0, it was stopped.  1 is for the run that has to say so.
---   {CLOCK_AHEAD, ms}  The caller's scheduled time comes in so many ms by this server's clock.
+--                      The job has not succeeded, and must not start again: it has used up its
+--                      attempts, or was stopped (attempts is 0).  1 tells the caller to warn.
+--   {CLOCK_AHEAD, ms}  By this server's clock, the caller's scheduled time is still ms away.
 local entry = args.entry
 local _, _, _, token = parse_entry(entry)
 read_run_and_job(token)
 
--- Is the caller the one run that prints this warning?  A run keeps the end of its token when it
--- asks again, so a lost answer does not lose the warning.
+-- Is the caller the one run that prints the warning for `field`?  The end of a run's token stays
+-- the same when the run retries, so the warning is printed even if an answer is lost.
 local function is_teller(field)
   local who = token:sub(41)
   if not args.quiet then own[field] = own[field] or who end
   return own[field] == who
 end
 
--- The scheduled time of a success that has guessed its zone may be in no crontab.
+-- Did the caller start on time for the scheduled time of the last success?  If that run guessed its
+-- time zone, no crontab may have that time, so use the caller's own scheduled time instead.
 local function is_on_time()
   local late_ms = run.host_started - (own.done_guess > 0 and run.host_start or own.done_start)
   return own.id < 0 or late_ms >= 0 and late_ms <= run.tolerance

@@ -5,9 +5,9 @@
 -- With the argument `only`, nothing changes unless that token holds the lock.
 --
 -- Returns:
---   {OK, refused, token...}  The lock is released.  It was held under these tokens, or without any,
---                            it was held back.  refused is 0, or the server's error if it refuses to
---                            notify a waiter.
+--   {OK, refused, token...}  The lock is released.  The tokens identify its holders; there are none
+--                            if it was only held back.  refused is 0, or the server's error if it
+--                            refuses to notify a waiter.
 --   {FREE}                   Nobody holds the lock.
 --   {WRONG_TYPE, key}        This key holds data of the wrong type.  Nothing was changed.
 --

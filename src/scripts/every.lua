@@ -1,12 +1,12 @@
 -- every.lua: decides whether a run with --every is due, and records its start.
 -- include: job_store.lua history.lua
 --
--- A success, an attempt and a stop belong to the schedule of their run, and to its partners (see
--- job_record.lua).  They cover the runs that start before the next scheduled time, and no later one.
+-- A success, an attempt and a stop count for the run's schedule and for its partner schedules (see
+-- job_record.lua).  They cover only the runs that start before the next scheduled time.
 --
 -- Arguments:
 --   asking         how long ago the caller first asked for the lock
---   started        when it started, by the clock of its host, plus the time for an early timer
+--   started        when the caller started, by its host's clock, plus EARLY_MS for an early timer
 --   every, overdue_after, timed, grace, limit
 --                  as in job_record.lua
 --   history, keep  --history, and for how long the server remembers the job
@@ -15,18 +15,18 @@
 -- Only with a crontab expression:
 --   id, text, shortest
 --                  as in job_record.lua
---   start, zone    the scheduled time for which the caller runs, and its zone
---   guesses        the zone may not be the scheduler's: the expression names none, and the caller has
---                  not started on time, or has --force
---   next           the first time that its success does not cover
+--   start, zone    the scheduled time for which the caller runs, and its time zone
+--   guesses        the zone may differ from the scheduler's: the expression names no zone, and the
+--                  caller is not on time or uses --force
+--   next           the first time that a success of the caller does not cover
 --   tolerance      how long after a scheduled time `started` is still on time
 --   watch_start, watch_next, watch_after, watch_zone
---                  the three scheduled times from the caller's on, in the zone that is watched
+--                  the caller's scheduled time and the next two, in the zone that --overdue uses
 
--- `run` describes the caller, and `own` is its schedule, or nil without --every.  A time whose name
--- begins with server_ is by this server's clock, as `now` is.  One with host_ is by the clock of the
--- host that ran the job, and so are the watched times.  run.next is on the clock that places the
--- caller in a period: the server's for a duration, and the host's for an expression.
+-- `run` describes the caller, and `own` is its schedule, or nil without --every.  Times named
+-- server_* are by this server's clock, like `now`.  Times named host_* or watch_* are by the clock
+-- of the host that ran the job.  run.next is by the clock that places the caller in a period: the
+-- server's for a duration, and the host's for an expression.
 local run, own = {}
 
 local function get_period_of_success(s)
@@ -91,8 +91,8 @@ local function find_success()
   end
 end
 
--- Lets the caller's schedule know what its partners have done in this period.  A duration gets no
--- copy of a success, since it would pass that on to other expressions.
+-- Copies this period's success and attempts from the partners to the caller's schedule.  A duration
+-- gets no copy of a success, because it would pass the success on to other expressions.
 local function learn_from_partners()
   local success = find_success()
   if success and success ~= own and own.id > 0 then
@@ -110,7 +110,8 @@ local function learn_from_partners()
   end
 end
 
--- A repair by hand may lack the zone of the crontab.  So it goes by the times that are known.
+-- A manual run with --force may have another time zone than the crontab.  Use the stored scheduled
+-- times instead of the caller's, or --overdue would expect the job at the wrong times.
 local function keep_watched_times()
   local last_known = math.max(own.due_after, own.expected)
   if own.due == 0 or own.zone == run.watch_zone or last_known <= run.host_started then return end
@@ -147,13 +148,14 @@ local function save()
   write_job(run.keep, not own or args.force)
 end
 
--- Does another run with --every hold the lock?  If the caller does so, too, it is nested in that
--- run, and only a part of its attempt.
+-- Does another run with --every hold the lock?  If the caller holds the lock too, it is nested in
+-- that run, and does not count as a separate attempt.
 local function other_attempt_runs()
   return find_running_attempt(run.token)
 end
 
--- Adds a row to the history.  One run with a smaller --history removes nothing; the second does.
+-- Adds a row to the history.  The history shrinks only at the second run in a row with a smaller
+-- --history, so that a single run cannot wipe it out.
 local function add_row(member, at)
   local size, before = count_history(), job.shrink_to
   local count = run.history
@@ -170,7 +172,7 @@ local function is_missed_row(row)
   return row:find(' missed ', 1, true)
 end
 
--- Removes the row 'missed' of the period in which a run started at this time.
+-- Removes the 'missed' row of the period that contains the time `at`.
 local function remove_missed_row(at)
   for _, s in ipairs(schedules) do
     if (s == own or are_partners(own, s)) and at < s.missed_next and s.missed_at < run.next then
@@ -180,8 +182,8 @@ local function remove_missed_row(at)
   end
 end
 
--- The caller may have waited so long that later periods have a row 'missed', too.  The record
--- knows only the last of these rows, so search for the caller's.
+-- The caller may have waited so long that later periods have a 'missed' row too.  The record points
+-- only to the last such row, so search the history for the row of the caller's period.
 local function remove_earlier_missed_row()
   local earliest = run.server_asked - run.every
   if own.missed_at < earliest then return end
@@ -198,7 +200,7 @@ local function get_time_of_run()
   return own.id < 0 and run.server_asked or run.host_started
 end
 
--- The caller has not got all its locks.  If that lasts, the history has to show the period as missed.
+-- Records the period as missed, in case the caller never gets all its locks.
 local function add_missed_row()
   local has_run = find_success() or attempts_cover(own) and own.tries > 0
   if run.history > 0 and not has_run and get_time_of_run() >= own.missed_next then
@@ -207,8 +209,8 @@ local function add_missed_row()
   end
 end
 
--- Watches the caller's schedule if the caller is the last run that has asked.  A schedule that
--- comes back after another one takes turns with it, unless one of them was only run with --force.
+-- Makes the caller's schedule the watched one, unless another run has asked more recently.  Two
+-- schedules that alternate are recorded as rivals, unless one of them only ran with --force.
 local function watch_if_last()
   local first = schedules[1]
   if first == own or run.server_asked < first.seen and first.seen <= now then return end
@@ -228,7 +230,7 @@ local function note_scheduled_time()
     if own.due == 0 then set_due(run.watch_next, run.watch_after) end
   elseif own.due == 0 or run.watch_start < own.due
     and (run.watch_start > own.done_start or own.done_start > now + AHEAD_MS) then
-    -- Otherwise an earlier time that was missed stays the one that is due.
+    -- In all other cases, `due` stays at the earlier time that was missed.
     set_due(run.watch_start, run.watch_next)
     own.expected = run.watch_next
   end
@@ -239,8 +241,8 @@ local function store_settings()
   own.overdue_after, own.timed = run.overdue_after, run.timed
 end
 
--- The caller has been started, whatever becomes of it.  The last run that has asked decides the
--- settings.  A run with --force is typed by hand and may lack some, so it only fills a new record.
+-- Records that the caller was started, whether or not it gets the lock.  The most recent run
+-- decides the settings.  A manual run with --force may lack some, so it only fills a new record.
 local function note_start()
   local expires = own.id < 0 and run.server_asked + 2 * run.every or run.watch_after + run.tolerance
   job.marker = job.marker or format_integer(now) .. ' 0 '
@@ -265,7 +267,7 @@ local function is_counted()
   return own.token == run.token and own.open ~= WAITS
 end
 
--- The caller holds the job's lock, but needs further ones.  --stop can already close its period.
+-- The caller holds the job's lock, but needs more locks.  Record it, so that --stop can find it.
 local function record_waiting()
   note_start()
   add_missed_row()
@@ -275,7 +277,7 @@ local function record_waiting()
   save()
 end
 
--- The caller has got the lock at acquired_at.  A request that arrives twice counts once.
+-- Records that the caller got the lock at acquired_at.  A request that arrives twice counts once.
 local function record_acquired(acquired_at)
   local is_attempt = own and not other_attempt_runs()
   if args.waits_on then return is_attempt and not is_counted() and record_waiting() end
@@ -290,7 +292,7 @@ local function record_acquired(acquired_at)
   end
   if not is_attempt then return shrink_to ~= job.shrink_to and save() end
   note_vanished_attempts()
-  -- With --force, a period that has its success counts no attempts.
+  -- A run with --force is not counted as an attempt if the period already has a success.
   if not find_success() then
     if not attempts_cover(own) then begin_attempts() end
     if not is_counted() then own.tries = own.tries + 1 end

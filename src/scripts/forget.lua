@@ -1,5 +1,5 @@
 -- forget.lua: deletes what the server remembers about a job.
 -- include: request.lua
 --
--- Returns how many keys there were.
+-- Returns the number of deleted keys.
 return redis.call('DEL', job_key, runs_key, done_key, period_key, schedules_key)

@@ -7,9 +7,9 @@
 -- and how long the command took, in ms, the exit status, and a word such as 'ran' or 'lost'.
 -- After --on-lost retake, the word ends with '+' and the ms for which the lock was not renewed.
 -- After --stop, ' stopped by WHO' follows the token.  A period in which the lock was busy, and no
--- run has got it, has a member with the word 'missed'.  For scheduled times that no host has started,
--- the score is the first of them, the word is 'unstarted', and 'until:TIME' takes the place of the
--- token: the next scheduled time that a host did start.
+-- run got it, has a member with the word 'missed'.  Scheduled times at which no host started the
+-- job share a member with the word 'unstarted'.  Its score is the first of these times, and
+-- 'until:TIME' replaces the token: TIME is the next scheduled time at which the job did start.
 
 local function count_history()
   return call_catching_wrongtype('ZCARD', runs_key) or 0
@@ -28,7 +28,7 @@ local function add_run_to_history(token, acquired_at, count, keep_ms)
   end
 end
 
--- Removes the members with a score from first_at to last_at for which matches(member, score) is true.
+-- Removes each member with a score from first_at to last_at if matches(member, score) is true.
 local function remove_from_history(first_at, last_at, matches)
   local rows = call_catching_wrongtype('ZRANGEBYSCORE', runs_key, format_integer(first_at),
     format_integer(last_at), 'WITHSCORES') or {}

@@ -1,20 +1,21 @@
--- job_compat.lua: for release 0.1.0 (1053dab) and release 1.0.0, which know one schedule for each
--- lock, and keep it in other keys.  This version writes the watched schedule there, too.  If those
--- keys differ from what it has written, a release has run since, and they are the newer truth.
+-- job_compat.lua: shares a job with version 0.1.0 (1053dab) and version 1.0.0, which keep one
+-- schedule per lock, in other keys.  This version also writes the watched schedule to those keys.
+-- If they have changed since then, an old version has run, and their contents take precedence.
 -- include: job_record.lua
 --
--- job_key, for both releases, is 'EVERY OVERDUE_AFTER ASKED MARKER'.  --list finds jobs by this key.
--- period_key, for release 1.0.0, has the numbers that PERIOD_FIELDS names, the token of the last
--- attempt or '-', and the crontab expression, with blanks in between.  The names mean what they do
--- in job_record.lua, but the id of a duration is 0.
+-- job_key (both versions) is 'EVERY OVERDUE_AFTER ASKED MARKER'.  --list finds jobs by this key.
+-- period_key (version 1.0.0) has the numbers in PERIOD_FIELDS, the token of the last attempt or
+-- '-', and the crontab expression, separated by spaces.  The names mean the same as in
+-- job_record.lua, but the id of a duration is 0.
 local PERIOD_FIELDS = 'every overdue_after asked done_id done_start done_next done_asked id due ' ..
   'due_after timed try_id try_start try_next tries limit stopped missed_at missed_next shrink_to'
 local EARLY_MS = 5000 -- SCHEDULE_EARLY_MS
 
--- When a success with a duration first asked for the lock, if a release has just recorded one.
+-- If read_compat_keys finds a new success that an old version has recorded with --every DUR, this
+-- is when that run first asked for the lock.  acquire_job.lua removes the period's 'missed' row.
 local compat_success_at
 
--- Returns the texts for job_key, which is false without --every, and for period_key.
+-- Returns the values for job_key (false without --every) and period_key.
 local function format_compat_keys()
   local watched = schedules[1] or parse_line('')
   local id = math.max(watched.id, 0)
@@ -104,14 +105,14 @@ local function read_compat_keys(job_text, period_text)
   if asked > 0 then read_successes(period, every, asked, marker) end
   job.asked, job.marker = asked, marker
 
-  -- Release 0.1.0 writes only job_key.
+  -- Version 0.1.0 writes only job_key, so period_key may be out of date.
   local is_current = period.asked == asked
   local has_same_settings = period.every == every and period.overdue_after == overdue_after
   local has_expression = is_current and has_same_settings and period.id > 0
   local s = find_or_add_schedule(has_expression and period.id or -every)
   watch(s)
   s.every, s.overdue_after, s.expires = every, overdue_after, math.max(s.expires, now + 2 * every)
-  s.seen = math.max(s.seen, 1) -- it has come, but the keys do not say when
+  s.seen = math.max(s.seen, 1) -- the schedule has had a run, but the keys do not say when
   if is_current and period.try_next > 0 then read_attempts(period) end
   if is_current then s.missed_at, s.missed_next = period.missed_at, period.missed_next end
   if not has_expression then return end

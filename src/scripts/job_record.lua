@@ -1,19 +1,20 @@
 -- job_record.lua: the fields of what the server remembers about a job, and how they are stored.
 -- include: lock_state.lua
 --
--- schedules_key is a string.  Its first line is about the job, and each further line is about one
--- schedule: a value of --every that uses this lock.  The one that asked last comes first, and is the
--- one that is watched.  A line has NAME=VALUE for each field that is not 0 or missing, with tabs in
--- between.  Times are in ms since 1970, by the server's clock unless they are scheduled times.
+-- schedules_key is a string.  Its first line describes the job, and each further line one schedule:
+-- a value of --every that uses this lock.  The schedule of the most recent run comes first, and is
+-- "watched": --status and --overdue use it.  A line has NAME=VALUE for each field that is not 0 or
+-- missing, separated by tabs.  Times are in ms since 1970, by the server's clock unless they are
+-- scheduled times.
 
 -- The fields of the job:
 --   asked, marker   of the last success under any schedule: when it first asked for the lock, and
 --                   'ENDED RUN TOKEN', as for --once.  Before the first success, asked is 0, and
 --                   ENDED is the time of the first run
 --   failed_at, failed_status, failed_outcome, failed_token
---                   the last attempt without a success
+--                   the last attempt that failed
 --   shrink_to       --history of the last run, if the history was longer than that
---   copy            what was last written to the keys of the releases (job_compat.lua)
+--   copy            what this version last wrote to the keys of old versions (job_compat.lua)
 local JOB_FIELDS = 'asked marker failed_at failed_status failed_outcome failed_token shrink_to copy'
 
 -- The fields of a schedule:
@@ -23,25 +24,25 @@ local JOB_FIELDS = 'asked marker failed_at failed_status failed_outcome failed_t
 --   overdue_after, timed, grace, limit
 --                   --overdue-after, 1 if that was given, --grace, and --attempts
 --   seen, expires   when its last run without --force first asked, and when it is forgotten
---   rival           the id of the schedule with which it takes turns
+--   rival           the id of another schedule that alternates with this one
 --   due, due_after, zone
---                   the first scheduled time without a success, the time after that, and their zone
---   expected        the first scheduled time that no host has started yet
+--                   the first scheduled time without a success, the next one, and their time zone
+--   expected        the first scheduled time at which no host has started the job yet
 --   done_start, done_next, done_asked
---                   the period of the last success, and when that first asked for the lock.  With a
---                   duration, done_start is when it started, by the clock of its host
+--                   the period of the last successful run, and when the run first asked for the
+--                   lock.  With a duration, done_start is when it started, by its host's clock
 --   done_guess      when that run started, if its zone was only a guess
 --   done_zone, done_marker
 --                   the zone of done_start, and the marker of that success
 --   try_start, try_next, try_asked, try_guess
 --                   the same for the period of the attempts since the last success
 --   tries, stopped, stopped_by
---                   their number, 1 after --stop, and who has used that
+--                   the number of attempts, 1 after --stop, and who used --stop
 --   token, began, open
 --                   the last attempt, when it got the lock, and 1 until it reports its end.  open
 --                   is WAITS while it needs further locks, and is not counted in `tries` yet
 --   missed_at, missed_next
---                   the score of the last row 'missed' in the history, and the end of its period
+--                   the score of the last 'missed' row in the history, and the end of its period
 --   skip_teller, refusal_teller
 --                   the run that warns about a skip after this success, or about this closed period
 local SCHEDULE_FIELDS = 'id text shortest every overdue_after timed grace limit seen expires ' ..
@@ -49,7 +50,7 @@ local SCHEDULE_FIELDS = 'id text shortest every overdue_after timed grace limit 
   'done_marker try_start try_next try_asked try_guess tries stopped stopped_by token began open ' ..
   'missed_at missed_next skip_teller refusal_teller'
 
--- These fields are texts.  All others are numbers.
+-- These fields are strings.  All others are numbers.
 local IS_TEXT = {
   marker = 1, failed_outcome = 1, failed_token = 1, text = 1, zone = 1, done_zone = 1,
   done_marker = 1, stopped_by = 1, token = 1, skip_teller = 1, refusal_teller = 1, copy = 1
@@ -64,7 +65,7 @@ local function get_default(_, name)
   if not IS_TEXT[name] then return 0 end
 end
 
--- Returns the fields in a line.  A number that is missing reads as 0, and a text as nil.
+-- Returns the fields in a line.  A missing number reads as 0, and a missing string as nil.
 local function parse_line(line)
   local record = {}
   for name, value in line:gmatch('([%l_]+)=([^\t]*)') do
@@ -125,8 +126,8 @@ local function watch(schedule)
   table.insert(schedules, 1, table.remove(schedules, i))
 end
 
--- Is one of the two a duration, and the other an expression whose shortest period that is?  Then
--- they share successes, attempts and stops.  A day may have an hour more or less.
+-- A duration and an expression are partners if the duration equals the expression's shortest
+-- period.  Partners share successes, attempts and stops.  A day may be an hour longer or shorter.
 local function are_partners(one, other)
   if one.id > 0 then one, other = other, one end
   return one.id < 0 and other.id > 0
@@ -137,8 +138,8 @@ local function clear_attempts(schedule)
   schedule.tries, schedule.stopped, schedule.try_next, schedule.stopped_by = 0, 0, 0, nil
 end
 
--- After a success of this schedule: ends the attempts that it makes up for.  What a partner was
--- due for is not known any more, until that partner asks again.
+-- After a success of this schedule, clears the attempts of this and earlier periods.  When a
+-- partner is due next is unknown until a run with that partner schedule asks for the lock.
 local function settle_after_success(schedule)
   schedule.skip_teller = nil
   for _, other in ipairs(schedules) do
@@ -149,7 +150,7 @@ local function settle_after_success(schedule)
   end
 end
 
--- Returns the schedule whose attempt holds the lock, unless that attempt has this token.
+-- Returns the schedule whose attempt holds the lock.  Ignores the attempt with but_token.
 local function find_running_attempt(but_token)
   for _, schedule in ipairs(schedules) do
     local token = schedule.token
@@ -162,7 +163,7 @@ local function set_failure(token, at, outcome, status)
     token, at, outcome, status
 end
 
--- An attempt that has lost the lock without reporting its end is the last failure.
+-- If an attempt has lost the lock without reporting its end, records it as the last failure.
 local function note_vanished_attempts()
   for _, schedule in ipairs(schedules) do
     if schedule.open == 1 and schedule.token and not find_member_if_holder(schedule.token, '-1') then

@@ -2,10 +2,10 @@
 -- include: job_record.lua job_compat.lua
 local SCHEDULES_MAX = 20
 
--- The texts of the keys as they were read, and the first key that has another type.
+-- The values of the keys as they were read, and the first key that has the wrong type.
 local stored, odd_key = {}
 
--- Forgets the schedules that no longer come, except the one that is watched.
+-- Drops the schedules that have expired, except for the watched schedule.
 local function drop_old_schedules()
   local kept = {}
   for _, schedule in ipairs(schedules) do
@@ -32,8 +32,8 @@ local function read_job()
   drop_old_schedules()
 end
 
--- Writes the keys if anything has changed, so that a waiter's questions write nothing.  They expire
--- together, after keep_ms.  With keeps_expiry, they do not expire earlier than they would have.
+-- Writes the keys only if something has changed, so that a waiter's repeated requests write
+-- nothing.  The keys expire together after keep_ms.  With keeps_expiry, a later expiry is kept.
 local function write_job(keep_ms, keeps_expiry)
   if odd_key then return end
   drop_old_schedules()

@@ -127,7 +127,7 @@ local function lock_has_nested_runs()
   return lock_kind == 'x0' and lock_value:sub(-#NESTED) == NESTED
 end
 
--- A renewal names nested_key only after it has been told that there are nested runs.
+-- Must the caller retry with nested_key?  A renewal omits that key until it learns of nested runs.
 local function needs_nested_key()
   return lock_has_nested_runs() and (nested_key or lock_key) == lock_key
 end

@@ -1,8 +1,8 @@
--- look.lua: the question that a waiter asks from time to time.  Usually nothing has changed, so
--- this script is short, and leaves everything else to acquire.lua.
+-- look.lua: the periodic check of a waiter.  Usually nothing has changed, so this script is short,
+-- and leaves all other cases to acquire.lua.
 -- include: lock_state.lua shared_and_slots.lua queue.lua server_identity.lua
 --
--- KEYS: the lock and its queue.  The argument `entry` is that of acquire.lua.
+-- KEYS: the lock and its queue.  The argument `entry` is the same as for acquire.lua.
 --
 -- Returns:
 --   {HELD, ...}  As from acquire.lua, but with 0 for the ticket.

@@ -21,14 +21,14 @@ local function hold_back_left_ms()
   return not may_grant() and call('PTTL', outage_key)
 end
 
--- The caller is a waiter with this kind and entry, and has lost contact or found its entry gone.
--- May the server have forgotten the holder that it knows?
+-- The caller is a waiter that has lost contact, or has found its entry missing from the queue.
+-- Could the server have forgotten the holder that the caller last saw?
 local function may_have_forgotten(kind, entry)
   if kind == 's0' and lock_kind == 's0' then return false end
   local id, age_ms = identify_server()
   if id == args.server_id and not args.entry_gone then return false end
   if get_slot_if_free(kind) then return true end
-  -- A run that knew of nothing may have taken the lock, and would hand it over too soon.
+  -- A run that did not notice the outage may have taken the lock, and would hand it over too soon.
   return (args.entry_gone or age_ms and age_ms < number_arg('hold_back'))
     and not call('ZSCORE', queue_key, entry)
     and not find_member_if_holder((args.holder or ''):gsub('/nested$', ''), '?')
@@ -38,14 +38,14 @@ local function begin_hold_back(ms)
   call('SET', outage_key, 'wait', 'NX', 'PX', ms)
 end
 
--- The caller has started during an outage.  Returns for how many ms it stays out of the queue,
--- because the server is younger than hold_back_ms and knows of no holder from before, or nil.
+-- A caller that started during an outage stays out of the queue while the server's uptime is below
+-- hold_back_ms, unless outage_key exists.  Returns the remaining ms of this suspicion, or nil.
 local function suspicion_left_ms(hold_back_ms)
   local _, age_ms = identify_server()
   if age_ms and age_ms < hold_back_ms and not read_outage() then return hold_back_ms - age_ms end
 end
 
--- Returns whether this is news.
+-- Returns false if the hold-back was already recorded as over.
 local function end_hold_back()
   local was_over = read_outage() == 'over'
   redis.pcall('SET', outage_key, 'over', 'PX', OVER_MS)

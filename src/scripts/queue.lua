@@ -21,7 +21,7 @@ local QUEUE_TTL_MS = 120000
 -- server does nothing else while a script runs, so rlock normally sends a new request
 -- for the next step.
 local STEP_WAITERS = 1000
--- This number of waiters at the head of the queue get a message at each change.
+-- This many waiters at the head of the queue are notified of each change.
 local TOLD_WAITERS = 8
 local has_dropped_waiter -- grant_to_waiters has removed a waiter that was not listening
 
@@ -60,8 +60,8 @@ local function enter_queue(entry, ticket)
   return ticket, has_joined, reply
 end
 
--- Returns the channels of all waiters, even of those that are not in the queue.  They begin like
--- that of `token`, which is any token of this lock.
+-- Returns the channels of all waiters, including those outside the queue.  `token` is any token of
+-- this lock: the channels of a lock all have the same prefix.
 local function find_channels(token)
   return redis.pcall('PUBSUB', 'CHANNELS', get_channel(token):sub(1, 14) .. '*')
 end
@@ -73,9 +73,9 @@ local function notify_all_waiters(token)
   end
 end
 
--- Tells the next waiters when the lock becomes free.  A waiter that was granted the lock may be
--- frozen, and so may those after it; then any of the others moves the queue on.  Telling all of them
--- would make a hand-over slow in a long queue, so the last one stands for the rest.
+-- Tells the next waiters when the lock becomes free.  If the waiter that was granted the lock is
+-- frozen, any of them can then advance the queue.  Notifying everybody would slow down a hand-over
+-- in a long queue, so after the first TOLD_WAITERS, only the last waiter is notified.
 local function tell_next_waiters(own_entry)
   local left_ms = format_integer(ms_until_free())
   local function tell(entry, rank)

@@ -8,8 +8,8 @@
 --   once            how long the command need not run again (--once), if it has succeeded
 --   ran             how long the command has run
 --   after_outage    the caller has recently seen an outage, so waiters may still be disconnected
---   has_stopped     the caller was the only holder, as far as it knows also the last one, and its
---                   command has ended
+--   has_stopped     the caller's command has ended.  The caller was the only holder, and knows of
+--                   no later holder
 --   records_anyway  the command has ended within the lease: record that even if the lock is missing
 --   retakes         the caller uses --on-lost retake
 --
@@ -48,8 +48,8 @@ local is_held_back = not may_grant()
 local is_forgotten = not member
 local is_from_before_outage = is_forgotten or args.after_outage
 
--- Does the release end a hold-back, or spare somebody one?  The numbers are the rows of the table
--- in README.md.  Row 6 follows below, since it depends on the hand-over.
+-- Does the release end or prevent a hold-back?  The numbers are the rows of the table in README.md.
+-- Row 6 follows below, because it depends on the hand-over.
 local function ends_hold_back()
   local command_may_run = lock_kind or not args.has_stopped
   if is_held_back and not args.has_stopped then return false end -- 1

@@ -4,8 +4,8 @@
 -- function release: release.lua
 --
 -- Arguments: those of release.lua, those of every.lua, and
---   outcome     how the run has ended, such as 'ran'.  If rlock has not tried to start the command,
---               there is none, and the run does not appear in the history.  If the caller no longer
+--   outcome     how the run ended, such as 'ran'.  If rlock did not try to start the command, this
+--               is missing, and the run does not appear in the history.  If the caller no longer
 --               holds the lock, the history says 'lost' instead
 --   status      the exit status of the command, or that of rlock if the command could not be started
 --   succeeded   the run has succeeded

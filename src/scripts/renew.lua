@@ -1,7 +1,7 @@
 -- renew.lua: renews a lock of any kind.
 -- include: lock_state.lua holders.lua
 --
--- The caller names nested_key only if there are nested runs, since the key does not exist otherwise.
+-- The caller names nested_key only if there are nested runs, as the key does not exist otherwise.
 -- While a Redis Cluster moves a lock to another server, it refuses scripts that name a missing key.
 --
 -- Arguments:

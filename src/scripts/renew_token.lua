@@ -7,10 +7,10 @@
 -- 32 digits of the holder's token, followed by a token that describes the step.  Its score is the
 -- end of the lease, as the step knows it.
 --
--- Arguments: those of renew.lua, and for a step, which never shortens the lease,
---   step       the token that describes it
+-- Arguments: as for renew.lua.  A step never shortens the lease, and also sends:
+--   step       the token that describes the step
 --   steps_key  like stop_key, this is among the KEYS only if the server demands it
---   leaves     its command has ended
+--   leaves     the step's command has ended
 --
 -- Returns what renew.lua returns, but after a renewal:
 --   {OK, slot, who or '', ms}  The lease lasts for this time.
@@ -39,7 +39,7 @@ local function update_steps(key, step)
   end
 end
 
--- While a cluster moves the lock, it refuses a missing key.  The renewal counts all the same.
+-- While a cluster moves the lock, it refuses access to a missing key.  The renewal still counts.
 if args.step then pcall(update_steps, args.steps_key, args.token:sub(9, 40) .. args.step) end
 if not member then return answer end
 return args.leaves and {OK} or {OK, get_slot(member), answer[3] or '', lease_ms}

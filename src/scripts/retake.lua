@@ -4,7 +4,7 @@
 -- Arguments: those of every.lua, and
 --   token, ttl  the caller's token, and the length of its lease
 --   server_id   the ID of the server that has last renewed the lock
---   window      the hold-back time: if the server has started within it, no waiter has run
+--   window      the hold-back time: if the server's uptime is shorter, no waiter can have run
 --   in_window   the caller knows that the server has changed within that time
 --   once        the caller uses --once
 --   held        for how long the caller has held the lock
@@ -16,8 +16,8 @@
 --                           protocol/answer.c explains the reasons.
 local token, ttl_ms, old_id = args.token, number_arg('ttl'), args.server_id
 
--- A success from before the caller got the lock does not count.  It can cover the caller because of
--- --force, or because the request for the lock was slow, and so seemed to be from a later period.
+-- Ignore a success from before the caller got the lock.  Such a success can cover a caller that
+-- used --force, or whose request for the lock was so slow that it seemed to be from a later period.
 local function is_done_by_other_run()
   local success = own and find_success()
   local done_at = success and tonumber((success.done_marker or ''):match('^%d+'))

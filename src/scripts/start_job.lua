@@ -3,7 +3,7 @@
 --
 -- Arguments: those of every.lua, and
 --   token  the caller's token
---   held   how long ago it got the last of its locks
+--   held   how long ago the caller got the last of its locks
 --
 -- Returns {OK}.  If the caller has lost the lock, this changes nothing, and its next renewal finds
 -- that out.

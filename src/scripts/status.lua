@@ -19,7 +19,7 @@
 --   fence      the last fencing token, or ''
 --   now        the time of this server's clock, in ms since 1970
 --   job        names and values: some fields of the job and of its watched schedule (see
---              job_record.lua), `running` with the time since when an attempt holds the lock, and
+--              job_record.lua), `running` with the time when the current attempt got the lock, and
 --              rival_text or rival_every.  It is empty without --every
 --   runs       two values for each of the last runs (--history), the oldest run first: its
 --              record (see history.lua), and the time at which it got the lock
@@ -83,7 +83,7 @@ local function add_fact(name, value)
   facts[#facts + 1] = type(value) == 'number' and value or clip(value)
 end
 
--- Has a scheduler started this schedule when it last should have?
+-- Is this schedule still in use, that is, did a run start when the last one was expected?
 local function still_comes(schedule)
   local expected = schedule.id > 0 and schedule.expected or schedule.seen + schedule.every
   local grace = schedule.id < 0 and schedule.every / 2 or math.max(schedule.grace, GRACE_MS)

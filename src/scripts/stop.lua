@@ -3,7 +3,7 @@
 --
 -- Arguments:
 --   holder  the holder's token
---   who     who asks
+--   who     the user who asks the holder to stop
 --   keep    how long the request is kept
 --
 -- Returns {OK}.  The request names its holder, so it may arrive late, or twice.
