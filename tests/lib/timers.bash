@@ -26,13 +26,18 @@ takes() {
 # measured FROM [TO]: the step lasted from this now_ms until TO, or until now.  Sets TOOK.
 measured() { TOOK_FROM=$1 TOOK=$((${2:-${EPOCHREALTIME/[.,]/} / 1000} - $1)); }
 
+# triggered: the test has now caused the event that rlock reacts to.  Earlier timers, such as those
+# for renewals, ran for as long as the test took to get here, so the upper bound leaves them out.
+triggered() { TRIGGERED_AT=$((${EPOCHREALTIME/[.,]/} / 1000)); }
+
 # took LOW HIGH [FROM]: the check of `takes`, for the step that was measured last, or for the time
 # since FROM.  A call that blocks needs no timer, so the step also has the limit of every wait.
 took() {
-  local waited
+  local waited from
   [[ ! ${3:-} ]] || measured "$3"
   [[ -s ${TIMERS:-} ]] || { echo 'no rlock has run since record_timers' >&2; return 1; }
-  waited=$(awk -v from="$TOOK_FROM" -v to=$((TOOK_FROM + TOOK)) '
+  from=$((${TRIGGERED_AT:-0} > TOOK_FROM ? TRIGGERED_AT : TOOK_FROM))
+  waited=$(awk -v from="$from" -v to=$((TOOK_FROM + TOOK)) '
     { ms = ($3 < to ? $3 : to) - ($2 > from ? $2 : from) }
     ms > 0 && (sum[$1] += ms) > most { most = sum[$1] }
     END { print most + 0 }' "$TIMERS")

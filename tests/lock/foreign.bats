@@ -43,6 +43,7 @@ deleted() {
   is "$(r get "$L") $(r pttl "$L")" 'foreign -1'
   from=$(now_ms)
   r del "$L" >/dev/null
+  triggered
   ended "$PID"
   measured "$from"
   is "$status" 0

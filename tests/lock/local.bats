@@ -68,6 +68,7 @@ woken() {
   NAME=second waits -w 30
   from=$(now_ms)
   let_go
+  triggered
   ended "$PID"
   measured "$from"
   is "$status" 0

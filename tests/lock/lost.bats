@@ -28,6 +28,7 @@ told() {
   told -t 1.5
   start=$(now_ms)
   is "$(r del "$L")" 1
+  triggered
   ended "$HOLDER"
   is "$status" 76
   measured "$start" "$(cat "$T/told")"

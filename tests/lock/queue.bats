@@ -39,6 +39,7 @@ hand_over() {
   local from
   from=$(now_ms)
   let_go
+  triggered
   ended "$1"
   measured "$from"
   is "$status" 0
@@ -321,6 +322,7 @@ frozen_ahead() {
   freeze_run "$stopped"
   from=$(now_ms)
   let_go
+  triggered
   ended "$PID"
   measured "$from"
   is "$status" 0
@@ -341,6 +343,7 @@ key_deleted() {
   waiter next
   from=$(now_ms)
   r del "$L" >/dev/null
+  triggered
   ended "$PID"
   measured "$from"
   is "$status" 0

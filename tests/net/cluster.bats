@@ -166,6 +166,7 @@ handed() {
   wait_line "$T/err" 'waiting: held by'
   from=$(now_ms)
   let_go
+  triggered
   ended "$PID"
   measured "$from"
   is "$status" 0

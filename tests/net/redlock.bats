@@ -227,6 +227,7 @@ _holders_but_1() {
   held_by 5
   from=$(now_ms)
   for i in 1 2 3; do on "$i" redis_freeze; done
+  triggered
   ended "$PID"
   is "$status" 76
   took 1000 3200 "$from"

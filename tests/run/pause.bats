@@ -180,6 +180,7 @@ in_doubt() {
   paused_run -t 2 --kill-after 1.5
   from=$(now_ms)
   proxy freeze
+  triggered
   wait_stopped "$CMD"
   n=$(lines "$T/log")
   wait_gone "$CMD"
