@@ -25,8 +25,7 @@ enum state {
 };
 
 struct lease {
-	struct client
-	    *client; /* the next five fields are shortcuts into the client */
+	struct client *client; /* the next five fields point into it */
 	struct loop *loop;
 	const struct config *cfg;
 	struct backend *backend;

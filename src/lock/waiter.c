@@ -57,8 +57,7 @@ enum state {
 };
 
 struct waiter {
-	struct client
-	    *client; /* the next four fields are shortcuts into the client */
+	struct client *client; /* the next four fields point into it */
 	struct loop *loop;
 	const struct config *cfg;
 	struct backend *backend;
