@@ -34,7 +34,7 @@ export function build(directory) {
   const { status } = spawnSync('make', ['-s', `-j${availableParallelism()}`, `B=${directory}`, 'all'],
     { cwd: SOURCE, env: environmentOfMake(isHosted), stdio: ['ignore', 'ignore', 'inherit'] });
   if (status !== 0) {
-    throw new Error('cannot build rlock, which needs make, a C compiler, and the headers of hiredis and OpenSSL (install rlock on the runner, or give download and sha256)');
+    throw new Error('cannot build rlock, which needs make, a C compiler, and the headers of hiredis and OpenSSL (install rlock on the runner, or set the download and sha256 inputs)');
   }
   return join(directory, 'rlock');
 }

@@ -63,10 +63,10 @@ function splitWords(text) {
 function parseOption(word) {
   const [, typed, value] = /^(--[a-z-]+)(?:=(.*))?$/s.exec(word) ?? /^(-[a-zA-Z])(.+)?$/s.exec(word) ?? [];
   // The word could be a password, so it is not shown.
-  if (!typed) throw new Error('options: there is a word that is neither an option nor its value');
+  if (!typed) throw new Error('options: an argument is neither an option nor the value of an option');
   const name = typed.length > 2 ? typed.slice(2) : LETTERS[typed[1]] ?? '';
   if (UNSAFE.includes(name)) {
-    throw new Error(`options: ${typed} is refused, since the job could then go on without the lock`);
+    throw new Error(`options: ${typed} is not allowed, because the job could then continue without the lock`);
   }
   if (Object.hasOwn(INPUTS, typed)) throw new Error(`options: instead of ${typed}, use the input ${INPUTS[typed]}`);
   if (!Object.hasOwn(OPTIONS, name)) {
@@ -122,7 +122,7 @@ function readNote() {
  */
 function readUrl() {
   const isDefault = process.env.INPUT_URL === undefined || input('url') === 'default';
-  if (!isDefault && !input('url')) throw new Error('url: it is empty (is a secret missing or misspelled?)');
+  if (!isDefault && !input('url')) throw new Error('url: the input is empty (is a secret missing or misspelled?)');
   if (isDefault && process.env.RLOCK_URL?.trim() === '') {
     throw new Error('RLOCK_URL is empty (is a secret missing or misspelled?)');
   }

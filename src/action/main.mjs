@@ -71,10 +71,10 @@ runStep(async () => {
 
   const variable = process.env.RLOCK_URL?.trim() ?? '';
   if (url && variable && url !== variable) {
-    annotate('warning', 'url and RLOCK_URL differ, so an rlock in a later step will use another server');
+    annotate('warning', 'url and RLOCK_URL differ, so an rlock in a later step will use a different server');
   }
   if (!url && !variable && !formerConfigNamesServer()) {
-    annotate('warning', "neither url nor RLOCK_URL names a server, so rlock uses the runner's own at 127.0.0.1:6379; if that is the job's test database, the lock excludes no other job");
+    annotate('warning', "neither url nor RLOCK_URL names a server, so rlock uses 127.0.0.1:6379 on the runner; if that is the job's test database, the lock excludes no other job");
   }
   const config = url || variable || settings.length > 0 ? join(directory, 'rlock.conf') : undefined;
   if (config) writeConfig(config, url || variable, settings);

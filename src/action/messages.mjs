@@ -16,6 +16,6 @@ export function hideServer(line) {
 
 /** @param {import('./background.mjs').Result} result */
 export function explain({ status, messages }) {
-  const end = typeof status === 'number' ? `rlock has exited with ${status}` : `rlock has ended (${status})`;
+  const end = typeof status === 'number' ? `rlock exited with ${status}` : `rlock has ended (${status})`;
   return [...messages.map(hideServer), end].join('\n');
 }

@@ -28,7 +28,7 @@ function tellOfProcesses({ stopped, spared, refused }) {
   if (stopped.length > 0) say(`rlock: stopped ${list(stopped)}`);
   if (spared.length > 0) say(`rlock: spared because of RUNNER_TRACKING_ID: ${list(spared)}`);
   if (refused.length > 0) {
-    annotate('warning', `rlock is not permitted to stop ${list(refused)}, which may go on without the lock`);
+    annotate('warning', `rlock is not permitted to stop ${list(refused)}, which may keep running without the lock`);
   }
 }
 
@@ -41,12 +41,12 @@ function list(names) {
 /** @param {string} path */
 function judge(path) {
   if (!existsSync(path)) {
-    throw new Error("the Action's background process was killed or hangs, so the job may have run without the lock");
+    throw new Error("the Action's background process was killed or is not responding, so the job may have run without the lock");
   }
   /** @type {import('./background.mjs').Result} */
   const result = JSON.parse(readFileSync(path, 'utf8'));
   if (result.names) tellOfProcesses(result.names);
-  if (result.status !== 0) throw new Error(`the job has not held its lock to the end:\n${explain(result)}`);
+  if (result.status !== 0) throw new Error(`the job did not hold its lock until the end:\n${explain(result)}`);
   result.messages.forEach((line) => say(hideServer(line)));
 }
 

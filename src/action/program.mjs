@@ -34,7 +34,7 @@ async function download(url) {
 async function getPinned(installed) {
   const wanted = input('sha256').toLowerCase();
   if (!input('download') || !/^[0-9a-f]{64}$/.test(wanted)) {
-    throw new Error('download and sha256 go together, and the checksum has 64 hexadecimal digits');
+    throw new Error('download and sha256 must both be set, and sha256 must have 64 hexadecimal digits');
   }
   if (installed && await checksumOf(readFileSync(installed)) === wanted) return undefined;
   let bytes;
@@ -42,18 +42,18 @@ async function getPinned(installed) {
     bytes = await download(input('download'));
   } catch (error) {
     if (!installed) throw new Error(`download: failed: ${messageOf(error)}`, { cause: error });
-    annotate('warning', `download: failed: ${messageOf(error)}; using ${installed}, which has another checksum`);
+    annotate('warning', `download: failed: ${messageOf(error)}; using ${installed}, which has a different checksum`);
     return undefined;
   }
   const checksum = await checksumOf(bytes);
-  if (checksum !== wanted) throw new Error(`sha256: the download has another checksum, ${checksum}`);
+  if (checksum !== wanted) throw new Error(`sha256: the download has a different checksum: ${checksum}`);
   return bytes;
 }
 
 /** Downloads the binary for the Action's version, and looks up which checksum it should have. */
 async function downloadRelease() {
   const { GITHUB_SERVER_URL: server, GITHUB_ACTION_REPOSITORY: repository } = process.env;
-  if (!server || !repository) throw new Error('the runner names no repository for the Action');
+  if (!server || !repository) throw new Error('the runner does not say which repository the Action comes from');
   const version = readFileSync(join(SOURCE, 'VERSION'), 'utf8').trim();
   const release = `${server}/${repository}/releases/download/v${version}`;
   const name = `rlock-${version}-linux-${process.arch === 'x64' ? 'amd64' : process.arch}`;

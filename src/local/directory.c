@@ -35,7 +35,7 @@ directory_set_fault(struct fault *fault, int error, const char *what)
 		return fault_set(fault, FAULT_SYSTEM, error, "%s", what);
 	fault_set(fault, FAULT_REFUSED, error, "%s", what);
 	return fault_advise(fault,
-	    "make the directory writable%s, or give all runs another one with -u local:DIR",
+	    "make the directory writable%s, or point all runs to another directory with -u local:DIR",
 	    error == EROFS ?
 		" in the sandbox or with systemd's ReadWritePaths=" :
 		"");

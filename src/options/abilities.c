@@ -15,9 +15,9 @@ static const struct {
 	const char *phrase; /* follows "since it needs" in the message */
 } phrases[] = {
 	{ HAS_SERVER, "a server" },
-	{ HAS_ONE_PLACE, "one place that knows all about the lock" },
-	{ HAS_QUEUE, "the queue of one server" },
-	{ HAS_COUNTER, "the counter of one server" },
+	{ HAS_ONE_PLACE, "a single server or a local: URL" },
+	{ HAS_QUEUE, "a single server's queue" },
+	{ HAS_COUNTER, "a single server's counter" },
 	{ HAS_JOBS, "one server that remembers all runs" },
 	{ HAS_REPLICAS, "one server with replicas" },
 };

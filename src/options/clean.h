@@ -33,7 +33,7 @@ struct span clean_next_url(struct span *list);
 
 /* If the text has a blank or a quote at an edge, or a carriage return or a byte
  * order mark anywhere, returns true and writes a phrase such as "ends with a
- * blank" to out.  The phrase shows nothing else of the text. */
+ * space" to out.  The phrase shows nothing else of the text. */
 #define CLEAN_PHRASE_MAX 64
 bool clean_describe_leftover(struct span text, char out[CLEAN_PHRASE_MAX]);
 

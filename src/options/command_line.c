@@ -306,8 +306,8 @@ store_descriptor(struct config *cfg, const char *operand, struct fault *fault)
 	    (cfg->section_fd = descriptor_number(operand)) != -1)
 		return 0;
 	return fault_set_advised(fault, FAULT_USAGE,
-	    "unexpected argument '%.100s': --unlock takes the number of one descriptor",
-	    "for a lock of --acquire, use --release; for that of somebody else, --stop",
+	    "unexpected argument '%.100s': --unlock takes one descriptor number",
+	    "for a lock taken with --acquire, use --release; for somebody else's lock, use --stop",
 	    password_safe_quote(operand, shown));
 }
 

@@ -15,7 +15,7 @@ struct conflict {
 	" cannot be combined: the command runs only under the lock that --acquire took"
 #define RETAKE_AND(option) \
 	"--on-lost retake cannot be combined with " option \
-	": it takes one exclusive lock again, on one server"
+	": it can retake only one exclusive lock, on one server"
 
 static int
 refuse_first(const struct conflict *rows, size_t count, struct fault *fault)
@@ -92,11 +92,11 @@ check_sections_and_jobs(const struct config *c, struct fault *fault)
 	{ !every && c->overdue_after_ms > 0,
 	    "--overdue-after needs --every, which says how often the job runs", NULL },
 	{ !every && c->attempts > 0,
-	    "--attempts needs --every, which says in which period they count", NULL },
+	    "--attempts needs --every, which sets the period in which attempts are counted", NULL },
 	{ c->grace_ms > 0 && c->schedule.id == 0,
-	    "--grace needs --every with a crontab expression, which says from when it counts", "with a duration, use --overdue-after" },
+	    "--grace needs --every with a crontab expression, since the grace time begins at a scheduled time", "with a duration, use --overdue-after" },
 	{ c->force && !every && !once,
-	    "--force needs --every or --once: it runs a job that these would skip", "it never takes a lock from its holder" },
+	    "--force needs --every or --once: it runs a job that these options would skip", "it never takes a lock from its holder" },
 	{ every && c->slots != 0,
 	    "--every cannot be used with -s or -j: two hosts could run the job at the same time", NULL },
 	{ every && once,

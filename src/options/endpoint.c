@@ -429,7 +429,7 @@ parse_db(struct endpoint *ep, struct span value, struct fault *fault)
 	if (ep->db != DB_UNSET && ep->db != n)
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "the URL gives the database twice",
-		    "clients differ in which one counts, so remove the other");
+		    "clients disagree on which one to use, so remove one");
 	ep->db = (int)n;
 	return 0;
 }
@@ -495,7 +495,7 @@ refuse_unknown(struct span name, struct span value, struct fault *fault)
 		    "in a password, write '&' as %26 and '?' as %3F");
 	if (url_parameter_find(name) == PARAM_OTHER_TLS)
 		return refuse_parameter(name,
-		    "is a setting of TLS that rlock cannot obey",
+		    "is a TLS setting that rlock does not support",
 		    "see the --tls options", fault);
 	return fault_set_advised(fault, FAULT_USAGE,
 	    "the URL has an unknown parameter '%.*s'",
@@ -684,8 +684,8 @@ parse_query(struct endpoint *ep, struct span query, struct fault *fault)
 		    "rediss://, sentinels:// and clusters:// use TLS", fault);
 	if (wishes.any_host.len > 0 && ep->url_tls.verify != VERIFY_NO)
 		return refuse_parameter(wishes.any_host,
-		    "turns off the check of the host name, which rlock cannot do",
-		    "remove it, and give the name that the certificate has with --tls-servername",
+		    "turns off only the host name check, which rlock does not support",
+		    "remove it, and give the certificate's host name with --tls-servername",
 		    fault);
 	return 0;
 }
@@ -741,7 +741,7 @@ parse_url_with_host(struct endpoint *ep, struct span rest, struct fault *fault)
 	if (span_contains(rest, "://"))
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "the URL has a second '://'",
-		    "separate several URLs with blanks or commas");
+		    "separate several URLs with spaces or commas");
 	/* go-redis has only redis:// and rediss://, and tells by parameters that
 	 * the hosts are Sentinels or a cluster. */
 	go_sentinel =

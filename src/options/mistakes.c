@@ -12,7 +12,7 @@
 #include "options/password.h"
 
 #define NAME_LEN_MAX 32
-#define CRLF_ADVICE "the script that starts rlock has Windows line ends"
+#define CRLF_ADVICE "the script that starts rlock has Windows line endings"
 
 bool
 mistake_is_option_word(const char *word)
@@ -49,7 +49,7 @@ mistake_advice_for_option(const char *option)
 	    parse_is_one_of(option, len, "--auth --user --username"))
 		return "give the user in the URL, and the password with --password-file";
 	if (parse_is_one_of(option, len, "--cacert --cert --insecure"))
-		return "the options about TLS begin with --tls-";
+		return "the TLS options begin with --tls-";
 	if (strchr(option, '\r') != NULL)
 		return CRLF_ADVICE;
 	if (strcmp(option, "--config") == 0)
@@ -120,11 +120,11 @@ advice_for_stray_word(const char *word)
 	if ((first >= 0x2010 && first <= 0x2015) || first == 0x2212)
 		return "it begins with a typographic dash; options begin with '-'";
 	if (first == 0xa0)
-		return "it has a no-break space instead of a blank";
+		return "it has a no-break space instead of a normal space";
 	snprintf(as_unit, sizeof(as_unit), "1%s", word);
 	if (*word != '\0' && word[strspn(word, SPAN_DIGITS)] != '\0' &&
 	    parse_duration(as_unit, &ms, NULL) == 0)
-		return "write a duration without blanks, such as 1h30m, or put it in quotes";
+		return "write a duration without spaces, such as 1h30m, or put it in quotes";
 	return NULL;
 }
 

@@ -27,7 +27,7 @@ enum option_kind {
 	/* The next five kinds store a pointer to their text. */
 	KIND_STRING,		/* a text of min to max bytes; max 0 means no limit */
 	KIND_PATH,		/* the name of a file, but not "-" */
-	KIND_WORD,		/* a text that has no blanks or quotes of its own */
+	KIND_WORD,		/* a text that has no spaces or quotes of its own */
 	KIND_SCRIPT,		/* a text for the shell, which is not cleaned */
 	KIND_PREFIX,		/* the first part of the name of each lock */
 	KIND_SHARD,		/* ID/N */

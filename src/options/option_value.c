@@ -234,8 +234,8 @@ warn_about_name(struct config *cfg, const char *name, struct span part)
 
 	if (clean_describe_leftover(part, phrase))
 		buf_printf(&cfg->warnings,
-		    "%s: '%.*s' %s, so this is another lock than without it%c",
-		    name, (int)text_len_fitting_bytes(part.at, part.len, 100),
+		    "%s: '%.*s' %s, which makes it a different lock%c", name,
+		    (int)text_len_fitting_bytes(part.at, part.len, 100),
 		    part.at, phrase, '\0');
 }
 
@@ -244,7 +244,7 @@ option_value_warn_if_no_prefix(struct config *cfg, const char *name)
 {
 	if (*cfg->prefix == '\0')
 		buf_printf(&cfg->warnings,
-		    "%s is empty, so this is another lock than with the default prefix 'lock:' (if you mean that, use --prefix '')%c",
+		    "%s is empty, so this is not the same lock as with the default prefix 'lock:' (if you mean that, use --prefix '')%c",
 		    name, '\0');
 }
 

@@ -147,7 +147,7 @@ explain_systemd(const char *value, struct words *w, struct fault *why)
 	if (same == NULL && !is_event)
 		return false;
 	fault_set_usage(why,
-	    "is a calendar event of systemd, not a crontab expression");
+	    "is a systemd calendar event, not a crontab expression");
 	if (same != NULL)
 		fault_advise(why, "write '%s'", same);
 	else if (!advise_for_calendar_event(w, why))
@@ -183,7 +183,7 @@ explain_aws(const char *value, struct fault *why)
 
 	if (strncmp(value, "rate(", 5) == 0) {
 		split(&w, inside, strcspn(inside, ")"), "");
-		fault_set_usage(why, "is a rate expression of AWS");
+		fault_set_usage(why, "is an AWS rate expression");
 		if (parse_duration(w.text, &ms, NULL) == 0)
 			fault_advise(why, "write '%s'", w.text);
 		else
@@ -194,7 +194,7 @@ explain_aws(const char *value, struct fault *why)
 		return false;
 	split(&w, inside, strcspn(inside, ")"), " \t");
 	fault_set_usage(why,
-	    "is a cron expression of AWS, which has a field for the year");
+	    "is an AWS cron expression, which has a field for the year");
 	if (w.count >= SCHEDULE_FIELDS)
 		advise_for_longer_form(w.at, why);
 	else
@@ -216,17 +216,17 @@ explain_longer_form(struct words *w, struct fault *why)
 	    (strcmp(w->at[2], "?") == 0 || strcmp(w->at[4], "?") == 0 ||
 		strspn(last, SPAN_DIGITS) == 4)) {
 		fault_set_usage(why,
-		    "has a sixth field for the year, as for AWS");
+		    "has a sixth field for the year, as in AWS");
 		advise_for_longer_form(w->at, why);
 	} else if (w->count == 6 && isalpha((unsigned char)zone[0]) &&
 	    zone_is_known(zone)) {
-		fault_set_usage(why, "has its zone at the end");
+		fault_set_usage(why, "has its time zone at the end");
 		if (!advise_fields(why, zone, (const char *const *)w->at))
 			fault_advise(why, "begin with CRON_TZ=%.60s", zone);
 	} else if (isalpha((unsigned char)w->at[0][0]) && w->at[0][0] != 'H') {
 		fault_set_advised(why, FAULT_USAGE,
 		    "has a word before its five fields",
-		    "name a zone exactly as in 'TZ=America/New_York 0 2 * * *'");
+		    "name a time zone exactly as in 'TZ=America/New_York 0 2 * * *'");
 	} else if (strchr("*?" SPAN_DIGITS, last[0]) == NULL &&
 	    !parse_is_one_of(last, strnlen(last, 3),
 		"mon tue wed thu fri sat sun l"))
@@ -235,7 +235,7 @@ explain_longer_form(struct words *w, struct fault *why)
 		    "give only the five fields of the crontab line", w->count);
 	else {
 		fault_set(why, FAULT_USAGE, 0,
-		    "has %d fields and begins with the seconds, as for Quartz and Spring",
+		    "has %d fields and begins with the seconds, as in Quartz and Spring",
 		    w->count);
 		if (w->at[0][strspn(w->at[0], SPAN_DIGITS)] != '\0')
 			fault_advise(why,
@@ -254,11 +254,11 @@ explain_random_time(const struct words *w, struct fault *why)
 	for (i = 0; w->count == SCHEDULE_FIELDS && i < w->count; i++) {
 		if (w->at[i][0] == 'H' && !isalpha((unsigned char)w->at[i][1]))
 			fault_set_advised(why, FAULT_USAGE,
-			    "has the H of Jenkins, whose time rlock cannot know",
+			    "uses Jenkins's H, so rlock cannot know the time",
 			    "write the time between two runs, such as 15m or 1d, or use fixed numbers in both places");
 		else if (strchr(w->at[i], '~') != NULL)
 			fault_set_advised(why, FAULT_USAGE,
-			    "has a random range, whose time rlock cannot know",
+			    "has a random range, so rlock cannot know the time",
 			    "write the first time of the range, and give its length as --grace");
 		else
 			continue;
@@ -292,7 +292,7 @@ other_schedule_explain(const char *value, struct fault *why)
 
 	if (rest != value && parse_duration(rest, &ms, NULL) == 0) {
 		fault_set_usage(why,
-		    "names a zone, which a duration does not have");
+		    "names a time zone, which does not apply to a duration");
 		fault_advise(why, "write '%s'", rest);
 		return true;
 	}

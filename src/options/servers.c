@@ -112,12 +112,12 @@ take_tls_parameters(struct config *cfg, struct fault *fault)
 			continue;
 		if (url != NULL && !is_same_tls(url, &ep->url_tls))
 			return fault_set_advised(fault, FAULT_USAGE,
-			    "the URLs have different parameters about TLS",
+			    "the URLs have different TLS parameters",
 			    "all servers need the same ones");
 		url = &ep->url_tls;
 		if (url->verify == VERIFY_YES && cfg->tls.insecure)
 			return fault_set_advised(fault, FAULT_USAGE,
-			    "a parameter of the URL demands a check of the certificate, which --tls-insecure turns off",
+			    "a parameter of the URL requires certificate verification, which --tls-insecure turns off",
 			    "remove --tls-insecure");
 	}
 	if (url == NULL)

@@ -34,7 +34,7 @@ add_candidate(struct search *s, const char *zone, const char *source,
 		    "check the name, and that tzdata is installed", zone,
 		    source);
 	if (schedule_find_period(s->schedule, zone, s->at_ms, &c->period) == -1)
-		return fault_set_usage(fault, "this time never comes");
+		return fault_set_usage(fault, "no date matches this schedule");
 	c->zone = zone;
 	c->fits = s->at_ms - SCHEDULE_EARLY_MS - c->period.start_ms <=
 	    schedule_grace_ms(s->grace_ms,

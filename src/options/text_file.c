@@ -63,7 +63,7 @@ wait_for_input(struct reader *r)
 	do {
 		if (limited && (left = ends_at - system_now()) <= 0)
 			return fail(r,
-			    "nothing was written to it in the time of -w");
+			    "nothing was written to it before the -w timeout expired");
 		ready = poll(&p, 1, left > INT_MAX ? INT_MAX : (int)left);
 	} while (ready == 0 || (ready == -1 && errno == EINTR));
 	if (ready == -1)

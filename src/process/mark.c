@@ -321,7 +321,7 @@ mark_check_descriptor(int number, struct fault *fault)
 		what = "on a network file system";
 	else if (!process_table_is_available())
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "a section needs /proc, to find its processes",
+		    "a section needs /proc to find its processes",
 		    "mount it, or give rlock a command to run");
 	else
 		return 0;
@@ -343,14 +343,15 @@ static int
 explain_refused_lock(int number, struct fault *fault)
 {
 	if (errno == EINVAL || errno == ENOSYS)
-		return refuse_system("the kernel has no locks for open files",
+		return refuse_system(
+		    "the kernel lacks open file description (OFD) locks",
 		    fault);
 	if (errno == EAGAIN)
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "another program has locked the file of descriptor %d with fcntl(2)",
+		    "another program has locked the file on descriptor %d with fcntl(2)",
 		    "use another file", number);
 	return fault_set(fault, FAULT_USAGE, errno,
-	    "cannot mark the file of descriptor %d", number);
+	    "cannot lock the file on descriptor %d", number);
 }
 
 int
@@ -369,8 +370,7 @@ mark_init(struct mark *m, int number, struct fault *fault)
 	    (m->can_wait ? O_WRONLY | O_APPEND : O_RDONLY) | O_CLOEXEC);
 	if (m->fd == -1)
 		return fault_set(fault, FAULT_USAGE, errno,
-		    "cannot open the file of descriptor %d a second time",
-		    number);
+		    "cannot reopen the file on descriptor %d", number);
 	return 0;
 }
 

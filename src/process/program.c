@@ -85,7 +85,7 @@ program_explain_missing(const char *name, struct fault *fault)
 		return false;
 	if (is_crlf_script(line))
 		fault_set_advised(fault, FAULT_NOENT,
-		    "can't run %.200s: it has Windows line ends, so the interpreter's name ends in a carriage return",
+		    "can't run %.200s: it has Windows line endings, so the interpreter's name ends in a carriage return",
 		    "convert it with dos2unix", name);
 	else if (strncmp(line, "#!", 2) == 0) {
 		interpreter += strspn(interpreter, " \t");

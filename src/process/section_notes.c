@@ -31,7 +31,7 @@ section_notes_create(int64_t byte, pid_t script, pid_t owner,
 	snprintf(name, sizeof(name), NAME, byte);
 	if ((fd = memfd_create(name, MFD_CLOEXEC)) == -1)
 		return fault_set(fault, FAULT_SYSTEM, errno,
-		    "cannot make a file in memory");
+		    "cannot create an in-memory file");
 	(void)fcntl(fd, F_SETFL, O_APPEND);
 	(void)dprintf(fd, "%d\n" OWNER "%d", (int)script, (int)owner);
 	return fd;

@@ -253,7 +253,7 @@ read_refusal(const struct lock *lock, enum refusal code, const char *detail,
 	answer->final = true;
 	if (code == REFUSAL_CLOCK_AHEAD)
 		fault_set_advised(&answer->fault, FAULT_UNFIT,
-		    "the clock of this host is ahead: by the server's clock, the scheduled time of this run comes in %lld s",
+		    "the clock of this host is ahead: by the server's clock, this run is not due for another %lld s",
 		    "correct one of the clocks",
 		    (long long)parse_digits(detail, strlen(detail), 0,
 			INT64_MAX) /
@@ -287,9 +287,9 @@ retake_refusal(const char *reason)
 		{ "stopped", "somebody has used --stop" },
 		{ "same", "the server has neither restarted nor changed" },
 		{ "late",
-		    "the server has changed, but perhaps so long ago that another run has had the lock" },
+		    "the server may have changed so long ago that another run has held the lock since" },
 		{ "done", "another run has done the job in the meantime" },
-		{ "used", "another run has had it in the meantime" },
+		{ "used", "another run has held it in the meantime" },
 	};
 	size_t i;
 

@@ -26,7 +26,7 @@ static const struct row rows[] = {
 	{ "ERR AUTH ", false, FAULT_REFUSED,
 	    "the default user needs no password: leave it out, or add the name of the user that it belongs to" },
 	{ "ERR wrong number of arguments for 'auth'", false, FAULT_REFUSED,
-	    "before Redis 6 there are no users: give only the password" },
+	    "servers older than Redis 6 have no users: give only the password" },
 	{ "ERR Client sent AUTH", false, FAULT_REFUSED,
 	    "the server needs no password: leave it out" },
 	{ "DENIED", false, FAULT_REFUSED,

@@ -196,7 +196,7 @@ check_login_reply(struct conn *c, enum login_step step, const struct reply *r)
 	if (step == LOGIN_AUTH && fault.code == FAULT_REFUSED) {
 		if (c->plus_in_password)
 			fault_advise(&fault,
-			    "if a '+' in the URL's password stands for a blank, write %%20");
+			    "if a '+' in the URL's password stands for a space, write %%20");
 		password_add_hint(c->password, &fault);
 	}
 	c->login_failed = true;

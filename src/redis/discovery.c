@@ -248,7 +248,7 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 	else if (discovery_read_cluster_server(found, a->endpoint.host, host,
 		     &port) == -1)
 		fault_set(&fault, FAULT_SETUP, 0,
-		    "names no valid address for the lock's server");
+		    "did not return a valid address for the lock's server");
 	else {
 		finish_discovery(d, host, port);
 		return;

@@ -291,7 +291,7 @@ read_address(const struct reply *reply, struct primary *says,
 	if (discovery_read_address(reply_at(reply, 0), reply_at(reply, 1), NULL,
 		says->host, &says->port) == -1)
 		return fault_set(fault, FAULT_SETUP, 0,
-		    "names no valid address for the primary");
+		    "did not return a valid address for the primary");
 	return 0;
 }
 

@@ -500,7 +500,7 @@ check_subscription(struct server *s, const char *error, struct fault *why)
 	s->proxy.multi_was_answered = true;
 	if (s->proxy.without_multi)
 		fault_set(why, FAULT_UNFIT, 0,
-		    "the server closes the connection at MULTI or SUBSCRIBE");
+		    "the server closes the connection when it receives MULTI or SUBSCRIBE");
 	else if (error == NULL)
 		return NULL;
 	else if (server_error_explain(error, why) == FAULT_UNFIT)
@@ -653,7 +653,7 @@ guess_unknown_command(struct server *s, const struct conn *c,
 		fault->retry = RETRY_NOW;
 	} else if (s->proxy.without_name && is_asking(s) && s->command != NULL)
 		fault_set_advised(fault, FAULT_UNFIT,
-		    "%s: the server closes the connection at %s",
+		    "%s: the server closes the connection when it receives %s",
 		    "is it a proxy that lacks this command?",
 		    s->endpoint->display_name, s->command[0]);
 	else {

@@ -471,7 +471,7 @@ socket_connect_timeout_reason(const struct socket *s)
 {
 	if (s->tls == NULL || s->fd == -1)
 		return "could not connect in time";
-	return "the TLS handshake was not finished in time (does it speak TLS on "
+	return "the TLS handshake did not finish in time (does it speak TLS on "
 	       "this port?)";
 }
 

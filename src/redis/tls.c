@@ -321,7 +321,7 @@ fail_for_server_certificate(struct tls *t)
 				(char[PASSWORD_QUOTE_MAX]) { 0 }));
 		else
 			fault_advise(&t->fault,
-			    "it is for another name, not the one in the URL; --tls-servername names the right one");
+			    "it is for another name, not the one in the URL; use --tls-servername to give the expected name");
 		break;
 	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
 	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
@@ -329,7 +329,7 @@ fail_for_server_certificate(struct tls *t)
 	case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
 	case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
 		fault_advise(&t->fault,
-		    "use --tls-cacert FILE to trust another authority");
+		    "use --tls-cacert FILE to trust another CA");
 		break;
 	default:
 		break;
@@ -397,7 +397,7 @@ explain_openssl_error(struct tls *t)
 
 	if (t->first_byte == -1)
 		fault_set(&t->fault, FAULT_SETUP, 0,
-		    "TLS: OpenSSL's settings allow no connection: %s",
+		    "TLS: OpenSSL's configuration does not allow any connection: %s",
 		    tls_api_error());
 	else if (t->first_byte != SSL3_RT_HANDSHAKE &&
 	    t->first_byte != SSL3_RT_ALERT)

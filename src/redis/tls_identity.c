@@ -73,20 +73,20 @@ parse_key(struct tls_identity *id, const struct tls_file *f, bool is_cert_file,
 		return ossl.X509_check_private_key(id->cert, id->key) == 1 ?
 		    0 :
 		    tls_file_fault(f,
-			"the key does not belong to the first certificate of --tls-cert",
+			"the key does not match the first certificate in --tls-cert",
 			NULL, fault);
 	if (encrypted)
 		return tls_file_fault(f,
 		    "the key is encrypted, and rlock cannot ask for a passphrase",
 		    "decrypt it with openssl pkey", fault);
 	if (tls_file_contains(f, "OPENSSH PRIVATE KEY-----"))
-		return tls_file_fault(f, "it is a key for SSH, not for TLS",
+		return tls_file_fault(f, "it is an SSH key, not a TLS key",
 		    NULL, fault);
 	if (tls_file_contains(f, "PRIVATE KEY-----"))
 		return tls_file_fault(f, "the key in it is damaged", NULL,
 		    fault);
 	return tls_file_fault(f, "it contains no private key",
-	    is_cert_file ? "name the key's file with --tls-key" : NULL, fault);
+	    is_cert_file ? "give the key file with --tls-key" : NULL, fault);
 }
 
 /* The system's settings may forbid a certificate, for example one with a short

@@ -159,7 +159,7 @@ warn_if_crlf(const struct config *cfg, const struct outcome *o)
 	    (o->status == 1 || o->status == 2 || o->status == 127) &&
 	    program_has_crlf(cfg->command[0]))
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
-		    "%.200s has Windows line ends, which may be why it failed (convert it with dos2unix)",
+		    "%.200s has Windows line endings, which may be why it failed (convert it with dos2unix)",
 		    cfg->command[0]);
 }
 

@@ -241,7 +241,7 @@ add_iso_parts(const char *text, struct sum *sum, struct fault *why)
 		    strspn(d.fraction, "0") < d.fraction_len)
 			return fault_set_advised(why, FAULT_USAGE,
 			    "has months or years, whose length varies",
-			    "five minutes are PT5M");
+			    "for five minutes, write PT5M");
 	} while (*text != '\0');
 	return 0;
 }

@@ -311,8 +311,8 @@ read_zone(struct schedule *s, struct fault *fault)
 		len -= 2;
 	}
 	if (len == 0)
-		return fault_set(fault, FAULT_USAGE, 0, "%.*s names no zone",
-		    (int)setting, s->text);
+		return fault_set(fault, FAULT_USAGE, 0,
+		    "%.*s names no time zone", (int)setting, s->text);
 	memcpy(s->zone, zone, len);
 	return 0;
 }
@@ -329,7 +329,7 @@ schedule_parse(struct schedule *s, const char *text, struct fault *fault)
 	text = schedule_skip_zone(s->text);
 	if (text[0] == '@' && (text = expand_nickname(text)) == NULL)
 		return fault_set_usage(fault,
-		    "the names of schedules are @hourly, @daily, @midnight, @weekly, @monthly, @yearly, @annually and @every DUR");
+		    "the named schedules are @hourly, @daily, @midnight, @weekly, @monthly, @yearly, @annually and @every DUR");
 	return read_fields(s, text, fault);
 }
 

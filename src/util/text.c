@@ -57,7 +57,7 @@ text_is_control(uint32_t code)
 		{ 0x00, 0x1f },	    /* C0 */
 		{ 0x7f, 0x9f },	    /* DEL, C1 */
 		{ 0x061c, 0x061c }, /* direction */
-		{ 0x200b, 0x200b }, /* a blank without width */
+		{ 0x200b, 0x200b }, /* a zero-width space */
 		{ 0x200e, 0x200f }, /* direction */
 		{ 0x2028, 0x202e }, /* line ends, direction */
 		{ 0x2060, 0x206f }, /* invisible, direction */

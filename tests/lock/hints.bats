@@ -88,7 +88,7 @@ says() { # STATUS PATTERN ARGUMENTS...
   says 64 'gives the database twice \(clients differ' -k x -u "redis://$AT/1?db=2" true
   says 64 'has no host .*localhost' -k x -u "redis://:$REDIS_PORT" true
   says 64 "is a '%' .*write %25" -k x -u "redis://:a%z@$AT" true
-  says 64 "'ssl_min_version' is a setting of TLS" -k x -u "rediss://$AT?ssl_min_version=771" true
+  says 64 "'ssl_min_version' is a TLS setting" -k x -u "rediss://$AT?ssl_min_version=771" true
   says 64 "write redis://$AT" -k x -u "$AT" true
   says 64 '--tls-servername' -k x -u "rediss://$AT?ssl_check_hostname=false" true
 }
@@ -97,7 +97,7 @@ says() { # STATUS PATTERN ARGUMENTS...
   r acl setuser plus on '>a+b' '~*' '&*' +@all >/dev/null
   r acl setuser blank on '>a b' '~*' '&*' +@all >/dev/null
   rl -u "redis://$AT?user=plus&password=a+b" -- true
-  says 77 "stands for a blank, write %20" -k x -u "redis://$AT?user=blank&password=a+b" true
+  says 77 "stands for a space, write %20" -k x -u "redis://$AT?user=blank&password=a+b" true
 }
 
 @test "--tls-servername takes the place of the URL's host, also in the configuration file" {

@@ -64,7 +64,7 @@ named() {
 @test "a blank or a quote at the edge of a name stays part of it, with a warning" {
   local exists=(-- "$REDIS_CLI" -s "$REDIS_SOCK" exists)
   try "$RLOCK" -k "$K " "${exists[@]}" "$L "
-  [[ $output == *"option -k: '$K ' ends with a blank, so this is another lock"*$'\n1' ]]
+  [[ $output == *"option -k: '$K ' ends with a space, which makes it a different lock"*$'\n1' ]]
   try "$RLOCK" -k "$K"$'\xc2\xa0' true
   [[ $output == *'ends with a no-break space (U+00A0)'* ]]
   try "$RLOCK" -k "$K"$'\r:a' true

@@ -314,7 +314,7 @@ is_refused() {
   down_and_empty
   redis_up
   pass_ms 7000
-  is_refused 'perhaps so long ago'
+  is_refused 'may have changed so long ago'
 }
 
 @test "retake: without the permission for INFO, rlock warns at the start" {

@@ -139,7 +139,7 @@ no_trace_anywhere() {
   echo "$pw " >"$T/pw"
   try to_files rl -n -u "redis://$AT" --password-file "$T/pw" -- true
   is "$status" 77
-  said "$T/err" 'WRONGPASS.*the password ends with a blank'
+  said "$T/err" 'WRONGPASS.*the password ends with a space'
   REDISCLI_AUTH="'$pw'" try to_files rl -n -u "redis://$AT" -- true
   said "$T/err" 'WRONGPASS.*the password begins with a quote'
   unprotect

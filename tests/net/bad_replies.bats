@@ -256,7 +256,7 @@ ROWS
   grep -q 'the server closed the connection' "$DIR/nocut.err"
   grep -q 'max number of clients reached' "$DIR/fullcut.err"
   [[ ! -s $DIR/hangsup.err ]]
-  grep -q 'cannot notify rlock: the server closes the connection at MULTI' "$DIR/hangsup2.err"
+  grep -q 'cannot notify rlock: the server closes the connection when it receives MULTI' "$DIR/hangsup2.err"
   local status=0
   "$RLOCK" -u "unix://:pw@$DIR/oldclient.sock" -k fake -n -- true || status=$?
   [[ $status == 0 ]]
@@ -287,7 +287,7 @@ ROWS
     # Undone on the same connection, behind the script.
     wait_line "$DIR/$name.log" '^EVAL release'
   done
-  grep -q 'before Redis 6 there are no users' "$DIR/five.err"
+  grep -q 'older than Redis 6 have no users' "$DIR/five.err"
 }
 
 @test "a waiter that is logged out as it enters the queue does not poll afterward" {

@@ -85,7 +85,7 @@ while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1" 
 @test "a certificate from an untrusted CA gives 69, and the message suggests --tls-cacert" {
   tls_server good
   over "$TLS_PORT"
-  refused 69 'certificate cannot be trusted: .*\(use --tls-cacert FILE to trust another authority\)'
+  refused 69 'certificate cannot be trusted: .*\(use --tls-cacert FILE to trust another CA\)'
   tls_server self
   over "$TLS_PORT" --tls-cacert ca.crt
   refused 69 'cannot be trusted: self.signed certificate'
@@ -166,7 +166,7 @@ keep = []
 while True: keep.append(s.accept())' >"$T/hang.out"
   wait_file "$T/hang.out"
   over "$(cat "$T/hang.out")" --tls-cacert ca.crt --connect-timeout 0.4
-  refused 69 'the TLS handshake was not finished in time'
+  refused 69 'the TLS handshake did not finish in time'
   took 300 1500
   bg rl -u "rediss://127.0.0.1:$(cat "$T/hang.out")" --tls-cacert ca.crt -w 30 -- true
   PID_a=$PID
@@ -467,7 +467,7 @@ tls.wrap_socket(c, server_side=True).close()'
 --tls-cert client.crt --tls-key locked-old.key|--tls-key: 'locked-old.key': the key is encrypted
 --tls-cert client.p12 --tls-key client.p12|--tls-cert: 'client.p12': it is in PKCS#12 format
 --tls-cert client.key --tls-key client.crt|--tls-cert: 'client.key': .* swapped
---tls-cert client.crt --tls-key good.key|--tls-key: 'good.key': the key does not belong to
+--tls-cert client.crt --tls-key good.key|--tls-key: 'good.key': the key does not match
 --tls-cert client.crt --tls-key client.crt|--tls-key: 'client.crt': it contains no private key
 --tls-cert client.crt --tls-key key.der|--tls-key: 'key.der': it is in DER format
 --tls-cert client.crt --tls-key cut.key|--tls-key: 'cut.key': the key in it is damaged

@@ -133,7 +133,7 @@ no_make() { program "$T/bin/make" "env >$T/make.env; exit 2"; }
   published
   ln -s "$RLOCK" "$T/bin/rlock"
   uses_release "download: '$URL', sha256: '$SUM'"
-  fails '::error::sha256: the download has another checksum' "download: '$URL', sha256: '$(printf 'a%.0s' {1..64})'"
+  fails '::error::sha256: the download has a different checksum' "download: '$URL', sha256: '$(printf 'a%.0s' {1..64})'"
   job a "$(lock "download: '$URL.none', sha256: '$SUM'")" "$USES"
   ends_with 0
   said "$T/a.log" "^::warning::download: failed: HTTP status 404; using $T/bin/rlock"

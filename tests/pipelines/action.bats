@@ -103,13 +103,13 @@ fails() {
 @test "a wrong input, a busy lock or a runner that is not Linux fails the step with the cause" {
   local option
   for option in '-E 0' -E0 '--once 1h' --every=1h '--on-lost warn' '--on-unreachable run'; do
-    fails 'is refused, since the job could then go on without the lock' "INPUT_OPTIONS=$option"
+    fails 'is not allowed, because the job could then continue without the lock' "INPUT_OPTIONS=$option"
   done
   fails 'key: the name of the lock is missing' INPUT_KEY=' '
   fails '--on-l is not one of --shared' 'INPUT_OPTIONS=--on-l warn'
-  fails 'neither an option nor its value' 'INPUT_OPTIONS=--fence true'
+  fails 'neither an option nor the value of an option' 'INPUT_OPTIONS=--fence true'
   fails 'instead of -n, use the input wait: 0' INPUT_OPTIONS=-n
-  fails 'url: it is empty' INPUT_URL=
+  fails 'url: the input is empty' INPUT_URL=
   fails 'RLOCK_URL is empty' INPUT_URL=default RLOCK_URL=
   fails '-j needs a value' 'INPUT_OPTIONS=-j --fence'
   fails '-s takes no value' INPUT_OPTIONS=-sE0
@@ -127,7 +127,7 @@ fails() {
 @test "a secret that is missing fails the job, although RLOCK_URL names a server" {
   job a '{uses: OWNER/rlock@v1, env: {RLOCK_URL: "local:${{ env.T }}"}, with: {key: a, url: "${{ secrets.MISSPELLED }}"}}' "$(note a)"
   ends_with 1
-  said "$T/a.log" 'url: it is empty'
+  said "$T/a.log" 'url: the input is empty'
   [ ! -e "$T/ran" ]
 }
 

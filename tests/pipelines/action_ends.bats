@@ -58,7 +58,7 @@ teardown() {
   wait_gone "$(<"$T/deaf")"
   ends_with 1
   is "$(<"$T/ran")" always
-  said "$T/a.log" 'has not held its lock to the end'
+  said "$T/a.log" 'did not hold its lock until the end'
   said "$T/a.log" 'lock lost: it was deleted'
   touch "$T/go"
   ends_with 0 "$other"

@@ -180,9 +180,9 @@ teardown() { rlock_teardown; }
 
 @test "a duration with a blank but without quotes is named as the cause" {
   try "$RLOCK" --max-run 1h 30m -k "$K" true
-  [[ $status == 64 && $output == *"'30m' is taken as the command"*'without blanks'* ]]
+  [[ $status == 64 && $output == *"'30m' is taken as the command"*'without spaces'* ]]
   try "$RLOCK" -k "$K" --max-run 1h 30m true
-  [[ $status == 127 && $output == *30m*'without blanks'* ]]
+  [[ $status == 127 && $output == *30m*'without spaces'* ]]
 }
 
 @test "variables as a .env file leaves them: quotes, blanks and a carriage return" {
@@ -194,7 +194,7 @@ teardown() { rlock_teardown; }
 @test "-w limits the wait for a password file that nobody writes to" {
   mkfifo "$T/fifo"
   try timeout 20 "$RLOCK" -k "$K" -w 0.2 --password-file "$T/fifo" true
-  [[ $status == 64 && $output == *'in the time of -w' ]]
+  [[ $status == 64 && $output == *'before the -w timeout expired' ]]
   try "$RLOCK" -k "$K" --password-file <(yes | tr -d '\n') true
   [[ $status == 64 && $output == *'longer than 1 MiB' ]]
 }

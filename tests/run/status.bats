@@ -99,13 +99,13 @@ as_env() {
   [[ $output == *'its interpreter /nonexistent/interpreter was not found' ]]
 }
 
-@test "a script with Windows line ends: the message names them" {
+@test "a script with Windows line endings: the message names them" {
   local first
   for first in '#!/bin/sh' '#!/usr/bin/env sh' '#!/bin/sh -e' '#!/bin/bash -e'; do
     printf '%s\r\ntrue\r\n' "$first" >"$T/my job"
     chmod 755 "$T/my job"
     PATH=$T:$PATH try "$RLOCK" -k "$K" -- 'my job'
-    [[ $status != 0 && ${lines[-1]} == *'my job'*'Windows line ends'*'dos2unix)' ]]
+    [[ $status != 0 && ${lines[-1]} == *'my job'*'Windows line endings'*'dos2unix)' ]]
   done
 }
 

@@ -106,7 +106,7 @@ bad_unlock() { # PATTERN ARGUMENTS...
   bad_unlock 'needs the number'
   bad_unlock 'descriptor 8 is not open' 8
   bad_unlock "'deploy'.*--release" deploy
-  bad_unlock "'9': --unlock takes the number of one" 9 9
+  bad_unlock "'9': --unlock takes one descriptor number" 9 9
   bad_unlock '--key cannot be used with --unlock' -k "$K" 9
 }
 

@@ -551,7 +551,7 @@ refused(void)
 		{ "rediss://h?verifyPeer=CA", "check of the host name" },
 		{ "rediss://h?verifyPeer=FULL&skip_verify=1", "contradicts" },
 		{ "rediss://h?ssl_min_version=772",
-		    "'ssl_min_version' is a setting of TLS" },
+		    "'ssl_min_version' is a TLS setting" },
 		{ "redis://h?addr=%25zz", "hexadecimal digits" },
 		{ "unix:///p?x=1", "an unknown parameter" },
 	};

@@ -168,7 +168,7 @@ ambiguous_durations(void)
 		{ "1H30M", "minutes or months" },
 		{ "1month", "months or years" },
 		{ "2y", "months or years" },
-		{ "P5M", "five minutes are PT5M" },
+		{ "P5M", "for five minutes, write PT5M" },
 		{ "P0.5Y", "months or years" },
 		{ "1,5", "has a comma" },
 		{ "1,500ms", "has a comma" },
