@@ -164,7 +164,7 @@ hand_overs() {
 measure() {
   local name
   part 'short runs' uncontended
-  part 'the static program' table static
+  part 'the static binary' table static
   part 'several servers' several
   part 'hosted servers' table hosted
   part 'other tools' others
@@ -310,11 +310,10 @@ two_digits() {
 # sentences must be true whatever the figures are.
 tell_short() {
   fold -s -w 82 <<END | sed 's/ $//'
-Over TCP to a server on the same host, a command that takes $(ms "$(get 3 time true)") by itself takes \
-$(ms "$(get 3 time tcp)") under \`rlock\`, $(ms "$(get 3 time flock)") under \`flock\`, and \
+Over TCP to a server on the same host, \`true\` takes $(ms "$(get 3 time true)") by itself, \
+$(ms "$(get 3 time flock)") under \`flock\`, $(ms "$(get 3 time tcp)") under \`rlock\`, and \
 $(ms "$(get 3 time bash-tcp)") in a shell script that calls \`redis-cli\`. \
-When a job has finished, the next one starts after $(ms "$(get 3 spread rlock.10)") if 10 are \
-waiting, and after $(ms "$(get 3 spread "rlock.$many")") if $many are.
+With $many jobs waiting, the next one starts after $(ms "$(get 3 spread "rlock.$many")").
 END
 }
 
@@ -376,6 +375,6 @@ tell | two_digits >"$BENCH_DIR/table"
 cat "$BENCH_DIR/table"
 if [[ ${1:-} == --write ]]; then
   fill "$here/README.md" results "$BENCH_DIR/table"
-  tell_short >"$BENCH_DIR/short"
+  { tell_short && echo 'See the [method and hardware](tests/bench/README.md).'; } >"$BENCH_DIR/short"
   fill "$here/../../README.md" figures "$BENCH_DIR/short"
 fi
