@@ -282,7 +282,7 @@ command_start(struct command *c, const struct command_start *start,
 }
 
 static void
-command_look(void *arg)
+command_check(void *arg)
 {
 	struct command *c = arg;
 
@@ -356,7 +356,7 @@ command_init(struct command *c, struct supervisor *s, struct front *front)
 		.kill = command_kill,
 		.pause_running = command_pause,
 		.resume = command_resume,
-		.look = command_look };
+		.check = command_check };
 
 	*c = (struct command) { .supervisor = s,
 		.terminal = {
