@@ -58,3 +58,9 @@ tests() {
   RLOCK_TITLE='-w wait' tests '1 0 passed, 1 failed'
   [[ $output == *'took 5 ms'* ]]
 }
+
+@test "a failed unit test shows its check, which it prints before its result" {
+  echo 'echo "# tests/unit/test_a.c:7: n is 1, not 2"; echo not ok 1; echo 1..1' >tests/lock/unit.bats
+  tests '1 1 passed, 1 failed'
+  [[ $output == *$'not ok 1\n# tests/unit/test_a.c:7: n is 1, not 2'* ]]
+}

@@ -60,12 +60,15 @@ for part; do
   add_part "$part"
 done
 
-# what_failed TAP...: prove does not show what the failed tests printed.
+# what_failed TAP...: prove does not show what the failed tests printed.  A unit test prints its
+# failed checks before its result, and bats after it.
 what_failed() {
   awk 'FNR == 1 { show = shown = 0 }
     /^(not )?ok / { show = /^not/; if (show) { shown = 1; print "\n" FILENAME } }
     /^# exit [1-9]/ && !shown { print "\n" FILENAME "\n" $0 }
-    show && !/^# (exit [0-9]+$|took [0-9]+ s;)/ && !/^1\.\./' "$@" /dev/null
+    /^# tests\/unit\// { checks = checks $0 "\n"; next }
+    show && !/^# (exit [0-9]+$|took [0-9]+ s;)/ && !/^1\.\./
+    /^(not ok |# exit )/ { printf "%s", checks; checks = "" }' "$@" /dev/null
   echo
 }
 
