@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * cmd_break: releases a lock that somebody else holds, and notifies that holder.  It also ends a
- * hold-back.
+ * hold-back.  The lock is broken on all servers, of which a majority has to answer.
  */
 #include "commands/commands.h"
 
@@ -92,8 +92,8 @@ break_on_answer(void *arg, const struct answer *answer)
 	return server_error_set_unexpected(fault);
 }
 
-/* If the server was replaced in the meantime, the new primary may still have the lock.  It may also
- * have granted it to the next waiter, so the second request names the holder. */
+/* After a failover during the request, the new primary may still have the lock, so retry.  The
+ * retry names the holder, because the new primary may have granted the lock to the next waiter. */
 static int
 break_on_server(struct breaking *b)
 {
@@ -168,12 +168,6 @@ print_former_holders(struct breaking *b)
 	}
 }
 
-/*
- * Break the lock on all servers, of which a majority has to answer.  Notify the holder only after
- * that, because a notified holder renews at once.  If it were notified earlier, it could renew on
- * the servers that have not been asked yet, and then acquire the lock again on those where it is
- * already broken.
- */
 int
 cmd_break(const struct config *cfg, struct outcome *o)
 {
@@ -196,6 +190,9 @@ cmd_break(const struct config *cfg, struct outcome *o)
 			message_server_left_out(&cfg->log,
 			    FAULT_TEXT(&o->fault));
 	}
+	/* Notify the holders only after all servers were asked, because a notified holder renews at
+	 * once.  It could otherwise renew on the servers that have not been asked yet, and then
+	 * acquire the lock again on those where it is already broken. */
 	for (i = 0; i < cfg->server_count && b.count > 0 && o->signal == 0;
 	     i++) {
 		b.server = i;

@@ -32,8 +32,9 @@ struct listing {
 	struct outcome *outcome;
 	struct buf text; /* the lines that have not been printed yet */
 	struct table table;
-	size_t jobs;   /* how many jobs with --every were found so far */
-	bool *has_job; /* for each pattern of --overdue */
+	size_t jobs; /* how many jobs with --every were found so far */
+	bool
+	    *has_job; /* for each pattern of --overdue: has a job matched it? */
 	struct list_metrics metrics;
 };
 
@@ -188,7 +189,6 @@ list_all(struct listing *list)
 	return 0;
 }
 
-/* Carries out --list or --overdue, as cfg->verb says. */
 int
 cmd_list_and_overdue(const struct config *cfg, struct outcome *o)
 {

@@ -87,7 +87,6 @@ renew_or_release_key(const struct config *cfg, const char *key,
 	return status;
 }
 
-/* Each lock is tried, even if another has failed.  The worst outcome counts. */
 int
 cmd_renew_release(const struct config *cfg, struct outcome *o)
 {
@@ -95,6 +94,7 @@ cmd_renew_release(const struct config *cfg, struct outcome *o)
 	struct outcome one;
 	int i, status, result = 0;
 
+	/* Each lock is tried, even if another has failed.  The worst outcome counts. */
 	for (i = 0; i < cfg->key_count && o->signal == 0; i++) {
 		exit_status_init_outcome(&one);
 		status = renew_or_release_key(cfg, config_get_key(cfg, i),

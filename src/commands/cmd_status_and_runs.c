@@ -64,7 +64,6 @@ print_runs(void *arg, const struct answer *answer)
 	return query_print(q, &text);
 }
 
-/* Carries out --status or --runs, as cfg->verb says. */
 int
 cmd_status_and_runs(const struct config *cfg, struct outcome *o)
 {

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * cmd_stop: --stop asks the holders of a lock to stop their commands, and waits
- * until they have released it.  It first reads who the holders are, and each
- * request names one of them.  So a request may be repeated, and never reaches a
- * waiter that has taken over.  The lock of --acquire has no process: the request
- * reaches its steps, the commands under its token, and the lock stays.
+ * cmd_stop: --stop asks the holders of a lock to stop their commands, and waits until they have
+ * released it.  It first reads who the holders are, and each request names one of them.  So a
+ * request may be repeated, and never reaches a waiter that has taken over.  No process holds a lock
+ * taken with --acquire.  In that case, --stop stops the steps (the commands under --token), and the
+ * lock stays held.
  */
 #include "commands/commands.h"
 
@@ -41,14 +41,15 @@ struct stopping {
 	struct outcome *outcome;
 	struct query query;
 	char who[JOB_STOPPER_MAX];
-	struct target *targets; /* the holders to ask that have not ended */
+	struct target *targets; /* the holders that --stop still waits for */
 	size_t count;
 	bool has_others; /* there were holders that cannot be asked */
 	bool is_only_min_hold, is_held_back;
 	bool has_nudged, all_notified;
 	/* If the holder uses --on-lost retake: when its lease ends, as last seen.  Otherwise 0. */
 	int64_t retaker_expires_at;
-	bool may_be_paused; /* that holder has vanished without a release */
+	bool
+	    may_be_paused; /* such a holder may have lost the lock, and could resume */
 };
 
 static void
@@ -105,7 +106,8 @@ note_holders(void *arg, const struct answer *answer)
 	return 0;
 }
 
-/* Any other holder stops its command when it loses the lock. */
+/* Reports that t no longer holds the lock.  Its command has normally stopped.  But after an expiry
+ * or an outage, a holder with --on-lost retake may only have paused its command. */
 static void
 report_missing_holder(struct stopping *s, const struct target *t)
 {
@@ -118,7 +120,7 @@ report_missing_holder(struct stopping *s, const struct target *t)
 		"no longer holds the lock");
 }
 
-/* Returns whether there is still a command to wait for.  If not, says why. */
+/* Returns whether t still has a command to wait for.  If not, prints the reason. */
 static bool
 is_running(struct stopping *s, struct target *t,
     const struct lock_status *status)
@@ -235,7 +237,8 @@ ask_majority(struct stopping *s)
 	return 0;
 }
 
-/* The time of -w is for all servers together: one that is down must not use it up. */
+/* Retries until a majority has the request, or -w expires.  Each retry covers all servers, so that
+ * one unreachable server cannot use up the whole timeout. */
 static int
 ask_holders(struct stopping *s)
 {

@@ -154,7 +154,7 @@ make_scan_pattern(const struct config *cfg, struct buf *out)
 	return buf_to_string(out);
 }
 
-/* Each reply to SCAN is {cursor, {name, ...}}.  The last one has the cursor 0. */
+/* Each reply to SCAN is {cursor, {name, ...}}.  The last reply has the cursor 0. */
 static int
 scan_server(struct list *l, const char *pattern)
 {

@@ -14,20 +14,20 @@
 
 #include "commands/query.h"
 
-/* The caller sets `query`, and the rest to zeros.  The lists are read once, when they are first
- * needed. */
+/* The caller sets `query`, and zeroes the rest.  The server's connections (CLIENT LIST) and the
+ * lock's steps are each fetched once, on first use. */
 struct nudge {
 	struct query	*query;
 	char		*clients;
 	bool		 has_steps;
-	struct lock_status steps;	/* has nothing but these */
+	struct lock_status steps;	/* only its `steps` and `step_count` are set */
 };
 
 /* Returns whether the server has closed a connection of the holder with this token. */
 bool nudge_holder(struct nudge *n, const char *token);
 
-/* The same for the commands under this token: returns whether there are any, and all were
- * notified.  Call it after nudge_holder. */
+/* Nudges the commands that run under this token.  Returns true if there is at least one, and all
+ * were notified.  Call nudge_holder first, because it fetches the list of connections. */
 bool nudge_steps(struct nudge *n, const char *token);
 
 void nudge_destroy(struct nudge *n);

@@ -63,8 +63,8 @@ retry_later_or_give_up(struct query *q)
 		end_request(q, true);
 }
 
-/* The server has sent an error.  Returns true if that has ended the request, or makes rlock
- * repeat it, and false if the error counts as an answer. */
+/* Handles an error reply by failing the request or scheduling a retry, and returns true.  Returns
+ * false if the caller should treat the error as an answer. */
 static bool
 handle_error(struct query *q, const struct fault *fault)
 {
@@ -108,7 +108,7 @@ query_on_answer(void *arg, const struct answer *answer)
 
 	if (answer->verdict == VERDICT_ERROR && handle_error(q, &answer->fault))
 		return;
-	/* The original is freed after this call. */
+	/* The answer's status and reply are freed after this call, so do not keep them. */
 	q->answer = *answer;
 	q->answer.status = (struct lock_status) { .holders = NULL };
 	q->answer.reply = NULL;
@@ -278,10 +278,6 @@ query_pause(struct query *q, int64_t at)
 	loop_timer_clear(q->client.loop, &timer);
 }
 
-/* Every user of rlock may call EXISTS, while CLUSTER and INFO are often
- * forbidden.  The two keys are in different hash slots, unless the prefix has
- * a hash tag.  But then one server has all locks, and the redirect leads
- * there. */
 int
 query_is_cluster(struct query *q)
 {
@@ -290,6 +286,9 @@ query_is_cluster(struct query *q)
 
 	if (q->server.kind != ENDPOINT_TCP)
 		return q->server.kind == ENDPOINT_CLUSTER;
+	/* Every user of rlock may call EXISTS, while CLUSTER and INFO are often forbidden.  The two
+	 * keys are in different hash slots, unless the prefix has a hash tag.  But then one server
+	 * has all locks, and the redirect leads there. */
 	buf_printf(&one, "%sa", q->cfg->prefix);
 	buf_printf(&other, "%sb", q->cfg->prefix);
 	q->probing = true;
@@ -306,7 +305,6 @@ query_is_cluster(struct query *q)
 	return error != NULL && strstr(error, "CROSSSLOT") != NULL;
 }
 
-/* Print the text to stdout, and free it. */
 int
 query_print(struct query *q, struct buf *text)
 {

@@ -32,17 +32,17 @@ struct query {
 	/* The caller may set this.  If the server closes the connection instead of replying, as
 	 * some proxies do at a command that they lack, the reply is NULL, but nothing has failed. */
 	bool		 accepts_close;
-	/* The caller may set this.  Until then, a request is repeated for longer than
-	 * --connect-timeout. */
+	/* The caller may set this.  A failed request is retried until this time, even if
+	 * --connect-timeout has expired. */
 	int64_t		 waits_until;
 	struct answer	 answer;	/* the last answer, without status and reply */
 	struct reply	*reply;		/* what query_ask_redis_command has last returned */
-	const char	*host;		/* of the server that has sent it */
+	const char	*host;		/* the host that sent `reply` */
 
 	/* Only query.c uses the remaining fields, which describe the current request. */
 	struct question	 question;	/* its lock is the first one without an answer */
-	const char *const *command;	/* takes the place of the question, or NULL */
-	struct release_args release;	/* for LOCK_RELEASE; the caller gives none */
+	const char *const *command;	/* a Redis command to send instead of `question`, or NULL */
+	struct release_args release;	/* for LOCK_RELEASE; query.c fills this in */
 	bool		 probing;	/* a refusal counts as an answer, an outage does not */
 	bool		 pausing;
 	size_t		 unanswered;	/* how many locks have no answer yet */
@@ -63,7 +63,7 @@ int query_open_for_key(struct query *q, const struct config *cfg,
     const struct endpoint *server, const char *key, struct outcome *outcome);
 void query_close(struct query *q);
 
-/* The value for waits_until: when the time of -w ends, counted from now, or 0 without -w. */
+/* Returns the value for waits_until: now plus the timeout of -w, or 0 if there is no timeout. */
 int64_t query_end_of_wait(const struct config *cfg);
 
 /* Ask the question, usually about q->client.lock, and wait for the answer.  Store the answer in

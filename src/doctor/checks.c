@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * checks: decides from the facts about a server whether it is safe for locks.  It
- * relies on the documentation of INFO, CONFIG GET and ACL, and on the comments in
- * redis.conf.
+ * checks: the rules here rely on the documentation of INFO, CONFIG GET and ACL, and on the comments
+ * in redis.conf.
  */
 #include "doctor/checks.h"
 

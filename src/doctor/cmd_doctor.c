@@ -31,7 +31,7 @@ struct doctor {
 	struct probe_result results[CONFIG_SERVERS_MAX];
 	size_t failed; /* how many findings are failures */
 	size_t warned;
-	struct finding worst; /* the first of those with the highest level */
+	struct finding worst; /* the first finding with the highest level */
 	bool lacks_permission;
 	struct screen screen;
 	int unreachable; /* how many servers could not be reached */
@@ -70,7 +70,7 @@ put_json_finding(struct buf *out, const struct finding *one, const char *check)
 	json_close_object(out);
 }
 
-/* For release 0.1.0 (ffedea8), whose JSON calls the check of the permissions "rights". */
+/* The JSON of version 0.1.0 (ffedea8) calls this check "rights", and scripts may rely on that. */
 static void
 repeat_under_former_name(struct buf *out, const struct finding *one)
 {

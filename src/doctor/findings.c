@@ -5,8 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Appends the result of one check of --doctor.  `check` is the name of that check.  If there is no
- * memory, this sets f->error instead. */
 void
 findings_add(struct findings *f, enum finding_level level, const char *check,
     const char *fmt, ...)

@@ -71,8 +71,6 @@ belongs_in_acl_line(const struct permission *permission)
 	    strcmp(permission->acl, "slowlog|get") != 0;
 }
 
-/* Appends the arguments for ACL SETUSER to out, quoted for a shell.  They create a user "rlock"
- * with the permissions for all locks whose keys begin with prefix. */
 void
 permissions_put_acl_setuser_args(struct buf *out, const char *prefix)
 {

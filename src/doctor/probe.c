@@ -270,7 +270,8 @@ try_locks(struct query *q, const struct facts *f, const struct trial *t)
 	if (!f->one_of_several && t->outcome->signal == 0)
 		trial_waiting(t);
 	if (!f->one_of_several && t->outcome->signal == 0) {
-		/* A release leaves this key for ten seconds if the waiter had to poll. */
+		/* If the waiter had to poll, the release has set the outage key for ten seconds.
+		 * Delete the key, because --doctor promises to leave nothing on the server. */
 		(void)SEND(q, "DEL", q->client.lock.spec.keys.outage);
 		trial_shared(t);
 	}
@@ -395,8 +396,6 @@ ask_sentinel(struct query *q, const char *name, struct sentinel_view *view)
 	}
 }
 
-/* Asks all sentinels in the URL whether they name the same primary, and adds the results of the
- * checks to out. */
 void
 probe_sentinels(const struct config *cfg, const struct endpoint *url,
     struct findings *out, struct outcome *o)

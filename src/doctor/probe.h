@@ -29,8 +29,8 @@ struct probe_result {
 int probe_server(const struct config *cfg, const struct endpoint *server,
     struct findings *out, struct probe_result *result, struct outcome *o);
 
-/* Checks the sentinels of a sentinel:// URL, and appends the findings.  If a signal such as SIGTERM
- * interrupts the checks, *o is OUTCOME_INTERRUPTED. */
+/* Checks the sentinels of a sentinel:// URL, including whether they name the same primary, and
+ * appends the findings.  If a signal such as SIGTERM interrupts this, *o is OUTCOME_INTERRUPTED. */
 void probe_sentinels(const struct config *cfg, const struct endpoint *url,
     struct findings *out, struct outcome *o);
 

@@ -29,7 +29,6 @@ find_value(const char *text, const char *name, char sep, const char *ends,
 	return false;
 }
 
-/* Copies the value of the field `name` from the reply to INFO.  Returns whether it was found. */
 bool
 server_info_text(const char *text, const char *name, char *out, size_t cap)
 {
@@ -47,7 +46,6 @@ server_info_number(const char *text, const char *name, int64_t fallback)
 	return number == -1 ? fallback : number;
 }
 
-/* Copies a part of an INFO value to out: "3" if name is "keys" and value is "keys=3,expires=1". */
 bool
 server_info_subfield(const char *value, const char *name, char *out, size_t cap)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * exit_status: maps the outcome of a run to rlock's exit status.  The user can choose two statuses:
- * -E for a busy lock, and --once-exit-code for a job that is already done.  Commands such as
- * --status and --doctor define their status 1 in their own files.
+ * exit_status: the user can choose two statuses: -E for a busy lock, and --once-exit-code for a job
+ * that is already done.  Commands such as --status and --doctor define their status 1 in their own
+ * files.
  */
 #include "output/exit_status.h"
 
@@ -19,8 +19,6 @@
 #define STATUS_NOENT 127
 #define STATUS_SIGNAL 128
 
-/* Initializes the record of how a run has ended.  The run counts as an error until the caller
- * changes o->kind.  A field that is -1 has no value: the run has no slot, for example. */
 void
 exit_status_init_outcome(struct outcome *o)
 {

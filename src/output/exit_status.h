@@ -21,8 +21,8 @@ enum outcome_kind {
 	OUTCOME_BUSY,		/* rlock gave up, since somebody else holds the lock */
 	OUTCOME_SUPERSEDED,	/* a newer run, with --supersede, has removed
 				 * this run from the queue */
-	OUTCOME_CLOSED,		/* --every: the attempts of this period are used up, or
-				 * the job was stopped in it.  --token: --stop has reached it */
+	OUTCOME_CLOSED,		/* --every: this period's attempts are used up, or --stop has closed
+				 * the period.  --token: --stop was used on the token */
 	OUTCOME_LOST,		/* the lock was lost or not renewed in time, or the worker died
 				 * during the command, or --renew/--release found another holder */
 	OUTCOME_TIMEOUT,	/* the time limit of --max-run was reached */
@@ -41,7 +41,7 @@ struct outcome {
 				 * of an action such as --status */
 	int	 signal;	/* for OUTCOME_RAN: the signal that ended the command, or 0;
 				 * for OUTCOME_INTERRUPTED: the signal that ended the wait */
-	bool	 lacks_status;	/* a section has begun, so there is no exit status to learn */
+	bool	 lacks_status;	/* the run is a section, whose exit status rlock cannot know */
 	bool	 without_server; /* for OUTCOME_SKIPPED: no server could be reached,
 				 * and --on-unreachable skip was given */
 	bool	 warns;		/* for OUTCOME_SKIPPED, OUTCOME_CLOSED and OUTCOME_BUSY: print the
@@ -81,7 +81,7 @@ struct outcome {
 };
 
 /* Initializes *o for a run that has not held a lock yet.  Its kind is OUTCOME_ERROR until the
- * caller sets another one. */
+ * caller sets another one.  A field that is -1 has no value: the run has no slot, for example. */
 void exit_status_init_outcome(struct outcome *o);
 
 /* Has the command done its work?  Only then do --once, --every and the metrics count the run as a
@@ -102,7 +102,8 @@ int exit_status_of_fault(enum fault_code code);
 int exit_status_of_outcome(const struct outcome *outcome,
     const struct config *cfg);
 
-/* The same for --report and --metrics, but -1 for a section that has ended without an error. */
+/* Returns the exit status for --report and --metrics.  This is exit_status_of_outcome, except that
+ * a section that has ended without an error gives -1. */
 int exit_status_to_record(const struct outcome *outcome, const struct config *cfg);
 
 /* The word for an outcome in --report and --metrics, such as "ran" or "busy".  `code` says

@@ -39,7 +39,6 @@ describe_holder(const char *token, size_t len, bool with_time, char *out,
 	    when);
 }
 
-/* Describes the process that made this token, for example as "ann@laptop (pid 12806)". */
 void
 holder_text_describe(const char *token, size_t len, char *out, size_t cap)
 {

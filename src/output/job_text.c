@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * job_text: anybody may have written what the server remembers, so its texts are escaped.
+ * job_text: any client can write to a job's record, so strings from the server are escaped.
  */
 #include "output/job_text.h"
 
@@ -39,8 +39,8 @@ append_user_and_host(char out[JOB_TEXT_MAX], const char *token)
 
 /* --- the next time -------------------------------------------------------- */
 
-/* Returns the first scheduled time after now_ms, if the zone leads to the two times that the server
- * knows, and otherwise -1. */
+/* Returns the first scheduled time after now_ms in this time zone, or -1.  The zone is a guess, and
+ * is accepted only if it reproduces the two scheduled times that the server has stored. */
 static int64_t
 find_next_in_zone(const struct job *job, const struct schedule *s,
     const char *zone, int64_t now_ms)
@@ -59,7 +59,7 @@ int64_t
 job_text_next_ms(const struct job *job, int64_t now_ms)
 {
 	struct schedule s;
-	/* The job's zone may be unknown, or have only a label. */
+	/* job->zone may be empty or only an abbreviation, so try this host's time zone, too. */
 	const char *const zones[] = { s.zone, job->zone, getenv("TZ"),
 		system_zone_file() };
 	int64_t next_ms = -1;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * job_text: the phrases about a job for --status, --list, --runs and --overdue.  Times are in the
- * zone of this process.  A function with the argument `out` returns that.
+ * job_text: describes a job for --status, --list, --runs and --overdue.  Times are in the local
+ * time zone.  Unless noted otherwise, a function writes its text to `out`, and returns `out`.
  */
 #ifndef RLOCK_JOB_TEXT_H
 #define RLOCK_JOB_TEXT_H
@@ -17,8 +17,8 @@
  * the last success. */
 int64_t job_text_next_ms(const struct job *job, int64_t now_ms);
 
-/* The words of the JSON, except that a stopped job is "stopped", and a run whose command has
- * failed is "failed". */
+/* Return the same words as the JSON output, except that a stopped job is "stopped", and a run whose
+ * command has failed is "failed". */
 const char *job_text_state_word(const struct job *job, int64_t now_ms);
 const char *job_text_outcome_word(const char *outcome, int64_t status);
 
@@ -26,7 +26,7 @@ const char *job_text_outcome_word(const char *outcome, int64_t status);
 const char *job_text_summarize_run(const struct job_run *run, char out[JOB_TEXT_MAX]);
 const char *job_text_summarize_failure(const struct job_failure *f, char out[JOB_TEXT_MAX]);
 
-/* For a row with the outcome "unstarted". */
+/* "no host since then", or "no host; resumed TIME", for a row with the outcome "unstarted". */
 const char *job_text_describe_gap(const struct job_run *run, char out[JOB_TEXT_MAX]);
 
 /* "running since 2026-12-17 02:00 CET, attempt 2" */
@@ -36,17 +36,17 @@ const char *job_text_describe_state(const struct job *job, int64_t now_ms, char 
 const char *job_text_describe_schedule(const struct job *job, int64_t now_ms,
     char out[JOB_TEXT_MAX]);
 
-/* The schedule that takes turns with the watched one, as --every takes it, or "".  The result may
- * point into *job. */
+/* If two schedules alternate on the job's key, returns the schedule that --overdue does not watch,
+ * in the syntax of --every.  Otherwise returns "".  The result may point into *job. */
 const char *job_text_name_rival(const struct job *job, char out[TEXT_DURATION_MAX]);
 
-/* The warning about that schedule, or NULL if there is none. */
+/* Returns a warning if two schedules alternate on the job's key, and otherwise NULL. */
 const char *job_text_describe_rival(const struct job *job, char out[JOB_TEXT_MAX]);
 
 /* Why --overdue reports the job, and its last failure or success. */
 const char *job_text_explain_overdue(const struct job *job, char out[JOB_TEXT_MAX]);
 
-/* Only the first part of that: why the job is overdue. */
+/* Why --overdue reports the job, such as "given up after attempt 3". */
 const char *job_text_overdue_reason(const struct job *job, char out[JOB_TEXT_MAX]);
 
 /* How a run has ended, and where, such as "failed, exit 3, ann@web1".  status may be -1. */

@@ -1,8 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * messages: what rlock tells the user.  A function with a parameter `shown` stores its message
- * there, for --report.  Some of them expect the cause of the event in *shown, and quote it.
- */
 #include "output/messages.h"
 
 #include <inttypes.h>
@@ -61,7 +57,7 @@ message_no_expiry(const struct log *log, const char *holder)
 	    describe_holder(holder, who));
 }
 
-/* Where the waiting line cannot be redrawn, a terminal gets whole lines, as CI does. */
+/* If rlock cannot redraw a progress line on the terminal, it prints ordinary lines, as in CI. */
 static enum log_level
 level_of_waiting(const struct log *log)
 {
@@ -72,7 +68,8 @@ level_of_waiting(const struct log *log)
 	    LOG_LEVEL_VERBOSE;
 }
 
-/* For what a person wants to read, but is not worth a mail from cron. */
+/* Returns the level for a message that is useful at a terminal or in CI, but not worth a mail from
+ * cron. */
 static enum log_level
 level_for_person(void)
 {
@@ -99,8 +96,8 @@ message_waiting(const struct log *log, const char *holder, bool held_back,
 				    "");
 }
 
-/* Writes "12 s, place 2", and after the place `where`.  These come before the
- * holder, which is what a narrow window cuts off. */
+/* Writes a text such as "12 s, place 2", with `where` appended to the place.  Callers print this
+ * text before the holder, because a narrow terminal cuts off the end of the line. */
 static const char *
 describe_wait(const struct wait_facts *wait, const char *where, char *out,
     size_t cap)
@@ -124,8 +121,8 @@ describe_wait(const struct wait_facts *wait, const char *where, char *out,
 	return out;
 }
 
-/* The note says most about the holder.  So if the line is too long for it,
- * leave out the rest, and then even the name of the lock. */
+/* Shows the progress line on a narrow terminal.  The holder's note is the most useful part, so it
+ * comes before user and host.  If the note still does not fit, the lock's name is left out. */
 static void
 show_wait_for_note(const struct log *log, const struct wait_facts *wait,
     const struct token_fields *f)
@@ -370,7 +367,8 @@ format_unexpected_skip(struct fault *shown, const struct start_time *start,
     const struct skip *skip)
 {
 	const char *zone = skip->zone[0] != '\0' ? skip->zone : NULL;
-	/* Other labels are abbreviations, which the time has already. */
+	/* Name the time zone only if it is a place, such as Europe/Berlin.  The formatted time
+	 * already includes an abbreviation such as CET. */
 	bool is_place = strchr(skip->zone, '/') != NULL &&
 	    strncmp(skip->zone, "Etc/", 4) != 0;
 	char scheduled[ZONE_TIME_MAX], started[ZONE_TIME_MAX],

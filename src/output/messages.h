@@ -38,7 +38,7 @@ struct wait_facts {
 	bool		 is_below_slot;	/* see lock_is_below_slot */
 };
 
-/* Update the line at the terminal, if rlock owns it and job_group is in the foreground. */
+/* Updates the progress line, if log->owns_line is set and job_group is in the foreground. */
 void message_show_waiting_time(const struct log *log, const struct wait_facts *wait,
     pid_t job_group);
 
@@ -58,8 +58,8 @@ void message_retrying(const struct log *log, const struct fault *fault, bool is_
 void message_unreachable_action(const struct log *log, struct fault *shown,
     enum config_unreachable action);
 
-/* The server has become unreachable while this run waits in the queue.  This is only for a person,
- * unless is_long says that it has been so for a minute. */
+/* The server has become unreachable while this run waits in the queue.  Without -v, this is printed
+ * only at a terminal, in CI, or if is_long says that the outage has lasted a minute. */
 void message_disconnected(const struct log *log, const struct fault *fault, bool is_long);
 
 /* The server answers again, after it was unreachable during the wait. */
@@ -148,7 +148,7 @@ void message_signal_not_permitted(const struct log *log);
 /* SIGKILL was refused for a process of the command. */
 void message_not_killed(const struct log *log);
 
-/* About sections.  `number` is that of the descriptor. */
+/* Messages about sections.  `number` is the section's file descriptor. */
 void message_copy_not_found(const struct log *log);
 void message_front_killed(const struct log *log);
 void message_interactive_shell(const struct log *log, int number);
@@ -156,11 +156,11 @@ void message_waiting_for_ancestor(const struct log *log, pid_t ancestor);
 void message_lost_before_unlock(const struct log *log, int number);
 void message_background_suspended(const struct log *log, pid_t front);
 
-/* rlock cannot adopt the command's orphans.  `error` is the errno of that try. */
+/* rlock cannot adopt the command's orphans.  `error` is the errno from PR_SET_CHILD_SUBREAPER. */
 void message_orphans_escape(const struct log *log, enum log_level level, int error);
 
-/* The lock could not be released.  With has_success, that release was also to record a success.
- * rlock goes on trying for repeat_ms, which may be 0. */
+/* The lock could not be released.  has_success means that the job's success was not recorded
+ * either.  rlock keeps retrying for repeat_ms, which may be 0. */
 void message_not_released(const struct log *log, const struct config *cfg,
     const struct fault *fault, bool has_success, int64_t repeat_ms);
 
@@ -178,10 +178,10 @@ void message_outcome(const struct config *cfg, const struct outcome *o);
 /* The lock is free, but no waiter gets it for left_ms.  `holder` is the last known one. */
 void message_held_back(const struct log *log, const char *holder, int64_t left_ms);
 
-/* This run has started during an outage, and waits for left_ms on its own. */
+/* This run started during an outage, so a suspicion makes it wait for up to left_ms. */
 void message_suspecting(const struct log *log, int64_t left_ms);
 
-/* It has taken the lock before the end of that time, since it may not wait any longer. */
+/* This run has taken the lock before its suspicion ended, because -w allows no longer wait. */
 void message_suspicion_cut_short(const struct log *log);
 
 /* --on-lost retake has taken the lock again, has refused to, or will not be able to. */
@@ -189,7 +189,7 @@ void message_retaken(const struct log *log, int64_t gap_ms);
 void message_not_retaken(const struct log *log, const struct fault *why);
 void message_cannot_retake(const struct log *log);
 
-/* A release that carries a record has failed, and rlock repeats it for left_ms. */
+/* A release that also records the end of the run has failed, and rlock retries for left_ms. */
 void message_repeating_release(const struct log *log, const struct fault *fault, int64_t left_ms);
 
 void message_asked_to_stop(const struct log *log, const char *who);

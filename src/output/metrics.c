@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * metrics: adds a run to the file of --metrics, which is in the text format of Prometheus.  Each
- * run locks the file with flock(2), and then replaces it by a new one.  So after locking the
- * file, a run checks that no other run has replaced it since it was opened.
+ * metrics: each run locks the file with flock(2), and then replaces it by a new one.  So after
+ * locking the file, a run checks that no other run has replaced it since it was opened.
  */
 #include "output/metrics.h"
 
@@ -263,8 +262,6 @@ update_file(int fd, const char *path, const struct config *cfg,
 	return error;
 }
 
-/* Adds a run that has ended with this exit status to the file of --metrics.  If that fails, rlock
- * only prints a message. */
 void
 metrics_add_run(const struct config *cfg, const struct outcome *o, int status,
     int64_t now_ms)

@@ -10,8 +10,6 @@
 #define HEAD "# Written by rlock --metrics; version 1.\n"
 #define THOUSANDTHS_MAX (INT64_MAX / 4)
 
-/* Initializes s, which keeps the values of a --metrics file in memory.  defs lists the metrics that
- * the file may contain. */
 void
 metrics_text_init(struct metrics_text *s, const struct metric_def *defs,
     size_t count)
@@ -55,9 +53,6 @@ append_sample(struct metrics_text *s, size_t def, const char *labels,
 	return samples;
 }
 
-/* Returns a pointer to the value, in thousandths, of the metric s->defs[def] with these labels.
- * A missing value is added as 0.  If there is no memory for that, this marks s as failed, and
- * returns a pointer to an unused value.  `labels` is NULL if the caller had no memory. */
 int64_t *
 metrics_text_find_or_add(struct metrics_text *s, size_t def, const char *labels)
 {
@@ -165,7 +160,6 @@ read_sample(struct metrics_text *s, const char *line, const char *end,
 	    &sample->value);
 }
 
-/* Reads the text of a --metrics file into s.  Returns 0, or -1 with the reason in *why. */
 int
 metrics_text_parse(struct metrics_text *s, const char *text, size_t len,
     const char **why)

@@ -37,6 +37,7 @@ struct metrics_text {
 	int64_t			 unused_value;	/* stands in for a value that is missing */
 };
 
+/* defs lists the metrics that the file may contain. */
 void metrics_text_init(struct metrics_text *s,
     const struct metric_def *defs, size_t count);
 void metrics_text_free(struct metrics_text *s);
@@ -55,7 +56,7 @@ int metrics_text_parse(struct metrics_text *s, const char *text, size_t len,
 int64_t *metrics_text_find_or_add(struct metrics_text *s, size_t def,
     const char *labels);
 
-/* Removes that line, if there is one. */
+/* Removes the sample of s->defs[def] with these labels, if it exists. */
 void metrics_text_remove(struct metrics_text *s, size_t def, const char *labels);
 
 /* Appends the text of the file, with all values in s, to *out.  If s has failed, *out is marked

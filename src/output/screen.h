@@ -18,8 +18,8 @@ struct screen {
 
 struct screen screen_of_stdout(void);
 
-/* Append the text.  Its first word gets a color if it is "warn", "fail", "failed" or "overdue", so
- * this is only for texts that begin with a word of rlock's own. */
+/* Appends the text, and colors its first word if that is "warn", "fail", "failed" or "overdue".  Do
+ * not pass user data: a lock named "failed" would be colored, too. */
 void screen_put_marked(struct buf *out, struct screen screen, const char *text, size_t len);
 
 #endif

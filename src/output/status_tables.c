@@ -53,7 +53,7 @@ copy_note(struct who *w, const char *token)
 	snprintf(w->note, sizeof(w->note), "%s", f.note);
 }
 
-/* Without a terminal, all of it goes into the last column. */
+/* A table for a file or a pipe has no columns for `note` and `more`, so append them to `text`. */
 static void
 join_unless_terminal(const struct table *t, struct who *w)
 {
@@ -77,7 +77,7 @@ describe_end(struct who *w, const char *outcome, int64_t status,
 
 /* --- --list --------------------------------------------------------------- */
 
-/* A row has room for one holder.  A suspended one matters most, and then the oldest. */
+/* A row has room for only one holder.  Prefer a suspended holder, and otherwise the oldest. */
 static const struct lock_status_holder *
 choose_holder(const struct lock_status *s)
 {

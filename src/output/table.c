@@ -10,8 +10,8 @@
 #define CUT_MARK "..."
 #define CUT_MARK_WIDTH (sizeof(CUT_MARK) - 1)
 
-/* A column is left out rather than that a text gets less than this.  The second
- * is for a column with drop_order 1. */
+/* Drop a column rather than cut the texts to less than WIDE_ENOUGH.  For a column with drop_order
+ * 1, the limit is JUST_ENOUGH. */
 #define WIDE_ENOUGH 40
 #define JUST_ENOUGH 16
 
@@ -29,7 +29,7 @@ width_of(const char *text)
 
 /* --- writing a row -------------------------------------------------------- */
 
-/* Returns the longest end of the text that fits. */
+/* Returns the longest suffix that fits, and does not begin with a zero-width character. */
 static const char *
 find_end_that_fits(const char *text, size_t width)
 {
@@ -40,7 +40,7 @@ find_end_that_fits(const char *text, size_t width)
 	return text;
 }
 
-/* Returns the width of what it has written. */
+/* Appends a cell, cut to `width` if the output is a terminal.  Returns the width written. */
 static size_t
 put_cut(const struct table *t, struct buf *out, const struct table_column *c,
     const char *text, size_t width)
@@ -74,7 +74,7 @@ put_row(const struct table *t, struct buf *out, const struct layout *l,
 		text = cells[i] != NULL ? cells[i] : "";
 		spare = l->widths[i] - MIN(width_of(text), l->widths[i]);
 		used = t->columns[i].content == TABLE_NUMBER ? spare : 0;
-		/* A line does not end with blanks. */
+		/* Write the padding only before a text, so that no line has trailing spaces. */
 		if (text[0] != '\0') {
 			buf_printf(out, "%*s", (int)(blanks + used), "");
 			used +=
@@ -175,7 +175,7 @@ drop_columns(const struct table *t, struct layout *l)
 				l->widths[i] = 0;
 }
 
-/* The widest texts lose the most. */
+/* Limits all text columns to the same width, so that the widest are cut first. */
 static void
 cut_columns(const struct table *t, struct layout *l)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * table: rows in columns, which fit the terminal.
+ * table: formats rows as a table that fits the terminal.
  *
  * Without a terminal, each row is written at once, the columns have fixed widths, and nothing is
  * cut.  For a terminal, the rows are collected, and each column is as wide as its cells.  If that is
@@ -19,7 +19,7 @@
 
 enum table_content {
 	TABLE_WORD,	/* never cut */
-	TABLE_NUMBER,	/* the same, and aligned to the right */
+	TABLE_NUMBER,	/* never cut, and right-aligned */
 	TABLE_TEXT,	/* its end may be cut */
 	TABLE_NAME	/* its middle may be cut, since names often differ at the end */
 };
@@ -27,9 +27,9 @@ enum table_content {
 struct table_column {
 	const char		*title;		/* NULL: the table does not have this column */
 	enum table_content	 content;
-	size_t			 width;		/* without a terminal; 0: only for a terminal */
-	/* Columns are left out from the highest number down; 0: never.  One with 1 stays for as
-	 * long as the others can be cut to a useful width. */
+	size_t			 width;		/* in a file or a pipe; 0 omits the column there */
+	/* A narrow terminal drops the columns with the highest number first; 0 means never.  A
+	 * column with 1 stays as long as the texts can be cut to a useful width. */
 	int			 drop_order;
 	bool			 is_marked;	/* its cells may get a color */
 };
@@ -39,13 +39,13 @@ struct table {
 	struct screen		 screen;
 	struct table_column	 columns[TABLE_COLUMNS_MAX];
 	size_t			 row_count;
-	struct buf		 cells;		/* for a terminal; each with a NUL */
+	struct buf		 cells;		/* collected for a terminal, each NUL-terminated */
 };
 
 /* Add a row.  The cells have no control characters, and NULL is like "". */
 void table_add(struct table *t, struct buf *out, const char *const cells[TABLE_COLUMNS_MAX]);
 
-/* Write what is not written yet, and free it.  A table without rows has no titles either. */
+/* Appends the collected rows to out, and frees them.  A table without rows prints no titles. */
 void table_finish(struct table *t, struct buf *out);
 
 #endif
