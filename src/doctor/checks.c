@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/text.h"
 #include "protocol/lease_times.h"
 #include "doctor/server_info.h"
 
@@ -309,11 +310,9 @@ check_permissions(const struct facts *f, struct findings *out)
 		if ((f->missing_permissions >> i & 1) == 0)
 			continue;
 		if (r->needed_for == NULL)
-			snprintf(needed + strlen(needed),
-			    sizeof(needed) - strlen(needed), " +%s", r->acl);
+			text_append(needed, sizeof(needed), " +%s", r->acl);
 		else
-			snprintf(some + strlen(some),
-			    sizeof(some) - strlen(some), "%s +%s (for %s)",
+			text_append(some, sizeof(some), "%s +%s (for %s)",
 			    some[0] == '\0' ? "" : ",", r->acl, r->needed_for);
 	}
 	if (needed[0] != '\0')
@@ -398,10 +397,9 @@ check_cluster(const struct facts *f, struct findings *out)
 static void
 check_missing_commands(const struct facts *f, struct findings *out)
 {
-	char needed[512] = "", some[256] = "", *list;
+	char needed[512] = "", some[256] = "";
 	const struct permission *r;
 	bool polls = false;
-	size_t len;
 	int i;
 
 	for (i = 0; i < PERMISSIONS_COUNT; i++) {
@@ -412,11 +410,10 @@ check_missing_commands(const struct facts *f, struct findings *out)
 		/* A command that all locks use, but that may be missing, serves to notify waiters.
 		 * Without it, they have to poll. */
 		polls = polls || (r->may_be_missing && r->needed_for == NULL);
-		list = r->may_be_missing ? some : needed;
-		len = strlen(list);
-		snprintf(list + len,
-		    (r->may_be_missing ? sizeof(some) : sizeof(needed)) - len,
-		    " %s", r->acl);
+		if (r->may_be_missing)
+			text_append(some, sizeof(some), " %s", r->acl);
+		else
+			text_append(needed, sizeof(needed), " %s", r->acl);
 	}
 	if (needed[0] != '\0')
 		findings_add(out, FINDING_FAIL, "commands",

@@ -6,7 +6,6 @@
  */
 #include "doctor/cmd_doctor.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "util/file.h"
@@ -85,7 +84,7 @@ put_finding(struct doctor *d, const struct finding *one)
 	char shown[4 * sizeof(one->text)];
 
 	text_escape(shown, sizeof(shown), one->text, strlen(one->text));
-	screen_put_marked(&d->out, d->screen, level, strlen(level));
+	screen_put_colored(&d->out, d->screen, level, strlen(level));
 	buf_printf(&d->out, "%*s%-12s ", (int)(6 - strlen(level)), "",
 	    one->check);
 	put_wrapped_text(&d->out, shown, TEXT_COLUMN);

@@ -5,7 +5,6 @@
 #include "output/job_text.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -24,7 +24,7 @@ screen_of_stdout(void)
 }
 
 void
-screen_put_marked(struct buf *out, struct screen screen, const char *text,
+screen_put_colored(struct buf *out, struct screen screen, const char *text,
     size_t len)
 {
 	size_t word = 0;

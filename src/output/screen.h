@@ -20,6 +20,6 @@ struct screen screen_of_stdout(void);
 
 /* Appends the text, and colors its first word if that is "warn", "fail", "failed" or "overdue".  Do
  * not pass user data: a lock named "failed" would be colored, too. */
-void screen_put_marked(struct buf *out, struct screen screen, const char *text, size_t len);
+void screen_put_colored(struct buf *out, struct screen screen, const char *text, size_t len);
 
 #endif

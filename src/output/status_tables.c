@@ -194,11 +194,10 @@ status_tables_add_lock(struct table *t, struct buf *out, const char *key,
 		describe_holders(t, s, &w);
 	else if (s->mode == LOCK_STATUS_FOREIGN)
 		snprintf(w.text, sizeof(w.text), "%s", s->type);
-	if (s->mode != LOCK_STATUS_FREE || s->held_back_ms > 0)
-		text_format_duration(s->mode != LOCK_STATUS_FREE ?
-			s->left_ms :
-			s->held_back_ms,
-		    left);
+	if (s->mode != LOCK_STATUS_FREE)
+		text_format_duration(s->left_ms, left);
+	else if (s->held_back_ms > 0)
+		text_format_duration(s->held_back_ms, left);
 	if (job->every_ms > 0) {
 		strcpy(last, "never");
 		if (job->succeeded)

@@ -98,13 +98,13 @@ length_of_next_line(const char *text)
 /* Writes `head`, such as "holder", and the text next to it.  If the line is
  * longer than 79 columns, the text continues on the next lines. */
 static void
-put_marked_line(struct buf *out, struct screen screen, const char *head,
+put_colored_line(struct buf *out, struct screen screen, const char *head,
     const char *text)
 {
 	size_t len = length_of_next_line(text);
 
 	buf_printf(out, "  %-8s ", head);
-	screen_put_marked(out, screen, text, len);
+	screen_put_colored(out, screen, text, len);
 	buf_puts(out, "\n");
 	for (text += len; *text != '\0'; text += len) {
 		text += strspn(text, " ");
@@ -116,7 +116,7 @@ put_marked_line(struct buf *out, struct screen screen, const char *head,
 static void
 put_wrapped_line(struct buf *out, const char *head, const char *text)
 {
-	put_marked_line(out, (struct screen) { 0 }, head, text);
+	put_colored_line(out, (struct screen) { 0 }, head, text);
 }
 
 static void
@@ -285,7 +285,7 @@ put_job(struct buf *out, struct screen screen, const struct lock_status *s)
 	if (job->failure.at_ms > 0)
 		put_wrapped_line(out, "failure",
 		    job_text_summarize_failure(&job->failure, text));
-	put_marked_line(out, screen, "job",
+	put_colored_line(out, screen, "job",
 	    job_text_describe_state(job, s->now_ms, text));
 	put_schedule(out, s);
 }

@@ -7,8 +7,8 @@
 #include "util/text.h"
 
 #define GAP 2
-#define CUT_MARK "..."
-#define CUT_MARK_WIDTH (sizeof(CUT_MARK) - 1)
+#define ELLIPSIS "..."
+#define ELLIPSIS_WIDTH (sizeof(ELLIPSIS) - 1)
 
 /* Drop a column rather than cut the texts to less than WIDE_ENOUGH.  For a column with drop_order
  * 1, the limit is JUST_ENOUGH. */
@@ -45,27 +45,27 @@ static size_t
 put_cut(const struct table *t, struct buf *out, const struct table_column *c,
     const char *text, size_t width)
 {
-	size_t room = width > CUT_MARK_WIDTH ? width - CUT_MARK_WIDTH : 0;
+	size_t room = width > ELLIPSIS_WIDTH ? width - ELLIPSIS_WIDTH : 0;
 	size_t len = strlen(text);
-	const char *end = "", *mark = "";
+	const char *end = "", *dots = "";
 
 	if (t->screen.columns > 0 && width_of(text) > width) {
-		mark = CUT_MARK;
+		dots = ELLIPSIS;
 		if (c->content == TABLE_NAME)
 			end = find_end_that_fits(text, room / 2);
 		len = text_len_fitting_columns(text, len, room - width_of(end));
 	}
-	screen_put_marked(out, c->is_marked ? t->screen : (struct screen) { 0 },
-	    text, len);
-	buf_printf(out, "%s%s", mark, end);
-	return text_count_columns(text, len) + strlen(mark) + width_of(end);
+	screen_put_colored(out,
+	    c->is_colored ? t->screen : (struct screen) { 0 }, text, len);
+	buf_printf(out, "%s%s", dots, end);
+	return text_count_columns(text, len) + strlen(dots) + width_of(end);
 }
 
 static void
 put_row(const struct table *t, struct buf *out, const struct layout *l,
     const char *const *cells)
 {
-	size_t i, spare, used, blanks = 0;
+	size_t i, spare, used, spaces = 0;
 	const char *text;
 
 	for (i = 0; i < TABLE_COLUMNS_MAX; i++) {
@@ -76,13 +76,13 @@ put_row(const struct table *t, struct buf *out, const struct layout *l,
 		used = t->columns[i].content == TABLE_NUMBER ? spare : 0;
 		/* Write the padding only before a text, so that no line has trailing spaces. */
 		if (text[0] != '\0') {
-			buf_printf(out, "%*s", (int)(blanks + used), "");
+			buf_printf(out, "%*s", (int)(spaces + used), "");
 			used +=
 			    put_cut(t, out, &t->columns[i], text, l->widths[i]);
-			blanks = 0;
+			spaces = 0;
 		} else
 			used = 0;
-		blanks += l->widths[i] - MIN(used, l->widths[i]) + GAP;
+		spaces += l->widths[i] - MIN(used, l->widths[i]) + GAP;
 	}
 	buf_puts(out, "\n");
 }
@@ -181,7 +181,7 @@ cut_columns(const struct table *t, struct layout *l)
 {
 	size_t i, most = t->screen.columns;
 
-	while (most > CUT_MARK_WIDTH + 1 && !fits(t, l, most))
+	while (most > ELLIPSIS_WIDTH + 1 && !fits(t, l, most))
 		most--;
 	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
 		if (can_be_cut(&t->columns[i]))

@@ -31,7 +31,7 @@ struct table_column {
 	/* A narrow terminal drops the columns with the highest number first; 0 means never.  A
 	 * column with 1 stays as long as the texts can be cut to a useful width. */
 	int			 drop_order;
-	bool			 is_marked;	/* its cells may get a color */
+	bool			 is_colored;	/* its cells may get a color */
 };
 
 /* To begin, set `screen` and `columns`, and leave the rest zero. */
