@@ -26,9 +26,9 @@ typedef int (*find_locks_fn)(void *arg, const struct find_locks_facts *facts,
     const char *key, const struct lock_status *status);
 
 /*
- * Call fn for each lock that matches one of the user's patterns, and was used with --every.  With `all`,
- * also call it for those that somebody holds, or that have a history.  The locks are sorted by
- * name; in a cluster, separately for each primary.
+ * Call fn for each lock that matches one of the user's patterns, and was used with --every.  With
+ * `all`, also call it for locks that are held, are held back, or have a history.  The locks are
+ * sorted by name; in a cluster, separately for each primary.
  *
  * The caller must have opened the query.  In a cluster, this function changes it to talk to one
  * primary after the other.  Returns 0, or -1 if a request has failed or was interrupted.

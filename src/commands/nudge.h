@@ -14,8 +14,8 @@
 
 #include "commands/query.h"
 
-/* The caller sets `query`, and zeroes the rest.  The server's connections (CLIENT LIST) and the
- * lock's steps are each fetched once, on first use. */
+/* The caller sets `query`, and zeroes the rest.  The reply to CLIENT LIST and the lock's steps are
+ * fetched on first use, and then cached. */
 struct nudge {
 	struct query	*query;
 	char		*clients;

@@ -40,7 +40,7 @@ struct query {
 	const char	*host;		/* the host that sent `reply` */
 
 	/* Only query.c uses the remaining fields, which describe the current request. */
-	struct question	 question;	/* its lock is the first one without an answer */
+	struct question	 question;	/* question.lock is the first lock without an answer */
 	const char *const *command;	/* a Redis command to send instead of `question`, or NULL */
 	struct release_args release;	/* for LOCK_RELEASE; query.c fills this in */
 	bool		 probing;	/* a refusal counts as an answer, an outage does not */

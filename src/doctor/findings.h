@@ -22,8 +22,7 @@ struct findings {
 	int		 error;		/* -1 if a finding was dropped for lack of memory */
 };
 
-/* Appends a finding of the check named `check`.  A text that is too long is cut.  If there is no
- * memory, this sets f->error instead. */
+/* Appends a finding.  A text that is too long is cut.  If memory runs out, sets f->error. */
 void findings_add(struct findings *f, enum finding_level level,
     const char *check, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));

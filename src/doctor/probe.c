@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * probe: asks a server, and its Sentinels, for the facts that --doctor checks.  A reply that is an
- * error is a fact, too: it shows that the server refuses the command.  If a request gets no reply,
- * the functions here go on as if the reply were empty, and q->failed is checked once at the end.
+ * probe: an error reply is a fact, too: it shows that the server refuses the command.  If a request
+ * gets no reply, the functions here go on as if the reply were empty, and q->failed is checked once
+ * at the end.
  */
 #include "doctor/probe.h"
 

@@ -3,8 +3,8 @@
  * trial: takes a lock on one server, with the code that a run uses, and releases it again.  No
  * list of settings could show all the ways in which a server or a proxy can refuse that.
  *
- * cfg->key has to be a name that nobody uses.  Each function adds its findings to out.  If a
- * signal such as SIGTERM interrupts it, *o is OUTCOME_INTERRUPTED.
+ * t->key has to be a name that nobody uses.  Each function adds its findings to t->out.  If a
+ * signal such as SIGTERM interrupts it, *t->outcome is OUTCOME_INTERRUPTED.
  */
 #ifndef RLOCK_TRIAL_H
 #define RLOCK_TRIAL_H

@@ -45,7 +45,7 @@ struct outcome {
 	bool	 without_server; /* for OUTCOME_SKIPPED: no server could be reached,
 				 * and --on-unreachable skip was given */
 	bool	 warns;		/* for OUTCOME_SKIPPED, OUTCOME_CLOSED and OUTCOME_BUSY: print the
-				 * reason even where no person reads it, as under cron */
+				 * reason even in an unattended run, such as a cron job */
 	bool	 any_acquired;	/* at least one lock was acquired */
 	bool	 by_keyboard;	/* Ctrl-C or Ctrl-\ ended the command, which was in
 				 * the foreground, so rlock's caller did not get the signal */
@@ -81,7 +81,7 @@ struct outcome {
 };
 
 /* Initializes *o for a run that has not held a lock yet.  Its kind is OUTCOME_ERROR until the
- * caller sets another one.  A field that is -1 has no value: the run has no slot, for example. */
+ * caller sets another one.  A field that is -1 has no value. */
 void exit_status_init_outcome(struct outcome *o);
 
 /* Has the command done its work?  Only then do --once, --every and the metrics count the run as a

@@ -16,7 +16,7 @@
  * replaced by rename(2).  A file that rlock has not written, that is damaged, or that would
  * have more than 16 MiB, is not changed.  If writing fails, rlock only prints a message, and the
  * exit status stays the same.
- * `status` is that exit status, and now_ms is the wall clock, in ms since 1970.
+ * `status` is from exit_status_to_record, and now_ms is the wall clock, in ms since 1970.
  */
 void metrics_add_run(const struct config *cfg, const struct outcome *o,
     int status, int64_t now_ms);

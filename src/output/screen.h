@@ -10,7 +10,7 @@
 
 #include "util/buf.h"
 
-/* A struct of zeros is a file or a pipe. */
+/* All fields are zero for a file or a pipe. */
 struct screen {
 	size_t	 columns;	/* 0 if there is no limit */
 	bool	 has_color;

@@ -16,11 +16,11 @@
 #define KEY_TEXT_MAX (4 * 1024 + 1)
 #define LAST 1 /* the width of the last column does not matter */
 
-/* The last cells of a row. */
+/* The last three cells of a row, which describe a holder or a run. */
 struct who {
 	char text[JOB_TEXT_MAX];
 	char note[TOKEN_FIELD_MAX];
-	char more[JOB_TEXT_MAX]; /* what a narrow terminal leaves out */
+	char more[JOB_TEXT_MAX]; /* details that a narrow terminal omits */
 };
 
 static struct table_column
@@ -65,7 +65,7 @@ join_unless_terminal(const struct table *t, struct who *w)
 		text_append(w->text, sizeof(w->text), ", %s", w->more);
 }
 
-/* How a run has ended, for a terminal. */
+/* Fills the cells that show on a terminal how and when a run ended. */
 static void
 describe_end(struct who *w, const char *outcome, int64_t status,
     const char *token, int64_t at_ms)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * status_tables: the tables of --list, --runs and --overdue.  For a terminal, the note and the time
- * have columns of their own, so that a narrow window can show the note without the time.
+ * status_tables: the tables of --list, --runs and --overdue.  On a terminal, the note and the time
+ * have separate columns, so that a narrow terminal can show the note without the time.
  *
- * For each table, one function defines the columns, and another adds a row, as table_add does.
- * `width` is the number of columns that the longest key takes.
+ * For each table, one function defines the columns, and another adds a row with table_add.  `width`
+ * is the display width of the longest key.
  */
 #ifndef RLOCK_STATUS_TABLES_H
 #define RLOCK_STATUS_TABLES_H
@@ -15,8 +15,8 @@
 #include "protocol/lock_status.h"
 #include "output/table.h"
 
-/* shows_jobs adds the columns for --every.  shows_last_runs says that the holder's column may show
- * the last run of a free lock.  Without has_leases, HELD FOR replaces the column LEASE. */
+/* shows_jobs adds the columns for --every.  With shows_last_runs, the title of the holder's column
+ * also mentions last runs.  Without has_leases, the column HELD FOR replaces LEASE. */
 struct table status_tables_list(struct screen screen, size_t width, bool shows_jobs,
     bool shows_last_runs, bool has_leases);
 void status_tables_add_lock(struct table *t, struct buf *out, const char *key,

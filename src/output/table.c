@@ -102,7 +102,7 @@ put_titles(const struct table *t, struct buf *out, const struct layout *l)
 
 /* --- the widths for a terminal -------------------------------------------- */
 
-/* Returns where the next row begins. */
+/* Points `cells` at the cells of the row stored at `at`.  Returns the start of the next row. */
 static const char *
 read_row(const char *at, const char **cells)
 {

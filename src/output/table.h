@@ -42,7 +42,7 @@ struct table {
 	struct buf		 cells;		/* collected for a terminal, each NUL-terminated */
 };
 
-/* Add a row.  The cells have no control characters, and NULL is like "". */
+/* Adds a row.  The cells must not contain control characters.  A NULL cell is empty. */
 void table_add(struct table *t, struct buf *out, const char *const cells[TABLE_COLUMNS_MAX]);
 
 /* Appends the collected rows to out, and frees them.  A table without rows prints no titles. */
