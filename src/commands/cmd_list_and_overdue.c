@@ -20,7 +20,7 @@
 #include "commands/find_locks.h"
 #include "commands/query.h"
 
-/* --overdue exits with 1 in two cases: a job is overdue, or a job that it should check is unknown. */
+/* --overdue exits with 1 if a job is overdue, or if the server has no record of an expected job. */
 #define IS_OVERDUE 1
 #define NO_JOBS 1
 /* A long list is printed whenever this many bytes of it have been collected. */
@@ -32,9 +32,8 @@ struct listing {
 	struct outcome *outcome;
 	struct buf text; /* the lines that have not been printed yet */
 	struct table table;
-	size_t jobs; /* how many jobs with --every were found so far */
-	bool
-	    *has_job; /* for each pattern of --overdue: has a job matched it? */
+	size_t jobs;   /* how many jobs with --every were found so far */
+	bool *has_job; /* which patterns of --overdue have matched a job */
 	struct list_metrics metrics;
 };
 

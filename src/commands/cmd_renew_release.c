@@ -53,7 +53,7 @@ renew_or_release(struct query *q, struct outcome *o)
 static void
 explain_failed_release(const struct config *cfg, struct fault *fault)
 {
-	fault_prefix(fault, "the lock stays taken until its lease ends");
+	fault_prefix(fault, "the lock stays held until its lease expires");
 	if (fault->retry == RETRY_NEVER)
 		return;
 	if (cfg->wait_ms > 0 && cfg->wait_ms != CONFIG_FOREVER)

@@ -2,9 +2,9 @@
 /*
  * cmd_stop: --stop asks the holders of a lock to stop their commands, and waits until they have
  * released it.  It first reads who the holders are, and each request names one of them.  So a
- * request may be repeated, and never reaches a waiter that has taken over.  No process holds a lock
- * taken with --acquire.  In that case, --stop stops the steps (the commands under --token), and the
- * lock stays held.
+ * request may be repeated, and never reaches a waiter that has taken over.  A lock taken with
+ * --acquire has no process to stop.  The request then stops the steps (the commands that run with
+ * its --token), and the lock stays held.
  */
 #include "commands/commands.h"
 
@@ -46,10 +46,9 @@ struct stopping {
 	bool has_others; /* there were holders that cannot be asked */
 	bool is_only_min_hold, is_held_back;
 	bool has_nudged, all_notified;
-	/* If the holder uses --on-lost retake: when its lease ends, as last seen.  Otherwise 0. */
+	/* The last known expiry of the lease, if the holder uses --on-lost retake; otherwise 0. */
 	int64_t retaker_expires_at;
-	bool
-	    may_be_paused; /* such a holder may have lost the lock, and could resume */
+	bool may_be_paused; /* that holder lost the lock, but may resume */
 };
 
 static void
@@ -116,7 +115,7 @@ report_missing_holder(struct stopping *s, const struct target *t)
 		s->query.client.outage.contact != CONTACT_STEADY);
 	say_about(s, LOG_LEVEL_NORMAL, t->token,
 	    s->may_be_paused ?
-		"has lost the lock without an answer, and uses --on-lost retake: its command may resume if the server loses its data (end it on that host)" :
+		"has lost the lock without responding, and uses --on-lost retake: its command may resume if the server loses its data (stop the command on that host)" :
 		"no longer holds the lock");
 }
 

@@ -194,7 +194,7 @@ list_backend(struct list *l, const char *pattern)
 
 	if (status > 0) {
 		log_say(&l->query->client.log, LOG_LEVEL_NORMAL,
-		    "the list may be incomplete: this user may not read %d of the directory's files",
+		    "the list may be incomplete: this user is not allowed to read %d of the directory's files",
 		    status);
 		status = 0;
 	}

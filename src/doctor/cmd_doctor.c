@@ -247,7 +247,7 @@ put_verdict(struct doctor *d)
 		    "\nVerdict: safe for locks.  There is nothing to do.\n");
 		return;
 	}
-	buf_puts(&d->out, "  Begin with this:\n");
+	buf_puts(&d->out, "  Fix this first:\n");
 	put_finding(d, &d->worst);
 }
 

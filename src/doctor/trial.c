@@ -143,8 +143,7 @@ trial_waiting(const struct trial *t)
 		loop_run(next.query.client.loop);
 	if (next.state != PARTY_HOLDS)
 		findings_add(t->out, FINDING_FAIL, "waiting",
-		    "a waiter does not get the lock: %s",
-		    FAULT_TEXT(&next.why));
+		    "a waiter did not get the lock: %s", FAULT_TEXT(&next.why));
 	else if (!waited)
 		findings_add(t->out, FINDING_FAIL, "waiting",
 		    "the server has granted a lock that was already held");

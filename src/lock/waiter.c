@@ -623,7 +623,7 @@ note_hold_back(struct waiter *w, const struct answer *answer)
 	if (is_news && w->hold_back == HOLD_BACK_ALL)
 		message_held_back(&w->client->log, w->holder, answer->left_ms);
 	else if (is_news && w->hold_back == HOLD_BACK_SUSPICION)
-		message_suspecting(&w->client->log,
+		message_suspicion(&w->client->log,
 		    MAX(suspicion_ends_at(w) - system_now(), 0));
 }
 

@@ -222,7 +222,7 @@ job_text_describe_rival(const struct job *job, char out[JOB_TEXT_MAX])
 
 	if (rival[0] == '\0')
 		return NULL;
-	strcpy(out, "two schedules take turns on this key, '");
+	strcpy(out, "two schedules alternate on this key, '");
 	append_escaped(out,
 	    job->schedule[0] != '\0' ?
 		job->schedule :
@@ -244,8 +244,8 @@ job_text_overdue_reason(const struct job *job, char out[JOB_TEXT_MAX])
 		text_append(out, JOB_TEXT_MAX, "stopped");
 		append_stopper(out, job);
 	} else if (job->period == PERIOD_USED_UP && job->running_since_ms < 0)
-		text_append(out, JOB_TEXT_MAX,
-		    "given up after attempt %" PRId64, job->attempts);
+		text_append(out, JOB_TEXT_MAX, "gave up after attempt %" PRId64,
+		    job->attempts);
 	else if (job->schedule[0] != '\0' && !job->overdue_after_given)
 		append_minute(out, "missed ", job->due_ms);
 	else

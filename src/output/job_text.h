@@ -46,7 +46,7 @@ const char *job_text_describe_rival(const struct job *job, char out[JOB_TEXT_MAX
 /* Why --overdue reports the job, and its last failure or success. */
 const char *job_text_explain_overdue(const struct job *job, char out[JOB_TEXT_MAX]);
 
-/* Why --overdue reports the job, such as "given up after attempt 3". */
+/* Why --overdue reports the job, such as "gave up after attempt 3". */
 const char *job_text_overdue_reason(const struct job *job, char out[JOB_TEXT_MAX]);
 
 /* How a run has ended, and where, such as "failed, exit 3, ann@web1".  status may be -1. */

@@ -26,7 +26,7 @@ static const char *const defs[LIST_METRICS][2] = {
 	[LAST_SUCCESS] = { "job_last_success_timestamp_seconds",
 	    "When the last successful run ended, on any host." },
 	[LAST_FAILURE] = { "job_last_failure_timestamp_seconds",
-	    "When the last attempt without a success ended." },
+	    "When the last unsuccessful attempt ended." },
 	[RUNNING_SINCE] = { "job_running_since_timestamp_seconds",
 	    "When the attempt that is running got the lock." },
 	[NEXT] = { "job_next_timestamp_seconds", "The next scheduled time." },

@@ -225,7 +225,7 @@ void
 message_waiting_by_polling(const struct log *log, const struct fault *fault)
 {
 	log_say(log, LOG_LEVEL_NORMAL,
-	    "asking for the lock again and again, since the server cannot notify rlock: %s",
+	    "polling for the lock, since the server cannot notify rlock: %s",
 	    FAULT_TEXT(fault));
 }
 
@@ -333,7 +333,7 @@ message_format_busy(struct fault *shown, const char *holder,
 	else
 		fault_set(shown, FAULT_NONE, 0, "busy, held by %s%s%s",
 		    describe_holder(holder, who),
-		    failure != NULL ? "; then the last try failed: " : "",
+		    failure != NULL ? "; then the last attempt failed: " : "",
 		    failure != NULL ? FAULT_TEXT(failure) : "");
 }
 
@@ -376,7 +376,7 @@ format_unexpected_skip(struct fault *shown, const struct start_time *start,
 
 	fault_set_advised(shown, FAULT_NONE,
 	    "skipped: the job has already succeeded for %s%s%s, and this run started at %s, not within %s after that",
-	    "check that --every has the scheduler's times and zone; --grace allows later starts, and --force runs the job again",
+	    "check that --every has the scheduler's times and time zone; --grace allows later starts, and --force runs the job again",
 	    zone_format_minute(zone, skip->scheduled_ms, scheduled),
 	    is_place ? " in " : "", is_place ? skip->zone : "",
 	    zone_format_minute(zone, start->at_ms - SCHEDULE_EARLY_MS, started),
@@ -392,14 +392,14 @@ message_format_skip(struct fault *shown, const struct config *cfg,
 	if (skip->kind == SKIP_TOKEN_STOPPED)
 		fault_set_advised(shown, FAULT_NONE,
 		    "not started: %s has stopped the commands under this token with --stop",
-		    "the lock stays until --release", skip->stopped_by);
+		    "the lock stays held until --release", skip->stopped_by);
 	else if (skip->kind == SKIP_STOPPED)
 		fault_set_advised(shown, FAULT_NONE,
 		    "not started: the job was stopped with --stop in this period",
 		    "add --force to run it");
 	else if (skip->kind == SKIP_NO_ATTEMPT)
 		fault_set_advised(shown, FAULT_NONE,
-		    "not started: %lld attempt%s in this period had no success",
+		    "not started: %lld attempt%s in this period did not succeed",
 		    "--attempts allows no more; add --force to run it",
 		    (long long)skip->attempts, skip->attempts == 1 ? "" : "s");
 	else if (skip->warns)
@@ -416,7 +416,7 @@ message_asked_to_stop(const struct log *log, const char *who)
 	const struct log_event event = { LOG_EVENT("stopping") };
 
 	log_say_event(log, LOG_LEVEL_NORMAL, &event,
-	    "stopping, as %s has asked with --stop", who);
+	    "stopping, as requested by %s with --stop", who);
 }
 
 void
@@ -505,14 +505,14 @@ void
 message_not_killed(const struct log *log)
 {
 	log_say(log, LOG_LEVEL_NORMAL,
-	    "cannot kill the command: a process of it runs as another user, and is still running (run rlock under sudo, not sudo under rlock)");
+	    "cannot kill the command: one of its processes runs as another user, and is still running (run rlock under sudo, not sudo under rlock)");
 }
 
 void
 message_copy_not_found(const struct log *log)
 {
 	log_say(log, LOG_LEVEL_NORMAL,
-	    "cannot stop the whole section: a process that /proc hides still has the descriptor, such as ssh-agent or one of another user (close the descriptor for it, as in 'ssh-agent 9>&-')");
+	    "cannot stop the whole section: a process that /proc hides still has the descriptor, such as ssh-agent or another user's process (close the descriptor for it, as in 'ssh-agent 9>&-')");
 }
 
 void
@@ -526,7 +526,7 @@ void
 message_interactive_shell(const struct log *log, int number)
 {
 	log_say(log, LOG_LEVEL_NORMAL,
-	    "this shell is interactive, so it goes on even if the lock is lost; rlock stops only the commands that run at that time (use a script or a subshell: ( rlock ... %d && ... ) %d>FILE)",
+	    "this shell is interactive, so it keeps running even if the lock is lost; rlock stops only the commands that run at that time (use a script or a subshell: ( rlock ... %d && ... ) %d>FILE)",
 	    number, number);
 }
 
@@ -570,7 +570,7 @@ message_not_released(const struct log *log, const struct config *cfg,
 	text_format_seconds(ttl, cfg->ttl_ms);
 	if (has_success)
 		log_say(log, LOG_LEVEL_NORMAL,
-		    "could not release the lock, nor record the success: %s%s (the job may run again, and the lock expires within %s s)",
+		    "could not release the lock or record the success: %s%s (the job may run again, and the lock expires within %s s)",
 		    FAULT_TEXT(fault), then, ttl);
 	else
 		log_say(log, LOG_LEVEL_NORMAL,
@@ -606,7 +606,7 @@ message_held_back(const struct log *log, const char *holder, int64_t left_ms)
 }
 
 void
-message_suspecting(const struct log *log, int64_t left_ms)
+message_suspicion(const struct log *log, int64_t left_ms)
 {
 	const struct log_event event = { LOG_EVENT("note") };
 	char left[24];

@@ -34,7 +34,7 @@ struct wait_facts {
 	const char	*holder;
 	int64_t		 ms;
 	int64_t		 place;		/* in the queue, from 1, or 0 */
-	int		 place_max;	/* if not 0, a higher place is not exact */
+	int		 place_max;	/* the highest place that is exact, or 0 if all are */
 	bool		 is_below_slot;	/* see lock_is_below_slot */
 };
 
@@ -69,7 +69,7 @@ void message_reconnected(const struct log *log);
  * ask for the lock again and again. */
 void message_waiting_by_polling(const struct log *log, const struct fault *fault);
 
-/* This run has got the lock.  fence is the fencing token, or "". */
+/* This run has got the lock.  fence is the fencing token, or -1. */
 void message_acquired(const struct log *log, int64_t wait_ms, int64_t ttl_ms,
     int64_t fence);
 
@@ -112,7 +112,7 @@ void message_not_held(const struct log *log, struct fault *shown, const char *ho
  *
  * message_format_superseded: `newer` is the token of the newer run with --supersede.
  *
- * message_format_skip: --once, --every or --stop does not let the run start.
+ * message_format_skip: --once, --every or --stop prevents the run from starting.
  */
 void message_format_busy(struct fault *shown, const char *holder, int64_t held_back_ms,
     const struct fault *failure);
@@ -145,7 +145,7 @@ void message_command_needs_terminal(const struct log *log);
 /* The kernel does not permit rlock to send signals to the command. */
 void message_signal_not_permitted(const struct log *log);
 
-/* SIGKILL was refused for a process of the command. */
+/* The kernel does not permit rlock to send SIGKILL to one of the command's processes. */
 void message_not_killed(const struct log *log);
 
 /* Messages about sections.  `number` is the section's file descriptor. */
@@ -179,7 +179,7 @@ void message_outcome(const struct config *cfg, const struct outcome *o);
 void message_held_back(const struct log *log, const char *holder, int64_t left_ms);
 
 /* This run started during an outage, so a suspicion makes it wait for up to left_ms. */
-void message_suspecting(const struct log *log, int64_t left_ms);
+void message_suspicion(const struct log *log, int64_t left_ms);
 
 /* This run has taken the lock before its suspicion ended, because -w allows no longer wait. */
 void message_suspicion_cut_short(const struct log *log);

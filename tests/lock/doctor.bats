@@ -131,7 +131,7 @@ _save_failed() { r info persistence | grep -q rdb_last_bgsave_status:err; }
   as_user +@all -zadd
   doctor "${AS[@]}"
   finds ok lock
-  finds fail waiting 'a waiter does not get the lock: '
+  finds fail waiting 'a waiter did not get the lock: '
   finds warn shared '-s and -j do not work: '
   is "$(r dbsize)" 0
 }

@@ -39,7 +39,7 @@ WARNING='^rlock: .*skipped: the job has already succeeded for .* UTC, and this r
   is "$(listed schedule), $(listed other_schedule)" "$DAILY, $other"
   for look in --list --status --overdue; do
     try "$RLOCK" "$look" "$K"
-    [[ $(tr -s " \n" " " <<<"$output") == *"two schedules take turns on this key, '$DAILY' and '$other'"*'an old crontab'*'-k JOB -k SHARED'* ]]
+    [[ $(tr -s " \n" " " <<<"$output") == *"two schedules alternate on this key, '$DAILY' and '$other'"*'an old crontab'*'-k JOB -k SHARED'* ]]
   done
 }
 

@@ -201,7 +201,7 @@ as_user() {
   ended "$waiter"
   is "$status" 0
   is "$(lines "$T/err")" 1
-  grep -q 'again and again' "$T/err"
+  grep -q 'polling for the lock' "$T/err"
   no_key
   no_key "$Q"
 }

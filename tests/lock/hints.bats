@@ -52,7 +52,7 @@ says() { # STATUS PATTERN ARGUMENTS...
 @test "--doctor ends with its verdict and the first thing to do" {
   "$RLOCK" --doctor >"$T/out"
   sed -n '/^Verdict/,$p' "$T/out" >"$T/end"
-  said "$T/end" '^Verdict: locks work, with [0-9]+ warnings?\.  Begin with this:$'
+  said "$T/end" '^Verdict: locks work, with [0-9]+ warnings?\.  Fix this first:$'
   is "$(grep -cE '^(ok|warn|fail) ' "$T/end")" 1
   unsaid 'ACL SETUSER' "$T/out"
   "$RLOCK" --doctor -v >"$T/out" 2>/dev/null
@@ -85,7 +85,7 @@ says() { # STATUS PATTERN ARGUMENTS...
   rl -u "//$AT" -- "$RLOCK" --status "$K" >/dev/null
   rl -u "//$AT/2" -- "$RLOCK" -u "redis://$AT/2" --status "$K" >/dev/null
   rl -u "/$REDIS_SOCK" -- true
-  says 64 'gives the database twice \(clients differ' -k x -u "redis://$AT/1?db=2" true
+  says 64 'gives the database twice \(clients disagree' -k x -u "redis://$AT/1?db=2" true
   says 64 'has no host .*localhost' -k x -u "redis://:$REDIS_PORT" true
   says 64 "is a '%' .*write %25" -k x -u "redis://:a%z@$AT" true
   says 64 "'ssl_min_version' is a TLS setting" -k x -u "rediss://$AT?ssl_min_version=771" true

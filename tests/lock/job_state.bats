@@ -79,7 +79,7 @@ failure() { "$RLOCK" --list --json "$K" | perl -MJSON::PP -ne "print decode_json
   ended "$HOLDER"
   for look in --list --status --overdue; do
     shows "$look" ' stopped'
-    unsaid 'given up' "$T/out"
+    unsaid 'gave up' "$T/out"
   done
   said "$T/out" "stopped by [^ ]*@$(hostname)"
   is "$(state)" 'failed 1'

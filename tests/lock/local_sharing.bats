@@ -90,7 +90,7 @@ as() {
   owned_by "0:$TEAM" 2775
   hold
   try setpriv --reuid "$STRANGER" "$T/rlock" --list
-  is "$status $output" "0 rlock: the list may be incomplete: this user may not read 1 of the directory's files"
+  is "$status $output" "0 rlock: the list may be incomplete: this user is not allowed to read 1 of the directory's files"
 }
 
 read_only() { "${UNSHARE[@]}" -m sh -c 'mount --bind -o ro "$0" "$0" && exec "$@"' "$D" "$RLOCK" "$@"; }

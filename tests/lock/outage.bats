@@ -275,7 +275,7 @@ is_refused() {
   local a=$PID
   r client kill type normal
   try "$RLOCK" --stop "$K"
-  [[ "$status $output" == '75 '*'has lost the lock without an answer, and uses --on-lost retake'* ]]
+  [[ "$status $output" == '75 '*'has lost the lock without responding, and uses --on-lost retake'* ]]
   redis_down
   redis_up
   PID=$a
@@ -368,7 +368,7 @@ waits_quietly() {
   clock_ahead 301
   ended "$PID"
   is "$status $(lines "$T/cron.err")" '75 2'
-  says cron 'busy, held by .*the last try failed'
+  says cron 'busy, held by .*the last attempt failed'
 }
 
 @test "a --release that fails says that the lock stays taken, and names -w" {
@@ -376,7 +376,7 @@ waits_quietly() {
   token=$("$RLOCK" --acquire -k "$K" -t 1h)
   redis_down
   try "$RLOCK" --release -k "$K" --token "$token" --connect-timeout 0.1
-  [[ "$status $output" == '69 '*'the lock stays taken'*'-w 5m'* ]]
+  [[ "$status $output" == '69 '*'the lock stays held'*'-w 5m'* ]]
 }
 
 @test "a run that has never reached the server warns after a minute, too" {

@@ -78,7 +78,7 @@ teardown() { rlock_teardown; }
 
 @test "a bad schedule is a usage error that names the cause" {
   local row
-  for row in '0 2 * *|5 fields, not 4' '60 2 * * *|the minute' '0 2 30 2 *|never comes' \
+  for row in '0 2 * *|5 fields, not 4' '60 2 * * *|the minute' '0 2 30 2 *|no date matches' \
     '@reboot|@hourly' '*/0 * * * *|step' '0 0 * * fri-mon|backward' \
     'CRON_TZ=Europe/Berln @daily|unknown time zone' 'CRON_TZ=Europe @daily|unknown time zone'; do
     try rl --every "${row%|*}" true
@@ -110,7 +110,7 @@ teardown() { rlock_teardown; }
     is "$(sort <<<"$statuses" | xargs)" '3 3 75 75 75 75'
     is "$(state)" 'failed 1'
     try rl -v --every "$every" --attempts 2 true
-    [[ $output == *'not started: 2 attempts in this period had no success'* ]]
+    [[ $output == *'not started: 2 attempts in this period did not succeed'* ]]
     no_key
     age 48
     is "$(state)" 'overdue 1'

@@ -35,7 +35,7 @@ explains() {
 @test "for the form of another scheduler, the message names it and says what to write" {
   explains daily systemd "write '@daily'"
   explains OnCalendar=weekly systemd "write '0 0 * * mon'"
-  explains 'CRON_TZ=Europe/Berlin 1d' 'names a zone' "write '1d'"
+  explains 'CRON_TZ=Europe/Berlin 1d' 'names a time zone' "write '1d'"
   explains '*-*-* 02:15:00' systemd "write '15 2 * * *'"
   explains 'Mon..Fri 06:30 Europe/Berlin' systemd "write 'CRON_TZ=Europe/Berlin 30 6 * * Mon-Fri'"
   explains 'Sun *-*-1..7 03:00' systemd 'write the five fields'

@@ -37,7 +37,7 @@ teardown() { rlock_teardown; }
   is "$status" 0
   ended "$PID"
   is "$status" 0
-  grep -q 'stopping, as .*@.* has asked with --stop' "$T/said"
+  grep -q 'stopping, as requested by .*@.* with --stop' "$T/said"
   "$RLOCK" --runs "$K" | grep " stopped .*, stopped by $(fact "$T/report" stopped_by)\$"
 }
 

@@ -485,7 +485,7 @@ log_empty() {
   hold_as h
   bg rl -u "redis://jobs:secret@$AT" -- touch "$T/ran" 2>"$T/a.err"
   PID_a=$PID
-  wait_line "$T/a.err" 'again and again'
+  wait_line "$T/a.err" 'polling for the lock'
   finish h
   ended "$PID_a"
   is "$status" 0
@@ -499,7 +499,7 @@ log_empty() {
   hold_as h
   bg rl -u "redis://jobs:secret@$AT" -- touch "$T/ran" 2>"$T/a.err"
   PID_a=$PID
-  wait_line "$T/a.err" 'again and again'
+  wait_line "$T/a.err" 'polling for the lock'
   finish h
   ended "$PID_a"
   is "$status" 0

@@ -294,7 +294,7 @@ ROWS
   table <<'ROWS'
 logout | 0 | 1 | -v -w 5s | take=held multi=-NOAUTH~x|ok exec=-NOAUTH~x|ok
 ROWS
-  [[ $(<"$DIR/logout.err") != *'again and again'* ]]
+  [[ $(<"$DIR/logout.err") != *'polling for the lock'* ]]
   [[ $(grep -ci '^multi' "$DIR/logout.log") == 2 ]]
 }
 

@@ -238,7 +238,7 @@ stopped_after_lease() {
 @test "frozen while waiting: -w ends it, 75 since a holder was seen; nothing is left" {
   hold_as a -t 60
   takes 1500 2300 waited_frozen
-  said "$T/b.err" 'busy, held by .*; then the last try failed: .*no answer in time'
+  said "$T/b.err" 'busy, held by .*; then the last attempt failed: .*no answer in time'
   finish a
   ended "$PID_a"
   is "$status" 0

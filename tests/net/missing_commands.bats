@@ -35,23 +35,23 @@ _have_asked() { (($(evals) >= 5)); }
 
 @test "no SUBSCRIBE: waits by polling, and says why" {
   lacks SUBSCRIBE
-  served "^rlock: $K: asking for the lock again and again, since the server cannot notify rlock: .*unknown command 'SUBSCRIBE'"
+  served "^rlock: $K: polling for the lock, since the server cannot notify rlock: .*unknown command 'SUBSCRIBE'"
   is "$(wc -l <"$T/a.err")" 1
 }
 
 @test "without SUBSCRIBE and UNSUBSCRIBE, a waiter polls and says why" {
   redis_start --rename-command SUBSCRIBE '' --rename-command UNSUBSCRIBE ''
-  served "^rlock: $K: asking for the lock again and again, .*unknown command 'SUBSCRIBE'"
+  served "^rlock: $K: polling for the lock, .*unknown command 'SUBSCRIBE'"
 }
 
 @test "without SUBSCRIBE, UNSUBSCRIBE and MULTI, a waiter polls and says why" {
   redis_start --rename-command SUBSCRIBE '' --rename-command UNSUBSCRIBE '' --rename-command MULTI ''
-  served "^rlock: $K: asking for the lock again and again, .*unknown command 'MULTI'"
+  served "^rlock: $K: polling for the lock, .*unknown command 'MULTI'"
 }
 
 @test "without MULTI, a waiter polls and says why" {
   lacks MULTI
-  served "^rlock: $K: asking for the lock again and again, since the server cannot notify rlock: .*unknown command 'MULTI'"
+  served "^rlock: $K: polling for the lock, since the server cannot notify rlock: .*unknown command 'MULTI'"
   is "$(wc -l <"$T/a.err")" 1
 }
 

@@ -283,7 +283,7 @@ served_in_order() {
   took 3000 4000 "$from"
   between 2 $(($(proxy_count) - before)) 15
   is "$(grep -c 'keeping the place' "$T/a.err")" 1
-  said "$T/a.err" 'busy, held by .*; then the last try failed: unix:.*psock: '
+  said "$T/a.err" 'busy, held by .*; then the last attempt failed: unix:.*psock: '
 }
 
 @test "the connection is cut and there again at the next try: no message" {

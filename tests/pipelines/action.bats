@@ -115,7 +115,7 @@ fails() {
   fails '-s takes no value' INPUT_OPTIONS=-sE0
   fails 'a quote is not closed' "INPUT_OPTIONS=--prefix 'a"
   fails "'soon' is not a duration.*exited with 64" INPUT_WAIT=soon
-  fails 'download and sha256 go together' INPUT_DOWNLOAD=http://127.0.0.1/rlock
+  fails 'download and sha256 must both be set' INPUT_DOWNLOAD=http://127.0.0.1/rlock
   PRELOAD='data:text/javascript,Object.defineProperty(process,"platform",{value:"darwin"})' \
     fails 'needs a Linux runner, and this one is darwin'
   K=a hold

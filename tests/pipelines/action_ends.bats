@@ -111,7 +111,7 @@ teardown() {
   is_key
   touch "$T/go"
   ends_with 1
-  said "$T/a.log" 'has asked with --stop'
+  said "$T/a.log" 'as requested by .* with --stop'
   nothing_is_left
 }
 
