@@ -61,9 +61,9 @@ struct contact {
 	bool	 login_answered; /* the last login was accepted or refused */
 	/* Why the question has no result yet, such as "no answer in time". */
 	const char *delay;
-	/* The last time at which no new primary is known to have been working
-	 * yet: the Sentinels or the cluster still named the old one, or the
-	 * server was loading its data.  0 if there is no such time. */
+	/* When rlock last saw evidence that no new primary was working yet:
+	 * the Sentinels or the cluster still named the old one, or the
+	 * server was loading its data.  0 if never. */
 	int64_t	 unchanged_at;
 	/* How long the Sentinels or the cluster take to detect a dead primary and begin a failover,
 	 * or 0 if they did not answer the last search.  detect_setting names the setting that this

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * cmd_stop: --stop asks the holders of a lock to stop their commands, and waits until they have
- * released it.  It first reads who the holders are, and each request names one of them.  So a
+ * released it.  It first reads who the holders are, and each request names one of them, so a
  * request may be repeated, and never reaches a waiter that has taken over.  A lock taken with
  * --acquire has no process to stop.  The request then stops the steps (the commands that run with
  * its --token), and the lock stays held.

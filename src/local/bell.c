@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * bell: another user may truncate the file at any time, and reading the mapped memory would then
- * raise SIGBUS.  So only futex(2) reads that memory, and fails with EFAULT instead.
+ * raise SIGBUS, so only futex(2) reads that memory, and fails with EFAULT instead.
  */
 #include "local/bell.h"
 

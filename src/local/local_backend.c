@@ -19,7 +19,7 @@
 #define REMOVED_TRIES 10
 
 /* No waiter is notified if a holder or the first waiter is killed, or if version 1.0.0 releases the
- * lock.  So the waiters also poll, at longer intervals farther back in the queue. */
+ * lock, so the waiters also poll, at longer intervals farther back in the queue. */
 #define FIRST_LOOK_MS 50
 #define SECOND_LOOK_MS 250
 #define NEAR_LOOK_MS 1000

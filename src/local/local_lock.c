@@ -3,7 +3,7 @@
  * local_lock: each holder claims an entry of the file, and writes a record with its token to it.
  *
  * The order of the steps matters.  A run that takes the lock first writes its own record, and then
- * reads the records of others.  So if two runs take the lock at the same time, at least one of them
+ * reads the records of others, so if two runs take the lock at the same time, at least one of them
  * sees the other.  A run that releases the lock removes its record before it gives up its entry in
  * the file.  Otherwise it could remove the record of the next holder, which may use the same entry.
  */

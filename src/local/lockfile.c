@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * lockfile: in a shared directory, other users can write to the file, or put another file in its
- * place.  So rlock does not trust the contents, and never writes to a file that begins with other
+ * place, so rlock does not trust the contents, and never writes to a file that begins with other
  * data.
  */
 #include "local/lockfile.h"
@@ -263,7 +263,7 @@ lockfile_next_claimed_by_other(const struct lockfile *f, int from, int to)
 {
 	int found = -1;
 
-	/* F_OFD_GETLK reports any one of the locks in a range, not always the first.  So ask again
+	/* F_OFD_GETLK reports any one of the locks in a range, not always the first, so ask again
 	 * for the range before the reported lock, until there is no lock in it. */
 	while ((to = find_claimed_entry(f, from, to)) != -1)
 		found = to;

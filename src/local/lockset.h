@@ -5,11 +5,11 @@
  * former.h), so that it excludes the runs of version 0.1.0 (ffedea8).  A holder has the same entry
  * in all of them.
  *
- * Any user may own a former directory.  So a file there can keep a run waiting, as every user can
+ * Any user may own a former directory, so a file there can keep a run waiting, as every user can
  * by holding the lock, but it cannot make a run fail or lose its lock: a file that cannot be used
  * is left out.
  *
- * No function waits, and each takes its kernel lock in all files or in none.  So runs cannot
+ * No function waits, and each takes its kernel lock in all files or in none, so runs cannot
  * deadlock, whichever of the files they use.
  */
 #ifndef RLOCK_LOCKSET_H

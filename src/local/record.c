@@ -3,7 +3,7 @@
  * record: a record begins with the line "CRC STATE KIND BOOT UNTIL UNTIL_WALL TEXT".  CRC is the
  * checksum of the rest, and BOOT the ID of the boot during which it was written.  The record
  * expires at UNTIL by system_now or, after a reboot, at UNTIL_WALL by the wall clock.  STATE is an
- * enum record_state.  KIND is the kind of lock.  TEXT is the token of the holder or waiter; for
+ * enum record_state.  KIND is the kind of lock.  TEXT is the holder's or waiter's token; for
  * --once, it says when the command ran, and who ran it.
  *
  * A second line, "WRITTEN_WALL PID_NAMESPACE", is only for display, so it has no checksum.  Version

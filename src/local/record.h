@@ -23,7 +23,7 @@ enum record_state {
 			    holder's token, with the word "cooling" in place of its unique ID */
 	RECORD_DONE,	/* the command need not run again (--once); text is "END_MS RUN_MS TOKEN":
 			   when the command ended, how long it took, and who ran it */
-	RECORD_WAITS	/* text is the token of a waiter, which may have died */
+	RECORD_WAITS	/* text is a waiter's token; the waiter may be dead */
 };
 
 struct record {

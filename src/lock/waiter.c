@@ -580,7 +580,7 @@ retry_vote_or_give_up(struct waiter *w)
 	ask_later(w, -1, 0);
 }
 
-/* A busy host may read an answer late, and would then ask again too late.  So count a long left_ms
+/* A busy host may read an answer late, and would then ask again too late, so count a long left_ms
  * from when the request was sent.  At worst, the next request is early, and gets a more exact
  * time. */
 static int64_t

@@ -71,8 +71,8 @@ struct outcome {
 	int64_t	 retries;	/* how often rlock asked for the lock again, to poll or after a
 				   failure */
 	char	 token[640];	/* the run's token for the lock of the first -k, or "" */
-	char	 holder[400];	/* describes the last other process that was seen holding
-				 * the lock, or "".  For OUTCOME_SUPERSEDED, the newer run */
+	char	 holder[400];	/* describes the last holder seen, other than this run,
+				 * or "".  For OUTCOME_SUPERSEDED, the newer run */
 	int	 slot;		/* the slot that the run got with -j; -1 if it got none */
 	int64_t	 fence;		/* the fencing token of --fence; -1 if the run got none */
 	const char *failed_key;	/* the lock that rlock did not get, or that was lost or in doubt;

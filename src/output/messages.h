@@ -69,7 +69,7 @@ void message_reconnected(const struct log *log);
  * ask for the lock again and again. */
 void message_waiting_by_polling(const struct log *log, const struct fault *fault);
 
-/* This run has got the lock.  fence is the fencing token, or -1. */
+/* This run has acquired the lock.  fence is the fencing token, or -1. */
 void message_acquired(const struct log *log, int64_t wait_ms, int64_t ttl_ms,
     int64_t fence);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * metrics: each run locks the file with flock(2), and then replaces it by a new one.  So after
+ * metrics: each run locks the file with flock(2), and then replaces it with a new one, so after
  * locking the file, a run checks that no other run has replaced it since it was opened.
  */
 #include "output/metrics.h"

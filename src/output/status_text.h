@@ -23,9 +23,8 @@ void status_text_put_run_json(struct buf *out, const char *key,
 void status_text_put_overdue_json(struct buf *out, const char *key,
     const struct lock_status *s);
 
-/* Returns how the lock is held, such as "shared" or "4 slots"; only "N slots"
- * is stored in out.  "foreign" means that another program has written the key,
- * as its own lock or as other data. */
+/* Returns how the lock is held, such as "shared" or "4 slots".  The result is `out` or a static
+ * string.  "foreign" means that another program wrote the key, as its own lock or as other data. */
 const char *status_text_describe_mode(const struct lock_status *s, char *out, size_t cap);
 
 /* Returns the time since the last success, or since the first run if the job

@@ -193,9 +193,9 @@ members_signal(struct members *m, int signal)
 		pid = m->table.processes[i].pid;
 		has_trap = process_catches(&m->table.processes[i], signal);
 		add_children(m, pid);
-		/* A new orphan may belong to an unrelated program.  To avoid signaling it, first
-		 * assign the existing processes by their parents, and accept later orphans only
-		 * from the first member or from a member that is not asleep. */
+		/* A new orphan may belong to an unrelated program.  To avoid signaling it, first add
+		 * the processes whose parent is a member.  A later orphan counts only if this member
+		 * could have forked it: the member is the first one, or is not asleep. */
 		from = add_last_children(m, i, from, process_newest_pid(), -1);
 		may_fork = i == 0 || process_read(pid).is_active;
 		before = process_newest_pid();

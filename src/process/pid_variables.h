@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * pid_variables: systemd sets LISTEN_PID and WATCHDOG_PID to the process that may use a unit's
- * sockets and watchdog.  A daemon uses neither unless it finds its own process ID there, so rlock
- * replaces its ID in these variables with the command's.
+ * sockets and watchdog.  A daemon uses neither unless the variables hold the daemon's PID.  If they
+ * hold rlock's PID, rlock substitutes the command's.
  */
 #ifndef RLOCK_PID_VARIABLES_H
 #define RLOCK_PID_VARIABLES_H

@@ -18,7 +18,7 @@
 
 struct section_notes {
 	pid_t	 script, owner;	/* as in struct ancestry, or 0 */
-	bool	 has_begun;	/* the section has got its locks */
+	bool	 has_begun;	/* the section has acquired its locks */
 	bool	 is_stopping;	/* rlock has begun to stop it */
 	bool	 has_waiting_unlock; /* the last "rlock --unlock" has no answer yet */
 	bool	 is_lost;	/* the lock is lost; written at the end, or before "answered" */

@@ -6,8 +6,7 @@
 
 #include "util/system.h"
 
-/* The shortest and the longest time between two checks that all paused
- * processes are still paused. */
+/* The minimum and maximum interval for checking that the processes are still paused. */
 #define PAUSE_AGAIN_MIN_MS 1
 #define PAUSE_AGAIN_MAX_MS 512
 

@@ -42,8 +42,8 @@ struct keys {
 	/* string: the ticket (place in the queue) and the token of the last run with --supersede.
 	 * Waiters with an older ticket give up. */
 	char	*newest;
-	char	*job;		/* string: the last success of --every, for old versions */
-	char	*runs;		/* sorted set: the last runs, for --history */
+	char	*job;		/* string: the last --every success, for old versions */
+	char	*runs;		/* sorted set: recent runs, for --history */
 	char	*outage;	/* string: whether waiters are held back after an outage */
 	char	*period;	/* string: the job's schedule and attempts, for version 1.0.0 */
 	char	*schedules;	/* string: what is known about the job, for --every */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * lock: one lock as a run sees it: what the run wants, and what it has got.
+ * lock: one lock as a run sees it: what the run wants, and what it was granted.
  */
 #ifndef RLOCK_LOCK_H
 #define RLOCK_LOCK_H
@@ -34,7 +34,7 @@ struct lock_spec {
 	struct keys	 keys;
 	int64_t		 ttl_ms;
 	struct lock_kind kind;
-	bool		 once;		/* a success of --once makes the server skip the run */
+	bool		 once;		/* --once: skip the run if a success is on record */
 	bool		 fence;
 	bool		 supersedes;
 	bool		 retakes;	/* --on-lost retake */

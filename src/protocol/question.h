@@ -13,8 +13,8 @@
 enum lock_op {
 	LOCK_ACQUIRE_FIRST,	/* the first request with a new token: acquire the lock if
 				   that is simple; the answer may be ASK_AGAIN */
-	LOCK_ACQUIRE_NOW,	/* acquire the lock, or let the server confirm that it
-				   was granted to this waiter.  If somebody else holds
+	LOCK_ACQUIRE_NOW,	/* acquire the lock, or claim it if it was already
+				   granted to this waiter.  If somebody else holds
 				   it, leave the queue */
 	LOCK_ACQUIRE_OR_QUEUE,	/* acquire the lock, or enter the queue and subscribe to the channel
 				   on which the server notifies this waiter */
@@ -124,7 +124,7 @@ struct question {
 		const struct stop_args		*stop;
 		const char			*only;	/* LOCK_BREAK: the token that has to hold
 							   the lock, or NULL */
-		int				 runs;	/* LOCK_STATUS: how many of the last runs
+		int				 runs;	/* LOCK_STATUS: how many recent runs
 							   to read; 0 means 1 */
 	};
 };

@@ -2,10 +2,10 @@
 /*
  * resolve: getaddrinfo(3) blocks, so it runs in threads.  The threads share nothing with the loop
  * but a pipe.  Each has its own copy of the host name and its own end of the pipe, and writes one
- * result.  So rlock can stop waiting for a thread at any moment, without ending it.
+ * result, so rlock can stop waiting for a thread at any moment, without ending it.
  *
  * getaddrinfo(3) asks for IPv4 and IPv6 addresses together, and waits for both answers.  Some name
- * servers never answer one of the two questions.  So if there is no result after 250 ms, two more
+ * servers never answer one of the two questions, so if there is no result after 250 ms, two more
  * threads ask for IPv4 and for IPv6 addresses alone.  The first result with an address counts.
  */
 #include "redis/resolve.h"

@@ -737,7 +737,7 @@ open_connection(struct server *s)
 	struct conn_plan plan = locator_plan(s->locator);
 
 	/* A proxy may close the connection at CLIENT SETNAME, and --break is not retried after a
-	 * broken connection.  So --break does not name its connection. */
+	 * broken connection, so --break does not name its connection. */
 	if (!s->proxy.without_name && !is_asked(s, LOCK_BREAK))
 		plan.name = s->conn_name;
 	s->login_answered = false;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * tls: OpenSSL reads from memory and writes to memory (BIOs), and this file
- * moves the encrypted bytes from and to the socket.  So OpenSSL never touches
- * the socket, and cannot cause SIGPIPE.
+ * moves the encrypted bytes to and from the socket.  As OpenSSL never touches
+ * the socket, it cannot raise SIGPIPE.
  */
 #include "redis/tls.h"
 

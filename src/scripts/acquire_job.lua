@@ -2,7 +2,7 @@
 -- include: lock_state.lua wrong_type.lua queue.lua every.lua
 -- function acquire: acquire.lua
 --
--- Arguments: those of acquire.lua and every.lua, and
+-- Arguments: as for acquire.lua and every.lua, plus:
 --   quiet  the caller runs with --quiet, so another run has to print any warning
 --
 -- Returns what acquire.lua returns, such as {OK, ...} or {HELD, ...}, or:

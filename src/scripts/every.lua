@@ -18,7 +18,7 @@
 --   start, zone    the scheduled time for which the caller runs, and its time zone
 --   guesses        the zone may differ from the scheduler's: the expression names no zone, and the
 --                  caller is not on time or uses --force
---   next           the first time that a success of the caller does not cover
+--   next           the first time that the caller's success does not cover
 --   tolerance      how long after a scheduled time `started` is still on time
 --   watch_start, watch_next, watch_after, watch_zone
 --                  the caller's scheduled time and the next two, in the zone that --overdue uses

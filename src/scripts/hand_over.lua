@@ -3,7 +3,7 @@
 -- include: grant.lua
 -- function release: release_fast.lua
 --
--- KEYS, ARGV and the answers are those of release_fast.lua, with the key of outage.lua, and:
+-- KEYS, ARGV and the answers are as for release_fast.lua, with the key of outage.lua, and:
 --   {ASK_AGAIN, OK}  The first waiter has the lock.  Call release.lua for the other waiters.
 local call, lock_key = redis.call, KEYS[1]
 local answer = release()

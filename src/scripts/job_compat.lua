@@ -4,7 +4,7 @@
 -- include: job_record.lua
 --
 -- job_key (both versions) is 'EVERY OVERDUE_AFTER ASKED MARKER'.  --list finds jobs by this key.
--- period_key (version 1.0.0) has the numbers in PERIOD_FIELDS, the token of the last attempt or
+-- period_key (version 1.0.0) has the numbers in PERIOD_FIELDS, the last attempt's token or
 -- '-', and the crontab expression, separated by spaces.  The names mean the same as in
 -- job_record.lua, but the id of a duration is 0.
 local PERIOD_FIELDS = 'every overdue_after asked done_id done_start done_next done_asked id due ' ..

@@ -1,9 +1,9 @@
 -- min_hold.lua: keeps a lock or a slot taken after its release, for the rest of --min-hold.
 -- include: lock_state.lua shared_and_slots.lua nested_run.lua
 
--- Replaces the holder by a placeholder whose lease lasts left_ms.  The placeholder still shows who
+-- Replaces the holder with a placeholder whose lease lasts left_ms.  The placeholder still shows who
 -- held the lock, but nobody can renew it, and only --break can release it.  member is the holder's
--- member in the lock's sorted set; an exclusive lock does not need it.
+-- entry in the lock's sorted set; an exclusive lock does not need it.
 local function replace_holder_by_placeholder(member, token, left_ms)
   -- The placeholder is the token with the word 'cooling' in place of its unique ID.
   local placeholder = 'rlock:1:cooling' .. token:sub(41)

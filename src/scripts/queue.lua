@@ -15,7 +15,7 @@
 --   'next:RANK:MS'         The same for a waiter that has RANK others before it.
 --   'look', 'done'         Something has changed, and the waiter has to ask for the lock again.
 
--- The queue expires this long after the last request of a waiter.
+-- The queue expires this long after the last request from any waiter.
 local QUEUE_TTL_MS = 120000
 -- One call of grant_to_waiters is a step, and handles at most this many waiters.  A
 -- server does nothing else while a script runs, so rlock normally sends a new request

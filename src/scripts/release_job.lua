@@ -3,13 +3,13 @@
 -- include: lock_state.lua queue.lua every.lua outage.lua
 -- function release: release.lua
 --
--- Arguments: those of release.lua, those of every.lua, and
+-- Arguments: as for release.lua and every.lua, plus:
 --   outcome     how the run ended, such as 'ran'.  If rlock did not try to start the command, this
 --               is missing, and the run does not appear in the history.  If the caller no longer
 --               holds the lock, the history says 'lost' instead
---   status      the exit status of the command, or that of rlock if the command could not be started
+--   status      the command's exit status, or rlock's if the command could not be started
 --   succeeded   the run has succeeded
---   waited      how long the run has waited for all its locks
+--   waited      how long the run waited for all its locks
 --   stopped_by  who has stopped the run with --stop
 --   owes_start  start_job.lua has not answered, so the start may not be recorded yet
 --

@@ -2,7 +2,7 @@
 -- include: lock_state.lua outage.lua
 -- function renew: renew.lua
 --
--- The arguments and the answers are those of renew.lua, but with the ID of the server after OK.
+-- The arguments and the answers are as for renew.lua, but with the server's ID after OK.
 local answer = renew()
 if answer[1] ~= OK then return answer end
 answer[2] = reply_with_identity(args.token, args.ttl)[2]

@@ -1,4 +1,4 @@
--- request.lua: the keys and the arguments of a script.
+-- request.lua: a script's keys and arguments.
 --
 -- All scripts get their keys in the order below, and the list ends after the last key that the
 -- script needs.  A key that must not be named is replaced by lock_key (see renew.lua).
@@ -9,8 +9,8 @@
 --   done_key       the last success, for --once (once.lua)
 --   fence_key      the last fencing token
 --   newest_key     the last run with --supersede (supersede.lua)
---   job_key        the last success of --every, for old versions (job_compat.lua)
---   runs_key       the last runs, for --history (history.lua)
+--   job_key        the last --every success, for old versions (job_compat.lua)
+--   runs_key       recent runs, for --history (history.lua)
 --   period_key     the job's schedule and attempts, for version 1.0.0 (job_compat.lua)
 --   schedules_key  what is known about the job, for --every (job_record.lua)
 --   steps_key      the commands that run under --token (renew_token.lua)

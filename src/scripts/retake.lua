@@ -1,7 +1,7 @@
 -- retake.lua: takes an exclusive lock again that a restart or a failover has taken from its holder.
 -- include: lock_state.lua holders.lua once.lua every.lua outage.lua
 --
--- Arguments: those of every.lua, and
+-- Arguments: as for every.lua, plus:
 --   token, ttl  the caller's token, and the length of its lease
 --   server_id   the ID of the server that has last renewed the lock
 --   window      the hold-back time: if the server's uptime is shorter, no waiter can have run

@@ -1,7 +1,7 @@
 -- start_job.lua: records the start of a job that had to wait for further locks after its own.
 -- include: lock_state.lua every.lua
 --
--- Arguments: those of every.lua, and
+-- Arguments: as for every.lua, plus:
 --   token  the caller's token
 --   held   how long ago the caller got the last of its locks
 --

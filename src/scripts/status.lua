@@ -1,7 +1,7 @@
 -- status.lua: returns everything about a lock at one moment, and changes nothing.
 -- include: lock_state.lua queue.lua job_store.lua
 --
--- The argument `runs` says how many of the last runs are wanted.  The default is 1.
+-- The argument `runs` says how many recent runs are wanted.  The default is 1.
 --
 -- Returns {kind, type, ms, holders, waiting, waiters, marker, marker ms, fence, now, job,
 -- runs, held back, retakes, steps}:

@@ -66,7 +66,7 @@ bool system_has_terminal(void);
 
 /*
  * What a signal would do to rlock if it were not blocked.  rlock blocks signals and reads them from
- * a signalfd, so it has to suspend itself, or exit.
+ * a signalfd, so it has to carry out the signal's effect (suspend or exit) itself.
  */
 enum signal_action {
 	SIGNAL_IGNORED,	/* nothing: rlock was started with this signal ignored, as by nohup(1) */

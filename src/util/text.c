@@ -60,7 +60,7 @@ text_is_control(uint32_t code)
 		{ 0x200b, 0x200b }, /* a zero-width space */
 		{ 0x200e, 0x200f }, /* direction */
 		{ 0x2028, 0x202e }, /* line ends, direction */
-		{ 0x2060, 0x206f }, /* invisible, direction */
+		{ 0x2060, 0x206f }, /* invisible operators, bidi controls */
 		{ 0xfeff, 0xfeff }, /* byte order mark */
 		{ 0xfff9, 0xfffb }, /* annotations */
 	};
