@@ -11,17 +11,18 @@ unset "${!RLOCK_@}" REDISCLI_AUTH VALKEYCLI_AUTH CI REDIS_DIR
 export RLOCK_CONFIG=/dev/null
 LEASE=2
 work=$(mktemp -d) || exit 71
-declare -A run
+declare -A run first last
 
 finish() {
   local pid
-  for pid in "${run[@]}"; do kill "$pid" 2>/dev/null; done
+  trap '' INT TERM
+  for pid in "${run[@]}"; do kill "$pid" && kill -CONT "$pid"; done 2>/dev/null
   for pid in "${run[@]}"; do wait_gone "$pid"; done
   redis_stop
   rm -rf "$work"
 }
 trap finish EXIT
-trap 'exit 130' INT
+trap 'trap "" INT; exit 130' INT
 trap 'exit 143' TERM
 
 fail() {
@@ -30,7 +31,7 @@ fail() {
 }
 
 seconds() { printf '%d.%d s' $(($1 / 1000)) $(($1 % 1000 / 100)); }
-say() { printf '%6s  %-6s  %s\n' "$(seconds $(($(now_ms) - began)))" "$1" "$2"; }
+say() { printf '%6s  %-6s  %s\n' "$(seconds $((${EPOCHREALTIME/[.,]/} / 1000 - began)))" "$1" "$2"; }
 heading() { printf '\n%s\n' "$1"; }
 
 # start HOST: runs the job under the lock, in the background.
@@ -41,10 +42,14 @@ start() {
   run[$1]=$!
 }
 
-# The first and the last time at which a host's job was working, in milliseconds.
-first() { head -1 "$1.log"; }
-last() { tail -1 "$1.log"; }
-has_worked() { (($(last "$1") - $(first "$1") >= $2)); }
+# read_log HOST: notes when the host's job was first and last seen working, in milliseconds.
+read_log() {
+  local times
+  mapfile -t times <"$1.log"
+  first[$1]=${times[0]} last[$1]=${times[-1]}
+}
+
+has_worked() { read_log "$1" && ((last[$1] - first[$1] >= $2)); }
 has_waiter() { rlock --status backup | grep -q 'waiting  *1'; }
 
 two_hosts() {
@@ -94,7 +99,8 @@ server_dies() {
   wait "${run[host-b]}"
   status=$?
   unset 'run[host-b]'
-  margin=$((expiry - $(last host-b)))
+  read_log host-b
+  margin=$((expiry - last[host-b]))
   head -1 host-b.err | fold -sw 64 | while read -r line; do say host-b "$line"; done
   ((margin > 0)) || fail 'the job on host-b outlived its lease'
   ((status == 76)) || fail "rlock exited with $status instead of 76"
@@ -124,5 +130,6 @@ two_hosts
 long_job
 host_dies
 server_dies
-(($(last host-a) < $(first host-b))) || fail 'both hosts ran the job at the same time'
+read_log host-a
+((last[host-a] < first[host-b])) || fail 'both hosts ran the job at the same time'
 heading 'Checked: the two jobs never overlapped.'

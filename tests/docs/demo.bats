@@ -40,6 +40,19 @@ story() { sed -nE 's/.*(#f2cc60">|>\$)//p'; }
   is "$status ${lines[-1]}" '1 demo: the job on host-b was not stopped'
 }
 
+@test "Ctrl-C ends the demo, and leaves no job and no directory" {
+  local job
+  mkdir "$T/tmp"
+  bg env --default-signal TMPDIR="$T/tmp" setsid bash "$DEMO/demo.sh" >"$T/out"
+  wait_line "$T/out" outlasts
+  job=$(cat "$T"/tmp/*/host-a.pid)
+  wait_until 20 not kill -INT -- "-$PID"
+  ended "$PID"
+  is "$status" 130
+  wait_gone "$job"
+  is "$(ls "$T/tmp")" ''
+}
+
 @test "without a server, the demo says how to install one" {
   local tool
   mkdir "$T/path"
