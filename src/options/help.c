@@ -45,7 +45,7 @@ append_help_row(struct buf *out, const struct option_def *def, bool aliases)
 	"usage: rlock [options] -k KEY [--] COMMAND [ARG...]\n" \
 	"       rlock [options] -k KEY NUMBER\n"
 #define PURPOSE \
-	"Lock a command, or a script's descriptor (as in flock 9), on Redis or Valkey.\n"
+	"Run a command, or part of a script (as in flock 9), under a Redis/Valkey lock.\n"
 #define EXAMPLES \
 	"\n" \
 	"  rlock -k nightly -n ./backup.sh        skip it if it is already running\n" \
