@@ -21,7 +21,9 @@ jobs:
   publish:
     needs: test
     runs-on: ubuntu-latest
-    container: buildpack-deps:trixie # the Debian package depends on this version's libraries
+    container:
+      image: buildpack-deps:trixie # the Debian package depends on this version's libraries
+      options: --init
     timeout-minutes: 30
     permissions:
       contents: write
@@ -32,6 +34,7 @@ jobs:
           persist-credentials: false
       - run: make deps-packages
       - run: make -j4 release
+      - run: make demo RLOCK=build/static-amd64/rlock # a smoke test of the static binary
       - run: make publish
         env:
           GH_REPO: ${{ github.repository }}
