@@ -246,8 +246,9 @@ cleans_up_in_background() {
 
 in_interactive_shell() {
   local older child shell=${SH/zsh/zsh -f +Z}
+  # BusyBox's default prompt contains the directory, and a long one would wrap the typed lines.
   # shellcheck disable=SC2086 # it is several words
-  pty_open env HISTFILE= ENV= ${shell/bash/bash --norc --noediting} -i
+  pty_open env PS1='> ' HISTFILE= ENV= ${shell/bash/bash --norc --noediting} -i
   types 'exec 9>$T/file; sh -c "$SH_HOLD" $T/older &'
   older=$(wait_pidfile "$T/older")
   types '$RLOCK -k $K --kill-after 0.1 9; sh -c "$SH_HOLD" $T/child'
