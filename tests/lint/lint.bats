@@ -113,3 +113,14 @@ END
   try python3 -I -B "$RLOCK_TESTS/lint/and_lists.py" tests/x.bats
   [[ $status == 1 && $output == *'cannot be parsed'* ]]
 }
+
+@test "lint reports trailing spaces and unfinished work, but not in binary files" {
+  mkdir -p man
+  printf 'good\nspace \nFIX%s\n' ME >README.md
+  printf '\0 \n' >man/binary
+  RLOCK_BUILD=build CHECK_PARTS=x try to_files bash "$RLOCK_TESTS/lint/lint.sh" --only none </dev/null
+  is "$(grep -A1 'no trailing' "$T/out")" $'FAILED  no trailing blanks\n  README.md:2:space '
+  said "$T/out" '^FAILED  no left-over words'
+  said "$T/out" '^  README.md:3:FIX'
+  unsaid man/binary "$T/out"
+}

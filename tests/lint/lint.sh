@@ -39,7 +39,7 @@ mapfile -t bats < <(find tests -name '*.bats' | sort)
 # complete.bash is a program, which no test loads.
 mapfile -t test_libraries < <(find tests -name '*.bash' ! -name complete.bash | sort)
 mapfile -t lua < <(find src/scripts -name '*.lua' | sort)
-mapfile -t text < <(find Makefile action.yml README.md CHANGELOG.md LICENSE .ci .github src man \
+mapfile -t text_files < <(find Makefile action.yml README.md CHANGELOG.md LICENSE .ci .github src man \
   tests completions .clang-format .editorconfig .gitignore -type f \
   ! -name '*.pyc' 2>/dev/null | sort)
 mapfile -t python < <(find tests -name '*.py' | grep -vxFf tests/lint/old-python.txt | sort)
@@ -89,11 +89,11 @@ lua_syntax() {
   return "$status"
 }
 
-trailing_blanks() { grep -nE '[[:blank:]]+$' "${text[@]}"; }
+trailing_blanks() { grep -nIE '[[:blank:]]+$' "${text_files[@]}"; }
 
 # The brackets keep this file out of its own findings.
 left_over_words() {
-  grep -nE '(^|[^[:alnum:]_])(TOD[O]|FIXM[E]|XX[X])($|[^[:alnum:]_])' "${text[@]}"
+  grep -nIE '(^|[^[:alnum:]_])(TOD[O]|FIXM[E]|XX[X])($|[^[:alnum:]_])' "${text_files[@]}"
 }
 
 # A test waits for a fact (tests/lib/wait.bash), it does not sleep.
