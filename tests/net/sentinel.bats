@@ -119,8 +119,12 @@ _know_all() {
 }
 
 @test "a replica is not used, even if a Sentinel names it as the primary" {
-  deploy
-  sentinel liar "${REPLICAS[0]}"
+  node primary
+  PRIMARY=$PORT
+  node replica --replicaof 127.0.0.1 "$PRIMARY"
+  wait_until 15 _replicas 1
+  # Start no other Sentinels: rlock would discover them, and they would outvote this one.
+  sentinel liar "$PORT"
   try to_files rl -u "sentinel://127.0.0.1:$PORT/prim" --connect-timeout 0.6 -- touch "$T/ran"
   is "$status" 69
   said "$T/err" 'no longer the primary'
