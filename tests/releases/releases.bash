@@ -12,6 +12,7 @@ RELEASES=(
   1053dab
   f4e7003
   4374054
+  bda4ce5
 )
 
 # shellcheck source=tests/lib/rlock.bash
