@@ -117,12 +117,49 @@ members_resume(const struct members *m)
 
 /* --- signaling members ---------------------------------------------------- */
 
-/* The front is an orphan, so its parent adopts the script's orphans, too. */
-static pid_t
+/* The process whose new children rlock takes for orphans of the members. */
+struct adopter {
+	pid_t pid; /* -1 if rlock must guess no orphans */
+	/* The adopter's child from which the script descends, if the adopter may start its next
+	 * command once that child has ended; otherwise 0. */
+	pid_t awaited;
+};
+
+static const struct adopter NO_ADOPTER = { .pid = -1 };
+
+/*
+ * The front is an orphan, so its parent adopts the script's orphans, too.
+ *
+ * An adopter in the script's session may be a shell, such as process 1 of a container that runs
+ * "job.sh || alert".  The script's death makes it start a child, which looks like an orphan.
+ */
+static struct adopter
 find_adopter(const struct members *m)
 {
-	return getppid() == m->front ? process_read(m->front).parent :
-				       getppid();
+	const struct process *script = m->table.processes;
+	struct adopter a = { .pid = getppid() };
+	struct process_table ancestors;
+	size_t i;
+
+	if (a.pid == m->front)
+		a.pid = process_read(m->front).parent;
+	if (m->table.count == 0 ||
+	    process_read(a.pid).session != script->session)
+		return a;
+
+	ancestors = process_table_read_ancestors(script->parent);
+	for (i = 0; i < ancestors.count; i++)
+		if (ancestors.processes[i].parent == a.pid)
+			a.awaited = ancestors.processes[i].pid;
+	free(ancestors.processes);
+	return a.awaited != 0 ? a : NO_ADOPTER;
+}
+
+static bool
+has_adopted(struct adopter a, const struct process *p)
+{
+	return p->parent == a.pid &&
+	    (a.awaited == 0 || process_read(a.awaited).state != PROCESS_ENDED);
 }
 
 /* Has p been started by the member at `index`, or by one after it? */
@@ -138,12 +175,12 @@ has_parent_from(const struct members *m, size_t index, const struct process *p)
 /*
  * Add the children that the member at `index` forked after rlock had listed its children.  If the
  * signal has killed the member, /proc no longer links them to it, so try each process ID in (from,
- * to].  A child of `adopter` in the member's session counts as the member's orphan; pass -1 to add
- * no orphans.  Returns the highest ID in the range that is in use, or `from`.
+ * to].  A child of `adopter` in the member's session counts as the member's orphan.
+ * Returns the highest ID in the range that is in use, or `from`.
  */
 static pid_t
 add_last_children(struct members *m, size_t index, pid_t from, pid_t to,
-    pid_t adopter)
+    struct adopter adopter)
 {
 	pid_t session = m->table.processes[index].session, last = from;
 	struct process p;
@@ -154,7 +191,7 @@ add_last_children(struct members *m, size_t index, pid_t from, pid_t to,
 		if (p.state == PROCESS_ENDED)
 			continue;
 		last = from;
-		is_orphan = p.parent == adopter && p.session == session;
+		is_orphan = p.session == session && has_adopted(adopter, &p);
 		if (!p.is_thread &&
 		    (has_parent_from(m, index, &p) || is_orphan))
 			add_if_new(m, p.pid);
@@ -180,14 +217,15 @@ wait_while_blocked(pid_t pid, int signal, int64_t until)
 struct descendants_count
 members_signal(struct members *m, int signal)
 {
-	pid_t pid, from = process_newest_pid(), before,
-		   adopter = find_adopter(m);
+	pid_t pid, from = process_newest_pid(), before;
+	struct adopter adopter;
 	struct descendants_count count = { 0 };
 	int64_t until;
 	bool has_trap, may_fork;
 	size_t i;
 
 	(void)members_update(m);
+	adopter = find_adopter(m);
 	until = system_now_plus(BLOCKED_MAX_MS);
 	for (i = 0; i < m->table.count; i++, from = before) {
 		pid = m->table.processes[i].pid;
@@ -196,7 +234,8 @@ members_signal(struct members *m, int signal)
 		/* A new orphan may belong to an unrelated program.  To avoid signaling it, first add
 		 * the processes whose parent is a member.  A later orphan counts only if this member
 		 * could have forked it: the member is the first one, or is not asleep. */
-		from = add_last_children(m, i, from, process_newest_pid(), -1);
+		from = add_last_children(m, i, from, process_newest_pid(),
+		    NO_ADOPTER);
 		may_fork = i == 0 || process_read(pid).is_active;
 		before = process_newest_pid();
 		count.children++;
@@ -208,9 +247,9 @@ members_signal(struct members *m, int signal)
 		 * any new orphan may be such a command. */
 		(void)add_last_children(m, i, from,
 		    has_trap ? before : process_newest_pid(),
-		    may_fork ? adopter : -1);
+		    may_fork ? adopter : NO_ADOPTER);
 		if (has_trap)
-			adopter = -1;
+			adopter = NO_ADOPTER;
 	}
 	return count;
 }

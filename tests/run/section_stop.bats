@@ -93,6 +93,19 @@ END
   said "$T/trace" INJECTED
 }
 
+@test "the next command of a container's entry script gets no signal" {
+  local job cpu
+  needs_root
+  script a "$OPEN; ${TAKE/9/--max-run 0.1 9}; sleep 30"
+  # On one processor, the entry script runs before rlock has finished its round of signals.
+  cpu=$(sed -n 's/^Cpus_allowed_list:\t\([0-9]*\).*/\1/p' /proc/self/status)
+  for job in 'dash "$T/a"' '(dash "$T/a" || exit)'; do
+    try to_files taskset -c "$cpu" "${UNSHARE[@]}" -pf --mount-proc setsid dash -c \
+      "for i in 1 2 3; do $job || sleep 0.1; echo \$?; done; \"\$RLOCK\" -k \$K true"
+    is "$(xargs <"$T/out") $(grep -c max-run "$T/err")" '0 0 0 3'
+  done
+}
+
 @test "an orphan is found and signaled, even if its copy has another number" {
   local same other
   script b 'trap "reach $1.told; exit" TERM; reach $1; await never'
