@@ -146,6 +146,10 @@ set_command_to_run(struct config *cfg, struct fault *fault)
 	if (cfg->shell_command == NULL)
 		return fault_set_advised(fault, FAULT_USAGE, "missing COMMAND",
 		    "example: rlock -k NAME ./job.sh");
+	if (mistake_has_bash_redirection(shell, cfg->shell_command))
+		buf_printf(&cfg->warnings,
+		    "option -c: /bin/sh is dash, where '&>' starts the job in the background, so it runs without the lock (write '>FILE 2>&1', or use bash -c instead of -c)%c",
+		    '\0');
 	cfg->command = cfg->owned_command;
 	cfg->command[0] = shell;
 	cfg->command[1] = option;

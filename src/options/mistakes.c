@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "options/mistakes.h"
 
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -178,4 +180,54 @@ mistake_add_command_hint(const char *command, struct fault *fault)
 		advice = CRLF_ADVICE;
 	if (advice != NULL)
 		fault_advise(fault, "%s", advice);
+}
+
+/* Returns the length of the shell syntax at `at` that hides operators: an escape, a quoted text or a
+ * comment.  "&&" counts, too, because "&&>" contains no "&>".  Otherwise returns 1. */
+static size_t
+length_to_skip(const char *at, bool begins_word)
+{
+	size_t len = 1;
+
+	if ((at[0] == '\\' && at[1] != '\0') || strncmp(at, "&&", 2) == 0)
+		return 2;
+	if (at[0] == '#' && begins_word)
+		return strcspn(at, "\n");
+	if (at[0] != '\'' && at[0] != '"')
+		return 1;
+
+	for (; at[len] != '\0' && at[len] != at[0]; len++)
+		if (at[0] == '"' && at[len] == '\\' && at[len + 1] != '\0')
+			len++;
+	return at[len] == '\0' ? len : len + 1;
+}
+
+/* The search ends where a here-document begins, since that may be a script for bash. */
+static bool
+has_unquoted(const char *string, const char *wanted)
+{
+	bool begins_word = true, has_here_document = false;
+	const char *at = string;
+	size_t len;
+
+	while (*at != '\0' && !(*at == '\n' && has_here_document)) {
+		if (strncmp(at, wanted, strlen(wanted)) == 0)
+			return true;
+		if (strncmp(at, "<<", 2) == 0)
+			has_here_document = true;
+
+		len = length_to_skip(at, begins_word);
+		begins_word = strchr(" \t\n;&|(", *at) != NULL;
+		at += len;
+	}
+	return false;
+}
+
+bool
+mistake_has_bash_redirection(const char *shell, const char *string)
+{
+	char path[PATH_MAX];
+
+	return has_unquoted(string, "&>") && realpath(shell, path) != NULL &&
+	    span_ends_with(span_from_text(path), "/dash");
 }

@@ -29,4 +29,7 @@ int mistake_explain_missing_key(char *const *command, struct fault *fault);
  * that name looks like a line for the shell, or like a part of the options. */
 void mistake_add_command_hint(const char *command, struct fault *fault);
 
+/* Would `shell` take a "&>" in this string for "&" and ">", and so start a background job? */
+bool mistake_has_bash_redirection(const char *shell, const char *string);
+
 #endif

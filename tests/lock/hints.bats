@@ -172,3 +172,27 @@ with_file() { # STATUS PATTERN LINES...
   try to_files "${UNSHARE[@]}" -n env -u RLOCK_URL RLOCK_CONFIG="$T/conf" "$RLOCK" -n -k x -- true
   refused 69 "$T/conf has no url"
 }
+
+# shellcheck disable=SC2016 # for the shell of -c
+@test "-c warns about an unquoted &> under dash, even without a terminal, and still runs the string" {
+  local string
+  [[ $(realpath /bin/sh) == */dash ]] || skip '/bin/sh is not dash'
+  for string in ': &>/dev/null' ':&>>/dev/null' ": \"'\\\"\" '\\' \$# &>/dev/null" $'# it\'s\n: &>/dev/null'; do
+    SHELL=/bin/bash says 7 "/bin/sh is dash, where '&>'.*without the lock.*bash -c" -k "$K" -c "$string; exit 7"
+  done
+  for string in ": '&>'" ': "\"&>"' ': \&>/dev/null' ': &&>/dev/null' ': & >/dev/null 2>&1' ': # &>' \
+    $': <<END\n&>\nEND'; do
+    try rl -c "$string"$'\nexit 7'
+    is "$string: $status $output" "$string: 7 "
+  done
+}
+
+# shellcheck disable=SC2016 # for the shell within
+@test "-c does not warn about &> if /bin/sh is bash" {
+  needs_root
+  mkdir "$T/bin"
+  cp "$BASH" "$T/bin/bash"
+  ln -s bash "$T/bin/sh"
+  try "${UNSHARE[@]}" -m sh -c 'mount --bind "$T/bin" /bin && exec "$RLOCK" -k "$K" -c "exit 7 &>/dev/null"'
+  is "$status $output" '7 '
+}
