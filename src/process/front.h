@@ -77,6 +77,7 @@ struct front {
 	pid_t			 job_group;	/* the front's process group: the shell
 						   job that contains rlock */
 	pid_t			 worker;
+	int			 terminal_fd;	/* in the worker: the controlling terminal, or -1 */
 	int			 fd;		/* the socket to the other process, or
 						   -1 */
 	struct loop_watch	 watch;		/* waits for messages on fd */

@@ -61,18 +61,15 @@ supervisor_check_within(struct supervisor *s, int64_t ms)
 
 /* --- stopping ------------------------------------------------------------- */
 
-bool
+void
 supervisor_signal(struct supervisor *s, int signal)
 {
-	bool asks_to_end = system_signal_asks_to_end(signal);
-
 	if (signal == SIGCONT)
 		supervisor_resume(s);
 	else
 		s->type->signal(s->processes, signal);
-	if (asks_to_end && !s->paused)
+	if (system_signal_asks_to_end(signal) && !s->paused)
 		s->type->signal(s->processes, SIGCONT);
-	return asks_to_end;
 }
 
 bool
@@ -104,6 +101,12 @@ supervisor_kill_later(struct supervisor *s, int signal, int64_t kill_at)
 		supervisor_kill(s);
 	else if (kill_at < s->kill_timer.at)
 		loop_timer_set(s->loop, &s->kill_timer, kill_at);
+}
+
+bool
+supervisor_is_stopping(const struct supervisor *s)
+{
+	return s->killed || s->stop_signal != 0;
 }
 
 /* --- pausing -------------------------------------------------------------- */
