@@ -24,7 +24,7 @@ check quick: TEST_JOBS = $(call given-or,$(JOBS) * $(if $(SAN),2,4))
 RUN_TESTS = $(EXPORT) JOBS=$(TEST_JOBS) bash tests/lib/run-tests.sh
 
 # What `make check` runs, and what that needs.
-CHECK_PARTS = net releases run lock docs script $(if $(SAN),,sim) unit
+CHECK_PARTS = endings net releases run lock docs script $(if $(SAN),,sim) unit
 CHECK_NEEDS = $(B)/rlock $(UNITS) $(PROGS) $(B)/chaos/jump.so $(if $(SAN),,$(SIMS))
 # What `make check-slow` runs: slow tests, those of the tools, and each file that reads LARGE.
 SLOW_PARTS  = slow lint chaos $(shell cd tests && grep -lw LARGE */*.bats)

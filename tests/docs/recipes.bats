@@ -70,43 +70,37 @@ example_with() { manual_examples "$1" | tr '\0' '\n' | grep -F -- "$2"; }
 # released: no lock is left; what guards leave behind may be.
 released() { is "$(r --raw keys 'lock:*')" ''; }
 
-@test "a section: it ends with the script, although a daemon has a copy, and a loss ends the script" {
+@test "a section: it begins after the build, keeps the exit status, and a loss ends the script" {
   local name
   recipe section.sh | install -m 755 /dev/stdin section.sh
   for name in build migrate deploy; do
     here "$name.sh" 'rlock --status deploy:prod >/dev/null; echo "${0##*/} $?" >>"$T/ran"'
   done
-  echo 'sleep 30 >/dev/null 2>&1 3>&- & echo $! >"$T/daemon"; exit 7' >>deploy.sh
+  echo 'exit 7' >>deploy.sh
   try ./section.sh
   is "$status" 7
   released
-  kill "$(<"$T/daemon")"
   ran_since $'build.sh 1\nmigrate.sh 0\ndeploy.sh 0'
   here migrate.sh 'rlock --break deploy:prod; exec sleep 30'
   try ./section.sh
-  is "$status" 143
+  is "$status" 1
   ran_since 'build.sh 1'
 }
 
-@test "a section in a unit: a loss gives 76, and SIGTERM to all its processes ends it by that signal" {
-  local shell child
-  recipe unit-section.sh >unit.sh
-  here sync.sh 'echo $$ >"$T/child"; exec sleep 30'
-  for shell in dash bash; do
-    bg "$shell" -e unit.sh 2>"$T/err"
-    wait_file "$T/child"
-    rm "$T/child"
-    rlock --break sync 2>/dev/null
-    ended "$PID"
-    is "$shell $status" "$shell 76"
-    bg "$shell" -e unit.sh 2>"$T/err"
-    child=$(wait_pidfile "$T/child")
-    rm "$T/child"
-    kill -TERM "$PID" "$child"
-    ended "$PID"
-    is "$shell $status" "$shell 143"
-    released
-  done
+@test "a script in a unit: a loss gives 76, and SIGTERM ends it by that signal" {
+  stand_in syncer 'echo $$ >"$T/child"; exec sleep 30'
+  bg sh -c "exec $(start_of sync.service | sed 's/ KillMode.*//')" 2>"$T/err"
+  wait_file "$T/child"
+  rm "$T/child"
+  rlock --break sync 2>/dev/null
+  ended "$PID"
+  is "$status" 76
+  bg sh -c "exec $(start_of sync.service | sed 's/ KillMode.*//')" 2>"$T/err"
+  wait_file "$T/child"
+  kill -TERM "$PID"
+  ended "$PID"
+  is "$status" 143
+  released
 }
 
 @test "one machine: builds start in the order of their arrival, and --status shows them" {
@@ -441,6 +435,16 @@ pool_setup() {
   crontab_line whole-line dump
   is "$(cat shared.sql)" data
   ran_since 'upload dump shared.sql'
+}
+
+@test "cron: a dump that fails in a pipeline is repeated by the next host" {
+  needs_faketime
+  stand_in dump 'exit 3'
+  try crontab_line pipefail dump
+  is "$status" 3
+  stand_in dump 'echo data'
+  crontab_line pipefail dump
+  is "$(zcat dump.gz)" data
 }
 
 @test "cron: the next attempt has to wait, and a warning of rsync is a success" {
@@ -814,5 +818,5 @@ step() { CI=true sh -e -c "$1"; }
     grep -qE -- "(recipe|unit|start_of|crontab_line|for name in.*) .*$name|\\\$kind-jobs" "$BATS_TEST_FILENAME" \
       "$RLOCK_TESTS"/pipelines/*.bats || { echo "no test: $name"; return 1; }
   done
-  is "$(recipe_names | wc -l)" 45
+  is "$(recipe_names | wc -l)" 46
 }

@@ -140,31 +140,6 @@ counter() {
   is "$status" 143
 }
 
-@test "TERM: the whole group ends, and the key goes only after the last of it" {
-  bg "$RLOCK" -k "$K" --kill-after 20 -- sh -c '
-    true; sleep 30 &
-    echo $! >"$0/a.pid"
-    perl -e "\$SIG{TERM} = sub { open F, q(>), qq($0/term); };
-      open F, q(>), qq($0/b.new); print F qq(\$\$\n); close F; rename qq($0/b.new), qq($0/b.pid);
-      for (1 .. 1000) { exit if -e qq($0/go); select undef, undef, undef, 0.01 }" &
-    wait' "$T"
-  local rlock=$PID a b
-  a=$(wait_pidfile "$T/a.pid")
-  b=$(wait_pidfile "$T/b.pid")
-  kill -TERM "$rlock"
-  wait_gone "$a"
-  wait_until 10 test -e "$T/term"
-  pass_ms 100
-  alive "$b"
-  alive "$rlock"
-  is_key
-  touch "$T/go"
-  ended "$rlock"
-  is "$status" 143
-  not alive "$b"
-  no_key
-}
-
 @test "a shell's loop ends at once, its child with it" {
   bg "$RLOCK" -k "$K" --kill-after 20 -- bash -c \
     'echo $$ >"$0"; while :; do sleep 30; done' "$T/pid"

@@ -39,14 +39,6 @@ frees_despite_a_daemon() {
   in_each_shell frees_despite_a_daemon '<'
 }
 
-@test "a container that ends with the script leaves no lock" {
-  needs_root
-  : >"$T/file"
-  script a "exec 9<\"\$T/file\"; $TAKE; sleep 0.1; \"\$RLOCK\" --unlock 9"
-  "${UNSHARE[@]}" -pf --mount-proc sh -c 'dash "$0"; exit' "$T/a"
-  no_key
-}
-
 @test "a descriptor can be locked and unlocked again and again" {
   script a "$OPEN"'; for i in $(seq 80); do "$RLOCK" -k "$K" -n 9 && "$RLOCK" --unlock 9 || exit; done
     ! grep lock: /proc/$$/fdinfo/9'

@@ -1,0 +1,30 @@
+#!/usr/bin/env bats
+# The table of endings (endings.bash) on a server.
+
+load endings
+
+setup_file() { redis_start --tcp; }
+teardown_file() { redis_stop; }
+setup() { rlock_setup; }
+
+@test "a wrapped command keeps its lock until its work has ended, however it ends" { on_server wrapped; }
+
+@test "a string of -c keeps its lock until its work has ended, however it ends" { on_server string; }
+
+@test "a nested run keeps its lock until its work has ended, however it ends" { on_server nested; }
+
+@test "a section in bash keeps its lock until its work has ended, however it ends" { on_server readme_bash; }
+
+@test "a section in dash keeps its lock until its work has ended, however it ends" { on_server recipe_dash; }
+
+@test "a Python block keeps its lock until its work has ended, however it ends" { on_server python; }
+
+@test "a GitLab job keeps its lock until its work has ended, however it ends" { on_server gitlab; }
+
+@test "a job that ends together with its container leaves no lock" {
+  local row
+  needs_root
+  for row in wrapped string nested readme_bash recipe_dash python gitlab; do
+    cells "$row" container
+  done
+}
