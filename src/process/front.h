@@ -14,6 +14,8 @@
  * lock before the lease expires, the front kills the worker and the command.  If the
  * front dies, the worker kills the command and then releases the lock.
  *
+ * At a terminal, the front forks a second child for the worker to use: see process/listener.
+ *
  * Both processes share some memory.  It contains the time at which the front has to kill the
  * command.  The worker sets this time, and the front can read it even if the worker hangs.  Signals
  * and requests are sent as messages on a socket.
@@ -52,7 +54,8 @@ enum front_event {
 };
 
 /* signal and from_process are for FRONT_SIGNAL.  from_process is true if a process has sent the
- * signal, and false if the kernel has, for example because of Ctrl-C. */
+ * signal, and false if the kernel has, for example because of Ctrl-C, or if an outer run has passed
+ * such a key on. */
 typedef void (*front_fn)(void *arg, enum front_event event, int signal,
     bool from_process);
 
@@ -78,6 +81,7 @@ struct front {
 						   job that contains rlock */
 	pid_t			 worker;
 	int			 terminal_fd;	/* in the worker: the controlling terminal, or -1 */
+	int			 listener_fd;	/* in the worker: the socket to the listener, or -1 */
 	int			 fd;		/* the socket to the other process, or
 						   -1 */
 	struct loop_watch	 watch;		/* waits for messages on fd */
@@ -95,6 +99,7 @@ struct front {
 	/* The worker's end of the socket.  The front keeps it open, too.  Otherwise the worker's
 	 * exit would wake the front twice: by closing the socket, and by SIGCHLD. */
 	int			 worker_fd;
+	pid_t			 listener;	/* or 0 */
 	struct loop		*loop;
 	const struct front_hooks *hooks;	/* NULL, unless the caller sets it */
 	struct loop_timer	 kill_timer;
@@ -111,12 +116,13 @@ struct front {
  * report a crash, such as SIGSEGV.
  *
  * The front reads kill_at for the first time at check_at.  The worker has to wake the front
- * only if it sets kill_at to an earlier time, which is rare.
+ * only if it sets kill_at to an earlier time, which is rare.  has_command is false for a section,
+ * which needs no terminal.
  *
  * Returns the worker's process ID in the front, 0 in the worker, or -1 with a FAULT_SYSTEM.
  */
 pid_t front_fork_worker(struct front *f, struct front_memory *memory, int64_t check_at,
-    struct fault *fault);
+    bool has_command, struct fault *fault);
 
 /* --- for the front --- */
 
