@@ -18,7 +18,7 @@ SERVER_ENDINGS=(stop outage loss)
 # caveat ROW ENDING: for a cell in which the next run can start too early, prints the manual's warning.
 caveat() {
   case $1:$2:$RLOCK_URL in
-  nested:kill:local:*) echo 'is free a moment before the command is gone' ;;
+  nested:kill:local:*) echo 'is free a moment before the command has ended' ;;
   *:loss:*) echo 'A new run may then start before the first command is stopped' ;;
   esac
 }
@@ -139,7 +139,7 @@ end_cell() {
 }
 
 cell() { # ROW ENDING
-  local next warning
+  local next warning status
   export ROW=$1 ENDING=$2 T=$T/$1.$2 RLOCK_PREFIX=$1.$2:
   mkdir "$T"
   cd "$T" || return

@@ -15,7 +15,7 @@ setup() {
   cat >step <<'END'
 $SIG{$_} = sub {} for qw(HUP INT USR1), @ARGV;
 open my $f, ">", "step.pid"; print $f "$$\n"; close $f;
-sleep 1 until time > $^T + 40;
+until (time > $^T + 40) { sleep 1 }
 END
 }
 
