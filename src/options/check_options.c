@@ -148,7 +148,7 @@ set_command_to_run(struct config *cfg, struct fault *fault)
 		    "example: rlock -k NAME ./job.sh");
 	if (mistake_has_bash_redirection(shell, cfg->shell_command))
 		buf_printf(&cfg->warnings,
-		    "option -c: /bin/sh is dash, where '&>' starts the job in the background, so it runs without the lock (write '>FILE 2>&1', or use bash -c instead of -c)%c",
+		    "option -c: /bin/sh is dash, where '&>' starts the job in the background, so it runs without the lock (write '>FILE 2>&1' or '>>FILE 2>&1', or use bash -c instead of -c)%c",
 		    '\0');
 	cfg->command = cfg->owned_command;
 	cfg->command[0] = shell;

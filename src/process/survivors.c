@@ -164,15 +164,16 @@ signal_survivors(const struct survivors *s, int signal)
 	free(round.all.processes);
 }
 
-void
+bool
 survivors_stop(struct survivors *s, int signal, int64_t kill_at)
 {
 	if (s->state != SURVIVORS_NAMED)
-		return;
+		return false;
 
 	s->state = SURVIVORS_STOPPING;
 	s->next_state_at = kill_at;
 	signal_survivors(s, signal);
+	return true;
 }
 
 /* --- waiting for them ----------------------------------------------------- */

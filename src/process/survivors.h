@@ -58,7 +58,7 @@ void survivors_check_hangup(struct survivors *s);
 bool survivors_remain(struct survivors *s);
 
 /* Send the signal to the survivors, and SIGKILL at kill_at.  Unlike a stop of the whole command,
- * this spares detached processes.  It does nothing unless the state is SURVIVORS_NAMED. */
-void survivors_stop(struct survivors *s, int signal, int64_t kill_at);
+ * this spares detached processes.  Unless the state is SURVIVORS_NAMED, it only returns false. */
+bool survivors_stop(struct survivors *s, int signal, int64_t kill_at);
 
 #endif

@@ -101,6 +101,7 @@ waits_for_step() {
   at_prompt --kill-after 0.2
   interrupts
   presses '\x03'
+  sees 'sending SIGTERM to the remaining processes'
   sees 'SIGTERM.*sending SIGKILL'
   prompts 130
   not alive "$STEP"
