@@ -92,7 +92,7 @@ start_job() {
     pty_start
     types 'sh -c "$SH_HOLD" bystander.pid & disown'
     prompts 0
-    types "${RUNNER[*]} job"
+    types "for i in 1 2; do ${RUNNER[*]} job; touch went_on; break; done"
     return
     ;;
   outage)
@@ -167,6 +167,10 @@ cell() { # ROW ENDING
     is "$(<next.out)" after
   fi
   untouched bystander.pid
+  if [[ $ENDING == ctrl_c && $ROW != gitlab ]]; then # no loop runs a GitLab job
+    sees '\]> '
+    not test -e went_on
+  fi
   [[ $ENDING != daemon ]] || untouched daemon.pid
 
   end_cell

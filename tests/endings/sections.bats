@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The table of endings (endings.bash) for the other sections of the manual, and in the other shell.
-# Without LARGE, it has only the columns that show whether a section has both of its traps.
+# Without LARGE, it has only the columns that show whether a section has all its traps.
 
 load endings
 
@@ -11,7 +11,7 @@ setup() { rlock_setup; }
 rows() {
   local row
   for row; do
-    if [[ ${LARGE:-} ]]; then on_server "$row"; else cells "$row" daemon term_group; fi
+    if [[ ${LARGE:-} ]]; then on_server "$row"; else cells "$row" daemon term_group ctrl_c; fi
   done
 }
 
