@@ -15,8 +15,9 @@
 
 #define LOOK_AGAIN_NS 500000
 
-/* The highest verdict of its processes counts for a job.  UNSETTLED means: look again. */
-enum verdict { IDLE, UNSETTLED, BUSY };
+/* The highest verdict of its processes counts for a job.  UNSETTLED means: look again.  It outranks
+ * BUSY because zsh, for example, reads from a pipe while its next child is starting. */
+enum verdict { IDLE, BUSY, UNSETTLED };
 
 struct job {
 	const struct terminal *terminal;
@@ -139,7 +140,7 @@ judge_members(const struct job *job)
 	enum verdict verdict = members.count > 0 ? IDLE : BUSY, one;
 	size_t i;
 
-	for (i = 0; i < members.count && verdict != BUSY; i++) {
+	for (i = 0; i < members.count; i++) {
 		one = judge_process(job, &members.processes[i]);
 		verdict = MAX(verdict, one);
 		if (is_final_tee(job, &members.processes[i]))
