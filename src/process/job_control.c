@@ -348,6 +348,10 @@ job_control_resume_command(struct job_control *j)
 {
 	offer_terminal(j);
 	supervisor_resume(j->command->supervisor);
+
+	/* The pause may have interrupted a signal handler that is yet to suspend its program. */
+	if (asks_for_terminal(j->cause.signal))
+		note_cause(j, j->cause.signal, false);
 }
 
 /* --- demands that do not suspend the first process ------------------------ */

@@ -43,8 +43,10 @@ teardown() {
 
 @test "a program gets the terminal through a nested run" {
   local program
-  for program in ask like-docker like-top like-ssh 'timeout --foreground 30 ask'; do
+  for program in ask like-docker like-top like-ssh; do
     asks "lock lock2 $program | cat"
+    asks "lock lock2 timeout --foreground 30 $program | cat"
+    asks "lock -c 'lock2 $program && :' | cat"
   done
 }
 
