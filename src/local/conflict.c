@@ -181,8 +181,8 @@ is_ancestor(const struct process_table *ancestors, const struct lock *lock,
 	for (i = 0; f.valid && i < ancestors->count; i++)
 		if (p[i].pid == f.pid)
 			return (i > 0 &&
-				   strcmp(p[i - 1].name, PROCESS_WORKER_NAME) ==
-				       0) ||
+				   process_is_named(&p[i - 1],
+				       PROCESS_WORKER_NAME)) ||
 			    lock->is_below_section ||
 			    (p[i].pid != 1 && hides_its_descriptors(p[i].pid));
 	return false;

@@ -16,9 +16,9 @@
  *
  * At a terminal, the front forks a second child for the worker to use: see process/listener.
  *
- * Both processes share some memory.  It contains the time at which the front has to kill the
- * command.  The worker sets this time, and the front can read it even if the worker hangs.  Signals
- * and requests are sent as messages on a socket.
+ * The front and the worker share some memory.  It contains the time at which the front has to kill
+ * the command.  The worker sets this time, and the front can read it even if the worker hangs.
+ * Signals and requests are sent as messages on a socket.
  */
 #ifndef RLOCK_FRONT_H
 #define RLOCK_FRONT_H

@@ -4,7 +4,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -23,15 +22,9 @@ struct job {
 	const struct terminal *terminal;
 	struct process_table ancestors; /* the front comes first */
 	const struct process *top;	/* the oldest of them in the job */
-	const struct process
-	    *shell; /* its parent, or NULL if that is in another session */
+	/* the parent of `top`, or NULL if that is in another session */
+	const struct process *shell;
 };
-
-static bool
-is_named(const struct process *p, const char *name)
-{
-	return strcmp(p->name, name) == 0;
-}
 
 static bool
 may_be_pipe(pid_t pid, int fd)
@@ -49,7 +42,8 @@ may_be_pipe(pid_t pid, int fd)
 static bool
 is_final_tee(const struct job *job, const struct process *p)
 {
-	return is_named(p, "tee") && !may_be_pipe(p->pid, STDOUT_FILENO) &&
+	return process_is_named(p, "tee") &&
+	    !may_be_pipe(p->pid, STDOUT_FILENO) &&
 	    !terminal_suspends_writers(job->terminal);
 }
 
@@ -59,7 +53,7 @@ is_starting(const struct process *p)
 {
 	struct process parent = process_read(p->parent);
 
-	return p->is_fork || is_named(p, parent.name);
+	return p->is_fork || process_is_named(p, parent.name);
 }
 
 /* Some kernels never show what a process waits for.  The others show it a moment after the process
@@ -83,8 +77,9 @@ judge_process(const struct job *job, const struct process *p)
 	enum process_wait wait;
 
 	if (p->pid == job->ancestors.processes[0].pid ||
-	    p->state == PROCESS_ENDED || is_named(p, PROCESS_WORKER_NAME) ||
-	    is_named(p, PROCESS_LISTENER_NAME) || is_final_tee(job, p))
+	    p->state == PROCESS_ENDED ||
+	    process_is_named(p, PROCESS_WORKER_NAME) ||
+	    process_is_named(p, PROCESS_LISTENER_NAME) || is_final_tee(job, p))
 		return IDLE;
 	/* rlock could not pass Ctrl-C on to another user's process. */
 	if (p->has_threads || kill(p->pid, 0) == -1)
@@ -92,7 +87,7 @@ judge_process(const struct job *job, const struct process *p)
 	if (p->is_active)
 		return is_ancestor || is_starting(p) ? UNSETTLED : BUSY;
 	/* Without use_pty, sudo stays in the job, and waits in poll(2). */
-	if (is_ancestor && is_named(p, "sudo"))
+	if (is_ancestor && process_is_named(p, "sudo"))
 		return IDLE;
 
 	wait = process_read_wait(p->pid);
@@ -111,7 +106,7 @@ find_top_and_shell(struct job *job)
 	const struct process *end = p + job->ancestors.count;
 
 	while (p < end && getpgid(p->pid) == job->terminal->job_group &&
-	    !is_named(p, PROCESS_WORKER_NAME))
+	    !process_is_named(p, PROCESS_WORKER_NAME))
 		job->top = p++;
 	if (p < end && p->session == getsid(0))
 		job->shell = p;
@@ -121,7 +116,8 @@ find_top_and_shell(struct job *job)
 static bool
 may_lack_reader(const struct job *job)
 {
-	if (job->shell == NULL || is_named(job->shell, PROCESS_WORKER_NAME))
+	if (job->shell == NULL ||
+	    process_is_named(job->shell, PROCESS_WORKER_NAME))
 		return false;
 	if (!may_be_pipe(getpid(), STDOUT_FILENO) &&
 	    !may_be_pipe(getpid(), STDERR_FILENO))

@@ -4,7 +4,6 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -364,7 +363,7 @@ is_below_other_run(const struct job_control *j)
 	size_t i;
 
 	for (i = 0; i < t.count && t.processes[i].session == getsid(0); i++)
-		found |= strcmp(t.processes[i].name, PROCESS_WORKER_NAME) == 0;
+		found |= process_is_named(&t.processes[i], PROCESS_WORKER_NAME);
 	free(t.processes);
 	return found;
 }

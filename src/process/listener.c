@@ -137,7 +137,8 @@ listener_signal_own_group(int signal)
 	size_t i;
 
 	for (i = 0; i < group.count; i++)
-		if (strcmp(group.processes[i].name, PROCESS_LISTENER_NAME) == 0)
+		if (process_is_named(&group.processes[i],
+			PROCESS_LISTENER_NAME))
 			(void)sigqueue(group.processes[i].pid, signal,
 			    no_value);
 	free(group.processes);

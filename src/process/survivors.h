@@ -12,7 +12,7 @@
  *     ends otherwise, after Ctrl-C, Ctrl-\ or a hangup     yes
  *     ends otherwise, for example in a crash               no: that would block a failover
  *
- * SIGHUP is a hangup only if rlock's terminal is gone.  Otherwise it asks a daemon to reload.
+ * SIGHUP is a hangup only if rlock's terminal has closed.  Otherwise it asks a daemon to reload.
  *
  * A process is not a survivor if it has detached itself: it is in another session, as an ssh master
  * is, or ignores SIGHUP although rlock does not, as under nohup(1).  Neither are its descendants.
@@ -43,7 +43,7 @@ struct survivors {
 	pid_t			 pid;		/* one of the survivors, or 0 */
 	uint64_t		 forwarded;	/* a bit for each signal that the command got */
 	bool			 interrupted;	/* by Ctrl-C, Ctrl-\ or a hangup */
-	/* A recent SIGHUP was a hangup if the terminal is gone by this time; otherwise 0. */
+	/* A recent SIGHUP was a hangup if the terminal has closed by this time; otherwise 0. */
 	int64_t			 hangup_by;
 };
 
