@@ -7,7 +7,7 @@ _rlock_flags='-x -e --exclusive -s --shared -n --nonblock --nb --nonblocking
   --stop --break --doctor --unlock --json --tls-insecure -v --verbose -q --quiet -h --help -V --version'
 _rlock_valued='-k --key -t --ttl -j --slots -w --wait --timeout -r --retries
   --retry-delay --retry-max -E --conflict-exit-code --note --prefix --shard
-  -c --command --on-lost --on-unreachable --signal --kill-after --max-run --min-hold --once
+  -c --command --on-lost --on-unreachable --signal --signal-to --kill-after --max-run --min-hold --once
   --every --grace --attempts --overdue-after --history --once-exit-code
   -u --url --connect-timeout --command-timeout --password-file
   --tls-cacert --tls-cert --tls-key --tls-servername --replicas --token --report --metrics --log'
@@ -100,6 +100,7 @@ _rlock() {
   case $want in
   --on-unreachable) mapfile -t COMPREPLY < <(compgen -W 'fail skip run local' -- "$word") ;;
   --on-lost) mapfile -t COMPREPLY < <(compgen -W 'kill warn pause retake' -- "$word") ;;
+  --signal-to) mapfile -t COMPREPLY < <(compgen -W 'group main' -- "$word") ;;
   --signal)
     mapfile -t COMPREPLY < <(compgen -W \
       "$(compgen -A signal | sed -n 's/^SIG\([A-IK-Z]\)/\1/p')" -- "$word")

@@ -35,6 +35,8 @@
 
 enum config_on_lost { ON_LOST_KILL, ON_LOST_WARN, ON_LOST_PAUSE, ON_LOST_RETAKE };
 
+enum config_signal_to { SIGNAL_TO_GROUP, SIGNAL_TO_MAIN };
+
 enum config_unreachable {
 	UNREACHABLE_FAIL, UNREACHABLE_SKIP, UNREACHABLE_RUN, UNREACHABLE_LOCAL
 };
@@ -101,7 +103,8 @@ struct config {
 	enum config_on_lost on_lost;
 	enum config_unreachable on_unreachable;
 	int		 signal;	/* the signal sent to stop the command, before SIGKILL */
-	int64_t		 kill_after_ms;	/* the time between that signal and SIGKILL */
+	enum config_signal_to signal_to;
+	int64_t		 kill_after_ms;	/* the time between the first signal and SIGKILL */
 	int64_t		 max_run_ms;	/* stop the command after this time; 0: never */
 	int64_t		 min_hold_ms;	/* hold the lock for at least this long; 0: off */
 	int64_t		 once_ms;	/* skip the command for this long after a success; 0: off */

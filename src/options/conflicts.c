@@ -86,6 +86,8 @@ check_sections_and_jobs(const struct config *c, struct fault *fault)
 	    "--every cannot be used with a section, which has no exit status", "give rlock a command to run" },
 	{ section && c->on_unreachable == UNREACHABLE_SKIP,
 	    "--on-unreachable skip cannot be used with a section: the script would go on without the lock", "rlock exits with 69" },
+	{ section && c->signal_to == SIGNAL_TO_MAIN,
+	    "--signal-to main cannot be used with a section, which has no main process", "give rlock a command to run" },
 	{ section && text_is_same(c->report, "-"),
 	    "--report - cannot be used with a section, which ends after rlock has exited", "name a file, or use --json" },
 

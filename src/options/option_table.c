@@ -34,6 +34,9 @@ static const char *const on_lost_choices[] = { "kill", "warn", "pause", "retake"
 static const char *const unreachable_choices[] = { "fail", "skip", "run",
 	"local", NULL };
 
+/* The values of --signal-to, in the order of enum config_signal_to. */
+static const char *const signal_to_choices[] = { "group", "main", NULL };
+
 static const char *const log_choices[] = { "text", "json", NULL };
 
 static const int64_t no_wait_limit = CONFIG_INFINITY_MS, no_run_limit = 0;
@@ -141,6 +144,9 @@ const struct option_def option_table[] = {
 	{ GROUP_COMMAND, "", { "signal" }, "SIG",
 	    KIND_SIGNAL, AT(signal), 0, 0,
 	    .help = "signal that stops the command (TERM)"},
+	{ GROUP_COMMAND, "", { "signal-to" }, "TARGET",
+	    KIND_CHOICE, AT(signal_to), 0, 0, .choices = signal_to_choices,
+	    .help = "signal the group, or only the main process (group)"},
 	{ GROUP_COMMAND, "", { "kill-after" }, "DUR",
 	    KIND_DURATION, AT(kill_after_ms), 0, 0,
 	    .help = "time from the first signal to SIGKILL (5s)",

@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <stdlib.h>
 
+#include "util/process_table.h"
 #include "util/system.h"
 
 /* The minimum and maximum interval for checking that the processes are still paused. */
@@ -61,15 +62,44 @@ supervisor_check_within(struct supervisor *s, int64_t ms)
 
 /* --- stopping ------------------------------------------------------------- */
 
+static void
+resume_if_asked_to_end(struct supervisor *s, int signal)
+{
+	if (system_signal_asks_to_end(signal) && !s->paused)
+		s->type->signal(s->processes, SIGCONT);
+}
+
 void
 supervisor_signal(struct supervisor *s, int signal)
 {
+	s->withheld &= ~SIGNAL_BIT(signal);
 	if (signal == SIGCONT)
 		supervisor_resume(s);
 	else
 		s->type->signal(s->processes, signal);
-	if (system_signal_asks_to_end(signal) && !s->paused)
-		s->type->signal(s->processes, SIGCONT);
+	resume_if_asked_to_end(s, signal);
+}
+
+void
+supervisor_signal_first(struct supervisor *s, int signal)
+{
+	bool is_for_all = signal == SIGCONT ||
+	    system_signal_effect(signal) == SIGNAL_SUSPENDS;
+
+	if (is_for_all || !s->type->signal_first(s->processes, signal)) {
+		supervisor_signal(s, signal);
+		return;
+	}
+
+	s->withheld |= SIGNAL_BIT(signal);
+	resume_if_asked_to_end(s, signal);
+}
+
+void
+supervisor_signal_withheld(struct supervisor *s, int signal)
+{
+	if (signal != 0 && (s->withheld & SIGNAL_BIT(signal)) != 0)
+		supervisor_signal(s, signal);
 }
 
 bool

@@ -40,8 +40,10 @@ survivors_check_hangup(struct survivors *s)
 {
 	if (s->hangup_by == 0)
 		return;
-	if (terminal_is_gone(s->front->terminal_fd))
+	if (terminal_is_gone(s->front->terminal_fd)) {
 		s->interrupted = true;
+		supervisor_signal_withheld(s->supervisor, SIGHUP);
+	}
 
 	if (s->interrupted || system_now() >= s->hangup_by)
 		s->hangup_by = 0;

@@ -27,6 +27,8 @@ caveat() {
 
 example() { manual_examples rlock.1 | grep -zF -m1 -e "$1" | tr '\0' '\n'; }
 
+wrapped_example() { echo "exec $(readme_examples | grep -zF deploy.sh | tr -d '\0')"; }
+
 # The runner evaluates a job's lines in a subshell, and turns SIGTERM into an exit.
 gitlab_script() {
   echo "set -eo pipefail; trap 'exit 1' TERM"
@@ -39,7 +41,8 @@ form() {
   NEXT=(-k deploy:prod) RUNNER=(dash)
   [[ $1 != *_bash ]] || RUNNER=(bash)
   case $1 in
-  wrapped) echo "exec $(readme_examples | grep -zF deploy.sh | tr -d '\0')" ;;
+  wrapped) wrapped_example ;;
+  main) wrapped_example | sed -n 's/rlock -k [^ ]*/& --signal-to main/p' ;;
   string) NEXT=(-k stats); echo "exec $(example collect.sh)" ;;
   nested) NEXT=(-k build); echo "exec $(recipe urgent | grep ordinary)" ;;
   readme_*) NEXT=(-k deploy); readme_session 'exec 9>' ;;
@@ -108,7 +111,7 @@ start_job() {
 }
 
 # SIGTERM to a script does not reach its children.
-after_term() { [[ $ROW != @(wrapped|string|nested) ]] || wait_line signals TERM; }
+after_term() { [[ $ROW != @(wrapped|main|string|nested) ]] || wait_line signals TERM; }
 
 interrupt_job() {
   case $ENDING in

@@ -7,6 +7,8 @@ setup() { rlock_setup; }
 
 @test "a wrapped command keeps its local lock until its work has ended, however it ends" { on_this_host wrapped; }
 
+@test "--signal-to main keeps the local lock until the work has ended, however it ends" { on_this_host main; }
+
 @test "a string of -c keeps its local lock until its work has ended, however it ends" { on_this_host string; }
 
 @test "a nested run keeps its local lock until its work has ended, however it ends" { on_this_host nested; }

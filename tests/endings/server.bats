@@ -9,6 +9,8 @@ setup() { rlock_setup; }
 
 @test "a wrapped command keeps its lock until its work has ended, however it ends" { on_server wrapped; }
 
+@test "--signal-to main keeps the lock until the work has ended, however it ends" { on_server main; }
+
 @test "a string of -c keeps its lock until its work has ended, however it ends" { on_server string; }
 
 @test "a nested run keeps its lock until its work has ended, however it ends" { on_server nested; }
@@ -24,7 +26,7 @@ setup() { rlock_setup; }
 @test "a job that ends together with its container leaves no lock" {
   local row
   needs_root
-  for row in wrapped string nested readme_bash recipe_dash python gitlab; do
+  for row in wrapped main string nested readme_bash recipe_dash python gitlab; do
     cells "$row" container
   done
 }
