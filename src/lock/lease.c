@@ -13,7 +13,8 @@
 /* A release is repeated while the lease lasts, but no longer than this. */
 #define RELEASE_MAX_MS (10 * 60 * 1000)
 
-/* The limit after SIGTERM: the host may be shutting down, and retries would delay that. */
+/* The limit after SIGTERM: the host may be shutting down, and retries would delay that.
+ * It also limits how long lease_repeat_release keeps a container from ending. */
 #define SHORT_RELEASE_MS (10 * 1000)
 
 enum state {
@@ -55,7 +56,8 @@ struct lease {
 	struct release_args release;
 	enum lock_op op; /* LOCK_RELEASE_HELD or LOCK_RELEASE */
 	bool reported_repeating;
-	int64_t repeat_max_ms;
+	bool is_shortened; /* by lease_shorten_release */
+	int64_t release_began_at;
 	int64_t repeat_until; /* 0 if the release is not worth repeating */
 	struct loop_timer release_timeout;
 	enum lease_event result; /* how the release has ended */
@@ -378,12 +380,24 @@ waits_for_release(const struct lease *l)
 		(release_has_record(l) && !l->release.end.in_a_hurry));
 }
 
+static void
+limit_repeats_in_container(struct lease *l)
+{
+	int64_t limit_ms = l->is_shortened ? 0 : SHORT_RELEASE_MS;
+
+	if (l->cfg->main_of == MAIN_OF_CONTAINER)
+		l->repeat_until =
+		    MIN(l->repeat_until, l->release_began_at + limit_ms);
+}
+
 /* Stop waiting for the release.  If time is left, lease_repeat_release can retry it. */
 static void
 abandon_release(struct lease *l)
 {
-	bool repeats =
-	    !l->release.was_abandoned && system_now() < l->repeat_until;
+	bool repeats;
+
+	limit_repeats_in_container(l);
+	repeats = !l->release.was_abandoned && system_now() < l->repeat_until;
 
 	finish_release_and_report_soon(l,
 	    print_failure_unless_lost(l, repeats));
@@ -593,7 +607,6 @@ lease_new(struct client *client, lease_fn fn, void *arg)
 	l->outage = &client->outage;
 	l->fn = fn;
 	l->arg = arg;
-	l->repeat_max_ms = RELEASE_MAX_MS;
 	loop_timer_init(&l->next_timer, lease_on_timer, l);
 	loop_timer_init(&l->stop_timer, lease_on_stop_time, l);
 	loop_timer_init(&l->kill_timer, lease_on_kill_time, l);
@@ -686,6 +699,7 @@ void
 lease_release(struct lease *l, const struct run_end *options)
 {
 	int64_t now = system_now();
+	int64_t limit_ms = l->is_shortened ? SHORT_RELEASE_MS : RELEASE_MAX_MS;
 
 	note_least_time_left(l);
 	clear_timers(l);
@@ -703,12 +717,13 @@ lease_release(struct lease *l, const struct run_end *options)
 		return;
 	}
 	l->state = STATE_RELEASING;
+	l->release_began_at = now;
 	l->op = outage_is_lost(l->outage) && l->release.has_stopped ?
 	    LOCK_RELEASE :
 	    LOCK_RELEASE_HELD;
 	if (outage_ended_in_lease(l->outage) && l->backend->type->expires)
 		l->repeat_until =
-		    MIN(l->facts.times.expires_at, now + l->repeat_max_ms);
+		    MIN(l->facts.times.expires_at, now + limit_ms);
 	loop_timer_set(l->loop, &l->release_timeout, release_deadline(l, now));
 	l->fault.code = FAULT_NONE;
 	send_release(l);
@@ -733,9 +748,12 @@ lease_stop_waiting_for_release(struct lease *l)
 void
 lease_shorten_release(struct lease *l)
 {
-	l->repeat_max_ms = SHORT_RELEASE_MS;
+	l->is_shortened = true;
 	l->repeat_until =
 	    MIN(l->repeat_until, system_now_plus(SHORT_RELEASE_MS));
+	if (l->release.was_abandoned)
+		limit_repeats_in_container(l);
+
 	if (l->state == STATE_RELEASING && waits_for_release(l))
 		loop_timer_set(l->loop, &l->release_timeout, l->repeat_until);
 }

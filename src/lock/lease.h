@@ -97,7 +97,8 @@ void lease_release(struct lease *l, const struct run_end *options);
  * or had expired before the release.  Does nothing if no release is under way. */
 void lease_stop_waiting_for_release(struct lease *l);
 
-/* Limit the retries of a release to ten seconds from now, or from its start if that is later. */
+/* Limit the retries of a release to ten seconds from now, or from its start if that is later.
+ * In a container's main process, also rule out lease_repeat_release, or end it. */
 void lease_shorten_release(struct lease *l);
 
 /* After LEASE_RELEASE_ENDED: has the release failed, and could a retry still succeed before the

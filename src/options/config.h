@@ -37,6 +37,10 @@ enum config_on_lost { ON_LOST_KILL, ON_LOST_WARN, ON_LOST_PAUSE, ON_LOST_RETAKE 
 
 enum config_signal_to { SIGNAL_TO_GROUP, SIGNAL_TO_MAIN };
 
+/* What rlock is the main process of.  When it exits, all processes of a systemd unit or a container
+ * are killed. */
+enum config_main_of { MAIN_OF_NOTHING, MAIN_OF_UNIT, MAIN_OF_CONTAINER };
+
 enum config_unreachable {
 	UNREACHABLE_FAIL, UNREACHABLE_SKIP, UNREACHABLE_RUN, UNREACHABLE_LOCAL
 };
@@ -99,7 +103,7 @@ struct config {
 	/* The command and its arguments, followed by NULL.  With -c, this is /bin/sh -c STRING. */
 	char		**command;
 	int		 section_fd;	/* the NUMBER of a section, or -1 */
-	bool		 is_main_of_unit; /* systemd kills the whole unit when rlock exits */
+	enum config_main_of main_of;
 	enum config_on_lost on_lost;
 	enum config_unreachable on_unreachable;
 	int		 signal;	/* the signal sent to stop the command, before SIGKILL */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "util/container.h"
 #include "options/clean.h"
 #include "options/option_table.h"
 #include "options/option_value.h"
@@ -49,10 +50,21 @@ read_password(struct config *cfg, const char *name, struct fault *fault)
 	return cfg->env_password == NULL ? -1 : 0;
 }
 
+static enum config_main_of
+find_main_of(void)
+{
+	const char *main_pid = getenv("SYSTEMD_EXEC_PID");
+
+	if (container_ends_with_this_process())
+		return MAIN_OF_CONTAINER;
+	if (main_pid != NULL && atol(main_pid) == getpid())
+		return MAIN_OF_UNIT;
+	return MAIN_OF_NOTHING;
+}
+
 int
 environment_read_options(struct config *cfg, bool *given, struct fault *fault)
 {
-	const char *main_pid = getenv("SYSTEMD_EXEC_PID");
 	int row, set;
 
 	for (row = 0; row < option_rows; row++) {
@@ -62,7 +74,7 @@ environment_read_options(struct config *cfg, bool *given, struct fault *fault)
 			return -1;
 		given[row] = set == 1;
 	}
-	cfg->is_main_of_unit = main_pid != NULL && atol(main_pid) == getpid();
+	cfg->main_of = find_main_of();
 	cfg->log.owns_line = getpgrp() == getpid();
 	if (read_password(cfg, "REDISCLI_AUTH", fault) == -1)
 		return -1;

@@ -251,7 +251,7 @@ locks_repeat_failed_releases(struct locks *l)
 	}
 	if (l->unreleased_count == 0)
 		return;
-	if (l->cfg->is_main_of_unit)
+	if (l->cfg->main_of != MAIN_OF_NOTHING)
 		repeat_releases_in_foreground(l);
 	else
 		background_run(locks_loop(l), "lock-release",

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# What rlock does for a service manager, without one.  tests/systemd has the same under systemd.
+# What rlock does for a service manager or a container engine, without one.  tests/systemd has both.
 # shellcheck disable=SC2016,SC2153
 
 load outage
@@ -9,9 +9,11 @@ load ../lib/section
 OWN_PID=(bash -c 'while [[ $1 != -- ]]; do export "$1=$$"; shift; done; exec "${@:2}"' -)
 
 # holds [VARIABLE]: a run with a long lease and a clock that the test can move.  Its server is down.
-holds() {
+holds() { holds_as "${OWN_PID[@]}" "$@" -- "$RLOCK"; }
+
+holds_as() { # COMMAND...
   clock_ahead 0
-  bg "${WITH_CLOCK[@]}" "${OWN_PID[@]}" "$@" -- "$RLOCK" -k "$K" -t 1h --command-timeout 1 \
+  bg "${WITH_CLOCK[@]}" "$@" -k "$K" -t 1h --command-timeout 1 \
     -- sh -c 'echo $$ >"$T/pid"; until [ -e "$T/go" ]; do sleep 0.02; done; exit 7' 2>"$T/a.err"
   wait_file "$T/pid"
   redis_down
@@ -89,6 +91,65 @@ section_gets_sigterm() { # OPTIONS...
   ended "$PID"
   is "$status" 7
   said <(tail -1 "$T/a.err") 'could not release the lock: [^;]*\(it expires within 3600.00 s\)'
+}
+
+holds_in_container() { # COMMAND...
+  needs_root
+  holds_as "${UNSHARE[@]}" -pf --mount-proc --kill-child "$@"
+}
+
+releases_once_server_is_up() {
+  redis_up
+  ended "$PID"
+  is "$status" 7
+  no_key
+}
+
+gives_up_with() { # STATUS
+  ended "$PID"
+  is "$status" "$1"
+  said <(tail -1 "$T/a.err") 'could not release the lock: [^;]*\(it expires within 3600.00 s\)'
+}
+
+repeats_in_foreground() {
+  touch "$T/go"
+  says a 'could not release the lock: .*; trying again for up to [1-9].00 s'
+}
+
+@test "as PID 1, rlock repeats the release itself" {
+  holds_in_container "$RLOCK"
+  repeats_in_foreground
+  releases_once_server_is_up
+}
+
+@test "as the child of a container's init, rlock repeats the release itself" {
+  ln -s "$(command -v dash)" "$T/docker-init"
+  holds_in_container "$T/docker-init" -c '"$@"; exit' - "$RLOCK"
+  repeats_in_foreground
+  releases_once_server_is_up
+}
+
+@test "as PID 1, rlock gives up the release after ten seconds, and keeps the command's status" {
+  holds_in_container "$RLOCK"
+  repeats_in_foreground
+  clock_ahead 10
+  gives_up_with 7
+}
+
+@test "as PID 1, rlock does not repeat the release after SIGTERM" {
+  holds_in_container "$RLOCK"
+  kill -TERM "$(pgrep -P "$PID")"
+  gives_up_with 143
+  unsaid 'trying again' "$T/a.err"
+}
+
+@test "as PID 1, rlock waits for more than ten seconds to record a run" {
+  holds_in_container "$RLOCK" -v --history 1
+  touch "$T/go"
+  says a 'could not record the end of the run yet'
+  clock_ahead 60
+  pass_ms 1500
+  releases_once_server_is_up
 }
 
 @test "a run below a unit's main process leaves the release to the background" {

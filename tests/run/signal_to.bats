@@ -136,6 +136,13 @@ pool_with_short_lease() {
   is "$(<child)" 'SYS TERM '
 }
 
+@test "a SIGKILL that the lease brings forward is not blamed on --kill-after" {
+  pool_with_short_lease
+  rl --break
+  both_are_killed 76
+  said err 'still running [0-4]\.[0-9]+ s after SIGTERM \(the lease is about to expire\); sending SIGKILL'
+}
+
 @test "main: --on-lost pause pauses both processes" {
   pool_with_short_lease -t 2 --on-lost pause
   refuse_renewals

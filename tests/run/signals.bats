@@ -260,7 +260,7 @@ counter() {
   try "$RLOCK" -k "$K" --max-run 1 --kill-after 0.1 -- sh -c 'trap "" TERM; sleep 30'
   is "$status" 124
   is "${#lines[@]} ${lines[1]}" \
-    "2 rlock: $K: some processes ignored SIGTERM; sending SIGKILL"
+    "2 rlock: $K: still running 0.10 s after SIGTERM (--kill-after); sending SIGKILL"
   no_key
   try "$RLOCK" -k "$K" --max-run 1 -- bash -c 'trap "kill \$s; exit 0" TERM; sleep 30 & s=$!; wait'
   is "$status" 124

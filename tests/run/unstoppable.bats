@@ -73,3 +73,34 @@ as_other() {
   grep -q 'cannot kill the command.*another user' "$T/err"
   not grep 'killed the command' "$T/err"
 }
+
+# stops_program NAME COMMAND...: the command runs $CLIENT, a program of that name, and is then stopped.
+stops_program() {
+  export CLIENT="echo \$\$ >$T/pid; exec $T/$1 -e 'sleep 30'"
+  ln -sf "$(command -v perl)" "$T/$1"
+  rm -f "$T/pid"
+  bg "${@:2}" 2>"$T/err"
+  wait_line "/proc/$(wait_pidfile "$T/pid")/comm" "^$1$"
+  [[ $* == *--max-run* ]] || kill -TERM "$PID"
+  ended "$PID"
+}
+
+container_warnings() { is "$(grep -c 'its container, which may still be running' "$T/err")" "$1"; }
+
+@test "rlock warns once when it stops a Docker client, even in a script or a section" {
+  stops_program docker rl -c 'eval "$CLIENT"'
+  container_warnings 1
+  stops_program docker-compose rl --max-run 2 -c 'timeout 30 sh -c "$CLIENT"; exit'
+  container_warnings 1
+  stops_program docker sh -c 'exec 9>/dev/null; "$RLOCK" -k "$K" --max-run 2 9; sh -c "$CLIENT"; exit'
+  container_warnings 1
+}
+
+@test "rlock does not warn about a Docker client that ends by itself, or that it has not started" {
+  ln -s "$(command -v perl)" "$T/docker"
+  try rl "$T/docker" -e 1
+  is "$status $output" '0 '
+  bg "$T/docker" -e 'sleep 30'
+  stops_program dockerize rl -c 'eval "$CLIENT"'
+  is_empty "$T/err"
+}

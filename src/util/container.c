@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: MIT */
+#include "util/container.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "util/parse.h"
+#include "util/process_table.h"
+
+#define INITS "docker-init podman-init catatonit dumb-init tini tini-static"
+#define CLIENTS "docker docker-compose"
+
+static bool
+is_one_of(struct process p, const char *names)
+{
+	return p.state != PROCESS_ENDED &&
+	    parse_is_one_of(p.name, strlen(p.name), names);
+}
+
+bool
+container_ends_with_this_process(void)
+{
+	if (getpid() == 1)
+		return true;
+	return getppid() == 1 && process_table_is_available() &&
+	    is_one_of(process_read(1), INITS);
+}
+
+bool
+container_has_client_under(pid_t root)
+{
+	struct process_table t = process_table_read_tree(root);
+	bool found = false;
+	size_t i;
+
+	for (i = 0; i < t.count; i++)
+		found |= is_one_of(t.processes[i], CLIENTS);
+	free(t.processes);
+	return found;
+}

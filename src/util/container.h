@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * container: recognizes a container around rlock, and a Docker client under it.  Both go by the
+ * names of processes, so use them only where a wrong answer is harmless.
+ */
+#ifndef RLOCK_CONTAINER_H
+#define RLOCK_CONTAINER_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+/* Is this process PID 1, or the child of an init such as the one that "docker run --init" adds?
+ * When it exits, the kernel then kills all other processes of the container. */
+bool container_ends_with_this_process(void);
+
+/* Is `root` or one of its descendants a Docker client?  The engine runs the client's container,
+ * which rlock can neither signal nor wait for. */
+bool container_has_client_under(pid_t root);
+
+#endif
