@@ -40,6 +40,48 @@ without_subreaper() {
   grep -q 'sending SIGKILL' "$T/err"
 }
 
+@test "no subreaper: a child under timeout gets SIGTERM, and keeps the lock until it has ended" {
+  export WORK='trap "echo >$T/term" TERM; echo $$ >"$T/pid"; until [ -e "$T/go" ]; do sleep 0.02; done'
+  without_subreaper --kill-after 60 -c 'timeout 30 sh -c "$WORK"; exit'
+  wait_pidfile "$T/pid"
+  kill -TERM "$PID"
+  wait_file "$T/term"
+  try rl -w 0.3 true
+  is "$status" 75
+  touch "$T/go"
+  ended "$PID"
+  is "$status" 143
+}
+
+@test "no subreaper: a child in another session is killed after --kill-after, or with either rlock process" {
+  local how child
+  for how in '-TERM $PID' '-KILL $PID' '-KILL $(pgrep -P $PID)'; do
+    rm -f "$T/pid"
+    without_subreaper --kill-after 0.2 -c '(trap "" TERM; exec setsid sh -c "$SH_HOLD" "$T/pid"); exit'
+    child=$(wait_pidfile "$T/pid")
+    eval "kill $how"
+    ended "$PID"
+    wait_gone "$child"
+  done
+}
+
+@test "no subreaper: rlock warns that a pause may miss processes" {
+  without_subreaper -- sh -c "$SH_HOLD" "$T/pid"
+  wait_pidfile "$T/pid"
+  kill -TSTP "$PID"
+  wait_line "$T/err" 'may not be paused: this system has no child subreaper'
+}
+
+@test "SIGKILL reaches the command's group even if vfork does not wait, as in qemu-user" {
+  local child
+  bg strace -D -f -qq -o /dev/null -e trace=prctl -e inject=prctl:error=EINVAL \
+    -E LD_PRELOAD="$RLOCK_PROGS/late_vfork" -E ASAN_OPTIONS=verify_asan_link_order=0 \
+    "$RLOCK" -q -k "$K" -c 'sh -c "$SH_HOLD" "$T/pid"; exit'
+  child=$(wait_pidfile "$T/pid")
+  kill -KILL "$PID"
+  wait_gone "$child"
+}
+
 # as_other SCRIPT: start rlock without the right to signal other users, like a user who may use
 # sudo.  In the script, $SUDO runs a process as another user.
 as_other() {

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: MIT */
+#include "process/strays.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "util/process_table.h"
+
+void
+strays_destroy(struct strays *s)
+{
+	free(s->processes);
+}
+
+/* Returns NULL unless the last search has found this process in the command. */
+static const struct process *
+find_known(const struct strays *s, pid_t pid)
+{
+	const struct process_table t = { .processes = s->processes,
+		.count = s->count };
+	const struct process *p = process_table_find(&t, pid);
+
+	return p != NULL && p->chosen ? p : NULL;
+}
+
+static bool
+is_of_command(const struct strays *s, const struct process *p)
+{
+	const struct process *known = find_known(s, p->pid);
+
+	if (known != NULL && known->started == p->started)
+		return true;
+	/* The worker and the listener can be in the command's group, too. */
+	if (p->pid == s->worker || p->parent == s->front)
+		return false;
+	return p->parent == s->worker || getpgid(p->pid) == s->worker;
+}
+
+void
+strays_search(struct strays *s)
+{
+	struct process_table t = process_table_read();
+	size_t i;
+
+	for (i = 0; i < t.count; i++)
+		t.processes[i].chosen = is_of_command(s, &t.processes[i]);
+	process_table_choose_descendants(&t);
+
+	free(s->processes);
+	s->processes = t.processes;
+	s->count = t.count;
+}
+
+static bool
+signal_if_stray(const struct strays *s, const struct process *p, int signal)
+{
+	return p->chosen && p->state != PROCESS_ENDED &&
+	    getpgid(p->pid) != s->worker && kill(p->pid, signal) == 0;
+}
+
+bool
+strays_signal(const struct strays *s, int signal)
+{
+	bool reached = false;
+	size_t i;
+
+	for (i = 0; i < s->count; i++)
+		reached |= signal_if_stray(s, &s->processes[i], signal);
+	return reached;
+}
+
+void
+strays_signal_orphans(const struct strays *s, int signal)
+{
+	size_t i;
+
+	for (i = 0; i < s->count; i++)
+		if (find_known(s, s->processes[i].parent) == NULL)
+			(void)signal_if_stray(s, &s->processes[i], signal);
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * strays: the command's processes outside its process group, such as those under timeout(1), if
+ * rlock cannot adopt orphans.  AWS Lambda and qemu-user have no child subreaper.
+ *
+ * /proc ties such a process to the command only while its parent lives.  So search before each
+ * signal, and remember the processes.  One that was orphaned before any search escapes.
+ */
+#ifndef RLOCK_STRAYS_H
+#define RLOCK_STRAYS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <sys/types.h>
+
+struct process;
+
+/* The caller sets `front` and `worker`, and zeroes the rest. */
+struct strays {
+	pid_t		 front;
+	pid_t		 worker;	/* also the ID of the command's group */
+	struct process	*processes;	/* all that /proc has shown; the command's are chosen */
+	size_t		 count;
+};
+
+void strays_destroy(struct strays *s);
+
+/* Add the command's new processes, and forget those that have ended. */
+void strays_search(struct strays *s);
+
+/* These act on the result of the last search.  strays_signal returns whether it has reached any
+ * process, and only checks that if the signal is 0. */
+bool strays_signal(const struct strays *s, int signal);
+void strays_signal_orphans(const struct strays *s, int signal);
+
+#endif
