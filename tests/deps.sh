@@ -73,6 +73,7 @@ table() {
 	jq                         jq              jq                    jq                jq          jq
 	less                       less            less                  less              less        less
 	strace                     strace          strace                strace            strace      strace
+	setfacl                    acl             acl                   acl               acl         -
 	mandoc                     mandoc          mandoc                mandoc            mandoc      mandoc
 	lua.h                      liblua5.1-0-dev compat-lua-devel      lua5.1-dev        lua51       -
 	cmark-gfm                  cmark-gfm       -                     -                 cmark-gfm   cmark-gfm

@@ -136,7 +136,7 @@ conflict_set_busy_or_other_kind(const struct lockset *s,
 }
 
 bool
-conflict_may_have_room(const struct lockset *s, struct lock_kind kind)
+conflict_may_have_room(struct lockset *s, struct lock_kind kind)
 {
 	struct lockset_walk w;
 	int slot;

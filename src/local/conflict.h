@@ -47,7 +47,7 @@ void conflict_set_busy_or_other_kind(const struct lockset *s, const struct lock 
 
 /* Whether the holders leave room for a run of this kind.  This is only an estimate: it locks
  * nothing, and ignores --min-hold. */
-bool conflict_may_have_room(const struct lockset *s, struct lock_kind kind);
+bool conflict_may_have_room(struct lockset *s, struct lock_kind kind);
 
 /* Whether this run descends from a holder.  The holder may be waiting for this run to end, so
  * queuing after others that wait for the holder could deadlock. */

@@ -57,7 +57,7 @@ find_out_if_done(struct local_backend *l, const struct lock *lock,
 static int
 find_waiter_to_yield_to(struct local_backend *l, const struct lock *lock)
 {
-	const struct lockset *set = &l->lock.set;
+	struct lockset *set = &l->lock.set;
 	int first = local_queue_first_ahead(&l->queue);
 	bool has_room;
 

@@ -253,6 +253,10 @@ local_lock_acquire(struct local_lock *h, const struct lock *lock, bool has_turn,
 	 * and released the lock since the check above. */
 	if (lock->spec.once && conflict_find_once_marker(&h->set, a))
 		release_without_notifying(h);
+	else if (lockset_check_reads(&h->set, &a->fault) == -1) {
+		release_without_notifying(h);
+		set_error(a);
+	}
 }
 
 void
@@ -318,7 +322,8 @@ remove_former_files_if_unused(const struct local_lock *h)
 	lockset_walk_start(&unexpired, &h->set, 0, LOCKFILE_DONE + 1);
 	if (h->set.count > 1 && h->kind.mode == MODE_EXCLUSIVE &&
 	    h->entry == 0 && !lockset_next_claimed(&claimed) &&
-	    !lockset_next_unexpired(&unexpired))
+	    !lockset_next_unexpired(&unexpired) &&
+	    lockset_check_reads(&h->set, NULL) == 0)
 		lockset_remove_former_files(&h->set);
 }
 

@@ -13,7 +13,7 @@
 /* The disk space before the first waiter is freed in batches of this many entries. */
 #define DISCARD_STEP 64
 
-static const struct lockfile *
+static struct lockfile *
 file_of(const struct local_queue *q)
 {
 	return &q->set->main;
@@ -136,8 +136,8 @@ local_queue_leave(struct local_queue *q)
 }
 
 void
-local_queue_init(struct local_queue *q, const struct lockset *set,
-    struct loop *loop, void (*fn)(void *), void *arg)
+local_queue_init(struct local_queue *q, struct lockset *set, struct loop *loop,
+    void (*fn)(void *), void *arg)
 {
 	*q = (struct local_queue) { .set = set, .entry = -1 };
 	bell_listener_init(&q->listener, loop, fn, arg);

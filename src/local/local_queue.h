@@ -24,14 +24,14 @@
 #define LOCAL_QUEUE_RANK_MAX 32
 
 struct local_queue {
-	const struct lockset	*set;
+	struct lockset		*set;
 	int			 entry;		/* of this run, or -1 */
 	unsigned int		 opening;	/* set->opening when `entry` was claimed */
 	struct bell_listener	 listener;
 };
 
 /* After local_queue_listen, the loop calls fn(arg) when this run should retry the lock. */
-void local_queue_init(struct local_queue *q, const struct lockset *set, struct loop *loop,
+void local_queue_init(struct local_queue *q, struct lockset *set, struct loop *loop,
     void (*fn)(void *), void *arg);
 
 /* Enter the queue or, if this run is already in it, reset its bell so that others do not skip it.

@@ -126,6 +126,8 @@ read_status_in_directory(struct directory *dir, const char *name,
 	    (read_holders_and_marker(&set, s) == -1 ||
 		read_waiters(&set, s) == -1))
 		status = fault_set_no_memory(fault);
+	if (status == 0)
+		status = lockset_check_reads(&set, fault);
 	lockset_close(&set);
 	return status;
 }

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,6 +21,9 @@
 #define MAGIC "rlock local 1\n"
 /* A record can look invalid while another process writes it, so try this many times to read it. */
 #define READ_TRIES 3
+/* The number of entries in the first and in the largest read of a search for records. */
+#define SEARCH_MIN 4
+#define SEARCH_MAX 64
 
 _Static_assert(sizeof(MAGIC) + DIRECTORY_KEY_MAX <= LOCKFILE_HEADER_SIZE,
     "the key fits");
@@ -238,7 +242,7 @@ lockfile_release_entry(const struct lockfile *f, int entry)
 
 /* Returns any entry in [from, to) that another run has claimed, or -1. */
 static int
-find_claimed_entry(const struct lockfile *f, int from, int to)
+find_claimed_entry(struct lockfile *f, int from, int to)
 {
 	off_t start = lockfile_offset_of_entry(from);
 	struct flock range = { .l_type = F_WRLCK,
@@ -246,20 +250,26 @@ find_claimed_entry(const struct lockfile *f, int from, int to)
 		.l_start = start,
 		.l_len = lockfile_offset_of_entry(to) - start };
 
-	if (from >= to || fcntl(f->fd, F_OFD_GETLK, &range) == -1 ||
-	    range.l_type == F_UNLCK || range.l_start < start)
+	if (from >= to)
+		return -1;
+	if (fcntl(f->fd, F_OFD_GETLK, &range) == -1) {
+		f->read_error = errno;
+		return -1;
+	}
+
+	if (range.l_type == F_UNLCK || range.l_start < start)
 		return -1;
 	return (int)((range.l_start - LOCKFILE_HEADER_SIZE) / RECORD_SIZE);
 }
 
 bool
-lockfile_has_claimed_entry(const struct lockfile *f, int from, int to)
+lockfile_has_claimed_entry(struct lockfile *f, int from, int to)
 {
 	return find_claimed_entry(f, from, to) != -1;
 }
 
 int
-lockfile_next_claimed_by_other(const struct lockfile *f, int from, int to)
+lockfile_next_claimed_by_other(struct lockfile *f, int from, int to)
 {
 	int found = -1;
 
@@ -281,20 +291,51 @@ lockfile_discard_queue(const struct lockfile *f, int to)
 		    lockfile_offset_of_entry(to) - start);
 }
 
-int
-lockfile_next_possible_record(const struct lockfile *f, int from, int to)
+/* Returns the number of bytes read, which is 0 at the end of the file and after an error. */
+static size_t
+read_entries(struct lockfile *f, int first, int count, char *out)
 {
-	off_t at;
-	int entry;
+	ssize_t n = pread(f->fd, out, (size_t)count * RECORD_SIZE,
+	    lockfile_offset_of_entry(first));
 
-	if (from >= to)
-		return -1;
-	/* The file is sparse, and SEEK_DATA skips the blocks that were never written. */
-	at = lseek(f->fd, lockfile_offset_of_entry(from), SEEK_DATA);
+	if (n == -1)
+		f->read_error = errno;
+	return (size_t)MAX(n, 0);
+}
+
+/* The file is sparse.  Returns the first entry in [from, to) that may have been written, or `to`. */
+static int
+skip_hole(const struct lockfile *f, int from, int to)
+{
+	off_t at = lseek(f->fd, lockfile_offset_of_entry(from), SEEK_DATA);
+
 	if (at == -1)
-		return -1;
-	entry = (int)((at - LOCKFILE_HEADER_SIZE) / RECORD_SIZE);
-	return entry < to ? entry : -1;
+		return errno == ENXIO ? to : from;
+	return (int)MIN((at - LOCKFILE_HEADER_SIZE) / RECORD_SIZE, to);
+}
+
+/* gVisor and some file systems refuse SEEK_DATA, or report holes as data, so the reads grow. */
+int
+lockfile_next_record(struct lockfile *f, int from, int to)
+{
+	char entries[SEARCH_MAX * RECORD_SIZE];
+	int count = SEARCH_MIN;
+	size_t len, at;
+
+	while (from < to) {
+		from = skip_hole(f, from, to);
+		if (from == to)
+			break;
+		len = read_entries(f, from, MIN(count, to - from), entries);
+		if (len == 0)
+			break;
+
+		for (at = 0; at < len; at += RECORD_SIZE, from++)
+			if (entries[at] != '\0')
+				return from;
+		count = MIN(2 * count, SEARCH_MAX);
+	}
+	return -1;
 }
 
 int
@@ -312,7 +353,7 @@ lockfile_write_record(const struct lockfile *f, int entry,
 }
 
 void
-lockfile_read_record(const struct lockfile *f, int entry, struct record *r)
+lockfile_read_record(struct lockfile *f, int entry, struct record *r)
 {
 	char line[RECORD_SIZE] = "";
 	int tries;
@@ -320,13 +361,22 @@ lockfile_read_record(const struct lockfile *f, int entry, struct record *r)
 	r->state = RECORD_NONE;
 	for (tries = 0; tries < READ_TRIES && r->state == RECORD_NONE;
 	     tries++) {
-		if (pread(f->fd, line, sizeof(line),
-			lockfile_offset_of_entry(entry)) <= 0)
+		if (read_entries(f, entry, 1, line) == 0)
 			break;
 		record_parse(r, line);
 		if (line[0] == '\0')
 			break;
 	}
+}
+
+int
+lockfile_check_reads(const struct lockfile *f, struct fault *fault)
+{
+	if (f->read_error == 0)
+		return 0;
+	return fault_set(fault, FAULT_SYSTEM, f->read_error,
+	    "cannot read the holders and records of %.60s/%.200s", f->dir->path,
+	    f->name);
 }
 
 void

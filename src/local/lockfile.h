@@ -37,6 +37,7 @@
 struct lockfile {
 	const struct directory *dir;
 	int	 fd;		/* -1: not open */
+	int	 read_error;	/* see lockfile_check_reads */
 	char	 name[DIRECTORY_NAME_MAX + 1];
 };
 
@@ -65,24 +66,27 @@ void lockfile_release_entry(const struct lockfile *f, int entry);
 
 /* Returns the first entry from `from` to `to` - 1 that another process has
  * claimed, or -1. */
-int lockfile_next_claimed_by_other(const struct lockfile *f, int from, int to);
-bool lockfile_has_claimed_entry(const struct lockfile *f, int from, int to);
+int lockfile_next_claimed_by_other(struct lockfile *f, int from, int to);
+bool lockfile_has_claimed_entry(struct lockfile *f, int from, int to);
 
 off_t lockfile_offset_of_entry(int entry);
 
 /* Frees the disk space of the waiters' entries before `to`, if the file system supports that. */
 void lockfile_discard_queue(const struct lockfile *f, int to);
 
-/* Returns the first entry from `from` to `to` - 1 that may contain a record, or -1.  The file is
- * sparse, and this function only skips its holes, so the entry may still be empty. */
-int lockfile_next_possible_record(const struct lockfile *f, int from, int to);
+/* Returns the first entry from `from` to `to` - 1 that is not empty, or -1. */
+int lockfile_next_record(struct lockfile *f, int from, int to);
 
 /* Writes a record to an entry; NULL removes the one that is there.  Returns 0,
  * or -1 and a fault. */
 int lockfile_write_record(const struct lockfile *f, int entry,
     const struct record *r, struct fault *fault);
-void lockfile_read_record(const struct lockfile *f, int entry,
+void lockfile_read_record(struct lockfile *f, int entry,
     struct record *r);
+
+/* After an error, the functions that look for a claim or a record find none.  Call this before
+ * relying on that.  Returns 0, or -1 and a fault if any has failed since the file was opened. */
+int lockfile_check_reads(const struct lockfile *f, struct fault *fault);
 
 /* Notifies the waiters of version 0.1.0 and version 1.0.0, which watch the file with inotify(7).
  * To do so, this function changes the timestamps of the file. */

@@ -157,6 +157,17 @@ lockset_write_record(const struct lockset *s, int entry, const struct record *r,
 	return lockfile_write_record(&s->main, entry, r, fault);
 }
 
+int
+lockset_check_reads(const struct lockset *s, struct fault *fault)
+{
+	size_t i;
+
+	for (i = 0; i < s->count; i++)
+		if (lockfile_check_reads(s->files[i], fault) == -1)
+			return -1;
+	return 0;
+}
+
 void
 lockset_notify_waiters(const struct lockset *s)
 {
@@ -191,9 +202,9 @@ lockset_walk_start(struct lockset_walk *w, const struct lockset *s, int from,
 
 static bool
 walk_on(struct lockset_walk *w,
-    int (*next)(const struct lockfile *f, int from, int to))
+    int (*next)(struct lockfile *f, int from, int to))
 {
-	const struct lockfile *f;
+	struct lockfile *f;
 
 	for (; w->file < w->set->count; w->file++, w->entry = w->from - 1) {
 		f = w->set->files[w->file];
@@ -216,7 +227,7 @@ lockset_next_unexpired(struct lockset_walk *w)
 {
 	enum record_state wanted;
 
-	while (walk_on(w, lockfile_next_possible_record)) {
+	while (walk_on(w, lockfile_next_record)) {
 		wanted =
 		    w->entry == LOCKFILE_DONE ? RECORD_DONE : RECORD_MIN_HOLD;
 		if (w->record.state == wanted && record_left_ms(&w->record) > 0)

@@ -32,7 +32,7 @@ struct lockset {
 	struct lockfile		 main;
 	struct directory	 former_dirs[FORMER_COUNT];
 	struct lockfile		 former[FORMER_COUNT];
-	const struct lockfile	*files[LOCKSET_MAX];	/* those that are open */
+	struct lockfile		*files[LOCKSET_MAX];	/* those that are open */
 	size_t			 count;
 	unsigned int		 opening;	/* incremented each time `main` is opened */
 };
@@ -60,6 +60,7 @@ int lockset_claim_entry(const struct lockset *s, int entry, struct fault *fault)
 void lockset_release_entry(const struct lockset *s, int entry);
 int lockset_write_record(const struct lockset *s, int entry,
     const struct record *r, struct fault *fault);
+int lockset_check_reads(const struct lockset *s, struct fault *fault);
 void lockset_notify_waiters(const struct lockset *s);
 
 /* Deletes the files in the former directories.  The caller must have locked

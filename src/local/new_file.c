@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "util/system.h"
@@ -28,8 +29,21 @@ create_with_mode(int dir_fd, const char *name, mode_t mode)
 	return fd;
 }
 
+static bool
+inherits_group(const struct stat *dir)
+{
+	return (dir->st_mode & S_ISGID) != 0 || dir->st_gid == getegid();
+}
+
+/* If so, the group bits of a new file's mode only limit the access that this ACL grants. */
+static bool
+has_default_acl(int dir_fd)
+{
+	return fgetxattr(dir_fd, "system.posix_acl_default", NULL, 0) > 0;
+}
+
 /* Only root can change the owner of a file, and other users can only choose a group that they
- * belong to.  If the group cannot be set, the file keeps mode 0600. */
+ * belong to.  If `mode` would open the file to the wrong group, it keeps mode 0600. */
 static int
 create_and_chown(int dir_fd, const char *name, const struct stat *dir,
     mode_t mode)
@@ -37,9 +51,13 @@ create_and_chown(int dir_fd, const char *name, const struct stat *dir,
 	uid_t owner = geteuid() == 0 ? dir->st_uid : (uid_t)-1;
 	int fd = create_with_mode(dir_fd, name, 0600);
 
-	if (fd != -1 && fchown(fd, (uid_t)-1, dir->st_gid) == 0)
+	if (fd == -1)
+		return -1;
+
+	if (inherits_group(dir) || fchown(fd, (uid_t)-1, dir->st_gid) == 0 ||
+	    has_default_acl(dir_fd))
 		(void)fchmod(fd, mode);
-	if (fd != -1 && fchown(fd, owner, (gid_t)-1) == -1)
+	if (fchown(fd, owner, (gid_t)-1) == -1)
 		errno = 0;
 	return fd;
 }
@@ -78,8 +96,7 @@ new_file_create(int dir_fd, const char *name)
 	if ((dir.st_mode & S_IWOTH) != 0)
 		return create_with_mode(dir_fd, name, 0666);
 	is_for_group = (dir.st_mode & S_IWGRP) != 0;
-	needs_group = is_for_group && (dir.st_mode & S_ISGID) == 0 &&
-	    dir.st_gid != getegid();
+	needs_group = is_for_group && !inherits_group(&dir);
 	needs_owner = geteuid() == 0 && dir.st_uid != 0;
 	mode = is_for_group ? 0660 : 0600;
 	/* Avoid a needless chown: systemd's SystemCallFilter may kill rlock for it. */

@@ -346,6 +346,8 @@ explain_refused_lock(int number, struct fault *fault)
 		return refuse_system(
 		    "the kernel lacks open file description (OFD) locks",
 		    fault);
+	if (errno == ENOLCK)
+		return refuse_system("the kernel cannot lock this file", fault);
 	if (errno == EAGAIN)
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "another program has locked the file on descriptor %d with fcntl(2)",

@@ -25,8 +25,13 @@ owned_by() {
 }
 
 # as USER OPTIONS...: each user has a group of their own, and all but the stranger are in the team.
-as() {
-  setpriv --reuid "$1" --regid "$1" --groups $(($1 == STRANGER ? $1 : TEAM)) "$T/rlock" -k "$K" "${@:2}"
+as() { as_user "$1" "$T/rlock" -k "$K" "${@:2}"; }
+as_user() { setpriv --reuid "$1" --regid "$1" --groups $(($1 == STRANGER ? $1 : TEAM)) "${@:2}"; }
+
+only_team_gets_in() {
+  as "$BEN" true
+  try as "$STRANGER" --once 1h true
+  is "$status" 77
 }
 
 @test "a directory that its group can write to is accepted" {
@@ -42,11 +47,23 @@ as() {
       owned_by "0:$TEAM" "$mode"
       (umask "$mask" && as "$ANN" true)
       is "$(ls -A "$D") $(stat -c '%a %g' "$F")" "lock:$K 660 $TEAM"
-      as "$BEN" true
-      try as "$STRANGER" --once 1h true
-      is "$status" 77
+      only_team_gets_in
     done
   done
+}
+
+@test "a team shares its locks through a default ACL" {
+  owned_by 0:0 755
+  setfacl -m "g:$TEAM:rwx,d:g:$TEAM:rw" "$D" || skip 'this file system has no ACLs'
+  as "$ANN" true
+  only_team_gets_in
+}
+
+@test "a run in a rootless container does not lock the team out" {
+  owned_by "0:$TEAM" 2775
+  as_user "$ANN" unshare -r true || skip 'no user namespaces here'
+  as_user "$ANN" unshare -r "$T/rlock" -k "$K" true
+  only_team_gets_in
 }
 
 @test "a run that is killed while it sets up the lock file does not lock the team out" {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Signals and sections in a sandbox that forbids the calls for sockets, as those of coding agents do.
+# Sandboxes that lack system calls: those of coding agents forbid sockets, and gVisor has no SEEK_DATA.
 # shellcheck disable=SC2016,SC2153
 
 load ../lib/rlock
@@ -79,4 +79,42 @@ waiter_gets_sigterm() {
   is "$status" 71
   said "$T/err" 'the two processes of rlock cannot reach each other'
   rl -w 10 -- true
+}
+
+# failing FILE CALL:error=E OPTIONS...: tries a run in which that call fails on the file.  $T/calls
+# gets all calls on it.
+failing() { try strace -f -qq -o "$T/calls" -P "$1" -e "inject=$2" "$RLOCK" -k "$K" "${@:3}"; }
+
+@test "without SEEK_DATA, local: obeys --once and --min-hold, and does not read entry by entry" {
+  rl --once 1h true
+  failing "$F" lseek:error=EINVAL --once 1h --once-exit-code 9 true
+  is "$status" 9
+
+  failing "$F" lseek:error=EINVAL --min-hold 1h true
+  is "$status" 0
+  between 1 "$(grep -c INJECTED "$T/calls")" 200
+  between 1 "$(grep -c pread "$T/calls")" 200
+
+  failing "$F" lseek:error=EINVAL -n true
+  is "$status" 75
+  failing "$F" lseek:error=EINVAL --status
+  is "$status" 0
+}
+
+@test "a record that cannot be read is an error, and not a reason to run the job again" {
+  rl --once 1h true
+  failing "$F" pread64:error=EIO:when=2+ --once 1h touch "$T/ran"
+  [[ "$status $output" == '71 '*'cannot read the holders and records of '*'Input/output error' ]]
+  not test -e "$T/ran"
+}
+
+@test "--status does not call a lock free if the kernel cannot name its holders" {
+  hold
+  failing "$F" fcntl:error=EINVAL --status
+  [[ "$status $output" == '71 '*'cannot read the holders and records of '*'Invalid argument' ]]
+}
+
+@test "if the kernel cannot lock a section's file, as in gVisor, rlock says what to do" {
+  failing "$T/file" fcntl:error=ENOLCK 9 9>>"$T/file"
+  [[ "$status $output" == '64 '*'as in gVisor'*'give rlock the script as its command'* ]]
 }
