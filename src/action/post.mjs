@@ -10,6 +10,8 @@ import { annotate, runStep, say, store } from './workflow.mjs';
 
 const RELEASE_MS = 60_000;
 const NAMES_MAX = 10;
+/** The engine runs a client's container, so the Action cannot find or signal its processes. */
+const DOCKER_CLIENT = /^docker(-compose)? \(pid /;
 
 /**
  * @param {import('./processes.mjs').Process | undefined} background
@@ -27,6 +29,9 @@ async function endBackground(background, killAfterMs) {
 function tellOfProcesses({ stopped, spared, refused }) {
   if (stopped.length > 0) say(`rlock: stopped ${list(stopped)}`);
   if (spared.length > 0) say(`rlock: spared because of RUNNER_TRACKING_ID: ${list(spared)}`);
+  if (stopped.some((name) => DOCKER_CLIENT.test(name))) {
+    annotate('warning', 'rlock: stopping docker does not always stop its container, which may still be running (see CONTAINERS in rlock-recipes(7))');
+  }
   if (refused.length > 0) {
     annotate('warning', `rlock is not permitted to stop ${list(refused)}, which may keep running without the lock`);
   }

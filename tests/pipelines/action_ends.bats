@@ -98,6 +98,8 @@ teardown() {
   redis_thaw
   ends_with 1
   said "$T/a.log" 'could not renew the lock in time'
+  said "$T/a.log" 'still running [0-9.]+ s after SIGTERM \(the lease is about to expire\)'
+  unsaid 'ignored SIGTERM' "$T/a.log"
 }
 
 @test "--stop lets the step clean up under the lock, and the job fails with the reason" {

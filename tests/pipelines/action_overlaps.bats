@@ -159,6 +159,31 @@ daemon_survives() {
   done <"$T/others"
 }
 
+container_warnings() { is "$(grep -c '^::warning::.*its container, which may still be running' "$T/a.log")" "$1"; }
+
+@test "a canceled job gets one warning about the containers of its Docker clients" {
+  ln -s busy "$T/bin/docker"
+  job a "$(lock)" 'run: docker eu & docker us'
+  wait_file "$T/eu"
+  wait_file "$T/us"
+  kill -INT "$PID"
+  ends_with 1
+  container_warnings 1
+}
+
+@test "a job that leaves docker-compose running gets that warning, and succeeds" {
+  ln -s busy "$T/bin/docker-compose"
+  left_behind 'run: docker-compose orphan &'
+  container_warnings 1
+}
+
+@test "a program whose name only begins with docker gets no warning about containers" {
+  ln -s busy "$T/bin/dockerize"
+  left_behind 'run: dockerize orphan &'
+  said "$T/a.log" 'rlock: stopped .*dockerize \(pid'
+  container_warnings 0
+}
+
 @test "the post step waits for a cleanup of more than a minute, if --kill-after allows it" {
   # Each Node.js process finds its clock 100 s ahead once the cleanup has begun.
   echo "const { existsSync } = require('fs'), now = performance.now.bind(performance);
