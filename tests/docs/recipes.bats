@@ -594,6 +594,28 @@ start_of() {
   is "$status" 76
 }
 
+# After SIGTERM, this worker lets its child finish the current task.
+DRAINING_WORKER='exec >>"$T/ran"; trap "echo draining" TERM
+  (echo working; until [ -e "$T/done" ]; do sleep 0.02; done; echo finished) &
+  wait; wait; exit 9'
+
+finishes_task() { # PID
+  wait_line "$T/ran" draining
+  touch "$T/done"
+  ended "$1"
+  is "$status" 9
+}
+
+@test "systemd: a stopped leader lets its children finish their tasks" {
+  stand_in mailer "$DRAINING_WORKER"
+  bg sh -c "exec $(start_of mailer.service)"
+  wait_file "$T/ran"
+  kill -TERM "$PID"
+  finishes_task "$PID"
+  ran_since $'working\ndraining\nfinished'
+  released
+}
+
 # As the runners do: a shell that ends at the first failure, and CI is set.
 step() { CI=true sh -e -c "$1"; }
 
@@ -720,36 +742,136 @@ step() { CI=true sh -e -c "$1"; }
   [[ ! -e $T/ran ]]
 }
 
-@test "Dockerfile: as process 1 it passes TERM on and ends with its status" {
-  (($(id -u) == 0)) || skip 'needs root, for a process 1'
-  local words=() word
-  stand_in worker "$NOTE; trap 'exit 9' TERM; sleep 300 & echo up >\"\$T/up\"; while :; do sleep 0.05; done"
-  while IFS= read -r word; do words+=("$word"); done < <(recipe Dockerfile |
-    sed -n 's/^ENTRYPOINT //p; s/^CMD //p' |
-    python3 -c 'import json, sys; [print(w) for line in sys.stdin for w in json.loads(line)]')
-  is "${words[*]}" 'rlock -k worker -t 30 -- worker'
-  bg "${UNSHARE[@]}" --fork --pid --mount-proc --kill-child -- "${words[@]}"
-  wait_file "$T/up"
-  kill -TERM "$(pgrep -P "$PID")"
+# needs_container: sets CONTAINER to a command that runs its arguments as PID 1.
+needs_container() {
+  CONTAINER=("${UNSHARE[@]}" --fork --pid --mount-proc --kill-child)
+  ((EUID == 0)) || CONTAINER+=(--map-root-user)
+  "${CONTAINER[@]}" true || skip 'no PID namespaces here'
+}
+
+signal_container() { kill "-$1" "$(pgrep -P "$2")"; } # SIGNAL PID
+
+# has_time_to_stop SECONDS: this grace period exceeds the --kill-after in WORDS plus --command-timeout.
+has_time_to_stop() {
+  [[ ${WORDS[*]} =~ --kill-after\ ([0-9]+)s ]]
+  (($1 > BASH_REMATCH[1] + 2))
+}
+
+# read_image: sets WORDS to the command of the Dockerfile.
+read_image() {
+  mapfile -t WORDS < <(recipe Dockerfile | sed -z 's/\\\n//g' | sed -n 's/^ENTRYPOINT //p; s/^CMD //p' |
+    jq -r '.[]')
+}
+
+@test "Dockerfile: after SIGTERM to PID 1, the worker finishes its task, and a standby takes over" {
+  local leader
+  needs_container
+  read_image
+  stand_in worker "$DRAINING_WORKER"
+  bg "${CONTAINER[@]}" "${WORDS[@]}"
+  leader=$PID
+  wait_file "$T/ran"
+  bg "${CONTAINER[@]}" "${WORDS[@]}" 2>"$T/standby"
+  Q='rlock:queue:{lock:worker}' wait_waiters 1
+  signal_container TERM "$leader"
+  finishes_task "$leader"
   ended "$PID"
-  is "$status" 9
-  ran_since 'worker worker '
+  ran_since $'working\ndraining\nfinished\nworking\nfinished'
+  said "$T/standby" 'worker: waiting'
   released
 }
 
-@test "Kubernetes: the recipe's command works, and has enough time to stop" {
+@test "Dockerfile: the container waits for a server that starts later" {
+  read_image
+  stand_in worker "$NOTE"
+  RLOCK_URL=unix://$T/later bg "${WORDS[@]}" 2>"$T/err"
+  wait_line "$T/err" 'No such file'
+  ln -s "$REDIS_SOCK" "$T/later"
+  ended "$PID"
+  is "$status" 0
+  ran_since 'worker worker '
+}
+
+@test "Compose: the image has enough time to stop" {
+  read_image
+  recipe compose.yaml >services.yml
+  has_time_to_stop "$(yaml services.yml services.worker.stop_grace_period | tr -d s)"
+}
+
+# The stand-in gives the command only the variables of -e.  tests/systemd has the real Docker.
+@test "Docker: rlock in a container takes the lock, or joins the caller's" {
+  local name
+  stand_in job "$NOTE"
+  stand_in docker 'while shift; do
+      case $1 in
+      --rm) ;;
+      -e) shift; passed="$passed $(env | grep "^$1=")" ;;
+      -v) shift; mount=$1 ;;
+      --entrypoint) shift; [ "$mount" = "/usr/local/bin/rlock:$1:ro" ] && entry=rlock ;;
+      *) shift; exec env -i PATH="$PATH" T="$T" RLOCK_CONFIG=/dev/null RLOCK_URL=unix:///none $passed $entry "$@" ;;
+      esac
+    done'
+  for name in docker-run docker-exec; do
+    sh -c "$(recipe "$name")"
+    ran_since 'job job '
+    rlock -k job --max-run 20 -c "$(recipe "$name")"
+    ran_since 'job job '
+    released
+  done
+}
+
+@test "Docker: the client with --init runs under the lock" {
+  stand_in docker "$NOTE"
+  sh -c "$(recipe docker-init)"
+  ran_since 'docker job run --rm --init shop.example/job:1'
+}
+
+POD=spec.jobTemplate.spec.template.spec
+
+# read_cronjob: sets WORDS to the command of the CronJob.
+read_cronjob() {
   recipe kubernetes >cronjob.yml
-  local c=spec.jobTemplate.spec.template.spec words=() word grace
+  mapfile -t WORDS < <(yaml cronjob.yml $POD.containers.0.command && yaml cronjob.yml $POD.containers.0.args)
+}
+
+@test "Kubernetes: the recipe's command works, and has enough time to stop" {
+  read_cronjob
   stand_in reconcile "$NOTE"
-  while IFS= read -r word; do words+=("$word"); done < <(
-    yaml cronjob.yml $c.containers.0.command
-    yaml cronjob.yml $c.containers.0.args)
-  try "${words[@]}"
+  try "${WORDS[@]}"
   is "$status $output" '0 '
   ran_since 'reconcile recon '
-  grace=$(yaml cronjob.yml $c.terminationGracePeriodSeconds)
-  [[ ${words[*]} =~ --kill-after\ ([0-9]+)s ]]
-  ((grace > BASH_REMATCH[1] + 2))
+  has_time_to_stop "$(yaml cronjob.yml $POD.terminationGracePeriodSeconds)"
+}
+
+@test "Kubernetes: a pod that starts after another has succeeded skips the job" {
+  needs_container
+  read_cronjob
+  stand_in reconcile "$NOTE"
+  within_one_period
+  "${CONTAINER[@]}" "${WORDS[@]}"
+  "${CONTAINER[@]}" "${WORDS[@]}"
+  ran_since 'reconcile recon '
+  [[ ${WORDS[*]} == *"--every $(yaml cronjob.yml spec.schedule) -"* ]]
+}
+
+@test "Kubernetes: after SIGKILL to the whole container, the retry waits for the lease and runs the job" {
+  needs_container
+  read_cronjob
+  stand_in reconcile 'echo up >"$T/up"; exec sleep 30'
+  bg "${CONTAINER[@]}" "${WORDS[@]}"
+  wait_file "$T/up"
+  signal_container KILL "$PID"
+  ended "$PID"
+  L=lock:recon is_key
+
+  stand_in reconcile "$NOTE"
+  bg "${CONTAINER[@]}" "${WORDS[@]}"
+  Q='rlock:queue:{lock:recon}' wait_waiters 1
+  r pexpire lock:recon 1 >/dev/null
+  ended "$PID" 40
+  is "$status" 0
+  ran_since 'reconcile recon '
+  (($(yaml cronjob.yml spec.jobTemplate.spec.backoffLimit) > 0))
 }
 
 @test "Ansible: the first run migrates, and the second exits with the status for already done" {
@@ -818,5 +940,5 @@ step() { CI=true sh -e -c "$1"; }
     grep -qE -- "(recipe|unit|start_of|crontab_line|for name in.*) .*$name|\\\$kind-jobs" "$BATS_TEST_FILENAME" \
       "$RLOCK_TESTS"/pipelines/*.bats || { echo "no test: $name"; return 1; }
   done
-  is "$(recipe_names | wc -l)" 46
+  is "$(recipe_names | wc -l)" 50
 }
