@@ -1,6 +1,6 @@
 #!/bin/sh
-# deps.sh: installs what `make check-systemd` needs, on Debian: the tools that build the package
-# and the guest's image, qemu, and bats.
+# deps.sh: installs what `make check-systemd` needs, on Debian: the tools that build the package,
+# the static binary and the guest's image, qemu, and bats.
 set -eu
 PATH=$PATH:/usr/sbin
 
@@ -15,6 +15,9 @@ set --
 for pair in g++:build-essential dh:debhelper git:git mmdebstrap:mmdebstrap debugfs:e2fsprogs \
   qemu-system-x86_64:qemu-system-x86 mount:mount bats:bats prove:perl ps:procps; do
   command -v "${pair%:*}" >/dev/null || set -- "$@" "${pair#*:}"
+done
+for pair in zlib.h:zlib1g-dev zstd.h:libzstd-dev; do
+  [ -e "/usr/include/${pair%:*}" ] || set -- "$@" "${pair#*:}"
 done
 
 # Even if nothing is missing: image.sh finds the mirror in apt's lists.

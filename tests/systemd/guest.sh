@@ -1,12 +1,13 @@
 #!/bin/bash
-# guest.sh IMAGE PACKAGE COMMAND...: boots a copy of the image that image.sh has built, and installs
-# the package in it.  Then it runs COMMAND on the host, and discards the guest.  COMMAND finds the
-# guest through the variable GUEST, as channel.bash does.
+# guest.sh IMAGE PACKAGE BINARY COMMAND...: boots a copy of the image that image.sh has built, with
+# the static binary as /rlock.static, and installs the package in it.  Then it runs COMMAND on the
+# host, and discards the guest.  COMMAND finds the guest through the variable GUEST, as channel.bash
+# does.
 set -eu
 PATH=$PATH:/usr/sbin
 source "${BASH_SOURCE[0]%/*}/channel.bash"
-image=$1 package=$2
-shift 2
+image=$1 package=$2 binary=$3
+shift 3
 
 if ! command -v qemu-system-x86_64 >/dev/null; then
   echo 'check-systemd: no qemu-system-x86_64 (run make deps-systemd)' >&2
@@ -24,7 +25,10 @@ trap finish EXIT
 mkfifo "$GUEST"/agent.{in,out}
 cp --sparse=always "$image/disk" "$GUEST/disk"
 cp "$package" "$GUEST/rlock.deb"
-(cd "$GUEST" && debugfs -w -R 'write rlock.deb rlock.deb' disk &>console)
+cp "$binary" "$GUEST/rlock.static"
+for file in rlock.deb rlock.static; do
+  (cd "$GUEST" && debugfs -w -R "write $file $file" disk &>console)
+done
 
 # NVMe and ext4 are built into Debian's cloud kernel, so it needs no initrd.  With --pdeathsig, qemu
 # ends even if this script is killed.

@@ -25,19 +25,26 @@ trap 'exit 1' HUP INT TERM
 root=$work/root
 units=$root/etc/systemd/system
 
+# The engine's package only recommends AppArmor's tools and, since Debian 13, the client.
+docker=docker.io,apparmor,docker-compose
+[ "$suite" = bookworm ] || docker=$docker,docker-cli
+
 # mmdebstrap does not read the host's settings, such as a proxy.
 apt-config dump | sed -nE '/^Acquire::(https?::|Check-)/p' >"$work/apt.conf"
 # tiny-initramfs only keeps the kernel from pulling in a larger tool.  libhiredis-dev brings the
 # library that rlock needs, whose name differs between the versions of Debian.
 echo "$sources" | mmdebstrap --variant=apt --aptopt="$work/apt.conf" --dpkgopt=force-unsafe-io \
   --include=linux-image-cloud-amd64,tiny-initramfs,systemd-sysv,dbus,libpam-systemd,procps \
-  --include=redis-server,libhiredis-dev,podman,crun,busybox-static "$suite" "$root" -
+  --include=redis-server,libhiredis-dev,podman,crun,busybox-static,"$docker" "$suite" "$root" -
 rm -f "$root/etc/apt/apt.conf.d/99mmdebstrap"
 
 echo web1 >"$root/etc/hostname"
 echo '127.0.0.1 localhost web1 redis.shop.example' >"$root/etc/hosts"
 echo 'url = redis://redis.shop.example' >"$root/etc/rlock.conf"
 printf '%s\n' '[containers]' 'netns = "none"' >"$root/etc/containers/containers.conf"
+# Docker's containers reach the guest over a bridge, which leads nowhere else and needs no firewall.
+mkdir -p "$root/etc/docker"
+echo '{"bip": "172.17.0.1/16", "iptables": false, "ip6tables": false}' >"$root/etc/docker/daemon.json"
 install "${0%/*}/agent.sh" "$root/usr/local/sbin/agent"
 
 cat >"$units/agent.service" <<'EOF'
@@ -54,14 +61,14 @@ IgnoreSIGPIPE=no
 WantedBy=multi-user.target
 EOF
 
-# redis@PORT is a server that keeps its locks across a restart.
+# redis@PORT is a server that keeps its locks across a restart.  Containers may connect to it.
 cat >"$units/redis@.service" <<'EOF'
 [Unit]
 StartLimitIntervalSec=0
 
 [Service]
 Type=notify
-ExecStart=/usr/bin/redis-server --supervised systemd --bind 127.0.0.1 --port %i \
+ExecStart=/usr/bin/redis-server --supervised systemd --protected-mode no --port %i \
   --dir /var/lib/redis-%i --appendonly yes --appendfsync always
 StandardOutput=null
 StateDirectory=redis-%i
@@ -75,5 +82,5 @@ chroot "$root" systemctl -q enable agent.service
 mkdir -p "$1"
 cp "$root"/boot/vmlinuz-* "$1/kernel"
 rm -f "$1/disk.new"
-mkfs.ext4 -q -d "$root" "$1/disk.new" 2G
+mkfs.ext4 -q -d "$root" "$1/disk.new" 3G
 mv "$1/disk.new" "$1/disk"

@@ -1,10 +1,11 @@
-# Runs the Debian package and the manual's units in a guest that has systemd and podman.
+# Runs the Debian package and the manual's recipes in a guest that has systemd, Docker and podman.
 
 PACKAGE     ?=
+BINARY      ?=
 GUEST_IMAGE  = build/tools/guest
-GUEST_NEEDS  = $(GUEST_IMAGE)/disk $(if $(PACKAGE),,deb)
+GUEST_NEEDS  = $(GUEST_IMAGE)/disk $(if $(PACKAGE),,deb) $(if $(BINARY),,static)
 WITH_GUEST   = bash tests/systemd/guest.sh $(GUEST_IMAGE) \
-    $(or $(PACKAGE),build/rlock_$(VERSION)-1_amd64.deb)
+    $(or $(PACKAGE),build/rlock_$(VERSION)-1_amd64.deb) $(or $(BINARY),$(STATIC)/rlock)
 
 .PHONY: check-systemd systemd-shell deps-systemd
 
