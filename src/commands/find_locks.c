@@ -8,19 +8,15 @@
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "util/text.h"
 #include "protocol/keys.h"
-#include "redis/discovery.h"
+#include "commands/primaries.h"
 
 struct name {
 	char *text;
 	int server; /* in a cluster, the index of the primary that has this lock */
-};
-
-struct primary {
-	char host[DISCOVERY_HOST_MAX];
-	int port;
 };
 
 struct list {
@@ -33,8 +29,7 @@ struct list {
 	struct find_locks_facts facts;
 	struct name *names;
 	size_t count, cap;
-	struct primary *primaries; /* NULL without a cluster */
-	int server_count;
+	struct primaries primaries; /* none without a cluster */
 	int server; /* the index of the server that is being asked */
 	size_t at;  /* the index of the next name to report */
 	struct lock batch[BACKEND_BATCH_MAX];
@@ -261,55 +256,17 @@ query_next_status_batch(struct list *l)
 
 /* --- the primaries of a cluster -------------------------------------------- */
 
-/* Add each primary of the cluster to l->primaries, once.  The reply to CLUSTER SLOTS lists ranges
- * of hash slots as {first, last, {host, port, ...}, ...}, where the first host is the primary. */
-static int
-find_primaries_of_cluster(struct list *l)
-{
-	static const char *const words[] = { "CLUSTER", "SLOTS", NULL };
-	const struct reply *slots = query_ask_redis_command(l->query, words);
-	struct primary found, *more;
-	size_t i;
-	int k;
-
-	if (slots == NULL)
-		return -1;
-	for (i = 0; i < reply_count(slots); i++) {
-		if (discovery_read_cluster_server(reply_at(reply_at(slots, i),
-						      2),
-			l->query->host, found.host, &found.port) == -1)
-			return fault_set(l->fault, FAULT_UNFIT, 0,
-			    "cannot list the servers of the cluster: the address of a primary is unknown");
-		for (k = 0; k < l->server_count; k++)
-			if (l->primaries[k].port == found.port &&
-			    strcmp(l->primaries[k].host, found.host) == 0)
-				break;
-		if (k < l->server_count)
-			continue;
-		more = realloc(l->primaries, (size_t)(k + 1) * sizeof(*more));
-		if (more == NULL)
-			return fault_set_no_memory(l->fault);
-		l->primaries = more;
-		l->primaries[l->server_count++] = found;
-	}
-	if (l->server_count == 0)
-		return fault_set(l->fault, FAULT_UNFIT, 0,
-		    "cannot list the servers of the cluster: it has no slots");
-	return 0;
-}
-
 /* Send all further requests to primary number i of the cluster. */
 static int
 switch_to_server(struct list *l, int i)
 {
-	struct endpoint server = l->cfg->endpoint;
+	struct endpoint server;
 
 	l->server = i;
-	if (l->primaries == NULL)
+	if (l->primaries.count == 0)
 		return 0; /* without a cluster, the server stays the same */
-	server.kind = ENDPOINT_TCP;
-	server.host = l->primaries[i].host;
-	server.port = l->primaries[i].port;
+
+	server = primaries_endpoint(&l->primaries, i, &l->cfg->endpoint);
 	query_close(l->query);
 	return query_open(l->query, l->cfg, &server, l->query->outcome);
 }
@@ -319,7 +276,7 @@ list_locks_of_all_servers(struct list *l)
 {
 	int i, status = 0;
 
-	for (i = 0; status == 0 && i < l->server_count; i++) {
+	for (i = 0; status == 0 && i < MAX(l->primaries.count, 1); i++) {
 		status = switch_to_server(l, i);
 		if (status == 0)
 			status = scan_for_names(l);
@@ -348,14 +305,12 @@ find_locks(struct query *query, bool all, find_locks_fn fn, void *arg)
 	size_t i;
 
 	if (status == 1)
-		status = find_primaries_of_cluster(&l);
-	else
-		l.server_count = 1;
+		status = primaries_find(&l.primaries, query);
 	if (status == 0)
 		status = list_locks_of_all_servers(&l);
 	for (i = 0; i < l.count; i++)
 		free(l.names[i].text);
 	free(l.names);
-	free(l.primaries);
+	primaries_destroy(&l.primaries);
 	return status;
 }

@@ -146,7 +146,7 @@ keys_cluster_slot(const char *key)
 		key = strchr(key, '{') + 1;
 		len = strcspn(key, "}");
 	}
-	return compute_crc16(key, len) % 16384;
+	return compute_crc16(key, len) % KEYS_CLUSTER_SLOTS;
 }
 
 bool

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: MIT */
+#include "commands/primaries.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "protocol/keys.h"
+
+/* Returns the index of the address, or -1 if there is no memory. */
+static int
+find_or_add(struct primaries *p, const struct primaries_address *address)
+{
+	struct primaries_address *more;
+	int i;
+
+	for (i = 0; i < p->count; i++)
+		if (p->at[i].port == address->port &&
+		    strcmp(p->at[i].host, address->host) == 0)
+			return i;
+
+	more = realloc(p->at, (size_t)(p->count + 1) * sizeof(*more));
+	if (more == NULL)
+		return -1;
+	p->at = more;
+	p->at[p->count] = *address;
+	return p->count++;
+}
+
+/* A range of hash slots is {first, last, {host, port, ...}, ...}.  Its first host is the primary. */
+static int
+add_range(struct primaries *p, const struct reply *range,
+    const char *asked_host, struct fault *fault)
+{
+	int64_t first = reply_int(reply_at(range, 0), 0);
+	int64_t last = reply_int(reply_at(range, 1), -1);
+	struct primaries_address address;
+	int64_t slot;
+	int index;
+
+	if (discovery_read_cluster_server(reply_at(range, 2), asked_host,
+		address.host, &address.port) == -1)
+		return fault_set(fault, FAULT_UNFIT, 0,
+		    "cannot list the servers of the cluster: the address of a primary is unknown");
+	if ((index = find_or_add(p, &address)) == -1)
+		return fault_set_no_memory(fault);
+
+	last = MIN(last, KEYS_CLUSTER_SLOTS - 1);
+	for (slot = MAX(first, 0); slot <= last; slot++)
+		p->of_slot[slot] = index;
+	return 0;
+}
+
+int
+primaries_find(struct primaries *p, struct query *q)
+{
+	static const char *const words[] = { "CLUSTER", "SLOTS", NULL };
+	struct fault *fault = &q->outcome->fault;
+	const struct reply *ranges;
+	size_t i;
+
+	*p = (struct primaries) { .at = NULL };
+	if ((ranges = query_ask_redis_command(q, words)) == NULL)
+		return -1;
+
+	p->of_slot = calloc(KEYS_CLUSTER_SLOTS, sizeof(*p->of_slot));
+	if (p->of_slot == NULL)
+		return fault_set_no_memory(fault);
+	for (i = 0; i < KEYS_CLUSTER_SLOTS; i++)
+		p->of_slot[i] = -1;
+
+	for (i = 0; i < reply_count(ranges); i++)
+		if (add_range(p, reply_at(ranges, i), q->host, fault) == -1)
+			return -1;
+	if (p->count == 0)
+		return fault_set(fault, FAULT_UNFIT, 0,
+		    "cannot list the servers of the cluster: it has no slots");
+	return 0;
+}
+
+void
+primaries_destroy(struct primaries *p)
+{
+	free(p->at);
+	free(p->of_slot);
+	*p = (struct primaries) { .at = NULL };
+}
+
+int
+primaries_index_of_key(const struct primaries *p, const char *key)
+{
+	return p->of_slot[keys_cluster_slot(key)];
+}
+
+struct endpoint
+primaries_endpoint(const struct primaries *p, int i, const struct endpoint *url)
+{
+	struct endpoint server = *url;
+
+	server.kind = ENDPOINT_TCP;
+	server.host = p->at[i].host;
+	server.port = p->at[i].port;
+	return server;
+}
