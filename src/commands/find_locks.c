@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * find_locks: finds the names of the locks on a server with the Redis command SCAN, and then asks
- * for their status in batches.
+ * find_locks: finds the names of the locks on a server, and then asks for their status in batches.
+ * A pattern needs the Redis command SCAN, which visits all keys.  A plain name needs only EXISTS.
  */
 #include "commands/find_locks.h"
 
@@ -30,10 +30,26 @@ struct list {
 	struct name *names;
 	size_t count, cap;
 	struct primaries primaries; /* none without a cluster */
-	int server; /* the index of the server that is being asked */
+	int server; /* the index of the server that is being asked, or -1 */
 	size_t at;  /* the index of the next name to report */
 	struct lock batch[BACKEND_BATCH_MAX];
 };
+
+/* Send all further requests to primary number i of the cluster. */
+static int
+switch_to_server(struct list *l, int i)
+{
+	bool stays = l->primaries.count == 0 || l->server == i;
+	struct endpoint server;
+
+	l->server = i;
+	if (stays)
+		return 0;
+
+	server = primaries_endpoint(&l->primaries, i, &l->cfg->endpoint);
+	query_close(l->query);
+	return query_open(l->query, l->cfg, &server, l->query->outcome);
+}
 
 /* --- finding the locks ----------------------------------------------------- */
 
@@ -48,10 +64,10 @@ is_wanted(const struct config *cfg, const char *key)
 	return cfg->pattern_count == 0;
 }
 
-/* SCAN has found the key `name`, such as rlock:job:{lock:backup}.  Add its lock
+/* The server has the key `name`, such as rlock:job:{lock:backup}.  Add its lock
  * to l->names, if it is wanted and matches --prefix and one of the user's patterns. */
 static int
-add_lock_of_scanned_key(struct list *l, const char *name)
+add_lock_of_key(struct list *l, const char *name)
 {
 	size_t prefix = strlen(l->cfg->prefix), cap = 2 * l->cap + 64, len;
 	const char *lock = keys_find_lock_name(name, "job", &len);
@@ -130,7 +146,7 @@ sort_and_measure_unique_names(struct list *l)
  * match a lock's extra keys, too, such as rlock:job:{lock:backup}.
  *
  * SCAN and fnmatch(3) read brackets and backslashes differently.  So the user's pattern is cut
- * before the first of these, and add_lock_of_scanned_key checks the whole pattern later.  With
+ * before the first of these, and add_lock_of_key checks the whole pattern later.  With
  * several patterns, only that check applies.
  */
 static const char *
@@ -172,7 +188,7 @@ scan_server(struct list *l, const char *pattern)
 			name = reply_text(reply_at(names, i), &len);
 			/* A name with a NUL cannot belong to a lock. */
 			if (name != NULL && strlen(name) == len &&
-			    add_lock_of_scanned_key(l, name) == -1)
+			    add_lock_of_key(l, name) == -1)
 				return fault_set_no_memory(l->fault);
 		}
 	} while (strcmp(cursor, "0") != 0);
@@ -195,14 +211,93 @@ list_backend(struct list *l, const char *pattern)
 	}
 	for (at = 0; status == 0 && at < names.len;
 	     at += strlen(names.data + at) + 1)
-		if (add_lock_of_scanned_key(l, names.data + at) == -1)
+		if (add_lock_of_key(l, names.data + at) == -1)
 			status = fault_set_no_memory(l->fault);
 	buf_free(&names);
 	return status;
 }
 
 static int
-scan_for_names(struct list *l)
+scan_all_servers(struct list *l, const char *pattern)
+{
+	int i;
+
+	for (i = 0; i < MAX(l->primaries.count, 1); i++)
+		if (switch_to_server(l, i) == -1 ||
+		    scan_server(l, pattern) == -1)
+			return -1;
+	return 0;
+}
+
+static int
+add_lock_if_key_exists(struct list *l, const char *key)
+{
+	const char *const words[] = { "EXISTS", key, NULL };
+	const struct reply *reply = query_ask_redis_command(l->query, words);
+	int64_t count = reply_int(reply, -1);
+
+	if (reply == NULL)
+		return -1;
+	if (count < 0)
+		return fault_set(l->fault, FAULT_UNFIT, 0,
+		    "unexpected answer to EXISTS from the server");
+
+	if (count > 0 && add_lock_of_key(l, key) == -1)
+		return fault_set_no_memory(l->fault);
+	return 0;
+}
+
+/* Ask for the keys by which a scan would find this lock, so that both give the same list. */
+static int
+look_up_keys(struct list *l, const struct keys *keys)
+{
+	const char *const names[] = { keys->job, keys->runs, keys->outage,
+		keys->lock };
+	size_t i, count = l->all ? sizeof(names) / sizeof(names[0]) : 1;
+	int server = 0;
+
+	if (l->primaries.count > 0)
+		server = primaries_index_of_key(&l->primaries, keys->lock);
+	if (server == -1)
+		return 0;
+	if (switch_to_server(l, server) == -1)
+		return -1;
+
+	for (i = 0; i < count; i++)
+		if (add_lock_if_key_exists(l, names[i]) == -1)
+			return -1;
+	return 0;
+}
+
+static int
+look_up_names(struct list *l)
+{
+	struct keys keys;
+	int status = 0;
+	size_t i;
+
+	for (i = 0; status == 0 && i < l->cfg->pattern_count; i++) {
+		if (keys_init(&keys, l->cfg->prefix, l->cfg->patterns[i]) == -1)
+			return fault_set_no_memory(l->fault);
+		status = look_up_keys(l, &keys);
+		keys_destroy(&keys);
+	}
+	return status;
+}
+
+bool
+find_locks_has_only_names(const struct config *cfg)
+{
+	size_t i;
+
+	for (i = 0; i < cfg->pattern_count; i++)
+		if (strpbrk(cfg->patterns[i], "*?[\\") != NULL)
+			return false;
+	return cfg->pattern_count > 0;
+}
+
+static int
+find_names(struct list *l)
 {
 	struct buf pattern = { 0 };
 	int status;
@@ -211,8 +306,11 @@ scan_for_names(struct list *l)
 		status = fault_set_no_memory(l->fault);
 	else if (l->query->client.backend->type->list != NULL)
 		status = list_backend(l, pattern.data);
+	else if (find_locks_has_only_names(l->cfg))
+		status = look_up_names(l);
 	else
-		status = scan_server(l, pattern.data);
+		status = scan_all_servers(l, pattern.data);
+
 	buf_free(&pattern);
 	return status;
 }
@@ -254,42 +352,16 @@ query_next_status_batch(struct list *l)
 	return status;
 }
 
-/* --- the primaries of a cluster -------------------------------------------- */
-
-/* Send all further requests to primary number i of the cluster. */
 static int
-switch_to_server(struct list *l, int i)
+report_locks(struct list *l)
 {
-	struct endpoint server;
+	sort_and_measure_unique_names(l);
 
-	l->server = i;
-	if (l->primaries.count == 0)
-		return 0; /* without a cluster, the server stays the same */
-
-	server = primaries_endpoint(&l->primaries, i, &l->cfg->endpoint);
-	query_close(l->query);
-	return query_open(l->query, l->cfg, &server, l->query->outcome);
-}
-
-static int
-list_locks_of_all_servers(struct list *l)
-{
-	int i, status = 0;
-
-	for (i = 0; status == 0 && i < MAX(l->primaries.count, 1); i++) {
-		status = switch_to_server(l, i);
-		if (status == 0)
-			status = scan_for_names(l);
-	}
-	if (status == 0)
-		sort_and_measure_unique_names(l);
-	while (status == 0 && l->at < l->count) {
-		if (l->names[l->at].server != l->server)
-			status = switch_to_server(l, l->names[l->at].server);
-		if (status == 0)
-			status = query_next_status_batch(l);
-	}
-	return status;
+	while (l->at < l->count)
+		if (switch_to_server(l, l->names[l->at].server) == -1 ||
+		    query_next_status_batch(l) == -1)
+			return -1;
+	return 0;
 }
 
 int
@@ -300,6 +372,7 @@ find_locks(struct query *query, bool all, find_locks_fn fn, void *arg)
 		.all = all,
 		.fn = fn,
 		.arg = arg,
+		.server = -1,
 		.fault = &query->outcome->fault };
 	int status = query_is_cluster(query);
 	size_t i;
@@ -307,7 +380,10 @@ find_locks(struct query *query, bool all, find_locks_fn fn, void *arg)
 	if (status == 1)
 		status = primaries_find(&l.primaries, query);
 	if (status == 0)
-		status = list_locks_of_all_servers(&l);
+		status = find_names(&l);
+	if (status == 0)
+		status = report_locks(&l);
+
 	for (i = 0; i < l.count; i++)
 		free(l.names[i].text);
 	free(l.names);

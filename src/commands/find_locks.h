@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * find_locks: finds the locks whose names match a pattern, and asks for the status of each.
- * It looks at all keys of the database, and at all primaries of a cluster.
+ * Unless all patterns are plain names, it looks at all keys of the database, and at all primaries of
+ * a cluster.
  *
  * A job has keys that stay after the release: "job" for --every, and "runs" for --history.
  */
@@ -34,5 +35,8 @@ typedef int (*find_locks_fn)(void *arg, const struct find_locks_facts *facts,
  * primary after the other.  Returns 0, or -1 if a request has failed or was interrupted.
  */
 int find_locks(struct query *query, bool all, find_locks_fn fn, void *arg);
+
+/* Has the user given patterns, and does each of them match only itself? */
+bool find_locks_has_only_names(const struct config *cfg);
 
 #endif

@@ -1,0 +1,76 @@
+#!/usr/bin/env bats
+# How --list and --overdue find locks on a server that has many other keys, or is far away.
+# shellcheck disable=SC2016
+
+load ../lib/net
+load ../lib/pty
+
+setup_file() { redis_start; }
+teardown_file() { redis_stop; }
+setup() {
+  rlock_setup
+  r flushall >/dev/null
+}
+teardown() {
+  pty_stop
+  rlock_teardown
+}
+
+scans() { r info commandstats | awk -F '[=,]' '/^cmdstat_scan:/ { n = $2 } END { print n + 0 }'; }
+
+# listed ARGUMENTS...: prints the exit status and the output, without the durations, which change.
+listed() {
+  try to_files "$RLOCK" "$@"
+  echo "$status"
+  sed -E 's/ +[0-9.]+ (s|min|h|d)\b/ TIME/g' "$T/out"
+}
+
+# finds_like_a_scan LINES VERB NAME [OPTIONS...]: a bracket makes the name a pattern.
+finds_like_a_scan() {
+  local by_name
+  r config resetstat >/dev/null
+  by_name=$(listed "${@:2}")
+  is "$(scans)" 0
+  is "$(lines "$T/out")" "$1"
+  is "$by_name" "$(listed "$2" "[${3:0:1}]${3:1}" "${@:4}")"
+  is "$(scans)" 1
+}
+
+@test "a name without a wildcard needs no scan, and gives the list that a scan gives" {
+  local name
+  "$RLOCK" --acquire -k held -t 1h >/dev/null
+  "$RLOCK" --acquire -k held2 -t 1h >/dev/null
+  "$RLOCK" -k history --history 3 true
+  "$RLOCK" -k 'a{tag}' --every 1h true
+  "$RLOCK" -k schedules --every 1h true
+  "$RLOCK" -k schedules --every "$(date -d '13 hours ago' '+%-M %-H * * *')" --force true
+  r set 'rlock:job:{lock:old}' '3600000 3600000 0 1 0 ' >/dev/null # as version 0.1.0 stores a job
+  r rpush lock:foreign x >/dev/null
+  for name in held history 'a{tag}' schedules foreign; do finds_like_a_scan 2 --list "$name"; done
+  finds_like_a_scan 2 --list lock:held --prefix ''
+  finds_like_a_scan 2 --overdue old
+
+  "$RLOCK" -k once --once 1h --fence true
+  r zadd 'rlock:queue:{lock:queue}' 1 x >/dev/null
+  for name in hel once queue; do finds_like_a_scan 0 --list "$name"; done
+  for name in held history schedules missing; do finds_like_a_scan 0 --overdue "$name"; done
+}
+
+@test "several names are listed once each, in order, and need no permission to scan" {
+  local name url=unix://monitor:pw@$REDIS_SOCK
+  r acl setuser monitor on '>pw' '~lock:*' '~rlock:*' +@all -scan >/dev/null
+  for name in a b c; do "$RLOCK" -k "$name" --every 1h true; done
+  is "$("$RLOCK" -u "$url" --list c a missing c | cut -d ' ' -f 1 | xargs)" 'KEY a c'
+
+  try "$RLOCK" -u "$url" --overdue a missing
+  is "$status ${#lines[@]}" '1 1'
+  [[ $output == *"matches the pattern 'missing'"* ]]
+}
+
+@test "each kind of wildcard still matches next to a plain name" {
+  local name
+  for name in a bc; do "$RLOCK" -k "$name" --every 1h true; done
+  for name in 'b*' 'b?' 'b[c]' 'b\c'; do
+    is "$("$RLOCK" --list a "$name" | cut -d ' ' -f 1 | xargs)" 'KEY a bc'
+  done
+}
