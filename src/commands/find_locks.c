@@ -6,13 +6,18 @@
 #include "commands/find_locks.h"
 
 #include <fnmatch.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "util/system.h"
 #include "util/text.h"
 #include "protocol/keys.h"
 #include "commands/primaries.h"
+#include "commands/scan_pace.h"
+
+#define CURSOR_MAX 24
 
 struct name {
 	char *text;
@@ -165,32 +170,54 @@ make_scan_pattern(const struct config *cfg, struct buf *out)
 	return buf_to_string(out);
 }
 
-/* Each reply to SCAN is {cursor, {name, ...}}.  The last reply has the cursor 0. */
+/* The reply to SCAN is {cursor, {name, ...}}. */
 static int
-scan_server(struct list *l, const char *pattern)
+read_scan_reply(struct list *l, const struct reply *reply,
+    char cursor[CURSOR_MAX])
 {
-	char cursor[24] = "0";
-	const char *const words[] = { "SCAN", cursor, "MATCH", pattern, "COUNT",
-		"1000", NULL };
-	const struct reply *reply, *names;
+	const struct reply *names = reply_at(reply, 1);
 	const char *name;
 	size_t i, len;
 
+	reply_copy_text(reply_at(reply, 0), cursor, CURSOR_MAX);
+	if (cursor[0] == '\0' || !reply_is_array(names))
+		return fault_set(l->fault, FAULT_UNFIT, 0,
+		    "unexpected answer to SCAN from the server");
+
+	for (i = 0; i < reply_count(names); i++) {
+		name = reply_text(reply_at(names, i), &len);
+		/* A name with a NUL cannot belong to a lock. */
+		if (name != NULL && strlen(name) == len &&
+		    add_lock_of_key(l, name) == -1)
+			return fault_set_no_memory(l->fault);
+	}
+	return 0;
+}
+
+/* A scan begins and ends with the cursor 0. */
+static int
+scan_server(struct list *l, const char *pattern)
+{
+	char cursor[CURSOR_MAX] = "0", count[16];
+	const char *const words[] = { "SCAN", cursor, "MATCH", pattern, "COUNT",
+		count, NULL };
+	const struct reply *reply;
+	struct scan_pace pace;
+	int64_t sent_us;
+	int keys;
+
+	scan_pace_init(&pace);
 	do {
+		keys = scan_pace_count(&pace);
+		snprintf(count, sizeof(count), "%d", keys);
+
+		sent_us = system_now_us();
 		if ((reply = query_ask_redis_command(l->query, words)) == NULL)
 			return -1;
-		reply_copy_text(reply_at(reply, 0), cursor, sizeof(cursor));
-		names = reply_at(reply, 1);
-		if (cursor[0] == '\0' || !reply_is_array(names))
-			return fault_set(l->fault, FAULT_UNFIT, 0,
-			    "unexpected answer to SCAN from the server");
-		for (i = 0; i < reply_count(names); i++) {
-			name = reply_text(reply_at(names, i), &len);
-			/* A name with a NUL cannot belong to a lock. */
-			if (name != NULL && strlen(name) == len &&
-			    add_lock_of_key(l, name) == -1)
-				return fault_set_no_memory(l->fault);
-		}
+		scan_pace_note(&pace, system_now_us() - sent_us);
+
+		if (read_scan_reply(l, reply, cursor) == -1)
+			return -1;
 	} while (strcmp(cursor, "0") != 0);
 	return 0;
 }

@@ -74,3 +74,22 @@ finds_like_a_scan() {
     is "$("$RLOCK" --list a "$name" | cut -d ' ' -f 1 | xargs)" 'KEY a bc'
   done
 }
+
+# far_among_many MS: one job next to 100,000 other keys, behind a proxy with this delay.
+far_among_many() {
+  r eval 'for i = 1, 100000 do redis.call("SET", "other:" .. i, "") end' 0 >/dev/null
+  "$RLOCK" -k nightly --every 1h true
+  proxy_start
+  proxy delay "$1"
+  export RLOCK_URL=$PROXY_URL
+}
+
+@test "a scan of a distant server asks for more than a thousand keys at a time" {
+  far_among_many 20
+  r config set slowlog-log-slower-than 0 >/dev/null
+  r config set slowlog-max-len 1000 >/dev/null
+  "$RLOCK" --list >"$T/out"
+  r config set slowlog-log-slower-than 10000 >/dev/null
+  said "$T/out" '^nightly '
+  between 1001 "$(r slowlog get 1000 | sed -n '/^COUNT$/{n;p}' | sort -n | tail -1)" 10000
+}
