@@ -169,11 +169,30 @@ list_overdue(struct listing *list)
 	return status;
 }
 
+static void
+explain_empty_list(const struct config *cfg)
+{
+	if (cfg->json || cfg->metrics != NULL || !screen_takes_hints(&cfg->log))
+		return;
+
+	if (cfg->pattern_count == 0)
+		log_say(&cfg->log, LOG_LEVEL_NORMAL, "no locks found");
+	else if (find_locks_has_only_names(cfg))
+		log_say(&cfg->log, LOG_LEVEL_NORMAL,
+		    "no locks match (to match a part of a name, write '*%.200s*')",
+		    cfg->patterns[0]);
+	else
+		log_say(&cfg->log, LOG_LEVEL_NORMAL, "no locks match");
+}
+
 static int
 list_all(struct listing *list)
 {
 	const char *file = list->cfg->metrics;
 	int status = find_locks(&list->query, true, print_lock_if_listed, list);
+
+	if (status == 0 && list->table.row_count == 0)
+		explain_empty_list(list->cfg);
 
 	if (file == NULL)
 		return status;

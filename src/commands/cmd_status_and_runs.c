@@ -5,6 +5,8 @@
  */
 #include "commands/commands.h"
 
+#include <string.h>
+
 #include "util/log.h"
 #include "output/status_tables.h"
 #include "output/status_text.h"
@@ -12,6 +14,37 @@
 
 /* The exit status if the lock is free (--status), or the server remembers no run (--runs). */
 #define FOUND_NOTHING 1
+
+/* Returns the rest of the name if it begins with the prefix, as redis-cli shows it.  Otherwise
+ * returns the whole name. */
+static const char *
+skip_prefix(const struct config *cfg)
+{
+	size_t len = strlen(cfg->prefix);
+
+	if (strncmp(cfg->key, cfg->prefix, len) != 0 || cfg->key[len] == '\0')
+		return cfg->key;
+	return cfg->key + len;
+}
+
+/* A mistaken name is reported as free, and the user would conclude that the real lock is, too. */
+static void
+hint_at_mistaken_name(const struct config *cfg)
+{
+	const char *name = skip_prefix(cfg);
+
+	if (cfg->json || !screen_takes_hints(&cfg->log))
+		return;
+
+	if (strchr(name, '*') != NULL)
+		log_say(&cfg->log, LOG_LEVEL_NORMAL,
+		    "--status takes a name, not a pattern (try --list '%.200s')",
+		    name);
+	else if (name != cfg->key)
+		log_say(&cfg->log, LOG_LEVEL_NORMAL,
+		    "rlock adds the prefix '%.50s' itself (try --status '%.200s')",
+		    cfg->prefix, name);
+}
 
 /* --status: print the status of the lock, and set the exit status. */
 static int
@@ -21,13 +54,18 @@ print_status(void *arg, const struct answer *answer)
 	const struct lock_status *s = &answer->status;
 	struct buf text = { 0 };
 
-	if (s->mode == LOCK_STATUS_FREE)
-		q->outcome->status = FOUND_NOTHING;
 	if (q->cfg->json)
 		status_text_put_json(&text, q->cfg->key, s);
 	else
 		status_text_put_lock(&text, screen_of_stdout(), q->cfg->key, s);
-	return query_print(q, &text);
+	if (query_print(q, &text) == -1)
+		return -1;
+
+	if (s->mode == LOCK_STATUS_FREE) {
+		q->outcome->status = FOUND_NOTHING;
+		hint_at_mistaken_name(q->cfg);
+	}
+	return 0;
 }
 
 static void

@@ -6,6 +6,7 @@
 #include "commands/find_locks.h"
 
 #include <fnmatch.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,10 +15,13 @@
 #include "util/system.h"
 #include "util/text.h"
 #include "protocol/keys.h"
+#include "output/screen.h"
 #include "commands/primaries.h"
 #include "commands/scan_pace.h"
 
 #define CURSOR_MAX 24
+#define PROGRESS_AFTER_MS 1000
+#define PROGRESS_EVERY_MS 200
 
 struct name {
 	char *text;
@@ -37,6 +41,8 @@ struct list {
 	struct primaries primaries; /* none without a cluster */
 	int server; /* the index of the server that is being asked, or -1 */
 	size_t at;  /* the index of the next name to report */
+	int64_t scanned;     /* roughly how many keys SCAN has visited */
+	int64_t progress_at; /* when to show that number next */
 	struct lock batch[BACKEND_BATCH_MAX];
 };
 
@@ -194,6 +200,20 @@ read_scan_reply(struct list *l, const struct reply *reply,
 	return 0;
 }
 
+static void
+note_progress(struct list *l, int keys)
+{
+	l->scanned += keys;
+	if (system_now() < l->progress_at)
+		return;
+
+	l->progress_at = system_now_plus(PROGRESS_EVERY_MS);
+	if (screen_can_redraw(&l->cfg->log))
+		log_show_progress(&l->cfg->log,
+		    "searching for locks: about %" PRId64 " keys scanned",
+		    l->scanned / 1000 * 1000);
+}
+
 /* A scan begins and ends with the cursor 0. */
 static int
 scan_server(struct list *l, const char *pattern)
@@ -218,6 +238,7 @@ scan_server(struct list *l, const char *pattern)
 
 		if (read_scan_reply(l, reply, cursor) == -1)
 			return -1;
+		note_progress(l, keys);
 	} while (strcmp(cursor, "0") != 0);
 	return 0;
 }
@@ -247,13 +268,18 @@ list_backend(struct list *l, const char *pattern)
 static int
 scan_all_servers(struct list *l, const char *pattern)
 {
-	int i;
+	int i, status = 0;
 
-	for (i = 0; i < MAX(l->primaries.count, 1); i++)
-		if (switch_to_server(l, i) == -1 ||
-		    scan_server(l, pattern) == -1)
-			return -1;
-	return 0;
+	l->progress_at = system_now_plus(PROGRESS_AFTER_MS);
+	for (i = 0; status == 0 && i < MAX(l->primaries.count, 1); i++) {
+		status = switch_to_server(l, i);
+		if (status == 0)
+			status = scan_server(l, pattern);
+	}
+
+	if (screen_can_redraw(&l->cfg->log))
+		log_erase_progress();
+	return status;
 }
 
 static int

@@ -5,7 +5,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "util/log.h"
 #include "util/parse.h"
 #include "util/system.h"
 
@@ -21,6 +20,18 @@ screen_of_stdout(void)
 	return (struct screen) { .columns = system_stdout_columns(),
 		.has_color = isatty(STDOUT_FILENO) && log_can_show_progress() &&
 		    (no_color == NULL || no_color[0] == '\0') };
+}
+
+bool
+screen_takes_hints(const struct log *log)
+{
+	return isatty(STDOUT_FILENO) && isatty(STDERR_FILENO) && !log->json;
+}
+
+bool
+screen_can_redraw(const struct log *log)
+{
+	return log->owns_line && tcgetpgrp(STDERR_FILENO) == getpgrp();
 }
 
 void

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * screen: how wide stdout is, and whether it shows color.
+ * screen: how wide stdout is, whether it shows color, and whether a person reads it.
  */
 #ifndef RLOCK_SCREEN_H
 #define RLOCK_SCREEN_H
@@ -9,6 +9,7 @@
 #include <stddef.h>
 
 #include "util/buf.h"
+#include "util/log.h"
 
 /* All fields are zero for a file or a pipe. */
 struct screen {
@@ -17,6 +18,12 @@ struct screen {
 };
 
 struct screen screen_of_stdout(void);
+
+/* Whether a person reads both the output and the messages, so that a hint disturbs no program. */
+bool screen_takes_hints(const struct log *log);
+
+/* Whether this process may redraw a line on stderr: it leads the terminal's foreground job. */
+bool screen_can_redraw(const struct log *log);
 
 /* Appends the text, and colors its first word if that is "warn", "fail", "failed" or "overdue".  Do
  * not pass user data: a lock named "failed" would be colored, too. */

@@ -93,3 +93,28 @@ far_among_many() {
   said "$T/out" '^nightly '
   between 1001 "$(r slowlog get 1000 | sed -n '/^COUNT$/{n;p}' | sort -n | tail -1)" 10000
 }
+
+@test "at a terminal, a long scan shows its progress, and erases it before the list or after Ctrl-C" {
+  far_among_many 1000
+  pty_start
+  types '"$RLOCK" --list --connect-timeout 60 --command-timeout 60'
+  sees 'rlock: searching for locks: about [1-9]\d*000 keys scanned'
+  presses '\x03'
+  sees '\^C.*\x1b\[K'
+  prompts 130
+
+  types '"$RLOCK" --list --connect-timeout 60 --command-timeout 60'
+  sees 'keys scanned'
+  proxy delay 0
+  sees '\x1b\[K\r?\x1b\[KKEY .*\nnightly '
+  prompts 0
+}
+
+@test "a long scan shows no progress in the background, in a script or in a file" {
+  far_among_many 80
+  pty_start
+  types '"$RLOCK" --list >"$T/a" & sh -c "\"\$RLOCK\" --list; :" >"$T/b"; "$RLOCK" --list &>"$T/c"; wait; echo >"$T/end"'
+  wait_file "$T/end" 60
+  unseen searching
+  is "$(cat "$T"/[abc] | cut -d ' ' -f 1 | xargs)" 'KEY nightly KEY nightly KEY nightly'
+}

@@ -1,0 +1,57 @@
+#!/usr/bin/env bats
+# What --list and --status tell a person at a terminal when they find nothing.
+# shellcheck disable=SC2016
+
+load ../lib/rlock
+load ../lib/pty
+
+setup_file() { redis_start; }
+teardown_file() { redis_stop; }
+setup() {
+  rlock_setup
+  r flushall >/dev/null
+  pty_start
+}
+teardown() {
+  pty_stop
+  rlock_teardown
+}
+
+# prints ARGUMENTS STATUS PATTERN: the pattern matches all that the terminal shows.
+prints() {
+  types "echo begin; \"\$RLOCK\" $1"
+  sees "^begin\\n$3\\[$2\\]> \\Z"
+}
+
+@test "at a terminal, an empty list says so" {
+  prints --list 0 'rlock: no locks found\n'
+  prints '--list -u "local:$T/locks"' 0 'rlock: no locks found\n'
+
+  "$RLOCK" --acquire -k deploy -t 1h >/dev/null
+  prints '--list "x*"' 0 'rlock: no locks match\n'
+  prints '--list dep' 0 "rlock: no locks match \(to match a part of a name, write '\*dep\*'\)\n"
+  prints "--list '*dep*'" 0 'KEY .*\ndeploy .*\n'
+}
+
+@test "at a terminal, --status explains a free name that has the prefix or a star" {
+  prints '--status lock:deploy' 1 "lock:deploy: free\n.* prefix 'lock:' itself \(try --status 'deploy'\)\n"
+  prints '--status ci/a --prefix ci/' 1 "ci/a: free\n.*\(try --status 'a'\)\n"
+  prints '--status "dep*"' 1 "dep\*: free\n.* not a pattern \(try --list 'dep\*'\)\n"
+  prints '--status "lock:dep*"' 1 ".*: free\n.*\(try --list 'dep\*'\)\n"
+}
+
+@test "--status gives no hint for an ordinary name or a held lock" {
+  prints '--status deploy' 1 'deploy: free\n'
+  prints '--status deploy --prefix ""' 1 'deploy: free\n'
+  prints '--status lock:' 1 'lock:: free\n'
+
+  "$RLOCK" --acquire -k 'lock:a*' -t 1h >/dev/null
+  prints '--status "lock:a*"' 0 '((?!rlock:).*\n)+'
+}
+
+@test "output for programs has no hints, even at a terminal" {
+  local how
+  for how in '| cat' --json -q '--log json' '--metrics "$T/metrics"'; do prints "--list $how" 0 ''; done
+  prints '--status lock:a | cat' 0 'lock:a: free\n'
+  prints '--status lock:a --json' 1 '\{.*\}\n'
+}
