@@ -27,6 +27,13 @@
 #define BUSY_LEAST_MS 100
 #define VALUE_MAX 64 /* the size of a buffer for one value from INFO */
 
+void
+facts_destroy(struct facts *f)
+{
+	free(f->info);
+	free(f->cluster);
+}
+
 static void
 report_connection(const struct facts *f, struct findings *out)
 {
@@ -231,6 +238,9 @@ check_replicas(const struct facts *f, struct findings *out)
 		findings_add(out, FINDING_FAIL, "replicas",
 		    "%" PRId64 " online, too few for --replicas %d", good,
 		    f->cfg->replicas);
+	else if (good == 0 && f->in_cluster)
+		findings_add(out, FINDING_WARN, "replicas",
+		    "0 online, so the cluster cannot replace the primary if it dies (give each primary a replica)");
 	else if (lag > SLOW_LAG_S)
 		findings_add(out, FINDING_WARN, "replicas",
 		    "%" PRId64 " online, one of them %" PRId64

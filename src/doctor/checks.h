@@ -59,6 +59,9 @@ struct facts {
 	int64_t		 slowest_us;	/* how long the slowest of these scripts took */
 };
 
+/* Frees f->info and f->cluster. */
+void facts_destroy(struct facts *f);
+
 /* What the sentinels have answered about the primary. */
 struct facts_sentinels {
 	int	 given;		/* how many sentinels are in the URL */

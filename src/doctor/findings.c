@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 void
 findings_add(struct findings *f, enum finding_level level, const char *check,
@@ -25,6 +26,31 @@ findings_add(struct findings *f, enum finding_level level, const char *check,
 	vsnprintf(more->text, sizeof(more->text), fmt, ap);
 	va_end(ap);
 	f->failed += level == FINDING_FAIL;
+}
+
+bool
+findings_has(const struct findings *f, const struct finding *one)
+{
+	size_t i;
+
+	for (i = 0; i < f->count; i++)
+		if (f->list[i].level == one->level &&
+		    strcmp(f->list[i].check, one->check) == 0 &&
+		    strcmp(f->list[i].text, one->text) == 0)
+			return true;
+	return false;
+}
+
+bool
+findings_passes(const struct findings *f, const char *check)
+{
+	size_t i;
+
+	for (i = 0; i < f->count; i++)
+		if (f->list[i].level != FINDING_OK &&
+		    strcmp(f->list[i].check, check) == 0)
+			return false;
+	return true;
 }
 
 void

@@ -5,6 +5,7 @@
 #ifndef RLOCK_FINDINGS_H
 #define RLOCK_FINDINGS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 enum finding_level { FINDING_OK, FINDING_WARN, FINDING_FAIL };
@@ -26,6 +27,12 @@ struct findings {
 void findings_add(struct findings *f, enum finding_level level,
     const char *check, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
+
+/* Is there a finding with the same level, check and text? */
+bool findings_has(const struct findings *f, const struct finding *one);
+
+/* Does this check have neither a warning nor a failure? */
+bool findings_passes(const struct findings *f, const char *check);
 
 void findings_free(struct findings *f);
 

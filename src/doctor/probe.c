@@ -9,23 +9,31 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "util/system.h"
 #include "protocol/server_error.h"
 #include "commands/query.h"
 #include "doctor/checks.h"
+#include "doctor/cluster.h"
 #include "doctor/permissions.h"
 #include "doctor/server_info.h"
 #include "doctor/trial.h"
 
 #define SLOWLOG_ENTRIES "128" /* how many entries of the slow log to read */
 
-/* How many names of locks are enough to find one for each primary. */
-#define CLUSTER_NAMES 4096
-
 /* Sends the Redis command that consists of the arguments after q, and returns the reply. */
 #define SEND(q, ...) \
 	query_ask_redis_command(q, (const char *const[]) { __VA_ARGS__, NULL })
+
+/* The check of one URL. */
+struct probe {
+	const struct trial *trial;
+	const char *channel;
+	struct query query;
+	struct facts facts;
+	struct probe_result *result;
+};
 
 /* --- the server ------------------------------------------------------------ */
 
@@ -189,8 +197,8 @@ probe_permissions(struct query *q, struct facts *f, const char *channel)
 	}
 }
 
-/* Collects the facts about the server.  The caller has to free f->info and
- * f->cluster.  `channel` is a Pub/Sub channel that nobody uses. */
+/* Collects the facts about the server.  The caller has to call facts_destroy.
+ * `channel` is a Pub/Sub channel that nobody uses. */
 static void
 collect_facts(struct query *q, struct facts *f, const char *channel)
 {
@@ -201,7 +209,6 @@ collect_facts(struct query *q, struct facts *f, const char *channel)
 	q->accepts_close = true;
 	probe_clock(q, f);
 	f->info = duplicate_reply_text(SEND(q, "INFO"));
-	f->in_cluster = query_is_cluster(q) == 1;
 	if (f->in_cluster)
 		f->cluster = duplicate_reply_text(SEND(q, "CLUSTER", "INFO"));
 	probe_settings(q, f);
@@ -209,107 +216,175 @@ collect_facts(struct query *q, struct facts *f, const char *channel)
 	probe_permissions(q, f, channel);
 }
 
-/* Returns the ID of the primary that stores this key, or NULL.  `slots` is the
- * reply to CLUSTER SLOTS: {{first, last, {host, port, ID}, ...}, ...}. */
-static const char *
-primary_of(const struct reply *slots, const char *key)
+/* Returns the facts that the URL and the options give. */
+static struct facts
+facts_of_url(const struct config *cfg, const struct endpoint *url)
 {
-	int slot = keys_cluster_slot(key);
-	const struct reply *range;
-	size_t i, len;
+	const char *user = url->user != NULL ? url->user : "default";
 
-	for (i = 0; i < reply_count(slots); i++) {
-		range = reply_at(slots, i);
-		if (reply_int(reply_at(range, 0), 0) <= slot &&
-		    reply_int(reply_at(range, 1), -1) >= slot)
-			return reply_text(reply_at(reply_at(range, 2), 2),
-			    &len);
-	}
-	return NULL;
-}
-
-/* Tries a lock on each primary of a cluster, since any of them may be the one
- * that refuses.  The names are the trial's, with a number appended. */
-static bool
-try_each_primary(struct query *q, const struct trial *t)
-{
-	const struct reply *slots = SEND(q, "CLUSTER", "SLOTS");
-	struct buf key = { 0 }, tried = { 0 };
-	const char *prefix = t->cfg->prefix;
-	struct trial one = *t;
-	const char *id;
-	bool ok = true;
-	int i;
-
-	for (i = 0; i < CLUSTER_NAMES && ok; i++) {
-		buf_free(&key);
-		buf_printf(&key, "%s%s:%d", prefix, t->key, i);
-		if (buf_to_string(&key) == NULL ||
-		    (id = primary_of(slots, key.data)) == NULL ||
-		    (tried.len > 0 &&
-			memmem(tried.data, tried.len, id, strlen(id)) != NULL))
-			continue;
-		buf_puts(&tried, id);
-		one.key = key.data + strlen(prefix);
-		ok = trial_lock(&one);
-	}
-	buf_free(&key);
-	buf_free(&tried);
-	return ok;
+	return (struct facts) { .cfg = cfg,
+		.url = url->display_name,
+		/* A lone word before the '@' may be a password. */
+		.user = url->lone_user ? "of the URL" : user,
+		.tls = url->tls,
+		.by_sentinels = url->kind == ENDPOINT_SENTINEL,
+		.by_cluster_url = url->kind == ENDPOINT_CLUSTER,
+		.one_of_several = cfg->server_count > 1 };
 }
 
 static void
-try_locks(struct query *q, const struct facts *f, const struct trial *t)
+fill_result(struct probe_result *result, const struct facts *f)
 {
-	if (!trial_lock(t) || (f->in_cluster && !try_each_primary(q, t)))
-		return;
-	findings_add(t->out, FINDING_OK, "lock",
-	    "rlock has taken and released a lock%s",
-	    f->in_cluster ? " on each primary" : "");
-	/* Several servers have neither a queue nor shared locks. */
-	if (!f->one_of_several && t->outcome->signal == 0)
-		trial_waiting(t);
-	if (!f->one_of_several && t->outcome->signal == 0) {
-		/* If the waiter had to poll, the release has set the outage key for ten seconds.
-		 * Delete the key, because --doctor promises to leave nothing on the server. */
-		(void)SEND(q, "DEL", q->client.lock.spec.keys.outage);
-		trial_shared(t);
-	}
+	server_info_text(f->info, "run_id", result->run_id,
+	    sizeof(result->run_id));
+	result->lacks_acl = server_info_is_before(f->info, 6, 2);
 }
 
-/* Returns 0, or -1 if the server could not be asked. */
+static void
+try_waiting_and_sharing(struct query *q, const struct trial *t)
+{
+	/* Several servers have neither a queue nor shared locks. */
+	if (t->cfg->server_count > 1 || t->outcome->signal != 0)
+		return;
+
+	trial_waiting(t);
+	if (t->outcome->signal != 0)
+		return;
+
+	/* If the waiter had to poll, the release has set the outage key for ten seconds.
+	 * Delete the key, because --doctor promises to leave nothing on the server. */
+	(void)SEND(q, "DEL", q->client.lock.spec.keys.outage);
+	trial_shared(t);
+}
+
+/* Checks the server that stores the trial's lock.  Returns 0, or -1 if it could not be asked. */
+static int
+probe_one_server(struct probe *p)
+{
+	const struct trial *t = p->trial;
+
+	collect_facts(&p->query, &p->facts, p->channel);
+	if (p->query.failed)
+		return -1;
+
+	check_server(&p->facts, t->out);
+	fill_result(p->result, &p->facts);
+
+	if (!server_info_is_sentinel(p->facts.info) && trial_lock(t)) {
+		findings_add(t->out, FINDING_OK, "lock",
+		    "rlock has taken and released a lock");
+		try_waiting_and_sharing(&p->query, t);
+	}
+	return 0;
+}
+
+/* Collects the facts about one primary, or reports that it could not be asked. */
+static void
+ask_primary(const struct probe *p, struct cluster_primary *primary)
+{
+	const struct trial *t = &primary->trial;
+	struct query q;
+
+	primary->facts = p->facts;
+	if (query_open_for_key(&q, t->cfg, t->server, t->key, t->outcome) == 0)
+		collect_facts(&q, &primary->facts, p->channel);
+	primary->reached = !q.failed;
+	query_close(&q);
+
+	if (!primary->reached)
+		cluster_add_finding(primary, FINDING_FAIL, "reached",
+		    FAULT_TEXT(&t->outcome->fault), p->trial->out);
+}
+
+/* Returns 0, or -1 if no primary could be asked. */
+static int
+probe_primaries(struct probe *p, struct cluster *c)
+{
+	const struct trial *t = p->trial;
+	struct cluster_primary *one, *end = c->at + c->count;
+	int reached = 0, granted = 0;
+	int64_t slowest_us = 0;
+
+	for (one = c->at; one < end && t->outcome->signal == 0; one++) {
+		ask_primary(p, one);
+		if (one->reached)
+			slowest_us = MAX(slowest_us, one->facts.round_trip_us);
+	}
+
+	for (one = c->at; one < end && t->outcome->signal == 0; one++) {
+		if (!one->reached)
+			continue;
+		reached++;
+		/* With the same time for all, the report needs only one line for the connection. */
+		one->facts.round_trip_us = slowest_us;
+		check_server(&one->facts, &one->findings);
+		fill_result(p->result, &one->facts);
+		granted += trial_lock(&one->trial);
+	}
+	cluster_merge_findings(c, t->out);
+
+	if (granted == c->count) {
+		findings_add(t->out, FINDING_OK, "lock",
+		    "rlock has taken and released a lock on each primary%s",
+		    c->count < c->all.count ? " that this --prefix uses" : "");
+		try_waiting_and_sharing(&p->query, t);
+	}
+	return reached > 0 ? 0 : -1;
+}
+
+/* Without the list of primaries, a redirect still leads to one of them. */
+static int
+probe_any_primary(struct probe *p)
+{
+	const struct trial *t = p->trial;
+	const struct fault why = t->outcome->fault;
+
+	if (t->outcome->signal != 0 || probe_one_server(p) == -1)
+		return -1;
+
+	findings_add(t->out, FINDING_WARN, "cluster",
+	    "rlock has checked only one primary, because it cannot find the others: %s",
+	    FAULT_TEXT(&why));
+	return 0;
+}
+
+static int
+probe_cluster(struct probe *p)
+{
+	struct cluster c;
+	int status;
+
+	if (cluster_find(&c, p->trial) == 0)
+		status = probe_primaries(p, &c);
+	else
+		status = probe_any_primary(p);
+
+	cluster_destroy(&c);
+	return status;
+}
+
+/* Returns 0, or -1 if no server could be asked. */
 static int
 check_and_try(const struct trial *t, const char *channel,
     struct probe_result *result)
 {
-	const struct endpoint *ep = t->server;
-	struct facts f = { .cfg = t->cfg,
-		.url = ep->display_name,
-		/* A lone word before the '@' may be a password. */
-		.user = ep->lone_user ? "of the URL" :
-		    ep->user != NULL  ? ep->user :
-					"default",
-		.tls = ep->tls,
-		.by_sentinels = ep->kind == ENDPOINT_SENTINEL,
-		.by_cluster_url = ep->kind == ENDPOINT_CLUSTER,
-		.one_of_several = t->cfg->server_count > 1 };
-	struct query q;
-	bool reached;
+	struct probe p = { .trial = t,
+		.channel = channel,
+		.result = result,
+		.facts = facts_of_url(t->cfg, t->server) };
+	int status =
+	    query_open_for_key(&p.query, t->cfg, t->server, t->key, t->outcome);
 
-	if (query_open_for_key(&q, t->cfg, ep, t->key, t->outcome) == 0)
-		collect_facts(&q, &f, channel);
-	if ((reached = !q.failed)) {
-		check_server(&f, t->out);
-		server_info_text(f.info, "run_id", result->run_id,
-		    sizeof(result->run_id));
-		result->lacks_acl = server_info_is_before(f.info, 6, 2);
-		if (!server_info_is_sentinel(f.info))
-			try_locks(&q, &f, t);
+	if (status == 0) {
+		p.query.accepts_errors = true;
+		p.facts.in_cluster = query_is_cluster(&p.query) == 1;
+		status = p.facts.in_cluster ? probe_cluster(&p) :
+					      probe_one_server(&p);
 	}
-	query_close(&q);
-	free(f.info);
-	free(f.cluster);
-	return reached ? 0 : -1;
+
+	query_close(&p.query);
+	facts_destroy(&p.facts);
+	return status;
 }
 
 int
@@ -339,7 +414,9 @@ probe_server(const struct config *cfg, const struct endpoint *server,
 		    token + strlen(TOKEN_PREFIX));
 		status = check_and_try(&trial, channel, result);
 	}
-	if (status == -1)
+
+	/* The unreachable primaries of a cluster have their findings already. */
+	if (status == -1 && findings_passes(out, "reached"))
 		findings_add(out, FINDING_FAIL, "reached", "%s",
 		    FAULT_TEXT(&o->fault));
 	return status;

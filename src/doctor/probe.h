@@ -24,6 +24,7 @@ struct probe_result {
  * Checks one of the servers of cfg, appends the findings, and fills *result.
  *
  * Returns 0, or -1 with o->fault and a finding if the server can't be reached or refuses the login.
+ * In a cluster, it checks each primary, and returns -1 only if that applies to all of them.
  * If a signal such as SIGTERM interrupts the checks, *o is OUTCOME_INTERRUPTED.
  */
 int probe_server(const struct config *cfg, const struct endpoint *server,

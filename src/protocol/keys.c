@@ -48,8 +48,8 @@ keys_get(const struct keys *keys, enum key key)
  * cluster stores all keys with the same hash tag on the same server.  Source: "Redis cluster
  * specification", section "Hash tags".
  */
-static bool
-has_hash_tag(const char *name)
+bool
+keys_has_hash_tag(const char *name)
 {
 	const char *open = strchr(name, '{');
 	const char *close = open == NULL ? NULL : strchr(open, '}');
@@ -74,8 +74,9 @@ make_key(const char *kind, const char *lock)
 {
 	struct buf key = { 0 };
 
-	buf_printf(&key, has_hash_tag(lock) ? "rlock:%s=%s" : "rlock:%s:{%s}",
-	    kind, lock);
+	buf_printf(&key,
+	    keys_has_hash_tag(lock) ? "rlock:%s=%s" : "rlock:%s:{%s}", kind,
+	    lock);
 	return take_string(&key);
 }
 
@@ -142,7 +143,7 @@ keys_cluster_slot(const char *key)
 {
 	size_t len = strlen(key);
 
-	if (has_hash_tag(key)) {
+	if (keys_has_hash_tag(key)) {
 		key = strchr(key, '{') + 1;
 		len = strcspn(key, "}");
 	}

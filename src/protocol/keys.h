@@ -67,6 +67,9 @@ const char *keys_get(const struct keys *keys, enum key key);
  */
 const char *keys_find_lock_name(const char *name, const char *kind, size_t *len);
 
+/* Does the name have text in braces that alone decides its hash slot? */
+bool keys_has_hash_tag(const char *name);
+
 /* The hash slot of a key, from 0 to 16383.  A Redis cluster assigns hash slots to servers. */
 #define KEYS_CLUSTER_SLOTS 16384
 int keys_cluster_slot(const char *key);

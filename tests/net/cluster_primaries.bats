@@ -32,3 +32,100 @@ on_primaries() {
     is "$(on_primaries info commandstats | grep -c cmdstat_scan)" 0
   done
 }
+
+# found CHECK: prints the level and the first word of each finding of this check.
+found() { awk -v check="$1" '$2 == check { print $1, $3 }' <<<"$FOUND"; }
+
+@test "--doctor reports once what all primaries share, and leaves no key" {
+  on_primaries flushall >/dev/null
+  doctor
+  is "$status" 0
+  is "$(found reached)" "ok $RLOCK_URL,"
+  is "$(found memory)" 'ok no'
+  is "$(found persistence)" 'warn nothing'
+  finds ok lock 'on each primary$'
+  finds ok waiting
+  finds ok shared
+  is "$(on_primaries dbsize | xargs)" '0 0 0'
+}
+
+@test "--doctor names the primary that evicts keys, whichever it is" {
+  local i url
+  for url in "$RLOCK_URL" "redis://$(at 4)"; do
+    for i in 1 2 3; do
+      n "$i" config set maxmemory 1gb maxmemory-policy allkeys-lru >/dev/null
+      doctor -u "$url"
+      n "$i" config set maxmemory 0 >/dev/null
+      is "$status $(found memory)" "0 warn $(at "$i"):"
+    done
+  done
+}
+
+@test "--doctor names each primary that refuses locks" {
+  local i
+  for i in 1 3; do n "$i" config set min-replicas-to-write 2 >/dev/null; done
+  doctor
+  on_primaries config set min-replicas-to-write 0 >/dev/null
+  is "$status" 1
+  is "$(found lock | sort)" "$(printf 'fail %s:\n' "$(at 1)" "$(at 3)" | sort)"
+}
+
+@test "--doctor names the primary that lacks the user, or a permission" {
+  on_primaries acl setuser jobs on '>pw' '~*' '&*' +@all >/dev/null
+  n 1 acl deluser jobs >/dev/null
+  n 3 acl setuser jobs -zadd >/dev/null
+  doctor -u "cluster://jobs:pw@$(at 1),$(at 2)"
+  is "$status" 1
+  finds fail reached "$(at 1): .*WRONGPASS"
+  is "$(found permissions)" "fail $(at 3):"
+  is "$(found rights)" "fail $(at 3):"
+}
+
+@test "--doctor names a primary that does not answer, and checks the others" {
+  kill -STOP "$(cat "$CLUSTER/1/pid")"
+  doctor
+  kill -CONT "$(cat "$CLUSTER/1/pid")"
+  is "$status" 1
+  is "$(found reached | xargs)" "fail $(at 1): ok $RLOCK_URL,"
+  finds ok memory
+  is "$(found lock)" ''
+}
+
+@test "--doctor says that it has checked only one primary if CLUSTER is forbidden" {
+  on_primaries acl setuser plain on '>pw' '~*' '&*' +@all -cluster >/dev/null
+  doctor -u "redis://plain:pw@$(at 1)"
+  is "$status" 0
+  finds warn cluster 'only one primary.*NOPERM'
+  finds ok lock 'released a lock$'
+}
+
+@test "with a hash tag in the prefix, --doctor checks only the primary that stores the locks" {
+  local other=$(($(owner "$(slot app)") % 3 + 1))
+  n "$other" config set min-replicas-to-write 2 >/dev/null
+  doctor --prefix '{app}:'
+  n "$other" config set min-replicas-to-write 0 >/dev/null
+  is "$status" 0
+  finds ok lock 'that this --prefix uses'
+}
+
+has_replicas() { [[ $(n "$1" info replication | grep -c state=online) == "$2" ]]; }
+
+@test "--doctor warns about a primary without a replica" {
+  cluster_down 5
+  wait_until 20 has_replicas 2 0
+  doctor
+  cluster_up 5
+  is "$status" 0
+  finds warn replicas "$(at 2): 0 online, so the cluster cannot replace"
+  not finds ok replicas
+}
+
+@test "--doctor exits with 69 if the URL leads to a replica, and no primary answers" {
+  local pids
+  mapfile -t pids < <(cat "$CLUSTER"/[123]/pid)
+  kill -STOP "${pids[@]}"
+  doctor -u "cluster://$(at 4)"
+  kill -CONT "${pids[@]}"
+  is "$status" 69
+  is "$(found reached | sort)" "$(printf 'fail %s:\n' "$(at 1)" "$(at 2)" "$(at 3)" | sort)"
+}
