@@ -95,7 +95,7 @@ void locks_shorten_release(struct locks *l);
 
 /* Call this after `ended`, with the caller's timers and watches removed from the loop.  If a
  * release has failed and the lease has not expired, a background process retries the release.  The
- * main process of a unit or a container retries by itself, as a background process would be killed. */
+ * main process of a unit or a container retries in the foreground, because nothing outlives it. */
 void locks_repeat_failed_releases(struct locks *l);
 
 /* Stop renewing while the shell job that contains rlock is suspended, and renew all locks

@@ -20,7 +20,7 @@ mandoc -T html -O fragment "$2" >"$folder/html" || exit
 grep -o '<code class="Fl">[^<]*' "$folder/html" | sed 's/.*>//' | sort -u >"$folder/man"
 # Commands and literal text name options, too; these are of other programs.
 sed 's/<[^>]*>//g' "$folder/html" | grep -oE '(^|[ (])--[a-z][a-z0-9-]*' | tr -d ' (' |
-  grep -vxE -e '--(foreground|name|replace|rm|ttl)' >>"$folder/man"
+  grep -vxE -e '--(entrypoint|foreground|init|name|replace|rm|stop-timeout|ttl)' >>"$folder/man"
 sort -u -o "$folder/man" "$folder/man"
 
 status=0

@@ -115,6 +115,7 @@ failing() { try strace -f -qq -o "$T/calls" -P "$1" -e "inject=$2" "$RLOCK" -k "
 }
 
 @test "if the kernel cannot lock a section's file, as in gVisor, rlock says what to do" {
-  failing "$T/file" fcntl:error=ENOLCK 9 9>>"$T/file"
+  exec 9>>"$T/file"
+  failing "$T/file" fcntl:error=ENOLCK 9
   [[ "$status $output" == '64 '*'as in gVisor'*'give rlock the script as its command'* ]]
 }
