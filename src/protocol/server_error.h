@@ -5,8 +5,6 @@
 #ifndef RLOCK_SERVER_ERROR_H
 #define RLOCK_SERVER_ERROR_H
 
-#include <stdbool.h>
-
 #include "util/fault.h"
 
 /*
@@ -20,15 +18,20 @@
  *	FAULT_UNFIT	   the server can't be used, for example because it is a replica or
  *			   its memory is full
  *
- * The error texts are taken from server.c, script.c and acl.c of Redis 5 to 8.
+ * The error texts are those of Redis 5 to 8 and Valkey 9.
  */
 enum fault_code server_error_explain(const char *error, struct fault *fault);
 
 /* Set the fault for a reply that the script cannot have sent.  Always returns -1. */
 int server_error_set_unexpected(struct fault *fault);
 
-/* Does the error come from the state that the server is in, such as a full memory, rather than
- * from what it supports or permits? */
-bool server_error_is_about_state(const char *error);
+/* What can help if a server that has worked gives this error. */
+enum remedy {
+	REMEDY_GIVE_UP,		/* the server does not support or permit the request */
+	REMEDY_ASK_AGAIN,	/* its state may change, such as a full memory or a moving slot */
+	REMEDY_LOOK_ELSEWHERE	/* it may have been replaced: find the server again, and log in */
+};
+
+enum remedy server_error_remedy(const char *error);
 
 #endif

@@ -211,7 +211,7 @@ static bool
 rules_out_subscribing(enum expect_kind command, const char *error)
 {
 	if (error == NULL || command == EXPECT_UNSUBSCRIBE ||
-	    server_error_is_about_state(error))
+	    server_error_remedy(error) != REMEDY_GIVE_UP)
 		return false;
 	return command == EXPECT_MULTI || command == EXPECT_SUBSCRIBE ||
 	    server_error_explain(error, NULL) == FAULT_UNFIT;

@@ -47,14 +47,3 @@ redirect_is_loading_error(const char *error)
 {
 	return error != NULL && strstr(error, "LOADING ") != NULL;
 }
-
-bool
-redirect_needs_new_connection(const char *error)
-{
-	return redirect_is_replica_error(error) ||
-	    redirect_is_loading_error(error) ||
-	    (error != NULL &&
-		(strstr(error, "MASTERDOWN ") != NULL ||
-		    strncmp(error, "NOAUTH", 6) == 0 ||
-		    strstr(error, "unauthenticated ") != NULL));
-}

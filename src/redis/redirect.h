@@ -30,9 +30,4 @@ bool redirect_is_replica_error(const char *error);
 /* Is this the error of a server that does not accept requests yet? */
 bool redirect_is_loading_error(const char *error);
 
-/* If a server that has worked gives this error, can a new connection help?  It can if the server
- * has become a replica, since its name may lead to the new primary by now, or if a proxy has
- * replaced the server, and the login is gone. */
-bool redirect_needs_new_connection(const char *error);
-
 #endif

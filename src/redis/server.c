@@ -338,6 +338,21 @@ expects_new_primary(const struct server *s)
 		system_now() - s->first_asked_at < NEW_PRIMARY_MS);
 }
 
+/* Until the server has worked, an error such as NOAUTH or READONLY usually means a wrong URL. */
+static bool
+should_look_elsewhere(const struct server *s, const char *error)
+{
+	if (error == NULL ||
+	    server_error_remedy(error) != REMEDY_LOOK_ELSEWHERE)
+		return false;
+	if (s->has_worked)
+		return true;
+	if (redirect_is_replica_error(error))
+		return expects_new_primary(s);
+	return traits(s)->searches &&
+	    fault_is_passing(server_error_explain(error, NULL));
+}
+
 /* Returns true if the reply on connection c shows that the question has to go
  * elsewhere, and has been dealt with. */
 static bool
@@ -355,8 +370,7 @@ handle_wrong_server(struct server *s, const struct conn *c,
 			follow_redirect(s, &to);
 		return true;
 	}
-	if (!(s->has_worked && redirect_needs_new_connection(error)) &&
-	    !(redirect_is_replica_error(error) && expects_new_primary(s)))
+	if (!should_look_elsewhere(s, error))
 		return false;
 	drop_former_primary(s, error);
 	return true;

@@ -222,6 +222,48 @@ words(void)
 	}
 }
 
+static void
+remedies(void)
+{
+	static const struct {
+		const char *error;
+		enum remedy remedy;
+	} cases[] = {
+		{ "CLUSTERDOWN Hash slot not served", REMEDY_LOOK_ELSEWHERE },
+		{ "CLUSTERDOWN The cluster is down", REMEDY_LOOK_ELSEWHERE },
+		{ BEHIND("ERR Script attempted to access a slot not served"),
+		    REMEDY_LOOK_ELSEWHERE },
+		{ "ERR Can not execute a command 'get' while the cluster is down",
+		    REMEDY_LOOK_ELSEWHERE },
+		{ "ERR Can not execute the command on a stale replica",
+		    REMEDY_LOOK_ELSEWHERE },
+		{ WRAPPED(
+		      "READONLY You can't write against a read only replica."),
+		    REMEDY_LOOK_ELSEWHERE },
+		{ "ERR Protocol error: unauthenticated bulk length",
+		    REMEDY_LOOK_ELSEWHERE },
+		{ "TRYAGAIN Slot is being trimmed", REMEDY_ASK_AGAIN },
+		{ BEHIND("ERR Script attempted to access a slot being trimmed"),
+		    REMEDY_ASK_AGAIN },
+		{ "ERR Attempted to access a non local key in a cluster node",
+		    REMEDY_ASK_AGAIN },
+		{ WRAPPED(
+		      "Lua script attempted to access a non local key in a cluster node"),
+		    REMEDY_ASK_AGAIN },
+		{ "OOM command not allowed when used memory > 'maxmemory'.",
+		    REMEDY_ASK_AGAIN },
+		{ "NOPERM User LOADING has no permissions to run the 'eval' command",
+		    REMEDY_GIVE_UP },
+		{ "ERR unknown command 'SUBSCRIBE'", REMEDY_GIVE_UP },
+		{ "", REMEDY_GIVE_UP },
+	};
+	size_t i;
+
+	for (i = 0; i < CHECK_COUNT(cases); i++)
+		check_eq(server_error_remedy(cases[i].error), cases[i].remedy,
+		    cases[i].error, __FILE__, __LINE__);
+}
+
 /* What a key, a user or a script is called is not what the server says. */
 static void
 names_in_errors(void)
@@ -283,6 +325,7 @@ int
 main(void)
 {
 	CHECK_RUN(words);
+	CHECK_RUN(remedies);
 	CHECK_RUN(names_in_errors);
 	CHECK_RUN(long_words);
 	CHECK_RUN(wrapped_words);
