@@ -6,14 +6,28 @@
 --   'wait'    The hold-back: a waiter has found that the server may have forgotten the holder.
 --             Until the key expires, nobody is granted the lock, so that the holder can return, or
 --             stop its command.
---   'over'    The holder has released the lock since the outage, or somebody has used --break.  So
---             runs that return later have nothing to wait for.
+--   'over:ID' The holder has released the lock since the outage, or somebody has used --break.  So
+--             runs that return later have nothing to wait for.  This holds only on the server with
+--             that ID.  Up to version 1.2.0, the value is just 'over'.
 --   a token   The holder uses --on-lost retake.  The key expires just before the lock.  So if the
 --             lock is missing while the key is there, somebody has broken the lock.
 local OVER_MS = 10000 -- every waiter that can reach the server has asked again by then
 
 local function read_outage()
   return redis.pcall('GET', outage_key)
+end
+
+local function make_over_note()
+  return 'over:' .. identify_server()
+end
+
+-- Like read_outage, but ignores an 'over' from before a restart or a failover, because the server
+-- may have lost a later grant.
+local function read_current_outage()
+  local outage = read_outage()
+  local is_note = type(outage) == 'string' and outage:find('^over:')
+  if is_note and outage ~= make_over_note() then return false end
+  return outage
 end
 
 -- Returns for how many ms the hold-back lasts, or false.
@@ -35,20 +49,24 @@ local function may_have_forgotten(kind, entry)
 end
 
 local function begin_hold_back(ms)
-  call('SET', outage_key, 'wait', 'NX', 'PX', ms)
+  if read_current_outage() then return end
+  call('SET', outage_key, 'wait', 'PX', ms)
 end
 
 -- A caller that started during an outage stays out of the queue while the server's uptime is below
 -- hold_back_ms, unless outage_key exists.  Returns the remaining ms of this suspicion, or nil.
 local function suspicion_left_ms(hold_back_ms)
   local _, age_ms = identify_server()
-  if age_ms and age_ms < hold_back_ms and not read_outage() then return hold_back_ms - age_ms end
+  if age_ms and age_ms < hold_back_ms and not read_current_outage() then
+    return hold_back_ms - age_ms
+  end
 end
 
 -- Returns false if the hold-back was already recorded as over.
 local function end_hold_back()
-  local was_over = read_outage() == 'over'
-  redis.pcall('SET', outage_key, 'over', 'PX', OVER_MS)
+  local note = make_over_note()
+  local was_over = read_outage() == note
+  redis.pcall('SET', outage_key, note, 'PX', OVER_MS)
   return not was_over
 end
 

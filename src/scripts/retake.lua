@@ -27,7 +27,7 @@ end
 
 local function find_reason_to_refuse()
   local id, _, up_ms = identify_server()
-  local outage = read_outage()
+  local outage = read_current_outage()
   if outage == token then return 'broken' end
   if call('EXISTS', stop_key) == 1 then return 'stopped' end
   if id == '' or not old_id then return 'unknown' end

@@ -177,3 +177,6 @@ redis_restart() {
   redis_down
   redis_up
 }
+
+# over_note: prints what the outage key says after a hold-back has ended on this server.
+over_note() { echo "over:$(r info server | tr -d '\r' | sed -n 's/^run_id://p')"; }

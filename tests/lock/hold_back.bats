@@ -70,7 +70,7 @@ misses_the_release() {
   cut_off "$1"
   r client kill type pubsub
   "$RLOCK" --release -k "$K" --token "$token"
-  is "$(outage_key)" over
+  is "$(outage_key)" "$(over_note)"
   r del "rlock:outage:{$L}"
   let_in "$1"
 }
@@ -314,4 +314,44 @@ held_back() {
   rm "$T/gap"
   wait_pidfile "$T/b.pid"
   unsaid 'free after an outage' "$T/b.err"
+}
+
+# A release skips a dead waiter, and `restores_snapshot` later brings the server back to that moment.
+saves_after_dead_waiter() {
+  local token
+  token=$("$RLOCK" --acquire -k "$K" -t 1h)
+  job dead
+  wait_waiters 1
+  vanish "$PID"
+  wait_until "$WAIT_BOUND" eval '[[ -z $(r pubsub channels) ]]'
+  "$RLOCK" --release -k "$K" --token "$token"
+  is "$(r pexpire "rlock:outage:{$L}" 60000)" 1
+  mkdir "$T/snapshot"
+  cp -r "$REDIS_DIR"/appendonly* "$T/snapshot"
+}
+
+restores_snapshot() {
+  down_and_empty
+  cp -r "$T"/snapshot/* "$REDIS_DIR"
+  redis_up
+}
+
+@test "a release that skipped a dead waiter does not prevent the hold-back after a restart" {
+  saves_after_dead_waiter
+  running a --kill-after 30
+  job b --connect-timeout 30
+  says b 'waiting: held by'
+  restores_snapshot
+  says b 'the lock is free after an outage'
+  finish a
+  wait_file "$T/b.pid"
+  is "$(events)" 'a starts,a ends,b starts'
+}
+
+@test "a release that skipped a dead waiter does not prevent a retake after a restart" {
+  saves_after_dead_waiter
+  running a --on-lost retake --log json
+  says a '"renewed"'
+  restores_snapshot
+  says a 'took the lock again'
 }

@@ -111,9 +111,9 @@ ends() {
 
 @test "hold-back, row 2: the holder from before the outage ends it, but a newcomer does not" {
   r set "$O" wait PX "$HOUR"
-  is "$(ends has_stopped)" over
+  is "$(ends has_stopped)" "$(over_note)"
   r set "$L" "$A" PX "$HOUR"
-  is "$(ends has_stopped after_outage)" over
+  is "$(ends has_stopped after_outage)" "$(over_note)"
   is "$(ends has_stopped)" wait
 }
 
@@ -126,21 +126,21 @@ ends() {
 
 @test "hold-back, row 4: a forgotten holder spares the runs that may still be on their way" {
   is "$(ends has_stopped)" ''
-  is "$(ends has_stopped after_outage)" over
+  is "$(ends has_stopped after_outage)" "$(over_note)"
   hear "$B"
-  is "$(ends has_stopped)" over
+  is "$(ends has_stopped)" "$(over_note)"
 }
 
 @test "hold-back, row 5: after an outage, a holder spares a run that waits outside the queue" {
   r set "$L" "$A" PX "$HOUR"
   is "$(ends after_outage)" ''
   hear "$B"
-  is "$(ends after_outage)" over
+  is "$(ends after_outage)" "$(over_note)"
   is "$(ends)" ''
 }
 
 @test "hold-back, row 6: a holder spares a waiter that it drops from the queue" {
   r set "$L" "$A" PX "$HOUR"
   like "$(join "$B")" '1 *'
-  is "$(ends) $(queue)" 'over '
+  is "$(ends) $(queue)" "$(over_note) "
 }
