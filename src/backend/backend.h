@@ -51,6 +51,9 @@ struct backend_handlers {
 	 * goes there after this call, although the old primary may have carried
 	 * it out.  May be NULL. */
 	void	(*moved)(void *arg);
+
+	/* One of several servers answers again, and may lack the lock.  This may be NULL. */
+	void	(*returned)(void *arg);
 };
 
 /* How far the contact with the servers has got. */
@@ -173,8 +176,8 @@ struct contact backend_contact(const struct backend *b);
  * The lock stays held for as long as a process has copies of them. */
 int backend_lock_file(const struct backend *b, size_t n);
 
-/* A majority works although a server refuses rlock, but the user should know.
- * Returns the next such error that was not returned before, or NULL. */
+/* A majority works although a server refuses rlock, or does not answer LOCK_STATUS, but the user
+ * should know.  Returns the next such error that was not returned before, or NULL. */
 const struct fault *backend_next_refusal(struct backend *b);
 
 #endif

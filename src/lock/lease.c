@@ -514,6 +514,16 @@ lease_on_moved(void *arg)
 }
 
 static void
+lease_on_server_returned(void *arg)
+{
+	struct lease *l = arg;
+	bool is_renewing = l->next_timer.at == TIME_NEVER;
+
+	if (l->state == STATE_HELD && !is_renewing)
+		retry_later(l, 0);
+}
+
+static void
 lease_on_failed(void *arg, enum failure why, const struct fault *fault)
 {
 	struct lease *l = arg;
@@ -622,6 +632,7 @@ lease_start(struct lease *l, int64_t sent_at)
 		.answer = lease_on_answer,
 		.failed = lease_on_failed,
 		.moved = lease_on_moved,
+		.returned = lease_on_server_returned,
 	};
 
 	backend_set_handlers(l->backend, &handlers, l);

@@ -39,6 +39,11 @@
 /* A waiter warns about an outage once it has lasted this long. */
 #define LONG_OUTAGE_MS 60000
 
+/* Runs that start together can split the votes of several servers, so that none gets the lock.  Even
+ * a run that does not wait then tries again for SPLIT_VOTE_MS, after random pauses. */
+#define SPLIT_VOTE_MS 400
+#define SPLIT_PAUSE_MAX_MS 80
+
 enum state {
 	STATE_ASKING, /* waiting for the answer to a request for the lock */
 	/* the lock is busy: waiting for a message, or for the time to ask
@@ -74,8 +79,9 @@ struct waiter {
 	struct loop_timer timer;
 	struct loop_timer deadline; /* fires when the wait has to end */
 	int64_t retries;
-	int64_t free_tries; /* failures with RETRY_NOW */
-	bool last_try;	    /* no time is left: give up if this try fails */
+	int64_t free_tries;	/* failures with RETRY_NOW */
+	bool last_try;		/* no time is left: give up if this try fails */
+	int64_t first_split_at; /* or 0 */
 	char holder[TOKEN_MAX];
 	struct fault fault; /* the last failure, or why the waiter gives up */
 
@@ -557,6 +563,19 @@ report_waiting_once(struct waiter *w)
 	w->handlers->waits(w->arg);
 }
 
+static bool
+may_retry_vote(struct waiter *w, const struct answer *answer)
+{
+	if (!is_single_try(w))
+		return !w->last_try;
+	if (!answer->is_split)
+		return false;
+
+	if (w->first_split_at == 0)
+		w->first_split_at = system_now();
+	return system_now() - w->first_split_at < SPLIT_VOTE_MS;
+}
+
 /*
  * There are several servers, and no majority has granted the lock.  They have
  * no common queue, so try again after a random pause.  The next try needs a new
@@ -565,9 +584,9 @@ report_waiting_once(struct waiter *w)
  * acquires.
  */
 static void
-retry_vote_or_give_up(struct waiter *w)
+retry_vote_or_give_up(struct waiter *w, const struct answer *answer)
 {
-	if (is_single_try(w) || w->last_try) {
+	if (!may_retry_vote(w, answer)) {
 		w->token_may_exist = true;
 		release_and_give_up(w, OUTCOME_BUSY);
 		return;
@@ -576,8 +595,17 @@ retry_vote_or_give_up(struct waiter *w)
 		give_up_now(w, OUTCOME_ERROR);
 		return;
 	}
-	report_waiting_once(w);
-	ask_later(w, -1, 0);
+
+	if (is_single_try(w)) {
+		w->state = STATE_PAUSING;
+		set_deadline(w, false);
+		loop_timer_set(w->loop, &w->timer,
+		    system_now_plus(1 +
+			system_random_below(SPLIT_PAUSE_MAX_MS)));
+	} else {
+		report_waiting_once(w);
+		ask_later(w, -1, 0);
+	}
 }
 
 /* A busy host may read an answer late, and would then ask again too late, so count a long left_ms
@@ -665,7 +693,7 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 		message_no_expiry(&w->client->log, w->holder);
 	}
 	if (w->backend->type->grants_in_parts)
-		retry_vote_or_give_up(w);
+		retry_vote_or_give_up(w, answer);
 	else if (is_single_try(w))
 		give_up_now(w, OUTCOME_BUSY);
 	else if (w->last_try)

@@ -30,8 +30,10 @@ get_offer(const struct config *cfg)
 			"give the URL of a server" };
 	/* --doctor checks several servers one by one. */
 	if (cfg->server_count > 1 && cfg->verb != VERB_DOCTOR)
-		return (struct offer) { ABILITIES_OF_MAJORITY,
-			"several servers", "give one URL" };
+		return (struct offer) {
+			ABILITIES_OF_MAJORITY, "several servers",
+			"several servers allow only exclusive locks, without job records; use one server, or sentinel:// for failover"
+		};
 	return (struct offer) { ABILITIES_OF_SERVER, "one server", NULL };
 }
 

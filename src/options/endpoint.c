@@ -83,6 +83,9 @@ explain_unknown_scheme(const char *text, struct fault *fault)
 
 	if (*text == '\0')
 		return fault_set_usage(fault, "the URL is empty; " WRITE_URL);
+	if (strcasecmp(text, "local") == 0)
+		return fault_set_usage(fault,
+		    "'local' is not a URL; for a lock on this host, write local: with the colon");
 	if (is_bare_host_and_port(text, len))
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "'%s' is not a URL; write redis://%s, or rediss://%s for TLS",
@@ -731,6 +734,14 @@ take_userinfo(struct endpoint *ep, struct span *rest, struct fault *fault)
 	return parse_userinfo(ep, info, fault);
 }
 
+/* Symfony and django-environ write a socket as redis:///PATH.  A number there is a database. */
+static bool
+is_socket_path(struct span rest)
+{
+	return rest.len > 1 && rest.at[0] == '/' &&
+	    (rest.at[1] < '0' || rest.at[1] > '9');
+}
+
 static int
 parse_url_with_host(struct endpoint *ep, struct span rest, struct fault *fault)
 {
@@ -752,6 +763,10 @@ parse_url_with_host(struct endpoint *ep, struct span rest, struct fault *fault)
 		ep->kind = ENDPOINT_CLUSTER;
 	if (take_userinfo(ep, &rest, fault) == -1)
 		return -1;
+	if (ep->kind == ENDPOINT_TCP && is_socket_path(rest))
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "the URL has a path, but no host",
+		    "for a Unix socket, begin it with unix:// instead");
 	if (go_sentinel) {
 		ep->sentinel_user = ep->user;
 		ep->sentinel_password = ep->password;

@@ -310,6 +310,10 @@ status_text_put_lock(struct buf *out, struct screen screen, const char *key,
 			", by nested runs" :
 			"");
 	put_holders(out, s);
+	if (s->minority > 0)
+		buf_printf(out,
+		    "  servers  held on only %d of %d, but not free on a majority\n",
+		    s->minority, s->server_count);
 	put_hold_back(out, s);
 	put_waiters(out, s);
 	put_once_success(out, s);

@@ -79,6 +79,7 @@ struct answer {
 	int64_t		 look_ms;	/* HELD: unless this is 0, the waiter has to poll after
 					   this time, which does not count as a retry */
 	bool		 endless;	/* HELD: the key has no expiry time */
+	bool		 is_split;	/* HELD: no majority of several servers names one holder */
 	enum hold_back	 hold_back;	/* HELD: a hold-back that lasts for left_ms */
 	char		 server_id[SERVER_ID_MAX]; /* HELD, for a waiter; "" if it is not known */
 	enum standing	 standing;

@@ -84,6 +84,8 @@ struct lock_status {
 	bool			 retakes;	/* the holder uses --on-lost retake */
 	struct lock_status_step	*steps;
 	size_t			 step_count;
+	/* If no majority of several servers agrees, `minority` of them name this holder; else 0. */
+	int			 minority, server_count;
 };
 
 /*

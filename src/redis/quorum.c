@@ -12,14 +12,17 @@
  */
 #include "redis/quorum.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "util/system.h"
+#include "util/text.h"
 #include "protocol/answer.h"
 #include "protocol/lease_times.h"
 #include "protocol/lock_status.h"
 #include "protocol/request.h"
+#include "redis/comeback.h"
 #include "redis/majority.h"
 #include "redis/server.h"
 
@@ -33,6 +36,9 @@
  * one without a majority, the rival, has normally released it there this long
  * after the request. */
 #define RIVAL_RELEASED_MS 1000
+
+/* Once a majority agrees on the status, the other servers have this long to answer. */
+#define STATUS_REST_MS 1000
 
 enum round { ROUND_ACQUIRE, ROUND_RENEW, ROUND_RELEASE, ROUND_STATUS };
 
@@ -67,10 +73,12 @@ struct quorum_server {
 	 * to answer within limit_ms.  Such a server gets its full time only in
 	 * every fourth round. */
 	int unanswered_rounds;
-	/* the holder in the answer to LOCK_STATUS */
-	char status_holder[TOKEN_MAX];
+	char holder[TOKEN_MAX];	   /* as this server has last named it, or "" */
+	struct lock_status status; /* its answer to LOCK_STATUS */
+	struct comeback comeback;
 	/* This server's last error of the kind that waiting does not fix, such
-	 * as a wrong password.  Its code is FAULT_NONE if there was none. */
+	 * as a wrong password, or why it did not answer LOCK_STATUS.  Its code
+	 * is FAULT_NONE if there was none. */
 	struct fault refusal;
 	bool refusal_reported; /* rlock has printed a warning about `refusal` */
 };
@@ -79,6 +87,7 @@ struct quorum {
 	struct backend backend;
 	struct loop *loop;
 	bool uses_tls;
+	bool was_redirected; /* a server is part of a cluster */
 	int count;
 	/* The fields from here to fault_ends_round describe the current or last
 	 * round. */
@@ -99,7 +108,8 @@ struct quorum {
 	bool fault_ends_round;
 	/* A renewal or release goes only to the servers that may have the lock.
 	 * If there are none, no answer would end the round.  So this timer
-	 * fires at once, and checks whether the round is already decided. */
+	 * fires at once, and checks whether the round is already decided.
+	 * In ROUND_STATUS, it ends the wait for the last servers. */
 	struct loop_timer round_timer;
 	/* Two runs that ask at the same time may each get the lock on some
 	 * servers.  The run without a majority, the rival, releases it again.
@@ -210,7 +220,48 @@ quorum_on_rival_released(void *arg)
 			acquire_on_server(s);
 }
 
+/* --- servers that are down ------------------------------------------------ */
+
+static void
+quorum_on_comeback(void *arg)
+{
+	const struct backend *b = arg;
+
+	if (b->handlers->returned != NULL)
+		b->handlers->returned(b->arg);
+}
+
+static void
+watch_if_down(struct quorum_server *s, const struct fault *fault)
+{
+	enum round round = s->quorum->round;
+
+	if (fault->retry == RETRY_NEVER)
+		comeback_stop(&s->comeback);
+	else if (round == ROUND_ACQUIRE || round == ROUND_RENEW)
+		comeback_watch(&s->comeback, &s->lock);
+}
+
+static void
+stop_watching(struct quorum *q)
+{
+	int i;
+
+	for (i = 0; i < q->count; i++)
+		comeback_stop(&q->servers[i].comeback);
+}
+
 /* --- the end of a round --------------------------------------------------- */
+
+static int
+count_servers(const struct quorum *q, enum vote vote)
+{
+	int i, count = 0;
+
+	for (i = 0; i < q->count; i++)
+		count += q->votes[i] == vote;
+	return count;
+}
 
 /* The round has failed.  Call the handler `failed` with a fault that says that
  * too few servers have agreed, and why.  If one server's error alone has ended
@@ -222,13 +273,10 @@ report_failure(struct quorum *q, enum failure why)
 	    why == FAILURE_REFUSED || q->passing_fault.code == FAULT_NONE ?
 	    q->final_fault :
 	    q->passing_fault;
-	int i, ours = 0, open = 0;
+	int ours = count_servers(q, VOTE_OK),
+	    open = count_servers(q, VOTE_OPEN);
 
 	q->last_round_failed = true;
-	for (i = 0; i < q->count; i++) {
-		ours += q->votes[i] == VOTE_OK;
-		open += q->votes[i] == VOTE_OPEN;
-	}
 	if (q->round == ROUND_ACQUIRE && open > 0)
 		fault_prefix(&fault,
 		    "at most %d of %d servers can grant the lock", ours + open,
@@ -260,6 +308,32 @@ shortest_lease_ms(const struct quorum *q)
 	return ms;
 }
 
+/* How many servers, including s, have cast the same vote, and named the same holder? */
+static int
+count_agreeing(const struct quorum_server *s)
+{
+	const struct quorum *q = s->quorum;
+	int i, same = 0;
+
+	for (i = 0; i < q->count; i++)
+		same += q->votes[i] == *vote_of(s) &&
+		    strcmp(q->servers[i].holder, s->holder) == 0;
+	return same;
+}
+
+/* Returns one of a majority of servers that have cast this vote and agree, or NULL. */
+static const struct quorum_server *
+find_majority(const struct quorum *q, enum vote vote)
+{
+	const struct quorum_server *s;
+
+	for (s = q->servers; s < q->servers + q->count; s++)
+		if (*vote_of(s) == vote &&
+		    count_agreeing(s) >= majority_size(q->count))
+			return s;
+	return NULL;
+}
+
 static void
 report_answer(struct quorum *q, enum vote result)
 {
@@ -285,6 +359,7 @@ report_answer(struct quorum *q, enum vote result)
 		 * anyway. */
 		answer_set_busy(&answer, q->holder, -1);
 		answer.endless = q->endless;
+		answer.is_split = find_majority(q, VOTE_HELD) == NULL;
 	} else
 		answer.verdict = result == VOTE_OK ? VERDICT_OK : VERDICT_FREE;
 	memcpy(answer.stopped_by, q->stopped_by, sizeof(answer.stopped_by));
@@ -296,7 +371,7 @@ report_answer(struct quorum *q, enum vote result)
 }
 
 /* The result of the round, or VOTE_OPEN if more votes are needed.  Always
- * VOTE_OPEN in ROUND_STATUS, whose votes cast_status_vote counts. */
+ * VOTE_OPEN in ROUND_STATUS, whose votes count_status_votes counts. */
 static enum vote
 count_votes(const struct quorum *q)
 {
@@ -386,6 +461,7 @@ note_holder(struct quorum_server *s, const struct answer *a)
 {
 	struct quorum *q = s->quorum;
 
+	memcpy(s->holder, a->holder, sizeof(s->holder));
 	if (a->holder[0] == '\0')
 		return;
 	memcpy(q->holder, a->holder, sizeof(q->holder));
@@ -438,11 +514,40 @@ is_same_server_twice(const struct quorum_server *s, const struct answer *a)
 }
 
 static void
+explain_same_server(const struct quorum *q, struct fault *fault)
+{
+	const struct endpoint *e;
+	char hosts[sizeof(fault->advice)] = "";
+	int i;
+
+	if (!q->was_redirected) {
+		fault_set_advised(fault, FAULT_UNFIT,
+		    "this is the same server as another one in the list",
+		    "the servers must be independent");
+		return;
+	}
+
+	for (i = 0; i < q->count; i++) {
+		e = q->servers[i].endpoint;
+		if (e->kind == ENDPOINT_TCP)
+			text_append(hosts, sizeof(hosts),
+			    strchr(e->host, ':') != NULL ? ",[%s]:%d" :
+							   ",%s:%d",
+			    e->host, e->port);
+	}
+	fault_set(fault, FAULT_UNFIT, 0,
+	    "this server is in the same cluster as another one in the list");
+	fault_advise(fault, "write one URL: cluster%s://%s",
+	    q->uses_tls ? "s" : "", hosts + 1);
+}
+
+static void
 handle_acquire_answer(struct quorum_server *s, const struct answer *a)
 {
 	struct fault fault;
 
 	s->granted = a->verdict == VERDICT_OK;
+	s->quorum->was_redirected |= a->redirected;
 	switch (a->verdict) {
 	case VERDICT_OK:
 		s->maybe_granted = false;
@@ -454,9 +559,7 @@ handle_acquire_answer(struct quorum_server *s, const struct answer *a)
 	case VERDICT_HELD:
 		s->maybe_granted = false;
 		if (is_same_server_twice(s, a)) {
-			fault_set_advised(&fault, FAULT_UNFIT,
-			    "this is the same server as another one in the list",
-			    "the servers must be independent");
+			explain_same_server(s->quorum, &fault);
 			note_refusal(s, &fault, false);
 			note_fatal_error(s, &fault);
 			cast_vote(s, VOTE_REFUSED);
@@ -579,71 +682,95 @@ handle_answer_outside_round(struct quorum_server *s, const struct answer *a)
 	s->granted = a->verdict == VERDICT_OK;
 }
 
-/* Called while no majority names the same holder.  Once every server has
- * answered or failed, report the result: the lock is free if a majority has
- * answered; otherwise the request has failed. */
+/* --- the status ----------------------------------------------------------- */
+
+/* In ROUND_STATUS, VOTE_OK means only that the server has answered. */
+
+/* A lock that is not free on a majority cannot be acquired, so report the holder that most servers
+ * name, even if they are a minority. */
+static struct lock_status
+choose_status(const struct quorum *q)
+{
+	const struct quorum_server *s = find_majority(q, VOTE_OK);
+	struct lock_status status = { .minority = 0 };
+
+	if (s != NULL)
+		return s->status;
+
+	for (s = q->servers; s < q->servers + q->count; s++)
+		if (*vote_of(s) == VOTE_OK &&
+		    s->status.mode != LOCK_STATUS_FREE &&
+		    count_agreeing(s) > status.minority) {
+			status = s->status;
+			status.minority = count_agreeing(s);
+		}
+	status.server_count = q->count;
+	return status;
+}
+
 static void
-finish_status_if_all_voted(struct quorum *q)
+end_status_round(struct quorum *q)
 {
 	struct answer answer = { .op = q->op, .sent_at = q->sent_at };
-	int i, answered = 0, open = 0, refused = 0;
+	int majority = majority_size(q->count);
+	bool is_refused = q->count - count_servers(q, VOTE_REFUSED) < majority;
+	struct quorum_server *s;
 
-	for (i = 0; i < q->count; i++) {
-		answered += q->votes[i] == VOTE_OK;
-		open += q->votes[i] == VOTE_OPEN;
-		refused += q->votes[i] == VOTE_REFUSED;
-	}
-	if (open > 0)
-		return;
 	q->asking = false;
-	lock_status_init(&answer.status);
-	if (answered >= majority_size(q->count)) {
-		q->last_round_failed = false;
-		q->backend.handlers->answer(q->backend.arg, &answer);
-	} else
+	loop_timer_clear(q->loop, &q->round_timer);
+	if (count_servers(q, VOTE_OK) < majority) {
 		report_failure(q,
-		    q->count - refused < majority_size(q->count) ?
-			FAILURE_REFUSED :
-			FAILURE_TIMEOUT);
+		    is_refused ? FAILURE_REFUSED : FAILURE_TIMEOUT);
+		return;
+	}
+
+	for (s = q->servers; s < q->servers + q->count; s++)
+		if (*vote_of(s) == VOTE_OPEN)
+			fault_set(&s->refusal, FAULT_UNAVAILABLE, 0, "%s: %s",
+			    s->endpoint->display_name,
+			    backend_contact(s->server).delay);
+
+	q->last_round_failed = false;
+	answer.status = choose_status(q);
+	q->backend.handlers->answer(q->backend.arg, &answer);
 }
 
-/* Count this server's answer to LOCK_STATUS; here VOTE_OK means only that it
- * has answered.  If a majority names the same holder, that process holds the
- * lock.  If the request has failed, answer is NULL, and the caller has set the
- * vote. */
 static void
-cast_status_vote(struct quorum_server *s, const struct answer *answer)
+count_status_votes(struct quorum *q)
 {
-	struct quorum *q = s->quorum;
-	int i, same = 0;
-
-	if (!q->asking)
-		return;
-	if (answer == NULL) {
-		finish_status_if_all_voted(q);
-		return;
-	}
-	if (answer->verdict == VERDICT_ERROR) {
-		*vote_of(s) = vote_of_fault(&answer->fault);
-		note_fault(s, &answer->fault, false);
-		finish_status_if_all_voted(q);
-		return;
-	}
-	*vote_of(s) = VOTE_OK;
-	s->status_holder[0] = '\0';
-	if (answer->status.holder_count > 0)
-		memcpy(s->status_holder, answer->status.holders[0].token,
-		    sizeof(s->status_holder));
-	for (i = 0; i < q->count; i++)
-		same += q->votes[i] == VOTE_OK &&
-		    strcmp(q->servers[i].status_holder, s->status_holder) == 0;
-	if (same < majority_size(q->count)) {
-		finish_status_if_all_voted(q);
-		return;
-	}
-	q->asking = q->last_round_failed = false;
-	q->backend.handlers->answer(q->backend.arg, answer);
+	if (count_servers(q, VOTE_OPEN) == 0)
+		end_status_round(q);
+	else if (find_majority(q, VOTE_OK) != NULL &&
+	    q->round_timer.at == TIME_NEVER)
+		loop_timer_set(q->loop, &q->round_timer,
+		    system_now_plus(STATUS_REST_MS));
 }
+
+static void
+handle_status_answer(struct quorum_server *s, const struct answer *a)
+{
+	const struct lock_status *status = &s->status;
+	struct fault fault;
+
+	/* The answer's own status is freed after this call, so read the reply again. */
+	lock_status_destroy(&s->status);
+	if (lock_status_from_reply(&s->status, a->reply, &fault) == -1) {
+		*vote_of(s) = vote_of_fault(&fault);
+		note_fault(s, &fault, false);
+		note_refusal(s, &fault, false);
+	} else {
+		*vote_of(s) = VOTE_OK;
+		s->refusal.code = FAULT_NONE;
+		snprintf(s->holder, sizeof(s->holder), "%s",
+		    status->holder_count > 0 ? status->holders[0].token :
+					       status->type);
+	}
+
+	if (s->quorum->asking)
+		count_status_votes(s->quorum);
+}
+
+/* --- events --------------------------------------------------------------- */
 
 static void
 quorum_on_server_answer(void *arg, const struct answer *answer)
@@ -652,13 +779,11 @@ quorum_on_server_answer(void *arg, const struct answer *answer)
 
 	s->sent_at = answer->sent_at;
 	s->unanswered_since = s->unanswered_rounds = 0;
-	if (answer->op == LOCK_STATUS) {
-		if (answer->verdict == VERDICT_ERROR &&
-		    answer->fault.retry == RETRY_NEVER)
-			note_refusal(s, &answer->fault, false);
-		cast_status_vote(s, answer);
-		return;
-	}
+	if (answer->verdict == VERDICT_OK)
+		comeback_stop(&s->comeback);
+	else if (answer->verdict == VERDICT_ERROR)
+		watch_if_down(s, &answer->fault);
+
 	if (s->outside_round) {
 		handle_answer_outside_round(s, answer);
 		return;
@@ -674,6 +799,7 @@ quorum_on_server_answer(void *arg, const struct answer *answer)
 		handle_release_answer(s, answer);
 		break;
 	case ROUND_STATUS:
+		handle_status_answer(s, answer);
 		break;
 	}
 }
@@ -684,6 +810,7 @@ quorum_on_server_failed(void *arg, enum failure why, const struct fault *fault)
 	struct quorum_server *s = arg;
 	struct quorum *q = s->quorum;
 
+	watch_if_down(s, fault);
 	if (why == FAILURE_NOT_SENT) {
 		/* The request was not sent.  Close the connection, so that it
 		 * is not sent later. */
@@ -712,14 +839,14 @@ quorum_on_server_failed(void *arg, enum failure why, const struct fault *fault)
 		backend_disconnect(s->server);
 	if (q->round == ROUND_RELEASE && why != FAILURE_NOT_SENT)
 		s->released = true;
-	if (fault->retry == RETRY_NEVER)
+	if (fault->retry == RETRY_NEVER || q->round == ROUND_STATUS)
 		note_refusal(s, fault, why != FAILURE_REFUSED);
 	note_fault(s, fault, why != FAILURE_REFUSED);
 	*vote_of(s) = vote_of_fault(fault);
 	if (!q->asking)
 		return;
 	if (q->round == ROUND_STATUS)
-		cast_status_vote(s, NULL);
+		count_status_votes(q);
 	else
 		end_round_if_decided(q);
 }
@@ -730,21 +857,25 @@ static const struct backend_handlers quorum_server_handlers = {
 
 /* --- the start of a round ------------------------------------------------- */
 
-/* Count the votes right after a renewal or release has begun.  If no server has
- * granted the lock, no request was sent, so no answer will arrive to end the
- * round. */
 static void
 quorum_on_round_timer(void *arg)
 {
 	struct quorum *q = arg;
 
-	if (q->asking)
+	if (!q->asking)
+		return;
+	if (q->round == ROUND_STATUS)
+		end_status_round(q);
+	else
 		end_round_if_decided(q);
 }
 
 static void
 init_round(struct quorum *q, enum round round, enum lock_op op)
 {
+	if (round != ROUND_RENEW)
+		stop_watching(q);
+
 	q->round = round;
 	q->op = op;
 	q->asking = true;
@@ -978,8 +1109,11 @@ quorum_destroy(struct backend *b)
 
 	loop_timer_clear(q->loop, &q->round_timer);
 	loop_timer_clear(q->loop, &q->rival_timer);
-	for (i = 0; i < q->count; i++)
+	stop_watching(q);
+	for (i = 0; i < q->count; i++) {
 		backend_free(q->servers[i].server);
+		lock_status_destroy(&q->servers[i].status);
+	}
 	free(q);
 }
 
@@ -1020,6 +1154,7 @@ quorum_disconnect(struct backend *b)
 
 	q->asking = false;
 	loop_timer_clear(q->loop, &q->rival_timer);
+	stop_watching(q);
 	for (i = 0; i < q->count; i++) {
 		backend_disconnect(q->servers[i].server);
 		q->servers[i].unanswered_since = 0; /* no request is pending */
@@ -1086,6 +1221,11 @@ quorum_new(struct loop *loop, const struct config *cfg, const char *conn_name,
 		s = &q->servers[q->count];
 		s->quorum = q;
 		s->endpoint = config_get_server(cfg, q->count);
+		s->comeback = (struct comeback) { .loop = loop,
+			.cfg = cfg,
+			.endpoint = s->endpoint,
+			.fn = quorum_on_comeback,
+			.arg = &q->backend };
 		s->server =
 		    server_new(loop, cfg, s->endpoint, conn_name, fault);
 		if (s->server == NULL) {

@@ -37,6 +37,12 @@ in_line() { [[ $(c zcard "$Q") == "$1" ]]; }
   for k in a b c d e f; do "$RLOCK" -u "$url" --forget "$K$k"; done
 }
 
+@test "nodes given as several servers: the message has the URL to use" {
+  local hosts=${RLOCK_URL#cluster://}
+  try rl -u "redis://${hosts//,/,redis://}" -w 10 true
+  [[ "$status $output" == '78 '*"(write one URL: $RLOCK_URL)" ]]
+}
+
 @test "with a plain URL, a waiter is granted the lock, and a holder finds its server again" {
   local url at
   at=$(owner "$(slot "$L")")

@@ -11,8 +11,10 @@ teardown_file() { quorum_stop; }
 setup() { rlock_setup; }
 teardown() {
   local i
-  each redis_thaw
-  for i in 1 2 3 4 5; do on "$i" _redis_up || on "$i" redis_up; done
+  for i in 1 2 3 4 5; do
+    on "$i" redis_thaw 2>/dev/null || true # it may be down
+    on "$i" _redis_up || on "$i" redis_up
+  done
   rlock_teardown
   each r flushall >/dev/null
 }
@@ -328,10 +330,79 @@ _holders_but_1() {
   let_go
   for i in 1 2; do on "$i" r set "$L" other px 60000 >/dev/null; done
   try "$RLOCK" --status "$K"
-  is "$status" 1
+  [[ "$status $output" == '0 '*'(other)'*'held on only 2 of 5'* ]]
   on 3 redis_down
   try "$RLOCK" --status "$K" --connect-timeout 1
   is "$status" 69
+}
+
+@test "--status calls a lock free if a majority does, and names the servers that did not answer" {
+  on 1 r set "$L" other px 60000 >/dev/null
+  try "$RLOCK" --status "$K"
+  is "$status $output" "1 $K: free"
+  on 1 redis_down
+  on 2 redis_freeze
+  try to_files timeout 20 "$RLOCK" --status "$K" --connect-timeout 1h --command-timeout 1h
+  is "$status $(<"$T/out") $(lines "$T/err")" "1 $K: free 2"
+  said "$T/err" "$(url 1): "
+  said "$T/err" "$(url 2): .*no answer"
+}
+
+split_votes() {
+  on 1 r set "$L" one px 60000
+  on 2 r set "$L" one px 60000
+  on 3 r set "$L" two px 60000
+}
+
+@test "-n tries again after a split vote, and runs the command once a rival has withdrawn" {
+  split_votes
+  on 1 r config resetstat
+  on 3 redis_freeze # the vote stays open
+  bg rl -n -- touch "$T/ran"
+  wait_until "$WAIT_BOUND" eval 'on 1 r info commandstats | grep -q cmdstat_eval'
+  on 1 r del "$L"
+  on 3 redis_thaw
+  ended "$PID"
+  is "$status" 0
+  [ -e "$T/ran" ]
+}
+
+@test "-n gives up on a lasting split within a second, and asks only once if a majority names the holder" {
+  split_votes
+  takes 0 900 try "$RLOCK" -k "$K" -n -- true
+  is "$status $(holders)" '75 3'
+  on 3 r set "$L" one px 60000
+  try rl -n --report "$T/report" -- true
+  is "$status $(fact "$T/report" retries)" '75 0'
+}
+
+@test "in a rolling reboot, each server gets the lock back long before the next regular renewal" {
+  local i
+  on 1 redis_down
+  hold -t 1h -u "$(url 1)" -u "$(url 2)" -u "$(url 3)"
+  for i in 1 2 3; do
+    on "$i" redis_down
+    pass_ms 700
+    on "$i" redis_up
+    on "$i" wait_key "$L"
+  done
+  let_go
+  is "$status $(holders)" '143 0'
+}
+
+@test "a holder without a majority does not take a broken lock again on a server that returns" {
+  export RLOCK_URL
+  RLOCK_URL="$(url 1) $(url 2) $(url 3)"
+  on 1 redis_down
+  hold -t 5
+  freeze_run "$HOLDER"
+  on 1 redis_up
+  "$RLOCK" --break "$K" -u "$(url 1)" -u "$(url 2)" -u "$T/unreachable" --connect-timeout 0.5
+  on 2 redis_down
+  thaw_run "$HOLDER"
+  ended "$HOLDER"
+  is "$status" 76
+  on 1 no_key
 }
 
 @test "--break ends it on all of them; its holder is told once" {
@@ -527,7 +598,7 @@ slow_fifth() {
     # shellcheck disable=SC2086
     try "$RLOCK" ${options:+$( [[ $options == --list ]] || echo "-k $K")} $options
     is "$status" 64
-    [[ $output == *'several servers'* ]]
+    [[ $output == *'several servers'*'only exclusive locks'*sentinel://* ]]
   done
 }
 

@@ -77,3 +77,12 @@ _cluster_ok() { at_host cluster info | grep -q cluster_state:ok; }
     "tls-key = $CERTS/client.key" tls-insecure >"$T/conf"
   RLOCK_CONFIG=$T/conf "$RLOCK" -n -k "$K" true
 }
+
+@test "for 'local' without its colon, and for a socket after redis://, rlock says what to type" {
+  try rl -u local true
+  [[ "$status $output" == '64 '*'write local: '* ]]
+  try rl -u redis://:S3CRET@/run/redis.sock true
+  [[ "$status $output" == '64 '*'begin it with unix://'* && $output != *S3CRET* ]]
+  try rl -u redis:///0 true
+  [[ "$status $output" == '64 '*'write localhost'* ]]
+}

@@ -439,7 +439,7 @@ refused(void)
 		{ "sentinel://h/m?foo=1", "unknown parameter 'foo'" },
 		{ "sentinel://a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q/m",
 		    "more than 16 hosts" },
-		{ "local", "this is not a URL" },
+		{ "local", "write local: with the colon" },
 		{ "user:123456", "this is not a URL" },
 		{ "local:d", "does not begin with '/'" },
 		{ "local:./d", "does not begin with '/'" },
