@@ -485,6 +485,11 @@ static struct {
 	    0 },
 	{ "logout", "-p: open connections get NOAUTH", 0, NULL, 0 },
 	{ "shard", "-p: CLUSTER FAILOVER", 0, NULL, 0 },
+	{ "remove", "-p: the same, and the old primary leaves the cluster", 0,
+	    NULL, 0 },
+	{ "snapshot",
+	    "-p: the server restarts with data from when the locks were free",
+	    0, NULL, 0 },
 	{ "outage", "-p: the server is down for up to two leases", 0, NULL, 0 },
 	{ "flush", "-p: FLUSHALL", 0, NULL, 0 },
 	{ "isolate", "-p: a host is cut off for up to two leases", 0, NULL, 0 },
@@ -571,9 +576,9 @@ is_active(const char *name)
 }
 
 bool
-faults_only_move_slots(void)
+faults_is_only(const char *name)
 {
-	return active == BIT(find_fault("move"));
+	return active == BIT(find_fault(name));
 }
 
 static int

@@ -33,8 +33,8 @@ void faults_count(const char *name);
 /* Has there been a fault in this round? */
 bool faults_any(void);
 
-/* Are moving slots the only faults that this round can have? */
-bool faults_only_move_slots(void);
+/* Is this the only fault that this round can have? */
+bool faults_is_only(const char *name);
 
 /* A process is about to send: a fault may hit it now, or a moment later. */
 void faults_before_send(struct process *);

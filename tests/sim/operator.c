@@ -25,13 +25,13 @@ enum setup { SINGLE = 1, SENTINEL = 2, PROXY = 4, CLUSTER = 8, ANY = 15 };
 
 static enum setup setup;
 static int replica_count;
-static int64_t ttl_us, ends_at, done_at, changed_at, hangs_until;
+static int64_t ttl_us, ends_at, done_at, changed_at, standby_back_at;
 static bool waits_for_script;
 static void (*tell_outage)(const struct outage *);
 
 /* What each server knows. */
 static struct belief {
-	struct server *primary;
+	struct server *primary; /* NULL if the server has left the cluster */
 	int epoch;
 	const char *state; /* of the failover that a Sentinel leads, or NULL */
 } beliefs[SERVERS_MAX];
@@ -130,7 +130,9 @@ answer_in_cluster(struct redis_client *client, const struct words *w)
 
 	if (!word_is(w, 0, "CLUSTER") || !word_is(w, 1, "SLOTS"))
 		return replication_answer(client, w);
-	put_array(&client->out, 1);
+	put_array(&client->out, s != NULL);
+	if (s == NULL)
+		return true;
 	put_array(&client->out, 4);
 	put_integer(&client->out, 0);
 	put_integer(&client->out, 16383);
@@ -145,6 +147,10 @@ redirect_script(struct redis_client *client, const struct words *w)
 	const struct server *s = belief_of(client)->primary;
 	char error[60];
 
+	if (s == NULL) {
+		put_error(&client->out, "CLUSTERDOWN Hash slot not served");
+		return true;
+	}
 	if (&s->redis == client->redis)
 		return false;
 	snprintf(error, sizeof(error), "MOVED %d 127.0.0.%d:6379",
@@ -382,6 +388,39 @@ fail_over_in_cluster(void)
 }
 
 static void
+on_node_removed(const struct event *e)
+{
+	(void)e;
+	trace(TRACE_FAULT, "server %d leaves the cluster", number_of(standby));
+	tell_outage(&(struct outage) {
+	    .until = world_now, .is_short = true, .hangs = true });
+	beliefs[standby - servers].primary = NULL;
+	replication_disconnect();
+	replication_set_in_cluster(false);
+}
+
+static void
+on_node_added(const struct event *e)
+{
+	(void)e;
+	learn(standby);
+	replication_set_in_cluster(true);
+	connect_replica();
+}
+
+/* After redis-cli --cluster del-node, the server keeps running, and its clients stay. */
+static void
+remove_node(void)
+{
+	fail_over_in_cluster();
+	step(done_at - world_now + between(1, ttl_us / 3), on_node_removed,
+	    NULL);
+
+	standby_back_at = done_at + 2 * ttl_us;
+	event_at(standby_back_at, on_node_added, NULL, 0);
+}
+
+static void
 on_hung_primary_replaced(const struct event *e)
 {
 	(void)e;
@@ -420,8 +459,8 @@ fail_over_from_hung_primary(void)
 	else
 		for (s = FIRST_GUIDE; s < FIRST_GUIDE + GUIDES; s++)
 			step(between(promoted + 1, known), on_learn, s);
-	hangs_until = world_now + 40 * SECOND;
-	event_at(hangs_until, on_hung_server_restarts, primary, 0);
+	standby_back_at = world_now + 40 * SECOND;
+	event_at(standby_back_at, on_hung_server_restarts, primary, 0);
 }
 
 /* --- restarts -------------------------------------------------------------- */
@@ -449,10 +488,6 @@ restart_primary(int64_t us, bool silently, bool loses_data)
 	    "LOADING Redis is loading the dataset in memory";
 	step(us, on_loaded, NULL);
 	replication_disconnect();
-	if (!loses_data)
-		return;
-	trace(TRACE_FAULT, "its data are lost");
-	store_clear(server_data(primary));
 }
 
 static void
@@ -465,6 +500,25 @@ static void
 restart_empty(void)
 {
 	restart_primary(between(MS, one_in(2) ? SECOND : ttl_us), false, true);
+	trace(TRACE_FAULT, "its data are lost");
+	store_clear(server_data(primary));
+}
+
+/* A snapshot from when the locks were free has only the outage keys that releases have left. */
+static void
+restart_from_snapshot(void)
+{
+	struct store *data = server_data(primary);
+	struct object *o;
+	int i;
+
+	restart_primary(between(MS, SECOND), false, true);
+	trace(TRACE_FAULT, "its data go back to a snapshot");
+	for (i = data->count - 1; i >= 0; i--) {
+		o = data->objects[i];
+		if (o->is_set || strncmp(o->value.data, "over", 4) != 0)
+			store_delete(data, o);
+	}
 }
 
 static void
@@ -541,9 +595,11 @@ static const struct work {
 	{ "promote", SENTINEL, 12, fail_over_by_sentinel },
 	{ "swap", PROXY, 8, swap_roles },
 	{ "shard", CLUSTER, 8, fail_over_in_cluster },
+	{ "remove", CLUSTER, 4, remove_node },
 	{ "hung", SENTINEL | PROXY, 3, fail_over_from_hung_primary },
 	{ "restart", ANY, 2, restart },
 	{ "empty", ANY, 1, restart_empty },
+	{ "snapshot", ANY, 1, restart_from_snapshot },
 	{ "outage", ANY, 1, restart_slowly },
 	{ "busy", ANY, 1, stall },
 	{ "flush", ANY, 1, flush },
@@ -580,7 +636,8 @@ on_work(const struct event *e)
 	faults_count(w->fault);
 	done_at = world_now;
 	w->begin();
-	event_at(MAX(done_at, hangs_until) + 5 * SECOND + between(MS, ttl_us),
+	event_at(MAX(done_at, standby_back_at) + 5 * SECOND +
+		between(MS, ttl_us),
 	    on_ready, NULL, 0);
 }
 
@@ -639,7 +696,7 @@ operator_begin(int64_t lease_us, int64_t until,
 	ttl_us = lease_us;
 	ends_at = until;
 	tell_outage = on_outage;
-	done_at = changed_at = hangs_until = epoch = 0;
+	done_at = changed_at = standby_back_at = epoch = 0;
 	waits_for_script = false;
 	event_at(between(0, ttl_us), on_ready, NULL, 0);
 	if (setup == SENTINEL)

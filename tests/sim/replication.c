@@ -252,6 +252,12 @@ replication_demote(struct server *s)
 }
 
 void
+replication_set_in_cluster(bool in_cluster)
+{
+	is_cluster = in_cluster;
+}
+
+void
 replication_move_second(void)
 {
 	if (second_follows != NULL)

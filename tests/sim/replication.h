@@ -41,6 +41,9 @@ void replication_demote(struct server *);
 void replication_connect(int64_t sync_us);
 void replication_disconnect(void);
 
+/* The standby leaves the cluster, and gets no more messages, or it joins again. */
+void replication_set_in_cluster(bool);
+
 /* The second replica, if there is one, follows the primary from now on. */
 void replication_move_second(void);
 

@@ -8,7 +8,7 @@
  *
  *   released   rlock leaves nothing on any server that it could have removed.
  *   again      A server that does not have the lock of a running command, and could have it,
- *              has it after the next renewal.
+ *              has it after the next renewal.  A server that has restarted has it within seconds.
  *   free       A lock that a majority of the servers could grant to a waiter is granted to
  *              somebody within two pauses between its tries.
  *   blocks     A run that gets no majority does not keep its minority for the whole time of a
@@ -16,8 +16,10 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "protocol/lease_times.h"
+#include "faults.h"
 #include "process.h"
 #include "rules.h"
 #include "world.h"
@@ -186,6 +188,16 @@ is_missing(const struct run *r, int server)
 	    r->shares[server].back_by <= world_now;
 }
 
+/* Other faults can hide a restart from the holder. */
+static int64_t
+time_to_renewal(const struct run *r, const struct share *share)
+{
+	bool since_restart = faults_is_only("empty") &&
+	    share->missing_since <= share->back_by + TICK && share->lost;
+
+	return since_restart ? MIN(r->ttl_us / 3, 2 * SECOND) : r->ttl_us / 3;
+}
+
 static void
 check_again(struct run *r, int server)
 {
@@ -196,7 +208,7 @@ check_again(struct run *r, int server)
 	else if (share->missing_since == NEVER)
 		share->missing_since = world_now;
 	else if (world_now - share->missing_since >
-	    r->ttl_us / 3 + 2 * vote_time(r) + SLACK)
+	    time_to_renewal(r, share) + 2 * vote_time(r) + SLACK)
 		break_rule(r->lock, "again",
 		    "server %d has not had lock %c for %.3f s, and rlock %d holds it",
 		    server + 1, name_of(r),

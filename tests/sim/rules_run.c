@@ -145,7 +145,7 @@ void
 rules_command_ended(struct run *r)
 {
 	r->command_ended_at = world_now;
-	if (r->process->task.status != 0 && faults_only_move_slots())
+	if (r->process->task.status != 0 && faults_is_only("move"))
 		break_rule(r->lock, "move",
 		    "the command of rlock %d is stopped, and only slots have moved",
 		    r->process->id);
