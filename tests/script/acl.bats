@@ -24,7 +24,7 @@ teardown() { rlock_teardown; }
 
 # The rights of man/rlock-servers.7, one a line.
 rights() {
-  awk '/^redis-cli ACL SETUSER/ { on = 1 }
+  awk '/^redis-cli ACL SETUSER jobs/ { on = 1 }
     on && /^\.Ed/ { exit }
     on' "$BATS_TEST_DIRNAME/../../man/rlock-servers.7" |
     sed 's/^redis-cli ACL SETUSER jobs on//; s/\\e$//' | tr -d "'" |
