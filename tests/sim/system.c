@@ -68,7 +68,8 @@ fill_random(unsigned char *bytes, size_t len)
 pid_t
 sim_getpid(void)
 {
-	return current == NULL ? 1 : current->pid;
+	/* The options are read outside of any process.  PID 1 would mean a container. */
+	return current == NULL ? 999 : current->pid;
 }
 
 uid_t
