@@ -55,18 +55,3 @@ all_know_replicas() {
   said "$T/second.err" 'already done'
   not test -e "$T/ran"
 }
-
-@test "a waiter does not begin to poll while its hash slot migrates" {
-  local move=("$(slot "$L")" "$OLD" $((OLD % 3 + 1)))
-  hold -t 1h
-  bg rl -v true 2>"$T/err"
-  wait_line "$T/err" 'waiting: held by'
-  migrate_begin "${move[@]}"
-  migrate_keys "${move[@]}"
-  wait_until 20 eval 'n "${move[2]}" info commandstats | grep -q cmdstat_exec:'
-  migrate_end "${move[@]}"
-  let_go
-  ended "$PID" 30
-  is "$status" 0
-  unsaid polling "$T/err"
-}

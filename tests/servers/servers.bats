@@ -4,6 +4,7 @@
 # shellcheck disable=SC2153
 
 load ../lib/rlock
+load ../lib/cluster
 load ../lib/doctor
 load features
 
@@ -15,6 +16,7 @@ setup() {
 
 teardown() {
   rlock_teardown
+  [[ -z ${CLUSTER:-} ]] || cluster_stop
   redis_stop
 }
 
@@ -133,4 +135,25 @@ CONF
   is "$status" 0
   finds warn waiting 'have to poll'
   finds ok shared
+}
+
+@test "a Valkey cluster: a waiter does not begin to poll while its hash slot migrates" {
+  local from move
+  use valkey valkey-server
+  redis_start
+  cluster_start --cluster-node-timeout 5000
+  from=$(owner "$(slot "$L")")
+  move=("$(slot "$L")" "$from" $((from % 3 + 1)))
+  hold -t 1h
+  bg rl -v true 2>"$T/err"
+  wait_line "$T/err" 'waiting: held by'
+
+  migrate_begin "${move[@]}"
+  wait_line "$T/err" 'moving this slot' 20
+  migrate_keys "${move[@]}"
+  migrate_end "${move[@]}"
+  let_go
+  ended "$PID" 30
+  is "$status" 0
+  unsaid polling "$T/err"
 }
