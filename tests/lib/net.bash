@@ -25,7 +25,7 @@ no_trace() {
 # holder has stopped.  A release leaves it after an outage, or if it drops a waiter that does not listen.
 no_trace_but_note() {
   local key="rlock:outage:{$L}" db=${1:-0}
-  if [[ $(r -n "$db" get "$key") == over ]]; then
+  if [[ $(r -n "$db" get "$key") == over:* ]]; then
     between 1 "$(r -n "$db" pttl "$key")" 10000 || return 1
     r -n "$db" del "$key" >/dev/null
   fi

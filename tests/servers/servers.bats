@@ -149,8 +149,8 @@ CONF
   wait_line "$T/err" 'waiting: held by'
 
   migrate_begin "${move[@]}"
-  wait_line "$T/err" 'moving this slot' 20
   migrate_keys "${move[@]}"
+  wait_line "$T/err" 'moving this slot' 20
   migrate_end "${move[@]}"
   let_go
   ended "$PID" 30
