@@ -87,6 +87,8 @@ struct quorum {
 	struct backend backend;
 	struct loop *loop;
 	bool uses_tls;
+	bool
+	    reports_each_server; /* --status does, but --stop needs only a majority */
 	bool was_redirected; /* a server is part of a cluster */
 	int count;
 	/* The fields from here to fault_ends_round describe the current or last
@@ -725,7 +727,7 @@ end_status_round(struct quorum *q)
 	}
 
 	for (s = q->servers; s < q->servers + q->count; s++)
-		if (*vote_of(s) == VOTE_OPEN)
+		if (q->reports_each_server && *vote_of(s) == VOTE_OPEN)
 			fault_set(&s->refusal, FAULT_UNAVAILABLE, 0, "%s: %s",
 			    s->endpoint->display_name,
 			    backend_contact(s->server).delay);
@@ -738,10 +740,12 @@ end_status_round(struct quorum *q)
 static void
 count_status_votes(struct quorum *q)
 {
-	if (count_servers(q, VOTE_OPEN) == 0)
+	bool is_decided = find_majority(q, VOTE_OK) != NULL;
+
+	if (count_servers(q, VOTE_OPEN) == 0 ||
+	    (is_decided && !q->reports_each_server))
 		end_status_round(q);
-	else if (find_majority(q, VOTE_OK) != NULL &&
-	    q->round_timer.at == TIME_NEVER)
+	else if (is_decided && q->round_timer.at == TIME_NEVER)
 		loop_timer_set(q->loop, &q->round_timer,
 		    system_now_plus(STATUS_REST_MS));
 }
@@ -839,7 +843,7 @@ quorum_on_server_failed(void *arg, enum failure why, const struct fault *fault)
 		backend_disconnect(s->server);
 	if (q->round == ROUND_RELEASE && why != FAILURE_NOT_SENT)
 		s->released = true;
-	if (fault->retry == RETRY_NEVER || q->round == ROUND_STATUS)
+	if (fault->retry == RETRY_NEVER || q->reports_each_server)
 		note_refusal(s, fault, why != FAILURE_REFUSED);
 	note_fault(s, fault, why != FAILURE_REFUSED);
 	*vote_of(s) = vote_of_fault(fault);
@@ -1214,6 +1218,7 @@ quorum_new(struct loop *loop, const struct config *cfg, const char *conn_name,
 	}
 	q->backend.type = &type;
 	q->loop = loop;
+	q->reports_each_server = cfg->verb == VERB_STATUS;
 	q->uses_tls = config_uses_tls(cfg);
 	loop_timer_init(&q->round_timer, quorum_on_round_timer, q);
 	loop_timer_init(&q->rival_timer, quorum_on_rival_released, q);

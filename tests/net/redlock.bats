@@ -630,3 +630,9 @@ on_gone() { [[ $(on "$1" r exists "$L") == 0 ]]; }
   ended "$HOLDER"
   is "$status" 143
 }
+
+@test "--stop does not wait for the status of a frozen server" {
+  on 1 redis_freeze
+  takes 0 500 try "$RLOCK" --stop "$K"
+  is "$status" 1
+}
