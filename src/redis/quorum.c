@@ -87,8 +87,8 @@ struct quorum {
 	struct backend backend;
 	struct loop *loop;
 	bool uses_tls;
-	bool
-	    reports_each_server; /* --status does, but --stop needs only a majority */
+	/* --status names the servers that do not answer; --stop needs only a majority. */
+	bool reports_each_server;
 	bool was_redirected; /* a server is part of a cluster */
 	int count;
 	/* The fields from here to fault_ends_round describe the current or last
