@@ -186,6 +186,7 @@ two_threads_sleep() { (($(cat "/proc/$1"/task/*/status | grep -c '^State:.S') ==
   let_go
   log_is second
   (($(now_ms) - from >= 1900))
+  wait_gone "$PID" # it still held the lock when it wrote to the log
   rl -n -- true
   hold
   queues third
