@@ -860,7 +860,7 @@ read_cronjob() {
   stand_in reconcile 'echo up >"$T/up"; exec sleep 30'
   bg "${CONTAINER[@]}" "${WORDS[@]}"
   wait_file "$T/up"
-  signal_container KILL "$PID"
+  vanish "$(pgrep -P "$PID")" # the worker must have no time to release the lock
   ended "$PID"
   L=lock:recon is_key
 
