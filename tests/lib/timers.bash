@@ -2,7 +2,7 @@
 # timers.bash: checks of how long something takes, which hold on a busy machine.
 #
 # Load can only make a step longer, so a lower bound is checked by the clock.  An upper bound is
-# checked against the time that rlock has spent waiting for its own timers (progs/timers.c).
+# checked against the time that rlock has slept or waited for its own timers (progs/timers.c).
 
 # record_timers: of each rlock that the test starts from now on.
 record_timers() {

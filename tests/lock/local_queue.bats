@@ -199,11 +199,11 @@ two_threads_sleep() { (($(cat "/proc/$1"/task/*/status | grep -c '^State:.S') ==
 # The first waiter has set its bell, the last four bytes of its entry, to 0 again.
 has_reacted() { [[ $(od -An -tu4 -j $((4096 + 8197 * 1024 - 4)) -N4 "$F") -eq 0 ]]; }
 
-@test "-n gets a lock that only a frozen waiter wants, even if nobody has noticed that yet" {
+@test "-n waits only 0.2 s for a frozen waiter that nobody has noticed yet, and gets the lock" {
   hold -s
   queues writer -x
   freeze_run "$PID"
-  rl -s -n -- true
+  takes 190 300 rl -s -n -- true
   thaw_run "$PID"
   let_go
   log_is writer

@@ -269,6 +269,25 @@ counter() {
   no_key
 }
 
+@test "--max-run stops the command when its time is up, not before, not later" {
+  takes 1000 1900 try rl --max-run 1 -- sleep 30
+  is "$status" 124
+}
+
+@test "a SIGTERM after --max-run does not postpone the SIGKILL" {
+  local start
+  record_timers
+  start=$(now_ms)
+  # The command itself sends the signal, two seconds into the three that it has left.
+  bg rl --max-run 1 --kill-after 3 -- env --ignore-signal=TERM \
+    sh -c 'sleep 3; kill -TERM "$(cat "$T/front")"; exec sleep 30'
+  echo "$PID" >"$T/front"
+  ended "$PID"
+  is "$status" 124
+  took 3000 5000 "$start"
+  no_key
+}
+
 @test "--max-run 0 is off; a command that is quicker is not touched" {
   try "$RLOCK" -k "$K" --max-run 0 -- sh -c 'sleep 0.2; exit 4'
   is "$status" 4
