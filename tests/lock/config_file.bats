@@ -81,6 +81,23 @@ with_etc() {
   done
 }
 
+@test "a comment after a tab or a space is not part of the prefix, but any other # is" {
+  conf "url = redis://$AT" $'prefix = shop:\t# ours'
+  locks "shop:$K" 0
+  conf "url = redis://$AT" 'prefix = shop#1: # ours'
+  locks "shop#1:$K" 0
+}
+
+@test "the file's password is not sent for another user, or instead of the URL's own password" {
+  r acl setuser bob on '>s3cret' '~*' '&*' +@all
+  echo s3cret >"$T/pw"
+  conf "url = redis://ann@$AT" "password-file = $T/pw"
+  try to_files rl -v -n -u "redis://bob@$AT" -- touch "$T/ran"
+  refused 77 'settings of .* are not used'
+  try to_files rl -v -n -u "redis://ann:wrong@$AT" -- touch "$T/ran"
+  refused 77 'settings of .* are not used'
+}
+
 @test "password precedence is --password-file, the file's password-file, the URL, REDISCLI_AUTH" {
   echo s3cret >"$T/right"
   echo wrong >"$T/wrong"
