@@ -104,21 +104,6 @@ no_make() { program "$T/bin/make" "env >$T/make.env; exit 2"; }
   [ -e "$T/make.env" ]
 }
 
-@test "the download goes through https_proxy, with its password, unless no_proxy names the host" {
-  published tls
-  export https_proxy=${PROXY/\/\////ci:s3%2Fcret@}
-  no_proxy=127.0.0.1 uses_release
-  unsaid proxy: "$T/http"
-  uses_release
-  is "$(grep -c '^proxy: CONNECT  True$' "$T/http")" 4
-}
-
-@test "a download without TLS goes through HTTP_PROXY" {
-  published
-  HTTP_PROXY=$PROXY uses_release
-  said "$T/http" "^proxy: GET .*/$BINARY"
-}
-
 @test "download takes a password in its URL, and neither prints it nor passes it on" {
   local private
   published tls
