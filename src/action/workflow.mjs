@@ -8,7 +8,7 @@ export function input(name) {
 }
 
 /**
- * Prints a line that may quote a holder's note.  A leading "::" and any "##[" are broken up,
+ * Prints a line that may quote a key or a process.  A leading "::" and any "##[" are broken up,
  * because the runner would execute them as workflow commands.
  * @param {string} line
  */

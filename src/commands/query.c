@@ -7,6 +7,7 @@
 
 #include "util/file.h"
 #include "util/system.h"
+#include "output/screen.h"
 #include "redis/resp.h"
 #include "lock/backoff.h"
 
@@ -309,9 +310,15 @@ int
 query_print(struct query *q, struct buf *text)
 {
 	struct outcome *o = q->outcome;
-	int status = file_write_stdout(text, &o->fault);
+	bool is_metrics = q->cfg->verb == VERB_LIST && q->cfg->metrics != NULL;
+	int status;
 
+	/* The Prometheus format has no escape for a bracket. */
+	if (!is_metrics)
+		screen_escape_commands(text);
+	status = file_write_stdout(text, &o->fault);
 	buf_free(text);
+
 	/* If the program that reads the output has closed the pipe, end by SIGPIPE, as other
 	 * programs do. */
 	if (status == -1 && o->fault.saved_errno == EPIPE) {

@@ -279,6 +279,7 @@ cmd_doctor(const struct config *cfg, struct outcome *o)
 	};
 
 	run_checks_and_make_report(&d);
+	screen_escape_commands(&d.out);
 	if (o->signal == 0 && file_write_stdout(&d.out, &o->fault) == 0)
 		o->kind = OUTCOME_RAN;
 	buf_free(&d.out);

@@ -7,6 +7,7 @@
 
 #include "util/parse.h"
 #include "util/system.h"
+#include "util/text.h"
 
 #define RED "\033[31m"
 #define YELLOW "\033[33m"
@@ -50,4 +51,21 @@ screen_put_colored(struct buf *out, struct screen screen, const char *text,
 		len -= word;
 	}
 	buf_put(out, text, len);
+}
+
+void
+screen_escape_commands(struct buf *lines)
+{
+	char *safe = malloc(2 * lines->len + 1);
+	size_t len;
+
+	if (safe == NULL) {
+		lines->failed = true;
+		return;
+	}
+
+	len = text_escape_commands(safe, lines->data, lines->len);
+	buf_remove_prefix(lines, lines->len);
+	buf_put(lines, safe, len);
+	free(safe);
 }

@@ -29,4 +29,7 @@ bool screen_can_redraw(const struct log *log);
  * not pass user data: a lock named "failed" would be colored, too. */
 void screen_put_colored(struct buf *out, struct screen screen, const char *text, size_t len);
 
+/* Applies text_escape_commands to lines that are ready for stdout.  rlock's JSON is not changed. */
+void screen_escape_commands(struct buf *lines);
+
 #endif

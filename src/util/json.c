@@ -20,6 +20,7 @@ put_string(struct buf *out, const char *text)
 		if (len == 0)
 			buf_printf(out, "\\ufffd%02X", (unsigned char)*p);
 		else if (*p == '"' || *p == '\\' ||
+		    text_is_command_bracket(text, (size_t)(p - text)) ||
 		    text_is_control(text_code_point(p, len)))
 			buf_printf(out, "\\u%04" PRIx32,
 			    text_code_point(p, len));

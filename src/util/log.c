@@ -43,25 +43,26 @@ static int closed_pipe = -1, other_process = -1;
 static size_t
 compose_line(const char *lock_name, char *line, const char *text, size_t len)
 {
-	size_t n, used, name_len, start, room;
+	char whole[2 * LINE_LEN] = "rlock: ", safe[2 * sizeof(whole)];
+	size_t n, used;
 
-	n = (size_t)snprintf(line, LINE_LEN, "rlock: ");
 	if (lock_name != NULL) {
-		name_len = strlen(lock_name);
-		used =
-		    text_len_fitting_bytes(lock_name, name_len, LOCK_NAME_LEN);
-		n += text_escape(line + n, LINE_LEN - n, lock_name, used);
-		n += (size_t)snprintf(line + n, LINE_LEN - n,
-		    "%s: ", used < name_len ? "..." : "");
+		used = text_len_fitting_bytes(lock_name, strlen(lock_name),
+		    LOCK_NAME_LEN);
+		text_append(whole, sizeof(whole), "%.*s%s: ", (int)used,
+		    lock_name, lock_name[used] != '\0' ? "..." : "");
 	}
-	room = LINE_LEN - n;
-	start = n;
-	n += text_escape_part(line + n, room, text, len, &used);
+
+	n = strlen(whole);
+	len = text_len_fitting_bytes(text, len, sizeof(whole) - n);
+	memcpy(whole + n, text, len);
+	len = text_escape_commands(safe, whole, n + len);
+
+	n = text_escape_part(line, LINE_LEN, safe, len, &used);
 	if (used < len) {
 		/* The text is too long.  Cut it earlier, to have room for
 		 * "...". */
-		n = start +
-		    text_escape_part(line + start, room - 3, text, len, &used);
+		n = text_escape(line, LINE_LEN - 3, safe, len);
 		memcpy(line + n, "...", 3);
 		n += 3;
 	}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "util/text.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <locale.h>
 #include <stdarg.h>
@@ -122,6 +123,69 @@ text_escape(char *out, size_t cap, const char *text, size_t len)
 	size_t used;
 
 	return text_escape_part(out, cap, text, len, &used);
+}
+
+static bool
+ends_with(const char *text, size_t len, const char *end)
+{
+	size_t n = strlen(end);
+
+	return len >= n && memcmp(text + len - n, end, n) == 0;
+}
+
+bool
+text_is_command_bracket(const char *text, size_t at)
+{
+	return text[at] == '[' &&
+	    (ends_with(text, at, "##") || ends_with(text, at, "##vso"));
+}
+
+/* GitHub's runner skips all of Unicode's spaces at the start of a line. */
+static bool
+is_space(uint32_t code)
+{
+	return code == ' ' || code == 0xa0 || code == 0x1680 ||
+	    (code >= 0x2000 && code <= 0x200a) || code == 0x202f ||
+	    code == 0x205f || code == 0x3000;
+}
+
+/* Returns the first colon if the line begins like a command, or else NULL. */
+static const char *
+find_command_colon(const char *line, size_t len)
+{
+	size_t n;
+
+	for (; len >= 3; line += n, len -= n) {
+		if (memcmp(line, "::", 2) == 0 &&
+		    isalpha((unsigned char)line[2]))
+			return line;
+
+		n = text_char_len(line, len);
+		if (n == 0 || !is_space(text_code_point(line, n)))
+			break;
+	}
+	return NULL;
+}
+
+size_t
+text_escape_commands(char *out, const char *text, size_t len)
+{
+	const char *colon = NULL;
+	char piece[8];
+	size_t done = 0, i, n;
+
+	for (i = 0; i < len; i++) {
+		if (i == 0 || text[i - 1] == '\n')
+			colon = find_command_colon(text + i, len - i);
+
+		if (text + i == colon || text_is_command_bracket(text, i)) {
+			n = escape_byte(text[i], piece, sizeof(piece));
+			memcpy(out + done, piece, n);
+			done += n;
+		} else
+			out[done++] = text[i];
+	}
+	return done;
 }
 
 size_t

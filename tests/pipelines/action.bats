@@ -72,7 +72,7 @@ teardown() { project_teardown; }
   hold --note $'##[error]forged\n::error::forged'
   RLOCK_URL=unix://u:s3cret@$REDIS_SOCK job a "$(lock 'note: "$(touch $T/expanded)"')" \
     'run: env >$T/env' "$(await go)"
-  wait_line "$T/a.log" 'waiting: held by .*## \[error\]forged'
+  wait_line "$T/a.log" 'waiting: held by .*##\\x5berror\]forged'
   let_go
   wait_file "$T/go.awaited"
   pgrep -af 'background.mjs|--key=deploy' >"$T/arguments"
@@ -85,6 +85,12 @@ teardown() { project_teardown; }
   ends_with 1
   said "$T/b.log" 'the server: Connection refused'
   unsaid 's3cret|127\.0\.0\.1:1' "$T/b.log"
+}
+
+@test "a key in the Action's own messages is not a workflow command" {
+  RUNNER=host job a "$(lock | sed 's/deploy:prod/##[error]x/')"
+  ends_with 0
+  said "$T/a.log" 'rlock: ## \[error\]x: held until'
 }
 
 # fails PATTERN VARIABLE=VALUE...: the step fails with these inputs, and its post step cleans up.

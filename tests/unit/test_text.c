@@ -56,6 +56,36 @@ escapes(void)
 	CHECK_STR(out, "a\\x00b");
 }
 
+static void
+commands(void)
+{
+	static const struct {
+		const char *text, *want;
+	} rows[] = {
+		{ "", "" },
+		{ "##[##[", "##\\x5b##\\x5b" },
+		{ "a###[b] ##vso[c]", "a###\\x5bb] ##vso\\x5bc]" },
+		{ "[#[ ## [ ##a[", "[#[ ## [ ##a[" },
+		{ "::a", "\\x3a:a" },
+		{ "a\n  ::Error::b\n", "a\n  \\x3a:Error::b\n" },
+		{ "\u00a0\u1680\u2000::a", "\u00a0\u1680\u2000\\x3a:a" },
+		{ "\u200a\u202f::a", "\u200a\u202f\\x3a:a" },
+		{ "\u205f\u3000::a", "\u205f\u3000\\x3a:a" },
+		{ "a::b ::c::\n::1\n::", "a::b ::c::\n::1\n::" },
+		{ "\u5907::a\n\xff::a", "\u5907::a\n\xff::a" },
+	};
+	char out[128];
+	size_t i, n;
+
+	for (i = 0; i < CHECK_COUNT(rows); i++) {
+		n = text_escape_commands(out, rows[i].text,
+		    strlen(rows[i].text));
+		out[n] = '\0';
+		CHECK_STR(out, rows[i].want);
+		CHECK(n <= 2 * strlen(rows[i].text));
+	}
+}
+
 /* For any room: terminated, within it, and only whole pieces. */
 static void
 escape_cuts(void)
@@ -185,6 +215,7 @@ int
 main(void)
 {
 	CHECK_RUN(escapes);
+	CHECK_RUN(commands);
 	CHECK_RUN(escape_cuts);
 	CHECK_RUN(cuts);
 	CHECK_RUN(columns);
