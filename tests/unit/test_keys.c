@@ -37,7 +37,7 @@ slots_of_the_specification(void)
 	CHECK_EQ(slot_of("123456789"), 0x31c3 % 16384);
 	CHECK_EQ(slot_of("foo"), 12182);
 	CHECK_EQ(slot_of("a{foo}b"), 12182);
-	CHECK_EQ(slot_of("{}foo"), slot_of("{}foo"));
+	CHECK_EQ(slot_of("{}foo"), 9500);
 }
 
 static void
