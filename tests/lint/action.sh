@@ -1,8 +1,8 @@
 #!/bin/bash
 # action.sh: check the types and the style of the GitHub Action, and the workflows in .github and
 # in the manual.  Environment: PIPELINE_TOOLS (see tests/pipelines/deps.sh).
-set -eu
-RLOCK_TESTS=$PWD/tests
+set -euo pipefail
+export RLOCK_TESTS=$PWD/tests
 # shellcheck source=tests/docs/docs.bash
 source tests/docs/docs.bash
 
@@ -22,8 +22,10 @@ for name in github-action github github-jobs; do
   # actionlint checks the inputs of an action only if it has its files.
   recipe "$name" | sed 's,OWNER/rlock@v1,./,' >"$work/.github/workflows/$name.yml"
 done
-{ recipe github-action | sed '/steps:/q' && recipe github-terraform | sed 's,^,      ,; s,OWNER/rlock@v1,./,'; } \
-  >"$work/.github/workflows/terraform.yml"
+{
+  recipe github-action | sed -n '1,/steps:/p'
+  recipe github-terraform | sed 's,^,      ,; s,OWNER/rlock@v1,./,'
+} >"$work/.github/workflows/terraform.yml"
 cd "$work"
 cat >eslint.config.mjs <<'END'
 import js from '@eslint/js';

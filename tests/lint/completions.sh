@@ -1,7 +1,7 @@
 #!/bin/bash
 # completions.sh RLOCK FOLDER: every option of --help all is in each completion, and
 # every option there is in --help all; as -k= when it takes a value.
-set -u
+set -euo pipefail
 export LC_ALL=C
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
@@ -48,16 +48,10 @@ awk '/^__rlock_option / {
       else if ($i == "-l") print "--" $(i + 1) value
   }' "$2/rlock.fish" | sort -u >"$folder/rlock.fish"
 
-status=0
-[[ -s $folder/help ]] || { echo "--help shows no option"; status=1; }
+[[ -s $folder/help ]] || { echo "--help shows no option"; exit 1; }
 for file in rlock.bash _rlock rlock.fish; do
-  while read -r option; do
-    echo "$option: in --help, not in $2/$file"
-    status=1
-  done < <(comm -23 "$folder/help" "$folder/$file")
-  while read -r option; do
-    echo "$option: in $2/$file, not in --help"
-    status=1
-  done < <(comm -13 "$folder/help" "$folder/$file")
-done
-exit $status
+  comm -23 "$folder/help" "$folder/$file" | sed "s|\$|: in --help, not in $2/$file|"
+  comm -13 "$folder/help" "$folder/$file" | sed "s|\$|: in $2/$file, not in --help|"
+done >"$folder/findings"
+cat "$folder/findings"
+[[ ! -s $folder/findings ]]

@@ -5,7 +5,8 @@
 # Version 14 is the reference.  Later ones, as on Debian 13, differ in a few places.  With them,
 # those places are not checked, and -i leaves a file alone if nothing else is wrong in it.
 # CLANG_FORMAT names the program.
-set -uo pipefail
+set -euo pipefail
+shopt -s globstar nullglob
 mode=$1
 shift
 if ! tool=$(command -v "${CLANG_FORMAT:-clang-format-14}" || command -v "${CLANG_FORMAT:-clang-format}"); then
@@ -24,10 +25,13 @@ comparable() {
 }
 
 files=("$@")
-((${#files[@]})) || mapfile -t files < <(find src tests -name '*.c' | LC_ALL=C sort)
+((${#files[@]})) || files=({src,tests}/**/*.c)
 status=0
 for file in "${files[@]}"; do
-  "$tool" "$file" | comparable | cmp -s - <(comparable <"$file") && continue
+  # The dot keeps the shell from removing newlines at the end.
+  wanted=$("$tool" "$file" | comparable && echo .)
+  found=$(comparable <"$file" && echo .)
+  [[ $found != "$wanted" ]] || continue
   if [[ $mode == -i ]]; then
     "$tool" -i "$file" || status=1
   else

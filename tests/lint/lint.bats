@@ -1,14 +1,20 @@
 #!/usr/bin/env bats
 # The project's own linters find what they are there to find, in a small tree of sources.
+# Each rule of lint.sh has a test with the title "rule [NAME] ...".
+# shellcheck disable=SC2016
 
 load ../lib/rlock
 
 setup() {
   rlock_setup
   mkdir -p "$T/src/x" "$T/tests" "$T/build/src/x"
-  cp "$RLOCK_TESTS/../.clang-format" "$T"
   cd "$T" || return
+  copy .clang-format tests/lint
+  rm tests/lint/*.bats
 }
+
+# copy PATH...: from the repository into the small tree.
+copy() { (cd "$RLOCK_TESTS/.." && cp -r --parents "$@" "$T"); }
 
 # circles A B: look for circles in the two modules with this source.
 circles() {
@@ -114,13 +120,286 @@ END
   [[ $status == 1 && $output == *'cannot be parsed'* ]]
 }
 
-@test "lint reports trailing spaces and unfinished work, but not in binary files" {
-  mkdir -p man
-  printf 'good\nspace \nFIX%s\n' ME >README.md
-  printf '\0 \n' >man/binary
-  RLOCK_BUILD=build CHECK_PARTS=x try to_files bash "$RLOCK_TESTS/lint/lint.sh" --only none </dev/null
-  is "$(grep -A1 'no trailing' "$T/out")" $'FAILED  no trailing blanks\n  README.md:2:space '
-  said "$T/out" '^FAILED  no left-over words'
-  said "$T/out" '^  README.md:3:FIX'
-  unsaid man/binary "$T/out"
+# lint: check the rule that the title of the test names.  A slow tool looks only at the file ONLY.
+lint() {
+  RULE=${BATS_TEST_DESCRIPTION#*[}
+  RULE=${RULE%%]*}
+  RLOCK_BUILD=build CHECK_PARTS=x try bash tests/lint/lint.sh --rule "$RULE" ${ONLY:+--only "$ONLY"}
+}
+
+passes() {
+  lint
+  [[ "$status $output" == "0 ok      $RULE"* ]] || is "$status $output" '0 ok'
+}
+
+# fails TEXT: the rule fails, and prints this text.
+fails() {
+  lint
+  [[ "$status $output" == "1 FAILED  $RULE"*"$1"* ]] || is "$status $output" "1 FAILED ... $1"
+}
+
+# rejects FILE LINE [TEXT]: the rule fails while FILE has this additional line.  It prints TEXT, by
+# default the line.
+rejects() {
+  touch "$1"
+  cp "$1" original
+  printf '%s\n' "$2" >>"$1"
+  fails "${3:-$2}"
+  cp original "$1"
+}
+
+# passes_with TOOL...: the rule passes, but fails if any one call of these tools does.  That call
+# does its work and prints no error, so only its exit status shows the crash.
+passes_with() {
+  local tool call calls path
+  mkdir bin calls
+  for tool; do
+    path=$(command -v "$tool")
+    cat >"bin/${tool##*/}" <<END
+#!/bin/sh
+set -C
+call=1
+until true 2>/dev/null >"$T/calls/\$call"; do call=\$((call + 1)); done
+PATH='$PATH' '$path' "\$@"
+exit \$((call == CRASH ? 139 : \$?))
+END
+  done
+  chmod 755 bin/*
+
+  PATH=$T/bin:$PATH CRASH=0 passes
+  calls=(calls/*)
+  for call in "${calls[@]}"; do
+    rm calls/*
+    PATH=$T/bin:$PATH CRASH=${call#*/} fails ''
+  done
+}
+
+# compile SOURCE: make it the only module of the program.
+compile() {
+  echo "$1" >src/x/a.c
+  cc -O2 -fPIE -c -o build/src/x/a.o src/x/a.c
+  echo build/src/x/a.o >build/objs
+}
+
+luac_program() { command -v luac5.1 || command -v luac; }
+
+@test "each rule of lint.sh has a test that plants a violation" {
+  cd "$RLOCK_TESTS/.."
+  CHECK_PARTS=x bash tests/lint/lint.sh --list >"$T/rules"
+  sed -n 's/^@test "rule \[\([^]]*\)\] rejects .*/\1/p' "$BATS_TEST_FILENAME" | diff - "$T/rules"
+}
+
+@test "lint.sh checks the other rules after one has failed, and refuses an unknown rule" {
+  printf 'FIX%s \n' ME >README.md
+  RLOCK_BUILD=build CHECK_PARTS=x try bash tests/lint/lint.sh --only none </dev/null
+  [[ $status == 1 && ${lines[-1]} == *'[no trailing blanks] [no left-over words]'* ]]
+  CHECK_PARTS=x try bash tests/lint/lint.sh --rule unknown
+  is "$status" 64
+}
+
+@test "make lint fails after a warning of either compiler, without a tool, and if lint.sh fails" {
+  local condition
+  copy Makefile VERSION src/packages.mk tests/tests.mk
+  echo 'exit "${LINT_STATUS:-0}"' >tests/lint/lint.sh
+  echo 'int main(void) { return 0; }' >src/main.c
+  make lint
+  LINT_STATUS=1 not make lint
+  try make lint CLANG=absent
+  [[ $status == 2 && $output == *'not installed: absent'* ]]
+
+  for condition in ifdef ifndef; do
+    printf '#%s __clang__\nint f();\n#endif\nint g(void);\n' "$condition" >src/x/a.h
+    rm -r build/lint
+    try make lint
+    [[ $status == 2 && $output == *src/x/a.h:2:*strict-prototypes* ]]
+  done
+}
+
+@test "rule [layers (src/layers)] rejects an include from a higher layer" {
+  printf 'layer x:\nlayer y: x\n' >src/layers
+  echo '#include "x/a.h"' >src/x/a.c
+  passes_with awk
+  rejects src/x/a.c '#include "y/b.h"' 'x may not include y'
+}
+
+@test "rule [no circles] rejects two modules that include each other" {
+  circles '#include "x/b.h"' 'void b(void) {}'
+  passes_with python3 nm
+  rejects src/x/b.c '#include "x/a.h"' 'x/b includes x/a.h'
+}
+
+@test "rule [exit only where it belongs] rejects exit and _exit in a module" {
+  echo 'exit(0);' >src/main.c
+  echo 'puts("exit(1)"); /* exit(1) */' >src/x/a.c
+  passes_with awk grep
+  rejects src/x/a.c 'exit(2);'
+  rejects src/x/a.c '_exit(2);'
+}
+
+@test "rule [exit only where it belongs] fails if its tool has a syntax error or is missing" {
+  passes
+  rejects tests/lint/code.awk '{{' code.awk
+  mkdir bin
+  ln -s "$BASH" "$(command -v awk)" bin
+  PATH=$T/bin fails 'grep: command not found'
+}
+
+@test "rule [clock, randomness and waiting only where they belong] rejects such calls, and each way to sleep" {
+  local call
+  mkdir src/util
+  printf 'poll_ignoring_errors(void)\n{\n\tnanosleep(&pause, NULL);\n' >src/util/loop.c
+  echo 'poll(fds, 1, 0); may_sleep(1);' >src/x/a.c
+  passes_with awk grep
+  for call in time random poll sleep usleep nanosleep clock_nanosleep thrd_sleep; do
+    rejects src/x/a.c "$call(1);"
+  done
+  rejects src/util/loop.c $'\tnanosleep(&again, NULL);'
+  sed -i s/poll_ignoring_errors/other/ src/util/loop.c
+  fails src/util/loop.c:3:
+}
+
+@test "rule [no static variables] rejects whatever is writable, however it is declared" {
+  local variable
+  compile 'static const char *const names[] = { "a", "b" }; const void *f(void) { return names; }'
+  passes_with nm awk grep
+  rejects src/x/a.c 'static int unused;'
+  rejects src/x/a.c 'static const char *unused;'
+  for variable in 'int v' 'int v = 1' 'static const char *v' 'static const char *v[] = { "a" }' \
+    'static void (*v)(void)' 'static char v[] = "a"' '_Thread_local int v'; do
+    compile "$variable; void *f(void) { return &v; }"
+    fails build/src/x/a.o:v
+  done
+}
+
+@test "rule [no trailing blanks] rejects a space at the end of a line, except in a binary file" {
+  printf '\0 \n' >src/binary
+  passes_with grep
+  rejects README.md 'space ' 'README.md:1:space '
+}
+
+@test "rule [no left-over words] rejects a mark for unfinished work" {
+  passes_with grep
+  rejects src/x/a.c "$(printf FIX%s ME)"
+}
+
+@test "rule [no sleep in tests] rejects a line that begins with sleep" {
+  echo '  rl sleep 1' >tests/x.bats
+  passes_with grep
+  rejects tests/x.bats '  sleep 1'
+}
+
+@test "rule [no a && b in the middle of a test] rejects it in tests and in libraries" {
+  passes_with python3
+  rejects tests/x.bats 'f() { a && b; c; }' tests/x.bats:1:
+  rejects tests/x.bash 'f() { a && b; c; }' tests/x.bash:1:
+}
+
+@test "rule [sources and tests belong together (tests/belongs.txt)] rejects a source without tests" {
+  touch tests/belongs.txt
+  passes_with python3
+  rejects src/x/a.c '' 'src/x/a.c belongs to no test'
+}
+
+@test "rule [luac -p] rejects a syntax error" {
+  mkdir src/scripts
+  echo 'return 1' | tee src/scripts/{a,b}.lua
+  passes_with "$(luac_program)"
+  rejects src/scripts/a.lua end a.lua:2:
+}
+
+@test "rule [scripts as embedded] rejects a script that differs, a global, and an unused function" {
+  mkdir src/{scripts,protocol}
+  echo 'extern const char script_a[];' >src/protocol/script.h
+  echo 'const char script_a[] = "type(1)";' >build/script_data.c
+  echo 'type(1)' >src/scripts/a.lua
+  passes_with python3 "$(luac_program)"
+  rejects src/scripts/a.lua 'type(2)' 'does something else'
+  rejects src/scripts/a.lua $'local function f()\nend' 'no script uses f'
+  sed -i s/type/typo/ src/scripts/a.lua build/script_data.c
+  fails 'there is no global typo'
+}
+
+@test "rule [format] rejects a space or an empty line too many" {
+  echo 'int a;' >src/x/a.c
+  passes_with "$(command -v clang-format-14 || command -v clang-format)" sed cat perl
+  rejects src/x/a.c 'int  b;' 'src/x/a.c: not formatted'
+  rejects src/x/a.c '' 'src/x/a.c: not formatted'
+}
+
+@test "rule [functions of at most 80 lines (clang-tidy)] rejects a function of 81" {
+  echo "void a(void) {$(printf '\n;%.0s' {1..80})}" >src/x/a.c
+  passes_with clang-tidy
+  rejects src/x/a.c "void b(void) {$(printf '\n;%.0s' {1..81})}" "function 'b' exceeds"
+}
+
+@test "rule [cppcheck] rejects an index beyond an array" {
+  echo 'int a[2];' >src/x/a.c
+  passes_with cppcheck
+  rejects src/x/a.c 'void f(void) { a[2] = 0; }' arrayIndexOutOfBounds
+}
+
+@test "rule [shellcheck] rejects a variable without quotes" {
+  ONLY=tests/x.sh
+  echo '#!/bin/sh' >"$ONLY"
+  passes_with shellcheck
+  rejects "$ONLY" 'ls $1' SC2086
+}
+
+@test "rule [shellcheck, bats] rejects a variable without quotes" {
+  echo true >tests/x.bats
+  passes_with shellcheck
+  rejects tests/x.bats 'ls $1' SC2086
+}
+
+@test "rule [flake8] rejects an unused import" {
+  ONLY=tests/x.py
+  touch "$ONLY"
+  passes_with flake8
+  rejects "$ONLY" 'import os' F401
+}
+
+@test "rule [the Action (tsc, eslint, actionlint)] rejects a violation for each of its tools" {
+  copy action.yml man tests/docs/docs.bash
+  mkdir -p src/action .github/workflows
+  echo 'export {};' | tee src/action/{main,post}.mjs
+  PIPELINE_TOOLS=$T/none SKIPS_AS_FAILS=1 fails 'the tools are missing'
+  [[ -x ${PIPELINE_TOOLS:-}/node_modules/.bin/tsc ]] || skip 'needs make deps-pipelines'
+  passes
+  rejects src/action/main.mjs 'Math.abs("a");' TS2345
+  rejects src/action/main.mjs 'debugger;' no-debugger
+  rejects .github/workflows/x.yml 'on: push' '"jobs" section is missing'
+}
+
+@test "rule [mandoc -Tlint] rejects an unknown macro, on any page" {
+  copy man/rlock.1 man/rlock-formats.5
+  passes_with mandoc
+  rejects man/rlock.1 .Zz 'unknown macro'
+  rejects man/rlock-formats.5 .Zz 'unknown macro'
+}
+
+@test "rule [options: --help and the manual] rejects an unknown option, and an option without an entry" {
+  copy man/rlock.1
+  passes_with mandoc awk sed grep sort comm
+  copy man/rlock-formats.5
+  rejects man/rlock-formats.5 '.Fl Fl absent' '--absent: in man/rlock-formats.5, not in --help'
+  sed -i -E 's/^\.It (Fl Fl (min-hold|token) )/.\1/' man/rlock.1
+  fails '--min-hold: in --help, but has no entry'
+  fails '--token: in --help, but has no entry'
+}
+
+@test "rule [manual pages as Markdown] rejects a copy that is out of date" {
+  copy man tests/docs/man_md.py
+  passes_with python3
+  rejects man/rlock.1 'One more sentence.' 'man/rlock.1.md differs'
+}
+
+@test "rule [options: --help and completions] rejects a missing and an unknown option, for each shell" {
+  local file
+  copy completions
+  passes_with awk sed tr sort comm
+  sed -i s/min-hold/absent/g completions/*
+  for file in rlock.bash _rlock rlock.fish; do
+    fails "--min-hold=: in --help, not in completions/$file"
+    fails "--absent=: in completions/$file, not in --help"
+  done
 }

@@ -103,12 +103,12 @@ def without_unused(text):
 
 
 def luac(*arguments, text):
-    """What luac prints; its error as text if it does not compile."""
+    """What luac prints.  Raises CalledProcessError if it fails."""
     program = shutil.which("luac5.1") or shutil.which("luac")
     run = subprocess.run(
-        [program, *arguments, "-"], input=text, capture_output=True, check=False
+        [program, *arguments, "-"], input=text, capture_output=True, check=True
     )
-    return run.stdout if run.returncode == 0 else run.stderr
+    return run.stdout
 
 
 def check(text, embedded, codes, folder):
@@ -117,9 +117,10 @@ def check(text, embedded, codes, folder):
     byte_code = []
     for source in (one_line(text, codes), embedded.replace(b"\n", b" ")):
         path = os.path.join(folder, "byte_code")
-        error = luac("-s", "-o", path, text=source)
-        if error:
-            return [error.decode(errors="replace").strip()]
+        try:
+            luac("-s", "-o", path, text=source)
+        except subprocess.CalledProcessError as error:
+            return [error.stderr.decode(errors="replace").strip() or str(error)]
         byte_code.append(read(path))
     if byte_code[0] != byte_code[1]:
         bad.append("the embedded script does something else than the file")
