@@ -92,6 +92,7 @@ fires() {
 @test "with an incremental backup on weekdays and a full one on Sundays under one key, all run" {
   needs_faketime
   local day
+  export TZ=UTC
   for day in 02 09; do
     fires '0 2 * * 1-6' "2024-03-$day 02:00"{,:01}
     fires '0 2 * * 0' "2024-03-$((10#$day + 1)) 02:00"{,:01}
@@ -101,14 +102,15 @@ fires() {
 }
 
 @test "a CRON_TZ or TZ line in the crontab drops no run, whether or not cron obeys it" {
-  local line hours hour
+  local line zone hour time
   needs_faketime
   for line in CRON_TZ=America/New_York TZ=America/New_York; do
-    for hours in '14 17' '09 12'; do
+    for zone in America/New_York /etc/localtime; do
       K+=.x
       : >"$T/ran"
-      for hour in $hours; do
-        (export TZ=UTC "${line?}" && fires '0 9,12 * * *' "2024-01-0"{1,1}" $hour:00 UTC")
+      for hour in 09 12; do
+        time=$(TZ=$zone date -d "2024-01-01 $hour:00" +@%s)
+        (export TZ=UTC "${line?}" && fires '0 9,12 * * *' "$time" "$time")
       done
       ran 2
     done

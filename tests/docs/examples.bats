@@ -364,7 +364,8 @@ same_session() {
 }
 
 alike() {
-  sed -E 's/[^ ]+@[^ ]+ \(pid [0-9]+/HOLDER/; s/asked at [0-9-]+ [0-9:]+/ASKED/; s/[0-9.]+ s( unless|,|$)/TIME\1/'
+  unwrap |
+    sed -E 's/[^ ]+@[^ ]+ \(pid [0-9]+/HOLDER/; s/asked at [0-9-]+ [0-9:]+/ASKED/; s/[0-9.]+ s( unless|,|$)/TIME\1/'
 }
 
 @test "README: --status shows the holder and the waiters" {

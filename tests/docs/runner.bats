@@ -30,7 +30,7 @@ tests() {
 }
 
 @test "the tests inherit no ignored signal" {
-  echo 'echo 1..1; if grep -q "SigIgn.*[1-9a-f].\?.\?.\?$" /proc/$$/status; then echo not ok 1; else echo ok 1; fi' >tests/lock/hup.bats
+  echo 'echo 1..1; if grep -q "SigIgn.*[1-9a-f].\?.\?.\?$" /proc/self/status; then echo not ok 1; else echo ok 1; fi' >tests/lock/hup.bats
   trap '' HUP USR2
   tests '0 2 passed, 0 failed'
 }

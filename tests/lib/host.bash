@@ -14,8 +14,8 @@ PRELUDE='
 set -u
 source "$BATS_TEST_DIRNAME/../lib/wait.bash"
 mount -t tmpfs -o mode=755 tmpfs /run
-mkdir /run/lock /run/test && chmod 1777 /run/test && cp "$RLOCK" /run/test/rlock
-[ ! "${OLD:-}" ] || cp "$OLD" /run/test/old
+mkdir /run/lock /run/test && chmod 1777 /run/test && install "$RLOCK" /run/test/rlock
+[ ! "${OLD:-}" ] || install "$OLD" /run/test/old
 # As on Debian, whatever the machine has.
 mount -t tmpfs -o mode=755 tmpfs /var && ln -s /run/lock /var/lock
 # The program itself may be below /tmp.

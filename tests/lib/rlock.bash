@@ -66,7 +66,7 @@ hold() {
 }
 
 # hold_as NAME [RLOCK OPTIONS...]: for a test with several holders, or one that chooses the exit
-# status.  It holds the lock K with a command that runs until `finish NAME`, or for 60 s.  It sets
+# status.  It holds the lock K with a command that runs until `finish NAME`, or for 300 s.  It sets
 # PID and PID_NAME to the front.  The command's process ID is in $T/NAME.pid, and what rlock prints
 # is in $T/NAME.out and $T/NAME.err.
 hold_as() {
@@ -76,7 +76,7 @@ hold_as() {
   [[ -p $T/.bells/$name ]] || mkfifo "$T/.bells/$name"
   # The command opens the pipe before it looks at the file, so it cannot miss a finish.
   bg rl "$@" -- bash -c 'exec 8<>"${1%/*}/.bells/${1##*/}"; echo $$ >"$1.pid"
-    [ -s "$1.go" ] || read -rt 60 -u 8
+    [ -s "$1.go" ] || read -rt 300 -u 8
     read -r status <"$1.go" && exit "$status"' hold "$T/$name" >"$T/$name.out" 2>"$T/$name.err"
   printf -v "PID_$name" %s "$PID"
   wait_pidfile "$T/$name.pid" >/dev/null
@@ -142,11 +142,19 @@ try() {
 # is for a test that tells the two apart.
 to_files() { "$@" >"$T/out" 2>"$T/err"; }
 
-# bare COMMAND...: with an empty environment, so without RLOCK_CONFIG, but also without the
-# machine's /etc/rlock.conf.
+# unwrapped COMMAND...: joins the lines that --status wraps after a comma.  Where it wraps them depends
+# on the names of the user and the host.
+unwrapped() {
+  "$@" | unwrap
+  return "${PIPESTATUS[0]}"
+}
+
+unwrap() { sed -z 's/,\n \{11\}/, /g'; }
+
+# bare COMMAND...: with an empty environment, except for what keeps the machine's /etc/rlock.conf out.
 bare() {
   if [[ -e /etc/rlock.conf ]]; then
-    "${UNSHARE[@]}" -m sh -c 'mount --bind /dev/null /etc/rlock.conf && exec env -i "$@"' - "$@"
+    env -i RLOCK_CONFIG=/dev/null "$@"
   else
     env -i "$@"
   fi

@@ -18,11 +18,18 @@ here=$(cd "${BASH_SOURCE[0]%/*}" && pwd)
 export RLOCK_TESTS=${here%/*} RLOCK_PROGS=$RLOCK_BUILD/progs
 # What the caller's environment says about servers is not for the tests.
 unset RLOCK_URL RLOCK_PREFIX RLOCK_TTL RLOCK_TOKENS RLOCK_HISTORY REDISCLI_AUTH VALKEYCLI_AUTH
+unset RLOCK_KEY RLOCK_TOKEN RLOCK_FENCE RLOCK_SLOT RLOCK_SHARD
 export RLOCK_CONFIG=/dev/null
-# In a CI job rlock prints more (tests/lock/ci.bats).
-unset CI
 # Nor are the flags of a make that runs them: some run make themselves.
 unset MAKEFLAGS MFLAGS MAKELEVEL MAKEOVERRIDES B SAN CFLAGS WERROR
+# These change what rlock or a shell prints.  A test that is about one of them sets it.
+unset CI NO_COLOR COLUMNS LINES CRON_TZ CDPATH BASH_ENV ENV POSIXLY_CORRECT
+export TERM=xterm
+# The tests read the messages and numbers of other programs.
+unset LANGUAGE LOCPATH "${!LC_@}"
+export LANG=C.UTF-8
+# Other users have to read the files that a test creates.
+umask 022
 # python3 may be a script that looks for the real one: a dozen processes each time.
 python=$(python3 -I -S -c 'import sys; print(sys.executable)' 2>/dev/null) &&
   [[ $(type -P python3) != "$python" ]] && PATH=${python%/*}:$PATH

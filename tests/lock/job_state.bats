@@ -13,7 +13,7 @@ MINUTE='[0-9-]{10} [0-9:]{5}'
 
 # shows OPTION PATTERN: the text that this option prints about the job matches.
 shows() {
-  try to_files "$RLOCK" "$1" "$K"
+  try to_files unwrapped "$RLOCK" "$1" "$K"
   said "$T/out" "$2"
 }
 

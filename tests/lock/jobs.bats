@@ -219,7 +219,7 @@ outcomes() {
   is "${#lines[@]}" 2
   [[ ${lines[1]} == "$K "*exclusive*":$HOLDER" ]]
   let_go
-  try rl --status
+  try unwrapped rl --status
   is "$status" 1
   [[ $output == *'  last run 20'*', exit 3, '* ]]
   [[ $output == *'overdue after 2.0 h without success (none so far)' ]]

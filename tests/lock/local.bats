@@ -429,7 +429,7 @@ remade() {
   try "$RLOCK" --status "$K"
   is "$status" 1
   hold --note 'build 7'
-  try "$RLOCK" --status "$K"
+  try unwrapped "$RLOCK" --status "$K"
   is "$status" 0
   [[ $output == *"held, exclusive"*"pid $HOLDER, build 7)"* ]]
   let_go
@@ -553,7 +553,7 @@ remade() {
   local as=(setpriv --reuid 65534 --regid 65534 --clear-groups env)
   chmod 755 "$T" "$BATS_RUN_TMPDIR" "$BATS_RUN_TMPDIR"/* 2>/dev/null || true
   mkdir -m 1777 "$D"
-  cp "$RLOCK" "$T/rlock"
+  install "$RLOCK" "$T/rlock"
   (umask 077; "$RLOCK" -k "$K" -- true)
   try "${as[@]}" "$T/rlock" -u "local:$D" -k "$K" -n -- true
   is "$status" 0

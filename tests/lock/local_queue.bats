@@ -128,7 +128,7 @@ reader_in_section() {
   queues a -s --note 'build 1'
   first=$PID
   queues b --note 'build 2'
-  "$RLOCK" --status "$K" >"$T/status"
+  unwrapped rl --status >"$T/status"
   said "$T/status" '^  waiting  2$'
   said "$T/status" "^ +1\\. +shared, .*pid $first, build 1"
   said "$T/status" "^ +2\\. +exclusive, .*pid $PID, build 2"

@@ -133,7 +133,7 @@ read_only() { "${UNSHARE[@]}" -m sh -c 'mount --bind -o ro "$0" "$0" && exec "$@
 @test "a process ID from another namespace is left out, but shown within that namespace" {
   local sandbox=("${UNSHARE[@]}" -pf --kill-child --mount-proc "$RLOCK" -k "$K" --note agent)
   "${sandbox[@]}" true || skip 'no PID namespaces here'
-  to_files "${sandbox[@]}" "$RLOCK" --status "$K"
+  to_files unwrapped "${sandbox[@]}" "$RLOCK" --status "$K"
   said "$T/out" '\(pid 1, agent\)'
   bg "${sandbox[@]}" sh -c "$SH_HOLD" "$T/held"
   wait_file "$T/held"

@@ -16,8 +16,9 @@ schedule_setup() {
 
 HOUR=3600000
 
-# daily HOURS: a daily schedule whose last time was so long ago.
-daily() { date -d "$1 hours ago" '+%-M %-H * * *'; }
+# daily HOURS: a daily schedule whose last time was so long ago.  It names its time zone, because
+# rlock would otherwise consider that of the host as well as TZ.
+daily() { date -ud "$1 hours ago" '+CRON_TZ=UTC %-M %-H * * *'; }
 
 # age HOURS: as if all runs had been so much earlier.
 age() {

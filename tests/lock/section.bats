@@ -111,7 +111,7 @@ gives() { # STATUS OPTIONS
 @test "--note is shown, and --max-run stops the section" {
   enter a '--note "build 4711"'
   wait_file "$T/a"
-  try "$RLOCK" --status -k "$K"
+  try unwrapped rl --status
   [[ $output == *"(pid $PID, build 4711)"* ]]
   leave a
   enter b '--max-run 0.2'

@@ -20,7 +20,7 @@ d = d[0] if len(d) == 1 else d
 print(eval("(" + sys.argv[2] + ")"))' "$1" "$2"
 }
 
-look() { try to_files "$RLOCK" "$@"; }
+look() { try to_files unwrapped "$RLOCK" "$@"; }
 
 @test "--status exits with 1 for a free lock, and with 0 for a held lock, whose holder it names" {
   look --status "$K"
@@ -239,10 +239,10 @@ look() { try to_files "$RLOCK" "$@"; }
 @test "status: fits 80 columns with a long note, and says the same" {
   local note
   note=$(printf 'a note of %d words, ' 1 2 3 4)
-  hold --note "$note"
-  look --status "$K"
-  not grep -qE '.{80}' "$T/out"
-  is "$(sed -n 2,4p "$T/out" | tr -s ' \n' ' ' | grep -c "pid $HOLDER, $note), asked at ")" 1
+  r set "$L" "rlock:1:$(printf %032d 0):web1:ann:4711:$(now_ms):${note// /%20}" PX 300000
+  to_files rl --status
+  unsaid '.{80}' "$T/out"
+  said <(unwrap <"$T/out") "ann@web1 \\(pid 4711, $note\\), asked at "
 }
 
 @test "--break names the holder and notifies it at once, and the next waiter runs" {

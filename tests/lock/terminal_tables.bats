@@ -61,8 +61,8 @@ for line in text.decode().splitlines():
   said "$T/text" '^notes .* 很长.*\.\.\.$'
 }
 
-@test "--list at 200 columns: all columns, and nothing is cut" {
-  shows 200 --list 'deploy*' '备*' good
+@test "--list at 300 columns: all columns, and nothing is cut" {
+  shows 300 --list 'deploy*' '备*' good
   said "$T/text" '^KEY +JOB +LAST SUCCESS +NEXT +MODE +LEASE +WAITERS +HOLDER OR LAST RUN +NOTE +WHEN$'
   said "$T/text" "^$LONG +- "
   said "$T/text" "^$WIDE +overdue +never "
@@ -78,11 +78,11 @@ for line in text.decode().splitlines():
   said "$T/text" ' 3  failed +[^ ]+@[^ ]+ +full dump$'
 }
 
-@test "--overdue drops columns on a terminal of width 80, and shows them all at width 200" {
+@test "--overdue drops columns on a terminal of width 80, and shows them all at width 300" {
   shows 80 --overdue
   said "$T/text" '^KEY +WHY +LAST ATTEMPT +NOTE$'
   said "$T/text" '^备份.*\.\.\..*夜间 +only 2.0 s allowed +failed, exit 3.* full dump$'
-  shows 200 --overdue
+  shows 300 --overdue
   said "$T/text" '^KEY +NO SUCCESS FOR +WHY +LAST ATTEMPT +NOTE +WHEN$'
   said "$T/text" "^$WIDE "
 }

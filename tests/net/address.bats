@@ -284,7 +284,7 @@ socket.socket(socket.AF_UNIX).bind(sys.argv[1])' "$T/stale"
   local dir
   dir=$(mktemp -d /tmp/rlock.XXXXXX)
   chmod 755 "$dir"
-  cp "$RLOCK" "$dir/rlock"
+  install "$RLOCK" "$dir/rlock"
   chmod 755 "$dir/rlock"
   chmod 700 "$REDIS_DIR"
   status=0

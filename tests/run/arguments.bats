@@ -55,7 +55,7 @@ teardown() { rlock_teardown; }
   is "$output" $'A B\ny'
   try "$RLOCK" -k "$K" --command 'exit 4'
   is "$status" 4
-  try "$RLOCK" -c 'readlink /proc/$$/exe' -k "$K"
+  try "$RLOCK" -c 'readlink /proc/$$/exe; exit' -k "$K"
   is "$output" "$(readlink -f /bin/sh)"
 }
 

@@ -141,9 +141,10 @@ same_signals() {
 }
 
 @test "everything else of the environment passes" {
-  bare PATH="$PATH" A='b c' EMPTY= "RLOCK_URL=$RLOCK_URL" "$RLOCK" -k "$K" -- env >"$T/got"
+  local given=("PATH=$PATH" 'A=b c' EMPTY= RLOCK_CONFIG=/dev/null "RLOCK_URL=$RLOCK_URL")
+  env -i "${given[@]}" "$RLOCK" -k "$K" -- env >"$T/got"
   grep -v '^RLOCK_\(KEY\|TOKENS*\)=' "$T/got" | sort >"$T/rest"
-  printf '%s\n' "PATH=$PATH" 'A=b c' EMPTY= "RLOCK_URL=$RLOCK_URL" | sort | diff - "$T/rest"
+  printf '%s\n' "${given[@]}" | sort | diff - "$T/rest"
 }
 
 @test "rlock works in the minimal environment of cron" {
@@ -163,7 +164,7 @@ same_signals() {
   needs_root
   chmod 755 "$REDIS_DIR"
   chmod 777 "$REDIS_SOCK"
-  cp "$RLOCK" "$REDIS_DIR/rlock-$K"
+  install "$RLOCK" "$REDIS_DIR/rlock-$K"
   try env -i RLOCK_CONFIG=/dev/null PATH=/usr/bin:/bin setpriv --reuid=1234567 --regid=1234567 --clear-groups \
     "$REDIS_DIR/rlock-$K" -v -u "$RLOCK_URL" -k "$K" -- sh -c 'id -u; echo "$RLOCK_TOKEN"'
   is "$status" 0

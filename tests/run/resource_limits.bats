@@ -10,7 +10,7 @@ setup_file() {
   redis_start
   chmod 755 "$REDIS_DIR"
   chmod 777 "$REDIS_SOCK"
-  cp "$RLOCK" "$REDIS_DIR/rlock"
+  install "$RLOCK" "$REDIS_DIR/rlock"
 }
 teardown_file() { redis_stop; }
 setup() { rlock_setup; }

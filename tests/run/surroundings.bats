@@ -375,7 +375,7 @@ jump() {
   D=$(mktemp -d /tmp/rlock.XXXXXX) # where another user gets to
   chmod 755 "$D"
   for mode in $modes; do
-    cp "$RLOCK" "$D/rlock"
+    install "$RLOCK" "$D/rlock"
     chmod "$mode" "$D/rlock"
     try setpriv --reuid=65534 --regid=65534 --clear-groups \
       env RLOCK_URL="$RLOCK_URL" "$D/rlock" -k "$K" -- id -u
