@@ -8,12 +8,15 @@ load ../lock/schedule
 
 setup_file() { redis_start; }
 teardown_file() { redis_stop; }
-setup() { rlock_setup; }
+setup() {
+  rlock_setup
+  export TZ=UTC
+}
 teardown() { rlock_teardown; }
 
-# at TIME OPTIONS...: a run on a host whose clock shows this time.
+# at TIME OPTIONS...: a run on a host in UTC whose clock shows this time.
 at() {
-  clock_shows "$(printf %+d $(($(date -d "$1" +%s) - EPOCHSECONDS)))"
+  utc_clock_shows "$(printf %+d $(($(date -d "$1" +%s) - EPOCHSECONDS)))"
   env "${CLOCK[@]}" "$RLOCK" -k "$K" "${@:2}"
 }
 
@@ -92,7 +95,6 @@ fires() {
 @test "with an incremental backup on weekdays and a full one on Sundays under one key, all run" {
   needs_faketime
   local day
-  export TZ=UTC
   for day in 02 09; do
     fires '0 2 * * 1-6' "2024-03-$day 02:00"{,:01}
     fires '0 2 * * 0' "2024-03-$((10#$day + 1)) 02:00"{,:01}
@@ -102,15 +104,14 @@ fires() {
 }
 
 @test "a CRON_TZ or TZ line in the crontab drops no run, whether or not cron obeys it" {
-  local line zone hour time
+  local line hours hour
   needs_faketime
   for line in CRON_TZ=America/New_York TZ=America/New_York; do
-    for zone in America/New_York /etc/localtime; do
+    for hours in '14 17' '09 12'; do
       K+=.x
       : >"$T/ran"
-      for hour in 09 12; do
-        time=$(TZ=$zone date -d "2024-01-01 $hour:00" +@%s)
-        (export TZ=UTC "${line?}" && fires '0 9,12 * * *' "$time" "$time")
+      for hour in $hours; do
+        (export "${line?}" && fires '0 9,12 * * *' "2024-01-0"{1,1}" $hour:00 UTC")
       done
       ran 2
     done
@@ -121,7 +122,6 @@ fires() {
 @test "a run by hand, without the CRON_TZ of the crontab, does not take the next night" {
   local job=(--every '0 2 * * *' --attempts 1) command
   needs_faketime
-  export TZ=UTC
   for command in true false; do
     K+=.x
     try at '2024-01-01 09:00' "${job[@]}" "$command"

@@ -67,9 +67,9 @@ at_its_time() {
   local back=0
   case $1 in
   '*/5 '*) back=$((EPOCHSECONDS % 300)) ;;
-  '0 2 '*) back=$(((EPOCHSECONDS - $(env -u TZ date -d '02:00 yesterday' +%s)) % 86400)) ;;
+  '0 2 '*) back=$(((EPOCHSECONDS - 2 * 3600) % 86400)) ;;
   esac
-  clock_shows "-$back"
+  utc_clock_shows "-$back"
 }
 
 # clock_shows TIME: sets CLOCK to the variables for this time, in the syntax of FAKETIME.
@@ -80,6 +80,13 @@ clock_shows() {
   local library
   library=$(LC_ALL=C grep -aom1 '/[!-~]*/libfaketime\.so\.1' "$(type -P faketime)")
   CLOCK=("LD_PRELOAD=$library" "FAKETIME=$1" FAKETIME_DONT_FAKE_MONOTONIC=1)
+}
+
+# utc_clock_shows TIME: the same, for a host whose time zone is UTC.
+utc_clock_shows() {
+  clock_shows "$1"
+  CLOCK[0]+=:$RLOCK_PROGS/utc_host
+  CLOCK+=("TZ=${TZ:-UTC}")
 }
 
 needs_faketime() { type -P faketime >/dev/null || skip 'no faketime'; }

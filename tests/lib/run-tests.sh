@@ -23,7 +23,7 @@ export RLOCK_CONFIG=/dev/null
 # Nor are the flags of a make that runs them: some run make themselves.
 unset MAKEFLAGS MFLAGS MAKELEVEL MAKEOVERRIDES B SAN CFLAGS WERROR
 # These change what rlock or a shell prints.  A test that is about one of them sets it.
-unset CI NO_COLOR COLUMNS LINES CRON_TZ CDPATH BASH_ENV ENV POSIXLY_CORRECT
+unset CI NO_COLOR COLUMNS LINES TZ CRON_TZ CDPATH BASH_ENV ENV POSIXLY_CORRECT
 export TERM=xterm
 # The tests read the messages and numbers of other programs.
 unset LANGUAGE LOCPATH "${!LC_@}"

@@ -7,7 +7,7 @@ source "${BASH_SOURCE[0]%/*}/../lib/rlock.bash"
 
 schedule_setup() {
   rlock_setup
-  export TZ=UTC
+  export TZ=UTC LD_PRELOAD=$RLOCK_PROGS/utc_host ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0
   NOTE='echo >>"$T/ran"'
   : >"$T/ran"
   # A daily job whose time was 13 hours ago, so that no period ends during a test.
@@ -16,9 +16,8 @@ schedule_setup() {
 
 HOUR=3600000
 
-# daily HOURS: a daily schedule whose last time was so long ago.  It names its time zone, because
-# rlock would otherwise consider that of the host as well as TZ.
-daily() { date -ud "$1 hours ago" '+CRON_TZ=UTC %-M %-H * * *'; }
+# daily HOURS: a daily schedule whose last time was so long ago.
+daily() { date -d "$1 hours ago" '+%-M %-H * * *'; }
 
 # age HOURS: as if all runs had been so much earlier.
 age() {
