@@ -135,10 +135,8 @@ acquire(struct local_backend *l, struct lock *lock, struct answer *a)
 		plan_next_look(l, lock, first, a);
 	else
 		local_queue_leave(&l->queue);
-	if (a->verdict == VERDICT_OK) {
-		lock_clear_held_slot_and_fence(lock);
+	if (a->verdict == VERDICT_OK)
 		lock->grant.slot = local_lock_get_slot(&l->lock);
-	}
 }
 
 static void
