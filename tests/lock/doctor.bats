@@ -338,6 +338,12 @@ sentinel() {
   is "$status" 71
 }
 
+@test "with several servers, --doctor accepts the options of one, and checks each server" {
+  doctor -u "unix://$REDIS_SOCK" -u "$T/nobody" --connect-timeout 1 --replicas 1
+  is "$status" 1
+  finds ok role
+}
+
 @test "with several servers, --doctor reports a duplicate, an unreachable one and an even number" {
   ln -s "$REDIS_SOCK" "$T/twin"
   doctor -u "unix://$REDIS_SOCK" -u "$T/twin" -u "$T/nobody" --connect-timeout 1

@@ -334,3 +334,20 @@ has_reacted() { [[ $(od -An -tu4 -j $((4096 + 8197 * 1024 - 4)) -N4 "$F") -eq 0 
   try rl -w 0.5 --report "$T/report" true
   is "$status $(fact "$T/report" retries)" '75 0'
 }
+
+@test "--list names the oldest of several holders" {
+  hold_as a -s --note first
+  hold_as b -s --note second
+  finish a
+  ended "$PID_a"
+  hold_as c -s --note third # it gets the first entry of the file
+  to_files "$RLOCK" --list
+  said "$T/out" ":$PID_b and 1 more, second"
+}
+
+@test "a waiter that --min-hold turns away does not keep the file locked" {
+  rl --min-hold 1h true
+  bg rl -v true 2>"$T/err"
+  wait_line "$T/err" waiting
+  flock -w "$WAIT_BOUND" "$F" true
+}

@@ -186,3 +186,8 @@ named() {
   [[ $output == *-k* ]]
   [ ! -e "$T/file" ]
 }
+
+@test "--status takes a name that is a URL, unless it is the URL of a server" {
+  try "$RLOCK" --status ssh://deploy@web1
+  is "$status $output" '1 ssh://deploy@web1: free'
+}

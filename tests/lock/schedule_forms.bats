@@ -38,6 +38,7 @@ explains() {
   explains 'CRON_TZ=Europe/Berlin 1d' 'names a time zone' "write '1d'"
   explains '*-*-* 02:15:00' systemd "write '15 2 * * *'"
   explains 'Mon..Fri 06:30 Europe/Berlin' systemd "write 'CRON_TZ=Europe/Berlin 30 6 * * Mon-Fri'"
+  explains 'Mon..Fri Europe/Berlin' systemd "write 'CRON_TZ=Europe/Berlin 0 0 * * Mon-Fri'"
   explains 'Sun *-*-1..7 03:00' systemd 'write the five fields'
   explains '0 15 10 ? * MON-FRI' Quartz "write '15 10 ? * MON-FRI'"
   explains '0 0 12 ? * 2' Quartz 'the weekdays as names'

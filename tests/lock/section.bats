@@ -108,6 +108,13 @@ gives() { # STATUS OPTIONS
   wait_no_key "$L"
 }
 
+@test "the holder is the script, even if rlock runs under timeout" {
+  script a "$OPEN; timeout 60 $TAKE; reach held; await end"
+  start a
+  wait_file "$T/held"
+  is "$(rl --status --json | jq '.holders[].pid')" "$PID"
+}
+
 @test "--note is shown, and --max-run stops the section" {
   enter a '--note "build 4711"'
   wait_file "$T/a"

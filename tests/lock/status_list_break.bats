@@ -101,6 +101,12 @@ look() { try to_files unwrapped "$RLOCK" "$@"; }
   is "$(json "$T/out" 'd["fence"]')" "$(r get "rlock:fence:{$L}")"
 }
 
+@test "--list shows the value that another program has stored in a lock's key" {
+  r set "$L" 'somebody else'
+  look --list "$K"
+  said "$T/out" "^$K +foreign .* another program \\(somebody else\\)$"
+}
+
 @test "status: what other software has made is foreign, whatever it is" {
   r set "$L" 'somebody else' >/dev/null
   look --status "$K"
@@ -127,7 +133,7 @@ look() { try to_files unwrapped "$RLOCK" "$@"; }
 }
 
 @test "list: a line for each lock, sorted, those of the prefix only" {
-  local i
+  local i K=ls # the header is as wide as the names
   for i in 3 1 2; do r set "lock:$K:$i" "rlock:1:$(printf %032x "$i"):h:u:$i:0:" px 60000 >/dev/null; done
   r set "other:$K:4" x >/dev/null
   r zadd "rlock:queue:{lock:$K:1}" 5 x >/dev/null

@@ -103,6 +103,14 @@ for line in text.decode().splitlines():
   unsaid $'\\.\\.\\.|\033' "$T/out"
 }
 
+@test "a lock or a note with the name of a state gets no color" {
+  "$RLOCK" --prefix other: -k failed --history 1 --note overdue -- true
+  shows 300 --prefix other: --list
+  said "$T/raw" '^failed .* overdue '
+  shows 300 --prefix other: --runs failed
+  said "$T/raw" ' overdue$'
+}
+
 @test "color marks overdue, failed, warn and fail, unless NO_COLOR is set" {
   local red=$'\033\\[31m' yellow=$'\033\\[33m' plain=$'\033\\[0m' setting
   shows 200 --list

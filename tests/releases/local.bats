@@ -200,3 +200,14 @@ crowd_next_to_release() {
   needs_root
   each crowd_next_to_release
 }
+
+@test "a slot is free again when its holder ends, although a run of another version has tried it" {
+  expect "$INSTALLED" '
+    hold_by $as_root $first -j 2
+    earlier=$holder
+    rm /run/test/cmd
+    hold_by $as_root $second -j 2
+    ask $as_root $rlock -j 2
+    holder=$earlier let_go
+    ask $as_root $rlock -j 2' '75 0'
+}

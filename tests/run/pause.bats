@@ -330,6 +330,14 @@ in_doubt() {
   no_trace
 }
 
+@test "while the command stays paused, rlock checks on it less and less often" {
+  record_timers
+  in_doubt -t 2 --kill-after 60
+  : >"$TIMERS"
+  wait_until "$WAIT_BOUND" awk -v worker="$(worker_of "$RL")" \
+    '$1 == worker && $3 - $2 >= 100 { found = 1 } END { exit !found }' "$TIMERS"
+}
+
 @test "pause: continued from outside, it is paused again at once" {
   local worker
   in_doubt -t 2 --kill-after 20

@@ -119,3 +119,9 @@ failing() { try strace -f -qq -o "$T/calls" -P "$1" -e "inject=$2" "$RLOCK" -k "
   failing "$T/file" fcntl:error=ENOLCK 9
   [[ "$status $output" == '64 '*'as in gVisor'*'give rlock the script as its command'* ]]
 }
+
+@test "if a security policy forbids a new lock file, rlock does not advise chmod for that file" {
+  try strace -f -qq -o /dev/null -P "$L" -e inject=openat:error=EACCES "$RLOCK" -u "local:$T/locks" -k "$K" true
+  is "$status" 77
+  [[ $output == *"the lock file "*"/$L: Permission denied"* && $output != *chmod* ]]
+}

@@ -3,6 +3,7 @@
 # shellcheck disable=SC2016,SC2153 # for the shells within
 
 load ../lib/rlock
+load ../lib/pty
 
 setup() {
   rlock_setup
@@ -11,6 +12,7 @@ setup() {
 
 teardown() {
   [[ ! -s $T/pid ]] || kill -KILL "$(<"$T/pid")" 2>/dev/null || true
+  pty_stop
   rlock_teardown
 }
 
@@ -65,6 +67,12 @@ without_subreaper() {
   done
 }
 
+@test "no subreaper: at a terminal, rlock ends with the stopped command, not after --kill-after" {
+  pty_open strace -D -f -qq -o /dev/null -e trace=prctl -e inject=prctl:error=EINVAL \
+    "$RLOCK" -k "$K" --max-run 0.5 --kill-after 1h -- sleep 30
+  ends 124
+}
+
 @test "no subreaper: rlock warns that a pause may miss processes" {
   without_subreaper -- sh -c "$SH_HOLD" "$T/pid"
   wait_pidfile "$T/pid"
@@ -82,13 +90,13 @@ without_subreaper() {
   wait_gone "$child"
 }
 
-# as_other SCRIPT: start rlock without the right to signal other users, like a user who may use
-# sudo.  In the script, $SUDO runs a process as another user.
+# as_other SCRIPT [OPTIONS...]: start rlock without the right to signal other users, like a user who
+# may use sudo.  In the script, $SUDO runs a process as another user.
 as_other() {
   needs_root
   rm -f "$T/pid"
   export SUDO='setpriv --reuid 65534 sh -c'
-  bg setpriv --bounding-set -kill "$RLOCK" -k "$K" --kill-after 0.1 -- \
+  bg setpriv --bounding-set -kill "$RLOCK" -k "$K" --kill-after 0.1 "${@:2}" -- \
     sh -c "$1" 'echo $$; exec sleep 30' >"$T/pid" 2>"$T/err"
   wait_pidfile "$T/pid"
 }
@@ -104,6 +112,17 @@ as_other() {
     kill -KILL "$(<"$T/pid")"
     ended "$PID"
     not grep 'sending SIGKILL' "$T/err"
+  done
+}
+
+@test "rlock says at once that it cannot signal another user's command, also with --signal-to main" {
+  local target
+  for target in group main; do
+    as_other 'exec $SUDO "$0"' --signal-to "$target"
+    kill -USR1 "$PID"
+    wait_line "$T/err" 'another user'
+    kill -KILL "$(<"$T/pid")"
+    ended "$PID"
   done
 }
 
