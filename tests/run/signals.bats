@@ -275,16 +275,14 @@ counter() {
 }
 
 @test "a SIGTERM after --max-run does not postpone the SIGKILL" {
-  local start
   record_timers
-  start=$(now_ms)
-  # The command itself sends the signal, two seconds into the three that it has left.
-  bg rl --max-run 1 --kill-after 3 -- env --ignore-signal=TERM \
-    sh -c 'sleep 3; kill -TERM "$(cat "$T/front")"; exec sleep 30'
-  echo "$PID" >"$T/front"
-  ended "$PID"
+  bg rl --max-run 0.1 --signal WINCH --kill-after 4 -- env --ignore-signal=TERM sleep 30 2>"$T/err"
+  wait_line "$T/err" 'time limit'
+  pass_ms 2000
+  kill -TERM "$PID"
+  takes 0 2500 ended "$PID"
   is "$status" 124
-  took 3000 5000 "$start"
+  said "$T/err" 'sending SIGKILL'
   no_key
 }
 
