@@ -286,6 +286,17 @@ counter() {
   no_key
 }
 
+@test "a SIGTERM after the loss of the lock does not postpone the SIGKILL beyond the lease" {
+  bg rl -t 5 --kill-after 1h -- sh -c 'trap "" TERM; '"$SH_HOLD" "$T/pid" 2>"$T/err"
+  wait_pidfile "$T/pid"
+  rl --break
+  wait_line "$T/err" 'lock lost'
+  kill -TERM "$PID"
+  ended "$PID"
+  is "$status" 76
+  said "$T/err" 'the lease is about to expire\); sending SIGKILL'
+}
+
 @test "--max-run 0 is off; a command that is quicker is not touched" {
   try "$RLOCK" -k "$K" --max-run 0 -- sh -c 'sleep 0.2; exit 4'
   is "$status" 4
