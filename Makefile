@@ -7,6 +7,12 @@
 # shows the commands.  OpenSSL is loaded when a URL needs it; TLS=link links it
 # instead, and TLS=0 builds a program without it.
 
+# This comes first, because the old make of macOS cannot read the rest.  BSD make stops at .error.
+ifneq ($(shell uname -s),Linux)
+$(error rlock needs Linux, and this system is $(shell uname -s))
+.error rlock needs Linux and GNU make
+endif
+
 MAKEFLAGS += --no-builtin-rules
 .SUFFIXES:
 .DELETE_ON_ERROR:

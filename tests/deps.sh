@@ -32,9 +32,8 @@ if has apt-get; then system=apt
 elif has dnf; then system=dnf
 elif has apk; then system=apk
 elif has pacman; then system=pacman
-elif has brew; then system=brew
 else
-	echo "deps: no known package manager (apt, dnf, apk, pacman, brew);" \
+	echo "deps: no known package manager (apt, dnf, apk, pacman);" \
 	    "install a C compiler, GNU make, pkg-config, hiredis and the headers of OpenSSL" >&2
 	exit 69
 fi
@@ -44,62 +43,62 @@ fi
 # not commands: files, headers, libFuzzer, and modules of Python.
 table() {
 	cat <<-'EOF'
-	command                    apt             dnf                   apk               pacman      brew
-	stdio.h                    gcc,libc6-dev   gcc                   gcc,musl-dev      gcc         gcc
-	make                       make            make                  make              make        make
-	pkg-config                 pkg-config      pkgconf-pkg-config    pkgconf           pkgconf     pkg-config
-	hiredis.h                  libhiredis-dev  hiredis-devel         hiredis-dev       hiredis     hiredis
-	ssl.h                      libssl-dev      openssl-devel         openssl-dev       openssl     openssl
-	bash                       bash            bash                  bash              bash        bash
+	command                    apt             dnf                   apk               pacman
+	stdio.h                    gcc,libc6-dev   gcc                   gcc,musl-dev      gcc
+	make                       make            make                  make              make
+	pkg-config                 pkg-config      pkgconf-pkg-config    pkgconf           pkgconf
+	hiredis.h                  libhiredis-dev  hiredis-devel         hiredis-dev       hiredis
+	ssl.h                      libssl-dev      openssl-devel         openssl-dev       openssl
+	bash                       bash            bash                  bash              bash
 	EOF
 	[ "$level" ] || return 0
 	cat <<-'EOF'
-	redis-check-rdb/valkey-server redis-tools  valkey                valkey            valkey      redis
-	redis-cli/valkey-cli       redis-tools     valkey                valkey-cli        valkey      redis
-	setpriv                    util-linux      util-linux            setpriv           util-linux  util-linux
+	redis-check-rdb/valkey-server redis-tools  valkey                valkey            valkey
+	redis-cli/valkey-cli       redis-tools     valkey                valkey-cli        valkey
+	setpriv                    util-linux      util-linux            setpriv           util-linux
 	EOF
 	[ "$level" = demo ] || cat <<-'EOF'
-	gcc                        gcc             gcc                   gcc               gcc         gcc
-	redis-server/valkey-server redis-server    valkey                valkey            valkey      redis
-	bats                       bats            bats                  bats              bats        bats-core
-	prove                      perl            perl-Test-Harness     perl-utils        perl        perl
-	python3                    python3         python3               python3           python      python
-	openssl                    openssl         openssl               openssl           openssl     openssl
-	python:redis               python3-redis   python3-redis         py3-redis         python-redis -
-	python:yaml                python3-yaml    python3-pyyaml        py3-yaml          python-yaml -
-	python:prometheus_client   python3-prometheus-client python3-prometheus_client py3-prometheus-client python-prometheus_client -
-	git                        git             git                   git               git         git
-	ps                         procps          procps-ng             procps            procps-ng   procps
-	jq                         jq              jq                    jq                jq          jq
-	less                       less            less                  less              less        less
-	strace                     strace          strace                strace            strace      strace
-	setfacl                    acl             acl                   acl               acl         -
-	mandoc                     mandoc          mandoc                mandoc            mandoc      mandoc
-	lua.h                      liblua5.1-0-dev compat-lua-devel      lua5.1-dev        lua51       -
-	cmark-gfm                  cmark-gfm       -                     -                 cmark-gfm   cmark-gfm
-	python:croniter            python3-croniter python3-croniter     py3-croniter      python-croniter -
-	faketime                   faketime        libfaketime           libfaketime       libfaketime -
-	/usr/share/zoneinfo/UTC    tzdata          tzdata                tzdata            tzdata      -
-	busybox                    busybox         busybox               busybox           busybox     -
-	ssh                        openssh-client  openssh-clients       openssh-client    openssh     -
-	/usr/sbin/dropbear         dropbear-bin    dropbear              dropbear          -           -
-	zsh                        zsh             zsh                   zsh               zsh         zsh
-	fish                       fish            fish                  fish              fish        fish
+	gcc                        gcc             gcc                   gcc               gcc
+	redis-server/valkey-server redis-server    valkey                valkey            valkey
+	bats                       bats            bats                  bats              bats
+	prove                      perl            perl-Test-Harness     perl-utils        perl
+	python3                    python3         python3               python3           python
+	openssl                    openssl         openssl               openssl           openssl
+	python:redis               python3-redis   python3-redis         py3-redis         python-redis
+	python:yaml                python3-yaml    python3-pyyaml        py3-yaml          python-yaml
+	python:prometheus_client   python3-prometheus-client python3-prometheus_client py3-prometheus-client python-prometheus_client
+	git                        git             git                   git               git
+	ps                         procps          procps-ng             procps            procps-ng
+	jq                         jq              jq                    jq                jq
+	less                       less            less                  less              less
+	strace                     strace          strace                strace            strace
+	setfacl                    acl             acl                   acl               acl
+	mandoc                     mandoc          mandoc                mandoc            mandoc
+	lua.h                      liblua5.1-0-dev compat-lua-devel      lua5.1-dev        lua51
+	cmark-gfm                  cmark-gfm       -                     -                 cmark-gfm
+	python:croniter            python3-croniter python3-croniter     py3-croniter      python-croniter
+	faketime                   faketime        libfaketime           libfaketime       libfaketime
+	/usr/share/zoneinfo/UTC    tzdata          tzdata                tzdata            tzdata
+	busybox                    busybox         busybox               busybox           busybox
+	ssh                        openssh-client  openssh-clients       openssh-client    openssh
+	/usr/sbin/dropbear         dropbear-bin    dropbear              dropbear          -
+	zsh                        zsh             zsh                   zsh               zsh
+	fish                       fish            fish                  fish              fish
 	EOF
 	[ "$level" != dev ] || cat <<-'EOF'
-	valgrind                   valgrind        valgrind              valgrind          valgrind    valgrind
-	clang                      clang           clang                 clang             clang       llvm
-	libFuzzer                  libclang-rt-dev compiler-rt           -                 compiler-rt -
-	clang-tidy                 clang-tidy      clang-tools-extra     clang-extra-tools clang       llvm
-	clang-format-14/clang-format clang-format  clang-tools-extra     clang-extra-tools clang       clang-format
-	flake8                     flake8          python3-flake8        py3-flake8        flake8      flake8
-	cppcheck                   cppcheck        cppcheck              cppcheck          cppcheck    cppcheck
-	shellcheck                 shellcheck      ShellCheck            shellcheck        shellcheck  shellcheck
-	luac5.1/luac               lua5.1          lua                   lua5.1            lua51       lua
-	/usr/include/zlib.h        zlib1g-dev      -                     -                 -           -
-	/usr/include/zstd.h        libzstd-dev     -                     -                 -           -
-	systemd-analyze            systemd         systemd               -                 -           -
-	/usr/sbin/cron             cron            -                     -                 -           -
+	valgrind                   valgrind        valgrind              valgrind          valgrind
+	clang                      clang           clang                 clang             clang
+	libFuzzer                  libclang-rt-dev compiler-rt           -                 compiler-rt
+	clang-tidy                 clang-tidy      clang-tools-extra     clang-extra-tools clang
+	clang-format-14/clang-format clang-format  clang-tools-extra     clang-extra-tools clang
+	flake8                     flake8          python3-flake8        py3-flake8        flake8
+	cppcheck                   cppcheck        cppcheck              cppcheck          cppcheck
+	shellcheck                 shellcheck      ShellCheck            shellcheck        shellcheck
+	luac5.1/luac               lua5.1          lua                   lua5.1            lua51
+	/usr/include/zlib.h        zlib1g-dev      -                     -                 -
+	/usr/include/zstd.h        libzstd-dev     -                     -                 -
+	systemd-analyze            systemd         systemd               -                 -
+	/usr/sbin/cron             cron            -                     -                 -
 	EOF
 }
 
@@ -134,7 +133,7 @@ is_there() {
 # missing: the packages of what is not installed.  eval takes the system's column.
 missing() {
 	# shellcheck disable=SC2034
-	table | while read -r command apt dnf apk pacman brew; do
+	table | while read -r command apt dnf apk pacman; do
 		eval "packages=\$$system"
 		[ "$command" = command ] || [ "$packages" = - ] || is_there "$command" ||
 		    echo "$packages" | tr , ' '
@@ -192,7 +191,6 @@ if [ "$packages" ]; then
 	dnf) as_root dnf install -y $packages ;;
 	apk) as_root apk add $packages ;;
 	pacman) as_root pacman -S --needed --noconfirm $packages ;;
-	brew) run brew install $packages ;;
 	esac
 fi
 ! needs_promtool || unpack_promtool

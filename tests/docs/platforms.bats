@@ -1,0 +1,33 @@
+#!/usr/bin/env bats
+# Building and running on other systems, which mocks of their commands imitate.
+# shellcheck disable=SC2016
+
+load ../lib/rlock
+
+setup() {
+  rlock_setup
+  ROOT=$(cd "$RLOCK_TESTS/.." && pwd)
+  mkdir "$T/bin" "$T/tree"
+  cd "$T/tree" || return 1
+}
+teardown() { rlock_teardown; }
+
+# mock NAME SCRIPT
+mock() {
+  printf '#!/bin/sh\n%s\n' "$2" >"$T/bin/$1"
+  chmod +x "$T/bin/$1"
+}
+
+# mk ARGUMENTS...: make, with the mocks, and without the settings of the make that runs the tests.
+mk() { env -i PATH="$T/bin:$PATH" make --no-print-directory -C "$ROOT" B="$T/build" "$@"; }
+
+@test "on another system than Linux, make and make deps say so and do nothing else" {
+  local target
+  mock uname 'echo Darwin'
+  for target in all deps; do
+    try mk -n "$target"
+    is "$status" 2
+    is "${output#Makefile:*: }" '*** rlock needs Linux, and this system is Darwin.  Stop.'
+    [ ! -e "$T/build" ]
+  done
+}
