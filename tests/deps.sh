@@ -171,6 +171,14 @@ install_apt() {
 	    apt-get install -y -q --no-install-recommends "$@"
 }
 
+install_dnf() {
+	as_root dnf install -y "$@" && return 0
+	[ -z "$(rpm --eval '%{?rhel}')" ] ||
+	    echo "deps: on RHEL and its derivatives, hiredis and some tools come from EPEL;" \
+		"enable it, and try again (AlmaLinux, Rocky Linux: dnf install epel-release)" >&2
+	return 1
+}
+
 # A bare system has no package lists yet, and apt_offers looks at them.
 if [ "$system" = apt ] && [ "$(missing)" ] &&
     ! ls /var/lib/apt/lists/*Packages* >/dev/null 2>&1; then
@@ -188,7 +196,7 @@ if [ "$packages" ]; then
 			install_apt $packages
 		}
 		;;
-	dnf) as_root dnf install -y $packages ;;
+	dnf) install_dnf $packages ;;
 	apk) as_root apk add $packages ;;
 	pacman) as_root pacman -S --needed --noconfirm $packages ;;
 	esac

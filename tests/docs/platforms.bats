@@ -31,3 +31,24 @@ mk() { env -i PATH="$T/bin:$PATH" make --no-print-directory -C "$ROOT" B="$T/bui
     [ ! -e "$T/build" ]
   done
 }
+
+# deps SCRIPT: tries this script of tests/ as root on a system that has little more than the mocks.
+deps() {
+  local name
+  for name in cat env tr; do ln -sf "$(type -P "$name")" "$T/bin"; done
+  mock id 'echo 0'
+  try env PATH="$T/bin" /bin/sh "$RLOCK_TESTS/$1"
+}
+
+@test "if dnf lacks a package, make deps names EPEL on RHEL, but not on Fedora" {
+  mock dnf 'echo "Unable to find a match"; exit 1'
+  mock rpm '[ "$*" = "--eval %{?rhel}" ] && echo 9'
+  deps deps.sh
+  is "$status" 1
+  said <(echo "${lines[-1]}") '^deps: .* hiredis .* from EPEL; .*dnf install epel-release'
+
+  mock rpm echo
+  deps deps.sh
+  is "$status" 1
+  is "${lines[-1]}" 'Unable to find a match'
+}
