@@ -52,3 +52,19 @@ deps() {
   is "$status" 1
   is "${lines[-1]}" 'Unable to find a match'
 }
+
+@test "deps-packages and deps-systemd install build-essential if it is missing, even if g++ is not" {
+  local script
+  mock g++ :
+  mock apt-get '[ "$1" = update ] || exit 100'
+  for script in packages/deps.sh systemd/deps.sh; do
+    mock dpkg-query 'printf not-installed'
+    deps "$script"
+    said <(echo "$output") 'apt-get install.* build-essential debhelper '
+
+    mock dpkg-query 'printf installed'
+    deps "$script"
+    is "$status" 100
+    unsaid build-essential <(echo "$output")
+  done
+}

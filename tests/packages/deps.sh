@@ -17,7 +17,10 @@ as_root=
 [ "$(id -u)" -eq 0 ] || as_root=sudo
 
 packages=
-for pair in g++:build-essential dh:debhelper lintian:lintian musl-gcc:musl-tools \
+# dpkg-buildpackage needs this package itself, even if all of its compilers are installed.
+[ "$(dpkg-query -Wf '${db:Status-Status}' build-essential 2>/dev/null)" = installed ] ||
+    packages=build-essential
+for pair in dh:debhelper lintian:lintian musl-gcc:musl-tools \
     fakeroot:fakeroot file:file gh:gh qemu-aarch64:qemu-user \
     'x86_64-linux-gnu-gcc:gcc-x86-64-linux-gnu libc6-dev-amd64-cross' \
     'aarch64-linux-gnu-gcc:gcc-aarch64-linux-gnu libc6-dev-arm64-cross'; do

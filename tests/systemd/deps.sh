@@ -12,7 +12,10 @@ as_root=
 [ "$(id -u)" -eq 0 ] || as_root=sudo
 
 set --
-for pair in g++:build-essential dh:debhelper git:git mmdebstrap:mmdebstrap debugfs:e2fsprogs \
+# dpkg-buildpackage needs this package itself, even if all of its compilers are installed.
+[ "$(dpkg-query -Wf '${db:Status-Status}' build-essential 2>/dev/null)" = installed ] ||
+  set -- build-essential
+for pair in dh:debhelper git:git mmdebstrap:mmdebstrap debugfs:e2fsprogs \
   qemu-system-x86_64:qemu-system-x86 mount:mount bats:bats prove:perl ps:procps; do
   command -v "${pair%:*}" >/dev/null || set -- "$@" "${pair#*:}"
 done
