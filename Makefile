@@ -92,7 +92,8 @@ RLOCK_CPPFLAGS = -Isrc -D_GNU_SOURCE -DRLOCK_VERSION='"$(VERSION)"' \
 RLOCK_CFLAGS   = -std=c11 $(WARN) $(if $(WERROR),-Werror) $(HARDEN) $(SANITIZE) \
 	-ffile-prefix-map=$(CURDIR)=. -pthread
 RLOCK_LDFLAGS  = $(HARDEN_LD) $(SANITIZE) -pthread
-RLOCK_LDLIBS   = $(HIREDIS_LIBS) $(if $(filter link,$(TLS)),$(OPENSSL_LIBS))
+# Before glibc 2.34, dlopen and timer_create are in libraries of their own.
+RLOCK_LDLIBS   = $(HIREDIS_LIBS) $(if $(filter link,$(TLS)),$(OPENSSL_LIBS)) -ldl -lrt
 
 DEPEND  = -MMD -MP -MT $@ -MF $(@:.o=).d
 COMPILE = $(CC) $(RLOCK_CPPFLAGS) $(RLOCK_CFLAGS) $(CPPFLAGS) $(CFLAGS)

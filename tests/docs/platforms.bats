@@ -68,3 +68,8 @@ deps() {
     unsaid build-essential <(echo "$output")
   done
 }
+
+@test "make links libdl and librt, which glibc needs before 2.34" {
+  mk -n >"$T/commands"
+  said "$T/commands" '--as-needed .* -o .*/rlock .*\.o .* -ldl -lrt *$'
+}
