@@ -24,9 +24,23 @@ dpkg_root() {
   [[ $status == 0 && $output != *[EW]:\ rlock* ]]
 }
 
-@test "the package: needs libc and the system's hiredis, and nothing else" {
+@test "the package: needs only libc, and loads the system's OpenSSL under any of its names" {
   [[ $(dpkg-deb -f "$(deb)" Version) == "$VERSION-1" ]]
-  [[ $(dpkg-deb -f "$(deb)" Depends) =~ ^libc6\ [^,]+,\ libhiredis[^,]+$ ]]
+  [[ $(dpkg-deb -f "$(deb)" Depends) =~ ^libc6\ [^,]+$ ]]
+  is "$(dpkg-deb -f "$(deb)" Recommends)" 'libssl3t64 | libssl3 | libssl4'
+  dpkg-deb -x "$(deb)" "$T/root"
+  is "$(readelf -d "$T/root/usr/bin/rlock" | grep -o '\[lib.*\]')" '[libc.so.6]'
+  LD_DEBUG=files "$T/root/usr/bin/rlock" --version 2>"$T/loaded"
+  said "$T/loaded" 'file=libssl\.so\.[34] .*dynamically loaded'
+}
+
+@test "the package: names the version and the license of its hiredis" {
+  local hiredis
+  dpkg-deb -x "$(deb)" "$T/root"
+  hiredis=$("$T/root/usr/bin/rlock" --version | sed -n 's/^hiredis: //p')
+  said <(dpkg-deb -f "$(deb)" Built-Using) "^hiredis \(= $hiredis-[^ ]+\)$"
+  said "$T/root/usr/share/doc/rlock/copyright" 'Salvatore Sanfilippo'
+  said "$T/root/usr/share/doc/rlock/copyright" 'Redistributions in binary form must reproduce'
 }
 
 @test "the package: installed, run over TLS, removed without a trace" {
