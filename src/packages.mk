@@ -75,6 +75,8 @@ release: .static-amd64 .static-arm64 deb
 	cp build/deb/rlock_*.deb build/$(DIST).tar.gz build/release
 	sh src/release/libraries.sh amd64 $(triplet-amd64) arm64 $(triplet-arm64) >build/release/LIBRARIES.txt
 	cd build/release && export LC_ALL=C && sha256sum -- * >../SHA256SUMS && mv ../SHA256SUMS .
+	@sh src/release/portable.sh build/release/*.deb || \
+	    echo 'release: warning: make publish will refuse these files' >&2
 
 publish: | $(filter release,$(MAKECMDGOALS))
 	@sh src/release/publish.sh

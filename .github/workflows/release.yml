@@ -22,7 +22,7 @@ jobs:
     needs: test
     runs-on: ubuntu-latest
     container:
-      image: buildpack-deps:trixie # the Debian package depends on this version's libraries
+      image: buildpack-deps:bookworm # a newer glibc would keep the package off older systems
       options: --init
     timeout-minutes: 30
     permissions:

@@ -34,6 +34,7 @@ built=$(tar -xzOf "$files/rlock-$version.tar.gz" "rlock-$version/src/release/con
 [ "$built" = "$(printf %.12s "$commit")" ] ||
     fail "$files was not built from a clean checkout of this commit (run: make release)"
 (cd "$files" && sha256sum --quiet -c SHA256SUMS) || fail "$files does not match its SHA256SUMS"
+sh src/release/portable.sh "$files"/*.deb
 
 # gh keeps the release a draft until all files are uploaded, and this lookup finds no drafts.
 if exists "releases/tags/$tag"; then

@@ -46,14 +46,15 @@ own_apt() {
 	    -o APT::Architectures::=amd64 -o APT::Architectures::=arm64 "$@"
 }
 
-# The system's lists, with their sources.
+# The system's lists, with their sources.  Debian 12 builds a release for the sake of the package,
+# but the static binaries run anywhere, so they get the newer libraries of Debian 13.
 update() {
 	[ ! -d lists ] || return 0
 	mkdir -p lists/partial parts
 	for list in /etc/apt/sources.list /etc/apt/sources.list.d/*.list \
 	    /etc/apt/sources.list.d/*.sources; do
 		[ -e "$list" ] || continue
-		sed 's/^Types:.*/Types: deb deb-src/; /^deb-src[[:space:]]/d
+		sed 's/bookworm/trixie/g; s/^Types:.*/Types: deb deb-src/; /^deb-src[[:space:]]/d
 		    /^deb[[:space:]]/ { p; s/^deb/deb-src/; }' "$list" >"parts/${list##*/}"
 	done
 	# A list of a third party may fail.  If one that matters does, so does the download.

@@ -34,6 +34,14 @@ dpkg_root() {
   said "$T/loaded" 'file=libssl\.so\.[34] .*dynamically loaded'
 }
 
+@test "the package: the release workflow uses Debian 12, where it comes out fit for Ubuntu 22.04" {
+  said "$ROOT/.github/workflows/release.yml" 'image: buildpack-deps:bookworm '
+  if grep -qx VERSION_CODENAME=bookworm /etc/os-release; then
+    is "$(dpkg-deb -f "$(deb)" Depends)" 'libc6 (>= 2.34)'
+    is "$(ar t "$(deb)" | xargs)" 'debian-binary control.tar.xz data.tar.xz'
+  fi
+}
+
 @test "the package: names the version and the license of its hiredis" {
   local hiredis
   dpkg-deb -x "$(deb)" "$T/root"

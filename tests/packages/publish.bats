@@ -28,6 +28,15 @@ setup() {
   git tag -am 1.9.0 v1.9.0
   sh src/release/source.sh archive build/release/rlock-1.9.0.tar.gz
   cp "$RLOCK" build/release/rlock-1.9.0-linux-amd64
+  package_needs 'libc6 (>= 2.35)'
+}
+
+# package_needs DEPENDS: gives the release an empty package, and its checksums.
+package_needs() {
+  install -d -m 755 "$T/package/DEBIAN"
+  printf '%s\n' 'Package: rlock' 'Version: 1.9.0-1' 'Architecture: amd64' 'Maintainer: test' \
+    'Description: test' "Depends: $1" >"$T/package/DEBIAN/control"
+  dpkg-deb --root-owner-group -b "$T/package" build/release
   (cd build/release && sha256sum rlock* >SHA256SUMS)
 }
 
@@ -92,5 +101,13 @@ fails() { # PATTERN
   fails 'was not built from a clean checkout of this commit'
   sed -i s/1.9.0/Unreleased/ CHANGELOG.md
   fails 'CHANGELOG.md has no section for 1.9.0'
+  is_empty "$T/requests"
+}
+
+@test "publish sends nothing if the package needs more than the glibc of Ubuntu 22.04" {
+  package_needs 'libc6 (>= 2.36)'
+  fails 'cannot be published: it depends on libc6 \(>= 2.36\), but may need only glibc 2.35'
+  package_needs 'libc6 (>= 2.34), libhiredis0.14 (>= 0.14.0)'
+  fails 'cannot be published: .*libhiredis0.14'
   is_empty "$T/requests"
 }

@@ -21,6 +21,14 @@ rlock-$VERSION-linux-arm64 rlock-$VERSION.tar.gz rlock_$VERSION-1_$(dpkg --print
   grep -q 'GNU LESSER GENERAL PUBLIC LICENSE' "$list"
 }
 
+@test "release: the static binary has OpenSSL 3.5 or later, even if Debian 12 builds it" {
+  try "$RELEASE/rlock-$VERSION-linux-$(dpkg --print-architecture)" --version
+  echo "$output"
+  echo 'To update the libraries: make clean deps-packages'
+  [[ $output =~ OpenSSL\ ([0-9.]+) ]]
+  dpkg --compare-versions "${BASH_REMATCH[1]}" ge 3.5
+}
+
 @test "release: the same bytes from the archive, elsewhere, without git or a network; its package works alone" {
   needs_root
   local tree=$T/elsewhere/rlock-$VERSION
