@@ -73,3 +73,19 @@ deps() {
   mk -n >"$T/commands"
   said "$T/commands" '--as-needed .* -o .*/rlock .*\.o .* -ldl -lrt *$'
 }
+
+# timers_fail ERROR: tries a run in which timerfd_create(2) fails.
+timers_fail() {
+  try strace -f -qq -o "$T/calls" -e "inject=timerfd_create:error=$1" \
+    "$RLOCK" -u "local:$T/locks" -k job -- touch "$T/ran"
+  is "$status" 71
+  [ ! -e "$T/ran" ]
+}
+
+@test "if the kernel is too old for its timers, rlock names the version that it needs" {
+  local message="rlock: job: can't open the descriptors for signals and timers"
+  timers_fail EINVAL
+  is "$output" "$message: Invalid argument (rlock needs Linux 3.17 or later)"
+  timers_fail ENFILE
+  is "$output" "$message: Too many open files in system"
+}
