@@ -89,3 +89,15 @@ timers_fail() {
   timers_fail ENFILE
   is "$output" "$message: Too many open files in system"
 }
+
+@test "the linters accept the longest name that GitHub allows for the repository's owner" {
+  local owner=The-longest-name-that-GitHub-allows-039 files
+  command -v flake8 >/dev/null || skip 'no flake8'
+  is "${#owner}" 39
+  mapfile -t files < <(cd "$ROOT" && grep -rlIF OWNER/rlock man tests)
+  (cd "$ROOT" && cp "${files[@]}" "$T/tree" --parents)
+  sed -i "s,OWNER/rlock,$owner/rlock,g" "${files[@]}"
+  said tests/pipelines/runner.py "$owner/rlock"
+  flake8 --isolated --max-line-length 100 tests
+  mandoc -Tlint -W warning man/*.[1-9]
+}

@@ -18,7 +18,7 @@ imitates these behaviors of github.com/actions/runner, each with the file that h
   `docker exec`, with only their own variables, and the signals go to that client.  (StepHost.cs)
 - An action finds its repository in GITHUB_ACTION_REPOSITORY.  (ActionRunner.cs)
 
-A PID namespace stands in for the container.  ACTION is the directory of OWNER/rlock.  Any other
+A PID namespace stands in for the container.  ACTION is the directory of rlock.  Any other
 action only has a post step, which runs its input `post`.  The variable SECRET_NAME is the secret
 NAME.  SIGINT cancels the job.  The exit status is 1 if the job has failed or was canceled.
 """
