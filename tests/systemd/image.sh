@@ -32,7 +32,7 @@ docker=docker.io,apparmor,docker-compose
 # mmdebstrap does not read the host's settings, such as a proxy.
 apt-config dump | sed -nE '/^Acquire::(https?::|Check-)/p' >"$work/apt.conf"
 # tiny-initramfs only keeps the kernel from pulling in a larger tool.  libhiredis-dev brings the
-# library that rlock needs, whose name differs between the versions of Debian.
+# library that the package of 1.2.0 needs, whose name differs between the versions of Debian.
 echo "$sources" | mmdebstrap --variant=apt --aptopt="$work/apt.conf" --dpkgopt=force-unsafe-io \
   --include=linux-image-cloud-amd64,tiny-initramfs,systemd-sysv,dbus,libpam-systemd,procps \
   --include=redis-server,libhiredis-dev,podman,crun,busybox-static,"$docker" "$suite" "$root" -
