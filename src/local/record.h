@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "util/holder_token.h"
-#include "protocol/kind.h"
+#include "util/kind.h"
 
 #define RECORD_SIZE	1024		/* the size of an entry in bytes */
 #define RECORD_TEXT_MAX	(TOKEN_MAX + 64)

@@ -10,9 +10,9 @@
 
 #include "util/fault.h"
 #include "util/holder_token.h"
+#include "util/kind.h"
 #include "options/config.h"
 #include "protocol/keys.h"
-#include "protocol/kind.h"
 
 /* The options that say what the server has to remember about the runs of a command. */
 struct job_options {

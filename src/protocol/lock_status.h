@@ -12,8 +12,8 @@
 
 #include "util/fault.h"
 #include "util/holder_token.h"
+#include "util/kind.h"
 #include "protocol/job.h"
-#include "protocol/kind.h"
 #include "protocol/reply.h"
 
 enum lock_status_mode {

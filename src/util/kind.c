@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "protocol/kind.h"
+#include "util/kind.h"
 
 #include <limits.h>
 #include <stdio.h>
