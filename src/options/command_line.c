@@ -208,10 +208,11 @@ check_help(struct config *cfg, const struct typed *t, struct fault *fault)
 static void
 warn_if_slots_differ(struct config *cfg, const struct typed *t, int before)
 {
-	if (before > 0 && cfg->slots > 0 && cfg->slots != before)
+	if (before > 0 && cfg->kind.slots > 0 && cfg->kind.slots != before)
 		buf_printf(&cfg->warnings,
 		    "two different numbers of slots are given, %d and %d; using %d (%s sets how many slots there are, and does not choose one)%c",
-		    before, cfg->slots, cfg->slots, SPELLING(t), '\0');
+		    before, cfg->kind.slots, cfg->kind.slots, SPELLING(t),
+		    '\0');
 }
 
 /* Stores one option in *cfg, and sets given[] for its row of option_table.  `value` is what
@@ -222,7 +223,7 @@ store_option(struct config *cfg, int value, const struct typed *t, bool *given,
     struct fault *fault)
 {
 	const struct option_def *def = t->def;
-	int error, slots = cfg->slots;
+	int error, slots = cfg->kind.slots;
 
 	if (refuse_long_name_with_one_dash(t, fault) == -1)
 		return -1;

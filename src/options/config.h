@@ -13,6 +13,7 @@
 
 #include "util/buf.h"
 #include "util/fault.h"
+#include "util/kind.h"
 #include "util/log.h"
 #include "util/schedule.h"
 #include "options/endpoint.h"
@@ -83,8 +84,7 @@ struct config {
 	const char	*prefix;
 	const char	*note;		/* --note: a text that waiters see, or "" */
 	int64_t		 ttl_ms;
-	int		 slots;		/* 0 for an exclusive lock, -1 for a shared one,
-					   or the number of slots (-j) */
+	struct lock_kind kind;		/* -x, -s or -j */
 	int		 fence;		/* bool: ask for a fencing token */
 	int		 shard;		/* the lock that --shard ID/N has chosen,
 					   0 to N - 1, or -1 */

@@ -35,7 +35,7 @@ check_output_and_waiting(const struct config *c, struct fault *fault)
 	const bool runs = c->verb == VERB_RUN;
 	const bool section = c->section_fd != -1;
 	const bool keys = c->key_count > 1;
-	const bool shared = c->slots < 0;
+	const bool shared = c->kind.mode == MODE_SHARED;
 	/* clang-format off */
 	const struct conflict rows[] = {
 	{ runs && text_is_same(c->metrics, "-"),
@@ -49,7 +49,7 @@ check_output_and_waiting(const struct config *c, struct fault *fault)
 
 	{ keys && !runs && c->verb != VERB_ACQUIRE && c->verb != VERB_RENEW && c->verb != VERB_RELEASE,
 	    "-k can be repeated only with a command, --acquire, --renew and --release", NULL },
-	{ keys && c->slots > 0,
+	{ keys && c->kind.mode == MODE_SLOTS,
 	    "-j cannot be combined with more than one -k: each lock would need its own number of slots", NULL },
 	{ keys && c->shard != -1,
 	    "--shard cannot be combined with more than one -k", NULL },
@@ -99,7 +99,7 @@ check_sections_and_jobs(const struct config *c, struct fault *fault)
 	    "--grace needs --every with a crontab expression, since the grace time begins at a scheduled time", "with a duration, use --overdue-after" },
 	{ c->force && !every && !once,
 	    "--force needs --every or --once: it runs a job that these options would skip", "it never takes a lock from its holder" },
-	{ every && c->slots != 0,
+	{ every && c->kind.mode != MODE_EXCLUSIVE,
 	    "--every cannot be used with -s or -j: two hosts could run the job at the same time", NULL },
 	{ every && once,
 	    "--every and --once cannot be combined: both skip a job that has succeeded", NULL },
@@ -131,8 +131,8 @@ check_tokens_and_outages(const struct config *c, struct fault *fault)
 
 	{ retake && c->fence,
 	    "--on-lost retake and --fence cannot be combined: the running command could not get a new fencing token", NULL },
-	{ retake && c->slots < 0, RETAKE_AND("-s"), NULL },
-	{ retake && c->slots > 0, RETAKE_AND("-j"), NULL },
+	{ retake && c->kind.mode == MODE_SHARED, RETAKE_AND("-s"), NULL },
+	{ retake && c->kind.mode == MODE_SLOTS, RETAKE_AND("-j"), NULL },
 	{ retake && c->key_count > 1, RETAKE_AND("more than one -k"), NULL },
 
 	{ may_lack_server && c->fence,

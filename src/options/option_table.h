@@ -24,6 +24,8 @@ enum option_kind {
 				   limit */
 	KIND_SCHEDULE,		/* a KIND_DURATION, or a crontab expression */
 	KIND_COUNT,		/* a number from min to max */
+	KIND_MODE,		/* no argument; the lock gets the mode `min` */
+	KIND_SLOTS,		/* a KIND_COUNT, and the lock gets MODE_SLOTS */
 	/* The next five kinds store a pointer to their text. */
 	KIND_STRING,		/* a text of min to max bytes; max 0 means no limit */
 	KIND_PATH,		/* the name of a file, but not "-" */

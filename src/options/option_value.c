@@ -44,9 +44,10 @@ option_value_is_on(const struct config *cfg, const struct option_def *def)
 		value = narrow;
 	} else
 		memcpy(&value, field, sizeof(value));
-	return def->kind == KIND_SET || def->kind == KIND_CHOICE ?
-	    value == def->min :
-	    value > 0;
+	if (def->kind == KIND_SET || def->kind == KIND_MODE ||
+	    def->kind == KIND_CHOICE)
+		return value == def->min;
+	return value > 0;
 }
 
 /* Sets the fault "NAME: 'VALUE' WHY".  The message names the first non-ASCII character, which may
@@ -284,6 +285,7 @@ clean_for_kind(enum option_kind kind, struct span value)
 	case KIND_DURATION:
 	case KIND_SCHEDULE:
 	case KIND_COUNT:
+	case KIND_SLOTS:
 	case KIND_CHOICE:
 	case KIND_SIGNAL:
 		return clean_word(value);
@@ -299,6 +301,7 @@ clean_for_kind(enum option_kind kind, struct span value)
 	case KIND_SHARD:
 	case KIND_SCRIPT:
 	case KIND_SET:
+	case KIND_MODE:
 	case KIND_IGNORED:
 		break;
 	}
@@ -325,6 +328,13 @@ option_value_set(struct config *cfg, const struct option_def *def,
 	case KIND_SCHEDULE:
 		return set_schedule(cfg, def, name, value, fault);
 	case KIND_COUNT:
+		return set_count(cfg, def, name, value, fault);
+	case KIND_MODE:
+		cfg->kind =
+		    (struct lock_kind) { .mode = (enum lock_mode)def->min };
+		return 0;
+	case KIND_SLOTS:
+		cfg->kind.mode = MODE_SLOTS;
 		return set_count(cfg, def, name, value, fault);
 	case KIND_PREFIX:
 		warn_about_name(cfg, name, span_from_text(value));

@@ -42,10 +42,7 @@ lock_init_without_token(struct lock *lock, const struct config *cfg,
 		return fault_set_no_memory(fault);
 	}
 	lock->spec.ttl_ms = cfg->ttl_ms;
-	if (cfg->slots > 0)
-		lock->spec.kind = (struct lock_kind) { MODE_SLOTS, cfg->slots };
-	else if (cfg->slots < 0)
-		lock->spec.kind.mode = MODE_SHARED;
+	lock->spec.kind = cfg->kind;
 	lock->spec.once = cfg->once_ms > 0 && !cfg->force;
 	lock->spec.fence = cfg->fence != 0;
 	lock->spec.supersedes = cfg->supersede != 0;

@@ -101,7 +101,7 @@ joining_warn_if_blocked(const struct joining *j)
 {
 	/* With several slots, another slot may become free, so the wait need not be a deadlock. */
 	if (j->state == JOINING_IMPOSSIBLE && j->outer.blocker != 0 &&
-	    j->client->cfg->slots <= 1)
+	    j->client->cfg->kind.slots <= 1)
 		message_waiting_for_ancestor(&j->client->log, j->outer.blocker);
 }
 

@@ -16,7 +16,8 @@ check(const struct config *cfg)
 	MUST(cfg->ttl_ms >= CONFIG_TTL_MIN_MS &&
 	    cfg->ttl_ms <= CONFIG_TTL_MAX_MS);
 	MUST(cfg->wait_ms >= CONFIG_FOREVER && cfg->retries >= CONFIG_FOREVER);
-	MUST(cfg->slots >= -1 && cfg->slots <= 4096);
+	MUST(cfg->kind.slots >= 0 && cfg->kind.slots <= 4096);
+	MUST((cfg->kind.slots > 0) == (cfg->kind.mode == MODE_SLOTS));
 	MUST(cfg->conflict_status >= 0 && cfg->conflict_status <= 255);
 	MUST(cfg->once_status >= 0 && cfg->once_status <= 255);
 	MUST(cfg->kill_after_ms >= 0 && cfg->max_run_ms >= 0 &&

@@ -96,7 +96,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		resp_free_parser(resp);
 		return 0;
 	}
-	cfg.slots = data[1] % 5 - 1;
+	cfg.kind = kind_parse((const char *[]) {
+	    "s0", "x0", "j1", "j2", "j3" }[data[1] % 5]);
 	cfg.once_ms = data[1] & 0x20;
 	cfg.fence = data[1] & 0x40;
 	MUST(resp != NULL &&

@@ -383,11 +383,12 @@ move_clock(void)
 static void
 new_run(int i, const char *path, const char *key, int kind)
 {
-	static const int kinds[] = { 0, 0, 0, -1, 2, 3 };
+	static const char *const kinds[] = { "x0", "x0", "x0", "s0", "j2",
+		"j3" };
 	struct config cfg = { .prefix = "lock:",
 		.key = key,
 		.ttl_ms = 300 + pick(4000),
-		.slots = kinds[pick(12) ? kind : pick(6)],
+		.kind = kind_parse(kinds[pick(12) ? kind : pick(6)]),
 		.once_ms = pick(6) == 0,
 		.fence = pick(4) == 0 };
 	const char *outer_tokens =

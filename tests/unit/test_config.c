@@ -472,31 +472,34 @@ servers(void)
 {
 	static const struct {
 		const char *urls[4];
-		const char *says;
-		int slots, fence, replicas;
+		const char *says, *kind;
+		int fence, replicas;
 		int64_t once_ms;
 	} rows[] = {
-		{ { "redis://a", "redis://b", "unix:///c" }, NULL, 0, 0, 0, 0 },
-		{ { "redis://a", "redis://b" }, NULL, 0, 0, 0, 0 },
-		{ { "redis://a", "redis://b", "sentinel://c/m" }, NULL, 0, 0, 0,
+		{ { "redis://a", "redis://b", "unix:///c" }, NULL, "x0", 0, 0,
 		    0 },
-		{ { "redis://a", "redis://b" }, "-s cannot be used", -1, 0, 0,
+		{ { "redis://a", "redis://b" }, NULL, "x0", 0, 0, 0 },
+		{ { "redis://a", "redis://b", "sentinel://c/m" }, NULL, "x0", 0,
+		    0, 0 },
+		{ { "redis://a", "redis://b" }, "-s cannot be used", "s0", 0, 0,
 		    0 },
-		{ { "redis://a", "redis://b" }, "-j cannot be used", 2, 0, 0,
+		{ { "redis://a", "redis://b" }, "-j cannot be used", "j2", 0, 0,
 		    0 },
-		{ { "redis://a", "redis://b" }, "--fence cannot", 0, 1, 0, 0 },
-		{ { "redis://a", "redis://b" }, "--replicas cannot", 0, 0, 1,
+		{ { "redis://a", "redis://b" }, "--fence cannot", "x0", 1, 0,
 		    0 },
-		{ { "redis://a", "redis://b" }, "--once cannot", 0, 0, 0, 9 },
-		{ { "redis://a", "local:" }, "a local: URL cannot be", 0, 0, 0,
+		{ { "redis://a", "redis://b" }, "--replicas cannot", "x0", 0, 1,
 		    0 },
+		{ { "redis://a", "redis://b" }, "--once cannot", "x0", 0, 0,
+		    9 },
+		{ { "redis://a", "local:" }, "a local: URL cannot be", "x0", 0,
+		    0, 0 },
 		{ { "redis://a", "redis://b", "redis://:S3CRET@a:6379" },
-		    "redis://a:6379 is given twice", 0, 0, 0, 0 },
+		    "redis://a:6379 is given twice", "x0", 0, 0, 0 },
 		{ { "rediss://a?skip_verify=true", "rediss://b" },
-		    "different TLS parameters", 0, 0, 0, 0 },
-		{ { "local:" }, NULL, -1, 0, 0, 9 },
-		{ { "local:" }, "--fence cannot be used", 0, 1, 0, 0 },
-		{ { "local:" }, "--replicas cannot be used", 0, 0, 1, 0 },
+		    "different TLS parameters", "x0", 0, 0, 0 },
+		{ { "local:" }, NULL, "s0", 0, 0, 9 },
+		{ { "local:" }, "--fence cannot be used", "x0", 1, 0, 0 },
+		{ { "local:" }, "--replicas cannot be used", "x0", 0, 1, 0 },
 	};
 	struct config cfg;
 	struct fault fault;
@@ -508,7 +511,7 @@ servers(void)
 			CHECK_EQ(endpoint_parse(rows[i].urls[k],
 				     config_add_server(&cfg, &fault), &fault),
 			    0);
-		cfg.slots = rows[i].slots;
+		cfg.kind = kind_parse(rows[i].kind);
 		cfg.fence = rows[i].fence;
 		cfg.replicas = rows[i].replicas;
 		cfg.once_ms = rows[i].once_ms;
@@ -530,16 +533,16 @@ supersede(void)
 	static const struct {
 		const char *urls[2];
 		const char *says;
-		int slots;
+		struct lock_kind kind;
 		int64_t wait_ms, once_ms, every_ms;
 		enum config_unreachable on_unreachable;
 	} rows[] = {
 		{ { "redis://a" }, .wait_ms = -1 },
-		{ { "cluster://a" }, .slots = 3, .wait_ms = 9,
+		{ { "cluster://a" }, .kind = { MODE_SLOTS, 3 }, .wait_ms = 9,
 		    .on_unreachable = UNREACHABLE_SKIP },
 		{ { "redis://a" }, "-n and --supersede cannot", .wait_ms = 0 },
-		{ { "redis://a" }, "-s and --supersede cannot", .slots = -1,
-		    .wait_ms = -1 },
+		{ { "redis://a" }, "-s and --supersede cannot",
+		    .kind.mode = MODE_SHARED, .wait_ms = -1 },
 		{ { "redis://a" }, "--once and --supersede cannot",
 		    .wait_ms = -1, .once_ms = 9 },
 		{ { "redis://a" }, "--every and --supersede cannot",
@@ -564,7 +567,7 @@ supersede(void)
 				     config_add_server(&cfg, &fault), &fault),
 			    0);
 		cfg.supersede = 1;
-		cfg.slots = rows[i].slots;
+		cfg.kind = rows[i].kind;
 		cfg.wait_ms = rows[i].wait_ms;
 		cfg.once_ms = rows[i].once_ms;
 		cfg.every_ms = rows[i].every_ms;

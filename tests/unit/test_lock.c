@@ -217,12 +217,12 @@ requests(void)
 }
 
 static void
-init_as(int slots, bool once, bool fence, const char *above)
+init_as(const char *kind, bool once, bool fence, const char *above)
 {
 	const struct config cfg = { .prefix = "lock:",
 		.key = "job",
 		.ttl_ms = 30000,
-		.slots = slots,
+		.kind = kind_parse(kind),
 		.once_ms = once,
 		.fence = fence };
 	struct fault fault;
@@ -268,7 +268,7 @@ jobs(void)
 static void
 kinds(void)
 {
-	init_as(-1, false, false, "");
+	init_as("s0", false, false, "");
 	CHECK(!stays(LOCK_ACQUIRE_FIRST) && stays(LOCK_RELEASE_HELD));
 	check_args(LOCK_ACQUIRE_NOW, script_acquire, 7,
 	    "entry " SHARED " slot -1");
@@ -276,16 +276,17 @@ kinds(void)
 	    "token " TOKEN " ttl 30000 slot -1 stop_key " STOP_KEY);
 	lock_destroy(&lock);
 
-	init_as(4096, true, true, "  " OTHER " nonsense  " TOKEN "\t");
+	init_as("j4096", true, true, "  " OTHER " nonsense  " TOKEN "\t");
 	CHECK_STR(lock.outer_tokens, OTHER " " TOKEN);
 	lock_destroy(&lock);
-	init_as(4096, true, true, "  " OTHER " nonsense  " TOKEN " rlock:1:");
+	init_as("j4096", true, true,
+	    "  " OTHER " nonsense  " TOKEN " rlock:1:");
 	CHECK(!stays(LOCK_ACQUIRE_FIRST));
 	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 7,
 	    "entry " SLOTS " slot -1 waits 1 outer " ABOVE " fence 1");
 	lock_destroy(&lock);
 
-	init_as(2, false, false, "");
+	init_as("j2", false, false, "");
 	(void)read_as(LOCK_ACQUIRE_NOW, "*4\r\n:0\r\n:3\r\n:1\r\n$0\r\n\r\n");
 	CHECK_EQ(lock.grant.slot, 1);
 	CHECK_EQ(lock.grant.fencing_token, -1);
@@ -354,13 +355,13 @@ not_fast(void)
 	release.end = (struct run_end) { .once_ms = 1 };
 	CHECK(!stays(LOCK_RELEASE_HELD));
 	lock_destroy(&lock);
-	init_as(0, true, false, "");
+	init_as("x0", true, false, "");
 	CHECK(!stays(LOCK_ACQUIRE_FIRST) && stays(LOCK_RELEASE_HELD));
 	lock_destroy(&lock);
-	init_as(0, false, true, "");
+	init_as("x0", false, true, "");
 	CHECK(!stays(LOCK_ACQUIRE_FIRST) && stays(LOCK_RELEASE_HELD));
 	lock_destroy(&lock);
-	init_as(0, false, false, OTHER);
+	init_as("x0", false, false, OTHER);
 	CHECK(!stays(LOCK_ACQUIRE_FIRST) && stays(LOCK_RELEASE_HELD));
 	lock_destroy(&lock);
 }
