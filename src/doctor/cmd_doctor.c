@@ -135,7 +135,7 @@ check_one_server(struct doctor *d, int i)
 	    server->display_name, d->cfg->url_source);
 	if (probe_server(d->cfg, server, &findings, &d->results[i],
 		d->outcome) == -1 &&
-	    (fault_is_passing(d->outcome->fault.code) ||
+	    (fault_is_transient(d->outcome->fault.code) ||
 		d->outcome->fault.code == FAULT_SETUP))
 		d->unreachable++;
 	if (server->kind == ENDPOINT_SENTINEL)

@@ -151,7 +151,7 @@ release_or_leave(struct local_backend *l, const struct question *q,
 }
 
 static void
-carry_out_op(struct local_backend *l, struct lock *lock, struct answer *a)
+run_op(struct local_backend *l, struct lock *lock, struct answer *a)
 {
 	int status = 0;
 
@@ -207,7 +207,7 @@ local_on_timer(void *arg)
 	for (i = 0; i < l->count && l->question_number == question; i++) {
 		answer = (struct answer) { .op = l->question.op,
 			.sent_at = l->sent_at };
-		carry_out_op(l, &l->question.lock[i], &answer);
+		run_op(l, &l->question.lock[i], &answer);
 		l->backend.handlers->answer(l->backend.arg, &answer);
 		answer_destroy(&answer);
 	}

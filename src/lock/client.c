@@ -58,13 +58,13 @@ new_backend(const struct client *c, const struct endpoint *server,
 
 /* The options are checked against the URLs, but --on-unreachable can choose another backend. */
 static void
-drop_options_that_do_not_apply(struct client *c, bool is_further_key)
+drop_options_that_do_not_apply(struct client *c, bool is_extra_key)
 {
 	struct lock *lock = &c->lock;
 
-	if (is_further_key)
+	if (is_extra_key)
 		lock->spec.once = lock->spec.fence = false;
-	if (is_further_key || !backend_has(c->backend, HAS_JOBS))
+	if (is_extra_key || !backend_has(c->backend, HAS_JOBS))
 		lock->spec.job = (struct job_options) { 0 };
 	if (!c->backend->type->expires)
 		lock->spec.retakes = false;
@@ -103,7 +103,7 @@ client_init(struct client *c, const struct config *cfg,
 		    "in a cluster, a '}' without a '{' is allowed in KEY only after a complete hash tag, as in '{shop}:a}'");
 	if ((c->backend = new_backend(c, server, fault)) == NULL)
 		return -1;
-	drop_options_that_do_not_apply(c, params->is_further_key);
+	drop_options_that_do_not_apply(c, params->is_extra_key);
 	return 0;
 }
 

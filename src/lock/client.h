@@ -36,7 +36,7 @@ struct client {
 struct client_params {
 	const char	*key;		/* instead of the first -k */
 	/* --once, --every, --history and --fence do not apply to this lock. */
-	bool		 is_further_key;
+	bool		 is_extra_key;
 	const struct endpoint *server;	/* instead of the servers of the options */
 	pid_t		 pid;		/* for tokens, instead of this process */
 	bool		 can_stop;	/* the holder obeys --stop */

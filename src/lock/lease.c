@@ -699,7 +699,7 @@ static bool
 needs_release(const struct lease *l)
 {
 	bool may_be_held = outage_ended_in_lease(l->outage);
-	bool records_end = lock_is_of_job(l->lock);
+	bool records_end = lock_records_runs(l->lock);
 	bool may_end_hold_back = l->release.has_stopped;
 	bool clears_token = outage_is_lost(l->outage) && l->lock->spec.retakes;
 

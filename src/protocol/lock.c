@@ -103,7 +103,7 @@ lock_mark_held_slot_unknown(struct lock *lock)
 }
 
 bool
-lock_is_of_job(const struct lock *lock)
+lock_records_runs(const struct lock *lock)
 {
 	return lock->spec.job.every_ms > 0 || lock->spec.job.history > 0;
 }

@@ -100,7 +100,7 @@ void lock_clear_held_slot_and_fence(struct lock *lock);
 void lock_mark_held_slot_unknown(struct lock *lock);
 
 /* Does the server record the runs under this lock, for --every or --history? */
-bool lock_is_of_job(const struct lock *lock);
+bool lock_records_runs(const struct lock *lock);
 
 /* Does the lock allow only one holder, and does this run not share it with an outer run? */
 bool lock_has_one_holder(const struct lock *lock);

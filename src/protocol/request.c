@@ -33,7 +33,7 @@ static bool
 can_acquire_fast(const struct lock *lock, const struct acquire_args *args)
 {
 	return is_exclusive(lock) && !lock->spec.once && !lock->spec.fence &&
-	    !lock->spec.supersedes && !lock_is_of_job(lock) &&
+	    !lock->spec.supersedes && !lock_records_runs(lock) &&
 	    lock->outer_tokens[0] == '\0' && args->hold_back_ms == 0 &&
 	    args->suspicion_ms == 0;
 }
@@ -44,7 +44,7 @@ static bool
 can_release_fast(const struct lock *lock, const struct release_args *args)
 {
 	return lock->grant.slot != SLOT_UNKNOWN && !lock->grant.has_waiters &&
-	    !lock->grant.has_nested_runs && !lock_is_of_job(lock) &&
+	    !lock->grant.has_nested_runs && !lock_records_runs(lock) &&
 	    args->end.min_hold_left_ms == 0 && args->end.once_ms == 0 &&
 	    !args->after_outage && !lock->spec.retakes && !lock->spec.borrowed;
 }
@@ -176,7 +176,7 @@ static void
 begin_eval_with_queue_entry(struct request *request, const char *script,
     const char *job_script, const struct lock *lock)
 {
-	if (lock_is_of_job(lock))
+	if (lock_records_runs(lock))
 		begin_eval(request, job_script, JOB_KEYS, lock);
 	else
 		begin_eval(request, script, UP_TO(KEY_NEWEST), lock);
@@ -255,7 +255,7 @@ fill_acquire(const struct question *q, struct request *request)
 	put_text(request, "holder", args->holder);
 	put_number(request, "suspicion", args->suspicion_ms);
 	put_flag(request, "only_asks", args->only_asks);
-	if (lock_is_of_job(lock))
+	if (lock_records_runs(lock))
 		put_job_options(request, lock, args->asking_ms);
 }
 
@@ -405,7 +405,7 @@ fill_release(const struct question *q, struct request *request)
 	put_flag(request, "has_stopped", args->has_stopped);
 	put_flag(request, "records_anyway", args->records_anyway);
 	put_flag(request, "retakes", lock->spec.retakes);
-	if (lock_is_of_job(lock)) {
+	if (lock_records_runs(lock)) {
 		put_job_options(request, lock, args->asking_ms);
 		put_end_of_job(request, args);
 	}

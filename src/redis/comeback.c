@@ -45,7 +45,7 @@ comeback_on_reply(void *arg, struct reply **reply, const char *host)
 
 	(void)host;
 	if (error != NULL &&
-	    fault_is_passing(server_error_explain(error, NULL))) {
+	    fault_is_transient(server_error_explain(error, NULL))) {
 		probe_after(c, PAUSE_MIN_MS);
 		return;
 	}

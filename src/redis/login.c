@@ -86,7 +86,7 @@ login_check_reply(enum login_step step, const struct reply *r,
 		if (error == NULL)
 			return 0;
 		code = server_error_explain(error, fault);
-		if (step == LOGIN_AUTH && !fault_is_passing(code))
+		if (step == LOGIN_AUTH && !fault_is_transient(code))
 			fault->code = FAULT_REFUSED;
 		return -1;
 	case LOGIN_ROLE:

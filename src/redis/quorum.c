@@ -105,7 +105,7 @@ struct quorum {
 	char holder[TOKEN_MAX];
 	bool endless; /* the lock of `holder`, another process, never expires */
 	/* faults of this round: one that another try can't cure, one that it may */
-	struct fault final_fault, passing_fault;
+	struct fault final_fault, transient_fault;
 	/* final_fault ends the round, whatever the votes are */
 	bool fault_ends_round;
 	/* A renewal or release goes only to the servers that may have the lock.
@@ -272,9 +272,9 @@ static void
 report_failure(struct quorum *q, enum failure why)
 {
 	struct fault fault =
-	    why == FAILURE_REFUSED || q->passing_fault.code == FAULT_NONE ?
+	    why == FAILURE_REFUSED || q->transient_fault.code == FAULT_NONE ?
 	    q->final_fault :
-	    q->passing_fault;
+	    q->transient_fault;
 	int ours = count_servers(q, VOTE_OK),
 	    open = count_servers(q, VOTE_OPEN);
 
@@ -448,7 +448,7 @@ note_fault(struct quorum_server *s, const struct fault *fault, bool has_url)
 {
 	struct quorum *q = s->quorum;
 	struct fault *kept =
-	    fault->retry == RETRY_NEVER ? &q->final_fault : &q->passing_fault;
+	    fault->retry == RETRY_NEVER ? &q->final_fault : &q->transient_fault;
 
 	if (kept->code != FAULT_NONE &&
 	    (kept->code != FAULT_UNAVAILABLE || fault->code == kept->code))
@@ -888,7 +888,7 @@ init_round(struct quorum *q, enum round round, enum lock_op op)
 	q->holder[0] = '\0';
 	q->endless = false;
 	q->fault_ends_round = false;
-	q->final_fault = q->passing_fault =
+	q->final_fault = q->transient_fault =
 	    (struct fault) { .code = FAULT_NONE };
 }
 

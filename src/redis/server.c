@@ -350,7 +350,7 @@ should_look_elsewhere(const struct server *s, const char *error)
 	if (redirect_is_replica_error(error))
 		return expects_new_primary(s);
 	return traits(s)->searches &&
-	    fault_is_passing(server_error_explain(error, NULL));
+	    fault_is_transient(server_error_explain(error, NULL));
 }
 
 /* Returns true if the reply on connection c shows that the question has to go

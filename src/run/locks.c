@@ -770,7 +770,7 @@ prepare_lock(struct locks *l, int i)
 	int key = get_key_at_sorted_position(l->cfg, i);
 	const struct client_params params = {
 		.key = config_get_key(l->cfg, key),
-		.is_further_key = key > 0,
+		.is_extra_key = key > 0,
 		.server = l->fallback != NULL ? &l->fallback->endpoint : NULL,
 		.pid = l->front != NULL ? l->front->holder : 0,
 		.can_stop = l->front != NULL,
@@ -784,7 +784,7 @@ prepare_lock(struct locks *l, int i)
 	if (client_init(&one->client, l->cfg, &params, fault) == -1)
 		return -1;
 	one->client.lock.waits_on =
-	    lock_is_of_job(&one->client.lock) && i < l->count - 1;
+	    lock_records_runs(&one->client.lock) && i < l->count - 1;
 	return replace_waiter_and_lease(one);
 }
 

@@ -21,7 +21,7 @@ set_cause(struct fault *fault, enum fault_code code, int err, const char *fmt,
 	if (err != 0)
 		text_append(text, sizeof(text), ": %s", strerror(err));
 	fault->code = code;
-	fault->retry = fault_is_passing(code) ? RETRY_LATER : RETRY_NEVER;
+	fault->retry = fault_is_transient(code) ? RETRY_LATER : RETRY_NEVER;
 	fault->saved_errno = err;
 	memcpy(fault->cause, text, sizeof(text));
 	fault->advice[0] = '\0';
@@ -113,7 +113,7 @@ fault_format(const struct fault *fault, char out[FAULT_TEXT_MAX])
 }
 
 bool
-fault_is_passing(enum fault_code code)
+fault_is_transient(enum fault_code code)
 {
 	return code == FAULT_UNAVAILABLE || code == FAULT_TURNED_AWAY;
 }

@@ -40,7 +40,7 @@ enum retry {
 };
 
 /* Can the same request succeed later, without any change by the user? */
-bool fault_is_passing(enum fault_code code);
+bool fault_is_transient(enum fault_code code);
 
 /* So many faults with RETRY_NOW are believed.  Any more count as RETRY_LATER. */
 #define RETRY_NOW_MAX 3
