@@ -58,8 +58,8 @@ check_type_and_permissions(const char *path, const struct stat *st,
 		advice = "try chmod +t";
 	} else
 		return 0;
-	return fault_set_advised(fault, FAULT_UNAVAILABLE,
-	    "%s is not safe for locks: %s", advice, path, why);
+	return fault_set_advised(fault, FAULT_UNAVAILABLE, advice,
+	    "%s is not safe for locks: %s", path, why);
 }
 
 int

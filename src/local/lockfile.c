@@ -144,9 +144,9 @@ explain_failed_open(const struct lockfile *f, int error, struct fault *fault)
 		    fault);
 	if (error == EACCES && has_stricter_mode_than_directory(f))
 		return fault_set_advised(fault, FAULT_REFUSED,
-		    "the lock file %.60s/%.200s: %s",
 		    "give the directory's users access with chown and chmod, such as chmod g+rw for a group",
-		    f->dir->path, f->name, strerror(error));
+		    "the lock file %.60s/%.200s: %s", f->dir->path, f->name,
+		    strerror(error));
 	return set_file_fault(f, error, fault);
 }
 

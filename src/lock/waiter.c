@@ -719,9 +719,9 @@ handle_lock_granted(struct waiter *w, int64_t sent_at)
 	/* If the answer took so long that the lease has nearly expired, there
 	 * is no time to run a command.  So treat this try as failed. */
 	if (system_now() >= lease.stop_at) {
-		fault_set_advised(&fault, FAULT_SETUP,
+		fault_set_advised(&fault, FAULT_SETUP, "use a longer -t",
 		    "%s: the answer took too long for such a short lease",
-		    "use a longer -t", w->cfg->display_name);
+		    w->cfg->display_name);
 		retry_or_give_up(w, &fault, false);
 		return;
 	}

@@ -59,9 +59,9 @@ refuse(const struct option_def *def, const struct offer *offer,
 		    def->choices[def->min]);
 	else
 		snprintf(name, sizeof(name), "--%s", def->names[0]);
-	return fault_set_advised(fault, FAULT_USAGE,
-	    "%s cannot be used with %s, since it needs %s", offer->advice, name,
-	    offer->name, phrases[i].phrase);
+	return fault_set_advised(fault, FAULT_USAGE, offer->advice,
+	    "%s cannot be used with %s, since it needs %s", name, offer->name,
+	    phrases[i].phrase);
 }
 
 int

@@ -119,14 +119,14 @@ check_token(const struct config *cfg, struct fault *fault)
 	if (cfg->token == NULL &&
 	    (cfg->verb == VERB_RENEW || cfg->verb == VERB_RELEASE))
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "missing --token T, the token that --acquire printed",
 		    cfg->verb == VERB_RELEASE ?
 			"--break releases the lock without a token, whoever holds it" :
-			NULL);
+			NULL,
+		    "missing --token T, the token that --acquire printed");
 	if (cfg->token != NULL && !is_list_of_tokens(cfg->token))
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "option --token: '%.100s' is not a token",
 		    "use the one that --acquire printed",
+		    "option --token: '%.100s' is not a token",
 		    password_safe_quote(cfg->token, shown));
 	return 0;
 }
@@ -144,8 +144,8 @@ set_command_to_run(struct config *cfg, struct fault *fault)
 	if (cfg->command != NULL)
 		return 0;
 	if (cfg->shell_command == NULL)
-		return fault_set_advised(fault, FAULT_USAGE, "missing COMMAND",
-		    "example: rlock -k NAME ./job.sh");
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "example: rlock -k NAME ./job.sh", "missing COMMAND");
 	if (mistake_has_bash_redirection(shell, cfg->shell_command))
 		buf_printf(&cfg->warnings,
 		    "option -c: /bin/sh is dash, where '&>' starts the job in the background, so it runs without the lock (write '>FILE 2>&1' or '>>FILE 2>&1', or use bash -c instead of -c)%c",
@@ -165,8 +165,8 @@ check_tls(const struct config *cfg, struct fault *fault)
 	    (cfg->tls.cacert != NULL || cfg->tls.cert != NULL ||
 		cfg->tls.servername != NULL || cfg->tls.insecure))
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "the --tls options cannot be used with %s",
 		    "rediss://, sentinels:// and clusters:// use TLS",
+		    "the --tls options cannot be used with %s",
 		    cfg->endpoint.display_name);
 	return 0;
 }
@@ -225,9 +225,8 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 		set_lock_name_for_log(cfg, fault) == -1))
 		return -1;
 	if (cfg->ttl_ms == 0)
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "missing -t DUR, the time after which the lock expires if it is not renewed",
-		    "example: -t 15m");
+		return fault_set_advised(fault, FAULT_USAGE, "example: -t 15m",
+		    "missing -t DUR, the time after which the lock expires if it is not renewed");
 	if (check_token(cfg, fault) == -1 ||
 	    (cfg->verb == VERB_RUN && set_command_to_run(cfg, fault) == -1))
 		return -1;

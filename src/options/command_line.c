@@ -99,15 +99,16 @@ explain_unknown_option(const struct typed *t, struct fault *fault)
 		    "%s is not supported: rlock has to keep running to renew the lock",
 		    t->name);
 	if (t->ambiguous && advice == NULL)
-		return fault_set_advised(fault, FAULT_USAGE, "%s is ambiguous",
-		    "try 'rlock --help all'", t->name);
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "try 'rlock --help all'", "%s is ambiguous", t->name);
 	if (advice == NULL && t->is_long &&
 	    (similar = mistake_find_similar_option(SPELLING(t) + 2)) != NULL) {
 		fault_set(fault, FAULT_USAGE, 0, "unknown %s", t->name);
 		return fault_advise(fault, "did you mean --%s?", similar);
 	}
-	return fault_set_advised(fault, FAULT_USAGE, "unknown %s",
-	    advice != NULL ? advice : "try 'rlock --help all'", t->name);
+	return fault_set_advised(fault, FAULT_USAGE,
+	    advice != NULL ? advice : "try 'rlock --help all'", "unknown %s",
+	    t->name);
 }
 
 /* getopt would read "-key deploy" as the lock "ey" and the command "deploy". */
@@ -168,8 +169,8 @@ check_value(const struct typed *t, const char *value, struct fault *fault)
 	if (t->def->offset == offsetof(struct config, password_file) &&
 	    strchr(t->name, 'f') == NULL && access(value, F_OK) == -1)
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "%s is short for --password-file, and there is no such file",
 		    "put the password into a file, or into REDISCLI_AUTH",
+		    "%s is short for --password-file, and there is no such file",
 		    t->name);
 	return 0;
 }
@@ -200,8 +201,8 @@ check_help(struct config *cfg, const struct typed *t, struct fault *fault)
 	if (cfg->help_all || !is_followed_by_host(t))
 		return 0;
 	return fault_set_advised(fault, FAULT_USAGE,
-	    "%s prints the help, and takes no host",
-	    mistake_advice_for_option("--host"), t->name);
+	    mistake_advice_for_option("--host"),
+	    "%s prints the help, and takes no host", t->name);
 }
 
 /* "-j 3 --slot 1" looks as if it chose a slot, but --slot is short for --slots. */
@@ -236,8 +237,8 @@ store_option(struct config *cfg, int value, const struct typed *t, bool *given,
 		return fault_set(fault, FAULT_USAGE, 0, "%s needs a value (%s)",
 		    t->name, def->arg);
 	if (def->twice_hint != NULL && given[def - option_table])
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "%s is given twice", def->twice_hint, t->name);
+		return fault_set_advised(fault, FAULT_USAGE, def->twice_hint,
+		    "%s is given twice", t->name);
 	given[def - option_table] = true;
 	error = def->arg == NULL ? 0 : check_value(t, optarg, fault);
 	if (error == 0)
@@ -257,8 +258,8 @@ refuse_url_as_command(const char *operand, struct fault *fault)
 {
 	if (!endpoint_has_scheme(operand))
 		return 0;
-	return fault_set_advised(fault, FAULT_USAGE,
-	    "the command is the URL of a server", "write -u before it");
+	return fault_set_advised(fault, FAULT_USAGE, "write -u before it",
+	    "the command is the URL of a server");
 }
 
 /* Whether the option is a verb, such as --status: it says what rlock does instead
@@ -307,8 +308,8 @@ store_descriptor(struct config *cfg, const char *operand, struct fault *fault)
 	    (cfg->section_fd = descriptor_number(operand)) != -1)
 		return 0;
 	return fault_set_advised(fault, FAULT_USAGE,
-	    "unexpected argument '%.100s': --unlock takes one descriptor number",
 	    "for a lock taken with --acquire, use --release; for somebody else's lock, use --stop",
+	    "unexpected argument '%.100s': --unlock takes one descriptor number",
 	    password_safe_quote(operand, shown));
 }
 
@@ -332,7 +333,7 @@ store_verb_operand(struct config *cfg, const char *operand, struct fault *fault)
 	/* As a name, the URL would be printed with its password. */
 	if (endpoint_has_scheme(operand) && strchr(operand, '@') != NULL)
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "an argument is the URL of a server", "write -u before it");
+		    "write -u before it", "an argument is the URL of a server");
 	if (!has_pattern)
 		return option_value_set(cfg, option_find_short('k'), "KEY",
 		    operand, fault);
@@ -431,8 +432,8 @@ read_all_options(struct config *cfg, int argc, char **argv, bool *given,
 		cfg->wait_ms = CONFIG_FOREVER;
 	if (cfg->verb == VERB_UNLOCK && cfg->section_fd == -1)
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "--unlock needs the number of a section's descriptor",
-		    "example: rlock --unlock 9");
+		    "example: rlock --unlock 9",
+		    "--unlock needs the number of a section's descriptor");
 	if (check_options_for_verb(cfg, given, fault) == -1)
 		return -1;
 	/* A broken setting must not keep a script from ending its section. */

@@ -198,8 +198,8 @@ check_secret_setting(struct file *f, const struct setting *s, const char *name,
 
 	if (is_tls && !config_uses_tls(f->cfg))
 		return fault_set_advised(f->fault, FAULT_USAGE,
-		    "%s needs a url with TLS in this file",
-		    "rediss://, sentinels:// and clusters:// use TLS", name);
+		    "rediss://, sentinels:// and clusters:// use TLS",
+		    "%s needs a url with TLS in this file", name);
 	if (!is_tls && endpoint_is_serverless(&f->cfg->endpoint))
 		return fault_set(f->fault, FAULT_USAGE, 0,
 		    "%s cannot be used with a local: URL, since it needs a server",

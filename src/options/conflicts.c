@@ -24,8 +24,8 @@ refuse_first(const struct conflict *rows, size_t count, struct fault *fault)
 
 	for (i = 0; i < count; i++)
 		if (rows[i].applies)
-			return fault_set_advised(fault, FAULT_USAGE, "%s",
-			    rows[i].advice, rows[i].cause);
+			return fault_set_advised(fault, FAULT_USAGE,
+			    rows[i].advice, "%s", rows[i].cause);
 	return 0;
 }
 

@@ -102,8 +102,8 @@ explain_unknown_scheme(const char *text, struct fault *fault)
 		    "this is a connection string for .NET; with ssl=True write rediss://:PASSWORD@HOST:PORT, otherwise the same with redis://");
 	if (*text == '$')
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "this is not a URL, but begins with '$'",
-		    "a variable was not expanded");
+		    "a variable was not expanded",
+		    "this is not a URL, but begins with '$'");
 	if (len == 0 || len > 30 || strncmp(text + len, "://", 3) != 0)
 		return fault_set_usage(fault, "this is not a URL; " WRITE_URL);
 	return fault_set(fault, FAULT_USAGE, 0,
@@ -228,10 +228,10 @@ check_bytes(const char *text, const char *fragment, struct fault *fault)
 			what = "is a raw '#'";
 		else if (c == ' ' && text[i + strspn(text + i, " ")] == '#')
 			return fault_set_advised(fault, FAULT_USAGE,
-			    "a comment follows the URL", "remove it");
+			    "remove it", "a comment follows the URL");
 		else if (c == ' ')
 			return fault_set_advised(fault, FAULT_USAGE,
-			    "character %zu of the URL is a space", "write %20",
+			    "write %20", "character %zu of the URL is a space",
 			    i + 1);
 		else if (c < ' ' || c == 0x7f)
 			what = "is a control character";
@@ -319,9 +319,8 @@ parse_ipv6_host(struct endpoint_host *h, struct span text, struct fault *fault)
 
 	host = span_until(span_skip(text, 1), "]", &port);
 	if (port.len == 0)
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "the IPv6 address in the URL lacks its ']'",
-		    "write [::1]:PORT");
+		return fault_set_advised(fault, FAULT_USAGE, "write [::1]:PORT",
+		    "the IPv6 address in the URL lacks its ']'");
 	if (url_decode(host, &h->host, fault) == -1)
 		return -1;
 	/* A '%' (%25 in a URL) and a network interface may follow the address: its "zone" (RFC
@@ -336,8 +335,8 @@ parse_ipv6_host(struct endpoint_host *h, struct span text, struct fault *fault)
 		(zone[1] == '\0' ||
 		    zone[1 + strspn(zone + 1, HOST_BYTES)] != '\0')))
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "the text in brackets is not an IPv6 address",
-		    "examples: [::1], [fe80::1%25eth0]");
+		    "examples: [::1], [fe80::1%25eth0]",
+		    "the text in brackets is not an IPv6 address");
 	return parse_port(h, span_skip(port, 1), fault);
 }
 
@@ -355,16 +354,16 @@ parse_host(struct endpoint_host *h, struct span text, int port_default,
 	host = span_until(text, ":", &port);
 	if (span_find(span_skip(port, 1), ':') != NULL)
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "the host in the URL has several ':'",
-		    "an IPv6 address needs brackets: [::1]:PORT");
+		    "an IPv6 address needs brackets: [::1]:PORT",
+		    "the host in the URL has several ':'");
 	if (host.len == 0)
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "the URL has no host",
-		    "for a server on this host, write localhost");
+		    "for a server on this host, write localhost",
+		    "the URL has no host");
 	if (span_find(host, '$') != NULL)
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "the host in the URL has a '$'",
-		    "a variable was not expanded");
+		    "a variable was not expanded",
+		    "the host in the URL has a '$'");
 	if (url_decode(host, &h->host, fault) == -1)
 		return -1;
 	bad = h->host + strspn(h->host, HOST_BYTES);
@@ -431,8 +430,8 @@ parse_db(struct endpoint *ep, struct span value, struct fault *fault)
 		    "the database in the URL is not a number from 0 to 2147483647");
 	if (ep->db != DB_UNSET && ep->db != n)
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "the URL gives the database twice",
-		    "clients disagree on which one to use, so remove one");
+		    "clients disagree on which one to use, so remove one",
+		    "the URL gives the database twice");
 	ep->db = (int)n;
 	return 0;
 }
@@ -467,17 +466,16 @@ static int
 refuse_misplaced_at(struct fault *fault)
 {
 	return fault_set_advised(fault, FAULT_USAGE,
-	    "the URL has an '@' in the wrong place",
-	    "in a user name or password, write '@' as %40, '/' as %2F and '?' as %3F");
+	    "in a user name or password, write '@' as %40, '/' as %2F and '?' as %3F",
+	    "the URL has an '@' in the wrong place");
 }
 
 static int
 refuse_parameter(struct span name, const char *why, const char *advice,
     struct fault *fault)
 {
-	return fault_set_advised(fault, FAULT_USAGE,
-	    "the URL's parameter '%.*s' %s", advice, (int)name.len, name.at,
-	    why);
+	return fault_set_advised(fault, FAULT_USAGE, advice,
+	    "the URL's parameter '%.*s' %s", (int)name.len, name.at, why);
 }
 
 /* After a raw '?' or '&' in a password, the rest of the password looks like a
@@ -494,15 +492,15 @@ refuse_unknown(struct span name, struct span value, struct fault *fault)
 {
 	if (!can_show_name(name, value))
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "the URL has an unknown parameter",
-		    "in a password, write '&' as %26 and '?' as %3F");
+		    "in a password, write '&' as %26 and '?' as %3F",
+		    "the URL has an unknown parameter");
 	if (url_parameter_find(name) == PARAM_OTHER_TLS)
 		return refuse_parameter(name,
 		    "is a TLS setting that rlock does not support",
 		    "see the --tls options", fault);
 	return fault_set_advised(fault, FAULT_USAGE,
-	    "the URL has an unknown parameter '%.*s'",
-	    "see URLS in man rlock-servers", (int)name.len, name.at);
+	    "see URLS in man rlock-servers",
+	    "the URL has an unknown parameter '%.*s'", (int)name.len, name.at);
 }
 
 /* Handles a parameter that turns TLS, or one of its checks, on or off. */
@@ -660,8 +658,8 @@ set_parameter_up_to_ampersand(struct endpoint *ep, struct tls_wishes *wishes,
 	if (set_parameter(ep, wishes, name, value, fault) == 0)
 		return 0;
 	if (find_after_semicolon(value, PARAM_HARMLESS).len > 0)
-		fault_set_advised(fault, FAULT_USAGE,
-		    "the URL separates its parameters with ';'", "write '&'");
+		fault_set_advised(fault, FAULT_USAGE, "write '&'",
+		    "the URL separates its parameters with ';'");
 	return -1;
 }
 
@@ -751,8 +749,8 @@ parse_url_with_host(struct endpoint *ep, struct span rest, struct fault *fault)
 	rest = span_until(span_until(rest, "#", &fragment), "?", &query);
 	if (span_contains(rest, "://"))
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "the URL has a second '://'",
-		    "separate several URLs with spaces or commas");
+		    "separate several URLs with spaces or commas",
+		    "the URL has a second '://'");
 	/* go-redis has only redis:// and rediss://, and tells by parameters that
 	 * the hosts are Sentinels or a cluster. */
 	go_sentinel =
@@ -765,8 +763,8 @@ parse_url_with_host(struct endpoint *ep, struct span rest, struct fault *fault)
 		return -1;
 	if (ep->kind == ENDPOINT_TCP && is_socket_path(rest))
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "the URL has a path, but no host",
-		    "for a Unix socket, begin it with unix:// instead");
+		    "for a Unix socket, begin it with unix:// instead",
+		    "the URL has a path, but no host");
 	if (go_sentinel) {
 		ep->sentinel_user = ep->user;
 		ep->sentinel_password = ep->password;
@@ -800,8 +798,8 @@ parse_unix_url(struct endpoint *ep, struct span rest, struct fault *fault)
 	info = span_until(rest, "/", &path);
 	if (path.len == 0 || (info.len > 0 && info.at[info.len - 1] != '@'))
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "the path of the socket does not begin with '/'",
-		    "write unix:///PATH, and a '/' in a password as %2F");
+		    "write unix:///PATH, and a '/' in a password as %2F",
+		    "the path of the socket does not begin with '/'");
 	if (info.len > 0) {
 		info.len--;
 		if (parse_userinfo(ep, info, fault) == -1)
@@ -826,12 +824,12 @@ parse_local_url(struct endpoint *ep, struct span rest, struct fault *fault)
 		return 0;
 	if (rest.at[0] != '/')
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "the directory after 'local:' does not begin with '/'",
-		    "write local:/PATH, or just local:");
+		    "write local:/PATH, or just local:",
+		    "the directory after 'local:' does not begin with '/'");
 	if (span_find(rest, '?') != NULL)
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "a local: URL takes no parameters",
-		    "write a '?' in the name of the directory as %3F");
+		    "write a '?' in the name of the directory as %3F",
+		    "a local: URL takes no parameters");
 	return url_decode(rest, &ep->path, fault);
 }
 

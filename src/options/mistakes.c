@@ -140,8 +140,8 @@ mistake_explain_missing_key(char *const *command, struct fault *fault)
 
 	if (command == NULL)
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "missing -k KEY, the name of the lock",
-		    "example: rlock -k NAME ./job.sh; for more, type 'rlock --help'");
+		    "example: rlock -k NAME ./job.sh; for more, type 'rlock --help'",
+		    "missing -k KEY, the name of the lock");
 	if (is_action(command[0])) {
 		fault_set(fault, FAULT_USAGE, 0,
 		    "'%s' is taken as a command to run, without -k KEY",
@@ -158,13 +158,13 @@ mistake_explain_missing_key(char *const *command, struct fault *fault)
 		    strncmp(command[i], "--key", 5) == 0;
 	if (advice != NULL || key_follows)
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "'%s' is taken as the command, so the options end there, without -k KEY",
 		    advice != NULL ? advice :
 				     "put all options before the command",
+		    "'%s' is taken as the command, so the options end there, without -k KEY",
 		    password_safe_quote(command[0], shown));
 	return fault_set_advised(fault, FAULT_USAGE,
-	    "missing -k KEY, the name of the lock",
-	    "example: rlock -k NAME ./job.sh");
+	    "example: rlock -k NAME ./job.sh",
+	    "missing -k KEY, the name of the lock");
 }
 
 void

@@ -61,10 +61,10 @@ refuse(const char *name, const char *value, const char *why, const char *advice,
 
 	password_safe_quote(value, shown);
 	if (code == 0)
-		return fault_set_advised(fault, FAULT_USAGE, "%s: '%s' %s",
-		    advice, name, shown, why);
-	return fault_set_advised(fault, FAULT_USAGE,
-	    "%s: '%s', with the character U+%04X, %s", advice, name, shown,
+		return fault_set_advised(fault, FAULT_USAGE, advice,
+		    "%s: '%s' %s", name, shown, why);
+	return fault_set_advised(fault, FAULT_USAGE, advice,
+	    "%s: '%s', with the character U+%04X, %s", name, shown,
 	    (unsigned)code, why);
 }
 

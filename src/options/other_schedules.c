@@ -225,14 +225,14 @@ explain_longer_form(struct words *w, struct fault *why)
 			fault_advise(why, "begin with CRON_TZ=%.60s", zone);
 	} else if (isalpha((unsigned char)w->at[0][0]) && w->at[0][0] != 'H') {
 		fault_set_advised(why, FAULT_USAGE,
-		    "has a word before its five fields",
-		    "name a time zone exactly as in 'TZ=America/New_York 0 2 * * *'");
+		    "name a time zone exactly as in 'TZ=America/New_York 0 2 * * *'",
+		    "has a word before its five fields");
 	} else if (strchr("*?" SPAN_DIGITS, last[0]) == NULL &&
 	    !parse_is_one_of(last, strnlen(last, 3),
 		"mon tue wed thu fri sat sun l"))
 		fault_set_advised(why, FAULT_USAGE,
-		    "has %d words, but a schedule has 5 fields",
-		    "give only the five fields of the crontab line", w->count);
+		    "give only the five fields of the crontab line",
+		    "has %d words, but a schedule has 5 fields", w->count);
 	else {
 		fault_set(why, FAULT_USAGE, 0,
 		    "has %d fields and begins with the seconds, as in Quartz and Spring",
@@ -254,12 +254,12 @@ explain_random_time(const struct words *w, struct fault *why)
 	for (i = 0; w->count == SCHEDULE_FIELDS && i < w->count; i++) {
 		if (w->at[i][0] == 'H' && !isalpha((unsigned char)w->at[i][1]))
 			fault_set_advised(why, FAULT_USAGE,
-			    "uses Jenkins's H, so rlock cannot know the time",
-			    "write the time between two runs, such as 15m or 1d, or use fixed numbers in both places");
+			    "write the time between two runs, such as 15m or 1d, or use fixed numbers in both places",
+			    "uses Jenkins's H, so rlock cannot know the time");
 		else if (strchr(w->at[i], '~') != NULL)
 			fault_set_advised(why, FAULT_USAGE,
-			    "has a random range, so rlock cannot know the time",
-			    "write the first time of the range, and give its length as --grace");
+			    "write the first time of the range, and give its length as --grace",
+			    "has a random range, so rlock cannot know the time");
 		else
 			continue;
 		return true;
@@ -331,6 +331,6 @@ int
 other_schedule_refuse_unquoted(struct fault *fault)
 {
 	return fault_set_advised(fault, FAULT_USAGE,
-	    "option --every: the schedule has no quotes, so the shell has split it into several arguments",
-	    "put it in quotes, as in --every '0 2 * * *'");
+	    "put it in quotes, as in --every '0 2 * * *'",
+	    "option --every: the schedule has no quotes, so the shell has split it into several arguments");
 }

@@ -92,8 +92,9 @@ take_tls_path(const char **path, const char *from_url, const char *parameter,
 		return 0;
 	if (*path != NULL && !text_is_same(*path, from_url))
 		return fault_set_advised(fault, FAULT_USAGE,
+		    "remove one of them",
 		    "the URL's parameter '%s' and %s name different files",
-		    "remove one of them", parameter, option);
+		    parameter, option);
 	*path = from_url;
 	return 0;
 }
@@ -112,13 +113,13 @@ take_tls_parameters(struct config *cfg, struct fault *fault)
 			continue;
 		if (url != NULL && !is_same_tls(url, &ep->url_tls))
 			return fault_set_advised(fault, FAULT_USAGE,
-			    "the URLs have different TLS parameters",
-			    "all servers need the same ones");
+			    "all servers need the same ones",
+			    "the URLs have different TLS parameters");
 		url = &ep->url_tls;
 		if (url->verify == VERIFY_YES && cfg->tls.insecure)
 			return fault_set_advised(fault, FAULT_USAGE,
-			    "a parameter of the URL requires certificate verification, which --tls-insecure turns off",
-			    "remove --tls-insecure");
+			    "remove --tls-insecure",
+			    "a parameter of the URL requires certificate verification, which --tls-insecure turns off");
 	}
 	if (url == NULL)
 		return 0;
@@ -148,16 +149,16 @@ check_that_servers_are_independent(const struct config *cfg,
 		 * different databases, that server would vote twice unnoticed. */
 		if (config_get_server(cfg, i)->db != cfg->endpoint.db)
 			return fault_set_advised(fault, FAULT_UNFIT,
-			    "%s and %s name different databases",
 			    "use the same number for all servers",
+			    "%s and %s name different databases",
 			    cfg->endpoint.display_name,
 			    config_get_server(cfg, i)->display_name);
 		for (k = 0; k < i; k++)
 			if (strcmp(config_get_server(cfg, i)->display_name,
 				config_get_server(cfg, k)->display_name) == 0)
 				return fault_set_advised(fault, FAULT_USAGE,
-				    "%s is given twice",
 				    "the servers must be independent",
+				    "%s is given twice",
 				    config_get_server(cfg, i)->display_name);
 	}
 	return 0;

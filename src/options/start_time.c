@@ -30,9 +30,8 @@ add_candidate(struct search *s, const char *zone, const char *source,
 
 	if (!zone_is_known(zone))
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "unknown time zone '%.100s' in %s",
-		    "check the name, and that tzdata is installed", zone,
-		    source);
+		    "check the name, and that tzdata is installed",
+		    "unknown time zone '%.100s' in %s", zone, source);
 	if (schedule_find_period(s->schedule, zone, s->at_ms, &c->period) == -1)
 		return fault_set_usage(fault, "no date matches this schedule");
 	c->zone = zone;

@@ -321,21 +321,21 @@ mark_check_descriptor(int number, struct fault *fault)
 		what = "on a network file system";
 	else if (!process_table_is_available())
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "a section needs /proc to find its processes",
-		    "mount it, or give rlock a command to run");
+		    "mount it, or give rlock a command to run",
+		    "a section needs /proc to find its processes");
 	else
 		return 0;
 	return fault_set_advised(fault, FAULT_USAGE,
-	    "descriptor %d is %s, which cannot hold a section",
-	    "open a local file, as in 'exec 9>/tmp/NAME.lock'", number, what);
+	    "open a local file, as in 'exec 9>/tmp/NAME.lock'",
+	    "descriptor %d is %s, which cannot hold a section", number, what);
 }
 
 static int
 refuse_system(const char *what, struct fault *fault)
 {
 	return fault_set_advised(fault, FAULT_USAGE,
-	    "a section cannot work on this system: %s, as in gVisor and in Linux before 4.1",
 	    "give rlock the script as its command: rlock -k KEY ./script",
+	    "a section cannot work on this system: %s, as in gVisor and in Linux before 4.1",
 	    what);
 }
 
@@ -349,9 +349,9 @@ explain_refused_lock(int number, struct fault *fault)
 	if (errno == ENOLCK)
 		return refuse_system("the kernel cannot lock this file", fault);
 	if (errno == EAGAIN)
-		return fault_set_advised(fault, FAULT_USAGE,
+		return fault_set_advised(fault, FAULT_USAGE, "use another file",
 		    "another program has locked the file on descriptor %d with fcntl(2)",
-		    "use another file", number);
+		    number);
 	return fault_set(fault, FAULT_USAGE, errno,
 	    "cannot lock the file on descriptor %d", number);
 }

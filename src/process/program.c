@@ -85,8 +85,9 @@ program_explain_missing(const char *name, struct fault *fault)
 		return false;
 	if (is_crlf_script(line))
 		fault_set_advised(fault, FAULT_NOENT,
+		    "convert it with dos2unix",
 		    "can't run %.200s: it has Windows line endings, so the interpreter's name ends in a carriage return",
-		    "convert it with dos2unix", name);
+		    name);
 	else if (strncmp(line, "#!", 2) == 0) {
 		interpreter += strspn(interpreter, " \t");
 		fault_set(fault, FAULT_NOENT, 0,
@@ -94,7 +95,8 @@ program_explain_missing(const char *name, struct fault *fault)
 		    name, (int)strcspn(interpreter, " \t\n"), interpreter);
 	} else
 		fault_set_advised(fault, FAULT_NOENT,
+		    "was it built for another system?",
 		    "can't run %.200s: it exists, but its loader was not found",
-		    "was it built for another system?", name);
+		    name);
 	return true;
 }

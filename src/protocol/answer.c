@@ -225,17 +225,17 @@ answer_set_refusal(struct answer *answer, const struct lock *lock,
 	answer->final = true;
 	if (code == REFUSAL_OTHER_KIND)
 		fault_set_advised(&answer->fault, FAULT_UNFIT,
-		    "already in use %s; cannot take it with %s",
 		    "choose another KEY",
+		    "already in use %s; cannot take it with %s",
 		    describe_kind(held, held_as, sizeof(held_as)),
 		    describe_option_for_kind(lock->spec.kind, wanted,
 			sizeof(wanted)));
 	else
 		fault_set_advised(&answer->fault, FAULT_USAGE,
-		    "deadlock: this command is already running under this lock, taken %s, and is now asking for it with %s",
 		    lock->spec.kind.mode == MODE_SLOTS ?
 			"choose another KEY, or use more slots" :
 			"choose another KEY, or take the lock with -x from the start",
+		    "deadlock: this command is already running under this lock, taken %s, and is now asking for it with %s",
 		    describe_kind(held, held_as, sizeof(held_as)),
 		    describe_option_for_kind(lock->spec.kind, wanted,
 			sizeof(wanted)));
@@ -253,15 +253,16 @@ read_refusal(const struct lock *lock, enum refusal code, const char *detail,
 	answer->final = true;
 	if (code == REFUSAL_CLOCK_AHEAD)
 		fault_set_advised(&answer->fault, FAULT_UNFIT,
-		    "the clock of this host is ahead: by the server's clock, this run is not due for another %lld s",
 		    "correct one of the clocks",
+		    "the clock of this host is ahead: by the server's clock, this run is not due for another %lld s",
 		    (long long)parse_digits(detail, strlen(detail), 0,
 			INT64_MAX) /
 			1000);
 	else
 		fault_set_advised(&answer->fault, FAULT_UNFIT,
+		    "choose another -k or --prefix",
 		    "the key %s on the server is not a lock, and was not touched",
-		    "choose another -k or --prefix", detail);
+		    detail);
 }
 
 /* Read {DONE, marker, attempts, warns, time, zone}.  The last four values are optional. */

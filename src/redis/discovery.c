@@ -110,8 +110,8 @@ give_up_host(struct asked_host *a, const struct fault *why)
 	 * password" from another host. */
 	if (why->code != FAULT_UNAVAILABLE || d->fault.code == FAULT_NONE ||
 	    d->fault.code == FAULT_UNAVAILABLE)
-		fault_set_advised(&d->fault, why->code,
-		    "server %.100s:%d: %.260s", why->advice, a->endpoint.host,
+		fault_set_advised(&d->fault, why->code, why->advice,
+		    "server %.100s:%d: %.260s", a->endpoint.host,
 		    a->endpoint.port, why->cause);
 	ask_next_host_soon(d);
 }

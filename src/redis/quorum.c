@@ -524,8 +524,8 @@ explain_same_server(const struct quorum *q, struct fault *fault)
 
 	if (!q->was_redirected) {
 		fault_set_advised(fault, FAULT_UNFIT,
-		    "this is the same server as another one in the list",
-		    "the servers must be independent");
+		    "the servers must be independent",
+		    "this is the same server as another one in the list");
 		return;
 	}
 

@@ -334,8 +334,9 @@ sentinel_on_login(void *arg, struct conn *c, const struct fault *why)
 	/* Replace the advice, which is about the server's password, not the Sentinel's. */
 	fault = *why;
 	if (why->advice[0] != '\0')
-		fault_set_advised(&fault, why->code, "%s",
-		    "see ?sentinel-password-file=FILE in the URL", why->cause);
+		fault_set_advised(&fault, why->code,
+		    "see ?sentinel-password-file=FILE in the URL", "%s",
+		    why->cause);
 	drop_connection(arg, &fault);
 }
 

@@ -667,8 +667,8 @@ guess_unknown_command(struct server *s, const struct conn *c,
 		fault->retry = RETRY_NOW;
 	} else if (s->proxy.without_name && is_asking(s) && s->command != NULL)
 		fault_set_advised(fault, FAULT_UNFIT,
-		    "%s: the server closes the connection when it receives %s",
 		    "is it a proxy that lacks this command?",
+		    "%s: the server closes the connection when it receives %s",
 		    s->endpoint->display_name, s->command[0]);
 	else {
 		s->proxy.without_multi = false;

@@ -368,8 +368,8 @@ void
 tls_fail_as_plain(struct tls *t)
 {
 	fault_set_advised(&t->fault, FAULT_SETUP,
-	    "the server does not speak TLS on this port",
-	    "without TLS, use redis://, sentinel:// or cluster://");
+	    "without TLS, use redis://, sentinel:// or cluster://",
+	    "the server does not speak TLS on this port");
 }
 
 /* The server has asked for a client certificate, and then ended the connection
@@ -379,8 +379,8 @@ fail_for_client_certificate(struct tls *t, const char *how)
 {
 	if (shared.identity.cert == NULL)
 		fault_set_advised(&t->fault, FAULT_SETUP,
-		    "TLS: the server requires a client certificate: %s",
-		    "use --tls-cert and --tls-key", how);
+		    "use --tls-cert and --tls-key",
+		    "TLS: the server requires a client certificate: %s", how);
 	else
 		fault_set(&t->fault, FAULT_SETUP, 0,
 		    "TLS: the server has refused the certificate of --tls-cert: %s",

@@ -68,7 +68,7 @@ int
 tls_file_fault(const struct tls_file *f, const char *why, const char *advice,
     struct fault *fault)
 {
-	return fault_set_advised(fault, FAULT_USAGE, "%s: '%.200s': %s", advice,
+	return fault_set_advised(fault, FAULT_USAGE, advice, "%s: '%.200s': %s",
 	    f->option, f->path, why);
 }
 

@@ -113,8 +113,8 @@ check_script_can_be_stopped(const struct config *cfg,
 	/* The kernel lets nobody in a container kill its first process. */
 	else if (mark_is_in_process(&s->mark, 1))
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "the script is process 1, which rlock could not stop if the lock were lost",
-		    "give rlock the script as its command, or start the container with --init");
+		    "give rlock the script as its command, or start the container with --init",
+		    "the script is process 1, which rlock could not stop if the lock were lost");
 	return 0;
 }
 

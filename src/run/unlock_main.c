@@ -101,9 +101,8 @@ unlock_main(const struct config *cfg, struct outcome *o)
 
 	if (fcntl(cfg->section_fd, F_GETFD) == -1)
 		return fault_set_advised(&o->fault, FAULT_USAGE,
-		    "descriptor %d is not open",
 		    "call --unlock before the descriptor is closed",
-		    cfg->section_fd);
+		    "descriptor %d is not open", cfg->section_fd);
 	if (process_table_is_available())
 		mark_list_add(&marks, getpid(), cfg->section_fd);
 	if ((endings = calloc(marks.count + 1, sizeof(*endings))) == NULL) {

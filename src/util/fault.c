@@ -40,12 +40,12 @@ fault_set(struct fault *fault, enum fault_code code, int err, const char *fmt,
 }
 
 int
-fault_set_advised(struct fault *fault, enum fault_code code, const char *fmt,
-    const char *advice, ...)
+fault_set_advised(struct fault *fault, enum fault_code code, const char *advice,
+    const char *fmt, ...)
 {
 	va_list ap;
 
-	va_start(ap, advice);
+	va_start(ap, fmt);
 	set_cause(fault, code, 0, fmt, ap);
 	va_end(ap);
 	return advice == NULL ? -1 : fault_advise(fault, "%s", advice);

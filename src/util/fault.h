@@ -62,8 +62,8 @@ int fault_set(struct fault *fault, enum fault_code code, int err,
     const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 
 /* Like fault_set without err.  `advice` is not a format, and may be NULL. */
-int fault_set_advised(struct fault *fault, enum fault_code code, const char *fmt,
-    const char *advice, ...) __attribute__((format(printf, 3, 5)));
+int fault_set_advised(struct fault *fault, enum fault_code code, const char *advice,
+    const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 
 /* Adds advice to what *fault already has.  Always returns -1. */
 int fault_advise(struct fault *fault, const char *fmt, ...)

@@ -23,8 +23,8 @@
 static int
 refuse_as_no_duration(struct fault *why)
 {
-	return fault_set_advised(why, FAULT_USAGE, "is not a duration",
-	    "examples: 30, 500ms, 10m, 1d");
+	return fault_set_advised(why, FAULT_USAGE,
+	    "examples: 30, 500ms, 10m, 1d", "is not a duration");
 }
 
 /* The units of Go and of systemd, and their usual plurals.  Go takes both the
@@ -181,32 +181,32 @@ add_parts(const char *text, struct sum *sum, struct fault *why)
 			return refuse_as_no_duration(why);
 		if (*text == ',' && count_leading_digits(text + 1) > 0)
 			return fault_set_advised(why, FAULT_USAGE,
-			    "has a comma, which could separate decimals or thousands",
-			    "write 1.5 or 1500");
+			    "write 1.5 or 1500",
+			    "has a comma, which could separate decimals or thousands");
 		if (*text == ':' && count_leading_digits(text + 1) > 0)
 			return fault_set_advised(why, FAULT_USAGE,
-			    "has a colon, but no units",
-			    "write 1h30m or 1m30s");
+			    "write 1h30m or 1m30s",
+			    "has a colon, but no units");
 		/* For systemd, the 30 in "1h 30" is seconds.  For people, it is
 		 * minutes. */
 		if (*text == '\0' && !first)
 			return fault_set_advised(why, FAULT_USAGE,
-			    "has no unit after its last number",
-			    "example: 1h30m");
+			    "example: 1h30m",
+			    "has no unit after its last number");
 		len = strspn(text, " \t");
 		unit = *text == '\0' ? SECOND : 0;
 		text += len;
 		len = strcspn(text, "0123456789., \t");
 		if (len == 1 && *text == 'M')
 			return fault_set_advised(why, FAULT_USAGE,
-			    "has the unit M, which could mean minutes or months",
-			    "write m for minutes");
+			    "write m for minutes",
+			    "has the unit M, which could mean minutes or months");
 		if (unit == 0 && (unit = get_unit_ns(text, len)) <= 0)
 			return unit != VARIES ?
 			    refuse_as_no_duration(why) :
 			    fault_set_advised(why, FAULT_USAGE,
-				"has months or years, whose length varies",
-				"write days: 30d");
+				"write days: 30d",
+				"has months or years, whose length varies");
 		add_part(sum, &d, unit);
 		text += len;
 	}
@@ -240,8 +240,8 @@ add_iso_parts(const char *text, struct sum *sum, struct fault *why)
 		else if (strspn(d.whole, "0") < d.whole_len ||
 		    strspn(d.fraction, "0") < d.fraction_len)
 			return fault_set_advised(why, FAULT_USAGE,
-			    "has months or years, whose length varies",
-			    "for five minutes, write PT5M");
+			    "for five minutes, write PT5M",
+			    "has months or years, whose length varies");
 	} while (*text != '\0');
 	return 0;
 }

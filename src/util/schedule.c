@@ -280,8 +280,8 @@ read_fields(struct schedule *s, const char *text, struct fault *fault)
 	}
 	if (i != SCHEDULE_FIELDS)
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "a schedule has 5 fields, not %d",
-		    "quote all of them, as in '0 2 * * *'", i);
+		    "quote all of them, as in '0 2 * * *'",
+		    "a schedule has 5 fields, not %d", i);
 	for (i = 0; i < SCHEDULE_FIELDS; i++) {
 		if (read_field(&fields[i], word[i], &s->sets[i], fault) == -1)
 			return -1;
