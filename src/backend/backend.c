@@ -15,8 +15,7 @@ backend_free(struct backend *b)
 }
 
 void
-backend_set_handlers(struct backend *b, const struct backend_handlers *handlers,
-    void *arg)
+backend_set_handlers(struct backend *b, const struct backend_handlers *handlers, void *arg)
 {
 	backend_cancel(b);
 	b->handlers = handlers;
@@ -24,8 +23,7 @@ backend_set_handlers(struct backend *b, const struct backend_handlers *handlers,
 }
 
 void
-backend_ask(struct backend *b, const struct question *q, int64_t limit_ms,
-    bool covers_connect)
+backend_ask(struct backend *b, const struct question *q, int64_t limit_ms, bool covers_connect)
 {
 	if (b->type->ask_one != NULL)
 		b->type->ask_one(b, q, limit_ms, covers_connect);
@@ -34,22 +32,20 @@ backend_ask(struct backend *b, const struct question *q, int64_t limit_ms,
 }
 
 void
-backend_ask_about_locks(struct backend *b, const struct question *q,
-    size_t count, int64_t limit_ms)
+backend_ask_about_locks(struct backend *b, const struct question *q, size_t count, int64_t limit_ms)
 {
 	b->type->ask(b, q, count, limit_ms);
 }
 
 void
-backend_command(struct backend *b, struct lock *lock, const char *const *words,
-    int64_t limit_ms, bool covers_connect)
+backend_command(struct backend *b, struct lock *lock, const char *const *words, int64_t limit_ms,
+    bool covers_connect)
 {
 	b->type->command(b, lock, words, limit_ms, covers_connect);
 }
 
 int
-backend_list(struct backend *b, const char *pattern, struct buf *names,
-    struct fault *fault)
+backend_list(struct backend *b, const char *pattern, struct buf *names, struct fault *fault)
 {
 	return b->type->list(b, pattern, names, fault);
 }
@@ -77,8 +73,7 @@ backend_revoke(struct backend *b, struct lock *lock)
 }
 
 void
-backend_abandon(struct backend *b, struct lock *lock,
-    const struct release_args *args)
+backend_abandon(struct backend *b, struct lock *lock, const struct release_args *args)
 {
 	const struct question release = { LOCK_RELEASE, lock, .release = args };
 
@@ -93,9 +88,9 @@ backend_abandon(struct backend *b, struct lock *lock,
 struct contact
 backend_contact(const struct backend *b)
 {
-	struct contact contact = { .has_sent = true,
-		.login_answered = true,
-		.delay = "no answer in time" };
+	struct contact contact = {
+		.has_sent = true, .login_answered = true, .delay = "no answer in time"
+	};
 
 	if (b->type->describe != NULL)
 		b->type->describe(b, &contact);

@@ -34,8 +34,7 @@ print_tokens(const struct acquire *a)
 	int i, status;
 
 	for (i = 0; (lock = locks_nth_in_name_order(a->locks, i)) != NULL; i++)
-		buf_printf(&tokens, "%s%s", i > 0 ? " " : "",
-		    lock->grant.token);
+		buf_printf(&tokens, "%s%s", i > 0 ? " " : "", lock->grant.token);
 	if (buf_to_string(&tokens) == NULL)
 		status = fault_set_no_memory(&a->outcome->fault);
 	else
@@ -54,8 +53,7 @@ acquire_check_caller(void *arg)
 
 	if (getppid() != a->caller)
 		locks_handle_signal(a->locks, SIGHUP);
-	loop_timer_set(locks_loop(a->locks), &a->caller_timer,
-	    system_now_plus(CHECK_CALLER_MS));
+	loop_timer_set(locks_loop(a->locks), &a->caller_timer, system_now_plus(CHECK_CALLER_MS));
 }
 
 static void
@@ -102,8 +100,7 @@ cmd_acquire(const struct config *cfg, struct outcome *o)
 	struct acquire a = { .cfg = cfg, .outcome = o, .caller = getppid() };
 
 	if ((a.locks = locks_new(cfg, NULL, NULL, o, &handlers, &a)) != NULL) {
-		loop_set_signal_handler(locks_loop(a.locks), acquire_on_signal,
-		    &a);
+		loop_set_signal_handler(locks_loop(a.locks), acquire_on_signal, &a);
 		loop_timer_init(&a.caller_timer, acquire_check_caller, &a);
 		locks_start_acquiring(a.locks);
 		acquire_check_caller(&a);

@@ -23,9 +23,9 @@
  * server on which the process held it. */
 struct former_holder {
 	char token[TOKEN_MAX]; /* the holder's token, cut if it does not fit */
-	int server; /* where it held the lock: an index into the list of URLs */
-	bool notified; /* the server has closed a connection of this process */
-	bool printed;  /* --break has already shown this holder to the user */
+	int server;	       /* where it held the lock: an index into the list of URLs */
+	bool notified;	       /* the server has closed a connection of this process */
+	bool printed;	       /* --break has already shown this holder to the user */
 };
 
 struct breaking {
@@ -39,8 +39,7 @@ struct breaking {
 /* Add the holders whose lock was broken on this server to b->former_holders.  The reply of
  * break.lua contains their tokens, from index 2 on. */
 static int
-add_former_holders(struct breaking *b, const struct reply *reply,
-    struct fault *fault)
+add_former_holders(struct breaking *b, const struct reply *reply, struct fault *fault)
 {
 	size_t i, len, count = reply_count(reply);
 	struct former_holder *h;
@@ -76,10 +75,8 @@ break_on_answer(void *arg, const struct answer *answer)
 	switch (reply_int(reply_at(reply, 0), -1)) {
 	case VERDICT_OK:
 		if (answer_read_notify_error(reply_at(reply, 1), &not_notified))
-			message_waiter_not_notified(&b->query.cfg->log,
-			    &not_notified);
-		b->ended_hold_back =
-		    b->ended_hold_back || reply_count(reply) == 2;
+			message_waiter_not_notified(&b->query.cfg->log, &not_notified);
+		b->ended_hold_back = b->ended_hold_back || reply_count(reply) == 2;
 		return add_former_holders(b, reply, fault);
 	case VERDICT_FREE:
 		return 0;
@@ -97,8 +94,7 @@ break_on_answer(void *arg, const struct answer *answer)
 static int
 break_on_server(struct breaking *b)
 {
-	struct question question = { .op = LOCK_BREAK,
-		.lock = &b->query.client.lock };
+	struct question question = { .op = LOCK_BREAK, .lock = &b->query.client.lock };
 	char only[TOKEN_MAX];
 
 	while (query_ask(&b->query, &question, break_on_answer, b) == 0) {
@@ -136,12 +132,10 @@ print_former_holder(const struct log *log, const struct former_holder *h)
 
 	holder_text_describe(h->token, len, who, sizeof(who));
 	if (!token_is_valid(h->token, len))
-		log_say(log, LOG_LEVEL_NORMAL, "lock broken; it was held by %s",
-		    who);
+		log_say(log, LOG_LEVEL_NORMAL, "lock broken; it was held by %s", who);
 	else if (h->notified)
 		log_say(log, LOG_LEVEL_NORMAL,
-		    "lock broken; it was held by %s, who has been notified",
-		    who);
+		    "lock broken; it was held by %s, who has been notified", who);
 	else
 		log_say(log, LOG_LEVEL_NORMAL,
 		    "lock broken; it was held by %s, who will notice at the next renewal or release",
@@ -153,8 +147,7 @@ print_former_holder(const struct log *log, const struct former_holder *h)
 static void
 print_former_holders(struct breaking *b)
 {
-	struct former_holder *h = b->former_holders, *end = h + b->count,
-			     *other;
+	struct former_holder *h = b->former_holders, *end = h + b->count, *other;
 
 	for (; h < end; h++) {
 		if (h->printed)
@@ -177,8 +170,7 @@ cmd_break(const struct config *cfg, struct outcome *o)
 
 	for (i = 0; i < cfg->server_count && o->signal == 0; i++) {
 		b.server = i;
-		if ((status = query_open(&b.query, cfg,
-			 config_get_server(cfg, i), o)) == 0)
+		if ((status = query_open(&b.query, cfg, config_get_server(cfg, i), o)) == 0)
 			status = break_on_server(&b);
 		query_close(&b.query);
 		if (status == 0) {
@@ -187,17 +179,14 @@ cmd_break(const struct config *cfg, struct outcome *o)
 		}
 		last_error = o->fault;
 		if (o->signal == 0 && cfg->server_count > 1)
-			message_server_left_out(&cfg->log,
-			    FAULT_TEXT(&o->fault));
+			message_server_left_out(&cfg->log, FAULT_TEXT(&o->fault));
 	}
 	/* Notify the holders only after all servers were asked, because a notified holder renews at
 	 * once.  It could otherwise renew on the servers that have not been asked yet, and then
 	 * acquire the lock again on those where it is already broken. */
-	for (i = 0; i < cfg->server_count && b.count > 0 && o->signal == 0;
-	     i++) {
+	for (i = 0; i < cfg->server_count && b.count > 0 && o->signal == 0; i++) {
 		b.server = i;
-		if (query_open(&b.query, cfg, config_get_server(cfg, i), o) ==
-		    0)
+		if (query_open(&b.query, cfg, config_get_server(cfg, i), o) == 0)
 			disconnect_former_holders(&b);
 		query_close(&b.query);
 	}

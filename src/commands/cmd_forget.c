@@ -14,8 +14,7 @@
 static int
 delete_job_keys(struct query *q)
 {
-	const struct question question = { .op = LOCK_FORGET,
-		.lock = &q->client.lock };
+	const struct question question = { .op = LOCK_FORGET, .lock = &q->client.lock };
 
 	if (query_ask(q, &question, NULL, NULL) == -1)
 		return -1;

@@ -41,14 +41,11 @@ struct listing {
 static int
 print_if_long(struct listing *list)
 {
-	return list->text.len < PRINT_MIN_BYTES ?
-	    0 :
-	    query_print(&list->query, &list->text);
+	return list->text.len < PRINT_MIN_BYTES ? 0 : query_print(&list->query, &list->text);
 }
 
 static void
-warn_about_two_schedules(const struct listing *list, const char *key,
-    const struct job *job)
+warn_about_two_schedules(const struct listing *list, const char *key, const struct job *job)
 {
 	struct log log = list->cfg->log;
 	char text[JOB_TEXT_MAX];
@@ -66,16 +63,16 @@ static bool
 belongs_in_list(const struct listing *list, const struct lock_status *s)
 {
 	if (s->mode == LOCK_STATUS_FREE)
-		return s->run_count > 0 || s->job.every_ms > 0 ||
-		    s->held_back_ms > 0 || s->waiting > 0;
+		return s->run_count > 0 || s->job.every_ms > 0 || s->held_back_ms > 0 ||
+		    s->waiting > 0;
 	return s->mode != LOCK_STATUS_FOREIGN || list->cfg->prefix[0] != '\0' ||
 	    strcmp(s->type, "string") == 0;
 }
 
 /* --list: print a line for this lock. */
 static int
-print_lock_if_listed(void *arg, const struct find_locks_facts *facts,
-    const char *key, const struct lock_status *s)
+print_lock_if_listed(void *arg, const struct find_locks_facts *facts, const char *key,
+    const struct lock_status *s)
 {
 	struct listing *list = arg;
 
@@ -87,9 +84,9 @@ print_lock_if_listed(void *arg, const struct find_locks_facts *facts,
 		status_text_put_json(&list->text, key, s);
 	else {
 		if (list->table.row_count == 0)
-			list->table = status_tables_list(screen_of_stdout(),
-			    facts->width, facts->has_jobs, facts->has_runs,
-			    list->query.client.backend->type->expires);
+			list->table =
+			    status_tables_list(screen_of_stdout(), facts->width, facts->has_jobs,
+				facts->has_runs, list->query.client.backend->type->expires);
 		status_tables_add_lock(&list->table, &list->text, key, s);
 		warn_about_two_schedules(list, key, &s->job);
 	}
@@ -109,8 +106,8 @@ note_job(struct listing *list, const char *key)
 
 /* --overdue: print a line for this job if it is overdue. */
 static int
-print_job_if_overdue(void *arg, const struct find_locks_facts *facts,
-    const char *key, const struct lock_status *s)
+print_job_if_overdue(void *arg, const struct find_locks_facts *facts, const char *key,
+    const struct lock_status *s)
 {
 	struct listing *list = arg;
 
@@ -125,8 +122,7 @@ print_job_if_overdue(void *arg, const struct find_locks_facts *facts,
 		status_text_put_overdue_json(&list->text, key, s);
 	else {
 		if (list->table.row_count == 0)
-			list->table = status_tables_overdue(screen_of_stdout(),
-			    facts->width);
+			list->table = status_tables_overdue(screen_of_stdout(), facts->width);
 		status_tables_add_overdue(&list->table, &list->text, key, s);
 	}
 	return print_if_long(list);
@@ -158,12 +154,10 @@ list_overdue(struct listing *list)
 {
 	int status;
 
-	list->has_job =
-	    calloc(list->cfg->pattern_count + 1, sizeof(*list->has_job));
+	list->has_job = calloc(list->cfg->pattern_count + 1, sizeof(*list->has_job));
 	if (list->has_job == NULL)
 		return fault_set_no_memory(&list->outcome->fault);
-	if ((status = find_locks(&list->query, false, print_job_if_overdue,
-		 list)) == 0)
+	if ((status = find_locks(&list->query, false, print_job_if_overdue, list)) == 0)
 		report_missing_jobs(list);
 	free(list->has_job);
 	return status;
@@ -201,8 +195,7 @@ list_all(struct listing *list)
 		return status;
 	if (file_replace(file, &list->text) == -1)
 		return fault_set(&list->outcome->fault, FAULT_SYSTEM, 0,
-		    "could not write the metrics to %s: %s", file,
-		    file_error_text(errno));
+		    "could not write the metrics to %s: %s", file, file_error_text(errno));
 	buf_free(&list->text);
 	return 0;
 }

@@ -16,10 +16,9 @@
 static int
 renew_or_release(struct query *q, struct outcome *o)
 {
-	const struct question question = {
-		.op = q->cfg->verb == VERB_RENEW ? LOCK_RENEW : LOCK_RELEASE,
-		.lock = &q->client.lock
-	};
+	const struct question question = { .op = q->cfg->verb == VERB_RENEW ? LOCK_RENEW :
+									      LOCK_RELEASE,
+		.lock = &q->client.lock };
 	const struct answer *answer = &q->answer;
 	struct outage *outage = &q->client.outage;
 
@@ -35,11 +34,9 @@ renew_or_release(struct query *q, struct outcome *o)
 	o->kind = OUTCOME_RAN;
 	if (answer->verdict == VERDICT_OK ||
 	    (question.op == LOCK_RELEASE &&
-		!outage_release_shows_loss(outage, question.lock, &q->release,
-		    answer->verdict))) {
+		!outage_release_shows_loss(outage, question.lock, &q->release, answer->verdict))) {
 		if (answer->not_notified)
-			message_waiter_not_notified(&q->client.log,
-			    &answer->fault);
+			message_waiter_not_notified(&q->client.log, &answer->fault);
 	} else if (answer->verdict == VERDICT_HELD) {
 		o->kind = OUTCOME_LOST;
 		message_not_held(&q->client.log, &o->fault, answer->holder);
@@ -63,8 +60,8 @@ explain_failed_release(const struct config *cfg, struct fault *fault)
 }
 
 static int
-renew_or_release_key(const struct config *cfg, const char *key,
-    int64_t waits_until, struct outcome *o)
+renew_or_release_key(const struct config *cfg, const char *key, int64_t waits_until,
+    struct outcome *o)
 {
 	struct query q;
 	struct lock *lock = &q.client.lock;
@@ -72,8 +69,7 @@ renew_or_release_key(const struct config *cfg, const char *key,
 
 	if (status == 0) {
 		q.waits_until = waits_until;
-		token_choose(cfg->token, lock->spec.keys.lock,
-		    lock->grant.token);
+		token_choose(cfg->token, lock->spec.keys.lock, lock->grant.token);
 		/* The token does not tell which slot of -j its holder has, or whether nested runs
 		 * share the lock.  So let the server search for the slot, and assume nested runs:
 		 * the script for them also works if there are none. */
@@ -97,11 +93,8 @@ cmd_renew_release(const struct config *cfg, struct outcome *o)
 	/* Each lock is tried, even if another has failed.  The worst outcome counts. */
 	for (i = 0; i < cfg->key_count && o->signal == 0; i++) {
 		exit_status_init_outcome(&one);
-		status = renew_or_release_key(cfg, config_get_key(cfg, i),
-		    waits_until, &one);
-		if (i == 0 ||
-		    exit_status_of_outcome(&one, cfg) >
-			exit_status_of_outcome(o, cfg)) {
+		status = renew_or_release_key(cfg, config_get_key(cfg, i), waits_until, &one);
+		if (i == 0 || exit_status_of_outcome(&one, cfg) > exit_status_of_outcome(o, cfg)) {
 			*o = one;
 			result = status;
 		}

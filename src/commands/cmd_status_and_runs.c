@@ -38,12 +38,11 @@ hint_at_mistaken_name(const struct config *cfg)
 
 	if (strchr(name, '*') != NULL)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
-		    "--status takes a name, not a pattern (try --list '%.200s')",
-		    name);
+		    "--status takes a name, not a pattern (try --list '%.200s')", name);
 	else if (name != cfg->key)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
-		    "rlock adds the prefix '%.50s' itself (try --status '%.200s')",
-		    cfg->prefix, name);
+		    "rlock adds the prefix '%.50s' itself (try --status '%.200s')", cfg->prefix,
+		    name);
 }
 
 /* --status: print the status of the lock, and set the exit status. */
@@ -69,8 +68,7 @@ print_status(void *arg, const struct answer *answer)
 }
 
 static void
-put_run(struct buf *out, const struct config *cfg, struct table *table,
-    const struct job_run *run)
+put_run(struct buf *out, const struct config *cfg, struct table *table, const struct job_run *run)
 {
 	if (cfg->json)
 		status_text_put_run_json(out, cfg->key, run);

@@ -52,8 +52,7 @@ struct stopping {
 };
 
 static void
-say_about(const struct stopping *s, enum log_level level, const char *token,
-    const char *what)
+say_about(const struct stopping *s, enum log_level level, const char *token, const char *what)
 {
 	char who[400];
 
@@ -65,8 +64,8 @@ static void
 note_retaker(struct stopping *s, const struct answer *answer)
 {
 	if (answer->status.retakes)
-		s->retaker_expires_at = system_time_plus(answer->sent_at,
-		    MAX(answer->status.left_ms, 0));
+		s->retaker_expires_at =
+		    system_time_plus(answer->sent_at, MAX(answer->status.left_ms, 0));
 	outage_note_lease(&s->query.client.outage);
 }
 
@@ -81,8 +80,7 @@ note_holders(void *arg, const struct answer *answer)
 
 	if (status->mode == LOCK_STATUS_FOREIGN && status->holder_count == 0)
 		return fault_set(&s->outcome->fault, FAULT_UNFIT, 0,
-		    "the key on the server is not a lock (Redis type: %s)",
-		    status->type);
+		    "the key on the server is not a lock (Redis type: %s)", status->type);
 	if ((s->targets = calloc(status->holder_count + 1, sizeof(*t))) == NULL)
 		return fault_set_no_memory(&s->outcome->fault);
 	s->is_only_min_hold = lock_status_is_only_min_hold(status);
@@ -93,8 +91,7 @@ note_holders(void *arg, const struct answer *answer)
 			t = &s->targets[s->count++];
 			memcpy(t->token, h->token, sizeof(t->token));
 			t->left_ms = h->left_ms;
-			t->had_step = lock_status_next_step(status, h->token,
-					  NULL) != NULL;
+			t->had_step = lock_status_next_step(status, h->token, NULL) != NULL;
 		} else if (!token_is_placeholder(h->token, strlen(h->token))) {
 			s->has_others = true;
 			say_about(s, LOG_LEVEL_NORMAL, h->token,
@@ -121,8 +118,7 @@ report_missing_holder(struct stopping *s, const struct target *t)
 
 /* Returns whether t still has a command to wait for.  If not, prints the reason. */
 static bool
-is_running(struct stopping *s, struct target *t,
-    const struct lock_status *status)
+is_running(struct stopping *s, struct target *t, const struct lock_status *status)
 {
 	bool has_step = lock_status_next_step(status, t->token, NULL) != NULL;
 
@@ -163,8 +159,7 @@ drop_ended_holders(void *arg, const struct answer *answer)
 static int
 ask_for_status(struct stopping *s, query_fn fn)
 {
-	const struct question question = { .op = LOCK_STATUS,
-		.lock = &s->query.client.lock };
+	const struct question question = { .op = LOCK_STATUS, .lock = &s->query.client.lock };
 
 	return query_ask(&s->query, &question, fn, s);
 }
@@ -182,9 +177,8 @@ notify_holders(struct stopping *s, struct query *q)
 		s->all_notified = s->all_notified && notified;
 		if (!s->has_nudged && (t->had_step || token_can_stop(t->token)))
 			say_about(s, LOG_LEVEL_VERBOSE, t->token,
-			    notified ?
-				"was asked to stop, and has been notified" :
-				"was asked to stop, and will notice at the next renewal");
+			    notified ? "was asked to stop, and has been notified" :
+				       "was asked to stop, and will notice at the next renewal");
 	}
 	nudge_destroy(&nudge);
 }
@@ -195,10 +189,8 @@ ask_on_server(struct stopping *s, int server, bool nudges)
 	const struct target *t;
 	struct query q;
 	struct stop_args args = { .who = s->who };
-	const struct question question = { LOCK_STOP, &q.client.lock,
-		.stop = &args };
-	int status = query_open(&q, s->cfg, config_get_server(s->cfg, server),
-	    s->outcome);
+	const struct question question = { LOCK_STOP, &q.client.lock, .stop = &args };
+	int status = query_open(&q, s->cfg, config_get_server(s->cfg, server), s->outcome);
 
 	for (t = s->targets; status == 0 && t < s->targets + s->count; t++) {
 		args.holder = t->token;
@@ -244,12 +236,10 @@ ask_holders(struct stopping *s)
 	int64_t failures = 0;
 
 	while (ask_majority(s) == -1) {
-		if (s->outcome->signal != 0 ||
-		    s->outcome->fault.retry == RETRY_NEVER ||
+		if (s->outcome->signal != 0 || s->outcome->fault.retry == RETRY_NEVER ||
 		    system_now() >= s->query.waits_until)
 			return -1;
-		query_pause(&s->query,
-		    system_now_plus(backoff_connect_pause_ms(++failures)));
+		query_pause(&s->query, system_now_plus(backoff_connect_pause_ms(++failures)));
 	}
 	return 0;
 }
@@ -270,8 +260,7 @@ wait_for_holders(struct stopping *s, int64_t deadline)
 				break;
 			repeat_at = system_now_plus(REPEAT_MS);
 		}
-		query_pause(&s->query,
-		    MIN(deadline, system_now_plus(pause_ms)));
+		query_pause(&s->query, MIN(deadline, system_now_plus(pause_ms)));
 		pause_ms = MIN(2 * pause_ms, POLL_MAX_MS);
 	}
 	return fault_prefix(&s->outcome->fault,
@@ -282,9 +271,8 @@ static int
 stop_holders(struct stopping *s)
 {
 	struct outcome *o = s->outcome;
-	int64_t deadline = s->cfg->wait_ms == CONFIG_FOREVER ?
-	    TIME_NEVER :
-	    system_now_plus(s->cfg->wait_ms);
+	int64_t deadline =
+	    s->cfg->wait_ms == CONFIG_FOREVER ? TIME_NEVER : system_now_plus(s->cfg->wait_ms);
 	size_t i;
 
 	s->query.waits_until = query_end_of_wait(s->cfg);
@@ -301,8 +289,7 @@ stop_holders(struct stopping *s)
 		else
 			message_not_held(&s->cfg->log, &o->fault, "");
 	}
-	if (s->count > 0 &&
-	    (ask_holders(s) == -1 || wait_for_holders(s, deadline) == -1))
+	if (s->count > 0 && (ask_holders(s) == -1 || wait_for_holders(s, deadline) == -1))
 		return -1;
 	for (i = 0; i < s->count && !s->may_be_paused; i++)
 		say_about(s, LOG_LEVEL_NORMAL, s->targets[i].token,
@@ -320,8 +307,7 @@ cmd_stop(const struct config *cfg, struct outcome *o)
 	const struct token_holder *self = &s.query.client.self;
 	int status = query_open(&s.query, cfg, NULL, o);
 
-	snprintf(s.who, sizeof(s.who), "%s@%s:%ld", self->user, self->host,
-	    self->pid);
+	snprintf(s.who, sizeof(s.who), "%s@%s:%ld", self->user, self->host, self->pid);
 	if (status == 0)
 		status = stop_holders(&s);
 	free(s.targets);

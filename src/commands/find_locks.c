@@ -39,10 +39,10 @@ struct list {
 	struct name *names;
 	size_t count, cap;
 	struct primaries primaries; /* none without a cluster */
-	int server; /* the index of the server that is being asked, or -1 */
-	size_t at;  /* the index of the next name to report */
-	int64_t scanned;     /* roughly how many keys SCAN has visited */
-	int64_t progress_at; /* when to show that number next */
+	int server;		    /* the index of the server that is being asked, or -1 */
+	size_t at;		    /* the index of the next name to report */
+	int64_t scanned;	    /* roughly how many keys SCAN has visited */
+	int64_t progress_at;	    /* when to show that number next */
 	struct lock batch[BACKEND_BATCH_MAX];
 };
 
@@ -96,8 +96,7 @@ add_lock_of_key(struct list *l, const char *name)
 		lock = name;
 		len = strlen(name);
 	}
-	if (lock == NULL || len <= prefix ||
-	    memcmp(lock, l->cfg->prefix, prefix) != 0)
+	if (lock == NULL || len <= prefix || memcmp(lock, l->cfg->prefix, prefix) != 0)
 		return 0;
 	if (l->count == l->cap) {
 		names = realloc(l->names, cap * sizeof(*names));
@@ -145,8 +144,7 @@ sort_and_measure_unique_names(struct list *l)
 			free(l->names[i].text);
 	l->count = n + 1;
 	for (i = 0; i < l->count; i++) {
-		width = text_count_columns(l->names[i].text,
-		    strlen(l->names[i].text));
+		width = text_count_columns(l->names[i].text, strlen(l->names[i].text));
 		if (width > l->facts.width)
 			l->facts.width = width;
 	}
@@ -167,19 +165,16 @@ make_scan_pattern(const struct config *cfg, struct buf *out)
 
 	buf_puts(out, "*");
 	for (p = cfg->prefix; *p != '\0'; p++)
-		buf_printf(out, "%s%c",
-		    strchr("*?[]\\^", *p) != NULL ? "\\" : "", *p);
+		buf_printf(out, "%s%c", strchr("*?[]\\^", *p) != NULL ? "\\" : "", *p);
 	if (cfg->pattern_count == 1)
-		buf_put(out, cfg->patterns[0],
-		    strcspn(cfg->patterns[0], "[\\"));
+		buf_put(out, cfg->patterns[0], strcspn(cfg->patterns[0], "[\\"));
 	buf_puts(out, "*");
 	return buf_to_string(out);
 }
 
 /* The reply to SCAN is {cursor, {name, ...}}. */
 static int
-read_scan_reply(struct list *l, const struct reply *reply,
-    char cursor[CURSOR_MAX])
+read_scan_reply(struct list *l, const struct reply *reply, char cursor[CURSOR_MAX])
 {
 	const struct reply *names = reply_at(reply, 1);
 	const char *name;
@@ -193,8 +188,7 @@ read_scan_reply(struct list *l, const struct reply *reply,
 	for (i = 0; i < reply_count(names); i++) {
 		name = reply_text(reply_at(names, i), &len);
 		/* A name with a NUL cannot belong to a lock. */
-		if (name != NULL && strlen(name) == len &&
-		    add_lock_of_key(l, name) == -1)
+		if (name != NULL && strlen(name) == len && add_lock_of_key(l, name) == -1)
 			return fault_set_no_memory(l->fault);
 	}
 	return 0;
@@ -219,8 +213,7 @@ static int
 scan_server(struct list *l, const char *pattern)
 {
 	char cursor[CURSOR_MAX] = "0", count[16];
-	const char *const words[] = { "SCAN", cursor, "MATCH", pattern, "COUNT",
-		count, NULL };
+	const char *const words[] = { "SCAN", cursor, "MATCH", pattern, "COUNT", count, NULL };
 	const struct reply *reply;
 	struct scan_pace pace;
 	int64_t sent_us;
@@ -247,8 +240,7 @@ static int
 list_backend(struct list *l, const char *pattern)
 {
 	struct buf names = { 0 };
-	int status =
-	    backend_list(l->query->client.backend, pattern, &names, l->fault);
+	int status = backend_list(l->query->client.backend, pattern, &names, l->fault);
 	size_t at;
 
 	if (status > 0) {
@@ -257,8 +249,7 @@ list_backend(struct list *l, const char *pattern)
 		    status);
 		status = 0;
 	}
-	for (at = 0; status == 0 && at < names.len;
-	     at += strlen(names.data + at) + 1)
+	for (at = 0; status == 0 && at < names.len; at += strlen(names.data + at) + 1)
 		if (add_lock_of_key(l, names.data + at) == -1)
 			status = fault_set_no_memory(l->fault);
 	buf_free(&names);
@@ -304,8 +295,7 @@ add_lock_if_key_exists(struct list *l, const char *key)
 static int
 look_up_keys(struct list *l, const struct keys *keys)
 {
-	const char *const names[] = { keys->job, keys->runs, keys->outage,
-		keys->lock };
+	const char *const names[] = { keys->job, keys->runs, keys->outage, keys->lock };
 	size_t i, count = l->all ? sizeof(names) / sizeof(names[0]) : 1;
 	int server = 0;
 
@@ -375,16 +365,14 @@ report_next_lock(void *arg, const struct answer *answer)
 {
 	struct list *l = arg;
 
-	return l->fn(l->arg, &l->facts, l->names[l->at++].text,
-	    &answer->status);
+	return l->fn(l->arg, &l->facts, l->names[l->at++].text, &answer->status);
 }
 
 /* Ask for the status of up to BACKEND_BATCH_MAX locks at once, and call l->fn for each. */
 static int
 query_next_status_batch(struct list *l)
 {
-	const struct question question = { .op = LOCK_STATUS,
-		.lock = l->batch };
+	const struct question question = { .op = LOCK_STATUS, .lock = l->batch };
 	size_t i, n = 0;
 	int status = 0;
 
@@ -393,13 +381,12 @@ query_next_status_batch(struct list *l)
 		n++;
 	memset(l->batch, 0, sizeof(l->batch));
 	for (i = 0; status == 0 && i < n; i++)
-		status = keys_init(&l->batch[i].spec.keys, l->cfg->prefix,
-		    l->names[l->at + i].text);
+		status =
+		    keys_init(&l->batch[i].spec.keys, l->cfg->prefix, l->names[l->at + i].text);
 	if (status == -1)
 		fault_set_no_memory(l->fault);
 	else
-		status = query_ask_about_locks(l->query, &question, n,
-		    report_next_lock, l);
+		status = query_ask_about_locks(l->query, &question, n, report_next_lock, l);
 	for (i = 0; i < n; i++)
 		keys_destroy(&l->batch[i].spec.keys);
 	return status;

@@ -19,11 +19,9 @@ close_connections(struct query *q, const char *name, const char *clients)
 	snprintf(field, sizeof(field), " name=%s ", name);
 	for (line = clients; *line != '\0'; line += len + (line[len] == '\n')) {
 		len = strcspn(line, "\n");
-		if (strncmp(line, "id=", 3) != 0 ||
-		    memmem(line, len, field, strlen(field)) == NULL)
+		if (strncmp(line, "id=", 3) != 0 || memmem(line, len, field, strlen(field)) == NULL)
 			continue;
-		snprintf(id, sizeof(id), "%.*s", (int)strcspn(line + 3, " "),
-		    line + 3);
+		snprintf(id, sizeof(id), "%.*s", (int)strcspn(line + 3, " "), line + 3);
 		if (reply_int(query_ask_redis_command(q, words), 0) > 0)
 			closed = true;
 	}
@@ -44,8 +42,7 @@ nudge_holder(struct nudge *n, const char *token)
 		return false;
 	n->query->accepts_close = true;
 	if (n->clients == NULL) {
-		text =
-		    reply_text(query_ask_redis_command(n->query, words), &len);
+		text = reply_text(query_ask_redis_command(n->query, words), &len);
 		if ((n->clients = strdup(text != NULL ? text : "")) == NULL)
 			return false;
 	}
@@ -60,10 +57,8 @@ copy_steps(void *arg, const struct answer *answer)
 	struct lock_status *to = arg;
 
 	if (from->step_count > 0 &&
-	    (to->steps = calloc(from->step_count, sizeof(*to->steps))) !=
-		NULL) {
-		memcpy(to->steps, from->steps,
-		    from->step_count * sizeof(*to->steps));
+	    (to->steps = calloc(from->step_count, sizeof(*to->steps))) != NULL) {
+		memcpy(to->steps, from->steps, from->step_count * sizeof(*to->steps));
 		to->step_count = from->step_count;
 	}
 	return 0;
@@ -72,16 +67,14 @@ copy_steps(void *arg, const struct answer *answer)
 bool
 nudge_steps(struct nudge *n, const char *token)
 {
-	const struct question status = { .op = LOCK_STATUS,
-		.lock = &n->query->client.lock };
+	const struct question status = { .op = LOCK_STATUS, .lock = &n->query->client.lock };
 	const struct lock_status_step *step = NULL;
 	size_t count = 0, notified = 0;
 
 	if (!n->has_steps && n->clients != NULL && n->clients[0] != '\0')
 		(void)query_ask(n->query, &status, copy_steps, &n->steps);
 	n->has_steps = true;
-	for (; (step = lock_status_next_step(&n->steps, token, step)) != NULL;
-	     count++)
+	for (; (step = lock_status_next_step(&n->steps, token, step)) != NULL; count++)
 		notified += nudge_holder(n, step->token);
 	return count > 0 && notified == count;
 }

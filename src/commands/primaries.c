@@ -15,8 +15,7 @@ find_or_add(struct primaries *p, const struct primaries_address *address)
 	int i;
 
 	for (i = 0; i < p->count; i++)
-		if (p->at[i].port == address->port &&
-		    strcmp(p->at[i].host, address->host) == 0)
+		if (p->at[i].port == address->port && strcmp(p->at[i].host, address->host) == 0)
 			return i;
 
 	more = realloc(p->at, (size_t)(p->count + 1) * sizeof(*more));
@@ -29,8 +28,8 @@ find_or_add(struct primaries *p, const struct primaries_address *address)
 
 /* A range of hash slots is {first, last, {host, port, ...}, ...}.  Its first host is the primary. */
 static int
-add_range(struct primaries *p, const struct reply *range,
-    const char *asked_host, struct fault *fault)
+add_range(struct primaries *p, const struct reply *range, const char *asked_host,
+    struct fault *fault)
 {
 	int64_t first = reply_int(reply_at(range, 0), 0);
 	int64_t last = reply_int(reply_at(range, 1), -1);
@@ -38,8 +37,8 @@ add_range(struct primaries *p, const struct reply *range,
 	int64_t slot;
 	int index;
 
-	if (discovery_read_cluster_server(reply_at(range, 2), asked_host,
-		address.host, &address.port) == -1)
+	if (discovery_read_cluster_server(reply_at(range, 2), asked_host, address.host,
+		&address.port) == -1)
 		return fault_set(fault, FAULT_UNFIT, 0,
 		    "cannot list the servers of the cluster: the address of a primary is unknown");
 	if ((index = find_or_add(p, &address)) == -1)

@@ -23,10 +23,8 @@ end_request(struct query *q, bool failed)
 static void
 describe_outage(struct query *q)
 {
-	outage_fill_release(&q->client.outage, &q->client.lock, false,
-	    system_now(), &q->release);
-	q->release.after_outage =
-	    q->release.after_outage && client_can_hold_back(&q->client);
+	outage_fill_release(&q->client.outage, &q->client.lock, false, system_now(), &q->release);
+	q->release.after_outage = q->release.after_outage && client_can_hold_back(&q->client);
 	/* The token does not tell whether the lock had other holders. */
 	q->release.has_stopped = false;
 	q->question.release = &q->release;
@@ -43,8 +41,8 @@ send_request(void *arg)
 		backend_command(q->client.backend, &q->client.lock, q->command,
 		    q->cfg->command_timeout_ms, false);
 	else
-		backend_ask_about_locks(q->client.backend, &q->question,
-		    q->unanswered, q->cfg->command_timeout_ms);
+		backend_ask_about_locks(q->client.backend, &q->question, q->unanswered,
+		    q->cfg->command_timeout_ms);
 }
 
 static void
@@ -52,14 +50,12 @@ retry_later_or_give_up(struct query *q)
 {
 	int64_t at = system_now_plus(backoff_connect_pause_ms(++q->failures));
 
-	if (q->outcome->fault.retry == RETRY_NOW &&
-	    q->failures <= RETRY_NOW_MAX)
+	if (q->outcome->fault.retry == RETRY_NOW && q->failures <= RETRY_NOW_MAX)
 		loop_timer_set(q->client.loop, &q->retry_timer, system_now());
 	else if (at < q->deadline)
 		loop_timer_set(q->client.loop, &q->retry_timer, at);
 	else if (system_now() < q->waits_until)
-		loop_timer_set(q->client.loop, &q->retry_timer,
-		    MIN(at, q->waits_until));
+		loop_timer_set(q->client.loop, &q->retry_timer, MIN(at, q->waits_until));
 	else
 		end_request(q, true);
 }
@@ -131,8 +127,8 @@ query_on_failed(void *arg, enum failure why, const struct fault *fault)
 
 	backend_disconnect(q->client.backend);
 	if (fault->retry != RETRY_NOW)
-		outage_note_holder_event(&q->client.outage,
-		    client_outage_event(why), true, system_now());
+		outage_note_holder_event(&q->client.outage, client_outage_event(why), true,
+		    system_now());
 	if (q->pausing)
 		return; /* an idle connection has broken */
 	q->outcome->fault = *fault;
@@ -160,8 +156,7 @@ query_on_moved(void *arg)
 {
 	struct query *q = arg;
 
-	outage_note_holder_event(&q->client.outage, OUTAGE_MOVED, true,
-	    system_now());
+	outage_note_holder_event(&q->client.outage, OUTAGE_MOVED, true, system_now());
 }
 
 static void
@@ -177,33 +172,31 @@ query_on_signal(void *arg, struct loop_signal signal)
 }
 
 int
-query_open(struct query *q, const struct config *cfg,
-    const struct endpoint *server, struct outcome *outcome)
+query_open(struct query *q, const struct config *cfg, const struct endpoint *server,
+    struct outcome *outcome)
 {
 	return query_open_for_key(q, cfg, server, NULL, outcome);
 }
 
 int
-query_open_for_key(struct query *q, const struct config *cfg,
-    const struct endpoint *server, const char *key, struct outcome *outcome)
+query_open_for_key(struct query *q, const struct config *cfg, const struct endpoint *server,
+    const char *key, struct outcome *outcome)
 {
 	const struct client_params params = { .key = key,
 		.server = server != NULL ? &q->server : NULL };
 
-	*q = (struct query) { .cfg = cfg,
-		.server = server != NULL ? *server : cfg->endpoint,
-		.outcome = outcome };
+	*q = (struct query) {
+		.cfg = cfg, .server = server != NULL ? *server : cfg->endpoint, .outcome = outcome
+	};
 	loop_timer_init(&q->retry_timer, send_request, q);
-	q->failed =
-	    client_init(&q->client, cfg, &params, &outcome->fault) == -1;
+	q->failed = client_init(&q->client, cfg, &params, &outcome->fault) == -1;
 	return q->failed ? -1 : 0;
 }
 
 int64_t
 query_end_of_wait(const struct config *cfg)
 {
-	return cfg->wait_ms == CONFIG_FOREVER ? 0 :
-						system_now_plus(cfg->wait_ms);
+	return cfg->wait_ms == CONFIG_FOREVER ? 0 : system_now_plus(cfg->wait_ms);
 }
 
 void
@@ -216,8 +209,7 @@ query_close(struct query *q)
 static int
 send_and_wait(struct query *q)
 {
-	static const struct backend_handlers handlers = { .answer =
-							      query_on_answer,
+	static const struct backend_handlers handlers = { .answer = query_on_answer,
 		.reply = query_on_reply,
 		.failed = query_on_failed,
 		.moved = query_on_moved };
@@ -234,8 +226,8 @@ send_and_wait(struct query *q)
 }
 
 int
-query_ask_about_locks(struct query *q, const struct question *question,
-    size_t count, query_fn fn, void *arg)
+query_ask_about_locks(struct query *q, const struct question *question, size_t count, query_fn fn,
+    void *arg)
 {
 	q->question = *question;
 	q->command = NULL;
@@ -246,8 +238,7 @@ query_ask_about_locks(struct query *q, const struct question *question,
 }
 
 int
-query_ask(struct query *q, const struct question *question, query_fn fn,
-    void *arg)
+query_ask(struct query *q, const struct question *question, query_fn fn, void *arg)
 {
 	return query_ask_about_locks(q, question, 1, fn, arg);
 }
@@ -293,8 +284,7 @@ query_is_cluster(struct query *q)
 	buf_printf(&one, "%sa", q->cfg->prefix);
 	buf_printf(&other, "%sb", q->cfg->prefix);
 	q->probing = true;
-	if ((words[1] = buf_to_string(&one)) != NULL &&
-	    (words[2] = buf_to_string(&other)) != NULL)
+	if ((words[1] = buf_to_string(&one)) != NULL && (words[2] = buf_to_string(&other)) != NULL)
 		error = reply_error(query_ask_redis_command(q, words));
 	else
 		q->failed = fault_set_no_memory(&q->outcome->fault) == -1;

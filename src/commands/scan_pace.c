@@ -14,9 +14,9 @@
 void
 scan_pace_init(struct scan_pace *p)
 {
-	*p = (struct scan_pace) { .round_trip_us = INT64_MAX,
-		.keys = SCAN_PACE_KEYS_MIN,
-		.fastest_us = INT64_MAX };
+	*p = (struct scan_pace) {
+		.round_trip_us = INT64_MAX, .keys = SCAN_PACE_KEYS_MIN, .fastest_us = INT64_MAX
+	};
 }
 
 /* The first call is a regular one, because a small database needs no other. */

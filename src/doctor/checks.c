@@ -37,14 +37,11 @@ facts_destroy(struct facts *f)
 static void
 report_connection(const struct facts *f, struct findings *out)
 {
-	findings_add(out,
-	    f->tls && f->cfg->tls.insecure ? FINDING_WARN : FINDING_OK,
-	    "reached", "%s, user %s, %s, answered in %" PRId64 ".%02d ms",
-	    f->url, f->user,
-	    !f->tls ? "no TLS" :
-		!f->cfg->tls.insecure ?
-		      "TLS, certificate checked" :
-		      "TLS, certificate NOT checked (--tls-insecure)",
+	findings_add(out, f->tls && f->cfg->tls.insecure ? FINDING_WARN : FINDING_OK, "reached",
+	    "%s, user %s, %s, answered in %" PRId64 ".%02d ms", f->url, f->user,
+	    !f->tls		      ? "no TLS" :
+		!f->cfg->tls.insecure ? "TLS, certificate checked" :
+					"TLS, certificate NOT checked (--tls-insecure)",
 	    f->round_trip_us / 1000, (int)(f->round_trip_us % 1000 / 10));
 }
 
@@ -54,28 +51,23 @@ check_version(const struct facts *f, struct findings *out)
 	/* The others also report a version of Redis, which says little. */
 	static const struct {
 		const char *field, *name;
-	} servers[] = { { "valkey_version", "Valkey" },
-		{ "kvrocks_version", "Kvrocks" },
+	} servers[] = { { "valkey_version", "Valkey" }, { "kvrocks_version", "Kvrocks" },
 		{ "redis_version", "Redis" } };
 	char version[VALUE_MAX];
 	size_t i;
 
 	for (i = 0; i < sizeof(servers) / sizeof(servers[0]); i++) {
-		if (!server_info_text(f->info, servers[i].field, version,
-			sizeof(version)))
+		if (!server_info_text(f->info, servers[i].field, version, sizeof(version)))
 			continue;
 		if (strcmp(servers[i].name, "Redis") == 0 &&
 		    server_info_is_before(f->info, OLDEST_VERSION, 0))
 			findings_add(out, FINDING_FAIL, "version",
-			    "Redis %s is too old (rlock needs 5.0 or later)",
-			    version);
+			    "Redis %s is too old (rlock needs 5.0 or later)", version);
 		else
-			findings_add(out, FINDING_OK, "version", "%s %s",
-			    servers[i].name, version);
+			findings_add(out, FINDING_OK, "version", "%s %s", servers[i].name, version);
 		return;
 	}
-	findings_add(out, FINDING_WARN, "version",
-	    "can't tell: INFO does not give the version");
+	findings_add(out, FINDING_WARN, "version", "can't tell: INFO does not give the version");
 }
 
 static void
@@ -87,8 +79,7 @@ check_loading_and_role(const struct facts *f, struct findings *out)
 		findings_add(out, FINDING_FAIL, "ready",
 		    "the server is still loading its data, and cannot grant locks yet");
 	if (!server_info_text(f->info, "role", role, sizeof(role)))
-		findings_add(out, FINDING_WARN, "role",
-		    "can't tell: INFO does not give the role");
+		findings_add(out, FINDING_WARN, "role", "can't tell: INFO does not give the role");
 	else if (strcmp(role, "master") == 0)
 		findings_add(out, FINDING_OK, "role", "primary");
 	else {
@@ -107,9 +98,7 @@ check_memory(const struct facts *f, struct findings *out)
 	int64_t used = server_info_number(f->info, "used_memory", 0);
 	char policy[VALUE_MAX];
 
-	if (most < 0 ||
-	    !server_info_text(f->info, "maxmemory_policy", policy,
-		sizeof(policy))) {
+	if (most < 0 || !server_info_text(f->info, "maxmemory_policy", policy, sizeof(policy))) {
 		findings_add(out, FINDING_WARN, "memory",
 		    "can't tell: INFO does not show the memory limit");
 		return;
@@ -124,8 +113,7 @@ check_memory(const struct facts *f, struct findings *out)
 		    "maxmemory-policy %s can remove a lock while it is held (set it to noeviction)",
 		    policy);
 	else
-		findings_add(out, FINDING_OK, "memory",
-		    "maxmemory-policy noeviction");
+		findings_add(out, FINDING_OK, "memory", "maxmemory-policy noeviction");
 	if (used >= most / 100 * FULL_PERCENT)
 		findings_add(out, FINDING_WARN, "memory",
 		    "%" PRId64 " of %" PRId64
@@ -157,8 +145,7 @@ check_persistence(const struct facts *f, struct findings *out)
 	else if (aof == 1)
 		findings_add(out, FINDING_OK, "persistence",
 		    "append-only file, appendfsync %s: a crash loses %s", fsync,
-		    strcmp(fsync, "always") == 0 ? "nothing" :
-						   "at most the last second");
+		    strcmp(fsync, "always") == 0 ? "nothing" : "at most the last second");
 	else if (!f->has_setting[FACTS_SAVE])
 		findings_add(out, FINDING_WARN, "persistence",
 		    "no append-only file, and can't tell whether the server saves snapshots: it refuses CONFIG (set appendonly to yes, so that locks survive a restart)");
@@ -177,15 +164,13 @@ static int64_t
 count_online_replicas(const char *info, int64_t *lag)
 {
 	char name[16], line[200], value[VALUE_MAX];
-	int64_t good = 0, i,
-		count = server_info_number(info, "connected_slaves", 0);
+	int64_t good = 0, i, count = server_info_number(info, "connected_slaves", 0);
 
 	*lag = 0;
 	for (i = 0; i < count && i < 1000; i++) {
 		snprintf(name, sizeof(name), "slave%d", (int)i);
 		if (!server_info_text(info, name, line, sizeof(line)) ||
-		    !server_info_subfield(line, "state", value,
-			sizeof(value)) ||
+		    !server_info_subfield(line, "state", value, sizeof(value)) ||
 		    strcmp(value, "online") != 0)
 			continue;
 		good++;
@@ -206,8 +191,7 @@ check_min_replicas(const struct facts *f, int64_t online, struct findings *out)
 	if (!f->has_setting[FACTS_MIN_REPLICAS])
 		findings_add(out, FINDING_WARN, "min-replicas",
 		    "can't tell what min-replicas-to-write is: CONFIG does not show it");
-	else if ((least > 0 || f->by_sentinels) &&
-	    server_info_is_before(f->info, 7, 0))
+	else if ((least > 0 || f->by_sentinels) && server_info_is_before(f->info, 7, 0))
 		findings_add(out, FINDING_WARN, "min-replicas",
 		    "Redis before 7.0 ignores min-replicas-to-write in scripts, so a primary that is cut off from its replicas keeps granting locks (upgrade the server)");
 	else if (least > 0 && online <= least)
@@ -220,8 +204,7 @@ check_min_replicas(const struct facts *f, int64_t online, struct findings *out)
 		    online >= 2 ? "set it to 1 on all servers" :
 				  "with two replicas, you could set it to 1");
 	else
-		findings_add(out, FINDING_OK, "min-replicas",
-		    "min-replicas-to-write %ld", least);
+		findings_add(out, FINDING_OK, "min-replicas", "min-replicas-to-write %ld", least);
 }
 
 static void
@@ -236,8 +219,7 @@ check_replicas(const struct facts *f, struct findings *out)
 	}
 	if (good < f->cfg->replicas)
 		findings_add(out, FINDING_FAIL, "replicas",
-		    "%" PRId64 " online, too few for --replicas %d", good,
-		    f->cfg->replicas);
+		    "%" PRId64 " online, too few for --replicas %d", good, f->cfg->replicas);
 	else if (good == 0 && f->in_cluster)
 		findings_add(out, FINDING_WARN, "replicas",
 		    "0 online, so the cluster cannot replace the primary if it dies (give each primary a replica)");
@@ -247,8 +229,7 @@ check_replicas(const struct facts *f, struct findings *out)
 		    " s behind: a failover to it would lose the locks taken since then",
 		    good, lag);
 	else
-		findings_add(out, FINDING_OK, "replicas",
-		    "%" PRId64 " online%s", good,
+		findings_add(out, FINDING_OK, "replicas", "%" PRId64 " online%s", good,
 		    good > 0 && f->cfg->replicas == 0 ?
 			"; with --replicas 1, a lock survives most failovers" :
 			"");
@@ -258,8 +239,7 @@ check_replicas(const struct facts *f, struct findings *out)
 static void
 check_clock(const struct facts *f, struct findings *out)
 {
-	int64_t off =
-	    f->clock_ahead_ms < 0 ? -f->clock_ahead_ms : f->clock_ahead_ms;
+	int64_t off = f->clock_ahead_ms < 0 ? -f->clock_ahead_ms : f->clock_ahead_ms;
 
 	if (!f->has_clock)
 		findings_add(out, FINDING_WARN, "clock",
@@ -268,20 +248,17 @@ check_clock(const struct facts *f, struct findings *out)
 		findings_add(out, FINDING_WARN, "clock",
 		    "%" PRId64 ".%" PRId64
 		    " s %s this host's clock; times shown by rlock may be wrong, but locks are not affected",
-		    off / 1000, off % 1000 / 100,
-		    f->clock_ahead_ms > 0 ? "ahead of" : "behind");
+		    off / 1000, off % 1000 / 100, f->clock_ahead_ms > 0 ? "ahead of" : "behind");
 	else
-		findings_add(out, FINDING_OK, "clock",
-		    "within a second of this host's clock");
+		findings_add(out, FINDING_OK, "clock", "within a second of this host's clock");
 }
 
 static void
 check_slowlog_and_busy_threshold(const struct facts *f, struct findings *out)
 {
 	const char *busy = f->setting[FACTS_BUSY];
-	const char *name = server_info_is_before(f->info, 7, 0) ?
-	    "lua-time-limit" :
-	    "busy-reply-threshold";
+	const char *name =
+	    server_info_is_before(f->info, 7, 0) ? "lua-time-limit" : "busy-reply-threshold";
 	long ms = strtol(busy, NULL, 10);
 
 	if (!f->has_slowlog)
@@ -293,11 +270,10 @@ check_slowlog_and_busy_threshold(const struct facts *f, struct findings *out)
 		    " ms; the server is overloaded, or a queue is very long (see --status)",
 		    f->slow_scripts, f->slowest_us / 1000);
 	else
-		findings_add(out, FINDING_OK, "slowlog",
-		    "no slow rlock scripts");
+		findings_add(out, FINDING_OK, "slowlog", "no slow rlock scripts");
 	if (!f->has_setting[FACTS_BUSY])
-		findings_add(out, FINDING_WARN, "busy",
-		    "can't read %s: CONFIG does not show it", name);
+		findings_add(out, FINDING_WARN, "busy", "can't read %s: CONFIG does not show it",
+		    name);
 	else if (ms > 0 && ms < BUSY_LEAST_MS)
 		findings_add(out, FINDING_WARN, "busy",
 		    "%s %s ms: if a script takes longer than that, the server refuses all other requests (the default is 5000)",
@@ -333,23 +309,21 @@ check_permissions(const struct facts *f, struct findings *out)
 		findings_add(out, FINDING_OK, "permissions",
 		    "user %s has all permissions that a lock needs", f->user);
 	if (some[0] != '\0')
-		findings_add(out, FINDING_WARN, "permissions",
-		    "user %s lacks%s", f->user, some);
+		findings_add(out, FINDING_WARN, "permissions", "user %s lacks%s", f->user, some);
 }
 
 /* Does the lease outlast a failover?  With `setting` at value_ms, the failover
  * begins up to detect_ms after the primary has died. */
 static void
-check_failover(const struct config *cfg, const char *setting, int64_t value_ms,
-    int64_t detect_ms, struct findings *out)
+check_failover(const struct config *cfg, const char *setting, int64_t value_ms, int64_t detect_ms,
+    struct findings *out)
 {
-	int64_t enough_ms =
-	    lease_times_ttl_for_failover_ms(cfg, cfg->ttl_ms, detect_ms);
+	int64_t enough_ms = lease_times_ttl_for_failover_ms(cfg, cfg->ttl_ms, detect_ms);
 
 	if (enough_ms == 0) {
 		findings_add(out, FINDING_OK, "failover",
-		    "%s %" PRId64 ": a lease of %g s outlasts a failover",
-		    setting, value_ms, (double)cfg->ttl_ms / 1000);
+		    "%s %" PRId64 ": a lease of %g s outlasts a failover", setting, value_ms,
+		    (double)cfg->ttl_ms / 1000);
 		return;
 	}
 	findings_add(out, FINDING_WARN, "failover",
@@ -379,14 +353,12 @@ check_cluster(const struct facts *f, struct findings *out)
 	if (!f->by_cluster_url)
 		findings_add(out, FINDING_OK, "cluster",
 		    "the server is part of a cluster, and rlock uses all of it (with cluster://, a URL can name several servers)");
-	if (!server_info_text(f->cluster, "cluster_state", state,
-		sizeof(state)))
+	if (!server_info_text(f->cluster, "cluster_state", state, sizeof(state)))
 		findings_add(out, FINDING_WARN, "cluster",
 		    "can't tell: the server refuses CLUSTER INFO");
 	else if (strcmp(state, "ok") != 0)
 		findings_add(out, FINDING_FAIL, "cluster",
-		    "cluster_state is %s, so the cluster cannot grant locks",
-		    state);
+		    "cluster_state is %s, so the cluster cannot grant locks", state);
 	else if (ok < 16384)
 		findings_add(out, FINDING_FAIL, "cluster",
 		    "only %" PRId64
@@ -394,11 +366,10 @@ check_cluster(const struct facts *f, struct findings *out)
 		    ok);
 	else if (size < 3)
 		findings_add(out, FINDING_WARN, "cluster",
-		    "only %" PRId64 " of the 3 primaries that a failover needs",
-		    size);
+		    "only %" PRId64 " of the 3 primaries that a failover needs", size);
 	else
-		findings_add(out, FINDING_OK, "cluster",
-		    "%" PRId64 " primaries serve all slots", size);
+		findings_add(out, FINDING_OK, "cluster", "%" PRId64 " primaries serve all slots",
+		    size);
 }
 
 /* Reports commands that the server does not know, as can happen with a proxy: as a failure if locks
@@ -468,8 +439,7 @@ check_server(const struct facts *f, struct findings *out)
 }
 
 void
-check_sentinels(const struct config *cfg, const struct facts_sentinels *s,
-    struct findings *out)
+check_sentinels(const struct config *cfg, const struct facts_sentinels *s, struct findings *out)
 {
 	if (s->reached == 0) {
 		findings_add(out, FINDING_FAIL, "sentinels",
@@ -489,19 +459,17 @@ check_sentinels(const struct config *cfg, const struct facts_sentinels *s,
 	}
 	if (s->reached < s->given)
 		findings_add(out, FINDING_WARN, "sentinels",
-		    "only %d of the %d in the URL answered", s->reached,
-		    s->given);
+		    "only %d of the %d in the URL answered", s->reached, s->given);
 	if (s->agree < s->reached)
 		findings_add(out, FINDING_WARN, "sentinels",
 		    "only %d of %d know this primary: the others are cut off, or a failover is in progress",
 		    s->agree, s->reached);
 	if (s->known < 3)
 		findings_add(out, FINDING_WARN, "sentinels",
-		    "%d in total, but it takes 3 to survive the loss of one",
-		    s->known);
+		    "%d in total, but it takes 3 to survive the loss of one", s->known);
 	if (s->quorum > s->known || s->quorum <= s->known / 2)
-		findings_add(out, FINDING_WARN, "sentinels",
-		    "quorum %d of %d: %s", s->quorum, s->known,
+		findings_add(out, FINDING_WARN, "sentinels", "quorum %d of %d: %s", s->quorum,
+		    s->known,
 		    s->quorum > s->known ?
 			"that is more than there are, so a failover is impossible" :
 			"a minority of the Sentinels can declare the primary dead");
@@ -510,9 +478,9 @@ check_sentinels(const struct config *cfg, const struct facts_sentinels *s,
 		    "no replica is ready, so a failover is impossible");
 	else
 		findings_add(out, FINDING_OK, "sentinels",
-		    "%d of %d agree on the primary; quorum %d of %d; replicas ready: %d",
-		    s->agree, s->reached, s->quorum, s->known, s->replicas);
+		    "%d of %d agree on the primary; quorum %d of %d; replicas ready: %d", s->agree,
+		    s->reached, s->quorum, s->known, s->replicas);
 	if (s->down_after_ms > 0 && s->down_after_ms <= INT32_MAX)
-		check_failover(cfg, "down-after-milliseconds", s->down_after_ms,
-		    s->down_after_ms, out);
+		check_failover(cfg, "down-after-milliseconds", s->down_after_ms, s->down_after_ms,
+		    out);
 }

@@ -14,8 +14,7 @@
 /* --- finding the primaries ------------------------------------------------- */
 
 static int
-ask_server(struct cluster *c, const struct trial *t,
-    const struct endpoint *server)
+ask_server(struct cluster *c, const struct trial *t, const struct endpoint *server)
 {
 	struct query q;
 	int status = query_open(&q, t->cfg, server, t->outcome);
@@ -52,8 +51,7 @@ ask_servers_of_url(struct cluster *c, const struct trial *t)
 /* Appends numbers to t->key until primary i would store the lock.  Returns 1 and the lock's name in
  * p->key, 0 if there is no such name, or -1 if there is no memory. */
 static int
-choose_key(struct cluster_primary *p, const struct primaries *all, int i,
-    const struct trial *t)
+choose_key(struct cluster_primary *p, const struct primaries *all, int i, const struct trial *t)
 {
 	const char *prefix = t->cfg->prefix;
 	int n, tries = keys_has_hash_tag(prefix) ? 1 : NAMES_MAX;
@@ -75,13 +73,11 @@ choose_key(struct cluster_primary *p, const struct primaries *all, int i,
 }
 
 static void
-prepare_trial(struct cluster_primary *p, const struct primaries *all, int i,
-    const struct trial *t)
+prepare_trial(struct cluster_primary *p, const struct primaries *all, int i, const struct trial *t)
 {
 	const struct primaries_address *address = &all->at[i];
 
-	snprintf(p->name, sizeof(p->name),
-	    strchr(address->host, ':') != NULL ? "[%s]:%d" : "%s:%d",
+	snprintf(p->name, sizeof(p->name), strchr(address->host, ':') != NULL ? "[%s]:%d" : "%s:%d",
 	    address->host, address->port);
 	p->server = primaries_endpoint(all, i, t->server);
 	p->server.display_name = p->name;
@@ -134,8 +130,8 @@ cluster_destroy(struct cluster *c)
 /* --- merging their findings ------------------------------------------------ */
 
 void
-cluster_add_finding(const struct cluster_primary *p, enum finding_level level,
-    const char *check, const char *text, struct findings *out)
+cluster_add_finding(const struct cluster_primary *p, enum finding_level level, const char *check,
+    const char *text, struct findings *out)
 {
 	/* The fault of a connection already begins with the name. */
 	if (strncmp(text, p->name, strlen(p->name)) == 0)
@@ -167,8 +163,8 @@ passes_everywhere(const struct cluster *c, const char *check)
 }
 
 static void
-merge_finding(const struct cluster *c, const struct cluster_primary *p,
-    const struct finding *one, struct findings *out)
+merge_finding(const struct cluster *c, const struct cluster_primary *p, const struct finding *one,
+    struct findings *out)
 {
 	if (findings_has(out, one))
 		return;

@@ -85,8 +85,7 @@ put_finding(struct doctor *d, const struct finding *one)
 
 	text_escape(shown, sizeof(shown), one->text, strlen(one->text));
 	screen_put_colored(&d->out, d->screen, level, strlen(level));
-	buf_printf(&d->out, "%*s%-12s ", (int)(6 - strlen(level)), "",
-	    one->check);
+	buf_printf(&d->out, "%*s%-12s ", (int)(6 - strlen(level)), "", one->check);
 	put_wrapped_text(&d->out, shown, TEXT_COLUMN);
 }
 
@@ -131,12 +130,10 @@ check_one_server(struct doctor *d, int i)
 	const struct endpoint *server = config_get_server(d->cfg, i);
 	struct findings findings = { .list = NULL };
 
-	findings_add(&findings, FINDING_OK, "url", "%s (from %s)",
-	    server->display_name, d->cfg->url_source);
-	if (probe_server(d->cfg, server, &findings, &d->results[i],
-		d->outcome) == -1 &&
-	    (fault_is_transient(d->outcome->fault.code) ||
-		d->outcome->fault.code == FAULT_SETUP))
+	findings_add(&findings, FINDING_OK, "url", "%s (from %s)", server->display_name,
+	    d->cfg->url_source);
+	if (probe_server(d->cfg, server, &findings, &d->results[i], d->outcome) == -1 &&
+	    (fault_is_transient(d->outcome->fault.code) || d->outcome->fault.code == FAULT_SETUP))
 		d->unreachable++;
 	if (server->kind == ENDPOINT_SENTINEL)
 		probe_sentinels(d->cfg, server, &findings, d->outcome);
@@ -144,8 +141,7 @@ check_one_server(struct doctor *d, int i)
 		json_open_object(&d->out, NULL);
 		json_put_text_or_null(&d->out, "url", server->display_name);
 	} else if (d->cfg->server_count > 1)
-		buf_printf(&d->out, "%s%s\n", i == 0 ? "" : "\n",
-		    server->display_name);
+		buf_printf(&d->out, "%s%s\n", i == 0 ? "" : "\n", server->display_name);
 	put_and_free_findings(d, &findings);
 	if (d->cfg->json)
 		json_close_object(&d->out);
@@ -183,19 +179,16 @@ check_quorum(struct doctor *d)
 	}
 	if (count % 2 == 0)
 		findings_add(&f, FINDING_WARN, "quorum",
-		    "%d servers are no safer than %d (use an odd number)",
-		    count, count - 1);
+		    "%d servers are no safer than %d (use an odd number)", count, count - 1);
 	if (d->unreachable > count - majority_size(count))
 		findings_add(&f, FINDING_FAIL, "quorum",
-		    "can't reach %d of %d servers, so no lock can be taken",
-		    d->unreachable, count);
+		    "can't reach %d of %d servers, so no lock can be taken", d->unreachable, count);
 	else if (known < count - d->unreachable)
 		findings_add(&f, FINDING_WARN, "quorum",
 		    "can't tell whether the servers are independent: not all of them answered INFO");
 	else
-		findings_add(&f, FINDING_OK, "quorum",
-		    "%d of %d servers must grant a lock", majority_size(count),
-		    count);
+		findings_add(&f, FINDING_OK, "quorum", "%d of %d servers must grant a lock",
+		    majority_size(count), count);
 	if (d->cfg->json)
 		json_open_object(&d->out, "quorum");
 	else
@@ -232,19 +225,15 @@ static void
 put_verdict(struct doctor *d)
 {
 	if (d->unreachable == d->cfg->server_count)
-		buf_puts(&d->out,
-		    "\nVerdict: none, since no server could be reached.");
+		buf_puts(&d->out, "\nVerdict: none, since no server could be reached.");
 	else if (d->failed > 0)
-		buf_printf(&d->out,
-		    "\nVerdict: not safe for locks, with %zu failure%s.",
-		    d->failed, d->failed == 1 ? "" : "s");
+		buf_printf(&d->out, "\nVerdict: not safe for locks, with %zu failure%s.", d->failed,
+		    d->failed == 1 ? "" : "s");
 	else if (d->warned > 0)
-		buf_printf(&d->out,
-		    "\nVerdict: locks work, with %zu warning%s.", d->warned,
+		buf_printf(&d->out, "\nVerdict: locks work, with %zu warning%s.", d->warned,
 		    d->warned == 1 ? "" : "s");
 	else {
-		buf_puts(&d->out,
-		    "\nVerdict: safe for locks.  There is nothing to do.\n");
+		buf_puts(&d->out, "\nVerdict: safe for locks.  There is nothing to do.\n");
 		return;
 	}
 	buf_puts(&d->out, "  Fix this first:\n");
@@ -274,9 +263,7 @@ run_checks_and_make_report(struct doctor *d)
 int
 cmd_doctor(const struct config *cfg, struct outcome *o)
 {
-	struct doctor d = {
-		.cfg = cfg, .outcome = o, .screen = screen_of_stdout()
-	};
+	struct doctor d = { .cfg = cfg, .outcome = o, .screen = screen_of_stdout() };
 
 	run_checks_and_make_report(&d);
 	screen_escape_commands(&d.out);

@@ -7,8 +7,7 @@
 #include <string.h>
 
 void
-findings_add(struct findings *f, enum finding_level level, const char *check,
-    const char *fmt, ...)
+findings_add(struct findings *f, enum finding_level level, const char *check, const char *fmt, ...)
 {
 	struct finding *more;
 	va_list ap;
@@ -34,8 +33,7 @@ findings_has(const struct findings *f, const struct finding *one)
 	size_t i;
 
 	for (i = 0; i < f->count; i++)
-		if (f->list[i].level == one->level &&
-		    strcmp(f->list[i].check, one->check) == 0 &&
+		if (f->list[i].level == one->level && strcmp(f->list[i].check, one->check) == 0 &&
 		    strcmp(f->list[i].text, one->text) == 0)
 			return true;
 	return false;
@@ -47,8 +45,7 @@ findings_passes(const struct findings *f, const char *check)
 	size_t i;
 
 	for (i = 0; i < f->count; i++)
-		if (f->list[i].level != FINDING_OK &&
-		    strcmp(f->list[i].check, check) == 0)
+		if (f->list[i].level != FINDING_OK && strcmp(f->list[i].check, check) == 0)
 			return false;
 	return true;
 }
@@ -63,9 +60,9 @@ findings_free(struct findings *f)
 const char *
 finding_level_name(enum finding_level level)
 {
-	static const char *const words[] = { [FINDING_OK] = "ok",
-		[FINDING_WARN] = "warn",
-		[FINDING_FAIL] = "fail" };
+	static const char *const words[] = {
+		[FINDING_OK] = "ok", [FINDING_WARN] = "warn", [FINDING_FAIL] = "fail"
+	};
 
 	return words[level];
 }

@@ -77,12 +77,9 @@ permissions_put_acl_setuser_args(struct buf *out, const char *prefix)
 	const struct permission *p;
 
 	buf_puts(out, "rlock on resetchannels -@all");
-	for (p = permissions_table; p < permissions_table + PERMISSIONS_COUNT;
-	     p++)
+	for (p = permissions_table; p < permissions_table + PERMISSIONS_COUNT; p++)
 		if (belongs_in_acl_line(p))
-			buf_printf(out,
-			    strchr(p->acl, '|') != NULL ? " '+%s'" : " +%s",
-			    p->acl);
+			buf_printf(out, strchr(p->acl, '|') != NULL ? " '+%s'" : " +%s", p->acl);
 	/* The prefix becomes part of a Redis pattern, which the user will paste into a shell,
 	 * within single quotes.  So escape the special characters of both. */
 	buf_puts(out, " '~");
@@ -90,8 +87,7 @@ permissions_put_acl_setuser_args(struct buf *out, const char *prefix)
 		if (*prefix == '\'')
 			buf_puts(out, "'\\''");
 		else
-			buf_printf(out, "%s%c",
-			    strchr("*?[]\\^", *prefix) != NULL ? "\\" : "",
+			buf_printf(out, "%s%c", strchr("*?[]\\^", *prefix) != NULL ? "\\" : "",
 			    *prefix);
 	buf_puts(out, "*' '~rlock:*' '&rlock:*'");
 }

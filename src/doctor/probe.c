@@ -23,8 +23,7 @@
 #define SLOWLOG_ENTRIES "128" /* how many entries of the slow log to read */
 
 /* Sends the Redis command that consists of the arguments after q, and returns the reply. */
-#define SEND(q, ...) \
-	query_ask_redis_command(q, (const char *const[]) { __VA_ARGS__, NULL })
+#define SEND(q, ...) query_ask_redis_command(q, (const char *const[]) { __VA_ARGS__, NULL })
 
 /* The check of one URL. */
 struct probe {
@@ -112,8 +111,7 @@ is_script_of_rlock(const struct reply *entry)
 	for (i = 0; i < reply_count(words); i++) {
 		text = reply_text(reply_at(words, i), &len);
 		if (text != NULL &&
-		    (memmem(text, len, TOKEN_PREFIX, strlen(TOKEN_PREFIX)) !=
-			    NULL ||
+		    (memmem(text, len, TOKEN_PREFIX, strlen(TOKEN_PREFIX)) != NULL ||
 			memmem(text, len, "rlock:queue", 11) != NULL))
 			return true;
 	}
@@ -123,8 +121,7 @@ is_script_of_rlock(const struct reply *entry)
 static void
 probe_slowlog(struct query *q, struct facts *f)
 {
-	const struct reply *entries =
-	    SEND(q, "SLOWLOG", "GET", SLOWLOG_ENTRIES);
+	const struct reply *entries = SEND(q, "SLOWLOG", "GET", SLOWLOG_ENTRIES);
 	int64_t us;
 	size_t i;
 
@@ -142,8 +139,7 @@ probe_slowlog(struct query *q, struct facts *f)
 /* Sends the harmless command that tests this permission.  Its placeholders, such as "%L" for the
  * key of the lock, are replaced first.  Returns the reply. */
 static const struct reply *
-try_permission(struct query *q, const struct permission *permission,
-    const char *channel)
+try_permission(struct query *q, const struct permission *permission, const char *channel)
 {
 	const struct keys *keys = &q->client.lock.spec.keys;
 	const char *words[7], *word;
@@ -179,15 +175,13 @@ probe_permissions(struct query *q, struct facts *f, const char *channel)
 		 * and SUBSCRIBE would make the server refuse normal commands on this connection.
 		 * After MULTI, SUBSCRIBE is harmless, since UNSUBSCRIBE follows at once. */
 		if (!in_transaction &&
-		    (strstr(acl, "subscribe") != NULL ||
-			strcmp(acl, "exec") == 0))
+		    (strstr(acl, "subscribe") != NULL || strcmp(acl, "exec") == 0))
 			continue;
 		reply = try_permission(q, &permissions_table[i], channel);
 		error = reply_error(reply);
-		refused = error != NULL &&
-		    server_error_explain(error, NULL) == FAULT_REFUSED;
-		unknown = reply == NULL ||
-		    (error != NULL && strncmp(error, "ERR unknown ", 12) == 0);
+		refused = error != NULL && server_error_explain(error, NULL) == FAULT_REFUSED;
+		unknown =
+		    reply == NULL || (error != NULL && strncmp(error, "ERR unknown ", 12) == 0);
 		if (strcmp(acl, "time") == 0 && f->has_clock)
 			unknown = false;
 		f->missing_permissions |= (uint64_t)refused << i;
@@ -235,8 +229,7 @@ facts_of_url(const struct config *cfg, const struct endpoint *url)
 static void
 fill_result(struct probe_result *result, const struct facts *f)
 {
-	server_info_text(f->info, "run_id", result->run_id,
-	    sizeof(result->run_id));
+	server_info_text(f->info, "run_id", result->run_id, sizeof(result->run_id));
 	result->lacks_acl = server_info_is_before(f->info, 6, 2);
 }
 
@@ -271,8 +264,7 @@ probe_one_server(struct probe *p)
 	fill_result(p->result, &p->facts);
 
 	if (!server_info_is_sentinel(p->facts.info) && trial_lock(t)) {
-		findings_add(t->out, FINDING_OK, "lock",
-		    "rlock has taken and released a lock");
+		findings_add(t->out, FINDING_OK, "lock", "rlock has taken and released a lock");
 		try_waiting_and_sharing(&p->query, t);
 	}
 	return 0;
@@ -365,21 +357,18 @@ probe_cluster(struct probe *p)
 
 /* Returns 0, or -1 if no server could be asked. */
 static int
-check_and_try(const struct trial *t, const char *channel,
-    struct probe_result *result)
+check_and_try(const struct trial *t, const char *channel, struct probe_result *result)
 {
 	struct probe p = { .trial = t,
 		.channel = channel,
 		.result = result,
 		.facts = facts_of_url(t->cfg, t->server) };
-	int status =
-	    query_open_for_key(&p.query, t->cfg, t->server, t->key, t->outcome);
+	int status = query_open_for_key(&p.query, t->cfg, t->server, t->key, t->outcome);
 
 	if (status == 0) {
 		p.query.accepts_errors = true;
 		p.facts.in_cluster = query_is_cluster(&p.query) == 1;
-		status = p.facts.in_cluster ? probe_cluster(&p) :
-					      probe_one_server(&p);
+		status = p.facts.in_cluster ? probe_cluster(&p) : probe_one_server(&p);
 	}
 
 	query_close(&p.query);
@@ -388,37 +377,31 @@ check_and_try(const struct trial *t, const char *channel,
 }
 
 int
-probe_server(const struct config *cfg, const struct endpoint *server,
-    struct findings *out, struct probe_result *result, struct outcome *o)
+probe_server(const struct config *cfg, const struct endpoint *server, struct findings *out,
+    struct probe_result *result, struct outcome *o)
 {
 	char token[TOKEN_MAX], key[48], channel[48];
-	const struct trial trial = { .cfg = cfg,
-		.key = key,
-		.server = server,
-		.out = out,
-		.outcome = o };
+	const struct trial trial = {
+		.cfg = cfg, .key = key, .server = server, .out = out, .outcome = o
+	};
 	struct token_holder self;
 	int status = -1;
 
 	*result = (struct probe_result) { .run_id = "" };
 	token_holder_init(&self, NULL);
 	if (token_make(&self, "", token) == -1)
-		fault_set(&o->fault, FAULT_SYSTEM, 0,
-		    "cannot get random numbers from the system");
+		fault_set(&o->fault, FAULT_SYSTEM, 0, "cannot get random numbers from the system");
 	else {
 		/* To find out the user's permissions, rlock calls DEL and other commands on the
 		 * keys of a lock.  So give the lock a random name, which nobody can be using. */
-		snprintf(key, sizeof(key), "doctor:%.32s",
-		    token + strlen(TOKEN_PREFIX));
-		snprintf(channel, sizeof(channel), "rlock:%.32s",
-		    token + strlen(TOKEN_PREFIX));
+		snprintf(key, sizeof(key), "doctor:%.32s", token + strlen(TOKEN_PREFIX));
+		snprintf(channel, sizeof(channel), "rlock:%.32s", token + strlen(TOKEN_PREFIX));
 		status = check_and_try(&trial, channel, result);
 	}
 
 	/* The unreachable primaries of a cluster have their findings already. */
 	if (status == -1 && findings_passes(out, "reached"))
-		findings_add(out, FINDING_FAIL, "reached", "%s",
-		    FAULT_TEXT(&o->fault));
+		findings_add(out, FINDING_FAIL, "reached", "%s", FAULT_TEXT(&o->fault));
 	return status;
 }
 
@@ -447,14 +430,10 @@ ask_sentinel(struct query *q, const char *name, struct sentinel_view *view)
 	int known;
 
 	if (ip != NULL && port != NULL)
-		snprintf(view->primary, sizeof(view->primary), "%s %s", ip,
-		    port);
+		snprintf(view->primary, sizeof(view->primary), "%s %s", ip, port);
 	view->quorum = (int)reply_int(reply_value_by_name(reply, "quorum"), 0);
-	view->others =
-	    (int)reply_int(reply_value_by_name(reply, "num-other-sentinels"),
-		0);
-	view->down_after_ms =
-	    reply_int(reply_value_by_name(reply, "down-after-milliseconds"), 0);
+	view->others = (int)reply_int(reply_value_by_name(reply, "num-other-sentinels"), 0);
+	view->down_after_ms = reply_int(reply_value_by_name(reply, "down-after-milliseconds"), 0);
 	view->refuses = reply_error(reply) != NULL &&
 	    server_error_explain(reply_error(reply), NULL) == FAULT_REFUSED;
 	known = (int)reply_int(reply_value_by_name(reply, "num-slaves"), 0);
@@ -464,18 +443,15 @@ ask_sentinel(struct query *q, const char *name, struct sentinel_view *view)
 	if (!reply_is_array(reply))
 		view->replicas = known;
 	for (i = 0; i < reply_count(reply); i++) {
-		flags =
-		    reply_text(reply_value_by_name(reply_at(reply, i), "flags"),
-			&len);
-		view->replicas += flags != NULL &&
-		    strstr(flags, "down") == NULL &&
+		flags = reply_text(reply_value_by_name(reply_at(reply, i), "flags"), &len);
+		view->replicas += flags != NULL && strstr(flags, "down") == NULL &&
 		    strstr(flags, "disconnected") == NULL;
 	}
 }
 
 void
-probe_sentinels(const struct config *cfg, const struct endpoint *url,
-    struct findings *out, struct outcome *o)
+probe_sentinels(const struct config *cfg, const struct endpoint *url, struct findings *out,
+    struct outcome *o)
 {
 	struct facts_sentinels facts = { .given = url->host_count };
 	struct sentinel_view first = { .primary = "" }, view;

@@ -11,8 +11,7 @@
  * returns whether it was found.  sep is the character between name and value, and each character
  * in `ends` ends a value. */
 static bool
-find_value(const char *text, const char *name, char sep, const char *ends,
-    char *out, size_t cap)
+find_value(const char *text, const char *name, char sep, const char *ends, char *out, size_t cap)
 {
 	size_t len = strlen(name), value;
 
@@ -73,6 +72,5 @@ server_info_is_before(const char *text, int major, int minor)
 		return false;
 	first = strtol(version, &end, 10);
 	return first < major ||
-	    (first == major && *end == '.' &&
-		strtol(end + 1, NULL, 10) < minor);
+	    (first == major && *end == '.' && strtol(end + 1, NULL, 10) < minor);
 }

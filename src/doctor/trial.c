@@ -64,17 +64,14 @@ on_signal(void *arg, struct loop_signal signal)
 
 /* Ask for the lock, until the party holds it, waits for it, or gives up. */
 static enum party_state
-party_ask(struct party *p, const struct trial *t, enum lock_mode mode,
-    int64_t wait_ms)
+party_ask(struct party *p, const struct trial *t, enum lock_mode mode, int64_t wait_ms)
 {
-	static const struct waiter_handlers handlers = { .acquired =
-							     on_acquired,
-		.gave_up = on_gave_up,
-		.waits = on_waits };
+	static const struct waiter_handlers handlers = {
+		.acquired = on_acquired, .gave_up = on_gave_up, .waits = on_waits
+	};
 	struct client *c = &p->query.client;
 
-	if (query_open_for_key(&p->query, t->cfg, t->server, t->key,
-		t->outcome) == -1) {
+	if (query_open_for_key(&p->query, t->cfg, t->server, t->key, t->outcome) == -1) {
 		p->why = t->outcome->fault;
 		return p->state = PARTY_FAILED;
 	}
@@ -96,16 +93,14 @@ party_ask(struct party *p, const struct trial *t, enum lock_mode mode,
 static bool
 party_end(struct party *p)
 {
-	const struct question release = { .op = LOCK_RELEASE,
-		.lock = &p->query.client.lock };
+	const struct question release = { .op = LOCK_RELEASE, .lock = &p->query.client.lock };
 	bool ok = true;
 
 	if (p->state == PARTY_WAITS) {
 		waiter_cancel(p->waiter);
 		loop_run(p->query.client.loop);
 	}
-	if (p->state == PARTY_HOLDS &&
-	    query_ask(&p->query, &release, NULL, NULL) == -1) {
+	if (p->state == PARTY_HOLDS && query_ask(&p->query, &release, NULL, NULL) == -1) {
 		p->why = p->query.outcome->fault;
 		ok = false;
 	}
@@ -135,15 +130,14 @@ trial_waiting(const struct trial *t)
 	bool waited = false;
 
 	if (party_ask(&holder, t, MODE_EXCLUSIVE, 0) == PARTY_HOLDS)
-		waited = party_ask(&next, t, MODE_EXCLUSIVE,
-			     2 * TRIAL_TTL_MS) == PARTY_WAITS;
+		waited = party_ask(&next, t, MODE_EXCLUSIVE, 2 * TRIAL_TTL_MS) == PARTY_WAITS;
 	if (!party_end(&holder) || holder.state != PARTY_HOLDS)
 		next.why = holder.why;
 	else if (waited && t->outcome->signal == 0)
 		loop_run(next.query.client.loop);
 	if (next.state != PARTY_HOLDS)
-		findings_add(t->out, FINDING_FAIL, "waiting",
-		    "a waiter did not get the lock: %s", FAULT_TEXT(&next.why));
+		findings_add(t->out, FINDING_FAIL, "waiting", "a waiter did not get the lock: %s",
+		    FAULT_TEXT(&next.why));
 	else if (!waited)
 		findings_add(t->out, FINDING_FAIL, "waiting",
 		    "the server has granted a lock that was already held");
@@ -166,15 +160,14 @@ trial_shared(const struct trial *t)
 	struct party holder = { .waiter = NULL }, next = { .waiter = NULL };
 
 	if (party_ask(&holder, t, MODE_SHARED, 0) != PARTY_HOLDS)
-		findings_add(t->out, FINDING_WARN, "shared",
-		    "-s and -j do not work: %s", FAULT_TEXT(&holder.why));
+		findings_add(t->out, FINDING_WARN, "shared", "-s and -j do not work: %s",
+		    FAULT_TEXT(&holder.why));
 	else if (party_ask(&next, t, MODE_EXCLUSIVE, 0) == PARTY_HOLDS)
 		findings_add(t->out, FINDING_FAIL, "shared",
 		    "-s and -j are unsafe: the server grants an exclusive lock while a shared one is held");
 	else if (next.state == PARTY_FAILED)
 		findings_add(t->out, FINDING_WARN, "shared",
-		    "a run fails if the lock is held with -s or -j: %s",
-		    FAULT_TEXT(&next.why));
+		    "a run fails if the lock is held with -s or -j: %s", FAULT_TEXT(&next.why));
 	else
 		findings_add(t->out, FINDING_OK, "shared",
 		    "a lock that is held with -s keeps others out");

@@ -35,8 +35,8 @@ static bool
 map_bell(struct mapping *m, int fd, off_t at)
 {
 	m->offset = (size_t)(at % sysconf(_SC_PAGESIZE));
-	m->page = mmap(NULL, m->offset + sizeof(uint32_t), PROT_READ,
-	    MAP_SHARED, fd, at - (off_t)m->offset);
+	m->page = mmap(NULL, m->offset + sizeof(uint32_t), PROT_READ, MAP_SHARED, fd,
+	    at - (off_t)m->offset);
 	return m->page != MAP_FAILED;
 }
 
@@ -49,8 +49,7 @@ unmap_bell(const struct mapping *m)
 static long
 call_futex(const struct mapping *m, int op, int value)
 {
-	return syscall(SYS_futex, m->page + m->offset, op, value, NULL, NULL,
-	    0);
+	return syscall(SYS_futex, m->page + m->offset, op, value, NULL, NULL, 0);
 }
 
 void
@@ -73,8 +72,7 @@ bell_rung_ms_ago(int fd, off_t at)
 {
 	uint32_t rung_at;
 
-	if (pread(fd, &rung_at, sizeof(rung_at), at) != sizeof(rung_at) ||
-	    rung_at == 0)
+	if (pread(fd, &rung_at, sizeof(rung_at), at) != sizeof(rung_at) || rung_at == 0)
 		return -1;
 	return (uint32_t)((uint32_t)system_now() - rung_at);
 }
@@ -161,12 +159,10 @@ bell_listen(struct bell_listener *l, int fd, off_t at)
 }
 
 void
-bell_listener_init(struct bell_listener *l, struct loop *loop,
-    void (*fn)(void *), void *arg)
+bell_listener_init(struct bell_listener *l, struct loop *loop, void (*fn)(void *), void *arg)
 {
 	*l = (struct bell_listener) { .loop = loop, .fn = fn, .arg = arg };
-	l->watch = (struct loop_watch) { .fd = -1,
-		.events = POLLIN,
-		.fn = bell_on_end_of_thread,
-		.arg = l };
+	l->watch = (struct loop_watch) {
+		.fd = -1, .events = POLLIN, .fn = bell_on_end_of_thread, .arg = l
+	};
 }

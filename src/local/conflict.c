@@ -13,8 +13,7 @@
 #define OLDER_RETRY_MS 1000
 
 void
-conflict_set_busy_from_record(struct answer *a, const struct record *r,
-    int64_t left_ms)
+conflict_set_busy_from_record(struct answer *a, const struct record *r, int64_t left_ms)
 {
 	answer_set_busy(a, r->state == RECORD_NONE ? "" : r->text, left_ms);
 	if (record_has_foreign_pid(r))
@@ -31,17 +30,15 @@ conflict_is_taken_by_min_hold(const struct lockset *s, int entry)
 }
 
 bool
-conflict_find_min_hold(const struct lockset *s, struct lock_kind kind, int from,
-    int to, struct answer *a)
+conflict_find_min_hold(const struct lockset *s, struct lock_kind kind, int from, int to,
+    struct answer *a)
 {
 	struct lockset_walk w;
 
 	lockset_walk_start(&w, s, from, to);
 	while (lockset_next_unexpired(&w))
-		if (kind.mode == MODE_EXCLUSIVE ||
-		    !kind_equals(w.record.kind, kind)) {
-			conflict_set_busy_from_record(a, &w.record,
-			    record_left_ms(&w.record));
+		if (kind.mode == MODE_EXCLUSIVE || !kind_equals(w.record.kind, kind)) {
+			conflict_set_busy_from_record(a, &w.record, record_left_ms(&w.record));
 			return true;
 		}
 	return false;
@@ -61,12 +58,10 @@ find_holder(const struct lockset *s, int from, int to, struct answer *a)
 }
 
 bool
-conflict_find_nested_run(const struct lockset *s, struct lock_kind kind,
-    struct answer *a)
+conflict_find_nested_run(const struct lockset *s, struct lock_kind kind, struct answer *a)
 {
 	return find_holder(s, LOCKFILE_FIRST_NESTED, LOCKFILE_NESTED_END, a) ||
-	    conflict_find_min_hold(s, kind, LOCKFILE_FIRST_NESTED,
-		LOCKFILE_NESTED_END, a);
+	    conflict_find_min_hold(s, kind, LOCKFILE_FIRST_NESTED, LOCKFILE_NESTED_END, a);
 }
 
 void
@@ -84,51 +79,44 @@ is_outer_run(const struct lock *lock, const char *token)
 	const char *p = lock->outer_tokens;
 
 	for (; len > 0 && (p = strstr(p, token)) != NULL; p += len)
-		if ((p == lock->outer_tokens || p[-1] == ' ') &&
-		    (p[len] == ' ' || p[len] == '\0'))
+		if ((p == lock->outer_tokens || p[-1] == ' ') && (p[len] == ' ' || p[len] == '\0'))
 			return true;
 	return false;
 }
 
 bool
-conflict_find_outer_run(const struct lockset *s, const struct lock *lock,
-    int from, int to, struct lockset_walk *w)
+conflict_find_outer_run(const struct lockset *s, const struct lock *lock, int from, int to,
+    struct lockset_walk *w)
 {
 	lockset_walk_start(w, s, from, to);
 	while (lock->outer_tokens[0] != '\0' && lockset_next_claimed(w))
-		if (w->record.state == RECORD_HELD &&
-		    is_outer_run(lock, w->record.text))
+		if (w->record.state == RECORD_HELD && is_outer_run(lock, w->record.text))
 			return true;
 	return false;
 }
 
 bool
-conflict_find_other_kind(const struct lockset *s, const struct lock *lock,
-    struct answer *a)
+conflict_find_other_kind(const struct lockset *s, const struct lock *lock, struct answer *a)
 {
 	struct lockset_walk w;
 
 	lockset_walk_start(&w, s, 0, LOCKFILE_HOLDERS_MAX);
 	while (lockset_next_claimed(&w))
-		if (w.record.state == RECORD_HELD &&
-		    !kind_equals(w.record.kind, lock->spec.kind)) {
-			answer_set_refusal(a, lock, REFUSAL_OTHER_KIND,
-			    w.record.kind);
+		if (w.record.state == RECORD_HELD && !kind_equals(w.record.kind, lock->spec.kind)) {
+			answer_set_refusal(a, lock, REFUSAL_OTHER_KIND, w.record.kind);
 			return true;
 		}
 	return false;
 }
 
 void
-conflict_set_busy_or_other_kind(const struct lockset *s,
-    const struct lock *lock, struct answer *a)
+conflict_set_busy_or_other_kind(const struct lockset *s, const struct lock *lock, struct answer *a)
 {
 	struct lockset_walk w;
 
 	lockset_walk_start(&w, s, 0, LOCKFILE_HOLDERS_MAX);
-	if (lock->spec.kind.mode != MODE_EXCLUSIVE &&
-	    lockset_next_claimed(&w) && w.record.state == RECORD_HELD &&
-	    w.record.kind.mode != MODE_EXCLUSIVE &&
+	if (lock->spec.kind.mode != MODE_EXCLUSIVE && lockset_next_claimed(&w) &&
+	    w.record.state == RECORD_HELD && w.record.kind.mode != MODE_EXCLUSIVE &&
 	    !kind_equals(w.record.kind, lock->spec.kind))
 		answer_set_refusal(a, lock, REFUSAL_OTHER_KIND, w.record.kind);
 	else
@@ -170,8 +158,7 @@ hides_its_descriptors(pid_t pid)
  * this host's init.
  */
 static bool
-is_ancestor(const struct process_table *ancestors, const struct lock *lock,
-    const char *token)
+is_ancestor(const struct process_table *ancestors, const struct lock *lock, const char *token)
 {
 	const struct process *p = ancestors->processes;
 	struct token_fields f;
@@ -180,9 +167,7 @@ is_ancestor(const struct process_table *ancestors, const struct lock *lock,
 	token_parse(token, strlen(token), false, &f);
 	for (i = 0; f.valid && i < ancestors->count; i++)
 		if (p[i].pid == f.pid)
-			return (i > 0 &&
-				   process_is_named(&p[i - 1],
-				       PROCESS_WORKER_NAME)) ||
+			return (i > 0 && process_is_named(&p[i - 1], PROCESS_WORKER_NAME)) ||
 			    lock->is_below_section ||
 			    (p[i].pid != 1 && hides_its_descriptors(p[i].pid));
 	return false;
@@ -191,8 +176,7 @@ is_ancestor(const struct process_table *ancestors, const struct lock *lock,
 bool
 conflict_is_below_holder(const struct lockset *s, const struct lock *lock)
 {
-	struct process_table ancestors =
-	    process_table_read_ancestors(getppid());
+	struct process_table ancestors = process_table_read_ancestors(getppid());
 	struct lockset_walk w;
 	bool found = false;
 
@@ -206,15 +190,14 @@ conflict_is_below_holder(const struct lockset *s, const struct lock *lock)
 }
 
 void
-conflict_set_busy_or_deadlock(const struct lockset *s, const struct lock *lock,
-    int count, struct answer *a)
+conflict_set_busy_or_deadlock(const struct lockset *s, const struct lock *lock, int count,
+    struct answer *a)
 {
 	struct lockset_walk w;
 	int64_t left_ms;
 	int entry = 0;
 
-	while (entry < count &&
-	    conflict_find_outer_run(s, lock, entry, entry + 1, &w))
+	while (entry < count && conflict_find_outer_run(s, lock, entry, entry + 1, &w))
 		entry++;
 	if (entry == count) {
 		answer_set_refusal(a, lock, REFUSAL_DEADLOCK, lock->spec.kind);
@@ -240,14 +223,12 @@ conflict_find_once_marker(const struct lockset *s, struct answer *a)
 	if (!lockset_next_unexpired(&w))
 		return false;
 	a->verdict = VERDICT_DONE;
-	snprintf(a->skip.marker, sizeof(a->skip.marker), "%.*s", TOKEN_MAX - 1,
-	    w.record.text);
+	snprintf(a->skip.marker, sizeof(a->skip.marker), "%.*s", TOKEN_MAX - 1, w.record.text);
 	return true;
 }
 
 bool
-conflict_find_in_tmp_fallback(const struct lockset *s, const struct lock *lock,
-    struct answer *a)
+conflict_find_in_tmp_fallback(const struct lockset *s, const struct lock *lock, struct answer *a)
 {
 	struct lockset older;
 	struct lockset_walk w;
@@ -259,12 +240,9 @@ conflict_find_in_tmp_fallback(const struct lockset *s, const struct lock *lock,
 		return false;
 	lockset_init(&older, &dir);
 	if (lockset_open(&older, lock->spec.keys.lock, false, &fault) == 0 &&
-	    !conflict_find_outer_run(&older, lock, 0, LOCKFILE_NESTED_END,
-		&w)) {
-		found =
-		    (lock->spec.once && conflict_find_once_marker(&older, a)) ||
-		    conflict_find_min_hold(&older,
-			(struct lock_kind) { .mode = MODE_EXCLUSIVE }, 0,
+	    !conflict_find_outer_run(&older, lock, 0, LOCKFILE_NESTED_END, &w)) {
+		found = (lock->spec.once && conflict_find_once_marker(&older, a)) ||
+		    conflict_find_min_hold(&older, (struct lock_kind) { .mode = MODE_EXCLUSIVE }, 0,
 			LOCKFILE_NESTED_END, a);
 		if (!found && find_holder(&older, 0, LOCKFILE_NESTED_END, a)) {
 			a->left_ms = OLDER_RETRY_MS;

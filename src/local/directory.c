@@ -36,16 +36,13 @@ directory_set_fault(struct fault *fault, int error, const char *what)
 	fault_set(fault, FAULT_REFUSED, error, "%s", what);
 	return fault_advise(fault,
 	    "make the directory writable%s, or point all runs to another directory with -u local:DIR",
-	    error == EROFS ?
-		" in the sandbox or with systemd's ReadWritePaths=" :
-		"");
+	    error == EROFS ? " in the sandbox or with systemd's ReadWritePaths=" : "");
 }
 
 /* Returns -1 and a fault if path is not a directory, or if every user could replace or delete the
  * lock files in it. */
 static int
-check_type_and_permissions(const char *path, const struct stat *st,
-    struct fault *fault)
+check_type_and_permissions(const char *path, const struct stat *st, struct fault *fault)
 {
 	const char *why, *advice = NULL;
 
@@ -58,23 +55,20 @@ check_type_and_permissions(const char *path, const struct stat *st,
 		advice = "try chmod +t";
 	} else
 		return 0;
-	return fault_set_advised(fault, FAULT_UNAVAILABLE, advice,
-	    "%s is not safe for locks: %s", path, why);
+	return fault_set_advised(fault, FAULT_UNAVAILABLE, advice, "%s is not safe for locks: %s",
+	    path, why);
 }
 
 int
-directory_open_existing(struct directory *d, const char *path, int flags,
-    struct fault *fault)
+directory_open_existing(struct directory *d, const char *path, int flags, struct fault *fault)
 {
 	struct stat st;
 
-	d->fd =
-	    open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NONBLOCK | flags);
+	d->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NONBLOCK | flags);
 	if (d->fd == -1 && errno == ENOENT)
 		return 1;
 	/* If path is not a directory, find out what it is, for the message. */
-	if (d->fd == -1 && (errno == ELOOP || errno == ENOTDIR) &&
-	    lstat(path, &st) == 0)
+	if (d->fd == -1 && (errno == ELOOP || errno == ENOTDIR) && lstat(path, &st) == 0)
 		return check_type_and_permissions(path, &st, fault) == -1 ?
 		    -1 :
 		    directory_set_fault(fault, ENOTDIR, path);
@@ -98,8 +92,7 @@ open_fallback(struct directory *d, struct fault *fault)
  * created for this user only.  To share it, the user has to create it with
  * other permissions. */
 static int
-open_or_create_named_directory(struct directory *d, const char *path,
-    struct fault *fault)
+open_or_create_named_directory(struct directory *d, const char *path, struct fault *fault)
 {
 	int status = directory_open_existing(d, path, O_NOFOLLOW, fault);
 
@@ -115,17 +108,13 @@ directory_open(struct directory *d, const char *path, struct fault *fault)
 {
 	int status;
 
-	*d = (struct directory) {
-		.fd = -1, .prefix = "", .is_default = path == NULL
-	};
+	*d = (struct directory) { .fd = -1, .prefix = "", .is_default = path == NULL };
 	if (path != NULL)
 		status = open_or_create_named_directory(d, path, fault);
-	else if ((status = directory_open_existing(d, DEFAULT_PATH, 0,
-		      fault)) == 1)
+	else if ((status = directory_open_existing(d, DEFAULT_PATH, 0, fault)) == 1)
 		status = open_fallback(d, fault);
 	if (status == 1)
-		status = directory_set_fault(fault, ENOENT,
-		    path == NULL ? FALLBACK_PATH : path);
+		status = directory_set_fault(fault, ENOENT, path == NULL ? FALLBACK_PATH : path);
 	if (status == -1)
 		directory_close(d);
 	return status;
@@ -162,8 +151,7 @@ directory_fault_is_shortage(const struct fault *fault)
 
 	/* fault_set_no_memory has no errno. */
 	return fault->code == FAULT_SYSTEM &&
-	    (error == EMFILE || error == ENFILE || error == ENOMEM ||
-		error == 0);
+	    (error == EMFILE || error == ENFILE || error == ENOMEM || error == 0);
 }
 
 bool
@@ -208,8 +196,7 @@ directory_default_in_private_tmp(void)
 	if (access(DEFAULT_PATH, F_OK) == 0)
 		return false;
 	fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
-	if (fd != -1 && file_read(fd, &mounts, MOUNTS_MAX) == 0 &&
-	    buf_to_string(&mounts) != NULL)
+	if (fd != -1 && file_read(fd, &mounts, MOUNTS_MAX) == 0 && buf_to_string(&mounts) != NULL)
 		is_private = has_private_tmp_mount(mounts.data);
 	if (fd != -1)
 		close(fd);
@@ -240,9 +227,8 @@ hash_fnv1a(const char *text)
 void
 directory_file_name(const struct directory *d, const char *key, char *out)
 {
-	static const char unescaped[] =
-	    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-	    "0123456789:_-@+=,.";
+	static const char unescaped[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+					"0123456789:_-@+=,.";
 	const char *p;
 	size_t n = 0;
 
@@ -253,10 +239,9 @@ directory_file_name(const struct directory *d, const char *key, char *out)
 		if (strchr(unescaped, *p) != NULL && (p != key || *p != '.'))
 			out[n++] = *p;
 		else
-			n += (size_t)sprintf(out + n, "%%%02X",
-			    (unsigned char)*p);
+			n += (size_t)sprintf(out + n, "%%%02X", (unsigned char)*p);
 	out[n] = '\0';
 	if (*p != '\0' || n > NAME_CUT_LEN)
-		sprintf(out + NAME_CUT_LEN, "~%016" PRIx64 "%08" PRIx32,
-		    hash_fnv1a(key), text_crc32(key, strlen(key)));
+		sprintf(out + NAME_CUT_LEN, "~%016" PRIx64 "%08" PRIx32, hash_fnv1a(key),
+		    text_crc32(key, strlen(key)));
 }

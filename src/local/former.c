@@ -13,9 +13,8 @@ is_same(const struct directory *a, const struct directory *b)
 {
 	struct stat one, other;
 
-	return a->fd != -1 && b->fd != -1 &&
-	    strcmp(a->prefix, b->prefix) == 0 && fstat(a->fd, &one) == 0 &&
-	    fstat(b->fd, &other) == 0 && one.st_ino == other.st_ino &&
+	return a->fd != -1 && b->fd != -1 && strcmp(a->prefix, b->prefix) == 0 &&
+	    fstat(a->fd, &one) == 0 && fstat(b->fd, &other) == 0 && one.st_ino == other.st_ino &&
 	    one.st_dev == other.st_dev;
 }
 
@@ -31,11 +30,11 @@ create_for_all_users(const char *path)
 }
 
 int
-former_open_directories(const struct directory *d,
-    struct directory former[FORMER_COUNT], bool make, struct fault *fault)
+former_open_directories(const struct directory *d, struct directory former[FORMER_COUNT], bool make,
+    struct fault *fault)
 {
-	static const char *const paths[FORMER_COUNT] = { "/run/lock/rlock",
-		"/var/lock/rlock", "/tmp/rlock" };
+	static const char *const paths[FORMER_COUNT] = { "/run/lock/rlock", "/var/lock/rlock",
+		"/tmp/rlock" };
 	struct directory *f;
 	struct fault why;
 	bool retired = false, repeated;
@@ -47,10 +46,8 @@ former_open_directories(const struct directory *d,
 		directory_close(f);
 		*f = (struct directory) { .prefix = "", .retired = retired };
 		status = directory_open_existing(f, paths[i], O_NOFOLLOW, &why);
-		if (status == 1 && make && !retired &&
-		    create_for_all_users(paths[i]))
-			status = directory_open_existing(f, paths[i],
-			    O_NOFOLLOW, &why);
+		if (status == 1 && make && !retired && create_for_all_users(paths[i]))
+			status = directory_open_existing(f, paths[i], O_NOFOLLOW, &why);
 		retired = retired || status == 0 || access(paths[i], F_OK) == 0;
 		/* /var/lock is usually a link to /run/lock.  A run that opened
 		 * one file twice would wait for itself. */

@@ -40,8 +40,7 @@ struct local_backend {
 };
 
 static void
-find_out_if_done(struct local_backend *l, const struct lock *lock,
-    struct answer *a)
+find_out_if_done(struct local_backend *l, const struct lock *lock, struct answer *a)
 {
 	struct lockset set;
 
@@ -66,8 +65,7 @@ find_waiter_to_yield_to(struct local_backend *l, const struct lock *lock)
 	/* A run that descends from a holder bypasses the queue.  A nested run does so even if the
 	 * lock is full, because only trying to take the lock detects a deadlock. */
 	has_room = conflict_may_have_room(set, lock->spec.kind);
-	if ((has_room || lock->outer_tokens[0] != '\0') &&
-	    conflict_is_below_holder(set, lock))
+	if ((has_room || lock->outer_tokens[0] != '\0') && conflict_is_below_holder(set, lock))
 		return -1;
 	if (has_room && question_acquire_args(&l->question)->is_single_try &&
 	    !local_queue_has_live_waiter(&l->queue))
@@ -88,8 +86,7 @@ name_waiter_as_holder(struct local_backend *l, int first, struct answer *a)
 
 /* The lock is busy, and this run waits.  Listen for its bell, and set the time until it polls. */
 static void
-plan_next_look(struct local_backend *l, const struct lock *lock, int first,
-    struct answer *a)
+plan_next_look(struct local_backend *l, const struct lock *lock, int first, struct answer *a)
 {
 	int64_t ms;
 
@@ -102,8 +99,7 @@ plan_next_look(struct local_backend *l, const struct lock *lock, int first,
 		a->look_ms = MIN(a->look_ms, SECOND_LOOK_MS);
 	/* The lock seems available, but a waiter ahead has not taken it, and may be suspended.
 	 * Notify that waiter, and poll again when it can be skipped. */
-	if (first != -1 &&
-	    conflict_may_have_room(&l->lock.set, lock->spec.kind)) {
+	if (first != -1 && conflict_may_have_room(&l->lock.set, lock->spec.kind)) {
 		ms = local_queue_notify(&l->queue, first);
 		a->look_ms = MIN(a->look_ms, ms);
 	}
@@ -140,12 +136,10 @@ acquire(struct local_backend *l, struct lock *lock, struct answer *a)
 }
 
 static void
-release_or_leave(struct local_backend *l, const struct question *q,
-    struct answer *a)
+release_or_leave(struct local_backend *l, const struct question *q, struct answer *a)
 {
 	local_queue_leave(&l->queue);
-	local_lock_release(&l->lock, q->lock, &question_release_args(q)->end,
-	    a);
+	local_lock_release(&l->lock, q->lock, &question_release_args(q)->end, a);
 	if (a->verdict == VERDICT_OK)
 		local_queue_notify_first(&l->queue);
 }
@@ -174,8 +168,8 @@ run_op(struct local_backend *l, struct lock *lock, struct answer *a)
 		release_or_leave(l, &l->question, a);
 		break;
 	case LOCK_STATUS:
-		status = local_status_read(&l->directory, lock->spec.keys.lock,
-		    &a->status, &a->fault);
+		status =
+		    local_status_read(&l->directory, lock->spec.keys.lock, &a->status, &a->fault);
 		break;
 	case LOCK_LOOK:
 	case LOCK_FORGET:
@@ -185,8 +179,7 @@ run_op(struct local_backend *l, struct lock *lock, struct answer *a)
 	case LOCK_WAKE:
 	case LOCK_BREAK:
 	case LOCK_STOP:
-		status =
-		    fault_set(&a->fault, FAULT_BUG, 0, "local: cannot do this");
+		status = fault_set(&a->fault, FAULT_BUG, 0, "local: cannot do this");
 		break;
 	}
 	if (status == -1) {
@@ -205,8 +198,7 @@ local_on_timer(void *arg)
 
 	/* If the handler asks a new question, the old one is dropped. */
 	for (i = 0; i < l->count && l->question_number == question; i++) {
-		answer = (struct answer) { .op = l->question.op,
-			.sent_at = l->sent_at };
+		answer = (struct answer) { .op = l->question.op, .sent_at = l->sent_at };
 		run_op(l, &l->question.lock[i], &answer);
 		l->backend.handlers->answer(l->backend.arg, &answer);
 		answer_destroy(&answer);
@@ -223,8 +215,7 @@ local_on_bell(void *arg)
 }
 
 static void
-local_ask(struct backend *b, const struct question *q, size_t count,
-    int64_t limit_ms)
+local_ask(struct backend *b, const struct question *q, size_t count, int64_t limit_ms)
 {
 	struct local_backend *l = (struct local_backend *)b;
 
@@ -237,8 +228,7 @@ local_ask(struct backend *b, const struct question *q, size_t count,
 }
 
 static int
-local_list(struct backend *b, const char *pattern, struct buf *names,
-    struct fault *fault)
+local_list(struct backend *b, const char *pattern, struct buf *names, struct fault *fault)
 {
 	const struct local_backend *l = (const struct local_backend *)b;
 

@@ -41,17 +41,14 @@ release_without_notifying(struct local_lock *h)
 }
 
 int
-local_lock_open(struct local_lock *h, const struct lock *lock,
-    struct fault *fault)
+local_lock_open(struct local_lock *h, const struct lock *lock, struct fault *fault)
 {
 	/* This run held the lock with another token, and lost it because somebody removed the
 	 * file.  rlock does not call local_lock_release for a lost lock, so clean up here.
 	 * Otherwise this run would still seem to hold the lock. */
 	if (h->held && strcmp(h->token, lock->grant.token) != 0)
 		release_without_notifying(h);
-	return h->held ?
-	    0 :
-	    lockset_open(&h->set, lock->spec.keys.lock, true, fault);
+	return h->held ? 0 : lockset_open(&h->set, lock->spec.keys.lock, true, fault);
 }
 
 int
@@ -94,8 +91,7 @@ claim_free_entry(struct local_lock *h, int from, int to, struct answer *a)
 	int status;
 
 	for (; from < to; from++) {
-		if ((status = lockset_claim_entry(&h->set, from, &a->fault)) ==
-		    -1) {
+		if ((status = lockset_claim_entry(&h->set, from, &a->fault)) == -1) {
 			set_error(a);
 			return -1;
 		}
@@ -115,12 +111,11 @@ claim_free_entry(struct local_lock *h, int from, int to, struct answer *a)
  * left for a nested run.
  */
 static bool
-join_outer_run(struct local_lock *h, const struct lock *lock,
-    const struct lockset_walk *outer, struct answer *a)
+join_outer_run(struct local_lock *h, const struct lock *lock, const struct lockset_walk *outer,
+    struct answer *a)
 {
 	struct lockset_walk again;
-	int at =
-	    claim_free_entry(h, LOCKFILE_FIRST_NESTED, LOCKFILE_NESTED_END, a);
+	int at = claim_free_entry(h, LOCKFILE_FIRST_NESTED, LOCKFILE_NESTED_END, a);
 
 	if (at == LOCKFILE_NESTED_END)
 		return false;
@@ -129,8 +124,7 @@ join_outer_run(struct local_lock *h, const struct lock *lock,
 	/* The record of this run is written, so others see it from now on.
 	 * Check that the outer run still holds the lock.  If so, no other run
 	 * can have taken it in between. */
-	if (conflict_find_outer_run(&h->set, lock, outer->entry,
-		outer->entry + 1, &again) &&
+	if (conflict_find_outer_run(&h->set, lock, outer->entry, outer->entry + 1, &again) &&
 	    strcmp(again.record.text, outer->record.text) == 0) {
 		a->verdict = VERDICT_OK;
 		return true;
@@ -150,14 +144,12 @@ join_outer_run(struct local_lock *h, const struct lock *lock,
  * Returns true and sets *a, or false if this run still has to take the lock.
  */
 static bool
-join_or_refuse_if_nested(struct local_lock *h, const struct lock *lock,
-    struct answer *a)
+join_or_refuse_if_nested(struct local_lock *h, const struct lock *lock, struct answer *a)
 {
 	struct lockset_walk outer;
 	struct lock_kind kind;
 
-	if (!conflict_find_outer_run(&h->set, lock, 0, LOCKFILE_NESTED_END,
-		&outer))
+	if (!conflict_find_outer_run(&h->set, lock, 0, LOCKFILE_NESTED_END, &outer))
 		return false;
 	kind = outer.record.kind;
 	if (kind.mode == MODE_EXCLUSIVE && h->kind.mode != MODE_SLOTS)
@@ -165,9 +157,8 @@ join_or_refuse_if_nested(struct local_lock *h, const struct lock *lock,
 	if (kind_equals(kind, h->kind))
 		return false;
 	answer_set_refusal(a, lock,
-	    kind.mode == MODE_SLOTS || h->kind.mode == MODE_SLOTS ?
-		REFUSAL_OTHER_KIND :
-		REFUSAL_DEADLOCK,
+	    kind.mode == MODE_SLOTS || h->kind.mode == MODE_SLOTS ? REFUSAL_OTHER_KIND :
+								    REFUSAL_DEADLOCK,
 	    kind);
 	return true;
 }
@@ -176,8 +167,7 @@ join_or_refuse_if_nested(struct local_lock *h, const struct lock *lock,
  * have called lockset_try_lock.  An exclusive lock has one entry, and a lock with N
  * slots has N.  Returns false and sets *a if no entry is free, or if writing fails. */
 static bool
-become_holder_of_free_entry(struct local_lock *h, const struct lock *lock,
-    struct answer *a)
+become_holder_of_free_entry(struct local_lock *h, const struct lock *lock, struct answer *a)
 {
 	int entry, count = LOCKFILE_HOLDERS_MAX;
 
@@ -192,8 +182,7 @@ become_holder_of_free_entry(struct local_lock *h, const struct lock *lock,
 }
 
 static void
-try_to_acquire(struct local_lock *h, const struct lock *lock, bool has_turn,
-    struct answer *a)
+try_to_acquire(struct local_lock *h, const struct lock *lock, bool has_turn, struct answer *a)
 {
 	int status;
 
@@ -205,8 +194,7 @@ try_to_acquire(struct local_lock *h, const struct lock *lock, bool has_turn,
 		conflict_set_busy_or_other_kind(&h->set, lock, a);
 		return;
 	}
-	status = lockset_try_lock(&h->set, h->kind.mode == MODE_EXCLUSIVE,
-	    &a->fault);
+	status = lockset_try_lock(&h->set, h->kind.mode == MODE_EXCLUSIVE, &a->fault);
 	if (status != 0) {
 		if (status == LOCKFILE_BUSY)
 			conflict_set_busy(&h->set, a);
@@ -216,16 +204,13 @@ try_to_acquire(struct local_lock *h, const struct lock *lock, bool has_turn,
 	}
 	if (become_holder_of_free_entry(h, lock, a) &&
 	    !conflict_find_nested_run(&h->set, h->kind, a) &&
-	    !conflict_find_min_hold(&h->set, h->kind, 0, LOCKFILE_HOLDERS_MAX,
-		a) &&
-	    (h->kind.mode == MODE_EXCLUSIVE ||
-		!conflict_find_other_kind(&h->set, lock, a))) {
+	    !conflict_find_min_hold(&h->set, h->kind, 0, LOCKFILE_HOLDERS_MAX, a) &&
+	    (h->kind.mode == MODE_EXCLUSIVE || !conflict_find_other_kind(&h->set, lock, a))) {
 		/* This check must come last.  If the file is still current now,
 		 * every process that starts later opens the same file, and sees
 		 * that the lock is taken.  If the file was removed or replaced,
 		 * VERDICT_FREE makes the caller try again. */
-		a->verdict =
-		    lockset_is_current(&h->set) ? VERDICT_OK : VERDICT_FREE;
+		a->verdict = lockset_is_current(&h->set) ? VERDICT_OK : VERDICT_FREE;
 		if (a->verdict == VERDICT_OK)
 			return;
 	}
@@ -233,8 +218,7 @@ try_to_acquire(struct local_lock *h, const struct lock *lock, bool has_turn,
 }
 
 void
-local_lock_acquire(struct local_lock *h, const struct lock *lock, bool has_turn,
-    struct answer *a)
+local_lock_acquire(struct local_lock *h, const struct lock *lock, bool has_turn, struct answer *a)
 {
 	a->verdict = VERDICT_FREE;
 	if (lock->spec.once && conflict_find_once_marker(&h->set, a)) {
@@ -260,8 +244,7 @@ local_lock_acquire(struct local_lock *h, const struct lock *lock, bool has_turn,
 }
 
 void
-local_lock_check_held(struct local_lock *h, const struct lock *lock,
-    struct answer *a)
+local_lock_check_held(struct local_lock *h, const struct lock *lock, struct answer *a)
 {
 	a->verdict = VERDICT_FREE;
 	if (h->held && strcmp(h->token, lock->grant.token) == 0 &&
@@ -286,8 +269,7 @@ remove_or_replace_record(struct local_lock *h, const struct run_end *release)
 	 * --min-hold keeps taken. */
 	snprintf(token, sizeof(token), TOKEN_PREFIX "cooling%s",
 	    h->token + strlen(TOKEN_PREFIX) + TOKEN_ID_LEN);
-	record_make(&r, RECORD_MIN_HOLD, h->kind, token,
-	    release->min_hold_left_ms);
+	record_make(&r, RECORD_MIN_HOLD, h->kind, token, release->min_hold_left_ms);
 	/* This overwrites a record of the same size, so on most file systems it
 	 * works even if the disk is full. */
 	(void)lockset_write_record(&h->set, h->entry, &r, NULL);
@@ -296,16 +278,15 @@ remove_or_replace_record(struct local_lock *h, const struct run_end *release)
 /* Records the success of the command for --once.  Returns -1 and a fault if
  * that fails. */
 static int
-store_once_marker(struct local_lock *h, const struct run_end *release,
-    struct fault *fault)
+store_once_marker(struct local_lock *h, const struct run_end *release, struct fault *fault)
 {
 	char text[RECORD_TEXT_MAX];
 	struct record r;
 
 	if (release->once_ms == 0)
 		return 0;
-	snprintf(text, sizeof(text), "%lld %lld %s",
-	    (long long)system_wall_ms(), (long long)release->run_ms, h->token);
+	snprintf(text, sizeof(text), "%lld %lld %s", (long long)system_wall_ms(),
+	    (long long)release->run_ms, h->token);
 	record_make(&r, RECORD_DONE, h->kind, text, release->once_ms);
 	return lockset_write_record(&h->set, LOCKFILE_DONE, &r, fault);
 }
@@ -320,16 +301,15 @@ remove_former_files_if_unused(const struct local_lock *h)
 
 	lockset_walk_start(&claimed, &h->set, 0, LOCKFILE_NESTED_END);
 	lockset_walk_start(&unexpired, &h->set, 0, LOCKFILE_DONE + 1);
-	if (h->set.count > 1 && h->kind.mode == MODE_EXCLUSIVE &&
-	    h->entry == 0 && !lockset_next_claimed(&claimed) &&
-	    !lockset_next_unexpired(&unexpired) &&
+	if (h->set.count > 1 && h->kind.mode == MODE_EXCLUSIVE && h->entry == 0 &&
+	    !lockset_next_claimed(&claimed) && !lockset_next_unexpired(&unexpired) &&
 	    lockset_check_reads(&h->set, NULL) == 0)
 		lockset_remove_former_files(&h->set);
 }
 
 void
-local_lock_release(struct local_lock *h, const struct lock *lock,
-    const struct run_end *end, struct answer *a)
+local_lock_release(struct local_lock *h, const struct lock *lock, const struct run_end *end,
+    struct answer *a)
 {
 	local_lock_check_held(h, lock, a);
 	if (a->verdict != VERDICT_OK)

@@ -23,16 +23,13 @@ file_of(const struct local_queue *q)
 static bool
 is_in_queue(const struct local_queue *q)
 {
-	return q->entry != -1 && q->opening == q->set->opening &&
-	    file_of(q)->fd != -1;
+	return q->entry != -1 && q->opening == q->set->opening && file_of(q)->fd != -1;
 }
 
 static int
 next_waiter(const struct local_queue *q, int from, int to)
 {
-	return file_of(q)->fd == -1 ?
-	    -1 :
-	    lockfile_next_claimed_by_other(file_of(q), from, to);
+	return file_of(q)->fd == -1 ? -1 : lockfile_next_claimed_by_other(file_of(q), from, to);
 }
 
 /* The waiters before this run have lower entries than this. */
@@ -81,8 +78,7 @@ enter(struct local_queue *q)
 	for (tries = 0; tries < ENTER_TRIES && status == LOCKFILE_BUSY &&
 	     (entry = entry_after_last_waiter(q)) < LOCKFILE_QUEUE_END;
 	     tries++)
-		if ((status = lockfile_claim_entry(file_of(q), entry, NULL)) ==
-		    0)
+		if ((status = lockfile_claim_entry(file_of(q), entry, NULL)) == 0)
 			q->entry = entry;
 }
 
@@ -105,15 +101,13 @@ local_queue_stay(struct local_queue *q, const struct lock *lock)
 		/* Check the record, too: a waiter that left and found the queue empty may have
 		 * truncated the file just after this run entered. */
 		lockfile_read_record(file_of(q), q->entry, &r);
-		if (r.state == RECORD_WAITS &&
-		    notified_ms_ago(q, q->entry) == -1)
+		if (r.state == RECORD_WAITS && notified_ms_ago(q, q->entry) == -1)
 			return;
 	} else
 		enter(q);
 	record_make(&r, RECORD_WAITS, lock->spec.kind, lock->grant.token, 0);
 	/* A record ends with zeros, so this also resets the bell. */
-	if (is_in_queue(q) &&
-	    lockfile_write_record(file_of(q), q->entry, &r, NULL) == -1)
+	if (is_in_queue(q) && lockfile_write_record(file_of(q), q->entry, &r, NULL) == -1)
 		give_up_entry(q);
 }
 
@@ -136,8 +130,8 @@ local_queue_leave(struct local_queue *q)
 }
 
 void
-local_queue_init(struct local_queue *q, struct lockset *set, struct loop *loop,
-    void (*fn)(void *), void *arg)
+local_queue_init(struct local_queue *q, struct lockset *set, struct loop *loop, void (*fn)(void *),
+    void *arg)
 {
 	*q = (struct local_queue) { .set = set, .entry = -1 };
 	bell_listener_init(&q->listener, loop, fn, arg);
@@ -146,8 +140,7 @@ local_queue_init(struct local_queue *q, struct lockset *set, struct loop *loop,
 bool
 local_queue_listen(struct local_queue *q)
 {
-	return is_in_queue(q) &&
-	    bell_listen(&q->listener, file_of(q)->fd, place_of_bell(q->entry));
+	return is_in_queue(q) && bell_listen(&q->listener, file_of(q)->fd, place_of_bell(q->entry));
 }
 
 /* --- the other waiters ---------------------------------------------------- */
@@ -194,14 +187,12 @@ local_queue_has_live_waiter(const struct local_queue *q)
 	const struct timespec pause = { .tv_nsec = 500000 };
 	int entry, notified = -1;
 
-	while ((entry = first_that_may_react(q, SINGLE_TRY_PATIENCE_MS)) !=
-	    -1) {
+	while ((entry = first_that_may_react(q, SINGLE_TRY_PATIENCE_MS)) != -1) {
 		if (entry == notified && notified_ms_ago(q, entry) == -1)
 			return true;
 		(void)local_queue_notify(q, entry);
 		/* A waiter that has left has probably taken the lock. */
-		if (notified != -1 &&
-		    next_waiter(q, notified, notified + 1) == -1)
+		if (notified != -1 && next_waiter(q, notified, notified + 1) == -1)
 			return true;
 		notified = entry;
 		nanosleep(&pause, NULL);

@@ -23,8 +23,7 @@ is_repeated(const struct lockset_walk *w)
 
 	for (i = 0; i < w->file; i++) {
 		lockfile_read_record(w->set->files[i], w->entry, &r);
-		if (r.state == w->record.state &&
-		    r.until_at == w->record.until_at &&
+		if (r.state == w->record.state && r.until_at == w->record.until_at &&
 		    strcmp(r.text, w->record.text) == 0)
 			return true;
 	}
@@ -40,13 +39,11 @@ find_presence(const struct record *r)
 		return PRESENCE_OTHER_NAMESPACE;
 	/* If the run has ended, or its PID namespace may differ from the namespace of /proc, the
 	 * token's process ID may belong to an unrelated process. */
-	if (r->state == RECORD_MIN_HOLD || r->pid_namespace == 0 ||
-	    !process_table_is_available())
+	if (r->state == RECORD_MIN_HOLD || r->pid_namespace == 0 || !process_table_is_available())
 		return PRESENCE_PLAIN;
 	token_parse(r->text, strlen(r->text), false, &f);
-	return process_read((pid_t)f.pid).state == PROCESS_SUSPENDED ?
-	    PRESENCE_SUSPENDED :
-	    PRESENCE_PLAIN;
+	return process_read((pid_t)f.pid).state == PROCESS_SUSPENDED ? PRESENCE_SUSPENDED :
+								       PRESENCE_PLAIN;
 }
 
 static int
@@ -57,8 +54,7 @@ add_holder(struct lock_status *s, const struct lockset_walk *w, int64_t left_ms)
 
 	if (is_repeated(w))
 		return 0;
-	(void)lock_status_set_mode(s,
-	    kind_format(r->kind, (char[KIND_TEXT_MAX]) { 0 }));
+	(void)lock_status_set_mode(s, kind_format(r->kind, (char[KIND_TEXT_MAX]) { 0 }));
 	strcpy(s->type, "file");
 	if (lock_status_add_holder(s, r->text, left_ms,
 		r->kind.mode == MODE_SLOTS ? w->entry : -1) == -1)
@@ -79,8 +75,7 @@ read_holders_and_marker(const struct lockset *set, struct lock_status *s)
 
 	lockset_walk_start(&w, set, 0, LOCKFILE_NESTED_END);
 	while (lockset_next_claimed(&w))
-		if (w.record.state == RECORD_HELD &&
-		    add_holder(s, &w, -1) == -1)
+		if (w.record.state == RECORD_HELD && add_holder(s, &w, -1) == -1)
 			return -1;
 	endless = s->holder_count > 0;
 	lockset_walk_start(&w, set, 0, LOCKFILE_DONE + 1);
@@ -114,17 +109,15 @@ read_waiters(const struct lockset *set, struct lock_status *s)
 }
 
 static int
-read_status_in_directory(struct directory *dir, const char *name,
-    struct lock_status *s, struct fault *fault)
+read_status_in_directory(struct directory *dir, const char *name, struct lock_status *s,
+    struct fault *fault)
 {
 	struct lockset set;
 	int status;
 
 	lockset_init(&set, dir);
 	status = lockset_open(&set, name, false, fault);
-	if (status == 0 &&
-	    (read_holders_and_marker(&set, s) == -1 ||
-		read_waiters(&set, s) == -1))
+	if (status == 0 && (read_holders_and_marker(&set, s) == -1 || read_waiters(&set, s) == -1))
 		status = fault_set_no_memory(fault);
 	if (status == 0)
 		status = lockset_check_reads(&set, fault);
@@ -133,8 +126,8 @@ read_status_in_directory(struct directory *dir, const char *name,
 }
 
 int
-local_status_read(struct directory *dir, const char *name,
-    struct lock_status *s, struct fault *fault)
+local_status_read(struct directory *dir, const char *name, struct lock_status *s,
+    struct fault *fault)
 {
 	struct directory older;
 	struct fault ignored;
@@ -153,8 +146,8 @@ local_status_read(struct directory *dir, const char *name,
 }
 
 static int
-list_directory(const struct directory *d, const char *pattern,
-    struct buf *names, struct fault *fault)
+list_directory(const struct directory *d, const char *pattern, struct buf *names,
+    struct fault *fault)
 {
 	int fd = openat(d->fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	DIR *dir = fd == -1 ? NULL : fdopendir(fd);
@@ -179,8 +172,8 @@ list_directory(const struct directory *d, const char *pattern,
 }
 
 int
-local_status_list(const struct directory *dir, const char *pattern,
-    struct buf *names, struct fault *fault)
+local_status_list(const struct directory *dir, const char *pattern, struct buf *names,
+    struct fault *fault)
 {
 	/* The former directories, and /tmp. */
 	struct directory others[FORMER_COUNT + 1];
@@ -198,6 +191,5 @@ local_status_list(const struct directory *dir, const char *pattern,
 			(void)list_directory(&others[i], pattern, names, NULL);
 		directory_close(&others[i]);
 	}
-	return status != -1 && names->failed ? fault_set_no_memory(fault) :
-					       status;
+	return status != -1 && names->failed ? fault_set_no_memory(fault) : status;
 }

@@ -25,8 +25,7 @@
 #define SEARCH_MIN 4
 #define SEARCH_MAX 64
 
-_Static_assert(sizeof(MAGIC) + DIRECTORY_KEY_MAX <= LOCKFILE_HEADER_SIZE,
-    "the key fits");
+_Static_assert(sizeof(MAGIC) + DIRECTORY_KEY_MAX <= LOCKFILE_HEADER_SIZE, "the key fits");
 
 off_t
 lockfile_offset_of_entry(int entry)
@@ -39,18 +38,15 @@ set_file_fault(const struct lockfile *f, int error, struct fault *fault)
 {
 	char what[300];
 
-	snprintf(what, sizeof(what), "the lock file %.60s/%.200s", f->dir->path,
-	    f->name);
+	snprintf(what, sizeof(what), "the lock file %.60s/%.200s", f->dir->path, f->name);
 	return directory_set_fault(fault, error, what);
 }
 
 static int
-set_not_a_lock_file_fault(const struct lockfile *f, const char *why,
-    struct fault *fault)
+set_not_a_lock_file_fault(const struct lockfile *f, const char *why, struct fault *fault)
 {
 	return fault_set(fault, FAULT_UNFIT, 0,
-	    "%.60s/%.200s is not a lock file, and was not touched: %s",
-	    f->dir->path, f->name, why);
+	    "%.60s/%.200s is not a lock file, and was not touched: %s", f->dir->path, f->name, why);
 }
 
 /* Writes all len bytes at the offset `at`.  Returns 0, or -1 with errno. */
@@ -85,18 +81,14 @@ write_or_check_header(const struct lockfile *f, const char *key, bool may_write,
 	if (fstat(f->fd, &st) == -1)
 		return set_file_fault(f, errno, fault);
 	if (!S_ISREG(st.st_mode))
-		return set_not_a_lock_file_fault(f, "it is not a regular file",
-		    fault);
+		return set_not_a_lock_file_fault(f, "it is not a regular file", fault);
 	if (st.st_nlink > 1)
-		return set_not_a_lock_file_fault(f,
-		    "it has more than one hard link", fault);
+		return set_not_a_lock_file_fault(f, "it has more than one hard link", fault);
 	n = pread(f->fd, head, sizeof(head), 0);
 	if (n == -1)
 		return set_file_fault(f, errno, fault);
-	if (memcmp(head, want, (size_t)n) != 0 &&
-	    memcmp(head, blank, (size_t)n) != 0)
-		return set_not_a_lock_file_fault(f, "it contains other data",
-		    fault);
+	if (memcmp(head, want, (size_t)n) != 0 && memcmp(head, blank, (size_t)n) != 0)
+		return set_not_a_lock_file_fault(f, "it contains other data", fault);
 	if (!may_write || (n == (ssize_t)sizeof(head) && head[0] != '\0'))
 		return 0;
 	/* The file is new, or its header is not complete, because the disk was full
@@ -116,8 +108,7 @@ open_or_create(struct lockfile *f, int access_mode, bool creates)
 		 * that all users can write to, the kernel may forbid it
 		 * (protected_regular, proc_sys_fs(5)). */
 		f->fd = openat(f->dir->fd, f->name,
-		    access_mode | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK |
-			O_NOCTTY);
+		    access_mode | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
 		if (f->fd != -1 || errno != ENOENT || !creates)
 			break;
 		f->fd = new_file_create(f->dir->fd, f->name);
@@ -132,27 +123,24 @@ static bool
 has_stricter_mode_than_directory(const struct lockfile *f)
 {
 	return faccessat(f->dir->fd, ".", W_OK, 0) == 0 &&
-	    faccessat(f->dir->fd, f->name, R_OK | W_OK, 0) == -1 &&
-	    errno == EACCES;
+	    faccessat(f->dir->fd, f->name, R_OK | W_OK, 0) == -1 && errno == EACCES;
 }
 
 static int
 explain_failed_open(const struct lockfile *f, int error, struct fault *fault)
 {
 	if (error == ELOOP)
-		return set_not_a_lock_file_fault(f, "it is a symbolic link",
-		    fault);
+		return set_not_a_lock_file_fault(f, "it is a symbolic link", fault);
 	if (error == EACCES && has_stricter_mode_than_directory(f))
 		return fault_set_advised(fault, FAULT_REFUSED,
 		    "give the directory's users access with chown and chmod, such as chmod g+rw for a group",
-		    "the lock file %.60s/%.200s: %s", f->dir->path, f->name,
-		    strerror(error));
+		    "the lock file %.60s/%.200s: %s", f->dir->path, f->name, strerror(error));
 	return set_file_fault(f, error, fault);
 }
 
 int
-lockfile_open(struct lockfile *f, const struct directory *dir, const char *key,
-    bool make, struct fault *fault)
+lockfile_open(struct lockfile *f, const struct directory *dir, const char *key, bool make,
+    struct fault *fault)
 {
 	bool creates = make && !dir->retired;
 
@@ -163,9 +151,7 @@ lockfile_open(struct lockfile *f, const struct directory *dir, const char *key,
 		    DIRECTORY_KEY_MAX);
 	directory_file_name(dir, key, f->name);
 	if (open_or_create(f, make ? O_RDWR : O_RDONLY, creates) == -1)
-		return errno == ENOENT && !creates ?
-		    1 :
-		    explain_failed_open(f, errno, fault);
+		return errno == ENOENT && !creates ? 1 : explain_failed_open(f, errno, fault);
 	if (write_or_check_header(f, key, make, fault) == 0)
 		return 0;
 	lockfile_close(f);
@@ -198,16 +184,14 @@ check_lock_call(const struct lockfile *f, int status, struct fault *fault)
 		return 0;
 	if (errno == EAGAIN || errno == EACCES)
 		return LOCKFILE_BUSY;
-	return fault_set(fault, FAULT_SYSTEM, errno, "cannot lock %.60s/%.200s",
-	    f->dir->path, f->name);
+	return fault_set(fault, FAULT_SYSTEM, errno, "cannot lock %.60s/%.200s", f->dir->path,
+	    f->name);
 }
 
 int
-lockfile_try_lock_whole_file(const struct lockfile *f, bool exclusive,
-    struct fault *fault)
+lockfile_try_lock_whole_file(const struct lockfile *f, bool exclusive, struct fault *fault)
 {
-	return check_lock_call(f,
-	    flock(f->fd, (exclusive ? LOCK_EX : LOCK_SH) | LOCK_NB), fault);
+	return check_lock_call(f, flock(f->fd, (exclusive ? LOCK_EX : LOCK_SH) | LOCK_NB), fault);
 }
 
 void
@@ -286,8 +270,7 @@ lockfile_discard_queue(const struct lockfile *f, int to)
 	off_t start = lockfile_offset_of_entry(LOCKFILE_FIRST_WAITER);
 
 	if (to != LOCKFILE_QUEUE_END || ftruncate(f->fd, start) == -1)
-		(void)fallocate(f->fd,
-		    FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, start,
+		(void)fallocate(f->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, start,
 		    lockfile_offset_of_entry(to) - start);
 }
 
@@ -295,8 +278,7 @@ lockfile_discard_queue(const struct lockfile *f, int to)
 static size_t
 read_entries(struct lockfile *f, int first, int count, char *out)
 {
-	ssize_t n = pread(f->fd, out, (size_t)count * RECORD_SIZE,
-	    lockfile_offset_of_entry(first));
+	ssize_t n = pread(f->fd, out, (size_t)count * RECORD_SIZE, lockfile_offset_of_entry(first));
 
 	if (n == -1)
 		f->read_error = errno;
@@ -339,15 +321,14 @@ lockfile_next_record(struct lockfile *f, int from, int to)
 }
 
 int
-lockfile_write_record(const struct lockfile *f, int entry,
-    const struct record *r, struct fault *fault)
+lockfile_write_record(const struct lockfile *f, int entry, const struct record *r,
+    struct fault *fault)
 {
 	static const struct record none = { .state = RECORD_NONE };
 	char line[RECORD_SIZE];
 
 	record_format(r == NULL ? &none : r, line);
-	if (write_at(f, line, sizeof(line), lockfile_offset_of_entry(entry)) ==
-	    0)
+	if (write_at(f, line, sizeof(line), lockfile_offset_of_entry(entry)) == 0)
 		return 0;
 	return set_file_fault(f, errno, fault);
 }
@@ -359,8 +340,7 @@ lockfile_read_record(struct lockfile *f, int entry, struct record *r)
 	int tries;
 
 	r->state = RECORD_NONE;
-	for (tries = 0; tries < READ_TRIES && r->state == RECORD_NONE;
-	     tries++) {
+	for (tries = 0; tries < READ_TRIES && r->state == RECORD_NONE; tries++) {
 		if (read_entries(f, entry, 1, line) == 0)
 			break;
 		record_parse(r, line);
@@ -375,8 +355,7 @@ lockfile_check_reads(const struct lockfile *f, struct fault *fault)
 	if (f->read_error == 0)
 		return 0;
 	return fault_set(fault, FAULT_SYSTEM, f->read_error,
-	    "cannot read the holders and records of %.60s/%.200s", f->dir->path,
-	    f->name);
+	    "cannot read the holders and records of %.60s/%.200s", f->dir->path, f->name);
 }
 
 void
@@ -387,8 +366,7 @@ lockfile_notify_waiters(const struct lockfile *f)
 }
 
 int
-lockfile_read_key(const struct directory *dir, const char *name,
-    char key[LOCKFILE_HEADER_SIZE])
+lockfile_read_key(const struct directory *dir, const char *name, char key[LOCKFILE_HEADER_SIZE])
 {
 	struct lockfile f = { .dir = dir };
 	char head[LOCKFILE_HEADER_SIZE + 1] = "", again[DIRECTORY_NAME_MAX + 1];
@@ -399,14 +377,12 @@ lockfile_read_key(const struct directory *dir, const char *name,
 	 * apart from the files of other programs. */
 	if (strncmp(name, dir->prefix, strlen(dir->prefix)) != 0)
 		return -1;
-	f.fd = openat(dir->fd, name,
-	    O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+	f.fd = openat(dir->fd, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
 	if (f.fd == -1)
 		return errno == EACCES && name[0] != '.' ? 1 : -1;
 	n = pread(f.fd, head, LOCKFILE_HEADER_SIZE, 0);
 	lockfile_close(&f);
-	if (n != LOCKFILE_HEADER_SIZE ||
-	    memcmp(head, MAGIC, strlen(MAGIC)) != 0)
+	if (n != LOCKFILE_HEADER_SIZE || memcmp(head, MAGIC, strlen(MAGIC)) != 0)
 		return -1;
 	/* Ignore a copy of a lock file: its file name does not fit the lock name in its header. */
 	directory_file_name(dir, text, again);

@@ -27,12 +27,10 @@ lockset_close(struct lockset *s)
 }
 
 static int
-open_main_file(struct lockset *s, const char *key, bool make,
-    struct fault *fault)
+open_main_file(struct lockset *s, const char *key, bool make, struct fault *fault)
 {
 	if (s->main.fd != -1) {
-		if (lockfile_is_current(&s->main) &&
-		    !directory_default_has_changed(s->dir))
+		if (lockfile_is_current(&s->main) && !directory_default_has_changed(s->dir))
 			return 0;
 		lockfile_close(&s->main);
 		if (directory_reopen(s->dir, fault) == -1)
@@ -44,8 +42,7 @@ open_main_file(struct lockset *s, const char *key, bool make,
 
 /* A file that is still current stays open: closing it would wake all waiters of version 0.1.0. */
 static int
-open_former_files(struct lockset *s, const char *key, bool make,
-    struct fault *fault)
+open_former_files(struct lockset *s, const char *key, bool make, struct fault *fault)
 {
 	struct lockfile *f;
 	struct directory *dir;
@@ -59,8 +56,7 @@ open_former_files(struct lockset *s, const char *key, bool make,
 		dir = &s->former_dirs[i];
 		if (f->fd != -1 && (dir->fd == -1 || !lockfile_is_current(f)))
 			lockfile_close(f);
-		if (f->fd == -1 && dir->fd != -1 &&
-		    lockfile_open(f, dir, key, make, &why) == -1 &&
+		if (f->fd == -1 && dir->fd != -1 && lockfile_open(f, dir, key, make, &why) == -1 &&
 		    directory_fault_is_shortage(&why)) {
 			*fault = why;
 			return -1;
@@ -104,8 +100,7 @@ lockset_try_lock(const struct lockset *s, bool exclusive, struct fault *fault)
 	size_t i;
 
 	for (i = 0; i < s->count && status == 0; i++)
-		status =
-		    lockfile_try_lock_whole_file(s->files[i], exclusive, fault);
+		status = lockfile_try_lock_whole_file(s->files[i], exclusive, fault);
 	if (status != 0)
 		lockset_unlock(s);
 	return status;
@@ -152,8 +147,7 @@ lockset_write_record(const struct lockset *s, int entry, const struct record *r,
 
 	for (i = 0; i < s->count; i++)
 		if (s->files[i] != &s->main)
-			(void)lockfile_write_record(s->files[i], entry, r,
-			    NULL);
+			(void)lockfile_write_record(s->files[i], entry, r, NULL);
 	return lockfile_write_record(&s->main, entry, r, fault);
 }
 
@@ -192,17 +186,13 @@ lockset_remove_former_files(const struct lockset *s)
 }
 
 void
-lockset_walk_start(struct lockset_walk *w, const struct lockset *s, int from,
-    int to)
+lockset_walk_start(struct lockset_walk *w, const struct lockset *s, int from, int to)
 {
-	*w = (struct lockset_walk) {
-		.set = s, .from = from, .to = to, .entry = from - 1
-	};
+	*w = (struct lockset_walk) { .set = s, .from = from, .to = to, .entry = from - 1 };
 }
 
 static bool
-walk_on(struct lockset_walk *w,
-    int (*next)(struct lockfile *f, int from, int to))
+walk_on(struct lockset_walk *w, int (*next)(struct lockfile *f, int from, int to))
 {
 	struct lockfile *f;
 
@@ -228,8 +218,7 @@ lockset_next_unexpired(struct lockset_walk *w)
 	enum record_state wanted;
 
 	while (walk_on(w, lockfile_next_record)) {
-		wanted =
-		    w->entry == LOCKFILE_DONE ? RECORD_DONE : RECORD_MIN_HOLD;
+		wanted = w->entry == LOCKFILE_DONE ? RECORD_DONE : RECORD_MIN_HOLD;
 		if (w->record.state == wanted && record_left_ms(&w->record) > 0)
 			return true;
 	}

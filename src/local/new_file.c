@@ -21,8 +21,7 @@ static int
 create_with_mode(int dir_fd, const char *name, mode_t mode)
 {
 	mode_t mask = umask(0);
-	int fd = openat(dir_fd, name,
-	    O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC | O_NOCTTY,
+	int fd = openat(dir_fd, name, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC | O_NOCTTY,
 	    mode);
 
 	umask(mask);
@@ -45,8 +44,7 @@ has_default_acl(int dir_fd)
 /* Only root can change the owner of a file, and other users can only choose a group that they
  * belong to.  If `mode` would open the file to the wrong group, it keeps mode 0600. */
 static int
-create_and_chown(int dir_fd, const char *name, const struct stat *dir,
-    mode_t mode)
+create_and_chown(int dir_fd, const char *name, const struct stat *dir, mode_t mode)
 {
 	uid_t owner = geteuid() == 0 ? dir->st_uid : (uid_t)-1;
 	int fd = create_with_mode(dir_fd, name, 0600);
@@ -65,18 +63,14 @@ create_and_chown(int dir_fd, const char *name, const struct stat *dir,
 /* Another user who opened the file before the chown would get EACCES, so create the file under a
  * temporary name, and rename it last.  No lock file has a name that begins with a dot. */
 static int
-create_under_other_name(int dir_fd, const char *name, const struct stat *dir,
-    mode_t mode)
+create_under_other_name(int dir_fd, const char *name, const struct stat *dir, mode_t mode)
 {
 	char draft[32];
 	int fd;
 
-	snprintf(draft, sizeof(draft), ".new-%" PRIu32,
-	    system_random_below(INT32_MAX));
+	snprintf(draft, sizeof(draft), ".new-%" PRIu32, system_random_below(INT32_MAX));
 	fd = create_and_chown(dir_fd, draft, dir, mode);
-	if (fd == -1 ||
-	    syscall(SYS_renameat2, dir_fd, draft, dir_fd, name,
-		RENAME_NOREPLACE) == 0)
+	if (fd == -1 || syscall(SYS_renameat2, dir_fd, draft, dir_fd, name, RENAME_NOREPLACE) == 0)
 		return fd;
 	close(fd);
 	(void)unlinkat(dir_fd, draft, 0);
@@ -100,7 +94,6 @@ new_file_create(int dir_fd, const char *name)
 	needs_owner = geteuid() == 0 && dir.st_uid != 0;
 	mode = is_for_group ? 0660 : 0600;
 	/* Avoid a needless chown: systemd's SystemCallFilter may kill rlock for it. */
-	return needs_group || needs_owner ?
-	    create_under_other_name(dir_fd, name, &dir, mode) :
-	    create_with_mode(dir_fd, name, mode);
+	return needs_group || needs_owner ? create_under_other_name(dir_fd, name, &dir, mode) :
+					    create_with_mode(dir_fd, name, mode);
 }

@@ -49,8 +49,8 @@ get_boot_id(void)
 }
 
 void
-record_make(struct record *r, enum record_state state, struct lock_kind kind,
-    const char *text, int64_t ms)
+record_make(struct record *r, enum record_state state, struct lock_kind kind, const char *text,
+    int64_t ms)
 {
 	memset(r, 0, sizeof(*r));
 	r->state = state;
@@ -74,15 +74,14 @@ record_format(const struct record *r, char *out)
 	memset(out, 0, RECORD_SIZE);
 	if (r->state == RECORD_NONE)
 		return;
-	len = snprintf(out + CRC_LEN, RECORD_SIZE - CRC_LEN,
-	    "%d %s %s %" PRId64 " %" PRId64 " %s\n", (int)r->state,
-	    r->state == RECORD_DONE ? "-" : kind_format(r->kind, kind), r->boot,
-	    r->until_at, r->until_wall_ms, r->text);
-	snprintf(out, CRC_LEN, "%08" PRIx32,
-	    text_crc32(out + CRC_LEN, (size_t)len));
+	len =
+	    snprintf(out + CRC_LEN, RECORD_SIZE - CRC_LEN, "%d %s %s %" PRId64 " %" PRId64 " %s\n",
+		(int)r->state, r->state == RECORD_DONE ? "-" : kind_format(r->kind, kind), r->boot,
+		r->until_at, r->until_wall_ms, r->text);
+	snprintf(out, CRC_LEN, "%08" PRIx32, text_crc32(out + CRC_LEN, (size_t)len));
 	out[CRC_LEN - 1] = ' ';
-	text_append(out, RECORD_SIZE, "%" PRId64 " %" PRIu64 "\n",
-	    r->written_wall_ms, r->pid_namespace);
+	text_append(out, RECORD_SIZE, "%" PRId64 " %" PRIu64 "\n", r->written_wall_ms,
+	    r->pid_namespace);
 }
 
 void
@@ -103,17 +102,15 @@ record_parse(struct record *r, const char *in)
 	if (memcmp(crc, line, CRC_LEN - 1) != 0 || line[CRC_LEN - 1] != ' ')
 		return;
 	*end = '\0';
-	if (sscanf(line + CRC_LEN, "%d %7s %39s %" SCNd64 " %" SCNd64 " %n",
-		&state, kind, r->boot, &r->until_at, &r->until_wall_ms,
-		&text) != 5 ||
+	if (sscanf(line + CRC_LEN, "%d %7s %39s %" SCNd64 " %" SCNd64 " %n", &state, kind, r->boot,
+		&r->until_at, &r->until_wall_ms, &text) != 5 ||
 	    text == 0 || state < RECORD_HELD || state > RECORD_WAITS) {
 		memset(r, 0, sizeof(*r));
 		return;
 	}
 	r->state = (enum record_state)state;
 	r->kind = kind_parse(kind);
-	snprintf(r->text, sizeof(r->text), "%.*s", (int)sizeof(r->text) - 1,
-	    line + CRC_LEN + text);
+	snprintf(r->text, sizeof(r->text), "%.*s", (int)sizeof(r->text) - 1, line + CRC_LEN + text);
 	r->written_wall_ms = strtoll(end + 1, &end, 10);
 	r->pid_namespace = strtoull(end, NULL, 10);
 }
@@ -131,8 +128,7 @@ record_left_ms(const struct record *r)
 {
 	/* If the ID of the boot is not known, the host may have booted since the record was
 	 * written. */
-	bool same_boot = strcmp(r->boot, UNKNOWN_BOOT) != 0 &&
-	    strcmp(r->boot, get_boot_id()) == 0;
+	bool same_boot = strcmp(r->boot, UNKNOWN_BOOT) != 0 && strcmp(r->boot, get_boot_id()) == 0;
 	int64_t now = same_boot ? system_now() : system_wall_ms();
 	int64_t until = same_boot ? r->until_at : r->until_wall_ms;
 

@@ -39,8 +39,8 @@ backoff_doubled_ms(int64_t first_ms, int64_t max_ms, int64_t n)
 int64_t
 backoff_lease_retry_ms(int64_t ttl_ms, int64_t n)
 {
-	return backoff_doubled_ms(MIN(ttl_ms / 20, 50),
-	    MIN(ttl_ms / 10, LEASE_RETRY_MAX_MS), n - 1);
+	return backoff_doubled_ms(MIN(ttl_ms / 20, 50), MIN(ttl_ms / 10, LEASE_RETRY_MAX_MS),
+	    n - 1);
 }
 
 int64_t
@@ -86,12 +86,11 @@ backoff_count_failure_and_get_pause(struct backoff *b, int64_t now)
 int64_t
 backoff_count_poll_and_get_pause(struct backoff *b)
 {
-	if (b->cfg->retries != CONFIG_FOREVER &&
-	    b->polls_in_total >= b->cfg->retries)
+	if (b->cfg->retries != CONFIG_FOREVER && b->polls_in_total >= b->cfg->retries)
 		return -1;
 	b->polls_in_total++;
-	return randomize_pause(backoff_doubled_ms(b->cfg->retry_delay_ms,
-	    b->cfg->retry_max_ms, b->polls_in_a_row++));
+	return randomize_pause(backoff_doubled_ms(b->cfg->retry_delay_ms, b->cfg->retry_max_ms,
+	    b->polls_in_a_row++));
 }
 
 int64_t
@@ -100,18 +99,14 @@ backoff_pause_in_queue_ms(int64_t left_ms, int64_t rank, uint32_t jitter)
 	/* rank is the number of waiters before this one, as the server reports it.  Limit it, so
 	 * that the products cannot overflow. */
 	int64_t ahead = MAX(MIN(rank, LOOK_MAX_MS), 0);
-	int64_t look_ms =
-	    MIN(MAX(ahead * LOOK_PER_WAITER_MS, LOOK_MS), LOOK_MAX_MS);
+	int64_t look_ms = MIN(MAX(ahead * LOOK_PER_WAITER_MS, LOOK_MS), LOOK_MAX_MS);
 	/* Redis deletes a key 1 ms after its remaining time has reached 0.  Another ms is
 	 * for rounding. */
-	int64_t until_expired_ms =
-	    left_ms < 0 || left_ms > look_ms ? look_ms : left_ms + 2;
+	int64_t until_expired_ms = left_ms < 0 || left_ms > look_ms ? look_ms : left_ms + 2;
 
 	if (ahead == 0)
 		return MIN(until_expired_ms, look_ms);
 	/* The time depends on the rank, so that the waiters do not all ask at the same moment. */
-	until_expired_ms =
-	    MAX(until_expired_ms + MIN(ahead * 20, SPREAD_MAX_MS),
-		OTHERS_MIN_MS);
+	until_expired_ms = MAX(until_expired_ms + MIN(ahead * 20, SPREAD_MAX_MS), OTHERS_MIN_MS);
 	return MIN(until_expired_ms, look_ms + (int64_t)jitter * 5);
 }

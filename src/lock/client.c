@@ -28,21 +28,19 @@ client_format_connection_name(const char *host, int64_t pid, char *out)
  * would be in a /tmp that other services do not see.  `server` is NULL if there
  * are several. */
 static int
-check_server(const struct client *c, const struct endpoint *server,
-    struct fault *fault)
+check_server(const struct client *c, const struct endpoint *server, struct fault *fault)
 {
 	if ((server != NULL ? server->tls : config_uses_tls(c->cfg)) &&
 	    tls_prepare(&c->cfg->tls, fault) == -1)
 		return -1;
-	if (server != NULL && server->kind == ENDPOINT_LOCAL &&
-	    server->path == NULL && directory_default_in_private_tmp())
+	if (server != NULL && server->kind == ENDPOINT_LOCAL && server->path == NULL &&
+	    directory_default_in_private_tmp())
 		message_private_tmp(&c->log);
 	return 0;
 }
 
 static struct backend *
-new_backend(const struct client *c, const struct endpoint *server,
-    struct fault *fault)
+new_backend(const struct client *c, const struct endpoint *server, struct fault *fault)
 {
 	char name[CONNECTION_NAME_MAX];
 
@@ -71,8 +69,8 @@ drop_options_that_do_not_apply(struct client *c, bool is_extra_key)
 }
 
 int
-client_init(struct client *c, const struct config *cfg,
-    const struct client_params *params, struct fault *fault)
+client_init(struct client *c, const struct config *cfg, const struct client_params *params,
+    struct fault *fault)
 {
 	const struct endpoint *server = params->server;
 	const char *key = params->key != NULL ? params->key : cfg->key;
@@ -86,8 +84,7 @@ client_init(struct client *c, const struct config *cfg,
 	if (params->key != NULL)
 		c->log.lock_name = key;
 	if (!c->shares_loop &&
-	    (check_server(c, server, fault) == -1 ||
-		(c->loop = loop_new(fault)) == NULL))
+	    (check_server(c, server, fault) == -1 || (c->loop = loop_new(fault)) == NULL))
 		return -1;
 	token_holder_init(&c->self, cfg->note);
 	if (params->pid != 0)
@@ -96,8 +93,7 @@ client_init(struct client *c, const struct config *cfg,
 	if (lock_init_without_token(&c->lock, cfg, key != NULL ? key : "",
 		environment_get_outer_tokens(), fault) == -1)
 		return -1;
-	if ((server != NULL ? server : &cfg->endpoint)->kind ==
-		ENDPOINT_CLUSTER &&
+	if ((server != NULL ? server : &cfg->endpoint)->kind == ENDPOINT_CLUSTER &&
 	    !keys_share_cluster_slot(&c->lock.spec.keys))
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "in a cluster, a '}' without a '{' is allowed in KEY only after a complete hash tag, as in '{shop}:a}'");
@@ -116,8 +112,7 @@ client_read_tls_files(const struct config *cfg)
 bool
 client_can_hold_back(const struct client *c)
 {
-	return backend_has(c->backend, HAS_QUEUE) &&
-	    c->backend->type->expires && !c->is_trial;
+	return backend_has(c->backend, HAS_QUEUE) && c->backend->type->expires && !c->is_trial;
 }
 
 enum outage_event
@@ -140,8 +135,7 @@ client_report_refusing_servers(struct client *c)
 {
 	const struct fault *fault;
 
-	while (c->backend != NULL &&
-	    (fault = backend_next_refusal(c->backend)) != NULL)
+	while (c->backend != NULL && (fault = backend_next_refusal(c->backend)) != NULL)
 		message_server_left_out(&c->log, FAULT_TEXT(fault));
 }
 

@@ -36,7 +36,7 @@ struct lease {
 	void *arg;
 	enum state state;
 	struct lease_facts facts;
-	int64_t sent_at; /* when the request that began this lease was sent */
+	int64_t sent_at;      /* when the request that began this lease was sent */
 	int64_t confirmed_at; /* the same, of the last one that is certain */
 	struct lease_times confirmed;
 	int64_t acquired_at;
@@ -47,7 +47,7 @@ struct lease {
 	int64_t failures;	      /* failed tries in a row */
 	int64_t disconnects;	      /* connections that broke recently */
 	struct fault renewal_fault;   /* why the last renewal failed */
-	bool retaking; /* the lock was free, and LOCK_RETAKE was sent */
+	bool retaking;		      /* the lock was free, and LOCK_RETAKE was sent */
 	bool reported_no_id;
 	struct retake_args retake;
 	int64_t started_at; /* when lease_record_start was called */
@@ -107,8 +107,7 @@ static void
 retry_later(struct lease *l, int64_t pause_ms)
 {
 	if (!l->suspended)
-		loop_timer_set(l->loop, &l->next_timer,
-		    system_now_plus(pause_ms));
+		loop_timer_set(l->loop, &l->next_timer, system_now_plus(pause_ms));
 }
 
 /* End the release.  Its result is `event`, unless the lock was already known to be lost. */
@@ -134,8 +133,7 @@ print_failure_unless_lost(const struct lease *l, bool repeats)
 	if (lock->spec.borrowed)
 		return LEASE_RELEASE_ENDED;
 	message_not_released(&l->client->log, l->cfg, &l->fault,
-	    l->release.end.succeeded &&
-		(l->release.end.once_ms > 0 || lock->spec.job.every_ms > 0),
+	    l->release.end.succeeded && (l->release.end.once_ms > 0 || lock->spec.job.every_ms > 0),
 	    repeat_ms);
 	return LEASE_RELEASE_ENDED;
 }
@@ -161,8 +159,7 @@ finish_release_and_report_soon(struct lease *l, enum lease_event event)
 static void
 forget_unconfirmed_renewals(struct lease *l)
 {
-	if (l->outage->contact != CONTACT_MOVED ||
-	    l->confirmed_at == l->sent_at)
+	if (l->outage->contact != CONTACT_MOVED || l->confirmed_at == l->sent_at)
 		return;
 	l->sent_at = l->confirmed_at;
 	l->facts.times = l->confirmed;
@@ -182,8 +179,7 @@ retry_failed_renewal(struct lease *l, const struct fault *fault, bool broken)
 	l->disconnects += broken;
 	l->renewal_fault = *fault;
 	n = MAX(l->failures, l->disconnects);
-	retry_later(l,
-	    broken && n == 1 ? 0 : backoff_lease_retry_ms(l->cfg->ttl_ms, n));
+	retry_later(l, broken && n == 1 ? 0 : backoff_lease_retry_ms(l->cfg->ttl_ms, n));
 	message_renewal_failed(&l->client->log, fault, lease_left_ms(l));
 	/* The lock is known to be missing, so the command must not go on. */
 	if (l->retaking)
@@ -203,9 +199,7 @@ static void
 ask_while_held(struct lease *l, const struct question *question)
 {
 	backend_ask(l->backend, question,
-	    lease_times_renew_timeout_ms(l->cfg->ttl_ms,
-		l->cfg->command_timeout_ms),
-	    true);
+	    lease_times_renew_timeout_ms(l->cfg->ttl_ms, l->cfg->command_timeout_ms), true);
 }
 
 static void
@@ -221,8 +215,7 @@ send_renewal(struct lease *l, enum lock_op op)
 static void
 send_start(struct lease *l)
 {
-	const struct question question = { LOCK_START, l->lock,
-		.start = &l->start };
+	const struct question question = { LOCK_START, l->lock, .start = &l->start };
 	int64_t now = system_now();
 
 	l->start.asking_ms = now - l->client->first_asked_at;
@@ -238,9 +231,7 @@ send_retake(struct lease *l)
 
 	l->retaking = true;
 	retake->window_ms = lease_times_hold_back_ms(l->cfg);
-	retake->in_window = now -
-		MAX(l->confirmed_at,
-		    backend_contact(l->backend).unchanged_at) <=
+	retake->in_window = now - MAX(l->confirmed_at, backend_contact(l->backend).unchanged_at) <=
 	    retake->window_ms;
 	retake->held_ms = now - l->acquired_at;
 	retake->asking_ms = now - l->client->first_asked_at;
@@ -256,8 +247,7 @@ report_retake(struct lease *l)
 		l->facts.gap_ms += gap_ms;
 		message_retaken(&l->client->log, gap_ms);
 	}
-	if (l->lock->spec.retakes && l->lock->grant.server_id[0] == '\0' &&
-	    !l->reported_no_id) {
+	if (l->lock->spec.retakes && l->lock->grant.server_id[0] == '\0' && !l->reported_no_id) {
 		l->reported_no_id = true;
 		message_cannot_retake(&l->client->log);
 	}
@@ -286,8 +276,7 @@ handle_renewed(struct lease *l, const struct answer *answer)
 	if (system_now() < l->facts.times.stop_at)
 		l->fn(l->arg, LEASE_RENEWED);
 	if (answer->stopped_by[0] != '\0' && l->facts.stopped_by[0] == '\0') {
-		memcpy(l->facts.stopped_by, answer->stopped_by,
-		    sizeof(l->facts.stopped_by));
+		memcpy(l->facts.stopped_by, answer->stopped_by, sizeof(l->facts.stopped_by));
 		l->fn(l->arg, LEASE_ASKED_TO_STOP);
 	}
 }
@@ -342,16 +331,14 @@ release_has_record(const struct lease *l)
 	const struct run_end *end = &l->release.end;
 
 	return end->once_ms > 0 ||
-	    (job->every_ms > 0 &&
-		(end->succeeded || end->stopped_by != NULL)) ||
+	    (job->every_ms > 0 && (end->succeeded || end->stopped_by != NULL)) ||
 	    (job->history > 0 && end->outcome != NULL);
 }
 
 static void
 describe_outage(struct lease *l)
 {
-	outage_fill_release(l->outage, l->lock, release_has_record(l),
-	    system_now(), &l->release);
+	outage_fill_release(l->outage, l->lock, release_has_record(l), system_now(), &l->release);
 	if (!client_can_hold_back(l->client))
 		l->release.after_outage = l->release.has_stopped = false;
 }
@@ -359,15 +346,12 @@ describe_outage(struct lease *l)
 static void
 send_release(struct lease *l)
 {
-	const struct question question = { l->op, l->lock,
-		.release = &l->release };
+	const struct question question = { l->op, l->lock, .release = &l->release };
 
 	describe_outage(l);
 	l->release.asking_ms = system_now() - l->client->first_asked_at;
 	backend_ask(l->backend, &question,
-	    lease_times_release_try_timeout_ms(l->cfg->ttl_ms,
-		l->cfg->command_timeout_ms),
-	    true);
+	    lease_times_release_try_timeout_ms(l->cfg->ttl_ms, l->cfg->command_timeout_ms), true);
 }
 
 /* Does this process retry the release until repeat_until?  A run does so only if the release
@@ -376,8 +360,7 @@ static bool
 waits_for_release(const struct lease *l)
 {
 	return l->repeat_until != 0 &&
-	    (l->release.was_abandoned ||
-		(release_has_record(l) && !l->release.end.in_a_hurry));
+	    (l->release.was_abandoned || (release_has_record(l) && !l->release.end.in_a_hurry));
 }
 
 static void
@@ -386,8 +369,7 @@ limit_repeats_in_container(struct lease *l)
 	int64_t limit_ms = l->is_shortened ? 0 : SHORT_RELEASE_MS;
 
 	if (l->cfg->main_of == MAIN_OF_CONTAINER)
-		l->repeat_until =
-		    MIN(l->repeat_until, l->release_began_at + limit_ms);
+		l->repeat_until = MIN(l->repeat_until, l->release_began_at + limit_ms);
 }
 
 /* Stop waiting for the release.  If time is left, lease_repeat_release can retry it. */
@@ -399,8 +381,7 @@ abandon_release(struct lease *l)
 	limit_repeats_in_container(l);
 	repeats = !l->release.was_abandoned && system_now() < l->repeat_until;
 
-	finish_release_and_report_soon(l,
-	    print_failure_unless_lost(l, repeats));
+	finish_release_and_report_soon(l, print_failure_unless_lost(l, repeats));
 	if (repeats)
 		l->state = STATE_ABANDONED;
 }
@@ -420,8 +401,8 @@ static void
 handle_not_held_at_release(struct lease *l, const struct answer *answer)
 {
 	/* Only the full script tells the waiters that the command has ended. */
-	if (answer->op == LOCK_RELEASE_HELD &&
-	    answer->verdict == VERDICT_FREE && l->release.has_stopped) {
+	if (answer->op == LOCK_RELEASE_HELD && answer->verdict == VERDICT_FREE &&
+	    l->release.has_stopped) {
 		outage_note_loss(l->outage);
 		l->op = LOCK_RELEASE;
 		send_release(l);
@@ -431,8 +412,7 @@ handle_not_held_at_release(struct lease *l, const struct answer *answer)
 	if (answer->end_not_recorded && l->release.records_anyway)
 		message_end_not_recorded(&l->client->log, &answer->fault);
 	finish_release_and_report(l,
-	    outage_release_shows_loss(l->outage, l->lock, &l->release,
-		answer->verdict) ?
+	    outage_release_shows_loss(l->outage, l->lock, &l->release, answer->verdict) ?
 		LEASE_WAS_LOST :
 		LEASE_RELEASE_ENDED);
 }
@@ -442,15 +422,12 @@ handle_release_error(struct lease *l, const struct fault *fault)
 {
 	l->fault = *fault;
 	/* A server that refuses writes may soon accept them again. */
-	if (fault->retry != RETRY_NEVER ||
-	    (fault->code == FAULT_UNFIT && waits_for_release(l)))
-		retry_release(l,
-		    backoff_lease_retry_ms(l->cfg->ttl_ms, ++l->failures));
+	if (fault->retry != RETRY_NEVER || (fault->code == FAULT_UNFIT && waits_for_release(l)))
+		retry_release(l, backoff_lease_retry_ms(l->cfg->ttl_ms, ++l->failures));
 	else if (fault->code == FAULT_UNFIT)
 		abandon_release(l);
 	else
-		finish_release_and_report(l,
-		    print_failure_unless_lost(l, false));
+		finish_release_and_report(l, print_failure_unless_lost(l, false));
 }
 
 static void
@@ -461,11 +438,9 @@ handle_release_answer(struct lease *l, const struct answer *answer)
 		/* The release also records how the run ended, and notifies the next waiter.  If
 		 * both have failed, report only that the end was not recorded. */
 		if (answer->end_not_recorded && !outage_is_lost(l->outage))
-			message_end_not_recorded(&l->client->log,
-			    &answer->fault);
+			message_end_not_recorded(&l->client->log, &answer->fault);
 		else if (answer->not_notified && !outage_is_lost(l->outage))
-			message_waiter_not_notified(&l->client->log,
-			    &answer->fault);
+			message_waiter_not_notified(&l->client->log, &answer->fault);
 		finish_release_and_report(l, LEASE_RELEASE_ENDED);
 		break;
 	case VERDICT_ASK_AGAIN:
@@ -507,8 +482,8 @@ lease_on_moved(void *arg)
 {
 	struct lease *l = arg;
 
-	outage_note_holder_event(l->outage, OUTAGE_MOVED,
-	    l->state == STATE_RELEASING, system_now());
+	outage_note_holder_event(l->outage, OUTAGE_MOVED, l->state == STATE_RELEASING,
+	    system_now());
 	if (l->state == STATE_RELEASING)
 		describe_outage(l);
 }
@@ -532,8 +507,8 @@ lease_on_failed(void *arg, enum failure why, const struct fault *fault)
 	   in another database.  The lock does not exist there, so it would look lost. */
 	if (why == FAILURE_REFUSED)
 		backend_disconnect(l->backend);
-	outage_note_holder_event(l->outage, client_outage_event(why),
-	    l->state == STATE_RELEASING, system_now());
+	outage_note_holder_event(l->outage, client_outage_event(why), l->state == STATE_RELEASING,
+	    system_now());
 	if (l->state == STATE_HELD)
 		retry_failed_renewal(l, fault, why == FAILURE_BROKEN);
 	else if (l->state == STATE_RELEASING) {
@@ -543,9 +518,7 @@ lease_on_failed(void *arg, enum failure why, const struct fault *fault)
 			outage_note_released(l->outage);
 		l->fault = *fault;
 		retry_release(l,
-		    l->failures++ == 0 ?
-			0 :
-			backoff_lease_retry_ms(l->cfg->ttl_ms, l->failures));
+		    l->failures++ == 0 ? 0 : backoff_lease_retry_ms(l->cfg->ttl_ms, l->failures));
 	}
 }
 
@@ -577,13 +550,11 @@ lease_on_stop_time(void *arg)
 	struct contact contact = backend_contact(l->backend);
 	int64_t enough_ms = contact.detect_ms <= 0 ?
 	    0 :
-	    lease_times_ttl_for_failover_ms(l->cfg,
-		MAX(l->cfg->ttl_ms, l->lock->grant.lease_ms),
+	    lease_times_ttl_for_failover_ms(l->cfg, MAX(l->cfg->ttl_ms, l->lock->grant.lease_ms),
 		contact.detect_ms);
 
 	if (enough_ms > 0)
-		fault_advise(&l->renewal_fault,
-		    "-t %llds would outlast a failover with %s",
+		fault_advise(&l->renewal_fault, "-t %llds would outlast a failover with %s",
 		    (long long)enough_ms / 1000, contact.detect_setting);
 	l->fn(l->arg, LEASE_IN_DOUBT);
 }
@@ -688,8 +659,7 @@ release_deadline(const struct lease *l, int64_t now)
 
 	if (waits_for_release(l))
 		return l->repeat_until;
-	return lease_times_release_deadline(now,
-	    outage_is_lost(l->outage) ? now : expires_at,
+	return lease_times_release_deadline(now, outage_is_lost(l->outage) ? now : expires_at,
 	    l->cfg->command_timeout_ms);
 }
 
@@ -729,12 +699,10 @@ lease_release(struct lease *l, const struct run_end *options)
 	}
 	l->state = STATE_RELEASING;
 	l->release_began_at = now;
-	l->op = outage_is_lost(l->outage) && l->release.has_stopped ?
-	    LOCK_RELEASE :
-	    LOCK_RELEASE_HELD;
+	l->op =
+	    outage_is_lost(l->outage) && l->release.has_stopped ? LOCK_RELEASE : LOCK_RELEASE_HELD;
 	if (outage_ended_in_lease(l->outage) && l->backend->type->expires)
-		l->repeat_until =
-		    MIN(l->facts.times.expires_at, now + limit_ms);
+		l->repeat_until = MIN(l->facts.times.expires_at, now + limit_ms);
 	loop_timer_set(l->loop, &l->release_timeout, release_deadline(l, now));
 	l->fault.code = FAULT_NONE;
 	send_release(l);
@@ -751,8 +719,8 @@ lease_stop_waiting_for_release(struct lease *l)
 	describe_outage(l);
 	backend_abandon(l->backend, l->lock, &l->release);
 	if (l->fault.code == FAULT_NONE)
-		fault_set(&l->fault, FAULT_UNAVAILABLE, 0,
-		    "%s: no answer in time", l->cfg->display_name);
+		fault_set(&l->fault, FAULT_UNAVAILABLE, 0, "%s: no answer in time",
+		    l->cfg->display_name);
 	abandon_release(l);
 }
 
@@ -760,8 +728,7 @@ void
 lease_shorten_release(struct lease *l)
 {
 	l->is_shortened = true;
-	l->repeat_until =
-	    MIN(l->repeat_until, system_now_plus(SHORT_RELEASE_MS));
+	l->repeat_until = MIN(l->repeat_until, system_now_plus(SHORT_RELEASE_MS));
 	if (l->release.was_abandoned)
 		limit_repeats_in_container(l);
 

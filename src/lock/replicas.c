@@ -16,8 +16,7 @@
 static int64_t
 get_request_limit_ms(const struct replicas *r)
 {
-	return lease_times_renew_timeout_ms(r->cfg->ttl_ms,
-	    r->cfg->command_timeout_ms);
+	return lease_times_renew_timeout_ms(r->cfg->ttl_ms, r->cfg->command_timeout_ms);
 }
 
 static void
@@ -69,8 +68,7 @@ wait_for_replicas_if_renewed(void *arg, const struct answer *answer)
 }
 
 static void
-report_whether_enough_replicas(void *arg, struct reply **reply,
-    const char *host)
+report_whether_enough_replicas(void *arg, struct reply **reply, const char *host)
 {
 	struct replicas *r = arg;
 	int64_t have = reply_int(*reply, -1);
@@ -100,14 +98,11 @@ replicas_on_failed(void *arg, enum failure why, const struct fault *fault)
 }
 
 void
-replicas_start_waiting(struct replicas *r, struct client *client,
-    replicas_fn fn, void *arg)
+replicas_start_waiting(struct replicas *r, struct client *client, replicas_fn fn, void *arg)
 {
-	static const struct backend_handlers handlers = {
-		.answer = wait_for_replicas_if_renewed,
+	static const struct backend_handlers handlers = { .answer = wait_for_replicas_if_renewed,
 		.reply = report_whether_enough_replicas,
-		.failed = replicas_on_failed
-	};
+		.failed = replicas_on_failed };
 
 	*r = (struct replicas) { .cfg = client->cfg,
 		.backend = client->backend,

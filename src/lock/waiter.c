@@ -136,17 +136,14 @@ make_token(struct waiter *w)
 {
 	w->token_used = w->token_may_exist = w->token_timed_out = false;
 	if (w->lock->spec.borrowed) {
-		token_choose(w->cfg->token, w->lock->spec.keys.lock,
-		    w->lock->grant.token);
+		token_choose(w->cfg->token, w->lock->spec.keys.lock, w->lock->grant.token);
 		lock_mark_held_slot_unknown(w->lock);
 	} else
 		lock_clear_held_slot_and_fence(w->lock);
 	if (token_make(&w->client->self, w->lock->spec.keys.lock,
-		w->lock->spec.borrowed ? w->lock->grant.step :
-					 w->lock->grant.token) == 0)
+		w->lock->spec.borrowed ? w->lock->grant.step : w->lock->grant.token) == 0)
 		return 0;
-	return fault_set(&w->fault, FAULT_SYSTEM, 0,
-	    "cannot get random numbers from the system");
+	return fault_set(&w->fault, FAULT_SYSTEM, 0, "cannot get random numbers from the system");
 }
 
 /* The request that can put the waiter in the queue, or keeps its place
@@ -156,8 +153,7 @@ full_op(const struct waiter *w)
 {
 	if (is_single_try(w) || !w->backend->type->notifies)
 		return LOCK_ACQUIRE_NOW;
-	return w->cannot_subscribe ? LOCK_ACQUIRE_POLLING :
-				     LOCK_ACQUIRE_OR_QUEUE;
+	return w->cannot_subscribe ? LOCK_ACQUIRE_POLLING : LOCK_ACQUIRE_OR_QUEUE;
 }
 
 static enum lock_op
@@ -186,16 +182,15 @@ static void
 describe_outage(struct waiter *w)
 {
 	if (client_can_hold_back(w->client))
-		outage_fill_acquire(&w->client->outage, w->cfg, w->holder,
-		    system_now(), gives_up_at(w), &w->args);
+		outage_fill_acquire(&w->client->outage, w->cfg, w->holder, system_now(),
+		    gives_up_at(w), &w->args);
 }
 
 static void
 request_lock(struct waiter *w, enum lock_op op)
 {
-	const struct question question = { w->lock->spec.borrowed ? LOCK_RENEW :
-								    op,
-		w->lock, .acquire = &w->args };
+	const struct question question = { w->lock->spec.borrowed ? LOCK_RENEW : op, w->lock,
+		.acquire = &w->args };
 
 	w->state = STATE_ASKING;
 	loop_timer_clear(w->loop, &w->timer);
@@ -264,8 +259,7 @@ give_up_now(struct waiter *w, enum outcome_kind end)
 {
 	end_without_callback(w);
 	if (end == OUTCOME_BUSY)
-		message_format_busy(&w->fault, w->holder,
-		    waiter_held_back_ms(w),
+		message_format_busy(&w->fault, w->holder, waiter_held_back_ms(w),
 		    backoff_last_try_failed(&w->backoff) ? &w->fault : NULL);
 	w->handlers->gave_up(w->arg, end, &w->fault);
 }
@@ -308,8 +302,8 @@ static void
 set_deadline(struct waiter *w, bool ignore_retry_limit)
 {
 	loop_timer_set(w->loop, &w->deadline,
-	    wait_limit_ends_at(w->cfg, w->wait_ms, w->started_at,
-		w->holder_seen, ignore_retry_limit));
+	    wait_limit_ends_at(w->cfg, w->wait_ms, w->started_at, w->holder_seen,
+		ignore_retry_limit));
 }
 
 static void
@@ -326,8 +320,7 @@ poll_later(struct waiter *w)
 static int64_t
 pause_in_queue_ms(const struct waiter *w, int64_t left_ms, int64_t ahead)
 {
-	int64_t ms =
-	    backoff_pause_in_queue_ms(left_ms, ahead, system_random_below(100));
+	int64_t ms = backoff_pause_in_queue_ms(left_ms, ahead, system_random_below(100));
 
 	return w->look_ms != 0 ? MIN(ms, w->look_ms) : ms;
 }
@@ -340,23 +333,19 @@ static void
 ask_later(struct waiter *w, int64_t left_ms, int64_t ahead)
 {
 	w->state = STATE_QUEUED;
-	w->place = w->backend->type->keeps_order && !w->cannot_subscribe ?
-	    ahead + 1 :
-	    0;
+	w->place = w->backend->type->keeps_order && !w->cannot_subscribe ? ahead + 1 : 0;
 	/* Poll if rlock cannot rely on a message when the lock becomes free.
 	 * Either this waiter cannot subscribe, or it is first in the queue and
 	 * does not know when the lock expires (left_ms < 0), for example
 	 * because the holder is another program.  With several servers, which
 	 * have no queue, left_ms is always -1 and `ahead` is 0. */
-	if (w->cannot_subscribe ||
-	    (left_ms < 0 && ahead == 0 && w->look_ms == 0)) {
+	if (w->cannot_subscribe || (left_ms < 0 && ahead == 0 && w->look_ms == 0)) {
 		set_deadline(w, true);
 		poll_later(w);
 		return;
 	}
 	w->backoff.polls_in_a_row = 0;
-	loop_timer_set(w->loop, &w->timer,
-	    system_now_plus(pause_in_queue_ms(w, left_ms, ahead)));
+	loop_timer_set(w->loop, &w->timer, system_now_plus(pause_in_queue_ms(w, left_ms, ahead)));
 }
 
 /* --- failures ------------------------------------------------------------- */
@@ -372,8 +361,7 @@ try_again(struct waiter *w)
 	w->retries++;
 	if (w->token_timed_out && !w->lock->spec.borrowed) {
 		w->state = STATE_CLEANING;
-		backend_ask(w->backend, &release, w->cfg->command_timeout_ms,
-		    false);
+		backend_ask(w->backend, &release, w->cfg->command_timeout_ms, false);
 	} else
 		request_lock(w, first_op(w));
 }
@@ -415,8 +403,7 @@ retry_or_give_up(struct waiter *w, const struct fault *fault, bool broke)
 {
 	int64_t now = system_now();
 	bool retry = !w->last_try &&
-	    wait_limit_allows_retry(w->cfg, w->wait_ms, now - w->started_at,
-		w->holder_seen);
+	    wait_limit_allows_retry(w->cfg, w->wait_ms, now - w->started_at, w->holder_seen);
 	int64_t pause_ms;
 
 	if (!backoff_last_try_failed(&w->backoff)) {
@@ -441,8 +428,7 @@ retry_or_give_up(struct waiter *w, const struct fault *fault, bool broke)
 static void
 handle_old_token_released(struct waiter *w, const struct answer *answer)
 {
-	if (answer->verdict == VERDICT_ERROR &&
-	    answer->fault.retry != RETRY_NEVER) {
+	if (answer->verdict == VERDICT_ERROR && answer->fault.retry != RETRY_NEVER) {
 		retry_or_give_up(w, &answer->fault, false);
 		return;
 	}
@@ -495,8 +481,7 @@ waiter_on_moved(void *arg)
 {
 	struct waiter *w = arg;
 
-	outage_note_waiter_event(&w->client->outage, OUTAGE_MOVED,
-	    system_now());
+	outage_note_waiter_event(&w->client->outage, OUTAGE_MOVED, system_now());
 	describe_outage(w);
 	lock_mark_held_slot_unknown(w->lock);
 }
@@ -515,8 +500,8 @@ waiter_on_failed(void *arg, enum failure why, const struct fault *fault)
 		return;
 	}
 	if (fault->retry != RETRY_NOW)
-		outage_note_waiter_event(&w->client->outage,
-		    client_outage_event(why), system_now());
+		outage_note_waiter_event(&w->client->outage, client_outage_event(why),
+		    system_now());
 	if (fault->retry == RETRY_NEVER && !outlasts(w, why, fault)) {
 		guard_against_late_grant(w, why);
 		w->fault = *fault;
@@ -526,8 +511,7 @@ waiter_on_failed(void *arg, enum failure why, const struct fault *fault)
 	/* The server may still carry out the request and grant the lock, even
 	 * after a failed login.  So treat a failed login like a timeout: send a
 	 * release, and disconnect. */
-	guard_against_late_grant(w,
-	    why == FAILURE_REFUSED ? FAILURE_TIMEOUT : why);
+	guard_against_late_grant(w, why == FAILURE_REFUSED ? FAILURE_TIMEOUT : why);
 	if (fault->retry == RETRY_NOW && w->free_tries < RETRY_NOW_MAX) {
 		w->free_tries++;
 		w->state = STATE_PAUSING;
@@ -536,8 +520,7 @@ waiter_on_failed(void *arg, enum failure why, const struct fault *fault)
 	}
 	if (is_single_try(w) &&
 	    (why == FAILURE_TIMEOUT ||
-		(why == FAILURE_BROKEN &&
-		    backend_contact(w->backend).login_answered))) {
+		(why == FAILURE_BROKEN && backend_contact(w->backend).login_answered))) {
 		/* The server was reached, but has not answered the request for
 		 * the lock.  With -n, give up now, instead of trying again for
 		 * the time of --connect-timeout. */
@@ -558,8 +541,8 @@ report_waiting_once(struct waiter *w)
 	if (w->reported_waiting)
 		return;
 	w->reported_waiting = true;
-	message_waiting(&w->client->log, w->holder,
-	    w->hold_back != HOLD_BACK_NONE, lock_is_below_slot(w->lock));
+	message_waiting(&w->client->log, w->holder, w->hold_back != HOLD_BACK_NONE,
+	    lock_is_below_slot(w->lock));
 	w->handlers->waits(w->arg);
 }
 
@@ -600,8 +583,7 @@ retry_vote_or_give_up(struct waiter *w, const struct answer *answer)
 		w->state = STATE_PAUSING;
 		set_deadline(w, false);
 		loop_timer_set(w->loop, &w->timer,
-		    system_now_plus(1 +
-			system_random_below(SPLIT_PAUSE_MAX_MS)));
+		    system_now_plus(1 + system_random_below(SPLIT_PAUSE_MAX_MS)));
 	} else {
 		report_waiting_once(w);
 		ask_later(w, -1, 0);
@@ -631,8 +613,7 @@ report_and_wait_in_queue(struct waiter *w, const struct answer *answer)
 		w->reported_this_failure = false;
 	report_waiting_once(w);
 	w->backoff.queued = true;
-	ask_later(w, answer->foreign ? -1 : left_ms_from_now(answer),
-	    answer->rank);
+	ask_later(w, answer->foreign ? -1 : left_ms_from_now(answer), answer->rank);
 }
 
 static int64_t
@@ -651,8 +632,7 @@ note_hold_back(struct waiter *w, const struct answer *answer)
 	if (is_news && w->hold_back == HOLD_BACK_ALL)
 		message_held_back(&w->client->log, w->holder, answer->left_ms);
 	else if (is_news && w->hold_back == HOLD_BACK_SUSPICION)
-		message_suspicion(&w->client->log,
-		    MAX(suspicion_ends_at(w) - system_now(), 0));
+		message_suspicion(&w->client->log, MAX(suspicion_ends_at(w) - system_now(), 0));
 }
 
 /* Wait until the suspicion ends, or until a holder releases the lock and notifies this waiter. */
@@ -667,8 +647,7 @@ wait_outside_queue(struct waiter *w)
 static void
 handle_lock_held(struct waiter *w, const struct answer *answer)
 {
-	bool joined = question_subscribes(answer->op) ||
-	    answer->op == LOCK_ACQUIRE_POLLING;
+	bool joined = question_subscribes(answer->op) || answer->op == LOCK_ACQUIRE_POLLING;
 
 	w->holder_seen = true;
 	w->look_ms = answer->look_ms;
@@ -678,8 +657,8 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 	 * deadline may have been --connect-timeout, which no longer applies now
 	 * that the server has reported a holder.  If the new deadline is in the
 	 * future, go on waiting. */
-	if (wait_limit_ends_at(w->cfg, w->wait_ms, w->started_at,
-		w->holder_seen, false) > system_now())
+	if (wait_limit_ends_at(w->cfg, w->wait_ms, w->started_at, w->holder_seen, false) >
+	    system_now())
 		w->last_try = false;
 	/* Record that the server works.  If it keeps working for a while, the
 	 * pauses after failures become short again. */
@@ -687,8 +666,7 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 	w->token_may_exist = joined && w->hold_back != HOLD_BACK_SUSPICION;
 	if (answer->holder[0] != '\0')
 		memcpy(w->holder, answer->holder, sizeof(w->holder));
-	if (answer->endless && !w->reported_endless &&
-	    w->backend->type->expires) {
+	if (answer->endless && !w->reported_endless && w->backend->type->expires) {
 		w->reported_endless = true;
 		message_no_expiry(&w->client->log, w->holder);
 	}
@@ -720,8 +698,7 @@ handle_lock_granted(struct waiter *w, int64_t sent_at)
 	 * is no time to run a command.  So treat this try as failed. */
 	if (system_now() >= lease.stop_at) {
 		fault_set_advised(&fault, FAULT_SETUP, "use a longer -t",
-		    "%s: the answer took too long for such a short lease",
-		    w->cfg->display_name);
+		    "%s: the answer took too long for such a short lease", w->cfg->display_name);
 		retry_or_give_up(w, &fault, false);
 		return;
 	}
@@ -735,15 +712,13 @@ static void
 handle_error(struct waiter *w, const struct answer *answer)
 {
 	if (answer->fault.code == FAULT_UNAVAILABLE)
-		outage_note_waiter_event(&w->client->outage, OUTAGE_NOT_SENT,
-		    system_now());
+		outage_note_waiter_event(&w->client->outage, OUTAGE_NOT_SENT, system_now());
 	/* Try again if the server is unavailable.  A waiter that has entered
 	 * the queue also tries again if the server refuses writes
 	 * (FAULT_UNFIT), as after a failover or with a full disk, unless
 	 * answer->final says that another try would not help. */
 	if (answer->fault.retry != RETRY_NEVER ||
-	    (w->backoff.queued && answer->fault.code == FAULT_UNFIT &&
-		!answer->final)) {
+	    (w->backoff.queued && answer->fault.code == FAULT_UNFIT && !answer->final)) {
 		retry_or_give_up(w, &answer->fault, false);
 		return;
 	}
@@ -769,8 +744,7 @@ handle_borrowed_lock_stopped(struct waiter *w, const struct answer *answer)
 {
 	w->skip.kind = SKIP_TOKEN_STOPPED;
 	w->skip.warns = true;
-	memcpy(w->skip.stopped_by, answer->stopped_by,
-	    sizeof(w->skip.stopped_by));
+	memcpy(w->skip.stopped_by, answer->stopped_by, sizeof(w->skip.stopped_by));
 	give_up_now(w, OUTCOME_SKIPPED);
 }
 
@@ -779,8 +753,7 @@ handle_borrowed_lock_stopped(struct waiter *w, const struct answer *answer)
 static bool
 needs_full_request(const struct waiter *w, const struct answer *answer)
 {
-	return answer->verdict != VERDICT_HELD ||
-	    w->client->outage.risk != RISK_NONE ||
+	return answer->verdict != VERDICT_HELD || w->client->outage.risk != RISK_NONE ||
 	    ((w->lock->spec.once || w->lock->spec.job.every_ms > 0) &&
 		strcmp(answer->holder, w->holder) != 0);
 }
@@ -790,8 +763,7 @@ handle_look(struct waiter *w, const struct answer *answer)
 {
 	/* A script that removes a waiter notifies it, so an entry that vanishes silently means data
 	 * loss.  After a redirect, however, the message may not have reached this waiter. */
-	if (answer->verdict == VERDICT_FREE && !w->was_notified &&
-	    !answer->redirected)
+	if (answer->verdict == VERDICT_FREE && !w->was_notified && !answer->redirected)
 		outage_note_entry_gone(&w->client->outage, system_now());
 	if (needs_full_request(w, answer))
 		ask_while_queued(w, LOCK_ACQUIRE_QUEUED);
@@ -880,15 +852,13 @@ waiter_on_deadline(void *arg)
 	/* With -n (do not wait for the lock), the deadline applies only to
 	 * connecting.  Once the request is sent, wait for its answer, which has
 	 * a timeout of its own. */
-	if (is_single_try(w) && w->state == STATE_ASKING &&
-	    backend_contact(w->backend).has_sent)
+	if (is_single_try(w) && w->state == STATE_ASKING && backend_contact(w->backend).has_sent)
 		return;
 	/* Ask one last time: the lock may be free, even if no message has said
 	 * so. */
 	if (!w->last_try && !is_single_try(w)) {
 		w->last_try = true;
-		loop_timer_set(w->loop, &w->deadline,
-		    system_now_plus(LAST_TRY_MS));
+		loop_timer_set(w->loop, &w->deadline, system_now_plus(LAST_TRY_MS));
 		if (w->state == STATE_QUEUED || w->state == STATE_SUSPICION)
 			send_full_request(w);
 		else if (w->state == STATE_PAUSING)
@@ -899,8 +869,8 @@ waiter_on_deadline(void *arg)
 	 * has not answered since, keep that error: it says more than
 	 * "timeout". */
 	if (!backoff_last_try_failed(&w->backoff))
-		fault_set(&w->fault, FAULT_UNAVAILABLE, 0, "%s: %s",
-		    w->cfg->display_name, backend_contact(w->backend).delay);
+		fault_set(&w->fault, FAULT_UNAVAILABLE, 0, "%s: %s", w->cfg->display_name,
+		    backend_contact(w->backend).delay);
 	/* Count this try as failed, so that give_up_now reports w->fault.
 	 * Ignore the result, the pause before the next try: there is no next
 	 * try. */
@@ -951,8 +921,7 @@ waiter_on_message(void *arg, const char *text, size_t len)
 	 * request will be more recent. */
 	if (w->state != STATE_QUEUED)
 		return;
-	switch (answer_parse_notification(w->lock, text, len, &left_ms,
-	    &rank)) {
+	switch (answer_parse_notification(w->lock, text, len, &left_ms, &rank)) {
 	case MESSAGE_PLACE:
 		ask_later(w, left_ms, rank);
 		/* If rlock was paused, the message may be old, so never postpone the timer. */
@@ -981,8 +950,7 @@ waiter_on_timer(void *arg)
 		if (w->look_ms == 0) /* the polling of local: is not a retry */
 			w->retries++;
 		ask_while_queued(w,
-		    backend_has(w->backend, HAS_QUEUE) ? LOCK_LOOK :
-							 LOCK_ACQUIRE_QUEUED);
+		    backend_has(w->backend, HAS_QUEUE) ? LOCK_LOOK : LOCK_ACQUIRE_QUEUED);
 		break;
 	case STATE_SUSPICION:
 		send_full_request(w);
@@ -1006,8 +974,8 @@ waiter_on_timer(void *arg)
 /* --- the functions of waiter.h -------------------------------------------- */
 
 struct waiter *
-waiter_new(struct client *client, const struct waiter_handlers *handlers,
-    void *arg, struct fault *fault)
+waiter_new(struct client *client, const struct waiter_handlers *handlers, void *arg,
+    struct fault *fault)
 {
 	struct waiter *w = calloc(1, sizeof(*w));
 
@@ -1105,9 +1073,7 @@ waiter_skip(const struct waiter *w)
 int64_t
 waiter_held_back_ms(const struct waiter *w)
 {
-	return w->hold_back == HOLD_BACK_ALL ?
-	    MAX(w->held_back_until - system_now(), 1) :
-	    0;
+	return w->hold_back == HOLD_BACK_ALL ? MAX(w->held_back_until - system_now(), 1) : 0;
 }
 
 bool

@@ -44,8 +44,7 @@ abilities_of_config(const struct config *cfg)
 }
 
 static int
-refuse(const struct option_def *def, const struct offer *offer,
-    struct fault *fault)
+refuse(const struct option_def *def, const struct offer *offer, struct fault *fault)
 {
 	char name[80];
 	size_t i = 0;
@@ -55,13 +54,11 @@ refuse(const struct option_def *def, const struct offer *offer,
 	if (def->letters[0] != '\0')
 		snprintf(name, sizeof(name), "-%c", def->letters[0]);
 	else if (def->kind == KIND_CHOICE)
-		snprintf(name, sizeof(name), "--%s %s", def->names[0],
-		    def->choices[def->min]);
+		snprintf(name, sizeof(name), "--%s %s", def->names[0], def->choices[def->min]);
 	else
 		snprintf(name, sizeof(name), "--%s", def->names[0]);
 	return fault_set_advised(fault, FAULT_USAGE, offer->advice,
-	    "%s cannot be used with %s, since it needs %s", name, offer->name,
-	    phrases[i].phrase);
+	    "%s cannot be used with %s, since it needs %s", name, offer->name, phrases[i].phrase);
 }
 
 int
@@ -71,8 +68,7 @@ abilities_check_options(const struct config *cfg, struct fault *fault)
 	const struct option_def *def;
 
 	for (def = option_table; def < option_table + option_rows; def++)
-		if ((def->needs & ~offer.has) != 0 &&
-		    option_value_is_on(cfg, def))
+		if ((def->needs & ~offer.has) != 0 && option_value_is_on(cfg, def))
 			return refuse(def, &offer, fault);
 	return 0;
 }

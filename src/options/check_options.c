@@ -43,8 +43,7 @@ check_key(const struct config *cfg, const char *key, struct fault *fault)
 	size_t len = strlen(key);
 
 	if (len == 0)
-		return fault_set_usage(fault,
-		    "option -k: the name of the lock is empty");
+		return fault_set_usage(fault, "option -k: the name of the lock is empty");
 	if (len > CONFIG_KEY_MAX)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "option -k: the name of the lock is %zu bytes long; at most %d are allowed",
@@ -75,11 +74,9 @@ set_lock_name_for_log(struct config *cfg, struct fault *fault)
 	if (cfg->key_count == 1)
 		return 0;
 	for (i = 0; i < cfg->key_count; i++)
-		buf_printf(&names, "%s%s", i == 0 ? "" : ", ",
-		    config_get_key(cfg, i));
-	cfg->log.lock_name = names.failed ?
-	    NULL :
-	    config_keep(cfg, (struct span) { names.data, names.len }, fault);
+		buf_printf(&names, "%s%s", i == 0 ? "" : ", ", config_get_key(cfg, i));
+	cfg->log.lock_name =
+	    names.failed ? NULL : config_keep(cfg, (struct span) { names.data, names.len }, fault);
 	buf_free(&names);
 	return cfg->log.lock_name == NULL ? fault_set_no_memory(fault) : 0;
 }
@@ -92,8 +89,7 @@ check_keys(struct config *cfg, struct fault *fault)
 	if (cfg->key_count == 0 && cfg->verb == VERB_RUN)
 		return mistake_explain_missing_key(cfg->command, fault);
 	if (cfg->key_count == 0)
-		return fault_set_usage(fault,
-		    "missing KEY, the name of the lock");
+		return fault_set_usage(fault, "missing KEY, the name of the lock");
 	for (i = 0; i < cfg->key_count; i++)
 		if (check_key(cfg, config_get_key(cfg, i), fault) == -1)
 			return -1;
@@ -106,8 +102,7 @@ is_list_of_tokens(const char *list)
 {
 	size_t len = strcspn(list, " ");
 
-	return token_is_valid(list, len) && len < TOKEN_MAX &&
-	    strcspn(list, " /\t\r\n") == len &&
+	return token_is_valid(list, len) && len < TOKEN_MAX && strcspn(list, " /\t\r\n") == len &&
 	    (list[len] == '\0' || is_list_of_tokens(list + len + 1));
 }
 
@@ -116,16 +111,14 @@ check_token(const struct config *cfg, struct fault *fault)
 {
 	char shown[PASSWORD_QUOTE_MAX];
 
-	if (cfg->token == NULL &&
-	    (cfg->verb == VERB_RENEW || cfg->verb == VERB_RELEASE))
+	if (cfg->token == NULL && (cfg->verb == VERB_RENEW || cfg->verb == VERB_RELEASE))
 		return fault_set_advised(fault, FAULT_USAGE,
 		    cfg->verb == VERB_RELEASE ?
 			"--break releases the lock without a token, whoever holds it" :
 			NULL,
 		    "missing --token T, the token that --acquire printed");
 	if (cfg->token != NULL && !is_list_of_tokens(cfg->token))
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "use the one that --acquire printed",
+		return fault_set_advised(fault, FAULT_USAGE, "use the one that --acquire printed",
 		    "option --token: '%.100s' is not a token",
 		    password_safe_quote(cfg->token, shown));
 	return 0;
@@ -144,8 +137,8 @@ set_command_to_run(struct config *cfg, struct fault *fault)
 	if (cfg->command != NULL)
 		return 0;
 	if (cfg->shell_command == NULL)
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "example: rlock -k NAME ./job.sh", "missing COMMAND");
+		return fault_set_advised(fault, FAULT_USAGE, "example: rlock -k NAME ./job.sh",
+		    "missing COMMAND");
 	if (mistake_has_bash_redirection(shell, cfg->shell_command))
 		buf_printf(&cfg->warnings,
 		    "option -c: /bin/sh is dash, where '&>' starts the job in the background, so it runs without the lock (write '>FILE 2>&1' or '>>FILE 2>&1', or use bash -c instead of -c)%c",
@@ -153,8 +146,7 @@ set_command_to_run(struct config *cfg, struct fault *fault)
 	cfg->command = cfg->owned_command;
 	cfg->command[0] = shell;
 	cfg->command[1] = option;
-	cfg->command[2] =
-	    config_keep(cfg, span_from_text(cfg->shell_command), fault);
+	cfg->command[2] = config_keep(cfg, span_from_text(cfg->shell_command), fault);
 	return cfg->command[2] == NULL ? -1 : 0;
 }
 
@@ -162,12 +154,11 @@ static int
 check_tls(const struct config *cfg, struct fault *fault)
 {
 	if (!config_uses_tls(cfg) &&
-	    (cfg->tls.cacert != NULL || cfg->tls.cert != NULL ||
-		cfg->tls.servername != NULL || cfg->tls.insecure))
+	    (cfg->tls.cacert != NULL || cfg->tls.cert != NULL || cfg->tls.servername != NULL ||
+		cfg->tls.insecure))
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "rediss://, sentinels:// and clusters:// use TLS",
-		    "the --tls options cannot be used with %s",
-		    cfg->endpoint.display_name);
+		    "the --tls options cannot be used with %s", cfg->endpoint.display_name);
 	return 0;
 }
 
@@ -180,8 +171,7 @@ warn_about_offset(struct config *cfg)
 	if (strncmp(zone, "Etc/", 4) == 0)
 		zone += 4;
 	if ((strncmp(zone, "UTC", 3) != 0 && strncmp(zone, "GMT", 3) != 0) ||
-	    (zone[3] != '+' && zone[3] != '-') ||
-	    strpbrk(zone, "123456789") == NULL)
+	    (zone[3] != '+' && zone[3] != '-') || strpbrk(zone, "123456789") == NULL)
 		return;
 	if (config_wants_hints(cfg))
 		buf_printf(&cfg->warnings,
@@ -198,21 +188,20 @@ place_start(struct config *cfg, struct fault *fault)
 		cfg->start.at_ms = system_wall_ms() + SCHEDULE_EARLY_MS;
 	if (cfg->schedule.id == 0)
 		return 0;
-	if (start_time_place(&cfg->start, &cfg->schedule, cfg->grace_ms,
-		&cfg->warnings, fault) == -1)
+	if (start_time_place(&cfg->start, &cfg->schedule, cfg->grace_ms, &cfg->warnings, fault) ==
+	    -1)
 		return fault_prefix(fault, "option --every: '%.100s'",
 		    password_safe_quote(cfg->schedule.text, shown));
 	warn_about_offset(cfg);
-	cfg->every_ms =
-	    cfg->start.watched.next_ms - cfg->start.watched.start_ms;
+	cfg->every_ms = cfg->start.watched.next_ms - cfg->start.watched.start_ms;
 	return 0;
 }
 
 int
 check_options_and_complete(struct config *cfg, struct fault *fault)
 {
-	bool names_lock = cfg->verb != VERB_LIST && cfg->verb != VERB_OVERDUE &&
-	    cfg->verb != VERB_DOCTOR;
+	bool names_lock =
+	    cfg->verb != VERB_LIST && cfg->verb != VERB_OVERDUE && cfg->verb != VERB_DOCTOR;
 
 	if (cfg->verb >= VERB_HELP)
 		return 0;
@@ -232,12 +221,9 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 		return -1;
 	/* A URL can set TLS options, so complete the servers before checking for conflicts. */
 	if (servers_complete(cfg, fault) == -1)
-		return cfg->url_from_file ?
-		    fault_prefix(fault, "%s", cfg->url_source) :
-		    -1;
+		return cfg->url_from_file ? fault_prefix(fault, "%s", cfg->url_source) : -1;
 	if (cfg->tls.key_source != NULL && cfg->tls.cert == NULL)
-		return fault_set(fault, FAULT_USAGE, 0, "%s needs tls-cert",
-		    cfg->tls.key_source);
+		return fault_set(fault, FAULT_USAGE, 0, "%s needs tls-cert", cfg->tls.key_source);
 	if (conflicts_check(cfg, fault) == -1 || check_tls(cfg, fault) == -1)
 		return -1;
 	/* RLOCK_HISTORY may be set for a whole crontab, so ignore it where it cannot work. */
@@ -259,11 +245,9 @@ check_options_warn_if_unsafe(const struct config *cfg)
 		return;
 	for (at = 0; at < w->len && !w->failed; at += strlen(w->data + at) + 1)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL, "%s", w->data + at);
-	log_say(&cfg->log, LOG_LEVEL_VERBOSE, "using %s (%s%s)",
-	    cfg->display_name, cfg->endpoint.is_default ? "" : "from ",
-	    cfg->url_source);
-	if (cfg->other_servers_file != NULL &&
-	    cfg->endpoint.kind != ENDPOINT_LOCAL)
+	log_say(&cfg->log, LOG_LEVEL_VERBOSE, "using %s (%s%s)", cfg->display_name,
+	    cfg->endpoint.is_default ? "" : "from ", cfg->url_source);
+	if (cfg->other_servers_file != NULL && cfg->endpoint.kind != ENDPOINT_LOCAL)
 		log_say(&cfg->log, LOG_LEVEL_VERBOSE,
 		    "the password and TLS settings of %s are not used, since they belong to another URL",
 		    cfg->other_servers_file);

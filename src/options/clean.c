@@ -24,13 +24,10 @@ static const struct stray {
 	{ STRAY_BLANK, "\xc2\xa0", "a no-break space (U+00A0)", NULL },
 	{ STRAY_BLANK, "\xe2\x80\x89", "a thin space (U+2009)", NULL },
 	{ STRAY_BLANK, "\xe2\x80\x8b", "a zero-width space (U+200B)", NULL },
-	{ STRAY_BLANK, "\xe2\x80\x8e", "an invisible character (U+200E)",
-	    NULL },
-	{ STRAY_BLANK, "\xe2\x80\x8f", "an invisible character (U+200F)",
-	    NULL },
+	{ STRAY_BLANK, "\xe2\x80\x8e", "an invisible character (U+200E)", NULL },
+	{ STRAY_BLANK, "\xe2\x80\x8f", "an invisible character (U+200F)", NULL },
 	{ STRAY_BLANK, "\xe2\x80\xaf", "a no-break space (U+202F)", NULL },
-	{ STRAY_BLANK, "\xe2\x81\xa0", "an invisible character (U+2060)",
-	    NULL },
+	{ STRAY_BLANK, "\xe2\x81\xa0", "an invisible character (U+2060)", NULL },
 	{ STRAY_BLANK, "\xe3\x80\x80", "a wide space (U+3000)", NULL },
 	{ STRAY_QUOTE, "\"", "a quote (\")", "\"" },
 	{ STRAY_QUOTE, "'", "a quote (')", "'" },
@@ -46,8 +43,7 @@ static const struct stray {
 
 /* Finds the stray character, of a kind up to `most`, with which the text begins or ends. */
 static const struct stray *
-find_stray(struct span text, bool (*is_at_edge)(struct span, const char *),
-    enum stray_kind most)
+find_stray(struct span text, bool (*is_at_edge)(struct span, const char *), enum stray_kind most)
 {
 	const struct stray *s;
 
@@ -75,8 +71,7 @@ trim(struct span text, enum stray_kind most)
 	/* $(cat FILE) drops the NUL bytes of a file in UTF-16.  This leaves its
 	 * ASCII text, after the byte order mark of UTF-16. */
 	if (text.len > 2 &&
-	    (span_begins_with(text, "\xff\xfe") ||
-		span_begins_with(text, "\xfe\xff")))
+	    (span_begins_with(text, "\xff\xfe") || span_begins_with(text, "\xfe\xff")))
 		text = span_skip(text, 2);
 	text = skip_strays(text, most);
 	while ((s = find_stray(text, span_ends_with, most)) != NULL)
@@ -130,8 +125,7 @@ begins_url(struct span text, bool after_blank)
 		text = span_skip(text, strlen(s->bytes));
 	len = span_count(text, SPAN_LETTERS "+-");
 	return (len > 0 && span_begins_with(span_skip(text, len), "://")) ||
-	    span_begins_with(text, "local:") ||
-	    (after_blank && span_begins_with(text, "/"));
+	    span_begins_with(text, "local:") || (after_blank && span_begins_with(text, "/"));
 }
 
 struct span

@@ -20,16 +20,15 @@
 #include "options/password.h"
 
 #define LONG_OPTION 256 /* what getopt_long returns for a long option */
-#define NAME_LEN 80 /* buffer size for "option --NAME"; longer names are cut */
+#define NAME_LEN 80	/* buffer size for "option --NAME"; longer names are cut */
 
 /* One option, as the user has typed it. */
 struct typed {
 	const struct option_def *def; /* NULL if there is no such option */
 	bool is_long, ambiguous;
-	const char *word; /* the argument in which the option stands */
-	const char *next; /* the argument after it, or NULL */
-	char
-	    name[NAME_LEN]; /* "option -k", without a value: it may be secret */
+	const char *word;    /* the argument in which the option stands */
+	const char *next;    /* the argument after it, or NULL */
+	char name[NAME_LEN]; /* "option -k", without a value: it may be secret */
 };
 
 #define SPELLING(t) ((t)->name + strlen("option "))
@@ -46,8 +45,7 @@ list_letters(char *out)
 	*out++ = '+';
 	*out++ = ':';
 	for (row = 0; row < option_rows; row++)
-		for (letter = option_table[row].letters; *letter != '\0';
-		     letter++) {
+		for (letter = option_table[row].letters; *letter != '\0'; letter++) {
 			*out++ = *letter;
 			if (option_table[row].arg != NULL)
 				*out++ = ':';
@@ -93,22 +91,19 @@ explain_unknown_option(const struct typed *t, struct fault *fault)
 {
 	const char *advice = mistake_advice_for_option(SPELLING(t)), *similar;
 
-	if (strcmp(SPELLING(t), "-F") == 0 ||
-	    strcmp(SPELLING(t), "--no-fork") == 0)
+	if (strcmp(SPELLING(t), "-F") == 0 || strcmp(SPELLING(t), "--no-fork") == 0)
 		return fault_set(fault, FAULT_USAGE, 0,
-		    "%s is not supported: rlock has to keep running to renew the lock",
-		    t->name);
+		    "%s is not supported: rlock has to keep running to renew the lock", t->name);
 	if (t->ambiguous && advice == NULL)
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "try 'rlock --help all'", "%s is ambiguous", t->name);
+		return fault_set_advised(fault, FAULT_USAGE, "try 'rlock --help all'",
+		    "%s is ambiguous", t->name);
 	if (advice == NULL && t->is_long &&
 	    (similar = mistake_find_similar_option(SPELLING(t) + 2)) != NULL) {
 		fault_set(fault, FAULT_USAGE, 0, "unknown %s", t->name);
 		return fault_advise(fault, "did you mean --%s?", similar);
 	}
 	return fault_set_advised(fault, FAULT_USAGE,
-	    advice != NULL ? advice : "try 'rlock --help all'", "unknown %s",
-	    t->name);
+	    advice != NULL ? advice : "try 'rlock --help all'", "unknown %s", t->name);
 }
 
 /* getopt would read "-key deploy" as the lock "ey" and the command "deploy". */
@@ -119,12 +114,10 @@ refuse_long_name_with_one_dash(const struct typed *t, struct fault *fault)
 	size_t len = strcspn(name, "=");
 	const struct option_def *def = option_find_long(name, len, NULL);
 
-	if (t->is_long || def == NULL ||
-	    strncmp(def->names[0], name, len) != 0 ||
+	if (t->is_long || def == NULL || strncmp(def->names[0], name, len) != 0 ||
 	    def->names[0][len] != '\0' || strcmp(name, "help") == 0)
 		return 0;
-	fault_set(fault, FAULT_USAGE, 0, "option -%s needs two dashes",
-	    def->names[0]);
+	fault_set(fault, FAULT_USAGE, 0, "option -%s needs two dashes", def->names[0]);
 	return fault_advise(fault, "write --%s", def->names[0]);
 }
 
@@ -143,35 +136,29 @@ check_value(const struct typed *t, const char *value, struct fault *fault)
 
 	if (value == t->next && mistake_is_option_word(value)) {
 		fault_set(fault, FAULT_USAGE, 0,
-		    "%s needs a value (%s), but '%s' follows; is a variable empty?",
-		    t->name, t->def->arg, password_safe_quote(value, shown));
-		return fault_advise(fault,
-		    "if that is the value, write --%s=VALUE", t->def->names[0]);
+		    "%s needs a value (%s), but '%s' follows; is a variable empty?", t->name,
+		    t->def->arg, password_safe_quote(value, shown));
+		return fault_advise(fault, "if that is the value, write --%s=VALUE",
+		    t->def->names[0]);
 	}
-	if (value == t->next ? strcmp(value, "=") == 0 :
-			       !t->is_long && *value == '=') {
+	if (value == t->next ? strcmp(value, "=") == 0 : !t->is_long && *value == '=') {
 		fault_set(fault, FAULT_USAGE, 0,
-		    "%s would take the '=' as its value, or as part of it",
-		    t->name);
-		return fault_advise(fault, "write %s %s or --%s=%s",
-		    SPELLING(t), t->def->arg, t->def->names[0], t->def->arg);
+		    "%s would take the '=' as its value, or as part of it", t->name);
+		return fault_advise(fault, "write %s %s or --%s=%s", SPELLING(t), t->def->arg,
+		    t->def->names[0], t->def->arg);
 	}
 	/* A longer number is not a descriptor, and could be a password. */
-	if (t->def->kind == KIND_URL && descriptor_number(value) != -1 &&
-	    strlen(value) <= 3) {
+	if (t->def->kind == KIND_URL && descriptor_number(value) != -1 && strlen(value) <= 3) {
 		fault_set(fault, FAULT_USAGE, 0,
-		    "%s names the server, and does not unlock as in flock",
-		    t->name);
-		return fault_advise(fault,
-		    "to end a section, write 'rlock --unlock %s'", value);
+		    "%s names the server, and does not unlock as in flock", t->name);
+		return fault_advise(fault, "to end a section, write 'rlock --unlock %s'", value);
 	}
 	/* --password and --pass are abbreviations of --password-file. */
 	if (t->def->offset == offsetof(struct config, password_file) &&
 	    strchr(t->name, 'f') == NULL && access(value, F_OK) == -1)
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "put the password into a file, or into REDISCLI_AUTH",
-		    "%s is short for --password-file, and there is no such file",
-		    t->name);
+		    "%s is short for --password-file, and there is no such file", t->name);
 	return 0;
 }
 
@@ -184,12 +171,10 @@ is_followed_by_host(const struct typed *t)
 
 	if (*rest != '\0') {
 		snprintf(more, sizeof(more), "-%s", rest);
-		return !t->is_long && strcmp(rest, "elp") != 0 &&
-		    !mistake_is_option_word(more);
+		return !t->is_long && strcmp(rest, "elp") != 0 && !mistake_is_option_word(more);
 	}
 	/* -p follows if the variable with the host is empty. */
-	return t->next != NULL &&
-	    (*t->next != '-' || strcmp(t->next, "-p") == 0);
+	return t->next != NULL && (*t->next != '-' || strcmp(t->next, "-p") == 0);
 }
 
 /* To a script that has passed a host, the help and status 0 would look as if
@@ -200,8 +185,7 @@ check_help(struct config *cfg, const struct typed *t, struct fault *fault)
 	cfg->help_all = t->next != NULL && strcmp(t->next, "all") == 0;
 	if (cfg->help_all || !is_followed_by_host(t))
 		return 0;
-	return fault_set_advised(fault, FAULT_USAGE,
-	    mistake_advice_for_option("--host"),
+	return fault_set_advised(fault, FAULT_USAGE, mistake_advice_for_option("--host"),
 	    "%s prints the help, and takes no host", t->name);
 }
 
@@ -212,16 +196,14 @@ warn_if_slots_differ(struct config *cfg, const struct typed *t, int before)
 	if (before > 0 && cfg->kind.slots > 0 && cfg->kind.slots != before)
 		buf_printf(&cfg->warnings,
 		    "two different numbers of slots are given, %d and %d; using %d (%s sets how many slots there are, and does not choose one)%c",
-		    before, cfg->kind.slots, cfg->kind.slots, SPELLING(t),
-		    '\0');
+		    before, cfg->kind.slots, cfg->kind.slots, SPELLING(t), '\0');
 }
 
 /* Stores one option in *cfg, and sets given[] for its row of option_table.  `value` is what
  * getopt_long has returned.  If the argument is a server URL, its password is overwritten in argv,
  * so that ps does not show it. */
 static int
-store_option(struct config *cfg, int value, const struct typed *t, bool *given,
-    struct fault *fault)
+store_option(struct config *cfg, int value, const struct typed *t, bool *given, struct fault *fault)
 {
 	const struct option_def *def = t->def;
 	int error, slots = cfg->kind.slots;
@@ -231,14 +213,12 @@ store_option(struct config *cfg, int value, const struct typed *t, bool *given,
 	if (def == NULL)
 		return explain_unknown_option(t, fault);
 	if (value == '?')
-		return fault_set(fault, FAULT_USAGE, 0, "%s takes no value",
-		    t->name);
+		return fault_set(fault, FAULT_USAGE, 0, "%s takes no value", t->name);
 	if (value == ':')
-		return fault_set(fault, FAULT_USAGE, 0, "%s needs a value (%s)",
-		    t->name, def->arg);
+		return fault_set(fault, FAULT_USAGE, 0, "%s needs a value (%s)", t->name, def->arg);
 	if (def->twice_hint != NULL && given[def - option_table])
-		return fault_set_advised(fault, FAULT_USAGE, def->twice_hint,
-		    "%s is given twice", t->name);
+		return fault_set_advised(fault, FAULT_USAGE, def->twice_hint, "%s is given twice",
+		    t->name);
 	given[def - option_table] = true;
 	error = def->arg == NULL ? 0 : check_value(t, optarg, fault);
 	if (error == 0)
@@ -278,8 +258,7 @@ verb_name(enum config_verb verb)
 	int row;
 
 	for (row = 0; row < option_rows; row++)
-		if (is_verb(&option_table[row]) &&
-		    option_table[row].min == (int64_t)verb)
+		if (is_verb(&option_table[row]) && option_table[row].min == (int64_t)verb)
 			return option_table[row].names[0];
 	return "";
 }
@@ -291,8 +270,7 @@ add_pattern(struct config *cfg, struct span pattern, struct fault *fault)
 	const char **all;
 
 	if (kept == NULL ||
-	    (all = reallocarray(cfg->patterns, cfg->pattern_count + 1,
-		 sizeof(*all))) == NULL)
+	    (all = reallocarray(cfg->patterns, cfg->pattern_count + 1, sizeof(*all))) == NULL)
 		return fault_set_no_memory(fault);
 	cfg->patterns = all;
 	all[cfg->pattern_count++] = kept;
@@ -304,8 +282,7 @@ store_descriptor(struct config *cfg, const char *operand, struct fault *fault)
 {
 	char shown[PASSWORD_QUOTE_MAX];
 
-	if (cfg->section_fd == -1 &&
-	    (cfg->section_fd = descriptor_number(operand)) != -1)
+	if (cfg->section_fd == -1 && (cfg->section_fd = descriptor_number(operand)) != -1)
 		return 0;
 	return fault_set_advised(fault, FAULT_USAGE,
 	    "for a lock taken with --acquire, use --release; for somebody else's lock, use --stop",
@@ -332,21 +309,18 @@ store_verb_operand(struct config *cfg, const char *operand, struct fault *fault)
 		    password_safe_quote(operand, shown), verb_name(cfg->verb));
 	/* As a name, the URL would be printed with its password. */
 	if (endpoint_has_scheme(operand) && strchr(operand, '@') != NULL)
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "write -u before it", "an argument is the URL of a server");
+		return fault_set_advised(fault, FAULT_USAGE, "write -u before it",
+		    "an argument is the URL of a server");
 	if (!has_pattern)
-		return option_value_set(cfg, option_find_short('k'), "KEY",
-		    operand, fault);
+		return option_value_set(cfg, option_find_short('k'), "KEY", operand, fault);
 	return add_pattern(cfg, clean_line(span_from_text(operand)), fault);
 }
 
 static int
-refuse_option_for_verb(const struct config *cfg, const struct option_def *def,
-    struct fault *fault)
+refuse_option_for_verb(const struct config *cfg, const struct option_def *def, struct fault *fault)
 {
-	fault_set(fault, FAULT_USAGE, 0, "option --%s cannot be used with %s%s",
-	    def->names[0], cfg->verb == VERB_RUN ? "a command" : "--",
-	    verb_name(cfg->verb));
+	fault_set(fault, FAULT_USAGE, 0, "option --%s cannot be used with %s%s", def->names[0],
+	    cfg->verb == VERB_RUN ? "a command" : "--", verb_name(cfg->verb));
 	if (cfg->verb == VERB_UNLOCK)
 		fault_advise(fault,
 		    "write 'rlock --unlock %d', which ends all sections on that descriptor",
@@ -357,8 +331,7 @@ refuse_option_for_verb(const struct config *cfg, const struct option_def *def,
 /* Checks that there is only one verb, and that each option can be used with
  * it. */
 static int
-check_options_for_verb(const struct config *cfg, const bool *given,
-    struct fault *fault)
+check_options_for_verb(const struct config *cfg, const bool *given, struct fault *fault)
 {
 	const struct option_def *def;
 	unsigned int verbs;
@@ -369,9 +342,8 @@ check_options_for_verb(const struct config *cfg, const bool *given,
 		if (!given[row])
 			continue;
 		if (is_verb(def) && def->min != (int64_t)cfg->verb)
-			return fault_set(fault, FAULT_USAGE, 0,
-			    "--%s and --%s cannot be combined", def->names[0],
-			    verb_name(cfg->verb));
+			return fault_set(fault, FAULT_USAGE, 0, "--%s and --%s cannot be combined",
+			    def->names[0], verb_name(cfg->verb));
 		verbs = def->verbs == 0 ? 1U << VERB_RUN : def->verbs;
 		if ((verbs >> cfg->verb & 1) == 0)
 			return refuse_option_for_verb(cfg, def, fault);
@@ -380,8 +352,7 @@ check_options_for_verb(const struct config *cfg, const bool *given,
 }
 
 static int
-read_all_options(struct config *cfg, int argc, char **argv, bool *given,
-    struct fault *fault)
+read_all_options(struct config *cfg, int argc, char **argv, bool *given, struct fault *fault)
 {
 	char letters[sizeof("+:") + 2 * UCHAR_MAX]; /* no letter occurs twice */
 	struct typed t;
@@ -399,8 +370,7 @@ read_all_options(struct config *cfg, int argc, char **argv, bool *given,
 		if (value == -1 && cfg->verb != VERB_RUN && optind < argc) {
 			only_operands = strcmp(t.word, "--") == 0;
 			do
-				if (store_verb_operand(cfg, argv[optind++],
-					fault) == -1)
+				if (store_verb_operand(cfg, argv[optind++], fault) == -1)
 					return -1;
 			while (only_operands && optind < argc);
 			if (!only_operands)
@@ -408,10 +378,8 @@ read_all_options(struct config *cfg, int argc, char **argv, bool *given,
 		}
 		if (value == -1)
 			break;
-		if (t.def != NULL && t.def->kind == KIND_SCHEDULE &&
-		    value != ':')
-			cfg->every_looks_unquoted =
-			    strpbrk(optarg, " \t") == NULL &&
+		if (t.def != NULL && t.def->kind == KIND_SCHEDULE && value != ':')
+			cfg->every_looks_unquoted = strpbrk(optarg, " \t") == NULL &&
 			    other_schedule_is_unquoted(argv + optind);
 		if (store_option(cfg, value, &t, given, fault) == -1)
 			return -1;
@@ -427,12 +395,10 @@ read_all_options(struct config *cfg, int argc, char **argv, bool *given,
 	}
 	cfg->history_given = cfg->history > 0;
 	/* -w infinity would wait forever for the server, and --on-unreachable would never apply. */
-	if (cfg->wait_ms == CONFIG_INFINITY_MS &&
-	    cfg->on_unreachable != UNREACHABLE_FAIL)
+	if (cfg->wait_ms == CONFIG_INFINITY_MS && cfg->on_unreachable != UNREACHABLE_FAIL)
 		cfg->wait_ms = CONFIG_FOREVER;
 	if (cfg->verb == VERB_UNLOCK && cfg->section_fd == -1)
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "example: rlock --unlock 9",
+		return fault_set_advised(fault, FAULT_USAGE, "example: rlock --unlock 9",
 		    "--unlock needs the number of a section's descriptor");
 	if (check_options_for_verb(cfg, given, fault) == -1)
 		return -1;
@@ -446,8 +412,7 @@ read_all_options(struct config *cfg, int argc, char **argv, bool *given,
 }
 
 int
-command_line_read(struct config *cfg, int argc, char **argv,
-    struct fault *fault)
+command_line_read(struct config *cfg, int argc, char **argv, struct fault *fault)
 {
 	bool *given = calloc((size_t)option_rows, sizeof(*given));
 	int status;

@@ -44,15 +44,13 @@ config_set_remaining_defaults(struct config *cfg)
 		cfg->connect_timeout_ms = CONFIG_CONNECT_MS;
 	/* --acquire and --renew have no default for -t.  They exit at once, and do not keep
 	 * renewing the lock, so the user has to say how long it must last. */
-	if (cfg->ttl_ms == 0 && cfg->verb != VERB_ACQUIRE &&
-	    cfg->verb != VERB_RENEW)
+	if (cfg->ttl_ms == 0 && cfg->verb != VERB_ACQUIRE && cfg->verb != VERB_RENEW)
 		cfg->ttl_ms = CONFIG_TTL_MS;
 	cfg->overdue_after_given = cfg->overdue_after_ms != 0;
 	if (!cfg->overdue_after_given)
 		cfg->overdue_after_ms = cfg->schedule.id == 0 ?
 		    2 * cfg->every_ms :
-		    cfg->start.watched.after_next_ms -
-			cfg->start.watched.start_ms;
+		    cfg->start.watched.after_next_ms - cfg->start.watched.start_ms;
 	if (cfg->verb != VERB_RUN)
 		cfg->history = 0; /* ignore RLOCK_HISTORY: no command runs */
 }
@@ -92,13 +90,11 @@ config_add_server(struct config *cfg, struct fault *fault)
 	int i = cfg->server_count;
 
 	if (i == CONFIG_SERVERS_MAX) {
-		fault_set(fault, FAULT_USAGE, 0, "more than %d servers",
-		    CONFIG_SERVERS_MAX);
+		fault_set(fault, FAULT_USAGE, 0, "more than %d servers", CONFIG_SERVERS_MAX);
 		return NULL;
 	}
 	if (i == 1)
-		cfg->other_servers =
-		    calloc(CONFIG_SERVERS_MAX - 1, sizeof(*cfg->other_servers));
+		cfg->other_servers = calloc(CONFIG_SERVERS_MAX - 1, sizeof(*cfg->other_servers));
 	if (i > 0 && cfg->other_servers == NULL) {
 		fault_set_no_memory(fault);
 		return NULL;
@@ -122,11 +118,9 @@ config_keep(struct config *cfg, struct span text, struct fault *fault)
 }
 
 const char *
-config_keep_part(struct config *cfg, const char *whole, struct span part,
-    struct fault *fault)
+config_keep_part(struct config *cfg, const char *whole, struct span part, struct fault *fault)
 {
-	return part.len == strlen(whole) ? whole :
-					   config_keep(cfg, part, fault);
+	return part.len == strlen(whole) ? whole : config_keep(cfg, part, fault);
 }
 
 bool

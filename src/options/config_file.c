@@ -71,8 +71,7 @@ drop_comment(struct span value)
 	    (close = span_find(span_skip(word, 1), *word.at)) != NULL)
 		from = close;
 	for (; from < end; from++)
-		if (*from == '#' && from > value.at &&
-		    (from[-1] == ' ' || from[-1] == '\t'))
+		if (*from == '#' && from > value.at && (from[-1] == ' ' || from[-1] == '\t'))
 			break;
 	word.len = (size_t)(from - word.at);
 	return clean_blanks(word);
@@ -92,15 +91,12 @@ refuse_name(struct span name, struct span value, struct fault *fault)
 	if (buf_to_string(&known) == NULL)
 		fault_set_no_memory(fault);
 	else if (find_option(name) != NULL ||
-	    (name.len > 0 && name.len <= 40 &&
-		span_count(name, SPAN_LETTERS "-_. ") == name.len &&
+	    (name.len > 0 && name.len <= 40 && span_count(name, SPAN_LETTERS "-_. ") == name.len &&
 		span_count(value, "=") < value.len)) {
-		fault_set(fault, FAULT_USAGE, 0, "unknown name '%.*s'",
-		    (int)name.len, name.at);
+		fault_set(fault, FAULT_USAGE, 0, "unknown name '%.*s'", (int)name.len, name.at);
 		fault_advise(fault, "this file can set %s", known.data);
 	} else {
-		fault_set(fault, FAULT_USAGE, 0,
-		    "this line is not NAME = VALUE");
+		fault_set(fault, FAULT_USAGE, 0, "this line is not NAME = VALUE");
 		fault_advise(fault, "this file can set %s", known.data);
 	}
 	buf_free(&known);
@@ -127,8 +123,7 @@ parse_line(struct span line, struct setting *s, struct fault *fault)
 		return refuse_name(name, value, fault);
 	if (!s->has_value && s->def->arg != NULL) {
 		fault_set(fault, FAULT_USAGE, 0, "this line has no value");
-		return fault_advise(fault, "write %s = %s", s->def->names[0],
-		    s->def->arg);
+		return fault_advise(fault, "write %s = %s", s->def->names[0], s->def->arg);
 	}
 	return 0;
 }
@@ -166,11 +161,10 @@ keep_value(struct file *f, struct config *to, const struct setting *s)
 	const char *slash = strrchr(f->path, '/');
 	struct buf text = { 0 };
 
-	if (s->def->kind != KIND_PATH || slash == NULL || s->value.len == 0 ||
-	    *s->value.at == '/')
+	if (s->def->kind != KIND_PATH || slash == NULL || s->value.len == 0 || *s->value.at == '/')
 		return config_keep(to, s->value, f->fault);
-	buf_printf(&text, "%.*s%.*s", (int)(slash + 1 - f->path), f->path,
-	    (int)s->value.len, s->value.at);
+	buf_printf(&text, "%.*s%.*s", (int)(slash + 1 - f->path), f->path, (int)s->value.len,
+	    s->value.at);
 	return keep_formatted(to, &text, f->fault);
 }
 
@@ -191,8 +185,7 @@ note_source(struct config *cfg, const struct option_def *def, const char *name)
 
 /* Checks a password or TLS setting that is going to be used. */
 static int
-check_secret_setting(struct file *f, const struct setting *s, const char *name,
-    const char *value)
+check_secret_setting(struct file *f, const struct setting *s, const char *name, const char *value)
 {
 	bool is_tls = strncmp(s->def->names[0], "tls-", 4) == 0;
 
@@ -202,13 +195,12 @@ check_secret_setting(struct file *f, const struct setting *s, const char *name,
 		    "%s needs a url with TLS in this file", name);
 	if (!is_tls && endpoint_is_serverless(&f->cfg->endpoint))
 		return fault_set(f->fault, FAULT_USAGE, 0,
-		    "%s cannot be used with a local: URL, since it needs a server",
-		    name);
+		    "%s cannot be used with a local: URL, since it needs a server", name);
 	note_source(f->cfg, s->def, name);
 	/* The value of password-file may be the password, so do not show it. */
 	if (s->def->kind == KIND_PATH && access(value, R_OK) == -1)
-		return fault_set(f->fault, FAULT_USAGE, errno,
-		    "%s: can't read %s", name, is_tls ? value : "that file");
+		return fault_set(f->fault, FAULT_USAGE, errno, "%s: can't read %s", name,
+		    is_tls ? value : "that file");
 	return 0;
 }
 
@@ -219,8 +211,8 @@ warn_about_unquoted_prefix(struct config *cfg, const char *name)
 {
 	const char *at = strchr(cfg->prefix, ';');
 	bool seems_comment = at != NULL &&
-	    (at == cfg->prefix || isblank((unsigned char)at[-1]) ||
-		at[1] == '\0' || isblank((unsigned char)at[1]));
+	    (at == cfg->prefix || isblank((unsigned char)at[-1]) || at[1] == '\0' ||
+		isblank((unsigned char)at[1]));
 
 	option_value_warn_if_no_prefix(cfg, name);
 	if (seems_comment && config_wants_hints(cfg))
@@ -244,8 +236,8 @@ apply_setting(struct file *f, const struct setting *s)
 		return -1;
 	if (def->kind == KIND_SET && s->has_value &&
 	    (on = parse_yes_or_no(s->value.at, s->value.len)) == -1)
-		return fault_set(f->fault, FAULT_USAGE, 0,
-		    "%s: the value is neither yes nor no", name);
+		return fault_set(f->fault, FAULT_USAGE, 0, "%s: the value is neither yes nor no",
+		    name);
 	if (!on) {
 		option_value_store(to, def, 0);
 		return 0;
@@ -270,10 +262,8 @@ apply_lines(struct file *f, struct span text, bool urls)
 	struct setting s;
 
 	for (f->line = 1; text.len > 0; f->line++, text = span_skip(text, 1)) {
-		if (parse_line(span_until(text, "\n", &text), &s, f->fault) ==
-		    -1)
-			return fault_prefix(f->fault, "%s:%d", f->path,
-			    f->line);
+		if (parse_line(span_until(text, "\n", &text), &s, f->fault) == -1)
+			return fault_prefix(f->fault, "%s:%d", f->path, f->line);
 		if (s.def != NULL && (s.def->kind == KIND_URL) == urls &&
 		    apply_setting(f, &s) == -1)
 			return -1;
@@ -295,8 +285,7 @@ has_same_urls(const struct config *given, const struct config *file)
 			b = config_get_server(file, k);
 			if (text_is_same(a->display_name, b->display_name) &&
 			    text_is_same(a->user, b->user) &&
-			    (a->password == NULL ||
-				text_is_same(a->password, b->password))) {
+			    (a->password == NULL || text_is_same(a->password, b->password))) {
 				found++;
 				break;
 			}
@@ -305,12 +294,10 @@ has_same_urls(const struct config *given, const struct config *file)
 }
 
 int
-config_file_apply(struct config *cfg, const bool *given, const char *path,
-    const char *text, struct fault *fault)
+config_file_apply(struct config *cfg, const bool *given, const char *path, const char *text,
+    struct fault *fault)
 {
-	struct file f = {
-		.cfg = cfg, .given = given, .path = path, .fault = fault
-	};
+	struct file f = { .cfg = cfg, .given = given, .path = path, .fault = fault };
 	const char *source = cfg->url_source;
 	bool url_given = cfg->server_count > 0;
 	int status;
@@ -340,17 +327,15 @@ config_file_read(struct config *cfg, const bool *given, struct fault *fault)
 	if (named == NULL && lstat(path, &st) == -1 && errno == ENOENT)
 		return 0;
 	if (named != NULL &&
-	    (path = config_keep_part(cfg, named,
-		 clean_quotes(clean_line(span_from_text(named))), fault)) ==
-		NULL)
+	    (path = config_keep_part(cfg, named, clean_quotes(clean_line(span_from_text(named))),
+		 fault)) == NULL)
 		return -1;
 	if (*path == '\0')
 		return fault_set_usage(fault,
 		    "RLOCK_CONFIG is empty; name a file, write /dev/null for none, or unset the variable");
 	text = text_file_read(path, TEXT_FILE_WHOLE, &cfg->wait_ms, fault);
 	if (text == NULL)
-		return fault_prefix(fault, "%s%s",
-		    named != NULL ? "RLOCK_CONFIG: " : "",
+		return fault_prefix(fault, "%s%s", named != NULL ? "RLOCK_CONFIG: " : "",
 		    password_safe_quote(path, shown));
 	if (strcmp(path, "/dev/null") != 0)
 		cfg->config_path = path;

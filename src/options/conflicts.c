@@ -24,8 +24,8 @@ refuse_first(const struct conflict *rows, size_t count, struct fault *fault)
 
 	for (i = 0; i < count; i++)
 		if (rows[i].applies)
-			return fault_set_advised(fault, FAULT_USAGE,
-			    rows[i].advice, "%s", rows[i].cause);
+			return fault_set_advised(fault, FAULT_USAGE, rows[i].advice, "%s",
+			    rows[i].cause);
 	return 0;
 }
 
@@ -116,8 +116,8 @@ check_tokens_and_outages(const struct config *c, struct fault *fault)
 {
 	const bool token = c->verb == VERB_RUN && c->token != NULL;
 	const bool retake = c->on_lost == ON_LOST_RETAKE;
-	const bool may_lack_server = c->on_unreachable == UNREACHABLE_RUN ||
-	    c->on_unreachable == UNREACHABLE_LOCAL;
+	const bool may_lack_server =
+	    c->on_unreachable == UNREACHABLE_RUN || c->on_unreachable == UNREACHABLE_LOCAL;
 	/* clang-format off */
 	const struct conflict rows[] = {
 	{ token && c->once_ms > 0, TOKEN_AND("--once"), NULL },
@@ -148,8 +148,7 @@ check_tokens_and_outages(const struct config *c, struct fault *fault)
 int
 conflicts_check(const struct config *c, struct fault *fault)
 {
-	if (check_output_and_waiting(c, fault) == -1 ||
-	    check_sections_and_jobs(c, fault) == -1)
+	if (check_output_and_waiting(c, fault) == -1 || check_sections_and_jobs(c, fault) == -1)
 		return -1;
 	return check_tokens_and_outages(c, fault);
 }

@@ -88,26 +88,24 @@ explain_unknown_scheme(const char *text, struct fault *fault)
 		    "'local' is not a URL; for a lock on this host, write local: with the colon");
 	if (is_bare_host_and_port(text, len))
 		return fault_set(fault, FAULT_USAGE, 0,
-		    "'%s' is not a URL; write redis://%s, or rediss://%s for TLS",
-		    text, text, text);
+		    "'%s' is not a URL; write redis://%s, or rediss://%s for TLS", text, text,
+		    text);
 	if (parse_is_one_of(text, len, "redis-cli valkey-cli"))
 		return fault_set_usage(fault,
 		    "this is a command line; give only its URL, and with --tls begin the URL with rediss://");
 	if (text[strspn(text, SPAN_LETTERS "_ ")] == '=')
 		return fault_set_usage(fault,
 		    "this is an assignment; give only the URL after its '='");
-	if (strcasestr(text, ",password=") != NULL ||
-	    strcasestr(text, ",ssl=") != NULL)
+	if (strcasestr(text, ",password=") != NULL || strcasestr(text, ",ssl=") != NULL)
 		return fault_set_usage(fault,
 		    "this is a connection string for .NET; with ssl=True write rediss://:PASSWORD@HOST:PORT, otherwise the same with redis://");
 	if (*text == '$')
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "a variable was not expanded",
+		return fault_set_advised(fault, FAULT_USAGE, "a variable was not expanded",
 		    "this is not a URL, but begins with '$'");
 	if (len == 0 || len > 30 || strncmp(text + len, "://", 3) != 0)
 		return fault_set_usage(fault, "this is not a URL; " WRITE_URL);
-	return fault_set(fault, FAULT_USAGE, 0,
-	    "unknown URL scheme %.*s://; " WRITE_URL, (int)len, text);
+	return fault_set(fault, FAULT_USAGE, 0, "unknown URL scheme %.*s://; " WRITE_URL, (int)len,
+	    text);
 }
 
 static bool
@@ -121,8 +119,7 @@ add_scheme_word(struct endpoint *ep, struct span word)
 		ep->tls = ep->tls || scheme_words[i].tls;
 		if (ep->kind == ENDPOINT_TCP)
 			ep->kind = scheme_words[i].kind;
-		return scheme_words[i].kind == ENDPOINT_TCP ||
-		    scheme_words[i].kind == ep->kind;
+		return scheme_words[i].kind == ENDPOINT_TCP || scheme_words[i].kind == ep->kind;
 	}
 	return false;
 }
@@ -156,8 +153,7 @@ parse_scheme(const char *text, struct endpoint *ep, struct span *rest)
 			return true;
 		}
 		*rest = span_skip(*rest, 1);
-		return ep->kind == ENDPOINT_UNIX &&
-		    span_begins_with(*rest, "/");
+		return ep->kind == ENDPOINT_UNIX && span_begins_with(*rest, "/");
 	}
 	return false;
 }
@@ -168,8 +164,7 @@ endpoint_has_scheme(const char *text)
 	struct endpoint ep = { .tls = false };
 	struct span rest;
 
-	return strstr(text, "://") != NULL && *text != '/' &&
-	    parse_scheme(text, &ep, &rest);
+	return strstr(text, "://") != NULL && *text != '/' && parse_scheme(text, &ep, &rest);
 }
 
 bool
@@ -177,8 +172,8 @@ endpoint_lacks_only_scheme(const char *text)
 {
 	size_t len;
 
-	if (strncmp(text, "//", 2) != 0 ||
-	    (len = strspn(text + 2, HOST_BYTES)) == 0 || text[2 + len] != ':')
+	if (strncmp(text, "//", 2) != 0 || (len = strspn(text + 2, HOST_BYTES)) == 0 ||
+	    text[2 + len] != ':')
 		return false;
 	text += 2 + len + 1;
 	if ((len = strspn(text, SPAN_DIGITS)) == 0)
@@ -204,8 +199,8 @@ url_decode(struct span span, char **out, struct fault *fault)
 			text[n++] = span.at[i];
 			continue;
 		}
-		text[n++] = (char)(parse_hex_digit(span.at[i + 1]) << 4 |
-		    parse_hex_digit(span.at[i + 2]));
+		text[n++] =
+		    (char)(parse_hex_digit(span.at[i + 1]) << 4 | parse_hex_digit(span.at[i + 2]));
 		i += 2;
 	}
 	text[n] = '\0';
@@ -227,36 +222,30 @@ check_bytes(const char *text, const char *fragment, struct fault *fault)
 		if (c == '#' && text + i != fragment)
 			what = "is a raw '#'";
 		else if (c == ' ' && text[i + strspn(text + i, " ")] == '#')
-			return fault_set_advised(fault, FAULT_USAGE,
-			    "remove it", "a comment follows the URL");
+			return fault_set_advised(fault, FAULT_USAGE, "remove it",
+			    "a comment follows the URL");
 		else if (c == ' ')
-			return fault_set_advised(fault, FAULT_USAGE,
-			    "write %20", "character %zu of the URL is a space",
-			    i + 1);
+			return fault_set_advised(fault, FAULT_USAGE, "write %20",
+			    "character %zu of the URL is a space", i + 1);
 		else if (c < ' ' || c == 0x7f)
 			what = "is a control character";
 		else if (c == '%' && strncmp(text + i, "%00", 3) == 0)
 			return fault_set(fault, FAULT_USAGE, 0,
-			    "character %zu of the URL is %%00, which is not allowed",
-			    i + 1);
+			    "character %zu of the URL is %%00, which is not allowed", i + 1);
 		else if (c == '%' &&
-		    (parse_hex_digit(text[i + 1]) == -1 ||
-			parse_hex_digit(text[i + 2]) == -1))
-			what =
-			    "is a '%' that is not followed by two hexadecimal digits";
+		    (parse_hex_digit(text[i + 1]) == -1 || parse_hex_digit(text[i + 2]) == -1))
+			what = "is a '%' that is not followed by two hexadecimal digits";
 	}
 	if (what == NULL)
 		return 0;
-	fault_set(fault, FAULT_USAGE, 0, "character %zu of the URL %s", i,
-	    what);
+	fault_set(fault, FAULT_USAGE, 0, "character %zu of the URL %s", i, what);
 	return fault_advise(fault, "write %%%02X", c);
 }
 
 /* Decodes `value` into *out, unless it is empty.  Fails if *out has another
  * value already, as in redis://ann@host?user=ben.  `what` names the part. */
 static int
-set_part_once(struct span value, char **out, const char *what,
-    struct fault *fault)
+set_part_once(struct span value, char **out, const char *what, struct fault *fault)
 {
 	char *text = NULL;
 	bool same;
@@ -269,9 +258,7 @@ set_part_once(struct span value, char **out, const char *what,
 		return -1;
 	same = text != NULL && strcmp(text, *out) == 0;
 	text_free_secret(text);
-	return same ? 0 :
-		      fault_set(fault, FAULT_USAGE, 0,
-			  "the URL gives the %s twice", what);
+	return same ? 0 : fault_set(fault, FAULT_USAGE, 0, "the URL gives the %s twice", what);
 }
 
 static int
@@ -286,8 +273,7 @@ parse_userinfo(struct endpoint *ep, struct span info, struct fault *fault)
 	/* "USER:@" means that the password of this user is empty. */
 	if (rest.len == 1 && ep->user != NULL)
 		return url_decode(span_skip(rest, 1), &ep->password, fault);
-	return set_part_once(span_skip(rest, 1), &ep->password, "password",
-	    fault);
+	return set_part_once(span_skip(rest, 1), &ep->password, "password", fault);
 }
 
 static int
@@ -301,8 +287,7 @@ parse_port(struct endpoint_host *h, struct span port, struct fault *fault)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "the port in the URL has the character U+%04X",
 		    (unsigned)clean_find_non_ascii(port));
-	if (*port.at != ':' ||
-	    (n = parse_digits(port.at + 1, port.len - 1, 1, 65535)) == -1)
+	if (*port.at != ':' || (n = parse_digits(port.at + 1, port.len - 1, 1, 65535)) == -1)
 		return fault_set_usage(fault,
 		    "the port in the URL is not a number from 1 to 65535");
 	h->port = (int)n;
@@ -331,19 +316,15 @@ parse_ipv6_host(struct endpoint_host *h, struct span text, struct fault *fault)
 	if (zone != NULL)
 		*zone = '%';
 	if (valid != 1 ||
-	    (zone != NULL &&
-		(zone[1] == '\0' ||
-		    zone[1 + strspn(zone + 1, HOST_BYTES)] != '\0')))
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "examples: [::1], [fe80::1%25eth0]",
+	    (zone != NULL && (zone[1] == '\0' || zone[1 + strspn(zone + 1, HOST_BYTES)] != '\0')))
+		return fault_set_advised(fault, FAULT_USAGE, "examples: [::1], [fe80::1%25eth0]",
 		    "the text in brackets is not an IPv6 address");
 	return parse_port(h, span_skip(port, 1), fault);
 }
 
 /* Parses "HOST" or "HOST:PORT" into *h.  HOST may be an IPv6 address in brackets. */
 static int
-parse_host(struct endpoint_host *h, struct span text, int port_default,
-    struct fault *fault)
+parse_host(struct endpoint_host *h, struct span text, int port_default, struct fault *fault)
 {
 	struct span host, port;
 	const char *bad;
@@ -358,11 +339,9 @@ parse_host(struct endpoint_host *h, struct span text, int port_default,
 		    "the host in the URL has several ':'");
 	if (host.len == 0)
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "for a server on this host, write localhost",
-		    "the URL has no host");
+		    "for a server on this host, write localhost", "the URL has no host");
 	if (span_find(host, '$') != NULL)
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "a variable was not expanded",
+		return fault_set_advised(fault, FAULT_USAGE, "a variable was not expanded",
 		    "the host in the URL has a '$'");
 	if (url_decode(host, &h->host, fault) == -1)
 		return -1;
@@ -382,12 +361,10 @@ static int
 add_host(struct endpoint *ep, struct span text, struct fault *fault)
 {
 	if (ep->host_count == ENDPOINT_HOSTS_MAX)
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "the URL has more than %d hosts", ENDPOINT_HOSTS_MAX);
+		return fault_set(fault, FAULT_USAGE, 0, "the URL has more than %d hosts",
+		    ENDPOINT_HOSTS_MAX);
 	return parse_host(&ep->hosts[ep->host_count++], text,
-	    ep->kind == ENDPOINT_SENTINEL ? SENTINEL_PORT_DEFAULT :
-					    PORT_DEFAULT,
-	    fault);
+	    ep->kind == ENDPOINT_SENTINEL ? SENTINEL_PORT_DEFAULT : PORT_DEFAULT, fault);
 }
 
 /* Parses HOST[:PORT], or a list of them for Sentinel and Cluster. */
@@ -398,10 +375,8 @@ parse_hosts(struct endpoint *ep, struct span rest, struct fault *fault)
 	int status;
 
 	if (ep->kind == ENDPOINT_TCP && span_find(rest, ',') != NULL) {
-		fault_set(fault, FAULT_USAGE, 0,
-		    "the URL has a ',' after its host");
-		return fault_advise(fault,
-		    "a list of hosts needs sentinel%s:// or cluster%s://",
+		fault_set(fault, FAULT_USAGE, 0, "the URL has a ',' after its host");
+		return fault_advise(fault, "a list of hosts needs sentinel%s:// or cluster%s://",
 		    ep->tls ? "s" : "", ep->tls ? "s" : "");
 	}
 	if (ep->kind == ENDPOINT_TCP) {
@@ -444,8 +419,7 @@ next_parameter(struct span *query, struct span *value)
 {
 	struct span name;
 
-	name = span_until(span_until(span_skip(*query, 1), "&", query), "=",
-	    value);
+	name = span_until(span_until(span_skip(*query, 1), "&", query), "=", value);
 	*value = span_skip(*value, 1);
 	return name;
 }
@@ -456,8 +430,7 @@ has_parameter(struct span query, enum url_parameter wanted)
 	struct span value;
 
 	while (query.len > 0)
-		if (url_parameter_find(next_parameter(&query, &value)) ==
-		    wanted)
+		if (url_parameter_find(next_parameter(&query, &value)) == wanted)
 			return true;
 	return false;
 }
@@ -471,11 +444,10 @@ refuse_misplaced_at(struct fault *fault)
 }
 
 static int
-refuse_parameter(struct span name, const char *why, const char *advice,
-    struct fault *fault)
+refuse_parameter(struct span name, const char *why, const char *advice, struct fault *fault)
 {
-	return fault_set_advised(fault, FAULT_USAGE, advice,
-	    "the URL's parameter '%.*s' %s", (int)name.len, name.at, why);
+	return fault_set_advised(fault, FAULT_USAGE, advice, "the URL's parameter '%.*s' %s",
+	    (int)name.len, name.at, why);
 }
 
 /* After a raw '?' or '&' in a password, the rest of the password looks like a
@@ -495,18 +467,16 @@ refuse_unknown(struct span name, struct span value, struct fault *fault)
 		    "in a password, write '&' as %26 and '?' as %3F",
 		    "the URL has an unknown parameter");
 	if (url_parameter_find(name) == PARAM_OTHER_TLS)
-		return refuse_parameter(name,
-		    "is a TLS setting that rlock does not support",
+		return refuse_parameter(name, "is a TLS setting that rlock does not support",
 		    "see the --tls options", fault);
-	return fault_set_advised(fault, FAULT_USAGE,
-	    "see URLS in man rlock-servers",
+	return fault_set_advised(fault, FAULT_USAGE, "see URLS in man rlock-servers",
 	    "the URL has an unknown parameter '%.*s'", (int)name.len, name.at);
 }
 
 /* Handles a parameter that turns TLS, or one of its checks, on or off. */
 static int
-set_tls_switch(struct endpoint *ep, struct tls_wishes *wishes, struct span name,
-    struct span value, struct fault *fault)
+set_tls_switch(struct endpoint *ep, struct tls_wishes *wishes, struct span name, struct span value,
+    struct fault *fault)
 {
 	enum url_parameter what = url_parameter_find(name);
 	int yes = parse_yes_or_no(value.at, value.len);
@@ -514,8 +484,7 @@ set_tls_switch(struct endpoint *ep, struct tls_wishes *wishes, struct span name,
 
 	/* For a client, Python's "optional" is the same as "required". */
 	if (what == PARAM_VERIFY &&
-	    is_one_of(value,
-		"required cert_required optional cert_optional 2 full ca"))
+	    is_one_of(value, "required cert_required optional cert_optional 2 full ca"))
 		yes = 1;
 	else if (what == PARAM_VERIFY && is_one_of(value, "none cert_none"))
 		yes = 0;
@@ -538,8 +507,7 @@ set_tls_switch(struct endpoint *ep, struct tls_wishes *wishes, struct span name,
 		return 0;
 	verify = yes == (what != PARAM_SKIP_VERIFY) ? VERIFY_YES : VERIFY_NO;
 	if (ep->url_tls.verify != VERIFY_UNSAID && ep->url_tls.verify != verify)
-		return refuse_parameter(name, "contradicts an earlier one",
-		    NULL, fault);
+		return refuse_parameter(name, "contradicts an earlier one", NULL, fault);
 	ep->url_tls.verify = verify;
 	return 0;
 }
@@ -561,15 +529,14 @@ add_host_parameter(struct endpoint *ep, struct span value, struct fault *fault)
 }
 
 static int
-set_parameter(struct endpoint *ep, struct tls_wishes *wishes, struct span name,
-    struct span value, struct fault *fault)
+set_parameter(struct endpoint *ep, struct tls_wishes *wishes, struct span name, struct span value,
+    struct fault *fault)
 {
 	enum url_parameter what = url_parameter_find(name);
 
-	if (what >= PARAM_NAME && what <= PARAM_SENTINEL_FILE &&
-	    ep->kind != ENDPOINT_SENTINEL)
-		return refuse_parameter(name,
-		    "is only for sentinel:// and sentinels://", NULL, fault);
+	if (what >= PARAM_NAME && what <= PARAM_SENTINEL_FILE && ep->kind != ENDPOINT_SENTINEL)
+		return refuse_parameter(name, "is only for sentinel:// and sentinels://", NULL,
+		    fault);
 	if (what >= PARAM_CACERT && what <= PARAM_KEY)
 		wishes->needs_tls = name;
 	switch (what) {
@@ -587,35 +554,29 @@ set_parameter(struct endpoint *ep, struct tls_wishes *wishes, struct span name,
 			break;
 		return add_host_parameter(ep, value, fault);
 	case PARAM_KEY_PREFIX:
-		return refuse_parameter(name,
-		    "would change the name of the lock",
+		return refuse_parameter(name, "would change the name of the lock",
 		    "remove it, and use --prefix", fault);
 	case PARAM_NAME:
 	case PARAM_MASTER_NAME:
 		return set_part_once(value, &ep->name, "primary's name", fault);
 	case PARAM_SENTINEL_USER:
-		return set_part_once(value, &ep->sentinel_user,
-		    "sentinels' user", fault);
+		return set_part_once(value, &ep->sentinel_user, "sentinels' user", fault);
 	case PARAM_SENTINEL_PASSWORD:
-		return set_part_once(value, &ep->sentinel_password,
-		    "sentinels' password", fault);
+		return set_part_once(value, &ep->sentinel_password, "sentinels' password", fault);
 	case PARAM_SENTINEL_FILE:
-		return set_part_once(value, &ep->sentinel_password_file,
-		    "sentinels' password file", fault);
+		return set_part_once(value, &ep->sentinel_password_file, "sentinels' password file",
+		    fault);
 	case PARAM_TLS:
 	case PARAM_VERIFY:
 	case PARAM_SKIP_VERIFY:
 	case PARAM_CHECK_HOSTNAME:
 		return set_tls_switch(ep, wishes, name, value, fault);
 	case PARAM_CACERT:
-		return set_part_once(value, &ep->url_tls.cacert,
-		    "trusted certificates", fault);
+		return set_part_once(value, &ep->url_tls.cacert, "trusted certificates", fault);
 	case PARAM_CERT:
-		return set_part_once(value, &ep->url_tls.cert,
-		    "client certificate", fault);
+		return set_part_once(value, &ep->url_tls.cert, "client certificate", fault);
 	case PARAM_KEY:
-		return set_part_once(value, &ep->url_tls.key, "private key",
-		    fault);
+		return set_part_once(value, &ep->url_tls.key, "private key", fault);
 	case PARAM_OTHER_TLS:
 	case PARAM_UNKNOWN:
 		break;
@@ -632,13 +593,11 @@ find_after_semicolon(struct span value, enum url_parameter least)
 	enum url_parameter what;
 
 	for (span_until(value, ";", &value); value.len > 0;) {
-		name = span_until(span_until(span_skip(value, 1), ";", &value),
-		    "=", &rest);
+		name = span_until(span_until(span_skip(value, 1), ";", &value), "=", &rest);
 		what = url_parameter_find(name);
 		/* Ignoring ";db=0" does no harm, since 0 is the default. */
 		if (rest.len > 0 && what >= least &&
-		    (what != PARAM_DB || least != PARAM_DB ||
-			!is_one_of(rest, "=0")))
+		    (what != PARAM_DB || least != PARAM_DB || !is_one_of(rest, "=0")))
 			return name;
 	}
 	return (struct span) { "", 0 };
@@ -647,14 +606,14 @@ find_after_semicolon(struct span value, enum url_parameter least)
 /* Only '&' ends a value.  Splitting at ';' could select another database than older versions do,
  * and so another lock.  A ';' therefore only leads to a warning, or to a clearer error. */
 static int
-set_parameter_up_to_ampersand(struct endpoint *ep, struct tls_wishes *wishes,
-    struct span name, struct span value, struct fault *fault)
+set_parameter_up_to_ampersand(struct endpoint *ep, struct tls_wishes *wishes, struct span name,
+    struct span value, struct fault *fault)
 {
 	struct span hidden = find_after_semicolon(value, PARAM_DB);
 
 	if (hidden.len > 0)
-		snprintf(ep->hidden_parameter, sizeof(ep->hidden_parameter),
-		    "%.*s", (int)hidden.len, hidden.at);
+		snprintf(ep->hidden_parameter, sizeof(ep->hidden_parameter), "%.*s",
+		    (int)hidden.len, hidden.at);
 	if (set_parameter(ep, wishes, name, value, fault) == 0)
 		return 0;
 	if (find_after_semicolon(value, PARAM_HARMLESS).len > 0)
@@ -672,22 +631,20 @@ parse_query(struct endpoint *ep, struct span query, struct fault *fault)
 	while (query.len > 0) {
 		name = next_parameter(&query, &value);
 		if (name.len + value.len > 0 &&
-		    set_parameter_up_to_ampersand(ep, &wishes, name, value,
-			fault) == -1)
+		    set_parameter_up_to_ampersand(ep, &wishes, name, value, fault) == -1)
 			return -1;
 	}
 	if (wishes.off.len > 0 && ep->tls)
 		return refuse_parameter(wishes.off,
-		    "turns TLS off, but the rest of the URL asks for TLS",
-		    "remove the parameter", fault);
+		    "turns TLS off, but the rest of the URL asks for TLS", "remove the parameter",
+		    fault);
 	if (wishes.needs_tls.len > 0 && !ep->tls)
 		return refuse_parameter(wishes.needs_tls, "needs TLS",
 		    "rediss://, sentinels:// and clusters:// use TLS", fault);
 	if (wishes.any_host.len > 0 && ep->url_tls.verify != VERIFY_NO)
 		return refuse_parameter(wishes.any_host,
 		    "turns off only the host name check, which rlock does not support",
-		    "remove it, and give the certificate's host name with --tls-servername",
-		    fault);
+		    "remove it, and give the certificate's host name with --tls-servername", fault);
 	return 0;
 }
 
@@ -703,8 +660,8 @@ parse_path(struct endpoint *ep, struct span path, struct fault *fault)
 		path.len--;
 	if (ep->kind == ENDPOINT_SENTINEL &&
 	    (ep->name == NULL || span_count(path, SPAN_DIGITS) < path.len)) {
-		if (set_part_once(span_until(path, "/", &path), &ep->name,
-			"primary's name", fault) == -1)
+		if (set_part_once(span_until(path, "/", &path), &ep->name, "primary's name",
+			fault) == -1)
 			return -1;
 		path = span_skip(path, 1);
 	}
@@ -725,8 +682,7 @@ take_userinfo(struct endpoint *ep, struct span *rest, struct fault *fault)
 	info.len = (size_t)(at - info.at);
 	*rest = span_skip(*rest, info.len + 1);
 	span_until(info, "@", &after_first);
-	if (span_begins_with(info, "/") ||
-	    span_find(after_first, ',') != NULL ||
+	if (span_begins_with(info, "/") || span_find(after_first, ',') != NULL ||
 	    (ep->kind == ENDPOINT_SENTINEL && span_find(info, '/') != NULL))
 		return refuse_misplaced_at(fault);
 	return parse_userinfo(ep, info, fault);
@@ -736,8 +692,7 @@ take_userinfo(struct endpoint *ep, struct span *rest, struct fault *fault)
 static bool
 is_socket_path(struct span rest)
 {
-	return rest.len > 1 && rest.at[0] == '/' &&
-	    (rest.at[1] < '0' || rest.at[1] > '9');
+	return rest.len > 1 && rest.at[0] == '/' && (rest.at[1] < '0' || rest.at[1] > '9');
 }
 
 static int
@@ -749,12 +704,10 @@ parse_url_with_host(struct endpoint *ep, struct span rest, struct fault *fault)
 	rest = span_until(span_until(rest, "#", &fragment), "?", &query);
 	if (span_contains(rest, "://"))
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "separate several URLs with spaces or commas",
-		    "the URL has a second '://'");
+		    "separate several URLs with spaces or commas", "the URL has a second '://'");
 	/* go-redis has only redis:// and rediss://, and tells by parameters that
 	 * the hosts are Sentinels or a cluster. */
-	go_sentinel =
-	    ep->kind == ENDPOINT_TCP && has_parameter(query, PARAM_MASTER_NAME);
+	go_sentinel = ep->kind == ENDPOINT_TCP && has_parameter(query, PARAM_MASTER_NAME);
 	if (go_sentinel)
 		ep->kind = ENDPOINT_SENTINEL;
 	else if (ep->kind == ENDPOINT_TCP && has_parameter(query, PARAM_ADDR))
@@ -772,19 +725,13 @@ parse_url_with_host(struct endpoint *ep, struct span rest, struct fault *fault)
 		ep->lone_user = false;
 	}
 	if (parse_hosts(ep, span_until(rest, "/", &path), fault) == -1 ||
-	    set_part_once(span_skip(fragment, 1), &ep->name, "primary's name",
-		fault) == -1 ||
-	    parse_query(ep, query, fault) == -1 ||
-	    parse_path(ep, path, fault) == -1)
+	    set_part_once(span_skip(fragment, 1), &ep->name, "primary's name", fault) == -1 ||
+	    parse_query(ep, query, fault) == -1 || parse_path(ep, path, fault) == -1)
 		/* The likely cause is then a raw '?' in the password. */
-		return span_find(query, '@') != NULL ?
-		    refuse_misplaced_at(fault) :
-		    -1;
+		return span_find(query, '@') != NULL ? refuse_misplaced_at(fault) : -1;
 	if (ep->kind == ENDPOINT_SENTINEL && ep->name == NULL) {
-		fault_set(fault, FAULT_USAGE, 0,
-		    "the URL lacks the name of the primary");
-		return fault_advise(fault, "sentinel%s://HOST:PORT/NAME",
-		    ep->tls ? "s" : "");
+		fault_set(fault, FAULT_USAGE, 0, "the URL lacks the name of the primary");
+		return fault_advise(fault, "sentinel%s://HOST:PORT/NAME", ep->tls ? "s" : "");
 	}
 	return 0;
 }
@@ -810,8 +757,8 @@ parse_unix_url(struct endpoint *ep, struct span rest, struct fault *fault)
 		return -1;
 	if ((len = strlen(ep->path)) > PATH_LEN_MAX)
 		return fault_set(fault, FAULT_USAGE, 0,
-		    "the path of the socket has %zu bytes, but at most %d are allowed",
-		    len, PATH_LEN_MAX);
+		    "the path of the socket has %zu bytes, but at most %d are allowed", len,
+		    PATH_LEN_MAX);
 	return parse_query(ep, query, fault);
 }
 
@@ -823,8 +770,7 @@ parse_local_url(struct endpoint *ep, struct span rest, struct fault *fault)
 	if (rest.len == 0)
 		return 0;
 	if (rest.at[0] != '/')
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "write local:/PATH, or just local:",
+		return fault_set_advised(fault, FAULT_USAGE, "write local:/PATH, or just local:",
 		    "the directory after 'local:' does not begin with '/'");
 	if (span_find(rest, '?') != NULL)
 		return fault_set_advised(fault, FAULT_USAGE,
@@ -908,10 +854,8 @@ find_fragment(const struct endpoint *ep, struct span rest)
 
 	span_until(span_until(rest, "#", &fragment), "?", &query);
 	if (ep->kind != ENDPOINT_SENTINEL || fragment.len == 0 ||
-	    span_find(fragment, '@') != NULL ||
-	    span_find(fragment, '?') != NULL ||
-	    has_parameter(query, PARAM_PASSWORD) ||
-	    has_parameter(query, PARAM_SENTINEL_PASSWORD))
+	    span_find(fragment, '@') != NULL || span_find(fragment, '?') != NULL ||
+	    has_parameter(query, PARAM_PASSWORD) || has_parameter(query, PARAM_SENTINEL_PASSWORD))
 		return NULL;
 	return fragment.at;
 }

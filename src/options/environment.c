@@ -11,8 +11,7 @@
 
 /* Returns 1 if the variable has set the option, 0 if not, or -1. */
 static int
-read_variable(struct config *cfg, const struct option_def *def,
-    struct fault *fault)
+read_variable(struct config *cfg, const struct option_def *def, struct fault *fault)
 {
 	const char *value = getenv(def->env);
 	bool empty;
@@ -24,8 +23,7 @@ read_variable(struct config *cfg, const struct option_def *def,
 	 * server would be wrong. */
 	if (empty && def->kind == KIND_URL)
 		return fault_set(fault, FAULT_USAGE, 0,
-		    "%s is empty; set it to the server's URL, or unset the variable",
-		    def->env);
+		    "%s is empty; set it to the server's URL, or unset the variable", def->env);
 	if (empty && def->kind != KIND_PREFIX)
 		return 0;
 	if (option_value_set(cfg, def, def->env, value, fault) == -1)

@@ -19,8 +19,8 @@ format_help_names(const struct option_def *def, char *out, size_t cap)
 	snprintf(out, cap, "%s", def->letters[0] == '\0' ? "      " : "  ");
 	for (i = 0; def->letters[i] != '\0'; i++)
 		text_append(out, cap, "-%c, ", def->letters[i]);
-	text_append(out, cap, "--%s%s%s", def->names[0],
-	    def->arg != NULL ? " " : "", def->arg != NULL ? def->arg : "");
+	text_append(out, cap, "--%s%s%s", def->names[0], def->arg != NULL ? " " : "",
+	    def->arg != NULL ? def->arg : "");
 }
 
 static void
@@ -44,8 +44,7 @@ append_help_row(struct buf *out, const struct option_def *def, bool aliases)
 #define USAGE \
 	"usage: rlock [options] -k KEY [--] COMMAND [ARG...]\n" \
 	"       rlock [options] -k KEY NUMBER\n"
-#define PURPOSE \
-	"Run a command, or part of a script (as in flock 9), under a Redis/Valkey lock.\n"
+#define PURPOSE "Run a command, or part of a script (as in flock 9), under a Redis/Valkey lock.\n"
 #define EXAMPLES \
 	"\n" \
 	"  rlock -k nightly -n ./backup.sh        skip it if it is already running\n" \
@@ -78,17 +77,14 @@ help_put_full(struct buf *out)
 	int row;
 
 	buf_puts(out,
-	    USAGE
-	    "       rlock [options] -k KEY -c 'SHELL STRING'\n"
-	    "       rlock --acquire | --renew | --release | --status | --break  KEY\n"
-	    "       rlock --stop | --runs | --forget  KEY\n"
-	    "       rlock --unlock NUMBER\n"
-	    "       rlock --list [PATTERN...] | --overdue [PATTERN...] | --doctor\n" PURPOSE);
+	    USAGE "       rlock [options] -k KEY -c 'SHELL STRING'\n"
+		  "       rlock --acquire | --renew | --release | --status | --break  KEY\n"
+		  "       rlock --stop | --runs | --forget  KEY\n"
+		  "       rlock --unlock NUMBER\n"
+		  "       rlock --list [PATTERN...] | --overdue [PATTERN...] | --doctor\n" PURPOSE);
 	for (row = 0; row < option_rows; row++) {
-		if (row == 0 ||
-		    option_table[row].group != option_table[row - 1].group)
-			buf_printf(out, "\n%s:\n",
-			    titles[option_table[row].group]);
+		if (row == 0 || option_table[row].group != option_table[row - 1].group)
+			buf_printf(out, "\n%s:\n", titles[option_table[row].group]);
 		append_help_row(out, &option_table[row], true);
 	}
 	buf_puts(out,

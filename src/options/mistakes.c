@@ -25,15 +25,13 @@ mistake_is_option_word(const char *word)
 		return false;
 	if (word[1] == '-')
 		return word[2] == '\0' ||
-		    option_find_long(word + 2, strcspn(word + 2, "="), NULL) !=
-		    NULL;
+		    option_find_long(word + 2, strcspn(word + 2, "="), NULL) != NULL;
 	for (word++; *word != '\0'; word++) {
 		if ((def = option_find_short(*word)) == NULL)
 			return false;
 		/* -w10 is an option, but -test is more likely a name. */
 		if (def->arg != NULL)
-			return word[1] == '\0' ||
-			    strspn(word + 1, SPAN_DIGITS) > 0 ||
+			return word[1] == '\0' || strspn(word + 1, SPAN_DIGITS) > 0 ||
 			    strstr(word, "://") != NULL;
 	}
 	return true;
@@ -47,8 +45,7 @@ mistake_advice_for_option(const char *option)
 	if (strcmp(option, "-p") == 0 ||
 	    parse_is_one_of(option, len, "--host --hostname --port --db --tls"))
 		return "give the server as -u redis://HOST:PORT, or -u rediss://HOST:PORT for TLS";
-	if (strcmp(option, "-a") == 0 ||
-	    parse_is_one_of(option, len, "--auth --user --username"))
+	if (strcmp(option, "-a") == 0 || parse_is_one_of(option, len, "--auth --user --username"))
 		return "give the user in the URL, and the password with --password-file";
 	if (parse_is_one_of(option, len, "--cacert --cert --insecure"))
 		return "the TLS options begin with --tls-";
@@ -74,8 +71,7 @@ count_typos(const char *a, const char *b)
 			}
 			d[i][k] = MIN(MIN(d[i - 1][k], d[i][k - 1]) + 1,
 			    d[i - 1][k - 1] + (a[i - 1] != b[k - 1]));
-			if (i > 1 && k > 1 && a[i - 1] == b[k - 2] &&
-			    a[i - 2] == b[k - 1])
+			if (i > 1 && k > 1 && a[i - 1] == b[k - 2] && a[i - 2] == b[k - 1])
 				d[i][k] = MIN(d[i][k], d[i - 2][k - 2] + 1);
 		}
 	return d[m][n];
@@ -101,11 +97,9 @@ mistake_find_similar_option(const char *name)
 static bool
 is_action(const char *word)
 {
-	const struct option_def *def =
-	    option_find_long(word, strlen(word), NULL);
+	const struct option_def *def = option_find_long(word, strlen(word), NULL);
 
-	return def != NULL && strcmp(def->names[0], word) == 0 &&
-	    def->kind == KIND_SET &&
+	return def != NULL && strcmp(def->names[0], word) == 0 && def->kind == KIND_SET &&
 	    def->offset == offsetof(struct config, verb);
 }
 
@@ -113,8 +107,7 @@ is_action(const char *word)
 static const char *
 advice_for_stray_word(const char *word)
 {
-	uint32_t first =
-	    clean_find_non_ascii((struct span) { word, strnlen(word, 3) });
+	uint32_t first = clean_find_non_ascii((struct span) { word, strnlen(word, 3) });
 	char as_unit[20];
 	int64_t ms;
 
@@ -144,26 +137,21 @@ mistake_explain_missing_key(char *const *command, struct fault *fault)
 		    "missing -k KEY, the name of the lock");
 	if (is_action(command[0])) {
 		fault_set(fault, FAULT_USAGE, 0,
-		    "'%s' is taken as a command to run, without -k KEY",
-		    command[0]);
-		return fault_advise(fault, "type 'rlock --%s%s%.100s'",
-		    command[0], command[1] != NULL ? " " : "",
-		    command[1] != NULL ?
-			password_safe_quote(command[1], shown) :
-			"");
+		    "'%s' is taken as a command to run, without -k KEY", command[0]);
+		return fault_advise(fault, "type 'rlock --%s%s%.100s'", command[0],
+		    command[1] != NULL ? " " : "",
+		    command[1] != NULL ? password_safe_quote(command[1], shown) : "");
 	}
 	advice = advice_for_stray_word(command[0]);
 	for (i = 1; command[i] != NULL && !key_follows; i++)
-		key_follows = strncmp(command[i], "-k", 2) == 0 ||
-		    strncmp(command[i], "--key", 5) == 0;
+		key_follows =
+		    strncmp(command[i], "-k", 2) == 0 || strncmp(command[i], "--key", 5) == 0;
 	if (advice != NULL || key_follows)
 		return fault_set_advised(fault, FAULT_USAGE,
-		    advice != NULL ? advice :
-				     "put all options before the command",
+		    advice != NULL ? advice : "put all options before the command",
 		    "'%s' is taken as the command, so the options end there, without -k KEY",
 		    password_safe_quote(command[0], shown));
-	return fault_set_advised(fault, FAULT_USAGE,
-	    "example: rlock -k NAME ./job.sh",
+	return fault_set_advised(fault, FAULT_USAGE, "example: rlock -k NAME ./job.sh",
 	    "missing -k KEY, the name of the lock");
 }
 
@@ -172,9 +160,8 @@ mistake_add_command_hint(const char *command, struct fault *fault)
 {
 	const char *advice = advice_for_stray_word(command);
 
-	if (strpbrk(command, " \t\n|&;<>()$`\"'*?=") != NULL ||
-	    strcmp(command, "cd") == 0 || strcmp(command, "export") == 0 ||
-	    strcmp(command, "source") == 0)
+	if (strpbrk(command, " \t\n|&;<>()$`\"'*?=") != NULL || strcmp(command, "cd") == 0 ||
+	    strcmp(command, "export") == 0 || strcmp(command, "source") == 0)
 		advice = "use -c to run a shell command";
 	else if (span_ends_with(span_from_text(command), "\r"))
 		advice = CRLF_ADVICE;

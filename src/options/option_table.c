@@ -343,8 +343,7 @@ find_first_version(const char *name)
 {
 	size_t i = 0;
 
-	while (i < VERSIONS &&
-	    !parse_is_one_of(name, strlen(name), versions[i]))
+	while (i < VERSIONS && !parse_is_one_of(name, strlen(name), versions[i]))
 		i++;
 	return i;
 }

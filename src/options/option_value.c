@@ -14,8 +14,7 @@
 #include "options/password.h"
 
 void
-option_value_store(struct config *cfg, const struct option_def *def,
-    int64_t value)
+option_value_store(struct config *cfg, const struct option_def *def, int64_t value)
 {
 	char *field = (char *)cfg + def->offset;
 	int narrow = (int)value;
@@ -44,8 +43,7 @@ option_value_is_on(const struct config *cfg, const struct option_def *def)
 		value = narrow;
 	} else
 		memcpy(&value, field, sizeof(value));
-	if (def->kind == KIND_SET || def->kind == KIND_MODE ||
-	    def->kind == KIND_CHOICE)
+	if (def->kind == KIND_SET || def->kind == KIND_MODE || def->kind == KIND_CHOICE)
 		return value == def->min;
 	return value > 0;
 }
@@ -61,16 +59,15 @@ refuse(const char *name, const char *value, const char *why, const char *advice,
 
 	password_safe_quote(value, shown);
 	if (code == 0)
-		return fault_set_advised(fault, FAULT_USAGE, advice,
-		    "%s: '%s' %s", name, shown, why);
+		return fault_set_advised(fault, FAULT_USAGE, advice, "%s: '%s' %s", name, shown,
+		    why);
 	return fault_set_advised(fault, FAULT_USAGE, advice,
-	    "%s: '%s', with the character U+%04X, %s", name, shown,
-	    (unsigned)code, why);
+	    "%s: '%s', with the character U+%04X, %s", name, shown, (unsigned)code, why);
 }
 
 static int
-set_duration(struct config *cfg, const struct option_def *def, const char *name,
-    const char *value, struct fault *fault)
+set_duration(struct config *cfg, const struct option_def *def, const char *name, const char *value,
+    struct fault *fault)
 {
 	char least[TEXT_DURATION_MAX], most[TEXT_DURATION_MAX], range[100];
 	struct fault why;
@@ -97,8 +94,8 @@ set_duration(struct config *cfg, const struct option_def *def, const char *name,
 }
 
 static int
-set_schedule(struct config *cfg, const struct option_def *def, const char *name,
-    const char *value, struct fault *fault)
+set_schedule(struct config *cfg, const struct option_def *def, const char *name, const char *value,
+    struct fault *fault)
 {
 	const char *duration = schedule_find_duration(value);
 	char shown[PASSWORD_QUOTE_MAX];
@@ -106,34 +103,32 @@ set_schedule(struct config *cfg, const struct option_def *def, const char *name,
 
 	cfg->schedule.id = 0;
 	if (duration != NULL)
-		return *duration != '\0' ?
-		    set_duration(cfg, def, name, duration, fault) :
-		    refuse(name, value, "lacks its duration",
-			"write --every 1h, for example", fault);
+		return *duration != '\0' ? set_duration(cfg, def, name, duration, fault) :
+					   refuse(name, value, "lacks its duration",
+					       "write --every 1h, for example", fault);
 	if (!schedule_is_meant(value)) {
 		if (set_duration(cfg, def, name, value, fault) == 0)
 			return 0;
 	} else if (schedule_parse(&cfg->schedule, value, fault) == 0)
 		return 0;
 	else
-		fault_prefix(fault, "%s: '%.100s'", name,
-		    password_safe_quote(value, shown));
+		fault_prefix(fault, "%s: '%.100s'", name, password_safe_quote(value, shown));
 	return other_schedule_explain(value, &why) ?
 	    refuse(name, value, why.cause, why.advice, fault) :
 	    -1;
 }
 
 static int
-set_count(struct config *cfg, const struct option_def *def, const char *name,
-    const char *value, struct fault *fault)
+set_count(struct config *cfg, const struct option_def *def, const char *name, const char *value,
+    struct fault *fault)
 {
 	char range[100];
 	struct fault why;
 	int64_t n;
 
 	if (parse_count(value, def->min, def->max, &n, &why) == -1) {
-		snprintf(range, sizeof(range), "%lld to %lld",
-		    (long long)def->min, (long long)def->max);
+		snprintf(range, sizeof(range), "%lld to %lld", (long long)def->min,
+		    (long long)def->max);
 		return refuse(name, value, why.cause, range, fault);
 	}
 	option_value_store(cfg, def, n);
@@ -141,27 +136,25 @@ set_count(struct config *cfg, const struct option_def *def, const char *name,
 }
 
 static int
-set_string(struct config *cfg, const struct option_def *def, const char *name,
-    const char *value, struct fault *fault)
+set_string(struct config *cfg, const struct option_def *def, const char *name, const char *value,
+    struct fault *fault)
 {
 	int64_t len = (int64_t)strlen(value);
 	char shown[PASSWORD_QUOTE_MAX];
 
 	if (len < def->min)
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "%s: the value is empty", name);
+		return fault_set(fault, FAULT_USAGE, 0, "%s: the value is empty", name);
 	if (def->max != 0 && len > def->max)
 		return fault_set(fault, FAULT_USAGE, 0,
-		    "%s: '%s' has %lld bytes, but at most %lld are allowed",
-		    name, password_safe_quote(value, shown), (long long)len,
-		    (long long)def->max);
+		    "%s: '%s' has %lld bytes, but at most %lld are allowed", name,
+		    password_safe_quote(value, shown), (long long)len, (long long)def->max);
 	memcpy((char *)cfg + def->offset, &value, sizeof(value));
 	return 0;
 }
 
 static int
-set_choice(struct config *cfg, const struct option_def *def, const char *name,
-    const char *value, struct fault *fault)
+set_choice(struct config *cfg, const struct option_def *def, const char *name, const char *value,
+    struct fault *fault)
 {
 	char all[100] = "is not ";
 	int i;
@@ -181,8 +174,8 @@ set_choice(struct config *cfg, const struct option_def *def, const char *name,
 }
 
 static int
-set_signal(struct config *cfg, const struct option_def *def, const char *name,
-    const char *value, struct fault *fault)
+set_signal(struct config *cfg, const struct option_def *def, const char *name, const char *value,
+    struct fault *fault)
 {
 	int number = signal_parse(value);
 
@@ -205,8 +198,7 @@ add_scheme_if_missing(struct config *cfg, const char *text, struct fault *fault)
 }
 
 static int
-add_servers(struct config *cfg, const char *name, const char *value,
-    struct fault *fault)
+add_servers(struct config *cfg, const char *name, const char *value, struct fault *fault)
 {
 	struct span list = span_from_text(value), url;
 	struct endpoint *next;
@@ -234,10 +226,8 @@ warn_about_name(struct config *cfg, const char *name, struct span part)
 	char phrase[CLEAN_PHRASE_MAX];
 
 	if (clean_describe_leftover(part, phrase))
-		buf_printf(&cfg->warnings,
-		    "%s: '%.*s' %s, which makes it a different lock%c", name,
-		    (int)text_len_fitting_bytes(part.at, part.len, 100),
-		    part.at, phrase, '\0');
+		buf_printf(&cfg->warnings, "%s: '%.*s' %s, which makes it a different lock%c", name,
+		    (int)text_len_fitting_bytes(part.at, part.len, 100), part.at, phrase, '\0');
 }
 
 void
@@ -251,8 +241,7 @@ option_value_warn_if_no_prefix(struct config *cfg, const char *name)
 
 /* The checksum of ID chooses one of N locks.  ID may contain '/'. */
 static int
-set_shard(struct config *cfg, const char *name, const char *value,
-    struct fault *fault)
+set_shard(struct config *cfg, const char *name, const char *value, struct fault *fault)
 {
 	const char *slash = strrchr(value, '/');
 	struct span id = span_from_text(value), n = id;
@@ -270,8 +259,7 @@ set_shard(struct config *cfg, const char *name, const char *value,
 			id.len == 0 ? "has no ID" :
 				      "has no valid N",
 		    NULL, fault);
-		return fault_advise(fault, "write ID/N, with N from 1 to %d",
-		    CONFIG_SHARDS_MAX);
+		return fault_advise(fault, "write ID/N, with N from 1 to %d", CONFIG_SHARDS_MAX);
 	}
 	warn_about_name(cfg, name, id);
 	cfg->shard = (int)(text_crc32(id.at, id.len) % (uint32_t)count);
@@ -290,8 +278,7 @@ clean_for_kind(enum option_kind kind, struct span value)
 	case KIND_SIGNAL:
 		return clean_word(value);
 	case KIND_WORD: /* an empty value is an error, so keep a lone "" or space */
-		return clean_word(value).len > 0 ? clean_word(value) :
-						   clean_line(value);
+		return clean_word(value).len > 0 ? clean_word(value) : clean_line(value);
 	case KIND_STRING:
 	case KIND_PATH:
 	case KIND_PREFIX:
@@ -309,13 +296,12 @@ clean_for_kind(enum option_kind kind, struct span value)
 }
 
 int
-option_value_set(struct config *cfg, const struct option_def *def,
-    const char *name, const char *value, struct fault *fault)
+option_value_set(struct config *cfg, const struct option_def *def, const char *name,
+    const char *value, struct fault *fault)
 {
 	if (def->arg != NULL &&
-	    (value = config_keep_part(cfg, value,
-		 clean_for_kind(def->kind, span_from_text(value)), fault)) ==
-		NULL)
+	    (value = config_keep_part(cfg, value, clean_for_kind(def->kind, span_from_text(value)),
+		 fault)) == NULL)
 		return -1;
 	switch (def->kind) {
 	case KIND_IGNORED:
@@ -330,8 +316,7 @@ option_value_set(struct config *cfg, const struct option_def *def,
 	case KIND_COUNT:
 		return set_count(cfg, def, name, value, fault);
 	case KIND_MODE:
-		cfg->kind =
-		    (struct lock_kind) { .mode = (enum lock_mode)def->min };
+		cfg->kind = (struct lock_kind) { .mode = (enum lock_mode)def->min };
 		return 0;
 	case KIND_SLOTS:
 		cfg->kind.mode = MODE_SLOTS;
@@ -341,8 +326,7 @@ option_value_set(struct config *cfg, const struct option_def *def,
 		return set_string(cfg, def, name, value, fault);
 	case KIND_PATH:
 		if (strcmp(value, "-") == 0)
-			return refuse(name, value,
-			    "does not mean standard input or output here",
+			return refuse(name, value, "does not mean standard input or output here",
 			    "for a file of that name, write ./-", fault);
 		return set_string(cfg, def, name, value, fault);
 	case KIND_STRING:
@@ -360,8 +344,8 @@ option_value_set(struct config *cfg, const struct option_def *def,
 	case KIND_KEY:
 		warn_about_name(cfg, name, span_from_text(value));
 		if (config_add_key(cfg, value) == -1)
-			return fault_set(fault, FAULT_USAGE, 0,
-			    "%s: more than %d locks", name, CONFIG_KEYS_MAX);
+			return fault_set(fault, FAULT_USAGE, 0, "%s: more than %d locks", name,
+			    CONFIG_KEYS_MAX);
 		return 0;
 	}
 	return fault_set(fault, FAULT_BUG, 0, "%s: unknown kind", name);

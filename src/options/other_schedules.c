@@ -15,8 +15,7 @@
 
 #define WORDS_MAX 8
 #define SYSTEMD_SETTING "OnCalendar="
-#define EXAMPLE \
-	"write the five fields of a crontab line, such as '0 2 * * *', or a duration"
+#define EXAMPLE "write the five fields of a crontab line, such as '0 2 * * *', or a duration"
 
 /* A copy of a text, cut into words. */
 struct words {
@@ -46,16 +45,14 @@ has_digit(const char *word)
 
 /* Suggests these five fields, or returns false if they are not valid.  `zone` may be NULL. */
 static bool
-advise_fields(struct fault *why, const char *zone,
-    const char *const field[SCHEDULE_FIELDS])
+advise_fields(struct fault *why, const char *zone, const char *const field[SCHEDULE_FIELDS])
 {
 	char text[2 * SCHEDULE_TEXT_MAX];
 	struct schedule s;
 
 	snprintf(text, sizeof(text), "%s%.60s%s%.80s %.80s %.80s %.80s %.80s",
-	    zone != NULL ? "CRON_TZ=" : "", zone != NULL ? zone : "",
-	    zone != NULL ? " " : "", field[0], field[1], field[2], field[3],
-	    field[4]);
+	    zone != NULL ? "CRON_TZ=" : "", zone != NULL ? zone : "", zone != NULL ? " " : "",
+	    field[0], field[1], field[2], field[3], field[4]);
 	if (schedule_parse(&s, text, NULL) == -1)
 		return false;
 	fault_advise(why, "write '%s'", text);
@@ -67,11 +64,9 @@ advise_fields(struct fault *why, const char *zone,
 static const char *
 translate_systemd_word(const char *value)
 {
-	static const char *const rows[][2] = { { "minutely", "* * * * *" },
-		{ "hourly", "@hourly" }, { "daily", "@daily" },
-		{ "weekly", "0 0 * * mon" }, { "monthly", "@monthly" },
-		{ "quarterly", "0 0 1 */3 *" },
-		{ "semiannually", "0 0 1 1,7 *" },
+	static const char *const rows[][2] = { { "minutely", "* * * * *" }, { "hourly", "@hourly" },
+		{ "daily", "@daily" }, { "weekly", "0 0 * * mon" }, { "monthly", "@monthly" },
+		{ "quarterly", "0 0 1 */3 *" }, { "semiannually", "0 0 1 1,7 *" },
 		{ "yearly annually", "@yearly" } };
 	size_t i;
 
@@ -122,16 +117,14 @@ advise_for_calendar_event(struct words *w, struct fault *why)
 			return false;
 		field[SCHEDULE_HOUR] = translate_values(time.at[0]);
 		field[SCHEDULE_MINUTE] = translate_values(time.at[1]);
-		if (time.count > 2 &&
-		    strcmp(translate_values(time.at[2]), "0") != 0)
+		if (time.count > 2 && strcmp(translate_values(time.at[2]), "0") != 0)
 			return false;
 		i++;
 	}
 	/* systemd requires both day and weekday to match, but cron only one of them. */
 	if (field[SCHEDULE_DAY][0] != '*' && field[SCHEDULE_WEEKDAY][0] != '*')
 		return false;
-	return i + 1 >= w->count &&
-	    advise_fields(why, i < w->count ? w->at[i] : NULL, field);
+	return i + 1 >= w->count && advise_fields(why, i < w->count ? w->at[i] : NULL, field);
 }
 
 static bool
@@ -141,13 +134,11 @@ explain_systemd(const char *value, struct words *w, struct fault *why)
 	bool is_event = w->count < SCHEDULE_FIELDS &&
 	    (strchr(value, ':') != NULL || strstr(value, "*-") != NULL ||
 		strstr(value, "..") != NULL ||
-		parse_is_one_of(value, strcspn(value, ", "),
-		    "mon tue wed thu fri sat sun"));
+		parse_is_one_of(value, strcspn(value, ", "), "mon tue wed thu fri sat sun"));
 
 	if (same == NULL && !is_event)
 		return false;
-	fault_set_usage(why,
-	    "is a systemd calendar event, not a crontab expression");
+	fault_set_usage(why, "is a systemd calendar event, not a crontab expression");
 	if (same != NULL)
 		fault_advise(why, "write '%s'", same);
 	else if (!advise_for_calendar_event(w, why))
@@ -164,8 +155,7 @@ explain_systemd(const char *value, struct words *w, struct fault *why)
 static void
 advise_for_longer_form(char *const *word, struct fault *why)
 {
-	const char *const field[SCHEDULE_FIELDS] = { word[0], word[1], word[2],
-		word[3], word[4] };
+	const char *const field[SCHEDULE_FIELDS] = { word[0], word[1], word[2], word[3], word[4] };
 
 	if (has_digit(field[SCHEDULE_WEEKDAY]))
 		fault_advise(why,
@@ -193,8 +183,7 @@ explain_aws(const char *value, struct fault *why)
 	if (strncmp(value, "cron(", 5) != 0)
 		return false;
 	split(&w, inside, strcspn(inside, ")"), " \t");
-	fault_set_usage(why,
-	    "is an AWS cron expression, which has a field for the year");
+	fault_set_usage(why, "is an AWS cron expression, which has a field for the year");
 	if (w.count >= SCHEDULE_FIELDS)
 		advise_for_longer_form(w.at, why);
 	else
@@ -215,11 +204,9 @@ explain_longer_form(struct words *w, struct fault *why)
 	if (w->count == 6 &&
 	    (strcmp(w->at[2], "?") == 0 || strcmp(w->at[4], "?") == 0 ||
 		strspn(last, SPAN_DIGITS) == 4)) {
-		fault_set_usage(why,
-		    "has a sixth field for the year, as in AWS");
+		fault_set_usage(why, "has a sixth field for the year, as in AWS");
 		advise_for_longer_form(w->at, why);
-	} else if (w->count == 6 && isalpha((unsigned char)zone[0]) &&
-	    zone_is_known(zone)) {
+	} else if (w->count == 6 && isalpha((unsigned char)zone[0]) && zone_is_known(zone)) {
 		fault_set_usage(why, "has its time zone at the end");
 		if (!advise_fields(why, zone, (const char *const *)w->at))
 			fault_advise(why, "begin with CRON_TZ=%.60s", zone);
@@ -228,15 +215,12 @@ explain_longer_form(struct words *w, struct fault *why)
 		    "name a time zone exactly as in 'TZ=America/New_York 0 2 * * *'",
 		    "has a word before its five fields");
 	} else if (strchr("*?" SPAN_DIGITS, last[0]) == NULL &&
-	    !parse_is_one_of(last, strnlen(last, 3),
-		"mon tue wed thu fri sat sun l"))
-		fault_set_advised(why, FAULT_USAGE,
-		    "give only the five fields of the crontab line",
+	    !parse_is_one_of(last, strnlen(last, 3), "mon tue wed thu fri sat sun l"))
+		fault_set_advised(why, FAULT_USAGE, "give only the five fields of the crontab line",
 		    "has %d words, but a schedule has 5 fields", w->count);
 	else {
 		fault_set(why, FAULT_USAGE, 0,
-		    "has %d fields and begins with the seconds, as in Quartz and Spring",
-		    w->count);
+		    "has %d fields and begins with the seconds, as in Quartz and Spring", w->count);
 		if (w->at[0][strspn(w->at[0], SPAN_DIGITS)] != '\0')
 			fault_advise(why,
 			    "for several runs in a minute, write a duration such as 30s");
@@ -275,8 +259,7 @@ keep_zone_in_advice(const char *setting, int len, struct fault *why)
 	char advice[sizeof(why->advice)];
 
 	if (len == 0 || strncmp(why->advice, head, strlen(head)) != 0 ||
-	    !schedule_is_meant(why->advice + strlen(head)) ||
-	    strstr(why->advice, "TZ=") != NULL)
+	    !schedule_is_meant(why->advice + strlen(head)) || strstr(why->advice, "TZ=") != NULL)
 		return;
 	strcpy(advice, why->advice + strlen(head));
 	why->advice[0] = '\0';
@@ -291,8 +274,7 @@ other_schedule_explain(const char *value, struct fault *why)
 	int64_t ms;
 
 	if (rest != value && parse_duration(rest, &ms, NULL) == 0) {
-		fault_set_usage(why,
-		    "names a time zone, which does not apply to a duration");
+		fault_set_usage(why, "names a time zone, which does not apply to a duration");
 		fault_advise(why, "write '%s'", rest);
 		return true;
 	}
@@ -317,20 +299,16 @@ other_schedule_is_unquoted(char *const *words)
 	int count;
 
 	for (count = 0; words[count] != NULL; count++)
-		recurs = recurs ||
-		    (count > 0 && strcmp(words[0], words[count]) == 0);
-	if (count < SCHEDULE_FIELDS - 1 || words[0][0] == '-' ||
-	    words[0][0] == '\0')
+		recurs = recurs || (count > 0 && strcmp(words[0], words[count]) == 0);
+	if (count < SCHEDULE_FIELDS - 1 || words[0][0] == '-' || words[0][0] == '\0')
 		return false;
 	return words[0][strspn(words[0], "*?,-/" SPAN_DIGITS)] == '\0' ||
-	    (recurs && strchr(words[0], '/') == NULL &&
-		access(words[0], F_OK) == 0);
+	    (recurs && strchr(words[0], '/') == NULL && access(words[0], F_OK) == 0);
 }
 
 int
 other_schedule_refuse_unquoted(struct fault *fault)
 {
-	return fault_set_advised(fault, FAULT_USAGE,
-	    "put it in quotes, as in --every '0 2 * * *'",
+	return fault_set_advised(fault, FAULT_USAGE, "put it in quotes, as in --every '0 2 * * *'",
 	    "option --every: the schedule has no quotes, so the shell has split it into several arguments");
 }

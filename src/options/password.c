@@ -20,8 +20,7 @@ is_clearly_a_path(const char *path)
 	struct stat st;
 
 	return lstat(path, &st) == 0 ||
-	    (errno != ENAMETOOLONG && strspn(path, "/.~$\"' ") > 0 &&
-		strchr(path, '/') != NULL);
+	    (errno != ENAMETOOLONG && strspn(path, "/.~$\"' ") > 0 && strchr(path, '/') != NULL);
 }
 
 char *
@@ -38,8 +37,7 @@ password_read(const char *path, int64_t *wait_ms, struct fault *fault)
 	if (is_clearly_a_path(path))
 		fault_prefix(fault, "'%s'", password_safe_quote(path, shown));
 	else
-		fault_advise(fault,
-		    "give the name of a file, not the password itself");
+		fault_advise(fault, "give the name of a file, not the password itself");
 	return NULL;
 }
 
@@ -83,8 +81,7 @@ hide_in_one_url(char *url, size_t len)
 	 * '@', since a password may contain a raw one. */
 	at = span_find_last(span_until(rest, "?", &query), '@');
 	from = rest.at;
-	if ((colon = span_find(rest, ':')) != NULL &&
-	    (at == NULL || colon < at)) {
+	if ((colon = span_find(rest, ':')) != NULL && (at == NULL || colon < at)) {
 		from = colon + 1;
 		at = span_find_last(rest, '@');
 	}
@@ -115,8 +112,7 @@ password_safe_quote(const char *word, char out[PASSWORD_QUOTE_MAX])
 
 	/* The '@' that shows where the password ends may have been cut off. */
 	if (scheme_end != NULL && len >= PASSWORD_QUOTE_MAX)
-		snprintf(out, PASSWORD_QUOTE_MAX, "%.*s://...",
-		    (int)(scheme_end - word), word);
+		snprintf(out, PASSWORD_QUOTE_MAX, "%.*s://...", (int)(scheme_end - word), word);
 	else if (scheme_end != NULL || strcasestr(word, "password=") != NULL)
 		password_hide_in_url(out);
 	return out;

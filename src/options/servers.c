@@ -23,8 +23,8 @@ set_password(char **password, const char *text, struct fault *fault)
 /* `from_file` is the password of cfg->password_file, or NULL.  A user without a
  * password gets an empty one, since rlock would otherwise not send AUTH. */
 static int
-choose_password(const struct config *cfg, struct endpoint *ep,
-    const char *from_file, struct fault *fault)
+choose_password(const struct config *cfg, struct endpoint *ep, const char *from_file,
+    struct fault *fault)
 {
 	const char *text = from_file;
 
@@ -37,17 +37,14 @@ choose_password(const struct config *cfg, struct endpoint *ep,
 }
 
 static int
-choose_sentinel_password(struct config *cfg, struct endpoint *ep,
-    struct fault *fault)
+choose_sentinel_password(struct config *cfg, struct endpoint *ep, struct fault *fault)
 {
 	if (ep->sentinel_password_file != NULL) {
 		text_free_secret(ep->sentinel_password);
 		ep->sentinel_password =
-		    password_read(ep->sentinel_password_file, &cfg->wait_ms,
-			fault);
+		    password_read(ep->sentinel_password_file, &cfg->wait_ms, fault);
 		if (ep->sentinel_password == NULL)
-			return fault_prefix(fault, "%s: sentinel-password-file",
-			    cfg->url_source);
+			return fault_prefix(fault, "%s: sentinel-password-file", cfg->url_source);
 	}
 	if (ep->sentinel_user != NULL && ep->sentinel_password == NULL)
 		return set_password(&ep->sentinel_password, "", fault);
@@ -63,8 +60,7 @@ servers_read_passwords(struct config *cfg, struct fault *fault)
 
 	/* The file may be a pipe, so read it only once for all servers. */
 	if (cfg->password_file != NULL &&
-	    (from_file = password_read(cfg->password_file, &cfg->wait_ms,
-		 fault)) == NULL)
+	    (from_file = password_read(cfg->password_file, &cfg->wait_ms, fault)) == NULL)
 		return fault_prefix(fault, "%s", cfg->password_source);
 	for (i = 0; i < cfg->server_count && status == 0; i++) {
 		ep = i == 0 ? &cfg->endpoint : &cfg->other_servers[i - 1];
@@ -80,21 +76,19 @@ static bool
 is_same_tls(const struct endpoint_tls *a, const struct endpoint_tls *b)
 {
 	return (a->verify == VERIFY_NO) == (b->verify == VERIFY_NO) &&
-	    text_is_same(a->cacert, b->cacert) &&
-	    text_is_same(a->cert, b->cert) && text_is_same(a->key, b->key);
+	    text_is_same(a->cacert, b->cacert) && text_is_same(a->cert, b->cert) &&
+	    text_is_same(a->key, b->key);
 }
 
 static int
-take_tls_path(const char **path, const char *from_url, const char *parameter,
-    const char *option, struct fault *fault)
+take_tls_path(const char **path, const char *from_url, const char *parameter, const char *option,
+    struct fault *fault)
 {
 	if (from_url == NULL)
 		return 0;
 	if (*path != NULL && !text_is_same(*path, from_url))
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "remove one of them",
-		    "the URL's parameter '%s' and %s name different files",
-		    parameter, option);
+		return fault_set_advised(fault, FAULT_USAGE, "remove one of them",
+		    "the URL's parameter '%s' and %s name different files", parameter, option);
 	*path = from_url;
 	return 0;
 }
@@ -117,26 +111,22 @@ take_tls_parameters(struct config *cfg, struct fault *fault)
 			    "the URLs have different TLS parameters");
 		url = &ep->url_tls;
 		if (url->verify == VERIFY_YES && cfg->tls.insecure)
-			return fault_set_advised(fault, FAULT_USAGE,
-			    "remove --tls-insecure",
+			return fault_set_advised(fault, FAULT_USAGE, "remove --tls-insecure",
 			    "a parameter of the URL requires certificate verification, which --tls-insecure turns off");
 	}
 	if (url == NULL)
 		return 0;
 	if (url->verify == VERIFY_NO)
 		cfg->tls.insecure = 1;
-	if (take_tls_path(&cfg->tls.cacert, url->cacert, "ssl_ca_certs",
-		"--tls-cacert", fault) == -1 ||
-	    take_tls_path(&cfg->tls.cert, url->cert, "ssl_certfile",
-		"--tls-cert", fault) == -1)
+	if (take_tls_path(&cfg->tls.cacert, url->cacert, "ssl_ca_certs", "--tls-cacert", fault) ==
+		-1 ||
+	    take_tls_path(&cfg->tls.cert, url->cert, "ssl_certfile", "--tls-cert", fault) == -1)
 		return -1;
-	return take_tls_path(&cfg->tls.key, url->key, "ssl_keyfile",
-	    "--tls-key", fault);
+	return take_tls_path(&cfg->tls.key, url->key, "ssl_keyfile", "--tls-key", fault);
 }
 
 static int
-check_that_servers_are_independent(const struct config *cfg,
-    struct fault *fault)
+check_that_servers_are_independent(const struct config *cfg, struct fault *fault)
 {
 	int i, k;
 
@@ -150,15 +140,13 @@ check_that_servers_are_independent(const struct config *cfg,
 		if (config_get_server(cfg, i)->db != cfg->endpoint.db)
 			return fault_set_advised(fault, FAULT_UNFIT,
 			    "use the same number for all servers",
-			    "%s and %s name different databases",
-			    cfg->endpoint.display_name,
+			    "%s and %s name different databases", cfg->endpoint.display_name,
 			    config_get_server(cfg, i)->display_name);
 		for (k = 0; k < i; k++)
 			if (strcmp(config_get_server(cfg, i)->display_name,
 				config_get_server(cfg, k)->display_name) == 0)
 				return fault_set_advised(fault, FAULT_USAGE,
-				    "the servers must be independent",
-				    "%s is given twice",
+				    "the servers must be independent", "%s is given twice",
 				    config_get_server(cfg, i)->display_name);
 	}
 	return 0;
@@ -170,17 +158,14 @@ servers_complete(struct config *cfg, struct fault *fault)
 	char name[32];
 
 	if (cfg->server_count == 0) {
-		if (endpoint_parse(URL_DEFAULT, config_add_server(cfg, fault),
-			fault) == -1)
+		if (endpoint_parse(URL_DEFAULT, config_add_server(cfg, fault), fault) == -1)
 			return -1;
 		cfg->endpoint.is_default = true;
 	}
 	cfg->display_name = cfg->endpoint.display_name;
 	if (cfg->server_count > 1) {
-		snprintf(name, sizeof(name), "the %d servers",
-		    cfg->server_count);
-		cfg->display_name =
-		    config_keep(cfg, span_from_text(name), fault);
+		snprintf(name, sizeof(name), "the %d servers", cfg->server_count);
+		cfg->display_name = config_keep(cfg, span_from_text(name), fault);
 	}
 	if (cfg->display_name == NULL || take_tls_parameters(cfg, fault) == -1)
 		return -1;

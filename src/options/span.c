@@ -54,8 +54,7 @@ span_ends_with(struct span span, const char *text)
 {
 	size_t len = strlen(text);
 
-	return len <= span.len &&
-	    memcmp(span.at + span.len - len, text, len) == 0;
+	return len <= span.len && memcmp(span.at + span.len - len, text, len) == 0;
 }
 
 bool

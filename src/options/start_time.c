@@ -23,8 +23,7 @@ struct search {
 
 /* `source` says where the name of the time zone comes from, for the error message. */
 static int
-add_candidate(struct search *s, const char *zone, const char *source,
-    struct fault *fault)
+add_candidate(struct search *s, const char *zone, const char *source, struct fault *fault)
 {
 	struct candidate *c = &s->found[s->count];
 
@@ -36,8 +35,7 @@ add_candidate(struct search *s, const char *zone, const char *source,
 		return fault_set_usage(fault, "no date matches this schedule");
 	c->zone = zone;
 	c->fits = s->at_ms - SCHEDULE_EARLY_MS - c->period.start_ms <=
-	    schedule_grace_ms(s->grace_ms,
-		c->period.next_ms - c->period.start_ms);
+	    schedule_grace_ms(s->grace_ms, c->period.next_ms - c->period.start_ms);
 	s->any_fits = s->any_fits || c->fits;
 	s->count++;
 	return 0;
@@ -51,27 +49,22 @@ add_candidates(struct search *s, struct buf *warnings, struct fault *fault)
 	struct fault unknown;
 
 	if (s->schedule->zone[0] != '\0')
-		return add_candidate(s, s->schedule->zone, "the schedule",
-		    fault);
+		return add_candidate(s, s->schedule->zone, "the schedule", fault);
 	if ((tz != NULL && add_candidate(s, tz, "TZ", fault) == -1) ||
-	    add_candidate(s, system_zone_file(), "the host's settings",
-		fault) == -1)
+	    add_candidate(s, system_zone_file(), "the host's settings", fault) == -1)
 		return -1;
 	/* Some crons ignore CRON_TZ, so a working job may have an invalid value.  Only warn. */
 	if (cron_tz != NULL && cron_tz[0] != '\0' &&
 	    add_candidate(s, cron_tz, "the variable CRON_TZ", &unknown) == -1)
-		buf_printf(warnings, "ignoring the %s%c", FAULT_TEXT(&unknown),
-		    '\0');
+		buf_printf(warnings, "ignoring the %s%c", FAULT_TEXT(&unknown), '\0');
 	return 0;
 }
 
 int
-start_time_place(struct start_time *start, const struct schedule *schedule,
-    int64_t grace_ms, struct buf *warnings, struct fault *fault)
+start_time_place(struct start_time *start, const struct schedule *schedule, int64_t grace_ms,
+    struct buf *warnings, struct fault *fault)
 {
-	struct search s = { .schedule = schedule,
-		.at_ms = start->at_ms,
-		.grace_ms = grace_ms };
+	struct search s = { .schedule = schedule, .at_ms = start->at_ms, .grace_ms = grace_ms };
 	const struct candidate *c, *latest, *next, *watched;
 
 	if (add_candidates(&s, warnings, fault) == -1)
@@ -91,8 +84,8 @@ start_time_place(struct start_time *start, const struct schedule *schedule,
 	start->scheduled_ms = latest->period.start_ms;
 	start->next_ms = next->period.next_ms;
 	start->watched = watched->period;
-	start->grace_ms = schedule_grace_ms(grace_ms,
-	    latest->period.next_ms - latest->period.start_ms);
+	start->grace_ms =
+	    schedule_grace_ms(grace_ms, latest->period.next_ms - latest->period.start_ms);
 	zone_write_label(latest->zone, start->at_ms, start->zone);
 	zone_write_label(watched->zone, start->at_ms, start->watched_zone);
 	return 0;

@@ -62,8 +62,7 @@ wait_for_input(struct reader *r)
 	ends_at = limited ? system_now_plus(*r->wait_ms) : 0;
 	do {
 		if (limited && (left = ends_at - system_now()) <= 0)
-			return fail(r,
-			    "nothing was written to it before the -w timeout expired");
+			return fail(r, "nothing was written to it before the -w timeout expired");
 		ready = poll(&p, 1, left > INT_MAX ? INT_MAX : (int)left);
 	} while (ready == 0 || (ready == -1 && errno == EINTR));
 	if (ready == -1)
@@ -207,8 +206,7 @@ read_text(struct reader *r, enum text_file_part part)
 }
 
 char *
-text_file_read(const char *path, enum text_file_part part, int64_t *wait_ms,
-    struct fault *fault)
+text_file_read(const char *path, enum text_file_part part, int64_t *wait_ms, struct fault *fault)
 {
 	struct reader r = { .wait_ms = wait_ms, .fault = fault, .line = 1 };
 	char buffer[4096];

@@ -73,8 +73,7 @@ matches(struct span name, const char *pattern)
 			return true;
 		if (*pattern == '-')
 			name = span_skip(name, span_count(name, "-_.") > 0);
-		else if (name.len > 0 &&
-		    tolower((unsigned char)*name.at) == *pattern)
+		else if (name.len > 0 && tolower((unsigned char)*name.at) == *pattern)
 			name = span_skip(name, 1);
 		else
 			return false;

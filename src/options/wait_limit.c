@@ -42,29 +42,26 @@ wait_limit_is_single_try(const struct config *cfg, int64_t wait_ms)
 }
 
 int64_t
-wait_limit_ends_at(const struct config *cfg, int64_t wait_ms,
-    int64_t started_at, bool holder_seen, bool ignore_retry_limit)
+wait_limit_ends_at(const struct config *cfg, int64_t wait_ms, int64_t started_at, bool holder_seen,
+    bool ignore_retry_limit)
 {
 	int64_t limit;
 
 	if (wait_limit_is_single_try(cfg, wait_ms))
-		limit = holder_seen || cfg->nonblock_connect_ms == 0 ?
-		    CONFIG_FOREVER :
-		    cfg->nonblock_connect_ms;
+		limit = holder_seen || cfg->nonblock_connect_ms == 0 ? CONFIG_FOREVER :
+								       cfg->nonblock_connect_ms;
 	else if (holder_seen)
-		limit =
-		    ignore_retry_limit ? wait_ms : wait_limit_ms(cfg, wait_ms);
+		limit = ignore_retry_limit ? wait_ms : wait_limit_ms(cfg, wait_ms);
 	else if (wait_ms == CONFIG_FOREVER)
 		limit = cfg->connect_timeout_ms;
 	else
 		limit = wait_ms;
-	return limit == CONFIG_FOREVER ? TIME_NEVER :
-					 system_time_plus(started_at, limit);
+	return limit == CONFIG_FOREVER ? TIME_NEVER : system_time_plus(started_at, limit);
 }
 
 bool
-wait_limit_allows_retry(const struct config *cfg, int64_t wait_ms,
-    int64_t waited_ms, bool holder_seen)
+wait_limit_allows_retry(const struct config *cfg, int64_t wait_ms, int64_t waited_ms,
+    bool holder_seen)
 {
 	return !wait_limit_is_single_try(cfg, wait_ms) ||
 	    (!holder_seen && waited_ms < cfg->nonblock_connect_ms);

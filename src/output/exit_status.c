@@ -33,8 +33,8 @@ exit_status_init_outcome(struct outcome *o)
 bool
 exit_status_is_success(const struct outcome *o)
 {
-	return o->kind == OUTCOME_RAN && o->status == 0 && o->signal == 0 &&
-	    !o->interrupted && !o->went_on_after_loss && !o->lacks_status;
+	return o->kind == OUTCOME_RAN && o->status == 0 && o->signal == 0 && !o->interrupted &&
+	    !o->went_on_after_loss && !o->lacks_status;
 }
 
 bool

@@ -23,8 +23,7 @@ append_minute(char out[JOB_TEXT_MAX], const char *before, int64_t ms)
 {
 	char time[ZONE_TIME_MAX];
 
-	text_append(out, JOB_TEXT_MAX, "%s%s", before,
-	    zone_format_minute(NULL, ms, time));
+	text_append(out, JOB_TEXT_MAX, "%s%s", before, zone_format_minute(NULL, ms, time));
 }
 
 static void
@@ -41,15 +40,13 @@ append_user_and_host(char out[JOB_TEXT_MAX], const char *token)
 /* Returns the first scheduled time after now_ms in this time zone, or -1.  The zone is a guess, and
  * is accepted only if it reproduces the two scheduled times that the server has stored. */
 static int64_t
-find_next_in_zone(const struct job *job, const struct schedule *s,
-    const char *zone, int64_t now_ms)
+find_next_in_zone(const struct job *job, const struct schedule *s, const char *zone, int64_t now_ms)
 {
 	struct period p;
 
 	if (zone == NULL || zone[0] == '\0' ||
-	    schedule_find_period(s, zone, job->due_ms, &p) == -1 ||
-	    p.start_ms != job->due_ms || p.next_ms != job->due_after_ms ||
-	    schedule_find_period(s, zone, now_ms, &p) == -1)
+	    schedule_find_period(s, zone, job->due_ms, &p) == -1 || p.start_ms != job->due_ms ||
+	    p.next_ms != job->due_after_ms || schedule_find_period(s, zone, now_ms, &p) == -1)
 		return -1;
 	return p.next_ms;
 }
@@ -59,8 +56,7 @@ job_text_next_ms(const struct job *job, int64_t now_ms)
 {
 	struct schedule s;
 	/* job->zone may be empty or only an abbreviation, so try this host's time zone, too. */
-	const char *const zones[] = { s.zone, job->zone, getenv("TZ"),
-		system_zone_file() };
+	const char *const zones[] = { s.zone, job->zone, getenv("TZ"), system_zone_file() };
 	int64_t next_ms = -1;
 	size_t i;
 
@@ -90,8 +86,7 @@ job_text_outcome_word(const char *outcome, int64_t status)
 }
 
 static void
-append_status_and_runner(char out[JOB_TEXT_MAX], int64_t status,
-    const char *token)
+append_status_and_runner(char out[JOB_TEXT_MAX], int64_t status, const char *token)
 {
 	if (status >= 0)
 		text_append(out, JOB_TEXT_MAX, ", exit %" PRId64, status);
@@ -100,8 +95,7 @@ append_status_and_runner(char out[JOB_TEXT_MAX], int64_t status,
 }
 
 static void
-append_end(char out[JOB_TEXT_MAX], const char *outcome, int64_t status,
-    const char *token)
+append_end(char out[JOB_TEXT_MAX], const char *outcome, int64_t status, const char *token)
 {
 	const char *word = job_text_outcome_word(outcome, status);
 
@@ -156,9 +150,8 @@ job_text_state_word(const struct job *job, int64_t now_ms)
 {
 	enum job_state state = job_get_state(job, now_ms);
 
-	return state == JOB_FAILED && job->period == PERIOD_STOPPED ?
-	    "stopped" :
-	    job_state_word(state);
+	return state == JOB_FAILED && job->period == PERIOD_STOPPED ? "stopped" :
+								      job_state_word(state);
 }
 
 static void
@@ -171,8 +164,7 @@ append_stopper(char out[JOB_TEXT_MAX], const struct job *job)
 }
 
 const char *
-job_text_describe_state(const struct job *job, int64_t now_ms,
-    char out[JOB_TEXT_MAX])
+job_text_describe_state(const struct job *job, int64_t now_ms, char out[JOB_TEXT_MAX])
 {
 	enum job_state state = job_get_state(job, now_ms);
 
@@ -180,25 +172,20 @@ job_text_describe_state(const struct job *job, int64_t now_ms,
 	if (state == JOB_FAILED && job->period == PERIOD_STOPPED)
 		append_stopper(out, job);
 	if (job->running_since_ms > 0)
-		append_minute(out,
-		    state == JOB_RUNNING ? " since " : ", running since ",
+		append_minute(out, state == JOB_RUNNING ? " since " : ", running since ",
 		    job->running_since_ms);
 	if (job->attempts > 0)
-		text_append(out, JOB_TEXT_MAX, ", attempt %" PRId64 "%s",
-		    job->attempts,
-		    job->period != PERIOD_OPEN ? ", the last of its period" :
-						 "");
+		text_append(out, JOB_TEXT_MAX, ", attempt %" PRId64 "%s", job->attempts,
+		    job->period != PERIOD_OPEN ? ", the last of its period" : "");
 	return out;
 }
 
 const char *
-job_text_describe_schedule(const struct job *job, int64_t now_ms,
-    char out[JOB_TEXT_MAX])
+job_text_describe_schedule(const struct job *job, int64_t now_ms, char out[JOB_TEXT_MAX])
 {
 	out[0] = '\0';
 	append_escaped(out, job->schedule);
-	if (job->zone[0] != '\0' &&
-	    schedule_skip_zone(job->schedule) == job->schedule) {
+	if (job->zone[0] != '\0' && schedule_skip_zone(job->schedule) == job->schedule) {
 		text_append(out, JOB_TEXT_MAX, " in ");
 		append_escaped(out, job->zone);
 	}
@@ -209,9 +196,8 @@ job_text_describe_schedule(const struct job *job, int64_t now_ms,
 const char *
 job_text_name_rival(const struct job *job, char out[TEXT_DURATION_MAX])
 {
-	return job->rival_every_ms > 0 ?
-	    text_format_exact_duration(job->rival_every_ms, out) :
-	    job->rival;
+	return job->rival_every_ms > 0 ? text_format_exact_duration(job->rival_every_ms, out) :
+					 job->rival;
 }
 
 const char *
@@ -224,9 +210,8 @@ job_text_describe_rival(const struct job *job, char out[JOB_TEXT_MAX])
 		return NULL;
 	strcpy(out, "two schedules alternate on this key, '");
 	append_escaped(out,
-	    job->schedule[0] != '\0' ?
-		job->schedule :
-		text_format_exact_duration(job->every_ms, own));
+	    job->schedule[0] != '\0' ? job->schedule :
+				       text_format_exact_duration(job->every_ms, own));
 	text_append(out, JOB_TEXT_MAX, "' and '");
 	append_escaped(out, rival);
 	text_append(out, JOB_TEXT_MAX,
@@ -244,8 +229,7 @@ job_text_overdue_reason(const struct job *job, char out[JOB_TEXT_MAX])
 		text_append(out, JOB_TEXT_MAX, "stopped");
 		append_stopper(out, job);
 	} else if (job->period == PERIOD_USED_UP && job->running_since_ms < 0)
-		text_append(out, JOB_TEXT_MAX, "gave up after attempt %" PRId64,
-		    job->attempts);
+		text_append(out, JOB_TEXT_MAX, "gave up after attempt %" PRId64, job->attempts);
 	else if (job->schedule[0] != '\0' && !job->overdue_after_given)
 		append_minute(out, "missed ", job->due_ms);
 	else
@@ -262,8 +246,7 @@ job_text_explain_overdue(const struct job *job, char out[JOB_TEXT_MAX])
 		append_minute(out, "; running since ", job->running_since_ms);
 	else if (job_has_failed_last(job)) {
 		append_minute(out, "; last attempt ", job->failure.at_ms);
-		append_end(out, job->failure.outcome, job->failure.status,
-		    job->failure.token);
+		append_end(out, job->failure.outcome, job->failure.status, job->failure.token);
 	} else if (job->succeeded) {
 		append_minute(out, "; last success ", job->success.ended_ms);
 		append_user_and_host(out, job->success.token);

@@ -7,16 +7,7 @@
 #include "output/job_text.h"
 #include "output/metrics.h"
 
-enum {
-	HOLDERS,
-	WAITERS,
-	STATE,
-	OVERDUE,
-	LAST_SUCCESS,
-	LAST_FAILURE,
-	RUNNING_SINCE,
-	NEXT
-};
+enum { HOLDERS, WAITERS, STATE, OVERDUE, LAST_SUCCESS, LAST_FAILURE, RUNNING_SINCE, NEXT };
 
 static const char *const defs[LIST_METRICS][2] = {
 	[HOLDERS] = { "lock_holders", "Holders of the lock." },
@@ -35,14 +26,12 @@ static const char *const defs[LIST_METRICS][2] = {
 static void
 put_head(struct buf *out, const char *name, const char *help)
 {
-	buf_printf(out, "# HELP rlock_%s %s\n# TYPE rlock_%s gauge\n", name,
-	    help, name);
+	buf_printf(out, "# HELP rlock_%s %s\n# TYPE rlock_%s gauge\n", name, help, name);
 }
 
 /* `state` is the value of a second label, or NULL. */
 static void
-add(struct list_metrics *m, int metric, const char *key, const char *state,
-    int64_t value)
+add(struct list_metrics *m, int metric, const char *key, const char *state, int64_t value)
 {
 	struct buf *out = &m->lines[metric];
 
@@ -54,8 +43,7 @@ add(struct list_metrics *m, int metric, const char *key, const char *state,
 }
 
 void
-list_metrics_add(struct list_metrics *m, const char *key,
-    const struct lock_status *s)
+list_metrics_add(struct list_metrics *m, const char *key, const struct lock_status *s)
 {
 	enum job_state state = job_get_state(&s->job, s->now_ms), each;
 	int64_t next_ms = job_text_next_ms(&s->job, s->now_ms);
@@ -73,8 +61,7 @@ list_metrics_add(struct list_metrics *m, const char *key,
 	if (s->job.failure.at_ms > 0)
 		add(m, LAST_FAILURE, key, NULL, s->job.failure.at_ms / 1000);
 	if (s->job.running_since_ms > 0)
-		add(m, RUNNING_SINCE, key, NULL,
-		    s->job.running_since_ms / 1000);
+		add(m, RUNNING_SINCE, key, NULL, s->job.running_since_ms / 1000);
 	if (next_ms >= 0)
 		add(m, NEXT, key, NULL, next_ms / 1000);
 }
@@ -95,6 +82,5 @@ list_metrics_finish(struct list_metrics *m, struct buf *out)
 	put_head(out, "jobs", "Jobs with --every that the server knows.");
 	buf_printf(out, "rlock_jobs %zu\n", m->jobs);
 	put_head(out, "list_timestamp_seconds", "When this list was made.");
-	buf_printf(out, "rlock_list_timestamp_seconds %" PRId64 "\n",
-	    system_wall_ms() / 1000);
+	buf_printf(out, "rlock_list_timestamp_seconds %" PRId64 "\n", system_wall_ms() / 1000);
 }

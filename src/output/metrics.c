@@ -52,15 +52,11 @@ enum metric {
 /* Each macro expands to two strings: the name of the metric, and the "# HELP" and "# TYPE" lines
  * that come before its values in the file. */
 #define COUNTER(name, help) \
-	"rlock_" name, \
-	    "# HELP rlock_" name " " help "\n# TYPE rlock_" name " counter\n"
+	"rlock_" name, "# HELP rlock_" name " " help "\n# TYPE rlock_" name " counter\n"
 #define GAUGE(name, help) \
-	"rlock_" name, \
-	    "# HELP rlock_" name " " help "\n# TYPE rlock_" name " gauge\n"
+	"rlock_" name, "# HELP rlock_" name " " help "\n# TYPE rlock_" name " gauge\n"
 #define HISTOGRAM(name, help) \
-	"rlock_" name "_bucket", \
-	    "# HELP rlock_" name " " help "\n# TYPE rlock_" name \
-	    " histogram\n"
+	"rlock_" name "_bucket", "# HELP rlock_" name " " help "\n# TYPE rlock_" name " histogram\n"
 
 static const struct metric_def defs[METRICS] = {
 	[RUNS] = { COUNTER("runs_total", "Runs, by how they ended.") },
@@ -71,29 +67,24 @@ static const struct metric_def defs[METRICS] = {
 	[LOST] = { COUNTER("lost_total",
 	    "Runs that lost the lock while the command was running.") },
 	[RENEWALS] = { COUNTER("renewals_total", "Leases renewed.") },
-	[WAIT_BUCKET] = { HISTOGRAM("wait_seconds",
-	    "Time until a run got the lock, or gave up.") },
+	[WAIT_BUCKET] = { HISTOGRAM("wait_seconds", "Time until a run got the lock, or gave up.") },
 	[WAIT_SUM] = { "rlock_wait_seconds_sum", NULL },
 	[WAIT_COUNT] = { "rlock_wait_seconds_count", NULL },
-	[HOLD_BUCKET] = { HISTOGRAM("hold_seconds",
-	    "How long the lock was held.") },
+	[HOLD_BUCKET] = { HISTOGRAM("hold_seconds", "How long the lock was held.") },
 	[HOLD_SUM] = { "rlock_hold_seconds_sum", NULL },
 	[HOLD_COUNT] = { "rlock_hold_seconds_count", NULL },
 	[MARGIN] = { GAUGE("lease_margin_seconds",
 	    "Least time that was left on the lease during the last run.") },
-	[LAST_RUN] = { GAUGE("last_run_timestamp_seconds",
-	    "When the last run ended.") },
+	[LAST_RUN] = { GAUGE("last_run_timestamp_seconds", "When the last run ended.") },
 	[LAST_SUCCESS] = { GAUGE("last_success_timestamp_seconds",
 	    "When the last successful run ended.") },
-	[LAST_STATUS] = { GAUGE("last_exit_status",
-	    "Exit status of the last run.") },
+	[LAST_STATUS] = { GAUGE("last_exit_status", "Exit status of the last run.") },
 };
 
 /* Upper bounds of the histogram buckets, in ms.  add_to_histogram adds a last bucket, +Inf. */
-static const int64_t wait_bounds[] = { 10, 100, 1000, 10000, 60000, 300000,
-	1800000, 3600000 };
-static const int64_t hold_bounds[] = { 100, 1000, 10000, 60000, 300000, 1800000,
-	3600000, 21600000, 86400000 };
+static const int64_t wait_bounds[] = { 10, 100, 1000, 10000, 60000, 300000, 1800000, 3600000 };
+static const int64_t hold_bounds[] = { 100, 1000, 10000, 60000, 300000, 1800000, 3600000, 21600000,
+	86400000 };
 
 void
 metrics_put_key_label(struct buf *out, const char *key)
@@ -119,8 +110,8 @@ metrics_put_key_label(struct buf *out, const char *key)
 /* Adds n to the counter with the labels key="KEY",NAME="VALUE".  `key` is the whole first label.
  * If n is 0, this only makes sure that the file has a line for the counter. */
 static void
-add_to_labeled_counter(struct metrics_text *s, enum metric metric,
-    const char *key, const char *name, const char *value, int64_t n)
+add_to_labeled_counter(struct metrics_text *s, enum metric metric, const char *key,
+    const char *name, const char *value, int64_t n)
 {
 	struct buf labels = { 0 };
 
@@ -132,20 +123,18 @@ add_to_labeled_counter(struct metrics_text *s, enum metric metric,
 /* Adds a duration to a histogram.  `metric` is WAIT_BUCKET or HOLD_BUCKET.  The histogram's _SUM
  * and _COUNT must come directly after it in enum metric. */
 static void
-add_to_histogram(struct metrics_text *s, enum metric metric, const char *key,
-    const int64_t *bounds, size_t count, int64_t ms)
+add_to_histogram(struct metrics_text *s, enum metric metric, const char *key, const int64_t *bounds,
+    size_t count, int64_t ms)
 {
 	char bound[32];
 	size_t i;
 
 	for (i = 0; i < count; i++) {
-		snprintf(bound, sizeof(bound), "%" PRId64 "%s",
-		    bounds[i] / 1000,
+		snprintf(bound, sizeof(bound), "%" PRId64 "%s", bounds[i] / 1000,
 		    bounds[i] == 10	 ? ".01" :
 			bounds[i] == 100 ? ".1" :
 					   "");
-		add_to_labeled_counter(s, metric, key, "le", bound,
-		    ms <= bounds[i]);
+		add_to_labeled_counter(s, metric, key, "le", bound, ms <= bounds[i]);
 	}
 	add_to_labeled_counter(s, metric, key, "le", "+Inf", 1);
 	*metrics_text_find_or_add(s, metric + 1, key) += ms;
@@ -153,18 +142,16 @@ add_to_histogram(struct metrics_text *s, enum metric metric, const char *key,
 }
 
 static void
-add_run(struct metrics_text *s, const char *key, const struct outcome *o,
-    int status, int64_t now_ms)
+add_run(struct metrics_text *s, const char *key, const struct outcome *o, int status,
+    int64_t now_ms)
 {
 	bool ran = o->kind == OUTCOME_RAN;
 	bool lost = exit_status_is_loss(o);
 
 	add_to_labeled_counter(s, RUNS, key, "outcome",
 	    exit_status_outcome_word(o->kind, o->fault.code), 1);
-	*metrics_text_find_or_add(s, FAILURES, key) +=
-	    ran && status > 0 ? ONE : 0;
-	*metrics_text_find_or_add(s, CONFLICTS, key) +=
-	    o->kind == OUTCOME_BUSY ? ONE : 0;
+	*metrics_text_find_or_add(s, FAILURES, key) += ran && status > 0 ? ONE : 0;
+	*metrics_text_find_or_add(s, CONFLICTS, key) += o->kind == OUTCOME_BUSY ? ONE : 0;
 	*metrics_text_find_or_add(s, LOST, key) += lost ? ONE : 0;
 	*metrics_text_find_or_add(s, RENEWALS, key) += o->renewals * ONE;
 	add_to_histogram(s, WAIT_BUCKET, key, wait_bounds,
@@ -195,9 +182,7 @@ open_and_lock(const char *path, const char **why)
 
 	*why = NULL;
 	for (tries = 0; tries < LOCK_TRIES; tries++) {
-		fd = open(path,
-		    O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK |
-			O_NOCTTY,
+		fd = open(path, O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY,
 		    0666);
 		if (fd == -1)
 			return -1;
@@ -212,8 +197,8 @@ open_and_lock(const char *path, const char **why)
 			close(fd);
 			return -1;
 		}
-		if (locked && lstat(path, &named) == 0 &&
-		    named.st_ino == ours.st_ino && named.st_dev == ours.st_dev)
+		if (locked && lstat(path, &named) == 0 && named.st_ino == ours.st_ino &&
+		    named.st_dev == ours.st_dev)
 			return fd;
 		close(fd);
 		if (system_pending_fatal_signal() != 0)
@@ -227,8 +212,8 @@ open_and_lock(const char *path, const char **why)
 /* Reads the metrics from fd, adds this run, and replaces the file.  Returns 0, or -1 with the
  * reason in *why, or in errno if *why is NULL. */
 static int
-update_file(int fd, const char *path, const struct config *cfg,
-    const struct outcome *o, int status, int64_t now_ms, const char **why)
+update_file(int fd, const char *path, const struct config *cfg, const struct outcome *o, int status,
+    int64_t now_ms, const char **why)
 {
 	struct buf key = { 0 }, old = { 0 }, new = { 0 };
 	struct metrics_text s;
@@ -241,8 +226,7 @@ update_file(int fd, const char *path, const struct config *cfg,
 	metrics_text_init(&s, defs, METRICS);
 	metrics_put_key_label(&key, cfg->key);
 	*why = NULL;
-	if (buf_to_string(&key) != NULL &&
-	    file_read(fd, &old, FILE_MAX_BYTES) == 0 &&
+	if (buf_to_string(&key) != NULL && file_read(fd, &old, FILE_MAX_BYTES) == 0 &&
 	    metrics_text_parse(&s, old.data, old.len, why) == 0) {
 		*why = NULL;
 		buf_free(&old);
@@ -262,8 +246,7 @@ update_file(int fd, const char *path, const struct config *cfg,
 }
 
 void
-metrics_add_run(const struct config *cfg, const struct outcome *o, int status,
-    int64_t now_ms)
+metrics_add_run(const struct config *cfg, const struct outcome *o, int status, int64_t now_ms)
 {
 	char full[PATH_MAX];
 	const char *why, *path = file_full_path(cfg->metrics, full);
@@ -276,7 +259,6 @@ metrics_add_run(const struct config *cfg, const struct outcome *o, int status,
 		close(fd);
 	}
 	if (error == -1)
-		log_say(&cfg->log, LOG_LEVEL_NORMAL,
-		    "could not write the metrics to %s: %s", cfg->metrics,
-		    why != NULL ? why : file_error_text(errno));
+		log_say(&cfg->log, LOG_LEVEL_NORMAL, "could not write the metrics to %s: %s",
+		    cfg->metrics, why != NULL ? why : file_error_text(errno));
 }

@@ -10,8 +10,7 @@
 #define THOUSANDTHS_MAX (INT64_MAX / 4)
 
 void
-metrics_text_init(struct metrics_text *s, const struct metric_def *defs,
-    size_t count)
+metrics_text_init(struct metrics_text *s, const struct metric_def *defs, size_t count)
 {
 	*s = (struct metrics_text) { .defs = defs, .def_count = count };
 }
@@ -31,8 +30,7 @@ metrics_text_free(struct metrics_text *s)
 /* Appends a sample with the value 0 for the metric s->defs[def].  A sample is one line of the
  * file: NAME{LABELS} VALUE.  Returns NULL if there is no memory. */
 static struct sample *
-append_sample(struct metrics_text *s, size_t def, const char *labels,
-    size_t len)
+append_sample(struct metrics_text *s, size_t def, const char *labels, size_t len)
 {
 	size_t cap = s->cap == 0 ? 64 : 2 * s->cap;
 	struct sample *samples;
@@ -60,8 +58,7 @@ metrics_text_find_or_add(struct metrics_text *s, size_t def, const char *labels)
 
 	if (labels != NULL) {
 		for (i = 0; i < s->count; i++)
-			if (s->samples[i].def == def &&
-			    strcmp(s->samples[i].labels, labels) == 0)
+			if (s->samples[i].def == def && strcmp(s->samples[i].labels, labels) == 0)
 				return &s->samples[i].value;
 		sample = append_sample(s, def, labels, strlen(labels));
 	}
@@ -75,8 +72,7 @@ metrics_text_remove(struct metrics_text *s, size_t def, const char *labels)
 	size_t i, kept = 0;
 
 	for (i = 0; i < s->count; i++)
-		if (s->samples[i].def == def &&
-		    strcmp(s->samples[i].labels, labels) == 0)
+		if (s->samples[i].def == def && strcmp(s->samples[i].labels, labels) == 0)
 			free(s->samples[i].labels);
 		else
 			s->samples[kept++] = s->samples[i];
@@ -97,8 +93,7 @@ read_value_as_thousandths(const char *text, size_t len, int64_t *value)
 			decimals = 0;
 			continue;
 		}
-		if (text[i] < '0' || text[i] > '9' || decimals == 3 ||
-		    n > THOUSANDTHS_MAX / 10000)
+		if (text[i] < '0' || text[i] > '9' || decimals == 3 || n > THOUSANDTHS_MAX / 10000)
 			return -1;
 		n = 10 * n + (text[i] - '0');
 		if (decimals >= 0)
@@ -133,8 +128,7 @@ find_end_of_labels(const char *p, const char *end)
  * is invalid, if it names an unknown metric, or if there is no memory.  Sets *why only in the last
  * case. */
 static int
-read_sample(struct metrics_text *s, const char *line, const char *end,
-    const char **why)
+read_sample(struct metrics_text *s, const char *line, const char *end, const char **why)
 {
 	const char *open = memchr(line, '{', (size_t)(end - line));
 	const char *close = open == NULL ? NULL : find_end_of_labels(open, end);
@@ -145,8 +139,7 @@ read_sample(struct metrics_text *s, const char *line, const char *end,
 		return -1;
 	len = (size_t)(open - line);
 	for (def = 0; def < s->def_count; def++)
-		if (strlen(s->defs[def].name) == len &&
-		    memcmp(s->defs[def].name, line, len) == 0)
+		if (strlen(s->defs[def].name) == len && memcmp(s->defs[def].name, line, len) == 0)
 			break;
 	len = (size_t)(close - open - 1);
 	if (def == s->def_count)
@@ -155,13 +148,11 @@ read_sample(struct metrics_text *s, const char *line, const char *end,
 		*why = strerror(ENOMEM);
 		return -1;
 	}
-	return read_value_as_thousandths(close + 2, (size_t)(end - close - 2),
-	    &sample->value);
+	return read_value_as_thousandths(close + 2, (size_t)(end - close - 2), &sample->value);
 }
 
 int
-metrics_text_parse(struct metrics_text *s, const char *text, size_t len,
-    const char **why)
+metrics_text_parse(struct metrics_text *s, const char *text, size_t len, const char **why)
 {
 	const char *end = text + len, *line, *stop;
 
@@ -197,11 +188,10 @@ metrics_text_format(const struct metrics_text *s, struct buf *out)
 			sample = &s->samples[i];
 			if (sample->def != def)
 				continue;
-			buf_printf(out, "%s{%s} %" PRId64, s->defs[def].name,
-			    sample->labels, sample->value / 1000);
+			buf_printf(out, "%s{%s} %" PRId64, s->defs[def].name, sample->labels,
+			    sample->value / 1000);
 			if (sample->value % 1000 != 0)
-				buf_printf(out, ".%03d",
-				    (int)(sample->value % 1000));
+				buf_printf(out, ".%03d", (int)(sample->value % 1000));
 			buf_puts(out, "\n");
 		}
 	}

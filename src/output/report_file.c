@@ -15,26 +15,21 @@
 
 /* Appends the report about a run to *out, as one line of JSON.  status is rlock's exit status. */
 static void
-put_report(struct buf *out, const struct config *cfg, const struct outcome *o,
-    int status)
+put_report(struct buf *out, const struct config *cfg, const struct outcome *o, int status)
 {
 	char host[HOST_MAX], ended[TEXT_UTC_MAX];
 
 	system_host_name(host, sizeof(host));
 	json_open_object(out, NULL);
 	json_put_text_or_null(out, "host", host);
-	json_put_text_or_null(out, "ended",
-	    text_format_utc(system_wall_ms(), ended));
-	json_put_text_or_null(out, "outcome",
-	    exit_status_outcome_word(o->kind, o->fault.code));
+	json_put_text_or_null(out, "ended", text_format_utc(system_wall_ms(), ended));
+	json_put_text_or_null(out, "outcome", exit_status_outcome_word(o->kind, o->fault.code));
 	json_put_number_or_null(out, "exit_status", status);
 	json_put_number_or_null(out, "signal", o->signal == 0 ? -1 : o->signal);
-	json_put_bool(out, "interrupted",
-	    o->interrupted || o->kind == OUTCOME_INTERRUPTED);
+	json_put_bool(out, "interrupted", o->interrupted || o->kind == OUTCOME_INTERRUPTED);
 	json_put_text_or_null(out, "stopped_by", o->stopped_by);
 	json_put_text_or_null(out, "key", cfg->key);
-	json_put_text_or_null(out, "failed_key",
-	    o->failed_key == NULL ? "" : o->failed_key);
+	json_put_text_or_null(out, "failed_key", o->failed_key == NULL ? "" : o->failed_key);
 	json_put_text_or_null(out, "token", o->token);
 	json_put_number_or_null(out, "fence", o->fence);
 	json_put_number_or_null(out, "slot", o->slot);
@@ -58,19 +53,16 @@ report_file_write(const struct config *cfg, const struct outcome *o, int status)
 	put_report(&text, cfg, o, status);
 	if (strcmp(cfg->report, "-") == 0) {
 		if (file_write_stdout(&text, &fault) == -1)
-			log_say(&cfg->log, LOG_LEVEL_NORMAL,
-			    "could not write the report: %s",
+			log_say(&cfg->log, LOG_LEVEL_NORMAL, "could not write the report: %s",
 			    FAULT_TEXT(&fault));
 	} else if (file_replace(file_full_path(cfg->report, full), &text) == -1)
-		log_say(&cfg->log, LOG_LEVEL_NORMAL,
-		    "could not write the report to %s: %s", cfg->report,
-		    file_error_text(errno));
+		log_say(&cfg->log, LOG_LEVEL_NORMAL, "could not write the report to %s: %s",
+		    cfg->report, file_error_text(errno));
 	buf_free(&text);
 }
 
 int
-report_print_grant(const struct config *cfg, struct outcome *o,
-    const char *token)
+report_print_grant(const struct config *cfg, struct outcome *o, const char *token)
 {
 	struct buf text = { 0 };
 	int status;

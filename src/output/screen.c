@@ -36,17 +36,14 @@ screen_can_redraw(const struct log *log)
 }
 
 void
-screen_put_colored(struct buf *out, struct screen screen, const char *text,
-    size_t len)
+screen_put_colored(struct buf *out, struct screen screen, const char *text, size_t len)
 {
 	size_t word = 0;
 
 	while (word < len && text[word] != ' ' && text[word] != ',')
 		word++;
-	if (screen.has_color &&
-	    parse_is_one_of(text, word, "warn fail failed overdue")) {
-		buf_printf(out, "%s%.*s" PLAIN, text[0] == 'w' ? YELLOW : RED,
-		    (int)word, text);
+	if (screen.has_color && parse_is_one_of(text, word, "warn fail failed overdue")) {
+		buf_printf(out, "%s%.*s" PLAIN, text[0] == 'w' ? YELLOW : RED, (int)word, text);
 		text += word;
 		len -= word;
 	}

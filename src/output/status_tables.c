@@ -26,9 +26,9 @@ struct who {
 static struct table_column
 key_column(size_t width)
 {
-	return (struct table_column) { .title = "KEY",
-		.content = TABLE_NAME,
-		.width = MIN(MAX(width, 3), KEY_WIDTH_MAX) };
+	return (struct table_column) {
+		.title = "KEY", .content = TABLE_NAME, .width = MIN(MAX(width, 3), KEY_WIDTH_MAX)
+	};
 }
 
 static const char *
@@ -67,8 +67,7 @@ join_unless_terminal(const struct table *t, struct who *w)
 
 /* Fills the cells that show on a terminal how and when a run ended. */
 static void
-describe_end(struct who *w, const char *outcome, int64_t status,
-    const char *token, int64_t at_ms)
+describe_end(struct who *w, const char *outcome, int64_t status, const char *token, int64_t at_ms)
 {
 	job_text_describe_end(outcome, status, token, w->text);
 	copy_note(w, token);
@@ -105,8 +104,7 @@ describe_waiters(const struct lock_status *s, char *out, size_t cap)
 }
 
 static void
-describe_holders(const struct table *t, const struct lock_status *s,
-    struct who *w)
+describe_holders(const struct table *t, const struct lock_status *s, struct who *w)
 {
 	const struct lock_status_holder *h = choose_holder(s);
 	const char *token = h->token;
@@ -115,8 +113,7 @@ describe_holders(const struct table *t, const struct lock_status *s,
 
 	token_parse(token, strlen(token), false, &f);
 	if (!f.valid) {
-		holder_text_describe(token, strlen(token), w->text,
-		    sizeof(w->text));
+		holder_text_describe(token, strlen(token), w->text, sizeof(w->text));
 		return;
 	}
 	snprintf(w->text, sizeof(w->text), "%s%s%s@%s",
@@ -125,8 +122,7 @@ describe_holders(const struct table *t, const struct lock_status *s,
 	if (h->presence != PRESENCE_OTHER_NAMESPACE)
 		text_append(w->text, sizeof(w->text), ":%" PRId64, f.pid);
 	if (s->holder_count > 1)
-		text_append(w->text, sizeof(w->text), " and %zu more",
-		    s->holder_count - 1);
+		text_append(w->text, sizeof(w->text), " and %zu more", s->holder_count - 1);
 	copy_note(w, token);
 	if (s->job.running_since_ms > 0)
 		snprintf(w->more, sizeof(w->more), "since %s",
@@ -135,30 +131,27 @@ describe_holders(const struct table *t, const struct lock_status *s,
 }
 
 static void
-describe_free_lock(const struct table *t, const struct lock_status *s,
-    struct who *w)
+describe_free_lock(const struct table *t, const struct lock_status *s, struct who *w)
 {
 	const struct job_failure *f = &s->job.failure;
 	const struct job_run *run = s->runs;
 	bool is_terminal = t->screen.columns > 0;
 
 	if (s->held_back_ms > 0)
-		strcpy(w->text,
-		    "a holder from before an outage may still be running");
+		strcpy(w->text, "a holder from before an outage may still be running");
 	else if (job_has_failed_last(&s->job) && is_terminal)
 		describe_end(w, f->outcome, f->status, f->token, f->at_ms);
 	else if (job_has_failed_last(&s->job))
 		job_text_summarize_failure(f, w->text);
 	else if (s->run_count > 0 && is_terminal)
-		describe_end(w, run->outcome, run->status, run->token,
-		    run->acquired_ms);
+		describe_end(w, run->outcome, run->status, run->token, run->acquired_ms);
 	else if (s->run_count > 0)
 		job_text_summarize_run(run, w->text);
 }
 
 struct table
-status_tables_list(struct screen screen, size_t width, bool shows_jobs,
-    bool shows_last_runs, bool has_leases)
+status_tables_list(struct screen screen, size_t width, bool shows_jobs, bool shows_last_runs,
+    bool has_leases)
 {
 	/* clang-format off */
 	return (struct table) { .screen = screen, .columns = {
@@ -180,10 +173,8 @@ void
 status_tables_add_lock(struct table *t, struct buf *out, const char *key,
     const struct lock_status *s)
 {
-	char shown[KEY_TEXT_MAX], last[ZONE_TIME_MAX] = "-",
-				  next[ZONE_TIME_MAX] = "-";
-	char mode[32], left[TEXT_DURATION_MAX] = "-", held[TEXT_DURATION_MAX],
-		       waiting[64];
+	char shown[KEY_TEXT_MAX], last[ZONE_TIME_MAX] = "-", next[ZONE_TIME_MAX] = "-";
+	char mode[32], left[TEXT_DURATION_MAX] = "-", held[TEXT_DURATION_MAX], waiting[64];
 	int64_t held_ms = s->holder_count > 0 ? choose_holder(s)->held_ms : -1;
 	const struct job *job = &s->job;
 	struct who w = { .text = "-" };
@@ -202,16 +193,14 @@ status_tables_add_lock(struct table *t, struct buf *out, const char *key,
 		strcpy(last, "never");
 		if (job->succeeded)
 			zone_format_minute(NULL, job->success.ended_ms, last);
-		zone_format_minute(NULL, job_text_next_ms(job, s->now_ms),
-		    next);
+		zone_format_minute(NULL, job_text_next_ms(job, s->now_ms), next);
 	}
 	describe_waiters(s, waiting, sizeof(waiting));
 	table_add(t, out,
 	    (const char *[TABLE_COLUMNS_MAX]) { escape_key(key, shown),
-		job->every_ms > 0 ? job_text_state_word(job, s->now_ms) : "-",
-		last, next, status_text_describe_mode(s, mode, sizeof(mode)),
-		left, format_duration_if_known(held_ms, held), waiting, w.text,
-		w.note, w.more });
+		job->every_ms > 0 ? job_text_state_word(job, s->now_ms) : "-", last, next,
+		status_text_describe_mode(s, mode, sizeof(mode)), left,
+		format_duration_if_known(held_ms, held), waiting, w.text, w.note, w.more });
 }
 
 /* --- --runs --------------------------------------------------------------- */
@@ -227,8 +216,7 @@ describe_runner(const struct job_run *run, struct who *w)
 		return;
 	}
 	token_parse(run->token, strlen(run->token), false, &f);
-	snprintf(w->text, sizeof(w->text), "%s@%s:%" PRId64, f.user, f.host,
-	    f.pid);
+	snprintf(w->text, sizeof(w->text), "%s@%s:%" PRId64, f.user, f.host, f.pid);
 	copy_note(w, run->token);
 	if (run->gap_ms >= 0)
 		snprintf(w->more, sizeof(w->more), "retaken after a gap of %s",
@@ -255,8 +243,7 @@ status_tables_runs(struct screen screen)
 }
 
 void
-status_tables_add_run(struct table *t, struct buf *out,
-    const struct job_run *run)
+status_tables_add_run(struct table *t, struct buf *out, const struct job_run *run)
 {
 	char when[32], waited[TEXT_DURATION_MAX], ran[TEXT_DURATION_MAX];
 	char status[24] = "-", outcome[4 * JOB_OUTCOME_MAX];
@@ -272,8 +259,8 @@ status_tables_add_run(struct table *t, struct buf *out,
 	    (const char *[TABLE_COLUMNS_MAX]) {
 		text_format_local_time(run->acquired_ms, when, sizeof(when)),
 		format_duration_if_known(run->wait_ms, waited),
-		format_duration_if_known(run->run_ms, ran), status, outcome,
-		w.text, w.note, w.more });
+		format_duration_if_known(run->run_ms, ran), status, outcome, w.text, w.note,
+		w.more });
 }
 
 /* --- --overdue ------------------------------------------------------------ */
@@ -285,14 +272,12 @@ describe_last_attempt(const struct lock_status *s, struct who *w)
 	const struct job_failure *f = &job->failure;
 
 	if (job->running_since_ms > 0)
-		describe_end(w, "running", -1,
-		    s->holder_count > 0 ? s->holders[0].token : "",
+		describe_end(w, "running", -1, s->holder_count > 0 ? s->holders[0].token : "",
 		    job->running_since_ms);
 	else if (job_has_failed_last(job))
 		describe_end(w, f->outcome, f->status, f->token, f->at_ms);
 	else if (job->succeeded)
-		describe_end(w, "ok", -1, job->success.token,
-		    job->success.ended_ms);
+		describe_end(w, "ok", -1, job->success.token, job->success.ended_ms);
 }
 
 struct table

@@ -35,8 +35,7 @@ status_text_describe_mode(const struct lock_status *s, char *out, size_t cap)
 	case LOCK_STATUS_FOREIGN:
 		return "foreign";
 	case LOCK_STATUS_SLOTS:
-		snprintf(out, cap, "%d slot%s", s->slots,
-		    s->slots == 1 ? "" : "s");
+		snprintf(out, cap, "%d slot%s", s->slots, s->slots == 1 ? "" : "s");
 		return out;
 	}
 	return "";
@@ -86,9 +85,7 @@ length_of_next_line(const char *text)
 	if (text_count_columns(text, whole) <= TEXT_WIDTH)
 		return whole;
 	while ((comma = strstr(at, ", ")) != NULL &&
-	    (len == 0 ||
-		text_count_columns(text, (size_t)(comma + 1 - text)) <=
-		    TEXT_WIDTH)) {
+	    (len == 0 || text_count_columns(text, (size_t)(comma + 1 - text)) <= TEXT_WIDTH)) {
 		len = (size_t)(comma + 1 - text);
 		at = comma + 2;
 	}
@@ -98,8 +95,7 @@ length_of_next_line(const char *text)
 /* Writes `head`, such as "holder", and the text next to it.  If the line is
  * longer than 79 columns, the text continues on the next lines. */
 static void
-put_colored_line(struct buf *out, struct screen screen, const char *head,
-    const char *text)
+put_colored_line(struct buf *out, struct screen screen, const char *head, const char *text)
 {
 	size_t len = length_of_next_line(text);
 
@@ -126,15 +122,13 @@ put_steps(struct buf *out, const struct lock_status *s, const char *holder)
 	char who[DESCRIPTION_MAX];
 
 	while ((step = lock_status_next_step(s, holder, step)) != NULL) {
-		holder_text_describe_with_time(step->token, strlen(step->token),
-		    who, sizeof(who));
+		holder_text_describe_with_time(step->token, strlen(step->token), who, sizeof(who));
 		put_wrapped_line(out, "--token", who);
 	}
 }
 
 static void
-describe_process(const char *token, enum presence presence,
-    char out[DESCRIPTION_MAX])
+describe_process(const char *token, enum presence presence, char out[DESCRIPTION_MAX])
 {
 	static const char *const remarks[] = { [PRESENCE_PLAIN] = "",
 		[PRESENCE_SUSPENDED] = ", suspended",
@@ -144,8 +138,7 @@ describe_process(const char *token, enum presence presence,
 	snprintf(shown, sizeof(shown), "%s", token);
 	if (presence == PRESENCE_OTHER_NAMESPACE)
 		token_remove_pid(shown);
-	holder_text_describe_with_time(shown, strlen(shown), out,
-	    DESCRIPTION_MAX);
+	holder_text_describe_with_time(shown, strlen(shown), out, DESCRIPTION_MAX);
 	text_append(out, DESCRIPTION_MAX, "%s", remarks[presence]);
 }
 
@@ -175,8 +168,7 @@ put_holders(struct buf *out, const struct lock_status *s)
 	size_t i;
 
 	for (i = 0; i < s->holder_count; i++) {
-		describe_process(s->holders[i].token, s->holders[i].presence,
-		    who);
+		describe_process(s->holders[i].token, s->holders[i].presence, who);
 		put_wrapped_line(out, "holder", who);
 		put_slot_and_time(out, &s->holders[i]);
 		put_steps(out, s, s->holders[i].token);
@@ -209,8 +201,7 @@ put_waiters(struct buf *out, const struct lock_status *s)
 		w = s->waiters[i];
 		describe_process(w.token, w.presence, who);
 		snprintf(number, sizeof(number), "%5zu.", i + 1);
-		snprintf(line, sizeof(line), "%s, %s%s",
-		    describe_waiter_kind(w.kind), who,
+		snprintf(line, sizeof(line), "%s, %s%s", describe_waiter_kind(w.kind), who,
 		    w.listens ? "" : ", polling or dead");
 		put_wrapped_line(out, number, line);
 	}
@@ -220,15 +211,14 @@ put_waiters(struct buf *out, const struct lock_status *s)
 
 /* Writes when the successful run ended, how long it took, and who ran it. */
 static void
-put_successful_run(struct buf *out, const char *head,
-    const struct once_marker *m)
+put_successful_run(struct buf *out, const char *head, const struct once_marker *m)
 {
 	char who[DESCRIPTION_MAX], when[32], took[32], line[120];
 
 	holder_text_describe(m->token, strlen(m->token), who, sizeof(who));
 	text_format_local_time(m->ended_ms, when, sizeof(when));
-	snprintf(line, sizeof(line), "%s%safter %s, by", when,
-	    when[0] == '\0' ? "" : ", ", text_format_duration(m->run_ms, took));
+	snprintf(line, sizeof(line), "%s%safter %s, by", when, when[0] == '\0' ? "" : ", ",
+	    text_format_duration(m->run_ms, took));
 	put_wrapped_line(out, head, line);
 	put_wrapped_line(out, "", who);
 }
@@ -246,8 +236,8 @@ put_once_success(struct buf *out, const struct lock_status *s)
 	if (s->once_marker_left_ms < 0)
 		buf_printf(out, "  %-8s remembered forever (--once)\n", "");
 	else
-		buf_printf(out, "  %-8s remembered for another %s (--once)\n",
-		    "", text_format_duration(s->once_marker_left_ms, left));
+		buf_printf(out, "  %-8s remembered for another %s (--once)\n", "",
+		    text_format_duration(s->once_marker_left_ms, left));
 }
 
 static void
@@ -257,11 +247,9 @@ put_schedule(struct buf *out, const struct lock_status *s)
 	const struct job *job = &s->job;
 
 	if (job->schedule[0] != '\0')
-		put_wrapped_line(out, "every",
-		    job_text_describe_schedule(job, s->now_ms, text));
+		put_wrapped_line(out, "every", job_text_describe_schedule(job, s->now_ms, text));
 	else
-		buf_printf(out,
-		    "  %-8s %s, overdue after %s without success%s\n", "every",
+		buf_printf(out, "  %-8s %s, overdue after %s without success%s\n", "every",
 		    text_format_duration(job->every_ms, every),
 		    text_format_duration(job->overdue_after_ms, after),
 		    job->succeeded ? "" : " (none so far)");
@@ -276,17 +264,14 @@ put_job(struct buf *out, struct screen screen, const struct lock_status *s)
 	char text[JOB_TEXT_MAX];
 
 	if (s->run_count > 0)
-		put_wrapped_line(out, "last run",
-		    job_text_summarize_run(&s->runs[0], text));
+		put_wrapped_line(out, "last run", job_text_summarize_run(&s->runs[0], text));
 	if (job->every_ms == 0)
 		return;
 	if (job->succeeded)
 		put_successful_run(out, "success", &job->success);
 	if (job->failure.at_ms > 0)
-		put_wrapped_line(out, "failure",
-		    job_text_summarize_failure(&job->failure, text));
-	put_colored_line(out, screen, "job",
-	    job_text_describe_state(job, s->now_ms, text));
+		put_wrapped_line(out, "failure", job_text_summarize_failure(&job->failure, text));
+	put_colored_line(out, screen, "job", job_text_describe_state(job, s->now_ms, text));
 	put_schedule(out, s);
 }
 
@@ -301,18 +286,15 @@ status_text_put_lock(struct buf *out, struct screen screen, const char *key,
 		buf_printf(out, "%s: free%s\n", shown,
 		    s->held_back_ms > 0 ? ", but held back" : "");
 	else if (s->mode == LOCK_STATUS_FOREIGN)
-		buf_printf(out, "%s: not an rlock lock (Redis type: %s)\n",
-		    shown, s->type);
+		buf_printf(out, "%s: not an rlock lock (Redis type: %s)\n", shown, s->type);
 	else
 		buf_printf(out, "%s: %s, %s%s\n", shown, describe_state(s),
 		    status_text_describe_mode(s, mode, sizeof(mode)),
-		    s->holder_count > 1 && s->mode == LOCK_STATUS_EXCLUSIVE ?
-			", by nested runs" :
-			"");
+		    s->holder_count > 1 && s->mode == LOCK_STATUS_EXCLUSIVE ? ", by nested runs" :
+									      "");
 	put_holders(out, s);
 	if (s->minority > 0)
-		buf_printf(out,
-		    "  servers  held on only %d of %d, but not free on a majority\n",
+		buf_printf(out, "  servers  held on only %d of %d, but not free on a majority\n",
 		    s->minority, s->server_count);
 	put_hold_back(out, s);
 	put_waiters(out, s);
@@ -327,8 +309,7 @@ status_text_put_lock(struct buf *out, struct screen screen, const char *key,
 /* Append the members "token", "host", "user", "pid", "started_ms" and "note" to
  * a JSON object. */
 static void
-put_token_fields_json(struct buf *out, const char *token,
-    enum presence presence)
+put_token_fields_json(struct buf *out, const char *token, enum presence presence)
 {
 	struct token_fields f;
 
@@ -336,8 +317,7 @@ put_token_fields_json(struct buf *out, const char *token,
 	json_put_text_or_null(out, "token", token);
 	json_put_text_or_null(out, "host", f.host);
 	json_put_text_or_null(out, "user", f.user);
-	json_put_number_or_null(out, "pid",
-	    presence == PRESENCE_OTHER_NAMESPACE ? -1 : f.pid);
+	json_put_number_or_null(out, "pid", presence == PRESENCE_OTHER_NAMESPACE ? -1 : f.pid);
 	json_put_number_or_null(out, "started_ms", f.started_ms);
 	json_put_text_or_null(out, "note", f.note);
 }
@@ -395,22 +375,16 @@ put_schedule_and_success_json(struct buf *out, const struct lock_status *s)
 	char rival[TEXT_DURATION_MAX];
 
 	json_put_number_or_null(out, "every_ms", known ? job->every_ms : -1);
-	json_put_number_or_null(out, "overdue_after_ms",
-	    known ? job->overdue_after_ms : -1);
-	json_put_number_or_null(out, "no_success_ms",
-	    status_text_ms_since_success(s));
-	json_put_text_or_null(out, "job_state",
-	    job_state_word(job_get_state(&s->job, s->now_ms)));
+	json_put_number_or_null(out, "overdue_after_ms", known ? job->overdue_after_ms : -1);
+	json_put_number_or_null(out, "no_success_ms", status_text_ms_since_success(s));
+	json_put_text_or_null(out, "job_state", job_state_word(job_get_state(&s->job, s->now_ms)));
 	json_put_text_or_null(out, "schedule", job->schedule);
-	json_put_number_or_null(out, "due_ms",
-	    job->schedule[0] != '\0' ? job->due_ms : -1);
-	json_put_number_or_null(out, "next_ms",
-	    job_text_next_ms(&s->job, s->now_ms));
+	json_put_number_or_null(out, "due_ms", job->schedule[0] != '\0' ? job->due_ms : -1);
+	json_put_number_or_null(out, "next_ms", job_text_next_ms(&s->job, s->now_ms));
 	json_put_number_or_null(out, "attempts", known ? job->attempts : -1);
 	json_put_text_or_null(out, "zone", job->zone);
 	json_put_number_or_null(out, "running_since_ms", job->running_since_ms);
-	json_put_text_or_null(out, "other_schedule",
-	    job_text_name_rival(job, rival));
+	json_put_text_or_null(out, "other_schedule", job_text_name_rival(job, rival));
 	put_failure_json(out, &job->failure);
 	if (!known || !job->succeeded) {
 		json_put_text_or_null(out, "success", "");
@@ -452,8 +426,7 @@ put_waiters_json(struct buf *out, const struct lock_status *s)
 	for (i = 0; i < s->waiter_count; i++) {
 		w = s->waiters[i];
 		json_open_object(out, NULL);
-		json_put_text_or_null(out, "mode",
-		    describe_waiter_kind(w.kind));
+		json_put_text_or_null(out, "mode", describe_waiter_kind(w.kind));
 		put_token_fields_json(out, w.token, w.presence);
 		json_put_bool(out, "listens", w.listens);
 		json_close_object(out);
@@ -477,8 +450,7 @@ put_once_success_json(struct buf *out, const struct lock_status *s)
 }
 
 void
-status_text_put_json(struct buf *out, const char *key,
-    const struct lock_status *s)
+status_text_put_json(struct buf *out, const char *key, const struct lock_status *s)
 {
 	char mode[32];
 	const char *word = s->mode == LOCK_STATUS_SLOTS ?
@@ -492,24 +464,20 @@ status_text_put_json(struct buf *out, const char *key,
 	json_put_text_or_null(out, "state", describe_state(s));
 	json_put_text_or_null(out, "mode", word);
 	json_put_number_or_null(out, "slots", s->slots > 0 ? s->slots : -1);
-	json_put_text_or_null(out, "type",
-	    s->mode == LOCK_STATUS_FOREIGN ? s->type : "");
-	json_put_number_or_null(out, "left_ms",
-	    s->mode == LOCK_STATUS_FREE ? -1 : s->left_ms);
+	json_put_text_or_null(out, "type", s->mode == LOCK_STATUS_FOREIGN ? s->type : "");
+	json_put_number_or_null(out, "left_ms", s->mode == LOCK_STATUS_FREE ? -1 : s->left_ms);
 	put_holders_json(out, s);
 	put_waiters_json(out, s);
 	put_once_success_json(out, s);
 	json_put_number_or_null(out, "fence", s->fence);
 	put_schedule_and_success_json(out, s);
 	put_last_run_json(out, s);
-	json_put_number_or_null(out, "held_back_ms",
-	    s->held_back_ms > 0 ? s->held_back_ms : -1);
+	json_put_number_or_null(out, "held_back_ms", s->held_back_ms > 0 ? s->held_back_ms : -1);
 	json_close_document(out);
 }
 
 void
-status_text_put_run_json(struct buf *out, const char *key,
-    const struct job_run *run)
+status_text_put_run_json(struct buf *out, const char *key, const struct job_run *run)
 {
 	json_open_object(out, NULL);
 	json_put_text_or_null(out, "key", key);
@@ -518,8 +486,7 @@ status_text_put_run_json(struct buf *out, const char *key,
 }
 
 void
-status_text_put_overdue_json(struct buf *out, const char *key,
-    const struct lock_status *s)
+status_text_put_overdue_json(struct buf *out, const char *key, const struct lock_status *s)
 {
 	json_open_object(out, NULL);
 	json_put_text_or_null(out, "key", key);

@@ -34,16 +34,15 @@ static const char *
 find_end_that_fits(const char *text, size_t width)
 {
 	while (*text != '\0' &&
-	    (width_of(text) > width ||
-		text_len_fitting_columns(text, strlen(text), 0) > 0))
+	    (width_of(text) > width || text_len_fitting_columns(text, strlen(text), 0) > 0))
 		text += MAX(text_char_len(text, strlen(text)), 1);
 	return text;
 }
 
 /* Appends a cell, cut to `width` if the output is a terminal.  Returns the width written. */
 static size_t
-put_cut(const struct table *t, struct buf *out, const struct table_column *c,
-    const char *text, size_t width)
+put_cut(const struct table *t, struct buf *out, const struct table_column *c, const char *text,
+    size_t width)
 {
 	size_t room = width > ELLIPSIS_WIDTH ? width - ELLIPSIS_WIDTH : 0;
 	size_t len = strlen(text);
@@ -55,15 +54,13 @@ put_cut(const struct table *t, struct buf *out, const struct table_column *c,
 			end = find_end_that_fits(text, room / 2);
 		len = text_len_fitting_columns(text, len, room - width_of(end));
 	}
-	screen_put_colored(out,
-	    c->is_colored ? t->screen : (struct screen) { 0 }, text, len);
+	screen_put_colored(out, c->is_colored ? t->screen : (struct screen) { 0 }, text, len);
 	buf_printf(out, "%s%s", dots, end);
 	return text_count_columns(text, len) + strlen(dots) + width_of(end);
 }
 
 static void
-put_row(const struct table *t, struct buf *out, const struct layout *l,
-    const char *const *cells)
+put_row(const struct table *t, struct buf *out, const struct layout *l, const char *const *cells)
 {
 	size_t i, spare, used, spaces = 0;
 	const char *text;
@@ -77,8 +74,7 @@ put_row(const struct table *t, struct buf *out, const struct layout *l,
 		/* Write the padding only before a text, so that no line has trailing spaces. */
 		if (text[0] != '\0') {
 			buf_printf(out, "%*s", (int)(spaces + used), "");
-			used +=
-			    put_cut(t, out, &t->columns[i], text, l->widths[i]);
+			used += put_cut(t, out, &t->columns[i], text, l->widths[i]);
 			spaces = 0;
 		} else
 			used = 0;
@@ -127,11 +123,10 @@ measure(const struct table *t)
 		for (i = 0; i < TABLE_COLUMNS_MAX; i++) {
 			if (cells[i][0] == '\0' || t->columns[i].title == NULL)
 				continue;
-			l.widths[i] = MAX(l.widths[i],
-			    MAX(width_of(cells[i]),
-				strlen(t->columns[i].title)));
-			l.says_nothing[i] &= strcmp(cells[i], "-") == 0 ||
-			    strcmp(cells[i], "0") == 0;
+			l.widths[i] =
+			    MAX(l.widths[i], MAX(width_of(cells[i]), strlen(t->columns[i].title)));
+			l.says_nothing[i] &=
+			    strcmp(cells[i], "-") == 0 || strcmp(cells[i], "0") == 0;
 		}
 	}
 	return l;
@@ -152,9 +147,8 @@ fits(const struct table *t, const struct layout *l, size_t text_width)
 	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
 		if (l->widths[i] > 0)
 			total += GAP +
-			    (can_be_cut(&t->columns[i]) ?
-				    MIN(l->widths[i], text_width) :
-				    l->widths[i]);
+			    (can_be_cut(&t->columns[i]) ? MIN(l->widths[i], text_width) :
+							  l->widths[i]);
 	return total <= t->screen.columns + GAP;
 }
 
@@ -165,8 +159,7 @@ drop_columns(const struct table *t, struct layout *l)
 	size_t i;
 
 	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
-		if (t->columns[i].drop_order > 0 && l->says_nothing[i] &&
-		    !fits(t, l, WIDE_ENOUGH))
+		if (t->columns[i].drop_order > 0 && l->says_nothing[i] && !fits(t, l, WIDE_ENOUGH))
 			l->widths[i] = 0;
 	for (order = TABLE_COLUMNS_MAX; order > 0; order--)
 		for (i = 0; i < TABLE_COLUMNS_MAX; i++)
@@ -191,8 +184,7 @@ cut_columns(const struct table *t, struct layout *l)
 /* --- the functions of table.h --------------------------------------------- */
 
 void
-table_add(struct table *t, struct buf *out,
-    const char *const cells[TABLE_COLUMNS_MAX])
+table_add(struct table *t, struct buf *out, const char *const cells[TABLE_COLUMNS_MAX])
 {
 	struct layout l = { .widths = { 0 } };
 	size_t i;
@@ -200,8 +192,7 @@ table_add(struct table *t, struct buf *out,
 	t->row_count++;
 	if (t->screen.columns > 0) {
 		for (i = 0; i < TABLE_COLUMNS_MAX; i++)
-			buf_printf(&t->cells, "%s%c",
-			    cells[i] != NULL ? cells[i] : "", '\0');
+			buf_printf(&t->cells, "%s%c", cells[i] != NULL ? cells[i] : "", '\0');
 		return;
 	}
 	for (i = 0; i < TABLE_COLUMNS_MAX; i++)

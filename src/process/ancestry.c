@@ -28,8 +28,7 @@ is_wrapper(pid_t pid, int number)
 	got = read(fd, text, sizeof(text));
 	close(fd);
 	len = got > 0 ? (size_t)got : 0;
-	return len > n && text[len - n - 1] == '\0' &&
-	    memcmp(text + len - n, last, n) == 0 &&
+	return len > n && text[len - n - 1] == '\0' && memcmp(text + len - n, last, n) == 0 &&
 	    memmem(text, len, "rlock", 5) != NULL;
 }
 
@@ -40,8 +39,7 @@ refuse_login_shell(const struct mark *m, pid_t shell, struct fault *fault)
 	fault_set(fault, FAULT_USAGE, 0,
 	    "descriptor %d does not belong to this script: the interactive shell with process ID %d has it open too",
 	    m->number, (int)shell);
-	return fault_advise(fault, "write 'exec %d>FILE' in the script",
-	    m->number);
+	return fault_advise(fault, "write 'exec %d>FILE' in the script", m->number);
 }
 
 static pid_t
@@ -50,15 +48,13 @@ find_script(const struct process_table *chain, int number)
 	size_t i;
 
 	for (i = 1; i < chain->count; i++)
-		if (!chain->processes[i].is_fork &&
-		    !is_wrapper(chain->processes[i].pid, number))
+		if (!chain->processes[i].is_fork && !is_wrapper(chain->processes[i].pid, number))
 			return chain->processes[i].pid;
 	return 0;
 }
 
 int
-ancestry_read(struct ancestry *a, const struct mark *m, pid_t starter,
-    struct fault *fault)
+ancestry_read(struct ancestry *a, const struct mark *m, pid_t starter, struct fault *fault)
 {
 	struct process_table chain = process_table_read_ancestors(starter);
 	const struct process *p;
@@ -92,8 +88,7 @@ ancestry_read(struct ancestry *a, const struct mark *m, pid_t starter,
 /* `chain` lists the run and its ancestors.  `nearest` is the index of the first process in it that
  * has a copy of the descriptor. */
 static bool
-may_join(const struct process_table *chain, size_t nearest,
-    const struct section_notes *notes)
+may_join(const struct process_table *chain, size_t nearest, const struct section_notes *notes)
 {
 	const struct process *p = &chain->processes[nearest],
 			     *end = chain->processes + chain->count;
@@ -115,8 +110,7 @@ may_join(const struct process_table *chain, size_t nearest,
 }
 
 void
-ancestry_find_outer_sections(pid_t run, const char *lock,
-    struct outer_sections *out)
+ancestry_find_outer_sections(pid_t run, const char *lock, struct outer_sections *out)
 {
 	struct process_table chain = process_table_read_ancestors(run);
 	struct section_notes notes;
@@ -126,8 +120,7 @@ ancestry_find_outer_sections(pid_t run, const char *lock,
 	for (i = 0; i < chain.count; i++) {
 		mark_list_add(&out->marks, chain.processes[i].pid, -1);
 		for (; next < out->marks.count; next++) {
-			if ((fd = section_notes_open(out->marks.bytes[next])) ==
-			    -1)
+			if ((fd = section_notes_open(out->marks.bytes[next])) == -1)
 				continue;
 			section_notes_read(fd, &notes);
 			close(fd);

@@ -32,8 +32,7 @@ background_drop_files(bool (*keeps)(const void *arg, int fd), const void *arg)
 			drop(fd, null);
 	while (dir != NULL && (entry = readdir(dir)) != NULL) {
 		fd = atoi(entry->d_name);
-		if (entry->d_name[0] != '.' && fd != dirfd(dir) &&
-		    !keeps(arg, fd))
+		if (entry->d_name[0] != '.' && fd != dirfd(dir) && !keeps(arg, fd))
 			drop(fd, null);
 	}
 	if (dir != NULL)
@@ -62,8 +61,7 @@ background_on_signal(void *loop, struct loop_signal signal)
 }
 
 void
-background_run(struct loop *loop, const char *name, void (*start)(void *arg),
-    void *arg)
+background_run(struct loop *loop, const char *name, void (*start)(void *arg), void *arg)
 {
 	int ends[2];
 	char byte;
@@ -74,8 +72,7 @@ background_run(struct loop *loop, const char *name, void (*start)(void *arg),
 		(void)setsid();
 		system_set_process_name(name);
 		file_leave_directory();
-		background_drop_files(is_kept,
-		    &(struct kept) { loop, ends[1] });
+		background_drop_files(is_kept, &(struct kept) { loop, ends[1] });
 		close(ends[1]);
 		loop_set_signal_handler(loop, background_on_signal, loop);
 		start(arg);

@@ -17,15 +17,14 @@ is_too_old(const struct copy_search *s, const struct process *p)
 {
 	const struct process *oldest = &s->ancestry.oldest;
 	/* Within one clock tick, only the process ID shows which job of a shell is older. */
-	bool is_older_job = s->ancestry.shell != 0 &&
-	    p->started == oldest->started && p->pid < oldest->pid;
+	bool is_older_job =
+	    s->ancestry.shell != 0 && p->started == oldest->started && p->pid < oldest->pid;
 
 	return p->started < oldest->started || is_older_job;
 }
 
 static void
-report_with_ancestors(const struct copy_search *s, struct process p,
-    copy_search_fn fn, void *arg)
+report_with_ancestors(const struct copy_search *s, struct process p, copy_search_fn fn, void *arg)
 {
 	int depth;
 
@@ -33,14 +32,12 @@ report_with_ancestors(const struct copy_search *s, struct process p,
 	     mark_is_in_process(&s->mark, p.parent);
 	     depth++)
 		p = process_read(p.parent);
-	if (p.state != PROCESS_ENDED && p.pid != s->ancestry.shell &&
-	    !is_too_old(s, &p))
+	if (p.state != PROCESS_ENDED && p.pid != s->ancestry.shell && !is_too_old(s, &p))
 		fn(arg, &p);
 }
 
 static void
-search_once(const struct copy_search *s, bool at_all_numbers, copy_search_fn fn,
-    void *arg)
+search_once(const struct copy_search *s, bool at_all_numbers, copy_search_fn fn, void *arg)
 {
 	DIR *dir = opendir("/proc");
 	const struct dirent *entry;
@@ -52,13 +49,11 @@ search_once(const struct copy_search *s, bool at_all_numbers, copy_search_fn fn,
 		return;
 	while ((entry = readdir(dir)) != NULL && mark_is_open(&s->mark)) {
 		pid = atoi(entry->d_name);
-		if (pid == 0 ||
-		    (!at_all_numbers && !mark_is_at_its_number(&s->mark, pid)))
+		if (pid == 0 || (!at_all_numbers && !mark_is_at_its_number(&s->mark, pid)))
 			continue;
 		p = process_read(pid);
 		is_candidate = p.started >= s->since && !is_too_old(s, &p);
-		if (is_candidate &&
-		    (!at_all_numbers || mark_is_in_process(&s->mark, pid)))
+		if (is_candidate && (!at_all_numbers || mark_is_in_process(&s->mark, pid)))
 			report_with_ancestors(s, p, fn, arg);
 	}
 	closedir(dir);
@@ -68,9 +63,7 @@ void
 copy_search_run(const struct copy_search *s, copy_search_fn fn, void *arg)
 {
 	/* The thread's start time serves as the start time of the search. */
-	const struct process end = {
-		.started = process_read((pid_t)syscall(SYS_gettid)).started
-	};
+	const struct process end = { .started = process_read((pid_t)syscall(SYS_gettid)).started };
 
 	/* Nearly all copies keep their descriptor number, so a quick pass checks it first. */
 	if (s->since == 0)
@@ -112,8 +105,7 @@ copy_search_start(const struct copy_search *search)
 	pthread_t thread;
 	int ends[2];
 
-	if (t == NULL ||
-	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == -1) {
+	if (t == NULL || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == -1) {
 		free(t);
 		return -1;
 	}

@@ -33,8 +33,7 @@ may_be_pipe(pid_t pid, int fd)
 	char path[48];
 
 	snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)pid, fd);
-	return stat(path, &st) == -1 || S_ISFIFO(st.st_mode) ||
-	    S_ISSOCK(st.st_mode);
+	return stat(path, &st) == -1 || S_ISFIFO(st.st_mode) || S_ISSOCK(st.st_mode);
 }
 
 /* --- one process ---------------------------------------------------------- */
@@ -42,8 +41,7 @@ may_be_pipe(pid_t pid, int fd)
 static bool
 is_final_tee(const struct job *job, const struct process *p)
 {
-	return process_is_named(p, "tee") &&
-	    !may_be_pipe(p->pid, STDOUT_FILENO) &&
+	return process_is_named(p, "tee") && !may_be_pipe(p->pid, STDOUT_FILENO) &&
 	    !terminal_suspends_writers(job->terminal);
 }
 
@@ -64,8 +62,7 @@ kernel_shows_waits(const struct job *job)
 	size_t i;
 
 	for (i = 0; i < job->ancestors.count; i++)
-		if (process_read_wait(job->ancestors.processes[i].pid) !=
-		    PROCESS_WAIT_UNKNOWN)
+		if (process_read_wait(job->ancestors.processes[i].pid) != PROCESS_WAIT_UNKNOWN)
 			return true;
 	return false;
 }
@@ -76,8 +73,7 @@ judge_process(const struct job *job, const struct process *p)
 	bool is_ancestor = process_table_has(&job->ancestors, p->pid);
 	enum process_wait wait;
 
-	if (p->pid == job->ancestors.processes[0].pid ||
-	    p->state == PROCESS_ENDED ||
+	if (p->pid == job->ancestors.processes[0].pid || p->state == PROCESS_ENDED ||
 	    process_is_named(p, PROCESS_WORKER_NAME) ||
 	    process_is_named(p, PROCESS_LISTENER_NAME) || is_final_tee(job, p))
 		return IDLE;
@@ -116,11 +112,9 @@ find_top_and_shell(struct job *job)
 static bool
 may_lack_reader(const struct job *job)
 {
-	if (job->shell == NULL ||
-	    process_is_named(job->shell, PROCESS_WORKER_NAME))
+	if (job->shell == NULL || process_is_named(job->shell, PROCESS_WORKER_NAME))
 		return false;
-	if (!may_be_pipe(getpid(), STDOUT_FILENO) &&
-	    !may_be_pipe(getpid(), STDERR_FILENO))
+	if (!may_be_pipe(getpid(), STDOUT_FILENO) && !may_be_pipe(getpid(), STDERR_FILENO))
 		return false;
 	return process_read_wait(job->shell->pid) != PROCESS_WAIT_CHILD;
 }
@@ -153,8 +147,7 @@ judge_members(const struct job *job)
 static enum verdict
 judge_job(const struct terminal *t, pid_t front)
 {
-	struct job job = { .terminal = t,
-		.ancestors = process_table_read_ancestors(front) };
+	struct job job = { .terminal = t, .ancestors = process_table_read_ancestors(front) };
 	enum verdict verdict = BUSY;
 
 	if (job.ancestors.count > 0)

@@ -34,8 +34,7 @@ note_cause(struct job_control *j, int signal, bool is_forwarded)
 {
 	if (j->command->supervisor->paused)
 		return; /* the SIGCONT that ends the pause discards the signal */
-	j->cause = (struct suspend_cause) { signal, system_now_plus(CAUSE_MS),
-		is_forwarded };
+	j->cause = (struct suspend_cause) { signal, system_now_plus(CAUSE_MS), is_forwarded };
 }
 
 /* Returns its signal, or 0. */
@@ -53,8 +52,7 @@ check_after(struct job_control *j, int64_t ms)
 	if (j->terminal.fd == -1)
 		return;
 	j->check_ms = ms;
-	loop_timer_set(j->command->supervisor->loop, &j->check_timer,
-	    system_now_plus(ms));
+	loop_timer_set(j->command->supervisor->loop, &j->check_timer, system_now_plus(ms));
 }
 
 /* --- what the listener reports -------------------------------------------- */
@@ -89,8 +87,7 @@ note_terminal_signal(struct job_control *j, int signal)
 static bool
 note_report(struct job_control *j, const struct listener_report *r)
 {
-	static const int keys[] = { SIGWINCH, SIGTSTP, SIGINT, SIGQUIT,
-		SIGHUP };
+	static const int keys[] = { SIGWINCH, SIGTSTP, SIGINT, SIGQUIT, SIGHUP };
 	uint64_t all = r->from_terminal | r->from_processes;
 	uint64_t demands = all & (SIGNAL_BIT(SIGTTIN) | SIGNAL_BIT(SIGTTOU));
 	size_t i;
@@ -98,8 +95,7 @@ note_report(struct job_control *j, const struct listener_report *r)
 	j->sent_to_group |= r->from_processes;
 	/* An interactive shell or a nested run sends these signals to its own group. */
 	if (demands != 0)
-		note_cause(j,
-		    demands == SIGNAL_BIT(SIGTTIN) ? SIGTTIN : SIGTTOU, false);
+		note_cause(j, demands == SIGNAL_BIT(SIGTTIN) ? SIGTTIN : SIGTTOU, false);
 
 	for (i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
 		if ((r->from_terminal & SIGNAL_BIT(keys[i])) != 0)
@@ -152,8 +148,7 @@ static pid_t
 group_for_terminal(const struct job_control *j)
 {
 	pid_t first = j->command->pid;
-	bool leads_group =
-	    first > 0 && getpgid(first) == first && getsid(first) == getsid(0);
+	bool leads_group = first > 0 && getpgid(first) == first && getsid(first) == getsid(0);
 
 	return leads_group ? first : j->group;
 }
@@ -252,8 +247,7 @@ suspend_job(struct job_control *j, int signal)
 	struct supervisor *s = j->command->supervisor;
 	bool had_terminal = take_back(j, JOB_CONTROL_BACKGROUND);
 	bool is_forwarded = recent_cause(j) == SIGTSTP && j->cause.is_forwarded;
-	bool job_has_missed =
-	    signal != SIGTSTP || (had_terminal && !is_forwarded);
+	bool job_has_missed = signal != SIGTSTP || (had_terminal && !is_forwarded);
 
 	j->state = JOB_CONTROL_SUSPENDED;
 	j->cause = (struct suspend_cause) { .signal = signal };
@@ -413,8 +407,7 @@ job_control_on_report(void *arg, short revents)
 static void
 resume_suspended_members(const struct job_control *j)
 {
-	struct process_table t =
-	    process_table_read_group_from(getpid(), j->group);
+	struct process_table t = process_table_read_group_from(getpid(), j->group);
 	size_t i;
 
 	if (process_read(j->command->pid).state != PROCESS_SUSPENDED)
@@ -432,8 +425,7 @@ follow_first_process(struct job_control *j)
 	pid_t group = group_for_terminal(j);
 	bool is_lent = j->state == JOB_CONTROL_LENT;
 
-	if (group == j->group ||
-	    (is_lent && !terminal_is_with(&j->terminal, j->group)))
+	if (group == j->group || (is_lent && !terminal_is_with(&j->terminal, j->group)))
 		return;
 
 	if (take_back(j, JOB_CONTROL_BACKGROUND))
@@ -462,8 +454,7 @@ check_terminal(struct job_control *j)
 		offer_terminal(j);
 
 	/* ssh catches SIGTTOU and raises it again, which can be after rlock's SIGCONT. */
-	if (asks_for_terminal(recent_cause(j)) &&
-	    terminal_is_with(&j->terminal, j->group))
+	if (asks_for_terminal(recent_cause(j)) && terminal_is_with(&j->terminal, j->group))
 		resume_suspended_members(j);
 }
 
@@ -486,17 +477,15 @@ job_control_on_check_time(void *arg)
 /* --- the start and the end ------------------------------------------------ */
 
 void
-job_control_init(struct job_control *j, struct command *command,
-    struct front *front, int64_t ttl_ms,
-    const struct job_control_handlers *handlers, void *arg)
+job_control_init(struct job_control *j, struct command *command, struct front *front,
+    int64_t ttl_ms, const struct job_control_handlers *handlers, void *arg)
 {
 	*j = (struct job_control) { .command = command,
 		.front = front,
 		.handlers = handlers,
 		.arg = arg,
 		.guess_ms = MIN(ttl_ms / 10, GUESS_MAX_MS),
-		.terminal = { front->terminal_fd, front->job_group,
-		    &front->memory->terminal_lent },
+		.terminal = { front->terminal_fd, front->job_group, &front->memory->terminal_lent },
 		.group = command->group,
 		.listener = { .fd = front->listener_fd,
 		    .events = POLLIN,
@@ -506,8 +495,7 @@ job_control_init(struct job_control *j, struct command *command,
 }
 
 int
-job_control_start_command(struct job_control *j, struct command_start start,
-    struct fault *fault)
+job_control_start_command(struct job_control *j, struct command_start start, struct fault *fault)
 {
 	int status;
 
@@ -539,25 +527,21 @@ died_of_unreported_key(const struct job_control *j)
 	int status = j->command->supervisor->status;
 	int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
 
-	if (j->state != JOB_CONTROL_LENT ||
-	    (signal != SIGINT && signal != SIGQUIT))
+	if (j->state != JOB_CONTROL_LENT || (signal != SIGINT && signal != SIGQUIT))
 		return false;
 	if ((j->command->survivors.forwarded & SIGNAL_BIT(signal)) != 0)
 		return false;
-	return j->listener.fd == -1 ||
-	    (j->sent_to_group & SIGNAL_BIT(signal)) != 0;
+	return j->listener.fd == -1 || (j->sent_to_group & SIGNAL_BIT(signal)) != 0;
 }
 
 /* After a hangup, a failed read or write can end the command before any SIGHUP arrives. */
 static bool
 failed_in_hangup(const struct job_control *j)
 {
-	bool was_in_foreground =
-	    j->state == JOB_CONTROL_LENT || j->state == JOB_CONTROL_ON_DEMAND;
+	bool was_in_foreground = j->state == JOB_CONTROL_LENT || j->state == JOB_CONTROL_ON_DEMAND;
 
 	return was_in_foreground && j->command->supervisor->status != 0 &&
-	    system_signal_effect(SIGHUP) != SIGNAL_IGNORED &&
-	    terminal_is_gone(j->terminal.fd);
+	    system_signal_effect(SIGHUP) != SIGNAL_IGNORED && terminal_is_gone(j->terminal.fd);
 }
 
 void
@@ -594,8 +578,7 @@ job_control_end(struct job_control *j)
 	loop_timer_clear(j->command->supervisor->loop, &j->check_timer);
 
 	/* The command has ended before Ctrl-Z could suspend it. */
-	if (j->missed_signal == 0 && recent_cause(j) == SIGTSTP &&
-	    !j->cause.is_forwarded)
+	if (j->missed_signal == 0 && recent_cause(j) == SIGTSTP && !j->cause.is_forwarded)
 		return SIGTSTP;
 	return j->missed_signal;
 }

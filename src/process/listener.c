@@ -52,8 +52,7 @@ listener_on_report_time(void *arg)
 {
 	const struct timespec pause = { .tv_nsec = REPEAT_PAUSE_NS };
 	struct listener *l = arg;
-	bool repeats =
-	    memcmp(&l->unsent, &l->last_sent, sizeof(l->unsent)) == 0;
+	bool repeats = memcmp(&l->unsent, &l->last_sent, sizeof(l->unsent)) == 0;
 
 	send_report(l, 0);
 	if (repeats)
@@ -137,10 +136,8 @@ listener_signal_own_group(int signal)
 	size_t i;
 
 	for (i = 0; i < group.count; i++)
-		if (process_is_named(&group.processes[i],
-			PROCESS_LISTENER_NAME))
-			(void)sigqueue(group.processes[i].pid, signal,
-			    no_value);
+		if (process_is_named(&group.processes[i], PROCESS_LISTENER_NAME))
+			(void)sigqueue(group.processes[i].pid, signal, no_value);
 	free(group.processes);
 
 	kill(0, signal);
@@ -166,8 +163,7 @@ bool
 listener_read(int fd, struct listener_report *report)
 {
 	/* A listener_sync may have taken the report since the loop saw it. */
-	return !loop_wait_until_readable(fd, 0) ||
-	    read_message(fd, report) != -1;
+	return !loop_wait_until_readable(fd, 0) || read_message(fd, report) != -1;
 }
 
 bool

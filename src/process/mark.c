@@ -53,11 +53,9 @@ add_marks_in_text(struct mark_list *list, const char *at)
 
 	for (; at != NULL && (at = strstr(at, " OFDLCK ")) != NULL; at++) {
 		is_mark =
-		    sscanf(at, "%*s %*s %*s %*s %*s %" SCNd64, &byte) == 1 &&
-		    byte / RANGE == MAGIC;
+		    sscanf(at, "%*s %*s %*s %*s %*s %" SCNd64, &byte) == 1 && byte / RANGE == MAGIC;
 		if (!is_mark || mark_list_has(list, byte) ||
-		    (more = reallocarray(list->bytes, list->count + 1,
-			 sizeof(byte))) == NULL)
+		    (more = reallocarray(list->bytes, list->count + 1, sizeof(byte))) == NULL)
 			continue;
 		list->bytes = more;
 		list->bytes[list->count++] = byte;
@@ -94,8 +92,7 @@ mark_list_add(struct mark_list *list, pid_t pid, int number)
 	DIR *dir;
 
 	if (number != -1) {
-		snprintf(path, sizeof(path), "/proc/%d/fdinfo/%d", (int)pid,
-		    number);
+		snprintf(path, sizeof(path), "/proc/%d/fdinfo/%d", (int)pid, number);
 		add_marks_in_fdinfo(list, AT_FDCWD, path);
 		return;
 	}
@@ -176,9 +173,8 @@ mark_is_open(const struct mark *m)
 		return true;
 	/* Another program may have locked the whole file.  For writing, that is
 	 * possible only after the mark has gone. */
-	return seen.l_type == F_RDLCK ?
-	    !m->can_wait :
-	    seen.l_type == F_WRLCK && seen.l_start == m->byte;
+	return seen.l_type == F_RDLCK ? !m->can_wait :
+					seen.l_type == F_WRLCK && seen.l_start == m->byte;
 }
 
 void
@@ -194,12 +190,10 @@ mark_wait(const struct mark *m)
 static int64_t
 find_locked_byte(int fd, int64_t from, int64_t to)
 {
-	struct flock seen = {
-		.l_type = F_WRLCK, .l_start = from, .l_len = to - from
-	};
+	struct flock seen = { .l_type = F_WRLCK, .l_start = from, .l_len = to - from };
 
-	return from < to && fcntl(fd, F_OFD_GETLK, &seen) == 0 &&
-		seen.l_type != F_UNLCK && seen.l_len == 1 ?
+	return from < to && fcntl(fd, F_OFD_GETLK, &seen) == 0 && seen.l_type != F_UNLCK &&
+		seen.l_len == 1 ?
 	    seen.l_start :
 	    0;
 }
@@ -218,8 +212,7 @@ is_release_due(int fd, int64_t from, int64_t to)
 	int64_t byte = shadow - RANGE;
 
 	return shadow != 0 &&
-	    (find_locked_byte(fd, byte, byte + 1) == 0 ||
-		is_release_due(fd, from, shadow) ||
+	    (find_locked_byte(fd, byte, byte + 1) == 0 || is_release_due(fd, from, shadow) ||
 		is_release_due(fd, shadow + 1, to));
 }
 
@@ -230,8 +223,7 @@ mark_wait_for_releases(const struct mark *m)
 	int64_t first = (MAGIC + 1) * RANGE;
 	int64_t until = system_now_plus(RELEASE_MAX_MS);
 
-	while (is_release_due(m->fd, first, first + RANGE) &&
-	    system_now() < until)
+	while (is_release_due(m->fd, first, first + RANGE) && system_now() < until)
 		nanosleep(&pause, NULL);
 }
 
@@ -254,14 +246,12 @@ is_turn_wanted(const struct mark *m, int64_t distance, int64_t from, int64_t to,
 	int64_t byte = found - distance;
 
 	return found != 0 &&
-	    (!mark_list_has(except, byte) ||
-		is_turn_wanted(m, distance, from, byte, except) ||
+	    (!mark_list_has(except, byte) || is_turn_wanted(m, distance, from, byte, except) ||
 		is_turn_wanted(m, distance, byte + 1, to, except));
 }
 
 bool
-mark_take_turn(const struct mark *m, uint32_t hash,
-    const struct mark_list *except)
+mark_take_turn(const struct mark *m, uint32_t hash, const struct mark_list *except)
 {
 	int64_t distance = turn_distance(hash), from = MAGIC * RANGE;
 
@@ -289,8 +279,7 @@ mark_leave_turn(const struct mark *m, uint32_t hash)
 static bool
 is_on_network(int fd)
 {
-	static const uint32_t nfs = 0x6969, cifs = 0xff534d42,
-			      smb2 = 0xfe534d42, ceph = 0x00c36400;
+	static const uint32_t nfs = 0x6969, cifs = 0xff534d42, smb2 = 0xfe534d42, ceph = 0x00c36400;
 	struct statfs fs;
 	uint32_t type = fstatfs(fd, &fs) == 0 ? (uint32_t)fs.f_type : 0;
 
@@ -306,11 +295,10 @@ mark_check_descriptor(int number, struct fault *fault)
 	if (number <= STDERR_FILENO)
 		what = "standard input, output or error";
 	else if (fstat(number, &st) == -1) {
-		fault_set(fault, FAULT_USAGE, 0, "descriptor %d is not open",
-		    number);
+		fault_set(fault, FAULT_USAGE, 0, "descriptor %d is not open", number);
 		return fault_advise(fault,
-		    "write 'exec %d>FILE' first; to run a command named %d, write '-- %d'",
-		    number, number, number);
+		    "write 'exec %d>FILE' first; to run a command named %d, write '-- %d'", number,
+		    number, number);
 	} else if (isatty(number))
 		what = "a terminal";
 	else if (S_ISFIFO(st.st_mode))
@@ -335,25 +323,21 @@ refuse_system(const char *what, struct fault *fault)
 {
 	return fault_set_advised(fault, FAULT_USAGE,
 	    "give rlock the script as its command: rlock -k KEY ./script",
-	    "a section cannot work on this system: %s, as in gVisor and in Linux before 4.1",
-	    what);
+	    "a section cannot work on this system: %s, as in gVisor and in Linux before 4.1", what);
 }
 
 static int
 explain_refused_lock(int number, struct fault *fault)
 {
 	if (errno == EINVAL || errno == ENOSYS)
-		return refuse_system(
-		    "the kernel lacks open file description (OFD) locks",
-		    fault);
+		return refuse_system("the kernel lacks open file description (OFD) locks", fault);
 	if (errno == ENOLCK)
 		return refuse_system("the kernel cannot lock this file", fault);
 	if (errno == EAGAIN)
 		return fault_set_advised(fault, FAULT_USAGE, "use another file",
-		    "another program has locked the file on descriptor %d with fcntl(2)",
-		    number);
-	return fault_set(fault, FAULT_USAGE, errno,
-	    "cannot lock the file on descriptor %d", number);
+		    "another program has locked the file on descriptor %d with fcntl(2)", number);
+	return fault_set(fault, FAULT_USAGE, errno, "cannot lock the file on descriptor %d",
+	    number);
 }
 
 int
@@ -362,14 +346,13 @@ mark_init(struct mark *m, int number, struct fault *fault)
 	char path[40];
 
 	m->number = number;
-	m->byte = (MAGIC << PID_BITS | getpid()) << RANDOM_BITS |
-	    system_random_below(1U << RANDOM_BITS);
+	m->byte =
+	    (MAGIC << PID_BITS | getpid()) << RANDOM_BITS | system_random_below(1U << RANDOM_BITS);
 	/* A file that is open only for reading may be the script itself, which
 	 * nobody could start any more if rlock opened it for writing. */
 	m->can_wait = (fcntl(number, F_GETFL) & O_ACCMODE) != O_RDONLY;
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", number);
-	m->fd = open(path,
-	    (m->can_wait ? O_WRONLY | O_APPEND : O_RDONLY) | O_CLOEXEC);
+	m->fd = open(path, (m->can_wait ? O_WRONLY | O_APPEND : O_RDONLY) | O_CLOEXEC);
 	if (m->fd == -1)
 		return fault_set(fault, FAULT_USAGE, errno,
 		    "cannot reopen the file on descriptor %d", number);

@@ -79,8 +79,7 @@ members_update(struct members *m)
 		return t->count;
 	for (i = 0; i < t->count; i++) {
 		p = process_read(t->processes[i].pid);
-		if (p.state != PROCESS_ENDED &&
-		    p.started == t->processes[i].started)
+		if (p.state != PROCESS_ENDED && p.started == t->processes[i].started)
 			t->processes[kept++] = p;
 	}
 	t->count = kept;
@@ -101,8 +100,7 @@ members_pause(struct members *m, struct descendants_paused *paused)
 	int running = 0;
 
 	for (i = 0; i < count; i++)
-		running +=
-		    descendants_pause_one(paused, &m->table.processes[i]);
+		running += descendants_pause_one(paused, &m->table.processes[i]);
 	return running;
 }
 
@@ -143,8 +141,7 @@ find_adopter(const struct members *m)
 
 	if (a.pid == m->front)
 		a.pid = process_read(m->front).parent;
-	if (m->table.count == 0 ||
-	    process_read(a.pid).session != script->session)
+	if (m->table.count == 0 || process_read(a.pid).session != script->session)
 		return a;
 
 	ancestors = process_table_read_ancestors(script->parent);
@@ -179,8 +176,7 @@ has_parent_from(const struct members *m, size_t index, const struct process *p)
  * Returns the highest ID in the range that is in use, or `from`.
  */
 static pid_t
-add_last_children(struct members *m, size_t index, pid_t from, pid_t to,
-    struct adopter adopter)
+add_last_children(struct members *m, size_t index, pid_t from, pid_t to, struct adopter adopter)
 {
 	pid_t session = m->table.processes[index].session, last = from;
 	struct process p;
@@ -192,8 +188,7 @@ add_last_children(struct members *m, size_t index, pid_t from, pid_t to,
 			continue;
 		last = from;
 		is_orphan = p.session == session && has_adopted(adopter, &p);
-		if (!p.is_thread &&
-		    (has_parent_from(m, index, &p) || is_orphan))
+		if (!p.is_thread && (has_parent_from(m, index, &p) || is_orphan))
 			add_if_new(m, p.pid);
 	}
 	return last;
@@ -207,8 +202,7 @@ wait_while_blocked(pid_t pid, int signal, int64_t until)
 	const struct timespec pause = { .tv_nsec = 200000 };
 	struct process p = process_read(pid);
 
-	while (p.is_active && process_blocks(&p, signal) &&
-	    system_now() < until) {
+	while (p.is_active && process_blocks(&p, signal) && system_now() < until) {
 		nanosleep(&pause, NULL);
 		p = process_read(pid);
 	}
@@ -234,8 +228,7 @@ members_signal(struct members *m, int signal)
 		/* A new orphan may belong to an unrelated program.  To avoid signaling it, first add
 		 * the processes whose parent is a member.  A later orphan counts only if this member
 		 * could have forked it: the member is the first one, or is not asleep. */
-		from = add_last_children(m, i, from, process_newest_pid(),
-		    NO_ADOPTER);
+		from = add_last_children(m, i, from, process_newest_pid(), NO_ADOPTER);
 		may_fork = i == 0 || process_read(pid).is_active;
 		before = process_newest_pid();
 		count.children++;
@@ -245,8 +238,7 @@ members_signal(struct members *m, int signal)
 			wait_while_blocked(pid, signal, until);
 		/* Cleanup commands that a trap starts must not get the signal.  Once a trap runs,
 		 * any new orphan may be such a command. */
-		(void)add_last_children(m, i, from,
-		    has_trap ? before : process_newest_pid(),
+		(void)add_last_children(m, i, from, has_trap ? before : process_newest_pid(),
 		    may_fork ? adopter : NO_ADOPTER);
 		if (has_trap)
 			adopter = NO_ADOPTER;

@@ -20,11 +20,10 @@ program_find(const char *name)
 		directory = "/bin:/usr/bin";
 	for (; strchr(name, '/') == NULL; directory = end + 1) {
 		end = directory + strcspn(directory, ":");
-		if (asprintf(&file, "%.*s%s/%s", (int)(end - directory),
-			directory, end == directory ? "." : "", name) == -1)
+		if (asprintf(&file, "%.*s%s/%s", (int)(end - directory), directory,
+			end == directory ? "." : "", name) == -1)
 			return NULL;
-		if (access(file, X_OK) == 0 && stat(file, &st) == 0 &&
-		    S_ISREG(st.st_mode))
+		if (access(file, X_OK) == 0 && stat(file, &st) == 0 && S_ISREG(st.st_mode))
 			return file;
 		free(file);
 		if (*end == '\0')
@@ -40,8 +39,8 @@ read_first_line(const char *name, char line[LINE_SIZE])
 	char *path = program_find(name);
 	struct stat st;
 	FILE *file;
-	bool exists = path != NULL && strchr(path, '/') != NULL &&
-	    stat(path, &st) == 0 && S_ISREG(st.st_mode);
+	bool exists = path != NULL && strchr(path, '/') != NULL && stat(path, &st) == 0 &&
+	    S_ISREG(st.st_mode);
 
 	line[0] = '\0';
 	if (exists && (file = fopen(path, "re")) != NULL) {
@@ -84,19 +83,16 @@ program_explain_missing(const char *name, struct fault *fault)
 	if (!read_first_line(name, line))
 		return false;
 	if (is_crlf_script(line))
-		fault_set_advised(fault, FAULT_NOENT,
-		    "convert it with dos2unix",
+		fault_set_advised(fault, FAULT_NOENT, "convert it with dos2unix",
 		    "can't run %.200s: it has Windows line endings, so the interpreter's name ends in a carriage return",
 		    name);
 	else if (strncmp(line, "#!", 2) == 0) {
 		interpreter += strspn(interpreter, " \t");
 		fault_set(fault, FAULT_NOENT, 0,
-		    "can't run %.150s: its interpreter %.*s was not found",
-		    name, (int)strcspn(interpreter, " \t\n"), interpreter);
+		    "can't run %.150s: its interpreter %.*s was not found", name,
+		    (int)strcspn(interpreter, " \t\n"), interpreter);
 	} else
-		fault_set_advised(fault, FAULT_NOENT,
-		    "was it built for another system?",
-		    "can't run %.200s: it exists, but its loader was not found",
-		    name);
+		fault_set_advised(fault, FAULT_NOENT, "was it built for another system?",
+		    "can't run %.200s: it exists, but its loader was not found", name);
 	return true;
 }

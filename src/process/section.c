@@ -175,8 +175,8 @@ add_latecomer(struct section *s, const struct process *p)
 static bool
 has_hidden_copy(struct section *s)
 {
-	return s->setup->ancestry.shell == 0 &&
-	    members_update(&s->members) == 0 && mark_is_open(&s->setup->mark);
+	return s->setup->ancestry.shell == 0 && members_update(&s->members) == 0 &&
+	    mark_is_open(&s->setup->mark);
 }
 
 static void
@@ -229,8 +229,7 @@ has_searched_enough(const struct section *s)
 static void
 search_if_due(struct section *s)
 {
-	if (s->found.fd != -1 || system_now() < s->next_search_at ||
-	    has_searched_enough(s))
+	if (s->found.fd != -1 || system_now() < s->next_search_at || has_searched_enough(s))
 		return;
 	s->search_has_found = false;
 	s->found = (struct loop_watch) { .fd = copy_search_start(&s->search),
@@ -281,8 +280,7 @@ section_check(void *arg)
 	if (s->supervisor->killed)
 		(void)kill_members(s);
 	waits_for_members = acts && members_update(&s->members) > 0;
-	if (!waits_for_members &&
-	    (!mark_is_open(&s->setup->mark) || has_searched_enough(s))) {
+	if (!waits_for_members && (!mark_is_open(&s->setup->mark) || has_searched_enough(s))) {
 		end_search(s);
 		loop_watch_remove(s->supervisor->loop, &s->closed);
 		supervisor_report_end(s->supervisor);
@@ -291,11 +289,9 @@ section_check(void *arg)
 	if (s->has_to_end && has_waiting_unlock(s))
 		supervisor_report(s->supervisor, SUPERVISOR_UNLOCK_WAITS);
 	supervisor_check_within(s->supervisor,
-	    MAX(s->check_ms,
-		CHECK_TIME_FACTOR *
-		    MIN(system_now() - began_at, SLOW_CHECK_MAX_MS)));
-	s->check_ms = MIN(2 * s->check_ms,
-	    acts || s->closed.fd == -1 ? CHECK_MAX_MS : SLOW_CHECK_MAX_MS);
+	    MAX(s->check_ms, CHECK_TIME_FACTOR * MIN(system_now() - began_at, SLOW_CHECK_MAX_MS)));
+	s->check_ms =
+	    MIN(2 * s->check_ms, acts || s->closed.fd == -1 ? CHECK_MAX_MS : SLOW_CHECK_MAX_MS);
 	if (acts)
 		search_if_due(s);
 }
@@ -340,23 +336,20 @@ start_thread(struct section *s, const struct mark *mark)
 		return;
 	w->mark = *mark;
 	w->event_fd = fd = eventfd(0, EFD_CLOEXEC);
-	if (fd == -1 ||
-	    pthread_create(&thread, NULL, wait_for_last_close, w) != 0) {
+	if (fd == -1 || pthread_create(&thread, NULL, wait_for_last_close, w) != 0) {
 		free(w);
 		return;
 	}
 	pthread_detach(thread);
-	s->closed = (struct loop_watch) {
-		.fd = fd, .events = POLLIN, .fn = section_on_closed, .arg = s
-	};
+	s->closed =
+	    (struct loop_watch) { .fd = fd, .events = POLLIN, .fn = section_on_closed, .arg = s };
 	loop_watch_add(s->supervisor->loop, &s->closed);
 }
 
 /* --- the functions of section.h ------------------------------------------- */
 
 struct section *
-section_start(struct supervisor *supervisor, const struct section_setup *setup,
-    struct fault *fault)
+section_start(struct supervisor *supervisor, const struct section_setup *setup, struct fault *fault)
 {
 	static const struct supervisor_type type = { .signal = section_signal,
 		.kill = section_kill,

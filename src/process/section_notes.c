@@ -22,16 +22,14 @@
 #define LOST " lost"
 
 int
-section_notes_create(int64_t byte, pid_t script, pid_t owner,
-    struct fault *fault)
+section_notes_create(int64_t byte, pid_t script, pid_t owner, struct fault *fault)
 {
 	char name[48];
 	int fd;
 
 	snprintf(name, sizeof(name), NAME, byte);
 	if ((fd = memfd_create(name, MFD_CLOEXEC)) == -1)
-		return fault_set(fault, FAULT_SYSTEM, errno,
-		    "cannot create an in-memory file");
+		return fault_set(fault, FAULT_SYSTEM, errno, "cannot create an in-memory file");
 	(void)fcntl(fd, F_SETFL, O_APPEND);
 	(void)dprintf(fd, "%d\n" OWNER "%d", (int)script, (int)owner);
 	return fd;
@@ -51,12 +49,9 @@ section_notes_open(int64_t byte)
 	if ((dir = opendir(path)) == NULL)
 		return -1;
 	while (fd == -1 && (entry = readdir(dir)) != NULL) {
-		n = readlinkat(dirfd(dir), entry->d_name, target,
-		    sizeof(target));
-		if (n > 0 &&
-		    memmem(target, (size_t)n, name, strlen(name)) != NULL)
-			fd = openat(dirfd(dir), entry->d_name,
-			    O_RDWR | O_APPEND | O_CLOEXEC);
+		n = readlinkat(dirfd(dir), entry->d_name, target, sizeof(target));
+		if (n > 0 && memmem(target, (size_t)n, name, strlen(name)) != NULL)
+			fd = openat(dirfd(dir), entry->d_name, O_RDWR | O_APPEND | O_CLOEXEC);
 	}
 	closedir(dir);
 	return fd;
@@ -114,8 +109,7 @@ section_notes_read(int fd, struct section_notes *notes)
 	owner = find_last(text, OWNER);
 	notes->owner = owner != NULL ? atoi(owner + strlen(OWNER)) : 0;
 	unlocker = find_last(text, UNLOCKER);
-	notes->has_waiting_unlock =
-	    unlocker != NULL && strstr(unlocker, ANSWERED) == NULL;
+	notes->has_waiting_unlock = unlocker != NULL && strstr(unlocker, ANSWERED) == NULL;
 	notes->is_stopping = strstr(text, STOPPING) != NULL;
 	notes->has_begun = strstr(text, " " TOKEN_PREFIX) != NULL;
 	notes->is_lost = strstr(text, LOST) != NULL;

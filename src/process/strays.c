@@ -17,8 +17,7 @@ strays_destroy(struct strays *s)
 static const struct process *
 find_known(const struct strays *s, pid_t pid)
 {
-	const struct process_table t = { .processes = s->processes,
-		.count = s->count };
+	const struct process_table t = { .processes = s->processes, .count = s->count };
 	const struct process *p = process_table_find(&t, pid);
 
 	return p != NULL && p->chosen ? p : NULL;
@@ -55,8 +54,8 @@ strays_search(struct strays *s)
 static bool
 signal_if_stray(const struct strays *s, const struct process *p, int signal)
 {
-	return p->chosen && p->state != PROCESS_ENDED &&
-	    getpgid(p->pid) != s->worker && kill(p->pid, signal) == 0;
+	return p->chosen && p->state != PROCESS_ENDED && getpgid(p->pid) != s->worker &&
+	    kill(p->pid, signal) == 0;
 }
 
 bool

@@ -83,8 +83,7 @@ supervisor_signal(struct supervisor *s, int signal)
 void
 supervisor_signal_first(struct supervisor *s, int signal)
 {
-	bool is_for_all = signal == SIGCONT ||
-	    system_signal_effect(signal) == SIGNAL_SUSPENDS;
+	bool is_for_all = signal == SIGCONT || system_signal_effect(signal) == SIGNAL_SUSPENDS;
 
 	if (is_for_all || !s->type->signal_first(s->processes, signal)) {
 		supervisor_signal(s, signal);
@@ -150,8 +149,7 @@ pause_running_processes(struct supervisor *s, bool is_first)
 		s->pause_again_ms *= 2;
 	if (s->type->pause_running(s->processes, is_first) > 0)
 		s->pause_again_ms = PAUSE_AGAIN_MIN_MS;
-	loop_timer_set(s->loop, &s->pause_timer,
-	    system_now_plus(s->pause_again_ms));
+	loop_timer_set(s->loop, &s->pause_timer, system_now_plus(s->pause_again_ms));
 }
 
 void
@@ -194,8 +192,7 @@ supervisor_resume(struct supervisor *s)
 /* --- life of the object --------------------------------------------------- */
 
 void
-supervisor_init(struct supervisor *s, struct loop *loop, supervisor_fn fn,
-    void *arg)
+supervisor_init(struct supervisor *s, struct loop *loop, supervisor_fn fn, void *arg)
 {
 	*s = (struct supervisor) { .loop = loop, .fn = fn, .arg = arg };
 	loop_timer_init(&s->check_timer, supervisor_on_check_time, s);
@@ -205,8 +202,7 @@ supervisor_init(struct supervisor *s, struct loop *loop, supervisor_fn fn,
 }
 
 void
-supervisor_set_type(struct supervisor *s, const struct supervisor_type *type,
-    void *processes)
+supervisor_set_type(struct supervisor *s, const struct supervisor_type *type, void *processes)
 {
 	s->type = type;
 	s->processes = processes;

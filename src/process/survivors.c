@@ -55,8 +55,8 @@ static bool
 was_interrupted(const struct survivors *s)
 {
 	int status = s->supervisor->status;
-	bool died_of_forwarded = WIFSIGNALED(status) &&
-	    (s->forwarded & SIGNAL_BIT(WTERMSIG(status))) != 0;
+	bool died_of_forwarded =
+	    WIFSIGNALED(status) && (s->forwarded & SIGNAL_BIT(WTERMSIG(status))) != 0;
 
 	return s->interrupted || died_of_forwarded;
 }
@@ -70,8 +70,7 @@ is_detached(pid_t pid)
 
 	if (getsid(pid) != getsid(0))
 		return true;
-	if (system_signal_effect(SIGHUP) == SIGNAL_IGNORED ||
-	    !process_table_is_available())
+	if (system_signal_effect(SIGHUP) == SIGNAL_IGNORED || !process_table_is_available())
 		return false;
 
 	p = process_read(pid);
@@ -159,8 +158,7 @@ signal_tree(void *arg, pid_t pid)
 static void
 signal_survivors(const struct survivors *s, int signal)
 {
-	struct signal_round round = { s->supervisor, signal,
-		process_table_read() };
+	struct signal_round round = { s->supervisor, signal, process_table_read() };
 
 	visit_orphans(s, signal_tree, &round);
 	free(round.all.processes);
@@ -200,8 +198,8 @@ advance_state(struct survivors *s)
 bool
 survivors_remain(struct survivors *s)
 {
-	bool may_have_survivors = s->supervisor->status != 0 &&
-	    (was_interrupted(s) || s->hangup_by != 0);
+	bool may_have_survivors =
+	    s->supervisor->status != 0 && (was_interrupted(s) || s->hangup_by != 0);
 
 	if (!may_have_survivors || !find_survivor(s))
 		return false;

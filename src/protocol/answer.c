@@ -31,16 +31,14 @@ has_place_in_queue(enum lock_op op, const struct reply *reply)
 	bool joins = op != LOCK_ACQUIRE_NOW && op != LOCK_LOOK &&
 	    reply_int(reply_at(reply, 5), 0) != HOLD_BACK_SUSPICION;
 
-	return reply_int(reply_at(reply, 2), -2) >= -1 &&
-	    reply_int(reply_at(reply, 3), -1) >= 0 &&
+	return reply_int(reply_at(reply, 2), -2) >= -1 && reply_int(reply_at(reply, 3), -1) >= 0 &&
 	    reply_int(reply_at(reply, 4), -1) >= (joins ? 1 : 0);
 }
 
 /* Can the script for this operation have sent this reply?  If not, the server is probably not a
  * Redis server. */
 static bool
-is_expected_reply(const struct lock *lock, enum lock_op op,
-    const struct reply *reply)
+is_expected_reply(const struct lock *lock, enum lock_op op, const struct reply *reply)
 {
 	size_t len;
 
@@ -53,8 +51,7 @@ is_expected_reply(const struct lock *lock, enum lock_op op,
 		return (!uses_full_acquire_script(op) && op != LOCK_LOOK) ||
 		    has_place_in_queue(op, reply);
 	case VERDICT_FREE:
-		return op != LOCK_ACQUIRE_FIRST &&
-		    !uses_full_acquire_script(op);
+		return op != LOCK_ACQUIRE_FIRST && !uses_full_acquire_script(op);
 	case VERDICT_ASK_AGAIN:
 		/* A script needs a second request in four cases:
 		 * - A fast script leaves the work to the full one.
@@ -63,22 +60,18 @@ is_expected_reply(const struct lock *lock, enum lock_op op,
 		 * - A renewal has found nested runs, which need another script.
 		 * - A release has found more waiters than one request may handle.  Element 1 is
 		 *   the result code of the release itself. */
-		return op == LOCK_ACQUIRE_FIRST || op == LOCK_RELEASE_HELD ||
-		    op == LOCK_LOOK ||
+		return op == LOCK_ACQUIRE_FIRST || op == LOCK_RELEASE_HELD || op == LOCK_LOOK ||
 		    (uses_full_acquire_script(op) && lock->spec.supersedes &&
-			lock->grant.ticket == 0 &&
-			reply_int(reply_at(reply, 1), 0) > 0) ||
+			lock->grant.ticket == 0 && reply_int(reply_at(reply, 1), 0) > 0) ||
 		    (op == LOCK_RENEW && !lock->grant.has_nested_runs) ||
-		    (op == LOCK_RELEASE &&
-			reply_int(reply_at(reply, 1), -1) >= 0);
+		    (op == LOCK_RELEASE && reply_int(reply_at(reply, 1), -1) >= 0);
 	case VERDICT_DONE:
 	case VERDICT_SUPERSEDED:
 	case REFUSAL_DEADLOCK:
 	case REFUSAL_WRONG_TYPE:
 	case REFUSAL_OTHER_KIND:
 	case REFUSAL_CLOCK_AHEAD:
-		return uses_full_acquire_script(op) &&
-		    reply_text(reply_at(reply, 1), &len) != NULL;
+		return uses_full_acquire_script(op) && reply_text(reply_at(reply, 1), &len) != NULL;
 	}
 	return false;
 }
@@ -93,8 +86,8 @@ answer_set_busy(struct answer *answer, const char *token, int64_t left_ms)
 	/* "Foreign" means that another program has written the key.  An empty token is not
 	 * foreign: the holder is unknown, or the lock is free but another waiter comes first.
 	 * Nor is the placeholder that --min-hold leaves after a release. */
-	answer->foreign = len > 0 && !token_is_valid(token, len) &&
-	    !token_is_placeholder(token, len);
+	answer->foreign =
+	    len > 0 && !token_is_valid(token, len) && !token_is_placeholder(token, len);
 	answer->left_ms = left_ms;
 	answer->endless = left_ms == -1;
 }
@@ -120,8 +113,7 @@ read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	answer->rank = MIN(reply_int(reply_at(reply, 3), 0), INT32_MAX);
 	if (hold_back == HOLD_BACK_ALL || hold_back == HOLD_BACK_SUSPICION)
 		answer->hold_back = (enum hold_back)hold_back;
-	reply_copy_text(reply_at(reply, 6), answer->server_id,
-	    sizeof(answer->server_id));
+	reply_copy_text(reply_at(reply, 6), answer->server_id, sizeof(answer->server_id));
 	if (uses_full_acquire_script(op))
 		lock->grant.ticket = reply_int(reply_at(reply, 4), 0);
 }
@@ -151,45 +143,37 @@ read_record_error(const struct reply *error, struct answer *answer)
 }
 
 static void
-read_stop_request(struct lock *lock, const struct reply *who,
-    struct answer *answer)
+read_stop_request(struct lock *lock, const struct reply *who, struct answer *answer)
 {
 	const char *error = reply_error(who);
 
 	reply_copy_text(who, answer->stopped_by, sizeof(answer->stopped_by));
 	/* Dragonfly: "script tried accessing undeclared key". */
-	if (error != NULL && strstr(error, "declared") != NULL &&
-	    !lock->grant.declares_stop_key) {
+	if (error != NULL && strstr(error, "declared") != NULL && !lock->grant.declares_stop_key) {
 		lock->grant.declares_stop_key = true;
 		answer->verdict = VERDICT_ASK_AGAIN;
 	}
 }
 
 static void
-read_ok_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
-    struct answer *answer)
+read_ok_reply(struct lock *lock, enum lock_op op, const struct reply *reply, struct answer *answer)
 {
 	if (op == LOCK_ACQUIRE_FIRST)
 		lock_clear_held_slot_and_fence(lock);
 	else if (uses_full_acquire_script(op)) {
 		lock->grant.has_waiters = reply_int(reply_at(reply, 1), 0) > 0;
-		lock->grant.slot =
-		    (int)reply_int(reply_at(reply, 2), SLOT_NONE);
+		lock->grant.slot = (int)reply_int(reply_at(reply, 2), SLOT_NONE);
 		lock->grant.fencing_token = reply_int(reply_at(reply, 3), -1);
 	} else if (op == LOCK_RENEW && lock->spec.borrowed) {
-		lock->grant.slot =
-		    (int)reply_int(reply_at(reply, 1), SLOT_NONE);
-		lock->grant.lease_ms =
-		    MIN(reply_int(reply_at(reply, 3), 0), CONFIG_TTL_MAX_MS);
+		lock->grant.slot = (int)reply_int(reply_at(reply, 1), SLOT_NONE);
+		lock->grant.lease_ms = MIN(reply_int(reply_at(reply, 3), 0), CONFIG_TTL_MAX_MS);
 		read_stop_request(lock, reply_at(reply, 2), answer);
 	} else if (op == LOCK_RENEW || op == LOCK_RETAKE) {
 		reply_copy_text(reply_at(reply, 1), lock->grant.server_id,
 		    sizeof(lock->grant.server_id));
 		read_stop_request(lock, reply_at(reply, 2), answer);
 	} else if (op == LOCK_RELEASE) {
-		answer->not_notified =
-		    answer_read_notify_error(reply_at(reply, 1),
-			&answer->fault);
+		answer->not_notified = answer_read_notify_error(reply_at(reply, 1), &answer->fault);
 		read_record_error(reply_at(reply, 2), answer);
 	}
 }
@@ -198,10 +182,8 @@ static const char *
 describe_kind(struct lock_kind kind, char *out, size_t cap)
 {
 	if (kind.mode != MODE_SLOTS)
-		return kind.mode == MODE_SHARED ? "as a shared lock" :
-						  "as an exclusive lock";
-	snprintf(out, cap, "with %d slot%s", kind.slots,
-	    kind.slots == 1 ? "" : "s");
+		return kind.mode == MODE_SHARED ? "as a shared lock" : "as an exclusive lock";
+	snprintf(out, cap, "with %d slot%s", kind.slots, kind.slots == 1 ? "" : "s");
 	return out;
 }
 
@@ -216,20 +198,18 @@ describe_option_for_kind(struct lock_kind kind, char *out, size_t cap)
 }
 
 void
-answer_set_refusal(struct answer *answer, const struct lock *lock,
-    enum refusal code, struct lock_kind held)
+answer_set_refusal(struct answer *answer, const struct lock *lock, enum refusal code,
+    struct lock_kind held)
 {
 	char held_as[40], wanted[40];
 
 	answer->verdict = VERDICT_ERROR;
 	answer->final = true;
 	if (code == REFUSAL_OTHER_KIND)
-		fault_set_advised(&answer->fault, FAULT_UNFIT,
-		    "choose another KEY",
+		fault_set_advised(&answer->fault, FAULT_UNFIT, "choose another KEY",
 		    "already in use %s; cannot take it with %s",
 		    describe_kind(held, held_as, sizeof(held_as)),
-		    describe_option_for_kind(lock->spec.kind, wanted,
-			sizeof(wanted)));
+		    describe_option_for_kind(lock->spec.kind, wanted, sizeof(wanted)));
 	else
 		fault_set_advised(&answer->fault, FAULT_USAGE,
 		    lock->spec.kind.mode == MODE_SLOTS ?
@@ -237,13 +217,11 @@ answer_set_refusal(struct answer *answer, const struct lock *lock,
 			"choose another KEY, or take the lock with -x from the start",
 		    "deadlock: this command is already running under this lock, taken %s, and is now asking for it with %s",
 		    describe_kind(held, held_as, sizeof(held_as)),
-		    describe_option_for_kind(lock->spec.kind, wanted,
-			sizeof(wanted)));
+		    describe_option_for_kind(lock->spec.kind, wanted, sizeof(wanted)));
 }
 
 static void
-read_refusal(const struct lock *lock, enum refusal code, const char *detail,
-    struct answer *answer)
+read_refusal(const struct lock *lock, enum refusal code, const char *detail, struct answer *answer)
 {
 	if (code == REFUSAL_DEADLOCK || code == REFUSAL_OTHER_KIND) {
 		answer_set_refusal(answer, lock, code, kind_parse(detail));
@@ -252,17 +230,12 @@ read_refusal(const struct lock *lock, enum refusal code, const char *detail,
 	answer->verdict = VERDICT_ERROR;
 	answer->final = true;
 	if (code == REFUSAL_CLOCK_AHEAD)
-		fault_set_advised(&answer->fault, FAULT_UNFIT,
-		    "correct one of the clocks",
+		fault_set_advised(&answer->fault, FAULT_UNFIT, "correct one of the clocks",
 		    "the clock of this host is ahead: by the server's clock, this run is not due for another %lld s",
-		    (long long)parse_digits(detail, strlen(detail), 0,
-			INT64_MAX) /
-			1000);
+		    (long long)parse_digits(detail, strlen(detail), 0, INT64_MAX) / 1000);
 	else
-		fault_set_advised(&answer->fault, FAULT_UNFIT,
-		    "choose another -k or --prefix",
-		    "the key %s on the server is not a lock, and was not touched",
-		    detail);
+		fault_set_advised(&answer->fault, FAULT_UNFIT, "choose another -k or --prefix",
+		    "the key %s on the server is not a lock, and was not touched", detail);
 }
 
 /* Read {DONE, marker, attempts, warns, time, zone}.  The last four values are optional. */
@@ -330,8 +303,7 @@ read_script_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 			read_record_error(reply_at(reply, 3), answer);
 		break;
 	case VERDICT_ASK_AGAIN:
-		lock->grant.has_nested_runs =
-		    lock->grant.has_nested_runs || op == LOCK_RENEW;
+		lock->grant.has_nested_runs = lock->grant.has_nested_runs || op == LOCK_RENEW;
 		if (uses_full_acquire_script(op))
 			lock->grant.ticket = reply_int(detail, 0);
 		answer->released = reply_int(detail, -1) == VERDICT_OK;
@@ -347,8 +319,7 @@ read_script_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 			read_record_error(reply_at(reply, 3), answer);
 		reply_copy_text(reply_at(reply, 2), text, sizeof(text));
 		if (op == LOCK_RETAKE)
-			fault_set(&answer->fault, FAULT_NONE, 0, "%s",
-			    retake_refusal(text));
+			fault_set(&answer->fault, FAULT_NONE, 0, "%s", retake_refusal(text));
 		break;
 	case VERDICT_ERROR:
 		break;
@@ -356,8 +327,7 @@ read_script_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 }
 
 void
-answer_read(struct lock *lock, enum lock_op op, const struct reply *reply,
-    struct answer *answer)
+answer_read(struct lock *lock, enum lock_op op, const struct reply *reply, struct answer *answer)
 {
 	const char *error = reply_error(reply);
 
@@ -384,13 +354,11 @@ answer_read(struct lock *lock, enum lock_op op, const struct reply *reply,
 		read_script_reply(lock, op, reply, answer);
 		break;
 	case LOCK_STATUS:
-		if (lock_status_from_reply(&answer->status, reply,
-			&answer->fault) == -1)
+		if (lock_status_from_reply(&answer->status, reply, &answer->fault) == -1)
 			answer->verdict = VERDICT_ERROR;
 		break;
 	case LOCK_FORGET:
-		answer->verdict =
-		    reply_int(reply, 0) > 0 ? VERDICT_OK : VERDICT_FREE;
+		answer->verdict = reply_int(reply, 0) > 0 ? VERDICT_OK : VERDICT_FREE;
 		break;
 	case LOCK_LEAVE:
 	case LOCK_WAKE:
@@ -419,8 +387,8 @@ parse_number_after(const char *head, const char *text, size_t len)
 }
 
 enum message
-answer_parse_notification(struct lock *lock, const char *text, size_t len,
-    int64_t *left_ms, int64_t *rank)
+answer_parse_notification(struct lock *lock, const char *text, size_t len, int64_t *left_ms,
+    int64_t *rank)
 {
 	static const char first[] = "first:", grant[] = "grant";
 	const char *last_colon = memrchr(text, ':', len);
@@ -436,11 +404,9 @@ answer_parse_notification(struct lock *lock, const char *text, size_t len,
 		return MESSAGE_ASK;
 	*rank = len > strlen(first) && memcmp(text, first, strlen(first)) == 0 ?
 	    0 :
-	    MIN(parse_number_after("next:", text, (size_t)(last_colon - text)),
-		INT32_MAX);
+	    MIN(parse_number_after("next:", text, (size_t)(last_colon - text)), INT32_MAX);
 	if (*rank == -1)
 		return MESSAGE_ASK;
-	*left_ms = parse_number_after(":", last_colon,
-	    len - (size_t)(last_colon - text));
+	*left_ms = parse_number_after(":", last_colon, len - (size_t)(last_colon - text));
 	return MESSAGE_PLACE;
 }

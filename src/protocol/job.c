@@ -52,9 +52,8 @@ read_failure(struct job_failure *f, const struct reply *fields)
 	f->at_ms = read_number(fields, "failed_at", 0);
 	read_text(fields, "failed_outcome", f->outcome, sizeof(f->outcome));
 	read_text(fields, "failed_token", f->token, sizeof(f->token));
-	f->status = strcmp(f->outcome, "vanished") == 0 ?
-	    -1 :
-	    read_number(fields, "failed_status", 0);
+	f->status =
+	    strcmp(f->outcome, "vanished") == 0 ? -1 : read_number(fields, "failed_status", 0);
 }
 
 static void
@@ -64,8 +63,7 @@ read_attempts(struct job *job, const struct reply *fields)
 
 	job->attempts = read_number(fields, "tries", 0);
 	job->attempts_until_ms = read_number(fields, "try_next", 0);
-	read_text(fields, "stopped_by", job->stopped_by,
-	    sizeof(job->stopped_by));
+	read_text(fields, "stopped_by", job->stopped_by, sizeof(job->stopped_by));
 	if (read_number(fields, "stopped", 0) != 0)
 		job->period = PERIOD_STOPPED;
 	else if (limit > 0 && job->attempts >= limit)
@@ -94,19 +92,17 @@ job_read(struct job *job, const struct reply *fields)
 	job->due_ms = read_number(fields, "due", 0);
 	job->due_after_ms = read_number(fields, "due_after", 0);
 	job->expected_ms = read_number(fields, "expected", 0);
-	job->grace_ms = schedule_grace_ms(read_number(fields, "grace", 0),
-	    job->due_after_ms - job->due_ms);
+	job->grace_ms =
+	    schedule_grace_ms(read_number(fields, "grace", 0), job->due_after_ms - job->due_ms);
 	read_text(fields, "rival_text", job->rival, sizeof(job->rival));
 	job->rival_every_ms = read_number(fields, "rival_every", 0);
 }
 
 void
-job_format_outcome(char out[JOB_OUTCOME_MAX], const char *outcome,
-    int64_t gap_ms)
+job_format_outcome(char out[JOB_OUTCOME_MAX], const char *outcome, int64_t gap_ms)
 {
 	if (gap_ms <= 0 ||
-	    snprintf(out, JOB_OUTCOME_MAX, "%s+%" PRId64, outcome, gap_ms) >=
-		JOB_OUTCOME_MAX)
+	    snprintf(out, JOB_OUTCOME_MAX, "%s+%" PRId64, outcome, gap_ms) >= JOB_OUTCOME_MAX)
 		snprintf(out, JOB_OUTCOME_MAX, "%s", outcome);
 }
 
@@ -127,8 +123,7 @@ job_run_parse(struct job_run *run, const char *text)
 	const char *stop = strstr(text, STOPPED_BY);
 	size_t len;
 
-	run->wait_ms = run->run_ms = run->status = run->gap_ms = run->until_ms =
-	    -1;
+	run->wait_ms = run->run_ms = run->status = run->gap_ms = run->until_ms = -1;
 	run->outcome[0] = '\0';
 	/* If the end of the run was not recorded, the text is only its token. */
 	if (!token_is_valid(text, strlen(text))) {
@@ -137,8 +132,7 @@ job_run_parse(struct job_run *run, const char *text)
 		    parse_number_and_blank(&text, &run->status) == -1)
 			return -1;
 		len = strcspn(text, " ");
-		if (len == 0 || len >= sizeof(run->outcome) ||
-		    text[len] == '\0')
+		if (len == 0 || len >= sizeof(run->outcome) || text[len] == '\0')
 			return -1;
 		memcpy(run->outcome, text, len);
 		run->outcome[len] = '\0';
@@ -147,21 +141,17 @@ job_run_parse(struct job_run *run, const char *text)
 			run->status = -1;
 		text += len + 1;
 	}
-	if (strcmp(run->outcome, "unstarted") == 0 &&
-	    strncmp(text, UNTIL, strlen(UNTIL)) == 0) {
+	if (strcmp(run->outcome, "unstarted") == 0 && strncmp(text, UNTIL, strlen(UNTIL)) == 0) {
 		text += strlen(UNTIL);
-		run->until_ms =
-		    parse_digits(text, strlen(text), 0, TEXT_TIME_MAX_MS);
+		run->until_ms = parse_digits(text, strlen(text), 0, TEXT_TIME_MAX_MS);
 		run->wait_ms = run->run_ms = run->status = -1;
 		run->token[0] = run->stopped_by[0] = '\0';
 		return 0;
 	}
-	len =
-	    stop != NULL && stop >= text ? (size_t)(stop - text) : strlen(text);
+	len = stop != NULL && stop >= text ? (size_t)(stop - text) : strlen(text);
 	snprintf(run->token, sizeof(run->token), "%.*s", (int)len, text);
 	text += len + (text[len] != '\0' ? strlen(STOPPED_BY) : 0);
-	text_escape(run->stopped_by, sizeof(run->stopped_by), text,
-	    strlen(text));
+	text_escape(run->stopped_by, sizeof(run->stopped_by), text, strlen(text));
 	return 0;
 }
 
@@ -218,8 +208,7 @@ enum job_state
 job_get_state(const struct job *job, int64_t now_ms)
 {
 	/* With --every DUR, attempts count for only half of the period. */
-	int64_t slack_ms =
-	    job->schedule[0] == '\0' ? job->every_ms : job->grace_ms;
+	int64_t slack_ms = job->schedule[0] == '\0' ? job->every_ms : job->grace_ms;
 
 	if (job->every_ms == 0)
 		return JOB_NONE;
@@ -229,10 +218,8 @@ job_get_state(const struct job *job, int64_t now_ms)
 		return JOB_OVERDUE;
 	if (is_running(job))
 		return JOB_RUNNING;
-	return job->attempts > 0 || !job->succeeded ||
-		job_has_failed_last(job) ?
-	    JOB_FAILED :
-	    JOB_OK;
+	return job->attempts > 0 || !job->succeeded || job_has_failed_last(job) ? JOB_FAILED :
+										  JOB_OK;
 }
 
 const char *

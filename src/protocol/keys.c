@@ -37,8 +37,7 @@ find_field(struct keys *keys, enum key key)
 const char *
 keys_get(const struct keys *keys, enum key key)
 {
-	char *const *field =
-	    (const void *)((const char *)keys + rows[key].offset);
+	char *const *field = (const void *)((const char *)keys + rows[key].offset);
 
 	return *field;
 }
@@ -74,9 +73,7 @@ make_key(const char *kind, const char *lock)
 {
 	struct buf key = { 0 };
 
-	buf_printf(&key,
-	    keys_has_hash_tag(lock) ? "rlock:%s=%s" : "rlock:%s:{%s}", kind,
-	    lock);
+	buf_printf(&key, keys_has_hash_tag(lock) ? "rlock:%s=%s" : "rlock:%s:{%s}", kind, lock);
 	return take_string(&key);
 }
 
@@ -91,8 +88,7 @@ keys_init(struct keys *keys, const char *prefix, const char *key)
 	if ((keys->lock = take_string(&name)) == NULL)
 		return -1;
 	for (i = KEY_QUEUE; i < KEY_COUNT; i++)
-		if ((*find_field(keys, i) =
-			    make_key(rows[i].kind, keys->lock)) == NULL) {
+		if ((*find_field(keys, i) = make_key(rows[i].kind, keys->lock)) == NULL) {
 			keys_destroy(keys);
 			return -1;
 		}
@@ -104,8 +100,7 @@ keys_find_lock_name(const char *name, const char *kind, size_t *len)
 {
 	size_t skip = strlen("rlock:") + strlen(kind);
 
-	if (strncmp(name, "rlock:", 6) != 0 ||
-	    strncmp(name + 6, kind, strlen(kind)) != 0)
+	if (strncmp(name, "rlock:", 6) != 0 || strncmp(name + 6, kind, strlen(kind)) != 0)
 		return NULL;
 	name += skip;
 	*len = strlen(name);
@@ -113,8 +108,7 @@ keys_find_lock_name(const char *name, const char *kind, size_t *len)
 		(*len)--;
 		return name + 1;
 	}
-	if (*len < 3 || name[0] != ':' || name[1] != '{' ||
-	    name[*len - 1] != '}')
+	if (*len < 3 || name[0] != ':' || name[1] != '{' || name[*len - 1] != '}')
 		return NULL;
 	*len -= 3;
 	return name + 2;
@@ -131,8 +125,7 @@ compute_crc16(const void *data, size_t len)
 	for (; len > 0; len--, p++) {
 		crc ^= (unsigned int)*p << 8;
 		for (bit = 0; bit < 8; bit++)
-			crc =
-			    (crc & 0x8000) != 0 ? crc << 1 ^ 0x1021 : crc << 1;
+			crc = (crc & 0x8000) != 0 ? crc << 1 ^ 0x1021 : crc << 1;
 		crc &= 0xffff;
 	}
 	return (uint16_t)crc;

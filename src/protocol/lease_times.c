@@ -25,11 +25,10 @@ lease_times_compute(int64_t sent_at, int64_t ttl_ms, int64_t kill_after_ms)
 }
 
 struct lease_times
-lease_times_for_run(const struct config *cfg, bool expires, int64_t sent_at,
-    int64_t lease_ms)
+lease_times_for_run(const struct config *cfg, bool expires, int64_t sent_at, int64_t lease_ms)
 {
-	struct lease_times lease = lease_times_compute(sent_at,
-	    MAX(lease_ms, cfg->ttl_ms), config_kill_delay_ms(cfg));
+	struct lease_times lease =
+	    lease_times_compute(sent_at, MAX(lease_ms, cfg->ttl_ms), config_kill_delay_ms(cfg));
 
 	lease.renew_at = sent_at + cfg->ttl_ms / 3;
 	if (!expires)
@@ -42,8 +41,7 @@ lease_times_for_run(const struct config *cfg, bool expires, int64_t sent_at,
 int64_t
 lease_times_hold_back_ms(const struct config *cfg)
 {
-	return MIN(LEASE_RETRY_MAX_MS + cfg->connect_timeout_ms +
-		CONFIG_KILL_AFTER_MS,
+	return MIN(LEASE_RETRY_MAX_MS + cfg->connect_timeout_ms + CONFIG_KILL_AFTER_MS,
 	    LEASE_HOLD_BACK_MAX_MS);
 }
 
@@ -60,15 +58,13 @@ lease_times_hold_back_until_renewal_ms(int64_t left_ms)
 static int64_t
 outage_covered_ms(const struct config *cfg, int64_t ttl_ms)
 {
-	struct lease_times lease =
-	    lease_times_compute(0, ttl_ms, config_kill_delay_ms(cfg));
+	struct lease_times lease = lease_times_compute(0, ttl_ms, config_kill_delay_ms(cfg));
 
 	return lease.stop_at - lease.renew_at;
 }
 
 int64_t
-lease_times_ttl_for_failover_ms(const struct config *cfg, int64_t ttl_ms,
-    int64_t detect_ms)
+lease_times_ttl_for_failover_ms(const struct config *cfg, int64_t ttl_ms, int64_t detect_ms)
 {
 	int64_t outage_ms = detect_ms + FAILOVER_MS;
 	int64_t enough_ms = outage_ms / 2 * 3 / TTL_STEP_MS * TTL_STEP_MS;
@@ -106,10 +102,7 @@ lease_times_vote_timeout_ms(int64_t ttl_ms)
 }
 
 int64_t
-lease_times_release_deadline(int64_t now, int64_t expires_at,
-    int64_t timeout_ms)
+lease_times_release_deadline(int64_t now, int64_t expires_at, int64_t timeout_ms)
 {
-	return now +
-	    (now >= expires_at ? timeout_ms :
-				 MIN(timeout_ms, expires_at - now));
+	return now + (now >= expires_at ? timeout_ms : MIN(timeout_ms, expires_at - now));
 }

@@ -32,8 +32,8 @@ copy_valid_tokens(const char *text)
 }
 
 int
-lock_init_without_token(struct lock *lock, const struct config *cfg,
-    const char *key, const char *outer_tokens, struct fault *fault)
+lock_init_without_token(struct lock *lock, const struct config *cfg, const char *key,
+    const char *outer_tokens, struct fault *fault)
 {
 	memset(lock, 0, sizeof(*lock));
 	if (keys_init(&lock->spec.keys, cfg->prefix, key) == -1 ||
@@ -112,11 +112,10 @@ bool
 lock_has_one_holder(const struct lock *lock)
 {
 	/* All tokens of a lock have the same first eight digits, so this finds any outer run. */
-	return (lock->spec.kind.mode == MODE_EXCLUSIVE ||
-		   lock->spec.kind.slots == 1) &&
+	return (lock->spec.kind.mode == MODE_EXCLUSIVE || lock->spec.kind.slots == 1) &&
 	    !lock->spec.borrowed &&
-	    memmem(lock->outer_tokens, strlen(lock->outer_tokens),
-		lock->grant.token, strlen(TOKEN_PREFIX) + 8) == NULL;
+	    memmem(lock->outer_tokens, strlen(lock->outer_tokens), lock->grant.token,
+		strlen(TOKEN_PREFIX) + 8) == NULL;
 }
 
 bool

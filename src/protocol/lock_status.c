@@ -17,8 +17,8 @@
 /* What a value in the reply of status.lua has to be. */
 enum form {
 	FORM_TEXT,
-	FORM_NUMBER, /* not negative */
-	FORM_SLOT,   /* a number, or -1 for none */
+	FORM_NUMBER,	/* not negative */
+	FORM_SLOT,	/* a number, or -1 for none */
 	FORM_TIME_LEFT, /* in ms; -1 if the key never expires, -2 if it does not exist */
 	FORM_LIST,
 	FORM_TEXT_OR_NUMBER
@@ -38,8 +38,7 @@ lock_status_set_mode(struct lock_status *s, const char *kind)
 	else if (strcmp(kind, "odd") == 0)
 		s->mode = LOCK_STATUS_FOREIGN;
 	else if (kind[0] == 'j' &&
-	    (slots = parse_digits(kind + 1, strlen(kind + 1), 1, SLOTS_MAX)) !=
-		-1) {
+	    (slots = parse_digits(kind + 1, strlen(kind + 1), 1, SLOTS_MAX)) != -1) {
 		s->mode = LOCK_STATUS_SLOTS;
 		s->slots = (int)slots;
 	} else
@@ -101,20 +100,17 @@ is_status_reply(const struct reply *r)
 		FORM_LIST,	     /* 10: the job of --every */
 		FORM_LIST,	     /* 11: the runs of --history */
 		FORM_NUMBER,	     /* 12: how long the lock is held back */
-		FORM_NUMBER, /* 13: whether the holder uses --on-lost retake */
-		FORM_LIST,   /* 14: the steps */
+		FORM_NUMBER,	     /* 13: whether the holder uses --on-lost retake */
+		FORM_LIST,	     /* 14: the steps */
 	};
 	/* A holder has a token, a time until its lease expires, and a slot. */
-	static const enum form holder[] = { FORM_TEXT, FORM_TIME_LEFT,
-		FORM_SLOT };
+	static const enum form holder[] = { FORM_TEXT, FORM_TIME_LEFT, FORM_SLOT };
 	/* A waiter has the kind of lock that it wants, the length of its lease, a token, and
 	 * whether it is subscribed to the Pub/Sub channel on which the server notifies it. */
-	static const enum form waiter[] = { FORM_TEXT, FORM_NUMBER, FORM_TEXT,
-		FORM_NUMBER };
+	static const enum form waiter[] = { FORM_TEXT, FORM_NUMBER, FORM_TEXT, FORM_NUMBER };
 	/* A run has a text that describes it, and the time at which it got the lock. */
 	static const enum form run[] = { FORM_TEXT, FORM_NUMBER };
-	return reply_count(r) == VALUES_PER_STATUS &&
-	    is_list_of(r, status, VALUES_PER_STATUS) &&
+	return reply_count(r) == VALUES_PER_STATUS && is_list_of(r, status, VALUES_PER_STATUS) &&
 	    is_list_of(reply_at(r, 3), holder, VALUES_PER_HOLDER) &&
 	    is_list_of(reply_at(r, 5), waiter, VALUES_PER_WAITER) &&
 	    is_list_of(reply_at(r, 11), run, 2);
@@ -125,8 +121,7 @@ lock_status_init(struct lock_status *s)
 {
 	memset(s, 0, sizeof(*s));
 	strcpy(s->type, "none");
-	s->left_ms = s->once_marker_left_ms = s->fence =
-	    s->job.running_since_ms = -1;
+	s->left_ms = s->once_marker_left_ms = s->fence = s->job.running_since_ms = -1;
 }
 
 void
@@ -144,8 +139,7 @@ lock_status_destroy(struct lock_status *s)
 }
 
 int
-lock_status_add_holder(struct lock_status *s, const char *token,
-    int64_t left_ms, int64_t slot)
+lock_status_add_holder(struct lock_status *s, const char *token, int64_t left_ms, int64_t slot)
 {
 	struct lock_status_holder *more =
 	    realloc(s->holders, (s->holder_count + 1) * sizeof(*more));
@@ -163,31 +157,26 @@ lock_status_add_holder(struct lock_status *s, const char *token,
 }
 
 int
-lock_status_add_waiter(struct lock_status *s, const char *token,
-    struct lock_kind kind, enum presence presence)
+lock_status_add_waiter(struct lock_status *s, const char *token, struct lock_kind kind,
+    enum presence presence)
 {
 	struct lock_status_waiter *more;
 
 	if (s->waiting++ >= WAITERS_SHOWN)
 		return 0;
-	if ((more = realloc(s->waiters,
-		 (s->waiter_count + 1) * sizeof(*more))) == NULL)
+	if ((more = realloc(s->waiters, (s->waiter_count + 1) * sizeof(*more))) == NULL)
 		return -1;
 	s->waiters = more;
 	more += s->waiter_count++;
-	*more = (struct lock_status_waiter) {
-		.kind = kind, .listens = true, .presence = presence
-	};
+	*more = (struct lock_status_waiter) { .kind = kind, .listens = true, .presence = presence };
 	snprintf(more->token, sizeof(more->token), "%s", token);
 	return 0;
 }
 
 void
-lock_status_set_once_marker(struct lock_status *s, const char *marker,
-    int64_t left_ms)
+lock_status_set_once_marker(struct lock_status *s, const char *marker, int64_t left_ms)
 {
-	s->done =
-	    marker[0] != '\0' && once_marker_parse(&s->marker, marker) == 0;
+	s->done = marker[0] != '\0' && once_marker_parse(&s->marker, marker) == 0;
 	s->once_marker_left_ms = left_ms;
 }
 
@@ -202,8 +191,7 @@ mark_if_foreign(struct lock_status *s)
 	if (s->mode != LOCK_STATUS_EXCLUSIVE || s->holder_count != 1)
 		return;
 	token = s->holders[0].token;
-	if (!token_is_valid(token, strlen(token)) &&
-	    !token_is_placeholder(token, strlen(token)))
+	if (!token_is_valid(token, strlen(token)) && !token_is_placeholder(token, strlen(token)))
 		s->mode = LOCK_STATUS_FOREIGN;
 }
 
@@ -215,8 +203,7 @@ read_holders(struct lock_status *s, const struct reply *list)
 
 	for (i = 0; i < reply_count(list); i += VALUES_PER_HOLDER) {
 		reply_copy_text(reply_at(list, i), token, sizeof(token));
-		if (lock_status_add_holder(s, token,
-			reply_int(reply_at(list, i + 1), -1),
+		if (lock_status_add_holder(s, token, reply_int(reply_at(list, i + 1), -1),
 			reply_int(reply_at(list, i + 2), -1)) == -1)
 			return -1;
 	}
@@ -239,8 +226,7 @@ read_steps(struct lock_status *s, const struct reply *list)
 			continue;
 		step = &s->steps[s->step_count++];
 		memcpy(step->holder_id, text, TOKEN_ID_LEN);
-		snprintf(step->token, sizeof(step->token), "%s",
-		    text + TOKEN_ID_LEN);
+		snprintf(step->token, sizeof(step->token), "%s", text + TOKEN_ID_LEN);
 	}
 	return 0;
 }
@@ -254,8 +240,7 @@ lock_status_next_step(const struct lock_status *s, const char *token,
 	if (!token_is_valid(token, strlen(token)))
 		return NULL;
 	for (; i < s->step_count; i++)
-		if (memcmp(s->steps[i].holder_id, token + strlen(TOKEN_PREFIX),
-			TOKEN_ID_LEN) == 0)
+		if (memcmp(s->steps[i].holder_id, token + strlen(TOKEN_PREFIX), TOKEN_ID_LEN) == 0)
 			return &s->steps[i];
 	return NULL;
 }
@@ -281,11 +266,9 @@ read_waiters(struct lock_status *s, const struct reply *list)
 	s->waiter_count = count;
 	for (i = 0; i < count; i++, w++) {
 		w->kind = read_kind(reply_at(list, i * VALUES_PER_WAITER));
-		reply_copy_text(reply_at(list, i * VALUES_PER_WAITER + 2),
-		    w->token, sizeof(w->token));
-		w->listens =
-		    reply_int(reply_at(list, i * VALUES_PER_WAITER + 3), 0) !=
-		    0;
+		reply_copy_text(reply_at(list, i * VALUES_PER_WAITER + 2), w->token,
+		    sizeof(w->token));
+		w->listens = reply_int(reply_at(list, i * VALUES_PER_WAITER + 3), 0) != 0;
 	}
 	return 0;
 }
@@ -328,12 +311,11 @@ read_runs_newest_first(struct lock_status *s, const struct reply *list)
 			continue; /* skip a text in an unknown format */
 		run->acquired_ms = reply_int(reply_at(list, i - 1), 0);
 		if (run->outcome[0] == '\0')
-			job_run_set_unfinished(run,
-			    lock_status_has_holder(s, run->token), s->now_ms);
+			job_run_set_unfinished(run, lock_status_has_holder(s, run->token),
+			    s->now_ms);
 		if (strcmp(run->outcome, "missed") == 0) {
 			run->wait_ms = run->run_ms = run->status = -1;
-			if (has_waiter(s, run->token) ||
-			    lock_status_has_holder(s, run->token))
+			if (has_waiter(s, run->token) || lock_status_has_holder(s, run->token))
 				strcpy(run->outcome, "waiting");
 		}
 		run++;
@@ -343,8 +325,7 @@ read_runs_newest_first(struct lock_status *s, const struct reply *list)
 }
 
 int
-lock_status_from_reply(struct lock_status *s, const struct reply *r,
-    struct fault *fault)
+lock_status_from_reply(struct lock_status *s, const struct reply *r, struct fault *fault)
 {
 	char text[TOKEN_MAX + 500];
 
@@ -357,8 +338,7 @@ lock_status_from_reply(struct lock_status *s, const struct reply *r,
 	if (!is_status_reply(r) || lock_status_set_mode(s, text) == -1)
 		return server_error_set_unexpected(fault);
 	s->now_ms = reply_int(reply_at(r, 9), 0);
-	if (read_holders(s, reply_at(r, 3)) == -1 ||
-	    read_waiters(s, reply_at(r, 5)) == -1 ||
+	if (read_holders(s, reply_at(r, 3)) == -1 || read_waiters(s, reply_at(r, 5)) == -1 ||
 	    read_runs_newest_first(s, reply_at(r, 11)) == -1 ||
 	    read_steps(s, reply_at(r, 14)) == -1)
 		return fault_set_no_memory(fault);

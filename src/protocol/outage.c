@@ -43,8 +43,7 @@ outage_note_held(struct outage *o, const struct answer *answer, int64_t now)
 {
 	if (answer->hold_back == HOLD_BACK_SUSPICION) {
 		if (o->suspicion_until == 0)
-			o->suspicion_until =
-			    now + MIN(answer->left_ms, LEASE_HOLD_BACK_MAX_MS);
+			o->suspicion_until = now + MIN(answer->left_ms, LEASE_HOLD_BACK_MAX_MS);
 		return;
 	}
 	o->risk = RISK_NONE;
@@ -79,9 +78,8 @@ outage_suspicion_ends_at(const struct outage *o, int64_t gives_up_at)
 }
 
 void
-outage_fill_acquire(const struct outage *o, const struct config *cfg,
-    const char *holder, int64_t now, int64_t gives_up_at,
-    struct acquire_args *args)
+outage_fill_acquire(const struct outage *o, const struct config *cfg, const char *holder,
+    int64_t now, int64_t gives_up_at, struct acquire_args *args)
 {
 	args->hold_back_ms = args->suspicion_ms = 0;
 	args->entry_gone = o->risk == RISK_ENTRY_GONE;
@@ -97,8 +95,7 @@ outage_fill_acquire(const struct outage *o, const struct config *cfg,
 		break;
 	case RISK_ENTRY_GONE:
 		args->hold_back_ms =
-		    lease_times_hold_back_until_renewal_ms(o->holder_left_ms >
-				GRANT_MS ?
+		    lease_times_hold_back_until_renewal_ms(o->holder_left_ms > GRANT_MS ?
 			    o->holder_left_ms :
 			    MAX(cfg->ttl_ms, GRANT_MS));
 		break;
@@ -119,8 +116,7 @@ outage_note_lease(struct outage *o)
 }
 
 void
-outage_note_holder_event(struct outage *o, enum outage_event event,
-    bool is_releasing, int64_t now)
+outage_note_holder_event(struct outage *o, enum outage_event event, bool is_releasing, int64_t now)
 {
 	if (outage_is_lost(o) && !is_releasing && event != OUTAGE_MOVED) {
 		o->hold = HOLD_GONE;
@@ -134,8 +130,7 @@ outage_note_holder_event(struct outage *o, enum outage_event event,
 	}
 	o->last_at = now;
 	if (o->contact != CONTACT_MOVED)
-		o->contact =
-		    event == OUTAGE_MOVED ? CONTACT_MOVED : CONTACT_OUTAGE;
+		o->contact = event == OUTAGE_MOVED ? CONTACT_MOVED : CONTACT_OUTAGE;
 }
 
 void
@@ -173,13 +168,13 @@ outage_ended_in_lease(const struct outage *o)
 }
 
 void
-outage_fill_release(const struct outage *o, const struct lock *lock,
-    bool has_record, int64_t now, struct release_args *args)
+outage_fill_release(const struct outage *o, const struct lock *lock, bool has_record, int64_t now,
+    struct release_args *args)
 {
-	args->after_outage = o->contact >= CONTACT_OUTAGE ||
-	    (o->last_at != 0 && now - o->last_at < AFTERMATH_MS);
-	args->has_stopped = (o->hold == HOLD_HELD || o->hold == HOLD_LOST) &&
-	    lock_has_one_holder(lock);
+	args->after_outage =
+	    o->contact >= CONTACT_OUTAGE || (o->last_at != 0 && now - o->last_at < AFTERMATH_MS);
+	args->has_stopped =
+	    (o->hold == HOLD_HELD || o->hold == HOLD_LOST) && lock_has_one_holder(lock);
 	args->records_anyway = has_record && outage_ended_in_lease(o) &&
 	    (o->contact >= CONTACT_OUTAGE || o->hold == HOLD_MAYBE_RELEASED);
 }
@@ -193,6 +188,5 @@ outage_release_shows_loss(const struct outage *o, const struct lock *lock,
 	/* It is not a loss if the server forgot the lock just as the command ended, nobody has
 	 * taken it, and the run is either recorded anyway or uses --on-lost retake. */
 	return !(verdict == VERDICT_FREE && o->contact >= CONTACT_OUTAGE &&
-	    outage_ended_in_lease(o) &&
-	    (args->records_anyway || lock->spec.retakes));
+	    outage_ended_in_lease(o) && (args->records_anyway || lock->spec.retakes));
 }

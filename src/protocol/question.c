@@ -4,8 +4,7 @@
 bool
 question_subscribes(enum lock_op op)
 {
-	return op == LOCK_ACQUIRE_OR_QUEUE || op == LOCK_ACQUIRE_QUEUED ||
-	    op == LOCK_LOOK;
+	return op == LOCK_ACQUIRE_OR_QUEUE || op == LOCK_ACQUIRE_QUEUED || op == LOCK_LOOK;
 }
 
 const struct acquire_args *

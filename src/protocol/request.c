@@ -33,9 +33,8 @@ static bool
 can_acquire_fast(const struct lock *lock, const struct acquire_args *args)
 {
 	return is_exclusive(lock) && !lock->spec.once && !lock->spec.fence &&
-	    !lock->spec.supersedes && !lock_records_runs(lock) &&
-	    lock->outer_tokens[0] == '\0' && args->hold_back_ms == 0 &&
-	    args->suspicion_ms == 0;
+	    !lock->spec.supersedes && !lock_records_runs(lock) && lock->outer_tokens[0] == '\0' &&
+	    args->hold_back_ms == 0 && args->suspicion_ms == 0;
 }
 
 /* Whether rlock may try release_fast.lua or release_shared_or_slot_fast.lua.  These short scripts
@@ -45,18 +44,16 @@ can_release_fast(const struct lock *lock, const struct release_args *args)
 {
 	return lock->grant.slot != SLOT_UNKNOWN && !lock->grant.has_waiters &&
 	    !lock->grant.has_nested_runs && !lock_records_runs(lock) &&
-	    args->end.min_hold_left_ms == 0 && args->end.once_ms == 0 &&
-	    !args->after_outage && !lock->spec.retakes && !lock->spec.borrowed;
+	    args->end.min_hold_left_ms == 0 && args->end.once_ms == 0 && !args->after_outage &&
+	    !lock->spec.retakes && !lock->spec.borrowed;
 }
 
 enum lock_op
 request_choose_op(const struct question *q)
 {
-	if (q->op == LOCK_ACQUIRE_FIRST &&
-	    !can_acquire_fast(q->lock, question_acquire_args(q)))
+	if (q->op == LOCK_ACQUIRE_FIRST && !can_acquire_fast(q->lock, question_acquire_args(q)))
 		return LOCK_ACQUIRE_NOW;
-	if (q->op == LOCK_RELEASE_HELD &&
-	    !can_release_fast(q->lock, question_release_args(q)))
+	if (q->op == LOCK_RELEASE_HELD && !can_release_fast(q->lock, question_release_args(q)))
 		return LOCK_RELEASE;
 	return q->op;
 }
@@ -134,8 +131,7 @@ put_slot(struct request *request, const struct lock *lock)
 
 /* Begin the command EVAL with this set of keys.  The lock's own key fills the gaps in the set. */
 static void
-begin_eval(struct request *request, const char *script, unsigned int set,
-    const struct lock *lock)
+begin_eval(struct request *request, const char *script, unsigned int set, const struct lock *lock)
 {
 	int i, count = KEY_COUNT;
 
@@ -148,8 +144,7 @@ begin_eval(struct request *request, const char *script, unsigned int set,
 		enum key key = (set & ONLY(i)) != 0 ? (enum key)i : KEY_LOCK;
 
 		add_arg(request,
-		    key == KEY_STOP ? request->stop_key :
-				      keys_get(&lock->spec.keys, key));
+		    key == KEY_STOP ? request->stop_key : keys_get(&lock->spec.keys, key));
 	}
 }
 
@@ -158,9 +153,8 @@ add_queue_entry_arg(struct request *request, const struct lock *lock)
 {
 	char kind[KIND_TEXT_MAX];
 
-	add_formatted_arg(request, "%s:%" PRId64 ":%d:%s",
-	    kind_format(lock->spec.kind, kind), lock->spec.ttl_ms,
-	    lock->spec.once ? 1 : 0, lock->grant.token);
+	add_formatted_arg(request, "%s:%" PRId64 ":%d:%s", kind_format(lock->spec.kind, kind),
+	    lock->spec.ttl_ms, lock->spec.once ? 1 : 0, lock->grant.token);
 }
 
 static void
@@ -173,8 +167,8 @@ put_queue_entry(struct request *request, const struct lock *lock)
 /* Begin an EVAL of a script that uses the queue: job_script with --every or --history, otherwise
  * `script`. */
 static void
-begin_eval_with_queue_entry(struct request *request, const char *script,
-    const char *job_script, const struct lock *lock)
+begin_eval_with_queue_entry(struct request *request, const char *script, const char *job_script,
+    const struct lock *lock)
 {
 	if (lock_records_runs(lock))
 		begin_eval(request, job_script, JOB_KEYS, lock);
@@ -186,8 +180,7 @@ begin_eval_with_queue_entry(struct request *request, const char *script,
 
 /* Add the arguments that all scripts for --every and --history have. */
 static void
-put_job_options(struct request *request, const struct lock *lock,
-    int64_t asking_ms)
+put_job_options(struct request *request, const struct lock *lock, int64_t asking_ms)
 {
 	const struct job_options *job = &lock->spec.job;
 	const struct start_time *start = job->start;
@@ -224,11 +217,9 @@ put_job_options(struct request *request, const struct lock *lock,
 
 /* If the key's name is too long, it stays empty, so the holder never finds a request to stop. */
 static void
-set_stop_key(struct request *request, const struct lock *lock,
-    const char *token)
+set_stop_key(struct request *request, const struct lock *lock, const char *token)
 {
-	if (snprintf(request->stop_key, STOP_KEY_MAX, "%s:%.32s",
-		lock->spec.keys.stop,
+	if (snprintf(request->stop_key, STOP_KEY_MAX, "%s:%.32s", lock->spec.keys.stop,
 		token + strlen(TOKEN_PREFIX)) >= STOP_KEY_MAX)
 		request->stop_key[0] = '\0';
 }
@@ -241,8 +232,7 @@ fill_acquire(const struct question *q, struct request *request)
 	const struct acquire_args *args = question_acquire_args(q);
 	const struct lock *lock = q->lock;
 
-	begin_eval_with_queue_entry(request, script_acquire, script_acquire_job,
-	    lock);
+	begin_eval_with_queue_entry(request, script_acquire, script_acquire_job, lock);
 	put_flag(request, "waits", q->op != LOCK_ACQUIRE_NOW);
 	put_flag(request, "was_queued", q->op == LOCK_ACQUIRE_QUEUED);
 	put_number(request, "ticket", lock->grant.ticket);
@@ -277,9 +267,7 @@ choose_renew_script(const struct lock *lock, unsigned int keys)
 		return script_renew_token;
 	if (lock->spec.retakes)
 		return script_renew_for_retake;
-	return keys == ONLY(KEY_LOCK) && is_exclusive(lock) ?
-	    script_renew_fast :
-	    script_renew;
+	return keys == ONLY(KEY_LOCK) && is_exclusive(lock) ? script_renew_fast : script_renew;
 }
 
 /* `leaves` is for the last renewal of a borrowed lock. */
@@ -353,23 +341,20 @@ fill_release_fast(const struct lock *lock, struct request *request)
 
 	kind_format(lock->spec.kind, kind);
 	if (is_exclusive(lock)) {
-		begin_eval(request,
-		    unanswered ? script_release_fast : script_hand_over,
+		begin_eval(request, unanswered ? script_release_fast : script_hand_over,
 		    UP_TO(unanswered ? KEY_NESTED : KEY_OUTAGE), lock);
 		add_arg(request, lock->grant.token);
 		return;
 	}
 	begin_eval(request,
-	    unanswered ? script_release_shared_or_slot_fast :
-			 script_hand_over_shared_or_slot,
+	    unanswered ? script_release_shared_or_slot_fast : script_hand_over_shared_or_slot,
 	    UP_TO(unanswered ? KEY_QUEUE : KEY_OUTAGE), lock);
 	if (lock->spec.kind.mode == MODE_SHARED) {
 		add_formatted_arg(request, "%s:%s", kind, lock->grant.token);
 		add_arg(request, "");
 		return;
 	}
-	add_formatted_arg(request, "%s:%d:%s", kind, lock->grant.slot,
-	    lock->grant.token);
+	add_formatted_arg(request, "%s:%d:%s", kind, lock->grant.slot, lock->grant.token);
 	add_formatted_arg(request, "%s:%d:", kind, lock->grant.slot);
 }
 
@@ -396,8 +381,7 @@ fill_release(const struct question *q, struct request *request)
 	const struct release_args *args = question_release_args(q);
 	const struct lock *lock = q->lock;
 
-	begin_eval_with_queue_entry(request, script_release, script_release_job,
-	    lock);
+	begin_eval_with_queue_entry(request, script_release, script_release_job, lock);
 	put_number(request, "min_hold", args->end.min_hold_left_ms);
 	put_number(request, "once", args->end.once_ms);
 	put_number(request, "ran", args->end.run_ms);
@@ -427,12 +411,11 @@ request_fill(const struct question *q, struct request *request)
 	clear(request);
 	request->subscribe = question_subscribes(q->op);
 	if (request->subscribe)
-		snprintf(request->channel, sizeof(request->channel),
-		    "rlock:%.32s", lock->grant.token + strlen(TOKEN_PREFIX));
+		snprintf(request->channel, sizeof(request->channel), "rlock:%.32s",
+		    lock->grant.token + strlen(TOKEN_PREFIX));
 	switch (q->op) {
 	case LOCK_ACQUIRE_FIRST:
-		begin_eval(request, script_acquire_fast, UP_TO(KEY_OUTAGE),
-		    lock);
+		begin_eval(request, script_acquire_fast, UP_TO(KEY_OUTAGE), lock);
 		add_arg(request, lock->grant.token);
 		add_number_arg(request, lock->spec.ttl_ms);
 		break;

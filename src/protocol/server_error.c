@@ -134,8 +134,8 @@ server_error_explain(const char *error, struct fault *fault)
 	const char *end = strstr(error, ", with args beginning with");
 	int len = end == NULL ? 160 : (int)(end - error);
 
-	fault_set_advised(fault, row->code, row->hint,
-	    "the server says \"%.*s\"", len < 160 ? len : 160, error);
+	fault_set_advised(fault, row->code, row->hint, "the server says \"%.*s\"",
+	    len < 160 ? len : 160, error);
 	return row->code;
 }
 
@@ -148,6 +148,6 @@ server_error_remedy(const char *error)
 int
 server_error_set_unexpected(struct fault *fault)
 {
-	return fault_set_advised(fault, FAULT_UNFIT,
-	    "is it Redis 5.0 or later?", "unexpected answer from the server");
+	return fault_set_advised(fault, FAULT_UNFIT, "is it Redis 5.0 or later?",
+	    "unexpected answer from the server");
 }

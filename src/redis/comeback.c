@@ -44,8 +44,7 @@ comeback_on_reply(void *arg, struct reply **reply, const char *host)
 	const char *error = reply_error(*reply);
 
 	(void)host;
-	if (error != NULL &&
-	    fault_is_transient(server_error_explain(error, NULL))) {
+	if (error != NULL && fault_is_transient(server_error_explain(error, NULL))) {
 		probe_after(c, PAUSE_MIN_MS);
 		return;
 	}
@@ -57,9 +56,8 @@ comeback_on_reply(void *arg, struct reply **reply, const char *host)
 void
 comeback_watch(struct comeback *c, struct lock *lock)
 {
-	static const struct backend_handlers handlers = {
-		.reply = comeback_on_reply, .failed = comeback_on_failed
-	};
+	static const struct backend_handlers handlers = { .reply = comeback_on_reply,
+		.failed = comeback_on_failed };
 
 	if (c->server != NULL)
 		return;

@@ -89,9 +89,8 @@ sendable(const struct conn *c)
 static void
 expect_reply(struct conn *c, enum expect_kind kind, uint32_t tag)
 {
-	c->expected[(c->head + c->count++) % EXPECTED_MAX] = (struct expect) {
-		.kind = kind, .tag = tag, .sent_at = system_now()
-	};
+	c->expected[(c->head + c->count++) % EXPECTED_MAX] =
+	    (struct expect) { .kind = kind, .tag = tag, .sent_at = system_now() };
 }
 
 static void
@@ -125,8 +124,7 @@ close_and_report_fault(struct conn *c, const struct fault *why)
 		return;
 	/* An error that rlock cannot place need not be why the connection broke. */
 	if (c->possible_close_reason[0] != '\0' &&
-	    server_error_explain(c->possible_close_reason, &fault) ==
-		FAULT_UNFIT)
+	    server_error_explain(c->possible_close_reason, &fault) == FAULT_UNFIT)
 		fault.retry = RETRY_LATER;
 	socket_close(c->socket);
 	c->socket = NULL;
@@ -142,8 +140,7 @@ close_and_report_errno(struct conn *c, int error)
 		fault = *socket_tls_fault(c->socket);
 	else
 		fault_set(&fault, FAULT_UNAVAILABLE, error,
-		    error == 0 ? "the server closed the connection" :
-				 "the connection was lost");
+		    error == 0 ? "the server closed the connection" : "the connection was lost");
 	close_and_report_fault(c, &fault);
 }
 
@@ -189,8 +186,8 @@ check_login_reply(struct conn *c, enum login_step step, const struct reply *r)
 	if (step == LOGIN_AUTH && c->user_accepted)
 		return;
 	if (login_may_explain_close(step, r))
-		snprintf(c->possible_close_reason,
-		    sizeof(c->possible_close_reason), "%s", reply_error(r));
+		snprintf(c->possible_close_reason, sizeof(c->possible_close_reason), "%s",
+		    reply_error(r));
 	if (c->login_failed || login_check_reply(step, r, &fault) == 0)
 		return;
 	if (step == LOGIN_AUTH && fault.code == FAULT_REFUSED) {
@@ -218,8 +215,7 @@ rules_out_subscribing(enum expect_kind command, const char *error)
 }
 
 static void
-deliver_exec_reply(struct conn *c, const struct expect *e,
-    const struct reply *r)
+deliver_exec_reply(struct conn *c, const struct expect *e, const struct reply *r)
 {
 	const struct reply *answer = reply_count(r) > 0 ? reply_at(r, 0) : r;
 	const char *subscribe_error = reply_error(reply_at(r, 1));
@@ -236,8 +232,7 @@ deliver_exec_reply(struct conn *c, const struct expect *e,
 		subscribe_error = reply_error(answer);
 		answer = NULL;
 	}
-	c->handlers->answer(c->arg, c, e->tag, e->sent_at, answer,
-	    subscribe_error);
+	c->handlers->answer(c->arg, c, e->tag, e->sent_at, answer, subscribe_error);
 	resp_free_reply(c->refused);
 	c->refused = NULL;
 }
@@ -245,12 +240,10 @@ deliver_exec_reply(struct conn *c, const struct expect *e,
 /* If the server refuses UNSUBSCRIBE, it also refuses the script that follows, since a subscriber
  * cannot run scripts.  Pass the error of UNSUBSCRIBE to the handler then: it names the cause. */
 static void
-deliver_plain_reply(struct conn *c, const struct expect *e,
-    const struct reply *r)
+deliver_plain_reply(struct conn *c, const struct expect *e, const struct reply *r)
 {
 	c->handlers->answer(c->arg, c, e->tag, e->sent_at,
-	    c->refused != NULL && reply_error(r) != NULL ? c->refused : r,
-	    NULL);
+	    c->refused != NULL && reply_error(r) != NULL ? c->refused : r, NULL);
 	resp_free_reply(c->refused);
 	c->refused = NULL;
 }
@@ -271,8 +264,7 @@ dispatch_reply(struct conn *c, const struct reply *r)
 		/* No request waits for a reply.  So this error probably says why the server
 		   is going to close the connection. */
 		if (reply_error(r) != NULL)
-			snprintf(c->possible_close_reason,
-			    sizeof(c->possible_close_reason), "%s",
+			snprintf(c->possible_close_reason, sizeof(c->possible_close_reason), "%s",
 			    reply_error(r));
 		return;
 	}
@@ -285,8 +277,7 @@ dispatch_reply(struct conn *c, const struct reply *r)
 	case EXPECT_LOGIN:
 		check_login_reply(c, (enum login_step)e.tag, r);
 		if (c->count == 0 || c->expected[c->head].kind != EXPECT_LOGIN)
-			c->handlers->login(c->arg, c,
-			    c->login_failed ? &c->login_fault : NULL);
+			c->handlers->login(c->arg, c, c->login_failed ? &c->login_fault : NULL);
 		break;
 	case EXPECT_UNSUBSCRIBE:
 	case EXPECT_MULTI:
@@ -299,8 +290,8 @@ dispatch_reply(struct conn *c, const struct reply *r)
 		 * Correct the flag if only the reply to EXEC is pending.  If more replies are
 		 * pending, the flag already describes a later request. */
 		if (e.kind == EXPECT_SUBSCRIBE && c->count == 1)
-			c->subscribed = c->refused != NULL &&
-			    c->refused_command == EXPECT_UNSUBSCRIBE;
+			c->subscribed =
+			    c->refused != NULL && c->refused_command == EXPECT_UNSUBSCRIBE;
 		if (c->refused == NULL) {
 			c->refused = c->reply;
 			c->refused_command = e.kind;
@@ -344,8 +335,7 @@ receive_and_dispatch(struct conn *c)
 		/* Let timers and signals have their turn.  Bytes that TLS has
 		 * buffered would not wake the loop up again. */
 		if (chunks++ == CHUNKS_PER_TURN) {
-			loop_timer_set(c->loop, &c->read_timer,
-			    system_now_plus(1));
+			loop_timer_set(c->loop, &c->read_timer, system_now_plus(1));
 			return;
 		}
 		n = socket_recv(c->socket, chunk, sizeof(chunk));
@@ -409,22 +399,21 @@ append_login(struct conn *c, const struct conn_plan *plan)
 	enum login_step steps[LOGIN_STEPS_MAX];
 	int i, count;
 
-	count = login_append_commands(&c->out, plan->endpoint, plan->name,
-	    plan->must_be_primary, steps, &c->may_send);
+	count = login_append_commands(&c->out, plan->endpoint, plan->name, plan->must_be_primary,
+	    steps, &c->may_send);
 	c->password = plan->endpoint->password;
-	c->plus_in_password = plan->endpoint->plus_in_password &&
-	    plan->endpoint->password_file == NULL;
+	c->plus_in_password =
+	    plan->endpoint->plus_in_password && plan->endpoint->password_file == NULL;
 	for (i = 0; i < count; i++)
 		expect_reply(c, EXPECT_LOGIN, steps[i]);
 }
 
 struct conn *
-conn_open(struct loop *loop, const struct conn_plan *plan,
-    const struct conn_handlers *handlers, void *arg, struct fault *fault)
+conn_open(struct loop *loop, const struct conn_plan *plan, const struct conn_handlers *handlers,
+    void *arg, struct fault *fault)
 {
-	static const struct socket_handlers socket_handlers = {
-		.ready = conn_on_socket_ready, .failed = conn_on_socket_failed
-	};
+	static const struct socket_handlers socket_handlers = { .ready = conn_on_socket_ready,
+		.failed = conn_on_socket_failed };
 	struct conn *c = calloc(1, sizeof(*c));
 
 	if (c == NULL || (c->resp = resp_new_parser()) == NULL) {
@@ -437,8 +426,8 @@ conn_open(struct loop *loop, const struct conn_plan *plan,
 	append_login(c, plan);
 	c->handlers = handlers;
 	c->arg = arg;
-	c->socket = socket_open(loop, plan->endpoint, plan->tls, plan->known,
-	    &socket_handlers, c, fault);
+	c->socket =
+	    socket_open(loop, plan->endpoint, plan->tls, plan->known, &socket_handlers, c, fault);
 	if (c->socket != NULL)
 		return c;
 	conn_close(c);
@@ -448,8 +437,7 @@ conn_open(struct loop *loop, const struct conn_plan *plan,
 static void
 append_request(struct conn *c, const struct request *request, uint32_t tag)
 {
-	static const char *const multi[] = { "MULTI" },
-				 *const exec[] = { "EXEC" },
+	static const char *const multi[] = { "MULTI" }, *const exec[] = { "EXEC" },
 				 *const unsubscribe[] = { "UNSUBSCRIBE" };
 	const char *const subscribe[] = { "SUBSCRIBE", request->channel };
 
@@ -479,8 +467,7 @@ append_request(struct conn *c, const struct request *request, uint32_t tag)
 int
 conn_send(struct conn *c, const struct request *request, uint32_t tag)
 {
-	if (c->socket == NULL || request->too_long ||
-	    c->count + 6 > EXPECTED_MAX)
+	if (c->socket == NULL || request->too_long || c->count + 6 > EXPECTED_MAX)
 		return -1;
 	append_request(c, request, tag);
 	if (c->out.failed)
@@ -530,7 +517,6 @@ conn_timeout_reason(const struct conn *c)
 {
 	if (c != NULL && c->has_sent)
 		return "no answer in time";
-	return c == NULL || c->socket == NULL ?
-	    "could not connect in time" :
-	    socket_connect_timeout_reason(c->socket);
+	return c == NULL || c->socket == NULL ? "could not connect in time" :
+						socket_connect_timeout_reason(c->socket);
 }

@@ -110,16 +110,14 @@ give_up_host(struct asked_host *a, const struct fault *why)
 	 * password" from another host. */
 	if (why->code != FAULT_UNAVAILABLE || d->fault.code == FAULT_NONE ||
 	    d->fault.code == FAULT_UNAVAILABLE)
-		fault_set_advised(&d->fault, why->code, why->advice,
-		    "server %.100s:%d: %.260s", a->endpoint.host,
-		    a->endpoint.port, why->cause);
+		fault_set_advised(&d->fault, why->code, why->advice, "server %.100s:%d: %.260s",
+		    a->endpoint.host, a->endpoint.port, why->cause);
 	ask_next_host_soon(d);
 }
 
 int
-discovery_read_address(const struct reply *host_reply,
-    const struct reply *port_reply, const char *asked_host,
-    char host[DISCOVERY_HOST_MAX], int *port)
+discovery_read_address(const struct reply *host_reply, const struct reply *port_reply,
+    const char *asked_host, char host[DISCOVERY_HOST_MAX], int *port)
 {
 	size_t len;
 	const char *text = reply_text(host_reply, &len);
@@ -129,8 +127,7 @@ discovery_read_address(const struct reply *host_reply,
 		text = asked_host;
 		len = strlen(text);
 	}
-	if (len == 0 || len >= DISCOVERY_HOST_MAX || number < 1 ||
-	    number > 65535)
+	if (len == 0 || len >= DISCOVERY_HOST_MAX || number < 1 || number > 65535)
 		return -1;
 	snprintf(host, DISCOVERY_HOST_MAX, "%.*s", (int)len, text);
 	*port = (int)number;
@@ -138,17 +135,16 @@ discovery_read_address(const struct reply *host_reply,
 }
 
 int
-discovery_read_cluster_server(const struct reply *server,
-    const char *asked_host, char host[DISCOVERY_HOST_MAX], int *port)
+discovery_read_cluster_server(const struct reply *server, const char *asked_host,
+    char host[DISCOVERY_HOST_MAX], int *port)
 {
-	if (discovery_read_address(reply_at(server, 0), reply_at(server, 1),
-		asked_host, host, port) == -1)
+	if (discovery_read_address(reply_at(server, 0), reply_at(server, 1), asked_host, host,
+		port) == -1)
 		return -1;
 	if (strcmp(host, "?") != 0)
 		return 0;
 	/* The cluster announces names, and this server has none. */
-	return discovery_read_address(reply_value_by_name(reply_at(server, 3),
-					  "ip"),
+	return discovery_read_address(reply_value_by_name(reply_at(server, 3), "ip"),
 	    reply_at(server, 1), NULL, host, port);
 }
 
@@ -214,8 +210,8 @@ remember_cluster_servers(const struct asked_host *a, const struct reply *slots)
 	for (i = 0; i < reply_count(slots); i++) {
 		range = reply_at(slots, i);
 		for (k = 2; k < reply_count(range); k++)
-			if (discovery_read_cluster_server(reply_at(range, k),
-				a->endpoint.host, host, &port) == 0)
+			if (discovery_read_cluster_server(reply_at(range, k), a->endpoint.host,
+				host, &port) == 0)
 				remember_host(a->discovery, host, port);
 	}
 }
@@ -245,8 +241,7 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 	if (reply_count(found) == 0)
 		fault_set(&fault, FAULT_UNAVAILABLE, 0,
 		    "no server is responsible for the hash slot of this lock");
-	else if (discovery_read_cluster_server(found, a->endpoint.host, host,
-		     &port) == -1)
+	else if (discovery_read_cluster_server(found, a->endpoint.host, host, &port) == -1)
 		fault_set(&fault, FAULT_SETUP, 0,
 		    "did not return a valid address for the lock's server");
 	else {
@@ -277,8 +272,7 @@ discovery_on_timeout(void *arg)
 	struct asked_host *a = arg;
 	struct fault fault;
 
-	fault_set(&fault, FAULT_UNAVAILABLE, 0, "%s",
-	    conn_timeout_reason(a->conn));
+	fault_set(&fault, FAULT_UNAVAILABLE, 0, "%s", conn_timeout_reason(a->conn));
 	give_up_host(a, &fault);
 }
 
@@ -287,17 +281,14 @@ discovery_on_timeout(void *arg)
 static int
 ask_host(struct discovery *d, struct asked_host *a, int i)
 {
-	static const struct conn_handlers handlers = { .answer =
-							   discovery_on_answer,
+	static const struct conn_handlers handlers = { .answer = discovery_on_answer,
 		.login = discovery_on_login,
 		.failed = discovery_on_conn_failed };
 	const struct endpoint *e = d->url;
-	const struct endpoint_host *host = i < e->host_count ?
-	    &e->hosts[i] :
-	    &d->more_hosts->at[i - e->host_count];
+	const struct endpoint_host *host =
+	    i < e->host_count ? &e->hosts[i] : &d->more_hosts->at[i - e->host_count];
 	struct conn_plan plan = { .tls = d->tls, .name = d->conn_name };
-	static const struct request slots = { .argc = 2,
-		.argv = { "CLUSTER", "SLOTS" } };
+	static const struct request slots = { .argc = 2, .argv = { "CLUSTER", "SLOTS" } };
 
 	a->discovery = d;
 	a->endpoint = *e;
@@ -317,8 +308,7 @@ ask_host(struct discovery *d, struct asked_host *a, int i)
 		return fault_set_no_memory(&d->fault);
 	}
 	d->hosts_pending++;
-	loop_timer_set(d->loop, &a->timeout_timer,
-	    system_now_plus(d->limit_ms));
+	loop_timer_set(d->loop, &a->timeout_timer, system_now_plus(d->limit_ms));
 	return 0;
 }
 
@@ -332,8 +322,7 @@ discovery_ask_next_or_give_up(void *arg)
 
 		if (ask_host(d, &d->asked_hosts[i], i) == -1)
 			continue;
-		loop_timer_set(d->loop, &d->next_host_timer,
-		    system_now_plus(NEXT_HOST_MS));
+		loop_timer_set(d->loop, &d->next_host_timer, system_now_plus(NEXT_HOST_MS));
 		return;
 	}
 	if (d->hosts_pending == 0)
@@ -341,9 +330,8 @@ discovery_ask_next_or_give_up(void *arg)
 }
 
 struct discovery *
-discovery_start(struct loop *loop, const struct endpoint *url,
-    struct discovery_hosts *more_hosts, const char *key,
-    const struct tls_options *tls, const char *conn_name, int64_t limit_ms,
+discovery_start(struct loop *loop, const struct endpoint *url, struct discovery_hosts *more_hosts,
+    const char *key, const struct tls_options *tls, const char *conn_name, int64_t limit_ms,
     discovery_fn fn, void *arg, struct fault *fault)
 {
 	struct discovery *d = calloc(1, sizeof(*d));

@@ -55,8 +55,7 @@ struct locator {
 static bool
 is_target(const struct locator *l, const char *host, int port)
 {
-	return l->target != NULL && l->target->port == port &&
-	    strcmp(l->target->host, host) == 0;
+	return l->target != NULL && l->target->port == port && strcmp(l->target->host, host) == 0;
 }
 
 /* If host is "", only the port changes. */
@@ -67,8 +66,7 @@ set_target(struct locator *l, const char *host, int port)
 
 	if (is_target(l, host, port))
 		return;
-	snprintf(copy, sizeof(copy), "%s",
-	    host[0] == '\0' ? l->target->host : host);
+	snprintf(copy, sizeof(copy), "%s", host[0] == '\0' ? l->target->host : host);
 	memcpy(l->found_host, copy, sizeof(copy));
 	l->found = l->url;
 	l->found.kind = ENDPOINT_TCP;
@@ -107,8 +105,7 @@ search_limit_ms(const struct locator *l)
 /* --- Sentinels ------------------------------------------------------------ */
 
 static void
-locator_on_sentinels(void *arg, const struct primary *primary,
-    const struct fault *why)
+locator_on_sentinels(void *arg, const struct primary *primary, const struct fault *why)
 {
 	struct locator *l = arg;
 	enum location where = LOCATION_UNCONFIRMED;
@@ -120,13 +117,11 @@ locator_on_sentinels(void *arg, const struct primary *primary,
 		return;
 	}
 	if (primary != NULL)
-		note_primary(l, primary->host, primary->port,
-		    primary->asked_at);
+		note_primary(l, primary->host, primary->port, primary->asked_at);
 	if (l->switching)
 		where = LOCATION_SWITCHING;
 	else if (primary != NULL) {
-		where = l->target == NULL ||
-			is_target(l, primary->host, primary->port) ?
+		where = l->target == NULL || is_target(l, primary->host, primary->port) ?
 		    LOCATION_FOUND :
 		    LOCATION_MOVED;
 		set_target(l, primary->host, primary->port);
@@ -142,8 +137,7 @@ ask_sentinels(struct locator *l, const struct search *search)
 	int64_t limit_ms = search_limit_ms(l);
 
 	if (l->target != NULL)
-		limit_ms = MIN(limit_ms,
-		    MIN(search->request_ms, l->cfg->ttl_ms / 6) / 2);
+		limit_ms = MIN(limit_ms, MIN(search->request_ms, l->cfg->ttl_ms / 6) / 2);
 	sentinels_ask(l->sentinels, search->delay_ms, limit_ms);
 	return 0;
 }
@@ -151,15 +145,12 @@ ask_sentinels(struct locator *l, const struct search *search)
 /* --- a cluster ------------------------------------------------------------ */
 
 static void
-locator_on_discovered(void *arg, const char *host, int port,
-    const struct fault *why)
+locator_on_discovered(void *arg, const char *host, int port, const struct fault *why)
 {
 	struct locator *l = arg;
 
 	l->discovery = NULL;
-	l->detect_ms = why != NULL ?
-	    0 :
-	    lease_times_cluster_detect_ms(DEFAULT_NODE_TIMEOUT_MS);
+	l->detect_ms = why != NULL ? 0 : lease_times_cluster_detect_ms(DEFAULT_NODE_TIMEOUT_MS);
 	if (why != NULL) {
 		report_failure(l, why);
 		return;
@@ -173,10 +164,9 @@ static int
 ask_cluster(struct locator *l, const struct search *search)
 {
 	if (l->discovery == NULL)
-		l->discovery = discovery_start(l->loop, &l->url, &l->more_hosts,
-		    search->key, l->url.tls ? &l->cfg->tls : NULL, l->conn_name,
-		    search_limit_ms(l), locator_on_discovered, l,
-		    search->fault);
+		l->discovery = discovery_start(l->loop, &l->url, &l->more_hosts, search->key,
+		    l->url.tls ? &l->cfg->tls : NULL, l->conn_name, search_limit_ms(l),
+		    locator_on_discovered, l, search->fault);
 	return l->discovery == NULL ? -1 : 0;
 }
 
@@ -184,20 +174,18 @@ ask_cluster(struct locator *l, const struct search *search)
 
 static const struct locator_type unix_socket = { .ask = NULL };
 static const struct locator_type address = { .traits.redirects = true };
-static const struct locator_type sentinels = { .traits = { .searches = true,
-						   .confirms = true },
+static const struct locator_type sentinels = { .traits = { .searches = true, .confirms = true },
 	.ask = ask_sentinels,
 	.no_answer = "no Sentinel answered in time",
 	.detect_setting = "this down-after-milliseconds" };
-static const struct locator_type cluster = { .traits = { .searches = true,
-						 .redirects = true },
+static const struct locator_type cluster = { .traits = { .searches = true, .redirects = true },
 	.ask = ask_cluster,
 	.no_answer = "no server of the cluster answered in time",
 	.detect_setting = "the default cluster-node-timeout" };
 
 struct locator *
-locator_new(struct loop *loop, const struct config *cfg,
-    const struct endpoint *url, const char *conn_name, locator_fn fn, void *arg)
+locator_new(struct loop *loop, const struct config *cfg, const struct endpoint *url,
+    const char *conn_name, locator_fn fn, void *arg)
 {
 	struct locator *l = calloc(1, sizeof(*l));
 
@@ -215,8 +203,8 @@ locator_new(struct loop *loop, const struct config *cfg,
 	l->arg = arg;
 	l->target = l->type->traits.searches ? NULL : &l->url;
 	if (l->type != &sentinels ||
-	    (l->sentinels = sentinels_new(loop, cfg, &l->url, conn_name,
-		 locator_on_sentinels, l)) != NULL)
+	    (l->sentinels =
+		    sentinels_new(loop, cfg, &l->url, conn_name, locator_on_sentinels, l)) != NULL)
 		return l;
 	free(l);
 	return NULL;
@@ -240,8 +228,8 @@ locator_traits(const struct locator *l)
 }
 
 int
-locator_ask(struct locator *l, const char *key, int64_t delay_ms,
-    int64_t request_ms, struct fault *fault)
+locator_ask(struct locator *l, const char *key, int64_t delay_ms, int64_t request_ms,
+    struct fault *fault)
 {
 	const struct search search = { key, delay_ms, request_ms, fault };
 
@@ -262,8 +250,7 @@ locator_follow(struct locator *l, const struct redirect *to)
 {
 	if (l->type == &address) {
 		l->type = &cluster;
-		l->url.hosts[0] =
-		    (struct endpoint_host) { l->url.host, l->url.port };
+		l->url.hosts[0] = (struct endpoint_host) { l->url.host, l->url.port };
 		l->url.host_count = 1;
 		/* Remember the new server, in case the server in the URL fails. */
 		if (to->host[0] != '\0')

@@ -14,9 +14,7 @@
 static void
 append_auth(struct buf *out, const struct endpoint *e)
 {
-	char *fresh = e->password_file == NULL ?
-	    NULL :
-	    password_read_again(e->password_file);
+	char *fresh = e->password_file == NULL ? NULL : password_read_again(e->password_file);
 	const char *auth[3] = { "AUTH" };
 	int words = 1;
 
@@ -28,9 +26,8 @@ append_auth(struct buf *out, const struct endpoint *e)
 }
 
 int
-login_append_commands(struct buf *out, const struct endpoint *e,
-    const char *name, bool must_be_primary,
-    enum login_step steps[LOGIN_STEPS_MAX], size_t *first_part)
+login_append_commands(struct buf *out, const struct endpoint *e, const char *name,
+    bool must_be_primary, enum login_step steps[LOGIN_STEPS_MAX], size_t *first_part)
 {
 	static const char *const role[] = { "ROLE" };
 	static const char *const ping[] = { "PING" };
@@ -71,8 +68,7 @@ login_append_commands(struct buf *out, const struct endpoint *e,
 }
 
 int
-login_check_reply(enum login_step step, const struct reply *r,
-    struct fault *fault)
+login_check_reply(enum login_step step, const struct reply *r, struct fault *fault)
 {
 	const char *error = reply_error(r), *role;
 	enum fault_code code;
@@ -92,8 +88,7 @@ login_check_reply(enum login_step step, const struct reply *r,
 	case LOGIN_ROLE:
 		role = reply_text(reply_at(r, 0), &len);
 		/* If ROLE has failed, for example for lack of permission, assume a primary. */
-		if (role == NULL ||
-		    (len == 6 && memcmp(role, "master", 6) == 0))
+		if (role == NULL || (len == 6 && memcmp(role, "master", 6) == 0))
 			return 0;
 		return fault_set(fault, FAULT_UNAVAILABLE, 0,
 		    "this server is no longer the primary");
@@ -117,6 +112,5 @@ login_may_explain_close(enum login_step step, const struct reply *reply)
 
 	return error != NULL && step != LOGIN_TRY_USER &&
 	    !(optional &&
-		(strncmp(error, "NOPERM", 6) == 0 ||
-		    strstr(error, "unknown command") != NULL));
+		(strncmp(error, "NOPERM", 6) == 0 || strstr(error, "unknown command") != NULL));
 }

@@ -63,8 +63,7 @@ majority_result_of_acquire(const enum vote *votes, int count)
 	if (count - c.refused < majority)
 		return VOTE_REFUSED;
 	/* It is an outage only if a majority would not refuse. */
-	return count - c.refused - c.open < majority ? VOTE_OPEN :
-						       VOTE_UNREACHABLE;
+	return count - c.refused - c.open < majority ? VOTE_OPEN : VOTE_UNREACHABLE;
 }
 
 enum vote
@@ -90,8 +89,7 @@ majority_result_of_release(const enum vote *votes, int count)
 		return VOTE_OPEN;
 	/* The release counts as a success even if some servers have failed, as long as the
 	 * remaining servers are a majority: another run can get the lock from them. */
-	if (kept == VOTE_UNREACHABLE &&
-	    count - c.unreachable - c.refused >= majority_size(count))
+	if (kept == VOTE_UNREACHABLE && count - c.unreachable - c.refused >= majority_size(count))
 		return VOTE_OK;
 	return kept;
 }

@@ -271,26 +271,20 @@ count_servers(const struct quorum *q, enum vote vote)
 static void
 report_failure(struct quorum *q, enum failure why)
 {
-	struct fault fault =
-	    why == FAILURE_REFUSED || q->transient_fault.code == FAULT_NONE ?
+	struct fault fault = why == FAILURE_REFUSED || q->transient_fault.code == FAULT_NONE ?
 	    q->final_fault :
 	    q->transient_fault;
-	int ours = count_servers(q, VOTE_OK),
-	    open = count_servers(q, VOTE_OPEN);
+	int ours = count_servers(q, VOTE_OK), open = count_servers(q, VOTE_OPEN);
 
 	q->last_round_failed = true;
 	if (q->round == ROUND_ACQUIRE && open > 0)
-		fault_prefix(&fault,
-		    "at most %d of %d servers can grant the lock", ours + open,
+		fault_prefix(&fault, "at most %d of %d servers can grant the lock", ours + open,
 		    q->count);
 	else if (q->round == ROUND_ACQUIRE || q->round == ROUND_RENEW)
-		fault_prefix(&fault, "only %d of %d servers %s the lock", ours,
-		    q->count,
+		fault_prefix(&fault, "only %d of %d servers %s the lock", ours, q->count,
 		    q->round == ROUND_ACQUIRE ? "granted" : "renewed");
 	else
-		fault_prefix(&fault,
-		    "fewer than a majority of the %d servers answered",
-		    q->count);
+		fault_prefix(&fault, "fewer than a majority of the %d servers answered", q->count);
 	q->backend.handlers->failed(q->backend.arg, why,
 	    q->fault_ends_round ? &q->final_fault : &fault);
 }
@@ -304,8 +298,7 @@ shortest_lease_ms(const struct quorum *q)
 	int i;
 
 	for (i = 0; i < q->count; i++)
-		if (q->votes[i] == VOTE_OK &&
-		    q->servers[i].lock.grant.lease_ms < ms)
+		if (q->votes[i] == VOTE_OK && q->servers[i].lock.grant.lease_ms < ms)
 			ms = q->servers[i].lock.grant.lease_ms;
 	return ms;
 }
@@ -318,8 +311,7 @@ count_agreeing(const struct quorum_server *s)
 	int i, same = 0;
 
 	for (i = 0; i < q->count; i++)
-		same += q->votes[i] == *vote_of(s) &&
-		    strcmp(q->servers[i].holder, s->holder) == 0;
+		same += q->votes[i] == *vote_of(s) && strcmp(q->servers[i].holder, s->holder) == 0;
 	return same;
 }
 
@@ -330,8 +322,7 @@ find_majority(const struct quorum *q, enum vote vote)
 	const struct quorum_server *s;
 
 	for (s = q->servers; s < q->servers + q->count; s++)
-		if (*vote_of(s) == vote &&
-		    count_agreeing(s) >= majority_size(q->count))
+		if (*vote_of(s) == vote && count_agreeing(s) >= majority_size(q->count))
 			return s;
 	return NULL;
 }
@@ -339,10 +330,9 @@ find_majority(const struct quorum *q, enum vote vote)
 static void
 report_answer(struct quorum *q, enum vote result)
 {
-	struct answer answer = { .op = q->round == ROUND_ACQUIRE ?
-		    LOCK_ACQUIRE_NOW :
-		    q->round == ROUND_RENEW ? LOCK_RENEW :
-					      LOCK_RELEASE,
+	struct answer answer = { .op = q->round == ROUND_ACQUIRE ? LOCK_ACQUIRE_NOW :
+		    q->round == ROUND_RENEW			 ? LOCK_RENEW :
+								   LOCK_RELEASE,
 		.sent_at = q->sent_at };
 	int i;
 
@@ -350,8 +340,7 @@ report_answer(struct quorum *q, enum vote result)
 	 * be safe, time the lease from the oldest request that a server has
 	 * agreed to. */
 	for (i = 0; i < q->count; i++)
-		if (q->votes[i] == VOTE_OK &&
-		    q->servers[i].sent_at < answer.sent_at)
+		if (q->votes[i] == VOTE_OK && q->servers[i].sent_at < answer.sent_at)
 			answer.sent_at = q->servers[i].sent_at;
 	if (result == VOTE_OK && q->round == ROUND_RENEW)
 		q->lock->grant.lease_ms = shortest_lease_ms(q);
@@ -379,9 +368,8 @@ count_votes(const struct quorum *q)
 {
 	switch (q->round) {
 	case ROUND_ACQUIRE:
-		return q->fault_ends_round ?
-		    VOTE_REFUSED :
-		    majority_result_of_acquire(q->votes, q->count);
+		return q->fault_ends_round ? VOTE_REFUSED :
+					     majority_result_of_acquire(q->votes, q->count);
 	case ROUND_RENEW:
 		return majority_result_of_renew(q->votes, q->count);
 	case ROUND_RELEASE:
@@ -409,8 +397,7 @@ end_round_if_decided(struct quorum *q)
 		 * for the next renewal: if only a bare majority has the lock,
 		 * the loss of one server can be a loss of the lock. */
 		if (q->round == ROUND_ACQUIRE)
-			loop_timer_set(q->loop, &q->rival_timer,
-			    q->sent_at + RIVAL_RELEASED_MS);
+			loop_timer_set(q->loop, &q->rival_timer, q->sent_at + RIVAL_RELEASED_MS);
 		break;
 	case VOTE_HELD:
 	case VOTE_FREE:
@@ -447,8 +434,7 @@ static void
 note_fault(struct quorum_server *s, const struct fault *fault, bool has_url)
 {
 	struct quorum *q = s->quorum;
-	struct fault *kept =
-	    fault->retry == RETRY_NEVER ? &q->final_fault : &q->transient_fault;
+	struct fault *kept = fault->retry == RETRY_NEVER ? &q->final_fault : &q->transient_fault;
 
 	if (kept->code != FAULT_NONE &&
 	    (kept->code != FAULT_UNAVAILABLE || fault->code == kept->code))
@@ -511,8 +497,7 @@ note_fatal_error(struct quorum_server *s, const struct fault *fault)
 static bool
 is_same_server_twice(const struct quorum_server *s, const struct answer *a)
 {
-	return s->op == LOCK_ACQUIRE_FIRST &&
-	    strcmp(a->holder, s->lock.grant.token) == 0;
+	return s->op == LOCK_ACQUIRE_FIRST && strcmp(a->holder, s->lock.grant.token) == 0;
 }
 
 static void
@@ -523,8 +508,7 @@ explain_same_server(const struct quorum *q, struct fault *fault)
 	int i;
 
 	if (!q->was_redirected) {
-		fault_set_advised(fault, FAULT_UNFIT,
-		    "the servers must be independent",
+		fault_set_advised(fault, FAULT_UNFIT, "the servers must be independent",
 		    "this is the same server as another one in the list");
 		return;
 	}
@@ -533,14 +517,11 @@ explain_same_server(const struct quorum *q, struct fault *fault)
 		e = q->servers[i].endpoint;
 		if (e->kind == ENDPOINT_TCP)
 			text_append(hosts, sizeof(hosts),
-			    strchr(e->host, ':') != NULL ? ",[%s]:%d" :
-							   ",%s:%d",
-			    e->host, e->port);
+			    strchr(e->host, ':') != NULL ? ",[%s]:%d" : ",%s:%d", e->host, e->port);
 	}
 	fault_set(fault, FAULT_UNFIT, 0,
 	    "this server is in the same cluster as another one in the list");
-	fault_advise(fault, "write one URL: cluster%s://%s",
-	    q->uses_tls ? "s" : "", hosts + 1);
+	fault_advise(fault, "write one URL: cluster%s://%s", q->uses_tls ? "s" : "", hosts + 1);
 }
 
 static void
@@ -601,8 +582,7 @@ handle_renew_answer(struct quorum_server *s, const struct answer *a)
 	case VERDICT_OK:
 		s->granted = true;
 		if (a->stopped_by[0] != '\0')
-			memcpy(s->quorum->stopped_by, a->stopped_by,
-			    JOB_STOPPER_MAX);
+			memcpy(s->quorum->stopped_by, a->stopped_by, JOB_STOPPER_MAX);
 		cast_vote(s, VOTE_OK);
 		break;
 	case VERDICT_ASK_AGAIN:
@@ -700,8 +680,7 @@ choose_status(const struct quorum *q)
 		return s->status;
 
 	for (s = q->servers; s < q->servers + q->count; s++)
-		if (*vote_of(s) == VOTE_OK &&
-		    s->status.mode != LOCK_STATUS_FREE &&
+		if (*vote_of(s) == VOTE_OK && s->status.mode != LOCK_STATUS_FREE &&
 		    count_agreeing(s) > status.minority) {
 			status = s->status;
 			status.minority = count_agreeing(s);
@@ -721,16 +700,14 @@ end_status_round(struct quorum *q)
 	q->asking = false;
 	loop_timer_clear(q->loop, &q->round_timer);
 	if (count_servers(q, VOTE_OK) < majority) {
-		report_failure(q,
-		    is_refused ? FAILURE_REFUSED : FAILURE_TIMEOUT);
+		report_failure(q, is_refused ? FAILURE_REFUSED : FAILURE_TIMEOUT);
 		return;
 	}
 
 	for (s = q->servers; s < q->servers + q->count; s++)
 		if (q->reports_each_server && *vote_of(s) == VOTE_OPEN)
 			fault_set(&s->refusal, FAULT_UNAVAILABLE, 0, "%s: %s",
-			    s->endpoint->display_name,
-			    backend_contact(s->server).delay);
+			    s->endpoint->display_name, backend_contact(s->server).delay);
 
 	q->last_round_failed = false;
 	answer.status = choose_status(q);
@@ -742,12 +719,10 @@ count_status_votes(struct quorum *q)
 {
 	bool is_decided = find_majority(q, VOTE_OK) != NULL;
 
-	if (count_servers(q, VOTE_OPEN) == 0 ||
-	    (is_decided && !q->reports_each_server))
+	if (count_servers(q, VOTE_OPEN) == 0 || (is_decided && !q->reports_each_server))
 		end_status_round(q);
 	else if (is_decided && q->round_timer.at == TIME_NEVER)
-		loop_timer_set(q->loop, &q->round_timer,
-		    system_now_plus(STATUS_REST_MS));
+		loop_timer_set(q->loop, &q->round_timer, system_now_plus(STATUS_REST_MS));
 }
 
 static void
@@ -766,8 +741,7 @@ handle_status_answer(struct quorum_server *s, const struct answer *a)
 		*vote_of(s) = VOTE_OK;
 		s->refusal.code = FAULT_NONE;
 		snprintf(s->holder, sizeof(s->holder), "%s",
-		    status->holder_count > 0 ? status->holders[0].token :
-					       status->type);
+		    status->holder_count > 0 ? status->holders[0].token : status->type);
 	}
 
 	if (s->quorum->asking)
@@ -855,9 +829,8 @@ quorum_on_server_failed(void *arg, enum failure why, const struct fault *fault)
 		end_round_if_decided(q);
 }
 
-static const struct backend_handlers quorum_server_handlers = {
-	.answer = quorum_on_server_answer, .failed = quorum_on_server_failed
-};
+static const struct backend_handlers quorum_server_handlers = { .answer = quorum_on_server_answer,
+	.failed = quorum_on_server_failed };
 
 /* --- the start of a round ------------------------------------------------- */
 
@@ -888,8 +861,7 @@ init_round(struct quorum *q, enum round round, enum lock_op op)
 	q->holder[0] = '\0';
 	q->endless = false;
 	q->fault_ends_round = false;
-	q->final_fault = q->transient_fault =
-	    (struct fault) { .code = FAULT_NONE };
+	q->final_fault = q->transient_fault = (struct fault) { .code = FAULT_NONE };
 }
 
 /*
@@ -904,8 +876,7 @@ limit_wait_for_unreachable_server(struct quorum_server *s)
 {
 	int64_t short_ms = s->limit_ms / 10;
 
-	if (s->unanswered_since == 0 ||
-	    system_now() - s->unanswered_since < s->limit_ms)
+	if (s->unanswered_since == 0 || system_now() - s->unanswered_since < s->limit_ms)
 		return;
 	if (++s->unanswered_rounds % 4 == 0)
 		return;
@@ -927,9 +898,7 @@ ask_all_to_acquire(struct quorum *q, const struct lock *lock, enum lock_op op)
 		s->lock.grant.ticket = 0; /* there is no common queue */
 		s->granted = s->released = false;
 		*vote_of(s) = VOTE_OPEN;
-		ask_server(s,
-		    op == LOCK_ACQUIRE_FIRST ? LOCK_ACQUIRE_FIRST :
-					       LOCK_ACQUIRE_NOW,
+		ask_server(s, op == LOCK_ACQUIRE_FIRST ? LOCK_ACQUIRE_FIRST : LOCK_ACQUIRE_NOW,
 		    false);
 	}
 }
@@ -954,8 +923,7 @@ ask_to_renew(struct quorum *q, const struct lock *lock)
 
 	for (s = q->servers; s < q->servers + q->count; s++) {
 		assume_granted_if_new(s, lock);
-		*vote_of(s) =
-		    s->granted || s->maybe_granted ? VOTE_OPEN : VOTE_NOT_ASKED;
+		*vote_of(s) = s->granted || s->maybe_granted ? VOTE_OPEN : VOTE_NOT_ASKED;
 		if (*vote_of(s) == VOTE_OPEN)
 			ask_server(s, LOCK_RENEW, false);
 	}
@@ -967,8 +935,7 @@ ask_to_renew(struct quorum *q, const struct lock *lock)
 static bool
 is_being_released(const struct quorum_server *s)
 {
-	return s->outside_round &&
-	    (s->op == LOCK_RELEASE_HELD || s->op == LOCK_RELEASE);
+	return s->outside_round && (s->op == LOCK_RELEASE_HELD || s->op == LOCK_RELEASE);
 }
 
 /* The server may be about to answer the request for the lock.  If rlock has
@@ -986,8 +953,7 @@ release_and_wait_for_straggler(struct quorum_server *s)
 }
 
 static void
-ask_to_release(struct quorum *q, const struct lock *lock,
-    const struct release_args *args)
+ask_to_release(struct quorum *q, const struct lock *lock, const struct release_args *args)
 {
 	struct quorum_server *s;
 
@@ -1001,16 +967,15 @@ ask_to_release(struct quorum *q, const struct lock *lock,
 		 * would be a vote that the lock was lost. */
 		*vote_of(s) = s->granted || is_being_released(s) ? VOTE_OPEN :
 		    s->released					 ? VOTE_OK :
-		    s->maybe_granted ? VOTE_UNREACHABLE :
-				       VOTE_NOT_ASKED;
+		    s->maybe_granted				 ? VOTE_UNREACHABLE :
+								   VOTE_NOT_ASKED;
 		/* If a release is already under way on this server, its answer
 		 * becomes the vote. */
 		if (is_being_released(s))
 			s->outside_round = false;
 		else if (s->granted)
 			ask_server(s, LOCK_RELEASE_HELD, false);
-		else if (s->maybe_granted && !s->unanswered &&
-		    backend_contact(s->server).has_sent)
+		else if (s->maybe_granted && !s->unanswered && backend_contact(s->server).has_sent)
 			release_and_wait_for_straggler(s);
 		else if (s->maybe_granted)
 			release_on_server(s);
@@ -1080,8 +1045,8 @@ start_round(struct quorum *q, const struct question *question, int64_t limit_ms)
 /* --- the operations ----------------------------------------------------- */
 
 static void
-quorum_ask_one(struct backend *b, const struct question *question,
-    int64_t limit_ms, bool limit_covers_connect)
+quorum_ask_one(struct backend *b, const struct question *question, int64_t limit_ms,
+    bool limit_covers_connect)
 {
 	struct quorum *q = (struct quorum *)b;
 	int64_t each_ms;
@@ -1096,8 +1061,7 @@ quorum_ask_one(struct backend *b, const struct question *question,
 }
 
 static void
-quorum_ask(struct backend *b, const struct question *question, size_t count,
-    int64_t limit_ms)
+quorum_ask(struct backend *b, const struct question *question, size_t count, int64_t limit_ms)
 {
 	struct quorum *q = (struct quorum *)b;
 
@@ -1182,17 +1146,14 @@ quorum_describe(const struct backend *b, struct contact *contact)
 	const struct quorum *q = (const struct quorum *)b;
 	int i;
 
-	contact->delay =
-	    "fewer than a majority of the servers answered in time";
+	contact->delay = "fewer than a majority of the servers answered in time";
 	contact->has_sent = false;
 	for (i = 0; i < q->count; i++)
-		contact->has_sent |=
-		    backend_contact(q->servers[i].server).has_sent;
+		contact->has_sent |= backend_contact(q->servers[i].server).has_sent;
 }
 
 struct backend *
-quorum_new(struct loop *loop, const struct config *cfg, const char *conn_name,
-    struct fault *fault)
+quorum_new(struct loop *loop, const struct config *cfg, const char *conn_name, struct fault *fault)
 {
 	static const struct backend_type type = {
 		.excludes = true,
@@ -1208,8 +1169,8 @@ quorum_new(struct loop *loop, const struct config *cfg, const char *conn_name,
 		.describe = quorum_describe,
 		.next_refusal = quorum_next_refusal,
 	};
-	struct quorum *q = calloc(1,
-	    sizeof(*q) + (size_t)cfg->server_count * sizeof(q->servers[0]));
+	struct quorum *q =
+	    calloc(1, sizeof(*q) + (size_t)cfg->server_count * sizeof(q->servers[0]));
 	struct quorum_server *s;
 
 	if (q == NULL) {
@@ -1231,8 +1192,7 @@ quorum_new(struct loop *loop, const struct config *cfg, const char *conn_name,
 			.endpoint = s->endpoint,
 			.fn = quorum_on_comeback,
 			.arg = &q->backend };
-		s->server =
-		    server_new(loop, cfg, s->endpoint, conn_name, fault);
+		s->server = server_new(loop, cfg, s->endpoint, conn_name, fault);
 		if (s->server == NULL) {
 			quorum_destroy(&q->backend);
 			return NULL;

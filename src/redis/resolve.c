@@ -56,8 +56,8 @@ struct resolve {
 	void *arg;
 	char *host;
 	int port;
-	int writing_end; /* each thread gets a copy of this end of the pipe */
-	int running;	 /* threads that have not written a result yet */
+	int writing_end;	 /* each thread gets a copy of this end of the pipe */
+	int running;		 /* threads that have not written a result yet */
 	struct loop_timer timer; /* starts more threads if the first is slow */
 };
 
@@ -74,8 +74,7 @@ add_ipv4(struct addresses *out, uint32_t ip, int port)
 }
 
 static void
-add_ipv6(struct addresses *out, const struct in6_addr *ip, unsigned int zone,
-    int port)
+add_ipv6(struct addresses *out, const struct in6_addr *ip, unsigned int zone, int port)
 {
 	struct address *a = &out->at[out->count++];
 
@@ -101,14 +100,13 @@ resolve_without_lookup(const char *host, int port, struct addresses *out)
 		add_ipv4(out, ip.s_addr, port);
 		return true;
 	}
-	if (strcasecmp(host, "localhost") == 0 ||
-	    strcasecmp(host, "localhost.") == 0) {
+	if (strcasecmp(host, "localhost") == 0 || strcasecmp(host, "localhost.") == 0) {
 		add_ipv4(out, htonl(INADDR_LOOPBACK), port);
 		add_ipv6(out, &in6addr_loopback, 0, port);
 		return true;
 	}
-	snprintf(bare, sizeof(bare), "%.*s",
-	    zone == NULL ? INET6_ADDRSTRLEN : (int)(zone - host), host);
+	snprintf(bare, sizeof(bare), "%.*s", zone == NULL ? INET6_ADDRSTRLEN : (int)(zone - host),
+	    host);
 	if (inet_pton(AF_INET6, bare, &ip6) != 1)
 		return false;
 	if (zone != NULL && (index = if_nametoindex(zone + 1)) == 0)
@@ -120,18 +118,15 @@ resolve_without_lookup(const char *host, int port, struct addresses *out)
 /* Copy the addresses, IPv4 and IPv6 in turn, so that rlock tries the other family soon if one
  * does not work (RFC 8305, section 4). */
 static void
-interleave_families(const struct addrinfo *list, int port,
-    struct addresses *out)
+interleave_families(const struct addrinfo *list, int port, struct addresses *out)
 {
 	const struct addrinfo *next[2] = { list, list };
 	int first = list->ai_family == AF_INET ? 0 : 1;
 	int families[2] = { AF_INET, AF_INET6 };
 	int turn, dry = 0;
 
-	for (turn = first; out->count < ADDRESSES_MAX && dry < 2;
-	     turn = !turn) {
-		while (next[turn] != NULL &&
-		    next[turn]->ai_family != families[turn])
+	for (turn = first; out->count < ADDRESSES_MAX && dry < 2; turn = !turn) {
+		while (next[turn] != NULL && next[turn]->ai_family != families[turn])
 			next[turn] = next[turn]->ai_next;
 		if (next[turn] == NULL) {
 			dry++;
@@ -140,17 +135,13 @@ interleave_families(const struct addrinfo *list, int port,
 		dry = 0;
 		if (turn == 0)
 			add_ipv4(out,
-			    ((const struct sockaddr_in *)(const void *)
-				    next[turn]
-					->ai_addr)
+			    ((const struct sockaddr_in *)(const void *)next[turn]->ai_addr)
 				->sin_addr.s_addr,
 			    port);
 		else {
-			const struct sockaddr_in6 *six =
-			    (const void *)next[turn]->ai_addr;
+			const struct sockaddr_in6 *six = (const void *)next[turn]->ai_addr;
 
-			add_ipv6(out, &six->sin6_addr, six->sin6_scope_id,
-			    port);
+			add_ipv6(out, &six->sin6_addr, six->sin6_scope_id, port);
 		}
 		next[turn] = next[turn]->ai_next;
 	}
@@ -160,8 +151,7 @@ static void *
 lookup_thread(void *arg)
 {
 	struct lookup *lookup = arg;
-	struct addrinfo hints = { .ai_family = lookup->family,
-		.ai_socktype = SOCK_STREAM };
+	struct addrinfo hints = { .ai_family = lookup->family, .ai_socktype = SOCK_STREAM };
 	struct addrinfo *list = NULL;
 	struct result result;
 
@@ -173,8 +163,7 @@ lookup_thread(void *arg)
 		freeaddrinfo(list);
 	}
 	/* If this fails because the pipe was closed, nobody wants the result any more. */
-	while (write(lookup->fd, &result, sizeof(result)) == -1 &&
-	    errno == EINTR)
+	while (write(lookup->fd, &result, sizeof(result)) == -1 && errno == EINTR)
 		continue;
 	close(lookup->fd);
 	free(lookup);
@@ -200,14 +189,13 @@ resolve_on_result(void *arg, short revents)
 	if (n == sizeof(result) && result.found.count == 0 && --r->running > 0)
 		return;
 	if (n != sizeof(result))
-		fault_set(&fault, FAULT_UNAVAILABLE, 0,
-		    "can't resolve the host name %.200s", r->host);
+		fault_set(&fault, FAULT_UNAVAILABLE, 0, "can't resolve the host name %.200s",
+		    r->host);
 	else if (result.error != 0 || result.found.count == 0)
 		fault_set(&fault, FAULT_UNAVAILABLE,
 		    result.error == EAI_SYSTEM ? result.saved_errno : 0,
 		    "can't resolve the host name %.200s: %s", r->host,
-		    result.error == 0 ? "it has no address" :
-					gai_strerror(result.error));
+		    result.error == 0 ? "it has no address" : gai_strerror(result.error));
 	else {
 		resolve_free(r);
 		fn(fn_arg, &result.found, NULL);
@@ -261,8 +249,8 @@ resolve_start_more_lookups(void *arg)
 }
 
 struct resolve *
-resolve_start(struct loop *loop, const char *host, int port, resolve_fn fn,
-    void *arg, struct fault *fault)
+resolve_start(struct loop *loop, const char *host, int port, resolve_fn fn, void *arg,
+    struct fault *fault)
 {
 	struct resolve *r = calloc(1, sizeof(*r));
 	int ends[2], error = ENOMEM;
@@ -287,10 +275,9 @@ resolve_start(struct loop *loop, const char *host, int port, resolve_fn fn,
 	r->arg = arg;
 	r->port = port;
 	r->writing_end = ends[1];
-	r->watch = (struct loop_watch) { .fd = ends[0],
-		.events = POLLIN,
-		.fn = resolve_on_result,
-		.arg = r };
+	r->watch = (struct loop_watch) {
+		.fd = ends[0], .events = POLLIN, .fn = resolve_on_result, .arg = r
+	};
 	if ((error = start_lookup(r, AF_UNSPEC)) != 0) {
 		close(ends[0]);
 		close(ends[1]);
@@ -301,8 +288,7 @@ resolve_start(struct loop *loop, const char *host, int port, resolve_fn fn,
 	loop_timer_set(loop, &r->timer, system_now_plus(SLOW_MS));
 	return r;
 out:
-	fault_set(fault, FAULT_SYSTEM, error,
-	    "can't start resolving the host name %.200s", host);
+	fault_set(fault, FAULT_SYSTEM, error, "can't start resolving the host name %.200s", host);
 	if (r != NULL)
 		free(r->host);
 	free(r);

@@ -75,8 +75,7 @@ resp_append_command(struct buf *out, int argc, const char *const *argv)
 static int
 refuse_other_protocol(struct resp_parser *p)
 {
-	fault_set(&p->fault, FAULT_SETUP, 0,
-	    "the answer does not come from a Redis server");
+	fault_set(&p->fault, FAULT_SETUP, 0, "the answer does not come from a Redis server");
 	/* Probably a wrong port, but perhaps a proxy in trouble. */
 	p->fault.retry = RETRY_LATER;
 	return -1;
@@ -95,11 +94,9 @@ measure_line(struct resp_parser *p)
 	else
 		p->values_due--;
 	p->size += (int64_t)p->line_len;
-	if (has_length &&
-	    (p->line_len != 5 || memcmp(p->line + 1, "-1", 2) != 0)) {
+	if (has_length && (p->line_len != 5 || memcmp(p->line + 1, "-1", 2) != 0)) {
 		if (p->line_len > sizeof(p->line) ||
-		    (n = parse_digits(p->line + 1, p->line_len - 3, 0,
-			 INT64_MAX)) == -1)
+		    (n = parse_digits(p->line + 1, p->line_len - 3, 0, INT64_MAX)) == -1)
 			return refuse_other_protocol(p);
 		n = MIN(n, max);
 		if (p->line[0] == '$')
@@ -112,8 +109,7 @@ measure_line(struct resp_parser *p)
 	if (p->size <= max)
 		return 0;
 	return fault_set(&p->fault, FAULT_SETUP, 0,
-	    "the server's answer is larger than the limit of %d MiB",
-	    REPLY_MAX_MIB);
+	    "the server's answer is larger than the limit of %d MiB", REPLY_MAX_MIB);
 }
 
 static int
@@ -162,8 +158,7 @@ resp_next_reply(struct resp_parser *p, struct reply **reply)
 	}
 	if (p->reader->err != REDIS_ERR_OOM)
 		return refuse_other_protocol(p);
-	return fault_set(&p->fault, FAULT_SYSTEM, 0,
-	    "out of memory for the server's answer");
+	return fault_set(&p->fault, FAULT_SYSTEM, 0, "out of memory for the server's answer");
 }
 
 const struct fault *
@@ -189,8 +184,7 @@ resp_is_message(const struct reply *reply, const char **text, size_t *len)
 		return false;
 	kind = reply_text(reply_at(reply, 0), &kind_len);
 	*text = reply_text(reply_at(reply, 2), len);
-	return kind != NULL && *text != NULL && kind_len == 7 &&
-	    memcmp(kind, "message", 7) == 0;
+	return kind != NULL && *text != NULL && kind_len == 7 && memcmp(kind, "message", 7) == 0;
 }
 
 const char *
@@ -204,8 +198,7 @@ reply_error(const struct reply *reply)
 bool
 reply_is_array(const struct reply *reply)
 {
-	return reply != NULL &&
-	    as_redis_reply(reply)->type == REDIS_REPLY_ARRAY;
+	return reply != NULL && as_redis_reply(reply)->type == REDIS_REPLY_ARRAY;
 }
 
 size_t
@@ -219,8 +212,7 @@ reply_at(const struct reply *reply, size_t i)
 {
 	if (i >= reply_count(reply))
 		return NULL;
-	return (const struct reply *)(const void *)as_redis_reply(reply)
-	    ->element[i];
+	return (const struct reply *)(const void *)as_redis_reply(reply)->element[i];
 }
 
 const char *
@@ -229,8 +221,7 @@ reply_text(const struct reply *reply, size_t *len)
 	const redisReply *r = as_redis_reply(reply);
 
 	*len = 0;
-	if (r == NULL ||
-	    (r->type != REDIS_REPLY_STRING && r->type != REDIS_REPLY_STATUS))
+	if (r == NULL || (r->type != REDIS_REPLY_STRING && r->type != REDIS_REPLY_STATUS))
 		return NULL;
 	*len = (size_t)r->len;
 	return r->str;
@@ -242,8 +233,7 @@ reply_copy_text(const struct reply *reply, char *out, size_t cap)
 	size_t len;
 	const char *text = reply_text(reply, &len);
 
-	snprintf(out, cap, "%.*s", (int)(len < cap ? len : cap),
-	    text == NULL ? "" : text);
+	snprintf(out, cap, "%.*s", (int)(len < cap ? len : cap), text == NULL ? "" : text);
 }
 
 const struct reply *
@@ -254,8 +244,7 @@ reply_value_by_name(const struct reply *pairs, const char *name)
 
 	for (i = 0; i + 1 < reply_count(pairs); i += 2) {
 		text = reply_text(reply_at(pairs, i), &len);
-		if (text != NULL && len == strlen(name) &&
-		    memcmp(text, name, len) == 0)
+		if (text != NULL && len == strlen(name) && memcmp(text, name, len) == 0)
 			return reply_at(pairs, i + 1);
 	}
 	return NULL;
@@ -273,14 +262,12 @@ reply_int(const struct reply *reply, int64_t fallback)
 	if (r == NULL || r->type != REDIS_REPLY_STRING)
 		return fallback;
 	minus = r->str[0] == '-';
-	value =
-	    parse_digits(r->str + minus, strlen(r->str + minus), 0, INT64_MAX);
+	value = parse_digits(r->str + minus, strlen(r->str + minus), 0, INT64_MAX);
 	return value == -1 ? fallback : minus ? -value : value;
 }
 
 void
 resp_put_library_version(struct buf *out)
 {
-	buf_printf(out, "hiredis: %d.%d.%d\n", HIREDIS_MAJOR, HIREDIS_MINOR,
-	    HIREDIS_PATCH);
+	buf_printf(out, "hiredis: %d.%d.%d\n", HIREDIS_MAJOR, HIREDIS_MINOR, HIREDIS_PATCH);
 }

@@ -94,8 +94,7 @@ choose_answer(const struct sentinels *s)
 		p = &s->at[i]->says;
 		if (s->at[i]->answered &&
 		    (best == NULL || p->epoch > best->epoch ||
-			(p->epoch == best->epoch &&
-			    count_points(s, p) > count_points(s, best))))
+			(p->epoch == best->epoch && count_points(s, p) > count_points(s, best))))
 			best = p;
 	}
 	return best;
@@ -135,8 +134,7 @@ end_round(struct sentinels *s)
 		s->fn(s->arg, NULL, &fault);
 		return;
 	}
-	if (best->epoch >= s->last.epoch ||
-	    s->asked_at - s->last.asked_at > REMEMBER_MS) {
+	if (best->epoch >= s->last.epoch || s->asked_at - s->last.asked_at > REMEMBER_MS) {
 		s->last = *best;
 		s->last.asked_at = s->asked_at;
 	}
@@ -192,8 +190,7 @@ sentinel_on_timeout(void *arg)
 	struct fault fault;
 
 	one->late = true;
-	fault_set(&fault, FAULT_UNAVAILABLE, 0, "%s",
-	    conn_timeout_reason(one->conn));
+	fault_set(&fault, FAULT_UNAVAILABLE, 0, "%s", conn_timeout_reason(one->conn));
 	drop_connection(one, &fault);
 }
 
@@ -205,11 +202,9 @@ add_sentinel(struct sentinels *s, const char *host, int port)
 	int i;
 
 	for (i = 0; i < s->count; i++)
-		if (s->at[i]->endpoint.port == port &&
-		    strcmp(s->at[i]->host, host) == 0)
+		if (s->at[i]->endpoint.port == port && strcmp(s->at[i]->host, host) == 0)
 			return NULL;
-	if (s->count == SENTINELS_MAX ||
-	    (one = calloc(1, sizeof(*one))) == NULL)
+	if (s->count == SENTINELS_MAX || (one = calloc(1, sizeof(*one))) == NULL)
 		return NULL;
 	one->all = s;
 	snprintf(one->host, sizeof(one->host), "%s", host);
@@ -241,12 +236,10 @@ add_and_ask_others(struct sentinels *s, const struct reply *others)
 	for (i = 0; i < reply_count(others); i++) {
 		other = reply_at(others, i);
 		if (discovery_read_address(reply_value_by_name(other, "ip"),
-			reply_value_by_name(other, "port"), NULL, host,
-			&port) == -1 ||
+			reply_value_by_name(other, "port"), NULL, host, &port) == -1 ||
 		    (one = add_sentinel(s, host, port)) == NULL)
 			continue;
-		reply_copy_text(reply_value_by_name(other, "flags"), flags,
-		    sizeof(flags));
+		reply_copy_text(reply_value_by_name(other, "flags"), flags, sizeof(flags));
 		one->late = strstr(flags, "s_down") != NULL;
 		if (s->asking)
 			ask_one(one);
@@ -264,32 +257,25 @@ read_state(const struct reply *reply, struct primary *says)
 
 	says->epoch = reply_int(reply_value_by_name(reply, "config-epoch"), 0);
 	says->down_after_ms =
-	    MIN(reply_int(reply_value_by_name(reply, "down-after-milliseconds"),
-		    0),
-		INT32_MAX);
-	reply_copy_text(reply_value_by_name(reply, "failover-state"), state,
-	    sizeof(state));
+	    MIN(reply_int(reply_value_by_name(reply, "down-after-milliseconds"), 0), INT32_MAX);
+	reply_copy_text(reply_value_by_name(reply, "failover-state"), state, sizeof(state));
 	says->switching = strcmp(state, "select_slave") == 0 ||
-	    strcmp(state, "send_slaveof_noone") == 0 ||
-	    strcmp(state, "wait_promotion") == 0;
+	    strcmp(state, "send_slaveof_noone") == 0 || strcmp(state, "wait_promotion") == 0;
 }
 
 /* Read the reply to SENTINEL GET-MASTER-ADDR-BY-NAME.  Returns 0 or -1. */
 static int
-read_address(const struct reply *reply, struct primary *says,
-    struct fault *fault)
+read_address(const struct reply *reply, struct primary *says, struct fault *fault)
 {
 	const char *error = reply_error(reply);
 
 	/* The advice of server_error_explain applies only to servers. */
 	if (error != NULL)
-		return fault_set(fault, server_error_explain(error, NULL), 0,
-		    "%.260s", error);
+		return fault_set(fault, server_error_explain(error, NULL), 0, "%.260s", error);
 	if (reply_count(reply) == 0)
-		return fault_set(fault, FAULT_SETUP, 0,
-		    "does not know a primary with this name");
-	if (discovery_read_address(reply_at(reply, 0), reply_at(reply, 1), NULL,
-		says->host, &says->port) == -1)
+		return fault_set(fault, FAULT_SETUP, 0, "does not know a primary with this name");
+	if (discovery_read_address(reply_at(reply, 0), reply_at(reply, 1), NULL, says->host,
+		&says->port) == -1)
 		return fault_set(fault, FAULT_SETUP, 0,
 		    "did not return a valid address for the primary");
 	return 0;
@@ -334,9 +320,8 @@ sentinel_on_login(void *arg, struct conn *c, const struct fault *why)
 	/* Replace the advice, which is about the server's password, not the Sentinel's. */
 	fault = *why;
 	if (why->advice[0] != '\0')
-		fault_set_advised(&fault, why->code,
-		    "see ?sentinel-password-file=FILE in the URL", "%s",
-		    why->cause);
+		fault_set_advised(&fault, why->code, "see ?sentinel-password-file=FILE in the URL",
+		    "%s", why->cause);
 	drop_connection(arg, &fault);
 }
 
@@ -356,8 +341,7 @@ send_question(struct sentinel *one, enum topic question)
 	const struct request request = { .argc = 3,
 		.argv = { "SENTINEL", words[question], one->all->url->name } };
 
-	return conn_send(one->conn, &request,
-	    one->all->round * TOPICS + question);
+	return conn_send(one->conn, &request, one->all->round * TOPICS + question);
 }
 
 static void
@@ -376,15 +360,12 @@ ask_one(struct sentinel *one)
 	bool is_new = one->conn == NULL;
 	struct fault fault;
 
-	if (is_new &&
-	    (one->conn = conn_open(s->loop, &plan, &handlers, one, &fault)) ==
-		NULL) {
+	if (is_new && (one->conn = conn_open(s->loop, &plan, &handlers, one, &fault)) == NULL) {
 		drop_connection(one, &fault);
 		return;
 	}
 	if ((is_new && send_question(one, ASK_FOR_OTHERS) == -1) ||
-	    send_question(one, ASK_FOR_STATE) == -1 ||
-	    send_question(one, ASK_FOR_ADDRESS) == -1) {
+	    send_question(one, ASK_FOR_STATE) == -1 || send_question(one, ASK_FOR_ADDRESS) == -1) {
 		sentinel_on_timeout(one); /* too many requests are unanswered */
 		return;
 	}
@@ -419,21 +400,17 @@ sentinels_on_timer(void *arg)
 }
 
 struct sentinels *
-sentinels_new(struct loop *loop, const struct config *cfg,
-    const struct endpoint *url, const char *conn_name, sentinels_fn fn,
-    void *arg)
+sentinels_new(struct loop *loop, const struct config *cfg, const struct endpoint *url,
+    const char *conn_name, sentinels_fn fn, void *arg)
 {
 	struct sentinels *s = calloc(1, sizeof(*s));
 	int i;
 
 	if (s == NULL)
 		return NULL;
-	*s = (struct sentinels) { .loop = loop,
-		.cfg = cfg,
-		.url = url,
-		.conn_name = conn_name,
-		.fn = fn,
-		.arg = arg };
+	*s = (struct sentinels) {
+		.loop = loop, .cfg = cfg, .url = url, .conn_name = conn_name, .fn = fn, .arg = arg
+	};
 	loop_timer_init(&s->timer, sentinels_on_timer, s);
 	for (i = 0; i < url->host_count; i++)
 		(void)add_sentinel(s, url->hosts[i].host, url->hosts[i].port);

@@ -39,12 +39,12 @@ _Static_assert(BACKEND_BATCH_MAX <= CONN_PENDING_MAX, "what conn_send takes");
 /* The progress of the current question. */
 enum state {
 	STATE_IDLE,
-	STATE_UNSENT,	/* sending has failed; the timer reports start_fault */
-	STATE_LOCATING, /* the locator searches for the primary */
+	STATE_UNSENT,	  /* sending has failed; the timer reports start_fault */
+	STATE_LOCATING,	  /* the locator searches for the primary */
 	STATE_LOGGING_IN, /* held until a login without CLIENT SETNAME has succeeded */
 	STATE_SENT,
-	STATE_CONFIRMING, /* `held` waits for the locator to confirm its server */
-	STATE_FAILED, /* the failure was reported, but a late answer counts */
+	STATE_CONFIRMING,     /* `held` waits for the locator to confirm its server */
+	STATE_FAILED,	      /* the failure was reported, but a late answer counts */
 	STATE_CONFIRMING_LATE /* like STATE_CONFIRMING, for a late answer */
 };
 
@@ -117,8 +117,7 @@ is_asking(const struct server *s)
 static bool
 is_confirming(const struct server *s)
 {
-	return s->state == STATE_CONFIRMING ||
-	    s->state == STATE_CONFIRMING_LATE;
+	return s->state == STATE_CONFIRMING || s->state == STATE_CONFIRMING_LATE;
 }
 
 static const struct locator_traits *
@@ -142,8 +141,8 @@ has_sent_anything(const struct server *s)
 static const char *
 timeout_reason(const struct server *s)
 {
-	const char *search = locator_delay(s->locator,
-	    s->state == STATE_LOCATING || is_confirming(s));
+	const char *search =
+	    locator_delay(s->locator, s->state == STATE_LOCATING || is_confirming(s));
 
 	return search != NULL ? search : conn_timeout_reason(s->current);
 }
@@ -189,8 +188,7 @@ count_answer(struct server *s)
 		s->state = STATE_IDLE;
 		loop_timer_clear(s->loop, &s->timer);
 	} else
-		loop_timer_set(s->loop, &s->timer,
-		    system_now_plus(s->limit_ms));
+		loop_timer_set(s->loop, &s->timer, system_now_plus(s->limit_ms));
 }
 
 static void
@@ -217,8 +215,7 @@ send_question(struct server *s)
 			request_fill_command(s->command, &request);
 		else
 			request_fill(&one, &request);
-		request.subscribe =
-		    request.subscribe && !s->proxy.without_multi;
+		request.subscribe = request.subscribe && !s->proxy.without_multi;
 		if (conn_send(s->current, &request, s->tag) == -1)
 			break;
 	}
@@ -235,8 +232,8 @@ send_question(struct server *s)
 static int
 ask_locator(struct server *s, int64_t delay_ms)
 {
-	return locator_ask(s->locator, s->question.lock->spec.keys.lock,
-	    delay_ms, s->limit_ms, &s->start_fault);
+	return locator_ask(s->locator, s->question.lock->spec.keys.lock, delay_ms, s->limit_ms,
+	    &s->start_fault);
 }
 
 /* The question is sent when the address is known. */
@@ -277,8 +274,7 @@ follow_redirect(struct server *s, const struct redirect *to)
 	s->current = NULL;
 	if (++s->redirects > REDIRECTS_MAX) {
 		fault_set(&fault, FAULT_UNAVAILABLE, 0,
-		    "%s: its servers redirect requests in a loop",
-		    s->endpoint->display_name);
+		    "%s: its servers redirect requests in a loop", s->endpoint->display_name);
 		report_failure(s, FAILURE_NOT_SENT, &fault);
 	} else if (locator_follow(s->locator, to))
 		connect_and_send(s, to->asking);
@@ -292,8 +288,7 @@ follow_redirect(struct server *s, const struct redirect *to)
 static void
 wake_waiters(struct server *s)
 {
-	const struct question wake = { .op = LOCK_WAKE,
-		.lock = s->question.lock };
+	const struct question wake = { .op = LOCK_WAKE, .lock = s->question.lock };
 	struct request request;
 
 	if (s->current == NULL || is_asked(s, LOCK_ACQUIRE_OR_QUEUE) ||
@@ -311,8 +306,7 @@ drop_former_primary(struct server *s, const char *error)
 	struct fault fault;
 
 	if (traits(s)->searches && redirect_is_replica_error(error))
-		fault_set(&fault, FAULT_UNAVAILABLE, 0,
-		    "no longer the primary");
+		fault_set(&fault, FAULT_UNAVAILABLE, 0, "no longer the primary");
 	else
 		(void)server_error_explain(error, &fault);
 	fault.retry = RETRY_LATER;
@@ -342,22 +336,19 @@ expects_new_primary(const struct server *s)
 static bool
 should_look_elsewhere(const struct server *s, const char *error)
 {
-	if (error == NULL ||
-	    server_error_remedy(error) != REMEDY_LOOK_ELSEWHERE)
+	if (error == NULL || server_error_remedy(error) != REMEDY_LOOK_ELSEWHERE)
 		return false;
 	if (s->has_worked)
 		return true;
 	if (redirect_is_replica_error(error))
 		return expects_new_primary(s);
-	return traits(s)->searches &&
-	    fault_is_transient(server_error_explain(error, NULL));
+	return traits(s)->searches && fault_is_transient(server_error_explain(error, NULL));
 }
 
 /* Returns true if the reply on connection c shows that the question has to go
  * elsewhere, and has been dealt with. */
 static bool
-handle_wrong_server(struct server *s, const struct conn *c,
-    const struct reply *reply)
+handle_wrong_server(struct server *s, const struct conn *c, const struct reply *reply)
 {
 	const char *error = reply_error(reply);
 	struct redirect to;
@@ -451,8 +442,7 @@ move_to_new_primary(struct server *s)
 	if (s->backend.handlers->moved != NULL)
 		s->backend.handlers->moved(s->backend.arg);
 	if (s->state == STATE_CONFIRMING)
-		loop_timer_set(s->loop, &s->timer,
-		    system_now_plus(s->limit_ms));
+		loop_timer_set(s->loop, &s->timer, system_now_plus(s->limit_ms));
 	/* The same question again could break the lock of the next holder. */
 	if (is_confirming(s) && is_asked(s, LOCK_BREAK))
 		deliver_held_answer(s, STANDING_REPLACED);
@@ -461,8 +451,8 @@ move_to_new_primary(struct server *s)
 	else if (s->state == STATE_CONFIRMING_LATE)
 		s->state = STATE_FAILED;
 	else if (was_idle) {
-		fault_set(&fault, FAULT_UNAVAILABLE, 0,
-		    "%s: the primary has changed", s->endpoint->display_name);
+		fault_set(&fault, FAULT_UNAVAILABLE, 0, "%s: the primary has changed",
+		    s->endpoint->display_name);
 		report_failure(s, FAILURE_BROKEN, &fault);
 	}
 }
@@ -472,8 +462,7 @@ wait_for_promotion(struct server *s)
 {
 	if (s->state == STATE_CONFIRMING_LATE)
 		s->state = STATE_FAILED;
-	else if (s->state == STATE_CONFIRMING &&
-	    system_now() >= s->hold_until) {
+	else if (s->state == STATE_CONFIRMING && system_now() >= s->hold_until) {
 		/* Let the question time out as if the server had not answered. */
 		s->state = STATE_SENT;
 		loop_timer_set(s->loop, &s->timer, system_now());
@@ -492,8 +481,7 @@ server_on_located(void *arg, enum location where, const struct fault *why)
 		move_to_new_primary(s);
 	else if (is_confirming(s))
 		deliver_held_answer(s,
-		    where == LOCATION_FOUND ? STANDING_PRIMARY :
-					      STANDING_UNCONFIRMED);
+		    where == LOCATION_FOUND ? STANDING_PRIMARY : STANDING_UNCONFIRMED);
 	else if (s->state != STATE_LOCATING)
 		return;
 	else if (where == LOCATION_FAILED)
@@ -518,8 +506,8 @@ check_subscription(struct server *s, const char *error, struct fault *why)
 	else if (error == NULL)
 		return NULL;
 	else if (server_error_explain(error, why) == FAULT_UNFIT)
-		fault_set(why, FAULT_UNFIT, 0, "the server says \"%.*s\"",
-		    (int)strcspn(error, ","), error);
+		fault_set(why, FAULT_UNFIT, 0, "the server says \"%.*s\"", (int)strcspn(error, ","),
+		    error);
 	return why;
 }
 
@@ -533,8 +521,7 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 
 	if (tag == NAME_TAG)
 		s->proxy.without_name = false;
-	if (s->state == STATE_IDLE || is_confirming(s) || tag < s->first_tag ||
-	    tag == NAME_TAG)
+	if (s->state == STATE_IDLE || is_confirming(s) || tag < s->first_tag || tag == NAME_TAG)
 		return;
 	if (handle_wrong_server(s, c, reply))
 		return;
@@ -558,8 +545,8 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 	 * stays VERDICT_ASK_AGAIN, so that the caller sends the script again
 	 * without them. */
 	if (reply != NULL)
-		answer_read(&s->question.lock[s->count - s->answers_due],
-		    s->question.op, reply, &answer);
+		answer_read(&s->question.lock[s->count - s->answers_due], s->question.op, reply,
+		    &answer);
 	answer.op = s->question.op;
 	answer.sent_at = sent_at;
 	answer.redirected = s->redirects > 0;
@@ -568,10 +555,8 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		s->has_worked = true;
 		s->saw_replica = false;
 	}
-	if (answer.verdict == VERDICT_OK && s->proxy.without_name &&
-	    !s->proxy.name_was_retried)
-		loop_timer_set(s->loop, &s->proxy.name_timer,
-		    system_now_plus(NAME_AGAIN_MS));
+	if (answer.verdict == VERDICT_OK && s->proxy.without_name && !s->proxy.name_was_retried)
+		loop_timer_set(s->loop, &s->proxy.name_timer, system_now_plus(NAME_AGAIN_MS));
 	if (traits(s)->confirms && needs_confirmation(&answer)) {
 		hold_answer(s, c, &answer);
 		return;
@@ -605,8 +590,7 @@ server_on_login(void *arg, struct conn *c, const struct fault *fault)
 	} else if (s->state == STATE_LOGGING_IN && send_question(s) == -1)
 		report_failure(s, FAILURE_NOT_SENT, &s->start_fault);
 	else if (is_asking(s) && !s->limit_covers_connect)
-		loop_timer_set(s->loop, &s->timer,
-		    system_now_plus(s->limit_ms));
+		loop_timer_set(s->loop, &s->timer, system_now_plus(s->limit_ms));
 }
 
 /* rlock could not connect, so the URL may be wrong.  Tell the user where the URL is set. */
@@ -616,24 +600,19 @@ advise_about_url(const struct server *s, struct fault *fault)
 	const struct config *cfg = s->cfg;
 
 	if (s->endpoint->is_default && cfg->config_path != NULL)
-		fault_advise(fault,
-		    "%.100s has no url; add one, set RLOCK_URL, or use -u local:",
+		fault_advise(fault, "%.100s has no url; add one, set RLOCK_URL, or use -u local:",
 		    cfg->config_path);
 	else if (s->endpoint->is_default)
-		fault_advise(fault,
-		    "set RLOCK_URL to the URL of your server, or use -u local:");
+		fault_advise(fault, "set RLOCK_URL to the URL of your server, or use -u local:");
 	else if (cfg->url_from_file)
-		fault_advise(fault,
-		    "is the server running, and is the URL in %.100s correct?",
+		fault_advise(fault, "is the server running, and is the URL in %.100s correct?",
 		    cfg->url_source);
 	else
-		fault_advise(fault,
-		    "is the server running, and is the URL correct?");
+		fault_advise(fault, "is the server running, and is the URL correct?");
 }
 
 static void
-advise_if_never_reached(const struct server *s, struct fault *fault,
-    bool request_was_sent)
+advise_if_never_reached(const struct server *s, struct fault *fault, bool request_was_sent)
 {
 	if (s->was_reached || fault->code == FAULT_SYSTEM || s->endpoint->tls ||
 	    traits(s)->searches)
@@ -654,20 +633,17 @@ advise_if_never_reached(const struct server *s, struct fault *fault,
  * was wrong, and is dropped.
  */
 static void
-guess_unknown_command(struct server *s, const struct conn *c,
-    struct fault *fault)
+guess_unknown_command(struct server *s, const struct conn *c, struct fault *fault)
 {
 	if (conn_is_logging_in(c) && !s->was_reached) {
 		s->proxy.without_name = !s->proxy.without_name;
 		if (s->proxy.without_name)
 			fault->retry = RETRY_NOW;
 	} else if (conn_is_subscribing(c) && !s->proxy.multi_was_answered) {
-		s->proxy.without_multi =
-		    s->proxy.without_name || ++s->proxy.closes_at_multi > 1;
+		s->proxy.without_multi = s->proxy.without_name || ++s->proxy.closes_at_multi > 1;
 		fault->retry = RETRY_NOW;
 	} else if (s->proxy.without_name && is_asking(s) && s->command != NULL)
-		fault_set_advised(fault, FAULT_UNFIT,
-		    "is it a proxy that lacks this command?",
+		fault_set_advised(fault, FAULT_UNFIT, "is it a proxy that lacks this command?",
 		    "%s: the server closes the connection when it receives %s",
 		    s->endpoint->display_name, s->command[0]);
 	else {
@@ -683,8 +659,7 @@ static void
 server_retry_name(void *arg)
 {
 	struct server *s = arg;
-	const struct request name = { .argc = 3,
-		.argv = { "CLIENT", "SETNAME", s->conn_name } };
+	const struct request name = { .argc = 3, .argv = { "CLIENT", "SETNAME", s->conn_name } };
 
 	if (s->current == NULL)
 		return;
@@ -727,8 +702,8 @@ server_on_timeout(void *arg)
 	}
 	/* The next question goes out on a new connection.  Keep the old
 	 * connection open, since a late answer still counts. */
-	fault_set(&fault, FAULT_UNAVAILABLE, 0, "%s: %s",
-	    s->endpoint->display_name, timeout_reason(s));
+	fault_set(&fault, FAULT_UNAVAILABLE, 0, "%s: %s", s->endpoint->display_name,
+	    timeout_reason(s));
 	locator_cancel(s->locator);
 	conn_close(s->slow);
 	s->slow = s->current;
@@ -777,8 +752,7 @@ connect_if_needed_and_send(struct server *s)
 }
 
 static void
-start_question(struct server *s, size_t count, int64_t limit_ms,
-    bool limit_covers_connect)
+start_question(struct server *s, size_t count, int64_t limit_ms, bool limit_covers_connect)
 {
 	int64_t limit;
 
@@ -792,8 +766,7 @@ start_question(struct server *s, size_t count, int64_t limit_ms,
 	s->redirects = 0;
 	if (connect_if_needed_and_send(s) == -1)
 		s->state = STATE_UNSENT;
-	limit =
-	    limit_covers_connect || (s->current != NULL && s->login_answered) ?
+	limit = limit_covers_connect || (s->current != NULL && s->login_answered) ?
 	    limit_ms :
 	    s->cfg->connect_timeout_ms;
 	/* Let the timer report the failure: the caller does not expect that its
@@ -819,8 +792,7 @@ server_ask_one(struct backend *b, const struct question *q, int64_t limit_ms,
 }
 
 static void
-server_ask(struct backend *b, const struct question *q, size_t count,
-    int64_t limit_ms)
+server_ask(struct backend *b, const struct question *q, size_t count, int64_t limit_ms)
 {
 	struct server *s = (struct server *)b;
 
@@ -831,8 +803,8 @@ server_ask(struct backend *b, const struct question *q, size_t count,
 }
 
 static void
-server_command(struct backend *b, struct lock *lock, const char *const *words,
-    int64_t limit_ms, bool limit_covers_connect)
+server_command(struct backend *b, struct lock *lock, const char *const *words, int64_t limit_ms,
+    bool limit_covers_connect)
 {
 	struct server *s = (struct server *)b;
 
@@ -865,8 +837,7 @@ send_after_earlier_requests(struct server *s, const struct question *q)
 static void
 server_revoke(struct backend *b, struct lock *lock)
 {
-	const struct question release = { .op = LOCK_RELEASE_HELD,
-		.lock = lock };
+	const struct question release = { .op = LOCK_RELEASE_HELD, .lock = lock };
 	const struct question leave = { .op = LOCK_LEAVE, .lock = lock };
 	struct server *s = (struct server *)b;
 
@@ -892,8 +863,7 @@ server_describe(const struct backend *b, struct contact *contact)
 	const struct server *s = (const struct server *)b;
 
 	contact->has_sent = has_sent_anything(s);
-	contact->sends_late =
-	    s->slow != NULL && !conn_has_sent_anything(s->slow);
+	contact->sends_late = s->slow != NULL && !conn_has_sent_anything(s->slow);
 	contact->login_answered = s->login_answered;
 	contact->delay = timeout_reason(s);
 	locator_describe(s->locator, contact);
@@ -914,8 +884,8 @@ server_destroy(struct backend *b)
 }
 
 struct backend *
-server_new(struct loop *loop, const struct config *cfg,
-    const struct endpoint *endpoint, const char *conn_name, struct fault *fault)
+server_new(struct loop *loop, const struct config *cfg, const struct endpoint *endpoint,
+    const char *conn_name, struct fault *fault)
 {
 	static const struct backend_type type = {
 		.excludes = true,
@@ -936,8 +906,8 @@ server_new(struct loop *loop, const struct config *cfg,
 	struct server *s = calloc(1, sizeof(*s));
 
 	if (s == NULL || (s->conn_name = strdup(conn_name)) == NULL ||
-	    (s->locator = locator_new(loop, cfg, endpoint, s->conn_name,
-		 server_on_located, s)) == NULL) {
+	    (s->locator = locator_new(loop, cfg, endpoint, s->conn_name, server_on_located, s)) ==
+		NULL) {
 		fault_set_no_memory(fault);
 		if (s != NULL)
 			free(s->conn_name);

@@ -84,20 +84,17 @@ socket_on_probe_ready(void *arg, short revents)
 	(void)revents; /* send and recv report any error */
 	if (s->probe.events == POLLOUT) {
 		s->probe.events = POLLIN;
-		(void)send(s->probe.fd, "PING\r\n", 6,
-		    MSG_DONTWAIT | MSG_NOSIGNAL);
+		(void)send(s->probe.fd, "PING\r\n", 6, MSG_DONTWAIT | MSG_NOSIGNAL);
 		return;
 	}
 	(void)recv(s->probe.fd, reply, sizeof(reply) - 1, MSG_DONTWAIT);
 	unwatch_and_close(s, &s->probe);
 	/* Other errors do not count: some servers answer that they need TLS. */
-	s->speaks_plain = strncmp(reply, "+PONG", 5) == 0 ||
-	    strncmp(reply, "-NOAUTH", 7) == 0 ||
+	s->speaks_plain = strncmp(reply, "+PONG", 5) == 0 || strncmp(reply, "-NOAUTH", 7) == 0 ||
 	    strncmp(reply, "-NOPERM", 7) == 0;
 	/* A server may speak both on one port, and have been slow until now. */
 	if (s->speaks_plain)
-		loop_timer_set(s->loop, &s->probe_timer,
-		    system_now_plus(s->patience_ms));
+		loop_timer_set(s->loop, &s->probe_timer, system_now_plus(s->patience_ms));
 }
 
 static void
@@ -159,8 +156,7 @@ keep_connected_attempt(struct socket *s, struct attempt *a)
 	cancel_attempts_and_lookup(s);
 	s->watch = (struct loop_watch) { .fd = s->fd,
 		.events = POLLIN,
-		.fn = s->tls != NULL ? socket_continue_handshake :
-				       s->handlers->ready,
+		.fn = s->tls != NULL ? socket_continue_handshake : s->handlers->ready,
 		.arg = s->tls != NULL ? s : s->arg };
 	loop_watch_add(s->loop, &s->watch);
 	*s->known = s->addresses;
@@ -168,8 +164,7 @@ keep_connected_attempt(struct socket *s, struct attempt *a)
 		return;
 	s->peer = &s->addresses.at[a - s->attempts];
 	s->patience_ms = PATIENCE_MS + (system_now() - a->started_at);
-	loop_timer_set(s->loop, &s->probe_timer,
-	    system_now_plus(s->patience_ms));
+	loop_timer_set(s->loop, &s->probe_timer, system_now_plus(s->patience_ms));
 }
 
 static int
@@ -187,8 +182,8 @@ note_connect_error(struct socket *s, int error)
 {
 	/* Too many open files (EMFILE) is a problem of this process, so do not report the server as
 	 * unreachable. */
-	fault_set(&s->fault, error == EMFILE ? FAULT_SYSTEM : FAULT_UNAVAILABLE,
-	    0, "%s", strerror(error));
+	fault_set(&s->fault, error == EMFILE ? FAULT_SYSTEM : FAULT_UNAVAILABLE, 0, "%s",
+	    strerror(error));
 }
 
 static void
@@ -239,8 +234,8 @@ set_tcp_options(int fd)
 	size_t i;
 
 	for (i = 0; i < sizeof(options) / sizeof(options[0]); i++)
-		(void)setsockopt(fd, options[i].level, options[i].name,
-		    &options[i].value, sizeof(options[i].value));
+		(void)setsockopt(fd, options[i].level, options[i].name, &options[i].value,
+		    sizeof(options[i].value));
 }
 
 static int
@@ -248,14 +243,12 @@ start_connect(const struct address *address)
 {
 	int fd, saved;
 
-	fd = socket(address->u.sa.sa_family,
-	    SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	fd = socket(address->u.sa.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd == -1)
 		return -1;
 	if (address->u.sa.sa_family != AF_UNIX)
 		set_tcp_options(fd);
-	if (connect(fd, &address->u.sa, address->len) == -1 &&
-	    errno != EINPROGRESS) {
+	if (connect(fd, &address->u.sa, address->len) == -1 && errno != EINPROGRESS) {
 		saved = errno;
 		close(fd);
 		errno = saved;
@@ -278,15 +271,13 @@ start_next_attempt(struct socket *s)
 			note_connect_error(s, errno);
 			continue;
 		}
-		a->watch = (struct loop_watch) { .fd = fd,
-			.events = POLLOUT,
-			.fn = socket_on_attempt_done,
-			.arg = a };
+		a->watch = (struct loop_watch) {
+			.fd = fd, .events = POLLOUT, .fn = socket_on_attempt_done, .arg = a
+		};
 		loop_watch_add(s->loop, &a->watch);
 		a->started_at = system_now();
 		if (s->next < s->addresses.count)
-			loop_timer_set(s->loop, &s->timer,
-			    system_now_plus(HEAD_START_MS));
+			loop_timer_set(s->loop, &s->timer, system_now_plus(HEAD_START_MS));
 		return;
 	}
 	/* If all attempts have failed, let the timer report that: no handler may be called before
@@ -302,15 +293,13 @@ socket_on_timer(void *arg)
 	struct socket *s = arg;
 
 	/* No name server has answered yet: try the addresses of the last connection. */
-	if (s->addresses.count == 0 && s->resolve != NULL &&
-	    s->known->count > 0)
+	if (s->addresses.count == 0 && s->resolve != NULL && s->known->count > 0)
 		s->addresses = *s->known;
 	try_next_or_report_failure(s);
 }
 
 static void
-socket_on_lookup_done(void *arg, const struct addresses *found,
-    const struct fault *fault)
+socket_on_lookup_done(void *arg, const struct addresses *found, const struct fault *fault)
 {
 	struct socket *s = arg;
 
@@ -321,8 +310,7 @@ socket_on_lookup_done(void *arg, const struct addresses *found,
 		   connection.  So report a failure if all the old ones have failed. */
 		if (found != NULL)
 			*s->known = *found;
-		if (count_open_attempts(s) == 0 &&
-		    s->next >= s->addresses.count)
+		if (count_open_attempts(s) == 0 && s->next >= s->addresses.count)
 			s->handlers->failed(s->arg, &s->fault);
 		return;
 	}
@@ -343,28 +331,24 @@ find_addresses(struct socket *s, struct fault *fault)
 
 	if (e->kind == ENDPOINT_UNIX) {
 		a->u.un.sun_family = AF_UNIX;
-		strncpy(a->u.un.sun_path, e->path,
-		    sizeof(a->u.un.sun_path) - 1);
+		strncpy(a->u.un.sun_path, e->path, sizeof(a->u.un.sun_path) - 1);
 		a->len = sizeof(a->u.un);
 		s->addresses.count = 1;
 		return 0;
 	}
 	if (resolve_without_lookup(e->host, e->port, &s->addresses))
 		return 0;
-	s->resolve = resolve_start(s->loop, e->host, e->port,
-	    socket_on_lookup_done, s, fault);
+	s->resolve = resolve_start(s->loop, e->host, e->port, socket_on_lookup_done, s, fault);
 	if (s->resolve == NULL)
 		return -1;
 	if (s->known->count > 0)
-		loop_timer_set(s->loop, &s->timer,
-		    system_now_plus(HEAD_START_MS));
+		loop_timer_set(s->loop, &s->timer, system_now_plus(HEAD_START_MS));
 	return 0;
 }
 
 struct socket *
-socket_open(struct loop *loop, const struct endpoint *endpoint,
-    const struct tls_options *tls, struct addresses *known,
-    const struct socket_handlers *handlers, void *arg, struct fault *fault)
+socket_open(struct loop *loop, const struct endpoint *endpoint, const struct tls_options *tls,
+    struct addresses *known, const struct socket_handlers *handlers, void *arg, struct fault *fault)
 {
 	struct socket *s;
 	int i;

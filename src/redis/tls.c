@@ -27,12 +27,12 @@
 struct tls {
 	char server[300]; /* "<HOST:PORT>", for shared.proven */
 	SSL *ssl;
-	BIO *in, *out;	   /* encrypted bytes from and to the server */
-	struct buf names;  /* as tls_trust_check takes them */
-	struct buf unsent; /* encrypted bytes that the socket has not taken */
-	int first_byte;	   /* the first byte that the server has sent, or -1 */
-	int verdict;	   /* on the server's certificate */
-	int alert;	   /* the first fatal alert of either side, or -1 */
+	BIO *in, *out;		 /* encrypted bytes from and to the server */
+	struct buf names;	 /* as tls_trust_check takes them */
+	struct buf unsent;	 /* encrypted bytes that the socket has not taken */
+	int first_byte;		 /* the first byte that the server has sent, or -1 */
+	int verdict;		 /* on the server's certificate */
+	int alert;		 /* the first fatal alert of either side, or -1 */
 	bool server_has_alerted; /* that alert came from the server */
 	bool wants_certificate;	 /* the server has asked for one */
 	bool has_spoken_last;	 /* in the handshake, rlock has */
@@ -71,14 +71,11 @@ read_or_copy(struct tls_file *f, const char *option, const char *path)
 {
 	const struct tls_file *other = &shared.cert;
 
-	if (path == NULL || other->path == NULL ||
-	    strcmp(path, other->path) != 0) {
+	if (path == NULL || other->path == NULL || strcmp(path, other->path) != 0) {
 		tls_file_read(f, option, path);
 		return;
 	}
-	*f = (struct tls_file) {
-		.option = option, .path = path, .error = other->error
-	};
+	*f = (struct tls_file) { .option = option, .path = path, .error = other->error };
 	if (other->text.len > 0)
 		buf_put(&f->text, other->text.data, other->text.len);
 }
@@ -89,14 +86,12 @@ tls_read_files(const struct tls_options *o)
 	if (shared.has_files)
 		return;
 	shared.has_files = true;
-	tls_file_read(&shared.cert,
-	    o->cert_source != NULL ? o->cert_source : "option --tls-cert",
+	tls_file_read(&shared.cert, o->cert_source != NULL ? o->cert_source : "option --tls-cert",
 	    o->cert);
-	read_or_copy(&shared.key,
-	    o->key_source != NULL ? o->key_source : "option --tls-key", o->key);
+	read_or_copy(&shared.key, o->key_source != NULL ? o->key_source : "option --tls-key",
+	    o->key);
 	read_or_copy(&shared.cacert,
-	    o->cacert_source != NULL ? o->cacert_source : "option --tls-cacert",
-	    o->cacert);
+	    o->cacert_source != NULL ? o->cacert_source : "option --tls-cacert", o->cacert);
 }
 
 static int
@@ -111,8 +106,7 @@ load_identity(struct fault *fault)
 static int
 check_certificate(X509_STORE_CTX *peer, void *unused)
 {
-	SSL *ssl = ossl.X509_STORE_CTX_get_ex_data(peer,
-	    ossl.SSL_get_ex_data_X509_STORE_CTX_idx());
+	SSL *ssl = ossl.X509_STORE_CTX_get_ex_data(peer, ossl.SSL_get_ex_data_X509_STORE_CTX_idx());
 	struct tls *t = ossl.SSL_get_ex_data(ssl, 0);
 
 	(void)unused;
@@ -140,10 +134,8 @@ new_context(void)
 	    (ctx = ossl.SSL_CTX_new(ossl.TLS_client_method())) == NULL)
 		return NULL;
 	/* The system's settings may already demand a later version. */
-	if (ossl.SSL_CTX_ctrl(ctx, SSL_CTRL_GET_MIN_PROTO_VERSION, 0, NULL) <
-	    TLS1_2_VERSION)
-		(void)ossl.SSL_CTX_ctrl(ctx, SSL_CTRL_SET_MIN_PROTO_VERSION,
-		    TLS1_2_VERSION, NULL);
+	if (ossl.SSL_CTX_ctrl(ctx, SSL_CTRL_GET_MIN_PROTO_VERSION, 0, NULL) < TLS1_2_VERSION)
+		(void)ossl.SSL_CTX_ctrl(ctx, SSL_CTRL_SET_MIN_PROTO_VERSION, TLS1_2_VERSION, NULL);
 	ossl.SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL);
 	ossl.SSL_CTX_set_cert_verify_callback(ctx, check_certificate, NULL);
 	return ctx;
@@ -157,8 +149,8 @@ prepare(const struct tls_options *o, struct fault *fault)
 	if (tls_api_load(fault) == -1)
 		return -1;
 	if ((shared.ctx = new_context()) == NULL)
-		return fault_set(fault, FAULT_SETUP, 0,
-		    "TLS: can't set up OpenSSL: %s", tls_api_error());
+		return fault_set(fault, FAULT_SETUP, 0, "TLS: can't set up OpenSSL: %s",
+		    tls_api_error());
 	if (tls_trust_init(&shared.trust, &shared.cacert, fault) == -1)
 		return -1;
 	shared.trust.has_servername = o->servername != NULL;
@@ -201,16 +193,16 @@ announce_name(struct tls *t)
 	while (name < end && (name[0] == '\0' || tls_trust_is_address(name)))
 		name += strlen(name) + 1;
 	if (name < end &&
-	    ossl.SSL_ctrl(t->ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME,
-		TLSEXT_NAMETYPE_host_name, name) != 1)
+	    ossl.SSL_ctrl(t->ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name) !=
+		1)
 		return -1;
 	return 0;
 }
 
 /* OpenSSL calls this for each message of TLS itself, sent or received. */
 static void
-note_message(int is_sent, int version, int type, const void *data, size_t len,
-    SSL *ssl, void *unused)
+note_message(int is_sent, int version, int type, const void *data, size_t len, SSL *ssl,
+    void *unused)
 {
 	struct tls *t = ossl.SSL_get_ex_data(ssl, 0);
 	const unsigned char *bytes = data;
@@ -221,8 +213,8 @@ note_message(int is_sent, int version, int type, const void *data, size_t len,
 		t->has_spoken_last = is_sent;
 		if (!is_sent && bytes[0] == SSL3_MT_CERTIFICATE_REQUEST)
 			t->wants_certificate = true;
-	} else if (type == SSL3_RT_ALERT && len == 2 &&
-	    bytes[0] == SSL3_AL_FATAL && t->alert == -1) {
+	} else if (type == SSL3_RT_ALERT && len == 2 && bytes[0] == SSL3_AL_FATAL &&
+	    t->alert == -1) {
 		t->alert = bytes[1];
 		t->server_has_alerted = !is_sent;
 	}
@@ -247,8 +239,7 @@ create_ssl(struct tls *t)
 }
 
 struct tls *
-tls_new(const struct tls_options *o, const struct endpoint *server,
-    struct fault *fault)
+tls_new(const struct tls_options *o, const struct endpoint *server, struct fault *fault)
 {
 	bool renewed;
 	struct tls *t;
@@ -264,12 +255,10 @@ tls_new(const struct tls_options *o, const struct endpoint *server,
 		return NULL;
 	}
 	t->first_byte = t->alert = -1;
-	snprintf(t->server, sizeof(t->server), "<%s:%d>", server->host,
-	    server->port);
+	snprintf(t->server, sizeof(t->server), "<%s:%d>", server->host, server->port);
 	/* Sentinels and clusters often announce addresses, although the
 	 * certificate is only for the name that the user was given. */
-	add_name(&t->names,
-	    o->servername != NULL ? o->servername : server->host);
+	add_name(&t->names, o->servername != NULL ? o->servername : server->host);
 	for (i = 0; o->servername == NULL && i < server->host_count; i++)
 		add_name(&t->names, server->hosts[i].host);
 	ossl.ERR_clear_error();
@@ -301,15 +290,13 @@ static bool
 has_worked(const struct tls *t)
 {
 	return shared.proven.len > 0 &&
-	    memmem(shared.proven.data, shared.proven.len, t->server,
-		strlen(t->server)) != NULL;
+	    memmem(shared.proven.data, shared.proven.len, t->server, strlen(t->server)) != NULL;
 }
 
 static void
 fail_for_server_certificate(struct tls *t)
 {
-	fault_set(&t->fault, FAULT_SETUP, 0,
-	    "TLS: the server's certificate cannot be trusted: %s",
+	fault_set(&t->fault, FAULT_SETUP, 0, "TLS: the server's certificate cannot be trusted: %s",
 	    ossl.X509_verify_cert_error_string(t->verdict));
 	switch (t->verdict) {
 	case X509_V_ERR_HOSTNAME_MISMATCH:
@@ -317,8 +304,7 @@ fail_for_server_certificate(struct tls *t)
 		if (shared.trust.has_servername)
 			fault_advise(&t->fault,
 			    "it is for another name, not for '%.100s' from --tls-servername",
-			    password_safe_quote(t->names.data,
-				(char[PASSWORD_QUOTE_MAX]) { 0 }));
+			    password_safe_quote(t->names.data, (char[PASSWORD_QUOTE_MAX]) { 0 }));
 		else
 			fault_advise(&t->fault,
 			    "it is for another name, not the one in the URL; use --tls-servername to give the expected name");
@@ -328,8 +314,7 @@ fail_for_server_certificate(struct tls *t)
 	case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
 	case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
 	case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-		fault_advise(&t->fault,
-		    "use --tls-cacert FILE to trust another CA");
+		fault_advise(&t->fault, "use --tls-cacert FILE to trust another CA");
 		break;
 	default:
 		break;
@@ -378,13 +363,11 @@ static void
 fail_for_client_certificate(struct tls *t, const char *how)
 {
 	if (shared.identity.cert == NULL)
-		fault_set_advised(&t->fault, FAULT_SETUP,
-		    "use --tls-cert and --tls-key",
+		fault_set_advised(&t->fault, FAULT_SETUP, "use --tls-cert and --tls-key",
 		    "TLS: the server requires a client certificate: %s", how);
 	else
 		fault_set(&t->fault, FAULT_SETUP, 0,
-		    "TLS: the server has refused the certificate of --tls-cert: %s",
-		    how);
+		    "TLS: the server has refused the certificate of --tls-cert: %s", how);
 }
 
 /* Set t->fault after a function of OpenSSL has failed. */
@@ -399,16 +382,15 @@ explain_openssl_error(struct tls *t)
 		fault_set(&t->fault, FAULT_SETUP, 0,
 		    "TLS: OpenSSL's configuration does not allow any connection: %s",
 		    tls_api_error());
-	else if (t->first_byte != SSL3_RT_HANDSHAKE &&
-	    t->first_byte != SSL3_RT_ALERT)
+	else if (t->first_byte != SSL3_RT_HANDSHAKE && t->first_byte != SSL3_RT_ALERT)
 		tls_fail_as_plain(t);
 	else if (t->verdict != X509_V_OK)
 		fail_for_server_certificate(t);
 	else if (refused && t->server_has_alerted && t->wants_certificate)
 		fail_for_client_certificate(t, tls_api_error());
 	else
-		fault_set(&t->fault, refused ? FAULT_SETUP : FAULT_UNAVAILABLE,
-		    0, "TLS: %s", tls_api_error());
+		fault_set(&t->fault, refused ? FAULT_SETUP : FAULT_UNAVAILABLE, 0, "TLS: %s",
+		    tls_api_error());
 }
 
 /* Set t->fault after the connection has ended without an alert. */
@@ -417,22 +399,19 @@ explain_end(struct tls *t)
 {
 	/* Some servers refuse a client without an alert, and a proxy may drop
 	 * the alert.  If rlock has a certificate, an outage is more likely. */
-	if (t->wants_certificate && t->has_spoken_last &&
-	    shared.identity.cert == NULL && !has_worked(t))
+	if (t->wants_certificate && t->has_spoken_last && shared.identity.cert == NULL &&
+	    !has_worked(t))
 		fail_for_client_certificate(t, "it closed the connection");
 	else if (t->error != 0)
-		fault_set(&t->fault, FAULT_UNAVAILABLE, t->error,
-		    "TLS: the connection was lost");
+		fault_set(&t->fault, FAULT_UNAVAILABLE, t->error, "TLS: the connection was lost");
 	else
-		fault_set(&t->fault, FAULT_UNAVAILABLE, 0,
-		    "the server closed the connection%s",
+		fault_set(&t->fault, FAULT_UNAVAILABLE, 0, "the server closed the connection%s",
 		    t->handshake_done ? "" : " during the TLS handshake");
 	/* A server that has reached maxclients closes the connection without sending anything, so
 	 * rlock cannot tell it from a proxy whose server is down. */
 	if (t->fault.code == FAULT_UNAVAILABLE && t->first_byte == -1)
 		fault_advise(&t->fault, "has it reached maxclients%s",
-		    tls_is_unproven(t) ? "? does it speak TLS on this port?" :
-					 "?");
+		    tls_is_unproven(t) ? "? does it speak TLS on this port?" : "?");
 }
 
 /* --- moving bytes --------------------------------------------------------- */
@@ -449,8 +428,7 @@ send_encrypted(struct tls *t, int fd)
 	if (t->unsent.failed)
 		t->error = ENOMEM;
 	while (t->unsent.len > 0 && t->error == 0) {
-		n = send(fd, t->unsent.data, t->unsent.len,
-		    MSG_DONTWAIT | MSG_NOSIGNAL);
+		n = send(fd, t->unsent.data, t->unsent.len, MSG_DONTWAIT | MSG_NOSIGNAL);
 		if (n == -1 && errno == EAGAIN)
 			break;
 		if (n == -1 && errno != EINTR)
@@ -497,8 +475,7 @@ finish_call(struct tls *t, int fd, int n)
 	bool starved = error == SSL_ERROR_WANT_READ;
 
 	if (n <= 0 && t->fault.code == FAULT_NONE) {
-		if (error == SSL_ERROR_ZERO_RETURN ||
-		    (starved && (t->ended || t->error != 0)))
+		if (error == SSL_ERROR_ZERO_RETURN || (starved && (t->ended || t->error != 0)))
 			explain_end(t);
 		else if (!starved)
 			explain_openssl_error(t);
@@ -527,8 +504,7 @@ tls_send(struct tls *t, int fd, const void *data, size_t len)
 		return -1;
 	}
 	ossl.ERR_clear_error();
-	return finish_call(t, fd,
-	    ossl.SSL_write(t->ssl, data, len > INT_MAX ? INT_MAX : (int)len));
+	return finish_call(t, fd, ossl.SSL_write(t->ssl, data, len > INT_MAX ? INT_MAX : (int)len));
 }
 
 ssize_t

@@ -57,14 +57,12 @@ tls_api_load(struct fault *fault)
 			snprintf(why, sizeof(why), "%s", dlerror());
 	}
 	if (library == NULL)
-		return fault_set_advised(fault, FAULT_SETUP,
-		    "on Debian, install libssl3",
+		return fault_set_advised(fault, FAULT_SETUP, "on Debian, install libssl3",
 		    "TLS needs OpenSSL's " WANTED ": %s", why);
 #define LOOK_UP(name) look_up(library, #name, &ossl.name, &missing);
 	TLS_API(LOOK_UP)
 	if (missing != NULL)
-		return fault_set(fault, FAULT_SETUP, 0,
-		    "TLS: this libssl has no %s", missing);
+		return fault_set(fault, FAULT_SETUP, 0, "TLS: this libssl has no %s", missing);
 	return 0;
 }
 
@@ -73,8 +71,7 @@ tls_api_load(struct fault *fault)
 const char *
 tls_api_error(void)
 {
-	const char *text =
-	    ossl.ERR_reason_error_string(ossl.ERR_peek_last_error());
+	const char *text = ossl.ERR_reason_error_string(ossl.ERR_peek_last_error());
 
 	return text == NULL ? "no reason given" : text;
 }
@@ -84,6 +81,5 @@ tls_api_pem_has_ended(void)
 {
 	unsigned long error = ossl.ERR_peek_last_error();
 
-	return ERR_GET_LIB(error) == ERR_LIB_PEM &&
-	    ERR_GET_REASON(error) == PEM_R_NO_START_LINE;
+	return ERR_GET_LIB(error) == ERR_LIB_PEM && ERR_GET_REASON(error) == PEM_R_NO_START_LINE;
 }

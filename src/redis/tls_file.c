@@ -41,13 +41,11 @@ tls_file_reread(struct tls_file *f)
 	struct buf text = { 0 };
 	struct stat st;
 	char full[PATH_MAX];
-	const char *path =
-	    f->path == NULL ? NULL : file_full_path(f->path, full);
+	const char *path = f->path == NULL ? NULL : file_full_path(f->path, full);
 
 	if (path == NULL || stat(path, &st) == -1 || !S_ISREG(st.st_mode) ||
 	    read_text(path, O_NONBLOCK, &text) != 0 || text.len == 0 ||
-	    (text.len == f->text.len &&
-		memcmp(text.data, f->text.data, text.len) == 0)) {
+	    (text.len == f->text.len && memcmp(text.data, f->text.data, text.len) == 0)) {
 		buf_free(&text);
 		return false;
 	}
@@ -60,16 +58,14 @@ tls_file_reread(struct tls_file *f)
 bool
 tls_file_contains(const struct tls_file *f, const char *text)
 {
-	return f->text.len > 0 &&
-	    memmem(f->text.data, f->text.len, text, strlen(text)) != NULL;
+	return f->text.len > 0 && memmem(f->text.data, f->text.len, text, strlen(text)) != NULL;
 }
 
 int
-tls_file_fault(const struct tls_file *f, const char *why, const char *advice,
-    struct fault *fault)
+tls_file_fault(const struct tls_file *f, const char *why, const char *advice, struct fault *fault)
 {
-	return fault_set_advised(fault, FAULT_USAGE, advice, "%s: '%.200s': %s",
-	    f->option, f->path, why);
+	return fault_set_advised(fault, FAULT_USAGE, advice, "%s: '%.200s': %s", f->option, f->path,
+	    why);
 }
 
 /* Says what a file without a block of PEM is instead. */
@@ -83,31 +79,26 @@ refuse_format(const struct tls_file *f, struct fault *fault)
 	if (text->len == 0)
 		return tls_file_fault(f, "it is empty", NULL, fault);
 	if (text->len < 16)
-		return tls_file_fault(f, "it is not in PEM format", NULL,
-		    fault);
+		return tls_file_fault(f, "it is not in PEM format", NULL, fault);
 	if (memcmp(p, "\xff\xfe", 2) == 0 || memcmp(p, "\xfe\xff", 2) == 0)
-		return tls_file_fault(f, "it is in UTF-16", "save it as UTF-8",
-		    fault);
+		return tls_file_fault(f, "it is in UTF-16", "save it as UTF-8", fault);
 	/* DER begins with the tag of a sequence, and a length.  In PKCS#12, the
 	 * number 3 follows. */
 	if (p[0] != 0x30 || p[1] > 0x84 || memchr(p, 0x02, text->len) == NULL)
-		return tls_file_fault(f, "it is not in PEM format", NULL,
-		    fault);
+		return tls_file_fault(f, "it is not in PEM format", NULL, fault);
 	header = p[1] < 0x80 ? 2 : 2 + (p[1] & 0x7f);
 	if (memcmp(p + header, "\x02\x01\x03", 3) == 0)
 		return tls_file_fault(f, "it is in PKCS#12 format, not PEM",
 		    "convert it with openssl pkcs12 -nodes", fault);
 	return tls_file_fault(f, "it is in DER format, not PEM",
-	    "convert it with openssl x509 or openssl pkey, and -inform der",
-	    fault);
+	    "convert it with openssl x509 or openssl pkey, and -inform der", fault);
 }
 
 int
 tls_file_check(const struct tls_file *f, struct fault *fault)
 {
 	if (f->error == EFBIG)
-		return tls_file_fault(f, "it is longer than 16 MiB", NULL,
-		    fault);
+		return tls_file_fault(f, "it is longer than 16 MiB", NULL, fault);
 	if (f->error != 0)
 		return tls_file_fault(f, strerror(f->error), NULL, fault);
 	if (!tls_file_contains(f, "-----BEGIN "))

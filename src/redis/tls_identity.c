@@ -28,16 +28,14 @@ refuse_passphrase(char *out, int size, int for_writing, void *was_asked)
 }
 
 static int
-parse_certificates(struct tls_identity *id, const struct tls_file *f,
-    struct fault *fault)
+parse_certificates(struct tls_identity *id, const struct tls_file *f, struct fault *fault)
 {
 	BIO *bio = ossl.BIO_new_mem_buf(f->text.data, (int)f->text.len);
 	X509 *cert;
 
 	id->chain = ossl.OPENSSL_sk_new_null();
 	while (bio != NULL && id->chain != NULL &&
-	    (cert = ossl.PEM_read_bio_X509_AUX(bio, NULL, refuse_passphrase,
-		 NULL)) != NULL) {
+	    (cert = ossl.PEM_read_bio_X509_AUX(bio, NULL, refuse_passphrase, NULL)) != NULL) {
 		if (id->cert == NULL)
 			id->cert = cert;
 		else if (ossl.OPENSSL_sk_push(id->chain, cert) <= 0) {
@@ -47,44 +45,37 @@ parse_certificates(struct tls_identity *id, const struct tls_file *f,
 	}
 	ossl.BIO_free(bio);
 	if (!tls_api_pem_has_ended())
-		return tls_file_fault(f, "a certificate in it is damaged", NULL,
-		    fault);
+		return tls_file_fault(f, "a certificate in it is damaged", NULL, fault);
 	if (id->cert != NULL)
 		return 0;
 	if (tls_file_contains(f, "PRIVATE KEY-----"))
-		return tls_file_fault(f,
-		    "it contains a private key, but no certificate",
+		return tls_file_fault(f, "it contains a private key, but no certificate",
 		    "are --tls-cert and --tls-key swapped?", fault);
 	return tls_file_fault(f, "it contains no certificate", NULL, fault);
 }
 
 static int
-parse_key(struct tls_identity *id, const struct tls_file *f, bool is_cert_file,
-    struct fault *fault)
+parse_key(struct tls_identity *id, const struct tls_file *f, bool is_cert_file, struct fault *fault)
 {
 	BIO *bio = ossl.BIO_new_mem_buf(f->text.data, (int)f->text.len);
 	bool encrypted = false;
 
 	if (bio != NULL)
-		id->key = ossl.PEM_read_bio_PrivateKey(bio, NULL,
-		    refuse_passphrase, &encrypted);
+		id->key = ossl.PEM_read_bio_PrivateKey(bio, NULL, refuse_passphrase, &encrypted);
 	ossl.BIO_free(bio);
 	if (id->key != NULL)
 		return ossl.X509_check_private_key(id->cert, id->key) == 1 ?
 		    0 :
-		    tls_file_fault(f,
-			"the key does not match the first certificate in --tls-cert",
+		    tls_file_fault(f, "the key does not match the first certificate in --tls-cert",
 			NULL, fault);
 	if (encrypted)
 		return tls_file_fault(f,
 		    "the key is encrypted, and rlock cannot ask for a passphrase",
 		    "decrypt it with openssl pkey", fault);
 	if (tls_file_contains(f, "OPENSSH PRIVATE KEY-----"))
-		return tls_file_fault(f, "it is an SSH key, not a TLS key",
-		    NULL, fault);
+		return tls_file_fault(f, "it is an SSH key, not a TLS key", NULL, fault);
 	if (tls_file_contains(f, "PRIVATE KEY-----"))
-		return tls_file_fault(f, "the key in it is damaged", NULL,
-		    fault);
+		return tls_file_fault(f, "the key in it is damaged", NULL, fault);
 	return tls_file_fault(f, "it contains no private key",
 	    is_cert_file ? "give the key file with --tls-key" : NULL, fault);
 }
@@ -92,8 +83,8 @@ parse_key(struct tls_identity *id, const struct tls_file *f, bool is_cert_file,
 /* The system's settings may forbid a certificate, for example one with a short
  * key. */
 static int
-try_on_connection(const struct tls_identity *id, SSL_CTX *ctx,
-    const struct tls_file *f, struct fault *fault)
+try_on_connection(const struct tls_identity *id, SSL_CTX *ctx, const struct tls_file *f,
+    struct fault *fault)
 {
 	SSL *ssl = ossl.SSL_new(ctx);
 	bool ok = ssl != NULL && tls_identity_use(id, ssl) == 0;
@@ -103,14 +94,12 @@ try_on_connection(const struct tls_identity *id, SSL_CTX *ctx,
 }
 
 int
-tls_identity_load(struct tls_identity *id, SSL_CTX *ctx,
-    const struct tls_file *cert, const struct tls_file *key,
-    struct fault *fault)
+tls_identity_load(struct tls_identity *id, SSL_CTX *ctx, const struct tls_file *cert,
+    const struct tls_file *key, struct fault *fault)
 {
 	struct tls_identity fresh = { 0 };
 
-	if (tls_file_check(cert, fault) == -1 ||
-	    tls_file_check(key, fault) == -1)
+	if (tls_file_check(cert, fault) == -1 || tls_file_check(key, fault) == -1)
 		return -1;
 	if (parse_certificates(&fresh, cert, fault) == -1 ||
 	    parse_key(&fresh, key, key == cert, fault) == -1 ||
@@ -127,8 +116,7 @@ int
 tls_identity_use(const struct tls_identity *id, SSL *ssl)
 {
 	if (id->cert != NULL &&
-	    ossl.SSL_use_cert_and_key(ssl, id->cert, id->key,
-		(STACK_OF(X509) *)id->chain, 1) != 1)
+	    ossl.SSL_use_cert_and_key(ssl, id->cert, id->key, (STACK_OF(X509) *)id->chain, 1) != 1)
 		return -1;
 	return 0;
 }

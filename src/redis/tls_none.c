@@ -15,8 +15,7 @@ tls_read_files(const struct tls_options *o)
 const char *
 tls_library(struct fault *fault)
 {
-	fault_set(fault, FAULT_SETUP, 0,
-	    "this rlock was built without TLS (by make TLS=0)");
+	fault_set(fault, FAULT_SETUP, 0, "this rlock was built without TLS (by make TLS=0)");
 	return NULL;
 }
 
@@ -28,8 +27,7 @@ tls_prepare(const struct tls_options *o, struct fault *fault)
 }
 
 struct tls *
-tls_new(const struct tls_options *o, const struct endpoint *server,
-    struct fault *fault)
+tls_new(const struct tls_options *o, const struct endpoint *server, struct fault *fault)
 {
 	(void)tls_prepare(o, fault);
 	return NULL;

@@ -59,8 +59,7 @@ enter_value(const unsigned char **p, const unsigned char *end)
 static X509_NAME *
 parse_subject(const unsigned char *p, const unsigned char *end)
 {
-	const unsigned char version =
-	    V_ASN1_CONTEXT_SPECIFIC | V_ASN1_CONSTRUCTED;
+	const unsigned char version = V_ASN1_CONTEXT_SPECIFIC | V_ASN1_CONSTRUCTED;
 	long len;
 	int n;
 
@@ -78,8 +77,7 @@ parse_subject(const unsigned char *p, const unsigned char *end)
 /* If this block of PEM is a certificate, put it at *tail.  Returns the new end
  * of the list, or NULL if that has failed. */
 static struct tls_authority **
-append_block(struct tls_authority **tail, const char *label,
-    const unsigned char *der, long len)
+append_block(struct tls_authority **tail, const char *label, const unsigned char *der, long len)
 {
 	bool has_settings = strcmp(label, PEM_STRING_X509_TRUSTED) == 0;
 	struct tls_authority *a;
@@ -136,10 +134,10 @@ static const char *
 system_bundle(void)
 {
 	static const char *const usual[] = {
-		"/etc/ssl/certs/ca-certificates.crt", /* Debian, Alpine, Arch */
+		"/etc/ssl/certs/ca-certificates.crt",		     /* Debian, Alpine, Arch */
 		"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* Red Hat */
-		"/etc/pki/tls/certs/ca-bundle.crt", /* older Red Hat */
-		"/etc/ssl/ca-bundle.pem",	    /* SUSE */
+		"/etc/pki/tls/certs/ca-bundle.crt",		     /* older Red Hat */
+		"/etc/ssl/ca-bundle.pem",			     /* SUSE */
 		"/etc/ssl/cert.pem", NULL
 	};
 	const char *path = getenv("SSL_CERT_FILE");
@@ -154,13 +152,11 @@ system_bundle(void)
 }
 
 int
-tls_trust_init(struct tls_trust *t, const struct tls_file *cacert,
-    struct fault *fault)
+tls_trust_init(struct tls_trust *t, const struct tls_file *cacert, struct fault *fault)
 {
 	const char *why;
 
-	*t = (struct tls_trust) { .bundle = *cacert,
-		.is_system = cacert->path == NULL };
+	*t = (struct tls_trust) { .bundle = *cacert, .is_system = cacert->path == NULL };
 	if (t->is_system) {
 		/* A system may have only the directory, so ignore errors. */
 		tls_file_read(&t->bundle, NULL, system_bundle());
@@ -189,12 +185,10 @@ find_issuer(X509 **issuer, X509_STORE_CTX *ctx, CONST_SINCE_4 X509 *cert)
 		if (ossl.X509_NAME_cmp(a->subject, name) != 0)
 			continue;
 		der = a->der;
-		found = a->has_settings ?
-		    ossl.d2i_X509_AUX(NULL, &der, a->len) :
-		    ossl.d2i_X509(NULL, &der, a->len);
+		found = a->has_settings ? ossl.d2i_X509_AUX(NULL, &der, a->len) :
+					  ossl.d2i_X509(NULL, &der, a->len);
 		if (found != NULL)
-			(void)ossl.X509_STORE_add_cert(
-			    ossl.X509_STORE_CTX_get0_store(ctx), found);
+			(void)ossl.X509_STORE_add_cert(ossl.X509_STORE_CTX_get0_store(ctx), found);
 		ossl.X509_free(found);
 	}
 	return ossl.X509_STORE_CTX_get1_issuer(issuer, ctx, cert);
@@ -209,8 +203,7 @@ add_bundle(struct tls_trust *t, X509_STORE *store)
 }
 
 static void
-add_lookup(X509_STORE *store, X509_LOOKUP_METHOD *method, int command,
-    const char *path, long arg)
+add_lookup(X509_STORE *store, X509_LOOKUP_METHOD *method, int command, const char *path, long arg)
 {
 	X509_LOOKUP *lookup = ossl.X509_STORE_add_lookup(store, method);
 
@@ -223,12 +216,11 @@ static void
 add_system_directory(X509_STORE *store)
 {
 	if (TLS_IS_STATIC && getenv("SSL_CERT_DIR") == NULL) {
-		add_lookup(store, ossl.X509_LOOKUP_hash_dir(), X509_L_ADD_DIR,
-		    "/etc/ssl/certs", X509_FILETYPE_PEM);
+		add_lookup(store, ossl.X509_LOOKUP_hash_dir(), X509_L_ADD_DIR, "/etc/ssl/certs",
+		    X509_FILETYPE_PEM);
 		return;
 	}
-	add_lookup(store, ossl.X509_LOOKUP_hash_dir(), X509_L_ADD_DIR, NULL,
-	    X509_FILETYPE_DEFAULT);
+	add_lookup(store, ossl.X509_LOOKUP_hash_dir(), X509_L_ADD_DIR, NULL, X509_FILETYPE_DEFAULT);
 #if OPENSSL_VERSION_NUMBER >= 0x30000000L
 	add_lookup(store, ossl.X509_LOOKUP_store(), X509_L_ADD_STORE, NULL, 0);
 #endif
@@ -241,38 +233,33 @@ tls_trust_is_address(const char *name)
 {
 	struct in6_addr address;
 
-	return inet_pton(AF_INET, name, &address) == 1 ||
-	    inet_pton(AF_INET6, name, &address) == 1;
+	return inet_pton(AF_INET, name, &address) == 1 || inet_pton(AF_INET6, name, &address) == 1;
 }
 
 /* X509_verify_cert can use a context only once, so this works on a copy. */
 static int
-verify(struct tls_trust *t, X509_STORE *store, X509_STORE_CTX *peer,
-    const char *name, bool is_address)
+verify(struct tls_trust *t, X509_STORE *store, X509_STORE_CTX *peer, const char *name,
+    bool is_address)
 {
 	X509_STORE_CTX *ctx = ossl.X509_STORE_CTX_new();
 	int verdict = X509_V_ERR_OUT_OF_MEM;
 	X509_VERIFY_PARAM *param;
 
 	if (ctx == NULL ||
-	    ossl.X509_STORE_CTX_init(ctx, store,
-		ossl.X509_STORE_CTX_get0_cert(peer),
+	    ossl.X509_STORE_CTX_init(ctx, store, ossl.X509_STORE_CTX_get0_cert(peer),
 		ossl.X509_STORE_CTX_get0_untrusted(peer)) != 1 ||
 	    ossl.X509_STORE_CTX_set_ex_data(ctx, 0, t) != 1)
 		goto out;
 	/* These say that the certificate has to be a server's, and how strong
 	 * its keys have to be. */
 	param = ossl.X509_STORE_CTX_get0_param(ctx);
-	if (ossl.X509_VERIFY_PARAM_set1(param,
-		ossl.X509_STORE_CTX_get0_param(peer)) != 1)
+	if (ossl.X509_VERIFY_PARAM_set1(param, ossl.X509_STORE_CTX_get0_param(peer)) != 1)
 		goto out;
-	ossl.X509_VERIFY_PARAM_set_hostflags(param,
-	    X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
+	ossl.X509_VERIFY_PARAM_set_hostflags(param, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
 	/* OpenSSL would take an empty name to mean that any name will do. */
 	if (name[0] == '\0' ||
-	    (is_address ?
-		    ossl.X509_VERIFY_PARAM_set1_ip_asc(param, name) :
-		    ossl.X509_VERIFY_PARAM_set1_host(param, name, 0)) != 1)
+	    (is_address ? ossl.X509_VERIFY_PARAM_set1_ip_asc(param, name) :
+			  ossl.X509_VERIFY_PARAM_set1_host(param, name, 0)) != 1)
 		verdict = X509_V_ERR_HOSTNAME_MISMATCH;
 	else if (ossl.X509_verify_cert(ctx) == 1)
 		verdict = X509_V_OK;
@@ -284,8 +271,7 @@ out:
 }
 
 static int
-check(struct tls_trust *t, bool with_bundle, X509_STORE_CTX *peer,
-    const struct buf *names)
+check(struct tls_trust *t, bool with_bundle, X509_STORE_CTX *peer, const struct buf *names)
 {
 	X509_STORE *store = ossl.X509_STORE_new();
 	int verdict = X509_V_ERR_HOSTNAME_MISMATCH;
@@ -298,8 +284,7 @@ check(struct tls_trust *t, bool with_bundle, X509_STORE_CTX *peer,
 	if (t->is_system)
 		add_system_directory(store);
 	for (at = 0; at < names->len &&
-	     (verdict == X509_V_ERR_HOSTNAME_MISMATCH ||
-		 verdict == X509_V_ERR_IP_ADDRESS_MISMATCH);
+	     (verdict == X509_V_ERR_HOSTNAME_MISMATCH || verdict == X509_V_ERR_IP_ADDRESS_MISMATCH);
 	     at += strlen(names->data + at) + 1)
 		verdict = verify(t, store, peer, names->data + at,
 		    tls_trust_is_address(names->data + at));
@@ -310,15 +295,13 @@ check(struct tls_trust *t, bool with_bundle, X509_STORE_CTX *peer,
 }
 
 int
-tls_trust_check(struct tls_trust *t, X509_STORE_CTX *peer,
-    const struct buf *names)
+tls_trust_check(struct tls_trust *t, X509_STORE_CTX *peer, const struct buf *names)
 {
 	if (tls_file_reread(&t->bundle))
 		t->is_listed = false;
 	/* The directory alone is the fastest way.  But a bundle with settings
 	 * can distrust an authority that is in the directory. */
-	if (t->is_system &&
-	    !tls_file_contains(&t->bundle, PEM_STRING_X509_TRUSTED) &&
+	if (t->is_system && !tls_file_contains(&t->bundle, PEM_STRING_X509_TRUSTED) &&
 	    check(t, false, peer, names) == X509_V_OK)
 		return X509_V_OK;
 	return check(t, true, peer, names);

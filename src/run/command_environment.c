@@ -53,8 +53,7 @@ put_variables(struct buf *out, const struct run_variables *e)
 	put_number(out, "RLOCK_SHARD", e->shard);
 	buf_printf(out, "RLOCK_TOKENS=%s", outer);
 	for (i = 0; e->tokens[i] != NULL; i++)
-		buf_printf(out, "%s%s", i > 0 || outer[0] != '\0' ? " " : "",
-		    e->tokens[i]);
+		buf_printf(out, "%s%s", i > 0 || outer[0] != '\0' ? " " : "", e->tokens[i]);
 	buf_put(out, "", 1);
 }
 

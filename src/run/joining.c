@@ -20,12 +20,11 @@ hash_of_lock(const struct joining *j)
 static bool
 needs_turn(const struct joining *j)
 {
-	bool is_exclusive_section = j->section != NULL &&
-	    j->client->lock.spec.kind.mode == MODE_EXCLUSIVE;
+	bool is_exclusive_section =
+	    j->section != NULL && j->client->lock.spec.kind.mode == MODE_EXCLUSIVE;
 	struct stat st;
 
-	return is_exclusive_section && fstat(j->section->mark.fd, &st) == 0 &&
-	    S_ISREG(st.st_mode);
+	return is_exclusive_section && fstat(j->section->mark.fd, &st) == 0 && S_ISREG(st.st_mode);
 }
 
 void
@@ -54,9 +53,7 @@ try_later(struct joining *j)
 static bool
 try_to_join(struct joining *j)
 {
-	if (needs_turn(j) &&
-	    !mark_take_turn(&j->section->mark, hash_of_lock(j),
-		&j->outer.marks))
+	if (needs_turn(j) && !mark_take_turn(&j->section->mark, hash_of_lock(j), &j->outer.marks))
 		try_later(j);
 	else if (lock_add_outer_tokens(&j->client->lock, j->outer.tokens.data))
 		j->state = JOINING_ASKS;
@@ -84,9 +81,7 @@ joining_handle_refusal(struct joining *j)
 	if (j->state != JOINING_UNKNOWN)
 		return false;
 	/* A section's worker has dropped its inherited descriptors, so search from the starter. */
-	ancestry_find_outer_sections(j->section != NULL ?
-		j->section->ancestry.starter :
-		getpid(),
+	ancestry_find_outer_sections(j->section != NULL ? j->section->ancestry.starter : getpid(),
 	    j->client->lock.spec.keys.lock, &j->outer);
 	j->state = JOINING_IMPOSSIBLE;
 	j->client->lock.is_below_section = j->outer.blocker != 0;
@@ -109,9 +104,7 @@ void
 joining_init(struct joining *j, struct client *client, struct waiter *waiter,
     const struct section_setup *section)
 {
-	*j = (struct joining) {
-		.client = client, .waiter = waiter, .section = section
-	};
+	*j = (struct joining) { .client = client, .waiter = waiter, .section = section };
 	loop_timer_init(&j->turn_timer, joining_on_turn_time, j);
 }
 

@@ -49,7 +49,7 @@ struct locks {
 	void *arg;
 	struct one_lock *locks; /* in the order in which they are acquired */
 	int count;
-	int acquired_count; /* how many were acquired; reset on starting over */
+	int acquired_count;   /* how many were acquired; reset on starting over */
 	int unreleased_count; /* how many releases are still being repeated */
 	bool waiting;	      /* rlock waits for locks[acquired_count] */
 	/* a lock was lost during the wait for another one: release all locks,
@@ -106,8 +106,8 @@ locks_note_hold_time_and_renewals(const struct locks *l)
 	ms = lease_get_facts(l->first_key->lease)->gap_ms;
 	o->gap_ms = ms > 0 ? ms : -1;
 	if (holder[0] != '\0')
-		holder_text_describe_with_time(holder, strlen(holder),
-		    o->holder, sizeof(o->holder));
+		holder_text_describe_with_time(holder, strlen(holder), o->holder,
+		    sizeof(o->holder));
 }
 
 /*
@@ -133,8 +133,7 @@ continue_release(struct locks *l)
 		if (l->stopped_waiting)
 			lease_stop_waiting_for_release(l->first_key->lease);
 	} else if (l->start_over)
-		loop_timer_set(locks_loop(l), &l->start_over_timer,
-		    system_now());
+		loop_timer_set(locks_loop(l), &l->start_over_timer, system_now());
 	else {
 		if (l->acquired_at != 0)
 			locks_note_hold_time_and_renewals(l);
@@ -191,8 +190,7 @@ repeat_releases(void *arg)
 
 	for (i = 0; i < l->count; i++)
 		if (l->locks[i].needs_release)
-			lease_repeat_release(l->locks[i].lease,
-			    locks_on_late_release, l);
+			lease_repeat_release(l->locks[i].lease, locks_on_late_release, l);
 }
 
 static void
@@ -217,13 +215,11 @@ locks_on_late_signal(void *arg, struct loop_signal signal)
 }
 
 static void
-locks_on_late_front_event(void *arg, enum front_event event, int signal,
-    bool from_process)
+locks_on_late_front_event(void *arg, enum front_event event, int signal, bool from_process)
 {
 	(void)from_process;
 	if (event == FRONT_SIGNAL)
-		locks_on_late_signal(arg,
-		    (struct loop_signal) { .number = signal });
+		locks_on_late_signal(arg, (struct loop_signal) { .number = signal });
 }
 
 static void
@@ -233,8 +229,7 @@ repeat_releases_in_foreground(struct locks *l)
 
 	loop_set_signal_handler(loop, locks_on_late_signal, l);
 	if (l->front != NULL)
-		front_set_event_handler(l->front, loop,
-		    locks_on_late_front_event, l);
+		front_set_event_handler(l->front, loop, locks_on_late_front_event, l);
 	repeat_releases(l);
 	loop_run(loop);
 }
@@ -245,8 +240,7 @@ locks_repeat_failed_releases(struct locks *l)
 	struct one_lock *one;
 
 	for (one = l->locks; one < l->locks + l->count; one++) {
-		one->needs_release =
-		    one->lease != NULL && lease_is_unreleased(one->lease);
+		one->needs_release = one->lease != NULL && lease_is_unreleased(one->lease);
 		l->unreleased_count += one->needs_release;
 	}
 	if (l->unreleased_count == 0)
@@ -254,8 +248,7 @@ locks_repeat_failed_releases(struct locks *l)
 	if (l->cfg->main_of != MAIN_OF_NOTHING)
 		repeat_releases_in_foreground(l);
 	else
-		background_run(locks_loop(l), "lock-release",
-		    repeat_releases_quietly, l);
+		background_run(locks_loop(l), "lock-release", repeat_releases_quietly, l);
 }
 
 /* --- the wait ------------------------------------------------------------- */
@@ -300,8 +293,7 @@ static void
 locks_on_answer_if_done(void *arg, const struct answer *answer)
 {
 	struct locks *l = arg;
-	bool done = answer != NULL && answer->verdict == VERDICT_DONE &&
-	    !l->interrupted;
+	bool done = answer != NULL && answer->verdict == VERDICT_DONE && !l->interrupted;
 
 	if (!l->asks_if_done)
 		return;
@@ -315,8 +307,7 @@ locks_on_answer_if_done(void *arg, const struct answer *answer)
 }
 
 static void
-locks_on_no_answer_if_done(void *arg, enum failure why,
-    const struct fault *fault)
+locks_on_no_answer_if_done(void *arg, enum failure why, const struct fault *fault)
 {
 	(void)why;
 	(void)fault;
@@ -328,17 +319,13 @@ locks_on_no_answer_if_done(void *arg, enum failure why,
 static bool
 ask_if_done(const struct one_lock *busy)
 {
-	static const struct backend_handlers handlers = {
-		.answer = locks_on_answer_if_done,
-		.failed = locks_on_no_answer_if_done
-	};
+	static const struct backend_handlers handlers = { .answer = locks_on_answer_if_done,
+		.failed = locks_on_no_answer_if_done };
 	struct locks *l = busy->all;
 	struct client *c = &l->first_key->client;
-	const struct question question = { LOCK_ACQUIRE_NOW, &c->lock,
-		.acquire = &l->if_done };
+	const struct question question = { LOCK_ACQUIRE_NOW, &c->lock, .acquire = &l->if_done };
 
-	if (busy >= l->first_key ||
-	    (c->lock.spec.job.every_ms == 0 && !c->lock.spec.once))
+	if (busy >= l->first_key || (c->lock.spec.job.every_ms == 0 && !c->lock.spec.once))
 		return false;
 	l->asks_if_done = l->if_done.only_asks = true;
 	l->if_done.asking_ms = system_now() - c->first_asked_at;
@@ -409,8 +396,7 @@ locks_show_waiting_time(void *arg)
 	struct locks *l = arg;
 	struct one_lock *one = get_awaited_lock(l);
 	int64_t now = system_now();
-	const struct wait_facts wait = { .holder =
-					     waiter_holder_token(one->waiter),
+	const struct wait_facts wait = { .holder = waiter_holder_token(one->waiter),
 		.ms = now - l->started_at,
 		.place = waiter_place(one->waiter),
 		.place_max = one->client.backend->type->rank_max,
@@ -477,8 +463,7 @@ hold_and_continue_or_release(struct one_lock *one, bool replicas_failed)
 	 * Let the front keep them open, too, so that the lock stays held if the
 	 * worker is killed.  This cannot be done earlier, since somebody may
 	 * replace a file during the wait. */
-	while (l->front != NULL &&
-	    (fd = backend_lock_file(one->client.backend, n++)) != -1)
+	while (l->front != NULL && (fd = backend_lock_file(one->client.backend, n++)) != -1)
 		front_keep_file_open(l->front, fd);
 	l->waiting = false;
 	l->acquired_count++;
@@ -527,8 +512,8 @@ note_end_of_wait(struct one_lock *one)
 	o->retries += waiter_retry_count(one->waiter);
 	o->wait_ms = system_now() - l->started_at;
 	if (holder[0] != '\0')
-		holder_text_describe_with_time(holder, strlen(holder),
-		    o->holder, sizeof(o->holder));
+		holder_text_describe_with_time(holder, strlen(holder), o->holder,
+		    sizeof(o->holder));
 }
 
 static void
@@ -544,20 +529,18 @@ locks_on_acquired(void *arg, int64_t sent_at)
 		l->outcome->any_acquired = true;
 		if (one == l->first_key)
 			copy_grant_to_outcome(l->outcome, &one->client.lock);
-		message_acquired(&one->client.log, l->outcome->wait_ms,
-		    cfg->ttl_ms, one->client.lock.grant.fencing_token);
+		message_acquired(&one->client.log, l->outcome->wait_ms, cfg->ttl_ms,
+		    one->client.lock.grant.fencing_token);
 	}
 	if (cfg->replicas > 0 && l->fallback == NULL)
-		replicas_start_waiting(&one->replicas, &one->client,
-		    locks_on_replicas_result, one);
+		replicas_start_waiting(&one->replicas, &one->client, locks_on_replicas_result, one);
 	else
 		hold_and_continue_or_release(one, false);
 }
 
 /* This lock was not acquired, so release the locks that rlock already holds. */
 static void
-locks_on_waiter_gave_up(void *arg, enum outcome_kind end,
-    const struct fault *why)
+locks_on_waiter_gave_up(void *arg, enum outcome_kind end, const struct fault *why)
 {
 	struct one_lock *one = arg;
 	struct locks *l = one->all;
@@ -572,8 +555,8 @@ locks_on_waiter_gave_up(void *arg, enum outcome_kind end,
 	else if (end != OUTCOME_INTERRUPTED) {
 		l->outcome->kind = end;
 		l->outcome->fault = *why;
-		l->outcome->warns = waiter_held_back_ms(one->waiter) > 0 ||
-		    waiter_is_in_outage(one->waiter);
+		l->outcome->warns =
+		    waiter_held_back_ms(one->waiter) > 0 || waiter_is_in_outage(one->waiter);
 		l->outcome->failed_key = one->key;
 		l->start_over = false;
 	}
@@ -601,8 +584,8 @@ locks_on_lease_event(void *arg, enum lease_event event)
 	struct locks *l = one->all;
 	bool all_held = l->acquired_at != 0, pass_on = all_held;
 
-	if (event == LEASE_IN_DOUBT || event == LEASE_KILL_TIME ||
-	    event == LEASE_LOST || event == LEASE_WAS_LOST) {
+	if (event == LEASE_IN_DOUBT || event == LEASE_KILL_TIME || event == LEASE_LOST ||
+	    event == LEASE_WAS_LOST) {
 		l->affected = one;
 		l->outcome->failed_key = one->key;
 	}
@@ -622,8 +605,8 @@ locks_on_lease_event(void *arg, enum lease_event event)
 		break;
 	case LEASE_ASKED_TO_STOP:
 		pass_on = l->outcome->stopped_by[0] == '\0';
-		memcpy(l->outcome->stopped_by,
-		    lease_get_facts(one->lease)->stopped_by, JOB_STOPPER_MAX);
+		memcpy(l->outcome->stopped_by, lease_get_facts(one->lease)->stopped_by,
+		    JOB_STOPPER_MAX);
 		break;
 	case LEASE_KILL_TIME:
 		break;
@@ -638,8 +621,7 @@ locks_on_lease_event(void *arg, enum lease_event event)
 		l->options.once_ms = 0;
 		l->options.succeeded = false;
 		if (l->options.outcome != NULL)
-			l->options.outcome =
-			    exit_status_outcome_word(OUTCOME_LOST, FAULT_NONE);
+			l->options.outcome = exit_status_outcome_word(OUTCOME_LOST, FAULT_NONE);
 		one->needs_release = false;
 		break;
 	case LEASE_RELEASE_ENDED:
@@ -686,10 +668,8 @@ make_waiter(struct one_lock *one)
 		.refused = locks_on_refusal,
 	};
 
-	loop_timer_init(&one->all->message_timer, locks_show_waiting_time,
-	    one->all);
-	one->waiter =
-	    waiter_new(&one->client, &handlers, one, &one->all->outcome->fault);
+	loop_timer_init(&one->all->message_timer, locks_show_waiting_time, one->all);
+	one->waiter = waiter_new(&one->client, &handlers, one, &one->all->outcome->fault);
 	joining_init(&one->joining, &one->client, one->waiter,
 	    one->all->front != NULL ? one->all->front->section : NULL);
 	return one->waiter == NULL ? -1 : 0;
@@ -752,8 +732,7 @@ get_key_at_sorted_position(const struct config *cfg, int place)
 	for (key = 0; key < cfg->key_count; key++) {
 		smaller = 0;
 		for (other = 0; other < cfg->key_count; other++)
-			smaller += strcmp(config_get_key(cfg, other),
-				       config_get_key(cfg, key)) < 0;
+			smaller += strcmp(config_get_key(cfg, other), config_get_key(cfg, key)) < 0;
 		if (smaller == place)
 			break;
 	}
@@ -783,15 +762,13 @@ prepare_lock(struct locks *l, int i)
 		l->first_key = one;
 	if (client_init(&one->client, l->cfg, &params, fault) == -1)
 		return -1;
-	one->client.lock.waits_on =
-	    lock_records_runs(&one->client.lock) && i < l->count - 1;
+	one->client.lock.waits_on = lock_records_runs(&one->client.lock) && i < l->count - 1;
 	return replace_waiter_and_lease(one);
 }
 
 struct locks *
-locks_new(const struct config *cfg, const struct fallback *fallback,
-    struct front *front, struct outcome *outcome,
-    const struct locks_handlers *handlers, void *arg)
+locks_new(const struct config *cfg, const struct fallback *fallback, struct front *front,
+    struct outcome *outcome, const struct locks_handlers *handlers, void *arg)
 {
 	struct locks *l = calloc(1, sizeof(*l));
 	int i;
@@ -872,8 +849,7 @@ locks_nth_in_name_order(const struct locks *l, int i)
 struct lease_times
 locks_earliest_times(const struct locks *l)
 {
-	struct lease_times first = lease_get_facts(l->locks[0].lease)->times,
-			   other;
+	struct lease_times first = lease_get_facts(l->locks[0].lease)->times, other;
 	int i;
 
 	for (i = 1; i < l->count; i++) {

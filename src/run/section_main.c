@@ -74,8 +74,7 @@ on_unlock_waits(void *arg)
 	if (!notes.has_waiting_unlock)
 		return; /* the worker asks until it sees the answer */
 	if (b->cfg->report != NULL)
-		report_file_write(b->cfg, &o,
-		    exit_status_to_record(&o, b->cfg));
+		report_file_write(b->cfg, &o, exit_status_to_record(&o, b->cfg));
 	if (exit_status_is_loss(&o))
 		section_notes_add_loss(fd);
 	section_notes_add_answer(fd);
@@ -96,15 +95,14 @@ is_needed(const void *arg, int fd)
 {
 	const struct background *b = arg;
 	const struct section_setup *s = &b->section.setup;
-	bool is_section_fd =
-	    fd == s->mark.number || fd == s->mark.fd || fd == s->notes_fd;
+	bool is_section_fd = fd == s->mark.number || fd == s->mark.fd || fd == s->notes_fd;
 
 	return is_section_fd || fd == STDERR_FILENO || fd == b->starter_fd;
 }
 
 static int
-check_script_can_be_stopped(const struct config *cfg,
-    const struct section_setup *s, struct fault *fault)
+check_script_can_be_stopped(const struct config *cfg, const struct section_setup *s,
+    struct fault *fault)
 {
 	if (cfg->on_lost == ON_LOST_WARN)
 		return 0;
@@ -121,37 +119,32 @@ check_script_can_be_stopped(const struct config *cfg,
 /* Place the mark just long enough to see which ancestors have a copy.  If it stayed during the
  * wait, a run that fails or is killed would leave a stale mark on the descriptor. */
 static int
-set_up(const struct config *cfg, pid_t starter, struct section_setup *s,
-    struct fault *fault)
+set_up(const struct config *cfg, pid_t starter, struct section_setup *s, struct fault *fault)
 {
 	bool is_refused;
 
-	if (mark_init(&s->mark, cfg->section_fd, fault) == -1 ||
-	    mark_place(&s->mark, fault) == -1)
+	if (mark_init(&s->mark, cfg->section_fd, fault) == -1 || mark_place(&s->mark, fault) == -1)
 		return -1;
-	is_refused =
-	    ancestry_read(&s->ancestry, &s->mark, starter, fault) == -1 ||
+	is_refused = ancestry_read(&s->ancestry, &s->mark, starter, fault) == -1 ||
 	    check_script_can_be_stopped(cfg, s, fault) == -1;
 	mark_remove(s->mark.number, s->mark.byte);
 	if (is_refused)
 		return -1;
-	s->notes_fd = section_notes_create(s->mark.byte, s->ancestry.script,
-	    s->ancestry.owner, fault);
+	s->notes_fd =
+	    section_notes_create(s->mark.byte, s->ancestry.script, s->ancestry.owner, fault);
 	return s->notes_fd == -1 ? -1 : 0;
 }
 
 static void
-run_front(const struct config *cfg, pid_t starter, int starter_fd,
-    struct outcome *o)
+run_front(const struct config *cfg, pid_t starter, int starter_fd, struct outcome *o)
 {
 	struct background b = { .cfg = cfg, .starter_fd = starter_fd };
 	struct section_setup *s = &b.section.setup;
 
-	b.section.hooks =
-	    (struct front_hooks) { .section_began = on_section_began,
-		    .unlock_waits = on_unlock_waits,
-		    .kill = on_worker_died,
-		    .arg = &b };
+	b.section.hooks = (struct front_hooks) { .section_began = on_section_began,
+		.unlock_waits = on_unlock_waits,
+		.kill = on_worker_died,
+		.arg = &b };
 	if (set_up(cfg, starter, s, &o->fault) == -1)
 		message_outcome(cfg, o);
 	else {
@@ -199,8 +192,7 @@ starter_on_outcome(void *arg, short revents)
 }
 
 static void
-wait_for_outcome(const struct config *cfg, pid_t front, int fd,
-    struct outcome *o)
+wait_for_outcome(const struct config *cfg, pid_t front, int fd, struct outcome *o)
 {
 	struct starter s = { .loop = loop_new(&o->fault), .front = front };
 	struct loop_watch watch = {
@@ -214,8 +206,7 @@ wait_for_outcome(const struct config *cfg, pid_t front, int fd,
 		loop_free(s.loop);
 	}
 	if (read(fd, o, sizeof(*o)) != sizeof(*o)) {
-		fault_set(&o->fault, FAULT_SYSTEM, 0,
-		    "the background process has died");
+		fault_set(&o->fault, FAULT_SYSTEM, 0, "the background process has died");
 		message_outcome(cfg, o);
 	} else if (o->kind != OUTCOME_RAN)
 		(void)waitpid(front, NULL, 0); /* leave no process behind */
@@ -243,8 +234,7 @@ section_main(const struct config *cfg, struct outcome *o)
 	client_read_tls_files(cfg);
 	system_block_signals(NULL, NULL);
 	if (pipe2(ends, O_CLOEXEC) == -1 || (front = fork()) == -1) {
-		fault_set(&o->fault, FAULT_SYSTEM, errno,
-		    "cannot start the background process");
+		fault_set(&o->fault, FAULT_SYSTEM, errno, "cannot start the background process");
 		message_outcome(cfg, o);
 		return;
 	}

@@ -44,8 +44,7 @@ wait_for_background(int number, const struct ending *e)
 	int64_t ran_at = system_now();
 
 	while (mark_has_shadow(number, e->byte) && !is_answered(e)) {
-		if (process_read(mark_front(e->byte)).state !=
-		    PROCESS_SUSPENDED)
+		if (process_read(mark_front(e->byte)).state != PROCESS_SUSPENDED)
 			ran_at = system_now();
 		else if (system_now() - ran_at > SUSPENDED_MAX_MS)
 			return false;
@@ -62,8 +61,7 @@ begin_ending(struct ending *e, int number, int64_t byte)
 {
 	struct section_notes notes;
 
-	*e = (struct ending) { byte, section_notes_open(byte),
-		!mark_has_shadow(number, byte) };
+	*e = (struct ending) { byte, section_notes_open(byte), !mark_has_shadow(number, byte) };
 	section_notes_read(e->notes_fd, &notes);
 	if (e->notes_fd != -1 && !notes.has_begun) {
 		close(e->notes_fd);
@@ -101,8 +99,8 @@ unlock_main(const struct config *cfg, struct outcome *o)
 
 	if (fcntl(cfg->section_fd, F_GETFD) == -1)
 		return fault_set_advised(&o->fault, FAULT_USAGE,
-		    "call --unlock before the descriptor is closed",
-		    "descriptor %d is not open", cfg->section_fd);
+		    "call --unlock before the descriptor is closed", "descriptor %d is not open",
+		    cfg->section_fd);
 	if (process_table_is_available())
 		mark_list_add(&marks, getpid(), cfg->section_fd);
 	if ((endings = calloc(marks.count + 1, sizeof(*endings))) == NULL) {
@@ -110,8 +108,7 @@ unlock_main(const struct config *cfg, struct outcome *o)
 		return fault_set_no_memory(&o->fault);
 	}
 	for (i = 0; i < marks.count; i++)
-		count += begin_ending(&endings[count], cfg->section_fd,
-		    marks.bytes[i]);
+		count += begin_ending(&endings[count], cfg->section_fd, marks.bytes[i]);
 	for (i = 0; i < count; i++)
 		is_lost |= finish_ending(cfg, &endings[i]);
 	free(endings);

@@ -14,8 +14,7 @@
 static bool
 is_one_of(struct process p, const char *names)
 {
-	return p.state != PROCESS_ENDED &&
-	    parse_is_one_of(p.name, strlen(p.name), names);
+	return p.state != PROCESS_ENDED && parse_is_one_of(p.name, strlen(p.name), names);
 }
 
 bool
@@ -23,8 +22,7 @@ container_ends_with_this_process(void)
 {
 	if (getpid() == 1)
 		return true;
-	return getppid() == 1 && process_table_is_available() &&
-	    is_one_of(process_read(1), INITS);
+	return getppid() == 1 && process_table_is_available() && is_one_of(process_read(1), INITS);
 }
 
 bool

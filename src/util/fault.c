@@ -8,8 +8,7 @@
 #include "util/text.h"
 
 __attribute__((format(printf, 4, 0))) static void
-set_cause(struct fault *fault, enum fault_code code, int err, const char *fmt,
-    va_list ap)
+set_cause(struct fault *fault, enum fault_code code, int err, const char *fmt, va_list ap)
 {
 	/* An argument may point into the fault, so build the new text in a separate buffer. */
 	char text[sizeof(fault->cause)];
@@ -28,8 +27,7 @@ set_cause(struct fault *fault, enum fault_code code, int err, const char *fmt,
 }
 
 int
-fault_set(struct fault *fault, enum fault_code code, int err, const char *fmt,
-    ...)
+fault_set(struct fault *fault, enum fault_code code, int err, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -40,8 +38,8 @@ fault_set(struct fault *fault, enum fault_code code, int err, const char *fmt,
 }
 
 int
-fault_set_advised(struct fault *fault, enum fault_code code, const char *advice,
-    const char *fmt, ...)
+fault_set_advised(struct fault *fault, enum fault_code code, const char *advice, const char *fmt,
+    ...)
 {
 	va_list ap;
 
@@ -65,8 +63,7 @@ fault_advise(struct fault *fault, const char *fmt, ...)
 		    fault->advice[len - 1] == '?' ? " " : "; ");
 	len = strlen(fault->advice);
 	va_start(ap, fmt);
-	if (vsnprintf(fault->advice + len, sizeof(fault->advice) - len, fmt,
-		ap) < 0)
+	if (vsnprintf(fault->advice + len, sizeof(fault->advice) - len, fmt, ap) < 0)
 		fault->advice[len] = '\0';
 	va_end(ap);
 	return -1;
@@ -107,8 +104,7 @@ fault_format(const struct fault *fault, char out[FAULT_TEXT_MAX])
 	if (fault->advice[0] == '\0')
 		snprintf(out, FAULT_TEXT_MAX, "%s", fault->cause);
 	else
-		snprintf(out, FAULT_TEXT_MAX, "%s (%s)", fault->cause,
-		    fault->advice);
+		snprintf(out, FAULT_TEXT_MAX, "%s (%s)", fault->cause, fault->advice);
 	return out;
 }
 

@@ -68,19 +68,16 @@ file_write_stdout(const struct buf *text, struct fault *fault)
 	if (text->failed)
 		return fault_set_no_memory(fault);
 	while (done < text->len) {
-		n = timed_write(STDOUT_FILENO, text->data + done,
-		    text->len - done);
+		n = timed_write(STDOUT_FILENO, text->data + done, text->len - done);
 		if (n == -1) {
 			error = errno;
 			system_discard_signal_of_failed_write(error, NULL);
-			return fault_set(fault, FAULT_SYSTEM, error,
-			    "can't write to stdout");
+			return fault_set(fault, FAULT_SYSTEM, error, "can't write to stdout");
 		}
 		if ((done += (size_t)n) == text->len)
 			break;
 		if (system_pending_fatal_signal() != 0)
-			return fault_set(fault, FAULT_SYSTEM, EINTR,
-			    "can't write to stdout");
+			return fault_set(fault, FAULT_SYSTEM, EINTR, "can't write to stdout");
 		loop_wait_until_writable(STDOUT_FILENO, -1);
 	}
 	return 0;
@@ -102,8 +99,8 @@ get_default_file_mode(void)
  * set that group.  `replaced` is NULL if there is no old file.  Returns 0, or -1
  * with errno; the temporary file is then removed. */
 static int
-write_and_rename(int fd, const struct buf *text, const char *name,
-    const char *target, const struct stat *replaced)
+write_and_rename(int fd, const struct buf *text, const char *name, const char *target,
+    const struct stat *replaced)
 {
 	mode_t mode = get_default_file_mode();
 	struct stat st;
@@ -117,8 +114,7 @@ write_and_rename(int fd, const struct buf *text, const char *name,
 	    ((fstat(fd, &st) == 0 && st.st_gid == replaced->st_gid) ||
 		fchown(fd, (uid_t)-1, replaced->st_gid) == 0))
 		mode = replaced->st_mode & 0777;
-	if (fchmod(fd, mode) == 0 && write_all(fd, text) == 0 &&
-	    rename(name, target) == 0)
+	if (fchmod(fd, mode) == 0 && write_all(fd, text) == 0 && rename(name, target) == 0)
 		return 0;
 	saved = errno;
 	unlink(name);
@@ -155,8 +151,7 @@ file_replace(const char *target, const struct buf *text)
 		return -1;
 	sprintf(name, "%s.XXXXXX", target);
 	if ((fd = mkostemp(name, O_CLOEXEC | O_NONBLOCK)) != -1) {
-		status = write_and_rename(fd, text, name, target,
-		    is_there ? &st : NULL);
+		status = write_and_rename(fd, text, name, target, is_there ? &st : NULL);
 		saved = errno;
 		close(fd);
 		errno = saved;
@@ -175,8 +170,7 @@ file_leave_directory(void)
 	if (left_directory[0] != '\0')
 		return;
 	if (getcwd(left_directory, sizeof(left_directory)) == NULL)
-		strcpy(left_directory,
-		    "/dev/null"); /* makes relative paths fail */
+		strcpy(left_directory, "/dev/null"); /* makes relative paths fail */
 	if (chdir("/") == -1)
 		left_directory[0] = '\0';
 }

@@ -48,8 +48,7 @@ append_field(char *out, const char *text, size_t max)
 
 	text_append(out, TOKEN_MAX, ":");
 	for (i = 0; i < len; i++)
-		text_append(out, TOKEN_MAX,
-		    strchr(unescaped, text[i]) != NULL ? "%c" : "%%%02X",
+		text_append(out, TOKEN_MAX, strchr(unescaped, text[i]) != NULL ? "%c" : "%%%02X",
 		    (unsigned char)text[i]);
 }
 
@@ -61,16 +60,14 @@ token_make(const struct token_holder *holder, const char *lock, char *out)
 
 	if (system_random_bytes(id, sizeof(id)) == -1)
 		return -1;
-	snprintf(out, TOKEN_MAX, TOKEN_PREFIX "%08" PRIx32,
-	    token_hash_of_lock(lock));
+	snprintf(out, TOKEN_MAX, TOKEN_PREFIX "%08" PRIx32, token_hash_of_lock(lock));
 	for (i = 0; i < sizeof(id); i++)
 		text_append(out, TOKEN_MAX, "%02x", id[i]);
 	if (holder->can_stop)
 		strcpy(out + STOP_DIGITS_AT, STOP_DIGITS);
 	append_field(out, holder->host, sizeof(holder->host) - 1);
 	append_field(out, holder->user, sizeof(holder->user) - 1);
-	text_append(out, TOKEN_MAX, ":%ld:%" PRId64, holder->pid,
-	    holder->started_ms);
+	text_append(out, TOKEN_MAX, ":%ld:%" PRId64, holder->pid, holder->started_ms);
 	append_field(out, holder->note, TOKEN_NOTE_MAX);
 	return 0;
 }
@@ -84,8 +81,7 @@ token_is_valid(const char *text, size_t len)
 	    memcmp(text, TOKEN_PREFIX, TOKEN_PREFIX_LEN) != 0)
 		return false;
 	for (i = TOKEN_PREFIX_LEN; i < TOKEN_PREFIX_LEN + TOKEN_ID_LEN; i++)
-		if (parse_hex_digit(text[i]) == -1 ||
-		    (text[i] >= 'A' && text[i] <= 'F'))
+		if (parse_hex_digit(text[i]) == -1 || (text[i] >= 'A' && text[i] <= 'F'))
 			return false;
 	return len == i || text[i] == ':';
 }
@@ -94,8 +90,7 @@ bool
 token_can_stop(const char *text)
 {
 	return token_is_valid(text, strlen(text)) &&
-	    strncmp(text + STOP_DIGITS_AT, STOP_DIGITS, strlen(STOP_DIGITS)) ==
-	    0;
+	    strncmp(text + STOP_DIGITS_AT, STOP_DIGITS, strlen(STOP_DIGITS)) == 0;
 }
 
 bool
@@ -114,8 +109,8 @@ enum field_position { FIELD_MIDDLE, FIELD_LAST };
  * characters are written as \xNN.
  */
 static void
-decode_field(const char **text, size_t *len, enum field_position position,
-    bool keep_control_chars, char *out)
+decode_field(const char **text, size_t *len, enum field_position position, bool keep_control_chars,
+    char *out)
 {
 	/* Decode up to 4 bytes more than are kept, so that text_len_fitting_bytes can see whether a
 	 * cut at FIELD_LEN would split a UTF-8 character. */
@@ -126,11 +121,10 @@ decode_field(const char **text, size_t *len, enum field_position position,
 	if (position != FIELD_LAST && (colon = memchr(at, ':', n)) != NULL)
 		n = (size_t)(colon - at);
 	while (i < n && done < sizeof(raw)) {
-		if (at[i] == '%' && n - i >= 3 &&
-		    parse_hex_digit(at[i + 1]) != -1 &&
+		if (at[i] == '%' && n - i >= 3 && parse_hex_digit(at[i + 1]) != -1 &&
 		    parse_hex_digit(at[i + 2]) != -1) {
-			raw[done++] = (char)(parse_hex_digit(at[i + 1]) << 4 |
-			    parse_hex_digit(at[i + 2]));
+			raw[done++] =
+			    (char)(parse_hex_digit(at[i + 1]) << 4 | parse_hex_digit(at[i + 2]));
 			i += 3;
 		} else
 			raw[done++] = at[i++];
@@ -154,8 +148,7 @@ read_fields(const char *text, size_t len, bool raw, struct token_fields *f)
 {
 	char digits[TOKEN_FIELD_MAX];
 
-	if (len >= NESTED_LEN &&
-	    memcmp(text + len - NESTED_LEN, NESTED, NESTED_LEN) == 0)
+	if (len >= NESTED_LEN && memcmp(text + len - NESTED_LEN, NESTED, NESTED_LEN) == 0)
 		len -= NESTED_LEN;
 	if (len > 0) {
 		text++;
@@ -166,8 +159,7 @@ read_fields(const char *text, size_t len, bool raw, struct token_fields *f)
 	decode_field(&text, &len, FIELD_MIDDLE, raw, digits);
 	f->pid = parse_digits(digits, strlen(digits), 1, INT32_MAX);
 	decode_field(&text, &len, FIELD_MIDDLE, raw, digits);
-	f->started_ms =
-	    parse_digits(digits, strlen(digits), 0, TEXT_TIME_MAX_MS);
+	f->started_ms = parse_digits(digits, strlen(digits), 0, TEXT_TIME_MAX_MS);
 	decode_field(&text, &len, FIELD_LAST, raw, f->note);
 }
 
@@ -190,8 +182,7 @@ token_remove_pid(char *token)
 {
 	int start = 0, end = 0;
 
-	(void)sscanf(token, TOKEN_PREFIX "%*[^:]:%*[^:]:%*[^:]:%n%*[0-9]%n",
-	    &start, &end);
+	(void)sscanf(token, TOKEN_PREFIX "%*[^:]:%*[^:]:%*[^:]:%n%*[0-9]%n", &start, &end);
 	if (end > start)
 		memmove(token + start, token + end, strlen(token + end) + 1);
 }
@@ -207,8 +198,7 @@ token_find(const char *list, const char *lock)
 {
 	char start[sizeof(TOKEN_PREFIX) + 8];
 
-	snprintf(start, sizeof(start), TOKEN_PREFIX "%08" PRIx32,
-	    token_hash_of_lock(lock));
+	snprintf(start, sizeof(start), TOKEN_PREFIX "%08" PRIx32, token_hash_of_lock(lock));
 	return strstr(list, start);
 }
 

@@ -22,8 +22,7 @@ put_string(struct buf *out, const char *text)
 		else if (*p == '"' || *p == '\\' ||
 		    text_is_command_bracket(text, (size_t)(p - text)) ||
 		    text_is_control(text_code_point(p, len)))
-			buf_printf(out, "\\u%04" PRIx32,
-			    text_code_point(p, len));
+			buf_printf(out, "\\u%04" PRIx32, text_code_point(p, len));
 		else
 			buf_put(out, p, len);
 	}

@@ -33,8 +33,7 @@ kind_parse(const char *text)
 		kind.mode = MODE_SHARED;
 	else if (text[0] == 'j') {
 		kind.mode = MODE_SLOTS;
-		kind.slots =
-		    (int)parse_digits(text + 1, strlen(text + 1), 1, INT_MAX);
+		kind.slots = (int)parse_digits(text + 1, strlen(text + 1), 1, INT_MAX);
 	}
 	return kind;
 }

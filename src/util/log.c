@@ -25,15 +25,14 @@
 #define LOCK_NAME_LEN 100
 /* how long the log does not try again after stderr was full */
 #define PAUSE_MS 1000
-#define WRITE_MS \
-	20 /* after this time, no further line of the backlog is begun */
+#define WRITE_MS 20	    /* after this time, no further line of the backlog is begun */
 #define FINISH_MS 300	    /* how long log_finish itself waits */
 #define OWN_READER_MS 60000 /* see is_own_reader */
 #define FDS_MAX 65536
 
 /* This state is not in struct log, because all logs of a process write to the same stderr. */
 static int64_t paused_until = INT64_MIN; /* write nothing before this time */
-static bool progress_drawn; /* the terminal shows a line of log_show_progress */
+static bool progress_drawn;		 /* the terminal shows a line of log_show_progress */
 static struct log_backlog own_backlog, *backlog = &own_backlog;
 /* After log_let_go_of_pipe: O_PATH descriptors of the pipe and of /proc/OTHER. */
 static int closed_pipe = -1, other_process = -1;
@@ -47,10 +46,9 @@ compose_line(const char *lock_name, char *line, const char *text, size_t len)
 	size_t n, used;
 
 	if (lock_name != NULL) {
-		used = text_len_fitting_bytes(lock_name, strlen(lock_name),
-		    LOCK_NAME_LEN);
-		text_append(whole, sizeof(whole), "%.*s%s: ", (int)used,
-		    lock_name, lock_name[used] != '\0' ? "..." : "");
+		used = text_len_fitting_bytes(lock_name, strlen(lock_name), LOCK_NAME_LEN);
+		text_append(whole, sizeof(whole), "%.*s%s: ", (int)used, lock_name,
+		    lock_name[used] != '\0' ? "..." : "");
 	}
 
 	n = strlen(whole);
@@ -125,8 +123,7 @@ open_again(int dir, const char *directory, int fd)
 	char path[40];
 
 	snprintf(path, sizeof(path), "%s/%d", directory, fd);
-	return openat(dir, path,
-	    O_WRONLY | O_APPEND | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+	return openat(dir, path, O_WRONLY | O_APPEND | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 }
 
 static ssize_t
@@ -147,12 +144,9 @@ write_some(const char *text, size_t len)
 
 	if (closed_pipe == -1)
 		return write_to(STDERR_FILENO, text, len);
-	n = write_and_close(open_again(AT_FDCWD, "/proc/self/fd", closed_pipe),
-	    text, len);
-	return n != -1 ?
-	    n :
-	    write_and_close(open_again(other_process, "fd", STDERR_FILENO),
-		text, len);
+	n = write_and_close(open_again(AT_FDCWD, "/proc/self/fd", closed_pipe), text, len);
+	return n != -1 ? n :
+			 write_and_close(open_again(other_process, "fd", STDERR_FILENO), text, len);
 }
 
 void
@@ -162,8 +156,7 @@ log_let_go_of_pipe(pid_t other)
 	char path[40];
 	int fd;
 
-	if (fstat(STDERR_FILENO, &own) == -1 ||
-	    !(S_ISFIFO(own.st_mode) || S_ISSOCK(own.st_mode)))
+	if (fstat(STDERR_FILENO, &own) == -1 || !(S_ISFIFO(own.st_mode) || S_ISSOCK(own.st_mode)))
 		return;
 	snprintf(path, sizeof(path), "/proc/%d", (int)other);
 	other_process = open(path, O_PATH | O_CLOEXEC);
@@ -171,8 +164,8 @@ log_let_go_of_pipe(pid_t other)
 	 * is the script's own stderr, the messages matter more. */
 	if ((fd = open_again(AT_FDCWD, "/proc/self/fd", STDERR_FILENO)) != -1)
 		close(fd);
-	else if (fstatat(other_process, "fd/2", &its, 0) == 0 &&
-	    its.st_dev == own.st_dev && its.st_ino == own.st_ino)
+	else if (fstatat(other_process, "fd/2", &its, 0) == 0 && its.st_dev == own.st_dev &&
+	    its.st_ino == own.st_ino)
 		return;
 	closed_pipe = open("/proc/self/fd/2", O_PATH | O_CLOEXEC);
 	if (closed_pipe != -1)
@@ -226,8 +219,7 @@ write_backlog(void)
 static void
 write_backlog_unless_paused(void)
 {
-	if (backlog->len > 0 && system_now() >= paused_until &&
-	    !write_backlog())
+	if (backlog->len > 0 && system_now() >= paused_until && !write_backlog())
 		paused_until = system_now_plus(PAUSE_MS);
 }
 
@@ -239,8 +231,7 @@ print_line(const char *line, size_t len, bool needs_v)
 }
 
 static bool
-should_print(const struct log *log, enum log_level level,
-    const struct log_event *event)
+should_print(const struct log *log, enum log_level level, const struct log_event *event)
 {
 	if (log->json)
 		level = event->detail ? LOG_LEVEL_VERBOSE : LOG_LEVEL_NORMAL;
@@ -248,8 +239,8 @@ should_print(const struct log *log, enum log_level level,
 }
 
 __attribute__((format(printf, 4, 0))) static void
-print_event(const struct log *log, enum log_level level,
-    const struct log_event *event, const char *fmt, va_list ap)
+print_event(const struct log *log, enum log_level level, const struct log_event *event,
+    const char *fmt, va_list ap)
 {
 	/* The buffer `text` is larger than `line`, so that a message that vsnprintf has cut is
 	 * still too long for compose_line, which then ends it with "...". */
@@ -277,10 +268,8 @@ print_event(const struct log *log, enum log_level level,
 void
 log_say(const struct log *log, enum log_level level, const char *fmt, ...)
 {
-	const struct log_event event = {
-		LOG_EVENT(level == LOG_LEVEL_VERBOSE ? "note" : "error"),
-		.detail = level == LOG_LEVEL_VERBOSE
-	};
+	const struct log_event event = { LOG_EVENT(level == LOG_LEVEL_VERBOSE ? "note" : "error"),
+		.detail = level == LOG_LEVEL_VERBOSE };
 	va_list ap;
 
 	if (!should_print(log, level, &event))
@@ -291,8 +280,8 @@ log_say(const struct log *log, enum log_level level, const char *fmt, ...)
 }
 
 void
-log_say_event(const struct log *log, enum log_level level,
-    const struct log_event *event, const char *fmt, ...)
+log_say_event(const struct log *log, enum log_level level, const struct log_event *event,
+    const char *fmt, ...)
 {
 	va_list ap;
 
@@ -367,9 +356,7 @@ log_show_progress(const struct log *log, const char *fmt, ...)
 	va_start(ap, fmt);
 	n = vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	len = n < 0		     ? 0 :
-	    (size_t)n < sizeof(text) ? (size_t)n :
-				       sizeof(text) - 1;
+	len = n < 0 ? 0 : (size_t)n < sizeof(text) ? (size_t)n : sizeof(text) - 1;
 	line[0] = '\r';
 	len = compose_line(log->lock_name, line + 1, text, len) - 1;
 	len = 1 + cut_at_word(line + 1, len, columns_for_progress());
@@ -404,8 +391,7 @@ wait_and_write_backlog(int64_t until)
 	while (backlog->len > 0 && !write_backlog()) {
 		if (system_now() >= until || system_pending_fatal_signal() != 0)
 			return false;
-		loop_wait_until_writable(STDERR_FILENO,
-		    until == TIME_NEVER ? -1 : FINISH_MS / 3);
+		loop_wait_until_writable(STDERR_FILENO, until == TIME_NEVER ? -1 : FINISH_MS / 3);
 	}
 	return true;
 }
@@ -433,9 +419,7 @@ write_backlog_in_child(void)
 			close((int)fd);
 	if (chdir("/") == 0)
 		system_set_process_name("lock-message");
-	(void)wait_and_write_backlog(is_own_reader() ?
-		system_now_plus(OWN_READER_MS) :
-		TIME_NEVER);
+	(void)wait_and_write_backlog(is_own_reader() ? system_now_plus(OWN_READER_MS) : TIME_NEVER);
 	_exit(0);
 }
 
@@ -447,11 +431,9 @@ log_finish(const struct log *log)
 
 	if (dropped > 0)
 		log_say(log, LOG_LEVEL_NORMAL,
-		    "%zu messages were dropped, since nobody read stderr",
-		    dropped);
+		    "%zu messages were dropped, since nobody read stderr", dropped);
 	backlog->dropped = 0;
-	if (backlog->len == 0 ||
-	    wait_and_write_backlog(system_now_plus(FINISH_MS)))
+	if (backlog->len == 0 || wait_and_write_backlog(system_now_plus(FINISH_MS)))
 		return;
 	/* When process 1 ends, the kernel kills all others. */
 	pid = getpid() == 1 ? -1 : fork();

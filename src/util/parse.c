@@ -23,8 +23,8 @@
 static int
 refuse_as_no_duration(struct fault *why)
 {
-	return fault_set_advised(why, FAULT_USAGE,
-	    "examples: 30, 500ms, 10m, 1d", "is not a duration");
+	return fault_set_advised(why, FAULT_USAGE, "examples: 30, 500ms, 10m, 1d",
+	    "is not a duration");
 }
 
 /* The units of Go and of systemd, and their usual plurals.  Go takes both the
@@ -98,8 +98,7 @@ digits_to_number(const char *text, size_t len, int64_t max, int64_t *value)
 
 	for (i = 0; i < len; i++) {
 		digit = text[i] - '0';
-		if (digit < 0 || digit > 9 || digit > max ||
-		    n > (max - digit) / 10)
+		if (digit < 0 || digit > 9 || digit > max || n > (max - digit) / 10)
 			return false;
 		n = n * 10 + digit;
 	}
@@ -149,8 +148,7 @@ add_part(struct sum *sum, const struct decimal *d, int64_t unit_ns)
 	int64_t n, max;
 
 	max = unit_ns < MS ? INT64_MAX : DURATION_MAX_MS / (unit_ns / MS);
-	if (sum->too_large ||
-	    !digits_to_number(d->whole, d->whole_len, max, &n)) {
+	if (sum->too_large || !digits_to_number(d->whole, d->whole_len, max, &n)) {
 		sum->too_large = true;
 		return;
 	}
@@ -180,32 +178,27 @@ add_parts(const char *text, struct sum *sum, struct fault *why)
 		if (!read_decimal(&text, ".", &d))
 			return refuse_as_no_duration(why);
 		if (*text == ',' && count_leading_digits(text + 1) > 0)
-			return fault_set_advised(why, FAULT_USAGE,
-			    "write 1.5 or 1500",
+			return fault_set_advised(why, FAULT_USAGE, "write 1.5 or 1500",
 			    "has a comma, which could separate decimals or thousands");
 		if (*text == ':' && count_leading_digits(text + 1) > 0)
-			return fault_set_advised(why, FAULT_USAGE,
-			    "write 1h30m or 1m30s",
+			return fault_set_advised(why, FAULT_USAGE, "write 1h30m or 1m30s",
 			    "has a colon, but no units");
 		/* For systemd, the 30 in "1h 30" is seconds.  For people, it is
 		 * minutes. */
 		if (*text == '\0' && !first)
-			return fault_set_advised(why, FAULT_USAGE,
-			    "example: 1h30m",
+			return fault_set_advised(why, FAULT_USAGE, "example: 1h30m",
 			    "has no unit after its last number");
 		len = strspn(text, " \t");
 		unit = *text == '\0' ? SECOND : 0;
 		text += len;
 		len = strcspn(text, "0123456789., \t");
 		if (len == 1 && *text == 'M')
-			return fault_set_advised(why, FAULT_USAGE,
-			    "write m for minutes",
+			return fault_set_advised(why, FAULT_USAGE, "write m for minutes",
 			    "has the unit M, which could mean minutes or months");
 		if (unit == 0 && (unit = get_unit_ns(text, len)) <= 0)
 			return unit != VARIES ?
 			    refuse_as_no_duration(why) :
-			    fault_set_advised(why, FAULT_USAGE,
-				"write days: 30d",
+			    fault_set_advised(why, FAULT_USAGE, "write days: 30d",
 				"has months or years, whose length varies");
 		add_part(sum, &d, unit);
 		text += len;
@@ -218,8 +211,7 @@ static int
 add_iso_parts(const char *text, struct sum *sum, struct fault *why)
 {
 	static const char order[] = "YMWDTHMS";
-	static const int64_t ns[] = { VARIES, VARIES, WEEK, DAY, 0, HOUR,
-		MINUTE, SECOND };
+	static const int64_t ns[] = { VARIES, VARIES, WEEK, DAY, 0, HOUR, MINUTE, SECOND };
 	const char *next = order, *const t = strchr(order, 'T'), *unit;
 	struct decimal d;
 
@@ -239,8 +231,7 @@ add_iso_parts(const char *text, struct sum *sum, struct fault *why)
 			add_part(sum, &d, ns[unit - order]);
 		else if (strspn(d.whole, "0") < d.whole_len ||
 		    strspn(d.fraction, "0") < d.fraction_len)
-			return fault_set_advised(why, FAULT_USAGE,
-			    "for five minutes, write PT5M",
+			return fault_set_advised(why, FAULT_USAGE, "for five minutes, write PT5M",
 			    "has months or years, whose length varies");
 	} while (*text != '\0');
 	return 0;
@@ -270,8 +261,7 @@ parse_yes_or_no(const char *text, size_t len)
 }
 
 int
-parse_count(const char *text, int64_t min, int64_t max, int64_t *value,
-    struct fault *why)
+parse_count(const char *text, int64_t min, int64_t max, int64_t *value, struct fault *why)
 {
 	size_t len = count_leading_digits(text);
 	int64_t n = 0;
@@ -291,8 +281,7 @@ parse_digits(const char *text, size_t len, int64_t min, int64_t max)
 {
 	int64_t n;
 
-	return len > 0 && digits_to_number(text, len, max, &n) && n >= min ? n :
-									     -1;
+	return len > 0 && digits_to_number(text, len, max, &n) && n >= min ? n : -1;
 }
 
 int

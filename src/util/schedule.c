@@ -27,11 +27,10 @@
 #define GRACE (3 * MINUTE)
 #define BLANKS " \t"
 
-static const char *const months[] = { "january", "february", "march", "april",
-	"may", "june", "july", "august", "september", "october", "november",
-	"december", NULL };
-static const char *const weekdays[] = { "sunday", "monday", "tuesday",
-	"wednesday", "thursday", "friday", "saturday", NULL };
+static const char *const months[] = { "january", "february", "march", "april", "may", "june",
+	"july", "august", "september", "october", "november", "december", NULL };
+static const char *const weekdays[] = { "sunday", "monday", "tuesday", "wednesday", "thursday",
+	"friday", "saturday", NULL };
 
 static const struct field {
 	const char *name;
@@ -56,11 +55,9 @@ has(const struct schedule *s, enum schedule_field field, int value)
 static bool
 has_day(const struct schedule *s, int month, int mday, int wday)
 {
-	bool day = has(s, SCHEDULE_DAY, mday),
-	     weekday = has(s, SCHEDULE_WEEKDAY, wday);
+	bool day = has(s, SCHEDULE_DAY, mday), weekday = has(s, SCHEDULE_WEEKDAY, wday);
 
-	return has(s, SCHEDULE_MONTH, month) &&
-	    (s->either_day ? day || weekday : day && weekday);
+	return has(s, SCHEDULE_MONTH, month) && (s->either_day ? day || weekday : day && weekday);
 }
 
 /* Returns the smallest gap, in days, between two matching days.  The calendar repeats after 28
@@ -68,8 +65,7 @@ has_day(const struct schedule *s, int month, int mday, int wday)
 static int64_t
 count_days_between(const struct schedule *s)
 {
-	static const int lengths[] = { 31, 28, 31, 30, 31, 30, 31, 31, 30, 31,
-		30, 31 };
+	static const int lengths[] = { 31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31 };
 	int month, mday, length, day = 0, last = -1, least = 56 * 366;
 
 	for (month = 0; month < 56 * 12 && least > 1; month++) {
@@ -88,13 +84,11 @@ count_days_between(const struct schedule *s)
 static int64_t
 find_shortest_period(const struct schedule *s)
 {
-	int64_t first = -1, last = -1, least = INT64_MAX,
-		days = count_days_between(s);
+	int64_t first = -1, last = -1, least = INT64_MAX, days = count_days_between(s);
 	int minute;
 
 	for (minute = 0; minute < 24 * 60; minute++) {
-		if (!has(s, SCHEDULE_HOUR, minute / 60) ||
-		    !has(s, SCHEDULE_MINUTE, minute % 60))
+		if (!has(s, SCHEDULE_HOUR, minute / 60) || !has(s, SCHEDULE_MINUTE, minute % 60))
 			continue;
 		if (first == -1)
 			first = minute;
@@ -128,9 +122,7 @@ schedule_is_meant(const char *text)
 static size_t
 measure_zone_setting(const char *text)
 {
-	return strncmp(text, "CRON_TZ=", 8) == 0 ? 8 :
-	    strncmp(text, "TZ=", 3) == 0	 ? 3 :
-						   0;
+	return strncmp(text, "CRON_TZ=", 8) == 0 ? 8 : strncmp(text, "TZ=", 3) == 0 ? 3 : 0;
 }
 
 const char *
@@ -204,8 +196,7 @@ read_range(const struct field *f, const char **text, uint64_t *set)
 }
 
 static int
-read_field(const struct field *f, const char *word, uint64_t *set,
-    struct fault *fault)
+read_field(const struct field *f, const char *word, uint64_t *set, struct fault *fault)
 {
 	const char *at = word, *why;
 
@@ -213,8 +204,8 @@ read_field(const struct field *f, const char *word, uint64_t *set,
 		at++;
 	if (why == NULL)
 		return 0;
-	fault_set(fault, FAULT_USAGE, 0, "the %s '%.*s' %s", f->name,
-	    (int)strcspn(word, " "), word, why);
+	fault_set(fault, FAULT_USAGE, 0, "the %s '%.*s' %s", f->name, (int)strcspn(word, " "), word,
+	    why);
 	return fault_advise(fault, "values are %d to %d", f->min, f->max);
 }
 
@@ -245,8 +236,8 @@ copy_words(char out[SCHEDULE_TEXT_MAX], const char *text)
 		len = strcspn(text, BLANKS);
 		if (at + 1 + len >= SCHEDULE_TEXT_MAX)
 			return -1;
-		at += (size_t)snprintf(out + at, SCHEDULE_TEXT_MAX - at,
-		    "%s%.*s", at > 0 ? " " : "", (int)len, text);
+		at += (size_t)snprintf(out + at, SCHEDULE_TEXT_MAX - at, "%s%.*s",
+		    at > 0 ? " " : "", (int)len, text);
 	}
 	return 0;
 }
@@ -259,8 +250,8 @@ compute_id(const struct schedule *s)
 	char text[100];
 
 	snprintf(text, sizeof(text),
-	    "%" PRIx64 " %" PRIx64 " %" PRIx64 " %" PRIx64 " %" PRIx64 " %d",
-	    set[0], set[1], set[2], set[3], set[4], s->either_day);
+	    "%" PRIx64 " %" PRIx64 " %" PRIx64 " %" PRIx64 " %" PRIx64 " %d", set[0], set[1],
+	    set[2], set[3], set[4], s->either_day);
 	return (int64_t)text_crc32(text, strlen(text)) + 1;
 }
 
@@ -279,8 +270,7 @@ read_fields(struct schedule *s, const char *text, struct fault *fault)
 		text += *text == ' ';
 	}
 	if (i != SCHEDULE_FIELDS)
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "quote all of them, as in '0 2 * * *'",
+		return fault_set_advised(fault, FAULT_USAGE, "quote all of them, as in '0 2 * * *'",
 		    "a schedule has 5 fields, not %d", i);
 	for (i = 0; i < SCHEDULE_FIELDS; i++) {
 		if (read_field(&fields[i], word[i], &s->sets[i], fault) == -1)
@@ -305,14 +295,13 @@ read_zone(struct schedule *s, struct fault *fault)
 
 	if (setting == 0)
 		return 0;
-	if (len >= 2 && strchr("\"'", zone[0]) != NULL &&
-	    zone[len - 1] == zone[0]) {
+	if (len >= 2 && strchr("\"'", zone[0]) != NULL && zone[len - 1] == zone[0]) {
 		zone++;
 		len -= 2;
 	}
 	if (len == 0)
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "%.*s names no time zone", (int)setting, s->text);
+		return fault_set(fault, FAULT_USAGE, 0, "%.*s names no time zone", (int)setting,
+		    s->text);
 	memcpy(s->zone, zone, len);
 	return 0;
 }
@@ -322,8 +311,8 @@ schedule_parse(struct schedule *s, const char *text, struct fault *fault)
 {
 	memset(s, 0, sizeof(*s));
 	if (copy_words(s->text, text) == -1)
-		return fault_set(fault, FAULT_USAGE, 0,
-		    "a schedule has at most %d bytes", SCHEDULE_TEXT_MAX - 1);
+		return fault_set(fault, FAULT_USAGE, 0, "a schedule has at most %d bytes",
+		    SCHEDULE_TEXT_MAX - 1);
 	if (read_zone(s, fault) == -1)
 		return -1;
 	text = schedule_skip_zone(s->text);
@@ -367,8 +356,7 @@ is_due(const struct schedule *s, int64_t at, int64_t offset)
 		return false;
 	/* Has the clock shown this time before? */
 	back = zone_offset(at - CHANGE_MAX) - offset;
-	return back <= 0 || back > CHANGE_MAX ||
-	    zone_offset(at - back) == offset;
+	return back <= 0 || back > CHANGE_MAX || zone_offset(at - back) == offset;
 }
 
 /* Returns the first scheduled time from the whole minute `from` on, forward or
@@ -394,8 +382,8 @@ search(const struct schedule *s, int64_t from, bool forward)
 }
 
 int
-schedule_find_period(const struct schedule *s, const char *zone_name,
-    int64_t at_ms, struct period *period)
+schedule_find_period(const struct schedule *s, const char *zone_name, int64_t at_ms,
+    struct period *period)
 {
 	int64_t at = at_ms / 1000 / MINUTE * MINUTE, start, next, after_next;
 	struct zone zone;
@@ -408,8 +396,7 @@ schedule_find_period(const struct schedule *s, const char *zone_name,
 	zone_leave(&zone);
 	if (after_next == -1)
 		return -1;
-	*period =
-	    (struct period) { start * 1000, next * 1000, after_next * 1000 };
+	*period = (struct period) { start * 1000, next * 1000, after_next * 1000 };
 	return 0;
 }
 

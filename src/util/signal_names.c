@@ -56,8 +56,7 @@ parse_realtime_offset(const char *text, char sign, int base)
 
 	if (*text == '\0')
 		return base;
-	n = parse_digits(text + 1, strlen(text + 1), 0,
-	    SIGRTMAX - SIGNAL_RTMIN_OF_COMMANDS);
+	n = parse_digits(text + 1, strlen(text + 1), 0, SIGRTMAX - SIGNAL_RTMIN_OF_COMMANDS);
 	if (*text != sign || n == -1)
 		return -1;
 	return sign == '+' ? base + (int)n : base - (int)n;
@@ -74,8 +73,7 @@ signal_parse(const char *text)
 	if (strncasecmp(text, "SIG", 3) == 0)
 		text += 3;
 	if (strncasecmp(text, "RTMIN", 5) == 0)
-		return parse_realtime_offset(text + 5, '+',
-		    SIGNAL_RTMIN_OF_COMMANDS);
+		return parse_realtime_offset(text + 5, '+', SIGNAL_RTMIN_OF_COMMANDS);
 	if (strncasecmp(text, "RTMAX", 5) == 0)
 		return parse_realtime_offset(text + 5, '-', SIGRTMAX);
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
@@ -98,8 +96,7 @@ signal_name(int number, char *out, size_t cap)
 	if (number == SIGNAL_RTMIN_OF_COMMANDS)
 		snprintf(out, cap, "SIGRTMIN");
 	else if (number > SIGNAL_RTMIN_OF_COMMANDS && number <= SIGRTMAX)
-		snprintf(out, cap, "SIGRTMIN+%d",
-		    number - SIGNAL_RTMIN_OF_COMMANDS);
+		snprintf(out, cap, "SIGRTMIN+%d", number - SIGNAL_RTMIN_OF_COMMANDS);
 	else
 		snprintf(out, cap, "signal %d", number);
 	return out;

@@ -96,9 +96,7 @@ system_random_below(uint32_t bound)
 			/* Early after boot there are no random numbers yet.  The clock is good
 			 * enough: the number only keeps waiters from retrying all at once. */
 			(void)clock_gettime(CLOCK_MONOTONIC, &ts);
-			return ((uint32_t)ts.tv_nsec ^
-				   (uint32_t)getpid() * 2654435761u) %
-			    bound;
+			return ((uint32_t)ts.tv_nsec ^ (uint32_t)getpid() * 2654435761u) % bound;
 		}
 		/* The upper half of the product is the result.  The loop rejects
 		 * a few values of n, so that all results are equally likely.
@@ -131,8 +129,7 @@ system_user_name(char *out, size_t cap)
 	if (user == NULL || *user == '\0')
 		snprintf(out, cap, "%lu", (unsigned long)uid);
 	else
-		snprintf(out, cap, "%.*s",
-		    (int)text_len_fitting_bytes(user, strlen(user), cap - 1),
+		snprintf(out, cap, "%.*s", (int)text_len_fitting_bytes(user, strlen(user), cap - 1),
 		    user);
 }
 
@@ -148,8 +145,7 @@ system_set_process_name(const char *name)
 	 * of the program.  But some variables are elsewhere: glibc moves
 	 * GLIBC_TUNABLES, and a preloaded library may call setenv(3). */
 	for (entry = environ; entry != NULL && *entry != NULL; entry++)
-		if ((uintptr_t)*entry > (uintptr_t)from &&
-		    (uintptr_t)*entry < end)
+		if ((uintptr_t)*entry > (uintptr_t)from && (uintptr_t)*entry < end)
 			end = (uintptr_t)*entry;
 	size = end > (uintptr_t)from ? end - (uintptr_t)from : 0;
 	(void)prctl(PR_SET_NAME, name);
@@ -172,8 +168,7 @@ system_open_missing_stdio(void)
 		closed |= 1U << i;
 		/* open(2) uses the lowest free number, which is i.  If it fails, give up: i stays
 		 * free, so the call for the next descriptor would get the wrong number. */
-		if (open("/dev/null", i == STDOUT_FILENO ? O_RDONLY : O_RDWR) ==
-		    -1)
+		if (open("/dev/null", i == STDOUT_FILENO ? O_RDONLY : O_RDWR) == -1)
 			break;
 	}
 	return closed;
@@ -206,8 +201,7 @@ system_signal_effect(int number)
 
 	/* rlock blocks signals and reads them from a signalfd.  That way it also receives
 	 * signals that are set to SIG_IGN, so check for those here. */
-	if (sigaction(number, NULL, &action) == 0 &&
-	    action.sa_handler == SIG_IGN)
+	if (sigaction(number, NULL, &action) == 0 && action.sa_handler == SIG_IGN)
 		return SIGNAL_IGNORED;
 	switch (number) {
 	case SIGCHLD:
@@ -226,8 +220,7 @@ system_signal_effect(int number)
 bool
 system_signal_asks_to_end(int number)
 {
-	return number == SIGHUP || number == SIGINT || number == SIGQUIT ||
-	    number == SIGTERM;
+	return number == SIGHUP || number == SIGINT || number == SIGQUIT || number == SIGTERM;
 }
 
 int
@@ -267,8 +260,7 @@ make_signal_set(sigset_t *set, uint64_t bits)
 void
 system_block_signals(sigset_t *blocked, sigset_t *old)
 {
-	static const int crashes[] = { SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT,
-		SIGTRAP, SIGSYS };
+	static const int crashes[] = { SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP, SIGSYS };
 	uint64_t bits = UINT64_MAX;
 	sigset_t set;
 	size_t i;

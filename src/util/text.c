@@ -30,8 +30,7 @@ text_char_len(const char *text, size_t len)
 		if ((text[i] & 0xc0) != 0x80)
 			return 0;
 	code = text_code_point(text, size);
-	if (code < least[size] || code > 0x10ffff ||
-	    (code >= 0xd800 && code <= 0xdfff))
+	if (code < least[size] || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff))
 		return 0;
 	return size;
 }
@@ -67,9 +66,7 @@ text_is_control(uint32_t code)
 	};
 	size_t i;
 
-	for (i = 0;
-	     i < sizeof(ranges) / sizeof(ranges[0]) && code >= ranges[i][0];
-	     i++)
+	for (i = 0; i < sizeof(ranges) / sizeof(ranges[0]) && code >= ranges[i][0]; i++)
 		if (code <= ranges[i][1])
 			return true;
 	return false;
@@ -79,17 +76,12 @@ static size_t
 escape_byte(char c, char *out, size_t cap)
 {
 	if (c == '\n' || c == '\r' || c == '\t')
-		return (size_t)snprintf(out, cap, "\\%c",
-		    c == '\n'	  ? 'n' :
-			c == '\r' ? 'r' :
-				    't');
-	return (size_t)snprintf(out, cap, "\\x%02x",
-	    (unsigned)(unsigned char)c);
+		return (size_t)snprintf(out, cap, "\\%c", c == '\n' ? 'n' : c == '\r' ? 'r' : 't');
+	return (size_t)snprintf(out, cap, "\\x%02x", (unsigned)(unsigned char)c);
 }
 
 size_t
-text_escape_part(char *out, size_t cap, const char *text, size_t len,
-    size_t *used)
+text_escape_part(char *out, size_t cap, const char *text, size_t len, size_t *used)
 {
 	char piece[8];
 	const char *from;
@@ -136,8 +128,7 @@ ends_with(const char *text, size_t len, const char *end)
 bool
 text_is_command_bracket(const char *text, size_t at)
 {
-	return text[at] == '[' &&
-	    (ends_with(text, at, "##") || ends_with(text, at, "##vso"));
+	return text[at] == '[' && (ends_with(text, at, "##") || ends_with(text, at, "##vso"));
 }
 
 /* GitHub's runner skips all of Unicode's spaces at the start of a line. */
@@ -145,8 +136,8 @@ static bool
 is_space(uint32_t code)
 {
 	return code == ' ' || code == 0xa0 || code == 0x1680 ||
-	    (code >= 0x2000 && code <= 0x200a) || code == 0x202f ||
-	    code == 0x205f || code == 0x3000;
+	    (code >= 0x2000 && code <= 0x200a) || code == 0x202f || code == 0x205f ||
+	    code == 0x3000;
 }
 
 /* Returns the first colon if the line begins like a command, or else NULL. */
@@ -156,8 +147,7 @@ find_command_colon(const char *line, size_t len)
 	size_t n;
 
 	for (; len >= 3; line += n, len -= n) {
-		if (memcmp(line, "::", 2) == 0 &&
-		    isalpha((unsigned char)line[2]))
+		if (memcmp(line, "::", 2) == 0 && isalpha((unsigned char)line[2]))
 			return line;
 
 		n = text_char_len(line, len);
@@ -269,8 +259,7 @@ text_len_fitting_columns(const char *text, size_t len, size_t columns)
 const char *
 text_format_seconds(char out[TEXT_SECONDS_MAX], int64_t ms)
 {
-	snprintf(out, TEXT_SECONDS_MAX, "%" PRId64 ".%02d", ms / 1000,
-	    abs((int)(ms % 1000)) / 10);
+	snprintf(out, TEXT_SECONDS_MAX, "%" PRId64 ".%02d", ms / 1000, abs((int)(ms % 1000)) / 10);
 	return out;
 }
 
@@ -323,8 +312,7 @@ text_format_utc(int64_t wall_ms, char out[TEXT_UTC_MAX])
 	struct tm tm;
 	char day[32];
 
-	if (gmtime_r(&s, &tm) == NULL ||
-	    strftime(day, sizeof(day), "%Y-%m-%dT%H:%M:%S", &tm) == 0)
+	if (gmtime_r(&s, &tm) == NULL || strftime(day, sizeof(day), "%Y-%m-%dT%H:%M:%S", &tm) == 0)
 		return "";
 	snprintf(out, TEXT_UTC_MAX, "%s.%03dZ", day, (int)(wall_ms % 1000));
 	return out;
@@ -361,14 +349,13 @@ text_format_exact_duration(int64_t ms, char out[TEXT_DURATION_MAX])
 	static const struct {
 		const char *name;
 		int64_t ms;
-	} units[] = { { "d", 86400000 }, { "h", 3600000 }, { "m", 60000 },
-		{ "s", 1000 }, { "ms", 1 } };
+	} units[] = { { "d", 86400000 }, { "h", 3600000 }, { "m", 60000 }, { "s", 1000 },
+		{ "ms", 1 } };
 	size_t i = 0;
 
 	while (ms % units[i].ms != 0)
 		i++;
-	snprintf(out, TEXT_DURATION_MAX, "%" PRId64 "%s", ms / units[i].ms,
-	    units[i].name);
+	snprintf(out, TEXT_DURATION_MAX, "%" PRId64 "%s", ms / units[i].ms, units[i].name);
 	return out;
 }
 

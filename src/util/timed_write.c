@@ -30,13 +30,10 @@ on_signal(int number, siginfo_t *info, void *context)
 /* Writes while the signal `number` can interrupt the write.  The timer is
  * *timer, or that of setitimer(2) if this is NULL. */
 static ssize_t
-write_with_timer(int fd, const void *data, size_t len, int number,
-    const timer_t *timer)
+write_with_timer(int fd, const void *data, size_t len, int number, const timer_t *timer)
 {
-	static const struct itimerspec every = { { 0, EVERY_US * 1000 },
-		{ 0, EVERY_US * 1000 } };
-	static const struct itimerval every_us = { { 0, EVERY_US },
-		{ 0, EVERY_US } };
+	static const struct itimerspec every = { { 0, EVERY_US * 1000 }, { 0, EVERY_US * 1000 } };
+	static const struct itimerval every_us = { { 0, EVERY_US }, { 0, EVERY_US } };
 	struct sigaction act = { .sa_flags = SA_SIGINFO }, old_act;
 	struct itimerval old_alarm;
 	sigset_t set, old_mask, pending;

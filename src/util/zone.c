@@ -37,8 +37,7 @@ is_rule(const char *name)
 
 	if (name[0] == '<' && strchr(name, '>') != NULL)
 		len = strcspn(name, ">") + 1;
-	return len >= 3 &&
-	    isdigit((unsigned char)name[len + strspn(name + len, "+-")]);
+	return len >= 3 && isdigit((unsigned char)name[len + strspn(name + len, "+-")]);
 }
 
 /* glibc and musl take an unknown zone for UTC, and look in different places.
@@ -57,8 +56,7 @@ find_zone(const char *name, char *setting, size_t cap)
 		snprintf(setting, cap, "TZ=:%s/%s", dir, name);
 	if (is_zone_file(setting + strlen("TZ=:")))
 		return true;
-	if (name[0] == '\0' ||
-	    parse_is_one_of(name, strlen(name), "UTC GMT Etc/UTC Etc/GMT") ||
+	if (name[0] == '\0' || parse_is_one_of(name, strlen(name), "UTC GMT Etc/UTC Etc/GMT") ||
 	    strcmp(name, system_zone_file()) == 0)
 		name = "UTC0";
 	snprintf(setting, cap, "TZ=%s", name);
@@ -105,8 +103,7 @@ zone_offset(int64_t at)
 
 /* Writes the time in the zone `name`, or with only_zone just the zone's abbreviation. */
 static void
-format_in_zone(const char *name, int64_t ms, bool only_zone, char *out,
-    size_t cap)
+format_in_zone(const char *name, int64_t ms, bool only_zone, char *out, size_t cap)
 {
 	time_t t = (time_t)(ms / 1000);
 	struct zone zone;
@@ -114,8 +111,7 @@ format_in_zone(const char *name, int64_t ms, bool only_zone, char *out,
 	struct tm tm;
 
 	if (ms < 0 || ms > TEXT_TIME_MAX_MS || localtime_r(&t, &tm) == NULL ||
-	    strftime(out, cap, only_zone ? "%Z" : "%Y-%m-%d %H:%M %Z", &tm) ==
-		0)
+	    strftime(out, cap, only_zone ? "%Z" : "%Y-%m-%d %H:%M %Z", &tm) == 0)
 		snprintf(out, cap, "-");
 	if (has_entered)
 		zone_leave(&zone);
@@ -130,16 +126,14 @@ zone_write_label(const char *name, int64_t at_ms, char out[ZONE_LABEL_MAX])
 
 	name += name[0] == ':';
 	if (name[0] != '/') {
-		snprintf(out, ZONE_LABEL_MAX, "%s",
-		    name[0] != '\0' ? name : "UTC");
+		snprintf(out, ZONE_LABEL_MAX, "%s", name[0] != '\0' ? name : "UTC");
 		return;
 	}
 	if ((found = strstr(name, database)) == NULL &&
 	    readlink(name, target, sizeof(target) - 1) > 0)
 		found = strstr(target, database);
 	if (found != NULL)
-		snprintf(out, ZONE_LABEL_MAX, "%.*s", ZONE_LABEL_MAX - 1,
-		    found + strlen(database));
+		snprintf(out, ZONE_LABEL_MAX, "%.*s", ZONE_LABEL_MAX - 1, found + strlen(database));
 	else
 		format_in_zone(name, at_ms, true, out, ZONE_LABEL_MAX);
 }

@@ -35,8 +35,8 @@
 
 enum tool { RLOCK, FLOCK, SLOTS, READERS, LOCAL, ETCDCTL, REDIS_PY };
 
-static const char *const tool_names[] = { "rlock", "flock", "slots", "readers",
-	"local", "etcdctl", "redis-py" };
+static const char *const tool_names[] = { "rlock", "flock", "slots", "readers", "local", "etcdctl",
+	"redis-py" };
 
 static int server, dev_null;
 static const char *rlock, *mark, *dir;
@@ -51,10 +51,9 @@ struct scene {
 	int lock_fd;
 	int out; /* where the stamps go */
 	pid_t holders[2];
-	int held;      /* by so many: two slots, or one */
-	int connected; /* to the server, before anybody waited */
-	char leash[PATH_MAX +
-	    8]; /* the commands of the holders wait for this file */
+	int held;		  /* by so many: two slots, or one */
+	int connected;		  /* to the server, before anybody waited */
+	char leash[PATH_MAX + 8]; /* the commands of the holders wait for this file */
 	int leash_fd;
 	pid_t waiters[WAITERS_MAX];
 	int count;
@@ -84,8 +83,7 @@ bound(int64_t from, const char *what)
 static bool
 is_there(enum tool tool)
 {
-	return getenv(tool == ETCDCTL ? "BENCH_ETCDCTL" : "BENCH_REDIS_PY") !=
-	    NULL;
+	return getenv(tool == ETCDCTL ? "BENCH_ETCDCTL" : "BENCH_REDIS_PY") != NULL;
 }
 
 /* The command of etcdctl or redis-py is a list of words, before KEY COMMAND. */
@@ -116,10 +114,10 @@ start_in(const struct scene *s, const char *leash)
 	const char *kind = s->tool == SLOTS	? "-j2" :
 	    s->tool == READERS && leash == NULL ? "-s" :
 						  "-x";
-	const char *with_rlock[] = { rlock, "-k", s->key, "-t", s->ttl, kind,
-		"--", mark, leash, NULL };
-	const char *with_local[] = { rlock, "-k", s->key, "-u", local_url, "--",
-		mark, leash, NULL };
+	const char *with_rlock[] = { rlock, "-k", s->key, "-t", s->ttl, kind, "--", mark, leash,
+		NULL };
+	const char *with_local[] = { rlock, "-k", s->key, "-u", local_url, "--", mark, leash,
+		NULL };
 	const char *with_flock[] = { "flock", s->lock, mark, leash, NULL };
 
 	if (s->tool == ETCDCTL || s->tool == REDIS_PY)
@@ -169,8 +167,7 @@ count_locks(const struct scene *s, const char *kind)
 	FILE *locks = NULL;
 	int n = 0;
 
-	if (fstat(s->lock_fd, &st) == -1 ||
-	    (locks = fopen("/proc/locks", "re")) == NULL)
+	if (fstat(s->lock_fd, &st) == -1 || (locks = fopen("/proc/locks", "re")) == NULL)
 		die("/proc/locks");
 	snprintf(inode, sizeof(inode), ":%llu ", (unsigned long long)st.st_ino);
 	while (fgets(line, sizeof(line), locks) != NULL)
@@ -182,8 +179,7 @@ count_locks(const struct scene *s, const char *kind)
 static bool
 is_held(const struct scene *s)
 {
-	const char *exists[] = { "EXISTS",
-		s->tool == REDIS_PY ? s->key : s->name };
+	const char *exists[] = { "EXISTS", s->tool == REDIS_PY ? s->key : s->name };
 	const char *zcard[] = { "ZCARD", s->name };
 
 	if (s->tool == SLOTS)
@@ -216,8 +212,7 @@ scene_new(struct scene *s, enum tool tool, const char *ttl)
 	snprintf(s->lock, sizeof(s->lock), "%s/%s", dir, s->name);
 	snprintf(path, sizeof(path), "%s.out", s->lock);
 	s->lock_fd = open(s->lock, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
-	s->out =
-	    open(path, O_RDWR | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0666);
+	s->out = open(path, O_RDWR | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0666);
 	if (s->lock_fd == -1 || s->out == -1)
 		die(s->lock);
 }
@@ -342,9 +337,8 @@ count_anew(void)
 static int64_t
 commands(void)
 {
-	static const char *const names[] = { "eval", "evalsha", "multi", "exec",
-		"subscribe", "unsubscribe", "auth", "select",
-		"client|setname" };
+	static const char *const names[] = { "eval", "evalsha", "multi", "exec", "subscribe",
+		"unsubscribe", "auth", "select", "client|setname" };
 	const char *info[] = { "INFO", "commandstats" };
 	static char answer[65536];
 	char word[60];
@@ -415,8 +409,7 @@ hand_over(const struct cell *c, int round)
 	scene_close(&s);
 	/* With two slots the one before last is who made room. */
 	for (i = 0; i < c->n; i++)
-		spans[i] =
-		    (double)(at[i + s.held].mono_ns - at[i].mono_ns) / 1e3;
+		spans[i] = (double)(at[i + s.held].mono_ns - at[i].mono_ns) / 1e3;
 	c->us[round] = quantile(spans, c->n, 0.5);
 }
 
@@ -431,16 +424,15 @@ tell_ratio(const struct cell *a, const struct cell *b, int rounds)
 		die("malloc");
 	for (i = 0; i < rounds; i++)
 		ratios[i] = a->us[i] / b->us[i];
-	printf("ratio %s.%d %s.%d %.3f\n", tool_names[a->tool], a->n,
-	    tool_names[b->tool], b->n, quantile(ratios, rounds, 0.5));
+	printf("ratio %s.%d %s.%d %.3f\n", tool_names[a->tool], a->n, tool_names[b->tool], b->n,
+	    quantile(ratios, rounds, 0.5));
 	free(ratios);
 }
 
 /* Of one number of waiters: each against the last of the tools, and against
    itself with the first of the numbers. */
 static void
-tell_group(const struct cell *group, const struct cell *firsts, int tools,
-    int rounds)
+tell_group(const struct cell *group, const struct cell *firsts, int tools, int rounds)
 {
 	int i;
 
@@ -459,14 +451,12 @@ tell_cells(const struct cell *cells, int n, int tools, int rounds)
 	for (i = 0; i < n; i += tools)
 		tell_group(&cells[i], cells, tools, rounds);
 	for (c = cells; c < cells + n; c++) {
-		printf("handover %s.%d %.0f %.0f %.0f\n", tool_names[c->tool],
-		    c->n, quantile(c->us, rounds, 0.5),
-		    quantile(c->us, rounds, 0), quantile(c->us, rounds, 1));
-		printf("spread %s.%d %.0f %.0f %.0f %.0f\n",
-		    tool_names[c->tool], c->n,
+		printf("handover %s.%d %.0f %.0f %.0f\n", tool_names[c->tool], c->n,
+		    quantile(c->us, rounds, 0.5), quantile(c->us, rounds, 0),
+		    quantile(c->us, rounds, 1));
+		printf("spread %s.%d %.0f %.0f %.0f %.0f\n", tool_names[c->tool], c->n,
 		    quantile(c->all_us, rounds * c->n, 0.5),
-		    quantile(c->all_us, rounds * c->n, 0.99),
-		    quantile(c->all_us, rounds * c->n, 1),
+		    quantile(c->all_us, rounds * c->n, 0.99), quantile(c->all_us, rounds * c->n, 1),
 		    quantile(c->server_us, rounds, 0.5));
 		printf("commands %s.%d %.2f\n", tool_names[c->tool], c->n,
 		    quantile(c->commands, rounds, 0.5));
@@ -484,8 +474,7 @@ new_cell(enum tool tool, int n, int rounds)
 		.server_us = calloc(times, size),
 		.all_us = calloc(times * (size_t)n, size) };
 
-	if (c.us == NULL || c.commands == NULL || c.server_us == NULL ||
-	    c.all_us == NULL)
+	if (c.us == NULL || c.commands == NULL || c.server_us == NULL || c.all_us == NULL)
 		die("calloc");
 	return c;
 }
@@ -557,8 +546,7 @@ take_turns(enum tool tool, int n, int each)
 	scene_close(&s);
 	for (i = 0; i < n; i++)
 		squares += (double)turns[i] * turns[i];
-	printf("fairness %s.%d %.3f\n", tool_names[tool], n,
-	    (double)total * total / (n * squares));
+	printf("fairness %s.%d %.3f\n", tool_names[tool], n, (double)total * total / (n * squares));
 }
 
 static int
@@ -590,8 +578,7 @@ child_of(pid_t pid)
 	FILE *list;
 	int child, n;
 
-	snprintf(path, sizeof(path), "/proc/%ld/task/%ld/children", (long)pid,
-	    (long)pid);
+	snprintf(path, sizeof(path), "/proc/%ld/task/%ld/children", (long)pid, (long)pid);
 	for (;;) {
 		if ((list = fopen(path, "re")) == NULL)
 			die(path);
@@ -634,8 +621,7 @@ killed_holder(void)
 	kill(command, SIGKILL);
 	kill(s.holders[0], SIGKILL);
 	before = now_ns(CLOCK_REALTIME) / 1000000;
-	end_ms =
-	    before + ask_number(server, 2, (const char *[]) { "PTTL", s.name });
+	end_ms = before + ask_number(server, 2, (const char *[]) { "PTTL", s.name });
 	stamps(&s, at, 100);
 	scene_close(&s);
 	return (double)at[0].real_ns / 1e6 - (double)end_ms;
@@ -708,10 +694,8 @@ do_recover(int rounds)
 	static const struct {
 		const char *name;
 		double (*fn)(void);
-	} all[] = { { "killed-holder", killed_holder },
-		{ "killed-waiters", killed_waiters },
-		{ "frozen-waiter", frozen_waiter },
-		{ "deleted-key", deleted_key } };
+	} all[] = { { "killed-holder", killed_holder }, { "killed-waiters", killed_waiters },
+		{ "frozen-waiter", frozen_waiter }, { "deleted-key", deleted_key } };
 	double *ms[4];
 	int i, j, order[4];
 
@@ -724,9 +708,8 @@ do_recover(int rounds)
 			ms[order[i]][j] = all[order[i]].fn();
 	}
 	for (i = 0; i < 4; i++)
-		printf("recover %s %.1f %.1f %.1f\n", all[i].name,
-		    quantile(ms[i], rounds, 0.5), quantile(ms[i], rounds, 0),
-		    quantile(ms[i], rounds, 1));
+		printf("recover %s %.1f %.1f %.1f\n", all[i].name, quantile(ms[i], rounds, 0.5),
+		    quantile(ms[i], rounds, 0), quantile(ms[i], rounds, 1));
 	return 0;
 }
 
@@ -748,8 +731,7 @@ on_signal(int signal)
 int
 main(int argc, char **argv)
 {
-	static const enum tool both[] = { RLOCK, FLOCK },
-			       local[] = { LOCAL, FLOCK },
+	static const enum tool both[] = { RLOCK, FLOCK }, local[] = { LOCAL, FLOCK },
 			       kinds[] = { SLOTS, READERS, RLOCK };
 	int first = argc > 2 ? atoi(argv[2]) : 0;
 

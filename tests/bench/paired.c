@@ -47,8 +47,7 @@ unsetenv_of(const char *setting)
 {
 	char name[40];
 
-	snprintf(name, sizeof(name), "%.*s", (int)strcspn(setting, "="),
-	    setting);
+	snprintf(name, sizeof(name), "%.*s", (int)strcspn(setting, "="), setting);
 	unsetenv(name);
 }
 
@@ -93,8 +92,7 @@ read_cases(char **argv, struct one *cases, int rounds)
 		cases[n].us = malloc(size);
 		cases[n].cpu_us = malloc(size);
 		cases[n].faults = malloc(size);
-		if (cases[n].us == NULL || cases[n].cpu_us == NULL ||
-		    cases[n].faults == NULL)
+		if (cases[n].us == NULL || cases[n].cpu_us == NULL || cases[n].faults == NULL)
 			die("malloc");
 		n++;
 		while (*argv != NULL && strcmp(*argv, "+") != 0)
@@ -120,8 +118,7 @@ tell_ratio(const struct one *a, const struct one *b, double *ratios, int n)
 	median = quantile(ratios, n, 0.5);
 	printf("ratio-cpu %s %s %.4f\n", a->name, b->name, cpu);
 	printf("ratio %s %s %.4f %.4f %.4f\n", a->name, b->name, median,
-	    quantile(ratios, n, fmax(0, 0.5 - half)),
-	    quantile(ratios, n, fmin(1, 0.5 + half)));
+	    quantile(ratios, n, fmax(0, 0.5 - half)), quantile(ratios, n, fmin(1, 0.5 + half)));
 }
 
 int
@@ -157,12 +154,9 @@ main(int argc, char **argv)
 	for (i = 0; i < n; i++) {
 		us = quantile(cases[i].us, rounds, 0.5);
 		printf("time %s %.0f %.0f %.0f\n", cases[i].name, us,
-		    quantile(cases[i].us, rounds, 0.1),
-		    quantile(cases[i].us, rounds, 0.9));
-		printf("cpu %s %.0f\n", cases[i].name,
-		    quantile(cases[i].cpu_us, rounds, 0.5));
-		printf("faults %s %.0f\n", cases[i].name,
-		    quantile(cases[i].faults, rounds, 0.5));
+		    quantile(cases[i].us, rounds, 0.1), quantile(cases[i].us, rounds, 0.9));
+		printf("cpu %s %.0f\n", cases[i].name, quantile(cases[i].cpu_us, rounds, 0.5));
+		printf("faults %s %.0f\n", cases[i].name, quantile(cases[i].faults, rounds, 0.5));
 	}
 	return 0;
 }

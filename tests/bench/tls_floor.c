@@ -20,11 +20,9 @@ main(int argc, char **argv)
 		return 64;
 	snprintf(address, sizeof(address), "127.0.0.1:%s", argv[1]);
 	if ((ctx = SSL_CTX_new(TLS_client_method())) == NULL ||
-	    SSL_CTX_load_verify_locations(ctx, NULL, getenv("SSL_CERT_DIR")) !=
-		1 ||
+	    SSL_CTX_load_verify_locations(ctx, NULL, getenv("SSL_CERT_DIR")) != 1 ||
 	    (ssl = SSL_new(ctx)) == NULL ||
-	    X509_VERIFY_PARAM_set1_host(SSL_get0_param(ssl), "localhost", 0) !=
-		1 ||
+	    X509_VERIFY_PARAM_set1_host(SSL_get0_param(ssl), "localhost", 0) != 1 ||
 	    (bio = BIO_new_connect(address)) == NULL)
 		die("OpenSSL");
 	BIO_set_conn_mode(bio, BIO_SOCK_NODELAY);

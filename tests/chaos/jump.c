@@ -55,8 +55,7 @@ clock_gettime(clockid_t id, struct timespec *now)
 		*(void **)&next = dlsym(RTLD_NEXT, "clock_gettime");
 	status = next(id, now);
 	if (status == 0 && id == CLOCK_REALTIME) {
-		us = (int64_t)now->tv_sec * 1000000 + now->tv_nsec / 1000 +
-		    jump();
+		us = (int64_t)now->tv_sec * 1000000 + now->tv_nsec / 1000 + jump();
 		now->tv_sec = us / 1000000;
 		now->tv_nsec = us % 1000000 * 1000;
 	}

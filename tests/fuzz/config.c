@@ -33,8 +33,8 @@ apply(const char *text, bool with_other_url)
 		fuzz_show(FAULT_TEXT(&fault));
 	} else if (with_other_url && strstr(text, "invalid") == NULL) {
 		MUST(cfg.server_count == 1 && cfg.password_file == NULL);
-		MUST(cfg.tls.cacert == NULL && cfg.tls.cert == NULL &&
-		    cfg.tls.key == NULL && !cfg.tls.insecure);
+		MUST(cfg.tls.cacert == NULL && cfg.tls.cert == NULL && cfg.tls.key == NULL &&
+		    !cfg.tls.insecure);
 	}
 	MUST(cfg.command_timeout_ms > 0 && cfg.url_source != NULL);
 	config_free(&cfg);

@@ -7,8 +7,7 @@
 #include "output/metrics_text.h"
 
 static const struct metric_def defs[] = {
-	{ "rlock_runs_total",
-	    "# HELP rlock_runs_total Runs.\n# TYPE rlock_runs_total counter\n" },
+	{ "rlock_runs_total", "# HELP rlock_runs_total Runs.\n# TYPE rlock_runs_total counter\n" },
 	{ "rlock_wait_seconds_bucket",
 	    "# HELP rlock_wait_seconds Wait.\n"
 	    "# TYPE rlock_wait_seconds histogram\n" },
@@ -31,13 +30,11 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	if (metrics_text_parse(&s, text.data, text.len, &why) == 0) {
 		metrics_text_format(&s, &first);
 		MUST(!first.failed);
-		MUST(metrics_text_parse(&again, first.data, first.len, &why) ==
-		    0);
+		MUST(metrics_text_parse(&again, first.data, first.len, &why) == 0);
 		metrics_text_format(&again, &second);
 		MUST(!second.failed);
 		MUST(first.len == second.len &&
-		    (first.len == 0 ||
-			memcmp(first.data, second.data, first.len) == 0));
+		    (first.len == 0 || memcmp(first.data, second.data, first.len) == 0));
 	} else
 		MUST(why != NULL);
 	buf_free(&text);

@@ -13,15 +13,14 @@ static void
 check(const struct config *cfg)
 {
 	MUST(cfg->verb != VERB_RUN || cfg->command != NULL);
-	MUST(cfg->ttl_ms >= CONFIG_TTL_MIN_MS &&
-	    cfg->ttl_ms <= CONFIG_TTL_MAX_MS);
+	MUST(cfg->ttl_ms >= CONFIG_TTL_MIN_MS && cfg->ttl_ms <= CONFIG_TTL_MAX_MS);
 	MUST(cfg->wait_ms >= CONFIG_FOREVER && cfg->retries >= CONFIG_FOREVER);
 	MUST(cfg->kind.slots >= 0 && cfg->kind.slots <= 4096);
 	MUST((cfg->kind.slots > 0) == (cfg->kind.mode == MODE_SLOTS));
 	MUST(cfg->conflict_status >= 0 && cfg->conflict_status <= 255);
 	MUST(cfg->once_status >= 0 && cfg->once_status <= 255);
-	MUST(cfg->kill_after_ms >= 0 && cfg->max_run_ms >= 0 &&
-	    cfg->min_hold_ms >= 0 && cfg->once_ms >= 0);
+	MUST(cfg->kill_after_ms >= 0 && cfg->max_run_ms >= 0 && cfg->min_hold_ms >= 0 &&
+	    cfg->once_ms >= 0);
 	MUST(cfg->connect_timeout_ms > 0 && cfg->command_timeout_ms > 0);
 	MUST(cfg->signal >= 1 && cfg->signal <= 64);
 	MUST(cfg->server_count >= 1 && cfg->server_count <= CONFIG_SERVERS_MAX);

@@ -20,17 +20,14 @@ read_answer(struct lock *lock, enum lock_op op, const struct reply *reply)
 	case VERDICT_OK:
 		/* Only what a script says when it is so. */
 		if (op <= LOCK_RELEASE)
-			MUST(reply_is_array(reply) &&
-			    reply_int(reply_at(reply, 0), -1) == 0);
+			MUST(reply_is_array(reply) && reply_int(reply_at(reply, 0), -1) == 0);
 		break;
 	case VERDICT_HELD:
 	case VERDICT_SUPERSEDED:
-		MUST(memchr(answer.holder, '\0', sizeof(answer.holder)) !=
-		    NULL);
+		MUST(memchr(answer.holder, '\0', sizeof(answer.holder)) != NULL);
 		break;
 	case VERDICT_DONE:
-		MUST(memchr(answer.skip.marker, '\0',
-			 sizeof(answer.skip.marker)) != NULL);
+		MUST(memchr(answer.skip.marker, '\0', sizeof(answer.skip.marker)) != NULL);
 		break;
 	case VERDICT_ERROR:
 		MUST(answer.fault.code != FAULT_NONE);
@@ -76,8 +73,7 @@ read_reply(struct lock *lock, uint8_t asked, const struct reply *reply)
 		MUST(where.port >= 1 && where.port <= 65535 &&
 		    memchr(where.host, '\0', sizeof(where.host)) != NULL);
 	(void)redirect_is_replica_error(reply_error(reply));
-	if (login_check_reply((enum login_step)(asked % LOGIN_STEPS_MAX), reply,
-		&fault) == -1)
+	if (login_check_reply((enum login_step)(asked % LOGIN_STEPS_MAX), reply, &fault) == -1)
 		fuzz_show(FAULT_TEXT(&fault));
 	read_answer(lock, (enum lock_op)(asked % (LOCK_STATUS + 1)), reply);
 	read_status(reply);
@@ -96,14 +92,11 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		resp_free_parser(resp);
 		return 0;
 	}
-	cfg.kind = kind_parse((const char *[]) {
-	    "s0", "x0", "j1", "j2", "j3" }[data[1] % 5]);
+	cfg.kind = kind_parse((const char *[]) { "s0", "x0", "j1", "j2", "j3" }[data[1] % 5]);
 	cfg.once_ms = data[1] & 0x20;
 	cfg.fence = data[1] & 0x40;
-	MUST(resp != NULL &&
-	    lock_init_without_token(&lock, &cfg, cfg.key, "", &fault) == 0);
-	snprintf(lock.grant.token, sizeof(lock.grant.token),
-	    "rlock:1:%032d:h:u:1:0:", 7);
+	MUST(resp != NULL && lock_init_without_token(&lock, &cfg, cfg.key, "", &fault) == 0);
+	snprintf(lock.grant.token, sizeof(lock.grant.token), "rlock:1:%032d:h:u:1:0:", 7);
 	resp_feed(resp, (const char *)data + 2, len - 2);
 	while (resp_next_reply(resp, &reply) == 0 && reply != NULL) {
 		read_reply(&lock, data[0], reply);

@@ -31,10 +31,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 			/* The clocks change by an hour. */
 			MUST(s.shortest_ms <= p.next_ms - p.start_ms + 3600000);
 			MUST(p.start_ms <= at_ms && at_ms < p.next_ms);
-			MUST(schedule_find_period(&s, zone, p.next_ms, &next) ==
-			    0);
-			MUST(next.start_ms == p.next_ms &&
-			    next.next_ms == p.after_next_ms);
+			MUST(schedule_find_period(&s, zone, p.next_ms, &next) == 0);
+			MUST(next.start_ms == p.next_ms && next.next_ms == p.after_next_ms);
 		}
 	}
 	free(text);

@@ -23,8 +23,7 @@ as_token(const char *text, size_t len)
 
 	token_parse(text, len, false, &fields);
 	if (fields.valid)
-		MUST(token_is_valid(text, len) ||
-		    token_is_placeholder(text, len));
+		MUST(token_is_valid(text, len) || token_is_placeholder(text, len));
 	token_parse(text, len, true, &fields);
 	holder_text_describe_with_time(text, len, shown, sizeof(shown));
 	fuzz_show(shown);
@@ -40,11 +39,11 @@ as_record(const uint8_t *data, size_t len, const char *text)
 	memcpy(line, data, len < sizeof(line) - 1 ? len : sizeof(line) - 1);
 	record_parse(&record, line);
 	(void)record_left_ms(&record);
-	if (strchr(text, '\n') != NULL || len >= RECORD_TEXT_MAX ||
-	    *text == '\0' || isspace((unsigned char)*text))
+	if (strchr(text, '\n') != NULL || len >= RECORD_TEXT_MAX || *text == '\0' ||
+	    isspace((unsigned char)*text))
 		return;
-	record_make(&record, RECORD_HELD,
-	    (struct lock_kind) { .mode = MODE_EXCLUSIVE }, text, data[0] * 100);
+	record_make(&record, RECORD_HELD, (struct lock_kind) { .mode = MODE_EXCLUSIVE }, text,
+	    data[0] * 100);
 	record_format(&record, line);
 	record_parse(&again, line);
 	MUST(again.state == RECORD_HELD && strcmp(again.text, text) == 0);

@@ -29,8 +29,7 @@ check(const struct endpoint *e)
 	case ENDPOINT_CLUSTER:
 		MUST(e->host_count >= 1 && e->host_count <= ENDPOINT_HOSTS_MAX);
 		for (i = 0; i < e->host_count; i++)
-			MUST(e->hosts[i].port >= 1 &&
-			    e->hosts[i].port <= 65535);
+			MUST(e->hosts[i].port >= 1 && e->hosts[i].port <= 65535);
 		MUST(e->kind == ENDPOINT_CLUSTER || e->name != NULL);
 		break;
 	case ENDPOINT_LOCAL:
@@ -70,8 +69,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		is_secret(e.password, text, e.display_name);
 		is_secret(e.sentinel_password, text, e.display_name);
 		/* What has no password can be read as it is shown. */
-		if (e.password == NULL && e.sentinel_password == NULL &&
-		    e.kind != ENDPOINT_LOCAL &&
+		if (e.password == NULL && e.sentinel_password == NULL && e.kind != ENDPOINT_LOCAL &&
 		    endpoint_parse(e.display_name, &again, &fault) == 0)
 			MUST(strcmp(e.display_name, again.display_name) == 0);
 	} else

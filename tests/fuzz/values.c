@@ -11,8 +11,7 @@
 static bool
 is_within(struct span part, struct span whole)
 {
-	return part.at >= whole.at &&
-	    part.at + part.len <= whole.at + whole.len;
+	return part.at >= whole.at && part.at + part.len <= whole.at + whole.len;
 }
 
 /* Cleaning only takes away, and a list of URLs comes to an end. */
@@ -57,8 +56,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	if (keys_init(&keys, "lock:", text) == 0) {
 		/* All keys of a lock live on one node. */
 		MUST(!keys_share_cluster_slot(&keys) ||
-		    keys_cluster_slot(keys.queue) ==
-			keys_cluster_slot(keys.lock));
+		    keys_cluster_slot(keys.queue) == keys_cluster_slot(keys.lock));
 		keys_destroy(&keys);
 	}
 	free(text);

@@ -29,8 +29,7 @@ ask(redisContext *server, int count, void *words)
 {
 	redisReply *reply = NULL;
 
-	if (server->err != 0 ||
-	    (reply = redisCommandArgv(server, count, words, NULL)) == NULL) {
+	if (server->err != 0 || (reply = redisCommandArgv(server, count, words, NULL)) == NULL) {
 		fprintf(stderr, "ask: %s\n", server->errstr);
 		exit(1);
 	}

@@ -32,8 +32,7 @@ clock_gettime(clockid_t id, struct timespec *now)
 
 /* rlock has one timerfd, which it sets to absolute times of CLOCK_BOOTTIME. */
 int
-timerfd_settime(int fd, int flags, const struct itimerspec *when,
-    struct itimerspec *old)
+timerfd_settime(int fd, int flags, const struct itimerspec *when, struct itimerspec *old)
 {
 	struct itimerspec real = *when;
 	time_t ahead = seconds_ahead();

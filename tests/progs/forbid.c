@@ -15,16 +15,14 @@
 #include <unistd.h>
 
 #define MESSAGE_BYTES 12
-#define LOAD(field) \
-	BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
+#define LOAD(field) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
 
 /* If `bytes` is not 0, only a call with this third argument fails. */
 static int
 forbid(unsigned int call, unsigned int bytes)
 {
-	struct sock_filter rules[] = { LOAD(nr),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, call, 0, 3), LOAD(args[2]),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, bytes, 0, bytes != 0),
+	struct sock_filter rules[] = { LOAD(nr), BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, call, 0, 3),
+		LOAD(args[2]), BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, bytes, 0, bytes != 0),
 		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
 		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW) };
 	struct sock_fprog program = { sizeof(rules) / sizeof(rules[0]), rules };
@@ -43,8 +41,7 @@ main(int argc, char **argv)
 	if (strchr(argv[1], 's') != NULL)
 		failed |= forbid(SYS_sendto, 0);
 	if (strchr(argv[1], 'm') != NULL)
-		failed |= forbid(SYS_sendmsg, 0) | forbid(SYS_recvmsg, 0) |
-		    forbid(SYS_recvfrom, 0);
+		failed |= forbid(SYS_sendmsg, 0) | forbid(SYS_recvmsg, 0) | forbid(SYS_recvfrom, 0);
 	if (strchr(argv[1], 'w') != NULL)
 		failed |= forbid(SYS_write, MESSAGE_BYTES);
 	if (!failed)

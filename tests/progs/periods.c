@@ -27,9 +27,8 @@ main(void)
 		else if (schedule_find_period(&s, s.zone, at * 1000, &p) == -1)
 			puts("this time never comes");
 		else
-			printf("%" PRId64 " %" PRId64 " %" PRId64 "\n",
-			    p.start_ms / 1000, p.next_ms / 1000,
-			    p.after_next_ms / 1000);
+			printf("%" PRId64 " %" PRId64 " %" PRId64 "\n", p.start_ms / 1000,
+			    p.next_ms / 1000, p.after_next_ms / 1000);
 	}
 	return 0;
 }

@@ -58,9 +58,8 @@ put(int fd, const char *what, const char *name)
 
 	if (token == NULL || strlen(token) < 40)
 		token = "rlock:1:-";
-	n = snprintf(line, sizeof(line), "%s %" PRId64 " %ld %s %.32s %s %s\n",
-	    what, now_us(), (long)getpid(), name, token + 8,
-	    or_dash("RLOCK_SLOT"), or_dash("RLOCK_FENCE"));
+	n = snprintf(line, sizeof(line), "%s %" PRId64 " %ld %s %.32s %s %s\n", what, now_us(),
+	    (long)getpid(), name, token + 8, or_dash("RLOCK_SLOT"), or_dash("RLOCK_FENCE"));
 	if (write(fd, line, (size_t)n) != n)
 		_exit(74);
 }

@@ -52,8 +52,7 @@ record(long long from, long long to)
 	const char *name = getenv("TIMERS");
 	int fd;
 
-	if (name == NULL ||
-	    (fd = open(name, O_WRONLY | O_APPEND | O_CLOEXEC)) == -1)
+	if (name == NULL || (fd = open(name, O_WRONLY | O_APPEND | O_CLOEXEC)) == -1)
 		return;
 	dprintf(fd, "%d %lld %lld\n", (int)getpid(), from, to);
 	close(fd);
@@ -69,8 +68,7 @@ timerfd_create(int clock, int flags)
 }
 
 int
-timerfd_settime(int fd, int flags, const struct itimerspec *when,
-    struct itimerspec *old)
+timerfd_settime(int fd, int flags, const struct itimerspec *when, struct itimerspec *old)
 {
 	due_ms = to_ms(when->it_value);
 	return (int)syscall(SYS_timerfd_settime, fd, flags, when, old);

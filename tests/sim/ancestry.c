@@ -6,8 +6,7 @@
 #include "process/ancestry.h"
 
 void
-ancestry_find_outer_sections(pid_t run, const char *lock,
-    struct outer_sections *out)
+ancestry_find_outer_sections(pid_t run, const char *lock, struct outer_sections *out)
 {
 	(void)run;
 	(void)lock;

@@ -40,8 +40,7 @@ count_keys_at(int address, const struct slot *s, const struct words *w)
 	for (i = 0; i < word_number(w, 2); i++)
 		count += store_find(server_data(&servers[0]), w->at[3 + i].data,
 			     w->at[3 + i].len) != NULL &&
-		    address ==
-			(world_now < s->key_moves_at[i] ? s->from : s->to);
+		    address == (world_now < s->key_moves_at[i] ? s->from : s->to);
 	return count;
 }
 
@@ -50,16 +49,14 @@ format_redirect(const char *kind, const struct slot *s, int address)
 {
 	static char text[40];
 
-	snprintf(text, sizeof(text), "%s %d 127.0.0.%d:6379", kind, s->number,
-	    address);
+	snprintf(text, sizeof(text), "%s %d 127.0.0.%d:6379", kind, s->number, address);
 	return text;
 }
 
 static const char *
 choose_error(const struct redis_client *client, const struct words *w)
 {
-	static const char try_again[] =
-	    "TRYAGAIN Multiple keys request during rehashing of slot";
+	static const char try_again[] = "TRYAGAIN Multiple keys request during rehashing of slot";
 	const struct slot *s = &slots[word_is(w, 3, slots[1].lock_key)];
 	int here = client->address, found;
 	int64_t keys = word_number(w, 2);
@@ -87,9 +84,8 @@ redirect_script(struct redis_client *client, const struct words *w)
 	put_error(&client->out, error);
 	if (c->process == NULL)
 		c->run->missed_redirect = true;
-	trace(TRACE_SERVER, "%d: %s by rlock %d for lock %c answers %s",
-	    client->address, rules_script_name(&w->at[1]), id_of(c->run),
-	    name_of(c->run), error);
+	trace(TRACE_SERVER, "%d: %s by rlock %d for lock %c answers %s", client->address,
+	    rules_script_name(&w->at[1]), id_of(c->run), name_of(c->run), error);
 	return true;
 }
 
@@ -122,8 +118,8 @@ on_new_owner_known(const struct event *e)
 	struct slot *s = e->object;
 
 	s->owner[e->number] = s->to;
-	trace(TRACE_FAULT, "server %d learns that %s is on server %d",
-	    (int)e->number, s->lock_key, s->to);
+	trace(TRACE_FAULT, "server %d learns that %s is on server %d", (int)e->number, s->lock_key,
+	    s->to);
 }
 
 static void
@@ -147,13 +143,12 @@ cluster_move_slot(int lock, int64_t us)
 		return false;
 	s->from = s->owner[1];
 	s->to = (s->from + pick(ADDRESSES - 1)) % ADDRESSES + 1;
-	trace(TRACE_FAULT, "%s moves from server %d to server %d in %.3f s",
-	    s->lock_key, s->from, s->to, (double)us / 1e6);
+	trace(TRACE_FAULT, "%s moves from server %d to server %d in %.3f s", s->lock_key, s->from,
+	    s->to, (double)us / 1e6);
 	for (i = 0; i < KEYS_MAX; i++)
 		s->key_moves_at[i] = world_now + between(0, keys_us);
 	for (i = 1; i <= ADDRESSES; i++)
-		event_at(world_now +
-			(i == s->to ? keys_us : between(keys_us, us)),
+		event_at(world_now + (i == s->to ? keys_us : between(keys_us, us)),
 		    on_new_owner_known, s, i);
 	event_at(world_now + us, on_move_ended, s, 0);
 	return true;

@@ -10,8 +10,7 @@
 
 #include "redis.h"
 
-static const char not_a_number[] =
-    "ERR value is not an integer or out of range";
+static const char not_a_number[] = "ERR value is not an integer or out of range";
 
 static struct object *
 find(struct redis *r, const struct words *w, int i)
@@ -24,14 +23,13 @@ find(struct redis *r, const struct words *w, int i)
  * Returns false, with the error in *reply, when the object is of the other type.
  */
 static bool
-find_typed(struct redis *r, const struct words *w, bool is_set,
-    struct object **found, struct buf *reply)
+find_typed(struct redis *r, const struct words *w, bool is_set, struct object **found,
+    struct buf *reply)
 {
 	*found = find(r, w, 1);
 	if (*found == NULL || (*found)->is_set == is_set)
 		return true;
-	put_error(reply,
-	    "WRONGTYPE Operation against a key holding the wrong kind of value");
+	put_error(reply, "WRONGTYPE Operation against a key holding the wrong kind of value");
 	return false;
 }
 
@@ -127,8 +125,7 @@ pttl(struct redis *r, const struct words *w, struct buf *reply)
 }
 
 static void
-expire_at(struct redis *r, const struct words *w, int64_t base_ms,
-    struct buf *reply)
+expire_at(struct redis *r, const struct words *w, int64_t base_ms, struct buf *reply)
 {
 	struct object *o;
 	char *end;
@@ -211,13 +208,12 @@ put_replication_info(const struct redis_info *info, struct buf *text)
 	buf_printf(text, "# Replication\r\nrole:%s\r\nconnected_slaves:%d\r\n",
 	    info->is_replica ? "slave" : "master", info->replicas);
 	for (i = 0; i < info->replicas; i++)
-		buf_printf(text,
-		    "slave%d:ip=127.0.0.%d,port=6379,state=%s,offset=0,lag=0\r\n",
-		    i, 10 + i, i < info->syncing ? "wait_bgsave" : "online");
+		buf_printf(text, "slave%d:ip=127.0.0.%d,port=6379,state=%s,offset=0,lag=0\r\n", i,
+		    10 + i, i < info->syncing ? "wait_bgsave" : "online");
 	buf_printf(text,
 	    "master_replid:%040x\r\nmaster_replid2:%040x\r\nmaster_repl_offset:%lld\r\nsecond_repl_offset:%lld\r\n",
-	    (unsigned)info->replid, (unsigned)info->replid2,
-	    (long long)info->offset, (long long)info->second_offset);
+	    (unsigned)info->replid, (unsigned)info->replid2, (long long)info->offset,
+	    (long long)info->second_offset);
 }
 
 /* As in Redis, the uptime is a difference of whole seconds. */
@@ -230,8 +226,7 @@ server_info(struct redis *r, const struct words *w, struct buf *reply)
 		buf_printf(&text,
 		    "# Server\r\nredis_version:7.0.15\r\nrun_id:%040x\r\nuptime_in_seconds:%lld\r\n",
 		    (unsigned)r->info.run_id,
-		    (long long)(r->now_us / 1000000 -
-			r->info.started_us / 1000000));
+		    (long long)(r->now_us / 1000000 - r->info.started_us / 1000000));
 	if (!word_is(w, 1, "server"))
 		put_replication_info(&r->info, &text);
 	put_text(reply, text.data, text.len);
@@ -259,8 +254,7 @@ zadd(struct redis *r, const struct words *w, struct buf *reply)
 			return;
 		}
 		if (o == NULL)
-			o = store_add(&r->store, w->at[1].data, w->at[1].len,
-			    true);
+			o = store_add(&r->store, w->at[1].data, w->at[1].len, true);
 		name = &w->at[i + 1];
 		at = set_find(o, name->data, name->len);
 		if (at >= 0 && only_new)
@@ -301,8 +295,8 @@ zrem(struct redis *r, const struct words *w, struct buf *reply)
 }
 
 static void
-put_members(struct buf *reply, const struct object *o, int64_t first,
-    int64_t count, bool with_scores)
+put_members(struct buf *reply, const struct object *o, int64_t first, int64_t count,
+    bool with_scores)
 {
 	const struct member *m = o == NULL ? NULL : o->members + first;
 
@@ -343,8 +337,7 @@ read_limit(const char *text, bool *excluded)
 
 /* The members with scores from argument 2 to argument 3. */
 static void
-find_by_score(const struct object *o, const struct words *w, int *first,
-    int *count)
+find_by_score(const struct object *o, const struct words *w, int *first, int *count)
 {
 	bool without_low, without_high;
 	double low = read_limit(w->at[2].data, &without_low);
@@ -353,8 +346,7 @@ find_by_score(const struct object *o, const struct words *w, int *first,
 
 	*first = *count = 0;
 	for (i = 0; o != NULL && i < o->count; i++) {
-		if (o->members[i].score < low ||
-		    (without_low && o->members[i].score == low))
+		if (o->members[i].score < low || (without_low && o->members[i].score == low))
 			*first = i + 1;
 		else if (o->members[i].score < high ||
 		    (!without_high && o->members[i].score == high))
@@ -384,8 +376,8 @@ zrangebyscore(struct redis *r, const struct words *w, struct buf *reply)
 	find_by_score(o, w, &first, &count);
 	skip = skip < count ? skip : count;
 	count -= (int)skip;
-	put_members(reply, o, first + skip,
-	    limit >= 0 && limit < count ? limit : count, with_scores);
+	put_members(reply, o, first + skip, limit >= 0 && limit < count ? limit : count,
+	    with_scores);
 }
 
 static void
@@ -500,11 +492,9 @@ redis_run(struct redis *r, const struct words *w, struct buf *reply)
 
 	r->store.now_ms = r->now_us / 1000;
 	for (i = 0; i < sizeof(commands) / sizeof(commands[0]); i++)
-		if (w->at[0].len == commands[i].len &&
-		    word_is(w, 0, commands[i].name) &&
+		if (w->at[0].len == commands[i].len && word_is(w, 0, commands[i].name) &&
 		    w->count >= commands[i].words) {
-			if (commands[i].access == WRITES &&
-			    r->info.is_replica) {
+			if (commands[i].access == WRITES && r->info.is_replica) {
 				put_error(reply,
 				    "READONLY You can't write against a read only replica.");
 				return;
@@ -513,7 +503,7 @@ redis_run(struct redis *r, const struct words *w, struct buf *reply)
 			commands[i].fn(r, w, reply);
 			return;
 		}
-	snprintf(text, sizeof(text),
-	    "ERR unknown command '%.60s', or too few arguments", w->at[0].data);
+	snprintf(text, sizeof(text), "ERR unknown command '%.60s', or too few arguments",
+	    w->at[0].data);
 	put_error(reply, text);
 }

@@ -50,8 +50,7 @@ static long compared, different;
 static int
 pick(int n)
 {
-	random_state =
-	    random_state * 6364136223846793005u + 1442695040888963407u;
+	random_state = random_state * 6364136223846793005u + 1442695040888963407u;
 	return (int)((random_state >> 33) % (uint64_t)n);
 }
 
@@ -103,12 +102,9 @@ without_differences(char *answer, size_t len)
 	int line;
 
 	for (i = 0; i < sizeof(differences) / sizeof(differences[0]); i++) {
-		from = to = memmem(answer, len, differences[i].start,
-		    strlen(differences[i].start));
-		for (line = 0; to != NULL && line < differences[i].lines;
-		     line++)
-			to = memchr(to + 1, '\r',
-			    (size_t)(answer + len - to - 1));
+		from = to = memmem(answer, len, differences[i].start, strlen(differences[i].start));
+		for (line = 0; to != NULL && line < differences[i].lines; line++)
+			to = memchr(to + 1, '\r', (size_t)(answer + len - to - 1));
 		if (to == NULL)
 			continue;
 		memmove(from, to, (size_t)(answer + len - to));
@@ -194,8 +190,7 @@ read_answer(struct run *run, enum lock_op op)
 	resp_feed(resp, run->simulated->out.data, run->simulated->out.len);
 	while (resp_next_reply(resp, &reply) == 0 && reply != NULL) {
 		script = reply;
-		if (reply_count(reply) == 2 &&
-		    reply_is_array(reply_at(reply, 0)))
+		if (reply_count(reply) == 2 && reply_is_array(reply_at(reply, 0)))
 			script = reply_at(reply, 0); /* of EXEC */
 		if (reply_is_array(script) && reply_count(script) > 0 &&
 		    reply_int(reply_at(script, 0), -1) >= 0)
@@ -232,13 +227,11 @@ call_script(struct run *run)
 		enum lock_op op;
 		const char *name;
 		int weight;
-	} calls[] = { { LOCK_ACQUIRE_FIRST, "take", 2 },
-		{ LOCK_ACQUIRE_OR_QUEUE, "join", 3 },
-		{ LOCK_ACQUIRE_NOW, "acquire", 2 },
-		{ LOCK_ACQUIRE_POLLING, "queue", 1 }, { LOCK_LOOK, "look", 2 },
-		{ LOCK_RENEW, "renew", 2 }, { LOCK_RELEASE_HELD, "free", 2 },
-		{ LOCK_RELEASE, "release", 3 }, { LOCK_STATUS, "status", 1 },
-		{ LOCK_BREAK, "break", 1 } };
+	} calls[] = { { LOCK_ACQUIRE_FIRST, "take", 2 }, { LOCK_ACQUIRE_OR_QUEUE, "join", 3 },
+		{ LOCK_ACQUIRE_NOW, "acquire", 2 }, { LOCK_ACQUIRE_POLLING, "queue", 1 },
+		{ LOCK_LOOK, "look", 2 }, { LOCK_RENEW, "renew", 2 },
+		{ LOCK_RELEASE_HELD, "free", 2 }, { LOCK_RELEASE, "release", 3 },
+		{ LOCK_STATUS, "status", 1 }, { LOCK_BREAK, "break", 1 } };
 	struct lock *lock = &run->lock;
 	struct acquire_args acquire = { 0 };
 	struct release_args release = { 0 };
@@ -251,13 +244,10 @@ call_script(struct run *run)
 		at -= calls[i++].weight;
 	if (calls[i].op == LOCK_BREAK && pick(4) > 0)
 		return;
-	if (calls[i].op == LOCK_ACQUIRE_FIRST &&
-	    lock->spec.kind.mode != MODE_EXCLUSIVE)
+	if (calls[i].op == LOCK_ACQUIRE_FIRST && lock->spec.kind.mode != MODE_EXCLUSIVE)
 		return;
-	release.end = (struct run_end) {
-		.min_hold_left_ms = pick(8) == 0 ? pick(3000) : 0,
-		.once_ms = lock->spec.once && pick(4) == 0 ? 1 + pick(2000) : 0
-	};
+	release.end = (struct run_end) { .min_hold_left_ms = pick(8) == 0 ? pick(3000) : 0,
+		.once_ms = lock->spec.once && pick(4) == 0 ? 1 + pick(2000) : 0 };
 	lock->spec.job = (struct job_options) { 0 };
 	if (pick(3) == 0) {
 		lock->spec.job.every_ms = pick(2) * (1 + pick(3000));
@@ -288,13 +278,12 @@ write_argument(char letter, char *out, size_t size)
 {
 	static const char *const values[] = { "a", "b", "c", "", "12", "x y" };
 	const struct keys *keys = &runs[0].lock.spec.keys;
-	const char *const names[] = { keys->lock, keys->queue, keys->nested,
-		keys->done, "other", "third" };
+	const char *const names[] = { keys->lock, keys->queue, keys->nested, keys->done, "other",
+		"third" };
 
 	switch (letter) {
 	case 'K': /* key */
-		snprintf(out, size, "%s",
-		    names[pick(10) < 8 ? 4 + pick(2) : pick(4)]);
+		snprintf(out, size, "%s", names[pick(10) < 8 ? 4 + pick(2) : pick(4)]);
 		break;
 	case 'V': /* value */
 		snprintf(out, size, "%s", values[pick(6)]);
@@ -310,8 +299,7 @@ write_argument(char letter, char *out, size_t size)
 		snprintf(out, size, "%d", pick(9) - 4);
 		break;
 	case 'T': /* point in time */
-		snprintf(out, size, "%ld",
-		    (long)(*clock_us / 1000 + pick(4000) - 500));
+		snprintf(out, size, "%ld", (long)(*clock_us / 1000 + pick(4000) - 500));
 		break;
 	case 'L': /* limit of a range */
 		snprintf(out, size, "%s%d", pick(2) ? "(" : "", pick(3000));
@@ -324,17 +312,14 @@ write_argument(char letter, char *out, size_t size)
 static void
 call_command(struct run *run)
 {
-	static const char *const commands[] = { "GET K", "SET K V PX N",
-		"SET K V NX PX N", "SET K V", "DEL K K", "EXISTS K K", "PTTL K",
-		"PEXPIRE K N", "PEXPIREAT K T", "PERSIST K", "TYPE K",
-		"ZADD K N V", "ZADD K NX T V", "ZREM K V", "ZRANGE K I I",
+	static const char *const commands[] = { "GET K", "SET K V PX N", "SET K V NX PX N",
+		"SET K V", "DEL K K", "EXISTS K K", "PTTL K", "PEXPIRE K N", "PEXPIREAT K T",
+		"PERSIST K", "TYPE K", "ZADD K N V", "ZADD K NX T V", "ZREM K V", "ZRANGE K I I",
 		"ZRANGE K I I WITHSCORES", "ZRANGEBYSCORE K L L",
-		"ZRANGEBYSCORE K L L WITHSCORES LIMIT 1 N",
-		"ZREMRANGEBYSCORE K L L", "ZCOUNT K L L", "ZCARD K",
-		"ZSCORE K V", "ZRANK K V", "TIME", "PUBLISH C V",
+		"ZRANGEBYSCORE K L L WITHSCORES LIMIT 1 N", "ZREMRANGEBYSCORE K L L",
+		"ZCOUNT K L L", "ZCARD K", "ZSCORE K V", "ZRANK K V", "TIME", "PUBLISH C V",
 		"PUBSUB NUMSUB C C" };
-	const char *command =
-	    commands[pick(sizeof(commands) / sizeof(commands[0]))];
+	const char *command = commands[pick(sizeof(commands) / sizeof(commands[0]))];
 	char line[80], arguments[12][80], *word, *rest;
 	const char *argv[12] = { NULL };
 	struct buf out = { 0 };
@@ -343,12 +328,10 @@ call_command(struct run *run)
 	if (run->subscribed)
 		return;
 	snprintf(line, sizeof(line), "%s", command);
-	for (word = strtok_r(line, " ", &rest); word != NULL;
-	     word = strtok_r(NULL, " ", &rest)) {
+	for (word = strtok_r(line, " ", &rest); word != NULL; word = strtok_r(NULL, " ", &rest)) {
 		snprintf(arguments[argc], sizeof(arguments[argc]), "%s", word);
 		if (word[1] == '\0')
-			write_argument(*word, arguments[argc],
-			    sizeof(arguments[argc]));
+			write_argument(*word, arguments[argc], sizeof(arguments[argc]));
 		argv[argc] = arguments[argc];
 		argc++;
 	}
@@ -367,14 +350,11 @@ move_clock(void)
 	const struct object *o;
 	int64_t ms;
 
-	*clock_us += pick(3) ? pick(300) :
-	    pick(10)	     ? pick(200000) :
-			       pick(3000000);
+	*clock_us += pick(3) ? pick(300) : pick(10) ? pick(200000) : pick(3000000);
 	if (pick(6) > 0 || redis.store.count == 0)
 		return;
 	o = redis.store.objects[pick(redis.store.count)];
-	ms = o->is_set && pick(2) ? (int64_t)o->members[pick(o->count)].score :
-				    o->expires_at;
+	ms = o->is_set && pick(2) ? (int64_t)o->members[pick(o->count)].score : o->expires_at;
 	ms += pick(3) - 1;
 	if (ms * 1000 > *clock_us && ms * 1000 < *clock_us + 10000000)
 		*clock_us = ms * 1000 + pick(1000);
@@ -383,16 +363,14 @@ move_clock(void)
 static void
 new_run(int i, const char *path, const char *key, int kind)
 {
-	static const char *const kinds[] = { "x0", "x0", "x0", "s0", "j2",
-		"j3" };
+	static const char *const kinds[] = { "x0", "x0", "x0", "s0", "j2", "j3" };
 	struct config cfg = { .prefix = "lock:",
 		.key = key,
 		.ttl_ms = 300 + pick(4000),
 		.kind = kind_parse(kinds[pick(12) ? kind : pick(6)]),
 		.once_ms = pick(6) == 0,
 		.fence = pick(4) == 0 };
-	const char *outer_tokens =
-	    i > 0 && pick(5) == 0 ? runs[pick(i)].lock.grant.token : "";
+	const char *outer_tokens = i > 0 && pick(5) == 0 ? runs[pick(i)].lock.grant.token : "";
 	struct token_holder owner;
 	struct fault fault;
 	struct run *run = &runs[i];
@@ -403,8 +381,7 @@ new_run(int i, const char *path, const char *key, int kind)
 		close(run->real);
 	}
 	token_holder_init(&owner, "");
-	if (lock_init_without_token(&run->lock, &cfg, cfg.key, outer_tokens,
-		&fault) == -1 ||
+	if (lock_init_without_token(&run->lock, &cfg, cfg.key, outer_tokens, &fault) == -1 ||
 	    token_make(&owner, "lock", run->lock.grant.token) == -1)
 		fail("a token");
 	run->real = connect_to(path);
@@ -441,12 +418,10 @@ main(int argc, char **argv)
 		argc--;
 	}
 	if (argc != 5 || (fd = open(argv[2], O_RDWR | O_CLOEXEC)) == -1) {
-		fprintf(stderr,
-		    "usage: compare [-w] SOCKET CLOCK_FILE SEED COUNT\n");
+		fprintf(stderr, "usage: compare [-w] SOCKET CLOCK_FILE SEED COUNT\n");
 		return 2;
 	}
-	clock_us = mmap(NULL, sizeof(*clock_us), PROT_READ | PROT_WRITE,
-	    MAP_SHARED, fd, 0);
+	clock_us = mmap(NULL, sizeof(*clock_us), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
 	if (clock_us == MAP_FAILED)
 		fail(argv[2]);
 	random_state = strtoull(argv[3], NULL, 10);
@@ -465,7 +440,6 @@ main(int argc, char **argv)
 				call_script(&runs[pick(RUNS)]);
 		}
 	}
-	printf("%ld commands and scripts compared, %ld answers differ\n",
-	    compared, different);
+	printf("%ld commands and scripts compared, %ld answers differ\n", compared, different);
 	return different > 0;
 }

@@ -15,8 +15,7 @@
 #define DAYS 500
 #define STEP 300
 
-const char *const cron_zones[CRON_ZONES] = { "America/Los_Angeles",
-	"Europe/Berlin", "Asia/Tokyo" };
+const char *const cron_zones[CRON_ZONES] = { "America/Los_Angeles", "Europe/Berlin", "Asia/Tokyo" };
 
 static bool
 twice_an_hour(const struct tm *t)
@@ -45,8 +44,7 @@ by_day(const struct tm *t)
 static bool
 on_workdays(const struct tm *t)
 {
-	return t->tm_min == 30 && t->tm_hour == 6 && t->tm_wday >= 1 &&
-	    t->tm_wday <= 5;
+	return t->tm_min == 30 && t->tm_hour == 6 && t->tm_wday >= 1 && t->tm_wday <= 5;
 }
 
 struct crontab crontabs[CRONTABS] = {
@@ -79,8 +77,8 @@ at_nine_and_five(const struct tm *t)
 static bool
 in_office_hours(const struct tm *t)
 {
-	return t->tm_min % 15 == 0 && t->tm_hour >= 9 && t->tm_hour <= 17 &&
-	    t->tm_wday >= 1 && t->tm_wday <= 5;
+	return t->tm_min % 15 == 0 && t->tm_hour >= 9 && t->tm_hour <= 17 && t->tm_wday >= 1 &&
+	    t->tm_wday <= 5;
 }
 
 static bool

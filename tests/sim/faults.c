@@ -95,8 +95,7 @@ vanish(struct process *p)
 static void
 pause_it(struct process *p)
 {
-	int64_t us =
-	    one_in(2) ? between(1, 50 * MS) : between(0, 3 * p->run->ttl_us);
+	int64_t us = one_in(2) ? between(1, 50 * MS) : between(0, 3 * p->run->ttl_us);
 
 	if (p->paused_until != 0)
 		return;
@@ -118,8 +117,8 @@ wake_late(struct process *p)
 	p->late_us = one_in(3) ? 0 : pick(30 * (int)MS);
 	p->steady_at = p->late_us > 0 ? NEVER : world_now + 30 * MS;
 	run_hit(p->run, world_now);
-	trace(TRACE_FAULT, "rlock %d wakes up to %.1f ms late from now on",
-	    p->id, p->late_us / 1e3);
+	trace(TRACE_FAULT, "rlock %d wakes up to %.1f ms late from now on", p->id,
+	    p->late_us / 1e3);
 }
 
 static void
@@ -131,8 +130,7 @@ cut(struct process *p)
 	if (c == NULL || c->error != 0)
 		return;
 	trace(TRACE_FAULT, "the connection of rlock %d to %s breaks%s", p->id,
-	    server_name(c->server),
-	    unnoticed ? "; the server does not notice" : "");
+	    server_name(c->server), unnoticed ? "; the server does not notice" : "");
 	run_lose_server(p->run, c->server, world_now + RECONNECT);
 	connection_break(c, unnoticed);
 }
@@ -147,10 +145,8 @@ silence(struct process *p)
 	c->loses_down = true;
 	c->loses_up = c->loses_up || one_in(2);
 	run_lose_server(p->run, c->server, world_now + NOTICE);
-	trace(TRACE_FAULT,
-	    "the connection of rlock %d to %s loses what %s from now on", p->id,
-	    server_name(c->server),
-	    c->loses_up ? "either side sends" : "the server sends");
+	trace(TRACE_FAULT, "the connection of rlock %d to %s loses what %s from now on", p->id,
+	    server_name(c->server), c->loses_up ? "either side sends" : "the server sends");
 }
 
 static void
@@ -164,8 +160,8 @@ hang(struct process *p)
 	if (c->held_until < world_now + us)
 		c->held_until = world_now + us;
 	run_lose_server(p->run, c->server, c->held_until + RECONNECT);
-	trace(TRACE_FAULT, "the connection of rlock %d to %s hangs for %.3f s",
-	    p->id, server_name(c->server), (double)us / 1e6);
+	trace(TRACE_FAULT, "the connection of rlock %d to %s hangs for %.3f s", p->id,
+	    server_name(c->server), (double)us / 1e6);
 }
 
 static void
@@ -190,8 +186,7 @@ faults_between_parts(struct connection *c)
 	if (c->held_until < world_now + us)
 		c->held_until = world_now + us;
 	run_lose_server(c->run, c->server, c->held_until + RECONNECT);
-	trace(TRACE_FAULT,
-	    "the second part of a request by rlock %d to %s is %.3f s late",
+	trace(TRACE_FAULT, "the second part of a request by rlock %d to %s is %.3f s late",
 	    id_of(c->run), server_name(c->server), (double)us / 1e6);
 }
 
@@ -215,8 +210,7 @@ on_server_up(const struct event *e)
 static void
 stop_server(struct server *s)
 {
-	int64_t until = world_now +
-	    (one_in(3) ? between(0, 3 * SECOND) : between(0, 300 * MS));
+	int64_t until = world_now + (one_in(3) ? between(0, 3 * SECOND) : between(0, 300 * MS));
 
 	bool silently = one_in(4);
 
@@ -238,8 +232,7 @@ take_server_away(struct process *p)
 		up += servers[i].up;
 	if (!s->up || 2 * (up - 1) <= server_count)
 		return;
-	trace(TRACE_FAULT, "%s is down until %.3f s%s", server_name(s),
-	    (double)faults_end / 1e6,
+	trace(TRACE_FAULT, "%s is down until %.3f s%s", server_name(s), (double)faults_end / 1e6,
 	    silently ? ", and refuses no connection" : "");
 	server_stop(s, silently);
 	runs_lose_server(s, faults_end, faults_end + NOTICE);
@@ -296,8 +289,7 @@ failover(struct process *p)
 		return;
 	store_copy(&s->replica, server_data(s));
 	s->failover_at = world_now;
-	event_at(world_now + between(0, one_in(2) ? 5 * MS : SECOND),
-	    on_failover, s, 0);
+	event_at(world_now + between(0, one_in(2) ? 5 * MS : SECOND), on_failover, s, 0);
 }
 
 static void
@@ -327,8 +319,7 @@ static void
 delete_queue(struct process *p)
 {
 	(void)p;
-	delete_key(one_in(2) ? "rlock:queue:{lock:A}" : "rlock:queue:{lock:B}",
-	    0);
+	delete_key(one_in(2) ? "rlock:queue:{lock:A}" : "rlock:queue:{lock:B}", 0);
 }
 
 static void
@@ -338,8 +329,7 @@ set_clock(struct process *p)
 	struct server *s = any_server();
 
 	(void)p;
-	trace(TRACE_FAULT, "the clock of %s is set by %.3f s", server_name(s),
-	    (double)us / 1e6);
+	trace(TRACE_FAULT, "the clock of %s is set by %.3f s", server_name(s), (double)us / 1e6);
 	s->clock_offset_us += us;
 	rules_clock_set(us);
 }
@@ -351,16 +341,14 @@ be_busy(struct server *s, int64_t us)
 		return;
 	s->busy_until = world_now + us;
 	runs_lose_server(s, s->busy_until, s->busy_until + RECONNECT);
-	trace(TRACE_FAULT, "%s answers nobody for %.3f s", server_name(s),
-	    (double)us / 1e6);
+	trace(TRACE_FAULT, "%s answers nobody for %.3f s", server_name(s), (double)us / 1e6);
 }
 
 static void
 keep_busy(struct process *p)
 {
 	(void)p;
-	be_busy(any_server(),
-	    one_in(3) ? between(0, 2 * SECOND) : between(0, 50 * MS));
+	be_busy(any_server(), one_in(3) ? between(0, 2 * SECOND) : between(0, 50 * MS));
 }
 
 static void
@@ -381,8 +369,7 @@ refuse_publish(struct process *p)
 	s->redis.refuses_publish = true;
 	/* Those that wait find out by themselves. */
 	runs_lose_server(s, world_now + us + SILENCE, world_now + us + SILENCE);
-	trace(TRACE_FAULT, "%s refuses PUBLISH for %.3f s", server_name(s),
-	    (double)us / 1e6);
+	trace(TRACE_FAULT, "%s refuses PUBLISH for %.3f s", server_name(s), (double)us / 1e6);
 	event_at(world_now + us, on_publish_allowed, s, 0);
 }
 
@@ -411,8 +398,8 @@ refuse_scripts(struct process *p)
 		return;
 	s->redis.script_error = errors[pick(4)];
 	runs_lose_server(s, world_now + us, world_now + us + RECONNECT);
-	trace(TRACE_FAULT, "%s answers for %.3f s: %.40s", server_name(s),
-	    (double)us / 1e6, s->redis.script_error);
+	trace(TRACE_FAULT, "%s answers for %.3f s: %.40s", server_name(s), (double)us / 1e6,
+	    s->redis.script_error);
 	event_at(world_now + us, on_scripts_allowed, s, 0);
 }
 
@@ -425,12 +412,10 @@ move_slot(struct process *p)
 	if (!cluster_move_slot(p->run->lock, us))
 		return;
 	for (i = 0; i < processes_used; i++)
-		if (run_current(i) != NULL &&
-		    run_current(i)->lock == p->run->lock)
+		if (run_current(i) != NULL && run_current(i)->lock == p->run->lock)
 			run_current(i)->left_behind = true;
 	/* Until the move has ended, nobody can acquire or release the lock. */
-	runs_lose_server(&servers[0], world_now + us,
-	    world_now + us + RECONNECT);
+	runs_lose_server(&servers[0], world_now + us, world_now + us + RECONNECT);
 }
 
 /* --- the table ------------------------------------------------------------- */
@@ -443,53 +428,39 @@ static struct {
 	int64_t count;
 } faults[] = {
 	/* The first ones can hit a process between two requests. */
-	{ "kill", "the worker is killed; the front kills the command", 20,
-	    kill_it, 0 },
+	{ "kill", "the worker is killed; the front kills the command", 20, kill_it, 0 },
 	{ "pause", "rlock is paused, for up to three leases", 20, pause_it, 0 },
 	{ "cut", "a connection breaks; the server may not notice", 12, cut, 0 },
 	{ "silence", "a connection loses whatever is sent", 8, silence, 0 },
 	{ "hang", "a connection delivers nothing for a while", 12, hang, 0 },
-	{ "vanish", "rlock and its host vanish; the server does not notice", 6,
-	    vanish, 0 },
-	{ "front", "the front is killed; the worker ends the run", 6,
-	    kill_front, 0 },
+	{ "vanish", "rlock and its host vanish; the server does not notice", 6, vanish, 0 },
+	{ "front", "the front is killed; the worker ends the run", 6, kill_front, 0 },
 	{ "term", "rlock gets SIGTERM", 6, terminate, 0 },
 	{ "late", "rlock wakes up late, by up to 30 ms", 4, wake_late, 0 },
-	{ "crowd", "thousands of waiters are killed at once", 1, kill_crowd,
-	    0 },
+	{ "crowd", "thousands of waiters are killed at once", 1, kill_crowd, 0 },
 	{ "restart", "the server restarts with its data", 3, restart, 0 },
 	{ "empty", "the server restarts without data", 1, restart_empty, 0 },
-	{ "failover", "the server is replaced by a replica that is behind", 2,
-	    failover, 0 },
+	{ "failover", "the server is replaced by a replica that is behind", 2, failover, 0 },
 	{ "lock", "the key of a lock is deleted", 2, delete_lock, 0 },
 	{ "queue", "the key of a queue is deleted", 3, delete_queue, 0 },
 	{ "clock", "the server's clock is set, by up to 2 s", 2, set_clock, 0 },
 	{ "busy", "the server answers nobody for a while", 4, keep_busy, 0 },
-	{ "mute", "the server refuses PUBLISH for a while", 2, refuse_publish,
-	    0 },
-	{ "down", "one of several servers is down for long", 1,
-	    take_server_away, 0 },
-	{ "error", "one of several servers refuses requests for a while", 3,
-	    refuse_scripts, 0 },
-	{ "move", "a cluster moves a lock to another server", 20, move_slot,
-	    0 },
-	{ "split", "a request arrives in two parts, up to 400 ms apart", 12,
-	    split, 0 },
+	{ "mute", "the server refuses PUBLISH for a while", 2, refuse_publish, 0 },
+	{ "down", "one of several servers is down for long", 1, take_server_away, 0 },
+	{ "error", "one of several servers refuses requests for a while", 3, refuse_scripts, 0 },
+	{ "move", "a cluster moves a lock to another server", 20, move_slot, 0 },
+	{ "split", "a request arrives in two parts, up to 400 ms apart", 12, split, 0 },
 	/* Only operator.c brings these about. */
 	{ "promote", "-p: SENTINEL FAILOVER", 0, NULL, 0 },
-	{ "hung", "-p: the primary hangs, and the replica takes over", 0, NULL,
-	    0 },
+	{ "hung", "-p: the primary hangs, and the replica takes over", 0, NULL, 0 },
 	{ "sentinel", "-p: Sentinels are unreachable", 0, NULL, 0 },
 	{ "replica", "-p: the replica is down", 0, NULL, 0 },
-	{ "swap", "-p: two servers change roles behind one address", 0, NULL,
-	    0 },
+	{ "swap", "-p: two servers change roles behind one address", 0, NULL, 0 },
 	{ "logout", "-p: open connections get NOAUTH", 0, NULL, 0 },
 	{ "shard", "-p: CLUSTER FAILOVER", 0, NULL, 0 },
-	{ "remove", "-p: the same, and the old primary leaves the cluster", 0,
-	    NULL, 0 },
-	{ "snapshot",
-	    "-p: the server restarts with data from when the locks were free",
-	    0, NULL, 0 },
+	{ "remove", "-p: the same, and the old primary leaves the cluster", 0, NULL, 0 },
+	{ "snapshot", "-p: the server restarts with data from when the locks were free", 0, NULL,
+	    0 },
 	{ "outage", "-p: the server is down for up to two leases", 0, NULL, 0 },
 	{ "flush", "-p: FLUSHALL", 0, NULL, 0 },
 	{ "isolate", "-p: a host is cut off for up to two leases", 0, NULL, 0 },
@@ -510,8 +481,7 @@ faults_choose(const char *names)
 	if (chosen != 0 || strcmp(names, "none") == 0)
 		return true;
 	snprintf(copy, sizeof(copy), "%s", names);
-	for (name = strtok_r(copy, ",", &rest); name != NULL;
-	     name = strtok_r(NULL, ",", &rest)) {
+	for (name = strtok_r(copy, ",", &rest); name != NULL; name = strtok_r(NULL, ",", &rest)) {
 		for (i = 0; i < FAULTS && strcmp(name, faults[i].name) != 0;)
 			i++;
 		if (i == FAULTS)
@@ -637,8 +607,7 @@ faults_before_receive(struct process *p)
 	if (one_in(2))
 		faults_strike("term", p);
 	else /* while it connects to ask for the next lock */
-		event_at(world_now + pick(400), on_strike, p,
-		    find_fault("term"));
+		event_at(world_now + pick(400), on_strike, p, find_fault("term"));
 }
 
 void
@@ -682,8 +651,7 @@ faults_begin(int count, int64_t until)
 	if (count == 0)
 		active = 0;
 	before_send_odds = one_in(2) ? 2000 : 100;
-	mean_pause =
-	    one_in(2) ? between(20, 200) * MS : between(200, 3000) * MS;
+	mean_pause = one_in(2) ? between(20, 200) * MS : between(200, 3000) * MS;
 	if (active != 0)
 		event_at(between(0, 2 * mean_pause), on_fault, NULL, 0);
 }
@@ -705,7 +673,6 @@ faults_print(void)
 	printf("faults:");
 	for (i = 0; i < FAULTS; i++)
 		if (faults[i].count > 0)
-			printf(" %s %lld", faults[i].name,
-			    (long long)faults[i].count);
+			printf(" %s %lld", faults[i].name, (long long)faults[i].count);
 	putchar('\n');
 }

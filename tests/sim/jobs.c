@@ -34,8 +34,8 @@
 _Static_assert(2 * HOSTS <= PROCESSES_MAX, "two processes for each host");
 
 #define WORDS 9
-static char words[WORDS][20] = { "rlock", "-q", "-uredis://127.0.0.1", "-t10",
-	"-kA", "-w48", "--every=60", "--history=1000", "true" };
+static char words[WORDS][20] = { "rlock", "-q", "-uredis://127.0.0.1", "-t10", "-kA", "-w48",
+	"--every=60", "--history=1000", "true" };
 
 /* What is known of a run, by its number. */
 static struct {
@@ -103,8 +103,7 @@ on_cron(const struct event *e)
 static void
 on_fault(const struct event *e)
 {
-	static const char *const names[] = { "kill", "vanish", "restart",
-		"cut" };
+	static const char *const names[] = { "kill", "vanish", "restart", "cut" };
 	struct process *hit = NULL;
 	bool prefer_job = one_in(2);
 	int i, alive = 0;
@@ -112,8 +111,7 @@ on_fault(const struct event *e)
 	for (i = 0; i < 2 * HOSTS; i++) {
 		if (!processes[i].alive)
 			continue;
-		if (one_in(++alive) ||
-		    (prefer_job && processes[i].task.running))
+		if (one_in(++alive) || (prefer_job && processes[i].task.running))
 			hit = &processes[i];
 		if (prefer_job && processes[i].task.running)
 			break;
@@ -137,8 +135,7 @@ schedule(void)
 			    &processes[2 * host + period % 2], period);
 	}
 	for (period = 0; period < PERIODS; period++)
-		event_at(between(period * PERIOD, (period + 1) * PERIOD),
-		    on_fault, NULL, 0);
+		event_at(between(period * PERIOD, (period + 1) * PERIOD), on_fault, NULL, 0);
 }
 
 /* --- the rules ------------------------------------------------------------- */
@@ -164,8 +161,7 @@ check_entry(const struct text *entry, int *succeeded, int *others)
 		without_end++;
 		if (!r->hit)
 			break_rule(0, "history",
-			    "nothing has happened to run %d, and its entry is: %s",
-			    i, text);
+			    "nothing has happened to run %d, and its entry is: %s", i, text);
 	} else if (!facts[i].started || status != facts[i].status >> 8)
 		break_rule(0, "history", "run %d has the entry: %s", i, text);
 }
@@ -174,8 +170,7 @@ static void
 check_history(void)
 {
 	static const char key[] = "rlock:runs:{lock:A}";
-	const struct object *o =
-	    store_find(server_data(&servers[0]), key, strlen(key));
+	const struct object *o = store_find(server_data(&servers[0]), key, strlen(key));
 	int succeeded[PERIODS] = { 0 }, others[PERIODS] = { 0 };
 	int i;
 
@@ -183,17 +178,14 @@ check_history(void)
 		check_entry(&o->members[i].name, succeeded, others);
 	for (i = 0; i < fact_count; i++)
 		if (facts[i].started && !facts[i].has_entry)
-			break_rule(0, "history",
-			    "run %d of period %d is missing", i,
+			break_rule(0, "history", "run %d of period %d is missing", i,
 			    facts[i].period);
 	for (i = 0; i < PERIODS; i++) {
 		successes += succeeded[i];
 		failures += others[i];
 		skipped_periods += succeeded[i] == 0;
-		if (succeeded[i] != 1 &&
-		    !(succeeded[i] == 0 && is_long && others[i] > 0))
-			break_rule(0, "every",
-			    "period %d has %d successes and %d other runs", i,
+		if (succeeded[i] != 1 && !(succeeded[i] == 0 && is_long && others[i] > 0))
+			break_rule(0, "every", "period %d has %d successes and %d other runs", i,
 			    succeeded[i], others[i]);
 	}
 }
@@ -229,8 +221,7 @@ jobs_play_round(uint64_t seed)
 		processes[i].drift_ppm = (int)between(-100, 100);
 	}
 	schedule();
-	while (rules_broken_lock() == -1 &&
-	    (world_now < END || processes_any_alive()))
+	while (rules_broken_lock() == -1 && (world_now < END || processes_any_alive()))
 		(void)world_step();
 	if (rules_broken_lock() == -1)
 		rules_end();
@@ -248,7 +239,6 @@ jobs_print(void)
 {
 	printf(
 	    "%lld periods: %lld successes, %lld other runs (%lld without an end), %lld periods without success\n",
-	    (long long)rounds * PERIODS, (long long)successes,
-	    (long long)failures, (long long)without_end,
-	    (long long)skipped_periods);
+	    (long long)rounds * PERIODS, (long long)successes, (long long)failures,
+	    (long long)without_end, (long long)skipped_periods);
 }

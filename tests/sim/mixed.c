@@ -189,20 +189,17 @@ check_exclusion(struct process *p)
 
 	for (i = 0; i < processes_used; i++) {
 		b = &actors[i];
-		if (i == p->id || b->until <= world_now ||
-		    is_nested_in(p, &processes[i]) ||
+		if (i == p->id || b->until <= world_now || is_nested_in(p, &processes[i]) ||
 		    is_nested_in(&processes[i], p))
 			continue;
 		for (lock = 0; lock < NAMES; lock++)
 			if ((a->locks & b->locks) >> lock & 1 &&
-			    !((a->broken_at[lock] != NEVER ||
-				  b->broken_at[lock] != NEVER) &&
-				excused(a->lost[lock] || b->lost[lock] ?
-					EXCLUSION_FAULT :
-					EXCLUSION_BROKEN)))
+			    !((a->broken_at[lock] != NEVER || b->broken_at[lock] != NEVER) &&
+				excused(a->lost[lock] || b->lost[lock] ? EXCLUSION_FAULT :
+									 EXCLUSION_BROKEN)))
 				break_rule(lock, "exclusion",
-				    "rlock %d and rlock %d have lock %c at the same time",
-				    i, p->id, 'A' + lock);
+				    "rlock %d and rlock %d have lock %c at the same time", i, p->id,
+				    'A' + lock);
 	}
 }
 
@@ -225,20 +222,18 @@ check_trails(const struct process *p)
 	const struct trail *t = &done[a->names[0]];
 	int i;
 
-	if (a->once && a->broken_at[a->names[0]] == NEVER &&
-	    world_now < t->until && !t->run->hit && !t->run->terminated)
+	if (a->once && a->broken_at[a->names[0]] == NEVER && world_now < t->until && !t->run->hit &&
+	    !t->run->terminated)
 		break_rule(a->names[0], "once",
-		    "the command of rlock %d begins, and rlock %d has done the work",
-		    p->id, t->run->process->id);
+		    "the command of rlock %d begins, and rlock %d has done the work", p->id,
+		    t->run->process->id);
 	for (i = 0; i < a->name_count; i++) {
 		t = &cooling[a->names[i]];
-		if (world_now < t->until && !t->run->hit &&
-		    !t->run->terminated && a->outer == NULL &&
-		    a->broken_at[a->names[i]] == NEVER)
+		if (world_now < t->until && !t->run->hit && !t->run->terminated &&
+		    a->outer == NULL && a->broken_at[a->names[i]] == NEVER)
 			break_rule(a->names[i], "hold",
 			    "the command of rlock %d begins, and --min-hold of rlock %d lasts for %.3f s more",
-			    p->id, t->run->process->id,
-			    (double)(t->until - world_now) / 1e6);
+			    p->id, t->run->process->id, (double)(t->until - world_now) / 1e6);
 	}
 }
 
@@ -250,11 +245,10 @@ check_wait(const struct process *p, bool in_vain)
 
 	if (a->limit_us == NEVER || faults_any())
 		return;
-	if (waited > a->limit_us + SLACK ||
-	    (in_vain && waited < a->limit_us * 99 / 100 - MS))
+	if (waited > a->limit_us + SLACK || (in_vain && waited < a->limit_us * 99 / 100 - MS))
 		break_rule(a->names[0], "wait",
-		    "rlock %d was to wait for %.3f s, and has waited for %.3f s",
-		    p->id, (double)a->limit_us / 1e6, (double)waited / 1e6);
+		    "rlock %d was to wait for %.3f s, and has waited for %.3f s", p->id,
+		    (double)a->limit_us / 1e6, (double)waited / 1e6);
 }
 
 static void start_nested(const struct event *);
@@ -272,15 +266,12 @@ command_begins(struct process *p)
 	/* While the outer run has the lock, its nested run does not have to wait. */
 	if (outer != NULL && !faults_any() && !outer->lost_by_fault &&
 	    world_now > a->started_at + AT_ONCE &&
-	    (outer->command_ended_at == 0 ||
-		outer->command_ended_at > a->started_at + AT_ONCE))
+	    (outer->command_ended_at == 0 || outer->command_ended_at > a->started_at + AT_ONCE))
 		break_rule(a->names[0], "nested",
-		    "rlock %d has waited for %.3f s, and is nested in rlock %d",
-		    p->id, (double)(world_now - a->started_at) / 1e6,
-		    outer->process->id);
+		    "rlock %d has waited for %.3f s, and is nested in rlock %d", p->id,
+		    (double)(world_now - a->started_at) / 1e6, outer->process->id);
 	if (outer == NULL && one_in(4))
-		event_at(world_now + between(0, p->run->length_us),
-		    start_nested, p, p->generation);
+		event_at(world_now + between(0, p->run->length_us), start_nested, p, p->generation);
 }
 
 static void
@@ -304,11 +295,11 @@ command_ends(struct process *p)
 	if (broken_at(a) != NEVER && !faults_any() && !p->task.ignores_term &&
 	    world_now > broken_at(a) + a->ttl_us / 3 + SLACK)
 		break_rule(a->names[0], "broken",
-		    "the command of rlock %d ends %.3f s after its lock was broken",
-		    p->id, (double)(world_now - broken_at(a)) / 1e6);
+		    "the command of rlock %d ends %.3f s after its lock was broken", p->id,
+		    (double)(world_now - broken_at(a)) / 1e6);
 	if (a->min_hold && broken_at(a) == NEVER)
-		cooling[a->names[0]] = (struct trail) { p->run,
-			p->task.began_at + MIN_HOLD * 99 / 100 - MS };
+		cooling[a->names[0]] =
+		    (struct trail) { p->run, p->task.began_at + MIN_HOLD * 99 / 100 - MS };
 	if (p->task.status != 0)
 		kill_nested(p);
 }
@@ -333,20 +324,17 @@ run_command(struct process *p)
 	if (status == 75)
 		check_wait(p, true);
 	if (a->once && ran && status == 0 && broken_at(a) == NEVER)
-		done[a->names[0]] = (struct trail) { p->run,
-			world_now + ONCE * 99 / 100 - AT_ONCE };
-	else if (status != 0 && status != 75 && broken_at(a) == NEVER &&
-	    !faults_any())
+		done[a->names[0]] =
+		    (struct trail) { p->run, world_now + ONCE * 99 / 100 - AT_ONCE };
+	else if (status != 0 && status != 75 && broken_at(a) == NEVER && !faults_any())
 		break_rule(a->names[0], "status",
-		    "rlock %d exits with %d, and nothing had happened to it",
-		    p->id, status);
+		    "rlock %d exits with %d, and nothing had happened to it", p->id, status);
 }
 
 static void
 start_nested(const struct event *e)
 {
-	struct process *outer = e->object,
-		       *p = &processes[outer->id + main_count];
+	struct process *outer = e->object, *p = &processes[outer->id + main_count];
 	struct actor *a = &actors[p->id], *b = &actors[outer->id];
 
 	if (!outer->task.running || outer->generation != e->number || p->alive)
@@ -368,8 +356,7 @@ start_nested(const struct event *e)
 	p->run->length_us = between(0, 30 * MS);
 	a->started_at = world_now;
 	nested_count++;
-	trace(p->id, "starts, nested in rlock %d, for lock %c", outer->id,
-	    'A' + a->names[0]);
+	trace(p->id, "starts, nested in rlock %d, for lock %c", outer->id, 'A' + a->names[0]);
 	process_start(p, run_command);
 }
 
@@ -401,8 +388,7 @@ check_token(const struct process *p, const char *verb, int status)
 
 	if (status != 0 && broken_at(a) == NEVER && !faults_any())
 		break_rule(a->names[0], "token",
-		    "%s of rlock %d exits with %d, and it has the lock", verb,
-		    p->id, status);
+		    "%s of rlock %d exits with %d, and it has the lock", verb, p->id, status);
 }
 
 static void
@@ -416,8 +402,7 @@ run_script(struct process *p)
 	if (run_verb(p, "--acquire", NULL) != 0)
 		return;
 	rules_count_acquisition();
-	snprintf(token, sizeof(token), "%.*s", (int)strcspn(p->output, "\n"),
-	    p->output);
+	snprintf(token, sizeof(token), "%.*s", (int)strcspn(p->output, "\n"), p->output);
 	a->locks = locks_of(a);
 	a->until = 0; /* not before the first renewal */
 	do {
@@ -457,8 +442,7 @@ run_actor(struct process *p)
 static void
 on_start(const struct event *e)
 {
-	static const int64_t ttls[] = { 300 * MS, 600 * MS, 1 * SECOND,
-		3 * SECOND };
+	static const int64_t ttls[] = { 300 * MS, 600 * MS, 1 * SECOND, 3 * SECOND };
 	struct process *p = e->object;
 	struct actor *a = &actors[p->id];
 
@@ -483,11 +467,9 @@ on_start(const struct event *e)
 	counts[a->work]++;
 	several_count += a->name_count > 1;
 	p->run = run_new(p, a->names[0], 'x');
-	p->run->length_us =
-	    one_in(20) ? between(0, 2 * a->ttl_us) : between(0, 20 * MS);
+	p->run->length_us = one_in(20) ? between(0, 2 * a->ttl_us) : between(0, 20 * MS);
 	a->started_at = world_now;
-	trace(p->id, "starts for %d locks, the first one is %c", a->name_count,
-	    'A' + a->names[0]);
+	trace(p->id, "starts for %d locks, the first one is %c", a->name_count, 'A' + a->names[0]);
 	process_start(p, run_actor);
 }
 
@@ -549,8 +531,7 @@ note_loss(unsigned lost_locks)
 }
 
 static void
-note_script(struct redis_client *client, const struct words *call,
-    const char *reply, size_t len)
+note_script(struct redis_client *client, const struct words *call, const char *reply, size_t len)
 {
 	struct connection *c = client->owner;
 
@@ -565,9 +546,8 @@ note_script(struct redis_client *client, const struct words *call,
 	    (strcmp(call->at[1].data, script_acquire) == 0 ||
 		strcmp(call->at[1].data, script_acquire_fast) == 0))
 		forget_break(&actors[c->process->id], lock);
-	trace(TRACE_SERVER, "%s by rlock %d for %s answers %d",
-	    rules_script_name(&call->at[1]), c->run->process->id,
-	    call->at[3].data, code);
+	trace(TRACE_SERVER, "%s by rlock %d for %s answers %d", rules_script_name(&call->at[1]),
+	    c->run->process->id, call->at[3].data, code);
 }
 
 static void
@@ -579,10 +559,8 @@ check_left(void)
 
 	for (i = 0; i < NAMES; i++, key[5]++) {
 		o = store_find(server_data(&servers[0]), key, strlen(key));
-		if (o != NULL && !faults_any() &&
-		    strstr(o->value.data, "cooling") == NULL)
-			break_rule(i, "released", "%s is left: %s", key,
-			    o->value.data);
+		if (o != NULL && !faults_any() && strstr(o->value.data, "cooling") == NULL)
+			break_rule(i, "released", "%s is left: %s", key, o->value.data);
 	}
 }
 
@@ -609,8 +587,7 @@ mixed_play_round(uint64_t seed)
 		processes[i].drift_ppm = (int)between(-3000, 3000);
 		start_later(&processes[i]);
 	}
-	while (rules_broken_lock() == -1 &&
-	    world_now < faults_until + PATIENCE &&
+	while (rules_broken_lock() == -1 && world_now < faults_until + PATIENCE &&
 	    (world_now < faults_until || processes_any_alive()))
 		(void)world_step();
 	if (rules_broken_lock() == -1)
@@ -630,8 +607,7 @@ mixed_print(void)
 {
 	printf(
 	    "%lld runs (%lld for several locks), %lld nested ones, %lld scripts, %lld times --break\n",
-	    (long long)counts[RUN], (long long)several_count,
-	    (long long)nested_count, (long long)counts[SCRIPT],
-	    (long long)counts[BREAK]);
+	    (long long)counts[RUN], (long long)several_count, (long long)nested_count,
+	    (long long)counts[SCRIPT], (long long)counts[BREAK]);
 	rules_print();
 }

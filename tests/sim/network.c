@@ -77,8 +77,7 @@ on_client(const struct event *e)
 static void
 send_down(struct connection *c, int64_t what, const void *data, size_t len)
 {
-	event_with_data(arrival(c, &c->last_down), on_client, c, what, data,
-	    len);
+	event_with_data(arrival(c, &c->last_down), on_client, c, what, data, len);
 }
 
 /* --- to the server --------------------------------------------------------- */
@@ -91,8 +90,7 @@ server_send_answers(const struct server *s)
 	for (client = s->redis.clients; client != NULL; client = client->next) {
 		if (client->out.len == 0)
 			continue;
-		send_down(client->owner, BYTES, client->out.data,
-		    client->out.len);
+		send_down(client->owner, BYTES, client->out.data, client->out.len);
 		client->out.len = 0;
 	}
 }
@@ -166,8 +164,8 @@ servers_swap_addresses(void)
 const char *
 server_name(const struct server *s)
 {
-	static const char *const names[SERVERS_MAX] = { "server 1", "server 2",
-		"server 3", "server 4", "server 5" };
+	static const char *const names[SERVERS_MAX] = { "server 1", "server 2", "server 3",
+		"server 4", "server 5" };
 
 	return server_count == 1 ? "the server" : names[s - servers];
 }
@@ -256,8 +254,7 @@ on_probe(const struct event *e)
 		c->error = ECONNRESET;
 		process_wake(c->process);
 	} else
-		event_at(world_now + c->probe_interval_us, on_probe, c,
-		    e->number + 1);
+		event_at(world_now + c->probe_interval_us, on_probe, c, e->number + 1);
 }
 
 void
@@ -269,8 +266,7 @@ server_stop(struct server *s, bool silently)
 		server_kill_clients(s);
 	while (s->redis.clients != NULL) {
 		c = s->redis.clients->owner;
-		event_at(world_now + between(0, c->probes_after_us), on_probe,
-		    c, 0);
+		event_at(world_now + between(0, c->probes_after_us), on_probe, c, 0);
 		close_server_end(c);
 	}
 	s->up = false;
@@ -328,8 +324,7 @@ connection_send(struct connection *c, const void *data, size_t len)
 	if (c->splits || one_in(50))
 		first = (size_t)pick((int)len);
 	if (first < len && one_in(2)) {
-		next =
-		    memmem((const char *)data + first, len - first, "\r\n*", 3);
+		next = memmem((const char *)data + first, len - first, "\r\n*", 3);
 		if (next != NULL)
 			first = (size_t)(next + 2 - (const char *)data);
 	}
@@ -403,8 +398,8 @@ network_listens(const struct run *r)
 	const struct connection *c;
 
 	for (c = connections; c != NULL; c = c->next)
-		if (c->run == r && c->server == &servers[0] &&
-		    c->client != NULL && c->client->channel_count > 0)
+		if (c->run == r && c->server == &servers[0] && c->client != NULL &&
+		    c->client->channel_count > 0)
 			return true;
 	return false;
 }
@@ -415,8 +410,7 @@ network_has_message_for(const struct run *r)
 	const struct redis_client *client;
 	const struct connection *c;
 
-	for (client = servers[0].redis.clients; client != NULL;
-	     client = client->next) {
+	for (client = servers[0].redis.clients; client != NULL; client = client->next) {
 		c = client->owner;
 		if (c->run == r && client->out.len > 0)
 			return true;
@@ -430,8 +424,7 @@ network_is_late(const struct run *r)
 	const struct connection *c;
 
 	for (c = connections; c != NULL; c = c->next)
-		if (c->run == r && c->process == NULL && !c->finished &&
-		    !c->loses_up)
+		if (c->run == r && c->process == NULL && !c->finished && !c->loses_up)
 			return true;
 	return false;
 }

@@ -64,8 +64,7 @@ put_host(struct buf *out, const struct server *s)
 
 /* Begin Sentinel's description of a server, which has so many more fields. */
 static void
-put_instance(struct buf *out, const struct server *s, const char *flags,
-    int more)
+put_instance(struct buf *out, const struct server *s, const char *flags, int more)
 {
 	put_array(out, 2 * (3 + more));
 	put_word(out, "ip");
@@ -153,8 +152,8 @@ redirect_script(struct redis_client *client, const struct words *w)
 	}
 	if (&s->redis == client->redis)
 		return false;
-	snprintf(error, sizeof(error), "MOVED %d 127.0.0.%d:6379",
-	    keys_cluster_slot(w->at[3].data), number_of(s));
+	snprintf(error, sizeof(error), "MOVED %d 127.0.0.%d:6379", keys_cluster_slot(w->at[3].data),
+	    number_of(s));
 	put_error(&client->out, error);
 	return true;
 }
@@ -174,8 +173,8 @@ static void
 learn(struct server *s)
 {
 	beliefs[s - servers] = (struct belief) { primary, epoch, NULL };
-	trace(TRACE_FAULT, "server %d names server %d as the primary",
-	    number_of(s), number_of(primary));
+	trace(TRACE_FAULT, "server %d names server %d as the primary", number_of(s),
+	    number_of(primary));
 }
 
 static void
@@ -205,8 +204,7 @@ static void
 connect_replica(void)
 {
 	if (replica_count > 0)
-		replication_connect(one_in(2) ? between(0, 10 * MS) :
-						between(0, 5 * SECOND));
+		replication_connect(one_in(2) ? between(0, 10 * MS) : between(0, 5 * SECOND));
 }
 
 static void
@@ -223,8 +221,8 @@ on_up(const struct event *e)
 static void
 stop_for(struct server *s, int64_t us, bool silently)
 {
-	trace(TRACE_FAULT, "server %d is down for %.3f s%s", number_of(s),
-	    (double)us / 1e6, silently ? ", and refuses no connection" : "");
+	trace(TRACE_FAULT, "server %d is down for %.3f s%s", number_of(s), (double)us / 1e6,
+	    silently ? ", and refuses no connection" : "");
 	server_stop(s, silently);
 	step(us, on_up, s);
 }
@@ -311,9 +309,7 @@ fail_over_by_sentinel(void)
 	step(known, on_leader_learns, leader);
 	for (s = FIRST_GUIDE; s < FIRST_GUIDE + GUIDES; s++)
 		if (s != leader)
-			step(between(known,
-				 s == odd && is_stale ? demoted :
-							known + 2 * SECOND),
+			step(between(known, s == odd && is_stale ? demoted : known + 2 * SECOND),
 			    on_learn, s);
 	step(demoted, on_sentinel_demotes, primary);
 	if (!is_stale && faults_is_chosen("sentinel") && one_in(2))
@@ -333,8 +329,7 @@ static void
 on_proxy_switches(const struct event *e)
 {
 	(void)e;
-	trace(TRACE_FAULT, "the address leads to server %d",
-	    number_of(primary));
+	trace(TRACE_FAULT, "the address leads to server %d", number_of(primary));
 	server_behind_proxy = primary;
 	if (one_in(4))
 		server_kill_clients(standby);
@@ -346,11 +341,9 @@ static void
 swap_roles(void)
 {
 	int64_t promoted = REPLICATION_LAG_MAX + between(0, 100 * MS);
-	int64_t switched =
-	    promoted + between(1, one_in(2) ? 10 * MS : ttl_us / 4);
+	int64_t switched = promoted + between(1, one_in(2) ? 10 * MS : ttl_us / 4);
 
-	tell_outage(&(struct outage) {
-	    .until = world_now + switched, .is_short = true });
+	tell_outage(&(struct outage) { .until = world_now + switched, .is_short = true });
 	demote(primary);
 	step(promoted, on_promote, NULL);
 	step(switched, on_proxy_switches, NULL);
@@ -392,8 +385,7 @@ on_node_removed(const struct event *e)
 {
 	(void)e;
 	trace(TRACE_FAULT, "server %d leaves the cluster", number_of(standby));
-	tell_outage(&(struct outage) {
-	    .until = world_now, .is_short = true, .hangs = true });
+	tell_outage(&(struct outage) { .until = world_now, .is_short = true, .hangs = true });
 	beliefs[standby - servers].primary = NULL;
 	replication_disconnect();
 	replication_set_in_cluster(false);
@@ -413,8 +405,7 @@ static void
 remove_node(void)
 {
 	fail_over_in_cluster();
-	step(done_at - world_now + between(1, ttl_us / 3), on_node_removed,
-	    NULL);
+	step(done_at - world_now + between(1, ttl_us / 3), on_node_removed, NULL);
 
 	standby_back_at = done_at + 2 * ttl_us;
 	event_at(standby_back_at, on_node_added, NULL, 0);
@@ -482,10 +473,8 @@ restart_primary(int64_t us, bool silently, bool loses_data)
 	    .is_short = us < ttl_us / 3 && !silently,
 	    .is_silent = silently,
 	    .loses_data = loses_data });
-	stop_for(primary, loses_data || one_in(2) ? us : between(us / 2, us),
-	    silently);
-	primary->redis.script_error =
-	    "LOADING Redis is loading the dataset in memory";
+	stop_for(primary, loses_data || one_in(2) ? us : between(us / 2, us), silently);
+	primary->redis.script_error = "LOADING Redis is loading the dataset in memory";
 	step(us, on_loaded, NULL);
 	replication_disconnect();
 }
@@ -538,8 +527,8 @@ stall(void)
 {
 	int64_t us = between(MS, MIN(ttl_us / 3 - 1, 4 * SECOND));
 
-	trace(TRACE_FAULT, "server %d answers nobody for %.3f s",
-	    number_of(primary), (double)us / 1e6);
+	trace(TRACE_FAULT, "server %d answers nobody for %.3f s", number_of(primary),
+	    (double)us / 1e6);
 	tell_outage(&(struct outage) {
 	    .until = world_now + us, .is_short = true, .stays_up = true });
 	primary->busy_until = world_now + us;
@@ -550,8 +539,7 @@ static void
 flush(void)
 {
 	trace(TRACE_FAULT, "FLUSHALL on server %d", number_of(primary));
-	tell_outage(&(struct outage) {
-	    .until = world_now, .loses_data = true, .stays_up = true });
+	tell_outage(&(struct outage) { .until = world_now, .loses_data = true, .stays_up = true });
 	store_clear(server_data(primary));
 	primary->redis.info.offset++;
 	replication_send();
@@ -636,9 +624,8 @@ on_work(const struct event *e)
 	faults_count(w->fault);
 	done_at = world_now;
 	w->begin();
-	event_at(MAX(done_at, standby_back_at) + 5 * SECOND +
-		between(MS, ttl_us),
-	    on_ready, NULL, 0);
+	event_at(MAX(done_at, standby_back_at) + 5 * SECOND + between(MS, ttl_us), on_ready, NULL,
+	    0);
 }
 
 static void
@@ -672,11 +659,10 @@ operator_changed_at(void)
 }
 
 const char *
-operator_begin(int64_t lease_us, int64_t until,
-    void (*on_outage)(const struct outage *))
+operator_begin(int64_t lease_us, int64_t until, void (*on_outage)(const struct outage *))
 {
-	static const enum setup setups[] = { SINGLE, SINGLE, SENTINEL, SENTINEL,
-		SENTINEL, PROXY, PROXY, CLUSTER };
+	static const enum setup setups[] = { SINGLE, SINGLE, SENTINEL, SENTINEL, SENTINEL, PROXY,
+		PROXY, CLUSTER };
 	struct server *s;
 	int tries = 20;
 
@@ -700,11 +686,9 @@ operator_begin(int64_t lease_us, int64_t until,
 	waits_for_script = false;
 	event_at(between(0, ttl_us), on_ready, NULL, 0);
 	if (setup == SENTINEL)
-		return one_in(4) ?
-		    "sentinel://127.0.0.3/name" :
-		    "sentinel://127.0.0.3,127.0.0.4,127.0.0.5/name";
+		return one_in(4) ? "sentinel://127.0.0.3/name" :
+				   "sentinel://127.0.0.3,127.0.0.4,127.0.0.5/name";
 	if (setup == CLUSTER)
 		return "cluster://127.0.0.3,127.0.0.1";
-	return setup == PROXY ? "redis://:secret@127.0.0.9" :
-				"redis://127.0.0.1";
+	return setup == PROXY ? "redis://:secret@127.0.0.9" : "redis://127.0.0.1";
 }

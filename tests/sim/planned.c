@@ -71,20 +71,19 @@ static struct fact {
 	bool has_expired; /* while the server stayed the same */
 	/* what has happened to it */
 	bool may_be_stopped, may_lose_record; /* by a long outage */
-	int64_t wiped_at; /* the server lost its lock with all data; 0: no */
-	int64_t
-	    back_at;   /* the server, after that; as wiped_at after FLUSHALL */
-	bool suspects; /* the last answer has kept it out of the queue */
+	int64_t wiped_at;		      /* the server lost its lock with all data; 0: no */
+	int64_t back_at;	    /* the server, after that; as wiped_at after FLUSHALL */
+	bool suspects;		    /* the last answer has kept it out of the queue */
 	const struct server *asked; /* by its last script */
-	int64_t moved_at;  /* when it came to that server from another one */
-	bool was_flushed;  /* the server lost its lock without any outage */
-	bool is_too_young; /* to know the server from before the outage */
-	bool was_cut_off;  /* from a server or a Sentinel */
+	int64_t moved_at;	    /* when it came to that server from another one */
+	bool was_flushed;	    /* the server lost its lock without any outage */
+	bool is_too_young;	    /* to know the server from before the outage */
+	bool was_cut_off;	    /* from a server or a Sentinel */
 	int64_t broken_at;
 	bool break_is_forgotten; /* by the server */
-	int64_t terminated_at; /* 0: not at all, or it had other faults, too */
-	bool was_overtaken; /* somebody else has got the lock since it had it */
-	bool met_newcomer;  /* and that was a newcomer after a restart */
+	int64_t terminated_at;	 /* 0: not at all, or it had other faults, too */
+	bool was_overtaken;	 /* somebody else has got the lock since it had it */
+	bool met_newcomer;	 /* and that was a newcomer after a restart */
 } facts[RUNS_MAX];
 
 static struct actor {
@@ -99,15 +98,14 @@ static char kind_of_a;	/* 's': some share it */
 static bool uses_once;	/* otherwise --every */
 static int retake_odds; /* 0: nobody uses it */
 static const struct fact *last_success;
-static int64_t wiped_at;	   /* the last time; 0: never */
-static int64_t used_at[LOCKS];	   /* by a command, the last time */
-static int64_t blocked_until;	   /* by a lease that nobody releases */
-static int64_t released_at[LOCKS]; /* and nothing has happened since; or 0 */
-static int64_t unsure_until;	   /* 'handover' does not hold before */
-static int64_t waiters_back_at;	   /* from a primary that hangs */
-static int64_t outage_until;	   /* of the last one */
-static int64_t
-    unnoticed_at[LOCKS]; /* a FLUSHALL that a waiter could not notice */
+static int64_t wiped_at;		/* the last time; 0: never */
+static int64_t used_at[LOCKS];		/* by a command, the last time */
+static int64_t blocked_until;		/* by a lease that nobody releases */
+static int64_t released_at[LOCKS];	/* and nothing has happened since; or 0 */
+static int64_t unsure_until;		/* 'handover' does not hold before */
+static int64_t waiters_back_at;		/* from a primary that hangs */
+static int64_t outage_until;		/* of the last one */
+static int64_t unnoticed_at[LOCKS];	/* a FLUSHALL that a waiter could not notice */
 static int64_t broken_holder_at[LOCKS]; /* one ran when the data were lost */
 static bool hosts_fail;
 static int64_t resumed, retaken, statuses[256];
@@ -131,12 +129,11 @@ static bool
 is_newcomer(const struct fact *other, const struct fact *holder)
 {
 	bool missed_server = other->started_at > holder->wiped_at &&
-	    other->started_at < holder->back_at - UNDER_WAY &&
-	    !other->waits_briefly && !other->run->hit;
+	    other->started_at < holder->back_at - UNDER_WAY && !other->waits_briefly &&
+	    !other->run->hit;
 
 	return holder->wiped_at != 0 && !missed_server &&
-	    (other->saw_holder_at == 0 ||
-		other->saw_holder_at > holder->wiped_at - UNDER_WAY);
+	    (other->saw_holder_at == 0 || other->saw_holder_at > holder->wiped_at - UNDER_WAY);
 }
 
 /* Has the server lost the lock of `holder`, and may `other` have taken it? */
@@ -146,19 +143,16 @@ overlap_is_excused(const struct fact *holder, const struct fact *other)
 	if (holder->broken_at != 0)
 		return excused(EXCLUSION_BROKEN);
 	/* The release by a holder whose lock was broken, or lost earlier, ends the hold-back. */
-	if (holder->wiped_at != 0 &&
-	    broken_holder_at[holder->run->lock] == holder->wiped_at)
+	if (holder->wiped_at != 0 && broken_holder_at[holder->run->lock] == holder->wiped_at)
 		return excused(EXCLUSION_BROKEN);
 	if (holder->is_on_old_primary && holder->was_cut_off)
 		return excused(EXCLUSION_NO_SENTINEL);
 	if (holder->wiped_at == 0)
 		return false;
-	if (holder->was_flushed &&
-	    unnoticed_at[holder->run->lock] == holder->wiped_at)
+	if (holder->was_flushed && unnoticed_at[holder->run->lock] == holder->wiped_at)
 		return excused(EXCLUSION_UNNOTICED);
 	if (is_newcomer(other, holder) ||
-	    (holder->met_newcomer &&
-		(other->run->kind == 's' || retake_odds > 0)))
+	    (holder->met_newcomer && (other->run->kind == 's' || retake_odds > 0)))
 		return excused(EXCLUSION_NEWCOMER);
 	return holder->run->hit && excused(EXCLUSION_CUT_OFF);
 }
@@ -171,8 +165,7 @@ check_exclusion(const struct process *p)
 	int count = 0;
 
 	for (other = processes; other < processes + actor_count; other++) {
-		if (other == p || !is_running(other) ||
-		    other->run->lock != r->lock ||
+		if (other == p || !is_running(other) || other->run->lock != r->lock ||
 		    (r->kind == 's' && other->run->kind == 's') ||
 		    overlap_is_excused(fact_of(other), fact_of(p)) ||
 		    overlap_is_excused(fact_of(p), fact_of(other)))
@@ -182,8 +175,8 @@ check_exclusion(const struct process *p)
 	}
 	if (count > (r->kind == 'j'))
 		break_rule(r->lock, "exclusion",
-		    "the commands of rlock %d and rlock %d run under lock %c",
-		    clash->id, p->id, name_of(r));
+		    "the commands of rlock %d and rlock %d run under lock %c", clash->id, p->id,
+		    name_of(r));
 }
 
 /* --- jobs ------------------------------------------------------------------ */
@@ -192,8 +185,7 @@ static bool
 record_may_be_missing(const struct fact *f)
 {
 	if (f->ended_at < wiped_at ||
-	    (f->wiped_at != 0 &&
-		(f->knows_loss || f->met_newcomer || f->was_flushed)))
+	    (f->wiped_at != 0 && (f->knows_loss || f->met_newcomer || f->was_flushed)))
 		return excused(REPEAT_WIPED);
 	if (f->may_lose_record)
 		return excused(REPEAT_OUTAGE);
@@ -212,8 +204,7 @@ is_done(const struct fact *f)
 		return false;
 	/* The server takes a run for younger than it is, by the time that the
 	 * request has spent connecting. */
-	if (!uses_once &&
-	    f->started_at + CONNECT + SLACK > last->started_at + EVERY / 2)
+	if (!uses_once && f->started_at + CONNECT + SLACK > last->started_at + EVERY / 2)
 		return false;
 	return !record_may_be_missing(last);
 }
@@ -222,8 +213,7 @@ static void
 check_history(void)
 {
 	static const char key[] = "rlock:runs:{lock:B}";
-	const struct object *o =
-	    store_find(server_data(primary), key, strlen(key));
+	const struct object *o = store_find(server_data(primary), key, strlen(key));
 	const struct fact *f;
 	int i, token;
 
@@ -231,14 +221,13 @@ check_history(void)
 		if (f->run->lock != JOB_LOCK || !f->succeeded)
 			continue;
 		for (i = 0; o != NULL && i < o->count; i++)
-			if (run_of_token(&o->members[i].name, &token) ==
-				f->run &&
+			if (run_of_token(&o->members[i].name, &token) == f->run &&
 			    strstr(o->members[i].name.data, " 0 ran") != NULL)
 				break;
 		if ((o == NULL || i == o->count) && !record_may_be_missing(f))
 			break_rule(JOB_LOCK, "history",
-			    "the success of rlock %d at %.4f s is missing",
-			    id_of(f->run), (double)f->ended_at / 1e6);
+			    "the success of rlock %d at %.4f s is missing", id_of(f->run),
+			    (double)f->ended_at / 1e6);
 	}
 }
 
@@ -253,12 +242,10 @@ command_begins(struct process *p)
 	f->began_at = world_now;
 	check_exclusion(p);
 	if (is_done(f) && f->wiped_at == 0 && f->broken_at == 0 &&
-	    !(f->is_on_old_primary && f->was_cut_off &&
-		excused(EXCLUSION_NO_SENTINEL)))
+	    !(f->is_on_old_primary && f->was_cut_off && excused(EXCLUSION_NO_SENTINEL)))
 		break_rule(JOB_LOCK, "repeat",
-		    "rlock %d runs the job that rlock %d has finished at %.4f s",
-		    p->id, id_of(last_success->run),
-		    (double)last_success->ended_at / 1e6);
+		    "rlock %d runs the job that rlock %d has finished at %.4f s", p->id,
+		    id_of(last_success->run), (double)last_success->ended_at / 1e6);
 }
 
 static void
@@ -274,14 +261,12 @@ command_ends(struct process *p)
 		return;
 	if ((f->may_be_stopped || f->wiped_at != 0) &&
 	    (!f->retakes || f->was_overtaken || f->was_flushed ||
-		(f->wiped_at != 0 &&
-		    broken_holder_at[p->run->lock] == f->wiped_at)) &&
+		(f->wiped_at != 0 && broken_holder_at[p->run->lock] == f->wiped_at)) &&
 	    excused(SURVIVE_OUTAGE))
 		return;
 	if (f->retakes && f->is_too_young && excused(SURVIVE_YOUNG))
 		return;
-	break_rule(p->run->lock, "survive",
-	    "the command of rlock %d is stopped", p->id);
+	break_rule(p->run->lock, "survive", "the command of rlock %d is stopped", p->id);
 }
 
 static void
@@ -308,8 +293,8 @@ check_retake(const struct fact *f)
 	else if (is_done(f) && last_success->ended_at > f->began_at)
 		why = "its job was finished";
 	if (why != NULL)
-		break_rule(p->run->lock, "retake",
-		    "the command of rlock %d goes on, and %s", p->id, why);
+		break_rule(p->run->lock, "retake", "the command of rlock %d goes on, and %s", p->id,
+		    why);
 }
 
 static void
@@ -335,13 +320,11 @@ isolate(struct process *p, int64_t us)
 	int i;
 
 	faults_count("isolate");
-	trace(TRACE_FAULT, "rlock %d is cut off for %.3f s", p->id,
-	    (double)us / 1e6);
+	trace(TRACE_FAULT, "rlock %d is cut off for %.3f s", p->id, (double)us / 1e6);
 	p->isolated_until = MAX(p->isolated_until, world_now + us);
 	for (i = 0; i < CONNECTIONS_MAX; i++)
 		if (p->connections[i] != NULL)
-			p->connections[i]->loses_up =
-			    p->connections[i]->loses_down = true;
+			p->connections[i]->loses_up = p->connections[i]->loses_down = true;
 	run_hit(p->run, p->isolated_until);
 	fact_of(p)->was_cut_off = true;
 	note_hit();
@@ -350,8 +333,7 @@ isolate(struct process *p, int64_t us)
 static void
 on_fault_of(const struct event *e)
 {
-	static const char *const names[] = { "cut", "hang", "kill", "pause",
-		"term" };
+	static const char *const names[] = { "cut", "hang", "kill", "pause", "term" };
 	struct process *p = e->object;
 	int i = pick(5);
 	bool was_well;
@@ -365,8 +347,7 @@ on_fault_of(const struct event *e)
 		faults_strike(names[i], p);
 	if (i < 2 && faults_is_chosen(names[i]))
 		fact_of(p)->was_cut_off = true;
-	fact_of(p)->terminated_at =
-	    was_well && p->run->terminated ? world_now : 0;
+	fact_of(p)->terminated_at = was_well && p->run->terminated ? world_now : 0;
 	p->run->hit = p->run->hit || p->run->terminated;
 	if (p->run->hit)
 		note_hit();
@@ -399,8 +380,7 @@ note_lease(struct fact *f, const struct server *s)
 	    ((operator_changed_at() < f->renewed_at && !f->is_on_old_primary) ||
 		world_now > operator_changed_at() + HOLD_BACK + SLACK))
 		f->has_expired = true;
-	if (f->broken_at != 0 &&
-	    (f->was_overtaken || world_now > f->renewed_at + ttl_us - SLACK))
+	if (f->broken_at != 0 && (f->was_overtaken || world_now > f->renewed_at + ttl_us - SLACK))
 		f->break_is_forgotten = true;
 	if (f->began_at == 0) {
 		f->wiped_at = f->broken_at = released_at[f->run->lock] = 0;
@@ -418,8 +398,7 @@ note_lease(struct fact *f, const struct server *s)
 	f->knows_loss = false;
 	for (i = 0; i < actor_count; i++) {
 		other = processes[i].alive ? fact_of(&processes[i]) : f;
-		if (other == f || other->run->lock != f->run->lock ||
-		    other->renewed_at == 0)
+		if (other == f || other->run->lock != f->run->lock || other->renewed_at == 0)
 			continue;
 		other->was_overtaken = true;
 		if (f->began_at == 0 && is_newcomer(f, other))
@@ -442,21 +421,18 @@ note_break(int lock, const char *reply, size_t len)
 			fact_of(&processes[i])->broken_at = world_now;
 	while ((at = memmem(at, (size_t)(end - at), "rlock:1:", 8)) != NULL) {
 		text = (struct text) { (char *)(uintptr_t)at++, 40 };
-		facts[run_of_token(&text, &token)->number].broken_at =
-		    world_now;
+		facts[run_of_token(&text, &token)->number].broken_at = world_now;
 	}
 }
 
 static void
 note_verdict(struct fact *f, struct server *s, int verdict)
 {
-	if (verdict == VERDICT_OK &&
-	    view_store_has_lock(server_data(s), f->run))
+	if (verdict == VERDICT_OK && view_store_has_lock(server_data(s), f->run))
 		note_lease(f, s);
 	else if (verdict == VERDICT_HELD && f->saw_holder_at == 0)
 		f->saw_holder_at = world_now;
-	if (verdict != VERDICT_OK && verdict != VERDICT_HELD &&
-	    verdict != VERDICT_FREE)
+	if (verdict != VERDICT_OK && verdict != VERDICT_HELD && verdict != VERDICT_FREE)
 		return;
 	if (f->ended_at != 0) {
 		f->released_at = s == primary ? world_now : 0;
@@ -500,13 +476,12 @@ on_holder_saw_replica(const struct event *e)
 	const struct connection *holder = e->object, *c;
 	const struct redis_client *client;
 
-	for (client = holder->server->redis.clients;
-	     client != NULL && !holder->run->hit; client = client->next) {
+	for (client = holder->server->redis.clients; client != NULL && !holder->run->hit;
+	     client = client->next) {
 		c = client->owner;
 		if (client->channel_count > 0 && c->process != NULL &&
 		    c->run->lock == holder->run->lock && !c->run->hit &&
-		    facts[c->run->number].renewed_at == 0 &&
-		    c->sent_at < world_now - UNDER_WAY)
+		    facts[c->run->number].renewed_at == 0 && c->sent_at < world_now - UNDER_WAY)
 			break_rule(c->run->lock, "handover",
 			    "rlock %d still waits on a server that rlock %d knows to be a replica",
 			    id_of(c->run), id_of(holder->run));
@@ -518,14 +493,12 @@ holder_sees_replica(const struct connection *c, const char *reply)
 {
 	const struct fact *f = &facts[c->run->number];
 
-	return strncmp(reply, "-READONLY", 9) == 0 && c->process != NULL &&
-	    f->began_at != 0 && f->server == c->server &&
-	    c->opened_at < f->renewed_at;
+	return strncmp(reply, "-READONLY", 9) == 0 && c->process != NULL && f->began_at != 0 &&
+	    f->server == c->server && c->opened_at < f->renewed_at;
 }
 
 static void
-after_script(struct redis_client *client, const struct words *call,
-    const char *reply, size_t len)
+after_script(struct redis_client *client, const struct words *call, const char *reply, size_t len)
 {
 	const struct connection *c = client->owner;
 	struct fact *f = &facts[c->run->number];
@@ -534,14 +507,12 @@ after_script(struct redis_client *client, const struct words *call,
 	if (f->asked != NULL && f->asked != c->server)
 		f->moved_at = world_now;
 	f->asked = c->server;
-	if (f->breaks && c->server == primary &&
-	    strcmp(call->at[1].data, script_break) == 0)
+	if (f->breaks && c->server == primary && strcmp(call->at[1].data, script_break) == 0)
 		note_break(f->run->lock, reply, len);
 	else if (!f->breaks && !word_is(call, 3, "lock:C")) {
 		rules_note_outage_key(f->run, c->server, call, reply, len);
 		if (holder_sees_replica(c, reply))
-			event_at(world_now + UNDER_WAY, on_holder_saw_replica,
-			    client->owner, 0);
+			event_at(world_now + UNDER_WAY, on_holder_saw_replica, client->owner, 0);
 		if (f->ended_at == 0 || code != VERDICT_OK)
 			note_dropped_waiters(c->server, f->run->lock);
 		if (strcmp(call->at[1].data, script_acquire) == 0 ||
@@ -549,17 +520,14 @@ after_script(struct redis_client *client, const struct words *call,
 			f->suspects = rules_is_suspicion(reply, len);
 			note_request_after_flush(f, call);
 		}
-		if (!rules_is_suspicion(reply, len) &&
-		    strcmp(call->at[1].data, script_look) != 0)
+		if (!rules_is_suspicion(reply, len) && strcmp(call->at[1].data, script_look) != 0)
 			note_verdict(f, c->server, code);
 	}
 	if (hosts_fail && world_now < operator_done_at() && one_in(40))
-		event_at(world_now + pick(400), on_fault_of, c->run->process,
-		    0);
+		event_at(world_now + pick(400), on_fault_of, c->run->process, 0);
 	trace(TRACE_SERVER, "%d: %s by rlock %d for %s answers %.*s",
-	    (int)(c->server - servers) + 1, rules_script_name(&call->at[1]),
-	    id_of(c->run), call->at[3].data, code == -1 ? 8 : 1,
-	    code == -1 ? reply + 1 : strchr(reply, '\n') + 2);
+	    (int)(c->server - servers) + 1, rules_script_name(&call->at[1]), id_of(c->run),
+	    call->at[3].data, code == -1 ? 8 : 1, code == -1 ? reply + 1 : strchr(reply, '\n') + 2);
 	operator_after_script();
 }
 
@@ -589,23 +557,19 @@ on_outage(const struct outage *o)
 	/* A look gets no answer, and the next try may still go to the old primary. */
 	if (o->hangs) {
 		waiters_back_at = world_now + OTHERS_LOOK + 2 * CONNECT;
-		blocked_until =
-		    MAX(blocked_until, waiters_back_at - FIRST_LOOK);
+		blocked_until = MAX(blocked_until, waiters_back_at - FIRST_LOOK);
 	}
 	/* The holder's next renewal ends the hold-back. */
 	if (o->loses_data && o->stays_up)
-		blocked_until =
-		    MAX(blocked_until, world_now + ttl_us / 2 + FIRST_LOOK);
+		blocked_until = MAX(blocked_until, world_now + ttl_us / 2 + FIRST_LOOK);
 	for (i = 0; i < actor_count; i++) {
 		if (!processes[i].alive)
 			continue;
 		f = fact_of(&processes[i]);
 		/* The holder cannot know of a waiter that is not in the queue.  And one
 		 * that has lost its lock before may not be the last holder. */
-		if (f->started_at > world_now - UNDER_WAY ||
-		    (f->knows_loss && f->began_at != 0))
-			unsure_until =
-			    MAX(unsure_until, back_at + HOLD_BACK + SECOND);
+		if (f->started_at > world_now - UNDER_WAY || (f->knows_loss && f->began_at != 0))
+			unsure_until = MAX(unsure_until, back_at + HOLD_BACK + SECOND);
 		if (o->loses_data)
 			f->run->entry_lost_at = world_now;
 		if (f->renewed_at == 0)
@@ -628,9 +592,8 @@ on_outage(const struct outage *o)
 			f->is_too_young = true;
 		if (o->is_short)
 			continue;
-		renewed_at = f->renewed_at > world_now - UNDER_WAY ?
-		    f->renewed_before :
-		    f->renewed_at;
+		renewed_at =
+		    f->renewed_at > world_now - UNDER_WAY ? f->renewed_before : f->renewed_at;
 		if (f->has_two_locks) /* which are renewed at different times */
 			renewed_at -= ttl_us / 3;
 		if (back_at > renewed_at + ttl_us * 84 / 100)
@@ -652,9 +615,8 @@ must_hand_over(const struct fact *f)
 {
 	int64_t changed_at = operator_changed_at();
 
-	if (f->released_at < outage_until || f->was_overtaken ||
-	    f->may_be_stopped || used_at[f->run->lock] > f->ended_at ||
-	    (f->run->lock != JOB_LOCK && kind_of_a != 'x'))
+	if (f->released_at < outage_until || f->was_overtaken || f->may_be_stopped ||
+	    used_at[f->run->lock] > f->ended_at || (f->run->lock != JOB_LOCK && kind_of_a != 'x'))
 		return false;
 	/* The failover came after the loss, so a hold-back may be for a later holder. */
 	if (f->knows_loss && f->released_on_old_primary)
@@ -667,8 +629,7 @@ must_hand_over(const struct fact *f)
 		return true;
 	/* A release that was under way may have succeeded, for all rlock knows. */
 	if (changed_at <= outage_until)
-		return f->wiped_at > f->renewed_at &&
-		    f->ended_at > f->wiped_at + UNDER_WAY;
+		return f->wiped_at > f->renewed_at && f->ended_at > f->wiped_at + UNDER_WAY;
 	return f->began_at < changed_at && f->ended_at > changed_at + UNDER_WAY;
 }
 
@@ -689,16 +650,15 @@ on_tick(const struct event *e)
 		    MAX(fact_of(p)->started_at, operator_done_at()));
 		if (world_now > since + HOLD_BACK + FIRST_LOOK)
 			break_rule(p->run->lock, "follow",
-			    "rlock %d waits, and no command has run for %.1f s",
-			    p->id, (double)(world_now - since) / 1e6);
+			    "rlock %d waits, and no command has run for %.1f s", p->id,
+			    (double)(world_now - since) / 1e6);
 		since = released_at[p->run->lock];
-		if (since > unsure_until &&
-		    world_now > MAX(since, waiters_back_at) + HANDOVER &&
-		    fact_of(p)->saw_holder_at != 0 &&
-		    fact_of(p)->saw_holder_at < since && !p->run->wants_replica)
+		if (since > unsure_until && world_now > MAX(since, waiters_back_at) + HANDOVER &&
+		    fact_of(p)->saw_holder_at != 0 && fact_of(p)->saw_holder_at < since &&
+		    !p->run->wants_replica)
 			break_rule(p->run->lock, "handover",
-			    "rlock %d waits, and the lock was released %.1f s ago",
-			    p->id, (double)(world_now - since) / 1e6);
+			    "rlock %d waits, and the lock was released %.1f s ago", p->id,
+			    (double)(world_now - since) / 1e6);
 	}
 	event_at(world_now + SECOND, on_tick, NULL, 0);
 }
@@ -710,8 +670,7 @@ static void on_start(const struct event *);
 static void
 start_later(struct process *p)
 {
-	event_at(world_now + between(0, actors[p->id].pause_us), on_start, p,
-	    0);
+	event_at(world_now + between(0, actors[p->id].pause_us), on_start, p, 0);
 }
 
 static void
@@ -735,25 +694,20 @@ run_rlock(struct process *p)
 	    (p->run->left_at != 0 ? p->run->left_at : world_now) >
 		MAX(f->terminated_at, f->ended_at) + 2 * CONNECT + SLACK)
 		break_rule(p->run->lock, "signal",
-		    "rlock %d has got SIGTERM at %.4f s, and exits only now",
-		    p->id, (double)f->terminated_at / 1e6);
+		    "rlock %d has got SIGTERM at %.4f s, and exits only now", p->id,
+		    (double)f->terminated_at / 1e6);
 	/* It has given up without knowing that its last request was granted. */
 	if (f->began_at == 0 && f->renewed_at != 0)
 		blocked_until = MAX(blocked_until, f->renewed_at + ttl_us);
-	if (status == 75 && f->suspects && !p->run->hit &&
-	    world_now > operator_done_at() + SECOND)
+	if (status == 75 && f->suspects && !p->run->hit && world_now > operator_done_at() + SECOND)
 		break_rule(p->run->lock, "holdback",
 		    "rlock %d gives up because of its own suspicion", p->id);
-	if (status != 0 && !f->breaks &&
-	    !(f->waits_briefly && f->began_at == 0) && !p->run->hit &&
-	    !f->may_be_stopped &&
-	    !(p->run->wants_replica && f->began_at == 0) && f->wiped_at == 0 &&
-	    f->broken_at == 0)
-		break_rule(p->run->lock, "survive", "rlock %d exits with %d",
-		    p->id, status);
+	if (status != 0 && !f->breaks && !(f->waits_briefly && f->began_at == 0) && !p->run->hit &&
+	    !f->may_be_stopped && !(p->run->wants_replica && f->began_at == 0) &&
+	    f->wiped_at == 0 && f->broken_at == 0)
+		break_rule(p->run->lock, "survive", "rlock %d exits with %d", p->id, status);
 	/* Runs that are skipped show little. */
-	event_at(world_now + between(0, f->began_at == 0 ? ONCE / 2 : 0),
-	    on_pause, p, 0);
+	event_at(world_now + between(0, f->began_at == 0 ? ONCE / 2 : 0), on_pause, p, 0);
 }
 
 static void
@@ -796,11 +750,10 @@ on_start(const struct event *e)
 		return;
 	f = &facts[fact_count++];
 	*f = (struct fact) { .started_at = world_now,
-		.breaks = faults_is_chosen("break") && retake_odds > 0 &&
-		    a->pause_us > SECOND && one_in(10) };
-	f->run = run_new(p, lock,
-	    lock == JOB_LOCK || (kind_of_a == 's' && one_in(2)) ? 'x' :
-								  kind_of_a);
+		.breaks = faults_is_chosen("break") && retake_odds > 0 && a->pause_us > SECOND &&
+		    one_in(10) };
+	f->run =
+	    run_new(p, lock, lock == JOB_LOCK || (kind_of_a == 's' && one_in(2)) ? 'x' : kind_of_a);
 	f->run->ttl_us = ttl_us;
 	f->run->length_us = between(0, one_in(30) ? ttl_us : a->command_us);
 	f->run->hit = f->was_cut_off = world_now < p->isolated_until;
@@ -828,15 +781,12 @@ set_up_actors(void)
 	int i;
 
 	for (i = 0; i < LOCKS; i++) {
-		command_us[i] = one_in(3) ? 300 * MS :
-		    one_in(2)		  ? 3 * SECOND :
-					    2 * ttl_us;
+		command_us[i] = one_in(3) ? 300 * MS : one_in(2) ? 3 * SECOND : 2 * ttl_us;
 		pause_us[i] = one_in(2) ? SECOND : ttl_us;
 	}
 	for (i = 0; i < actor_count; i++) {
-		actors[i].command_us = i < LOCKS && has_backups ?
-		    2 * ttl_us :
-		    command_us[i % LOCKS];
+		actors[i].command_us =
+		    i < LOCKS && has_backups ? 2 * ttl_us : command_us[i % LOCKS];
 		actors[i].pause_us = pause_us[i % LOCKS];
 		processes[i].on_killed = start_later;
 		processes[i].on_command = on_command;
@@ -881,8 +831,7 @@ planned_play_round(uint64_t seed)
 	if (hosts_fail)
 		event_at(between(0, ttl_us), on_fault, NULL, 0);
 	while (rules_broken_lock() == -1 && world_now < work_until + PATIENCE &&
-	    (world_now < MAX(work_until, operator_done_at()) ||
-		processes_any_alive()))
+	    (world_now < MAX(work_until, operator_done_at()) || processes_any_alive()))
 		(void)world_step();
 	if (rules_broken_lock() == -1)
 		rules_end();
@@ -910,8 +859,7 @@ planned_print(void)
 	for (i = 0; i < 256; i++)
 		if (statuses[i] > 0)
 			printf(" %d: %lld", i, (long long)statuses[i]);
-	printf(
-	    "\n%lld locks were taken again, %lld paused commands were resumed\n",
+	printf("\n%lld locks were taken again, %lld paused commands were resumed\n",
 	    (long long)retaken, (long long)resumed);
 	rules_print_exceptions();
 }

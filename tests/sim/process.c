@@ -160,8 +160,7 @@ process_kill(struct process *p, bool silently)
 	int i;
 
 	trace(p->id, "%s",
-	    silently ? "vanishes with its host; the server does not notice" :
-		       "is killed");
+	    silently ? "vanishes with its host; the server does not notice" : "is killed");
 	p->alive = p->waiting = false;
 	for (i = 0; i < CONNECTIONS_MAX; i++)
 		if (p->connections[i] != NULL)
@@ -178,8 +177,7 @@ process_kill(struct process *p, bool silently)
 int64_t
 process_clock_us(const struct process *p)
 {
-	return p->booted_us + world_now +
-	    world_now / 1000 * p->drift_ppm / 1000;
+	return p->booted_us + world_now + world_now / 1000 * p->drift_ppm / 1000;
 }
 
 int64_t

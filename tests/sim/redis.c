@@ -190,8 +190,7 @@ listens(const struct redis_client *c, const struct text *channel)
 }
 
 int
-redis_deliver(struct redis *r, const struct text *channel,
-    const struct text *message)
+redis_deliver(struct redis *r, const struct text *channel, const struct text *message)
 {
 	struct redis_client *c;
 	int receivers = 0;
@@ -234,8 +233,7 @@ put_channels(const struct redis *r, const char *pattern, struct buf *reply)
 		for (i = 0; i < c->channel_count; i++)
 			if (c->address == r->address &&
 			    fnmatch(pattern, c->channels[i].data, 0) == 0) {
-				put_text(&names, c->channels[i].data,
-				    c->channels[i].len);
+				put_text(&names, c->channels[i].data, c->channels[i].len);
 				count++;
 			}
 	put_array(reply, count);
@@ -262,8 +260,7 @@ redis_pubsub(struct redis *r, const struct words *w, struct buf *reply)
 	for (i = 2; i < w->count; i++) {
 		count = 0;
 		for (c = r->clients; c != NULL; c = c->next)
-			count +=
-			    c->address == r->address && listens(c, &w->at[i]);
+			count += c->address == r->address && listens(c, &w->at[i]);
 		put_text(reply, w->at[i].data, w->at[i].len);
 		put_integer(reply, count);
 	}
@@ -273,8 +270,7 @@ static void
 subscribe(struct redis_client *c, const struct text *channel)
 {
 	if (!listens(c, channel) && c->channel_count < CHANNELS_MAX)
-		c->channels[c->channel_count++] =
-		    text_copy(channel->data, channel->len);
+		c->channels[c->channel_count++] = text_copy(channel->data, channel->len);
 	put_array(&c->out, 3);
 	put_text(&c->out, "subscribe", 9);
 	put_text(&c->out, channel->data, channel->len);
@@ -310,8 +306,7 @@ static void execute(struct redis_client *, const struct words *);
 static bool
 redirects(struct redis_client *c, const struct words *w)
 {
-	return c->redis->redirect != NULL && word_is(w, 0, "EVAL") &&
-	    c->redis->redirect(c, w);
+	return c->redis->redirect != NULL && word_is(w, 0, "EVAL") && c->redis->redirect(c, w);
 }
 
 /* The slot may have moved since the commands were queued, so EXEC checks them again. */
@@ -322,8 +317,7 @@ refuses_exec(struct redis_client *c)
 	size_t at = 0;
 
 	if (c->multi_failed) {
-		put_error(&c->out,
-		    "EXECABORT Transaction discarded because of previous errors.");
+		put_error(&c->out, "EXECABORT Transaction discarded because of previous errors.");
 		return true;
 	}
 	while (c->redis->redirect != NULL && at < c->queued.len) {
@@ -350,8 +344,7 @@ eval(struct redis_client *c, const struct words *w)
 	if (c->redis->info.offset != offset)
 		c->offset = c->redis->info.offset;
 	if (c->redis->after_script != NULL)
-		c->redis->after_script(c, w, c->out.data + before,
-		    c->out.len - before);
+		c->redis->after_script(c, w, c->out.data + before, c->out.len - before);
 }
 
 static void
@@ -363,8 +356,7 @@ exec(struct redis_client *c)
 	if (!refuses_exec(c)) {
 		put_array(&c->out, c->queued_count);
 		while (at < c->queued.len) {
-			at += read_command(c->queued.data + at,
-			    c->queued.len - at, &w);
+			at += read_command(c->queued.data + at, c->queued.len - at, &w);
 			execute(c, &w);
 		}
 	}
@@ -400,8 +392,8 @@ execute(struct redis_client *c, const struct words *w)
 		put_status(&c->out, "OK");
 	} else if (word_is(w, 0, "EXEC"))
 		exec(c);
-	else if (word_is(w, 0, "CLIENT") || word_is(w, 0, "SELECT") ||
-	    word_is(w, 0, "AUTH") || word_is(w, 0, "ASKING"))
+	else if (word_is(w, 0, "CLIENT") || word_is(w, 0, "SELECT") || word_is(w, 0, "AUTH") ||
+	    word_is(w, 0, "ASKING"))
 		put_status(&c->out, "OK");
 	else if (c->redis->answer == NULL || !c->redis->answer(c, w))
 		redis_run(c->redis, w, &c->out);
@@ -442,8 +434,7 @@ redis_receive(struct redis_client *c, const char *data, size_t len)
 	size_t at = 0, used;
 
 	buf_put(&c->in, data, len);
-	while (!c->blocked &&
-	    (used = read_command(c->in.data + at, c->in.len - at, &w)) > 0) {
+	while (!c->blocked && (used = read_command(c->in.data + at, c->in.len - at, &w)) > 0) {
 		if (word_is(&w, 0, "AUTH"))
 			c->logged_out = false;
 		if (c->logged_out)

@@ -24,8 +24,7 @@ count_replicas(void)
 {
 	standby->redis.info.replicas = second_follows == standby;
 	standby->redis.info.syncing = 0;
-	primary->redis.info.replicas =
-	    (second_follows == primary) + (state != DOWN);
+	primary->redis.info.replicas = (second_follows == primary) + (state != DOWN);
 	primary->redis.info.syncing = state == SYNCING;
 }
 
@@ -35,8 +34,7 @@ static int
 count_confirmations(const struct connection *c)
 {
 	return (second_follows == c->server) +
-	    (c->server == primary && state == ONLINE &&
-		confirmed >= c->client->offset);
+	    (c->server == primary && state == ONLINE && confirmed >= c->client->offset);
 }
 
 static void
@@ -63,8 +61,7 @@ end_due_waits(void)
 {
 	struct redis_client *client;
 
-	for (client = primary->redis.clients; client != NULL;
-	     client = client->next)
+	for (client = primary->redis.clients; client != NULL; client = client->next)
 		end_wait_if_due(client->owner);
 }
 
@@ -76,16 +73,13 @@ begin_wait(struct redis_client *client, const struct words *w)
 
 	c->wait_for = (int)word_number(w, 1);
 	if (client->redis->info.is_replica)
-		put_error(&client->out,
-		    "ERR WAIT cannot be used with replica instances.");
+		put_error(&client->out, "ERR WAIT cannot be used with replica instances.");
 	else if (count_confirmations(c) >= c->wait_for)
 		put_integer(&client->out, count_confirmations(c));
 	else {
 		client->blocked = true;
 		/* An idle server looks at its timeouts ten times a second. */
-		c->wait_until = ms == 0 ?
-		    NEVER :
-		    world_now + ms * MS + between(0, 100 * MS);
+		c->wait_until = ms == 0 ? NEVER : world_now + ms * MS + between(0, 100 * MS);
 		if (ms != 0)
 			event_at(c->wait_until, on_wait_timeout, c, 0);
 	}
@@ -148,8 +142,7 @@ replication_send(void)
 	sent = primary->redis.info.offset;
 	is_sending = true;
 	/* A write may have to wait for the copy before its own. */
-	event_at(world_now + between(40, lag_us / 2), on_arrived, NULL,
-	    generation);
+	event_at(world_now + between(40, lag_us / 2), on_arrived, NULL, generation);
 }
 
 /* e->data has the channel, whose length is e->number, and then the message. */
@@ -175,8 +168,8 @@ pass_message_on(struct redis *from, const struct words *w)
 	buf_put(&both, w->at[1].data, w->at[1].len);
 	buf_put(&both, w->at[2].data, w->at[2].len);
 	event_with_data(world_now + between(40, lag_us), on_message,
-	    from == &primary->redis ? standby : primary, (int64_t)w->at[1].len,
-	    both.data, both.len);
+	    from == &primary->redis ? standby : primary, (int64_t)w->at[1].len, both.data,
+	    both.len);
 	buf_free(&both);
 }
 

@@ -67,11 +67,9 @@ static struct {
 	    "the server lost the lock, or its clock was set: the first command runs on until rlock notices, or its lease ends",
 	    0 },
 	[EXCLUSION_FEW] = { "exclusion",
-	    "one of several servers lost the lock, and no more than a majority had granted it",
-	    0 },
+	    "one of several servers lost the lock, and no more than a majority had granted it", 0 },
 	[EXCLUSION_BROKEN] = { "exclusion",
-	    "--break took the lock away: the first command runs on until rlock notices",
-	    0 },
+	    "--break took the lock away: the first command runs on until rlock notices", 0 },
 	[EXCLUSION_NEWCOMER] = { "exclusion",
 	    "the server lost its data, and the lock went to a run that had seen neither a holder nor the outage, or could not wait; after such a run, also to a reader, or if it used --on-lost retake",
 	    0 },
@@ -93,29 +91,24 @@ static struct {
 	[RETAKE_FORGOTTEN] = { "retake",
 	    "the server restarted before the holder had noticed --break, and then the lease expired, or another run had the lock",
 	    0 },
-	[REPEAT_WIPED] = { "repeat, history",
-	    "the server restarted without data", 0 },
-	[REPEAT_OUTAGE] = { "repeat, history",
-	    "the server was down until the lease had expired", 0 },
-	[REPEAT_HIT] = { "repeat, history",
-	    "the run was killed, paused or cut off, or its lock was broken",
+	[REPEAT_WIPED] = { "repeat, history", "the server restarted without data", 0 },
+	[REPEAT_OUTAGE] = { "repeat, history", "the server was down until the lease had expired",
 	    0 },
+	[REPEAT_HIT] = { "repeat, history",
+	    "the run was killed, paused or cut off, or its lock was broken", 0 },
 	[STOP_LATE] = { "stop", "rlock was paused, or was woken late", 0 },
 	[ORDER_ASKING] = { "order",
-	    "the earlier waiter was asking, and its request arrived in two pieces",
-	    0 },
+	    "the earlier waiter was asking, and its request arrived in two pieces", 0 },
 	[ORDER_LATE] = { "order",
 	    "the lock went to an old token, whose request was carried out late, and whose release has not arrived",
 	    0 },
 	[ORDER_CLOCK] = { "order",
 	    "the server's clock had been set back, so that the earlier waiter has the higher ticket",
 	    0 },
-	[ORDER_QUEUE] = { "order",
-	    "the queue was lost, and the earlier waiter has not asked since",
+	[ORDER_QUEUE] = { "order", "the queue was lost, and the earlier waiter has not asked since",
 	    0 },
 	[ORDER_MOVED] = { "order",
-	    "a cluster has moved the lock, and the earlier waiter has not followed yet",
-	    0 },
+	    "a cluster has moved the lock, and the earlier waiter has not followed yet", 0 },
 	[QUEUE_MOVED] = { "queue",
 	    "a cluster has moved the lock, and the waiter seems dead, since it listens on the old server; it is notified",
 	    0 },
@@ -132,42 +125,34 @@ static struct {
 	    "a fault took the lock away, moved its expiry, or delayed or prevented a message, and the first waiter looks every five seconds",
 	    0 },
 	[HOLDBACK_NO_ID] = { "holdback",
-	    "the waiter lost contact before it had learned the ID of the server",
-	    0 },
+	    "the waiter lost contact before it had learned the ID of the server", 0 },
 	[HOLDBACK_UNHEARD] = { "holdback",
 	    "a script other than a holder's release removed the waiter from the queue while its request arrived in two pieces, or while the server refused PUBLISH",
 	    0 },
 	[PROMPT_SERVER] = { "prompt",
-	    "the server was down or busy, refused PUBLISH, or moved the lock in the meantime",
-	    0 },
+	    "the server was down or busy, refused PUBLISH, or moved the lock in the meantime", 0 },
 	[FIRST_SERVER] = { "first",
-	    "the server was down or busy, refused PUBLISH, or moved the lock in the meantime",
-	    0 },
-	[TICKET_LOST] = { "ticket", "the answer that told the ticket was lost",
-	    0 },
+	    "the server was down or busy, refused PUBLISH, or moved the lock in the meantime", 0 },
+	[TICKET_LOST] = { "ticket", "the answer that told the ticket was lost", 0 },
 	[RELEASED_HIT] = { "released",
-	    "rlock was killed, or could not reach the server before the lease ended",
-	    0 },
+	    "rlock was killed, or could not reach the server before the lease ended", 0 },
 	[RELEASED_MOVED] = { "released",
 	    "an old request was carried out late, and a cluster moved the lock before the release behind it arrived",
 	    0 },
 	[RELEASED_LATE] = { "released",
 	    "an old request was carried out late, and the release behind it is still under way",
 	    0 },
-	[RELEASED_UNREACHABLE] = { "released",
-	    "rlock could not reach one of several servers", 0 },
+	[RELEASED_UNREACHABLE] = { "released", "rlock could not reach one of several servers", 0 },
 	[RELEASED_RESTORED] = { "released", "a failover brought it back", 0 },
 	[NEWEST_TICKET] = { "newest",
-	    "the answer that told the ticket was lost, so that the waiter came as a new one",
-	    0 },
+	    "the answer that told the ticket was lost, so that the waiter came as a new one", 0 },
 	[NEWEST_LOST] = { "newest",
 	    "the server lost the lock after it had granted it, and the command began before rlock noticed",
 	    0 },
 	[FENCE_LOST] = { "fence",
 	    "the server lost the lock before the command began; storage would reject its number",
 	    0 },
-	[FENCE_CLOCK] = { "fence",
-	    "the server lost its data, and its clock had been set back", 0 },
+	[FENCE_CLOCK] = { "fence", "the server lost its data, and its clock had been set back", 0 },
 };
 
 void (*rules_on_change)(unsigned lost_locks);
@@ -200,8 +185,7 @@ break_rule(int lock, const char *rule, const char *fmt, ...)
 	broken_lock = lock;
 	if (trace_file == NULL)
 		printf("seed %llu breaks the rule '%s' after %.4f s: %s\n",
-		    (unsigned long long)seed, rule, (double)world_now / 1e6,
-		    text);
+		    (unsigned long long)seed, rule, (double)world_now / 1e6, text);
 }
 
 int
@@ -234,8 +218,8 @@ check_expired(const struct holder *h)
 	    (r->ended_well && !(r->hit && r->too_late_to_release) &&
 		r->ended_at + r->ttl_us / 50 + 5 * MS < r->told_until))
 		break_rule(r->lock, "released",
-		    "rlock %d left lock %c to its expiry, and could have released it",
-		    id_of(r), name_of(r));
+		    "rlock %d left lock %c to its expiry, and could have released it", id_of(r),
+		    name_of(r));
 	else
 		(void)excused(RELEASED_HIT);
 }
@@ -251,11 +235,9 @@ check_left(const struct view *v)
 		check_expired(&v->holders[i]);
 	for (i = 0; i < v->waiter_count; i++) {
 		r = v->waiters[i].run;
-		if (r->ended_well &&
-		    !(r->restored && excused(RELEASED_RESTORED)))
+		if (r->ended_well && !(r->restored && excused(RELEASED_RESTORED)))
 			break_rule(r->lock, "released",
-			    "rlock %d has ended, and is still in the queue",
-			    id_of(r));
+			    "rlock %d has ended, and is still in the queue", id_of(r));
 	}
 }
 
@@ -266,8 +248,7 @@ check_left(const struct view *v)
  * carried out in between, with that token; NULL: none was.
  */
 static void
-compare(struct view *before, struct view *now, const struct run *caller,
-    int token, bool renews)
+compare(struct view *before, struct view *now, const struct run *caller, int token, bool renews)
 {
 	struct holder *h, *old;
 	const struct waiter *w;
@@ -276,8 +257,7 @@ compare(struct view *before, struct view *now, const struct run *caller,
 	for (h = now->holders; h < now->holders + now->holder_count; h++) {
 		old = view_holder(before, h->run, h->token);
 		h->proven = h->run == caller && h->token == token;
-		if (h->proven && renews &&
-		    (old == NULL || old->until <= world_now))
+		if (h->proven && renews && (old == NULL || old->until <= world_now))
 			break_rule(h->run->lock, "lease",
 			    "rlock %d gets lock %c by a renewal after its lease has ended",
 			    id_of(h->run), name_of(h->run));
@@ -286,8 +266,7 @@ compare(struct view *before, struct view *now, const struct run *caller,
 			h->restored = old->restored;
 			h->counted = old->counted;
 			h->granted_late = old->granted_late;
-			h->forgotten = old->forgotten ||
-			    (h->run == caller && h->token < token);
+			h->forgotten = old->forgotten || (h->run == caller && h->token < token);
 		} else {
 			h->granted_late = h->token < h->run->tokens;
 			if (!h->proven && !network_listens(h->run))
@@ -297,29 +276,26 @@ compare(struct view *before, struct view *now, const struct run *caller,
 			rules_check_order(before, now, h);
 		}
 		/* A late grant to an old token says nothing about the lease of the command. */
-		if ((old == NULL || h->run == caller) &&
-		    h->token == h->run->tokens) {
+		if ((old == NULL || h->run == caller) && h->token == h->run->tokens) {
 			h->run->lease_until = h->until;
 			h->run->lost_by_fault = false;
 		}
 		if (h->proven)
 			h->run->has_lock = true;
 	}
-	for (h = before->holders; h < before->holders + before->holder_count;
-	     h++) {
+	for (h = before->holders; h < before->holders + before->holder_count; h++) {
 		if (view_holder(now, h->run, h->token) != NULL)
 			continue;
 		if (h->until <= world_now)
 			check_expired(h);
 		else if (h->run != caller)
 			break_rule(h->run->lock, "lease",
-			    "rlock %d takes lock %c away from rlock %d",
-			    id_of(caller), name_of(h->run), id_of(h->run));
+			    "rlock %d takes lock %c away from rlock %d", id_of(caller),
+			    name_of(h->run), id_of(h->run));
 		else
 			is_release = true;
 	}
-	for (w = before->waiters; w < before->waiters + before->waiter_count;
-	     w++)
+	for (w = before->waiters; w < before->waiters + before->waiter_count; w++)
 		if (w->run != caller)
 			rules_check_removed(now, w, is_release);
 }
@@ -357,8 +333,7 @@ forgive(struct view *before, struct view *now)
 	struct holder *h, *old;
 	struct waiter *w;
 
-	for (h = before->holders; h < before->holders + before->holder_count;
-	     h++) {
+	for (h = before->holders; h < before->holders + before->holder_count; h++) {
 		old = view_holder(now, h->run, h->token);
 		if (old == NULL || old->until < h->until) {
 			h->run->lost_by_fault = true;
@@ -373,13 +348,11 @@ forgive(struct view *before, struct view *now)
 		} else
 			h->restored = true;
 	}
-	for (w = before->waiters; w < before->waiters + before->waiter_count;
-	     w++)
+	for (w = before->waiters; w < before->waiters + before->waiter_count; w++)
 		if (!view_has_waiter(now, w->run, w->token))
 			w->run->entry_lost_at = world_now;
 	for (w = now->waiters; w < now->waiters + now->waiter_count; w++) {
-		w->run->restored =
-		    w->run->restored || !view_has_waiter(before, w->run, 0);
+		w->run->restored = w->run->restored || !view_has_waiter(before, w->run, 0);
 		/* It had got a second ticket, since it did not get the answer with the
 		   first one. */
 		if (w->token == w->run->tokens && w->ticket < w->run->ticket) {
@@ -428,23 +401,18 @@ rules_script_name(const struct text *script)
 {
 	static const struct {
 		const char *name, *text;
-	} scripts[] = { { "acquire_fast", script_acquire_fast },
-		{ "acquire", script_acquire },
+	} scripts[] = { { "acquire_fast", script_acquire_fast }, { "acquire", script_acquire },
 		{ "renew_fast", script_renew_fast }, { "renew", script_renew },
 		{ "release_fast", script_release_fast },
-		{ "release_shared_or_slot_fast",
-		    script_release_shared_or_slot_fast },
-		{ "release", script_release },
-		{ "acquire_job", script_acquire_job },
-		{ "start_job", script_start_job },
-		{ "release_job", script_release_job },
+		{ "release_shared_or_slot_fast", script_release_shared_or_slot_fast },
+		{ "release", script_release }, { "acquire_job", script_acquire_job },
+		{ "start_job", script_start_job }, { "release_job", script_release_job },
 		{ "hand_over", script_hand_over },
 		{ "hand_over_shared_or_slot", script_hand_over_shared_or_slot },
-		{ "renew_for_retake", script_renew_for_retake },
-		{ "retake", script_retake }, { "look", script_look },
-		{ "renew_token", script_renew_token },
-		{ "status", script_status }, { "wake", script_wake },
-		{ "leave", script_leave }, { "break", script_break } };
+		{ "renew_for_retake", script_renew_for_retake }, { "retake", script_retake },
+		{ "look", script_look }, { "renew_token", script_renew_token },
+		{ "status", script_status }, { "wake", script_wake }, { "leave", script_leave },
+		{ "break", script_break } };
 	size_t i;
 
 	for (i = 0; i < sizeof(scripts) / sizeof(scripts[0]); i++)
@@ -464,15 +432,13 @@ note_answer(const struct connection *c, const char *reply, bool renews)
 	if (code == VERDICT_OK) {
 		c->run->told_at = world_now;
 		/* The run counts its lease from when it sent the request. */
-		c->run->told_until =
-		    c->run->lease_until - (world_now - c->sent_at);
+		c->run->told_until = c->run->lease_until - (world_now - c->sent_at);
 	} else if (renews && (code == VERDICT_HELD || code == VERDICT_FREE) &&
 	    connection_is_newest(c) && /* else it is late, and not read */
 	    !sentinel_is_slow_for(c->process))
 		/* A paused process reads it when it continues. */
-		c->run->told_lost_at = c->process->paused_until != 0 ?
-		    c->process->paused_until :
-		    world_now;
+		c->run->told_lost_at =
+		    c->process->paused_until != 0 ? c->process->paused_until : world_now;
 }
 
 /* The rank in {HELD, holder, ms, rank, ticket}. */
@@ -501,8 +467,7 @@ check_joined(struct run *r, int token, const char *reply)
 	const struct view *v = &views[r->lock];
 
 	rules_check_told_ticket(v, r, token, ticket_in(reply));
-	if (r->rank > 0 && !servers[0].redis.refuses_publish &&
-	    !network_listens(v->waiters[0].run))
+	if (r->rank > 0 && !servers[0].redis.refuses_publish && !network_listens(v->waiters[0].run))
 		break_rule(r->lock, "dead",
 		    "rlock %d stays the first waiter, and does not listen any more",
 		    id_of(v->waiters[0].run));
@@ -517,8 +482,7 @@ check_second_notified(const struct view *v)
 	if (r != NULL && !r->hit && !r->left_behind && network_listens(r) &&
 	    !servers[0].redis.refuses_publish && !network_has_message_for(r))
 		break_rule(r->lock, "grant",
-		    "rlock %d is the second waiter, and is not notified of a release",
-		    id_of(r));
+		    "rlock %d is the second waiter, and is not notified of a release", id_of(r));
 }
 
 static void
@@ -526,11 +490,9 @@ check_granted(const struct run *r)
 {
 	const struct view *v = &views[r->lock];
 
-	if (v->holder_count == 0 && v->waiter_count > 0 &&
-	    v->held_back_until <= world_now &&
+	if (v->holder_count == 0 && v->waiter_count > 0 && v->held_back_until <= world_now &&
 	    !servers[0].redis.refuses_publish)
-		break_rule(r->lock, "grant",
-		    "rlock %d releases lock %c, and no waiter gets it",
+		break_rule(r->lock, "grant", "rlock %d releases lock %c, and no waiter gets it",
 		    id_of(r), name_of(r));
 	check_second_notified(v);
 }
@@ -558,20 +520,18 @@ argument_with_token(const struct words *call)
 }
 
 static void
-note_who_was_told(const struct run *r, const struct words *call,
-    const char *reply)
+note_who_was_told(const struct run *r, const struct words *call, const char *reply)
 {
 	if (strcmp(call->at[1].data, script_release) == 0)
 		rules_note_untold(r->lock, false);
-	else if (strncmp(rules_script_name(&call->at[1]), "hand_over", 9) ==
-		0 &&
+	else if (strncmp(rules_script_name(&call->at[1]), "hand_over", 9) == 0 &&
 	    strncmp(reply, "*2\r\n:9\r", 7) == 0)
 		rules_note_untold(r->lock, true);
 }
 
 void
-rules_after_script(struct redis_client *client, const struct words *call,
-    const char *reply, size_t len)
+rules_after_script(struct redis_client *client, const struct words *call, const char *reply,
+    size_t len)
 {
 	struct connection *c = client->owner;
 	const struct store *data = server_data(&servers[0]);
@@ -587,11 +547,9 @@ rules_after_script(struct redis_client *client, const struct words *call,
 	int i, token = 0;
 
 	c->heard = true;
-	c->waits =
-	    (looks || (asks && rules_named_argument(call, "waits") != NULL)) &&
+	c->waits = (looks || (asks && rules_named_argument(call, "waits") != NULL)) &&
 	    atoi(reply + 5) == VERDICT_HELD && !rules_is_suspicion(reply, len);
-	r->asks_again = (asks && atoi(reply + 5) == VERDICT_ASK_AGAIN) ||
-	    (looks && !c->waits);
+	r->asks_again = (asks && atoi(reply + 5) == VERDICT_ASK_AGAIN) || (looks && !c->waits);
 	if (asks)
 		rules_note_suspicion(r, rules_is_suspicion(reply, len));
 	(void)run_of_token(argument_with_token(call), &token);
@@ -599,8 +557,7 @@ rules_after_script(struct redis_client *client, const struct words *call,
 	if (c->process != NULL && !(looks && cluster_is_moving(r->lock)))
 		r->left_behind = false;
 	/* A newer run removes only so many entries, and one that is left keeps its ticket. */
-	if (is_new && token == r->tokens &&
-	    !view_has_waiter(&views[r->lock], r, token))
+	if (is_new && token == r->tokens && !view_has_waiter(&views[r->lock], r, token))
 		rules_asked_as_new(r);
 	if (c->waits) {
 		r->polls = r->hit && !client->in_multi;
@@ -608,8 +565,8 @@ rules_after_script(struct redis_client *client, const struct words *call,
 		r->asked_at = world_now;
 	}
 	if (asks && rules_named_argument(call, "was_queued") != NULL &&
-	    atoi(reply + 5) != VERDICT_SUPERSEDED &&
-	    r->missing_since != NEVER && !servers[0].redis.refuses_publish)
+	    atoi(reply + 5) != VERDICT_SUPERSEDED && r->missing_since != NEVER &&
+	    !servers[0].redis.refuses_publish)
 		rules_waiters_called(r->lock);
 	look(r->lock, r, token, renews);
 	rules_note_outage_key(r, c->server, call, reply, len);
@@ -620,8 +577,7 @@ rules_after_script(struct redis_client *client, const struct words *call,
 		note_answer(c, reply, renews);
 	if (asks && !is_new) {
 		r->knows_ticket = true;
-		rules_check_told_ticket(&views[r->lock], r, token,
-		    strtod(ticket->data, NULL));
+		rules_check_told_ticket(&views[r->lock], r, token, strtod(ticket->data, NULL));
 	} else if (c->waits && !looks)
 		check_joined(r, token, reply);
 	else if (strcmp(call->at[1].data, script_release) == 0 &&
@@ -629,8 +585,7 @@ rules_after_script(struct redis_client *client, const struct words *call,
 		check_granted(r);
 	for (i = 0; i < data->count; i++)
 		if (data->objects[i]->expires_at == 0)
-			break_rule(r->lock, "expiry", "%s has none",
-			    data->objects[i]->key.data);
+			break_rule(r->lock, "expiry", "%s has none", data->objects[i]->key.data);
 	if (trace_file == NULL)
 		return;
 	view_describe(&views[r->lock], r->lock, text, sizeof(text));
@@ -638,8 +593,7 @@ rules_after_script(struct redis_client *client, const struct words *call,
 	trace(TRACE_SERVER, "%s by rlock %d%s answers %.*s; lock %s",
 	    rules_script_name(&call->at[1]), id_of(r),
 	    token < r->tokens ? " with an old token" : "",
-	    len > 5 ? (int)strcspn(reply + 5, "\r") : 0,
-	    len > 5 ? reply + 5 : "", text);
+	    len > 5 ? (int)strcspn(reply + 5, "\r") : 0, len > 5 ? reply + 5 : "", text);
 }
 
 /* --- rounds ---------------------------------------------------------------- */
@@ -663,9 +617,8 @@ rules_begin(uint64_t round_seed, int slots)
 	if (slots == RULES_OF_CALLER)
 		return;
 	for (i = 0; i < server_count; i++)
-		servers[i].redis.after_script = server_count == 1 ?
-		    rules_after_script :
-		    rules_majority_after_script;
+		servers[i].redis.after_script =
+		    server_count == 1 ? rules_after_script : rules_majority_after_script;
 	if (server_count == 1)
 		event_at(TICK, on_tick, NULL, 0);
 	else
@@ -679,8 +632,7 @@ rules_end(void)
 
 	for (i = 0; i < processes_used; i++)
 		if (processes[i].alive)
-			break_rule(run_current(i)->lock, "end",
-			    "rlock %d does not end", i);
+			break_rule(run_current(i)->lock, "end", "rlock %d does not end", i);
 	for (i = 0; i < LOCKS; i++)
 		check_left(&views[i]);
 	if (server_count > 1)
@@ -700,8 +652,7 @@ rules_print(void)
 
 	if (wait < rules_majority_longest_wait())
 		wait = rules_majority_longest_wait();
-	printf("the longest wait for a free lock: %.3f s\n",
-	    (double)wait / 1e6);
+	printf("the longest wait for a free lock: %.3f s\n", (double)wait / 1e6);
 	if (server_count == 1)
 		rules_print_idle();
 	rules_print_exceptions();
@@ -715,6 +666,6 @@ rules_print_exceptions(void)
 	printf("exceptions to the rules:\n");
 	for (i = 0; i < EXCEPTIONS; i++)
 		if (exceptions[i].used > 0)
-			printf("%8lld  %s: %s\n", (long long)exceptions[i].used,
-			    exceptions[i].rule, exceptions[i].text);
+			printf("%8lld  %s: %s\n", (long long)exceptions[i].used, exceptions[i].rule,
+			    exceptions[i].text);
 }

@@ -24,8 +24,7 @@ is_shared(struct server *s, const struct run *r)
 	const char *key = r->lock == 0 ? "lock:A" : "lock:B";
 	const struct object *o = store_find(server_data(s), key, strlen(key));
 
-	return o != NULL && o->is_set && o->count > 0 &&
-	    o->members[0].name.data[0] == 's' &&
+	return o != NULL && o->is_set && o->count > 0 && o->members[0].name.data[0] == 's' &&
 	    o->members[o->count - 1].score > (double)server_data(s)->now_ms;
 }
 
@@ -41,13 +40,11 @@ check_reason(const struct run *r, const struct words *call, struct server *s)
 	if (r->kind == 's' && is_shared(s, r))
 		return "it is a reader among readers";
 	if (rules_named_argument(call, "entry_gone") != NULL)
-		return r->entry_lost_at != 0 ||
-			(r->dropped_at != 0 && excused(HOLDBACK_UNHEARD)) ?
+		return r->entry_lost_at != 0 || (r->dropped_at != 0 && excused(HOLDBACK_UNHEARD)) ?
 		    NULL :
 		    "the server has not lost its place in the queue";
 	if (id == NULL)
-		return (!r->was_told_id ||
-			   rules_named_argument(call, "ticket") == NULL) &&
+		return (!r->was_told_id || rules_named_argument(call, "ticket") == NULL) &&
 			excused(HOLDBACK_NO_ID) ?
 		    NULL :
 		    "it does not say which server it knows";
@@ -57,8 +54,7 @@ check_reason(const struct run *r, const struct words *call, struct server *s)
 }
 
 static void
-check_hold_back(const struct run *r, const struct words *call, struct server *s,
-    int64_t until)
+check_hold_back(const struct run *r, const struct words *call, struct server *s, int64_t until)
 {
 	const char *why = check_reason(r, call, s);
 	int64_t most = rules_named_argument(call, "entry_gone") != NULL ?
@@ -68,16 +64,14 @@ check_hold_back(const struct run *r, const struct words *call, struct server *s,
 	if (why == NULL && until > world_now + most + MS)
 		why = "that is too long";
 	if (why != NULL)
-		break_rule(r->lock, "holdback",
-		    "rlock %d holds lock %c back for %.3f s, and %s", id_of(r),
-		    name_of(r), (double)(until - world_now) / 1e6, why);
+		break_rule(r->lock, "holdback", "rlock %d holds lock %c back for %.3f s, and %s",
+		    id_of(r), name_of(r), (double)(until - world_now) / 1e6, why);
 }
 
 bool
 rules_is_suspicion(const char *reply, size_t len)
 {
-	return strncmp(reply, "*6\r\n:1\r", 7) == 0 &&
-	    memcmp(reply + len - 4, ":2\r\n", 4) == 0;
+	return strncmp(reply, "*6\r\n:1\r", 7) == 0 && memcmp(reply + len - 4, ":2\r\n", 4) == 0;
 }
 
 void
@@ -87,8 +81,8 @@ rules_hold_back_begin(void)
 }
 
 void
-rules_note_outage_key(struct run *r, struct server *s, const struct words *call,
-    const char *reply, size_t len)
+rules_note_outage_key(struct run *r, struct server *s, const struct words *call, const char *reply,
+    size_t len)
 {
 	const struct text *ms = rules_named_argument(call, "hold_back");
 	struct store *data = server_data(s);
@@ -101,27 +95,22 @@ rules_note_outage_key(struct run *r, struct server *s, const struct words *call,
 		o = NULL;
 	if (o != NULL && strcmp(call->at[1].data, script_acquire_fast) == 0 &&
 	    strncmp(reply, "*1\r\n:0\r", 7) == 0)
-		break_rule(r->lock, "holdback",
-		    "rlock %d takes lock %c, which is held back", id_of(r),
-		    name_of(r));
-	if (o != NULL && ms != NULL &&
-	    o->expires_at == data->now_ms + atoll(ms->data) &&
+		break_rule(r->lock, "holdback", "rlock %d takes lock %c, which is held back",
+		    id_of(r), name_of(r));
+	if (o != NULL && ms != NULL && o->expires_at == data->now_ms + atoll(ms->data) &&
 	    o->expires_at != last_end_ms[r->lock]) {
 		last_end_ms[r->lock] = o->expires_at;
 		check_hold_back(r, call, s, world_now + atoll(ms->data) * MS);
 	}
-	if (ms == NULL && rules_named_argument(call, "ticket") == NULL &&
-	    *reply == '*' && atoi(reply + 1) >= 5)
+	if (ms == NULL && rules_named_argument(call, "ticket") == NULL && *reply == '*' &&
+	    atoi(reply + 1) >= 5)
 		r->was_told_id = memmem(reply, len, "$40\r\n", 5) != NULL;
 	if (rules_is_suspicion(reply, len)) {
-		if (s->redis.now_us >
-		    s->redis.info.started_us + HOLD_BACK + SECOND)
+		if (s->redis.now_us > s->redis.info.started_us + HOLD_BACK + SECOND)
 			break_rule(r->lock, "holdback",
-			    "rlock %d stays out of the queue, and the server is old",
-			    id_of(r));
+			    "rlock %d stays out of the queue, and the server is old", id_of(r));
 	} else if (*reply == '*' && atoi(reply + 5) == VERDICT_HELD)
-		r->server_id =
-		    r->server_id == 0 || r->server_id == s->redis.info.run_id ?
+		r->server_id = r->server_id == 0 || r->server_id == s->redis.info.run_id ?
 		    s->redis.info.run_id :
 		    -1;
 }

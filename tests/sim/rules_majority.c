@@ -105,8 +105,7 @@ can_renew(const struct run *r)
 	int count = 0;
 
 	for (s = r->shares; s < r->shares + server_count; s++)
-		count +=
-		    s->until > world_now && !s->lost && s->back_by <= world_now;
+		count += s->until > world_now && !s->lost && s->back_by <= world_now;
 	return 2 * count > server_count;
 }
 
@@ -142,11 +141,9 @@ ended_too_late(const struct run *r, int server)
 	int64_t until = r->lease_until - r->shares[server].delay_us;
 
 	for (s = r->shares; s < r->shares + server_count; s++)
-		if (s->until >= r->lease_until &&
-		    s->until - s->delay_us < until)
+		if (s->until >= r->lease_until && s->until - s->delay_us < until)
 			until = s->until - s->delay_us;
-	return r->ended && r->lease_until > 0 &&
-	    until < r->ended_at + r->ttl_us / 50 + 5 * MS;
+	return r->ended && r->lease_until > 0 && until < r->ended_at + r->ttl_us / 50 + 5 * MS;
 }
 
 /* The lease on one server has ended, or all runs have, and nobody has released it. */
@@ -192,8 +189,8 @@ is_missing(const struct run *r, int server)
 static int64_t
 time_to_renewal(const struct run *r, const struct share *share)
 {
-	bool since_restart = faults_is_only("empty") &&
-	    share->missing_since <= share->back_by + TICK && share->lost;
+	bool since_restart =
+	    faults_is_only("empty") && share->missing_since <= share->back_by + TICK && share->lost;
 
 	return since_restart ? MIN(r->ttl_us / 3, 2 * SECOND) : r->ttl_us / 3;
 }
@@ -210,9 +207,8 @@ check_again(struct run *r, int server)
 	else if (world_now - share->missing_since >
 	    time_to_renewal(r, share) + 2 * vote_time(r) + SLACK)
 		break_rule(r->lock, "again",
-		    "server %d has not had lock %c for %.3f s, and rlock %d holds it",
-		    server + 1, name_of(r),
-		    (double)(world_now - share->missing_since) / 1e6, id_of(r));
+		    "server %d has not had lock %c for %.3f s, and rlock %d holds it", server + 1,
+		    name_of(r), (double)(world_now - share->missing_since) / 1e6, id_of(r));
 }
 
 /* --- free ------------------------------------------------------------------ */
@@ -224,9 +220,8 @@ is_kept(const struct grant *g)
 	const struct run *r = g->run;
 
 	return r != NULL && g->until > world_now &&
-	    (has_lock(r) || r->ended || g->token < r->tokens ||
-		!r->process->alive || r->process->paused_until != 0 ||
-		world_now < r->back_by);
+	    (has_lock(r) || r->ended || g->token < r->tokens || !r->process->alive ||
+		r->process->paused_until != 0 || world_now < r->back_by);
 }
 
 static bool
@@ -234,13 +229,11 @@ could_have_lock(const struct run *r)
 {
 	int i, count = 0;
 
-	if (r->ended || r->terminated || !r->process->alive ||
-	    r->process->paused_until != 0 || r->process->task.ends_at != 0 ||
-	    has_lock(r) || world_now < r->back_by)
+	if (r->ended || r->terminated || !r->process->alive || r->process->paused_until != 0 ||
+	    r->process->task.ends_at != 0 || has_lock(r) || world_now < r->back_by)
 		return false;
 	for (i = 0; i < server_count; i++)
-		count += r->shares[i].back_by <= world_now &&
-		    !is_kept(&grants[r->lock][i]);
+		count += r->shares[i].back_by <= world_now && !is_kept(&grants[r->lock][i]);
 	return 2 * count > server_count;
 }
 
@@ -260,8 +253,8 @@ check_free(struct run *r)
 		longest_wait = wait;
 	if (wait > 2 * (RETRY_MAX + VOTE_MAX))
 		break_rule(r->lock, "free",
-		    "lock %c has been free for %.3f s, and rlock %d waits for it",
-		    name_of(r), (double)wait / 1e6, id_of(r));
+		    "lock %c has been free for %.3f s, and rlock %d waits for it", name_of(r),
+		    (double)wait / 1e6, id_of(r));
 }
 
 /* --- blocks ---------------------------------------------------------------- */
@@ -312,15 +305,14 @@ look(int server, int lock, struct run *caller)
 	struct share *share;
 
 	read_grant(g, &servers[server], lock);
-	if (before.run != NULL &&
-	    (g->run != before.run || g->token != before.token)) {
+	if (before.run != NULL && (g->run != before.run || g->token != before.token)) {
 		if (before.until <= world_now)
 			check_expired(&before, server);
 		else if (before.run != caller)
 			break_rule(lock, "lease",
 			    "rlock %d takes lock %c on server %d away from rlock %d",
-			    caller == NULL ? -1 : id_of(caller), 'A' + lock,
-			    server + 1, id_of(before.run));
+			    caller == NULL ? -1 : id_of(caller), 'A' + lock, server + 1,
+			    id_of(before.run));
 		else
 			check_blocks(caller, &before, server);
 	}
@@ -337,8 +329,8 @@ look(int server, int lock, struct run *caller)
 }
 
 void
-rules_majority_after_script(struct redis_client *client,
-    const struct words *call, const char *reply, size_t len)
+rules_majority_after_script(struct redis_client *client, const struct words *call,
+    const char *reply, size_t len)
 {
 	struct connection *c = client->owner;
 	int server = (int)(c->server - servers), i, used = 0;
@@ -346,8 +338,7 @@ rules_majority_after_script(struct redis_client *client,
 	const struct grant *g;
 
 	(void)len;
-	c->run->shares[server].delay_us =
-	    world_now - (c->heard ? c->sent_at : c->opened_at);
+	c->run->shares[server].delay_us = world_now - (c->heard ? c->sent_at : c->opened_at);
 	c->heard = true;
 	look(server, c->run->lock, c->run);
 	check_runs(c->run->lock);
@@ -356,14 +347,12 @@ rules_majority_after_script(struct redis_client *client,
 	for (i = 0; i < server_count; i++) {
 		g = &grants[c->run->lock][i];
 		used += g->run == NULL || g->until <= world_now ?
-		    snprintf(holders + used, sizeof(holders) - (size_t)used,
-			" -") :
-		    snprintf(holders + used, sizeof(holders) - (size_t)used,
-			" %d", id_of(g->run));
+		    snprintf(holders + used, sizeof(holders) - (size_t)used, " -") :
+		    snprintf(holders + used, sizeof(holders) - (size_t)used, " %d", id_of(g->run));
 	}
-	trace(TRACE_SERVER, "%d: %s by rlock %d answers %d; lock %c:%s",
-	    server + 1, rules_script_name(&call->at[1]), id_of(c->run),
-	    atoi(reply + 5), name_of(c->run), holders);
+	trace(TRACE_SERVER, "%d: %s by rlock %d answers %d; lock %c:%s", server + 1,
+	    rules_script_name(&call->at[1]), id_of(c->run), atoi(reply + 5), name_of(c->run),
+	    holders);
 }
 
 static void
@@ -392,14 +381,13 @@ rules_majority_changed_by_fault(void)
 			g = &grants[i][j];
 			before = *g;
 			read_grant(g, &servers[j], i);
-			g->restored = g->restored || g->run != before.run ||
-			    g->token != before.token;
+			g->restored =
+			    g->restored || g->run != before.run || g->token != before.token;
 			if (before.run != NULL && before.until > world_now &&
 			    (g->run != before.run || g->token != before.token ||
 				g->until < before.until)) {
 				share = &before.run->shares[j];
-				share->lost =
-				    before.token == before.run->tokens;
+				share->lost = before.token == before.run->tokens;
 				count_shares(before.run);
 				if (!can_renew(before.run))
 					run_hit(before.run, world_now);

@@ -16,10 +16,9 @@
 static double
 read_newest(int lock, const struct run **newest)
 {
-	static const char *const keys[] = { "rlock:newest:{lock:A}",
-		"rlock:newest:{lock:B}" };
-	const struct object *o = store_find(server_data(&servers[0]),
-	    keys[lock], strlen(keys[lock]));
+	static const char *const keys[] = { "rlock:newest:{lock:A}", "rlock:newest:{lock:B}" };
+	const struct object *o =
+	    store_find(server_data(&servers[0]), keys[lock], strlen(keys[lock]));
 	int token;
 
 	if (o == NULL)
@@ -38,17 +37,16 @@ rules_note_newest(int lock)
 
 	if (newest != NULL && newest->ticket != ticket)
 		break_rule(lock, "newest",
-		    "rlock %d supersedes others by ticket %.0f, and has %.0f",
-		    newest->process->id, ticket, newest->ticket);
+		    "rlock %d supersedes others by ticket %.0f, and has %.0f", newest->process->id,
+		    ticket, newest->ticket);
 	for (i = 0; i < processes_used; i++) {
 		r = run_current(i);
 		if (r == NULL || r->lock != lock || r->ended)
 			continue;
 		/* A fault may make the server forget it again. */
-		r->superseded = r->ticket > 0 && r->ticket < ticket &&
-		    (r->superseded || !r->has_lock);
-		r->was_older =
-		    r->was_older || (r->ticket > 0 && r->ticket < ticket);
+		r->superseded =
+		    r->ticket > 0 && r->ticket < ticket && (r->superseded || !r->has_lock);
+		r->was_older = r->was_older || (r->ticket > 0 && r->ticket < ticket);
 	}
 }
 

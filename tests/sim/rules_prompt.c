@@ -105,8 +105,7 @@ is_taken(const struct view *v, const struct run *r)
 		if ((h->run == r && !h->restored) || h->until <= world_now ||
 		    (!h->proven && !h->restored && !run_is_well(h->run)))
 			continue;
-		if (r->kind == 'x' || h->run->kind == 'x' ||
-		    is_behind_other_kind(v, r))
+		if (r->kind == 'x' || h->run->kind == 'x' || is_behind_other_kind(v, r))
 			return true;
 		others++;
 	}
@@ -121,8 +120,7 @@ first_waiter(int lock)
 
 	for (i = 0; i < processes_used; i++) {
 		r = run_current(i);
-		if (r != NULL && r->lock == lock && run_waits(r) &&
-		    run_is_well(r) &&
+		if (r != NULL && r->lock == lock && run_waits(r) && run_is_well(r) &&
 		    (first == NULL || r->joined_at < first->joined_at))
 			first = r;
 	}
@@ -175,8 +173,7 @@ rules_check_idle(void)
 		if (!faults_any() && l->idle_us > IDLE + l->wanted_us / 100)
 			break_rule((int)(l - free_locks), "idle",
 			    "the lock was free for %.4f of the %.4f s for which somebody waited for it",
-			    (double)l->idle_us / 1e6,
-			    (double)l->wanted_us / 1e6);
+			    (double)l->idle_us / 1e6, (double)l->wanted_us / 1e6);
 	}
 }
 
@@ -234,8 +231,7 @@ check_prompt(struct view *v, int lock)
 	int64_t wait, limit;
 	int dead;
 
-	count_idle(l,
-	    is_free && !first->asks_again && world_now >= first->asks_soon_by,
+	count_idle(l, is_free && !first->asks_again && world_now >= first->asks_soon_by,
 	    first != NULL);
 	if (!is_free || first != l->first)
 		l->free_since = NEVER;
@@ -262,15 +258,12 @@ check_prompt(struct view *v, int lock)
 	if (dead > l->dead)
 		l->dead = dead; /* they are dropped one by one */
 	wait = world_now - l->free_since;
-	limit =
-	    faults_any() ? PROMPT + l->dead * DEAD_WAITER : PROMPT_UNDISTURBED;
+	limit = faults_any() ? PROMPT + l->dead * DEAD_WAITER : PROMPT_UNDISTURBED;
 	if (wait > longest_wait)
 		longest_wait = wait;
 	if (wait > limit &&
-	    !(world_now - runs_server_well_since() < limit &&
-		excused(PROMPT_SERVER)) &&
-	    !((rules_is_coming_back(v, first) ||
-		  was_lost_behind_dead(l, limit)) &&
+	    !(world_now - runs_server_well_since() < limit && excused(PROMPT_SERVER)) &&
+	    !((rules_is_coming_back(v, first) || was_lost_behind_dead(l, limit)) &&
 		excused(PROMPT_QUEUE)) &&
 	    !(is_misinformed(l, first, limit) && excused(PROMPT_LOST)) &&
 	    !(world_now < l->far_back_at + limit && excused(PROMPT_FAR_BACK)) &&
@@ -287,21 +280,18 @@ check_first(const struct view *v, int lock)
 	const struct waiter *w = v->waiters;
 	const struct run *head = NULL;
 
-	if (v->holder_count == 0 && v->waiter_count > 0 &&
-	    v->held_back_until <= world_now && w->token == w->run->tokens &&
-	    run_is_well(w->run))
+	if (v->holder_count == 0 && v->waiter_count > 0 && v->held_back_until <= world_now &&
+	    w->token == w->run->tokens && run_is_well(w->run))
 		head = w->run;
 	if (head == NULL || head != l->head)
 		l->head_since = world_now;
 	l->head = head;
 	if (world_now > l->head_since + FIRST_LOOKS &&
-	    !(world_now < runs_server_well_since() + FIRST_LOOKS &&
-		excused(FIRST_SERVER)) &&
+	    !(world_now < runs_server_well_since() + FIRST_LOOKS && excused(FIRST_SERVER)) &&
 	    !(is_misinformed(l, head, 0) && excused(PROMPT_LOST)))
 		break_rule(lock, "first",
 		    "nobody has held lock %c for %.3f s, and rlock %d is the first waiter",
-		    'A' + lock, (double)(world_now - l->head_since) / 1e6,
-		    id_of(head));
+		    'A' + lock, (double)(world_now - l->head_since) / 1e6, id_of(head));
 }
 
 void

@@ -68,8 +68,8 @@ rules_note_missing(struct view *v, int lock)
 			r->unwell_at = world_now;
 		if (view_has_waiter(v, r, 0))
 			r->missing_since = NEVER;
-		else if (r->missing_since == NEVER && run_waits(r) &&
-		    run_is_well(r) && view_holder(v, r, 0) == NULL) {
+		else if (r->missing_since == NEVER && run_waits(r) && run_is_well(r) &&
+		    view_holder(v, r, 0) == NULL) {
 			r->missing_since = world_now;
 			if (!run_listens(r))
 				r->asks_soon_by = world_now + ASKS_SOON;
@@ -108,25 +108,22 @@ rules_is_coming_back(const struct view *v, const struct run *r)
 }
 
 void
-rules_check_order(const struct view *before, struct view *now,
-    const struct holder *h)
+rules_check_order(const struct view *before, struct view *now, const struct holder *h)
 {
 	const struct run *r = h->run, *other;
 	int i;
 
 	for (i = 0; i < processes_used; i++) {
 		other = run_current(i);
-		if (other == NULL || other == r || other->lock != r->lock ||
-		    !run_waits(other) || !run_is_well(other) ||
-		    view_holder(now, other, 0) != NULL ||
+		if (other == NULL || other == r || other->lock != r->lock || !run_waits(other) ||
+		    !run_is_well(other) || view_holder(now, other, 0) != NULL ||
 		    (r->joined_at > 0 && r->joined_at <= other->joined_at))
 			continue;
 		if ((other->left_behind && excused(ORDER_MOVED)) ||
-		    (!view_has_waiter(before, other, 0) &&
-			rules_is_coming_back(before, other) &&
+		    (!view_has_waiter(before, other, 0) && rules_is_coming_back(before, other) &&
 			excused(ORDER_QUEUE)) ||
-		    (rules_clock_back_us > 0 && r->ticket > 0 &&
-			other->ticket >= r->ticket && excused(ORDER_CLOCK)) ||
+		    (rules_clock_back_us > 0 && r->ticket > 0 && other->ticket >= r->ticket &&
+			excused(ORDER_CLOCK)) ||
 		    (!run_listens(other) && excused(ORDER_ASKING)) ||
 		    (h->token < r->tokens && excused(ORDER_LATE)))
 			continue;
@@ -146,34 +143,29 @@ check_ticket(const struct view *v, const struct waiter *w)
 	if (r->ticket == w->ticket || w->token < r->tokens)
 		return;
 	if (r->ticket != 0 && !(!r->knows_ticket && excused(TICKET_LOST)))
-		break_rule(r->lock, "ticket",
-		    "rlock %d had ticket %.0f, and has %.0f now", id_of(r),
-		    r->ticket, w->ticket);
+		break_rule(r->lock, "ticket", "rlock %d had ticket %.0f, and has %.0f now",
+		    id_of(r), r->ticket, w->ticket);
 	r->ticket = w->ticket;
 	/* Two may join in the same microsecond. */
-	last_joined_at =
-	    world_now > last_joined_at ? world_now : last_joined_at + 1;
+	last_joined_at = world_now > last_joined_at ? world_now : last_joined_at + 1;
 	r->joined_at = last_joined_at;
 	if (r->first_joined_at == 0)
 		r->first_joined_at = last_joined_at;
 	for (other = v->waiters; other < v->waiters + v->waiter_count; other++)
 		if (other->run != r && other->ticket >= r->ticket)
 			break_rule(r->lock, "ticket",
-			    "rlock %d joins with ticket %.0f, but rlock %d has %.0f",
-			    id_of(r), r->ticket, id_of(other->run),
-			    other->ticket);
+			    "rlock %d joins with ticket %.0f, but rlock %d has %.0f", id_of(r),
+			    r->ticket, id_of(other->run), other->ticket);
 }
 
 void
-rules_check_told_ticket(const struct view *v, struct run *r, int token,
-    double ticket)
+rules_check_told_ticket(const struct view *v, struct run *r, int token, double ticket)
 {
 	const struct waiter *w;
 
 	for (w = v->waiters; w < v->waiters + v->waiter_count; w++)
 		if (w->run == r && w->token == token && w->ticket != ticket)
-			break_rule(r->lock, "ticket",
-			    "rlock %d was told ticket %.0f, and has %.0f",
+			break_rule(r->lock, "ticket", "rlock %d was told ticket %.0f, and has %.0f",
 			    id_of(r), ticket, w->ticket);
 }
 
@@ -182,20 +174,16 @@ rules_check_removed(struct view *now, const struct waiter *w, bool by_release)
 {
 	struct run *r = w->run;
 
-	if ((!run_listens(r) ||
-		(r->left_behind && servers[0].redis.refuses_publish)) &&
+	if ((!run_listens(r) || (r->left_behind && servers[0].redis.refuses_publish)) &&
 	    !view_has_waiter(now, r, 0) && view_holder(now, r, 0) == NULL)
 		r->dropped_at = by_release ? 0 : world_now;
-	if (w->token == r->tokens && run_current(r->process->id) == r &&
-	    !r->superseded && run_listens(r) && !view_has_waiter(now, r, 0) &&
-	    view_holder(now, r, 0) == NULL &&
-	    !(r->left_behind &&
-		(network_has_message_for(r) ||
-		    servers[0].redis.refuses_publish) &&
+	if (w->token == r->tokens && run_current(r->process->id) == r && !r->superseded &&
+	    run_listens(r) && !view_has_waiter(now, r, 0) && view_holder(now, r, 0) == NULL &&
+	    !(r->left_behind && (network_has_message_for(r) || servers[0].redis.refuses_publish) &&
 		excused(QUEUE_MOVED)))
 		break_rule(r->lock, "queue",
-		    "rlock %d waits for lock %c, and is removed from the queue",
-		    id_of(r), name_of(r));
+		    "rlock %d waits for lock %c, and is removed from the queue", id_of(r),
+		    name_of(r));
 }
 
 void

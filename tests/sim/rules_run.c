@@ -35,8 +35,7 @@ find_clash(const struct run *r, bool lost)
 	for (i = 0; i < processes_used; i++) {
 		other = run_current(i);
 		if (other == NULL || other == r || other->lock != r->lock ||
-		    !processes[i].task.running ||
-		    (other->lost_by_fault && !lost))
+		    !processes[i].task.running || (other->lost_by_fault && !lost))
 			continue;
 		running++;
 		if (r->kind != 's' || other->kind != 's')
@@ -58,18 +57,16 @@ check_exclusion(const struct run *r)
 			EXCLUSION_FAULT :
 			EXCLUSION_FEW)))
 		break_rule(r->lock, "exclusion",
-		    "the commands of rlock %d and rlock %d run under lock %c",
-		    clash, r->process->id, 'A' + r->lock);
+		    "the commands of rlock %d and rlock %d run under lock %c", clash,
+		    r->process->id, 'A' + r->lock);
 }
 
 /* The last fencing token that the server knows of; 0: of none. */
 static int64_t
 server_fence(int lock)
 {
-	const char *key =
-	    lock == 0 ? "rlock:fence:{lock:A}" : "rlock:fence:{lock:B}";
-	const struct object *o =
-	    store_find(server_data(&servers[0]), key, strlen(key));
+	const char *key = lock == 0 ? "rlock:fence:{lock:A}" : "rlock:fence:{lock:B}";
+	const struct object *o = store_find(server_data(&servers[0]), key, strlen(key));
 
 	return o == NULL ? 0 : strtoll(o->value.data, NULL, 10);
 }
@@ -103,11 +100,10 @@ check_fence(const struct run *r, int64_t fence)
 
 	if (fence == 0 || r->kind != 'x')
 		return;
-	if (fence <= f->last &&
-	    !(rules_clock_back_us > 0 && f->is_lost && excused(FENCE_CLOCK)) &&
+	if (fence <= f->last && !(rules_clock_back_us > 0 && f->is_lost && excused(FENCE_CLOCK)) &&
 	    !(r->lost_by_fault && excused(FENCE_LOST)))
-		break_rule(r->lock, "fence", "rlock %d has %lld after %lld",
-		    r->process->id, (long long)fence, (long long)f->last);
+		break_rule(r->lock, "fence", "rlock %d has %lld after %lld", r->process->id,
+		    (long long)fence, (long long)f->last);
 	if (fence > f->last || f->is_lost)
 		f->last = fence;
 	/* The server may have lost this one, too, before the command began. */
@@ -119,8 +115,7 @@ void
 rules_check_signal(const struct run *r, const char *action)
 {
 	if (r->knows_signal)
-		break_rule(r->lock, "signal", "rlock %d %s after SIGTERM",
-		    r->process->id, action);
+		break_rule(r->lock, "signal", "rlock %d %s after SIGTERM", r->process->id, action);
 }
 
 void
@@ -130,15 +125,13 @@ rules_command_began(struct run *r, int64_t fence)
 	check_exclusion(r);
 	check_fence(r, fence);
 	rules_check_superseded(r);
-	if (r->wants_replica && !r->lost_by_fault &&
-	    !sentinel_replica_has_lock(r))
+	if (r->wants_replica && !r->lost_by_fault && !sentinel_replica_has_lock(r))
 		break_rule(r->lock, "replica",
 		    "the command of rlock %d begins, and the replica does not have lock %c",
 		    r->process->id, 'A' + r->lock);
 	if (world_now > r->lease_until)
 		break_rule(r->lock, "lease",
-		    "the command of rlock %d begins after its lease has ended",
-		    r->process->id);
+		    "the command of rlock %d begins after its lease has ended", r->process->id);
 }
 
 void
@@ -149,16 +142,13 @@ rules_command_ended(struct run *r)
 		break_rule(r->lock, "move",
 		    "the command of rlock %d is stopped, and only slots have moved",
 		    r->process->id);
-	if (r->told_lost_at > r->hit_at &&
-	    world_now > r->told_lost_at + TO_STOP &&
+	if (r->told_lost_at > r->hit_at && world_now > r->told_lost_at + TO_STOP &&
 	    !r->process->task.ignores_term)
 		break_rule(r->lock, "stop",
 		    "the command of rlock %d runs on for %.3f s after rlock was told that the lock is lost",
-		    r->process->id,
-		    (double)(world_now - r->told_lost_at) / 1e6);
+		    r->process->id, (double)(world_now - r->told_lost_at) / 1e6);
 	if (world_now > r->lease_until)
-		break_rule(r->lock, "lease",
-		    "the command of rlock %d ends %.3f s after its lease",
+		break_rule(r->lock, "lease", "the command of rlock %d ends %.3f s after its lease",
 		    r->process->id, (double)(world_now - r->lease_until) / 1e6);
 }
 
@@ -170,8 +160,7 @@ rules_front_acted(const struct run *r)
 	if (p->paused_until != 0 || world_now < p->steady_at)
 		(void)excused(STOP_LATE);
 	else
-		break_rule(r->lock, "stop",
-		    "rlock %d leaves it to its front to stop the command",
+		break_rule(r->lock, "stop", "rlock %d leaves it to its front to stop the command",
 		    p->id);
 }
 
@@ -182,20 +171,19 @@ rules_run_ended(struct run *r, int status)
 	r->ended_at = world_now;
 	/* A release has time to replace one dead connection, but not two. */
 	r->ended_well = !r->hit || world_now > r->back_by ||
-	    (!r->terminated && !r->lost_sentinel &&
-		r->hit_at < r->command_ended_at &&
+	    (!r->terminated && !r->lost_sentinel && r->hit_at < r->command_ended_at &&
 		runs_server_well_since() < r->command_ended_at);
 	if (status == STATUS_SUPERSEDED) {
 		if (!r->was_older && !r->may_give_up)
 			break_rule(r->lock, "newest",
-			    "rlock %d exits with %d, and nobody has superseded it",
-			    r->process->id, status);
+			    "rlock %d exits with %d, and nobody has superseded it", r->process->id,
+			    status);
 		return;
 	}
 	if (status != 0 && !r->hit && !r->terminated)
 		break_rule(r->lock, "status",
-		    "rlock %d exits with %d, and nothing had happened to it",
-		    r->process->id, status);
+		    "rlock %d exits with %d, and nothing had happened to it", r->process->id,
+		    status);
 }
 
 void

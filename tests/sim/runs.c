@@ -86,17 +86,15 @@ read_hex(const char *digits, int len)
 	unsigned number = 0;
 
 	for (; len > 0; len--, digits++)
-		number = number << 4 |
-		    (unsigned)(*digits <= '9' ? *digits - '0' :
-						*digits - 'a' + 10);
+		number =
+		    number << 4 | (unsigned)(*digits <= '9' ? *digits - '0' : *digits - 'a' + 10);
 	return number;
 }
 
 struct run *
 run_of_token(const struct text *text, int *token)
 {
-	const char *at =
-	    memmem(text->data, text->len, TOKEN_START, strlen(TOKEN_START));
+	const char *at = memmem(text->data, text->len, TOKEN_START, strlen(TOKEN_START));
 
 	if (at == NULL)
 		return NULL;
@@ -184,9 +182,8 @@ is_connected(const struct process *p)
 
 	for (i = 0; i < CONNECTIONS_MAX; i++) {
 		c = p->connections[i];
-		if (c != NULL && c->client != NULL && c->heard &&
-		    c->error == 0 && !c->loses_up && !c->loses_down &&
-		    c->held_until <= world_now)
+		if (c != NULL && c->client != NULL && c->heard && c->error == 0 && !c->loses_up &&
+		    !c->loses_down && c->held_until <= world_now)
 			return true;
 	}
 	return false;
@@ -197,8 +194,8 @@ run_is_well(const struct run *r)
 {
 	const struct process *p = r->process;
 
-	return !r->ended && !r->terminated && p->alive && p->run == r &&
-	    p->paused_until == 0 && (is_connected(p) || world_now > r->back_by);
+	return !r->ended && !r->terminated && p->alive && p->run == r && p->paused_until == 0 &&
+	    (is_connected(p) || world_now > r->back_by);
 }
 
 bool
@@ -209,8 +206,7 @@ run_listens(const struct run *r)
 
 	for (i = 0; i < CONNECTIONS_MAX; i++) {
 		c = r->process->connections[i];
-		if (c != NULL && c->server == &servers[0] &&
-		    c->client != NULL &&
+		if (c != NULL && c->server == &servers[0] && c->client != NULL &&
 		    (c->client->channel_count > 0 ||
 			(c->waits && !r->polls && !c->client->unsubscribed)))
 			return true;

@@ -53,8 +53,7 @@ struct times {
 static struct actor {
 	struct line line;
 	struct times period; /* of its run */
-	int64_t
-	    started_at; /* by the clock of its host, plus the time for an early timer */
+	int64_t started_at;  /* by the clock of its host, plus the time for an early timer */
 } actors[STOPPER + 1];
 
 /* What the server knows.  If a host is killed, the rules cannot be sure. */
@@ -107,8 +106,8 @@ find_running(const struct process *but)
 static bool
 covers(const struct times *period, const struct actor *a)
 {
-	bool is_due_after_guess = period->late_at != 0 &&
-	    a->period.late_at == 0 && a->period.start > period->late_at;
+	bool is_due_after_guess =
+	    period->late_at != 0 && a->period.late_at == 0 && a->period.start > period->late_at;
 
 	return a->started_at < period->next && !is_due_after_guess;
 }
@@ -140,14 +139,14 @@ command_begins(struct process *p)
 
 	rules_count_acquisition();
 	if (find_running(p) != NULL)
-		break_rule(0, "exclusion", "rlock %d runs next to rlock %d",
-		    p->id, find_running(p)->id);
+		break_rule(0, "exclusion", "rlock %d runs next to rlock %d", p->id,
+		    find_running(p)->id);
 	if (covers(&sure.done, a))
 		break_rule(0, "every", "rlock %d runs the job again", p->id);
 	if (covers(&sure.tried, a) && is_closed(&sure))
 		break_rule(0, sure.stopped ? "stop" : "attempts",
-		    "rlock %d starts the job after %d attempts%s", p->id,
-		    sure.attempts, sure.stopped ? " and --stop" : "");
+		    "rlock %d starts the job after %d attempts%s", p->id, sure.attempts,
+		    sure.stopped ? " and --stop" : "");
 	count_attempt(&sure, a);
 	count_attempt(&maybe, a);
 	if (p->run->length_us > TTL)
@@ -155,8 +154,7 @@ command_begins(struct process *p)
 	if (p->run->length_us > TTL && one_in(2))
 		event_at(at, on_stop, p, 0);
 	else if (one_in(5))
-		event_at(one_in(4) ? p->task.ends_at + pick(200) : at, on_fault,
-		    p, 0);
+		event_at(one_in(4) ? p->task.ends_at + pick(200) : at, on_fault, p, 0);
 }
 
 static void
@@ -215,8 +213,7 @@ run_job(struct process *p)
 	refused++;
 	if (status != BUSY || !covers(&maybe.tried, a) || !is_closed(&maybe))
 		break_rule(0, status == BUSY ? "attempts" : "every",
-		    "rlock %d exits with %d, and its job is due", p->id,
-		    status);
+		    "rlock %d exits with %d, and its job is due", p->id, status);
 }
 
 static void
@@ -246,8 +243,7 @@ start_run(const struct event *e)
 		a->period.late_at = a->started_at;
 	(void)run_new(p, 0, 'x');
 	p->run->ttl_us = TTL;
-	p->run->length_us =
-	    between(0, !is_bad && one_in(15) ? 7 * MINUTE : 2 * SECOND);
+	p->run->length_us = between(0, !is_bad && one_in(15) ? 7 * MINUTE : 2 * SECOND);
 	p->run->status = is_bad || one_in(6) ? 1 << 8 : 0;
 	unsetenv("TZ");
 	system_set_host_zone(cron_zones[zones[host]]);
@@ -257,8 +253,7 @@ start_run(const struct event *e)
 	line_add(&a->line, "--every=%s", crontab->expression);
 	if (attempts_max > 0)
 		line_add(&a->line, "--attempts=%d", attempts_max);
-	trace(p->id, "starts in %s, for the period from %lld to %lld s",
-	    cron_zones[zones[host]],
+	trace(p->id, "starts in %s, for the period from %lld to %lld s", cron_zones[zones[host]],
 	    (long long)((a->period.start - began_at) / SECOND),
 	    (long long)((a->period.next - began_at) / SECOND));
 	start(p, run_job);
@@ -275,11 +270,9 @@ on_cron(const struct event *e)
 	if (!one_in(8))
 		start_run(e);
 	else if (one_in(3))
-		event_at(world_now + between(0, next - now - MINUTE), start_run,
-		    NULL, host);
+		event_at(world_now + between(0, next - now - MINUTE), start_run, NULL, host);
 	if (next < ends_at)
-		event_at(world_now + next - now + between(0, SECOND), on_cron,
-		    NULL, host);
+		event_at(world_now + next - now + between(0, SECOND), on_cron, NULL, host);
 }
 
 /* --- faults, and --stop ---------------------------------------------------- */
@@ -287,8 +280,7 @@ on_cron(const struct event *e)
 static void
 on_fault(const struct event *e)
 {
-	static const char *const names[] = { "kill", "vanish", "restart",
-		"cut" };
+	static const char *const names[] = { "kill", "vanish", "restart", "cut" };
 
 	faults_strike(names[pick(4)], e->object);
 }
@@ -301,10 +293,8 @@ run_stopper(struct process *p)
 
 	trace(p->id, "--stop exits with %d", status);
 	stops += status == 0;
-	if (status == 0 && to_stop->generation == generation &&
-	    to_stop->task.running)
-		break_rule(0, "stop", "--stop returns, and rlock %d still runs",
-		    to_stop->id);
+	if (status == 0 && to_stop->generation == generation && to_stop->task.running)
+		break_rule(0, "stop", "--stop returns, and rlock %d still runs", to_stop->id);
 }
 
 static void
@@ -344,8 +334,7 @@ must_be_overdue(void)
 
 	if (find_running(NULL) != NULL)
 		return now > done->after_next + GRACE;
-	return now >
-	    done->next + MIN(GRACE, done->after_next - done->next - MINUTE);
+	return now > done->next + MIN(GRACE, done->after_next - done->next - MINUTE);
 }
 
 static void
@@ -355,8 +344,7 @@ run_monitor(struct process *p)
 
 	trace(p->id, "--overdue exits with %d", status);
 	/* The server learns of a killed host only when its lease expires. */
-	if (status > 1 || sure.done.next == 0 ||
-	    world_now < changed_at + TTL + HOLD_BACK)
+	if (status > 1 || sure.done.next == 0 || world_now < changed_at + TTL + HOLD_BACK)
 		return;
 	probes++;
 	alarms += status;
@@ -384,8 +372,7 @@ on_probe(const struct event *e)
 static void
 on_period(const struct event *e)
 {
-	struct times period =
-	    period_at(zones[0], server_now() + 2 * CLOCK_ERROR);
+	struct times period = period_at(zones[0], server_now() + 2 * CLOCK_ERROR);
 	int64_t next = period.next - began_at - 2 * CLOCK_ERROR;
 
 	on_probe(e);
@@ -406,8 +393,7 @@ on_period(const struct event *e)
 static void
 choose_time(int zone, bool is_long)
 {
-	static const int64_t changes[] = { 1805018400, 1806195600, 1824944400,
-		1825578000 };
+	static const int64_t changes[] = { 1805018400, 1806195600, 1824944400, 1825578000 };
 	int count = is_long ? 1000 : 12, first;
 	int64_t at = changes[pick(4)] * SECOND;
 
@@ -428,8 +414,7 @@ set_up_hosts(int zone)
 	int i;
 
 	for (i = 0; i < HOSTS; i++) {
-		zones[i] =
-		    crontab->in_all_zones ? (zone + i) % CRON_ZONES : zone;
+		zones[i] = crontab->in_all_zones ? (zone + i) % CRON_ZONES : zone;
 		clock_errors[i] = between(-CLOCK_ERROR, CLOCK_ERROR);
 		first = period_at(zones[i], began_at + MINUTE).next;
 		event_at(first - began_at - clock_errors[i], on_cron, NULL, i);
@@ -461,12 +446,11 @@ schedules_play_round(uint64_t seed, bool is_long)
 	sure = maybe = (struct knowledge) { 0 };
 	bad_until = dark_until = changed_at = 0;
 	last_ended = NULL;
-	trace(TRACE_FAULT, "'%s' with --attempts %d, from %lld s after 1970",
-	    crontab->expression, attempts_max, (long long)(began_at / SECOND));
+	trace(TRACE_FAULT, "'%s' with --attempts %d, from %lld s after 1970", crontab->expression,
+	    attempts_max, (long long)(began_at / SECOND));
 	set_up_hosts(zone);
 	event_at(2 * MINUTE - 2 * CLOCK_ERROR, on_period, NULL, 0);
-	while (rules_broken_lock() == -1 && server_now() < ends_at + 10 * DAY &&
-	    world_step())
+	while (rules_broken_lock() == -1 && server_now() < ends_at + 10 * DAY && world_step())
 		;
 	if (rules_broken_lock() == -1)
 		rules_end();
@@ -480,7 +464,6 @@ schedules_print(void)
 {
 	printf(
 	    "%lld periods: %lld successes, %lld failures, %lld runs refused, %lld times --stop; %lld alarms in %lld checks\n",
-	    (long long)periods, (long long)successes, (long long)failures,
-	    (long long)refused, (long long)stops, (long long)alarms,
-	    (long long)probes);
+	    (long long)periods, (long long)successes, (long long)failures, (long long)refused,
+	    (long long)stops, (long long)alarms, (long long)probes);
 }

@@ -150,13 +150,11 @@ call(bool raises_errors)
 	for (i = 0; i < w.count; i++) {
 		if (lua_type(lua, i + 1) == LUA_TNUMBER) {
 			w.at[i].data = numbers[i];
-			w.at[i].len = (size_t)number_text(numbers[i],
-			    lua_tonumber(lua, i + 1));
+			w.at[i].len = (size_t)number_text(numbers[i], lua_tonumber(lua, i + 1));
 			numbers[i][w.at[i].len] = '\0';
 		} else if (lua_type(lua, i + 1) == LUA_TSTRING) {
 			/* Nothing writes there. */
-			w.at[i].data = (char *)(uintptr_t)lua_tolstring(lua,
-			    i + 1, &w.at[i].len);
+			w.at[i].data = (char *)(uintptr_t)lua_tolstring(lua, i + 1, &w.at[i].len);
 		} else
 			return luaL_error(lua, "argument %d of a call", i);
 	}
@@ -220,12 +218,10 @@ push_script(const struct text *script)
 	static int count;
 	int i = 0;
 
-	while (i < count &&
-	    !text_is(&compiled[i].text, script->data, script->len))
+	while (i < count && !text_is(&compiled[i].text, script->data, script->len))
 		i++;
 	if (i == count) {
-		if (luaL_loadbuffer(lua, script->data, script->len,
-			"@user_script") != 0)
+		if (luaL_loadbuffer(lua, script->data, script->len, "@user_script") != 0)
 			return false;
 		if (count == SCRIPTS_MAX) {
 			fprintf(stderr, "redis: more than %d scripts\n", count);
@@ -245,8 +241,7 @@ set_list(const char *name, const struct words *w, int first, int count)
 
 	lua_createtable(lua, count, 0);
 	for (i = 0; i < count; i++) {
-		lua_pushlstring(lua, w->at[first + i].data,
-		    w->at[first + i].len);
+		lua_pushlstring(lua, w->at[first + i].data, w->at[first + i].len);
 		lua_rawseti(lua, -2, i + 1);
 	}
 	lua_setglobal(lua, name);

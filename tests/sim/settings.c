@@ -59,8 +59,7 @@ static struct setting {
 	{ "cronie with CRON_TZ", .host = WRONG, .cron_tz = RIGHT },
 	{ "Debian's cron with TZ", .host = RIGHT, .tz = WRONG },
 	{ "a zone that rlock is not told", .host = WRONG },
-	{ "hosts move from a duration", .host = RIGHT,
-	    .change = FROM_DURATION },
+	{ "hosts move from a duration", .host = RIGHT, .change = FROM_DURATION },
 	{ "a repair from another zone", .host = RIGHT, .repairs = BY_HAND },
 	{ "the same with --force", .host = RIGHT, .repairs = BY_FORCE },
 };
@@ -99,15 +98,13 @@ time_of(const struct entry *e, int time)
 static bool
 is_zone_untold(void)
 {
-	return setting->host != RIGHT && setting->tz != RIGHT &&
-	    setting->cron_tz != RIGHT;
+	return setting->host != RIGHT && setting->tz != RIGHT && setting->cron_tz != RIGHT;
 }
 
 static bool
 has_wrong_zone(void)
 {
-	return setting->host == WRONG || setting->tz == WRONG ||
-	    setting->cron_tz == WRONG;
+	return setting->host == WRONG || setting->tz == WRONG || setting->cron_tz == WRONG;
 }
 
 /* --- the rules ------------------------------------------------------------- */
@@ -137,8 +134,7 @@ on_command(struct process *p, bool begins)
 	rules_count_acquisition();
 	for (i = 0; i < processes_used; i++)
 		if (processes[i].task.running && i != p->id)
-			break_rule(0, "exclusion",
-			    "rlock %d runs next to rlock %d", p->id, i);
+			break_rule(0, "exclusion", "rlock %d runs next to rlock %d", p->id, i);
 	if (a->is_repair)
 		return;
 	setting->repeated += a->entry->times[a->time].succeeded;
@@ -151,21 +147,18 @@ on_command(struct process *p, bool begins)
 static void
 judge_skip(const struct process *p, const struct actor *a)
 {
-	bool is_done = a->is_repair || a->entry->times[a->time].succeeded ||
-	    a->entry->times[a->time].repaired;
-	bool may_be_dropped =
-	    is_zone_untold() || (a->is_late && a->entry->is_repaired);
+	bool is_done =
+	    a->is_repair || a->entry->times[a->time].succeeded || a->entry->times[a->time].repaired;
+	bool may_be_dropped = is_zone_untold() || (a->is_late && a->entry->is_repaired);
 	bool is_warned = a->entry->has_warned || p->has_warned_of_skip;
 
 	if (!is_done && !(may_be_dropped && is_warned))
-		break_rule(0, "dropped",
-		    "rlock %d is skipped%s, and its time has no success", p->id,
-		    is_warned ? "" : " in silence");
+		break_rule(0, "dropped", "rlock %d is skipped%s, and its time has no success",
+		    p->id, is_warned ? "" : " in silence");
 	if (p->has_warned_of_skip && a->entry->has_warned)
 		break_rule(0, "warning", "rlock %d repeats a warning", p->id);
 	if (p->has_warned_of_skip && !a->is_late && !is_zone_untold())
-		break_rule(0, "warning", "rlock %d is on time, and warns",
-		    p->id);
+		break_rule(0, "warning", "rlock %d is on time, and warns", p->id);
 	a->entry->has_warned = is_warned;
 	setting->warnings += p->has_warned_of_skip;
 }
@@ -184,8 +177,7 @@ run_job(struct process *p)
 	if (status == SKIPPED)
 		judge_skip(p, &actors[p->id]);
 	else
-		break_rule(0, "dropped", "rlock %d exits with %d", p->id,
-		    status);
+		break_rule(0, "dropped", "rlock %d exits with %d", p->id, status);
 }
 
 /* --- the schedulers -------------------------------------------------------- */
@@ -217,27 +209,23 @@ start_run(struct entry *entry, int host, int time, enum starter starter)
 	a->entry = entry;
 	a->time = time;
 	a->is_repair = starter != SCHEDULER;
-	a->is_late = a->is_repair ||
-	    began_at + world_now - time_of(entry, time) > MINUTE;
+	a->is_late = a->is_repair || began_at + world_now - time_of(entry, time) > MINUTE;
 	entry->times[time].started |= !a->is_repair;
 	(void)run_new(p, 0, 'x');
 	p->on_command = on_command;
 	p->run->ttl_us = 30 * SECOND;
 	p->run->length_us = between(0, 2 * SECOND);
-	p->run->status =
-	    one_in(6) || (entry->times[time].fails && !a->is_repair) ? 1 << 8 :
-								       0;
+	p->run->status = one_in(6) || (entry->times[time].fails && !a->is_repair) ? 1 << 8 : 0;
 	set_variable("TZ", setting->tz);
 	set_variable("CRON_TZ", setting->cron_tz);
-	system_set_host_zone(cron_zones
-		[setting->host == RIGHT && !a->is_repair ? zone : wrong_zone]);
+	system_set_host_zone(cron_zones[setting->host == RIGHT && !a->is_repair ? zone :
+										  wrong_zone]);
 	line_begin(&a->line);
 	line_add(&a->line, "-kA");
 	line_add(&a->line, "-w6h");
 	line_add(&a->line, "--once-exit-code=%d", SKIPPED);
 	line_add(&a->line, "--every=%s",
-	    setting->change == FROM_DURATION &&
-		    time_of(entry, time) < edited_at[host] ?
+	    setting->change == FROM_DURATION && time_of(entry, time) < edited_at[host] ?
 		"1d" :
 		entry->crontab->expression);
 	line_add(&a->line, "-uredis://127.0.0.1");
@@ -259,8 +247,7 @@ static void
 on_start(const struct event *e)
 {
 	struct entry *entry = &entries[e->number % LINES];
-	int host = (int)(e->number / LINES % HOSTS),
-	    time = (int)(e->number / LINES / HOSTS);
+	int host = (int)(e->number / LINES % HOSTS), time = (int)(e->number / LINES / HOSTS);
 
 	start_run(entry, host, time, SCHEDULER);
 }
@@ -273,14 +260,13 @@ plan_starts(int line, int host)
 	int time;
 
 	for (time = 0; (at = time_of(e, time)) < ends_at; time++) {
-		if (setting->change == EDITED &&
-		    (at >= edited_at[host]) != line)
+		if (setting->change == EDITED && (at >= edited_at[host]) != line)
 			continue;
 		late = one_in(2) ? (1 + pick(2)) * 5 * MINUTE : 0;
 		if (at + late >= time_of(e, time + 1))
 			late = 0;
-		event_at(at + late + between(0, SECOND) - began_at, on_start,
-		    NULL, (time * HOSTS + host) * LINES + line);
+		event_at(at + late + between(0, SECOND) - began_at, on_start, NULL,
+		    (time * HOSTS + host) * LINES + line);
 	}
 }
 
@@ -310,8 +296,7 @@ plan_repairs(void)
 		at = between(time_of(entries, time) + MINUTE,
 		    time_of(entries, time + 1) - 2 * MINUTE);
 		if (one_in(2) &&
-		    (setting->repairs == BY_FORCE ||
-			!seems_scheduled(entries->crontab, at)))
+		    (setting->repairs == BY_FORCE || !seems_scheduled(entries->crontab, at)))
 			event_at(at - began_at, on_repair, NULL, time);
 	}
 }
@@ -321,19 +306,16 @@ plan_repairs(void)
 static void
 choose_crontabs(int lines)
 {
-	static const int64_t changes[] = { 1805018400, 1806195600, 1824944400,
-		1825578000 };
+	static const int64_t changes[] = { 1805018400, 1806195600, 1824944400, 1825578000 };
 	struct entry *e;
 
 	memset(entries, 0, sizeof(entries));
-	entries[0].crontab = setting->change == FROM_DURATION ?
-	    cron_daily(one_in(2)) :
-	    cron_any(pick(CRON_ALL));
+	entries[0].crontab =
+	    setting->change == FROM_DURATION ? cron_daily(one_in(2)) : cron_any(pick(CRON_ALL));
 	do
 		entries[1].crontab = cron_any(pick(CRON_ALL));
 	while (entries[1].crontab->matches == entries[0].crontab->matches);
-	began_at = changes[pick(4)] * SECOND -
-	    between(0, one_in(2) ? 5 * DAY : DAY / 4);
+	began_at = changes[pick(4)] * SECOND - between(0, one_in(2) ? 5 * DAY : DAY / 4);
 	ends_at = began_at + 9 * DAY;
 	for (e = entries; e < entries + lines; e++) {
 		e->first = cron_period(e->crontab, zone, began_at) + 1;
@@ -351,8 +333,7 @@ count_times(void)
 	for (e = entries; e < entries + LINES; e++)
 		for (time = 0; time < PERIODS; time++) {
 			setting->due += e->times[time].started;
-			setting->dropped +=
-			    e->times[time].started && !e->times[time].ran;
+			setting->dropped += e->times[time].started && !e->times[time].ran;
 		}
 }
 
@@ -368,8 +349,7 @@ settings_play_round(uint64_t seed)
 	servers[0].redis.after_script = NULL;
 	faults_begin(0, NEVER);
 	setting = &settings[seed % SETTINGS];
-	lines =
-	    setting->change == TWO_LINES || setting->change == EDITED ? 2 : 1;
+	lines = setting->change == TWO_LINES || setting->change == EDITED ? 2 : 1;
 	zone = pick(CRON_ZONES);
 	wrong_zone = (zone + 1 + pick(CRON_ZONES - 1)) % CRON_ZONES;
 	choose_crontabs(lines);
@@ -402,10 +382,8 @@ settings_print(void)
 {
 	const struct setting *s;
 
-	printf("%-32s %9s %9s %9s %9s\n", "setting", "due", "dropped",
-	    "repeated", "warnings");
+	printf("%-32s %9s %9s %9s %9s\n", "setting", "due", "dropped", "repeated", "warnings");
 	for (s = settings; s < settings + SETTINGS; s++)
-		printf("%-32s %9lld %9lld %9lld %9lld\n", s->name,
-		    (long long)s->due, (long long)s->dropped,
-		    (long long)s->repeated, (long long)s->warnings);
+		printf("%-32s %9lld %9lld %9lld %9lld\n", s->name, (long long)s->due,
+		    (long long)s->dropped, (long long)s->repeated, (long long)s->warnings);
 }

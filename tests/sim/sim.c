@@ -51,8 +51,7 @@ static struct client clients[PROCESSES_MAX];
 static int client_count;
 static int64_t faults_until;
 static int64_t statuses[256];
-static bool with_cluster, with_jobs, with_majority, with_sentinel, is_mixed,
-    is_planned;
+static bool with_cluster, with_jobs, with_majority, with_sentinel, is_mixed, is_planned;
 static bool with_schedules, with_settings, is_long;
 
 /* --- clients --------------------------------------------------------------- */
@@ -71,8 +70,7 @@ on_start(const struct event *e)
 	r = run_new(p, c->lock, c->kind);
 	r->ttl_us = c->ttl_us;
 	r->wants_replica = c->wants_replica;
-	r->length_us =
-	    one_in(20) ? between(0, 3 * c->ttl_us) : between(0, c->command_us);
+	r->length_us = one_in(20) ? between(0, 3 * c->ttl_us) : between(0, c->command_us);
 	trace(p->id, "starts");
 	process_start(p, run_rlock);
 }
@@ -80,8 +78,7 @@ on_start(const struct event *e)
 static void
 start_later(struct process *p)
 {
-	event_at(world_now + between(0, clients[p->id].pause_us), on_start, p,
-	    0);
+	event_at(world_now + between(0, clients[p->id].pause_us), on_start, p, 0);
 }
 
 static void
@@ -128,8 +125,7 @@ set_up_client(struct client *c, const char *kind_option, bool supersedes)
 static void
 set_up_clients(int slots)
 {
-	static const int64_t ttls[] = { 300 * MS, 600 * MS, 1 * SECOND,
-		3 * SECOND, 30 * SECOND };
+	static const int64_t ttls[] = { 300 * MS, 600 * MS, 1 * SECOND, 3 * SECOND, 30 * SECOND };
 	static const char *const slot_options[] = { "", "", "-j2", "-j3" };
 	int64_t ttl_us = ttls[pick(5)], pause_us = one_in(4) ? 4 * SECOND : 0;
 	bool mixed = !with_majority && one_in(3);
@@ -140,14 +136,10 @@ set_up_clients(int slots)
 	for (i = 0; i < client_count; i++) {
 		c = &clients[i];
 		c->lock = one_in(3);
-		c->kind = c->lock == 1 && slots > 0 ? 'j' :
-		    mixed && one_in(2)		    ? 's' :
-						      'x';
+		c->kind = c->lock == 1 && slots > 0 ? 'j' : mixed && one_in(2) ? 's' : 'x';
 		c->ttl_us = one_in(4) ? ttls[pick(5)] : ttl_us;
 		c->command_us = one_in(2) ? 2 * MS : 30 * MS;
-		c->pause_us = pause_us > 0 ? pause_us :
-		    one_in(3)		   ? 200 * MS :
-					     5 * MS;
+		c->pause_us = pause_us > 0 ? pause_us : one_in(3) ? 200 * MS : 5 * MS;
 		set_up_client(c,
 		    c->kind == 'x'     ? "-x" :
 			c->kind == 's' ? "-s" :
@@ -189,8 +181,7 @@ play_round(uint64_t seed)
 	faults_until = between(5, 60) * SECOND;
 	faults_begin(client_count, faults_until);
 	set_up_clients(slots);
-	while (rules_broken_lock() == -1 &&
-	    world_now < faults_until + CALM + PATIENCE &&
+	while (rules_broken_lock() == -1 && world_now < faults_until + CALM + PATIENCE &&
 	    (world_now < faults_until + CALM || processes_any_alive()))
 		(void)world_step();
 	if (rules_broken_lock() == -1)
@@ -245,8 +236,7 @@ explain(uint64_t seed, const char *trace_name)
 		return;
 	}
 	if (play_round(seed))
-		printf(
-		    "and keeps all rules when it is played again: a fault of the simulator\n");
+		printf("and keeps all rules when it is played again: a fault of the simulator\n");
 	rewind(trace_file);
 	print_end(trace_file, lock);
 	fclose(trace_file);
@@ -264,8 +254,7 @@ cpu_seconds(void)
 static void
 print_length(int64_t rounds, double seconds)
 {
-	printf(
-	    "%lld rounds, %lld acquisitions in %.1f s of CPU (%.0f a second)\n",
+	printf("%lld rounds, %lld acquisitions in %.1f s of CPU (%.0f a second)\n",
 	    (long long)rounds, (long long)rules_acquisitions(), seconds,
 	    (double)rules_acquisitions() / seconds);
 }
@@ -376,13 +365,12 @@ main(int argc, char **argv)
 	}
 	if (optind < argc || !faults_choose(faults))
 		return usage(); /* -f help comes here, too */
-	clearenv(); /* what the caller has set must not change a round */
+	clearenv();		/* what the caller has set must not change a round */
 	setenv("LOGNAME", "sim", 1);
 	setenv("RLOCK_CONFIG", "/dev/null", 1);
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	began = cpu_seconds();
-	while (kept && rounds < count &&
-	    (rounds == 0 || cpu_seconds() - began < limit))
+	while (kept && rounds < count && (rounds == 0 || cpu_seconds() - began < limit))
 		kept = play_round(seed + (uint64_t)rounds++);
 	print_length(rounds, cpu_seconds() - began);
 	if (kept) {

@@ -165,8 +165,7 @@ set_add(struct object *o, double score, const char *name, size_t len)
 		at--;
 	if (o->count == o->room) {
 		o->room = o->room * 2 + 4;
-		o->members =
-		    resize(o->members, sizeof(*o->members) * (size_t)o->room);
+		o->members = resize(o->members, sizeof(*o->members) * (size_t)o->room);
 	}
 	memmove(o->members + at + 1, o->members + at,
 	    sizeof(*o->members) * (size_t)(o->count - at));

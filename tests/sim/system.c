@@ -93,8 +93,7 @@ static char host_zone_file[100] = "/usr/share/zoneinfo/UTC";
 void
 system_set_host_zone(const char *name)
 {
-	snprintf(host_zone_file, sizeof(host_zone_file),
-	    "/usr/share/zoneinfo/%s", name);
+	snprintf(host_zone_file, sizeof(host_zone_file), "/usr/share/zoneinfo/%s", name);
 }
 
 const char *
@@ -168,8 +167,7 @@ socket_of(int fd)
 static bool
 timer_is_due(void)
 {
-	return current->timer_ms != NEVER &&
-	    process_clock_us(current) >= current->timer_ms * MS;
+	return current->timer_ms != NEVER && process_clock_us(current) >= current->timer_ms * MS;
 }
 
 static short
@@ -260,14 +258,13 @@ sim_timerfd_create(int clock, int flags)
 }
 
 int
-sim_timerfd_settime(int fd, int flags, const struct itimerspec *when,
-    struct itimerspec *old)
+sim_timerfd_settime(int fd, int flags, const struct itimerspec *when, struct itimerspec *old)
 {
 	(void)fd;
 	(void)flags;
 	(void)old;
-	current->timer_ms = (int64_t)when->it_value.tv_sec * 1000 +
-	    when->it_value.tv_nsec / 1000000;
+	current->timer_ms =
+	    (int64_t)when->it_value.tv_sec * 1000 + when->it_value.tv_nsec / 1000000;
 	return 0;
 }
 
@@ -333,8 +330,7 @@ sim_connect(int fd, const struct sockaddr *address, socklen_t len)
 	const struct sockaddr_in *to = (const void *)address;
 
 	(void)len;
-	connection_open(socket_of(fd),
-	    (int)(ntohl(to->sin_addr.s_addr) & 0xff));
+	connection_open(socket_of(fd), (int)(ntohl(to->sin_addr.s_addr) & 0xff));
 	errno = EINPROGRESS;
 	return -1;
 }
@@ -386,15 +382,13 @@ int
 file_write_stdout(const struct buf *text, struct fault *fault)
 {
 	(void)fault;
-	snprintf(current->output, sizeof(current->output), "%.*s",
-	    (int)text->len, text->data);
+	snprintf(current->output, sizeof(current->output), "%.*s", (int)text->len, text->data);
 	return 0;
 }
 
 /* --- messages of rlock, for the trace -------------------------------------- */
 
-static void say(const char *fmt, va_list ap)
-    __attribute__((format(printf, 1, 0)));
+static void say(const char *fmt, va_list ap) __attribute__((format(printf, 1, 0)));
 
 static void
 say(const char *fmt, va_list ap)
@@ -420,14 +414,13 @@ log_say(const struct log *log, enum log_level level, const char *fmt, ...)
 }
 
 void
-log_say_event(const struct log *log, enum log_level level,
-    const struct log_event *event, const char *fmt, ...)
+log_say_event(const struct log *log, enum log_level level, const struct log_event *event,
+    const char *fmt, ...)
 {
 	va_list ap;
 
 	(void)log;
-	if (current != NULL && level == LOG_LEVEL_NORMAL &&
-	    strcmp(event->name, "skipped") == 0)
+	if (current != NULL && level == LOG_LEVEL_NORMAL && strcmp(event->name, "skipped") == 0)
 		current->has_warned_of_skip = true;
 	va_start(ap, fmt);
 	say(fmt, ap);

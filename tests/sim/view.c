@@ -25,8 +25,7 @@ find_lock(struct server *s, int lock)
 static struct object *
 find_queue(int lock)
 {
-	const char *key =
-	    lock == 0 ? "rlock:queue:{lock:A}" : "rlock:queue:{lock:B}";
+	const char *key = lock == 0 ? "rlock:queue:{lock:A}" : "rlock:queue:{lock:B}";
 
 	return store_find(server_data(&servers[0]), key, strlen(key));
 }
@@ -74,8 +73,7 @@ view_multiply_waiter(const struct run *r, int count)
 	double score;
 	int i = 0, token;
 
-	while (o != NULL && i < o->count &&
-	    run_of_token(&o->members[i].name, &token) != r)
+	while (o != NULL && i < o->count && run_of_token(&o->members[i].name, &token) != r)
 		i++;
 	if (o == NULL || i == o->count)
 		return;
@@ -97,8 +95,7 @@ static void
 add_holder(struct view *v, const struct text *text, double until_ms)
 {
 	/* From the server's clock to the world's. */
-	int64_t until =
-	    world_now + (int64_t)until_ms * MS - servers[0].redis.now_us;
+	int64_t until = world_now + (int64_t)until_ms * MS - servers[0].redis.now_us;
 	struct holder h = { .until = until };
 
 	h.run = run_of_token(text, &h.token);
@@ -109,8 +106,7 @@ add_holder(struct view *v, const struct text *text, double until_ms)
 static int64_t
 read_hold_back(int lock)
 {
-	const char *key =
-	    lock == 0 ? "rlock:outage:{lock:A}" : "rlock:outage:{lock:B}";
+	const char *key = lock == 0 ? "rlock:outage:{lock:A}" : "rlock:outage:{lock:B}";
 	struct store *data = server_data(&servers[0]);
 	const struct object *o = store_find(data, key, strlen(key));
 
@@ -152,10 +148,8 @@ view_copy(struct view *to, const struct view *from)
 	to->holder_count = from->holder_count;
 	to->waiter_count = from->waiter_count;
 	to->held_back_until = from->held_back_until;
-	memcpy(to->holders, from->holders,
-	    sizeof(to->holders[0]) * (size_t)to->holder_count);
-	memcpy(to->waiters, from->waiters,
-	    sizeof(to->waiters[0]) * (size_t)to->waiter_count);
+	memcpy(to->holders, from->holders, sizeof(to->holders[0]) * (size_t)to->holder_count);
+	memcpy(to->waiters, from->waiters, sizeof(to->waiters[0]) * (size_t)to->waiter_count);
 }
 
 struct holder *
@@ -175,8 +169,7 @@ view_has_waiter(const struct view *v, const struct run *run, int token)
 	int i;
 
 	for (i = 0; i < v->waiter_count; i++)
-		if (v->waiters[i].run == run &&
-		    (token == 0 || v->waiters[i].token == token))
+		if (v->waiters[i].run == run && (token == 0 || v->waiters[i].token == token))
 			return true;
 	return false;
 }
@@ -188,8 +181,7 @@ view_describe(const struct view *v, int lock, char *out, size_t size)
 
 	for (i = 0; i < v->holder_count && i < SHOWN; i++)
 		used += snprintf(out + used, size - (size_t)used, " %d%s",
-		    v->holders[i].run->process->id,
-		    v->holders[i].proven ? "" : " (granted)");
+		    v->holders[i].run->process->id, v->holders[i].proven ? "" : " (granted)");
 	used += snprintf(out + used, size - (size_t)used,
 	    "%s%s; queue:", v->holder_count > SHOWN ? " ..." : "",
 	    v->held_back_until > world_now ? " (held back)" : "");

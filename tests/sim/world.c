@@ -68,8 +68,7 @@ insert(struct event *e)
 		room = room * 2 + 64;
 		events = resize(events, sizeof(*events) * room);
 	}
-	for (i = count++; i > 0 && is_before(e, events[(i - 1) / 2]);
-	     i = (i - 1) / 2)
+	for (i = count++; i > 0 && is_before(e, events[(i - 1) / 2]); i = (i - 1) / 2)
 		events[i] = events[(i - 1) / 2];
 	events[i] = e;
 }
@@ -81,8 +80,7 @@ take_first(void)
 	size_t i, child;
 
 	for (i = 0; (child = 2 * i + 1) < count; i = child) {
-		if (child + 1 < count &&
-		    is_before(events[child + 1], events[child]))
+		if (child + 1 < count && is_before(events[child + 1], events[child]))
 			child++;
 		if (!is_before(events[child], last))
 			break;
@@ -110,8 +108,8 @@ drop(struct event *e)
 }
 
 void
-event_with_data(int64_t at, void (*fn)(const struct event *), void *object,
-    int64_t number, const void *data, size_t len)
+event_with_data(int64_t at, void (*fn)(const struct event *), void *object, int64_t number,
+    const void *data, size_t len)
 {
 	struct event *e = new_event(at, scheduled++, len);
 
@@ -124,8 +122,7 @@ event_with_data(int64_t at, void (*fn)(const struct event *), void *object,
 }
 
 void
-event_at(int64_t at, void (*fn)(const struct event *), void *object,
-    int64_t number)
+event_at(int64_t at, void (*fn)(const struct event *), void *object, int64_t number)
 {
 	event_with_data(at, fn, object, number, NULL, 0);
 }

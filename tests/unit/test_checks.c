@@ -11,14 +11,12 @@
 
 /* Is there a finding of that level and check, with says in its text? */
 static bool
-has(const struct findings *f, enum finding_level level, const char *check,
-    const char *says)
+has(const struct findings *f, enum finding_level level, const char *check, const char *says)
 {
 	size_t i;
 
 	for (i = 0; i < f->count; i++)
-		if (f->list[i].level == level &&
-		    strcmp(f->list[i].check, check) == 0 &&
+		if (f->list[i].level == level && strcmp(f->list[i].check, check) == 0 &&
 		    strstr(f->list[i].text, says) != NULL)
 			return true;
 	return false;
@@ -30,8 +28,7 @@ has(const struct findings *f, enum finding_level level, const char *check,
 	"aof_enabled:1\r\nconnected_slaves:0\r\n"
 
 /* The defaults that the checks look at. */
-static const struct config defaults = { .ttl_ms = CONFIG_TTL_MS,
-	.kill_after_ms = 5000 };
+static const struct config defaults = { .ttl_ms = CONFIG_TTL_MS, .kill_after_ms = 5000 };
 
 /* The checks do not write to the texts of the facts. */
 static char *
@@ -82,23 +79,19 @@ of_info(void)
 		enum finding_level level;
 		const char *check, *says;
 	} rows[] = {
-		{ "redis_version:4.0.14\r\n", FINDING_FAIL, "version",
-		    "4.0.14 is too old" },
+		{ "redis_version:4.0.14\r\n", FINDING_FAIL, "version", "4.0.14 is too old" },
 		{ "redis_version:5.0.0\r\n", FINDING_OK, "version", "5.0.0" },
 		{ "redis_version:10.1\r\n", FINDING_OK, "version", "10.1" },
-		{ "redis_version:7.2.4\r\nvalkey_version:8.1.1\r\n", FINDING_OK,
-		    "version", "Valkey 8.1.1" },
-		{ "kvrocks_version:2.14.0\r\nredis_version:4.0.0\r\n",
-		    FINDING_OK, "version", "Kvrocks 2.14.0" },
-		{ "redis_version:6.2.5\r\n", FINDING_OK, "busy",
-		    "lua-time-limit" },
+		{ "redis_version:7.2.4\r\nvalkey_version:8.1.1\r\n", FINDING_OK, "version",
+		    "Valkey 8.1.1" },
+		{ "kvrocks_version:2.14.0\r\nredis_version:4.0.0\r\n", FINDING_OK, "version",
+		    "Kvrocks 2.14.0" },
+		{ "redis_version:6.2.5\r\n", FINDING_OK, "busy", "lua-time-limit" },
 		{ "x:1\r\n", FINDING_WARN, "version", "can't tell" },
-		{ "loading:1\r\nrole:master\r\n", FINDING_FAIL, "ready",
-		    "loading" },
-		{ "role:slave\r\nmaster_host:h\r\nmaster_port:7\r\n",
-		    FINDING_FAIL, "role", "replica of h:7" },
-		{ "server_mode:sentinel\r\n", FINDING_FAIL, "role",
-		    "Sentinel" },
+		{ "loading:1\r\nrole:master\r\n", FINDING_FAIL, "ready", "loading" },
+		{ "role:slave\r\nmaster_host:h\r\nmaster_port:7\r\n", FINDING_FAIL, "role",
+		    "replica of h:7" },
+		{ "server_mode:sentinel\r\n", FINDING_FAIL, "role", "Sentinel" },
 		{ "x:1\r\n", FINDING_WARN, "role", "can't tell" },
 		{ "x:1\r\n", FINDING_WARN, "memory", "can't tell" },
 		{ "x:1\r\n", FINDING_WARN, "persistence", "can't tell" },
@@ -123,9 +116,8 @@ of_info(void)
 		f = good();
 		f.info = text_of(rows[i].info);
 		check_server(&f, &out);
-		check_true(has(&out, rows[i].level, rows[i].check,
-			       rows[i].says),
-		    rows[i].says, __FILE__, __LINE__);
+		check_true(has(&out, rows[i].level, rows[i].check, rows[i].says), rows[i].says,
+		    __FILE__, __LINE__);
 		findings_free(&out);
 	}
 }
@@ -196,12 +188,9 @@ sentinels(void)
 		{ { 3, 2, 2, 3, 2, 2, 0, 0 }, FINDING_WARN, "2 of the 3" },
 		{ { 3, 3, 2, 3, 2, 2, 0, 0 }, FINDING_WARN, "2 of 3 know" },
 		{ { 2, 2, 2, 2, 2, 2, 0, 0 }, FINDING_WARN, "2 in total" },
-		{ { 3, 3, 3, 3, 4, 2, 0, 0 }, FINDING_WARN,
-		    "more than there are" },
-		{ { 3, 3, 3, 5, 2, 2, 0, 0 }, FINDING_WARN,
-		    "a minority of the Sentinels" },
-		{ { 3, 3, 3, 3, 2, 0, 0, 0 }, FINDING_FAIL,
-		    "failover is impossible" },
+		{ { 3, 3, 3, 3, 4, 2, 0, 0 }, FINDING_WARN, "more than there are" },
+		{ { 3, 3, 3, 5, 2, 2, 0, 0 }, FINDING_WARN, "a minority of the Sentinels" },
+		{ { 3, 3, 3, 3, 2, 0, 0, 0 }, FINDING_FAIL, "failover is impossible" },
 	};
 	struct findings out;
 	size_t i;
@@ -209,8 +198,8 @@ sentinels(void)
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		out = (struct findings) { .list = NULL };
 		check_sentinels(&defaults, &rows[i].s, &out);
-		check_true(has(&out, rows[i].level, "sentinels", rows[i].says),
-		    rows[i].says, __FILE__, __LINE__);
+		check_true(has(&out, rows[i].level, "sentinels", rows[i].says), rows[i].says,
+		    __FILE__, __LINE__);
 		findings_free(&out);
 	}
 }
@@ -228,13 +217,10 @@ min_replicas(void)
 		enum finding_level level;
 		const char *says;
 	} rows[] = {
-		{ "redis_version:7.0.0\r\n" TWO, "0", FINDING_WARN,
-		    "(set it to 1" },
+		{ "redis_version:7.0.0\r\n" TWO, "0", FINDING_WARN, "(set it to 1" },
 		{ "redis_version:7.0.0\r\n" TWO, "1", FINDING_OK, "write 1" },
-		{ "redis_version:7.0.0\r\n" ONE, "0", FINDING_WARN,
-		    "(with two replicas" },
-		{ "redis_version:7.0.0\r\n" ONE, "1", FINDING_WARN,
-		    "no replica to spare" },
+		{ "redis_version:7.0.0\r\n" ONE, "0", FINDING_WARN, "(with two replicas" },
+		{ "redis_version:7.0.0\r\n" ONE, "1", FINDING_WARN, "no replica to spare" },
 		{ "redis_version:6.2.5\r\n" TWO, "0", FINDING_WARN, "ignores" },
 		{ "redis_version:6.2.5\r\n" TWO, "1", FINDING_WARN, "ignores" },
 	};
@@ -247,9 +233,8 @@ min_replicas(void)
 		f.info = text_of(rows[i].info);
 		strcpy(f.setting[FACTS_MIN_REPLICAS], rows[i].setting);
 		check_server(&f, &out);
-		check_true(has(&out, rows[i].level, "min-replicas",
-			       rows[i].says),
-		    rows[i].says, __FILE__, __LINE__);
+		check_true(has(&out, rows[i].level, "min-replicas", rows[i].says), rows[i].says,
+		    __FILE__, __LINE__);
 		findings_free(&out);
 	}
 }
@@ -329,8 +314,7 @@ all_missing(void)
 	for (i = 0; i < PERMISSIONS_COUNT; i++) {
 		snprintf(word, sizeof(word), " +%s", permissions_table[i].acl);
 		CHECK(has(&out,
-		    permissions_table[i].needed_for == NULL ? FINDING_FAIL :
-							      FINDING_WARN,
+		    permissions_table[i].needed_for == NULL ? FINDING_FAIL : FINDING_WARN,
 		    "permissions", word));
 	}
 	CHECK(has(&out, FINDING_WARN, "permissions",

@@ -125,8 +125,7 @@ commands(void)
 
 	init(&cfg);
 	cfg.key_count = 0;
-	check_fault(&cfg,
-	    "missing -k KEY, the name of the lock (example: rlock -k NAME ./job.sh)",
+	check_fault(&cfg, "missing -k KEY, the name of the lock (example: rlock -k NAME ./job.sh)",
 	    __LINE__);
 	cfg.command = NULL;
 	check_fault(&cfg, "missing -k KEY, the name of the lock", __LINE__);
@@ -223,8 +222,7 @@ password_files(void)
 		init(&cfg);
 		cfg.password_file = path;
 		memset(&fault, 0, sizeof(fault));
-		CHECK_EQ(check_options_and_complete(&cfg, &fault),
-		    rows[i].says == NULL ? 0 : -1);
+		CHECK_EQ(check_options_and_complete(&cfg, &fault), rows[i].says == NULL ? 0 : -1);
 		CHECK_STR(cfg.endpoint.password, rows[i].password);
 		if (rows[i].says != NULL) {
 			CHECK_EQ(fault.code, FAULT_USAGE);
@@ -263,8 +261,7 @@ password_file_length(void)
 		CHECK(write_file(text, strlen(text)));
 		init(&cfg);
 		cfg.password_file = path;
-		CHECK_EQ(check_options_and_complete(&cfg, &fault),
-		    rows[i].fits ? 0 : -1);
+		CHECK_EQ(check_options_and_complete(&cfg, &fault), rows[i].fits ? 0 : -1);
 		if (rows[i].fits)
 			CHECK_EQ(strlen(cfg.endpoint.password), rows[i].len);
 		else
@@ -317,16 +314,12 @@ password_precedence(void)
 	CHECK(write_file("file\n", 5));
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		init(&cfg);
-		CHECK_EQ(endpoint_parse(rows[i].url,
-			     config_add_server(&cfg, &fault), &fault),
-		    0);
+		CHECK_EQ(endpoint_parse(rows[i].url, config_add_server(&cfg, &fault), &fault), 0);
 		cfg.env_password = rows[i].env;
 		cfg.password_file = rows[i].file ? path : NULL;
 		CHECK_EQ(check_options_and_complete(&cfg, &fault), 0);
-		check_str(cfg.endpoint.user, rows[i].user, rows[i].url,
-		    __FILE__, __LINE__);
-		check_str(cfg.endpoint.password, rows[i].password, rows[i].url,
-		    __FILE__, __LINE__);
+		check_str(cfg.endpoint.user, rows[i].user, rows[i].url, __FILE__, __LINE__);
+		check_str(cfg.endpoint.password, rows[i].password, rows[i].url, __FILE__, __LINE__);
 		config_free(&cfg);
 	}
 }
@@ -344,12 +337,10 @@ sentinel_passwords(void)
 		{ "sentinel://h/m", true, "file", NULL, NULL },
 		{ "sentinel://u:p@h/m", false, "p", NULL, NULL },
 		{ "sentinel://u@h/m", false, "", NULL, NULL },
-		{ "sentinel://h/m?sentinel-password=s", true, "file", NULL,
-		    "s" },
+		{ "sentinel://h/m?sentinel-password=s", true, "file", NULL, "s" },
 		{ "sentinel://h/m?sentinel-user=u", false, NULL, "u", "" },
 		{ "sentinel://h/m?sentinel-user=u", true, "file", "u", "" },
-		{ "sentinels://u:p@h/m?sentinel-user=v&sentinel-password=s",
-		    false, "p", "v", "s" },
+		{ "sentinels://u:p@h/m?sentinel-user=v&sentinel-password=s", false, "p", "v", "s" },
 	};
 	struct config cfg;
 	struct fault fault;
@@ -358,18 +349,15 @@ sentinel_passwords(void)
 	CHECK(write_file("file\n", 5));
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		init(&cfg);
-		CHECK_EQ(endpoint_parse(rows[i].url,
-			     config_add_server(&cfg, &fault), &fault),
-		    0);
+		CHECK_EQ(endpoint_parse(rows[i].url, config_add_server(&cfg, &fault), &fault), 0);
 		cfg.env_password = rows[i].others ? "env" : NULL;
 		cfg.password_file = rows[i].others ? path : NULL;
 		CHECK_EQ(check_options_and_complete(&cfg, &fault), 0);
-		check_str(cfg.endpoint.password, rows[i].password, rows[i].url,
+		check_str(cfg.endpoint.password, rows[i].password, rows[i].url, __FILE__, __LINE__);
+		check_str(cfg.endpoint.sentinel_user, rows[i].sentinel_user, rows[i].url, __FILE__,
+		    __LINE__);
+		check_str(cfg.endpoint.sentinel_password, rows[i].sentinel_password, rows[i].url,
 		    __FILE__, __LINE__);
-		check_str(cfg.endpoint.sentinel_user, rows[i].sentinel_user,
-		    rows[i].url, __FILE__, __LINE__);
-		check_str(cfg.endpoint.sentinel_password,
-		    rows[i].sentinel_password, rows[i].url, __FILE__, __LINE__);
 		config_free(&cfg);
 	}
 }
@@ -385,29 +373,21 @@ tls_options(void)
 	} rows[] = {
 		{ "rediss://h", { 0 }, NULL },
 		{ "rediss://h", { .cacert = "a", .insecure = 1 }, NULL },
-		{ "rediss://h",
-		    { .cacert = "a", .cert = "c", .key = "k", .insecure = 1 },
-		    NULL },
-		{ "sentinels://h/m",
-		    { .cacert = "a", .cert = "c", .key = "k", .insecure = 1 },
+		{ "rediss://h", { .cacert = "a", .cert = "c", .key = "k", .insecure = 1 }, NULL },
+		{ "sentinels://h/m", { .cacert = "a", .cert = "c", .key = "k", .insecure = 1 },
 		    NULL },
 		{ "rediss://h", { .cert = "c" }, NULL },
-		{ "rediss://h", { .cacert = "a", .key = "k" },
-		    "--tls-key needs --tls-cert" },
+		{ "rediss://h", { .cacert = "a", .key = "k" }, "--tls-key needs --tls-cert" },
 		{ "rediss://h?ssl_certfile=c", { .key = "k" }, NULL },
 		{ "rediss://h?ssl_ca_certs=a", { .cacert = "a" }, NULL },
-		{ "rediss://h?ssl_ca_certs=b", { .cacert = "a" },
-		    "name different files" },
+		{ "rediss://h?ssl_ca_certs=b", { .cacert = "a" }, "name different files" },
 		{ "rediss://h?ssl_cert_reqs=required", { .insecure = 1 },
 		    "requires certificate verification" },
-		{ "redis://h", { .cert = "c", .key = "k" },
-		    "cannot be used with redis://h:6379" },
+		{ "redis://h", { .cert = "c", .key = "k" }, "cannot be used with redis://h:6379" },
 		{ "redis://h", { .cacert = "a" }, "cannot be used with" },
-		{ "redis://u:S3CRET@h", { .insecure = 1 },
-		    "with redis://h:6379 (rediss://" },
+		{ "redis://u:S3CRET@h", { .insecure = 1 }, "with redis://h:6379 (rediss://" },
 		{ "/s", { .insecure = 1 }, "with unix:///s" },
-		{ "sentinel://h/m", { .cacert = "a" },
-		    "with sentinel://h:26379/m" },
+		{ "sentinel://h/m", { .cacert = "a" }, "with sentinel://h:26379/m" },
 		{ NULL, { .cacert = "a" }, "with redis://127.0.0.1" },
 	};
 	struct config cfg;
@@ -417,8 +397,8 @@ tls_options(void)
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		init(&cfg);
 		if (rows[i].url != NULL)
-			CHECK_EQ(endpoint_parse(rows[i].url,
-				     config_add_server(&cfg, &fault), &fault),
+			CHECK_EQ(endpoint_parse(rows[i].url, config_add_server(&cfg, &fault),
+				     &fault),
 			    0);
 		cfg.tls = rows[i].tls;
 		check_fault(&cfg, rows[i].says, __LINE__);
@@ -476,27 +456,19 @@ servers(void)
 		int fence, replicas;
 		int64_t once_ms;
 	} rows[] = {
-		{ { "redis://a", "redis://b", "unix:///c" }, NULL, "x0", 0, 0,
-		    0 },
+		{ { "redis://a", "redis://b", "unix:///c" }, NULL, "x0", 0, 0, 0 },
 		{ { "redis://a", "redis://b" }, NULL, "x0", 0, 0, 0 },
-		{ { "redis://a", "redis://b", "sentinel://c/m" }, NULL, "x0", 0,
-		    0, 0 },
-		{ { "redis://a", "redis://b" }, "-s cannot be used", "s0", 0, 0,
-		    0 },
-		{ { "redis://a", "redis://b" }, "-j cannot be used", "j2", 0, 0,
-		    0 },
-		{ { "redis://a", "redis://b" }, "--fence cannot", "x0", 1, 0,
-		    0 },
-		{ { "redis://a", "redis://b" }, "--replicas cannot", "x0", 0, 1,
-		    0 },
-		{ { "redis://a", "redis://b" }, "--once cannot", "x0", 0, 0,
-		    9 },
-		{ { "redis://a", "local:" }, "a local: URL cannot be", "x0", 0,
-		    0, 0 },
+		{ { "redis://a", "redis://b", "sentinel://c/m" }, NULL, "x0", 0, 0, 0 },
+		{ { "redis://a", "redis://b" }, "-s cannot be used", "s0", 0, 0, 0 },
+		{ { "redis://a", "redis://b" }, "-j cannot be used", "j2", 0, 0, 0 },
+		{ { "redis://a", "redis://b" }, "--fence cannot", "x0", 1, 0, 0 },
+		{ { "redis://a", "redis://b" }, "--replicas cannot", "x0", 0, 1, 0 },
+		{ { "redis://a", "redis://b" }, "--once cannot", "x0", 0, 0, 9 },
+		{ { "redis://a", "local:" }, "a local: URL cannot be", "x0", 0, 0, 0 },
 		{ { "redis://a", "redis://b", "redis://:S3CRET@a:6379" },
 		    "redis://a:6379 is given twice", "x0", 0, 0, 0 },
-		{ { "rediss://a?skip_verify=true", "rediss://b" },
-		    "different TLS parameters", "x0", 0, 0, 0 },
+		{ { "rediss://a?skip_verify=true", "rediss://b" }, "different TLS parameters", "x0",
+		    0, 0, 0 },
 		{ { "local:" }, NULL, "s0", 0, 0, 9 },
 		{ { "local:" }, "--fence cannot be used", "x0", 1, 0, 0 },
 		{ { "local:" }, "--replicas cannot be used", "x0", 0, 1, 0 },
@@ -508,8 +480,8 @@ servers(void)
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		init(&cfg);
 		for (k = 0; k < 4 && rows[i].urls[k] != NULL; k++)
-			CHECK_EQ(endpoint_parse(rows[i].urls[k],
-				     config_add_server(&cfg, &fault), &fault),
+			CHECK_EQ(endpoint_parse(rows[i].urls[k], config_add_server(&cfg, &fault),
+				     &fault),
 			    0);
 		cfg.kind = kind_parse(rows[i].kind);
 		cfg.fence = rows[i].fence;
@@ -519,8 +491,7 @@ servers(void)
 			check_fault(&cfg, rows[i].says, __LINE__);
 		else {
 			CHECK_EQ(check_options_and_complete(&cfg, &fault), 0);
-			CHECK_HAS(cfg.display_name,
-			    k > 1 ? "servers" : "local:");
+			CHECK_HAS(cfg.display_name, k > 1 ? "servers" : "local:");
 			config_free(&cfg);
 		}
 	}
@@ -541,20 +512,17 @@ supersede(void)
 		{ { "cluster://a" }, .kind = { MODE_SLOTS, 3 }, .wait_ms = 9,
 		    .on_unreachable = UNREACHABLE_SKIP },
 		{ { "redis://a" }, "-n and --supersede cannot", .wait_ms = 0 },
-		{ { "redis://a" }, "-s and --supersede cannot",
-		    .kind.mode = MODE_SHARED, .wait_ms = -1 },
-		{ { "redis://a" }, "--once and --supersede cannot",
-		    .wait_ms = -1, .once_ms = 9 },
-		{ { "redis://a" }, "--every and --supersede cannot",
-		    .wait_ms = -1, .every_ms = 9 },
-		{ { "redis://a" }, "--on-unreachable=run or =local",
-		    .wait_ms = -1, .on_unreachable = UNREACHABLE_RUN },
-		{ { "redis://a" }, "--on-unreachable=run or =local",
-		    .wait_ms = -1, .on_unreachable = UNREACHABLE_LOCAL },
-		{ { "local:" }, "--supersede cannot be used with a local: URL",
+		{ { "redis://a" }, "-s and --supersede cannot", .kind.mode = MODE_SHARED,
 		    .wait_ms = -1 },
-		{ { "redis://a", "redis://b" },
-		    "--supersede cannot be used with several", .wait_ms = -1 },
+		{ { "redis://a" }, "--once and --supersede cannot", .wait_ms = -1, .once_ms = 9 },
+		{ { "redis://a" }, "--every and --supersede cannot", .wait_ms = -1, .every_ms = 9 },
+		{ { "redis://a" }, "--on-unreachable=run or =local", .wait_ms = -1,
+		    .on_unreachable = UNREACHABLE_RUN },
+		{ { "redis://a" }, "--on-unreachable=run or =local", .wait_ms = -1,
+		    .on_unreachable = UNREACHABLE_LOCAL },
+		{ { "local:" }, "--supersede cannot be used with a local: URL", .wait_ms = -1 },
+		{ { "redis://a", "redis://b" }, "--supersede cannot be used with several",
+		    .wait_ms = -1 },
 	};
 	struct config cfg;
 	struct fault fault;
@@ -563,8 +531,8 @@ supersede(void)
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		init(&cfg);
 		for (k = 0; k < 2 && rows[i].urls[k] != NULL; k++)
-			CHECK_EQ(endpoint_parse(rows[i].urls[k],
-				     config_add_server(&cfg, &fault), &fault),
+			CHECK_EQ(endpoint_parse(rows[i].urls[k], config_add_server(&cfg, &fault),
+				     &fault),
 			    0);
 		cfg.supersede = 1;
 		cfg.kind = rows[i].kind;
@@ -593,20 +561,15 @@ servers_and_jobs(void)
 	} rows[] = {
 		{ "redis://a", NULL, NULL, VERB_RUN, 1000, 5, true },
 		{ "cluster://a", NULL, NULL, VERB_OVERDUE, 0, 0, false },
-		{ "redis://a", "redis://b",
-		    "--every cannot be used with several", VERB_RUN, 1000, 0,
-		    false },
-		{ "redis://a", "redis://b", "--history cannot", VERB_RUN, 0, 5,
-		    true },
+		{ "redis://a", "redis://b", "--every cannot be used with several", VERB_RUN, 1000,
+		    0, false },
+		{ "redis://a", "redis://b", "--history cannot", VERB_RUN, 0, 5, true },
 		{ "redis://a", "redis://b", NULL, VERB_RUN, 0, 5, false },
-		{ "redis://a", "redis://b", "--runs cannot", VERB_RUNS, 0, 0,
+		{ "redis://a", "redis://b", "--runs cannot", VERB_RUNS, 0, 0, false },
+		{ "redis://a", "redis://b", "--overdue cannot", VERB_OVERDUE, 0, 0, false },
+		{ "redis://a", "redis://b", "--forget cannot", VERB_FORGET, 0, 0, false },
+		{ "local:", NULL, "--every cannot be used with a local: URL", VERB_RUN, 1000, 0,
 		    false },
-		{ "redis://a", "redis://b", "--overdue cannot", VERB_OVERDUE, 0,
-		    0, false },
-		{ "redis://a", "redis://b", "--forget cannot", VERB_FORGET, 0,
-		    0, false },
-		{ "local:", NULL, "--every cannot be used with a local: URL",
-		    VERB_RUN, 1000, 0, false },
 		{ "local:", NULL, "--history cannot", VERB_RUN, 0, 5, true },
 		{ "local:", NULL, NULL, VERB_RUN, 0, 5, false },
 		{ "local:", NULL, "--runs cannot", VERB_RUNS, 0, 0, false },
@@ -617,12 +580,10 @@ servers_and_jobs(void)
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		init(&cfg);
-		CHECK_EQ(endpoint_parse(rows[i].url,
-			     config_add_server(&cfg, &fault), &fault),
-		    0);
+		CHECK_EQ(endpoint_parse(rows[i].url, config_add_server(&cfg, &fault), &fault), 0);
 		if (rows[i].second != NULL)
-			CHECK_EQ(endpoint_parse(rows[i].second,
-				     config_add_server(&cfg, &fault), &fault),
+			CHECK_EQ(endpoint_parse(rows[i].second, config_add_server(&cfg, &fault),
+				     &fault),
 			    0);
 		cfg.verb = rows[i].verb;
 		cfg.every_ms = rows[i].every_ms;
@@ -645,8 +606,7 @@ many_servers(void)
 
 	init(&cfg);
 	for (i = 0; i < CONFIG_SERVERS_MAX; i++)
-		CHECK(config_add_server(&cfg, &fault) ==
-		    config_get_server(&cfg, i));
+		CHECK(config_add_server(&cfg, &fault) == config_get_server(&cfg, i));
 	CHECK(config_add_server(&cfg, &fault) == NULL);
 	CHECK_EQ(cfg.server_count, CONFIG_SERVERS_MAX);
 	config_free(&cfg);

@@ -28,8 +28,8 @@ check_good(const struct good *row)
 		check_str(FAULT_TEXT(&fault), "", row->url, __FILE__, line);
 		return;
 	}
-	check_eq(ep.kind, row->path != NULL ? ENDPOINT_UNIX : ENDPOINT_TCP,
-	    row->url, __FILE__, line);
+	check_eq(ep.kind, row->path != NULL ? ENDPOINT_UNIX : ENDPOINT_TCP, row->url, __FILE__,
+	    line);
 	check_str(ep.host, row->host, row->url, __FILE__, line);
 	check_eq(ep.port, row->port, row->url, __FILE__, line);
 	check_str(ep.path, row->path, row->url, __FILE__, line);
@@ -46,52 +46,37 @@ static void
 tcp(void)
 {
 	static const struct good rows[] = {
-		{ "redis://h", "h", 6379, NULL, NULL, NULL, 0,
-		    "redis://h:6379" },
-		{ "REDIS://h/", "h", 6379, NULL, NULL, NULL, 0,
-		    "redis://h:6379" },
+		{ "redis://h", "h", 6379, NULL, NULL, NULL, 0, "redis://h:6379" },
+		{ "REDIS://h/", "h", 6379, NULL, NULL, NULL, 0, "redis://h:6379" },
 		{ "redis://127.0.0.1:1/0", "127.0.0.1", 1, NULL, NULL, NULL, 0,
 		    "redis://127.0.0.1:1" },
-		{ "redis://h:65535/2147483647", "h", 65535, NULL, NULL, NULL,
-		    2147483647, "redis://h:65535/2147483647" },
-		{ "redis://u:p@h:7/3", "h", 7, NULL, "u", "p", 3,
-		    "redis://h:7/3" },
-		{ "redis://:p@h", "h", 6379, NULL, NULL, "p", 0,
-		    "redis://h:6379" },
-		{ "redis://u@h", "h", 6379, NULL, "u", NULL, 0,
-		    "redis://h:6379" },
-		{ "redis://u:@h", "h", 6379, NULL, "u", "", 0,
-		    "redis://h:6379" },
-		{ "redis://:@h", "h", 6379, NULL, NULL, NULL, 0,
-		    "redis://h:6379" },
-		{ "redis://@h", "h", 6379, NULL, NULL, NULL, 0,
-		    "redis://h:6379" },
-		{ "redis://u:a:b:@h", "h", 6379, NULL, "u", "a:b:", 0,
-		    "redis://h:6379" },
-		{ "redis://%75%3a:%40%2F%3f%23%25+%20%C3%A9%0a@h", "h", 6379,
-		    NULL, "u:", "@/?#%+ \xc3\xa9\n", 0, "redis://h:6379" },
-		{ "redis://[::1]", "::1", 6379, NULL, NULL, NULL, 0,
-		    "redis://[::1]:6379" },
-		{ "redis://u:p@[2001:db8::1]:7001/2", "2001:db8::1", 7001, NULL,
-		    "u", "p", 2, "redis://[2001:db8::1]:7001/2" },
-		{ "redis://[fe80::1%25eth0]:1", "fe80::1%eth0", 1, NULL, NULL,
-		    NULL, 0, "redis://[fe80::1%eth0]:1" },
-		{ "redis://[::ffff:10.0.0.1]", "::ffff:10.0.0.1", 6379, NULL,
-		    NULL, NULL, 0, "redis://[::ffff:10.0.0.1]:6379" },
-		{ "redis://a-b_c.example.", "a-b_c.example.", 6379, NULL, NULL,
-		    NULL, 0, "redis://a-b_c.example.:6379" },
-		{ "redis://h?db=4", "h", 6379, NULL, NULL, NULL, 4,
-		    "redis://h:6379/4" },
-		{ "redis://h:9/?db=4", "h", 9, NULL, NULL, NULL, 4,
-		    "redis://h:9/4" },
-		{ "redis://h/1?user=u%26&password=p%3d=x", "h", 6379, NULL,
-		    "u&", "p==x", 1, "redis://h:6379/1" },
-		{ "redis://u@h?password=p", "h", 6379, NULL, "u", "p", 0,
-		    "redis://h:6379" },
-		{ "redis://h?user=&password=", "h", 6379, NULL, NULL, NULL, 0,
-		    "redis://h:6379" },
-		{ "redis://h:0080", "h", 80, NULL, NULL, NULL, 0,
-		    "redis://h:80" },
+		{ "redis://h:65535/2147483647", "h", 65535, NULL, NULL, NULL, 2147483647,
+		    "redis://h:65535/2147483647" },
+		{ "redis://u:p@h:7/3", "h", 7, NULL, "u", "p", 3, "redis://h:7/3" },
+		{ "redis://:p@h", "h", 6379, NULL, NULL, "p", 0, "redis://h:6379" },
+		{ "redis://u@h", "h", 6379, NULL, "u", NULL, 0, "redis://h:6379" },
+		{ "redis://u:@h", "h", 6379, NULL, "u", "", 0, "redis://h:6379" },
+		{ "redis://:@h", "h", 6379, NULL, NULL, NULL, 0, "redis://h:6379" },
+		{ "redis://@h", "h", 6379, NULL, NULL, NULL, 0, "redis://h:6379" },
+		{ "redis://u:a:b:@h", "h", 6379, NULL, "u", "a:b:", 0, "redis://h:6379" },
+		{ "redis://%75%3a:%40%2F%3f%23%25+%20%C3%A9%0a@h", "h", 6379, NULL,
+		    "u:", "@/?#%+ \xc3\xa9\n", 0, "redis://h:6379" },
+		{ "redis://[::1]", "::1", 6379, NULL, NULL, NULL, 0, "redis://[::1]:6379" },
+		{ "redis://u:p@[2001:db8::1]:7001/2", "2001:db8::1", 7001, NULL, "u", "p", 2,
+		    "redis://[2001:db8::1]:7001/2" },
+		{ "redis://[fe80::1%25eth0]:1", "fe80::1%eth0", 1, NULL, NULL, NULL, 0,
+		    "redis://[fe80::1%eth0]:1" },
+		{ "redis://[::ffff:10.0.0.1]", "::ffff:10.0.0.1", 6379, NULL, NULL, NULL, 0,
+		    "redis://[::ffff:10.0.0.1]:6379" },
+		{ "redis://a-b_c.example.", "a-b_c.example.", 6379, NULL, NULL, NULL, 0,
+		    "redis://a-b_c.example.:6379" },
+		{ "redis://h?db=4", "h", 6379, NULL, NULL, NULL, 4, "redis://h:6379/4" },
+		{ "redis://h:9/?db=4", "h", 9, NULL, NULL, NULL, 4, "redis://h:9/4" },
+		{ "redis://h/1?user=u%26&password=p%3d=x", "h", 6379, NULL, "u&", "p==x", 1,
+		    "redis://h:6379/1" },
+		{ "redis://u@h?password=p", "h", 6379, NULL, "u", "p", 0, "redis://h:6379" },
+		{ "redis://h?user=&password=", "h", 6379, NULL, NULL, NULL, 0, "redis://h:6379" },
+		{ "redis://h:0080", "h", 80, NULL, NULL, NULL, 0, "redis://h:80" },
 	};
 	size_t i;
 
@@ -173,8 +158,7 @@ tls_and_sentinels(void)
 	CHECK_STR(ep.password, "p");
 	CHECK_STR(ep.sentinel_user, "su");
 	CHECK_STR(ep.sentinel_password, "sp");
-	CHECK_STR(ep.display_name,
-	    "sentinels://a:26379,b:7,[::1]:26379,[::2]:9/my m/3");
+	CHECK_STR(ep.display_name, "sentinels://a:26379,b:7,[::1]:26379,[::2]:9/my m/3");
 	endpoint_free(&ep);
 
 	CHECK_EQ(endpoint_parse("sentinel://h?name=m", &ep, &fault), 0);
@@ -184,9 +168,8 @@ tls_and_sentinels(void)
 	endpoint_free(&ep);
 	CHECK(ep.name == NULL && ep.host_count == 0);
 
-	CHECK_EQ(endpoint_parse(
-		     "sentinel://h?user=u%40&password=%2fp&name=a%2fb&db=2",
-		     &ep, &fault),
+	CHECK_EQ(endpoint_parse("sentinel://h?user=u%40&password=%2fp&name=a%2fb&db=2", &ep,
+		     &fault),
 	    0);
 	CHECK_STR(ep.name, "a/b");
 	CHECK_STR(ep.user, "u@");
@@ -196,9 +179,7 @@ tls_and_sentinels(void)
 	CHECK_STR(ep.display_name, "sentinel://h:26379/a/b/2");
 	endpoint_free(&ep);
 
-	CHECK_EQ(endpoint_parse("SENTINELS://a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p/m",
-		     &ep, &fault),
-	    0);
+	CHECK_EQ(endpoint_parse("SENTINELS://a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p/m", &ep, &fault), 0);
 	CHECK_EQ(ep.host_count, ENDPOINT_HOSTS_MAX);
 	CHECK_STR(ep.hosts[15].host, "p");
 	endpoint_free(&ep);
@@ -210,22 +191,15 @@ sockets(void)
 	static const struct good rows[] = {
 		{ "/run/redis.sock", NULL, 0, "/run/redis.sock", NULL, NULL, 0,
 		    "unix:///run/redis.sock" },
-		{ "/p?db=2&password=x", NULL, 0, "/p", NULL, "x", 2,
-		    "unix:///p?db=2" },
+		{ "/p?db=2&password=x", NULL, 0, "/p", NULL, "x", 2, "unix:///p?db=2" },
 		{ "unix:///p", NULL, 0, "/p", NULL, NULL, 0, "unix:///p" },
-		{ "unix:///p?db=2", NULL, 0, "/p", NULL, NULL, 2,
-		    "unix:///p?db=2" },
-		{ "redis+unix:///p/q", NULL, 0, "/p/q", NULL, NULL, 0,
-		    "unix:///p/q" },
+		{ "unix:///p?db=2", NULL, 0, "/p", NULL, NULL, 2, "unix:///p?db=2" },
+		{ "redis+unix:///p/q", NULL, 0, "/p/q", NULL, NULL, 0, "unix:///p/q" },
 		{ "unix://u:p@/p", NULL, 0, "/p", "u", "p", 0, "unix:///p" },
-		{ "unix://:p%2f@/p", NULL, 0, "/p", NULL, "p/", 0,
-		    "unix:///p" },
-		{ "unix:///a@b:c", NULL, 0, "/a@b:c", NULL, NULL, 0,
-		    "unix:///a@b:c" },
-		{ "unix:///a%20b%3f%25", NULL, 0, "/a b?%", NULL, NULL, 0,
-		    "unix:///a b?%" },
-		{ "unix:///\xc3\xa9", NULL, 0, "/\xc3\xa9", NULL, NULL, 0,
-		    "unix:///\xc3\xa9" },
+		{ "unix://:p%2f@/p", NULL, 0, "/p", NULL, "p/", 0, "unix:///p" },
+		{ "unix:///a@b:c", NULL, 0, "/a@b:c", NULL, NULL, 0, "unix:///a@b:c" },
+		{ "unix:///a%20b%3f%25", NULL, 0, "/a b?%", NULL, NULL, 0, "unix:///a b?%" },
+		{ "unix:///\xc3\xa9", NULL, 0, "/\xc3\xa9", NULL, NULL, 0, "unix:///\xc3\xa9" },
 	};
 	size_t i;
 
@@ -243,8 +217,7 @@ describe(const struct endpoint *ep, char *out, size_t cap)
 
 	for (i = 0; i < CHECK_COUNT(parts); i++)
 		if (parts[i] != NULL)
-			n += (size_t)snprintf(out + n, cap - n, " %c=%s",
-			    "upUP"[i], parts[i]);
+			n += (size_t)snprintf(out + n, cap - n, " %c=%s", "upUP"[i], parts[i]);
 	if (ep->url_tls.verify != VERIFY_UNSAID)
 		snprintf(out + n, cap - n, " %s",
 		    ep->url_tls.verify == VERIFY_YES ? "checked" : "unchecked");
@@ -262,38 +235,30 @@ other_clients(void)
 		{ "rediss://:a/b+c=@h:6380", "rediss://h:6380 p=a/b+c=" },
 		/* redis-py */
 		{ "redis://u:p@q@h/0?db=0", "redis://h:6379 u=u p=p@q" },
-		{ "redis://h?username=u&password=p@q&",
-		    "redis://h:6379 u=u p=p@q" },
-		{ "redis://h?socket_timeout=5&decode_responses=True",
-		    "redis://h:6379" },
+		{ "redis://h?username=u&password=p@q&", "redis://h:6379 u=u p=p@q" },
+		{ "redis://h?socket_timeout=5&decode_responses=True", "redis://h:6379" },
 		{ "redis://h?ssl=True", "rediss://h:6379" },
 		{ "redis://h?ssl=false", "redis://h:6379" },
-		{ "redis://h?ssl_cert_reqs=required&ssl=1",
-		    "rediss://h:6379 checked" },
+		{ "redis://h?ssl_cert_reqs=required&ssl=1", "rediss://h:6379 checked" },
 		{ "rediss://h?ssl_cert_reqs=CERT_NONE&ssl_check_hostname=False",
 		    "rediss://h:6379 unchecked" },
 		{ "rediss+sentinel://:p@a,b/m/2?sentinel_password=s",
 		    "sentinels://a:26379,b:26379/m/2 p=p P=s" },
 		{ "redis+socket:///s?virtual_host=3", "unix:///s?db=3" },
 		/* go-redis */
-		{ "redis://h/1?dial_timeout=3&pool_size=9&protocol=3",
-		    "redis://h:6379/1" },
+		{ "redis://h/1?dial_timeout=3&pool_size=9&protocol=3", "redis://h:6379/1" },
 		{ "rediss://h?skip_verify=true", "rediss://h:6379 unchecked" },
-		{ "rediss://:p@a:1?addr=b:2&addr=c%3A3",
-		    "clusters://a:1,b:2,c:3 p=p" },
+		{ "rediss://:p@a:1?addr=b:2&addr=c%3A3", "clusters://a:1,b:2,c:3 p=p" },
 		{ "redis://v:s@a:1/2?master_name=m&addr=b:2&password=p",
 		    "sentinel://a:1,b:2/m/2 p=p U=v P=s" },
 		/* ioredis */
-		{ "redis://h?family=6&maxRetriesPerRequest=0",
-		    "redis://h:6379" },
+		{ "redis://h?family=6&maxRetriesPerRequest=0", "redis://h:6379" },
 		{ "redis://h?tls=true", "rediss://h:6379" },
 		/* Lettuce */
-		{ "redis-sentinel://:p@a,b/2#m",
-		    "sentinel://a:26379,b:26379/m/2 p=p" },
+		{ "redis-sentinel://:p@a,b/2#m", "sentinel://a:26379,b:26379/m/2 p=p" },
 		{ "rediss-sentinel://a/2?sentinelMasterId=m&timeout=10s",
 		    "sentinels://a:26379/m/2" },
-		{ "redis-socket:///s?database=1&clientName=x",
-		    "unix:///s?db=1" },
+		{ "redis-socket:///s?database=1&clientName=x", "unix:///s?db=1" },
 		{ "redis+ssl://h?verifyPeer=FULL", "rediss://h:6379 checked" },
 		/* others */
 		{ "redis-cluster://a,b/3", "cluster://a:6379,b:6379/3" },
@@ -309,8 +274,7 @@ other_clients(void)
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		if (endpoint_parse(rows[i].url, &ep, &fault) == 0)
 			describe(&ep, fault.cause, sizeof(fault.cause));
-		check_str(fault.cause, rows[i].means, rows[i].url, __FILE__,
-		    __LINE__);
+		check_str(fault.cause, rows[i].means, rows[i].url, __FILE__, __LINE__);
 		endpoint_free(&ep);
 	}
 }
@@ -336,8 +300,8 @@ random_passwords(void)
 		}
 		password[i] = '\0';
 		snprintf(url, sizeof(url), "valkeys://u:%s@h/1", encoded);
-		wrong += endpoint_parse(url, &ep, &fault) == -1 ||
-		    strcmp(ep.password, password) != 0;
+		wrong +=
+		    endpoint_parse(url, &ep, &fault) == -1 || strcmp(ep.password, password) != 0;
 		endpoint_free(&ep);
 		snprintf(url, sizeof(url), "valkeys://u:%s@h/1", password);
 		if (endpoint_parse(url, &ep, &fault) == 0)
@@ -348,8 +312,7 @@ random_passwords(void)
 		endpoint_free(&ep);
 		password_hide_in_url(url);
 		/* " /" begins the next URL of a list. */
-		wrong += strchr(url, 'Z') != NULL &&
-		    strchr(password, ' ') == NULL &&
+		wrong += strchr(url, 'Z') != NULL && strchr(password, ' ') == NULL &&
 		    strstr(password, "://") == NULL;
 	}
 	CHECK_EQ(wrong, 0);
@@ -414,8 +377,7 @@ refused(void)
 		{ "sentinel://::1/m", "needs brackets: [::1]:PORT" },
 		{ "sentinel://h,::1:7/m", "needs brackets: [::1]:PORT" },
 		{ "sentinel://h,[::1/m", "']' (write [::1]:PORT)" },
-		{ "sentinel://h,[i]/m",
-		    "not an IPv6 address (examples: [::1]" },
+		{ "sentinel://h,[i]/m", "not an IPv6 address (examples: [::1]" },
 		{ "sentinel://h;i/m", "has a character that is not allowed" },
 		{ "sentinel://:p@h,:p@i/m", "%40" },
 		{ "sentinel://u:p/q@h/m", "%2F" },
@@ -437,8 +399,7 @@ refused(void)
 		{ "sentinel://h/m?name=n", "primary's name twice" },
 		{ "sentinel://h/m?sentinel-user=a&sentinel-user=b", "twice" },
 		{ "sentinel://h/m?foo=1", "unknown parameter 'foo'" },
-		{ "sentinel://a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q/m",
-		    "more than 16 hosts" },
+		{ "sentinel://a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q/m", "more than 16 hosts" },
 		{ "local", "write local: with the colon" },
 		{ "user:123456", "this is not a URL" },
 		{ "local:d", "does not begin with '/'" },
@@ -526,8 +487,7 @@ refused(void)
 		{ "rediss://a,b", "needs sentinels:// or clusters://" },
 		{ "sentinels://h", "(sentinels://HOST:PORT/NAME)" },
 		{ "h:6380", "or rediss://h:6380 for TLS" },
-		{ "redis-cli --tls -u redis://h",
-		    "begin the URL with rediss://" },
+		{ "redis-cli --tls -u redis://h", "begin the URL with rediss://" },
 		{ "REDIS_URL=redis://h", "an assignment" },
 		{ "h:6380,password=p,ssl=True", "write rediss://:PASSWORD@" },
 		{ "${REDIS_URL}", "was not expanded" },
@@ -537,20 +497,17 @@ refused(void)
 		  "79",
 		    "U+200B" },
 		{ "redis://h?password=p&socket_timeot=1", "'socket_timeot'" },
-		{ "redis://h?keyPrefix=a",
-		    "'keyPrefix' would change the name" },
+		{ "redis://h?keyPrefix=a", "'keyPrefix' would change the name" },
 		{ "rediss://h?ssl=false", "'ssl' turns TLS off" },
 		{ "redis://h?ssl=maybe", "'ssl' is neither true nor false" },
-		{ "redis://h?ssl_cert_reqs=required",
-		    "'ssl_cert_reqs' needs TLS" },
+		{ "redis://h?ssl_cert_reqs=required", "'ssl_cert_reqs' needs TLS" },
 		{ "redis://h?ssl_ca_certs=/a", "'ssl_ca_certs' needs TLS" },
 		{ "unix:///p?tls=true", "'tls' needs TLS" },
 		{ "rediss://h?ssl_cert_reqs=", "neither required nor none" },
 		{ "rediss://h?ssl_check_hostname=false", "host name check" },
 		{ "rediss://h?verifyPeer=CA", "host name check" },
 		{ "rediss://h?verifyPeer=FULL&skip_verify=1", "contradicts" },
-		{ "rediss://h?ssl_min_version=772",
-		    "'ssl_min_version' is a TLS setting" },
+		{ "rediss://h?ssl_min_version=772", "'ssl_min_version' is a TLS setting" },
 		{ "redis://h?addr=%25zz", "hexadecimal digits" },
 		{ "unix:///p?x=1", "an unknown parameter" },
 	};
@@ -560,8 +517,8 @@ refused(void)
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		memset(&fault, 0, sizeof(fault));
-		check_eq(endpoint_parse(rows[i].url, &ep, &fault), -1,
-		    rows[i].url, __FILE__, __LINE__);
+		check_eq(endpoint_parse(rows[i].url, &ep, &fault), -1, rows[i].url, __FILE__,
+		    __LINE__);
 		CHECK_EQ(fault.code, FAULT_USAGE);
 		CHECK_HAS(FAULT_TEXT(&fault), rows[i].says);
 		CHECK(ep.host == NULL && ep.path == NULL && ep.user == NULL &&
@@ -646,11 +603,9 @@ scrub(void)
 		{ "redis://u:pass@h:1/0", "redis://u:****@h:1/0" },
 		{ "redis://:p@h", "redis://:*@h" },
 		{ "redis://pw@h:6379", "redis://**@h:6379" },
-		{ "'redis://a@h, redis://:b@i'",
-		    "'redis://*@h, redis://:*@i'" },
+		{ "'redis://a@h, redis://:b@i'", "'redis://*@h, redis://:*@i'" },
 		{ "/s redis://:pw@h", "/s redis://:**@h" },
-		{ "sentinel://h?sentinelPassword=pw",
-		    "sentinel://h?sentinelPassword=**" },
+		{ "sentinel://h?sentinelPassword=pw", "sentinel://h?sentinelPassword=**" },
 		{ "h:6380,password=pw", "h:6380,password=**" },
 		{ "redis://h:6379/0", "redis://h:6379/0" },
 		{ "redis://u:a@b:c@h", "redis://u:*****@h" },
@@ -659,11 +614,9 @@ scrub(void)
 		{ "", "" },
 		{ ":@", ":@" },
 		{ "redis://h?password=pw&db=1", "redis://h?password=**&db=1" },
-		{ "redis://h?db=1&password=p@w",
-		    "redis://h?db=1&password=***" },
+		{ "redis://h?db=1&password=p@w", "redis://h?db=1&password=***" },
 		{ "redis://h?password=", "redis://h?password=" },
-		{ "redis://h?password=a&password=b",
-		    "redis://h?password=*&password=*" },
+		{ "redis://h?password=a&password=b", "redis://h?password=*&password=*" },
 		/* More than is needed, but never less. */
 		{ "redis://u:p@h?password=q@r", "redis://u:****************" },
 		{ "sentinel://u:pw@h:1,i:2/m", "sentinel://u:**@h:1,i:2/m" },

@@ -99,9 +99,7 @@ words_for_errors(void)
 	size_t i;
 
 	for (i = 0; i < CHECK_COUNT(rows); i++)
-		CHECK_STR(exit_status_outcome_word(OUTCOME_ERROR,
-			      (enum fault_code)i),
-		    rows[i]);
+		CHECK_STR(exit_status_outcome_word(OUTCOME_ERROR, (enum fault_code)i), rows[i]);
 }
 
 /* The error of an earlier try does not change the word. */
@@ -119,8 +117,7 @@ words(void)
 	size_t i;
 
 	for (i = 0; i < CHECK_COUNT(rows); i++)
-		CHECK_STR(exit_status_outcome_word((enum outcome_kind)i,
-			      FAULT_UNAVAILABLE),
+		CHECK_STR(exit_status_outcome_word((enum outcome_kind)i, FAULT_UNAVAILABLE),
 		    rows[i]);
 }
 

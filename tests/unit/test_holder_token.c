@@ -17,8 +17,8 @@
 static void
 make(void)
 {
-	struct token_holder owner = { "h-1.example", "a b", 42, 1700000000123,
-		"x:y%\n\xc3\xa9@+", false };
+	struct token_holder owner = { "h-1.example", "a b", 42, 1700000000123, "x:y%\n\xc3\xa9@+",
+		false };
 	char a[TOKEN_MAX], b[TOKEN_MAX];
 
 	CHECK_EQ(token_make(&owner, "a", a), 0);
@@ -27,8 +27,7 @@ make(void)
 	CHECK_EQ(strspn(a + 8, "0123456789abcdef"), 32);
 	CHECK(strncmp(a + 8, "e8b7be43", 8) == 0);
 	CHECK(strncmp(a + 16, b + 16, 24) != 0);
-	CHECK_STR(a + 40,
-	    ":h-1.example:a%20b:42:1700000000123:x%3Ay%25%0A%C3%A9@+");
+	CHECK_STR(a + 40, ":h-1.example:a%20b:42:1700000000123:x%3Ay%25%0A%C3%A9@+");
 	CHECK(strcmp(a, b) != 0);
 	CHECK_STR(a + 40, b + 40);
 	CHECK(token_is_valid(a, strlen(a)));
@@ -53,8 +52,7 @@ longest(void)
 	memset(out, '!', sizeof(out));
 	CHECK_EQ(token_make(&owner, "a", out), 0);
 	CHECK(strlen(out) < TOKEN_MAX);
-	CHECK_EQ(strlen(out),
-	    8 + 32 + 1 + 3 * 64 + 1 + 3 * 32 + 2 * (1 + 20) + 1 + 3 * 80);
+	CHECK_EQ(strlen(out), 8 + 32 + 1 + 3 * 64 + 1 + 3 * 32 + 2 * (1 + 20) + 1 + 3 * 80);
 	CHECK_EQ(out[TOKEN_MAX], '!');
 }
 
@@ -109,8 +107,8 @@ ours(void)
 	size_t i;
 
 	for (i = 0; i < CHECK_COUNT(rows); i++)
-		check_eq(token_is_valid(rows[i].text, strlen(rows[i].text)),
-		    rows[i].ours, rows[i].text, __FILE__, __LINE__);
+		check_eq(token_is_valid(rows[i].text, strlen(rows[i].text)), rows[i].ours,
+		    rows[i].text, __FILE__, __LINE__);
 	/* Only len bytes count. */
 	CHECK(token_is_valid(ID "zzz", sizeof(ID) - 1));
 	CHECK(!token_is_valid(ID, sizeof(ID) - 2));
@@ -136,8 +134,7 @@ describe(void)
 		{ ID ":h:u:-1:-1:", "u@h" },
 		{ ID ":h:u:0:99999999999999999999:n", "u@h (n)" },
 		{ ID ":h:u:99999999999:253402300800000:", "u@h" },
-		{ ID ":h:u:1:253402300799999:",
-		    "u@h (pid 1), asked at 9999-12-31 23:59:59" },
+		{ ID ":h:u:1:253402300799999:", "u@h (pid 1), asked at 9999-12-31 23:59:59" },
 		{ ID ":h%1b[2J:%0a%00%9b:1::%C2%9B%7F\xff%C3%A9",
 		    "\\n\\x00\\x9b@h\\x1b[2J (pid 1, "
 		    "\\xc2\\x9b\\x7f\\xff\xc3\xa9)" },
@@ -166,8 +163,8 @@ describe(void)
 	setenv("TZ", "UTC0", 1);
 	tzset();
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
-		holder_text_describe_with_time(rows[i].text,
-		    strlen(rows[i].text), out, sizeof(out));
+		holder_text_describe_with_time(rows[i].text, strlen(rows[i].text), out,
+		    sizeof(out));
 		check_str(out, rows[i].want, rows[i].text, __FILE__, __LINE__);
 	}
 	holder_text_describe_with_time("a\0b", 3, out, sizeof(out));
@@ -227,9 +224,8 @@ describe_noise(void)
 		if (text == NULL || out == NULL)
 			abort();
 		for (i = 0; i < len; i++)
-			text[i] = system_random_below(3) == 0 ?
-			    ":%0"[system_random_below(3)] :
-			    (char)system_random_below(256);
+			text[i] = system_random_below(3) == 0 ? ":%0"[system_random_below(3)] :
+								(char)system_random_below(256);
 		if (len >= sizeof(ID) && system_random_below(2) == 0)
 			memcpy(text, ID ":", sizeof(ID));
 		out[0] = '\0';

@@ -42,16 +42,14 @@ jobs(void)
 static void
 no_success_yet(void)
 {
-	struct job job =
-	    job_of("every=300000|overdue_after=600000|marker=1700000000000 0 ");
+	struct job job = job_of("every=300000|overdue_after=600000|marker=1700000000000 0 ");
 
 	CHECK(!job.succeeded);
 	CHECK(!job_is_overdue(&job, 1700000600000));
 	CHECK(job_is_overdue(&job, 1700000600001));
 }
 
-#define HOURLY \
-	"every=3600000|marker=1 0 |asked=1|text=@hourly|due=3600000|due_after=7200000"
+#define HOURLY "every=3600000|marker=1 0 |asked=1|text=@hourly|due=3600000|due_after=7200000"
 
 static void
 misses_a_time_only_after_the_grace_time(void)
@@ -65,8 +63,7 @@ misses_a_time_only_after_the_grace_time(void)
 		{ HOURLY "|grace=7200000", 3600000 + 7200000 },
 		{ HOURLY "|running=3600000", 7200000 },
 		{ HOURLY "|running=3600000|grace=7200000", 3600000 + 7200000 },
-		{ "every=60000|marker=1 0 |text=x|due=60000|due_after=120000",
-		    90000 },
+		{ "every=60000|marker=1 0 |text=x|due=60000|due_after=120000", 90000 },
 	};
 	struct job job;
 	size_t i;
@@ -101,16 +98,14 @@ runs(void)
 static void
 nonsense(void)
 {
-	static const char *const texts[] = { "", " ", "a", "1", "1 2", "1 2 3",
-		"1 2 3 ", "1 2 3 ran", "1 2 -3 ran " TOKEN, "1  2 3 ran x",
-		"1 2 3 a-word-that-is-too-long x", "1 2 x ran " TOKEN,
-		"99999999999999999999 2 3 ran x" };
+	static const char *const texts[] = { "", " ", "a", "1", "1 2", "1 2 3", "1 2 3 ",
+		"1 2 3 ran", "1 2 -3 ran " TOKEN, "1  2 3 ran x", "1 2 3 a-word-that-is-too-long x",
+		"1 2 x ran " TOKEN, "99999999999999999999 2 3 ran x" };
 	struct job_run run;
 	size_t i;
 
 	for (i = 0; i < CHECK_COUNT(texts); i++) {
-		check_eq(job_run_parse(&run, texts[i]), -1, texts[i], __FILE__,
-		    __LINE__);
+		check_eq(job_run_parse(&run, texts[i]), -1, texts[i], __FILE__, __LINE__);
 	}
 	CHECK_EQ(job_of("").every_ms, 0);
 	CHECK_EQ(job_of("every=1000|marker=1 x").every_ms, 0);

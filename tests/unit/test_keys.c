@@ -25,8 +25,7 @@ slot_of(const char *key)
 	for (; key < end; key++) {
 		crc ^= (unsigned)(unsigned char)*key << 8;
 		for (bit = 0; bit < 8; bit++)
-			crc =
-			    ((crc << 1) ^ (crc & 0x8000 ? 0x1021 : 0)) & 0xffff;
+			crc = ((crc << 1) ^ (crc & 0x8000 ? 0x1021 : 0)) & 0xffff;
 	}
 	return crc % 16384;
 }
@@ -46,30 +45,22 @@ names(void)
 	static const struct {
 		const char *prefix, *key, *lock, *queue, *holds;
 	} rows[] = {
-		{ "lock:", "job", "lock:job", "rlock:queue:{lock:job}",
-		    "rlock:holds:{lock:job}" },
+		{ "lock:", "job", "lock:job", "rlock:queue:{lock:job}", "rlock:holds:{lock:job}" },
 		{ "", "job", "job", "rlock:queue:{job}", "rlock:holds:{job}" },
 		{ "lock:", "{job}", "lock:{job}", "rlock:queue=lock:{job}",
 		    "rlock:holds=lock:{job}" },
-		{ "a{b}c", "d", "a{b}cd", "rlock:queue=a{b}cd",
-		    "rlock:holds=a{b}cd" },
-		{ "a{", "b}c", "a{b}c", "rlock:queue=a{b}c",
-		    "rlock:holds=a{b}c" },
+		{ "a{b}c", "d", "a{b}cd", "rlock:queue=a{b}cd", "rlock:holds=a{b}cd" },
+		{ "a{", "b}c", "a{b}c", "rlock:queue=a{b}c", "rlock:holds=a{b}c" },
 		/* None of these has a hash tag. */
-		{ "lock:", "a{b", "lock:a{b", "rlock:queue:{lock:a{b}",
-		    "rlock:holds:{lock:a{b}" },
-		{ "lock:", "{}", "lock:{}", "rlock:queue:{lock:{}}",
-		    "rlock:holds:{lock:{}}" },
+		{ "lock:", "a{b", "lock:a{b", "rlock:queue:{lock:a{b}", "rlock:holds:{lock:a{b}" },
+		{ "lock:", "{}", "lock:{}", "rlock:queue:{lock:{}}", "rlock:holds:{lock:{}}" },
 		{ "lock:", "{}{x}", "lock:{}{x}", "rlock:queue:{lock:{}{x}}",
 		    "rlock:holds:{lock:{}{x}}" },
-		{ "lock:", "a}b", "lock:a}b", "rlock:queue:{lock:a}b}",
-		    "rlock:holds:{lock:a}b}" },
-		{ "lock:", "}{", "lock:}{", "rlock:queue:{lock:}{}",
-		    "rlock:holds:{lock:}{}" },
+		{ "lock:", "a}b", "lock:a}b", "rlock:queue:{lock:a}b}", "rlock:holds:{lock:a}b}" },
+		{ "lock:", "}{", "lock:}{", "rlock:queue:{lock:}{}", "rlock:holds:{lock:}{}" },
 		/* Bytes are bytes. */
 		{ "lock:", "\xff \n\"'*?[", "lock:\xff \n\"'*?[",
-		    "rlock:queue:{lock:\xff \n\"'*?[}",
-		    "rlock:holds:{lock:\xff \n\"'*?[}" },
+		    "rlock:queue:{lock:\xff \n\"'*?[}", "rlock:holds:{lock:\xff \n\"'*?[}" },
 	};
 	struct keys keys;
 	size_t i;
@@ -102,12 +93,10 @@ one_slot(void)
 		CHECK_EQ(keys_init(&keys, "", name), 0);
 		open = strchr(name, '{');
 		close = open == NULL ? NULL : strchr(open, '}');
-		if ((close != NULL && close > open + 1) ||
-		    strchr(name, '}') == NULL) {
-			check_eq(slot_of(keys.queue), slot_of(keys.lock), name,
-			    __FILE__, __LINE__);
-			check_eq(slot_of(keys.nested), slot_of(keys.lock), name,
-			    __FILE__, __LINE__);
+		if ((close != NULL && close > open + 1) || strchr(name, '}') == NULL) {
+			check_eq(slot_of(keys.queue), slot_of(keys.lock), name, __FILE__, __LINE__);
+			check_eq(slot_of(keys.nested), slot_of(keys.lock), name, __FILE__,
+			    __LINE__);
 		}
 		keys_destroy(&keys);
 	}
@@ -184,8 +173,8 @@ long_names(void)
 static void
 slots_and_meeting(void)
 {
-	static const char *const names[] = { "a", "foo", "a{foo}b", "{}", "}{",
-		"a{", "a}", "{{b}}", "a{}b{c}", "x{y}z}", "\xff\xfe" };
+	static const char *const names[] = { "a", "foo", "a{foo}b", "{}", "}{", "a{", "a}", "{{b}}",
+		"a{}b{c}", "x{y}z}", "\xff\xfe" };
 	struct keys keys;
 	bool same;
 	size_t i;
@@ -207,11 +196,10 @@ slots_and_meeting(void)
 static void
 back_to_the_lock(void)
 {
-	static const char *const names[] = { "a", "foo", "a{foo}b", "{}", "}{",
-		"a{", "a}", "{{b}}", "a{}b{c}", "x{y}z}", "\xff\xfe" };
-	static const char *const others[] = { "", "lock:a",
-		"rlock:", "rlock:job", "rlock:job:", "rlock:job:{",
-		"rlock:job:a", "rlock:jobs:{a}", "rlock:runs:{a}",
+	static const char *const names[] = { "a", "foo", "a{foo}b", "{}", "}{", "a{", "a}", "{{b}}",
+		"a{}b{c}", "x{y}z}", "\xff\xfe" };
+	static const char *const others[] = { "", "lock:a", "rlock:", "rlock:job",
+		"rlock:job:", "rlock:job:{", "rlock:job:a", "rlock:jobs:{a}", "rlock:runs:{a}",
 		"rlock:job:{a", "xrlock:job:{a}" };
 	struct keys keys;
 	const char *lock;

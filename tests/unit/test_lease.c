@@ -22,9 +22,7 @@ static enum lease_event last_event;
 static void
 ask(struct backend *b, const struct question *q, size_t count, int64_t limit_ms)
 {
-	const struct answer late = {
-		.op = q->op, .verdict = VERDICT_OK, .sent_at = started_at
-	};
+	const struct answer late = { .op = q->op, .verdict = VERDICT_OK, .sent_at = started_at };
 
 	(void)count;
 	(void)limit_ms;
@@ -43,17 +41,13 @@ cancel(struct backend *b)
 static struct client *
 client_for(const struct config *cfg, const struct lock *lock)
 {
-	static const struct backend_type type = {
-		.expires = true, .ask = ask, .cancel = cancel
-	};
+	static const struct backend_type type = { .expires = true, .ask = ask, .cancel = cancel };
 	static struct backend backend = { .type = &type };
 	static struct client client;
 
-	client = (struct client) { .cfg = cfg,
-		.log = cfg->log,
-		.loop = loop,
-		.lock = *lock,
-		.backend = &backend };
+	client = (struct client) {
+		.cfg = cfg, .log = cfg->log, .loop = loop, .lock = *lock, .backend = &backend
+	};
 	return &client;
 }
 

@@ -46,18 +46,15 @@ lease_of(int64_t sent_at, int64_t ttl, int64_t kill_after)
 	/* A renewal and a second attempt at it fit in before the signal. */
 	CHECK(sent_at < l.renew_at);
 	CHECK_EQ(l.renew_at, sent_at + ttl / 3);
-	CHECK(l.renew_at + 2 * lease_times_renew_timeout_ms(ttl, 2000) <
-	    l.stop_at);
+	CHECK(l.renew_at + 2 * lease_times_renew_timeout_ms(ttl, 2000) < l.stop_at);
 	CHECK(l.stop_at - l.renew_at >= ttl / 3);
 }
 
 static void
 all_leases(void)
 {
-	static const int64_t kill_after[] = { 0, 1, 100, 5000, 600000,
-		LONG_MS };
-	static const int64_t sent_at[] = { 0, 1, 1000000007,
-		INT64_C(100) * YEAR_MS };
+	static const int64_t kill_after[] = { 0, 1, 100, 5000, 600000, LONG_MS };
+	static const int64_t sent_at[] = { 0, 1, 1000000007, INT64_C(100) * YEAR_MS };
 	int64_t ttl;
 	size_t i, j;
 
@@ -101,12 +98,11 @@ monotone(void)
 	for (ttl = 100; next_ttl(ttl) <= YEAR_MS; ttl = next_ttl(ttl)) {
 		a = lease_times_compute(1000, ttl, 5000);
 		b = lease_times_compute(1000, next_ttl(ttl), 5000);
-		CHECK(a.expires_at <= b.expires_at &&
-		    a.kill_at <= b.kill_at + 1 && a.renew_at <= b.renew_at);
+		CHECK(a.expires_at <= b.expires_at && a.kill_at <= b.kill_at + 1 &&
+		    a.renew_at <= b.renew_at);
 		b = lease_times_compute(1001, ttl, 5000);
-		CHECK(a.expires_at + 1 == b.expires_at &&
-		    a.kill_at + 1 == b.kill_at && a.stop_at + 1 == b.stop_at &&
-		    a.renew_at + 1 == b.renew_at);
+		CHECK(a.expires_at + 1 == b.expires_at && a.kill_at + 1 == b.kill_at &&
+		    a.stop_at + 1 == b.stop_at && a.renew_at + 1 == b.renew_at);
 	}
 }
 
@@ -143,8 +139,7 @@ backoff(void)
 	CHECK_EQ(backoff_doubled_ms(1, LONG_MS, INT64_MAX), LONG_MS);
 	CHECK_EQ(backoff_doubled_ms(LONG_MS, LONG_MS, INT64_MAX), LONG_MS);
 	for (n = 0; n < 60; n++)
-		CHECK(backoff_doubled_ms(3, LONG_MS, n) <=
-		    backoff_doubled_ms(3, LONG_MS, n + 1));
+		CHECK(backoff_doubled_ms(3, LONG_MS, n) <= backoff_doubled_ms(3, LONG_MS, n + 1));
 }
 
 static void
@@ -203,8 +198,7 @@ look_of_others(void)
 	for (left = -1; left <= YEAR_MS; left = left < 0 ? 0 : left * 3 + 2)
 		for (rank = 1; rank < 1000000; rank *= 31)
 			for (jitter = 0; jitter < 100; jitter += 33) {
-				ms = backoff_pause_in_queue_ms(left, rank,
-				    jitter);
+				ms = backoff_pause_in_queue_ms(left, rank, jitter);
 				CHECK(ms >= 2000 && ms < 30500);
 			}
 	CHECK_EQ(backoff_pause_in_queue_ms(2000, 1, 99), 2022);
@@ -237,8 +231,7 @@ without_server(void)
 	struct config cfg = { .ttl_ms = 30000, .kill_after_ms = 5000 };
 	struct lease_times lease = lease_times_for_run(&cfg, true, 1000, 0);
 
-	CHECK_EQ(lease.expires_at,
-	    lease_times_compute(1000, 30000, 5000).expires_at);
+	CHECK_EQ(lease.expires_at, lease_times_compute(1000, 30000, 5000).expires_at);
 	CHECK_EQ(lease.stop_at, lease_times_compute(1000, 30000, 5000).stop_at);
 	lease = lease_times_for_run(&cfg, false, 1000, 0);
 	CHECK_EQ(lease.expires_at, INT64_MAX);

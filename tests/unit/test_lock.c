@@ -22,9 +22,8 @@
 #define ABOVE OTHER " " TOKEN
 #define HELD(text, len) "*5\r\n:1\r\n$" len "\r\n" text "\r\n"
 
-static const enum lock_op ops[] = { LOCK_ACQUIRE_FIRST, LOCK_ACQUIRE_OR_QUEUE,
-	LOCK_ACQUIRE_QUEUED, LOCK_ACQUIRE_NOW, LOCK_ACQUIRE_POLLING, LOCK_RENEW,
-	LOCK_RELEASE_HELD, LOCK_RELEASE };
+static const enum lock_op ops[] = { LOCK_ACQUIRE_FIRST, LOCK_ACQUIRE_OR_QUEUE, LOCK_ACQUIRE_QUEUED,
+	LOCK_ACQUIRE_NOW, LOCK_ACQUIRE_POLLING, LOCK_RENEW, LOCK_RELEASE_HELD, LOCK_RELEASE };
 
 static struct lock lock;
 static struct acquire_args acquire;
@@ -40,9 +39,7 @@ clear_arguments(void)
 static void
 init(const char *key)
 {
-	const struct config cfg = {
-		.prefix = "lock:", .key = key, .ttl_ms = 30000
-	};
+	const struct config cfg = { .prefix = "lock:", .key = key, .ttl_ms = 30000 };
 	struct fault fault;
 
 	clear_arguments();
@@ -132,9 +129,8 @@ join_args(const struct request *request, int first)
 static void
 check_args(enum lock_op op, const char *script, int keys, const char *args)
 {
-	static const char *const kinds[] = { "", "queue", "holds", "outage",
-		"done", "fence", "newest", "job", "runs", "period", "schedules",
-		"steps" };
+	static const char *const kinds[] = { "", "queue", "holds", "outage", "done", "fence",
+		"newest", "job", "runs", "period", "schedules", "steps" };
 	struct request request;
 	char key[100];
 	int i;
@@ -151,11 +147,9 @@ check_args(enum lock_op op, const char *script, int keys, const char *args)
 	}
 	CHECK_STR(join_args(&request, 3 + keys), args);
 	CHECK_EQ(request.subscribe,
-	    op == LOCK_ACQUIRE_OR_QUEUE || op == LOCK_ACQUIRE_QUEUED ||
-		op == LOCK_LOOK);
+	    op == LOCK_ACQUIRE_OR_QUEUE || op == LOCK_ACQUIRE_QUEUED || op == LOCK_LOOK);
 	if (request.subscribe)
-		CHECK_STR(request.channel,
-		    "rlock:00112233445566778899aabbccddeeff");
+		CHECK_STR(request.channel, "rlock:00112233445566778899aabbccddeeff");
 }
 
 static void
@@ -163,8 +157,7 @@ commands(void)
 {
 	struct request request;
 
-	request_fill_command((const char *const[]) { "CLIENT", "KILL", "ID",
-				 "4711", NULL },
+	request_fill_command((const char *const[]) { "CLIENT", "KILL", "ID", "4711", NULL },
 	    &request);
 	CHECK_STR(join_args(&request, 0), "CLIENT KILL ID 4711");
 	CHECK(!request.subscribe);
@@ -175,12 +168,9 @@ requests(void)
 {
 	init("job");
 	check_args(LOCK_ACQUIRE_FIRST, script_acquire_fast, 4, TOKEN " 30000");
-	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 7,
-	    "entry " ENTRY " slot -1 waits 1");
-	check_args(LOCK_ACQUIRE_POLLING, script_acquire, 7,
-	    "entry " ENTRY " slot -1 waits 1");
-	check_args(LOCK_ACQUIRE_NOW, script_acquire, 7,
-	    "entry " ENTRY " slot -1");
+	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 7, "entry " ENTRY " slot -1 waits 1");
+	check_args(LOCK_ACQUIRE_POLLING, script_acquire, 7, "entry " ENTRY " slot -1 waits 1");
+	check_args(LOCK_ACQUIRE_NOW, script_acquire, 7, "entry " ENTRY " slot -1");
 	check_args(LOCK_LOOK, script_look, 2, "entry " ENTRY);
 	check_args(LOCK_RENEW, script_renew_fast, 1, TOKEN " 30000 " STOP_KEY);
 	lock_mark_held_slot_unknown(&lock);
@@ -192,8 +182,7 @@ requests(void)
 	check_args(LOCK_FORGET, script_forget, JOB_KEYS, "");
 	check_args(LOCK_BREAK, script_break, 6, "");
 	/* The ticket is brought along, and a slot may be held from now on. */
-	(void)read_as(LOCK_ACQUIRE_OR_QUEUE,
-	    HELD(OTHER, "49") ":5\r\n:0\r\n$4\r\n1700\r\n");
+	(void)read_as(LOCK_ACQUIRE_OR_QUEUE, HELD(OTHER, "49") ":5\r\n:0\r\n$4\r\n1700\r\n");
 	CHECK_EQ(lock.grant.ticket, 1700);
 	lock_mark_held_slot_unknown(&lock);
 	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 7,
@@ -208,11 +197,9 @@ requests(void)
 	CHECK(!stays(LOCK_ACQUIRE_FIRST));
 	check_args(LOCK_ACQUIRE_NOW, script_acquire, 7,
 	    "entry " ENTRY " slot -1 ticket 1700 hold_back 8000");
-	release.after_outage = release.has_stopped = release.records_anyway =
-	    true;
+	release.after_outage = release.has_stopped = release.records_anyway = true;
 	check_args(LOCK_RELEASE, script_release, 7,
-	    "entry " ENTRY
-	    " slot -1 after_outage 1 has_stopped 1 records_anyway 1");
+	    "entry " ENTRY " slot -1 after_outage 1 has_stopped 1 records_anyway 1");
 	lock_destroy(&lock);
 }
 
@@ -228,8 +215,7 @@ init_as(const char *kind, bool once, bool fence, const char *above)
 	struct fault fault;
 
 	clear_arguments();
-	CHECK_EQ(lock_init_without_token(&lock, &cfg, cfg.key, above, &fault),
-	    0);
+	CHECK_EQ(lock_init_without_token(&lock, &cfg, cfg.key, above, &fault), 0);
 	strcpy(lock.grant.token, TOKEN);
 }
 
@@ -247,13 +233,12 @@ jobs(void)
 	check_args(LOCK_ACQUIRE_NOW, script_acquire_job, JOB_KEYS,
 	    "entry " ENTRY
 	    " slot -1 asking 1500 every 300000 overdue_after 600000 keep 31623000000");
-	lock.spec.job = (struct job_options) { .every_ms = 86400000,
-		.overdue_after_ms = 4 * 86400000,
-		.history = 30 };
-	release.asking_ms = 9000;
-	release.end = (struct run_end) {
-		.run_ms = 70, .succeeded = true, .status = 3, .outcome = "ran"
+	lock.spec.job = (struct job_options) {
+		.every_ms = 86400000, .overdue_after_ms = 4 * 86400000, .history = 30
 	};
+	release.asking_ms = 9000;
+	release.end =
+	    (struct run_end) { .run_ms = 70, .succeeded = true, .status = 3, .outcome = "ran" };
 	check_args(LOCK_RELEASE, script_release_job, JOB_KEYS,
 	    "entry " ENTRY
 	    " slot -1 ran 70 asking 9000 every 86400000 overdue_after 345600000 history 30 keep 31968000000 outcome ran status 3 succeeded 1");
@@ -270,8 +255,7 @@ kinds(void)
 {
 	init_as("s0", false, false, "");
 	CHECK(!stays(LOCK_ACQUIRE_FIRST) && stays(LOCK_RELEASE_HELD));
-	check_args(LOCK_ACQUIRE_NOW, script_acquire, 7,
-	    "entry " SHARED " slot -1");
+	check_args(LOCK_ACQUIRE_NOW, script_acquire, 7, "entry " SHARED " slot -1");
 	check_args(LOCK_RENEW, script_renew, 1,
 	    "token " TOKEN " ttl 30000 slot -1 stop_key " STOP_KEY);
 	lock_destroy(&lock);
@@ -279,8 +263,7 @@ kinds(void)
 	init_as("j4096", true, true, "  " OTHER " nonsense  " TOKEN "\t");
 	CHECK_STR(lock.outer_tokens, OTHER " " TOKEN);
 	lock_destroy(&lock);
-	init_as("j4096", true, true,
-	    "  " OTHER " nonsense  " TOKEN " rlock:1:");
+	init_as("j4096", true, true, "  " OTHER " nonsense  " TOKEN " rlock:1:");
 	CHECK(!stays(LOCK_ACQUIRE_FIRST));
 	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 7,
 	    "entry " SLOTS " slot -1 waits 1 outer " ABOVE " fence 1");
@@ -291,9 +274,7 @@ kinds(void)
 	CHECK_EQ(lock.grant.slot, 1);
 	CHECK_EQ(lock.grant.fencing_token, -1);
 	CHECK(lock.grant.has_waiters);
-	release.end = (struct run_end) {
-		.min_hold_left_ms = 50, .once_ms = 86400000, .run_ms = 9
-	};
+	release.end = (struct run_end) { .min_hold_left_ms = 50, .once_ms = 86400000, .run_ms = 9 };
 	check_args(LOCK_RELEASE, script_release, 7,
 	    "entry " TWO " slot 1 min_hold 50 once 86400000 ran 9");
 	lock_destroy(&lock);
@@ -305,8 +286,7 @@ static enum message
 heard(const char *text, int64_t *left_ms)
 {
 	*left_ms = -7;
-	return answer_parse_notification(&lock, text, strlen(text), left_ms,
-	    &rank);
+	return answer_parse_notification(&lock, text, strlen(text), left_ms, &rank);
 }
 
 static void
@@ -383,8 +363,7 @@ nested(void)
 	    "3 lock:job lock:job rlock:holds:{lock:job} token " TOKEN
 	    " ttl 30000 slot -1 stop_key " STOP_KEY);
 	/* A server may want the key of --stop among the KEYS. */
-	a = read_as(LOCK_RENEW,
-	    "*3\r\n:0\r\n$0\r\n\r\n-ERR undeclared key\r\n");
+	a = read_as(LOCK_RENEW, "*3\r\n:0\r\n$0\r\n\r\n-ERR undeclared key\r\n");
 	CHECK_EQ(a.verdict, VERDICT_ASK_AGAIN);
 	request_fill(question(LOCK_RENEW), &request);
 	CHECK_EQ(atoi(request.argv[2]), JOB_KEYS + 2);
@@ -465,8 +444,8 @@ long_ttl(void)
 static void
 ours(void)
 {
-	static const enum lock_op short_ops[] = { LOCK_ACQUIRE_FIRST,
-		LOCK_RENEW, LOCK_RELEASE_HELD };
+	static const enum lock_op short_ops[] = { LOCK_ACQUIRE_FIRST, LOCK_RENEW,
+		LOCK_RELEASE_HELD };
 	struct answer a;
 	size_t i;
 
@@ -518,8 +497,7 @@ held(void)
 	    HELD(OTHER, "49") ":1\r\n:9223372036854775807\r\n$1\r\n9\r\n");
 	CHECK_EQ(a.rank, INT32_MAX);
 	/* Of another program, without an end. */
-	a = read_as(LOCK_ACQUIRE_NOW,
-	    HELD("8f3c", "4") ":-1\r\n:0\r\n$1\r\n9\r\n");
+	a = read_as(LOCK_ACQUIRE_NOW, HELD("8f3c", "4") ":-1\r\n:0\r\n$1\r\n9\r\n");
 	CHECK_EQ(a.verdict, VERDICT_HELD);
 	CHECK_EQ(a.left_ms, -1);
 	CHECK_EQ(a.rank, 0);
@@ -527,8 +505,7 @@ held(void)
 	CHECK_STR(a.holder, "8f3c");
 	CHECK_EQ(lock.grant.ticket, 9);
 	/* Free, but for another one in the queue. */
-	a = read_as(LOCK_ACQUIRE_POLLING,
-	    HELD("", "0") ":0\r\n:0\r\n$1\r\n9\r\n");
+	a = read_as(LOCK_ACQUIRE_POLLING, HELD("", "0") ":0\r\n:0\r\n$1\r\n9\r\n");
 	CHECK_EQ(a.verdict, VERDICT_HELD);
 	CHECK(!a.foreign);
 	CHECK_STR(a.holder, "");
@@ -587,11 +564,9 @@ odd_tickets(void)
 {
 	init("job");
 	(void)read_as(LOCK_ACQUIRE_OR_QUEUE,
-	    HELD("x",
-		"1") ":1\r\n:1\r\n$40\r\n1234567890123456789012345678901234567890\r\n");
+	    HELD("x", "1") ":1\r\n:1\r\n$40\r\n1234567890123456789012345678901234567890\r\n");
 	CHECK_EQ(lock.grant.ticket, 0);
-	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 7,
-	    "entry " ENTRY " slot -1 waits 1");
+	check_args(LOCK_ACQUIRE_OR_QUEUE, script_acquire, 7, "entry " ENTRY " slot -1 waits 1");
 	lock_destroy(&lock);
 }
 
@@ -703,8 +678,8 @@ nonsense(void)
 	for (i = 0; i < CHECK_COUNT(ops); i++) {
 		for (j = 0; j < CHECK_COUNT(replies); j++) {
 			a = read_as(ops[i], replies[j]);
-			check_eq(a.verdict, VERDICT_ERROR,
-			    label(ops[i], replies[j]), __FILE__, __LINE__);
+			check_eq(a.verdict, VERDICT_ERROR, label(ops[i], replies[j]), __FILE__,
+			    __LINE__);
 			CHECK_EQ(a.fault.code, FAULT_UNFIT);
 			CHECK(a.fault.cause[0] != '\0');
 		}
@@ -744,11 +719,9 @@ another_scripts_form(void)
 		/* A waiter needs to know when to look, and its ticket. */
 		{ LOCK_ACQUIRE_OR_QUEUE, "*2\r\n:1\r\n$1\r\nx\r\n" },
 		{ LOCK_ACQUIRE_POLLING, "*2\r\n:1\r\n$1\r\nx\r\n" },
-		{ LOCK_ACQUIRE_OR_QUEUE,
-		    HELD("x", "1") "$1\r\nx\r\n:0\r\n$1\r\n1\r\n" },
+		{ LOCK_ACQUIRE_OR_QUEUE, HELD("x", "1") "$1\r\nx\r\n:0\r\n$1\r\n1\r\n" },
 		{ LOCK_ACQUIRE_OR_QUEUE, HELD("x", "1") ":1\r\n:0\r\n$-1\r\n" },
-		{ LOCK_ACQUIRE_OR_QUEUE,
-		    HELD("x", "1") ":1\r\n:0\r\n$3\r\nabc\r\n" },
+		{ LOCK_ACQUIRE_OR_QUEUE, HELD("x", "1") ":1\r\n:0\r\n$3\r\nabc\r\n" },
 	};
 	struct answer a;
 	size_t i;
@@ -756,8 +729,8 @@ another_scripts_form(void)
 	init("job");
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		a = read_as(rows[i].op, rows[i].reply);
-		check_eq(a.verdict, VERDICT_ERROR,
-		    label(rows[i].op, rows[i].reply), __FILE__, __LINE__);
+		check_eq(a.verdict, VERDICT_ERROR, label(rows[i].op, rows[i].reply), __FILE__,
+		    __LINE__);
 	}
 	lock_destroy(&lock);
 }
@@ -775,9 +748,8 @@ replies(void)
 	CHECK(reply_text(NULL, &len) == NULL);
 	CHECK_EQ(len, 0);
 	CHECK_EQ(reply_int(NULL, -7), -7);
-	r = feed(
-	    "*7\r\n:-5\r\n$3\r\n-12\r\n+OK\r\n$-1\r\n-ERR x\r\n"
-	    "$19\r\n9223372036854775807\r\n$20\r\n92233720368547758070\r\n");
+	r = feed("*7\r\n:-5\r\n$3\r\n-12\r\n+OK\r\n$-1\r\n-ERR x\r\n"
+		 "$19\r\n9223372036854775807\r\n$20\r\n92233720368547758070\r\n");
 	CHECK(reply_is_array(r));
 	CHECK_EQ(reply_count(r), 7);
 	CHECK_EQ(reply_int(reply_at(r, 0), 1), -5);

@@ -17,13 +17,13 @@
 
 /* The parts of an answer, as RESP. */
 struct parts {
-	const char *kind, *type, *left, *holders, *waiting, *waiters, *marker,
-	    *once_marker_left, *fence, *now, *job, *runs, *rest;
+	const char *kind, *type, *left, *holders, *waiting, *waiters, *marker, *once_marker_left,
+	    *fence, *now, *job, *runs, *rest;
 };
 
-static const struct parts unlocked = { "$0\r\n\r\n", "+none\r\n", ":-2\r\n",
-	"*0\r\n", ":0\r\n", "*0\r\n", "$0\r\n\r\n", ":-2\r\n", "$0\r\n\r\n",
-	"$4\r\n9000\r\n", "*0\r\n", "*0\r\n", ":0\r\n:0\r\n*0\r\n" };
+static const struct parts unlocked = { "$0\r\n\r\n", "+none\r\n", ":-2\r\n", "*0\r\n", ":0\r\n",
+	"*0\r\n", "$0\r\n\r\n", ":-2\r\n", "$0\r\n\r\n", "$4\r\n9000\r\n", "*0\r\n", "*0\r\n",
+	":0\r\n:0\r\n*0\r\n" };
 
 static char resp[4096];
 
@@ -42,10 +42,9 @@ text(const char *s)
 static struct reply *
 answer_of(const struct parts *p)
 {
-	snprintf(resp, sizeof(resp), "*15\r\n%s%s%s%s%s%s%s%s%s%s%s%s%s",
-	    p->kind, p->type, p->left, p->holders, p->waiting, p->waiters,
-	    p->marker, p->once_marker_left, p->fence, p->now, p->job, p->runs,
-	    p->rest);
+	snprintf(resp, sizeof(resp), "*15\r\n%s%s%s%s%s%s%s%s%s%s%s%s%s", p->kind, p->type, p->left,
+	    p->holders, p->waiting, p->waiters, p->marker, p->once_marker_left, p->fence, p->now,
+	    p->job, p->runs, p->rest);
 	return feed(resp);
 }
 
@@ -102,30 +101,25 @@ modes(void)
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		p.kind = text(rows[i].kind);
 		s = lock_status_of(&p);
-		check_eq(s.mode, rows[i].mode, rows[i].kind, __FILE__,
-		    __LINE__);
-		check_eq(s.slots, rows[i].slots, rows[i].kind, __FILE__,
-		    __LINE__);
+		check_eq(s.mode, rows[i].mode, rows[i].kind, __FILE__, __LINE__);
+		check_eq(s.slots, rows[i].slots, rows[i].kind, __FILE__, __LINE__);
 	}
 }
 
 static void
 everything(void)
 {
-	struct parts p = { text("j3"), "+zset\r\n", ":900\r\n", "", ":7\r\n",
-		"", text("1700000000123 1500 " TOKEN), ":60000\r\n",
-		text("1700000000123456"), ":9000\r\n", "*0\r\n", "*0\r\n",
-		":0\r\n:0\r\n*0\r\n" };
+	struct parts p = { text("j3"), "+zset\r\n", ":900\r\n", "", ":7\r\n", "",
+		text("1700000000123 1500 " TOKEN), ":60000\r\n", text("1700000000123456"),
+		":9000\r\n", "*0\r\n", "*0\r\n", ":0\r\n:0\r\n*0\r\n" };
 	struct lock_status_holder h;
 	struct lock_status_waiter w;
 	struct lock_status s;
 	char holders[512], waiters[512];
 
-	snprintf(holders, sizeof(holders),
-	    "*6\r\n%s:900\r\n:2\r\n%s:-1\r\n:-1\r\n", text(TOKEN),
+	snprintf(holders, sizeof(holders), "*6\r\n%s:900\r\n:2\r\n%s:-1\r\n:-1\r\n", text(TOKEN),
 	    text("somebody"));
-	snprintf(waiters, sizeof(waiters),
-	    "*8\r\n%s:30000\r\n%s:1\r\n%s:5\r\n%s:0\r\n", text("j3"),
+	snprintf(waiters, sizeof(waiters), "*8\r\n%s:30000\r\n%s:1\r\n%s:5\r\n%s:0\r\n", text("j3"),
 	    text(TOKEN), text("s0"), text(ID));
 	p.holders = holders;
 	p.waiters = waiters;
@@ -170,17 +164,14 @@ jobs(void)
 	struct lock_status s;
 	char holders[512], runs[1024];
 
-	snprintf(holders, sizeof(holders), "*3\r\n%s:900\r\n:-1\r\n",
-	    text(TOKEN));
+	snprintf(holders, sizeof(holders), "*3\r\n%s:900\r\n:-1\r\n", text(TOKEN));
 	snprintf(runs, sizeof(runs),
 	    "*8\r\n%s$4\r\n5000\r\n%s$4\r\n6000\r\n%s$4\r\n7000\r\n"
 	    "%s$4\r\n8000\r\n",
-	    text("1 2 3 ran " TOKEN), text(ID ":gone:::"), text("not a run"),
-	    text(TOKEN));
+	    text("1 2 3 ran " TOKEN), text(ID ":gone:::"), text("not a run"), text(TOKEN));
 	p.kind = text("x0");
 	p.holders = holders;
-	p.job = feed_fields(
-	    "every=300000|overdue_after=600000|asked=1000|marker=2000 500 " TOKEN);
+	p.job = feed_fields("every=300000|overdue_after=600000|asked=1000|marker=2000 500 " TOKEN);
 	p.runs = runs;
 	s = lock_status_of(&p);
 	CHECK_EQ(s.now_ms, 9000);
@@ -204,8 +195,7 @@ held_by(const char *value)
 	struct parts p = unlocked;
 	char holders[1024];
 
-	snprintf(holders, sizeof(holders), "*3\r\n%s:5\r\n:-1\r\n",
-	    text(value));
+	snprintf(holders, sizeof(holders), "*3\r\n%s:5\r\n:-1\r\n", text(value));
 	p.kind = text("x0");
 	p.type = "+string\r\n";
 	p.left = ":5\r\n";
@@ -259,12 +249,10 @@ refused(const struct parts *p, const char *what, int line)
 	struct lock_status s;
 
 	check_true(reply != NULL, what, __FILE__, line);
-	check_eq(lock_status_from_reply(&s, reply, &fault), -1, what, __FILE__,
-	    line);
+	check_eq(lock_status_from_reply(&s, reply, &fault), -1, what, __FILE__, line);
 	lock_status_destroy(&s);
 	check_eq(fault.code, FAULT_UNFIT, what, __FILE__, line);
-	check_has(FAULT_TEXT(&fault), "unexpected answer", true, __FILE__,
-	    line);
+	check_has(FAULT_TEXT(&fault), "unexpected answer", true, __FILE__, line);
 	feed_free(reply);
 }
 
@@ -303,11 +291,9 @@ nonsense(void)
 		{ PART(waiters), "$0\r\n\r\n" },
 		{ PART(waiters), "*3\r\n$2\r\nx0\r\n:1\r\n$1\r\na\r\n" },
 		{ PART(waiters), "*4\r\n:1\r\n:1\r\n$1\r\na\r\n:1\r\n" },
-		{ PART(waiters),
-		    "*4\r\n$2\r\nx0\r\n$1\r\na\r\n$1\r\na\r\n:1\r\n" },
+		{ PART(waiters), "*4\r\n$2\r\nx0\r\n$1\r\na\r\n$1\r\na\r\n:1\r\n" },
 		{ PART(waiters), "*4\r\n$2\r\nx0\r\n:1\r\n:1\r\n:1\r\n" },
-		{ PART(waiters),
-		    "*4\r\n$2\r\nx0\r\n:1\r\n$1\r\na\r\n$1\r\na\r\n" },
+		{ PART(waiters), "*4\r\n$2\r\nx0\r\n:1\r\n$1\r\na\r\n$1\r\na\r\n" },
 		{ PART(marker), ":1\r\n" },
 		{ PART(once_marker_left), "$0\r\n\r\n" },
 		{ PART(fence), "*0\r\n" },
@@ -326,8 +312,7 @@ nonsense(void)
 		char label[40];
 
 		p = unlocked;
-		*(const char **)(void *)((char *)&p + rows[i].offset) =
-		    rows[i].resp;
+		*(const char **)(void *)((char *)&p + rows[i].offset) = rows[i].resp;
 		snprintf(label, sizeof(label), "row %zu", i);
 		refused(&p, label, __LINE__);
 	}
@@ -336,8 +321,8 @@ nonsense(void)
 static void
 other_shapes(void)
 {
-	static const char *const shapes[] = { "$-1\r\n", "*-1\r\n", "*0\r\n",
-		":1\r\n", "+OK\r\n", "*1\r\n:0\r\n" };
+	static const char *const shapes[] = { "$-1\r\n", "*-1\r\n", "*0\r\n", ":1\r\n", "+OK\r\n",
+		"*1\r\n:0\r\n" };
 	struct fault fault;
 	struct lock_status s;
 	struct reply *r;

@@ -121,12 +121,10 @@ lines(void)
 static int
 say_at_each_level(void)
 {
-	for (settings.level = LOG_LEVEL_QUIET;
-	     settings.level <= LOG_LEVEL_VERBOSE; settings.level++) {
-		log_say(&settings, LOG_LEVEL_NORMAL, "normal %d",
-		    settings.level);
-		log_say(&settings, LOG_LEVEL_VERBOSE, "verbose %d",
-		    settings.level);
+	for (settings.level = LOG_LEVEL_QUIET; settings.level <= LOG_LEVEL_VERBOSE;
+	     settings.level++) {
+		log_say(&settings, LOG_LEVEL_NORMAL, "normal %d", settings.level);
+		log_say(&settings, LOG_LEVEL_VERBOSE, "verbose %d", settings.level);
 	}
 	return 0;
 }
@@ -160,8 +158,7 @@ long_lines(void)
 		memset(filler, 'x', sizeof(filler));
 		capture(say_filler, out, sizeof(out));
 		CHECK_EQ(strlen(out), fill_len <= 504 ? fill_len + 8 : 512);
-		CHECK_EQ(strcmp(out + strlen(out) - 4, "...\n") == 0,
-		    fill_len > 504);
+		CHECK_EQ(strcmp(out + strlen(out) - 4, "...\n") == 0, fill_len > 504);
 		memset(filler, '\x01', sizeof(filler));
 		capture(say_filler, out, sizeof(out));
 		CHECK(strlen(out) <= 512 && strlen(out) > 505);
@@ -279,8 +276,8 @@ say_with_file_limit(void)
 static void
 state_is_kept(void)
 {
-	static int (*const bodies[])(void) = { say_and_compare,
-		say_with_all_blocked, say_blindly, say_blindly_blocked };
+	static int (*const bodies[])(void) = { say_and_compare, say_with_all_blocked, say_blindly,
+		say_blindly_blocked };
 	char path[] = "/tmp/rlock-test-log-XXXXXX", text[64] = "";
 	int null, file, fds[2];
 	size_t i;
@@ -358,11 +355,8 @@ say_twice(void)
 	log_say(&settings, LOG_LEVEL_NORMAL, "after it");
 	n = read(3, sink, sizeof(sink) - 1);
 	sink[n > 0 ? n : 0] = '\0';
-	return strcmp(sink,
-		   "rlock: kept\nrlock: within the second\nrlock: after it\n") ==
-		0 ?
-	    0 :
-	    2;
+	return strcmp(sink, "rlock: kept\nrlock: within the second\nrlock: after it\n") == 0 ? 0 :
+											       2;
 }
 
 static void

@@ -62,8 +62,8 @@ taking(void)
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		n = read_votes(rows[i].votes, votes);
-		check_eq(majority_result_of_acquire(votes, n), rows[i].result,
-		    rows[i].votes, __FILE__, __LINE__);
+		check_eq(majority_result_of_acquire(votes, n), rows[i].result, rows[i].votes,
+		    __FILE__, __LINE__);
 	}
 }
 
@@ -101,10 +101,10 @@ keeping(void)
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		n = read_votes(rows[i].votes, votes);
-		check_eq(majority_result_of_renew(votes, n), rows[i].kept,
-		    rows[i].votes, __FILE__, __LINE__);
-		check_eq(majority_result_of_release(votes, n), rows[i].released,
-		    rows[i].votes, __FILE__, __LINE__);
+		check_eq(majority_result_of_renew(votes, n), rows[i].kept, rows[i].votes, __FILE__,
+		    __LINE__);
+		check_eq(majority_result_of_release(votes, n), rows[i].released, rows[i].votes,
+		    __FILE__, __LINE__);
 	}
 }
 
@@ -129,9 +129,8 @@ all_votes(void)
 				continue;
 			for (what = VOTE_OK; what <= VOTE_REFUSED; what++) {
 				for (i = 0; i < n; i++)
-					later[i] = votes[i] == VOTE_OPEN ?
-					    (enum vote)what :
-					    votes[i];
+					later[i] =
+					    votes[i] == VOTE_OPEN ? (enum vote)what : votes[i];
 				then = majority_result_of_acquire(later, n);
 				CHECK((now == VOTE_OK) == (then == VOTE_OK));
 			}

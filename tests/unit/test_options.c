@@ -26,8 +26,8 @@ split(const char *line)
 	int n = 0;
 
 	snprintf(line_text, sizeof(line_text), "rlock %s", line);
-	for (word = strtok_r(line_text, " ", &rest);
-	     word != NULL && n < WORDS_MAX; word = strtok_r(NULL, " ", &rest))
+	for (word = strtok_r(line_text, " ", &rest); word != NULL && n < WORDS_MAX;
+	     word = strtok_r(NULL, " ", &rest))
 		line_words[n++] = strcmp(word, "''") == 0 ? word + 2 : word;
 	line_words[n] = NULL;
 	return n;
@@ -82,8 +82,7 @@ field_of(const struct config *cfg, size_t offset, size_t size)
 	return wide;
 }
 
-#define AT(field) \
-	offsetof(struct config, field), sizeof(((struct config *)NULL)->field)
+#define AT(field) offsetof(struct config, field), sizeof(((struct config *)NULL)->field)
 
 static void
 numbers(void)
@@ -173,8 +172,7 @@ numbers(void)
 		{ "--once-exit-code 7", AT(once_status), 7 },
 		{ "--every 5m", AT(every_ms), 300000 },
 		{ "--every 5m", AT(overdue_after_ms), 600000 },
-		{ "--every 1d --overdue-after 4d", AT(overdue_after_ms),
-		    345600000 },
+		{ "--every 1d --overdue-after 4d", AT(overdue_after_ms), 345600000 },
 		{ "--history 30", AT(history), 30 },
 		{ "--replicas 2", AT(replicas), 2 },
 		{ "--log json", AT(log.json), 1 },
@@ -189,8 +187,8 @@ numbers(void)
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		read_good(&cfg, rows[i].line);
-		check_eq(field_of(&cfg, rows[i].offset, rows[i].size),
-		    rows[i].want, rows[i].line, __FILE__, __LINE__);
+		check_eq(field_of(&cfg, rows[i].offset, rows[i].size), rows[i].want, rows[i].line,
+		    __FILE__, __LINE__);
 		config_free(&cfg);
 	}
 }
@@ -250,8 +248,8 @@ operands(void)
 		CHECK_EQ(read_line(&cfg, rows[i].line, &fault), 0);
 		CHECK_STR(FAULT_TEXT(&fault), "");
 		for (j = 0; cfg.command != NULL; j++) {
-			check_str(cfg.command[j], rows[i].words[j],
-			    rows[i].line, __FILE__, __LINE__);
+			check_str(cfg.command[j], rows[i].words[j], rows[i].line, __FILE__,
+			    __LINE__);
 			if (cfg.command[j] == NULL || rows[i].words[j] == NULL)
 				break;
 		}
@@ -266,32 +264,27 @@ refused(void)
 	static const struct {
 		const char *line, *says;
 	} rows[] = {
-		{ "",
-		    "missing -k KEY, the name of the lock (example: rlock -k NAME" },
+		{ "", "missing -k KEY, the name of the lock (example: rlock -k NAME" },
 		{ "/tmp/l ls", "missing -k KEY" },
 		{ "-n /tmp/l ls", "missing -k KEY" },
 		{ "-k a", "missing COMMAND (example: " },
 		{ "-k a --", "missing COMMAND" },
-		{ "-k a -c x y",
-		    "-c and a command cannot be combined: unexpected argument 'y'" },
+		{ "-k a -c x y", "-c and a command cannot be combined: unexpected argument 'y'" },
 		{ "-k '' ls", "option -k: the name of the lock is empty" },
 		{ "-k", "option -k needs a value (KEY)" },
 		{ "-vnk", "option -k needs a value (KEY)" },
 		{ "--key", "option --key needs a value (KEY)" },
 		{ "--timeout", "option --timeout needs a value (DUR)" },
 		{ "--report", "option --report needs a value (FILE)" },
-		{ "-t 5x",
-		    "option -t: '5x' is not a duration (examples: 30, 500ms, 10m, 1d)" },
-		{ "--status -k a --key=b",
-		    "-k can be repeated only with a command, --acquire" },
+		{ "-t 5x", "option -t: '5x' is not a duration (examples: 30, 500ms, 10m, 1d)" },
+		{ "--status -k a --key=b", "-k can be repeated only with a command, --acquire" },
 		{ "-k a -c x --command y", "option --command is given twice" },
 		{ "-vt5x", "option -t: '5x' is not a duration" },
 		{ "--ttl 5x", "option --ttl: '5x' is not a duration" },
 		{ "--ttl=5x", "option --ttl: '5x' is not a duration" },
 		{ "--ttl=-5", "option --ttl: '-5' is not a duration" },
 		{ "-t ''", "option -t: '' is not a duration" },
-		{ "-t 99ms",
-		    "option -t: '99ms' is not between 100ms and 366d" },
+		{ "-t 99ms", "option -t: '99ms' is not between 100ms and 366d" },
 		{ "-t 0", "option -t: '0' is not between" },
 		{ "-t 366.1d", "option -t: '366.1d' is not between" },
 		{ "-t 9999999999999999", "is too large" },
@@ -299,24 +292,19 @@ refused(void)
 		{ "-w -1", "option -w: '-1' is not a duration" },
 		{ "--retry-delay 0", "--retry-delay: '0' is too short" },
 		{ "--retry-max 0ms", "--retry-max: '0ms' is too short" },
-		{ "--connect-timeout 0",
-		    "--connect-timeout: '0' is too short" },
-		{ "--command-timeout 0",
-		    "--command-timeout: '0' is too short" },
+		{ "--connect-timeout 0", "--connect-timeout: '0' is too short" },
+		{ "--command-timeout 0", "--command-timeout: '0' is too short" },
 		{ "-E 256", "option -E: '256' is too large (0 to 255)" },
 		{ "-E -1", "option -E: '-1' is not a number" },
-		{ "--conflict-exit-code=x",
-		    "option --conflict-exit-code: 'x' is not a number" },
+		{ "--conflict-exit-code=x", "option --conflict-exit-code: 'x' is not a number" },
 		{ "-r 1.5", "option -r: '1.5' is not a number" },
 		{ "-r 2147483648", "option -r: '2147483648' is too large" },
-		{ "--on-lost stop",
-		    "option --on-lost: 'stop' is not kill, warn, pause or retake" },
+		{ "--on-lost stop", "option --on-lost: 'stop' is not kill, warn, pause or retake" },
 		{ "--on-lost ''", "'' is not kill, warn, pause or retake" },
 		{ "--signal 0", "option --signal: '0' is not a signal" },
 		{ "--signal FOO", "option --signal: 'FOO' is not a signal" },
 		{ "--report ''", "option --report: the value is empty" },
-		{ "--password-file=",
-		    "option --password-file: the value is empty" },
+		{ "--password-file=", "option --password-file: the value is empty" },
 		{ "-z", "unknown option -z (try 'rlock --help all')" },
 		{ "-nz", "unknown option -z" },
 		{ "-?", "unknown option -?" },
@@ -331,15 +319,12 @@ refused(void)
 		{ "--retry=5", "option --retry is ambiguous" },
 		{ "--quiet=S3CRET", "option --quiet takes no value" },
 		{ "--non=5", "option --non takes no value" },
-		{ "-F",
-		    "option -F is not supported: rlock has to keep running to renew the lock" },
-		{ "--no-fork",
-		    "option --no-fork is not supported: rlock has to" },
+		{ "-F", "option -F is not supported: rlock has to keep running to renew the lock" },
+		{ "--no-fork", "option --no-fork is not supported: rlock has to" },
 		{ "-u 9",
 		    "option -u names the server, and does not unlock as in flock (to end a section, write 'rlock --unlock 9')" },
 		{ "-u ''", "option -u: the URL is empty" },
-		{ "--url=http://h",
-		    "option --url: unknown URL scheme http://" },
+		{ "--url=http://h", "option --url: unknown URL scheme http://" },
 		{ "-k a -u redis://a -u redis://b -s ls",
 		    "-s cannot be used with several servers" },
 		{ "-k a -u redis://a -u redis://b --fence ls",
@@ -348,70 +333,56 @@ refused(void)
 		    "it needs one server with replicas" },
 		{ "-k a -u redis://a -u redis://b --once 1h ls",
 		    "it needs a single server or a local:" },
-		{ "-u redis://a -u redis://b --list",
-		    "it needs a single server or a local:" },
+		{ "-u redis://a -u redis://b --list", "it needs a single server or a local:" },
 		{ "-k a -u redis://a:6379 --url redis://:S3CRET@a ls",
 		    "redis://a:6379 is given twice" },
 		{ "-u redis://:S3CRET@h:x", "option -u: the port" },
 		{ "-k a -j 0 ls", "option -j: '0'" },
 		{ "-k a -j 4097 ls", "(1 to 4096)" },
 		{ "-k a -s --min-hold 5 ls", "-s and --min-hold" },
-		{ "-k a -s --every 5m ls",
-		    "--every cannot be used with -s or -j" },
-		{ "-k a -j2 --every 5m ls",
-		    "--every cannot be used with -s or -j" },
-		{ "-k a --once 1h --every 5m ls",
-		    "--every and --once cannot be combined" },
-		{ "-k a --overdue-after 1d ls",
-		    "--overdue-after needs --every" },
+		{ "-k a -s --every 5m ls", "--every cannot be used with -s or -j" },
+		{ "-k a -j2 --every 5m ls", "--every cannot be used with -s or -j" },
+		{ "-k a --once 1h --every 5m ls", "--every and --once cannot be combined" },
+		{ "-k a --overdue-after 1d ls", "--overdue-after needs --every" },
 		{ "-k a --every 1d --overdue-after 1h ls",
 		    "--overdue-after is shorter than --every" },
 		{ "-k a --every 500ms ls", "is not between 1s and 366d" },
 		{ "-k a --history 1001 ls", "(0 to 1000)" },
 		{ "-k a --force ls", "--force needs --every or --once" },
 		{ "-k a --grace 1h ls", "--grace needs --every" },
-		{ "-k a --every 1d --grace 1h ls",
-		    "with a crontab expression" },
+		{ "-k a --every 1d --grace 1h ls", "with a crontab expression" },
 		{ "-k a --every @daily --grace 0 ls", "is not between 1s and" },
 		{ "--runs", "missing KEY, the name of the lock" },
 		{ "-k a --shard u42 ls", "option --shard: 'u42' has no '/'" },
 		{ "-k a --shard u/0 ls", "option --shard: 'u/0'" },
 		{ "-k a --shard u/1000001 ls", "N from 1 to 1000000" },
 		{ "-k a --token T ls", "option --token: 'T' is not a token" },
-		{ "-k a --json ls",
-		    "option --json cannot be used with a command" },
+		{ "-k a --json ls", "option --json cannot be used with a command" },
 		{ "--acquire -k a", "missing -t DUR, the time" },
 		{ "--acquire -t 5", "missing KEY, the name of the lock" },
 		{ "--acquire -t 5 a b", "unexpected argument 'b': --" },
 		{ "--acquire -t 5 -k a b", "unexpected argument 'b': --" },
-		{ "--acquire -t 5 -k a --once 5",
-		    "option --once cannot be used with --acquire" },
-		{ "--acquire -t 5 -k a -c x",
-		    "option --command cannot be used with --acquire" },
-		{ "--renew a -t 5",
-		    "missing --token T, the token that --acquire printed" },
+		{ "--acquire -t 5 -k a --once 5", "option --once cannot be used with --acquire" },
+		{ "--acquire -t 5 -k a -c x", "option --command cannot be used with --acquire" },
+		{ "--renew a -t 5", "missing --token T, the token that --acquire printed" },
 		{ "--renew a --token rlock:1:x -t 5",
 		    "option --token: 'rlock:1:x' is not a token" },
 		{ "--renew a --token " TOKEN, "missing -t DUR" },
 		{ "--release a --token " TOKEN "/nested", "is not a token" },
-		{ "--release a -t 5 --token " TOKEN,
-		    "option --ttl cannot be used with --release" },
+		{ "--release a -t 5 --token " TOKEN, "option --ttl cannot be used with --release" },
 		{ "--status", "missing KEY, the name of the lock" },
-		{ "--status --break a",
-		    "--status and --break cannot be combined" },
+		{ "--status --break a", "--status and --break cannot be combined" },
 		{ "--break a --list", "--break and --list cannot be combined" },
 		{ "--status a -n", "option --nonblock cannot be used with" },
 		{ "--status a --foo", "unknown option --foo" },
 		{ "--runs a b", "unexpected argument 'b': --" },
 		{ "--list -k a", "option --key cannot be used with --list" },
 		{ "--break a --json", "option --json cannot be used with" },
-		{ "-k a --metrics - ls",
-		    "does not mean standard input or output" },
+		{ "-k a --metrics - ls", "does not mean standard input or output" },
 		{ "--list\r", "has Windows line endings" },
 		{ "-t infinity", "option -t: 'infinity' is too large" },
 		{ "-w 5\xc2\xa0m", "with the character U+00A0" },
-		{ "-k -- ls",
-		    "option -k needs a value (KEY), but '--' follows" },
+		{ "-k -- ls", "option -k needs a value (KEY), but '--' follows" },
 		{ "--note -n -k a ls", "but '-n' follows" },
 		{ "--note -nv -k a ls", "but '-nv' follows" },
 		{ "--note -w10 -k a ls", "but '-w10' follows" },
@@ -423,8 +394,7 @@ refused(void)
 		{ "--key = deploy ls", "would take the '='" },
 		{ "-key deploy ls", "option -key needs two dashes" },
 		{ "-shared -k a ls", "write --shared" },
-		{ "-h db1 -k a ls",
-		    "option -h prints the help, and takes no host" },
+		{ "-h db1 -k a ls", "option -h prints the help, and takes no host" },
 		{ "-k a -hdb1 ls", "takes no host" },
 		{ "-h -p 6379 -k a ls", "takes no host" },
 		{ "--h db1", "takes no host" },
@@ -440,25 +410,19 @@ refused(void)
 		{ "--doctor rediss://:S3CRET@h", "unexpected argument" },
 		{ "--status a rediss://S3CRET@h", "unexpected argument" },
 		{ "-w rediss://h?password=S3CRET", "is not a duration" },
-		{ "--max-run 1h 30m -k j ls",
-		    "write a duration without spaces" },
+		{ "--max-run 1h 30m -k j ls", "write a duration without spaces" },
 		{ "-w 10 min -k j ls", "'min' is taken as the command" },
 		{ "ls -k j", "put all options before the command" },
 		{ "\xe2\x80\x93k j ls", "typographic dash" },
 		{ "-k \r\n ls", "the name of the lock is empty" },
 		/* A later version's. */
-		{ "-k a --log xml ls",
-		    "option --log: 'xml' is not text or json" },
-		{ "-k a --doctor ls",
-		    "unexpected argument 'ls': --doctor checks the server" },
-		{ "-k a -u sentinels://h/m --tls-key f ls",
-		    "--tls-key needs --tls-cert" },
+		{ "-k a --log xml ls", "option --log: 'xml' is not text or json" },
+		{ "-k a --doctor ls", "unexpected argument 'ls': --doctor checks the server" },
+		{ "-k a -u sentinels://h/m --tls-key f ls", "--tls-key needs --tls-cert" },
 		{ "-k a --tls-insecure ls", "cannot be used with redis://127" },
-		{ "-k a -u unix:///s --tls-cacert f ls",
-		    "cannot be used with unix:///s" },
+		{ "-k a -u unix:///s --tls-cacert f ls", "cannot be used with unix:///s" },
 		{ "-k a --replicas 101 ls", "(0 to 100)" },
-		{ "--status a --replicas 1",
-		    "option --replicas cannot be used" },
+		{ "--status a --replicas 1", "option --replicas cannot be used" },
 	};
 	struct config cfg;
 	struct fault fault;
@@ -466,10 +430,9 @@ refused(void)
 	int n;
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
-		check_eq(read_line(&cfg, rows[i].line, &fault), -1,
-		    rows[i].line, __FILE__, __LINE__);
-		check_eq(fault.code, FAULT_USAGE, rows[i].line, __FILE__,
+		check_eq(read_line(&cfg, rows[i].line, &fault), -1, rows[i].line, __FILE__,
 		    __LINE__);
+		check_eq(fault.code, FAULT_USAGE, rows[i].line, __FILE__, __LINE__);
 		CHECK_HAS(FAULT_TEXT(&fault), rows[i].says);
 		CHECK_LACKS(FAULT_TEXT(&fault), "S3CRET");
 		for (n = 0; line_words[n] != NULL; n++)
@@ -519,10 +482,9 @@ verbs(void)
 
 	setenv("RLOCK_TTL", "x", 1);
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
-		check_eq(read_line(&cfg, rows[i].line, &fault), 0, rows[i].line,
-		    __FILE__, __LINE__);
-		check_eq(cfg.verb, rows[i].verb, rows[i].line, __FILE__,
+		check_eq(read_line(&cfg, rows[i].line, &fault), 0, rows[i].line, __FILE__,
 		    __LINE__);
+		check_eq(cfg.verb, rows[i].verb, rows[i].line, __FILE__, __LINE__);
 		config_free(&cfg);
 	}
 	clear_environment();
@@ -542,8 +504,7 @@ secrets(void)
 	} rows[] = {
 		{ "-u redis://u:S3CRET@h", "redis://u:******@h", "S3CRET" },
 		{ "--url redis://:S3CRET@h", "redis://:******@h", "S3CRET" },
-		{ "--url=redis://:S3CRET@h", "--url=redis://:******@h",
-		    "S3CRET" },
+		{ "--url=redis://:S3CRET@h", "--url=redis://:******@h", "S3CRET" },
 		{ "-uredis://:S3CRET@h", "-uredis://:******@h", "S3CRET" },
 		{ "-u /p?password=S3CRET", "/p?password=******", "S3CRET" },
 	};
@@ -605,19 +566,15 @@ environment_refused(void)
 	} rows[] = {
 		{ "RLOCK_TTL", "5x", "RLOCK_TTL: '5x' is not a duration" },
 		{ "RLOCK_TTL", "1ms", "RLOCK_TTL: '1ms' is not between" },
-		{ "RLOCK_URL", "",
-		    "RLOCK_URL is empty; set it to the server's URL, or unset" },
+		{ "RLOCK_URL", "", "RLOCK_URL is empty; set it to the server's URL, or unset" },
 		{ "RLOCK_URL", " \t\n", "RLOCK_URL is empty" },
 		{ "RLOCK_URL", "localhost:6379",
 		    "RLOCK_URL: 'localhost:6379' is not a URL; write redis://localhost:6379" },
-		{ "RLOCK_URL", "h",
-		    "RLOCK_URL: this is not a URL; write redis://HOST:PORT" },
+		{ "RLOCK_URL", "h", "RLOCK_URL: this is not a URL; write redis://HOST:PORT" },
 		{ "RLOCK_URL", "redis://:S3CRET@h:x", "RLOCK_URL: the port" },
-		{ "RLOCK_URL", "redis://a redis://:S3CRET@b:x",
-		    "RLOCK_URL: the port" },
+		{ "RLOCK_URL", "redis://a redis://:S3CRET@b:x", "RLOCK_URL: the port" },
 		{ "RLOCK_URL", "redis://a\tredis://a", "is given twice" },
-		{ "RLOCK_URL",
-		    "/1 /2 /3 /4 /5 /6 /7 /8 /9 /10 /11 /12 /13 /14 /15 /16",
+		{ "RLOCK_URL", "/1 /2 /3 /4 /5 /6 /7 /8 /9 /10 /11 /12 /13 /14 /15 /16",
 		    "RLOCK_URL: more than 15 servers" },
 		{ "RLOCK_PREFIX", "rlock:",
 		    "option -k: the name, with its prefix, must not begin with 'rlock:'" },
@@ -628,8 +585,8 @@ environment_refused(void)
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		setenv(rows[i].name, rows[i].value, 1);
-		check_eq(read_line(&cfg, "-k k true", &fault), -1,
-		    rows[i].value, __FILE__, __LINE__);
+		check_eq(read_line(&cfg, "-k k true", &fault), -1, rows[i].value, __FILE__,
+		    __LINE__);
 		CHECK_EQ(fault.code, FAULT_USAGE);
 		CHECK_HAS(FAULT_TEXT(&fault), rows[i].says);
 		CHECK_LACKS(FAULT_TEXT(&fault), "S3CRET");
@@ -642,9 +599,8 @@ environment_refused(void)
 static void
 environment_cleaned(void)
 {
-	static const char *const lists[] = { "redis://a,redis://b/",
-		"\"redis://a, redis://b\"\r", "'redis://a' 'redis://b'",
-		"[\"redis://a\", \"redis://b\"]",
+	static const char *const lists[] = { "redis://a,redis://b/", "\"redis://a, redis://b\"\r",
+		"'redis://a' 'redis://b'", "[\"redis://a\", \"redis://b\"]",
 		"\xef\xbb\xbfredis://a\r\nredis://b\r\n",
 		"\xe2\x80\x9credis://a\xc2\xa0redis://b\xe2\x80\x9d" };
 	struct config cfg;
@@ -680,8 +636,7 @@ environment_cleaned(void)
 static const char *
 meaning_of(const char *name)
 {
-	const struct option_def *def =
-	    option_find_long(name, strlen(name), NULL);
+	const struct option_def *def = option_find_long(name, strlen(name), NULL);
 
 	return def == NULL ? NULL : def->names[0];
 }
@@ -705,8 +660,7 @@ abbreviations(void)
 	/* This fails for a new option whose name is an old abbreviation. */
 	for (row = 0; row < option_rows; row++)
 		for (name = option_table[row].names; *name != NULL; name++)
-			CHECK_STR(meaning_of(*name),
-			    option_table[row].names[0]);
+			CHECK_STR(meaning_of(*name), option_table[row].names[0]);
 }
 
 /* Names and letters are unique, and every name is in --help all. */
@@ -732,11 +686,9 @@ table_is_sound(void)
 			snprintf(name, sizeof(name), " --%s", def->names[i]);
 			CHECK_HAS(help.data, name);
 			for (other = 0; other < row; other++)
-				for (j = 0;
-				     option_table[other].names[j] != NULL; j++)
-					CHECK(strcmp(def->names[i],
-						  option_table[other]
-						      .names[j]) != 0);
+				for (j = 0; option_table[other].names[j] != NULL; j++)
+					CHECK(strcmp(def->names[i], option_table[other].names[j]) !=
+					    0);
 		}
 		CHECK(i > 0);
 		CHECK(row == 0 || def->group >= option_table[row - 1].group);
@@ -754,8 +706,7 @@ count_lines(struct buf *help)
 
 	CHECK(help->len > 0 && help->data[help->len - 1] == '\n');
 	for (i = 0; i < help->len; i++) {
-		CHECK(help->data[i] == '\n' ||
-		    (help->data[i] >= ' ' && help->data[i] <= '~'));
+		CHECK(help->data[i] == '\n' || (help->data[i] >= ' ' && help->data[i] <= '~'));
 		width = help->data[i] == '\n' ? 0 : width + 1;
 		CHECK(width <= 80);
 		if (help->data[i] == '\n' && i > 0)
@@ -771,8 +722,8 @@ count_lines(struct buf *help)
 static void
 help_fits(void)
 {
-	static const char *const titles[] = { "\nLock:\n", "\nCommand:\n",
-		"\nServer:\n", "\nOutput:\n" };
+	static const char *const titles[] = { "\nLock:\n", "\nCommand:\n", "\nServer:\n",
+		"\nOutput:\n" };
 	struct buf help = { 0 };
 	size_t i;
 

@@ -43,15 +43,12 @@ play(const char *events)
 		holds = holds || *events == 'a';
 		releases = releases || *events == 'r';
 		if ((failure = strchr(failures, *events)) != NULL && holds)
-			outage_note_holder_event(&o,
-			    (enum outage_event)(failure - failures), releases,
-			    now);
+			outage_note_holder_event(&o, (enum outage_event)(failure - failures),
+			    releases, now);
 		else if (failure != NULL)
-			outage_note_waiter_event(&o,
-			    (enum outage_event)(failure - failures), now);
+			outage_note_waiter_event(&o, (enum outage_event)(failure - failures), now);
 		else if (*events == 'h' || *events == 'g')
-			note_held(&o, HOLD_BACK_NONE,
-			    *events == 'h' ? 30000 : 2000);
+			note_held(&o, HOLD_BACK_NONE, *events == 'h' ? 30000 : 2000);
 		else if (*events == 's')
 			note_held(&o, HOLD_BACK_SUSPICION, 5000);
 		else if (*events == 'q')
@@ -67,11 +64,9 @@ play(const char *events)
 }
 
 static struct acquire_args
-acquire_args_after(const struct outage *o, int64_t wait_left_ms,
-    int64_t connect_ms)
+acquire_args_after(const struct outage *o, int64_t wait_left_ms, int64_t connect_ms)
 {
-	const struct config cfg = { .connect_timeout_ms = connect_ms,
-		.ttl_ms = 10000 };
+	const struct config cfg = { .connect_timeout_ms = connect_ms, .ttl_ms = 10000 };
 	struct acquire_args args = { 0 };
 
 	outage_fill_acquire(o, &cfg, "holder", now,
@@ -85,8 +80,7 @@ waiters(void)
 	static const struct {
 		const char *events;
 		int64_t wait_left_ms;
-		const char
-		    *tells; /* hold_back, entry_gone, suspicion, server_id */
+		const char *tells; /* hold_back, entry_gone, suspicion, server_id */
 	} rows[] = {
 		{ "", NEVER, "0 0 0 -" },
 		{ "h", NEVER, "0 0 0 -" },
@@ -120,11 +114,9 @@ waiters(void)
 		o = play(rows[i].events);
 		args = acquire_args_after(&o, rows[i].wait_left_ms, 2000);
 		snprintf(got, sizeof(got), "%s: %d %d %d %s", rows[i].events,
-		    (int)args.hold_back_ms, args.entry_gone,
-		    (int)args.suspicion_ms,
+		    (int)args.hold_back_ms, args.entry_gone, (int)args.suspicion_ms,
 		    args.server_id != NULL ? args.server_id : "-");
-		snprintf(want, sizeof(want), "%s: %s", rows[i].events,
-		    rows[i].tells);
+		snprintf(want, sizeof(want), "%s: %s", rows[i].events, rows[i].tells);
 		CHECK_STR(got, want);
 	}
 }
@@ -190,11 +182,10 @@ holders(void)
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		o = play(rows[i].events);
 		outage_fill_release(&o, &lock, true, now, &args);
-		snprintf(got, sizeof(got), "%s: %d%d%d%d", rows[i].events,
-		    args.after_outage, args.has_stopped, args.records_anyway,
+		snprintf(got, sizeof(got), "%s: %d%d%d%d", rows[i].events, args.after_outage,
+		    args.has_stopped, args.records_anyway,
 		    outage_release_shows_loss(&o, &lock, &args, VERDICT_FREE));
-		snprintf(want, sizeof(want), "%s: %s", rows[i].events,
-		    rows[i].tells);
+		snprintf(want, sizeof(want), "%s: %s", rows[i].events, rows[i].tells);
 		CHECK_STR(got, want);
 	}
 }

@@ -80,8 +80,8 @@ durations(void)
 
 	for (i = 0; i < CHECK_COUNT(good); i++) {
 		ms = -1;
-		check_eq(parse_duration(good[i].text, &ms, &why), 0,
-		    good[i].text, __FILE__, __LINE__);
+		check_eq(parse_duration(good[i].text, &ms, &why), 0, good[i].text, __FILE__,
+		    __LINE__);
 		check_eq(ms, good[i].ms, good[i].text, __FILE__, __LINE__);
 	}
 }
@@ -144,15 +144,12 @@ no_durations(void)
 
 	for (i = 0; i < CHECK_COUNT(bad); i++) {
 		why = (struct fault) { 0 };
-		check_eq(parse_duration(bad[i], &ms, &why), -1, bad[i],
-		    __FILE__, __LINE__);
-		CHECK_STR(FAULT_TEXT(&why),
-		    "is not a duration (examples: 30, 500ms, 10m, 1d)");
+		check_eq(parse_duration(bad[i], &ms, &why), -1, bad[i], __FILE__, __LINE__);
+		CHECK_STR(FAULT_TEXT(&why), "is not a duration (examples: 30, 500ms, 10m, 1d)");
 	}
 	for (i = 0; i < CHECK_COUNT(large); i++) {
 		why = (struct fault) { 0 };
-		check_eq(parse_duration(large[i], &ms, &why), -1, large[i],
-		    __FILE__, __LINE__);
+		check_eq(parse_duration(large[i], &ms, &why), -1, large[i], __FILE__, __LINE__);
 		CHECK_STR(FAULT_TEXT(&why), "is too large");
 	}
 	CHECK_EQ(ms, 42);
@@ -182,8 +179,8 @@ ambiguous_durations(void)
 	size_t i;
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
-		check_eq(parse_duration(rows[i].text, &ms, &why), -1,
-		    rows[i].text, __FILE__, __LINE__);
+		check_eq(parse_duration(rows[i].text, &ms, &why), -1, rows[i].text, __FILE__,
+		    __LINE__);
 		CHECK_HAS(FAULT_TEXT(&why), rows[i].why);
 	}
 }
@@ -204,18 +201,13 @@ three_notations(void)
 		m = rand_r(&seed) % 60;
 		s = rand_r(&seed) % 60;
 		milli = rand_r(&seed) % 1000;
-		want =
-		    (((d * INT64_C(24) + h) * 60 + m) * 60 + s) * 1000 + milli;
-		snprintf(text[0], sizeof(text[0]), "%dh%dm%d.%03ds", 24 * d + h,
-		    m, s, milli);
-		snprintf(text[1], sizeof(text[1]),
-		    "%dw %d days %dh %dmin %ds %dus", d / 7, d % 7, h, m, s,
-		    1000 * milli);
-		snprintf(text[2], sizeof(text[2]), "P%dDT%dH%dM%d.%03dS", d, h,
-		    m, s, milli);
+		want = (((d * INT64_C(24) + h) * 60 + m) * 60 + s) * 1000 + milli;
+		snprintf(text[0], sizeof(text[0]), "%dh%dm%d.%03ds", 24 * d + h, m, s, milli);
+		snprintf(text[1], sizeof(text[1]), "%dw %d days %dh %dmin %ds %dus", d / 7, d % 7,
+		    h, m, s, 1000 * milli);
+		snprintf(text[2], sizeof(text[2]), "P%dDT%dH%dM%d.%03dS", d, h, m, s, milli);
 		for (i = 0; i < 3; i++)
-			wrong += parse_duration(text[i], &ms, &why) == -1 ||
-			    ms != want;
+			wrong += parse_duration(text[i], &ms, &why) == -1 || ms != want;
 	}
 	CHECK_EQ(wrong, 0);
 }
@@ -229,8 +221,7 @@ every_millisecond(void)
 	int64_t ms, i, wrong = 0;
 
 	for (i = 0; i < 100000; i++) {
-		snprintf(text, sizeof(text), "%d.%03d", (int)(i / 1000),
-		    (int)(i % 1000));
+		snprintf(text, sizeof(text), "%d.%03d", (int)(i / 1000), (int)(i % 1000));
 		if (parse_duration(text, &ms, &why) == -1 || ms != i)
 			wrong++;
 	}
@@ -272,18 +263,14 @@ counts(void)
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		why = (struct fault) { 0 };
 		value = -1;
-		check_eq(parse_count(rows[i].text, rows[i].min, rows[i].max,
-			     &value, &why),
-		    rows[i].why == NULL ? 0 : -1, rows[i].text, __FILE__,
+		check_eq(parse_count(rows[i].text, rows[i].min, rows[i].max, &value, &why),
+		    rows[i].why == NULL ? 0 : -1, rows[i].text, __FILE__, __LINE__);
+		check_str(why.cause, rows[i].why == NULL ? "" : rows[i].why, rows[i].text, __FILE__,
 		    __LINE__);
-		check_str(why.cause, rows[i].why == NULL ? "" : rows[i].why,
-		    rows[i].text, __FILE__, __LINE__);
 		if (rows[i].why == NULL)
 			CHECK_EQ(value, rows[i].value);
-		check_eq(parse_digits(rows[i].text, strlen(rows[i].text),
-			     rows[i].min, rows[i].max),
-		    rows[i].why == NULL ? rows[i].value : -1, rows[i].text,
-		    __FILE__, __LINE__);
+		check_eq(parse_digits(rows[i].text, strlen(rows[i].text), rows[i].min, rows[i].max),
+		    rows[i].why == NULL ? rows[i].value : -1, rows[i].text, __FILE__, __LINE__);
 	}
 	CHECK_EQ(parse_digits("123", 2, 0, 99), 12);
 	CHECK_EQ(parse_digits("1\0002", 3, 0, 999), -1);

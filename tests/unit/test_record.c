@@ -17,8 +17,7 @@ there_and_back(void)
 	char line[RECORD_SIZE], text[RECORD_TEXT_MAX];
 	struct record r, again;
 
-	record_make(&r, RECORD_HELD, kind_parse("j4096"), "rlock:1:0:h ost:%",
-	    0);
+	record_make(&r, RECORD_HELD, kind_parse("j4096"), "rlock:1:0:h ost:%", 0);
 	record_format(&r, line);
 	record_parse(&again, line);
 	CHECK_EQ(again.state, RECORD_HELD);
@@ -75,8 +74,7 @@ damaged(void)
 	struct record r;
 	size_t i, len;
 
-	record_make(&r, RECORD_MIN_HOLD, kind_parse("x0"),
-	    "rlock:1:cooling:h:u:1:2:", 5);
+	record_make(&r, RECORD_MIN_HOLD, kind_parse("x0"), "rlock:1:cooling:h:u:1:2:", 5);
 	record_format(&r, line);
 	len = strcspn(line, "\n") + 1;
 	for (i = 0; i < len; i++) {

@@ -39,8 +39,8 @@ rows(void)
 	size_t i;
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
-		check_eq(redirect_from_error(rows[i].error, &to), rows[i].is,
-		    rows[i].error, __FILE__, __LINE__);
+		check_eq(redirect_from_error(rows[i].error, &to), rows[i].is, rows[i].error,
+		    __FILE__, __LINE__);
 		if (!rows[i].is)
 			continue;
 		CHECK_STR(to.host, rows[i].host);
@@ -69,8 +69,7 @@ static void
 replicas(void)
 {
 	CHECK(redirect_is_replica_error("READONLY You can't write"));
-	CHECK(redirect_is_replica_error(
-	    "ERR Error running script: -READONLY You"));
+	CHECK(redirect_is_replica_error("ERR Error running script: -READONLY You"));
 	CHECK(!redirect_is_replica_error("ERR"));
 	CHECK(!redirect_is_replica_error(NULL));
 }

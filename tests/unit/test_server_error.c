@@ -31,13 +31,11 @@ static const struct row rows[] = {
 	  "used to authenticate the client and select the RESP protocol "
 	  "version at the same time",
 	    FAULT_REFUSED, "password" },
-	{ "WRONGPASS invalid username-password pair", FAULT_REFUSED,
+	{ "WRONGPASS invalid username-password pair", FAULT_REFUSED, "password" },
+	{ "WRONGPASS invalid username-password pair or user is disabled.", FAULT_REFUSED,
 	    "password" },
-	{ "WRONGPASS invalid username-password pair or user is disabled.",
-	    FAULT_REFUSED, "password" },
-	{ "ERR invalid password", FAULT_REFUSED, "password" }, /* 5 */
-	{ "ERR Client sent AUTH, but no password is set", FAULT_REFUSED,
-	    "no password" }, /* 5 */
+	{ "ERR invalid password", FAULT_REFUSED, "password" },				  /* 5 */
+	{ "ERR Client sent AUTH, but no password is set", FAULT_REFUSED, "no password" }, /* 5 */
 	{ "ERR AUTH <password> called without any password configured for "
 	  "the default user. Are you sure your configuration is correct?",
 	    FAULT_REFUSED, "needs no password" }, /* 6 on */
@@ -50,20 +48,18 @@ static const struct row rows[] = {
 	{ "NOPERM this user has no permissions to run the 'eval' command or "
 	  "its subcommand",
 	    FAULT_REFUSED, "permissions" }, /* 6 */
-	{ "NOPERM this user has no permissions to run the 'eval' command",
-	    FAULT_REFUSED, "permissions" }, /* 7 */
-	{ "NOPERM User jobs has no permissions to run the 'eval' command",
-	    FAULT_REFUSED, "permissions" }, /* 7.2 on */
+	{ "NOPERM this user has no permissions to run the 'eval' command", FAULT_REFUSED,
+	    "permissions" }, /* 7 */
+	{ "NOPERM User jobs has no permissions to run the 'eval' command", FAULT_REFUSED,
+	    "permissions" }, /* 7.2 on */
 	{ "NOPERM this user has no permissions to access one of the keys used "
 	  "as arguments",
 	    FAULT_REFUSED, "permissions" },
-	{ "NOPERM No permissions to access a key", FAULT_REFUSED,
-	    "permissions" },
+	{ "NOPERM No permissions to access a key", FAULT_REFUSED, "permissions" },
 	{ "NOPERM this user has no permissions to access one of the channels "
 	  "used as arguments",
 	    FAULT_REFUSED, "permissions" },
-	{ "NOPERM No permissions to access a channel", FAULT_REFUSED,
-	    "permissions" },
+	{ "NOPERM No permissions to access a channel", FAULT_REFUSED, "permissions" },
 	{ BEHIND("ERR The user executing the script can't run this command or "
 		 "subcommand"),
 	    FAULT_REFUSED, "permissions" }, /* 7.0 */
@@ -79,8 +75,8 @@ static const struct row rows[] = {
 	{ BEHIND("ERR ACL failure in script: User jobs has no permissions to "
 		 "run the 'set' command"),
 	    FAULT_REFUSED, "permissions" }, /* 7.2 on */
-	{ BEHIND("ERR ACL failure in script: No permissions to access a key"),
-	    FAULT_REFUSED, "permissions" },
+	{ BEHIND("ERR ACL failure in script: No permissions to access a key"), FAULT_REFUSED,
+	    "permissions" },
 	{ WRAPPED("NOPERM The user executing the script can't run this "
 		  "command or subcommand"),
 	    FAULT_REFUSED, "permissions" }, /* 6 */
@@ -91,10 +87,8 @@ static const struct row rows[] = {
 	  "no permissions to run the 'exec' command",
 	    FAULT_REFUSED, "permissions" },
 	/* Not ready. */
-	{ "LOADING Redis is loading the dataset in memory", FAULT_UNAVAILABLE,
-	    "later" },
-	{ "LOADING Valkey is loading the dataset in memory", FAULT_UNAVAILABLE,
-	    "later" },
+	{ "LOADING Redis is loading the dataset in memory", FAULT_UNAVAILABLE, "later" },
+	{ "LOADING Valkey is loading the dataset in memory", FAULT_UNAVAILABLE, "later" },
 	{ "BUSY Redis is busy running a script. You can only call SCRIPT KILL "
 	  "or SHUTDOWN NOSAVE.",
 	    FAULT_UNAVAILABLE, "SCRIPT KILL" },
@@ -111,35 +105,28 @@ static const struct row rows[] = {
 	{ "MASTERDOWN Link with MASTER is down and replica-serve-stale-data "
 	  "is set to 'no'.",
 	    FAULT_UNAVAILABLE, "primary" },
-	{ "TRYAGAIN Multiple keys request during rehashing of slot",
-	    FAULT_TURNED_AWAY, "slot" },
+	{ "TRYAGAIN Multiple keys request during rehashing of slot", FAULT_TURNED_AWAY, "slot" },
 	{ "CLUSTERDOWN The cluster is down", FAULT_UNAVAILABLE, "cluster" },
 	{ "CLUSTERDOWN Hash slot not served", FAULT_UNAVAILABLE, "cluster" },
-	{ "ERR max number of clients reached", FAULT_TURNED_AWAY,
+	{ "ERR max number of clients reached", FAULT_TURNED_AWAY, "maxclients" },
+	{ "ERR max number of clients + cluster connections reached", FAULT_TURNED_AWAY,
 	    "maxclients" },
-	{ "ERR max number of clients + cluster connections reached",
-	    FAULT_TURNED_AWAY, "maxclients" },
-	{ "ERR max concurrent connections exceeded", FAULT_TURNED_AWAY,
-	    "connections" },
+	{ "ERR max concurrent connections exceeded", FAULT_TURNED_AWAY, "connections" },
 	{ "ERR a script cannot call TIME: ERR This Redis command is not allowed from script",
 	    FAULT_UNFIT, "needs TIME" },
 	{ "UNBLOCKED force unblock from blocking operation, instance state "
 	  "changed (master -> replica?)",
 	    FAULT_UNAVAILABLE, "role" },
-	{ WRAPPED("LOADING Redis is loading the dataset in memory"),
-	    FAULT_UNAVAILABLE, "later" },
+	{ WRAPPED("LOADING Redis is loading the dataset in memory"), FAULT_UNAVAILABLE, "later" },
 	{ WRAPPED("MASTERDOWN Link with MASTER is down and "
 		  "replica-serve-stale-data is set to 'no'."),
 	    FAULT_UNAVAILABLE, "primary" },
 	/* Can't hold locks as it is. */
-	{ "READONLY You can't write against a read only replica.", FAULT_UNFIT,
+	{ "READONLY You can't write against a read only replica.", FAULT_UNFIT, "replica" },
+	{ "READONLY You can't write against a read only slave.", FAULT_UNFIT, "replica" }, /* 4 */
+	{ BEHIND("READONLY You can't write against a read only replica."), FAULT_UNFIT, "replica" },
+	{ WRAPPED("READONLY You can't write against a read only replica."), FAULT_UNFIT,
 	    "replica" },
-	{ "READONLY You can't write against a read only slave.", FAULT_UNFIT,
-	    "replica" }, /* 4 */
-	{ BEHIND("READONLY You can't write against a read only replica."),
-	    FAULT_UNFIT, "replica" },
-	{ WRAPPED("READONLY You can't write against a read only replica."),
-	    FAULT_UNFIT, "replica" },
 	{ "EXECABORT Transaction discarded because of: READONLY You can't "
 	  "write against a read only replica.",
 	    FAULT_UNFIT, "replica" },
@@ -153,23 +140,19 @@ static const struct row rows[] = {
 	{ BEHIND("MISCONF Redis is configured to save RDB snapshots, but it's "
 		 "currently unable to persist to disk."),
 	    FAULT_UNFIT, "disk" },
-	{ "MISCONF Errors writing to the AOF file: No space left on device",
-	    FAULT_UNFIT, "disk" },
+	{ "MISCONF Errors writing to the AOF file: No space left on device", FAULT_UNFIT, "disk" },
 	{ WRAPPED("MISCONF Redis is configured to save RDB snapshots, but it "
 		  "is currently not able to persist on disk."),
 	    FAULT_UNFIT, "disk" },
-	{ "OOM command not allowed when used memory > 'maxmemory'.",
-	    FAULT_UNFIT, "memory" },
-	{ BEHIND("OOM command not allowed when used memory > 'maxmemory'."),
-	    FAULT_UNFIT, "memory" },
-	{ WRAPPED("OOM command not allowed when used memory > 'maxmemory'."),
-	    FAULT_UNFIT, "memory" },
-	{ "NOREPLICAS Not enough good replicas to write.", FAULT_UNFIT,
-	    "replicas" },
-	{ WRAPPED("NOREPLICAS Not enough good replicas to write."), FAULT_UNFIT,
-	    "replicas" },
-	{ "WRONGTYPE Operation against a key holding the wrong kind of value",
-	    FAULT_UNFIT, "type" },
+	{ "OOM command not allowed when used memory > 'maxmemory'.", FAULT_UNFIT, "memory" },
+	{ BEHIND("OOM command not allowed when used memory > 'maxmemory'."), FAULT_UNFIT,
+	    "memory" },
+	{ WRAPPED("OOM command not allowed when used memory > 'maxmemory'."), FAULT_UNFIT,
+	    "memory" },
+	{ "NOREPLICAS Not enough good replicas to write.", FAULT_UNFIT, "replicas" },
+	{ WRAPPED("NOREPLICAS Not enough good replicas to write."), FAULT_UNFIT, "replicas" },
+	{ "WRONGTYPE Operation against a key holding the wrong kind of value", FAULT_UNFIT,
+	    "type" },
 	{ BEHIND("WRONGTYPE Operation against a key holding the wrong kind of "
 		 "value"),
 	    FAULT_UNFIT, "type" },
@@ -181,20 +164,17 @@ static const struct row rows[] = {
 	  "127.0.0.1:6381",
 	    FAULT_UNFIT, "cluster" },
 	{ "ASK 3999 127.0.0.1:6381", FAULT_UNFIT, "cluster" },
-	{ "CROSSSLOT Keys in request don't hash to the same slot", FAULT_UNFIT,
-	    "cluster" },
+	{ "CROSSSLOT Keys in request don't hash to the same slot", FAULT_UNFIT, "cluster" },
 	{ "ERR DB index is out of range", FAULT_UNFIT, "databases" },
 	{ "ERR invalid DB index", FAULT_UNFIT, "databases" },
 	{ "ERR SELECT is not allowed in cluster mode", FAULT_UNFIT, "" },
 	{ "ERR unknown command 'EVAL'", FAULT_UNFIT, "5.0" }, /* 4 */
-	{ "ERR unknown command `EVAL`, with args beginning with: `local`, ",
-	    FAULT_UNFIT, "5.0" }, /* 5, 6 */
-	{ "ERR unknown command 'EVAL', with args beginning with: 'local' ",
-	    FAULT_UNFIT, "5.0" }, /* 7 on */
-	{ BEHIND("ERR Unknown Redis command called from script"), FAULT_UNFIT,
-	    "5.0" },
-	{ WRAPPED("ERR Unknown Redis command called from Lua script"),
-	    FAULT_UNFIT, "5.0" },
+	{ "ERR unknown command `EVAL`, with args beginning with: `local`, ", FAULT_UNFIT,
+	    "5.0" }, /* 5, 6 */
+	{ "ERR unknown command 'EVAL', with args beginning with: 'local' ", FAULT_UNFIT,
+	    "5.0" }, /* 7 on */
+	{ BEHIND("ERR Unknown Redis command called from script"), FAULT_UNFIT, "5.0" },
+	{ WRAPPED("ERR Unknown Redis command called from Lua script"), FAULT_UNFIT, "5.0" },
 	{ "ERR This instance has cluster support disabled", FAULT_UNFIT, "" },
 	{ "", FAULT_UNFIT, "" },
 	{ "nothing that is known", FAULT_UNFIT, "" },
@@ -209,10 +189,9 @@ words(void)
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		memset(&fault, 0, sizeof(fault));
-		check_eq(server_error_explain(rows[i].error, &fault),
-		    rows[i].code, rows[i].error, __FILE__, __LINE__);
-		check_eq(fault.code, rows[i].code, rows[i].error, __FILE__,
-		    __LINE__);
+		check_eq(server_error_explain(rows[i].error, &fault), rows[i].code, rows[i].error,
+		    __FILE__, __LINE__);
+		check_eq(fault.code, rows[i].code, rows[i].error, __FILE__, __LINE__);
 		CHECK_EQ(fault.saved_errno, 0);
 		CHECK_HAS(FAULT_TEXT(&fault), rows[i].hint);
 		/* The server's words come first, and are shown; not what follows
@@ -235,23 +214,16 @@ remedies(void)
 		    REMEDY_LOOK_ELSEWHERE },
 		{ "ERR Can not execute a command 'get' while the cluster is down",
 		    REMEDY_LOOK_ELSEWHERE },
-		{ "ERR Can not execute the command on a stale replica",
+		{ "ERR Can not execute the command on a stale replica", REMEDY_LOOK_ELSEWHERE },
+		{ WRAPPED("READONLY You can't write against a read only replica."),
 		    REMEDY_LOOK_ELSEWHERE },
-		{ WRAPPED(
-		      "READONLY You can't write against a read only replica."),
-		    REMEDY_LOOK_ELSEWHERE },
-		{ "ERR Protocol error: unauthenticated bulk length",
-		    REMEDY_LOOK_ELSEWHERE },
+		{ "ERR Protocol error: unauthenticated bulk length", REMEDY_LOOK_ELSEWHERE },
 		{ "TRYAGAIN Slot is being trimmed", REMEDY_ASK_AGAIN },
-		{ BEHIND("ERR Script attempted to access a slot being trimmed"),
+		{ BEHIND("ERR Script attempted to access a slot being trimmed"), REMEDY_ASK_AGAIN },
+		{ "ERR Attempted to access a non local key in a cluster node", REMEDY_ASK_AGAIN },
+		{ WRAPPED("Lua script attempted to access a non local key in a cluster node"),
 		    REMEDY_ASK_AGAIN },
-		{ "ERR Attempted to access a non local key in a cluster node",
-		    REMEDY_ASK_AGAIN },
-		{ WRAPPED(
-		      "Lua script attempted to access a non local key in a cluster node"),
-		    REMEDY_ASK_AGAIN },
-		{ "OOM command not allowed when used memory > 'maxmemory'.",
-		    REMEDY_ASK_AGAIN },
+		{ "OOM command not allowed when used memory > 'maxmemory'.", REMEDY_ASK_AGAIN },
 		{ "NOPERM User LOADING has no permissions to run the 'eval' command",
 		    REMEDY_GIVE_UP },
 		{ "ERR unknown command 'SUBSCRIBE'", REMEDY_GIVE_UP },
@@ -260,8 +232,8 @@ remedies(void)
 	size_t i;
 
 	for (i = 0; i < CHECK_COUNT(cases); i++)
-		check_eq(server_error_remedy(cases[i].error), cases[i].remedy,
-		    cases[i].error, __FILE__, __LINE__);
+		check_eq(server_error_remedy(cases[i].error), cases[i].remedy, cases[i].error,
+		    __FILE__, __LINE__);
 }
 
 /* What a key, a user or a script is called is not what the server says. */
@@ -281,8 +253,8 @@ names_in_errors(void)
 	size_t i;
 
 	for (i = 0; i < CHECK_COUNT(tricky); i++)
-		check_eq(server_error_explain(tricky[i].error, &fault),
-		    tricky[i].code, tricky[i].error, __FILE__, __LINE__);
+		check_eq(server_error_explain(tricky[i].error, &fault), tricky[i].code,
+		    tricky[i].error, __FILE__, __LINE__);
 }
 
 static void
@@ -299,8 +271,7 @@ long_words(void)
 	CHECK_HAS(FAULT_TEXT(&fault), "memory");
 	CHECK_HAS(FAULT_TEXT(&fault), "or delete some data)");
 	memcpy(error, "BUSY ", 5);
-	CHECK_EQ(server_error_explain(error, NULL),
-	    FAULT_UNAVAILABLE); /* none wanted */
+	CHECK_EQ(server_error_explain(error, NULL), FAULT_UNAVAILABLE); /* none wanted */
 }
 
 /* The wrapping of old servers is long: what matters is shown all the same. */
@@ -309,14 +280,12 @@ wrapped_words(void)
 {
 	struct fault fault;
 
-	server_error_explain(
-	    WRAPPED("OOM command not allowed when used memory > "
-		    "'maxmemory'."),
+	server_error_explain(WRAPPED("OOM command not allowed when used memory > "
+				     "'maxmemory'."),
 	    &fault);
 	CHECK_HAS(FAULT_TEXT(&fault), "OOM command not allowed");
-	server_error_explain(
-	    WRAPPED("READONLY You can't write against a read only "
-		    "replica."),
+	server_error_explain(WRAPPED("READONLY You can't write against a read only "
+				     "replica."),
 	    &fault);
 	CHECK_HAS(FAULT_TEXT(&fault), "READONLY");
 }

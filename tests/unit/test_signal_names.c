@@ -87,8 +87,8 @@ spellings(void)
 	size_t i;
 
 	for (i = 0; i < CHECK_COUNT(rows); i++)
-		check_eq(signal_parse(rows[i].text), rows[i].number,
-		    rows[i].text, __FILE__, __LINE__);
+		check_eq(signal_parse(rows[i].text), rows[i].number, rows[i].text, __FILE__,
+		    __LINE__);
 	for (i = 0; i < CHECK_COUNT(bad); i++)
 		check_eq(signal_parse(bad[i]), -1, bad[i], __FILE__, __LINE__);
 }

@@ -46,8 +46,8 @@ str(const char *s)
 
 /* Set shown; kind and type as words, the others as RESP. */
 static void
-see(const char *kind, const char *type, int left, const char *holders,
-    const char *waiters, int waiting, const char *marker, const char *fence)
+see(const char *kind, const char *type, int left, const char *holders, const char *waiters,
+    int waiting, const char *marker, const char *fence)
 {
 	static char resp[8192];
 	struct reply *reply;
@@ -57,8 +57,7 @@ see(const char *kind, const char *type, int left, const char *holders,
 	snprintf(resp, sizeof(resp),
 	    "*15\r\n%s+%s\r\n:%d\r\n%s:%d\r\n%s%s%s%s:1700000600000\r\n%s%s:0\r\n:0\r\n*0\r\n",
 	    str(kind), type, left, holders, waiting, waiters, marker,
-	    strcmp(marker, NOTHING) == 0 ? ":-2\r\n" : ":5000\r\n", fence, job,
-	    runs);
+	    strcmp(marker, NOTHING) == 0 ? ":-2\r\n" : ":5000\r\n", fence, job, runs);
 	reply = feed(resp);
 	CHECK(reply != NULL);
 	CHECK_EQ(lock_status_from_reply(&shown, reply, &fault), 0);
@@ -71,8 +70,7 @@ holder(const char *token, int left, int slot)
 {
 	static char text[1200];
 
-	snprintf(text, sizeof(text), "*3\r\n%s:%d\r\n:%d\r\n", str(token), left,
-	    slot);
+	snprintf(text, sizeof(text), "*3\r\n%s:%d\r\n:%d\r\n", str(token), left, slot);
 	return text;
 }
 
@@ -97,8 +95,8 @@ json_of(const char *key)
 static const char *
 line_for(const char *key, size_t width, size_t columns)
 {
-	struct table t = status_tables_list((struct screen) { columns, false },
-	    width, false, true, true);
+	struct table t =
+	    status_tables_list((struct screen) { columns, false }, width, false, true, true);
 
 	buf_free(&out);
 	status_tables_add_lock(&t, &out, key, &shown);
@@ -168,8 +166,7 @@ held(void)
 static void
 slots(void)
 {
-	see("j4", "zset", 60000, holder(TOKEN, 60000, 3), NOBODY, 0, NOTHING,
-	    NOTHING);
+	see("j4", "zset", 60000, holder(TOKEN, 60000, 3), NOBODY, 0, NOTHING, NOTHING);
 	CHECK_STR(text_of("job"),
 	    "job: held, 4 slots\n"
 	    "  holder   " WHO "\n"
@@ -185,11 +182,9 @@ who_waits(void)
 {
 	char waiters[1024];
 
-	snprintf(waiters, sizeof(waiters),
-	    "*8\r\n%s:30000\r\n%s:1\r\n%s:30000\r\n%s:0\r\n", str("x0"),
-	    str(ID ":a:b:1:-:"), str("s0"), str(ID ":c:d:2:-:"));
-	see("s0", "zset", 5, holder(TOKEN, 5, -1), waiters, 5, NOTHING,
-	    NOTHING);
+	snprintf(waiters, sizeof(waiters), "*8\r\n%s:30000\r\n%s:1\r\n%s:30000\r\n%s:0\r\n",
+	    str("x0"), str(ID ":a:b:1:-:"), str("s0"), str(ID ":c:d:2:-:"));
+	see("s0", "zset", 5, holder(TOKEN, 5, -1), waiters, 5, NOTHING, NOTHING);
 	CHECK_STR(text_of("job"),
 	    "job: held, shared\n"
 	    "  holder   " WHO "\n"
@@ -208,9 +203,8 @@ who_waits(void)
 static void
 cooling_and_done(void)
 {
-	see("x0", "string", 7200000,
-	    holder("rlock:1:cooling:web1:deploy:4711:0:", 7200000, -1), NOBODY,
-	    0, str("1700000000123 90000 " TOKEN), NOTHING);
+	see("x0", "string", 7200000, holder("rlock:1:cooling:web1:deploy:4711:0:", 7200000, -1),
+	    NOBODY, 0, str("1700000000123 90000 " TOKEN), NOTHING);
 	CHECK_STR(text_of("job"),
 	    "job: cooling, exclusive\n"
 	    "  holder   --min-hold, after a run by deploy@web1 (pid 4711),\n"
@@ -230,8 +224,8 @@ cooling_and_done(void)
 static void
 foreign(void)
 {
-	see("x0", "string", -1, holder("some\x1b[31m\nbody\xff", -1, -1),
-	    NOBODY, 0, NOTHING, NOTHING);
+	see("x0", "string", -1, holder("some\x1b[31m\nbody\xff", -1, -1), NOBODY, 0, NOTHING,
+	    NOTHING);
 	CHECK_STR(text_of("k\x1b"),
 	    "k\\x1b: not an rlock lock (Redis type: string)\n"
 	    "  holder   another program (some\\x1b[31m\\nbody\\xff)\n"
@@ -242,21 +236,18 @@ foreign(void)
 	CHECK_HAS(json_of("k"),
 	    "\"token\": \"some\\u001b[31m\\u000abody\\ufffdFF\", \"host\": null");
 	see("odd", "hash", -1, NOBODY, NOBODY, 0, NOTHING, NOTHING);
-	CHECK_STR(text_of("job"),
-	    "job: not an rlock lock (Redis type: hash)\n");
-	CHECK_STR(line_for("job", 3, 0),
-	    "job  foreign     no expiry        0  hash\n");
+	CHECK_STR(text_of("job"), "job: not an rlock lock (Redis type: hash)\n");
+	CHECK_STR(line_for("job", 3, 0), "job  foreign     no expiry        0  hash\n");
 }
 
 /* For a terminal it is escaped, for JSON by its own rules. */
 static void
 notes(void)
 {
-	see("x0", "string", 1, holder(ID ":h:u:1:-:a%0A%22%C3%A9\\%1B", 1, -1),
-	    NOBODY, 0, NOTHING, NOTHING);
+	see("x0", "string", 1, holder(ID ":h:u:1:-:a%0A%22%C3%A9\\%1B", 1, -1), NOBODY, 0, NOTHING,
+	    NOTHING);
 	CHECK_HAS(text_of("job"), "u@h (pid 1, a\\n\"\xc3\xa9\\\\x1b)\n");
-	CHECK_HAS(json_of("job"),
-	    "\"note\": \"a\\u000a\\u0022\xc3\xa9\\u005c\\u001b\"");
+	CHECK_HAS(json_of("job"), "\"note\": \"a\\u000a\\u0022\xc3\xa9\\u005c\\u001b\"");
 }
 
 static void
@@ -272,8 +263,7 @@ columns(void)
 	    ID ":a-host.with.a-long-name.example.com:somebody:99999:"
 	       "1700000000000:%.52s,%%20%.20s",
 	    note, note);
-	see("x0", "string", 1, holder(token, 1, -1), NOBODY, 0, NOTHING,
-	    NOTHING);
+	see("x0", "string", 1, holder(token, 1, -1), NOBODY, 0, NOTHING, NOTHING);
 	check_lines(text_of("job"), 79);
 	CHECK_HAS(text_of("job"),
 	    "  holder   somebody@a-host.with.a-long-name.example.com (pid 99999,\n"
@@ -336,8 +326,7 @@ past_runs(void)
 	CHECK_STR(text_now(),
 	    "KEY  NO SUCCESS FOR  WHY\n"
 	    "job        10.0 min  only 10.0 min allowed; last success 2023-11-14 22:13 UTC, deploy@web1\n");
-	job = feed_fields(
-	    "every=300000|overdue_after=600000|marker=1700000000000 0 ");
+	job = feed_fields("every=300000|overdue_after=600000|marker=1700000000000 0 ");
 	runs = NOBODY;
 	see_free();
 	CHECK_STR(text_of("job"),
@@ -346,8 +335,7 @@ past_runs(void)
 	    "  every    5.0 min, overdue after 10.0 min without success (none so far)\n");
 	buf_free(&out);
 	status_tables_add_overdue(&t, &out, "job", &shown);
-	CHECK_STR(text_now(),
-	    "job        10.0 min  only 10.0 min allowed; no success so far\n");
+	CHECK_STR(text_now(), "job        10.0 min  only 10.0 min allowed; no success so far\n");
 	job = NOBODY;
 }
 
@@ -362,11 +350,9 @@ noise(void)
 		strcpy(token, ID ":");
 		len = system_random_below(300);
 		for (i = (unsigned)strlen(token); len > 0; len--)
-			token[i++] =
-			    ", :%0\n\x1b\xc3\xa9z"[system_random_below(10)];
+			token[i++] = ", :%0\n\x1b\xc3\xa9z"[system_random_below(10)];
 		token[i] = '\0';
-		see("x0", "string", 1, holder(token, 1, -1), NOBODY, 0, NOTHING,
-		    NOTHING);
+		see("x0", "string", 1, holder(token, 1, -1), NOBODY, 0, NOTHING, NOTHING);
 		CHECK(strpbrk(text_of("job"), "\x1b\t") == NULL);
 		CHECK_EQ(strncmp(text_of("job"), "job: held", 9), 0);
 	}

@@ -20,8 +20,7 @@ escapes(void)
 		{ "\x01\x1b[31m\x7f", "\\x01\\x1b[31m\\x7f" },
 		{ "\xc3\xa9 \xe2\x82\xac \xf0\x9f\x94\x92",
 		    "\xc3\xa9 \xe2\x82\xac \xf0\x9f\x94\x92" },
-		{ "\xc2\x80\xc2\x9b\xc2\x9f",
-		    "\\xc2\\x80\\xc2\\x9b\\xc2\\x9f" },
+		{ "\xc2\x80\xc2\x9b\xc2\x9f", "\\xc2\\x80\\xc2\\x9b\\xc2\\x9f" },
 		{ "\xc2\xa0", "\xc2\xa0" },
 		/* U+202E turns the text around, U+2028 ends the line; U+200D joins emoji. */
 		{ "\xe2\x80\xae", "\\xe2\\x80\\xae" },
@@ -39,16 +38,14 @@ escapes(void)
 		{ "\xed\x9f\xbf\xee\x80\x80", "\xed\x9f\xbf\xee\x80\x80" },
 		{ "\xf4\x8f\xbf\xbf", "\xf4\x8f\xbf\xbf" },
 		{ "\xf4\x90\x80\x80", "\\xf4\\x90\\x80\\x80" },
-		{ "\xf5\x80\x80\x80\xff\xfe",
-		    "\\xf5\\x80\\x80\\x80\\xff\\xfe" },
+		{ "\xf5\x80\x80\x80\xff\xfe", "\\xf5\\x80\\x80\\x80\\xff\\xfe" },
 		{ "\x9b", "\\x9b" },
 	};
 	char out[128];
 	size_t i, n;
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
-		n = text_escape(out, sizeof(out), rows[i].text,
-		    strlen(rows[i].text));
+		n = text_escape(out, sizeof(out), rows[i].text, strlen(rows[i].text));
 		check_str(out, rows[i].want, rows[i].text, __FILE__, __LINE__);
 		CHECK_EQ(n, strlen(out));
 	}
@@ -78,8 +75,7 @@ commands(void)
 	size_t i, n;
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
-		n = text_escape_commands(out, rows[i].text,
-		    strlen(rows[i].text));
+		n = text_escape_commands(out, rows[i].text, strlen(rows[i].text));
 		out[n] = '\0';
 		CHECK_STR(out, rows[i].want);
 		CHECK(n <= 2 * strlen(rows[i].text));
@@ -129,8 +125,7 @@ cuts(void)
 	size_t max;
 
 	for (max = 0; max < CHECK_COUNT(want); max++)
-		CHECK_EQ(text_len_fitting_bytes(text, sizeof(text) - 1, max),
-		    want[max]);
+		CHECK_EQ(text_len_fitting_bytes(text, sizeof(text) - 1, max), want[max]);
 	CHECK_EQ(text_len_fitting_bytes("", 0, 0), 0);
 }
 
@@ -144,8 +139,7 @@ columns(void)
 
 	CHECK_EQ(text_count_columns(text, sizeof(text) - 1), 5);
 	for (n = 0; n < CHECK_COUNT(want); n++)
-		CHECK_EQ(text_len_fitting_columns(text, sizeof(text) - 1, n),
-		    want[n]);
+		CHECK_EQ(text_len_fitting_columns(text, sizeof(text) - 1, n), want[n]);
 	/* The euro sign is narrow.  U+231A, a watch, has the same first byte, and is wide. */
 	CHECK_EQ(text_count_columns("\xe2\x82\xac", 3), 1);
 	CHECK_EQ(text_len_fitting_columns("\xe2\x82\xac!", 4, 1), 3);
@@ -190,8 +184,7 @@ check_spread(const char *before, const char *after)
 		counts[text_crc32(id, strlen(id)) % SHARDS]++;
 	}
 	for (i = 0; i < SHARDS; i++)
-		CHECK(counts[i] > IDS / SHARDS * 97 / 100 &&
-		    counts[i] < IDS / SHARDS * 103 / 100);
+		CHECK(counts[i] > IDS / SHARDS * 97 / 100 && counts[i] < IDS / SHARDS * 103 / 100);
 }
 
 static void
