@@ -136,7 +136,7 @@ untouched() { wait_until "$WAIT_BOUND" _wait_state "$(wait_pidfile "$1")" S; }
 
 end_cell() {
   echo 1 >>status
-  [[ ! -s daemon.pid ]] || kill "$(<daemon.pid)" || true
+  [[ ! -s daemon.pid ]] || kill_if_ours TERM "$(<daemon.pid)"
   pty_stop
   rlock_teardown
 }

@@ -37,7 +37,7 @@ pty_start() {
 pty_stop() {
   local pid
   for pid in ${PTY_DRIVERS[@]+"${PTY_DRIVERS[@]}"}; do
-    _wait_ended "$pid" || kill -TERM "$pid" 2>/dev/null || true
+    kill_if_ours TERM "$pid"
     wait "$pid" 2>/dev/null || true
   done
 }

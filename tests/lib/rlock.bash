@@ -36,9 +36,22 @@ rlock_teardown() {
     find "$T" -maxdepth 1 -type f -name '*err' ! -empty -exec tail -v -n 20 {} + || true
   fi
   for pid in ${STARTED[@]+"${STARTED[@]}"}; do
-    _wait_ended "$pid" || kill -KILL "$pid" 2>/dev/null || true
+    kill_if_ours KILL "$pid"
     wait "$pid" 2>/dev/null || true # so that the shell does not tell of it
   done
+}
+
+# kill_if_ours SIGNAL PID: for a process that may have ended long ago.  On many cores, the tests use
+# all process IDs within seconds, so the ID may belong to a stranger by now.
+kill_if_ours() { _is_over "$2" || kill "-$1" "$2" 2>/dev/null || true; }
+
+# A process of this test is a child of its shell, or has its directory in the environment.
+_is_over() {
+  local state parent
+  _wait_look "$1" || return 0
+  [[ $state != [ZX] ]] || return 0
+  ((parent != BASHPID)) || return 1
+  ! grep -qsz "=${BATS_TEST_TMPDIR:-/nonexistent}\$" "/proc/$1/environ"
 }
 
 # rl OPTIONS...: rlock on the lock K.
@@ -113,7 +126,7 @@ let_go() {
 
 # ended PID [SECONDS]: wait for its end; sets status.
 ended() {
-  wait_gone "$1" "${2:-10}" || return 1
+  wait_until "${2:-$WAIT_BOUND}" _is_over "$1" || return 1
   status=0
   wait "$1" || status=$?
 }

@@ -84,17 +84,20 @@ wait_file() { wait_until "${2:-$WAIT_BOUND}" test -s "$1"; }
 wait_gone() { wait_until "${2:-$WAIT_BOUND}" _wait_ended "$1"; }
 
 _wait_ended() {
-  local state
+  local state parent
   _wait_look "$1" || return 0
   [[ $state == [ZX] ]]
 }
 
-# Sets state; it is what follows the name, which may hold anything.
+# Sets state and parent; they follow the name, which may hold anything.
 _wait_look() { # PID
   local stat=
   { IFS= read -rd '' stat <"/proc/$1/stat" || [[ $stat ]]; } 2>/dev/null || return 1
   stat=${stat##*) }
   state=${stat%% *}
+  stat=${stat#* }
+  # shellcheck disable=SC2034 # for the caller
+  parent=${stat%% *}
 }
 
 # wait_stopped PID [SECONDS]: until the process is stopped (SIGSTOP).
@@ -106,7 +109,7 @@ _wait_is_stopped() {
 }
 
 _wait_state() {
-  local state
+  local state parent
   _wait_look "$1" && [[ $state == "$2" ]]
 }
 

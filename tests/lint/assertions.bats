@@ -89,3 +89,18 @@ gives() {
   done
   redis_stop
 }
+
+@test "the teardown kills the test's children and orphans, but not a stranger that has reused an ID" {
+  local stranger orphan
+  stranger=$(env -i -C / sh -c 'sleep 60 >&- 2>&- & echo $!' 3>&-)
+  orphan=$(sh -c 'sleep 60 >&- 2>&- & echo $!' 3>&-)
+  wait_line "/proc/$orphan/cmdline" '^sleep.?(60.)?$'
+  bg env -i sleep 60
+  STARTED+=("$stranger" "$orphan")
+  rlock_teardown
+  wait_gone "$PID"
+  wait_gone "$orphan"
+  kill -STOP "$stranger"
+  wait_stopped "$stranger"
+  kill -KILL "$stranger"
+}

@@ -35,7 +35,7 @@ teardown() {
   rlock_teardown
   rm -rf "${OPENED:-}"
   [[ ! -e $T/pids ]] || while read -r pid; do
-    kill -KILL "$pid" 2>/dev/null || true
+    kill_if_ours KILL "$pid"
   done <"$T/pids"
 }
 

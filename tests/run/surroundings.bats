@@ -19,7 +19,7 @@ teardown() {
   pty_stop
   rlock_teardown
   for file in "$T"/*.pid; do
-    [[ ! -s $file ]] || kill -KILL "$(cat "$file")" 2>/dev/null || true
+    [[ ! -s $file ]] || kill_if_ours KILL "$(<"$file")"
   done
 }
 

@@ -11,7 +11,7 @@ setup() {
 }
 
 teardown() {
-  [[ ! -s $T/pid ]] || kill -KILL "$(<"$T/pid")" 2>/dev/null || true
+  [[ ! -s $T/pid ]] || kill_if_ours KILL "$(<"$T/pid")"
   pty_stop
   rlock_teardown
 }
