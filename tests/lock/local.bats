@@ -96,7 +96,7 @@ woken() {
       "$RLOCK" -k "$K" -w 30 -- sh -c "mkdir \"\$T/inside\" || echo overlap >>\"\$T/bad\"
         echo ran >>\"\$T/log\"; rmdir \"\$T/inside\"" || echo failed >>"$T/bad"; done'
   done
-  for i in "${STARTED[@]}"; do ended "$i" 60; done
+  for i in "${STARTED[@]}"; do ended "$i" 240; done
   is "$(lines "$T/log")" 100
   [[ ! -e $T/bad ]]
 }

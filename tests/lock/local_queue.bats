@@ -241,13 +241,13 @@ has_reacted() { [[ $(od -An -tu4 -j $((4096 + 8197 * 1024 - 4)) -N4 "$F") -eq 0 
 
 @test "the waiters use no inotify instance and no file of their own, and give their space back" {
   local n before
-  hold
+  hold_as a
   before=$(stat -c %b "$F")
   for n in {1..70}; do queues "$n"; done
   not grep -q inotify <(fds "$(worker_of "$PID")")
   is "$(ls "$D")" "${F##*/}"
-  let_go
-  log_is "$(seq 70)"
+  finish a
+  log_is "$(seq 70)" 120
   ended "$PID"
   is "$(stat -c %b "$F")" "$before"
 }

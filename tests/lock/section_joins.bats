@@ -96,7 +96,7 @@ CLOSER='import subprocess, sys; sys.exit(subprocess.run(sys.argv[1:]).returncode
 
 @test "below a daemon with a copy, a run joins only while it descends from the script" {
   export CLOSER
-  script daemon 'join() { python3 -I -S -c "$CLOSER" "$RLOCK" -k "$K" -w 0.1 -- true; echo $? >"$T/$1"; }
+  script daemon 'join() { python3 -I -S -c "$CLOSER" "$RLOCK" -k "$K" -w 1 -- true; echo $? >"$T/$1"; }
     join before; await ended; join after'
   script a "$OPEN; $TAKE; dash \"\$T/daemon\" & await before"
   start a

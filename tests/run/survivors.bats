@@ -222,7 +222,7 @@ waits_for_step() {
 @test "rlock waits for the survivors in the command's group without a child subreaper" {
   [[ -z ${RLOCK_SANITIZE:-} ]] || skip 'the sanitizers do not work under strace'
   job :
-  unattended strace -fo /dev/null -e inject=prctl:error=EINVAL
+  unattended strace -fo /dev/null --seccomp-bpf -e trace=prctl -e inject=prctl:error=EINVAL
   kill -HUP "$HOLDER"
   waits_for_step
 }

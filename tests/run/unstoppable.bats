@@ -16,10 +16,13 @@ teardown() {
   rlock_teardown
 }
 
-# without_subreaper ARGUMENTS...: start rlock, with prctl(2) failing as in qemu-user.
+# prctl(2) fails, as in qemu-user.  rlock then reads all of /proc, which is slow on a machine with
+# many processes unless strace leaves the other calls alone.
+NO_SUBREAPER=(strace -D -f --seccomp-bpf -qq -o /dev/null -e trace=prctl -e inject=prctl:error=EINVAL)
+
+# without_subreaper ARGUMENTS...: start rlock in this way.
 without_subreaper() {
-  bg strace -D -f -qq -o /dev/null -e trace=prctl -e inject=prctl:error=EINVAL \
-    "$RLOCK" -k "$K" "$@" 2>"$T/err"
+  bg "${NO_SUBREAPER[@]}" "$RLOCK" -k "$K" "$@" 2>"$T/err"
 }
 
 @test "no subreaper: rlock warns when it stops the command, and is quiet otherwise" {
@@ -68,8 +71,7 @@ without_subreaper() {
 }
 
 @test "no subreaper: at a terminal, rlock ends with the stopped command, not after --kill-after" {
-  pty_open strace -D -f -qq -o /dev/null -e trace=prctl -e inject=prctl:error=EINVAL \
-    "$RLOCK" -k "$K" --max-run 0.5 --kill-after 1h -- sleep 30
+  pty_open "${NO_SUBREAPER[@]}" "$RLOCK" -k "$K" --max-run 0.5 --kill-after 1h -- sleep 30
   ends 124
 }
 
@@ -82,8 +84,7 @@ without_subreaper() {
 
 @test "SIGKILL reaches the command's group even if vfork does not wait, as in qemu-user" {
   local child
-  bg strace -D -f -qq -o /dev/null -e trace=prctl -e inject=prctl:error=EINVAL \
-    -E LD_PRELOAD="$RLOCK_PROGS/late_vfork" -E ASAN_OPTIONS=verify_asan_link_order=0 \
+  bg "${NO_SUBREAPER[@]}" -E LD_PRELOAD="$RLOCK_PROGS/late_vfork" -E ASAN_OPTIONS=verify_asan_link_order=0 \
     "$RLOCK" -q -k "$K" -c 'sh -c "$SH_HOLD" "$T/pid"; exit'
   child=$(wait_pidfile "$T/pid")
   kill -KILL "$PID"

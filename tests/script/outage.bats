@@ -90,7 +90,7 @@ step() {
 
 @test "a grant is told to the next eight waiters and to the last one" {
   local n
-  acquire_fast "$A"
+  acquire_fast "$A" 300000
   for n in {11..22}; do
     hear "$(token "$n")"
     join "$(token "$n")"

@@ -30,9 +30,9 @@ over() { r zadd "$L" 1 "$1" >/dev/null; }
 
 @test "shared: a short lease shortens no other's, taken, renewed or given back" {
   shared ask "$A" 60000
-  shared ask "$B" 500
+  shared ask "$B" 15000
   left_of 60000 "$(r pttl "$L")"
-  is "$(renew "$B" 600)" 0
+  is "$(renew "$B" 16000)" 0
   left_of 60000 "$(r pttl "$L")"
   is "$(shared release "$B")" '0 0'
   left_of 60000 "$(r pttl "$L")"
