@@ -100,11 +100,15 @@ backend_contact(const struct backend *b)
 int
 backend_lock_file(const struct backend *b, size_t n)
 {
-	return b->type->lock_file != NULL ? b->type->lock_file(b, n) : -1;
+	if (b->type->lock_file == NULL)
+		return -1;
+	return b->type->lock_file(b, n);
 }
 
 const struct fault *
 backend_next_refusal(struct backend *b)
 {
-	return b->type->next_refusal != NULL ? b->type->next_refusal(b) : NULL;
+	if (b->type->next_refusal == NULL)
+		return NULL;
+	return b->type->next_refusal(b);
 }

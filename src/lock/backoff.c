@@ -53,7 +53,7 @@ backoff_connect_pause_ms(int64_t n)
 static int64_t
 randomize_pause(int64_t ms)
 {
-	int64_t half = ms / 2 < UINT32_MAX ? ms / 2 : UINT32_MAX - 1;
+	int64_t half = MIN(ms / 2, UINT32_MAX - 1);
 
 	return ms - system_random_below((uint32_t)half + 1);
 }
@@ -78,9 +78,9 @@ backoff_count_failure_and_get_pause(struct backoff *b, int64_t now)
 		b->failures = 0;
 	b->working_since = 0;
 	b->failures++;
-	return randomize_pause(b->queued && b->failures == 1 ?
-		RECONNECT_MS :
-		backoff_connect_pause_ms(b->failures));
+	if (b->queued && b->failures == 1)
+		return randomize_pause(RECONNECT_MS);
+	return randomize_pause(backoff_connect_pause_ms(b->failures));
 }
 
 int64_t

@@ -30,8 +30,9 @@ client_format_connection_name(const char *host, int64_t pid, char *out)
 static int
 check_server(const struct client *c, const struct endpoint *server, struct fault *fault)
 {
-	if ((server != NULL ? server->tls : config_uses_tls(c->cfg)) &&
-	    tls_prepare(&c->cfg->tls, fault) == -1)
+	bool uses_tls = server != NULL ? server->tls : config_uses_tls(c->cfg);
+
+	if (uses_tls && tls_prepare(&c->cfg->tls, fault) == -1)
 		return -1;
 	if (server != NULL && server->kind == ENDPOINT_LOCAL && server->path == NULL &&
 	    directory_default_in_private_tmp())
@@ -73,7 +74,9 @@ client_init(struct client *c, const struct config *cfg, const struct client_para
     struct fault *fault)
 {
 	const struct endpoint *server = params->server;
+	const struct endpoint *endpoint = server != NULL ? server : &cfg->endpoint;
 	const char *key = params->key != NULL ? params->key : cfg->key;
+	const char *outer_tokens;
 
 	if (server == NULL && cfg->server_count == 1)
 		server = &cfg->endpoint;
@@ -83,18 +86,22 @@ client_init(struct client *c, const struct config *cfg, const struct client_para
 		.shares_loop = params->loop != NULL };
 	if (params->key != NULL)
 		c->log.lock_name = key;
-	if (!c->shares_loop &&
-	    (check_server(c, server, fault) == -1 || (c->loop = loop_new(fault)) == NULL))
-		return -1;
+	if (!c->shares_loop) {
+		if (check_server(c, server, fault) == -1)
+			return -1;
+		if ((c->loop = loop_new(fault)) == NULL)
+			return -1;
+	}
 	token_holder_init(&c->self, cfg->note);
 	if (params->pid != 0)
 		c->self.pid = params->pid;
 	c->self.can_stop = params->can_stop;
-	if (lock_init_without_token(&c->lock, cfg, key != NULL ? key : "",
-		environment_get_outer_tokens(), fault) == -1)
+	if (key == NULL)
+		key = "";
+	outer_tokens = environment_get_outer_tokens();
+	if (lock_init_without_token(&c->lock, cfg, key, outer_tokens, fault) == -1)
 		return -1;
-	if ((server != NULL ? server : &cfg->endpoint)->kind == ENDPOINT_CLUSTER &&
-	    !keys_share_cluster_slot(&c->lock.spec.keys))
+	if (endpoint->kind == ENDPOINT_CLUSTER && !keys_share_cluster_slot(&c->lock.spec.keys))
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "in a cluster, a '}' without a '{' is allowed in KEY only after a complete hash tag, as in '{shop}:a}'");
 	if ((c->backend = new_backend(c, server, fault)) == NULL)
@@ -118,9 +125,11 @@ client_can_hold_back(const struct client *c)
 enum outage_event
 client_outage_event(enum failure why)
 {
-	return why == FAILURE_NOT_SENT ? OUTAGE_NOT_SENT :
-	    why == FAILURE_BROKEN      ? OUTAGE_BROKEN :
-					 OUTAGE_NO_ANSWER;
+	if (why == FAILURE_NOT_SENT)
+		return OUTAGE_NOT_SENT;
+	if (why == FAILURE_BROKEN)
+		return OUTAGE_BROKEN;
+	return OUTAGE_NO_ANSWER;
 }
 
 struct lease_times
@@ -135,7 +144,9 @@ client_report_refusing_servers(struct client *c)
 {
 	const struct fault *fault;
 
-	while (c->backend != NULL && (fault = backend_next_refusal(c->backend)) != NULL)
+	if (c->backend == NULL)
+		return;
+	while ((fault = backend_next_refusal(c->backend)) != NULL)
 		message_server_left_out(&c->log, FAULT_TEXT(fault));
 }
 

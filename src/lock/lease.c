@@ -179,7 +179,10 @@ retry_failed_renewal(struct lease *l, const struct fault *fault, bool broken)
 	l->disconnects += broken;
 	l->renewal_fault = *fault;
 	n = MAX(l->failures, l->disconnects);
-	retry_later(l, broken && n == 1 ? 0 : backoff_lease_retry_ms(l->cfg->ttl_ms, n));
+	if (broken && n == 1)
+		retry_later(l, 0);
+	else
+		retry_later(l, backoff_lease_retry_ms(l->cfg->ttl_ms, n));
 	message_renewal_failed(&l->client->log, fault, lease_left_ms(l));
 	/* The lock is known to be missing, so the command must not go on. */
 	if (l->retaking)
@@ -411,10 +414,10 @@ handle_not_held_at_release(struct lease *l, const struct answer *answer)
 	memcpy(l->facts.holder, answer->holder, sizeof(l->facts.holder));
 	if (answer->end_not_recorded && l->release.records_anyway)
 		message_end_not_recorded(&l->client->log, &answer->fault);
-	finish_release_and_report(l,
-	    outage_release_shows_loss(l->outage, l->lock, &l->release, answer->verdict) ?
-		LEASE_WAS_LOST :
-		LEASE_RELEASE_ENDED);
+	if (outage_release_shows_loss(l->outage, l->lock, &l->release, answer->verdict))
+		finish_release_and_report(l, LEASE_WAS_LOST);
+	else
+		finish_release_and_report(l, LEASE_RELEASE_ENDED);
 }
 
 static void
@@ -422,9 +425,10 @@ handle_release_error(struct lease *l, const struct fault *fault)
 {
 	l->fault = *fault;
 	/* A server that refuses writes may soon accept them again. */
-	if (fault->retry != RETRY_NEVER || (fault->code == FAULT_UNFIT && waits_for_release(l)))
-		retry_release(l, backoff_lease_retry_ms(l->cfg->ttl_ms, ++l->failures));
-	else if (fault->code == FAULT_UNFIT)
+	if (fault->retry != RETRY_NEVER || (fault->code == FAULT_UNFIT && waits_for_release(l))) {
+		l->failures++;
+		retry_release(l, backoff_lease_retry_ms(l->cfg->ttl_ms, l->failures));
+	} else if (fault->code == FAULT_UNFIT)
 		abandon_release(l);
 	else
 		finish_release_and_report(l, print_failure_unless_lost(l, false));
@@ -517,8 +521,11 @@ lease_on_failed(void *arg, enum failure why, const struct fault *fault)
 		if (backend_contact(l->backend).sends_late)
 			outage_note_released(l->outage);
 		l->fault = *fault;
-		retry_release(l,
-		    l->failures++ == 0 ? 0 : backoff_lease_retry_ms(l->cfg->ttl_ms, l->failures));
+		l->failures++;
+		if (l->failures == 1)
+			retry_release(l, 0);
+		else
+			retry_release(l, backoff_lease_retry_ms(l->cfg->ttl_ms, l->failures));
 	}
 }
 
@@ -548,11 +555,11 @@ lease_on_stop_time(void *arg)
 {
 	struct lease *l = arg;
 	struct contact contact = backend_contact(l->backend);
-	int64_t enough_ms = contact.detect_ms <= 0 ?
-	    0 :
-	    lease_times_ttl_for_failover_ms(l->cfg, MAX(l->cfg->ttl_ms, l->lock->grant.lease_ms),
-		contact.detect_ms);
+	int64_t ttl_ms = MAX(l->cfg->ttl_ms, l->lock->grant.lease_ms);
+	int64_t enough_ms = 0;
 
+	if (contact.detect_ms > 0)
+		enough_ms = lease_times_ttl_for_failover_ms(l->cfg, ttl_ms, contact.detect_ms);
 	if (enough_ms > 0)
 		fault_advise(&l->renewal_fault, "-t %llds would outlast a failover with %s",
 		    (long long)enough_ms / 1000, contact.detect_setting);
@@ -655,12 +662,11 @@ lease_resume_timers(struct lease *l)
 static int64_t
 release_deadline(const struct lease *l, int64_t now)
 {
-	int64_t expires_at = l->facts.times.expires_at;
+	int64_t expires_at = outage_is_lost(l->outage) ? now : l->facts.times.expires_at;
 
 	if (waits_for_release(l))
 		return l->repeat_until;
-	return lease_times_release_deadline(now, outage_is_lost(l->outage) ? now : expires_at,
-	    l->cfg->command_timeout_ms);
+	return lease_times_release_deadline(now, expires_at, l->cfg->command_timeout_ms);
 }
 
 /* A lock that is lost or has expired needs a release only if the server has to learn that the run
@@ -699,8 +705,10 @@ lease_release(struct lease *l, const struct run_end *options)
 	}
 	l->state = STATE_RELEASING;
 	l->release_began_at = now;
-	l->op =
-	    outage_is_lost(l->outage) && l->release.has_stopped ? LOCK_RELEASE : LOCK_RELEASE_HELD;
+	if (outage_is_lost(l->outage) && l->release.has_stopped)
+		l->op = LOCK_RELEASE;
+	else
+		l->op = LOCK_RELEASE_HELD;
 	if (outage_ended_in_lease(l->outage) && l->backend->type->expires)
 		l->repeat_until = MIN(l->facts.times.expires_at, now + limit_ms);
 	loop_timer_set(l->loop, &l->release_timeout, release_deadline(l, now));
@@ -766,7 +774,9 @@ lease_left_ms(const struct lease *l)
 {
 	int64_t now = system_now(), end = l->facts.times.expires_at;
 
-	return end == TIME_NEVER ? -1 : end > now ? end - now : 0;
+	if (end == TIME_NEVER)
+		return -1;
+	return end > now ? end - now : 0;
 }
 
 const struct fault *

@@ -9,6 +9,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "protocol/answer.h"
 #include "protocol/lease_times.h"
@@ -84,7 +85,7 @@ report_whether_enough_replicas(void *arg, struct reply **reply, const char *host
 	else
 		fault_set(&fault, FAULT_UNAVAILABLE, 0,
 		    "only %d of %d replicas confirmed the lock in time; released it (--replicas)",
-		    (int)(have < 0 ? 0 : have), r->cfg->replicas);
+		    (int)MAX(have, 0), r->cfg->replicas);
 	r->fn(r->arg, &fault);
 }
 

@@ -134,14 +134,16 @@ is_single_try(const struct waiter *w)
 static int
 make_token(struct waiter *w)
 {
+	struct grant *grant = &w->lock->grant;
+	char *new_token = w->lock->spec.borrowed ? grant->step : grant->token;
+
 	w->token_used = w->token_may_exist = w->token_timed_out = false;
 	if (w->lock->spec.borrowed) {
-		token_choose(w->cfg->token, w->lock->spec.keys.lock, w->lock->grant.token);
+		token_choose(w->cfg->token, w->lock->spec.keys.lock, grant->token);
 		lock_mark_held_slot_unknown(w->lock);
 	} else
 		lock_clear_held_slot_and_fence(w->lock);
-	if (token_make(&w->client->self, w->lock->spec.keys.lock,
-		w->lock->spec.borrowed ? w->lock->grant.step : w->lock->grant.token) == 0)
+	if (token_make(&w->client->self, w->lock->spec.keys.lock, new_token) == 0)
 		return 0;
 	return fault_set(&w->fault, FAULT_SYSTEM, 0, "cannot get random numbers from the system");
 }
@@ -173,9 +175,9 @@ first_op(const struct waiter *w)
 static int64_t
 gives_up_at(const struct waiter *w)
 {
-	return is_single_try(w) ?
-	    w->started_at :
-	    wait_limit_ends_at(w->cfg, w->wait_ms, w->started_at, true, false);
+	if (is_single_try(w))
+		return w->started_at;
+	return wait_limit_ends_at(w->cfg, w->wait_ms, w->started_at, true, false);
 }
 
 static void
@@ -189,8 +191,8 @@ describe_outage(struct waiter *w)
 static void
 request_lock(struct waiter *w, enum lock_op op)
 {
-	const struct question question = { w->lock->spec.borrowed ? LOCK_RENEW : op, w->lock,
-		.acquire = &w->args };
+	enum lock_op sent_op = w->lock->spec.borrowed ? LOCK_RENEW : op;
+	const struct question question = { sent_op, w->lock, .acquire = &w->args };
 
 	w->state = STATE_ASKING;
 	loop_timer_clear(w->loop, &w->timer);
@@ -212,7 +214,10 @@ send_full_request(struct waiter *w)
 static void
 ask_while_queued(struct waiter *w, enum lock_op op)
 {
-	request_lock(w, full_op(w) == LOCK_ACQUIRE_OR_QUEUE ? op : full_op(w));
+	if (full_op(w) == LOCK_ACQUIRE_OR_QUEUE)
+		request_lock(w, op);
+	else
+		send_full_request(w);
 }
 
 /* Release the lock if the server has granted it, and leave the queue.  The
@@ -257,10 +262,11 @@ end_with_lock(struct waiter *w, int64_t sent_at)
 static void
 give_up_now(struct waiter *w, enum outcome_kind end)
 {
+	const struct fault *failure = backoff_last_try_failed(&w->backoff) ? &w->fault : NULL;
+
 	end_without_callback(w);
 	if (end == OUTCOME_BUSY)
-		message_format_busy(&w->fault, w->holder, waiter_held_back_ms(w),
-		    backoff_last_try_failed(&w->backoff) ? &w->fault : NULL);
+		message_format_busy(&w->fault, w->holder, waiter_held_back_ms(w), failure);
 	w->handlers->gave_up(w->arg, end, &w->fault);
 }
 
@@ -332,8 +338,10 @@ pause_in_queue_ms(const struct waiter *w, int64_t left_ms, int64_t ahead)
 static void
 ask_later(struct waiter *w, int64_t left_ms, int64_t ahead)
 {
+	bool has_place = w->backend->type->keeps_order && !w->cannot_subscribe;
+
 	w->state = STATE_QUEUED;
-	w->place = w->backend->type->keeps_order && !w->cannot_subscribe ? ahead + 1 : 0;
+	w->place = has_place ? ahead + 1 : 0;
 	/* Poll if rlock cannot rely on a message when the lock becomes free.
 	 * Either this waiter cannot subscribe, or it is first in the queue and
 	 * does not know when the lock expires (left_ms < 0), for example
@@ -949,8 +957,10 @@ waiter_on_timer(void *arg)
 	case STATE_QUEUED:
 		if (w->look_ms == 0) /* the polling of local: is not a retry */
 			w->retries++;
-		ask_while_queued(w,
-		    backend_has(w->backend, HAS_QUEUE) ? LOCK_LOOK : LOCK_ACQUIRE_QUEUED);
+		if (backend_has(w->backend, HAS_QUEUE))
+			ask_while_queued(w, LOCK_LOOK);
+		else
+			ask_while_queued(w, LOCK_ACQUIRE_QUEUED);
 		break;
 	case STATE_SUSPICION:
 		send_full_request(w);
@@ -1073,7 +1083,9 @@ waiter_skip(const struct waiter *w)
 int64_t
 waiter_held_back_ms(const struct waiter *w)
 {
-	return w->hold_back == HOLD_BACK_ALL ? MAX(w->held_back_until - system_now(), 1) : 0;
+	if (w->hold_back != HOLD_BACK_ALL)
+		return 0;
+	return MAX(w->held_back_until - system_now(), 1);
 }
 
 bool

@@ -201,8 +201,11 @@ void
 answer_set_refusal(struct answer *answer, const struct lock *lock, enum refusal code,
     struct lock_kind held)
 {
+	const char *deadlock_advice = "choose another KEY, or take the lock with -x from the start";
 	char held_as[40], wanted[40];
 
+	if (lock->spec.kind.mode == MODE_SLOTS)
+		deadlock_advice = "choose another KEY, or use more slots";
 	answer->verdict = VERDICT_ERROR;
 	answer->final = true;
 	if (code == REFUSAL_OTHER_KIND)
@@ -211,10 +214,7 @@ answer_set_refusal(struct answer *answer, const struct lock *lock, enum refusal 
 		    describe_kind(held, held_as, sizeof(held_as)),
 		    describe_option_for_kind(lock->spec.kind, wanted, sizeof(wanted)));
 	else
-		fault_set_advised(&answer->fault, FAULT_USAGE,
-		    lock->spec.kind.mode == MODE_SLOTS ?
-			"choose another KEY, or use more slots" :
-			"choose another KEY, or take the lock with -x from the start",
+		fault_set_advised(&answer->fault, FAULT_USAGE, deadlock_advice,
 		    "deadlock: this command is already running under this lock, taken %s, and is now asking for it with %s",
 		    describe_kind(held, held_as, sizeof(held_as)),
 		    describe_option_for_kind(lock->spec.kind, wanted, sizeof(wanted)));
@@ -244,9 +244,12 @@ read_skip(const struct reply *reply, struct skip *skip)
 {
 	reply_copy_text(reply_at(reply, 1), skip->marker, sizeof(skip->marker));
 	skip->attempts = reply_int(reply_at(reply, 2), -1);
-	skip->kind = skip->attempts < 0 ? SKIP_DONE :
-	    skip->attempts == 0		? SKIP_STOPPED :
-					  SKIP_NO_ATTEMPT;
+	if (skip->attempts < 0)
+		skip->kind = SKIP_DONE;
+	else if (skip->attempts == 0)
+		skip->kind = SKIP_STOPPED;
+	else
+		skip->kind = SKIP_NO_ATTEMPT;
 	skip->warns = reply_int(reply_at(reply, 3), 0) == 1;
 	skip->scheduled_ms = reply_int(reply_at(reply, 4), -1);
 	reply_copy_text(reply_at(reply, 5), skip->zone, sizeof(skip->zone));
@@ -402,9 +405,11 @@ answer_parse_notification(struct lock *lock, const char *text, size_t len, int64
 	}
 	if (last_colon == NULL)
 		return MESSAGE_ASK;
-	*rank = len > strlen(first) && memcmp(text, first, strlen(first)) == 0 ?
-	    0 :
-	    MIN(parse_number_after("next:", text, (size_t)(last_colon - text)), INT32_MAX);
+	if (len > strlen(first) && memcmp(text, first, strlen(first)) == 0)
+		*rank = 0;
+	else
+		*rank = parse_number_after("next:", text, (size_t)(last_colon - text));
+	*rank = MIN(*rank, INT32_MAX);
 	if (*rank == -1)
 		return MESSAGE_ASK;
 	*left_ms = parse_number_after(":", last_colon, len - (size_t)(last_colon - text));

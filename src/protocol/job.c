@@ -52,8 +52,10 @@ read_failure(struct job_failure *f, const struct reply *fields)
 	f->at_ms = read_number(fields, "failed_at", 0);
 	read_text(fields, "failed_outcome", f->outcome, sizeof(f->outcome));
 	read_text(fields, "failed_token", f->token, sizeof(f->token));
-	f->status =
-	    strcmp(f->outcome, "vanished") == 0 ? -1 : read_number(fields, "failed_status", 0);
+	if (strcmp(f->outcome, "vanished") == 0)
+		f->status = -1;
+	else
+		f->status = read_number(fields, "failed_status", 0);
 }
 
 static void
@@ -150,7 +152,9 @@ job_run_parse(struct job_run *run, const char *text)
 	}
 	len = stop != NULL && stop >= text ? (size_t)(stop - text) : strlen(text);
 	snprintf(run->token, sizeof(run->token), "%.*s", (int)len, text);
-	text += len + (text[len] != '\0' ? strlen(STOPPED_BY) : 0);
+	text += len;
+	if (text[0] != '\0')
+		text += strlen(STOPPED_BY);
 	text_escape(run->stopped_by, sizeof(run->stopped_by), text, strlen(text));
 	return 0;
 }
@@ -218,8 +222,9 @@ job_get_state(const struct job *job, int64_t now_ms)
 		return JOB_OVERDUE;
 	if (is_running(job))
 		return JOB_RUNNING;
-	return job->attempts > 0 || !job->succeeded || job_has_failed_last(job) ? JOB_FAILED :
-										  JOB_OK;
+	if (job->attempts > 0 || !job->succeeded || job_has_failed_last(job))
+		return JOB_FAILED;
+	return JOB_OK;
 }
 
 const char *

@@ -104,5 +104,7 @@ lease_times_vote_timeout_ms(int64_t ttl_ms)
 int64_t
 lease_times_release_deadline(int64_t now, int64_t expires_at, int64_t timeout_ms)
 {
-	return now + (now >= expires_at ? timeout_ms : MIN(timeout_ms, expires_at - now));
+	if (now >= expires_at)
+		return now + timeout_ms;
+	return now + MIN(timeout_ms, expires_at - now);
 }

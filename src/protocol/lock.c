@@ -36,8 +36,9 @@ lock_init_without_token(struct lock *lock, const struct config *cfg, const char 
     const char *outer_tokens, struct fault *fault)
 {
 	memset(lock, 0, sizeof(*lock));
-	if (keys_init(&lock->spec.keys, cfg->prefix, key) == -1 ||
-	    (lock->outer_tokens = copy_valid_tokens(outer_tokens)) == NULL) {
+	if (keys_init(&lock->spec.keys, cfg->prefix, key) == 0)
+		lock->outer_tokens = copy_valid_tokens(outer_tokens);
+	if (lock->outer_tokens == NULL) {
 		keys_destroy(&lock->spec.keys);
 		return fault_set_no_memory(fault);
 	}

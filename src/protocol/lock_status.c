@@ -37,8 +37,10 @@ lock_status_set_mode(struct lock_status *s, const char *kind)
 		s->mode = LOCK_STATUS_SHARED;
 	else if (strcmp(kind, "odd") == 0)
 		s->mode = LOCK_STATUS_FOREIGN;
-	else if (kind[0] == 'j' &&
-	    (slots = parse_digits(kind + 1, strlen(kind + 1), 1, SLOTS_MAX)) != -1) {
+	else if (kind[0] == 'j') {
+		slots = parse_digits(kind + 1, strlen(kind + 1), 1, SLOTS_MAX);
+		if (slots == -1)
+			return -1;
 		s->mode = LOCK_STATUS_SLOTS;
 		s->slots = (int)slots;
 	} else
@@ -217,8 +219,9 @@ read_steps(struct lock_status *s, const struct reply *list)
 	struct lock_status_step *step;
 	size_t i;
 
-	if (reply_count(list) > 0 &&
-	    (s->steps = calloc(reply_count(list), sizeof(*s->steps))) == NULL)
+	if (reply_count(list) == 0)
+		return 0;
+	if ((s->steps = calloc(reply_count(list), sizeof(*s->steps))) == NULL)
 		return -1;
 	for (i = 0; i < reply_count(list); i++) {
 		reply_copy_text(reply_at(list, i), text, sizeof(text));

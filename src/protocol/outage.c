@@ -73,14 +73,17 @@ outage_pass_on(const struct outage *from, struct outage *to)
 int64_t
 outage_suspicion_ends_at(const struct outage *o, int64_t gives_up_at)
 {
-	return MIN(o->suspicion_until != 0 ? o->suspicion_until : INT64_MAX,
-	    gives_up_at - LAST_REQUEST_MS);
+	int64_t until = o->suspicion_until != 0 ? o->suspicion_until : INT64_MAX;
+
+	return MIN(until, gives_up_at - LAST_REQUEST_MS);
 }
 
 void
 outage_fill_acquire(const struct outage *o, const struct config *cfg, const char *holder,
     int64_t now, int64_t gives_up_at, struct acquire_args *args)
 {
+	int64_t left_ms = o->holder_left_ms;
+
 	args->hold_back_ms = args->suspicion_ms = 0;
 	args->entry_gone = o->risk == RISK_ENTRY_GONE;
 	switch (o->risk) {
@@ -94,10 +97,9 @@ outage_fill_acquire(const struct outage *o, const struct config *cfg, const char
 		args->hold_back_ms = lease_times_hold_back_ms(cfg);
 		break;
 	case RISK_ENTRY_GONE:
-		args->hold_back_ms =
-		    lease_times_hold_back_until_renewal_ms(o->holder_left_ms > GRANT_MS ?
-			    o->holder_left_ms :
-			    MAX(cfg->ttl_ms, GRANT_MS));
+		if (left_ms <= GRANT_MS)
+			left_ms = MAX(cfg->ttl_ms, GRANT_MS);
+		args->hold_back_ms = lease_times_hold_back_until_renewal_ms(left_ms);
 		break;
 	}
 	args->server_id = args->hold_back_ms > 0 ? o->server_id : NULL;

@@ -143,8 +143,10 @@ begin_eval(struct request *request, const char *script, unsigned int set, const 
 	for (i = 0; i < count; i++) {
 		enum key key = (set & ONLY(i)) != 0 ? (enum key)i : KEY_LOCK;
 
-		add_arg(request,
-		    key == KEY_STOP ? request->stop_key : keys_get(&lock->spec.keys, key));
+		if (key == KEY_STOP)
+			add_arg(request, request->stop_key);
+		else
+			add_arg(request, keys_get(&lock->spec.keys, key));
 	}
 }
 
@@ -267,7 +269,9 @@ choose_renew_script(const struct lock *lock, unsigned int keys)
 		return script_renew_token;
 	if (lock->spec.retakes)
 		return script_renew_for_retake;
-	return keys == ONLY(KEY_LOCK) && is_exclusive(lock) ? script_renew_fast : script_renew;
+	if (keys == ONLY(KEY_LOCK) && is_exclusive(lock))
+		return script_renew_fast;
+	return script_renew;
 }
 
 /* `leaves` is for the last renewal of a borrowed lock. */
@@ -275,12 +279,16 @@ static void
 fill_renew(const struct lock *lock, bool leaves, struct request *request)
 {
 	const struct grant *grant = &lock->grant;
-	unsigned int keys = ONLY(KEY_LOCK) |
-	    (grant->has_nested_runs || leaves ? ONLY(KEY_NESTED) : 0) |
-	    (lock->spec.retakes ? ONLY(KEY_OUTAGE) : 0) |
-	    (grant->declares_stop_key ? ONLY(KEY_STEPS) | ONLY(KEY_STOP) : 0);
-	const char *script = choose_renew_script(lock, keys);
+	unsigned int keys = ONLY(KEY_LOCK);
+	const char *script;
 
+	if (grant->has_nested_runs || leaves)
+		keys |= ONLY(KEY_NESTED);
+	if (lock->spec.retakes)
+		keys |= ONLY(KEY_OUTAGE);
+	if (grant->declares_stop_key)
+		keys |= ONLY(KEY_STEPS) | ONLY(KEY_STOP);
+	script = choose_renew_script(lock, keys);
 	set_stop_key(request, lock, grant->token);
 	begin_eval(request, script, keys, lock);
 	if (script == script_renew_fast) {
@@ -341,14 +349,17 @@ fill_release_fast(const struct lock *lock, struct request *request)
 
 	kind_format(lock->spec.kind, kind);
 	if (is_exclusive(lock)) {
-		begin_eval(request, unanswered ? script_release_fast : script_hand_over,
-		    UP_TO(unanswered ? KEY_NESTED : KEY_OUTAGE), lock);
+		if (unanswered)
+			begin_eval(request, script_release_fast, UP_TO(KEY_NESTED), lock);
+		else
+			begin_eval(request, script_hand_over, UP_TO(KEY_OUTAGE), lock);
 		add_arg(request, lock->grant.token);
 		return;
 	}
-	begin_eval(request,
-	    unanswered ? script_release_shared_or_slot_fast : script_hand_over_shared_or_slot,
-	    UP_TO(unanswered ? KEY_QUEUE : KEY_OUTAGE), lock);
+	if (unanswered)
+		begin_eval(request, script_release_shared_or_slot_fast, UP_TO(KEY_QUEUE), lock);
+	else
+		begin_eval(request, script_hand_over_shared_or_slot, UP_TO(KEY_OUTAGE), lock);
 	if (lock->spec.kind.mode == MODE_SHARED) {
 		add_formatted_arg(request, "%s:%s", kind, lock->grant.token);
 		add_arg(request, "");

@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* A row describes an error of the server, and what the user can do.  The first matching row is
  * used, and the last one matches any error.  Many rows set `anywhere`, since a server before Redis 7
@@ -134,8 +135,8 @@ server_error_explain(const char *error, struct fault *fault)
 	const char *end = strstr(error, ", with args beginning with");
 	int len = end == NULL ? 160 : (int)(end - error);
 
-	fault_set_advised(fault, row->code, row->hint, "the server says \"%.*s\"",
-	    len < 160 ? len : 160, error);
+	fault_set_advised(fault, row->code, row->hint, "the server says \"%.*s\"", MIN(len, 160),
+	    error);
 	return row->code;
 }
 

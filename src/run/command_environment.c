@@ -52,8 +52,11 @@ put_variables(struct buf *out, const struct run_variables *e)
 	put_number(out, "RLOCK_FENCE", e->fence);
 	put_number(out, "RLOCK_SHARD", e->shard);
 	buf_printf(out, "RLOCK_TOKENS=%s", outer);
-	for (i = 0; e->tokens[i] != NULL; i++)
-		buf_printf(out, "%s%s", i > 0 || outer[0] != '\0' ? " " : "", e->tokens[i]);
+	for (i = 0; e->tokens[i] != NULL; i++) {
+		const char *separator = i > 0 || outer[0] != '\0' ? " " : "";
+
+		buf_printf(out, "%s%s", separator, e->tokens[i]);
+	}
 	buf_put(out, "", 1);
 }
 

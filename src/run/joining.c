@@ -76,13 +76,15 @@ joining_on_turn_time(void *arg)
 bool
 joining_handle_refusal(struct joining *j)
 {
+	pid_t from;
+
 	if (j->state == JOINING_ASKS)
 		give_up(j);
 	if (j->state != JOINING_UNKNOWN)
 		return false;
 	/* A section's worker has dropped its inherited descriptors, so search from the starter. */
-	ancestry_find_outer_sections(j->section != NULL ? j->section->ancestry.starter : getpid(),
-	    j->client->lock.spec.keys.lock, &j->outer);
+	from = j->section != NULL ? j->section->ancestry.starter : getpid();
+	ancestry_find_outer_sections(from, j->client->lock.spec.keys.lock, &j->outer);
 	j->state = JOINING_IMPOSSIBLE;
 	j->client->lock.is_below_section = j->outer.blocker != 0;
 	if (j->outer.tokens.len > 0 && buf_to_string(&j->outer.tokens) != NULL)

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "util/log.h"
@@ -100,7 +101,7 @@ locks_note_hold_time_and_renewals(const struct locks *l)
 	for (i = 0; i < l->count; i++) {
 		o->renewals += lease_get_facts(l->locks[i].lease)->renewals;
 		ms = lease_get_facts(l->locks[i].lease)->margin_ms;
-		margin_ms = ms < margin_ms ? ms : margin_ms;
+		margin_ms = MIN(ms, margin_ms);
 	}
 	o->margin_ms = margin_ms;
 	ms = lease_get_facts(l->first_key->lease)->gap_ms;
@@ -401,9 +402,9 @@ locks_show_waiting_time(void *arg)
 		.place = waiter_place(one->waiter),
 		.place_max = one->client.backend->type->rank_max,
 		.is_below_slot = lock_is_below_slot(&one->client.lock) };
+	pid_t job_group = l->front != NULL ? l->front->job_group : getpgrp();
 
-	message_show_waiting_time(&one->client.log, &wait,
-	    l->front != NULL ? l->front->job_group : getpgrp());
+	message_show_waiting_time(&one->client.log, &wait, job_group);
 	if (wait.ms - l->repeated_ms >= REPEAT_MESSAGE_MS) {
 		l->repeated_ms = wait.ms;
 		message_still_waiting(&one->client.log, &wait);
@@ -463,8 +464,10 @@ hold_and_continue_or_release(struct one_lock *one, bool replicas_failed)
 	 * Let the front keep them open, too, so that the lock stays held if the
 	 * worker is killed.  This cannot be done earlier, since somebody may
 	 * replace a file during the wait. */
-	while (l->front != NULL && (fd = backend_lock_file(one->client.backend, n++)) != -1)
-		front_keep_file_open(l->front, fd);
+	if (l->front != NULL) {
+		while ((fd = backend_lock_file(one->client.backend, n++)) != -1)
+			front_keep_file_open(l->front, fd);
+	}
 	l->waiting = false;
 	l->acquired_count++;
 	one->needs_release = true;
@@ -667,11 +670,12 @@ make_waiter(struct one_lock *one)
 		.waits = locks_on_waiter_waits,
 		.refused = locks_on_refusal,
 	};
+	const struct front *front = one->all->front;
+	const struct section_setup *section = front != NULL ? front->section : NULL;
 
 	loop_timer_init(&one->all->message_timer, locks_show_waiting_time, one->all);
 	one->waiter = waiter_new(&one->client, &handlers, one, &one->all->outcome->fault);
-	joining_init(&one->joining, &one->client, one->waiter,
-	    one->all->front != NULL ? one->all->front->section : NULL);
+	joining_init(&one->joining, &one->client, one->waiter, section);
 	return one->waiter == NULL ? -1 : 0;
 }
 

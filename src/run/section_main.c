@@ -224,7 +224,7 @@ wait_for_outcome(const struct config *cfg, pid_t front, int fd, struct outcome *
 void
 section_main(const struct config *cfg, struct outcome *o)
 {
-	pid_t starter = getpid(), front;
+	pid_t starter = getpid(), front = -1;
 	int ends[2];
 
 	if (mark_check_descriptor(cfg->section_fd, &o->fault) == -1) {
@@ -233,16 +233,19 @@ section_main(const struct config *cfg, struct outcome *o)
 	}
 	client_read_tls_files(cfg);
 	system_block_signals(NULL, NULL);
-	if (pipe2(ends, O_CLOEXEC) == -1 || (front = fork()) == -1) {
+	if (pipe2(ends, O_CLOEXEC) == 0)
+		front = fork();
+	if (front == -1) {
 		fault_set(&o->fault, FAULT_SYSTEM, errno, "cannot start the background process");
 		message_outcome(cfg, o);
 		return;
 	}
-	close(ends[front == 0 ? 0 : 1]);
 	if (front != 0) {
+		close(ends[1]);
 		wait_for_outcome(cfg, front, ends[0], o);
 		return;
 	}
+	close(ends[0]);
 	(void)prctl(PR_SET_PDEATHSIG, SIGTERM);
 	if (getppid() == starter)
 		run_front(cfg, starter, ends[1], o);
