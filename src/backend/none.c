@@ -30,6 +30,7 @@ none_ask(struct backend *b, const struct question *q, size_t count, int64_t limi
 
 	(void)count; /* a run asks about one lock */
 	(void)limit_ms;
+
 	n->lock = q->lock;
 	n->answer = (struct answer) { .op = q->op, .verdict = VERDICT_OK, .sent_at = system_now() };
 	loop_timer_set(n->loop, &n->timer, n->answer.sent_at);
@@ -64,6 +65,7 @@ none_new(struct loop *loop, struct fault *fault)
 		fault_set_no_memory(fault);
 		return NULL;
 	}
+
 	n->backend.type = &type;
 	n->loop = loop;
 	loop_timer_init(&n->timer, none_on_timer, n);

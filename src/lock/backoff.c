@@ -78,6 +78,7 @@ backoff_count_failure_and_get_pause(struct backoff *b, int64_t now)
 		b->failures = 0;
 	b->working_since = 0;
 	b->failures++;
+
 	if (b->queued && b->failures == 1)
 		return randomize_pause(RECONNECT_MS);
 	return randomize_pause(backoff_connect_pause_ms(b->failures));
@@ -88,6 +89,7 @@ backoff_count_poll_and_get_pause(struct backoff *b)
 {
 	if (b->cfg->retries != CONFIG_FOREVER && b->polls_in_total >= b->cfg->retries)
 		return -1;
+
 	b->polls_in_total++;
 	return randomize_pause(backoff_doubled_ms(b->cfg->retry_delay_ms, b->cfg->retry_max_ms,
 	    b->polls_in_a_row++));
@@ -106,6 +108,7 @@ backoff_pause_in_queue_ms(int64_t left_ms, int64_t rank, uint32_t jitter)
 
 	if (ahead == 0)
 		return MIN(until_expired_ms, look_ms);
+
 	/* The time depends on the rank, so that the waiters do not all ask at the same moment. */
 	until_expired_ms = MAX(until_expired_ms + MIN(ahead * 20, SPREAD_MAX_MS), OTHERS_MIN_MS);
 	return MIN(until_expired_ms, look_ms + (int64_t)jitter * 5);

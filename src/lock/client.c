@@ -34,6 +34,7 @@ check_server(const struct client *c, const struct endpoint *server, struct fault
 
 	if (uses_tls && tls_prepare(&c->cfg->tls, fault) == -1)
 		return -1;
+
 	if (server != NULL && server->kind == ENDPOINT_LOCAL && server->path == NULL &&
 	    directory_default_in_private_tmp())
 		message_private_tmp(&c->log);
@@ -80,22 +81,26 @@ client_init(struct client *c, const struct config *cfg, const struct client_para
 
 	if (server == NULL && cfg->server_count == 1)
 		server = &cfg->endpoint;
+
 	*c = (struct client) { .cfg = cfg,
 		.log = cfg->log,
 		.loop = params->loop,
 		.shares_loop = params->loop != NULL };
 	if (params->key != NULL)
 		c->log.lock_name = key;
+
 	if (!c->shares_loop) {
 		if (check_server(c, server, fault) == -1)
 			return -1;
 		if ((c->loop = loop_new(fault)) == NULL)
 			return -1;
 	}
+
 	token_holder_init(&c->self, cfg->note);
 	if (params->pid != 0)
 		c->self.pid = params->pid;
 	c->self.can_stop = params->can_stop;
+
 	if (key == NULL)
 		key = "";
 	outer_tokens = environment_get_outer_tokens();
@@ -104,6 +109,7 @@ client_init(struct client *c, const struct config *cfg, const struct client_para
 	if (endpoint->kind == ENDPOINT_CLUSTER && !keys_share_cluster_slot(&c->lock.spec.keys))
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "in a cluster, a '}' without a '{' is allowed in KEY only after a complete hash tag, as in '{shop}:a}'");
+
 	if ((c->backend = new_backend(c, server, fault)) == NULL)
 		return -1;
 	drop_options_that_do_not_apply(c, params->is_extra_key);

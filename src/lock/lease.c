@@ -132,6 +132,7 @@ print_failure_unless_lost(const struct lease *l, bool repeats)
 		return LEASE_WAS_LOST;
 	if (lock->spec.borrowed)
 		return LEASE_RELEASE_ENDED;
+
 	message_not_released(&l->client->log, l->cfg, &l->fault,
 	    l->release.end.succeeded && (l->release.end.once_ms > 0 || lock->spec.job.every_ms > 0),
 	    repeat_ms);
@@ -161,6 +162,7 @@ forget_unconfirmed_renewals(struct lease *l)
 {
 	if (l->outage->contact != CONTACT_MOVED || l->confirmed_at == l->sent_at)
 		return;
+
 	l->sent_at = l->confirmed_at;
 	l->facts.times = l->confirmed;
 	set_timers(l, l->confirmed.renew_at);
@@ -178,12 +180,14 @@ retry_failed_renewal(struct lease *l, const struct fault *fault, bool broken)
 	l->failures++;
 	l->disconnects += broken;
 	l->renewal_fault = *fault;
+
 	n = MAX(l->failures, l->disconnects);
 	if (broken && n == 1)
 		retry_later(l, 0);
 	else
 		retry_later(l, backoff_lease_retry_ms(l->cfg->ttl_ms, n));
 	message_renewal_failed(&l->client->log, fault, lease_left_ms(l));
+
 	/* The lock is known to be missing, so the command must not go on. */
 	if (l->retaking)
 		l->fn(l->arg, LEASE_IN_DOUBT);
@@ -238,6 +242,7 @@ send_retake(struct lease *l)
 	    retake->window_ms;
 	retake->held_ms = now - l->acquired_at;
 	retake->asking_ms = now - l->client->first_asked_at;
+
 	send_renewal(l, LOCK_RETAKE);
 }
 
@@ -250,6 +255,7 @@ report_retake(struct lease *l)
 		l->facts.gap_ms += gap_ms;
 		message_retaken(&l->client->log, gap_ms);
 	}
+
 	if (l->lock->spec.retakes && l->lock->grant.server_id[0] == '\0' && !l->reported_no_id) {
 		l->reported_no_id = true;
 		message_cannot_retake(&l->client->log);
@@ -263,10 +269,12 @@ handle_renewed(struct lease *l, const struct answer *answer)
 	l->failures = 0;
 	l->retaking = false;
 	outage_note_lease(l->outage);
+
 	/* A broken connection causes an early renewal.  This one was not early,
 	 * so the connection is stable again: forget the earlier breaks. */
 	if (answer->sent_at >= l->facts.times.renew_at)
 		l->disconnects = 0;
+
 	l->facts.renewals++;
 	note_least_time_left(l);
 	set_lease_times_and_timers(l, answer->sent_at);
@@ -274,6 +282,7 @@ handle_renewed(struct lease *l, const struct answer *answer)
 		note_confirmed(l);
 	if (l->release.owes_start)
 		send_start(l);
+
 	/* If rlock was paused before it read this answer, even the renewed
 	 * lease may be nearly over.  Then stop_timer reports the doubt. */
 	if (system_now() < l->facts.times.stop_at)
@@ -292,6 +301,7 @@ handle_lost(struct lease *l, const struct answer *answer)
 	memcpy(l->facts.holder, answer->holder, sizeof(l->facts.holder));
 	outage_note_loss(l->outage);
 	forget_unconfirmed_renewals(l);
+
 	clear_timers(l);
 	l->state = STATE_LOST;
 	l->fn(l->arg, LEASE_LOST);
@@ -411,9 +421,11 @@ handle_not_held_at_release(struct lease *l, const struct answer *answer)
 		send_release(l);
 		return;
 	}
+
 	memcpy(l->facts.holder, answer->holder, sizeof(l->facts.holder));
 	if (answer->end_not_recorded && l->release.records_anyway)
 		message_end_not_recorded(&l->client->log, &answer->fault);
+
 	if (outage_release_shows_loss(l->outage, l->lock, &l->release, answer->verdict))
 		finish_release_and_report(l, LEASE_WAS_LOST);
 	else
@@ -511,6 +523,7 @@ lease_on_failed(void *arg, enum failure why, const struct fault *fault)
 	   in another database.  The lock does not exist there, so it would look lost. */
 	if (why == FAILURE_REFUSED)
 		backend_disconnect(l->backend);
+
 	outage_note_holder_event(l->outage, client_outage_event(why), l->state == STATE_RELEASING,
 	    system_now());
 	if (l->state == STATE_HELD)
@@ -520,6 +533,7 @@ lease_on_failed(void *arg, enum failure why, const struct fault *fault)
 		 * find the lock missing, which must not count as a loss. */
 		if (backend_contact(l->backend).sends_late)
 			outage_note_released(l->outage);
+
 		l->fault = *fault;
 		l->failures++;
 		if (l->failures == 1)
@@ -563,6 +577,7 @@ lease_on_stop_time(void *arg)
 	if (enough_ms > 0)
 		fault_advise(&l->renewal_fault, "-t %llds would outlast a failover with %s",
 		    (long long)enough_ms / 1000, contact.detect_setting);
+
 	l->fn(l->arg, LEASE_IN_DOUBT);
 }
 
@@ -587,6 +602,7 @@ lease_new(struct client *client, lease_fn fn, void *arg)
 
 	if (l == NULL)
 		return NULL;
+
 	l->client = client;
 	l->loop = client->loop;
 	l->cfg = client->cfg;
@@ -595,6 +611,7 @@ lease_new(struct client *client, lease_fn fn, void *arg)
 	l->outage = &client->outage;
 	l->fn = fn;
 	l->arg = arg;
+
 	loop_timer_init(&l->next_timer, lease_on_timer, l);
 	loop_timer_init(&l->stop_timer, lease_on_stop_time, l);
 	loop_timer_init(&l->kill_timer, lease_on_kill_time, l);
@@ -619,6 +636,7 @@ lease_start(struct lease *l, int64_t sent_at)
 	note_confirmed(l);
 	l->acquired_at = sent_at;
 	l->facts.margin_ms = lease_left_ms(l);
+
 	/* The answer to a renewal says which server this is. */
 	if (l->lock->spec.retakes)
 		retry_later(l, 0);
@@ -693,16 +711,19 @@ lease_release(struct lease *l, const struct run_end *options)
 	backend_cancel(l->backend);
 	l->failures = 0;
 	l->suspended = false;
+
 	if (now >= l->facts.times.expires_at)
 		outage_note_expiry(l->outage);
 	if (options != NULL)
 		l->release.end = *options;
 	l->release.gap_ms = l->facts.gap_ms;
 	describe_outage(l);
+
 	if (!needs_release(l)) {
 		finish_release_and_report_soon(l, LEASE_WAS_LOST);
 		return;
 	}
+
 	l->state = STATE_RELEASING;
 	l->release_began_at = now;
 	if (outage_is_lost(l->outage) && l->release.has_stopped)
@@ -711,6 +732,7 @@ lease_release(struct lease *l, const struct run_end *options)
 		l->op = LOCK_RELEASE_HELD;
 	if (outage_ended_in_lease(l->outage) && l->backend->type->expires)
 		l->repeat_until = MIN(l->facts.times.expires_at, now + limit_ms);
+
 	loop_timer_set(l->loop, &l->release_timeout, release_deadline(l, now));
 	l->fault.code = FAULT_NONE;
 	send_release(l);
@@ -721,11 +743,13 @@ lease_stop_waiting_for_release(struct lease *l)
 {
 	if (l->state != STATE_RELEASING)
 		return;
+
 	/* Send the release once more, without waiting for the answer. */
 	if (backend_contact(l->backend).has_sent)
 		outage_note_released(l->outage);
 	describe_outage(l);
 	backend_abandon(l->backend, l->lock, &l->release);
+
 	if (l->fault.code == FAULT_NONE)
 		fault_set(&l->fault, FAULT_UNAVAILABLE, 0, "%s: no answer in time",
 		    l->cfg->display_name);
@@ -758,6 +782,7 @@ lease_repeat_release(struct lease *l, lease_fn fn, void *arg)
 	l->state = STATE_RELEASING;
 	l->op = LOCK_RELEASE;
 	l->release.was_abandoned = l->reported_repeating = true;
+
 	backend_disconnect(l->backend);
 	loop_timer_set(l->loop, &l->release_timeout, l->repeat_until);
 	retry_later(l, backoff_lease_retry_ms(l->cfg->ttl_ms, l->failures));

@@ -65,6 +65,7 @@ wait_for_replicas_if_renewed(void *arg, const struct answer *answer)
 	case VERDICT_ERROR:
 		break;
 	}
+
 	r->fn(r->arg, &fault);
 }
 
@@ -80,6 +81,7 @@ report_whether_enough_replicas(void *arg, struct reply **reply, const char *host
 		r->fn(r->arg, NULL);
 		return;
 	}
+
 	if (reply_error(*reply) != NULL)
 		(void)server_error_explain(reply_error(*reply), &fault);
 	else
@@ -111,6 +113,7 @@ replicas_start_waiting(struct replicas *r, struct client *client, replicas_fn fn
 		.fn = fn,
 		.arg = arg,
 		.words = { "WAIT", r->count_text, r->ms_text } };
+
 	backend_set_handlers(r->backend, &handlers, r);
 	send_renewal(r);
 }

@@ -143,6 +143,7 @@ make_token(struct waiter *w)
 		lock_mark_held_slot_unknown(w->lock);
 	} else
 		lock_clear_held_slot_and_fence(w->lock);
+
 	if (token_make(&w->client->self, w->lock->spec.keys.lock, new_token) == 0)
 		return 0;
 	return fault_set(&w->fault, FAULT_SYSTEM, 0, "cannot get random numbers from the system");
@@ -198,6 +199,7 @@ request_lock(struct waiter *w, enum lock_op op)
 	loop_timer_clear(w->loop, &w->timer);
 	w->token_used = true;
 	w->was_notified = false;
+
 	w->args.asking_ms = system_now() - w->client->first_asked_at;
 	describe_outage(w);
 	backend_ask(w->backend, &question, w->cfg->command_timeout_ms, false);
@@ -280,6 +282,7 @@ release_and_give_up(struct waiter *w, enum outcome_kind end)
 		give_up_now(w, end);
 		return;
 	}
+
 	w->end = end;
 	w->state = STATE_LEAVING;
 	loop_timer_clear(w->loop, &w->timer);
@@ -342,6 +345,7 @@ ask_later(struct waiter *w, int64_t left_ms, int64_t ahead)
 
 	w->state = STATE_QUEUED;
 	w->place = has_place ? ahead + 1 : 0;
+
 	/* Poll if rlock cannot rely on a message when the lock becomes free.
 	 * Either this waiter cannot subscribe, or it is first in the queue and
 	 * does not know when the lock expires (left_ms < 0), for example
@@ -352,6 +356,7 @@ ask_later(struct waiter *w, int64_t left_ms, int64_t ahead)
 		poll_later(w);
 		return;
 	}
+
 	w->backoff.polls_in_a_row = 0;
 	loop_timer_set(w->loop, &w->timer, system_now_plus(pause_in_queue_ms(w, left_ms, ahead)));
 }
@@ -394,6 +399,7 @@ report_unreachable(struct waiter *w, const struct fault *fault, bool broke)
 		return;
 	if (!is_long && (w->reported_this_failure || is_early))
 		return;
+
 	w->reported_unreachable = w->reported_this_failure = true;
 	w->reported_long_outage = is_long;
 	if (queued)
@@ -420,10 +426,12 @@ retry_or_give_up(struct waiter *w, const struct fault *fault, bool broke)
 	}
 	pause_ms = backoff_count_failure_and_get_pause(&w->backoff, now);
 	w->fault = *fault;
+
 	if (!retry) {
 		give_up_waiting(w);
 		return;
 	}
+
 	report_unreachable(w, fault, broke);
 	w->state = STATE_PAUSING;
 	loop_timer_set(w->loop, &w->timer, system_time_plus(now, pause_ms));
@@ -440,6 +448,7 @@ handle_old_token_released(struct waiter *w, const struct answer *answer)
 		retry_or_give_up(w, &answer->fault, false);
 		return;
 	}
+
 	if (make_token(w) == 0)
 		request_lock(w, first_op(w));
 	else
@@ -507,15 +516,18 @@ waiter_on_failed(void *arg, enum failure why, const struct fault *fault)
 		give_up_now(w, w->end);
 		return;
 	}
+
 	if (fault->retry != RETRY_NOW)
 		outage_note_waiter_event(&w->client->outage, client_outage_event(why),
 		    system_now());
+
 	if (fault->retry == RETRY_NEVER && !outlasts(w, why, fault)) {
 		guard_against_late_grant(w, why);
 		w->fault = *fault;
 		release_and_give_up(w, OUTCOME_ERROR);
 		return;
 	}
+
 	/* The server may still carry out the request and grant the lock, even
 	 * after a failed login.  So treat a failed login like a timeout: send a
 	 * release, and disconnect. */
@@ -526,6 +538,7 @@ waiter_on_failed(void *arg, enum failure why, const struct fault *fault)
 		loop_timer_set(w->loop, &w->timer, system_now());
 		return;
 	}
+
 	if (is_single_try(w) &&
 	    (why == FAILURE_TIMEOUT ||
 		(why == FAILURE_BROKEN && backend_contact(w->backend).login_answered))) {
@@ -536,6 +549,7 @@ waiter_on_failed(void *arg, enum failure why, const struct fault *fault)
 		give_up_waiting(w);
 		return;
 	}
+
 	retry_or_give_up(w, fault, why == FAILURE_BROKEN);
 }
 
@@ -548,6 +562,7 @@ report_waiting_once(struct waiter *w)
 {
 	if (w->reported_waiting)
 		return;
+
 	w->reported_waiting = true;
 	message_waiting(&w->client->log, w->holder, w->hold_back != HOLD_BACK_NONE,
 	    lock_is_below_slot(w->lock));
@@ -619,6 +634,7 @@ report_and_wait_in_queue(struct waiter *w, const struct answer *answer)
 	 * reported before this waiter entered the queue. */
 	if (!w->backoff.queued)
 		w->reported_this_failure = false;
+
 	report_waiting_once(w);
 	w->backoff.queued = true;
 	ask_later(w, answer->foreign ? -1 : left_ms_from_now(answer), answer->rank);
@@ -637,6 +653,7 @@ note_hold_back(struct waiter *w, const struct answer *answer)
 
 	w->hold_back = answer->hold_back;
 	w->held_back_until = system_now_plus(MAX(answer->left_ms, 0));
+
 	if (is_news && w->hold_back == HOLD_BACK_ALL)
 		message_held_back(&w->client->log, w->holder, answer->left_ms);
 	else if (is_news && w->hold_back == HOLD_BACK_SUSPICION)
@@ -661,6 +678,7 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 	w->look_ms = answer->look_ms;
 	outage_note_held(&w->client->outage, answer, system_now());
 	note_hold_back(w, answer);
+
 	/* last_try is set when the deadline has passed.  But without -w, that
 	 * deadline may have been --connect-timeout, which no longer applies now
 	 * that the server has reported a holder.  If the new deadline is in the
@@ -668,16 +686,19 @@ handle_lock_held(struct waiter *w, const struct answer *answer)
 	if (wait_limit_ends_at(w->cfg, w->wait_ms, w->started_at, w->holder_seen, false) >
 	    system_now())
 		w->last_try = false;
+
 	/* Record that the server works.  If it keeps working for a while, the
 	 * pauses after failures become short again. */
 	backoff_note_server_works(&w->backoff, system_now());
 	w->token_may_exist = joined && w->hold_back != HOLD_BACK_SUSPICION;
 	if (answer->holder[0] != '\0')
 		memcpy(w->holder, answer->holder, sizeof(w->holder));
+
 	if (answer->endless && !w->reported_endless && w->backend->type->expires) {
 		w->reported_endless = true;
 		message_no_expiry(&w->client->log, w->holder);
 	}
+
 	if (w->backend->type->grants_in_parts)
 		retry_vote_or_give_up(w, answer);
 	else if (is_single_try(w))
@@ -702,6 +723,7 @@ handle_lock_granted(struct waiter *w, int64_t sent_at)
 	struct fault fault;
 
 	w->token_may_exist = true;
+
 	/* If the answer took so long that the lease has nearly expired, there
 	 * is no time to run a command.  So treat this try as failed. */
 	if (system_now() >= lease.stop_at) {
@@ -710,6 +732,7 @@ handle_lock_granted(struct waiter *w, int64_t sent_at)
 		retry_or_give_up(w, &fault, false);
 		return;
 	}
+
 	if (w->hold_back == HOLD_BACK_SUSPICION && w->args.suspicion_ms == 0 &&
 	    sent_at < w->client->outage.suspicion_until)
 		message_suspicion_cut_short(&w->client->log);
@@ -730,6 +753,7 @@ handle_error(struct waiter *w, const struct answer *answer)
 		retry_or_give_up(w, &answer->fault, false);
 		return;
 	}
+
 	/* A waiter in the queue has subscribed to a channel.  If the Redis user
 	 * lacks the permission to UNSUBSCRIBE, the server runs no more scripts
 	 * on this connection.  So send the release on a new one. */
@@ -773,6 +797,7 @@ handle_look(struct waiter *w, const struct answer *answer)
 	 * loss.  After a redirect, however, the message may not have reached this waiter. */
 	if (answer->verdict == VERDICT_FREE && !w->was_notified && !answer->redirected)
 		outage_note_entry_gone(&w->client->outage, system_now());
+
 	if (needs_full_request(w, answer))
 		ask_while_queued(w, LOCK_ACQUIRE_QUEUED);
 	else
@@ -787,6 +812,7 @@ join_section(struct waiter *w)
 {
 	if (w->handlers->refused == NULL || !w->handlers->refused(w->arg))
 		return false;
+
 	if (w->backend->type->grants_in_parts && make_token(w) == -1)
 		give_up_now(w, OUTCOME_ERROR);
 	else
@@ -802,15 +828,18 @@ handle_answer(struct waiter *w, const struct answer *answer)
 		w->polling_reason = *answer->cannot_subscribe;
 		message_waiting_by_polling(&w->client->log, &w->polling_reason);
 	}
+
 	if (answer->verdict != VERDICT_ERROR) {
 		if (w->reported_unreachable)
 			message_reconnected(&w->client->log);
 		w->reported_unreachable = false;
 	}
+
 	if (answer->op == LOCK_LOOK && answer->verdict != VERDICT_ERROR) {
 		handle_look(w, answer);
 		return;
 	}
+
 	switch (answer->verdict) {
 	case VERDICT_OK:
 		if (answer->stopped_by[0] != '\0')
@@ -862,6 +891,7 @@ waiter_on_deadline(void *arg)
 	 * a timeout of its own. */
 	if (is_single_try(w) && w->state == STATE_ASKING && backend_contact(w->backend).has_sent)
 		return;
+
 	/* Ask one last time: the lock may be free, even if no message has said
 	 * so. */
 	if (!w->last_try && !is_single_try(w)) {
@@ -873,12 +903,14 @@ waiter_on_deadline(void *arg)
 			try_again(w);
 		return;
 	}
+
 	/* The wait has timed out.  If an earlier try has failed and the server
 	 * has not answered since, keep that error: it says more than
 	 * "timeout". */
 	if (!backoff_last_try_failed(&w->backoff))
 		fault_set(&w->fault, FAULT_UNAVAILABLE, 0, "%s: %s", w->cfg->display_name,
 		    backend_contact(w->backend).delay);
+
 	/* Count this try as failed, so that give_up_now reports w->fault.
 	 * Ignore the result, the pause before the next try: there is no next
 	 * try. */
@@ -924,11 +956,13 @@ waiter_on_message(void *arg, const char *text, size_t len)
 	w->was_notified = true;
 	if (w->state == STATE_SUSPICION)
 		send_full_request(w);
+
 	/* A message matters only while the waiter is idle in the queue.
 	 * Otherwise the wait has ended, or the answer to the current or next
 	 * request will be more recent. */
 	if (w->state != STATE_QUEUED)
 		return;
+
 	switch (answer_parse_notification(w->lock, text, len, &left_ms, &rank)) {
 	case MESSAGE_PLACE:
 		ask_later(w, left_ms, rank);
@@ -993,6 +1027,7 @@ waiter_new(struct client *client, const struct waiter_handlers *handlers, void *
 		fault_set_no_memory(fault);
 		return NULL;
 	}
+
 	w->client = client;
 	w->loop = client->loop;
 	w->cfg = client->cfg;
@@ -1003,6 +1038,7 @@ waiter_new(struct client *client, const struct waiter_handlers *handlers, void *
 	w->state = STATE_PAUSING;
 	loop_timer_init(&w->timer, waiter_on_timer, w);
 	loop_timer_init(&w->deadline, waiter_on_deadline, w);
+
 	if (make_token(w) == 0)
 		return w;
 	*fault = w->fault;
@@ -1034,6 +1070,7 @@ waiter_start(struct waiter *w, int64_t wait_ms)
 	w->args.is_single_try = is_single_try(w);
 	w->started_at = system_now();
 	w->backoff = (struct backoff) { .cfg = w->cfg };
+
 	backend_set_handlers(w->backend, &handlers, w);
 	set_deadline(w, false);
 	request_lock(w, first_op(w));

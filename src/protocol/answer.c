@@ -110,6 +110,7 @@ read_held_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 	/* `endless` means that the lock never expires, which the server reports as -1 ms left.  If
 	 * the reply has no time at all, answer_set_busy has wrongly set it, so correct that. */
 	answer->endless = reply_int(reply_at(reply, 2), 0) == -1;
+
 	answer->rank = MIN(reply_int(reply_at(reply, 3), 0), INT32_MAX);
 	if (hold_back == HOLD_BACK_ALL || hold_back == HOLD_BACK_SUSPICION)
 		answer->hold_back = (enum hold_back)hold_back;
@@ -206,8 +207,10 @@ answer_set_refusal(struct answer *answer, const struct lock *lock, enum refusal 
 
 	if (lock->spec.kind.mode == MODE_SLOTS)
 		deadlock_advice = "choose another KEY, or use more slots";
+
 	answer->verdict = VERDICT_ERROR;
 	answer->final = true;
+
 	if (code == REFUSAL_OTHER_KIND)
 		fault_set_advised(&answer->fault, FAULT_UNFIT, "choose another KEY",
 		    "already in use %s; cannot take it with %s",
@@ -227,6 +230,7 @@ read_refusal(const struct lock *lock, enum refusal code, const char *detail, str
 		answer_set_refusal(answer, lock, code, kind_parse(detail));
 		return;
 	}
+
 	answer->verdict = VERDICT_ERROR;
 	answer->final = true;
 	if (code == REFUSAL_CLOCK_AHEAD)
@@ -250,6 +254,7 @@ read_skip(const struct reply *reply, struct skip *skip)
 		skip->kind = SKIP_STOPPED;
 	else
 		skip->kind = SKIP_NO_ATTEMPT;
+
 	skip->warns = reply_int(reply_at(reply, 3), 0) == 1;
 	skip->scheduled_ms = reply_int(reply_at(reply, 4), -1);
 	reply_copy_text(reply_at(reply, 5), skip->zone, sizeof(skip->zone));
@@ -295,6 +300,7 @@ read_script_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 		read_refusal(lock, (enum refusal)code, text, answer);
 		return;
 	}
+
 	answer->verdict = (enum verdict)code;
 	switch (answer->verdict) {
 	case VERDICT_OK:
@@ -337,11 +343,13 @@ answer_read(struct lock *lock, enum lock_op op, const struct reply *reply, struc
 	memset(answer, 0, sizeof(*answer));
 	answer->op = op;
 	answer->reply = reply;
+
 	if (error != NULL) {
 		answer->verdict = VERDICT_ERROR;
 		(void)server_error_explain(error, &answer->fault);
 		return;
 	}
+
 	switch (op) {
 	case LOCK_ACQUIRE_FIRST:
 	case LOCK_ACQUIRE_OR_QUEUE:
@@ -403,8 +411,10 @@ answer_parse_notification(struct lock *lock, const char *text, size_t len, int64
 			lock->grant.slot = (int)slot;
 		return MESSAGE_GRANT;
 	}
+
 	if (last_colon == NULL)
 		return MESSAGE_ASK;
+
 	if (len > strlen(first) && memcmp(text, first, strlen(first)) == 0)
 		*rank = 0;
 	else
@@ -412,6 +422,7 @@ answer_parse_notification(struct lock *lock, const char *text, size_t len, int64
 	*rank = MIN(*rank, INT32_MAX);
 	if (*rank == -1)
 		return MESSAGE_ASK;
+
 	*left_ms = parse_number_after(":", last_colon, len - (size_t)(last_colon - text));
 	return MESSAGE_PLACE;
 }

@@ -52,6 +52,7 @@ read_failure(struct job_failure *f, const struct reply *fields)
 	f->at_ms = read_number(fields, "failed_at", 0);
 	read_text(fields, "failed_outcome", f->outcome, sizeof(f->outcome));
 	read_text(fields, "failed_token", f->token, sizeof(f->token));
+
 	if (strcmp(f->outcome, "vanished") == 0)
 		f->status = -1;
 	else
@@ -66,6 +67,7 @@ read_attempts(struct job *job, const struct reply *fields)
 	job->attempts = read_number(fields, "tries", 0);
 	job->attempts_until_ms = read_number(fields, "try_next", 0);
 	read_text(fields, "stopped_by", job->stopped_by, sizeof(job->stopped_by));
+
 	if (read_number(fields, "stopped", 0) != 0)
 		job->period = PERIOD_STOPPED;
 	else if (limit > 0 && job->attempts >= limit)
@@ -81,6 +83,7 @@ job_read(struct job *job, const struct reply *fields)
 	read_text(fields, "marker", marker, sizeof(marker));
 	if (once_marker_parse(&job->success, marker) == -1)
 		return;
+
 	job->every_ms = read_number(fields, "every", 0);
 	job->overdue_after_ms = read_number(fields, "overdue_after", 0);
 	job->overdue_after_given = read_number(fields, "timed", 0) != 0;
@@ -89,6 +92,7 @@ job_read(struct job *job, const struct reply *fields)
 	job->running_since_ms = read_number(fields, "running", -1);
 	read_failure(&job->failure, fields);
 	read_attempts(job, fields);
+
 	read_text(fields, "text", job->schedule, sizeof(job->schedule));
 	read_text(fields, "zone", job->zone, sizeof(job->zone));
 	job->due_ms = read_number(fields, "due", 0);
@@ -127,12 +131,14 @@ job_run_parse(struct job_run *run, const char *text)
 
 	run->wait_ms = run->run_ms = run->status = run->gap_ms = run->until_ms = -1;
 	run->outcome[0] = '\0';
+
 	/* If the end of the run was not recorded, the text is only its token. */
 	if (!token_is_valid(text, strlen(text))) {
 		if (parse_number_and_blank(&text, &run->wait_ms) == -1 ||
 		    parse_number_and_blank(&text, &run->run_ms) == -1 ||
 		    parse_number_and_blank(&text, &run->status) == -1)
 			return -1;
+
 		len = strcspn(text, " ");
 		if (len == 0 || len >= sizeof(run->outcome) || text[len] == '\0')
 			return -1;
@@ -143,6 +149,7 @@ job_run_parse(struct job_run *run, const char *text)
 			run->status = -1;
 		text += len + 1;
 	}
+
 	if (strcmp(run->outcome, "unstarted") == 0 && strncmp(text, UNTIL, strlen(UNTIL)) == 0) {
 		text += strlen(UNTIL);
 		run->until_ms = parse_digits(text, strlen(text), 0, TEXT_TIME_MAX_MS);
@@ -150,6 +157,7 @@ job_run_parse(struct job_run *run, const char *text)
 		run->token[0] = run->stopped_by[0] = '\0';
 		return 0;
 	}
+
 	len = stop != NULL && stop >= text ? (size_t)(stop - text) : strlen(text);
 	snprintf(run->token, sizeof(run->token), "%.*s", (int)len, text);
 	text += len;
@@ -169,6 +177,7 @@ job_find_open_gap(const struct job *job, int64_t now_ms, struct job_run *run)
 		.gap_ms = -1,
 		.until_ms = -1,
 		.outcome = "unstarted" };
+
 	return job->schedule[0] != '\0' && job->expected_ms > 0 &&
 	    now_ms - job->expected_ms > job->grace_ms;
 }

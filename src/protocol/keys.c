@@ -87,6 +87,7 @@ keys_init(struct keys *keys, const char *prefix, const char *key)
 	buf_printf(&name, "%s%s", prefix, key);
 	if ((keys->lock = take_string(&name)) == NULL)
 		return -1;
+
 	for (i = KEY_QUEUE; i < KEY_COUNT; i++)
 		if ((*find_field(keys, i) = make_key(rows[i].kind, keys->lock)) == NULL) {
 			keys_destroy(keys);
@@ -102,12 +103,14 @@ keys_find_lock_name(const char *name, const char *kind, size_t *len)
 
 	if (strncmp(name, "rlock:", 6) != 0 || strncmp(name + 6, kind, strlen(kind)) != 0)
 		return NULL;
+
 	name += skip;
 	*len = strlen(name);
 	if (name[0] == '=') {
 		(*len)--;
 		return name + 1;
 	}
+
 	if (*len < 3 || name[0] != ':' || name[1] != '{' || name[*len - 1] != '}')
 		return NULL;
 	*len -= 3;

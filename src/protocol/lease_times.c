@@ -71,6 +71,7 @@ lease_times_ttl_for_failover_ms(const struct config *cfg, int64_t ttl_ms, int64_
 
 	if (outage_covered_ms(cfg, ttl_ms) >= outage_ms)
 		return 0;
+
 	while (outage_covered_ms(cfg, enough_ms) < outage_ms)
 		enough_ms += TTL_STEP_MS;
 	return enough_ms;

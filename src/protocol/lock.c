@@ -17,6 +17,7 @@ copy_valid_tokens(const char *text)
 
 	if (out == NULL)
 		return NULL;
+
 	for (; *text != '\0'; text += len) {
 		text += strspn(text, between);
 		len = strcspn(text, between);
@@ -42,11 +43,13 @@ lock_init_without_token(struct lock *lock, const struct config *cfg, const char 
 		keys_destroy(&lock->spec.keys);
 		return fault_set_no_memory(fault);
 	}
+
 	lock->spec.ttl_ms = cfg->ttl_ms;
 	lock->spec.kind = cfg->kind;
 	lock->spec.once = cfg->once_ms > 0 && !cfg->force;
 	lock->spec.fence = cfg->fence != 0;
 	lock->spec.supersedes = cfg->supersede != 0;
+
 	lock->spec.job.every_ms = cfg->every_ms;
 	lock->spec.job.overdue_after_ms = cfg->overdue_after_ms;
 	lock->spec.job.history = cfg->history;
@@ -57,6 +60,7 @@ lock_init_without_token(struct lock *lock, const struct config *cfg, const char 
 	lock->spec.job.grace_ms = cfg->grace_ms;
 	lock->spec.job.force = cfg->force != 0;
 	lock->spec.job.is_quiet = cfg->log.level == LOG_LEVEL_QUIET;
+
 	lock->spec.retakes = cfg->on_lost == ON_LOST_RETAKE;
 	lock->spec.borrowed = cfg->verb == VERB_RUN && cfg->token != NULL;
 	lock->spec.may_shorten = cfg->verb == VERB_RENEW;
@@ -77,6 +81,7 @@ lock_add_outer_tokens(struct lock *lock, const char *text)
 		free(valid);
 		return false;
 	}
+
 	free(lock->outer_tokens);
 	lock->outer_tokens = valid;
 	return true;

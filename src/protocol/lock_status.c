@@ -112,6 +112,7 @@ is_status_reply(const struct reply *r)
 	static const enum form waiter[] = { FORM_TEXT, FORM_NUMBER, FORM_TEXT, FORM_NUMBER };
 	/* A run has a text that describes it, and the time at which it got the lock. */
 	static const enum form run[] = { FORM_TEXT, FORM_NUMBER };
+
 	return reply_count(r) == VALUES_PER_STATUS && is_list_of(r, status, VALUES_PER_STATUS) &&
 	    is_list_of(reply_at(r, 3), holder, VALUES_PER_HOLDER) &&
 	    is_list_of(reply_at(r, 5), waiter, VALUES_PER_WAITER) &&
@@ -133,6 +134,7 @@ lock_status_destroy(struct lock_status *s)
 	free(s->waiters);
 	free(s->runs);
 	free(s->steps);
+
 	s->holders = NULL;
 	s->waiters = NULL;
 	s->runs = NULL;
@@ -149,6 +151,7 @@ lock_status_add_holder(struct lock_status *s, const char *token, int64_t left_ms
 	if (more == NULL)
 		return -1;
 	s->holders = more;
+
 	more += s->holder_count++;
 	snprintf(more->token, sizeof(more->token), "%s", token);
 	more->left_ms = left_ms;
@@ -166,9 +169,11 @@ lock_status_add_waiter(struct lock_status *s, const char *token, struct lock_kin
 
 	if (s->waiting++ >= WAITERS_SHOWN)
 		return 0;
+
 	if ((more = realloc(s->waiters, (s->waiter_count + 1) * sizeof(*more))) == NULL)
 		return -1;
 	s->waiters = more;
+
 	more += s->waiter_count++;
 	*more = (struct lock_status_waiter) { .kind = kind, .listens = true, .presence = presence };
 	snprintf(more->token, sizeof(more->token), "%s", token);
@@ -192,6 +197,7 @@ mark_if_foreign(struct lock_status *s)
 
 	if (s->mode != LOCK_STATUS_EXCLUSIVE || s->holder_count != 1)
 		return;
+
 	token = s->holders[0].token;
 	if (!token_is_valid(token, strlen(token)) && !token_is_placeholder(token, strlen(token)))
 		s->mode = LOCK_STATUS_FOREIGN;
@@ -223,6 +229,7 @@ read_steps(struct lock_status *s, const struct reply *list)
 		return 0;
 	if ((s->steps = calloc(reply_count(list), sizeof(*s->steps))) == NULL)
 		return -1;
+
 	for (i = 0; i < reply_count(list); i++) {
 		reply_copy_text(reply_at(list, i), text, sizeof(text));
 		if (strlen(text) <= TOKEN_ID_LEN)
@@ -242,6 +249,7 @@ lock_status_next_step(const struct lock_status *s, const char *token,
 
 	if (!token_is_valid(token, strlen(token)))
 		return NULL;
+
 	for (; i < s->step_count; i++)
 		if (memcmp(s->steps[i].holder_id, token + strlen(TOKEN_PREFIX), TOKEN_ID_LEN) == 0)
 			return &s->steps[i];
@@ -267,6 +275,7 @@ read_waiters(struct lock_status *s, const struct reply *list)
 		return -1;
 	s->waiters = w;
 	s->waiter_count = count;
+
 	for (i = 0; i < count; i++, w++) {
 		w->kind = read_kind(reply_at(list, i * VALUES_PER_WAITER));
 		reply_copy_text(reply_at(list, i * VALUES_PER_WAITER + 2), w->token,
@@ -308,10 +317,12 @@ read_runs_newest_first(struct lock_status *s, const struct reply *list)
 	if (run == NULL)
 		return -1;
 	s->runs = run;
+
 	for (i = count; i >= 2; i -= 2) {
 		reply_copy_text(reply_at(list, i - 2), text, sizeof(text));
 		if (job_run_parse(run, text) == -1)
 			continue; /* skip a text in an unknown format */
+
 		run->acquired_ms = reply_int(reply_at(list, i - 1), 0);
 		if (run->outcome[0] == '\0')
 			job_run_set_unfinished(run, lock_status_has_holder(s, run->token),
@@ -323,6 +334,7 @@ read_runs_newest_first(struct lock_status *s, const struct reply *list)
 		}
 		run++;
 	}
+
 	s->run_count = (size_t)(run - s->runs);
 	return 0;
 }
@@ -340,11 +352,13 @@ lock_status_from_reply(struct lock_status *s, const struct reply *r, struct faul
 	reply_copy_text(reply_at(r, 0), text, 16);
 	if (!is_status_reply(r) || lock_status_set_mode(s, text) == -1)
 		return server_error_set_unexpected(fault);
+
 	s->now_ms = reply_int(reply_at(r, 9), 0);
 	if (read_holders(s, reply_at(r, 3)) == -1 || read_waiters(s, reply_at(r, 5)) == -1 ||
 	    read_runs_newest_first(s, reply_at(r, 11)) == -1 ||
 	    read_steps(s, reply_at(r, 14)) == -1)
 		return fault_set_no_memory(fault);
+
 	reply_copy_text(reply_at(r, 1), s->type, sizeof(s->type));
 	s->left_ms = reply_int(reply_at(r, 2), -1);
 	s->waiting = reply_int(reply_at(r, 4), 0);
@@ -354,6 +368,7 @@ lock_status_from_reply(struct lock_status *s, const struct reply *r, struct faul
 	job_read(&s->job, reply_at(r, 10));
 	s->held_back_ms = reply_int(reply_at(r, 12), 0);
 	s->retakes = reply_int(reply_at(r, 13), 0) == 1;
+
 	mark_if_foreign(s);
 	return 0;
 }

@@ -32,6 +32,7 @@ outage_note_waiter_event(struct outage *o, enum outage_event event, int64_t now)
 		o->risk = RISK_SUSPICION;
 		return;
 	}
+
 	if (o->risk != RISK_ENTRY_GONE)
 		o->risk = RISK_LOST_CONTACT;
 	if (event == OUTAGE_NOT_SENT || event == OUTAGE_MOVED)
@@ -46,6 +47,7 @@ outage_note_held(struct outage *o, const struct answer *answer, int64_t now)
 			o->suspicion_until = now + MIN(answer->left_ms, LEASE_HOLD_BACK_MAX_MS);
 		return;
 	}
+
 	o->risk = RISK_NONE;
 	o->held_at = now;
 	if (answer->server_id[0] != '\0')
@@ -86,6 +88,7 @@ outage_fill_acquire(const struct outage *o, const struct config *cfg, const char
 
 	args->hold_back_ms = args->suspicion_ms = 0;
 	args->entry_gone = o->risk == RISK_ENTRY_GONE;
+
 	switch (o->risk) {
 	case RISK_NONE:
 		break;
@@ -102,6 +105,7 @@ outage_fill_acquire(const struct outage *o, const struct config *cfg, const char
 		args->hold_back_ms = lease_times_hold_back_until_renewal_ms(left_ms);
 		break;
 	}
+
 	args->server_id = args->hold_back_ms > 0 ? o->server_id : NULL;
 	args->holder = args->hold_back_ms > 0 ? holder : NULL;
 }
@@ -124,12 +128,14 @@ outage_note_holder_event(struct outage *o, enum outage_event event, bool is_rele
 		o->hold = HOLD_GONE;
 		return;
 	}
+
 	if (is_releasing && event != OUTAGE_NOT_SENT)
 		outage_note_released(o);
 	if (event == OUTAGE_BROKEN && o->contact == CONTACT_STEADY) {
 		o->contact = CONTACT_BROKE_ONCE;
 		return;
 	}
+
 	o->last_at = now;
 	if (o->contact != CONTACT_MOVED)
 		o->contact = event == OUTAGE_MOVED ? CONTACT_MOVED : CONTACT_OUTAGE;
@@ -187,6 +193,7 @@ outage_release_shows_loss(const struct outage *o, const struct lock *lock,
 {
 	if (o->hold == HOLD_MAYBE_RELEASED && !lock->spec.borrowed)
 		return false;
+
 	/* It is not a loss if the server forgot the lock just as the command ended, nobody has
 	 * taken it, and the run is either recorded anyway or uses --on-lost retake. */
 	return !(verdict == VERDICT_FREE && o->contact >= CONTACT_OUTAGE &&

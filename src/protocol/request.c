@@ -84,6 +84,7 @@ add_formatted_arg(struct request *request, const char *format, ...)
 		request->too_long = true;
 		return;
 	}
+
 	request->text_len += (size_t)len + 1;
 	add_arg(request, text);
 }
@@ -137,6 +138,7 @@ begin_eval(struct request *request, const char *script, unsigned int set, const 
 
 	while (count > 1 && (set & ONLY(count - 1)) == 0)
 		count--;
+
 	add_arg(request, "EVAL");
 	add_arg(request, script);
 	add_number_arg(request, count);
@@ -199,6 +201,7 @@ put_job_options(struct request *request, const struct lock *lock, int64_t asking
 	put_flag(request, "waits_on", lock->waits_on);
 	if (start != NULL)
 		put_number(request, "started", start->at_ms);
+
 	if (start == NULL || job->schedule == NULL)
 		return;
 	put_number(request, "id", job->schedule->id);
@@ -211,6 +214,7 @@ put_job_options(struct request *request, const struct lock *lock, int64_t asking
 	    job->schedule->zone[0] == '\0' && (!start->fits || job->force));
 	put_number(request, "next", start->next_ms);
 	put_number(request, "tolerance", start->grace_ms + SCHEDULE_EARLY_MS);
+
 	put_number(request, "watch_start", start->watched.start_ms);
 	put_number(request, "watch_next", start->watched.next_ms);
 	put_number(request, "watch_after", start->watched.after_next_ms);
@@ -241,12 +245,14 @@ fill_acquire(const struct question *q, struct request *request)
 	put_text(request, "outer", lock->outer_tokens);
 	put_flag(request, "fence", lock->spec.fence);
 	put_flag(request, "supersedes", lock->spec.supersedes);
+
 	put_number(request, "hold_back", args->hold_back_ms);
 	put_flag(request, "entry_gone", args->entry_gone);
 	put_text(request, "server_id", args->server_id);
 	put_text(request, "holder", args->holder);
 	put_number(request, "suspicion", args->suspicion_ms);
 	put_flag(request, "only_asks", args->only_asks);
+
 	if (lock_records_runs(lock))
 		put_job_options(request, lock, args->asking_ms);
 }
@@ -289,6 +295,7 @@ fill_renew(const struct lock *lock, bool leaves, struct request *request)
 	if (grant->declares_stop_key)
 		keys |= ONLY(KEY_STEPS) | ONLY(KEY_STOP);
 	script = choose_renew_script(lock, keys);
+
 	set_stop_key(request, lock, grant->token);
 	begin_eval(request, script, keys, lock);
 	if (script == script_renew_fast) {
@@ -297,6 +304,7 @@ fill_renew(const struct lock *lock, bool leaves, struct request *request)
 		add_arg(request, request->stop_key);
 		return;
 	}
+
 	put_text(request, "token", grant->token);
 	put_number(request, "ttl", lock->spec.ttl_ms);
 	put_slot(request, lock);
@@ -316,6 +324,7 @@ fill_retake(const struct question *q, struct request *request)
 
 	set_stop_key(request, lock, lock->grant.token);
 	begin_eval(request, script_retake, JOB_KEYS | ONLY(KEY_STOP), lock);
+
 	put_text(request, "token", lock->grant.token);
 	put_number(request, "ttl", lock->spec.ttl_ms);
 	put_text(request, "server_id", lock->grant.server_id);
@@ -356,10 +365,12 @@ fill_release_fast(const struct lock *lock, struct request *request)
 		add_arg(request, lock->grant.token);
 		return;
 	}
+
 	if (unanswered)
 		begin_eval(request, script_release_shared_or_slot_fast, UP_TO(KEY_QUEUE), lock);
 	else
 		begin_eval(request, script_hand_over_shared_or_slot, UP_TO(KEY_OUTAGE), lock);
+
 	if (lock->spec.kind.mode == MODE_SHARED) {
 		add_formatted_arg(request, "%s:%s", kind, lock->grant.token);
 		add_arg(request, "");
@@ -379,6 +390,7 @@ put_end_of_job(struct request *request, const struct release_args *args)
 		add_arg(request, "outcome");
 		add_formatted_arg(request, "%s", word);
 	}
+
 	put_number(request, "status", args->end.status);
 	put_flag(request, "succeeded", args->end.succeeded);
 	put_number(request, "waited", args->end.wait_ms);
@@ -400,6 +412,7 @@ fill_release(const struct question *q, struct request *request)
 	put_flag(request, "has_stopped", args->has_stopped);
 	put_flag(request, "records_anyway", args->records_anyway);
 	put_flag(request, "retakes", lock->spec.retakes);
+
 	if (lock_records_runs(lock)) {
 		put_job_options(request, lock, args->asking_ms);
 		put_end_of_job(request, args);
@@ -424,6 +437,7 @@ request_fill(const struct question *q, struct request *request)
 	if (request->subscribe)
 		snprintf(request->channel, sizeof(request->channel), "rlock:%.32s",
 		    lock->grant.token + strlen(TOKEN_PREFIX));
+
 	switch (q->op) {
 	case LOCK_ACQUIRE_FIRST:
 		begin_eval(request, script_acquire_fast, UP_TO(KEY_OUTAGE), lock);

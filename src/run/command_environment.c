@@ -19,6 +19,7 @@ is_set_by_rlock(const char *entry)
 
 	if (strncmp(entry, "RLOCK_", 6) != 0)
 		return false;
+
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (strncmp(entry + 6, names[i], strlen(names[i])) == 0)
 			return true;
@@ -51,6 +52,7 @@ put_variables(struct buf *out, const struct run_variables *e)
 	put_number(out, "RLOCK_SLOT", e->slot);
 	put_number(out, "RLOCK_FENCE", e->fence);
 	put_number(out, "RLOCK_SHARD", e->shard);
+
 	buf_printf(out, "RLOCK_TOKENS=%s", outer);
 	for (i = 0; e->tokens[i] != NULL; i++) {
 		const char *separator = i > 0 || outer[0] != '\0' ? " " : "";
@@ -72,6 +74,7 @@ command_environment_new(char *const *inherited, const struct run_variables *e)
 		count++;
 	for (i = 0; i < added.len; i++)
 		count += added.data[i] == '\0';
+
 	if (!added.failed)
 		vector = malloc(count * sizeof(*vector) + added.len);
 	if (vector != NULL) {
@@ -83,6 +86,7 @@ command_environment_new(char *const *inherited, const struct run_variables *e)
 			vector[n++] = text + i;
 		vector[n] = NULL;
 	}
+
 	buf_free(&added);
 	return vector;
 }

@@ -82,11 +82,13 @@ joining_handle_refusal(struct joining *j)
 		give_up(j);
 	if (j->state != JOINING_UNKNOWN)
 		return false;
+
 	/* A section's worker has dropped its inherited descriptors, so search from the starter. */
 	from = j->section != NULL ? j->section->ancestry.starter : getpid();
 	ancestry_find_outer_sections(from, j->client->lock.spec.keys.lock, &j->outer);
 	j->state = JOINING_IMPOSSIBLE;
 	j->client->lock.is_below_section = j->outer.blocker != 0;
+
 	if (j->outer.tokens.len > 0 && buf_to_string(&j->outer.tokens) != NULL)
 		return try_to_join(j);
 	/* With local:, a descendant of a section may bypass the queue, so ask again. */

@@ -104,6 +104,7 @@ locks_note_hold_time_and_renewals(const struct locks *l)
 		margin_ms = MIN(ms, margin_ms);
 	}
 	o->margin_ms = margin_ms;
+
 	ms = lease_get_facts(l->first_key->lease)->gap_ms;
 	o->gap_ms = ms > 0 ? ms : -1;
 	if (holder[0] != '\0')
@@ -129,6 +130,7 @@ continue_release(struct locks *l)
 	for (i = 0; i < l->count; i++)
 		if (l->locks[i].needs_release && &l->locks[i] != l->first_key)
 			return;
+
 	if (l->first_key->needs_release) {
 		lease_release(l->first_key->lease, &l->options);
 		if (l->stopped_waiting)
@@ -231,6 +233,7 @@ repeat_releases_in_foreground(struct locks *l)
 	loop_set_signal_handler(loop, locks_on_late_signal, l);
 	if (l->front != NULL)
 		front_set_event_handler(l->front, loop, locks_on_late_front_event, l);
+
 	repeat_releases(l);
 	loop_run(loop);
 }
@@ -246,6 +249,7 @@ locks_repeat_failed_releases(struct locks *l)
 	}
 	if (l->unreleased_count == 0)
 		return;
+
 	if (l->cfg->main_of != MAIN_OF_NOTHING)
 		repeat_releases_in_foreground(l);
 	else
@@ -298,9 +302,11 @@ locks_on_answer_if_done(void *arg, const struct answer *answer)
 
 	if (!l->asks_if_done)
 		return;
+
 	if (done)
 		note_skip(l, &answer->skip);
 	stop_asking_if_done(l);
+
 	if (!l->waiting)
 		locks_release(l, NULL);
 	else if (done)
@@ -328,6 +334,7 @@ ask_if_done(const struct one_lock *busy)
 
 	if (busy >= l->first_key || (c->lock.spec.job.every_ms == 0 && !c->lock.spec.once))
 		return false;
+
 	l->asks_if_done = l->if_done.only_asks = true;
 	l->if_done.asking_ms = system_now() - c->first_asked_at;
 	backend_set_handlers(c->backend, &handlers, l);
@@ -350,6 +357,7 @@ request_next(struct locks *l)
 	 * all locks together.  Even if it is used up, rlock tries once. */
 	if (l->count > 1)
 		wait_ms = wait_limit_ms(l->cfg, wait_ms);
+
 	if (one > l->locks)
 		outage_pass_on(&one[-1].client.outage, &one->client.outage);
 	l->waiting = true;
@@ -365,6 +373,7 @@ start_over(struct locks *l, const struct fault *why)
 {
 	if (l->start_over || !l->waiting)
 		return;
+
 	l->start_over = true;
 	message_lost_while_waiting(locks_log_of_last_failed_lock(l), why);
 	waiter_cancel(get_awaited_lock(l)->waiter);
@@ -409,6 +418,7 @@ locks_show_waiting_time(void *arg)
 		l->repeated_ms = wait.ms;
 		message_still_waiting(&one->client.log, &wait);
 	}
+
 	loop_timer_set(one->client.loop, &l->message_timer,
 	    system_time_plus(now, MESSAGE_INTERVAL_MS));
 }
@@ -468,10 +478,12 @@ hold_and_continue_or_release(struct one_lock *one, bool replicas_failed)
 		while ((fd = backend_lock_file(one->client.backend, n++)) != -1)
 			front_keep_file_open(l->front, fd);
 	}
+
 	l->waiting = false;
 	l->acquired_count++;
 	one->needs_release = true;
 	lease_start(one->lease, one->sent_at);
+
 	if (replicas_failed || l->start_over || l->interrupted)
 		locks_release(l, NULL);
 	else if (l->acquired_count < l->count)
@@ -512,6 +524,7 @@ note_end_of_wait(struct one_lock *one)
 	log_erase_progress();
 	joining_stop(&one->joining);
 	stop_asking_if_done(l);
+
 	o->retries += waiter_retry_count(one->waiter);
 	o->wait_ms = system_now() - l->started_at;
 	if (holder[0] != '\0')
@@ -528,6 +541,7 @@ locks_on_acquired(void *arg, int64_t sent_at)
 
 	note_end_of_wait(one);
 	one->sent_at = sent_at;
+
 	if (locks_exclude_others(l)) {
 		l->outcome->any_acquired = true;
 		if (one == l->first_key)
@@ -535,6 +549,7 @@ locks_on_acquired(void *arg, int64_t sent_at)
 		message_acquired(&one->client.log, l->outcome->wait_ms, cfg->ttl_ms,
 		    one->client.lock.grant.fencing_token);
 	}
+
 	if (cfg->replicas > 0 && l->fallback == NULL)
 		replicas_start_waiting(&one->replicas, &one->client, locks_on_replicas_result, one);
 	else
@@ -550,6 +565,7 @@ locks_on_waiter_gave_up(void *arg, enum outcome_kind end, const struct fault *wh
 
 	note_end_of_wait(one);
 	l->waiting = false;
+
 	/* OUTCOME_INTERRUPTED means that the wait was canceled, so keep the
 	 * outcome.  After a signal, the outcome is already set.  After
 	 * start_over, the run goes on. */
@@ -563,6 +579,7 @@ locks_on_waiter_gave_up(void *arg, enum outcome_kind end, const struct fault *wh
 		l->outcome->failed_key = one->key;
 		l->start_over = false;
 	}
+
 	if (end != OUTCOME_BUSY || !ask_if_done(one))
 		locks_release(l, NULL);
 }
@@ -592,6 +609,7 @@ locks_on_lease_event(void *arg, enum lease_event event)
 		l->affected = one;
 		l->outcome->failed_key = one->key;
 	}
+
 	switch (event) {
 	case LEASE_RENEWED:
 		message_renewed(&one->client.log, lease_left_ms(one->lease));
@@ -631,6 +649,7 @@ locks_on_lease_event(void *arg, enum lease_event event)
 		one->needs_release = pass_on = false;
 		break;
 	}
+
 	if (pass_on && l->handlers->lease_event != NULL)
 		l->handlers->lease_event(l->arg, event);
 	if (!one->needs_release)
@@ -691,10 +710,12 @@ replace_waiter_and_lease(struct one_lock *one)
 	 * memory. */
 	backend_disconnect(c->backend);
 	joining_leave_turn(&one->joining);
+
 	waiter_free(one->waiter);
 	one->waiter = NULL;
 	lease_free(one->lease);
 	one->in_doubt = false;
+
 	one->lease = lease_new(c, locks_on_lease_event, one);
 	if (one->lease == NULL)
 		return fault_set_no_memory(&one->all->outcome->fault);
@@ -715,6 +736,7 @@ locks_acquire_again(void *arg)
 		l->handlers->ended(l->arg);
 		return;
 	}
+
 	l->acquired_count = 0;
 	l->outcome->failed_key = NULL;
 	for (i = 0; i < l->count; i++) {
@@ -723,6 +745,7 @@ locks_acquire_again(void *arg)
 			return;
 		}
 	}
+
 	request_next(l);
 }
 
@@ -764,6 +787,7 @@ prepare_lock(struct locks *l, int i)
 	one->key = params.key;
 	if (key == 0)
 		l->first_key = one;
+
 	if (client_init(&one->client, l->cfg, &params, fault) == -1)
 		return -1;
 	one->client.lock.waits_on = lock_records_runs(&one->client.lock) && i < l->count - 1;
@@ -784,6 +808,7 @@ locks_new(const struct config *cfg, const struct fallback *fallback, struct fron
 		fault_set_no_memory(&outcome->fault);
 		return NULL;
 	}
+
 	l->cfg = cfg;
 	l->fallback = fallback;
 	l->front = front;
@@ -792,6 +817,7 @@ locks_new(const struct config *cfg, const struct fallback *fallback, struct fron
 	l->arg = arg;
 	l->count = cfg->key_count;
 	loop_timer_init(&l->start_over_timer, locks_acquire_again, l);
+
 	for (i = 0; i < l->count; i++) {
 		if (prepare_lock(l, i) == -1) {
 			locks_free(l);
@@ -809,6 +835,7 @@ locks_free(struct locks *l)
 
 	if (l == NULL)
 		return;
+
 	/* Close the first client last, since the others use its loop. */
 	for (i = l->count - 1; i >= 0; i--) {
 		waiter_free(l->locks[i].waiter);

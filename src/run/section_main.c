@@ -37,6 +37,7 @@ tell_starter(struct background *b, const struct outcome *o)
 {
 	if (b->starter_fd == -1)
 		return;
+
 	(void)prctl(PR_SET_PDEATHSIG, 0);
 	system_block_signals(NULL, NULL); /* the starter may have died */
 	if (write(b->starter_fd, o, sizeof(*o)) == -1)
@@ -54,6 +55,7 @@ on_section_began(void *arg)
 	/* Leave the script's job, so that Ctrl-C and Ctrl-Z miss the front. */
 	(void)setsid();
 	section_detach(&b->section.setup);
+
 	b->began = true;
 	held.kind = OUTCOME_RAN;
 	held.command_ended = false;
@@ -73,6 +75,7 @@ on_unlock_waits(void *arg)
 	section_notes_read(fd, &notes);
 	if (!notes.has_waiting_unlock)
 		return; /* the worker asks until it sees the answer */
+
 	if (b->cfg->report != NULL)
 		report_file_write(b->cfg, &o, exit_status_to_record(&o, b->cfg));
 	if (exit_status_is_loss(&o))
@@ -106,6 +109,7 @@ check_script_can_be_stopped(const struct config *cfg, const struct section_setup
 {
 	if (cfg->on_lost == ON_LOST_WARN)
 		return 0;
+
 	if (s->ancestry.shell != 0)
 		message_interactive_shell(&cfg->log, s->mark.number);
 	/* The kernel lets nobody in a container kill its first process. */
@@ -130,6 +134,7 @@ set_up(const struct config *cfg, pid_t starter, struct section_setup *s, struct 
 	mark_remove(s->mark.number, s->mark.byte);
 	if (is_refused)
 		return -1;
+
 	s->notes_fd =
 	    section_notes_create(s->mark.byte, s->ancestry.script, s->ancestry.owner, fault);
 	return s->notes_fd == -1 ? -1 : 0;
@@ -145,6 +150,7 @@ run_front(const struct config *cfg, pid_t starter, int starter_fd, struct outcom
 		.unlock_waits = on_unlock_waits,
 		.kill = on_worker_died,
 		.arg = &b };
+
 	if (set_up(cfg, starter, s, &o->fault) == -1)
 		message_outcome(cfg, o);
 	else {
@@ -156,6 +162,7 @@ run_front(const struct config *cfg, pid_t starter, int starter_fd, struct outcom
 		if (exit_status_is_loss(o))
 			section_notes_add_loss(s->notes_fd);
 	}
+
 	if (!b.began) /* the worker may have failed just after placing the mark */
 		mark_remove(s->mark.number, s->mark.byte);
 	tell_starter(&b, o);
@@ -205,6 +212,7 @@ wait_for_outcome(const struct config *cfg, pid_t front, int fd, struct outcome *
 		loop_run(s.loop);
 		loop_free(s.loop);
 	}
+
 	if (read(fd, o, sizeof(*o)) != sizeof(*o)) {
 		fault_set(&o->fault, FAULT_SYSTEM, 0, "the background process has died");
 		message_outcome(cfg, o);
@@ -231,6 +239,7 @@ section_main(const struct config *cfg, struct outcome *o)
 		message_outcome(cfg, o);
 		return;
 	}
+
 	client_read_tls_files(cfg);
 	system_block_signals(NULL, NULL);
 	if (pipe2(ends, O_CLOEXEC) == 0)
@@ -240,11 +249,13 @@ section_main(const struct config *cfg, struct outcome *o)
 		message_outcome(cfg, o);
 		return;
 	}
+
 	if (front != 0) {
 		close(ends[1]);
 		wait_for_outcome(cfg, front, ends[0], o);
 		return;
 	}
+
 	close(ends[0]);
 	(void)prctl(PR_SET_PDEATHSIG, SIGTERM);
 	if (getppid() == starter)

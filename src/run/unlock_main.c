@@ -67,6 +67,7 @@ begin_ending(struct ending *e, int number, int64_t byte)
 		close(e->notes_fd);
 		return false;
 	}
+
 	if (e->notes_fd != -1)
 		section_notes_add_unlocker(e->notes_fd);
 	/* While rlock stops the section, it needs the mark to find the remaining processes. */
@@ -83,6 +84,7 @@ finish_ending(const struct config *cfg, const struct ending *e)
 
 	if (!wait_for_background(cfg->section_fd, e))
 		message_background_suspended(&cfg->log, mark_front(e->byte));
+
 	section_notes_read(e->notes_fd, &notes);
 	if (e->notes_fd != -1)
 		close(e->notes_fd);
@@ -101,18 +103,21 @@ unlock_main(const struct config *cfg, struct outcome *o)
 		return fault_set_advised(&o->fault, FAULT_USAGE,
 		    "call --unlock before the descriptor is closed", "descriptor %d is not open",
 		    cfg->section_fd);
+
 	if (process_table_is_available())
 		mark_list_add(&marks, getpid(), cfg->section_fd);
 	if ((endings = calloc(marks.count + 1, sizeof(*endings))) == NULL) {
 		free(marks.bytes);
 		return fault_set_no_memory(&o->fault);
 	}
+
 	for (i = 0; i < marks.count; i++)
 		count += begin_ending(&endings[count], cfg->section_fd, marks.bytes[i]);
 	for (i = 0; i < count; i++)
 		is_lost |= finish_ending(cfg, &endings[i]);
 	free(endings);
 	free(marks.bytes);
+
 	o->kind = is_lost ? OUTCOME_LOST : OUTCOME_RAN;
 	if (is_lost)
 		message_lost_before_unlock(&cfg->log, cfg->section_fd);

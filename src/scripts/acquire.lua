@@ -107,6 +107,7 @@ if is_skipped_by_once(once) then
   return {DONE, clip(call('GET', done_key))}
 end
 if args.only_asks then return {HELD, '', 0, 0, 0} end
+
 -- The caller already holds the lock if it was granted the lock, or if its request arrives twice.
 if member then
   renew_lease(member, ttl_ms)
@@ -188,6 +189,7 @@ end
 -- grant_to_waiters handles a limited number of waiters.  If there are more, the caller has to ask
 -- again at once.  A rank of 0 and a time of 0 ms make it do so.
 local rank = more and 0 or call('ZRANK', queue_key, entry)
+
 -- A new caller that does not stay in the queue gets no ticket: once its entry is removed, the next
 -- waiter could get the same number.
 if not args.waits then

@@ -33,6 +33,7 @@ local _, _, _, token = parse_entry(args.entry)
 local other_holder = get_holder()
 local code = lock_kind and HELD or FREE
 local member = find_member_if_holder(token, args.slot)
+
 local once_ms = number_arg('once')
 if once_ms > 0 and (member or args.records_anyway and not is_skipped_by_once('1')) then
   record_once_marker(token, args.ran or 0, once_ms)
@@ -76,6 +77,7 @@ if not is_other_type and lock_kind ~= NOT_A_LOCK then
 end
 if not is_held_back and not is_forgotten and has_dropped_waiter then end_hold_back() end -- 6
 if must_notify then notify_all_waiters(token) end
+
 if more then return {ASK_AGAIN, code} end
 if code == OK then return {OK, refused or 0} end
 return {code, other_holder, refused or 0}
