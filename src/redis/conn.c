@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "util/buf.h"
 #include "util/system.h"
@@ -83,7 +84,7 @@ struct conn {
 static size_t
 sendable(const struct conn *c)
 {
-	return c->out.len < c->may_send ? c->out.len : c->may_send;
+	return MIN(c->out.len, c->may_send);
 }
 
 static void
@@ -138,9 +139,10 @@ close_and_report_errno(struct conn *c, int error)
 
 	if (error == EPROTO && socket_tls_fault(c->socket) != NULL)
 		fault = *socket_tls_fault(c->socket);
+	else if (error == 0)
+		fault_set(&fault, FAULT_UNAVAILABLE, 0, "the server closed the connection");
 	else
-		fault_set(&fault, FAULT_UNAVAILABLE, error,
-		    error == 0 ? "the server closed the connection" : "the connection was lost");
+		fault_set(&fault, FAULT_UNAVAILABLE, error, "the connection was lost");
 	close_and_report_fault(c, &fault);
 }
 
@@ -242,8 +244,9 @@ deliver_exec_reply(struct conn *c, const struct expect *e, const struct reply *r
 static void
 deliver_plain_reply(struct conn *c, const struct expect *e, const struct reply *r)
 {
-	c->handlers->answer(c->arg, c, e->tag, e->sent_at,
-	    c->refused != NULL && reply_error(r) != NULL ? c->refused : r, NULL);
+	const struct reply *answer = c->refused != NULL && reply_error(r) != NULL ? c->refused : r;
+
+	c->handlers->answer(c->arg, c, e->tag, e->sent_at, answer, NULL);
 	resp_free_reply(c->refused);
 	c->refused = NULL;
 }
@@ -357,12 +360,15 @@ static void
 conn_on_socket_ready(void *arg, short revents)
 {
 	struct conn *c = arg;
-	int error;
+	int error = 0;
 
 	(void)revents; /* the next recv or send reports any error */
 	c->busy++;
 	/* If memory has run out, c->out ends in a part of a command, so send nothing more. */
-	error = c->out.failed ? ENOMEM : send_output(c) == -1 ? errno : 0;
+	if (c->out.failed)
+		error = ENOMEM;
+	else if (send_output(c) == -1)
+		error = errno;
 	/* Read even if sending has failed: the server may have sent an error that says why. */
 	receive_and_dispatch(c);
 	if (error != 0 && !c->dead && c->socket != NULL)
@@ -416,7 +422,9 @@ conn_open(struct loop *loop, const struct conn_plan *plan, const struct conn_han
 		.failed = conn_on_socket_failed };
 	struct conn *c = calloc(1, sizeof(*c));
 
-	if (c == NULL || (c->resp = resp_new_parser()) == NULL) {
+	if (c != NULL)
+		c->resp = resp_new_parser();
+	if (c == NULL || c->resp == NULL) {
 		fault_set_no_memory(fault);
 		free(c);
 		return NULL;
@@ -517,6 +525,7 @@ conn_timeout_reason(const struct conn *c)
 {
 	if (c != NULL && c->has_sent)
 		return "no answer in time";
-	return c == NULL || c->socket == NULL ? "could not connect in time" :
-						socket_connect_timeout_reason(c->socket);
+	if (c == NULL || c->socket == NULL)
+		return "could not connect in time";
+	return socket_connect_timeout_reason(c->socket);
 }

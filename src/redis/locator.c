@@ -121,9 +121,10 @@ locator_on_sentinels(void *arg, const struct primary *primary, const struct faul
 	if (l->switching)
 		where = LOCATION_SWITCHING;
 	else if (primary != NULL) {
-		where = l->target == NULL || is_target(l, primary->host, primary->port) ?
-		    LOCATION_FOUND :
-		    LOCATION_MOVED;
+		if (l->target == NULL || is_target(l, primary->host, primary->port))
+			where = LOCATION_FOUND;
+		else
+			where = LOCATION_MOVED;
 		set_target(l, primary->host, primary->port);
 	}
 	l->fn(l->arg, where, NULL);
@@ -163,10 +164,11 @@ locator_on_discovered(void *arg, const char *host, int port, const struct fault 
 static int
 ask_cluster(struct locator *l, const struct search *search)
 {
+	const struct tls_options *tls = l->url.tls ? &l->cfg->tls : NULL;
+
 	if (l->discovery == NULL)
-		l->discovery = discovery_start(l->loop, &l->url, &l->more_hosts, search->key,
-		    l->url.tls ? &l->cfg->tls : NULL, l->conn_name, search_limit_ms(l),
-		    locator_on_discovered, l, search->fault);
+		l->discovery = discovery_start(l->loop, &l->url, &l->more_hosts, search->key, tls,
+		    l->conn_name, search_limit_ms(l), locator_on_discovered, l, search->fault);
 	return l->discovery == NULL ? -1 : 0;
 }
 
@@ -191,10 +193,14 @@ locator_new(struct loop *loop, const struct config *cfg, const struct endpoint *
 
 	if (l == NULL)
 		return NULL;
-	l->type = url->kind == ENDPOINT_SENTINEL ? &sentinels :
-	    url->kind == ENDPOINT_CLUSTER	 ? &cluster :
-	    url->kind == ENDPOINT_TCP		 ? &address :
-						   &unix_socket;
+	if (url->kind == ENDPOINT_SENTINEL)
+		l->type = &sentinels;
+	else if (url->kind == ENDPOINT_CLUSTER)
+		l->type = &cluster;
+	else if (url->kind == ENDPOINT_TCP)
+		l->type = &address;
+	else
+		l->type = &unix_socket;
 	l->loop = loop;
 	l->cfg = cfg;
 	l->url = *url;
@@ -202,12 +208,15 @@ locator_new(struct loop *loop, const struct config *cfg, const struct endpoint *
 	l->fn = fn;
 	l->arg = arg;
 	l->target = l->type->traits.searches ? NULL : &l->url;
-	if (l->type != &sentinels ||
-	    (l->sentinels =
-		    sentinels_new(loop, cfg, &l->url, conn_name, locator_on_sentinels, l)) != NULL)
-		return l;
-	free(l);
-	return NULL;
+	if (l->type == &sentinels) {
+		l->sentinels =
+		    sentinels_new(loop, cfg, &l->url, conn_name, locator_on_sentinels, l);
+		if (l->sentinels == NULL) {
+			free(l);
+			return NULL;
+		}
+	}
+	return l;
 }
 
 void

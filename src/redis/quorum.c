@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "util/system.h"
 #include "util/text.h"
@@ -142,7 +143,9 @@ ask_server(struct quorum_server *s, enum lock_op op, bool outside_round)
 
 	if (op == LOCK_RELEASE_HELD || op == LOCK_RELEASE)
 		question.release = &s->release;
-	s->op = op = question.op = request_choose_op(&question);
+	op = request_choose_op(&question);
+	question.op = op;
+	s->op = op;
 	s->outside_round = outside_round;
 	if (s->unanswered_since == 0)
 		s->unanswered_since = system_now();
@@ -271,9 +274,8 @@ count_servers(const struct quorum *q, enum vote vote)
 static void
 report_failure(struct quorum *q, enum failure why)
 {
-	struct fault fault = why == FAILURE_REFUSED || q->transient_fault.code == FAULT_NONE ?
-	    q->final_fault :
-	    q->transient_fault;
+	bool is_final = why == FAILURE_REFUSED || q->transient_fault.code == FAULT_NONE;
+	struct fault fault = is_final ? q->final_fault : q->transient_fault;
 	int ours = count_servers(q, VOTE_OK), open = count_servers(q, VOTE_OPEN);
 
 	q->last_round_failed = true;
@@ -330,12 +332,15 @@ find_majority(const struct quorum *q, enum vote vote)
 static void
 report_answer(struct quorum *q, enum vote result)
 {
-	struct answer answer = { .op = q->round == ROUND_ACQUIRE ? LOCK_ACQUIRE_NOW :
-		    q->round == ROUND_RENEW			 ? LOCK_RENEW :
-								   LOCK_RELEASE,
-		.sent_at = q->sent_at };
+	struct answer answer = { .sent_at = q->sent_at };
 	int i;
 
+	if (q->round == ROUND_ACQUIRE)
+		answer.op = LOCK_ACQUIRE_NOW;
+	else if (q->round == ROUND_RENEW)
+		answer.op = LOCK_RENEW;
+	else
+		answer.op = LOCK_RELEASE;
 	/* A vote may be the late answer to a request from an earlier round.  To
 	 * be safe, time the lease from the oldest request that a server has
 	 * agreed to. */
@@ -368,8 +373,9 @@ count_votes(const struct quorum *q)
 {
 	switch (q->round) {
 	case ROUND_ACQUIRE:
-		return q->fault_ends_round ? VOTE_REFUSED :
-					     majority_result_of_acquire(q->votes, q->count);
+		if (q->fault_ends_round)
+			return VOTE_REFUSED;
+		return majority_result_of_acquire(q->votes, q->count);
 	case ROUND_RENEW:
 		return majority_result_of_renew(q->votes, q->count);
 	case ROUND_RELEASE:
@@ -515,9 +521,12 @@ explain_same_server(const struct quorum *q, struct fault *fault)
 
 	for (i = 0; i < q->count; i++) {
 		e = q->servers[i].endpoint;
-		if (e->kind == ENDPOINT_TCP)
-			text_append(hosts, sizeof(hosts),
-			    strchr(e->host, ':') != NULL ? ",[%s]:%d" : ",%s:%d", e->host, e->port);
+		if (e->kind != ENDPOINT_TCP)
+			continue;
+		if (strchr(e->host, ':') != NULL)
+			text_append(hosts, sizeof(hosts), ",[%s]:%d", e->host, e->port);
+		else
+			text_append(hosts, sizeof(hosts), ",%s:%d", e->host, e->port);
 	}
 	fault_set(fault, FAULT_UNFIT, 0,
 	    "this server is in the same cluster as another one in the list");
@@ -632,10 +641,10 @@ handle_release_answer(struct quorum_server *s, const struct answer *a)
 	case VERDICT_FREE:
 		s->granted = false;
 		note_holder(s, a);
-		cast_vote(s,
-		    s->released			   ? VOTE_OK :
-			a->verdict == VERDICT_HELD ? VOTE_HELD :
-						     VOTE_FREE);
+		if (s->released)
+			cast_vote(s, VOTE_OK);
+		else
+			cast_vote(s, a->verdict == VERDICT_HELD ? VOTE_HELD : VOTE_FREE);
 		break;
 	case VERDICT_DONE:
 	case VERDICT_SUPERSEDED:
@@ -889,6 +898,7 @@ limit_wait_for_unreachable_server(struct quorum_server *s)
 static void
 ask_all_to_acquire(struct quorum *q, const struct lock *lock, enum lock_op op)
 {
+	enum lock_op each_op = op == LOCK_ACQUIRE_FIRST ? LOCK_ACQUIRE_FIRST : LOCK_ACQUIRE_NOW;
 	struct quorum_server *s;
 
 	for (s = q->servers; s < q->servers + q->count; s++) {
@@ -898,8 +908,7 @@ ask_all_to_acquire(struct quorum *q, const struct lock *lock, enum lock_op op)
 		s->lock.grant.ticket = 0; /* there is no common queue */
 		s->granted = s->released = false;
 		*vote_of(s) = VOTE_OPEN;
-		ask_server(s, op == LOCK_ACQUIRE_FIRST ? LOCK_ACQUIRE_FIRST : LOCK_ACQUIRE_NOW,
-		    false);
+		ask_server(s, each_op, false);
 	}
 }
 
@@ -965,10 +974,14 @@ ask_to_release(struct quorum *q, const struct lock *lock, const struct release_a
 		/* A server that has not answered the request for the lock may
 		 * have granted it.  Count it as unreachable: VOTE_NOT_ASKED
 		 * would be a vote that the lock was lost. */
-		*vote_of(s) = s->granted || is_being_released(s) ? VOTE_OPEN :
-		    s->released					 ? VOTE_OK :
-		    s->maybe_granted				 ? VOTE_UNREACHABLE :
-								   VOTE_NOT_ASKED;
+		if (s->granted || is_being_released(s))
+			*vote_of(s) = VOTE_OPEN;
+		else if (s->released)
+			*vote_of(s) = VOTE_OK;
+		else if (s->maybe_granted)
+			*vote_of(s) = VOTE_UNREACHABLE;
+		else
+			*vote_of(s) = VOTE_NOT_ASKED;
 		/* If a release is already under way on this server, its answer
 		 * becomes the vote. */
 		if (is_being_released(s))
@@ -1057,7 +1070,7 @@ quorum_ask_one(struct backend *b, const struct question *question, int64_t limit
 	 * than the vote, and this process computes them one after the other. */
 	if (q->uses_tls && q->sent_at == 0)
 		each_ms *= 5;
-	start_round(q, question, each_ms < limit_ms ? each_ms : limit_ms);
+	start_round(q, question, MIN(each_ms, limit_ms));
 }
 
 static void

@@ -21,8 +21,12 @@ redirect_from_error(const char *error, struct redirect *to)
 		return false;
 	at = strchr(error, ' ') + 1;
 	at += strspn(at, "0123456789");
-	if (*at++ != ' ' || (colon = strrchr(at, ':')) == NULL ||
-	    (number = parse_digits(colon + 1, strlen(colon + 1), 1, 65535)) == -1)
+	if (*at++ != ' ')
+		return false;
+	if ((colon = strrchr(at, ':')) == NULL)
+		return false;
+	number = parse_digits(colon + 1, strlen(colon + 1), 1, 65535);
+	if (number == -1)
 		return false;
 	len = (size_t)(colon - at);
 	if (len >= sizeof(to->host))

@@ -90,6 +90,7 @@ bool
 resolve_without_lookup(const char *host, int port, struct addresses *out)
 {
 	const char *zone = strchr(host, '%');
+	int bare_len = zone == NULL ? INET6_ADDRSTRLEN : (int)(zone - host);
 	char bare[INET6_ADDRSTRLEN + 1];
 	struct in6_addr ip6;
 	struct in_addr ip;
@@ -105,12 +106,14 @@ resolve_without_lookup(const char *host, int port, struct addresses *out)
 		add_ipv6(out, &in6addr_loopback, 0, port);
 		return true;
 	}
-	snprintf(bare, sizeof(bare), "%.*s", zone == NULL ? INET6_ADDRSTRLEN : (int)(zone - host),
-	    host);
+	snprintf(bare, sizeof(bare), "%.*s", bare_len, host);
 	if (inet_pton(AF_INET6, bare, &ip6) != 1)
 		return false;
-	if (zone != NULL && (index = if_nametoindex(zone + 1)) == 0)
-		index = (unsigned int)atoi(zone + 1);
+	if (zone != NULL) {
+		index = if_nametoindex(zone + 1);
+		if (index == 0)
+			index = (unsigned int)atoi(zone + 1);
+	}
 	add_ipv6(out, &ip6, index, port);
 	return true;
 }
@@ -191,12 +194,15 @@ resolve_on_result(void *arg, short revents)
 	if (n != sizeof(result))
 		fault_set(&fault, FAULT_UNAVAILABLE, 0, "can't resolve the host name %.200s",
 		    r->host);
-	else if (result.error != 0 || result.found.count == 0)
-		fault_set(&fault, FAULT_UNAVAILABLE,
-		    result.error == EAI_SYSTEM ? result.saved_errno : 0,
-		    "can't resolve the host name %.200s: %s", r->host,
-		    result.error == 0 ? "it has no address" : gai_strerror(result.error));
-	else {
+	else if (result.error != 0 || result.found.count == 0) {
+		int error = result.error == EAI_SYSTEM ? result.saved_errno : 0;
+		const char *why = "it has no address";
+
+		if (result.error != 0)
+			why = gai_strerror(result.error);
+		fault_set(&fault, FAULT_UNAVAILABLE, error,
+		    "can't resolve the host name %.200s: %s", r->host, why);
+	} else {
 		resolve_free(r);
 		fn(fn_arg, &result.found, NULL);
 		return;
@@ -255,7 +261,9 @@ resolve_start(struct loop *loop, const char *host, int port, resolve_fn fn, void
 	struct resolve *r = calloc(1, sizeof(*r));
 	int ends[2], error = ENOMEM;
 
-	if (r == NULL || (r->host = strdup(host)) == NULL)
+	if (r == NULL)
+		goto out;
+	if ((r->host = strdup(host)) == NULL)
 		goto out;
 #if defined(RLOCK_STATIC) && defined(__GLIBC__)
 	/* These two are part of glibc.  Any other source in nsswitch.conf would

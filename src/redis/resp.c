@@ -45,10 +45,13 @@ resp_new_parser(void)
 {
 	struct resp_parser *resp = calloc(1, sizeof(*resp));
 
-	if (resp != NULL && (resp->reader = redisReaderCreate()) != NULL)
-		return resp;
-	free(resp);
-	return NULL;
+	if (resp == NULL)
+		return NULL;
+	if ((resp->reader = redisReaderCreate()) == NULL) {
+		free(resp);
+		return NULL;
+	}
+	return resp;
 }
 
 void
@@ -95,8 +98,10 @@ measure_line(struct resp_parser *p)
 		p->values_due--;
 	p->size += (int64_t)p->line_len;
 	if (has_length && (p->line_len != 5 || memcmp(p->line + 1, "-1", 2) != 0)) {
-		if (p->line_len > sizeof(p->line) ||
-		    (n = parse_digits(p->line + 1, p->line_len - 3, 0, INT64_MAX)) == -1)
+		if (p->line_len > sizeof(p->line))
+			return refuse_other_protocol(p);
+		n = parse_digits(p->line + 1, p->line_len - 3, 0, INT64_MAX);
+		if (n == -1)
 			return refuse_other_protocol(p);
 		n = MIN(n, max);
 		if (p->line[0] == '$')
@@ -127,7 +132,9 @@ measure_byte_of_line(struct resp_parser *p, char c)
 		p->line[p->line_len] = c;
 	p->line_len++;
 	p->last = c;
-	return ends_line ? measure_line(p) : 0;
+	if (ends_line)
+		return measure_line(p);
+	return 0;
 }
 
 void
@@ -233,7 +240,7 @@ reply_copy_text(const struct reply *reply, char *out, size_t cap)
 	size_t len;
 	const char *text = reply_text(reply, &len);
 
-	snprintf(out, cap, "%.*s", (int)(len < cap ? len : cap), text == NULL ? "" : text);
+	snprintf(out, cap, "%.*s", (int)MIN(len, cap), text == NULL ? "" : text);
 }
 
 const struct reply *
@@ -263,7 +270,9 @@ reply_int(const struct reply *reply, int64_t fallback)
 		return fallback;
 	minus = r->str[0] == '-';
 	value = parse_digits(r->str + minus, strlen(r->str + minus), 0, INT64_MAX);
-	return value == -1 ? fallback : minus ? -value : value;
+	if (value == -1)
+		return fallback;
+	return minus ? -value : value;
 }
 
 void

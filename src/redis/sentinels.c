@@ -204,7 +204,9 @@ add_sentinel(struct sentinels *s, const char *host, int port)
 	for (i = 0; i < s->count; i++)
 		if (s->at[i]->endpoint.port == port && strcmp(s->at[i]->host, host) == 0)
 			return NULL;
-	if (s->count == SENTINELS_MAX || (one = calloc(1, sizeof(*one))) == NULL)
+	if (s->count == SENTINELS_MAX)
+		return NULL;
+	if ((one = calloc(1, sizeof(*one))) == NULL)
 		return NULL;
 	one->all = s;
 	snprintf(one->host, sizeof(one->host), "%s", host);
@@ -236,8 +238,9 @@ add_and_ask_others(struct sentinels *s, const struct reply *others)
 	for (i = 0; i < reply_count(others); i++) {
 		other = reply_at(others, i);
 		if (discovery_read_address(reply_value_by_name(other, "ip"),
-			reply_value_by_name(other, "port"), NULL, host, &port) == -1 ||
-		    (one = add_sentinel(s, host, port)) == NULL)
+			reply_value_by_name(other, "port"), NULL, host, &port) == -1)
+			continue;
+		if ((one = add_sentinel(s, host, port)) == NULL)
 			continue;
 		reply_copy_text(reply_value_by_name(other, "flags"), flags, sizeof(flags));
 		one->late = strstr(flags, "s_down") != NULL;
@@ -360,7 +363,9 @@ ask_one(struct sentinel *one)
 	bool is_new = one->conn == NULL;
 	struct fault fault;
 
-	if (is_new && (one->conn = conn_open(s->loop, &plan, &handlers, one, &fault)) == NULL) {
+	if (is_new)
+		one->conn = conn_open(s->loop, &plan, &handlers, one, &fault);
+	if (one->conn == NULL) {
 		drop_connection(one, &fault);
 		return;
 	}

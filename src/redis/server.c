@@ -766,13 +766,14 @@ start_question(struct server *s, size_t count, int64_t limit_ms, bool limit_cove
 	s->redirects = 0;
 	if (connect_if_needed_and_send(s) == -1)
 		s->state = STATE_UNSENT;
-	limit = limit_covers_connect || (s->current != NULL && s->login_answered) ?
-	    limit_ms :
-	    s->cfg->connect_timeout_ms;
 	/* Let the timer report the failure: the caller does not expect that its
 	 * handler is called before this function returns. */
 	if (s->state == STATE_UNSENT)
 		limit = 0;
+	else if (limit_covers_connect || (s->current != NULL && s->login_answered))
+		limit = limit_ms;
+	else
+		limit = s->cfg->connect_timeout_ms;
 	loop_timer_set(s->loop, &s->timer, system_now_plus(limit));
 }
 
@@ -905,12 +906,16 @@ server_new(struct loop *loop, const struct config *cfg, const struct endpoint *e
 	};
 	struct server *s = calloc(1, sizeof(*s));
 
-	if (s == NULL || (s->conn_name = strdup(conn_name)) == NULL ||
-	    (s->locator = locator_new(loop, cfg, endpoint, s->conn_name, server_on_located, s)) ==
-		NULL) {
+	if (s == NULL) {
 		fault_set_no_memory(fault);
-		if (s != NULL)
-			free(s->conn_name);
+		return NULL;
+	}
+	s->conn_name = strdup(conn_name);
+	if (s->conn_name != NULL)
+		s->locator = locator_new(loop, cfg, endpoint, s->conn_name, server_on_located, s);
+	if (s->locator == NULL) {
+		fault_set_no_memory(fault);
+		free(s->conn_name);
 		free(s);
 		return NULL;
 	}

@@ -154,10 +154,14 @@ keep_connected_attempt(struct socket *s, struct attempt *a)
 	s->fd = a->watch.fd;
 	loop_watch_remove(s->loop, &a->watch);
 	cancel_attempts_and_lookup(s);
-	s->watch = (struct loop_watch) { .fd = s->fd,
-		.events = POLLIN,
-		.fn = s->tls != NULL ? socket_continue_handshake : s->handlers->ready,
-		.arg = s->tls != NULL ? s : s->arg };
+	s->watch = (struct loop_watch) { .fd = s->fd, .events = POLLIN };
+	if (s->tls != NULL) {
+		s->watch.fn = socket_continue_handshake;
+		s->watch.arg = s;
+	} else {
+		s->watch.fn = s->handlers->ready;
+		s->watch.arg = s->arg;
+	}
 	loop_watch_add(s->loop, &s->watch);
 	*s->known = s->addresses;
 	if (s->tls == NULL)
@@ -369,8 +373,9 @@ socket_open(struct loop *loop, const struct endpoint *endpoint, const struct tls
 	}
 	loop_timer_init(&s->timer, socket_on_timer, s);
 	loop_timer_init(&s->probe_timer, socket_on_probe_timer, s);
-	if ((tls != NULL && (s->tls = tls_new(tls, endpoint, fault)) == NULL) ||
-	    find_addresses(s, fault) == -1) {
+	if (tls != NULL)
+		s->tls = tls_new(tls, endpoint, fault);
+	if ((tls != NULL && s->tls == NULL) || find_addresses(s, fault) == -1) {
 		socket_close(s);
 		return NULL;
 	}
@@ -434,8 +439,9 @@ socket_recv(struct socket *s, void *data, size_t cap)
 		errno = EAGAIN;
 		return -1;
 	}
-	return s->tls != NULL ? tls_recv(s->tls, s->fd, data, cap) :
-				recv(s->fd, data, cap, MSG_DONTWAIT);
+	if (s->tls != NULL)
+		return tls_recv(s->tls, s->fd, data, cap);
+	return recv(s->fd, data, cap, MSG_DONTWAIT);
 }
 
 void
@@ -455,8 +461,7 @@ socket_connect_timeout_reason(const struct socket *s)
 {
 	if (s->tls == NULL || s->fd == -1)
 		return "could not connect in time";
-	return "the TLS handshake did not finish in time (does it speak TLS on "
-	       "this port?)";
+	return "the TLS handshake did not finish in time (does it speak TLS on this port?)";
 }
 
 const struct fault *

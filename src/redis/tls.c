@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 
 #include "util/buf.h"
@@ -83,24 +84,26 @@ read_or_copy(struct tls_file *f, const char *option, const char *path)
 void
 tls_read_files(const struct tls_options *o)
 {
+	const char *cert = o->cert_source != NULL ? o->cert_source : "option --tls-cert";
+	const char *key = o->key_source != NULL ? o->key_source : "option --tls-key";
+	const char *cacert = o->cacert_source != NULL ? o->cacert_source : "option --tls-cacert";
+
 	if (shared.has_files)
 		return;
 	shared.has_files = true;
-	tls_file_read(&shared.cert, o->cert_source != NULL ? o->cert_source : "option --tls-cert",
-	    o->cert);
-	read_or_copy(&shared.key, o->key_source != NULL ? o->key_source : "option --tls-key",
-	    o->key);
-	read_or_copy(&shared.cacert,
-	    o->cacert_source != NULL ? o->cacert_source : "option --tls-cacert", o->cacert);
+	tls_file_read(&shared.cert, cert, o->cert);
+	read_or_copy(&shared.key, key, o->key);
+	read_or_copy(&shared.cacert, cacert, o->cacert);
 }
 
 static int
 load_identity(struct fault *fault)
 {
+	const struct tls_file *key = shared.key.path != NULL ? &shared.key : &shared.cert;
+
 	if (shared.cert.path == NULL)
 		return 0;
-	return tls_identity_load(&shared.identity, shared.ctx, &shared.cert,
-	    shared.key.path != NULL ? &shared.key : &shared.cert, fault);
+	return tls_identity_load(&shared.identity, shared.ctx, &shared.cert, key, fault);
 }
 
 static int
@@ -130,8 +133,9 @@ new_context(void)
 	 * that a static program cannot load. */
 	if (TLS_IS_STATIC)
 		options |= OPENSSL_INIT_NO_LOAD_CONFIG;
-	if (ossl.OPENSSL_init_ssl(options, NULL) != 1 ||
-	    (ctx = ossl.SSL_CTX_new(ossl.TLS_client_method())) == NULL)
+	if (ossl.OPENSSL_init_ssl(options, NULL) != 1)
+		return NULL;
+	if ((ctx = ossl.SSL_CTX_new(ossl.TLS_client_method())) == NULL)
 		return NULL;
 	/* The system's settings may already demand a later version. */
 	if (ossl.SSL_CTX_ctrl(ctx, SSL_CTRL_GET_MIN_PROTO_VERSION, 0, NULL) < TLS1_2_VERSION)
@@ -223,8 +227,9 @@ note_message(int is_sent, int version, int type, const void *data, size_t len, S
 static int
 create_ssl(struct tls *t)
 {
-	if ((t->ssl = ossl.SSL_new(shared.ctx)) == NULL ||
-	    (t->in = ossl.BIO_new(ossl.BIO_s_mem())) == NULL)
+	if ((t->ssl = ossl.SSL_new(shared.ctx)) == NULL)
+		return -1;
+	if ((t->in = ossl.BIO_new(ossl.BIO_s_mem())) == NULL)
 		return -1;
 	if ((t->out = ossl.BIO_new(ossl.BIO_s_mem())) == NULL) {
 		ossl.BIO_free(t->in);
@@ -504,13 +509,13 @@ tls_send(struct tls *t, int fd, const void *data, size_t len)
 		return -1;
 	}
 	ossl.ERR_clear_error();
-	return finish_call(t, fd, ossl.SSL_write(t->ssl, data, len > INT_MAX ? INT_MAX : (int)len));
+	return finish_call(t, fd, ossl.SSL_write(t->ssl, data, (int)MIN(len, INT_MAX)));
 }
 
 ssize_t
 tls_recv(struct tls *t, int fd, void *data, size_t cap)
 {
-	int n, done = 0, room = cap > INT_MAX ? INT_MAX : (int)cap;
+	int n, done = 0, room = (int)MIN(cap, INT_MAX);
 
 	if (!t->handshake_done) {
 		errno = EAGAIN;
@@ -520,9 +525,11 @@ tls_recv(struct tls *t, int fd, void *data, size_t cap)
 	ossl.ERR_clear_error();
 	/* Decrypt until `data` is full or nothing is left.  If `data` is not full, the caller waits
 	 * in poll(2) before it reads again, and bytes left inside OpenSSL would not wake it up. */
-	do
+	do {
 		n = ossl.SSL_read(t->ssl, (char *)data + done, room - done);
-	while (n > 0 && (done += n) < room);
+		if (n > 0)
+			done += n;
+	} while (n > 0 && done < room);
 	if (done > 0 && !t->has_received && !has_worked(t))
 		buf_puts(&shared.proven, t->server);
 	t->has_received = t->has_received || done > 0;

@@ -34,8 +34,10 @@ parse_certificates(struct tls_identity *id, const struct tls_file *f, struct fau
 	X509 *cert;
 
 	id->chain = ossl.OPENSSL_sk_new_null();
-	while (bio != NULL && id->chain != NULL &&
-	    (cert = ossl.PEM_read_bio_X509_AUX(bio, NULL, refuse_passphrase, NULL)) != NULL) {
+	while (bio != NULL && id->chain != NULL) {
+		cert = ossl.PEM_read_bio_X509_AUX(bio, NULL, refuse_passphrase, NULL);
+		if (cert == NULL)
+			break;
 		if (id->cert == NULL)
 			id->cert = cert;
 		else if (ossl.OPENSSL_sk_push(id->chain, cert) <= 0) {
@@ -63,11 +65,12 @@ parse_key(struct tls_identity *id, const struct tls_file *f, bool is_cert_file, 
 	if (bio != NULL)
 		id->key = ossl.PEM_read_bio_PrivateKey(bio, NULL, refuse_passphrase, &encrypted);
 	ossl.BIO_free(bio);
-	if (id->key != NULL)
-		return ossl.X509_check_private_key(id->cert, id->key) == 1 ?
-		    0 :
-		    tls_file_fault(f, "the key does not match the first certificate in --tls-cert",
-			NULL, fault);
+	if (id->key != NULL) {
+		if (ossl.X509_check_private_key(id->cert, id->key) == 1)
+			return 0;
+		return tls_file_fault(f,
+		    "the key does not match the first certificate in --tls-cert", NULL, fault);
+	}
 	if (encrypted)
 		return tls_file_fault(f,
 		    "the key is encrypted, and rlock cannot ask for a passphrase",
@@ -90,7 +93,9 @@ try_on_connection(const struct tls_identity *id, SSL_CTX *ctx, const struct tls_
 	bool ok = ssl != NULL && tls_identity_use(id, ssl) == 0;
 
 	ossl.SSL_free(ssl);
-	return ok ? 0 : tls_file_fault(f, tls_api_error(), NULL, fault);
+	if (!ok)
+		return tls_file_fault(f, tls_api_error(), NULL, fault);
+	return 0;
 }
 
 int

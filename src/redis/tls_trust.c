@@ -85,7 +85,9 @@ append_block(struct tls_authority **tail, const char *label, const unsigned char
 	if (!has_settings && strcmp(label, PEM_STRING_X509) != 0 &&
 	    strcmp(label, PEM_STRING_X509_OLD) != 0)
 		return tail;
-	if ((a = *tail = calloc(1, sizeof(*a) + len)) == NULL)
+	a = calloc(1, sizeof(*a) + len);
+	*tail = a;
+	if (a == NULL)
 		return NULL;
 	memcpy(a->der, der, len);
 	a->len = len;
@@ -119,10 +121,10 @@ list_authorities(struct tls_trust *t)
 		free_list(list);
 		return "a certificate in it is damaged";
 	}
+	if (list == NULL && tls_file_contains(&t->bundle, "PRIVATE KEY-----"))
+		return "it contains a private key, but no certificate";
 	if (list == NULL)
-		return tls_file_contains(&t->bundle, "PRIVATE KEY-----") ?
-		    "it contains a private key, but no certificate" :
-		    "it contains no certificate";
+		return "it contains no certificate";
 	free_list(t->list);
 	t->list = list;
 	return NULL;
@@ -145,9 +147,9 @@ system_bundle(void)
 
 	if (path != NULL)
 		return path;
-	for (i = 0; TLS_IS_STATIC && (path = usual[i]) != NULL; i++)
-		if (access(path, R_OK) == 0)
-			return path;
+	for (i = 0; TLS_IS_STATIC && usual[i] != NULL; i++)
+		if (access(usual[i], R_OK) == 0)
+			return usual[i];
 	return ossl.X509_get_default_cert_file();
 }
 
@@ -164,8 +166,9 @@ tls_trust_init(struct tls_trust *t, const struct tls_file *cacert, struct fault 
 	}
 	if (tls_file_check(&t->bundle, fault) == -1)
 		return -1;
-	why = list_authorities(t);
-	return why == NULL ? 0 : tls_file_fault(&t->bundle, why, NULL, fault);
+	if ((why = list_authorities(t)) != NULL)
+		return tls_file_fault(&t->bundle, why, NULL, fault);
+	return 0;
 }
 
 /* --- the store of one check ----------------------------------------------- */
@@ -185,8 +188,10 @@ find_issuer(X509 **issuer, X509_STORE_CTX *ctx, CONST_SINCE_4 X509 *cert)
 		if (ossl.X509_NAME_cmp(a->subject, name) != 0)
 			continue;
 		der = a->der;
-		found = a->has_settings ? ossl.d2i_X509_AUX(NULL, &der, a->len) :
-					  ossl.d2i_X509(NULL, &der, a->len);
+		if (a->has_settings)
+			found = ossl.d2i_X509_AUX(NULL, &der, a->len);
+		else
+			found = ossl.d2i_X509(NULL, &der, a->len);
 		if (found != NULL)
 			(void)ossl.X509_STORE_add_cert(ossl.X509_STORE_CTX_get0_store(ctx), found);
 		ossl.X509_free(found);
@@ -244,6 +249,7 @@ verify(struct tls_trust *t, X509_STORE *store, X509_STORE_CTX *peer, const char 
 	X509_STORE_CTX *ctx = ossl.X509_STORE_CTX_new();
 	int verdict = X509_V_ERR_OUT_OF_MEM;
 	X509_VERIFY_PARAM *param;
+	bool has_name;
 
 	if (ctx == NULL ||
 	    ossl.X509_STORE_CTX_init(ctx, store, ossl.X509_STORE_CTX_get0_cert(peer),
@@ -257,9 +263,13 @@ verify(struct tls_trust *t, X509_STORE *store, X509_STORE_CTX *peer, const char 
 		goto out;
 	ossl.X509_VERIFY_PARAM_set_hostflags(param, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
 	/* OpenSSL would take an empty name to mean that any name will do. */
-	if (name[0] == '\0' ||
-	    (is_address ? ossl.X509_VERIFY_PARAM_set1_ip_asc(param, name) :
-			  ossl.X509_VERIFY_PARAM_set1_host(param, name, 0)) != 1)
+	if (name[0] == '\0')
+		has_name = false;
+	else if (is_address)
+		has_name = ossl.X509_VERIFY_PARAM_set1_ip_asc(param, name) == 1;
+	else
+		has_name = ossl.X509_VERIFY_PARAM_set1_host(param, name, 0) == 1;
+	if (!has_name)
 		verdict = X509_V_ERR_HOSTNAME_MISMATCH;
 	else if (ossl.X509_verify_cert(ctx) == 1)
 		verdict = X509_V_OK;
