@@ -61,6 +61,7 @@ comeback_watch(struct comeback *c, struct lock *lock)
 
 	if (c->server != NULL)
 		return;
+
 	c->server = server_new(c->loop, c->cfg, c->endpoint, "rlock", NULL);
 	if (c->server == NULL)
 		return;

@@ -123,10 +123,12 @@ close_and_report_fault(struct conn *c, const struct fault *why)
 
 	if (c->dead)
 		return;
+
 	/* An error that rlock cannot place need not be why the connection broke. */
 	if (c->possible_close_reason[0] != '\0' &&
 	    server_error_explain(c->possible_close_reason, &fault) == FAULT_UNFIT)
 		fault.retry = RETRY_LATER;
+
 	socket_close(c->socket);
 	c->socket = NULL;
 	c->handlers->failed(c->arg, c, &fault);
@@ -164,13 +166,16 @@ send_output(struct conn *c)
 			return -1;
 		if (n == -1)
 			break;
+
 		for (i = 0; !c->has_sent && i < c->count; i++)
 			c->expected[(c->head + i) % EXPECTED_MAX].sent_at = now;
 		c->has_sent = true;
+
 		buf_remove_prefix(&c->out, (size_t)n);
 		if (c->may_send != SIZE_MAX)
 			c->may_send -= (size_t)n;
 	}
+
 	socket_want_write(c->socket, sendable(c) > 0);
 	return 0;
 }
@@ -187,11 +192,13 @@ check_login_reply(struct conn *c, enum login_step step, const struct reply *r)
 	}
 	if (step == LOGIN_AUTH && c->user_accepted)
 		return;
+
 	if (login_may_explain_close(step, r))
 		snprintf(c->possible_close_reason, sizeof(c->possible_close_reason), "%s",
 		    reply_error(r));
 	if (c->login_failed || login_check_reply(step, r, &fault) == 0)
 		return;
+
 	if (step == LOGIN_AUTH && fault.code == FAULT_REFUSED) {
 		if (c->plus_in_password)
 			fault_advise(&fault,
@@ -225,6 +232,7 @@ deliver_exec_reply(struct conn *c, const struct expect *e, const struct reply *r
 
 	if (!rules_out_subscribing(EXPECT_SUBSCRIBE, subscribe_error))
 		subscribe_error = NULL;
+
 	/* A proxy may carry out the commands that it has not refused. */
 	if (c->refused != NULL && reply_count(r) < 2) {
 		answer = c->refused;
@@ -234,6 +242,7 @@ deliver_exec_reply(struct conn *c, const struct expect *e, const struct reply *r
 		subscribe_error = reply_error(answer);
 		answer = NULL;
 	}
+
 	c->handlers->answer(c->arg, c, e->tag, e->sent_at, answer, subscribe_error);
 	resp_free_reply(c->refused);
 	c->refused = NULL;
@@ -263,6 +272,7 @@ dispatch_reply(struct conn *c, const struct reply *r)
 			c->handlers->message(c->arg, c, text, len);
 		return;
 	}
+
 	if (c->count == 0) {
 		/* No request waits for a reply.  So this error probably says why the server
 		   is going to close the connection. */
@@ -271,11 +281,13 @@ dispatch_reply(struct conn *c, const struct reply *r)
 			    reply_error(r));
 		return;
 	}
+
 	e = c->expected[c->head];
 	c->head = (c->head + 1) % EXPECTED_MAX;
 	c->count--;
 	if (e.kind != EXPECT_LOGIN)
 		c->possible_close_reason[0] = '\0';
+
 	switch (e.kind) {
 	case EXPECT_LOGIN:
 		check_login_reply(c, (enum login_step)e.tag, r);
@@ -288,6 +300,7 @@ dispatch_reply(struct conn *c, const struct reply *r)
 	case EXPECT_SUBSCRIBE:
 		if (reply_error(r) == NULL)
 			break;
+
 		/* SUBSCRIBE may have failed, although append_request has set c->subscribed.  The
 		 * connection is then subscribed only if the UNSUBSCRIBE before it has failed, too.
 		 * Correct the flag if only the reply to EXEC is pending.  If more replies are
@@ -341,6 +354,7 @@ receive_and_dispatch(struct conn *c)
 			loop_timer_set(c->loop, &c->read_timer, system_now_plus(1));
 			return;
 		}
+
 		n = socket_recv(c->socket, chunk, sizeof(chunk));
 		if (n == -1 && errno == EINTR)
 			continue;
@@ -350,6 +364,7 @@ receive_and_dispatch(struct conn *c)
 			close_and_report_errno(c, n == 0 ? 0 : errno);
 			return;
 		}
+
 		resp_feed(c->resp, chunk, (size_t)n);
 		if (!dispatch_complete_replies(c))
 			return;
@@ -364,15 +379,18 @@ conn_on_socket_ready(void *arg, short revents)
 
 	(void)revents; /* the next recv or send reports any error */
 	c->busy++;
+
 	/* If memory has run out, c->out ends in a part of a command, so send nothing more. */
 	if (c->out.failed)
 		error = ENOMEM;
 	else if (send_output(c) == -1)
 		error = errno;
+
 	/* Read even if sending has failed: the server may have sent an error that says why. */
 	receive_and_dispatch(c);
 	if (error != 0 && !c->dead && c->socket != NULL)
 		close_and_report_errno(c, error);
+
 	c->busy--;
 	if (c->dead && c->busy == 0)
 		free_conn(c);
@@ -429,11 +447,13 @@ conn_open(struct loop *loop, const struct conn_plan *plan, const struct conn_han
 		free(c);
 		return NULL;
 	}
+
 	c->loop = loop;
 	loop_timer_init(&c->read_timer, conn_on_read_timer, c);
 	append_login(c, plan);
 	c->handlers = handlers;
 	c->arg = arg;
+
 	c->socket =
 	    socket_open(loop, plan->endpoint, plan->tls, plan->known, &socket_handlers, c, fault);
 	if (c->socket != NULL)
@@ -454,19 +474,23 @@ append_request(struct conn *c, const struct request *request, uint32_t tag)
 		expect_reply(c, EXPECT_UNSUBSCRIBE, tag);
 		c->subscribed = false;
 	}
+
 	if (!request->subscribe) {
 		resp_append_command(&c->out, request->argc, request->argv);
 		expect_reply(c, EXPECT_ANSWER, tag);
 		return;
 	}
+
 	resp_append_command(&c->out, 1, multi);
 	resp_append_command(&c->out, request->argc, request->argv);
 	resp_append_command(&c->out, 2, subscribe);
 	resp_append_command(&c->out, 1, exec);
+
 	expect_reply(c, EXPECT_MULTI, tag);
 	expect_reply(c, EXPECT_QUEUED, tag);
 	expect_reply(c, EXPECT_SUBSCRIBE, tag);
 	expect_reply(c, EXPECT_EXEC, tag);
+
 	/* Unsubscribe before the next request, even if EXEC fails: some servers have
 	   subscribed all the same. */
 	c->subscribed = true;
@@ -477,9 +501,11 @@ conn_send(struct conn *c, const struct request *request, uint32_t tag)
 {
 	if (c->socket == NULL || request->too_long || c->count + 6 > EXPECTED_MAX)
 		return -1;
+
 	append_request(c, request, tag);
 	if (c->out.failed)
 		return -1;
+
 	/* If the connection is broken, the loop will notice and report it. */
 	(void)send_output(c);
 	return 0;

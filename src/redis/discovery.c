@@ -60,11 +60,13 @@ discovery_cancel(struct discovery *d)
 
 	if (d == NULL)
 		return;
+
 	loop_timer_clear(d->loop, &d->next_host_timer);
 	for (i = 0; i < d->asked; i++) {
 		loop_timer_clear(d->loop, &d->asked_hosts[i].timeout_timer);
 		conn_close(d->asked_hosts[i].conn);
 	}
+
 	discovery_forget_hosts(&d->new_hosts);
 	free(d);
 }
@@ -86,6 +88,7 @@ finish_discovery(struct discovery *d, const char *host, int port)
 		 * them, after it has closed the connections. */
 		d->new_hosts = swap;
 	}
+
 	discovery_cancel(d);
 	fn(arg, host, port, host == NULL ? &fault : NULL);
 }
@@ -106,12 +109,14 @@ give_up_host(struct asked_host *a, const struct fault *why)
 	conn_close(a->conn);
 	a->conn = NULL;
 	d->hosts_pending--;
+
 	/* Keep the more useful fault: "unreachable" must not replace an error such as "wrong
 	 * password" from another host. */
 	if (why->code != FAULT_UNAVAILABLE || d->fault.code == FAULT_NONE ||
 	    d->fault.code == FAULT_UNAVAILABLE)
 		fault_set_advised(&d->fault, why->code, why->advice, "server %.100s:%d: %.260s",
 		    a->endpoint.host, a->endpoint.port, why->cause);
+
 	ask_next_host_soon(d);
 }
 
@@ -129,6 +134,7 @@ discovery_read_address(const struct reply *host_reply, const struct reply *port_
 	}
 	if (len == 0 || len >= DISCOVERY_HOST_MAX || number < 1 || number > 65535)
 		return -1;
+
 	snprintf(host, DISCOVERY_HOST_MAX, "%.*s", (int)len, text);
 	*port = (int)number;
 	return strlen(host) == len ? 0 : -1;
@@ -143,6 +149,7 @@ discovery_read_cluster_server(const struct reply *server, const char *asked_host
 		return -1;
 	if (strcmp(host, "?") != 0)
 		return 0;
+
 	/* The cluster announces names, and this server has none. */
 	return discovery_read_address(reply_value_by_name(reply_at(server, 3), "ip"),
 	    reply_at(server, 1), NULL, host, port);
@@ -182,6 +189,7 @@ discovery_add_host(struct discovery_hosts *hosts, const char *host, int port)
 	for (i = 0; i < hosts->count; i++)
 		if (is_same_host(&hosts->at[i], host, port))
 			return;
+
 	next->port = port;
 	if ((next->host = strdup(host)) != NULL)
 		hosts->count++;
@@ -231,13 +239,16 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 	(void)sent_at;
 	(void)subscribe_error;
 	(void)tag;
+
 	if (reply_error(reply) != NULL) {
 		(void)server_error_explain(reply_error(reply), &fault);
 		give_up_host(a, &fault);
 		return;
 	}
+
 	found = find_primary_of_hash_slot(reply, keys_cluster_slot(d->key));
 	remember_cluster_servers(a, reply);
+
 	if (reply_count(found) == 0)
 		fault_set(&fault, FAULT_UNAVAILABLE, 0,
 		    "no server is responsible for the hash slot of this lock");
@@ -297,16 +308,19 @@ ask_host(struct discovery *d, struct asked_host *a, int i)
 	a->endpoint.port = host->port;
 	a->endpoint.db = 0;
 	loop_timer_init(&a->timeout_timer, discovery_on_timeout, a);
+
 	plan.endpoint = &a->endpoint;
 	plan.known = &a->known;
 	a->conn = conn_open(d->loop, &plan, &handlers, a, &d->fault);
 	if (a->conn == NULL)
 		return -1;
+
 	if (conn_send(a->conn, &slots, 0) == -1) {
 		conn_close(a->conn);
 		a->conn = NULL;
 		return fault_set_no_memory(&d->fault);
 	}
+
 	d->hosts_pending++;
 	loop_timer_set(d->loop, &a->timeout_timer, system_now_plus(d->limit_ms));
 	return 0;
@@ -325,6 +339,7 @@ discovery_ask_next_or_give_up(void *arg)
 		loop_timer_set(d->loop, &d->next_host_timer, system_now_plus(NEXT_HOST_MS));
 		return;
 	}
+
 	if (d->hosts_pending == 0)
 		finish_discovery(d, NULL, 0);
 }
@@ -340,6 +355,7 @@ discovery_start(struct loop *loop, const struct endpoint *url, struct discovery_
 		fault_set_no_memory(fault);
 		return NULL;
 	}
+
 	d->loop = loop;
 	d->url = url;
 	d->more_hosts = more_hosts;
@@ -349,6 +365,7 @@ discovery_start(struct loop *loop, const struct endpoint *url, struct discovery_
 	d->limit_ms = limit_ms;
 	d->fn = fn;
 	d->arg = arg;
+
 	loop_timer_init(&d->next_host_timer, discovery_ask_next_or_give_up, d);
 	ask_next_host_soon(d);
 	return d;

@@ -66,8 +66,10 @@ set_target(struct locator *l, const char *host, int port)
 
 	if (is_target(l, host, port))
 		return;
+
 	snprintf(copy, sizeof(copy), "%s", host[0] == '\0' ? l->target->host : host);
 	memcpy(l->found_host, copy, sizeof(copy));
+
 	l->found = l->url;
 	l->found.kind = ENDPOINT_TCP;
 	l->found.host = l->found_host;
@@ -116,6 +118,7 @@ locator_on_sentinels(void *arg, const struct primary *primary, const struct faul
 		report_failure(l, why);
 		return;
 	}
+
 	if (primary != NULL)
 		note_primary(l, primary->host, primary->port, primary->asked_at);
 	if (l->switching)
@@ -127,6 +130,7 @@ locator_on_sentinels(void *arg, const struct primary *primary, const struct faul
 			where = LOCATION_MOVED;
 		set_target(l, primary->host, primary->port);
 	}
+
 	l->fn(l->arg, where, NULL);
 }
 
@@ -156,6 +160,7 @@ locator_on_discovered(void *arg, const char *host, int port, const struct fault 
 		report_failure(l, why);
 		return;
 	}
+
 	note_primary(l, host, port, system_now());
 	set_target(l, host, port);
 	l->fn(l->arg, LOCATION_FOUND, NULL);
@@ -193,6 +198,7 @@ locator_new(struct loop *loop, const struct config *cfg, const struct endpoint *
 
 	if (l == NULL)
 		return NULL;
+
 	if (url->kind == ENDPOINT_SENTINEL)
 		l->type = &sentinels;
 	else if (url->kind == ENDPOINT_CLUSTER)
@@ -201,6 +207,7 @@ locator_new(struct loop *loop, const struct config *cfg, const struct endpoint *
 		l->type = &address;
 	else
 		l->type = &unix_socket;
+
 	l->loop = loop;
 	l->cfg = cfg;
 	l->url = *url;
@@ -208,6 +215,7 @@ locator_new(struct loop *loop, const struct config *cfg, const struct endpoint *
 	l->fn = fn;
 	l->arg = arg;
 	l->target = l->type->traits.searches ? NULL : &l->url;
+
 	if (l->type == &sentinels) {
 		l->sentinels =
 		    sentinels_new(loop, cfg, &l->url, conn_name, locator_on_sentinels, l);
@@ -224,6 +232,7 @@ locator_free(struct locator *l)
 {
 	if (l == NULL)
 		return;
+
 	locator_cancel(l);
 	sentinels_free(l->sentinels);
 	discovery_forget_hosts(&l->more_hosts);
@@ -265,6 +274,7 @@ locator_follow(struct locator *l, const struct redirect *to)
 		if (to->host[0] != '\0')
 			discovery_add_host(&l->more_hosts, to->host, to->port);
 	}
+
 	if (!to->host_unknown)
 		set_target(l, to->host, to->port);
 	return !to->host_unknown;

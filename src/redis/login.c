@@ -48,18 +48,21 @@ login_append_commands(struct buf *out, const struct endpoint *e, const char *nam
 		steps[n - 1] = LOGIN_TRY_USER;
 		steps[n++] = LOGIN_AUTH;
 	}
+
 	if (e->db != 0) {
 		snprintf(db, sizeof(db), "%d", e->db);
 		select[1] = db;
 		resp_append_command(out, 2, select);
 		steps[n++] = LOGIN_SELECT;
 	}
+
 	/* Every login needs a reply, which shows that the server is there. */
 	if (name != NULL)
 		resp_append_command(out, 3, setname);
 	else
 		resp_append_command(out, 1, ping);
 	steps[n++] = LOGIN_NAME;
+
 	if (!must_be_primary)
 		return n;
 	resp_append_command(out, 1, role);

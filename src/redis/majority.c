@@ -53,6 +53,7 @@ majority_result_of_acquire(const enum vote *votes, int count)
 		return VOTE_OK;
 	if (c.ok + c.open >= majority)
 		return VOTE_OPEN;
+
 	/* This run cannot get a majority any more.  Blame another holder (VOTE_HELD) only if the
 	 * servers that answered "granted" or "held" together are a majority.  Otherwise too many
 	 * servers have failed, and even a free lock could not have been acquired. */
@@ -60,6 +61,7 @@ majority_result_of_acquire(const enum vote *votes, int count)
 		return VOTE_HELD;
 	if (c.held > 0 && c.ok + c.held + c.open >= majority)
 		return VOTE_OPEN;
+
 	if (count - c.refused < majority)
 		return VOTE_REFUSED;
 	/* It is an outage only if a majority would not refuse. */
@@ -87,6 +89,7 @@ majority_result_of_release(const enum vote *votes, int count)
 
 	if (c.open > 0)
 		return VOTE_OPEN;
+
 	/* The release counts as a success even if some servers have failed, as long as the
 	 * remaining servers are a majority: another run can get the lock from them. */
 	if (kept == VOTE_UNREACHABLE && count - c.unreachable - c.refused >= majority_size(count))

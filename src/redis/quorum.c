@@ -145,11 +145,13 @@ ask_server(struct quorum_server *s, enum lock_op op, bool outside_round)
 		question.release = &s->release;
 	op = request_choose_op(&question);
 	question.op = op;
+
 	s->op = op;
 	s->outside_round = outside_round;
 	if (s->unanswered_since == 0)
 		s->unanswered_since = system_now();
 	backend_ask(s->server, &question, s->limit_ms, op != LOCK_STATUS);
+
 	if (op == LOCK_ACQUIRE_FIRST || op == LOCK_ACQUIRE_NOW) {
 		s->maybe_granted = true;
 		s->unanswered = false;
@@ -174,6 +176,7 @@ release_on_server(struct quorum_server *s)
 	 * --min-hold: the fast script would delete the lock. */
 	if (s->release.end.min_hold_left_ms == 0)
 		backend_revoke(s->server, &s->lock);
+
 	if (s->unanswered)
 		backend_abandon(s->server, &s->lock, &s->release);
 	else
@@ -287,6 +290,7 @@ report_failure(struct quorum *q, enum failure why)
 		    q->round == ROUND_ACQUIRE ? "granted" : "renewed");
 	else
 		fault_prefix(&fault, "fewer than a majority of the %d servers answered", q->count);
+
 	q->backend.handlers->failed(q->backend.arg, why,
 	    q->fault_ends_round ? &q->final_fault : &fault);
 }
@@ -341,6 +345,7 @@ report_answer(struct quorum *q, enum vote result)
 		answer.op = LOCK_RENEW;
 	else
 		answer.op = LOCK_RELEASE;
+
 	/* A vote may be the late answer to a request from an earlier round.  To
 	 * be safe, time the lease from the oldest request that a server has
 	 * agreed to. */
@@ -349,6 +354,7 @@ report_answer(struct quorum *q, enum vote result)
 			answer.sent_at = q->servers[i].sent_at;
 	if (result == VOTE_OK && q->round == ROUND_RENEW)
 		q->lock->grant.lease_ms = shortest_lease_ms(q);
+
 	if (result == VOTE_HELD) {
 		/* Report the time left on the holder's lease as unknown (-1):
 		 * it may differ between the servers, and the waiter polls
@@ -359,6 +365,7 @@ report_answer(struct quorum *q, enum vote result)
 	} else
 		answer.verdict = result == VOTE_OK ? VERDICT_OK : VERDICT_FREE;
 	memcpy(answer.stopped_by, q->stopped_by, sizeof(answer.stopped_by));
+
 	if (q->round == ROUND_ACQUIRE)
 		/* A lock on several servers has neither a slot nor a fencing
 		 * token. */
@@ -394,6 +401,7 @@ end_round_if_decided(struct quorum *q)
 	if (result == VOTE_OPEN)
 		return;
 	q->asking = false;
+
 	switch (result) {
 	case VOTE_OK:
 		if (q->round == ROUND_RENEW)
@@ -420,6 +428,7 @@ end_round_if_decided(struct quorum *q)
 	case VOTE_OPEN:
 		return;
 	}
+
 	if (q->round != ROUND_RELEASE)
 		q->last_round_failed = false;
 	report_answer(q, result);
@@ -445,6 +454,7 @@ note_fault(struct quorum_server *s, const struct fault *fault, bool has_url)
 	if (kept->code != FAULT_NONE &&
 	    (kept->code != FAULT_UNAVAILABLE || fault->code == kept->code))
 		return;
+
 	*kept = *fault;
 	if (!has_url)
 		fault_prefix(kept, "%s", s->endpoint->display_name);
@@ -492,6 +502,7 @@ note_fatal_error(struct quorum_server *s, const struct fault *fault)
 
 	if (!q->asking)
 		return;
+
 	q->final_fault.code = FAULT_NONE;
 	note_fault(s, fault, false);
 	q->fault_ends_round = true;
@@ -528,6 +539,7 @@ explain_same_server(const struct quorum *q, struct fault *fault)
 		else
 			text_append(hosts, sizeof(hosts), ",%s:%d", e->host, e->port);
 	}
+
 	fault_set(fault, FAULT_UNFIT, 0,
 	    "this server is in the same cluster as another one in the list");
 	fault_advise(fault, "write one URL: cluster%s://%s", q->uses_tls ? "s" : "", hosts + 1);
@@ -540,6 +552,7 @@ handle_acquire_answer(struct quorum_server *s, const struct answer *a)
 
 	s->granted = a->verdict == VERDICT_OK;
 	s->quorum->was_redirected |= a->redirected;
+
 	switch (a->verdict) {
 	case VERDICT_OK:
 		s->maybe_granted = false;
@@ -565,6 +578,7 @@ handle_acquire_answer(struct quorum_server *s, const struct answer *a)
 		 * failed halfway, after it had acquired the lock. */
 		s->maybe_granted = a->fault.code == FAULT_REFUSED;
 		note_fault(s, &a->fault, false);
+
 		/* FAULT_USAGE means a deadlock: the holder's command has
 		 * started this run, so the holder does not release the lock
 		 * until this run ends. */
@@ -572,6 +586,7 @@ handle_acquire_answer(struct quorum_server *s, const struct answer *a)
 			note_fatal_error(s, &a->fault);
 		if (a->fault.retry == RETRY_NEVER)
 			note_refusal(s, &a->fault, false);
+
 		cast_vote(s, vote_of_fault(&a->fault));
 		break;
 	case VERDICT_FREE:
@@ -669,6 +684,7 @@ handle_answer_outside_round(struct quorum_server *s, const struct answer *a)
 			s->granted = false;
 		return;
 	}
+
 	s->maybe_granted = false;
 	s->granted = a->verdict == VERDICT_OK;
 }
@@ -775,6 +791,7 @@ quorum_on_server_answer(void *arg, const struct answer *answer)
 		handle_answer_outside_round(s, answer);
 		return;
 	}
+
 	switch (s->quorum->round) {
 	case ROUND_ACQUIRE:
 		handle_acquire_answer(s, answer);
@@ -798,6 +815,7 @@ quorum_on_server_failed(void *arg, enum failure why, const struct fault *fault)
 	struct quorum *q = s->quorum;
 
 	watch_if_down(s, fault);
+
 	if (why == FAILURE_NOT_SENT) {
 		/* The request was not sent.  Close the connection, so that it
 		 * is not sent later. */
@@ -806,6 +824,7 @@ quorum_on_server_failed(void *arg, enum failure why, const struct fault *fault)
 			s->maybe_granted = false;
 	} else
 		s->unanswered = s->maybe_granted;
+
 	if (s->outside_round || *vote_of(s) != VOTE_OPEN) {
 		/* The failure is not a vote: the request was outside the round,
 		 * or the server has voted already.  But if an idle connection
@@ -816,6 +835,7 @@ quorum_on_server_failed(void *arg, enum failure why, const struct fault *fault)
 		s->outside_round = false;
 		return;
 	}
+
 	/* rlock sends the request without waiting for the answer to the login.
 	 * So if the login fails, the server may still grant the lock, as the
 	 * default user or in the wrong database.  rlock cannot use such a
@@ -824,12 +844,14 @@ quorum_on_server_failed(void *arg, enum failure why, const struct fault *fault)
 		release_on_server(s);
 	else if (why == FAILURE_REFUSED)
 		backend_disconnect(s->server);
+
 	if (q->round == ROUND_RELEASE && why != FAILURE_NOT_SENT)
 		s->released = true;
 	if (fault->retry == RETRY_NEVER || q->reports_each_server)
 		note_refusal(s, fault, why != FAILURE_REFUSED);
 	note_fault(s, fault, why != FAILURE_REFUSED);
 	*vote_of(s) = vote_of_fault(fault);
+
 	if (!q->asking)
 		return;
 	if (q->round == ROUND_STATUS)
@@ -867,6 +889,7 @@ init_round(struct quorum *q, enum round round, enum lock_op op)
 	q->asking = true;
 	q->sent_at = system_now();
 	loop_timer_clear(q->loop, &q->rival_timer);
+
 	q->holder[0] = '\0';
 	q->endless = false;
 	q->fault_ends_round = false;
@@ -889,6 +912,7 @@ limit_wait_for_unreachable_server(struct quorum_server *s)
 		return;
 	if (++s->unanswered_rounds % 4 == 0)
 		return;
+
 	if (short_ms < SHORT_WAIT_MIN_MS)
 		short_ms = SHORT_WAIT_MIN_MS;
 	if (short_ms < s->limit_ms)
@@ -907,6 +931,7 @@ ask_all_to_acquire(struct quorum *q, const struct lock *lock, enum lock_op op)
 		s->release = (struct release_args) { 0 };
 		s->lock.grant.ticket = 0; /* there is no common queue */
 		s->granted = s->released = false;
+
 		*vote_of(s) = VOTE_OPEN;
 		ask_server(s, each_op, false);
 	}
@@ -936,6 +961,7 @@ ask_to_renew(struct quorum *q, const struct lock *lock)
 		if (*vote_of(s) == VOTE_OPEN)
 			ask_server(s, LOCK_RENEW, false);
 	}
+
 	loop_timer_set(q->loop, &q->round_timer, q->sent_at);
 }
 
@@ -971,6 +997,7 @@ ask_to_release(struct quorum *q, const struct lock *lock, const struct release_a
 		s->release = *args;
 		if (args->was_abandoned)
 			s->granted = true;
+
 		/* A server that has not answered the request for the lock may
 		 * have granted it.  Count it as unreachable: VOTE_NOT_ASKED
 		 * would be a vote that the lock was lost. */
@@ -982,6 +1009,7 @@ ask_to_release(struct quorum *q, const struct lock *lock, const struct release_a
 			*vote_of(s) = VOTE_UNREACHABLE;
 		else
 			*vote_of(s) = VOTE_NOT_ASKED;
+
 		/* If a release is already under way on this server, its answer
 		 * becomes the vote. */
 		if (is_being_released(s))
@@ -993,6 +1021,7 @@ ask_to_release(struct quorum *q, const struct lock *lock, const struct release_a
 		else if (s->maybe_granted)
 			release_on_server(s);
 	}
+
 	loop_timer_set(q->loop, &q->round_timer, q->sent_at);
 }
 
@@ -1018,6 +1047,7 @@ start_round(struct quorum *q, const struct question *question, int64_t limit_ms)
 	q->lock = lock;
 	for (i = 0; i < q->count; i++)
 		q->servers[i].limit_ms = limit_ms;
+
 	switch (op) {
 	case LOCK_ACQUIRE_FIRST:
 	case LOCK_ACQUIRE_OR_QUEUE:
@@ -1070,6 +1100,7 @@ quorum_ask_one(struct backend *b, const struct question *question, int64_t limit
 	 * than the vote, and this process computes them one after the other. */
 	if (q->uses_tls && q->sent_at == 0)
 		each_ms *= 5;
+
 	start_round(q, question, MIN(each_ms, limit_ms));
 }
 
@@ -1091,6 +1122,7 @@ quorum_destroy(struct backend *b)
 	loop_timer_clear(q->loop, &q->round_timer);
 	loop_timer_clear(q->loop, &q->rival_timer);
 	stop_watching(q);
+
 	for (i = 0; i < q->count; i++) {
 		backend_free(q->servers[i].server);
 		lock_status_destroy(&q->servers[i].status);
@@ -1108,6 +1140,7 @@ quorum_next_refusal(struct backend *b)
 	 * reason. */
 	if (q->last_round_failed)
 		return NULL;
+
 	for (s = q->servers; s < q->servers + q->count; s++)
 		if (s->refusal.code != FAULT_NONE && !s->refusal_reported) {
 			s->refusal_reported = true;
@@ -1136,6 +1169,7 @@ quorum_disconnect(struct backend *b)
 	q->asking = false;
 	loop_timer_clear(q->loop, &q->rival_timer);
 	stop_watching(q);
+
 	for (i = 0; i < q->count; i++) {
 		backend_disconnect(q->servers[i].server);
 		q->servers[i].unanswered_since = 0; /* no request is pending */
@@ -1190,12 +1224,14 @@ quorum_new(struct loop *loop, const struct config *cfg, const char *conn_name, s
 		fault_set_no_memory(fault);
 		return NULL;
 	}
+
 	q->backend.type = &type;
 	q->loop = loop;
 	q->reports_each_server = cfg->verb == VERB_STATUS;
 	q->uses_tls = config_uses_tls(cfg);
 	loop_timer_init(&q->round_timer, quorum_on_round_timer, q);
 	loop_timer_init(&q->rival_timer, quorum_on_rival_released, q);
+
 	for (; q->count < cfg->server_count; q->count++) {
 		s = &q->servers[q->count];
 		s->quorum = q;
@@ -1205,6 +1241,7 @@ quorum_new(struct loop *loop, const struct config *cfg, const char *conn_name, s
 			.endpoint = s->endpoint,
 			.fn = quorum_on_comeback,
 			.arg = &q->backend };
+
 		s->server = server_new(loop, cfg, s->endpoint, conn_name, fault);
 		if (s->server == NULL) {
 			quorum_destroy(&q->backend);
@@ -1212,5 +1249,6 @@ quorum_new(struct loop *loop, const struct config *cfg, const char *conn_name, s
 		}
 		backend_set_handlers(s->server, &quorum_server_handlers, s);
 	}
+
 	return &q->backend;
 }

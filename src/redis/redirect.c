@@ -19,18 +19,22 @@ redirect_from_error(const char *error, struct redirect *to)
 	to->asking = strncmp(error, "ASK ", 4) == 0;
 	if (!to->asking && strncmp(error, "MOVED ", 6) != 0)
 		return false;
+
 	at = strchr(error, ' ') + 1;
 	at += strspn(at, "0123456789");
 	if (*at++ != ' ')
 		return false;
+
 	if ((colon = strrchr(at, ':')) == NULL)
 		return false;
 	number = parse_digits(colon + 1, strlen(colon + 1), 1, 65535);
 	if (number == -1)
 		return false;
+
 	len = (size_t)(colon - at);
 	if (len >= sizeof(to->host))
 		return false;
+
 	snprintf(to->host, sizeof(to->host), "%.*s", (int)len, at);
 	to->host_unknown = strcmp(to->host, "?") == 0;
 	if (to->host_unknown)

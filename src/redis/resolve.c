@@ -101,14 +101,17 @@ resolve_without_lookup(const char *host, int port, struct addresses *out)
 		add_ipv4(out, ip.s_addr, port);
 		return true;
 	}
+
 	if (strcasecmp(host, "localhost") == 0 || strcasecmp(host, "localhost.") == 0) {
 		add_ipv4(out, htonl(INADDR_LOOPBACK), port);
 		add_ipv6(out, &in6addr_loopback, 0, port);
 		return true;
 	}
+
 	snprintf(bare, sizeof(bare), "%.*s", bare_len, host);
 	if (inet_pton(AF_INET6, bare, &ip6) != 1)
 		return false;
+
 	if (zone != NULL) {
 		index = if_nametoindex(zone + 1);
 		if (index == 0)
@@ -135,6 +138,7 @@ interleave_families(const struct addrinfo *list, int port, struct addresses *out
 			dry++;
 			continue;
 		}
+
 		dry = 0;
 		if (turn == 0)
 			add_ipv4(out,
@@ -165,6 +169,7 @@ lookup_thread(void *arg)
 		interleave_families(list, lookup->port, &result.found);
 		freeaddrinfo(list);
 	}
+
 	/* If this fails because the pipe was closed, nobody wants the result any more. */
 	while (write(lookup->fd, &result, sizeof(result)) == -1 && errno == EINTR)
 		continue;
@@ -191,6 +196,7 @@ resolve_on_result(void *arg, short revents)
 	/* This thread has found no address, but another one may still do so. */
 	if (n == sizeof(result) && result.found.count == 0 && --r->running > 0)
 		return;
+
 	if (n != sizeof(result))
 		fault_set(&fault, FAULT_UNAVAILABLE, 0, "can't resolve the host name %.200s",
 		    r->host);
@@ -207,6 +213,7 @@ resolve_on_result(void *arg, short revents)
 		fn(fn_arg, &result.found, NULL);
 		return;
 	}
+
 	resolve_free(r);
 	fn(fn_arg, NULL, &fault);
 }
@@ -225,6 +232,7 @@ start_lookup(struct resolve *r, int family)
 	lookup->family = family;
 	lookup->port = r->port;
 	strcpy(lookup->host, r->host);
+
 	if ((lookup->fd = fcntl(r->writing_end, F_DUPFD_CLOEXEC, 0)) == -1)
 		error = errno;
 	else if ((error = pthread_attr_init(&attr)) == 0) {
@@ -238,6 +246,7 @@ start_lookup(struct resolve *r, int family)
 		r->running++;
 		return 0;
 	}
+
 	if (lookup->fd != -1)
 		close(lookup->fd);
 	free(lookup);
@@ -271,6 +280,7 @@ resolve_start(struct loop *loop, const char *host, int port, resolve_fn fn, void
 	if (__nss_configure_lookup("hosts", "files dns") == -1)
 		goto out;
 #endif
+
 	if (pipe2(ends, O_CLOEXEC) == -1) {
 		error = errno;
 		goto out;
@@ -278,6 +288,7 @@ resolve_start(struct loop *loop, const char *host, int port, resolve_fn fn, void
 	/* The loop must not block when it reads the pipe.  The threads may block when they
 	   write. */
 	fcntl(ends[0], F_SETFL, O_NONBLOCK);
+
 	r->loop = loop;
 	r->fn = fn;
 	r->arg = arg;
@@ -286,15 +297,18 @@ resolve_start(struct loop *loop, const char *host, int port, resolve_fn fn, void
 	r->watch = (struct loop_watch) {
 		.fd = ends[0], .events = POLLIN, .fn = resolve_on_result, .arg = r
 	};
+
 	if ((error = start_lookup(r, AF_UNSPEC)) != 0) {
 		close(ends[0]);
 		close(ends[1]);
 		goto out;
 	}
+
 	loop_watch_add(loop, &r->watch);
 	loop_timer_init(&r->timer, resolve_start_more_lookups, r);
 	loop_timer_set(loop, &r->timer, system_now_plus(SLOW_MS));
 	return r;
+
 out:
 	fault_set(fault, FAULT_SYSTEM, error, "can't start resolving the host name %.200s", host);
 	if (r != NULL)
@@ -310,6 +324,7 @@ resolve_free(struct resolve *r)
 
 	if (r == NULL)
 		return;
+
 	fd = r->watch.fd;
 	loop_timer_clear(r->loop, &r->timer);
 	loop_watch_remove(r->loop, &r->watch);

@@ -97,18 +97,21 @@ measure_line(struct resp_parser *p)
 	else
 		p->values_due--;
 	p->size += (int64_t)p->line_len;
+
 	if (has_length && (p->line_len != 5 || memcmp(p->line + 1, "-1", 2) != 0)) {
 		if (p->line_len > sizeof(p->line))
 			return refuse_other_protocol(p);
 		n = parse_digits(p->line + 1, p->line_len - 3, 0, INT64_MAX);
 		if (n == -1)
 			return refuse_other_protocol(p);
+
 		n = MIN(n, max);
 		if (p->line[0] == '$')
 			p->string_left = (size_t)n + 2;
 		else
 			p->values_due += n;
 	}
+
 	p->size += p->line[0] == '*' ? n * VALUE_BYTES : n;
 	p->line_len = 0;
 	if (p->size <= max)
@@ -128,6 +131,7 @@ measure_byte_of_line(struct resp_parser *p, char c)
 		return fault_set(&p->fault, FAULT_SETUP, 0,
 		    "a line of the server's answer is longer than the limit of %d KiB",
 		    LINE_MAX_KIB);
+
 	if (p->line_len < sizeof(p->line))
 		p->line[p->line_len] = c;
 	p->line_len++;
@@ -149,6 +153,7 @@ resp_feed(struct resp_parser *p, const char *data, size_t len)
 		if (n == 0 && measure_byte_of_line(p, data[done]) == 0)
 			done++;
 	}
+
 	/* If this fails, redisReaderGetReply returns the error. */
 	(void)redisReaderFeed(p->reader, data, done);
 }
@@ -163,6 +168,7 @@ resp_next_reply(struct resp_parser *p, struct reply **reply)
 		*reply = r;
 		return r == NULL && p->fault.code != FAULT_NONE ? -1 : 0;
 	}
+
 	if (p->reader->err != REDIS_ERR_OOM)
 		return refuse_other_protocol(p);
 	return fault_set(&p->fault, FAULT_SYSTEM, 0, "out of memory for the server's answer");
@@ -189,6 +195,7 @@ resp_is_message(const struct reply *reply, const char **text, size_t *len)
 
 	if (reply_count(reply) != 3)
 		return false;
+
 	kind = reply_text(reply_at(reply, 0), &kind_len);
 	*text = reply_text(reply_at(reply, 2), len);
 	return kind != NULL && *text != NULL && kind_len == 7 && memcmp(kind, "message", 7) == 0;
@@ -268,6 +275,7 @@ reply_int(const struct reply *reply, int64_t fallback)
 		return r->integer;
 	if (r == NULL || r->type != REDIS_REPLY_STRING)
 		return fallback;
+
 	minus = r->str[0] == '-';
 	value = parse_digits(r->str + minus, strlen(r->str + minus), 0, INT64_MAX);
 	if (value == -1)

@@ -109,6 +109,7 @@ note_failure(const struct sentinel *one, const struct fault *why)
 	if (why->code == FAULT_UNAVAILABLE && kept->code != FAULT_NONE &&
 	    kept->code != FAULT_UNAVAILABLE)
 		return;
+
 	*kept = *why;
 	fault_prefix(kept, "sentinel %.100s:%d", one->host, one->endpoint.port);
 }
@@ -129,15 +130,18 @@ end_round(struct sentinels *s)
 			note_failure(s->at[i], &fault);
 		}
 	sentinels_cancel(s);
+
 	if (best == NULL) {
 		fault = s->fault;
 		s->fn(s->arg, NULL, &fault);
 		return;
 	}
+
 	if (best->epoch >= s->last.epoch || s->asked_at - s->last.asked_at > REMEMBER_MS) {
 		s->last = *best;
 		s->last.asked_at = s->asked_at;
 	}
+
 	result = s->last;
 	result.switching = false;
 	for (i = 0; i < s->count; i++)
@@ -156,6 +160,7 @@ end_round_when_due(struct sentinels *s)
 
 	if (!s->asking)
 		return;
+
 	for (i = 0; i < s->count; i++) {
 		answered |= s->at[i]->answered;
 		pending |= s->at[i]->pending;
@@ -163,6 +168,7 @@ end_round_when_due(struct sentinels *s)
 	}
 	if (pending && !answered)
 		return;
+
 	at = system_now_plus(awaited ? STRAGGLER_MS : 0);
 	if (at < s->timer.at)
 		loop_timer_set(s->loop, &s->timer, at);
@@ -208,6 +214,7 @@ add_sentinel(struct sentinels *s, const char *host, int port)
 		return NULL;
 	if ((one = calloc(1, sizeof(*one))) == NULL)
 		return NULL;
+
 	one->all = s;
 	snprintf(one->host, sizeof(one->host), "%s", host);
 	one->endpoint = *s->url;
@@ -219,6 +226,7 @@ add_sentinel(struct sentinels *s, const char *host, int port)
 	one->endpoint.lone_user = false;
 	one->endpoint.password = s->url->sentinel_password;
 	one->endpoint.password_file = s->url->sentinel_password_file;
+
 	loop_timer_init(&one->timeout, sentinel_on_timeout, one);
 	s->at[s->count++] = one;
 	return one;
@@ -242,6 +250,7 @@ add_and_ask_others(struct sentinels *s, const struct reply *others)
 			continue;
 		if ((one = add_sentinel(s, host, port)) == NULL)
 			continue;
+
 		reply_copy_text(reply_value_by_name(other, "flags"), flags, sizeof(flags));
 		one->late = strstr(flags, "s_down") != NULL;
 		if (s->asking)
@@ -261,6 +270,7 @@ read_state(const struct reply *reply, struct primary *says)
 	says->epoch = reply_int(reply_value_by_name(reply, "config-epoch"), 0);
 	says->down_after_ms =
 	    MIN(reply_int(reply_value_by_name(reply, "down-after-milliseconds"), 0), INT32_MAX);
+
 	reply_copy_text(reply_value_by_name(reply, "failover-state"), state, sizeof(state));
 	says->switching = strcmp(state, "select_slave") == 0 ||
 	    strcmp(state, "send_slaveof_noone") == 0 || strcmp(state, "wait_promotion") == 0;
@@ -277,6 +287,7 @@ read_address(const struct reply *reply, struct primary *says, struct fault *faul
 		return fault_set(fault, server_error_explain(error, NULL), 0, "%.260s", error);
 	if (reply_count(reply) == 0)
 		return fault_set(fault, FAULT_SETUP, 0, "does not know a primary with this name");
+
 	if (discovery_read_address(reply_at(reply, 0), reply_at(reply, 1), NULL, says->host,
 		&says->port) == -1)
 		return fault_set(fault, FAULT_SETUP, 0,
@@ -295,6 +306,7 @@ sentinel_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 	(void)c;
 	(void)sent_at;
 	(void)subscribe_error;
+
 	one->late = false;
 	if (tag % TOPICS == ASK_FOR_OTHERS)
 		add_and_ask_others(s, reply);
@@ -320,6 +332,7 @@ sentinel_on_login(void *arg, struct conn *c, const struct fault *why)
 	(void)c;
 	if (why == NULL)
 		return;
+
 	/* Replace the advice, which is about the server's password, not the Sentinel's. */
 	fault = *why;
 	if (why->advice[0] != '\0')
@@ -369,11 +382,13 @@ ask_one(struct sentinel *one)
 		drop_connection(one, &fault);
 		return;
 	}
+
 	if ((is_new && send_question(one, ASK_FOR_OTHERS) == -1) ||
 	    send_question(one, ASK_FOR_STATE) == -1 || send_question(one, ASK_FOR_ADDRESS) == -1) {
 		sentinel_on_timeout(one); /* too many requests are unanswered */
 		return;
 	}
+
 	one->pending = true;
 	if (one->timeout.at == TIME_NEVER)
 		loop_timer_set(s->loop, &one->timeout,
@@ -392,6 +407,7 @@ sentinels_on_timer(void *arg)
 		end_round(s);
 		return;
 	}
+
 	s->round = (s->round + 1) % (UINT32_MAX / TOPICS);
 	s->asked_at = system_now();
 	s->fault.code = FAULT_NONE;
@@ -399,6 +415,7 @@ sentinels_on_timer(void *arg)
 		s->at[i]->answered = false;
 		ask_one(s->at[i]);
 	}
+
 	s->asking = true;
 	loop_timer_set(s->loop, &s->timer, system_now_plus(s->limit_ms));
 	end_round_when_due(s);
@@ -413,10 +430,12 @@ sentinels_new(struct loop *loop, const struct config *cfg, const struct endpoint
 
 	if (s == NULL)
 		return NULL;
+
 	*s = (struct sentinels) {
 		.loop = loop, .cfg = cfg, .url = url, .conn_name = conn_name, .fn = fn, .arg = arg
 	};
 	loop_timer_init(&s->timer, sentinels_on_timer, s);
+
 	for (i = 0; i < url->host_count; i++)
 		(void)add_sentinel(s, url->hosts[i].host, url->hosts[i].port);
 	if (s->count > 0)
@@ -432,6 +451,7 @@ sentinels_free(struct sentinels *s)
 
 	if (s == NULL)
 		return;
+
 	sentinels_cancel(s);
 	for (i = 0; i < s->count; i++) {
 		loop_timer_clear(s->loop, &s->at[i]->timeout);

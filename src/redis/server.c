@@ -221,6 +221,7 @@ send_question(struct server *s)
 	}
 	if (i == s->count)
 		return 0;
+
 	conn_close(s->current);
 	s->current = NULL;
 	return fault_set_no_memory(&s->start_fault);
@@ -254,6 +255,7 @@ connect_and_send(struct server *s, bool send_asking_first)
 		report_failure(s, FAILURE_NOT_SENT, &s->start_fault);
 		return;
 	}
+
 	/* While the cluster is moving the lock's keys, their new server
 	 * redirects a question back to the old server, unless the command
 	 * ASKING comes first. */
@@ -272,6 +274,7 @@ follow_redirect(struct server *s, const struct redirect *to)
 
 	conn_close(s->current);
 	s->current = NULL;
+
 	if (++s->redirects > REDIRECTS_MAX) {
 		fault_set(&fault, FAULT_UNAVAILABLE, 0,
 		    "%s: its servers redirect requests in a loop", s->endpoint->display_name);
@@ -294,6 +297,7 @@ wake_waiters(struct server *s)
 	if (s->current == NULL || is_asked(s, LOCK_ACQUIRE_OR_QUEUE) ||
 	    wake.lock->grant.token[0] == '\0')
 		return;
+
 	request_fill(&wake, &request);
 	(void)conn_send(s->current, &request, 0);
 }
@@ -310,14 +314,17 @@ drop_former_primary(struct server *s, const char *error)
 	else
 		(void)server_error_explain(error, &fault);
 	fault.retry = RETRY_LATER;
+
 	s->saw_replica = s->saw_replica || redirect_is_replica_error(error);
 	/* A replica loads data, too, while others use its primary. */
 	if (redirect_is_loading_error(error) && !s->saw_replica)
 		locator_note_loading(s->locator);
+
 	if (traits(s)->searches || s->cfg->server_count > 1)
 		fault_prefix(&fault, "%s", s->endpoint->display_name);
 	if (s->has_worked && redirect_is_replica_error(error))
 		wake_waiters(s);
+
 	server_disconnect(&s->backend);
 	report_failure(s, FAILURE_NOT_SENT, &fault);
 }
@@ -361,6 +368,7 @@ handle_wrong_server(struct server *s, const struct conn *c, const struct reply *
 			follow_redirect(s, &to);
 		return true;
 	}
+
 	if (!should_look_elsewhere(s, error))
 		return false;
 	drop_former_primary(s, error);
@@ -375,6 +383,7 @@ needs_confirmation(const struct answer *answer)
 {
 	if (answer->verdict == VERDICT_ERROR)
 		return false;
+
 	switch (answer->op) {
 	case LOCK_ACQUIRE_FIRST:
 	case LOCK_ACQUIRE_NOW:
@@ -414,6 +423,7 @@ hold_answer(struct server *s, struct conn *c, const struct answer *answer)
 		s->held_fault = *answer->cannot_subscribe;
 		s->held.cannot_subscribe = &s->held_fault;
 	}
+
 	s->hold_until = is_asking(s) ? s->timer.at : system_now();
 	s->state = is_asking(s) ? STATE_CONFIRMING : STATE_CONFIRMING_LATE;
 	loop_timer_clear(s->loop, &s->timer);
@@ -439,10 +449,12 @@ move_to_new_primary(struct server *s)
 	conn_close(s->slow);
 	conn_close(s->current);
 	s->slow = s->current = NULL;
+
 	if (s->backend.handlers->moved != NULL)
 		s->backend.handlers->moved(s->backend.arg);
 	if (s->state == STATE_CONFIRMING)
 		loop_timer_set(s->loop, &s->timer, system_now_plus(s->limit_ms));
+
 	/* The same question again could break the lock of the next holder. */
 	if (is_confirming(s) && is_asked(s, LOCK_BREAK))
 		deliver_held_answer(s, STANDING_REPLACED);
@@ -500,6 +512,7 @@ check_subscription(struct server *s, const char *error, struct fault *why)
 	if (s->command != NULL || !question_subscribes(s->question.op))
 		return NULL;
 	s->proxy.multi_was_answered = true;
+
 	if (s->proxy.without_multi)
 		fault_set(why, FAULT_UNFIT, 0,
 		    "the server closes the connection when it receives MULTI or SUBSCRIBE");
@@ -525,6 +538,7 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		return;
 	if (handle_wrong_server(s, c, reply))
 		return;
+
 	/* The old connection works after all, and the new one is not ready yet.
 	 * So go back to the old one. */
 	if (c == s->slow && s->current != NULL && !s->login_answered) {
@@ -533,6 +547,7 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		s->slow = NULL;
 		s->login_answered = true;
 	}
+
 	if (s->command != NULL) {
 		s->saw_replica = s->saw_replica && reply_error(reply) != NULL;
 		count_answer(s);
@@ -540,6 +555,7 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		    locator_plan(s->locator).endpoint->host);
 		return;
 	}
+
 	/* A waiter sends its script together with MULTI and SUBSCRIBE.  If
 	 * reply is NULL, the server has refused this request.  The answer
 	 * stays VERDICT_ASK_AGAIN, so that the caller sends the script again
@@ -551,16 +567,19 @@ server_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 	answer.sent_at = sent_at;
 	answer.redirected = s->redirects > 0;
 	answer.cannot_subscribe = check_subscription(s, subscribe_error, &why);
+
 	if (answer.verdict != VERDICT_ERROR) {
 		s->has_worked = true;
 		s->saw_replica = false;
 	}
 	if (answer.verdict == VERDICT_OK && s->proxy.without_name && !s->proxy.name_was_retried)
 		loop_timer_set(s->loop, &s->proxy.name_timer, system_now_plus(NAME_AGAIN_MS));
+
 	if (traits(s)->confirms && needs_confirmation(&answer)) {
 		hold_answer(s, c, &answer);
 		return;
 	}
+
 	/* A waiter goes on waiting while the Sentinels are asked. */
 	if (traits(s)->confirms && answer.verdict == VERDICT_HELD)
 		(void)ask_locator(s, 0);
@@ -583,6 +602,7 @@ server_on_login(void *arg, struct conn *c, const struct fault *fault)
 
 	if (c != s->current)
 		return;
+
 	s->login_answered = s->was_reached = true;
 	if (fault != NULL) {
 		s->state = STATE_IDLE;
@@ -617,6 +637,7 @@ advise_if_never_reached(const struct server *s, struct fault *fault, bool reques
 	if (s->was_reached || fault->code == FAULT_SYSTEM || s->endpoint->tls ||
 	    traits(s)->searches)
 		return;
+
 	if (!request_was_sent)
 		advise_about_url(s, fault);
 	else if (s->endpoint->kind == ENDPOINT_TCP && s->endpoint->db != 0)
@@ -663,6 +684,7 @@ server_retry_name(void *arg)
 
 	if (s->current == NULL)
 		return;
+
 	s->proxy.name_was_retried = true;
 	(void)conn_send(s->current, &name, NAME_TAG);
 }
@@ -679,10 +701,12 @@ server_on_conn_failed(void *arg, struct conn *c, const struct fault *fault)
 		s->slow = NULL;
 		return;
 	}
+
 	fault_prefix(&copy, "%s", s->endpoint->display_name);
 	advise_if_never_reached(s, &copy, sent);
 	if (sent && fault->code == FAULT_UNAVAILABLE)
 		guess_unknown_command(s, c, &copy);
+
 	conn_close(c);
 	s->current = NULL;
 	report_failure(s, sent ? FAILURE_BROKEN : FAILURE_NOT_SENT, &copy);
@@ -700,6 +724,7 @@ server_on_timeout(void *arg)
 		report_failure(s, FAILURE_NOT_SENT, &s->start_fault);
 		return;
 	}
+
 	/* The next question goes out on a new connection.  Keep the old
 	 * connection open, since a late answer still counts. */
 	fault_set(&fault, FAULT_UNAVAILABLE, 0, "%s: %s", s->endpoint->display_name,
@@ -729,6 +754,7 @@ open_connection(struct server *s)
 	 * broken connection, so --break does not name its connection. */
 	if (!s->proxy.without_name && !is_asked(s, LOCK_BREAK))
 		plan.name = s->conn_name;
+
 	s->login_answered = false;
 	s->current = conn_open(s->loop, &plan, &handlers, s, &s->start_fault);
 	return s->current == NULL ? -1 : 0;
@@ -743,6 +769,7 @@ connect_if_needed_and_send(struct server *s)
 		return send_question(s);
 	if (traits(s)->searches)
 		return locate_and_send(s);
+
 	if (open_connection(s) == -1)
 		return -1;
 	if (!s->proxy.without_name || s->was_reached)
@@ -760,12 +787,15 @@ start_question(struct server *s, size_t count, int64_t limit_ms, bool limit_cove
 		s->first_asked_at = system_now();
 	s->tag++;
 	loop_timer_clear(s->loop, &s->proxy.name_timer);
+
 	s->limit_ms = limit_ms;
 	s->limit_covers_connect = limit_covers_connect;
 	s->answers_due = s->count = count;
 	s->redirects = 0;
+
 	if (connect_if_needed_and_send(s) == -1)
 		s->state = STATE_UNSENT;
+
 	/* Let the timer report the failure: the caller does not expect that its
 	 * handler is called before this function returns. */
 	if (s->state == STATE_UNSENT)
@@ -844,6 +874,7 @@ server_revoke(struct backend *b, struct lock *lock)
 
 	if (!is_asking(s) && s->slow == NULL)
 		return;
+
 	send_after_earlier_requests(s, &release);
 	if (s->cfg->server_count == 1) /* several servers have no queue */
 		send_after_earlier_requests(s, &leave);
@@ -910,6 +941,7 @@ server_new(struct loop *loop, const struct config *cfg, const struct endpoint *e
 		fault_set_no_memory(fault);
 		return NULL;
 	}
+
 	s->conn_name = strdup(conn_name);
 	if (s->conn_name != NULL)
 		s->locator = locator_new(loop, cfg, endpoint, s->conn_name, server_on_located, s);
@@ -919,6 +951,7 @@ server_new(struct loop *loop, const struct config *cfg, const struct endpoint *e
 		free(s);
 		return NULL;
 	}
+
 	s->backend.type = &type;
 	s->loop = loop;
 	s->cfg = cfg;

@@ -87,8 +87,10 @@ socket_on_probe_ready(void *arg, short revents)
 		(void)send(s->probe.fd, "PING\r\n", 6, MSG_DONTWAIT | MSG_NOSIGNAL);
 		return;
 	}
+
 	(void)recv(s->probe.fd, reply, sizeof(reply) - 1, MSG_DONTWAIT);
 	unwatch_and_close(s, &s->probe);
+
 	/* Other errors do not count: some servers answer that they need TLS. */
 	s->speaks_plain = strncmp(reply, "+PONG", 5) == 0 || strncmp(reply, "-NOAUTH", 7) == 0 ||
 	    strncmp(reply, "-NOPERM", 7) == 0;
@@ -109,6 +111,7 @@ socket_on_probe_timer(void *arg)
 		s->handlers->failed(s->arg, tls_fault(s->tls));
 		return;
 	}
+
 	s->probe = (struct loop_watch) { .fd = start_connect(s->peer),
 		.events = POLLOUT,
 		.fn = socket_on_probe_ready,
@@ -154,6 +157,7 @@ keep_connected_attempt(struct socket *s, struct attempt *a)
 	s->fd = a->watch.fd;
 	loop_watch_remove(s->loop, &a->watch);
 	cancel_attempts_and_lookup(s);
+
 	s->watch = (struct loop_watch) { .fd = s->fd, .events = POLLIN };
 	if (s->tls != NULL) {
 		s->watch.fn = socket_continue_handshake;
@@ -164,6 +168,7 @@ keep_connected_attempt(struct socket *s, struct attempt *a)
 	}
 	loop_watch_add(s->loop, &s->watch);
 	*s->known = s->addresses;
+
 	if (s->tls == NULL)
 		return;
 	s->peer = &s->addresses.at[a - s->attempts];
@@ -214,6 +219,7 @@ socket_on_attempt_done(void *arg, short revents)
 		s->watch.fn(s->watch.arg, revents);
 		return;
 	}
+
 	unwatch_and_close(s, &a->watch);
 	note_connect_error(s, error);
 	try_next_or_report_failure(s);
@@ -252,6 +258,7 @@ start_connect(const struct address *address)
 		return -1;
 	if (address->u.sa.sa_family != AF_UNIX)
 		set_tcp_options(fd);
+
 	if (connect(fd, &address->u.sa, address->len) == -1 && errno != EINPROGRESS) {
 		saved = errno;
 		close(fd);
@@ -275,6 +282,7 @@ start_next_attempt(struct socket *s)
 			note_connect_error(s, errno);
 			continue;
 		}
+
 		a->watch = (struct loop_watch) {
 			.fd = fd, .events = POLLOUT, .fn = socket_on_attempt_done, .arg = a
 		};
@@ -284,6 +292,7 @@ start_next_attempt(struct socket *s)
 			loop_timer_set(s->loop, &s->timer, system_now_plus(HEAD_START_MS));
 		return;
 	}
+
 	/* If all attempts have failed, let the timer report that: no handler may be called before
 	   socket_open returns. */
 	if (count_open_attempts(s) == 0 && s->resolve == NULL)
@@ -318,10 +327,12 @@ socket_on_lookup_done(void *arg, const struct addresses *found, const struct fau
 			s->handlers->failed(s->arg, &s->fault);
 		return;
 	}
+
 	if (found == NULL && s->known->count == 0) {
 		s->handlers->failed(s->arg, fault);
 		return;
 	}
+
 	s->addresses = found != NULL ? *found : *s->known;
 	start_next_attempt(s);
 }
@@ -342,6 +353,7 @@ find_addresses(struct socket *s, struct fault *fault)
 	}
 	if (resolve_without_lookup(e->host, e->port, &s->addresses))
 		return 0;
+
 	s->resolve = resolve_start(s->loop, e->host, e->port, socket_on_lookup_done, s, fault);
 	if (s->resolve == NULL)
 		return -1;
@@ -361,11 +373,13 @@ socket_open(struct loop *loop, const struct endpoint *endpoint, const struct tls
 		fault_set_no_memory(fault);
 		return NULL;
 	}
+
 	s->loop = loop;
 	s->endpoint = endpoint;
 	s->handlers = handlers;
 	s->arg = arg;
 	s->known = known;
+
 	s->fd = s->watch.fd = s->probe.fd = -1;
 	for (i = 0; i < ADDRESSES_MAX; i++) {
 		s->attempts[i].socket = s;
@@ -373,12 +387,14 @@ socket_open(struct loop *loop, const struct endpoint *endpoint, const struct tls
 	}
 	loop_timer_init(&s->timer, socket_on_timer, s);
 	loop_timer_init(&s->probe_timer, socket_on_probe_timer, s);
+
 	if (tls != NULL)
 		s->tls = tls_new(tls, endpoint, fault);
 	if ((tls != NULL && s->tls == NULL) || find_addresses(s, fault) == -1) {
 		socket_close(s);
 		return NULL;
 	}
+
 	if (s->addresses.count > 0)
 		start_next_attempt(s);
 	return s;
@@ -389,6 +405,7 @@ socket_close(struct socket *s)
 {
 	if (s == NULL)
 		return;
+
 	cancel_attempts_and_lookup(s);
 	loop_timer_clear(s->loop, &s->probe_timer);
 	unwatch_and_close(s, &s->probe);
@@ -411,6 +428,7 @@ socket_send(struct socket *s, const void *data, size_t len)
 		errno = EAGAIN;
 		return -1;
 	}
+
 	/* With a single address and no TLS, try to send even before the loop has reported the
 	 * connection, since a server on the same host accepts it at once. */
 	n = send(only->watch.fd, data, len, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -439,6 +457,7 @@ socket_recv(struct socket *s, void *data, size_t cap)
 		errno = EAGAIN;
 		return -1;
 	}
+
 	if (s->tls != NULL)
 		return tls_recv(s->tls, s->fd, data, cap);
 	return recv(s->fd, data, cap, MSG_DONTWAIT);

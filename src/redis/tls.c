@@ -76,6 +76,7 @@ read_or_copy(struct tls_file *f, const char *option, const char *path)
 		tls_file_read(f, option, path);
 		return;
 	}
+
 	*f = (struct tls_file) { .option = option, .path = path, .error = other->error };
 	if (other->text.len > 0)
 		buf_put(&f->text, other->text.data, other->text.len);
@@ -91,6 +92,7 @@ tls_read_files(const struct tls_options *o)
 	if (shared.has_files)
 		return;
 	shared.has_files = true;
+
 	tls_file_read(&shared.cert, cert, o->cert);
 	read_or_copy(&shared.key, key, o->key);
 	read_or_copy(&shared.cacert, cacert, o->cacert);
@@ -115,6 +117,7 @@ check_certificate(X509_STORE_CTX *peer, void *unused)
 	(void)unused;
 	if (!shared.insecure)
 		t->verdict = tls_trust_check(&shared.trust, peer, &t->names);
+
 	/* SSL_get_error would take what the search has left in the queue of
 	 * errors for a failure of the handshake. */
 	ossl.ERR_clear_error();
@@ -137,6 +140,7 @@ new_context(void)
 		return NULL;
 	if ((ctx = ossl.SSL_CTX_new(ossl.TLS_client_method())) == NULL)
 		return NULL;
+
 	/* The system's settings may already demand a later version. */
 	if (ossl.SSL_CTX_ctrl(ctx, SSL_CTRL_GET_MIN_PROTO_VERSION, 0, NULL) < TLS1_2_VERSION)
 		(void)ossl.SSL_CTX_ctrl(ctx, SSL_CTRL_SET_MIN_PROTO_VERSION, TLS1_2_VERSION, NULL);
@@ -150,11 +154,13 @@ prepare(const struct tls_options *o, struct fault *fault)
 {
 	tls_read_files(o);
 	shared.insecure = o->insecure != 0;
+
 	if (tls_api_load(fault) == -1)
 		return -1;
 	if ((shared.ctx = new_context()) == NULL)
 		return fault_set(fault, FAULT_SETUP, 0, "TLS: can't set up OpenSSL: %s",
 		    tls_api_error());
+
 	if (tls_trust_init(&shared.trust, &shared.cacert, fault) == -1)
 		return -1;
 	shared.trust.has_servername = o->servername != NULL;
@@ -196,6 +202,7 @@ announce_name(struct tls *t)
 
 	while (name < end && (name[0] == '\0' || tls_trust_is_address(name)))
 		name += strlen(name) + 1;
+
 	if (name < end &&
 	    ossl.SSL_ctrl(t->ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name) !=
 		1)
@@ -213,6 +220,7 @@ note_message(int is_sent, int version, int type, const void *data, size_t len, S
 
 	(void)version;
 	(void)unused;
+
 	if (type == SSL3_RT_HANDSHAKE && len > 0) {
 		t->has_spoken_last = is_sent;
 		if (!is_sent && bytes[0] == SSL3_MT_CERTIFICATE_REQUEST)
@@ -235,6 +243,7 @@ create_ssl(struct tls *t)
 		ossl.BIO_free(t->in);
 		return -1;
 	}
+
 	ossl.SSL_set_bio(t->ssl, t->in, t->out);
 	ossl.SSL_set_msg_callback(t->ssl, note_message);
 	if (ossl.SSL_set_ex_data(t->ssl, 0, t) != 1 ||
@@ -252,20 +261,24 @@ tls_new(const struct tls_options *o, const struct endpoint *server, struct fault
 
 	if (tls_prepare(o, fault) == -1)
 		return NULL;
+
 	renewed = tls_file_reread(&shared.cert);
 	if (tls_file_reread(&shared.key) || renewed)
 		(void)load_identity(NULL);
+
 	if ((t = calloc(1, sizeof(*t))) == NULL) {
 		fault_set_no_memory(fault);
 		return NULL;
 	}
 	t->first_byte = t->alert = -1;
 	snprintf(t->server, sizeof(t->server), "<%s:%d>", server->host, server->port);
+
 	/* Sentinels and clusters often announce addresses, although the
 	 * certificate is only for the name that the user was given. */
 	add_name(&t->names, o->servername != NULL ? o->servername : server->host);
 	for (i = 0; o->servername == NULL && i < server->host_count; i++)
 		add_name(&t->names, server->hosts[i].host);
+
 	ossl.ERR_clear_error();
 	if (t->names.failed)
 		fault_set_no_memory(fault);
@@ -282,6 +295,7 @@ tls_delete(struct tls *t)
 {
 	if (t == NULL)
 		return;
+
 	ossl.SSL_free(t->ssl);
 	buf_free(&t->names);
 	buf_free(&t->unsent);
@@ -303,6 +317,7 @@ fail_for_server_certificate(struct tls *t)
 {
 	fault_set(&t->fault, FAULT_SETUP, 0, "TLS: the server's certificate cannot be trusted: %s",
 	    ossl.X509_verify_cert_error_string(t->verdict));
+
 	switch (t->verdict) {
 	case X509_V_ERR_HOSTNAME_MISMATCH:
 	case X509_V_ERR_IP_ADDRESS_MISMATCH:
@@ -412,6 +427,7 @@ explain_end(struct tls *t)
 	else
 		fault_set(&t->fault, FAULT_UNAVAILABLE, 0, "the server closed the connection%s",
 		    t->handshake_done ? "" : " during the TLS handshake");
+
 	/* A server that has reached maxclients closes the connection without sending anything, so
 	 * rlock cannot tell it from a proxy whose server is down. */
 	if (t->fault.code == FAULT_UNAVAILABLE && t->first_byte == -1)
@@ -432,6 +448,7 @@ send_encrypted(struct tls *t, int fd)
 		buf_put(&t->unsent, chunk, (size_t)n);
 	if (t->unsent.failed)
 		t->error = ENOMEM;
+
 	while (t->unsent.len > 0 && t->error == 0) {
 		n = send(fd, t->unsent.data, t->unsent.len, MSG_DONTWAIT | MSG_NOSIGNAL);
 		if (n == -1 && errno == EAGAIN)
@@ -457,10 +474,12 @@ receive_encrypted(struct tls *t, int fd)
 			continue;
 		if (n == -1 && errno == EAGAIN)
 			return;
+
 		if (n > 0 && t->first_byte == -1)
 			t->first_byte = (unsigned char)chunk[0];
 		if (n > 0 && ossl.BIO_write(t->in, chunk, (int)n) == n)
 			continue;
+
 		t->ended = true;
 		if (n != 0)
 			t->error = n == -1 ? errno : ENOMEM;
@@ -485,6 +504,7 @@ finish_call(struct tls *t, int fd, int n)
 		else if (!starved)
 			explain_openssl_error(t);
 	}
+
 	send_encrypted(t, fd);
 	if (n > 0)
 		return n;
@@ -508,6 +528,7 @@ tls_send(struct tls *t, int fd, const void *data, size_t len)
 		errno = EAGAIN;
 		return -1;
 	}
+
 	ossl.ERR_clear_error();
 	return finish_call(t, fd, ossl.SSL_write(t->ssl, data, (int)MIN(len, INT_MAX)));
 }
@@ -521,8 +542,10 @@ tls_recv(struct tls *t, int fd, void *data, size_t cap)
 		errno = EAGAIN;
 		return -1;
 	}
+
 	receive_encrypted(t, fd);
 	ossl.ERR_clear_error();
+
 	/* Decrypt until `data` is full or nothing is left.  If `data` is not full, the caller waits
 	 * in poll(2) before it reads again, and bytes left inside OpenSSL would not wake it up. */
 	do {
@@ -530,6 +553,7 @@ tls_recv(struct tls *t, int fd, void *data, size_t cap)
 		if (n > 0)
 			done += n;
 	} while (n > 0 && done < room);
+
 	if (done > 0 && !t->has_received && !has_worked(t))
 		buf_puts(&shared.proven, t->server);
 	t->has_received = t->has_received || done > 0;

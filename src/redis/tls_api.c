@@ -59,6 +59,7 @@ tls_api_load(struct fault *fault)
 	if (library == NULL)
 		return fault_set_advised(fault, FAULT_SETUP, "on Debian, install libssl3",
 		    "TLS needs OpenSSL's " WANTED ": %s", why);
+
 #define LOOK_UP(name) look_up(library, #name, &ossl.name, &missing);
 	TLS_API(LOOK_UP)
 	if (missing != NULL)

@@ -20,6 +20,7 @@ read_text(const char *path, int flags, struct buf *text)
 
 	if (fd == -1)
 		return errno;
+
 	error = file_read(fd, text, TEXT_MAX) == -1 ? errno : 0;
 	close(fd);
 	if (error != 0)
@@ -49,6 +50,7 @@ tls_file_reread(struct tls_file *f)
 		buf_free(&text);
 		return false;
 	}
+
 	buf_free(&f->text);
 	f->text = text;
 	f->error = 0;
@@ -82,6 +84,7 @@ refuse_format(const struct tls_file *f, struct fault *fault)
 		return tls_file_fault(f, "it is not in PEM format", NULL, fault);
 	if (memcmp(p, "\xff\xfe", 2) == 0 || memcmp(p, "\xfe\xff", 2) == 0)
 		return tls_file_fault(f, "it is in UTF-16", "save it as UTF-8", fault);
+
 	/* DER begins with the tag of a sequence, and a length.  In PKCS#12, the
 	 * number 3 follows. */
 	if (p[0] != 0x30 || p[1] > 0x84 || memchr(p, 0x02, text->len) == NULL)

@@ -46,6 +46,7 @@ parse_certificates(struct tls_identity *id, const struct tls_file *f, struct fau
 		}
 	}
 	ossl.BIO_free(bio);
+
 	if (!tls_api_pem_has_ended())
 		return tls_file_fault(f, "a certificate in it is damaged", NULL, fault);
 	if (id->cert != NULL)
@@ -65,12 +66,14 @@ parse_key(struct tls_identity *id, const struct tls_file *f, bool is_cert_file, 
 	if (bio != NULL)
 		id->key = ossl.PEM_read_bio_PrivateKey(bio, NULL, refuse_passphrase, &encrypted);
 	ossl.BIO_free(bio);
+
 	if (id->key != NULL) {
 		if (ossl.X509_check_private_key(id->cert, id->key) == 1)
 			return 0;
 		return tls_file_fault(f,
 		    "the key does not match the first certificate in --tls-cert", NULL, fault);
 	}
+
 	if (encrypted)
 		return tls_file_fault(f,
 		    "the key is encrypted, and rlock cannot ask for a passphrase",
@@ -106,12 +109,14 @@ tls_identity_load(struct tls_identity *id, SSL_CTX *ctx, const struct tls_file *
 
 	if (tls_file_check(cert, fault) == -1 || tls_file_check(key, fault) == -1)
 		return -1;
+
 	if (parse_certificates(&fresh, cert, fault) == -1 ||
 	    parse_key(&fresh, key, key == cert, fault) == -1 ||
 	    try_on_connection(&fresh, ctx, cert, fault) == -1) {
 		free_identity(&fresh);
 		return -1;
 	}
+
 	free_identity(id);
 	*id = fresh;
 	return 0;

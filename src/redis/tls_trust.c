@@ -66,11 +66,13 @@ parse_subject(const unsigned char *p, const unsigned char *end)
 	for (n = 2; n > 0; n--)
 		if (enter_value(&p, end) == -1 || p == end)
 			return NULL;
+
 	for (n = *p == version ? 5 : 4; n > 0; n--) {
 		if ((len = enter_value(&p, end)) == -1)
 			return NULL;
 		p += len;
 	}
+
 	return ossl.d2i_X509_NAME(NULL, &p, end - p);
 }
 
@@ -85,10 +87,12 @@ append_block(struct tls_authority **tail, const char *label, const unsigned char
 	if (!has_settings && strcmp(label, PEM_STRING_X509) != 0 &&
 	    strcmp(label, PEM_STRING_X509_OLD) != 0)
 		return tail;
+
 	a = calloc(1, sizeof(*a) + len);
 	*tail = a;
 	if (a == NULL)
 		return NULL;
+
 	memcpy(a->der, der, len);
 	a->len = len;
 	a->has_settings = has_settings;
@@ -117,6 +121,7 @@ list_authorities(struct tls_trust *t)
 		ossl.CRYPTO_free(der, __FILE__, __LINE__);
 	}
 	ossl.BIO_free(bio);
+
 	if (tail == NULL || !tls_api_pem_has_ended()) {
 		free_list(list);
 		return "a certificate in it is damaged";
@@ -125,6 +130,7 @@ list_authorities(struct tls_trust *t)
 		return "it contains a private key, but no certificate";
 	if (list == NULL)
 		return "it contains no certificate";
+
 	free_list(t->list);
 	t->list = list;
 	return NULL;
@@ -147,6 +153,7 @@ system_bundle(void)
 
 	if (path != NULL)
 		return path;
+
 	for (i = 0; TLS_IS_STATIC && usual[i] != NULL; i++)
 		if (access(usual[i], R_OK) == 0)
 			return usual[i];
@@ -164,6 +171,7 @@ tls_trust_init(struct tls_trust *t, const struct tls_file *cacert, struct fault 
 		tls_file_read(&t->bundle, NULL, system_bundle());
 		return 0;
 	}
+
 	if (tls_file_check(&t->bundle, fault) == -1)
 		return -1;
 	if ((why = list_authorities(t)) != NULL)
@@ -187,6 +195,7 @@ find_issuer(X509 **issuer, X509_STORE_CTX *ctx, CONST_SINCE_4 X509 *cert)
 	for (a = t->list; a != NULL; a = a->next) {
 		if (ossl.X509_NAME_cmp(a->subject, name) != 0)
 			continue;
+
 		der = a->der;
 		if (a->has_settings)
 			found = ossl.d2i_X509_AUX(NULL, &der, a->len);
@@ -196,6 +205,7 @@ find_issuer(X509 **issuer, X509_STORE_CTX *ctx, CONST_SINCE_4 X509 *cert)
 			(void)ossl.X509_STORE_add_cert(ossl.X509_STORE_CTX_get0_store(ctx), found);
 		ossl.X509_free(found);
 	}
+
 	return ossl.X509_STORE_CTX_get1_issuer(issuer, ctx, cert);
 }
 
@@ -225,6 +235,7 @@ add_system_directory(X509_STORE *store)
 		    X509_FILETYPE_PEM);
 		return;
 	}
+
 	add_lookup(store, ossl.X509_LOOKUP_hash_dir(), X509_L_ADD_DIR, NULL, X509_FILETYPE_DEFAULT);
 #if OPENSSL_VERSION_NUMBER >= 0x30000000L
 	add_lookup(store, ossl.X509_LOOKUP_store(), X509_L_ADD_STORE, NULL, 0);
@@ -256,12 +267,14 @@ verify(struct tls_trust *t, X509_STORE *store, X509_STORE_CTX *peer, const char 
 		ossl.X509_STORE_CTX_get0_untrusted(peer)) != 1 ||
 	    ossl.X509_STORE_CTX_set_ex_data(ctx, 0, t) != 1)
 		goto out;
+
 	/* These say that the certificate has to be a server's, and how strong
 	 * its keys have to be. */
 	param = ossl.X509_STORE_CTX_get0_param(ctx);
 	if (ossl.X509_VERIFY_PARAM_set1(param, ossl.X509_STORE_CTX_get0_param(peer)) != 1)
 		goto out;
 	ossl.X509_VERIFY_PARAM_set_hostflags(param, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
+
 	/* OpenSSL would take an empty name to mean that any name will do. */
 	if (name[0] == '\0')
 		has_name = false;
@@ -269,12 +282,14 @@ verify(struct tls_trust *t, X509_STORE *store, X509_STORE_CTX *peer, const char 
 		has_name = ossl.X509_VERIFY_PARAM_set1_ip_asc(param, name) == 1;
 	else
 		has_name = ossl.X509_VERIFY_PARAM_set1_host(param, name, 0) == 1;
+
 	if (!has_name)
 		verdict = X509_V_ERR_HOSTNAME_MISMATCH;
 	else if (ossl.X509_verify_cert(ctx) == 1)
 		verdict = X509_V_OK;
 	else if ((verdict = ossl.X509_STORE_CTX_get_error(ctx)) == X509_V_OK)
 		verdict = X509_V_ERR_UNSPECIFIED;
+
 out:
 	ossl.X509_STORE_CTX_free(ctx);
 	return verdict;
@@ -293,6 +308,7 @@ check(struct tls_trust *t, bool with_bundle, X509_STORE_CTX *peer, const struct 
 		add_bundle(t, store);
 	if (t->is_system)
 		add_system_directory(store);
+
 	for (at = 0; at < names->len &&
 	     (verdict == X509_V_ERR_HOSTNAME_MISMATCH || verdict == X509_V_ERR_IP_ADDRESS_MISMATCH);
 	     at += strlen(names->data + at) + 1)
@@ -300,6 +316,7 @@ check(struct tls_trust *t, bool with_bundle, X509_STORE_CTX *peer, const struct 
 		    tls_trust_is_address(names->data + at));
 	if (verdict == X509_V_ERR_IP_ADDRESS_MISMATCH && t->has_servername)
 		verdict = verify(t, store, peer, names->data, false);
+
 	ossl.X509_STORE_free(store);
 	return verdict;
 }
@@ -309,6 +326,7 @@ tls_trust_check(struct tls_trust *t, X509_STORE_CTX *peer, const struct buf *nam
 {
 	if (tls_file_reread(&t->bundle))
 		t->is_listed = false;
+
 	/* The directory alone is the fastest way.  But a bundle with settings
 	 * can distrust an authority that is in the directory. */
 	if (t->is_system && !tls_file_contains(&t->bundle, PEM_STRING_X509_TRUSTED) &&
