@@ -147,7 +147,8 @@ bell_listen(struct bell_listener *l, int fd, off_t at)
 
 	if (l->watch.fd != -1)
 		return true;
-	if ((t = malloc(sizeof(*t))) != NULL && map_bell(&t->bell, fd, at)) {
+	t = malloc(sizeof(*t));
+	if (t != NULL && map_bell(&t->bell, fd, at)) {
 		if ((l->watch.fd = start_thread(t)) != -1) {
 			loop_watch_add(l->loop, &l->watch);
 			return true;

@@ -78,7 +78,9 @@ is_outer_run(const struct lock *lock, const char *token)
 	size_t len = strlen(token);
 	const char *p = lock->outer_tokens;
 
-	for (; len > 0 && (p = strstr(p, token)) != NULL; p += len)
+	if (len == 0)
+		return false;
+	for (; (p = strstr(p, token)) != NULL; p += len)
 		if ((p == lock->outer_tokens || p[-1] == ' ') && (p[len] == ' ' || p[len] == '\0'))
 			return true;
 	return false;

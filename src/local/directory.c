@@ -31,12 +31,15 @@
 int
 directory_set_fault(struct fault *fault, int error, const char *what)
 {
+	const char *where =
+	    error == EROFS ? " in the sandbox or with systemd's ReadWritePaths=" : "";
+
 	if (error != EACCES && error != EPERM && error != EROFS)
 		return fault_set(fault, FAULT_SYSTEM, error, "%s", what);
 	fault_set(fault, FAULT_REFUSED, error, "%s", what);
 	return fault_advise(fault,
 	    "make the directory writable%s, or point all runs to another directory with -u local:DIR",
-	    error == EROFS ? " in the sandbox or with systemd's ReadWritePaths=" : "");
+	    where);
 }
 
 /* Returns -1 and a fault if path is not a directory, or if every user could replace or delete the
@@ -68,10 +71,11 @@ directory_open_existing(struct directory *d, const char *path, int flags, struct
 	if (d->fd == -1 && errno == ENOENT)
 		return 1;
 	/* If path is not a directory, find out what it is, for the message. */
-	if (d->fd == -1 && (errno == ELOOP || errno == ENOTDIR) && lstat(path, &st) == 0)
-		return check_type_and_permissions(path, &st, fault) == -1 ?
-		    -1 :
-		    directory_set_fault(fault, ENOTDIR, path);
+	if (d->fd == -1 && (errno == ELOOP || errno == ENOTDIR) && lstat(path, &st) == 0) {
+		if (check_type_and_permissions(path, &st, fault) == -1)
+			return -1;
+		return directory_set_fault(fault, ENOTDIR, path);
+	}
 	if (d->fd == -1 || fstat(d->fd, &st) == -1)
 		return directory_set_fault(fault, errno, path);
 	if (check_type_and_permissions(path, &st, fault) == -1)

@@ -91,10 +91,14 @@ plan_next_look(struct local_backend *l, const struct lock *lock, int first, stru
 	int64_t ms;
 
 	a->rank = local_queue_rank(&l->queue);
-	a->look_ms = first == -1	   ? FIRST_LOOK_MS :
-	    a->rank == 1		   ? SECOND_LOOK_MS :
-	    a->rank < LOCAL_QUEUE_RANK_MAX ? NEAR_LOOK_MS :
-					     FAR_LOOK_MS;
+	if (first == -1)
+		a->look_ms = FIRST_LOOK_MS;
+	else if (a->rank == 1)
+		a->look_ms = SECOND_LOOK_MS;
+	else if (a->rank < LOCAL_QUEUE_RANK_MAX)
+		a->look_ms = NEAR_LOOK_MS;
+	else
+		a->look_ms = FAR_LOOK_MS;
 	if (!local_queue_listen(&l->queue))
 		a->look_ms = MIN(a->look_ms, SECOND_LOOK_MS);
 	/* The lock seems available, but a waiter ahead has not taken it, and may be suspended.

@@ -48,7 +48,9 @@ local_lock_open(struct local_lock *h, const struct lock *lock, struct fault *fau
 	 * Otherwise this run would still seem to hold the lock. */
 	if (h->held && strcmp(h->token, lock->grant.token) != 0)
 		release_without_notifying(h);
-	return h->held ? 0 : lockset_open(&h->set, lock->spec.keys.lock, true, fault);
+	if (h->held)
+		return 0;
+	return lockset_open(&h->set, lock->spec.keys.lock, true, fault);
 }
 
 int
@@ -156,10 +158,10 @@ join_or_refuse_if_nested(struct local_lock *h, const struct lock *lock, struct a
 		return join_outer_run(h, lock, &outer, a);
 	if (kind_equals(kind, h->kind))
 		return false;
-	answer_set_refusal(a, lock,
-	    kind.mode == MODE_SLOTS || h->kind.mode == MODE_SLOTS ? REFUSAL_OTHER_KIND :
-								    REFUSAL_DEADLOCK,
-	    kind);
+	if (kind.mode == MODE_SLOTS || h->kind.mode == MODE_SLOTS)
+		answer_set_refusal(a, lock, REFUSAL_OTHER_KIND, kind);
+	else
+		answer_set_refusal(a, lock, REFUSAL_DEADLOCK, kind);
 	return true;
 }
 

@@ -29,7 +29,9 @@ is_in_queue(const struct local_queue *q)
 static int
 next_waiter(const struct local_queue *q, int from, int to)
 {
-	return file_of(q)->fd == -1 ? -1 : lockfile_next_claimed_by_other(file_of(q), from, to);
+	if (file_of(q)->fd == -1)
+		return -1;
+	return lockfile_next_claimed_by_other(file_of(q), from, to);
 }
 
 /* The waiters before this run have lower entries than this. */
@@ -75,11 +77,14 @@ enter(struct local_queue *q)
 	(void)bell_stop_listening(&q->listener);
 	q->entry = -1;
 	q->opening = q->set->opening;
-	for (tries = 0; tries < ENTER_TRIES && status == LOCKFILE_BUSY &&
-	     (entry = entry_after_last_waiter(q)) < LOCKFILE_QUEUE_END;
-	     tries++)
-		if ((status = lockfile_claim_entry(file_of(q), entry, NULL)) == 0)
+	for (tries = 0; tries < ENTER_TRIES && status == LOCKFILE_BUSY; tries++) {
+		entry = entry_after_last_waiter(q);
+		if (entry >= LOCKFILE_QUEUE_END)
+			break;
+		status = lockfile_claim_entry(file_of(q), entry, NULL);
+		if (status == 0)
 			q->entry = entry;
+	}
 }
 
 static void
@@ -203,10 +208,12 @@ local_queue_has_live_waiter(const struct local_queue *q)
 int
 local_queue_rank(const struct local_queue *q)
 {
-	int entry = LOCKFILE_FIRST_WAITER - 1, rank = 0;
+	int entry = LOCKFILE_FIRST_WAITER - 1, rank;
 
-	while (rank < LOCAL_QUEUE_RANK_MAX &&
-	    (entry = next_waiter(q, entry + 1, own_place(q))) != -1)
-		rank++;
+	for (rank = 0; rank < LOCAL_QUEUE_RANK_MAX; rank++) {
+		entry = next_waiter(q, entry + 1, own_place(q));
+		if (entry == -1)
+			break;
+	}
 	return rank;
 }

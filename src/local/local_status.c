@@ -42,22 +42,23 @@ find_presence(const struct record *r)
 	if (r->state == RECORD_MIN_HOLD || r->pid_namespace == 0 || !process_table_is_available())
 		return PRESENCE_PLAIN;
 	token_parse(r->text, strlen(r->text), false, &f);
-	return process_read((pid_t)f.pid).state == PROCESS_SUSPENDED ? PRESENCE_SUSPENDED :
-								       PRESENCE_PLAIN;
+	if (process_read((pid_t)f.pid).state == PROCESS_SUSPENDED)
+		return PRESENCE_SUSPENDED;
+	return PRESENCE_PLAIN;
 }
 
 static int
 add_holder(struct lock_status *s, const struct lockset_walk *w, int64_t left_ms)
 {
 	const struct record *r = &w->record;
+	int slot = r->kind.mode == MODE_SLOTS ? w->entry : -1;
 	struct lock_status_holder *h;
 
 	if (is_repeated(w))
 		return 0;
 	(void)lock_status_set_mode(s, kind_format(r->kind, (char[KIND_TEXT_MAX]) { 0 }));
 	strcpy(s->type, "file");
-	if (lock_status_add_holder(s, r->text, left_ms,
-		r->kind.mode == MODE_SLOTS ? w->entry : -1) == -1)
+	if (lock_status_add_holder(s, r->text, left_ms, slot) == -1)
 		return -1;
 	h = &s->holders[s->holder_count - 1];
 	h->presence = find_presence(r);
@@ -191,5 +192,7 @@ local_status_list(const struct directory *dir, const char *pattern, struct buf *
 			(void)list_directory(&others[i], pattern, names, NULL);
 		directory_close(&others[i]);
 	}
-	return status != -1 && names->failed ? fault_set_no_memory(fault) : status;
+	if (status != -1 && names->failed)
+		return fault_set_no_memory(fault);
+	return status;
 }

@@ -150,8 +150,11 @@ lockfile_open(struct lockfile *f, const struct directory *dir, const char *key, 
 		    "the name of the lock, with its prefix, is longer than %d bytes",
 		    DIRECTORY_KEY_MAX);
 	directory_file_name(dir, key, f->name);
-	if (open_or_create(f, make ? O_RDWR : O_RDONLY, creates) == -1)
-		return errno == ENOENT && !creates ? 1 : explain_failed_open(f, errno, fault);
+	if (open_or_create(f, make ? O_RDWR : O_RDONLY, creates) == -1) {
+		if (errno == ENOENT && !creates)
+			return 1;
+		return explain_failed_open(f, errno, fault);
+	}
 	if (write_or_check_header(f, key, make, fault) == 0)
 		return 0;
 	lockfile_close(f);
@@ -191,7 +194,9 @@ check_lock_call(const struct lockfile *f, int status, struct fault *fault)
 int
 lockfile_try_lock_whole_file(const struct lockfile *f, bool exclusive, struct fault *fault)
 {
-	return check_lock_call(f, flock(f->fd, (exclusive ? LOCK_EX : LOCK_SH) | LOCK_NB), fault);
+	int operation = exclusive ? LOCK_EX : LOCK_SH;
+
+	return check_lock_call(f, flock(f->fd, operation | LOCK_NB), fault);
 }
 
 void

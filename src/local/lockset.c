@@ -9,8 +9,10 @@ lockset_init(struct lockset *s, struct directory *dir)
 	size_t i;
 
 	*s = (struct lockset) { .dir = dir, .main.fd = -1 };
-	for (i = 0; i < FORMER_COUNT; i++)
-		s->former_dirs[i].fd = s->former[i].fd = -1;
+	for (i = 0; i < FORMER_COUNT; i++) {
+		s->former_dirs[i].fd = -1;
+		s->former[i].fd = -1;
+	}
 }
 
 void

@@ -94,6 +94,7 @@ new_file_create(int dir_fd, const char *name)
 	needs_owner = geteuid() == 0 && dir.st_uid != 0;
 	mode = is_for_group ? 0660 : 0600;
 	/* Avoid a needless chown: systemd's SystemCallFilter may kill rlock for it. */
-	return needs_group || needs_owner ? create_under_other_name(dir_fd, name, &dir, mode) :
-					    create_with_mode(dir_fd, name, mode);
+	if (needs_group || needs_owner)
+		return create_under_other_name(dir_fd, name, &dir, mode);
+	return create_with_mode(dir_fd, name, mode);
 }

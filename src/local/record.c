@@ -69,15 +69,16 @@ void
 record_format(const struct record *r, char *out)
 {
 	char kind[KIND_TEXT_MAX];
+	const char *kind_text;
 	int len;
 
 	memset(out, 0, RECORD_SIZE);
 	if (r->state == RECORD_NONE)
 		return;
+	kind_text = r->state == RECORD_DONE ? "-" : kind_format(r->kind, kind);
 	len =
 	    snprintf(out + CRC_LEN, RECORD_SIZE - CRC_LEN, "%d %s %s %" PRId64 " %" PRId64 " %s\n",
-		(int)r->state, r->state == RECORD_DONE ? "-" : kind_format(r->kind, kind), r->boot,
-		r->until_at, r->until_wall_ms, r->text);
+		(int)r->state, kind_text, r->boot, r->until_at, r->until_wall_ms, r->text);
 	snprintf(out, CRC_LEN, "%08" PRIx32, text_crc32(out + CRC_LEN, (size_t)len));
 	out[CRC_LEN - 1] = ' ';
 	text_append(out, RECORD_SIZE, "%" PRId64 " %" PRIu64 "\n", r->written_wall_ms,

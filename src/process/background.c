@@ -27,16 +27,18 @@ background_drop_files(bool (*keeps)(const void *arg, int fd), const void *arg)
 	DIR *dir = opendir("/proc/self/fd");
 	const struct dirent *entry;
 
-	for (fd = 0; dir == NULL && fd < DESCRIPTORS_MAX; fd++)
-		if (fcntl(fd, F_GETFD) != -1 && !keeps(arg, fd))
-			drop(fd, null);
-	while (dir != NULL && (entry = readdir(dir)) != NULL) {
-		fd = atoi(entry->d_name);
-		if (entry->d_name[0] != '.' && fd != dirfd(dir) && !keeps(arg, fd))
-			drop(fd, null);
-	}
-	if (dir != NULL)
+	if (dir == NULL) {
+		for (fd = 0; fd < DESCRIPTORS_MAX; fd++)
+			if (fcntl(fd, F_GETFD) != -1 && !keeps(arg, fd))
+				drop(fd, null);
+	} else {
+		while ((entry = readdir(dir)) != NULL) {
+			fd = atoi(entry->d_name);
+			if (entry->d_name[0] != '.' && fd != dirfd(dir) && !keeps(arg, fd))
+				drop(fd, null);
+		}
 		closedir(dir);
+	}
 	close(null);
 }
 

@@ -47,7 +47,9 @@ search_once(const struct copy_search *s, bool at_all_numbers, copy_search_fn fn,
 
 	if (dir == NULL)
 		return;
-	while ((entry = readdir(dir)) != NULL && mark_is_open(&s->mark)) {
+	while ((entry = readdir(dir)) != NULL) {
+		if (!mark_is_open(&s->mark))
+			break;
 		pid = atoi(entry->d_name);
 		if (pid == 0 || (!at_all_numbers && !mark_is_at_its_number(&s->mark, pid)))
 			continue;

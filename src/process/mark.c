@@ -51,11 +51,15 @@ add_marks_in_text(struct mark_list *list, const char *at)
 	int64_t byte, *more;
 	bool is_mark;
 
-	for (; at != NULL && (at = strstr(at, " OFDLCK ")) != NULL; at++) {
+	if (at == NULL)
+		return;
+	for (; (at = strstr(at, " OFDLCK ")) != NULL; at++) {
 		is_mark =
 		    sscanf(at, "%*s %*s %*s %*s %*s %" SCNd64, &byte) == 1 && byte / RANGE == MAGIC;
-		if (!is_mark || mark_list_has(list, byte) ||
-		    (more = reallocarray(list->bytes, list->count + 1, sizeof(byte))) == NULL)
+		if (!is_mark || mark_list_has(list, byte))
+			continue;
+		more = reallocarray(list->bytes, list->count + 1, sizeof(byte));
+		if (more == NULL)
 			continue;
 		list->bytes = more;
 		list->bytes[list->count++] = byte;
@@ -173,8 +177,9 @@ mark_is_open(const struct mark *m)
 		return true;
 	/* Another program may have locked the whole file.  For writing, that is
 	 * possible only after the mark has gone. */
-	return seen.l_type == F_RDLCK ? !m->can_wait :
-					seen.l_type == F_WRLCK && seen.l_start == m->byte;
+	if (seen.l_type == F_RDLCK)
+		return !m->can_wait;
+	return seen.l_type == F_WRLCK && seen.l_start == m->byte;
 }
 
 void
@@ -192,10 +197,11 @@ find_locked_byte(int fd, int64_t from, int64_t to)
 {
 	struct flock seen = { .l_type = F_WRLCK, .l_start = from, .l_len = to - from };
 
-	return from < to && fcntl(fd, F_OFD_GETLK, &seen) == 0 && seen.l_type != F_UNLCK &&
-		seen.l_len == 1 ?
-	    seen.l_start :
-	    0;
+	if (from >= to || fcntl(fd, F_OFD_GETLK, &seen) != 0)
+		return 0;
+	if (seen.l_type == F_UNLCK || seen.l_len != 1)
+		return 0;
+	return seen.l_start;
 }
 
 bool
@@ -344,6 +350,7 @@ int
 mark_init(struct mark *m, int number, struct fault *fault)
 {
 	char path[40];
+	int flags;
 
 	m->number = number;
 	m->byte =
@@ -351,8 +358,9 @@ mark_init(struct mark *m, int number, struct fault *fault)
 	/* A file that is open only for reading may be the script itself, which
 	 * nobody could start any more if rlock opened it for writing. */
 	m->can_wait = (fcntl(number, F_GETFL) & O_ACCMODE) != O_RDONLY;
+	flags = m->can_wait ? O_WRONLY | O_APPEND : O_RDONLY;
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", number);
-	m->fd = open(path, (m->can_wait ? O_WRONLY | O_APPEND : O_RDONLY) | O_CLOEXEC);
+	m->fd = open(path, flags | O_CLOEXEC);
 	if (m->fd == -1)
 		return fault_set(fault, FAULT_USAGE, errno,
 		    "cannot reopen the file on descriptor %d", number);

@@ -183,7 +183,8 @@ add_last_children(struct members *m, size_t index, pid_t from, pid_t to, struct 
 	bool is_orphan;
 
 	while (from > 0 && from < to) {
-		p = process_read(++from);
+		from++;
+		p = process_read(from);
 		if (p.state == PROCESS_ENDED)
 			continue;
 		last = from;
@@ -211,7 +212,7 @@ wait_while_blocked(pid_t pid, int signal, int64_t until)
 struct descendants_count
 members_signal(struct members *m, int signal)
 {
-	pid_t pid, from = process_newest_pid(), before;
+	pid_t pid, from = process_newest_pid(), before, to;
 	struct adopter adopter;
 	struct descendants_count count = { 0 };
 	int64_t until;
@@ -238,8 +239,8 @@ members_signal(struct members *m, int signal)
 			wait_while_blocked(pid, signal, until);
 		/* Cleanup commands that a trap starts must not get the signal.  Once a trap runs,
 		 * any new orphan may be such a command. */
-		(void)add_last_children(m, i, from, has_trap ? before : process_newest_pid(),
-		    may_fork ? adopter : NO_ADOPTER);
+		to = has_trap ? before : process_newest_pid();
+		(void)add_last_children(m, i, from, to, may_fork ? adopter : NO_ADOPTER);
 		if (has_trap)
 			adopter = NO_ADOPTER;
 	}

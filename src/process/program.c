@@ -12,16 +12,18 @@
 char *
 program_find(const char *name)
 {
-	const char *directory = getenv("PATH"), *end;
+	const char *directory = getenv("PATH"), *end, *dot;
 	struct stat st;
 	char *file;
+	int len;
 
 	if (directory == NULL)
 		directory = "/bin:/usr/bin";
 	for (; strchr(name, '/') == NULL; directory = end + 1) {
 		end = directory + strcspn(directory, ":");
-		if (asprintf(&file, "%.*s%s/%s", (int)(end - directory), directory,
-			end == directory ? "." : "", name) == -1)
+		dot = end == directory ? "." : "";
+		len = asprintf(&file, "%.*s%s/%s", (int)(end - directory), directory, dot, name);
+		if (len == -1)
 			return NULL;
 		if (access(file, X_OK) == 0 && stat(file, &st) == 0 && S_ISREG(st.st_mode))
 			return file;
@@ -38,12 +40,14 @@ read_first_line(const char *name, char line[LINE_SIZE])
 {
 	char *path = program_find(name);
 	struct stat st;
-	FILE *file;
+	FILE *file = NULL;
 	bool exists = path != NULL && strchr(path, '/') != NULL && stat(path, &st) == 0 &&
 	    S_ISREG(st.st_mode);
 
 	line[0] = '\0';
-	if (exists && (file = fopen(path, "re")) != NULL) {
+	if (exists)
+		file = fopen(path, "re");
+	if (file != NULL) {
 		if (fgets(line, LINE_SIZE, file) == NULL)
 			line[0] = '\0';
 		fclose(file);

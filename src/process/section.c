@@ -274,7 +274,7 @@ section_check(void *arg)
 {
 	struct section *s = arg;
 	bool acts = s->has_to_end || s->supervisor->paused;
-	int64_t began_at = system_now();
+	int64_t began_at = system_now(), max_ms;
 	bool waits_for_members;
 
 	if (s->supervisor->killed)
@@ -290,8 +290,8 @@ section_check(void *arg)
 		supervisor_report(s->supervisor, SUPERVISOR_UNLOCK_WAITS);
 	supervisor_check_within(s->supervisor,
 	    MAX(s->check_ms, CHECK_TIME_FACTOR * MIN(system_now() - began_at, SLOW_CHECK_MAX_MS)));
-	s->check_ms =
-	    MIN(2 * s->check_ms, acts || s->closed.fd == -1 ? CHECK_MAX_MS : SLOW_CHECK_MAX_MS);
+	max_ms = acts || s->closed.fd == -1 ? CHECK_MAX_MS : SLOW_CHECK_MAX_MS;
+	s->check_ms = MIN(2 * s->check_ms, max_ms);
 	if (acts)
 		search_if_due(s);
 }
@@ -328,14 +328,17 @@ wait_for_last_close(void *arg)
 static void
 start_thread(struct section *s, const struct mark *mark)
 {
-	struct waiting *w = mark->can_wait ? malloc(sizeof(*w)) : NULL;
+	struct waiting *w;
 	pthread_t thread;
 	int fd;
 
-	if (w == NULL)
+	if (!mark->can_wait)
 		return;
+	if ((w = malloc(sizeof(*w))) == NULL)
+		return;
+	fd = eventfd(0, EFD_CLOEXEC);
 	w->mark = *mark;
-	w->event_fd = fd = eventfd(0, EFD_CLOEXEC);
+	w->event_fd = fd;
 	if (fd == -1 || pthread_create(&thread, NULL, wait_for_last_close, w) != 0) {
 		free(w);
 		return;

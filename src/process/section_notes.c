@@ -48,7 +48,9 @@ section_notes_open(int64_t byte)
 	snprintf(path, sizeof(path), "/proc/%d/fd", (int)mark_front(byte));
 	if ((dir = opendir(path)) == NULL)
 		return -1;
-	while (fd == -1 && (entry = readdir(dir)) != NULL) {
+	while (fd == -1) {
+		if ((entry = readdir(dir)) == NULL)
+			break;
 		n = readlinkat(dirfd(dir), entry->d_name, target, sizeof(target));
 		if (n > 0 && memmem(target, (size_t)n, name, strlen(name)) != NULL)
 			fd = openat(dirfd(dir), entry->d_name, O_RDWR | O_APPEND | O_CLOEXEC);
@@ -101,9 +103,11 @@ void
 section_notes_read(int fd, struct section_notes *notes)
 {
 	char text[sizeof(notes->words)];
-	ssize_t n = fd == -1 ? 0 : pread(fd, text, sizeof(text) - 1, 0);
+	ssize_t n = 0;
 	const char *owner, *unlocker;
 
+	if (fd != -1)
+		n = pread(fd, text, sizeof(text) - 1, 0);
 	text[n > 0 ? n : 0] = '\0';
 	notes->script = atoi(text);
 	owner = find_last(text, OWNER);
