@@ -61,6 +61,7 @@ bell_ring(int fd, off_t at)
 	now -= now == 0;
 	if (pwrite(fd, &now, sizeof(now), at) == -1)
 		system_discard_signal_of_failed_write(errno, NULL);
+
 	if (!map_bell(&m, fd, at))
 		return;
 	(void)call_futex(&m, FUTEX_WAKE, INT_MAX);
@@ -94,6 +95,7 @@ wait_for_bell(void *arg)
 	while (status == -1 && errno == EINTR);
 	if ((status == 0 || errno == EAGAIN) && write(t->pipe_fd, "", 1) == -1)
 		errno = 0; /* nobody listens any more */
+
 	close(t->pipe_fd);
 	unmap_bell(&t->bell);
 	free(t);
@@ -130,11 +132,13 @@ start_thread(struct listening *t)
 
 	if (pipe2(ends, O_CLOEXEC) == -1)
 		return -1;
+
 	t->pipe_fd = ends[1];
 	if (pthread_create(&thread, NULL, wait_for_bell, t) == 0) {
 		pthread_detach(thread);
 		return ends[0];
 	}
+
 	close(ends[0]);
 	close(ends[1]);
 	return -1;
@@ -147,6 +151,7 @@ bell_listen(struct bell_listener *l, int fd, off_t at)
 
 	if (l->watch.fd != -1)
 		return true;
+
 	t = malloc(sizeof(*t));
 	if (t != NULL && map_bell(&t->bell, fd, at)) {
 		if ((l->watch.fd = start_thread(t)) != -1) {
@@ -155,6 +160,7 @@ bell_listen(struct bell_listener *l, int fd, off_t at)
 		}
 		unmap_bell(&t->bell);
 	}
+
 	free(t);
 	return false;
 }

@@ -80,6 +80,7 @@ is_outer_run(const struct lock *lock, const char *token)
 
 	if (len == 0)
 		return false;
+
 	for (; (p = strstr(p, token)) != NULL; p += len)
 		if ((p == lock->outer_tokens || p[-1] == ' ') && (p[len] == ' ' || p[len] == '\0'))
 			return true;
@@ -136,6 +137,7 @@ conflict_may_have_room(struct lockset *s, struct lock_kind kind)
 		return true;
 	if (kind.mode == MODE_EXCLUSIVE || !kind_equals(w.record.kind, kind))
 		return false;
+
 	for (slot = 0; slot < kind.slots; slot++)
 		if (!lockfile_has_claimed_entry(&s->main, slot, slot + 1))
 			return true;
@@ -187,6 +189,7 @@ conflict_is_below_holder(const struct lockset *s, const struct lock *lock)
 		found = w.record.state == RECORD_HELD &&
 		    (is_outer_run(lock, w.record.text) ||
 			is_ancestor(&ancestors, lock, w.record.text));
+
 	free(ancestors.processes);
 	return found;
 }
@@ -205,7 +208,9 @@ conflict_set_busy_or_deadlock(const struct lockset *s, const struct lock *lock, 
 		answer_set_refusal(a, lock, REFUSAL_DEADLOCK, lock->spec.kind);
 		return;
 	}
+
 	conflict_set_busy(s, a);
+
 	/* If --min-hold keeps slots taken, it is known when the first of them
 	 * becomes free.  Put that time into the answer. */
 	lockset_walk_start(&w, s, 0, count);
@@ -224,6 +229,7 @@ conflict_find_once_marker(const struct lockset *s, struct answer *a)
 	lockset_walk_start(&w, s, LOCKFILE_DONE, LOCKFILE_DONE + 1);
 	if (!lockset_next_unexpired(&w))
 		return false;
+
 	a->verdict = VERDICT_DONE;
 	snprintf(a->skip.marker, sizeof(a->skip.marker), "%.*s", TOKEN_MAX - 1, w.record.text);
 	return true;
@@ -240,6 +246,7 @@ conflict_find_in_tmp_fallback(const struct lockset *s, const struct lock *lock, 
 
 	if (!directory_open_tmp_fallback(s->dir, &dir))
 		return false;
+
 	lockset_init(&older, &dir);
 	if (lockset_open(&older, lock->spec.keys.lock, false, &fault) == 0 &&
 	    !conflict_find_outer_run(&older, lock, 0, LOCKFILE_NESTED_END, &w)) {
@@ -251,6 +258,7 @@ conflict_find_in_tmp_fallback(const struct lockset *s, const struct lock *lock, 
 			found = true;
 		}
 	}
+
 	lockset_close(&older);
 	directory_close(&dir);
 	return found;

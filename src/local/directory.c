@@ -36,6 +36,7 @@ directory_set_fault(struct fault *fault, int error, const char *what)
 
 	if (error != EACCES && error != EPERM && error != EROFS)
 		return fault_set(fault, FAULT_SYSTEM, error, "%s", what);
+
 	fault_set(fault, FAULT_REFUSED, error, "%s", what);
 	return fault_advise(fault,
 	    "make the directory writable%s, or point all runs to another directory with -u local:DIR",
@@ -58,6 +59,7 @@ check_type_and_permissions(const char *path, const struct stat *st, struct fault
 		advice = "try chmod +t";
 	} else
 		return 0;
+
 	return fault_set_advised(fault, FAULT_UNAVAILABLE, advice, "%s is not safe for locks: %s",
 	    path, why);
 }
@@ -70,16 +72,19 @@ directory_open_existing(struct directory *d, const char *path, int flags, struct
 	d->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NONBLOCK | flags);
 	if (d->fd == -1 && errno == ENOENT)
 		return 1;
+
 	/* If path is not a directory, find out what it is, for the message. */
 	if (d->fd == -1 && (errno == ELOOP || errno == ENOTDIR) && lstat(path, &st) == 0) {
 		if (check_type_and_permissions(path, &st, fault) == -1)
 			return -1;
 		return directory_set_fault(fault, ENOTDIR, path);
 	}
+
 	if (d->fd == -1 || fstat(d->fd, &st) == -1)
 		return directory_set_fault(fault, errno, path);
 	if (check_type_and_permissions(path, &st, fault) == -1)
 		return -1;
+
 	if ((d->path = strdup(path)) == NULL)
 		return fault_set_no_memory(fault);
 	return 0;
@@ -102,6 +107,7 @@ open_or_create_named_directory(struct directory *d, const char *path, struct fau
 
 	if (status != 1)
 		return status;
+
 	if (mkdir(path, 0700) == -1 && errno != EEXIST)
 		return directory_set_fault(fault, errno, path);
 	return directory_open_existing(d, path, O_NOFOLLOW, fault);
@@ -117,6 +123,7 @@ directory_open(struct directory *d, const char *path, struct fault *fault)
 		status = open_or_create_named_directory(d, path, fault);
 	else if ((status = directory_open_existing(d, DEFAULT_PATH, 0, fault)) == 1)
 		status = open_fallback(d, fault);
+
 	if (status == 1)
 		status = directory_set_fault(fault, ENOENT, path == NULL ? FALLBACK_PATH : path);
 	if (status == -1)
@@ -142,6 +149,7 @@ directory_open_tmp_fallback(const struct directory *d, struct directory *older)
 	*older = (struct directory) { .fd = -1 };
 	if (!d->is_default || d->prefix[0] != '\0')
 		return false;
+
 	if (open_fallback(older, NULL) == 0)
 		return true;
 	directory_close(older);
@@ -199,9 +207,11 @@ directory_default_in_private_tmp(void)
 
 	if (access(DEFAULT_PATH, F_OK) == 0)
 		return false;
+
 	fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
 	if (fd != -1 && file_read(fd, &mounts, MOUNTS_MAX) == 0 && buf_to_string(&mounts) != NULL)
 		is_private = has_private_tmp_mount(mounts.data);
+
 	if (fd != -1)
 		close(fd);
 	buf_free(&mounts);
@@ -245,6 +255,7 @@ directory_file_name(const struct directory *d, const char *key, char *out)
 		else
 			n += (size_t)sprintf(out + n, "%%%02X", (unsigned char)*p);
 	out[n] = '\0';
+
 	if (*p != '\0' || n > NAME_CUT_LEN)
 		sprintf(out + NAME_CUT_LEN, "~%016" PRIx64 "%08" PRIx32, hash_fnv1a(key),
 		    text_crc32(key, strlen(key)));

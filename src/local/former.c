@@ -45,15 +45,18 @@ former_open_directories(const struct directory *d, struct directory former[FORME
 		f = &former[i];
 		directory_close(f);
 		*f = (struct directory) { .prefix = "", .retired = retired };
+
 		status = directory_open_existing(f, paths[i], O_NOFOLLOW, &why);
 		if (status == 1 && make && !retired && create_for_all_users(paths[i]))
 			status = directory_open_existing(f, paths[i], O_NOFOLLOW, &why);
 		retired = retired || status == 0 || access(paths[i], F_OK) == 0;
+
 		/* /var/lock is usually a link to /run/lock.  A run that opened
 		 * one file twice would wait for itself. */
 		repeated = is_same(f, d);
 		for (j = 0; j < i; j++)
 			repeated = repeated || is_same(f, &former[j]);
+
 		if (status != 0 || repeated)
 			directory_close(f);
 		if (status == -1 && directory_fault_is_shortage(&why)) {

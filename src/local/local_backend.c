@@ -62,6 +62,7 @@ find_waiter_to_yield_to(struct local_backend *l, const struct lock *lock)
 
 	if (first == -1)
 		return -1;
+
 	/* A run that descends from a holder bypasses the queue.  A nested run does so even if the
 	 * lock is full, because only trying to take the lock detects a deadlock. */
 	has_room = conflict_may_have_room(set, lock->spec.kind);
@@ -99,8 +100,10 @@ plan_next_look(struct local_backend *l, const struct lock *lock, int first, stru
 		a->look_ms = NEAR_LOOK_MS;
 	else
 		a->look_ms = FAR_LOOK_MS;
+
 	if (!local_queue_listen(&l->queue))
 		a->look_ms = MIN(a->look_ms, SECOND_LOOK_MS);
+
 	/* The lock seems available, but a waiter ahead has not taken it, and may be suspended.
 	 * Notify that waiter, and poll again when it can be skipped. */
 	if (first != -1 && conflict_may_have_room(&l->lock.set, lock->spec.kind)) {
@@ -121,16 +124,19 @@ acquire(struct local_backend *l, struct lock *lock, struct answer *a)
 			a->final = true;
 			break;
 		}
+
 		/* Enter the queue first, or a release just after the try would be missed. */
 		if (waits)
 			local_queue_stay(&l->queue, lock);
 		first = find_waiter_to_yield_to(l, lock);
 		local_lock_acquire(&l->lock, lock, first == -1, a);
 	} while (a->verdict == VERDICT_FREE && ++tries < REMOVED_TRIES);
+
 	if (a->verdict == VERDICT_FREE)
 		answer_set_busy(a, "", -1);
 	if (a->verdict == VERDICT_HELD && a->holder[0] == '\0' && first != -1)
 		name_waiter_as_holder(l, first, a);
+
 	if (a->verdict == VERDICT_HELD && waits)
 		plan_next_look(l, lock, first, a);
 	else
@@ -186,6 +192,7 @@ run_op(struct local_backend *l, struct lock *lock, struct answer *a)
 		status = fault_set(&a->fault, FAULT_BUG, 0, "local: cannot do this");
 		break;
 	}
+
 	if (status == -1) {
 		a->verdict = VERDICT_ERROR;
 		a->final = true;
@@ -304,6 +311,7 @@ local_backend_new(struct loop *loop, const char *path, struct fault *fault)
 		free(l);
 		return NULL;
 	}
+
 	l->backend.type = &type;
 	l->loop = loop;
 	local_lock_init(&l->lock, &l->directory);

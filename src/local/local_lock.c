@@ -48,6 +48,7 @@ local_lock_open(struct local_lock *h, const struct lock *lock, struct fault *fau
 	 * Otherwise this run would still seem to hold the lock. */
 	if (h->held && strcmp(h->token, lock->grant.token) != 0)
 		release_without_notifying(h);
+
 	if (h->held)
 		return 0;
 	return lockset_open(&h->set, lock->spec.keys.lock, true, fault);
@@ -80,6 +81,7 @@ become_holder(struct local_lock *h, int entry, struct answer *a)
 	record_make(&r, RECORD_HELD, h->kind, h->token, 0);
 	if (lockset_write_record(&h->set, entry, &r, &a->fault) == 0)
 		return 0;
+
 	release_without_notifying(h);
 	set_error(a);
 	return -1;
@@ -99,6 +101,7 @@ claim_free_entry(struct local_lock *h, int from, int to, struct answer *a)
 		}
 		if (status == LOCKFILE_BUSY)
 			continue;
+
 		if (!conflict_is_taken_by_min_hold(&h->set, from))
 			break;
 		lockset_release_entry(&h->set, from);
@@ -123,6 +126,7 @@ join_outer_run(struct local_lock *h, const struct lock *lock, const struct locks
 		return false;
 	if (at == -1 || become_holder(h, at, a) == -1)
 		return true;
+
 	/* The record of this run is written, so others see it from now on.
 	 * Check that the outer run still holds the lock.  If so, no other run
 	 * can have taken it in between. */
@@ -131,6 +135,7 @@ join_outer_run(struct local_lock *h, const struct lock *lock, const struct locks
 		a->verdict = VERDICT_OK;
 		return true;
 	}
+
 	(void)lockset_write_record(&h->set, at, NULL, NULL);
 	lockset_release_entry(&h->set, at);
 	h->held = false;
@@ -153,11 +158,13 @@ join_or_refuse_if_nested(struct local_lock *h, const struct lock *lock, struct a
 
 	if (!conflict_find_outer_run(&h->set, lock, 0, LOCKFILE_NESTED_END, &outer))
 		return false;
+
 	kind = outer.record.kind;
 	if (kind.mode == MODE_EXCLUSIVE && h->kind.mode != MODE_SLOTS)
 		return join_outer_run(h, lock, &outer, a);
 	if (kind_equals(kind, h->kind))
 		return false;
+
 	if (kind.mode == MODE_SLOTS || h->kind.mode == MODE_SLOTS)
 		answer_set_refusal(a, lock, REFUSAL_OTHER_KIND, kind);
 	else
@@ -177,6 +184,7 @@ become_holder_of_free_entry(struct local_lock *h, const struct lock *lock, struc
 		count = 1;
 	else if (h->kind.mode == MODE_SLOTS)
 		count = h->kind.slots;
+
 	if ((entry = claim_free_entry(h, 0, count, a)) < count)
 		return entry != -1 && become_holder(h, entry, a) == 0;
 	conflict_set_busy_or_deadlock(&h->set, lock, count, a);
@@ -196,6 +204,7 @@ try_to_acquire(struct local_lock *h, const struct lock *lock, bool has_turn, str
 		conflict_set_busy_or_other_kind(&h->set, lock, a);
 		return;
 	}
+
 	status = lockset_try_lock(&h->set, h->kind.mode == MODE_EXCLUSIVE, &a->fault);
 	if (status != 0) {
 		if (status == LOCKFILE_BUSY)
@@ -204,6 +213,7 @@ try_to_acquire(struct local_lock *h, const struct lock *lock, bool has_turn, str
 			set_error(a);
 		return;
 	}
+
 	if (become_holder_of_free_entry(h, lock, a) &&
 	    !conflict_find_nested_run(&h->set, h->kind, a) &&
 	    !conflict_find_min_hold(&h->set, h->kind, 0, LOCKFILE_HOLDERS_MAX, a) &&
@@ -216,6 +226,7 @@ try_to_acquire(struct local_lock *h, const struct lock *lock, bool has_turn, str
 		if (a->verdict == VERDICT_OK)
 			return;
 	}
+
 	release_without_notifying(h);
 }
 
@@ -227,6 +238,7 @@ local_lock_acquire(struct local_lock *h, const struct lock *lock, bool has_turn,
 		release_without_notifying(h);
 		return;
 	}
+
 	if (!h->held) {
 		h->kind = lock->spec.kind;
 		snprintf(h->token, sizeof(h->token), "%s", lock->grant.token);
@@ -235,6 +247,7 @@ local_lock_acquire(struct local_lock *h, const struct lock *lock, bool has_turn,
 	if (!h->held)
 		return;
 	a->verdict = VERDICT_OK;
+
 	/* Check again whether the job is already done (--once): the last holder may have succeeded
 	 * and released the lock since the check above. */
 	if (lock->spec.once && conflict_find_once_marker(&h->set, a))
@@ -266,12 +279,14 @@ remove_or_replace_record(struct local_lock *h, const struct run_end *release)
 		(void)lockset_write_record(&h->set, h->entry, NULL, NULL);
 		return;
 	}
+
 	/* The record should still show who held the lock, but must not match the token of any run.
 	 * So replace the ID in the token with "cooling", the word that marks a lock that only
 	 * --min-hold keeps taken. */
 	snprintf(token, sizeof(token), TOKEN_PREFIX "cooling%s",
 	    h->token + strlen(TOKEN_PREFIX) + TOKEN_ID_LEN);
 	record_make(&r, RECORD_MIN_HOLD, h->kind, token, release->min_hold_left_ms);
+
 	/* This overwrites a record of the same size, so on most file systems it
 	 * works even if the disk is full. */
 	(void)lockset_write_record(&h->set, h->entry, &r, NULL);
@@ -287,6 +302,7 @@ store_once_marker(struct local_lock *h, const struct run_end *release, struct fa
 
 	if (release->once_ms == 0)
 		return 0;
+
 	snprintf(text, sizeof(text), "%lld %lld %s", (long long)system_wall_ms(),
 	    (long long)release->run_ms, h->token);
 	record_make(&r, RECORD_DONE, h->kind, text, release->once_ms);
@@ -316,10 +332,12 @@ local_lock_release(struct local_lock *h, const struct lock *lock, const struct r
 	local_lock_check_held(h, lock, a);
 	if (a->verdict != VERDICT_OK)
 		return;
+
 	a->end_not_recorded = store_once_marker(h, end, &a->fault) == -1;
 	remove_or_replace_record(h, end);
 	lockset_release_entry(&h->set, h->entry);
 	h->held = false;
+
 	remove_former_files_if_unused(h);
 	lockset_unlock(&h->set);
 	lockset_notify_waiters(&h->set);

@@ -77,6 +77,7 @@ enter(struct local_queue *q)
 	(void)bell_stop_listening(&q->listener);
 	q->entry = -1;
 	q->opening = q->set->opening;
+
 	for (tries = 0; tries < ENTER_TRIES && status == LOCKFILE_BUSY; tries++) {
 		entry = entry_after_last_waiter(q);
 		if (entry >= LOCKFILE_QUEUE_END)
@@ -110,6 +111,7 @@ local_queue_stay(struct local_queue *q, const struct lock *lock)
 			return;
 	} else
 		enter(q);
+
 	record_make(&r, RECORD_WAITS, lock->spec.kind, lock->grant.token, 0);
 	/* A record ends with zeros, so this also resets the bell. */
 	if (is_in_queue(q) && lockfile_write_record(file_of(q), q->entry, &r, NULL) == -1)
@@ -124,11 +126,13 @@ local_queue_leave(struct local_queue *q)
 	give_up_entry(q);
 	if (own == LOCKFILE_QUEUE_END)
 		return;
+
 	first = next_waiter(q, LOCKFILE_FIRST_WAITER, LOCKFILE_QUEUE_END);
 	if (first == -1) {
 		lockfile_discard_queue(file_of(q), LOCKFILE_QUEUE_END);
 		return;
 	}
+
 	local_queue_notify_first(q);
 	if (first / DISCARD_STEP > own / DISCARD_STEP)
 		lockfile_discard_queue(file_of(q), first);
@@ -196,6 +200,7 @@ local_queue_has_live_waiter(const struct local_queue *q)
 		if (entry == notified && notified_ms_ago(q, entry) == -1)
 			return true;
 		(void)local_queue_notify(q, entry);
+
 		/* A waiter that has left has probably taken the lock. */
 		if (notified != -1 && next_waiter(q, notified, notified + 1) == -1)
 			return true;

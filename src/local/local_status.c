@@ -41,6 +41,7 @@ find_presence(const struct record *r)
 	 * token's process ID may belong to an unrelated process. */
 	if (r->state == RECORD_MIN_HOLD || r->pid_namespace == 0 || !process_table_is_available())
 		return PRESENCE_PLAIN;
+
 	token_parse(r->text, strlen(r->text), false, &f);
 	if (process_read((pid_t)f.pid).state == PROCESS_SUSPENDED)
 		return PRESENCE_SUSPENDED;
@@ -56,10 +57,12 @@ add_holder(struct lock_status *s, const struct lockset_walk *w, int64_t left_ms)
 
 	if (is_repeated(w))
 		return 0;
+
 	(void)lock_status_set_mode(s, kind_format(r->kind, (char[KIND_TEXT_MAX]) { 0 }));
 	strcpy(s->type, "file");
 	if (lock_status_add_holder(s, r->text, left_ms, slot) == -1)
 		return -1;
+
 	h = &s->holders[s->holder_count - 1];
 	h->presence = find_presence(r);
 	if (r->state == RECORD_HELD && r->written_wall_ms > 0)
@@ -79,6 +82,7 @@ read_holders_and_marker(const struct lockset *set, struct lock_status *s)
 		if (w.record.state == RECORD_HELD && add_holder(s, &w, -1) == -1)
 			return -1;
 	endless = s->holder_count > 0;
+
 	lockset_walk_start(&w, set, 0, LOCKFILE_DONE + 1);
 	while (lockset_next_unexpired(&w)) {
 		left_ms = record_left_ms(&w.record);
@@ -90,6 +94,7 @@ read_holders_and_marker(const struct lockset *set, struct lock_status *s)
 		} else if (!s->done || left_ms > s->once_marker_left_ms)
 			lock_status_set_once_marker(s, w.record.text, left_ms);
 	}
+
 	if (endless)
 		s->left_ms = -1;
 	return 0;
@@ -122,6 +127,7 @@ read_status_in_directory(struct directory *dir, const char *name, struct lock_st
 		status = fault_set_no_memory(fault);
 	if (status == 0)
 		status = lockset_check_reads(&set, fault);
+
 	lockset_close(&set);
 	return status;
 }
@@ -136,6 +142,7 @@ local_status_read(struct directory *dir, const char *name, struct lock_status *s
 
 	lock_status_init(s);
 	status = read_status_in_directory(dir, name, s, fault);
+
 	/* A run that began before /run/rlock was created may hold the lock in
 	 * /tmp. */
 	if (status == 0 && s->holder_count == 0 && !s->done &&
@@ -162,12 +169,14 @@ list_directory(const struct directory *d, const char *pattern, struct buf *names
 			close(fd);
 		return -1;
 	}
+
 	while ((entry = readdir(dir)) != NULL) {
 		status = lockfile_read_key(d, entry->d_name, key);
 		if (status == 0 && fnmatch(pattern, key, 0) == 0)
 			buf_put(names, key, strlen(key) + 1);
 		unreadable += status == 1;
 	}
+
 	closedir(dir);
 	return unreadable;
 }
@@ -185,6 +194,7 @@ local_status_list(const struct directory *dir, const char *pattern, struct buf *
 		others[i] = (struct directory) { .fd = -1 };
 	(void)directory_open_tmp_fallback(dir, &others[i]);
 	status = former_open_directories(dir, others, false, fault);
+
 	if (status == 0)
 		status = list_directory(dir, pattern, names, fault);
 	for (i = 0; i <= FORMER_COUNT; i++) {
@@ -192,6 +202,7 @@ local_status_list(const struct directory *dir, const char *pattern, struct buf *
 			(void)list_directory(&others[i], pattern, names, NULL);
 		directory_close(&others[i]);
 	}
+
 	if (status != -1 && names->failed)
 		return fault_set_no_memory(fault);
 	return status;

@@ -78,12 +78,14 @@ write_or_check_header(const struct lockfile *f, const char *key, bool may_write,
 	ssize_t n;
 
 	memcpy(want + strlen(MAGIC), key, strlen(key) + 1);
+
 	if (fstat(f->fd, &st) == -1)
 		return set_file_fault(f, errno, fault);
 	if (!S_ISREG(st.st_mode))
 		return set_not_a_lock_file_fault(f, "it is not a regular file", fault);
 	if (st.st_nlink > 1)
 		return set_not_a_lock_file_fault(f, "it has more than one hard link", fault);
+
 	n = pread(f->fd, head, sizeof(head), 0);
 	if (n == -1)
 		return set_file_fault(f, errno, fault);
@@ -91,6 +93,7 @@ write_or_check_header(const struct lockfile *f, const char *key, bool may_write,
 		return set_not_a_lock_file_fault(f, "it contains other data", fault);
 	if (!may_write || (n == (ssize_t)sizeof(head) && head[0] != '\0'))
 		return 0;
+
 	/* The file is new, or its header is not complete, because the disk was full
 	 * when it was created, or the host lost power. */
 	if (write_at(f, want, sizeof(want), 0) == -1)
@@ -111,6 +114,7 @@ open_or_create(struct lockfile *f, int access_mode, bool creates)
 		    access_mode | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
 		if (f->fd != -1 || errno != ENOENT || !creates)
 			break;
+
 		f->fd = new_file_create(f->dir->fd, f->name);
 		if (f->fd != -1 || errno != EEXIST)
 			break;
@@ -149,12 +153,14 @@ lockfile_open(struct lockfile *f, const struct directory *dir, const char *key, 
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "the name of the lock, with its prefix, is longer than %d bytes",
 		    DIRECTORY_KEY_MAX);
+
 	directory_file_name(dir, key, f->name);
 	if (open_or_create(f, make ? O_RDWR : O_RDONLY, creates) == -1) {
 		if (errno == ENOENT && !creates)
 			return 1;
 		return explain_failed_open(f, errno, fault);
 	}
+
 	if (write_or_check_header(f, key, make, fault) == 0)
 		return 0;
 	lockfile_close(f);
@@ -382,6 +388,7 @@ lockfile_read_key(const struct directory *dir, const char *name, char key[LOCKFI
 	 * apart from the files of other programs. */
 	if (strncmp(name, dir->prefix, strlen(dir->prefix)) != 0)
 		return -1;
+
 	f.fd = openat(dir->fd, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
 	if (f.fd == -1)
 		return errno == EACCES && name[0] != '.' ? 1 : -1;
@@ -389,6 +396,7 @@ lockfile_read_key(const struct directory *dir, const char *name, char key[LOCKFI
 	lockfile_close(&f);
 	if (n != LOCKFILE_HEADER_SIZE || memcmp(head, MAGIC, strlen(MAGIC)) != 0)
 		return -1;
+
 	/* Ignore a copy of a lock file: its file name does not fit the lock name in its header. */
 	directory_file_name(dir, text, again);
 	if (strcmp(again, name) != 0)

@@ -38,6 +38,7 @@ open_main_file(struct lockset *s, const char *key, bool make, struct fault *faul
 		if (directory_reopen(s->dir, fault) == -1)
 			return -1;
 	}
+
 	s->opening++;
 	return lockfile_open(&s->main, s->dir, key, make, fault);
 }
@@ -53,6 +54,7 @@ open_former_files(struct lockset *s, const char *key, bool make, struct fault *f
 
 	if (former_open_directories(s->dir, s->former_dirs, make, fault) == -1)
 		return -1;
+
 	for (i = 0; i < FORMER_COUNT; i++) {
 		f = &s->former[i];
 		dir = &s->former_dirs[i];
@@ -76,6 +78,7 @@ lockset_open(struct lockset *s, const char *key, bool make, struct fault *fault)
 	if (open_main_file(s, key, make, fault) == -1 ||
 	    open_former_files(s, key, make, fault) == -1)
 		return -1;
+
 	if (s->main.fd != -1)
 		s->files[s->count++] = &s->main;
 	for (i = 0; i < FORMER_COUNT; i++)

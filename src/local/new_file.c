@@ -72,6 +72,7 @@ create_under_other_name(int dir_fd, const char *name, const struct stat *dir, mo
 	fd = create_and_chown(dir_fd, draft, dir, mode);
 	if (fd == -1 || syscall(SYS_renameat2, dir_fd, draft, dir_fd, name, RENAME_NOREPLACE) == 0)
 		return fd;
+
 	close(fd);
 	(void)unlinkat(dir_fd, draft, 0);
 	/* Either the name is taken by now, or the file system lacks RENAME_NOREPLACE. */
@@ -89,10 +90,12 @@ new_file_create(int dir_fd, const char *name)
 		return -1;
 	if ((dir.st_mode & S_IWOTH) != 0)
 		return create_with_mode(dir_fd, name, 0666);
+
 	is_for_group = (dir.st_mode & S_IWGRP) != 0;
 	needs_group = is_for_group && !inherits_group(&dir);
 	needs_owner = geteuid() == 0 && dir.st_uid != 0;
 	mode = is_for_group ? 0660 : 0600;
+
 	/* Avoid a needless chown: systemd's SystemCallFilter may kill rlock for it. */
 	if (needs_group || needs_owner)
 		return create_under_other_name(dir_fd, name, &dir, mode);

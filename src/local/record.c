@@ -36,11 +36,13 @@ get_boot_id(void)
 
 	if (id[0] != '\0')
 		return id;
+
 	fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
 	if (fd != -1) {
 		n = read(fd, id, sizeof(id) - 1);
 		close(fd);
 	}
+
 	id[n > 0 ? n : 0] = '\0';
 	id[strspn(id, "0123456789abcdef-")] = '\0';
 	if (id[0] == '\0')
@@ -59,6 +61,7 @@ record_make(struct record *r, enum record_state state, struct lock_kind kind, co
 	snprintf(r->text, sizeof(r->text), "%s", text);
 	r->written_wall_ms = system_wall_ms();
 	r->pid_namespace = process_pid_namespace();
+
 	if (ms > 0) {
 		r->until_at = system_now_plus(ms);
 		r->until_wall_ms = system_time_plus(r->written_wall_ms, ms);
@@ -75,12 +78,14 @@ record_format(const struct record *r, char *out)
 	memset(out, 0, RECORD_SIZE);
 	if (r->state == RECORD_NONE)
 		return;
+
 	kind_text = r->state == RECORD_DONE ? "-" : kind_format(r->kind, kind);
 	len =
 	    snprintf(out + CRC_LEN, RECORD_SIZE - CRC_LEN, "%d %s %s %" PRId64 " %" PRId64 " %s\n",
 		(int)r->state, kind_text, r->boot, r->until_at, r->until_wall_ms, r->text);
 	snprintf(out, CRC_LEN, "%08" PRIx32, text_crc32(out + CRC_LEN, (size_t)len));
 	out[CRC_LEN - 1] = ' ';
+
 	text_append(out, RECORD_SIZE, "%" PRId64 " %" PRIu64 "\n", r->written_wall_ms,
 	    r->pid_namespace);
 }
@@ -98,10 +103,12 @@ record_parse(struct record *r, const char *in)
 	end = strchr(line, '\n');
 	if (end == NULL || end - line < CRC_LEN)
 		return;
+
 	snprintf(crc, sizeof(crc), "%08" PRIx32,
 	    text_crc32(line + CRC_LEN, (size_t)(end + 1 - line) - CRC_LEN));
 	if (memcmp(crc, line, CRC_LEN - 1) != 0 || line[CRC_LEN - 1] != ' ')
 		return;
+
 	*end = '\0';
 	if (sscanf(line + CRC_LEN, "%d %7s %39s %" SCNd64 " %" SCNd64 " %n", &state, kind, r->boot,
 		&r->until_at, &r->until_wall_ms, &text) != 5 ||
@@ -109,6 +116,7 @@ record_parse(struct record *r, const char *in)
 		memset(r, 0, sizeof(*r));
 		return;
 	}
+
 	r->state = (enum record_state)state;
 	r->kind = kind_parse(kind);
 	snprintf(r->text, sizeof(r->text), "%.*s", (int)sizeof(r->text) - 1, line + CRC_LEN + text);

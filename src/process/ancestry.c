@@ -27,6 +27,7 @@ is_wrapper(pid_t pid, int number)
 		return false;
 	got = read(fd, text, sizeof(text));
 	close(fd);
+
 	len = got > 0 ? (size_t)got : 0;
 	return len > n && text[len - n - 1] == '\0' && memcmp(text + len - n, last, n) == 0 &&
 	    memmem(text, len, "rlock", 5) != NULL;
@@ -64,6 +65,7 @@ ancestry_read(struct ancestry *a, const struct mark *m, pid_t starter, struct fa
 	*a = (struct ancestry) { .starter = starter,
 		.script = find_script(&chain, m->number),
 		.oldest = process_read(starter) };
+
 	for (i = 1; i < chain.count && a->shell == 0; i++) {
 		p = &chain.processes[i];
 		if (!mark_is_in_process(m, p->pid))
@@ -79,6 +81,7 @@ ancestry_read(struct ancestry *a, const struct mark *m, pid_t starter, struct fa
 		if (a->copy_count < ANCESTRY_COPIES_MAX)
 			a->copies[a->copy_count++] = *p;
 	}
+
 	free(chain.processes);
 	return status;
 }
@@ -96,11 +99,13 @@ may_join(const struct process_table *chain, size_t nearest, const struct section
 
 	if (nearest == 0)
 		return true;
+
 	for (; p < end; p++) {
 		if (p->pid == notes->script)
 			return !is_subshell;
 		is_subshell = is_subshell && p->is_fork;
 	}
+
 	/* The script has ended.  The run may still join if it descends from the process that opened
 	 * the file, which can be a subshell of the script, or the script's caller. */
 	for (p = &chain->processes[nearest]; p < end; p++)
@@ -124,6 +129,7 @@ ancestry_find_outer_sections(pid_t run, const char *lock, struct outer_sections 
 				continue;
 			section_notes_read(fd, &notes);
 			close(fd);
+
 			if (token_find(notes.words, lock) == NULL)
 				continue;
 			if (may_join(&chain, i, &notes))
@@ -132,5 +138,6 @@ ancestry_find_outer_sections(pid_t run, const char *lock, struct outer_sections 
 				out->blocker = chain.processes[i].pid;
 		}
 	}
+
 	free(chain.processes);
 }

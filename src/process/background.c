@@ -39,6 +39,7 @@ background_drop_files(bool (*keeps)(const void *arg, int fd), const void *arg)
 		}
 		closedir(dir);
 	}
+
 	close(null);
 }
 
@@ -70,17 +71,20 @@ background_run(struct loop *loop, const char *name, void (*start)(void *arg), vo
 
 	if (pipe2(ends, O_CLOEXEC) == -1)
 		return;
+
 	if (fork() == 0) {
 		(void)setsid();
 		system_set_process_name(name);
 		file_leave_directory();
 		background_drop_files(is_kept, &(struct kept) { loop, ends[1] });
 		close(ends[1]);
+
 		loop_set_signal_handler(loop, background_on_signal, loop);
 		start(arg);
 		loop_run(loop);
 		_exit(EXIT_SUCCESS);
 	}
+
 	close(ends[1]);
 	while (read(ends[0], &byte, 1) == -1 && errno == EINTR)
 		continue;

@@ -32,6 +32,7 @@ report_with_ancestors(const struct copy_search *s, struct process p, copy_search
 	     mark_is_in_process(&s->mark, p.parent);
 	     depth++)
 		p = process_read(p.parent);
+
 	if (p.state != PROCESS_ENDED && p.pid != s->ancestry.shell && !is_too_old(s, &p))
 		fn(arg, &p);
 }
@@ -47,12 +48,14 @@ search_once(const struct copy_search *s, bool at_all_numbers, copy_search_fn fn,
 
 	if (dir == NULL)
 		return;
+
 	while ((entry = readdir(dir)) != NULL) {
 		if (!mark_is_open(&s->mark))
 			break;
 		pid = atoi(entry->d_name);
 		if (pid == 0 || (!at_all_numbers && !mark_is_at_its_number(&s->mark, pid)))
 			continue;
+
 		p = process_read(pid);
 		is_candidate = p.started >= s->since && !is_too_old(s, &p);
 		if (is_candidate && (!at_all_numbers || mark_is_in_process(&s->mark, pid)))
@@ -111,12 +114,14 @@ copy_search_start(const struct copy_search *search)
 		free(t);
 		return -1;
 	}
+
 	*t = (struct task) { *search, ends[1] };
 	if (fcntl(ends[0], F_SETFL, O_NONBLOCK) == 0 &&
 	    pthread_create(&thread, NULL, run_task, t) == 0) {
 		pthread_detach(thread);
 		return ends[0];
 	}
+
 	close(ends[0]);
 	close(ends[1]);
 	free(t);

@@ -77,6 +77,7 @@ judge_process(const struct job *job, const struct process *p)
 	    process_is_named(p, PROCESS_WORKER_NAME) ||
 	    process_is_named(p, PROCESS_LISTENER_NAME) || is_final_tee(job, p))
 		return IDLE;
+
 	/* rlock could not pass Ctrl-C on to another user's process. */
 	if (p->has_threads || kill(p->pid, 0) == -1)
 		return BUSY;
@@ -104,6 +105,7 @@ find_top_and_shell(struct job *job)
 	while (p < end && getpgid(p->pid) == job->terminal->job_group &&
 	    !process_is_named(p, PROCESS_WORKER_NAME))
 		job->top = p++;
+
 	if (p < end && p->session == getsid(0))
 		job->shell = p;
 }

@@ -321,6 +321,7 @@ job_control_handle_signal(struct job_control *j, int signal, bool from_process)
 		return !from_process && resume_neighbor(j);
 	if (signal != SIGTSTP)
 		return false;
+
 	if (!runs_freely(j))
 		return true;
 

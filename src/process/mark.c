@@ -53,11 +53,13 @@ add_marks_in_text(struct mark_list *list, const char *at)
 
 	if (at == NULL)
 		return;
+
 	for (; (at = strstr(at, " OFDLCK ")) != NULL; at++) {
 		is_mark =
 		    sscanf(at, "%*s %*s %*s %*s %*s %" SCNd64, &byte) == 1 && byte / RANGE == MAGIC;
 		if (!is_mark || mark_list_has(list, byte))
 			continue;
+
 		more = reallocarray(list->bytes, list->count + 1, sizeof(byte));
 		if (more == NULL)
 			continue;
@@ -77,6 +79,7 @@ add_marks_in_fdinfo(struct mark_list *list, int dir, const char *path)
 
 	if (fd == -1)
 		return;
+
 	n = read(fd, start, sizeof(start));
 	/* Locks come first.  If there are none, skip the rest, which can be long for epoll. */
 	if (n > 0 && memmem(start, (size_t)n, "\nlock:", 6) != NULL) {
@@ -100,9 +103,11 @@ mark_list_add(struct mark_list *list, pid_t pid, int number)
 		add_marks_in_fdinfo(list, AT_FDCWD, path);
 		return;
 	}
+
 	snprintf(path, sizeof(path), "/proc/%d/fdinfo", (int)pid);
 	if ((dir = opendir(path)) == NULL)
 		return;
+
 	while ((entry = readdir(dir)) != NULL)
 		if (entry->d_name[0] != '.')
 			add_marks_in_fdinfo(list, dirfd(dir), entry->d_name);
@@ -175,6 +180,7 @@ mark_is_open(const struct mark *m)
 
 	if (fcntl(m->fd, F_OFD_GETLK, &seen) == -1)
 		return true;
+
 	/* Another program may have locked the whole file.  For writing, that is
 	 * possible only after the mark has gone. */
 	if (seen.l_type == F_RDLCK)
@@ -269,6 +275,7 @@ mark_take_turn(const struct mark *m, uint32_t hash, const struct mark_list *exce
 		return false;
 	if (!is_turn_wanted(m, distance, from, from + RANGE, except))
 		return true;
+
 	mark_leave_turn(m, hash);
 	return false;
 }
@@ -319,6 +326,7 @@ mark_check_descriptor(int number, struct fault *fault)
 		    "a section needs /proc to find its processes");
 	else
 		return 0;
+
 	return fault_set_advised(fault, FAULT_USAGE,
 	    "open a local file, as in 'exec 9>/tmp/NAME.lock'",
 	    "descriptor %d is %s, which cannot hold a section", number, what);
@@ -355,10 +363,12 @@ mark_init(struct mark *m, int number, struct fault *fault)
 	m->number = number;
 	m->byte =
 	    (MAGIC << PID_BITS | getpid()) << RANDOM_BITS | system_random_below(1U << RANDOM_BITS);
+
 	/* A file that is open only for reading may be the script itself, which
 	 * nobody could start any more if rlock opened it for writing. */
 	m->can_wait = (fcntl(number, F_GETFL) & O_ACCMODE) != O_RDONLY;
 	flags = m->can_wait ? O_WRONLY | O_APPEND : O_RDONLY;
+
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", number);
 	m->fd = open(path, flags | O_CLOEXEC);
 	if (m->fd == -1)
@@ -374,6 +384,7 @@ mark_place(const struct mark *m, struct fault *fault)
 		return explain_refused_lock(m->number, fault);
 	if (mark_is_open(m) && mark_is_at_its_number(m, getpid()))
 		return 0;
+
 	mark_remove(m->number, m->byte);
 	return refuse_system("/proc does not show the locks on a file", fault);
 }

@@ -28,6 +28,7 @@ add_if_new(struct members *m, pid_t pid)
 
 	if (pid == m->front || pid == getpid() || members_have(m, pid))
 		return;
+
 	p = process_read(pid);
 	if (p.state != PROCESS_ENDED)
 		(void)process_table_append(&m->table, p);
@@ -61,6 +62,7 @@ add_descendants_from_all_processes(struct members *m)
 	for (i = 0; i < all.count; i++)
 		all.processes[i].chosen = members_have(m, all.processes[i].pid);
 	process_table_choose_descendants(&all);
+
 	for (i = 0; i < all.count; i++)
 		if (all.processes[i].chosen)
 			add_if_new(m, all.processes[i].pid);
@@ -77,12 +79,14 @@ members_update(struct members *m)
 	/* If rlock is out of descriptors, it cannot read /proc, and all members would seem dead. */
 	if (t->count == 0 || process_read(getpid()).state == PROCESS_ENDED)
 		return t->count;
+
 	for (i = 0; i < t->count; i++) {
 		p = process_read(t->processes[i].pid);
 		if (p.state != PROCESS_ENDED && p.started == t->processes[i].started)
 			t->processes[kept++] = p;
 	}
 	t->count = kept;
+
 	if (process_table_can_list_children())
 		for (i = 0; i < t->count; i++)
 			add_children(m, t->processes[i].pid);
@@ -187,6 +191,7 @@ add_last_children(struct members *m, size_t index, pid_t from, pid_t to, struct 
 		p = process_read(from);
 		if (p.state == PROCESS_ENDED)
 			continue;
+
 		last = from;
 		is_orphan = p.session == session && has_adopted(adopter, &p);
 		if (!p.is_thread && (has_parent_from(m, index, &p) || is_orphan))
@@ -222,21 +227,25 @@ members_signal(struct members *m, int signal)
 	(void)members_update(m);
 	adopter = find_adopter(m);
 	until = system_now_plus(BLOCKED_MAX_MS);
+
 	for (i = 0; i < m->table.count; i++, from = before) {
 		pid = m->table.processes[i].pid;
 		has_trap = process_catches(&m->table.processes[i], signal);
 		add_children(m, pid);
+
 		/* A new orphan may belong to an unrelated program.  To avoid signaling it, first add
 		 * the processes whose parent is a member.  A later orphan counts only if this member
 		 * could have forked it: the member is the first one, or is not asleep. */
 		from = add_last_children(m, i, from, process_newest_pid(), NO_ADOPTER);
 		may_fork = i == 0 || process_read(pid).is_active;
 		before = process_newest_pid();
+
 		count.children++;
 		if (kill(pid, signal) == -1 && errno == EPERM)
 			count.refused++;
 		else if (may_fork && !has_trap)
 			wait_while_blocked(pid, signal, until);
+
 		/* Cleanup commands that a trap starts must not get the signal.  Once a trap runs,
 		 * any new orphan may be such a command. */
 		to = has_trap ? before : process_newest_pid();

@@ -27,6 +27,7 @@ pid_variables_prepare(struct pid_variables *v, char **envp, pid_t front)
 		if (*entry != NULL && strcmp(*entry, of_front) == 0)
 			*entry = strcpy(v->entries[i], names[i]);
 	}
+
 	/* Newer versions of systemd also set LISTEN_PIDFDID, which would still identify rlock.
 	 * Remove it: a daemon checks this variable only if it is set. */
 	if (v->entries[0][0] != '\0')
@@ -43,6 +44,7 @@ pid_variables_fill(struct pid_variables *v)
 
 	for (rest = getpid(); rest > 0; rest /= 10)
 		*--first = (char)('0' + rest % 10);
+
 	for (i = 0; i < PID_VARIABLES_COUNT; i++)
 		if (v->entries[i][0] != '\0')
 			strcpy(strchr(v->entries[i], '=') + 1, first);

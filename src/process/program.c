@@ -19,12 +19,14 @@ program_find(const char *name)
 
 	if (directory == NULL)
 		directory = "/bin:/usr/bin";
+
 	for (; strchr(name, '/') == NULL; directory = end + 1) {
 		end = directory + strcspn(directory, ":");
 		dot = end == directory ? "." : "";
 		len = asprintf(&file, "%.*s%s/%s", (int)(end - directory), directory, dot, name);
 		if (len == -1)
 			return NULL;
+
 		if (access(file, X_OK) == 0 && stat(file, &st) == 0 && S_ISREG(st.st_mode))
 			return file;
 		free(file);
@@ -52,6 +54,7 @@ read_first_line(const char *name, char line[LINE_SIZE])
 			line[0] = '\0';
 		fclose(file);
 	}
+
 	free(path);
 	return exists;
 }
@@ -86,6 +89,7 @@ program_explain_missing(const char *name, struct fault *fault)
 
 	if (!read_first_line(name, line))
 		return false;
+
 	if (is_crlf_script(line))
 		fault_set_advised(fault, FAULT_NOENT, "convert it with dos2unix",
 		    "can't run %.200s: it has Windows line endings, so the interpreter's name ends in a carriage return",

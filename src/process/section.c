@@ -91,6 +91,7 @@ section_signal(void *arg, int signal)
 		members_resume(&s->members);
 		return;
 	}
+
 	begin_to_stop(s);
 	(void)members_signal(&s->members, signal);
 	check_soon(s);
@@ -162,10 +163,12 @@ add_latecomer(struct section *s, const struct process *p)
 		(void)members_signal(&late, v->stop_signal);
 		members_resume(&late);
 	}
+
 	for (i = 0; i < late.table.count; i++)
 		members_add(&s->members, &late.table.processes[i]);
 	s->search_has_found = s->search_has_found || late.table.count > 0;
 	free(late.table.processes);
+
 	supervisor_pause_again(s->supervisor);
 	check_soon(s);
 }
@@ -186,6 +189,7 @@ note_end_of_search(struct section *s, uint64_t since)
 	s->search.since = since;
 	s->next_search_at = system_now_plus(SEARCH_PAUSE_MS);
 	s->searched_for_end = s->has_to_end;
+
 	if (s->supervisor->killed && !s->search_has_found && has_hidden_copy(s))
 		supervisor_report(s->supervisor, SUPERVISOR_NOT_FOUND);
 }
@@ -231,6 +235,7 @@ search_if_due(struct section *s)
 {
 	if (s->found.fd != -1 || system_now() < s->next_search_at || has_searched_enough(s))
 		return;
+
 	s->search_has_found = false;
 	s->found = (struct loop_watch) { .fd = copy_search_start(&s->search),
 		.events = POLLIN,
@@ -251,6 +256,7 @@ section_resume(void *arg)
 		members_resume(&s->members);
 		return;
 	}
+
 	/* Forget the members: once resumed, a process may close its copy and leave the section. */
 	end_search(s);
 	s->members.table.count = 0;
@@ -279,6 +285,7 @@ section_check(void *arg)
 
 	if (s->supervisor->killed)
 		(void)kill_members(s);
+
 	waits_for_members = acts && members_update(&s->members) > 0;
 	if (!waits_for_members && (!mark_is_open(&s->setup->mark) || has_searched_enough(s))) {
 		end_search(s);
@@ -286,12 +293,15 @@ section_check(void *arg)
 		supervisor_report_end(s->supervisor);
 		return;
 	}
+
 	if (s->has_to_end && has_waiting_unlock(s))
 		supervisor_report(s->supervisor, SUPERVISOR_UNLOCK_WAITS);
+
 	supervisor_check_within(s->supervisor,
 	    MAX(s->check_ms, CHECK_TIME_FACTOR * MIN(system_now() - began_at, SLOW_CHECK_MAX_MS)));
 	max_ms = acts || s->closed.fd == -1 ? CHECK_MAX_MS : SLOW_CHECK_MAX_MS;
 	s->check_ms = MIN(2 * s->check_ms, max_ms);
+
 	if (acts)
 		search_if_due(s);
 }
@@ -336,6 +346,7 @@ start_thread(struct section *s, const struct mark *mark)
 		return;
 	if ((w = malloc(sizeof(*w))) == NULL)
 		return;
+
 	fd = eventfd(0, EFD_CLOEXEC);
 	w->mark = *mark;
 	w->event_fd = fd;
@@ -344,6 +355,7 @@ start_thread(struct section *s, const struct mark *mark)
 		return;
 	}
 	pthread_detach(thread);
+
 	s->closed =
 	    (struct loop_watch) { .fd = fd, .events = POLLIN, .fn = section_on_closed, .arg = s };
 	loop_watch_add(s->supervisor->loop, &s->closed);
@@ -367,6 +379,7 @@ section_start(struct supervisor *supervisor, const struct section_setup *setup, 
 		fault_set_no_memory(fault);
 		return NULL;
 	}
+
 	mark_place_shadow(&setup->mark);
 	*s = (struct section) { .supervisor = supervisor,
 		.setup = setup,
@@ -375,6 +388,7 @@ section_start(struct supervisor *supervisor, const struct section_setup *setup, 
 		.search = { setup->mark, setup->ancestry, 0 },
 		.found.fd = -1 };
 	supervisor_set_type(supervisor, &type, s);
+
 	start_thread(s, &setup->mark);
 	check_soon(s);
 	return s;
@@ -385,6 +399,7 @@ section_free(struct section *s)
 {
 	if (s == NULL)
 		return;
+
 	end_search(s);
 	loop_watch_remove(s->supervisor->loop, &s->closed);
 	free(s->members.table.processes);
@@ -402,6 +417,7 @@ reopen_stderr_if_marked(void)
 	free(marks.bytes);
 	if (marks.count == 0)
 		return;
+
 	if ((fcntl(STDERR_FILENO, F_GETFL) & O_ACCMODE) != O_RDONLY)
 		fd = open("/proc/self/fd/2", O_WRONLY | O_APPEND | O_CLOEXEC);
 	dup2(fd != -1 ? fd : STDIN_FILENO, STDERR_FILENO);
@@ -430,6 +446,7 @@ kill_found(void *arg, const struct process *p)
 
 	if (p->pid == 0 || members_have(&k->members, p->pid))
 		return;
+
 	k->has_found = true;
 	members_add(&k->members, p);
 	k->was_refused |= members_signal(&k->members, SIGKILL).refused > 0;
@@ -443,10 +460,12 @@ section_kill_now(const struct section_setup *setup)
 
 	add_script(&k.members, setup);
 	k.was_refused = members_signal(&k.members, SIGKILL).refused > 0;
+
 	do {
 		k.has_found = false;
 		copy_search_run(&search, kill_found, &k);
 	} while (k.has_found && !k.was_refused && setup->ancestry.shell == 0);
+
 	free(k.members.table.processes);
 	return !k.was_refused;
 }

@@ -30,6 +30,7 @@ section_notes_create(int64_t byte, pid_t script, pid_t owner, struct fault *faul
 	snprintf(name, sizeof(name), NAME, byte);
 	if ((fd = memfd_create(name, MFD_CLOEXEC)) == -1)
 		return fault_set(fault, FAULT_SYSTEM, errno, "cannot create an in-memory file");
+
 	(void)fcntl(fd, F_SETFL, O_APPEND);
 	(void)dprintf(fd, "%d\n" OWNER "%d", (int)script, (int)owner);
 	return fd;
@@ -48,6 +49,7 @@ section_notes_open(int64_t byte)
 	snprintf(path, sizeof(path), "/proc/%d/fd", (int)mark_front(byte));
 	if ((dir = opendir(path)) == NULL)
 		return -1;
+
 	while (fd == -1) {
 		if ((entry = readdir(dir)) == NULL)
 			break;
@@ -55,6 +57,7 @@ section_notes_open(int64_t byte)
 		if (n > 0 && memmem(target, (size_t)n, name, strlen(name)) != NULL)
 			fd = openat(dirfd(dir), entry->d_name, O_RDWR | O_APPEND | O_CLOEXEC);
 	}
+
 	closedir(dir);
 	return fd;
 }
@@ -109,9 +112,11 @@ section_notes_read(int fd, struct section_notes *notes)
 	if (fd != -1)
 		n = pread(fd, text, sizeof(text) - 1, 0);
 	text[n > 0 ? n : 0] = '\0';
+
 	notes->script = atoi(text);
 	owner = find_last(text, OWNER);
 	notes->owner = owner != NULL ? atoi(owner + strlen(OWNER)) : 0;
+
 	unlocker = find_last(text, UNLOCKER);
 	notes->has_waiting_unlock = unlocker != NULL && strstr(unlocker, ANSWERED) == NULL;
 	notes->is_stopping = strstr(text, STOPPING) != NULL;

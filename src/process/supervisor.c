@@ -107,6 +107,7 @@ supervisor_kill(struct supervisor *s)
 	loop_timer_clear(s->loop, &s->kill_timer);
 	supervisor_stop_repeating_pause(s);
 	s->killed = true;
+
 	/* If all processes have ended already, no SIGCHLD will come. */
 	supervisor_check_within(s, 0);
 	return s->type->kill(s->processes);
@@ -125,6 +126,7 @@ supervisor_kill_later(struct supervisor *s, int signal, int64_t kill_at)
 	s->stop_signal = signal;
 	if (s->killed)
 		return;
+
 	supervisor_check_within(s, 0);
 	if (kill_at <= system_now())
 		supervisor_kill(s);

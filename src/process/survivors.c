@@ -40,6 +40,7 @@ survivors_check_hangup(struct survivors *s)
 {
 	if (s->hangup_by == 0)
 		return;
+
 	if (terminal_is_gone(s->front->terminal_fd)) {
 		s->interrupted = true;
 		supervisor_signal_withheld(s->supervisor, SIGHUP);
