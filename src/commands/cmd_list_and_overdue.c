@@ -41,7 +41,9 @@ struct listing {
 static int
 print_if_long(struct listing *list)
 {
-	return list->text.len < PRINT_MIN_BYTES ? 0 : query_print(&list->query, &list->text);
+	if (list->text.len < PRINT_MIN_BYTES)
+		return 0;
+	return query_print(&list->query, &list->text);
 }
 
 static void
@@ -211,7 +213,9 @@ cmd_list_and_overdue(const struct config *cfg, struct outcome *o)
 	else if (status == 0)
 		status = list_all(&list);
 	table_finish(&list.table, &list.text);
-	if (status == 0 && (status = query_print(&list.query, &list.text)) == 0)
+	if (status == 0)
+		status = query_print(&list.query, &list.text);
+	if (status == 0)
 		o->kind = OUTCOME_RAN;
 	buf_free(&list.text);
 	query_close(&list.query);

@@ -16,9 +16,8 @@
 static int
 renew_or_release(struct query *q, struct outcome *o)
 {
-	const struct question question = { .op = q->cfg->verb == VERB_RENEW ? LOCK_RENEW :
-									      LOCK_RELEASE,
-		.lock = &q->client.lock };
+	enum lock_op op = q->cfg->verb == VERB_RENEW ? LOCK_RENEW : LOCK_RELEASE;
+	const struct question question = { .op = op, .lock = &q->client.lock };
 	const struct answer *answer = &q->answer;
 	struct outage *outage = &q->client.outage;
 

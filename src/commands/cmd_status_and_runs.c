@@ -106,11 +106,11 @@ cmd_status_and_runs(const struct config *cfg, struct outcome *o)
 	struct query q;
 	const struct question question = { LOCK_STATUS, &q.client.lock,
 		.runs = cfg->verb == VERB_RUNS ? CONFIG_HISTORY_MAX : 1 };
+	query_fn print = cfg->verb == VERB_RUNS ? print_runs : print_status;
 	int status = query_open(&q, cfg, NULL, o);
 
 	if (status == 0)
-		status = query_ask(&q, &question,
-		    cfg->verb == VERB_RUNS ? print_runs : print_status, &q);
+		status = query_ask(&q, &question, print, &q);
 	if (status == 0)
 		o->kind = OUTCOME_RAN;
 	query_close(&q);

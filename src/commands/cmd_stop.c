@@ -110,10 +110,11 @@ report_missing_holder(struct stopping *s, const struct target *t)
 	s->may_be_paused = s->retaker_expires_at != 0 &&
 	    (system_now() >= s->retaker_expires_at ||
 		s->query.client.outage.contact != CONTACT_STEADY);
-	say_about(s, LOG_LEVEL_NORMAL, t->token,
-	    s->may_be_paused ?
-		"has lost the lock without responding, and uses --on-lost retake: its command may resume if the server loses its data (stop the command on that host)" :
-		"no longer holds the lock");
+	if (s->may_be_paused)
+		say_about(s, LOG_LEVEL_NORMAL, t->token,
+		    "has lost the lock without responding, and uses --on-lost retake: its command may resume if the server loses its data (stop the command on that host)");
+	else
+		say_about(s, LOG_LEVEL_NORMAL, t->token, "no longer holds the lock");
 }
 
 /* Returns whether t still has a command to wait for.  If not, prints the reason. */
@@ -149,9 +150,11 @@ drop_ended_holders(void *arg, const struct answer *answer)
 	while (i < s->count)
 		if (is_running(s, &s->targets[i], &answer->status))
 			i++;
-		else
+		else {
+			s->count--;
 			memmove(&s->targets[i], &s->targets[i + 1],
-			    (--s->count - i) * sizeof(*s->targets));
+			    (s->count - i) * sizeof(*s->targets));
+		}
 	note_retaker(s, answer);
 	return 0;
 }
@@ -175,10 +178,14 @@ notify_holders(struct stopping *s, struct query *q)
 		notified = nudge_holder(&nudge, t->token);
 		notified = nudge_steps(&nudge, t->token) || notified;
 		s->all_notified = s->all_notified && notified;
-		if (!s->has_nudged && (t->had_step || token_can_stop(t->token)))
+		if (s->has_nudged || (!t->had_step && !token_can_stop(t->token)))
+			continue;
+		if (notified)
 			say_about(s, LOG_LEVEL_VERBOSE, t->token,
-			    notified ? "was asked to stop, and has been notified" :
-				       "was asked to stop, and will notice at the next renewal");
+			    "was asked to stop, and has been notified");
+		else
+			say_about(s, LOG_LEVEL_VERBOSE, t->token,
+			    "was asked to stop, and will notice at the next renewal");
 	}
 	nudge_destroy(&nudge);
 }
@@ -239,7 +246,8 @@ ask_holders(struct stopping *s)
 		if (s->outcome->signal != 0 || s->outcome->fault.retry == RETRY_NEVER ||
 		    system_now() >= s->query.waits_until)
 			return -1;
-		query_pause(&s->query, system_now_plus(backoff_connect_pause_ms(++failures)));
+		failures++;
+		query_pause(&s->query, system_now_plus(backoff_connect_pause_ms(failures)));
 	}
 	return 0;
 }
@@ -271,10 +279,11 @@ static int
 stop_holders(struct stopping *s)
 {
 	struct outcome *o = s->outcome;
-	int64_t deadline =
-	    s->cfg->wait_ms == CONFIG_FOREVER ? TIME_NEVER : system_now_plus(s->cfg->wait_ms);
+	int64_t deadline = TIME_NEVER;
 	size_t i;
 
+	if (s->cfg->wait_ms != CONFIG_FOREVER)
+		deadline = system_now_plus(s->cfg->wait_ms);
 	s->query.waits_until = query_end_of_wait(s->cfg);
 	if (ask_for_status(s, note_holders) == -1)
 		return -1;

@@ -164,8 +164,11 @@ make_scan_pattern(const struct config *cfg, struct buf *out)
 	const char *p;
 
 	buf_puts(out, "*");
-	for (p = cfg->prefix; *p != '\0'; p++)
-		buf_printf(out, "%s%c", strchr("*?[]\\^", *p) != NULL ? "\\" : "", *p);
+	for (p = cfg->prefix; *p != '\0'; p++) {
+		if (strchr("*?[]\\^", *p) != NULL)
+			buf_puts(out, "\\");
+		buf_put(out, p, 1);
+	}
 	if (cfg->pattern_count == 1)
 		buf_put(out, cfg->patterns[0], strcspn(cfg->patterns[0], "[\\"));
 	buf_puts(out, "*");

@@ -43,7 +43,8 @@ nudge_holder(struct nudge *n, const char *token)
 	n->query->accepts_close = true;
 	if (n->clients == NULL) {
 		text = reply_text(query_ask_redis_command(n->query, words), &len);
-		if ((n->clients = strdup(text != NULL ? text : "")) == NULL)
+		n->clients = strdup(text != NULL ? text : "");
+		if (n->clients == NULL)
 			return false;
 	}
 	client_format_connection_name(f.host, f.pid, name);
@@ -56,8 +57,10 @@ copy_steps(void *arg, const struct answer *answer)
 	const struct lock_status *from = &answer->status;
 	struct lock_status *to = arg;
 
-	if (from->step_count > 0 &&
-	    (to->steps = calloc(from->step_count, sizeof(*to->steps))) != NULL) {
+	if (from->step_count == 0)
+		return 0;
+	to->steps = calloc(from->step_count, sizeof(*to->steps));
+	if (to->steps != NULL) {
 		memcpy(to->steps, from->steps, from->step_count * sizeof(*to->steps));
 		to->step_count = from->step_count;
 	}
@@ -74,8 +77,10 @@ nudge_steps(struct nudge *n, const char *token)
 	if (!n->has_steps && n->clients != NULL && n->clients[0] != '\0')
 		(void)query_ask(n->query, &status, copy_steps, &n->steps);
 	n->has_steps = true;
-	for (; (step = lock_status_next_step(&n->steps, token, step)) != NULL; count++)
+	while ((step = lock_status_next_step(&n->steps, token, step)) != NULL) {
 		notified += nudge_holder(n, step->token);
+		count++;
+	}
 	return count > 0 && notified == count;
 }
 

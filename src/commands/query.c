@@ -48,7 +48,10 @@ send_request(void *arg)
 static void
 retry_later_or_give_up(struct query *q)
 {
-	int64_t at = system_now_plus(backoff_connect_pause_ms(++q->failures));
+	int64_t at;
+
+	q->failures++;
+	at = system_now_plus(backoff_connect_pause_ms(q->failures));
 
 	if (q->outcome->fault.retry == RETRY_NOW && q->failures <= RETRY_NOW_MAX)
 		loop_timer_set(q->client.loop, &q->retry_timer, system_now());
@@ -124,6 +127,7 @@ static void
 query_on_failed(void *arg, enum failure why, const struct fault *fault)
 {
 	struct query *q = arg;
+	bool close_is_answer;
 
 	backend_disconnect(q->client.backend);
 	if (fault->retry != RETRY_NOW)
@@ -132,9 +136,11 @@ query_on_failed(void *arg, enum failure why, const struct fault *fault)
 	if (q->pausing)
 		return; /* an idle connection has broken */
 	q->outcome->fault = *fault;
-	if (why == FAILURE_BROKEN &&
-	    (q->accepts_close ? fault->retry != RETRY_NOW :
-				q->probing && fault->code == FAULT_UNFIT)) {
+	if (q->accepts_close)
+		close_is_answer = fault->retry != RETRY_NOW;
+	else
+		close_is_answer = q->probing && fault->code == FAULT_UNFIT;
+	if (why == FAILURE_BROKEN && close_is_answer) {
 		resp_free_reply(q->reply);
 		q->reply = NULL;
 		end_request(q, false);
@@ -248,7 +254,9 @@ query_ask_redis_command(struct query *q, const char *const *words)
 {
 	q->command = words;
 	q->unanswered = 1;
-	return send_and_wait(q) == 0 ? q->reply : NULL;
+	if (send_and_wait(q) == -1)
+		return NULL;
+	return q->reply;
 }
 
 static void
@@ -283,8 +291,11 @@ query_is_cluster(struct query *q)
 	 * has all locks, and the redirect leads there. */
 	buf_printf(&one, "%sa", q->cfg->prefix);
 	buf_printf(&other, "%sb", q->cfg->prefix);
+	words[1] = buf_to_string(&one);
+	if (words[1] != NULL)
+		words[2] = buf_to_string(&other);
 	q->probing = true;
-	if ((words[1] = buf_to_string(&one)) != NULL && (words[2] = buf_to_string(&other)) != NULL)
+	if (words[2] != NULL)
 		error = reply_error(query_ask_redis_command(q, words));
 	else
 		q->failed = fault_set_no_memory(&q->outcome->fault) == -1;

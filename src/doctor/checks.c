@@ -37,12 +37,17 @@ facts_destroy(struct facts *f)
 static void
 report_connection(const struct facts *f, struct findings *out)
 {
-	findings_add(out, f->tls && f->cfg->tls.insecure ? FINDING_WARN : FINDING_OK, "reached",
-	    "%s, user %s, %s, answered in %" PRId64 ".%02d ms", f->url, f->user,
-	    !f->tls		      ? "no TLS" :
-		!f->cfg->tls.insecure ? "TLS, certificate checked" :
-					"TLS, certificate NOT checked (--tls-insecure)",
-	    f->round_trip_us / 1000, (int)(f->round_trip_us % 1000 / 10));
+	enum finding_level level = f->tls && f->cfg->tls.insecure ? FINDING_WARN : FINDING_OK;
+	const char *tls;
+
+	if (!f->tls)
+		tls = "no TLS";
+	else if (f->cfg->tls.insecure)
+		tls = "TLS, certificate NOT checked (--tls-insecure)";
+	else
+		tls = "TLS, certificate checked";
+	findings_add(out, level, "reached", "%s, user %s, %s, answered in %" PRId64 ".%02d ms",
+	    f->url, f->user, tls, f->round_trip_us / 1000, (int)(f->round_trip_us % 1000 / 10));
 }
 
 static void
@@ -187,7 +192,10 @@ static void
 check_min_replicas(const struct facts *f, int64_t online, struct findings *out)
 {
 	long least = strtol(f->setting[FACTS_MIN_REPLICAS], NULL, 10);
+	const char *advice = "set it to 1 on all servers";
 
+	if (online < 2)
+		advice = "with two replicas, you could set it to 1";
 	if (!f->has_setting[FACTS_MIN_REPLICAS])
 		findings_add(out, FINDING_WARN, "min-replicas",
 		    "can't tell what min-replicas-to-write is: CONFIG does not show it");
@@ -201,8 +209,7 @@ check_min_replicas(const struct facts *f, int64_t online, struct findings *out)
 	else if (least == 0 && f->by_sentinels)
 		findings_add(out, FINDING_WARN, "min-replicas",
 		    "min-replicas-to-write 0: a primary that is cut off from its replicas keeps granting locks (%s)",
-		    online >= 2 ? "set it to 1 on all servers" :
-				  "with two replicas, you could set it to 1");
+		    advice);
 	else
 		findings_add(out, FINDING_OK, "min-replicas", "min-replicas-to-write %ld", least);
 }
@@ -228,11 +235,11 @@ check_replicas(const struct facts *f, struct findings *out)
 		    "%" PRId64 " online, one of them %" PRId64
 		    " s behind: a failover to it would lose the locks taken since then",
 		    good, lag);
+	else if (good > 0 && f->cfg->replicas == 0)
+		findings_add(out, FINDING_OK, "replicas",
+		    "%" PRId64 " online; with --replicas 1, a lock survives most failovers", good);
 	else
-		findings_add(out, FINDING_OK, "replicas", "%" PRId64 " online%s", good,
-		    good > 0 && f->cfg->replicas == 0 ?
-			"; with --replicas 1, a lock survives most failovers" :
-			"");
+		findings_add(out, FINDING_OK, "replicas", "%" PRId64 " online", good);
 	check_min_replicas(f, good, out);
 }
 
@@ -240,6 +247,7 @@ static void
 check_clock(const struct facts *f, struct findings *out)
 {
 	int64_t off = f->clock_ahead_ms < 0 ? -f->clock_ahead_ms : f->clock_ahead_ms;
+	const char *direction = f->clock_ahead_ms > 0 ? "ahead of" : "behind";
 
 	if (!f->has_clock)
 		findings_add(out, FINDING_WARN, "clock",
@@ -248,7 +256,7 @@ check_clock(const struct facts *f, struct findings *out)
 		findings_add(out, FINDING_WARN, "clock",
 		    "%" PRId64 ".%" PRId64
 		    " s %s this host's clock; times shown by rlock may be wrong, but locks are not affected",
-		    off / 1000, off % 1000 / 100, f->clock_ahead_ms > 0 ? "ahead of" : "behind");
+		    off / 1000, off % 1000 / 100, direction);
 	else
 		findings_add(out, FINDING_OK, "clock", "within a second of this host's clock");
 }
@@ -257,8 +265,8 @@ static void
 check_slowlog_and_busy_threshold(const struct facts *f, struct findings *out)
 {
 	const char *busy = f->setting[FACTS_BUSY];
-	const char *name =
-	    server_info_is_before(f->info, 7, 0) ? "lua-time-limit" : "busy-reply-threshold";
+	bool has_old_name = server_info_is_before(f->info, 7, 0);
+	const char *name = has_old_name ? "lua-time-limit" : "busy-reply-threshold";
 	long ms = strtol(busy, NULL, 10);
 
 	if (!f->has_slowlog)
@@ -399,12 +407,13 @@ check_missing_commands(const struct facts *f, struct findings *out)
 	if (needed[0] != '\0')
 		findings_add(out, FINDING_FAIL, "commands",
 		    "the server does not have these commands:%s", needed);
-	if (some[0] != '\0')
+	if (some[0] != '\0' && polls)
 		findings_add(out, FINDING_WARN, "commands",
-		    polls ?
-			"waiters may have to poll, because the server does not have these commands:%s" :
-			"the server does not have these optional commands:%s",
+		    "waiters may have to poll, because the server does not have these commands:%s",
 		    some);
+	else if (some[0] != '\0')
+		findings_add(out, FINDING_WARN, "commands",
+		    "the server does not have these optional commands:%s", some);
 }
 
 void
@@ -467,12 +476,14 @@ check_sentinels(const struct config *cfg, const struct facts_sentinels *s, struc
 	if (s->known < 3)
 		findings_add(out, FINDING_WARN, "sentinels",
 		    "%d in total, but it takes 3 to survive the loss of one", s->known);
-	if (s->quorum > s->known || s->quorum <= s->known / 2)
-		findings_add(out, FINDING_WARN, "sentinels", "quorum %d of %d: %s", s->quorum,
-		    s->known,
-		    s->quorum > s->known ?
-			"that is more than there are, so a failover is impossible" :
-			"a minority of the Sentinels can declare the primary dead");
+	if (s->quorum > s->known)
+		findings_add(out, FINDING_WARN, "sentinels",
+		    "quorum %d of %d: that is more than there are, so a failover is impossible",
+		    s->quorum, s->known);
+	else if (s->quorum <= s->known / 2)
+		findings_add(out, FINDING_WARN, "sentinels",
+		    "quorum %d of %d: a minority of the Sentinels can declare the primary dead",
+		    s->quorum, s->known);
 	if (s->replicas == 0)
 		findings_add(out, FINDING_FAIL, "sentinels",
 		    "no replica is ready, so a failover is impossible");

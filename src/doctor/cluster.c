@@ -77,8 +77,10 @@ prepare_trial(struct cluster_primary *p, const struct primaries *all, int i, con
 {
 	const struct primaries_address *address = &all->at[i];
 
-	snprintf(p->name, sizeof(p->name), strchr(address->host, ':') != NULL ? "[%s]:%d" : "%s:%d",
-	    address->host, address->port);
+	if (strchr(address->host, ':') != NULL)
+		snprintf(p->name, sizeof(p->name), "[%s]:%d", address->host, address->port);
+	else
+		snprintf(p->name, sizeof(p->name), "%s:%d", address->host, address->port);
 	p->server = primaries_endpoint(all, i, t->server);
 	p->server.display_name = p->name;
 

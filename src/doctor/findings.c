@@ -18,7 +18,8 @@ findings_add(struct findings *f, enum finding_level level, const char *check, co
 		return;
 	}
 	f->list = more;
-	more += f->count++;
+	more += f->count;
+	f->count++;
 	more->level = level;
 	snprintf(more->check, sizeof(more->check), "%s", check);
 	va_start(ap, fmt);

@@ -77,17 +77,23 @@ permissions_put_acl_setuser_args(struct buf *out, const char *prefix)
 	const struct permission *p;
 
 	buf_puts(out, "rlock on resetchannels -@all");
-	for (p = permissions_table; p < permissions_table + PERMISSIONS_COUNT; p++)
-		if (belongs_in_acl_line(p))
-			buf_printf(out, strchr(p->acl, '|') != NULL ? " '+%s'" : " +%s", p->acl);
+	for (p = permissions_table; p < permissions_table + PERMISSIONS_COUNT; p++) {
+		if (!belongs_in_acl_line(p))
+			continue;
+		if (strchr(p->acl, '|') != NULL)
+			buf_printf(out, " '+%s'", p->acl);
+		else
+			buf_printf(out, " +%s", p->acl);
+	}
 	/* The prefix becomes part of a Redis pattern, which the user will paste into a shell,
 	 * within single quotes.  So escape the special characters of both. */
 	buf_puts(out, " '~");
 	for (; *prefix != '\0'; prefix++)
 		if (*prefix == '\'')
 			buf_puts(out, "'\\''");
+		else if (strchr("*?[]\\^", *prefix) != NULL)
+			buf_printf(out, "\\%c", *prefix);
 		else
-			buf_printf(out, "%s%c", strchr("*?[]\\^", *prefix) != NULL ? "\\" : "",
-			    *prefix);
+			buf_put(out, prefix, 1);
 	buf_puts(out, "*' '~rlock:*' '&rlock:*'");
 }

@@ -147,13 +147,20 @@ try_permission(struct query *q, const struct permission *permission, const char 
 	int i;
 
 	snprintf(database, sizeof(database), "%d", q->server.db);
-	for (i = 0; (word = permission->words[i]) != NULL; i++)
-		words[i] = word[0] != '%' ? word :
-		    word[1] == 'L'	  ? keys->lock :
-		    word[1] == 'Q'	  ? keys->queue :
-		    word[1] == 'C'	  ? channel :
-		    word[1] == 'D'	  ? database :
-					    "rlock-doctor";
+	for (i = 0; (word = permission->words[i]) != NULL; i++) {
+		if (word[0] != '%')
+			words[i] = word;
+		else if (word[1] == 'L')
+			words[i] = keys->lock;
+		else if (word[1] == 'Q')
+			words[i] = keys->queue;
+		else if (word[1] == 'C')
+			words[i] = channel;
+		else if (word[1] == 'D')
+			words[i] = database;
+		else
+			words[i] = "rlock-doctor";
+	}
 	words[i] = NULL;
 	return query_ask_redis_command(q, words);
 }
@@ -368,7 +375,10 @@ check_and_try(const struct trial *t, const char *channel, struct probe_result *r
 	if (status == 0) {
 		p.query.accepts_errors = true;
 		p.facts.in_cluster = query_is_cluster(&p.query) == 1;
-		status = p.facts.in_cluster ? probe_cluster(&p) : probe_one_server(&p);
+		if (p.facts.in_cluster)
+			status = probe_cluster(&p);
+		else
+			status = probe_one_server(&p);
 	}
 
 	query_close(&p.query);

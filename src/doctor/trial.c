@@ -73,7 +73,8 @@ party_ask(struct party *p, const struct trial *t, enum lock_mode mode, int64_t w
 
 	if (query_open_for_key(&p->query, t->cfg, t->server, t->key, t->outcome) == -1) {
 		p->why = t->outcome->fault;
-		return p->state = PARTY_FAILED;
+		p->state = PARTY_FAILED;
+		return p->state;
 	}
 	c->lock.spec.ttl_ms = TRIAL_TTL_MS;
 	c->is_trial = true;
@@ -81,8 +82,10 @@ party_ask(struct party *p, const struct trial *t, enum lock_mode mode, int64_t w
 	c->log.level = LOG_LEVEL_QUIET;
 	c->log.json = false;
 	p->waiter = waiter_new(c, &handlers, p, &p->why);
-	if (p->waiter == NULL)
-		return p->state = PARTY_FAILED;
+	if (p->waiter == NULL) {
+		p->state = PARTY_FAILED;
+		return p->state;
+	}
 	loop_set_signal_handler(c->loop, on_signal, p);
 	waiter_start(p->waiter, wait_ms);
 	loop_run(c->loop);

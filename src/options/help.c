@@ -19,8 +19,9 @@ format_help_names(const struct option_def *def, char *out, size_t cap)
 	snprintf(out, cap, "%s", def->letters[0] == '\0' ? "      " : "  ");
 	for (i = 0; def->letters[i] != '\0'; i++)
 		text_append(out, cap, "-%c, ", def->letters[i]);
-	text_append(out, cap, "--%s%s%s", def->names[0], def->arg != NULL ? " " : "",
-	    def->arg != NULL ? def->arg : "");
+	text_append(out, cap, "--%s", def->names[0]);
+	if (def->arg != NULL)
+		text_append(out, cap, " %s", def->arg);
 }
 
 static void

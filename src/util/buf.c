@@ -20,7 +20,10 @@ reserve_space(struct buf *b, size_t more)
 	if (!b->failed && more <= SIZE_MAX / 2 - b->len) {
 		while (cap < b->len + more)
 			cap *= 2;
-		data = cap == b->cap ? b->data : realloc(b->data, cap);
+		if (cap == b->cap)
+			data = b->data;
+		else
+			data = realloc(b->data, cap);
 	}
 	b->failed = data == NULL;
 	if (b->failed)

@@ -46,7 +46,9 @@ fault_set_advised(struct fault *fault, enum fault_code code, const char *advice,
 	va_start(ap, fmt);
 	set_cause(fault, code, 0, fmt, ap);
 	va_end(ap);
-	return advice == NULL ? -1 : fault_advise(fault, "%s", advice);
+	if (advice == NULL)
+		return -1;
+	return fault_advise(fault, "%s", advice);
 }
 
 int

@@ -74,7 +74,8 @@ file_write_stdout(const struct buf *text, struct fault *fault)
 			system_discard_signal_of_failed_write(error, NULL);
 			return fault_set(fault, FAULT_SYSTEM, error, "can't write to stdout");
 		}
-		if ((done += (size_t)n) == text->len)
+		done += (size_t)n;
+		if (done == text->len)
 			break;
 		if (system_pending_fatal_signal() != 0)
 			return fault_set(fault, FAULT_SYSTEM, EINTR, "can't write to stdout");

@@ -47,9 +47,12 @@ append_field(char *out, const char *text, size_t max)
 	size_t i, len = text_len_fitting_bytes(text, strlen(text), max);
 
 	text_append(out, TOKEN_MAX, ":");
-	for (i = 0; i < len; i++)
-		text_append(out, TOKEN_MAX, strchr(unescaped, text[i]) != NULL ? "%c" : "%%%02X",
-		    (unsigned char)text[i]);
+	for (i = 0; i < len; i++) {
+		if (strchr(unescaped, text[i]) != NULL)
+			text_append(out, TOKEN_MAX, "%c", (unsigned char)text[i]);
+		else
+			text_append(out, TOKEN_MAX, "%%%02X", (unsigned char)text[i]);
+	}
 }
 
 int
@@ -118,8 +121,11 @@ decode_field(const char **text, size_t *len, enum field_position position, bool 
 	const char *at = *text, *colon;
 	size_t n = *len, i = 0, done = 0;
 
-	if (position != FIELD_LAST && (colon = memchr(at, ':', n)) != NULL)
-		n = (size_t)(colon - at);
+	if (position != FIELD_LAST) {
+		colon = memchr(at, ':', n);
+		if (colon != NULL)
+			n = (size_t)(colon - at);
+	}
 	while (i < n && done < sizeof(raw)) {
 		if (at[i] == '%' && n - i >= 3 && parse_hex_digit(at[i + 1]) != -1 &&
 		    parse_hex_digit(at[i + 2]) != -1) {

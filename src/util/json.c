@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stddef.h>
+#include <sys/param.h>
 
 #include "util/text.h"
 
@@ -15,7 +16,7 @@ put_string(struct buf *out, const char *text)
 	size_t len;
 
 	buf_puts(out, "\"");
-	for (p = text; *p != '\0'; p += len == 0 ? 1 : len) {
+	for (p = text; *p != '\0'; p += MAX(len, 1)) {
 		len = text_char_len(p, SIZE_MAX);
 		if (len == 0)
 			buf_printf(out, "\\ufffd%02X", (unsigned char)*p);

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -129,10 +130,12 @@ open_again(int dir, const char *directory, int fd)
 static ssize_t
 write_and_close(int fd, const char *text, size_t len)
 {
-	ssize_t n = fd == -1 ? -1 : write_to(fd, text, len);
+	ssize_t n;
 
-	if (fd != -1)
-		close(fd);
+	if (fd == -1)
+		return -1;
+	n = write_to(fd, text, len);
+	close(fd);
 	return n;
 }
 
@@ -145,8 +148,9 @@ write_some(const char *text, size_t len)
 	if (closed_pipe == -1)
 		return write_to(STDERR_FILENO, text, len);
 	n = write_and_close(open_again(AT_FDCWD, "/proc/self/fd", closed_pipe), text, len);
-	return n != -1 ? n :
-			 write_and_close(open_again(other_process, "fd", STDERR_FILENO), text, len);
+	if (n != -1)
+		return n;
+	return write_and_close(open_again(other_process, "fd", STDERR_FILENO), text, len);
 }
 
 void
@@ -190,7 +194,9 @@ remove_from_backlog(size_t len)
 static void
 add_to_backlog(const char *line, size_t len, bool needs_v)
 {
-	if ((needs_v ? backlog->len : 0) + len > sizeof(backlog->text) / 2) {
+	size_t counted = needs_v ? backlog->len + len : len;
+
+	if (counted > sizeof(backlog->text) / 2) {
 		backlog->dropped++;
 		return;
 	}
@@ -268,8 +274,8 @@ print_event(const struct log *log, enum log_level level, const struct log_event 
 void
 log_say(const struct log *log, enum log_level level, const char *fmt, ...)
 {
-	const struct log_event event = { LOG_EVENT(level == LOG_LEVEL_VERBOSE ? "note" : "error"),
-		.detail = level == LOG_LEVEL_VERBOSE };
+	bool verbose = level == LOG_LEVEL_VERBOSE;
+	const struct log_event event = { LOG_EVENT(verbose ? "note" : "error"), .detail = verbose };
 	va_list ap;
 
 	if (!should_print(log, level, &event))
@@ -356,7 +362,8 @@ log_show_progress(const struct log *log, const char *fmt, ...)
 	va_start(ap, fmt);
 	n = vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	len = n < 0 ? 0 : (size_t)n < sizeof(text) ? (size_t)n : sizeof(text) - 1;
+	len = n < 0 ? 0 : (size_t)n;
+	len = MIN(len, sizeof(text) - 1);
 	line[0] = '\r';
 	len = compose_line(log->lock_name, line + 1, text, len) - 1;
 	len = 1 + cut_at_word(line + 1, len, columns_for_progress());
@@ -388,10 +395,12 @@ log_move_backlog(struct log_backlog *to)
 static bool
 wait_and_write_backlog(int64_t until)
 {
+	int wait_ms = until == TIME_NEVER ? -1 : FINISH_MS / 3;
+
 	while (backlog->len > 0 && !write_backlog()) {
 		if (system_now() >= until || system_pending_fatal_signal() != 0)
 			return false;
-		loop_wait_until_writable(STDERR_FILENO, until == TIME_NEVER ? -1 : FINISH_MS / 3);
+		loop_wait_until_writable(STDERR_FILENO, wait_ms);
 	}
 	return true;
 }
@@ -413,13 +422,16 @@ static void
 write_backlog_in_child(void)
 {
 	long fd, end = sysconf(_SC_OPEN_MAX);
+	int64_t until = TIME_NEVER;
 
 	for (fd = 0; fd < end && fd < FDS_MAX; fd++)
 		if (fd != STDERR_FILENO)
 			close((int)fd);
 	if (chdir("/") == 0)
 		system_set_process_name("lock-message");
-	(void)wait_and_write_backlog(is_own_reader() ? system_now_plus(OWN_READER_MS) : TIME_NEVER);
+	if (is_own_reader())
+		until = system_now_plus(OWN_READER_MS);
+	(void)wait_and_write_backlog(until);
 	_exit(0);
 }
 
@@ -427,7 +439,7 @@ void
 log_finish(const struct log *log)
 {
 	size_t dropped = backlog->dropped;
-	pid_t pid;
+	pid_t pid = -1;
 
 	if (dropped > 0)
 		log_say(log, LOG_LEVEL_NORMAL,
@@ -436,7 +448,8 @@ log_finish(const struct log *log)
 	if (backlog->len == 0 || wait_and_write_backlog(system_now_plus(FINISH_MS)))
 		return;
 	/* When process 1 ends, the kernel kills all others. */
-	pid = getpid() == 1 ? -1 : fork();
+	if (getpid() != 1)
+		pid = fork();
 	if (pid == 0)
 		write_backlog_in_child();
 	if (pid == -1)

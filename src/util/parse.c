@@ -195,11 +195,13 @@ add_parts(const char *text, struct sum *sum, struct fault *why)
 		if (len == 1 && *text == 'M')
 			return fault_set_advised(why, FAULT_USAGE, "write m for minutes",
 			    "has the unit M, which could mean minutes or months");
-		if (unit == 0 && (unit = get_unit_ns(text, len)) <= 0)
-			return unit != VARIES ?
-			    refuse_as_no_duration(why) :
-			    fault_set_advised(why, FAULT_USAGE, "write days: 30d",
-				"has months or years, whose length varies");
+		if (unit == 0)
+			unit = get_unit_ns(text, len);
+		if (unit == VARIES)
+			return fault_set_advised(why, FAULT_USAGE, "write days: 30d",
+			    "has months or years, whose length varies");
+		if (unit == 0)
+			return refuse_as_no_duration(why);
 		add_part(sum, &d, unit);
 		text += len;
 	}
@@ -241,10 +243,14 @@ int
 parse_duration(const char *text, int64_t *ms, struct fault *why)
 {
 	struct sum sum = { 0 };
+	int status;
 
 	text += *text == '+';
-	if ((*text == 'P' || *text == 'p' ? add_iso_parts(text + 1, &sum, why) :
-					    add_parts(text, &sum, why)) == -1)
+	if (*text == 'P' || *text == 'p')
+		status = add_iso_parts(text + 1, &sum, why);
+	else
+		status = add_parts(text, &sum, why);
+	if (status == -1)
 		return -1;
 	if (sum.too_large)
 		return fault_set_usage(why, "is too large");
@@ -281,7 +287,9 @@ parse_digits(const char *text, size_t len, int64_t min, int64_t max)
 {
 	int64_t n;
 
-	return len > 0 && digits_to_number(text, len, max, &n) && n >= min ? n : -1;
+	if (len == 0 || !digits_to_number(text, len, max, &n) || n < min)
+		return -1;
+	return n;
 }
 
 int

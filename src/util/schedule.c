@@ -57,7 +57,9 @@ has_day(const struct schedule *s, int month, int mday, int wday)
 {
 	bool day = has(s, SCHEDULE_DAY, mday), weekday = has(s, SCHEDULE_WEEKDAY, wday);
 
-	return has(s, SCHEDULE_MONTH, month) && (s->either_day ? day || weekday : day && weekday);
+	if (!has(s, SCHEDULE_MONTH, month))
+		return false;
+	return s->either_day ? day || weekday : day && weekday;
 }
 
 /* Returns the smallest gap, in days, between two matching days.  The calendar repeats after 28
@@ -122,7 +124,11 @@ schedule_is_meant(const char *text)
 static size_t
 measure_zone_setting(const char *text)
 {
-	return strncmp(text, "CRON_TZ=", 8) == 0 ? 8 : strncmp(text, "TZ=", 3) == 0 ? 3 : 0;
+	if (strncmp(text, "CRON_TZ=", 8) == 0)
+		return 8;
+	if (strncmp(text, "TZ=", 3) == 0)
+		return 3;
+	return 0;
 }
 
 const char *
@@ -181,7 +187,8 @@ read_range(const struct field *f, const char **text, uint64_t *set)
 			high = low;
 	}
 	if (**text == '/') {
-		len = strcspn(++*text, " ,");
+		++*text;
+		len = strcspn(*text, " ,");
 		if ((step = parse_digits(*text, len, 1, INT32_MAX)) == -1)
 			return "has a step that is not a number above 0";
 		*text += len;
@@ -232,12 +239,15 @@ copy_words(char out[SCHEDULE_TEXT_MAX], const char *text)
 {
 	size_t at = 0, len;
 
-	for (; *(text += strspn(text, BLANKS)) != '\0'; text += len) {
+	text += strspn(text, BLANKS);
+	while (*text != '\0') {
 		len = strcspn(text, BLANKS);
 		if (at + 1 + len >= SCHEDULE_TEXT_MAX)
 			return -1;
 		at += (size_t)snprintf(out + at, SCHEDULE_TEXT_MAX - at, "%s%.*s",
 		    at > 0 ? " " : "", (int)len, text);
+		text += len;
+		text += strspn(text, BLANKS);
 	}
 	return 0;
 }
@@ -316,7 +326,9 @@ schedule_parse(struct schedule *s, const char *text, struct fault *fault)
 	if (read_zone(s, fault) == -1)
 		return -1;
 	text = schedule_skip_zone(s->text);
-	if (text[0] == '@' && (text = expand_nickname(text)) == NULL)
+	if (text[0] == '@')
+		text = expand_nickname(text);
+	if (text == NULL)
 		return fault_set_usage(fault,
 		    "the named schedules are @hourly, @daily, @midnight, @weekly, @monthly, @yearly, @annually and @every DUR");
 	return read_fields(s, text, fault);
@@ -385,14 +397,16 @@ int
 schedule_find_period(const struct schedule *s, const char *zone_name, int64_t at_ms,
     struct period *period)
 {
-	int64_t at = at_ms / 1000 / MINUTE * MINUTE, start, next, after_next;
+	int64_t at = at_ms / 1000 / MINUTE * MINUTE, start, next = -1, after_next = -1;
 	struct zone zone;
 
 	if (!zone_enter(&zone, zone_name))
 		return -1;
 	start = search(s, at, false);
-	next = start == -1 ? -1 : search(s, at + MINUTE, true);
-	after_next = next == -1 ? -1 : search(s, next + MINUTE, true);
+	if (start != -1)
+		next = search(s, at + MINUTE, true);
+	if (next != -1)
+		after_next = search(s, next + MINUTE, true);
 	zone_leave(&zone);
 	if (after_next == -1)
 		return -1;

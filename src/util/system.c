@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/auxv.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/random.h>
 #include <sys/syscall.h>
@@ -150,7 +151,7 @@ system_set_process_name(const char *name)
 	size = end > (uintptr_t)from ? end - (uintptr_t)from : 0;
 	(void)prctl(PR_SET_NAME, name);
 	memset(from, 0, size);
-	memcpy(from, name, size < strlen(name) ? size : strlen(name));
+	memcpy(from, name, MIN(size, strlen(name)));
 }
 
 unsigned int
@@ -291,10 +292,16 @@ void
 system_discard_signal_of_failed_write(int error, const sigset_t *before)
 {
 	static const struct timespec at_once = { 0, 0 };
-	int number = error == EPIPE ? SIGPIPE : error == EFBIG ? SIGXFSZ : 0;
+	int number;
 	sigset_t set;
 
-	if (number == 0 || (before != NULL && sigismember(before, number) == 1))
+	if (error == EPIPE)
+		number = SIGPIPE;
+	else if (error == EFBIG)
+		number = SIGXFSZ;
+	else
+		return;
+	if (before != NULL && sigismember(before, number) == 1)
 		return;
 	system_make_set_of_one_signal(&set, number);
 	/* Remove the pending signal that the failed write has raised.  There may be none, for

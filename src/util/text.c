@@ -23,7 +23,12 @@ text_char_len(const char *text, size_t len)
 		return 1;
 	if (byte < 0xc0 || byte > 0xf4)
 		return 0;
-	size = byte >= 0xf0 ? 4 : byte >= 0xe0 ? 3 : 2;
+	if (byte >= 0xf0)
+		size = 4;
+	else if (byte >= 0xe0)
+		size = 3;
+	else
+		size = 2;
 	if (size > len)
 		return 0;
 	for (i = 1; i < size; i++)
@@ -75,8 +80,14 @@ text_is_control(uint32_t code)
 static size_t
 escape_byte(char c, char *out, size_t cap)
 {
-	if (c == '\n' || c == '\r' || c == '\t')
-		return (size_t)snprintf(out, cap, "\\%c", c == '\n' ? 'n' : c == '\r' ? 'r' : 't');
+	switch (c) {
+	case '\n':
+		return (size_t)snprintf(out, cap, "\\n");
+	case '\r':
+		return (size_t)snprintf(out, cap, "\\r");
+	case '\t':
+		return (size_t)snprintf(out, cap, "\\t");
+	}
 	return (size_t)snprintf(out, cap, "\\x%02x", (unsigned)(unsigned char)c);
 }
 
@@ -92,7 +103,8 @@ text_escape_part(char *out, size_t cap, const char *text, size_t len, size_t *us
 		return 0;
 	while (i < len) {
 		from = text + i;
-		n = step = text_char_len(from, len - i);
+		n = text_char_len(from, len - i);
+		step = n;
 		if (n == 0 || text_is_control(text_code_point(from, n))) {
 			n = escape_byte(*from, piece, sizeof(piece));
 			from = piece;
@@ -187,7 +199,8 @@ text_len_fitting_bytes(const char *text, size_t len, size_t max)
 		return len;
 	while (i < max) {
 		n = text_char_len(text + i, len - i);
-		n = n == 0 ? 1 : n;
+		if (n == 0)
+			n = 1;
 		if (n > max - i)
 			break;
 		i += n;
@@ -217,7 +230,9 @@ columns_of_code_point(uint32_t code)
 	}
 	if (columns >= 0)
 		return (size_t)columns;
-	return code < 0x1100 || (code >= 0x2000 && code < 0x2300) ? 1 : 2;
+	if (code < 0x1100 || (code >= 0x2000 && code < 0x2300))
+		return 1;
+	return 2;
 }
 
 /* Measures the first character of text, and sets *step to its length. */
@@ -266,7 +281,9 @@ text_format_seconds(char out[TEXT_SECONDS_MAX], int64_t ms)
 bool
 text_is_same(const char *a, const char *b)
 {
-	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+	if (a == NULL || b == NULL)
+		return a == b;
+	return strcmp(a, b) == 0;
 }
 
 void

@@ -22,8 +22,10 @@ static volatile sig_atomic_t foreign;
 static void
 on_signal(int number, siginfo_t *info, void *context)
 {
+	int code_of_timer = number == SIGALRM ? SI_KERNEL : SI_TIMER;
+
 	(void)context;
-	if (info->si_code != (number == SIGALRM ? SI_KERNEL : SI_TIMER))
+	if (info->si_code != code_of_timer)
 		foreign = 1;
 }
 
@@ -81,5 +83,7 @@ timed_write(int fd, const void *data, size_t len)
 		n = write_with_timer(fd, data, len, TIMER_SIGNAL, &timer);
 	else
 		n = write_with_timer(fd, data, len, SIGALRM, NULL);
-	return n == -1 && (errno == EINTR || errno == EAGAIN) ? 0 : n;
+	if (n == -1 && (errno == EINTR || errno == EAGAIN))
+		return 0;
+	return n;
 }

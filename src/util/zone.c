@@ -129,8 +129,8 @@ zone_write_label(const char *name, int64_t at_ms, char out[ZONE_LABEL_MAX])
 		snprintf(out, ZONE_LABEL_MAX, "%s", name[0] != '\0' ? name : "UTC");
 		return;
 	}
-	if ((found = strstr(name, database)) == NULL &&
-	    readlink(name, target, sizeof(target) - 1) > 0)
+	found = strstr(name, database);
+	if (found == NULL && readlink(name, target, sizeof(target) - 1) > 0)
 		found = strstr(target, database);
 	if (found != NULL)
 		snprintf(out, ZONE_LABEL_MAX, "%.*s", ZONE_LABEL_MAX - 1, found + strlen(database));
