@@ -35,10 +35,12 @@ print_tokens(const struct acquire *a)
 
 	for (i = 0; (lock = locks_nth_in_name_order(a->locks, i)) != NULL; i++)
 		buf_printf(&tokens, "%s%s", i > 0 ? " " : "", lock->grant.token);
+
 	if (buf_to_string(&tokens) == NULL)
 		status = fault_set_no_memory(&a->outcome->fault);
 	else
 		status = report_print_grant(a->cfg, a->outcome, tokens.data);
+
 	buf_free(&tokens);
 	return status;
 }
@@ -65,6 +67,7 @@ acquire_on_acquired(void *arg)
 	 * is printed. */
 	loop_handle_pending_signals(locks_loop(a->locks));
 	acquire_check_caller(a);
+
 	if (a->outcome->kind != OUTCOME_INTERRUPTED && print_tokens(a) == 0) {
 		a->outcome->kind = OUTCOME_RAN;
 		loop_stop(locks_loop(a->locks));
@@ -102,12 +105,15 @@ cmd_acquire(const struct config *cfg, struct outcome *o)
 	if ((a.locks = locks_new(cfg, NULL, NULL, o, &handlers, &a)) != NULL) {
 		loop_set_signal_handler(locks_loop(a.locks), acquire_on_signal, &a);
 		loop_timer_init(&a.caller_timer, acquire_check_caller, &a);
+
 		locks_start_acquiring(a.locks);
 		acquire_check_caller(&a);
 		loop_run(locks_loop(a.locks));
+
 		loop_timer_clear(locks_loop(a.locks), &a.caller_timer);
 		locks_repeat_failed_releases(a.locks);
 	}
+
 	if (o->kind != OUTCOME_RAN)
 		message_outcome(cfg, o);
 	locks_free(a.locks);

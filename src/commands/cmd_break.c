@@ -47,14 +47,17 @@ add_former_holders(struct breaking *b, const struct reply *reply, struct fault *
 
 	if (count < 3)
 		return 0; /* the reply contains no token */
+
 	h = realloc(b->former_holders, (b->count + count - 2) * sizeof(*h));
 	if (h == NULL)
 		return fault_set_no_memory(fault);
 	b->former_holders = h;
+
 	for (i = 2; i < count; i++) {
 		text = reply_text(reply_at(reply, i), &len);
 		if (text == NULL)
 			return server_error_set_unexpected(fault);
+
 		h = &b->former_holders[b->count++];
 		memset(h, 0, sizeof(*h));
 		h->server = b->server;
@@ -118,9 +121,11 @@ disconnect_former_holders(struct breaking *b)
 	for (h = b->former_holders; h < end; h++)
 		if (h->server == b->server)
 			h->notified = nudge_holder(&nudge, h->token);
+
 	for (h = b->former_holders; h < end; h++)
 		if (h->server == b->server && nudge_steps(&nudge, h->token))
 			h->notified = true;
+
 	nudge_destroy(&nudge);
 }
 
@@ -173,6 +178,7 @@ cmd_break(const struct config *cfg, struct outcome *o)
 		if ((status = query_open(&b.query, cfg, config_get_server(cfg, i), o)) == 0)
 			status = break_on_server(&b);
 		query_close(&b.query);
+
 		if (status == 0) {
 			answered++;
 			continue;
@@ -181,6 +187,7 @@ cmd_break(const struct config *cfg, struct outcome *o)
 		if (o->signal == 0 && cfg->server_count > 1)
 			message_server_left_out(&cfg->log, FAULT_TEXT(&o->fault));
 	}
+
 	/* Notify the holders only after all servers were asked, because a notified holder renews at
 	 * once.  It could otherwise renew on the servers that have not been asked yet, and then
 	 * acquire the lock again on those where it is already broken. */
@@ -190,11 +197,14 @@ cmd_break(const struct config *cfg, struct outcome *o)
 			disconnect_former_holders(&b);
 		query_close(&b.query);
 	}
+
 	print_former_holders(&b);
 	free(b.former_holders);
+
 	o->fault = last_error;
 	if (o->signal != 0 || answered < majority_size(cfg->server_count))
 		return -1;
+
 	o->kind = OUTCOME_RAN;
 	if (b.ended_hold_back)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,

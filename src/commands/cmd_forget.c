@@ -18,6 +18,7 @@ delete_job_keys(struct query *q)
 
 	if (query_ask(q, &question, NULL, NULL) == -1)
 		return -1;
+
 	q->outcome->kind = OUTCOME_RAN;
 	if (q->answer.verdict == VERDICT_FREE) {
 		q->outcome->status = FOUND_NOTHING;

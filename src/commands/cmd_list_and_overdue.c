@@ -80,6 +80,7 @@ print_lock_if_listed(void *arg, const struct find_locks_facts *facts, const char
 
 	if (!belongs_in_list(list, s))
 		return 0;
+
 	if (list->cfg->metrics != NULL)
 		list_metrics_add(&list->metrics, key, s);
 	else if (list->cfg->json)
@@ -115,10 +116,12 @@ print_job_if_overdue(void *arg, const struct find_locks_facts *facts, const char
 
 	if (s->job.every_ms == 0)
 		return 0;
+
 	note_job(list, key);
 	warn_about_two_schedules(list, key, &s->job);
 	if (!job_is_overdue(&s->job, s->now_ms))
 		return 0;
+
 	list->outcome->status = IS_OVERDUE;
 	if (list->cfg->json)
 		status_text_put_overdue_json(&list->text, key, s);
@@ -141,6 +144,7 @@ report_missing_jobs(const struct listing *list)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "the server has no record of a job with --every (has it lost its data?)");
 	}
+
 	for (i = 0; i < cfg->pattern_count; i++) {
 		if (list->has_job[i])
 			continue;
@@ -159,6 +163,7 @@ list_overdue(struct listing *list)
 	list->has_job = calloc(list->cfg->pattern_count + 1, sizeof(*list->has_job));
 	if (list->has_job == NULL)
 		return fault_set_no_memory(&list->outcome->fault);
+
 	if ((status = find_locks(&list->query, false, print_job_if_overdue, list)) == 0)
 		report_missing_jobs(list);
 	free(list->has_job);
@@ -195,6 +200,7 @@ list_all(struct listing *list)
 	list_metrics_finish(&list->metrics, &list->text);
 	if (status == -1 || strcmp(file, "-") == 0)
 		return status;
+
 	if (file_replace(file, &list->text) == -1)
 		return fault_set(&list->outcome->fault, FAULT_SYSTEM, 0,
 		    "could not write the metrics to %s: %s", file, file_error_text(errno));
@@ -212,11 +218,13 @@ cmd_list_and_overdue(const struct config *cfg, struct outcome *o)
 		status = list_overdue(&list);
 	else if (status == 0)
 		status = list_all(&list);
+
 	table_finish(&list.table, &list.text);
 	if (status == 0)
 		status = query_print(&list.query, &list.text);
 	if (status == 0)
 		o->kind = OUTCOME_RAN;
+
 	buf_free(&list.text);
 	query_close(&list.query);
 	return status;

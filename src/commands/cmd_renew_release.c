@@ -52,6 +52,7 @@ explain_failed_release(const struct config *cfg, struct fault *fault)
 	fault_prefix(fault, "the lock stays held until its lease expires");
 	if (fault->retry == RETRY_NEVER)
 		return;
+
 	if (cfg->wait_ms > 0 && cfg->wait_ms != CONFIG_FOREVER)
 		fault_advise(fault, "a longer -w keeps trying");
 	else
@@ -69,15 +70,18 @@ renew_or_release_key(const struct config *cfg, const char *key, int64_t waits_un
 	if (status == 0) {
 		q.waits_until = waits_until;
 		token_choose(cfg->token, lock->spec.keys.lock, lock->grant.token);
+
 		/* The token does not tell which slot of -j its holder has, or whether nested runs
 		 * share the lock.  So let the server search for the slot, and assume nested runs:
 		 * the script for them also works if there are none. */
 		lock_mark_held_slot_unknown(lock);
 		lock->grant.has_nested_runs = true;
+
 		status = renew_or_release(&q, o);
 		if (status == -1 && cfg->verb == VERB_RELEASE)
 			explain_failed_release(cfg, &o->fault);
 	}
+
 	query_close(&q);
 	return status;
 }

@@ -92,10 +92,12 @@ print_runs(void *arg, const struct answer *answer)
 		log_say(&q->cfg->log, LOG_LEVEL_NORMAL,
 		    "the server remembers no run of this job (it remembers only runs with --history)");
 	}
+
 	if (s->run_count > 0 && job_find_open_gap(&s->job, s->now_ms, &gap))
 		put_run(&text, q->cfg, &table, &gap);
 	for (i = 0; i < s->run_count; i++)
 		put_run(&text, q->cfg, &table, &s->runs[i]);
+
 	table_finish(&table, &text);
 	return query_print(q, &text);
 }
@@ -113,6 +115,7 @@ cmd_status_and_runs(const struct config *cfg, struct outcome *o)
 		status = query_ask(&q, &question, print, &q);
 	if (status == 0)
 		o->kind = OUTCOME_RAN;
+
 	query_close(&q);
 	return status;
 }

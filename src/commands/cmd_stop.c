@@ -83,8 +83,10 @@ note_holders(void *arg, const struct answer *answer)
 		    "the key on the server is not a lock (Redis type: %s)", status->type);
 	if ((s->targets = calloc(status->holder_count + 1, sizeof(*t))) == NULL)
 		return fault_set_no_memory(&s->outcome->fault);
+
 	s->is_only_min_hold = lock_status_is_only_min_hold(status);
 	s->is_held_back = status->held_back_ms > 0;
+
 	for (i = 0; i < status->holder_count; i++) {
 		h = &status->holders[i];
 		if (token_is_valid(h->token, strlen(h->token))) {
@@ -98,6 +100,7 @@ note_holders(void *arg, const struct answer *answer)
 			    "cannot be asked to stop: it is not rlock");
 		}
 	}
+
 	note_retaker(s, answer);
 	return 0;
 }
@@ -110,6 +113,7 @@ report_missing_holder(struct stopping *s, const struct target *t)
 	s->may_be_paused = s->retaker_expires_at != 0 &&
 	    (system_now() >= s->retaker_expires_at ||
 		s->query.client.outage.contact != CONTACT_STEADY);
+
 	if (s->may_be_paused)
 		say_about(s, LOG_LEVEL_NORMAL, t->token,
 		    "has lost the lock without responding, and uses --on-lost retake: its command may resume if the server loses its data (stop the command on that host)");
@@ -130,6 +134,7 @@ is_running(struct stopping *s, struct target *t, const struct lock_status *statu
 	}
 	if (has_step || token_can_stop(t->token))
 		return true;
+
 	if (t->had_step)
 		say_about(s, LOG_LEVEL_NORMAL, t->token,
 		    "keeps the lock until --release or --break; the commands under its token have ended");
@@ -155,6 +160,7 @@ drop_ended_holders(void *arg, const struct answer *answer)
 			memmove(&s->targets[i], &s->targets[i + 1],
 			    (s->count - i) * sizeof(*s->targets));
 		}
+
 	note_retaker(s, answer);
 	return 0;
 }
@@ -178,6 +184,7 @@ notify_holders(struct stopping *s, struct query *q)
 		notified = nudge_holder(&nudge, t->token);
 		notified = nudge_steps(&nudge, t->token) || notified;
 		s->all_notified = s->all_notified && notified;
+
 		if (s->has_nudged || (!t->had_step && !token_can_stop(t->token)))
 			continue;
 		if (notified)
@@ -187,6 +194,7 @@ notify_holders(struct stopping *s, struct query *q)
 			say_about(s, LOG_LEVEL_VERBOSE, t->token,
 			    "was asked to stop, and will notice at the next renewal");
 	}
+
 	nudge_destroy(&nudge);
 }
 
@@ -206,6 +214,7 @@ ask_on_server(struct stopping *s, int server, bool nudges)
 	}
 	if (status == 0 && nudges)
 		notify_holders(s, &q);
+
 	query_close(&q);
 	return status;
 }
@@ -226,11 +235,13 @@ ask_majority(struct stopping *s)
 			answered++;
 		else
 			last_error = o->fault;
+
 	o->fault = last_error;
 	if (o->signal != 0 || answered < majority_size(s->cfg->server_count)) {
 		s->all_notified = false;
 		return -1;
 	}
+
 	s->has_nudged = true;
 	return 0;
 }
@@ -246,6 +257,7 @@ ask_holders(struct stopping *s)
 		if (s->outcome->signal != 0 || s->outcome->fault.retry == RETRY_NEVER ||
 		    system_now() >= s->query.waits_until)
 			return -1;
+
 		failures++;
 		query_pause(&s->query, system_now_plus(backoff_connect_pause_ms(failures)));
 	}
@@ -263,14 +275,17 @@ wait_for_holders(struct stopping *s, int64_t deadline)
 			return ask_holders(s);
 		if (s->count == 0 || system_now() >= deadline)
 			return 0;
+
 		if (system_now() >= repeat_at) {
 			if (ask_holders(s) == -1)
 				break;
 			repeat_at = system_now_plus(REPEAT_MS);
 		}
+
 		query_pause(&s->query, MIN(deadline, system_now_plus(pause_ms)));
 		pause_ms = MIN(2 * pause_ms, POLL_MAX_MS);
 	}
+
 	return fault_prefix(&s->outcome->fault,
 	    "the holders were asked to stop, but rlock cannot tell whether they have");
 }
@@ -287,6 +302,7 @@ stop_holders(struct stopping *s)
 	s->query.waits_until = query_end_of_wait(s->cfg);
 	if (ask_for_status(s, note_holders) == -1)
 		return -1;
+
 	if (s->count == 0 && !s->has_others) {
 		o->status = NOBODY_HELD_IT;
 		if (s->is_only_min_hold)
@@ -298,11 +314,13 @@ stop_holders(struct stopping *s)
 		else
 			message_not_held(&s->cfg->log, &o->fault, "");
 	}
+
 	if (s->count > 0 && (ask_holders(s) == -1 || wait_for_holders(s, deadline) == -1))
 		return -1;
 	for (i = 0; i < s->count && !s->may_be_paused; i++)
 		say_about(s, LOG_LEVEL_NORMAL, s->targets[i].token,
 		    "was asked to stop, but has not ended yet");
+
 	o->kind = s->count > 0 ? OUTCOME_BUSY : OUTCOME_RAN;
 	if (s->has_others)
 		o->status = exit_status_of_fault(FAULT_UNFIT);
@@ -319,6 +337,7 @@ cmd_stop(const struct config *cfg, struct outcome *o)
 	snprintf(s.who, sizeof(s.who), "%s@%s:%ld", self->user, self->host, self->pid);
 	if (status == 0)
 		status = stop_holders(&s);
+
 	free(s.targets);
 	query_close(&s.query);
 	return status;

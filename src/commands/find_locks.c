@@ -98,6 +98,7 @@ add_lock_of_key(struct list *l, const char *name)
 	}
 	if (lock == NULL || len <= prefix || memcmp(lock, l->cfg->prefix, prefix) != 0)
 		return 0;
+
 	if (l->count == l->cap) {
 		names = realloc(l->names, cap * sizeof(*names));
 		if (names == NULL)
@@ -105,12 +106,14 @@ add_lock_of_key(struct list *l, const char *name)
 		l->names = names;
 		l->cap = cap;
 	}
+
 	if ((text = strndup(lock + prefix, len - prefix)) == NULL)
 		return -1;
 	if (!is_wanted(l->cfg, text)) {
 		free(text);
 		return 0;
 	}
+
 	l->names[l->count].server = l->server;
 	l->names[l->count++].text = text;
 	l->facts.has_jobs = l->facts.has_jobs || is_job;
@@ -136,6 +139,7 @@ sort_and_measure_unique_names(struct list *l)
 
 	if (l->count == 0)
 		return;
+
 	qsort(l->names, l->count, sizeof(*l->names), compare_server_and_name);
 	for (i = 1; i < l->count; i++)
 		if (compare_server_and_name(&l->names[n], &l->names[i]) != 0)
@@ -143,6 +147,7 @@ sort_and_measure_unique_names(struct list *l)
 		else
 			free(l->names[i].text);
 	l->count = n + 1;
+
 	for (i = 0; i < l->count; i++) {
 		width = text_count_columns(l->names[i].text, strlen(l->names[i].text));
 		if (width > l->facts.width)
@@ -169,6 +174,7 @@ make_scan_pattern(const struct config *cfg, struct buf *out)
 			buf_puts(out, "\\");
 		buf_put(out, p, 1);
 	}
+
 	if (cfg->pattern_count == 1)
 		buf_put(out, cfg->patterns[0], strcspn(cfg->patterns[0], "[\\"));
 	buf_puts(out, "*");
@@ -252,9 +258,11 @@ list_backend(struct list *l, const char *pattern)
 		    status);
 		status = 0;
 	}
+
 	for (at = 0; status == 0 && at < names.len; at += strlen(names.data + at) + 1)
 		if (add_lock_of_key(l, names.data + at) == -1)
 			status = fault_set_no_memory(l->fault);
+
 	buf_free(&names);
 	return status;
 }
@@ -382,6 +390,7 @@ query_next_status_batch(struct list *l)
 	while (n < BACKEND_BATCH_MAX && l->at + n < l->count &&
 	    l->names[l->at + n].server == l->server)
 		n++;
+
 	memset(l->batch, 0, sizeof(l->batch));
 	for (i = 0; status == 0 && i < n; i++)
 		status =
@@ -390,6 +399,7 @@ query_next_status_batch(struct list *l)
 		fault_set_no_memory(l->fault);
 	else
 		status = query_ask_about_locks(l->query, &question, n, report_next_lock, l);
+
 	for (i = 0; i < n; i++)
 		keys_destroy(&l->batch[i].spec.keys);
 	return status;

@@ -21,6 +21,7 @@ close_connections(struct query *q, const char *name, const char *clients)
 		len = strcspn(line, "\n");
 		if (strncmp(line, "id=", 3) != 0 || memmem(line, len, field, strlen(field)) == NULL)
 			continue;
+
 		snprintf(id, sizeof(id), "%.*s", (int)strcspn(line + 3, " "), line + 3);
 		if (reply_int(query_ask_redis_command(q, words), 0) > 0)
 			closed = true;
@@ -40,6 +41,7 @@ nudge_holder(struct nudge *n, const char *token)
 	token_parse(token, strlen(token), true, &f);
 	if (!f.valid || f.min_hold || f.host[0] == '\0' || f.pid <= 0)
 		return false;
+
 	n->query->accepts_close = true;
 	if (n->clients == NULL) {
 		text = reply_text(query_ask_redis_command(n->query, words), &len);
@@ -47,6 +49,7 @@ nudge_holder(struct nudge *n, const char *token)
 		if (n->clients == NULL)
 			return false;
 	}
+
 	client_format_connection_name(f.host, f.pid, name);
 	return close_connections(n->query, name, n->clients);
 }
@@ -59,6 +62,7 @@ copy_steps(void *arg, const struct answer *answer)
 
 	if (from->step_count == 0)
 		return 0;
+
 	to->steps = calloc(from->step_count, sizeof(*to->steps));
 	if (to->steps != NULL) {
 		memcpy(to->steps, from->steps, from->step_count * sizeof(*to->steps));
@@ -77,6 +81,7 @@ nudge_steps(struct nudge *n, const char *token)
 	if (!n->has_steps && n->clients != NULL && n->clients[0] != '\0')
 		(void)query_ask(n->query, &status, copy_steps, &n->steps);
 	n->has_steps = true;
+
 	while ((step = lock_status_next_step(&n->steps, token, step)) != NULL) {
 		notified += nudge_holder(n, step->token);
 		count++;

@@ -37,6 +37,7 @@ send_request(void *arg)
 
 	if (q->command == NULL && q->question.op == LOCK_RELEASE)
 		describe_outage(q);
+
 	if (q->command != NULL)
 		backend_command(q->client.backend, &q->client.lock, q->command,
 		    q->cfg->command_timeout_ms, false);
@@ -70,11 +71,13 @@ handle_error(struct query *q, const struct fault *fault)
 {
 	if (q->accepts_errors || (q->probing && fault->retry == RETRY_NEVER))
 		return false;
+
 	q->outcome->fault = *fault;
 	if (fault->retry == RETRY_NEVER) {
 		end_request(q, true);
 		return true;
 	}
+
 	/* The requests for the remaining locks will be sent again, too.  Disconnect, so
 	 * that rlock does not receive two answers for any of them. */
 	if (q->unanswered > 1)
@@ -94,6 +97,7 @@ query_on_reply(void *arg, struct reply **reply, const char *host)
 		if (handle_error(q, &fault))
 			return;
 	}
+
 	resp_free_reply(q->reply);
 	q->reply = *reply;
 	*reply = NULL;
@@ -108,10 +112,12 @@ query_on_answer(void *arg, const struct answer *answer)
 
 	if (answer->verdict == VERDICT_ERROR && handle_error(q, &answer->fault))
 		return;
+
 	/* The answer's status and reply are freed after this call, so do not keep them. */
 	q->answer = *answer;
 	q->answer.status = (struct lock_status) { .holders = NULL };
 	q->answer.reply = NULL;
+
 	if (q->fn != NULL && q->fn(q->arg, answer) == -1)
 		end_request(q, true);
 	else {
@@ -135,11 +141,13 @@ query_on_failed(void *arg, enum failure why, const struct fault *fault)
 		    system_now());
 	if (q->pausing)
 		return; /* an idle connection has broken */
+
 	q->outcome->fault = *fault;
 	if (q->accepts_close)
 		close_is_answer = fault->retry != RETRY_NOW;
 	else
 		close_is_answer = q->probing && fault->code == FAULT_UNFIT;
+
 	if (why == FAILURE_BROKEN && close_is_answer) {
 		resp_free_reply(q->reply);
 		q->reply = NULL;
@@ -172,6 +180,7 @@ query_on_signal(void *arg, struct loop_signal signal)
 
 	if (system_signal_effect(signal.number) != SIGNAL_TERMINATES)
 		return;
+
 	q->outcome->kind = OUTCOME_INTERRUPTED;
 	q->outcome->signal = signal.number;
 	end_request(q, true);
@@ -195,6 +204,7 @@ query_open_for_key(struct query *q, const struct config *cfg, const struct endpo
 		.cfg = cfg, .server = server != NULL ? *server : cfg->endpoint, .outcome = outcome
 	};
 	loop_timer_init(&q->retry_timer, send_request, q);
+
 	q->failed = client_init(&q->client, cfg, &params, &outcome->fault) == -1;
 	return q->failed ? -1 : 0;
 }
@@ -222,10 +232,12 @@ send_and_wait(struct query *q)
 
 	if (q->failed)
 		return -1;
+
 	q->failures = 0;
 	q->deadline = system_now_plus(q->cfg->connect_timeout_ms);
 	loop_set_signal_handler(q->client.loop, query_on_signal, q);
 	backend_set_handlers(q->client.backend, &handlers, q);
+
 	send_request(q);
 	loop_run(q->client.loop);
 	return q->failed ? -1 : 0;
@@ -254,6 +266,7 @@ query_ask_redis_command(struct query *q, const char *const *words)
 {
 	q->command = words;
 	q->unanswered = 1;
+
 	if (send_and_wait(q) == -1)
 		return NULL;
 	return q->reply;
@@ -272,9 +285,11 @@ query_pause(struct query *q, int64_t at)
 
 	loop_timer_init(&timer, end_pause, q->client.loop);
 	loop_timer_set(q->client.loop, &timer, at);
+
 	q->pausing = true;
 	loop_run(q->client.loop);
 	q->pausing = false;
+
 	loop_timer_clear(q->client.loop, &timer);
 }
 
@@ -286,6 +301,7 @@ query_is_cluster(struct query *q)
 
 	if (q->server.kind != ENDPOINT_TCP)
 		return q->server.kind == ENDPOINT_CLUSTER;
+
 	/* Every user of rlock may call EXISTS, while CLUSTER and INFO are often forbidden.  The two
 	 * keys are in different hash slots, unless the prefix has a hash tag.  But then one server
 	 * has all locks, and the redirect leads there. */
@@ -294,12 +310,14 @@ query_is_cluster(struct query *q)
 	words[1] = buf_to_string(&one);
 	if (words[1] != NULL)
 		words[2] = buf_to_string(&other);
+
 	q->probing = true;
 	if (words[2] != NULL)
 		error = reply_error(query_ask_redis_command(q, words));
 	else
 		q->failed = fault_set_no_memory(&q->outcome->fault) == -1;
 	q->probing = false;
+
 	buf_free(&one);
 	buf_free(&other);
 	if (q->failed)

@@ -46,6 +46,7 @@ report_connection(const struct facts *f, struct findings *out)
 		tls = "TLS, certificate NOT checked (--tls-insecure)";
 	else
 		tls = "TLS, certificate checked";
+
 	findings_add(out, level, "reached", "%s, user %s, %s, answered in %" PRId64 ".%02d ms",
 	    f->url, f->user, tls, f->round_trip_us / 1000, (int)(f->round_trip_us % 1000 / 10));
 }
@@ -64,6 +65,7 @@ check_version(const struct facts *f, struct findings *out)
 	for (i = 0; i < sizeof(servers) / sizeof(servers[0]); i++) {
 		if (!server_info_text(f->info, servers[i].field, version, sizeof(version)))
 			continue;
+
 		if (strcmp(servers[i].name, "Redis") == 0 &&
 		    server_info_is_before(f->info, OLDEST_VERSION, 0))
 			findings_add(out, FINDING_FAIL, "version",
@@ -72,6 +74,7 @@ check_version(const struct facts *f, struct findings *out)
 			findings_add(out, FINDING_OK, "version", "%s %s", servers[i].name, version);
 		return;
 	}
+
 	findings_add(out, FINDING_WARN, "version", "can't tell: INFO does not give the version");
 }
 
@@ -83,6 +86,7 @@ check_loading_and_role(const struct facts *f, struct findings *out)
 	if (server_info_number(f->info, "loading", 0) == 1)
 		findings_add(out, FINDING_FAIL, "ready",
 		    "the server is still loading its data, and cannot grant locks yet");
+
 	if (!server_info_text(f->info, "role", role, sizeof(role)))
 		findings_add(out, FINDING_WARN, "role", "can't tell: INFO does not give the role");
 	else if (strcmp(role, "master") == 0)
@@ -113,12 +117,14 @@ check_memory(const struct facts *f, struct findings *out)
 		    "no limit, so the server never removes a lock to make room");
 		return;
 	}
+
 	if (strcmp(policy, "noeviction") != 0)
 		findings_add(out, FINDING_WARN, "memory",
 		    "maxmemory-policy %s can remove a lock while it is held (set it to noeviction)",
 		    policy);
 	else
 		findings_add(out, FINDING_OK, "memory", "maxmemory-policy noeviction");
+
 	if (used >= most / 100 * FULL_PERCENT)
 		findings_add(out, FINDING_WARN, "memory",
 		    "%" PRId64 " of %" PRId64
@@ -137,6 +143,7 @@ check_persistence(const struct facts *f, struct findings *out)
 		    "can't tell: INFO does not show whether the server saves its data");
 		return;
 	}
+
 	if (aof == 1 && !f->has_setting[FACTS_APPENDFSYNC])
 		findings_add(out, FINDING_WARN, "persistence",
 		    "append-only file, but can't tell how often it is written: the server refuses CONFIG (appendfsync should be everysec or always)");
@@ -178,6 +185,7 @@ count_online_replicas(const char *info, int64_t *lag)
 		    !server_info_subfield(line, "state", value, sizeof(value)) ||
 		    strcmp(value, "online") != 0)
 			continue;
+
 		good++;
 		if (server_info_subfield(line, "lag", value, sizeof(value)) &&
 		    strtol(value, NULL, 10) > *lag)
@@ -196,6 +204,7 @@ check_min_replicas(const struct facts *f, int64_t online, struct findings *out)
 
 	if (online < 2)
 		advice = "with two replicas, you could set it to 1";
+
 	if (!f->has_setting[FACTS_MIN_REPLICAS])
 		findings_add(out, FINDING_WARN, "min-replicas",
 		    "can't tell what min-replicas-to-write is: CONFIG does not show it");
@@ -224,6 +233,7 @@ check_replicas(const struct facts *f, struct findings *out)
 		    "can't tell: INFO does not show the replicas");
 		return;
 	}
+
 	if (good < f->cfg->replicas)
 		findings_add(out, FINDING_FAIL, "replicas",
 		    "%" PRId64 " online, too few for --replicas %d", good, f->cfg->replicas);
@@ -240,6 +250,7 @@ check_replicas(const struct facts *f, struct findings *out)
 		    "%" PRId64 " online; with --replicas 1, a lock survives most failovers", good);
 	else
 		findings_add(out, FINDING_OK, "replicas", "%" PRId64 " online", good);
+
 	check_min_replicas(f, good, out);
 }
 
@@ -279,6 +290,7 @@ check_slowlog_and_busy_threshold(const struct facts *f, struct findings *out)
 		    f->slow_scripts, f->slowest_us / 1000);
 	else
 		findings_add(out, FINDING_OK, "slowlog", "no slow rlock scripts");
+
 	if (!f->has_setting[FACTS_BUSY])
 		findings_add(out, FINDING_WARN, "busy", "can't read %s: CONFIG does not show it",
 		    name);
@@ -309,6 +321,7 @@ check_permissions(const struct facts *f, struct findings *out)
 			text_append(some, sizeof(some), "%s +%s (for %s)",
 			    some[0] == '\0' ? "" : ",", r->acl, r->needed_for);
 	}
+
 	if (needed[0] != '\0')
 		findings_add(out, FINDING_FAIL, "permissions",
 		    "user %s lacks these permissions, or has them only for other keys or channels:%s",
@@ -316,6 +329,7 @@ check_permissions(const struct facts *f, struct findings *out)
 	else
 		findings_add(out, FINDING_OK, "permissions",
 		    "user %s has all permissions that a lock needs", f->user);
+
 	if (some[0] != '\0')
 		findings_add(out, FINDING_WARN, "permissions", "user %s lacks%s", f->user, some);
 }
@@ -334,6 +348,7 @@ check_failover(const struct config *cfg, const char *setting, int64_t value_ms, 
 		    (double)cfg->ttl_ms / 1000);
 		return;
 	}
+
 	findings_add(out, FINDING_WARN, "failover",
 	    "%s %" PRId64
 	    ": if the primary dies, a command with a lease of %g s can be stopped before the failover has finished (use -t %" PRId64
@@ -361,6 +376,7 @@ check_cluster(const struct facts *f, struct findings *out)
 	if (!f->by_cluster_url)
 		findings_add(out, FINDING_OK, "cluster",
 		    "the server is part of a cluster, and rlock uses all of it (with cluster://, a URL can name several servers)");
+
 	if (!server_info_text(f->cluster, "cluster_state", state, sizeof(state)))
 		findings_add(out, FINDING_WARN, "cluster",
 		    "can't tell: the server refuses CLUSTER INFO");
@@ -396,6 +412,7 @@ check_missing_commands(const struct facts *f, struct findings *out)
 		if ((f->unknown_commands >> i & 1) == 0 ||
 		    (r->needed_for != NULL && !r->may_be_missing))
 			continue;
+
 		/* A command that all locks use, but that may be missing, serves to notify waiters.
 		 * Without it, they have to poll. */
 		polls = polls || (r->may_be_missing && r->needed_for == NULL);
@@ -404,6 +421,7 @@ check_missing_commands(const struct facts *f, struct findings *out)
 		else
 			text_append(needed, sizeof(needed), " %s", r->acl);
 	}
+
 	if (needed[0] != '\0')
 		findings_add(out, FINDING_FAIL, "commands",
 		    "the server does not have these commands:%s", needed);
@@ -425,6 +443,7 @@ check_server(const struct facts *f, struct findings *out)
 		    "Sentinel, which cannot grant locks (use sentinel://HOST/NAME)");
 		return;
 	}
+
 	if (f->info == NULL)
 		findings_add(out, FINDING_WARN, "info",
 		    "can't check version, role, memory, persistence or replicas: the server refuses INFO");
@@ -432,6 +451,7 @@ check_server(const struct facts *f, struct findings *out)
 		check_version(f, out);
 		check_loading_and_role(f, out);
 	}
+
 	check_permissions(f, out);
 	check_missing_commands(f, out);
 	if (f->info != NULL) {
@@ -439,10 +459,12 @@ check_server(const struct facts *f, struct findings *out)
 		check_persistence(f, out);
 		check_replicas(f, out);
 	}
+
 	if (f->in_cluster) {
 		check_cluster(f, out);
 		check_node_timeout(f, out);
 	}
+
 	check_clock(f, out);
 	check_slowlog_and_busy_threshold(f, out);
 }
@@ -466,6 +488,7 @@ check_sentinels(const struct config *cfg, const struct facts_sentinels *s, struc
 		    "none of the %d that answered names a primary", s->reached);
 		return;
 	}
+
 	if (s->reached < s->given)
 		findings_add(out, FINDING_WARN, "sentinels",
 		    "only %d of the %d in the URL answered", s->reached, s->given);
@@ -473,6 +496,7 @@ check_sentinels(const struct config *cfg, const struct facts_sentinels *s, struc
 		findings_add(out, FINDING_WARN, "sentinels",
 		    "only %d of %d know this primary: the others are cut off, or a failover is in progress",
 		    s->agree, s->reached);
+
 	if (s->known < 3)
 		findings_add(out, FINDING_WARN, "sentinels",
 		    "%d in total, but it takes 3 to survive the loss of one", s->known);
@@ -484,6 +508,7 @@ check_sentinels(const struct config *cfg, const struct facts_sentinels *s, struc
 		findings_add(out, FINDING_WARN, "sentinels",
 		    "quorum %d of %d: a minority of the Sentinels can declare the primary dead",
 		    s->quorum, s->known);
+
 	if (s->replicas == 0)
 		findings_add(out, FINDING_FAIL, "sentinels",
 		    "no replica is ready, so a failover is impossible");
@@ -491,6 +516,7 @@ check_sentinels(const struct config *cfg, const struct facts_sentinels *s, struc
 		findings_add(out, FINDING_OK, "sentinels",
 		    "%d of %d agree on the primary; quorum %d of %d; replicas ready: %d", s->agree,
 		    s->reached, s->quorum, s->known, s->replicas);
+
 	if (s->down_after_ms > 0 && s->down_after_ms <= INT32_MAX)
 		check_failover(cfg, "down-after-milliseconds", s->down_after_ms, s->down_after_ms,
 		    out);

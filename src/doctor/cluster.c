@@ -81,6 +81,7 @@ prepare_trial(struct cluster_primary *p, const struct primaries *all, int i, con
 		snprintf(p->name, sizeof(p->name), "[%s]:%d", address->host, address->port);
 	else
 		snprintf(p->name, sizeof(p->name), "%s:%d", address->host, address->port);
+
 	p->server = primaries_endpoint(all, i, t->server);
 	p->server.display_name = p->name;
 

@@ -46,6 +46,7 @@ put_wrapped_text(struct buf *out, const char *text, size_t at)
 	for (; *text != '\0'; text += len) {
 		text += strspn(text, " ");
 		len = strcspn(text, " ");
+
 		if (column > at && column + 1 + len > WIDTH) {
 			buf_printf(out, "\n%*s", (int)at, "");
 			column = at;
@@ -53,6 +54,7 @@ put_wrapped_text(struct buf *out, const char *text, size_t at)
 			buf_puts(out, " ");
 			column++;
 		}
+
 		buf_put(out, text, len);
 		column += len;
 	}
@@ -118,6 +120,7 @@ put_and_free_findings(struct doctor *d, struct findings *f)
 	}
 	if (d->cfg->json)
 		json_close_list(out);
+
 	out->failed = out->failed || f->error == -1;
 	d->failed += f->failed;
 	findings_free(f);
@@ -137,6 +140,7 @@ check_one_server(struct doctor *d, int i)
 		d->unreachable++;
 	if (server->kind == ENDPOINT_SENTINEL)
 		probe_sentinels(d->cfg, server, &findings, d->outcome);
+
 	if (d->cfg->json) {
 		json_open_object(&d->out, NULL);
 		json_put_text_or_null(&d->out, "url", server->display_name);
@@ -177,9 +181,11 @@ check_quorum(struct doctor *d)
 			    config_get_server(d->cfg, i)->display_name,
 			    config_get_server(d->cfg, twin)->display_name);
 	}
+
 	if (count % 2 == 0)
 		findings_add(&f, FINDING_WARN, "quorum",
 		    "%d servers are no safer than %d (use an odd number)", count, count - 1);
+
 	if (d->unreachable > count - majority_size(count))
 		findings_add(&f, FINDING_FAIL, "quorum",
 		    "can't reach %d of %d servers, so no lock can be taken", d->unreachable, count);
@@ -189,6 +195,7 @@ check_quorum(struct doctor *d)
 	else
 		findings_add(&f, FINDING_OK, "quorum", "%d of %d servers must grant a lock",
 		    majority_size(count), count);
+
 	if (d->cfg->json)
 		json_open_object(&d->out, "quorum");
 	else
@@ -218,6 +225,7 @@ put_report_footer(struct doctor *d)
 		    "\nRun this to create a user with the permissions that rlock needs, except some\n"
 		    "that only --doctor uses.  Give it a password, too:\n\n    redis-cli ACL SETUSER %s\n",
 		    acl.data);
+
 	buf_free(&acl);
 }
 
@@ -236,6 +244,7 @@ put_verdict(struct doctor *d)
 		buf_puts(&d->out, "\nVerdict: safe for locks.  There is nothing to do.\n");
 		return;
 	}
+
 	buf_puts(&d->out, "  Fix this first:\n");
 	put_finding(d, &d->worst);
 }
@@ -253,6 +262,7 @@ run_checks_and_make_report(struct doctor *d)
 		check_one_server(d, i);
 	if (d->cfg->json)
 		json_close_list(&d->out);
+
 	if (d->cfg->server_count > 1)
 		check_quorum(d);
 	put_report_footer(d);
@@ -266,10 +276,12 @@ cmd_doctor(const struct config *cfg, struct outcome *o)
 	struct doctor d = { .cfg = cfg, .outcome = o, .screen = screen_of_stdout() };
 
 	run_checks_and_make_report(&d);
+
 	screen_escape_commands(&d.out);
 	if (o->signal == 0 && file_write_stdout(&d.out, &o->fault) == 0)
 		o->kind = OUTCOME_RAN;
 	buf_free(&d.out);
+
 	/* If no server could be reached, no message is needed, since the findings already contain
 	 * the errors. */
 	if (d.unreachable == cfg->server_count)

@@ -18,6 +18,7 @@ findings_add(struct findings *f, enum finding_level level, const char *check, co
 		return;
 	}
 	f->list = more;
+
 	more += f->count;
 	f->count++;
 	more->level = level;

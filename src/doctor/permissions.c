@@ -85,6 +85,7 @@ permissions_put_acl_setuser_args(struct buf *out, const char *prefix)
 		else
 			buf_printf(out, " +%s", p->acl);
 	}
+
 	/* The prefix becomes part of a Redis pattern, which the user will paste into a shell,
 	 * within single quotes.  So escape the special characters of both. */
 	buf_puts(out, " '~");

@@ -53,6 +53,7 @@ probe_round_trip(struct query *q, struct facts *f)
 	int64_t before;
 
 	(void)SEND(q, "EXISTS", q->client.lock.spec.keys.lock);
+
 	before = system_now_us();
 	(void)SEND(q, "EXISTS", q->client.lock.spec.keys.lock);
 	f->round_trip_us = system_now_us() - before;
@@ -68,6 +69,7 @@ probe_clock(struct query *q, struct facts *f)
 	if (!reply_is_array(time))
 		time = SEND(q, "EVAL", "return redis.call('time')", "1",
 		    q->client.lock.spec.keys.lock);
+
 	s = reply_int(reply_at(time, 0), -1);
 	us = reply_int(reply_at(time, 1), -1);
 	f->has_clock = s >= 0 && us >= 0 && s < INT64_MAX / 2000;
@@ -129,6 +131,7 @@ probe_slowlog(struct query *q, struct facts *f)
 	for (i = 0; i < reply_count(entries); i++) {
 		if (!is_script_of_rlock(reply_at(entries, i)))
 			continue;
+
 		f->slow_scripts++;
 		us = reply_int(reply_at(reply_at(entries, i), 2), 0);
 		if (us > f->slowest_us)
@@ -162,6 +165,7 @@ try_permission(struct query *q, const struct permission *permission, const char 
 			words[i] = "rlock-doctor";
 	}
 	words[i] = NULL;
+
 	return query_ask_redis_command(q, words);
 }
 
@@ -184,6 +188,7 @@ probe_permissions(struct query *q, struct facts *f, const char *channel)
 		if (!in_transaction &&
 		    (strstr(acl, "subscribe") != NULL || strcmp(acl, "exec") == 0))
 			continue;
+
 		reply = try_permission(q, &permissions_table[i], channel);
 		error = reply_error(reply);
 		refused = error != NULL && server_error_explain(error, NULL) == FAULT_REFUSED;
@@ -191,6 +196,7 @@ probe_permissions(struct query *q, struct facts *f, const char *channel)
 		    reply == NULL || (error != NULL && strncmp(error, "ERR unknown ", 12) == 0);
 		if (strcmp(acl, "time") == 0 && f->has_clock)
 			unknown = false;
+
 		f->missing_permissions |= (uint64_t)refused << i;
 		f->unknown_commands |= (uint64_t)unknown << i;
 		if (strcmp(acl, "multi") == 0)
@@ -205,6 +211,7 @@ collect_facts(struct query *q, struct facts *f, const char *channel)
 {
 	q->accepts_errors = true;
 	probe_round_trip(q, f);
+
 	/* The server is there, so a connection that it closes from now on only
 	 * shows that it lacks a command. */
 	q->accepts_close = true;
@@ -212,6 +219,7 @@ collect_facts(struct query *q, struct facts *f, const char *channel)
 	f->info = duplicate_reply_text(SEND(q, "INFO"));
 	if (f->in_cluster)
 		f->cluster = duplicate_reply_text(SEND(q, "CLUSTER", "INFO"));
+
 	probe_settings(q, f);
 	probe_slowlog(q, f);
 	probe_permissions(q, f, channel);
@@ -314,6 +322,7 @@ probe_primaries(struct probe *p, struct cluster *c)
 		if (!one->reached)
 			continue;
 		reached++;
+
 		/* With the same time for all, the report needs only one line for the connection. */
 		one->facts.round_trip_us = slowest_us;
 		check_server(&one->facts, &one->findings);
@@ -483,16 +492,19 @@ probe_sentinels(const struct config *cfg, const struct endpoint *url, struct fin
 			ask_sentinel(&q, url->name, &view);
 		}
 		query_close(&q);
+
 		facts.reached += !q.failed;
 		facts.refuse += view.refuses;
 		if (q.failed || view.primary[0] == '\0')
 			continue;
+
 		if (facts.agree == 0)
 			first = view;
 		facts.agree += strcmp(view.primary, first.primary) == 0;
 		if (view.down_after_ms > facts.down_after_ms)
 			facts.down_after_ms = view.down_after_ms;
 	}
+
 	facts.known = first.others + 1;
 	facts.quorum = first.quorum;
 	facts.replicas = first.replicas;

@@ -24,6 +24,7 @@ find_value(const char *text, const char *name, char sep, const char *ends, char 
 		text += strcspn(text, ends);
 		text += strspn(text, ends);
 	}
+
 	out[0] = '\0';
 	return false;
 }
@@ -70,6 +71,7 @@ server_info_is_before(const char *text, int major, int minor)
 
 	if (!server_info_text(text, "redis_version", version, sizeof(version)))
 		return false;
+
 	first = strtol(version, &end, 10);
 	return first < major ||
 	    (first == major && *end == '.' && strtol(end + 1, NULL, 10) < minor);

@@ -57,6 +57,7 @@ on_signal(void *arg, struct loop_signal signal)
 
 	if (system_signal_effect(signal.number) != SIGNAL_TERMINATES)
 		return;
+
 	p->query.outcome->kind = OUTCOME_INTERRUPTED;
 	p->query.outcome->signal = signal.number;
 	waiter_cancel(p->waiter);
@@ -76,16 +77,19 @@ party_ask(struct party *p, const struct trial *t, enum lock_mode mode, int64_t w
 		p->state = PARTY_FAILED;
 		return p->state;
 	}
+
 	c->lock.spec.ttl_ms = TRIAL_TTL_MS;
 	c->is_trial = true;
 	c->lock.spec.kind = (struct lock_kind) { .mode = mode };
 	c->log.level = LOG_LEVEL_QUIET;
 	c->log.json = false;
+
 	p->waiter = waiter_new(c, &handlers, p, &p->why);
 	if (p->waiter == NULL) {
 		p->state = PARTY_FAILED;
 		return p->state;
 	}
+
 	loop_set_signal_handler(c->loop, on_signal, p);
 	waiter_start(p->waiter, wait_ms);
 	loop_run(c->loop);
@@ -107,6 +111,7 @@ party_end(struct party *p)
 		p->why = p->query.outcome->fault;
 		ok = false;
 	}
+
 	waiter_free(p->waiter);
 	query_close(&p->query);
 	return ok;
@@ -120,6 +125,7 @@ trial_lock(const struct trial *t)
 
 	if (party_end(&p) && granted)
 		return true;
+
 	findings_add(t->out, FINDING_FAIL, "lock", "cannot %s a lock: %s",
 	    granted ? "release" : "take", FAULT_TEXT(&p.why));
 	return false;
@@ -138,6 +144,7 @@ trial_waiting(const struct trial *t)
 		next.why = holder.why;
 	else if (waited && t->outcome->signal == 0)
 		loop_run(next.query.client.loop);
+
 	if (next.state != PARTY_HOLDS)
 		findings_add(t->out, FINDING_FAIL, "waiting", "a waiter did not get the lock: %s",
 		    FAULT_TEXT(&next.why));
@@ -154,6 +161,7 @@ trial_waiting(const struct trial *t)
 	else
 		findings_add(t->out, FINDING_OK, "waiting",
 		    "a waiter is notified as soon as the lock is free");
+
 	(void)party_end(&next);
 }
 
@@ -174,6 +182,7 @@ trial_shared(const struct trial *t)
 	else
 		findings_add(t->out, FINDING_OK, "shared",
 		    "a lock that is held with -s keeps others out");
+
 	(void)party_end(&next);
 	(void)party_end(&holder);
 }

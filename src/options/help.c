@@ -19,6 +19,7 @@ format_help_names(const struct option_def *def, char *out, size_t cap)
 	snprintf(out, cap, "%s", def->letters[0] == '\0' ? "      " : "  ");
 	for (i = 0; def->letters[i] != '\0'; i++)
 		text_append(out, cap, "-%c, ", def->letters[i]);
+
 	text_append(out, cap, "--%s", def->names[0]);
 	if (def->arg != NULL)
 		text_append(out, cap, " %s", def->arg);
@@ -34,6 +35,7 @@ append_help_row(struct buf *out, const struct option_def *def, bool aliases)
 	buf_printf(out, "%-*s%s\n", HELP_COLUMN, names, def->help);
 	if (def->env != NULL)
 		buf_printf(out, "%*sor set %s\n", HELP_COLUMN, "", def->env);
+
 	if (!aliases || def->names[1] == NULL)
 		return;
 	buf_printf(out, "%*salso", HELP_COLUMN, "");
@@ -61,6 +63,7 @@ help_put_short(struct buf *out)
 	for (row = 0; row < option_rows; row++)
 		if (option_table[row].in_short_help)
 			append_help_row(out, &option_table[row], false);
+
 	buf_puts(out,
 	    EXAMPLES
 	    "DUR is a time such as 500ms, 30s, 10m or 1h30m.  Defaults are in parentheses.\n"
@@ -83,11 +86,13 @@ help_put_full(struct buf *out)
 		  "       rlock --stop | --runs | --forget  KEY\n"
 		  "       rlock --unlock NUMBER\n"
 		  "       rlock --list [PATTERN...] | --overdue [PATTERN...] | --doctor\n" PURPOSE);
+
 	for (row = 0; row < option_rows; row++) {
 		if (row == 0 || option_table[row].group != option_table[row - 1].group)
 			buf_printf(out, "\n%s:\n", titles[option_table[row].group]);
 		append_help_row(out, &option_table[row], true);
 	}
+
 	buf_puts(out,
 	    "\nDUR is a time such as 500ms, 30s, 1h30m or 2d.  A plain number means seconds.\n"
 	    "Defaults are in parentheses.  /etc/rlock.conf can name the server for this host.\n" EXAMPLES

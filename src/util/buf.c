@@ -25,6 +25,7 @@ reserve_space(struct buf *b, size_t more)
 		else
 			data = realloc(b->data, cap);
 	}
+
 	b->failed = data == NULL;
 	if (b->failed)
 		return false;
@@ -65,10 +66,12 @@ buf_printf(struct buf *b, const char *fmt, ...)
 	len = vsnprintf(NULL, 0, fmt, ap);
 	va_end(ap);
 	b->failed = b->failed || len < 0;
+
 	/* vsnprintf also writes a terminating NUL, which b->len does not
 	 * count. */
 	if (!reserve_space(b, (size_t)len + 1))
 		return;
+
 	va_start(ap, fmt);
 	(void)vsnprintf(b->data + b->len, (size_t)len + 1, fmt, ap);
 	va_end(ap);

@@ -15,10 +15,12 @@ set_cause(struct fault *fault, enum fault_code code, int err, const char *fmt, v
 
 	if (fault == NULL)
 		return;
+
 	if (vsnprintf(text, sizeof(text), fmt, ap) < 0)
 		text[0] = '\0';
 	if (err != 0)
 		text_append(text, sizeof(text), ": %s", strerror(err));
+
 	fault->code = code;
 	fault->retry = fault_is_transient(code) ? RETRY_LATER : RETRY_NEVER;
 	fault->saved_errno = err;
@@ -46,6 +48,7 @@ fault_set_advised(struct fault *fault, enum fault_code code, const char *advice,
 	va_start(ap, fmt);
 	set_cause(fault, code, 0, fmt, ap);
 	va_end(ap);
+
 	if (advice == NULL)
 		return -1;
 	return fault_advise(fault, "%s", advice);
@@ -59,10 +62,12 @@ fault_advise(struct fault *fault, const char *fmt, ...)
 
 	if (fault == NULL)
 		return -1;
+
 	len = strlen(fault->advice);
 	if (len > 0)
 		text_append(fault->advice, sizeof(fault->advice),
 		    fault->advice[len - 1] == '?' ? " " : "; ");
+
 	len = strlen(fault->advice);
 	va_start(ap, fmt);
 	if (vsnprintf(fault->advice + len, sizeof(fault->advice) - len, fmt, ap) < 0)
@@ -91,10 +96,12 @@ fault_prefix(struct fault *fault, const char *fmt, ...)
 
 	if (fault == NULL)
 		return -1;
+
 	va_start(ap, fmt);
 	if (vsnprintf(text, sizeof(text), fmt, ap) < 0)
 		text[0] = '\0';
 	va_end(ap);
+
 	text_append(text, sizeof(text), ": %s", fault->cause);
 	memcpy(fault->cause, text, sizeof(text));
 	return -1;

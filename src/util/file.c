@@ -25,6 +25,7 @@ file_read(int fd, struct buf *out, size_t max)
 			continue;
 		if (n == -1)
 			return -1;
+
 		if (out->len + (size_t)n > max) {
 			errno = EFBIG;
 			return -1;
@@ -48,6 +49,7 @@ write_all(int fd, const struct buf *text)
 		errno = ENOMEM;
 		return -1;
 	}
+
 	while (done < text->len) {
 		n = write(fd, text->data + done, text->len - done);
 		if (n == -1 && errno != EINTR)
@@ -67,6 +69,7 @@ file_write_stdout(const struct buf *text, struct fault *fault)
 
 	if (text->failed)
 		return fault_set_no_memory(fault);
+
 	while (done < text->len) {
 		n = timed_write(STDOUT_FILENO, text->data + done, text->len - done);
 		if (n == -1) {
@@ -74,9 +77,11 @@ file_write_stdout(const struct buf *text, struct fault *fault)
 			system_discard_signal_of_failed_write(error, NULL);
 			return fault_set(fault, FAULT_SYSTEM, error, "can't write to stdout");
 		}
+
 		done += (size_t)n;
 		if (done == text->len)
 			break;
+
 		if (system_pending_fatal_signal() != 0)
 			return fault_set(fault, FAULT_SYSTEM, EINTR, "can't write to stdout");
 		loop_wait_until_writable(STDOUT_FILENO, -1);
@@ -115,8 +120,10 @@ write_and_rename(int fd, const struct buf *text, const char *name, const char *t
 	    ((fstat(fd, &st) == 0 && st.st_gid == replaced->st_gid) ||
 		fchown(fd, (uid_t)-1, replaced->st_gid) == 0))
 		mode = replaced->st_mode & 0777;
+
 	if (fchmod(fd, mode) == 0 && write_all(fd, text) == 0 && rename(name, target) == 0)
 		return 0;
+
 	saved = errno;
 	unlink(name);
 	errno = saved;
@@ -147,16 +154,19 @@ file_replace(const char *target, const struct buf *text)
 		errno = S_ISLNK(st.st_mode) ? ELOOP : EINVAL;
 		return -1;
 	}
+
 	name = malloc(strlen(target) + sizeof(".XXXXXX"));
 	if (name == NULL)
 		return -1;
 	sprintf(name, "%s.XXXXXX", target);
+
 	if ((fd = mkostemp(name, O_CLOEXEC | O_NONBLOCK)) != -1) {
 		status = write_and_rename(fd, text, name, target, is_there ? &st : NULL);
 		saved = errno;
 		close(fd);
 		errno = saved;
 	}
+
 	saved = errno;
 	free(name);
 	errno = saved;
@@ -170,6 +180,7 @@ file_leave_directory(void)
 {
 	if (left_directory[0] != '\0')
 		return;
+
 	if (getcwd(left_directory, sizeof(left_directory)) == NULL)
 		strcpy(left_directory, "/dev/null"); /* makes relative paths fail */
 	if (chdir("/") == -1)

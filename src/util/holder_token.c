@@ -63,11 +63,13 @@ token_make(const struct token_holder *holder, const char *lock, char *out)
 
 	if (system_random_bytes(id, sizeof(id)) == -1)
 		return -1;
+
 	snprintf(out, TOKEN_MAX, TOKEN_PREFIX "%08" PRIx32, token_hash_of_lock(lock));
 	for (i = 0; i < sizeof(id); i++)
 		text_append(out, TOKEN_MAX, "%02x", id[i]);
 	if (holder->can_stop)
 		strcpy(out + STOP_DIGITS_AT, STOP_DIGITS);
+
 	append_field(out, holder->host, sizeof(holder->host) - 1);
 	append_field(out, holder->user, sizeof(holder->user) - 1);
 	text_append(out, TOKEN_MAX, ":%ld:%" PRId64, holder->pid, holder->started_ms);
@@ -83,6 +85,7 @@ token_is_valid(const char *text, size_t len)
 	if (len < TOKEN_PREFIX_LEN + TOKEN_ID_LEN ||
 	    memcmp(text, TOKEN_PREFIX, TOKEN_PREFIX_LEN) != 0)
 		return false;
+
 	for (i = TOKEN_PREFIX_LEN; i < TOKEN_PREFIX_LEN + TOKEN_ID_LEN; i++)
 		if (parse_hex_digit(text[i]) == -1 || (text[i] >= 'A' && text[i] <= 'F'))
 			return false;
@@ -126,6 +129,7 @@ decode_field(const char **text, size_t *len, enum field_position position, bool 
 		if (colon != NULL)
 			n = (size_t)(colon - at);
 	}
+
 	while (i < n && done < sizeof(raw)) {
 		if (at[i] == '%' && n - i >= 3 && parse_hex_digit(at[i + 1]) != -1 &&
 		    parse_hex_digit(at[i + 2]) != -1) {
@@ -135,11 +139,13 @@ decode_field(const char **text, size_t *len, enum field_position position, bool 
 		} else
 			raw[done++] = at[i++];
 	}
+
 	done = text_len_fitting_bytes(raw, done, FIELD_LEN);
 	if (keep_control_chars)
 		snprintf(out, TOKEN_FIELD_MAX, "%.*s", (int)done, raw);
 	else
 		text_escape(out, TOKEN_FIELD_MAX, raw, done);
+
 	if (n < *len)
 		n++;
 	*text += n;
@@ -160,6 +166,7 @@ read_fields(const char *text, size_t len, bool raw, struct token_fields *f)
 		text++;
 		len--;
 	}
+
 	decode_field(&text, &len, FIELD_MIDDLE, raw, f->host);
 	decode_field(&text, &len, FIELD_MIDDLE, raw, f->user);
 	decode_field(&text, &len, FIELD_MIDDLE, raw, digits);
@@ -177,6 +184,7 @@ token_parse(const char *text, size_t len, bool raw, struct token_fields *f)
 	*f = (struct token_fields) { .pid = -1, .started_ms = -1 };
 	f->min_hold = token_is_placeholder(text, len);
 	f->valid = f->min_hold || token_is_valid(text, len);
+
 	if (f->min_hold)
 		head = MIN_HOLD_PREFIX_LEN - 1;
 	if (f->valid)

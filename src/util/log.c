@@ -108,6 +108,7 @@ write_to(int fd, const char *text, size_t len)
 		return 0;
 	if (pfd.revents != POLLOUT)
 		return -1;
+
 	/* Block SIGPIPE, SIGXFSZ and SIGTTOU: a terminal with TOSTOP set would
 	 * pause rlock when it writes from the background. */
 	system_block_signals(NULL, &mask);
@@ -134,6 +135,7 @@ write_and_close(int fd, const char *text, size_t len)
 
 	if (fd == -1)
 		return -1;
+
 	n = write_to(fd, text, len);
 	close(fd);
 	return n;
@@ -147,6 +149,7 @@ write_some(const char *text, size_t len)
 
 	if (closed_pipe == -1)
 		return write_to(STDERR_FILENO, text, len);
+
 	n = write_and_close(open_again(AT_FDCWD, "/proc/self/fd", closed_pipe), text, len);
 	if (n != -1)
 		return n;
@@ -162,8 +165,10 @@ log_let_go_of_pipe(pid_t other)
 
 	if (fstat(STDERR_FILENO, &own) == -1 || !(S_ISFIFO(own.st_mode) || S_ISSOCK(own.st_mode)))
 		return;
+
 	snprintf(path, sizeof(path), "/proc/%d", (int)other);
 	other_process = open(path, O_PATH | O_CLOEXEC);
+
 	/* A socket, or the pipe of another user, cannot be opened again.  If it
 	 * is the script's own stderr, the messages matter more. */
 	if ((fd = open_again(AT_FDCWD, "/proc/self/fd", STDERR_FILENO)) != -1)
@@ -171,6 +176,7 @@ log_let_go_of_pipe(pid_t other)
 	else if (fstatat(other_process, "fd/2", &its, 0) == 0 && its.st_dev == own.st_dev &&
 	    its.st_ino == own.st_ino)
 		return;
+
 	closed_pipe = open("/proc/self/fd/2", O_PATH | O_CLOEXEC);
 	if (closed_pipe != -1)
 		dup2(STDIN_FILENO, STDERR_FILENO); /* that is /dev/null */
@@ -200,6 +206,7 @@ add_to_backlog(const char *line, size_t len, bool needs_v)
 		backlog->dropped++;
 		return;
 	}
+
 	for (; backlog->len + len > sizeof(backlog->text); backlog->dropped++)
 		remove_from_backlog(first_line_len());
 	memcpy(backlog->text + backlog->len, line, len);
@@ -259,6 +266,7 @@ print_event(const struct log *log, enum log_level level, const struct log_event 
 	len = n < 0 ? 0 : (size_t)n;
 	if (len >= sizeof(text))
 		len = sizeof(text) - 1;
+
 	if (!log->json) {
 		len = compose_line(log->lock_name, line, text, len);
 		print_line(line, len, level == LOG_LEVEL_VERBOSE);
@@ -267,6 +275,7 @@ print_event(const struct log *log, enum log_level level, const struct log_event 
 		if (!json.failed)
 			print_line(json.data, json.len, event->detail);
 	}
+
 	buf_free(&json);
 	errno = saved;
 }
@@ -280,6 +289,7 @@ log_say(const struct log *log, enum log_level level, const char *fmt, ...)
 
 	if (!should_print(log, level, &event))
 		return;
+
 	va_start(ap, fmt);
 	print_event(log, level, &event, fmt, ap);
 	va_end(ap);
@@ -293,6 +303,7 @@ log_say_event(const struct log *log, enum log_level level, const struct log_even
 
 	if (!should_print(log, level, event))
 		return;
+
 	va_start(ap, fmt);
 	print_event(log, level, event, fmt, ap);
 	va_end(ap);
@@ -314,6 +325,7 @@ cut_at_word(char *line, size_t len, size_t columns)
 
 	if (fits == len || columns < 8)
 		return fits;
+
 	end = text_len_fitting_columns(line, len, columns - 3);
 	/* A number stays with the word before it, as in "place 2". */
 	while (end > 0 && line[end] != ',' &&
@@ -321,6 +333,7 @@ cut_at_word(char *line, size_t len, size_t columns)
 		end--;
 	while (end > 0 && strchr(",:", line[end - 1]) != NULL)
 		end--;
+
 	memcpy(line + end, "...", 3);
 	return end + 3;
 }
@@ -359,15 +372,18 @@ log_show_progress(const struct log *log, const char *fmt, ...)
 	if (log->level == LOG_LEVEL_QUIET || log->json || backlog->len > 0 ||
 	    !log_can_show_progress())
 		return;
+
 	va_start(ap, fmt);
 	n = vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
 	len = n < 0 ? 0 : (size_t)n;
 	len = MIN(len, sizeof(text) - 1);
+
 	line[0] = '\r';
 	len = compose_line(log->lock_name, line + 1, text, len) - 1;
 	len = 1 + cut_at_word(line + 1, len, columns_for_progress());
 	memcpy(line + len, erase, sizeof(erase) - 1);
+
 	if (write_some(line, len + sizeof(erase) - 1) > 0)
 		progress_drawn = true;
 }
@@ -377,6 +393,7 @@ log_erase_progress(void)
 {
 	if (!progress_drawn)
 		return;
+
 	/* If stderr can't be written to, the line stays on the screen. */
 	(void)write_some("\r\033[K", 4);
 	progress_drawn = false;
@@ -427,8 +444,10 @@ write_backlog_in_child(void)
 	for (fd = 0; fd < end && fd < FDS_MAX; fd++)
 		if (fd != STDERR_FILENO)
 			close((int)fd);
+
 	if (chdir("/") == 0)
 		system_set_process_name("lock-message");
+
 	if (is_own_reader())
 		until = system_now_plus(OWN_READER_MS);
 	(void)wait_and_write_backlog(until);
@@ -445,8 +464,10 @@ log_finish(const struct log *log)
 		log_say(log, LOG_LEVEL_NORMAL,
 		    "%zu messages were dropped, since nobody read stderr", dropped);
 	backlog->dropped = 0;
+
 	if (backlog->len == 0 || wait_and_write_backlog(system_now_plus(FINISH_MS)))
 		return;
+
 	/* When process 1 ends, the kernel kills all others. */
 	if (getpid() != 1)
 		pid = fork();

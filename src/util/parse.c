@@ -138,6 +138,7 @@ read_decimal(const char **text, const char *points, struct decimal *d)
 		d->fraction = ++at;
 		d->fraction_len = count_leading_digits(at);
 	}
+
 	*text = at + d->fraction_len;
 	return d->whole_len + d->fraction_len > 0;
 }
@@ -152,12 +153,14 @@ add_part(struct sum *sum, const struct decimal *d, int64_t unit_ns)
 		sum->too_large = true;
 		return;
 	}
+
 	if (unit_ns < MS) {
 		sum->ms += n / (MS / unit_ns);
 		sum->ns += n % (MS / unit_ns) * unit_ns;
 	} else
 		sum->ms += n * (unit_ns / MS);
 	sum->ns += fraction_to_ns(d->fraction, d->fraction_len, unit_ns);
+
 	sum->ms += sum->ns / MS;
 	sum->ns %= MS;
 	sum->too_large = sum->ms + (sum->ns > 0) > DURATION_MAX_MS;
@@ -177,6 +180,7 @@ add_parts(const char *text, struct sum *sum, struct fault *why)
 			text += strspn(text, ", \t");
 		if (!read_decimal(&text, ".", &d))
 			return refuse_as_no_duration(why);
+
 		if (*text == ',' && count_leading_digits(text + 1) > 0)
 			return fault_set_advised(why, FAULT_USAGE, "write 1.5 or 1500",
 			    "has a comma, which could separate decimals or thousands");
@@ -188,6 +192,7 @@ add_parts(const char *text, struct sum *sum, struct fault *why)
 		if (*text == '\0' && !first)
 			return fault_set_advised(why, FAULT_USAGE, "example: 1h30m",
 			    "has no unit after its last number");
+
 		len = strspn(text, " \t");
 		unit = *text == '\0' ? SECOND : 0;
 		text += len;
@@ -202,6 +207,7 @@ add_parts(const char *text, struct sum *sum, struct fault *why)
 			    "has months or years, whose length varies");
 		if (unit == 0)
 			return refuse_as_no_duration(why);
+
 		add_part(sum, &d, unit);
 		text += len;
 	}
@@ -222,12 +228,14 @@ add_iso_parts(const char *text, struct sum *sum, struct fault *why)
 			next = t + 1;
 			text++;
 		}
+
 		if (!read_decimal(&text, ".,", &d) || *text == '\0')
 			return refuse_as_no_duration(why);
 		unit = strchr(next, toupper((unsigned char)*text++));
 		if (unit == NULL || (next <= t && unit >= t))
 			return refuse_as_no_duration(why);
 		next = unit + 1;
+
 		/* Some libraries always write all parts: P0Y0M1DT0H0M0S. */
 		if (ns[unit - order] != VARIES)
 			add_part(sum, &d, ns[unit - order]);
@@ -254,6 +262,7 @@ parse_duration(const char *text, int64_t *ms, struct fault *why)
 		return -1;
 	if (sum.too_large)
 		return fault_set_usage(why, "is too large");
+
 	*ms = sum.ms + (sum.ns > 0);
 	return 0;
 }
@@ -278,6 +287,7 @@ parse_count(const char *text, int64_t min, int64_t max, int64_t *value, struct f
 		return fault_set_usage(why, "is too large");
 	if (n < min)
 		return fault_set_usage(why, "is too small");
+
 	*value = n;
 	return 0;
 }
@@ -300,6 +310,7 @@ parse_number_and_blank(const char **text, int64_t *value)
 
 	if (n == -1 || (*text)[len] == '\0')
 		return -1;
+
 	*text += len + 1;
 	*value = n;
 	return 0;

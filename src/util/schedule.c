@@ -98,6 +98,7 @@ find_shortest_period(const struct schedule *s)
 			least = MIN(least, (minute - last) * MINUTE);
 		last = minute;
 	}
+
 	return MIN(least, days * DAY - (last - first) * MINUTE);
 }
 
@@ -113,6 +114,7 @@ schedule_is_meant(const char *text)
 	/* "1d 2h 3m 4s 5ms" has five words, too, but begins with a unit. */
 	if (strchr(BLANKS ",-/~", text[strspn(text, "0123456789")]) == NULL)
 		return false;
+
 	for (; *text != '\0'; words++) {
 		text += strcspn(text, BLANKS);
 		text += strspn(text, BLANKS);
@@ -186,6 +188,7 @@ read_range(const struct field *f, const char **text, uint64_t *set)
 		} else if (**text != '/')
 			high = low;
 	}
+
 	if (**text == '/') {
 		++*text;
 		len = strcspn(*text, " ,");
@@ -193,10 +196,12 @@ read_range(const struct field *f, const char **text, uint64_t *set)
 			return "has a step that is not a number above 0";
 		*text += len;
 	}
+
 	if (low == -1 || high == -1 || strchr(" ,", **text) == NULL)
 		return "is not valid";
 	if (low > high)
 		return "has a range that runs backward";
+
 	for (; low <= high; low += step)
 		*set |= UINT64_C(1) << low;
 	return NULL;
@@ -211,6 +216,7 @@ read_field(const struct field *f, const char *word, uint64_t *set, struct fault 
 		at++;
 	if (why == NULL)
 		return 0;
+
 	fault_set(fault, FAULT_USAGE, 0, "the %s '%.*s' %s", f->name, (int)strcspn(word, " "), word,
 	    why);
 	return fault_advise(fault, "values are %d to %d", f->min, f->max);
@@ -246,6 +252,7 @@ copy_words(char out[SCHEDULE_TEXT_MAX], const char *text)
 			return -1;
 		at += (size_t)snprintf(out + at, SCHEDULE_TEXT_MAX - at, "%s%.*s",
 		    at > 0 ? " " : "", (int)len, text);
+
 		text += len;
 		text += strspn(text, BLANKS);
 	}
@@ -282,11 +289,13 @@ read_fields(struct schedule *s, const char *text, struct fault *fault)
 	if (i != SCHEDULE_FIELDS)
 		return fault_set_advised(fault, FAULT_USAGE, "quote all of them, as in '0 2 * * *'",
 		    "a schedule has 5 fields, not %d", i);
+
 	for (i = 0; i < SCHEDULE_FIELDS; i++) {
 		if (read_field(&fields[i], word[i], &s->sets[i], fault) == -1)
 			return -1;
 		star[i] = word[i][0] == '*' || word[i][0] == '?';
 	}
+
 	*days = (*days | *days >> 7) & 0x7f; /* 7 is Sunday, too */
 	s->follows_clock = star[SCHEDULE_MINUTE] || star[SCHEDULE_HOUR];
 	s->either_day = !star[SCHEDULE_DAY] && !star[SCHEDULE_WEEKDAY];
@@ -305,6 +314,7 @@ read_zone(struct schedule *s, struct fault *fault)
 
 	if (setting == 0)
 		return 0;
+
 	if (len >= 2 && strchr("\"'", zone[0]) != NULL && zone[len - 1] == zone[0]) {
 		zone++;
 		len -= 2;
@@ -312,6 +322,7 @@ read_zone(struct schedule *s, struct fault *fault)
 	if (len == 0)
 		return fault_set(fault, FAULT_USAGE, 0, "%.*s names no time zone", (int)setting,
 		    s->text);
+
 	memcpy(s->zone, zone, len);
 	return 0;
 }
@@ -325,6 +336,7 @@ schedule_parse(struct schedule *s, const char *text, struct fault *fault)
 		    SCHEDULE_TEXT_MAX - 1);
 	if (read_zone(s, fault) == -1)
 		return -1;
+
 	text = schedule_skip_zone(s->text);
 	if (text[0] == '@')
 		text = expand_nickname(text);
@@ -360,12 +372,15 @@ is_due(const struct schedule *s, int64_t at, int64_t offset)
 
 	if (s->follows_clock)
 		return find_mismatch(s, at + offset) == 0;
+
 	skipped = offset - zone_offset(at - MINUTE);
 	for (; skipped > 0 && skipped <= CHANGE_MAX; skipped -= MINUTE)
 		if (find_mismatch(s, at + offset - skipped) == 0)
 			return true;
+
 	if (find_mismatch(s, at + offset) != 0)
 		return false;
+
 	/* Has the clock shown this time before? */
 	back = zone_offset(at - CHANGE_MAX) - offset;
 	return back <= 0 || back > CHANGE_MAX || zone_offset(at - back) == offset;
@@ -382,6 +397,7 @@ search(const struct schedule *s, int64_t from, bool forward)
 		offset = zone_offset(at);
 		if (is_due(s, at, offset))
 			return at;
+
 		if ((unit = find_mismatch(s, at + offset)) == 0)
 			unit = MINUTE;
 		into = (at + offset) % unit;
@@ -402,12 +418,14 @@ schedule_find_period(const struct schedule *s, const char *zone_name, int64_t at
 
 	if (!zone_enter(&zone, zone_name))
 		return -1;
+
 	start = search(s, at, false);
 	if (start != -1)
 		next = search(s, at + MINUTE, true);
 	if (next != -1)
 		after_next = search(s, next + MINUTE, true);
 	zone_leave(&zone);
+
 	if (after_next == -1)
 		return -1;
 	*period = (struct period) { start * 1000, next * 1000, after_next * 1000 };

@@ -56,6 +56,7 @@ parse_realtime_offset(const char *text, char sign, int base)
 
 	if (*text == '\0')
 		return base;
+
 	n = parse_digits(text + 1, strlen(text + 1), 0, SIGRTMAX - SIGNAL_RTMIN_OF_COMMANDS);
 	if (*text != sign || n == -1)
 		return -1;
@@ -70,12 +71,14 @@ signal_parse(const char *text)
 
 	if (n != -1)
 		return (int)n;
+
 	if (strncasecmp(text, "SIG", 3) == 0)
 		text += 3;
 	if (strncasecmp(text, "RTMIN", 5) == 0)
 		return parse_realtime_offset(text + 5, '+', SIGNAL_RTMIN_OF_COMMANDS);
 	if (strncasecmp(text, "RTMAX", 5) == 0)
 		return parse_realtime_offset(text + 5, '-', SIGRTMAX);
+
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (strcasecmp(names[i].name, text) == 0)
 			return names[i].number;
@@ -93,6 +96,7 @@ signal_name(int number, char *out, size_t cap)
 			return out;
 		}
 	}
+
 	if (number == SIGNAL_RTMIN_OF_COMMANDS)
 		snprintf(out, cap, "SIGRTMIN");
 	else if (number > SIGNAL_RTMIN_OF_COMMANDS && number <= SIGRTMAX)

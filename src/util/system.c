@@ -92,6 +92,7 @@ system_random_below(uint32_t bound)
 
 	if (bound == 0)
 		return 0;
+
 	do {
 		if (get_random_bytes(&n, sizeof(n), GRND_NONBLOCK) == -1) {
 			/* Early after boot there are no random numbers yet.  The clock is good
@@ -99,6 +100,7 @@ system_random_below(uint32_t bound)
 			(void)clock_gettime(CLOCK_MONOTONIC, &ts);
 			return ((uint32_t)ts.tv_nsec ^ (uint32_t)getpid() * 2654435761u) % bound;
 		}
+
 		/* The upper half of the product is the result.  The loop rejects
 		 * a few values of n, so that all results are equally likely.
 		 * Source: Lemire, "Fast Random Integer Generation in an
@@ -127,6 +129,7 @@ system_user_name(char *out, size_t cap)
 
 	if (user == NULL || *user == '\0')
 		user = getenv("USER");
+
 	if (user == NULL || *user == '\0')
 		snprintf(out, cap, "%lu", (unsigned long)uid);
 	else
@@ -149,6 +152,7 @@ system_set_process_name(const char *name)
 		if ((uintptr_t)*entry > (uintptr_t)from && (uintptr_t)*entry < end)
 			end = (uintptr_t)*entry;
 	size = end > (uintptr_t)from ? end - (uintptr_t)from : 0;
+
 	(void)prctl(PR_SET_NAME, name);
 	memset(from, 0, size);
 	memcpy(from, name, MIN(size, strlen(name)));
@@ -163,6 +167,7 @@ system_open_missing_stdio(void)
 
 	if (poll(fds, 3, 0) == -1)
 		return 0;
+
 	for (i = 0; i < 3; i++) {
 		if ((fds[i].revents & POLLNVAL) == 0)
 			continue;
@@ -204,6 +209,7 @@ system_signal_effect(int number)
 	 * signals that are set to SIG_IGN, so check for those here. */
 	if (sigaction(number, NULL, &action) == 0 && action.sa_handler == SIG_IGN)
 		return SIGNAL_IGNORED;
+
 	switch (number) {
 	case SIGCHLD:
 	case SIGCONT:
@@ -269,6 +275,7 @@ system_block_signals(sigset_t *blocked, sigset_t *old)
 	for (i = 0; i < sizeof(crashes) / sizeof(crashes[0]); i++)
 		bits &= ~(UINT64_C(1) << (crashes[i] - 1));
 	make_signal_set(&set, bits);
+
 	system_change_signal_mask(SIG_BLOCK, &set, old);
 	if (blocked != NULL)
 		*blocked = set;
@@ -303,6 +310,7 @@ system_discard_signal_of_failed_write(int error, const sigset_t *before)
 		return;
 	if (before != NULL && sigismember(before, number) == 1)
 		return;
+
 	system_make_set_of_one_signal(&set, number);
 	/* Remove the pending signal that the failed write has raised.  There may be none, for
 	 * example if SIGPIPE is ignored and not blocked, so ignore an error. */

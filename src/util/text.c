@@ -23,17 +23,20 @@ text_char_len(const char *text, size_t len)
 		return 1;
 	if (byte < 0xc0 || byte > 0xf4)
 		return 0;
+
 	if (byte >= 0xf0)
 		size = 4;
 	else if (byte >= 0xe0)
 		size = 3;
 	else
 		size = 2;
+
 	if (size > len)
 		return 0;
 	for (i = 1; i < size; i++)
 		if ((text[i] & 0xc0) != 0x80)
 			return 0;
+
 	code = text_code_point(text, size);
 	if (code < least[size] || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff))
 		return 0;
@@ -101,6 +104,7 @@ text_escape_part(char *out, size_t cap, const char *text, size_t len, size_t *us
 	*used = 0;
 	if (cap == 0)
 		return 0;
+
 	while (i < len) {
 		from = text + i;
 		n = text_char_len(from, len - i);
@@ -110,12 +114,14 @@ text_escape_part(char *out, size_t cap, const char *text, size_t len, size_t *us
 			from = piece;
 			step = 1;
 		}
+
 		if (n >= cap - done)
 			break;
 		memcpy(out + done, from, n);
 		done += n;
 		i += step;
 	}
+
 	out[done] = '\0';
 	*used = i;
 	return done;
@@ -197,6 +203,7 @@ text_len_fitting_bytes(const char *text, size_t len, size_t max)
 
 	if (len <= max)
 		return len;
+
 	while (i < max) {
 		n = text_char_len(text + i, len - i);
 		if (n == 0)
@@ -220,14 +227,17 @@ columns_of_code_point(uint32_t code)
 
 	if (code < 0x80)
 		return 1;
+
 	if (!loaded)
 		utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
 	loaded = true;
+
 	if (utf8 != (locale_t)0) {
 		old = uselocale(utf8);
 		columns = wcwidth((wchar_t)code);
 		uselocale(old);
 	}
+
 	if (columns >= 0)
 		return (size_t)columns;
 	if (code < 0x1100 || (code >= 0x2000 && code < 0x2300))
@@ -244,6 +254,7 @@ columns_of_char(const char *text, size_t len, size_t *step)
 	*step = text_char_len(text, len);
 	if (*step > 0 && !text_is_control(text_code_point(text, *step)))
 		return columns_of_code_point(text_code_point(text, *step));
+
 	*step = 1;
 	return escape_byte(text[0], escape, sizeof(escape));
 }
@@ -349,12 +360,14 @@ text_format_duration(int64_t ms, char out[TEXT_DURATION_MAX])
 
 	if (ms < 0)
 		return strcpy(out, "no expiry");
+
 	for (i = 0; i < sizeof(units) / sizeof(units[0]); i++)
 		if (ms >= 2 * units[i].ms) {
 			unit = units[i].ms;
 			name = units[i].name;
 			break;
 		}
+
 	snprintf(out, TEXT_DURATION_MAX, "%" PRId64 ".%d %s", ms / unit,
 	    (int)(ms % unit * 10 / unit), name);
 	return out;

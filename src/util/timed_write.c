@@ -49,12 +49,15 @@ write_with_timer(int fd, const void *data, size_t len, int number, const timer_t
 	sigaction(number, &act, &old_act);
 	system_make_set_of_one_signal(&set, number);
 	system_change_signal_mask(SIG_UNBLOCK, &set, &old_mask);
+
 	if (timer != NULL)
 		timer_settime(*timer, 0, &every, NULL);
 	else
 		setitimer(ITIMER_REAL, &every_us, &old_alarm);
+
 	n = write(fd, data, len);
 	error = errno;
+
 	/* Stop the timer before its signal is blocked again.  Otherwise a last
 	 * signal could stay pending, and the rest of rlock would receive it. */
 	if (timer != NULL)
@@ -63,6 +66,7 @@ write_with_timer(int fd, const void *data, size_t len, int number, const timer_t
 		setitimer(ITIMER_REAL, &old_alarm, NULL);
 	system_change_signal_mask(SIG_SETMASK, &old_mask, NULL);
 	sigaction(number, &old_act, NULL);
+
 	if (foreign)
 		kill(getpid(), number);
 	errno = error;
@@ -83,6 +87,7 @@ timed_write(int fd, const void *data, size_t len)
 		n = write_with_timer(fd, data, len, TIMER_SIGNAL, &timer);
 	else
 		n = write_with_timer(fd, data, len, SIGALRM, NULL);
+
 	if (n == -1 && (errno == EINTR || errno == EAGAIN))
 		return 0;
 	return n;

@@ -50,12 +50,14 @@ find_zone(const char *name, char *setting, size_t cap)
 	name += name[0] == ':';
 	if (dir == NULL || dir[0] != '/')
 		dir = "/usr/share/zoneinfo";
+
 	if (name[0] == '/')
 		snprintf(setting, cap, "TZ=:%s", name);
 	else
 		snprintf(setting, cap, "TZ=:%s/%s", dir, name);
 	if (is_zone_file(setting + strlen("TZ=:")))
 		return true;
+
 	if (name[0] == '\0' || parse_is_one_of(name, strlen(name), "UTC GMT Etc/UTC Etc/GMT") ||
 	    strcmp(name, system_zone_file()) == 0)
 		name = "UTC0";
@@ -76,6 +78,7 @@ zone_enter(struct zone *z, const char *name)
 {
 	if (!find_zone(name, z->setting, sizeof(z->setting)))
 		return false;
+
 	/* setenv would change what the command inherits. */
 	z->saved_environ = environ;
 	z->own_environ[0] = z->setting;
@@ -113,6 +116,7 @@ format_in_zone(const char *name, int64_t ms, bool only_zone, char *out, size_t c
 	if (ms < 0 || ms > TEXT_TIME_MAX_MS || localtime_r(&t, &tm) == NULL ||
 	    strftime(out, cap, only_zone ? "%Z" : "%Y-%m-%d %H:%M %Z", &tm) == 0)
 		snprintf(out, cap, "-");
+
 	if (has_entered)
 		zone_leave(&zone);
 }
@@ -129,9 +133,11 @@ zone_write_label(const char *name, int64_t at_ms, char out[ZONE_LABEL_MAX])
 		snprintf(out, ZONE_LABEL_MAX, "%s", name[0] != '\0' ? name : "UTC");
 		return;
 	}
+
 	found = strstr(name, database);
 	if (found == NULL && readlink(name, target, sizeof(target) - 1) > 0)
 		found = strstr(target, database);
+
 	if (found != NULL)
 		snprintf(out, ZONE_LABEL_MAX, "%.*s", ZONE_LABEL_MAX - 1, found + strlen(database));
 	else
