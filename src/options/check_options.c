@@ -75,10 +75,15 @@ set_lock_name_for_log(struct config *cfg, struct fault *fault)
 		return 0;
 	for (i = 0; i < cfg->key_count; i++)
 		buf_printf(&names, "%s%s", i == 0 ? "" : ", ", config_get_key(cfg, i));
-	cfg->log.lock_name =
-	    names.failed ? NULL : config_keep(cfg, (struct span) { names.data, names.len }, fault);
+	if (names.failed)
+		cfg->log.lock_name = NULL;
+	else
+		cfg->log.lock_name =
+		    config_keep(cfg, (struct span) { names.data, names.len }, fault);
 	buf_free(&names);
-	return cfg->log.lock_name == NULL ? fault_set_no_memory(fault) : 0;
+	if (cfg->log.lock_name == NULL)
+		return fault_set_no_memory(fault);
+	return 0;
 }
 
 static int
@@ -109,13 +114,13 @@ is_list_of_tokens(const char *list)
 static int
 check_token(const struct config *cfg, struct fault *fault)
 {
+	const char *advice = NULL;
 	char shown[PASSWORD_QUOTE_MAX];
 
+	if (cfg->verb == VERB_RELEASE)
+		advice = "--break releases the lock without a token, whoever holds it";
 	if (cfg->token == NULL && (cfg->verb == VERB_RENEW || cfg->verb == VERB_RELEASE))
-		return fault_set_advised(fault, FAULT_USAGE,
-		    cfg->verb == VERB_RELEASE ?
-			"--break releases the lock without a token, whoever holds it" :
-			NULL,
+		return fault_set_advised(fault, FAULT_USAGE, advice,
 		    "missing --token T, the token that --acquire printed");
 	if (cfg->token != NULL && !is_list_of_tokens(cfg->token))
 		return fault_set_advised(fault, FAULT_USAGE, "use the one that --acquire printed",
@@ -220,8 +225,11 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 	    (cfg->verb == VERB_RUN && set_command_to_run(cfg, fault) == -1))
 		return -1;
 	/* A URL can set TLS options, so complete the servers before checking for conflicts. */
-	if (servers_complete(cfg, fault) == -1)
-		return cfg->url_from_file ? fault_prefix(fault, "%s", cfg->url_source) : -1;
+	if (servers_complete(cfg, fault) == -1) {
+		if (cfg->url_from_file)
+			return fault_prefix(fault, "%s", cfg->url_source);
+		return -1;
+	}
 	if (cfg->tls.key_source != NULL && cfg->tls.cert == NULL)
 		return fault_set(fault, FAULT_USAGE, 0, "%s needs tls-cert", cfg->tls.key_source);
 	if (conflicts_check(cfg, fault) == -1 || check_tls(cfg, fault) == -1)
@@ -239,6 +247,7 @@ void
 check_options_warn_if_unsafe(const struct config *cfg)
 {
 	const struct buf *w = &cfg->warnings;
+	const char *insecure_source = "--tls-insecure";
 	size_t at;
 
 	if (cfg->verb >= VERB_UNLOCK)
@@ -251,13 +260,12 @@ check_options_warn_if_unsafe(const struct config *cfg)
 		log_say(&cfg->log, LOG_LEVEL_VERBOSE,
 		    "the password and TLS settings of %s are not used, since they belong to another URL",
 		    cfg->other_servers_file);
+	if (cfg->endpoint.url_tls.verify == VERIFY_NO)
+		insecure_source = "a parameter of the URL, such as ssl_cert_reqs=none";
 	if (cfg->tls.insecure && config_uses_tls(cfg))
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "%s: the certificate is not checked, so anybody could impersonate the server (%s)",
-		    cfg->display_name,
-		    cfg->endpoint.url_tls.verify == VERIFY_NO ?
-			"a parameter of the URL, such as ssl_cert_reqs=none" :
-			"--tls-insecure");
+		    cfg->display_name, insecure_source);
 	/* --doctor reports this among its findings. */
 	if (cfg->server_count == 2 && cfg->verb != VERB_DOCTOR)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,

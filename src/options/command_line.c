@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "util/parse.h"
@@ -70,8 +71,7 @@ read_option(int argc, char **argv, const char *letters, struct typed *t)
 		len = strcspn(t->word, "=");
 		t->def = option_find_long(t->word + 2, len - 2, &t->ambiguous);
 		len = strcspn(t->word, "=: ");
-		snprintf(t->name, sizeof(t->name), "option %.*s",
-		    (int)(len < NAME_LEN ? len : NAME_LEN), t->word);
+		snprintf(t->name, sizeof(t->name), "option %.*s", (int)MIN(len, NAME_LEN), t->word);
 	}
 	if (t->def != NULL) {
 		longs[0].name = SPELLING(t) + 2;
@@ -89,7 +89,7 @@ read_option(int argc, char **argv, const char *letters, struct typed *t)
 static int
 explain_unknown_option(const struct typed *t, struct fault *fault)
 {
-	const char *advice = mistake_advice_for_option(SPELLING(t)), *similar;
+	const char *advice = mistake_advice_for_option(SPELLING(t)), *similar = NULL;
 
 	if (strcmp(SPELLING(t), "-F") == 0 || strcmp(SPELLING(t), "--no-fork") == 0)
 		return fault_set(fault, FAULT_USAGE, 0,
@@ -97,13 +97,16 @@ explain_unknown_option(const struct typed *t, struct fault *fault)
 	if (t->ambiguous && advice == NULL)
 		return fault_set_advised(fault, FAULT_USAGE, "try 'rlock --help all'",
 		    "%s is ambiguous", t->name);
-	if (advice == NULL && t->is_long &&
-	    (similar = mistake_find_similar_option(SPELLING(t) + 2)) != NULL) {
+	if (advice != NULL)
+		return fault_set_advised(fault, FAULT_USAGE, advice, "unknown %s", t->name);
+	if (t->is_long)
+		similar = mistake_find_similar_option(SPELLING(t) + 2);
+	if (similar != NULL) {
 		fault_set(fault, FAULT_USAGE, 0, "unknown %s", t->name);
 		return fault_advise(fault, "did you mean --%s?", similar);
 	}
-	return fault_set_advised(fault, FAULT_USAGE,
-	    advice != NULL ? advice : "try 'rlock --help all'", "unknown %s", t->name);
+	return fault_set_advised(fault, FAULT_USAGE, "try 'rlock --help all'", "unknown %s",
+	    t->name);
 }
 
 /* getopt would read "-key deploy" as the lock "ey" and the command "deploy". */
@@ -133,6 +136,7 @@ static int
 check_value(const struct typed *t, const char *value, struct fault *fault)
 {
 	char shown[PASSWORD_QUOTE_MAX];
+	bool takes_equals_sign;
 
 	if (value == t->next && mistake_is_option_word(value)) {
 		fault_set(fault, FAULT_USAGE, 0,
@@ -141,7 +145,11 @@ check_value(const struct typed *t, const char *value, struct fault *fault)
 		return fault_advise(fault, "if that is the value, write --%s=VALUE",
 		    t->def->names[0]);
 	}
-	if (value == t->next ? strcmp(value, "=") == 0 : !t->is_long && *value == '=') {
+	if (value == t->next)
+		takes_equals_sign = strcmp(value, "=") == 0;
+	else
+		takes_equals_sign = !t->is_long && *value == '=';
+	if (takes_equals_sign) {
 		fault_set(fault, FAULT_USAGE, 0,
 		    "%s would take the '=' as its value, or as part of it", t->name);
 		return fault_advise(fault, "write %s %s or --%s=%s", SPELLING(t), t->def->arg,
@@ -206,7 +214,7 @@ static int
 store_option(struct config *cfg, int value, const struct typed *t, bool *given, struct fault *fault)
 {
 	const struct option_def *def = t->def;
-	int error, slots = cfg->kind.slots;
+	int error = 0, slots = cfg->kind.slots;
 
 	if (refuse_long_name_with_one_dash(t, fault) == -1)
 		return -1;
@@ -220,7 +228,8 @@ store_option(struct config *cfg, int value, const struct typed *t, bool *given, 
 		return fault_set_advised(fault, FAULT_USAGE, def->twice_hint, "%s is given twice",
 		    t->name);
 	given[def - option_table] = true;
-	error = def->arg == NULL ? 0 : check_value(t, optarg, fault);
+	if (def->arg != NULL)
+		error = check_value(t, optarg, fault);
 	if (error == 0)
 		error = option_value_set(cfg, def, t->name, optarg, fault);
 	warn_if_slots_differ(cfg, t, slots);
@@ -228,7 +237,9 @@ store_option(struct config *cfg, int value, const struct typed *t, bool *given, 
 		password_hide_in_url(optarg);
 		cfg->url_source = "option -u";
 	}
-	return cfg->verb == VERB_HELP ? check_help(cfg, t, fault) : error;
+	if (cfg->verb == VERB_HELP)
+		return check_help(cfg, t, fault);
+	return error;
 }
 
 /* A URL without -u would be taken for the command, and then be printed with its
@@ -269,8 +280,9 @@ add_pattern(struct config *cfg, struct span pattern, struct fault *fault)
 	const char *kept = config_keep(cfg, pattern, fault);
 	const char **all;
 
-	if (kept == NULL ||
-	    (all = reallocarray(cfg->patterns, cfg->pattern_count + 1, sizeof(*all))) == NULL)
+	if (kept == NULL)
+		return fault_set_no_memory(fault);
+	if ((all = reallocarray(cfg->patterns, cfg->pattern_count + 1, sizeof(*all))) == NULL)
 		return fault_set_no_memory(fault);
 	cfg->patterns = all;
 	all[cfg->pattern_count++] = kept;
@@ -282,8 +294,11 @@ store_descriptor(struct config *cfg, const char *operand, struct fault *fault)
 {
 	char shown[PASSWORD_QUOTE_MAX];
 
-	if (cfg->section_fd == -1 && (cfg->section_fd = descriptor_number(operand)) != -1)
-		return 0;
+	if (cfg->section_fd == -1) {
+		cfg->section_fd = descriptor_number(operand);
+		if (cfg->section_fd != -1)
+			return 0;
+	}
 	return fault_set_advised(fault, FAULT_USAGE,
 	    "for a lock taken with --acquire, use --release; for somebody else's lock, use --stop",
 	    "unexpected argument '%.100s': --unlock takes one descriptor number",

@@ -47,10 +47,13 @@ config_set_remaining_defaults(struct config *cfg)
 	if (cfg->ttl_ms == 0 && cfg->verb != VERB_ACQUIRE && cfg->verb != VERB_RENEW)
 		cfg->ttl_ms = CONFIG_TTL_MS;
 	cfg->overdue_after_given = cfg->overdue_after_ms != 0;
-	if (!cfg->overdue_after_given)
-		cfg->overdue_after_ms = cfg->schedule.id == 0 ?
-		    2 * cfg->every_ms :
-		    cfg->start.watched.after_next_ms - cfg->start.watched.start_ms;
+	if (!cfg->overdue_after_given) {
+		if (cfg->schedule.id == 0)
+			cfg->overdue_after_ms = 2 * cfg->every_ms;
+		else
+			cfg->overdue_after_ms =
+			    cfg->start.watched.after_next_ms - cfg->start.watched.start_ms;
+	}
 	if (cfg->verb != VERB_RUN)
 		cfg->history = 0; /* ignore RLOCK_HISTORY: no command runs */
 }

@@ -67,9 +67,11 @@ drop_comment(struct span value)
 	struct span word = clean_blanks(value);
 	const char *from = word.at, *end = word.at + word.len, *close;
 
-	if (span_count(word, "\"'") > 0 &&
-	    (close = span_find(span_skip(word, 1), *word.at)) != NULL)
-		from = close;
+	if (span_count(word, "\"'") > 0) {
+		close = span_find(span_skip(word, 1), *word.at);
+		if (close != NULL)
+			from = close;
+	}
 	for (; from < end; from++)
 		if (*from == '#' && from > value.at && (from[-1] == ' ' || from[-1] == '\t'))
 			break;
@@ -231,11 +233,13 @@ apply_setting(struct file *f, const struct setting *s)
 	const char *name, *value;
 	int on = 1;
 
-	if ((name = keep_place(f, to, def->names[0])) == NULL ||
-	    (value = keep_value(f, to, s)) == NULL)
+	if ((name = keep_place(f, to, def->names[0])) == NULL)
 		return -1;
-	if (def->kind == KIND_SET && s->has_value &&
-	    (on = parse_yes_or_no(s->value.at, s->value.len)) == -1)
+	if ((value = keep_value(f, to, s)) == NULL)
+		return -1;
+	if (def->kind == KIND_SET && s->has_value)
+		on = parse_yes_or_no(s->value.at, s->value.len);
+	if (on == -1)
 		return fault_set(f->fault, FAULT_USAGE, 0, "%s: the value is neither yes nor no",
 		    name);
 	if (!on) {
@@ -246,9 +250,11 @@ apply_setting(struct file *f, const struct setting *s)
 		return -1;
 	if (def->kind == KIND_PREFIX && !s->quoted)
 		warn_about_unquoted_prefix(to, name);
-	if (def->kind == KIND_URL && used && to->url_source == NULL &&
-	    (to->url_source = keep_place(f, to, NULL)) == NULL)
-		return -1;
+	if (def->kind == KIND_URL && used && to->url_source == NULL) {
+		to->url_source = keep_place(f, to, NULL);
+		if (to->url_source == NULL)
+			return -1;
+	}
 	if (foreign)
 		f->cfg->other_servers_file = f->path;
 	if (used && def->in_file == FILE_WITH_ITS_URL)
@@ -326,9 +332,10 @@ config_file_read(struct config *cfg, const bool *given, struct fault *fault)
 	/* A link that leads nowhere is not a missing file, but a mistake. */
 	if (named == NULL && lstat(path, &st) == -1 && errno == ENOENT)
 		return 0;
-	if (named != NULL &&
-	    (path = config_keep_part(cfg, named, clean_quotes(clean_line(span_from_text(named))),
-		 fault)) == NULL)
+	if (named != NULL)
+		path = config_keep_part(cfg, named, clean_quotes(clean_line(span_from_text(named))),
+		    fault);
+	if (path == NULL)
 		return -1;
 	if (*path == '\0')
 		return fault_set_usage(fault,

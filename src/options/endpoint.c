@@ -172,8 +172,10 @@ endpoint_lacks_only_scheme(const char *text)
 {
 	size_t len;
 
-	if (strncmp(text, "//", 2) != 0 || (len = strspn(text + 2, HOST_BYTES)) == 0 ||
-	    text[2 + len] != ':')
+	if (strncmp(text, "//", 2) != 0)
+		return false;
+	len = strspn(text + 2, HOST_BYTES);
+	if (len == 0 || text[2 + len] != ':')
 		return false;
 	text += 2 + len + 1;
 	if ((len = strspn(text, SPAN_DIGITS)) == 0)
@@ -258,7 +260,9 @@ set_part_once(struct span value, char **out, const char *what, struct fault *fau
 		return -1;
 	same = text != NULL && strcmp(text, *out) == 0;
 	text_free_secret(text);
-	return same ? 0 : fault_set(fault, FAULT_USAGE, 0, "the URL gives the %s twice", what);
+	if (!same)
+		return fault_set(fault, FAULT_USAGE, 0, "the URL gives the %s twice", what);
+	return 0;
 }
 
 static int
@@ -279,7 +283,7 @@ parse_userinfo(struct endpoint *ep, struct span info, struct fault *fault)
 static int
 parse_port(struct endpoint_host *h, struct span port, struct fault *fault)
 {
-	int64_t n;
+	int64_t n = -1;
 
 	if (port.len == 0)
 		return 0;
@@ -287,7 +291,9 @@ parse_port(struct endpoint_host *h, struct span port, struct fault *fault)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "the port in the URL has the character U+%04X",
 		    (unsigned)clean_find_non_ascii(port));
-	if (*port.at != ':' || (n = parse_digits(port.at + 1, port.len - 1, 1, 65535)) == -1)
+	if (*port.at == ':')
+		n = parse_digits(port.at + 1, port.len - 1, 1, 65535);
+	if (n == -1)
 		return fault_set_usage(fault,
 		    "the port in the URL is not a number from 1 to 65535");
 	h->port = (int)n;
@@ -360,11 +366,12 @@ parse_host(struct endpoint_host *h, struct span text, int port_default, struct f
 static int
 add_host(struct endpoint *ep, struct span text, struct fault *fault)
 {
+	int port_default = ep->kind == ENDPOINT_SENTINEL ? SENTINEL_PORT_DEFAULT : PORT_DEFAULT;
+
 	if (ep->host_count == ENDPOINT_HOSTS_MAX)
 		return fault_set(fault, FAULT_USAGE, 0, "the URL has more than %d hosts",
 		    ENDPOINT_HOSTS_MAX);
-	return parse_host(&ep->hosts[ep->host_count++], text,
-	    ep->kind == ENDPOINT_SENTINEL ? SENTINEL_PORT_DEFAULT : PORT_DEFAULT, fault);
+	return parse_host(&ep->hosts[ep->host_count++], text, port_default, fault);
 }
 
 /* Parses HOST[:PORT], or a list of them for Sentinel and Cluster. */
@@ -488,11 +495,10 @@ set_tls_switch(struct endpoint *ep, struct tls_wishes *wishes, struct span name,
 		yes = 1;
 	else if (what == PARAM_VERIFY && is_one_of(value, "none cert_none"))
 		yes = 0;
+	if (yes == -1 && what == PARAM_VERIFY)
+		return refuse_parameter(name, "is neither required nor none", NULL, fault);
 	if (yes == -1)
-		return refuse_parameter(name,
-		    what == PARAM_VERIFY ? "is neither required nor none" :
-					   "is neither true nor false",
-		    NULL, fault);
+		return refuse_parameter(name, "is neither true nor false", NULL, fault);
 	if (what == PARAM_TLS && !yes) {
 		wishes->off = name;
 		return 0;
@@ -521,9 +527,10 @@ add_host_parameter(struct endpoint *ep, struct span value, struct fault *fault)
 	if (url_decode(value, &host, fault) == -1)
 		return -1;
 	/* parse_host decodes once more, and relies on valid escapes. */
-	status = host == NULL || check_bytes(host, NULL, fault) == -1 ?
-	    -1 :
-	    add_host(ep, span_from_text(host), fault);
+	if (host == NULL || check_bytes(host, NULL, fault) == -1)
+		status = -1;
+	else
+		status = add_host(ep, span_from_text(host), fault);
 	free(host);
 	return status;
 }
@@ -665,7 +672,9 @@ parse_path(struct endpoint *ep, struct span path, struct fault *fault)
 			return -1;
 		path = span_skip(path, 1);
 	}
-	return path.len > 0 ? parse_db(ep, path, fault) : 0;
+	if (path.len == 0)
+		return 0;
+	return parse_db(ep, path, fault);
 }
 
 /* Takes USER:PASSWORD@ from the beginning of *rest, which has no query.  It ends
@@ -726,9 +735,12 @@ parse_url_with_host(struct endpoint *ep, struct span rest, struct fault *fault)
 	}
 	if (parse_hosts(ep, span_until(rest, "/", &path), fault) == -1 ||
 	    set_part_once(span_skip(fragment, 1), &ep->name, "primary's name", fault) == -1 ||
-	    parse_query(ep, query, fault) == -1 || parse_path(ep, path, fault) == -1)
+	    parse_query(ep, query, fault) == -1 || parse_path(ep, path, fault) == -1) {
 		/* The likely cause is then a raw '?' in the password. */
-		return span_find(query, '@') != NULL ? refuse_misplaced_at(fault) : -1;
+		if (span_find(query, '@') != NULL)
+			return refuse_misplaced_at(fault);
+		return -1;
+	}
 	if (ep->kind == ENDPOINT_SENTINEL && ep->name == NULL) {
 		fault_set(fault, FAULT_USAGE, 0, "the URL lacks the name of the primary");
 		return fault_advise(fault, "sentinel%s://HOST:PORT/NAME", ep->tls ? "s" : "");
@@ -816,10 +828,12 @@ append_display_name(struct buf *out, const struct endpoint *ep)
 			buf_printf(out, "?db=%d", ep->db);
 		return;
 	}
-	buf_puts(out,
-	    ep->kind == ENDPOINT_SENTINEL    ? "sentinel" :
-		ep->kind == ENDPOINT_CLUSTER ? "cluster" :
-					       "redis");
+	if (ep->kind == ENDPOINT_SENTINEL)
+		buf_puts(out, "sentinel");
+	else if (ep->kind == ENDPOINT_CLUSTER)
+		buf_puts(out, "cluster");
+	else
+		buf_puts(out, "redis");
 	buf_puts(out, ep->tls ? "s://" : "://");
 	if (ep->kind == ENDPOINT_TCP)
 		append_host_and_port(out, ep->host, ep->port);

@@ -41,8 +41,10 @@ read_password(struct config *cfg, const char *name, struct fault *fault)
 	const char *value = getenv(name);
 	struct span password;
 
-	if (cfg->env_password != NULL || value == NULL ||
-	    (password = clean_line(span_from_text(value))).len == 0)
+	if (cfg->env_password != NULL || value == NULL)
+		return 0;
+	password = clean_line(span_from_text(value));
+	if (password.len == 0)
 		return 0;
 	cfg->env_password = config_keep_part(cfg, value, password, fault);
 	return cfg->env_password == NULL ? -1 : 0;

@@ -80,10 +80,14 @@ count_typos(const char *a, const char *b)
 const char *
 mistake_find_similar_option(const char *name)
 {
-	size_t typos, least = strlen(name) < 3 ? 0 : strlen(name) < 6 ? 2 : 3;
+	size_t typos, least = 3;
 	const char *const *n, *best = NULL;
 	int row;
 
+	if (strlen(name) < 3)
+		least = 0;
+	else if (strlen(name) < 6)
+		least = 2;
 	for (row = 0; row < option_rows; row++)
 		for (n = option_table[row].names; *n != NULL; n++)
 			if ((typos = count_typos(name, *n)) < least) {
@@ -138,17 +142,19 @@ mistake_explain_missing_key(char *const *command, struct fault *fault)
 	if (is_action(command[0])) {
 		fault_set(fault, FAULT_USAGE, 0,
 		    "'%s' is taken as a command to run, without -k KEY", command[0]);
-		return fault_advise(fault, "type 'rlock --%s%s%.100s'", command[0],
-		    command[1] != NULL ? " " : "",
-		    command[1] != NULL ? password_safe_quote(command[1], shown) : "");
+		if (command[1] == NULL)
+			return fault_advise(fault, "type 'rlock --%s'", command[0]);
+		return fault_advise(fault, "type 'rlock --%s %.100s'", command[0],
+		    password_safe_quote(command[1], shown));
 	}
 	advice = advice_for_stray_word(command[0]);
 	for (i = 1; command[i] != NULL && !key_follows; i++)
 		key_follows =
 		    strncmp(command[i], "-k", 2) == 0 || strncmp(command[i], "--key", 5) == 0;
-	if (advice != NULL || key_follows)
-		return fault_set_advised(fault, FAULT_USAGE,
-		    advice != NULL ? advice : "put all options before the command",
+	if (advice == NULL && key_follows)
+		advice = "put all options before the command";
+	if (advice != NULL)
+		return fault_set_advised(fault, FAULT_USAGE, advice,
 		    "'%s' is taken as the command, so the options end there, without -k KEY",
 		    password_safe_quote(command[0], shown));
 	return fault_set_advised(fault, FAULT_USAGE, "example: rlock -k NAME ./job.sh",

@@ -102,10 +102,11 @@ set_schedule(struct config *cfg, const struct option_def *def, const char *name,
 	struct fault why;
 
 	cfg->schedule.id = 0;
+	if (duration != NULL && *duration == '\0')
+		return refuse(name, value, "lacks its duration", "write --every 1h, for example",
+		    fault);
 	if (duration != NULL)
-		return *duration != '\0' ? set_duration(cfg, def, name, duration, fault) :
-					   refuse(name, value, "lacks its duration",
-					       "write --every 1h, for example", fault);
+		return set_duration(cfg, def, name, duration, fault);
 	if (!schedule_is_meant(value)) {
 		if (set_duration(cfg, def, name, value, fault) == 0)
 			return 0;
@@ -113,9 +114,9 @@ set_schedule(struct config *cfg, const struct option_def *def, const char *name,
 		return 0;
 	else
 		fault_prefix(fault, "%s: '%.100s'", name, password_safe_quote(value, shown));
-	return other_schedule_explain(value, &why) ?
-	    refuse(name, value, why.cause, why.advice, fault) :
-	    -1;
+	if (other_schedule_explain(value, &why))
+		return refuse(name, value, why.cause, why.advice, fault);
+	return -1;
 }
 
 static int
@@ -157,6 +158,7 @@ set_choice(struct config *cfg, const struct option_def *def, const char *name, c
     struct fault *fault)
 {
 	char all[100] = "is not ";
+	const char *separator = "";
 	int i;
 
 	for (i = 0; def->choices[i] != NULL; i++) {
@@ -164,11 +166,9 @@ set_choice(struct config *cfg, const struct option_def *def, const char *name, c
 			option_value_store(cfg, def, i);
 			return 0;
 		}
-		text_append(all, sizeof(all), "%s%s",
-		    i == 0			    ? "" :
-			def->choices[i + 1] == NULL ? " or " :
-						      ", ",
-		    def->choices[i]);
+		if (i > 0)
+			separator = def->choices[i + 1] == NULL ? " or " : ", ";
+		text_append(all, sizeof(all), "%s%s", separator, def->choices[i]);
 	}
 	return refuse(name, value, all, NULL, fault);
 }
@@ -206,10 +206,13 @@ add_servers(struct config *cfg, const char *name, const char *value, struct faul
 
 	do {
 		url = clean_next_url(&list);
-		if ((text = config_keep_part(cfg, value, url, fault)) == NULL ||
-		    (text = add_scheme_if_missing(cfg, text, fault)) == NULL ||
-		    (next = config_add_server(cfg, fault)) == NULL ||
-		    endpoint_parse(text, next, fault) == -1)
+		text = config_keep_part(cfg, value, url, fault);
+		if (text != NULL)
+			text = add_scheme_if_missing(cfg, text, fault);
+		if (text == NULL)
+			return fault_prefix(fault, "%s", name);
+		next = config_add_server(cfg, fault);
+		if (next == NULL || endpoint_parse(text, next, fault) == -1)
 			return fault_prefix(fault, "%s", name);
 		if (next->hidden_parameter[0] != '\0')
 			buf_printf(&cfg->warnings,
@@ -254,11 +257,12 @@ set_shard(struct config *cfg, const char *name, const char *value, struct fault 
 		count = parse_digits(n.at, n.len, 1, CONFIG_SHARDS_MAX);
 	}
 	if (id.len == 0 || count == -1) {
-		refuse(name, value,
-		    slash == NULL   ? "has no '/'" :
-			id.len == 0 ? "has no ID" :
-				      "has no valid N",
-		    NULL, fault);
+		if (slash == NULL)
+			refuse(name, value, "has no '/'", NULL, fault);
+		else if (id.len == 0)
+			refuse(name, value, "has no ID", NULL, fault);
+		else
+			refuse(name, value, "has no valid N", NULL, fault);
 		return fault_advise(fault, "write ID/N, with N from 1 to %d", CONFIG_SHARDS_MAX);
 	}
 	warn_about_name(cfg, name, id);
@@ -299,10 +303,12 @@ int
 option_value_set(struct config *cfg, const struct option_def *def, const char *name,
     const char *value, struct fault *fault)
 {
-	if (def->arg != NULL &&
-	    (value = config_keep_part(cfg, value, clean_for_kind(def->kind, span_from_text(value)),
-		 fault)) == NULL)
-		return -1;
+	if (def->arg != NULL) {
+		value = config_keep_part(cfg, value,
+		    clean_for_kind(def->kind, span_from_text(value)), fault);
+		if (value == NULL)
+			return -1;
+	}
 	switch (def->kind) {
 	case KIND_IGNORED:
 		return 0;

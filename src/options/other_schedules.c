@@ -32,9 +32,12 @@ split(struct words *w, const char *text, size_t len, const char *between)
 	*w = (struct words) { .count = 0 };
 	snprintf(w->text, sizeof(w->text), "%.*s", (int)len, text);
 	rest = w->text;
-	while (w->count < WORDS_MAX && (word = strsep(&rest, between)) != NULL)
+	while (w->count < WORDS_MAX) {
+		if ((word = strsep(&rest, between)) == NULL)
+			break;
 		if (*word != '\0')
 			w->at[w->count++] = word;
+	}
 }
 
 static bool
@@ -47,12 +50,13 @@ has_digit(const char *word)
 static bool
 advise_fields(struct fault *why, const char *zone, const char *const field[SCHEDULE_FIELDS])
 {
-	char text[2 * SCHEDULE_TEXT_MAX];
+	char text[2 * SCHEDULE_TEXT_MAX], setting[sizeof("CRON_TZ= ") + 60] = "";
 	struct schedule s;
 
-	snprintf(text, sizeof(text), "%s%.60s%s%.80s %.80s %.80s %.80s %.80s",
-	    zone != NULL ? "CRON_TZ=" : "", zone != NULL ? zone : "", zone != NULL ? " " : "",
-	    field[0], field[1], field[2], field[3], field[4]);
+	if (zone != NULL)
+		snprintf(setting, sizeof(setting), "CRON_TZ=%.60s ", zone);
+	snprintf(text, sizeof(text), "%s%.80s %.80s %.80s %.80s %.80s", setting, field[0], field[1],
+	    field[2], field[3], field[4]);
 	if (schedule_parse(&s, text, NULL) == -1)
 		return false;
 	fault_advise(why, "write '%s'", text);
@@ -124,7 +128,9 @@ advise_for_calendar_event(struct words *w, struct fault *why)
 	/* systemd requires both day and weekday to match, but cron only one of them. */
 	if (field[SCHEDULE_DAY][0] != '*' && field[SCHEDULE_WEEKDAY][0] != '*')
 		return false;
-	return i + 1 >= w->count && advise_fields(why, i < w->count ? w->at[i] : NULL, field);
+	if (i + 1 < w->count)
+		return false;
+	return advise_fields(why, i < w->count ? w->at[i] : NULL, field);
 }
 
 static bool
@@ -278,9 +284,9 @@ other_schedule_explain(const char *value, struct fault *why)
 		fault_advise(why, "write '%s'", rest);
 		return true;
 	}
-	fields = strncmp(rest, SYSTEMD_SETTING, strlen(SYSTEMD_SETTING)) == 0 ?
-	    rest + strlen(SYSTEMD_SETTING) :
-	    rest;
+	fields = rest;
+	if (strncmp(rest, SYSTEMD_SETTING, strlen(SYSTEMD_SETTING)) == 0)
+		fields += strlen(SYSTEMD_SETTING);
 	split(&w, fields, strlen(fields), " \t");
 	if (w.count == 0 ||
 	    !(explain_aws(fields, why) || explain_systemd(fields, &w, why) ||

@@ -81,7 +81,8 @@ hide_in_one_url(char *url, size_t len)
 	 * '@', since a password may contain a raw one. */
 	at = span_find_last(span_until(rest, "?", &query), '@');
 	from = rest.at;
-	if ((colon = span_find(rest, ':')) != NULL && (at == NULL || colon < at)) {
+	colon = span_find(rest, ':');
+	if (colon != NULL && (at == NULL || colon < at)) {
 		from = colon + 1;
 		at = span_find_last(rest, '@');
 	}

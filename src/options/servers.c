@@ -17,7 +17,9 @@ set_password(char **password, const char *text, struct fault *fault)
 		return 0;
 	text_free_secret(*password);
 	*password = strdup(text);
-	return *password == NULL ? fault_set_no_memory(fault) : 0;
+	if (*password == NULL)
+		return fault_set_no_memory(fault);
+	return 0;
 }
 
 /* `from_file` is the password of cfg->password_file, or NULL.  A user without a
@@ -59,9 +61,11 @@ servers_read_passwords(struct config *cfg, struct fault *fault)
 	int i, status = 0;
 
 	/* The file may be a pipe, so read it only once for all servers. */
-	if (cfg->password_file != NULL &&
-	    (from_file = password_read(cfg->password_file, &cfg->wait_ms, fault)) == NULL)
-		return fault_prefix(fault, "%s", cfg->password_source);
+	if (cfg->password_file != NULL) {
+		from_file = password_read(cfg->password_file, &cfg->wait_ms, fault);
+		if (from_file == NULL)
+			return fault_prefix(fault, "%s", cfg->password_source);
+	}
 	for (i = 0; i < cfg->server_count && status == 0; i++) {
 		ep = i == 0 ? &cfg->endpoint : &cfg->other_servers[i - 1];
 		status = choose_password(cfg, ep, from_file, fault);
@@ -103,7 +107,8 @@ take_tls_parameters(struct config *cfg, struct fault *fault)
 	int i;
 
 	for (i = 0; i < cfg->server_count; i++) {
-		if (!(ep = config_get_server(cfg, i))->tls)
+		ep = config_get_server(cfg, i);
+		if (!ep->tls)
 			continue;
 		if (url != NULL && !is_same_tls(url, &ep->url_tls))
 			return fault_set_advised(fault, FAULT_USAGE,

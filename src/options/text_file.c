@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -61,14 +62,18 @@ wait_for_input(struct reader *r)
 
 	ends_at = limited ? system_now_plus(*r->wait_ms) : 0;
 	do {
-		if (limited && (left = ends_at - system_now()) <= 0)
+		if (limited)
+			left = ends_at - system_now();
+		if (limited && left <= 0)
 			return fail(r, "nothing was written to it before the -w timeout expired");
-		ready = poll(&p, 1, left > INT_MAX ? INT_MAX : (int)left);
+		ready = poll(&p, 1, (int)MIN(left, INT_MAX));
 	} while (ready == 0 || (ready == -1 && errno == EINTR));
 	if (ready == -1)
 		return fail(r, strerror(errno));
-	if (limited)
-		*r->wait_ms = (left = ends_at - system_now()) > 0 ? left : 1;
+	if (limited) {
+		left = ends_at - system_now();
+		*r->wait_ms = MAX(left, 1);
+	}
 	return 0;
 }
 
@@ -96,8 +101,10 @@ read_byte(struct reader *r)
 static void
 find_encoding(struct reader *r)
 {
-	int a = read_byte(r), b = a == END || a == '\n' ? END : read_byte(r);
+	int a = read_byte(r), b = END;
 
+	if (a != END && a != '\n')
+		b = read_byte(r);
 	r->guessed = b != END && (a == 0) != (b == 0);
 	if ((a == 0xff && b == 0xfe) || (r->guessed && b == 0))
 		r->encoding = UTF16_LITTLE;
@@ -134,7 +141,10 @@ read_char(struct reader *r)
 		return fail_in_line(r, "contains a NUL byte");
 	if (c < 0xd800 || c > 0xdfff)
 		return c;
-	if (c > 0xdbff || (low = read_utf16_unit(r)) < 0xdc00 || low > 0xdfff)
+	if (c > 0xdbff)
+		return fail_in_line(r, "is not valid UTF-16");
+	low = read_utf16_unit(r);
+	if (low < 0xdc00 || low > 0xdfff)
 		return fail_in_line(r, "is not valid UTF-16");
 	return 0x10000 + ((c - 0xd800) << 10) + (low - 0xdc00);
 }
@@ -167,12 +177,16 @@ append_byte(struct reader *r, int byte)
 static void
 append_char(struct reader *r, int c)
 {
-	int more = c >= 0x10000 ? 3 : c >= 0x800 ? 2 : 1;
+	int more = 1;
 
 	if (r->encoding == BYTES || c < 0x80) {
 		append_byte(r, c);
 		return;
 	}
+	if (c >= 0x10000)
+		more = 3;
+	else if (c >= 0x800)
+		more = 2;
 	append_byte(r, (0xff80 >> more & 0xff) | c >> 6 * more);
 	while (more-- > 0)
 		append_byte(r, 0x80 | (c >> 6 * more & 0x3f));
@@ -185,7 +199,7 @@ read_text(struct reader *r, enum text_file_part part)
 	int c, last = END;
 
 	find_encoding(r);
-	for (; (c = read_char(r)) != END && !r->failed; last = c) {
+	for (c = read_char(r); c != END && !r->failed; c = read_char(r)) {
 		if (c == '\0')
 			fail_in_line(r, "contains a NUL byte");
 		else if (c != '\r' && c != '\n')
@@ -196,6 +210,7 @@ read_text(struct reader *r, enum text_file_part part)
 			append_byte(r, '\n');
 			r->line++;
 		}
+		last = c;
 		if (at_start && r->len == 3) {
 			at_start = false;
 			if (strcmp(r->text, "\xef\xbb\xbf") == 0)
@@ -215,7 +230,9 @@ text_file_read(const char *path, enum text_file_part part, int64_t *wait_ms, str
 
 	/* Without O_NONBLOCK, open would wait for the writer of a named pipe. */
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
-	if (fd == -1 || (r.file = fdopen(fd, "r")) == NULL) {
+	if (fd != -1)
+		r.file = fdopen(fd, "r");
+	if (r.file == NULL) {
 		error = errno;
 		if (fd != -1)
 			close(fd);

@@ -47,10 +47,12 @@ wait_limit_ends_at(const struct config *cfg, int64_t wait_ms, int64_t started_at
 {
 	int64_t limit;
 
-	if (wait_limit_is_single_try(cfg, wait_ms))
-		limit = holder_seen || cfg->nonblock_connect_ms == 0 ? CONFIG_FOREVER :
-								       cfg->nonblock_connect_ms;
-	else if (holder_seen)
+	if (wait_limit_is_single_try(cfg, wait_ms)) {
+		if (holder_seen || cfg->nonblock_connect_ms == 0)
+			limit = CONFIG_FOREVER;
+		else
+			limit = cfg->nonblock_connect_ms;
+	} else if (holder_seen)
 		limit = ignore_retry_limit ? wait_ms : wait_limit_ms(cfg, wait_ms);
 	else if (wait_ms == CONFIG_FOREVER)
 		limit = cfg->connect_timeout_ms;
