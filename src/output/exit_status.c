@@ -100,9 +100,9 @@ exit_status_of_outcome(const struct outcome *outcome, const struct config *cfg)
 int
 exit_status_to_record(const struct outcome *outcome, const struct config *cfg)
 {
-	return outcome->kind == OUTCOME_RAN && outcome->lacks_status ?
-	    -1 :
-	    exit_status_of_outcome(outcome, cfg);
+	if (outcome->kind == OUTCOME_RAN && outcome->lacks_status)
+		return -1;
+	return exit_status_of_outcome(outcome, cfg);
 }
 
 const char *

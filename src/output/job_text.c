@@ -150,8 +150,9 @@ job_text_state_word(const struct job *job, int64_t now_ms)
 {
 	enum job_state state = job_get_state(job, now_ms);
 
-	return state == JOB_FAILED && job->period == PERIOD_STOPPED ? "stopped" :
-								      job_state_word(state);
+	if (state == JOB_FAILED && job->period == PERIOD_STOPPED)
+		return "stopped";
+	return job_state_word(state);
 }
 
 static void
@@ -196,8 +197,9 @@ job_text_describe_schedule(const struct job *job, int64_t now_ms, char out[JOB_T
 const char *
 job_text_name_rival(const struct job *job, char out[TEXT_DURATION_MAX])
 {
-	return job->rival_every_ms > 0 ? text_format_exact_duration(job->rival_every_ms, out) :
-					 job->rival;
+	if (job->rival_every_ms > 0)
+		return text_format_exact_duration(job->rival_every_ms, out);
+	return job->rival;
 }
 
 const char *
@@ -209,9 +211,10 @@ job_text_describe_rival(const struct job *job, char out[JOB_TEXT_MAX])
 	if (rival[0] == '\0')
 		return NULL;
 	strcpy(out, "two schedules alternate on this key, '");
-	append_escaped(out,
-	    job->schedule[0] != '\0' ? job->schedule :
-				       text_format_exact_duration(job->every_ms, own));
+	if (job->schedule[0] != '\0')
+		append_escaped(out, job->schedule);
+	else
+		append_escaped(out, text_format_exact_duration(job->every_ms, own));
 	text_append(out, JOB_TEXT_MAX, "' and '");
 	append_escaped(out, rival);
 	text_append(out, JOB_TEXT_MAX,

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -93,7 +94,7 @@ metrics_put_key_label(struct buf *out, const char *key)
 	size_t len;
 
 	buf_puts(out, "key=\"");
-	for (p = key; *p != '\0'; p += len == 0 ? 1 : len) {
+	for (p = key; *p != '\0'; p += MAX(len, 1)) {
 		len = text_char_len(p, SIZE_MAX);
 		if (len == 0)
 			buf_printf(out, "\xef\xbf\xbd%02X", (unsigned char)*p);
@@ -126,14 +127,18 @@ static void
 add_to_histogram(struct metrics_text *s, enum metric metric, const char *key, const int64_t *bounds,
     size_t count, int64_t ms)
 {
+	const char *fraction;
 	char bound[32];
 	size_t i;
 
 	for (i = 0; i < count; i++) {
-		snprintf(bound, sizeof(bound), "%" PRId64 "%s", bounds[i] / 1000,
-		    bounds[i] == 10	 ? ".01" :
-			bounds[i] == 100 ? ".1" :
-					   "");
+		if (bounds[i] == 10)
+			fraction = ".01";
+		else if (bounds[i] == 100)
+			fraction = ".1";
+		else
+			fraction = "";
+		snprintf(bound, sizeof(bound), "%" PRId64 "%s", bounds[i] / 1000, fraction);
 		add_to_labeled_counter(s, metric, key, "le", bound, ms <= bounds[i]);
 	}
 	add_to_labeled_counter(s, metric, key, "le", "+Inf", 1);

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define HEAD "# Written by rlock --metrics; version 1.\n"
 #define THOUSANDTHS_MAX (INT64_MAX / 4)
@@ -101,7 +102,7 @@ read_value_as_thousandths(const char *text, size_t len, int64_t *value)
 	}
 	if (len == 0 || decimals == 0)
 		return -1;
-	for (decimals = decimals < 0 ? 0 : decimals; decimals < 3; decimals++)
+	for (decimals = MAX(decimals, 0); decimals < 3; decimals++)
 		n *= 10;
 	*value = n;
 	return 0;

@@ -177,6 +177,7 @@ status_tables_add_lock(struct table *t, struct buf *out, const char *key,
 	char mode[32], left[TEXT_DURATION_MAX] = "-", held[TEXT_DURATION_MAX], waiting[64];
 	int64_t held_ms = s->holder_count > 0 ? choose_holder(s)->held_ms : -1;
 	const struct job *job = &s->job;
+	const char *state = "-";
 	struct who w = { .text = "-" };
 
 	if (s->mode == LOCK_STATUS_FREE)
@@ -194,11 +195,11 @@ status_tables_add_lock(struct table *t, struct buf *out, const char *key,
 		if (job->succeeded)
 			zone_format_minute(NULL, job->success.ended_ms, last);
 		zone_format_minute(NULL, job_text_next_ms(job, s->now_ms), next);
+		state = job_text_state_word(job, s->now_ms);
 	}
 	describe_waiters(s, waiting, sizeof(waiting));
 	table_add(t, out,
-	    (const char *[TABLE_COLUMNS_MAX]) { escape_key(key, shown),
-		job->every_ms > 0 ? job_text_state_word(job, s->now_ms) : "-", last, next,
+	    (const char *[TABLE_COLUMNS_MAX]) { escape_key(key, shown), state, last, next,
 		status_text_describe_mode(s, mode, sizeof(mode)), left,
 		format_duration_if_known(held_ms, held), waiting, w.text, w.note, w.more });
 }
@@ -302,10 +303,12 @@ status_tables_add_overdue(struct table *t, struct buf *out, const char *key,
 	struct who w = { .text = "-" };
 
 	describe_last_attempt(s, &w);
+	if (t->screen.columns > 0)
+		job_text_overdue_reason(&s->job, why);
+	else
+		job_text_explain_overdue(&s->job, why);
 	table_add(t, out,
 	    (const char *[TABLE_COLUMNS_MAX]) { escape_key(key, shown),
-		text_format_duration(status_text_ms_since_success(s), late),
-		t->screen.columns > 0 ? job_text_overdue_reason(&s->job, why) :
-					job_text_explain_overdue(&s->job, why),
-		w.text, w.note, w.more });
+		text_format_duration(status_text_ms_since_success(s), late), why, w.text, w.note,
+		w.more });
 }

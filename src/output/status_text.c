@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "util/json.h"
 #include "util/text.h"
@@ -44,9 +45,11 @@ status_text_describe_mode(const struct lock_status *s, char *out, size_t cap)
 static const char *
 describe_waiter_kind(struct lock_kind kind)
 {
-	return kind.mode == MODE_EXCLUSIVE ? "exclusive" :
-	    kind.mode == MODE_SHARED	   ? "shared" :
-					     "slot";
+	if (kind.mode == MODE_EXCLUSIVE)
+		return "exclusive";
+	if (kind.mode == MODE_SHARED)
+		return "shared";
+	return "slot";
 }
 
 /* Returns the word for the state of the lock.  "foreign" means that another
@@ -55,10 +58,13 @@ describe_waiter_kind(struct lock_kind kind)
 static const char *
 describe_state(const struct lock_status *s)
 {
-	return s->mode == LOCK_STATUS_FREE  ? "free" :
-	    s->mode == LOCK_STATUS_FOREIGN  ? "foreign" :
-	    lock_status_is_only_min_hold(s) ? "cooling" :
-					      "held";
+	if (s->mode == LOCK_STATUS_FREE)
+		return "free";
+	if (s->mode == LOCK_STATUS_FOREIGN)
+		return "foreign";
+	if (lock_status_is_only_min_hold(s))
+		return "cooling";
+	return "held";
 }
 
 int64_t
@@ -66,8 +72,10 @@ status_text_ms_since_success(const struct lock_status *s)
 {
 	int64_t ms = s->now_ms - s->job.success.ended_ms;
 
+	if (s->job.every_ms == 0)
+		return -1;
 	/* ms can be negative if the server's clock was set back. */
-	return s->job.every_ms == 0 ? -1 : ms > 0 ? ms : 0;
+	return MAX(ms, 0);
 }
 
 /* --- --status ------------------------------------------------------------- */
@@ -84,8 +92,9 @@ length_of_next_line(const char *text)
 
 	if (text_count_columns(text, whole) <= TEXT_WIDTH)
 		return whole;
-	while ((comma = strstr(at, ", ")) != NULL &&
-	    (len == 0 || text_count_columns(text, (size_t)(comma + 1 - text)) <= TEXT_WIDTH)) {
+	while ((comma = strstr(at, ", ")) != NULL) {
+		if (len > 0 && text_count_columns(text, (size_t)(comma + 1 - text)) > TEXT_WIDTH)
+			break;
 		len = (size_t)(comma + 1 - text);
 		at = comma + 2;
 	}
@@ -279,6 +288,7 @@ void
 status_text_put_lock(struct buf *out, struct screen screen, const char *key,
     const struct lock_status *s)
 {
+	bool is_nested = s->holder_count > 1 && s->mode == LOCK_STATUS_EXCLUSIVE;
 	char shown[4 * 1024 + 1], mode[32];
 
 	text_escape(shown, sizeof(shown), key, strlen(key));
@@ -290,8 +300,7 @@ status_text_put_lock(struct buf *out, struct screen screen, const char *key,
 	else
 		buf_printf(out, "%s: %s, %s%s\n", shown, describe_state(s),
 		    status_text_describe_mode(s, mode, sizeof(mode)),
-		    s->holder_count > 1 && s->mode == LOCK_STATUS_EXCLUSIVE ? ", by nested runs" :
-									      "");
+		    is_nested ? ", by nested runs" : "");
 	put_holders(out, s);
 	if (s->minority > 0)
 		buf_printf(out, "  servers  held on only %d of %d, but not free on a majority\n",
@@ -453,12 +462,14 @@ void
 status_text_put_json(struct buf *out, const char *key, const struct lock_status *s)
 {
 	char mode[32];
-	const char *word = s->mode == LOCK_STATUS_SLOTS ?
-	    "slots" :
-	    s->mode == LOCK_STATUS_FREE || s->mode == LOCK_STATUS_FOREIGN ?
-	    "" :
-	    status_text_describe_mode(s, mode, sizeof(mode));
+	const char *word;
 
+	if (s->mode == LOCK_STATUS_SLOTS)
+		word = "slots";
+	else if (s->mode == LOCK_STATUS_FREE || s->mode == LOCK_STATUS_FOREIGN)
+		word = "";
+	else
+		word = status_text_describe_mode(s, mode, sizeof(mode));
 	json_open_object(out, NULL);
 	json_put_text_or_null(out, "key", key);
 	json_put_text_or_null(out, "state", describe_state(s));

@@ -144,11 +144,14 @@ fits(const struct table *t, const struct layout *l, size_t text_width)
 {
 	size_t i, total = 0;
 
-	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
-		if (l->widths[i] > 0)
-			total += GAP +
-			    (can_be_cut(&t->columns[i]) ? MIN(l->widths[i], text_width) :
-							  l->widths[i]);
+	for (i = 0; i < TABLE_COLUMNS_MAX; i++) {
+		if (l->widths[i] == 0)
+			continue;
+		if (can_be_cut(&t->columns[i]))
+			total += GAP + MIN(l->widths[i], text_width);
+		else
+			total += GAP + l->widths[i];
+	}
 	return total <= t->screen.columns + GAP;
 }
 
@@ -156,16 +159,17 @@ static void
 drop_columns(const struct table *t, struct layout *l)
 {
 	int order;
-	size_t i;
+	size_t i, enough;
 
 	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
 		if (t->columns[i].drop_order > 0 && l->says_nothing[i] && !fits(t, l, WIDE_ENOUGH))
 			l->widths[i] = 0;
-	for (order = TABLE_COLUMNS_MAX; order > 0; order--)
+	for (order = TABLE_COLUMNS_MAX; order > 0; order--) {
+		enough = order == 1 ? JUST_ENOUGH : WIDE_ENOUGH;
 		for (i = 0; i < TABLE_COLUMNS_MAX; i++)
-			if (t->columns[i].drop_order == order &&
-			    !fits(t, l, order == 1 ? JUST_ENOUGH : WIDE_ENOUGH))
+			if (t->columns[i].drop_order == order && !fits(t, l, enough))
 				l->widths[i] = 0;
+	}
 }
 
 /* Limits all text columns to the same width, so that the widest are cut first. */
