@@ -51,12 +51,14 @@ refuse(const struct option_def *def, const struct offer *offer, struct fault *fa
 
 	while ((phrases[i].ability & def->needs & ~offer->has) == 0)
 		i++;
+
 	if (def->letters[0] != '\0')
 		snprintf(name, sizeof(name), "-%c", def->letters[0]);
 	else if (def->kind == KIND_CHOICE)
 		snprintf(name, sizeof(name), "--%s %s", def->names[0], def->choices[def->min]);
 	else
 		snprintf(name, sizeof(name), "--%s", def->names[0]);
+
 	return fault_set_advised(fault, FAULT_USAGE, offer->advice,
 	    "%s cannot be used with %s, since it needs %s", name, offer->name, phrases[i].phrase);
 }

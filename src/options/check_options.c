@@ -73,6 +73,7 @@ set_lock_name_for_log(struct config *cfg, struct fault *fault)
 	cfg->log.lock_name = cfg->key;
 	if (cfg->key_count == 1)
 		return 0;
+
 	for (i = 0; i < cfg->key_count; i++)
 		buf_printf(&names, "%s%s", i == 0 ? "" : ", ", config_get_key(cfg, i));
 	if (names.failed)
@@ -81,6 +82,7 @@ set_lock_name_for_log(struct config *cfg, struct fault *fault)
 		cfg->log.lock_name =
 		    config_keep(cfg, (struct span) { names.data, names.len }, fault);
 	buf_free(&names);
+
 	if (cfg->log.lock_name == NULL)
 		return fault_set_no_memory(fault);
 	return 0;
@@ -95,6 +97,7 @@ check_keys(struct config *cfg, struct fault *fault)
 		return mistake_explain_missing_key(cfg->command, fault);
 	if (cfg->key_count == 0)
 		return fault_set_usage(fault, "missing KEY, the name of the lock");
+
 	for (i = 0; i < cfg->key_count; i++)
 		if (check_key(cfg, config_get_key(cfg, i), fault) == -1)
 			return -1;
@@ -122,6 +125,7 @@ check_token(const struct config *cfg, struct fault *fault)
 	if (cfg->token == NULL && (cfg->verb == VERB_RENEW || cfg->verb == VERB_RELEASE))
 		return fault_set_advised(fault, FAULT_USAGE, advice,
 		    "missing --token T, the token that --acquire printed");
+
 	if (cfg->token != NULL && !is_list_of_tokens(cfg->token))
 		return fault_set_advised(fault, FAULT_USAGE, "use the one that --acquire printed",
 		    "option --token: '%.100s' is not a token",
@@ -141,6 +145,7 @@ set_command_to_run(struct config *cfg, struct fault *fault)
 		    password_safe_quote(cfg->command[0], shown));
 	if (cfg->command != NULL)
 		return 0;
+
 	if (cfg->shell_command == NULL)
 		return fault_set_advised(fault, FAULT_USAGE, "example: rlock -k NAME ./job.sh",
 		    "missing COMMAND");
@@ -148,6 +153,7 @@ set_command_to_run(struct config *cfg, struct fault *fault)
 		buf_printf(&cfg->warnings,
 		    "option -c: /bin/sh is dash, where '&>' starts the job in the background, so it runs without the lock (write '>FILE 2>&1' or '>>FILE 2>&1', or use bash -c instead of -c)%c",
 		    '\0');
+
 	cfg->command = cfg->owned_command;
 	cfg->command[0] = shell;
 	cfg->command[1] = option;
@@ -193,6 +199,7 @@ place_start(struct config *cfg, struct fault *fault)
 		cfg->start.at_ms = system_wall_ms() + SCHEDULE_EARLY_MS;
 	if (cfg->schedule.id == 0)
 		return 0;
+
 	if (start_time_place(&cfg->start, &cfg->schedule, cfg->grace_ms, &cfg->warnings, fault) ==
 	    -1)
 		return fault_prefix(fault, "option --every: '%.100s'",
@@ -210,20 +217,24 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 
 	if (cfg->verb >= VERB_HELP)
 		return 0;
+
 	if (place_start(cfg, fault) == -1)
 		return -1;
 	config_set_remaining_defaults(cfg);
+
 	if (names_lock &&
 	    (check_keys(cfg, fault) == -1 ||
 		(cfg->shard != -1 && apply_and_check_shard(cfg, fault) == -1) ||
 		set_lock_name_for_log(cfg, fault) == -1))
 		return -1;
+
 	if (cfg->ttl_ms == 0)
 		return fault_set_advised(fault, FAULT_USAGE, "example: -t 15m",
 		    "missing -t DUR, the time after which the lock expires if it is not renewed");
 	if (check_token(cfg, fault) == -1 ||
 	    (cfg->verb == VERB_RUN && set_command_to_run(cfg, fault) == -1))
 		return -1;
+
 	/* A URL can set TLS options, so complete the servers before checking for conflicts. */
 	if (servers_complete(cfg, fault) == -1) {
 		if (cfg->url_from_file)
@@ -234,6 +245,7 @@ check_options_and_complete(struct config *cfg, struct fault *fault)
 		return fault_set(fault, FAULT_USAGE, 0, "%s needs tls-cert", cfg->tls.key_source);
 	if (conflicts_check(cfg, fault) == -1 || check_tls(cfg, fault) == -1)
 		return -1;
+
 	/* RLOCK_HISTORY may be set for a whole crontab, so ignore it where it cannot work. */
 	if (!cfg->history_given &&
 	    (cfg->token != NULL || (abilities_of_config(cfg) & HAS_JOBS) == 0))
@@ -252,20 +264,24 @@ check_options_warn_if_unsafe(const struct config *cfg)
 
 	if (cfg->verb >= VERB_UNLOCK)
 		return;
+
 	for (at = 0; at < w->len && !w->failed; at += strlen(w->data + at) + 1)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL, "%s", w->data + at);
+
 	log_say(&cfg->log, LOG_LEVEL_VERBOSE, "using %s (%s%s)", cfg->display_name,
 	    cfg->endpoint.is_default ? "" : "from ", cfg->url_source);
 	if (cfg->other_servers_file != NULL && cfg->endpoint.kind != ENDPOINT_LOCAL)
 		log_say(&cfg->log, LOG_LEVEL_VERBOSE,
 		    "the password and TLS settings of %s are not used, since they belong to another URL",
 		    cfg->other_servers_file);
+
 	if (cfg->endpoint.url_tls.verify == VERIFY_NO)
 		insecure_source = "a parameter of the URL, such as ssl_cert_reqs=none";
 	if (cfg->tls.insecure && config_uses_tls(cfg))
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "%s: the certificate is not checked, so anybody could impersonate the server (%s)",
 		    cfg->display_name, insecure_source);
+
 	/* --doctor reports this among its findings. */
 	if (cfg->server_count == 2 && cfg->verb != VERB_DOCTOR)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,

@@ -73,6 +73,7 @@ trim(struct span text, enum stray_kind most)
 	if (text.len > 2 &&
 	    (span_begins_with(text, "\xff\xfe") || span_begins_with(text, "\xfe\xff")))
 		text = span_skip(text, 2);
+
 	text = skip_strays(text, most);
 	while ((s = find_stray(text, span_ends_with, most)) != NULL)
 		text.len -= strlen(s->bytes);
@@ -99,10 +100,12 @@ clean_quotes(struct span text)
 
 	if (s == NULL || s->closed_by == NULL)
 		return text;
+
 	inner = span_skip(text, strlen(s->bytes));
 	if (!span_ends_with(inner, s->closed_by))
 		return text;
 	inner.len -= strlen(s->closed_by);
+
 	/* "a" "b" is two texts in quotes, not one. */
 	return span_contains(inner, s->closed_by) ? text : inner;
 }
@@ -137,6 +140,7 @@ clean_next_url(struct span *list)
 	if ((span_begins_with(url, "<") && span_ends_with(url, ">")) ||
 	    (span_begins_with(url, "[") && span_ends_with(url, "]")))
 		url = clean_word((struct span) { url.at + 1, url.len - 2 });
+
 	rest = url;
 	while (rest.len > 0) {
 		next = skip_strays(rest, STRAY_BLANK);
@@ -152,6 +156,7 @@ clean_next_url(struct span *list)
 			return clean_word(url);
 		}
 	}
+
 	*list = rest;
 	return url;
 }
@@ -171,6 +176,7 @@ clean_describe_leftover(struct span text, char out[CLEAN_PHRASE_MAX])
 		if (*text.at != '\n')
 			s = find_stray(text, span_begins_with, STRAY_LINE);
 	}
+
 	if (s == NULL)
 		return false;
 	snprintf(out, CLEAN_PHRASE_MAX, "%s %s", where, s->name);

@@ -73,11 +73,13 @@ read_option(int argc, char **argv, const char *letters, struct typed *t)
 		len = strcspn(t->word, "=: ");
 		snprintf(t->name, sizeof(t->name), "option %.*s", (int)MIN(len, NAME_LEN), t->word);
 	}
+
 	if (t->def != NULL) {
 		longs[0].name = SPELLING(t) + 2;
 		longs[0].has_arg = t->def->arg != NULL;
 	}
 	value = getopt_long(argc, argv, letters, longs, NULL);
+
 	if (!t->is_long && value != -1) {
 		letter = value == '?' || value == ':' ? optopt : value;
 		t->def = option_find_short(letter);
@@ -99,6 +101,7 @@ explain_unknown_option(const struct typed *t, struct fault *fault)
 		    "%s is ambiguous", t->name);
 	if (advice != NULL)
 		return fault_set_advised(fault, FAULT_USAGE, advice, "unknown %s", t->name);
+
 	if (t->is_long)
 		similar = mistake_find_similar_option(SPELLING(t) + 2);
 	if (similar != NULL) {
@@ -120,6 +123,7 @@ refuse_long_name_with_one_dash(const struct typed *t, struct fault *fault)
 	if (t->is_long || def == NULL || strncmp(def->names[0], name, len) != 0 ||
 	    def->names[0][len] != '\0' || strcmp(name, "help") == 0)
 		return 0;
+
 	fault_set(fault, FAULT_USAGE, 0, "option -%s needs two dashes", def->names[0]);
 	return fault_advise(fault, "write --%s", def->names[0]);
 }
@@ -145,6 +149,7 @@ check_value(const struct typed *t, const char *value, struct fault *fault)
 		return fault_advise(fault, "if that is the value, write --%s=VALUE",
 		    t->def->names[0]);
 	}
+
 	if (value == t->next)
 		takes_equals_sign = strcmp(value, "=") == 0;
 	else
@@ -155,12 +160,14 @@ check_value(const struct typed *t, const char *value, struct fault *fault)
 		return fault_advise(fault, "write %s %s or --%s=%s", SPELLING(t), t->def->arg,
 		    t->def->names[0], t->def->arg);
 	}
+
 	/* A longer number is not a descriptor, and could be a password. */
 	if (t->def->kind == KIND_URL && descriptor_number(value) != -1 && strlen(value) <= 3) {
 		fault_set(fault, FAULT_USAGE, 0,
 		    "%s names the server, and does not unlock as in flock", t->name);
 		return fault_advise(fault, "to end a section, write 'rlock --unlock %s'", value);
 	}
+
 	/* --password and --pass are abbreviations of --password-file. */
 	if (t->def->offset == offsetof(struct config, password_file) &&
 	    strchr(t->name, 'f') == NULL && access(value, F_OK) == -1)
@@ -181,6 +188,7 @@ is_followed_by_host(const struct typed *t)
 		snprintf(more, sizeof(more), "-%s", rest);
 		return !t->is_long && strcmp(rest, "elp") != 0 && !mistake_is_option_word(more);
 	}
+
 	/* -p follows if the variable with the host is empty. */
 	return t->next != NULL && (*t->next != '-' || strcmp(t->next, "-p") == 0);
 }
@@ -227,11 +235,13 @@ store_option(struct config *cfg, int value, const struct typed *t, bool *given, 
 	if (def->twice_hint != NULL && given[def - option_table])
 		return fault_set_advised(fault, FAULT_USAGE, def->twice_hint, "%s is given twice",
 		    t->name);
+
 	given[def - option_table] = true;
 	if (def->arg != NULL)
 		error = check_value(t, optarg, fault);
 	if (error == 0)
 		error = option_value_set(cfg, def, t->name, optarg, fault);
+
 	warn_if_slots_differ(cfg, t, slots);
 	if (def->kind == KIND_URL) {
 		password_hide_in_url(optarg);
@@ -284,6 +294,7 @@ add_pattern(struct config *cfg, struct span pattern, struct fault *fault)
 		return fault_set_no_memory(fault);
 	if ((all = reallocarray(cfg->patterns, cfg->pattern_count + 1, sizeof(*all))) == NULL)
 		return fault_set_no_memory(fault);
+
 	cfg->patterns = all;
 	all[cfg->pattern_count++] = kept;
 	return 0;
@@ -299,6 +310,7 @@ store_descriptor(struct config *cfg, const char *operand, struct fault *fault)
 		if (cfg->section_fd != -1)
 			return 0;
 	}
+
 	return fault_set_advised(fault, FAULT_USAGE,
 	    "for a lock taken with --acquire, use --release; for somebody else's lock, use --stop",
 	    "unexpected argument '%.100s': --unlock takes one descriptor number",
@@ -314,6 +326,7 @@ store_verb_operand(struct config *cfg, const char *operand, struct fault *fault)
 
 	if (cfg->verb == VERB_UNLOCK)
 		return store_descriptor(cfg, operand, fault);
+
 	if (cfg->verb == VERB_DOCTOR)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "unexpected argument '%.100s': --doctor checks the server, not a lock",
@@ -326,6 +339,7 @@ store_verb_operand(struct config *cfg, const char *operand, struct fault *fault)
 	if (endpoint_has_scheme(operand) && strchr(operand, '@') != NULL)
 		return fault_set_advised(fault, FAULT_USAGE, "write -u before it",
 		    "an argument is the URL of a server");
+
 	if (!has_pattern)
 		return option_value_set(cfg, option_find_short('k'), "KEY", operand, fault);
 	return add_pattern(cfg, clean_line(span_from_text(operand)), fault);
@@ -356,6 +370,7 @@ check_options_for_verb(const struct config *cfg, const bool *given, struct fault
 		def = &option_table[row];
 		if (!given[row])
 			continue;
+
 		if (is_verb(def) && def->min != (int64_t)cfg->verb)
 			return fault_set(fault, FAULT_USAGE, 0, "--%s and --%s cannot be combined",
 			    def->names[0], verb_name(cfg->verb));
@@ -379,6 +394,7 @@ read_all_options(struct config *cfg, int argc, char **argv, bool *given, struct 
 	/* 0, not 1, makes both glibc and musl forget an earlier scan of
 	 * argv. */
 	optind = 0;
+
 	for (;;) {
 		value = read_option(argc, argv, letters, &t);
 		/* With a verb such as --status, options may also follow the operand. */
@@ -393,6 +409,7 @@ read_all_options(struct config *cfg, int argc, char **argv, bool *given, struct 
 		}
 		if (value == -1)
 			break;
+
 		if (t.def != NULL && t.def->kind == KIND_SCHEDULE && value != ':')
 			cfg->every_looks_unquoted = strpbrk(optarg, " \t") == NULL &&
 			    other_schedule_is_unquoted(argv + optind);
@@ -401,6 +418,7 @@ read_all_options(struct config *cfg, int argc, char **argv, bool *given, struct 
 		if (cfg->verb >= VERB_HELP)
 			return 0;
 	}
+
 	if (cfg->verb == VERB_RUN && optind < argc) {
 		cfg->command = argv + optind;
 		if (optind + 1 == argc && strcmp(t.word, "--") != 0)
@@ -408,15 +426,18 @@ read_all_options(struct config *cfg, int argc, char **argv, bool *given, struct 
 		if (refuse_url_as_command(cfg->command[0], fault) == -1)
 			return -1;
 	}
+
 	cfg->history_given = cfg->history > 0;
 	/* -w infinity would wait forever for the server, and --on-unreachable would never apply. */
 	if (cfg->wait_ms == CONFIG_INFINITY_MS && cfg->on_unreachable != UNREACHABLE_FAIL)
 		cfg->wait_ms = CONFIG_FOREVER;
+
 	if (cfg->verb == VERB_UNLOCK && cfg->section_fd == -1)
 		return fault_set_advised(fault, FAULT_USAGE, "example: rlock --unlock 9",
 		    "--unlock needs the number of a section's descriptor");
 	if (check_options_for_verb(cfg, given, fault) == -1)
 		return -1;
+
 	/* A broken setting must not keep a script from ending its section. */
 	if (cfg->verb == VERB_UNLOCK)
 		return 0;
@@ -434,8 +455,10 @@ command_line_read(struct config *cfg, int argc, char **argv, struct fault *fault
 
 	if (given == NULL)
 		return fault_set_no_memory(fault);
+
 	status = read_all_options(cfg, argc, argv, given, fault);
 	free(given);
+
 	/* A schedule without quotes causes all kinds of errors, so report the real cause. */
 	if (status != 0 && cfg->every_looks_unquoted)
 		return other_schedule_refuse_unquoted(fault);

@@ -23,11 +23,13 @@ config_init(struct config *cfg)
 	cfg->url_source = "the default";
 	cfg->password_source = "option --password-file";
 	cfg->shard = cfg->section_fd = -1;
+
 	cfg->wait_ms = CONFIG_FOREVER;
 	cfg->retries = CONFIG_FOREVER;
 	cfg->retry_delay_ms = 100;
 	cfg->retry_max_ms = 1000;
 	cfg->conflict_status = 75;
+
 	cfg->on_lost = ON_LOST_KILL;
 	cfg->on_unreachable = UNREACHABLE_FAIL;
 	cfg->signal = SIGTERM;
@@ -42,10 +44,12 @@ config_set_remaining_defaults(struct config *cfg)
 	cfg->nonblock_connect_ms = cfg->connect_timeout_ms;
 	if (cfg->connect_timeout_ms == 0)
 		cfg->connect_timeout_ms = CONFIG_CONNECT_MS;
+
 	/* --acquire and --renew have no default for -t.  They exit at once, and do not keep
 	 * renewing the lock, so the user has to say how long it must last. */
 	if (cfg->ttl_ms == 0 && cfg->verb != VERB_ACQUIRE && cfg->verb != VERB_RENEW)
 		cfg->ttl_ms = CONFIG_TTL_MS;
+
 	cfg->overdue_after_given = cfg->overdue_after_ms != 0;
 	if (!cfg->overdue_after_given) {
 		if (cfg->schedule.id == 0)
@@ -54,6 +58,7 @@ config_set_remaining_defaults(struct config *cfg)
 			cfg->overdue_after_ms =
 			    cfg->start.watched.after_next_ms - cfg->start.watched.start_ms;
 	}
+
 	if (cfg->verb != VERB_RUN)
 		cfg->history = 0; /* ignore RLOCK_HISTORY: no command runs */
 }
@@ -68,6 +73,7 @@ config_add_key(struct config *cfg, const char *key)
 			return 0;
 	if (cfg->key_count == CONFIG_KEYS_MAX)
 		return -1;
+
 	if (cfg->key_count++ == 0)
 		cfg->key = key;
 	else
@@ -96,12 +102,14 @@ config_add_server(struct config *cfg, struct fault *fault)
 		fault_set(fault, FAULT_USAGE, 0, "more than %d servers", CONFIG_SERVERS_MAX);
 		return NULL;
 	}
+
 	if (i == 1)
 		cfg->other_servers = calloc(CONFIG_SERVERS_MAX - 1, sizeof(*cfg->other_servers));
 	if (i > 0 && cfg->other_servers == NULL) {
 		fault_set_no_memory(fault);
 		return NULL;
 	}
+
 	cfg->server_count++;
 	return i == 0 ? &cfg->endpoint : &cfg->other_servers[i - 1];
 }
@@ -115,6 +123,7 @@ config_keep(struct config *cfg, struct span text, struct fault *fault)
 		fault_set_no_memory(fault);
 		return NULL;
 	}
+
 	kept->next = cfg->kept;
 	cfg->kept = kept;
 	return memcpy(kept->text, text.at, text.len);
@@ -149,6 +158,7 @@ config_free(struct config *cfg)
 	free(cfg->other_servers);
 	cfg->other_servers = NULL;
 	cfg->server_count = 0;
+
 	if (cfg->command == cfg->owned_command)
 		cfg->command = NULL;
 	cfg->display_name = "";
@@ -156,6 +166,7 @@ config_free(struct config *cfg)
 	free(cfg->patterns);
 	cfg->patterns = NULL;
 	cfg->pattern_count = 0;
+
 	while ((kept = cfg->kept) != NULL) {
 		cfg->kept = kept->next;
 		explicit_bzero(kept->text, strlen(kept->text));

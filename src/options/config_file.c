@@ -54,6 +54,7 @@ find_option(struct span name)
 		return NULL;
 	for (i = 0; i < name.len; i++)
 		text[i] = name.at[i] == '_' ? '-' : name.at[i];
+
 	for (row = 0; row < option_rows; row++)
 		if (parse_is_one_of(text, name.len, option_table[row].names[0]))
 			return &option_table[row];
@@ -72,6 +73,7 @@ drop_comment(struct span value)
 		if (close != NULL)
 			from = close;
 	}
+
 	for (; from < end; from++)
 		if (*from == '#' && from > value.at && (from[-1] == ' ' || from[-1] == '\t'))
 			break;
@@ -89,6 +91,7 @@ refuse_name(struct span name, struct span value, struct fault *fault)
 		if (option_table[row].in_file != FILE_NEVER)
 			buf_printf(&known, "%s%s", known.len > 0 ? ", " : "",
 			    option_table[row].names[0]);
+
 	/* The line could be a password, which may end in '='. */
 	if (buf_to_string(&known) == NULL)
 		fault_set_no_memory(fault);
@@ -101,6 +104,7 @@ refuse_name(struct span name, struct span value, struct fault *fault)
 		fault_set(fault, FAULT_USAGE, 0, "this line is not NAME = VALUE");
 		fault_advise(fault, "this file can set %s", known.data);
 	}
+
 	buf_free(&known);
 	return -1;
 }
@@ -115,11 +119,13 @@ parse_line(struct span line, struct setting *s, struct fault *fault)
 	line = clean_blanks(line);
 	if (line.len == 0 || span_count(line, "#;") > 0)
 		return 0;
+
 	name = clean_blanks(span_until(line, "=#", &value));
 	s->has_value = span_begins_with(value, "=");
 	value = drop_comment(span_skip(value, s->has_value ? 1 : value.len));
 	s->value = clean_quotes(value);
 	s->quoted = s->value.len < value.len;
+
 	s->def = find_option(name);
 	if (s->def == NULL || s->def->in_file == FILE_NEVER)
 		return refuse_name(name, value, fault);
@@ -165,6 +171,7 @@ keep_value(struct file *f, struct config *to, const struct setting *s)
 
 	if (s->def->kind != KIND_PATH || slash == NULL || s->value.len == 0 || *s->value.at == '/')
 		return config_keep(to, s->value, f->fault);
+
 	buf_printf(&text, "%.*s%.*s", (int)(slash + 1 - f->path), f->path, (int)s->value.len,
 	    s->value.at);
 	return keep_formatted(to, &text, f->fault);
@@ -198,6 +205,7 @@ check_secret_setting(struct file *f, const struct setting *s, const char *name, 
 	if (!is_tls && endpoint_is_serverless(&f->cfg->endpoint))
 		return fault_set(f->fault, FAULT_USAGE, 0,
 		    "%s cannot be used with a local: URL, since it needs a server", name);
+
 	note_source(f->cfg, s->def, name);
 	/* The value of password-file may be the password, so do not show it. */
 	if (s->def->kind == KIND_PATH && access(value, R_OK) == -1)
@@ -237,6 +245,7 @@ apply_setting(struct file *f, const struct setting *s)
 		return -1;
 	if ((value = keep_value(f, to, s)) == NULL)
 		return -1;
+
 	if (def->kind == KIND_SET && s->has_value)
 		on = parse_yes_or_no(s->value.at, s->value.len);
 	if (on == -1)
@@ -246,6 +255,7 @@ apply_setting(struct file *f, const struct setting *s)
 		option_value_store(to, def, 0);
 		return 0;
 	}
+
 	if (option_value_set(to, def, name, value, f->fault) == -1)
 		return -1;
 	if (def->kind == KIND_PREFIX && !s->quoted)
@@ -255,6 +265,7 @@ apply_setting(struct file *f, const struct setting *s)
 		if (to->url_source == NULL)
 			return -1;
 	}
+
 	if (foreign)
 		f->cfg->other_servers_file = f->path;
 	if (used && def->in_file == FILE_WITH_ITS_URL)
@@ -314,9 +325,11 @@ config_file_apply(struct config *cfg, const bool *given, const char *path, const
 	cfg->url_from_file = cfg->url_source != NULL;
 	if (!cfg->url_from_file)
 		cfg->url_source = source;
+
 	f.url_in_use = !url_given || has_same_urls(cfg, &f.unused);
 	if (status == 0)
 		status = apply_lines(&f, span_from_text(text), false);
+
 	config_free(&f.unused);
 	return status;
 }
@@ -332,6 +345,7 @@ config_file_read(struct config *cfg, const bool *given, struct fault *fault)
 	/* A link that leads nowhere is not a missing file, but a mistake. */
 	if (named == NULL && lstat(path, &st) == -1 && errno == ENOENT)
 		return 0;
+
 	if (named != NULL)
 		path = config_keep_part(cfg, named, clean_quotes(clean_line(span_from_text(named))),
 		    fault);
@@ -340,12 +354,14 @@ config_file_read(struct config *cfg, const bool *given, struct fault *fault)
 	if (*path == '\0')
 		return fault_set_usage(fault,
 		    "RLOCK_CONFIG is empty; name a file, write /dev/null for none, or unset the variable");
+
 	text = text_file_read(path, TEXT_FILE_WHOLE, &cfg->wait_ms, fault);
 	if (text == NULL)
 		return fault_prefix(fault, "%s%s", named != NULL ? "RLOCK_CONFIG: " : "",
 		    password_safe_quote(path, shown));
 	if (strcmp(path, "/dev/null") != 0)
 		cfg->config_path = path;
+
 	status = config_file_apply(cfg, given, path, text, fault);
 	text_free_secret(text);
 	return status;

@@ -90,6 +90,7 @@ explain_unknown_scheme(const char *text, struct fault *fault)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "'%s' is not a URL; write redis://%s, or rediss://%s for TLS", text, text,
 		    text);
+
 	if (parse_is_one_of(text, len, "redis-cli valkey-cli"))
 		return fault_set_usage(fault,
 		    "this is a command line; give only its URL, and with --tls begin the URL with rediss://");
@@ -102,6 +103,7 @@ explain_unknown_scheme(const char *text, struct fault *fault)
 	if (*text == '$')
 		return fault_set_advised(fault, FAULT_USAGE, "a variable was not expanded",
 		    "this is not a URL, but begins with '$'");
+
 	if (len == 0 || len > 30 || strncmp(text + len, "://", 3) != 0)
 		return fault_set_usage(fault, "this is not a URL; " WRITE_URL);
 	return fault_set(fault, FAULT_USAGE, 0, "unknown URL scheme %.*s://; " WRITE_URL, (int)len,
@@ -140,12 +142,14 @@ parse_scheme(const char *text, struct endpoint *ep, struct span *rest)
 		*rest = span_skip(*rest, strlen(LOCAL));
 		return true;
 	}
+
 	scheme = span_until(*rest, ":", rest);
 	while (add_scheme_word(ep, span_until(scheme, "+-", &scheme))) {
 		if (scheme.len > 0) {
 			scheme = span_skip(scheme, 1);
 			continue;
 		}
+
 		if (ep->kind == ENDPOINT_UNIX && ep->tls)
 			return false;
 		if (span_begins_with(*rest, "://")) {
@@ -177,9 +181,11 @@ endpoint_lacks_only_scheme(const char *text)
 	len = strspn(text + 2, HOST_BYTES);
 	if (len == 0 || text[2 + len] != ':')
 		return false;
+
 	text += 2 + len + 1;
 	if ((len = strspn(text, SPAN_DIGITS)) == 0)
 		return false;
+
 	text += len + (text[len] == '/');
 	return text[strspn(text, SPAN_DIGITS)] == '\0';
 }
@@ -196,6 +202,7 @@ url_decode(struct span span, char **out, struct fault *fault)
 
 	if ((text = malloc(span.len + 1)) == NULL)
 		return fault_set_no_memory(fault);
+
 	for (i = 0; i < span.len; i++) {
 		if (span.at[i] != '%') {
 			text[n++] = span.at[i];
@@ -205,6 +212,7 @@ url_decode(struct span span, char **out, struct fault *fault)
 		    (char)(parse_hex_digit(span.at[i + 1]) << 4 | parse_hex_digit(span.at[i + 2]));
 		i += 2;
 	}
+
 	text[n] = '\0';
 	*out = text;
 	return 0;
@@ -238,6 +246,7 @@ check_bytes(const char *text, const char *fragment, struct fault *fault)
 		    (parse_hex_digit(text[i + 1]) == -1 || parse_hex_digit(text[i + 2]) == -1))
 			what = "is a '%' that is not followed by two hexadecimal digits";
 	}
+
 	if (what == NULL)
 		return 0;
 	fault_set(fault, FAULT_USAGE, 0, "character %zu of the URL %s", i, what);
@@ -256,6 +265,7 @@ set_part_once(struct span value, char **out, const char *what, struct fault *fau
 		return 0;
 	if (*out == NULL)
 		return url_decode(value, out, fault);
+
 	if (url_decode(value, &text, fault) == -1)
 		return -1;
 	same = text != NULL && strcmp(text, *out) == 0;
@@ -274,6 +284,7 @@ parse_userinfo(struct endpoint *ep, struct span info, struct fault *fault)
 	if (set_part_once(user, &ep->user, "user", fault) == -1)
 		return -1;
 	ep->lone_user = user.len > 0 && rest.len == 0;
+
 	/* "USER:@" means that the password of this user is empty. */
 	if (rest.len == 1 && ep->user != NULL)
 		return url_decode(span_skip(rest, 1), &ep->password, fault);
@@ -291,6 +302,7 @@ parse_port(struct endpoint_host *h, struct span port, struct fault *fault)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "the port in the URL has the character U+%04X",
 		    (unsigned)clean_find_non_ascii(port));
+
 	if (*port.at == ':')
 		n = parse_digits(port.at + 1, port.len - 1, 1, 65535);
 	if (n == -1)
@@ -314,6 +326,7 @@ parse_ipv6_host(struct endpoint_host *h, struct span text, struct fault *fault)
 		    "the IPv6 address in the URL lacks its ']'");
 	if (url_decode(host, &h->host, fault) == -1)
 		return -1;
+
 	/* A '%' (%25 in a URL) and a network interface may follow the address: its "zone" (RFC
 	 * 4007).  inet_pton does not accept a zone, so cut it off during that call. */
 	if ((zone = strchr(h->host, '%')) != NULL)
@@ -321,6 +334,7 @@ parse_ipv6_host(struct endpoint_host *h, struct span text, struct fault *fault)
 	valid = inet_pton(AF_INET6, h->host, &address);
 	if (zone != NULL)
 		*zone = '%';
+
 	if (valid != 1 ||
 	    (zone != NULL && (zone[1] == '\0' || zone[1 + strspn(zone + 1, HOST_BYTES)] != '\0')))
 		return fault_set_advised(fault, FAULT_USAGE, "examples: [::1], [fe80::1%25eth0]",
@@ -338,6 +352,7 @@ parse_host(struct endpoint_host *h, struct span text, int port_default, struct f
 	h->port = port_default;
 	if (text.len > 0 && *text.at == '[')
 		return parse_ipv6_host(h, text, fault);
+
 	host = span_until(text, ":", &port);
 	if (span_find(span_skip(port, 1), ':') != NULL)
 		return fault_set_advised(fault, FAULT_USAGE,
@@ -349,6 +364,7 @@ parse_host(struct endpoint_host *h, struct span text, int port_default, struct f
 	if (span_find(host, '$') != NULL)
 		return fault_set_advised(fault, FAULT_USAGE, "a variable was not expanded",
 		    "the host in the URL has a '$'");
+
 	if (url_decode(host, &h->host, fault) == -1)
 		return -1;
 	bad = h->host + strspn(h->host, HOST_BYTES);
@@ -360,6 +376,7 @@ parse_host(struct endpoint_host *h, struct span text, int port_default, struct f
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "the host in the URL has a character that is not allowed in host names: '%c'",
 		    *bad);
+
 	return parse_port(h, port, fault);
 }
 
@@ -386,6 +403,7 @@ parse_hosts(struct endpoint *ep, struct span rest, struct fault *fault)
 		return fault_advise(fault, "a list of hosts needs sentinel%s:// or cluster%s://",
 		    ep->tls ? "s" : "", ep->tls ? "s" : "");
 	}
+
 	if (ep->kind == ENDPOINT_TCP) {
 		status = parse_host(&one, rest, PORT_DEFAULT, fault);
 		/* Store the host even after an error, so that endpoint_free
@@ -394,6 +412,7 @@ parse_hosts(struct endpoint *ep, struct span rest, struct fault *fault)
 		ep->port = one.port;
 		return status;
 	}
+
 	while (add_host(ep, span_until(rest, ",", &rest), fault) == 0) {
 		if (rest.len == 0)
 			return 0;
@@ -414,6 +433,7 @@ parse_db(struct endpoint *ep, struct span value, struct fault *fault)
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "clients disagree on which one to use, so remove one",
 		    "the URL gives the database twice");
+
 	ep->db = (int)n;
 	return 0;
 }
@@ -499,6 +519,7 @@ set_tls_switch(struct endpoint *ep, struct tls_wishes *wishes, struct span name,
 		return refuse_parameter(name, "is neither required nor none", NULL, fault);
 	if (yes == -1)
 		return refuse_parameter(name, "is neither true nor false", NULL, fault);
+
 	if (what == PARAM_TLS && !yes) {
 		wishes->off = name;
 		return 0;
@@ -507,10 +528,12 @@ set_tls_switch(struct endpoint *ep, struct tls_wishes *wishes, struct span name,
 		ep->tls = true;
 	if (what != PARAM_SKIP_VERIFY || yes)
 		wishes->needs_tls = name;
+
 	if ((what == PARAM_CHECK_HOSTNAME && !yes) || is_one_of(value, "ca"))
 		wishes->any_host = name;
 	if (what == PARAM_TLS || (what == PARAM_CHECK_HOSTNAME && !yes))
 		return 0;
+
 	verify = yes == (what != PARAM_SKIP_VERIFY) ? VERIFY_YES : VERIFY_NO;
 	if (ep->url_tls.verify != VERIFY_UNSAID && ep->url_tls.verify != verify)
 		return refuse_parameter(name, "contradicts an earlier one", NULL, fault);
@@ -526,6 +549,7 @@ add_host_parameter(struct endpoint *ep, struct span value, struct fault *fault)
 
 	if (url_decode(value, &host, fault) == -1)
 		return -1;
+
 	/* parse_host decodes once more, and relies on valid escapes. */
 	if (host == NULL || check_bytes(host, NULL, fault) == -1)
 		status = -1;
@@ -546,6 +570,7 @@ set_parameter(struct endpoint *ep, struct tls_wishes *wishes, struct span name, 
 		    fault);
 	if (what >= PARAM_CACERT && what <= PARAM_KEY)
 		wishes->needs_tls = name;
+
 	switch (what) {
 	case PARAM_HARMLESS:
 		return 0;
@@ -621,6 +646,7 @@ set_parameter_up_to_ampersand(struct endpoint *ep, struct tls_wishes *wishes, st
 	if (hidden.len > 0)
 		snprintf(ep->hidden_parameter, sizeof(ep->hidden_parameter), "%.*s",
 		    (int)hidden.len, hidden.at);
+
 	if (set_parameter(ep, wishes, name, value, fault) == 0)
 		return 0;
 	if (find_after_semicolon(value, PARAM_HARMLESS).len > 0)
@@ -641,6 +667,7 @@ parse_query(struct endpoint *ep, struct span query, struct fault *fault)
 		    set_parameter_up_to_ampersand(ep, &wishes, name, value, fault) == -1)
 			return -1;
 	}
+
 	if (wishes.off.len > 0 && ep->tls)
 		return refuse_parameter(wishes.off,
 		    "turns TLS off, but the rest of the URL asks for TLS", "remove the parameter",
@@ -665,6 +692,7 @@ parse_path(struct endpoint *ep, struct span path, struct fault *fault)
 	path = span_skip(path, 1);
 	if (path.len > 1 && span_ends_with(path, "/"))
 		path.len--;
+
 	if (ep->kind == ENDPOINT_SENTINEL &&
 	    (ep->name == NULL || span_count(path, SPAN_DIGITS) < path.len)) {
 		if (set_part_once(span_until(path, "/", &path), &ep->name, "primary's name",
@@ -672,6 +700,7 @@ parse_path(struct endpoint *ep, struct span path, struct fault *fault)
 			return -1;
 		path = span_skip(path, 1);
 	}
+
 	if (path.len == 0)
 		return 0;
 	return parse_db(ep, path, fault);
@@ -688,8 +717,10 @@ take_userinfo(struct endpoint *ep, struct span *rest, struct fault *fault)
 
 	if (at == NULL)
 		return 0;
+
 	info.len = (size_t)(at - info.at);
 	*rest = span_skip(*rest, info.len + 1);
+
 	span_until(info, "@", &after_first);
 	if (span_begins_with(info, "/") || span_find(after_first, ',') != NULL ||
 	    (ep->kind == ENDPOINT_SENTINEL && span_find(info, '/') != NULL))
@@ -714,6 +745,7 @@ parse_url_with_host(struct endpoint *ep, struct span rest, struct fault *fault)
 	if (span_contains(rest, "://"))
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "separate several URLs with spaces or commas", "the URL has a second '://'");
+
 	/* go-redis has only redis:// and rediss://, and tells by parameters that
 	 * the hosts are Sentinels or a cluster. */
 	go_sentinel = ep->kind == ENDPOINT_TCP && has_parameter(query, PARAM_MASTER_NAME);
@@ -721,18 +753,21 @@ parse_url_with_host(struct endpoint *ep, struct span rest, struct fault *fault)
 		ep->kind = ENDPOINT_SENTINEL;
 	else if (ep->kind == ENDPOINT_TCP && has_parameter(query, PARAM_ADDR))
 		ep->kind = ENDPOINT_CLUSTER;
+
 	if (take_userinfo(ep, &rest, fault) == -1)
 		return -1;
 	if (ep->kind == ENDPOINT_TCP && is_socket_path(rest))
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "for a Unix socket, begin it with unix:// instead",
 		    "the URL has a path, but no host");
+
 	if (go_sentinel) {
 		ep->sentinel_user = ep->user;
 		ep->sentinel_password = ep->password;
 		ep->user = ep->password = NULL;
 		ep->lone_user = false;
 	}
+
 	if (parse_hosts(ep, span_until(rest, "/", &path), fault) == -1 ||
 	    set_part_once(span_skip(fragment, 1), &ep->name, "primary's name", fault) == -1 ||
 	    parse_query(ep, query, fault) == -1 || parse_path(ep, path, fault) == -1) {
@@ -741,6 +776,7 @@ parse_url_with_host(struct endpoint *ep, struct span rest, struct fault *fault)
 			return refuse_misplaced_at(fault);
 		return -1;
 	}
+
 	if (ep->kind == ENDPOINT_SENTINEL && ep->name == NULL) {
 		fault_set(fault, FAULT_USAGE, 0, "the URL lacks the name of the primary");
 		return fault_advise(fault, "sentinel%s://HOST:PORT/NAME", ep->tls ? "s" : "");
@@ -759,11 +795,13 @@ parse_unix_url(struct endpoint *ep, struct span rest, struct fault *fault)
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "write unix:///PATH, and a '/' in a password as %2F",
 		    "the path of the socket does not begin with '/'");
+
 	if (info.len > 0) {
 		info.len--;
 		if (parse_userinfo(ep, info, fault) == -1)
 			return -1;
 	}
+
 	path = span_until(path, "?", &query);
 	if (url_decode(path, &ep->path, fault) == -1)
 		return -1;
@@ -771,6 +809,7 @@ parse_unix_url(struct endpoint *ep, struct span rest, struct fault *fault)
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "the path of the socket has %zu bytes, but at most %d are allowed", len,
 		    PATH_LEN_MAX);
+
 	return parse_query(ep, query, fault);
 }
 
@@ -788,6 +827,7 @@ parse_local_url(struct endpoint *ep, struct span rest, struct fault *fault)
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "write a '?' in the name of the directory as %3F",
 		    "a local: URL takes no parameters");
+
 	return url_decode(rest, &ep->path, fault);
 }
 
@@ -828,6 +868,7 @@ append_display_name(struct buf *out, const struct endpoint *ep)
 			buf_printf(out, "?db=%d", ep->db);
 		return;
 	}
+
 	if (ep->kind == ENDPOINT_SENTINEL)
 		buf_puts(out, "sentinel");
 	else if (ep->kind == ENDPOINT_CLUSTER)
@@ -835,12 +876,14 @@ append_display_name(struct buf *out, const struct endpoint *ep)
 	else
 		buf_puts(out, "redis");
 	buf_puts(out, ep->tls ? "s://" : "://");
+
 	if (ep->kind == ENDPOINT_TCP)
 		append_host_and_port(out, ep->host, ep->port);
 	for (i = 0; i < ep->host_count; i++) {
 		buf_puts(out, i > 0 ? "," : "");
 		append_host_and_port(out, ep->hosts[i].host, ep->hosts[i].port);
 	}
+
 	if (ep->kind == ENDPOINT_SENTINEL)
 		buf_printf(out, "/%s", ep->name);
 	if (ep->db > 0)
@@ -855,6 +898,7 @@ set_display_name(struct endpoint *ep, struct fault *fault)
 	append_display_name(&out, ep);
 	if ((ep->display_name = buf_to_string(&out)) != NULL)
 		return 0;
+
 	buf_free(&out);
 	return fault_set_no_memory(fault);
 }
@@ -881,6 +925,7 @@ endpoint_parse(const char *text, struct endpoint *ep, struct fault *fault)
 
 	memset(ep, 0, sizeof(*ep));
 	ep->db = DB_UNSET;
+
 	if (!parse_scheme(text, ep, &rest)) {
 		explain_unknown_scheme(text, fault);
 		goto bad;
@@ -888,10 +933,12 @@ endpoint_parse(const char *text, struct endpoint *ep, struct fault *fault)
 	if (check_bytes(text, find_fragment(ep, rest), fault) == -1 ||
 	    parse_after_scheme(ep, rest, fault) == -1)
 		goto bad;
+
 	if (ep->db == DB_UNSET)
 		ep->db = 0;
 	if (set_display_name(ep, fault) == 0)
 		return 0;
+
 bad:
 	endpoint_free(ep);
 	return -1;
@@ -905,6 +952,7 @@ endpoint_free(struct endpoint *ep)
 	text_free_secret(ep->password);
 	text_free_secret(ep->sentinel_password);
 	text_free_secret(ep->user);
+
 	free(ep->sentinel_user);
 	free(ep->sentinel_password_file);
 	free(ep->url_tls.cacert);
@@ -916,6 +964,7 @@ endpoint_free(struct endpoint *ep)
 	free(ep->host);
 	free(ep->path);
 	free(ep->display_name);
+
 	memset(ep, 0, sizeof(*ep));
 }
 

@@ -18,6 +18,7 @@ read_variable(struct config *cfg, const struct option_def *def, struct fault *fa
 
 	if (value == NULL)
 		return 0;
+
 	empty = clean_word(span_from_text(value)).len == 0;
 	/* An empty URL probably comes from a missing CI secret, so any other
 	 * server would be wrong. */
@@ -26,6 +27,7 @@ read_variable(struct config *cfg, const struct option_def *def, struct fault *fa
 		    "%s is empty; set it to the server's URL, or unset the variable", def->env);
 	if (empty && def->kind != KIND_PREFIX)
 		return 0;
+
 	if (option_value_set(cfg, def, def->env, value, fault) == -1)
 		return -1;
 	if (def->kind == KIND_URL)
@@ -46,6 +48,7 @@ read_password(struct config *cfg, const char *name, struct fault *fault)
 	password = clean_line(span_from_text(value));
 	if (password.len == 0)
 		return 0;
+
 	cfg->env_password = config_keep_part(cfg, value, password, fault);
 	return cfg->env_password == NULL ? -1 : 0;
 }
@@ -74,8 +77,10 @@ environment_read_options(struct config *cfg, bool *given, struct fault *fault)
 			return -1;
 		given[row] = set == 1;
 	}
+
 	cfg->main_of = find_main_of();
 	cfg->log.owns_line = getpgrp() == getpid();
+
 	if (read_password(cfg, "REDISCLI_AUTH", fault) == -1)
 		return -1;
 	return read_password(cfg, "VALKEYCLI_AUTH", fault);

@@ -26,6 +26,7 @@ mistake_is_option_word(const char *word)
 	if (word[1] == '-')
 		return word[2] == '\0' ||
 		    option_find_long(word + 2, strcspn(word + 2, "="), NULL) != NULL;
+
 	for (word++; *word != '\0'; word++) {
 		if ((def = option_find_short(*word)) == NULL)
 			return false;
@@ -88,6 +89,7 @@ mistake_find_similar_option(const char *name)
 		least = 0;
 	else if (strlen(name) < 6)
 		least = 2;
+
 	for (row = 0; row < option_rows; row++)
 		for (n = option_table[row].names; *n != NULL; n++)
 			if ((typos = count_typos(name, *n)) < least) {
@@ -120,6 +122,7 @@ advice_for_stray_word(const char *word)
 		return "it begins with a typographic dash; options begin with '-'";
 	if (first == 0xa0)
 		return "it has a no-break space instead of a normal space";
+
 	snprintf(as_unit, sizeof(as_unit), "1%s", word);
 	if (*word != '\0' && word[strspn(word, SPAN_DIGITS)] != '\0' &&
 	    parse_duration(as_unit, &ms, NULL) == 0)
@@ -139,6 +142,7 @@ mistake_explain_missing_key(char *const *command, struct fault *fault)
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "example: rlock -k NAME ./job.sh; for more, type 'rlock --help'",
 		    "missing -k KEY, the name of the lock");
+
 	if (is_action(command[0])) {
 		fault_set(fault, FAULT_USAGE, 0,
 		    "'%s' is taken as a command to run, without -k KEY", command[0]);
@@ -147,6 +151,7 @@ mistake_explain_missing_key(char *const *command, struct fault *fault)
 		return fault_advise(fault, "type 'rlock --%s %.100s'", command[0],
 		    password_safe_quote(command[1], shown));
 	}
+
 	advice = advice_for_stray_word(command[0]);
 	for (i = 1; command[i] != NULL && !key_follows; i++)
 		key_follows =
@@ -157,6 +162,7 @@ mistake_explain_missing_key(char *const *command, struct fault *fault)
 		return fault_set_advised(fault, FAULT_USAGE, advice,
 		    "'%s' is taken as the command, so the options end there, without -k KEY",
 		    password_safe_quote(command[0], shown));
+
 	return fault_set_advised(fault, FAULT_USAGE, "example: rlock -k NAME ./job.sh",
 	    "missing -k KEY, the name of the lock");
 }
@@ -171,6 +177,7 @@ mistake_add_command_hint(const char *command, struct fault *fault)
 		advice = "use -c to run a shell command";
 	else if (span_ends_with(span_from_text(command), "\r"))
 		advice = CRLF_ADVICE;
+
 	if (advice != NULL)
 		fault_advise(fault, "%s", advice);
 }

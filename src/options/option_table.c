@@ -360,6 +360,7 @@ option_find_long(const char *name, size_t len, bool *ambiguous)
 		for (n = def->names; *n != NULL; n++) {
 			if (strncmp(*n, name, len) != 0)
 				continue;
+
 			/* Within one version, a whole name comes first. */
 			rank = 2 * find_first_version(*n) + ((*n)[len] != '\0');
 			if (rank > best)
@@ -368,6 +369,7 @@ option_find_long(const char *name, size_t len, bool *ambiguous)
 			best = rank;
 			found = def;
 		}
+
 	if (ambiguous != NULL)
 		*ambiguous = several;
 	return several ? NULL : found;

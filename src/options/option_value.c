@@ -38,11 +38,13 @@ option_value_is_on(const struct config *cfg, const struct option_def *def)
 		memcpy(&text, field, sizeof(text));
 		return text != NULL && text[0] != '\0';
 	}
+
 	if (def->size == sizeof(narrow)) {
 		memcpy(&narrow, field, sizeof(narrow));
 		value = narrow;
 	} else
 		memcpy(&value, field, sizeof(value));
+
 	if (def->kind == KIND_SET || def->kind == KIND_MODE || def->kind == KIND_CHOICE)
 		return value == def->min;
 	return value > 0;
@@ -79,6 +81,7 @@ set_duration(struct config *cfg, const struct option_def *def, const char *name,
 		option_value_store(cfg, def, *def->infinity);
 		return 0;
 	}
+
 	if (parse_duration(value, &ms, &why) == -1)
 		return refuse(name, value, why.cause, why.advice, fault);
 	if (def->max != 0 && (ms < def->min || ms > def->max)) {
@@ -89,6 +92,7 @@ set_duration(struct config *cfg, const struct option_def *def, const char *name,
 	}
 	if (ms < def->min)
 		return refuse(name, value, "is too short", NULL, fault);
+
 	option_value_store(cfg, def, ms);
 	return 0;
 }
@@ -107,6 +111,7 @@ set_schedule(struct config *cfg, const struct option_def *def, const char *name,
 		    fault);
 	if (duration != NULL)
 		return set_duration(cfg, def, name, duration, fault);
+
 	if (!schedule_is_meant(value)) {
 		if (set_duration(cfg, def, name, value, fault) == 0)
 			return 0;
@@ -114,6 +119,7 @@ set_schedule(struct config *cfg, const struct option_def *def, const char *name,
 		return 0;
 	else
 		fault_prefix(fault, "%s: '%.100s'", name, password_safe_quote(value, shown));
+
 	if (other_schedule_explain(value, &why))
 		return refuse(name, value, why.cause, why.advice, fault);
 	return -1;
@@ -132,6 +138,7 @@ set_count(struct config *cfg, const struct option_def *def, const char *name, co
 		    (long long)def->max);
 		return refuse(name, value, why.cause, range, fault);
 	}
+
 	option_value_store(cfg, def, n);
 	return 0;
 }
@@ -149,6 +156,7 @@ set_string(struct config *cfg, const struct option_def *def, const char *name, c
 		return fault_set(fault, FAULT_USAGE, 0,
 		    "%s: '%s' has %lld bytes, but at most %lld are allowed", name,
 		    password_safe_quote(value, shown), (long long)len, (long long)def->max);
+
 	memcpy((char *)cfg + def->offset, &value, sizeof(value));
 	return 0;
 }
@@ -166,6 +174,7 @@ set_choice(struct config *cfg, const struct option_def *def, const char *name, c
 			option_value_store(cfg, def, i);
 			return 0;
 		}
+
 		if (i > 0)
 			separator = def->choices[i + 1] == NULL ? " or " : ", ";
 		text_append(all, sizeof(all), "%s%s", separator, def->choices[i]);
@@ -211,9 +220,11 @@ add_servers(struct config *cfg, const char *name, const char *value, struct faul
 			text = add_scheme_if_missing(cfg, text, fault);
 		if (text == NULL)
 			return fault_prefix(fault, "%s", name);
+
 		next = config_add_server(cfg, fault);
 		if (next == NULL || endpoint_parse(text, next, fault) == -1)
 			return fault_prefix(fault, "%s", name);
+
 		if (next->hidden_parameter[0] != '\0')
 			buf_printf(&cfg->warnings,
 			    "%s: the parameter '%s' has no effect, since a ';' comes before it (write '&', on all hosts at the same time)%c",
@@ -256,6 +267,7 @@ set_shard(struct config *cfg, const char *name, const char *value, struct fault 
 		id = clean_line(id);
 		count = parse_digits(n.at, n.len, 1, CONFIG_SHARDS_MAX);
 	}
+
 	if (id.len == 0 || count == -1) {
 		if (slash == NULL)
 			refuse(name, value, "has no '/'", NULL, fault);
@@ -265,6 +277,7 @@ set_shard(struct config *cfg, const char *name, const char *value, struct fault 
 			refuse(name, value, "has no valid N", NULL, fault);
 		return fault_advise(fault, "write ID/N, with N from 1 to %d", CONFIG_SHARDS_MAX);
 	}
+
 	warn_about_name(cfg, name, id);
 	cfg->shard = (int)(text_crc32(id.at, id.len) % (uint32_t)count);
 	return 0;
@@ -309,6 +322,7 @@ option_value_set(struct config *cfg, const struct option_def *def, const char *n
 		if (value == NULL)
 			return -1;
 	}
+
 	switch (def->kind) {
 	case KIND_IGNORED:
 		return 0;

@@ -31,6 +31,7 @@ split(struct words *w, const char *text, size_t len, const char *between)
 
 	*w = (struct words) { .count = 0 };
 	snprintf(w->text, sizeof(w->text), "%.*s", (int)len, text);
+
 	rest = w->text;
 	while (w->count < WORDS_MAX) {
 		if ((word = strsep(&rest, between)) == NULL)
@@ -57,6 +58,7 @@ advise_fields(struct fault *why, const char *zone, const char *const field[SCHED
 		snprintf(setting, sizeof(setting), "CRON_TZ=%.60s ", zone);
 	snprintf(text, sizeof(text), "%s%.80s %.80s %.80s %.80s %.80s", setting, field[0], field[1],
 	    field[2], field[3], field[4]);
+
 	if (schedule_parse(&s, text, NULL) == -1)
 		return false;
 	fault_advise(why, "write '%s'", text);
@@ -107,6 +109,7 @@ advise_for_calendar_event(struct words *w, struct fault *why)
 
 	if (isalpha((unsigned char)w->at[0][0]))
 		field[SCHEDULE_WEEKDAY] = translate_values(w->at[i++]);
+
 	if (i < w->count && strchr(w->at[i], '-') != NULL) {
 		split(&date, w->at[i], strlen(w->at[i]), "-");
 		if (date.count != 3 || strcmp(date.at[0], "*") != 0)
@@ -115,6 +118,7 @@ advise_for_calendar_event(struct words *w, struct fault *why)
 		field[SCHEDULE_DAY] = translate_values(date.at[2]);
 		i++;
 	}
+
 	if (i < w->count && strchr(w->at[i], ':') != NULL) {
 		split(&time, w->at[i], strlen(w->at[i]), ":");
 		if (time.count < 2)
@@ -125,6 +129,7 @@ advise_for_calendar_event(struct words *w, struct fault *why)
 			return false;
 		i++;
 	}
+
 	/* systemd requires both day and weekday to match, but cron only one of them. */
 	if (field[SCHEDULE_DAY][0] != '*' && field[SCHEDULE_WEEKDAY][0] != '*')
 		return false;
@@ -144,6 +149,7 @@ explain_systemd(const char *value, struct words *w, struct fault *why)
 
 	if (same == NULL && !is_event)
 		return false;
+
 	fault_set_usage(why, "is a systemd calendar event, not a crontab expression");
 	if (same != NULL)
 		fault_advise(why, "write '%s'", same);
@@ -186,6 +192,7 @@ explain_aws(const char *value, struct fault *why)
 			fault_advise(why, "write a duration, such as 5m");
 		return true;
 	}
+
 	if (strncmp(value, "cron(", 5) != 0)
 		return false;
 	split(&w, inside, strcspn(inside, ")"), " \t");
@@ -205,8 +212,10 @@ explain_longer_form(struct words *w, struct fault *why)
 
 	if (w->count != 6 && w->count != 7)
 		return false;
+
 	last = w->at[w->count - 1];
 	zone = strstr(last, "TZ=") != NULL ? strchr(last, '=') + 1 : last;
+
 	if (w->count == 6 &&
 	    (strcmp(w->at[2], "?") == 0 || strcmp(w->at[4], "?") == 0 ||
 		strspn(last, SPAN_DIGITS) == 4)) {
@@ -267,6 +276,7 @@ keep_zone_in_advice(const char *setting, int len, struct fault *why)
 	if (len == 0 || strncmp(why->advice, head, strlen(head)) != 0 ||
 	    !schedule_is_meant(why->advice + strlen(head)) || strstr(why->advice, "TZ=") != NULL)
 		return;
+
 	strcpy(advice, why->advice + strlen(head));
 	why->advice[0] = '\0';
 	fault_advise(why, "%s%.*s%s", head, MIN(len, 70), setting, advice);
@@ -284,10 +294,12 @@ other_schedule_explain(const char *value, struct fault *why)
 		fault_advise(why, "write '%s'", rest);
 		return true;
 	}
+
 	fields = rest;
 	if (strncmp(rest, SYSTEMD_SETTING, strlen(SYSTEMD_SETTING)) == 0)
 		fields += strlen(SYSTEMD_SETTING);
 	split(&w, fields, strlen(fields), " \t");
+
 	if (w.count == 0 ||
 	    !(explain_aws(fields, why) || explain_systemd(fields, &w, why) ||
 		explain_longer_form(&w, why) || explain_random_time(&w, why)))
@@ -306,6 +318,7 @@ other_schedule_is_unquoted(char *const *words)
 
 	for (count = 0; words[count] != NULL; count++)
 		recurs = recurs || (count > 0 && strcmp(words[0], words[count]) == 0);
+
 	if (count < SCHEDULE_FIELDS - 1 || words[0][0] == '-' || words[0][0] == '\0')
 		return false;
 	return words[0][strspn(words[0], "*?,-/" SPAN_DIGITS)] == '\0' ||

@@ -31,9 +31,11 @@ password_read(const char *path, int64_t *wait_ms, struct fault *fault)
 	password = text_file_read(path, TEXT_FILE_FIRST_LINE, wait_ms, fault);
 	if (password != NULL && *password != '\0')
 		return password;
+
 	if (password != NULL)
 		fault_set_usage(fault, "its first line is empty");
 	free(password);
+
 	if (is_clearly_a_path(path))
 		fault_prefix(fault, "'%s'", password_safe_quote(path, shown));
 	else
@@ -77,6 +79,7 @@ hide_in_one_url(char *url, size_t len)
 	rest = span_begins_with(rest, "://") ? span_skip(rest, 3) : all;
 	if (span_begins_with(rest, "/"))
 		rest.len = 0;
+
 	/* In X@HOST, all of X may be a password.  USER:PASSWORD ends at the last
 	 * '@', since a password may contain a raw one. */
 	at = span_find_last(span_until(rest, "?", &query), '@');
@@ -86,10 +89,12 @@ hide_in_one_url(char *url, size_t len)
 		from = colon + 1;
 		at = span_find_last(rest, '@');
 	}
+
 	for (i = 0; i + sizeof(name) <= len; i++)
 		if (strncasecmp(url + i, name, sizeof(name) - 1) == 0)
 			for (i += sizeof(name) - 1; i < len && url[i] != '&';)
 				url[i++] = '*';
+
 	if (at != NULL && from < at)
 		memset(url + (from - url), '*', (size_t)(at - from));
 }

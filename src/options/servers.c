@@ -15,6 +15,7 @@ set_password(char **password, const char *text, struct fault *fault)
 {
 	if (text == NULL)
 		return 0;
+
 	text_free_secret(*password);
 	*password = strdup(text);
 	if (*password == NULL)
@@ -48,6 +49,7 @@ choose_sentinel_password(struct config *cfg, struct endpoint *ep, struct fault *
 		if (ep->sentinel_password == NULL)
 			return fault_prefix(fault, "%s: sentinel-password-file", cfg->url_source);
 	}
+
 	if (ep->sentinel_user != NULL && ep->sentinel_password == NULL)
 		return set_password(&ep->sentinel_password, "", fault);
 	return 0;
@@ -66,12 +68,14 @@ servers_read_passwords(struct config *cfg, struct fault *fault)
 		if (from_file == NULL)
 			return fault_prefix(fault, "%s", cfg->password_source);
 	}
+
 	for (i = 0; i < cfg->server_count && status == 0; i++) {
 		ep = i == 0 ? &cfg->endpoint : &cfg->other_servers[i - 1];
 		status = choose_password(cfg, ep, from_file, fault);
 		if (status == 0)
 			status = choose_sentinel_password(cfg, ep, fault);
 	}
+
 	text_free_secret(from_file);
 	return status;
 }
@@ -110,6 +114,7 @@ take_tls_parameters(struct config *cfg, struct fault *fault)
 		ep = config_get_server(cfg, i);
 		if (!ep->tls)
 			continue;
+
 		if (url != NULL && !is_same_tls(url, &ep->url_tls))
 			return fault_set_advised(fault, FAULT_USAGE,
 			    "all servers need the same ones",
@@ -121,6 +126,7 @@ take_tls_parameters(struct config *cfg, struct fault *fault)
 	}
 	if (url == NULL)
 		return 0;
+
 	if (url->verify == VERIFY_NO)
 		cfg->tls.insecure = 1;
 	if (take_tls_path(&cfg->tls.cacert, url->cacert, "ssl_ca_certs", "--tls-cacert", fault) ==
@@ -139,6 +145,7 @@ check_that_servers_are_independent(const struct config *cfg, struct fault *fault
 		if (endpoint_is_serverless(config_get_server(cfg, i)))
 			return fault_set_usage(fault,
 			    "a local: URL cannot be combined with other servers");
+
 		/* Require the same database number everywhere, to detect two URLs that lead to one
 		 * server: the second request then finds the lock that the first has taken.  With
 		 * different databases, that server would vote twice unnoticed. */
@@ -147,6 +154,7 @@ check_that_servers_are_independent(const struct config *cfg, struct fault *fault
 			    "use the same number for all servers",
 			    "%s and %s name different databases", cfg->endpoint.display_name,
 			    config_get_server(cfg, i)->display_name);
+
 		for (k = 0; k < i; k++)
 			if (strcmp(config_get_server(cfg, i)->display_name,
 				config_get_server(cfg, k)->display_name) == 0)
@@ -167,11 +175,13 @@ servers_complete(struct config *cfg, struct fault *fault)
 			return -1;
 		cfg->endpoint.is_default = true;
 	}
+
 	cfg->display_name = cfg->endpoint.display_name;
 	if (cfg->server_count > 1) {
 		snprintf(name, sizeof(name), "the %d servers", cfg->server_count);
 		cfg->display_name = config_keep(cfg, span_from_text(name), fault);
 	}
+
 	if (cfg->display_name == NULL || take_tls_parameters(cfg, fault) == -1)
 		return -1;
 	return check_that_servers_are_independent(cfg, fault);

@@ -33,6 +33,7 @@ add_candidate(struct search *s, const char *zone, const char *source, struct fau
 		    "unknown time zone '%.100s' in %s", zone, source);
 	if (schedule_find_period(s->schedule, zone, s->at_ms, &c->period) == -1)
 		return fault_set_usage(fault, "no date matches this schedule");
+
 	c->zone = zone;
 	c->fits = s->at_ms - SCHEDULE_EARLY_MS - c->period.start_ms <=
 	    schedule_grace_ms(s->grace_ms, c->period.next_ms - c->period.start_ms);
@@ -50,9 +51,11 @@ add_candidates(struct search *s, struct buf *warnings, struct fault *fault)
 
 	if (s->schedule->zone[0] != '\0')
 		return add_candidate(s, s->schedule->zone, "the schedule", fault);
+
 	if ((tz != NULL && add_candidate(s, tz, "TZ", fault) == -1) ||
 	    add_candidate(s, system_zone_file(), "the host's settings", fault) == -1)
 		return -1;
+
 	/* Some crons ignore CRON_TZ, so a working job may have an invalid value.  Only warn. */
 	if (cron_tz != NULL && cron_tz[0] != '\0' &&
 	    add_candidate(s, cron_tz, "the variable CRON_TZ", &unknown) == -1)
@@ -69,6 +72,7 @@ start_time_place(struct start_time *start, const struct schedule *schedule, int6
 
 	if (add_candidates(&s, warnings, fault) == -1)
 		return -1;
+
 	for (c = s.found; c->fits != s.any_fits; c++)
 		;
 	for (latest = next = c; c < s.found + s.count; c++) {
@@ -80,6 +84,7 @@ start_time_place(struct start_time *start, const struct schedule *schedule, int6
 			next = c;
 	}
 	watched = s.any_fits ? next : &s.found[0];
+
 	start->fits = s.any_fits;
 	start->scheduled_ms = latest->period.start_ms;
 	start->next_ms = next->period.next_ms;

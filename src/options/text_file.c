@@ -70,6 +70,7 @@ wait_for_input(struct reader *r)
 	} while (ready == 0 || (ready == -1 && errno == EINTR));
 	if (ready == -1)
 		return fail(r, strerror(errno));
+
 	if (limited) {
 		left = ends_at - system_now();
 		*r->wait_ms = MAX(left, 1);
@@ -84,6 +85,7 @@ read_byte(struct reader *r)
 
 	if (r->ahead_next < r->ahead_count)
 		return r->ahead[r->ahead_next++];
+
 	while (!r->failed) {
 		if ((c = getc(r->file)) != EOF)
 			return c;
@@ -105,11 +107,13 @@ find_encoding(struct reader *r)
 
 	if (a != END && a != '\n')
 		b = read_byte(r);
+
 	r->guessed = b != END && (a == 0) != (b == 0);
 	if ((a == 0xff && b == 0xfe) || (r->guessed && b == 0))
 		r->encoding = UTF16_LITTLE;
 	else if ((a == 0xfe && b == 0xff) || r->guessed)
 		r->encoding = UTF16_BIG;
+
 	r->ahead[0] = a;
 	r->ahead[1] = b;
 	r->ahead_count = b == END ? 1 : 2;
@@ -135,12 +139,14 @@ read_char(struct reader *r)
 
 	if (r->encoding == BYTES)
 		return read_byte(r);
+
 	c = read_utf16_unit(r);
 	/* The guess may have been wrong: then the file just has a NUL byte. */
 	if (r->guessed && c > 0xff)
 		return fail_in_line(r, "contains a NUL byte");
 	if (c < 0xd800 || c > 0xdfff)
 		return c;
+
 	if (c > 0xdbff)
 		return fail_in_line(r, "is not valid UTF-16");
 	low = read_utf16_unit(r);
@@ -159,6 +165,7 @@ append_byte(struct reader *r, int byte)
 		fail(r, "it is longer than 1 MiB");
 	if (r->failed)
 		return;
+
 	if (r->len + 1 >= r->cap) {
 		r->cap = r->cap == 0 ? 256 : 2 * r->cap;
 		if ((larger = calloc(r->cap, 1)) == NULL) {
@@ -171,6 +178,7 @@ append_byte(struct reader *r, int byte)
 		text_free_secret(r->text);
 		r->text = larger;
 	}
+
 	r->text[r->len++] = (char)byte;
 }
 
@@ -183,10 +191,12 @@ append_char(struct reader *r, int c)
 		append_byte(r, c);
 		return;
 	}
+
 	if (c >= 0x10000)
 		more = 3;
 	else if (c >= 0x800)
 		more = 2;
+
 	append_byte(r, (0xff80 >> more & 0xff) | c >> 6 * more);
 	while (more-- > 0)
 		append_byte(r, 0x80 | (c >> 6 * more & 0x3f));
@@ -211,6 +221,7 @@ read_text(struct reader *r, enum text_file_part part)
 			r->line++;
 		}
 		last = c;
+
 		if (at_start && r->len == 3) {
 			at_start = false;
 			if (strcmp(r->text, "\xef\xbb\xbf") == 0)
@@ -241,6 +252,7 @@ text_file_read(const char *path, enum text_file_part part, int64_t *wait_ms, str
 			fault->saved_errno = error;
 		return NULL;
 	}
+
 	setvbuf(r.file, buffer, _IOFBF, sizeof(buffer));
 	/* A named pipe without a writer reads like an empty file. */
 	if (fstat(fd, &st) == 0 && S_ISFIFO(st.st_mode))
@@ -248,6 +260,7 @@ text_file_read(const char *path, enum text_file_part part, int64_t *wait_ms, str
 	read_text(&r, part);
 	fclose(r.file);
 	explicit_bzero(buffer, sizeof(buffer));
+
 	if (!r.failed)
 		return r.text;
 	text_free_secret(r.text);

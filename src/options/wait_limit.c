@@ -16,6 +16,7 @@ total_retry_pause_ms(const struct config *cfg)
 			return INT64_MAX;
 		pause *= 2;
 	}
+
 	if (__builtin_mul_overflow(left, cfg->retry_max_ms, &rest) ||
 	    __builtin_add_overflow(sum, rest, &sum))
 		return INT64_MAX;
@@ -29,6 +30,7 @@ wait_limit_ms(const struct config *cfg, int64_t wait_ms)
 
 	if (cfg->retries == CONFIG_FOREVER)
 		return wait_ms;
+
 	limit = total_retry_pause_ms(cfg);
 	if (wait_ms != CONFIG_FOREVER && wait_ms < limit)
 		return wait_ms;
@@ -58,6 +60,7 @@ wait_limit_ends_at(const struct config *cfg, int64_t wait_ms, int64_t started_at
 		limit = cfg->connect_timeout_ms;
 	else
 		limit = wait_ms;
+
 	return limit == CONFIG_FOREVER ? TIME_NEVER : system_time_plus(started_at, limit);
 }
 

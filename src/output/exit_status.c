@@ -128,6 +128,7 @@ exit_status_outcome_word(enum outcome_kind kind, enum fault_code code)
 	case OUTCOME_ERROR:
 		break;
 	}
+
 	if (exit_status_of_fault(code) == STATUS_UNAVAILABLE)
 		return "unavailable";
 	if (code == FAULT_REFUSED || code == FAULT_UNFIT)

@@ -23,12 +23,14 @@ describe_holder(const char *token, size_t len, bool with_time, char *out, size_t
 		snprintf(out, cap, "another program (%s%s)", foreign, shown < len ? "..." : "");
 		return;
 	}
+
 	if (f.pid > 0)
 		snprintf(pid, sizeof(pid), "pid %lld%s", (long long)f.pid,
 		    f.note[0] != '\0' ? ", " : "");
 	known = pid[0] != '\0' || f.note[0] != '\0';
 	if (with_time)
 		text_format_local_time(f.started_ms, when, sizeof(when));
+
 	snprintf(out, cap, "%s%s%s%s%s%s%s%s%s%s", f.min_hold ? "--min-hold, after a run by " : "",
 	    f.user[0] != '\0' ? f.user : "somebody", f.host[0] != '\0' ? "@" : "", f.host,
 	    known ? " (" : "", pid, f.note, known ? ")" : "", when[0] != '\0' ? ", asked at " : "",

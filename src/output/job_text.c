@@ -64,12 +64,14 @@ job_text_next_ms(const struct job *job, int64_t now_ms)
 		return -1;
 	if (job->schedule[0] == '\0')
 		return job->succeeded ? job->asked_ms + job->every_ms : -1;
+
 	if (job->due_ms > now_ms)
 		return job->due_ms;
 	if (job->due_after_ms > now_ms)
 		return job->due_after_ms;
 	if (job->expected_ms > now_ms)
 		return job->expected_ms;
+
 	if (schedule_parse(&s, job->schedule, NULL) == -1)
 		return -1;
 	for (i = 0; next_ms == -1 && i < sizeof(zones) / sizeof(zones[0]); i++)
@@ -210,6 +212,7 @@ job_text_describe_rival(const struct job *job, char out[JOB_TEXT_MAX])
 
 	if (rival[0] == '\0')
 		return NULL;
+
 	strcpy(out, "two schedules alternate on this key, '");
 	if (job->schedule[0] != '\0')
 		append_escaped(out, job->schedule);

@@ -52,10 +52,12 @@ list_metrics_add(struct list_metrics *m, const char *key, const struct lock_stat
 	add(m, WAITERS, key, NULL, s->waiting);
 	if (state == JOB_NONE)
 		return;
+
 	m->jobs++;
 	for (each = JOB_RUNNING; each <= JOB_OVERDUE; each++)
 		add(m, STATE, key, job_state_word(each), each == state);
 	add(m, OVERDUE, key, NULL, job_is_overdue(&s->job, s->now_ms));
+
 	if (s->job.succeeded)
 		add(m, LAST_SUCCESS, key, NULL, s->job.success.ended_ms / 1000);
 	if (s->job.failure.at_ms > 0)
@@ -79,6 +81,7 @@ list_metrics_finish(struct list_metrics *m, struct buf *out)
 		out->failed = out->failed || m->lines[i].failed;
 		buf_free(&m->lines[i]);
 	}
+
 	put_head(out, "jobs", "Jobs with --every that the server knows.");
 	buf_printf(out, "rlock_jobs %zu\n", m->jobs);
 	put_head(out, "list_timestamp_seconds", "When this list was made.");

@@ -142,6 +142,7 @@ add_to_histogram(struct metrics_text *s, enum metric metric, const char *key, co
 		add_to_labeled_counter(s, metric, key, "le", bound, ms <= bounds[i]);
 	}
 	add_to_labeled_counter(s, metric, key, "le", "+Inf", 1);
+
 	*metrics_text_find_or_add(s, metric + 1, key) += ms;
 	*metrics_text_find_or_add(s, metric + 2, key) += ONE;
 }
@@ -159,11 +160,13 @@ add_run(struct metrics_text *s, const char *key, const struct outcome *o, int st
 	*metrics_text_find_or_add(s, CONFLICTS, key) += o->kind == OUTCOME_BUSY ? ONE : 0;
 	*metrics_text_find_or_add(s, LOST, key) += lost ? ONE : 0;
 	*metrics_text_find_or_add(s, RENEWALS, key) += o->renewals * ONE;
+
 	add_to_histogram(s, WAIT_BUCKET, key, wait_bounds,
 	    sizeof(wait_bounds) / sizeof(wait_bounds[0]), o->wait_ms);
 	if (o->hold_ms >= 0)
 		add_to_histogram(s, HOLD_BUCKET, key, hold_bounds,
 		    sizeof(hold_bounds) / sizeof(hold_bounds[0]), o->hold_ms);
+
 	if (o->margin_ms >= 0)
 		*metrics_text_find_or_add(s, MARGIN, key) = o->margin_ms;
 	if (exit_status_is_success(o))
@@ -196,6 +199,7 @@ open_and_lock(const char *path, const char **why)
 			close(fd);
 			return -1;
 		}
+
 		locked = flock(fd, LOCK_EX | LOCK_NB) == 0;
 		if (!locked && errno != EWOULDBLOCK) {
 			*why = strerror(errno);
@@ -205,11 +209,13 @@ open_and_lock(const char *path, const char **why)
 		if (locked && lstat(path, &named) == 0 && named.st_ino == ours.st_ino &&
 		    named.st_dev == ours.st_dev)
 			return fd;
+
 		close(fd);
 		if (system_pending_fatal_signal() != 0)
 			break;
 		nanosleep(&pause, NULL);
 	}
+
 	*why = "other processes keep it locked";
 	return -1;
 }
@@ -228,8 +234,10 @@ update_file(int fd, const char *path, const struct config *cfg, const struct out
 	*why = TOO_LARGE;
 	if (fstat(fd, &st) == 0 && st.st_size > FILE_MAX_BYTES)
 		return -1;
+
 	metrics_text_init(&s, defs, METRICS);
 	metrics_put_key_label(&key, cfg->key);
+
 	*why = NULL;
 	if (buf_to_string(&key) != NULL && file_read(fd, &old, FILE_MAX_BYTES) == 0 &&
 	    metrics_text_parse(&s, old.data, old.len, why) == 0) {
@@ -237,12 +245,14 @@ update_file(int fd, const char *path, const struct config *cfg, const struct out
 		buf_free(&old);
 		add_run(&s, key.data, o, status, now_ms);
 		metrics_text_format(&s, &new);
+
 		/* No later run could read such a file, whatever its lock. */
 		if (new.len > FILE_MAX_BYTES)
 			*why = TOO_LARGE;
 		else
 			error = file_replace(path, &new);
 	}
+
 	metrics_text_free(&s);
 	buf_free(&key);
 	buf_free(&old);
@@ -263,6 +273,7 @@ metrics_add_run(const struct config *cfg, const struct outcome *o, int status, i
 			why = file_error_text(errno);
 		close(fd);
 	}
+
 	if (error == -1)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL, "could not write the metrics to %s: %s",
 		    cfg->metrics, why != NULL ? why : file_error_text(errno));

@@ -43,6 +43,7 @@ append_sample(struct metrics_text *s, size_t def, const char *labels, size_t len
 		s->samples = samples;
 		s->cap = cap;
 	}
+
 	samples = &s->samples[s->count];
 	*samples = (struct sample) { .def = def };
 	if ((samples->labels = strndup(labels, len)) == NULL)
@@ -63,6 +64,7 @@ metrics_text_find_or_add(struct metrics_text *s, size_t def, const char *labels)
 				return &s->samples[i].value;
 		sample = append_sample(s, def, labels, strlen(labels));
 	}
+
 	s->failed = s->failed || sample == NULL;
 	return sample == NULL ? &s->unused_value : &sample->value;
 }
@@ -102,6 +104,7 @@ read_value_as_thousandths(const char *text, size_t len, int64_t *value)
 	}
 	if (len == 0 || decimals == 0)
 		return -1;
+
 	for (decimals = MAX(decimals, 0); decimals < 3; decimals++)
 		n *= 10;
 	*value = n;
@@ -138,6 +141,7 @@ read_sample(struct metrics_text *s, const char *line, const char *end, const cha
 
 	if (close == NULL || end - close < 3 || close[1] != ' ')
 		return -1;
+
 	len = (size_t)(open - line);
 	for (def = 0; def < s->def_count; def++)
 		if (strlen(s->defs[def].name) == len && memcmp(s->defs[def].name, line, len) == 0)
@@ -145,6 +149,7 @@ read_sample(struct metrics_text *s, const char *line, const char *end, const cha
 	len = (size_t)(close - open - 1);
 	if (def == s->def_count)
 		return -1;
+
 	if ((sample = append_sample(s, def, open + 1, len)) == NULL) {
 		*why = strerror(ENOMEM);
 		return -1;
@@ -162,6 +167,7 @@ metrics_text_parse(struct metrics_text *s, const char *text, size_t len, const c
 		return 0;
 	if (len < strlen(HEAD) || memcmp(text, HEAD, strlen(HEAD)) != 0)
 		return -1;
+
 	*why = "it is damaged";
 	if (memchr(text, '\0', len) != NULL)
 		return -1;
@@ -189,6 +195,7 @@ metrics_text_format(const struct metrics_text *s, struct buf *out)
 			sample = &s->samples[i];
 			if (sample->def != def)
 				continue;
+
 			buf_printf(out, "%s{%s} %" PRId64, s->defs[def].name, sample->labels,
 			    sample->value / 1000);
 			if (sample->value % 1000 != 0)
@@ -196,5 +203,6 @@ metrics_text_format(const struct metrics_text *s, struct buf *out)
 			buf_puts(out, "\n");
 		}
 	}
+
 	out->failed = out->failed || s->failed;
 }

@@ -23,21 +23,25 @@ put_report(struct buf *out, const struct config *cfg, const struct outcome *o, i
 	json_open_object(out, NULL);
 	json_put_text_or_null(out, "host", host);
 	json_put_text_or_null(out, "ended", text_format_utc(system_wall_ms(), ended));
+
 	json_put_text_or_null(out, "outcome", exit_status_outcome_word(o->kind, o->fault.code));
 	json_put_number_or_null(out, "exit_status", status);
 	json_put_number_or_null(out, "signal", o->signal == 0 ? -1 : o->signal);
 	json_put_bool(out, "interrupted", o->interrupted || o->kind == OUTCOME_INTERRUPTED);
 	json_put_text_or_null(out, "stopped_by", o->stopped_by);
+
 	json_put_text_or_null(out, "key", cfg->key);
 	json_put_text_or_null(out, "failed_key", o->failed_key == NULL ? "" : o->failed_key);
 	json_put_text_or_null(out, "token", o->token);
 	json_put_number_or_null(out, "fence", o->fence);
 	json_put_number_or_null(out, "slot", o->slot);
+
 	json_put_number_or_null(out, "wait_ms", o->wait_ms);
 	json_put_number_or_null(out, "hold_ms", o->hold_ms);
 	json_put_number_or_null(out, "renewals", o->renewals);
 	json_put_number_or_null(out, "retries", o->retries);
 	json_put_number_or_null(out, "gap_ms", o->gap_ms);
+
 	json_put_text_or_null(out, "holder", o->holder);
 	json_put_text_or_null(out, "message", FAULT_TEXT(&o->fault));
 	json_close_document(out);
@@ -78,6 +82,7 @@ report_print_grant(const struct config *cfg, struct outcome *o, const char *toke
 		json_close_document(&text);
 	} else
 		buf_printf(&text, "%s\n", token);
+
 	status = file_write_stdout(&text, &o->fault);
 	buf_free(&text);
 	return status;

@@ -42,6 +42,7 @@ screen_put_colored(struct buf *out, struct screen screen, const char *text, size
 
 	while (word < len && text[word] != ' ' && text[word] != ',')
 		word++;
+
 	if (screen.has_color && parse_is_one_of(text, word, "warn fail failed overdue")) {
 		buf_printf(out, "%s%.*s" PLAIN, text[0] == 'w' ? YELLOW : RED, (int)word, text);
 		text += word;

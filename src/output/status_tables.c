@@ -98,6 +98,7 @@ describe_waiters(const struct lock_status *s, char *out, size_t cap)
 
 	for (i = 0; i < s->waiter_count; i++)
 		suspended += s->waiters[i].presence == PRESENCE_SUSPENDED;
+
 	snprintf(out, cap, "%" PRId64, s->waiting);
 	if (suspended > 0)
 		text_append(out, cap, " (%zu suspended)", suspended);
@@ -116,6 +117,7 @@ describe_holders(const struct table *t, const struct lock_status *s, struct who 
 		holder_text_describe(token, strlen(token), w->text, sizeof(w->text));
 		return;
 	}
+
 	snprintf(w->text, sizeof(w->text), "%s%s%s@%s",
 	    h->presence == PRESENCE_SUSPENDED ? "suspended, " : "",
 	    f.min_hold ? "--min-hold, " : "", f.user, f.host);
@@ -123,6 +125,7 @@ describe_holders(const struct table *t, const struct lock_status *s, struct who 
 		text_append(w->text, sizeof(w->text), ":%" PRId64, f.pid);
 	if (s->holder_count > 1)
 		text_append(w->text, sizeof(w->text), " and %zu more", s->holder_count - 1);
+
 	copy_note(w, token);
 	if (s->job.running_since_ms > 0)
 		snprintf(w->more, sizeof(w->more), "since %s",
@@ -186,10 +189,12 @@ status_tables_add_lock(struct table *t, struct buf *out, const char *key,
 		describe_holders(t, s, &w);
 	else if (s->mode == LOCK_STATUS_FOREIGN)
 		snprintf(w.text, sizeof(w.text), "%s", s->type);
+
 	if (s->mode != LOCK_STATUS_FREE)
 		text_format_duration(s->left_ms, left);
 	else if (s->held_back_ms > 0)
 		text_format_duration(s->held_back_ms, left);
+
 	if (job->every_ms > 0) {
 		strcpy(last, "never");
 		if (job->succeeded)
@@ -197,6 +202,7 @@ status_tables_add_lock(struct table *t, struct buf *out, const char *key,
 		zone_format_minute(NULL, job_text_next_ms(job, s->now_ms), next);
 		state = job_text_state_word(job, s->now_ms);
 	}
+
 	describe_waiters(s, waiting, sizeof(waiting));
 	table_add(t, out,
 	    (const char *[TABLE_COLUMNS_MAX]) { escape_key(key, shown), state, last, next,
@@ -216,9 +222,11 @@ describe_runner(const struct job_run *run, struct who *w)
 		job_text_describe_gap(run, w->text);
 		return;
 	}
+
 	token_parse(run->token, strlen(run->token), false, &f);
 	snprintf(w->text, sizeof(w->text), "%s@%s:%" PRId64, f.user, f.host, f.pid);
 	copy_note(w, run->token);
+
 	if (run->gap_ms >= 0)
 		snprintf(w->more, sizeof(w->more), "retaken after a gap of %s",
 		    text_format_duration(run->gap_ms, gap));
@@ -256,6 +264,7 @@ status_tables_add_run(struct table *t, struct buf *out, const struct job_run *ru
 	if (run->status >= 0)
 		snprintf(status, sizeof(status), "%" PRId64, run->status);
 	text_escape(outcome, sizeof(outcome), word, strlen(word));
+
 	table_add(t, out,
 	    (const char *[TABLE_COLUMNS_MAX]) {
 		text_format_local_time(run->acquired_ms, when, sizeof(when)),
@@ -307,6 +316,7 @@ status_tables_add_overdue(struct table *t, struct buf *out, const char *key,
 		job_text_overdue_reason(&s->job, why);
 	else
 		job_text_explain_overdue(&s->job, why);
+
 	table_add(t, out,
 	    (const char *[TABLE_COLUMNS_MAX]) { escape_key(key, shown),
 		text_format_duration(status_text_ms_since_success(s), late), why, w.text, w.note,

@@ -92,6 +92,7 @@ length_of_next_line(const char *text)
 
 	if (text_count_columns(text, whole) <= TEXT_WIDTH)
 		return whole;
+
 	while ((comma = strstr(at, ", ")) != NULL) {
 		if (len > 0 && text_count_columns(text, (size_t)(comma + 1 - text)) > TEXT_WIDTH)
 			break;
@@ -111,6 +112,7 @@ put_colored_line(struct buf *out, struct screen screen, const char *head, const 
 	buf_printf(out, "  %-8s ", head);
 	screen_put_colored(out, screen, text, len);
 	buf_puts(out, "\n");
+
 	for (text += len; *text != '\0'; text += len) {
 		text += strspn(text, " ");
 		len = length_of_next_line(text);
@@ -147,6 +149,7 @@ describe_process(const char *token, enum presence presence, char out[DESCRIPTION
 	snprintf(shown, sizeof(shown), "%s", token);
 	if (presence == PRESENCE_OTHER_NAMESPACE)
 		token_remove_pid(shown);
+
 	holder_text_describe_with_time(shown, strlen(shown), out, DESCRIPTION_MAX);
 	text_append(out, DESCRIPTION_MAX, "%s", remarks[presence]);
 }
@@ -159,6 +162,7 @@ put_slot_and_time(struct buf *out, const struct lock_status_holder *h)
 	buf_printf(out, "  %-8s ", "");
 	if (h->slot >= 0)
 		buf_printf(out, "slot %d, ", (int)h->slot);
+
 	text_format_duration(h->held_ms >= 0 ? h->held_ms : h->left_ms, time);
 	if (h->held_ms >= 0)
 		buf_printf(out, "held for %s\n", time);
@@ -206,6 +210,7 @@ put_waiters(struct buf *out, const struct lock_status *s)
 
 	if (s->waiting > 0)
 		buf_printf(out, "  waiting  %" PRId64 "\n", s->waiting);
+
 	for (i = 0; i < s->waiter_count; i++) {
 		w = s->waiters[i];
 		describe_process(w.token, w.presence, who);
@@ -214,6 +219,7 @@ put_waiters(struct buf *out, const struct lock_status *s)
 		    w.listens ? "" : ", polling or dead");
 		put_wrapped_line(out, number, line);
 	}
+
 	if (s->waiting > (int64_t)s->waiter_count && s->waiter_count > 0)
 		buf_puts(out, "    ...\n");
 }
@@ -228,6 +234,7 @@ put_successful_run(struct buf *out, const char *head, const struct once_marker *
 	text_format_local_time(m->ended_ms, when, sizeof(when));
 	snprintf(line, sizeof(line), "%s%safter %s, by", when, when[0] == '\0' ? "" : ", ",
 	    text_format_duration(m->run_ms, took));
+
 	put_wrapped_line(out, head, line);
 	put_wrapped_line(out, "", who);
 }
@@ -241,6 +248,7 @@ put_once_success(struct buf *out, const struct lock_status *s)
 
 	if (!s->done)
 		return;
+
 	put_successful_run(out, "done", &s->marker);
 	if (s->once_marker_left_ms < 0)
 		buf_printf(out, "  %-8s remembered forever (--once)\n", "");
@@ -262,6 +270,7 @@ put_schedule(struct buf *out, const struct lock_status *s)
 		    text_format_duration(job->every_ms, every),
 		    text_format_duration(job->overdue_after_ms, after),
 		    job->succeeded ? "" : " (none so far)");
+
 	if (job_text_describe_rival(job, text) != NULL)
 		put_wrapped_line(out, "warning", text);
 }
@@ -276,10 +285,12 @@ put_job(struct buf *out, struct screen screen, const struct lock_status *s)
 		put_wrapped_line(out, "last run", job_text_summarize_run(&s->runs[0], text));
 	if (job->every_ms == 0)
 		return;
+
 	if (job->succeeded)
 		put_successful_run(out, "success", &job->success);
 	if (job->failure.at_ms > 0)
 		put_wrapped_line(out, "failure", job_text_summarize_failure(&job->failure, text));
+
 	put_colored_line(out, screen, "job", job_text_describe_state(job, s->now_ms, text));
 	put_schedule(out, s);
 }
@@ -301,12 +312,14 @@ status_text_put_lock(struct buf *out, struct screen screen, const char *key,
 		buf_printf(out, "%s: %s, %s%s\n", shown, describe_state(s),
 		    status_text_describe_mode(s, mode, sizeof(mode)),
 		    is_nested ? ", by nested runs" : "");
+
 	put_holders(out, s);
 	if (s->minority > 0)
 		buf_printf(out, "  servers  held on only %d of %d, but not free on a majority\n",
 		    s->minority, s->server_count);
 	put_hold_back(out, s);
 	put_waiters(out, s);
+
 	put_once_success(out, s);
 	put_job(out, screen, s);
 	if (s->fence >= 0)
@@ -354,6 +367,7 @@ put_last_run_json(struct buf *out, const struct lock_status *s)
 		json_put_text_or_null(out, "last_run", "");
 		return;
 	}
+
 	json_open_object(out, "last_run");
 	put_run_json_fields(out, &s->runs[0]);
 	json_close_object(out);
@@ -366,6 +380,7 @@ put_failure_json(struct buf *out, const struct job_failure *f)
 		json_put_text_or_null(out, "failure", "");
 		return;
 	}
+
 	json_open_object(out, "failure");
 	json_put_number_or_null(out, "at_ms", f->at_ms);
 	json_put_number_or_null(out, "exit_status", f->status);
@@ -387,6 +402,7 @@ put_schedule_and_success_json(struct buf *out, const struct lock_status *s)
 	json_put_number_or_null(out, "overdue_after_ms", known ? job->overdue_after_ms : -1);
 	json_put_number_or_null(out, "no_success_ms", status_text_ms_since_success(s));
 	json_put_text_or_null(out, "job_state", job_state_word(job_get_state(&s->job, s->now_ms)));
+
 	json_put_text_or_null(out, "schedule", job->schedule);
 	json_put_number_or_null(out, "due_ms", job->schedule[0] != '\0' ? job->due_ms : -1);
 	json_put_number_or_null(out, "next_ms", job_text_next_ms(&s->job, s->now_ms));
@@ -394,11 +410,13 @@ put_schedule_and_success_json(struct buf *out, const struct lock_status *s)
 	json_put_text_or_null(out, "zone", job->zone);
 	json_put_number_or_null(out, "running_since_ms", job->running_since_ms);
 	json_put_text_or_null(out, "other_schedule", job_text_name_rival(job, rival));
+
 	put_failure_json(out, &job->failure);
 	if (!known || !job->succeeded) {
 		json_put_text_or_null(out, "success", "");
 		return;
 	}
+
 	json_open_object(out, "success");
 	json_put_number_or_null(out, "ended_ms", job->success.ended_ms);
 	json_put_number_or_null(out, "run_ms", job->success.run_ms);
@@ -450,6 +468,7 @@ put_once_success_json(struct buf *out, const struct lock_status *s)
 		json_put_text_or_null(out, "done", "");
 		return;
 	}
+
 	json_open_object(out, "done");
 	json_put_number_or_null(out, "ended_ms", s->marker.ended_ms);
 	json_put_number_or_null(out, "run_ms", s->marker.run_ms);
@@ -470,6 +489,7 @@ status_text_put_json(struct buf *out, const char *key, const struct lock_status 
 		word = "";
 	else
 		word = status_text_describe_mode(s, mode, sizeof(mode));
+
 	json_open_object(out, NULL);
 	json_put_text_or_null(out, "key", key);
 	json_put_text_or_null(out, "state", describe_state(s));
@@ -477,10 +497,12 @@ status_text_put_json(struct buf *out, const char *key, const struct lock_status 
 	json_put_number_or_null(out, "slots", s->slots > 0 ? s->slots : -1);
 	json_put_text_or_null(out, "type", s->mode == LOCK_STATUS_FOREIGN ? s->type : "");
 	json_put_number_or_null(out, "left_ms", s->mode == LOCK_STATUS_FREE ? -1 : s->left_ms);
+
 	put_holders_json(out, s);
 	put_waiters_json(out, s);
 	put_once_success_json(out, s);
 	json_put_number_or_null(out, "fence", s->fence);
+
 	put_schedule_and_success_json(out, s);
 	put_last_run_json(out, s);
 	json_put_number_or_null(out, "held_back_ms", s->held_back_ms > 0 ? s->held_back_ms : -1);

@@ -54,6 +54,7 @@ put_cut(const struct table *t, struct buf *out, const struct table_column *c, co
 			end = find_end_that_fits(text, room / 2);
 		len = text_len_fitting_columns(text, len, room - width_of(end));
 	}
+
 	screen_put_colored(out, c->is_colored ? t->screen : (struct screen) { 0 }, text, len);
 	buf_printf(out, "%s%s", dots, end);
 	return text_count_columns(text, len) + strlen(dots) + width_of(end);
@@ -68,9 +69,11 @@ put_row(const struct table *t, struct buf *out, const struct layout *l, const ch
 	for (i = 0; i < TABLE_COLUMNS_MAX; i++) {
 		if (l->widths[i] == 0)
 			continue;
+
 		text = cells[i] != NULL ? cells[i] : "";
 		spare = l->widths[i] - MIN(width_of(text), l->widths[i]);
 		used = t->columns[i].content == TABLE_NUMBER ? spare : 0;
+
 		/* Write the padding only before a text, so that no line has trailing spaces. */
 		if (text[0] != '\0') {
 			buf_printf(out, "%*s", (int)(spaces + used), "");
@@ -118,6 +121,7 @@ measure(const struct table *t)
 
 	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
 		l.says_nothing[i] = true;
+
 	for (row = 0; row < t->row_count; row++) {
 		at = read_row(at, cells);
 		for (i = 0; i < TABLE_COLUMNS_MAX; i++) {
@@ -164,6 +168,7 @@ drop_columns(const struct table *t, struct layout *l)
 	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
 		if (t->columns[i].drop_order > 0 && l->says_nothing[i] && !fits(t, l, WIDE_ENOUGH))
 			l->widths[i] = 0;
+
 	for (order = TABLE_COLUMNS_MAX; order > 0; order--) {
 		enough = order == 1 ? JUST_ENOUGH : WIDE_ENOUGH;
 		for (i = 0; i < TABLE_COLUMNS_MAX; i++)
@@ -180,6 +185,7 @@ cut_columns(const struct table *t, struct layout *l)
 
 	while (most > ELLIPSIS_WIDTH + 1 && !fits(t, l, most))
 		most--;
+
 	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
 		if (can_be_cut(&t->columns[i]))
 			l->widths[i] = MIN(l->widths[i], most);
@@ -199,9 +205,11 @@ table_add(struct table *t, struct buf *out, const char *const cells[TABLE_COLUMN
 			buf_printf(&t->cells, "%s%c", cells[i] != NULL ? cells[i] : "", '\0');
 		return;
 	}
+
 	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
 		if (t->columns[i].title != NULL)
 			l.widths[i] = t->columns[i].width;
+
 	if (t->row_count == 1)
 		put_titles(t, out, &l);
 	put_row(t, out, &l, cells);
@@ -219,11 +227,13 @@ table_finish(struct table *t, struct buf *out)
 		l = measure(t);
 		drop_columns(t, &l);
 		cut_columns(t, &l);
+
 		put_titles(t, out, &l);
 		for (row = 0; row < t->row_count; row++) {
 			at = read_row(at, cells);
 			put_row(t, out, &l, cells);
 		}
 	}
+
 	buf_free(&t->cells);
 }
