@@ -188,7 +188,9 @@ check_login_reply(struct conn *c, enum login_step step, const struct reply *r)
 	if (step == LOGIN_TRY_USER) {
 		c->user_accepted = reply_error(r) == NULL;
 		c->may_send = SIZE_MAX;
-		socket_want_write(c->socket, true);
+		/* Over TLS, no event would follow.  The loop reports a broken connection. */
+		if (!c->out.failed)
+			(void)send_output(c);
 	}
 	if (step == LOGIN_AUTH && c->user_accepted)
 		return;

@@ -220,6 +220,12 @@ _received() { (($(grep -c "$2" "$T/tls.out") >= $1)); }
   unsaid 'libssl|libcrypto' "$T/trace"
 }
 
+@test "a password without a colon before it works over TLS, too" {
+  tls_server good --requirepass s3cret
+  try rl -n -u "rediss://s3cret@localhost:$TLS_PORT" --tls-cacert "$CERTS/ca.crt" -- echo ran
+  is "$status $output" '0 ran'
+}
+
 @test "clusters://: a node of a cluster, over TLS, with a password" {
   local cli url
   tls_server good --cluster-enabled yes --requirepass p --cluster-node-timeout 1000 --tls-cluster yes
