@@ -311,7 +311,7 @@ const struct option_def option_table[] = {
 	    .verbs = ALL },
 	{ GROUP_OUTPUT, "q", { "quiet" }, NULL,
 	    KIND_SET, AT(log.level), LOG_LEVEL_QUIET, 0,
-	    .help = "print nothing",
+	    .help = "print no warnings or errors",
 	    .verbs = ALL },
 	{ GROUP_OUTPUT, "h", { "help" }, NULL,
 	    KIND_SET, AT(verb), VERB_HELP, 0,

@@ -112,7 +112,7 @@ WARNING='^rlock: .*skipped: the job has already succeeded for .* UTC, and this r
     is "$status $output" '9 '
     try to_files rl --every "$DAILY" -c "$NOTE"
     is "$status" 0
-    said "$T/err" "$WARNING 3m after that .*--grace .*--force"
+    said "$T/err" "$WARNING 3m after that .--force .*--grace "
     try rl --every "$DAILY" --once-exit-code 9 true
     is "$status $output" '9 '
     age 24
