@@ -89,7 +89,7 @@ final_expiry() {
 }
 
 server_dies() {
-  local expiry margin status line
+  local expiry margin status
   heading 'The server goes down. rlock stops the job before its lease expires.'
   expiry=$(final_expiry)
   redis_down
@@ -101,7 +101,7 @@ server_dies() {
   unset 'run[host-b]'
   read_log host-b
   margin=$((expiry - last[host-b]))
-  head -1 host-b.err | fold -sw 64 | while read -r line; do say host-b "$line"; done
+  say host-b "$(head -1 host-b.err | fold -sw 64 | sed 's/ $//; 2,$s/^/                /')"
   ((margin > 0)) || fail 'the job on host-b outlived its lease'
   ((status == 76)) || fail "rlock exited with $status instead of 76"
   say host-b "backup.sh stopped with $(seconds "$margin") to spare; rlock exits with $status"

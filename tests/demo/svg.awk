@@ -17,6 +17,12 @@ NF == 0 { y += 8; next }
 
 { y += 18 }
 
+# A wrapped message continues without a time or a host.
+substr($0, 1, 16) ~ /^ +$/ {
+  text(136, "#c9d1d9", substr($0, 17))
+  next
+}
+
 $3 in colors {
   text(16, "#8b949e", $1 " " $2)
   text(72, colors[$3], $3)
