@@ -9,7 +9,7 @@
 #include "util/process_table.h"
 
 /* A waiter is not notified of changes in /tmp once /run/rlock exists.  So it
- * polls at this interval while a run still holds the lock there. */
+ * checks at this interval while a run still holds the lock there. */
 #define OLDER_RETRY_MS 1000
 
 void

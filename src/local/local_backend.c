@@ -19,7 +19,7 @@
 #define REMOVED_TRIES 10
 
 /* No waiter is notified if a holder or the first waiter is killed, or if version 1.0.0 releases the
- * lock, so the waiters also poll, at longer intervals farther back in the queue. */
+ * lock, so the waiters also check it, at longer intervals farther back in the queue. */
 #define FIRST_LOOK_MS 50
 #define SECOND_LOOK_MS 250
 #define NEAR_LOOK_MS 1000
@@ -105,7 +105,7 @@ plan_next_look(struct local_backend *l, const struct lock *lock, int first, stru
 		a->look_ms = MIN(a->look_ms, SECOND_LOOK_MS);
 
 	/* The lock seems available, but a waiter ahead has not taken it, and may be suspended.
-	 * Notify that waiter, and poll again when it can be skipped. */
+	 * Notify that waiter, and check again when it can be skipped. */
 	if (first != -1 && conflict_may_have_room(&l->lock.set, lock->spec.kind)) {
 		ms = local_queue_notify(&l->queue, first);
 		a->look_ms = MIN(a->look_ms, ms);

@@ -372,7 +372,7 @@ lockfile_check_reads(const struct lockfile *f, struct fault *fault)
 void
 lockfile_notify_waiters(const struct lockfile *f)
 {
-	/* An error only delays the waiters, since they also poll. */
+	/* An error only delays the waiters, since they also check. */
 	(void)futimens(f->fd, NULL);
 }
 

@@ -989,7 +989,7 @@ waiter_on_timer(void *arg)
 
 	switch (w->state) {
 	case STATE_QUEUED:
-		if (w->look_ms == 0) /* the polling of local: is not a retry */
+		if (w->look_ms == 0) /* a periodic check of local: is not a retry */
 			w->retries++;
 		if (backend_has(w->backend, HAS_QUEUE))
 			ask_while_queued(w, LOCK_LOOK);

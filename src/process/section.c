@@ -18,7 +18,7 @@
 #include "process/section_notes.h"
 
 /* The interval between checks doubles from 1 ms up to one of these limits. */
-#define CHECK_MAX_MS 16	      /* if only polling can detect a change */
+#define CHECK_MAX_MS 16	      /* if only a check can detect a change */
 #define SLOW_CHECK_MAX_MS 256 /* if a thread waits for the last close */
 
 /* Checks take at most a fifth of the time, however many members there are. */

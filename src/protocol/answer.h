@@ -76,7 +76,7 @@ struct answer {
 	int64_t		 rank;		/* HELD: how many waiters are ahead */
 	bool		 foreign;	/* HELD: the key does not contain a token of rlock, so
 					   another program counts as the holder */
-	int64_t		 look_ms;	/* HELD: unless this is 0, the waiter has to poll after
+	int64_t		 look_ms;	/* HELD: unless this is 0, the waiter has to check after
 					   this time, which does not count as a retry */
 	bool		 endless;	/* HELD: the key has no expiry time */
 	bool		 is_split;	/* HELD: no majority of several servers names one holder */

@@ -286,7 +286,7 @@ follow_redirect(struct server *s, const struct redirect *to)
 }
 
 /* Notify the waiters on the old primary.  Otherwise they would not notice the failover until they
- * next poll, and other runs could overtake them.  A waiter that was itself woken by a message need
+ * next check, and other runs could overtake them.  A waiter that was itself woken by a message need
  * not wake the others again. */
 static void
 wake_waiters(struct server *s)

@@ -8,7 +8,7 @@
 #include "util/system.h"
 #include "output/messages.h"
 
-/* No event signals the end of a turn, so a run polls at random intervals up to this limit. */
+/* No event signals the end of a turn, so a run checks at random intervals up to this limit. */
 #define TURN_PAUSE_MAX_MS 20
 
 static uint32_t

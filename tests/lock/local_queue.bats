@@ -329,7 +329,7 @@ has_reacted() { [[ $(od -An -tu4 -j $((4096 + 8197 * 1024 - 4)) -N4 "$F") -eq 0 
   said "$T/out" "^$K +free +- +1 \(1 suspended\)"
 }
 
-@test "--report does not count the polling of a local lock as retries" {
+@test "--report does not count the checks of a local lock as retries" {
   hold
   try rl -w 0.5 --report "$T/report" true
   is "$status $(fact "$T/report" retries)" '75 0'
