@@ -31,7 +31,7 @@ count() {
   redis_stop
 }
 
-for n in 0 1 2; do count "$n" >"$results/$n" 2>/dev/null & done
+for n in 0 1; do count "$n" >"$results/$n" 2>/dev/null & done
 count 1 --every 1d >"$results/job" 2>/dev/null &
 wait
 
@@ -45,5 +45,4 @@ row() {
 echo 0 0 >"$results/none"
 echo '| sent in a day, with -t 30 | commands | bytes |'
 echo '|---|---|---|'
-row 'the holder' 0 none && row 'the first waiter' 1 0 && row 'the first waiter, with --every' job 0 &&
-  row 'the second waiter' 2 1
+row 'the holder' 0 none && row 'the first waiter' 1 0 && row 'the first waiter, with --every' job 0
