@@ -61,6 +61,9 @@ static const char *const versions[] = {
 
 	/* 1.1.0 */
 	"grace force unlock tls-servername",
+
+	/* 1.3.0 */
+	"signal-to",
 };
 
 const struct option_def option_table[] = {
