@@ -10,7 +10,7 @@ WIDE=备份:数据库:生产环境:欧洲西部:主要的:夜间
 
 setup_file() {
   redis_start
-  export RLOCK_CONFIG=/dev/null
+  export LOGNAME=ann # a long name would be cut before its @
   "$RLOCK" -k good --every '0 2 * * *' --history 3 -- true
   "$RLOCK" -k "$WIDE" --every 1s --history 3 --note 'full dump' -- sh -c 'exit 3' || true
   "$RLOCK" --acquire -k "$LONG" -t 1h --note 'build 4711' >/dev/null
