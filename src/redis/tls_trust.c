@@ -154,9 +154,11 @@ system_bundle(void)
 	if (path != NULL)
 		return path;
 
-	for (i = 0; TLS_IS_STATIC && usual[i] != NULL; i++)
-		if (access(usual[i], R_OK) == 0)
-			return usual[i];
+	for (i = 0; TLS_IS_STATIC && usual[i] != NULL; i++) {
+		path = usual[i];
+		if (access(path, R_OK) == 0)
+			return path;
+	}
 	return ossl.X509_get_default_cert_file();
 }
 

@@ -96,7 +96,6 @@ _wait_look() { # PID
   stat=${stat##*) }
   state=${stat%% *}
   stat=${stat#* }
-  # shellcheck disable=SC2034 # for the caller
   parent=${stat%% *}
 }
 
@@ -109,6 +108,7 @@ _wait_is_stopped() {
 }
 
 _wait_state() {
+  # shellcheck disable=SC2034 # _wait_look sets it
   local state parent
   _wait_look "$1" && [[ $state == "$2" ]]
 }
