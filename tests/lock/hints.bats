@@ -174,9 +174,13 @@ with_file() { # STATUS PATTERN LINES...
 }
 
 # shellcheck disable=SC2016 # for the shell of -c
-@test "-c warns about an unquoted &> under dash, even without a terminal, and still runs the string" {
+@test "-c warns about an unquoted &> only under dash, even without a terminal, and still runs the string" {
   local string
-  [[ $(realpath /bin/sh) == */dash ]] || skip '/bin/sh is not dash'
+  if [[ $(realpath /bin/sh) != */dash ]]; then
+    try rl -c ': &>/dev/null; exit 7'
+    is "$status $output" '7 '
+    return
+  fi
   for string in ': &>/dev/null' ':&>>/dev/null' ": \"'\\\"\" '\\' \$# &>/dev/null" $'# it\'s\n: &>/dev/null'; do
     SHELL=/bin/bash says 7 "/bin/sh is dash, where '&>'.*without the lock.*bash -c" -k "$K" -c "$string; exit 7"
   done
