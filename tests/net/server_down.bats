@@ -241,7 +241,7 @@ served_in_order() {
   hold_as h -t 20
   line_up
   proxy refuse
-  kill -KILL "$PID_h"
+  vanish "$PID_h"
   redis_restart
   # Somebody has the lock before the waiters are back.
   r set "$L" "rlock:1:00000000000000000000000000000000:h:u:1:1:" px 20000 >/dev/null
