@@ -182,24 +182,61 @@ mistake_add_command_hint(const char *command, struct fault *fault)
 		fault_advise(fault, "%s", advice);
 }
 
-/* Returns the length of the shell syntax at `at` that hides operators: an escape, a quoted text or a
- * comment.  "&&" counts, too, because "&&>" contains no "&>".  Otherwise returns 1. */
+/* If a quoted text or a substitution begins at `at`, returns the character that ends it, or else 0.
+ * `outer` is that character for the enclosing one. */
+static char
+closer_of(const char *at, char outer)
+{
+	if (outer == '\'')
+		return 0;
+	if (at[0] == '"' || at[0] == '`' || (at[0] == '\'' && outer != '"'))
+		return at[0];
+	if (strncmp(at, "$(", 2) == 0 || (at[0] == '(' && outer == ')'))
+		return ')';
+	return strncmp(at, "${", 2) == 0 ? '}' : 0;
+}
+
+/* Returns the length of the character, escape, quoted text or substitution at `at`.  If that is
+ * nested too deeply or contains a here-document, returns the length of the rest. */
+static size_t
+length_of_word_part(const char *at)
+{
+	char closers[32] = { 0 }, closer;
+	size_t len = 0, depth = 0;
+
+	do {
+		if (closers[depth] == ')' && strncmp(at + len, "<<", 2) == 0)
+			return strlen(at);
+
+		closer = closer_of(at + len, closers[depth]);
+		if (at[len] == closers[depth])
+			depth--;
+		else if (at[len] == '\\' && at[len + 1] != '\0' && closers[depth] != '\'')
+			len++;
+		else if (closer != 0) {
+			depth++;
+			if (depth == sizeof(closers))
+				return strlen(at);
+			closers[depth] = closer;
+			if (at[len] == '$')
+				len++;
+		}
+		len++;
+	} while (depth > 0 && at[len] != '\0');
+
+	return len;
+}
+
+/* Returns how much of the string at `at` holds no operator of interest.  "&&>" contains no "&>".  In
+ * a command substitution, "&>" does no harm, since the shell waits for the job's output. */
 static size_t
 length_to_skip(const char *at, bool begins_word)
 {
-	size_t len = 1;
-
-	if ((at[0] == '\\' && at[1] != '\0') || strncmp(at, "&&", 2) == 0)
+	if (strncmp(at, "&&", 2) == 0)
 		return 2;
 	if (at[0] == '#' && begins_word)
 		return strcspn(at, "\n");
-	if (at[0] != '\'' && at[0] != '"')
-		return 1;
-
-	for (; at[len] != '\0' && at[len] != at[0]; len++)
-		if (at[0] == '"' && at[len] == '\\' && at[len + 1] != '\0')
-			len++;
-	return at[len] == '\0' ? len : len + 1;
+	return length_of_word_part(at);
 }
 
 /* The search ends where a here-document begins, since that may be a script for bash. */

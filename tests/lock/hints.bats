@@ -181,11 +181,14 @@ with_file() { # STATUS PATTERN LINES...
     is "$status $output" '7 '
     return
   fi
-  for string in ': &>/dev/null' ':&>>/dev/null' ": \"'\\\"\" '\\' \$# &>/dev/null" $'# it\'s\n: &>/dev/null'; do
+  for string in ': &>/dev/null' ':&>>/dev/null' ": \"'\\\"\" '\\' \$# &>/dev/null" $'# it\'s\n: &>/dev/null' \
+    ': "$(dirname "$0")/${1:-"a"}`:`" $((1 + (2))) &>/dev/null' '(: &>/dev/null)'; do
     SHELL=/bin/bash says 7 "/bin/sh is dash, where '&>'.*without the lock.*bash -c" -k "$K" -c "$string; exit 7"
   done
   for string in ": '&>'" ': "\"&>"' ': \&>/dev/null' ': &&>/dev/null' ': & >/dev/null 2>&1' ': # &>' \
-    $': <<END\n&>\nEND'; do
+    $': <<END\n&>\nEND' ': "$(: "<&>")"' ': "`: "&>"`"' ': "${1:-"&>"}"' ': "$( (:); : "&>")"' \
+    ': $(: &>/dev/null)' $': $(: <<END\n) &>\nEND\n)' \
+    ": $(printf '"${1:-%.0s' {1..21})&>$(printf '}"%.0s' {1..21})"; do
     try rl -c "$string"$'\nexit 7'
     is "$string: $status $output" "$string: 7 "
   done
