@@ -6,6 +6,7 @@ setup() {
   T=$BATS_TEST_TMPDIR
   mkdir -p "$T/bin" "$T/tests/lock"
   cd "$T" || return
+  export -n BATS_TEST_TIMEOUT # see run-one.sh
   # shellcheck disable=SC2016
   printf '#!/bin/sh\nexec sh "$2"\n' >bin/bats
   chmod 755 bin/bats

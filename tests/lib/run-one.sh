@@ -3,6 +3,8 @@
 # to stdout and to $RLOCK_TAP_DIR/NAME.tap.
 set -u
 tap=$RLOCK_TAP_DIR/$(basename "${1%/*}")-${1##*/}.tap
+# This ends a file that hangs.  BATS_TEST_TIMEOUT suits only slow tests: if a test ends before the
+# watchdog of bats has set its trap, bats waits for the whole timeout.
 runner=(timeout -k 10 900)
 if [[ $1 == *.bats ]]; then
   # A sanitizer looks for leaks when a process ends, and hangs if the process gets a

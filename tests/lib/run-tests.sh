@@ -12,8 +12,6 @@
 set -u
 [[ -d /usr/bin/core_perl ]] && PATH=$PATH:/usr/bin/core_perl # prove, on Arch
 
-# This ends a test that hangs.  No test comes near it, even on a busy machine.
-export BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:-300}
 here=$(cd "${BASH_SOURCE[0]%/*}" && pwd)
 export RLOCK_TESTS=${here%/*} RLOCK_PROGS=$RLOCK_BUILD/progs
 # What the caller's environment says about servers is not for the tests.
