@@ -136,6 +136,8 @@ times_out() {
   rm -f "$T/cmd.pid"
   bg "$@"
   wait_file "$T/cmd.pid"
+  # Until timeout has returned from fork(2), it would exit without signaling its child.
+  wait_until "$WAIT_BOUND" _wait_state "$PID" S
   kill -ALRM "$PID"
   ended "$PID"
 }

@@ -70,11 +70,12 @@ jobs() {
   "$OLD" "${job[@]}" -- sh -c 'exit 3' || is $? 3
   "$OLD" "${job[@]}" -q --max-run 10ms -- sleep 30 || is $? 124
   "$OLD" "${job[@]}" --every 1s --overdue-after 1s -- true
+  # From then on, the job's state is the same for both readers.
+  wait_until 10 not "$OLD" --overdue "$K"
   reads_all '"outcome": "timeout"' --runs "$K"
   cp "$T/old" "$T/runs"
   reads_all '"every_ms": 1000' --status "$K"
   reads_all '"last_run": {' --list "$K"
-  wait_until 10 not "$OLD" --overdue "$K"
   reads_all '"success": {' --overdue "$K"
   # A run of this version adds to the history, and the release can still read it.
   "$NEW" "${job[@]}" --every 1s -- true

@@ -52,10 +52,13 @@ teardown() {
 
 @test "a program that has asked for the terminal in a background job gets it after fg" {
   local program
+  types 'set -b'
+  prompts 0
   for program in like-docker like-top 'timeout --foreground 30 ask'; do
     types "lock $program | cat &"
     wait_key "$L"
-    pass_ms 400
+    # bash's fg does not resume a job that suspends itself at that very moment.
+    if [[ $program == like-top ]]; then sees Stopped; else pass_ms 400; fi
     in_front "$PTY_PID"
     types fg
     handed_over

@@ -222,19 +222,26 @@ ctrl_c_while_waiting() {
   [ ! -e "$T/next" ]
 }
 
+has_forked() { # PIDFILE
+  local pid
+  read -r pid <"$1" && read -rd ' ' <"/proc/$pid/task/$pid/children"
+}
+
 @test "-n is not refused because an earlier section on the file is still releasing" {
-  local front
+  local front worker
+  script second 'reach second.pid; exec "$RLOCK" -k "$K" -n 9'
   script a "( $TAKE; reach inside; await leave ) 9>\"\$T/file\"
-    ( ${TAKE/9/-n 9}; reach again ) 9>\"\$T/file\""
+    ( dash \"\$T/second\" || exit; reach again ) 9>\"\$T/file\""
   start a
   wait_file "$T/inside"
   front=$(fronts_of 9)
+  worker=$(worker_of "$front")
   freeze_run "$front"
-  touch "$T/leave"
-  # The second rlock has forked; 100 ms later, it would have given up.
-  wait_until "$WAIT_BOUND" eval '(($(fronts_of -n 9 | wc -l) == 2)) || ! alive "$PID"'
-  pass_ms 100
-  thaw_run "$front"
+  # The second rlock waits for only a second, so start no process until the thaw.
+  : >"$T/leave"
+  wait_until "$WAIT_BOUND" eval 'has_forked "$T/second.pid" || ! alive "$PID"'
+  pass_ms 100 # without that wait, it would have given up by now
+  kill -CONT "$worker" "$front"
   ended "$PID"
   is "$status" 0
   [ -e "$T/again" ]
