@@ -45,10 +45,9 @@ same() {
     awk '{ print $1 "x" $2 }' | tr '\n' ' ') == '10x644 1x755 ' ]]
 }
 
-# built: the files of the build, with their times.
+# built: the files of the build, with their times.  Other tests build earlier releases next to them.
 built() {
-  find "$RLOCK_BUILD" \( -name '*.o' -o -name rlock -o -name flags -o -name objs \) \
-    -not -path '*/lint/*' -not -path '*/san/*' -printf '%p %T@\n' | sort
+  find "$RLOCK_BUILD"/{src,*.o,rlock,flags,objs} -type f -printf '%p %T@\n' | sort
 }
 
 @test "install copies eleven files and builds nothing; uninstall removes only those files" {
