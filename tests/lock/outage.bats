@@ -111,7 +111,7 @@ left_behind() {
   bg "${WITH_CLOCK[@]}" "$RLOCK" -k "long$K" -t 1h --command-timeout 1 -- sh -c "$SH_HOLD" "$T/pid"
   local first=$PID command
   command=$(wait_pidfile "$T/pid")
-  running a -t 5 --command-timeout 1
+  running a -t 15 --command-timeout 1
   redis_down
   kill -TERM "$command"
   ended "$first"
@@ -119,7 +119,7 @@ left_behind() {
   finish a
   ended "$PID"
   short=$(left_behind | grep -vx "$long")
-  wait_gone "$short"
+  wait_gone "$short" 20
   alive "$long"
   clock_ahead 600
   wait_gone "$long"

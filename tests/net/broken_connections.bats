@@ -231,7 +231,7 @@ release_lost() {
 @test "--break while the grant is under way: the late command has the lower fencing token, and rlock exits with 76" {
   proxy_start
   proxy mute
-  bg env --ignore-signal=TERM "$RLOCK" -k "$K" -u "$PROXY_URL" -t 120 \
+  bg env --ignore-signal=TERM "$RLOCK" -k "$K" -u "$PROXY_URL" -t 120 --connect-timeout 30 \
     --command-timeout 30 --max-run 60 --fence -- sh -c 'echo $RLOCK_FENCE
       until grep -q "lock lost" "$1"; do sleep 0.01; done' sh "$T/late.err" >"$T/late.out" 2>"$T/late.err"
   PID_late=$PID

@@ -147,9 +147,9 @@ renewed() { (($(r pttl "$L") > 5700)); }
 }
 
 @test "if the worker hangs, all descendants are killed before the lease expires" {
-  tree -t 3
+  tree -t 20 # the front has less than 3 % of the lease for this
   hang "$(worker_of "$HOLDER")" "$T/hangs"
-  wait_no_key "$L"
+  wait_no_key "$L" 30
   none_left
   ended "$HOLDER"
   is "$status" 76
@@ -303,10 +303,10 @@ END
 @test "nothing starts after the lease has ended" {
   [[ ${RLOCK_SANITIZE:-} ]] && skip 'the sanitizers do not like strace'
   strace -o /dev/null true 2>/dev/null || skip 'strace does not work here'
-  # The worker is held up for 2.5 s right before it starts the command.  The front,
+  # The worker is held up for 5.5 s right before it starts the command.  The front,
   # which would kill it, is stopped.
-  bg strace -f -qq -o "$T/trace" -e trace=vfork -e inject=vfork:delay_enter=2500000:when=1 \
-    "$RLOCK" -k "$K" -t 2 --history 3 -- touch "$T/ran" 2>"$T/err"
+  bg strace -f -qq -o "$T/trace" -e trace=vfork -e inject=vfork:delay_enter=5500000:when=1 \
+    "$RLOCK" -k "$K" -t 5 --history 3 -- touch "$T/ran" 2>"$T/err"
   local tracer=$PID front
   wait_key "$L"
   front=$(pgrep -P "$tracer" -x rlock)

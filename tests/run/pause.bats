@@ -50,8 +50,8 @@ in_doubt() {
   wait_file "$T/log"
   left=$(r pttl "$L")
   from=$(boot_ms)
-  CMD=$(pgrep -P "$(worker_of "$PID")" -x stamp)
   redis_freeze
+  CMD=$(pgrep -P "$(worker_of "$PID")" -x stamp)
   wait_stopped "$CMD"
   between $((from + left - 1500)) "$(($(tail -n 1 "$T/log" | cut -d' ' -f2) / 1000))" $((from + left - 1))
   redis_thaw

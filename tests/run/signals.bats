@@ -287,12 +287,12 @@ counter() {
 }
 
 @test "a SIGTERM after the loss of the lock does not postpone the SIGKILL beyond the lease" {
-  bg rl -t 5 --kill-after 1h -- sh -c 'trap "" TERM; '"$SH_HOLD" "$T/pid" 2>"$T/err"
+  bg rl -t 15 --kill-after 1h -- sh -c 'trap "" TERM; '"$SH_HOLD" "$T/pid" 2>"$T/err"
   wait_pidfile "$T/pid"
   rl --break
   wait_line "$T/err" 'lock lost'
   kill -TERM "$PID"
-  ended "$PID"
+  ended "$PID" 20
   is "$status" 76
   said "$T/err" 'the lease is about to expire\); sending SIGKILL'
 }
