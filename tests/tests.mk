@@ -18,7 +18,8 @@ LIB_OBJS := $(filter-out $(B)/src/main.o,$(OBJS))
 
 EXPORT    = RLOCK='$(RLOCK)' RLOCK_BUILD='$(abspath $(B))' RLOCK_CONFIG=/dev/null
 # TEST_JOBS files run at the same time.  Those of `make check` wait for most of their time.
-given-or  = $(if $(filter file,$(origin JOBS)),$$(($(1))),$(JOBS))
+# The default is at most 16, because nproc in a container may count all processors of a large host.
+given-or  = $(if $(filter file,$(origin JOBS)),$$(($(1) < 16 ? $(1) : 16)),$(JOBS))
 TEST_JOBS = $(call given-or,$(JOBS) + 1)
 check quick: TEST_JOBS = $(call given-or,$(JOBS) * $(if $(SAN),2,4))
 RUN_TESTS = $(EXPORT) JOBS=$(TEST_JOBS) bash tests/lib/run-tests.sh

@@ -65,3 +65,18 @@ tests() {
   tests '1 1 passed, 1 failed'
   [[ $output == *$'not ok 1\n# tests/unit/test_a.c:7: n is 1, not 2'* ]]
 }
+
+# files_at_a_time PROCESSORS [MAKE ARGUMENTS...]
+files_at_a_time() {
+  printf '#!/bin/sh\necho %s\n' "$1" >bin/nproc
+  chmod 755 bin/nproc
+  # shellcheck disable=SC2016
+  env -u JOBS PATH="$T/bin:$PATH" make -s -C "$RLOCK_TESTS/.." check CHECK_NEEDS= \
+    RUN_TESTS='echo $(TEST_JOBS); :' "${@:2}"
+}
+
+@test "make check runs at most 16 files at a time, unless JOBS asks for more" {
+  [[ $(files_at_a_time 2) == 8 ]]
+  [[ $(files_at_a_time 96) == 16 ]]
+  [[ $(files_at_a_time 96 JOBS=40) == 40 ]]
+}
