@@ -98,6 +98,7 @@ enum exception {
 	PROMPT_LOST,
 	HOLDBACK_NO_ID,
 	HOLDBACK_UNHEARD,
+	HOLDBACK_NOTE_VOID,
 	FIRST_SERVER,
 	TICKET_LOST,
 	RELEASED_HIT,
@@ -171,6 +172,9 @@ void rules_note_suspicion(struct run *r, bool suspects);
 void rules_hold_back_begin(void);
 void rules_note_outage_key(struct run *, struct server *, const struct words *call,
     const char *reply, size_t len);
+
+/* A script has removed the run from the queue while the run could not hear that. */
+void rules_note_dropped(struct run *r, bool by_release);
 
 /* Does this answer of acquire.lua keep its caller out of the queue, because the server is young? */
 bool rules_is_suspicion(const char *reply, size_t len);

@@ -14,6 +14,7 @@
 
 #define TO_STOP (5 * SECOND)
 #define TTL_MAX (30 * SECOND) /* of any run */
+#define OVER_MS 10000	      /* of scripts/outage.lua */
 
 /* When the last hold-back ends, by the server's clock.  Two waiters may ask in the same ms. */
 static int64_t last_end_ms[LOCKS];
@@ -28,6 +29,28 @@ is_shared(struct server *s, const struct run *r)
 	    o->members[o->count - 1].score > (double)server_data(s)->now_ms;
 }
 
+void
+rules_note_dropped(struct run *r, bool by_release)
+{
+	r->dropped_at = by_release ? 0 : world_now;
+	r->spared_until_ms = by_release ? server_data(&servers[0])->now_ms + OVER_MS : 0;
+	r->spared_on = servers[0].redis.info.run_id;
+}
+
+/* Has the run's entry vanished, with nothing left to show that the server has lost no data? */
+static bool
+may_suspect_flush(const struct run *r, struct server *s)
+{
+	bool is_note_void =
+	    r->spared_on != s->redis.info.run_id || server_data(s)->now_ms > r->spared_until_ms;
+
+	if (r->entry_lost_at != 0)
+		return true;
+	if (r->dropped_at != 0)
+		return excused(HOLDBACK_UNHEARD);
+	return r->spared_until_ms != 0 && is_note_void && excused(HOLDBACK_NOTE_VOID);
+}
+
 /* Returns why the hold-back is needless, or NULL. */
 static const char *
 check_reason(const struct run *r, const struct words *call, struct server *s)
@@ -40,9 +63,8 @@ check_reason(const struct run *r, const struct words *call, struct server *s)
 	if (r->kind == 's' && is_shared(s, r))
 		return "it is a reader among readers";
 	if (rules_named_argument(call, "entry_gone") != NULL)
-		return r->entry_lost_at != 0 || (r->dropped_at != 0 && excused(HOLDBACK_UNHEARD)) ?
-		    NULL :
-		    "the server has not lost its place in the queue";
+		return may_suspect_flush(r, s) ? NULL :
+						 "the server has not lost its place in the queue";
 	if (id == NULL)
 		return (!r->was_told_id || rules_named_argument(call, "ticket") == NULL) &&
 			excused(HOLDBACK_NO_ID) ?

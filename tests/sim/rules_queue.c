@@ -176,7 +176,7 @@ rules_check_removed(struct view *now, const struct waiter *w, bool by_release)
 
 	if ((!run_listens(r) || (r->left_behind && servers[0].redis.refuses_publish)) &&
 	    !view_has_waiter(now, r, 0) && view_holder(now, r, 0) == NULL)
-		r->dropped_at = by_release ? 0 : world_now;
+		rules_note_dropped(r, by_release);
 	if (w->token == r->tokens && run_current(r->process->id) == r && !r->superseded &&
 	    run_listens(r) && !view_has_waiter(now, r, 0) && view_holder(now, r, 0) == NULL &&
 	    !(r->left_behind && (network_has_message_for(r) || servers[0].redis.refuses_publish) &&

@@ -55,6 +55,9 @@ struct run {
 	int64_t		 entry_lost_at;	/* by a fault, the last time; 0: never */
 	int64_t		 dropped_at;	/* from the queue, while it could not hear that, and not by
 					   a holder's release; or 0 */
+	int64_t		 spared_until_ms; /* if a release has dropped it: when the note 'over' expires,
+					   by the server's clock; or 0 */
+	int		 spared_on;	/* the ID of the server for which that note holds */
 	bool		 left_behind;	/* a cluster has begun to move its lock, and no script of
 					   the run has been carried out since */
 	bool		 missed_redirect; /* by a cluster, on a connection that it had closed */
