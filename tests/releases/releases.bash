@@ -13,6 +13,7 @@ RELEASES=(
   f4e7003
   4374054
   bda4ce5
+  b08b598
 )
 
 # shellcheck source=tests/lib/rlock.bash
