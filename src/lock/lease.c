@@ -237,7 +237,7 @@ send_retake(struct lease *l)
 	int64_t now = system_now();
 
 	l->retaking = true;
-	retake->window_ms = lease_times_hold_back_ms(l->cfg);
+	retake->window_ms = lease_times_recovery_ms(l->cfg);
 	retake->in_window = now - MAX(l->confirmed_at, backend_contact(l->backend).unchanged_at) <=
 	    retake->window_ms;
 	retake->held_ms = now - l->acquired_at;

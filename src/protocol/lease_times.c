@@ -3,7 +3,7 @@
 
 #include <sys/param.h>
 
-/* --on-lost retake takes a lock again only if the failover was within the hold-back time.  The last
+/* --on-lost retake takes a lock again only if the failover was within the recovery time.  The last
  * renewal is the proof of that, so renewals have to be much more frequent. */
 #define RETAKE_RENEW_MS 2000
 
@@ -38,19 +38,38 @@ lease_times_for_run(const struct config *cfg, bool expires, int64_t sent_at, int
 	return lease;
 }
 
-int64_t
-lease_times_hold_back_ms(const struct config *cfg)
+static int64_t
+reconnect_ms(const struct config *cfg)
 {
-	return MIN(LEASE_RETRY_MAX_MS + cfg->connect_timeout_ms + CONFIG_KILL_AFTER_MS,
-	    LEASE_HOLD_BACK_MAX_MS);
+	return LEASE_RETRY_MAX_MS + cfg->connect_timeout_ms;
+}
+
+/* How long a holder may take to stop its command.  A waiter does not know the holder's options, so
+ * it allows for both the default and its own.  No cleanup outlasts the lease. */
+static int64_t
+holder_stop_ms(const struct config *cfg)
+{
+	return MAX(MIN(cfg->kill_after_ms, cfg->ttl_ms), CONFIG_KILL_AFTER_MS);
 }
 
 int64_t
-lease_times_hold_back_until_renewal_ms(int64_t left_ms)
+lease_times_recovery_ms(const struct config *cfg)
+{
+	return MIN(reconnect_ms(cfg) + CONFIG_KILL_AFTER_MS, LEASE_HOLD_BACK_MAX_MS);
+}
+
+int64_t
+lease_times_hold_back_ms(const struct config *cfg)
+{
+	return MIN(reconnect_ms(cfg) + holder_stop_ms(cfg), LEASE_HOLD_BACK_MAX_MS);
+}
+
+int64_t
+lease_times_hold_back_until_renewal_ms(const struct config *cfg, int64_t left_ms)
 {
 	/* A holder renews after a third of its lease, so left_ms is at least two thirds of the
 	 * lease, and the next renewal is at most left_ms / 2 away. */
-	return MIN(left_ms / 2 + CONFIG_KILL_AFTER_MS, LEASE_HOLD_BACK_MAX_MS);
+	return MIN(left_ms / 2 + holder_stop_ms(cfg), LEASE_HOLD_BACK_MAX_MS);
 }
 
 /* The longest outage that a command survives.  At worst, it begins just before

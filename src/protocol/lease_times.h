@@ -49,13 +49,18 @@ struct lease_times lease_times_for_run(const struct config *cfg, bool expires,
 /* No hold-back is longer than this. */
 #define LEASE_HOLD_BACK_MAX_MS (2 * 60 * 1000)
 
-/* The hold-back time: how long a holder needs after an outage to come back to the server, and to
- * stop its command if the lock is lost. */
+/* The recovery time: how long a holder needs after an outage to come back to the server, and to
+ * stop its command within the default --kill-after.  No hold-back after an outage is shorter, which
+ * --on-lost retake relies on. */
+int64_t lease_times_recovery_ms(const struct config *cfg);
+
+/* How long a waiter holds back after an outage: the recovery time, plus what its own --kill-after
+ * adds to the default. */
 int64_t lease_times_hold_back_ms(const struct config *cfg);
 
-/* The hold-back time if the holder is still connected, and so notices the loss only at its next
- * renewal.  left_ms is what was left of its lease when the waiter last asked. */
-int64_t lease_times_hold_back_until_renewal_ms(int64_t left_ms);
+/* The same if the holder is still connected, and so notices the loss only at its next renewal.
+ * left_ms is what was left of its lease when the waiter last asked. */
+int64_t lease_times_hold_back_until_renewal_ms(const struct config *cfg, int64_t left_ms);
 
 /* Returns a -t that is long enough to survive a failover, or 0 if ttl_ms is long enough.  detect_ms
  * is how long it takes to detect that the primary has died. */

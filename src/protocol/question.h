@@ -60,7 +60,7 @@ struct acquire_args {
 
 struct retake_args {
 	int64_t		 asking_ms;
-	int64_t		 window_ms;	/* the hold-back time */
+	int64_t		 window_ms;	/* the recovery time */
 	bool		 in_window;	/* if the server has changed, it was within window_ms */
 	int64_t		 held_ms;	/* how long ago the lock was acquired */
 };

@@ -20,7 +20,7 @@
 --   entry_gone  with hold_back: the caller was connected, but its entry vanished without a message
 --   server_id   with hold_back: the ID of the server that reported the holder
 --   holder      with hold_back: the token of that holder
---   suspicion   the hold-back time, if the caller started during an outage
+--   suspicion   the recovery time, if the caller started during an outage
 --   only_asks   the caller only wants to know whether it is skipped: the answer is DONE or HELD
 --
 -- Returns:

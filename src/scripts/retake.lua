@@ -4,7 +4,7 @@
 -- Arguments: as for every.lua, plus:
 --   token, ttl  the caller's token, and the length of its lease
 --   server_id   the ID of the server that has last renewed the lock
---   window      the hold-back time: if the server's uptime is shorter, no waiter can have run
+--   window      the recovery time: if the server's uptime is shorter, no waiter can have run
 --   in_window   the caller knows that the server has changed within that time
 --   once        the caller uses --once
 --   held        for how long the caller has held the lock

@@ -258,7 +258,7 @@ release_job() {
 renew_for_retake() { renew_by renew_for_retake "$@"; }
 
 # retake TOKEN SERVER_ID [TTL]: by a run that has held the lock for HELD ms, and has last
-# renewed it on that server.  WINDOW is the hold-back time in ms.  IN_WINDOW (1) says that the
+# renewed it on that server.  WINDOW is the recovery time in ms.  IN_WINDOW (1) says that the
 # run knows that the server has changed within that time.  It also reads ONCE, EVERY and HISTORY.
 retake() {
   job_script retake token "$1" ttl "${3:-10000}" server_id "$2" window "${WINDOW:-0}" \

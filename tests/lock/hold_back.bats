@@ -355,3 +355,40 @@ restores_snapshot() {
   restores_snapshot
   says a 'took the lock again'
 }
+
+# held_back_for MS: the hold-back of waiter b has begun, and has this length.
+held_back_for() {
+  says b 'free after an outage'
+  left_of "$1" "$(r pttl "rlock:outage:{$L}")"
+}
+
+@test "after a restart without data, a waiter's hold-back covers its own --kill-after" {
+  running a -t 2m --kill-after 90
+  job b -t 2m --kill-after 90
+  wait_waiters 1
+  down_and_empty
+  redis_up
+  wait_file "$T/a.stopping"
+  held_back_for 93000
+  finish a
+  finish b
+  ended "$PID"
+  is "$status $(events)" '0 a starts,a ends,b starts,b ends'
+}
+
+@test "a hold-back covers no more of --kill-after than the waiter's -t" {
+  "$RLOCK" --acquire -k "$K" -t 1h >/dev/null
+  job b -t 1m --kill-after 1h
+  wait_waiters 1
+  down_and_empty
+  redis_up
+  held_back_for 63000
+}
+
+@test "after FLUSHALL, a waiter's hold-back covers its own --kill-after" {
+  "$RLOCK" --acquire -k "$K" -t 1m >/dev/null
+  job b -t 2m --kill-after 80
+  wait_waiters 1
+  r flushall
+  held_back_for 110000
+}

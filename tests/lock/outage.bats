@@ -309,7 +309,7 @@ is_refused() {
   is_refused 'has done the job'
 }
 
-@test "retake: a restart that is older than the hold-back time is too old" {
+@test "retake: a restart that is older than the recovery time is too old" {
   retaker --connect-timeout 0.5
   down_and_empty
   redis_up

@@ -133,6 +133,23 @@ a_hold_back_has_a_cap(void)
 }
 
 static void
+kill_after_lengthens_only_a_hold_back(void)
+{
+	struct config cfg = { .connect_timeout_ms = 2000, .ttl_ms = 30000, .kill_after_ms = 20000 };
+	const struct outage waiter = play("hb"), newcomer = play("b");
+	struct acquire_args args;
+
+	outage_fill_acquire(&waiter, &cfg, "", now, NEVER, &args);
+	CHECK_EQ(args.hold_back_ms, 23000);
+	outage_fill_acquire(&newcomer, &cfg, "", now, now + 60000, &args);
+	CHECK_EQ(args.suspicion_ms, 8000);
+
+	cfg.kill_after_ms = 1000;
+	outage_fill_acquire(&waiter, &cfg, "", now, NEVER, &args);
+	CHECK_EQ(args.hold_back_ms, 8000);
+}
+
+static void
 the_next_lock_is_suspect_too(void)
 {
 	struct outage next = { 0 }, first = play("ha");
@@ -195,6 +212,7 @@ main(void)
 {
 	CHECK_RUN(waiters);
 	CHECK_RUN(a_hold_back_has_a_cap);
+	CHECK_RUN(kill_after_lengthens_only_a_hold_back);
 	CHECK_RUN(the_next_lock_is_suspect_too);
 	CHECK_RUN(holders);
 	return check_done();
