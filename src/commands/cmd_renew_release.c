@@ -50,7 +50,7 @@ static void
 explain_failed_release(const struct config *cfg, struct fault *fault)
 {
 	fault_prefix(fault, "the lock stays held until its lease expires");
-	if (fault->retry == RETRY_NEVER)
+	if (fault->retry == RETRY_NEVER && fault->code != FAULT_NO_WRITES)
 		return;
 
 	if (cfg->wait_ms > 0 && cfg->wait_ms != CONFIG_FOREVER)

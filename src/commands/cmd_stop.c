@@ -15,6 +15,7 @@
 
 #include "util/log.h"
 #include "util/system.h"
+#include "options/wait_limit.h"
 #include "output/holder_text.h"
 #include "output/messages.h"
 #include "redis/majority.h"
@@ -254,7 +255,7 @@ ask_holders(struct stopping *s)
 	int64_t failures = 0;
 
 	while (ask_majority(s) == -1) {
-		if (s->outcome->signal != 0 || s->outcome->fault.retry == RETRY_NEVER ||
+		if (s->outcome->signal != 0 || !wait_limit_outlasts(s->cfg, &s->outcome->fault) ||
 		    system_now() >= s->query.waits_until)
 			return -1;
 

@@ -7,6 +7,7 @@
 
 #include "util/file.h"
 #include "util/system.h"
+#include "options/wait_limit.h"
 #include "output/screen.h"
 #include "redis/resp.h"
 #include "lock/backoff.h"
@@ -73,14 +74,15 @@ handle_error(struct query *q, const struct fault *fault)
 		return false;
 
 	q->outcome->fault = *fault;
-	if (fault->retry == RETRY_NEVER) {
+	if (!wait_limit_outlasts(q->cfg, fault)) {
 		end_request(q, true);
 		return true;
 	}
 
 	/* The requests for the remaining locks will be sent again, too.  Disconnect, so
-	 * that rlock does not receive two answers for any of them. */
-	if (q->unanswered > 1)
+	 * that rlock does not receive two answers for any of them.  If the server refuses
+	 * writes, a new connection may lead to a healthy one. */
+	if (q->unanswered > 1 || fault->code == FAULT_NO_WRITES)
 		backend_disconnect(q->client.backend);
 	retry_later_or_give_up(q);
 	return true;
@@ -152,7 +154,7 @@ query_on_failed(void *arg, enum failure why, const struct fault *fault)
 		resp_free_reply(q->reply);
 		q->reply = NULL;
 		end_request(q, false);
-	} else if (fault->retry == RETRY_NEVER)
+	} else if (!wait_limit_outlasts(q->cfg, fault))
 		end_request(q, true);
 	else if (q->command == NULL && q->question.op == LOCK_BREAK &&
 	    (why == FAILURE_BROKEN || why == FAILURE_TIMEOUT)) {

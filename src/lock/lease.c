@@ -437,10 +437,10 @@ handle_release_error(struct lease *l, const struct fault *fault)
 {
 	l->fault = *fault;
 	/* A server that refuses writes may soon accept them again. */
-	if (fault->retry != RETRY_NEVER || (fault->code == FAULT_UNFIT && waits_for_release(l))) {
+	if (fault->retry != RETRY_NEVER || (fault_is_unfit(fault->code) && waits_for_release(l))) {
 		l->failures++;
 		retry_release(l, backoff_lease_retry_ms(l->cfg->ttl_ms, l->failures));
-	} else if (fault->code == FAULT_UNFIT)
+	} else if (fault_is_unfit(fault->code))
 		abandon_release(l);
 	else
 		finish_release_and_report(l, print_failure_unless_lost(l, false));

@@ -71,3 +71,9 @@ wait_limit_allows_retry(const struct config *cfg, int64_t wait_ms, int64_t waite
 	return !wait_limit_is_single_try(cfg, wait_ms) ||
 	    (!holder_seen && waited_ms < cfg->nonblock_connect_ms);
 }
+
+bool
+wait_limit_outlasts(const struct config *cfg, const struct fault *fault)
+{
+	return fault->retry != RETRY_NEVER || (fault->code == FAULT_NO_WRITES && cfg->wait_ms > 0);
+}

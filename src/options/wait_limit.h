@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "util/fault.h"
 #include "options/config.h"
 
 /*
@@ -45,5 +46,9 @@ int64_t wait_limit_ends_at(const struct config *cfg, int64_t wait_ms, int64_t st
  * retry to reach the server, within a --connect-timeout that the user has set.  Any other waiter
  * gets true, since wait_limit_ends_at is not checked. */
 bool wait_limit_allows_retry(const struct config *cfg, int64_t wait_ms, int64_t waited_ms, bool holder_seen);
+
+/* Is this fault worth another try while time is left?  A server that refuses writes is worth it
+ * only with -w, because that rarely ends within --connect-timeout. */
+bool wait_limit_outlasts(const struct config *cfg, const struct fault *fault);
 
 #endif

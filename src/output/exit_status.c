@@ -56,6 +56,7 @@ exit_status_of_fault(enum fault_code code)
 	case FAULT_REFUSED:
 		return STATUS_REFUSED;
 	case FAULT_UNFIT:
+	case FAULT_NO_WRITES:
 		return STATUS_UNFIT;
 	case FAULT_SYSTEM:
 		return STATUS_SYSTEM;
@@ -131,7 +132,7 @@ exit_status_outcome_word(enum outcome_kind kind, enum fault_code code)
 
 	if (exit_status_of_fault(code) == STATUS_UNAVAILABLE)
 		return "unavailable";
-	if (code == FAULT_REFUSED || code == FAULT_UNFIT)
+	if (code == FAULT_REFUSED || fault_is_unfit(code))
 		return "refused";
 	return "error";
 }

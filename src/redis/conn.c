@@ -126,7 +126,7 @@ close_and_report_fault(struct conn *c, const struct fault *why)
 
 	/* An error that rlock cannot place need not be why the connection broke. */
 	if (c->possible_close_reason[0] != '\0' &&
-	    server_error_explain(c->possible_close_reason, &fault) == FAULT_UNFIT)
+	    fault_is_unfit(server_error_explain(c->possible_close_reason, &fault)))
 		fault.retry = RETRY_LATER;
 
 	socket_close(c->socket);

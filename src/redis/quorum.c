@@ -19,6 +19,7 @@
 
 #include "util/system.h"
 #include "util/text.h"
+#include "options/wait_limit.h"
 #include "protocol/answer.h"
 #include "protocol/lease_times.h"
 #include "protocol/lock_status.h"
@@ -87,6 +88,7 @@ struct quorum_server {
 struct quorum {
 	struct backend backend;
 	struct loop *loop;
+	const struct config *cfg;
 	bool uses_tls;
 	/* --status names the servers that do not answer; --stop needs only a majority. */
 	bool reports_each_server;
@@ -437,9 +439,9 @@ end_round_if_decided(struct quorum *q)
 /* --- votes ---------------------------------------------------------------- */
 
 static enum vote
-vote_of_fault(const struct fault *fault)
+vote_of_fault(const struct quorum *q, const struct fault *fault)
 {
-	return fault->retry == RETRY_NEVER ? VOTE_REFUSED : VOTE_UNREACHABLE;
+	return wait_limit_outlasts(q->cfg, fault) ? VOTE_UNREACHABLE : VOTE_REFUSED;
 }
 
 /* Keep this server's fault, in case the round fails.  The first one of each
@@ -449,7 +451,8 @@ static void
 note_fault(struct quorum_server *s, const struct fault *fault, bool has_url)
 {
 	struct quorum *q = s->quorum;
-	struct fault *kept = fault->retry == RETRY_NEVER ? &q->final_fault : &q->transient_fault;
+	struct fault *kept =
+	    wait_limit_outlasts(q->cfg, fault) ? &q->transient_fault : &q->final_fault;
 
 	if (kept->code != FAULT_NONE &&
 	    (kept->code != FAULT_UNAVAILABLE || fault->code == kept->code))
@@ -586,8 +589,11 @@ handle_acquire_answer(struct quorum_server *s, const struct answer *a)
 			note_fatal_error(s, &a->fault);
 		if (a->fault.retry == RETRY_NEVER)
 			note_refusal(s, &a->fault, false);
+		/* By the next try, the name may lead to a healthy server. */
+		if (a->fault.code == FAULT_NO_WRITES)
+			backend_disconnect(s->server);
 
-		cast_vote(s, vote_of_fault(&a->fault));
+		cast_vote(s, vote_of_fault(s->quorum, &a->fault));
 		break;
 	case VERDICT_FREE:
 	case VERDICT_DONE:
@@ -759,7 +765,7 @@ handle_status_answer(struct quorum_server *s, const struct answer *a)
 	/* The answer's own status is freed after this call, so read the reply again. */
 	lock_status_destroy(&s->status);
 	if (lock_status_from_reply(&s->status, a->reply, &fault) == -1) {
-		*vote_of(s) = vote_of_fault(&fault);
+		*vote_of(s) = vote_of_fault(s->quorum, &fault);
 		note_fault(s, &fault, false);
 		note_refusal(s, &fault, false);
 	} else {
@@ -850,7 +856,7 @@ quorum_on_server_failed(void *arg, enum failure why, const struct fault *fault)
 	if (fault->retry == RETRY_NEVER || q->reports_each_server)
 		note_refusal(s, fault, why != FAILURE_REFUSED);
 	note_fault(s, fault, why != FAILURE_REFUSED);
-	*vote_of(s) = vote_of_fault(fault);
+	*vote_of(s) = vote_of_fault(q, fault);
 
 	if (!q->asking)
 		return;
@@ -1227,6 +1233,7 @@ quorum_new(struct loop *loop, const struct config *cfg, const char *conn_name, s
 
 	q->backend.type = &type;
 	q->loop = loop;
+	q->cfg = cfg;
 	q->reports_each_server = cfg->verb == VERB_STATUS;
 	q->uses_tls = config_uses_tls(cfg);
 	loop_timer_init(&q->round_timer, quorum_on_round_timer, q);

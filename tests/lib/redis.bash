@@ -180,3 +180,32 @@ redis_restart() {
 
 # over_note: prints what the outage key says after a hold-back has ended on this server.
 over_note() { echo "over:$(r info server | tr -d '\r' | sed -n 's/^run_id://p')"; }
+
+# redis_refuse ERROR: the server answers writes with OOM, MISCONF or NOREPLICAS, until redis_accept.
+redis_refuse() {
+  case $1 in
+  OOM) r config set maxmemory 1 ;;
+  NOREPLICAS) r config set min-replicas-to-write 1 ;;
+  MISCONF)
+    mkdir -p "$REDIS_DIR/dump.rdb" # a snapshot cannot replace a directory
+    r config set save '3600 1'
+    r bgsave schedule
+    wait_until "$WAIT_BOUND" _redis_save_has_failed
+    ;;
+  esac >/dev/null
+}
+
+_redis_save_has_failed() { [[ $(r info persistence) == *rdb_last_bgsave_status:err* ]]; }
+
+redis_accept() {
+  r config set maxmemory 0
+  r config set min-replicas-to-write 0
+  r config set save ''
+} >/dev/null
+
+# wait_errors ERROR N: until the server has given this error at least N times.
+wait_errors() { wait_until "$WAIT_BOUND" _redis_has_errors "$@"; }
+
+_redis_has_errors() {
+  [[ $(r info errorstats) =~ errorstat_$1:count=([0-9]+) ]] && ((BASH_REMATCH[1] >= $2))
+}

@@ -220,10 +220,10 @@ loading_end() {
 }
 _is_loading() { r ping 2>&1 | grep -q LOADING; }
 
-@test "MISCONF: acquiring is 78" {
+@test "MISCONF: a run without -w exits with 78 at once" {
   misconf_begin
   misconf yes
-  takes 0 1000 try to_files rl -w 5 -- touch "$T/ran"
+  takes 0 1000 try to_files rl -- touch "$T/ran"
   is "$status" 78
   said "$T/err" MISCONF
   [ ! -e "$T/ran" ]
@@ -269,9 +269,9 @@ _is_loading() { r ping 2>&1 | grep -q LOADING; }
   misconf no
 }
 
-@test "OOM: acquiring is 78" {
+@test "OOM: a run without -w exits with 78 at once" {
   r config set maxmemory 1 >/dev/null
-  takes 0 1000 try to_files rl -w 5 -- touch "$T/ran"
+  takes 0 1000 try to_files rl -- touch "$T/ran"
   is "$status" 78
   said "$T/err" 'OOM .*maxmemory'
   [ ! -e "$T/ran" ]
@@ -282,7 +282,7 @@ _is_loading() { r ping 2>&1 | grep -q LOADING; }
 @test "OOM: a run that tries to join the queue exits with 78" {
   hold_as h
   r config set maxmemory 1 >/dev/null
-  try rl -w 5 -- touch "$T/ran"
+  try rl -w 1 -- touch "$T/ran"
   is "$status" 78
   finish h
   ended "$PID_h"

@@ -136,21 +136,22 @@ static const struct row rows[] = {
 	  "report errors during writes if RDB snapshotting fails "
 	  "(stop-writes-on-bgsave-error option). Please check the Redis logs "
 	  "for details about the RDB error.",
-	    FAULT_UNFIT, "disk" },
+	    FAULT_NO_WRITES, "disk" },
 	{ BEHIND("MISCONF Redis is configured to save RDB snapshots, but it's "
 		 "currently unable to persist to disk."),
-	    FAULT_UNFIT, "disk" },
-	{ "MISCONF Errors writing to the AOF file: No space left on device", FAULT_UNFIT, "disk" },
+	    FAULT_NO_WRITES, "disk" },
+	{ "MISCONF Errors writing to the AOF file: No space left on device", FAULT_NO_WRITES,
+	    "disk" },
 	{ WRAPPED("MISCONF Redis is configured to save RDB snapshots, but it "
 		  "is currently not able to persist on disk."),
-	    FAULT_UNFIT, "disk" },
-	{ "OOM command not allowed when used memory > 'maxmemory'.", FAULT_UNFIT, "memory" },
-	{ BEHIND("OOM command not allowed when used memory > 'maxmemory'."), FAULT_UNFIT,
+	    FAULT_NO_WRITES, "disk" },
+	{ "OOM command not allowed when used memory > 'maxmemory'.", FAULT_NO_WRITES, "memory" },
+	{ BEHIND("OOM command not allowed when used memory > 'maxmemory'."), FAULT_NO_WRITES,
 	    "memory" },
-	{ WRAPPED("OOM command not allowed when used memory > 'maxmemory'."), FAULT_UNFIT,
+	{ WRAPPED("OOM command not allowed when used memory > 'maxmemory'."), FAULT_NO_WRITES,
 	    "memory" },
-	{ "NOREPLICAS Not enough good replicas to write.", FAULT_UNFIT, "replicas" },
-	{ WRAPPED("NOREPLICAS Not enough good replicas to write."), FAULT_UNFIT, "replicas" },
+	{ "NOREPLICAS Not enough good replicas to write.", FAULT_NO_WRITES, "replicas" },
+	{ WRAPPED("NOREPLICAS Not enough good replicas to write."), FAULT_NO_WRITES, "replicas" },
 	{ "WRONGTYPE Operation against a key holding the wrong kind of value", FAULT_UNFIT,
 	    "type" },
 	{ BEHIND("WRONGTYPE Operation against a key holding the wrong kind of "
@@ -266,7 +267,7 @@ long_words(void)
 	memset(error, 'x', sizeof(error) - 1);
 	error[sizeof(error) - 1] = '\0';
 	memcpy(error, "OOM ", 4);
-	CHECK_EQ(server_error_explain(error, &fault), FAULT_UNFIT);
+	CHECK_EQ(server_error_explain(error, &fault), FAULT_NO_WRITES);
 	/* The hint is not cut off by them. */
 	CHECK_HAS(FAULT_TEXT(&fault), "memory");
 	CHECK_HAS(FAULT_TEXT(&fault), "or delete some data)");
