@@ -29,7 +29,8 @@
 enum failure {
 	FAILURE_NOT_SENT,	/* it may still go out on a connection that is
 				   being opened, until backend_disconnect */
-	FAILURE_BROKEN,		/* a connection broke, perhaps an idle one */
+	FAILURE_BROKEN,		/* a connection broke, perhaps an idle one, or
+				   the one between a proxy and its server */
 	FAILURE_TIMEOUT,	/* the answer may still come */
 	FAILURE_REFUSED		/* the login has failed, or too many of several
 				   servers refuse.  The question may have run as

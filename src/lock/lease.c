@@ -485,6 +485,10 @@ lease_on_answer(void *arg, const struct answer *answer)
 {
 	struct lease *l = arg;
 
+	if (answer->verdict == VERDICT_ERROR && answer->fault.code == FAULT_UNAVAILABLE)
+		outage_note_holder_event(l->outage, OUTAGE_NOT_SENT, l->state == STATE_RELEASING,
+		    system_now());
+
 	if (answer->op == LOCK_START)
 		l->release.owes_start = answer->verdict != VERDICT_OK;
 	else if (l->state == STATE_HELD)

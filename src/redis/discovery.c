@@ -31,12 +31,13 @@ struct discovery {
 	 * that an earlier discovery has found.  new_hosts collects those that are found now, and
 	 * replaces more_hosts at the end. */
 	struct discovery_hosts new_hosts;
-	const char *key; /* the lock's key */
+	int slot; /* the hash slot of the lock's key */
 	const struct tls_options *tls;
 	const char *conn_name;
 	int64_t limit_ms; /* how long each host may take to answer */
 	discovery_fn fn;
 	void *arg;
+	int first;	   /* the number of the host that is asked first */
 	int asked;	   /* how many hosts have been asked */
 	int hosts_pending; /* how many of them may still answer */
 	/* This timer asks the next host.  If all hosts have failed, it reports the failure. */
@@ -246,7 +247,7 @@ discovery_on_answer(void *arg, struct conn *c, uint32_t tag, int64_t sent_at,
 		return;
 	}
 
-	found = find_primary_of_hash_slot(reply, keys_cluster_slot(d->key));
+	found = find_primary_of_hash_slot(reply, d->slot);
 	remember_cluster_servers(a, reply);
 
 	if (reply_count(found) == 0)
@@ -330,11 +331,12 @@ static void
 discovery_ask_next_or_give_up(void *arg)
 {
 	struct discovery *d = arg;
+	int count = d->url->host_count + d->more_hosts->count;
 
-	while (d->asked < d->url->host_count + d->more_hosts->count) {
+	while (d->asked < count) {
 		int i = d->asked++;
 
-		if (ask_host(d, &d->asked_hosts[i], i) == -1)
+		if (ask_host(d, &d->asked_hosts[i], (d->first + i) % count) == -1)
 			continue;
 		loop_timer_set(d->loop, &d->next_host_timer, system_now_plus(NEXT_HOST_MS));
 		return;
@@ -346,8 +348,8 @@ discovery_ask_next_or_give_up(void *arg)
 
 struct discovery *
 discovery_start(struct loop *loop, const struct endpoint *url, struct discovery_hosts *more_hosts,
-    const char *key, const struct tls_options *tls, const char *conn_name, int64_t limit_ms,
-    discovery_fn fn, void *arg, struct fault *fault)
+    int first, const char *key, const struct tls_options *tls, const char *conn_name,
+    int64_t limit_ms, discovery_fn fn, void *arg, struct fault *fault)
 {
 	struct discovery *d = calloc(1, sizeof(*d));
 
@@ -359,7 +361,8 @@ discovery_start(struct loop *loop, const struct endpoint *url, struct discovery_
 	d->loop = loop;
 	d->url = url;
 	d->more_hosts = more_hosts;
-	d->key = key;
+	d->first = first;
+	d->slot = keys_cluster_slot(key);
 	d->tls = tls;
 	d->conn_name = conn_name;
 	d->limit_ms = limit_ms;

@@ -40,8 +40,8 @@ typedef void (*discovery_fn)(void *arg, const char *host, int port,
     const struct fault *fault);
 
 /*
- * Ask the first host of the URL at once, and each further host 300 ms later, or as soon as the
- * one before it has failed.  Then ask more_hosts in the same way.  Each host has limit_ms to
+ * The hosts of the URL and then more_hosts form a ring.  Ask host number `first` at once, and each
+ * further host 300 ms later, or as soon as the one before it has failed.  Each host has limit_ms to
  * answer.  The loop calls fn once: with the first valid address, or with a fault if no host has
  * given one.  The discovery is freed before that call.  If the answers have named hosts that are
  * not in the URL, these hosts replace the contents of *more_hosts.
@@ -51,7 +51,7 @@ typedef void (*discovery_fn)(void *arg, const char *host, int port,
  * discovery.  Returns NULL and a fault if there is no memory.
  */
 struct discovery *discovery_start(struct loop *loop, const struct endpoint *url,
-    struct discovery_hosts *more_hosts, const char *key,
+    struct discovery_hosts *more_hosts, int first, const char *key,
     const struct tls_options *tls, const char *conn_name, int64_t limit_ms,
     discovery_fn fn, void *arg, struct fault *fault);
 

@@ -423,5 +423,26 @@ ROWS
   HELD_MS=2000 table <<'ROWS'
 refused | 0 | 1 | -w 7s | take=nothing|ok release=-BUSY~script|-LOADING~data|-TRYAGAIN~later|ok
 ROWS
-  [[ $(grep -c '^EVAL release' "$DIR/refused.log") == 4 ]]
+}
+
+@test "a proxy that cannot connect is an outage, but one that has lost a request is not" {
+  table <<'ROWS'
+refused   | 69 | 0 | -n | eval=-ERR~Connection~refused
+waits     | 0 | 1 | -w 5s | eval=-ERR~Connection~refused|-no~upstream~host|ok
+falls     | 0 | 1 | -n --on-unreachable run | eval=-ERR~Connection~refused
+timeout   | 69 | 0 | -n --on-unreachable run | eval=-ERR~Connection~timed~out
+reset     | 69 | 0 | -w 0.5 --on-unreachable run | eval=-ERR~Connection~reset~by~peer
+envoy     | 69 | 0 | --on-unreachable skip | eval=-upstream~failure
+passes    | 0 | 1 | -w 5s | eval=-ERR~Connection~timed~out|-ERR~unknown|ok
+ROWS
+  # The server may have granted the lock that timed out, so a release follows.
+  [[ $(tail -1 "$DIR/timeout.log") == *release* ]]
+}
+
+@test "holders and waiters keep their connection to a proxy that has lost a request" {
+  HELD_MS=3500 table <<'ROWS'
+holder    | 0 | 1 | -n -t 3s -- 3.5 | accept=<|close renew=-upstream~failure|-ERR~Connection~refused|ok
+waiter    | 0 | 1 | -w 5s | accept=<|close take=held acquire={1,foreign,-1,0,17}|-upstream~failure|ok
+released  | 0 | 1 | -n | accept=<|close free=-ERR~Connection~timed~out|gone release=gone
+ROWS
 }

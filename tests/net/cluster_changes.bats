@@ -55,3 +55,54 @@ all_know_replicas() {
   said "$T/second.err" 'already done'
   not test -e "$T/ran"
 }
+
+# all_slots_served yes|no: does every hash slot have a server, as far as the lock's primary knows?
+# Without one, it says CLUSTERDOWN, as it does while another shard is down.
+all_slots_served() {
+  local slot=$(((OLD - 1) * 5462))
+  if [[ $1 == yes ]]; then n "$OLD" cluster addslots "$slot"; else n "$OLD" cluster delslots "$slot"; fi
+}
+
+@test "after CLUSTERDOWN, holders and waiters keep a login whose password has expired" {
+  local i name url=${RLOCK_URL/:\/\//://job:old@}
+  for i in 1 2 3 4 5 6; do n "$i" acl setuser job on '>old' '~*' '&*' +@all; done
+  hold_as listed -u "$url" -v -t 18
+  K="{$L}b" hold_as direct -u "redis://job:old@127.0.0.1:$(port "$OLD")" -v -t 18
+  bg rl -u "$url" -v -w 1h -c 'exit 3' 2>"$T/waiter.err"
+  wait_line "$T/waiter.err" 'waiting: held by'
+
+  for i in 1 2 3 4 5 6; do n "$i" acl setuser job '<old' '>new'; done
+  all_slots_served no
+  for name in listed direct waiter; do wait_line "$T/$name.err" CLUSTERDOWN 20; done
+  all_slots_served yes
+  wait_until 20 cluster_ready
+
+  finish listed
+  finish direct
+  ended "$PID"
+  is "$status" 3
+  for i in "$PID_listed" "$PID_direct"; do
+    ended "$i"
+    is "$status" 0
+  done
+  unsaid WRONGPASS "$T"/{listed,direct,waiter}.err
+}
+
+@test "a holder leaves a primary that is cut off from its cluster, even if the URL names it first" {
+  local i new=$((OLD + 3))
+  wait_until 20 all_know_replicas
+  hold_as a -u "cluster://127.0.0.1:$(port "$OLD")" -t 24 -v --log json
+  wait_until 20 eval '[[ $(n "$new" dbsize) == 1 ]]'
+
+  # A node ignores the messages of those that it has forgotten.
+  for i in 1 2 3 4 5 6; do ((i == OLD)) || n "$OLD" cluster forget "$(n "$i" cluster myid)"; done
+  is "$(n "$new" cluster failover takeover)" OK
+  for i in 1 2 3 4 5 6; do ((i == OLD)) || n "$i" cluster forget "$(n "$OLD" cluster myid)"; done
+  is "$(NODE=$OLD owner "$(slot "$L")")" "$OLD"
+
+  wait_line "$T/a.err" CLUSTERDOWN 20
+  wait_until 20 eval 'tail -1 "$T/a.err" | grep -q renewed'
+  finish a 3
+  ended "$PID"
+  is "$status $(n "$new" exists "$L")" '3 0'
+}

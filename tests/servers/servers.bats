@@ -118,17 +118,51 @@ CONF
   everything_works
 }
 
-@test "through twemproxy: waiters poll, and --list is refused" {
+# twemproxy [SETTING]: start a server behind it.
+twemproxy() {
   redis_start --tcp
   cat >"$T/conf" <<CONF
 redis:
   listen: $HOST:9379
   redis: true
   hash_tag: "{}"
+  ${1:-}
   servers:
     - 127.0.0.1:$REDIS_PORT:1
 CONF
   listen nutcracker -c "$T/conf" -a "$HOST" -s 9380
+}
+
+@test "through twemproxy: a stalled server never causes a run without the lock, and -w outlasts it" {
+  twemproxy 'timeout: 400'
+  redis_freeze
+  try to_files rl -n --on-unreachable run touch "$T/ran"
+  refused 69 'Connection timed out.*got no answer from its server'
+  bg "$RLOCK" -k other -t 1h -v -w 1m -c 'exit 3' 2>"$T/a.err"
+  wait_line "$T/a.err" 'Connection timed out'
+  redis_thaw
+  ended "$PID" 20
+  is "$status" 3
+}
+
+@test "through twemproxy: a server that is down is an outage" {
+  local token
+  twemproxy
+  token=$(rl --acquire -t 1h)
+  r save
+  redis_down
+  try rl --on-unreachable run -c 'exit 3'
+  is "$status" 3
+  bg rl --release --token "$token" -w 1m
+  bg rl -v -w 1m -c 'exit 4' 2>"$T/a.err"
+  wait_line "$T/a.err" 'Connection refused.*cannot reach its server'
+  redis_up
+  ended "$PID" 20
+  is "$status" 4
+}
+
+@test "through twemproxy: waiters poll, and --list is refused" {
+  twemproxy
   basic_features
   exits 78 --list
   doctor

@@ -169,16 +169,25 @@ static const struct row rows[] = {
 	{ "ERR DB index is out of range", FAULT_UNFIT, "databases" },
 	{ "ERR invalid DB index", FAULT_UNFIT, "databases" },
 	{ "ERR SELECT is not allowed in cluster mode", FAULT_UNFIT, "" },
-	{ "ERR unknown command 'EVAL'", FAULT_UNFIT, "5.0" }, /* 4 */
+	{ "ERR unknown command 'EVAL'", FAULT_UNFIT, "--doctor" }, /* 4 */
 	{ "ERR unknown command `EVAL`, with args beginning with: `local`, ", FAULT_UNFIT,
-	    "5.0" }, /* 5, 6 */
+	    "--doctor" }, /* 5, 6 */
 	{ "ERR unknown command 'EVAL', with args beginning with: 'local' ", FAULT_UNFIT,
-	    "5.0" }, /* 7 on */
-	{ BEHIND("ERR Unknown Redis command called from script"), FAULT_UNFIT, "5.0" },
-	{ WRAPPED("ERR Unknown Redis command called from Lua script"), FAULT_UNFIT, "5.0" },
+	    "--doctor" }, /* 7 on */
+	{ BEHIND("ERR Unknown Redis command called from script"), FAULT_UNFIT, "--doctor" },
+	{ WRAPPED("ERR Unknown Redis command called from Lua script"), FAULT_UNFIT, "--doctor" },
 	{ "ERR This instance has cluster support disabled", FAULT_UNFIT, "" },
 	{ "", FAULT_UNFIT, "" },
-	{ "nothing that is known", FAULT_UNFIT, "" },
+	{ "nothing that is known", FAULT_UNFIT, "--doctor" },
+	/* Proxies. */
+	{ "ERR Connection refused", FAULT_UNAVAILABLE, "cannot reach" },
+	{ "ERR No route to host", FAULT_UNAVAILABLE, "cannot reach" },
+	{ "no upstream host", FAULT_UNAVAILABLE, "cannot reach" },
+	{ "ERR Connection timed out", FAULT_TURNED_AWAY, "no answer" },
+	{ "ERR Connection reset by peer", FAULT_TURNED_AWAY, "no answer" },
+	{ "upstream failure", FAULT_TURNED_AWAY, "no answer" },
+	{ "ERR unknown", FAULT_TURNED_AWAY, "no answer" },
+	{ "ERR unknown subcommand 'SLOTS'", FAULT_UNFIT, "--doctor" },
 };
 
 static void
@@ -210,11 +219,11 @@ remedies(void)
 		enum remedy remedy;
 	} cases[] = {
 		{ "CLUSTERDOWN Hash slot not served", REMEDY_LOOK_ELSEWHERE },
-		{ "CLUSTERDOWN The cluster is down", REMEDY_LOOK_ELSEWHERE },
+		{ "CLUSTERDOWN The cluster is down", REMEDY_ASK_CLUSTER },
 		{ BEHIND("ERR Script attempted to access a slot not served"),
 		    REMEDY_LOOK_ELSEWHERE },
 		{ "ERR Can not execute a command 'get' while the cluster is down",
-		    REMEDY_LOOK_ELSEWHERE },
+		    REMEDY_ASK_CLUSTER },
 		{ "ERR Can not execute the command on a stale replica", REMEDY_LOOK_ELSEWHERE },
 		{ WRAPPED("READONLY You can't write against a read only replica."),
 		    REMEDY_LOOK_ELSEWHERE },
