@@ -748,15 +748,15 @@ lease_stop_waiting_for_release(struct lease *l)
 	if (l->state != STATE_RELEASING)
 		return;
 
+	if (l->fault.code == FAULT_NONE)
+		fault_set(&l->fault, FAULT_UNAVAILABLE, 0, "%s: %s", l->cfg->display_name,
+		    backend_contact(l->backend).delay);
+
 	/* Send the release once more, without waiting for the answer. */
 	if (backend_contact(l->backend).has_sent)
 		outage_note_released(l->outage);
 	describe_outage(l);
 	backend_abandon(l->backend, l->lock, &l->release);
-
-	if (l->fault.code == FAULT_NONE)
-		fault_set(&l->fault, FAULT_UNAVAILABLE, 0, "%s: no answer in time",
-		    l->cfg->display_name);
 	abandon_release(l);
 }
 

@@ -12,6 +12,8 @@
 #define FAILOVER_MS 7000
 #define TTL_STEP_MS 5000 /* rlock suggests a -t that is a multiple of this */
 
+#define VOTE_MAX_MS 1000
+
 struct lease_times
 lease_times_compute(int64_t sent_at, int64_t ttl_ms, int64_t kill_after_ms)
 {
@@ -118,7 +120,17 @@ lease_times_release_try_timeout_ms(int64_t ttl_ms, int64_t command_timeout_ms)
 int64_t
 lease_times_vote_timeout_ms(int64_t ttl_ms)
 {
-	return MIN(MAX(ttl_ms / 20, 50), 1000);
+	return MIN(MAX(ttl_ms / 20, 50), VOTE_MAX_MS);
+}
+
+const char *
+lease_times_timeout_option(const struct config *cfg, int64_t timeout_ms)
+{
+	if (cfg->server_count > 1 && timeout_ms == lease_times_vote_timeout_ms(cfg->ttl_ms))
+		return timeout_ms < VOTE_MAX_MS ? "-t" : NULL;
+	if (timeout_ms == cfg->ttl_ms / 6)
+		return "-t";
+	return timeout_ms >= cfg->command_timeout_ms / 2 ? "--command-timeout" : NULL;
 }
 
 int64_t

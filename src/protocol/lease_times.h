@@ -82,6 +82,10 @@ int64_t lease_times_release_try_timeout_ms(int64_t ttl_ms, int64_t command_timeo
  * 50 ms and at most 1 s. */
 int64_t lease_times_vote_timeout_ms(int64_t ttl_ms);
 
+/* Each of these three timeouts is the shorter of a part of --command-timeout and a part of the TTL.
+ * Returns the option that would lengthen timeout_ms, or NULL if none would. */
+const char *lease_times_timeout_option(const struct config *cfg, int64_t timeout_ms);
+
 /* Returns when rlock gives up all tries to release the lock: after timeout_ms, or earlier if the
  * lease expires in the meantime.  If the lease has already expired, rlock takes the whole
  * timeout_ms, since the release may still have to store the outcome for --history. */

@@ -456,8 +456,7 @@ conn_open(struct loop *loop, const struct conn_plan *plan, const struct conn_han
 	c->handlers = handlers;
 	c->arg = arg;
 
-	c->socket =
-	    socket_open(loop, plan->endpoint, plan->tls, plan->known, &socket_handlers, c, fault);
+	c->socket = socket_open(loop, plan->endpoint, plan->tls, &socket_handlers, c, fault);
 	if (c->socket != NULL)
 		return c;
 	conn_close(c);
@@ -546,6 +545,12 @@ bool
 conn_has_sent_anything(const struct conn *c)
 {
 	return c->has_sent;
+}
+
+bool
+conn_waits_for_dns(const struct conn *c)
+{
+	return c != NULL && c->socket != NULL && socket_waits_for_dns(c->socket);
 }
 
 const char *

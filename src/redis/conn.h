@@ -15,7 +15,6 @@
 #include "options/endpoint.h"
 #include "protocol/reply.h"
 #include "protocol/request.h"
-#include "redis/resolve.h"
 #include "redis/tls.h"
 
 struct conn;
@@ -56,9 +55,6 @@ struct conn_plan {
 	const struct endpoint	*endpoint;	/* the server's address.  Its kind must be
 						   ENDPOINT_TCP or ENDPOINT_UNIX */
 	const struct tls_options *tls;		/* NULL for a connection without TLS */
-	struct addresses	*known;		/* a cache of the host's IP addresses, in case
-						   a later DNS lookup fails or is slow.  It may
-						   be empty; the connection updates it */
 	const char		*name;		/* the name of the connection in CLIENT LIST, in
 						   printable ASCII without blanks; NULL for none */
 	bool			 must_be_primary; /* if set, the login fails on a replica */
@@ -86,6 +82,9 @@ int conn_send(struct conn *c, const struct request *request, uint32_t tag);
 /* Call this if your time limit has ended.  Returns a text for the user that says what took too
  * long, such as "could not connect in time".  c may be NULL. */
 const char *conn_timeout_reason(const struct conn *c);
+
+/* As socket_waits_for_dns.  c may be NULL. */
+bool conn_waits_for_dns(const struct conn *c);
 
 /* For the handler `answer`: the pointer that owns the reply.  To keep the reply, copy the pointer
  * and set it to NULL. */

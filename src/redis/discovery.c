@@ -18,7 +18,6 @@ struct asked_host {
 	/* The host's address and login.  The strings belong to discovery->url or
 	 * discovery->more_hosts. */
 	struct endpoint endpoint;
-	struct addresses known;
 	struct conn *conn; /* NULL if the host has failed */
 	struct loop_timer timeout_timer;
 };
@@ -284,7 +283,7 @@ discovery_on_timeout(void *arg)
 	struct asked_host *a = arg;
 	struct fault fault;
 
-	fault_set(&fault, FAULT_UNAVAILABLE, 0, "%s", conn_timeout_reason(a->conn));
+	fault_set_timeout(&fault, conn_timeout_reason(a->conn), "--connect-timeout");
 	give_up_host(a, &fault);
 }
 
@@ -311,7 +310,6 @@ ask_host(struct discovery *d, struct asked_host *a, int i)
 	loop_timer_init(&a->timeout_timer, discovery_on_timeout, a);
 
 	plan.endpoint = &a->endpoint;
-	plan.known = &a->known;
 	a->conn = conn_open(d->loop, &plan, &handlers, a, &d->fault);
 	if (a->conn == NULL)
 		return -1;

@@ -35,7 +35,6 @@ struct sentinel {
 	struct sentinels *all;
 	char host[DISCOVERY_HOST_MAX];
 	struct endpoint endpoint; /* borrows the strings of the URL */
-	struct addresses known;
 	struct conn *conn;
 	struct loop_timer timeout;
 	bool pending;  /* it may still answer in this round */
@@ -125,8 +124,8 @@ end_round(struct sentinels *s)
 	for (i = 0; i < s->count; i++)
 		if (s->at[i]->pending) {
 			s->at[i]->late = true;
-			fault_set(&fault, FAULT_UNAVAILABLE, 0, "%s",
-			    conn_timeout_reason(s->at[i]->conn));
+			fault_set_timeout(&fault, conn_timeout_reason(s->at[i]->conn),
+			    "--connect-timeout");
 			note_failure(s->at[i], &fault);
 		}
 	sentinels_cancel(s);
@@ -196,7 +195,7 @@ sentinel_on_timeout(void *arg)
 	struct fault fault;
 
 	one->late = true;
-	fault_set(&fault, FAULT_UNAVAILABLE, 0, "%s", conn_timeout_reason(one->conn));
+	fault_set_timeout(&fault, conn_timeout_reason(one->conn), "--connect-timeout");
 	drop_connection(one, &fault);
 }
 
@@ -371,7 +370,6 @@ ask_one(struct sentinel *one)
 	struct sentinels *s = one->all;
 	const struct conn_plan plan = { .endpoint = &one->endpoint,
 		.tls = s->url->tls ? &s->cfg->tls : NULL,
-		.known = &one->known,
 		.name = s->conn_name };
 	bool is_new = one->conn == NULL;
 	struct fault fault;

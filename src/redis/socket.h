@@ -12,7 +12,6 @@
 #include "util/fault.h"
 #include "util/loop.h"
 #include "options/endpoint.h"
-#include "redis/resolve.h"
 #include "redis/tls.h"
 
 struct socket;
@@ -29,16 +28,15 @@ struct socket_handlers {
 /*
  * Start to connect.  tls is NULL for a connection without TLS.
  *
- * `known` caches the server's IP addresses between connections, and may be empty.  The socket
- * updates it, and falls back on it if the DNS lookup fails or takes more than 250 ms.  `known` has
- * to outlive the socket.
+ * Each socket looks the host up again, since the name may have moved.  It falls back on the
+ * addresses in redis/name_cache if the lookup fails, cannot start, or takes more than 250 ms.
  *
  * No handler is called before socket_open returns.  Returns NULL and a fault if it cannot start to
  * connect.
  */
 struct socket *socket_open(struct loop *loop, const struct endpoint *endpoint,
-    const struct tls_options *tls, struct addresses *known,
-    const struct socket_handlers *handlers, void *arg, struct fault *fault);
+    const struct tls_options *tls, const struct socket_handlers *handlers, void *arg,
+    struct fault *fault);
 
 /* Close the socket.  No handler is called any more.  s may be NULL. */
 void socket_close(struct socket *s);
@@ -52,8 +50,11 @@ void socket_close(struct socket *s);
 ssize_t socket_send(struct socket *s, const void *data, size_t len);
 ssize_t socket_recv(struct socket *s, void *data, size_t cap);
 
+/* Is a lookup under way, with no address to try in the meantime? */
+bool socket_waits_for_dns(const struct socket *s);
+
 /* Call this if a request has timed out before any of it could be sent.  Returns a text for the
- * error message, which says whether connecting or the TLS handshake took too long. */
+ * error message, which says whether DNS, connecting or the TLS handshake took too long. */
 const char *socket_connect_timeout_reason(const struct socket *s);
 
 /* Why the connection broke, if socket_send or socket_recv has failed with EPROTO.  NULL if TLS has

@@ -92,7 +92,7 @@ writes_wait() {
   ended "$PID"
   is "$status" 76
   between $((end - 1000)) "$(last_beat)" $((end - 1))
-  said "$T/a.err" "^rlock: $K: could not renew the lock in time: $RLOCK_URL: no answer in time; stopping the command\$"
+  said "$T/a.err" "^rlock: $K: could not renew the lock in time: $RLOCK_URL: no answer in time \(see -t\); stopping the command\$"
   settled
   no_trace_but_note
 }
@@ -327,4 +327,15 @@ _buffers_are_small() { ! r client list type pubsub | grep -Eq ' qbuf-free=[0-9]{
   settled
   no_trace
   [ ! -e "$T/ran" ]
+}
+
+@test "a late login names --connect-timeout, and a late answer --command-timeout" {
+  r client pause 60000 write
+  try to_files rl -n --command-timeout 0.3 --connect-timeout 1m touch "$T/ran"
+  r client unpause
+  refused 69 'no answer in time \(see --command-timeout\)$'
+  redis_freeze
+  try to_files rl -n --connect-timeout 0.3 touch "$T/ran"
+  redis_thaw
+  refused 69 'no answer in time \(see --connect-timeout\)$'
 }

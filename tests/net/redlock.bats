@@ -233,7 +233,7 @@ _holders_but_1() {
   ended "$PID"
   is "$status" 76
   took 1000 3200 "$from"
-  grep -q "^rlock: $K: could not renew the lock in time: only . of 5 servers renewed the lock: .*: no answer in time; stopping the command\$" "$T/err"
+  grep -q "^rlock: $K: could not renew the lock in time: only . of 5 servers renewed the lock: .*: no answer in time (see -t); stopping the command\$" "$T/err"
   not alive "$CMD"
 }
 

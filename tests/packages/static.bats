@@ -2,6 +2,7 @@
 # The static programs, in a root that has only what a test puts there.
 
 load packages
+load ../lib/dns
 
 # alone ARCH: a new root R with that program.  INSIDE is the command that starts it in there.
 alone() {
@@ -79,26 +80,35 @@ worked() {
 }
 
 @test "static: resolves names by /etc/hosts and DNS, whatever modules the system's files name" {
-  local ns=127.$((RANDOM % 200 + 20)).$((RANDOM % 250)).53
   needs_root
   tls_server other
-  bg python3 -I -S "$BATS_TEST_DIRNAME/dns.py" "$ns" "$T/ns"
-  wait_file "$T/ns"
+  dns_start
   for arch in amd64 arm64; do
     alone "$arch"
     put /etc/ssl/cert.pem <"$CERTS/ca.crt"
     put /etc/nsswitch.conf <<<'hosts: mdns4_minimal resolve myhostname'
     printf '%s\n' 'config_diagnostics = 1' 'openssl_conf = a' '[a]' 'providers = b' '[b]' \
       'fips = c' '[c]' 'activate = 1' | put /usr/lib/ssl/openssl.cnf
-    put /etc/resolv.conf <<<"nameserver $ns"
+    put /etc/resolv.conf <<<"nameserver $NET.1"
     job other.example
     worked
     # No name server listens at this address.
-    put /etc/resolv.conf <<<"nameserver ${ns%.*}.54"
+    put /etc/resolv.conf <<<"nameserver $NET.54"
     put /etc/hosts <<<'127.0.0.1 other.example'
     job other.example
     worked
   done
+}
+
+@test "static: does not wait for a dead first name server as long as the resolver would" {
+  alone "$(dpkg --print-architecture)"
+  tls_server other
+  dns_start
+  dns 1
+  put /etc/ssl/cert.pem <"$CERTS/ca.crt"
+  echo 'options timeout:30' | cat "$T/resolv.conf" - | put /etc/resolv.conf
+  run chroot "$R" /rlock -u "rediss://other.example:$TLS_PORT" --connect-timeout 20 --acquire -n job
+  is "$status" 0
 }
 
 @test "static TLS=0: small, works in an empty root, and says that it has no TLS" {

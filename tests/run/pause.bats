@@ -56,7 +56,7 @@ in_doubt() {
   between $((from + left - 1500)) "$(($(tail -n 1 "$T/log" | cut -d' ' -f2) / 1000))" $((from + left - 1))
   redis_thaw
   goes_on
-  said "$T/a.err" "^rlock: $K: could not renew the lock in time: $RLOCK_URL: no answer in time; pausing the command until the lock is renewed\$"
+  said "$T/a.err" "^rlock: $K: could not renew the lock in time: $RLOCK_URL: no answer in time \(see -t\); pausing the command until the lock is renewed\$"
   said "$T/a.err" "^rlock: $K: lock renewed; resuming the command\$"
   is "$(wc -l <"$T/a.err")" 2
   kill -TERM "$PID"
