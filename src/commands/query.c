@@ -79,8 +79,7 @@ handle_error(struct query *q, const struct fault *fault)
 		return true;
 	}
 
-	if (fault->code == FAULT_UNAVAILABLE)
-		outage_note_holder_event(&q->client.outage, OUTAGE_NOT_SENT, true, system_now());
+	client_note_holder_error(&q->client, fault, true);
 
 	/* The requests for the remaining locks will be sent again, too.  Disconnect, so
 	 * that rlock does not receive two answers for any of them.  If the server refuses

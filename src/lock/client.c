@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "util/system.h"
 #include "options/environment.h"
 #include "output/messages.h"
 #include "backend/none.h"
@@ -136,6 +137,13 @@ client_outage_event(enum failure why)
 	if (why == FAILURE_BROKEN)
 		return OUTAGE_BROKEN;
 	return OUTAGE_NO_ANSWER;
+}
+
+void
+client_note_holder_error(struct client *c, const struct fault *fault, bool is_releasing)
+{
+	if (fault->code == FAULT_UNAVAILABLE || fault->code == FAULT_NO_WRITES)
+		outage_note_holder_event(&c->outage, OUTAGE_NOT_SENT, is_releasing, system_now());
 }
 
 struct lease_times

@@ -60,6 +60,10 @@ bool client_can_hold_back(const struct client *c);
 /* Translate a failure of the backend into an event for protocol/outage. */
 enum outage_event client_outage_event(enum failure why);
 
+/* The server has answered a holder with this error.  If it keeps all runs from using the lock, note
+ * an outage: the waiters then pause between their tries, and may miss the release. */
+void client_note_holder_error(struct client *c, const struct fault *fault, bool is_releasing);
+
 /* The times of the lease in the last answer, whose request was sent at sent_at. */
 struct lease_times client_lease_times(const struct client *c, int64_t sent_at);
 

@@ -485,9 +485,8 @@ lease_on_answer(void *arg, const struct answer *answer)
 {
 	struct lease *l = arg;
 
-	if (answer->verdict == VERDICT_ERROR && answer->fault.code == FAULT_UNAVAILABLE)
-		outage_note_holder_event(l->outage, OUTAGE_NOT_SENT, l->state == STATE_RELEASING,
-		    system_now());
+	if (answer->verdict == VERDICT_ERROR)
+		client_note_holder_error(l->client, &answer->fault, l->state == STATE_RELEASING);
 
 	if (answer->op == LOCK_START)
 		l->release.owes_start = answer->verdict != VERDICT_OK;

@@ -392,3 +392,18 @@ held_back_for() {
   r flushall
   held_back_for 110000
 }
+
+@test "a holder whose renewals were refused ends the hold-back, even if it has missed the restart" {
+  running a -t 1h
+  local a=$PID
+  redis_refuse NOREPLICAS
+  r client kill type normal
+  says a NOREPLICAS
+  freeze_run "$a"
+  redis_accept
+  r flushall # like a restart without data in which the holder loses no further connection
+  finish a
+  thaw_run "$a"
+  ended "$a"
+  is "$status $(outage_key)" "76 $(over_note)"
+}

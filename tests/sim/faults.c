@@ -463,6 +463,10 @@ static struct {
 	    0 },
 	{ "outage", "-p: the server is down for up to two leases", 0, NULL, 0 },
 	{ "flush", "-p: FLUSHALL", 0, NULL, 0 },
+	{ "full", "-p: the server refuses writes for a while", 0, NULL, 0 },
+	{ "purge", "-p: the same, and then it restarts without data", 0, NULL, 0 },
+	{ "partial", "-p: CLUSTERDOWN, since another shard is down", 0, NULL, 0 },
+	{ "upstream", "-p: a proxy says that it cannot reach the server", 0, NULL, 0 },
 	{ "isolate", "-p: a host is cut off for up to two leases", 0, NULL, 0 },
 	{ "break", "-p: somebody runs rlock --break", 0, NULL, 0 },
 };

@@ -25,7 +25,7 @@ enum setup { SINGLE = 1, SENTINEL = 2, PROXY = 4, CLUSTER = 8, ANY = 15 };
 
 static enum setup setup;
 static int replica_count;
-static int64_t ttl_us, ends_at, done_at, changed_at, standby_back_at;
+static int64_t ttl_us, ends_at, done_at, changed_at, standby_back_at, refused_since;
 static bool waits_for_script;
 static void (*tell_outage)(const struct outage *);
 
@@ -470,6 +470,7 @@ static void
 restart_primary(int64_t us, bool silently, bool loses_data)
 {
 	tell_outage(&(struct outage) { .until = world_now + us,
+	    .refused_since = refused_since,
 	    .is_short = us < ttl_us / 3 && !silently,
 	    .is_silent = silently,
 	    .loses_data = loses_data });
@@ -536,6 +537,67 @@ stall(void)
 }
 
 static void
+on_errors_end(const struct event *e)
+{
+	on_stall_ended(e);
+	primary->redis.script_error = NULL;
+}
+
+/* The primary answers each script with this error for a short time, and then `end` follows. */
+static void
+answer_with(const char *error, void (*end)(const struct event *))
+{
+	int64_t us = between(MS, ttl_us / 3 - 1);
+
+	trace(TRACE_FAULT, "server %d says for %.3f s: %s", number_of(primary), (double)us / 1e6,
+	    error);
+	tell_outage(&(struct outage) {
+	    .until = world_now + us, .is_short = true, .stays_up = true });
+	primary->redis.script_error = error;
+	step(us, end, primary);
+}
+
+static void
+refuse_writes(void)
+{
+	static const char *const errors[] = { "OOM command not allowed", "MISCONF Errors writing",
+		"NOREPLICAS Not enough good replicas to write." };
+
+	answer_with(errors[pick(3)], on_errors_end);
+}
+
+/* The restart fits between two tries of a run. */
+static void
+on_full_server_restarts(const struct event *e)
+{
+	(void)e;
+	restart_primary(between(MS, 100 * MS), false, true);
+	trace(TRACE_FAULT, "its data are lost");
+	store_clear(server_data(primary));
+	refused_since = 0;
+}
+
+static void
+refuse_writes_and_restart(void)
+{
+	refused_since = world_now;
+	answer_with("MISCONF Errors writing", on_full_server_restarts);
+}
+
+static void
+lose_other_shard(void)
+{
+	answer_with("CLUSTERDOWN The cluster is down", on_errors_end);
+}
+
+static void
+cut_proxy_off(void)
+{
+	answer_with(one_in(2) ? "ERR Connection refused" : "ERR Connection timed out",
+	    on_errors_end);
+}
+
+static void
 flush(void)
 {
 	trace(TRACE_FAULT, "FLUSHALL on server %d", number_of(primary));
@@ -590,6 +652,10 @@ static const struct work {
 	{ "snapshot", ANY, 1, restart_from_snapshot },
 	{ "outage", ANY, 1, restart_slowly },
 	{ "busy", ANY, 1, stall },
+	{ "full", ANY, 1, refuse_writes },
+	{ "purge", ANY, 1, refuse_writes_and_restart },
+	{ "partial", CLUSTER, 2, lose_other_shard },
+	{ "upstream", PROXY, 2, cut_proxy_off },
 	{ "flush", ANY, 1, flush },
 	{ "replica", SENTINEL | PROXY | CLUSTER, 1, restart_replica },
 	{ "sentinel", SENTINEL, 1, restart_sentinels },
@@ -682,7 +748,7 @@ operator_begin(int64_t lease_us, int64_t until, void (*on_outage)(const struct o
 	ttl_us = lease_us;
 	ends_at = until;
 	tell_outage = on_outage;
-	done_at = changed_at = standby_back_at = epoch = 0;
+	done_at = changed_at = standby_back_at = refused_since = epoch = 0;
 	waits_for_script = false;
 	event_at(between(0, ttl_us), on_ready, NULL, 0);
 	if (setup == SENTINEL)

@@ -12,6 +12,7 @@
 /* How the server goes down. */
 struct outage {
 	int64_t		 until;
+	int64_t		 refused_since;	/* if it has refused writes until now; otherwise 0 */
 	bool		 is_short;	/* less than a third of a lease */
 	bool		 is_silent;	/* it refuses no connection */
 	bool		 hangs;		/* waiters notice nothing until they ask */

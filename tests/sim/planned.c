@@ -7,13 +7,13 @@
  *   exclusion  Two commands never run at once under a lock that forbids it.
  *              After a loss of data, that holds for each waiter that knew of a
  *              holder, and for each run that began while the server was down
- *              and may wait.
+ *              or refused writes, and may wait.
  *   holdback   See rules_hold_back.c.  A run with -w does not give up because
  *              of its own suspicion.
  *   survive    No command is stopped, and no run fails, because of a failover,
- *              a short restart with data, or unreachable Sentinels.  With
- *              --on-lost retake, a command survives any restart, unless
- *              somebody else gets the lock.
+ *              a short restart with data, errors that pass, or unreachable
+ *              Sentinels.  With --on-lost retake, a command survives any
+ *              restart, unless somebody else gets the lock.
  *   repeat     A job that has succeeded does not run again within the time of
  *              --once, or in the same period of --every.
  *   history    The history has each run that has succeeded.
@@ -72,6 +72,7 @@ static struct fact {
 	/* what has happened to it */
 	bool may_be_stopped, may_lose_record; /* by a long outage */
 	int64_t wiped_at;		      /* the server lost its lock with all data; 0: no */
+	int64_t down_at;		      /* or earlier, if it refused writes before */
 	int64_t back_at;	    /* the server, after that; as wiped_at after FLUSHALL */
 	bool suspects;		    /* the last answer has kept it out of the queue */
 	const struct server *asked; /* by its last script */
@@ -93,7 +94,7 @@ static struct actor {
 
 static const char *url;
 static int fact_count, actor_count;
-static int64_t ttl_us, work_until;
+static int64_t ttl_us, kill_after_us, work_until;
 static char kind_of_a;	/* 's': some share it */
 static bool uses_once;	/* otherwise --every */
 static int retake_odds; /* 0: nobody uses it */
@@ -122,18 +123,38 @@ is_running(const struct process *p)
 	return p->task.running && p->task.paused_at == 0;
 }
 
+static int64_t
+hold_back_us(void)
+{
+	return HOLD_BACK + rules_extra_stop_us;
+}
+
 /* --- exclusion ------------------------------------------------------------- */
+
+static bool
+knew_a_holder(const struct fact *f, int64_t at)
+{
+	return f->saw_holder_at != 0 && f->saw_holder_at <= at - UNDER_WAY;
+}
+
+/* Has `other` waited as long as a run has to that has only seen the outage? */
+static bool
+has_waited_for_recovery(const struct fact *other, const struct fact *holder)
+{
+	return rules_extra_stop_us > 0 && holder->wiped_at != 0 &&
+	    !knew_a_holder(other, holder->wiped_at) &&
+	    world_now > holder->back_at + HOLD_BACK - SLACK;
+}
 
 /* Had `other` no reason to think that the server has lost the lock of `holder`? */
 static bool
 is_newcomer(const struct fact *other, const struct fact *holder)
 {
-	bool missed_server = other->started_at > holder->wiped_at &&
+	bool missed_server = other->started_at > holder->down_at &&
 	    other->started_at < holder->back_at - UNDER_WAY && !other->waits_briefly &&
 	    !other->run->hit;
 
-	return holder->wiped_at != 0 && !missed_server &&
-	    (other->saw_holder_at == 0 || other->saw_holder_at > holder->wiped_at - UNDER_WAY);
+	return holder->wiped_at != 0 && !missed_server && !knew_a_holder(other, holder->wiped_at);
 }
 
 /* Has the server lost the lock of `holder`, and may `other` have taken it? */
@@ -154,6 +175,8 @@ overlap_is_excused(const struct fact *holder, const struct fact *other)
 	if (is_newcomer(other, holder) ||
 	    (holder->met_newcomer && (other->run->kind == 's' || retake_odds > 0)))
 		return excused(EXCLUSION_NEWCOMER);
+	if (has_waited_for_recovery(other, holder))
+		return excused(EXCLUSION_SLOW_STOP);
 	return holder->run->hit && excused(EXCLUSION_CUT_OFF);
 }
 
@@ -311,7 +334,7 @@ on_resume(struct process *p)
 static void
 note_hit(void)
 {
-	blocked_until = unsure_until = world_now + 4 * ttl_us + 2 * HOLD_BACK;
+	blocked_until = unsure_until = world_now + 4 * ttl_us + 2 * hold_back_us();
 }
 
 static void
@@ -569,7 +592,7 @@ on_outage(const struct outage *o)
 		/* The holder cannot know of a waiter that is not in the queue.  And one
 		 * that has lost its lock before may not be the last holder. */
 		if (f->started_at > world_now - UNDER_WAY || (f->knows_loss && f->began_at != 0))
-			unsure_until = MAX(unsure_until, back_at + HOLD_BACK + SECOND);
+			unsure_until = MAX(unsure_until, back_at + hold_back_us() + SECOND);
 		if (o->loses_data)
 			f->run->entry_lost_at = world_now;
 		if (f->renewed_at == 0)
@@ -580,6 +603,7 @@ on_outage(const struct outage *o)
 			broken_holder_at[f->run->lock] = world_now;
 		if (o->loses_data) {
 			f->wiped_at = world_now;
+			f->down_at = o->refused_since != 0 ? o->refused_since : world_now;
 			f->back_at = o->until;
 			f->was_flushed |= o->stays_up;
 		}
@@ -623,9 +647,9 @@ must_hand_over(const struct fact *f)
 		return false;
 	/* A newcomer's release says nothing about the holder that was forgotten. */
 	if (wiped_at != 0 && f->wiped_at == 0 &&
-	    f->released_at < wiped_at + ttl_us / 2 + 2 * HOLD_BACK)
+	    f->released_at < wiped_at + ttl_us / 2 + 2 * hold_back_us())
 		return false;
-	if (f->released_at > changed_at + 2 * HOLD_BACK)
+	if (f->released_at > changed_at + 2 * hold_back_us())
 		return true;
 	/* A release that was under way may have succeeded, for all rlock knows. */
 	if (changed_at <= outage_until)
@@ -648,7 +672,7 @@ on_tick(const struct event *e)
 			continue;
 		since = MAX(MAX(used_at[p->run->lock], blocked_until),
 		    MAX(fact_of(p)->started_at, operator_done_at()));
-		if (world_now > since + HOLD_BACK + FIRST_LOOK)
+		if (world_now > since + hold_back_us() + FIRST_LOOK)
 			break_rule(p->run->lock, "follow",
 			    "rlock %d waits, and no command has run for %.1f s", p->id,
 			    (double)(world_now - since) / 1e6);
@@ -716,6 +740,7 @@ add_options_of_run(struct actor *a, struct fact *f)
 	struct run *r = f->run;
 
 	line_add(&a->line, "-t%llds", (long long)(ttl_us / SECOND));
+	line_add(&a->line, "--kill-after=%llds", (long long)(kill_after_us / SECOND));
 	f->waits_briefly = one_in(10);
 	line_add(&a->line, f->waits_briefly ? "-w4s" : "-w1d");
 	if (r->lock == JOB_LOCK) {
@@ -808,6 +833,8 @@ planned_play_round(uint64_t seed)
 	servers_reset(1);
 	rules_begin(seed, RULES_OF_CALLER);
 	ttl_us = ttls[pick(3)];
+	kill_after_us = one_in(3) ? 20 * SECOND : KILL_AFTER;
+	rules_extra_stop_us = MIN(kill_after_us, ttl_us) - KILL_AFTER;
 	work_until = between(2, 6) * ttl_us;
 	url = operator_begin(ttl_us, work_until, on_outage);
 	faults_begin(0, work_until);

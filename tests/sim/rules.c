@@ -30,7 +30,8 @@
  *   signal     After SIGTERM, rlock does not ask for a lock anew, or start its command.
  *   replica    With --replicas, the command begins only after a replica has the lock.
  *   move       No command is stopped just because a cluster moves its lock.
- *   status     A run that nothing has happened to exits with 0.
+ *   status     A run that nothing has happened to exits with 0, and -w outlasts servers
+ *              that refuse writes.
  *   end        Every run ends.
  *
  * The table below has the exceptions.  The output counts how often each of them
@@ -72,6 +73,9 @@ static struct {
 	    "--break took the lock away: the first command runs on until rlock notices", 0 },
 	[EXCLUSION_NEWCOMER] = { "exclusion",
 	    "the server lost its data, and the lock went to a run that had seen neither a holder nor the outage, or could not wait; after such a run, also to a reader, or if it used --on-lost retake",
+	    0 },
+	[EXCLUSION_SLOW_STOP] = { "exclusion",
+	    "the server lost its data, and a run that had begun in the outage did not wait for more than the default --kill-after",
 	    0 },
 	[EXCLUSION_UNNOTICED] = { "exclusion",
 	    "after FLUSHALL, a waiter lost contact or was redirected before its next look, or its request for the lock was under way",

@@ -65,6 +65,7 @@ void rules_print_exceptions(void);
 
 /* --- between the files of the rules ---------------------------------------- */
 
+#define KILL_AFTER (5 * SECOND) /* by default */
 #define HOLD_BACK (8 * SECOND) /* after an outage, by default */
 #define FIRST_LOOK (5100 * MS) /* the first waiter looks by then */
 #define OTHERS_LOOK (5600 * MS) /* and the others, ... */
@@ -75,6 +76,7 @@ enum exception {
 	EXCLUSION_BROKEN,
 	EXCLUSION_FEW,
 	EXCLUSION_NEWCOMER,
+	EXCLUSION_SLOW_STOP,
 	EXCLUSION_UNNOTICED,
 	EXCLUSION_CUT_OFF,
 	EXCLUSION_NO_SENTINEL,
@@ -172,6 +174,10 @@ void rules_note_suspicion(struct run *r, bool suspects);
 void rules_hold_back_begin(void);
 void rules_note_outage_key(struct run *, struct server *, const struct words *call,
     const char *reply, size_t len);
+
+/* How much longer than KILL_AFTER the commands of this round may take to stop.  Set it after
+ * rules_begin. */
+extern int64_t rules_extra_stop_us;
 
 /* A script has removed the run from the queue while the run could not hear that. */
 void rules_note_dropped(struct run *r, bool by_release);

@@ -12,9 +12,10 @@
 #include "protocol/script.h"
 #include "rules.h"
 
-#define TO_STOP (5 * SECOND)
 #define TTL_MAX (30 * SECOND) /* of any run */
 #define OVER_MS 10000	      /* of scripts/outage.lua */
+
+int64_t rules_extra_stop_us;
 
 /* When the last hold-back ends, by the server's clock.  Two waiters may ask in the same ms. */
 static int64_t last_end_ms[LOCKS];
@@ -80,10 +81,10 @@ check_hold_back(const struct run *r, const struct words *call, struct server *s,
 {
 	const char *why = check_reason(r, call, s);
 	int64_t most = rules_named_argument(call, "entry_gone") != NULL ?
-	    (TTL_MAX + rules_clock_back_us) / 2 + TO_STOP :
+	    (TTL_MAX + rules_clock_back_us) / 2 + KILL_AFTER :
 	    HOLD_BACK;
 
-	if (why == NULL && until > world_now + most + MS)
+	if (why == NULL && until > world_now + most + rules_extra_stop_us + MS)
 		why = "that is too long";
 	if (why != NULL)
 		break_rule(r->lock, "holdback", "rlock %d holds lock %c back for %.3f s, and %s",
@@ -100,6 +101,7 @@ void
 rules_hold_back_begin(void)
 {
 	memset(last_end_ms, 0, sizeof(last_end_ms));
+	rules_extra_stop_us = 0;
 }
 
 void

@@ -34,6 +34,7 @@
 #include "sentinel.h"
 #include "world.h"
 
+#define STATUS_UNFIT 78
 #define CALM (5 * SECOND)	 /* runs still start after the last fault */
 #define PATIENCE (1800 * SECOND) /* everybody has ended by then */
 #define SHOWN 40		 /* lines of a trace */
@@ -43,7 +44,7 @@ struct client {
 	struct line line;
 	int lock;
 	char kind;
-	bool wants_replica;
+	bool wants_replica, waits_long;
 	int64_t ttl_us, command_us, pause_us;
 };
 
@@ -89,6 +90,9 @@ run_rlock(struct process *p)
 	statuses[status]++;
 	trace(p->id, "exits with %d", status);
 	rules_run_ended(p->run, status);
+	if (status == STATUS_UNFIT && clients[p->id].waits_long)
+		break_rule(p->run->lock, "status", "rlock %d exits with %d, despite -w", p->id,
+		    status);
 	start_later(p);
 }
 
@@ -109,6 +113,9 @@ set_up_client(struct client *c, const char *kind_option, bool supersedes)
 	c->wants_replica = with_sentinel && one_in(3);
 	if (c->wants_replica)
 		line_add(&c->line, "--replicas=1");
+	c->waits_long = with_majority && (c - clients) % 2 == 1;
+	if (c->waits_long)
+		line_add(&c->line, "-w1d");
 	line_add(&c->line, "-t%lldms", (long long)(c->ttl_us / MS));
 	line_add(&c->line, "-k%c", 'A' + c->lock);
 	if (supersedes)
