@@ -99,6 +99,7 @@ table() {
 	/usr/include/zstd.h        libzstd-dev     -                     -                 -
 	systemd-analyze            systemd         systemd               -                 -
 	/usr/sbin/cron             cron            -                     -                 -
+	/usr/sbin/nutcracker       nutcracker      -                     -                 -
 	/usr/share/i18n/locales    locales         -                     -                 -
 	EOF
 }

@@ -571,7 +571,7 @@ start_of() {
   unit recon.service | grep -qx KillMode=mixed
   # --command-timeout is 2 s.
   (($(unit recon.service | sed -n 's/^TimeoutStopSec=//p') > kill_after + 2))
-  [[ $(rlock --status recon) == *'cooling'* ]]
+  released
 }
 
 @test "systemd: a standby takes over when the leader stops" {

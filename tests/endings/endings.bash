@@ -53,6 +53,7 @@ form() {
   python) RUNNER=(python3 -I -S); recipe locked.py ;;
   gitlab) RUNNER=(bash); gitlab_script ;;
   esac >job
+  sed -i 's/ -t 2m//' job # some columns set a short lease
   said job rlock
 }
 

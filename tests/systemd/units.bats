@@ -81,7 +81,7 @@ skip_to_next_period() { guest eval 'date -s "@$((EPOCHSECONDS / 300 * 300 + 300)
   guest systemctl start recon
   is "$(guest cat ran)" run
   guest systemctl restart redis@6379 # without the password
-  is_held recon
+  is_free recon
 }
 
 @test "a daemon under rlock gets the sockets of its socket unit" {
