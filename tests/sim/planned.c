@@ -108,6 +108,7 @@ static int64_t waiters_back_at;		/* from a primary that hangs */
 static int64_t outage_until;		/* of the last one */
 static int64_t unnoticed_at[LOCKS];	/* a FLUSHALL that a waiter could not notice */
 static int64_t broken_holder_at[LOCKS]; /* one ran when the data were lost */
+static int64_t left_behind_at[LOCKS];	/* see note_waiters_left_behind */
 static bool hosts_fail;
 static int64_t resumed, retaken, statuses[256];
 
@@ -278,6 +279,7 @@ command_ends(struct process *p)
 
 	f->ended_at = used_at[p->run->lock] = world_now;
 	f->succeeded = p->task.status == 0;
+	f->may_lose_record |= f->may_be_stopped && p->task.got_term;
 	if (f->succeeded && p->run->lock == JOB_LOCK)
 		last_success = f;
 	if (f->succeeded || p->run->hit || f->broken_at != 0)
@@ -479,6 +481,25 @@ note_dropped_waiters(const struct server *s, int lock)
 	}
 }
 
+/* A waiter gives up on the new primary.  Its release drops those that still listen on the old one,
+ * so the holder's release does not see them. */
+static void
+note_waiters_left_behind(int lock)
+{
+	const struct process *p;
+
+	for (p = processes; p < processes + actor_count; p++)
+		if (p->alive && p->run->lock == lock && fact_of(p)->began_at == 0 &&
+		    fact_of(p)->asked == standby)
+			left_behind_at[lock] = world_now;
+}
+
+static bool
+has_left_waiters_behind(int lock)
+{
+	return left_behind_at[lock] != 0 && released_at[lock] < left_behind_at[lock] + OTHERS_LOOK;
+}
+
 /* A waiter notices FLUSHALL only by a look, which may be five seconds later. */
 static void
 note_request_after_flush(const struct fact *f, const struct words *call)
@@ -538,6 +559,9 @@ after_script(struct redis_client *client, const struct words *call, const char *
 			event_at(world_now + UNDER_WAY, on_holder_saw_replica, client->owner, 0);
 		if (f->ended_at == 0 || code != VERDICT_OK)
 			note_dropped_waiters(c->server, f->run->lock);
+		if (f->began_at == 0 && c->server == primary &&
+		    strncmp(rules_script_name(&call->at[1]), "release", 7) == 0)
+			note_waiters_left_behind(f->run->lock);
 		if (strcmp(call->at[1].data, script_acquire) == 0 ||
 		    strcmp(call->at[1].data, script_acquire_job) == 0) {
 			f->suspects = rules_is_suspicion(reply, len);
@@ -679,7 +703,8 @@ on_tick(const struct event *e)
 		since = released_at[p->run->lock];
 		if (since > unsure_until && world_now > MAX(since, waiters_back_at) + HANDOVER &&
 		    fact_of(p)->saw_holder_at != 0 && fact_of(p)->saw_holder_at < since &&
-		    !p->run->wants_replica)
+		    !p->run->wants_replica &&
+		    !(has_left_waiters_behind(p->run->lock) && excused(HANDOVER_DROPPED)))
 			break_rule(p->run->lock, "handover",
 			    "rlock %d waits, and the lock was released %.1f s ago", p->id,
 			    (double)(world_now - since) / 1e6);
@@ -833,7 +858,7 @@ planned_play_round(uint64_t seed)
 	servers_reset(1);
 	rules_begin(seed, RULES_OF_CALLER);
 	ttl_us = ttls[pick(3)];
-	kill_after_us = one_in(3) ? 20 * SECOND : KILL_AFTER;
+	kill_after_us = seed % 3 == 0 ? 20 * SECOND : KILL_AFTER;
 	rules_extra_stop_us = MIN(kill_after_us, ttl_us) - KILL_AFTER;
 	work_until = between(2, 6) * ttl_us;
 	url = operator_begin(ttl_us, work_until, on_outage);
@@ -847,6 +872,7 @@ planned_play_round(uint64_t seed)
 	outage_until = waiters_back_at = 0;
 	wiped_at = blocked_until = unsure_until = 0;
 	memset(released_at, 0, sizeof(released_at));
+	memset(left_behind_at, 0, sizeof(left_behind_at));
 	memset(used_at, 0, sizeof(used_at));
 	actor_count = (int)between(2, one_in(2) ? 4 : 10);
 	kind_of_a = one_in(8) ? 's' : one_in(8) ? 'j' : 'x';
