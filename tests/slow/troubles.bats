@@ -59,7 +59,7 @@ my $is_endless = $0 =~ /mailer/ && ($ENV{PHASE} ne "end" || -s "events");
 open my $busy, ">", "busy";
 flock $busy, 2 | 4 or note "overlap";
 note "start";
-sleep if $is_endless;
+$is_endless and sleep;
 open my $gate, ">", "../$ENV{PHASE}.gate";
 flock $gate, 1;
 note "end";
