@@ -339,3 +339,10 @@ _buffers_are_small() { ! r client list type pubsub | grep -Eq ' qbuf-free=[0-9]{
   redis_thaw
   refused 69 'no answer in time \(see --connect-timeout\)$'
 }
+
+@test "a run without -w that has logged in, and gives up on its first answer, names -w" {
+  r client pause 60000 write
+  try to_files rl --connect-timeout 3 --command-timeout 1m touch "$T/ran"
+  r client unpause
+  refused 69 'no answer in time \(see -w\)$'
+}
