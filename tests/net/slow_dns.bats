@@ -10,7 +10,7 @@ setup() {
   rlock_setup
   dns_start
   redis_start --tcp --user blind on '>pw' '~*' '&*' +@all -info # so that no run waits for a new server
-  RLOCK_URL=redis://blind:pw@lock.test:$REDIS_PORT
+  export RLOCK_URL=redis://blind:pw@lock.test:$REDIS_PORT
   printf '#!/bin/bash\nexec %s "$@"\n' "${WITH_DNS[*]@Q} ${RLOCK@Q}" >"$T/rlock"
   chmod +x "$T/rlock"
   REAL=$RLOCK RLOCK=$T/rlock

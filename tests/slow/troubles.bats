@@ -80,13 +80,13 @@ start_proxy() {
     '  servers:' "    - 127.0.0.1:$REDIS_PORT:1" >proxy.yml
   bg nutcracker -c proxy.yml -a "$NET.4" -s 9380 -o proxy.log
   wait_until 30 "$REDIS_CLI" -h "$NET.4" -p 9379 ping
-  RLOCK_URL=redis://$NET.4:9379
+  export RLOCK_URL=redis://$NET.4:9379
 }
 
 start_servers() {
   dns_start
   redis_start --tcp --appendonly yes
-  RLOCK_URL=redis://lock.test:$REDIS_PORT
+  export RLOCK_URL=redis://lock.test:$REDIS_PORT
   case $TROUBLE in
   proxy) start_proxy ;;
   failover) twin_start; dns 1 0.5 127.0.0.1 ;;
@@ -152,6 +152,7 @@ pass_until() { pass_ms $((($1 - SECONDS) * 1000)); }
 # column TROUBLE: prints a line for each of its cells.
 column() {
   local row phase began
+  # shellcheck disable=SC2034 # the libraries read these
   TROUBLE=$1 T=$T/$1 WAIT_BOUND=60 STARTED=()
   mkdir "$T"
   cd "$T" || return
