@@ -395,6 +395,14 @@ on_fault(const struct event *e)
 
 /* --- what the servers do --------------------------------------------------- */
 
+/* A Sentinel that had missed the failover has confirmed the last renewal, so the failover seems recent. */
+static bool
+was_misled_about_failover(const struct fact *f)
+{
+	return f->is_on_old_primary && f->was_cut_off && world_now < f->renewed_at + HOLD_BACK &&
+	    excused(EXCLUSION_NO_SENTINEL);
+}
+
 static void
 note_lease(struct fact *f, const struct server *s)
 {
@@ -404,7 +412,7 @@ note_lease(struct fact *f, const struct server *s)
 	if (f->began_at != 0 && world_now > f->renewed_at + ttl_us + MS &&
 	    ((operator_changed_at() < f->renewed_at && !f->is_on_old_primary) ||
 		world_now > operator_changed_at() + HOLD_BACK + SLACK))
-		f->has_expired = true;
+		f->has_expired = f->has_expired || !was_misled_about_failover(f);
 	if (f->broken_at != 0 && (f->was_overtaken || world_now > f->renewed_at + ttl_us - SLACK))
 		f->break_is_forgotten = true;
 	if (f->began_at == 0) {

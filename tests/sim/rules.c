@@ -83,7 +83,7 @@ static struct {
 	[EXCLUSION_CUT_OFF] = { "exclusion",
 	    "the server restarted without data while the holder was paused, cut off, or still connected to the primary before it",
 	    0 },
-	[EXCLUSION_NO_SENTINEL] = { "exclusion, repeat",
+	[EXCLUSION_NO_SENTINEL] = { "exclusion, repeat, retake",
 	    "in a failover, a run reached the old primary, but not the Sentinels that knew better",
 	    0 },
 	[SURVIVE_OUTAGE] = { "survive",
