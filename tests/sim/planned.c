@@ -108,7 +108,7 @@ static int64_t waiters_back_at;		/* from a primary that hangs */
 static int64_t outage_until;		/* of the last one */
 static int64_t unnoticed_at[LOCKS];	/* a FLUSHALL that a waiter could not notice */
 static int64_t broken_holder_at[LOCKS]; /* one ran when the data were lost */
-static int64_t left_behind_at[LOCKS];	/* see note_waiters_left_behind */
+static int64_t left_behind_at[LOCKS];	/* a waiter that the new primary does not know */
 static bool hosts_fail;
 static int64_t resumed, retaken, statuses[256];
 
@@ -463,8 +463,11 @@ note_verdict(struct fact *f, struct server *s, int verdict)
 {
 	if (verdict == VERDICT_OK && view_store_has_lock(server_data(s), f->run))
 		note_lease(f, s);
-	else if (verdict == VERDICT_HELD && f->saw_holder_at == 0)
+	else if (verdict == VERDICT_HELD && f->saw_holder_at == 0) {
 		f->saw_holder_at = world_now;
+		if (s != primary) /* the new primary never gets this entry */
+			left_behind_at[f->run->lock] = world_now;
+	}
 	if (verdict != VERDICT_OK && verdict != VERDICT_HELD && verdict != VERDICT_FREE)
 		return;
 	if (f->ended_at != 0) {

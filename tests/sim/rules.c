@@ -138,7 +138,7 @@ static struct {
 	    "a holder's release removed the waiter in the same way, but its note expired, or the server changed, before the waiter asked again",
 	    0 },
 	[HANDOVER_DROPPED] = { "handover",
-	    "in a failover, a waiter that gave up removed another one that had not followed yet, which then held back",
+	    "in a failover, a waiter had joined only the old primary's queue, or one that gave up had removed it, so it missed the release, and held back",
 	    0 },
 	[PROMPT_SERVER] = { "prompt",
 	    "the server was down or busy, refused PUBLISH, or moved the lock in the meantime", 0 },
