@@ -107,7 +107,9 @@ worked() {
   dns 1
   put /etc/ssl/cert.pem <"$CERTS/ca.crt"
   echo 'options timeout:30' | cat "$T/resolv.conf" - | put /etc/resolv.conf
-  run chroot "$R" /rlock -u "rediss://other.example:$TLS_PORT" --connect-timeout 20 --acquire -t 1m -n job
+  run env -i "$(type -P chroot)" "$R" /rlock -u "rediss://other.example:$TLS_PORT" \
+    --connect-timeout 20 --acquire -t 1m -n job
+  echo "$output"
   is "$status" 0
 }
 
