@@ -111,6 +111,16 @@ with_files() {
   done
 }
 
+@test "if the arguments cannot be copied, a section exits with 71 and takes no lock" {
+  local n
+  [[ -z ${RLOCK_SANITIZE:-} ]] || skip 'the sanitizers have their own calloc'
+  for n in 1 2; do
+    try to_files env FAILING_CALLOC=$n LD_PRELOAD="$RLOCK_PROGS/no_memory" "$RLOCK" -k "$K" 9 9>/dev/null
+    refused 71 '^rlock: out of memory'
+    is "$(r exists "$L" lock:)" 0
+  done
+}
+
 @test "no memory: never a key that stays" {
   local kb
   for kb in 3000 4000 5000 6000 8000; do
