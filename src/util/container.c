@@ -10,11 +10,12 @@
 
 #define INITS "docker-init podman-init catatonit dumb-init tini tini-static"
 #define CLIENTS "docker docker-compose"
+#define SEARCHED_MAX 16 /* the search is part of a stop, so it must not grow with the job */
 
 static bool
 is_one_of(struct process p, const char *names)
 {
-	return p.state != PROCESS_ENDED && parse_is_one_of(p.name, strlen(p.name), names);
+	return parse_is_one_of(p.name, strlen(p.name), names);
 }
 
 bool
@@ -28,7 +29,7 @@ container_ends_with_this_process(void)
 bool
 container_has_client_under(pid_t root)
 {
-	struct process_table t = process_table_read_tree(root);
+	struct process_table t = process_table_read_tree(root, SEARCHED_MAX);
 	bool found = false;
 	size_t i;
 

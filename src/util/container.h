@@ -13,8 +13,8 @@
  * When it exits, the kernel then kills all other processes of the container. */
 bool container_ends_with_this_process(void);
 
-/* Is `root` or one of its descendants a Docker client?  The engine runs the client's container,
- * which rlock can neither signal nor wait for. */
+/* Is `root` or one of its nearest descendants a Docker client, or the zombie of one?  The engine
+ * runs the client's container, which rlock can neither signal nor wait for. */
 bool container_has_client_under(pid_t root);
 
 #endif

@@ -33,6 +33,7 @@
 
 /* This state is not in struct log, because all logs of a process write to the same stderr. */
 static int64_t paused_until = INT64_MIN; /* write nothing before this time */
+static bool is_buffered;		 /* see log_set_buffered */
 static bool progress_drawn;		 /* the terminal shows a line of log_show_progress */
 static struct log_backlog own_backlog, *backlog = &own_backlog;
 /* After log_let_go_of_pipe: O_PATH descriptors of the pipe and of /proc/OTHER. */
@@ -229,18 +230,26 @@ write_backlog(void)
 	return backlog->len == 0;
 }
 
-static void
-write_backlog_unless_paused(void)
+void
+log_flush(void)
 {
 	if (backlog->len > 0 && system_now() >= paused_until && !write_backlog())
 		paused_until = system_now_plus(PAUSE_MS);
+}
+
+void
+log_set_buffered(bool buffered)
+{
+	is_buffered = buffered;
+	log_flush();
 }
 
 static void
 print_line(const char *line, size_t len, bool needs_v)
 {
 	add_to_backlog(line, len, needs_v);
-	write_backlog_unless_paused();
+	if (!is_buffered)
+		log_flush();
 }
 
 static bool
@@ -368,7 +377,7 @@ log_show_progress(const struct log *log, const char *fmt, ...)
 	va_list ap;
 	int n;
 
-	write_backlog_unless_paused();
+	log_flush();
 	if (log->level == LOG_LEVEL_QUIET || log->json || backlog->len > 0 ||
 	    !log_can_show_progress())
 		return;

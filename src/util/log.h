@@ -2,7 +2,8 @@
 /*
  * log: print lines to stderr, "rlock: KEY: what happened: why (what to do)".
  * rlock must never stall because nobody reads its output.  So a line that stderr
- * does not take at once waits in the backlog, until the next line or log_finish.
+ * does not take at once waits in the backlog, until the next line, log_flush or log_finish.
+ * Only a file on a hung file system can block the log, because no signal interrupts that write.
  */
 #ifndef RLOCK_LOG_H
 #define RLOCK_LOG_H
@@ -35,7 +36,7 @@ struct log {
  * escaped, for example a line feed as \n.  A line has at most 512 bytes; a longer one
  * is cut and ends in "...".
  *
- * The call blocks for about 40 ms at most, and after that not at all for a
+ * If stderr is full, the call blocks for about 40 ms, and after that not at all for a
  * second.  The signal mask, the signal handlers and errno are the same after
  * the call.
  */
@@ -104,6 +105,12 @@ struct log_backlog {
 	size_t	 dropped;	/* how many lines */
 	char	 text[32768];
 };
+
+/* While the log is buffered, lines only go to the backlog, and the caller has to call log_flush. */
+void log_set_buffered(bool buffered);
+
+/* Writes as much of the backlog as stderr takes.  This blocks no longer than log_say. */
+void log_flush(void);
 
 /* Moves the backlog to *to, which has to exist until the process ends.  If that memory is shared,
  * a parent can print the lines of its child when the child has ended. */

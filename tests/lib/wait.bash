@@ -133,6 +133,8 @@ _wait_pid() { # FILE; sets pid
 # shellcheck disable=SC2034
 UNSHARE=(unshare ${RLOCK_PROPAGATION:+--propagation "$RLOCK_PROPAGATION"})
 
+needs_lists_of_children() { [[ -e /proc/thread-self/children ]] || skip 'this kernel lists no children'; }
+
 needs_root() { [[ $(id -u) -eq 0 ]] || skip "becoming another user takes root"; }
 
 # A run of rlock is caller -> front -> worker -> command; the caller knows the

@@ -138,6 +138,7 @@ as_other() {
 
 # stops_program NAME COMMAND...: the command runs $CLIENT, a program of that name, and is then stopped.
 stops_program() {
+  needs_lists_of_children
   export CLIENT="echo \$\$ >$T/pid; exec $T/$1 -e 'sleep 30'"
   ln -sf "$(command -v perl)" "$T/$1"
   rm -f "$T/pid"
@@ -155,6 +156,12 @@ container_warnings() { is "$(grep -c 'its container, which may still be running'
   stops_program docker-compose rl --max-run 2 -c 'timeout 30 sh -c "$CLIENT"; exit'
   container_warnings 1
   stops_program docker sh -c 'exec 9>/dev/null; "$RLOCK" -k "$K" --max-run 2 9; sh -c "$CLIENT"; exit'
+  container_warnings 1
+}
+
+@test "rlock warns about a Docker client that a thread has started" {
+  stops_program docker rl python3 -I -S -c 'import os, threading
+threading.Thread(target=os.system, args=[os.environ["CLIENT"]]).start()'
   container_warnings 1
 }
 
