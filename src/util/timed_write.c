@@ -10,8 +10,10 @@
 
 #include "util/system.h"
 
-/* The timer repeats, since its first signal may come before the write. */
-#define EVERY_US 20000
+#define FIRST_US 20000
+/* The timer repeats, since its first signal may come before the write.  If it fired again before the
+ * handler has returned, as under a slow tracer, the process would do nothing but handle signals. */
+#define AGAIN_US 200000
 /* Real-time signals are queued, so one from another process cannot merge with
  * the timer's.  SIGRTMAX itself is reserved by Valgrind. */
 #define TIMER_SIGNAL (SIGRTMAX - 1)
@@ -34,8 +36,8 @@ on_signal(int number, siginfo_t *info, void *context)
 static ssize_t
 write_with_timer(int fd, const void *data, size_t len, int number, const timer_t *timer)
 {
-	static const struct itimerspec every = { { 0, EVERY_US * 1000 }, { 0, EVERY_US * 1000 } };
-	static const struct itimerval every_us = { { 0, EVERY_US }, { 0, EVERY_US } };
+	static const struct itimerspec every = { { 0, AGAIN_US * 1000 }, { 0, FIRST_US * 1000 } };
+	static const struct itimerval every_us = { { 0, AGAIN_US }, { 0, FIRST_US } };
 	struct sigaction act = { .sa_flags = SA_SIGINFO }, old_act;
 	struct itimerval old_alarm;
 	sigset_t set, old_mask, pending;

@@ -12,9 +12,9 @@
 #include <sys/types.h>
 
 /*
- * Writes what fd takes within about 20 ms.  Returns the number of bytes, which
- * may be 0, or -1 with errno.  The signal mask and the signal handlers are the
- * same after the call, and no signal from elsewhere is lost.
+ * Writes what fd takes within about 20 ms, or 200 ms if the process is preempted just before the
+ * write.  Returns the number of bytes, which may be 0, or -1 with errno.  The signal mask and the
+ * signal handlers are the same after the call, and no signal from elsewhere is lost.
  */
 ssize_t timed_write(int fd, const void *data, size_t len);
 

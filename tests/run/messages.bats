@@ -83,6 +83,17 @@ _find_message_process() {
   [[ $status == 124 && $output == *'time limit'* ]]
 }
 
+@test "a slow tracer does not trap rlock in the handler of its write timer" {
+  local timers
+  [[ -z ${RLOCK_SANITIZE:-} ]] || skip 'the sanitizers do not work under strace'
+  for timers in "$(ulimit -i)" 0; do
+    bg prlimit --sigpending="$timers" strace -D -qq -o /dev/null \
+      -e inject=write,rt_sigreturn:delay_enter=25000 "$RLOCK" --nonsense 2>"$T/err"
+    ended "$PID"
+    refused 64 --nonsense
+  done
+}
+
 @test "a signal ends rlock while stdout is full, and --acquire releases the lock" {
   local verb signal
   "$RLOCK" --acquire "$K.other" -t 60 >/dev/null
