@@ -40,6 +40,7 @@ struct lease {
 	int64_t confirmed_at; /* the same, of the last one that is certain */
 	struct lease_times confirmed;
 	int64_t acquired_at;
+	int64_t ended_at; /* when lease_note_end was called, or TIME_NEVER */
 	bool suspended;
 	struct loop_timer next_timer; /* fires to renew, release or report */
 	struct loop_timer stop_timer; /* time to stop the command */
@@ -293,14 +294,25 @@ handle_renewed(struct lease *l, const struct answer *answer)
 	}
 }
 
+/* The lease covered the whole run, and expired while rlock was releasing the run's other locks.  The
+ * lock is then missing on the server, but that is not a loss. */
+static bool
+has_expired_after_end(const struct lease *l, int64_t now)
+{
+	return l->ended_at < l->facts.times.expires_at && now >= l->facts.times.expires_at;
+}
+
 static void
 handle_lost(struct lease *l, const struct answer *answer)
 {
+	forget_unconfirmed_renewals(l);
+	if (has_expired_after_end(l, system_now()))
+		return;
+
 	if (answer->op == LOCK_RETAKE && answer->verdict == VERDICT_FREE)
 		message_not_retaken(&l->client->log, &answer->fault);
 	memcpy(l->facts.holder, answer->holder, sizeof(l->facts.holder));
 	outage_note_loss(l->outage);
-	forget_unconfirmed_renewals(l);
 
 	clear_timers(l);
 	l->state = STATE_LOST;
@@ -612,6 +624,7 @@ lease_new(struct client *client, lease_fn fn, void *arg)
 	l->backend = client->backend;
 	l->lock = &client->lock;
 	l->outage = &client->outage;
+	l->ended_at = TIME_NEVER;
 	l->fn = fn;
 	l->arg = arg;
 
@@ -704,10 +717,17 @@ needs_release(const struct lease *l)
 }
 
 void
+lease_note_end(struct lease *l)
+{
+	l->ended_at = system_now();
+}
+
+void
 lease_release(struct lease *l, const struct run_end *options)
 {
 	int64_t now = system_now();
 	int64_t limit_ms = l->is_shortened ? SHORT_RELEASE_MS : RELEASE_MAX_MS;
+	bool has_expired = now >= l->facts.times.expires_at;
 
 	note_least_time_left(l);
 	clear_timers(l);
@@ -715,7 +735,9 @@ lease_release(struct lease *l, const struct run_end *options)
 	l->failures = 0;
 	l->suspended = false;
 
-	if (now >= l->facts.times.expires_at)
+	if (has_expired_after_end(l, now))
+		outage_note_released(l->outage);
+	else if (has_expired)
 		outage_note_expiry(l->outage);
 	if (options != NULL)
 		l->release.end = *options;
@@ -733,7 +755,7 @@ lease_release(struct lease *l, const struct run_end *options)
 		l->op = LOCK_RELEASE;
 	else
 		l->op = LOCK_RELEASE_HELD;
-	if (outage_ended_in_lease(l->outage) && l->backend->type->expires)
+	if (!has_expired && !outage_is_lost(l->outage) && l->backend->type->expires)
 		l->repeat_until = MIN(l->facts.times.expires_at, now + limit_ms);
 
 	loop_timer_set(l->loop, &l->release_timeout, release_deadline(l, now));

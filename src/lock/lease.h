@@ -85,6 +85,10 @@ void lease_record_start(struct lease *l);
 void lease_suspend_timers(struct lease *l);
 void lease_resume_timers(struct lease *l);
 
+/* The run no longer needs the lock, but lease_release may come later.  Renewals go on.  If the lease
+ * expires from now on, that does not count as a loss. */
+void lease_note_end(struct lease *l);
+
 /*
  * Stop renewing, and release the lock.  rlock waits for the answer for up to --command-timeout, but
  * gives up earlier if the lease expires during the wait.  A release that carries a record is

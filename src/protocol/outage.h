@@ -41,7 +41,7 @@ enum outage_contact {
 /* What a holder knows about its lock. */
 enum outage_hold {
 	HOLD_HELD,
-	HOLD_MAYBE_RELEASED,	/* an earlier try may have released it to another run */
+	HOLD_MAYBE_RELEASED,	/* an earlier try may have released it, or it expired after the run */
 	HOLD_EXPIRED,		/* the lease expired before the release began */
 	HOLD_LOST,		/* the server has just said that the lock is lost */
 	HOLD_GONE		/* lost earlier: a hold-back may now protect a later holder */

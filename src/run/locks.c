@@ -150,6 +150,8 @@ locks_release(struct locks *l, const struct run_end *options)
 	int i;
 
 	l->options = options != NULL ? *options : (struct run_end) { 0 };
+	lease_note_end(l->first_key->lease);
+
 	for (i = 0; i < l->count; i++)
 		if (l->locks[i].needs_release && &l->locks[i] != l->first_key)
 			lease_release(l->locks[i].lease, NULL);

@@ -11,7 +11,10 @@ setup() {
   A=$K.a B=$K.b C=$K.c
   export A B C
 }
-teardown() { rlock_teardown; }
+teardown() {
+  redis_thaw
+  rlock_teardown
+}
 
 # hold_one KEY: somebody else holds that lock; sets OTHER.
 hold_one() {
@@ -161,6 +164,16 @@ nothing_left() { is "$(r keys "*$K.*")" ''; }
   try "$RLOCK" --once 1h -k "$A" -k "$B" -- touch "$T/ran"
   is "$status" 0
   [[ ! -e $T/ran ]]
+}
+
+@test "a lease that expires during the release of another lock is not a loss" {
+  hold_as run -k "$B" -t 3 --command-timeout 3
+  redis_freeze
+  finish run
+  ended "$PID"
+  is "$status" 0
+  said "$T/run.err" "^rlock: $K: could not release"
+  unsaid lost "$T/run.err"
 }
 
 @test "SIGTERM while it waits releases those that are held" {

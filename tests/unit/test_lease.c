@@ -6,6 +6,7 @@
 #include "lock/lease.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "util/system.h"
 #include "protocol/answer.h"
@@ -15,6 +16,7 @@
 static struct loop *loop;
 static int64_t started_at;
 static int asked;
+static enum verdict verdict = VERDICT_OK;
 static bool in_doubt;
 static enum lease_event last_event;
 
@@ -22,7 +24,7 @@ static enum lease_event last_event;
 static void
 ask(struct backend *b, const struct question *q, size_t count, int64_t limit_ms)
 {
-	const struct answer late = { .op = q->op, .verdict = VERDICT_OK, .sent_at = started_at };
+	const struct answer late = { .op = q->op, .verdict = verdict, .sent_at = started_at };
 
 	(void)count;
 	(void)limit_ms;
@@ -38,11 +40,12 @@ cancel(struct backend *b)
 	(void)b;
 }
 
+static const struct backend_type type = { .expires = true, .ask = ask, .cancel = cancel };
+static struct backend backend = { .type = &type };
+
 static struct client *
 client_for(const struct config *cfg, const struct lock *lock)
 {
-	static const struct backend_type type = { .expires = true, .ask = ask, .cancel = cancel };
-	static struct backend backend = { .type = &type };
 	static struct client client;
 
 	client = (struct client) {
@@ -141,11 +144,46 @@ asks_the_server_about_an_expired_lease(void)
 	config_free(&cfg);
 }
 
+/* rlock is still releasing another lock when this lease expires.  The next renewal and the release
+ * both find the lock missing. */
+static void
+is_not_lost_if_it_expires_after_the_run(void)
+{
+	struct config cfg;
+	struct lock lock = { .spec.ttl_ms = 1000 };
+	struct fault fault;
+	struct lease *lease;
+
+	config_init(&cfg);
+	cfg.ttl_ms = lock.spec.ttl_ms;
+	loop = loop_new(&fault);
+	lease = lease_new(client_for(&cfg, &lock), on_event, NULL);
+	lease_start(lease, system_now());
+	lease_note_end(lease);
+	while (lease_left_ms(lease) > 0)
+		usleep(10000);
+
+	verdict = VERDICT_FREE;
+	asked = 0;
+	last_event = LEASE_RENEWED;
+	backend.handlers->answer(backend.arg,
+	    &(struct answer) { .op = LOCK_RENEW, .verdict = verdict });
+	CHECK_EQ(last_event, LEASE_RENEWED);
+	lease_release(lease, NULL);
+	CHECK_EQ(asked, 1);
+	CHECK_EQ(last_event, LEASE_RELEASE_ENDED);
+
+	lease_free(lease);
+	loop_free(loop);
+	config_free(&cfg);
+}
+
 int
 main(void)
 {
 	CHECK_RUN(renews_after_a_late_answer);
 	CHECK_RUN(has_0_ms_left_when_it_has_expired);
 	CHECK_RUN(asks_the_server_about_an_expired_lease);
+	CHECK_RUN(is_not_lost_if_it_expires_after_the_run);
 	return check_done();
 }
