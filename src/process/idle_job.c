@@ -4,15 +4,21 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "util/parse.h"
 #include "util/process_table.h"
 #include "util/system.h"
 
 #define LOOK_AGAIN_NS 500000
+
+/* These callers only wait for their child, but in threads or in calls such as poll(2), so wchan does
+ * not show it.  go-task is not one of them: its threads prepare parallel steps and read prompts. */
+#define WAITING_CALLERS "just npm sudo timeout uv"
 
 /* The highest verdict of its processes counts for a job.  UNSETTLED means: look again.  It outranks
  * BUSY because zsh, for example, reads from a pipe while its next child is starting. */
@@ -67,6 +73,13 @@ kernel_shows_waits(const struct job *job)
 	return false;
 }
 
+/* npm adds its arguments to its name, as in "npm run deploy". */
+static bool
+is_waiting_caller(const struct process *p)
+{
+	return parse_is_one_of(p->name, strcspn(p->name, " "), WAITING_CALLERS);
+}
+
 static enum verdict
 judge_process(const struct job *job, const struct process *p)
 {
@@ -79,13 +92,15 @@ judge_process(const struct job *job, const struct process *p)
 		return IDLE;
 
 	/* rlock could not pass Ctrl-C on to another user's process. */
-	if (p->has_threads || kill(p->pid, 0) == -1)
+	if (kill(p->pid, 0) == -1)
+		return BUSY;
+
+	if (is_ancestor && is_waiting_caller(p))
+		return p->is_active ? UNSETTLED : IDLE;
+	if (p->has_threads)
 		return BUSY;
 	if (p->is_active)
 		return is_ancestor || is_starting(p) ? UNSETTLED : BUSY;
-	/* Without use_pty, sudo stays in the job, and waits in poll(2). */
-	if (is_ancestor && process_is_named(p, "sudo"))
-		return IDLE;
 
 	wait = process_read_wait(p->pid);
 	if (wait == PROCESS_WAIT_UNKNOWN && kernel_shows_waits(job))

@@ -3,8 +3,9 @@
  * idle_job: guesses whether the rest of rlock's shell job can do without the terminal.  A script or
  * make(1) that waits for rlock can, and so can a final tee(1).  In "rlock ... | less", less cannot.
  *
- * The guess relies on /proc/PID/wchan, which is not a stable interface.  In any doubt the answer is
- * no, and the command still gets the terminal when it tries to use it.
+ * The guess relies on /proc/PID/wchan, which is not a stable interface, and on the names of a few
+ * callers.  In any doubt the answer is no, and the command still gets the terminal when it tries to
+ * use it.
  */
 #ifndef RLOCK_IDLE_JOB_H
 #define RLOCK_IDLE_JOB_H

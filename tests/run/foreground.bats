@@ -52,6 +52,21 @@ teardown() {
   shows "sudo -e '\$SIG{CHLD} = sub { exit }; fork or exec qw(lock place); sleep 1 for 1 .. 30'" FORE
 }
 
+@test "the command is in the foreground under just, npm, uv and any timeout, but not under go-task" {
+  local name
+  stand_in runner python3 'import subprocess, sys, threading
+with open("/proc/self/comm", "w") as comm: comm.write(sys.argv[1])
+threading.Thread(target=subprocess.call, args=[sys.argv[2:]]).start()'
+  for name in just 'npm run deploy' uv timeout; do
+    shows "runner '$name' lock place" FORE
+  done
+  shows 'runner just lock place | cat' BACK
+  shows 'runner uvicorn lock place' BACK
+  shows 'runner task lock place' BACK
+  asks 'lock runner task playbook'
+  asks 'runner task lock -c "stty echo; playbook"'
+}
+
 @test "input, Ctrl-Z and fg work under sudo's own terminal, and with sudo as the command" {
   local line
   for line in 'like-sudo lock playbook' 'lock like-sudo ask'; do
