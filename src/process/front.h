@@ -109,6 +109,7 @@ struct front {
 	struct buf		 lock_fds;	/* the open files of local locks, as ints */
 	int			 worker_status;	/* as in waitpid(2); -1: it still runs */
 	int			 send_error;	/* why a signal could not be passed on, or 0 */
+	int64_t			 echo_until;	/* until then, a SIGINT may repeat a Ctrl-C */
 };
 
 /*

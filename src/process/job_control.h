@@ -14,10 +14,11 @@
  * Otherwise it gets it on demand, when the kernel sends its group SIGTTIN or SIGTTOU.  When the
  * kernel sends these signals to the job, for example because of less, the job gets it back.
  *
- * Keys.  While the job has the terminal, the front gets Ctrl-C, and the worker forwards it.  While
- * the terminal is lent, the command gets Ctrl-C directly, and process/listener reports it.  The job
- * then gets the signal when rlock exits.  If the job got it at once, the script might die, and the
- * user's shell would take the terminal in the middle of the command's cleanup.
+ * Keys.  While the job has the terminal, the front gets Ctrl-C, and the worker forwards it.  If the
+ * caller sends its own SIGINT on, the front drops that copy.  While the terminal is lent, the
+ * command gets Ctrl-C directly, and process/listener reports it.  The job then gets the signal when
+ * rlock exits.  If the job got it at once, the script might die, and the user's shell would take the
+ * terminal in the middle of the command's cleanup.
  *
  * Suspending.  When Ctrl-Z suspends the first process, the worker pauses all the others, and stops
  * renewing the lock.  The front then suspends the job, so that the shell prompts again.  After "fg"

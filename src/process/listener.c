@@ -20,6 +20,10 @@
  * repeated report, so that rlock does not spin, too. */
 #define REPEAT_PAUSE_NS 10000000
 
+/* Python and make(1) can lose a child's exit status if a signal arrives at the same moment.  So
+ * the caller gets this much time to handle the signal before rlock exits. */
+#define HEAD_START_NS 50000000
+
 struct message {
 	struct listener_report report;
 	int64_t answer; /* the group that listener_sync has asked for, or 0 */
@@ -133,6 +137,7 @@ listener_signal_own_group(int signal)
 {
 	struct process_table group = process_table_read_group(getpgrp());
 	const union sigval no_value = { .sival_ptr = NULL };
+	const struct timespec head_start = { .tv_nsec = HEAD_START_NS };
 	size_t i;
 
 	for (i = 0; i < group.count; i++)
@@ -141,6 +146,8 @@ listener_signal_own_group(int signal)
 	free(group.processes);
 
 	kill(0, signal);
+	if (system_signal_asks_to_end(signal))
+		nanosleep(&head_start, NULL);
 }
 
 /* --- in the worker -------------------------------------------------------- */

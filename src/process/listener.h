@@ -30,7 +30,7 @@ struct listener_report {
 pid_t listener_fork(int fd, int unused_fd);
 
 /* Send a signal to the group of this process.  If the listener of an outer run is in that group, it
- * reports the signal as coming from the terminal. */
+ * reports the signal as coming from the terminal.  After a signal such as SIGINT, this sleeps briefly. */
 void listener_signal_own_group(int signal);
 
 /* --- for the worker --- */

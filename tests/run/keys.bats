@@ -44,6 +44,56 @@ teardown() {
   prompts 137
 }
 
+# interrupts_under_relay: Ctrl-C under a caller that sends SIGINT to rlock once the file `relay` exists.
+interrupts_under_relay() {
+  stand_in relays perl '$SIG{INT} = sub {}; $pid = fork or exec @ARGV;
+    select undef, undef, undef, 0.01 until -e "relay" or waitpid $pid, 1;
+    kill INT => $pid; print "relayed\n"; wait'
+  types 'relays lock --kill-after 0.1 -c "echo \$\$ >pid; exec count"'
+  sees ready
+  FRONT=$(front_of "$(<pid)")
+  presses '\x03'
+  sees signaled
+}
+
+@test "a Ctrl-C that the caller sends on counts once, and starts no SIGKILL timer" {
+  interrupts_under_relay
+  : >relay
+  sees relayed
+  pass_ms 300
+  touch end
+  sees '^command got 1$'
+}
+
+@test "after Ctrl-C, a much later SIGINT from the caller starts the SIGKILL timer" {
+  interrupts_under_relay
+  pass_ms 1100
+  : >relay
+  sees 'sending SIGKILL'
+}
+
+@test "right after Ctrl-C, SIGINT from outside the job starts the SIGKILL timer" {
+  interrupts_under_relay
+  kill -INT "$FRONT"
+  sees 'sending SIGKILL'
+}
+
+@test "the caller has time to handle Ctrl-C before rlock exits, and other runs do not wait" {
+  [[ -z ${RLOCK_SANITIZE:-} ]] || skip 'the sanitizers do not work under strace'
+  stand_in traced sh 'exec strace -DD -q -o trace -e signal=none -e trace=kill,/nanosleep "$RLOCK" -k "$K" "$@"'
+  asks 'count traced ask'
+  wait_line trace 'exited with 0'
+  unsaid nanosleep trace
+  types 'count traced ask twice'
+  sees ready
+  types yes
+  sees 'got yes'
+  presses '\x03'
+  sees 'caller got 1'
+  wait_line trace 'exited with 1'
+  [[ $(<trace) == *'kill(0, SIGINT)'*nanosleep*tv_nsec=50000000\}* ]]
+}
+
 @test "a dash loop ends after a command that has caught Ctrl-C, even through a nested run" {
   local run
   for run in lock 'lock lock2'; do
