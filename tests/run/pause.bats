@@ -57,7 +57,7 @@ in_doubt() {
   redis_thaw
   goes_on
   said "$T/a.err" "^rlock: $K: could not renew the lock in time: $RLOCK_URL: no answer in time \(see -t\); pausing the command until the lock is renewed\$"
-  said "$T/a.err" "^rlock: $K: lock renewed; resuming the command\$"
+  wait_line "$T/a.err" "^rlock: $K: lock renewed; resuming the command\$"
   is "$(wc -l <"$T/a.err")" 2
   kill -TERM "$PID"
   ended "$PID"

@@ -104,6 +104,14 @@ comes_first() {
   refused 76 'its container, which may still be running'
 }
 
+@test "rlock warns about a Docker client that it first sees after SIGKILL" {
+  needs_lists_of_children
+  ln -s "$(command -v perl)" "$T/docker"
+  try to_files rl --kill-after 2 perl -e '$SIG{TERM} = sub { exec "$ENV{T}/docker", "-e", "sleep 30" };
+    fork or exec @ARGV; sleep 1 for 1 .. 30' "$RLOCK" -q --stop -n "$K"
+  refused 137 'its container, which may still be running'
+}
+
 @test "a section writes why it is stopped before the signal, which may kill its tee" {
   try strace -f -qq -s 200 -o "$T/trace" -e signal=none -e trace=kill,pidfd_send_signal,write \
     sh -c 'exec 9>/dev/null; "$RLOCK" -k "$K" --max-run 0.2 9; sleep 30; exit'
