@@ -211,7 +211,7 @@ cmd_break(const struct config *cfg, struct outcome *o)
 		    "hold-back ended; a holder from before the outage may still be running");
 	else if (b.count == 0) {
 		o->status = NOBODY_HELD_IT;
-		message_not_held(&cfg->log, &o->fault, "");
+		message_no_holder(&cfg->log);
 	}
 	return 0;
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 
 #include "util/parse.h"
 #include "options/clean.h"
@@ -171,6 +172,7 @@ void
 mistake_add_command_hint(const char *command, struct fault *fault)
 {
 	const char *advice = advice_for_stray_word(command);
+	struct stat st;
 
 	if (strpbrk(command, " \t\n|&;<>()$`\"'*?=") != NULL || strcmp(command, "cd") == 0 ||
 	    strcmp(command, "export") == 0 || strcmp(command, "source") == 0)
@@ -180,6 +182,8 @@ mistake_add_command_hint(const char *command, struct fault *fault)
 
 	if (advice != NULL)
 		fault_advise(fault, "%s", advice);
+	else if (stat(command, &st) == 0 && S_ISREG(st.st_mode))
+		fault_advise(fault, "it is not in PATH; write ./%.100s", command);
 }
 
 /* If a quoted text or a substitution begins at `at`, returns the character that ends it, or else 0.

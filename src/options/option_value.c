@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "options/option_value.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -136,6 +137,9 @@ set_count(struct config *cfg, const struct option_def *def, const char *name, co
 	if (parse_count(value, def->min, def->max, &n, &why) == -1) {
 		snprintf(range, sizeof(range), "%lld to %lld", (long long)def->min,
 		    (long long)def->max);
+		if (def->offset == offsetof(struct config, history) &&
+		    isalpha((unsigned char)*value))
+			text_append(range, sizeof(range), "; --runs NAME shows the history");
 		return refuse(name, value, why.cause, range, fault);
 	}
 

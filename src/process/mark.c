@@ -310,8 +310,8 @@ mark_check_descriptor(int number, struct fault *fault)
 	else if (fstat(number, &st) == -1) {
 		fault_set(fault, FAULT_USAGE, 0, "descriptor %d is not open", number);
 		return fault_advise(fault,
-		    "write 'exec %d>FILE' first; to run a command named %d, write '-- %d'", number,
-		    number, number);
+		    "write 'exec %d>/dev/null' first; to run a command named %d, write '-- %d'",
+		    number, number, number);
 	} else if (isatty(number))
 		what = "a terminal";
 	else if (S_ISFIFO(st.st_mode))
@@ -328,7 +328,7 @@ mark_check_descriptor(int number, struct fault *fault)
 		return 0;
 
 	return fault_set_advised(fault, FAULT_USAGE,
-	    "open a local file, as in 'exec 9>/tmp/NAME.lock'",
+	    "use another descriptor, as in 'exec 9>/dev/null'",
 	    "descriptor %d is %s, which cannot hold a section", number, what);
 }
 

@@ -33,6 +33,22 @@ says() { # STATUS PATTERN ARGUMENTS...
   says 64 'missing -k KEY, the name of the lock \(example: rlock -k NAME ./job.sh\)' stat X
 }
 
+@test "--history with a name points to --runs" {
+  says 64 "'nightly' is not a number \(0 to 1000; --runs NAME shows the history\)" --history nightly
+}
+
+@test "a script in the current directory that is not in PATH gets a hint, and a missing one does not" {
+  cd "$T"
+  says 127 'No such file or directory$' -k "$K" job.sh
+  touch job.sh
+  PATH=/usr/bin:/bin says 127 'not in PATH; write ./job.sh' -k "$K" job.sh
+}
+
+@test "--stop and --break of a free name point to --list" {
+  says 1 "^rlock: $K: not held \(--list shows all locks\)$" --stop "$K"
+  says 1 "^rlock: $K: not held \(--list shows all locks\)$" --break "$K"
+}
+
 @test "two different numbers of slots print a warning, and the last one counts as before" {
   try to_files rl -j 3 --slot 1 -- "$RLOCK" --status "$K"
   is "$status" 0
