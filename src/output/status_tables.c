@@ -76,6 +76,15 @@ describe_end(struct who *w, const char *outcome, int64_t status, const char *tok
 
 /* --- --list --------------------------------------------------------------- */
 
+static bool
+is_older(const struct lock_status *s, const struct lock_status_holder *a,
+    const struct lock_status_holder *b)
+{
+	if (a->held_ms != b->held_ms)
+		return a->held_ms > b->held_ms;
+	return status_text_ms_since_asked(s, a->token) > status_text_ms_since_asked(s, b->token);
+}
+
 /* A row has room for only one holder.  Prefer a suspended holder, and otherwise the oldest. */
 static const struct lock_status_holder *
 choose_holder(const struct lock_status *s)
@@ -85,7 +94,7 @@ choose_holder(const struct lock_status *s)
 	for (h = s->holders; h < s->holders + s->holder_count; h++) {
 		if (h->presence == PRESENCE_SUSPENDED)
 			return h;
-		if (h->held_ms > oldest->held_ms)
+		if (is_older(s, h, oldest))
 			oldest = h;
 	}
 	return oldest;
@@ -133,6 +142,23 @@ describe_holders(const struct table *t, const struct lock_status *s, struct who 
 	join_unless_terminal(t, w);
 }
 
+/* Fills the cell ASKED.  In a file or a pipe, the time ends the line instead, because scripts may
+ * rely on the positions of the columns. */
+static void
+describe_asked(const struct table *t, const struct lock_status *s, struct who *w, char *cell,
+    size_t cap)
+{
+	int64_t ms = status_text_ms_since_asked(s, choose_holder(s)->token);
+	char ago[TEXT_DURATION_MAX];
+
+	if (ms < 0)
+		return;
+
+	snprintf(cell, cap, "%s ago", text_format_duration(ms, ago));
+	if (t->screen.columns == 0)
+		text_append(w->text, sizeof(w->text), " (asked %s)", cell);
+}
+
 static void
 describe_free_lock(const struct table *t, const struct lock_status *s, struct who *w)
 {
@@ -164,6 +190,7 @@ status_tables_list(struct screen screen, size_t width, bool shows_jobs, bool sho
 	    { shows_jobs ? "NEXT" : NULL, TABLE_WORD, 21, 4, false },
 	    { "MODE", TABLE_WORD, 10, has_leases ? 0 : 2, false },
 	    { has_leases ? "LEASE" : NULL, TABLE_NUMBER, 9, 5, false },
+	    { has_leases ? "ASKED" : NULL, TABLE_NUMBER, 0, 1, false },
 	    { has_leases ? NULL : "HELD FOR", TABLE_NUMBER, 9, 1, false },
 	    { "WAITERS", TABLE_NUMBER, 7, 1, false },
 	    { shows_jobs || shows_last_runs ? "HOLDER OR LAST RUN" : "HOLDER", TABLE_TEXT, LAST, 0, true },
@@ -178,6 +205,7 @@ status_tables_add_lock(struct table *t, struct buf *out, const char *key,
 {
 	char shown[KEY_TEXT_MAX], last[ZONE_TIME_MAX] = "-", next[ZONE_TIME_MAX] = "-";
 	char mode[32], left[TEXT_DURATION_MAX] = "-", held[TEXT_DURATION_MAX], waiting[64];
+	char asked[TEXT_DURATION_MAX + sizeof(" ago")] = "-";
 	int64_t held_ms = s->holder_count > 0 ? choose_holder(s)->held_ms : -1;
 	const struct job *job = &s->job;
 	const char *state = "-";
@@ -185,9 +213,10 @@ status_tables_add_lock(struct table *t, struct buf *out, const char *key,
 
 	if (s->mode == LOCK_STATUS_FREE)
 		describe_free_lock(t, s, &w);
-	else if (s->holder_count > 0)
+	else if (s->holder_count > 0) {
 		describe_holders(t, s, &w);
-	else if (s->mode == LOCK_STATUS_FOREIGN)
+		describe_asked(t, s, &w, asked, sizeof(asked));
+	} else if (s->mode == LOCK_STATUS_FOREIGN)
 		snprintf(w.text, sizeof(w.text), "%s", s->type);
 
 	if (s->mode != LOCK_STATUS_FREE)
@@ -206,7 +235,7 @@ status_tables_add_lock(struct table *t, struct buf *out, const char *key,
 	describe_waiters(s, waiting, sizeof(waiting));
 	table_add(t, out,
 	    (const char *[TABLE_COLUMNS_MAX]) { escape_key(key, shown), state, last, next,
-		status_text_describe_mode(s, mode, sizeof(mode)), left,
+		status_text_describe_mode(s, mode, sizeof(mode)), left, asked,
 		format_duration_if_known(held_ms, held), waiting, w.text, w.note, w.more });
 }
 

@@ -78,6 +78,18 @@ status_text_ms_since_success(const struct lock_status *s)
 	return MAX(ms, 0);
 }
 
+int64_t
+status_text_ms_since_asked(const struct lock_status *s, const char *token)
+{
+	struct token_fields f;
+
+	token_parse(token, strlen(token), false, &f);
+	if (s->now_ms <= 0 || f.started_ms < 0 || f.started_ms > TEXT_TIME_MAX_MS)
+		return -1;
+	/* The holder's clock may be ahead of the server's. */
+	return MAX(s->now_ms - f.started_ms, 0);
+}
+
 /* --- --status ------------------------------------------------------------- */
 
 /* Returns how many bytes of text to put on the next line.  A text that does not
@@ -177,11 +189,17 @@ put_slot_and_time(struct buf *out, const struct lock_status_holder *h)
 static void
 put_holders(struct buf *out, const struct lock_status *s)
 {
-	char who[DESCRIPTION_MAX];
+	char who[DESCRIPTION_MAX], ago[TEXT_DURATION_MAX];
+	int64_t ago_ms;
 	size_t i;
 
 	for (i = 0; i < s->holder_count; i++) {
 		describe_process(s->holders[i].token, s->holders[i].presence, who);
+		ago_ms = status_text_ms_since_asked(s, s->holders[i].token);
+		if (ago_ms >= 0)
+			text_append(who, sizeof(who), " (%s ago)",
+			    text_format_duration(ago_ms, ago));
+
 		put_wrapped_line(out, "holder", who);
 		put_slot_and_time(out, &s->holders[i]);
 		put_steps(out, s, s->holders[i].token);

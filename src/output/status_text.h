@@ -32,4 +32,8 @@ const char *status_text_describe_mode(const struct lock_status *s, char *out, si
  * --every. */
 int64_t status_text_ms_since_success(const struct lock_status *s);
 
+/* How long ago the process with this token asked for the lock, which includes its wait.  Returns -1
+ * if the token has no time, or if there is no server. */
+int64_t status_text_ms_since_asked(const struct lock_status *s, const char *token);
+
 #endif

@@ -217,7 +217,7 @@ outcomes() {
   hold
   try "$RLOCK" --list "$K"
   is "${#lines[@]}" 2
-  [[ ${lines[1]} == "$K "*exclusive*":$HOLDER" ]]
+  [[ ${lines[1]} == "$K "*exclusive*":$HOLDER (asked "*" ago)" ]]
   let_go
   try unwrapped rl --status
   is "$status" 1

@@ -37,6 +37,24 @@ look() { try to_files unwrapped "$RLOCK" "$@"; }
   is "$status" 0
 }
 
+@test "--status and --list show how long ago the holder asked, and 0 if its clock is ahead" {
+  local row
+  for row in '-30 30.0 h' '3 0.0 s'; do
+    r set "$L" "rlock:1:$(printf %032x 1):h:u:1:$(($(now_ms) + ${row%% *} * 3600000)):" px 60000
+    look --status "$K"
+    said "$T/out" "asked at [-0-9]+ [:0-9]+ \(${row#* } ago\)$"
+    look --list "$K"
+    said "$T/out" " u@h:1 \(asked ${row#* } ago\)$"
+  done
+}
+
+@test "--list names the holder that asked first, even if its lease ends last" {
+  hold_as first -s -t 1h --note first
+  hold_as second -s -t 1m --note second
+  look --list "$K"
+  said "$T/out" ' and 1 more, first \(asked '
+}
+
 @test "--status accepts options before and after the key, but the key must follow --status" {
   look --status --prefix lock: "$K" -q
   is "$status" 1
@@ -231,7 +249,7 @@ look() { try to_files unwrapped "$RLOCK" "$@"; }
   r set "lock:$long" "rlock:1:$(printf %032x 1):some.host.example.com:somebody:4711:0:" >/dev/null
   r set "lock:$K:b" x >/dev/null
   look --list "$K:*"
-  grep -q "^$long  exclusive .*somebody@some.host.example.com:4711$" "$T/out"
+  grep -q "^$long  exclusive .*somebody@some.host.example.com:4711 (asked [0-9.]* d ago)$" "$T/out"
   not grep -q $'\t' "$T/out"
   not grep -q ' $' "$T/out"
   pty_open --size 24x80 "$RLOCK" --list "$K:*"

@@ -63,8 +63,8 @@ for line in text.decode().splitlines():
 
 @test "--list at 300 columns: all columns, and nothing is cut" {
   shows 300 --list 'deploy*' '备*' good
-  said "$T/text" '^KEY +JOB +LAST SUCCESS +NEXT +MODE +LEASE +WAITERS +HOLDER OR LAST RUN +NOTE +WHEN$'
-  said "$T/text" "^$LONG +- "
+  said "$T/text" '^KEY +JOB +LAST SUCCESS +NEXT +MODE +LEASE +ASKED +WAITERS +HOLDER OR LAST RUN +NOTE +WHEN$'
+  said "$T/text" "^$LONG +- .* min +[0-9.]+ (s|min) ago +0 "
   said "$T/text" "^$WIDE +overdue +never "
   unsaid '\.\.\.' "$T/text"
 }
@@ -98,7 +98,7 @@ for line in text.decode().splitlines():
 
 @test "without a terminal, nothing is cut or colored, and --list has the note" {
   TERM=xterm COLUMNS=40 "$RLOCK" --list >"$T/out"
-  said "$T/out" "^$LONG .*, build 4711\$"
+  said "$T/out" "^$LONG .*, build 4711 \(asked [0-9.]+ (s|min) ago\)\$"
   said "$T/out" "^$WIDE +overdue "
   unsaid $'\\.\\.\\.|\033' "$T/out"
 }

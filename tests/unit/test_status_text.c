@@ -15,7 +15,8 @@
 
 #define ID "rlock:1:00112233445566778899aabbccddeeff"
 #define TOKEN ID ":web1:deploy:4711:1700000000123:build%207"
-#define WHO "deploy@web1 (pid 4711, build 7), asked at 2023-11-14 22:13:20"
+#define WHO \
+	"deploy@web1 (pid 4711, build 7),\n           asked at 2023-11-14 22:13:20 (9.9 min ago)"
 #define NOBODY "*0\r\n"
 #define NOTHING "$0\r\n\r\n"
 
@@ -157,10 +158,10 @@ held(void)
 	    "\"slot\": null, \"left_ms\": 12345}], \"waiting\": 0, "
 	    "\"waiters\": [], \"done\": null, \"fence\": 1700000000123456, " NO_JOB);
 	CHECK_STR(line_for("job", 3, 0),
-	    "job  exclusive      12.3 s        0  deploy@web1:4711, build 7\n");
+	    "job  exclusive      12.3 s        0  deploy@web1:4711, build 7 (asked 9.9 min ago)\n");
 	/* Characters count, not bytes. */
 	CHECK_STR(line_for("\xc3\xa9t\xc3\xa9", 4, 0),
-	    "\xc3\xa9t\xc3\xa9   exclusive      12.3 s        0  deploy@web1:4711, build 7\n");
+	    "\xc3\xa9t\xc3\xa9   exclusive      12.3 s        0  deploy@web1:4711, build 7 (asked 9.9 min ago)\n");
 }
 
 static void
@@ -174,7 +175,7 @@ slots(void)
 	CHECK_HAS(json_of("job"), "\"mode\": \"slots\", \"slots\": 4,");
 	CHECK_HAS(json_of("job"), "\"slot\": 3,");
 	CHECK_STR(line_for("job", 3, 0),
-	    "job  4 slots        60.0 s        0  deploy@web1:4711, build 7\n");
+	    "job  4 slots        60.0 s        0  deploy@web1:4711, build 7 (asked 9.9 min ago)\n");
 }
 
 static void
@@ -208,7 +209,7 @@ cooling_and_done(void)
 	CHECK_STR(text_of("job"),
 	    "job: cooling, exclusive\n"
 	    "  holder   --min-hold, after a run by deploy@web1 (pid 4711),\n"
-	    "           asked at 1970-01-01 00:00:00\n"
+	    "           asked at 1970-01-01 00:00:00 (19675.9 d ago)\n"
 	    "           ends in 2.0 h\n"
 	    "  done     2023-11-14 22:13:20, after 90.0 s, by\n"
 	    "           deploy@web1 (pid 4711, build 7)\n"
@@ -218,7 +219,7 @@ cooling_and_done(void)
 	    "\"done\": {\"ended_ms\": 1700000000123, \"run_ms\": 90000, "
 	    "\"left_ms\": 5000, \"token\": \"" TOKEN "\"");
 	CHECK_STR(line_for("job", 3, 0),
-	    "job  exclusive       2.0 h        0  --min-hold, deploy@web1:4711\n");
+	    "job  exclusive       2.0 h        0  --min-hold, deploy@web1:4711 (asked 19675.9 d ago)\n");
 }
 
 static void
