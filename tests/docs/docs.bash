@@ -35,10 +35,10 @@ readme_examples() {
     !fenced && /^    / { printf "%s%c", substr($0, 5), crontab ? "\n" : 0 }' "${1:-$README}"
 }
 
-# readme_session TEXT: the terminal session, with its prompts, or the script that contains TEXT.
+# readme_session TEXT: the terminal session, with its prompts, that contains TEXT.
 readme_session() {
   awk -v text="$1" '/^```/ { if (on && index(session, text)) printf "%s", session
-      on = /^```(console|sh)$/; session = ""; next }
+      on = /^```console$/; session = ""; next }
     on { session = session $0 "\n" }' "$README"
 }
 

@@ -167,14 +167,18 @@ by_hand() { # COMMAND
 
 hold_key() { K=$1 hold -t 1; }
 
-# locks_itself TEXT: a script that begins with it.  What it leaves running takes the lock like
-# anybody else.
-locks_itself() {
-  printf '#!/bin/sh\n%s\nrlock --status nightly >/dev/null && echo "held:$RLOCK_KEY:$*" >>ran\nexit 3\n' "$1" >nightly.sh
-  chmod 755 nightly.sh
-  try ./nightly.sh a 'b c'
-  is "$status $(cat ran)" '3 held::a b c'
-  rm ran
+# Both steps run under one lock, and a failure of the first ends the run.
+two_steps() { # COMMAND
+  stand_in migrate.sh "$NOTE_RUN"
+  try sh -c "$1"
+  is "$status $output $(lines ran)" '7  2'
+  sort -uo ran ran
+  ran_under deploy:prod lock:deploy:prod
+
+  stand_in migrate.sh "$NOTE_RUN; exit 7"
+  try sh -c "$1"
+  is "$status $output" '7 '
+  ran_under deploy:prod lock:deploy:prod
 }
 
 # Several servers: so many are asked.
@@ -195,11 +199,8 @@ example() { # TEXT
     cron "${text%$'\n'}"
     return
     ;;
-  'exec 9>'*)
-    try sh -c "$text"
-    wait_no_key lock:deploy:prod
-    is "$status $output" '7 '
-    ran_under '' lock:deploy:prod
+  *'./migrate.sh && ./deploy.sh'*)
+    two_steps "$text"
     return
     ;;
   'TOKEN='*)
@@ -215,10 +216,6 @@ example() { # TEXT
     return
     ;;
   *'./store.sh'\' | *' -u local: '* | *' --metrics '* | *' --force '* | *restart:failed) return ;; # recipes.bats runs these
-  '[ '*)
-    locks_itself "$text"
-    return
-    ;;
   'rlock --doctor'*)
     try sh -c "$text"
     is "$status" 0
@@ -318,7 +315,7 @@ examples() {
   between "$1" "$count" 30
 }
 
-@test "the examples of rlock(1)" { examples 11 manual_examples rlock.1; }
+@test "the examples of rlock(1)" { examples 10 manual_examples rlock.1; }
 
 @test "the examples of rlock-servers(7)" { examples 2 manual_examples rlock-servers.7; }
 
@@ -335,7 +332,7 @@ examples() {
   examples 6 manual_examples rlock-recipes.7
 }
 
-@test "the examples of the README" { examples 6 readme_examples; }
+@test "the examples of the README" { examples 7 readme_examples; }
 
 @test "the examples of the page for packagers" {
   examples 3 readme_examples "$RLOCK_TESTS/../src/release/README.md"
@@ -375,16 +372,6 @@ alike() {
   bg "$RLOCK" -k deploy:prod true
   Q='rlock:queue:{lock:deploy:prod}' wait_waiters 1
   same_session "$(head -1 <<<"$shown")"$'\n'"$(sh -c "$(sed -n '1s/^\$ //p' <<<"$shown")")" "$shown"
-}
-
-@test "README: a section holds the lock for both commands, and releases it at its end" {
-  local script
-  script=$(readme_session 'exec 9>')
-  try sh -c "${script//\/tmp\//$T/}"
-  is "$status $output" '7 '
-  is "$(sed 's/ rlock:1:.*//' ran | xargs)" 'lock:deploy lock:deploy'
-  is "$(sort -u ran | wc -l)" 1
-  wait_until 10 not rlock --status deploy
 }
 
 @test "README: each link leads to a file, and to a heading in it" {

@@ -76,15 +76,32 @@ released() { is "$(r --raw keys 'lock:*')" ''; }
   for name in build migrate deploy; do
     here "$name.sh" 'rlock --status deploy:prod >/dev/null; echo "${0##*/} $?" >>"$T/ran"'
   done
-  echo 'exit 7' >>deploy.sh
-  try ./section.sh
-  is "$status" 7
+  ./section.sh
   released
+  ran_since $'build.sh 1\nmigrate.sh 0\ndeploy.sh 0'
+  echo 'exit 7' >>deploy.sh
+  try sh section.sh
+  is "$status" 7
+  wait_no_key lock:deploy:prod
   ran_since $'build.sh 1\nmigrate.sh 0\ndeploy.sh 0'
   here migrate.sh 'rlock --break deploy:prod; exec sleep 30'
   try ./section.sh
-  is "$status" 1
+  is "$status" 143
   ran_since 'build.sh 1'
+}
+
+@test "a script that locks itself keeps its arguments, shell options and exit status" {
+  recipe self.sh | install -m 755 /dev/stdin sync # a program in PATH has this name, too
+  echo 'rlock --status nightly >/dev/null; printf "<%s>" $? "${LOCKED-}" "$@"; false; exit 3' >>sync
+  try ./sync -n 'a b' ''
+  is "$status $output" '3 <0><><-n><a b><>'
+  try bash -eu sync
+  is "$status $output" '1 <0><>'
+  released
+
+  K=nightly hold
+  RLOCK_KEY=nightly try ./sync # as from a daemon that an earlier run has left
+  is "$status $output" '75 '
 }
 
 @test "a script in a unit: a loss gives 76, and SIGTERM ends it by that signal" {
@@ -940,5 +957,5 @@ read_cronjob() {
     grep -qE -- "(recipe|unit|start_of|crontab_line|for name in.*) .*$name|\\\$kind-jobs" "$BATS_TEST_FILENAME" \
       "$RLOCK_TESTS"/pipelines/*.bats || { echo "no test: $name"; return 1; }
   done
-  is "$(recipe_names | wc -l)" 50
+  is "$(recipe_names | wc -l)" 51
 }

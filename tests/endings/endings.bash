@@ -5,21 +5,33 @@
 #
 # In each cell, the job's script starts the work, which survives all signals but SIGKILL until the
 # test lets it finish.  A second run waits for the lock.  The cell checks that this run starts after
-# the work has ended and not before, and that a bystander gets no signal.
+# the work has ended and not before, and that a bystander gets no signal.  With CLEANUP, the script
+# also has an EXIT trap of its own, which has to run once.  It is set `before` or `after` the line
+# that takes the lock, or `inside` the script that the row calls.
 
 source "${BASH_SOURCE[0]%/*}/../lib/rlock.bash"
 source "${BASH_SOURCE[0]%/*}/../lib/pty.bash"
 source "${BASH_SOURCE[0]%/*}/../lib/section.bash"
 source "${BASH_SOURCE[0]%/*}/../docs/docs.bash"
 
-ENDINGS=(success failure daemon ctrl_c ctrl_backslash hangup term term_group kill max_run)
+ENDINGS=(success failure daemon daemon_failure ctrl_c ctrl_backslash hangup term term_group kill max_run)
 SERVER_ENDINGS=(stop outage loss)
 
 # caveat ROW ENDING: for a cell in which the next run can start too early, prints the manual's warning.
 caveat() {
   case $1:$2:$RLOCK_URL in
+  *:term_first:*) echo 'the lock is released while the other processes still run' ;;
   nested:kill:local:*) echo 'is free a moment before the command has ended' ;;
   *:loss:*) echo 'A new run may then start before the first command is stopped' ;;
+  esac
+}
+
+# cleanup_caveat ROW CLEANUP ENDING: the same for a cell in which the script's cleanup is skipped.
+cleanup_caveat() {
+  case $1:$2:$3 in
+  *:inside:* | *:after:success | *:after:failure) ;;
+  gitlab:*) echo 'They conflict with an EXIT trap of your own' ;;
+  traps_*) echo 'A later EXIT trap replaces it, and `trap - EXIT` removes it' ;;
   esac
 }
 
@@ -27,12 +39,35 @@ caveat() {
 
 example() { manual_examples rlock.1 | grep -zF -m1 -e "$1" | tr '\0' '\n'; }
 
-wrapped_example() { echo "exec $(readme_examples | grep -zF deploy.sh | tr -d '\0')"; }
+readme_example() { echo "exec $(readme_examples | grep -zF -e "$1" | tr -d '\0')"; }
+
+# The manual of version 1.3.0 printed this section, so scripts still have it.
+three_traps() {
+  cat <<'END'
+exec 9>/dev/null
+rlock -k deploy:prod -w 10m 9 || exit
+trap 'rlock --unlock 9' EXIT
+trap 'trap - EXIT; exit 1' HUP QUIT TERM
+trap 'trap - EXIT INT; kill -INT $$; exit 1' INT
+./deploy.sh
+END
+}
+
+OWN_TRAP="trap ./rollback.sh EXIT"
+
+# Copies a script that takes the lock itself, and adds the trap that CLEANUP asks for.
+with_cleanup() {
+  case ${CLEANUP:-} in
+  before) sed "1i $OWN_TRAP" ;;
+  after) sed "/^..deploy.sh/i $OWN_TRAP" ;;
+  *) cat ;;
+  esac
+}
 
 # The runner evaluates a job's lines in a subshell, and turns SIGTERM into an exit.
 gitlab_script() {
   echo "set -eo pipefail; trap 'exit 1' TERM"
-  printf ': | eval %q\n' "$(recipe gitlab | sed -n 's/^    - //p')"
+  printf ': | eval %q\n' "$(recipe gitlab | sed -n 's/^    - //p' | with_cleanup)"
 }
 
 # form ROW: writes the file `job`.  Sets RUNNER to the program that runs it, and NEXT to the options
@@ -41,15 +76,17 @@ form() {
   NEXT=(-k deploy:prod) RUNNER=(dash)
   [[ $1 != *_bash ]] || RUNNER=(bash)
   case $1 in
-  wrapped) wrapped_example ;;
-  main) wrapped_example | sed -n 's/rlock -k [^ ]*/& --signal-to main/p' ;;
+  wrapped) readme_example '-- ./deploy.sh' ;;
+  main) readme_example '-- ./deploy.sh' | sed -n 's/rlock -k [^ ]*/& --signal-to main/p' ;;
+  steps) readme_example '&& ./deploy.sh' ;;
   string) NEXT=(-k stats); echo "exec $(example collect.sh)" ;;
   nested) NEXT=(-k build); echo "exec $(recipe urgent | grep ordinary)" ;;
-  readme_*) NEXT=(-k deploy); readme_session 'exec 9>' ;;
-  manual_*) example 'exec 9>' ;;
-  recipe_*) RUNNER+=(-e); recipe section.sh | grep -v build.sh ;;
-  pool_*) NEXT=(-k testenv:red); recipe pool.sh ;;
-  restart_*) NEXT=(-k restart -j 1); recipe restart.sh | sed 's/-j 2/-j 1/' ;;
+  self_bash) NEXT=(-k nightly); { recipe self.sh; echo ./deploy.sh; } | with_cleanup ;;
+  section_*) recipe section.sh | grep -v build.sh | with_cleanup ;;
+  closed_*) recipe section.sh | sed '/build.sh/d; s/deploy.sh$/& 9>\&-/' ;;
+  traps_*) three_traps | with_cleanup ;;
+  pool) NEXT=(-k testenv:red); recipe pool.sh ;;
+  restart) NEXT=(-k restart -j 1); recipe restart.sh | sed 's/-j 2/-j 1/' ;;
   python) RUNNER=(python3 -I -S); recipe locked.py ;;
   gitlab) RUNNER=(bash); gitlab_script ;;
   esac >job
@@ -72,7 +109,7 @@ exit <$status>;
 END
   cat >deploy.sh <<'END'
 #!/bin/sh
-[ "$ENDING" != daemon ] || setsid -f sh -c "$SH_HOLD" daemon.pid >/dev/null
+[ "${ENDING%_failure}" != daemon ] || setsid -f sh -c "$SH_HOLD" daemon.pid >/dev/null
 perl work.pl &
 wait $!
 END
@@ -81,8 +118,11 @@ END
 [ "$ENDING $1" != 'max_run -k' ] || set -- --max-run 2 "$@"
 exec "$RLOCK" "$@"
 END
+  [[ ${CLEANUP:-} != inside ]] || sed -i "1c #!/bin/bash\\n$OWN_TRAP" deploy.sh
+  # The rollback takes long enough for a second signal or an early release to show.
+  printf '%s\n' '#!/bin/sh' 'sleep 0.1 && echo rollback >>events' >rollback.sh
   echo '#!/bin/sh' | tee migrate.sh >systemctl
-  chmod +x deploy.sh migrate.sh rlock systemctl
+  chmod +x deploy.sh migrate.sh rollback.sh rlock systemctl
   for name in build collect healthy test; do ln -s deploy.sh "$name.sh"; done
 }
 
@@ -111,8 +151,8 @@ start_job() {
   TOP=$PID
 }
 
-# SIGTERM to a script does not reach its children.
-after_term() { [[ $ROW != @(wrapped|main|string|nested) ]] || wait_line signals TERM; }
+# SIGTERM to a script with a section does not reach its children.
+after_term() { [[ $ROW == @(section_*|traps_*|python|gitlab) ]] || wait_line signals TERM; }
 
 interrupt_job() {
   case $ENDING in
@@ -121,6 +161,7 @@ interrupt_job() {
   hangup) hangs_up; wait_line signals HUP ;;
   term) kill -TERM "$TOP"; after_term ;;
   term_group) kill -TERM -- "-$TOP"; wait_line signals TERM ;;
+  term_first) pkill -TERM -P "$(worker_of "$TOP")"; wait_line next.out overlap ;;
   kill) kill -KILL "$TOP" ;;
   max_run) wait_line signals TERM ;;
   stop) bg "$RLOCK" -q --stop "${NEXT[1]}"; wait_line signals TERM ;;
@@ -142,9 +183,32 @@ end_cell() {
   rlock_teardown
 }
 
+# A section that fails does not reach its --unlock.
+daemon_keeps_lock() {
+  said "$MANUAL/rlock.1.md" 'the daemon keeps the lock if the script ends early'
+  wait_gone "$TOP"
+  pass_ms 300
+  is_empty next.out
+  kill "$(wait_pidfile daemon.pid)"
+  rm daemon.pid
+}
+
+check_cleanup() {
+  local warning
+  warning=$(cleanup_caveat "$ROW" "$CLEANUP" "$ENDING")
+  if [[ $warning ]]; then
+    said "$MANUAL/rlock-recipes.7.md" "$warning"
+    is "$(xargs <events)" next
+  elif [[ $ROW:$ENDING == @(*:loss|section_*:success) ]]; then # the rollback has no lock
+    is "$(sort events | xargs)" 'next rollback'
+  else
+    is "$(xargs <events)" 'rollback next'
+  fi
+}
+
 cell() { # ROW ENDING
-  local next warning status
-  export ROW=$1 ENDING=$2 T=$T/$1.$2 RLOCK_PREFIX=$1.$2:
+  local next warning status name=$1.$2${CLEANUP:+.$CLEANUP}
+  export ROW=$1 ENDING=$2 T=$T/$name RLOCK_PREFIX=$name:
   mkdir "$T"
   cd "$T" || return
   PATH=$T:$PATH
@@ -155,12 +219,14 @@ cell() { # ROW ENDING
 
   start_job
   WORK=$(wait_pidfile work.pid)
-  bg "$RLOCK" -v "${NEXT[@]}" -c 'flock -n busy echo after || echo overlap' >next.out 2>next.err
+  bg "$RLOCK" -v "${NEXT[@]}" -c 'flock -n busy echo after || echo overlap; echo next >>events' \
+    >next.out 2>next.err
   next=$PID
   wait_line next.err waiting
 
   interrupt_job
-  if [[ $ENDING == failure ]]; then echo 7; else echo 0; fi >status
+  if [[ $ENDING == *failure ]]; then echo 7; else echo 0; fi >status
+  [[ $ROW:$ENDING != section_*:daemon_failure ]] || daemon_keeps_lock
   ended "$next"
   is "$status" 0
 
@@ -175,11 +241,13 @@ cell() { # ROW ENDING
     sees '\]> '
     not test -e went_on
   fi
-  [[ $ENDING != daemon ]] || untouched daemon.pid
+  [[ $ENDING != daemon* || $ROW:$ENDING == section_*:daemon_failure ]] || untouched daemon.pid
+  [[ -z ${CLEANUP:-} ]] || ended "$TOP"
 
   end_cell
   trap - EXIT
   wait_until "$WAIT_BOUND" _no_process || { _processes; return 1; }
+  [[ -z ${CLEANUP:-} ]] || check_cleanup
 }
 
 # cells ROW ENDING...: tries all these cells, and names those that fail.
@@ -190,7 +258,7 @@ cells() {
     cell "$1" "$ending" >"$T/cell.log" 2>&1 3>&- &
     wait $! || { failed+=" $ending"; sed "s/^/$ending: /" "$T/cell.log"; }
   done
-  [[ -z $failed ]] || { echo "failed cells of $1:$failed"; return 1; }
+  [[ -z $failed ]] || { echo "failed cells of $1${CLEANUP:+, cleanup $CLEANUP}:$failed"; return 1; }
 }
 
 on_server() { cells "$1" "${ENDINGS[@]}" "${SERVER_ENDINGS[@]}"; }

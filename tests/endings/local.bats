@@ -13,9 +13,9 @@ setup() { rlock_setup; }
 
 @test "a nested run keeps its local lock until its work has ended, however it ends" { on_this_host nested; }
 
-@test "a section in bash keeps its local lock until its work has ended, however it ends" { on_this_host readme_bash; }
+@test "a section in bash keeps its local lock until its work has ended, however it ends" { on_this_host section_bash; }
 
-@test "a section in dash keeps its local lock until its work has ended, however it ends" { on_this_host recipe_dash; }
+@test "a section in dash keeps its local lock until its work has ended, however it ends" { on_this_host section_dash; }
 
 @test "a Python block keeps its local lock until its work has ended, however it ends" { on_this_host python; }
 

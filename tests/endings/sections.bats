@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# The table of endings (endings.bash) for the other sections of the manual, and in the other shell.
-# Without LARGE, it has only the columns that show whether a section has all its traps.
+# The table of endings (endings.bash) for the other ways to lock several steps.  Without LARGE, it
+# has only the columns in which these ways differ most.
 
 load endings
 
@@ -11,18 +11,27 @@ setup() { rlock_setup; }
 rows() {
   local row
   for row; do
-    if [[ ${LARGE:-} ]]; then on_server "$row"; else cells "$row" daemon term_group ctrl_c; fi
+    if [[ ${LARGE:-} ]]; then on_server "$row"; else cells "$row" daemon daemon_failure term_group ctrl_c; fi
   done
 }
 
-@test "the basic sections keep their lock until the work has ended, in either shell" {
-  rows readme_dash recipe_bash manual_bash manual_dash
+@test "the README's steps keep their lock until the work has ended" { rows steps; }
+
+@test "a script that locks itself keeps its lock until the work has ended" { rows self_bash; }
+
+@test "a section with three traps keeps its lock until the work has ended, in either shell" {
+  rows traps_bash traps_dash
 }
 
-@test "a test run keeps its environment until its work has ended" { rows pool_bash pool_dash; }
+@test "a test run keeps its environment until its work has ended" { rows pool; }
 
-@test "a rolling restart keeps its slot until its work has ended" { rows restart_bash restart_dash; }
+@test "a rolling restart keeps its slot until its work has ended" { rows restart; }
+
+@test "a daemon that is started with 9>&- does not keep the lock of a section that fails" {
+  cells closed_bash daemon_failure
+  cells closed_dash daemon_failure
+}
 
 @test "the table has a row for each section that the README and the manual print" {
-  is "$(cat "$README" "$MANUAL"/*.[1-9] | grep -cE '^[ -]*exec .*9>/dev/null$')" 6
+  is "$(cat "$README" "$MANUAL"/*.[1-9] | grep -cE '^[ -]*exec .*9>/dev/null$')" 2
 }

@@ -15,18 +15,23 @@ setup() { rlock_setup; }
 
 @test "a nested run keeps its lock until its work has ended, however it ends" { on_server nested; }
 
-@test "a section in bash keeps its lock until its work has ended, however it ends" { on_server readme_bash; }
+@test "a section in bash keeps its lock until its work has ended, however it ends" { on_server section_bash; }
 
-@test "a section in dash keeps its lock until its work has ended, however it ends" { on_server recipe_dash; }
+@test "a section in dash keeps its lock until its work has ended, however it ends" { on_server section_dash; }
 
 @test "a Python block keeps its lock until its work has ended, however it ends" { on_server python; }
 
 @test "a GitLab job keeps its lock until its work has ended, however it ends" { on_server gitlab; }
 
+@test "a signal that bypasses rlock and kills the first process releases the lock, as documented" {
+  local row
+  for row in wrapped steps self_bash; do cells "$row" term_first; done
+}
+
 @test "a job that ends together with its container leaves no lock" {
   local row
   needs_root
-  for row in wrapped main string nested readme_bash recipe_dash python gitlab; do
+  for row in wrapped main string nested self_bash section_bash section_dash traps_bash python gitlab; do
     cells "$row" container
   done
 }
