@@ -373,23 +373,36 @@ pool_setup() {
   wait_gone "$container"
 }
 
-@test "an init container: one replica migrates, and the others start only after it" {
-  local words first
-  recipe init-container >pod.yml
+# start_init_container: runs the command of pod.yml, with its image in IMAGE.
+start_init_container() {
+  local words
   mapfile -t words < <(yaml pod.yml initContainers.0.command && yaml pod.yml initContainers.0.args)
-  stand_in migrate "$NOTE"'; until [ -e "$T/end" ]; do sleep 0.02; done'
-  bg "${words[@]}"
-  first=$PID
+  IMAGE=$(yaml pod.yml initContainers.0.image) bg "${words[@]}"
+}
+
+@test "an init container: replicas migrate one at a time" {
+  recipe init-container >pod.yml
+  stand_in migrate 'echo start >>"$T/ran"; until [ -e "$T/end" ]; do sleep 0.02; done; echo end >>"$T/ran"'
+  start_init_container
   wait_file "$T/ran"
-  bg "${words[@]}"
-  Q='rlock:queue:{lock:migrate}' wait_waiters 1
+  start_init_container
+  queues_for migrate 1
   touch "$T/end"
   ended "$PID"
   is "$status" 0
-  ended "$first"
-  ran_since 'migrate migrate:1.4.0 '
-  "${words[@]/1.4.0/1.5.0}"
-  ran_since 'migrate migrate:1.5.0 '
+  ran_since $'start\nend\nstart\nend'
+}
+
+@test "an init container: if only the image changes, the new version migrates" {
+  local image
+  stand_in migrate 'echo "$IMAGE" >>"$T/ran"'
+  for image in shop:1.4.0 shop:1.5.0; do
+    recipe init-container | sed "s/image: .*/image: $image/" >pod.yml
+    start_init_container
+    ended "$PID"
+    is "$status" 0
+  done
+  ran_since $'shop:1.4.0\nshop:1.5.0'
 }
 
 @test "cron: one host runs each job, after a failure the next one, the others are silent" {
@@ -845,30 +858,49 @@ read_image() {
 
 POD=spec.jobTemplate.spec.template.spec
 
-# read_cronjob: sets WORDS to the command of the CronJob.
+# read_cronjob [SED_SCRIPT]: sets WORDS to the command of the CronJob.
 read_cronjob() {
-  recipe kubernetes >cronjob.yml
+  recipe kubernetes | sed "${1:-}" >cronjob.yml
   mapfile -t WORDS < <(yaml cronjob.yml $POD.containers.0.command && yaml cronjob.yml $POD.containers.0.args)
 }
 
 @test "Kubernetes: the recipe's command works, and has enough time to stop" {
   read_cronjob
   stand_in reconcile "$NOTE"
-  try "${WORDS[@]}"
-  is "$status $output" '0 '
+  TZDIR=$T/none try to_files "${WORDS[@]}" # the image has no tzdata
+  is "$status" 0
+  said "$T/err" '^rlock: recon: acquired'
   ran_since 'reconcile recon '
   has_time_to_stop "$(yaml cronjob.yml $POD.terminationGracePeriodSeconds)"
 }
 
-@test "Kubernetes: a pod that starts after another has succeeded skips the job" {
+@test "Kubernetes: a pod that starts after another has succeeded logs that it skips the job, unless forced" {
   needs_container
   read_cronjob
   stand_in reconcile "$NOTE"
   within_one_period
   "${CONTAINER[@]}" "${WORDS[@]}"
+  to_files "${CONTAINER[@]}" "${WORDS[@]}"
+  ran_since 'reconcile recon '
+  said "$T/err" '^rlock: recon: skipped'
+
+  read_cronjob 's/args: ./&--force, /'
   "${CONTAINER[@]}" "${WORDS[@]}"
   ran_since 'reconcile recon '
-  [[ ${WORDS[*]} == *"--every $(yaml cronjob.yml spec.schedule) -"* ]]
+}
+
+@test "Kubernetes: --every has the CronJob's time zone and schedule" {
+  read_cronjob
+  [[ ${WORDS[*]} == *"--every TZ=$(yaml cronjob.yml spec.timeZone) $(yaml cronjob.yml spec.schedule) -"* ]]
+}
+
+@test "Kubernetes: the CronJob has the settings that the restricted Pod Security level requires" {
+  local setting
+  read_cronjob
+  for setting in runAsNonRoot=True allowPrivilegeEscalation=False capabilities.drop=ALL \
+    seccompProfile.type=RuntimeDefault; do
+    is "$(yaml cronjob.yml "$POD.containers.0.securityContext.${setting%=*}")" "${setting#*=}"
+  done
 }
 
 @test "Kubernetes: after SIGKILL to the whole container, the retry waits for the lease and runs the job" {

@@ -43,7 +43,7 @@ host_script() { # ROW
 
 intended_events() { # ROW
   case $1 in
-  deploy) echo start end start end ;;
+  deploy | migration) echo start end start end ;;
   *) echo start end ;;
   esac
 }
