@@ -17,6 +17,8 @@ BEGIN {
   allow("run/unlock_main", "wait_for_background")
   # The listener must not spin along with a program that causes SIGTTOU in a tight loop.
   allow("process/listener", "listener_on_report_time")
+  # The run is over, and no event reports that the caller has handled a signal.
+  allow("process/listener", "listener_signal_own_group")
   # The loop must not spin if poll(2) itself fails.
   allow("util/loop", "poll_ignoring_errors")
 }
