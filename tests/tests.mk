@@ -1,6 +1,6 @@
 # Builds and runs the tests.  tests/README.md says what each directory is for.
 
-JOBS    ?= $(shell nproc 2>/dev/null || echo 2)
+JOBS    ?= $(shell sh tests/lib/processors.sh)
 ROUNDS  ?=
 T       ?=
 TITLE   :=
@@ -18,7 +18,7 @@ LIB_OBJS := $(filter-out $(B)/src/main.o,$(OBJS))
 
 EXPORT    = RLOCK='$(RLOCK)' RLOCK_BUILD='$(abspath $(B))' RLOCK_CONFIG=/dev/null
 # TEST_JOBS files run at the same time.  Those of `make check` wait for most of their time.
-# The default is at most 16, because nproc in a container may count all processors of a large host.
+# The default is at most 16, because a container may not show the limit on its processors.
 given-or  = $(if $(filter file,$(origin JOBS)),$$(($(1) < 16 ? $(1) : 16)),$(JOBS))
 TEST_JOBS = $(call given-or,$(JOBS) + 1)
 check quick: TEST_JOBS = $(call given-or,$(JOBS) * $(if $(SAN),2,4))
@@ -27,8 +27,8 @@ RUN_TESTS = $(EXPORT) JOBS=$(TEST_JOBS) bash tests/lib/run-tests.sh
 # What `make check` runs, and what that needs.
 CHECK_PARTS = endings net releases run lock docs script $(if $(SAN),,sim) unit
 CHECK_NEEDS = $(B)/rlock $(UNITS) $(PROGS) $(B)/chaos/jump.so $(if $(SAN),,$(SIMS))
-# What `make check-slow` runs: slow tests, those of the tools, and each file that reads LARGE.
-SLOW_PARTS  = slow lint chaos $(shell cd tests && grep -lw LARGE */*.bats)
+# What `make check-slow` runs: slow tests, those of the tools, and all that read LARGE.
+SLOW_PARTS  = slow releases lint chaos $(shell cd tests && grep -lw LARGE */*.bats)
 
 # A directory with rules of its own has them in a file *.mk.  Those of lint come last, since
 # they need the lists of sources from the others.

@@ -66,12 +66,20 @@ tests() {
   [[ $output == *$'not ok 1\n# tests/unit/test_a.c:7: n is 1, not 2'* ]]
 }
 
+@test "a file that hangs names its test" {
+  printf '%s\n' 'echo 1..3; echo ok 1; exec sleep 60' '@test "first" {' '@test "it hangs" {' \
+    '@test "third" {' >tests/lock/good.bats
+  run env PATH="$T/bin:$PATH" RLOCK_BUILD="$T" RLOCK_FILE_TIMEOUT=3 \
+    bash "$RLOCK_TESTS/lib/run-tests.sh" "$T/tap" lock
+  [[ "$status $output" == '1 '*$'not ok 2 it hangs\n# no result: the file was stopped after 3 s'* ]]
+}
+
 # files_at_a_time PROCESSORS [MAKE ARGUMENTS...]
 files_at_a_time() {
   printf '#!/bin/sh\necho %s\n' "$1" >bin/nproc
   chmod 755 bin/nproc
   # shellcheck disable=SC2016
-  env -u JOBS PATH="$T/bin:$PATH" make -s -C "$RLOCK_TESTS/.." check CHECK_NEEDS= \
+  env -u JOBS CGROUPS="$T/cgroups" PATH="$T/bin:$PATH" make -s -C "$RLOCK_TESTS/.." check CHECK_NEEDS= \
     RUN_TESTS='echo $(TEST_JOBS); :' "${@:2}"
 }
 
@@ -79,4 +87,17 @@ files_at_a_time() {
   [[ $(files_at_a_time 2) == 8 ]]
   [[ $(files_at_a_time 96) == 16 ]]
   [[ $(files_at_a_time 96 JOBS=40) == 40 ]]
+}
+
+@test "make check runs fewer files at a time under a CPU quota, with cgroup v2 or v1" {
+  mkdir -p cgroups/cpu
+  echo max 100000 >cgroups/cpu.max
+  echo -1 >cgroups/cpu/cpu.cfs_quota_us
+  echo 100000 >cgroups/cpu/cpu.cfs_period_us
+  [[ $(files_at_a_time 96) == 16 ]]
+  echo 150000 100000 >cgroups/cpu.max
+  [[ $(files_at_a_time 96) == 8 ]]
+  [[ $(files_at_a_time 1) == 4 ]]
+  echo 50000 >cgroups/cpu/cpu.cfs_quota_us
+  [[ $(files_at_a_time 96) == 4 ]]
 }

@@ -2,10 +2,11 @@
 # run-one.sh FILE: run one test file or program, for prove --exec.  Its TAP goes
 # to stdout and to $RLOCK_TAP_DIR/NAME.tap.
 set -u
+file=$1 filter=${RLOCK_TITLE:-} limit=${RLOCK_FILE_TIMEOUT:-900}
 tap=$RLOCK_TAP_DIR/$(basename "${1%/*}")-${1##*/}.tap
 # This ends a file that hangs.  BATS_TEST_TIMEOUT suits only slow tests: if a test ends before the
 # watchdog of bats has set its trap, bats waits for the whole timeout.
-runner=(timeout -k 10 900)
+runner=(timeout -k 10 "$limit")
 if [[ $1 == *.bats ]]; then
   # A sanitizer looks for leaks when a process ends, and hangs if the process gets a
   # signal just then.  In these tests, valgrind looks for them (tests/slow/memcheck.bats).
@@ -18,6 +19,18 @@ if [[ $1 == *.bats ]]; then
   runner=(env --default-signal setsid setpriv --pdeathsig TERM "${runner[@]}")
 fi
 
+# The test that hangs is the first one without a result.
+name_hung_test() {
+  local results title=''
+  results=$(grep -cE '^(not )?ok ' "$tap")
+  if [[ $file == *.bats ]]; then
+    title=$(perl -ne 'print "$1\n" if /^\@test "((?:\\.|[^"])*)"/' "$file" | grep -E -e "$filter" |
+      sed -n "$((results + 1))p")
+  fi
+  echo "not ok $((results + 1)) ${title:-after test $results}"
+  echo "# no result: the file was stopped after $limit s"
+}
+
 exec 3> >(tee "$tap")
 copier=$!
 "${runner[@]}" "$@" >&3 3>&- &
@@ -26,6 +39,7 @@ TIMEFORMAT='# took %0R s; processor: %1U s user, %1S s system'
 { time wait $!; } 2>"$tap.time"
 status=$?
 wait "$copier"
+((status == 0 || SECONDS < limit)) || name_hung_test | tee -a "$tap"
 printf '# exit %d\n%s\n' "$status" "$(<"$tap.time")" >>"$tap"
 rm "$tap.time"
 exit "$status"

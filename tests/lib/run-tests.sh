@@ -7,7 +7,8 @@
 #
 # Environment: RLOCK (the binary), RLOCK_BUILD (where the unit tests are), JOBS,
 # SKIPS_AS_FAILS=1 (a skipped test is a failure; .ci/run sets it: what a test
-# needs beyond packages, root above all, it has there), BATS_TEST_TIMEOUT, and
+# needs beyond packages, root above all, it has there), BATS_TEST_TIMEOUT,
+# RLOCK_FILE_TIMEOUT (the seconds after which a file is stopped), and
 # RLOCK_TITLE (only the tests whose title matches this regular expression).
 set -u
 [[ -d /usr/bin/core_perl ]] && PATH=$PATH:/usr/bin/core_perl # prove, on Arch

@@ -15,6 +15,8 @@ RELEASES=(
   bda4ce5
   b08b598
 )
+# `make check` tests the oldest and the latest, and `make check-slow` all of them.
+[[ ${LARGE:-} ]] || RELEASES=("${RELEASES[0]}" "${RELEASES[-1]}")
 
 # shellcheck source=tests/lib/rlock.bash
 source "${BASH_SOURCE[0]%/*}/../lib/rlock.bash"
