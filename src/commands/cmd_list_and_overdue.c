@@ -43,7 +43,7 @@ print_if_long(struct listing *list)
 {
 	if (list->text.len < PRINT_MIN_BYTES)
 		return 0;
-	return query_print(&list->query, &list->text);
+	return query_print(list->query.cfg, list->outcome, &list->text);
 }
 
 static void
@@ -221,7 +221,7 @@ cmd_list_and_overdue(const struct config *cfg, struct outcome *o)
 
 	table_finish(&list.table, &list.text);
 	if (status == 0)
-		status = query_print(&list.query, &list.text);
+		status = query_print(cfg, o, &list.text);
 	if (status == 0)
 		o->kind = OUTCOME_RAN;
 

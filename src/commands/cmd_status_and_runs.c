@@ -57,7 +57,7 @@ print_status(void *arg, const struct answer *answer)
 		status_text_put_json(&text, q->cfg->key, s);
 	else
 		status_text_put_lock(&text, screen_of_stdout(), q->cfg->key, s);
-	if (query_print(q, &text) == -1)
+	if (query_print(q->cfg, q->outcome, &text) == -1)
 		return -1;
 
 	if (s->mode == LOCK_STATUS_FREE) {
@@ -99,7 +99,7 @@ print_runs(void *arg, const struct answer *answer)
 		put_run(&text, q->cfg, &table, &s->runs[i]);
 
 	table_finish(&table, &text);
-	return query_print(q, &text);
+	return query_print(q->cfg, q->outcome, &text);
 }
 
 int

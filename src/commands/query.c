@@ -330,10 +330,9 @@ query_is_cluster(struct query *q)
 }
 
 int
-query_print(struct query *q, struct buf *text)
+query_print(const struct config *cfg, struct outcome *o, struct buf *text)
 {
-	struct outcome *o = q->outcome;
-	bool is_metrics = q->cfg->verb == VERB_LIST && q->cfg->metrics != NULL;
+	bool is_metrics = cfg->verb == VERB_LIST && cfg->metrics != NULL;
 	int status;
 
 	/* The Prometheus format has no escape for a bracket. */

@@ -87,7 +87,7 @@ void query_pause(struct query *q, int64_t at);
 int query_is_cluster(struct query *q);
 
 /* Print the text to stdout, and free it, so that the buffer is empty again.  Returns 0, or -1 and
- * sets outcome->fault.  If stdout is a pipe that nobody reads, the outcome is that of SIGPIPE. */
-int query_print(struct query *q, struct buf *text);
+ * sets o->fault.  If stdout is a pipe that nobody reads, the outcome is that of SIGPIPE. */
+int query_print(const struct config *cfg, struct outcome *o, struct buf *text);
 
 #endif

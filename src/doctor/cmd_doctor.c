@@ -8,12 +8,12 @@
 
 #include <string.h>
 
-#include "util/file.h"
 #include "util/json.h"
 #include "util/text.h"
 #include "output/exit_status.h"
 #include "output/screen.h"
 #include "redis/majority.h"
+#include "commands/query.h"
 #include "doctor/permissions.h"
 #include "doctor/probe.h"
 
@@ -277,8 +277,7 @@ cmd_doctor(const struct config *cfg, struct outcome *o)
 
 	run_checks_and_make_report(&d);
 
-	screen_escape_commands(&d.out);
-	if (o->signal == 0 && file_write_stdout(&d.out, &o->fault) == 0)
+	if (o->signal == 0 && query_print(cfg, o, &d.out) == 0)
 		o->kind = OUTCOME_RAN;
 	buf_free(&d.out);
 

@@ -357,3 +357,8 @@ sentinel() {
   try "$RLOCK" --doctor -u "unix://$REDIS_SOCK" -u "$T/twin"
   [[ $output == *'the quorum'* ]]
 }
+
+@test "if nobody reads its output, --doctor dies of SIGPIPE without a message, as --status does" {
+  try perl -e 'pipe R, W; close R; open STDOUT, ">&W"; exec @ARGV' "$RLOCK" --doctor
+  is "$status $output" '141 '
+}
