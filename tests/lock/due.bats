@@ -243,3 +243,12 @@ WARNING='^rlock: .*skipped: the job has already succeeded for .* UTC, and this r
     done
   done
 }
+
+@test "a second run that is on time in TZ, but not in the host's zone, skips silently" {
+  local every
+  every=$(TZ=Asia/Tokyo daily 0)
+  TZ=Asia/Tokyo rl --every "$every" -c "$NOTE"
+  TZ=Asia/Tokyo try rl --every "$every" -c "$NOTE"
+  is "$status $output" '0 '
+  ran 1
+}

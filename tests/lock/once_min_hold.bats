@@ -232,3 +232,10 @@ in'
   "$RLOCK" -k "$K" -- "$RLOCK" -k "$K" --once 1h -- true
   is "$(r exists "$D")" 1
 }
+
+@test "--forget succeeds for a job that has used only --once" {
+  rl --once 1h true
+  try "$RLOCK" --forget "$K"
+  is "$status $output" '0 '
+  is "$(rl --once 1h echo again)" again
+}

@@ -155,3 +155,10 @@ _have_asked() { (($(evals) >= 5)); }
     refused 69 'max number of clients reached'
   done
 }
+
+@test "no TIME in scripts: a free exclusive lock is still taken and released" {
+  lacks TIME
+  try rl -- true
+  is "$status $output" '0 '
+  no_key
+}

@@ -256,6 +256,18 @@ _moved() { # a replica has become the primary
   is "$(at "$PRIMARY" exists "$L" "$Q")" 0
 }
 
+@test "if the connection breaks during the wait for replicas, the command does not run" {
+  node primary
+  bg rl -u "redis://127.0.0.1:$PORT" --replicas 1 -t 1h --command-timeout 60 -- touch "$T/ran" 2>"$T/err"
+  wait_until "$WAIT_BOUND" _waits_for_replicas "$PORT"
+  at "$PORT" client kill type normal
+  ended "$PID"
+  refused 69 'closed the connection|reset by peer'
+  is "$(at "$PORT" exists "$L")" 0
+}
+
+_waits_for_replicas() { [[ $(at "$1" client list) == *cmd=wait* ]]; }
+
 @test "if a waiter is granted the lock but --replicas fails, the next waiter gets it" {
   node primary
   PRIMARY=$PORT

@@ -195,3 +195,7 @@ threading.Thread(target=subprocess.call, args=[sys.argv[2:]]).start()'
   prompts 130
   not test -e "/proc/$listener"
 }
+
+@test "in a script's pipeline, the neighbors keep the terminal" {
+  shows "dash -c 'lock place | cat; :'" BACK
+}

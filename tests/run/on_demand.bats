@@ -96,3 +96,15 @@ teardown() {
     no_key
   done
 }
+
+@test "if no shell can bring the job to the foreground, rlock says that the command needs the terminal" {
+  types "(lock -t 2 -c 'echo \$\$ >pid; await go; read a </dev/tty' 2>err &)"
+  prompts 0
+  touch go
+  wait_line err 'waiting for the terminal, which rlock cannot give it'
+  pass_ms 2200
+  is_key
+  kill "$(front_of "$(<pid)")"
+  wait_no_key "$L"
+  unsaid lost err
+}

@@ -247,9 +247,12 @@ in_doubt() {
   [[ $status == 137 || $status == 76 ]] || { echo "status $status"; false; }
 }
 
-@test "pause: a second TERM while paused: KILL now" {
+@test "a second SIGTERM kills a paused command at once" {
   in_doubt -t 2 --kill-after 30
   kill -TERM "$RL"
+  # Two signals count as one for 200 ms, from the moment when rlock has handled the first.
+  wait_line "/proc/$CMD/status" '^ShdPnd:.*[4-7c-f]...$'
+  wait_until "$WAIT_BOUND" _wait_state "$(worker_of "$RL")" S
   pass_ms 300
   alive "$CMD"
   kill -TERM "$RL"

@@ -326,3 +326,12 @@ print(os.getpid(), flush=True); time.sleep(30)' >\"\$T/hidden\" &"
   [[ $output == *'gVisor'*'Linux before 4.1'*'rlock -k KEY ./script'* ]]
   no_key
 }
+
+@test "a stop resumes a suspended script, so that its trap runs" {
+  script a "$OPEN; ${TAKE/9/--kill-after 60 9}
+    trap 'reach cleaned; exit 1' TERM; reach began; kill -STOP \$\$"
+  start a
+  wait_stopped "$(wait_pidfile "$T/began")"
+  "$RLOCK" --stop -w "$WAIT_BOUND" "$K"
+  wait_file "$T/cleaned"
+}

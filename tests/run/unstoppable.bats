@@ -173,3 +173,15 @@ threading.Thread(target=os.system, args=[os.environ["CLIENT"]]).start()'
   stops_program dockerize rl -c 'eval "$CLIENT"'
   is_empty "$T/err"
 }
+
+@test "no subreaper: a child that a stray starts during its cleanup keeps the lock" {
+  export WORK='trap "sleep 0.3; sh -c \"\$SH_HOLD\" $T/pid & sleep 2; exit" TERM
+    echo $$ >"$T/stray"; while :; do sleep 0.02; done'
+  without_subreaper --kill-after 60 -c 'setsid sh -c "$WORK"; exit'
+  wait_pidfile "$T/stray"
+  kill -TERM "$PID"
+  wait_pidfile "$T/pid"
+  wait_gone "$(<"$T/stray")"
+  try rl -w 3 true
+  is "$status" 75
+}
