@@ -135,6 +135,14 @@ descriptor_number(const char *word)
 	return (int)parse_digits(word, strlen(word), 0, INT_MAX);
 }
 
+/* --password and --pass are abbreviations of --password-file that do not mention the file. */
+static bool
+looks_like_password_option(const struct typed *t)
+{
+	return t->def->offset == offsetof(struct config, password_file) &&
+	    strlen(SPELLING(t)) <= strlen("--password-");
+}
+
 /* Refuses a value that getopt has found, but that the user cannot have meant. */
 static int
 check_value(const struct typed *t, const char *value, struct fault *fault)
@@ -168,9 +176,7 @@ check_value(const struct typed *t, const char *value, struct fault *fault)
 		return fault_advise(fault, "to end a section, write 'rlock --unlock %s'", value);
 	}
 
-	/* --password and --pass are abbreviations of --password-file. */
-	if (t->def->offset == offsetof(struct config, password_file) &&
-	    strchr(t->name, 'f') == NULL && access(value, F_OK) == -1)
+	if (looks_like_password_option(t) && access(value, F_OK) == -1)
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "put the password into a file, or into REDISCLI_AUTH",
 		    "%s is short for --password-file, and there is no such file", t->name);

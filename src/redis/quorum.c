@@ -49,40 +49,34 @@ struct quorum_server {
 	struct quorum *quorum;
 	struct backend *server;
 	const struct endpoint *endpoint;
-	/* a copy of quorum->lock, which only this server's answers update */
-	struct lock lock;
-	struct release_args release; /* from the last ROUND_RELEASE */
-	/* as far as rlock knows, this run holds the lock on this server */
-	bool granted;
-	/* a request for the lock has no clear answer.  The server may have
-	 * granted the lock, or may still do so */
-	bool maybe_granted;
-	/* maybe_granted is set, and the request has failed: there was no answer
-	 * in time, or the connection broke */
-	bool unanswered;
-	/* This server has carried out a release, or may have.  So if it no
-	 * longer has the lock, this does not mean that the lock was lost. */
-	bool released;
-	bool outside_round; /* the answer to the last request is not a vote */
-	enum lock_op op;    /* the last request */
-	/* when rlock sent the request that was last answered */
-	int64_t sent_at;
-	/* how long this server may take to answer a request */
-	int64_t limit_ms;
-	/* when the oldest unanswered request was sent; 0: none */
-	int64_t unanswered_since;
-	/* How often rlock has asked for the lock since this server last failed
-	 * to answer within limit_ms.  Such a server gets its full time only in
-	 * every fourth round. */
-	int unanswered_rounds;
+	struct comeback comeback;
+
+	/* What this server has answered. */
+	struct lock lock;	   /* a copy of quorum->lock, which only these answers update */
 	char holder[TOKEN_MAX];	   /* as this server has last named it, or "" */
 	struct lock_status status; /* its answer to LOCK_STATUS */
-	struct comeback comeback;
-	/* This server's last error of the kind that waiting does not fix, such
-	 * as a wrong password, or why it did not answer LOCK_STATUS.  Its code
-	 * is FAULT_NONE if there was none. */
-	struct fault refusal;
-	bool refusal_reported; /* rlock has printed a warning about `refusal` */
+
+	/* Whether the run holds the lock on this server. */
+	bool granted;	    /* it does, as far as rlock knows */
+	bool maybe_granted; /* a request has no clear answer, so it may, now or later */
+	bool unanswered;    /* that request has timed out, or its connection broke */
+	bool released;	    /* a release may have arrived, so a missing lock is not a loss */
+
+	/* The requests. */
+	enum lock_op op;	     /* the last one */
+	bool outside_round;	     /* its answer is not a vote */
+	struct release_args release; /* from the last ROUND_RELEASE */
+	int64_t sent_at;	     /* when the request that was last answered was sent */
+	int64_t unanswered_since;    /* when the oldest unanswered request was sent; 0: none */
+
+	/* A server that has missed its time limit gets the full time only in every fourth round. */
+	int64_t limit_ms;      /* how long it may take to answer a request */
+	int unanswered_rounds; /* requests for the lock since it last missed that limit */
+
+	/* The last error that waiting does not fix, such as a wrong password, or why the server did
+	 * not answer LOCK_STATUS. */
+	struct fault refusal;  /* its code is FAULT_NONE if there was none */
+	bool refusal_reported; /* rlock has printed a warning */
 };
 
 struct quorum {
