@@ -75,7 +75,7 @@ check_version(const struct facts *f, struct findings *out)
 		return;
 	}
 
-	findings_add(out, FINDING_WARN, "version", "can't tell: INFO does not give the version");
+	findings_add(out, FINDING_WARN, "version", "cannot tell: INFO does not give the version");
 }
 
 static void
@@ -88,7 +88,7 @@ check_loading_and_role(const struct facts *f, struct findings *out)
 		    "the server is still loading its data, and cannot grant locks yet");
 
 	if (!server_info_text(f->info, "role", role, sizeof(role)))
-		findings_add(out, FINDING_WARN, "role", "can't tell: INFO does not give the role");
+		findings_add(out, FINDING_WARN, "role", "cannot tell: INFO does not give the role");
 	else if (strcmp(role, "master") == 0)
 		findings_add(out, FINDING_OK, "role", "primary");
 	else {
@@ -109,7 +109,7 @@ check_memory(const struct facts *f, struct findings *out)
 
 	if (most < 0 || !server_info_text(f->info, "maxmemory_policy", policy, sizeof(policy))) {
 		findings_add(out, FINDING_WARN, "memory",
-		    "can't tell: INFO does not show the memory limit");
+		    "cannot tell: INFO does not show the memory limit");
 		return;
 	}
 	if (most == 0) {
@@ -140,13 +140,13 @@ check_persistence(const struct facts *f, struct findings *out)
 
 	if (aof < 0) {
 		findings_add(out, FINDING_WARN, "persistence",
-		    "can't tell: INFO does not show whether the server saves its data");
+		    "cannot tell: INFO does not show whether the server saves its data");
 		return;
 	}
 
 	if (aof == 1 && !f->has_setting[FACTS_APPENDFSYNC])
 		findings_add(out, FINDING_WARN, "persistence",
-		    "append-only file, but can't tell how often it is written: the server refuses CONFIG (appendfsync should be everysec or always)");
+		    "append-only file, but cannot tell how often it is written: the server refuses CONFIG (appendfsync should be everysec or always)");
 	else if (aof == 1 && strcmp(fsync, "no") == 0)
 		findings_add(out, FINDING_WARN, "persistence",
 		    "append-only file, appendfsync no: a crash can lose the last 30 seconds, and --once can then run a job again (set appendfsync to everysec)");
@@ -160,7 +160,7 @@ check_persistence(const struct facts *f, struct findings *out)
 		    strcmp(fsync, "always") == 0 ? "nothing" : "at most the last second");
 	else if (!f->has_setting[FACTS_SAVE])
 		findings_add(out, FINDING_WARN, "persistence",
-		    "no append-only file, and can't tell whether the server saves snapshots: it refuses CONFIG (set appendonly to yes, so that locks survive a restart)");
+		    "no append-only file, and cannot tell whether the server saves snapshots: it refuses CONFIG (set appendonly to yes, so that locks survive a restart)");
 	else if (f->setting[FACTS_SAVE][0] == '\0')
 		findings_add(out, FINDING_WARN, "persistence",
 		    "nothing is saved: a restart loses all locks, and rlock then stops the commands that run under them (set appendonly to yes)");
@@ -207,7 +207,7 @@ check_min_replicas(const struct facts *f, int64_t online, struct findings *out)
 
 	if (!f->has_setting[FACTS_MIN_REPLICAS])
 		findings_add(out, FINDING_WARN, "min-replicas",
-		    "can't tell what min-replicas-to-write is: CONFIG does not show it");
+		    "cannot tell what min-replicas-to-write is: CONFIG does not show it");
 	else if ((least > 0 || f->by_sentinels) && server_info_is_before(f->info, 7, 0))
 		findings_add(out, FINDING_WARN, "min-replicas",
 		    "Redis before 7.0 ignores min-replicas-to-write in scripts, so a primary that is cut off from its replicas keeps granting locks (upgrade the server)");
@@ -230,7 +230,7 @@ check_replicas(const struct facts *f, struct findings *out)
 
 	if (server_info_number(f->info, "connected_slaves", -1) < 0) {
 		findings_add(out, FINDING_WARN, "replicas",
-		    "can't tell: INFO does not show the replicas");
+		    "cannot tell: INFO does not show the replicas");
 		return;
 	}
 
@@ -262,7 +262,7 @@ check_clock(const struct facts *f, struct findings *out)
 
 	if (!f->has_clock)
 		findings_add(out, FINDING_WARN, "clock",
-		    "can't tell: the server refuses the TIME command");
+		    "cannot tell: the server refuses the TIME command");
 	else if (off > CLOCK_DIFFERENCE_MS)
 		findings_add(out, FINDING_WARN, "clock",
 		    "%" PRId64 ".%" PRId64
@@ -282,7 +282,7 @@ check_slowlog_and_busy_threshold(const struct facts *f, struct findings *out)
 
 	if (!f->has_slowlog)
 		findings_add(out, FINDING_WARN, "slowlog",
-		    "can't tell: the server refuses SLOWLOG");
+		    "cannot tell: the server refuses SLOWLOG");
 	else if (f->slow_scripts > 0)
 		findings_add(out, FINDING_WARN, "slowlog",
 		    "slow rlock scripts: %" PRId64 ", the slowest took %" PRId64
@@ -292,7 +292,7 @@ check_slowlog_and_busy_threshold(const struct facts *f, struct findings *out)
 		findings_add(out, FINDING_OK, "slowlog", "no slow rlock scripts");
 
 	if (!f->has_setting[FACTS_BUSY])
-		findings_add(out, FINDING_WARN, "busy", "can't read %s: CONFIG does not show it",
+		findings_add(out, FINDING_WARN, "busy", "cannot read %s: CONFIG does not show it",
 		    name);
 	else if (ms > 0 && ms < BUSY_LEAST_MS)
 		findings_add(out, FINDING_WARN, "busy",
@@ -379,7 +379,7 @@ check_cluster(const struct facts *f, struct findings *out)
 
 	if (!server_info_text(f->cluster, "cluster_state", state, sizeof(state)))
 		findings_add(out, FINDING_WARN, "cluster",
-		    "can't tell: the server refuses CLUSTER INFO");
+		    "cannot tell: the server refuses CLUSTER INFO");
 	else if (strcmp(state, "ok") != 0)
 		findings_add(out, FINDING_FAIL, "cluster",
 		    "cluster_state is %s, so the cluster cannot grant locks", state);
@@ -446,7 +446,7 @@ check_server(const struct facts *f, struct findings *out)
 
 	if (f->info == NULL)
 		findings_add(out, FINDING_WARN, "info",
-		    "can't check version, role, memory, persistence or replicas: the server refuses INFO");
+		    "cannot check version, role, memory, persistence or replicas: the server refuses INFO");
 	else {
 		check_version(f, out);
 		check_loading_and_role(f, out);

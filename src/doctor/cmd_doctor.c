@@ -188,10 +188,11 @@ check_quorum(struct doctor *d)
 
 	if (d->unreachable > count - majority_size(count))
 		findings_add(&f, FINDING_FAIL, "quorum",
-		    "can't reach %d of %d servers, so no lock can be taken", d->unreachable, count);
+		    "cannot reach %d of %d servers, so no lock can be taken", d->unreachable,
+		    count);
 	else if (known < count - d->unreachable)
 		findings_add(&f, FINDING_WARN, "quorum",
-		    "can't tell whether the servers are independent: not all of them answered INFO");
+		    "cannot tell whether the servers are independent: not all of them answered INFO");
 	else
 		findings_add(&f, FINDING_OK, "quorum", "%d of %d servers must grant a lock",
 		    majority_size(count), count);

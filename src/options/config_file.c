@@ -209,7 +209,7 @@ check_secret_setting(struct file *f, const struct setting *s, const char *name, 
 	note_source(f->cfg, s->def, name);
 	/* The value of password-file may be the password, so do not show it. */
 	if (s->def->kind == KIND_PATH && access(value, R_OK) == -1)
-		return fault_set(f->fault, FAULT_USAGE, errno, "%s: can't read %s", name,
+		return fault_set(f->fault, FAULT_USAGE, errno, "%s: cannot read %s", name,
 		    is_tls ? value : "that file");
 	return 0;
 }

@@ -92,15 +92,15 @@ program_explain_missing(const char *name, struct fault *fault)
 
 	if (is_crlf_script(line))
 		fault_set_advised(fault, FAULT_NOENT, "convert it with dos2unix",
-		    "can't run %.200s: it has Windows line endings, so the interpreter's name ends in a carriage return",
+		    "cannot run %.200s: it has Windows line endings, so the interpreter's name ends in a carriage return",
 		    name);
 	else if (strncmp(line, "#!", 2) == 0) {
 		interpreter += strspn(interpreter, " \t");
 		fault_set(fault, FAULT_NOENT, 0,
-		    "can't run %.150s: its interpreter %.*s was not found", name,
+		    "cannot run %.150s: its interpreter %.*s was not found", name,
 		    (int)strcspn(interpreter, " \t\n"), interpreter);
 	} else
 		fault_set_advised(fault, FAULT_NOENT, "was it built for another system?",
-		    "can't run %.200s: it exists, but its loader was not found", name);
+		    "cannot run %.200s: it exists, but its loader was not found", name);
 	return true;
 }

@@ -153,7 +153,7 @@ resolve_on_result(void *arg, short revents)
 	else if (r->running == 0) {
 		fault_set(&fault, FAULT_UNAVAILABLE,
 		    result.error == EAI_SYSTEM ? result.saved_errno : 0,
-		    "can't resolve the host name %.200s: %s", r->host, gai_strerror(result.error));
+		    "cannot resolve the host name %.200s: %s", r->host, gai_strerror(result.error));
 		free_and_report(r, &fault);
 	}
 }
@@ -251,7 +251,7 @@ resolve_start(struct loop *loop, const char *host, resolve_fn fn, void *arg, str
 	return r;
 
 out:
-	fault_set(fault, FAULT_SYSTEM, error, "can't start resolving the host name %.200s", host);
+	fault_set(fault, FAULT_SYSTEM, error, "cannot start resolving the host name %.200s", host);
 	if (r != NULL)
 		free(r->host);
 	free(r);

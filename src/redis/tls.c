@@ -158,7 +158,7 @@ prepare(const struct tls_options *o, struct fault *fault)
 	if (tls_api_load(fault) == -1)
 		return -1;
 	if ((shared.ctx = new_context()) == NULL)
-		return fault_set(fault, FAULT_SETUP, 0, "TLS: can't set up OpenSSL: %s",
+		return fault_set(fault, FAULT_SETUP, 0, "TLS: cannot set up OpenSSL: %s",
 		    tls_api_error());
 
 	if (tls_trust_init(&shared.trust, &shared.cacert, fault) == -1)

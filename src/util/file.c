@@ -75,7 +75,7 @@ file_write_stdout(const struct buf *text, struct fault *fault)
 		if (n == -1) {
 			error = errno;
 			system_discard_signal_of_failed_write(error, NULL);
-			return fault_set(fault, FAULT_SYSTEM, error, "can't write to stdout");
+			return fault_set(fault, FAULT_SYSTEM, error, "cannot write to stdout");
 		}
 
 		done += (size_t)n;
@@ -83,7 +83,7 @@ file_write_stdout(const struct buf *text, struct fault *fault)
 			break;
 
 		if (system_pending_fatal_signal() != 0)
-			return fault_set(fault, FAULT_SYSTEM, EINTR, "can't write to stdout");
+			return fault_set(fault, FAULT_SYSTEM, EINTR, "cannot write to stdout");
 		loop_wait_until_writable(STDOUT_FILENO, -1);
 	}
 	return 0;

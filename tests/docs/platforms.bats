@@ -83,7 +83,7 @@ timers_fail() {
 }
 
 @test "if the kernel is too old for its timers, rlock names the version that it needs" {
-  local message="rlock: job: can't open the descriptors for signals and timers"
+  local message="rlock: job: cannot open the descriptors for signals and timers"
   timers_fail EINVAL
   is "$output" "$message: Invalid argument (rlock needs Linux 3.17 or later)"
   timers_fail ENFILE

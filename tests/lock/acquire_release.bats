@@ -199,7 +199,7 @@ given_or_nothing() {
       try bash -c 'exec 6> >(:); wait $!
         eval "\"\$RLOCK\" --acquire -k \"\$K\" -t 20 $KIND $1"' sh "$out"
       is "$status" 71
-      [[ $output == "rlock: $K: can't write to stdout: "* ]]
+      [[ $output == "rlock: $K: cannot write to stdout: "* ]]
       no_key
     done
   done

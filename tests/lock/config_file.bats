@@ -143,7 +143,7 @@ with_etc() {
   conf '' 'command-timeout = 5M'
   bad_config "$RLOCK_CONFIG:2: command-timeout: '5M'" --command-timeout 1
   conf "url = redis://$AT" 'password-file = s3cret'
-  bad_config "$RLOCK_CONFIG:2: password-file: can't read that file: No such file"
+  bad_config "$RLOCK_CONFIG:2: password-file: cannot read that file: No such file"
   conf "url = redis://$AT" 'tls-cacert = /dev/null'
   bad_config "$RLOCK_CONFIG:2: tls-cacert needs a url with TLS"
 }

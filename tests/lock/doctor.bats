@@ -254,16 +254,16 @@ sentinel() {
   as_user '~*' '&*' +@all -info -config -slowlog
   doctor "${AS[@]}"
   is "$status" 0
-  finds warn info "can't check version, role"
-  finds warn slowlog "can't tell"
-  finds warn busy "can't read"
+  finds warn info "cannot check version, role"
+  finds warn slowlog "cannot tell"
+  finds warn busy "cannot read"
   as_user +info
   doctor "${AS[@]}"
   is "$status" 0
-  finds warn min-replicas "can't tell"
+  finds warn min-replicas "cannot tell"
   r config set appendonly yes >/dev/null
   doctor "${AS[@]}"
-  finds warn persistence "can't tell how often"
+  finds warn persistence "cannot tell how often"
 }
 
 @test "--doctor exits with 1 for a wrong password and with 69 without a server, and says why" {
@@ -288,7 +288,7 @@ sentinel() {
   doctor -u "$as"
   is "$status" 0
   is "$(grep -c '^fail' <<<"$FOUND")" 0
-  finds warn busy "can't read"
+  finds warn busy "cannot read"
   export RLOCK_URL=$as
   "$RLOCK" -k "$K" -t 2 -- sh -c 'exec sleep 2.4'
   "$RLOCK" -k "$K" --fence --once 1 --min-hold 10ms -- "$RLOCK" -k "$K" -- true
@@ -353,7 +353,7 @@ sentinel() {
   finds ok role
   doctor -u "unix://$REDIS_SOCK" -u "$T/nobody" --connect-timeout 1
   finds warn quorum '2 servers'
-  finds fail quorum "can't reach 1 of 2 servers"
+  finds fail quorum "cannot reach 1 of 2 servers"
   try "$RLOCK" --doctor -u "unix://$REDIS_SOCK" -u "$T/twin"
   [[ $output == *'the quorum'* ]]
 }

@@ -411,7 +411,7 @@ _has_socket() { [[ $(fds "$1") == *socket:* ]]; }
   local status=0
   "$RLOCK" --status "$K" >/dev/full 2>"$T/err" || status=$?
   is "$status" 71
-  grep -q "can't write to stdout" "$T/err"
+  grep -q "cannot write to stdout" "$T/err"
 }
 
 @test "list: TERM ends it while nobody reads the pipe" {

@@ -436,7 +436,7 @@ END
   try to_files "$RLOCK" --doctor --prefix eu: --connect-timeout 0.1 --json
   has_values out <<END
 $(<wanted)
-$(findings quorum <<<"fail quorum \"can't reach 3 of 3 servers, so no lock can be taken\"")
+$(findings quorum <<<"fail quorum \"cannot reach 3 of 3 servers, so no lock can be taken\"")
 failed 4
 END
 }

@@ -42,7 +42,7 @@ drain() {
   drain
   is "$(grep -c "\"event\": \"lost\"" <<<"$output")" 1
   [[ $output == *'"event": "acquired"'*'"event": "lost"'* ]]
-  [[ $output == *--nonsense* && $output == *"can't run /nonexistent"* ]]
+  [[ $output == *--nonsense* && $output == *"cannot run /nonexistent"* ]]
 }
 
 # Sets pid.  Other tests have such processes, too.
@@ -73,7 +73,7 @@ _find_message_process() {
   wait_file "$T/report"
   pass_ms 600
   drain
-  [[ $output == *"can't run /nonexistent"* ]]
+  [[ $output == *"cannot run /nonexistent"* ]]
 }
 
 @test "without timers (ulimit -i 0), messages are printed" {

@@ -80,7 +80,7 @@ as_env() {
   try "$RLOCK" -k "$K" -t 20 -- "$@"
   is "$status" "$want"
   is "${#lines[@]}" 1
-  [[ $output == "rlock: $K: can't run ${1:-"''"}: "* ]] || { echo "$output"; false; }
+  [[ $output == "rlock: $K: cannot run ${1:-"''"}: "* ]] || { echo "$output"; false; }
   no_key
   "$RLOCK" -n -k "$K" -- true
 }

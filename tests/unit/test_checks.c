@@ -87,15 +87,15 @@ of_info(void)
 		{ "kvrocks_version:2.14.0\r\nredis_version:4.0.0\r\n", FINDING_OK, "version",
 		    "Kvrocks 2.14.0" },
 		{ "redis_version:6.2.5\r\n", FINDING_OK, "busy", "lua-time-limit" },
-		{ "x:1\r\n", FINDING_WARN, "version", "can't tell" },
+		{ "x:1\r\n", FINDING_WARN, "version", "cannot tell" },
 		{ "loading:1\r\nrole:master\r\n", FINDING_FAIL, "ready", "loading" },
 		{ "role:slave\r\nmaster_host:h\r\nmaster_port:7\r\n", FINDING_FAIL, "role",
 		    "replica of h:7" },
 		{ "server_mode:sentinel\r\n", FINDING_FAIL, "role", "Sentinel" },
-		{ "x:1\r\n", FINDING_WARN, "role", "can't tell" },
-		{ "x:1\r\n", FINDING_WARN, "memory", "can't tell" },
-		{ "x:1\r\n", FINDING_WARN, "persistence", "can't tell" },
-		{ "x:1\r\n", FINDING_WARN, "replicas", "can't tell" },
+		{ "x:1\r\n", FINDING_WARN, "role", "cannot tell" },
+		{ "x:1\r\n", FINDING_WARN, "memory", "cannot tell" },
+		{ "x:1\r\n", FINDING_WARN, "persistence", "cannot tell" },
+		{ "x:1\r\n", FINDING_WARN, "replicas", "cannot tell" },
 		{ "maxmemory:1000\r\nused_memory:899\r\n"
 		  "maxmemory_policy:noeviction\r\n",
 		    FINDING_OK, "memory", "noeviction" },
@@ -164,12 +164,12 @@ of_others(void)
 	findings_free(&out);
 	f.cluster = NULL;
 	check_server(&f, &out);
-	CHECK(has(&out, FINDING_WARN, "cluster", "can't tell"));
+	CHECK(has(&out, FINDING_WARN, "cluster", "cannot tell"));
 	findings_free(&out);
 	f = good();
 	f.has_clock = false;
 	check_server(&f, &out);
-	CHECK(has(&out, FINDING_WARN, "clock", "can't tell"));
+	CHECK(has(&out, FINDING_WARN, "clock", "cannot tell"));
 	findings_free(&out);
 }
 
