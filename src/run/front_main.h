@@ -9,7 +9,7 @@
 #include "options/config.h"
 #include "output/exit_status.h"
 #include "process/front.h"
-#include "process/section.h"
+#include "section/section.h"
 
 /* A section that takes the place of the command. */
 struct front_section {

@@ -12,7 +12,7 @@
 #include "util/loop.h"
 #include "lock/client.h"
 #include "lock/waiter.h"
-#include "process/section.h"
+#include "section/section.h"
 
 enum joining_state {
 	JOINING_UNKNOWN,	/* the server has not refused the lock yet */

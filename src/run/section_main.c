@@ -16,9 +16,9 @@
 #include "output/report_file.h"
 #include "lock/client.h"
 #include "process/background.h"
-#include "process/section.h"
-#include "process/section_notes.h"
 #include "process/terminal.h"
+#include "section/section.h"
+#include "section/section_notes.h"
 #include "run/front_main.h"
 
 _Static_assert(sizeof(struct outcome) <= PIPE_BUF, "one write to the starter");

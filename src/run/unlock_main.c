@@ -10,8 +10,8 @@
 #include "util/process_table.h"
 #include "util/system.h"
 #include "output/messages.h"
-#include "process/mark.h"
-#include "process/section_notes.h"
+#include "section/mark.h"
+#include "section/section_notes.h"
 
 #define PAUSE_MIN_NS 250000
 #define PAUSE_MAX_NS 16000000

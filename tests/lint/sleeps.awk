@@ -11,9 +11,9 @@ BEGIN {
   allow("output/metrics", "open_and_lock")
   # No event reports a change in the state or the signal mask of another process.
   allow("process/idle_job", "idle_job_guess")
-  allow("process/members", "wait_while_blocked")
+  allow("section/members", "wait_while_blocked")
   # No event reports that another process has unlocked a byte of a file.
-  allow("process/mark", "mark_wait_for_releases")
+  allow("section/mark", "mark_wait_for_releases")
   allow("run/unlock_main", "wait_for_background")
   # The listener must not spin along with a program that causes SIGTTOU in a tight loop.
   allow("process/listener", "listener_on_report_time")

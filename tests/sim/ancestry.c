@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * ancestry: takes the place of src/process/ancestry.c.  No run is part of a section, and /proc is
+ * ancestry: takes the place of src/section/ancestry.c.  No run is part of a section, and /proc is
  * not simulated.
  */
-#include "process/ancestry.h"
+#include "section/ancestry.h"
 
 void
 ancestry_find_outer_sections(pid_t run, const char *lock, struct outer_sections *out)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "process/section_notes.h"
+#include "section/section_notes.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "util/holder_token.h"
-#include "process/mark.h"
+#include "section/mark.h"
 
 #define NAME "rlock-section-%" PRId64
 #define OWNER " owner="

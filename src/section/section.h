@@ -12,9 +12,9 @@
 #ifndef RLOCK_SECTION_H
 #define RLOCK_SECTION_H
 
-#include "process/ancestry.h"
-#include "process/mark.h"
 #include "process/supervisor.h"
+#include "section/ancestry.h"
+#include "section/mark.h"
 
 /* What the front finds out before it forks the worker. */
 struct section_setup {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "process/copy_search.h"
+#include "section/copy_search.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -12,8 +12,8 @@
 
 #include <stdint.h>
 
-#include "process/ancestry.h"
-#include "process/mark.h"
+#include "section/ancestry.h"
+#include "section/mark.h"
 
 struct copy_search {
 	struct mark	 mark;

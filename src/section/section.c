@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "process/section.h"
+#include "section/section.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -13,9 +13,9 @@
 #include "util/file.h"
 #include "util/log.h"
 #include "util/system.h"
-#include "process/copy_search.h"
-#include "process/members.h"
-#include "process/section_notes.h"
+#include "section/copy_search.h"
+#include "section/members.h"
+#include "section/section_notes.h"
 
 /* The interval between checks doubles from 1 ms up to one of these limits. */
 #define CHECK_MAX_MS 16	      /* if only a check can detect a change */

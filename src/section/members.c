@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "process/members.h"
+#include "section/members.h"
 
 #include <errno.h>
 #include <signal.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "process/ancestry.h"
+#include "section/ancestry.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "util/holder_token.h"
-#include "process/section_notes.h"
+#include "section/section_notes.h"
 
 /* --- the script of a new section ------------------------------------------ */
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #define _FILE_OFFSET_BITS 64
 
-#include "process/mark.h"
+#include "section/mark.h"
 
 #include <dirent.h>
 #include <errno.h>

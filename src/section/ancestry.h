@@ -11,7 +11,7 @@
 #include "util/buf.h"
 #include "util/fault.h"
 #include "util/process_table.h"
-#include "process/mark.h"
+#include "section/mark.h"
 
 #define ANCESTRY_COPIES_MAX 16
 
