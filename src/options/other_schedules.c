@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "util/parse.h"
-#include "util/schedule.h"
-#include "util/zone.h"
+#include "schedule/schedule.h"
+#include "schedule/zone.h"
 #include "options/span.h"
 
 #define WORDS_MAX 8

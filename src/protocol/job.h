@@ -11,8 +11,8 @@
 #include <stdint.h>
 
 #include "util/holder_token.h"
-#include "util/schedule.h"
-#include "util/zone.h"
+#include "schedule/schedule.h"
+#include "schedule/zone.h"
 #include "protocol/reply.h"
 
 /* A successful run with --once leaves the text "ENDED_MS RUN_MS TOKEN" on the server, so that other

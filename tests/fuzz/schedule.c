@@ -2,7 +2,7 @@
 /*
  * schedule: crontab expressions, their times, and the advice for other forms.
  */
-#include "util/schedule.h"
+#include "schedule/schedule.h"
 #include "options/other_schedules.h"
 #include "fuzz.h"
 

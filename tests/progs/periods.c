@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "util/schedule.h"
+#include "schedule/schedule.h"
 
 int
 main(void)

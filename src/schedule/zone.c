@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "util/zone.h"
+#include "schedule/zone.h"
 
 #include <ctype.h>
 #include <fcntl.h>

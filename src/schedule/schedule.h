@@ -53,7 +53,7 @@ const char *schedule_find_duration(const char *text);
 int schedule_parse(struct schedule *s, const char *text, struct fault *fault);
 
 /* Finds the period that begins with the last scheduled time up to at_ms, in this time zone (see
- * util/zone.h).  Returns 0, or -1 if the zone is unknown or no time matches. */
+ * schedule/zone.h).  Returns 0, or -1 if the zone is unknown or no time matches. */
 int schedule_find_period(const struct schedule *s, const char *zone, int64_t at_ms,
     struct period *period);
 

@@ -15,8 +15,8 @@
 
 #include "util/buf.h"
 #include "util/fault.h"
-#include "util/schedule.h"
-#include "util/zone.h"
+#include "schedule/schedule.h"
+#include "schedule/zone.h"
 
 /* Times are in ms since 1970, by the clock of this host. */
 struct start_time {

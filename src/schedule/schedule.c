@@ -3,7 +3,7 @@
  * schedule: in this file, times are seconds since 1970.  A local time is such a
  * time plus the offset of the zone.
  */
-#include "util/schedule.h"
+#include "schedule/schedule.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -15,7 +15,7 @@
 
 #include "util/parse.h"
 #include "util/text.h"
-#include "util/zone.h"
+#include "schedule/zone.h"
 
 #define MINUTE INT64_C(60)
 #define HOUR (60 * MINUTE)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "options/start_time.h"
+#include "schedule/start_time.h"
 
 #include <stdlib.h>
 
