@@ -59,20 +59,22 @@ comes_first() {
 }
 
 @test "a command whose lock is in doubt gets SIGTERM before rlock searches or writes" {
-  crowd 1 -t 2
+  crowd 1 -t 6
   redis_freeze
   comes_first SIGTERM 'could not renew the lock in time'
 }
 
 @test "a command is paused, and later killed, before rlock searches or writes" {
-  crowd 1 -t 2 --on-lost pause --kill-after 0.5
+  crowd 1 -t 6 --on-lost pause --kill-after 60
   redis_freeze
   comes_first SIGSTOP 'pausing the command'
-  comes_first SIGKILL 'could not renew the lock in time'
+  pass_ms 1100 # the lease expires
+  redis_thaw
+  comes_first SIGKILL 'lock lost'
 }
 
 @test "--on-lost retake signals the command before it says why it gives the lock up" {
-  crowd 1 -t 2 --on-lost retake
+  crowd 1 --on-lost retake
   r del "$L"
   comes_first SIGTERM 'not taking the lock again'
 }
