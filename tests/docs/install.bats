@@ -89,8 +89,8 @@ built() {
 @test "install works twice, with umask 077, and over a binary that is running" {
   umask 077
   mk -C "$ROOT" install PREFIX="$T/p"
-  cp "$(type -P sleep)" "$T/p/bin/rlock"
-  "$T/p/bin/rlock" 20 3>&- &
+  cp "$(type -P perl)" "$T/p/bin/rlock"
+  "$T/p/bin/rlock" -e 'sleep 60' 3>&- &
   mk -C "$ROOT" install PREFIX="$T/p"
   kill $!
   same "$T/p"

@@ -397,12 +397,12 @@ open_to_all() {
   "${UNSHARE[@]}" -m true 2>/dev/null || skip 'no mount namespaces here'
   open_to_all
   # A program that the user may run, but not read: /proc/PID belongs to root then.
-  install -m 711 "$(command -v sleep)" "$T/job"
+  install -m 711 "$(command -v sleep)" "$T/sleep"
   local how rlock
   for how in 1 2; do
     bg "${UNSHARE[@]}" -m sh -c 'mount -t proc -o "hidepid=$0" proc /proc && exec setpriv --reuid nobody --regid nogroup --clear-groups "$@"' \
       "$how" "$RLOCK" -k "$K" -t 20 --kill-after 0.5 -- sh -c \
-      'trap "" TERM; setsid "$T/job" 40 & echo $! >"$T/cmd.pid"; wait; exit'
+      'trap "" TERM; setsid "$T/sleep" 40 & echo $! >"$T/cmd.pid"; wait; exit'
     rlock=$PID
     CMD=$(wait_pidfile "$T/cmd.pid")
     kill -TERM "$rlock"

@@ -67,7 +67,11 @@ teardown() {
 }
 
 @test "a background job whose first process is not suspended runs to its end" {
-  shows 'lock timeout --foreground -s KILL 0.5 cat & wait $!; echo "status $?"' 'status (124|137)'
+  # Like GNU timeout, this ignores SIGTTIN, and kills a child that the signal has suspended.
+  stand_in limits perl 'use POSIX; $SIG{TTIN} = "IGNORE";
+    $pid = fork or $SIG{TTIN} = "DEFAULT", exec @ARGV;
+    waitpid $pid, WUNTRACED; select undef, undef, undef, 0.5; kill KILL => $pid; wait; exit 124'
+  shows 'lock limits cat & wait $!; echo "status $?"' 'status 124'
 }
 
 @test "a pager gets the terminal back after the command has prompted" {

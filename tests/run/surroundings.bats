@@ -145,7 +145,7 @@ no_pids() { ! "${UNSHARE[@]}" -pf --mount-proc --kill-child true 2>/dev/null; }
   is "$status" 124
   wait_gone "$(cat "$T/cmd.pid")"
   wait_no_key "$L"
-  times_out timeout -s KILL 60 "$RLOCK" -k "$K" --kill-after 60 -- sh -c "$SH_HOLD" "$T/cmd.pid"
+  times_out timeout --preserve-status -s KILL 60 "$RLOCK" -k "$K" --kill-after 60 -- sh -c "$SH_HOLD" "$T/cmd.pid"
   is "$status" 137
   wait_gone "$(cat "$T/cmd.pid")"
   wait_no_key "$L"
