@@ -496,7 +496,7 @@ refuse_unknown(struct span name, struct span value, struct fault *fault)
 	if (url_parameter_find(name) == PARAM_OTHER_TLS)
 		return refuse_parameter(name, "is a TLS setting that rlock does not support",
 		    "see the --tls options", fault);
-	return fault_set_advised(fault, FAULT_USAGE, "see URLS in man rlock-servers",
+	return fault_set_advised(fault, FAULT_USAGE, "see SERVERS in man rlock-internals",
 	    "the URL has an unknown parameter '%.*s'", (int)name.len, name.at);
 }
 

@@ -9,7 +9,9 @@
 
 #include "util/system.h"
 
-/* The total time that members_signal waits for members to unblock the signal. */
+/* The total time that members_signal waits for members to unblock the signal.  If a script blocks
+ * it for longer, as bash can on an overloaded host, a child that it forks at that moment escapes
+ * unless it keeps the descriptor. */
 #define BLOCKED_MAX_MS 100
 
 /* --- finding members ------------------------------------------------------ */

@@ -181,6 +181,19 @@ two_steps() { # COMMAND
   ran_under deploy:prod lock:deploy:prod
 }
 
+# The second run waits for the first.
+two_terminals() { # COMMAND
+  local first
+  bg sh -c "exec $1"
+  first=$PID
+  wait_until "$WAIT_BOUND" rlock -u "local:$T/locks" --status demo
+  CI=1 bg sh -c "exec $1" 2>"$T/err"
+  wait_line "$T/err" "waiting: held by .*pid $first\)"
+  kill "$PID" "$first"
+  ended "$first"
+  is "$status" 143
+}
+
 # Several servers: so many are asked.
 several() { # COMMAND
   try sh -c "$1; rlock -v --connect-timeout 100ms -n -k a true"
@@ -213,6 +226,10 @@ example() { # TEXT
     ;;
   'python3 '*) # the two ways to compute the number of a shard
     is "$(sh -c "$text")" $'8\n8'
+    return
+    ;;
+  'rlock -u local: -k demo '*)
+    two_terminals "${text/local:/local:$T/locks}"
     return
     ;;
   *'./store.sh'\' | *' -u local: '* | *' --metrics '* | *' --force '* | *restart:failed) return ;; # recipes.bats runs these
@@ -276,7 +293,6 @@ example() { # TEXT
   *' -j 4 '*) is "$status" 7 && like 'dumps 0 j4:0:rlock:1:' ;;
   *"--prefix ''"*) is "$status" 7 && ran_under invoices invoices ;;
   *' -k deploy:prod '*) is "$status" 7 && ran_under deploy:prod lock:deploy:prod ;;
-  *' -k job:recon '*) is "$status" 7 && ran_under job:recon lock:job:recon ;;
   *' -k maintenance '*) is "$status" 7 && ran_under maintenance lock:maintenance ;;
   *' -k recon '*) is "$status" 7 && ran_under recon lock:recon ;;
   *) echo 'no test knows this example'; return 1 ;;
@@ -315,7 +331,7 @@ examples() {
   between "$1" "$count" 30
 }
 
-@test "the examples of rlock(1)" { examples 10 manual_examples rlock.1; }
+@test "the examples of rlock(1)" { examples 9 manual_examples rlock.1; }
 
 @test "the examples of rlock-servers(7)" { examples 2 manual_examples rlock-servers.7; }
 
@@ -332,7 +348,7 @@ examples() {
   examples 6 manual_examples rlock-recipes.7
 }
 
-@test "the examples of the README" { examples 7 readme_examples; }
+@test "the examples of the README" { examples 8 readme_examples; }
 
 @test "the examples of the page for packagers" {
   examples 3 readme_examples "$RLOCK_TESTS/../src/release/README.md"
@@ -362,7 +378,7 @@ same_session() {
 
 alike() {
   unwrap |
-    sed -E 's/[^ ]+@[^ ]+ \(pid [0-9]+/HOLDER/; s/asked at [0-9-]+ [0-9:]+/ASKED/; s/[0-9.]+ s( unless|,|$)/TIME\1/'
+    sed -E 's/[^ ]+@[^ ]+ \(pid [0-9]+/HOLDER/; s/asked at [0-9-]+ [0-9:]+/ASKED/; s/[0-9.]+ s( unless| ago|,|$)/TIME\1/'
 }
 
 @test "README: --status shows the holder and the waiters" {

@@ -232,7 +232,7 @@ cell() { # ROW ENDING
 
   warning=$(caveat "$ROW" "$ENDING")
   if [[ $warning ]]; then
-    said "$MANUAL/rlock.1.md" "$warning"
+    said <(cat "$MANUAL"/rlock{.1,-internals.7}.md) "$warning"
   else
     is "$(<next.out)" after
   fi
