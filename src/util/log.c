@@ -26,15 +26,16 @@
 #define LOCK_NAME_LEN 100
 /* how long the log does not try again after stderr was full */
 #define PAUSE_MS 1000
+#define NOT_PAUSED INT64_MIN
 #define WRITE_MS 20	    /* after this time, no further line of the backlog is begun */
 #define FINISH_MS 300	    /* how long log_finish itself waits */
 #define OWN_READER_MS 60000 /* see is_own_reader */
 #define FDS_MAX 65536
 
 /* This state is not in struct log, because all logs of a process write to the same stderr. */
-static int64_t paused_until = INT64_MIN; /* write nothing before this time */
-static bool is_buffered;		 /* see log_set_buffered */
-static bool progress_drawn;		 /* the terminal shows a line of log_show_progress */
+static int64_t paused_until = NOT_PAUSED; /* write nothing before this time */
+static bool is_buffered;		  /* see log_set_buffered */
+static bool progress_drawn;		  /* the terminal shows a line of log_show_progress */
 static struct log_backlog own_backlog, *backlog = &own_backlog;
 /* After log_let_go_of_pipe: O_PATH descriptors of the pipe and of /proc/OTHER. */
 static int closed_pipe = -1, other_process = -1;
@@ -214,34 +215,43 @@ add_to_backlog(const char *line, size_t len, bool needs_v)
 	backlog->len += len;
 }
 
-/* Each line is a write of its own, so that a pipe does not mix it with the
- * output of others.  Returns whether the backlog is empty now. */
+/*
+ * Each line is a write of its own, so that a pipe does not mix it with the output of others.
+ * Returns whether the backlog is empty now.
+ *
+ * Lines that were only buffered are few, so WRITE_MS does not apply while stderr takes them whole.
+ * Otherwise, on a busy host, they would wait for an event that may never come.
+ */
 static bool
 write_backlog(void)
 {
 	int64_t until = system_now_plus(WRITE_MS);
+	bool keeps_up = is_buffered && paused_until == NOT_PAUSED;
+	size_t len;
 	ssize_t n;
 
 	log_erase_progress();
 	do {
-		n = write_some(backlog->text, first_line_len());
+		len = first_line_len();
+		n = write_some(backlog->text, len);
+		keeps_up = keeps_up && n == (ssize_t)len;
 		remove_from_backlog(n == -1 ? backlog->len : (size_t)n);
-	} while (n > 0 && backlog->len > 0 && system_now() < until);
+	} while (n > 0 && backlog->len > 0 && (keeps_up || system_now() < until));
 	return backlog->len == 0;
 }
 
 void
 log_flush(void)
 {
-	if (backlog->len > 0 && system_now() >= paused_until && !write_backlog())
-		paused_until = system_now_plus(PAUSE_MS);
+	if (backlog->len > 0 && system_now() >= paused_until)
+		paused_until = write_backlog() ? NOT_PAUSED : system_now_plus(PAUSE_MS);
 }
 
 void
 log_set_buffered(bool buffered)
 {
-	is_buffered = buffered;
 	log_flush();
+	is_buffered = buffered;
 }
 
 static void

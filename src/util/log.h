@@ -109,7 +109,7 @@ struct log_backlog {
 /* While the log is buffered, lines only go to the backlog, and the caller has to call log_flush. */
 void log_set_buffered(bool buffered);
 
-/* Writes as much of the backlog as stderr takes.  This blocks no longer than log_say. */
+/* Writes as much of the backlog as stderr takes. */
 void log_flush(void);
 
 /* Moves the backlog to *to, which has to exist until the process ends.  If that memory is shared,

@@ -94,6 +94,15 @@ _find_message_process() {
   done
 }
 
+@test "on a slow host, all messages of a stop appear while the command still cleans up" {
+  [[ -z ${RLOCK_SANITIZE:-} ]] || skip 'the sanitizers do not work under strace'
+  trap '' USR1
+  bg strace -D -f -b execve -qq -o /dev/null -e inject=write:delay_exit=25000 \
+    "$RLOCK" -v -u "local:$T/locks" -k "$K" --max-run 0.1 --signal USR1 --kill-after 1h sleep 60 2>"$T/err"
+  wait_line "$T/err" 'time limit of'
+  wait_line "$T/err" SIGUSR1
+}
+
 @test "a signal ends rlock while stdout is full, and --acquire releases the lock" {
   local verb signal
   "$RLOCK" --acquire "$K.other" -t 60 >/dev/null
