@@ -37,12 +37,12 @@ in_line() { [[ $(c zcard "$Q") == "$1" ]]; }
   for k in a b c d e f; do "$RLOCK" -u "$url" --forget "$K$k"; done
 }
 
-@test "a server that never says where the lock is: 69, and the message names --connect-timeout" {
+@test "a server that never says where the lock is: 69, and the message names that server" {
   bg python3 -I -S -u -c 'import socket, time
 s = socket.create_server(("127.0.0.1", 0)); print(s.getsockname()[1]); time.sleep(60)' >"$T/port"
   wait_file "$T/port"
   try to_files rl -u "cluster://127.0.0.1:$(<"$T/port")" -n --connect-timeout 0.2 -- touch "$T/ran"
-  refused 69 "127.0.0.1:$(<"$T/port").*in time.*--connect-timeout"
+  refused 69 "server 127.0.0.1:$(<"$T/port"): no answer in time.*--connect-timeout"
 }
 
 @test "nodes given as several servers: the message has the URL to use" {

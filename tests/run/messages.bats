@@ -98,7 +98,7 @@ _find_message_process() {
   [[ -z ${RLOCK_SANITIZE:-} ]] || skip 'the sanitizers do not work under strace'
   trap '' USR1
   bg strace -D -f -b execve -qq -o /dev/null -e inject=write:delay_exit=25000 \
-    "$RLOCK" -v -u "local:$T/locks" -k "$K" --max-run 0.1 --signal USR1 --kill-after 1h sleep 60 2>"$T/err"
+    "$RLOCK" -v -k "$K" -t 1h --max-run 0.1 --signal USR1 --kill-after 1h sleep 60 2>"$T/err"
   wait_line "$T/err" 'time limit of'
   wait_line "$T/err" SIGUSR1
 }
