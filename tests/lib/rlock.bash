@@ -257,6 +257,12 @@ alive() {
   ! _wait_ended "$1"
 }
 
+# _no_process: the test has no process but its own shells, whose T is not in /proc.  One scan is not
+# enough: if a process forks and exits during it, the parent is gone and the child is not listed.
+_no_process() { ! _finds_process && ! _finds_process; }
+
+_finds_process() { env -u T grep -qxzF "T=$T" /proc/[0-9]*/environ 2>/dev/null; }
+
 # not COMMAND...: COMMAND answers no (a bare "!" fails no test).  A command that cannot be started
 # has given no answer, and neither has a grep or cmp that cannot read its file.
 not() {

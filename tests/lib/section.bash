@@ -46,8 +46,6 @@ _processes() {
   done
 }
 
-_no_process() { ! env -u T grep -qxzF "T=$T" /proc/[0-9]*/environ 2>/dev/null; }
-
 # A script's usual first lines, and what an operator does to its lock.
 TAKE='"$RLOCK" -k "$K" 9 || exit'
 OPEN='exec 9>"$T/file"'

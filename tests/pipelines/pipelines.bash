@@ -71,6 +71,3 @@ nothing_is_left() {
   is "$(r keys 'lock:*' && r keys 'rlock:queue*')" ''
   is "$(find "$T" -type d -name 'rlock-??????')" ''
 }
-
-# The test's own shells have T, too, but not in /proc.
-_no_process() { ! env -u T grep -qxzF "T=$T" /proc/[0-9]*/environ 2>/dev/null; }
