@@ -2,9 +2,12 @@
 #include "options/environment.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "util/container.h"
+#include "util/holder_token.h"
+#include "util/parse.h"
 #include "options/clean.h"
 #include "options/option_table.h"
 #include "options/option_value.h"
@@ -92,4 +95,14 @@ environment_get_outer_tokens(void)
 	const char *tokens = getenv("RLOCK_TOKENS");
 
 	return tokens == NULL ? "" : tokens;
+}
+
+int64_t
+environment_get_outer_fence(const char *lock)
+{
+	const char *token = getenv("RLOCK_TOKEN"), *fence = getenv("RLOCK_FENCE");
+
+	if (token == NULL || fence == NULL || token_find(token, lock) == NULL)
+		return -1;
+	return parse_digits(fence, strlen(fence), 0, INT64_MAX);
 }

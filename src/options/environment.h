@@ -20,4 +20,8 @@ int environment_read_options(struct config *cfg, bool *given, struct fault *faul
  * by blanks (RLOCK_TOKENS).  Otherwise returns "". */
 const char *environment_get_outer_tokens(void);
 
+/* Returns the fencing token of the run directly around this one, if `lock` is the key on the server
+ * of that run's first lock.  Otherwise returns -1. */
+int64_t environment_get_outer_fence(const char *lock);
+
 #endif

@@ -183,3 +183,26 @@ teardown() { rlock_teardown; }
   try rl -j 2 -v -w 0.3 -- true
   [[ $output == *'waiting: held by '* && $output != *ancestor* ]]
 }
+
+# fences OPTIONS...: prints RLOCK_FENCE of a run with --fence, and of a run with OPTIONS inside it.
+fences() {
+  rl --fence sh -c 'echo "$RLOCK_FENCE"; "$@"' - "$RLOCK" "$@" sh -c 'echo "${RLOCK_FENCE-none}"'
+}
+
+@test "a nested run keeps RLOCK_FENCE if the run directly around it has the same first key" {
+  try fences -k "$K"
+  is "${lines[*]}" "$(r get "rlock:fence:{$L}") ${lines[0]}"
+  try fences -k "$K" -k another "$RLOCK" -s -k "$K"
+  is "${lines[*]}" "$(r get "rlock:fence:{$L}") ${lines[0]}"
+}
+
+@test "a nested run never inherits the RLOCK_FENCE of another lock, and --fence gets a higher one" {
+  try fences -k another -k "$K"
+  is "${lines[1]}" none
+  try fences -k "$K" --prefix other:
+  is "${lines[1]}" none
+  try fences -k another --fence "$RLOCK" -k "$K"
+  is "${lines[1]}" none
+  try fences -k "$K" --fence
+  is "$((lines[1] > lines[0]))" 1
+}
