@@ -3,12 +3,15 @@
 # What the shells within are to expand stands in single quotes.
 # shellcheck disable=SC2016,SC2034,SC2153
 
-load ../lib/rlock
+load ../lib/net
 
 setup_file() { redis_start; }
 teardown_file() { redis_stop; }
 setup() { rlock_setup; }
-teardown() { rlock_teardown; }
+teardown() {
+  rlock_teardown
+  proxy_stop
+}
 
 # waiter NAME [RLOCK OPTIONS...]: it appends NAME to $T/order when its turn comes; PID
 # is its process.  Its messages are in $T/NAME.  It is in the queue on return.
@@ -260,4 +263,67 @@ _others_first() {
   is "$status $(lines "$T/none")" '0 0'
   is "$(r get "$L")" "$(cat "$T/token")"
   "$RLOCK" --release "$K" --token "$(cat "$T/token")"
+}
+
+# deploy NAME [RLOCK OPTIONS...]: like waiter, with --supersede, but it returns at once.
+deploy() {
+  bg rl -v -w 10m --supersede --note "$1" "${@:2}" -c "echo $1 >>\"\$T/order\"" 2>"$T/$1"
+}
+
+# returns_last CURE: two runs start during a trouble, and the older one is the last to ask again.
+returns_last() {
+  local old
+  deploy old
+  old=$PID
+  wait_line "$T/old" 'trying again'
+  freeze_run "$old"
+  pass_ms 1000
+  deploy new
+  wait_line "$T/new" 'trying again'
+  "$1"
+  ended "$PID" 30
+  thaw_run "$old"
+  superseded "$old" old new
+  ran_in_order new
+}
+
+@test "after refused writes, an older run does not deploy after the newest" {
+  redis_refuse OOM
+  returns_last redis_accept
+}
+
+hide_server() { mv "$REDIS_SOCK" "$REDIS_SOCK.hidden"; }
+show_server() { mv "$REDIS_SOCK.hidden" "$REDIS_SOCK"; }
+
+@test "after an outage, an older run does not deploy after the newest" {
+  hide_server
+  returns_last show_server
+}
+
+@test "a request that is delayed on its way does not make its run the newest" {
+  local old
+  hold
+  proxy_start
+  kill -STOP "$PROXY_PID"
+  deploy old -u "$PROXY_URL" --connect-timeout 1m --command-timeout 1m
+  old=$PID
+  wait_until "$WAIT_BOUND" worker_of "$old"
+  wait_until "$WAIT_BOUND" _wait_state "$(worker_of "$old")" S
+  pass_ms 1000
+  waiter new --supersede
+  kill -CONT "$PROXY_PID"
+  superseded "$old" old new
+  let_go
+  ended "$PID"
+  ran_in_order new
+}
+
+@test "a ticket from the future does not supersede a run that had to wait for the server" {
+  r set "rlock:newest:{$L}" "$(($(now_ms) + 600000))000 rlock:1:$(printf %032d 0)"
+  redis_refuse OOM
+  deploy only
+  wait_line "$T/only" 'trying again'
+  redis_accept
+  ended "$PID" 30
+  ran_in_order only
 }
