@@ -46,6 +46,25 @@ load outage
   not grep -q 'free after an outage' "$T/b.err"
 }
 
+@test "a holder that reconnects at its first try after a restart spares late waiters the hold-back" {
+  running a -t 1h --kill-after 50
+  local a=$PID
+  job b --connect-timeout 100
+  wait_waiters 1
+  cut_off b
+  freeze_run "$a"
+  down_and_empty
+  redis_up
+  thaw_run "$a"
+  wait_file "$T/a.stopping"
+  finish a
+  ended "$a"
+  is "$status" 76
+  let_in b
+  wait_pidfile "$T/b.pid"
+  unsaid 'free after an outage' "$T/b.err"
+}
+
 @test "if the holder never comes back, the waiter starts after the hold-back time" {
   running a -s
   cut_off a
