@@ -398,3 +398,46 @@ END
   [[ ${RLOCK_SANITIZE:-} ]] && skip "sanitizers need memory"
   between 0 "$(awk '/^Private_Dirty/ { n += $2 } END { print n }' "/proc/$HOLDER/smaps")" 150
 }
+
+# quits_on_term OPTIONS...: a job that exits with 0 at SIGTERM, and leaves no process.  Its front is
+# paused on return.
+quits_on_term() {
+  rm -f "$T/cmd.pid"
+  bg rl "$@" perl -e '$SIG{TERM} = sub { exit 0 }; $| = 1; print "$$\n";
+    select undef, undef, undef, 0.02 while 1' >"$T/cmd.pid"
+  CMD=$(wait_pidfile "$T/cmd.pid")
+  kill -STOP "$PID"
+  wait_stopped "$PID"
+}
+
+term_both_with_late_front() {
+  quits_on_term "$@"
+  kill -TERM "$PID" "$CMD"
+  wait_gone "$CMD"
+  pass_ms 100
+  kill -CONT "$PID"
+  ended "$PID"
+}
+
+@test "SIGTERM to rlock and its command is an interruption, even if the command reacts first" {
+  local option
+  for option in --once=1h --every=1d; do
+    K+=x
+    term_both_with_late_front "$option"
+    is "$(rl "$option" echo again)" again
+  done
+  term_both_with_late_front --report "$T/report"
+  is "$(fact "$T/report" interrupted)" 1
+}
+
+@test "a SIGTERM that only the command got is not an interruption, and a paused front costs a second" {
+  record_timers
+  quits_on_term --once 1h
+  kill -TERM "$CMD"
+  takes 0 1100 wait_no_key "$L"
+  kill -CONT "$PID"
+  ended "$PID"
+  is "$status" 0
+  try rl --once 1h --once-exit-code 9 true
+  is "$status" 9
+}
