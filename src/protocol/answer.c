@@ -313,7 +313,8 @@ read_script_reply(struct lock *lock, enum lock_op op, const struct reply *reply,
 		break;
 	case VERDICT_ASK_AGAIN:
 		lock->grant.has_nested_runs = lock->grant.has_nested_runs || op == LOCK_RENEW;
-		if (uses_full_acquire_script(op))
+		answer->is_ticket = uses_full_acquire_script(op);
+		if (answer->is_ticket)
 			lock->grant.ticket = reply_int(detail, 0);
 		answer->released = reply_int(detail, -1) == VERDICT_OK;
 		break;

@@ -90,6 +90,7 @@ struct answer {
 	bool		 released;	/* ASK_AGAIN, after LOCK_RELEASE: the lock is
 					   released, but perhaps the next waiter was not
 					   notified yet */
+	bool		 is_ticket;	/* ASK_AGAIN: a run with --supersede has got its ticket */
 	bool		 not_notified;	/* LOCK_RELEASE: the next waiter could not be
 					   notified */
 	bool		 end_not_recorded; /* LOCK_RELEASE: how the run ended could not be

@@ -8,10 +8,7 @@ load ../lib/net
 setup_file() { redis_start; }
 teardown_file() { redis_stop; }
 setup() { rlock_setup; }
-teardown() {
-  rlock_teardown
-  proxy_stop
-}
+teardown() { rlock_teardown; }
 
 # waiter NAME [RLOCK OPTIONS...]: it appends NAME to $T/order when its turn comes; PID
 # is its process.  Its messages are in $T/NAME.  It is in the queue on return.
@@ -301,17 +298,18 @@ show_server() { mv "$REDIS_SOCK.hidden" "$REDIS_SOCK"; }
 }
 
 @test "a request that is delayed on its way does not make its run the newest" {
-  local old
+  local old proxy
   hold
   proxy_start
-  kill -STOP "$PROXY_PID"
+  proxy=$PID
+  kill -STOP "$proxy"
   deploy old -u "$PROXY_URL" --connect-timeout 1m --command-timeout 1m
   old=$PID
   wait_until "$WAIT_BOUND" worker_of "$old"
   wait_until "$WAIT_BOUND" _wait_state "$(worker_of "$old")" S
   pass_ms 1000
   waiter new --supersede
-  kill -CONT "$PROXY_PID"
+  kill -CONT "$proxy"
   superseded "$old" old new
   let_go
   ended "$PID"
