@@ -37,6 +37,9 @@ struct waiter_handlers {
 	void	(*gave_up)(void *arg, enum outcome_kind end, const struct fault *why);
 	/* Somebody else holds the lock, so the waiter has to wait.  This is called at most once. */
 	void	(*waits)(void *arg);
+	/* The waiter stays in the queue after an answer, which may have named another holder.  May
+	 * be NULL. */
+	void	(*queued)(void *arg);
 	/* The lock is busy.  If the handler adds outer tokens to the lock, it returns true, and the
 	 * waiter asks again at once.  May be NULL. */
 	bool	(*refused)(void *arg);

@@ -106,6 +106,15 @@ token_is_placeholder(const char *text, size_t len)
 	    memcmp(text, MIN_HOLD_PREFIX, MIN_HOLD_PREFIX_LEN) == 0;
 }
 
+bool
+token_is_without_command(const char *text)
+{
+	size_t len = strlen(text);
+
+	return token_is_placeholder(text, len) ||
+	    (token_is_valid(text, len) && !token_can_stop(text));
+}
+
 enum field_position { FIELD_MIDDLE, FIELD_LAST };
 
 /*

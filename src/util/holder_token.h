@@ -61,6 +61,10 @@ uint32_t token_hash_of_lock(const char *lock);
  * until the time of --min-hold is over.  It begins with "rlock:1:cooling:". */
 bool token_is_placeholder(const char *text, size_t len);
 
+/* Whether text holds a lock without a running command: it is a token of --acquire, or the
+ * placeholder of --min-hold.  A run of an old version, without --stop, looks the same. */
+bool token_is_without_command(const char *text);
+
 /* Room for the longest field, the note, even if token_parse writes every byte as \xNN to make it
  * safe to print. */
 #define TOKEN_FIELD_MAX	(4 * TOKEN_NOTE_MAX + 1)

@@ -273,3 +273,90 @@ EOF
   is "$status" 64
   is "$output" 'rlock: option -k: more than 16 locks'
 }
+
+# job OPTIONS...: a run of the job B, which needs the lock A first.  It waits for B on return.
+job() {
+  bg "$RLOCK" -v -k "$B" -k "$A" -w 1m "$@" -c '"$RLOCK" -q --status "$A" && echo >>"$T/ran"' \
+    2>"$T/job${#STARTED[@]}.err"
+  wait_line "$T/job$((${#STARTED[@]} - 1)).err" "$B: waiting"
+}
+
+pause_job() { "$RLOCK" --acquire -t 1h -k "$B" >"$T/token"; }
+resume_job() { "$RLOCK" --release -k "$B" --token "$(<"$T/token")"; }
+
+@test "a paused job does not block its other lock, and runs once when it is resumed" {
+  local first
+  pause_job
+  job --every 1d --attempts 1 --history 9
+  first=$PID
+  job --every 1d --attempts 1 --history 9
+  "$RLOCK" -k "$A" -w 10 true
+  ran 0
+  resume_job
+  ended "$first"
+  is "$status" 0
+  ended "$PID"
+  is "$status" 0
+  ran 1
+  is "$("$RLOCK" --runs "$B" --json | grep -o '"outcome": "[a-z]*"')" '"outcome": "ran"'
+  is "$(r exists "lock:$A" "lock:$B")" 0
+}
+
+@test "--min-hold between two attempts does not block the job's other lock" {
+  not "$RLOCK" -k "$B" -k "$A" --every 1d --attempts 2 --min-hold 1h false
+  job --every 1d --attempts 2
+  "$RLOCK" -k "$A" -w 10 true
+  "$RLOCK" -q --break "$B"
+  ended "$PID"
+  ran 1
+}
+
+# pause_again: the run starts over, has to wait for A, and then finds its job paused again.
+pause_again() {
+  local PID
+  hold_one "$A"
+  resume_job
+  wait_key "rlock:queue:{lock:$A}"
+  pause_job
+  end_other
+  wait_key "rlock:queue:{lock:$B}"
+}
+
+@test "a run releases its locks for one pause, plus one for each attempt, so it cannot starve" {
+  pause_job
+  job --every 1d --attempts 1
+  pause_again
+  pause_again
+  try "$RLOCK" -k "$A" -w 0.5 true
+  is "$status" 75
+  resume_job
+  ended "$PID"
+  ran 1
+}
+
+@test "a run keeps its locks while it waits, unless it has --every and its job is paused" {
+  pause_job
+  job
+  try "$RLOCK" -k "$A" -w 0.5 true
+  is "$status" 75
+  resume_job
+  ended "$PID"
+  hold_one "$B"
+  job --every 1d
+  try "$RLOCK" -k "$A" -w 0.5 true
+  is "$status" 75
+}
+
+@test "-w and SIGTERM end the wait for a paused job, and use up no attempt" {
+  pause_job
+  try "$RLOCK" -k "$B" -k "$A" --every 1d --attempts 1 -w 1 true
+  is "$status" 75
+  job --every 1d --attempts 1
+  wait_no_key "lock:$A"
+  kill "$PID"
+  ended "$PID"
+  is "$status" 143
+  no_key "rlock:queue:{lock:$B}"
+  resume_job
+  is "$("$RLOCK" -k "$B" -k "$A" --every 1d --attempts 1 -n echo ran)" ran
+}
