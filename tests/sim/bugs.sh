@@ -26,6 +26,10 @@ read_bugs() {
     src/*) files[$name]=$line ;;
     *)
       name=${line%%:*}
+      if [[ -v old[$name] ]]; then
+        echo "tests/sim/bugs.txt has two bugs named '$name'" >&2
+        exit 2
+      fi
       names+=("$name")
       old[$name]='' new[$name]=''
       ;;

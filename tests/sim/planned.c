@@ -8,6 +8,9 @@
  *              After a loss of data, that holds for each waiter that knew of a
  *              holder, and for each run that began while the server was down
  *              or refused writes, and may wait.
+ *   stop       A command ends within --kill-after once the primary has said that
+ *              another run holds its lock, even if the overlap is excused.
+ *   latest     See rules_latest.c.
  *   holdback   See rules_hold_back.c.  A run with -w does not give up because
  *              of its own suspicion.
  *   survive    No command is stopped, and no run fails, because of a failover,
@@ -57,15 +60,15 @@
 /* What is known of a run, by its number. */
 static struct fact {
 	struct run *run;
-	bool breaks, retakes, has_two_locks, waits_briefly;
-	int64_t started_at, began_at, ended_at; /* the last two: its command */
-	bool succeeded;
+	bool breaks, retakes, has_two_locks;
+	int64_t began_at, ended_at; /* its command */
 	/* what the servers have told it */
 	int64_t saw_holder_at; /* for the first time; 0: never */
 	int64_t renewed_at, renewed_before;
 	const struct server *server; /* that has granted its last lease, ... */
 	bool is_on_old_primary;	     /* ... and was no longer the primary */
 	bool knows_loss;	     /* and no lease was granted since */
+	int64_t told_held_at;	     /* that another run holds its lock; 0: not yet */
 	int64_t released_at;	     /* on the primary; 0: not yet */
 	bool released_on_old_primary;
 	bool has_expired; /* while the server stayed the same */
@@ -85,6 +88,7 @@ static struct fact {
 	int64_t terminated_at;	 /* 0: not at all, or it had other faults, too */
 	bool was_overtaken;	 /* somebody else has got the lock since it had it */
 	bool met_newcomer;	 /* and that was a newcomer after a restart */
+	bool newcomer_retakes;	 /* which used --on-lost retake */
 } facts[RUNS_MAX];
 
 static struct actor {
@@ -96,6 +100,7 @@ static const char *url;
 static int fact_count, actor_count;
 static int64_t ttl_us, kill_after_us, work_until;
 static char kind_of_a;	/* 's': some share it */
+static bool supersedes; /* each run for lock A */
 static bool uses_once;	/* otherwise --every */
 static int retake_odds; /* 0: nobody uses it */
 static const struct fact *last_success;
@@ -151,8 +156,8 @@ has_waited_for_recovery(const struct fact *other, const struct fact *holder)
 static bool
 is_newcomer(const struct fact *other, const struct fact *holder)
 {
-	bool missed_server = other->started_at > holder->down_at &&
-	    other->started_at < holder->back_at - UNDER_WAY && !other->waits_briefly &&
+	bool missed_server = other->run->started_at > holder->down_at &&
+	    other->run->started_at < holder->back_at - UNDER_WAY && !other->run->may_give_up &&
 	    !other->run->hit;
 
 	return holder->wiped_at != 0 && !missed_server && !knew_a_holder(other, holder->wiped_at);
@@ -174,7 +179,7 @@ overlap_is_excused(const struct fact *holder, const struct fact *other)
 	if (holder->was_flushed && unnoticed_at[holder->run->lock] == holder->wiped_at)
 		return excused(EXCLUSION_UNNOTICED);
 	if (is_newcomer(other, holder) ||
-	    (holder->met_newcomer && (other->run->kind == 's' || retake_odds > 0)))
+	    (holder->met_newcomer && (other->run->kind == 's' || holder->newcomer_retakes)))
 		return excused(EXCLUSION_NEWCOMER);
 	if (has_waited_for_recovery(other, holder))
 		return excused(EXCLUSION_SLOW_STOP);
@@ -228,7 +233,7 @@ is_done(const struct fact *f)
 		return false;
 	/* The server takes a run for younger than it is, by the time that the
 	 * request has spent connecting. */
-	if (!uses_once && f->started_at + CONNECT + SLACK > last->started_at + EVERY / 2)
+	if (!uses_once && f->run->started_at + CONNECT + SLACK > last->run->started_at + EVERY / 2)
 		return false;
 	return !record_may_be_missing(last);
 }
@@ -242,7 +247,7 @@ check_history(void)
 	int i, token;
 
 	for (f = facts; f < facts + fact_count; f++) {
-		if (f->run->lock != JOB_LOCK || !f->succeeded)
+		if (f->run->lock != JOB_LOCK || !f->run->succeeded)
 			continue;
 		for (i = 0; o != NULL && i < o->count; i++)
 			if (run_of_token(&o->members[i].name, &token) == f->run &&
@@ -273,16 +278,28 @@ command_begins(struct process *p)
 }
 
 static void
+check_stop(const struct fact *f)
+{
+	/* With Sentinels, an answer counts only after they have confirmed it. */
+	int64_t limit_us = CONNECT + kill_after_us + SLACK;
+
+	if (f->told_held_at != 0 && !f->run->hit && world_now > f->told_held_at + limit_us)
+		break_rule(f->run->lock, "stop", "rlock %d runs on for %.1f s without its lock",
+		    id_of(f->run), (double)(world_now - f->told_held_at) / 1e6);
+}
+
+static void
 command_ends(struct process *p)
 {
 	struct fact *f = fact_of(p);
 
+	check_stop(f);
 	f->ended_at = used_at[p->run->lock] = world_now;
-	f->succeeded = p->task.status == 0;
+	f->run->succeeded = p->task.status == 0;
 	f->may_lose_record |= f->may_be_stopped && p->task.got_term;
-	if (f->succeeded && p->run->lock == JOB_LOCK)
+	if (f->run->succeeded && p->run->lock == JOB_LOCK)
 		last_success = f;
-	if (f->succeeded || p->run->hit || f->broken_at != 0)
+	if (f->run->succeeded || p->run->hit || f->broken_at != 0)
 		return;
 	if ((f->may_be_stopped || f->wiped_at != 0) &&
 	    (!f->retakes || f->was_overtaken || f->was_flushed ||
@@ -427,6 +444,7 @@ note_lease(struct fact *f, const struct server *s)
 		retaken++;
 		check_retake(f);
 		f->wiped_at = 0;
+		f->may_lose_record = false;
 	}
 	f->knows_loss = false;
 	for (i = 0; i < actor_count; i++) {
@@ -434,8 +452,10 @@ note_lease(struct fact *f, const struct server *s)
 		if (other == f || other->run->lock != f->run->lock || other->renewed_at == 0)
 			continue;
 		other->was_overtaken = true;
-		if (f->began_at == 0 && is_newcomer(f, other))
+		if (f->began_at == 0 && is_newcomer(f, other)) {
 			other->met_newcomer = true;
+			other->newcomer_retakes |= f->retakes;
+		}
 	}
 }
 
@@ -468,6 +488,8 @@ note_verdict(struct fact *f, struct server *s, int verdict)
 		if (s != primary) /* the new primary never gets this entry */
 			left_behind_at[f->run->lock] = world_now;
 	}
+	if (verdict == VERDICT_HELD && f->began_at != 0 && f->told_held_at == 0 && s == primary)
+		f->told_held_at = world_now;
 	if (verdict != VERDICT_OK && verdict != VERDICT_HELD && verdict != VERDICT_FREE)
 		return;
 	if (f->ended_at != 0) {
@@ -566,6 +588,7 @@ after_script(struct redis_client *client, const struct words *call, const char *
 		note_break(f->run->lock, reply, len);
 	else if (!f->breaks && !word_is(call, 3, "lock:C")) {
 		rules_note_outage_key(f->run, c->server, call, reply, len);
+		rules_check_latest(f->run, call, reply, len);
 		if (holder_sees_replica(c, reply))
 			event_at(world_now + UNDER_WAY, on_holder_saw_replica, client->owner, 0);
 		if (f->ended_at == 0 || code != VERDICT_OK)
@@ -609,8 +632,10 @@ on_outage(const struct outage *o)
 	int i;
 
 	outage_until = o->until;
-	if (o->loses_data)
+	if (o->loses_data) {
 		wiped_at = world_now;
+		rules_latest_forget();
+	}
 	memset(released_at, 0, sizeof(released_at));
 	/* A look gets no answer, and the next try may still go to the old primary. */
 	if (o->hangs) {
@@ -626,7 +651,8 @@ on_outage(const struct outage *o)
 		f = fact_of(&processes[i]);
 		/* The holder cannot know of a waiter that is not in the queue.  And one
 		 * that has lost its lock before may not be the last holder. */
-		if (f->started_at > world_now - UNDER_WAY || (f->knows_loss && f->began_at != 0))
+		if (f->run->started_at > world_now - UNDER_WAY ||
+		    (f->knows_loss && f->began_at != 0))
 			unsure_until = MAX(unsure_until, back_at + hold_back_us() + SECOND);
 		if (o->loses_data)
 			f->run->entry_lost_at = world_now;
@@ -706,7 +732,7 @@ on_tick(const struct event *e)
 		if (!p->alive || p->run->hit || fact_of(p)->began_at != 0)
 			continue;
 		since = MAX(MAX(used_at[p->run->lock], blocked_until),
-		    MAX(fact_of(p)->started_at, operator_done_at()));
+		    MAX(p->run->started_at, operator_done_at()));
 		if (world_now > since + hold_back_us() + FIRST_LOOK)
 			break_rule(p->run->lock, "follow",
 			    "rlock %d waits, and no command has run for %.1f s", p->id,
@@ -762,9 +788,9 @@ run_rlock(struct process *p)
 	if (status == 75 && f->suspects && !p->run->hit && world_now > operator_done_at() + SECOND)
 		break_rule(p->run->lock, "holdback",
 		    "rlock %d gives up because of its own suspicion", p->id);
-	if (status != 0 && !f->breaks && !(f->waits_briefly && f->began_at == 0) && !p->run->hit &&
-	    !f->may_be_stopped && !(p->run->wants_replica && f->began_at == 0) &&
-	    f->wiped_at == 0 && f->broken_at == 0)
+	if (status != 0 && !f->breaks && !(status == 75 && p->run->superseded) &&
+	    !(f->run->may_give_up && f->began_at == 0) && !p->run->hit && !f->may_be_stopped &&
+	    !(p->run->wants_replica && f->began_at == 0) && f->wiped_at == 0 && f->broken_at == 0)
 		break_rule(p->run->lock, "survive", "rlock %d exits with %d", p->id, status);
 	/* Runs that are skipped show little. */
 	event_at(world_now + between(0, f->began_at == 0 ? ONCE / 2 : 0), on_pause, p, 0);
@@ -777,14 +803,16 @@ add_options_of_run(struct actor *a, struct fact *f)
 
 	line_add(&a->line, "-t%llds", (long long)(ttl_us / SECOND));
 	line_add(&a->line, "--kill-after=%llds", (long long)(kill_after_us / SECOND));
-	f->waits_briefly = one_in(10);
-	line_add(&a->line, f->waits_briefly ? "-w4s" : "-w1d");
+	f->run->may_give_up = one_in(10);
+	line_add(&a->line, f->run->may_give_up ? "-w4s" : "-w1d");
 	if (r->lock == JOB_LOCK) {
 		line_add(&a->line, uses_once ? "--once=%llds" : "--every=%llds",
 		    (uses_once ? ONCE : EVERY) / SECOND);
 		line_add(&a->line, "--history=1000");
 	}
-	if (r->kind != 'x')
+	if (r->lock != JOB_LOCK && supersedes)
+		line_add(&a->line, "--supersede");
+	else if (r->kind != 'x')
 		line_add(&a->line, r->kind == 's' ? "-s" : "-j2");
 	else if (retake_odds > 0 && one_in(retake_odds)) {
 		f->retakes = true;
@@ -810,9 +838,8 @@ on_start(const struct event *e)
 	if (world_now >= work_until || fact_count == RUNS_MAX)
 		return;
 	f = &facts[fact_count++];
-	*f = (struct fact) { .started_at = world_now,
-		.breaks = faults_is_chosen("break") && retake_odds > 0 && a->pause_us > SECOND &&
-		    one_in(10) };
+	*f = (struct fact) { .breaks = faults_is_chosen("break") && retake_odds > 0 &&
+		    a->pause_us > SECOND && one_in(10) };
 	f->run =
 	    run_new(p, lock, lock == JOB_LOCK || (kind_of_a == 's' && one_in(2)) ? 'x' : kind_of_a);
 	f->run->ttl_us = ttl_us;
@@ -878,6 +905,7 @@ planned_play_round(uint64_t seed)
 	standby->redis.after_script = after_script;
 	fact_count = 0;
 	last_success = NULL;
+	rules_latest_forget();
 	memset(broken_holder_at, 0, sizeof(broken_holder_at));
 	memset(unnoticed_at, 0, sizeof(unnoticed_at));
 	outage_until = waiters_back_at = 0;
@@ -887,6 +915,7 @@ planned_play_round(uint64_t seed)
 	memset(used_at, 0, sizeof(used_at));
 	actor_count = (int)between(2, one_in(2) ? 4 : 10);
 	kind_of_a = one_in(8) ? 's' : one_in(8) ? 'j' : 'x';
+	supersedes = kind_of_a == 'x' && one_in(6);
 	uses_once = one_in(2);
 	retake_odds = pick(3);
 	set_up_actors();

@@ -111,6 +111,7 @@ enum exception {
 	RELEASED_UNREACHABLE,
 	NEWEST_TICKET,
 	NEWEST_LOST,
+	LATEST_SLOW,
 	FENCE_CLOCK,
 	FENCE_LOST,
 	EXCEPTIONS
@@ -140,6 +141,13 @@ int64_t rules_majority_longest_wait(void);
 void rules_note_newest(int lock);
 void rules_asked_as_new(struct run *r);
 void rules_check_superseded(const struct run *r);
+/* The server has told r that it is superseded, without giving it a ticket. */
+void rules_note_turned_away(struct run *r);
+
+/* rules_latest.c: look at a script that was carried out for the run.  Call rules_latest_forget when a
+ * round begins, and when the server loses its data. */
+void rules_check_latest(struct run *, const struct words *call, const char *reply, size_t len);
+void rules_latest_forget(void);
 
 extern int rules_slots;
 extern int64_t rules_clock_back_us;	/* all in all */
@@ -149,6 +157,8 @@ int id_of(const struct run *);
 char name_of(const struct run *); /* of its lock */
 
 void rules_queue_begin(void);
+/* The lowest ticket that a run with --supersede may get now: its start, by the server's clock. */
+double rules_earliest_ticket(const struct run *);
 void rules_check_waiters(struct view *, int lock);
 /* A new holder gets the lock: nobody who joined the queue earlier is left waiting. */
 void rules_check_order(const struct view *before, struct view *now,

@@ -61,6 +61,17 @@ rules_asked_as_new(struct run *r)
 }
 
 void
+rules_note_turned_away(struct run *r)
+{
+	const struct run *newest;
+	double ticket = read_newest(r->lock, &newest);
+	bool is_from_future = ticket >= (double)servers[0].redis.now_us;
+
+	if (r->is_late && !is_from_future && ticket > rules_earliest_ticket(r))
+		r->was_older = true;
+}
+
+void
 rules_check_superseded(const struct run *r)
 {
 	if (r->superseded && !(r->lost_by_fault && excused(NEWEST_LOST)))
