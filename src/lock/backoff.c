@@ -6,10 +6,6 @@
 #include "util/system.h"
 #include "protocol/lease_times.h"
 
-/* When the connection of a waiter in the queue breaks, the waiter first pauses for up to this
- * long, so that the holder, which connects again without a pause, comes first. */
-#define RECONNECT_MS 100
-
 /* A waiter pauses longer after each failed try or broken connection.  After the server has
  * worked for this long, the pauses start short again. */
 #define WORKING_MS 10000
@@ -49,9 +45,8 @@ backoff_connect_pause_ms(int64_t n)
 	return backoff_doubled_ms(50, 1000, n - 1);
 }
 
-/* Return a random time from ms/2 to ms, so that many waiters do not all ask at once. */
-static int64_t
-randomize_pause(int64_t ms)
+int64_t
+backoff_randomize(int64_t ms)
 {
 	int64_t half = MIN(ms / 2, UINT32_MAX - 1);
 
@@ -72,16 +67,16 @@ backoff_last_try_failed(const struct backoff *b)
 }
 
 int64_t
-backoff_count_failure_and_get_pause(struct backoff *b, int64_t now)
+backoff_recent_failures(const struct backoff *b, int64_t now)
 {
-	if (b->working_since != 0 && now - b->working_since >= WORKING_MS)
-		b->failures = 0;
-	b->working_since = 0;
-	b->failures++;
+	return b->working_since != 0 && now - b->working_since >= WORKING_MS ? 0 : b->failures;
+}
 
-	if (b->queued && b->failures == 1)
-		return randomize_pause(RECONNECT_MS);
-	return randomize_pause(backoff_connect_pause_ms(b->failures));
+void
+backoff_count_failure(struct backoff *b, int64_t now)
+{
+	b->failures = backoff_recent_failures(b, now) + 1;
+	b->working_since = 0;
 }
 
 int64_t
@@ -91,7 +86,7 @@ backoff_count_poll_and_get_pause(struct backoff *b)
 		return -1;
 
 	b->polls_in_total++;
-	return randomize_pause(backoff_doubled_ms(b->cfg->retry_delay_ms, b->cfg->retry_max_ms,
+	return backoff_randomize(backoff_doubled_ms(b->cfg->retry_delay_ms, b->cfg->retry_max_ms,
 	    b->polls_in_a_row++));
 }
 

@@ -21,6 +21,9 @@ int64_t backoff_connect_pause_ms(int64_t n);
 /* Returns a pause that grows with each try: first_ms doubled n times, but at most max_ms. */
 int64_t backoff_doubled_ms(int64_t first_ms, int64_t max_ms, int64_t n);
 
+/* Return a random time from ms/2 to ms, so that many waiters do not all ask at once. */
+int64_t backoff_randomize(int64_t ms);
+
 /* What a waiter's pauses depend on.  All fields but cfg begin as zeros.  The waiter itself sets
  * `queued`, and resets polls_in_a_row when it can rely on being notified again. */
 struct backoff {
@@ -40,14 +43,12 @@ void backoff_note_server_works(struct backoff *b, int64_t now);
 /* Has a try failed, or a connection broken, and has the server not answered since then? */
 bool backoff_last_try_failed(const struct backoff *b);
 
-/*
- * Count a failed try, or a connection that broke, and return the pause in ms before the next try.
- *
- * The pauses get longer with each failure.  They only start short again after the server has
- * worked for ten seconds.  One answer is not enough for that, since a firewall may close every
- * new connection after its first answer.
- */
-int64_t backoff_count_failure_and_get_pause(struct backoff *b, int64_t now);
+/* Count a failed try, or a connection that broke. */
+void backoff_count_failure(struct backoff *b, int64_t now);
+
+/* The number of failures since the server last worked for ten seconds.  One answer is not enough,
+ * since a firewall may close every new connection after its first answer. */
+int64_t backoff_recent_failures(const struct backoff *b, int64_t now);
 
 /* Count a poll, that is, another try for a busy lock by a waiter that cannot rely on being
  * notified.  Returns the pause in ms before that try, or -1 if -r allows no more retries. */

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: MIT */
+#include "lock/retry.h"
+
+#include "options/wait_limit.h"
+#include "lock/backoff.h"
+
+/* When the connection of a waiter in the queue breaks, the waiter first pauses for up to this
+ * long, so that the holder, which connects again without a pause, comes first. */
+#define RECONNECT_MS 100
+
+bool
+retry_is_kept_out(const struct retry_facts *f, const struct fault *fault)
+{
+	return fault->code == FAULT_NO_WRITES && !f->was_queued;
+}
+
+static struct retry_plan
+plan_next_try(const struct retry_facts *f)
+{
+	struct retry_plan plan = { .next = NEXT_TRY_LATER };
+
+	if (f->is_last_try ||
+	    !wait_limit_allows_retry(f->cfg, f->wait_ms, f->waited_ms, f->holder_seen))
+		plan.next = NEXT_GIVE_UP;
+	else if (f->was_queued && f->failures == 0)
+		plan.pause_ms = RECONNECT_MS;
+	else
+		plan.pause_ms = backoff_connect_pause_ms(f->failures + 1);
+	return plan;
+}
+
+/* --- no answer ------------------------------------------------------------ */
+
+/* A waiter with a place in the queue has seen the setup work, so it outlasts a
+ * fault that would be final for others: a certificate may just be being
+ * replaced.  So may a password, but only one in a file is read again. */
+static bool
+outlasts_in_queue(const struct retry_facts *f, enum failure why, const struct fault *fault)
+{
+	bool rereads_password =
+	    f->cfg->password_file != NULL || f->cfg->endpoint.sentinel_password_file != NULL;
+
+	return f->was_queued && fault->code != FAULT_SYSTEM &&
+	    (why != FAILURE_REFUSED || rereads_password);
+}
+
+/* With -n, --connect-timeout is only the time to reach the server, not to repeat the request. */
+static bool
+has_used_single_try(const struct retry_facts *f, enum failure why)
+{
+	bool was_reached = why == FAILURE_TIMEOUT || (why == FAILURE_BROKEN && f->login_answered);
+
+	return was_reached && wait_limit_is_single_try(f->cfg, f->wait_ms);
+}
+
+static enum retry_connection
+connection_after_failure(enum failure why, enum retry_next next)
+{
+	switch (why) {
+	case FAILURE_NOT_SENT:
+		return CONNECTION_CLOSE; /* so that the request cannot be sent later */
+	case FAILURE_TIMEOUT:
+		return CONNECTION_ABANDON;
+	case FAILURE_REFUSED:
+		/* The server may grant the lock even after a failed login.  A waiter that fails
+		 * sends its own release on this connection. */
+		return next == NEXT_FAIL ? CONNECTION_KEEP : CONNECTION_ABANDON;
+	case FAILURE_BROKEN:
+		break;
+	}
+	return CONNECTION_KEEP;
+}
+
+struct retry_plan
+retry_after_failure(const struct retry_facts *f, enum failure why, const struct fault *fault)
+{
+	struct retry_plan plan = { 0 };
+
+	if (!wait_limit_outlasts(f->cfg, fault) && !outlasts_in_queue(f, why, fault))
+		plan.next = NEXT_FAIL;
+	else if (fault->retry == RETRY_NOW && f->free_tries < RETRY_NOW_MAX)
+		plan.next = NEXT_TRY_AT_ONCE;
+	else if (has_used_single_try(f, why))
+		plan.next = NEXT_END_SINGLE_TRY;
+	else
+		plan = plan_next_try(f);
+
+	plan.connection = connection_after_failure(why, plan.next);
+	plan.has_lost_contact = fault->retry != RETRY_NOW;
+	return plan;
+}
+
+/* --- an answer that does not help ----------------------------------------- */
+
+struct retry_plan
+retry_after_error(const struct retry_facts *f, const struct fault *fault, bool is_final)
+{
+	/* Even without -w, a waiter in the queue outlasts a failover or a full disk. */
+	bool keeps_place = f->was_queued && fault_is_unfit(fault->code) && !is_final;
+	bool is_kept_out = retry_is_kept_out(f, fault);
+	struct retry_plan plan = { .next = NEXT_FAIL };
+
+	/* A waiter in the queue has subscribed to a channel.  If the Redis user
+	 * lacks the permission to UNSUBSCRIBE, the server runs no more scripts
+	 * on this connection.  So the release needs a new one. */
+	if (!wait_limit_outlasts(f->cfg, fault) && !keeps_place) {
+		plan.connection = f->was_queued ? CONNECTION_CLOSE : CONNECTION_KEEP;
+		return plan;
+	}
+
+	/* The name or the Sentinels may soon lead to a healthy server, so connect again.  The run
+	 * would then not notice a restart between two tries, so it has lost contact. */
+	plan = plan_next_try(f);
+	if (is_kept_out)
+		plan.connection = CONNECTION_CLOSE;
+	plan.has_lost_contact = is_kept_out || fault->code == FAULT_UNAVAILABLE;
+	return plan;
+}
+
+struct retry_plan
+retry_after_late_grant(const struct retry_facts *f)
+{
+	return plan_next_try(f);
+}

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * retry: decides what a waiter does after a failure: whether it tries again, when, and on which
+ * connection.  The waiter passes all facts in, including times, and carries out the plan.
+ */
+#ifndef RLOCK_RETRY_H
+#define RLOCK_RETRY_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "util/fault.h"
+#include "options/config.h"
+#include "backend/backend.h"
+
+struct retry_facts {
+	const struct config *cfg;
+	int64_t	 wait_ms;	/* what was left of -w when the wait began */
+	int64_t	 waited_ms;
+	bool	 is_last_try;
+	bool	 holder_seen;	/* the server has said that somebody holds the lock */
+	bool	 was_queued;	/* the waiter has entered the queue at least once */
+	bool	 login_answered;
+	int64_t	 failures;	/* recent ones, before this one */
+	int64_t	 free_tries;	/* how often the plan was NEXT_TRY_AT_ONCE */
+};
+
+enum retry_next {
+	NEXT_FAIL,		/* another try would not help, so the fault ends the run */
+	NEXT_END_SINGLE_TRY,	/* the only try has reached the server, but got no answer */
+	NEXT_GIVE_UP,		/* no time or try is left */
+	NEXT_TRY_AT_ONCE,	/* this does not count as a failure */
+	NEXT_TRY_LATER
+};
+
+enum retry_connection {
+	CONNECTION_KEEP,	/* if it is still open */
+	CONNECTION_CLOSE,
+	/* The request may yet be carried out.  So send a release after it, close the connection,
+	 * and use a new token. */
+	CONNECTION_ABANDON
+};
+
+struct retry_plan {
+	enum retry_next	 next;
+	int64_t		 pause_ms;	/* for NEXT_TRY_LATER; the waiter shortens it at random */
+	enum retry_connection connection;
+	bool		 has_lost_contact;	/* the server may restart unnoticed */
+};
+
+/* A request has failed, or the connection of an idle waiter broke. */
+struct retry_plan retry_after_failure(const struct retry_facts *f, enum failure why,
+    const struct fault *fault);
+
+/* The server has answered with an error.  With is_final, a place in the queue is no reason to try
+ * again. */
+struct retry_plan retry_after_error(const struct retry_facts *f, const struct fault *fault,
+    bool is_final);
+
+/* The lock was granted, but the answer took nearly as long as the lease lasts. */
+struct retry_plan retry_after_late_grant(const struct retry_facts *f);
+
+/* Does this fault keep the run from even joining the queue? */
+bool retry_is_kept_out(const struct retry_facts *f, const struct fault *fault);
+
+#endif
