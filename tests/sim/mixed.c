@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * mixed: up to eight processes use three exclusive locks in all the ways that rlock has for
- * that: one lock or several at once, --once, --min-hold, -w, -n and -r, nested runs, scripts
- * with --acquire, --renew and --release, and --break.
+ * that: one lock or several at once, --once, --every, --min-hold, -w, -n and -r, nested runs,
+ * scripts with --acquire, --renew and --release, and --break.
  *
  *   exclusion  Two commands never run under the same lock, unless one of them is nested in
  *              the other.  A script has the lock for a lease after each --renew.
  *   once       After a success, no command with --once starts under that lock for the time.
+ *              A run is skipped only after such a success, and only for that time.
+ *   aside      Without faults, a job with --every releases its other locks at once if --acquire
+ *              or --min-hold has its own lock.  It does so once, plus once for each of
+ *              --attempts.  All other runs keep their locks while they wait.
  *   hold       With --min-hold, nobody else gets the lock for that time.
  *   wait       Without faults, a run gives up when -w, -n or -r says so, not earlier, and
  *              not later.
@@ -22,6 +26,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
+#include <sys/wait.h>
 
 #include "faults.h"
 #include "line.h"
@@ -49,6 +55,10 @@ static struct actor {
 	int64_t ttl_us, limit_us;     /* limit: how long it waits; NEVER */
 	bool once, min_hold;
 	int64_t started_at;
+	/* while it waits */
+	int asides_max, asides; /* how often it may release its locks, and has done so */
+	bool has_lowest_lock, is_out_of_attempts;
+	bool saw_pause; /* of its job */
 	/* while it has the locks */
 	unsigned locks;		  /* a bit for each */
 	int64_t until;		  /* the lease of a script; NEVER */
@@ -65,7 +75,7 @@ static struct trail {
 
 static int main_count; /* processes that are not nested */
 static int64_t faults_until;
-static int64_t counts[WORKS], nested_count, several_count;
+static int64_t counts[WORKS], nested_count, several_count, aside_count;
 
 static void start_later(struct process *p);
 
@@ -131,6 +141,12 @@ add_options(struct actor *a)
 		line_add(&a->line, "--min-hold=%lldms", MIN_HOLD / MS);
 	} else if (one_in(6))
 		line_add(&a->line, "--fence");
+	else if (a->name_count > 1 && one_in(2)) {
+		line_add(&a->line, "--every=2s");
+		a->asides_max = (int)between(1, 2);
+		if (a->asides_max == 2)
+			line_add(&a->line, "--attempts=1");
+	}
 }
 
 /* --- exclusion ------------------------------------------------------------- */
@@ -213,6 +229,86 @@ take_locks(struct process *p, int64_t until)
 	check_exclusion(p);
 }
 
+/* --- a paused job ---------------------------------------------------------- */
+
+/* A run takes its locks in the order of their names, so this is the first one that it gets. */
+static int
+lowest_lock(const struct actor *a)
+{
+	return ffs((int)locks_of(a)) - 1;
+}
+
+static bool
+waits_undisturbed(const struct run *r)
+{
+	const struct process *p = r->process;
+
+	return !faults_any() && !r->lost_by_fault && p->alive && p->run == r &&
+	    p->task.began_at == 0;
+}
+
+/* Does this answer name a holder that has used --acquire or --min-hold? */
+static bool
+shows_pause(const char *reply, size_t len)
+{
+	const struct text text = { (char *)(uintptr_t)reply, len };
+	const struct run *holder;
+	int token;
+
+	if (memmem(reply, len, "rlock:1:cooling", 15) != NULL)
+		return true;
+	holder = run_of_token(&text, &token);
+	return holder != NULL && actors[id_of(holder)].work == SCRIPT;
+}
+
+/* e->number is how often the run had released its locks when it learned of the pause. */
+static void
+on_aside_due(const struct event *e)
+{
+	const struct run *r = e->object;
+	const struct actor *a = &actors[id_of(r)];
+
+	if (!waits_undisturbed(r))
+		return;
+	aside_count++;
+	if (a->asides == e->number)
+		break_rule(r->lock, "aside", "rlock %d keeps lock %c, and its job is paused",
+		    id_of(r), 'A' + lowest_lock(a));
+}
+
+static void
+note_waiter_answer(struct run *r, int lock, const struct words *call, const char *reply, size_t len)
+{
+	struct actor *a = &actors[id_of(r)];
+	const char *script = rules_script_name(&call->at[1]);
+	bool acquires = strncmp(script, "acquire", 7) == 0;
+	bool releases = strncmp(script, "release", 7) == 0 || strcmp(script, "hand_over") == 0;
+	int code = atoi(reply + 5);
+
+	a->is_out_of_attempts |= code == VERDICT_DONE && a->line.config.attempts > 0;
+	if (lock == lowest_lock(a) && (acquires || releases)) {
+		a->asides += releases && a->has_lowest_lock;
+		a->has_lowest_lock = acquires && code == VERDICT_OK;
+	} else if (lock == r->lock && !releases && code == VERDICT_HELD &&
+	    shows_pause(reply, len)) {
+		a->saw_pause = true;
+		if (a->has_lowest_lock && a->asides < a->asides_max &&
+		    rules_named_argument(call, "waits") != NULL)
+			event_at(world_now + AT_ONCE, on_aside_due, r, a->asides);
+	}
+}
+
+static void
+check_asides(const struct run *r)
+{
+	const struct actor *a = &actors[id_of(r)];
+
+	if (!faults_any() && !r->lost_by_fault && a->asides > (a->saw_pause ? a->asides_max : 0))
+		break_rule(r->lock, "aside",
+		    "rlock %d has released its locks %d times while it waited", id_of(r),
+		    a->asides);
+}
+
 /* --- a run ----------------------------------------------------------------- */
 
 static void
@@ -235,6 +331,22 @@ check_trails(const struct process *p)
 			    "the command of rlock %d begins, and --min-hold of rlock %d lasts for %.3f s more",
 			    p->id, t->run->process->id, (double)(t->until - world_now) / 1e6);
 	}
+}
+
+/* The answer that skips a run has the token of the run that is said to have done the work. */
+static void
+check_skip(const struct run *r, const char *reply, size_t len)
+{
+	const struct text text = { (char *)(uintptr_t)reply, len };
+	int token;
+	const struct run *other = run_of_token(&text, &token);
+
+	if (other == NULL || !other->succeeded || other->lock != r->lock)
+		break_rule(r->lock, "once", "rlock %d is skipped, and nobody has done the work",
+		    id_of(r));
+	else if (!faults_any() && world_now > other->command_ended_at + ONCE + AT_ONCE)
+		break_rule(r->lock, "once", "rlock %d is skipped %.3f s after the last success",
+		    id_of(r), (double)(world_now - other->command_ended_at) / 1e6);
 }
 
 static void
@@ -262,6 +374,7 @@ command_begins(struct process *p)
 	rules_count_acquisition();
 	take_locks(p, NEVER);
 	check_trails(p);
+	check_asides(p->run);
 	check_wait(p, false);
 	/* While the outer run has the lock, its nested run does not have to wait. */
 	if (outer != NULL && !faults_any() && !outer->lost_by_fault &&
@@ -292,6 +405,7 @@ command_ends(struct process *p)
 
 	a->locks = 0;
 	p->run->command_ended_at = world_now;
+	p->run->succeeded = p->task.status == 0;
 	if (broken_at(a) != NEVER && !faults_any() && !p->task.ignores_term &&
 	    world_now > broken_at(a) + a->ttl_us / 3 + SLACK)
 		break_rule(a->names[0], "broken",
@@ -300,7 +414,7 @@ command_ends(struct process *p)
 	if (a->min_hold && broken_at(a) == NEVER)
 		cooling[a->names[0]] =
 		    (struct trail) { p->run, p->task.began_at + MIN_HOLD * 99 / 100 - MS };
-	if (p->task.status != 0)
+	if (WIFSIGNALED(p->task.status))
 		kill_nested(p);
 }
 
@@ -321,12 +435,13 @@ run_command(struct process *p)
 	bool ran = p->task.began_at > 0;
 
 	trace(p->id, "exits with %d", status);
-	if (status == 75)
+	if (status == 75 && !a->is_out_of_attempts)
 		check_wait(p, true);
 	if (a->once && ran && status == 0 && broken_at(a) == NEVER)
 		done[a->names[0]] =
 		    (struct trail) { p->run, world_now + ONCE * 99 / 100 - AT_ONCE };
-	else if (status != 0 && status != 75 && broken_at(a) == NEVER && !faults_any())
+	else if (status != 0 && status != 75 && status != WEXITSTATUS(p->run->status) &&
+	    broken_at(a) == NEVER && !faults_any())
 		break_rule(a->names[0], "status",
 		    "rlock %d exits with %d, and nothing had happened to it", p->id, status);
 }
@@ -455,6 +570,8 @@ on_start(const struct event *e)
 	forget_breaks(a);
 	a->limit_us = NEVER;
 	a->once = a->min_hold = false;
+	a->asides_max = a->asides = 0;
+	a->has_lowest_lock = a->saw_pause = a->is_out_of_attempts = false;
 	choose_names(a, a->work == RUN && one_in(3) ? (int)between(2, 3) : 1);
 	if (a->work == RUN) {
 		begin_line(a);
@@ -468,6 +585,8 @@ on_start(const struct event *e)
 	several_count += a->name_count > 1;
 	p->run = run_new(p, a->names[0], 'x');
 	p->run->length_us = one_in(20) ? between(0, 2 * a->ttl_us) : between(0, 20 * MS);
+	if ((a->once || a->asides_max > 0) && one_in(3))
+		p->run->status = W_EXITCODE(1, 0);
 	a->started_at = world_now;
 	trace(p->id, "starts for %d locks, the first one is %c", a->name_count, 'A' + a->names[0]);
 	process_start(p, run_actor);
@@ -541,10 +660,13 @@ note_script(struct redis_client *client, const struct words *call, const char *r
 	c->heard = true;
 	if (strcmp(call->at[1].data, script_break) == 0)
 		note_break(lock, reply, len);
+	if (code == VERDICT_DONE && c->process != NULL && actors[c->process->id].once)
+		check_skip(c->run, reply, len);
+	if (waits_undisturbed(c->run) && actors[id_of(c->run)].name_count > 1)
+		note_waiter_answer(c->run, lock, call, reply, len);
 	/* Whoever still waits for its other locks begins again. */
 	if (code == VERDICT_OK && c->process != NULL &&
-	    (strcmp(call->at[1].data, script_acquire) == 0 ||
-		strcmp(call->at[1].data, script_acquire_fast) == 0))
+	    strncmp(rules_script_name(&call->at[1]), "acquire", 7) == 0)
 		forget_break(&actors[c->process->id], lock);
 	trace(TRACE_SERVER, "%s by rlock %d for %s answers %d", rules_script_name(&call->at[1]),
 	    c->run->process->id, call->at[3].data, code);
@@ -609,5 +731,6 @@ mixed_print(void)
 	    "%lld runs (%lld for several locks), %lld nested ones, %lld scripts, %lld times --break\n",
 	    (long long)counts[RUN], (long long)several_count, (long long)nested_count,
 	    (long long)counts[SCRIPT], (long long)counts[BREAK]);
+	printf("%lld times a paused job had to release its other locks\n", (long long)aside_count);
 	rules_print();
 }
