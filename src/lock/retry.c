@@ -1,12 +1,51 @@
 /* SPDX-License-Identifier: MIT */
 #include "lock/retry.h"
 
+#include <sys/param.h>
+
 #include "options/wait_limit.h"
 #include "lock/backoff.h"
 
 /* When the connection of a waiter in the queue breaks, the waiter first pauses for up to this
  * long, so that the holder, which connects again without a pause, comes first. */
 #define RECONNECT_MS 100
+
+/* A small server needs this long for the TLS handshakes of a few hundred runs. */
+#define PATIENCE_MAX_MS 30000
+
+/* A patient waiter pauses this many times as long while the server refuses writes. */
+#define KEPT_OUT_FACTOR 5
+
+/* After a failover, the first waiter has to reach the new primary in time to begin the hold-back.
+ * If the waiters poll, each of them may be the first. */
+static bool
+may_be_first(const struct retry_facts *f)
+{
+	return f->was_queued && f->place <= 1;
+}
+
+/* An overloaded server still computes a handshake that the waiter has abandoned, and the next one
+ * comes after all others.  If a hundred waiters do that, the server never recovers. */
+int64_t
+retry_patience_ms(const struct retry_facts *f)
+{
+	const struct config *cfg = f->cfg;
+	int64_t limit_ms = wait_limit_ends_at(cfg, f->wait_ms, 0, f->holder_seen, false);
+	int64_t ms;
+
+	if (!f->is_direct_tls || cfg->timeout_given || wait_limit_is_single_try(cfg, f->wait_ms))
+		return 0;
+	if (may_be_first(f) || f->is_step)
+		return 0;
+
+	/* The server may be frozen instead, so leave most of the wait for its successor. */
+	ms = MIN((limit_ms - f->waited_ms) / 3, PATIENCE_MAX_MS);
+
+	/* A request that is delayed by half a period would count for the next period. */
+	if (cfg->every_ms > 0 && cfg->schedule.id == 0)
+		ms = MIN(ms, cfg->every_ms / 3);
+	return MAX(ms, 0);
+}
 
 bool
 retry_is_kept_out(const struct retry_facts *f, const struct fault *fault)
@@ -15,7 +54,7 @@ retry_is_kept_out(const struct retry_facts *f, const struct fault *fault)
 }
 
 static struct retry_plan
-plan_next_try(const struct retry_facts *f)
+plan_next_try(const struct retry_facts *f, bool is_kept_out)
 {
 	struct retry_plan plan = { .next = NEXT_TRY_LATER };
 
@@ -26,6 +65,9 @@ plan_next_try(const struct retry_facts *f)
 		plan.pause_ms = RECONNECT_MS;
 	else
 		plan.pause_ms = backoff_connect_pause_ms(f->failures + 1);
+
+	if (is_kept_out && retry_patience_ms(f) > 0)
+		plan.pause_ms *= KEPT_OUT_FACTOR;
 	return plan;
 }
 
@@ -83,7 +125,7 @@ retry_after_failure(const struct retry_facts *f, enum failure why, const struct 
 	else if (has_used_single_try(f, why))
 		plan.next = NEXT_END_SINGLE_TRY;
 	else
-		plan = plan_next_try(f);
+		plan = plan_next_try(f, retry_is_kept_out(f, fault));
 
 	plan.connection = connection_after_failure(why, plan.next);
 	plan.has_lost_contact = fault->retry != RETRY_NOW;
@@ -91,6 +133,16 @@ retry_after_failure(const struct retry_facts *f, enum failure why, const struct 
 }
 
 /* --- an answer that does not help ----------------------------------------- */
+
+/* The name or the Sentinels may soon lead to a healthy server, so connect again.  A patient waiter
+ * does so only after once to twice its patience, so that the handshakes of a fleet are spread. */
+static enum retry_connection
+connection_while_kept_out(const struct retry_facts *f)
+{
+	int64_t stay_ms = retry_patience_ms(f) * (100 + f->jitter) / 100;
+
+	return f->refused_ms < stay_ms ? CONNECTION_STAY : CONNECTION_CLOSE;
+}
 
 struct retry_plan
 retry_after_error(const struct retry_facts *f, const struct fault *fault, bool is_final)
@@ -108,11 +160,11 @@ retry_after_error(const struct retry_facts *f, const struct fault *fault, bool i
 		return plan;
 	}
 
-	/* The name or the Sentinels may soon lead to a healthy server, so connect again.  The run
-	 * would then not notice a restart between two tries, so it has lost contact. */
-	plan = plan_next_try(f);
+	plan = plan_next_try(f, is_kept_out);
 	if (is_kept_out)
-		plan.connection = CONNECTION_CLOSE;
+		plan.connection = connection_while_kept_out(f);
+
+	/* A run that reconnects would not notice a restart between two tries. */
 	plan.has_lost_contact = is_kept_out || fault->code == FAULT_UNAVAILABLE;
 	return plan;
 }
@@ -120,5 +172,5 @@ retry_after_error(const struct retry_facts *f, const struct fault *fault, bool i
 struct retry_plan
 retry_after_late_grant(const struct retry_facts *f)
 {
-	return plan_next_try(f);
+	return plan_next_try(f, false);
 }

@@ -20,7 +20,11 @@ struct retry_facts {
 	bool	 is_last_try;
 	bool	 holder_seen;	/* the server has said that somebody holds the lock */
 	bool	 was_queued;	/* the waiter has entered the queue at least once */
-	bool	 login_answered;
+	int64_t	 place;		/* in the queue, from 1, or 0 if the waiters have no order */
+	bool	 is_step;	/* the run renews the lock of --token */
+	bool	 login_answered, is_direct_tls;	/* as in struct contact */
+	int64_t	 refused_ms;	/* for how long this connection has refused writes */
+	int	 jitter;	/* a random number from 0 to 99, fixed for that time */
 	int64_t	 failures;	/* recent ones, before this one */
 	int64_t	 free_tries;	/* how often the plan was NEXT_TRY_AT_ONCE */
 };
@@ -35,6 +39,7 @@ enum retry_next {
 
 enum retry_connection {
 	CONNECTION_KEEP,	/* if it is still open */
+	CONNECTION_STAY,	/* the same, but only to spare the server a handshake */
 	CONNECTION_CLOSE,
 	/* The request may yet be carried out.  So send a release after it, close the connection,
 	 * and use a new token. */
@@ -47,6 +52,10 @@ struct retry_plan {
 	enum retry_connection connection;
 	bool		 has_lost_contact;	/* the server may restart unnoticed */
 };
+
+/* For how long a request that is sent now may stay on a connection whose host acknowledges
+ * everything.  The timeouts apply if they are longer.  0 means that the waiter never stays. */
+int64_t retry_patience_ms(const struct retry_facts *f);
 
 /* A request has failed, or the connection of an idle waiter broke. */
 struct retry_plan retry_after_failure(const struct retry_facts *f, enum failure why,

@@ -48,11 +48,11 @@ defaults(void)
 	CHECK_EQ(cfg.kill_after_ms, 5000);
 	CHECK_EQ(cfg.max_run_ms, 0);
 	CHECK_EQ(cfg.connect_timeout_ms, 0); /* until it is checked */
-	CHECK_EQ(cfg.command_timeout_ms, 2000);
 	CHECK_EQ(cfg.log.level, 0);
 	CHECK(cfg.report == NULL && cfg.password_file == NULL);
 	CHECK_EQ(check_options_and_complete(&cfg, &fault), 0);
 	CHECK_EQ(cfg.connect_timeout_ms, 2000);
+	CHECK_EQ(cfg.command_timeout_ms, 2000);
 	CHECK_EQ(cfg.nonblock_connect_ms, 0);
 	CHECK_STR(cfg.endpoint.display_name, "redis://127.0.0.1:6379");
 	CHECK(cfg.endpoint.password == NULL && cfg.endpoint.user == NULL);

@@ -73,6 +73,7 @@ renews_after_a_late_answer(void)
 	struct lease *lease;
 
 	config_init(&cfg);
+	config_set_remaining_defaults(&cfg);
 	cfg.ttl_ms = lock.spec.ttl_ms;
 	loop = loop_new(&fault);
 	lease = lease_new(client_for(&cfg, &lock), on_event, NULL);
@@ -95,6 +96,7 @@ has_0_ms_left_when_it_has_expired(void)
 	struct lease *lease;
 
 	config_init(&cfg);
+	config_set_remaining_defaults(&cfg);
 	cfg.ttl_ms = lock.spec.ttl_ms;
 	loop = loop_new(&fault);
 	lease = lease_new(client_for(&cfg, &lock), on_event, NULL);
@@ -124,6 +126,7 @@ asks_the_server_about_an_expired_lease(void)
 	size_t i;
 
 	config_init(&cfg);
+	config_set_remaining_defaults(&cfg);
 	cfg.ttl_ms = lock.spec.ttl_ms;
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		loop = loop_new(&fault);
@@ -155,6 +158,7 @@ is_not_lost_if_it_expires_after_the_run(void)
 	struct lease *lease;
 
 	config_init(&cfg);
+	config_set_remaining_defaults(&cfg);
 	cfg.ttl_ms = lock.spec.ttl_ms;
 	loop = loop_new(&fault);
 	lease = lease_new(client_for(&cfg, &lock), on_event, NULL);

@@ -40,6 +40,10 @@ describe(const char *words)
 	config_init(&cfg);
 	cfg.wait_ms = number_after(words, "wait=", CONFIG_FOREVER);
 	cfg.connect_timeout_ms = number_after(words, "connect=", 0);
+	cfg.command_timeout_ms = number_after(words, "command=", 0);
+	cfg.retries = number_after(words, "retries=", CONFIG_FOREVER);
+	cfg.every_ms = number_after(words, "every=", 0);
+	cfg.schedule.id = has(words, "crontab");
 	cfg.password_file = has(words, "file") ? "file" : NULL;
 	config_set_remaining_defaults(&cfg);
 
@@ -49,6 +53,11 @@ describe(const char *words)
 		.is_last_try = has(words, "last"),
 		.holder_seen = has(words, "queued"),
 		.was_queued = has(words, "queued"),
+		.place = number_after(words, "place=", 0),
+		.is_step = has(words, "step"),
+		.is_direct_tls = has(words, "tls"),
+		.refused_ms = number_after(words, "refused=", 0),
+		.jitter = (int)number_after(words, "jitter=", 0),
 		.login_answered = has(words, "login"),
 		.failures = number_after(words, "failures=", 0),
 		.free_tries = number_after(words, "free=", 0) };
@@ -80,6 +89,7 @@ check_plans(const struct row *rows, size_t count)
 		[NEXT_TRY_AT_ONCE] = "now",
 		[NEXT_TRY_LATER] = "later" };
 	static const char *const connection[] = { [CONNECTION_KEEP] = "keep",
+		[CONNECTION_STAY] = "stay",
 		[CONNECTION_CLOSE] = "close",
 		[CONNECTION_ABANDON] = "abandon" };
 	char got[200], want[200];
@@ -153,10 +163,67 @@ answers(void)
 	check_plans(rows, CHECK_COUNT(rows));
 }
 
+static void
+refused_writes_over_tls(void)
+{
+	/* clang-format off */
+	static const struct row rows[] = {
+	{ "tls wait=60000", ERROR, FAULT_NO_WRITES, "later 250 stay lost" },
+	{ "tls wait=60000 failures=9", ERROR, FAULT_NO_WRITES, "later 5000 stay lost" },
+	{ "tls wait=60000 refused=19999", ERROR, FAULT_NO_WRITES, "later 250 stay lost" },
+	{ "tls wait=60000 refused=20000", ERROR, FAULT_NO_WRITES, "later 250 close lost" },
+	{ "tls wait=60000 refused=39799 jitter=99", ERROR, FAULT_NO_WRITES, "later 250 stay lost" },
+	{ "tls wait=60000 refused=39800 jitter=99", ERROR, FAULT_NO_WRITES, "later 250 close lost" },
+	{ "tls wait=60000 command=2000", ERROR, FAULT_NO_WRITES, "later 50 close lost" },
+	{ "tls wait=60000 queued place=9", ERROR, FAULT_NO_WRITES, "later 100 keep" },
+	{ "tls wait=60000", FAILURE_BROKEN, FAULT_NO_WRITES, "later 250 keep lost" },
+	{ "tls wait=60000", FAILURE_BROKEN, FAULT_UNAVAILABLE, "later 50 keep lost" },
+	};
+	/* clang-format on */
+
+	check_plans(rows, CHECK_COUNT(rows));
+}
+
+static void
+patience(void)
+{
+	static const struct {
+		const char *waiter;
+		int64_t ms;
+	} rows[] = {
+		{ "tls wait=600000", 30000 },
+		{ "tls wait=60000", 20000 },
+		{ "tls wait=60000 waited=45000", 5000 },
+		{ "tls wait=60000 waited=60100", 0 },
+		{ "tls", 666 }, /* less than the timeout */
+		{ "tls queued place=9", 30000 },
+		{ "tls queued place=9 retries=4", 500 },
+		{ "tls wait=600000 every=30000", 10000 },
+		{ "tls wait=600000 every=60000 crontab", 30000 },
+		{ "tls wait=60000 queued place=2", 20000 },
+		{ "tls wait=60000 queued place=1", 0 },
+		{ "tls wait=60000 queued place=0", 0 },
+		{ "tls wait=60000 step", 0 },
+		{ "tls wait=60000 connect=2000", 0 },
+		{ "tls wait=60000 command=2000", 0 },
+		{ "tls wait=0", 0 },
+		{ "wait=60000", 0 },
+	};
+	struct retry_facts facts;
+	size_t i;
+
+	for (i = 0; i < CHECK_COUNT(rows); i++) {
+		facts = describe(rows[i].waiter);
+		check_eq(retry_patience_ms(&facts), rows[i].ms, rows[i].waiter, __FILE__, __LINE__);
+	}
+}
+
 int
 main(void)
 {
 	CHECK_RUN(failures);
 	CHECK_RUN(answers);
+	CHECK_RUN(refused_writes_over_tls);
+	CHECK_RUN(patience);
 	return check_done();
 }
