@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * route_probe: tells an overloaded TLS server from one that has been replaced, without a handshake.
+ *
+ * A proxy keeps a connection to a frozen primary open, even when it sends new connections to the
+ * next primary, and so does a name that has moved.  A probe is a new connection that sends PING
+ * without TLS, which a TLS server rejects at little cost.  An overloaded server serves its
+ * connections in turn.  So if several probes in a row get a reaction while an older connection gets
+ * none, waiting on that connection is pointless.
+ */
+#ifndef RLOCK_ROUTE_PROBE_H
+#define RLOCK_ROUTE_PROBE_H
+
+#include "util/loop.h"
+#include "options/endpoint.h"
+#include "redis/socket.h"
+
+struct route_probe {
+	struct loop		*loop;
+	const struct endpoint	*endpoint;
+	void			(*overtaken)(void *arg);
+	void			*arg;
+	struct socket		*socket;	/* or NULL */
+	bool			 has_sent;
+	int			 reactions;
+	struct loop_timer	 timer;
+};
+
+/* The loop calls `overtaken` when enough probes have got a reaction. */
+void route_probe_init(struct route_probe *p, struct loop *loop, const struct endpoint *endpoint,
+    void (*overtaken)(void *arg), void *arg);
+
+/* Send a probe.  It replaces one that has no reaction yet, which may have gone the old way. */
+void route_probe_start(struct route_probe *p);
+
+/* The older connection has had an event, or is being closed: forget all probes. */
+void route_probe_stop(struct route_probe *p);
+
+#endif
