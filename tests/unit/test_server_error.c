@@ -300,6 +300,31 @@ wrapped_words(void)
 	CHECK_HAS(FAULT_TEXT(&fault), "READONLY");
 }
 
+static void
+twemproxy_hides_a_refused_write(void)
+{
+	CHECK_EQ(server_error_explain("ERR Invalid argument", NULL), FAULT_NO_WRITES);
+	CHECK_EQ(server_error_remedy("ERR Invalid argument"), REMEDY_AS_UNANSWERED);
+	CHECK_EQ(server_error_explain("ERR Invalid argument(s)", NULL), FAULT_UNFIT);
+}
+
+static void
+musl_counts_as_glibc(void)
+{
+	static const char *const twins[][2] = {
+		{ "ERR Host is unreachable", "ERR No route to host" },
+		{ "ERR Network unreachable", "ERR Network is unreachable" },
+		{ "ERR Operation timed out", "ERR Connection timed out" },
+	};
+	size_t i;
+
+	for (i = 0; i < CHECK_COUNT(twins); i++) {
+		CHECK_EQ(server_error_explain(twins[i][0], NULL),
+		    server_error_explain(twins[i][1], NULL));
+		CHECK_EQ(server_error_remedy(twins[i][0]), server_error_remedy(twins[i][1]));
+	}
+}
+
 int
 main(void)
 {
@@ -308,5 +333,7 @@ main(void)
 	CHECK_RUN(names_in_errors);
 	CHECK_RUN(long_words);
 	CHECK_RUN(wrapped_words);
+	CHECK_RUN(twemproxy_hides_a_refused_write);
+	CHECK_RUN(musl_counts_as_glibc);
 	return check_done();
 }
