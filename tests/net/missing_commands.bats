@@ -55,6 +55,30 @@ _have_asked() { (($(evals) >= 5)); }
   is "$(wc -l <"$T/a.err")" 1
 }
 
+# polls_once OPTIONS...: a waiter is dropped from the queue by a release, and has one poll left.
+polls_once() {
+  lacks SUBSCRIBE
+  hold
+  clock_ahead 0
+  bg "${WITH_CLOCK[@]}" "$RLOCK" -k "$K" -v --retry-delay 10m --retry-max 10m "$@" \
+    --report "$T/report" -c 'exit 3' 2>"$T/a.err"
+  wait_line "$T/a.err" waiting:
+  let_go
+  no_key "$Q"
+  clock_ahead 600
+  ended "$PID"
+  is "$status" 3
+}
+
+@test "a polling waiter takes a free lock with its last retry" {
+  polls_once -r 1
+  is "$(fact "$T/report" retries)" 1
+}
+
+@test "a polling waiter takes a free lock with its last try before -w expires" {
+  polls_once -w 1m
+}
+
 @test "no PUBSUB: served at once, in order, and a dead waiter is passed over" {
   record_timers
   lacks PUBSUB
