@@ -250,11 +250,22 @@ sentinel() {
   finds fail permissions '+multi$'
 }
 
+@test "--doctor warns if INFO works, but not in scripts" {
+  doctor
+  not finds warn info
+  bg python3 -I -S "$RLOCK_TESTS/progs/rewrite.py" "$T/sock" "$REDIS_SOCK" "'INFO'" "'NONE'" >"$T/up"
+  wait_file "$T/up"
+  doctor -u "unix://$T/sock"
+  is "$status" 0
+  finds warn info "scripts cannot read the server's ID"
+}
+
 @test "if INFO, CONFIG, SLOWLOG and TIME are refused, --doctor says it cannot tell and does not fail" {
   as_user '~*' '&*' +@all -info -config -slowlog
   doctor "${AS[@]}"
   is "$status" 0
   finds warn info "cannot check version, role"
+  is "$(grep -c '^warn info ' <<<"$FOUND")" 1
   finds warn slowlog "cannot tell"
   finds warn busy "cannot read"
   as_user +info
