@@ -25,7 +25,7 @@ local function call_first_waiter(kinds, message)
   if token and may_grant() and try('PUBSUB', 'NUMSUB', get_channel(token))[2] == 1
     and tonumber(try('PUBLISH', get_channel(token), message)) then
     redis.call('ZREM', KEYS[2], entry)
-    return token, math.min(ttl_ms, GRANT_MS), kind
+    return token, math.min(tonumber(ttl_ms), GRANT_MS), kind
   end
 end
 
