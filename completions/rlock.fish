@@ -107,7 +107,7 @@ __rlock_option -l replicas -x -d 'Number of replicas that must confirm the lock 
 __rlock_option -l unlock -d 'End the sections on a descriptor'
 __rlock_option -l acquire -d 'Take the lock, leave it held, and print its token'
 __rlock_option -l renew -d 'Renew the lock (needs --token)'
-__rlock_option -l release -d 'Release the lock (needs --token)'
+__rlock_option -l release -d 'Release the lock (needs --token or --note)'
 __rlock_option -l token -x -d 'The token that --acquire printed'
 __rlock_option -l status -d 'Show who holds the lock and who is waiting'
 __rlock_option -l list -d 'Show all locks'

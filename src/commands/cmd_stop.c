@@ -142,7 +142,7 @@ is_running(struct stopping *s, struct target *t, const struct lock_status *statu
 	else {
 		s->has_others = true;
 		say_about(s, LOG_LEVEL_NORMAL, t->token,
-		    "cannot be asked to stop: it has used --acquire, or is an older version of rlock; no further command starts under its token (--break releases the lock)");
+		    "cannot be asked to stop: it has used --acquire, or is an older version of rlock; no further command starts under its token (--release --note or --break releases the lock)");
 	}
 	return false;
 }

@@ -115,13 +115,28 @@ is_list_of_tokens(const char *list)
 }
 
 static int
+check_note_of_release(const struct config *cfg, struct fault *fault)
+{
+	if (cfg->token != NULL)
+		return fault_set_usage(fault,
+		    "--token and --note cannot be combined with --release: each says which holder to release");
+	if (cfg->note[0] == '\0')
+		return fault_set_advised(fault, FAULT_USAGE, "use the note that --status shows",
+		    "option --note: the note is empty");
+	return 0;
+}
+
+static int
 check_token(const struct config *cfg, struct fault *fault)
 {
 	const char *advice = NULL;
 	char shown[PASSWORD_QUOTE_MAX];
 
+	if (cfg->verb == VERB_RELEASE && cfg->note != NULL)
+		return check_note_of_release(cfg, fault);
+
 	if (cfg->verb == VERB_RELEASE)
-		advice = "--break releases the lock without a token, whoever holds it";
+		advice = "or repeat its --note; --break releases the lock whoever holds it";
 	if (cfg->token == NULL && (cfg->verb == VERB_RENEW || cfg->verb == VERB_RELEASE))
 		return fault_set_advised(fault, FAULT_USAGE, advice,
 		    "missing --token T, the token that --acquire printed");

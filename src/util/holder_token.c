@@ -107,12 +107,19 @@ token_is_placeholder(const char *text, size_t len)
 }
 
 bool
-token_is_without_command(const char *text)
+token_is_from_acquire(const char *text)
 {
-	size_t len = strlen(text);
+	return token_is_valid(text, strlen(text)) && !token_can_stop(text);
+}
 
-	return token_is_placeholder(text, len) ||
-	    (token_is_valid(text, len) && !token_can_stop(text));
+bool
+token_has_note(const char *token, const char *note)
+{
+	size_t len = text_len_fitting_bytes(note, strlen(note), TOKEN_NOTE_MAX);
+	struct token_fields fields;
+
+	token_parse(token, strlen(token), true, &fields);
+	return strlen(fields.note) == len && memcmp(fields.note, note, len) == 0;
 }
 
 enum field_position { FIELD_MIDDLE, FIELD_LAST };

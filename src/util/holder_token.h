@@ -61,9 +61,11 @@ uint32_t token_hash_of_lock(const char *lock);
  * until the time of --min-hold is over.  It begins with "rlock:1:cooling:". */
 bool token_is_placeholder(const char *text, size_t len);
 
-/* Whether text holds a lock without a running command: it is a token of --acquire, or the
- * placeholder of --min-hold.  A run of an old version, without --stop, looks the same. */
-bool token_is_without_command(const char *text);
+/* Whether text is a token that --acquire has made.  A run of version 0.1.0 looks the same. */
+bool token_is_from_acquire(const char *text);
+
+/* Whether the token was made with this --note.  Only the part that fits into a token counts. */
+bool token_has_note(const char *token, const char *note);
 
 /* Room for the longest field, the note, even if token_parse writes every byte as \xNN to make it
  * safe to print. */

@@ -146,7 +146,7 @@ says() { # STATUS PATTERN ARGUMENTS...
 
 @test "--release without a token, and --stop on a lock of --acquire, name --break" {
   "$RLOCK" --acquire -t 1h "$K"
-  says 64 'missing --token.*--break' --release "$K"
+  says 64 'missing --token.*--note.*--break' --release "$K"
   says 78 'cannot be asked to stop.*--break' --stop "$K"
 }
 

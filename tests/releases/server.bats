@@ -315,3 +315,19 @@ sections_work_together() {
 @test "old and new versions join each other's sections and read their history; --unlock ends both" {
   both sections_work_together --stop
 }
+
+resumes() {
+  "$OLD" --acquire -k "$K" -t 1h --note 'INC-42: db down' >/dev/null
+  "$NEW" --release -k "$K" --note 'INC-42: db down'
+  no_key
+}
+@test "--release --note ends a pause that an old version has made" { each resumes --note; }
+
+spares_run() {
+  held_by "$OLD" --note paused
+  try "$NEW" --release -k "$K" --note paused
+  is "$status" 1
+  is_key
+  let_go
+}
+@test "--release --note spares a run of an old version" { each spares_run --stop; }

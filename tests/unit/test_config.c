@@ -36,7 +36,7 @@ defaults(void)
 	init(&cfg);
 	CHECK_EQ(cfg.verb, VERB_RUN);
 	CHECK_STR(cfg.prefix, "lock:");
-	CHECK_STR(cfg.note, "");
+	CHECK(cfg.note == NULL);
 	CHECK_EQ(cfg.ttl_ms, 0); /* until it is checked */
 	CHECK_EQ(cfg.wait_ms, CONFIG_FOREVER);
 	CHECK_EQ(cfg.retries, CONFIG_FOREVER);
