@@ -98,7 +98,7 @@ check_sections_and_jobs(const struct config *c, struct fault *fault)
 	{ c->grace_ms > 0 && c->schedule.id == 0,
 	    "--grace needs --every with a crontab expression, since the grace time begins at a scheduled time", "with a duration, use --overdue-after" },
 	{ c->force && !every && !once,
-	    "--force needs --every or --once: it runs a job that these options would skip", "it never takes a lock from its holder" },
+	    "--force needs --every or --once: it runs a job that these options would skip", "add it to the job's usual command line; it never takes a lock from its holder" },
 	{ every && c->kind.mode != MODE_EXCLUSIVE,
 	    "--every cannot be used with -s or -j: two hosts could run the job at the same time", NULL },
 	{ every && once,

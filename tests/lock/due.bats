@@ -222,7 +222,7 @@ WARNING='^rlock: .*skipped: the job has already succeeded for .* UTC, and this r
 
 @test "--force and --grace are refused where they would do nothing" {
   try rl --force true
-  [[ "$status $output" == '64 '*'--force needs'* ]]
+  [[ "$status $output" == '64 '*'--force needs'*"add it to the job's usual command line"* ]]
   try rl --grace 1h true
   [[ "$status $output" == '64 '*'--grace needs'* ]]
   try rl --every 1d --grace 1h true
