@@ -60,6 +60,12 @@ put_cut(const struct table *t, struct buf *out, const struct table_column *c, co
 	return text_count_columns(text, len) + strlen(dots) + width_of(end);
 }
 
+static bool
+is_right_aligned(const struct table_column *c)
+{
+	return c->content == TABLE_NUMBER || c->content == TABLE_EXTRA;
+}
+
 static void
 put_row(const struct table *t, struct buf *out, const struct layout *l, const char *const *cells)
 {
@@ -72,7 +78,7 @@ put_row(const struct table *t, struct buf *out, const struct layout *l, const ch
 
 		text = cells[i] != NULL ? cells[i] : "";
 		spare = l->widths[i] - MIN(width_of(text), l->widths[i]);
-		used = t->columns[i].content == TABLE_NUMBER ? spare : 0;
+		used = is_right_aligned(&t->columns[i]) ? spare : 0;
 
 		/* Write the padding only before a text, so that no line has trailing spaces. */
 		if (text[0] != '\0') {
@@ -191,6 +197,31 @@ cut_columns(const struct table *t, struct layout *l)
 			l->widths[i] = MIN(l->widths[i], most);
 }
 
+static struct layout
+fit(const struct table *t, struct layout l)
+{
+	drop_columns(t, &l);
+	cut_columns(t, &l);
+	return l;
+}
+
+/* A name that is cut cannot be pasted into a command, so the extra columns go first. */
+static struct layout
+choose_layout(const struct table *t)
+{
+	struct layout whole = measure(t), with_extras = fit(t, whole);
+	bool cuts_name = false;
+	size_t i;
+
+	for (i = 0; i < TABLE_COLUMNS_MAX; i++) {
+		if (t->columns[i].content == TABLE_NAME)
+			cuts_name |= with_extras.widths[i] < whole.widths[i];
+		if (t->columns[i].content == TABLE_EXTRA)
+			whole.widths[i] = 0;
+	}
+	return cuts_name ? fit(t, whole) : with_extras;
+}
+
 /* --- the functions of table.h --------------------------------------------- */
 
 void
@@ -224,10 +255,7 @@ table_finish(struct table *t, struct buf *out)
 
 	out->failed = out->failed || t->cells.failed;
 	if (t->cells.len > 0 && !out->failed) {
-		l = measure(t);
-		drop_columns(t, &l);
-		cut_columns(t, &l);
-
+		l = choose_layout(t);
 		put_titles(t, out, &l);
 		for (row = 0; row < t->row_count; row++) {
 			at = read_row(at, cells);

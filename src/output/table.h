@@ -20,6 +20,7 @@
 enum table_content {
 	TABLE_WORD,	/* never cut */
 	TABLE_NUMBER,	/* never cut, and right-aligned */
+	TABLE_EXTRA,	/* a number that is left out if a name would be cut */
 	TABLE_TEXT,	/* its end may be cut */
 	TABLE_NAME	/* its middle may be cut, since names often differ at the end */
 };

@@ -33,6 +33,19 @@ prints() {
   prints "--list '*dep*'" 0 'KEY .*\ndeploy .*\n'
 }
 
+@test "an empty list names the default server, but only at a terminal" {
+  "${UNSHARE[@]}" -n ip link set lo up 2>/dev/null || skip 'no network namespaces here'
+  bg "${UNSHARE[@]}" -n sh -c 'ip link set lo up && exec "$@"' - "$SERVER" --bind 127.0.0.1 \
+    --dir "$T" --save '' >"$T/server.log"
+  wait_line "$T/server.log" 'eady to accept'
+  printf '#!/bin/bash\nexec env -u RLOCK_URL nsenter -n -t %s %q "$@"\n' "$PID" "$RLOCK" >"$T/rlock"
+  chmod +x "$T/rlock"
+  types 'RLOCK=$T/rlock'
+  prompts 0
+  prints --list 0 'rlock: no URL is set, so the server is redis://127.0.0.1:6379\nrlock: no locks found\n'
+  prints '--list | cat' 0 ''
+}
+
 @test "at a terminal, --status explains a free name that has the prefix or a star" {
   prints '--status lock:deploy' 1 "lock:deploy: free\n.* prefix 'lock:' itself \(try --status 'deploy'\)\n"
   prints '--status ci/a --prefix ci/' 1 "ci/a: free\n.*\(try --status 'a'\)\n"

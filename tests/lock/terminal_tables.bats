@@ -69,6 +69,28 @@ for line in text.decode().splitlines():
   unsaid '\.\.\.' "$T/text"
 }
 
+@test "--list leaves out ASKED rather than cut a name" {
+  local name columns holder
+  holder="rlock:1:$(printf %032d 7):build-3.example.com:ann:20795:$(now_ms):release%20of%20build%204711"
+  for name in deploy:production:eu/80 "$LONG/113"; do
+    columns=${name#*/} name=${name%/*}
+    r set "asked:$name" "$holder" px 3600000
+    shows "$columns" --prefix asked: --list "$name"
+    said "$T/text" "^$name +exclusive "
+    unsaid ASKED "$T/text"
+  done
+}
+
+@test "--list --metrics - escapes the control characters of a key, but only on a terminal" {
+  local name=$'a\e[2J\tb\xc2\x9b'
+  "$RLOCK" --acquire --prefix odd: -k "$name" -t 1h >/dev/null
+  shows 200 --prefix odd: --list --metrics -
+  is "$(grep ^rlock_lock_holders "$T/raw")" 'rlock_lock_holders{key="a\\x1b[2J\\tb\\xc2\\x9b"} 1'
+  "$RLOCK" --prefix odd: --list --metrics - >"$T/piped"
+  shows 200 --prefix odd: --list --metrics "$T/file"
+  is "$(grep -h ^rlock_lock_holders "$T/piped" "$T/file" | uniq)" "rlock_lock_holders{key=\"$name\"} 1"
+}
+
 @test "--runs drops columns on a terminal of width 80, and shows them all at width 200" {
   shows 80 --runs notes
   said "$T/text" '^START .*OUTCOME +BY +NOTE$'
