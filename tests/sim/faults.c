@@ -142,8 +142,7 @@ silence(struct process *p)
 
 	if (c == NULL)
 		return;
-	c->loses_down = true;
-	c->loses_up = c->loses_up || one_in(2);
+	connection_silence(c, one_in(2));
 	run_lose_server(p->run, c->server, world_now + NOTICE);
 	trace(TRACE_FAULT, "the connection of rlock %d to %s loses what %s from now on", p->id,
 	    server_name(c->server), c->loses_up ? "either side sends" : "the server sends");
@@ -352,6 +351,14 @@ keep_busy(struct process *p)
 }
 
 static void
+freeze(struct process *p)
+{
+	(void)p;
+	if (servers_use_tls && servers[0].busy_until <= world_now)
+		be_busy(&servers[0], between(2 * SECOND, one_in(4) ? 40 * SECOND : 10 * SECOND));
+}
+
+static void
 on_publish_allowed(const struct event *e)
 {
 	struct server *s = e->object;
@@ -450,9 +457,12 @@ static struct {
 	{ "error", "one of several servers refuses requests for a while", 3, refuse_scripts, 0 },
 	{ "move", "a cluster moves a lock to another server", 20, move_slot, 0 },
 	{ "split", "a request arrives in two parts, up to 400 ms apart", 12, split, 0 },
+	{ "freeze", "a server with TLS answers nobody for up to 40 s", 4, freeze, 0 },
 	/* Only operator.c brings these about. */
 	{ "promote", "-p: SENTINEL FAILOVER", 0, NULL, 0 },
 	{ "hung", "-p: the primary hangs, and the replica takes over", 0, NULL, 0 },
+	{ "thaw", "-p: the same, and then it answers again, as if it were the primary", 0, NULL,
+	    0 },
 	{ "sentinel", "-p: Sentinels are unreachable", 0, NULL, 0 },
 	{ "replica", "-p: the replica is down", 0, NULL, 0 },
 	{ "swap", "-p: two servers change roles behind one address", 0, NULL, 0 },

@@ -11,6 +11,7 @@
 #include "cluster.h"
 #include "faults.h"
 #include "process.h"
+#include "runs.h"
 #include "store.h"
 #include "world.h"
 
@@ -21,6 +22,7 @@ enum { BYTES, OPEN, END, BROKEN };
 
 struct server servers[SERVERS_MAX];
 int server_count;
+bool servers_use_tls, proxy_ignores_probes;
 struct server *server_behind_proxy;
 static bool swapped; /* the addresses of the first two */
 static int last_id;
@@ -58,6 +60,7 @@ on_client(const struct event *e)
 		switch (e->number) {
 		case BYTES:
 			buf_put(&c->arrived, e->data, e->len);
+			c->awaits_answer = false;
 			faults_before_receive(c->process);
 			break;
 		case OPEN:
@@ -104,14 +107,44 @@ close_server_end(struct connection *c)
 	c->client = NULL;
 }
 
+static void on_keepalive(const struct event *);
+
+/* A proxy accepts a connection even if the server's host has vanished, and closes it later. */
+static void
+accept_at_proxy(struct connection *c)
+{
+	send_down(c, OPEN, NULL, 0);
+	event_at(world_now + c->probes_after_us, on_keepalive, c, 0);
+}
+
+static void
+receive_bytes(struct connection *c, const char *data, size_t len)
+{
+	struct server *s = c->server;
+
+	if (c->is_probe) {
+		if (!s->hangs && !proxy_ignores_probes)
+			server_kill_client(c->client);
+	} else if (s->hangs)
+		buf_put(&c->client->in, data, len);
+	else {
+		server_data(s);
+		redis_receive(c->client, data, len);
+		server_send_answers(s);
+	}
+}
+
 static void
 arrive(struct connection *c, const struct event *e)
 {
 	struct server *s = c->server;
 
-	if (c->loses_up || (!s->up && s->is_silent))
+	if (c->loses_up)
 		return;
-	if (e->number == OPEN && !s->up)
+	if (!s->up && s->is_silent) {
+		if (e->number == OPEN && c->has_proxy)
+			accept_at_proxy(c);
+	} else if (e->number == OPEN && !s->up)
 		send_down(c, BROKEN, NULL, 0);
 	else if (e->number == OPEN) {
 		c->client = redis_connect(&s->redis, c);
@@ -120,11 +153,8 @@ arrive(struct connection *c, const struct event *e)
 	} else if (e->number == END) {
 		c->finished = c->client != NULL;
 		close_server_end(c);
-	} else if (c->client != NULL && !s->hangs) {
-		server_data(s);
-		redis_receive(c->client, e->data, e->len);
-		server_send_answers(s);
-	}
+	} else if (c->client != NULL)
+		receive_bytes(c, e->data, e->len);
 }
 
 static void
@@ -132,9 +162,13 @@ on_server(const struct event *e)
 {
 	struct connection *c = e->object;
 
+	/* The kernel acknowledges bytes and accepts connections even while the server is busy. */
+	if (e->number == BYTES && !c->loses_up && !c->loses_down &&
+	    (c->client != NULL || c->has_proxy))
+		c->acknowledged_at = world_now;
 	if (e->number == BYTES && world_now >= c->server->busy_until)
 		faults_before_serve(c->server, c->run);
-	if (world_now < c->server->busy_until)
+	if (e->number != OPEN && world_now < c->server->busy_until)
 		event_postpone(e, c->server->busy_until);
 	else
 		arrive(c, e);
@@ -144,6 +178,7 @@ static void
 send_up(struct connection *c, int64_t what, const void *data, size_t len)
 {
 	c->sent_at = world_now;
+	c->awaits_answer = true;
 	event_with_data(arrival(c, &c->last_up), on_server, c, what, data, len);
 }
 
@@ -191,6 +226,19 @@ server_start(struct server *s)
 	info->second_offset = -1;
 }
 
+void
+server_thaw(struct server *s)
+{
+	struct redis_client *client;
+
+	s->hangs = false;
+	server_data(s);
+	for (client = s->redis.clients; client != NULL; client = client->next)
+		if (client->in.len > 0)
+			redis_receive(client, "", 0);
+	server_send_answers(s);
+}
+
 static void
 server_reset(struct server *s)
 {
@@ -219,7 +267,7 @@ servers_reset(int count)
 	for (i = 0; i < SERVERS_MAX; i++)
 		server_reset(&servers[i]);
 	server_count = count;
-	swapped = false;
+	swapped = servers_use_tls = proxy_ignores_probes = false;
 	while ((c = connections) != NULL) {
 		connections = c->next;
 		buf_free(&c->arrived);
@@ -244,17 +292,17 @@ server_kill_clients(struct server *s)
 /* The kernel probes an idle connection to a host that has vanished.  A host that is up again
  * resets it.  e->number counts the probes without an answer. */
 static void
-on_probe(const struct event *e)
+on_keepalive(const struct event *e)
 {
 	struct connection *c = e->object;
 
 	if (c->process == NULL || c->error != 0)
 		return;
-	if (c->server->up || e->number == c->probe_count) {
+	if ((c->server->up && !c->loses_down) || e->number == c->probe_count) {
 		c->error = ECONNRESET;
 		process_wake(c->process);
 	} else
-		event_at(world_now + c->probe_interval_us, on_probe, c, e->number + 1);
+		event_at(world_now + c->probe_interval_us, on_keepalive, c, e->number + 1);
 }
 
 void
@@ -266,7 +314,7 @@ server_stop(struct server *s, bool silently)
 		server_kill_clients(s);
 	while (s->redis.clients != NULL) {
 		c = s->redis.clients->owner;
-		event_at(world_now + between(0, c->probes_after_us), on_probe, c, 0);
+		event_at(world_now + between(0, c->probes_after_us), on_keepalive, c, 0);
 		close_server_end(c);
 	}
 	s->up = false;
@@ -304,6 +352,7 @@ connection_open(struct connection *c, int address)
 {
 	c->server = cluster_exists() ? &servers[0] : server_at(address);
 	c->address = cluster_exists() ? address : 0;
+	c->has_proxy = address == PROXY_ADDRESS;
 	c->opened_at = world_now;
 	c->loses_up = c->loses_down = world_now < c->process->isolated_until;
 	send_up(c, OPEN, NULL, 0);
@@ -319,6 +368,9 @@ connection_send(struct connection *c, const void *data, size_t len)
 		errno = c->error != 0 ? ECONNRESET : EAGAIN;
 		return -1;
 	}
+	c->is_probe = *(const char *)data != '*';
+	c->run->has_probed |= c->is_probe;
+
 	/* A request is longer than a packet: the server may read it in two, also
 	 * between two commands. */
 	if (c->splits || one_in(50))
@@ -379,6 +431,23 @@ connection_break(struct connection *c, bool unnoticed)
 	else /* what is under way until then is carried out */
 		event_at(world_now + pick(2000), on_noticed, c, 0);
 	process_wake(c->process);
+}
+
+void
+connection_silence(struct connection *c, bool both_ways)
+{
+	c->loses_down = true;
+	c->loses_up = c->loses_up || both_ways;
+
+	/* Only a run that stays beyond its timeout may depend on keepalive to notice this. */
+	if (servers_use_tls)
+		event_at(world_now + c->probes_after_us, on_keepalive, c, 0);
+}
+
+bool
+connection_is_acknowledged(const struct connection *c)
+{
+	return c->acknowledged_at >= c->last_up;
 }
 
 bool

@@ -27,12 +27,15 @@ struct connection {
 	struct process	*process;	/* NULL: closed */
 	int		 slot;		/* in the process */
 	struct run	*run;		/* that opened it */
+	bool		 is_probe;	/* of redis/route_probe.c: plain text, which the server rejects */
 	bool		 established;
 	bool		 ended;		/* by the server */
 	int		 error;		/* an errno, or 0 */
 	struct buf	 arrived;
 	int64_t		 opened_at;
 	int64_t		 sent_at;	/* by the process, the last time */
+	bool		 awaits_answer;	/* nothing has arrived since */
+	int64_t		 acknowledged_at; /* by the other host, the last time */
 	int64_t		 probes_after_us, probe_interval_us;	/* TCP keepalive */
 	int		 probe_count;
 	/* the server's end */
@@ -45,6 +48,7 @@ struct connection {
 	/* in between */
 	int64_t		 last_up, last_down;	/* nothing overtakes */
 	int64_t		 held_until;	/* nothing arrives before */
+	bool		 has_proxy;	/* which acknowledges everything */
 	bool		 splits;	/* the next request arrives in two parts, far apart */
 	bool		 loses_up;	/* what is sent to the server is lost */
 	bool		 loses_down;	/* and what the server sends */
@@ -67,12 +71,18 @@ struct server {
 extern struct server servers[SERVERS_MAX];
 extern int server_count;
 
+/* The runs of this round use TLS.  Set it after servers_reset. */
+extern bool servers_use_tls;
+
 /* The server with the address 127.0.0.NUMBER. */
 struct server *server_at(int number);
 
 /* New connections to this address go to server_behind_proxy. */
 #define PROXY_ADDRESS 9
 extern struct server *server_behind_proxy;
+
+/* The proxy waits for a TLS handshake, and does not react to anything else. */
+extern bool proxy_ignores_probes;
 
 /* The first two servers change their addresses. */
 void servers_swap_addresses(void);
@@ -88,6 +98,9 @@ void server_stop(struct server *, bool silently);
 
 /* Start it again.  INFO shows that it is a new process. */
 void server_start(struct server *);
+
+/* A server that hangs carries out what its open connections have sent in the meantime. */
+void server_thaw(struct server *);
 
 /* End one connection or all of them, as CLIENT KILL does. */
 void server_kill_client(struct redis_client *);
@@ -113,6 +126,12 @@ void connection_close(struct connection *, bool silently);
 
 /* Break it.  unnoticed: by the server, which keeps its end. */
 void connection_break(struct connection *, bool unnoticed);
+
+/* From now on, it loses what the server sends, or what either side sends. */
+void connection_silence(struct connection *, bool both_ways);
+
+/* Has the other host acknowledged all that was sent?  It does so even if the server is frozen. */
+bool connection_is_acknowledged(const struct connection *);
 
 /* Has its process opened no other one to this server since? */
 bool connection_is_newest(const struct connection *);

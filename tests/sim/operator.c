@@ -27,6 +27,7 @@ static enum setup setup;
 static int replica_count;
 static int64_t ttl_us, ends_at, done_at, changed_at, standby_back_at, refused_since;
 static bool waits_for_script;
+static const struct server *thawed;
 static void (*tell_outage)(const struct outage *);
 
 /* What each server knows. */
@@ -422,6 +423,7 @@ on_hung_primary_replaced(const struct event *e)
 static void
 on_hung_server_restarts(const struct event *e)
 {
+	thawed = NULL;
 	server_stop(e->object, false);
 	demote(e->object);
 	on_up(e);
@@ -452,6 +454,22 @@ fail_over_from_hung_primary(void)
 			step(between(promoted + 1, known), on_learn, s);
 	standby_back_at = world_now + 40 * SECOND;
 	event_at(standby_back_at, on_hung_server_restarts, primary, 0);
+}
+
+static void
+on_thaw(const struct event *e)
+{
+	trace(TRACE_FAULT, "server %d answers again, and accepts writes", number_of(e->object));
+	thawed = e->object;
+	server_thaw(e->object);
+}
+
+/* The old primary thaws when each holder and each waiter has asked it, and its timeout has passed. */
+static void
+fail_over_and_thaw(void)
+{
+	event_at(world_now + between(15 * SECOND, 35 * SECOND), on_thaw, primary, 0);
+	fail_over_from_hung_primary();
 }
 
 /* --- restarts -------------------------------------------------------------- */
@@ -647,6 +665,7 @@ static const struct work {
 	{ "shard", CLUSTER, 8, fail_over_in_cluster },
 	{ "remove", CLUSTER, 4, remove_node },
 	{ "hung", SENTINEL | PROXY, 3, fail_over_from_hung_primary },
+	{ "thaw", PROXY, 3, fail_over_and_thaw },
 	{ "restart", ANY, 2, restart },
 	{ "empty", ANY, 1, restart_empty },
 	{ "snapshot", ANY, 1, restart_from_snapshot },
@@ -724,6 +743,38 @@ operator_changed_at(void)
 	return changed_at;
 }
 
+bool
+operator_has_fixed_address(void)
+{
+	return setup == SINGLE || setup == PROXY;
+}
+
+bool
+operator_has_thawed(const struct server *s)
+{
+	return s == thawed;
+}
+
+static const char *
+choose_url(void)
+{
+	static char url[100];
+	const char *scheme = "redis", *rest = setup == PROXY ? ":secret@127.0.0.9" : "127.0.0.1";
+
+	if (setup == SENTINEL) {
+		scheme = "sentinel";
+		rest = one_in(4) ? "127.0.0.3/name" : "127.0.0.3,127.0.0.4,127.0.0.5/name";
+	} else if (setup == CLUSTER) {
+		scheme = "cluster";
+		rest = "127.0.0.3,127.0.0.1";
+	}
+
+	servers_use_tls = one_in(operator_has_fixed_address() ? 2 : 8);
+	proxy_ignores_probes = setup == PROXY && one_in(2);
+	snprintf(url, sizeof(url), "%s%s://%s", scheme, servers_use_tls ? "s" : "", rest);
+	return url;
+}
+
 const char *
 operator_begin(int64_t lease_us, int64_t until, void (*on_outage)(const struct outage *))
 {
@@ -749,12 +800,8 @@ operator_begin(int64_t lease_us, int64_t until, void (*on_outage)(const struct o
 	ends_at = until;
 	tell_outage = on_outage;
 	done_at = changed_at = standby_back_at = refused_since = epoch = 0;
+	thawed = NULL;
 	waits_for_script = false;
 	event_at(between(0, ttl_us), on_ready, NULL, 0);
-	if (setup == SENTINEL)
-		return one_in(4) ? "sentinel://127.0.0.3/name" :
-				   "sentinel://127.0.0.3,127.0.0.4,127.0.0.5/name";
-	if (setup == CLUSTER)
-		return "cluster://127.0.0.3,127.0.0.1";
-	return setup == PROXY ? "redis://:secret@127.0.0.9" : "redis://127.0.0.1";
+	return choose_url();
 }

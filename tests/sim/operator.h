@@ -9,6 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct server;
+
 /* How the server goes down. */
 struct outage {
 	int64_t		 until;
@@ -21,12 +23,19 @@ struct outage {
 };
 
 /*
- * Begin a round, after servers_reset(1).  The operator begins nothing after
+ * Begin a round, after servers_reset(1), and choose servers_use_tls.  The operator
+ * begins nothing after
  * `until`, and calls on_outage just before the server goes down.  Returns the
  * URL for rlock.
  */
 const char *operator_begin(int64_t ttl_us, int64_t until,
     void (*on_outage)(const struct outage *));
+
+/* Do the runs find the primary without Sentinels or a cluster? */
+bool operator_has_fixed_address(void);
+
+/* Is this a former primary that has hung, and answers again? */
+bool operator_has_thawed(const struct server *);
 
 /* A script has run.  The operator may choose this very moment. */
 void operator_after_script(void);

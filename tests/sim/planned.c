@@ -11,6 +11,7 @@
  *   stop       A command ends within --kill-after once the primary has said that
  *              another run holds its lock, even if the overlap is excused.
  *   latest     See rules_latest.c.
+ *   stay       See rules_stay.c.
  *   holdback   See rules_hold_back.c.  A run with -w does not give up because
  *              of its own suspicion.
  *   survive    No command is stopped, and no run fails, because of a failover,
@@ -114,6 +115,7 @@ static int64_t outage_until;		/* of the last one */
 static int64_t unnoticed_at[LOCKS];	/* a FLUSHALL that a waiter could not notice */
 static int64_t broken_holder_at[LOCKS]; /* one ran when the data were lost */
 static int64_t left_behind_at[LOCKS];	/* a waiter that the new primary does not know */
+static int64_t stranded_at[LOCKS];	/* a waiter, the last time; see is_stranded */
 static bool hosts_fail;
 static int64_t resumed, retaken, statuses[256];
 
@@ -366,7 +368,7 @@ isolate(struct process *p, int64_t us)
 	p->isolated_until = MAX(p->isolated_until, world_now + us);
 	for (i = 0; i < CONNECTIONS_MAX; i++)
 		if (p->connections[i] != NULL)
-			p->connections[i]->loses_up = p->connections[i]->loses_down = true;
+			connection_silence(p->connections[i], true);
 	run_hit(p->run, p->isolated_until);
 	fact_of(p)->was_cut_off = true;
 	note_hit();
@@ -574,6 +576,16 @@ holder_sees_replica(const struct connection *c, const char *reply)
 	    f->server == c->server && c->opened_at < f->renewed_at;
 }
 
+/* What a former primary grants is not a lease, but the run believes its other answers. */
+static void
+note_stale_answer(struct fact *f, int verdict)
+{
+	if (verdict == VERDICT_HELD)
+		f->run->server_id = -1;
+	if (verdict == VERDICT_SUPERSEDED)
+		f->run->superseded = true;
+}
+
 static void
 after_script(struct redis_client *client, const struct words *call, const char *reply, size_t len)
 {
@@ -581,11 +593,15 @@ after_script(struct redis_client *client, const struct words *call, const char *
 	struct fact *f = &facts[c->run->number];
 	int code = *reply == '*' ? atoi(strchr(reply, '\n') + 2) : -1;
 
+	if (code != -1)
+		f->run->is_first = c->process != NULL && rules_is_told_first(call, reply, len);
 	if (f->asked != NULL && f->asked != c->server)
 		f->moved_at = world_now;
 	f->asked = c->server;
 	if (f->breaks && c->server == primary && strcmp(call->at[1].data, script_break) == 0)
 		note_break(f->run->lock, reply, len);
+	else if (operator_has_thawed(c->server))
+		note_stale_answer(f, code);
 	else if (!f->breaks && !word_is(call, 3, "lock:C")) {
 		rules_note_outage_key(f->run, c->server, call, reply, len);
 		rules_check_latest(f->run, call, reply, len);
@@ -718,6 +734,32 @@ must_hand_over(const struct fact *f)
 	return f->began_at < changed_at && f->ended_at > changed_at + UNDER_WAY;
 }
 
+/* If its probes get no reaction, a waiter may stay with a primary that hung.  When it arrives at the
+ * new one, it may be too late to learn of the release, and then holds everybody back. */
+static bool
+is_stranded(const struct process *p)
+{
+	const struct connection *c;
+	int i;
+
+	if (!proxy_ignores_probes || !p->alive || !p->run->has_probed || p->task.began_at != 0)
+		return false;
+
+	for (i = 0; i < CONNECTIONS_MAX; i++) {
+		c = p->connections[i];
+		if (c != NULL && (c->server->hangs || operator_has_thawed(c->server)))
+			return true;
+	}
+	return false;
+}
+
+static bool
+is_delayed_by_stay(int lock)
+{
+	return stranded_at[lock] != 0 &&
+	    world_now < stranded_at[lock] + hold_back_us() + HANDOVER && excused(FOLLOW_STAYED);
+}
+
 static void
 on_tick(const struct event *e)
 {
@@ -725,15 +767,19 @@ on_tick(const struct event *e)
 	int64_t since;
 
 	(void)e;
-	for (p = processes; p < processes + actor_count; p++)
+	for (p = processes; p < processes + actor_count; p++) {
 		if (p->task.running)
 			used_at[p->run->lock] = world_now;
+		if (is_stranded(p))
+			stranded_at[p->run->lock] = world_now;
+	}
 	for (p = processes; p < processes + actor_count; p++) {
 		if (!p->alive || p->run->hit || fact_of(p)->began_at != 0)
 			continue;
 		since = MAX(MAX(used_at[p->run->lock], blocked_until),
 		    MAX(p->run->started_at, operator_done_at()));
-		if (world_now > since + hold_back_us() + FIRST_LOOK)
+		if (world_now > since + hold_back_us() + FIRST_LOOK &&
+		    !is_delayed_by_stay(p->run->lock))
 			break_rule(p->run->lock, "follow",
 			    "rlock %d waits, and no command has run for %.1f s", p->id,
 			    (double)(world_now - since) / 1e6);
@@ -741,7 +787,8 @@ on_tick(const struct event *e)
 		if (since > unsure_until && world_now > MAX(since, waiters_back_at) + HANDOVER &&
 		    fact_of(p)->saw_holder_at != 0 && fact_of(p)->saw_holder_at < since &&
 		    !p->run->wants_replica &&
-		    !(has_left_waiters_behind(p->run->lock) && excused(HANDOVER_DROPPED)))
+		    !(has_left_waiters_behind(p->run->lock) && excused(HANDOVER_DROPPED)) &&
+		    !is_delayed_by_stay(p->run->lock))
 			break_rule(p->run->lock, "handover",
 			    "rlock %d waits, and the lock was released %.1f s ago", p->id,
 			    (double)(world_now - since) / 1e6);
@@ -900,6 +947,8 @@ planned_play_round(uint64_t seed)
 	rules_extra_stop_us = MIN(kill_after_us, ttl_us) - KILL_AFTER;
 	work_until = between(2, 6) * ttl_us;
 	url = operator_begin(ttl_us, work_until, on_outage);
+	if (servers_use_tls)
+		rules_stay_begin(operator_has_fixed_address());
 	faults_begin(0, work_until);
 	primary->redis.after_script = after_script;
 	standby->redis.after_script = after_script;
@@ -912,6 +961,7 @@ planned_play_round(uint64_t seed)
 	wiped_at = blocked_until = unsure_until = 0;
 	memset(released_at, 0, sizeof(released_at));
 	memset(left_behind_at, 0, sizeof(left_behind_at));
+	memset(stranded_at, 0, sizeof(stranded_at));
 	memset(used_at, 0, sizeof(used_at));
 	actor_count = (int)between(2, one_in(2) ? 4 : 10);
 	kind_of_a = one_in(8) ? 's' : one_in(8) ? 'j' : 'x';

@@ -138,6 +138,7 @@ on_resume(const struct event *e)
 	if (p->generation != e->number || p->paused_until != e->at)
 		return;
 	trace(p->id, "continues");
+	p->resumed_at = world_now;
 	p->paused_until = 0;
 	if (p->steady_at < world_now + 5 * MS)
 		p->steady_at = world_now + 5 * MS;

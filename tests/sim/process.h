@@ -23,6 +23,7 @@ struct process {
 	bool		 alive;
 	bool		 waiting;	/* in poll(2) */
 	int64_t		 paused_until;	/* 0: it is not paused */
+	int64_t		 resumed_at;	/* the last time */
 	int		 late_us;	/* it wakes up so late, at most */
 	int64_t		 steady_at;	/* it reacts in time from then on */
 	int64_t		 isolated_until; /* new connections lose everything */
@@ -31,6 +32,7 @@ struct process {
 	int		 drift_ppm;
 	/* its descriptors */
 	struct connection *connections[CONNECTIONS_MAX];
+	int64_t		 tls_opened_at;	/* its newest connection with TLS */
 	int64_t		 timer_ms;	/* of timerfd, by its clock; NEVER */
 	int64_t		 timer_event;	/* when the world will wake it for that */
 	bool		 has_sigchld;	/* pending */

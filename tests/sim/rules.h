@@ -102,6 +102,7 @@ enum exception {
 	HOLDBACK_UNHEARD,
 	HOLDBACK_NOTE_VOID,
 	HANDOVER_DROPPED,
+	FOLLOW_STAYED,
 	FIRST_SERVER,
 	TICKET_LOST,
 	RELEASED_HIT,
@@ -148,6 +149,13 @@ void rules_note_turned_away(struct run *r);
  * round begins, and when the server loses its data. */
 void rules_check_latest(struct run *, const struct words *call, const char *reply, size_t len);
 void rules_latest_forget(void);
+
+/* rules_stay.c: begin a round with TLS.  The address is fixed without Sentinels or a cluster. */
+void rules_stay_begin(bool is_address_fixed);
+void rules_print_stays(void);
+
+/* Does this answer tell a waiter that it is the first in the queue? */
+bool rules_is_told_first(const struct words *call, const char *reply, size_t len);
 
 extern int rules_slots;
 extern int64_t rules_clock_back_us;	/* all in all */

@@ -109,11 +109,12 @@ set_up_client(struct client *c, const char *kind_option, bool supersedes)
 		line_add(&c->line, "-u" CLUSTER_URL);
 	else
 		for (i = 1; i <= server_count; i++)
-			line_add(&c->line, "-uredis://127.0.0.%d", i);
+			line_add(&c->line, "-u%s://127.0.0.%d",
+			    servers_use_tls ? "rediss" : "redis", i);
 	c->wants_replica = with_sentinel && one_in(3);
 	if (c->wants_replica)
 		line_add(&c->line, "--replicas=1");
-	c->waits_long = with_majority && (c - clients) % 2 == 1;
+	c->waits_long = (with_majority || servers_use_tls) && (c - clients) % 2 == 1;
 	if (c->waits_long)
 		line_add(&c->line, "-w1d");
 	line_add(&c->line, "-t%lldms", (long long)(c->ttl_us / MS));
@@ -184,6 +185,9 @@ play_round(uint64_t seed)
 		cluster_begin();
 	slots = !with_majority && one_in(3) ? (int)between(2, 3) : 0;
 	rules_begin(seed, slots);
+	servers_use_tls = !with_majority && !with_sentinel && !with_cluster && seed % 3 == 0;
+	if (servers_use_tls)
+		rules_stay_begin(true);
 	client_count = (int)between(2, 12);
 	faults_until = between(5, 60) * SECOND;
 	faults_begin(client_count, faults_until);
@@ -272,6 +276,7 @@ print_sums(void)
 	int i;
 
 	faults_print();
+	rules_print_stays();
 	if (with_jobs) {
 		jobs_print();
 		return;

@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/signalfd.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -360,6 +361,23 @@ sim_setsockopt(int fd, int level, int name, const void *value, socklen_t len)
 		c->probe_interval_us = number * SECOND;
 	else if (name == TCP_KEEPCNT)
 		c->probe_count = number;
+	return 0;
+}
+
+/* Only TIOCOUTQ, the number of unacknowledged bytes, which is 0 or 1 here. */
+int
+sim_ioctl(int fd, unsigned long request, ...)
+{
+	va_list ap;
+
+	if (request != TIOCOUTQ || socket_of(fd) == NULL) {
+		errno = ENOTTY;
+		return -1;
+	}
+
+	va_start(ap, request);
+	*va_arg(ap, int *) = !connection_is_acknowledged(socket_of(fd));
+	va_end(ap);
 	return 0;
 }
 

@@ -55,6 +55,7 @@ int sim_connect(int fd, const struct sockaddr *address, socklen_t len);
 int sim_getsockopt(int fd, int level, int name, void *value, socklen_t *len);
 int sim_setsockopt(int fd, int level, int name, const void *value,
     socklen_t len);
+int sim_ioctl(int fd, unsigned long request, ...);
 ssize_t sim_send(int fd, const void *data, size_t len, int flags);
 ssize_t sim_recv(int fd, void *out, size_t size, int flags);
 

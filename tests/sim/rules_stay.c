@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * rules_stay: the rule 'stay', for rounds with TLS.  A run stays with a connection if its timeout
+ * has passed without an answer, and it has neither closed the connection nor opened another one.
+ * Only a waiter that is not the first may do so, for at most 30 seconds, if the host has
+ * acknowledged everything, and not with Sentinels or a cluster.
+ */
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "process.h"
+#include "rules.h"
+
+#define TICK (250 * MS)
+#define TIMEOUT (2100 * MS) /* the default of both timeouts, on a slow clock */
+#define RETRY (1100 * MS)   /* a holder keeps the old connection, and opens a new one by then */
+#define STAY_MAX (30200 * MS)
+
+static bool has_fixed_address;
+static int64_t rounds, stays;
+
+/* Has the run made no other try since this request? */
+static bool
+is_last_try(const struct connection *c)
+{
+	struct connection *const *all = c->process->connections;
+	int i;
+
+	/* With Sentinels or a cluster, a try may begin with a question on another connection. */
+	for (i = 0; i < CONNECTIONS_MAX && !has_fixed_address; i++)
+		if (all[i] != NULL && all[i]->sent_at > c->sent_at)
+			return false;
+	return c->sent_at >= c->process->tls_opened_at;
+}
+
+/* Returns why the run must not stay, or NULL. */
+static const char *
+find_objection(const struct connection *c, int64_t waited_us)
+{
+	if (c->process->task.began_at != 0)
+		return "it is a holder";
+	if (!has_fixed_address)
+		return "it could ask where the primary is";
+	if (!connection_is_acknowledged(c))
+		return "the host has not acknowledged its request";
+	if (c->run->is_first && !c->run->hit)
+		return "it is the first waiter";
+	return waited_us > STAY_MAX ? "that is too long" : NULL;
+}
+
+static void
+check_connection(struct connection *c)
+{
+	int64_t waited_us = world_now - MAX(c->sent_at, c->process->resumed_at);
+	const char *objection;
+
+	if (waited_us <= TIMEOUT || c->is_probe || !c->awaits_answer || !is_last_try(c))
+		return;
+
+	objection = find_objection(c, waited_us);
+	if (objection == NULL) {
+		if (c->run->stayed_until < world_now) {
+			stays++;
+			trace(c->process->id, "stays with its connection");
+		}
+		c->run->stayed_until = world_now + TICK;
+	} else if (waited_us > TIMEOUT + RETRY)
+		break_rule(c->run->lock, "stay", "rlock %d has waited %.1f s for an answer, and %s",
+		    id_of(c->run), (double)waited_us / 1e6, objection);
+}
+
+static void
+on_tick(const struct event *e)
+{
+	const struct process *p;
+	int i;
+
+	(void)e;
+	for (p = processes; p < processes + processes_used; p++)
+		for (i = 0; i < CONNECTIONS_MAX && p->alive && p->paused_until == 0; i++)
+			if (p->connections[i] != NULL)
+				check_connection(p->connections[i]);
+	event_at(world_now + TICK, on_tick, NULL, 0);
+}
+
+void
+rules_stay_begin(bool is_address_fixed)
+{
+	has_fixed_address = is_address_fixed;
+	rounds++;
+	event_at(TICK, on_tick, NULL, 0);
+}
+
+void
+rules_print_stays(void)
+{
+	if (rounds > 0)
+		printf("%lld rounds with TLS; %lld times a run stayed beyond its timeout\n",
+		    (long long)rounds, (long long)stays);
+}
