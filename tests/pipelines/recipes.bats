@@ -33,7 +33,7 @@ starts() {
   if [[ $1 == github* ]]; then
     runs "${2:-$1}" < <(local_recipe "$1")
   else
-    pipeline "${2:-$1}" < <(local_recipe gitlab-install && recipe "$1")
+    pipeline "${2:-$1}" < <(local_recipe gitlab-install && recipe "$1" | sed "s/-t 2m/-t ${LEASE:-2m}/")
   fi
 }
 
@@ -83,7 +83,7 @@ waits_and_runs() { # RECIPE WHAT_RUNS
 @test "GitLab, a section: two jobs take turns, a step outlasts the lease, and a loss stops the job" {
   local first
   program migrate.sh 'echo $$ >>"$T/migrating"; exec sleep 60'
-  export RLOCK_TTL=2
+  LEASE=2
   starts gitlab a
   first=$PID
   wait_file "$T/migrating"
