@@ -29,7 +29,7 @@ row() {
       flock-b flock "$T/flock" "$true"
 } >"$T/paired" || exit 1
 
-echo "| uncontended run of \`true\`, $rounds rounds | time | / flock |"
+echo "| static binary, measured separately: uncontended run of \`true\`, $rounds rounds | time | / flock |"
 echo '|---|---|---|'
 row flock 'flock, no locale' none
 row unix 'static rlock, Unix socket' flock
