@@ -2,25 +2,26 @@
 # A short form of `make sim`.  A failure prints its seed, and
 # tests/sim/README.md tells how to go on from there.
 
-CPU=$((LARGE ? 3 : 1)) # seconds for each test
+# The numbers of rounds are fixed, so that every machine plays the same ones.
+SCALE=$((LARGE ? 3 : 1)) # about the seconds of CPU for each test
 
 # sim SEED [OPTIONS...]
 sim() {
   "$RLOCK_BUILD/sim/sim" -s "$1" -t "$RLOCK_BUILD/sim/trace" "${@:2}" 3>&-
 }
 
-@test "rounds without faults keep all rules" { sim 1 -c "$CPU" -f none; }
-@test "rounds with random faults keep all rules" { sim 10000 -c "$CPU"; }
+@test "rounds without faults keep all rules" { sim 1 -n $((2 * SCALE)) -f none; }
+@test "rounds with random faults keep all rules" { sim 10000 -n $((9 * SCALE)); }
 
-@test "several servers grant a lock by majority, and a minority can fail" { sim 1 -q -c "$CPU"; }
-@test "Sentinel finds the new primary after a failover" { sim 1 -r -c "$CPU"; }
-@test "holders and waiters follow a lock that moves in a cluster" { sim 1 -C -c "$CPU"; }
+@test "several servers grant a lock by majority, and a minority can fail" { sim 1 -q -n $((6 * SCALE)); }
+@test "Sentinel finds the new primary after a failover" { sim 1 -r -n $((10 * SCALE)); }
+@test "holders and waiters follow a lock that moves in a cluster" { sim 1 -C -n $((5 * SCALE)); }
 
 @test "planned failovers and restarts make no two holders, repeat no job and stop no command" {
-  sim 1 -p -c "$CPU"
+  sim 1 -p -n $((60 * SCALE))
 }
 
-@test "each job of a crontab runs once in each period, whatever happens" { sim 1 -j -c "$CPU"; }
+@test "each job of a crontab runs once in each period, whatever happens" { sim 1 -j -n "$SCALE"; }
 
 @test "each scheduled time has one success or is reported, and there is no false alarm" {
   sim 1 -S -n $((LARGE ? 12 : 1))
@@ -30,7 +31,7 @@ sim() {
   sim 1 -T -n $((LARGE ? 55 : 5))
 }
 
-@test "all ways to use a lock go together, whatever happens" { sim 1 -m -c "$CPU"; }
+@test "all ways to use a lock go together, whatever happens" { sim 1 -m -n $((25 * SCALE)); }
 
 @test "the same seed is the same round" {
   sim 5 -n 3 | grep -v 'of CPU' >"$BATS_TEST_TMPDIR/first"

@@ -14,6 +14,7 @@
  * whose slots move.  -p plays the rounds of planned.c, -T those of settings.c, and -S those of schedules.c;
  * with -Y these are long.
  */
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -319,7 +320,7 @@ int
 main(int argc, char **argv)
 {
 	const char *faults = "all", *trace_name = "sim.trace";
-	double limit = 60, began;
+	double limit = -1, began;
 	int64_t count = INT64_MAX, rounds = 0;
 	uint64_t seed = 1;
 	bool kept = true;
@@ -377,7 +378,9 @@ main(int argc, char **argv)
 	}
 	if (optind < argc || !faults_choose(faults))
 		return usage(); /* -f help comes here, too */
-	clearenv();		/* what the caller has set must not change a round */
+	if (limit < 0)
+		limit = count == INT64_MAX ? 60 : INFINITY;
+	clearenv(); /* what the caller has set must not change a round */
 	setenv("LOGNAME", "sim", 1);
 	setenv("RLOCK_CONFIG", "/dev/null", 1);
 	setvbuf(stdout, NULL, _IOLBF, 0);
