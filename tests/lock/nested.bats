@@ -122,7 +122,7 @@ teardown() { rlock_teardown; }
     echo $! >"$T/pid"; wait; exec sh -c "$SH_HOLD" "$T/outer"'
   OUTER=$PID
   wait_pidfile "$T/inner" >/dev/null
-  kill -KILL "$(cat "$T/pid")"
+  kill -KILL "$(wait_pidfile "$T/pid")"
   wait_pidfile "$T/outer" >/dev/null
   # Its entry lapses, and the outer one goes on being renewed.
   wait_until 10 eval '[ "$(r exists "rlock:holds:{$L}")" = 0 ]'
