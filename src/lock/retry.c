@@ -66,8 +66,9 @@ plan_next_try(const struct retry_facts *f, bool is_kept_out)
 	else
 		plan.pause_ms = backoff_connect_pause_ms(f->failures + 1);
 
-	if (is_kept_out && retry_patience_ms(f) > 0)
-		plan.pause_ms *= KEPT_OUT_FACTOR;
+	/* Toward the end of the wait, a long pause would leave only the short last try. */
+	if (is_kept_out && retry_patience_ms(f) > plan.pause_ms)
+		plan.pause_ms = MIN(plan.pause_ms * KEPT_OUT_FACTOR, retry_patience_ms(f));
 	return plan;
 }
 

@@ -61,8 +61,8 @@ int64_t retry_patience_ms(const struct retry_facts *f);
 struct retry_plan retry_after_failure(const struct retry_facts *f, enum failure why,
     const struct fault *fault);
 
-/* The server has answered with an error.  With is_final, a place in the queue is no reason to try
- * again. */
+/* The server has answered with an error.  With is_final, even a waiter in the queue does not
+ * try again. */
 struct retry_plan retry_after_error(const struct retry_facts *f, const struct fault *fault,
     bool is_final);
 

@@ -170,6 +170,8 @@ refused_writes_over_tls(void)
 	static const struct row rows[] = {
 	{ "tls wait=60000", ERROR, FAULT_NO_WRITES, "later 250 stay lost" },
 	{ "tls wait=60000 failures=9", ERROR, FAULT_NO_WRITES, "later 5000 stay lost" },
+	{ "tls wait=60000 waited=54000 failures=9", ERROR, FAULT_NO_WRITES, "later 2000 stay lost" },
+	{ "tls wait=60000 waited=59000 failures=9", ERROR, FAULT_NO_WRITES, "later 1000 stay lost" },
 	{ "tls wait=60000 refused=19999", ERROR, FAULT_NO_WRITES, "later 250 stay lost" },
 	{ "tls wait=60000 refused=20000", ERROR, FAULT_NO_WRITES, "later 250 close lost" },
 	{ "tls wait=60000 refused=39799 jitter=99", ERROR, FAULT_NO_WRITES, "later 250 stay lost" },
