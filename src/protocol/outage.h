@@ -99,6 +99,10 @@ void outage_note_released(struct outage *o);
 /* Has the server said that the lock is lost? */
 bool outage_is_lost(const struct outage *o);
 
+/* Did the connection break just once, and was the lock lost on the next one?  --break causes that,
+ * but so does a restart that ends before the holder connects again. */
+bool outage_may_have_missed_restart(const struct outage *o);
+
 /* Has the command ended under the lock, as far as rlock could know? */
 bool outage_ended_in_lease(const struct outage *o);
 

@@ -8,6 +8,8 @@
 --   once            how long the command need not run again (--once), if it has succeeded
 --   ran             how long the command has run
 --   after_outage    the caller has recently seen an outage, so waiters may still be disconnected
+--   unseen          the time since the last renewal, if the lock was missing after a reconnect.  A
+--                   restart within this time counts as after_outage
 --   has_stopped     the caller's command has ended.  The caller was the only holder, and knows of
 --                   no later holder
 --   records_anyway  the command has ended within the lease: record that even if the lock is missing
@@ -43,6 +45,11 @@ if args.retakes and read_outage() == token then call('DEL', outage_key) end
 -- Does a run wait outside the queue, because it has lost its entry or has started in an outage?
 local function has_waiter_outside_queue()
   return not is_other_type and #find_channels(token) > call('ZCARD', queue_key)
+end
+
+if args.unseen then
+  local _, age_ms = identify_server()
+  args.after_outage = args.after_outage or age_ms and age_ms < number_arg('unseen')
 end
 
 local is_held_back = not may_grant()

@@ -32,6 +32,13 @@ in_each_shell() {
   T=$top
 }
 
+# redis_start_and_age: for nothing_is_left after --break.  A server gives its uptime in seconds, so a
+# run that begins in the first one cannot rule out a restart, and leaves the outage key.
+redis_start_and_age() {
+  redis_start
+  pass_ms 1500
+}
+
 # nothing_is_left: waits until the test has no process but its own shells, and K has no key.
 nothing_is_left() {
   wait_until "$WAIT_BOUND" _no_process || { _processes; return 1; }

@@ -7,7 +7,7 @@ load ../lib/section
 load ../lib/quorum
 load ../lib/cluster
 
-setup_file() { redis_start; }
+setup_file() { redis_start_and_age; }
 teardown_file() { redis_stop; }
 setup() { rlock_setup; }
 teardown() {

@@ -6,7 +6,7 @@ load ../lib/rlock
 load ../lib/pty
 load ../lib/section
 
-setup_file() { redis_start; }
+setup_file() { redis_start_and_age; }
 teardown_file() { redis_stop; }
 setup() { rlock_setup; }
 teardown() {

@@ -183,7 +183,7 @@ holders(void)
 		{ "art", "1010" },
 		{ "arm", "1010" },
 		{ "alr", "0101" },
-		{ "ablr", "1101" },
+		{ "ablr", "0101" },
 		{ "abalr", "0101" },
 		{ "ablbr", "0001" },
 		{ "anlr", "1101" },
@@ -210,6 +210,19 @@ holders(void)
 	}
 }
 
+static void
+a_loss_right_after_a_reconnect_may_be_a_restart(void)
+{
+	static const char *const events[] = { "ablr", "abr", "alr", "abalr", "ablbr" };
+	struct outage o;
+	size_t i;
+
+	for (i = 0; i < CHECK_COUNT(events); i++) {
+		o = play(events[i]);
+		CHECK_EQ(outage_may_have_missed_restart(&o), i == 0);
+	}
+}
+
 int
 main(void)
 {
@@ -218,5 +231,6 @@ main(void)
 	CHECK_RUN(kill_after_lengthens_only_a_hold_back);
 	CHECK_RUN(the_next_lock_is_suspect_too);
 	CHECK_RUN(holders);
+	CHECK_RUN(a_loss_right_after_a_reconnect_may_be_a_restart);
 	return check_done();
 }
