@@ -48,8 +48,9 @@ check-slow: $(CHECK_NEEDS)
 SECONDS   ?=
 SEED      ?=
 SCENARIOS ?=
-chaos: $(B)/rlock $(PROGS) $(B)/chaos/jump.so
-	@$(EXPORT) python3 -I -S -B tests/chaos/chaos.py $(or $(ROUNDS),2) '$(SEED)' $(SCENARIOS)
+chaos: $(B)/rlock $(PROGS) $(B)/chaos/jump.so $(B)/chaos/job
+	@$(EXPORT) RLOCK_OLD="$${RLOCK_OLD:-$$(bash tests/releases/latest.sh)}" \
+	    python3 -I -S -B tests/chaos/chaos.py $(or $(ROUNDS),2) '$(SEED)' $(SCENARIOS)
 
 PART ?=
 replies: $(B)/rlock
@@ -92,5 +93,10 @@ $(B)/chaos/%.so: tests/chaos/%.c $(B)/flags
 	@mkdir -p $(@D)
 	$(call show,CC)
 	$(Q)$(COMPILE) -fPIC -shared -MMD -MP -MT $@ -MF $(@:.so=.d) $(LDFLAGS) -o $@ $< $(LDLIBS) -ldl
+
+$(B)/chaos/job: tests/chaos/job.c $(B)/flags
+	@mkdir -p $(@D)
+	$(call show,CC)
+	$(Q)$(COMPILE) $(RLOCK_LDFLAGS) $(LDFLAGS) -o $@ $<
 
 -include $(UNITS:=.d) $(PROGS:=.d)

@@ -5,6 +5,7 @@
 It plays so many rounds of each scenario, or of the ones that are named:
 
 storm                              random faults of all kinds (storm.py)
+combinations                       random options, next to the last release (combinations.py)
 majority, busy                     five servers that fail; short leases under load (endurance.py)
 sentinel, cluster, proxy, restart  planned failovers and restarts (maintenance.py)
 kept, empty, stall, flush          short outages (outages.py)
@@ -27,6 +28,7 @@ import traceback
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(HERE, "..", "progs")]
+import combinations  # noqa: E402
 import endurance  # noqa: E402
 import maintenance  # noqa: E402
 import outages  # noqa: E402
@@ -34,7 +36,7 @@ import storm  # noqa: E402
 from common import Figures, Place, end_all  # noqa: E402
 
 # How many rounds of these modules are played at the same time.
-STAGES = ((2, [storm]), (1, [endurance]), (8, [maintenance, outages]))
+STAGES = ((2, [storm]), (1, [combinations, endurance]), (8, [maintenance, outages]))
 
 
 def play_round(name, scenario, number, figures):
