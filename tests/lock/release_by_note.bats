@@ -39,7 +39,7 @@ keeps_lock() {
   hold_as job --note paused
   resume
   is "$status" 1
-  said <(echo "$output") "not held by --acquire with the note 'paused': it is held by .*pid $PID, paused"
+  said <(echo "$output") "not held by --acquire with the note 'paused': it is held by a running command of .*pid $PID, paused"
   keeps_lock job "$PID"
   resume
   is "$status $output" "1 rlock: $K: not held (--list shows all locks)"
@@ -63,6 +63,19 @@ keeps_lock() {
   keeps_lock step "$PID"
   resume
   is "$status $(r exists "$L")" '0 0'
+}
+
+@test "a second pause that is still waiting causes a warning, and -v says what was released" {
+  pause
+  bg rl --acquire -t 1h --note paused >/dev/null
+  wait_waiters 1
+  resume
+  is "$status" 0
+  said <(echo "$output") "an --acquire with this note is still waiting, .*pid $PID, paused"
+  ended "$PID"
+  resume -v
+  said <(echo "$output") "released the lock of .*pid $PID, paused"
+  no_key
 }
 
 _has_evals() { (($(evals) > $1)); }
