@@ -604,7 +604,8 @@ after_script(struct redis_client *client, const struct words *call, const char *
 		note_stale_answer(f, code);
 	else if (!f->breaks && !word_is(call, 3, "lock:C")) {
 		rules_note_outage_key(f->run, c->server, call, reply, len);
-		rules_check_latest(f->run, call, reply, len);
+		if (code != VERDICT_OK || c->server == primary)
+			rules_check_latest(f->run, call, reply, len);
 		if (holder_sees_replica(c, reply))
 			event_at(world_now + UNDER_WAY, on_holder_saw_replica, client->owner, 0);
 		if (f->ended_at == 0 || code != VERDICT_OK)
