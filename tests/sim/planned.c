@@ -833,7 +833,8 @@ run_rlock(struct process *p)
 	/* It has given up without knowing that its last request was granted. */
 	if (f->began_at == 0 && f->renewed_at != 0)
 		blocked_until = MAX(blocked_until, f->renewed_at + ttl_us);
-	if (status == 75 && f->suspects && !p->run->hit && world_now > operator_done_at() + SECOND)
+	if (status == 75 && f->suspects && !p->run->superseded && !p->run->hit &&
+	    world_now > operator_done_at() + SECOND)
 		break_rule(p->run->lock, "holdback",
 		    "rlock %d gives up because of its own suspicion", p->id);
 	if (status != 0 && !f->breaks && !(status == 75 && p->run->superseded) &&
