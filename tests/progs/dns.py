@@ -5,10 +5,11 @@ addresses.  Without an address, the name does not exist.  If the file is empty, 
 FILE.log gets the line "up" when the server listens, and then "asked" and "answered".
 """
 import ipaddress
+import sched
+import select
 import socket
 import struct
 import sys
-import threading
 
 TYPES = {4: 1, 6: 28}  # A and AAAA
 NO_ERROR, NO_SUCH_NAME = 0x8180, 0x8183
@@ -37,10 +38,13 @@ def send(reply, client):
 server = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 server.bind((sys.argv[1], 53))
 log("up")
+replies = sched.scheduler(delayfunc=lambda _: None)  # select does the waiting
 while True:
+    if not select.select([server], [], [], replies.run(blocking=False))[0]:
+        continue
     query, client = server.recvfrom(512)
     with open(sys.argv[2]) as file:
         words = file.read().split()
     log("asked")
     if words:
-        threading.Timer(float(words[0]), send, (reply_to(query, words[1:]), client)).start()
+        replies.enter(float(words[0]), 0, send, (reply_to(query, words[1:]), client))
