@@ -24,10 +24,12 @@ _redis_tool() { # NAME...: the first that is there
   return 1
 }
 
-# redis_start [--tcp] [SERVER ARGUMENTS...]: start it and wait until it answers.
+# redis_start [--tcp|--tls] [SERVER ARGUMENTS...]: start it and wait until it answers.
+# --tls is --tcp with a second port, REDIS_TLS_PORT, and needs the certificates of tls.bash.
 redis_start() {
-  local tcp='' try
+  local tcp='' tls='' try
   [[ ${1:-} != --tcp ]] || { tcp=1; shift; }
+  [[ ${1:-} != --tls ]] || { tcp=1 tls=1; shift; }
   SERVER=$(_redis_tool ${SERVER:+"$SERVER"} redis-server valkey-server) || return 1
   REDIS_CLI=$(_redis_tool redis-cli valkey-cli) || return 1
   # Short, since a socket's path may have 107 bytes at most.
@@ -35,12 +37,14 @@ redis_start() {
   REDIS_SOCK=$REDIS_DIR/sock
   REDIS_OWNERS="$$ ${BATS_ROOT_PID:-}"
   RLOCK_URL=unix://$REDIS_SOCK
-  export SERVER REDIS_CLI REDIS_DIR REDIS_SOCK REDIS_PORT REDIS_OWNERS RLOCK_URL
+  export SERVER REDIS_CLI REDIS_DIR REDIS_SOCK REDIS_PORT REDIS_TLS_PORT REDIS_OWNERS RLOCK_URL
   for ((try = 0; try < 50; try++)); do
     REDIS_PORT=
     # Below the kernel's own choice of ports; who binds it first has it.
     [[ ! $tcp ]] || REDIS_PORT=$((10000 + (RANDOM << 4 ^ RANDOM) % 20000))
-    printf '%s\0' "$@" >"$REDIS_DIR/args"
+    REDIS_TLS_PORT=${tls:+$((REDIS_PORT + 1))}
+    printf '%s\0' ${tls:+--tls-port "$REDIS_TLS_PORT" --tls-auth-clients no \
+      --tls-cert-file "$CERTS/good.crt" --tls-key-file "$CERTS/good.key"} "$@" >"$REDIS_DIR/args"
     _redis_run && return 0
     grep -q 'Failed listening\|Address already in use' "$REDIS_DIR/log" || break
   done

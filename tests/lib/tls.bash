@@ -4,7 +4,7 @@
 #   load ../lib/rlock; load ../lib/tls
 #   setup_file() { certificates; }
 #
-# In $CERTS: ca.crt; NAME.crt and NAME.key of good (for localhost, 127.0.0.1 and
+# In $CERTS: ca.crt; NAME.crt and NAME.key of good (for localhost, lock.test, 127.0.0.1 and
 # ::1), old (the same, expired), other (for another name), named (for localhost
 # alone), client, and self (signed by itself).
 
@@ -19,7 +19,7 @@ _certificate() { # NAME SUBJECT_ALT_NAME[ and further lines of extensions] [END]
 }
 
 certificates() {
-  local here=DNS:localhost,IP:127.0.0.1,IP:::1
+  local here=DNS:localhost,DNS:lock.test,IP:127.0.0.1,IP:::1
   CERTS=$(mktemp -d /tmp/rlock.XXXXXX) || return 1
   export CERTS
   cd "$CERTS" || return 1
@@ -83,6 +83,17 @@ tls_server() {
 _tls_up() { # it listens, or is gone
   _wait_ended "$1" || grep -q 'Ready to accept\|Server initialized\|+monitor' "$T/server$TLS_PORT.out"
 }
+
+# start_successor: an empty server that can replace the one of redis_start.  It listens on TLS_PORT,
+# and on the socket SUCCESSOR.
+start_successor() {
+  SUCCESSOR=$REDIS_DIR/successor
+  tls_server good --unixsocket "$SUCCESSOR"
+  wait_until 10 on_successor r ping
+}
+
+# on_successor COMMAND...: for r, rl and the waits, even while the other server is frozen.
+on_successor() { REDIS_SOCK=$SUCCESSOR RLOCK_URL=unix://$SUCCESSOR REDIS_DIR=$T "$@"; }
 
 # never_runs PATTERN URL [OPTIONS...]: this is a mistake in the setup, so rlock does not try
 # again until -w ends, and --on-unreachable does not apply.
