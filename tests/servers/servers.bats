@@ -118,9 +118,9 @@ CONF
   everything_works
 }
 
-# twemproxy [SETTING]: start a server behind it.
+# twemproxy [SETTING [SERVER ARGUMENTS...]]: start a server behind it.
 twemproxy() {
-  redis_start --tcp
+  redis_start --tcp "${@:2}"
   cat >"$T/conf" <<CONF
 redis:
   listen: $HOST:9379
@@ -159,6 +159,44 @@ CONF
   redis_up
   ended "$PID" 20
   is "$status" 4
+}
+
+@test "through twemproxy: a full server is not an outage, and -w outlasts it" {
+  local options
+  twemproxy
+  redis_refuse OOM
+  for options in '' -n '--on-unreachable run' '--on-unreachable skip' '-w 1 -E 0'; do
+    # shellcheck disable=SC2086
+    try to_files rl $options touch "$T/ran"
+    refused 78 'Invalid argument'
+  done
+
+  bg rl -v -w 1m -c 'exit 3' 2>"$T/a.err"
+  wait_line "$T/a.err" 'Invalid argument'
+  redis_accept
+  ended "$PID" 20
+  is "$status" 3
+}
+
+@test "through twemproxy: -w outlasts a server that loads its data, for a run and for --release" {
+  local token release
+  twemproxy '' --enable-debug-command yes
+  token=$(rl --acquire -t 1h)
+  r debug populate 1000 filler 2000
+  r config set rdbcompression no key-load-delay 50000 loading-process-events-interval-bytes 1024
+  bg "$REDIS_CLI" -s "$REDIS_SOCK" debug reload
+  wait_until 10 eval 'r info persistence | grep ^loading:1'
+
+  bg rl --release --token "$token" -w 1m
+  release=$PID
+  wait_errors LOADING 1
+  bg rl -v -w 1m -c 'exit 3' 2>"$T/a.err"
+  wait_line "$T/a.err" 'Invalid argument'
+  r config set key-load-delay 0
+  ended "$release" 20
+  is "$status" 0
+  ended "$PID" 20
+  is "$status" 3
 }
 
 @test "through twemproxy: waiters poll, and --list is refused" {
