@@ -6,16 +6,20 @@
 #
 # A cell checks that the work is done to its end, as often as intended, and without an overlap.  A
 # leader may be stopped, but one has to run afterward, and never two.  All cells run side by side,
-# with a server for each column.
+# with a server for each column.  Each trouble has a second column over TLS, where a waiter keeps its
+# connection for longer.  The exception is the proxy, because twemproxy has no TLS.
 
 load ../lib/rlock
 load ../lib/dns
+load ../lib/tls
 load ../docs/docs
 
 ROWS=(deploy crontab timer leader cronjob migration)
 TROUBLES=(restart stall OOM MISCONF NOREPLICAS proxy dead_dns failover)
 PHASES=(start middle end)
 
+setup_file() { certificates; }
+teardown_file() { rm -rf "$CERTS"; }
 setup() { rlock_setup; }
 teardown() { rlock_teardown; }
 
@@ -83,13 +87,20 @@ start_proxy() {
   export RLOCK_URL=redis://$NET.4:9379
 }
 
-start_servers() {
+start_twin() {
+  twin_start
+  is "$(twin config set tls-cert-file "$CERTS/good.crt" tls-key-file "$CERTS/good.key" \
+    tls-auth-clients no tls-port "$REDIS_TLS_PORT")" OK
+}
+
+start_servers() { # TRANSPORT
   dns_start
-  redis_start --tcp --appendonly yes
-  export RLOCK_URL=redis://lock.test:$REDIS_PORT
+  redis_start --tls --appendonly yes
+  export RLOCK_URL=redis://lock.test:$REDIS_PORT SSL_CERT_FILE=$CERTS/ca.crt
+  [[ $1 == tcp ]] || RLOCK_URL=rediss://lock.test:$REDIS_TLS_PORT
   case $TROUBLE in
   proxy) start_proxy ;;
-  failover) twin_start; dns 1 0.5 127.0.0.1 ;;
+  failover) start_twin; dns 1 0.5 127.0.0.1 ;;
   esac
 }
 
@@ -149,15 +160,15 @@ holds() { # CELL
 
 pass_until() { pass_ms $((($1 - SECONDS) * 1000)); }
 
-# column TROUBLE: prints a line for each of its cells.
+# column TROUBLE tcp|tls: prints a line for each of its cells.
 column() {
   local row phase began
   # shellcheck disable=SC2034 # the libraries read these
-  TROUBLE=$1 T=$T/$1 WAIT_BOUND=60 STARTED=()
+  TROUBLE=$1 T=$T/$1.$2 WAIT_BOUND=60 STARTED=()
   mkdir "$T"
   cd "$T" || return
   trap 'BATS_TEST_COMPLETED=1 rlock_teardown; redis_stop' EXIT
-  start_servers
+  start_servers "$2"
   exec 7>middle.gate 8>end.gate
   flock 7
   flock 8
@@ -187,27 +198,31 @@ column() {
   for row in "${ROWS[@]}"; do
     for phase in "${PHASES[@]}"; do
       if holds "$row.$phase"; then
-        echo "holds: $TROUBLE $row $phase"
+        echo "holds: $TROUBLE $2 $row $phase"
       else
-        echo "fails: $TROUBLE $row $phase"
+        echo "fails: $TROUBLE $2 $row $phase"
         tail -qn 2 "$row.$phase"/*.err
       fi
     done
   done
 }
 
-@test "40 seconds of trouble cost no printed job, and never cause two leaders" {
-  local trouble columns=()
+@test "40 seconds of trouble cost no printed job, and never cause two leaders, with or without TLS" {
+  local transport trouble columns=()
   "${UNSHARE[@]}" -pfm true 2>/dev/null || skip 'no namespaces here'
   write_programs
   type -P nutcracker >/dev/null || skip 'no twemproxy'
 
-  for trouble in "${TROUBLES[@]}"; do
-    column "$trouble" >"$T/$trouble.log" 2>&1 3>&- &
-    columns+=("$!")
+  for transport in tls tcp; do
+    for trouble in "${TROUBLES[@]}"; do
+      [[ $trouble.$transport != proxy.tls ]] || continue
+      column "$trouble" "$transport" >"$T/$trouble.$transport.log" 2>&1 3>&- &
+      columns+=("$!")
+      pass_ms 2000 # hundreds of hosts that start at once would be a trouble of their own
+    done
   done
   wait "${columns[@]}" || true
 
   sed '/^holds: /d' "$T"/*.log
-  is "$(cat "$T"/*.log | grep -c '^holds: ')" $((${#ROWS[@]} * ${#TROUBLES[@]} * ${#PHASES[@]}))
+  is "$(cat "$T"/*.log | grep -c '^holds: ')" $((${#ROWS[@]} * ${#columns[@]} * ${#PHASES[@]}))
 }
