@@ -1,0 +1,94 @@
+# SPDX-License-Identifier: MIT
+"""A real TLS server in the current directory, with a CPU quota.
+
+The quota is imitated with SIGSTOP and SIGCONT, because a cgroup would need root.
+"""
+import os
+import signal
+import socket
+import ssl
+import subprocess
+import threading
+import time
+from pathlib import Path
+from typing import Callable
+
+SHARE = 0.15  # of a core
+PERIOD_S = 0.1  # as in a cgroup, time that is not used within a period is lost
+TICK_S = 0.01
+
+
+def wait_until(is_true: Callable[[], object], seconds: float = 60) -> None:
+    deadline = time.monotonic() + seconds
+    while not is_true():
+        if time.monotonic() > deadline:
+            raise TimeoutError(f"waited {seconds} s in vain")
+        time.sleep(TICK_S)
+
+
+class SmallServer:
+    def __init__(self) -> None:
+        subprocess.run(
+            "openssl req -x509 -newkey rsa:2048 -nodes -keyout key -out crt -subj /CN=small"
+            " -addext subjectAltName=IP:127.0.0.1".split(), check=True, capture_output=True)
+        with socket.create_server(("127.0.0.1", 0)) as unused:
+            self.port = unused.getsockname()[1]
+        self.options = ["-u", f"rediss://127.0.0.1:{self.port}", "--tls-cacert", "crt"]
+        self.is_throttled = False
+        self.start()
+
+    def start(self) -> None:
+        self.process = subprocess.Popen(
+            ["setpriv", "--pdeathsig", "KILL", os.environ["SERVER"], "--bind", "127.0.0.1",
+             "--port", "0", "--tls-port", str(self.port), "--tls-cert-file", "crt",
+             "--tls-key-file", "key", "--tls-auth-clients", "no", "--unixsocket", "sock",
+             "--save", "", "--logfile", "log"], start_new_session=True)
+        wait_until(Path("sock").exists)
+        threading.Thread(target=self._enforce_quota, args=(self.process,), daemon=True).start()
+
+    def save_and_stop(self) -> None:
+        self.ask("SHUTDOWN SAVE")
+        self.process.wait()
+
+    def kill(self) -> None:
+        self.process.kill()
+        self.process.wait()
+
+    def ask(self, command: str) -> str:
+        """Returns the first line of the answer."""
+        with socket.socket(socket.AF_UNIX) as connection:
+            connection.connect("sock")
+            connection.sendall(command.encode() + b"\r\n")
+            return connection.makefile().readline().strip()
+
+    def time_for_handshakes(self, count: int) -> float:
+        """Returns the seconds that so many full handshakes take, each followed by a PING."""
+        context = ssl.create_default_context(cafile="crt")
+        began, used = time.monotonic(), cpu_seconds(self.process.pid)
+        for _ in range(count):
+            with socket.create_connection(("127.0.0.1", self.port)) as plain:
+                plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                with context.wrap_socket(plain, server_hostname="127.0.0.1") as connection:
+                    connection.sendall(b"PING\r\n")
+                    connection.recv(16)
+
+        # A slow client must not make the server look slower than its quota does.
+        return min(time.monotonic() - began, (cpu_seconds(self.process.pid) - used) / SHARE)
+
+    def _enforce_quota(self, process: "subprocess.Popen[bytes]") -> None:
+        debt, used, at = 0.0, cpu_seconds(process.pid), time.monotonic()
+        while process.poll() is None:
+            time.sleep(TICK_S)
+            used_before, before = used, at
+            try:
+                used, at = cpu_seconds(process.pid), time.monotonic()
+            except OSError:  # the server has just exited
+                return
+
+            if self.is_throttled:
+                debt = max(debt + used - used_before - SHARE * (at - before), -SHARE * PERIOD_S)
+                process.send_signal(signal.SIGSTOP if debt > 0 else signal.SIGCONT)
+
+
+def cpu_seconds(pid: int) -> float:
+    return int(Path(f"/proc/{pid}/schedstat").read_text().split()[0]) / 1e9

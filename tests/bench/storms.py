@@ -1,0 +1,164 @@
+# SPDX-License-Identifier: MIT
+"""storms.py REGEX: runs the storms whose row matches, for storms.sh.  README.md has the method."""
+import collections
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+from typing import Callable, List, NamedTuple
+
+from small_server import SmallServer, wait_until
+
+HOLDERS = 3
+HOLDERS_SURVIVE_UP_TO = 100  # runs
+RATIO_MAX = 2
+RENEWAL_S = 10  # of the default lease
+DOWN_S = 2
+REFUSING_S = 30
+
+
+class Case(NamedTuple):
+    storm: Callable[["Fleet"], float]
+    size: int
+    wait: str
+    is_scheduled: bool = True  # with --every, so that only one run gets the lock
+
+    def __str__(self) -> str:
+        row = f"{self.storm.__name__.replace('_', ' ')}, {self.size} runs, -w {self.wait}"
+        return row if self.is_scheduled else row + ", without --every"
+
+
+class Fleet:
+    """The runs of one job, and the holders of other locks on the same server."""
+
+    def __init__(self, server: SmallServer) -> None:
+        self.server = server
+        self.rlock = [os.environ["RLOCK"], *server.options]
+        self.started: List["subprocess.Popen[bytes]"] = []
+        self.runs: List["subprocess.Popen[bytes]"] = []
+
+    def start(self, command: List[str]) -> "subprocess.Popen[bytes]":
+        process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command],
+                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                   stderr=subprocess.DEVNULL, bufsize=0)
+        self.started.append(process)
+        if not process.stdout.readline():
+            sys.exit(f"storms: could not start {' '.join(command)}")
+        return process
+
+    def hold(self, *options: str) -> "subprocess.Popen[bytes]":
+        """Hold a lock until the standard input of the returned process is closed."""
+        return self.start([*self.rlock, "-w", "1m", *options, "-c", "echo; cat"])
+
+    def prepare(self, case: Case) -> None:
+        """Each run is a shell that becomes rlock when its standard input is closed."""
+        every = ["--every", "1d"] if case.is_scheduled else []
+        job = ["-k", "job", *every, "-w", case.wait, "-c", "echo >>ran"]
+        for _ in range(case.size):
+            self.runs.append(self.start(["sh", "-c", 'echo; read -r _; exec "$@"', "-",
+                                         *self.rlock, *job]))
+
+    def start_all(self) -> None:
+        for run in self.runs:
+            run.stdin.close()
+
+    def kill(self) -> None:
+        for process in self.started:
+            process.kill()
+            process.wait()
+
+
+# Each storm returns the time from which the server would grant the lock.
+
+def common_start(fleet: Fleet) -> float:
+    began = time.monotonic()
+    fleet.start_all()
+    return began
+
+
+def restart(fleet: Fleet) -> float:
+    holder = fleet.hold("-k", "job", "-t", "5m")
+    for count, run in enumerate(fleet.runs, 1):
+        run.stdin.close()
+        wait_until(lambda: fleet.server.ask("ZCARD rlock:queue:{lock:job}") == f":{count}")
+
+    fleet.server.save_and_stop()
+    time.sleep(DOWN_S)
+    fleet.server.start()
+    holder.stdin.close()
+    return time.monotonic()
+
+
+def refused_writes(fleet: Fleet) -> float:
+    fleet.server.ask("CONFIG SET maxmemory 1")
+    fleet.start_all()
+    time.sleep(REFUSING_S)
+    began = time.monotonic()
+    fleet.server.ask("CONFIG SET maxmemory 0")
+    return began
+
+
+def measure(case: Case, fleet: Fleet) -> List[str]:
+    """Prints the row.  Returns the requirements that it misses."""
+    fleet.prepare(case)
+    fleet.server.is_throttled = True
+    handshakes_s = fleet.server.time_for_handshakes(case.size) if case.storm is common_start else 0
+
+    holders = []
+    for number in range(HOLDERS):
+        holders.append(fleet.hold("-k", f"other{number}"))
+        time.sleep(RENEWAL_S / HOLDERS)  # so that a renewal is due early in the storm
+
+    began = case.storm(fleet)
+    statuses = collections.Counter(run.wait() for run in fleet.runs)
+    took_s = time.monotonic() - began
+
+    for holder in holders:
+        holder.stdin.close()
+    survivors = sum(holder.wait() == 0 for holder in holders)
+    jobs = Path("ran").stat().st_size if Path("ran").exists() else 0
+    ratio = f"{handshakes_s:.2f} s | {took_s / handshakes_s:.2f}" if handshakes_s else " | "
+    print(f"| {case} | {statuses[0]} | {survivors} of {HOLDERS} | {took_s:.2f} s | {ratio} |",
+          flush=True)
+
+    misses = [f"{count} runs exited with {status}" for status, count in statuses.items() if status]
+    if jobs != (1 if case.is_scheduled else case.size):
+        misses.append(f"the job ran {jobs} times")
+    if survivors < HOLDERS and case.size <= HOLDERS_SURVIVE_UP_TO:
+        misses.append("a holder has lost its lock")
+    if case.is_scheduled and handshakes_s and took_s > RATIO_MAX * handshakes_s:
+        misses.append(f"it took more than {RATIO_MAX} times as long as the handshakes")
+    return [f"storms: {case}: {miss}" for miss in misses]
+
+
+def main() -> None:
+    cases = [Case(storm, size, wait) for size, wait in ((100, "1m"), (300, "10m"))
+             for storm in (common_start, restart, refused_writes)]
+    cases.append(Case(common_start, 100, "1m", is_scheduled=False))
+    cases = [case for case in cases if re.search(sys.argv[1], str(case))]
+    if not cases:
+        sys.exit(f"storms: no row matches {sys.argv[1]}")
+
+    print("| a TLS server with 15 % of a core | exit with 0 | other holders survive"
+          " | until the last run ends | one handshake each | ratio |")
+    print("|---|---|---|---|---|---|")
+    misses = []
+    for case in cases:
+        with tempfile.TemporaryDirectory() as directory:
+            os.chdir(directory)
+            fleet = Fleet(SmallServer())
+            try:
+                misses += measure(case, fleet)
+            finally:
+                fleet.kill()
+                fleet.server.kill()
+
+    if misses:
+        sys.exit("\n".join(misses))
+
+
+if __name__ == "__main__":
+    main()
