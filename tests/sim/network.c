@@ -107,6 +107,7 @@ close_server_end(struct connection *c)
 	c->client = NULL;
 }
 
+static void on_connect_again(const struct event *);
 static void on_keepalive(const struct event *);
 
 /* A proxy accepts a connection even if the server's host has vanished, and closes it later. */
@@ -144,6 +145,8 @@ arrive(struct connection *c, const struct event *e)
 	if (!s->up && s->is_silent) {
 		if (e->number == OPEN && c->has_proxy)
 			accept_at_proxy(c);
+		else if (e->number == OPEN)
+			event_at(2 * world_now - c->opened_at + SECOND, on_connect_again, c, 0);
 	} else if (e->number == OPEN && !s->up)
 		send_down(c, BROKEN, NULL, 0);
 	else if (e->number == OPEN) {
@@ -180,6 +183,16 @@ send_up(struct connection *c, int64_t what, const void *data, size_t len)
 	c->sent_at = world_now;
 	c->awaits_answer = true;
 	event_with_data(arrival(c, &c->last_up), on_server, c, what, data, len);
+}
+
+/* The kernel repeats an unanswered SYN after 1, 3, 7, ... seconds. */
+static void
+on_connect_again(const struct event *e)
+{
+	struct connection *c = e->object;
+
+	if (c->process != NULL && c->error == 0)
+		event_at(arrival(c, &c->last_up), on_server, c, OPEN);
 }
 
 struct server *
