@@ -472,6 +472,7 @@ static struct {
 	{ "snapshot", "-p: the server restarts with data from when the locks were free", 0, NULL,
 	    0 },
 	{ "outage", "-p: the server is down for up to two leases", 0, NULL, 0 },
+	{ "storm", "-p: the server closes all connections, and then stalls", 0, NULL, 0 },
 	{ "flush", "-p: FLUSHALL", 0, NULL, 0 },
 	{ "full", "-p: the server refuses writes for a while", 0, NULL, 0 },
 	{ "purge", "-p: the same, and then it restarts without data", 0, NULL, 0 },

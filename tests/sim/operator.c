@@ -555,6 +555,14 @@ stall(void)
 }
 
 static void
+drop_clients_and_stall(void)
+{
+	trace(TRACE_FAULT, "server %d closes all connections", number_of(primary));
+	server_kill_clients(primary);
+	stall();
+}
+
+static void
 on_errors_end(const struct event *e)
 {
 	on_stall_ended(e);
@@ -671,6 +679,7 @@ static const struct work {
 	{ "snapshot", ANY, 1, restart_from_snapshot },
 	{ "outage", ANY, 1, restart_slowly },
 	{ "busy", ANY, 1, stall },
+	{ "storm", SINGLE | PROXY, 1, drop_clients_and_stall },
 	{ "full", ANY, 1, refuse_writes },
 	{ "purge", ANY, 1, refuse_writes_and_restart },
 	{ "partial", CLUSTER, 2, lose_other_shard },

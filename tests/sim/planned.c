@@ -576,6 +576,20 @@ holder_sees_replica(const struct connection *c, const char *reply)
 	    f->server == c->server && c->opened_at < f->renewed_at;
 }
 
+/* A message may tell the first waiter that an older one has returned to the queue. */
+static void
+forget_places_of_notified(const struct server *s)
+{
+	const struct redis_client *client;
+	const struct connection *c;
+
+	for (client = s->redis.clients; client != NULL; client = client->next) {
+		c = client->owner;
+		if (client->out.len > 0)
+			c->run->is_first = false;
+	}
+}
+
 /* What a former primary grants is not a lease, but the run believes its other answers. */
 static void
 note_stale_answer(struct fact *f, int verdict)
@@ -593,6 +607,7 @@ after_script(struct redis_client *client, const struct words *call, const char *
 	struct fact *f = &facts[c->run->number];
 	int code = *reply == '*' ? atoi(strchr(reply, '\n') + 2) : -1;
 
+	forget_places_of_notified(c->server);
 	if (code != -1)
 		f->run->is_first = c->process != NULL && rules_is_told_first(call, reply, len);
 	if (f->asked != NULL && f->asked != c->server)
