@@ -130,7 +130,7 @@ redis:
   servers:
     - 127.0.0.1:$REDIS_PORT:1
 CONF
-  listen nutcracker -c "$T/conf" -a "$HOST" -s 9380
+  listen nutcracker -c "$T/conf" -a "$HOST" -s 9380 -o "$T/twemproxy.err"
 }
 
 @test "through twemproxy: a stalled server never causes a run without the lock, and -w outlasts it" {
