@@ -12,6 +12,10 @@
 /* After a reaction, the older connection gets this much time to catch up. */
 #define GAP_MS 100
 
+/* A late answer shows that the server is overloaded, not frozen.  The probes of a few hundred runs
+ * would take half of its time, so they pause for this long. */
+#define QUIET_MS 15000
+
 static void
 close_probe(struct route_probe *p)
 {
@@ -81,6 +85,9 @@ route_probe_start(struct route_probe *p)
 		.failed = route_probe_on_failed };
 	struct fault fault;
 
+	if (system_now() < p->quiet_until)
+		return;
+
 	close_probe(p);
 	p->socket = socket_open(p->loop, p->endpoint, NULL, &handlers, p, &fault);
 	if (p->socket == NULL)
@@ -90,6 +97,9 @@ route_probe_start(struct route_probe *p)
 void
 route_probe_stop(struct route_probe *p)
 {
+	if (p->socket != NULL || p->reactions > 0)
+		p->quiet_until = system_now_plus(QUIET_MS);
+
 	close_probe(p);
 	p->reactions = 0;
 }

@@ -23,6 +23,7 @@ struct route_probe {
 	struct socket		*socket;	/* or NULL */
 	bool			 has_sent;
 	int			 reactions;
+	int64_t			 quiet_until;	/* no probes before this time */
 	struct loop_timer	 timer;
 };
 
@@ -30,7 +31,8 @@ struct route_probe {
 void route_probe_init(struct route_probe *p, struct loop *loop, const struct endpoint *endpoint,
     void (*overtaken)(void *arg), void *arg);
 
-/* Send a probe.  It replaces one that has no reaction yet, which may have gone the old way. */
+/* Send a probe.  It replaces one that has no reaction yet, which may have gone the old way.
+ * Does nothing if the server has recently proved to be slow. */
 void route_probe_start(struct route_probe *p);
 
 /* The older connection has had an event, or is being closed: forget all probes. */
