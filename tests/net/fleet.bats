@@ -129,6 +129,17 @@ times_out_as_usual() {
   is "$(count handshake)" 1
 }
 
+@test "a run stops probing a TLS server that has answered late" {
+  r client pause 60000 write
+  redis_freeze
+  start run
+  wait_for 2 probe
+  redis_thaw # the handshake ends, but the request stays blocked, so probes would overtake it
+  pass_ms 3500
+  r client unpause
+  is "$(count handshake)" 1
+}
+
 # --- a new primary -------------------------------------------------------------------------------
 
 @test "a run leaves a frozen TLS server as soon as its address leads to a live one" {
