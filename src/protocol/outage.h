@@ -93,6 +93,8 @@ void outage_note_holder_event(struct outage *o, enum outage_event event,
 
 /* A renewal has been answered with VERDICT_HELD or VERDICT_FREE. */
 void outage_note_loss(struct outage *o);
+
+/* The lease has expired, so another run may have taken the lock.  Note this before a loss. */
 void outage_note_expiry(struct outage *o);
 void outage_note_released(struct outage *o);
 

@@ -228,6 +228,23 @@ held_back() {
   is "$(events)" 'a starts,a ends,b starts,b ends,c starts,c ends'
 }
 
+@test "a former holder that returns after its lease does not end the hold-back for a later one" {
+  running a -t 3 --on-lost retake --log json
+  local a=$PID
+  says a '"renewed"'
+  cut_off a
+  r client kill type normal
+  running b -t 1h
+  job c
+  wait_waiters 1
+  r flushall
+  says c 'free after an outage'
+  let_in a
+  ended "$a"
+  is "$status $(outage_key)" '76 wait'
+  is "$(events)" 'a starts,b starts'
+}
+
 @test "after FLUSHALL, a holder that never returns gets the time of a renewal, and 5 s to stop" {
   "$RLOCK" --acquire -k "$K" -t 1m >/dev/null
   job b -t 1h

@@ -190,6 +190,7 @@ holders(void)
 		{ "albr", "0001" },
 		{ "alrt", "1001" },
 		{ "aner", "1001" },
+		{ "anelr", "1001" },
 	};
 	const struct lock lock = { .outer_tokens = (char[]) { "" },
 		.spec.kind.mode = MODE_EXCLUSIVE,
