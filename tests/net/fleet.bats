@@ -136,7 +136,6 @@ times_out_as_usual() {
   wait_for 2 probe
   redis_thaw # the handshake ends, but the request stays blocked, so probes would overtake it
   pass_ms 3500
-  r client unpause
   is "$(count handshake)" 1
 }
 
