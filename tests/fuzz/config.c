@@ -24,6 +24,7 @@ apply(const char *text, bool with_other_url)
 
 	MUST(given != NULL);
 	config_init(&cfg);
+	cfg.command_timeout_ms = CONFIG_COMMAND_MS; /* no file may reset it to 0 */
 	if (with_other_url) {
 		MUST(option_value_set(&cfg, url, "-u", OTHER_URL, &fault) == 0);
 		given[url - option_table] = true;
