@@ -132,7 +132,7 @@ set_count(struct config *cfg, const struct option_def *def, const char *name, co
 {
 	char range[100];
 	struct fault why;
-	int64_t n;
+	int64_t n = 0;
 
 	if (parse_count(value, def->min, def->max, &n, &why) == -1) {
 		snprintf(range, sizeof(range), "%lld to %lld", (long long)def->min,
