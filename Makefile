@@ -23,6 +23,10 @@ AWK     ?= awk
 PKG_CONFIG ?= pkg-config
 Q        = $(if $(V),,@)
 show     = $(if $(V),,@printf '  %-5s%s\n' $(1) $@)
+quote    = '$(subst ','\'',$(1))'
+ifneq ($(words $(B)),1)
+$(error B='$(B)': make needs a build directory without a space; a relative path may avoid it)
+endif
 ifeq ($(origin CC),default)
 CC      := cc
 endif
@@ -90,7 +94,7 @@ SANITIZE := $(if $(SAN),-fsanitize=address$(comma)undefined \
 RLOCK_CPPFLAGS = -Isrc -D_GNU_SOURCE -DRLOCK_VERSION='"$(VERSION)"' \
 	$(if $(filter link,$(TLS)),-DRLOCK_TLS_LINKED) $(HIREDIS_CFLAGS) $(OPENSSL_CFLAGS)
 RLOCK_CFLAGS   = -std=c11 $(WARN) $(if $(WERROR),-Werror) $(HARDEN) $(SANITIZE) \
-	-ffile-prefix-map=$(CURDIR)=. -pthread
+	-ffile-prefix-map="$$PWD"=. -pthread
 RLOCK_LDFLAGS  = $(HARDEN_LD) $(SANITIZE) -pthread
 # Before glibc 2.34, dlopen and timer_create are in libraries of their own.
 RLOCK_LDLIBS   = $(HIREDIS_LIBS) $(if $(filter link,$(TLS)),$(OPENSSL_LIBS)) -ldl -lrt
@@ -194,16 +198,17 @@ $(B)/commit: $$(stale)
 
 $(B)/src/commands/version.o: $(B)/commit
 $(B)/src/commands/version.o: private RLOCK_CPPFLAGS += \
-	$(addprefix -DRLOCK_COMMIT=,$(patsubst %,'"%"',$(shell cat $(B)/commit)))
+	$(addprefix -DRLOCK_COMMIT=,$(patsubst %,'"%"',$(file <$(B)/commit)))
 
 $(B)/script_data.c: src/scripts/embed.awk src/protocol/script.h $(LUA) $(B)/objs
 	@mkdir -p $(@D)
 	$(call show,AWK)
 	$(Q)LC_ALL=C $(AWK) -f src/scripts/embed.awk src/protocol/script.h $(LUA) >$@
 
+# This is the only source in B, whose name must not reach the debugging information.
 $(B)/script_data.o: $(B)/script_data.c $(B)/flags
 	$(call show,CC)
-	$(Q)$(COMPILE) $(DEPEND) -c -o $@ $<
+	$(Q)$(COMPILE) -ffile-prefix-map=$<=build/script_data.c $(DEPEND) -c -o $@ $<
 
 -include $(OBJS:.o=.d)
 

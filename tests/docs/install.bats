@@ -99,10 +99,27 @@ built() {
 @test "what is installed works, and does not know where it was built" {
   mk -C "$ROOT" install PREFIX="$T/p"
   [[ $("$T/p/bin/rlock" --version | head -1) == "rlock $(cat "$ROOT/VERSION")" ]]
-  run grep -rlF -e "$ROOT" -e "$RLOCK_BUILD" "$T/p"
+  run grep -rlF -e "$(realpath "$ROOT")" -e "$(realpath "$RLOCK_BUILD")" -e "$ROOT" "$T/p"
   [[ $status == 1 && ! $output ]]
   mandoc -T utf8 "$T/p/share/man/man1/rlock.1" >"$T/page"
   grep -q 'run a command under a lock' "$T/page"
+}
+
+# Each source is compiled in the same way, except for the one that make generates.
+@test "debugging information names neither the source nor the build directory, whatever their paths" {
+  local tree="$T/it's my work" object
+  mkdir "$tree"
+  cp -R "$ROOT"/{Makefile,VERSION,src} "$tree"
+  for object in src/main.o script_data.o; do
+    BUILD=out mk -C "$tree" CFLAGS=-g "out/$object"
+    BUILD=$T/elsewhere mk -C "$ROOT" CFLAGS=-g "$T/elsewhere/$object"
+    cmp "$tree/out/$object" "$T/elsewhere/$object"
+  done
+}
+
+@test "a build directory with a space is refused" {
+  BUILD="$T/a b" run mk -C "$ROOT"
+  [[ $status == 2 && $output == *'needs a build directory without a space'* && ! -e $T/a ]]
 }
 
 @test "what is installed is hardened" {
@@ -145,6 +162,7 @@ built() {
 }
 
 teardown() {
+  show_last_result
   [[ ! ${D:-} ]] || { chmod -R u+w "$D" && rm -rf "$D"; }
 }
 
