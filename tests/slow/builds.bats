@@ -31,6 +31,18 @@ build_with() {
   RLOCK=$BUILT never_runs 'cannot be trusted' "rediss://localhost:$TLS_PORT"
 }
 
+@test "with LTO, B=DIR and a space in the path, make check has no warning and leaves the source alone" {
+  local tree="$T/my work" before
+  mkdir "$tree"
+  cp -R "$RLOCK_TESTS"/../{Makefile,VERSION,src,tests} "$tree"
+  before=$(find "$tree" -printf '%p %T@\n')
+  try env -u LARGE make -C "$tree" -j2 B="$T/out" CFLAGS='-O2 -flto=auto' \
+    check T='sim/sim.bats lock/display.bats'
+  is "$status" 0
+  [[ $output == *'sim/sim.bats'*' ok'* && $output != *warning:* ]]
+  is "$(find "$tree" -printf '%p %T@\n')" "$before"
+}
+
 @test "dist: the archive is reproducible, and builds on its own" {
   local first version
   # A clone, since only what is committed counts, and without the rest.
