@@ -16,19 +16,32 @@ UNITS    := $(UNIT_SRC:tests/%.c=$(B)/%)
 PROGS    := $(PROG_SRC:tests/%.c=$(B)/%)
 LIB_OBJS := $(filter-out $(B)/src/main.o,$(OBJS))
 
-EXPORT    = RLOCK='$(RLOCK)' RLOCK_BUILD='$(abspath $(B))' RLOCK_CONFIG=/dev/null
+EXPORT    = RLOCK=$(call quote,$(RLOCK)) RLOCK_BUILD=$(call quote,$(abspath $(B))) RLOCK_CONFIG=/dev/null
+# For a make inside this one: build in parallel even without -j.
+PARALLEL  = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(JOBS))
 # TEST_JOBS files run at the same time.  Those of `make check` wait for most of their time.
 # The default is at most 16, because a container may not show the limit on its processors.
 given-or  = $(if $(filter file,$(origin JOBS)),$$(($(1) < 16 ? $(1) : 16)),$(JOBS))
 TEST_JOBS = $(call given-or,$(JOBS) + 1)
-check quick: TEST_JOBS = $(call given-or,$(JOBS) * $(if $(SAN),2,4))
+check: TEST_JOBS = $(call given-or,$(JOBS) * $(if $(SAN),2,4))
 RUN_TESTS = $(EXPORT) JOBS=$(TEST_JOBS) bash tests/lib/run-tests.sh
 
-# What `make check` runs, and what that needs.
+# What `make check` runs.
 CHECK_PARTS = endings net releases run lock docs script $(if $(SAN),,sim) unit
-CHECK_NEEDS = $(B)/rlock $(UNITS) $(PROGS) $(B)/chaos/jump.so $(if $(SAN),,$(SIMS))
 # What `make check-slow` runs: slow tests, those of the tools, and all that read LARGE.
-SLOW_PARTS  = slow releases lint chaos $(shell cd tests && grep -lw LARGE */*.bats)
+SLOW_PARTS  = slow releases lint chaos $(filter-out releases/%,$(shell cd tests && grep -lw LARGE */*.bats))
+
+# test-files PARTS: the files of these parts, named as in lock/queue.bats.
+test-files = $(patsubst tests/%,%,$(foreach part,$(addprefix tests/,$(1:tests/%=%)), \
+	$(or $(wildcard $(part:/=)/*.bats $(part:/=)/test_*.c),$(part))))
+# needs PARTS: what has to be built for them.  A bats file needs rlock and the small programs,
+# unless a variable needs-FILE says otherwise.
+needs = $(foreach name,$(call test-files,$(1)), \
+	$(if $(filter unit/%,$(name)),$(filter $(B)/$(name:.c=),$(UNITS)),$(or $(needs-$(name)),$(BATS_NEEDS))))
+BATS_NEEDS = $(B)/rlock $(filter-out %/periods,$(PROGS))
+needs-docs/cron.bats   = $(BATS_NEEDS) $(B)/progs/periods
+needs-chaos/chaos.bats = $(BATS_NEEDS) $(B)/chaos/jump.so
+CHECK_NEEDS = $(call needs,$(or $(T),$(CHECK_PARTS)))
 
 # A directory with rules of its own has them in a file *.mk.  Those of lint come last, since
 # they need the lists of sources from the others.
@@ -42,28 +55,29 @@ check: $(CHECK_NEEDS)
 check-unit: $(UNITS)
 	@$(RUN_TESTS) $(B)/tap-unit unit
 
-check-slow: $(CHECK_NEEDS)
+check-slow: $(call needs,$(or $(T),$(SLOW_PARTS)))
 	@LARGE=1 $(RUN_TESTS) $(B)/tap-slow $(or $(T),$(SLOW_PARTS))
 
 SECONDS   ?=
 SEED      ?=
 SCENARIOS ?=
 chaos: $(B)/rlock $(PROGS) $(B)/chaos/jump.so $(B)/chaos/job
-	@$(EXPORT) RLOCK_OLD="$${RLOCK_OLD:-$$(bash tests/releases/latest.sh)}" \
+	@export $(EXPORT); RLOCK_OLD="$${RLOCK_OLD:-$$(bash tests/releases/latest.sh)}" \
 	    python3 -I -S -B tests/chaos/chaos.py $(or $(ROUNDS),2) '$(SEED)' $(SCENARIOS)
 
 PART ?=
 replies: $(B)/rlock
 	@$(EXPORT) python3 -I -S -B tests/chaos/replies.py '$(PART)' '$(SEED)'
 
+# The sanitizers split their options at a space or a colon, unless the value is in quotes.
+SAN_REPORT = $(call quote,log_path="$(abspath $(B))/san/report")
 sanitize:
-	@rm -f build/san/report.*
-	@ASAN_OPTIONS=exitcode=99:log_path=$(abspath build/san)/report \
-	UBSAN_OPTIONS=print_stacktrace=1:log_path=$(abspath build/san)/report \
-	$(MAKE) --no-print-directory B=build/san SAN=1 CFLAGS='-O1 -g' \
-	    RLOCK=$(abspath build/san)/rlock RLOCK_SANITIZE=1 \
+	@rm -f $(B)/san/report.*
+	@ASAN_OPTIONS=exitcode=99:$(SAN_REPORT) UBSAN_OPTIONS=print_stacktrace=1:$(SAN_REPORT) \
+	$(MAKE) --no-print-directory B=$(B)/san SAN=1 CFLAGS='-O1 -g' \
+	    RLOCK=$(call quote,$(abspath $(B))/san/rlock) RLOCK_SANITIZE=1 \
 	    T='$(or $(T),net run lock chaos unit)' check; s=$$?; \
-	for r in build/san/report.*; do \
+	for r in $(B)/san/report.*; do \
 		if [ -e "$$r" ]; then s=1; echo "sanitize: $$r"; cat "$$r"; fi; \
 	done; exit $$s
 
@@ -79,10 +93,14 @@ $(B)/librlock.a: $(LIB_OBJS) $(B)/objs
 	$(call show,AR)
 	$(Q)$(AR) rcs $@ $(LIB_OBJS)
 
-$(B)/unit/%: tests/unit/%.c $(B)/librlock.a $(B)/flags
+$(UNITS:=.o): $(B)/%.o: tests/%.c $(B)/flags
 	@mkdir -p $(@D)
 	$(call show,CC)
-	$(Q)$(COMPILE) $(DEPEND) $(RLOCK_LDFLAGS) $(LDFLAGS) -o $@ $< $(B)/librlock.a $(LIBS)
+	$(Q)$(COMPILE) $(DEPEND) -c -o $@ $<
+
+$(UNITS): %: %.o $(B)/librlock.a
+	$(call show,LD)
+	$(Q)$(LINK) -o $@ $< $(B)/librlock.a $(LIBS)
 
 $(B)/progs/%: tests/progs/%.c $(B)/flags
 	@mkdir -p $(@D)

@@ -5,7 +5,7 @@
 # The demo is a newcomer's first command, so it builds quietly, and in parallel even without -j.
 demo: | $(filter all deps deps-%,$(MAKECMDGOALS))
 	@echo 'Building rlock...'
-	@$(MAKE) -s $(if $(filter -j%,$(MAKEFLAGS)),,-j$(JOBS)) show= all
+	@$(MAKE) -s $(PARALLEL) show= all
 	@$(EXPORT) bash tests/demo/demo.sh
 
 demo-svg: $(B)/rlock

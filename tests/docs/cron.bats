@@ -20,6 +20,7 @@ at() {
   env "${CLOCK[@]}" "$RLOCK" -k "$K" "${@:2}"
 }
 
+# bats test_tags=large
 @test "the times of random expressions are croniter's, and cron's where the two differ" {
   /usr/bin/python3 -c 'import croniter' || skip 'no python3-croniter'
   /usr/bin/python3 -I -B "$RLOCK_TESTS/progs/with_croniter.py" "$RLOCK_PROGS/periods" \

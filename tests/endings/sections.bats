@@ -15,16 +15,21 @@ rows() {
   done
 }
 
+# bats test_tags=large
 @test "the README's steps keep their lock until the work has ended" { rows steps; }
 
+# bats test_tags=large
 @test "a script that locks itself keeps its lock until the work has ended" { rows self_bash; }
 
+# bats test_tags=large
 @test "a section with three traps keeps its lock until the work has ended, in either shell" {
   rows traps_bash traps_dash
 }
 
+# bats test_tags=large
 @test "a test run keeps its environment until its work has ended" { rows pool; }
 
+# bats test_tags=large
 @test "a rolling restart keeps its slot until its work has ended" { rows restart; }
 
 @test "a daemon that is started with 9>&- does not keep the lock of a section that fails" {

@@ -2,7 +2,7 @@
 # run-one.sh FILE: run one test file or program, for prove --exec.  Its TAP goes
 # to stdout and to $RLOCK_TAP_DIR/NAME.tap.
 set -u
-file=$1 filter=${RLOCK_TITLE:-} limit=${RLOCK_FILE_TIMEOUT:-900}
+file=$1 filter=${RLOCK_TITLE:-} tag='' limit=${RLOCK_FILE_TIMEOUT:-900}
 tap=$RLOCK_TAP_DIR/$(basename "${1%/*}")-${1##*/}.tap
 # This ends a file that hangs.  BATS_TEST_TIMEOUT suits only slow tests: if a test ends before the
 # watchdog of bats has set its trap, bats waits for the whole timeout.
@@ -11,7 +11,9 @@ if [[ $1 == *.bats ]]; then
   # A sanitizer looks for leaks when a process ends, and hangs if the process gets a
   # signal just then.  In these tests, valgrind looks for them (tests/slow/memcheck.bats).
   export ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}detect_leaks=0
-  set -- bats --tap ${RLOCK_TITLE:+--filter "($RLOCK_TITLE)"} "$1"
+  # The other tests of such a file do not read LARGE, and `make check` has run them.
+  if [[ ${LARGE:-} ]] && grep -qx '# bats test_tags=large' "$1"; then tag=large; fi
+  set -- bats --tap ${RLOCK_TITLE:+--filter "($RLOCK_TITLE)"} ${tag:+--filter-tags "$tag"} "$1"
   unset RLOCK_TITLE
   # Each file has its own session: rlock prints more if it has a controlling terminal, and when
   # it stops a section, it looks for new orphans in the session.  Ctrl-C does not reach that
@@ -24,7 +26,8 @@ name_hung_test() {
   local results title=''
   results=$(grep -cE '^(not )?ok ' "$tap")
   if [[ $file == *.bats ]]; then
-    title=$(perl -ne 'print "$1\n" if /^\@test "((?:\\.|[^"])*)"/' "$file" | grep -E -e "$filter" |
+    title=$(grep -A1 -e "${tag:+^# bats test_tags=$tag}" "$file" |
+      perl -ne 'print "$1\n" if /^\@test "((?:\\.|[^"])*)"/' | grep -E -e "$filter" |
       sed -n "$((results + 1))p")
   fi
   echo "not ok $((results + 1)) ${title:-after test $results}"

@@ -8,12 +8,29 @@
 # Environment: RLOCK (the binary), RLOCK_BUILD (where the unit tests are), JOBS,
 # SKIPS_AS_FAILS=1 (a skipped test is a failure; .ci/run sets it: what a test
 # needs beyond packages, root above all, it has there), BATS_TEST_TIMEOUT,
-# RLOCK_FILE_TIMEOUT (the seconds after which a file is stopped), and
-# RLOCK_TITLE (only the tests whose title matches this regular expression).
+# RLOCK_FILE_TIMEOUT (the seconds after which a file is stopped),
+# RLOCK_TITLE (only the tests whose title matches this regular expression), and
+# LARGE=1 (large inputs; if a file tags some tests as large, only those run).
 set -u
 [[ -d /usr/bin/core_perl ]] && PATH=$PATH:/usr/bin/core_perl # prove, on Arch
 
+tap_dir=$1
+shift
+rm -rf "$tap_dir" && mkdir -p "$tap_dir" || exit 71
+RLOCK_TAP_DIR=$(cd "$tap_dir" && pwd)
+export RLOCK_TAP_DIR
+
 here=$(cd "${BASH_SOURCE[0]%/*}" && pwd)
+# prove, make, LD_PRELOAD and many tests would split a path at a space, a colon or a quote.  If a
+# path has such a character, the tests reach the source and the build through symbolic links.
+if [[ $here$RLOCK_BUILD == *[^A-Za-z0-9/._-]* ]]; then
+  links=$(mktemp -d /tmp/rlock.XXXXXX) || exit 71
+  trap 'rm -rf "$links"' EXIT
+  chmod 755 "$links" && ln -s "${here%/tests/lib}" "$links/source" &&
+    ln -s "$RLOCK_BUILD" "$links/build" && cd "$links/source" || exit 71
+  RLOCK=${RLOCK/#"$RLOCK_BUILD"\//$links/build/}
+  here=$PWD/tests/lib RLOCK_BUILD=$links/build
+fi
 export RLOCK_TESTS=${here%/*} RLOCK_PROGS=$RLOCK_BUILD/progs
 # What the caller's environment says about servers is not for the tests.
 unset RLOCK_URL RLOCK_PREFIX RLOCK_TTL RLOCK_TOKENS RLOCK_HISTORY REDISCLI_AUTH VALKEYCLI_AUTH
@@ -36,12 +53,6 @@ python=$(python3 -I -S -c 'import sys; print(sys.executable)' 2>/dev/null) &&
 # Go on without that only if no mount is shared: the tests mount over /dev and /etc.
 unshare -m true 2>/dev/null || grep -q ' shared:' /proc/self/mountinfo ||
   export RLOCK_PROPAGATION=unchanged
-
-tap_dir=$1
-shift
-rm -rf "$tap_dir" && mkdir -p "$tap_dir" || exit 71
-RLOCK_TAP_DIR=$(cd "$tap_dir" && pwd)
-export RLOCK_TAP_DIR
 
 files=()
 add_part() {

@@ -14,10 +14,10 @@ lint: $(B)/rlock $(if $(LUA),$(B)/script_data.o) .lint-tools
 
 BASE    ?=
 CHANGED  = $(call once,CHANGED,bash tests/lint/changed.sh $(BASE))
-quick: $(CHECK_NEEDS) .lint-tools
+quick: $(B)/rlock .lint-tools
 	+@$(call run-lint,$(filter $(CHANGED:%=$(B)/lint/gcc/%.o) $(CHANGED:%=$(B)/lint/clang/%.o),$(LINT_OBJS)),--only $(CHANGED))
 	@tests=$$(python3 -I -B tests/lint/belongs.py '$(CHECK_PARTS) $(SLOW_PARTS)' $(CHANGED)) && \
-	$(RUN_TESTS) $(B)/tap-quick unit $$tests
+	$(MAKE) --no-print-directory check T="unit $$tests"
 
 format:
 	bash tests/lint/format.sh -i

@@ -231,6 +231,7 @@ _allows_more_clients() { [[ $(r config set maxclients 500) == OK ]]; }
 
 # Twenty loops, whose runs take two of five locks in random order.  Each command
 # makes a directory for each of its locks, which fails if another one has it.
+# bats test_tags=large
 @test "many runs with two of five locks in random order: no deadlock, no overlap" {
   local n runs=$((LARGE ? 50 : 5))
   mkdir "$T/in"

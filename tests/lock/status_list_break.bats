@@ -219,6 +219,7 @@ look() { try to_files unwrapped "$RLOCK" "$@"; }
   said "$T/out" "^$K "
 }
 
+# bats test_tags=large
 @test "--list finds thousands of locks among as many other keys, in steps, each once, in order" {
   local before after calls count=$((LARGE ? 100000 : 5000))
   r eval 'for i = 1, ARGV[1] do

@@ -2,7 +2,7 @@
 
 .PHONY: check-packages deps-packages
 
-check-packages: $(B)/rlock
+check-packages: $(BATS_NEEDS)
 	@$(MAKE) --no-print-directory -j$(JOBS) release
 	@$(MAKE) --no-print-directory -j$(JOBS) static TLS=0
 	@BATS_TEST_TIMEOUT=600 $(RUN_TESTS) $(B)/tap-packages packages

@@ -5,7 +5,7 @@ export PIPELINE_TOOLS
 
 .PHONY: check-pipelines deps-pipelines
 
-check-pipelines: $(B)/rlock
+check-pipelines: $(BATS_NEEDS)
 	@$(EXPORT) JOBS=$(TEST_JOBS) BATS_TEST_TIMEOUT=180 sh tests/pipelines/offline.sh \
 	    bash tests/lib/run-tests.sh $(B)/tap-pipelines pipelines
 

@@ -57,8 +57,8 @@ command_lines() {
   chmod 755 "$T/bin/keys"
   grep '^[0-9]' "$BATS_TEST_DIRNAME/command-lines.txt" >"$T/lines"
   each command_lines
-  # These lines work with no release.
-  is "$(cut -c5- "$T/lines" | grep -vxFf "$T/any" || true)" ''
+  # These lines work with no release.  Only `make check` can tell, since it has the latest.
+  [[ ${LARGE:-} ]] || is "$(cut -c5- "$T/lines" | grep -vxFf "$T/any" || true)" ''
 }
 
 @test "every abbreviation of an option keeps its meaning" {

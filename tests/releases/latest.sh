@@ -1,11 +1,12 @@
 #!/bin/bash
 # latest.sh: builds the latest release if the history has it, and prints the path of its program.
+# Environment: RLOCK_BUILD.
 set -eu
 RLOCK_TESTS=$(realpath "${BASH_SOURCE[0]%/*}/..")
 # shellcheck source=tests/releases/releases.bash
 source "$RLOCK_TESTS/releases/releases.bash"
 
-# The variables of the calling make, such as B, are not meant for the release.
+# The variables of the calling make are not meant for the release.
 unset MAKEFLAGS
 RELEASES=("${RELEASES[-1]}")
 releases_build

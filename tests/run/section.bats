@@ -247,6 +247,7 @@ has_forked() { # PIDFILE
   [ -e "$T/again" ]
 }
 
+# bats test_tags=large
 @test "twenty scripts that increment a counter in sections lose no update" {
   local i pid
   export STEPS=$((LARGE ? 50 : 5))

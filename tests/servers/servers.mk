@@ -4,7 +4,7 @@ SERVERS_DIR ?= $(abspath build/tools/servers)
 
 .PHONY: check-servers deps-servers
 
-check-servers: $(B)/rlock
+check-servers: $(BATS_NEEDS)
 	@SERVERS_DIR='$(SERVERS_DIR)' $(RUN_TESTS) $(B)/tap-servers $(or $(T),servers)
 
 deps-servers: deps-dev

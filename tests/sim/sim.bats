@@ -2,36 +2,36 @@
 # A short form of `make sim`.  A failure prints its seed, and
 # tests/sim/README.md tells how to go on from there.
 
-# The numbers of rounds are fixed, so that every machine plays the same ones.
-SCALE=$((LARGE ? 3 : 1)) # about the seconds of CPU for each test
+# The numbers of rounds are fixed, so that every machine plays the same ones.  Each test takes about
+# a second of CPU; .ci/run plays more rounds.
 
 # sim SEED [OPTIONS...]
 sim() {
   "$RLOCK_BUILD/sim/sim" -s "$1" -t "$RLOCK_BUILD/sim/trace" "${@:2}" 3>&-
 }
 
-@test "rounds without faults keep all rules" { sim 1 -n $((2 * SCALE)) -f none; }
-@test "rounds with random faults keep all rules" { sim 10000 -n $((9 * SCALE)); }
+@test "rounds without faults keep all rules" { sim 1 -n 2 -f none; }
+@test "rounds with random faults keep all rules" { sim 10000 -n 9; }
 
-@test "several servers grant a lock by majority, and a minority can fail" { sim 1 -q -n $((6 * SCALE)); }
-@test "Sentinel finds the new primary after a failover" { sim 1 -r -n $((10 * SCALE)); }
-@test "holders and waiters follow a lock that moves in a cluster" { sim 1 -C -n $((5 * SCALE)); }
+@test "several servers grant a lock by majority, and a minority can fail" { sim 1 -q -n 6; }
+@test "Sentinel finds the new primary after a failover" { sim 1 -r -n 10; }
+@test "holders and waiters follow a lock that moves in a cluster" { sim 1 -C -n 5; }
 
 @test "planned failovers and restarts make no two holders, repeat no job and stop no command" {
-  sim 1 -p -n $((60 * SCALE))
+  sim 1 -p -n 60
 }
 
-@test "each job of a crontab runs once in each period, whatever happens" { sim 1 -j -n "$SCALE"; }
+@test "each job of a crontab runs once in each period, whatever happens" { sim 1 -j -n 1; }
 
 @test "each scheduled time has one success or is reported, and there is no false alarm" {
-  sim 1 -S -n $((LARGE ? 12 : 1))
+  sim 1 -S -n 1
 }
 
 @test "no run that is due is dropped in silence, whatever the scheduler and the crontab" {
-  sim 1 -T -n $((LARGE ? 55 : 5))
+  sim 1 -T -n 5
 }
 
-@test "all ways to use a lock go together, whatever happens" { sim 1 -m -n $((25 * SCALE)); }
+@test "all ways to use a lock go together, whatever happens" { sim 1 -m -n 25; }
 
 @test "the same seed is the same round" {
   sim 5 -n 3 | grep -v 'of CPU' >"$BATS_TEST_TMPDIR/first"
