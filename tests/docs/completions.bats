@@ -10,6 +10,7 @@ setup() {
   DOCS=$RLOCK_TESTS/docs
   SHELLS=$RLOCK_TESTS/../completions
 }
+teardown() { show_last_result; }
 
 # offered SHELL LINE...: what it offers for each, sorted, as one line each.
 offered() {

@@ -8,6 +8,7 @@ setup() {
   cd "$BATS_TEST_TMPDIR" || return
   cp "$RLOCK_TESTS"/../man/*.[1-9] .
 }
+teardown() { show_last_result; }
 
 man_md() { python3 -I -S -B "$RLOCK_TESTS/docs/man_md.py" "$@"; }
 

@@ -2,6 +2,8 @@
 # tests/lib/run-tests.sh: how it counts failures.  The test files here
 # are shell scripts that print TAP, and run by a stand-in for bats.
 
+load ../lib/wait
+
 setup() {
   T=$BATS_TEST_TMPDIR
   mkdir -p "$T/bin" "$T/tests/lock"
@@ -12,6 +14,7 @@ setup() {
   chmod 755 bin/bats
   echo 'echo 1..1; echo ok 1' >tests/lock/good.bats
 }
+teardown() { show_last_result; }
 
 FAILS='echo 1..1; echo not ok 1; echo "# at first"; exit 1'
 UNSTEADY="if [ -e seen ]; then echo 1..1; echo ok 1; else touch seen; $FAILS; fi"
@@ -53,6 +56,46 @@ tests() {
   [[ $output == *'not ok 1'*'line 5,'*'line 9)'*'not ok 2'*'line 14)'* ]]
 }
 
+@test "a failure in setup_file names its line" {
+  printf '%s\n' "load $RLOCK_TESTS/lib/rlock" 'setup_file() {' 'true' 'is 1 2' 'true' '}' \
+    '@test any {' 'true' '}' >lines.bats
+  run bats --tap lines.bats
+  [[ $output == *'setup_file failed'*"lines.bats, line 4)"*"\`is 1 2' failed"* ]]
+}
+
+@test "a failed test shows the last status and output, even if its check does not" {
+  # shellcheck disable=SC2016
+  printf '%s\n' "load $RLOCK_TESTS/lib/rlock" 'setup() { rlock_setup; }' 'teardown() { rlock_teardown; }' \
+    '@test bare {' 'try sh -c "echo $((6 * 7)); exit 3"' '[[ $status == 0 ]]' '}' >bare.bats
+  run bats --tap bare.bats
+  [[ $output == *$'\n# last status: 3\n# last output:\n# 42' ]]
+}
+
+@test "with LARGE, a file that tags some tests as large runs only those" {
+  rm bin/bats
+  printf '%s\n' '@test small {' true '}' '# bats test_tags=large' '@test large {' false '}' >tests/lock/tags.bats
+  printf '%s\n' '@test untagged {' true '}' >tests/lock/good.bats
+  LARGE='' tests '1 2 passed, 1 failed'
+  LARGE=1 tests '1 1 passed, 1 failed'
+}
+
+@test "in a path with a space, a colon or a quote, the tests get paths without them" {
+  local tree="$T/it's my: work"
+  mkdir -p "$tree/tests/lock" "$tree/build"
+  ln -s "$RLOCK_TESTS/lib" "$tree/tests"
+  echo 'the program' >"$tree/build/rlock"
+  cat >"$tree/tests/lock/paths.bats" <<END
+echo 1..1
+cat \$RLOCK >"$T/seen" && ls \$RLOCK_TESTS/lock \$PWD/tests/lock \$RLOCK_BUILD/rlock >&2 && echo ok 1
+echo \$PWD >"$T/link"
+END
+  cd "$tree"
+  run env PATH="$T/bin:$PATH" RLOCK_BUILD="$tree/build" RLOCK="$tree/build/rlock" \
+    bash tests/lib/run-tests.sh build/tap lock
+  [[ "$status ${lines[-1]} $(<"$T/seen")" == '0 1 passed, 0 failed the program' ]]
+  [[ -s build/tap/lock-paths.bats.tap && ! -L $(<"$T/link") ]]
+}
+
 @test "TITLE picks a test by a title that begins with a dash, and a failure says what it took" {
   rm bin/bats
   printf '%s\n' '@test "-w waits" {' 'echo took 5 ms' false '}' '@test other {' true '}' >tests/lock/good.bats
@@ -72,6 +115,30 @@ tests() {
   run env PATH="$T/bin:$PATH" RLOCK_BUILD="$T" RLOCK_FILE_TIMEOUT=3 \
     bash "$RLOCK_TESTS/lib/run-tests.sh" "$T/tap" lock
   [[ "$status $output" == '1 '*$'not ok 2 it hangs\n# no result: the file was stopped after 3 s'* ]]
+}
+
+# built_for PARTS: prints the programs that `make check T=PARTS` would build, on one line.
+built_for() {
+  make -n -C "$RLOCK_TESTS/.." B="$T/build" check T="$1" | grep -oE -e "-o $T/build/[^ ]*" |
+    sed "/\.o$/d; s,.*/build/,," | sort | xargs
+}
+
+@test "make check T=FILE builds only the programs that this file needs" {
+  local units=("$RLOCK_TESTS"/unit/test_*.c)
+  [[ $(built_for tests/unit/test_buf.c) == unit/test_buf ]]
+  [[ $(built_for unit/ | wc -w) == "${#units[@]}" ]]
+  [[ $(built_for sim/sim.bats) == sim/sim ]]
+  [[ $(built_for sim) == 'sim/compare sim/sim sim/stopped_clock.so' ]]
+  run built_for lock/display.bats
+  [[ $output == 'progs/ask '*' rlock' && ! $output =~ unit/|sim/|chaos/|periods ]]
+  [[ $(built_for 'lock docs') == *' progs/periods '* ]]
+}
+
+@test "the workflow runs each part of .ci/run, which refuses any other name" {
+  local parts
+  parts=$(sed -n 's/^ *part: \[\(.*\)\]$/\1/p' "$RLOCK_TESTS/../.github/workflows/test.yml" | tr -d ,)
+  run "$RLOCK_TESTS/../.ci/run" chek
+  [[ "$status $output" == "64 ci: no such part: chek (the parts: $parts)" ]]
 }
 
 # files_at_a_time PROCESSORS [MAKE ARGUMENTS...]

@@ -29,10 +29,11 @@ rlock_setup() {
 }
 
 # What bg has started, and is still there, ends; of rlock also the command.  After a failure,
-# it prints the end of the files in T that have collected stderr.
+# it prints the last result, and the end of the files in T that have collected stderr.
 rlock_teardown() {
   local pid
-  if [[ ${BATS_TEST_NAME:-} && ! ${BATS_TEST_COMPLETED:-} && -d ${T:-} ]]; then
+  show_last_result
+  if has_failed && [[ -d ${T:-} ]]; then
     find "$T" -maxdepth 1 -type f -name '*err' ! -empty -exec tail -v -n 20 {} + || true
   fi
   for pid in ${STARTED[@]+"${STARTED[@]}"}; do

@@ -19,8 +19,15 @@ trace_failures_only() {
   trap 'bats_debug_trap ""; bats_debug_trap ""; bats_timeout_trap' ABRT
 }
 
-# The shell that runs setup_file records the stack, too, even between the tests.
-[[ ${0##*/} != bats-exec-file ]] || trace_failures_only
+# show_last_result: call this first in teardown.  After a failure, it prints what the last `try`, `run`
+# or `ended` has set, because a check such as [[ $status == 0 ]] does not show the value.
+show_last_result() {
+  has_failed || return 0
+  [[ ! ${status:-} ]] || echo "last status: $status"
+  [[ ! ${output:-} ]] || { echo 'last output:' && tail -n 40 <<<"$output"; }
+}
+
+has_failed() { [[ ${BATS_TEST_NAME:-} && ! ${BATS_TEST_COMPLETED:-} ]]; }
 
 # now_ms: prints the wall clock in milliseconds.
 now_ms() {

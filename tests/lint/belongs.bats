@@ -13,6 +13,7 @@ setup() {
   echo 'source "${BASH_SOURCE[0]%/*}/inner.bash"' >tests/lib/outer.bash
   printf '%s\n' '# a comment' 'src/a/*: x/all' 'src/a/two*:' '  x/two' '' 'src/b/*: x/b*' >tests/belongs.txt
 }
+teardown() { show_last_result; }
 
 belongs() { try to_files python3 -I -B "$RLOCK_TESTS/lint/belongs.py" x "$@"; }
 

@@ -12,6 +12,7 @@ setup() {
   copy .clang-format tests/lint
   rm tests/lint/*.bats
 }
+teardown() { show_last_result; }
 
 # copy PATH...: from the repository into the small tree.
 copy() { (cd "$RLOCK_TESTS/.." && cp -r --parents "$@" "$T"); }

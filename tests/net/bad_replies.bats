@@ -19,6 +19,7 @@ setup() {
 }
 
 teardown() {
+  show_last_result
   stop_server
   rm -rf "$DIR"
 }

@@ -21,7 +21,8 @@ teardown() { stop_units; }
 
 # stop_units: ends what a test has started.  After a failure, it prints the journal first.
 stop_units() {
-  if [[ ! ${BATS_TEST_COMPLETED:-} ]]; then
+  show_last_result
+  if has_failed; then
     guest journalctl -q --no-hostname -o short-monotonic -n 30
     guest systemctl restart redis@6379 # the test may have left a password
   fi
