@@ -17,6 +17,7 @@ its answers.  Whatever it is:
 - it needs no more than MEMORY, its limit: beyond that it would end with 71.
 """
 import collections
+import hashlib
 import os
 import random
 import re
@@ -38,7 +39,7 @@ from common import (RLOCK, Figures, Redis, end_all, in_parallel, start,  # noqa:
 WIDTH = 8
 MEMORY = 64 << 20       # bytes of address space
 SANITIZED = bool(os.environ.get("RLOCK_SANITIZE"))
-LIMIT = 12.0 if SANITIZED else 6.0      # seconds: all waits of a mode together
+LIMIT = 20.0    # seconds; the waits of --doctor alone can add up to more than 5
 STATUSES = {0, 1, 64, 69, 75, 76, 77, 78}
 TTL = 600       # ms
 
@@ -401,6 +402,14 @@ def ways(answer, items):
                 yield "item", (n, m)
 
 
+def choose(cases, seed, part, parts):
+    """The cases of that part, counted from 1, in random order.  The part of a case depends only
+    on the seed and the case itself, because a mode's answers can vary with timing."""
+    def number(case):
+        return int.from_bytes(hashlib.sha256(repr((seed, case)).encode()).digest(), "big")
+    return sorted((case for case in cases if number(case) * parts >> 256 == part - 1), key=number)
+
+
 def main():
     part, _, of = (sys.argv[1] if len(sys.argv) > 1 and sys.argv[1]
                    else "1/1").partition("/")
@@ -423,9 +432,7 @@ def main():
                 figures.fault("%s: %s" % (good, text))
             for index, (answer, items) in enumerate(good.answers):
                 plan += [(mode, index, how) for how in ways(answer, items)]
-        random.Random(seed).shuffle(plan)
-        plan = plan[(int(part) - 1) * len(plan) // int(of):
-                    int(part) * len(plan) // int(of)]
+        plan = choose(plan, seed, int(part), int(of))
 
         def one(n):
             case = Case(folder, servers, plan[n][0], 1000 + n, *plan[n][1:])

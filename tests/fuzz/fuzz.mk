@@ -8,10 +8,10 @@ FUZZ_SRC := $(sort $(wildcard tests/fuzz/*.c))
 FUZZ_RUNS  ?=
 FUZZ_SAN   := -fsanitize=address$(comma)undefined -fno-sanitize-recover=all
 fuzz:
-	@$(MAKE) --no-print-directory B=build/fuzzed CC=$(CLANG) \
+	@$(MAKE) --no-print-directory $(PARALLEL) B=$(B)/fuzzed CC=$(CLANG) \
 	    CFLAGS='-O1 -g -fsanitize=fuzzer-no-link $(FUZZ_SAN)' \
-	    $(FUZZ_SRC:tests/%.c=build/fuzzed/%)
-	@FUZZ_RUNS=$(FUZZ_RUNS) RLOCK_BUILD='$(abspath build/fuzzed)' bash tests/fuzz/fuzz.sh
+	    $(FUZZ_SRC:tests/%.c=$(B)/fuzzed/%)
+	@FUZZ_RUNS=$(FUZZ_RUNS) SEED=$(SEED) JOBS=$(JOBS) RLOCK_BUILD=$(B)/fuzzed bash tests/fuzz/fuzz.sh
 
 $(B)/fuzz/%: tests/fuzz/%.c $(B)/librlock.a $(B)/flags
 	@mkdir -p $(@D)

@@ -19,11 +19,13 @@ setup_file() {
   r debug set-active-expire 0
 }
 teardown_file() { redis_stop; }
+teardown() { show_last_result; }
 
 # compare COUNT [OPTIONS...]: so many random commands to both.  An answer that does
-# not come ends it after 10 seconds.
+# not come ends it after 10 seconds.  SEED=N chooses other commands.
 compare() {
-  "$RLOCK_BUILD/sim/compare" "${@:2}" "$REDIS_SOCK" "$CLOCK_FILE" "$RANDOM" "$1" 3>&-
+  "$RLOCK_BUILD/sim/compare" "${@:2}" "$REDIS_SOCK" "$CLOCK_FILE" \
+    $((${SEED:-0} * 100 + BATS_TEST_NUMBER)) "$1" 3>&-
 }
 
 @test "random commands and scripts have the same answers (1)" { compare 5000; }
