@@ -135,9 +135,9 @@ says() { # STATUS PATTERN ARGUMENTS...
   local name
   tls_server other
   for name in ' other.example ' '"other.example"' $'other.example\r'; do
-    rl -u "rediss://localhost:$TLS_PORT" --tls-cacert "$CERTS/ca.crt" --tls-servername "$name" -- true
+    works rl -u "rediss://localhost:$TLS_PORT" --tls-cacert "$CERTS/ca.crt" --tls-servername "$name"
   done
-  rl -u "rediss://localhost:$TLS_PORT" --tls-insecure --tls-servername '""' -- true
+  works rl -q -u "rediss://localhost:$TLS_PORT" --tls-insecure --tls-servername '""'
 }
 
 @test "--unlock with a key says what to type" {

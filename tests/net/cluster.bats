@@ -330,10 +330,8 @@ answers() {
 }
 
 @test "the job keeps running and the waiter keeps waiting through a failover" {
-  local at rep
-  at=$(owner "$(slot "$L")")
-  rep=$((at + 3))
-  n "$rep" info replication | grep -q role:slave || skip 'the roles have changed'
+  local rep
+  wait_until 20 _finds_replica
   hold -t 6 --replicas 1
   bg "$RLOCK" -v -k "$K" -w 60 -- true 2>"$T/err"
   wait_line "$T/err" 'waiting: held by'
@@ -345,6 +343,16 @@ answers() {
   is "$status" 143
   ended "$PID" 40
   is "$status" 0
+}
+
+# Sets rep to the replica of the lock's primary.  An earlier failover may have changed the roles.
+_finds_replica() {
+  local at
+  at=$(owner "$(slot "$L")") || return 1
+  for rep in 1 2 3 4 5 6; do
+    [[ $(n "$rep" info replication) != *"master_port:$(port "$at")"*master_link_status:up* ]] || return 0
+  done
+  return 1
 }
 
 _owned_by() { n "$1" info replication | grep -q role:master; }
