@@ -16,14 +16,15 @@ env:
   GIT_CONFIG_VALUE_0: '*'
 
 jobs:
-  check:
+  # Each version of a linter has its own findings, so the whole check runs on one version of Debian.
+  bookworm:
     strategy:
       fail-fast: false
       matrix:
-        debian: [bookworm, trixie]
+        part: [lint, check, slow, sanitize, packages, faults]
     runs-on: ubuntu-latest
     container:
-      image: buildpack-deps:${{ matrix.debian }}
+      image: buildpack-deps:bookworm
       # The tests create namespaces, and need a process 1 that reaps orphans.
       options: --privileged --init
     timeout-minutes: 45
@@ -32,8 +33,22 @@ jobs:
         with:
           fetch-depth: 0 # the tests build earlier versions from the history
           persist-credentials: false
+      # Other servers, and the tools that test the Action, come from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: .ci/run ${{ matrix.part }}
+
+  trixie:
+    runs-on: ubuntu-latest
+    container:
+      image: buildpack-deps:trixie
+      options: --privileged --init
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
       - run: make deps-dev
       - run: make -j4 WERROR=1 check
-      # Each version of a linter has its own findings, so only one version counts.
-      - run: make -j4 WERROR=1 lint
-        if: matrix.debian == 'bookworm'
