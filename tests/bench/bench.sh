@@ -149,8 +149,11 @@ part() {
   echo "bench: $name: $((SECONDS - from)) s" >&2
 }
 
-# table NAME: a part that has a script of its own, which prints its table.
-table() { RLOCK=$RLOCK bash "$here/$1.sh" >"$BENCH_DIR/$1"; }
+# table NAME: a part that has a script of its own, which prints its table.  If it fails, the table
+# shows by how much it has missed a requirement.
+table() {
+  RLOCK=$RLOCK bash "$here/$1.sh" >"$BENCH_DIR/$1" || { cat "$BENCH_DIR/$1" >&2; return 1; }
+}
 
 # Any other script of this directory is such a part, too.
 mapfile -t further < <(cd "$here" && printf '%s\n' *.sh | sed 's/\.sh$//' |
