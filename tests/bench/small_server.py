@@ -13,7 +13,8 @@ import time
 from pathlib import Path
 from typing import Callable
 
-SHARE = 0.15  # of a core
+HANDSHAKES_PER_S = 20  # what the quota allows
+SAMPLES = 200
 PERIOD_S = 0.1  # as in a cgroup, time that is not used within a period is lost
 TICK_S = 0.01
 
@@ -36,6 +37,10 @@ class SmallServer:
         self.options = ["-u", f"rediss://127.0.0.1:{self.port}", "--tls-cacert", "crt"]
         self.is_throttled = False
         self.start()
+
+        # rlock's timeouts are in seconds, so a fixed share of a core would be a harder case on a
+        # slower processor.
+        self.share = HANDSHAKES_PER_S * self._cpu_for_handshakes(SAMPLES) / SAMPLES  # of a core
 
     def start(self) -> None:
         self.process = subprocess.Popen(
@@ -63,17 +68,22 @@ class SmallServer:
 
     def time_for_handshakes(self, count: int) -> float:
         """Returns the seconds that so many full handshakes take, each followed by a PING."""
+        began = time.monotonic()
+        used = self._cpu_for_handshakes(count)
+
+        # A slow client must not make the server look slower than its quota does.
+        return min(time.monotonic() - began, used / self.share)
+
+    def _cpu_for_handshakes(self, count: int) -> float:
         context = ssl.create_default_context(cafile="crt")
-        began, used = time.monotonic(), cpu_seconds(self.process.pid)
+        before = cpu_seconds(self.process.pid)
         for _ in range(count):
             with socket.create_connection(("127.0.0.1", self.port)) as plain:
                 plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 with context.wrap_socket(plain, server_hostname="127.0.0.1") as connection:
                     connection.sendall(b"PING\r\n")
                     connection.recv(16)
-
-        # A slow client must not make the server look slower than its quota does.
-        return min(time.monotonic() - began, (cpu_seconds(self.process.pid) - used) / SHARE)
+        return cpu_seconds(self.process.pid) - before
 
     def _enforce_quota(self, process: "subprocess.Popen[bytes]") -> None:
         debt, used, at = 0.0, cpu_seconds(process.pid), time.monotonic()
@@ -86,7 +96,8 @@ class SmallServer:
                 return
 
             if self.is_throttled:
-                debt = max(debt + used - used_before - SHARE * (at - before), -SHARE * PERIOD_S)
+                allowed = self.share * (at - before)
+                debt = max(debt + used - used_before - allowed, -self.share * PERIOD_S)
                 process.send_signal(signal.SIGSTOP if debt > 0 else signal.SIGCONT)
 
 

@@ -10,7 +10,7 @@ import time
 from pathlib import Path
 from typing import Callable, List, NamedTuple
 
-from small_server import SmallServer, wait_until
+from small_server import HANDSHAKES_PER_S, SmallServer, wait_until
 
 HOLDERS = 3
 HOLDERS_SURVIVE_UP_TO = 100  # runs
@@ -142,8 +142,8 @@ def main() -> None:
     if not cases:
         sys.exit(f"storms: no row matches {sys.argv[1]}")
 
-    print("| a TLS server with 15 % of a core | exit with 0 | other holders survive"
-          " | until the last run ends | one handshake each | ratio |")
+    print(f"| a TLS server for {HANDSHAKES_PER_S} handshakes a second | exit with 0"
+          " | other holders survive | until the last run ends | one handshake each | ratio |")
     print("|---|---|---|---|---|---|")
     misses = []
     for case in cases:
