@@ -16,7 +16,9 @@ prompt_setup() {
   stand_in lock sh 'exec "$RLOCK" -k "$K" "$@"'
   stand_in lock2 sh 'exec "$RLOCK" -k "$K.2" "$@"'
   stand_in await perl 'select undef, undef, undef, 0.02 until -e $ARGV[0]'
-  stand_in ask dash 'trap "exit 1" INT; echo ready; read -r a; echo "got $a"; [ -z "$1" ] || read -r a'
+  # ask [stay]: reads a line.  With an argument, it then runs until Ctrl-C.
+  stand_in ask dash 'trap "exit 1" INT; echo ready; read -r a; echo "got $a"
+    while [ "$1" ]; do sleep 0.02; done'
 
   # pv, rsync, git and Ansible check whether they are in the foreground.
   stand_in place perl 'use POSIX; open T, "/dev/tty"; print tcgetpgrp(fileno T) == getpgrp ? "FORE\n" : "BACK\n"'
@@ -26,10 +28,13 @@ prompt_setup() {
   # SIGSTOP, and ssh raises the signal again.  The delay puts that after rlock's first SIGCONT.
   local modes='use POSIX; $| = 1; sub late { select undef, undef, undef, 0.1 }
     $t = POSIX::Termios->new; $t->getattr(0); 1 until $t->setattr(0, TCSANOW);
-    print "ready\n"; $a = <STDIN>; print "got $a"'
-  stand_in like-docker perl '$SIG{TTOU} = $SIG{TTIN} = sub {};'"$modes"
-  stand_in like-top perl '$SIG{TTOU} = $SIG{TSTP} = sub { late(); kill STOP => $$ };'"$modes"
-  stand_in like-ssh perl '$SIG{TTOU} = sub { late(); $SIG{TTOU} = "DEFAULT"; kill TTOU => $$ };'"$modes"
+    print "ready\n";'
+  local reads='$a = <STDIN>; print "got $a"'
+  # Perl would not handle a SIGTSTP that comes just before the read until there is input.
+  local polls='1 until select(my $stdin = "\1", undef, undef, 0.02) > 0;'
+  stand_in like-docker perl '$SIG{TTOU} = $SIG{TTIN} = sub {};'"$modes$reads"
+  stand_in like-top perl '$SIG{TTOU} = $SIG{TSTP} = sub { late(); kill STOP => $$ };'"$modes$polls$reads"
+  stand_in like-ssh perl '$SIG{TTOU} = sub { late(); $SIG{TTOU} = "DEFAULT"; kill TTOU => $$ };'"$modes$reads"
   stand_in like-vim dash 'stty -icanon -isig -echo; echo ready; head -c 1 >/dev/null; stty sane
     kill -TSTP 0; ask'
   stand_in like-sudo sh 'exec python3 -I -S "$RLOCK_TESTS/progs/own_pty.py" "$@"'

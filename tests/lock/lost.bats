@@ -304,7 +304,8 @@ told() {
   for s in TERM INT HUP; do
     bg "$RLOCK" -k "$K" --once 1h -- perl -e '
       $SIG{$_} = sub { exit 0 } for qw(TERM INT HUP);
-      open P, ">", $ARGV[0]; print P "$$\n"; close P; sleep 30' "$T/$s.pid"
+      open P, ">", $ARGV[0]; print P "$$\n"; close P;
+      select undef, undef, undef, 0.02 until time > $^T + 30' "$T/$s.pid"
     wait_pidfile "$T/$s.pid"
     kill -s "$s" "$PID"
     ended "$PID"

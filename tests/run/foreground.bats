@@ -109,7 +109,7 @@ threading.Thread(target=subprocess.call, args=[sys.argv[2:]]).start()'
 
 @test "as PID 1, rlock gives the command the terminal, and Ctrl-Z hangs nothing" {
   needs_root
-  pty_open "${UNSHARE[@]}" -pf --mount-proc setsid -c lock -c 'place; exec ask twice'
+  pty_open "${UNSHARE[@]}" -pf --mount-proc setsid -c lock -c 'place; exec ask stay'
   sees 'FORE\nready'
   presses '\x1a'
   types yes

@@ -84,7 +84,7 @@ interrupts_under_relay() {
   asks 'count traced ask'
   wait_line trace 'exited with 0'
   unsaid nanosleep trace
-  types 'count traced ask twice'
+  types 'count traced ask stay'
   sees ready
   types yes
   sees 'got yes'
@@ -97,7 +97,7 @@ interrupts_under_relay() {
 @test "a dash loop ends after a command that has caught Ctrl-C, even through a nested run" {
   local run
   for run in lock 'lock lock2'; do
-    types "dash -c 'for i in 1 2; do $run ask twice; touch next; done'"
+    types "dash -c 'for i in 1 2; do $run ask stay; touch next; done'"
     sees ready
     types yes
     sees 'got yes'

@@ -110,7 +110,7 @@ comes_first() {
   needs_lists_of_children
   ln -s "$(command -v perl)" "$T/docker"
   try to_files rl --kill-after 2 perl -e '$SIG{TERM} = sub { exec "$ENV{T}/docker", "-e", "sleep 30" };
-    fork or exec @ARGV; sleep 1 for 1 .. 30' "$RLOCK" -q --stop -n "$K"
+    fork or exec @ARGV; select undef, undef, undef, 0.02 until time > $^T + 30' "$RLOCK" -q --stop -n "$K"
   refused 137 'its container, which may still be running'
 }
 
