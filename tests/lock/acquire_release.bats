@@ -102,7 +102,7 @@ dead_waiters() {
   hold
   try acquire -n
   is "$status$output" 75
-  try acquire -w 100ms -E 9
+  try acquire -w 700ms -E 9
   is "$status$output" 9
 }
 

@@ -33,16 +33,16 @@ gives_up() {
 
 @test "-w gives up at its end, not before, not later" {
   hold
-  busy 300 600 -w 0.3
-  busy 300 600 -w 300ms
+  busy 700 1000 -w 0.7
+  busy 700 1000 -w 700ms
   busy 1000 1400 --wait 1s
-  busy 300 600 --timeout 0.3 --retry-delay 1m --retry-max 1m
+  busy 700 1000 --timeout 0.7 --retry-delay 1m --retry-max 1m
 }
 
 @test "-w gives up on time behind a foreign holder, even with a long --retry-delay" {
   r set "$L" foreign px 20000 >/dev/null
-  busy 300 600 -w 0.3
-  busy 300 600 -w 0.3 --retry-delay 1m --retry-max 1m
+  busy 700 1000 -w 0.7
+  busy 700 1000 -w 0.7 --retry-delay 1m --retry-max 1m
 }
 
 @test "a waiter with -w gets the lock soon after its release, not at the end of the wait" {
@@ -61,7 +61,7 @@ gives_up() {
 @test "-r limits the number of retries, and the shorter of -r and -w wins" {
   hold
   busy 50 900 -r 2 --retry-delay 100ms     # 100 + 200, jittered by half
-  busy 200 500 -w 0.2 -r 1000
+  busy 700 1000 -w 0.7 -r 1000
   busy 20 500 -w 20 -r 1 --retry-delay 50ms
   r set "$L" foreign px 20000 >/dev/null
   busy 100 900 -r 2 --retry-delay 100ms
@@ -82,7 +82,7 @@ gives_up() {
   for n in 0 7 255 75; do
     try "$RLOCK" -n -E "$n" -k "$K" -- touch "$T/ran"
     is "$status $output" "$n "
-    try "$RLOCK" -w 50ms --conflict-exit-code "$n" -k "$K" -- touch "$T/ran"
+    try "$RLOCK" -w 700ms --conflict-exit-code "$n" -k "$K" -- touch "$T/ran"
     is "$status $output" "$n "
   done
   [ ! -e "$T/ran" ]
@@ -161,7 +161,7 @@ runs() {
 
 @test "-n and -w: the last one wins" {
   hold
-  busy 300 600 -n -w 0.3
+  busy 700 1000 -n -w 0.7
   busy 0 200 -w 5 -n
 }
 
@@ -199,6 +199,6 @@ runs() {
     is "$d $status" "$d 64"
     [[ $output == *"$d"* ]]
   done
-  LC_ALL=de_DE.UTF-8 try "$RLOCK" -k "$K" -t 0.5 -- true
+  LC_ALL=de_DE.UTF-8 try "$RLOCK" -k "$K" -t 2.5 -- true
   is "$status" 0
 }

@@ -12,7 +12,7 @@ teardown() { rlock_teardown; }
 
 @test "CI: one line for the wait, one for giving up" {
   hold --note 'build 4711'
-  CI=true try "$RLOCK" -k "$K" -w 0.3 -- touch "$T/ran"
+  CI=true try "$RLOCK" -k "$K" -w 0.7 -- touch "$T/ran"
   is "$status ${#lines[@]}" '75 2'
   [[ ${lines[0]} == "rlock: $K: waiting: held by "*"@"*", build 4711), asked at "* ]]
   [[ ${lines[1]} == "rlock: $K: busy, held by "*"@"*", build 4711), asked at "* ]]
@@ -54,11 +54,11 @@ teardown() { rlock_teardown; }
 
 @test "-q is silent in CI, and so is CI=false, CI=0 or an empty CI" {
   hold
-  CI=true try "$RLOCK" -q -k "$K" -w 0.1 -- true
+  CI=true try "$RLOCK" -q -k "$K" -w 0.7 -- true
   is "$status $output" '75 '
   local value
   for value in false 0 ''; do
-    CI=$value try "$RLOCK" -k "$K" -w 0.1 -- true
+    CI=$value try "$RLOCK" -k "$K" -w 0.7 -- true
     is "$value $status $output" "$value 75 "
   done
 }

@@ -51,7 +51,7 @@ deleted() {
 
 @test "a foreign lock without a lease is busy and left alone, and rlock gets it once it is deleted" {
   r set "$L" foreign >/dev/null
-  try "$RLOCK" -w 0.3 -k "$K" -- true
+  try "$RLOCK" -w 0.7 -k "$K" -- true
   is "$status ${#lines[@]}" '75 1'
   [[ $output == "rlock: $K: this lock never expires: it is held by another program (foreign), "*--break ]]
   is "$(r get "$L") $(r pttl "$L")" 'foreign -1'

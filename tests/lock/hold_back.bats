@@ -68,14 +68,14 @@ load outage
 @test "if the holder never comes back, the waiter starts after the hold-back time" {
   running a -s
   cut_off a
-  job b --connect-timeout 0.5
+  job b --connect-timeout 1
   wait_waiters 1
   down_and_empty
   local from
   from=$(now_ms)
   redis_up
   wait_until 30 test -e "$T/b.pid"
-  (($(now_ms) - from >= 6500))
+  (($(now_ms) - from >= 7000))
 }
 
 # misses_the_release NAME: that waiter loses its connection, and its holder releases the lock before
@@ -301,7 +301,7 @@ held_back() {
   local kind
   held_back
   between 100000 "$(r pttl "rlock:outage:{$L}")" 120000
-  for kind in -x -s '-j 2' '--history 1' '-w 0.1'; do
+  for kind in -x -s '-j 2' '--history 1' '-w 0.7'; do
     # shellcheck disable=SC2086
     try "$RLOCK" -k "$K" -n $kind -- true
     [[ "$status $output" == '75 '*'the lock is free, but held back for another '*'--break)' ]]

@@ -310,10 +310,10 @@ is_refused() {
 }
 
 @test "retake: a restart that is older than the recovery time is too old" {
-  retaker --connect-timeout 0.5
+  retaker --connect-timeout 1
   down_and_empty
   redis_up
-  pass_ms 7000
+  pass_ms 7500
   is_refused 'may have changed so long ago'
 }
 

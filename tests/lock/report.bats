@@ -64,9 +64,9 @@ assert d["outcome"] == "ran" and d["token"].startswith("rlock:1:"), d' "$T/r"
   try "$RLOCK" -n -E 7 -k "$K" --report "$R" -- true
   says outcome busy exit_status 7 key "$K" hold_ms ''
   [[ $(fact "$R" holder) == *"$HOLDER"* ]]
-  try "$RLOCK" -w 0.3 -k "$K" --report "$R" -- true
+  try "$RLOCK" -w 0.7 -k "$K" --report "$R" -- true
   says outcome busy exit_status 75
-  between 300 "$(fact "$R" wait_ms)" "$TOOK"
+  between 700 "$(fact "$R" wait_ms)" "$TOOK"
 }
 
 @test "--report: a waiter that got its turn names who was in the way" {

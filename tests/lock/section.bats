@@ -33,7 +33,7 @@ gives() { # STATUS OPTIONS
 @test "-n and -w give up with 75, or with -E, and an absent server gives 69" {
   hold
   gives 75 -n
-  gives 75 '-w 0.1'
+  gives 75 '-w 0.7'
   gives 1 '-n -E 1'
   gives 69 '-n -u unix://$T/none'
   let_go

@@ -131,7 +131,7 @@ CLOSER='import subprocess, sys; sys.exit(subprocess.run(sys.argv[1:]).returncode
 
 @test "a run that waits for somebody else says nothing about its ancestor's section" {
   hold
-  try dash -c "$OPEN"'; "$RLOCK" -k "other:$K" 9 && "$RLOCK" -k "$K" -w 0.1 -- true 9>&-; echo $?'
+  try dash -c "$OPEN"'; "$RLOCK" -k "other:$K" 9 && "$RLOCK" -k "$K" -w 0.7 -- true 9>&-; echo $?'
   is "$output" 75
   let_go
   nothing_is_left

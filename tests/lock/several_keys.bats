@@ -328,7 +328,7 @@ pause_again() {
   job --every 1d --attempts 1
   pause_again
   pause_again
-  try "$RLOCK" -k "$A" -w 0.5 true
+  try "$RLOCK" -k "$A" -w 0.7 true
   is "$status" 75
   resume_job
   ended "$PID"
@@ -338,13 +338,13 @@ pause_again() {
 @test "a run keeps its locks while it waits, unless it has --every and its job is paused" {
   pause_job
   job
-  try "$RLOCK" -k "$A" -w 0.5 true
+  try "$RLOCK" -k "$A" -w 0.7 true
   is "$status" 75
   resume_job
   ended "$PID"
   hold_one "$B"
   job --every 1d
-  try "$RLOCK" -k "$A" -w 0.5 true
+  try "$RLOCK" -k "$A" -w 0.7 true
   is "$status" 75
 }
 

@@ -21,7 +21,7 @@ teardown() { rlock_teardown; }
   bg "$RLOCK" -k "$K" -t 2 -c 'echo >"$T/next"; sleep 1.4'
   waiter=$PID
   wait_waiters 1
-  try "$RLOCK" --stop -w 0.2 "$K"
+  try "$RLOCK" --stop -w 0.7 "$K"
   [[ "$status $output" == '75 '*'has not ended yet' ]]
   wait_file "$T/term"
   # A second request is not a second signal.

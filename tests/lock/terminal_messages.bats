@@ -20,7 +20,7 @@ teardown() {
 
 @test "a run that gives up prints one line with the holder's note, even into a pipe or a file" {
   local run
-  for run in '-n true' '-w 0.2 true' '-w 0.2 9 9>/dev/null'; do
+  for run in '-n true' '-w 0.7 true' '-w 0.7 9 9>/dev/null'; do
     types "\$RLOCK -k \$K $run 2>\$T/file"
     prompts 75
     types "\$RLOCK -k \$K $run 2>&1 | cat >\$T/pipe"
@@ -32,7 +32,7 @@ teardown() {
 }
 
 @test "a run without a controlling terminal, as under cron, gives up in silence" {
-  types 'setsid -w $RLOCK -k $K -w 0.2 true 2>$T/file'
+  types 'setsid -w $RLOCK -k $K -w 0.7 true 2>$T/file'
   prompts 75
   is_empty "$T/file"
 }

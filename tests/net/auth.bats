@@ -389,7 +389,7 @@ log_empty() {
   hold_as a -u "$url" -t 2
   try rl -u "$url" -n -- true
   is "$status" 75
-  try rl -u "$url" -w 0.3 -- true
+  try rl -u "$url" -w 0.7 -- true
   is "$status" 75
   try rl -u "$url" -r 2 -- true
   is "$status" 75

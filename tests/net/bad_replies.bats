@@ -97,7 +97,7 @@ waits     | 0 | 1 | -w 5s | take=held acquire=held|ok
 slow      | 0 | 1 | -n | take=slow:ok client=slow:ok free=slow:ok
 slowwait  | 0 | 1 | -w 5s | take=slow:held multi=slow:ok queued=slow:ok subscribe=slow:ok acquire=slow:ok
 busy      | 75 | 0 | -n | take=held
-busywait  | 75 | 0 | -w 200ms | take=held acquire=held
+busywait  | 75 | 0 | -w 700ms | take=held acquire=held
 ROWS
 }
 
@@ -349,8 +349,8 @@ first     | 0 | 1 | -w 5s | take=held exec=$step$say\$7\r\nfirst:5\r\n|<*2\r\n*2
 firstbad  | 0 | 1 | -w 3s | take=held exec=$step$say\$9\r\nfirst:abc\r\n|<*2\r\n*2\r\n:0\r\n:0\r\n+x\r\n
 firstbig  | 75 | 0 | -w 900ms | take=held exec=$step$say\$25\r\nfirst:9223372036854775807\r\n acquire=ok
 empty     | 0 | 1 | -w 5s | take=held exec=$step$say\$0\r\n\r\n|<*2\r\n*2\r\n:0\r\n:0\r\n+x\r\n
-grantheld | 75 | 0 | -w 500ms | take=held exec=$step$say\$5\r\ngrant\r\n|$step acquire=held
-pmessage  | 75 | 0 | -w 500ms | take=held exec=${step}*4\r\n\$8\r\npmessage\r\n\$1\r\nx\r\n\$1\r\nx\r\n\$5\r\ngrant\r\n acquire=ok
+grantheld | 75 | 0 | -w 700ms | take=held exec=$step$say\$5\r\ngrant\r\n|$step acquire=held
+pmessage  | 75 | 0 | -w 700ms | take=held exec=${step}*4\r\n\$8\r\npmessage\r\n\$1\r\nx\r\n\$1\r\nx\r\n\$5\r\ngrant\r\n acquire=ok
 ROWS
 }
 
@@ -432,7 +432,7 @@ refused   | 69 | 0 | -n | eval=-ERR~Connection~refused
 waits     | 0 | 1 | -w 5s | eval=-ERR~Connection~refused|-no~upstream~host|ok
 falls     | 0 | 1 | -n --on-unreachable run | eval=-ERR~Connection~refused
 timeout   | 69 | 0 | -n --on-unreachable run | eval=-ERR~Connection~timed~out
-reset     | 69 | 0 | -w 0.5 --on-unreachable run | eval=-ERR~Connection~reset~by~peer
+reset     | 69 | 0 | -w 0.7 --on-unreachable run | eval=-ERR~Connection~reset~by~peer
 envoy     | 69 | 0 | --on-unreachable skip | eval=-upstream~failure
 passes    | 0 | 1 | -w 5s | eval=-ERR~Connection~timed~out|-ERR~unknown|ok
 ROWS

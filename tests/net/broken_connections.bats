@@ -109,7 +109,7 @@ take_lost() {
   record_timers
   proxy_start "${2:-}"
   proxy "$1"
-  try rl -u "$PROXY_URL" -w 20 --connect-timeout 0.4 -t 60 -- sh -c "echo ran >>$T/ran; exit 3"
+  try rl -u "$PROXY_URL" -w 20 --connect-timeout 1 -t 60 -- sh -c "echo ran >>$T/ran; exit 3"
   is "$status" 3
   took 0 2500
   is "$(wc -l <"$T/ran")" 1

@@ -184,15 +184,25 @@ release_frozen() {
   [ ! -e "$T/ran" ]
 }
 
-# ends_by SIGNAL PID: send it; rlock ends at once.
-ends_by() {
-  kill "-$1" "$2"
-  takes 0 700 ended "$2"
+# end_by_signal PID:SIGNAL...: each rlock ends at once.  All get their signal first, since the timers
+# of one that still waits would count, too.
+end_by_signal() {
+  local waiter
+  for waiter; do kill "-${waiter#*:}" "${waiter%:*}"; done
+  takes 0 700 _have_ended "$@"
+}
+
+_have_ended() {
+  local waiter
+  for waiter; do
+    ended "${waiter%:*}"
+    is "$status" $((128 + $(kill -l "${waiter#*:}")))
+  done
 }
 
 # Eight waiters.
 stopped_waiting() {
-  local url signal want pids=() n=0
+  local url signal pids=() n=0
   for url in "$RLOCK_URL" "$TCP"; do
     for signal in TERM INT HUP TERM; do
       bg rl -u "$url" -- touch "$T/ran"
@@ -201,12 +211,7 @@ stopped_waiting() {
     done
   done
   redis_freeze
-  for url in "${pids[@]}"; do
-    signal=${url#*:}
-    ends_by "$signal" "${url%:*}"
-    case $signal in TERM) want=143 ;; INT) want=130 ;; HUP) want=129 ;; esac
-    is "$status" "$want"
-  done
+  end_by_signal "${pids[@]}"
   redis_thaw
   wait_waiters 0
 }
@@ -226,10 +231,7 @@ stopped_after_lease() {
   done
   redis_freeze
   pass_ms 4000
-  for n in 1 2 3 4 5 6; do
-    ends_by TERM "${STARTED[n - 1]}"
-    is "$status" 143
-  done
+  end_by_signal "${STARTED[@]/%/:TERM}"
   settled
   no_trace
   [ ! -e "$T/ran" ]

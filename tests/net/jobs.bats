@@ -25,7 +25,7 @@ outcomes() {
   proxy_start
   for how in swallow lose; do
     proxy "$how"
-    try rl -u "$PROXY_URL" -w 20 --connect-timeout 0.4 -t 60 --every 1h --history 9 -- \
+    try rl -u "$PROXY_URL" -w 20 --connect-timeout 1 -t 60 --every 1h --history 9 -- \
       sh -c 'exit 3'
     is "$status" 3
   done

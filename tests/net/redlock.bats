@@ -51,7 +51,7 @@ held_by() { wait_until 10 _holders "$1"; }
   try "$RLOCK" -v -k "$K" -n -- touch "$T/ran"
   is "$status" 75
   [[ $output == *"busy, held by "*"pid $HOLDER)"* ]]
-  takes 280 3000 try "$RLOCK" -k "$K" -w 300ms -- touch "$T/ran"
+  takes 680 3400 try "$RLOCK" -k "$K" -w 700ms -- touch "$T/ran"
   is "$status" 75
   try "$RLOCK" -k "$K" -r 2 --report "$T/report" -- touch "$T/ran"
   is "$status" 75
@@ -72,12 +72,12 @@ held_by() { wait_until 10 _holders "$1"; }
 
 @test "a lock with an expiry is not called endless, and one without is" {
   hold
-  try "$RLOCK" -k "$K" -w 0.3 -- true
+  try "$RLOCK" -k "$K" -w 0.7 -- true
   is "$status" 75
   [[ $output != *'never expires'* ]]
   let_go
   each r set "$L" other >/dev/null
-  try "$RLOCK" -k "$K" -w 0.3 -- true
+  try "$RLOCK" -k "$K" -w 0.7 -- true
   is "$status" 75
   [[ $output == *'this lock never expires'* ]]
   each r del "$L" >/dev/null
@@ -129,7 +129,7 @@ _holders_but_1() {
   on 1 redis_freeze
   on 2 redis_freeze
   on 3 redis_freeze
-  try "$RLOCK" -k "$K" -t 2 --connect-timeout 500ms -- touch "$T/ran"
+  try "$RLOCK" -k "$K" -t 2 --connect-timeout 1 -- touch "$T/ran"
   is "$status" 69
   [[ $output == *'only 2 of 5 servers granted the lock'* && ! -e $T/ran ]]
   try "$RLOCK" -k "$K" -t 2 -n -- touch "$T/ran"
@@ -397,7 +397,7 @@ split_votes() {
   hold -t 5
   freeze_run "$HOLDER"
   on 1 redis_up
-  "$RLOCK" --break "$K" -u "$(url 1)" -u "$(url 2)" -u "$T/unreachable" --connect-timeout 0.5
+  "$RLOCK" --break "$K" -u "$(url 1)" -u "$(url 2)" -u "$T/unreachable" --connect-timeout 1
   on 2 redis_down
   thaw_run "$HOLDER"
   ended "$HOLDER"

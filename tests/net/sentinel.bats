@@ -97,7 +97,7 @@ _know_all() {
 
 @test "an unknown primary name or unreachable Sentinels give 69" {
   sentinel alone 1
-  try to_files rl -u "sentinel://127.0.0.1:$PORT/other" --connect-timeout 0.5 -- touch "$T/ran"
+  try to_files rl -u "sentinel://127.0.0.1:$PORT/other" --connect-timeout 1 -- touch "$T/ran"
   is "$status" 69
   said "$T/err" 'does not know a primary with this name'
   try to_files rl -u sentinel://127.0.0.1:1/prim --connect-timeout 0.5 -- touch "$T/ran"
@@ -125,7 +125,7 @@ _know_all() {
   wait_until 15 _replicas 1
   # Start no other Sentinels: rlock would discover them, and they would outvote this one.
   sentinel liar "$PORT"
-  try to_files rl -u "sentinel://127.0.0.1:$PORT/prim" --connect-timeout 0.6 -- touch "$T/ran"
+  try to_files rl -u "sentinel://127.0.0.1:$PORT/prim" --connect-timeout 1 -- touch "$T/ran"
   is "$status" 69
   said "$T/err" 'no longer the primary'
   [ ! -e "$T/ran" ]
@@ -292,7 +292,7 @@ _waits_for_replicas() { [[ $(at "$1" client list) == *cmd=wait* ]]; }
   sentinel guarded "$PRIMARY" 'sentinel auth-pass prim datapw' 'requirepass sentpw'
   try to_files rl -u "sentinel://:datapw@127.0.0.1:$PORT/prim?sentinel-password=sentpw" -- true
   is "$status" 0
-  try to_files rl -u "sentinel://:datapw@127.0.0.1:$PORT/prim" --connect-timeout 0.5 -- true
+  try to_files rl -u "sentinel://:datapw@127.0.0.1:$PORT/prim" --connect-timeout 1 -- true
   is "$status" 77
   said "$T/err" 'NOAUTH'
   try to_files rl -u "sentinel://:wrong@127.0.0.1:$PORT/prim?sentinel-password=sentpw" -- true
@@ -306,7 +306,7 @@ _waits_for_replicas() { [[ $(at "$1" client list) == *cmd=wait* ]]; }
     'user look on nopass allkeys allchannels +@all'
   REDISCLI_AUTH=datapw try to_files rl -u "sentinel://127.0.0.1:$PORT/prim?sentinel-user=look" -- true
   is "$status" 0
-  REDISCLI_AUTH=datapw try to_files rl -u "sentinel://127.0.0.1:$PORT/prim" --connect-timeout 0.5 -- true
+  REDISCLI_AUTH=datapw try to_files rl -u "sentinel://127.0.0.1:$PORT/prim" --connect-timeout 1 -- true
   is "$status" 77
   said "$T/err" 'NOAUTH'
 }

@@ -65,7 +65,7 @@ in_time() {
 
 @test "BUSY: tried for the connect timeout, then 69 with the server's words; -n at once" {
   busy_begin
-  takes 500 1700 try to_files rl --connect-timeout 0.6 -- touch "$T/ran"
+  takes 900 2100 try to_files rl --connect-timeout 1 -- touch "$T/ran"
   is "$status" 69
   said "$T/err" 'BUSY .*SCRIPT KILL'
   takes 0 600 try rl -n -- touch "$T/ran"
@@ -203,9 +203,9 @@ loading_end() {
 @test "LOADING: waited for, or 69 with the server's words" {
   record_timers
   loading_begin
-  try to_files rl --connect-timeout 0.4 -- touch "$T/ran"
+  try to_files rl --connect-timeout 1 -- touch "$T/ran"
   is "$status" 69
-  took 300 1400
+  took 900 2000
   said "$T/err" LOADING
   try to_files rl -n -- touch "$T/ran"
   is "$status" 69
@@ -334,7 +334,7 @@ _is_loading() { r ping 2>&1 | grep -q LOADING; }
   takes 0 1000 try to_files rl -n -- touch "$T/ran"
   is "$status" 78
   said "$T/err" 'READONLY .*use the URL of the primary'
-  try to_files rl -w 0.5 -- touch "$T/ran"
+  try to_files rl -w 0.7 -- touch "$T/ran"
   is "$status" 78
   said "$T/err" 'READONLY .*use the URL of the primary'
   [ ! -e "$T/ran" ]

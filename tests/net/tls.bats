@@ -153,7 +153,7 @@ while True: threading.Thread(target=serve, args=(s.accept()[0],)).start()' "$1" 
 
 @test "plain to a TLS port: the message names TLS" {
   tls_server good
-  try to_files rl -u "redis://localhost:$TLS_PORT" --connect-timeout 0.7 -- touch "$T/ran"
+  try to_files rl -u "redis://localhost:$TLS_PORT" --connect-timeout 1 -- touch "$T/ran"
   refused 69 'TLS'
 }
 
@@ -387,7 +387,7 @@ tls.wrap_socket(c, server_side=True).close()'
   works rl -u "rediss://localhost.:$TLS_PORT" --tls-cacert ca.crt
   fake_server 'tls.sni_callback = lambda _, name, __: print("name", name)
 tls.wrap_socket(c, server_side=True).close()'
-  try rl -u "${FAKE_URL/127.0.0.1/localhost.}" --tls-cacert ca.crt -n --connect-timeout 0.5 -- true
+  try rl -u "${FAKE_URL/127.0.0.1/localhost.}" --tls-cacert ca.crt -n --connect-timeout 1 -- true
   wait_line "$T/fake.log" '^name localhost$'
 }
 

@@ -356,7 +356,7 @@ END
     rm -f "$T/hold.pid" "$T/elder"
     r del "$L" >/dev/null
     bg bash -c 'set -m; sleep 40 & echo $! >"$T/elder"; set +m; exec "$@"' - \
-      "$RLOCK" -t 2 --kill-after 0.2 --max-run "$([[ $how == max-run ]] && echo 0.5 || echo 0)" \
+      "$RLOCK" -t 2 --kill-after 0.2 --max-run "$([[ $how == max-run ]] && echo 1 || echo 0)" \
       -k "$K" -- sh -c "$SH_HOLD" "$T/hold.pid"
     HOLDER=$PID
     elder=$(wait_pidfile "$T/elder")

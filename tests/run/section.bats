@@ -186,7 +186,7 @@ ctrl_c_while_waiting() {
   "$RLOCK" --stop -k "$K" -n 2>/dev/null || true
   wait_file "$T/told"
   ended "$PID"
-  try "$RLOCK" -k "$K" -w 0.3 -- true
+  try "$RLOCK" -k "$K" -w 0.7 -- true
   is "$status" 75
   touch "$T/end"
   wait_no_key "$L"

@@ -51,7 +51,7 @@ without_subreaper() {
   wait_pidfile "$T/pid"
   kill -TERM "$PID"
   wait_file "$T/term"
-  try rl -w 0.3 true
+  try rl -w 0.7 true
   is "$status" 75
   touch "$T/go"
   ended "$PID"

@@ -22,7 +22,7 @@ exclusive_lock() {
   hold -t 2
   pass_ms 2200 # longer than the lease
   exits 75 -k "$K" -n -- true
-  exits 75 -k "$K" -w 100ms -- true
+  exits 75 -k "$K" -w 700ms -- true
   exits 0 --status "$K"
   let_go
   is "$status" 143

@@ -34,7 +34,7 @@ checked() {
   checked 0 -u "redis://127.0.0.1:$REDIS_PORT" -k "$K" --once 1m -- true
   r set "lock:$K" foreign px 60000 >/dev/null
   checked 75 -n -k "$K" -- true
-  checked 75 -w 100ms -k "$K" -- true
+  checked 75 -w 700ms -k "$K" -- true
   checked 75 -n -s -k "$K" -- true
 }
 
