@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Callable
 
 HANDSHAKES_PER_S = 20  # what the quota allows
-SAMPLES = 200
+SAMPLES = 100
 PERIOD_S = 0.1  # as in a cgroup, time that is not used within a period is lost
 TICK_S = 0.01
 
@@ -35,12 +35,12 @@ class SmallServer:
         with socket.create_server(("127.0.0.1", 0)) as unused:
             self.port = unused.getsockname()[1]
         self.options = ["-u", f"rediss://127.0.0.1:{self.port}", "--tls-cacert", "crt"]
-        self.is_throttled = False
+        self.share = 0.15  # of a core
         self.start()
 
         # rlock's timeouts are in seconds, so a fixed share of a core would be a harder case on a
-        # slower processor.
-        self.share = HANDSHAKES_PER_S * self._cpu_for_handshakes(SAMPLES) / SAMPLES  # of a core
+        # slower processor.  Measure under a quota, which makes each handshake cost more.
+        self.share = HANDSHAKES_PER_S * self._cpu_for_handshakes(SAMPLES) / SAMPLES
 
     def start(self) -> None:
         self.process = subprocess.Popen(
@@ -95,10 +95,9 @@ class SmallServer:
             except OSError:  # the server has just exited
                 return
 
-            if self.is_throttled:
-                allowed = self.share * (at - before)
-                debt = max(debt + used - used_before - allowed, -self.share * PERIOD_S)
-                process.send_signal(signal.SIGSTOP if debt > 0 else signal.SIGCONT)
+            allowed = self.share * (at - before)
+            debt = max(debt + used - used_before - allowed, -self.share * PERIOD_S)
+            process.send_signal(signal.SIGSTOP if debt > 0 else signal.SIGCONT)
 
 
 def cpu_seconds(pid: int) -> float:

@@ -104,7 +104,6 @@ def refused_writes(fleet: Fleet) -> float:
 def measure(case: Case, fleet: Fleet) -> List[str]:
     """Prints the row.  Returns the requirements that it misses."""
     fleet.prepare(case)
-    fleet.server.is_throttled = True
     handshakes_s = fleet.server.time_for_handshakes(case.size) if case.storm is common_start else 0
 
     holders = []
