@@ -12,7 +12,7 @@ teardown() { rlock_teardown; }
 
 @test "CI: one line for the wait, one for giving up" {
   hold --note 'build 4711'
-  CI=true try "$RLOCK" -k "$K" -w 0.7 -- touch "$T/ran"
+  CI=true try "$RLOCK" -k "$K" -w 1 -- touch "$T/ran"
   is "$status ${#lines[@]}" '75 2'
   [[ ${lines[0]} == "rlock: $K: waiting: held by "*"@"*", build 4711), asked at "* ]]
   [[ ${lines[1]} == "rlock: $K: busy, held by "*"@"*", build 4711), asked at "* ]]

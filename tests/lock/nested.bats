@@ -174,13 +174,13 @@ teardown() { rlock_teardown; }
 
 @test "a nested run that waits for a slot says that its ancestor holds one" {
   hold -j 2
-  try rl -j 2 -- "$RLOCK" -k "$K" -j 2 -v -w 0.7 -- true
+  try rl -j 2 -- "$RLOCK" -k "$K" -j 2 -v -w 1 -- true
   is "$status" 75
   [[ $output == *'waiting: held by '*'; an ancestor of this run holds a slot'* ]]
-  try bash -c 'exec 9>"$T/file"; "$RLOCK" -k "$K" -j 2 9 && "$RLOCK" -k "$K" -j 2 -v -w 0.7 -- true; "$RLOCK" --unlock 9'
+  try bash -c 'exec 9>"$T/file"; "$RLOCK" -k "$K" -j 2 9 && "$RLOCK" -k "$K" -j 2 -v -w 1 -- true; "$RLOCK" --unlock 9'
   [[ $output == *'an ancestor of this run holds a slot'* ]]
   hold_as second -j 2
-  try rl -j 2 -v -w 0.7 -- true
+  try rl -j 2 -v -w 1 -- true
   [[ $output == *'waiting: held by '* && $output != *ancestor* ]]
 }
 
