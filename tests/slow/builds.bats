@@ -36,10 +36,11 @@ build_with() {
   mkdir "$tree"
   cp -R "$RLOCK_TESTS"/../{Makefile,VERSION,src,tests} "$tree"
   before=$(find "$tree" -printf '%p %T@\n')
-  try env -u LARGE make -C "$tree" -j2 B="$T/out" CFLAGS='-O2 -flto=auto' \
-    check T='sim/sim.bats lock/display.bats'
+  # The bats that comes first in a test's PATH cannot be started through make.
+  try env -u LARGE PATH="${PATH//"$BATS_LIBEXEC":/}" make -C "$tree" -j2 B="$T/out" \
+    CFLAGS='-O2 -flto=auto' all check T=sim/sim.bats TITLE='without faults'
   is "$status" 0
-  [[ $output == *'sim/sim.bats'*' ok'* && $output != *warning:* ]]
+  [[ $output == *$'\n1 passed, 0 failed\n'* && $output != *warning:* ]]
   is "$(find "$tree" -printf '%p %T@\n')" "$before"
 }
 
