@@ -94,8 +94,13 @@ all_slots_served() {
   hold_as a -u "cluster://127.0.0.1:$(port "$OLD")" -t 24 -v --log json
   wait_until 20 eval '[[ $(n "$new" dbsize) == 1 ]]'
 
-  # A node ignores the messages of those that it has forgotten.
-  for i in 1 2 3 4 5 6; do ((i == OLD)) || n "$OLD" cluster forget "$(n "$i" cluster myid)"; done
+  # A node ignores the messages of those that it has forgotten.  This one has to forget all at once:
+  # newer servers tell the nodes that they still know to forget the same ones.
+  {
+    echo multi
+    for i in 1 2 3 4 5 6; do ((i == OLD)) || echo "cluster forget $(n "$i" cluster myid)"; done
+    echo exec
+  } | n "$OLD"
   is "$(n "$new" cluster failover takeover)" OK
   for i in 1 2 3 4 5 6; do ((i == OLD)) || n "$i" cluster forget "$(n "$OLD" cluster myid)"; done
   is "$(NODE=$OLD owner "$(slot "$L")")" "$OLD"
