@@ -28,8 +28,8 @@ RUN_TESTS = $(EXPORT) JOBS=$(TEST_JOBS) bash tests/lib/run-tests.sh
 
 # What `make check` runs.
 CHECK_PARTS = endings net releases run lock docs script $(if $(SAN),,sim) unit
-# What `make check-slow` runs: slow tests, those of the tools, and all that read LARGE.
-SLOW_PARTS  = slow releases lint chaos $(filter-out releases/%,$(shell cd tests && grep -lw LARGE */*.bats))
+# What `make check-slow` runs: slow tests, those of the tools, and those that are tagged as large.
+SLOW_PARTS  = slow releases lint chaos $(shell cd tests && grep -lx '. bats test_tags=large' */*.bats)
 
 # test-files PARTS: the files of these parts, named as in lock/queue.bats.
 test-files = $(patsubst tests/%,%,$(foreach part,$(addprefix tests/,$(1:tests/%=%)), \
