@@ -301,6 +301,8 @@ held_back() {
   local kind
   held_back
   between 100000 "$(r pttl "rlock:outage:{$L}")" 120000
+  # The last try of -w has 300 ms, which a busy disk can take for one fsync.
+  r config set appendfsync no
   for kind in -x -s '-j 2' '--history 1' '-w 0.7'; do
     # shellcheck disable=SC2086
     try "$RLOCK" -k "$K" -n $kind -- true
