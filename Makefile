@@ -111,8 +111,8 @@ LIBS    = $(RLOCK_LDLIBS) $(LDLIBS)
 all: $(B)/rlock
 
 install: all
-	install -d '$(DESTDIR)$(BINDIR)'
-	install -m 755 $(B)/rlock '$(DESTDIR)$(BINDIR)/rlock'
+	install -d $(call staged,$(BINDIR))
+	install -m 755 $(B)/rlock $(call staged,$(BINDIR)/rlock)
 	$(call install-file,man/rlock.1,$(MANDIR)/man1)
 	$(call install-file,man/rlock-formats.5,$(MANDIR)/man5)
 	$(call install-file,man/rlock-internals.7,$(MANDIR)/man7)
@@ -130,21 +130,24 @@ install: all
 create-run-rlock = @systemd-tmpfiles --create rlock.conf 2>/dev/null || true
 
 uninstall:
-	rm -f '$(DESTDIR)$(BINDIR)/rlock' '$(DESTDIR)$(MANDIR)/man1/rlock.1' \
-	    '$(DESTDIR)$(MANDIR)/man5/rlock-formats.5' \
-	    '$(DESTDIR)$(MANDIR)/man7/rlock-internals.7' \
-	    '$(DESTDIR)$(MANDIR)/man7/rlock-jobs.7' \
-	    '$(DESTDIR)$(MANDIR)/man7/rlock-recipes.7' \
-	    '$(DESTDIR)$(MANDIR)/man7/rlock-servers.7' \
-	    '$(DESTDIR)$(BASHCOMPDIR)/rlock' '$(DESTDIR)$(ZSHCOMPDIR)/_rlock' \
-	    '$(DESTDIR)$(FISHCOMPDIR)/rlock.fish' \
-	    '$(DESTDIR)$(TMPFILESDIR)/rlock.conf'
+	rm -f $(call staged,$(BINDIR)/rlock) $(call staged,$(MANDIR)/man1/rlock.1) \
+	    $(call staged,$(MANDIR)/man5/rlock-formats.5) \
+	    $(call staged,$(MANDIR)/man7/rlock-internals.7) \
+	    $(call staged,$(MANDIR)/man7/rlock-jobs.7) \
+	    $(call staged,$(MANDIR)/man7/rlock-recipes.7) \
+	    $(call staged,$(MANDIR)/man7/rlock-servers.7) \
+	    $(call staged,$(BASHCOMPDIR)/rlock) $(call staged,$(ZSHCOMPDIR)/_rlock) \
+	    $(call staged,$(FISHCOMPDIR)/rlock.fish) \
+	    $(call staged,$(TMPFILESDIR)/rlock.conf)
+
+# staged PATH: that path below DESTDIR, quoted for the shell
+staged = $(call quote,$(DESTDIR)$(1))
 
 # install-file FILE,FOLDER[,NAME]: if FILE exists
-install-file = $(if $(wildcard $(1)),install -d '$(DESTDIR)$(2)' && install -m 644 $(1) '$(DESTDIR)$(2)/$(or $(3),$(notdir $(1)))')
+install-file = $(if $(wildcard $(1)),install -d $(call staged,$(2)) && install -m 644 $(1) $(call staged,$(2)/$(or $(3),$(notdir $(1)))))
 
 clean:
-	rm -rf build
+	$(if $(filter build build/,$(B)),rm -rf build,@echo 'clean: $(B) may hold other files, so remove it yourself')
 
 deps:
 	@sh tests/deps.sh demo

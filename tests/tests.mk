@@ -32,7 +32,7 @@ CHECK_PARTS = endings net releases run lock docs script $(if $(SAN),,sim) unit
 SLOW_PARTS  = slow releases lint chaos $(shell cd tests && grep -lx '. bats test_tags=large' */*.bats)
 
 # test-files PARTS: the files of these parts, named as in lock/queue.bats.
-test-files = $(patsubst tests/%,%,$(foreach part,$(addprefix tests/,$(1:tests/%=%)), \
+test-files = $(patsubst tests/%,%,$(foreach part,$(addprefix tests/,$(patsubst tests/%,%,$(1:./%=%))), \
 	$(or $(wildcard $(part:/=)/*.bats $(part:/=)/test_*.c),$(part))))
 # needs PARTS: what has to be built for them.  A bats file needs rlock and the small programs,
 # unless a variable needs-FILE says otherwise.

@@ -53,16 +53,16 @@ built() {
 @test "install copies eleven files and builds nothing; uninstall removes only those files" {
   local before
   before=$(built)
-  run mk -C "$ROOT" install DESTDIR="$T/a b" PREFIX=/opt/x
+  run mk -C "$ROOT" install DESTDIR="$T/ann's b" PREFIX=/opt/x
   [[ $status == 0 && $output != *' CC '* && $output != *' LD '* ]]
   [[ $(built) == "$before" ]]
-  [[ $(files "$T/a b/opt/x") == "$PLACES" ]]
-  [[ $(files "$T/a b" | wc -l) == 11 ]]
-  same "$T/a b/opt/x"
-  touch "$T/a b/opt/x/bin/other"
-  mk -C "$ROOT" uninstall DESTDIR="$T/a b" PREFIX=/opt/x
-  [[ $(files "$T/a b") == opt/x/bin/other ]]
-  mk -C "$ROOT" uninstall DESTDIR="$T/a b" PREFIX=/opt/x
+  [[ $(files "$T/ann's b/opt/x") == "$PLACES" ]]
+  [[ $(files "$T/ann's b" | wc -l) == 11 ]]
+  same "$T/ann's b/opt/x"
+  touch "$T/ann's b/opt/x/bin/other"
+  mk -C "$ROOT" uninstall DESTDIR="$T/ann's b" PREFIX=/opt/x
+  [[ $(files "$T/ann's b") == opt/x/bin/other ]]
+  mk -C "$ROOT" uninstall DESTDIR="$T/ann's b" PREFIX=/opt/x
 }
 
 @test "install: the default is /usr/local; the folders can be chosen" {
@@ -115,6 +115,15 @@ built() {
     BUILD=$T/elsewhere mk -C "$ROOT" CFLAGS=-g "$T/elsewhere/$object"
     cmp "$tree/out/$object" "$T/elsewhere/$object"
   done
+}
+
+@test "make clean with another build directory removes nothing" {
+  mkdir -p "$T/tree/build" "$T/tree/out"
+  cp -R "$ROOT"/{Makefile,VERSION,src} "$T/tree"
+  BUILD=out run mk -C "$T/tree" clean
+  [[ $output == *'remove it yourself' && -d $T/tree/build && -d $T/tree/out ]]
+  BUILD=build mk -C "$T/tree" clean
+  [[ ! -e $T/tree/build ]]
 }
 
 @test "a build directory with a space is refused" {

@@ -103,6 +103,11 @@ END
   [[ $output == *'took 5 ms'* ]]
 }
 
+@test "a misspelled unit test is not a failed one" {
+  RLOCK_BUILD=$T run bash "$RLOCK_TESTS/lib/run-tests.sh" "$T/tap" ./unit/test_bfu.c
+  [[ "$status $output" == '64 no such tests: tests/unit/test_bfu.c' ]]
+}
+
 @test "a failed unit test shows its check, which it prints before its result" {
   echo 'echo "# tests/unit/test_a.c:7: n is 1, not 2"; echo not ok 1; echo 1..1' >tests/lock/unit.bats
   tests '1 1 passed, 1 failed'
@@ -126,6 +131,7 @@ built_for() {
 @test "make check T=FILE builds only the programs that this file needs" {
   local units=("$RLOCK_TESTS"/unit/test_*.c)
   [[ $(built_for tests/unit/test_buf.c) == unit/test_buf ]]
+  [[ $(built_for ./tests/unit/test_buf.c) == unit/test_buf ]]
   [[ $(built_for unit/ | wc -w) == "${#units[@]}" ]]
   [[ $(built_for sim/sim.bats) == sim/sim ]]
   [[ $(built_for sim) == 'sim/compare sim/sim sim/stopped_clock.so' ]]

@@ -46,10 +46,10 @@ redis_start() {
     printf '%s\0' ${tls:+--tls-port "$REDIS_TLS_PORT" --tls-auth-clients no \
       --tls-cert-file "$CERTS/good.crt" --tls-key-file "$CERTS/good.key"} "$@" >"$REDIS_DIR/args"
     _redis_run && return 0
-    grep -q 'Failed listening\|Address already in use' "$REDIS_DIR/log" || break
+    grep -qs 'Failed listening\|Address already in use' "$REDIS_DIR/log" || break
   done
   echo "$SERVER does not start:" >&2
-  tail -5 "$REDIS_DIR/log" >&2
+  tail -qn 5 "$REDIS_DIR"/log* >&2 # a bad argument is in log.out
   redis_stop
   return 1
 }

@@ -57,7 +57,9 @@ unshare -m true 2>/dev/null || grep -q ' shared:' /proc/self/mountinfo ||
 files=()
 add_part() {
   local part=${1%/} found
+  part=${part#./}
   part=tests/${part#tests/}
+  [[ -e $part || -e $part.c ]] || { echo "no such tests: $part" >&2; exit 64; }
   case $part in
   tests/unit)
     for found in "$part"/test_*.c; do
@@ -66,7 +68,6 @@ add_part() {
     ;;
   tests/unit/*) files+=("$RLOCK_BUILD/unit/$(basename "$part" .c)") ;;
   *)
-    [[ -e $part ]] || { echo "no such tests: $part" >&2; exit 64; }
     while IFS= read -r found; do
       files+=("$found")
     done < <(find "$part" -name '*.bats' | LC_ALL=C sort)

@@ -10,4 +10,4 @@ check-pipelines: $(BATS_NEEDS)
 	    bash tests/lib/run-tests.sh $(B)/tap-pipelines pipelines
 
 deps-pipelines: deps-dev
-	@sh tests/pipelines/deps.sh '$(PIPELINE_TOOLS)'
+	@sh tests/pipelines/deps.sh $(call quote,$(PIPELINE_TOOLS))
