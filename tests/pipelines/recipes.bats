@@ -37,7 +37,11 @@ starts() {
   fi
 }
 
-local_recipe() { recipe "$1" | sed "s,https://github.com,$GITHUB_SERVER_URL,"; }
+# A former recipe names an earlier version, but has to work with this one.
+local_recipe() {
+  recipe "$1" | sed -E "s,https://github.com,$GITHUB_SERVER_URL,
+    s,(download/v|rlock-)[0-9]+(\.[0-9]+){2},\1$(<"$ACTION/VERSION"),"
+}
 
 waits_and_runs() { # RECIPE WHAT_RUNS
   hold --note first
