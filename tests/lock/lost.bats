@@ -173,7 +173,7 @@ told() {
 
 @test "the lease is -t, in every unit" {
   local ttl
-  for ttl in 5=5000 5s=5000 5000ms=5000 1.5s=1500 2m=120000 1h=3600000 1d=86400000 365d=31536000000 100ms=100; do
+  for ttl in 5=5000 5s=5000 5000ms=5000 2.5s=2500 2m=120000 1h=3600000 1d=86400000 365d=31536000000; do
     try "$RLOCK" -k "$K" -t "${ttl%=*}" -- "$REDIS_CLI" -s "$REDIS_SOCK" pttl "$L"
     is "$status" 0
     between $((${ttl#*=} - 1000)) "$output" "${ttl#*=}"
@@ -182,6 +182,10 @@ told() {
   left_of 30000 "$output"
   RLOCK_TTL=7s try "$RLOCK" -k "$K" -- "$REDIS_CLI" -s "$REDIS_SOCK" pttl "$L"
   left_of 7000 "$output"
+  # The shortest lease may expire before a command has started.
+  rl --acquire -t 100ms --json >"$T/json"
+  is "$(fact "$T/json" ttl_ms)" 100
+  between 0 $(($(r pttl "$L") + 2)) 102 # -2 once it has expired
 }
 
 @test "a lease made shorter by hand is set again" {
