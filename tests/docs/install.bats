@@ -109,7 +109,7 @@ built() {
 @test "debugging information names neither the source nor the build directory, whatever their paths" {
   local tree="$T/it's my work" object
   mkdir "$tree"
-  cp -R "$ROOT"/{Makefile,VERSION,src} "$tree"
+  cp -R --no-preserve=mode "$ROOT"/{Makefile,VERSION,src} "$tree"
   for object in src/main.o script_data.o; do
     BUILD=out mk -C "$tree" CFLAGS=-g "out/$object"
     BUILD=$T/elsewhere mk -C "$ROOT" CFLAGS=-g "$T/elsewhere/$object"
@@ -119,7 +119,7 @@ built() {
 
 @test "make clean with another build directory removes nothing" {
   mkdir -p "$T/tree/build" "$T/tree/out"
-  cp -R "$ROOT"/{Makefile,VERSION,src} "$T/tree"
+  cp -R --no-preserve=mode "$ROOT"/{Makefile,VERSION,src} "$T/tree"
   BUILD=out run mk -C "$T/tree" clean
   [[ $output == *'remove it yourself' && -d $T/tree/build && -d $T/tree/out ]]
   BUILD=build mk -C "$T/tree" clean
@@ -177,7 +177,7 @@ teardown() {
 
 @test "dist: fails and writes no archive without a list of files, or if a file is missing" {
   mkdir "$T/tree"
-  cp -R "$ROOT"/{Makefile,VERSION,src} "$T/tree"
+  cp -R --no-preserve=mode "$ROOT"/{Makefile,VERSION,src} "$T/tree"
   rm -f "$T/tree/src/release/contents"
   run mk -C "$T/tree" B=build dist
   [[ $status != 0 && $output == *'neither a git checkout nor an archive'* ]]

@@ -95,7 +95,7 @@ timers_fail() {
   command -v flake8 >/dev/null || skip 'no flake8'
   is "${#owner}" 39
   mapfile -t files < <(cd "$ROOT" && grep -rlIF OWNER/rlock man tests)
-  (cd "$ROOT" && cp "${files[@]}" "$T/tree" --parents)
+  (cd "$ROOT" && cp --no-preserve=mode "${files[@]}" "$T/tree" --parents)
   sed -i "s,OWNER/rlock,$owner/rlock,g" "${files[@]}"
   said tests/pipelines/runner.py "$owner/rlock"
   flake8 --isolated --max-line-length 100 tests
