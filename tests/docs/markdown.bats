@@ -6,7 +6,7 @@ load ../lib/rlock
 
 setup() {
   cd "$BATS_TEST_TMPDIR" || return
-  cp "$RLOCK_TESTS"/../man/*.[1-9] .
+  cp --no-preserve=mode "$RLOCK_TESTS"/../man/*.[1-9] .
 }
 teardown() { show_last_result; }
 
