@@ -55,7 +55,7 @@ serve_releases() {
 
 # project_teardown: after a failure, prints the end of the logs.
 project_teardown() {
-  [[ ${BATS_TEST_COMPLETED:-} ]] || tail -v -n 40 "$T"/*.log || true
+  if has_failed; then tail -v -n 40 "$T"/*.log || true; fi
   rlock_teardown
 }
 
