@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "util/system.h"
+#include "section/pid_range.h"
 
 /* The total time that members_signal waits for members to unblock the signal.  If a script blocks
  * it for longer, as bash can on an overloaded host, a child that it forks at that moment escapes
@@ -165,6 +166,13 @@ has_adopted(struct adopter a, const struct process *p)
 	    (a.awaited == 0 || process_read(a.awaited).state != PROCESS_ENDED);
 }
 
+/* A range of new IDs also has the older processes whose IDs the kernel has skipped. */
+static bool
+may_descend_from(const struct process *p, const struct process *member)
+{
+	return p->session == member->session && p->started >= member->started;
+}
+
 /* Has p been started by the member at `index`, or by one after it? */
 static bool
 has_parent_from(const struct members *m, size_t index, const struct process *p)
@@ -178,24 +186,25 @@ has_parent_from(const struct members *m, size_t index, const struct process *p)
 /*
  * Add the children that the member at `index` forked after rlock had listed its children.  If the
  * signal has killed the member, /proc no longer links them to it, so try each process ID in (from,
- * to].  A child of `adopter` in the member's session counts as the member's orphan.
- * Returns the highest ID in the range that is in use, or `from`.
+ * to].  A child of `adopter` that may descend from the member counts as its orphan.
+ * Returns the last ID in the range that is in use, or `from`.
  */
 static pid_t
 add_last_children(struct members *m, size_t index, pid_t from, pid_t to, struct adopter adopter)
 {
-	pid_t session = m->table.processes[index].session, last = from;
+	const struct process member = m->table.processes[index];
+	struct pid_range range = { from, to };
+	pid_t pid, last = from;
 	struct process p;
 	bool is_orphan;
 
-	while (from > 0 && from < to) {
-		from++;
-		p = process_read(from);
+	while ((pid = pid_range_next(&range)) != 0) {
+		p = process_read(pid);
 		if (p.state == PROCESS_ENDED)
 			continue;
 
-		last = from;
-		is_orphan = p.session == session && has_adopted(adopter, &p);
+		last = pid;
+		is_orphan = may_descend_from(&p, &member) && has_adopted(adopter, &p);
 		if (!p.is_thread && (has_parent_from(m, index, &p) || is_orphan))
 			add_if_new(m, p.pid);
 	}

@@ -15,11 +15,13 @@ teardown() {
   rlock_teardown
 }
 
-# tamper PATH INJECTION: from now on, strace changes the worker's calls that name this path.
+# tamper PATH INJECTION: from now on, strace changes the worker's calls that name this path, or all
+# calls if PATH is empty.  Sets TRACER.
 tamper() {
   local PID
   [[ -z ${RLOCK_SANITIZE:-} ]] || skip 'the sanitizers do not work under strace'
-  bg strace -f -p "$WORKER" -o "$T/trace" -P "$1" -e "inject=$2" 2>"$T/strace"
+  bg strace -f -p "$WORKER" -o "$T/trace" ${1:+-P "$1"} -e "inject=$2" 2>"$T/strace"
+  TRACER=$PID
   wait_line "$T/strace" 'attached|not permitted'
   grep -q attached "$T/strace" || skip 'strace may not attach to a process'
 }
@@ -91,6 +93,39 @@ END
   stops_all_children 'sleep 0.002' tamper /proc/thread-self/children access:error=ENOENT
   nothing_is_left
   said "$T/trace" INJECTED
+}
+
+# start_near_last_pid NAME [FIRST]: runs that script in a PID namespace with 5,000 IDs left, after the
+# shell code FIRST.  In the script, WRAP uses them up.
+WRAP='cat /proc/sys/kernel/pid_max >/proc/sys/kernel/ns_last_pid'
+start_near_last_pid() {
+  needs_root
+  [[ -e /proc/sys/kernel/ns_last_pid ]] || skip 'this kernel cannot set the next process ID'
+  script entry "${2:-}"'
+    echo $(($(cat /proc/sys/kernel/pid_max) - 5000)) >/proc/sys/kernel/ns_last_pid; dash "$1"'
+  bg "${UNSHARE[@]}" -p --kill-child --mount-proc \
+    dash -c 'setsid dash "$T/entry" "$0"; sleep 60' "$T/$1" 2>>"$T/err"
+}
+
+@test "if process IDs wrap around during a stop, a new child gets the signal, and an older orphan does not" {
+  script child 'trap "reach $1.told; exit" TERM; reach $1; await end; reach $1.spared'
+  script a "$OPEN; ${TAKE/9/--kill-after 20 9}; reach held; await go
+    $WRAP; dash \"\$T/child\" new 9>&- & wait"
+  # After the wrap, the kernel passes over the orphan's ID, 300.
+  start_near_last_pid a 'echo 298 >/proc/sys/kernel/ns_last_pid; (dash "$T/child" old &); await old; sleep 0.02'
+  wait_file "$T/held"
+  is "$(<"$T/old")" 300
+  background_of --kill-after 20 9
+  tamper '' kill:delay_enter=60s
+  "$RLOCK" --stop -n -k "$K" 2>/dev/null || true
+  wait_line "$T/trace" 'kill.*SIGTERM'
+  touch "$T/go"
+  wait_file "$T/new"
+  kill -KILL "$TRACER"
+  wait_file "$T/new.told"
+  wait_no_key "$L"
+  touch "$T/end"
+  wait_file "$T/old.spared"
 }
 
 @test "the next command of a container's entry script gets no signal" {
@@ -173,10 +208,10 @@ sys.exit(info.si_status if info.si_code == os.CLD_EXITED else 99)' "$T/a" 2>"$T/
   done
 }
 
-cleans_up_in_background() {
+cleans_up_in_background() { # START WHAT_THE_TRAP_DOES_FIRST
   script b 'reach cleaning; await go; reach cleaned'
-  script a "$OPEN; ${TAKE/9/--kill-after 30 9}; trap 'dash \"\$T/b\" & exit' TERM; work child & wait"
-  start a
+  script a "$OPEN; ${TAKE/9/--kill-after 30 9}; trap '$2; dash \"\$T/b\" & exit' TERM; work child & wait"
+  "$1" a
   wait_file "$T/child"
   "$RLOCK" --stop -n -k "$K" 2>/dev/null || true
   wait_file "$T/cleaning"
@@ -189,7 +224,11 @@ cleans_up_in_background() {
 }
 
 @test "what a trap starts gets no signal, even if the script exits at once" {
-  in_each_shell cleans_up_in_background
+  in_each_shell cleans_up_in_background start :
+}
+
+@test "what a trap starts gets no signal, even if process IDs wrap around" {
+  cleans_up_in_background start_near_last_pid "$WRAP"
 }
 
 @test "at a terminal, the script is not shown as suspended, and its child can clean up" {
