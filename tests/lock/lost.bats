@@ -186,6 +186,7 @@ told() {
   rl --acquire -t 100ms --json >"$T/json"
   is "$(fact "$T/json" ttl_ms)" 100
   between 0 $(($(r pttl "$L") + 2)) 102 # -2 once it has expired
+  wait_until "$WAIT_BOUND" rl -t 100ms -- true
 }
 
 @test "a lease made shorter by hand is set again" {
