@@ -2,12 +2,15 @@
 
 HEADERS  := $(sort $(wildcard src/*/*.h))
 
-.PHONY: lint quick format .lint-tools
+.PHONY: lint quick format .lint-rules .lint-tools
 
-# run-lint OBJECTS,ARGUMENTS: compile with both compilers, and run lint.sh in any case.
-run-lint = s=0; $(if $(1),$(MAKE) --no-print-directory -k $(1) || s=1;) \
-	$(EXPORT) CHECK_PARTS='$(CHECK_PARTS) $(SLOW_PARTS)' LINT_FLAGS="-std=c11 -Isrc $(subst ",\",$(RLOCK_CPPFLAGS))" \
-	    bash tests/lint/lint.sh $(2) || s=1; exit $$s
+# run-lint OBJECTS,ARGUMENTS: run lint.sh, and compile with both compilers in any case.  lint.sh uses
+# one processor and takes longest, so it starts first.
+run-lint = $(MAKE) --no-print-directory -k .lint-rules $(1) LINT_ARGUMENTS='$(2)'
+
+.lint-rules:
+	@$(EXPORT) CHECK_PARTS='$(CHECK_PARTS) $(SLOW_PARTS)' LINT_FLAGS="-std=c11 -Isrc $(subst ",\",$(RLOCK_CPPFLAGS))" \
+	    bash tests/lint/lint.sh $(LINT_ARGUMENTS)
 
 lint: $(B)/rlock $(if $(LUA),$(B)/script_data.o) .lint-tools
 	+@$(call run-lint,$(LINT_OBJS))
