@@ -128,6 +128,7 @@ struct adopter {
 	/* The adopter's child from which the script descends, if the adopter may start its next
 	 * command once that child has ended; otherwise 0. */
 	pid_t awaited;
+	uint64_t since; /* in ticks; a child that started earlier is not new */
 };
 
 static const struct adopter NO_ADOPTER = { .pid = -1 };
@@ -139,10 +140,10 @@ static const struct adopter NO_ADOPTER = { .pid = -1 };
  * "job.sh || alert".  The script's death makes it start a child, which looks like an orphan.
  */
 static struct adopter
-find_adopter(const struct members *m)
+find_adopter(const struct members *m, uint64_t since)
 {
 	const struct process *script = m->table.processes;
-	struct adopter a = { .pid = getppid() };
+	struct adopter a = { .pid = getppid(), .since = since };
 	struct process_table ancestors;
 	size_t i;
 
@@ -162,15 +163,8 @@ find_adopter(const struct members *m)
 static bool
 has_adopted(struct adopter a, const struct process *p)
 {
-	return p->parent == a.pid &&
+	return p->parent == a.pid && p->started >= a.since &&
 	    (a.awaited == 0 || process_read(a.awaited).state != PROCESS_ENDED);
-}
-
-/* A range of new IDs also has the older processes whose IDs the kernel has skipped. */
-static bool
-may_descend_from(const struct process *p, const struct process *member)
-{
-	return p->session == member->session && p->started >= member->started;
 }
 
 /* Has p been started by the member at `index`, or by one after it? */
@@ -186,15 +180,14 @@ has_parent_from(const struct members *m, size_t index, const struct process *p)
 /*
  * Add the children that the member at `index` forked after rlock had listed its children.  If the
  * signal has killed the member, /proc no longer links them to it, so try each process ID in (from,
- * to].  A child of `adopter` that may descend from the member counts as its orphan.
+ * to].  A child of `adopter` in the member's session counts as the member's orphan.
  * Returns the last ID in the range that is in use, or `from`.
  */
 static pid_t
 add_last_children(struct members *m, size_t index, pid_t from, pid_t to, struct adopter adopter)
 {
-	const struct process member = m->table.processes[index];
+	pid_t session = m->table.processes[index].session, last = from, pid;
 	struct pid_range range = { from, to };
-	pid_t pid, last = from;
 	struct process p;
 	bool is_orphan;
 
@@ -204,7 +197,7 @@ add_last_children(struct members *m, size_t index, pid_t from, pid_t to, struct 
 			continue;
 
 		last = pid;
-		is_orphan = may_descend_from(&p, &member) && has_adopted(adopter, &p);
+		is_orphan = p.session == session && has_adopted(adopter, &p);
 		if (!p.is_thread && (has_parent_from(m, index, &p) || is_orphan))
 			add_if_new(m, p.pid);
 	}
@@ -228,6 +221,7 @@ wait_while_blocked(pid_t pid, int signal, int64_t until)
 struct descendants_count
 members_signal(struct members *m, int signal)
 {
+	uint64_t began = process_ticks_now();
 	pid_t pid, from = process_newest_pid(), before, to;
 	struct adopter adopter;
 	struct descendants_count count = { 0 };
@@ -236,7 +230,7 @@ members_signal(struct members *m, int signal)
 	size_t i;
 
 	(void)members_update(m);
-	adopter = find_adopter(m);
+	adopter = find_adopter(m, began);
 	until = system_now_plus(BLOCKED_MAX_MS);
 
 	for (i = 0; i < m->table.count; i++, from = before) {

@@ -3,6 +3,9 @@
  * pid_range: the process IDs that the kernel has gone through between two moments.  It assigns IDs
  * in ascending order, skips those that are in use, and wraps around at a limit.  If that limit is
  * 32,768, a busy host wraps around several times a minute.
+ *
+ * A range includes the skipped IDs, so only a process's start time shows that it is new.  That time
+ * alone would be too coarse, because it counts in ticks of 10 ms.
  */
 #ifndef RLOCK_PID_RANGE_H
 #define RLOCK_PID_RANGE_H

@@ -95,26 +95,28 @@ END
   said "$T/trace" INJECTED
 }
 
-# start_near_last_pid NAME [FIRST]: runs that script in a PID namespace with 5,000 IDs left, after the
-# shell code FIRST.  In the script, WRAP uses them up.
+# For a script in its own PID namespace.  NEAR_LIMIT leaves 5,000 IDs, and WRAP uses them up.
+NEAR_LIMIT='echo $(($(cat /proc/sys/kernel/pid_max) - 5000)) >/proc/sys/kernel/ns_last_pid'
 WRAP='cat /proc/sys/kernel/pid_max >/proc/sys/kernel/ns_last_pid'
-start_near_last_pid() {
+
+start_near_last_pid() { # NAME
   needs_root
   [[ -e /proc/sys/kernel/ns_last_pid ]] || skip 'this kernel cannot set the next process ID'
-  script entry "${2:-}"'
-    echo $(($(cat /proc/sys/kernel/pid_max) - 5000)) >/proc/sys/kernel/ns_last_pid; dash "$1"'
   bg "${UNSHARE[@]}" -p --kill-child --mount-proc \
-    dash -c 'setsid dash "$T/entry" "$0"; sleep 60' "$T/$1" 2>>"$T/err"
+    dash -c "$NEAR_LIMIT"'; setsid dash "$0"; sleep 60' "$T/$1" 2>>"$T/err"
 }
 
-@test "if process IDs wrap around during a stop, a new child gets the signal, and an older orphan does not" {
+# wrap_during_stop REDIRECTION: just before rlock's first signal, the IDs wrap around, and the script
+# starts the child `new`.  The kernel skips the ID of the orphan `old`, which has this redirection.
+wrap_during_stop() {
   script child 'trap "reach $1.told; exit" TERM; reach $1; await end; reach $1.spared'
-  script a "$OPEN; ${TAKE/9/--kill-after 20 9}; reach held; await go
-    $WRAP; dash \"\$T/child\" new 9>&- & wait"
-  # After the wrap, the kernel passes over the orphan's ID, 300.
-  start_near_last_pid a 'echo 298 >/proc/sys/kernel/ns_last_pid; (dash "$T/child" old &); await old; sleep 0.02'
+  script a "$OPEN; ${TAKE/9/--kill-after 20 9}; ($WRAP; dash \"\$T/child\" old $1 &); $NEAR_LIMIT
+    reach held; await go; $WRAP; dash \"\$T/child\" new 9>&- & wait"
+  start_near_last_pid a
   wait_file "$T/held"
-  is "$(<"$T/old")" 300
+  between 300 "$(wait_pidfile "$T/old")" 301 # a thread of rlock may take the first ID
+  pass_ms 20 # /proc has start times in steps of 10 ms
+
   background_of --kill-after 20 9
   tamper '' kill:delay_enter=60s
   "$RLOCK" --stop -n -k "$K" 2>/dev/null || true
@@ -122,7 +124,16 @@ start_near_last_pid() {
   touch "$T/go"
   wait_file "$T/new"
   kill -KILL "$TRACER"
+}
+
+@test "if process IDs wrap around during a stop, a new child and an older orphan with a copy get the signal" {
+  wrap_during_stop ''
   wait_file "$T/new.told"
+  wait_file "$T/old.told"
+}
+
+@test "if process IDs wrap around during a stop, an older orphan without a copy gets no signal" {
+  wrap_during_stop '9>&-'
   wait_no_key "$L"
   touch "$T/end"
   wait_file "$T/old.spared"
