@@ -174,3 +174,11 @@ files_at_a_time() {
   echo 50000 >cgroups/cpu/cpu.cfs_quota_us
   [[ $(files_at_a_time 96) == 4 ]]
 }
+
+@test "make check-packages builds in parallel, and shares the jobs of a make -j" {
+  local make=(make -s -C "$RLOCK_TESTS/.." check-packages BATS_NEEDS= RUN_TESTS=: MAKE=echo JOBS=5)
+  run "${make[@]}"
+  [[ $status == 0 && $output == *'-j5 release'*'-j5 static TLS=0' ]]
+  run "${make[@]}" -j2
+  [[ $status == 0 && $output == *' release'*' static TLS=0' && $output != *-j* ]]
+}

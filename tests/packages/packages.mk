@@ -3,8 +3,8 @@
 .PHONY: check-packages deps-packages
 
 check-packages: $(BATS_NEEDS)
-	@$(MAKE) --no-print-directory -j$(JOBS) release
-	@$(MAKE) --no-print-directory -j$(JOBS) static TLS=0
+	@$(MAKE) --no-print-directory $(PARALLEL) release
+	@$(MAKE) --no-print-directory $(PARALLEL) static TLS=0
 	@BATS_TEST_TIMEOUT=600 $(RUN_TESTS) $(B)/tap-packages packages
 
 deps-packages: deps
