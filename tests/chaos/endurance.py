@@ -4,7 +4,7 @@
 majority  Ten loops contend for a lock on five servers.  Again and again, one or two servers are
           frozen, or killed and restarted with their data.  No two commands may overlap, and no key
           may be left.
-busy      Twenty runs hold a lease of 300 ms each, next to two busy loops for each processor.  None
+busy      A hundred runs hold a lease of 1.5 s each, next to two busy loops for each processor.  None
           may lose its lock, and nine in ten of the renewals that are due have to arrive.
 """
 import concurrent.futures
@@ -60,7 +60,7 @@ def majority(place, number, note):
 
 
 def busy(place, number, note):
-    holders, seconds, ttl_ms = 20, 10, 300
+    holders, seconds, ttl_ms = 100, 10, 1500
     server = Server(place, "server", DATA)
     for _ in range(2 * len(os.sched_getaffinity(0))):
         place.start("load", ["sh", "-c", "while :; do :; done"])
