@@ -7,6 +7,7 @@ load ../lib/rlock
 load ../lib/cluster
 load ../lib/doctor
 load features
+load programs
 
 setup() {
   rlock_setup
@@ -18,15 +19,6 @@ teardown() {
   rlock_teardown
   [[ -z ${CLUSTER:-} ]] || cluster_stop
   redis_stop
-}
-
-# use DIRECTORY PROGRAM: set SERVER to this program from conda-forge.
-use() {
-  SERVER=$SERVERS_DIR/$1/bin/$2
-  [[ ! -x $SERVER ]] || return 0
-  command -v micromamba >/dev/null || skip "$1 comes from conda-forge, and micromamba is not installed"
-  echo "no $SERVER: make deps-servers"
-  return 1
 }
 
 _answers() { [[ $(redis-cli -h "$HOST" -p 9379 ping) == PONG ]]; }
