@@ -68,6 +68,11 @@ as_user() {
   [[ $output == *'redis-cli ACL SETUSER rlock on '* ]]
 }
 
+@test "the text output shows the prefix" {
+  to_files "$RLOCK" --doctor --prefix eu:
+  said "$T/out" "^ok +prefix +'eu:'$"
+}
+
 @test "--doctor warns about no persistence, snapshots only, and appendfsync no" {
   doctor
   finds warn persistence 'nothing is saved: a restart loses all locks'

@@ -3,82 +3,12 @@
 
 load ../lib/net
 load ../lib/section
+load ../lib/sentinel
 
 setup_file() { redis_start; }
 teardown_file() { redis_stop; }
 setup() { rlock_setup; }
 teardown() { rlock_teardown; }
-
-# node NAME ARGUMENTS...: a server on a port of its own; sets PORT.
-node() {
-  local name=$1 try
-  shift
-  for ((try = 0; try < 20; try++)); do
-    PORT=$((10000 + (RANDOM << 4 ^ RANDOM) % 20000))
-    mkdir -p "$T/$name"
-    bg "$SERVER" --port "$PORT" --dir "$T/$name" --save '' \
-      --repl-diskless-sync-delay 0 "$@" >"$T/$name.out" 2>"$T/$name.err"
-    printf -v "PID_$name" %s "$PID"
-    wait_until 10 _up "$name" "$PID"
-    kill -0 "$PID" 2>/dev/null && return 0
-  done
-  return 1
-}
-
-_up() { ! kill -0 "$2" 2>/dev/null || grep -q 'Ready to accept\|Server initialized' "$T/$1.out"; }
-
-# sentinel NAME PRIMARY_PORT [LINES...]: sets PORT.
-sentinel() {
-  local name=$1 primary=$2 try
-  shift 2
-  for ((try = 0; try < 20; try++)); do
-    PORT=$((10000 + (RANDOM << 4 ^ RANDOM) % 20000))
-    printf '%s\n' "port $PORT" "dir $T" "sentinel monitor prim 127.0.0.1 $primary 2" \
-      'sentinel down-after-milliseconds prim 400' \
-      'sentinel failover-timeout prim 2000' "$@" >"$T/$name.conf"
-    bg "$SERVER" "$T/$name.conf" --sentinel >"$T/$name.out" 2>"$T/$name.err"
-    printf -v "PID_$name" %s "$PID"
-    wait_until 10 _watches "$name" "$PID"
-    kill -0 "$PID" 2>/dev/null && return 0
-  done
-  return 1
-}
-
-_watches() { ! kill -0 "$2" 2>/dev/null || grep -q '+monitor' "$T/$1.out"; }
-
-at() { r_at "$@"; }
-
-# The whole set; sets PRIMARY and REPLICAS (ports), SENTINELS, URL.
-deploy() {
-  local i
-  node primary
-  PRIMARY=$PORT PRIMARY_PID=$PID REPLICAS=() SENTINELS=()
-  for i in 1 2; do
-    node "replica$i" --replicaof 127.0.0.1 "$PRIMARY"
-    REPLICAS+=("$PORT")
-  done
-  wait_until 15 _replicas 2
-  for i in 1 2 3; do
-    sentinel "sentinel$i" "$PRIMARY"
-    SENTINELS+=("$PORT")
-  done
-  wait_until 15 _know_all
-  URL=sentinel://127.0.0.1:${SENTINELS[0]},127.0.0.1:${SENTINELS[1]},127.0.0.1:${SENTINELS[2]}/prim
-}
-
-# A replica that is online gets no writes before its first report, which can take a second.
-_replicas() {
-  [[ $(printf '%s\n' 'set ready 1' 'del ready' "wait $1 100" | at "$PRIMARY" | tail -1) == "$1" ]] &&
-    [[ $(at "$PRIMARY" info replication | grep -c 'state=online') == "$1" ]]
-}
-
-_know_all() {
-  local s
-  for s in "${SENTINELS[@]}"; do
-    [[ $(at "$s" sentinel replicas prim | grep -c '^runid$') == 2 &&
-      $(at "$s" sentinel sentinels prim | grep -c '^runid$') == 2 ]] || return 1
-  done
-}
 
 @test "the primary is found; a sentinel that is dead or silent costs little" {
   record_timers
@@ -186,22 +116,6 @@ _know_all() {
   touch "$T/end"
   ended "$PID_h" 20
   is "$status" 0
-}
-
-# renews_at PORT: the holder renews its lock on this server, and so undoes a longer expiry.
-renews_at() {
-  is "$(at "$1" pexpire "$L" 3600000)" 1
-  wait_until 30 _has_own_expiry "$1"
-}
-_has_own_expiry() { between 1 "$(at "$1" pttl "$L")" 30000 2>/dev/null; }
-
-_waits() { [[ $(at "$1" zcard "$Q") == 1 ]]; }
-
-_moved() { # a replica has become the primary
-  for NEW in "${REPLICAS[@]}"; do
-    [[ $(at "$NEW" role | head -1) == master ]] && return 0
-  done
-  return 1
 }
 
 @test "the only sentinel of the URL dies, later the primary: the job goes on, the waiter is served" {
@@ -329,6 +243,31 @@ found() { tr '\n' ' ' <"$T/out" | tr -s ' ' | grep -q "$1 $2 [^\n]*$3"; }
   found fail replicas '2 online, too few for --replicas 3'
 }
 
+@test "--doctor warns about dead Sentinels that are not in the URL, until SENTINEL RESET" {
+  deploy
+  _says() { to_files "$RLOCK" --doctor -u "sentinel://127.0.0.1:${SENTINELS[0]}/prim" && found "$@"; }
+  kill -KILL "$PID_sentinel3"
+  wait_until 20 _says warn sentinels 'only 2 of 3 are up (start'
+  kill -KILL "$PID_sentinel2"
+  wait_until 20 _says warn sentinels 'only 1 of 3 are up, so a failover is impossible'
+  at "${SENTINELS[0]}" sentinel reset prim
+  wait_until 20 _says warn sentinels '1 in total'
+  unsaid 'are up' "$T/out"
+}
+
+@test "--doctor fails if the only replica has priority 0" {
+  node primary
+  PRIMARY=$PORT
+  node replica --replicaof 127.0.0.1 "$PRIMARY" --replica-priority 0
+  wait_until 15 _replicas 1
+  sentinel alone "$PRIMARY"
+  _knows_priority() { at "$PORT" sentinel replicas prim | grep -A1 priority | grep -x 0; }
+  wait_until 20 _knows_priority
+  try to_files "$RLOCK" --doctor -u "sentinel://127.0.0.1:$PORT/prim"
+  is "$status" 1
+  found fail sentinels 'no replica is ready'
+}
+
 @test "the doctor: the sentinels answer, but do not know the name" {
   sentinel alone 1
   try to_files "$RLOCK" --doctor -u "sentinel://127.0.0.1:$PORT/other" --connect-timeout 1
@@ -336,14 +275,6 @@ found() { tr '\n' ' ' <"$T/out" | tr -s ' ' | grep -q "$1 $2 [^\n]*$3"; }
   found fail reached '.*does not know a primary with this name'
   found fail sentinels 'none of the 1 that answered names a primary'
 }
-
-# fail_over: as an operator does it.  Returns when a replica is promoted, and sets NEW.  No
-# Sentinel names it yet, and the old primary accepts writes for ten seconds more.
-fail_over() {
-  wait_until 20 _fails_over
-  wait_until 20 _moved
-}
-_fails_over() { [[ $(at "${SENTINELS[2]}" sentinel failover prim) == OK ]]; }
 
 @test "planned failover: the holder renews on the new primary before its lease there ends" {
   deploy

@@ -181,16 +181,20 @@ sentinels(void)
 		enum finding_level level;
 		const char *says;
 	} rows[] = {
-		{ { 3, 3, 3, 3, 2, 2, 0, 0 }, FINDING_OK, "3 of 3 agree" },
-		{ { 3, 0, 0, 0, 0, 0, 0, 0 }, FINDING_FAIL, "none of the 3" },
-		{ { 3, 2, 0, 0, 0, 0, 0, 0 }, FINDING_FAIL,
+		{ { 3, 3, 3, 3, 2, 2, 0, 0, 0 }, FINDING_OK, "3 of 3 agree" },
+		{ { 3, 0, 0, 0, 0, 0, 0, 0, 0 }, FINDING_FAIL, "none of the 3" },
+		{ { 3, 2, 0, 0, 0, 0, 0, 0, 0 }, FINDING_FAIL,
 		    "none of the 2 that answered names a primary" },
-		{ { 3, 2, 2, 3, 2, 2, 0, 0 }, FINDING_WARN, "2 of the 3" },
-		{ { 3, 3, 2, 3, 2, 2, 0, 0 }, FINDING_WARN, "2 of 3 know" },
-		{ { 2, 2, 2, 2, 2, 2, 0, 0 }, FINDING_WARN, "2 in total" },
-		{ { 3, 3, 3, 3, 4, 2, 0, 0 }, FINDING_WARN, "more than there are" },
-		{ { 3, 3, 3, 5, 2, 2, 0, 0 }, FINDING_WARN, "a minority of the Sentinels" },
-		{ { 3, 3, 3, 3, 2, 0, 0, 0 }, FINDING_FAIL, "failover is impossible" },
+		{ { 3, 2, 2, 3, 2, 2, 0, 0, 0 }, FINDING_WARN, "2 of the 3" },
+		{ { 3, 3, 2, 3, 2, 2, 0, 0, 0 }, FINDING_WARN, "2 of 3 know" },
+		{ { 2, 2, 2, 2, 2, 2, 0, 0, 0 }, FINDING_WARN, "2 in total" },
+		{ { 3, 3, 3, 3, 4, 2, 0, 0, 0 }, FINDING_WARN, "more than there are" },
+		{ { 3, 3, 3, 5, 2, 2, 0, 0, 0 }, FINDING_WARN, "a minority of the Sentinels" },
+		{ { 3, 3, 3, 3, 2, 0, 0, 0, 0 }, FINDING_FAIL, "failover is impossible" },
+		{ { 1, 1, 1, 3, 2, 2, 0, 0, 1 }, FINDING_WARN, "only 2 of 3 are up (" },
+		{ { 1, 1, 1, 3, 3, 2, 0, 0, 1 }, FINDING_WARN, "2 of 3 are up, so a failover is" },
+		{ { 1, 1, 1, 6, 2, 2, 0, 0, 3 }, FINDING_WARN, "3 of 6 are up, so a failover is" },
+		{ { 1, 1, 1, 3, 2, 2, 0, 0, -1 }, FINDING_WARN, "cannot tell which are up" },
 	};
 	struct findings out;
 	size_t i;
@@ -243,7 +247,7 @@ min_replicas(void)
 static void
 lease_and_failover(void)
 {
-	struct facts_sentinels s = { 3, 3, 3, 3, 2, 2, 30000, 0 };
+	struct facts_sentinels s = { 3, 3, 3, 3, 2, 2, 30000, 0, 0 };
 	struct findings out = { .list = NULL };
 	struct config cfg = defaults;
 	struct facts f = good();
