@@ -13,6 +13,39 @@
 #include "options/clean.h"
 #include "options/text_file.h"
 
+#define KEY_LEN_MIN 64 /* an Ed25519 key in base64 */
+
+/* Returns what follows the longest beginning of the path that exists. */
+static const char *
+skip_existing_part(const char *path)
+{
+	char part[PATH_MAX];
+	struct stat st;
+	size_t at = strspn(path, "/"), end;
+
+	while (path[at] != '\0') {
+		end = at + strcspn(path + at, "/");
+		snprintf(part, sizeof(part), "%.*s", (int)end, path);
+		if (lstat(part, &st) == -1)
+			break;
+		at = end + strspn(path + end, "/");
+	}
+	return path + at;
+}
+
+bool
+password_path_may_be_key(const char *path)
+{
+	return strlen(skip_existing_part(path)) >= KEY_LEN_MIN;
+}
+
+bool
+password_path_may_be_url(const char *path)
+{
+	return strncmp(path, "//", 2) == 0 && strchr(path, '@') != NULL &&
+	    skip_existing_part(path) == path + 2;
+}
+
 /* Somebody may have given the password itself instead of its file. */
 static bool
 is_clearly_a_path(const char *path)
@@ -119,6 +152,8 @@ password_safe_quote(const char *word, char out[PASSWORD_QUOTE_MAX])
 	/* The '@' that shows where the password ends may have been cut off. */
 	if (scheme_end != NULL && len >= PASSWORD_QUOTE_MAX)
 		snprintf(out, PASSWORD_QUOTE_MAX, "%.*s://...", (int)(scheme_end - word), word);
+	else if (password_path_may_be_url(word))
+		snprintf(out, PASSWORD_QUOTE_MAX, "//...");
 	else if (scheme_end != NULL || strcasestr(word, "password=") != NULL)
 		password_hide_in_url(out);
 	return out;

@@ -8,6 +8,7 @@
 #ifndef RLOCK_PASSWORD_H
 #define RLOCK_PASSWORD_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -28,6 +29,11 @@ char *password_read_again(const char *path);
 /* *fault says that a server has refused `password`.  If the password begins or
  * ends with a blank or a quote, adds that to the text. */
 void password_add_hint(const char *password, struct fault *fault);
+
+/* A secret can end up in place of a path, which must not be printed then.  Could this be a private
+ * key, or a URL without a scheme, such as //:PASSWORD@HOST?  A path that exists is neither. */
+bool password_path_may_be_key(const char *path);
+bool password_path_may_be_url(const char *path);
 
 /* Overwrites the passwords in one or more URLs with '*'.  The URLs may be
  * malformed. */

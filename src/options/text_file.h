@@ -2,7 +2,8 @@
 /*
  * text_file: reads a file that a person has saved, and that may contain a
  * password.  The file may be in UTF-8 or UTF-16, with or without a byte order
- * mark, and its lines may end in LF, CRLF or CR.  It may be a pipe.
+ * mark, and its lines may end in LF, CRLF or CR.  It may be a pipe, of which
+ * no more is read than the caller asks for.
  */
 #ifndef RLOCK_TEXT_FILE_H
 #define RLOCK_TEXT_FILE_H

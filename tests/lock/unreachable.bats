@@ -182,3 +182,20 @@ out() { try "$RLOCK" -u "$GONE" --connect-timeout 100ms -k "$K" --on-unreachable
   is "$status" 64
   [[ $output == *"'perhaps' is not fail, skip, run or local"* ]]
 }
+
+@test "a socket that the user may not open is not an outage, but -w outlasts it" {
+  local action as=()
+  ((EUID != 0)) || as=(setpriv --bounding-set -dac_override)
+  chmod 0 "$REDIS_SOCK"
+  for action in 'skip -n' 'run -n' 'run -w 700ms'; do
+    # shellcheck disable=SC2086
+    try to_files "${as[@]}" "$RLOCK" -k "$K" --on-unreachable $action -- touch "$T/ran"
+    refused 69 'Permission denied .this user needs access to the socket and its directory.$'
+  done
+
+  bg "${as[@]}" "$RLOCK" -k "$K" -v -w 1m -c 'exit 3' 2>"$T/a.err"
+  wait_line "$T/a.err" 'Permission denied'
+  chmod 700 "$REDIS_SOCK"
+  ended "$PID" 20
+  is "$status" 3
+}

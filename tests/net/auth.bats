@@ -127,6 +127,45 @@ no_trace_anywhere() {
   r acl deluser lone >/dev/null
 }
 
+@test "redis://X@host: a password stays out of ACL LOG, and a user logs in as that user" {
+  r acl setuser lone on nopass '~*' '&*' +@all
+  hold -u "redis://lone@$AT"
+  said <(r client list) 'name=rlock.* user=lone'
+  let_go
+  r acl deluser lone
+
+  protect s3cret
+  r acl log reset
+  try rl -u "redis://s3cret@$AT/9" -c 'exit 3'
+  unprotect
+  is "$status $(r acl log)" '3 '
+}
+
+@test "a URL without a scheme is refused without showing its password, but // can begin a socket" {
+  local url
+  for url in "//:s3cret@$AT" "//ann:s3cret@$AT/2" "//s3cret@$AT" "//a/s3cret@$AT"; do
+    try to_files rl -n -u "$url" --on-unreachable run -- touch "$T/ran"
+    refused 64 'this is not a URL'
+    unsaid s3cret "$T/err"
+    try to_files "$RLOCK" --doctor "$url"
+    is "$status" 64
+    unsaid s3cret "$T/err"
+  done
+  ln -s sock "$REDIS_DIR/redis@1"
+  rl -u "/$REDIS_DIR/redis@1" -- true
+}
+
+@test "--password-file /dev/stdin takes one line of a pipe, and leaves the rest to the command" {
+  local line
+  r acl setuser piped on '>pw' '~*' '&*' +@all
+  for line in 'pw\n' 'pw\r\n' 'pw\r' 'p\0w\0\r\0\n\0'; do
+    { printf %b "$line"; seq 10000; } >"$T/in"
+    rl -u "redis://piped@$AT" --password-file /dev/stdin -- cat < <(cat "$T/in") >"$T/out"
+    seq 10000 | cmp - "$T/out"
+  done
+  r acl deluser piped
+}
+
 @test "a password file as editors save it; blanks and quotes stay, and are named after a refusal" {
   local form pw
   pw=é$(printf '%09000d' 0) # as long as an access token
