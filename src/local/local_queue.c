@@ -44,7 +44,7 @@ own_place(const struct local_queue *q)
 static off_t
 place_of_bell(int entry)
 {
-	return lockfile_offset_of_entry(entry + 1) - (off_t)sizeof(uint32_t);
+	return lockfile_offset_of_entry(entry) + (off_t)LOCKFILE_BELL_AT;
 }
 
 static int64_t

@@ -32,6 +32,9 @@
 #define LOCKFILE_FIRST_WAITER	(LOCKFILE_DONE + 4)	/* aligned to a 4 KiB block */
 #define LOCKFILE_QUEUE_END	(1 << 20)	/* so the file stays below 2 GiB */
 
+/* The last bytes of an entry are a waiter's bell, which can be rung even if the entry is empty. */
+#define LOCKFILE_BELL_AT	(RECORD_SIZE - sizeof(uint32_t))
+
 #define LOCKFILE_BUSY		1
 
 struct lockfile {

@@ -21,7 +21,8 @@ int file_read(int fd, struct buf *out, size_t max);
  * first written to a temporary file in the same directory, which is then
  * renamed, so that nobody ever reads half a file.  The new file gets the group
  * and the mode of the old one.  If there was none, or if rlock may not set that
- * group, the new file gets the mode that open(2) would have given it.
+ * group, the new file gets the mode that open(2) would have given it.  Root also
+ * keeps the owner.
  *
  * Returns 0, or -1 with errno: ELOOP if target is a symbolic link, EINVAL if it
  * exists and is not a regular file.

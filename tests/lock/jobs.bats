@@ -289,3 +289,27 @@ outcomes() {
   RLOCK_HISTORY=9 try "$RLOCK" -u local:"$T" -k "$K" true
   is "$status $output" '0 '
 }
+
+@test "a history outlasts a month, and no run shortens its life" {
+  rl --history 5 -- true
+  left_of $((35 * 24 * HOUR)) "$(r pttl "$R")"
+  rl --history 5 --every 1d --overdue-after 300d -- true
+  rl --history 5 -- true
+  left_of $((3000 * 24 * HOUR)) "$(r pttl "$R")"
+}
+
+@test "a history keeps its life if a run replaces its only row" {
+  hold
+  try rl -n --history 5 --every 1d --overdue-after 300d -- true
+  let_go
+  said <(r zrange "$R" 0 -1) ' missed '
+  rl --history 5 --every 1d -- true
+  is "$(r zcard "$R")" 1
+  left_of $((3000 * 24 * HOUR)) "$(r pttl "$R")"
+}
+
+@test "a user without the permission for PTTL can keep a history" {
+  r acl setuser some on '>p' '~*' '&*' +@all -pttl
+  rl -u "unix://some:p@$REDIS_SOCK" --history 5 -- true
+  left_of $((35 * 24 * HOUR)) "$(r pttl "$R")"
+}

@@ -623,6 +623,27 @@ limited() { (ulimit -f "$1" && "$RLOCK" -k "$K" "${@:2}" -- true) 2>&1 | cat; }
   is "$status" 75
 }
 
+@test "a zeroed header leaves the records after it in force" {
+  rl --once 1h -- true
+  dd if=/dev/zero of="$F" bs=4096 count=1 conv=notrunc
+  try rl --once 1h --once-exit-code 9 -- true
+  is "$status" 9
+}
+
+@test "another program's file that begins with zeros is refused and left unchanged" {
+  local zeros
+  mkdir -m 700 "$D"
+  for zeros in 4096 5000 32768 20M; do
+    truncate -s "$zeros" "$F"
+    echo precious >>"$F"
+    cp "$F" "$T/copy"
+    try to_files rl -- touch "$T/ran"
+    refused 78 'is not a lock file, and was not touched'
+    cmp "$F" "$T/copy"
+    rm "$F"
+  done
+}
+
 @test "no server is asked: nothing is connected to" {
   try strace -f -e trace=connect,socket -o "$T/trace" "$RLOCK" -k "$K" -- echo ran
   is "$status $output" '0 ran'

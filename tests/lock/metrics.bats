@@ -309,3 +309,17 @@ big() {
   try "${cap[@]}" "$RLOCK" -k "$K" --metrics "$T/big.prom" -- sh -c 'exit 3'
   [[ $status == 3 && $output == *'limit of 16 MiB'* ]]
 }
+
+@test "a run by root keeps the owner of a metrics or report file, and writes it even if it cannot" {
+  local caps files=(--metrics "$M" --report "$T/report")
+  needs_root
+  rl "${files[@]}" -- true
+  chown 65534:65533 "$M" "$T/report"
+  for caps in +all -fowner; do
+    setpriv --bounding-set "$caps" "$RLOCK" -k "$K" "${files[@]}" -- true
+    is "$(stat -c %u:%g "$M" "$T/report" | xargs)" '65534:65533 65534:65533'
+  done
+  try setpriv --bounding-set -chown "$RLOCK" -k "$K" "${files[@]}" -- true
+  is "$status $output" '0 '
+  said "$M" '^rlock_runs_total.* 4$'
+}

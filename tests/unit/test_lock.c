@@ -246,7 +246,7 @@ jobs(void)
 	clear_arguments();
 	CHECK(!stays(LOCK_ACQUIRE_FIRST));
 	check_args(LOCK_RELEASE, script_release_job, JOB_KEYS,
-	    "entry " ENTRY " slot -1 history 30 keep 2592000000");
+	    "entry " ENTRY " slot -1 history 30 keep 3024000000");
 	lock_destroy(&lock);
 }
 
