@@ -92,4 +92,7 @@ const char *lease_times_timeout_option(const struct config *cfg, int64_t timeout
 int64_t lease_times_release_deadline(int64_t now, int64_t expires_at,
     int64_t timeout_ms);
 
+/* How long an answer may wait for a slow Sentinel, if the lease lasts for left_ms. */
+int64_t lease_times_confirm_ms(int64_t left_ms);
+
 #endif

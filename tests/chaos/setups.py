@@ -8,6 +8,7 @@ would reach the new primary.  It passes what it has measured to `note`.
 import os
 import random
 import re
+import signal
 import threading
 import time
 
@@ -48,6 +49,10 @@ class Server:
     def start_again(self):
         if not self.start():
             raise OSError(self.name + " does not start again")
+
+    def freeze(self, seconds):
+        self.process.send_signal(signal.SIGSTOP)
+        threading.Timer(seconds, self.process.send_signal, [signal.SIGCONT]).start()
 
     def ask(self, *words):
         try:
@@ -112,7 +117,10 @@ class Pair:
 
 
 class Sentinels(Pair):
-    """SENTINEL FAILOVER, with three Sentinels that have their default settings."""
+    """SENTINEL FAILOVER, with three Sentinels that have their default settings.
+
+    In every other round, the leader freezes while it is the only one that knows of the promotion.
+    """
 
     def __init__(self, place):
         super().__init__(place)
@@ -135,8 +143,11 @@ class Sentinels(Pair):
         def note_last_sentinel():
             wait_for(lambda: all(map(self.names_new_primary, self.sentinels)), "all Sentinels")
             note("from the promotion until all Sentinels name it", ms_since(self.promoted_at))
-        self.sentinels[(number + 1) % 3].do("sentinel", "failover", "m")
+        leader = self.sentinels[(number + 1) % 3]
+        leader.do("sentinel", "failover", "m")
         self.wait_for_promotion()
+        if number % 2 == 0:
+            leader.freeze(0.8)
         midway()
         wait_for(lambda: any(map(self.names_new_primary, self.sentinels)), "a Sentinel")
         note("from the promotion until one Sentinel names it", ms_since(self.promoted_at))

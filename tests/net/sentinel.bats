@@ -10,6 +10,10 @@ teardown_file() { redis_stop; }
 setup() { rlock_setup; }
 teardown() { rlock_teardown; }
 
+_misses_one() {
+  (($(at "$1" sentinel sentinels prim | sed -n '/^last-ok-ping-reply$/ { n; p; }' | sort -n | tail -1) > 3500))
+}
+
 @test "the primary is found; a sentinel that is dead or silent costs little" {
   record_timers
   deploy
@@ -19,6 +23,8 @@ teardown() { rlock_teardown; }
   takes 0 1000 try rl -u "sentinel://127.0.0.1:1,127.0.0.1:${SENTINELS[1]}/prim" -- true
   is "$status" 0
   kill -STOP "$PID_sentinel1"
+  wait_until 20 _misses_one "${SENTINELS[1]}"
+  wait_until 20 _misses_one "${SENTINELS[2]}"
   try rl -u "$URL" -- true
   kill -CONT "$PID_sentinel1"
   is "$status" 0

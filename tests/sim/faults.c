@@ -463,6 +463,8 @@ static struct {
 	{ "hung", "-p: the primary hangs, and the replica takes over", 0, NULL, 0 },
 	{ "thaw", "-p: the same, and then it answers again, as if it were the primary", 0, NULL,
 	    0 },
+	{ "errors", "-p: the primary answers with errors, and the replica takes over", 0, NULL, 0 },
+	{ "slow", "-p: Sentinels freeze during SENTINEL FAILOVER", 0, NULL, 0 },
 	{ "sentinel", "-p: Sentinels are unreachable", 0, NULL, 0 },
 	{ "replica", "-p: the replica is down", 0, NULL, 0 },
 	{ "swap", "-p: two servers change roles behind one address", 0, NULL, 0 },

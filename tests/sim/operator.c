@@ -26,7 +26,7 @@ enum setup { SINGLE = 1, SENTINEL = 2, PROXY = 4, CLUSTER = 8, ANY = 15 };
 static enum setup setup;
 static int replica_count;
 static int64_t ttl_us, ends_at, done_at, changed_at, standby_back_at, refused_since;
-static bool waits_for_script;
+static bool waits_for_script, has_slow_sentinels;
 static const struct server *thawed;
 static void (*tell_outage)(const struct outage *);
 
@@ -37,6 +37,7 @@ static struct belief {
 	const char *state; /* of the failover that a Sentinel leads, or NULL */
 } beliefs[SERVERS_MAX];
 static int epoch;
+static int64_t silent_since[SERVERS_MAX]; /* when each server last went down or froze */
 
 /* --- answers --------------------------------------------------------------- */
 
@@ -83,6 +84,17 @@ put_field(struct buf *out, const char *name, int value)
 	put_number(out, value);
 }
 
+/* The Sentinels ping each other once a second. */
+static void
+put_other_sentinel(struct buf *out, const struct server *s)
+{
+	bool answers = s->up && world_now >= s->busy_until;
+	int64_t at = answers ? world_now : silent_since[s - servers];
+
+	put_instance(out, s, "sentinel", 1);
+	put_field(out, "last-ok-ping-reply", (int)((world_now - at + at % SECOND) / MS));
+}
+
 static bool
 answer_as_sentinel(struct redis_client *client, const struct words *w)
 {
@@ -108,7 +120,7 @@ answer_as_sentinel(struct redis_client *client, const struct words *w)
 		put_array(out, GUIDES - 1);
 		for (s = FIRST_GUIDE; s < FIRST_GUIDE + GUIDES; s++)
 			if (&s->redis != client->redis)
-				put_instance(out, s, "sentinel", 0);
+				put_other_sentinel(out, s);
 	} else
 		return false;
 	return true;
@@ -225,6 +237,7 @@ stop_for(struct server *s, int64_t us, bool silently)
 	trace(TRACE_FAULT, "server %d is down for %.3f s%s", number_of(s), (double)us / 1e6,
 	    silently ? ", and refuses no connection" : "");
 	server_stop(s, silently);
+	silent_since[s - servers] = world_now;
 	step(us, on_up, s);
 }
 
@@ -281,6 +294,30 @@ on_sentinel_demotes(const struct event *e)
 	connect_replica();
 }
 
+/* A freeze is shorter than a third of what is left of any lease, so a run can wait for its end. */
+static void
+on_sentinel_freezes(const struct event *e)
+{
+	struct server *s = e->object;
+	int64_t us = between(300 * MS, MIN(ttl_us / 6, 1800 * MS));
+
+	faults_count("slow");
+	trace(TRACE_FAULT, "server %d is frozen for %.3f s", number_of(s), (double)us / 1e6);
+	silent_since[s - servers] = world_now;
+	s->busy_until = world_now + us;
+}
+
+static void
+freeze_leader_or_all(struct server *leader, int64_t after_us)
+{
+	bool freezes_all = one_in(4);
+	struct server *s;
+
+	for (s = FIRST_GUIDE; s < FIRST_GUIDE + GUIDES; s++)
+		if (s == leader || freezes_all)
+			step(after_us, on_sentinel_freezes, s);
+}
+
 /*
  * The leader takes a step every 50 to 100 ms.  It promotes the replica, and
  * sees the effect in its next INFO, within a second.  The other Sentinels learn
@@ -313,7 +350,9 @@ fail_over_by_sentinel(void)
 			step(between(known, s == odd && is_stale ? demoted : known + 2 * SECOND),
 			    on_learn, s);
 	step(demoted, on_sentinel_demotes, primary);
-	if (!is_stale && faults_is_chosen("sentinel") && one_in(2))
+	if (has_slow_sentinels)
+		freeze_leader_or_all(leader, between(promoted, known));
+	else if (!is_stale && faults_is_chosen("sentinel") && one_in(2))
 		stop_for(odd, between(0, demoted), one_in(2));
 }
 
@@ -413,7 +452,7 @@ remove_node(void)
 }
 
 static void
-on_hung_primary_replaced(const struct event *e)
+on_primary_replaced(const struct event *e)
 {
 	(void)e;
 	promote();
@@ -421,39 +460,55 @@ on_hung_primary_replaced(const struct event *e)
 }
 
 static void
-on_hung_server_restarts(const struct event *e)
+on_old_primary_restarts(const struct event *e)
 {
 	thawed = NULL;
+	standby->redis.script_error = NULL;
 	server_stop(e->object, false);
 	demote(e->object);
 	on_up(e);
 }
 
 /*
- * The primary accepts connections, but answers nobody and passes on no message.
- * The replica has all writes when it takes over, a few seconds later.  The work
- * is done once everybody can find the new primary; the old one hangs for longer
- * than any waiter pauses.
+ * The primary has stopped working.  The replica has all writes when it takes over, a few seconds
+ * later.  The work is done once everybody can find the new primary; the old one stays as it is for
+ * longer than any waiter pauses.
  */
 static void
-fail_over_from_hung_primary(void)
+replace_primary(void)
 {
 	int64_t promoted = between(SECOND, 3 * SECOND);
 	int64_t known = promoted + between(MS, SECOND);
 	struct server *s;
 
-	trace(TRACE_FAULT, "server %d hangs", number_of(primary));
 	tell_outage(&(struct outage) {
-	    .until = world_now + known, .is_silent = true, .hangs = true });
-	primary->hangs = true;
-	step(promoted, on_hung_primary_replaced, NULL);
+	    .until = world_now + known, .is_silent = primary->hangs, .hangs = true });
+	step(promoted, on_primary_replaced, NULL);
 	if (setup == PROXY)
 		step(known, on_proxy_switches, NULL);
 	else
 		for (s = FIRST_GUIDE; s < FIRST_GUIDE + GUIDES; s++)
 			step(between(promoted + 1, known), on_learn, s);
 	standby_back_at = world_now + 40 * SECOND;
-	event_at(standby_back_at, on_hung_server_restarts, primary, 0);
+	event_at(standby_back_at, on_old_primary_restarts, primary, 0);
+}
+
+/* The primary accepts connections, but answers nobody and passes on no message. */
+static void
+fail_over_from_hung_primary(void)
+{
+	trace(TRACE_FAULT, "server %d hangs", number_of(primary));
+	primary->hangs = true;
+	replace_primary();
+}
+
+static void
+fail_over_after_errors(void)
+{
+	primary->redis.script_error =
+	    one_in(2) ? "MISCONF Errors writing" : "BUSY Redis is busy running a script.";
+	trace(TRACE_FAULT, "server %d says: %s", number_of(primary), primary->redis.script_error);
+	replace_primary();
 }
 
 static void
@@ -673,6 +728,7 @@ static const struct work {
 	{ "shard", CLUSTER, 8, fail_over_in_cluster },
 	{ "remove", CLUSTER, 4, remove_node },
 	{ "hung", SENTINEL | PROXY, 3, fail_over_from_hung_primary },
+	{ "errors", SENTINEL, 3, fail_over_after_errors },
 	{ "thaw", PROXY, 3, fail_over_and_thaw },
 	{ "restart", ANY, 2, restart },
 	{ "empty", ANY, 1, restart_empty },
@@ -759,6 +815,12 @@ operator_has_fixed_address(void)
 }
 
 bool
+operator_has_slow_sentinels(void)
+{
+	return has_slow_sentinels;
+}
+
+bool
 operator_has_thawed(const struct server *s)
 {
 	return s == thawed;
@@ -811,6 +873,7 @@ operator_begin(int64_t lease_us, int64_t until, void (*on_outage)(const struct o
 	done_at = changed_at = standby_back_at = refused_since = epoch = 0;
 	thawed = NULL;
 	waits_for_script = false;
+	has_slow_sentinels = setup == SENTINEL && faults_is_chosen("slow") && one_in(3);
 	event_at(between(0, ttl_us), on_ready, NULL, 0);
 	return choose_url();
 }

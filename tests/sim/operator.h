@@ -34,6 +34,9 @@ const char *operator_begin(int64_t ttl_us, int64_t until,
 /* Do the runs find the primary without Sentinels or a cluster? */
 bool operator_has_fixed_address(void);
 
+/* Does a Sentinel freeze in each planned failover of this round? */
+bool operator_has_slow_sentinels(void);
+
 /* Is this a former primary that has hung, and answers again? */
 bool operator_has_thawed(const struct server *);
 

@@ -848,6 +848,9 @@ run_rlock(struct process *p)
 	/* It has given up without knowing that its last request was granted. */
 	if (f->began_at == 0 && f->renewed_at != 0)
 		blocked_until = MAX(blocked_until, f->renewed_at + ttl_us);
+	/* A release without a record does not wait for a slow Sentinel, and can miss the new primary. */
+	if (operator_has_slow_sentinels() && f->released_on_old_primary && p->run->lock != JOB_LOCK)
+		blocked_until = MAX(blocked_until, f->renewed_at + ttl_us);
 	if (status == 75 && f->suspects && !p->run->superseded && !p->run->hit &&
 	    world_now > operator_done_at() + SECOND)
 		break_rule(p->run->lock, "holdback",
@@ -867,7 +870,8 @@ add_options_of_run(struct actor *a, struct fact *f)
 
 	line_add(&a->line, "-t%llds", (long long)(ttl_us / SECOND));
 	line_add(&a->line, "--kill-after=%llds", (long long)(kill_after_us / SECOND));
-	f->run->may_give_up = one_in(10);
+	/* Near the end of -w, a run has no time to wait for a slow Sentinel. */
+	f->run->may_give_up = one_in(10) && !operator_has_slow_sentinels();
 	line_add(&a->line, f->run->may_give_up ? "-w4s" : "-w1d");
 	if (r->lock == JOB_LOCK) {
 		line_add(&a->line, uses_once ? "--once=%llds" : "--every=%llds",
