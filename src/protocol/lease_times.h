@@ -95,4 +95,8 @@ int64_t lease_times_release_deadline(int64_t now, int64_t expires_at,
 /* How long an answer may wait for a slow Sentinel, if the lease lasts for left_ms. */
 int64_t lease_times_confirm_ms(int64_t left_ms);
 
+/* Nobody adds the lock to one of several servers after --acquire or --renew has exited, so they wait
+ * this long for the rest once a majority has answered. */
+int64_t lease_times_rest_ms(int64_t ttl_ms);
+
 #endif

@@ -25,6 +25,8 @@ struct request {
 	char		 stop_key[STOP_KEY_MAX];
 	size_t		 text_len;
 	bool		 too_long;	/* an argument did not fit: do not send this */
+	/* In the wrong database, it could change more than what its own token holds. */
+	bool		 needs_database;
 	bool		 subscribe;	/* also subscribe to `channel`, in the same
 					   transaction */
 	char		 channel[6 + TOKEN_ID_LEN + 1];	/* where the server notifies the waiter */

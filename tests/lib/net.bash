@@ -37,6 +37,13 @@ listening() { wait_until "${2:-$WAIT_BOUND}" _listening "$1"; }
 
 _listening() { [[ $(r pubsub channels 'rlock:*' | grep -c .) == "$1" ]]; }
 
+# become_busy: another client's script makes the server answer BUSY, until `r script kill`.
+become_busy() {
+  r config set lua-time-limit 10
+  bg "$REDIS_CLI" -s "$REDIS_SOCK" eval 'while true do end' 0
+  wait_until "$WAIT_BOUND" eval 'r ping | grep BUSY'
+}
+
 # pttl_above MS: the lease of K lasts longer than that.
 pttl_above() { (($(r pttl "$L") > $1)); }
 

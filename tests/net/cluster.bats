@@ -238,6 +238,36 @@ handed() {
   is "$status" 143
 }
 
+@test "--renew works while the hash slot migrates" {
+  local at token move
+  at=$(owner "$(slot "$L")")
+  move=("$(slot "$L")" "$at" $((at % 3 + 1)))
+  token=$(rl --acquire -t 1m)
+  migrate_begin "${move[@]}"
+  try rl --renew --token "$token" -t 1h
+  migrate_keys "${move[@]}"
+  migrate_end "${move[@]}"
+  is "$status" 0
+  left_of 3600000 "$(c pttl "$L")"
+  rl --release --token "$token"
+}
+
+@test "a holder whose nested run has ended keeps its lock while the hash slot migrates" {
+  local at move
+  at=$(owner "$(slot "$L")")
+  move=("$(slot "$L")" "$at" $((at % 3 + 1)))
+  bg rl -t 3 -c '"$RLOCK" -k "$K" sleep 1.5; echo $$ >"$T/pid"; exec sleep 30'
+  HOLDER=$PID
+  wait_file "$T/pid"
+  migrate_begin "${move[@]}"
+  pass_ms 3500
+  migrate_keys "${move[@]}"
+  migrate_end "${move[@]}"
+  alive "$(<"$T/pid")"
+  let_go
+  is "$status" 143
+}
+
 @test "a migrating hash slot does not count as an outage" {
   local at to slot
   slot=$(slot "$L") at=$(owner "$(slot "$L")")

@@ -3,7 +3,7 @@
 # What the shells within are to expand stands in single quotes.
 # shellcheck disable=SC2016,SC2153
 
-load ../lib/rlock
+load ../lib/net
 load ../lib/quorum
 
 setup_file() { quorum_start 5; }
@@ -635,4 +635,26 @@ on_gone() { [[ $(on "$1" r exists "$L") == 0 ]]; }
   on 1 redis_freeze
   takes 0 500 try "$RLOCK" --stop "$K"
   is "$status" 1
+}
+
+@test "--acquire and --renew wait for a frozen server for 250 ms or a twentieth of the lease" {
+  on 5 redis_freeze
+  takes 245 400 try rl --acquire -t 1h -k "$K.2" -k "$K.3"
+  is "$status" 0
+  takes 95 200 try rl --renew --token "$output" -t 2
+  is "$status" 0
+}
+
+@test "--acquire and --renew put the lock on a server that answers after the majority" {
+  local token
+  on 5 r acl setuser late on nopass '~*' +@all
+  on 5 proxy_start
+  proxy delay 10
+  # As with TLS, the request goes out only after a round trip, which finds that this is a user.
+  RLOCK_URL="$(url 1) $(url 2) unix://late@$T/psock"
+  token=$(rl --acquire -t 1h)
+  held_by 3
+  on 5 r del "$L"
+  rl --renew --token "$token" -t 1h
+  held_by 3
 }

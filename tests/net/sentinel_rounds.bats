@@ -10,7 +10,7 @@ load ../lib/sentinel
 # The server of `r` is the old primary, and NEW is the port of the new one.
 setup() {
   rlock_setup
-  redis_start --tcp --lua-time-limit 10
+  redis_start --tcp
   node new
   NEW=$PORT
   at "$NEW" set "rlock:outage:{$L}" "$(REDIS_SOCK=$NEW over_note)" # it is young, but has lost nothing
@@ -139,11 +139,6 @@ _has_rounds() { (($(grep -c ADDR "$T/follower/log") >= $1)); }
   rm "$T/follower/others"
   rl true
   is "$(grep -c SENTINELS "$T/follower/log") $(grep -c ADDR "$T/follower/log")" '1 3'
-}
-
-become_busy() {
-  bg "$REDIS_CLI" -s "$REDIS_SOCK" eval 'while true do end' 0
-  wait_until "$WAIT_BOUND" eval 'r ping | grep BUSY'
 }
 
 # follows_after COMMAND...: which makes the old primary answer with errors.

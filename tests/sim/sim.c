@@ -51,6 +51,7 @@ struct client {
 
 static struct client clients[PROCESSES_MAX];
 static int client_count;
+static int database; /* outside 0, most requests wait for the login */
 static int64_t faults_until;
 static int64_t statuses[256];
 static bool with_cluster, with_jobs, with_majority, with_sentinel, is_mixed, is_planned;
@@ -105,13 +106,13 @@ set_up_client(struct client *c, const char *kind_option, bool supersedes)
 	line_begin(&c->line);
 	line_add(&c->line, "-q");
 	if (with_sentinel)
-		line_add(&c->line, "-u" SENTINEL_URL);
+		line_add(&c->line, "-u" SENTINEL_URL "/%d", database);
 	else if (with_cluster)
 		line_add(&c->line, "-u" CLUSTER_URL);
 	else
 		for (i = 1; i <= server_count; i++)
-			line_add(&c->line, "-u%s://127.0.0.%d",
-			    servers_use_tls ? "rediss" : "redis", i);
+			line_add(&c->line, "-u%s://127.0.0.%d/%d",
+			    servers_use_tls ? "rediss" : "redis", i, database);
 	c->wants_replica = with_sentinel && one_in(3);
 	if (c->wants_replica)
 		line_add(&c->line, "--replicas=1");
@@ -187,6 +188,7 @@ play_round(uint64_t seed)
 	slots = !with_majority && one_in(3) ? (int)between(2, 3) : 0;
 	rules_begin(seed, slots);
 	servers_use_tls = !with_majority && !with_sentinel && !with_cluster && seed % 3 == 0;
+	database = seed % 4 == 0 ? 9 : 0;
 	if (servers_use_tls)
 		rules_stay_begin(true);
 	client_count = (int)between(2, 12);

@@ -1,0 +1,107 @@
+#!/usr/bin/env bats
+# The server refuses SELECT or UNSUBSCRIBE.  chaos/refusals.py refuses every command, but only once,
+# and never late.
+# shellcheck disable=SC2153,SC2154
+
+load ../lib/net
+load ../lib/quorum
+
+# `r` asks the third server, and NINE is its database 9.
+setup() {
+  quorum_start 3
+  rlock_setup
+  RLOCK_URL=$(url 3)
+  r acl setuser app on '>p' '~*' '&*' +@all
+  NINE="unix://app:p@$REDIS_SOCK?db=9"
+  OTHERS="$(url 1)?db=9 $(url 2)?db=9"
+}
+
+teardown() {
+  rlock_teardown
+  quorum_stop
+}
+
+refuse_select() { r acl setuser app -select; }
+allow_select() { r acl setuser app +select; }
+_is_in_nine() { [[ $(r -n 9 exists "$L") == 1 ]]; }
+
+@test "if SELECT is refused, --break, --forget and runs leave database 0 alone" {
+  local words before
+  rl --once 1h true
+  rl --acquire -t 1h
+  before=$(r keys '*' | sort)
+  refuse_select
+  for words in --break --forget '--every 1d --history 3 true' '--supersede true'; do
+    # shellcheck disable=SC2086
+    try rl -u "$NINE" $words
+    is "$words $status $(r keys '*' | sort)" "$words 77 $before"
+  done
+}
+
+@test "a job that ends while SELECT is refused is recorded later, and only in its own database" {
+  hold_as h -u "$NINE" -t 1h --once 1h
+  refuse_select
+  r client kill user app
+  wait_errors NOPERM 1
+  finish h
+  wait_errors NOPERM 5
+  allow_select
+  ended "$PID_h"
+  is "$status $(r dbsize) $(r -n 9 exists "rlock:done:{$L}")" '0 0 1'
+}
+
+@test "a refusal of SELECT that arrives after the timeout does not make the lock seem lost" {
+  proxy_start
+  hold_as h -v --log json -u "unix://app:p@$T/psock?db=9" -t 1h --command-timeout 1
+  refuse_select
+  proxy mute
+  proxy cut
+  wait_errors NOPERM 1
+  allow_select
+  wait_line "$T/h.err" 'no answer in time'
+  proxy pass
+  wait_line "$T/h.err" '"renewed"|lost'
+  finish h 5
+  ended "$PID_h"
+  is "$status" 5
+}
+
+@test "several servers: a holder gets no vote from database 0, so one restart admits no second holder" {
+  refuse_select
+  hold_as h -u "$OTHERS $NINE" -t 6
+  wait_errors NOPERM 2 # the second request is outside a round
+  allow_select
+  wait_until "$WAIT_BOUND" _is_in_nine
+  no_key
+
+  on 2 redis_restart
+  try rl -u "$OTHERS $NINE" -n true
+  is "$status" 75
+}
+
+@test "several servers: a vote whose SELECT is refused after the timeout is undone" {
+  proxy_start
+  proxy mute
+  refuse_select
+  hold_as h -u "$OTHERS unix://app:p@$T/psock?db=9" -t 1h
+  wait_key "$L"
+  wait_errors NOPERM 2 # after the timeout, rlock checks whether the server is back
+  allow_select
+  proxy pass
+  wait_no_key "$L"
+}
+
+@test "a holder that is still subscribed survives BUSY at UNSUBSCRIBE" {
+  r set "$L" foreign
+  bg rl -v --log json -t 9 -- sh -c "$SH_HOLD" "$T/pid" 2>"$T/err"
+  HOLDER=$PID
+  listening 1
+  r del "$L"
+  wait_file "$T/pid"
+  become_busy
+  wait_line "$T/err" BUSY
+  r script kill
+  wait_line "$T/err" '"renewed"'
+  let_go
+  is "$status" 143
+}
