@@ -9,6 +9,7 @@ combinations                       random options, next to the last release (com
 majority, busy                     five servers that fail; short leases under load (endurance.py)
 sentinel, cluster, proxy, restart  planned failovers and restarts (maintenance.py)
 kept, empty, stall, flush          short outages (outages.py)
+refusals                           each command of each use is refused once (refusals.py)
 
 The name of a file stands for all its scenarios.  The rounds are numbered from SEED on, which is
 random if it is empty.  The logs of a round that fails are kept.  RLOCK names the program, and
@@ -32,11 +33,12 @@ import combinations  # noqa: E402
 import endurance  # noqa: E402
 import maintenance  # noqa: E402
 import outages  # noqa: E402
+import refusals  # noqa: E402
 import storm  # noqa: E402
 from common import Figures, Place, end_all  # noqa: E402
 
 # How many rounds of these modules are played at the same time.
-STAGES = ((2, [storm]), (1, [combinations, endurance]), (8, [maintenance, outages]))
+STAGES = ((2, [storm]), (1, [combinations, endurance, refusals]), (8, [maintenance, outages]))
 
 
 def play_round(name, scenario, number, figures):
