@@ -107,6 +107,19 @@ _has_rounds() { (($(grep -c ADDR "$T/follower/log") >= $1)); }
   is "$(at "$NEW" exists "$L")" 1
 }
 
+@test "a promotion that the leader has reported still counts after the wait for the leader" {
+  hold_as h -v --once 1h -t 1h --command-timeout 1
+  replicate
+  tell leader primary "$REDIS_PORT 0 wait_promotion"
+  finish h
+  after_rounds 2
+  tell leader delay 999
+  pass_ms 2000
+  tell follower primary "$NEW 1"
+  ended "$PID_h"
+  is "$status $(at "$NEW" exists "rlock:done:{$L}")" '0 1'
+}
+
 @test "--command-timeout, a third of the lease and -w each limit the wait, and the command runs" {
   local options
   tell leader delay 999

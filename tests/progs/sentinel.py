@@ -1,6 +1,6 @@
 """sentinel.py DIR [PORT]: a Sentinel that says what the files in DIR say, and never learns anything.
 
-primary  the primary's port, and the epoch
+primary  the primary's port, the epoch, and optionally the state of a failover
 others   a line for each other Sentinel: its port, and for how many ms it has not answered a ping.
          Without this file, the Sentinel refuses to list them.
 delay    how many seconds each reply takes
@@ -29,12 +29,14 @@ def list_others() -> str:
 
 
 def answer(words: list[str]) -> str:
-    port, epoch = (DIRECTORY / "primary").read_text().split()
+    port, epoch, *state = (DIRECTORY / "primary").read_text().split()
     if words[0] != "SENTINEL":
         return "+OK\r\n"
     if words[1] == "SENTINELS":
         return list_others()
-    return encode(["config-epoch", epoch] if words[1] == "MASTER" else ["127.0.0.1", port])
+    if words[1] == "MASTER":
+        return encode(["config-epoch", epoch, "failover-state", "".join(state)])
+    return encode(["127.0.0.1", port])
 
 
 async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
