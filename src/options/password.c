@@ -36,7 +36,10 @@ skip_existing_part(const char *path)
 bool
 password_path_may_be_key(const char *path)
 {
-	return strlen(skip_existing_part(path)) >= KEY_LEN_MIN;
+	const char *rest = skip_existing_part(path);
+	bool may_be_base64 = strchr(rest, '.') == NULL;
+
+	return strlen(rest) >= KEY_LEN_MIN && (may_be_base64 || strstr(rest, "-----") != NULL);
 }
 
 bool

@@ -348,10 +348,6 @@ answer_read(struct lock *lock, enum lock_op op, const struct reply *reply, struc
 	if (error != NULL) {
 		answer->verdict = VERDICT_ERROR;
 		(void)server_error_explain(error, &answer->fault);
-		/* While a cluster moves the lock, it refuses a script that names a missing key, and
-		 * the nested runs may have ended.  If not, the next renewal finds them again. */
-		if (op == LOCK_RENEW && answer->fault.code == FAULT_TURNED_AWAY)
-			lock->grant.has_nested_runs = false;
 		return;
 	}
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Sentinels: three of them, a primary and two replicas.
+# shellcheck disable=SC2153
 
 load ../lib/net
 load ../lib/section
@@ -258,6 +259,17 @@ found() { tr '\n' ' ' <"$T/out" | tr -s ' ' | grep -q "$1 $2 [^\n]*$3"; }
   wait_until 20 _says warn sentinels 'only 1 of 3 are up, so a failover is impossible'
   at "${SENTINELS[0]}" sentinel reset prim
   wait_until 20 _says warn sentinels '1 in total'
+  unsaid 'are up' "$T/out"
+}
+
+@test "--doctor does not take Sentinels for dead because they find the primary down" {
+  deploy
+  for port in "${SENTINELS[@]}"; do at "$port" sentinel set prim down-after-milliseconds 3000; done
+  kill -KILL "$PID_replica1" "$PID_replica2" "$PRIMARY_PID"
+  _agree() { [[ $(at "${SENTINELS[0]}" sentinel sentinels prim | grep -cx sentinel,master_down) == 2 ]]; }
+  wait_until 30 _agree
+  try to_files "$RLOCK" --doctor -u "$URL" --connect-timeout 1
+  found fail sentinels 'no replica is ready'
   unsaid 'are up' "$T/out"
 }
 
