@@ -25,8 +25,7 @@ struct request {
 	char		 stop_key[STOP_KEY_MAX];
 	size_t		 text_len;
 	bool		 too_long;	/* an argument did not fit: do not send this */
-	/* In the wrong database, it could change more than what its own token holds. */
-	bool		 needs_database;
+	bool		 needs_database; /* see request_needs_database */
 	bool		 subscribe;	/* also subscribe to `channel`, in the same
 					   transaction */
 	char		 channel[6 + TOKEN_ID_LEN + 1];	/* where the server notifies the waiter */
@@ -35,6 +34,9 @@ struct request {
 /* On a server, LOCK_ACQUIRE_FIRST and LOCK_RELEASE_HELD are fast scripts, which do not support
  * all options.  Returns q->op, or the general operation that has to take its place. */
 enum lock_op request_choose_op(const struct question *q);
+
+/* In the wrong database, could this question change more than what its own token holds? */
+bool request_needs_database(const struct question *q);
 
 /* Write the command for this question to *request. */
 void request_fill(const struct question *q, struct request *request);

@@ -4,8 +4,8 @@
 majority  Ten loops contend for a lock on five servers.  Again and again, one or two servers are
           frozen, or killed and restarted with their data.  No two commands may overlap, and no key
           may be left.
-busy      A hundred runs hold a lease of 1.5 s each, next to two busy loops for each processor.  None
-          may lose its lock, and nine in ten of the renewals that are due have to arrive.
+busy      A hundred runs hold a lease of 1.5 s each, next to two busy loops for each processor.
+          None may lose its lock, and nine in ten of the renewals that are due have to arrive.
 """
 import concurrent.futures
 import os

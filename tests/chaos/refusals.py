@@ -230,6 +230,8 @@ def refusals(place, _number, _note):
         case.proxy.close()
         case.need(case.database_0() == case.before, "database 0 has changed")
         case.need(case.proxy.count > 0, "it has sent no command")
+        if (name, server_count, number, error) == ("plain", 1, 1, NOPERM):
+            case.need(case.has_said(NOPERM), "the proxy's refusal has not arrived")
         faults.extend(f"{name} on {server_count}, {error.split()[0]} at {case.proxy.refused} "
                       f"(command {number}, {case.key}.log): {fault}" for fault in case.faults)
         return case.proxy.count

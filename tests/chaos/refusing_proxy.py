@@ -2,7 +2,7 @@
 """refusing_proxy.py: a relay that makes the server refuse one command.
 
 It swaps the command for one that the server rejects, so that a transaction aborts as after a real
-refusal, and then changes the text of the error.  Unlike progs/proxy.py, it has to know the protocol.
+refusal, and then changes the text of the error.  Unlike progs/proxy.py, it parses the protocol.
 """
 import re
 import socket

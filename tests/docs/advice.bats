@@ -10,7 +10,7 @@ setup_file() { redis_start; }
 teardown_file() { redis_stop; }
 setup() {
   rlock_setup
-  REDIS_SOCK=$REDIS_DIR/$K RLOCK_URL=unix://$REDIS_DIR/$K
+  export REDIS_SOCK=$REDIS_DIR/$K RLOCK_URL=unix://$REDIS_DIR/$K
 }
 teardown() { rlock_teardown; }
 

@@ -252,11 +252,29 @@ handed() {
   rl --release --token "$token"
 }
 
+@test "--renew gives up if the keys of a lock with a nested run stay on different primaries" {
+  local at token move
+  at=$(owner "$(slot "$L")")
+  move=("$(slot "$L")" "$at" $((at % 3 + 1)))
+  token=$(rl --acquire -t 1h)
+  RLOCK_TOKENS=$token hold -t 1h
+  migrate_begin "${move[@]}"
+  is "$(n "$at" migrate 127.0.0.1 "$(port "${move[2]}")" "rlock:holds:{$L}" 0 5000)" OK
+  try timeout 20 "$RLOCK" --renew "$K" --token "$token" -t 1h
+  migrate_keys "${move[@]}"
+  migrate_end "${move[@]}"
+  is "$status" 69
+  let_go
+  rl --release --token "$token"
+}
+
 @test "a holder whose nested run has ended keeps its lock while the hash slot migrates" {
   local at move
   at=$(owner "$(slot "$L")")
   move=("$(slot "$L")" "$at" $((at % 3 + 1)))
-  bg rl -t 3 -c '"$RLOCK" -k "$K" sleep 1.5; echo $$ >"$T/pid"; exec sleep 30'
+  export UNTIL_RENEWED=': >"$T/log"; until grep -q renewed "$T/log"; do sleep 0.05; done'
+  bg rl -t 3 -v --log json \
+    -c '"$RLOCK" -k "$K" -c "$UNTIL_RENEWED"; echo $$ >"$T/pid"; exec sleep 30' 2>>"$T/log"
   HOLDER=$PID
   wait_file "$T/pid"
   migrate_begin "${move[@]}"

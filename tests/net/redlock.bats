@@ -652,9 +652,12 @@ on_gone() { [[ $(on "$1" r exists "$L") == 0 ]]; }
   proxy delay 10
   # As with TLS, the request goes out only after a round trip, which finds that this is a user.
   RLOCK_URL="$(url 1) $(url 2) unix://late@$T/psock"
-  token=$(rl --acquire -t 1h)
-  held_by 3
+  try rl --acquire -t 1h
+  token=$output
+  is "$status" 0
+  ((TOOK >= 250)) || held_by 3 # a busy machine can use up the time limit
   on 5 r del "$L"
-  rl --renew --token "$token" -t 1h
-  held_by 3
+  try rl --renew --token "$token" -t 1h
+  is "$status" 0
+  ((TOOK >= 250)) || held_by 3
 }

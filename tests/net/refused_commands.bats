@@ -10,7 +10,7 @@ load ../lib/quorum
 setup() {
   quorum_start 3
   rlock_setup
-  RLOCK_URL=$(url 3)
+  export RLOCK_URL=$(url 3)
   r acl setuser app on '>p' '~*' '&*' +@all
   NINE="unix://app:p@$REDIS_SOCK?db=9"
   OTHERS="$(url 1)?db=9 $(url 2)?db=9"
@@ -48,6 +48,16 @@ _is_in_nine() { [[ $(r -n 9 exists "$L") == 1 ]]; }
   allow_select
   ended "$PID_h"
   is "$status $(r dbsize) $(r -n 9 exists "rlock:done:{$L}")" '0 0 1'
+}
+
+@test "a release that has to wait for a slow login still records the job" {
+  proxy_start
+  hold_as h -u "unix://app:p@$T/psock?db=9" -t 1h --once 1h
+  proxy delay 3200
+  proxy cut
+  finish h
+  _is_recorded() { [[ $(r -n 9 exists "rlock:done:{$L}") == 1 ]]; }
+  wait_until 30 _is_recorded
 }
 
 @test "a refusal of SELECT that arrives after the timeout does not make the lock seem lost" {
@@ -94,7 +104,7 @@ _is_in_nine() { [[ $(r -n 9 exists "$L") == 1 ]]; }
 @test "a holder that is still subscribed survives BUSY at UNSUBSCRIBE" {
   r set "$L" foreign
   bg rl -v --log json -t 9 -- sh -c "$SH_HOLD" "$T/pid" 2>"$T/err"
-  HOLDER=$PID
+  export HOLDER=$PID
   listening 1
   r del "$L"
   wait_file "$T/pid"

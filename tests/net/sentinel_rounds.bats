@@ -15,7 +15,7 @@ setup() {
   NEW=$PORT
   at "$NEW" set "rlock:outage:{$L}" "$(REDIS_SOCK=$NEW over_note)" # it is young, but has lost nothing
   imitate follower
-  RLOCK_URL=sentinel://127.0.0.1:$PORT/prim
+  export RLOCK_URL=sentinel://127.0.0.1:$PORT/prim
   imitate leader
   LEADER=$PORT LEADER_PID=$PID
   tell follower others "$LEADER 0"
@@ -114,7 +114,7 @@ _has_rounds() { (($(grep -c ADDR "$T/follower/log") >= $1)); }
   finish h
   after_rounds 2
   tell leader delay 999
-  pass_ms 2000
+  pass_ms 1500
   tell follower primary "$NEW 1"
   ended "$PID_h"
   is "$status $(at "$NEW" exists "rlock:done:{$L}")" '0 1'
@@ -128,6 +128,13 @@ _has_rounds() { (($(grep -c ADDR "$T/follower/log") >= $1)); }
     takes 1000 1900 try rl $options -c 'exit 3'
     is "$status" 3
   done
+}
+
+@test "after a wait in vain, other slow Sentinels do not make a run miss its deadline" {
+  tell leader delay 999
+  tell follower delay 0.65
+  try rl -w 3 -c 'exit 3'
+  is "$status" 3
 }
 
 @test "a run does not wait for a Sentinel that the others do not hear" {

@@ -1,4 +1,4 @@
-"""sentinel.py DIR [PORT]: a Sentinel that says what the files in DIR say, and never learns anything.
+"""sentinel.py DIR [PORT]: a Sentinel that says only what the files in DIR say.
 
 primary  the primary's port, the epoch, and optionally the state of a failover
 others   a line for each other Sentinel: its port, and for how many ms it has not answered a ping.
@@ -25,7 +25,8 @@ def list_others() -> str:
     if not (DIRECTORY / "others").exists():
         return "-NOPERM this user has no permissions to run the 'sentinel|sentinels' command\r\n"
     rows = [line.split() for line in (DIRECTORY / "others").read_text().splitlines() if line]
-    return encode([["ip", "127.0.0.1", "port", port, "last-ok-ping-reply", ms] for port, ms in rows])
+    return encode([["ip", "127.0.0.1", "port", port, "last-ok-ping-reply", ms]
+                   for port, ms in rows])
 
 
 def answer(words: list[str]) -> str:

@@ -76,7 +76,7 @@ nobody_is_disturbed() {
   is "$(grep -c " $EXPIRY\$" "$T/before") $(grep -c '^id=' "$T/before")" '4 3'
 
   for db in 0 9; do
-    RLOCK_URL=redis://127.0.0.1:$REDIS_PORT/$db
+    export RLOCK_URL=redis://127.0.0.1:$REDIS_PORT/$db
     each_use is_harmless
     is_harmless 0 rl --replicas 1 -- true
     is_harmless 0 "$RLOCK" --list --prefix ''
