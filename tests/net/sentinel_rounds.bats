@@ -81,7 +81,7 @@ _has_rounds() { (($(grep -c ADDR "$T/follower/log") >= $1)); }
   hold_as h --once 1h -t 1h
   replicate
   slow_failover
-  tell follower delay 0.7
+  tell follower delay 1.5
   finish h
   ended "$PID_h"
   is "$status $(at "$NEW" exists "rlock:done:{$L}")" '0 1'
