@@ -190,10 +190,11 @@ class Place:
 
     def start(self, name, arguments, stdin=subprocess.DEVNULL):
         with open(self.path(name + ".log"), "ab") as log:
-            self.children.append(subprocess.Popen(
+            child = subprocess.Popen(
                 ["setpriv", "--pdeathsig", "KILL", *map(str, arguments)],
-                stdin=stdin, stdout=log, stderr=log, cwd=self.directory))
-        return self.children[-1]
+                stdin=stdin, stdout=log, stderr=log, cwd=self.directory)
+        self.children.append(child)
+        return child
 
     def end(self):
         for child in reversed(self.children):
