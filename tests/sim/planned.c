@@ -85,11 +85,12 @@ static struct fact {
 	bool is_too_young;	    /* to know the server from before the outage */
 	bool was_cut_off;	    /* from a server or a Sentinel */
 	int64_t broken_at;
-	bool break_is_forgotten; /* by the server */
-	int64_t terminated_at;	 /* 0: not at all, or it had other faults, too */
-	bool was_overtaken;	 /* somebody else has got the lock since it had it */
-	bool met_newcomer;	 /* and that was a newcomer after a restart */
-	bool newcomer_retakes;	 /* which used --on-lost retake */
+	bool is_broken_on_old_primary; /* which may stop it, but excuses no overlap */
+	bool break_is_forgotten;       /* by the server */
+	int64_t terminated_at;	       /* 0: not at all, or it had other faults, too */
+	bool was_overtaken;	       /* somebody else has got the lock since it had it */
+	bool met_newcomer;	       /* and that was a newcomer after a restart */
+	bool newcomer_retakes;	       /* which used --on-lost retake */
 } facts[RUNS_MAX];
 
 static struct actor {
@@ -129,6 +130,12 @@ static bool
 is_running(const struct process *p)
 {
 	return p->task.running && p->task.paused_at == 0;
+}
+
+static bool
+is_broken(const struct fact *f)
+{
+	return f->broken_at != 0 || f->is_broken_on_old_primary;
 }
 
 static int64_t
@@ -301,7 +308,7 @@ command_ends(struct process *p)
 	f->may_lose_record |= f->may_be_stopped && p->task.got_term;
 	if (f->run->succeeded && p->run->lock == JOB_LOCK)
 		last_success = f;
-	if (f->run->succeeded || p->run->hit || f->broken_at != 0)
+	if (f->run->succeeded || p->run->hit || is_broken(f))
 		return;
 	if ((f->may_be_stopped || f->wiped_at != 0) &&
 	    (!f->retakes || f->was_overtaken || f->was_flushed ||
@@ -480,6 +487,20 @@ note_break(int lock, const char *reply, size_t len)
 	}
 }
 
+/* Neither --break nor a renewal waits for a slow Sentinel, so both can act on the old primary.  The
+ * holder then stops, and its lock expires on the new one. */
+static void
+note_break_on_old_primary(int lock)
+{
+	const struct process *p;
+
+	for (p = processes; p < processes + actor_count; p++)
+		if (p->alive && p->run->lock == lock && fact_of(p)->server == standby) {
+			fact_of(p)->is_broken_on_old_primary = true;
+			blocked_until = MAX(blocked_until, fact_of(p)->renewed_at + ttl_us);
+		}
+}
+
 static void
 note_verdict(struct fact *f, struct server *s, int verdict)
 {
@@ -615,6 +636,9 @@ after_script(struct redis_client *client, const struct words *call, const char *
 	f->asked = c->server;
 	if (f->breaks && c->server == primary && strcmp(call->at[1].data, script_break) == 0)
 		note_break(f->run->lock, reply, len);
+	else if (f->breaks && operator_has_slow_sentinels() && c->server != primary &&
+	    code == VERDICT_OK)
+		note_break_on_old_primary(f->run->lock);
 	else if (operator_has_thawed(c->server))
 		note_stale_answer(f, code);
 	else if (!f->breaks && !word_is(call, 3, "lock:C")) {
@@ -857,7 +881,7 @@ run_rlock(struct process *p)
 		    "rlock %d gives up because of its own suspicion", p->id);
 	if (status != 0 && !f->breaks && !(status == 75 && p->run->superseded) &&
 	    !(f->run->may_give_up && f->began_at == 0) && !p->run->hit && !f->may_be_stopped &&
-	    !(p->run->wants_replica && f->began_at == 0) && f->wiped_at == 0 && f->broken_at == 0)
+	    !(p->run->wants_replica && f->began_at == 0) && f->wiped_at == 0 && !is_broken(f))
 		break_rule(p->run->lock, "survive", "rlock %d exits with %d", p->id, status);
 	/* Runs that are skipped show little. */
 	event_at(world_now + between(0, f->began_at == 0 ? ONCE / 2 : 0), on_pause, p, 0);
