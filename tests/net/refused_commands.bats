@@ -10,7 +10,7 @@ load ../lib/quorum
 setup() {
   quorum_start 3
   rlock_setup
-  export RLOCK_URL=$(url 3)
+  export RLOCK_URL=unix://$REDIS_SOCK
   r acl setuser app on '>p' '~*' '&*' +@all
   NINE="unix://app:p@$REDIS_SOCK?db=9"
   OTHERS="$(url 1)?db=9 $(url 2)?db=9"
