@@ -171,7 +171,14 @@ retry_after_error(const struct retry_facts *f, const struct fault *fault, bool i
 }
 
 struct retry_plan
-retry_after_late_grant(const struct retry_facts *f)
+retry_after_late_grant(const struct retry_facts *f, int64_t took_ms)
 {
-	return plan_next_try(f, false);
+	struct retry_plan plan = plan_next_try(f, false);
+
+	/* The run was suspended or has stayed, and the server may have been replaced in that time. */
+	if (took_ms > f->cfg->command_timeout_ms) {
+		plan.connection = CONNECTION_ABANDON;
+		plan.has_lost_contact = true;
+	}
+	return plan;
 }

@@ -67,7 +67,7 @@ struct retry_plan retry_after_error(const struct retry_facts *f, const struct fa
     bool is_final);
 
 /* The lock was granted, but the answer took nearly as long as the lease lasts. */
-struct retry_plan retry_after_late_grant(const struct retry_facts *f);
+struct retry_plan retry_after_late_grant(const struct retry_facts *f, int64_t took_ms);
 
 /* Does this fault keep the run from even joining the queue? */
 bool retry_is_kept_out(const struct retry_facts *f, const struct fault *fault);

@@ -185,6 +185,10 @@ redis_restart() {
 # over_note: prints what the outage key says after a hold-back has ended on this server.
 over_note() { echo "over:$(r info server | tr -d '\r' | sed -n 's/^run_id://p')"; }
 
+# end_suspicion [LOCK]: runs that have seen an outage treat this young server like an old one.
+# shellcheck disable=SC2120 # the tests pass LOCK
+end_suspicion() { r set "rlock:outage:{${1:-$L}}" "$(over_note)"; }
+
 # redis_refuse ERROR: the server answers writes with OOM, MISCONF or NOREPLICAS, until redis_accept.
 redis_refuse() {
   case $1 in

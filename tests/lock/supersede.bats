@@ -303,7 +303,7 @@ show_server() { mv "$REDIS_SOCK.hidden" "$REDIS_SOCK"; }
   proxy_start
   proxy=$PID
   kill -STOP "$proxy"
-  deploy old -u "$PROXY_URL" --connect-timeout 1m --command-timeout 1m
+  deploy old -u "$PROXY_URL" --connect-timeout 1m --command-timeout 5m
   old=$PID
   wait_until "$WAIT_BOUND" worker_of "$old"
   wait_until "$WAIT_BOUND" _wait_state "$(worker_of "$old")" S

@@ -4,49 +4,15 @@
 # overload it with handshakes.  A frozen server stands for an overloaded one here; bench/storms.sh
 # has the real storms, and servers/failover.bats has a real proxy.
 
-load ../lib/rlock
-load ../lib/tls
+load relay
 
-KEEPS='keeping the connection'
 FLEET=8
-
-setup_file() { certificates; }
-teardown_file() { rm -rf "$CERTS"; }
-
-setup() {
-  rlock_setup
-  WAIT_BOUND=20 # less than the 30 s for which a run with -w 10m keeps a connection
-  redis_start --tls
-  route "$REDIS_TLS_PORT"
-  bg python3 -I -S "$RLOCK_TESTS/progs/tls_relay.py" "$T"
-  RELAY=$PID
-  wait_file "$T/port"
-  ADDRESS=127.0.0.1:$(<"$T/port")
-  export RLOCK_URL=rediss://$ADDRESS SSL_CERT_FILE=$CERTS/ca.crt
-}
-
-teardown() {
-  rlock_teardown
-  redis_stop
-}
-
-route() { # see progs/tls_relay.py
-  echo "$*" >"$T/route.new"
-  mv "$T/route.new" "$T/route"
-}
-
-count() { grep -c "$1" "$T/log" || true; }
-has_seen() { (($(count "$2") >= $1)); }
-wait_for() { wait_until "$WAIT_BOUND" has_seen "$@"; } # N handshake|probe
 
 # has_refused N: so many tries.  The first is a script, and the later ones are transactions.
 has_refused() {
   r info commandstats |
     awk -F '[=,]' -v least="$1" '/^cmdstat_(eval|multi):/ { n += $2 } END { exit n < least }'
 }
-
-# start NAME OPTIONS...: a run that waits for long, and logs to $T/NAME.err.
-start() { bg rl -v -w 10m "${@:2}" -c 'echo >>"$T/ran"' 2>"$T/$1.err"; }
 
 start_fleet() {
   local n
@@ -65,18 +31,17 @@ fleet_runs_the_job_once() {
   ran 1
 }
 
+# The first waiter never stays, so the run gets the second place.
+start_second_waiter() {
+  directly --acquire -t 1h
+  start first -u "unix://$REDIS_SOCK"
+  wait_waiters 1
+  start run
+  wait_line "$T/run.err" 'waiting: held by'
+}
+
 # New connections reach the successor, but probes get no reaction, so they cannot rescue the run.
 move_unnoticed() { route "$TLS_PORT" 0; }
-
-start_busy_successor() {
-  start_successor
-  on_successor rl --acquire -t 1h
-}
-
-waits_on_successor() {
-  on_successor wait_waiters 1
-  unsaid acquired "$T/run.err"
-}
 
 hold_back_begins() {
   on_successor wait_key "rlock:outage:{$L}"
@@ -95,6 +60,7 @@ times_out_as_usual() {
 # --- storms --------------------------------------------------------------------------------------
 
 @test "runs that start together on a slow TLS server begin one handshake each" {
+  end_suspicion
   redis_freeze
   start_fleet
   wait_for "$FLEET" handshake
@@ -121,36 +87,50 @@ times_out_as_usual() {
   fleet_runs_the_job_once
 }
 
-@test "a run keeps its TLS connection if only two probes overtake it" {
-  route "$REDIS_TLS_PORT" 3 # the first one only checks whether the port speaks TLS
+@test "a new run keeps its TLS connection behind a proxy that closes probes, as with SNI routing" {
+  route "$REDIS_TLS_PORT" 1000
   redis_freeze
   start run
-  wait_for 5 probe
+  wait_line "$T/run.err" "$KEEPS"
+  pass_ms 2500
+  is "$(count handshake)" 1
+  between 0 "$(count probe)" 1 # that one only checks whether the port speaks TLS
+}
+
+@test "a waiter keeps its TLS connection if only two probes overtake it" {
+  local before
+  start_second_waiter
+  before=$(count probe)
+  route "$REDIS_TLS_PORT" $((before + 2))
+  redis_freeze
+  wait_for $((before + 4)) probe
   is "$(count handshake)" 1
 }
 
-@test "a run stops probing a TLS server that has answered late" {
+@test "a waiter stops probing a TLS server that has answered late" {
+  local before
+  start_second_waiter
+  before=$(count probe)
   r client pause 60000 write
   redis_freeze
-  start run
-  wait_for 2 probe
-  redis_thaw # the handshake ends, but the request stays blocked, so probes would overtake it
+  wait_for $((before + 1)) probe
+  redis_thaw # UNSUBSCRIBE is answered, but the script stays blocked, so probes would overtake it
   pass_ms 3500
   is "$(count handshake)" 1
 }
 
 # --- a new primary -------------------------------------------------------------------------------
 
-@test "a run leaves a frozen TLS server as soon as its address leads to a live one" {
+@test "a waiter leaves a frozen TLS server as soon as its address leads to a live one" {
   start_busy_successor
+  start_second_waiter
   redis_freeze
-  start run
   wait_line "$T/run.err" "$KEEPS"
   route "$TLS_PORT"
   waits_on_successor
 }
 
-@test "a run leaves a frozen TLS server after a third of its wait, even if no probe gets a reaction" {
+@test "a new run leaves a frozen TLS server after a third of its wait" {
   local began
   redis_freeze
   record_timers
@@ -164,7 +144,7 @@ times_out_as_usual() {
   start_busy_successor
   redis_refuse OOM
   clock_ahead 0
-  bg "${WITH_CLOCK[@]}" "$RLOCK" -k "$K" -v -w 10m true 2>"$T/run.err"
+  start run
   wait_line "$T/run.err" OOM
   move_unnoticed
   clock_ahead 60
@@ -173,6 +153,7 @@ times_out_as_usual() {
 
 @test "a grant from a frozen TLS server that resumes after its replacement does not count" {
   start_busy_successor
+  end_suspicion
   redis_freeze
   start run
   wait_line "$T/run.err" "$KEEPS"
@@ -184,6 +165,7 @@ times_out_as_usual() {
 
 @test "a grant from a full TLS server that recovers after its replacement does not count" {
   start_busy_successor
+  end_suspicion
   redis_refuse OOM
   start run
   wait_errors OOM 1
@@ -195,11 +177,7 @@ times_out_as_usual() {
 
 @test "a waiter does not stay with a TLS connection whose host has died, and begins the hold-back" {
   start_successor
-  rl --acquire -t 1h
-  start first -u "unix://$REDIS_SOCK"
-  wait_waiters 1
-  start second
-  wait_line "$T/second.err" 'waiting: held by'
+  start_second_waiter
   move_unnoticed
   kill -USR1 "$RELAY"
   wait_line "$T/log" dead

@@ -6,6 +6,8 @@ It writes its port to DIRECTORY/port, and adds a line to DIRECTORY/log for each 
 
 For each new connection, it reads "PORT [N]" from DIRECTORY/route, and relays to that port.  With N,
 it relays no probes: it closes them until it has seen N in all, and ignores the later ones.
+With port 0, it closes the connection.  While DIRECTORY/delay exists, new connections wait, as they
+do at a proxy whose server is down.
 
 After SIGUSR1, the connections that exist acknowledge nothing, as if their host had died.  The log
 then says "dead".
@@ -51,7 +53,10 @@ class Relay:
             port, *to_close = map(int, (self.directory / "route").read_text().split())
             is_probe = not data.startswith(TLS_HANDSHAKE)
             self.probes += is_probe
+            is_delayed = (self.directory / "delay").exists()
             self.log("probe" if is_probe else "handshake")
+            while is_delayed and (self.directory / "delay").exists():
+                await asyncio.sleep(0.01)
 
             if not is_probe or not to_close:
                 from_server, to_server = await asyncio.open_connection("127.0.0.1", port)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # shellcheck disable=SC2016,SC2030,SC2031
-# Failovers over TLS behind HAProxy.  It acknowledges all data, even for a frozen server, and by
-# default it keeps the connections to a server that it has marked as down.
+# Failovers and restarts over TLS behind HAProxy.  It acknowledges all data, even for a frozen server,
+# and by default it keeps the connections to a server that it has marked as down.
 
 load ../lib/rlock
 load ../lib/tls
@@ -38,6 +38,7 @@ global
 listen redis
   mode tcp
   bind $HOST:9379 $tls
+  retries ${RETRIES:-3}
   timeout connect 10s
   timeout client 5m
   timeout server 5m
@@ -55,6 +56,8 @@ haproxy_do() { { echo "$1" >&0 && cat; } <>"/dev/tcp/$HOST/9380"; }
 # wait for the holder on the new primary, even if the old one comes back.
 survives() {
   local first second late token
+  end_suspicion lock:other
+  on_successor end_suspicion lock:other
   token=$(on_successor "$RLOCK" -k other --acquire -t 1h)
   rl "${WAITS[@]}" --acquire -t 1h
   bg rl "${WAITS[@]}" true
@@ -104,4 +107,29 @@ survives() {
 @test "HAProxy closes the connections to a frozen primary: no overlap, and no job is lost" {
   haproxy_start terminates 'on-marked-down shutdown-sessions'
   survives redis_freeze
+}
+
+# restarts_after MS: the server loses the lock of a holder that needs two seconds to clean up.  A run
+# starts in the outage, which lasts for so long after that run's timeout.
+restarts_after() {
+  haproxy_start passes
+  cd "$T" || return
+  bg rl "${WAITS[@]}" -t 2m -c 'trap "sleep 2; rm inside; exit" TERM; echo >inside; sleep 99 & wait'
+  wait_file inside
+
+  redis_down
+  bg rl "${WAITS[@]}" test ! -e inside 2>run.err
+  wait_line run.err 'keeping the connection|trying again'
+  pass_ms "$1"
+  redis_up
+  ended "$PID" 30
+  is "$status" 0
+}
+
+@test "a run that starts while HAProxy retries a restarting server does not overlap the holder" {
+  restarts_after 100
+}
+
+@test "the same holds for a long restart, if HAProxy has many retries" {
+  RETRIES=30 restarts_after 6200
 }

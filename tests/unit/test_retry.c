@@ -74,7 +74,7 @@ decide(const struct row *row)
 		fault.retry = RETRY_NOW;
 
 	if (row->why == LATE_GRANT)
-		return retry_after_late_grant(&facts);
+		return retry_after_late_grant(&facts, number_after(row->waiter, "took=", 0));
 	if (row->why >= ERROR)
 		return retry_after_error(&facts, &fault, row->why == FINAL_ERROR);
 	return retry_after_failure(&facts, (enum failure)row->why, &fault);
@@ -157,6 +157,7 @@ answers(void)
 		{ "wait=9000", ERROR, FAULT_NO_WRITES, "later 50 close lost" },
 		{ "wait=9000 last", ERROR, FAULT_NO_WRITES, "give-up 0 close lost" },
 		{ "", LATE_GRANT, FAULT_SETUP, "later 50 keep" },
+		{ "took=2001", LATE_GRANT, FAULT_SETUP, "later 50 abandon lost" },
 		{ "wait=0", LATE_GRANT, FAULT_SETUP, "give-up 0 keep" },
 	};
 

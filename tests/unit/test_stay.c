@@ -6,8 +6,8 @@
 #include "lock/stay.h"
 
 /* The events are: c, a request on a new connection; a, one on the same connection; s, it is slow;
- * t, it times out; r, a refused write; h, the lock is held; g, a grant.  In the result, G stands for
- * a grant that needs a check. */
+ * o, that is the first outage; t, it times out; r, a refused write; h, the lock is held; g, a grant.
+ * In the result, G stands for a grant that needs a check, and U for one that is undone. */
 static void
 play(char *events)
 {
@@ -18,6 +18,8 @@ play(char *events)
 			stay_note_request(&s, *events == 'c', 9000);
 		else if (*events == 's')
 			CHECK_EQ(stay_extend(&s, 2000), 7000);
+		else if (*events == 'o')
+			stay_note_outage(&s);
 		else if (*events == 't')
 			CHECK_EQ(stay_extend(&s, 9000), 0);
 		else if (*events == 'r')
@@ -25,7 +27,7 @@ play(char *events)
 		else if (*events == 'h')
 			stay_note_no_grant(&s);
 		else
-			*events = stay_begin_check(&s) ? 'G' : 'g';
+			*events = "gGU"[stay_note_grant(&s)];
 	}
 }
 
@@ -33,7 +35,8 @@ static void
 grants(void)
 {
 	static const char *const rows[] = { "cg", "ctg", "csGcg", "csGcsg", "cshaGcg", "cstcg",
-		"craGcg", "crcg", "csGchag", "csGchasG", "csGcraG" };
+		"craGcg", "crcg", "csGchag", "csGchasG", "csGcraG", "csoUaaGcg", "csosU", "csoaG",
+		"csotcg" };
 	char got[20];
 	size_t i;
 

@@ -1,0 +1,198 @@
+#!/usr/bin/env bats
+# shellcheck disable=SC2016
+# A run that stays with a slow TLS connection (see fleet.bats) causes no overlap, and leaves no lock
+# that nobody holds.
+
+load relay
+
+JOB=(--every 1d --attempts 1 --history 5 -t 1h)
+
+# --- a restart -----------------------------------------------------------------------------------
+
+# The run starts while the server is down, and its command prints the server's uptime.
+starts_in_hidden_restart() {
+  delay_connections
+  redis_down
+  bg rl -v -w 10m "$REDIS_CLI" -s "$REDIS_SOCK" info server >"$T/info" 2>"$T/run.err"
+  wait_line "$T/run.err" "$KEEPS"
+  redis_up
+}
+
+waits_for_recovery_time() {
+  ended "$PID" 40
+  is "$status" 0
+  between 8 "$(tr -d '\r' <"$T/info" | sed -n 's/^uptime_in_seconds://p')" 100
+}
+
+@test "a run that stays through a restart releases its grant, and asks again on the same connection" {
+  starts_in_hidden_restart
+  pass_connections
+  waits_for_recovery_time
+  is "$(count handshake)" 2 # the second is for the check
+}
+
+@test "a run that stays through a restart does not queue behind a holder that is as new as itself" {
+  local token
+  starts_in_hidden_restart
+  token=$(directly --acquire -t 1h)
+  pass_connections
+  wait_line "$T/run.err" waiting:
+  directly --release --token "$token"
+  waits_for_recovery_time
+}
+
+@test "with --supersede or -s, the first timeout stands, and the run stays from then on" {
+  local name
+  redis_freeze
+  start newest --supersede
+  start reader -s
+  for name in newest reader; do
+    wait_line "$T/$name.err" "$KEEPS"
+    said <(grep -Em 1 "$KEEPS|trying again" "$T/$name.err") 'trying again'
+  done
+}
+
+@test "after a restart, a new reader's slow request does not let a waiting reader past the writer" {
+  local waiting
+  directly --acquire -t 1h
+  start waiting -s
+  waiting=$PID
+  wait_line "$T/waiting.err" 'waiting: held by'
+  freeze_run "$waiting"
+  redis_restart
+
+  r client pause 600000 write
+  start new -s
+  wait_line "$T/new.err" "$KEEPS"
+  freeze_run "$PID"
+  r client unpause
+  thaw_run "$waiting"
+  wait_line "$T/waiting.err" 'free after an outage|acquired'
+  said "$T/waiting.err" 'free after an outage'
+}
+
+# --- a check that fails --------------------------------------------------------------------------
+
+stays() { # OPTIONS...
+  end_suspicion
+  redis_freeze
+  start run "$@"
+  wait_line "$T/run.err" "$KEEPS"
+  wait_for 1 handshake
+}
+
+# reaches_check OPTIONS...: a run has stayed and got the lock, and its new connection is delayed.
+reaches_check() {
+  stays "$@"
+  delay_connections
+  redis_thaw
+  wait_for 2 handshake
+  is_key
+}
+
+leaves_lock_and_attempt() { # STATUS
+  ended "$PID"
+  is "$status" "$1"
+  ran 0
+  wait_no_key "$L"
+  directly -n "${JOB[@]}" -c 'echo >>"$T/ran"'
+  ran 1
+}
+
+@test "SIGTERM during the check releases the lock, and uses no attempt" {
+  reaches_check "${JOB[@]}"
+  kill -TERM "$PID"
+  leaves_lock_and_attempt 143
+}
+
+@test "if -w ends during the check, the run releases the lock, and uses no attempt" {
+  clock_ahead 0
+  reaches_check "${JOB[@]}"
+  clock_ahead 600
+  leaves_lock_and_attempt 69
+}
+
+@test "if the password has changed before the check, the old connection releases the lock" {
+  r acl setuser job on '>old' '~*' '&*' +@all
+  reaches_check "${JOB[@]}" -u "rediss://job:old@$ADDRESS"
+  r acl setuser job '<old' '>new'
+  r config set requirepass other
+  export REDISCLI_AUTH=other
+  # shellcheck disable=SC2034 # for r
+  R_OPTIONS=(--no-auth-warning)
+  pass_connections
+  leaves_lock_and_attempt 77
+}
+
+@test "while new connections fail, a run does not keep the lock that it cannot check" {
+  stays "${JOB[@]}"
+  route 0
+  redis_thaw
+  wait_line "$T/run.err" 'trying again'
+  wait_no_key "$L"
+
+  route "$REDIS_TLS_PORT"
+  ended "$PID"
+  is "$status" 0
+  ran 1
+}
+
+# A second host starts late in the period, and a stall delays its request into the next period.
+# With `refused`, its first connection fails, so that its grant is not outdated.
+skips_after_late_grant() {
+  local job=(--every 18s --attempts 1 --history 5)
+  end_suspicion
+  directly "${job[@]}" true
+  pass_ms 6000
+
+  redis_freeze
+  [[ ${1:-} != refused ]] || route 0
+  start late "${job[@]}"
+  wait_for 1 handshake
+  route "$REDIS_TLS_PORT"
+  pass_ms 4000
+  redis_thaw
+  ended "$PID"
+  is "$status" 0
+
+  directly "${job[@]}" -c 'echo >>"$T/ran"'
+  test -s "$T/ran"
+  unsaid vanished <(directly --runs)
+}
+
+@test "a request that a stall delays into the next period does not use that period's attempt" {
+  skips_after_late_grant
+}
+
+@test "a check that is answered with a skip does not use the next period's attempt" {
+  skips_after_late_grant refused
+}
+
+# --- a second stall ------------------------------------------------------------------------------
+
+@test "if the server stalls again during the check and is replaced, the run follows the successor" {
+  start_busy_successor
+  reaches_check
+  redis_freeze
+  route "$TLS_PORT"
+  pass_connections
+  waits_on_successor
+  redis_thaw
+  wait_no_key "$L"
+  ran 0
+}
+
+has_no_clients() { [[ $(r client list | grep -c .) == 1 ]]; }
+
+@test "a waiter whose -w ends during a stall does not take the lock after its exit" {
+  directly --acquire -t 1h
+  start run "${JOB[@]}" -w 4 -u "rediss://127.0.0.1:$REDIS_TLS_PORT"
+  wait_line "$T/run.err" 'waiting: held by'
+  r pexpire "$L" 4500
+  redis_freeze
+  pass_ms 4500
+  wait_gone "$PID"
+  redis_thaw
+  wait_until "$WAIT_BOUND" has_no_clients
+  leaves_lock_and_attempt 75
+}
