@@ -473,6 +473,7 @@ static struct {
 	{ "remove", "-p: the same, and the old primary leaves the cluster", 0, NULL, 0 },
 	{ "snapshot", "-p: the server restarts with data from when the locks were free", 0, NULL,
 	    0 },
+	{ "hidden", "-p: an empty restart, during which a proxy accepts connections", 0, NULL, 0 },
 	{ "outage", "-p: the server is down for up to two leases", 0, NULL, 0 },
 	{ "storm", "-p: the server closes all connections, and then stalls", 0, NULL, 0 },
 	{ "flush", "-p: FLUSHALL", 0, NULL, 0 },

@@ -119,6 +119,25 @@ accept_at_proxy(struct connection *c)
 }
 
 static void
+accept_at_server(struct connection *c)
+{
+	c->client = redis_connect(&c->server->redis, c);
+	c->client->address = c->address;
+}
+
+static void
+on_proxy_tries(const struct event *e)
+{
+	struct connection *c = e->object;
+
+	c->retry_at = c->server->up ? 0 : world_now + PROXY_RETRY;
+	if (c->server->up)
+		accept_at_server(c);
+	else
+		event_at(c->retry_at, on_proxy_tries, c, 0);
+}
+
+static void
 receive_bytes(struct connection *c, const char *data, size_t len)
 {
 	struct server *s = c->server;
@@ -142,7 +161,10 @@ arrive(struct connection *c, const struct event *e)
 
 	if (c->loses_up)
 		return;
-	if (!s->up && s->is_silent) {
+	if (e->number == OPEN && s->is_awaited) {
+		send_down(c, OPEN, NULL, 0);
+		on_proxy_tries(e);
+	} else if (!s->up && s->is_silent) {
 		if (e->number == OPEN && c->has_proxy)
 			accept_at_proxy(c);
 		else if (e->number == OPEN)
@@ -150,8 +172,7 @@ arrive(struct connection *c, const struct event *e)
 	} else if (e->number == OPEN && !s->up)
 		send_down(c, BROKEN, NULL, 0);
 	else if (e->number == OPEN) {
-		c->client = redis_connect(&s->redis, c);
-		c->client->address = c->address;
+		accept_at_server(c);
 		send_down(c, OPEN, NULL, 0);
 	} else if (e->number == END) {
 		c->finished = c->client != NULL;
@@ -171,7 +192,9 @@ on_server(const struct event *e)
 		c->acknowledged_at = world_now;
 	if (e->number == BYTES && world_now >= c->server->busy_until)
 		faults_before_serve(c->server, c->run);
-	if (e->number != OPEN && world_now < c->server->busy_until)
+	if (c->retry_at != 0)
+		event_postpone(e, c->retry_at + 1);
+	else if (e->number != OPEN && world_now < c->server->busy_until)
 		event_postpone(e, c->server->busy_until);
 	else
 		arrive(c, e);
@@ -231,7 +254,7 @@ server_start(struct server *s)
 
 	server_data(s);
 	s->up = true;
-	s->hangs = false;
+	s->hangs = s->is_awaited = false;
 	info->started_us = s->redis.now_us;
 	info->run_id = server_new_id();
 	info->replid = server_new_id();
@@ -382,7 +405,8 @@ connection_send(struct connection *c, const void *data, size_t len)
 		return -1;
 	}
 	c->is_probe = *(const char *)data != '*';
-	c->run->has_probed |= c->is_probe;
+	if (c->is_probe)
+		c->run->probed_at = world_now;
 
 	/* A request is longer than a packet: the server may read it in two, also
 	 * between two commands. */

@@ -49,6 +49,8 @@ struct connection {
 	int64_t		 last_up, last_down;	/* nothing overtakes */
 	int64_t		 held_until;	/* nothing arrives before */
 	bool		 has_proxy;	/* which acknowledges everything */
+	int64_t		 retry_at;	/* when that proxy tries the server again, or 0 */
+	bool		 has_stayed;	/* its run has waited here beyond the timeout */
 	bool		 splits;	/* the next request arrives in two parts, far apart */
 	bool		 loses_up;	/* what is sent to the server is lost */
 	bool		 loses_down;	/* and what the server sends */
@@ -62,6 +64,7 @@ struct server {
 	int64_t		 back_by;	/* ... and everybody is back by then */
 	bool		 up;
 	bool		 is_silent;	/* while down: refuses nothing */
+	bool		 is_awaited;	/* while down: the proxy keeps new connections for it */
 	bool		 hangs;		/* it accepts connections, and reads nothing */
 	struct store	 replica;	/* the data as a replica has it */
 	int64_t		 failover_at;	/* the last one began then */
@@ -80,6 +83,10 @@ struct server *server_at(int number);
 /* New connections to this address go to server_behind_proxy. */
 #define PROXY_ADDRESS 9
 extern struct server *server_behind_proxy;
+
+/* A proxy that awaits its server tries it this often.  A delay below rlock's timeouts would hide the
+ * outage from every version, as rlock-internals(7) says. */
+#define PROXY_RETRY (2200 * MS)
 
 /* The proxy waits for a TLS handshake, and does not react to anything else. */
 extern bool proxy_ignores_probes;

@@ -542,10 +542,12 @@ on_loaded(const struct event *e)
 static void
 restart_primary(int64_t us, bool silently, bool loses_data)
 {
+	bool refuses_nothing = silently || primary->is_awaited;
+
 	tell_outage(&(struct outage) { .until = world_now + us,
 	    .refused_since = refused_since,
-	    .is_short = us < ttl_us / 3 && !silently,
-	    .is_silent = silently,
+	    .is_short = us < ttl_us / 3 && !refuses_nothing,
+	    .is_silent = refuses_nothing,
 	    .loses_data = loses_data });
 	stop_for(primary, loses_data || one_in(2) ? us : between(us / 2, us), silently);
 	primary->redis.script_error = "LOADING Redis is loading the dataset in memory";
@@ -565,6 +567,17 @@ restart_empty(void)
 	restart_primary(between(MS, one_in(2) ? SECOND : ttl_us), false, true);
 	trace(TRACE_FAULT, "its data are lost");
 	store_clear(server_data(primary));
+}
+
+/* As HAProxy does, the proxy acknowledges new connections, and passes them on later.  That matters
+ * only with TLS, where a run can stay. */
+static void
+restart_behind_waiting_proxy(void)
+{
+	primary->is_awaited = servers_use_tls;
+	if (primary->is_awaited)
+		trace(TRACE_FAULT, "the proxy keeps new connections until the server is back");
+	restart_empty();
 }
 
 /* A snapshot from when the locks were free has only the outage keys that releases have left. */
@@ -732,6 +745,7 @@ static const struct work {
 	{ "thaw", PROXY, 3, fail_over_and_thaw },
 	{ "restart", ANY, 2, restart },
 	{ "empty", ANY, 1, restart_empty },
+	{ "hidden", PROXY, 3, restart_behind_waiting_proxy },
 	{ "snapshot", ANY, 1, restart_from_snapshot },
 	{ "outage", ANY, 1, restart_slowly },
 	{ "busy", ANY, 1, stall },

@@ -731,6 +731,12 @@ on_outage(const struct outage *o)
 		}
 		if (f->began_at == 0 || f->began_at > world_now - UNDER_WAY)
 			f->is_too_young = true;
+		/* If its command ends while the proxy keeps its new connection, its release either tells of
+		 * no outage, or may arrive late, and so must not end a hold-back. */
+		if (primary->is_awaited) {
+			f->may_lose_record = true;
+			unsure_until = MAX(unsure_until, back_at);
+		}
 		if (o->is_short)
 			continue;
 		renewed_at =
@@ -774,20 +780,28 @@ must_hand_over(const struct fact *f)
 	return f->began_at < changed_at && f->ended_at > changed_at + UNDER_WAY;
 }
 
-/* If its probes get no reaction, a waiter may stay with a primary that hung.  When it arrives at the
- * new one, it may be too late to learn of the release, and then holds everybody back. */
+/* Does the run stay with this connection, although no probe can show it a new primary? */
+static bool
+stays_blindly(const struct connection *c)
+{
+	return c->run->probed_at > c->opened_at ? proxy_ignores_probes : c->has_stayed;
+}
+
+/* Such a waiter may stay with a primary that hung.  When it arrives at the new one, it may be too late
+ * to learn of the release, and then holds everybody back. */
 static bool
 is_stranded(const struct process *p)
 {
 	const struct connection *c;
 	int i;
 
-	if (!proxy_ignores_probes || !p->alive || !p->run->has_probed || p->task.began_at != 0)
+	if (!p->alive || p->task.began_at != 0)
 		return false;
 
 	for (i = 0; i < CONNECTIONS_MAX; i++) {
 		c = p->connections[i];
-		if (c != NULL && (c->server->hangs || operator_has_thawed(c->server)))
+		if (c != NULL && stays_blindly(c) &&
+		    (c->server->hangs || operator_has_thawed(c->server)))
 			return true;
 	}
 	return false;

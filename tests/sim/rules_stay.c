@@ -64,6 +64,7 @@ check_connection(struct connection *c)
 			trace(c->process->id, "stays with its connection");
 		}
 		c->run->stayed_until = world_now + TICK;
+		c->has_stayed = true;
 	} else if (waited_us > TIMEOUT + RETRY)
 		break_rule(c->run->lock, "stay", "rlock %d has waited %.1f s for an answer, and %s",
 		    id_of(c->run), (double)waited_us / 1e6, objection);
