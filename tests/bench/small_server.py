@@ -27,14 +27,18 @@ def wait_until(is_true: Callable[[], object], seconds: float = 60) -> None:
         time.sleep(TICK_S)
 
 
+def unused_port() -> int:
+    with socket.create_server(("127.0.0.1", 0)) as unused:
+        return unused.getsockname()[1]
+
+
 class SmallServer:
     def __init__(self) -> None:
         subprocess.run(
             "openssl req -x509 -newkey rsa:2048 -nodes -keyout key -out crt -subj /CN=small"
-            " -addext subjectAltName=IP:127.0.0.1".split(), check=True, capture_output=True)
-        with socket.create_server(("127.0.0.1", 0)) as unused:
-            self.port = unused.getsockname()[1]
-        self.options = ["-u", f"rediss://127.0.0.1:{self.port}", "--tls-cacert", "crt"]
+            " -addext subjectAltName=IP:127.0.0.1,DNS:small".split(),
+            check=True, capture_output=True)
+        self.port = unused_port()
         self.share = 0.15  # of a core
         self.start()
 

@@ -10,7 +10,7 @@ import time
 from pathlib import Path
 from typing import Callable, List, NamedTuple
 
-from small_server import HANDSHAKES_PER_S, SmallServer, wait_until
+from small_server import HANDSHAKES_PER_S, SmallServer, unused_port, wait_until
 
 HOLDERS = 3
 HOLDERS_SURVIVE_UP_TO = 100  # runs
@@ -19,26 +19,59 @@ RENEWAL_S = 10  # of the default lease
 DOWN_S = 2
 REFUSING_S = 30
 
+SNI_PROXY = """
+defaults
+  mode tcp
+  timeout connect 10s
+  timeout client 5m
+  timeout server 5m
+frontend by_name
+  bind 127.0.0.1:{port}
+  bind unix@proxy-listens
+  tcp-request inspect-delay 5s
+  tcp-request content accept if {{ req.ssl_hello_type 1 }}
+  use_backend small if {{ req.ssl_sni small }}
+backend small
+  server small 127.0.0.1:{server_port}
+"""
+
 
 class Case(NamedTuple):
     storm: Callable[["Fleet"], float]
     size: int
     wait: str
-    is_scheduled: bool = True  # with --every, so that only one run gets the lock
+    is_scheduled: bool = True  # with --every, so that only one run of a job gets the lock
+    jobs: int = 1
+    is_behind_sni: bool = False
 
     def __str__(self) -> str:
         row = f"{self.storm.__name__.replace('_', ' ')}, {self.size} runs, -w {self.wait}"
+        if self.jobs > 1:
+            row += f", {self.jobs} jobs on {self.size // self.jobs} hosts"
+        if self.is_behind_sni:
+            row += ", behind SNI"
         return row if self.is_scheduled else row + ", without --every"
 
 
 class Fleet:
-    """The runs of one job, and the holders of other locks on the same server."""
+    """The runs of a storm, and the holders of other locks on the same server."""
 
     def __init__(self, server: SmallServer) -> None:
         self.server = server
-        self.rlock = [os.environ["RLOCK"], *server.options]
+        self.port = server.port
         self.started: List["subprocess.Popen[bytes]"] = []
         self.runs: List["subprocess.Popen[bytes]"] = []
+
+    @property
+    def rlock(self) -> List[str]:
+        return [os.environ["RLOCK"], "-u", f"rediss://127.0.0.1:{self.port}",
+                "--tls-cacert", "crt", "--tls-servername", "small"]
+
+    def start_sni_proxy(self) -> None:
+        self.port = unused_port()
+        Path("proxy.cfg").write_text(SNI_PROXY.format(port=self.port, server_port=self.server.port))
+        self.start(["sh", "-c", "command -v haproxy && exec haproxy -db -n 450 -f proxy.cfg"])
+        wait_until(Path("proxy-listens").exists)
 
     def start(self, command: List[str]) -> "subprocess.Popen[bytes]":
         process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command],
@@ -56,8 +89,8 @@ class Fleet:
     def prepare(self, case: Case) -> None:
         """Each run is a shell that becomes rlock when its standard input is closed."""
         every = ["--every", "1d"] if case.is_scheduled else []
-        job = ["-k", "job", *every, "-w", case.wait, "-c", "echo >>ran"]
-        for _ in range(case.size):
+        for number in range(case.size):
+            job = ["-k", f"job{number % case.jobs}", *every, "-w", case.wait, "-c", "echo >>ran"]
             self.runs.append(self.start(["sh", "-c", 'echo; read -r _; exec "$@"', "-",
                                          *self.rlock, *job]))
 
@@ -80,10 +113,10 @@ def common_start(fleet: Fleet) -> float:
 
 
 def restart(fleet: Fleet) -> float:
-    holder = fleet.hold("-k", "job", "-t", "5m")
+    holder = fleet.hold("-k", "job0", "-t", "5m")
     for count, run in enumerate(fleet.runs, 1):
         run.stdin.close()
-        wait_until(lambda: fleet.server.ask("ZCARD rlock:queue:{lock:job}") == f":{count}")
+        wait_until(lambda: fleet.server.ask("ZCARD rlock:queue:{lock:job0}") == f":{count}")
 
     fleet.server.save_and_stop()
     time.sleep(DOWN_S)
@@ -103,6 +136,8 @@ def refused_writes(fleet: Fleet) -> float:
 
 def measure(case: Case, fleet: Fleet) -> List[str]:
     """Prints the row.  Returns the requirements that it misses."""
+    if case.is_behind_sni:
+        fleet.start_sni_proxy()
     fleet.prepare(case)
     handshakes_s = fleet.server.time_for_handshakes(case.size) if case.storm is common_start else 0
 
@@ -124,11 +159,11 @@ def measure(case: Case, fleet: Fleet) -> List[str]:
           flush=True)
 
     misses = [f"{count} runs exited with {status}" for status, count in statuses.items() if status]
-    if jobs != (1 if case.is_scheduled else case.size):
+    if jobs != (case.jobs if case.is_scheduled else case.size):
         misses.append(f"the job ran {jobs} times")
     if survivors < HOLDERS and case.size <= HOLDERS_SURVIVE_UP_TO:
         misses.append("a holder has lost its lock")
-    if case.is_scheduled and handshakes_s and took_s > RATIO_MAX * handshakes_s:
+    if case.is_scheduled and case.jobs == 1 and handshakes_s and took_s > RATIO_MAX * handshakes_s:
         misses.append(f"it took more than {RATIO_MAX} times as long as the handshakes")
     return [f"storms: {case}: {miss}" for miss in misses]
 
@@ -136,7 +171,9 @@ def measure(case: Case, fleet: Fleet) -> List[str]:
 def main() -> None:
     cases = [Case(storm, size, wait) for size, wait in ((100, "1m"), (300, "10m"))
              for storm in (common_start, restart, refused_writes)]
-    cases.append(Case(common_start, 100, "1m", is_scheduled=False))
+    cases += [Case(common_start, 100, "1m", is_behind_sni=True),
+              Case(common_start, 100, "1m", jobs=20),
+              Case(common_start, 100, "1m", is_scheduled=False)]
     cases = [case for case in cases if re.search(sys.argv[1], str(case))]
     if not cases:
         sys.exit(f"storms: no row matches {sys.argv[1]}")

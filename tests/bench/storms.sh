@@ -7,6 +7,7 @@ set -eu
 here=$(cd "${BASH_SOURCE[0]%/*}" && pwd)
 unset RLOCK_TTL RLOCK_PREFIX RLOCK_TOKENS REDISCLI_AUTH VALKEYCLI_AUTH
 SERVER=${SERVER:-$(type -P redis-server || type -P valkey-server)}
+PATH=$PATH:/usr/sbin # for haproxy
 export SERVER RLOCK_CONFIG=/dev/null
 
 # The runs stand for many hosts, so they are not kept on the one processor of bench.sh.
