@@ -17,7 +17,7 @@ inputs:
   options:
     description: >-
       Additional rlock options: -s, -j, --fence, --supersede, --prefix, --max-run, --kill-after,
-      --replicas, --password-file, --connect-timeout, --command-timeout and the TLS options
+      --signal INT, --replicas, --password-file, --connect-timeout, --command-timeout and the TLS options
   download:
     description: The URL of a static rlock binary. By default, rlock comes from PATH or this repository's release
   sha256:

@@ -2,7 +2,7 @@
 // background: the process that runs rlock from the Action's main step until its post step.
 //
 // The later steps are not rlock's command, so a small script stands in for them.  If rlock sends
-// the stand-in SIGTERM, this process sends SIGTERM to the steps, and lets the stand-in exit after
+// the stand-in SIGTERM, this process signals the steps, and lets the stand-in exit after
 // them.  If rlock kills the stand-in because the lease is about to expire, this process kills the
 // steps.  At the end of the job, it stops any processes that the steps have left running, because
 // the runner would do so only after the lock is released.
@@ -13,11 +13,12 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { JobProcesses } from './job_processes.mjs';
-import { isAlive, readProcess, signalIfAlive } from './processes.mjs';
+import { isAlive, readProcess } from './processes.mjs';
 
 /**
  * @typedef {import('./processes.mjs').Process} Process
- * @typedef {{program: string, args: string[], directory: string, killAfterMs: number, runner?: Process}} Order
+ * @typedef {{program: string, args: string[], directory: string, killAfterMs: number, interrupts: boolean,
+ *   runner?: Process}} Order `interrupts` stands for --signal INT
  * @typedef {{tokens: string, slot: string, fence: string}} Grant
  * @typedef {import('./job_processes.mjs').Names} Names
  * @typedef {{status: number | string, messages: string[], names?: Names}} Result the status is a
@@ -25,10 +26,10 @@ import { isAlive, readProcess, signalIfAlive } from './processes.mjs';
  * @typedef {{line?: string, grant?: Grant, result?: Result}} Report
  */
 
-const STAND_IN = `trap 'echo stop; status=143 again=1' TERM
+const STAND_IN = `status=0; trap 'echo stop; status=143 again=1' TERM
 echo "$$,$RLOCK_SLOT,$RLOCK_FENCE,$RLOCK_TOKEN,$RLOCK_TOKENS"
 until again=; read -r line || [ -z "$again" ]; do :; done
-exit "\${status:-0}"`;
+exit "$status"`;
 const POLL_MS = 10;
 const RUNNER_POLL_MS = 250;
 const MESSAGES_MAX = 20;
@@ -57,7 +58,7 @@ function tellStep(report) {
 
 /**
  * Stops the job's processes, and lets rlock release the lock once they have ended:
- * - Running processes get SIGTERM, but the cleanup commands that they start do not.
+ * - Running processes get a signal, but the cleanup commands that they start do not.
  * - If no step runs now, the next step is stopped, too, because a failed step ends the job.
  * - The steps after that go on, since the workflow wants them to run after a failure.
  * - SIGKILL follows after --kill-after, or as soon as the stand-in has ended.
@@ -75,7 +76,7 @@ async function stopSteps(order, release) {
     const isTimeToKill = performance.now() >= killAt || !isAlive(job.standIn);
     hasStoppedStep ||= hasFoundStep;
     if (isTimeToKill) processes.kill();
-    else if (isFirst || hasFoundStep) found.forEach((p) => signalIfAlive(p, 'SIGTERM'));
+    else if (isFirst || hasFoundStep) processes.askToEnd(found, order);
     // The last process may have left a child that is invisible during exec, so check twice.
     if (countBefore === 0 && processes.count === 0) {
       release();
@@ -145,4 +146,6 @@ async function hold(order) {
   if (job.isOrphaned) rmSync(order.directory, { recursive: true, force: true });
 }
 
+// A step may clean up by killing each process with "node" in its name or command line.
+process.title = 'lock-action';
 process.once('message', (order) => hold(/** @type {Order} */ (order)).finally(() => process.exit()));

@@ -8,9 +8,9 @@ const HOST_FILE = '/etc/rlock.conf';
 
 /** @typedef {import('./inputs.mjs').Setting} Setting */
 
-/** The file that rlock reads without the Action. */
+/** The file that rlock reads without the Action.  The path is absolute, because rlock runs in /. */
 export function formerConfig() {
-  return process.env.RLOCK_CONFIG || (existsSync(HOST_FILE) ? HOST_FILE : '/dev/null');
+  return resolve(process.env.RLOCK_CONFIG || (existsSync(HOST_FILE) ? HOST_FILE : '/dev/null'));
 }
 
 /**

@@ -15,6 +15,7 @@ const OPTIONS = {
   slots: { value: 'text' },
   'max-run': { value: 'text' },
   'kill-after': { value: 'text' },
+  signal: { value: 'text' },
   replicas: { value: 'text' },
   prefix: { value: 'text', isSetting: true },
   'connect-timeout': { value: 'text', isSetting: true },
@@ -82,6 +83,7 @@ function readOptions(text) {
   /** @type {Setting[]} */
   const settings = [];
   const words = splitWords(text);
+  let interrupts = false;
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
     const { typed, name, value: attached } = parseOption(word);
     const option = OPTIONS[name];
@@ -89,11 +91,17 @@ function readOptions(text) {
     if (!option.value !== (value === undefined)) {
       throw new Error(`options: ${typed} ${option.value ? 'needs a' : 'takes no'} value`);
     }
+    // This signal is for the job's processes, so rlock does not get the option.
+    if (name === 'signal') {
+      interrupts = /^((SIG)?INT|2)$/i.test(value ?? '');
+      if (!interrupts) throw new Error('options: --signal must be INT (omit the option for SIGTERM)');
+      continue;
+    }
     if (value && option.value === 'path') value = resolve(value);
     args.push(value === undefined ? `--${name}` : `--${name}=${value}`);
     if (option.isSetting) settings.push([name, value ?? 'yes']);
   }
-  return { args, settings };
+  return { args, settings, interrupts };
 }
 
 /**
@@ -132,10 +140,10 @@ function readUrl() {
 export function readInputs() {
   const keys = input('key').split(/[\r\n]/).map((key) => key.trim()).filter(Boolean);
   if (keys.length === 0) throw new Error('key: the name of the lock is missing');
-  const { args, settings } = readOptions(input('options'));
+  const { args, settings, interrupts } = readOptions(input('options'));
   args.push(...keys.map((key) => `--key=${key}`), `--note=${readNote()}`);
   if (input('wait')) args.push(`--wait=${input('wait')}`);
   if (input('ttl') || !process.env.RLOCK_TTL?.trim()) args.push(`--ttl=${input('ttl') || DEFAULT_TTL}`);
   const killAfter = args.findLast((arg) => arg.startsWith('--kill-after=')) ?? DEFAULT_KILL_AFTER;
-  return { keys, args, settings, url: readUrl(), killAfterMs: durationToMs(killAfter) };
+  return { keys, args, settings, interrupts, url: readUrl(), killAfterMs: durationToMs(killAfter) };
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // job_processes: finds the processes that a job has started under its lock: those that have the
 // lock's token in their environment, and their descendants.
-import { BACKGROUND, isAlive, listNewerProcesses, readFileOf, signalIfAlive } from './processes.mjs';
+import { BACKGROUND, ignoresSigint, isAlive, isShell, listNewerProcesses, readFileOf, signalIfAlive } from './processes.mjs';
 
 /**
  * @typedef {import('./processes.mjs').Process} Process
@@ -78,6 +78,18 @@ export class JobProcesses {
       if (isAlive(p)) this.#names[maySignal ? 'stopped' : 'refused'].add(describe(p));
     }
     return found;
+  }
+
+  /**
+   * Sends SIGTERM, or SIGINT with `interrupts`.  A step or a shell always gets SIGTERM, because it may
+   * go on with its next line if its child handles SIGINT.
+   * @param {Process[]} found parents first
+   * @param {{interrupts: boolean}} how
+   */
+  askToEnd(found, { interrupts }) {
+    // Choose first: between two signals, a pipe's reader may take its writer's death for the end.
+    const getsSigint = found.map((p) => interrupts && !this.isStep(p) && !isShell(p) && !ignoresSigint(p));
+    found.forEach((p, i) => signalIfAlive(p, getsSigint[i] ? 'SIGINT' : 'SIGTERM'));
   }
 
   kill() {

@@ -18,11 +18,12 @@ import { annotate, required, runStep, say, store } from './workflow.mjs';
 
 /**
  * Drops the inputs and RLOCK_URL, since the URL is in the configuration file.  RLOCK_HISTORY would
- * record the stand-in's exit status as the job's, and NODE_* would only slow down the start.
+ * record the stand-in's exit status as the job's, and NODE_* would only slow down the start.  If
+ * /bin/sh is bash, TMOUT and SHELLOPTS could end the stand-in.
  * @param {string | undefined} config
  */
 function environmentOfBackground(config) {
-  const dropped = /^(INPUT_|NODE_|RLOCK_(HISTORY|URL)$)/;
+  const dropped = /^(INPUT_|NODE_|(RLOCK_HISTORY|RLOCK_URL|TMOUT|SHELLOPTS)$)/;
   return {
     ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !dropped.test(name))),
     RLOCK_CONFIG: config ?? formerConfig(),
@@ -63,7 +64,7 @@ function waitForLock(order, env) {
 
 runStep(async () => {
   if (process.platform !== 'linux') throw new Error(`rlock needs a Linux runner, and this one is ${process.platform}`);
-  const { keys, args, settings, url, killAfterMs } = readInputs();
+  const { keys, args, settings, interrupts, url, killAfterMs } = readInputs();
   const directory = mkdtempSync(join(required('RUNNER_TEMP'), 'rlock-'));
   store('STATE', 'directory', directory);
   store('STATE', 'killAfterMs', String(killAfterMs));
@@ -80,7 +81,8 @@ runStep(async () => {
   if (config) writeConfig(config, url || variable, settings);
 
   const runner = findRunner(required('GITHUB_STATE'));
-  const grant = await waitForLock({ program, args, directory, killAfterMs, runner }, environmentOfBackground(config));
+  const order = { program, args, directory, killAfterMs, interrupts, runner };
+  const grant = await waitForLock(order, environmentOfBackground(config));
   store('STATE', 'held', 'yes');
   store('ENV', 'RLOCK_TOKENS', grant.tokens);
   if (config) {

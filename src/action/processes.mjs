@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: MIT
 // processes: what /proc says about the runner and the steps of a job.
 import { readdirSync, readFileSync } from 'node:fs';
+import { basename } from 'node:path';
 
 /** This variable identifies the Action's background processes, which must survive a lost lock. */
 export const BACKGROUND = 'RLOCK_ACTION_BACKGROUND';
+const SIGINT_BIT = 2n;
 
 /**
  * `started` tells apart two processes with one ID.
@@ -13,7 +15,7 @@ export const BACKGROUND = 'RLOCK_ACTION_BACKGROUND';
 /**
  * Returns undefined if the process has ended, or if this user may not read the file.
  * @param {number} pid
- * @param {'stat' | 'environ' | 'cmdline'} name
+ * @param {'stat' | 'status' | 'environ' | 'cmdline'} name
  */
 export function readFileOf(pid, name) {
   try {
@@ -46,6 +48,18 @@ export function listNewerProcesses() {
 /** @param {Process | undefined} p */
 export function isAlive(p) {
   return p !== undefined && readProcess(p.pid)?.started === p.started;
+}
+
+/** @param {Process} p */
+export function isShell(p) {
+  const [first, second] = (readFileOf(p.pid, 'cmdline') ?? '').split('\0', 2).map((word) => basename(word));
+  return /^-?(a|r?ba|da|m?k|z|t?c|fi)?sh$/.test(first === 'busybox' ? second : first);
+}
+
+/** @param {Process} p */
+export function ignoresSigint(p) {
+  const mask = /^SigIgn:\s*(\w+)$/m.exec(readFileOf(p.pid, 'status') ?? '')?.[1] ?? '0';
+  return (BigInt(`0x${mask}`) & SIGINT_BIT) !== 0n;
 }
 
 /**

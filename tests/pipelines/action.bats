@@ -75,7 +75,7 @@ teardown() { project_teardown; }
   wait_line "$T/a.log" 'waiting: held by .*##\\x5berror\]forged'
   let_go
   wait_file "$T/go.awaited"
-  pgrep -af 'background.mjs|--key=deploy' >"$T/arguments"
+  pgrep -af 'lock-action|--key=deploy' >"$T/arguments"
   touch "$T/go"
   ends_with 0
   unsaid "s3cret|unix://" "$T/env" "$T/arguments" "$T/a.log"
@@ -91,6 +91,33 @@ teardown() { project_teardown; }
   RUNNER=host job a "$(lock | sed 's/deploy:prod/##[error]x/')"
   ends_with 0
   said "$T/a.log" 'rlock: ## \[error\]x: held until'
+}
+
+@test "the background process has no 'node' in its name or command line" {
+  local front
+  RUNNER=host job a "$(lock)" "$(await go)"
+  wait_file "$T/go.awaited"
+  front=$(r get "$L" | cut -d: -f6)
+  is "$(ps -o comm=,args= -p "$(parent_of "$front")" | xargs)" 'lock-action lock-action'
+  touch "$T/go"
+  ends_with 0
+}
+
+@test "RLOCK_CONFIG may be a relative path" {
+  echo "url = $RLOCK_URL" >locks.conf
+  RLOCK_CONFIG=locks.conf RUNNER=host job a '{uses: OWNER/rlock@v1, with: {key: a}}' 'run: rlock --status a'
+  ends_with 0
+}
+
+@test "status, TMOUT and SHELLOPTS do not end the lock, even if /bin/sh is bash" {
+  local setting
+  rm "$T/bin/rlock"
+  printf '#!/usr/bin/perl\ns{^/bin/sh$}{bash} for @ARGV; exec $ENV{RLOCK}, @ARGV;\n' |
+    install /dev/stdin "$T/bin/rlock"
+  for setting in 'status: 3' 'TMOUT: 1' 'SHELLOPTS: nounset'; do
+    RUNNER=host job a "$(lock | sed "s/^{/{env: {$setting}, /")" 'run: sleep 1.5; rlock --status deploy:prod'
+    ends_with 0
+  done
 }
 
 # fails PATTERN VARIABLE=VALUE...: the step fails with these inputs, and its post step cleans up.
@@ -118,6 +145,7 @@ fails() {
   fails 'url: the input is empty' INPUT_URL=
   fails 'RLOCK_URL is empty' INPUT_URL=default RLOCK_URL=
   fails '-j needs a value' 'INPUT_OPTIONS=-j --fence'
+  fails '--signal must be INT' 'INPUT_OPTIONS=--signal HUP'
   fails '-s takes no value' INPUT_OPTIONS=-sE0
   fails 'a quote is not closed' "INPUT_OPTIONS=--prefix 'a"
   fails "'soon' is not a duration.*exited with 64" INPUT_WAIT=soon

@@ -7,6 +7,7 @@ load ../lib/rlock
 load ../docs/docs
 load pipelines
 load github
+load ../endings/stops
 
 setup_file() { redis_start && copy_action; }
 teardown_file() { redis_stop; }
@@ -201,12 +202,54 @@ container_warnings() { is "$(grep -c '^::warning::.*its container, which may sti
   was_alone 0
 }
 
-@test "the recipe for Terraform: a canceled apply saves its state under the lock" {
-  program "$T/bin/terraform" '[ "$1" = init ] || exec busy apply "sleep 6; echo saved >$T/state; exit 1"'
+# Like a provider, the plugin catches SIGINT, and dies of SIGTERM.  After a signal, Terraform gives it
+# so many seconds to finish its resource.  A second signal aborts that.
+install_terraform() {
+  cat >"$T/terraform.pl" <<'END'
+open BUSY, ">>", "$ENV{T}/busy"; flock BUSY, 1;
+$SIG{INT} = sub { $signals++ };
+$plugin = open PLUGIN, "|-";
+if (!$plugin) { 1 until <STDIN> || time > $^T + 90; sleep $ARGV[0]; exit }
+$SIG{TERM} = $SIG{INT};
+open READY, ">", "$ENV{T}/apply"; print READY "$$\n"; close READY;
+sleep 1 until $signals || time > $^T + 90;
+print PLUGIN "finish\n";
+system 'echo saved >"$T/state"' if close PLUGIN and $signals == 1;
+exit 1;
+END
+  program "$T/bin/terraform" '[ "$1" = init ] || exec perl "$T/terraform.pl" '"$1"
+}
+
+@test "the recipe for Terraform: a canceled apply finishes its resource and saves it under the lock" {
+  install_terraform 6
   runs a < <(recipe github-action | sed '/steps:/q' && recipe github-terraform | sed 's/^/      /')
   wait_file "$T/apply"
   next_holder_waits
   kill -INT "$JOB"
   was_alone 1
   is "$(<"$T/state")" saved
+}
+
+@test "with --signal INT, a script does not run its next line, and its background job gets SIGTERM" {
+  install_terraform 0
+  echo 'sleep 100 & terraform apply; echo next >>"$T/ran"' >"$T/deploy"
+  job a "$(lock 'options: --signal INT --kill-after 2m')" 'run: bash $T/deploy'
+  wait_file "$T/apply"
+  next_holder_waits
+  stop_by_request
+  was_alone 1
+  is "$(<"$T/state")" saved
+  ran 0
+}
+
+under_action() {
+  # shellcheck disable=SC2034
+  RUN_AS=("${WITH_CLOCK[@]}")
+  job a "$(lock "options: $LIMITS")" 'run: bash $T/job'
+}
+
+@test "a job under the Action cleans up after each stop" {
+  # shellcheck disable=SC2317 # after a cancellation, the post step sends the SIGTERM
+  stop_by_sigterm() { kill -INT "$PID"; }
+  cleans_up_after_each_stop under_action
 }

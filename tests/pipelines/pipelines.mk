@@ -7,7 +7,7 @@ export PIPELINE_TOOLS
 
 check-pipelines: $(BATS_NEEDS)
 	@$(EXPORT) JOBS=$(TEST_JOBS) BATS_TEST_TIMEOUT=180 sh tests/pipelines/offline.sh \
-	    bash tests/lib/run-tests.sh $(B)/tap-pipelines pipelines
+	    bash tests/lib/run-tests.sh $(B)/tap-pipelines $(or $(T),pipelines)
 
 deps-pipelines: deps-dev
 	@sh tests/pipelines/deps.sh $(call quote,$(PIPELINE_TOOLS))
