@@ -91,6 +91,15 @@ add_marks_in_fdinfo(struct mark_list *list, int dir, const char *path)
 	close(fd);
 }
 
+static DIR *
+open_fdinfo(pid_t pid)
+{
+	char path[40];
+
+	snprintf(path, sizeof(path), "/proc/%d/fdinfo", (int)pid);
+	return opendir(path);
+}
+
 void
 mark_list_add(struct mark_list *list, pid_t pid, int number)
 {
@@ -104,8 +113,7 @@ mark_list_add(struct mark_list *list, pid_t pid, int number)
 		return;
 	}
 
-	snprintf(path, sizeof(path), "/proc/%d/fdinfo", (int)pid);
-	if ((dir = opendir(path)) == NULL)
+	if ((dir = open_fdinfo(pid)) == NULL)
 		return;
 
 	while ((entry = readdir(dir)) != NULL)
@@ -136,6 +144,17 @@ bool
 mark_is_in_process(const struct mark *m, pid_t pid)
 {
 	return mark_is_at_its_number(m, pid) || is_on_descriptor(m, pid, -1);
+}
+
+bool
+mark_may_be_hidden_in(const struct mark *m, pid_t pid)
+{
+	DIR *dir = open_fdinfo(pid);
+
+	if (dir == NULL)
+		return errno == EACCES && mark_is_open(m);
+	closedir(dir);
+	return false;
 }
 
 /* --- the mark itself ------------------------------------------------------ */

@@ -88,4 +88,8 @@ bool mark_is_at_its_number(const struct mark *m, pid_t pid);
 /* Does the process have a copy under any number?  This reads one file for each descriptor. */
 bool mark_is_in_process(const struct mark *m, pid_t pid);
 
+/* Is a copy open somewhere, and does /proc hide the descriptors of this process?  It does so for a
+ * program with a file capability, for example. */
+bool mark_may_be_hidden_in(const struct mark *m, pid_t pid);
+
 #endif

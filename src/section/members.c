@@ -15,6 +15,10 @@
  * unless it keeps the descriptor. */
 #define BLOCKED_MAX_MS 100
 
+/* A process that blocks even SIGSEGV is probably in fork(2), as of glibc 2.41, and gets this much
+ * more time.  Waiting as long for every busy member would delay the signal to the next ones. */
+#define FORK_EXTRA_MS 900
+
 /* --- finding members ------------------------------------------------------ */
 
 bool
@@ -212,7 +216,9 @@ wait_while_blocked(pid_t pid, int signal, int64_t until)
 	const struct timespec pause = { .tv_nsec = 200000 };
 	struct process p = process_read(pid);
 
-	while (p.is_active && process_blocks(&p, signal) && system_now() < until) {
+	while (p.is_active && process_blocks(&p, signal)) {
+		if (system_now() >= until + (process_blocks(&p, SIGSEGV) ? FORK_EXTRA_MS : 0))
+			return;
 		nanosleep(&pause, NULL);
 		p = process_read(pid);
 	}

@@ -431,6 +431,33 @@ open_to_all() {
   done
 }
 
+# The command has a child in another session.  A debugger then delays the command's exit, as the
+# kernel does while it frees gigabytes of memory.
+holds_with_slow_death() {
+  needs_lists_of_children
+  bg rl --kill-after 0.1 -c 'trap "" TERM; echo $$ >"$T/cmd.pid"; setsid sh -c "$LEAF" & wait'
+  HOLDER=$PID CHILD=$(wait_pidfile "$T/pids")
+  bg python3 -I -S -c '
+import ctypes, sys, time
+SEIZE, TRACEEXIT = 0x4206, 0x40
+print(ctypes.CDLL(None).ptrace(*map(ctypes.c_long, (SEIZE, int(sys.argv[1]), 0, TRACEEXIT))), flush=True)
+time.sleep(60)' "$(<"$T/cmd.pid")" >"$T/traced"
+  wait_file "$T/traced"
+  [[ $(<"$T/traced") == 0 ]] || skip 'a debugger may not attach to a process'
+}
+
+@test "the worker's SIGKILL reaches a child whose parent is slow to die" {
+  holds_with_slow_death
+  kill -TERM "$HOLDER"
+  wait_gone "$CHILD"
+}
+
+@test "the front's SIGKILL reaches a child whose parent is slow to die" {
+  holds_with_slow_death
+  kill -KILL "$(worker_of "$HOLDER")"
+  wait_gone "$CHILD"
+}
+
 # --- without /proc ----------------------------------------------------------------
 
 without_proc() {

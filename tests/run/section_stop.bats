@@ -65,15 +65,16 @@ stops_all_children() { # WHAT_THE_LOOP_DOES_BESIDES [COMMAND...]
   in_each_shell stops_all_children : true
 }
 
-@test "a child that the script forks while it blocks the signal, as bash does, is stopped, too" {
-  cat >"$T/forks.py" <<'END'
+# forks_late SIGNALS SECONDS: the script blocks these signals, and forks so long after SIGTERM.
+forks_late() {
+  cat >"$T/forks.py" <<END
 import os, signal, time
-signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+signal.pthread_sigmask(signal.SIG_BLOCK, $1)
 os.write(1, b"blocks\n")
 while not signal.sigpending():
     pass
 os.close(9)
-until = time.monotonic() + 0.003
+until = time.monotonic() + $2
 while time.monotonic() < until:
     pass
 os.fork()
@@ -89,10 +90,18 @@ END
   nothing_is_left
 }
 
+@test "a child that the script forks while it blocks the signal, as bash does, is stopped, too" {
+  forks_late '[signal.SIGTERM]' 0.003
+}
+
 @test "children that are started during the stop get the signal on a kernel that does not list the children of a process" {
   stops_all_children 'sleep 0.002' tamper /proc/thread-self/children access:error=ENOENT
   nothing_is_left
   said "$T/trace" INJECTED
+}
+
+@test "a child of a slow fork that blocks all signals, as in glibc 2.41, is stopped, too" {
+  forks_late 'signal.valid_signals()' 0.2
 }
 
 # For a script in its own PID namespace.  NEAR_LIMIT leaves 5,000 IDs, and WRAP uses them up.
@@ -349,17 +358,31 @@ in_interactive_shell() {
   done
 }
 
-@test "a hidden process with a copy is reported as such" {
-  local hidden
+# hides_descriptors BEFORE AFTER: a script runs a program whose descriptors rlock cannot read.
+hides_descriptors() {
   script a "$OPEN; ${TAKE/9/--kill-after 0.1 9}
-    python3 -I -S -c 'import ctypes, os, sys, time
+    $1 python3 -I -S -c 'import ctypes, os, sys, time
 ctypes.CDLL(None).prctl(4, 0, 0, 0, 0) # PR_SET_DUMPABLE, as in ssh-agent
-print(os.getpid(), flush=True); time.sleep(30)' >\"\$T/hidden\" &"
+print(os.getpid(), flush=True); time.sleep(30)' >\"\$T/hidden\" $2"
   if [[ $(id -u) -eq 0 ]]; then
     bg setpriv --bounding-set -sys_ptrace,-dac_override,-dac_read_search dash "$T/a" 2>"$T/err"
   else
     start a
   fi
+}
+
+@test "a script is stopped even if it hides its descriptors" {
+  hides_descriptors exec ''
+  wait_file "$T/hidden"
+  break_lock
+  ended "$PID"
+  is "$status" 143
+  unsaid hides "$T/err"
+}
+
+@test "a hidden process with a copy is reported as such" {
+  local hidden
+  hides_descriptors '' '&'
   ended "$PID"
   hidden=$(wait_pidfile "$T/hidden")
   break_lock

@@ -219,6 +219,15 @@ waits_for_step() {
   waits_for_step
 }
 
+@test "rlock exits after an interruption that leaves a daemon which /proc does not show" {
+  needs_root
+  [[ -z ${RLOCK_SANITIZE:-} ]] || skip 'the sanitizers need /proc'
+  job : 'setsid perl step'
+  unattended "${UNSHARE[@]}" -m sh -c 'mount -t tmpfs none /proc && exec "$@"' -
+  kill -HUP "$HOLDER"
+  released_without_waiting
+}
+
 @test "rlock waits for the survivors in the command's group without a child subreaper" {
   [[ -z ${RLOCK_SANITIZE:-} ]] || skip 'the sanitizers do not work under strace'
   job :
