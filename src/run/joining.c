@@ -74,14 +74,9 @@ joining_on_turn_time(void *arg)
 }
 
 bool
-joining_handle_refusal(struct joining *j)
+joining_search(struct joining *j)
 {
 	pid_t from;
-
-	if (j->state == JOINING_ASKS)
-		give_up(j);
-	if (j->state != JOINING_UNKNOWN)
-		return false;
 
 	/* A section's worker has dropped its inherited descriptors, so search from the starter. */
 	from = j->section != NULL ? j->section->ancestry.starter : getpid();
@@ -93,6 +88,14 @@ joining_handle_refusal(struct joining *j)
 		return try_to_join(j);
 	/* With local:, a descendant of a section may bypass the queue, so ask again. */
 	return j->outer.blocker != 0;
+}
+
+bool
+joining_handle_refusal(struct joining *j)
+{
+	if (j->state == JOINING_ASKS)
+		give_up(j);
+	return j->state == JOINING_UNKNOWN && joining_search(j);
 }
 
 void

@@ -15,7 +15,7 @@
 #include "section/section.h"
 
 enum joining_state {
-	JOINING_UNKNOWN,	/* the server has not refused the lock yet */
+	JOINING_UNKNOWN,	/* the run has not searched for outer sections yet */
 	JOINING_WAITS_FOR_TURN,
 	JOINING_ASKS,		/* the run asks again with the outer sections' tokens */
 	JOINING_IMPOSSIBLE	/* no section that the run may join holds the lock */
@@ -32,6 +32,10 @@ struct joining {
 
 void joining_init(struct joining *j, struct client *client, struct waiter *waiter,
     const struct section_setup *section);
+
+/* Search for outer sections, at most once.  Returns whether that has changed the next request.  The
+ * search takes time, so it is usually left to joining_handle_refusal. */
+bool joining_search(struct joining *j);
 
 /* Call this when the server has refused the lock.  Returns whether to ask again at once. */
 bool joining_handle_refusal(struct joining *j);

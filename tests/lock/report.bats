@@ -331,3 +331,16 @@ assert d["outcome"] == "ran" and d["token"].startswith("rlock:1:"), d' "$T/r"
   is "$status" 4
   grep -q 'could not write the report.*No space' err
 }
+
+@test "the report of a run that never waited does not name its successor as the holder" {
+  local first
+  hold_as first --report "$T/report"
+  first=$PID
+  bg rl sleep 30
+  wait_waiters 1
+  bg rl true
+  wait_waiters 2
+  finish first
+  ended "$first"
+  is "$(fact "$T/report" outcome) $(fact "$T/report" holder)" 'ran '
+}

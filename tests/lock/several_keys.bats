@@ -361,3 +361,47 @@ pause_again() {
   resume_job
   is "$("$RLOCK" -k "$B" -k "$A" --every 1d --attempts 1 -n echo ran)" ran
 }
+
+@test "a resumed job is not superseded for a lock that it released during the pause" {
+  local job
+  pause_job
+  hold_one "$A"
+  bg "$RLOCK" -k "$B" -k "$A" --every 1d -w 1m -c 'echo >>"$T/ran"'
+  job=$PID
+  wait_key "rlock:queue:{lock:$A}"
+  end_other
+  wait_key "rlock:queue:{lock:$B}"
+
+  K=$A hold --supersede
+  resume_job
+  wait_key "rlock:queue:{lock:$A}"
+  let_go
+  ended "$job"
+  is "$status" 0
+  ran 1
+}
+
+@test "--acquire renews its earlier lock every thirtieth of the lease while it waits" {
+  hold_one "$B"
+  record_timers
+  bg "$RLOCK" --acquire -k "$A" -k "$B" -t 1m -v --log json >"$T/token" 2>"$T/err"
+  takes 0 2100 wait_line "$T/err" renewed
+  end_other
+  ended "$PID"
+  is "$status" 0
+  left_of 62000 "$(r pttl "lock:$A")"
+}
+
+@test "without -w, a waiter outlasts an outage in which its earlier lock expires" {
+  pause_job
+  bg "$RLOCK" -v -k "$A" -k "$B" -t 2 -c 'echo >>"$T/ran"' 2>"$T/err"
+  wait_line "$T/err" "$B: waiting"
+  redis_freeze
+  wait_line "$T/err" 'waiting for all locks again'
+  pass_ms 5500 # for the releases, --connect-timeout and the last try
+  redis_thaw
+  resume_job
+  ended "$PID" 30
+  is "$status" 0
+  ran 1
+}

@@ -325,3 +325,18 @@ show_server() { mv "$REDIS_SOCK.hidden" "$REDIS_SOCK"; }
   ended "$PID" 30
   ran_in_order only
 }
+
+@test "a run that joins a section supersedes nobody" {
+  local outer
+  bg sh -c 'exec 9>/dev/null; "$RLOCK" -k "$K" 9 || exit; echo >"$T/held"
+    until [ -e "$T/go" ]; do sleep 0.05; done
+    "$RLOCK" -k "$K" --supersede echo older >>"$T/order" && "$RLOCK" --unlock 9'
+  outer=$PID
+  wait_file "$T/held"
+  waiter newer --supersede
+  touch "$T/go"
+  ended "$outer"
+  ended "$PID"
+  is "$status" 0
+  ran_in_order 'older newer'
+}
