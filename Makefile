@@ -45,8 +45,8 @@ TMPFILESDIR ?= $(PREFIX)/lib/tmpfiles.d
 # --- what is there ------------------------------------------------------------
 
 VERSION  := $(shell cat VERSION)
-TLS_NONE := src/redis/tls_none.c
-TLS_REAL := $(filter-out $(TLS_NONE),$(wildcard src/redis/tls*.c))
+TLS_NONE := src/net/tls_none.c
+TLS_REAL := $(filter-out $(TLS_NONE),$(wildcard src/net/tls*.c))
 SRC      := $(filter-out $(if $(filter 0,$(TLS)),$(TLS_REAL),$(TLS_NONE)),$(sort $(wildcard src/*.c src/*/*.c)))
 LUA      := $(sort $(wildcard src/scripts/*.lua))
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "commands/version.h"
 
+#include "net/tls.h"
 #include "redis/resp.h"
-#include "redis/tls.h"
 
 #ifndef RLOCK_COMMIT
 #define RLOCK_COMMIT "unknown"

@@ -10,9 +10,9 @@
 #include "backend/none.h"
 #include "local/directory.h"
 #include "local/local_backend.h"
+#include "net/tls.h"
 #include "redis/quorum.h"
 #include "redis/server.h"
-#include "redis/tls.h"
 
 void
 client_format_connection_name(const char *host, int64_t pid, char *out)

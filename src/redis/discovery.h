@@ -13,7 +13,7 @@
 #include "util/loop.h"
 #include "options/endpoint.h"
 #include "protocol/reply.h"
-#include "redis/tls.h"
+#include "net/tls.h"
 
 struct discovery;
 

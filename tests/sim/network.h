@@ -27,7 +27,7 @@ struct connection {
 	struct process	*process;	/* NULL: closed */
 	int		 slot;		/* in the process */
 	struct run	*run;		/* that opened it */
-	bool		 is_probe;	/* of redis/route_probe.c: plain text, which the server rejects */
+	bool		 is_probe;	/* of net/route_probe.c: plain text, which the server rejects */
 	bool		 established;
 	bool		 ended;		/* by the server */
 	int		 error;		/* an errno, or 0 */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * tls: stands in for src/redis/tls.c, and encrypts nothing.  The handshake is an unknown command,
+ * tls: stands in for src/net/tls.c, and encrypts nothing.  The handshake is an unknown command,
  * to which the server replies with one line.  Like a real one, it takes a round trip, and needs the
  * server's process, not just its host.
  */
-#include "redis/tls.h"
+#include "net/tls.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* name_cache: which answers it keeps, if they arrive out of order. */
-#include "redis/name_cache.h"
+#include "net/name_cache.h"
 
 #include <arpa/inet.h>
 

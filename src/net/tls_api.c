@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "redis/tls_api.h"
+#include "net/tls_api.h"
 
 #include <dlfcn.h>
 #include <stdio.h>

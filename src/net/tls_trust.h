@@ -12,8 +12,8 @@
 
 #include "util/buf.h"
 #include "util/fault.h"
-#include "redis/tls_api.h"
-#include "redis/tls_file.h"
+#include "net/tls_api.h"
+#include "net/tls_file.h"
 
 struct tls_authority;
 

@@ -5,7 +5,7 @@
  * and gives OpenSSL the few certificates that can be in the server's chain.
  * Whether they make a valid chain is for OpenSSL to decide.
  */
-#include "redis/tls_trust.h"
+#include "net/tls_trust.h"
 
 #include <arpa/inet.h>
 #include <stdlib.h>

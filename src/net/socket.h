@@ -12,7 +12,7 @@
 #include "util/fault.h"
 #include "util/loop.h"
 #include "options/endpoint.h"
-#include "redis/tls.h"
+#include "net/tls.h"
 
 struct socket;
 
@@ -29,7 +29,7 @@ struct socket_handlers {
  * Start to connect.  tls is NULL for a connection without TLS.
  *
  * Each socket looks the host up again, since the name may have moved.  It falls back on the
- * addresses in redis/name_cache if the lookup fails, cannot start, or takes more than 250 ms.
+ * addresses in net/name_cache if the lookup fails, cannot start, or takes more than 250 ms.
  *
  * No handler is called before socket_open returns.  Returns NULL and a fault if it cannot start to
  * connect.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "redis/tls_file.h"
+#include "net/tls_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -13,7 +13,7 @@
 
 #include "util/loop.h"
 #include "options/endpoint.h"
-#include "redis/socket.h"
+#include "net/socket.h"
 
 struct route_probe {
 	struct loop		*loop;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "redis/name_cache.h"
+#include "net/name_cache.h"
 
 #include <pthread.h>
 #include <stdlib.h>

@@ -10,7 +10,7 @@
 
 #include <stdint.h>
 
-#include "redis/addresses.h"
+#include "net/addresses.h"
 
 /* Returns a number for the lookups of one attempt to connect, or -1 if there is no memory. */
 int64_t name_cache_begin_round(const char *host);

@@ -8,7 +8,7 @@
  * and waits for the rest.  That would look like an outage.  So if a handshake
  * gets no answer, a second connection, the probe, sends PING without TLS.
  */
-#include "redis/socket.h"
+#include "net/socket.h"
 
 #include <errno.h>
 #include <netinet/tcp.h>
@@ -20,9 +20,9 @@
 #include <unistd.h>
 
 #include "util/system.h"
-#include "redis/name_cache.h"
-#include "redis/resolve.h"
-#include "redis/tls.h"
+#include "net/name_cache.h"
+#include "net/resolve.h"
+#include "net/tls.h"
 
 /* If an attempt has not connected after this time, the next one starts as well.  If no name server
  * has answered after this time, the remembered addresses are tried. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "redis/tls_identity.h"
+#include "net/tls_identity.h"
 
 static void
 free_certificate(void *cert)

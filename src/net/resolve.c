@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * resolve: getaddrinfo(3) blocks, so it runs in threads.  The threads share nothing with the loop
- * but a pipe and redis/name_cache.  Each has its own copy of the host name and its own end of the
+ * but a pipe and net/name_cache.  Each has its own copy of the host name and its own end of the
  * pipe, and writes one result, so rlock can stop waiting for a thread at any moment.
  *
  * getaddrinfo(3) asks for IPv4 and IPv6 addresses together, and waits for both answers.  Some name
  * servers never answer one of the two questions, so if there is no result after 250 ms, two more
  * threads ask for IPv4 and for IPv6 addresses alone.  They also give up on a name server sooner.
  */
-#include "redis/resolve.h"
+#include "net/resolve.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -25,7 +25,7 @@
 #endif
 
 #include "util/system.h"
-#include "redis/name_cache.h"
+#include "net/name_cache.h"
 
 /* If the first lookup takes longer than this, separate lookups for IPv4 and IPv6 start. */
 #define SLOW_MS 250

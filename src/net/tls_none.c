@@ -3,7 +3,7 @@
  * tls_none: takes the place of all other tls files with `make TLS=0`.  There is
  * never a struct tls, so nobody calls the functions that need one.
  */
-#include "redis/tls.h"
+#include "net/tls.h"
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 

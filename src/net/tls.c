@@ -4,7 +4,7 @@
  * moves the encrypted bytes to and from the socket.  As OpenSSL never touches
  * the socket, it cannot raise SIGPIPE.
  */
-#include "redis/tls.h"
+#include "net/tls.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -16,10 +16,10 @@
 
 #include "util/buf.h"
 #include "options/password.h"
-#include "redis/tls_api.h"
-#include "redis/tls_file.h"
-#include "redis/tls_identity.h"
-#include "redis/tls_trust.h"
+#include "net/tls_api.h"
+#include "net/tls_file.h"
+#include "net/tls_identity.h"
+#include "net/tls_trust.h"
 
 /* More encrypted bytes than this stay in the socket, so that a server that
  * never stops sending can neither fill the memory nor hold up the loop. */

@@ -6,8 +6,8 @@
 #define RLOCK_TLS_IDENTITY_H
 
 #include "util/fault.h"
-#include "redis/tls_api.h"
-#include "redis/tls_file.h"
+#include "net/tls_api.h"
+#include "net/tls_file.h"
 
 /* A struct of zeros has no certificate. */
 struct tls_identity {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "redis/route_probe.h"
+#include "net/route_probe.h"
 
 #include <errno.h>
 

@@ -11,7 +11,7 @@
 
 struct resolve;
 
-/* The lookup has ended.  If `fault` is NULL, redis/name_cache has the addresses.  The fault is valid
+/* The lookup has ended.  If `fault` is NULL, net/name_cache has the addresses.  The fault is valid
  * only during the call. */
 typedef void (*resolve_fn)(void *arg, const struct fault *fault);
 

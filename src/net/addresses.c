@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "redis/addresses.h"
+#include "net/addresses.h"
 
 #include <arpa/inet.h>
 #include <net/if.h>
