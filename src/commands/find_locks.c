@@ -306,12 +306,13 @@ add_lock_if_key_exists(struct list *l, const char *key)
 static int
 look_up_keys(struct list *l, const struct keys *keys)
 {
-	const char *const names[] = { keys->job, keys->runs, keys->outage, keys->lock };
+	const char *const names[] = { keys->name[KEY_JOB], keys->name[KEY_RUNS],
+		keys->name[KEY_OUTAGE], keys->name[KEY_LOCK] };
 	size_t i, count = l->all ? sizeof(names) / sizeof(names[0]) : 1;
 	int server = 0;
 
 	if (l->primaries.count > 0)
-		server = primaries_index_of_key(&l->primaries, keys->lock);
+		server = primaries_index_of_key(&l->primaries, keys->name[KEY_LOCK]);
 	if (server == -1)
 		return 0;
 	if (switch_to_server(l, server) == -1)

@@ -248,7 +248,7 @@ conflict_find_in_tmp_fallback(const struct lockset *s, const struct lock *lock, 
 		return false;
 
 	lockset_init(&older, &dir);
-	if (lockset_open(&older, lock->spec.keys.lock, false, &fault) == 0 &&
+	if (lockset_open(&older, lock->spec.keys.name[KEY_LOCK], false, &fault) == 0 &&
 	    !conflict_find_outer_run(&older, lock, 0, LOCKFILE_NESTED_END, &w)) {
 		found = (lock->spec.once && conflict_find_once_marker(&older, a)) ||
 		    conflict_find_min_hold(&older, (struct lock_kind) { .mode = MODE_EXCLUSIVE }, 0,

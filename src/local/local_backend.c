@@ -45,7 +45,7 @@ find_out_if_done(struct local_backend *l, const struct lock *lock, struct answer
 	struct lockset set;
 
 	lockset_init(&set, &l->directory);
-	if (lockset_open(&set, lock->spec.keys.lock, false, &a->fault) == -1)
+	if (lockset_open(&set, lock->spec.keys.name[KEY_LOCK], false, &a->fault) == -1)
 		a->verdict = VERDICT_ERROR;
 	else if (!conflict_find_once_marker(&set, a))
 		a->verdict = VERDICT_HELD;
@@ -178,8 +178,8 @@ run_op(struct local_backend *l, struct lock *lock, struct answer *a)
 		release_or_leave(l, &l->question, a);
 		break;
 	case LOCK_STATUS:
-		status =
-		    local_status_read(&l->directory, lock->spec.keys.lock, &a->status, &a->fault);
+		status = local_status_read(&l->directory, lock->spec.keys.name[KEY_LOCK],
+		    &a->status, &a->fault);
 		break;
 	case LOCK_LOOK:
 	case LOCK_FORGET:

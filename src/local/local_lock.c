@@ -51,7 +51,7 @@ local_lock_open(struct local_lock *h, const struct lock *lock, struct fault *fau
 
 	if (h->held)
 		return 0;
-	return lockset_open(&h->set, lock->spec.keys.lock, true, fault);
+	return lockset_open(&h->set, lock->spec.keys.name[KEY_LOCK], true, fault);
 }
 
 int

@@ -7,40 +7,21 @@
 
 #include "util/buf.h"
 
-#define AT(field) offsetof(struct keys, field)
-
-static const struct {
-	const char *kind; /* the word in the name of the key */
-	size_t offset;
-} rows[KEY_COUNT] = {
-	[KEY_LOCK] = { NULL, AT(lock) },
-	[KEY_QUEUE] = { "queue", AT(queue) },
-	[KEY_NESTED] = { "holds", AT(nested) },
-	[KEY_OUTAGE] = { "outage", AT(outage) },
-	[KEY_DONE] = { "done", AT(done) },
-	[KEY_FENCE] = { "fence", AT(fence) },
-	[KEY_NEWEST] = { "newest", AT(newest) },
-	[KEY_JOB] = { "job", AT(job) },
-	[KEY_RUNS] = { "runs", AT(runs) },
-	[KEY_PERIOD] = { "period", AT(period) },
-	[KEY_SCHEDULES] = { "schedules", AT(schedules) },
-	[KEY_STEPS] = { "steps", AT(steps) },
-	[KEY_STOP] = { "stop", AT(stop) },
+/* The word in the name of each key.  The lock itself has none. */
+static const char *const kinds[KEY_COUNT] = {
+	[KEY_QUEUE] = "queue",
+	[KEY_NESTED] = "holds",
+	[KEY_OUTAGE] = "outage",
+	[KEY_DONE] = "done",
+	[KEY_FENCE] = "fence",
+	[KEY_NEWEST] = "newest",
+	[KEY_JOB] = "job",
+	[KEY_RUNS] = "runs",
+	[KEY_PERIOD] = "period",
+	[KEY_SCHEDULES] = "schedules",
+	[KEY_STEPS] = "steps",
+	[KEY_STOP] = "stop",
 };
-
-static char **
-find_field(struct keys *keys, enum key key)
-{
-	return (void *)((char *)keys + rows[key].offset);
-}
-
-const char *
-keys_get(const struct keys *keys, enum key key)
-{
-	char *const *field = (const void *)((const char *)keys + rows[key].offset);
-
-	return *field;
-}
 
 /*
  * A hash tag is the text between the first '{' and the next '}' of a key, if it is not empty.  A
@@ -85,11 +66,11 @@ keys_init(struct keys *keys, const char *prefix, const char *key)
 
 	memset(keys, 0, sizeof(*keys));
 	buf_printf(&name, "%s%s", prefix, key);
-	if ((keys->lock = take_string(&name)) == NULL)
+	if ((keys->name[KEY_LOCK] = take_string(&name)) == NULL)
 		return -1;
 
 	for (i = KEY_QUEUE; i < KEY_COUNT; i++)
-		if ((*find_field(keys, i) = make_key(rows[i].kind, keys->lock)) == NULL) {
+		if ((keys->name[i] = make_key(kinds[i], keys->name[KEY_LOCK])) == NULL) {
 			keys_destroy(keys);
 			return -1;
 		}
@@ -149,11 +130,11 @@ keys_cluster_slot(const char *key)
 bool
 keys_share_cluster_slot(const struct keys *keys)
 {
-	int slot = keys_cluster_slot(keys->lock);
+	int slot = keys_cluster_slot(keys->name[KEY_LOCK]);
 	enum key i;
 
 	for (i = KEY_QUEUE; i < KEY_COUNT; i++)
-		if (keys_cluster_slot(keys_get(keys, i)) != slot)
+		if (keys_cluster_slot(keys->name[i]) != slot)
 			return false;
 	return true;
 }
@@ -164,6 +145,6 @@ keys_destroy(struct keys *keys)
 	enum key i;
 
 	for (i = KEY_LOCK; i < KEY_COUNT; i++)
-		free(*find_field(keys, i));
+		free(keys->name[i]);
 	memset(keys, 0, sizeof(*keys));
 }

@@ -16,49 +16,32 @@
 
 /* The order in which scripts get the keys.  It has to match scripts/request.lua. */
 enum key {
-	KEY_LOCK,
-	KEY_QUEUE,
-	KEY_NESTED,
-	KEY_OUTAGE,
-	KEY_DONE,
-	KEY_FENCE,
-	KEY_NEWEST,
-	KEY_JOB,
-	KEY_RUNS,
-	KEY_PERIOD,
-	KEY_SCHEDULES,
-	KEY_STEPS,
-	KEY_STOP,
+	KEY_LOCK,	/* the lock itself */
+	KEY_QUEUE,	/* sorted set: the waiters */
+	KEY_NESTED,	/* sorted set: all holders of an exclusive lock, if it has nested runs */
+	KEY_OUTAGE,	/* string: whether waiters are held back after an outage */
+	KEY_DONE,	/* string: the last success, for --once */
+	KEY_FENCE,	/* string: the last fencing token */
+	KEY_NEWEST,	/* string: the ticket and the token of the last run with --supersede.
+			   Waiters with an older ticket give up */
+	KEY_JOB,	/* string: the last --every success, for old versions */
+	KEY_RUNS,	/* sorted set: recent runs, for --history */
+	KEY_PERIOD,	/* string: the job's schedule and attempts, for version 1.0.0 */
+	KEY_SCHEDULES,	/* string: what is known about the job, for --every */
+	KEY_STEPS,	/* sorted set: the commands that run under --token */
+	KEY_STOP,	/* followed by ':' and the digits of a holder's token, a string: the user
+			   that has asked that holder to stop */
 	KEY_COUNT
 };
 
 struct keys {
-	char	*lock;		/* the lock itself */
-	char	*queue;		/* sorted set: the waiters */
-	char	*nested;	/* sorted set: all holders of an exclusive lock, if a
-				   command under it has run rlock again (a nested run) */
-	char	*done;		/* string: the last success, for --once */
-	char	*fence;		/* string: the last fencing token */
-	/* string: the ticket (place in the queue) and the token of the last run with --supersede.
-	 * Waiters with an older ticket give up. */
-	char	*newest;
-	char	*job;		/* string: the last --every success, for old versions */
-	char	*runs;		/* sorted set: recent runs, for --history */
-	char	*outage;	/* string: whether waiters are held back after an outage */
-	char	*period;	/* string: the job's schedule and attempts, for version 1.0.0 */
-	char	*schedules;	/* string: what is known about the job, for --every */
-	char	*steps;		/* sorted set: the commands that run under --token */
-	/* Followed by ':' and the digits of a holder's token, this is a string: the user that
-	 * has asked that holder to stop. */
-	char	*stop;
+	char	*name[KEY_COUNT];
 };
 
 /* Build the names of all keys of a lock from the values of --prefix and -k.  Returns 0, or -1 if
  * there is no memory; keys_destroy need not be called then. */
 int keys_init(struct keys *keys, const char *prefix, const char *key);
 void keys_destroy(struct keys *keys);
-
-const char *keys_get(const struct keys *keys, enum key key);
 
 /*
  * Find the name of the lock in the name of one of its other keys.  For the name

@@ -129,5 +129,5 @@ lock_is_below_slot(const struct lock *lock)
 {
 	return lock->spec.kind.mode == MODE_SLOTS &&
 	    (lock->is_below_section ||
-		token_find(lock->outer_tokens, lock->spec.keys.lock) != NULL);
+		token_find(lock->outer_tokens, lock->spec.keys.name[KEY_LOCK]) != NULL);
 }

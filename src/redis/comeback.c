@@ -70,7 +70,7 @@ comeback_watch(struct comeback *c, struct lock *lock)
 	/* Unlike PING, EXISTS is permitted to every user of rlock. */
 	c->lock = lock;
 	c->probe[0] = "EXISTS";
-	c->probe[1] = lock->spec.keys.lock;
+	c->probe[1] = lock->spec.keys.name[KEY_LOCK];
 	loop_timer_init(&c->timer, send_probe, c);
 	probe_after(c, PAUSE_MIN_MS);
 }

@@ -14,7 +14,7 @@
 static uint32_t
 hash_of_lock(const struct joining *j)
 {
-	return token_hash_of_lock(j->client->lock.spec.keys.lock);
+	return token_hash_of_lock(j->client->lock.spec.keys.name[KEY_LOCK]);
 }
 
 static bool
@@ -80,7 +80,7 @@ joining_search(struct joining *j)
 
 	/* A section's worker has dropped its inherited descriptors, so search from the starter. */
 	from = j->section != NULL ? j->section->ancestry.starter : getpid();
-	ancestry_find_outer_sections(from, j->client->lock.spec.keys.lock, &j->outer);
+	ancestry_find_outer_sections(from, j->client->lock.spec.keys.name[KEY_LOCK], &j->outer);
 	j->state = JOINING_IMPOSSIBLE;
 	j->client->lock.is_below_section = j->outer.blocker != 0;
 

@@ -102,7 +102,7 @@ line() { tr '\n' ' ' | sed 's/ $//'; }
     sed -n 's/^\.It \(r*lock:[^ ]*\) Ta .*/\1/p' | sort)"
   # The source knows no key that these runs have not created.
   is "$(manual_section 'KEYS ON THE SERVER' | grep -c '^\.It r*lock:')" \
-    "$(grep -c '\[KEY_[A-Z]*\] = {.* AT(' "$RLOCK_TESTS/../src/protocol/keys.c")"
+    "$(grep -c '^.KEY_[A-Z]*,' "$RLOCK_TESTS/../src/protocol/keys.h")"
 }
 
 @test "ENVIRONMENT: the command gets the variables that are listed, no others" {

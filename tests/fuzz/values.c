@@ -56,7 +56,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	if (keys_init(&keys, "lock:", text) == 0) {
 		/* All keys of a lock live on one node. */
 		MUST(!keys_share_cluster_slot(&keys) ||
-		    keys_cluster_slot(keys.queue) == keys_cluster_slot(keys.lock));
+		    keys_cluster_slot(keys.name[KEY_QUEUE]) ==
+			keys_cluster_slot(keys.name[KEY_LOCK]));
 		keys_destroy(&keys);
 	}
 	free(text);

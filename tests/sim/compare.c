@@ -278,8 +278,8 @@ write_argument(char letter, char *out, size_t size)
 {
 	static const char *const values[] = { "a", "b", "c", "", "12", "x y" };
 	const struct keys *keys = &runs[0].lock.spec.keys;
-	const char *const names[] = { keys->lock, keys->queue, keys->nested, keys->done, "other",
-		"third" };
+	const char *const names[] = { keys->name[KEY_LOCK], keys->name[KEY_QUEUE],
+		keys->name[KEY_NESTED], keys->name[KEY_DONE], "other", "third" };
 
 	switch (letter) {
 	case 'K': /* key */

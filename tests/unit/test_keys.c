@@ -67,9 +67,9 @@ names(void)
 
 	for (i = 0; i < CHECK_COUNT(rows); i++) {
 		CHECK_EQ(keys_init(&keys, rows[i].prefix, rows[i].key), 0);
-		CHECK_STR(keys.lock, rows[i].lock);
-		CHECK_STR(keys.queue, rows[i].queue);
-		CHECK_STR(keys.nested, rows[i].holds);
+		CHECK_STR(keys.name[KEY_LOCK], rows[i].lock);
+		CHECK_STR(keys.name[KEY_QUEUE], rows[i].queue);
+		CHECK_STR(keys.name[KEY_NESTED], rows[i].holds);
 		keys_destroy(&keys);
 	}
 }
@@ -94,9 +94,10 @@ one_slot(void)
 		open = strchr(name, '{');
 		close = open == NULL ? NULL : strchr(open, '}');
 		if ((close != NULL && close > open + 1) || strchr(name, '}') == NULL) {
-			check_eq(slot_of(keys.queue), slot_of(keys.lock), name, __FILE__, __LINE__);
-			check_eq(slot_of(keys.nested), slot_of(keys.lock), name, __FILE__,
-			    __LINE__);
+			check_eq(slot_of(keys.name[KEY_QUEUE]), slot_of(keys.name[KEY_LOCK]), name,
+			    __FILE__, __LINE__);
+			check_eq(slot_of(keys.name[KEY_NESTED]), slot_of(keys.name[KEY_LOCK]), name,
+			    __FILE__, __LINE__);
 		}
 		keys_destroy(&keys);
 	}
@@ -129,21 +130,21 @@ never_anothers(void)
 
 	for (i = 0; i < CHECK_COUNT(locks); i++) {
 		CHECK_EQ(keys_init(&a, "", locks[i]), 0);
-		CHECK(strcmp(a.queue, a.nested) != 0);
+		CHECK(strcmp(a.name[KEY_QUEUE], a.name[KEY_NESTED]) != 0);
 		for (j = 0; j < CHECK_COUNT(locks); j++) {
 			CHECK_EQ(keys_init(&b, "", locks[j]), 0);
 			if (i != j) {
-				CHECK(strcmp(a.queue, b.queue) != 0);
-				CHECK(strcmp(a.nested, b.nested) != 0);
+				CHECK(strcmp(a.name[KEY_QUEUE], b.name[KEY_QUEUE]) != 0);
+				CHECK(strcmp(a.name[KEY_NESTED], b.name[KEY_NESTED]) != 0);
 			}
-			CHECK(strcmp(a.queue, b.lock) != 0);
-			CHECK(strcmp(a.queue, b.nested) != 0);
-			CHECK(strcmp(a.nested, b.lock) != 0);
+			CHECK(strcmp(a.name[KEY_QUEUE], b.name[KEY_LOCK]) != 0);
+			CHECK(strcmp(a.name[KEY_QUEUE], b.name[KEY_NESTED]) != 0);
+			CHECK(strcmp(a.name[KEY_NESTED], b.name[KEY_LOCK]) != 0);
 			keys_destroy(&b);
 		}
 		/* Side keys begin with what no lock may begin with. */
-		CHECK_EQ(strncmp(a.queue, "rlock:", 6), 0);
-		CHECK_EQ(strncmp(a.nested, "rlock:", 6), 0);
+		CHECK_EQ(strncmp(a.name[KEY_QUEUE], "rlock:", 6), 0);
+		CHECK_EQ(strncmp(a.name[KEY_NESTED], "rlock:", 6), 0);
 		keys_destroy(&a);
 	}
 }
@@ -160,11 +161,12 @@ long_names(void)
 	memset(name, 'x', 70000);
 	name[70000] = '\0';
 	CHECK_EQ(keys_init(&keys, name, name), 0);
-	CHECK_EQ(strlen(keys.lock), 140000);
-	CHECK_EQ(strlen(keys.queue), 140000 + strlen("rlock:queue:{}"));
-	CHECK_EQ(keys.queue[strlen(keys.queue) - 1], '}');
+	CHECK_EQ(strlen(keys.name[KEY_LOCK]), 140000);
+	CHECK_EQ(strlen(keys.name[KEY_QUEUE]), 140000 + strlen("rlock:queue:{}"));
+	CHECK_EQ(keys.name[KEY_QUEUE][strlen(keys.name[KEY_QUEUE]) - 1], '}');
 	keys_destroy(&keys);
-	CHECK(keys.lock == NULL && keys.queue == NULL && keys.nested == NULL);
+	CHECK(keys.name[KEY_LOCK] == NULL && keys.name[KEY_QUEUE] == NULL &&
+	    keys.name[KEY_NESTED] == NULL);
 	keys_destroy(&keys); /* twice does no harm */
 	free(name);
 }
@@ -182,11 +184,11 @@ slots_and_meeting(void)
 	for (i = 0; i < CHECK_COUNT(names); i++) {
 		CHECK_EQ(keys_cluster_slot(names[i]), slot_of(names[i]));
 		CHECK_EQ(keys_init(&keys, "lock:", names[i]), 0);
-		same = slot_of(keys.queue) == slot_of(keys.lock) &&
-		    slot_of(keys.fence) == slot_of(keys.lock) &&
-		    slot_of(keys.newest) == slot_of(keys.lock) &&
-		    slot_of(keys.job) == slot_of(keys.lock) &&
-		    slot_of(keys.runs) == slot_of(keys.lock);
+		same = slot_of(keys.name[KEY_QUEUE]) == slot_of(keys.name[KEY_LOCK]) &&
+		    slot_of(keys.name[KEY_FENCE]) == slot_of(keys.name[KEY_LOCK]) &&
+		    slot_of(keys.name[KEY_NEWEST]) == slot_of(keys.name[KEY_LOCK]) &&
+		    slot_of(keys.name[KEY_JOB]) == slot_of(keys.name[KEY_LOCK]) &&
+		    slot_of(keys.name[KEY_RUNS]) == slot_of(keys.name[KEY_LOCK]);
 		CHECK_EQ(keys_share_cluster_slot(&keys), same);
 		keys_destroy(&keys);
 	}
@@ -207,10 +209,10 @@ back_to_the_lock(void)
 
 	for (i = 0; i < CHECK_COUNT(names); i++) {
 		CHECK_EQ(keys_init(&keys, "lock:", names[i]), 0);
-		lock = keys_find_lock_name(keys.job, "job", &len);
-		CHECK(lock != NULL && len == strlen(keys.lock) &&
-		    memcmp(lock, keys.lock, len) == 0);
-		CHECK(keys_find_lock_name(keys.runs, "job", &len) == NULL);
+		lock = keys_find_lock_name(keys.name[KEY_JOB], "job", &len);
+		CHECK(lock != NULL && len == strlen(keys.name[KEY_LOCK]) &&
+		    memcmp(lock, keys.name[KEY_LOCK], len) == 0);
+		CHECK(keys_find_lock_name(keys.name[KEY_RUNS], "job", &len) == NULL);
 		keys_destroy(&keys);
 	}
 	for (i = 0; i < CHECK_COUNT(others); i++)

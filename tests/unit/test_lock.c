@@ -86,7 +86,7 @@ start(void)
 	CHECK_EQ(lock.spec.ttl_ms, 30000);
 	CHECK_EQ(lock.grant.ticket, 0);
 	CHECK(!lock.grant.has_waiters);
-	CHECK_STR(lock.spec.keys.lock, "lock:job");
+	CHECK_STR(lock.spec.keys.name[KEY_LOCK], "lock:job");
 	lock_destroy(&lock);
 }
 
