@@ -49,6 +49,7 @@ TLS_NONE := src/net/tls_none.c
 TLS_REAL := $(filter-out $(TLS_NONE),$(wildcard src/net/tls*.c))
 SRC      := $(filter-out $(if $(filter 0,$(TLS)),$(TLS_REAL),$(TLS_NONE)),$(sort $(wildcard src/*.c src/*/*.c)))
 LUA      := $(sort $(wildcard src/scripts/*.lua))
+LUA_HEADERS := src/protocol/script.h src/schedule/schedule.h
 
 OBJS     := $(SRC:%.c=$(B)/%.o) $(if $(LUA),$(B)/script_data.o)
 
@@ -203,10 +204,10 @@ $(B)/src/commands/version.o: $(B)/commit
 $(B)/src/commands/version.o: private RLOCK_CPPFLAGS += \
 	$(addprefix -DRLOCK_COMMIT=,$(patsubst %,'"%"',$(file <$(B)/commit)))
 
-$(B)/script_data.c: src/scripts/embed.awk src/protocol/script.h $(LUA) $(B)/objs
+$(B)/script_data.c: src/scripts/embed.awk $(LUA_HEADERS) $(LUA) $(B)/objs
 	@mkdir -p $(@D)
 	$(call show,AWK)
-	$(Q)LC_ALL=C $(AWK) -f src/scripts/embed.awk src/protocol/script.h $(LUA) >$@
+	$(Q)LC_ALL=C $(AWK) -f src/scripts/embed.awk $(LUA_HEADERS) $(LUA) >$@
 
 # This is the only source in B, whose name must not reach the debugging information.
 $(B)/script_data.o: $(B)/script_data.c $(B)/flags

@@ -27,9 +27,6 @@
 #define POLL_MAX_MS 500
 /* A failover may lose the request, so it is repeated after this time. */
 #define REPEAT_MS 5000
-/* A request outlasts the lease by this time, since a waiter that was just
- * granted the lock does not have its full lease yet. */
-#define REQUEST_EXTRA_MS (10 * 60 * 1000)
 
 struct target {
 	char token[TOKEN_MAX];
@@ -210,7 +207,7 @@ ask_on_server(struct stopping *s, int server, bool nudges)
 
 	for (t = s->targets; status == 0 && t < s->targets + s->count; t++) {
 		args.holder = t->token;
-		args.keep_ms = MAX(t->left_ms, 0) + REQUEST_EXTRA_MS;
+		args.keep_ms = MAX(t->left_ms, 0) + SCRIPT_STOP_EXTRA_MS;
 		status = query_ask(&q, &question, NULL, NULL);
 	}
 	if (status == 0 && nudges)

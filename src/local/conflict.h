@@ -28,8 +28,8 @@ bool conflict_is_taken_by_min_hold(const struct lockset *s, int entry);
 bool conflict_find_min_hold(const struct lockset *s, struct lock_kind kind, int from, int to,
     struct answer *a);
 
-/* A nested run is an rlock that a holder's command has started for the same lock, and it can
- * outlive that holder.  Returns whether one holds the lock, or keeps it taken by --min-hold. */
+/* A nested run can outlive its outer run.  Returns whether one holds the lock, or keeps it taken by
+ * --min-hold. */
 bool conflict_find_nested_run(const struct lockset *s, struct lock_kind kind, struct answer *a);
 
 /* Whether a holder uses another kind of lock than this run wants, such as -s instead of -j, or

@@ -3,8 +3,6 @@
  * answer: turns a server's reply into a struct answer.  The scripts that acquire, renew or release
  * a lock reply with an array that begins with a result code, such as VERDICT_OK.  The comment at
  * the top of each script in src/scripts describes the other elements.
- *
- * A nested run is an rlock that a holder's command has started for the same lock.
  */
 #include "protocol/answer.h"
 
@@ -53,13 +51,8 @@ is_expected_reply(const struct lock *lock, enum lock_op op, const struct reply *
 	case VERDICT_FREE:
 		return op != LOCK_ACQUIRE_FIRST && !uses_full_acquire_script(op);
 	case VERDICT_ASK_AGAIN:
-		/* A script needs a second request in four cases:
-		 * - A fast script leaves the work to the full one.
-		 * - A run with --supersede first only gets its ticket (element 1).  Its next
-		 *   request removes the older waiters.
-		 * - A renewal has found nested runs, which need another script.
-		 * - A release has found more waiters than one request may handle.  Element 1 is
-		 *   the result code of the release itself. */
+		/* protocol/script.h lists the reasons.  Element 1 is the ticket of a run with
+		 * --supersede, or the result of a release that has more waiters to handle. */
 		return op == LOCK_ACQUIRE_FIRST || op == LOCK_RELEASE_HELD || op == LOCK_LOOK ||
 		    (uses_full_acquire_script(op) && lock->spec.supersedes &&
 			lock->grant.ticket == 0 && reply_int(reply_at(reply, 1), 0) > 0) ||

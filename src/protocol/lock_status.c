@@ -6,12 +6,12 @@
 #include <string.h>
 
 #include "util/parse.h"
+#include "protocol/script.h"
 #include "protocol/server_error.h"
 
 #define VALUES_PER_STATUS 15
 #define VALUES_PER_HOLDER 3
 #define VALUES_PER_WAITER 4
-#define WAITERS_SHOWN 1000 /* as in scripts/status.lua */
 #define SLOTS_MAX 1000000
 
 /* What a value in the reply of status.lua has to be. */
@@ -167,7 +167,7 @@ lock_status_add_waiter(struct lock_status *s, const char *token, struct lock_kin
 {
 	struct lock_status_waiter *more;
 
-	if (s->waiting++ >= WAITERS_SHOWN)
+	if (s->waiting++ >= SCRIPT_WAITERS_SHOWN)
 		return 0;
 
 	if ((more = realloc(s->waiters, (s->waiter_count + 1) * sizeof(*more))) == NULL)

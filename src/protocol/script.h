@@ -3,11 +3,26 @@
  * script: the texts of the Lua scripts in src/scripts, and the codes that they return.  The
  * build makes the strings from the .lua files.  Each of these files begins with a description
  * of its keys, arguments and answers.
- *
- * A nested run is an rlock that a holder's command has started for the same lock.
  */
 #ifndef RLOCK_SCRIPT_H
 #define RLOCK_SCRIPT_H
+
+/* The scripts can use the constants below and those of this header, if they are plain numbers. */
+#include "schedule/schedule.h"
+
+/* A waiter that is granted the lock gets a lease of at most this time, until it confirms with
+ * another request.  So if it has just died, the others do not have to wait for a whole lease. */
+#define SCRIPT_GRANT_MS		2000
+
+/* A waiter that returns to the queue of a free lock pauses this long, so that older ones can, too. */
+#define SCRIPT_SOON_MS		50
+
+/* A request to stop outlasts the lease by this time, since a waiter that was just granted the lock
+ * does not have its full lease yet. */
+#define SCRIPT_STOP_EXTRA_MS	600000
+
+/* --status shows at most this many waiters. */
+#define SCRIPT_WAITERS_SHOWN	1000
 
 /*
  * What a request for a lock has resulted in.  Each script, except for status.lua, returns a verdict
@@ -17,12 +32,12 @@
 enum verdict {
 	VERDICT_OK = 0,		/* the operation has succeeded, for example a renewal */
 	VERDICT_HELD = 1,	/* somebody else holds the lock, or is next in the queue */
-	VERDICT_FREE = 2,	/* nobody holds the lock */
+	VERDICT_FREE = 2,	/* nobody holds the lock; from look.lua: the caller is not in the queue */
 	VERDICT_DONE = 3,	/* --once or --every: the command has already
 				   succeeded, and is not run again.  Also: its period is closed */
 	VERDICT_SUPERSEDED = 4,	/* a newer run with --supersede has replaced this waiter */
 	/* Another request is needed, for one of these reasons:
-	 * - A fast script can't handle this case.
+	 * - A fast script, or look.lua, can't handle this case.
 	 * - The server does not let the waiter subscribe to messages.
 	 * - A renewal has found nested runs, for which it needs another script.
 	 * - The server wants a renewal to name the key of --stop among its KEYS.

@@ -24,7 +24,6 @@
 #define CHANGE_MAX (3 * HOUR)
 /* February 29 falls on each weekday at least once in 40 years. */
 #define SEARCH_MAX (41 * 366 * DAY)
-#define GRACE (3 * MINUTE)
 #define BLANKS " \t"
 
 static const char *const months[] = { "january", "february", "march", "april", "may", "june",
@@ -435,5 +434,5 @@ schedule_find_period(const struct schedule *s, const char *zone_name, int64_t at
 int64_t
 schedule_grace_ms(int64_t given_ms, int64_t period_ms)
 {
-	return given_ms > 0 ? given_ms : MIN(1000 * GRACE, period_ms / 2);
+	return given_ms > 0 ? given_ms : MIN(SCHEDULE_GRACE_MS, period_ms / 2);
 }

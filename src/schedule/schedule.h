@@ -17,6 +17,8 @@
 #define SCHEDULE_TEXT_MAX	256
 /* A scheduler may start a job this long before its scheduled time. */
 #define SCHEDULE_EARLY_MS	5000
+/* The default of --grace, unless the period is short. */
+#define SCHEDULE_GRACE_MS	180000
 
 enum schedule_field {
 	SCHEDULE_MINUTE, SCHEDULE_HOUR, SCHEDULE_DAY, SCHEDULE_MONTH,

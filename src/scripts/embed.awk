@@ -1,6 +1,6 @@
 # embed.awk: makes the Lua scripts a part of the program.
 #
-#   awk -f embed.awk src/protocol/script.h src/scripts/*.lua >script_data.c
+#   awk -f embed.awk src/protocol/script.h src/schedule/schedule.h src/scripts/*.lua >script_data.c
 #
 # NAME.lua becomes `const char script_NAME[]`.  Its text goes over the network
 # with every call.  So the files are written for people, and this program makes
@@ -12,7 +12,7 @@
 #   - It gives local variables, parameters and functions names of one or two
 #     letters.  Strings, fields and globals stay as they are.
 #   - It replaces OK, HELD and so on by the numbers of VERDICT_OK, VERDICT_HELD
-#     and so on in script.h.
+#     and so on in script.h, and the constants of both headers by their values.
 #
 # A file that uses the functions of other files has one or more lines
 #   -- include: FILE...
@@ -261,6 +261,7 @@ FILENAME ~ /\.h$/ {
     split(substr($0, RSTART + 8, RLENGTH - 8), word, " = ")
     codes[word[1]] = word[2]
   }
+  if ($1 == "#define" && $3 ~ /^[0-9]+$/) codes[$2] = $3
   next
 }
 

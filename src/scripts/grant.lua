@@ -6,9 +6,7 @@
 --
 -- KEYS: 1 the lock, 2 its queue, 4 the key of outage.lua
 
--- A waiter that is granted the lock gets a lease of at most this time, until it confirms with
--- another request.  So if it has just died, the others do not have to wait for a whole lease.
-local GRANT_MS = 2000
+local GRANT_MS = SCRIPT_GRANT_MS
 
 -- Returns the name of the Pub/Sub channel on which the waiter with this token is notified.
 local function get_channel(token)

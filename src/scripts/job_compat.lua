@@ -9,7 +9,7 @@
 -- job_record.lua, but the id of a duration is 0.
 local PERIOD_FIELDS = 'every overdue_after asked done_id done_start done_next done_asked id due ' ..
   'due_after timed try_id try_start try_next tries limit stopped missed_at missed_next shrink_to'
-local EARLY_MS = 5000 -- SCHEDULE_EARLY_MS
+local EARLY_MS = SCHEDULE_EARLY_MS
 
 -- If read_compat_keys finds a new success that an old version has recorded with --every DUR, this
 -- is when that run first asked for the lock.  acquire_job.lua removes the period's 'missed' row.

@@ -15,7 +15,7 @@
 -- Returns what renew.lua returns, but after a renewal:
 --   {OK, slot, who or '', ms}  The lease lasts for this time.
 --   {OK}                       With `leaves`.
-local STOP_EXTRA_MS = 600000 -- a request to stop outlasts the lease by this time
+local STOP_EXTRA_MS = SCRIPT_STOP_EXTRA_MS
 
 if needs_nested_key() then return {ASK_AGAIN} end
 local member = find_member_if_holder(args.token, args.slot)

@@ -12,7 +12,7 @@
 --   holders    three values for each holder: token, ms until the lease expires, and slot or -1.
 --              If another program has written the key, the token is its value, cut to 640 bytes.
 --   waiting    the length of the queue
---   waiters    four values for each of the first 1000 waiters: kind, TTL, token, and alive.
+--   waiters    four values for each of the first waiters: kind, TTL, token, and alive.
 --              alive is 1, unless the server says that nobody listens on the waiter's channel.
 --   marker     the last success, for --once (see once.lua), or ''
 --   marker ms  how long until the marker expires; -2 if there is none
@@ -26,7 +26,7 @@
 --   held back  for how many ms nobody is granted the lock (outage.lua), or 0
 --   retakes    1 if the holder uses --on-lost retake, otherwise 0
 --   steps      the commands that run under --token, as renew_token.lua stores them
-local GRACE_MS = 180000 -- the default of --grace
+local GRACE_MS = SCHEDULE_GRACE_MS
 
 local holders = {}
 local function add_to_holders(token, ms, slot)
@@ -60,7 +60,7 @@ if lock_kind == 'x0' and #holders == 0 then
 end
 
 local waiters = {}
-for _, entry in ipairs(call_catching_wrongtype('ZRANGE', queue_key, 0, 999) or {}) do
+for _, entry in ipairs(call_catching_wrongtype('ZRANGE', queue_key, 0, SCRIPT_WAITERS_SHOWN - 1) or {}) do
   local kind, waiter_ttl_ms, _, token = parse_entry(entry)
   if kind then
     local reply = redis.pcall('PUBSUB', 'NUMSUB', get_channel(token))

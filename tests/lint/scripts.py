@@ -58,7 +58,10 @@ def linked(compiler, build, scripts, codes, folder):
     texts = run.stdout.split(b"\0")
     return (
         dict(zip(scripts, texts)),
-        {c.split("_", 1)[1]: n for c, n in zip(codes, texts[len(scripts) :])},
+        {
+            re.sub("^(VERDICT|REFUSAL)_", "", code): number
+            for code, number in zip(codes, texts[len(scripts) :])
+        },
     )
 
 
@@ -141,6 +144,8 @@ def main():
     scripts = re.findall(r"\bscript_(\w+)\[\];", header)
     codes = re.findall(r"\b((?:VERDICT|REFUSAL)_\w+) = ", header)
     texts = {name: without_unused(with_included(name)) for name in scripts}
+    code = b" ".join(one_line(text, {}) for text in texts.values()).decode()
+    codes += sorted(set(re.findall(r"\b(?:SCRIPT|SCHEDULE)_\w+_\w+", code)))
     used = {m[1] for text in texts.values() for m in FUNCTION.finditer(text)}
     bad = [
         f"{file}: no script uses {name.decode()}"

@@ -55,7 +55,7 @@ plant() {
   fi
   cp src/scripts/* "$dir"
   printf '%s' "$text" >"$dir/${file##*/}"
-  awk -f "$dir/embed.awk" src/protocol/script.h "$dir"/*.lua >"$dir/module.c"
+  awk -f "$dir/embed.awk" src/protocol/script.h src/schedule/schedule.h "$dir"/*.lua >"$dir/module.c"
 }
 
 # search NAME: let the simulator find the bug.
