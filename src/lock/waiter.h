@@ -30,7 +30,7 @@ struct waiter_handlers {
 	 * - OUTCOME_BUSY: the server has said at least once that somebody else holds the lock;
 	 * - OUTCOME_SKIPPED: --once, --every or --stop does not let the run start (see waiter_skip);
 	 * - OUTCOME_SUPERSEDED: a newer run takes the place of this one (--supersede);
-	 * - OUTCOME_LOST: a borrowed lock is not held any more.  The message is already printed;
+	 * - OUTCOME_LOST: a step's lock is not held any more.  The message is already printed;
 	 * - OUTCOME_ERROR;
 	 * - OUTCOME_INTERRUPTED: waiter_cancel was called.  In this case, `why` has no meaning.
 	 */

@@ -118,7 +118,7 @@ ask_listener(struct job_control *j, pid_t group)
 
 /* The worker can see the effect of a signal before the listener's report has arrived. */
 static void
-catch_up(struct job_control *j, pid_t group)
+sync_with_listener(struct job_control *j, pid_t group)
 {
 	struct listener_report report = ask_listener(j, group);
 
@@ -159,7 +159,7 @@ lend(struct job_control *j)
 	pid_t group = group_for_terminal(j);
 
 	if (group != j->group)
-		catch_up(j, group);
+		sync_with_listener(j, group);
 	if (!terminal_lend(&j->terminal, group))
 		return false;
 
@@ -294,7 +294,7 @@ job_control_handle_suspended(struct job_control *j)
 {
 	int signal;
 
-	catch_up(j, j->group);
+	sync_with_listener(j, j->group);
 	signal = reason_for_suspension(j);
 
 	if (signal == SIGTSTP && runs_freely(j))
@@ -432,7 +432,7 @@ follow_first_process(struct job_control *j)
 	if (take_back(j, JOB_CONTROL_BACKGROUND))
 		(void)lend(j);
 	else
-		catch_up(j, group);
+		sync_with_listener(j, group);
 
 	/* The listener may have come too late for a demand. */
 	if (recent_cause(j) != SIGTSTP) {
@@ -550,7 +550,7 @@ job_control_handle_first_ended(struct job_control *j)
 {
 	int signal = 0;
 
-	catch_up(j, j->group);
+	sync_with_listener(j, j->group);
 	if (died_of_unreported_key(j))
 		signal = WTERMSIG(j->command->supervisor->status);
 	else if (failed_in_hangup(j))
@@ -572,7 +572,7 @@ int
 job_control_end(struct job_control *j)
 {
 	if (take_back(j, JOB_CONTROL_INACTIVE))
-		catch_up(j, j->group);
+		sync_with_listener(j, j->group);
 
 	j->state = JOB_CONTROL_INACTIVE;
 	close_listener(j);

@@ -158,7 +158,7 @@ read_ok_reply(struct lock *lock, enum lock_op op, const struct reply *reply, str
 		lock->grant.has_waiters = reply_int(reply_at(reply, 1), 0) > 0;
 		lock->grant.slot = (int)reply_int(reply_at(reply, 2), SLOT_NONE);
 		lock->grant.fencing_token = reply_int(reply_at(reply, 3), -1);
-	} else if (op == LOCK_RENEW && lock->spec.borrowed) {
+	} else if (op == LOCK_RENEW && lock->spec.is_step) {
 		lock->grant.slot = (int)reply_int(reply_at(reply, 1), SLOT_NONE);
 		lock->grant.lease_ms = MIN(reply_int(reply_at(reply, 3), 0), CONFIG_TTL_MAX_MS);
 		read_stop_request(lock, reply_at(reply, 2), answer);

@@ -62,7 +62,7 @@ lock_init_without_token(struct lock *lock, const struct config *cfg, const char 
 	lock->spec.job.is_quiet = cfg->log.level == LOG_LEVEL_QUIET;
 
 	lock->spec.retakes = cfg->on_lost == ON_LOST_RETAKE;
-	lock->spec.borrowed = cfg->verb == VERB_RUN && cfg->token != NULL;
+	lock->spec.is_step = cfg->verb == VERB_RUN && cfg->token != NULL;
 	lock->spec.may_shorten = cfg->verb == VERB_RENEW;
 	lock_clear_held_slot_and_fence(lock);
 	return 0;
@@ -119,7 +119,7 @@ lock_has_one_holder(const struct lock *lock)
 {
 	/* All tokens of a lock have the same first eight digits, so this finds any outer run. */
 	return (lock->spec.kind.mode == MODE_EXCLUSIVE || lock->spec.kind.slots == 1) &&
-	    !lock->spec.borrowed &&
+	    !lock->spec.is_step &&
 	    memmem(lock->outer_tokens, strlen(lock->outer_tokens), lock->grant.token,
 		strlen(TOKEN_PREFIX) + 8) == NULL;
 }

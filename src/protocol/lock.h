@@ -40,7 +40,7 @@ struct lock_spec {
 	bool		 retakes;	/* --on-lost retake */
 	/* --token with a command: --acquire has taken the lock.  This run only renews it, never to
 	 * a shorter lease, and does not release it. */
-	bool		 borrowed;
+	bool		 is_step;
 	bool		 may_shorten;	/* --renew: the new lease may end before the old one */
 	struct job_options job;
 };
@@ -65,7 +65,7 @@ struct grant {
 	bool		 declares_stop_key;	/* see scripts/renew_fast.lua */
 	/* With --on-lost retake: the ID of the server that has last renewed the lock, or "". */
 	char		 server_id[SERVER_ID_MAX];
-	/* For a borrowed lock: a token that describes this run, and the length of the lease after
+	/* For a step: a token that describes this run, and the length of the lease after
 	 * the last renewal, which is at least ttl_ms.  Otherwise "" and 0. */
 	char		 step[TOKEN_MAX];
 	int64_t		 lease_ms;
@@ -76,7 +76,7 @@ struct lock {
 	struct grant	 grant;
 	char		*outer_tokens;	/* the tokens of the runs under whose locks this
 					   run was started, separated by spaces */
-	bool		 waits_on;	/* the run has yet to get the locks that follow this one */
+	bool		 no_start;	/* a grant does not start the job, which still needs other locks */
 	bool		 is_below_section; /* an ancestor has the descriptor of a section on
 					   this lock, but the run may not join that section */
 };

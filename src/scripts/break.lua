@@ -45,5 +45,5 @@ elseif lock_kind then
 end
 call('DEL', lock_key, nested_key)
 lock_kind = false
-answer[2] = grant_to_waiters_in_steps(true) or 0
+answer[2] = grant_to_waiters_in_batches(true) or 0
 return answer

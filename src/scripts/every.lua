@@ -11,7 +11,7 @@
 --                  as in job_record.lua
 --   history, keep  --history, and for how long the server remembers the job
 --   force          --force
---   waits_on       the caller needs further locks after this one, so it cannot start yet
+--   no_start       the caller needs further locks after this one, so it cannot start yet
 -- Only with a crontab expression:
 --   id, text, shortest
 --                  as in job_record.lua
@@ -280,7 +280,7 @@ end
 -- Records that the caller got the lock at acquired_at.  A request that arrives twice counts once.
 local function record_acquired(acquired_at)
   local is_attempt = own and not other_attempt_runs()
-  if args.waits_on then return is_attempt and not is_counted() and record_waiting() end
+  if args.no_start then return is_attempt and not is_counted() and record_waiting() end
   if is_attempt then
     note_start()
     remove_earlier_missed_row()

@@ -10,7 +10,7 @@
 --   after_outage    the caller has recently seen an outage, so waiters may still be disconnected
 --   unseen          the time since the last renewal, if the lock was missing after a reconnect.  A
 --                   restart within this time counts as after_outage
---   has_stopped     the caller's command has ended.  The caller was the only holder, and knows of
+--   run_is_over     the caller's command has ended.  The caller was the only holder, and knows of
 --                   no later holder
 --   records_anyway  the command has ended within the lease: record that even if the lock is missing
 --   retakes         the caller uses --on-lost retake
@@ -59,8 +59,8 @@ local is_from_before_outage = is_forgotten or args.after_outage
 -- Does the release end or prevent a hold-back?  The numbers are the rows of the table in README.md.
 -- Row 6 follows below, because it depends on the hand-over.
 local function ends_hold_back()
-  local command_may_run = lock_kind or not args.has_stopped
-  if is_held_back and not args.has_stopped then return false end -- 1
+  local command_may_run = lock_kind or not args.run_is_over
+  if is_held_back and not args.run_is_over then return false end -- 1
   if is_held_back then return is_from_before_outage end -- 2
   if is_forgotten and command_may_run then return false end -- 3
   if is_forgotten then return args.after_outage or has_waiter_outside_queue() end -- 4

@@ -18,7 +18,7 @@ end
 local function supersede_older_waiters(ticket, token)
   call('SET', newest_key, ticket .. ' ' .. token, 'PX', NEWEST_TTL_MS)
   for _, other in ipairs(call('ZRANGEBYSCORE', queue_key, '-inf', '(' .. ticket,
-    'LIMIT', 0, STEP_WAITERS)) do
+    'LIMIT', 0, BATCH_WAITERS)) do
     call('ZREM', queue_key, other)
     redis.pcall('PUBLISH', get_channel(other:match('rlock:1:.*') or ''), 'look')
   end

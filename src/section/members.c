@@ -251,7 +251,7 @@ members_signal(struct members *m, int signal)
 		may_fork = i == 0 || process_read(pid).is_active;
 		before = process_newest_pid();
 
-		count.children++;
+		count.found++;
 		if (kill(pid, signal) == -1 && errno == EPERM)
 			count.refused++;
 		else if (may_fork && !has_trap)

@@ -111,24 +111,24 @@ ends() {
 
 @test "hold-back, row 2: the holder from before the outage ends it, but a newcomer does not" {
   r set "$O" wait PX "$HOUR"
-  is "$(ends has_stopped)" "$(over_note)"
+  is "$(ends run_is_over)" "$(over_note)"
   r set "$L" "$A" PX "$HOUR"
-  is "$(ends has_stopped after_outage)" "$(over_note)"
-  is "$(ends has_stopped)" wait
+  is "$(ends run_is_over after_outage)" "$(over_note)"
+  is "$(ends run_is_over)" wait
 }
 
 @test "hold-back, row 3: a forgotten holder spares nobody if another command may still run" {
   hear "$B"
   is "$(ends after_outage)" ''
   r set "$L" "$C" PX "$HOUR"
-  is "$(ends has_stopped after_outage)" ''
+  is "$(ends run_is_over after_outage)" ''
 }
 
 @test "hold-back, row 4: a forgotten holder spares the runs that may still be on their way" {
-  is "$(ends has_stopped)" ''
-  is "$(ends has_stopped after_outage)" "$(over_note)"
+  is "$(ends run_is_over)" ''
+  is "$(ends run_is_over after_outage)" "$(over_note)"
   hear "$B"
-  is "$(ends has_stopped)" "$(over_note)"
+  is "$(ends run_is_over)" "$(over_note)"
 }
 
 @test "hold-back, row 5: after an outage, a holder spares a run that waits outside the queue" {

@@ -159,7 +159,7 @@ members() { r zrange "$R" 0 -1 | line; }
   local starts run=(entry "$(entry "$A")" slot '?')
   for starts in 0 1 2; do
     s forget
-    like "$(job_script acquire_job "${run[@]}" waits_on 1)" '0 *'
+    like "$(job_script acquire_job "${run[@]}" no_start 1)" '0 *'
     not grep -e tries= -e open=1 <<<"$(r get "$S")"
     for _ in $(seq "$starts"); do is "$(job_script start_job token "$A")" 0; done
     is "$(job_script release_job "${run[@]}" ran 70 status 3 outcome ran owes_start 1)" '0 0'

@@ -197,9 +197,9 @@ requests(void)
 	CHECK(!stays(LOCK_ACQUIRE_FIRST));
 	check_args(LOCK_ACQUIRE_NOW, script_acquire, 7,
 	    "entry " ENTRY " slot -1 ticket 1700 hold_back 8000");
-	release.after_outage = release.has_stopped = release.records_anyway = true;
+	release.after_outage = release.run_is_over = release.records_anyway = true;
 	check_args(LOCK_RELEASE, script_release, 7,
-	    "entry " ENTRY " slot -1 after_outage 1 has_stopped 1 records_anyway 1");
+	    "entry " ENTRY " slot -1 after_outage 1 run_is_over 1 records_anyway 1");
 	lock_destroy(&lock);
 }
 

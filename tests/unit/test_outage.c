@@ -166,7 +166,7 @@ holders(void)
 {
 	static const struct {
 		const char *events;
-		/* after_outage, has_stopped, records_anyway, and whether a free lock was lost */
+		/* after_outage, run_is_over, records_anyway, and whether a free lock was lost */
 		const char *tells;
 	} rows[] = {
 		{ "ar", "0101" },
@@ -204,7 +204,7 @@ holders(void)
 		o = play(rows[i].events);
 		outage_fill_release(&o, &lock, true, now, &args);
 		snprintf(got, sizeof(got), "%s: %d%d%d%d", rows[i].events, args.after_outage,
-		    args.has_stopped, args.records_anyway,
+		    args.run_is_over, args.records_anyway,
 		    outage_release_shows_loss(&o, &lock, &args, VERDICT_FREE));
 		snprintf(want, sizeof(want), "%s: %s", rows[i].events, rows[i].tells);
 		CHECK_STR(got, want);
