@@ -73,7 +73,7 @@ void outage_note_held(struct outage *o, const struct answer *answer, int64_t now
 /* The answer to LOCK_LOOK is VERDICT_FREE, and no message has come before it. */
 void outage_note_entry_gone(struct outage *o, int64_t now);
 
-/* Before the run asks for its next lock, turn an outage during the last wait into a suspicion. */
+/* Before the run asks for its next lock, let an outage during the last wait count for that lock. */
 void outage_pass_on(const struct outage *from, struct outage *to);
 
 /* After HOLD_BACK_SUSPICION: when the waiter may take a free lock.  This is before gives_up_at. */

@@ -392,16 +392,28 @@ pause_again() {
   left_of 62000 "$(r pttl "lock:$A")"
 }
 
-@test "without -w, a waiter outlasts an outage in which its earlier lock expires" {
+starts_over_in_outage() {
   pause_job
   bg "$RLOCK" -v -k "$A" -k "$B" -t 2 -c 'echo >>"$T/ran"' 2>"$T/err"
   wait_line "$T/err" "$B: waiting"
   redis_freeze
   wait_line "$T/err" 'waiting for all locks again'
   pass_ms 5500 # for the releases, --connect-timeout and the last try
+}
+
+@test "without -w, a waiter outlasts an outage in which its earlier lock expires" {
+  starts_over_in_outage
   redis_thaw
   resume_job
   ended "$PID" 30
   is "$status" 0
   ran 1
+}
+
+@test "a run that starts over holds back for the holder that it saw before the outage" {
+  starts_over_in_outage
+  redis_restart
+  redis_thaw
+  wait_line "$T/err" "$B: (the lock is free after an outage|acquired)" 30
+  said "$T/err" "$B: the lock is free after an outage"
 }

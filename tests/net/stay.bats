@@ -71,6 +71,17 @@ waits_for_recovery_time() {
   said "$T/waiting.err" 'free after an outage'
 }
 
+@test "a run holds back if the server dies just as the run enters the queue" {
+  directly --acquire -t 1h
+  touch "$T/crash"
+  start run
+  wait_line "$T/run.err" "$KEEPS"
+  redis_restart
+  pass_connections
+  wait_line "$T/run.err" 'free after an outage|acquired'
+  said "$T/run.err" 'free after an outage'
+}
+
 # --- a check that fails --------------------------------------------------------------------------
 
 stays() { # OPTIONS...

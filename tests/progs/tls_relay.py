@@ -7,7 +7,8 @@ It writes its port to DIRECTORY/port, and adds a line to DIRECTORY/log for each 
 For each new connection, it reads "PORT [N]" from DIRECTORY/route, and relays to that port.  With N,
 it relays no probes: it closes them until it has seen N in all, and ignores the later ones.
 With port 0, it closes the connection.  While DIRECTORY/delay exists, new connections wait, as they
-do at a proxy whose server is down.
+do at a proxy whose server is down.  If DIRECTORY/crash exists, the next long request, such as a
+full script, ends its connection, and that file becomes DIRECTORY/delay.
 
 After SIGUSR1, the connections that exist acknowledge nothing, as if their host had died.  The log
 then says "dead".
@@ -21,13 +22,8 @@ from pathlib import Path
 from typing import Set
 
 TLS_HANDSHAKE = b"\x16"
+LONG_REQUEST = 4096
 IP_MINTTL = 21  # the kernel drops packets with a smaller TTL; unlike a firewall, it needs no root
-
-
-async def copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-    with contextlib.closing(writer), contextlib.suppress(OSError):
-        while data := await reader.read(65536):
-            writer.write(data)
 
 
 class Relay:
@@ -46,6 +42,14 @@ class Relay:
                 client.get_extra_info("socket").setsockopt(socket.IPPROTO_IP, IP_MINTTL, 255)
         self.log("dead")
 
+    async def copy(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        with contextlib.closing(writer), contextlib.suppress(OSError):
+            while data := await reader.read(65536):
+                if len(data) > LONG_REQUEST and (self.directory / "crash").exists():
+                    (self.directory / "crash").rename(self.directory / "delay")
+                    return
+                writer.write(data)
+
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self.clients.add(writer)
         with contextlib.closing(writer), contextlib.suppress(OSError):
@@ -61,7 +65,7 @@ class Relay:
             if not is_probe or not to_close:
                 from_server, to_server = await asyncio.open_connection("127.0.0.1", port)
                 to_server.write(data)
-                await asyncio.gather(copy(reader, to_server), copy(from_server, writer))
+                await asyncio.gather(self.copy(reader, to_server), self.copy(from_server, writer))
             elif self.probes > to_close[0]:
                 await reader.read()
 

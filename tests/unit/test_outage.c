@@ -159,6 +159,10 @@ the_next_lock_is_suspect_too(void)
 	first = play("na");
 	outage_pass_on(&first, &next);
 	CHECK_EQ(acquire_args_after(&next, NEVER, 2000).suspicion_ms, 8000);
+
+	next = play("h");
+	outage_pass_on(&first, &next);
+	CHECK_EQ(acquire_args_after(&next, NEVER, 2000).hold_back_ms, 8000);
 }
 
 static void
