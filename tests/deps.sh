@@ -91,6 +91,7 @@ table() {
 	libFuzzer                  libclang-rt-dev compiler-rt           -                 compiler-rt
 	clang-tidy                 clang-tidy      clang-tools-extra     clang-extra-tools clang
 	clang-format-14/clang-format clang-format  clang-tools-extra     clang-extra-tools clang
+	groff                      groff-base      groff-base            groff             groff
 	flake8                     flake8          python3-flake8        py3-flake8        flake8
 	cppcheck                   cppcheck        cppcheck              cppcheck          cppcheck
 	shellcheck                 shellcheck      ShellCheck            shellcheck        shellcheck

@@ -378,6 +378,12 @@ luac_program() { command -v luac5.1 || command -v luac; }
   rejects man/rlock-formats.5 .Zz 'unknown macro'
 }
 
+@test "rule [troff at 80 columns] rejects a line that cannot be broken" {
+  copy man/rlock.1
+  passes_with groff
+  rejects man/rlock.1 "$(printf %090d 0)" 'break line'
+}
+
 @test "rule [options: --help and the manual] rejects an unknown option, and an option without an entry" {
   copy man/rlock.1
   passes_with mandoc awk sed grep sort comm
