@@ -309,13 +309,12 @@ two_digits() {
     { print }'
 }
 
-# What matters, in words: the first lines of the output, and what README.md says.  The
-# sentences must be true whatever the figures are.
+# What README.md says.  The sentences must be true whatever the figures are.
 tell_short() {
   fold -s -w 82 <<END | sed 's/ $//'
-Over TCP to a server on the same host, \`true\` takes $(ms "$(get 3 time true)") by itself, \
-$(ms "$(get 3 time flock)") under \`flock\`, $(ms "$(get 3 time tcp)") under \`rlock\`, and \
-$(ms "$(get 3 time bash-tcp)") in a shell script that calls \`redis-cli\`. \
+Over TCP to a server on the same host, \`true\` takes $(ms "$(get 3 time tcp)") under \`rlock\`. \
+That is $(printf %.2g "$(ratio tcp flock)") times as long as under \`flock\`, \
+and $(printf %.2g "$(ratio tcp/b bash-tcp)") times as long as in a shell script that calls \`redis-cli\`. \
 With $many jobs waiting, the next one starts after $(ms "$(get 3 spread "rlock.$many")").
 END
 }
@@ -337,8 +336,6 @@ tell_further() {
 }
 
 tell() {
-  tell_short
-  echo
   machine
   echo
   tell_uncontended

@@ -174,24 +174,13 @@ object() {
       grep -oE '"[a-z_]+"' | tr -d '"'; echo note) | sort -u | line)"
 }
 
-@test "the lengths of THE LEASE follow from its formulas" {
-  manual_section 'THE LEASE' | awk '
-    function ms(text) {
-      return text ~ /m$/ ? text * 60000 : text * 1000
-    }
-    function min(a, b) { return a < b ? a : b }
-    function max(a, b) { return a > b ? a : b }
-    function near(got, want) {
-      if (ms(got) - want > 0.5 || want - ms(got) > 0.5) { print got, want; bad = 1 }
-    }
-    /^\.It [0-9]/ {
-      gsub(/ Ta/, "")
-      ttl = ms($2); end = ttl - int(ttl / 100) - 2
-      kill = end - min(max(int(ttl / 50), 5), 500)
-      near($3, ttl / 3); near($4, kill - min(5000, int(ttl / 8)))
-      near($5, kill); near($6, end); rows++
-    }
-    END { exit bad || rows != 3 }'
+@test "the times in CAVEATS AND LIMITS follow from the formulas of THE LEASE" {
+  local ttl=30000 end last first
+  end=$((ttl - ttl / 100 - 2))
+  last=$((end - 500))
+  first=$((last - ttl / 8))
+  is "$(manual_section 'CAVEATS AND LIMITS' | awk '$2 == "s" { print $1 * 10 }' | line)" \
+    "0 $((ttl / 300)) $(((first + 50) / 100)) $(((last + 50) / 100)) $((ttl / 100))"
 }
 
 @test "MESSAGES: the program has the messages that are explained" {
