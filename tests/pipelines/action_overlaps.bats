@@ -212,7 +212,7 @@ $plugin = open PLUGIN, "|-";
 if (!$plugin) { 1 until <STDIN> || time > $^T + 90; sleep $ARGV[0]; exit }
 $SIG{TERM} = $SIG{INT};
 open READY, ">", "$ENV{T}/apply"; print READY "$$\n"; close READY;
-sleep 1 until $signals || time > $^T + 90;
+until ($signals || time > $^T + 90) { sleep 1 }
 print PLUGIN "finish\n";
 system 'echo saved >"$T/state"' if close PLUGIN and $signals == 1;
 exit 1;
