@@ -54,7 +54,12 @@ check_connection(struct connection *c)
 	int64_t waited_us = world_now - MAX(c->sent_at, c->process->resumed_at);
 	const char *objection;
 
-	if (waited_us <= TIMEOUT || c->is_probe || !c->awaits_answer || !is_last_try(c))
+	if (waited_us <= TIMEOUT || c->is_probe || !c->awaits_answer)
+		return;
+
+	/* With several locks, a later try may be for another lock. */
+	c->has_stayed = has_fixed_address;
+	if (!is_last_try(c))
 		return;
 
 	objection = find_objection(c, waited_us);
@@ -64,7 +69,6 @@ check_connection(struct connection *c)
 			trace(c->process->id, "stays with its connection");
 		}
 		c->run->stayed_until = world_now + TICK;
-		c->has_stayed = true;
 	} else if (waited_us > TIMEOUT + RETRY)
 		break_rule(c->run->lock, "stay", "rlock %d has waited %.1f s for an answer, and %s",
 		    id_of(c->run), (double)waited_us / 1e6, objection);
