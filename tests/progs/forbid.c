@@ -14,7 +14,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define MESSAGE_BYTES 12
+#define MESSAGE_BYTES 16
 #define LOAD(field) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
 
 /* If `bytes` is not 0, only a call with this third argument fails. */
