@@ -91,6 +91,7 @@ words_for_errors(void)
 		[FAULT_UNAVAILABLE] = "unavailable",
 		[FAULT_SETUP] = "unavailable",
 		[FAULT_TURNED_AWAY] = "unavailable",
+		[FAULT_FULL] = "unavailable",
 		[FAULT_REFUSED] = "refused",
 		[FAULT_UNFIT] = "refused",
 		[FAULT_NO_WRITES] = "refused",
