@@ -19,11 +19,11 @@ HOUR=3600000
 # daily HOURS: a daily schedule whose last time was so long ago.
 daily() { date -d "$1 hours ago" '+%-M %-H * * *'; }
 
-# age HOURS: as if all runs had been so much earlier.
+# age HOURS [TOKEN]: as if all runs had been so much earlier.  The time within TOKEN stays.
 age() {
   local key text
   for key in "rlock:job:{$L}" "rlock:period:{$L}" "rlock:schedules:{$L}"; do
-    text=$(r get "$key" | perl -pe 's/\b\d{13}\b/$& - '$(($1 * HOUR))'/ge')
+    text=$(r get "$key" | TOKEN=${2:-none} perl -pe 's/\Q$ENV{TOKEN}\E(*SKIP)(*FAIL)|\b\d{13}\b/$& - '$(($1 * HOUR))'/ge')
     r set "$key" "$text" KEEPTTL >/dev/null
   done
   r eval 'for _, row in ipairs(redis.call("ZRANGE", KEYS[1], 0, -1)) do
