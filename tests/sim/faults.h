@@ -26,6 +26,9 @@ void faults_begin(int count, int64_t until);
 /* Let this fault hit the process now, if it was chosen. */
 void faults_strike(const char *name, struct process *);
 
+/* The fault "busy", for this long. */
+void faults_stall(struct server *, int64_t us);
+
 /* For those who bring a fault about themselves. */
 bool faults_is_chosen(const char *name);
 void faults_count(const char *name);

@@ -4,10 +4,16 @@
  * to 0.4 periods apart.  The job is short, or takes most of a period, and can fail.  Hosts
  * are killed, and the server restarts with its data.
  *
+ * Rounds with an even seed have stalls instead, if the fault "busy" is chosen.  In every eighth
+ * period, the server answers nobody for over half a period, at the grant or at the release.  These
+ * rounds have up to three hosts, whose clocks agree, because a late host would make up for a run
+ * that was skipped.  Only the first attempt of a period with a stall can fail.
+ *
  * These rules come on top of those in rules.c:
  *
  *   every      In each period, the server records one success.  If there is none, a run has
  *              failed, and the job takes so long that no time was left for another one.
+ *              A period with a stall is exempt, since the lease can expire, but the next is not.
  *   history    Each run whose command has started is in the history, with the end that it
  *              has had.  Only a run that a fault has hit may be there without an end, or as
  *              lost.
@@ -15,14 +21,13 @@
 #include "jobs.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "faults.h"
+#include "line.h"
 #include "network.h"
 #include "process.h"
 #include "rules.h"
-#include "options/command_line.h"
 #include "world.h"
 
 #define HOSTS 30
@@ -33,9 +38,12 @@
 /* A host starts the job although the last run still waits, so it has two processes. */
 _Static_assert(2 * HOSTS <= PROCESSES_MAX, "two processes for each host");
 
-#define WORDS 9
-static char words[WORDS][20] = { "rlock", "-q", "-uredis://127.0.0.1", "-t10", "-kA", "-w48",
-	"--every=60", "--history=1000", "true" };
+/* What is to happen in each period of a round with stalls.  The numbers count down. */
+static struct {
+	bool has_stall;
+	int failures;
+	int releases_to_stall; /* 1: the next release stalls */
+} plans[PERIODS];
 
 /* What is known of a run, by its number. */
 static struct {
@@ -46,9 +54,9 @@ static struct {
 	bool has_entry; /* in the history */
 } facts[HOSTS * PERIODS];
 
-static struct config config;
+static struct line line;
 static int fact_count;
-static bool is_long;
+static bool is_long, has_stalls;
 static int failure_odds; /* one in so many runs fails; 0: none */
 static int64_t rounds, successes, failures, without_end, skipped_periods;
 
@@ -67,7 +75,7 @@ note_end(struct process *p)
 static void
 run_job(struct process *p)
 {
-	int status = worker_run(&config);
+	int status = worker_run(&line.config);
 
 	trace(p->id, "exits with %d", status);
 	note_end(p);
@@ -86,9 +94,9 @@ on_cron(const struct event *e)
 	if (p->alive)
 		return;
 	r = run_new(p, 0, 'x');
-	r->ttl_us = 10 * SECOND;
+	r->ttl_us = line.config.ttl_ms * MS;
 	r->may_give_up = true;
-	r->length_us = is_long ? PERIOD * 7 / 10 : between(0, SECOND);
+	r->length_us = is_long ? PERIOD * (has_stalls ? 6 : 7) / 10 : between(0, SECOND);
 	r->status = failure_odds > 0 && one_in(failure_odds) ? 1 << 8 : 0;
 	facts[r->number].run = r;
 	facts[r->number].period = (int)e->number;
@@ -138,6 +146,54 @@ schedule(void)
 		event_at(between(period * PERIOD, (period + 1) * PERIOD), on_fault, NULL, 0);
 }
 
+/* --- stalls ---------------------------------------------------------------- */
+
+static void
+on_stall(const struct event *e)
+{
+	(void)e;
+	faults_stall(&servers[0], between(PERIOD * 11 / 20, PERIOD * 11 / 10));
+}
+
+static void
+on_command(struct process *p, bool begins)
+{
+	int period = facts[p->run->number].period;
+
+	if (begins) {
+		rules_command_began(p->run, 0);
+		if (plans[period].failures-- > 0)
+			p->task.status = p->run->status = 1 << 8;
+		return;
+	}
+
+	rules_command_ended(p->run);
+	if (--plans[period].releases_to_stall == 0)
+		on_stall(NULL);
+}
+
+static void
+schedule_with_stalls(void)
+{
+	int hosts = (int)between(1, 3), host, period;
+
+	/* After a stall, the runs of several periods can wait on one host. */
+	for (host = 0; host < hosts; host++)
+		for (period = 0; period < PERIODS; period++)
+			event_at((period + 1) * PERIOD + between(0, SECOND), on_cron,
+			    &processes[4 * host + period % 4], period);
+
+	/* A long job needs the periods in between to catch up. */
+	for (period = 1; period < PERIODS; period += 8) {
+		plans[period].has_stall = true;
+		plans[period].failures = one_in(2);
+		if (one_in(2))
+			event_at((period + 1) * PERIOD - MS, on_stall, NULL, 0);
+		else
+			plans[period].releases_to_stall = 1 + pick(1 + plans[period].failures);
+	}
+}
+
 /* --- the rules ------------------------------------------------------------- */
 
 /* Does this entry say what has become of the run?  Counts the successes and the others of
@@ -184,6 +240,8 @@ check_history(void)
 		successes += succeeded[i];
 		failures += others[i];
 		skipped_periods += succeeded[i] == 0;
+		if (plans[i].has_stall)
+			continue;
 		if (succeeded[i] != 1 && !(succeeded[i] == 0 && is_long && others[i] > 0))
 			break_rule(0, "every", "period %d has %d successes and %d other runs", i,
 			    succeeded[i], others[i]);
@@ -192,11 +250,33 @@ check_history(void)
 
 /* --- rounds ---------------------------------------------------------------- */
 
+static void
+read_options(void)
+{
+	line_begin(&line);
+	line_add(&line, "-q");
+	line_add(&line, "-uredis://127.0.0.1");
+	line_add(&line, "-kA");
+	line_add(&line, "--every=60");
+	line_add(&line, "--history=1000");
+	line_add(&line, "-t%d", has_stalls && one_in(2) ? 120 : 10);
+	line_add(&line, "-w%d", has_stalls ? 180 : 48);
+
+	if (has_stalls && one_in(2))
+		line_add(&line, "--attempts=1");
+	/* With these timeouts, a run accepts a late grant instead of asking again. */
+	if (has_stalls && one_in(2)) {
+		line_add(&line, "--connect-timeout=90");
+		line_add(&line, "--command-timeout=90");
+	}
+
+	line_add(&line, "true");
+	line_read(&line);
+}
+
 bool
 jobs_play_round(uint64_t seed)
 {
-	char *argv[WORDS + 1] = { NULL };
-	struct fault fault;
 	int i;
 
 	world_begin(seed);
@@ -205,22 +285,22 @@ jobs_play_round(uint64_t seed)
 	rules_begin(seed, 0);
 	faults_begin(0, END);
 	memset(facts, 0, sizeof(facts));
+	memset(plans, 0, sizeof(plans));
 	fact_count = 0;
 	is_long = one_in(2);
-	failure_odds = one_in(3) ? 0 : (int)between(2, 10);
-	for (i = 0; i < WORDS; i++)
-		argv[i] = words[i];
-	config_init(&config);
-	if (command_line_read(&config, WORDS, argv, &fault) == -1) {
-		fprintf(stderr, "sim: %s\n", FAULT_TEXT(&fault));
-		exit(EXIT_FAILURE);
-	}
+	has_stalls = seed % 2 == 0 && faults_is_chosen("busy");
+	failure_odds = has_stalls || one_in(3) ? 0 : (int)between(2, 10);
+	read_options();
 	for (i = 0; i < 2 * HOSTS; i++) {
 		processes[i].on_killed = note_end;
+		processes[i].on_command = has_stalls ? on_command : NULL;
 		processes[i].booted_us = between(1, 100000) * SECOND;
 		processes[i].drift_ppm = (int)between(-100, 100);
 	}
-	schedule();
+	if (has_stalls)
+		schedule_with_stalls();
+	else
+		schedule();
 	while (rules_broken_lock() == -1 && (world_now < END || processes_any_alive()))
 		(void)world_step();
 	if (rules_broken_lock() == -1)
@@ -229,7 +309,6 @@ jobs_play_round(uint64_t seed)
 		check_history();
 	for (i = 0; i < 2 * HOSTS; i++)
 		memory_free_all(&processes[i]);
-	config_free(&config);
 	rounds++;
 	return rules_broken_lock() == -1;
 }
