@@ -1,7 +1,7 @@
 #!/bin/bash
 # bugs.sh [NAME...]: plant the bugs of bugs.txt, one at a time, and see that the
 # simulator finds each of them.  The output tells which rule finds it, and after
-# how many acquisitions and seconds of CPU.
+# how many acquisitions and seconds of CPU.  `bugs.sh --plant NAME` only writes the source.
 #
 # It fails if a bug can't be planted any more, if the simulator doesn't find it
 # within a minute of CPU, or if the same round breaks a rule without the bug too.
@@ -66,7 +66,7 @@ search() {
   # ulimit: a bug may also make a round endless.
   (
     ulimit -t $((2 * seconds))
-    exec "$dir/sim" -s "${seed#SEED=}" -c "$seconds" "${arguments[@]}"
+    exec "$dir/sim" -x -s "${seed#SEED=}" -c "$seconds" "${arguments[@]}"
   ) >"$dir/output" 2>&1
   read -r found rule < <(sed -n \
     "s/^seed \([0-9]*\) breaks the rule '\([a-z]*\)'.*/\1 \2/p" "$dir/output")
@@ -85,6 +85,10 @@ search() {
 }
 
 read_bugs
+if [[ ${1:-} == --plant ]]; then
+  plant "$2"
+  exit
+fi
 (($# == 0)) || names=("$@")
 status=0 programs=() running=0
 for name in "${names[@]}"; do

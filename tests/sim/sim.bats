@@ -38,3 +38,17 @@ sim() {
   sim 5 -n 3 | grep -v 'of CPU' >"$BATS_TEST_TMPDIR/second"
   cmp "$BATS_TEST_TMPDIR/first" "$BATS_TEST_TMPDIR/second"
 }
+
+@test "a run goes on after a broken rule, lists each such seed, and fails at its end" {
+  local buggy=("$RLOCK_BUILD/sim/bugs/no-renewal/sim" -f none -t "$BATS_TEST_TMPDIR/trace")
+  local seed broken=()
+  for seed in 1 2 3 4 5; do
+    "${buggy[@]}" -s "$seed" -n 1 >/dev/null || broken+=("$seed")
+  done
+  ((${#broken[@]} > 1))
+
+  run "${buggy[@]}" -s 1 -n 5
+  [[ "$status ${lines[-1]}" == "1 Seeds that break a rule: ${broken[*]}" ]]
+  run "${buggy[@]}" -s 1 -n 5 -x
+  [[ "$status ${lines[-1]}" == "1 Seeds that break a rule: ${broken[0]}" ]]
+}

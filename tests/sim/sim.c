@@ -2,7 +2,7 @@
 /*
  * sim: rounds of rlock on a simulated clock, network and server.
  *
- *   sim [-C | -j | -m | -p | -q | -r | -S | -T | -Y] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-t TRACE] [-v]
+ *   sim [-C | -j | -m | -p | -q | -r | -S | -T | -Y] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-t TRACE] [-v] [-x]
  *
  * README.md tells how to use it, and how to read a trace.
  *
@@ -56,6 +56,7 @@ static int64_t faults_until;
 static int64_t statuses[256];
 static bool with_cluster, with_jobs, with_majority, with_sentinel, is_mixed, is_planned;
 static bool with_schedules, with_settings, is_long;
+static bool stops_early; /* at the first broken rule */
 
 /* --- clients --------------------------------------------------------------- */
 
@@ -242,17 +243,16 @@ print_end(FILE *file, int lock)
 static void
 explain(uint64_t seed, const char *trace_name)
 {
-	int lock = rules_broken_lock();
-
+	printf("\nThe end of seed %llu:\n", (unsigned long long)seed);
 	trace_file = fopen(trace_name, "w+");
 	if (trace_file == NULL) {
 		perror(trace_name);
 		return;
 	}
 	if (play_round(seed))
-		printf("and keeps all rules when it is played again: a fault of the simulator\n");
+		printf("It keeps all rules when it is played again, so the simulator has a bug.\n");
 	rewind(trace_file);
-	print_end(trace_file, lock);
+	print_end(trace_file, rules_broken_lock());
 	fclose(trace_file);
 	printf("\nThe whole trace is in %s.\n", trace_name);
 }
@@ -308,11 +308,44 @@ print_sums(void)
 	rules_print();
 }
 
+/* Play `count` rounds, or for so many seconds of CPU.  Returns whether all rules were kept. */
+static bool
+play_rounds(uint64_t seed, int64_t count, double seconds, const char *trace_name)
+{
+	uint64_t *broken = NULL;
+	size_t broken_count = 0, i;
+	int64_t rounds = 0;
+	double began = cpu_seconds();
+
+	for (; rounds < count && (rounds == 0 || cpu_seconds() - began < seconds); seed++) {
+		rounds++;
+		if (play_round(seed))
+			continue;
+		broken = resize(broken, (broken_count + 1) * sizeof(*broken));
+		broken[broken_count++] = seed;
+		if (stops_early)
+			break;
+	}
+
+	print_length(rounds, cpu_seconds() - began);
+	print_sums();
+	if (broken_count == 0)
+		return true;
+
+	explain(broken[0], trace_name);
+	printf("Seeds that break a rule:");
+	for (i = 0; i < broken_count; i++)
+		printf(" %llu", (unsigned long long)broken[i]);
+	putchar('\n');
+	free(broken);
+	return false;
+}
+
 static int
 usage(void)
 {
 	fprintf(stderr,
-	    "usage: sim [-C | -j | -m | -p | -q | -r | -S | -T | -Y] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-t TRACE] [-v]\n"
+	    "usage: sim [-C | -j | -m | -p | -q | -r | -S | -T | -Y] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-t TRACE] [-v] [-x]\n"
 	    "FAULTS: all, none, or some of these with commas in between:\n");
 	faults_list();
 	return 2;
@@ -322,13 +355,12 @@ int
 main(int argc, char **argv)
 {
 	const char *faults = "all", *trace_name = "sim.trace";
-	double limit = -1, began;
-	int64_t count = INT64_MAX, rounds = 0;
+	double limit = -1;
+	int64_t count = INT64_MAX;
 	uint64_t seed = 1;
-	bool kept = true;
 	int option;
 
-	while ((option = getopt(argc, argv, "CSTYjmpqrs:c:n:f:t:v")) != -1) {
+	while ((option = getopt(argc, argv, "CSTYjmpqrs:c:n:f:t:vx")) != -1) {
 		switch (option) {
 		case 'C':
 			with_cluster = true;
@@ -374,6 +406,9 @@ main(int argc, char **argv)
 		case 'v':
 			trace_file = stdout;
 			break;
+		case 'x':
+			stops_early = true;
+			break;
 		default:
 			return usage();
 		}
@@ -386,14 +421,5 @@ main(int argc, char **argv)
 	setenv("LOGNAME", "sim", 1);
 	setenv("RLOCK_CONFIG", "/dev/null", 1);
 	setvbuf(stdout, NULL, _IOLBF, 0);
-	began = cpu_seconds();
-	while (kept && rounds < count && (rounds == 0 || cpu_seconds() - began < limit))
-		kept = play_round(seed + (uint64_t)rounds++);
-	print_length(rounds, cpu_seconds() - began);
-	if (kept) {
-		print_sums();
-		return 0;
-	}
-	explain(seed + (uint64_t)rounds - 1, trace_name);
-	return 1;
+	return play_rounds(seed, count, limit, trace_name) ? 0 : 1;
 }

@@ -9,10 +9,14 @@ set -u
 dir=${RLOCK_BUILD:-build}/sim
 seconds=${1:-60} seed=${2:-$(date +%s)} faults=${3:-all} mode=${4:-}
 
+# A SEED without SECONDS is for replaying a broken rule, so stop there.
+stop=()
+if [[ ${2:-} && -z $1 ]]; then stop=(-x); fi
+
 # sim NUMBER SEED SECONDS [MODE]
 sim() {
   echo "SEED=$2 FAULTS=$faults${4:+ MODE=$4}"
-  "$dir/sim" ${4:+"$4"} -s "$2" -c "$3" -f "$faults" -t "$dir/trace$1"
+  "$dir/sim" ${4:+"$4"} "${stop[@]}" -s "$2" -c "$3" -f "$faults" -t "$dir/trace$1"
 }
 
 # shares NUMBER SEED SECONDS: each mode gets a ninth of the time.
