@@ -13,7 +13,7 @@
  *
  *   every      In each period, the server records one success.  If there is none, a run has
  *              failed, and the job takes so long that no time was left for another one.
- *              A period with a stall is exempt, since the lease can expire, but the next is not.
+ *              A period with a stall may have none, since the lease can expire.
  *   history    Each run whose command has started is in the history, with the end that it
  *              has had.  Only a run that a fault has hit may be there without an end, or as
  *              lost.
@@ -43,6 +43,7 @@ static struct {
 	bool has_stall;
 	int failures;
 	int releases_to_stall; /* 1: the next release stalls */
+	struct run *late_run;  /* whose first request arrived half a period late, and was granted */
 } plans[PERIODS];
 
 /* What is known of a run, by its number. */
@@ -51,12 +52,13 @@ static struct {
 	struct run *run;
 	bool started;	/* its command */
 	int status;	/* of the command, as of waitpid(2) */
+	bool is_late;	/* its first request waits for the end of a stall */
 	bool has_entry; /* in the history */
 } facts[HOSTS * PERIODS];
 
 static struct line line;
 static int fact_count;
-static bool is_long, has_stalls;
+static bool is_long, has_stalls, has_long_timeouts;
 static int failure_odds; /* one in so many runs fails; 0: none */
 static int64_t rounds, successes, failures, without_end, skipped_periods;
 
@@ -79,10 +81,8 @@ run_job(struct process *p)
 
 	trace(p->id, "exits with %d", status);
 	note_end(p);
-	/* The job has failed, or the time to wait was over: that is no fault of rlock. */
-	if (facts[p->run->number].status != 0 || status == 75)
-		run_hit(p->run, world_now);
-	rules_run_ended(p->run, status);
+	/* The job may fail, and the time to wait may be over. */
+	rules_run_ended(p->run, status == p->run->status >> 8 ? 0 : status);
 }
 
 static void
@@ -100,6 +100,8 @@ on_cron(const struct event *e)
 	r->status = failure_odds > 0 && one_in(failure_odds) ? 1 << 8 : 0;
 	facts[r->number].run = r;
 	facts[r->number].period = (int)e->number;
+	facts[r->number].is_late =
+	    has_long_timeouts && servers[0].busy_until > world_now + PERIOD / 2;
 	fact_count = r->number + 1;
 	trace(p->id, "starts, for period %d", (int)e->number);
 	process_start(p, run_job);
@@ -162,6 +164,8 @@ on_command(struct process *p, bool begins)
 
 	if (begins) {
 		rules_command_began(p->run, 0);
+		if (facts[p->run->number].is_late)
+			plans[period].late_run = p->run;
 		if (plans[period].failures-- > 0)
 			p->task.status = p->run->status = 1 << 8;
 		return;
@@ -196,6 +200,17 @@ schedule_with_stalls(void)
 
 /* --- the rules ------------------------------------------------------------- */
 
+/* A success that is not recorded lets another host repeat the job. */
+static bool
+may_lack_end(struct run *r)
+{
+	if (!facts[r->number].started || facts[r->number].status != 0)
+		return r->hit;
+	if (r->back_by == NEVER)
+		return admitted(REPEAT_INTERRUPTED, r);
+	return r->back_by >= r->command_ended_at && admitted(REPEAT_OUTAGE, r);
+}
+
 /* Does this entry say what has become of the run?  Counts the successes and the others of
  * its period. */
 static void
@@ -215,9 +230,9 @@ check_entry(const struct text *entry, int *succeeded, int *others)
 		others[facts[i].period]++;
 	if (strcmp(outcome, "ran") != 0) {
 		without_end++;
-		if (!r->hit)
-			break_rule(0, "history",
-			    "nothing has happened to run %d, and its entry is: %s", i, text);
+		if (!may_lack_end(r))
+			break_rule(0, "history", "no fault explains the entry of run %d: %s", i,
+			    text);
 	} else if (!facts[i].started || status != facts[i].status >> 8)
 		break_rule(0, "history", "run %d has the entry: %s", i, text);
 }
@@ -240,7 +255,10 @@ check_history(void)
 		successes += succeeded[i];
 		failures += others[i];
 		skipped_periods += succeeded[i] == 0;
-		if (plans[i].has_stall)
+		if (plans[i].has_stall && succeeded[i] == 0)
+			continue;
+		if (succeeded[i] == 2 && plans[i].late_run != NULL &&
+		    admitted(REPEAT_LATE_REQUEST, plans[i].late_run))
 			continue;
 		if (succeeded[i] != 1 && !(succeeded[i] == 0 && is_long && others[i] > 0))
 			break_rule(0, "every", "period %d has %d successes and %d other runs", i,
@@ -265,7 +283,8 @@ read_options(void)
 	if (has_stalls && one_in(2))
 		line_add(&line, "--attempts=1");
 	/* With these timeouts, a run accepts a late grant instead of asking again. */
-	if (has_stalls && one_in(2)) {
+	has_long_timeouts = has_stalls && one_in(2);
+	if (has_long_timeouts) {
 		line_add(&line, "--connect-timeout=90");
 		line_add(&line, "--command-timeout=90");
 	}

@@ -25,7 +25,7 @@ enum setup { SINGLE = 1, SENTINEL = 2, PROXY = 4, CLUSTER = 8, ANY = 15 };
 
 static enum setup setup;
 static int replica_count;
-static int64_t ttl_us, ends_at, done_at, changed_at, standby_back_at, refused_since;
+static int64_t ttl_us, ends_at, done_at, changed_at, standby_back_at, disturbed_until;
 static bool waits_for_script, has_slow_sentinels;
 static const struct server *thawed;
 static void (*tell_outage)(const struct outage *);
@@ -545,7 +545,6 @@ restart_primary(int64_t us, bool silently, bool loses_data)
 	bool refuses_nothing = silently || primary->is_awaited;
 
 	tell_outage(&(struct outage) { .until = world_now + us,
-	    .refused_since = refused_since,
 	    .is_short = us < ttl_us / 3 && !refuses_nothing,
 	    .is_silent = refuses_nothing,
 	    .loses_data = loses_data });
@@ -668,13 +667,11 @@ on_full_server_restarts(const struct event *e)
 	restart_primary(between(MS, 100 * MS), false, true);
 	trace(TRACE_FAULT, "its data are lost");
 	store_clear(server_data(primary));
-	refused_since = 0;
 }
 
 static void
 refuse_writes_and_restart(void)
 {
-	refused_since = world_now;
 	answer_with("MISCONF Errors writing", on_full_server_restarts);
 }
 
@@ -788,6 +785,8 @@ on_work(const struct event *e)
 	faults_count(w->fault);
 	done_at = world_now;
 	w->begin();
+	if (w->begin != flush)
+		disturbed_until = done_at;
 	event_at(MAX(done_at, standby_back_at) + 5 * SECOND + between(MS, ttl_us), on_ready, NULL,
 	    0);
 }
@@ -814,6 +813,12 @@ int64_t
 operator_done_at(void)
 {
 	return done_at;
+}
+
+int64_t
+operator_disturbed_until(void)
+{
+	return disturbed_until;
 }
 
 int64_t
@@ -884,7 +889,7 @@ operator_begin(int64_t lease_us, int64_t until, void (*on_outage)(const struct o
 	ttl_us = lease_us;
 	ends_at = until;
 	tell_outage = on_outage;
-	done_at = changed_at = standby_back_at = refused_since = epoch = 0;
+	done_at = changed_at = standby_back_at = disturbed_until = epoch = 0;
 	thawed = NULL;
 	waits_for_script = false;
 	has_slow_sentinels = setup == SENTINEL && faults_is_chosen("slow") && one_in(3);

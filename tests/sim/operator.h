@@ -14,7 +14,6 @@ struct server;
 /* How the server goes down. */
 struct outage {
 	int64_t		 until;
-	int64_t		 refused_since;	/* if it has refused writes until now; otherwise 0 */
 	bool		 is_short;	/* less than a third of a lease */
 	bool		 is_silent;	/* it refuses no connection */
 	bool		 hangs;		/* waiters notice nothing until they ask */
@@ -45,6 +44,9 @@ void operator_after_script(void);
 
 /* When the last piece of work has ended, or will end. */
 int64_t operator_done_at(void);
+
+/* The same, without FLUSHALL, which disturbs no connection. */
+int64_t operator_disturbed_until(void);
 
 /* When the primary has last come back, was promoted, or was first named by a
  * Sentinel; 0: not in this round. */

@@ -193,6 +193,8 @@ on_killed(struct process *p)
 	else if (p == last_ended && world_now < last_ended_at + TTL) {
 		maybe.tried = before_end.tried;
 		maybe.attempts = MAX(maybe.attempts, before_end.attempts);
+		if (p->task.status == 0)
+			(void)admitted(REPEAT_INTERRUPTED, p->run);
 		if (find_running(p) == NULL)
 			sure = before_end;
 	}

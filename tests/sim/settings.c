@@ -139,7 +139,8 @@ on_command(struct process *p, bool begins)
 		return;
 	setting->repeated += a->entry->times[a->time].succeeded;
 	if (a->entry->times[a->time].succeeded &&
-	    !(a->is_late && (has_wrong_zone() || a->entry->is_repaired)))
+	    !(a->is_late && (has_wrong_zone() || a->entry->is_repaired) &&
+		admitted(REPEAT_WRONG_ZONE, p->run)))
 		break_rule(0, "twice", "rlock %d runs the job again", p->id);
 	a->entry->times[a->time].ran = true;
 }

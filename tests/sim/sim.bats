@@ -52,3 +52,26 @@ sim() {
   run "${buggy[@]}" -s 1 -n 5 -x
   [[ "$status ${lines[-1]}" == "1 Seeds that break a rule: ${broken[0]}" ]]
 }
+
+@test "a run fails if it excuses more overlaps of one kind than their ceiling" {
+  local count
+  count=$(sim 1 -m -n 10 | awk '$2 == "overlap-broken:" { print $1 }')
+  ((count > 0))
+
+  sim 1 -m -n 10 -l "*=1000,overlap-broken=$count"
+  run sim 1 -m -n 10 -l "*=1000,overlap-broken=$((count - 1))"
+  [[ "$status ${lines[-1]}" == "1 overlap-broken was needed $count times, and its ceiling is $((count - 1))" ]]
+  run sim 1 -m -n 1 -l 'overlap-borken=5'
+  ((status == 2))
+}
+
+@test "the manual admits each excused overlap and repeated job" {
+  local line name page quote
+  run sim 1 -e
+  ((status == 0 && ${#lines[@]} > 0))
+  for line in "${lines[@]}"; do
+    read -r name page quote <<<"$line"
+    echo "$name"
+    grep -qF -- "$quote" "$BATS_TEST_DIRNAME/../../man/${page%:}"
+  done
+}

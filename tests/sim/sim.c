@@ -2,7 +2,7 @@
 /*
  * sim: rounds of rlock on a simulated clock, network and server.
  *
- *   sim [-C | -j | -m | -p | -q | -r | -S | -T | -Y] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-t TRACE] [-v] [-x]
+ *   sim [-C | -j | -m | -p | -q | -r | -S | -T | -Y] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-l CEILINGS] [-t TRACE] [-evx]
  *
  * README.md tells how to use it, and how to read a trace.
  *
@@ -316,6 +316,7 @@ play_rounds(uint64_t seed, int64_t count, double seconds, const char *trace_name
 	size_t broken_count = 0, i;
 	int64_t rounds = 0;
 	double began = cpu_seconds();
+	bool is_within_ceilings;
 
 	for (; rounds < count && (rounds == 0 || cpu_seconds() - began < seconds); seed++) {
 		rounds++;
@@ -329,8 +330,9 @@ play_rounds(uint64_t seed, int64_t count, double seconds, const char *trace_name
 
 	print_length(rounds, cpu_seconds() - began);
 	print_sums();
+	is_within_ceilings = exceptions_report();
 	if (broken_count == 0)
-		return true;
+		return is_within_ceilings;
 
 	explain(broken[0], trace_name);
 	printf("Seeds that break a rule:");
@@ -345,10 +347,48 @@ static int
 usage(void)
 {
 	fprintf(stderr,
-	    "usage: sim [-C | -j | -m | -p | -q | -r | -S | -T | -Y] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-t TRACE] [-v] [-x]\n"
+	    "usage: sim [-C | -j | -m | -p | -q | -r | -S | -T | -Y] [-s SEED] [-c SECONDS] [-n ROUNDS] [-f FAULTS] [-l CEILINGS] [-t TRACE] [-evx]\n"
+	    "CEILINGS: NAME=COUNT, with commas in between; -e lists the names\n"
 	    "FAULTS: all, none, or some of these with commas in between:\n");
 	faults_list();
 	return 2;
+}
+
+/* Returns false if the option is not a mode. */
+static bool
+choose_mode(int option)
+{
+	switch (option) {
+	case 'C':
+		with_cluster = true;
+		break;
+	case 'S':
+	case 'Y':
+		with_schedules = true;
+		is_long = option == 'Y';
+		break;
+	case 'T':
+		with_settings = true;
+		break;
+	case 'j':
+		with_jobs = true;
+		break;
+	case 'm':
+		is_mixed = true;
+		break;
+	case 'p':
+		is_planned = true;
+		break;
+	case 'q':
+		with_majority = true;
+		break;
+	case 'r':
+		with_sentinel = true;
+		break;
+	default:
+		return false;
+	}
+	return true;
 }
 
 int
@@ -360,34 +400,8 @@ main(int argc, char **argv)
 	uint64_t seed = 1;
 	int option;
 
-	while ((option = getopt(argc, argv, "CSTYjmpqrs:c:n:f:t:vx")) != -1) {
+	while ((option = getopt(argc, argv, "CSTYjmpqrs:c:n:f:l:t:evx")) != -1) {
 		switch (option) {
-		case 'C':
-			with_cluster = true;
-			break;
-		case 'S':
-		case 'Y':
-			with_schedules = true;
-			is_long = option == 'Y';
-			break;
-		case 'T':
-			with_settings = true;
-			break;
-		case 'j':
-			with_jobs = true;
-			break;
-		case 'm':
-			is_mixed = true;
-			break;
-		case 'p':
-			is_planned = true;
-			break;
-		case 'q':
-			with_majority = true;
-			break;
-		case 'r':
-			with_sentinel = true;
-			break;
 		case 's':
 			seed = strtoull(optarg, NULL, 10);
 			break;
@@ -409,8 +423,16 @@ main(int argc, char **argv)
 		case 'x':
 			stops_early = true;
 			break;
+		case 'l':
+			if (!exceptions_set_ceilings(optarg))
+				return usage();
+			break;
+		case 'e':
+			exceptions_list_caveats();
+			return 0;
 		default:
-			return usage();
+			if (!choose_mode(option))
+				return usage();
 		}
 	}
 	if (optind < argc || !faults_choose(faults))
