@@ -6,28 +6,37 @@
  * The three servers are three addresses of one simulated server, so that the rules find all keys
  * in one place.  This file remembers at which address each key is.  A restart or another fault of
  * the server hits all three.
+ *
+ * The outdated server keeps its slot map for the whole round, and runs no script.  It does not count
+ * as a fault that hits a run, so the rules excuse nothing because of it.
  */
 #include "cluster.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "faults.h"
 #include "network.h"
 #include "protocol/keys.h"
 #include "rules.h"
 
 #define ADDRESSES 3
+#define OUTDATED_ADDRESS 4
+#define FORMER_ADDRESS 5
 #define KEYS_MAX 10 /* of one lock */
 
 /* An address is the N of 127.0.0.N. */
 static struct slot {
 	const char *lock_key;
 	int number;
-	int owner[ADDRESSES + 1]; /* as the server at each address believes */
-	int from, to;		  /* 0: the slot is not moving */
+	int owner[OUTDATED_ADDRESS + 1]; /* as the server at each address believes */
+	int from, to;			 /* 0: the slot is not moving */
 	/* when each key moves, in the order in which scripts name the keys */
 	int64_t key_moves_at[KEYS_MAX];
 } slots[LOCKS] = { { .lock_key = "lock:A" }, { .lock_key = "lock:B" } };
+
+/* What the outdated server answers to a script, or NULL if the round has no such server. */
+static const char *outdated_error;
 
 /* --- answers --------------------------------------------------------------- */
 
@@ -61,6 +70,8 @@ choose_error(const struct redis_client *client, const struct words *w)
 	int here = client->address, found;
 	int64_t keys = word_number(w, 2);
 
+	if (here == OUTDATED_ADDRESS)
+		return outdated_error;
 	if (s->owner[here] == here && here != s->from)
 		return NULL;
 	found = count_keys_at(here, s, w);
@@ -82,7 +93,7 @@ redirect_script(struct redis_client *client, const struct words *w)
 	if (error == NULL)
 		return false;
 	put_error(&client->out, error);
-	if (c->process == NULL)
+	if (c->process == NULL && client->address != OUTDATED_ADDRESS)
 		c->run->missed_redirect = true;
 	trace(TRACE_SERVER, "%d: %s by rlock %d for lock %c answers %s", client->address,
 	    rules_script_name(&w->at[1]), id_of(c->run), name_of(c->run), error);
@@ -154,8 +165,26 @@ cluster_move_slot(int lock, int64_t us)
 	return true;
 }
 
+/* --- a round --------------------------------------------------------------- */
+
+/* For each slot, the old map names a working server, the outdated one, or a former address. */
+static void
+add_outdated_server(void)
+{
+	struct slot *s;
+
+	faults_count("outdated");
+	outdated_error = one_in(3) ? "LOADING Redis is loading the dataset in memory" :
+				     "CLUSTERDOWN The cluster is down";
+	for (s = slots; s < slots + LOCKS; s++) {
+		s->owner[OUTDATED_ADDRESS] = (int)between(ADDRESSES, FORMER_ADDRESS);
+		trace(TRACE_FAULT, "server %d believes that %s is on server %d", OUTDATED_ADDRESS,
+		    s->lock_key, s->owner[OUTDATED_ADDRESS]);
+	}
+}
+
 void
-cluster_begin(void)
+cluster_begin(uint64_t seed)
 {
 	struct slot *s;
 	int i, owner;
@@ -169,12 +198,35 @@ cluster_begin(void)
 		for (i = 1; i <= ADDRESSES; i++)
 			s->owner[i] = owner;
 	}
+
+	outdated_error = NULL;
+	if (seed % 3 == 2 && faults_is_chosen("outdated"))
+		add_outdated_server();
+}
+
+const char *
+cluster_url(void)
+{
+	return cluster_has_outdated_server() ? "cluster://127.0.0.4,127.0.0.2" :
+					       "cluster://127.0.0.1,127.0.0.2";
 }
 
 bool
 cluster_exists(void)
 {
 	return servers[0].redis.redirect == redirect_script;
+}
+
+bool
+cluster_has_outdated_server(void)
+{
+	return cluster_exists() && outdated_error != NULL;
+}
+
+bool
+cluster_is_former_address(int address)
+{
+	return address == FORMER_ADDRESS;
 }
 
 bool

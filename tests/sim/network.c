@@ -169,7 +169,7 @@ arrive(struct connection *c, const struct event *e)
 			accept_at_proxy(c);
 		else if (e->number == OPEN)
 			event_at(2 * world_now - c->opened_at + SECOND, on_connect_again, c, 0);
-	} else if (e->number == OPEN && !s->up)
+	} else if (e->number == OPEN && (!s->up || cluster_is_former_address(c->address)))
 		send_down(c, BROKEN, NULL, 0);
 	else if (e->number == OPEN) {
 		accept_at_server(c);

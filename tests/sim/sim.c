@@ -45,7 +45,7 @@ struct client {
 	struct line line;
 	int lock;
 	char kind;
-	bool wants_replica, waits_long;
+	bool wants_replica, waits_long, tries_once;
 	int64_t ttl_us, command_us, pause_us;
 };
 
@@ -74,6 +74,7 @@ on_start(const struct event *e)
 	r = run_new(p, c->lock, c->kind);
 	r->ttl_us = c->ttl_us;
 	r->wants_replica = c->wants_replica;
+	r->may_give_up = c->tries_once;
 	r->length_us = one_in(20) ? between(0, 3 * c->ttl_us) : between(0, c->command_us);
 	trace(p->id, "starts");
 	process_start(p, run_rlock);
@@ -109,7 +110,7 @@ set_up_client(struct client *c, const char *kind_option, bool supersedes)
 	if (with_sentinel)
 		line_add(&c->line, "-u" SENTINEL_URL "/%d", database);
 	else if (with_cluster)
-		line_add(&c->line, "-u" CLUSTER_URL);
+		line_add(&c->line, "-u%s", cluster_url());
 	else
 		for (i = 1; i <= server_count; i++)
 			line_add(&c->line, "-u%s://127.0.0.%d/%d",
@@ -120,6 +121,11 @@ set_up_client(struct client *c, const char *kind_option, bool supersedes)
 	c->waits_long = (with_majority || servers_use_tls) && (c - clients) % 2 == 1;
 	if (c->waits_long)
 		line_add(&c->line, "-w1d");
+	c->tries_once = cluster_has_outdated_server() && !supersedes && one_in(4);
+	if (c->tries_once) {
+		line_add(&c->line, "-n");
+		c->pause_us = SECOND; /* or these runs would use most of the round's CPU time */
+	}
 	line_add(&c->line, "-t%lldms", (long long)(c->ttl_us / MS));
 	line_add(&c->line, "-k%c", 'A' + c->lock);
 	if (supersedes)
@@ -185,7 +191,7 @@ play_round(uint64_t seed)
 	if (with_sentinel)
 		sentinel_begin();
 	if (with_cluster)
-		cluster_begin();
+		cluster_begin(seed);
 	slots = !with_majority && one_in(3) ? (int)between(2, 3) : 0;
 	rules_begin(seed, slots);
 	servers_use_tls = !with_majority && !with_sentinel && !with_cluster && seed % 3 == 0;
