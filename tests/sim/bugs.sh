@@ -19,7 +19,7 @@ read_bugs() {
   local line name
   while IFS= read -r line; do
     case $line in
-    '' | '#'*) ;;
+    '' | '#'* | OUTSIDE=*) ;;
     -*) old[$name]+=${line#-}$'\n' ;;
     +*) new[$name]+=${line#+}$'\n' ;;
     SEED=*) options[$name]=$line ;;

@@ -32,8 +32,8 @@ void caveats_note_retake(const struct fact *f);
 /* Has the run got its last lease from the old primary, because a fault kept it from the Sentinels? */
 bool caveats_has_missed_sentinels(const struct fact *f);
 
-/* Was a holder whose lock was broken or lost still running when the server forgot this one? */
-bool caveats_has_earlier_holder(const struct fact *f);
+/* Did the run already overlap another holder when the server forgot both? */
+bool caveats_has_second_holder(const struct fact *f);
 
 /* Is `holder` without its lock, in a way that lets the command of `other` run? */
 bool caveats_admit_overlap(const struct fact *holder, const struct fact *other);

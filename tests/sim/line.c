@@ -7,6 +7,8 @@
 
 #include "options/command_line.h"
 #include "process.h"
+#include "util/buf.h"
+#include "world.h"
 
 void
 line_begin(struct line *l)
@@ -41,4 +43,19 @@ line_read(struct line *l)
 		exit(EXIT_FAILURE);
 	}
 	current = reader;
+}
+
+void
+line_trace(const struct line *l, int process)
+{
+	struct buf text = { 0 };
+	int i;
+
+	if (trace_file == NULL)
+		return;
+
+	for (i = 1; i < l->argc; i++)
+		buf_printf(&text, " %s", l->words[i]);
+	trace(process, "starts with%s", buf_to_string(&text));
+	buf_free(&text);
 }

@@ -7,7 +7,7 @@
 
 #include "options/config.h"
 
-#define LINE_WORDS_MAX 14
+#define LINE_WORDS_MAX 20
 
 /* It has to be zeroed at first.  `config` points into `words`. */
 struct line {
@@ -24,5 +24,8 @@ void line_add(struct line *, const char *fmt, ...)
 
 /* Replace `config`.  A usage error ends the simulator. */
 void line_read(struct line *);
+
+/* Write to the trace that this process starts with the line. */
+void line_trace(const struct line *, int process);
 
 #endif

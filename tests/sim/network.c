@@ -390,7 +390,7 @@ connection_open(struct connection *c, int address)
 	c->address = cluster_exists() ? address : 0;
 	c->has_proxy = address == PROXY_ADDRESS;
 	c->opened_at = world_now;
-	c->loses_up = c->loses_down = world_now < c->process->isolated_until;
+	c->loses_up = c->loses_down = world_now < c->process->isolated_until[c->server - servers];
 	send_up(c, OPEN, NULL, 0);
 }
 

@@ -16,8 +16,10 @@
 #include "network.h"
 #include "protocol/keys.h"
 #include "replication.h"
+#include "runs.h"
 #include "world.h"
 
+#define DRILL (10 * SECOND)
 #define GUIDES 3
 #define FIRST_GUIDE (&servers[2])
 
@@ -26,9 +28,10 @@ enum setup { SINGLE = 1, SENTINEL = 2, PROXY = 4, CLUSTER = 8, ANY = 15 };
 static enum setup setup;
 static int replica_count;
 static int64_t ttl_us, ends_at, done_at, changed_at, standby_back_at, disturbed_until;
-static bool waits_for_script, has_slow_sentinels;
+static bool is_drill, waits_for_script, has_slow_sentinels;
 static const struct server *thawed;
 static void (*tell_outage)(const struct outage *);
+static void (*tell_promotion)(void);
 
 /* What each server knows. */
 static struct belief {
@@ -95,6 +98,18 @@ put_other_sentinel(struct buf *out, const struct server *s)
 	put_field(out, "last-ok-ping-reply", (int)((world_now - at + at % SECOND) / MS));
 }
 
+static void
+note_named_primary(const struct connection *c, const struct belief *b)
+{
+	bool arrives =
+	    c->process != NULL && c->error == 0 && !c->loses_down && c->held_until <= world_now;
+
+	if (arrives && b->epoch > c->run->epoch) {
+		c->run->epoch = b->epoch;
+		c->run->epoch_told_at = world_now;
+	}
+}
+
 static bool
 answer_as_sentinel(struct redis_client *client, const struct words *w)
 {
@@ -103,6 +118,7 @@ answer_as_sentinel(struct redis_client *client, const struct words *w)
 	const struct server *s;
 
 	if (word_is(w, 1, "GET-MASTER-ADDR-BY-NAME")) {
+		note_named_primary(client->owner, b);
 		put_array(out, 2);
 		put_host(out, b->primary);
 		put_word(out, "6379");
@@ -275,6 +291,7 @@ on_leader_promotes(const struct event *e)
 	set_state(e->object, "wait_promotion");
 	promote();
 	server_kill_clients(primary);
+	tell_promotion();
 }
 
 static void
@@ -757,6 +774,14 @@ static const struct work {
 	{ "logout", PROXY, 2, log_out },
 };
 
+static bool
+fits_round(const struct work *w)
+{
+	if (is_drill && w->begin != restart_empty && w->begin != flush)
+		return false;
+	return (w->setups & setup) != 0 && faults_is_chosen(w->fault);
+}
+
 /* Returns NULL if no work was chosen that fits the setup. */
 static const struct work *
 pick_work(void)
@@ -765,8 +790,7 @@ pick_work(void)
 	int sum = 0;
 
 	for (w = works; w < works + sizeof(works) / sizeof(works[0]); w++)
-		if ((w->setups & setup) != 0 && faults_is_chosen(w->fault) &&
-		    pick(sum += w->weight) < w->weight)
+		if (fits_round(w) && pick(sum += w->weight) < w->weight)
 			picked = w;
 	return picked;
 }
@@ -810,6 +834,12 @@ operator_after_script(void)
 }
 
 int64_t
+operator_ends_at(void)
+{
+	return ends_at;
+}
+
+int64_t
 operator_done_at(void)
 {
 	return done_at;
@@ -834,9 +864,21 @@ operator_has_fixed_address(void)
 }
 
 bool
+operator_is_drill(void)
+{
+	return is_drill;
+}
+
+bool
 operator_has_slow_sentinels(void)
 {
 	return has_slow_sentinels;
+}
+
+int64_t
+operator_named_primary_at(const struct run *r)
+{
+	return r->epoch == epoch ? r->epoch_told_at : 0;
 }
 
 bool
@@ -866,13 +908,15 @@ choose_url(void)
 }
 
 const char *
-operator_begin(int64_t lease_us, int64_t until, void (*on_outage)(const struct outage *))
+operator_begin(int64_t lease_us, void (*on_outage)(const struct outage *),
+    void (*on_promotion)(void))
 {
 	static const enum setup setups[] = { SINGLE, SINGLE, SENTINEL, SENTINEL, SENTINEL, PROXY,
 		PROXY, CLUSTER };
 	struct server *s;
 	int tries = 20;
 
+	is_drill = (faults_is_chosen("empty") || faults_is_chosen("flush")) && one_in(2);
 	do
 		setup = setups[pick(8)];
 	while (pick_work() == NULL && tries-- > 0);
@@ -887,12 +931,17 @@ operator_begin(int64_t lease_us, int64_t until, void (*on_outage)(const struct o
 						     replication_answer;
 	}
 	ttl_us = lease_us;
-	ends_at = until;
+	ends_at = is_drill ? DRILL : between(2, 6) * ttl_us;
 	tell_outage = on_outage;
+	tell_promotion = on_promotion;
 	done_at = changed_at = standby_back_at = disturbed_until = epoch = 0;
 	thawed = NULL;
 	waits_for_script = false;
-	has_slow_sentinels = setup == SENTINEL && faults_is_chosen("slow") && one_in(3);
-	event_at(between(0, ttl_us), on_ready, NULL, 0);
+	has_slow_sentinels =
+	    setup == SENTINEL && !is_drill && faults_is_chosen("slow") && one_in(3);
+	if (is_drill)
+		event_at(between(SECOND, DRILL / 4), on_work, NULL, 0);
+	else
+		event_at(between(0, ttl_us), on_ready, NULL, 0);
 	return choose_url();
 }

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct run;
 struct server;
 
 /* How the server goes down. */
@@ -23,24 +24,32 @@ struct outage {
 
 /*
  * Begin a round, after servers_reset(1), and choose servers_use_tls.  The operator
- * begins nothing after
- * `until`, and calls on_outage just before the server goes down.  Returns the
- * URL for rlock.
+ * calls on_outage just before the server goes down, and on_promotion when
+ * SENTINEL FAILOVER promotes the replica.  Returns the URL for rlock.
  */
-const char *operator_begin(int64_t ttl_us, int64_t until,
-    void (*on_outage)(const struct outage *));
+const char *operator_begin(int64_t ttl_us,
+    void (*on_outage)(const struct outage *), void (*on_promotion)(void));
 
 /* Do the runs find the primary without Sentinels or a cluster? */
 bool operator_has_fixed_address(void);
 
+/* Is this a drill, a short round in which the server only loses its data? */
+bool operator_is_drill(void);
+
 /* Does a Sentinel freeze in each planned failover of this round? */
 bool operator_has_slow_sentinels(void);
+
+/* When a Sentinel first told the run of the last failover; 0: none has. */
+int64_t operator_named_primary_at(const struct run *);
 
 /* Is this a former primary that has hung, and answers again? */
 bool operator_has_thawed(const struct server *);
 
 /* A script has run.  The operator may choose this very moment. */
 void operator_after_script(void);
+
+/* The operator begins nothing after this time. */
+int64_t operator_ends_at(void);
 
 /* When the last piece of work has ended, or will end. */
 int64_t operator_done_at(void);

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "network.h"
 #include "worker.h"
 
 #define PROCESSES_MAX	64
@@ -26,7 +27,7 @@ struct process {
 	int64_t		 resumed_at;	/* the last time */
 	int		 late_us;	/* it wakes up so late, at most */
 	int64_t		 steady_at;	/* it reacts in time from then on */
-	int64_t		 isolated_until; /* new connections lose everything */
+	int64_t		 isolated_until[SERVERS_MAX]; /* new connections to it lose everything */
 	/* its clock */
 	int64_t		 booted_us;	/* before the round */
 	int		 drift_ppm;

@@ -75,3 +75,8 @@ sim() {
     grep -qF -- "$quote" "$BATS_TEST_DIRNAME/../../man/${page%:}"
   done
 }
+
+@test "a planted bug lies just outside each excused overlap" {
+  diff <(sim 1 -e | grep -o '^overlap-[a-z-]*' | sort -u) \
+    <(sed -n 's/^OUTSIDE=//p' "$BATS_TEST_DIRNAME/bugs.txt" | sort -u)
+}

@@ -13,6 +13,7 @@
 #include "options/config.h"
 
 struct process;
+struct section_setup;
 
 /* The simulated command: a time at which it ends. */
 struct task {
@@ -29,6 +30,13 @@ struct task {
 
 /* Run rlock in the current process.  Returns the exit status. */
 int worker_run(const struct config *);
+
+/* Begin the command or the section of the current process.  fence is 0 without a fencing token. */
+void worker_begin_task(int64_t fence);
+
+/* What a front would find out about a section.  This is in section.c, because the headers for sections
+ * have a struct process of their own. */
+const struct section_setup *worker_section_setup(void);
 
 /* The worker was killed: the front kills the command. */
 void worker_killed(struct process *);
