@@ -89,6 +89,8 @@ static const struct {
 	    "the server lost its data, or was down for most of a lease; with --on-lost retake, somebody else got the lock" },
 	[SURVIVE_YOUNG] = { "survive",
 	    "the server went down in the first milliseconds of a command with --on-lost retake, before rlock had learned its ID" },
+	[SURVIVE_FORCED] = { "survive",
+	    "a run with --force got the lock right after a success, which its retake took for a later one" },
 	[SURVIVE_BETWEEN_GRANTS] = { "survive",
 	    "FLUSHALL came between the two grants of a run that did not have to wait" },
 	[RETAKE_FORGOTTEN] = { "retake",
