@@ -38,7 +38,8 @@ bool caveats_has_second_holder(const struct fact *f);
 /* Is `holder` without its lock, in a way that lets the command of `other` run? */
 bool caveats_admit_overlap(const struct fact *holder, const struct fact *other);
 
-/* May the server lack the success of this run? */
+/* May the server lack the success of this run?  The second function also counts a repeated job. */
+bool caveats_may_lack_record(const struct fact *f);
 bool caveats_admit_missing_record(const struct fact *f);
 
 /* May this run repeat a job, even if the success is on record?  The job would be due if the run had

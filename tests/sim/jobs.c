@@ -208,7 +208,7 @@ may_lack_end(struct run *r)
 		return r->hit;
 	if (r->back_by == NEVER)
 		return admitted(REPEAT_INTERRUPTED, r);
-	return r->back_by >= r->command_ended_at && admitted(REPEAT_OUTAGE, r);
+	return r->back_by >= r->command_ended_at + r->ttl_us / 2 && admitted(REPEAT_OUTAGE, r);
 }
 
 /* Does this entry say what has become of the run?  Counts the successes and the others of

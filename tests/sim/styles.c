@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * styles: one waiter that holds a lock back hides another that fails to.  In most rounds, all runs
- * of a lock therefore have the same style, except on the first host, which supplies the holder.
+ * of a lock therefore have the same style, except on a host or two that supply the holder.
  */
 #include "styles.h"
 
@@ -137,6 +137,10 @@ add_job(struct line *line, struct fact *f, const struct style *s)
 
 	if (s->has_attempts && styles.job != JOB_ONCE)
 		line_add(line, "--attempts=100");
+	if (s->has_note && styles.job != JOB_ONCE)
+		line_add(line, "--overdue-after=1h");
+	if (s->has_history && styles.job == JOB_CRONTAB)
+		line_add(line, "--grace=10s");
 	f->forces = s->forces;
 	if (f->forces)
 		line_add(line, "--force");
