@@ -41,16 +41,21 @@ _cluster_node() {
 
 # cluster_up NUMBER: start it, or start it again, with what it knew.
 cluster_up() {
+  cluster_spawn "$1"
+  wait_until 10 _cluster_answers "$1"
+  [[ -d /proc/$(cat "$CLUSTER/$1/pid") ]] && _cluster_is_ours "$1"
+}
+
+# cluster_spawn NUMBER [SERVER ARGUMENTS...]: the same, without waiting for it.
+cluster_spawn() {
   local i=$1 args=()
   mapfile -d '' -t args <"$CLUSTER/$i/args"
   [[ ${#args[@]} -ne 1 || ${args[0]} ]] || args=()
   (cd "$CLUSTER/$i" && exec "$SERVER" --port "$(port "$i")" --cluster-enabled yes \
     --cluster-node-timeout 1000 --save '' --appendonly no --logfile log \
-    --repl-diskless-sync-delay 0 ${args[@]+"${args[@]}"}) </dev/null >/dev/null 2>&1 3>&- &
+    --repl-diskless-sync-delay 0 ${args[@]+"${args[@]}"} "${@:2}") </dev/null >/dev/null 2>&1 3>&- &
   echo $! >"$CLUSTER/$i/pid"
   disown # or bash reports that it was killed
-  wait_until 10 _cluster_answers "$i"
-  [[ -d /proc/$(cat "$CLUSTER/$i/pid") ]] && _cluster_is_ours "$i"
 }
 
 _cluster_answers() {
