@@ -19,9 +19,11 @@ setup() {
   rlock_setup
   K=k$BATS_TEST_NUMBER L=lock:k$BATS_TEST_NUMBER
   PRIMARY=$(owner "$(slot "$L")")
+  REPLICA_PID=$(<"$CLUSTER/$((PRIMARY + 3))/pid")
 }
 
 teardown() {
+  kill -CONT "$REPLICA_PID"
   rlock_teardown
   cluster_down 7
   rm -rf "$CLUSTER/7"
@@ -36,6 +38,16 @@ first_names_itself() {
 }
 
 first_names_closed_port() { first_names_itself --cluster-announce-port 1; }
+
+# A search needs over two seconds to get past the other hosts of the URL.
+others_never_answer() {
+  local i
+  bg python3 -I -S -u -c 'import socket, time
+s = socket.create_server(("127.0.0.1", 0)); print(s.getsockname()[1]); time.sleep(60)' >"$T/port"
+  wait_file "$T/port"
+  URL=$FIRST
+  for i in {1..7}; do URL+=,127.0.0.1:$(<"$T/port"); done
+}
 
 # total FIELD SERVERS...: the sum of this counter of INFO.
 total() {
@@ -62,7 +74,7 @@ runs_find_the_primary() {
   let_go
 }
 
-@test "if the first host names an address that is gone, a run asks the next host, even with -n" {
+@test "if the first host names a former address, a run asks the next host, even with -n" {
   first_names_closed_port
   runs_find_the_primary
 }
@@ -118,11 +130,9 @@ runs_find_the_primary() {
 }
 
 @test "a run whose first lock has used up -w gets past an outdated host for its second lock" {
-  local replica
-  replica=$(<"$CLUSTER/$((PRIMARY + 3))/pid")
   first_names_itself
   n 7 acl setuser default -cluster
-  kill -STOP "$replica"
+  kill -STOP "$REPLICA_PID"
   clock_ahead 0
   bg "${WITH_CLOCK[@]}" "$RLOCK" -u "$URL" -k "$K" -k "$K.second" -v -w 20 -t 1d --replicas 1 \
     --command-timeout 1h -c 'exit 3' 2>"$T/err"
@@ -130,7 +140,7 @@ runs_find_the_primary() {
 
   n 7 acl setuser default +cluster
   clock_ahead 30
-  kill -CONT "$replica"
+  kill -CONT "$REPLICA_PID"
   ended "$PID"
   is "$status" 3
 }
@@ -144,17 +154,22 @@ runs_find_the_primary() {
 }
 
 @test "-n keeps the first error if the next hosts do not answer in time" {
-  local i url
   first_names_itself
-  bg python3 -I -S -u -c 'import socket, time
-s = socket.create_server(("127.0.0.1", 0)); print(s.getsockname()[1]); time.sleep(60)' >"$T/port"
-  wait_file "$T/port"
-  url=$FIRST
-  for i in {1..7}; do url+=,127.0.0.1:$(<"$T/port"); done
-
-  try to_files rl -u "$url" -n --command-timeout 1 true
+  others_never_answer
+  try to_files rl -u "$URL" -n --command-timeout 1 true
   is "$status" 69
   said "$T/err" CLUSTERDOWN
+}
+
+@test "after a search has timed out, the next one begins with the first host again" {
+  first_names_closed_port
+  others_never_answer
+  bg rl -u "$URL" -v -w 1m --connect-timeout 1 -c 'exit 3' 2>"$T/err"
+  wait_line "$T/err" 'trying again'
+
+  n 7 config set cluster-announce-port "$(port "$PRIMARY")"
+  ended "$PID" 30
+  is "$status" 3
 }
 
 @test "a holder that reconnects begins with the URL, because other addresses may be out of date" {
