@@ -197,7 +197,7 @@ set_ceiling(const char *name, long long count)
 			ceilings[i] = count;
 			is_known = true;
 		}
-	return is_known;
+	return is_known && count >= 0;
 }
 
 bool

@@ -89,7 +89,7 @@ bool excused(enum exception e);
 bool admitted(enum caveat c, struct run *r);
 
 /* Limit how often each caveat may be needed.  The text has NAME=COUNT, with commas in between; the
- * name "*" stands for all.  Returns false if the text is wrong. */
+ * name "*" stands for all, and a later entry wins.  Returns false if the text is wrong. */
 bool exceptions_set_ceilings(const char *text);
 
 /* Print how often each was needed.  Returns false if a caveat is above its ceiling. */

@@ -61,8 +61,13 @@ sim() {
   sim 1 -m -n 10 -l "*=1000,overlap-broken=$count"
   run sim 1 -m -n 10 -l "*=1000,overlap-broken=$((count - 1))"
   [[ "$status ${lines[-1]}" == "1 overlap-broken was needed $count times, and its ceiling is $((count - 1))" ]]
-  run sim 1 -m -n 1 -l 'overlap-borken=5'
-  ((status == 2))
+}
+
+@test "a mistyped ceiling or number is an error, and not a clean run" {
+  run sim 1 -n 1 -l 'overlap-borken=5'
+  [[ "$status $output" == "2 sim: option -l: 'overlap-borken=5' is not a list of NAME=COUNT"* ]]
+  run sim 1 -n 1e3
+  [[ "$status $output" == "2 sim: option -n: '1e3' is not a whole number" ]]
 }
 
 @test "the manual admits each excused overlap and repeated job" {

@@ -360,6 +360,24 @@ usage(void)
 	return 2;
 }
 
+static _Noreturn void
+reject_value(int option, const char *expected)
+{
+	fprintf(stderr, "sim: option -%c: '%s' is not %s\n", option, optarg, expected);
+	exit(2);
+}
+
+static int64_t
+read_number(int option)
+{
+	char *end;
+	int64_t number = strtoll(optarg, &end, 10);
+
+	if (end == optarg || *end != '\0' || number < 0)
+		reject_value(option, "a whole number");
+	return number;
+}
+
 /* Returns false if the option is not a mode. */
 static bool
 choose_mode(int option)
@@ -409,13 +427,13 @@ main(int argc, char **argv)
 	while ((option = getopt(argc, argv, "CSTYjmpqrs:c:n:f:l:t:evx")) != -1) {
 		switch (option) {
 		case 's':
-			seed = strtoull(optarg, NULL, 10);
+			seed = (uint64_t)read_number(option);
 			break;
 		case 'c':
-			limit = strtod(optarg, NULL);
+			limit = (double)read_number(option);
 			break;
 		case 'n':
-			count = strtoll(optarg, NULL, 10);
+			count = read_number(option);
 			break;
 		case 'f':
 			faults = optarg;
@@ -431,7 +449,7 @@ main(int argc, char **argv)
 			break;
 		case 'l':
 			if (!exceptions_set_ceilings(optarg))
-				return usage();
+				reject_value(option, "a list of NAME=COUNT (-e lists the names)");
 			break;
 		case 'e':
 			exceptions_list_caveats();
