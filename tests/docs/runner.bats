@@ -133,8 +133,8 @@ built_for() {
   [[ $(built_for tests/unit/test_buf.c) == unit/test_buf ]]
   [[ $(built_for ./tests/unit/test_buf.c) == unit/test_buf ]]
   [[ $(built_for unit/ | wc -w) == "${#units[@]}" ]]
-  [[ $(built_for sim/sim.bats) == sim/sim ]]
-  [[ $(built_for sim) == 'sim/compare sim/sim sim/stopped_clock.so' ]]
+  [[ $(built_for sim/sim.bats) == 'sim/bugs/no-renewal/sim sim/sim' ]]
+  [[ $(built_for sim) == 'sim/bugs/no-renewal/sim sim/compare sim/sim sim/stopped_clock.so' ]]
   run built_for lock/display.bats
   [[ $output == 'progs/ask '*' rlock' && ! $output =~ unit/|sim/|chaos/|periods ]]
   [[ $(built_for 'lock docs') == *' progs/periods '* ]]
