@@ -6,7 +6,7 @@
 --
 -- Returns:
 --   {HELD, ...}  As from acquire.lua, but with 0 for the ticket.
---   {FREE}       The caller is not in the queue.
+--   {FREE}       The caller is not in the queue.  rlock reads this as VERDICT_NOT_QUEUED.
 --   {ASK_AGAIN}  Call acquire.lua: the first waiter can get the lock, or has died.
 --
 -- A replica, whose data may be old, refuses the PEXPIRE.

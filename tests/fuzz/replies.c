@@ -33,6 +33,9 @@ read_answer(struct lock *lock, enum lock_op op, const struct reply *reply)
 		MUST(answer.fault.code != FAULT_NONE);
 		fuzz_show(FAULT_TEXT(&answer.fault));
 		break;
+	case VERDICT_NOT_QUEUED:
+		MUST(op == LOCK_LOOK);
+		break;
 	case VERDICT_FREE:
 	case VERDICT_ASK_AGAIN:
 		break;
