@@ -35,8 +35,8 @@ void section_free(struct section *s);
  * descriptor, closes stderr if that is a pipe, and changes to /. */
 void section_detach(const struct section_setup *setup);
 
-/* For the front, if the worker has died: kill the processes, and return when
- * none can run any more.  Returns false if some belong to another user. */
+/* For the front, if the worker has died: send SIGKILL to all of the section's processes that /proc
+ * shows.  Returns false if that is not permitted for one of them; a hidden one goes unnoticed. */
 bool section_kill_now(const struct section_setup *setup);
 
 #endif
