@@ -15,7 +15,8 @@ struct candidate {
 
 struct search {
 	const struct schedule *schedule;
-	int64_t at_ms, grace_ms;
+	const struct start_time *start;
+	int64_t grace_ms;
 	struct candidate found[CANDIDATES_MAX];
 	int count;
 	bool any_fits;
@@ -31,11 +32,11 @@ add_candidate(struct search *s, const char *zone, const char *source, struct fau
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "check the name, and that tzdata is installed",
 		    "unknown time zone '%.100s' in %s", zone, source);
-	if (schedule_find_period(s->schedule, zone, s->at_ms, &c->period) == -1)
+	if (schedule_find_period(s->schedule, zone, s->start->effective_ms, &c->period) == -1)
 		return fault_set_usage(fault, "no date matches this schedule");
 
 	c->zone = zone;
-	c->fits = s->at_ms - SCHEDULE_EARLY_MS - c->period.start_ms <=
+	c->fits = s->start->at_ms - c->period.start_ms <=
 	    schedule_grace_ms(s->grace_ms, c->period.next_ms - c->period.start_ms);
 	s->any_fits = s->any_fits || c->fits;
 	s->count++;
@@ -67,7 +68,7 @@ int
 start_time_place(struct start_time *start, const struct schedule *schedule, int64_t grace_ms,
     struct buf *warnings, struct fault *fault)
 {
-	struct search s = { .schedule = schedule, .at_ms = start->at_ms, .grace_ms = grace_ms };
+	struct search s = { .schedule = schedule, .start = start, .grace_ms = grace_ms };
 	const struct candidate *c, *latest, *next, *watched;
 
 	if (add_candidates(&s, warnings, fault) == -1)
@@ -91,7 +92,7 @@ start_time_place(struct start_time *start, const struct schedule *schedule, int6
 	start->watched = watched->period;
 	start->grace_ms =
 	    schedule_grace_ms(grace_ms, latest->period.next_ms - latest->period.start_ms);
-	zone_write_label(latest->zone, start->at_ms, start->zone);
-	zone_write_label(watched->zone, start->at_ms, start->watched_zone);
+	zone_write_label(latest->zone, start->effective_ms, start->zone);
+	zone_write_label(watched->zone, start->effective_ms, start->watched_zone);
 	return 0;
 }

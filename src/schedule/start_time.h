@@ -20,7 +20,8 @@
 
 /* Times are in ms since 1970, by the clock of this host. */
 struct start_time {
-	int64_t		 at_ms;		/* the start, plus SCHEDULE_EARLY_MS */
+	int64_t		 at_ms;		/* when the run started */
+	int64_t		 effective_ms;	/* SCHEDULE_EARLY_MS later; this time decides the period */
 
 	/* The rest is only for a crontab expression. */
 	int64_t		 grace_ms;	/* --grace, or its default for this period */
@@ -37,7 +38,7 @@ struct start_time {
 };
 
 /*
- * Fills in the other fields from start->at_ms.  grace_ms is --grace, or 0.  May append a
+ * Fills in the other fields from at_ms and effective_ms.  grace_ms is --grace, or 0.  May append a
  * NUL-terminated warning to *warnings.  Returns 0, or -1 and a FAULT_USAGE.
  */
 int start_time_place(struct start_time *start, const struct schedule *s, int64_t grace_ms,

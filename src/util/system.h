@@ -6,9 +6,9 @@
  * Times are in milliseconds.  A name that ends in _at is a point in time on CLOCK_BOOTTIME, which
  * continues to count while the host is suspended, as the clock of the server does.  A name that
  * ends in _ms is a length of time, or, as in started_ms, a time of the wall clock in ms since 1970.
- * The wall clock can be set back or forward, so it is only used for times that people read, for
- * comparing it with the server's clock (--doctor), and for local locks after a reboot, which
- * resets CLOCK_BOOTTIME.
+ * The wall clock can be set back or forward, so it is only used for times that people read, for the
+ * period of --every, for comparing it with the server's clock (--doctor), and for local locks after
+ * a reboot, which resets CLOCK_BOOTTIME.
  */
 #ifndef RLOCK_SYSTEM_H
 #define RLOCK_SYSTEM_H
