@@ -15,16 +15,15 @@
 #define OPTION_NAMES	3	/* how many long names an option can have */
 #define OPTION_LETTERS	2	/* how many short names an option can have */
 
-/* What the argument of an option is, and how its value is stored.  min, max and choices are
- * fields of struct option_def. */
+/* What the argument of an option is, and how its value is stored.  min, max, constant and choices
+ * are fields of struct option_def. */
 enum option_kind {
 	KIND_IGNORED,		/* the option is accepted, but has no effect */
-	KIND_SET,		/* no argument; the option's value is the constant `min` */
-	KIND_DURATION,		/* a time from min to max, in ms; max 0 means no
-				   limit */
+	KIND_SET,		/* no argument; the option's value is `constant` */
+	KIND_DURATION,		/* a time from min to max, in ms; max 0 means no limit */
 	KIND_SCHEDULE,		/* a KIND_DURATION, or a crontab expression */
 	KIND_COUNT,		/* a number from min to max */
-	KIND_MODE,		/* no argument; the lock gets the mode `min` */
+	KIND_MODE,		/* no argument; the lock gets the mode `constant` */
 	KIND_SLOTS,		/* a KIND_COUNT, and the lock gets MODE_SLOTS */
 	/* The next five kinds store a pointer to their text. */
 	KIND_STRING,		/* a text of min to max bytes; max 0 means no limit */
@@ -76,6 +75,7 @@ struct option_def {
 						   for the value */
 	size_t			 size;		/* the size of that field */
 	int64_t			 min, max;
+	int64_t			 constant;	/* what an option without an argument stores */
 	/* What "infinity" means as a KIND_DURATION, or NULL if it is refused. */
 	const int64_t		*infinity;
 	const char *const	*choices;	/* the words that a KIND_CHOICE option accepts */
@@ -97,8 +97,9 @@ struct option_def {
 	unsigned int		 verbs;
 
 	/* The abilities that the option requires, such as HAS_SERVER.  The option's field must then
-	 * default to 0 or NULL.  For a KIND_CHOICE, only the choice `min` requires them. */
+	 * default to 0 or NULL.  For a KIND_CHOICE, only choice_with_needs requires them. */
 	unsigned int		 needs;
+	int			 choice_with_needs;
 };
 
 extern const struct option_def option_table[];

@@ -46,8 +46,10 @@ option_value_is_on(const struct config *cfg, const struct option_def *def)
 	} else
 		memcpy(&value, field, sizeof(value));
 
-	if (def->kind == KIND_SET || def->kind == KIND_MODE || def->kind == KIND_CHOICE)
-		return value == def->min;
+	if (def->kind == KIND_SET || def->kind == KIND_MODE)
+		return value == def->constant;
+	if (def->kind == KIND_CHOICE)
+		return value == def->choice_with_needs;
 	return value > 0;
 }
 
@@ -331,7 +333,7 @@ option_value_set(struct config *cfg, const struct option_def *def, const char *n
 	case KIND_IGNORED:
 		return 0;
 	case KIND_SET:
-		option_value_store(cfg, def, def->min);
+		option_value_store(cfg, def, def->constant);
 		return 0;
 	case KIND_DURATION:
 		return set_duration(cfg, def, name, value, fault);
@@ -340,7 +342,7 @@ option_value_set(struct config *cfg, const struct option_def *def, const char *n
 	case KIND_COUNT:
 		return set_count(cfg, def, name, value, fault);
 	case KIND_MODE:
-		cfg->kind = (struct lock_kind) { .mode = (enum lock_mode)def->min };
+		cfg->kind = (struct lock_kind) { .mode = (enum lock_mode)def->constant };
 		return 0;
 	case KIND_SLOTS:
 		cfg->kind.mode = MODE_SLOTS;

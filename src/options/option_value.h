@@ -27,8 +27,8 @@ void option_value_store(struct config *cfg, const struct option_def *def,
  * could be empty by mistake. */
 void option_value_warn_if_no_prefix(struct config *cfg, const char *name);
 
-/* Is the option in effect?  A text must not be empty, and a number must be positive.  For KIND_SET,
- * KIND_MODE and KIND_CHOICE, the field must equal def->min; a later option may have changed it. */
+/* Is the option in effect?  A text must not be empty, and a number must be positive.  Other fields
+ * must equal def->constant or def->choice_with_needs; a later option may have changed them. */
 bool option_value_is_on(const struct config *cfg, const struct option_def *def);
 
 #endif
