@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * check_options: refuses options that exclude each other or lack another option that they need,
- * and warns about unsafe ones.
+ * and prints the warnings about the options.
  */
 #ifndef RLOCK_CHECK_OPTIONS_H
 #define RLOCK_CHECK_OPTIONS_H
@@ -16,8 +16,8 @@
  */
 int check_options_and_complete(struct config *cfg, struct fault *fault);
 
-/* Prints a warning for each setting that is less safe than it seems, such as --tls-insecure.
- * With -v, also says where the URL comes from. */
-void check_options_warn_if_unsafe(const struct config *cfg);
+/* Prints cfg->warnings, and warns about settings that are less safe than they seem, such as
+ * --tls-insecure.  With -v, also says where the URL comes from. */
+void check_options_print_notices(const struct config *cfg);
 
 #endif
