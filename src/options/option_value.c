@@ -232,9 +232,9 @@ add_servers(struct config *cfg, const char *name, const char *value, struct faul
 			return fault_prefix(fault, "%s", name);
 
 		if (next->hidden_parameter[0] != '\0')
-			buf_printf(&cfg->warnings,
-			    "%s: the parameter '%s' has no effect, since a ';' comes before it (write '&', on all hosts at the same time)%c",
-			    name, next->hidden_parameter, '\0');
+			config_warn(cfg,
+			    "%s: the parameter '%s' has no effect, since a ';' comes before it (write '&', on all hosts at the same time)",
+			    name, next->hidden_parameter);
 	} while (list.len > 0);
 	return 0;
 }
@@ -246,17 +246,17 @@ warn_about_name(struct config *cfg, const char *name, struct span part)
 	char phrase[CLEAN_PHRASE_MAX];
 
 	if (clean_describe_leftover(part, phrase))
-		buf_printf(&cfg->warnings, "%s: '%.*s' %s, which makes it a different lock%c", name,
-		    (int)text_len_fitting_bytes(part.at, part.len, 100), part.at, phrase, '\0');
+		config_warn(cfg, "%s: '%.*s' %s, which makes it a different lock", name,
+		    (int)text_len_fitting_bytes(part.at, part.len, 100), part.at, phrase);
 }
 
 void
 option_value_warn_if_no_prefix(struct config *cfg, const char *name)
 {
 	if (*cfg->prefix == '\0')
-		buf_printf(&cfg->warnings,
-		    "%s is empty, so this is not the same lock as with the default prefix 'lock:' (if you mean that, use --prefix '')%c",
-		    name, '\0');
+		config_warn(cfg,
+		    "%s is empty, so this is not the same lock as with the default prefix 'lock:' (if you mean that, use --prefix '')",
+		    name);
 }
 
 /* The checksum of ID chooses one of N locks.  ID may contain '/'. */

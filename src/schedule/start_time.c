@@ -45,10 +45,9 @@ add_candidate(struct search *s, const char *zone, const char *source, struct fau
 
 /* The order matters: if no time zone fits, --overdue uses the first candidate. */
 static int
-add_candidates(struct search *s, struct buf *warnings, struct fault *fault)
+add_candidates(struct search *s, struct fault *ignored, struct fault *fault)
 {
 	const char *tz = getenv("TZ"), *cron_tz = getenv("CRON_TZ");
-	struct fault unknown;
 
 	if (s->schedule->zone[0] != '\0')
 		return add_candidate(s, s->schedule->zone, "the schedule", fault);
@@ -58,20 +57,19 @@ add_candidates(struct search *s, struct buf *warnings, struct fault *fault)
 		return -1;
 
 	/* Some crons ignore CRON_TZ, so a working job may have an invalid value.  Only warn. */
-	if (cron_tz != NULL && cron_tz[0] != '\0' &&
-	    add_candidate(s, cron_tz, "the variable CRON_TZ", &unknown) == -1)
-		buf_printf(warnings, "ignoring the %s%c", FAULT_TEXT(&unknown), '\0');
+	if (cron_tz != NULL && cron_tz[0] != '\0')
+		(void)add_candidate(s, cron_tz, "the variable CRON_TZ", ignored);
 	return 0;
 }
 
 int
 start_time_place(struct start_time *start, const struct schedule *schedule, int64_t grace_ms,
-    struct buf *warnings, struct fault *fault)
+    struct fault *ignored, struct fault *fault)
 {
 	struct search s = { .schedule = schedule, .start = start, .grace_ms = grace_ms };
 	const struct candidate *c, *latest, *next, *watched;
 
-	if (add_candidates(&s, warnings, fault) == -1)
+	if (add_candidates(&s, ignored, fault) == -1)
 		return -1;
 
 	for (c = s.found; c->fits != s.any_fits; c++)

@@ -13,7 +13,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "util/buf.h"
 #include "util/fault.h"
 #include "schedule/schedule.h"
 #include "schedule/zone.h"
@@ -37,11 +36,9 @@ struct start_time {
 	char		 watched_zone[ZONE_LABEL_MAX];
 };
 
-/*
- * Fills in the other fields from at_ms and effective_ms.  grace_ms is --grace, or 0.  May append a
- * NUL-terminated warning to *warnings.  Returns 0, or -1 and a FAULT_USAGE.
- */
+/* Fills in the other fields from at_ms and effective_ms.  grace_ms is --grace, or 0.  Sets *ignored
+ * only if $CRON_TZ is invalid.  Returns 0, or -1 and a FAULT_USAGE. */
 int start_time_place(struct start_time *start, const struct schedule *s, int64_t grace_ms,
-    struct buf *warnings, struct fault *fault);
+    struct fault *ignored, struct fault *fault);
 
 #endif
