@@ -37,7 +37,7 @@ teardown() { rlock_teardown; }
   took 2450 4000 "$from"
 }
 
-@test "min-hold: a command that did not start leaves nothing" {
+@test "--min-hold does not apply if the command cannot be started" {
   try "$RLOCK" -k "$K" --min-hold 1h -- /does/not/exist
   is "$status" 127
   no_key
@@ -61,7 +61,7 @@ teardown() { rlock_teardown; }
   is "$status" 75
 }
 
-@test "a waiter gets the slot when its --min-hold expires" {
+@test "a waiter gets a slot when the previous holder's --min-hold expires" {
   local from
   record_timers
   from=$(now_ms)
@@ -112,7 +112,7 @@ like_cooling() { [[ $(r zrange "$L" 0 -1) == j1:0:rlock:1:cooling:* ]]; }
   between 3500000 "$(r pttl "$L")" 3600000
 }
 
-@test "min-hold: a lost lock leaves nothing" {
+@test "a run with --min-hold that has lost its lock exits with 76, and does not replace the new holder" {
   hold -t 2 --min-hold 1h
   r set "$L" other px 60000 >/dev/null
   ended "$HOLDER"
@@ -128,7 +128,7 @@ like_cooling() { [[ $(r zrange "$L" 0 -1) == j1:0:rlock:1:cooling:* ]]; }
   is "$(r exists "rlock:holds:{$L}")" 0
 }
 
-@test "once: a success is remembered, and by whom and how long it took" {
+@test "--once skips a job that has succeeded, and -v says when and by whom it was done" {
   "$RLOCK" -k "$K" --once 1h -- sh -c 'echo ran >>"$T/log"'
   try "$RLOCK" -k "$K" --once 1h -v -- sh -c 'echo ran >>"$T/log"'
   is "$status" 0
@@ -142,7 +142,7 @@ like_cooling() { [[ $(r zrange "$L" 0 -1) == j1:0:rlock:1:cooling:* ]]; }
   between 3590000 "$(r pttl "$D")" 3600000
 }
 
-@test "once: a failure, a signal, a command that is not there leave no marker" {
+@test "--once records no success if the command fails, dies of a signal or does not exist" {
   local row
   for row in 1:false '143:kill -TERM $$' 127:/does/not/exist; do
     try "$RLOCK" -k "$K" --once 1h -c "${row#*:}"
@@ -151,14 +151,14 @@ like_cooling() { [[ $(r zrange "$L" 0 -1) == j1:0:rlock:1:cooling:* ]]; }
   done
 }
 
-@test "once: a lost lock leaves no marker" {
+@test "--once records no success if the lock is lost" {
   hold -t 2 --once 1h
   r del "$L" >/dev/null
   ended "$HOLDER"
   is "$(r exists "$D")" 0
 }
 
-@test "once: lost with --on-lost warn, over --max-run or stopped: no marker" {
+@test "--once records no success after a lost lock with --on-lost warn, after --max-run, or after SIGTERM" {
   bg "$RLOCK" -k "$K" --once 1h -t 2 --on-lost warn -- sh -c 'echo $$ >"$T/pid"
     until [ -e "$T/go" ]; do sleep 0.02; done'
   wait_pidfile "$T/pid" >/dev/null
@@ -181,7 +181,7 @@ like_cooling() { [[ $(r zrange "$L" 0 -1) == j1:0:rlock:1:cooling:* ]]; }
   is "$(r exists "$D" "$L")" 0
 }
 
-@test "once: a nested run that finds it done does not run, nor end the outer one" {
+@test "a nested run with --once skips a job that has succeeded, and the outer run continues" {
   "$RLOCK" -k "$K" --once 1h -- true
   try "$RLOCK" -k "$K" -- sh -c '"$RLOCK" -k "$K" --once 1h --once-exit-code 9 -- false
     echo $?; "$RLOCK" -k "$K" -n -- echo in'
@@ -191,7 +191,7 @@ in'
   no_key
 }
 
-@test "once: ten at once, one runs, and all leave when it has succeeded" {
+@test "of ten simultaneous runs with --once, one runs the command, and nine exit with --once-exit-code" {
   local i
   for i in $(seq 10); do
     bg "$RLOCK" -k "$K" --once 1h --once-exit-code 9 -w 20 -- \
@@ -206,7 +206,7 @@ in'
   is "$(r exists "$L" "$Q")" 0
 }
 
-@test "--once: if the command fails, the next waiter runs it" {
+@test "if a command fails under --once, the next waiter runs it" {
   local i
   for i in $(seq 5); do
     bg "$RLOCK" -k "$K" --once 1h -w 20 -- \

@@ -15,7 +15,7 @@ kill_clients() {
   done
 }
 
-@test "CLIENT KILL of the holder, twenty times: the lock is kept under the same token" {
+@test "a holder keeps the lock and its token if the server kills its connection twenty times" {
   local token
   hold_as a -t 2
   token=$(r get "$L")
@@ -31,7 +31,7 @@ kill_clients() {
   no_trace
 }
 
-@test "CLIENT KILL of holder and waiters, ten times: all are served in order, no entry twice" {
+@test "waiters keep their order, and are queued only once, if the server keeps killing all connections" {
   local name n=0 pid waiters=()
   hold_as h -t 5
   for name in a b c; do
@@ -56,7 +56,7 @@ kill_clients() {
   no_trace
 }
 
-@test "the connection is reset every 150 ms: neither memory nor descriptors grow" {
+@test "a holder leaks neither memory nor descriptors if its connection is reset every 150 ms" {
   local worker fds rss
   proxy_start
   hold_as a -u "$PROXY_URL" -t 2
@@ -75,7 +75,7 @@ kill_clients() {
   no_trace
 }
 
-@test "reset or closed just before the release: the lock is free at once, the command's status" {
+@test "if the connection breaks just before the release, rlock releases at once and exits with the command's status" {
   local how n=0
   record_timers
   proxy_start
@@ -90,7 +90,7 @@ kill_clients() {
   done
 }
 
-@test "reset together with the release, twenty times: the lock is free, the command's status" {
+@test "if the connection is reset as the command ends, rlock releases the lock and exits with the command's status" {
   local n
   proxy_start --tcp
   for n in $(seq 20); do
@@ -104,7 +104,7 @@ kill_clients() {
   done
 }
 
-# lost MODE: the answer to the taking is lost, for one with time and one without.
+# take_lost MODE [--tcp]: the reply to the lock request is lost, first with -w and then with -n.
 take_lost() {
   record_timers
   proxy_start "${2:-}"
@@ -187,9 +187,9 @@ renew_lost() {
   no_trace
 }
 
-@test "the answer to a renewal is swallowed: kept, no false 76" { renew_lost swallow; }
-@test "the answer to a renewal is lost with the connection: kept, no false 76" { renew_lost lose; }
-@test "the answer to a renewal is lost by a reset: kept, no false 76" { renew_lost lose-reset --tcp; }
+@test "a holder keeps the lock if the reply to a renewal never arrives" { renew_lost swallow; }
+@test "a holder keeps the lock if the connection closes before the reply to a renewal" { renew_lost lose; }
+@test "a holder keeps the lock if the connection is reset before the reply to a renewal" { renew_lost lose-reset --tcp; }
 
 release_lost() {
   record_timers
@@ -203,11 +203,11 @@ release_lost() {
   no_trace
 }
 
-@test "the answer to the release is swallowed: no false 76, nothing is left" { release_lost swallow; }
-@test "the answer to the release is lost with the connection: no false 76" { release_lost lose; }
-@test "the answer to the release is lost by a reset: no false 76" { release_lost lose-reset --tcp; }
+@test "rlock exits with the command's status if the reply to the release never arrives" { release_lost swallow; }
+@test "rlock exits with the command's status if the connection closes before the reply to the release" { release_lost lose; }
+@test "rlock exits with the command's status if the connection is reset before the reply to the release" { release_lost lose-reset --tcp; }
 
-@test "the answer to the release is lost and somebody else has the lock since: no false 76, theirs stays" {
+@test "if the reply to the release is lost, rlock exits with the command's status, and the next holder keeps the lock" {
   proxy_start
   hold_as a -u "$PROXY_URL" -t 3
   bg rl -t 30 -- sh -c "echo b >$T/b.ran; exec sleep 20"
@@ -228,7 +228,7 @@ release_lost() {
 # It runs until rlock has reported the loss.  If it ended before rlock sees that its connection
 # is closed, the first release would get no answer, and might have been what removed the lock.
 # shellcheck disable=SC2016,SC2094
-@test "--break while the grant is under way: the late command has the lower fencing token, and rlock exits with 76" {
+@test "a run whose grant arrives after --break has a lower fencing token than the next holder, and exits with 76" {
   proxy_start
   proxy mute
   bg env --ignore-signal=TERM "$RLOCK" -k "$K" -u "$PROXY_URL" -t 120 --connect-timeout 30 \
@@ -245,8 +245,8 @@ release_lost() {
   between 1 "$(<"$T/late.out")" $(($(<"$T/out") - 1))
 }
 
-# Its answer is held back, and calls for a second question when somebody has come
-# into line: TERM comes before it.
+# term_at_release [WAITER]: the holder receives SIGTERM while the proxy delays the reply to its
+# release.  With an argument, a waiter is in the queue, so the release needs a second request.
 term_at_release() {
   proxy_start
   hold_as a -u "$PROXY_URL" -t 20
@@ -266,7 +266,7 @@ term_at_release() {
   is "$status" 3
 }
 
-@test "TERM while the answer to the release is under way: the lock is free" {
+@test "the lock is released even if the holder receives SIGTERM before the reply to its release" {
   term_at_release
   wait_no_key "$L"
 }
@@ -280,7 +280,7 @@ term_at_release() {
   no_trace
 }
 
-@test "a waiter whose replies are lost still gets the lock, and nothing is left" {
+@test "a waiter whose replies are lost still gets the lock, and leaves no key behind" {
   local mode
   proxy_start
   for mode in swallow lose lose-reset; do
@@ -304,7 +304,7 @@ term_at_release() {
   done
 }
 
-@test "one answer is missing, and the server has restarted meanwhile: the waiter holds back" {
+@test "a waiter does not take the free lock at once if the server has restarted while a reply was missing" {
   proxy_start
   "$RLOCK" --acquire -k "$K" -t 5m >/dev/null
   bg rl -v -u "$PROXY_URL" -t 20 --command-timeout 1 -- touch "$T/ran" 2>"$T/a.err"
@@ -317,7 +317,7 @@ term_at_release() {
   [ ! -e "$T/ran" ]
 }
 
-@test "the message of the grant is lost: the waiter looks, and is served" {
+@test "a waiter that misses the notification of its grant asks again, and gets the lock" {
   proxy_start
   hold_as h
   bg rl -u "$PROXY_URL" -t 20 --command-timeout 0.3 -- touch "$T/ran"
@@ -369,7 +369,7 @@ term_at_release() {
   no_trace
 }
 
-@test "cut off and taken over: the old holder is stopped, and never writes to the lock again" {
+@test "a holder that cannot reach the server stops its command before the next holder starts, and leaves the new lock alone" {
   proxy_start
   bg rl -u "$PROXY_URL" -t 1500ms -- "$RLOCK_PROGS/stamp" "$T/log" beat 2
   PID_a=$PID
@@ -420,7 +420,7 @@ _reconnected() { # ID: the holder has a connection, but not this one
 }
 _holder_id() { r client list | sed -n "s/^id=\([0-9]*\) .* name=rlock:[^ ]*:$PID_a .*/\1/p" | head -1; }
 
-@test "a connection that closes during the login does not make the holder deaf to --stop" {
+@test "--stop reaches a holder whose first connection closed during the login" {
   proxy_start
   proxy lose
   hold -u "$PROXY_URL" -t 1h
