@@ -58,6 +58,9 @@ _is_in_nine() { [[ $(r -n 9 exists "$L") == 1 ]]; }
   finish h
   _is_recorded() { [[ $(r -n 9 exists "rlock:done:{$L}") == 1 ]]; }
   wait_until 30 _is_recorded
+  proxy pass
+  ended "$PID_h"
+  is "$status" 0
 }
 
 @test "a refusal of SELECT that arrives after the timeout does not make the lock seem lost" {
