@@ -55,7 +55,7 @@ struct backend *
 none_new(struct loop *loop, struct fault *fault)
 {
 	static const struct backend_type type = {
-		.ask = none_ask,
+		.ask_about_locks = none_ask,
 		.cancel = none_cancel,
 		.destroy = none_destroy,
 	};

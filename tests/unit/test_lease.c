@@ -40,7 +40,9 @@ cancel(struct backend *b)
 	(void)b;
 }
 
-static const struct backend_type type = { .expires = true, .ask = ask, .cancel = cancel };
+static const struct backend_type type = {
+	.expires = true, .ask_about_locks = ask, .cancel = cancel
+};
 static struct backend backend = { .type = &type };
 
 static struct client *
