@@ -42,15 +42,3 @@ redirect_from_error(const char *error, struct redirect *to)
 	to->port = (int)number;
 	return true;
 }
-
-bool
-redirect_is_replica_error(const char *error)
-{
-	return error != NULL && strstr(error, "READONLY ") != NULL;
-}
-
-bool
-redirect_is_loading_error(const char *error)
-{
-	return error != NULL && strstr(error, "LOADING ") != NULL;
-}

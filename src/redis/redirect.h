@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * redirect: reads the errors by which a server says that a request has to go to another
- * server: the redirects of a cluster, and the error of a read-only replica.
+ * redirect: reads the errors by which a server of a cluster sends a request to another server.
  */
 #ifndef RLOCK_REDIRECT_H
 #define RLOCK_REDIRECT_H
@@ -22,12 +21,5 @@ struct redirect {
  * from the "Redis cluster specification".
  */
 bool redirect_from_error(const char *error, struct redirect *to);
-
-/* Is this the error with which a replica refuses a write?  Before Redis 7, that error may be
- * quoted in the middle of the error of a script. */
-bool redirect_is_replica_error(const char *error);
-
-/* Is this the error of a server that does not accept requests yet? */
-bool redirect_is_loading_error(const char *error);
 
 #endif

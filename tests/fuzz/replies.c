@@ -5,6 +5,7 @@
  */
 #include "protocol/answer.h"
 #include "protocol/lock_status.h"
+#include "protocol/server_error.h"
 #include "fuzz.h"
 #include "redis/resp.h"
 #include "redis/login.h"
@@ -75,7 +76,7 @@ read_reply(struct lock *lock, uint8_t asked, const struct reply *reply)
 	if (redirect_from_error(reply_error(reply), &where))
 		MUST(where.port >= 1 && where.port <= 65535 &&
 		    memchr(where.host, '\0', sizeof(where.host)) != NULL);
-	(void)redirect_is_replica_error(reply_error(reply));
+	(void)server_error_is(reply_error(reply), "READONLY");
 	if (login_check_reply((enum login_step)(asked % LOGIN_STEPS_MAX), reply, &fault) == -1)
 		fuzz_show(FAULT_TEXT(&fault));
 	read_answer(lock, (enum lock_op)(asked % (LOCK_STATUS + 1)), reply);

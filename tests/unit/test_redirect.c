@@ -65,20 +65,10 @@ long_host(void)
 	CHECK_EQ(strlen(to.host), 255);
 }
 
-static void
-replicas(void)
-{
-	CHECK(redirect_is_replica_error("READONLY You can't write"));
-	CHECK(redirect_is_replica_error("ERR Error running script: -READONLY You"));
-	CHECK(!redirect_is_replica_error("ERR"));
-	CHECK(!redirect_is_replica_error(NULL));
-}
-
 int
 main(void)
 {
 	CHECK_RUN(rows);
 	CHECK_RUN(long_host);
-	CHECK_RUN(replicas);
 	return check_done();
 }
