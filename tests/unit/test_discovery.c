@@ -16,11 +16,11 @@ ranges(void)
 		{ "*3\r\n:0\r\n:16383\r\n*2\r\n$1\r\na\r\n:7\r\n", 0, 16383, 7 },
 		{ "*4\r\n:5\r\n:5\r\n*2\r\n$1\r\na\r\n:7\r\n*2\r\n$1\r\nb\r\n:8\r\n", 5, 5, 7 },
 		{ "*2\r\n$1\r\n9\r\n$1\r\n3\r\n", 9, 3, 0 },
-		{ "*2\r\n:-1\r\n:16384\r\n", -1, 16384, 0 },
-		{ "*2\r\n$1\r\nx\r\n:3\r\n", DISCOVERY_NO_SLOT, 3, 0 },
-		{ "*2\r\n:3\r\n$-1\r\n", 3, DISCOVERY_NO_SLOT, 0 },
-		{ "*0\r\n", DISCOVERY_NO_SLOT, DISCOVERY_NO_SLOT, 0 },
-		{ ":1\r\n", DISCOVERY_NO_SLOT, DISCOVERY_NO_SLOT, 0 },
+		{ "*2\r\n:-1\r\n:16384\r\n", 0, 16383, 0 },
+		{ "*2\r\n$1\r\nx\r\n:3\r\n", 16384, 3, 0 },
+		{ "*2\r\n:3\r\n$-1\r\n", 3, -1, 0 },
+		{ "*0\r\n", 16384, -1, 0 },
+		{ ":1\r\n", 16384, -1, 0 },
 	};
 	size_t i;
 
