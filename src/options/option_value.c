@@ -232,7 +232,7 @@ add_servers(struct config *cfg, const char *name, const char *value, struct faul
 			return fault_prefix(fault, "%s", name);
 
 		if (next->hidden_parameter[0] != '\0')
-			config_warn(cfg,
+			CONFIG_WARN(cfg,
 			    "%s: the parameter '%s' has no effect, since a ';' comes before it (write '&', on all hosts at the same time)",
 			    name, next->hidden_parameter);
 	} while (list.len > 0);
@@ -246,7 +246,7 @@ warn_about_name(struct config *cfg, const char *name, struct span part)
 	char phrase[CLEAN_PHRASE_MAX];
 
 	if (clean_describe_leftover(part, phrase))
-		config_warn(cfg, "%s: '%.*s' %s, which makes it a different lock", name,
+		CONFIG_WARN(cfg, "%s: '%.*s' %s, which makes it a different lock", name,
 		    (int)text_len_fitting_bytes(part.at, part.len, 100), part.at, phrase);
 }
 
@@ -254,7 +254,7 @@ void
 option_value_warn_if_no_prefix(struct config *cfg, const char *name)
 {
 	if (*cfg->prefix == '\0')
-		config_warn(cfg,
+		CONFIG_WARN(cfg,
 		    "%s is empty, so this is not the same lock as with the default prefix 'lock:' (if you mean that, use --prefix '')",
 		    name);
 }
