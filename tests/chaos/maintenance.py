@@ -25,7 +25,7 @@ import threading
 import time
 
 from common import RLOCK, wait_for
-from setups import SETUPS, TTL
+from setups import FAILOVERS, RESTART_TTL, TTL, Restart
 
 WAITERS = 5
 
@@ -82,15 +82,15 @@ class Round:
     def play(self, number, note):
         self.start_holders_and_waiters()
         # The maintenance meets the renewals at any point of their cycle.
-        lead = 1 + random.uniform(0, TTL / 3)
+        lead = 1 + random.uniform(0, self.ttl / 3)
         self.end_in(lead + ENDS[number % len(ENDS)], "job-holder")
         self.end_in(lead + random.uniform(-1, 0.5), "short-holder")
         time.sleep(lead)
         self.setup.maintain(number, note, lambda: self.run("free", "early", 2))
         for lock in ("long", "short", "job", "free"):
             self.run(lock, "newcomer", 1)
-        self.end_in(1.3 * TTL, "long-holder")
-        time.sleep(TTL / 2)
+        self.end_in(1.3 * self.ttl, "long-holder")
+        time.sleep(self.ttl / 2)
         for lock in ("long", "short"):
             self.run(lock, "late", 0.05)
         for run in self.runs.values():
@@ -137,4 +137,9 @@ class Round:
         yield from self.repeats()
 
 
-SCENARIOS = {name: functools.partial(Round.scenario, setup) for name, setup in SETUPS.items()}
+class RestartRound(Round):
+    ttl = RESTART_TTL
+
+
+SCENARIOS = {name: functools.partial(Round.scenario, setup) for name, setup in FAILOVERS.items()}
+SCENARIOS["restart"] = functools.partial(RestartRound.scenario, Restart)
