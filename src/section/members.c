@@ -11,12 +11,12 @@
 #include "section/pid_range.h"
 
 /* The total time that members_signal waits for members to unblock the signal.  If a script blocks
- * it for longer, as bash can on an overloaded host, a child that it forks at that moment escapes
- * unless it keeps the descriptor. */
+ * it for longer, a child that it forks at that moment escapes unless it keeps the descriptor. */
 #define BLOCKED_MAX_MS 100
 
-/* A process that blocks even SIGSEGV is probably in fork(2), as of glibc 2.41, and gets this much
- * more time.  Waiting as long for every busy member would delay the signal to the next ones. */
+/* bash and glibc 2.41 also block SIGCHLD while they fork, and may wait long for a processor on a
+ * busy host.  A member that blocks SIGCHLD therefore gets this much more time.  Waiting as long for
+ * every busy member would delay the signal to the next ones. */
 #define FORK_EXTRA_MS 900
 
 /* --- finding members ------------------------------------------------------ */
@@ -217,7 +217,7 @@ wait_while_blocked(pid_t pid, int signal, int64_t until)
 	struct process p = process_read(pid);
 
 	while (p.is_active && process_blocks(&p, signal)) {
-		if (system_now() >= until + (process_blocks(&p, SIGSEGV) ? FORK_EXTRA_MS : 0))
+		if (system_now() >= until + (process_blocks(&p, SIGCHLD) ? FORK_EXTRA_MS : 0))
 			return;
 		nanosleep(&pause, NULL);
 		p = process_read(pid);
