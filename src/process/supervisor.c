@@ -62,6 +62,12 @@ supervisor_check_within(struct supervisor *s, int64_t ms)
 
 /* --- stopping ------------------------------------------------------------- */
 
+void
+supervisor_set_spare_time(struct supervisor *s, int64_t until)
+{
+	s->spare_until = until;
+}
+
 static void
 resume_if_asked_to_end(struct supervisor *s, int signal)
 {

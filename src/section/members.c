@@ -4,20 +4,21 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "util/system.h"
 #include "section/pid_range.h"
 
-/* The total time that members_signal waits for members to unblock the signal.  If a script blocks
+/* How long one call of members_signal waits for members to unblock the signal.  If a script blocks
  * it for longer, a child that it forks at that moment escapes unless it keeps the descriptor. */
 #define BLOCKED_MAX_MS 100
 
 /* bash and glibc 2.41 also block SIGCHLD while they fork, and may wait long for a processor on a
- * busy host.  A member that blocks SIGCHLD therefore gets this much more time.  Waiting as long for
- * every busy member would delay the signal to the next ones. */
-#define FORK_EXTRA_MS 900
+ * busy host.  So this limit applies to members that block SIGCHLD.  Waiting as long for every busy
+ * member would delay the signal to the next ones. */
+#define FORKING_MAX_MS 1000
 
 /* --- finding members ------------------------------------------------------ */
 
@@ -211,13 +212,13 @@ add_last_children(struct members *m, size_t index, pid_t from, pid_t to, struct 
 /* bash blocks SIGTERM while it forks, so it can start one more child after the
  * signal was sent.  That child would outlive the section. */
 static void
-wait_while_blocked(pid_t pid, int signal, int64_t until)
+wait_while_blocked(pid_t pid, int signal, int64_t until, int64_t until_if_forking)
 {
 	const struct timespec pause = { .tv_nsec = 200000 };
 	struct process p = process_read(pid);
 
 	while (p.is_active && process_blocks(&p, signal)) {
-		if (system_now() >= until + (process_blocks(&p, SIGCHLD) ? FORK_EXTRA_MS : 0))
+		if (system_now() >= (process_blocks(&p, SIGCHLD) ? until_if_forking : until))
 			return;
 		nanosleep(&pause, NULL);
 		p = process_read(pid);
@@ -225,19 +226,21 @@ wait_while_blocked(pid_t pid, int signal, int64_t until)
 }
 
 struct descendants_count
-members_signal(struct members *m, int signal)
+members_signal(struct members *m, int signal, int64_t spare_until)
 {
 	uint64_t began = process_ticks_now();
 	pid_t pid, from = process_newest_pid(), before, to;
 	struct adopter adopter;
 	struct descendants_count count = { 0 };
-	int64_t until;
+	int64_t until, until_if_forking;
 	bool has_trap, may_fork;
 	size_t i;
 
 	(void)members_update(m);
 	adopter = find_adopter(m, began);
 	until = system_now_plus(BLOCKED_MAX_MS);
+	until_if_forking = system_now_plus(FORKING_MAX_MS);
+	until_if_forking = MAX(until, MIN(until_if_forking, spare_until));
 
 	for (i = 0; i < m->table.count; i++, from = before) {
 		pid = m->table.processes[i].pid;
@@ -255,7 +258,7 @@ members_signal(struct members *m, int signal)
 		if (kill(pid, signal) == -1 && errno == EPERM)
 			count.refused++;
 		else if (may_fork && !has_trap)
-			wait_while_blocked(pid, signal, until);
+			wait_while_blocked(pid, signal, until, until_if_forking);
 
 		/* Cleanup commands that a trap starts must not get the signal.  Once a trap runs,
 		 * any new orphan may be such a command. */
