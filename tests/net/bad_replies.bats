@@ -214,7 +214,7 @@ ROWS
 @test "an answer of 20 MB: 78, and the command does not run" {
   CONNECT_MS=2000 COMMAND_MS=2000
   table <<'ROWS'
-huge      | 78 | 0 | | take=huge:20000000
+huge      | 78 | 0 | --command-timeout 12 | take=huge:20000000
 ROWS
 }
 
