@@ -212,13 +212,15 @@ add_last_children(struct members *m, size_t index, pid_t from, pid_t to, struct 
 /* bash blocks SIGTERM while it forks, so it can start one more child after the
  * signal was sent.  That child would outlive the section. */
 static void
-wait_while_blocked(pid_t pid, int signal, int64_t until, int64_t until_if_forking)
+wait_while_blocked(pid_t pid, int signal, int64_t since, int64_t spare_until)
 {
 	const struct timespec pause = { .tv_nsec = 200000 };
 	struct process p = process_read(pid);
+	int64_t max_ms;
 
 	while (p.is_active && process_blocks(&p, signal)) {
-		if (system_now() >= (process_blocks(&p, SIGCHLD) ? until_if_forking : until))
+		max_ms = process_blocks(&p, SIGCHLD) ? FORKING_MAX_MS : BLOCKED_MAX_MS;
+		if (system_now() >= MIN(since + max_ms, spare_until))
 			return;
 		nanosleep(&pause, NULL);
 		p = process_read(pid);
@@ -232,15 +234,13 @@ members_signal(struct members *m, int signal, int64_t spare_until)
 	pid_t pid, from = process_newest_pid(), before, to;
 	struct adopter adopter;
 	struct descendants_count count = { 0 };
-	int64_t until, until_if_forking;
+	int64_t since;
 	bool has_trap, may_fork;
 	size_t i;
 
 	(void)members_update(m);
 	adopter = find_adopter(m, began);
-	until = system_now_plus(BLOCKED_MAX_MS);
-	until_if_forking = system_now_plus(FORKING_MAX_MS);
-	until_if_forking = MAX(until, MIN(until_if_forking, spare_until));
+	since = system_now();
 
 	for (i = 0; i < m->table.count; i++, from = before) {
 		pid = m->table.processes[i].pid;
@@ -258,7 +258,7 @@ members_signal(struct members *m, int signal, int64_t spare_until)
 		if (kill(pid, signal) == -1 && errno == EPERM)
 			count.refused++;
 		else if (may_fork && !has_trap)
-			wait_while_blocked(pid, signal, until, until_if_forking);
+			wait_while_blocked(pid, signal, since, spare_until);
 
 		/* Cleanup commands that a trap starts must not get the signal.  Once a trap runs,
 		 * any new orphan may be such a command. */
