@@ -38,7 +38,9 @@ twin_start() {
   TWIN=$NET.3
   mkdir "$T/twin"
   r config set repl-diskless-sync-delay 0 >/dev/null
-  bg "$SERVER" --bind "$TWIN" --port "$REDIS_PORT" --dir "$T/twin" --save '' \
+  # Linux can share the processors by session, and a crowd of clients would starve a server in theirs.
+  bg setsid setpriv --pdeathsig KILL \
+    "$SERVER" --bind "$TWIN" --port "$REDIS_PORT" --dir "$T/twin" --save '' \
     --unixsocket "$REDIS_DIR/twin" --replicaof 127.0.0.1 "$REDIS_PORT" \
     --replica-announce-ip "$TWIN" >"$T/twin.log"
   r set twin-is-ready yes >/dev/null
