@@ -190,6 +190,33 @@ left_alone() {
   group_gone "$WORKER"
 }
 
+@test "SIGTERM to the worker of a waiter ends the wait" {
+  hold
+  bg "$RLOCK" -k "$K" -- touch "$T/ran"
+  local waiter=$PID
+  wait_waiters 1
+  kill -TERM "$(worker_of "$waiter")"
+  wait_waiters 0
+  ended "$waiter"
+  is "$status" 143
+  let_go
+  [ ! -e "$T/ran" ]
+}
+
+@test "SIGTERM to the worker of a waiting section ends the wait, and frees its other locks" {
+  hold
+  bg sh -c '"$@" 9 9>/dev/zero || exit; touch "$0"' "$T/ran" "$RLOCK" -k "0$K" -k "$K"
+  local script=$PID starter
+  wait_waiters 1
+  starter=$(pgrep -P "$script")
+  kill -TERM "$(worker_of "$(pgrep -P "$starter")")"
+  ended "$script"
+  is "$status" 143
+  "$RLOCK" -n -k "0$K" true
+  let_go
+  [ ! -e "$T/ran" ]
+}
+
 @test "SIGKILL to the worker of a waiter: 71, and the reason" {
   hold
   bg "$RLOCK" -k "$K" -- touch "$T/ran" 2>"$T/err"
@@ -320,7 +347,7 @@ CLOCK='
   wait_gone "$CMD"
 }
 
-@test "the worker ignores all signals that the front did not pass on" {
+@test "a holder's worker ignores all signals that the front did not pass on" {
   hold -t 2
   local s
   for s in HUP INT QUIT TERM USR1 USR2 ALRM PIPE CONT TSTP TTIN TTOU 32 33 RTMIN; do
