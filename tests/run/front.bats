@@ -190,31 +190,54 @@ left_alone() {
   group_gone "$WORKER"
 }
 
-@test "SIGTERM to the worker of a waiter ends the wait" {
-  hold
-  bg "$RLOCK" -k "$K" -- touch "$T/ran"
-  local waiter=$PID
-  wait_waiters 1
-  kill -TERM "$(worker_of "$waiter")"
-  wait_waiters 0
-  ended "$waiter"
+waiters_are() { is "$(rl --status --json | jq '.waiters | length')" "$1"; }
+
+# aborted COMMAND...: the command waits for K, and only its innermost worker gets SIGTERM.
+aborted() {
+  local worker child
+  bg "$@"
+  wait_until "$WAIT_BOUND" waiters_are 1
+  worker=$PID
+  while child=$(pgrep -o -P "$worker"); do worker=$child; done
+  is "$(<"/proc/$worker/comm")" lock-worker
+
+  kill -TERM "$worker"
+  ended "$PID"
   is "$status" 143
+  waiters_are 0
+  is "$(r exists "$Q")" 0
+  "$RLOCK" -n -k "0$K" true
+}
+
+abort_each_kind() { # MORE OPTIONS...
+  local options
+  hold
+  for options in '' -s "-k 0$K" "$@"; do
+    # shellcheck disable=SC2086
+    aborted "$RLOCK" -k "$K" $options -- touch "$T/ran"
+  done
+  aborted "$RLOCK" -k "0$K" -- "$RLOCK" -k "$K" -- touch "$T/ran"
+  aborted sh -c '"$@" 9 9>/dev/zero || exit; touch "$0"' "$T/ran" "$RLOCK" -k "0$K" -k "$K"
   let_go
   [ ! -e "$T/ran" ]
 }
 
-@test "SIGTERM to the worker of a waiting section ends the wait, and frees its other locks" {
+@test "SIGTERM to a waiter's worker ends the wait with 143, and releases the run's other locks" {
+  abort_each_kind --supersede '--once 1h' '--every 1d -w 1h'
+}
+
+@test "SIGTERM to a waiter's worker also ends the wait for a local lock" {
+  RLOCK_URL=local:$T/locks abort_each_kind
+}
+
+@test "a waiter's worker ignores SIGTERM if the caller does" {
   hold
-  bg sh -c '"$@" 9 9>/dev/zero || exit; touch "$0"' "$T/ran" "$RLOCK" -k "0$K" -k "$K"
-  local script=$PID starter
+  bg sh -c 'trap "" TERM; exec "$@"' sh "$RLOCK" -k "$K" -c 'exit 3'
   wait_waiters 1
-  starter=$(pgrep -P "$script")
-  kill -TERM "$(worker_of "$(pgrep -P "$starter")")"
-  ended "$script"
-  is "$status" 143
-  "$RLOCK" -n -k "0$K" true
+  kill -TERM "$(worker_of "$PID")"
   let_go
-  [ ! -e "$T/ran" ]
+  ended "$PID"
+  is "$status" 3
 }
 
 @test "SIGKILL to the worker of a waiter: 71, and the reason" {
