@@ -71,15 +71,26 @@ copy_steps(void *arg, const struct answer *answer)
 	return 0;
 }
 
+/* In a cluster, this question can move the connection to another server, where the same IDs
+ * belong to other clients.  The list of connections is therefore fetched again. */
+static void
+fetch_steps(struct nudge *n)
+{
+	const struct question status = { .op = LOCK_STATUS, .lock = &n->query->client.lock };
+
+	(void)query_ask(n->query, &status, copy_steps, &n->steps);
+	free(n->clients);
+	n->clients = NULL;
+}
+
 bool
 nudge_steps(struct nudge *n, const char *token)
 {
-	const struct question status = { .op = LOCK_STATUS, .lock = &n->query->client.lock };
 	const struct lock_status_step *step = NULL;
 	size_t count = 0, notified = 0;
 
 	if (!n->has_steps && n->clients != NULL && n->clients[0] != '\0')
-		(void)query_ask(n->query, &status, copy_steps, &n->steps);
+		fetch_steps(n);
 	n->has_steps = true;
 
 	while ((step = lock_status_next_step(&n->steps, token, step)) != NULL) {

@@ -27,7 +27,7 @@ struct nudge {
 bool nudge_holder(struct nudge *n, const char *token);
 
 /* Nudges the commands that run under this token.  Returns true if there is at least one, and all
- * were notified.  Call nudge_holder first, because it fetches the list of connections. */
+ * were notified.  Call nudge_holder first, because it finds out whether CLIENT LIST works. */
 bool nudge_steps(struct nudge *n, const char *token);
 
 void nudge_destroy(struct nudge *n);
