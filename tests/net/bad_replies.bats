@@ -263,6 +263,17 @@ ROWS
   [[ $status == 0 ]]
 }
 
+@test "-w outlasts the temporary login errors of ElastiCache, but not a wrong password" {
+  REDISCLI_AUTH=token table <<'ROWS'
+service   |  0 | 1 | -w 5s | auth=-ERR~service~is~not~available|ok
+iam       |  0 | 1 | -w 5s | auth=-ERR~IAM~Authentication~service~is~not~available.|ok
+limit     |  0 | 1 | -w 5s | auth=-ERR~Exceeded~limit~of~IAM~Authentication~requests|ok
+lasting   | 69 | 0 | -w 1s -E 0 --on-unreachable run | auth=-ERR~service~is~not~available
+wrong     | 77 | 0 | -w 5s | auth=-WRONGPASS~invalid~username-password~pair|ok
+ROWS
+  grep -q 'service is not available.*not accepting logins' "$DIR/lasting.err"
+}
+
 @test "login refused: 77 or 78, and the script's lock is undone" {
   printf '%s\n' \
     'wrong auth=-WRONGPASS~invalid~username-password~pair' \
