@@ -58,6 +58,7 @@ backoff_note_server_works(struct backoff *b, int64_t now)
 {
 	if (b->working_since == 0)
 		b->working_since = now;
+	b->stalled_since = 0;
 }
 
 bool
@@ -73,10 +74,12 @@ backoff_recent_failures(const struct backoff *b, int64_t now)
 }
 
 void
-backoff_count_failure(struct backoff *b, int64_t now)
+backoff_count_failure(struct backoff *b, bool is_stall, int64_t now)
 {
 	b->failures = backoff_recent_failures(b, now) + 1;
 	b->working_since = 0;
+	if (is_stall && b->stalled_since == 0)
+		b->stalled_since = now;
 }
 
 int64_t

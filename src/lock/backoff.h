@@ -33,6 +33,7 @@ struct backoff {
 				   server last worked for ten seconds */
 	int64_t	 working_since;	/* when the server first answered after the last
 				   failure, or 0 if it has not answered yet */
+	int64_t	 stalled_since;	/* the first stall since the server last worked, or 0 */
 	int64_t	 polls_in_a_row; /* the pause doubles with each of these tries */
 	int64_t	 polls_in_total; /* -r limits this number */
 };
@@ -43,8 +44,8 @@ void backoff_note_server_works(struct backoff *b, int64_t now);
 /* Has a try failed, or a connection broken, and has the server not answered since then? */
 bool backoff_last_try_failed(const struct backoff *b);
 
-/* Count a failed try, or a connection that broke. */
-void backoff_count_failure(struct backoff *b, int64_t now);
+/* Count a failed try, or a connection that broke.  is_stall is as in struct fault. */
+void backoff_count_failure(struct backoff *b, bool is_stall, int64_t now);
 
 /* The number of failures since the server last worked for ten seconds.  One answer is not enough,
  * since a firewall may close every new connection after its first answer. */
