@@ -38,6 +38,7 @@
 #define STATUS_UNFIT 78
 #define CALM (5 * SECOND)	 /* runs still start after the last fault */
 #define PATIENCE (1800 * SECOND) /* everybody has ended by then */
+#define ALERT_WAITERS 5		 /* at the head of a queue; they never pause for long */
 #define SHOWN 40		 /* lines of a trace */
 
 /* What one process does, run after run. */
@@ -52,6 +53,7 @@ struct client {
 static struct client clients[PROCESSES_MAX];
 static int client_count;
 static int database; /* outside 0, most requests wait for the login */
+static bool gives_timeouts;
 static int64_t faults_until;
 static int64_t statuses[256];
 static bool with_cluster, with_jobs, with_majority, with_sentinel, is_mixed, is_planned;
@@ -121,6 +123,8 @@ set_up_client(struct client *c, const char *kind_option, bool supersedes)
 	c->waits_long = (with_majority || servers_use_tls) && (c - clients) % 2 == 1;
 	if (c->waits_long)
 		line_add(&c->line, "-w1d");
+	if (gives_timeouts)
+		line_add(&c->line, "--connect-timeout=2");
 	c->tries_once = cluster_has_outdated_server() && !supersedes && one_in(4);
 	if (c->tries_once) {
 		line_add(&c->line, "-n");
@@ -169,6 +173,13 @@ set_up_clients(int slots)
 	}
 }
 
+static void
+on_long_freeze(const struct event *e)
+{
+	(void)e;
+	faults_stall(&servers[0], between(20 * SECOND, 60 * SECOND));
+}
+
 /* Returns whether all rules were kept. */
 static bool
 play_round(uint64_t seed)
@@ -199,8 +210,11 @@ play_round(uint64_t seed)
 	if (servers_use_tls)
 		rules_stay_begin(true);
 	client_count = (int)between(2, 12);
+	gives_timeouts = servers_use_tls && client_count <= ALERT_WAITERS && seed % 2 == 1;
 	faults_until = between(5, 60) * SECOND;
 	faults_begin(client_count, faults_until);
+	if (gives_timeouts && faults_is_chosen("freeze"))
+		event_at(between(0, faults_until), on_long_freeze, NULL, 0);
 	set_up_clients(slots);
 	while (rules_broken_lock() == -1 && world_now < faults_until + CALM + PATIENCE &&
 	    (world_now < faults_until + CALM || processes_any_alive()))
