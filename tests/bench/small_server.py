@@ -11,7 +11,7 @@ import subprocess
 import threading
 import time
 from pathlib import Path
-from typing import Callable
+from typing import Callable, List
 
 HANDSHAKES_PER_S = 20  # what the quota allows
 SAMPLES = 100
@@ -32,15 +32,27 @@ def unused_port() -> int:
         return unused.getsockname()[1]
 
 
+def tls_settings(port: int) -> List[str]:
+    return (f"--bind 127.0.0.1 --port 0 --tls-port {port} --tls-cert-file crt --tls-key-file key"
+            " --tls-ca-cert-file crt --tls-auth-clients no").split()
+
+
 class SmallServer:
-    def __init__(self) -> None:
+    def __init__(self, is_cluster: bool = False) -> None:
         subprocess.run(
             "openssl req -x509 -newkey rsa:2048 -nodes -keyout key -out crt -subj /CN=small"
             " -addext subjectAltName=IP:127.0.0.1,DNS:small".split(),
             check=True, capture_output=True)
         self.port = unused_port()
+        self.settings = tls_settings(self.port)
+        if is_cluster:
+            self.settings += ["--cluster-enabled", "yes", "--tls-cluster", "yes",
+                              "--cluster-port", str(unused_port())]
         self.share = 0.15  # of a core
         self.start()
+        if is_cluster:
+            self.ask("CLUSTER ADDSLOTSRANGE 0 16383")
+            wait_until(lambda: self.ask("EXISTS key") == ":0")
 
         # rlock's timeouts are in seconds, so a fixed share of a core would be a harder case on a
         # slower processor.  Measure under a quota, which makes each handshake cost more.
@@ -48,10 +60,8 @@ class SmallServer:
 
     def start(self) -> None:
         self.process = subprocess.Popen(
-            ["setpriv", "--pdeathsig", "KILL", os.environ["SERVER"], "--bind", "127.0.0.1",
-             "--port", "0", "--tls-port", str(self.port), "--tls-cert-file", "crt",
-             "--tls-key-file", "key", "--tls-auth-clients", "no", "--unixsocket", "sock",
-             "--save", "", "--logfile", "log"], start_new_session=True)
+            ["setpriv", "--pdeathsig", "KILL", os.environ["SERVER"], *self.settings,
+             "--unixsocket", "sock", "--save", "", "--logfile", "log"], start_new_session=True)
         wait_until(Path("sock").exists)
         threading.Thread(target=self._enforce_quota, args=(self.process,), daemon=True).start()
 

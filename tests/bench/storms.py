@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """storms.py REGEX: runs the storms whose row matches, for storms.sh.  README.md has the method."""
 import collections
+import enum
 import os
 import re
 import subprocess
@@ -10,7 +11,7 @@ import time
 from pathlib import Path
 from typing import Callable, List, NamedTuple
 
-from small_server import HANDSHAKES_PER_S, SmallServer, unused_port, wait_until
+from small_server import HANDSHAKES_PER_S, SmallServer, tls_settings, unused_port, wait_until
 
 HOLDERS = 3
 HOLDERS_SURVIVE_UP_TO = 100  # runs
@@ -36,20 +37,31 @@ backend small
 """
 
 
+class Route(enum.Enum):
+    DIRECT = ""
+    SNI = ", behind SNI"
+    CLUSTER = ", cluster"
+    SENTINEL = ", Sentinel"
+
+
 class Case(NamedTuple):
     storm: Callable[["Fleet"], float]
     size: int
     wait: str
     is_scheduled: bool = True  # with --every, so that only one run of a job gets the lock
     jobs: int = 1
-    is_behind_sni: bool = False
+    route: Route = Route.DIRECT
+
+    @property
+    def runs_stay(self) -> bool:
+        """Do the runs wait for their handshakes?  Otherwise they block the server for a while."""
+        return self.route in (Route.DIRECT, Route.SNI)
 
     def __str__(self) -> str:
         row = f"{self.storm.__name__.replace('_', ' ')}, {self.size} runs, -w {self.wait}"
         if self.jobs > 1:
             row += f", {self.jobs} jobs on {self.size // self.jobs} hosts"
-        if self.is_behind_sni:
-            row += ", behind SNI"
+        row += self.route.value
         return row if self.is_scheduled else row + ", without --every"
 
 
@@ -58,18 +70,35 @@ class Fleet:
 
     def __init__(self, server: SmallServer) -> None:
         self.server = server
-        self.port = server.port
+        self.url = f"rediss://127.0.0.1:{server.port}"
         self.started: List["subprocess.Popen[bytes]"] = []
         self.runs: List["subprocess.Popen[bytes]"] = []
 
     @property
     def rlock(self) -> List[str]:
-        return [os.environ["RLOCK"], "-u", f"rediss://127.0.0.1:{self.port}",
+        return [os.environ["RLOCK"], "-u", self.url,
                 "--tls-cacert", "crt", "--tls-servername", "small"]
 
+    def set_up(self, route: Route) -> None:
+        if route is Route.SNI:
+            self.start_sni_proxy()
+        elif route is Route.SENTINEL:
+            self.start_sentinel()
+        elif route is Route.CLUSTER:
+            self.url = f"clusters://127.0.0.1:{self.server.port}"
+
+    def start_sentinel(self) -> None:
+        port = unused_port()
+        self.url = f"sentinels://127.0.0.1:{port}/small"
+        Path("sentinel.conf").write_text(f"sentinel monitor small 127.0.0.1 {self.server.port} 1\n")
+        self.start([os.environ["SERVER"], "sentinel.conf", "--sentinel", *tls_settings(port),
+                    "--tls-replication", "yes", "--unixsocket", "sentinel-listens"])
+        wait_until(Path("sentinel-listens").exists)
+
     def start_sni_proxy(self) -> None:
-        self.port = unused_port()
-        Path("proxy.cfg").write_text(SNI_PROXY.format(port=self.port, server_port=self.server.port))
+        port = unused_port()
+        self.url = f"rediss://127.0.0.1:{port}"
+        Path("proxy.cfg").write_text(SNI_PROXY.format(port=port, server_port=self.server.port))
         self.start(["sh", "-c", "command -v haproxy && exec haproxy -db -n 450 -f proxy.cfg"])
         wait_until(Path("proxy-listens").exists)
 
@@ -136,8 +165,7 @@ def refused_writes(fleet: Fleet) -> float:
 
 def measure(case: Case, fleet: Fleet) -> List[str]:
     """Prints the row.  Returns the requirements that it misses."""
-    if case.is_behind_sni:
-        fleet.start_sni_proxy()
+    fleet.set_up(case.route)
     fleet.prepare(case)
     handshakes_s = fleet.server.time_for_handshakes(case.size) if case.storm is common_start else 0
 
@@ -161,9 +189,10 @@ def measure(case: Case, fleet: Fleet) -> List[str]:
     misses = [f"{count} runs exited with {status}" for status, count in statuses.items() if status]
     if jobs != (case.jobs if case.is_scheduled else case.size):
         misses.append(f"the job ran {jobs} times")
-    if survivors < HOLDERS and case.size <= HOLDERS_SURVIVE_UP_TO:
+    if case.runs_stay and survivors < HOLDERS and case.size <= HOLDERS_SURVIVE_UP_TO:
         misses.append("a holder has lost its lock")
-    if case.is_scheduled and case.jobs == 1 and handshakes_s and took_s > RATIO_MAX * handshakes_s:
+    needs_one_handshake_each = case.runs_stay and case.is_scheduled and case.jobs == 1
+    if needs_one_handshake_each and handshakes_s and took_s > RATIO_MAX * handshakes_s:
         misses.append(f"it took more than {RATIO_MAX} times as long as the handshakes")
     return [f"storms: {case}: {miss}" for miss in misses]
 
@@ -171,9 +200,11 @@ def measure(case: Case, fleet: Fleet) -> List[str]:
 def main() -> None:
     cases = [Case(storm, size, wait) for size, wait in ((100, "1m"), (300, "10m"))
              for storm in (common_start, restart, refused_writes)]
-    cases += [Case(common_start, 100, "1m", is_behind_sni=True),
+    cases += [Case(common_start, 100, "1m", route=Route.SNI),
               Case(common_start, 100, "1m", jobs=20),
-              Case(common_start, 100, "1m", is_scheduled=False)]
+              Case(common_start, 100, "1m", is_scheduled=False),
+              Case(common_start, 100, "10m", route=Route.CLUSTER),
+              Case(common_start, 100, "10m", route=Route.SENTINEL)]
     cases = [case for case in cases if re.search(sys.argv[1], str(case))]
     if not cases:
         sys.exit(f"storms: no row matches {sys.argv[1]}")
@@ -185,7 +216,7 @@ def main() -> None:
     for case in cases:
         with tempfile.TemporaryDirectory() as directory:
             os.chdir(directory)
-            fleet = Fleet(SmallServer())
+            fleet = Fleet(SmallServer(is_cluster=case.route is Route.CLUSTER))
             try:
                 misses += measure(case, fleet)
             finally:
