@@ -58,7 +58,7 @@ backoff_note_server_works(struct backoff *b, int64_t now)
 {
 	if (b->working_since == 0)
 		b->working_since = now;
-	b->stalled_since = 0;
+	b->stalled_ms = b->stalled_at = 0;
 }
 
 bool
@@ -73,13 +73,20 @@ backoff_recent_failures(const struct backoff *b, int64_t now)
 	return b->working_since != 0 && now - b->working_since >= WORKING_MS ? 0 : b->failures;
 }
 
+int64_t
+backoff_stalled_ms(const struct backoff *b, int64_t now)
+{
+	return b->stalled_ms + (b->stalled_at != 0 ? now - b->stalled_at : 0);
+}
+
 void
 backoff_count_failure(struct backoff *b, bool is_stall, int64_t now)
 {
 	b->failures = backoff_recent_failures(b, now) + 1;
 	b->working_since = 0;
-	if (is_stall && b->stalled_since == 0)
-		b->stalled_since = now;
+
+	b->stalled_ms = backoff_stalled_ms(b, now);
+	b->stalled_at = is_stall ? now : 0;
 }
 
 int64_t

@@ -33,7 +33,8 @@ struct backoff {
 				   server last worked for ten seconds */
 	int64_t	 working_since;	/* when the server first answered after the last
 				   failure, or 0 if it has not answered yet */
-	int64_t	 stalled_since;	/* the first stall since the server last worked, or 0 */
+	int64_t	 stalled_at;	/* the last failure if it was a stall, or 0 */
+	int64_t	 stalled_ms;	/* backoff_stalled_ms at the last failure */
 	int64_t	 polls_in_a_row; /* the pause doubles with each of these tries */
 	int64_t	 polls_in_total; /* -r limits this number */
 };
@@ -50,6 +51,10 @@ void backoff_count_failure(struct backoff *b, bool is_stall, int64_t now);
 /* The number of failures since the server last worked for ten seconds.  One answer is not enough,
  * since a firewall may close every new connection after its first answer. */
 int64_t backoff_recent_failures(const struct backoff *b, int64_t now);
+
+/* For how long the server has stalled since it last worked.  Other failures suspend this count, but
+ * do not reset it, because an overloaded server also drops connections. */
+int64_t backoff_stalled_ms(const struct backoff *b, int64_t now);
 
 /* Count a poll, that is, another try for a busy lock by a waiter that cannot rely on being
  * notified.  Returns the pause in ms before that try, or -1 if -r allows no more retries. */

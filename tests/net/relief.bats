@@ -70,6 +70,7 @@ start_run() {
 fail_for_long() {
   wait_line "$T/err" 'trying again'
   proxies "$1"
+  [[ $1 != refuse ]] || pass_ms 3000 # for the first refusal
   clock_ahead 100
   wait_line "$T/err" 'still trying after a minute'
 }
@@ -100,7 +101,6 @@ retries_soon_if_refused() {
   proxies freeze
   start_run
   fail_for_long refuse
-  pass_ms 1000 # for a refusal, in case the warning was about the closed connection
   proxies pass
   gets_lock
 }
@@ -162,16 +162,18 @@ retries_soon_if_refused() {
   wakes_after_a_minute
 }
 
-@test "a waiter retries soon if a TLS server has long refused connections, and only just frozen" {
+@test "a waiter retries soon if a TLS server freezes only briefly before and after a long outage" {
+  local before
   use_cluster
-  proxies refuse
+  proxies freeze
   start_run
   fail_for_long refuse
   freeze_run "$RUN"
   proxies pass
   proxies freeze
+  before=$(proxy_count)
   thaw_run "$RUN"
-  wait_until "$WAIT_BOUND" eval '(($(proxy_count) > 2))'
+  wait_until "$WAIT_BOUND" eval '(($(proxy_count) > before + 2))'
   proxies pass
   gets_lock
 }
