@@ -44,6 +44,16 @@ build_with() {
   is "$(find "$tree" -printf '%p %T@\n')" "$before"
 }
 
+@test "make coverage lists the lines that the chosen tests leave out" {
+  command -v llvm-cov >/dev/null || skip 'no llvm-cov'
+  try env -u LARGE PATH="${PATH//"$BATS_LIBEXEC":/}" make -sC "$RLOCK_TESTS/.." B="$T/out" coverage \
+    T=net/bad_replies.bats TITLE='a server that behaves'
+  is "$status" 0
+  [[ ${lines[-1]} == [1-9]*' lines never ran: '* ]]
+  said "$T/out/cov/missed" '^src/lock/waiter.c:[0-9]+:.*message_format_superseded'
+  unsaid '^src/lock/waiter.c:.*handlers->acquired' "$T/out/cov/missed"
+}
+
 @test "dist: the archive is reproducible, and builds on its own" {
   local first version
   # A clone, since only what is committed counts, and without the rest.
