@@ -263,6 +263,17 @@ ROWS
   [[ $status == 0 ]]
 }
 
+@test "behind a proxy that closes at unknown commands, a holder retries its name once, and --list names SCAN" {
+  HELD_MS=1500 table <<'ROWS'
+proxy     | 0 | 1 | -n -- 1.5 | client=close scan=close
+ROWS
+  [[ $(grep -c '^CLIENT' "$DIR/proxy.log") == 2 ]]
+
+  run "$RLOCK" -u "unix://$DIR/proxy.sock" --list
+  [[ $status == 78 ]]
+  [[ $output == *'closes the connection when it receives SCAN (is it a proxy'* ]]
+}
+
 @test "-w outlasts the temporary login errors of ElastiCache, but not a wrong password" {
   REDISCLI_AUTH=token table <<'ROWS'
 service   |  0 | 1 | -w 5s | auth=-ERR~service~is~not~available|ok
@@ -384,6 +395,67 @@ allerrors | 76 | 1 | -n -t 3s -- 6 | renew=-OOM~x
 allsilent | 76 | 1 | -n -t 3s -- 6 | renew=nothing
 allclosed | 76 | 1 | -n -t 3s -- 6 | renew=close accept=<|close
 ROWS
+}
+
+# cost NAME: the scripts that the server has received, with a bar for each connection.
+cost() { awk '/^CLIENT/ { print "|" } /^EVAL/ { print $2 }' "$DIR/$1.log" | xargs; }
+
+# troubles NAME: what rlock has printed about the server, without its URL.
+troubles() { sed -n '/server/ { s/^rlock: fake: //; s/unix:[^ ]* //; p; }' "$DIR/$1.err"; }
+
+@test "a broken connection costs a waiter one request, and -v reports the third in the queue" {
+  # shellcheck disable=SC2016
+  local queued='<*2\r\n*5\r\n:1\r\n$1\r\nx\r\n:60000\r\n:0\r\n$2\r\n17\r\n+x\r\n'
+  local granted='<*2\r\n*2\r\n:0\r\n:0\r\n+x\r\n'
+  local closed='the server closed the connection; trying again' again=$'\nthe server is answering again'
+  table <<ROWS
+new1      | 0 | 1 | -v -w 15s | take=close
+new2      | 0 | 1 | -v -w 15s | take=close acquire=close|ok
+quiet     | 0 | 1 | -w 15s | take=close acquire=close|ok
+queued1   | 0 | 1 | -v -w 15s | take=held exec=$queued&close|$granted
+queued2   | 0 | 1 | -v -w 15s | take=held exec=$queued&close|close|$granted
+queued3   | 0 | 1 | -v -w 15s | take=held exec=$queued&close|close|close|$granted
+ROWS
+  took 0 450 # the pauses are at most 100, 100 and 200 ms
+  [[ $(cost new1) == '| take | acquire free' ]]
+  [[ $(cost new2) == '| take | acquire | acquire free' ]]
+  [[ $(cost queued1) == '| take acquire | acquire free' ]]
+  [[ $(cost queued2) == '| take acquire | acquire | acquire free' ]]
+
+  [[ $(troubles new1) == "could not request the lock: $closed$again" ]]
+  [[ $(troubles new2) == "could not request the lock: $closed$again" ]]
+  [[ $(troubles quiet)$(troubles queued1)$(troubles queued2) == '' ]]
+  [[ $(troubles queued3) == "waiting: $closed, keeping the place in the queue$again" ]]
+}
+
+@test "a release whose connection breaks once is repeated at once, without a message" {
+  table <<'ROWS'
+plain     | 0 | 1 | -v -n --command-timeout 10 | free=close|ok
+record    | 0 | 1 | -v -n --command-timeout 10 --once 1h | release=close|ok
+ROWS
+  took 0 20
+  [[ $(cost plain) == '| take free | free' ]]
+  [[ $(cost record) == '| acquire release | release' ]]
+  [[ $(troubles plain)$(troubles record) == '' ]]
+}
+
+@test "a release whose connection breaks again pauses, and -v reports a delayed record once" {
+  local delayed='could not record the end of the run yet: the server closed the connection'
+  table <<'ROWS'
+plain     | 0 | 1 | -v -n --command-timeout 10 | free=close
+record2   | 0 | 1 | -v -n --command-timeout 10 --once 1h | release=close|close|ok
+record3   | 0 | 1 | -v -n --command-timeout 10 --once 1h | release=close|close|close|ok
+quiet     | 0 | 1 | -n --command-timeout 10 --once 1h | release=close|close|ok
+ROWS
+  took 0 350 # the pauses are 0, 100 and 200 ms
+  (($(cut -d' ' -f2 "$DIR/record3.status") >= 290))
+  # After the second break, only the full script can tell the waiters about the outage.
+  [[ $(cost plain) == '| take free | free | release' ]]
+  [[ $(cost record2) == '| acquire release | release | release' ]]
+
+  [[ $(troubles plain)$(troubles quiet) == '' ]]
+  [[ $(troubles record2 | cut -d';' -f1) == "$delayed" ]]
+  [[ $(troubles record3 | cut -d';' -f1) == "$delayed" ]]
 }
 
 @test "if the server closes after each reply, rlock reconnects with growing pauses and says so once" {
