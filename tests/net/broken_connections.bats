@@ -131,6 +131,17 @@ take_lost() {
 @test "no orphan lock is left if the connection closes before the reply to the lock request" { take_lost lose; }
 @test "no orphan lock is left if the connection is reset before the reply to the lock request" { take_lost lose-reset --tcp; }
 
+@test "a step whose first reply never arrives tries again, and leaves its token's lock held" {
+  local token
+  token=$(rl --acquire -t 1h)
+  proxy_start
+  proxy swallow
+  try rl -u "$PROXY_URL" --token "$token" -w 20 --connect-timeout 1 -c 'exit 3'
+  is "$status $output" '3 '
+  is "$(proxy_count)" 2
+  is "$(r get "$L")" "$token"
+}
+
 _more_evals() { (($(evals) > $1)); }
 
 @test "a lock request that arrives after rlock has given up leaves only a short-lived lock" {

@@ -195,6 +195,16 @@ follows_after() {
   is "$status $(at "$NEW" exists "$L")" '0 0'
 }
 
+@test "a run waits while the Sentinels name a replica, and says why" {
+  r replicaof 127.0.0.1 "$NEW"
+  r acl setuser default -role # otherwise the login would notice
+  bg rl -v --connect-timeout 60 -c 'exit 3' 2>"$T/err"
+  wait_line "$T/err" '/prim: no longer the primary; trying again'
+  tell leader primary "$NEW 1"
+  ended "$PID"
+  is "$status" 3
+}
+
 @test "-n is not refused by its own lock, which has reached the new primary" {
   at "$NEW" replicaof 127.0.0.1 "$REDIS_PORT"
   r config set repl-diskless-sync-delay 0
@@ -212,6 +222,40 @@ follows_after() {
   proxy pass
   ended "$PID"
   is "$status $(at "$NEW" exists "$L")" '3 0'
+}
+
+# answers_late PRIMARY: a Sentinel says this, and then a renewal that has timed out is answered.
+answers_late() {
+  PROXY_TO=127.0.0.1:$REDIS_PORT proxy_start --tcp
+  tell follower primary "${PROXY_URL##*:} 0"
+  tell leader primary "${PROXY_URL##*:} 0"
+  hold_as h -v --log json -w 1m -t 1h --command-timeout 0.5
+  proxy mute
+  proxy cut
+
+  # After the sixth failure, the holder pauses for a second.
+  _pauses() { (($(grep -c renew_failed "$T/h.err") >= 6)); }
+  wait_until 30 _pauses
+  tell follower primary "${1/OLD/${PROXY_URL##*:}}"
+  proxy pass
+}
+
+ends_without_renewal() {
+  ended "$PID_h"
+  is "$status" 76
+  unsaid '"renewed"' "$T/h.err"
+}
+
+@test "a late renewal does not count if the primary has been replaced" {
+  answers_late "$NEW 1"
+  ends_without_renewal
+}
+
+@test "a late renewal does not count while a replica is being promoted" {
+  answers_late 'OLD 0 wait_promotion'
+  after_rounds 2
+  tell follower primary "$NEW 1"
+  ends_without_renewal
 }
 
 @test "a holder follows a Sentinel that is added later" {

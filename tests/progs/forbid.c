@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * forbid CALLS COMMAND...: runs the command in a sandbox, in which some system calls fail with EPERM.
- * CALLS has letters: s for sendto, m for sendmsg, recvmsg and recvfrom, and w for a write of as
- * many bytes as a message between the two processes of rlock has.
+ * CALLS has letters: s for sendto, m for sendmsg, recvmsg and recvfrom, r for getrandom, and w for
+ * a write of as many bytes as a message between the two processes of rlock has.
  */
 #include <errno.h>
 #include <linux/filter.h>
@@ -42,6 +42,8 @@ main(int argc, char **argv)
 		failed |= forbid(SYS_sendto, 0);
 	if (strchr(argv[1], 'm') != NULL)
 		failed |= forbid(SYS_sendmsg, 0) | forbid(SYS_recvmsg, 0) | forbid(SYS_recvfrom, 0);
+	if (strchr(argv[1], 'r') != NULL)
+		failed |= forbid(SYS_getrandom, 0);
 	if (strchr(argv[1], 'w') != NULL)
 		failed |= forbid(SYS_write, MESSAGE_BYTES);
 	if (!failed)

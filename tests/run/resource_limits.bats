@@ -47,6 +47,14 @@ as_poor() {
   is "$status $output" '0 '
 }
 
+@test "a run that cannot start the thread for a host name exits with 71, and says so" {
+  needs_root
+  # Only the resolver understands this form of the loopback address.
+  try as_poor 2 "$REDIS_DIR/rlock" -u redis://127.1:1 -k "$K" -n -- true
+  is "$status" 71
+  [[ $output == *'cannot start resolving the host name 127.1'* ]]
+}
+
 @test "fork fails after a wait: 71, the next is served" {
   needs_root
   hold

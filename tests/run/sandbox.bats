@@ -125,3 +125,9 @@ failing() { try strace -f -qq -o "$T/calls" -P "$1" -e "inject=$2" "$RLOCK" -k "
   is "$status" 77
   [[ $output == *"the lock file "*"/$L: Permission denied"* && $output != *chmod* ]]
 }
+
+@test "without random numbers for a token, rlock exits with 71 and does not run the command" {
+  in_sandbox r "$RLOCK" -k "$K" -- touch "$T/ran"
+  ended "$PID"
+  refused 71 'cannot get random numbers from the system'
+}
