@@ -103,6 +103,14 @@ END
   [[ $output == *'took 5 ms'* ]]
 }
 
+@test "TITLE may match nothing in some files, but not in all" {
+  rm bin/bats
+  printf '%s\n' '@test one {' true '}' >tests/lock/good.bats
+  printf '%s\n' '@test two {' true '}' >tests/lock/other.bats
+  RLOCK_TITLE=one tests '0 1 passed, 0 failed'
+  RLOCK_TITLE=three tests '64 no test ran: no title matches three'
+}
+
 @test "a misspelled unit test is not a failed one" {
   RLOCK_BUILD=$T run bash "$RLOCK_TESTS/lib/run-tests.sh" "$T/tap" ./unit/test_bfu.c
   [[ "$status $output" == '64 no such tests: tests/unit/test_bfu.c' ]]
