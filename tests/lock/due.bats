@@ -80,6 +80,22 @@ WARNING='^rlock: .*skipped: the job has already succeeded for .* UTC, and this r
   is "$(state)" 'ok 0'
 }
 
+@test "--attempts keeps counting if a job changes between a duration and an expression of that period" {
+  local first second
+  for first in 1d "$DAILY"; do
+    if [[ $first == 1d ]]; then second=$DAILY; else second=1d; fi
+    try rl --every "$first" --attempts 2 -c 'exit 3'
+    is "$status" 3
+    try rl --every "$second" --attempts 2 -c 'exit 3'
+    is "$status" 3
+    try rl --every "$second" --attempts 2 true
+    is "$status" 75
+    try rl --every "$first" --attempts 2 true
+    is "$status" 75
+    age 24
+  done
+}
+
 @test "attempts and a stop belong to their schedule" {
   local stopped
   stopped=$(daily 1)

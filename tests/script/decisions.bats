@@ -74,6 +74,13 @@ succeeded_with_duration() {
   is "$(verdict "$TODAY" "$TODAY")" skipped
 }
 
+@test "covers, row 4: the job is next due after that period, even if an earlier period's run asks first" {
+  succeeded_with_duration "$TODAY"
+  is "$(verdict $((TODAY - DAY)) $((TODAY - 1)))" skipped
+  is "$(verdict "$TODAY" "$TODAY")" skipped
+  is "$(r get "$S" | grep -F @daily | grep -ow 'due=[0-9]*')" "due=$((TODAY + DAY))"
+}
+
 @test "covers, row 5: a success in a guessed zone covers no later time of a run that knows its zone" {
   succeeded $((TODAY - 6 * HOUR)) $((TODAY - HOUR)) guesses 1
   is "$(verdict "$TODAY" $((TODAY + 1)) guesses 1)" skipped
