@@ -110,6 +110,25 @@ take_address() { ln -sf "$REDIS_SOCK" "$T/sock"; }
   done
 }
 
+@test "--stop outlasts a refusal with -w, and exits with 78 without it" {
+  quorum_start 1
+  hold -t 1h
+  redis_refuse OOM
+  try to_files rl --stop
+  refused 78 OOM
+  r config resetstat
+  bg rl --stop -w 1m --connect-timeout 1
+  wait_errors OOM 1
+  pass_ms 1200 # each server is retried for --connect-timeout anyway
+  alive "$CMD"
+
+  redis_accept
+  ended "$PID"
+  is "$status" 0
+  ended "$HOLDER"
+  is "$status" 143
+}
+
 @test "with several servers, -w outlasts a majority that refuses writes, or ends with 78" {
   quorum_start 3
   on 1 redis_refuse OOM
