@@ -79,6 +79,27 @@ _is_in_nine() { [[ $(r -n 9 exists "$L") == 1 ]]; }
   is "$status" 5
 }
 
+@test "a late refusal of SELECT on a replaced connection does not make the lock seem lost" {
+  proxy_start
+  hold_as h -v --log json -u "unix://app:p@$T/psock?db=9" -t 1h --command-timeout 1
+  refuse_select
+  proxy mute
+  proxy cut
+  wait_errors NOPERM 1
+  allow_select
+  r client pause 60000 write # so that the old connection answers first
+  wait_until "$WAIT_BOUND" eval 'r info clients | grep ^blocked_clients:1'
+
+  proxy pass
+  _has_closed_one() { _proxy open && ((REPLY < 2)); }
+  wait_until "$WAIT_BOUND" _has_closed_one
+  r client unpause
+  wait_line "$T/h.err" '"renewed"|lost'
+  finish h 5
+  ended "$PID_h"
+  is "$status" 5
+}
+
 @test "several servers: a holder gets no vote from database 0, so one restart admits no second holder" {
   refuse_select
   hold_as h -u "$OTHERS $NINE" -t 6
@@ -102,6 +123,23 @@ _is_in_nine() { [[ $(r -n 9 exists "$L") == 1 ]]; }
   allow_select
   proxy pass
   wait_no_key "$L"
+}
+
+@test "several servers: a vote in database 0 on a replaced connection is undone, and the new vote stays" {
+  proxy_start
+  proxy mute
+  refuse_select
+  ln -s psock "$T/sock"
+  hold_as h -u "$OTHERS unix://app:p@$T/sock?db=9" -t 1h
+  wait_key "$L"
+  allow_select
+  ln -sf "$REDIS_SOCK" "$T/sock"
+  wait_until "$WAIT_BOUND" _is_in_nine
+  is_key
+
+  proxy pass
+  wait_no_key "$L"
+  _is_in_nine
 }
 
 @test "a holder that is still subscribed survives BUSY at UNSUBSCRIBE" {
