@@ -37,6 +37,15 @@ as_init() { "${AS_INIT[@]}" "$@"; }
   is "$status" 5
 }
 
+@test "a section is refused if its script is PID 1, except with --on-lost warn" {
+  local script='exec 9>/dev/null; "$RLOCK" -k "$K" "$@" 9 || exit; echo >"$T/ran"; "$RLOCK" --unlock 9; exit'
+  try to_files as_init sh -c "$script"
+  refused 64 'the script is process 1.*--init'
+  no_key
+  as_init sh -c "$script" sh --on-lost warn
+  ran 1
+}
+
 @test "as PID 1: orphans are reaped, their status is never the command's" {
   try as_init "$RLOCK" -k "$K" -- sh -c '
     for i in 1 2 3 4 5; do (sh -c "echo \$\$ >>$0; exit 7" &); done

@@ -118,6 +118,23 @@ renewed() { (($(r pttl "$L") > 900)); }
   in_each_shell killed_with_a_child break_lock
 }
 
+@test "SIGKILL to the script's process group misses rlock, so a child outside the group keeps the lock" {
+  local child
+  script a "$OPEN; ${TAKE/9/-t 2 9}"'; setsid sh -c "$SH_HOLD" "$T/child" & await never'
+  bg setsid dash "$T/a" 2>"$T/err"
+  child=$(wait_pidfile "$T/child")
+  kill -KILL -- "-$PID"
+  ended "$PID"
+
+  r pexpire "$L" 60000
+  _has_own_lease() { between 1 "$(r pttl "$L")" 2000; }
+  wait_until "$WAIT_BOUND" _has_own_lease
+  alive "$child"
+  kill "$child"
+  nothing_is_left
+  is_empty "$T/err"
+}
+
 at_a_terminal() {
   script a "exec 9>\"\$T/file\"; $TAKE; work child; reach next"
   pty_start
