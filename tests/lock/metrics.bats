@@ -172,6 +172,25 @@ rlock_runs_total{key="job\uFFFDFE",outcome="ran"} 2'
   is "$(lines "$T/trace")" 1
 }
 
+@test "a metrics file that stays locked is left alone, with a warning" {
+  try flock -o "$M" "$RLOCK" -k "$K" --metrics "$M" -c 'exit 3'
+  is "$status $output" "3 rlock: $K: could not write the metrics to $M: other processes keep it locked"
+  is_empty "$M"
+}
+
+@test "no count is lost if the metrics file is replaced while a run locks it" {
+  [[ ${RLOCK_SANITIZE:-} ]] && skip 'the sanitizers do not like strace'
+  strace -o /dev/null true 2>/dev/null || skip 'strace does not work here'
+  # This run pauses after it has opened the file.  Its first flock(2) only seems to succeed.
+  bg strace -f -qq -o "$T/trace" -e trace=flock -e inject=flock:retval=0:signal=STOP:when=1 \
+    "$RLOCK" -k "$K" --metrics "$M" -- true
+  wait_line "$T/trace" 'stopped by SIGSTOP'
+  try rl -n --metrics "$M" -- true
+  kill -CONT "$(awk '/stopped by SIGSTOP/ { print $1 }' "$T/trace")"
+  ended "$PID"
+  is "$status $(metric rlock_runs_total 'outcome="ran"')" '0 2'
+}
+
 # events FILE: the events, in order.
 events() {
   python3 -I -S -c 'import json, sys
