@@ -34,7 +34,7 @@ push_word(const char *field, const char *text, size_t len)
 static const char *
 push_reply(const char *at, const char *end)
 {
-	const char *next = (char *)memchr(at, '\n', (size_t)(end - at)) + 1;
+	const char *next = (const char *)memchr(at, '\n', (size_t)(end - at)) + 1;
 	size_t len = (size_t)(next - at) - 3;
 	int64_t i, number;
 
