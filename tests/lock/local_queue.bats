@@ -24,10 +24,11 @@ teardown() { rlock_teardown; }
 
 @test "a writer gets its turn between readers, and the readers after it share the lock" {
   local writer
+  freeze_clock
   hold -s
   queues writer -x
   writer=$PID
-  try rl -s -n -- true
+  LD_PRELOAD='' try rl -s -n -- true # with a frozen clock, it could wait forever for the writer
   is "$status" 75
   bg rl -s -- sh -c 'echo reader >>"$T/log"; exec sleep 30'
   wait_queue 2
@@ -154,6 +155,31 @@ reader_in_section() {
   queues next
   let_go
   log_is next
+}
+
+@test "a writer that leaves the queue wakes the reader after it" {
+  local writer
+  freeze_clock
+  hold -s
+  queues writer -x
+  writer=$PID
+  queues reader -s
+  kill -TERM "$writer"
+  log_is reader
+}
+
+@test "a new waiter that finds the holder dead wakes the first waiter" {
+  freeze_clock
+  hold
+  queues first
+  wait_until "$WAIT_BOUND" two_threads_sleep "$(worker_of "$PID")"
+  vanish "$HOLDER"
+  wait_gone "$HOLDER"
+  wait_gone "$WORKER"
+  pass_ms 300 # if its clock ran, the first waiter would poll several times
+  is_empty "$T/log"
+  bg rl -- echo second >>"$T/log"
+  log_is $'first\nsecond'
 }
 
 @test "a release wakes the first waiter, and no other" {
