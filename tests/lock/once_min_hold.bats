@@ -206,6 +206,16 @@ in'
   is "$(r exists "$L" "$Q")" 0
 }
 
+@test "a success under --once notifies the waiter that the job is done" {
+  freeze_clock
+  hold_as a --once 1h
+  bg rl --once 1h --once-exit-code 9 -- true
+  wait_waiters 1
+  finish a
+  ended "$PID"
+  is "$status" 9
+}
+
 @test "if a command fails under --once, the next waiter runs it" {
   local i
   for i in $(seq 5); do

@@ -16,7 +16,7 @@ waiter() {
   local name=$1 n
   shift
   n=$(r zcard "$Q")
-  bg "$RLOCK" -k "$K" "$@" -- sh -c 'echo "$1" >>"$0"' "$T/order" "$name"
+  bg "${WITH_CLOCK[@]}" "$RLOCK" -k "$K" "$@" -- sh -c 'echo "$1" >>"$0"' "$T/order" "$name"
   wait_waiters $((n + 1))
 }
 
@@ -150,7 +150,7 @@ five_dead_ahead() {
   waiter last -t 30
   last=$PID
   for i in "${dead[@]}"; do
-    kill -KILL "$i"
+    vanish "$i" # a worker that survived its front would leave the queue
     ended "$i"
   done
   hand_over "$last"
@@ -417,13 +417,15 @@ lose_queue() {
   ended "$next"
 }
 
-@test "the connections of waiters are cut: all come back, in their order" {
+@test "the connections of waiters are cut: all come back at once, in their order" {
+  clock_ahead 600
   hold
   local i pids=()
   for i in 1 2 3; do
     waiter "$i"
     pids+=("$PID")
   done
+  postpone_timers "${pids[@]}"
   r client kill type pubsub skipme yes >/dev/null
   pass_ms 50
   wait_until 10 eval '[[ $(r pubsub channels | grep -c .) == 3 ]]'

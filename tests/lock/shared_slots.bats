@@ -51,6 +51,20 @@ teardown() { rlock_teardown; }
   is "$(tr '\n' ' ' <"$T/order")" 'writer reader '
 }
 
+@test "a writer that leaves the queue grants the shared lock to the reader after it" {
+  local writer
+  freeze_clock
+  hold -s
+  bg rl -x -- true
+  writer=$PID
+  wait_waiters 1
+  bg rl -s -- true
+  wait_waiters 2
+  kill -TERM "$writer"
+  ended "$PID"
+  is "$status" 0
+}
+
 @test "shared: a writer that was killed in line holds up nobody for longer than six seconds" {
   local writer reader
   hold -s -t 10m

@@ -32,8 +32,9 @@ ran_in_order() {
   no_key "$Q"
 }
 
-@test "of three waiters the newest one runs, and the holder is left alone" {
+@test "of three waiters the newest one runs, the others are notified, and the holder is left alone" {
   local first second
+  freeze_clock
   hold
   waiter first -E 0
   first=$PID

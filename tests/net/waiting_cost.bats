@@ -13,7 +13,7 @@ waiters() {
   local i
   FRONTS=()
   for ((i = 1; i <= $1; i++)); do
-    bg rl -- sh -c "echo $i >>$T/ran"
+    bg "${WITH_CLOCK[@]}" "$RLOCK" -k "$K" -- sh -c "echo $i >>$T/ran"
     FRONTS+=("$PID")
     wait_waiters "$i"
   done
@@ -39,7 +39,9 @@ bytes() { r info stats | sed -n 's/^total_net_input_bytes:\([0-9]*\).*/\1/p'; }
 @test "frozen waiters cost the time of their grants, not that of a pause" {
   local i
   hold -t 1h
+  clock_ahead 600
   waiters 4
+  postpone_timers "${FRONTS[@]}"
   for i in 0 1 2; do freeze_run "${FRONTS[i]}"; done
   let_go
   wait_file "$T/ran" 20
@@ -49,7 +51,9 @@ bytes() { r info stats | sed -n 's/^total_net_input_bytes:\([0-9]*\).*/\1/p'; }
 @test "--renew with a shorter lease tells the waiters" {
   local token
   token=$("$RLOCK" --acquire -k "$K" -t 1h)
+  clock_ahead 600
   waiters 2
+  postpone_timers "${FRONTS[@]}"
   kill -KILL "$(worker_of "${FRONTS[0]}")"
   "$RLOCK" --renew -k "$K" -t 1 --token "$token"
   wait_file "$T/ran" 15

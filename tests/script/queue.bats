@@ -236,11 +236,14 @@ teardown() { rlock_teardown; }
 }
 
 @test "acquire: dead waiters ahead are removed, and notified to check again" {
+  bg "$REDIS_CLI" -s "$REDIS_SOCK" psubscribe "$(channel "$B")" >"$T/heard"
+  wait_line "$T/heard" psubscribe
   acquire_fast "$A"
-  join "$B" # never subscribed
+  join "$B" # a subscription to a pattern does not count
   got=$(join "$C")
   is "$(reply 4 "$got")" 0
   is "$(queue)" 3
+  wait_line "$T/heard" '^look$'
 }
 
 @test "acquire: an entry of no form that is known is dropped" {
