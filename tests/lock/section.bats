@@ -51,6 +51,22 @@ gives() { # STATUS OPTIONS
   nothing_is_left
 }
 
+@test "rlock notices the end of a section without polling: at a close, an exit and --unlock" {
+  local end
+  freeze_clock
+  for end in 'exec 9>&-' exit '"$RLOCK" --unlock 9'; do
+    rm -f "$T"/{held,end,released}
+    script a "$OPEN; $TAKE; reach held; await end; $end; await released"
+    start a
+    wait_file "$T/held"
+    is_key
+    touch "$T/end"
+    wait_no_key "$L"
+    touch "$T/released"
+    nothing_is_left
+  done
+}
+
 @test "if the waiting rlock is killed, nothing takes the lock later" {
   hold
   enter a

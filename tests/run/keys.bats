@@ -78,6 +78,12 @@ interrupts_under_relay() {
   sees 'sending SIGKILL'
 }
 
+@test "a run at a terminal waits for its listener's answers, not for a timeout" {
+  freeze_clock
+  pty_start
+  shows 'lock printenv RLOCK_KEY' "$K"
+}
+
 @test "the caller has time to handle Ctrl-C before rlock exits, and other runs do not wait" {
   [[ -z ${RLOCK_SANITIZE:-} ]] || skip 'the sanitizers do not work under strace'
   stand_in traced sh 'exec strace -DD -q -o trace -e signal=none -e trace=kill,/nanosleep "$RLOCK" -k "$K" "$@"'

@@ -24,7 +24,8 @@ stands_still() {
 # and CMD.
 paused_run() {
   proxy_start
-  bg "$RLOCK" -u "$PROXY_URL" -k "$K" --on-lost pause "$@" -- "$RLOCK_PROGS/stamp" "$T/log" beat 2 2>"$T/a.err"
+  bg "${WITH_CLOCK[@]}" "$RLOCK" -u "$PROXY_URL" -k "$K" --on-lost pause "$@" -- \
+    "$RLOCK_PROGS/stamp" "$T/log" beat 2 2>"$T/a.err"
   RL=$PID
   wait_file "$T/log"
   CMD=$(pgrep -P "$(worker_of "$RL")" -x stamp)
@@ -343,15 +344,37 @@ in_doubt() {
 
 @test "pause: continued from outside, it is paused again at once" {
   local worker
+  clock_ahead 600
   in_doubt -t 2 --kill-after 20
   worker=$(worker_of "$RL")
   pass_ms 200
+  postpone_timers "$RL"
   kill -CONT "$CMD"
   wait_stopped "$CMD"
+  clock_ahead 600
   stands_still 100
   kill -CONT "$RL" "$worker" "$CMD" # as systemd does when it stops a unit
   wait_stopped "$CMD"
   stands_still 100
   proxy pass
   goes_on
+}
+
+@test "pause: a resumed child of the command is paused again at once if the worker gets SIGCONT, too" {
+  local child worker
+  clock_ahead 600
+  bg "${WITH_CLOCK[@]}" "$RLOCK" -k "$K" -t 2 --on-lost pause --kill-after 20 \
+    -c 'sh -c "$SH_HOLD" "$T/child"; true'
+  child=$(wait_pidfile "$T/child")
+  worker=$(worker_of "$PID")
+  redis_freeze
+  wait_stopped "$child"
+  pass_ms 200
+  postpone_timers "$PID"
+  kill -CONT "$child" "$worker"
+  wait_stopped "$child"
+  clock_ahead 600
+  kill -KILL "$PID"
+  redis_thaw
+  wait_gone "$worker"
 }
