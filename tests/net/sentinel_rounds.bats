@@ -224,19 +224,24 @@ follows_after() {
   is "$status $(at "$NEW" exists "$L")" '3 0'
 }
 
-# answers_late PRIMARY: a Sentinel says this, and then a renewal that has timed out is answered.
+both_name() {
+  tell follower primary "$1"
+  tell leader primary "$1"
+}
+
+# answers_late PRIMARY: the Sentinels say this, and then a renewal that has timed out is answered.
+# OLD stands for the port of the present primary.
 answers_late() {
   PROXY_TO=127.0.0.1:$REDIS_PORT proxy_start --tcp
-  tell follower primary "${PROXY_URL##*:} 0"
-  tell leader primary "${PROXY_URL##*:} 0"
-  hold_as h -v --log json -w 1m -t 1h --command-timeout 0.5
+  both_name "${PROXY_URL##*:} 0"
+  hold_as h -v --log json -w 1m -t 1h --command-timeout 1
   proxy mute
   proxy cut
 
   # After the sixth failure, the holder pauses for a second.
   _pauses() { (($(grep -c renew_failed "$T/h.err") >= 6)); }
   wait_until 30 _pauses
-  tell follower primary "${1/OLD/${PROXY_URL##*:}}"
+  both_name "${1/OLD/${PROXY_URL##*:}}"
   proxy pass
 }
 
@@ -254,7 +259,7 @@ ends_without_renewal() {
 @test "a late renewal does not count while a replica is being promoted" {
   answers_late 'OLD 0 wait_promotion'
   after_rounds 2
-  tell follower primary "$NEW 1"
+  both_name "$NEW 1"
   ends_without_renewal
 }
 
