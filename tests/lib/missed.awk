@@ -8,8 +8,8 @@ BEGIN { FS = "|" }
 	files[++count] = file
 }
 
-# llvm-cov also counts braces, comments and empty lines inside a function.
-$1 ~ /^ *[0-9]+$/ && $2 ~ /[0-9]/ && $3 !~ /^[ \t]*([{}]?$|\/\*|\* |\*\/)/ {
+# llvm-cov also counts braces, comments, empty lines and the definitions of macros.
+$1 ~ /^ *[0-9]+$/ && $2 ~ /[0-9]/ && $3 !~ /^[ \t]*([{}]?$|#|\/\*|\* |\*\/)/ {
 	all++
 	total[file]++
 	if ($2 + 0 == 0) {
