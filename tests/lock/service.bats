@@ -111,6 +111,16 @@ gives_up_with() { # STATUS
   said <(tail -1 "$T/a.err") 'could not release the lock: [^;]*\(it expires within 3600.00 s\)'
 }
 
+@test "SIGINT ends the repeats of a unit's main process at once" {
+  holds SYSTEMD_EXEC_PID
+  touch "$T/go"
+  says a 'trying again for up to'
+  wait_until "$WAIT_BOUND" _wait_state "$(worker_of "$PID")" S
+  pass_ms 300 # the message comes just before the repeats begin
+  kill -INT "$PID"
+  gives_up_with 7
+}
+
 repeats_in_foreground() {
   touch "$T/go"
   says a 'could not release the lock: .*; trying again for up to [1-9].00 s'
