@@ -26,17 +26,24 @@ format_help_names(const struct option_def *def, char *out, size_t cap)
 }
 
 static void
-append_help_row(struct buf *out, const struct option_def *def, bool aliases)
+append_help_row(struct buf *out, const struct option_def *def)
 {
 	char names[HELP_NAMES_MAX];
-	size_t i;
 
 	format_help_names(def, names, sizeof(names));
 	buf_printf(out, "%-*s%s\n", HELP_COLUMN, names, def->help);
+}
+
+/* Appends the option's variable and its other long names, if it has any. */
+static void
+append_alternatives(struct buf *out, const struct option_def *def)
+{
+	size_t i;
+
 	if (def->env != NULL)
 		buf_printf(out, "%*sor set %s\n", HELP_COLUMN, "", def->env);
 
-	if (!aliases || def->names[1] == NULL)
+	if (def->names[1] == NULL)
 		return;
 	buf_printf(out, "%*salso", HELP_COLUMN, "");
 	for (i = 1; def->names[i] != NULL; i++)
@@ -59,14 +66,15 @@ help_put_short(struct buf *out)
 {
 	int row;
 
-	buf_puts(out, USAGE PURPOSE "\n");
+	buf_puts(out, USAGE PURPOSE);
 	for (row = 0; row < option_rows; row++)
 		if (option_table[row].in_short_help)
-			append_help_row(out, &option_table[row], false);
+			append_help_row(out, &option_table[row]);
 
 	buf_puts(out,
 	    EXAMPLES
 	    "DUR is a time such as 500ms, 30s, 10m or 1h30m.  Defaults are in parentheses.\n"
+	    "Instead of -u, you can name the server in RLOCK_URL or /etc/rlock.conf.\n"
 	    "Also --list and --doctor.  All options: rlock --help all.  Manual: man rlock\n");
 }
 
@@ -90,7 +98,8 @@ help_put_full(struct buf *out)
 	for (row = 0; row < option_rows; row++) {
 		if (row == 0 || option_table[row].group != option_table[row - 1].group)
 			buf_printf(out, "\n%s:\n", titles[option_table[row].group]);
-		append_help_row(out, &option_table[row], true);
+		append_help_row(out, &option_table[row]);
+		append_alternatives(out, &option_table[row]);
 	}
 
 	buf_puts(out,

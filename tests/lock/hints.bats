@@ -150,9 +150,11 @@ says() { # STATUS PATTERN ARGUMENTS...
   says 78 'cannot be asked to stop.*--break' --stop "$K"
 }
 
-@test "the short help has --once" {
+@test "the short help has --once, -t with its default, and RLOCK_URL" {
   to_files "$RLOCK" --help
   said "$T/out" '^ +--once DUR'
+  said "$T/out" '^ +-t, --ttl DUR .*\(30s\)$'
+  said "$T/out" 'RLOCK_URL'
 }
 
 @test "--tls-servername also finds an address that is only the certificate's common name" {
