@@ -51,6 +51,7 @@ sim() {
   [[ "$status ${lines[-1]}" == "1 Seeds that break a rule: ${broken[*]}" ]]
   run "${buggy[@]}" -s 1 -n 5 -x
   [[ "$status ${lines[-1]}" == "1 Seeds that break a rule: ${broken[0]}" ]]
+  grep -q 'its command begins' "$BATS_TEST_TMPDIR/trace"
 }
 
 @test "a run fails if it excuses more overlaps of one kind than their ceiling" {
