@@ -44,6 +44,7 @@ int64_t operator_named_primary_at(const struct run *);
 
 /* Is this a former primary that has hung, and answers again? */
 bool operator_has_thawed(const struct server *);
+int64_t operator_thawed_at(void);
 
 /* A script has run.  The operator may choose this very moment. */
 void operator_after_script(void);

@@ -38,7 +38,7 @@
 #define CLOCK_ERROR (20 * SECOND)
 #define EARLY (5 * SECOND)
 #define ON_TIME (3 * MINUTE) /* the default of --grace */
-#define TTL (30 * SECOND)
+#define TTL rules_longest_ttl_us(30 * SECOND)
 #define GRACE (10 * MINUTE) /* until an alarm, at most */
 #define BUSY 75		    /* the exit status */
 
@@ -252,6 +252,7 @@ start_run(const struct event *e)
 	line_begin(&a->line);
 	line_add(&a->line, "-kA");
 	line_add(&a->line, "-w6h");
+	line_add(&a->line, "-t%lld", (long long)(TTL / SECOND));
 	line_add(&a->line, "--every=%s", crontab->expression);
 	if (attempts_max > 0)
 		line_add(&a->line, "--attempts=%d", attempts_max);

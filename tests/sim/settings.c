@@ -214,7 +214,7 @@ start_run(struct entry *entry, int host, int time, enum starter starter)
 	entry->times[time].started |= !a->is_repair;
 	(void)run_new(p, 0, 'x');
 	p->on_command = on_command;
-	p->run->ttl_us = 30 * SECOND;
+	p->run->ttl_us = rules_longest_ttl_us(30 * SECOND);
 	p->run->length_us = between(0, 2 * SECOND);
 	p->run->status = one_in(6) || (entry->times[time].fails && !a->is_repair) ? 1 << 8 : 0;
 	set_variable("TZ", setting->tz);
@@ -224,6 +224,7 @@ start_run(struct entry *entry, int host, int time, enum starter starter)
 	line_begin(&a->line);
 	line_add(&a->line, "-kA");
 	line_add(&a->line, "-w6h");
+	line_add(&a->line, "-t%lld", (long long)(p->run->ttl_us / SECOND));
 	line_add(&a->line, "--once-exit-code=%d", SKIPPED);
 	line_add(&a->line, "--every=%s",
 	    setting->change == FROM_DURATION && time_of(entry, time) < edited_at[host] ?
