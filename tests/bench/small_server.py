@@ -49,6 +49,7 @@ class SmallServer:
             self.settings += ["--cluster-enabled", "yes", "--tls-cluster", "yes",
                               "--cluster-port", str(unused_port())]
         self.share = 0.15  # of a core
+        self.is_stalled = False
         self.start()
         if is_cluster:
             self.ask("CLUSTER ADDSLOTSRANGE 0 16383")
@@ -68,6 +69,11 @@ class SmallServer:
     def save_and_stop(self) -> None:
         self.ask("SHUTDOWN SAVE")
         self.process.wait()
+
+    def stall(self, seconds: float) -> None:
+        self.is_stalled = True
+        time.sleep(seconds)
+        self.is_stalled = False
 
     def kill(self) -> None:
         self.process.kill()
@@ -111,7 +117,7 @@ class SmallServer:
 
             allowed = self.share * (at - before)
             debt = max(debt + used - used_before - allowed, -self.share * PERIOD_S)
-            process.send_signal(signal.SIGSTOP if debt > 0 else signal.SIGCONT)
+            process.send_signal(signal.SIGSTOP if debt > 0 or self.is_stalled else signal.SIGCONT)
 
 
 def cpu_seconds(pid: int) -> float:

@@ -19,6 +19,8 @@ RATIO_MAX = 2
 RENEWAL_S = 10  # of the default lease
 DOWN_S = 2
 REFUSING_S = 30
+STALL_S = 20
+LONG_LEASE_S = 120
 
 SNI_PROXY = """
 defaults
@@ -58,6 +60,9 @@ class Case(NamedTuple):
         return self.route in (Route.DIRECT, Route.SNI)
 
     def __str__(self) -> str:
+        if self.storm is stall:
+            return f"stall, {self.size} holders, -t {LONG_LEASE_S}{self.route.value}"
+
         row = f"{self.storm.__name__.replace('_', ' ')}, {self.size} runs, -w {self.wait}"
         if self.jobs > 1:
             row += f", {self.jobs} jobs on {self.size // self.jobs} hosts"
@@ -116,10 +121,14 @@ class Fleet:
         return self.start([*self.rlock, "-w", "1m", *options, "-c", "echo; cat"])
 
     def prepare(self, case: Case) -> None:
-        """Each run is a shell that becomes rlock when its standard input is closed."""
+        """Each run is a shell that becomes rlock when it reads a line or the end of its input."""
         every = ["--every", "1d"] if case.is_scheduled else []
+        work = ["-c", "echo >>ran"]
+        if case.storm is stall:
+            work = ["-t", str(LONG_LEASE_S), "-c", "cat; echo >>ran"]
+
         for number in range(case.size):
-            job = ["-k", f"job{number % case.jobs}", *every, "-w", case.wait, "-c", "echo >>ran"]
+            job = ["-k", f"job{number % case.jobs}", *every, "-w", case.wait, *work]
             self.runs.append(self.start(["sh", "-c", 'echo; read -r _; exec "$@"', "-",
                                          *self.rlock, *job]))
 
@@ -160,6 +169,27 @@ def refused_writes(fleet: Fleet) -> float:
     time.sleep(REFUSING_S)
     began = time.monotonic()
     fleet.server.ask("CONFIG SET maxmemory 0")
+    return began
+
+
+def stall(fleet: Fleet) -> float:
+    def lease_left_s(number: int) -> float:
+        return int(fleet.server.ask(f"PTTL lock:job{number}")[1:]) / 1000
+
+    for number, run in enumerate(fleet.runs):
+        run.stdin.write(b"\n")
+        time.sleep(RENEWAL_S / len(fleet.runs))  # so that the renewals are spread evenly
+        wait_until(lambda: lease_left_s(number) > 0)
+
+    fleet.server.stall(STALL_S)
+    began = time.monotonic()
+
+    # Each command ends once its lock has been renewed, unless rlock has stopped it by then.
+    for number, run in enumerate(fleet.runs):
+        while run.poll() is None and lease_left_s(number) < LONG_LEASE_S - RENEWAL_S:
+            time.sleep(0.1)
+    for run in fleet.runs:
+        run.stdin.close()
     return began
 
 
@@ -204,7 +234,8 @@ def main() -> None:
               Case(common_start, 100, "1m", jobs=20),
               Case(common_start, 100, "1m", is_scheduled=False),
               Case(common_start, 100, "10m", route=Route.CLUSTER),
-              Case(common_start, 100, "10m", route=Route.SENTINEL)]
+              Case(common_start, 100, "10m", route=Route.SENTINEL),
+              Case(stall, 160, "1m", is_scheduled=False, jobs=160, route=Route.SNI)]
     cases = [case for case in cases if re.search(sys.argv[1], str(case))]
     if not cases:
         sys.exit(f"storms: no row matches {sys.argv[1]}")
