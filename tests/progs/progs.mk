@@ -1,7 +1,8 @@
 # The test programs that need rules of their own.
 
-# It uses modules of rlock.
-$(B)/progs/periods: tests/progs/periods.c $(B)/librlock.a $(B)/flags
+# These use modules of rlock.
+WITH_MODULES := $(B)/progs/periods $(B)/progs/cleanup_ms
+$(WITH_MODULES): $(B)/progs/%: tests/progs/%.c $(B)/librlock.a $(B)/flags
 	@mkdir -p $(@D)
 	$(call show,CC)
 	$(Q)$(COMPILE) $(DEPEND) $(RLOCK_LDFLAGS) $(LDFLAGS) -o $@ $< $(B)/librlock.a $(LIBS)
