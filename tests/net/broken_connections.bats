@@ -242,7 +242,7 @@ release_lost() {
 @test "a run whose grant arrives after --break has a lower fencing token than the next holder, and exits with 76" {
   proxy_start
   proxy mute
-  bg env --ignore-signal=TERM "$RLOCK" -k "$K" -u "$PROXY_URL" -t 120 --connect-timeout 30 \
+  timeless bg env --ignore-signal=TERM "$RLOCK" -k "$K" -u "$PROXY_URL" -t 120 --connect-timeout 30 \
     --command-timeout 30 --max-run 60 --fence -- sh -c 'echo $RLOCK_FENCE
       until grep -q "lock lost" "$1"; do sleep 0.01; done' sh "$T/late.err" >"$T/late.out" 2>"$T/late.err"
   PID_late=$PID
@@ -434,9 +434,10 @@ _holder_id() { r client list | sed -n "s/^id=\([0-9]*\) .* name=rlock:[^ ]*:$PID
 @test "--stop reaches a holder whose first connection closed during the login" {
   proxy_start
   proxy lose
-  hold -u "$PROXY_URL" -t 1h
+  postponable hold -u "$PROXY_URL" -t 1h
   _has_name() { r client list | grep -q " name=rlock:[^ ]*:$HOLDER "; }
   wait_until 10 _has_name
+  postpone_timers "$HOLDER"
   "$RLOCK" --stop -w 20 "$K"
   ended "$HOLDER"
   is "$status" 143

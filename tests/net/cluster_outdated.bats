@@ -100,7 +100,7 @@ runs_find_the_primary() {
 
 @test "--break notifies the holder, although the first host names itself as the primary" {
   first_names_itself
-  hold -t 1h
+  timeless hold -t 1h
   to_files rl -u "$URL" --break
   said "$T/err" 'who has been notified'
   ended "$HOLDER"
