@@ -292,7 +292,7 @@ ends_hold_back() {
 stopped_step() {
   local token
   token=$("$OLD" --acquire -k "$K" -t 1h)
-  held_by "$NEW" --token "$token" -t 1h
+  timeless held_by "$NEW" --token "$token" -t 1h
   "$NEW" --stop -w 20 "$K"
   ended "$HOLDER"
   is "$status" 143
