@@ -42,7 +42,7 @@ _cluster_node() {
 # cluster_up NUMBER: start it, or start it again, with what it knew.
 cluster_up() {
   cluster_spawn "$1"
-  wait_until 10 _cluster_answers "$1"
+  wait_until 10 _cluster_is_ready_or_gone "$1"
   [[ -d /proc/$(cat "$CLUSTER/$1/pid") ]] && _cluster_is_ours "$1"
 }
 
@@ -58,8 +58,11 @@ cluster_spawn() {
   disown # or bash reports that it was killed
 }
 
-_cluster_answers() {
-  [[ $(n "$1" ping 2>&1) == *PONG* || $(n "$1" ping 2>&1) == *NOAUTH* ]] || _wait_ended "$(cat "$CLUSTER/$1/pid")"
+# The log decides, because another test's server may have the port, and would answer a PING, too.
+_cluster_is_ready_or_gone() {
+  local pid
+  pid=$(<"$CLUSTER/$1/pid")
+  grep -qs "^$pid:.*Ready to accept connections" "$CLUSTER/$1/log" || _wait_ended "$pid"
 }
 
 _cluster_is_ours() {

@@ -207,3 +207,12 @@ count_commands() {
     for i in {1..6}; do is "$(n "$i" acl log)" ''; done
   done
 }
+
+@test "the tests do not take another cluster's server for their own, if its port is in use" {
+  mkdir "$CLUSTER/7"
+  port 1 >"$CLUSTER/7/port"
+  : >"$CLUSTER/7/args"
+  printf '#!/bin/sh\nsleep 1\n"%s" "$@"\n' "$SERVER" >"$T/slow-server"
+  chmod +x "$T/slow-server"
+  SERVER=$T/slow-server not cluster_up 7
+}
