@@ -22,6 +22,9 @@ void message_stopping(const struct log *log, const char *why, int signal);
  * --kill-after, the lease has cut that time short. */
 void message_sending_sigkill(const struct config *cfg, int signal, int64_t waited_ms);
 
+/* Before the command starts: an outage would leave it only cleanup_ms instead of --kill-after. */
+void message_short_cleanup(const struct log *log, int64_t cleanup_ms);
+
 /* For --on-lost pause: the command is paused because the lock could not be renewed,
  * and resumed when the lock was renewed. */
 void message_pausing_command(const struct log *log, const struct fault *why);

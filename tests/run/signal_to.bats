@@ -140,7 +140,7 @@ pool_with_short_lease() {
   pool_with_short_lease
   rl --break
   both_are_killed 76
-  said err 'still running [0-4]\.[0-9]+ s after SIGTERM \(the lease is about to expire\); sending SIGKILL'
+  said err 'still running [0-4]\.[0-9]+ s after SIGTERM \(the lease is about to expire; a longer -t leaves more time\); sending SIGKILL'
 }
 
 @test "main: --on-lost pause pauses both processes" {
