@@ -44,10 +44,33 @@ gets_all() { "$RLOCK_PROGS/cleanup_ms" "$@" | awk '{ ok = $1 == $2 } END { exit 
   done
 }
 
-@test "rlock(1) gives the times of the cleanup, and three times --kill-after is enough for a longer one" {
+# in_table ROW COLUMN: prints a cell of the table of leases in rlock(1), without its unit.
+in_table() {
+  awk -F ' Ta ' -v row="$1" -v column="$2" \
+    '/^\.It/ && index($1, row) { sub(/^Em -t | s$/, "", $(column + 1)); print $(column + 1) }' \
+    "$MANUAL/rlock.1"
+}
+
+# rounds_down_to SECONDS FIELD TTL KILL_AFTER: this number of cleanup_ms is up to 5 % more than SECONDS.
+rounds_down_to() {
+  local ms
+  ms=$(awk -v seconds="$1" 'BEGIN { print seconds * 1000 }')
+  between "$ms" "$("$RLOCK_PROGS/cleanup_ms" "$3" "$4" | cut -d' ' -f"$2")" $((ms * 105 / 100))
+}
+
+@test "the table of leases in rlock(1) has the times that rlock computes" {
+  local column ttl
+  for column in 1 2 3; do
+    ttl=$(in_table 'with this lease' "$column")
+    rounds_down_to "$(in_table 'a dead host' "$column")" 1 "$ttl" "$ttl"
+    rounds_down_to "$(in_table 'the command survives' "$column")" 3 "$ttl" 5s
+    rounds_down_to "$(in_table 'its cleanup can take' "$column")" 2 "$ttl" 1h
+    rounds_down_to "$(in_table 'with that cleanup' "$column")" 3 "$ttl" 1h
+  done
+}
+
+@test "a lease of three times --kill-after is enough for a cleanup of 45 seconds or more" {
   local seconds
-  said "$MANUAL/rlock.1.md" \
-    "at most $(gets '' 1h) seconds with the default lease, and $(gets 2m 1h) seconds with \`-t 2m\`"
   for seconds in 45 46 60 600 86400; do
     gets_all $((3 * seconds)) "$seconds"
   done

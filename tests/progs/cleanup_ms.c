@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * cleanup_ms TTL KILL_AFTER: prints two numbers, in ms: the time that a run with these options asks for
- * to clean up, and the time that it gets in an outage.  An empty TTL is the default.
+ * cleanup_ms TTL KILL_AFTER: prints three numbers, in ms: the time that a run with these options asks for
+ * to clean up, the time that it gets in an outage, and the longest outage that it is sure to survive.
+ * An empty TTL is the default.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -24,6 +25,7 @@ main(int argc, char **argv)
 	}
 
 	times = lease_times_for_run(&cfg, true, 0, 0);
-	printf("%" PRId64 " %" PRId64 "\n", cfg.kill_after_ms, times.kill_at - times.stop_at);
+	printf("%" PRId64 " %" PRId64 " %" PRId64 "\n", cfg.kill_after_ms,
+	    times.kill_at - times.stop_at, times.stop_at - times.renew_at);
 	return 0;
 }
