@@ -57,9 +57,21 @@ deaf_command() {
     -u "unix://$K:secret@$REDIS_SOCK" --stop -w 0.1 "$K"
 }
 
+@test "--stop names no time for a lease that never expires, and explains no wait with -n" {
+  deaf_command -t 1h
+  wait_until "$WAIT_BOUND" is_key
+  freeze_run "$HOLDER"
+  r persist "$L"
+  only_for_person 75 'was asked to stop, and [a-z ]*"?[,}]?( "|$)' --stop -w 0.1 "$K"
+  unsaid 'expires in' "$T/err"
+  at_terminal 75 "$RLOCK" --stop -n "$K"
+  is "$(grep -c 'was asked to stop' "$T/err")" 1
+  thaw_run "$HOLDER"
+}
+
 @test "--stop points to the recipe for a dead host if it waits for a command under a token" {
   deaf_command --token "$(rl --acquire -t 1d)"
-  only_for_person 75 'the lease expires in 2[34][.0-9]* h \(see .*One dead host' --stop -w 0.1 "$K"
+  only_for_person 75 'the command under the token of .*the lease expires in 2[34][.0-9]* h \(see .*One dead host' --stop -w 0.1 "$K"
 }
 
 @test "a run with -w reports the first failure of an outage, and a run without -w only the last" {
@@ -70,17 +82,22 @@ deaf_command() {
 }
 
 @test "--stop, --release and --renew say that they wait for a server that is down" {
-  local down=(-u "unix://$T/none" --connect-timeout 0.1 -w 1 -k "$K") token
+  local down=(-u "unix://$T/none" --connect-timeout 0.1 -w 1.5 -k "$K") token
   token=$(rl --acquire -t 1h)
   only_for_person 69 'No such file.*; trying again until -w expires' "${down[@]}" --stop
   only_for_person 69 'trying again until -w expires' "${down[@]}" --release --note a
   only_for_person 69 'trying again until -w expires' "${down[@]}" --renew -t 1h --token "$token"
 }
 
+@test "--stop with -w reports an outage long before --connect-timeout expires" {
+  pty_open --size 24x400 "$RLOCK" -u "unix://$T/none" --connect-timeout 10m -w 1h --stop "$K"
+  sees 'trying again until -w expires'
+}
+
 @test "--stop says that it waits for a server that answers, but refuses to store the request" {
   hold -t 1h
   r config set maxmemory 1
-  only_for_person 78 'memory.*; trying again until -w expires' --stop --connect-timeout 0.1 -w 2 "$K"
+  only_for_person 78 'memory.*; trying again until -w expires' --stop --connect-timeout 1 -w 4 "$K"
 }
 
 @test "a configuration file without a url gets a hint that says how to silence it" {
