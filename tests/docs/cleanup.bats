@@ -44,7 +44,7 @@ gets_all() { "$RLOCK_PROGS/cleanup_ms" "$@" | awk '{ ok = $1 == $2 } END { exit 
   done
 }
 
-# in_table ROW COLUMN: prints a cell of the table of leases in rlock(1), without its unit.
+# in_table ROW COLUMN: prints a cell of the tables of leases in rlock(1), without its unit.
 in_table() {
   awk -F ' Ta ' -v row="$1" -v column="$2" \
     '/^\.It/ && index($1, row) { sub(/^Em -t | s$/, "", $(column + 1)); print $(column + 1) }' \
@@ -58,14 +58,14 @@ rounds_down_to() {
   between "$ms" "$("$RLOCK_PROGS/cleanup_ms" "$3" "$4" | cut -d' ' -f"$2")" $((ms * 105 / 100))
 }
 
-@test "the table of leases in rlock(1) has the times that rlock computes" {
+@test "the tables of leases in rlock(1) have the times that rlock computes" {
   local column ttl
   for column in 1 2 3; do
     ttl=$(in_table 'with this lease' "$column")
     rounds_down_to "$(in_table 'a dead host' "$column")" 1 "$ttl" "$ttl"
     rounds_down_to "$(in_table 'the command survives' "$column")" 3 "$ttl" 5s
-    rounds_down_to "$(in_table 'its cleanup can take' "$column")" 2 "$ttl" 1h
-    rounds_down_to "$(in_table 'with that cleanup' "$column")" 3 "$ttl" 1h
+    rounds_down_to "$(in_table 'the cleanup in an outage' "$column")" 2 "$ttl" 1h
+    rounds_down_to "$(in_table 'the command then survives' "$column")" 3 "$ttl" 1h
   done
 }
 
