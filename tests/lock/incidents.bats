@@ -66,6 +66,8 @@ deaf_command() {
   unsaid 'expires in' "$T/err"
   at_terminal 75 "$RLOCK" --stop -n "$K"
   is "$(grep -c 'was asked to stop' "$T/err")" 1
+  try to_files "$RLOCK" --stop -n -v "$K"
+  said "$T/err" 'was asked to stop, and '
   thaw_run "$HOLDER"
 }
 
