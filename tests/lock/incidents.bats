@@ -13,7 +13,7 @@ setup() { rlock_setup; }
 teardown() {
   pty_stop
   rlock_teardown
-  r config set maxmemory 0 >/dev/null
+  redis_accept
 }
 
 # at_terminal STATUS COMMAND...: runs it with a controlling terminal, and with stderr in $T/err.
@@ -59,7 +59,6 @@ deaf_command() {
 
 @test "--stop names no time for a lease that never expires, and explains no wait with -n" {
   deaf_command -t 1h
-  wait_until "$WAIT_BOUND" is_key
   freeze_run "$HOLDER"
   r persist "$L"
   only_for_person 75 'was asked to stop, and [a-z ]*"?[,}]?( "|$)' --stop -w 0.1 "$K"
@@ -98,7 +97,7 @@ deaf_command() {
 
 @test "--stop says that it waits for a server that answers, but refuses to store the request" {
   hold -t 1h
-  r config set maxmemory 1
+  redis_refuse OOM
   only_for_person 78 'memory.*; trying again until -w expires' --stop --connect-timeout 1 -w 4 "$K"
 }
 
