@@ -60,6 +60,8 @@ rounds_down_to() {
 
 @test "the tables of leases in rlock(1) have the times that rlock computes" {
   local column ttl
+  is "$(in_table 'the cleanup in an outage' 1)" "$(gets '' 1h)"
+  is "$(in_table 'the cleanup in an outage' 2)" "$(gets 2m 1h)"
   for column in 1 2 3; do
     ttl=$(in_table 'with this lease' "$column")
     rounds_down_to "$(in_table 'a dead host' "$column")" 1 "$ttl" "$ttl"
