@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "util/log.h"
+#include "options/suggestion.h"
 #include "output/status_tables.h"
 #include "output/status_text.h"
 #include "commands/query.h"
@@ -20,11 +21,12 @@
 static const char *
 skip_prefix(const struct config *cfg)
 {
+	const char *key = cfg->key_without_shard;
 	size_t len = strlen(cfg->prefix);
 
-	if (strncmp(cfg->key, cfg->prefix, len) != 0 || cfg->key[len] == '\0')
-		return cfg->key;
-	return cfg->key + len;
+	if (strncmp(key, cfg->prefix, len) != 0 || key[len] == '\0')
+		return key;
+	return key + len;
 }
 
 /* A mistaken name is reported as free, and the user would conclude that the real lock is, too. */
@@ -32,17 +34,20 @@ static void
 hint_at_mistaken_name(const struct config *cfg)
 {
 	const char *name = skip_prefix(cfg);
+	const struct suggestion list = { "list", name, NULL }, status = { "status", name, NULL };
+	char command[SUGGESTION_MAX];
 
 	if (cfg->json || !screen_takes_hints(&cfg->log))
 		return;
 
 	if (strchr(name, '*') != NULL)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
-		    "--status takes a name, not a pattern (try --list '%.200s')", name);
-	else if (name != cfg->key)
+		    "--status takes a name, not a pattern (try: %s)",
+		    suggestion_format(cfg, list, command, sizeof(command)));
+	else if (name != cfg->key_without_shard)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
-		    "rlock adds the prefix '%.50s' itself (try --status '%.200s')", cfg->prefix,
-		    name);
+		    "rlock adds the prefix '%.50s' itself (try: %s)", cfg->prefix,
+		    suggestion_format(cfg, status, command, sizeof(command)));
 }
 
 /* --status: print the status of the lock, and set the exit status. */

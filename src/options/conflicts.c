@@ -53,6 +53,8 @@ check_output_and_waiting(const struct config *c, struct fault *fault)
 	    "-j cannot be combined with more than one -k: each lock would need its own number of slots", NULL },
 	{ keys && c->shard != -1,
 	    "--shard cannot be combined with more than one -k", NULL },
+	{ keys && c->id != NULL,
+	    "--id cannot be combined with more than one -k: a holder has a different ID for each lock", "call rlock once for each lock" },
 	{ keys && c->supersede,
 	    "--supersede cannot be combined with more than one -k: an older run may be waiting for another of these locks", NULL },
 	{ shared && c->min_hold_ms > 0,

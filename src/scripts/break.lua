@@ -1,8 +1,10 @@
 -- break.lua: releases the lock, whoever holds it, ends a hold-back, and grants the lock to the next
 -- waiters.
--- include: lock_state.lua queue.lua
+-- include: lock_state.lua holders.lua queue.lua
 --
--- With the argument `only`, nothing changes unless that token holds the lock.
+-- With the argument `only`, nothing changes unless that token holds the lock.  With
+-- `spares_others` in addition, other readers, other slots and a hold-back stay.  An exclusive lock is
+-- always released as a whole, because its holders are one job.
 --
 -- Returns:
 --   {OK, refused, token...}  The lock is released.  The tokens identify its holders; there are none
@@ -16,8 +18,14 @@
 local _, is_other_type = call_catching_wrongtype('ZREM', queue_key, '')
 if is_other_type then return {WRONG_TYPE, queue_key} end
 if lock_kind == NOT_A_LOCK then return {WRONG_TYPE, lock_key} end
-if args.only and not find_member_if_holder(args.only, '?') then return {FREE} end
-if not may_grant() then
+local only_member = args.only and find_member_if_holder(args.only, '?')
+if args.only and not only_member then return {FREE} end
+if args.spares_others and lock_kind ~= 'x0' then
+  remove_holder(only_member)
+  return {OK, grant_to_waiters_in_batches(true) or 0, args.only}
+end
+
+if not args.spares_others and not may_grant() then
   end_hold_back()
 elseif not lock_kind then
   return {FREE}

@@ -11,6 +11,7 @@ and with NOPERM.  With three servers, the first one refuses.  The rules, and the
 """
 import concurrent.futures
 import itertools
+import json
 import os
 import subprocess
 
@@ -70,6 +71,12 @@ class Case:
         """What rlock prints if it bypasses the proxy."""
         return subprocess.run(self.shell("exec $R -k $K " + options, self.ports[0], db), text=True,
                               capture_output=True, timeout=BOUND).stdout.strip()
+
+    def fill_in_id(self, options):
+        if "--id ID" not in options:
+            return options
+        holder = json.loads(self.direct("--status --json"))["holders"][0]
+        return options.replace("--id ID", "--id " + holder["id"])
 
     def start(self, script):
         self.process = self.place.start(self.key, self.shell(script, self.proxy.port, 9),
@@ -148,18 +155,19 @@ def action(options, setup, has_worked, status=0):
     def play(case):
         case.direct(setup, db=0)
         case.before = case.database_0()
-        case.start("exec $R " + options.replace("TOKEN", f"'{case.direct(setup)}'"))
+        token = case.direct(setup)
+        case.start("exec $R " + case.fill_in_id(options).replace("TOKEN", f"'{token}'"))
         if case.ends_with(status, "-n" in options.split()):
             case.need(has_worked(case), "false success")
     return play
 
 
-def stop(case):
+def stop(case, options=""):
     script = 'exec $R -k $K -t 9 sh -c "$WORK"'
     holders = [case.place.start(case.key + "-holders", case.shell(script, case.ports[0], db),
                                 stdin=subprocess.PIPE) for db in (0, 9)]
     wait_for(lambda: case.place.read(case.key + "-holders.log").count("working") == 2, "holders")
-    case.start("exec $R --stop $K -w 30")
+    case.start("exec $R --stop $K -w 30 " + case.fill_in_id(options))
     if case.ends_with(0):
         case.need(not case.is_held(), "false success")
     for holder in holders:
@@ -205,6 +213,11 @@ USES = {
     "note": action("--release $K --note n", HOLD, is_free),
     "break": action("--break $K", HOLD, is_free),
     "stop": stop,
+    "renew note": action("--renew $K --note n -t 1h", HOLD, lambda case: case.is_held(600)),
+    "release id": action("--release $K --id ID", HOLD, is_free),
+    "break id": action("--break $K --id ID", HOLD, is_free),
+    "break slot": action("--break $K --id ID", HOLD + " -j2", is_free),
+    "stop id": lambda case: stop(case, "--id ID"),
     "forget": action("--forget $K", JOB + " true", lambda case: case.direct(JOB + " echo again")),
     "status": action("--status $K", HOLD, lambda case: case.has_said("held")),
     "list": action("--list $K*", HOLD, lambda case: case.has_said(case.key)),
@@ -213,7 +226,8 @@ USES = {
     "doctor": doctor,
 }
 WITH_THREE = ("plain", "section", "nested", "waiter", "reconnect", "busy", "acquire", "renew",
-              "step", "release", "break", "stop", "status")
+              "step", "release", "break", "stop", "status",
+              "renew note", "release id", "break id", "stop id")
 
 
 def refusals(place, _number, _note):

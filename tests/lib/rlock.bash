@@ -103,6 +103,11 @@ finish() {
   [[ ! -p $T/.bells/$1 ]] || echo 1<>"$T/.bells/$1"
 }
 
+# id_of [NOTE]: prints the ID of the holder of K that has this note, or none.
+id_of() {
+  "$RLOCK" --status --json -- "$K" | jq -er --arg note "${1:-}" '.holders[] | select((.note // "") == $note).id'
+}
+
 # hang PID FILE: stop it as a debugger does, which nobody can undo, until it is
 # killed; say so in FILE.
 hang() {

@@ -16,12 +16,16 @@ each_use() {
 
   "$1" 0 _with_token -- true
   "$1" 0 _with_token --renew -t 1m
-  "$1" 0 _release_by_note
+  "$1" 0 _renew_and_release_by_note
+  "$1" 0 _release_by_id
   "$1" 0 _hand_over
   "$1" 75 _while_held rl -w 700ms -- true
   for options in --status --break --stop; do
     "$1" 0 _while_held "$RLOCK" "$options" "$K"
   done
+  "$1" 0 _while_held _with_id --stop
+  "$1" 0 _while_held _with_id --break
+  "$1" 0 _break_one_slot
 
   for options in --list "--overdue $K*" "--runs $K" "--forget $K" --doctor; do
     # shellcheck disable=SC2086
@@ -37,10 +41,20 @@ _with_token() {
   return "$code"
 }
 
-_release_by_note() {
+_renew_and_release_by_note() {
   rl --acquire -t 1m --note paused || return
+  rl --renew -t 2m --note paused || return
   rl --release --note paused
 }
+
+_with_id() {
+  local id
+  id=$(id_of) || return
+  rl "$1" --id "$id"
+}
+
+_release_by_id() { rl --acquire -t 1m && _with_id --release; }
+_break_one_slot() { rl --acquire -t 1m -j 2 && _with_id --break; }
 
 _start_holder() {
   rm -f "$T/held"

@@ -176,3 +176,24 @@ _has_evals() { (($(evals) > $1)); }
   ended "$PID"
   is "$status $(r exists "$L")" '0 0'
 }
+
+@test "--renew --note renews each --acquire with the note, and no other holder" {
+  rl --acquire -j 4 -t 1h --note n
+  rl --acquire -j 4 -t 5h --note n
+  rl --acquire -j 4 -t 1h --note other
+  hold -j 4 -t 1h --note n
+  rl --renew -t 3h --note n
+  is "$(rl --status --json | jq -c '[.holders[].left_ms / 3600000 | round]')" '[3,3,1,1]'
+  try rl --renew -t 3h --note missing
+  [[ "$status $output" == '1 '*"with the note 'missing'"* ]]
+  try to_files rl --renew -t 3h --note ''
+  refused 64 'the note is empty'
+}
+
+@test "--renew --note extends the lease of a running step, but does not shorten it" {
+  hold --token "$(rl --acquire -t 1h --note n)"
+  rl --renew -t 2h --note n
+  try rl --renew -t 1m --note n
+  [[ "$status $output" == '75 '*'not shortened: a command runs under its token'* ]]
+  left_of 7200000 "$(r pttl "$L")"
+}

@@ -252,6 +252,29 @@ cannot_be_asked() {
 }
 @test "--stop says that it cannot stop a holder whose version lacks --stop" { each cannot_be_asked; }
 
+is_named_by_id() {
+  local other
+  other=$("$OLD" --acquire -k "$K" -j 2 -t 1h --note other)
+  held_by "$OLD" -j 2
+  "$NEW" --break "$K" --id "$(id_of)"
+  ended "$HOLDER"
+  is "$status" 76
+
+  if has_option --stop; then
+    held_by "$OLD" -j 2
+    try "$NEW" --release "$K" --id "$(id_of)"
+    is "$status" 75
+    "$NEW" --stop "$K" --id "$(id_of)"
+    ended "$HOLDER"
+    is "$status" 143
+  fi
+
+  "$OLD" --renew -k "$K" -t 1h --token "$other"
+  "$NEW" --release "$K" --id "$(id_of other)"
+  no_key
+}
+@test "--id names one holder of an earlier version" { each is_named_by_id; }
+
 _is_held_back() { [[ $(r get "rlock:outage:{$L}") == wait ]]; }
 
 holds_back() {
