@@ -51,6 +51,7 @@ function judge(path) {
   /** @type {import('./background.mjs').Result} */
   const result = JSON.parse(readFileSync(path, 'utf8'));
   if (result.names) tellOfProcesses(result.names);
+  if (result.ranOutOfTime) say('rlock: some processes were still running at the end of --kill-after, and got SIGKILL');
   if (result.status !== 0) throw new Error(`the job did not hold its lock until the end:\n${explain(result)}`);
   result.messages.forEach((line) => say(hideServer(line)));
 }

@@ -22,6 +22,13 @@ void message_stopping(const struct log *log, const char *why, int signal);
  * --kill-after, the lease has cut that time short. */
 void message_sending_sigkill(const struct config *cfg, int signal, int64_t waited_ms);
 
+/* The other reasons why a command gets SIGKILL before --kill-after has passed. */
+enum early_kill { KILL_SECOND_SIGNAL, KILL_WHILE_PAUSED, KILL_WITH_FRONT, KILL_WITH_FIRST_PROCESS };
+void message_killing_early(const struct log *log, enum early_kill why);
+
+/* The same if a lock in doubt turns out to be lost.  `holder` is the new one, or "". */
+void message_lost_during_cleanup(const struct log *log, const char *holder);
+
 /* Before the command starts: an outage would leave it only cleanup_ms instead of --kill-after. */
 void message_short_cleanup(const struct log *log, int64_t cleanup_ms);
 

@@ -61,6 +61,7 @@ stopped_with() {
   "$RLOCK" --stop "$K" 2>/dev/null
   was_alone 1
   is "$(sort "$T/cleaned" | xargs) $(<"$T/ran")" 'eu us always'
+  unsaid SIGKILL "$T/a.log"
 }
 
 parallel_steps() { stopped_with 'parallel: [{run: busy eu}, {run: busy us}]'; }
@@ -90,6 +91,7 @@ orphan() { stopped_with 'run: nohup busy eu &' 'run: sh -c "nohup busy us &"; sl
   next_holder_waits
   "$RLOCK" --stop "$K" 2>/dev/null
   was_alone 1
+  said "$T/a.log" 'still running at the end of --kill-after, and got SIGKILL'
 }
 
 # left_behind STEP: the job succeeds, although this step leaves the deploy `orphan` running.
