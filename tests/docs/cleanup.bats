@@ -58,6 +58,15 @@ rounds_down_to() {
   between "$ms" "$("$RLOCK_PROGS/cleanup_ms" "$3" "$4" | cut -d' ' -f"$2")" $((ms * 105 / 100))
 }
 
+# survives SECONDS TTL KILL_AFTER: a figure without "about" leaves a second for the next retry.
+survives() {
+  if [[ $1 == about* ]]; then
+    rounds_down_to "${1#about }" 3 "$2" "$3"
+  else
+    rounds_down_to $(($1 + 1)) 3 "$2" "$3"
+  fi
+}
+
 @test "the tables of leases in rlock(1) have the times that rlock computes" {
   local column ttl
   is "$(in_table 'the cleanup in an outage' 1)" "$(gets '' 1h)"
@@ -65,9 +74,9 @@ rounds_down_to() {
   for column in 1 2 3; do
     ttl=$(in_table 'with this lease' "$column")
     rounds_down_to "$(in_table 'a dead host' "$column")" 1 "$ttl" "$ttl"
-    rounds_down_to "$(in_table 'the command survives' "$column")" 3 "$ttl" 5s
+    survives "$(in_table 'the command survives' "$column")" "$ttl" 5s
     rounds_down_to "$(in_table 'the cleanup in an outage' "$column")" 2 "$ttl" 1h
-    rounds_down_to "$(in_table 'the command then survives' "$column")" 3 "$ttl" 1h
+    survives "$(in_table 'the command then survives' "$column")" "$ttl" 1h
   done
 }
 
