@@ -9,8 +9,7 @@ start() {
   let_in a
   bg setsid "$RLOCK" -u "unix://$T/a.sock" -k "$K" --kill-after 1h "$@" -c '
     exec 2>/dev/null
-    trap "" TERM
-    sleep 300 &
+    trap "" TERM; sleep 300 &
     trap "echo >$T/cleaning" TERM
     echo $$ >$T/pid
     while :; do sleep 0.05; done' 2>"$T/err"
@@ -33,11 +32,10 @@ reports() { said "$T/err" "$1; sending SIGKILL" && is "$(grep -c SIGKILL "$T/err
 
 # lose_in_doubt REDIS_COMMAND...: the run learns of this change only during its cleanup.
 lose_in_doubt() {
-  local WAIT_BOUND=60
-  start -t 40
+  start -t 60
   cut_off a
   r client kill type normal
-  wait_file "$T/cleaning"
+  wait_until 90 test -s "$T/cleaning"
   r "$@"
   let_in a
   ends_with 76
@@ -77,7 +75,7 @@ lose_in_doubt() {
   begin_cleanup
   kill -KILL "$PID"
   ends_with 137
-  reports 'rlock was killed during the cleanup'
+  reports 'rlock was killed, and the command may still be cleaning up'
 }
 
 @test "the command's main process is killed during the cleanup" {
@@ -85,7 +83,7 @@ lose_in_doubt() {
   begin_cleanup
   kill -KILL "$CMD"
   ends_with 137
-  reports 'main process was killed during the cleanup'
+  reports 'main process was killed, and the others may still be cleaning up'
 }
 
 @test "a paused command loses its lock" {
@@ -103,6 +101,17 @@ lose_in_doubt() {
   wait_gone "$CMD" 30
   redis_up
   ends_with 124
+  reports 'the command is paused, so it cannot clean up'
+}
+
+@test "a paused command cannot react to SIGTERM" {
+  start -t 4 --on-lost retake --kill-after 0.5
+  redis_down
+  wait_line "$T/err" 'pausing the command'
+  kill -TERM "$PID"
+  wait_line "$T/err" SIGKILL
+  redis_up
+  ended "$PID"
   reports 'the command is paused, so it cannot clean up'
 }
 
