@@ -70,6 +70,28 @@ use_advised_user() {
   finds ok version Valkey
 }
 
+@test "the newest Valkey: the doctor tells a forbidden database from forbidden keys" {
+  use valkey valkey-server
+  redis_start --tcp
+  use_advised_user
+  is "$(r acl setuser rlock db=9)" OK
+
+  doctor
+  is "$status" 1
+  finds fail permissions 'user rlock lacks access to database 0 '
+  is "$(grep -c '^[a-z]* permissions' <<<"$FOUND")" 1
+  try to_files rl touch "$T/ran"
+  refused 77 'check the database number in the URL'
+
+  doctor -u "$RLOCK_URL/8"
+  finds fail reached 'check the database number in the URL'
+  doctor -u "$RLOCK_URL/9"
+  is "$status" 0
+  doctor -u "$RLOCK_URL/9" --prefix other:
+  finds fail permissions "lacks access to the keys 'other:"
+  not finds fail permissions database
+}
+
 @test "runs survive failovers and a restart on the oldest and newest Redis, and on Valkey" {
   local name
   for name in redis-old redis-new valkey; do
