@@ -50,6 +50,9 @@ pttl_above() { (($(r pttl "$L") > $1)); }
 # evals: prints how many scripts the server has run.
 evals() { r info commandstats | sed -n 's/^cmdstat_eval:calls=\([0-9]*\).*/\1/p'; }
 
+# bytes: prints how many bytes the server has received.
+bytes() { r info stats | sed -n 's/^total_net_input_bytes:\([0-9]*\).*/\1/p'; }
+
 # goes_on: wait until progs/stamp has added three lines to $T/log.
 goes_on() { wait_until 10 _more_stamps $(($(lines "$T/log") + 2)); }
 

@@ -20,8 +20,6 @@ waiters() {
   listening "$1"
 }
 
-bytes() { r info stats | sed -n 's/^total_net_input_bytes:\([0-9]*\).*/\1/p'; }
-
 @test "every waiter asks every five seconds, with a short script" {
   "$RLOCK" --acquire -k "$K" -t 1h >/dev/null
   waiters 20
