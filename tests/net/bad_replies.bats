@@ -321,6 +321,14 @@ ROWS
   [[ $(grep -ci '^multi' "$DIR/logout.log") == 2 ]]
 }
 
+@test "a waiter that has subscribed once does not take broken connections for a lack of MULTI" {
+  echo 'broken | 0 | 1 | -v -w 15s | take=held multi=ok|close|close|ok acquire=held|ok look=close' \
+    >"$DIR/table"
+  rows
+  [[ $(<"$DIR/broken.err") != *'polling for the lock'* ]]
+  [[ $(grep -ci '^multi' "$DIR/broken.log") == 4 ]]
+}
+
 @test "rlock polls or fails cleanly if MULTI, SUBSCRIBE or EXEC fails as it joins the queue" {
   table <<'ROWS'
 multi     | 0 | 1 | -w 2s | take=held multi=-ERR~unknown~command~'MULTI' exec=-ERR~EXEC~without~MULTI
