@@ -164,8 +164,8 @@ class Page:
         raise Unknown(f"unknown macro {macro}")
 
     def target(self, title):
-        """A section is on this page, unless "in" or "of" and another page follow."""
-        here = "\n".join(self.lines[self.at - 1:self.at + 2])
+        """A section is on this page, unless "in" or "of" and another page follow in its item."""
+        here = "\n".join(self.lines[self.at - 1:self.at + 2]).split("\n.It")[0]
         other = re.search(r"\s(?:in|of)\s\.?Xr (\S+) (\d)", here)
         page = ".".join(other.groups()) if other else self.path.name
         if title not in self.pages.get(page, ()):
