@@ -49,6 +49,12 @@ bare() { LC_ALL=C sed -E 's/^ *[0-9]+\.  +//' | LC_ALL=C tr -cd '!#-&(-,.-_a-~';
   grep -Fx '<td>*z* &lt;b&gt; (<code>--key</code>=<em>K</em>).</td>' out
 }
 
+@test "markdown: a link does not take its page from the next row" {
+  printf '%s\n' '.Sh SIGNALS' '.Bl -column a b' '.It a Ta Sx SIGNALS' '.It b Ta Sx OPTIONS No in Xr rlock 1' .El >t.1
+  man_md t.1
+  is "$(grep -o '([^(]*#[a-z]*)' t.1.md | xargs)" '(#signals) (rlock.1.md#options)'
+}
+
 @test "markdown: what the generator does not know is an error, with its place" {
   for line in '.Fn f' '.Ar a Va b' '.Bl -hang' '.Bd -ragged' 'a \fBb' '.Sx NOWHERE' '.Bl -tag' .El; do
     printf '%s\n' '.Sh NAME' "$line" >t.1
