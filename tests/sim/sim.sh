@@ -19,11 +19,11 @@ sim() {
   "$dir/sim" ${4:+"$4"} "${stop[@]}" -s "$2" -c "$3" -f "$faults" -t "$dir/trace$1"
 }
 
-# shares NUMBER SEED SECONDS: each mode gets a ninth of the time.
+# shares NUMBER SEED SECONDS: each mode gets a tenth of the time.
 shares() {
-  local status=0 share=$(($3 / 9)) other
-  sim "$1" "$2" $(($3 - 8 * share)) || status=1
-  for other in -m -q -r -C -j -p -S -T; do
+  local status=0 share=$(($3 / 10)) other
+  sim "$1" "$2" $(($3 - 9 * share)) || status=1
+  for other in -m -q -r -C -j -p -N -S -T; do
     echo
     sim "$1$other" "$2" "$share" "$other" || status=1
   done
