@@ -5,6 +5,7 @@ load releases
 
 setup() {
   rlock_setup
+  export GIT_CONFIG_GLOBAL=/dev/null GIT_CONFIG_NOSYSTEM=1
   git init -q "$T/full"
   git -C "$T/full" -c user.name=t -c user.email=t@localhost commit -q --allow-empty -m first
   install -D /dev/null "$T/built/good/build/rlock"
