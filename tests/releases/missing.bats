@@ -14,12 +14,13 @@ teardown() { show_last_result; }
 
 # require_in DIRECTORY RELEASE...
 # shellcheck disable=SC2034,SC2317 # for require_releases
-require_in() (
-  RLOCK_TESTS=$T/$1/tests BUILT=$T/built RELEASES=("${@:2}")
+require_in() {
+  local RLOCK_TESTS=$T/$1/tests BUILT=$T/built RELEASES
+  RELEASES=("${@:2}")
   mkdir -p "$RLOCK_TESTS"
   skip() { echo "skip: $1"; }
   GIT_CEILING_DIRECTORIES=$T require_releases
-)
+}
 
 @test "a mistyped release fails in a full clone" {
   try require_in full good
