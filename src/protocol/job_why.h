@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * job_why: finds out why a job with --every has made no attempt in its latest period.  A reason
+ * claims only what the job's record and the lock's holders show, and the only time limits are the
+ * job's own.
+ */
+#ifndef RLOCK_JOB_WHY_H
+#define RLOCK_JOB_WHY_H
+
+#include <stdint.h>
+
+#include "protocol/lock_status.h"
+
+enum job_reason {
+	REASON_NONE,		/* there was an attempt, or the record does not tell */
+	REASON_BLOCKED,		/* the last start got no lock, and an earlier holder remains */
+	REASON_MISSED,		/* the same, without such a holder */
+	REASON_WAITING,		/* a run holds the job's lock, and needs another */
+	REASON_UNSTARTED	/* a start is missing from the record */
+};
+
+struct job_why {
+	enum job_reason	 reason;
+	int64_t		 at_ms;		/* the last start; for REASON_WAITING and
+					   REASON_UNSTARTED, when that state began */
+	const char	*blocker;	/* REASON_BLOCKED: the token, which belongs to the status */
+};
+
+struct job_why job_why_find(const struct lock_status *s);
+
+/* The value of "why" in JSON, or "" for REASON_NONE. */
+const char *job_why_word(enum job_reason reason);
+
+#endif
