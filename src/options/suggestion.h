@@ -12,6 +12,7 @@
 
 #include <stddef.h>
 
+#include "util/buf.h"
 #include "options/config.h"
 
 /* A command of this size fits into a line of the log, after a short sentence. */
@@ -22,6 +23,9 @@ struct suggestion {
 	const char	*key;		/* without the number from --shard, or NULL */
 	const char	*id;		/* the value for --id, or NULL */
 };
+
+/* Appends a word, quoted so that sh, zsh and fish all read it as it is. */
+void suggestion_put_word(struct buf *out, const char *word);
 
 /* Writes the command to out[cap], and returns out. */
 const char *suggestion_format(const struct config *cfg, struct suggestion s, char *out, size_t cap);
