@@ -35,6 +35,10 @@ last_start_got_no_lock(const struct job *job)
 	/* An attempt that has failed after this start is the better explanation. */
 	if (job->failure.at_ms >= job->seen_ms)
 		return false;
+	/* The lock was free, but the run gave up, as after a late answer or too few --replicas. */
+	if (job->undone_ms >= job->seen_ms)
+		return false;
+
 	if (has_duration(job))
 		return job->seen_ms >= until_ms;
 
