@@ -89,14 +89,20 @@ has_fallen_back() {
 }
 
 @test "a full Sentinel does not hide the outage of a primary that another Sentinel names" {
-  local primary
+  local primary healthy
   full
   frozen ONE
   node primary
   primary=$PID
   sentinel healthy "$PORT"
+  healthy=$PID
   kill -KILL "$primary"
   ended "$primary"
-  start run -w 5 -u "sentinel://$FULL,$ONE,127.0.0.1:$PORT/prim"
+
+  bg rl -v --on-unreachable run "${CUT_SHORT[@]}" -w 5 -u "sentinel://$FULL,$ONE,127.0.0.1:$PORT/prim" \
+    -- touch "$T/ran" 2>"$T/err"
+  wait_line "$T/err" 'Connection refused'
+  kill -STOP "$healthy" # the last search gets only the rejection
+  ended "$PID" 30
   has_fallen_back
 }

@@ -93,6 +93,15 @@ tokens() {
   exits 1 --release "$K" --token "$token"
 }
 
+notes() {
+  hold --token "$("$RLOCK" --acquire "$K" -t 1h --note ci)"
+  exits 75 --release "$K" --note ci
+  let_go
+  exits 0 --renew "$K" --note ci -t 30
+  exits 0 --release "$K" --note ci
+  exits 1 --status "$K"
+}
+
 broken_lock() {
   hold -t 3
   exits 0 --break "$K"
@@ -119,5 +128,5 @@ features() {
 # What works on every server and through every proxy.
 basic_features() {
   features exclusive_lock three_waiters newest_waiter_wins shared_and_slots jobs_run_once \
-    tokens broken_lock
+    tokens notes broken_lock
 }
