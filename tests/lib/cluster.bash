@@ -16,6 +16,9 @@ cluster_start() { # [SERVER ARGUMENTS...]
   for i in 1 2 3; do
     n "$i" cluster addslotsrange $(((i - 1) * 5462)) $((i == 3 ? 16383 : i * 5462 - 1)) >/dev/null
   done
+  # Servers with equal epochs keep raising them.  During a migration, the source's old claim to the
+  # slot could then win, and the target would delete the keys that it has just received.
+  for i in 1 2 3 4 5 6; do n "$i" cluster set-config-epoch "$i" >/dev/null; done
   for i in 2 3 4 5 6; do n 1 cluster meet 127.0.0.1 "$(port "$i")" >/dev/null; done
   wait_until 20 _cluster_met
   for i in 4 5 6; do
