@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * job_why: finds out why a job with --every has made no attempt in its latest period.  A reason
- * claims only what the job's record and the lock's holders show, and the only time limits are the
- * job's own.
+ * claims only what the job's record and the lock's holders show, within the job's own time limits.
+ * The record does not name the run of the last start, so that run is recognized by its start time.
  */
 #ifndef RLOCK_JOB_WHY_H
 #define RLOCK_JOB_WHY_H
