@@ -98,7 +98,7 @@ line() { tr '\n' ' ' | sed 's/ $//'; }
   "$RLOCK" --stop deploy:prod.b
   K=deploy:prod.c hold --token "$("$RLOCK" --acquire -k deploy:prod.c -t 1m)"
   # The nested run is over: its holds are gone, who waits is there.
-  is "$(r keys '*' | sed 's/\.b}:[0-9a-f]\{32\}$/}:ID/; s/prod\.c/prod/' | cat - keys | sort -u)" "$(manual_section 'KEYS ON THE SERVER' |
+  is "$(r keys '*' | sed 's/\.b}:[0-9a-f]\{32\}$/}:DIGITS/; s/prod\.c/prod/' | cat - keys | sort -u)" "$(manual_section 'KEYS ON THE SERVER' |
     sed -n 's/^\.It \(r*lock:[^ ]*\) Ta .*/\1/p' | sort)"
   # The source knows no key that these runs have not created.
   is "$(manual_section 'KEYS ON THE SERVER' | grep -c '^\.It r*lock:')" \
