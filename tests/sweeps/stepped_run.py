@@ -1,0 +1,151 @@
+# SPDX-License-Identifier: MIT
+"""stepped_run.py: runs rlock in turns with the addresses, on the clock of progs/stepped_clock.c.
+
+Whenever rlock is idle, the first address that has something to do gets a turn.  If none has, the
+clock jumps to rlock's next timer.  So the order of the answers is fixed, no timeout expires while
+an answer is under way, and the load of the machine has no say in the result.
+"""
+import os
+import select
+import shlex
+import signal
+import socket
+import subprocess
+import tempfile
+import time
+from contextlib import suppress
+
+from address import HOST
+from sweep import cleanup, details, expect, expect_equal
+
+HANG_SECONDS = 30
+# A busy kernel delivers loopback packets later, but on one processor in order.  A TCP handshake
+# is then complete after so many turns.
+QUIET_TURNS = 3
+PROCESSORS = sorted(os.sched_getaffinity(0))
+os.sched_setaffinity(0, {PROCESSORS[os.getpid() % len(PROCESSORS)]})
+
+# A command that works until `finish`, and then exits with 3.
+WORK = 'trap "" USR1; echo "working as $$"; read -r line; exit 3'
+
+
+def state_of(pid):
+    """The letter that ps shows."""
+    with suppress(OSError), open(f"/proc/{pid}/stat", "rb", 0) as file:
+        return file.read(100).decode().rpartition(")")[2][1]
+    return "X"
+
+
+def is_alive(pid):
+    return state_of(pid) not in "XZ"
+
+
+def rlock(arguments):
+    return [os.environ["RLOCK"], *shlex.split(arguments)]
+
+
+class Run:
+    def __init__(self, words, addresses, **variables):
+        self.addresses = addresses
+        self.now_ms = time.clock_gettime_ns(time.CLOCK_BOOTTIME) // 1000000
+        self.worker = self.command = None  # their process IDs
+        self.asker, self.due_ms = None, 0  # of the question that the worker waits with
+
+        self.clock = cleanup.enter_context(socket.socket(type=socket.SOCK_DGRAM))
+        self.clock.bind((HOST, 0))
+        self.log = cleanup.enter_context(tempfile.TemporaryFile("ab+", dir=os.environ["T"]))
+        variables |= dict(
+            STEPPED_FROM=str(self.now_ms), STEPPED_PORT=str(self.clock.getsockname()[1]),
+            LD_PRELOAD=os.environ["RLOCK_PROGS"] + "/stepped_clock",
+            ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+        self.process = subprocess.Popen(
+            words, env=os.environ | variables, stdin=subprocess.PIPE, stdout=self.log,
+            stderr=self.log, start_new_session=True)
+        cleanup.callback(self.close)
+
+    def close(self):
+        details.extend(self.output().splitlines()[-12:])
+        if self.asker and is_alive(self.worker):
+            os.kill(self.worker, signal.SIGKILL)
+        self.process.kill()
+        self.process.communicate()
+
+    def output(self):
+        return os.pread(self.log.fileno(), 1 << 20, 0).decode()
+
+    def has_ended(self):
+        return self.process.poll() is not None and not (self.worker and is_alive(self.worker))
+
+    def let_rlock_act(self):
+        """Returns whether the worker is idle again."""
+        if self.asker:
+            self.clock.sendto(b"%d" % self.now_ms, self.asker)
+            self.asker = None
+        if not select.select([self.clock], [], [], 0.001)[0]:
+            return False
+
+        question, self.asker = self.clock.recvfrom(100)
+        self.worker, self.due_ms = map(int, question.split())
+        return True
+
+    def let_address_act(self):
+        """Returns whether one had something to do."""
+        owners = {end: address for address in self.addresses for end in address.sockets()}
+        ready = select.select(list(owners), [], [], 0)[0]
+        if ready:
+            owners[ready[0]].serve(ready)
+        return bool(ready)
+
+    def let_others_act(self):
+        """Returns whether the front or the command is busy, as after a signal."""
+        is_busy = any(state_of(pid) in "RD" for pid in (self.process.pid, self.command) if pid)
+        if is_busy:
+            time.sleep(0.0005)
+        return is_busy
+
+    def settle(self):
+        """Takes turns until nothing more happens without a timer."""
+        quiet, limit = 0, time.monotonic() + HANG_SECONDS
+        while quiet < QUIET_TURNS:
+            expect(time.monotonic() < limit, "rlock does not come to rest")
+            if not self.let_rlock_act() and not self.has_ended():
+                continue
+            has_acted = self.let_address_act() or (quiet == 0 and self.let_others_act())
+            quiet = 0 if has_acted else quiet + 1
+
+    def pass_time(self, seconds, until=lambda: False):
+        end_ms = self.now_ms + int(seconds * 1000)
+        self.settle()
+        while self.now_ms < end_ms and not until() and not self.has_ended():
+            self.now_ms = min(self.due_ms or end_ms, end_ms)
+            self.settle()
+
+    def status(self, within=120):
+        """Lets rlock end, and returns its exit status as a shell would."""
+        self.pass_time(within)
+        expect(self.has_ended(), f"rlock has not ended after {within} s")
+        code = self.process.returncode
+        return code if code >= 0 else 128 - code
+
+    def expect_status(self, wanted):
+        expect_equal("the exit status", self.status(), wanted)
+
+    def has_started(self):
+        return "working as" in self.output()
+
+    def await_work(self):
+        """Waits until the command WORK runs.  No time passes for rlock."""
+        limit = time.monotonic() + HANG_SECONDS
+        while not self.has_started():
+            expect(time.monotonic() < limit and not self.has_ended(), "the command does not start")
+            self.settle()
+            time.sleep(0.0005)
+        self.command = int(self.output().partition("working as")[2].split()[0])
+        self.settle()
+        return self
+
+    def is_working(self):
+        return state_of(self.command) in "RSD"
+
+    def finish(self):
+        os.write(self.process.stdin.fileno(), b"\n")
