@@ -53,6 +53,7 @@ class Address:
     def __init__(self, server, condition="healthy"):
         self.server = server
         self.primary, self.epoch = self, 1  # what it says as a Sentinel, or as a cluster's host
+        self.peers = {}  # the other Sentinels that it lists, and their flags
         self.redirects = False  # whether it sends scripts to that primary, as in a cluster
         self.answered_at = None  # when it first showed its condition, or answered a script
         self.listener, self.clients = None, []
@@ -132,7 +133,9 @@ class Address:
             self.note_answer()
             return self.answer_script(client, words)
         if words[0] == "SENTINEL":
-            replies = {"SENTINELS": [], "MASTER": ["config-epoch", str(self.epoch)]}
+            peers = [["ip", HOST, "port", str(peer.port), "flags", flags]
+                     for peer, flags in self.peers.items()]
+            replies = {"SENTINELS": peers, "MASTER": ["config-epoch", str(self.epoch)]}
             return replies.get(words[1], [HOST, str(self.primary.port)])
         if words[0] == "CLUSTER":
             return [[0, 16383, [HOST, self.primary.port]]]

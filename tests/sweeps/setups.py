@@ -4,7 +4,8 @@ import os
 import subprocess
 
 from address import Address
-from stepped_run import HANG_SECONDS, Run, rlock
+from plain_run import HANG_SECONDS, rlock
+from stepped_run import SteppedRun
 from store import SERVERS, Lock, flush
 
 
@@ -20,18 +21,18 @@ class OneServer:
     def __init__(self):
         flush()
         self.addresses = [Address(server) for server in SERVERS]
-        self.primaries = self.addresses[:1]
+        self.primaries, self.sentinels = self.addresses[:1], []
         self.url = f"redis://{self.primaries[0]}"
 
-    def start(self, words, **variables):
-        return Run(words, self.addresses, RLOCK_URL=self.url, **variables)
+    def start(self, words):
+        return SteppedRun(words, self.sentinels + self.addresses, RLOCK_URL=self.url)
 
-    def operate(self, arguments, **variables):
+    def operate(self, arguments):
         """Runs another rlock directly on the primaries, and returns its status and output."""
         url = " ".join(f"unix://{address.server.path}" for address in self.primaries)
         result = subprocess.run(
             rlock(f"--connect-timeout 1m --command-timeout 1m {arguments}"), text=True,
-            env=os.environ | dict(RLOCK_URL=url, **variables), capture_output=True,
+            env=os.environ | dict(RLOCK_URL=url), capture_output=True,
             timeout=HANG_SECONDS)
         return result.returncode, result.stdout.strip()
 
@@ -69,7 +70,6 @@ class Sentinels(OneServer):
     def __init__(self):
         super().__init__()
         self.sentinels = [Address(server) for server in SERVERS]
-        self.addresses += self.sentinels
         self.url = f"sentinel://{','.join(map(str, self.sentinels))}/name"
         for sentinel in self.sentinels:
             sentinel.primary = self.primaries[0]

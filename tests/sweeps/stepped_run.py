@@ -7,71 +7,47 @@ an answer is under way, and the load of the machine has no say in the result.
 """
 import os
 import select
-import shlex
 import signal
 import socket
-import subprocess
-import tempfile
 import time
 from contextlib import suppress
 
 from address import HOST
-from sweep import cleanup, details, expect, expect_equal
+from plain_run import HANG_SECONDS, PlainRun, is_alive, state_of, wait_until
+from sweep import cleanup, expect, expect_equal
 
-HANG_SECONDS = 30
 # A busy kernel delivers loopback packets later, but on one processor in order.  A TCP handshake
 # is then complete after so many turns.
 QUIET_TURNS = 3
 PROCESSORS = sorted(os.sched_getaffinity(0))
 os.sched_setaffinity(0, {PROCESSORS[os.getpid() % len(PROCESSORS)]})
 
-# A command that works until `finish`, and then exits with 3.
-WORK = 'trap "" USR1; echo "working as $$"; read -r line; exit 3'
+
+def threads_of(pid):
+    """All but the first."""
+    with suppress(OSError):
+        return os.listdir(f"/proc/{pid}/task")[1:]
+    return []
 
 
-def state_of(pid):
-    """The letter that ps shows."""
-    with suppress(OSError), open(f"/proc/{pid}/stat", "rb", 0) as file:
-        return file.read(100).decode().rpartition(")")[2][1]
-    return "X"
-
-
-def is_alive(pid):
-    return state_of(pid) not in "XZ"
-
-
-def rlock(arguments):
-    return [os.environ["RLOCK"], *shlex.split(arguments)]
-
-
-class Run:
+class SteppedRun(PlainRun):
     def __init__(self, words, addresses, **variables):
         self.addresses = addresses
         self.now_ms = time.clock_gettime_ns(time.CLOCK_BOOTTIME) // 1000000
-        self.worker = self.command = None  # their process IDs
+        self.worker = None  # its process ID
         self.asker, self.due_ms = None, 0  # of the question that the worker waits with
 
         self.clock = cleanup.enter_context(socket.socket(type=socket.SOCK_DGRAM))
         self.clock.bind((HOST, 0))
-        self.log = cleanup.enter_context(tempfile.TemporaryFile("ab+", dir=os.environ["T"]))
-        variables |= dict(
+        super().__init__(
+            words, **variables, LD_PRELOAD=os.environ["RLOCK_PROGS"] + "/stepped_clock",
             STEPPED_FROM=str(self.now_ms), STEPPED_PORT=str(self.clock.getsockname()[1]),
-            LD_PRELOAD=os.environ["RLOCK_PROGS"] + "/stepped_clock",
             ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
-        self.process = subprocess.Popen(
-            words, env=os.environ | variables, stdin=subprocess.PIPE, stdout=self.log,
-            stderr=self.log, start_new_session=True)
-        cleanup.callback(self.close)
 
     def close(self):
-        details.extend(self.output().splitlines()[-12:])
         if self.asker and is_alive(self.worker):
             os.kill(self.worker, signal.SIGKILL)
-        self.process.kill()
-        self.process.communicate()
-
-    def output(self):
-        return os.pread(self.log.fileno(), 1 << 20, 0).decode()
+        super().close()
 
     def has_ended(self):
         return self.process.poll() is not None and not (self.worker and is_alive(self.worker))
@@ -97,8 +73,9 @@ class Run:
         return bool(ready)
 
     def let_others_act(self):
-        """Returns whether the front or the command is busy, as after a signal."""
-        is_busy = any(state_of(pid) in "RD" for pid in (self.process.pid, self.command) if pid)
+        """Returns whether the front, the command or a thread of the worker is busy."""
+        others = [self.process.pid, self.command, *threads_of(self.worker)]
+        is_busy = any(state_of(pid) in "RD" for pid in others if pid)
         if is_busy:
             time.sleep(0.0005)
         return is_busy
@@ -130,22 +107,23 @@ class Run:
     def expect_status(self, wanted):
         expect_equal("the exit status", self.status(), wanted)
 
-    def has_started(self):
-        return "working as" in self.output()
+    def await_fact(self, is_true, complaint):
+        """Takes turns until then.  No time passes for rlock."""
+        def is_over():
+            self.settle()
+            return is_true() or self.has_ended()
+
+        wait_until(is_over, complaint)
+        expect(is_true(), complaint)
 
     def await_work(self):
-        """Waits until the command WORK runs.  No time passes for rlock."""
-        limit = time.monotonic() + HANG_SECONDS
-        while not self.has_started():
-            expect(time.monotonic() < limit and not self.has_ended(), "the command does not start")
-            self.settle()
-            time.sleep(0.0005)
-        self.command = int(self.output().partition("working as")[2].split()[0])
-        self.settle()
-        return self
+        self.await_fact(self.has_started, "the command does not start")
+        return super().await_work()
 
-    def is_working(self):
-        return state_of(self.command) in "RSD"
+    def suspend(self):
+        """As by Ctrl-Z."""
+        self.process.send_signal(signal.SIGTSTP)
+        self.await_fact(lambda: state_of(self.process.pid) == "T", "rlock is not suspended")
 
-    def finish(self):
-        os.write(self.process.stdin.fileno(), b"\n")
+    def resume(self):
+        self.process.send_signal(signal.SIGCONT)

@@ -18,3 +18,7 @@ load sweep
 @test "a run follows a failover, whichever of three Sentinels knows of it" {
   sweep sentinels
 }
+
+@test "the majority decides, whichever of three servers disagrees" {
+  sweep servers
+}

@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: MIT
-"""three.py SUBJECT: tries each rule on each of three locks, holders, schedules or Sentinels."""
+"""three.py SUBJECT: tries each rule on each of three locks, holders, servers, and so on."""
 import itertools
 import signal
 import sys
 import time
 
-from setups import OneServer, Sentinels
-from stepped_run import WORK, rlock
-from store import EXCLUSIVE, HOUR, OK, SERVERS, SHARED, Lock, differences, make_token, short_id
-from sweep import expect, expect_equal, sweep
+from plain_run import WORK, wrapped
+from setups import Majority, OneServer, Sentinels
+from store import (EXCLUSIVE, HELD, HOUR, OK, SERVERS, SHARED, Lock, connect, differences, digits,
+                   make_token, short_id)
+from sweep import cleanup, expect, expect_equal, sweep
 
 ORDINALS = ["first", "second", "third"]
 RENEWAL = 10  # seconds
@@ -16,8 +17,8 @@ STOPPED = 128 + signal.SIGTERM
 RIVAL = make_token("a")
 
 
-def start_work(setup, options):
-    return setup.start([*rlock(f"-v -t 2m {options}"), "-c", WORK])
+def start_work(setup, options, command=WORK):
+    return setup.start(wrapped(f"-v -t 2m {options}", command))
 
 
 # Three locks.  Each rule gets the options that name them all, and the name of one.
@@ -83,6 +84,16 @@ def is_lost_at_end(setup, keys, name):
     expect_held(name)
 
 
+def is_lost_during_suspension(setup, keys, name):
+    run = start_work(setup, keys, f'trap "" TERM; {WORK}').await_work()
+    run.suspend()
+    give_to_rival(LOCKS[name])
+    run.resume()
+    run.settle()
+    expect(not run.is_working(), "the command has resumed")
+    run.expect_status(76)
+
+
 def is_stopped(setup, keys, name):
     run = start_work(setup, keys).await_work()
     setup.operate(f"--stop {name} -n")
@@ -113,6 +124,7 @@ LOCK_RULES = {
     "is taken during the wait for a fourth, so the run waits again": is_taken_during_wait,
     "is lost, so the command is stopped": is_lost,
     "is lost just before the end, so the run has failed": is_lost_at_end,
+    "is lost after Ctrl-Z, so the command never resumes": is_lost_during_suspension,
     "gets --stop, so the command is stopped": is_stopped,
     "is used and released with the tokens of --acquire": is_joined,
     "is lost after --acquire, so the tokens are refused": is_lost_before_step,
@@ -132,6 +144,7 @@ def locks():
 
 # Three holders.
 
+HOLDER_KINDS = {"-s": SHARED, "-j 3": "j3"}
 HOLDER_ACTIONS = ["--stop -n --id {id}", "--break --id {id}", "--release --id {id}",
                   "--release --note {note}", "--release --token {token}",
                   "--renew -t 2h --note {note}", "--renew -t 2h --token {token}"]
@@ -151,10 +164,31 @@ def check_holder(kind, action, position):
     expect_equal("the list of affected holders", affected, [position])
 
 
+def check_hand_over(option, position):
+    """The waiter has no process, so it never confirms the short lease of its grant."""
+    setup, lock, kind = OneServer(), Lock(SERVERS[0]), HOLDER_KINDS[option]
+    others = [make_token(digit) for digit in "bc"]
+    for token in others[:ORDINALS.index(position)]:
+        assert lock.ask("acquire", kind, token) == OK
+    run = start_work(setup, f"-k k {option}").await_work()
+    for token in others[ORDINALS.index(position):]:
+        assert lock.ask("acquire", kind, token) == OK
+    connect(lock.server)("SUBSCRIBE", f"rlock:{digits(RIVAL)}")
+    assert lock.ask("acquire", EXCLUSIVE if kind == SHARED else kind, RIVAL, waits=1) == HELD
+    before = [lock.facts_about(token) for token in others]
+
+    run.finish()
+    run.expect_status(3)
+    changed = sum(map(differences, before, map(lock.facts_about, others)), [])
+    expect(not changed, f"its release has changed {changed}")
+
+
 def holders():
-    kinds = {"reader": SHARED, "holder of a slot": "j3"}
-    for kind, action, position in itertools.product(kinds, HOLDER_ACTIONS, ORDINALS):
-        yield f"{action} for the {position} {kind}", check_holder, kinds[kind], action, position
+    for (option, kind), position in itertools.product(HOLDER_KINDS.items(), ORDINALS):
+        holder = f"the {position} holder with {option}"
+        yield f"{holder} ends while another run waits", check_hand_over, option, position
+        for action in HOLDER_ACTIONS:
+            yield f"{action} for {holder}", check_holder, kind, action, position
 
 
 # Three schedules.  The daily time was 13 hours ago, so that no period ends during the test.
@@ -210,26 +244,123 @@ def schedules():
 
 # Three Sentinels.  The new primary has given the lock to a rival, but the old one would grant it.
 
-def check_sentinel(who, position, others):
-    setup = Sentinels()
-    run = start_work(setup, "-k k").await_work() if who == "a holder" else None
-    informed = setup.sentinels[ORDINALS.index(position)]
-    setup.fail_over([informed])
-    give_to_rival(*setup.locks())
-    for sentinel in setup.sentinels:
-        sentinel.become("healthy" if sentinel is informed else others)
+# How a run knows the Sentinel: from the URL, or from the others' lists, with these flags.
+LISTINGS = {"in the URL": None, "listed": "sentinel", "listed as down": "s_down,sentinel"}
 
-    if run:
-        expect_equal("the exit status", run.status(within=RENEWAL + 3), 76)
-    else:
-        start_work(setup, "-k k -w 10").expect_status(75)
+
+def arrange_sentinels(position, listing, condition):
+    """Returns the setup, and a function that causes the failover."""
+    setup = Sentinels()
+    informed = setup.sentinels[ORDINALS.index(position)]
+    others = [one for one in setup.sentinels if one is not informed]
+    if flags := LISTINGS[listing]:
+        setup.url = f"sentinel://{others[0]},{others[1]}/name"
+        for one in others:
+            one.peers = {peer: flags if peer is informed else "sentinel"
+                         for peer in setup.sentinels if peer is not one}
+
+    def fail_over():
+        setup.fail_over([informed])
+        give_to_rival(*setup.locks())
+        for one in others:
+            one.become(condition)
+    return setup, fail_over
+
+
+def follow_as_new_run(setup, fail_over):
+    fail_over()
+    start_work(setup, "-k k -w 10", "true").expect_status(75)
+
+
+def follow_as_holder(setup, fail_over):
+    run = start_work(setup, "-k k").await_work()
+    fail_over()
+    expect_equal("the exit status", run.status(within=RENEWAL + 3), 76)
+
+
+def follow_as_waiter(setup, fail_over):
+    old, = setup.locks()
+    give_to_rival(old)
+    run = start_work(setup, "-k k -w 10", "true")
+    run.settle()
+    fail_over()
+    assert old.ask("release", EXCLUSIVE, RIVAL) == OK
+    run.now_ms += 1000  # its host stalls until the next try is due
+    run.expect_status(75)
+
+
+def follow_as_polling_waiter(setup, fail_over):
+    for server in SERVERS:
+        server("ACL", "SETUSER", "default", "-subscribe")
+        cleanup.callback(server, "ACL", "SETUSER", "default", "+subscribe")
+    follow_as_waiter(setup, fail_over)
+
+
+FOLLOWERS = {
+    "a new run": follow_as_new_run,
+    "a holder": follow_as_holder,
+    "a waiter": follow_as_waiter,
+    "a waiter that polls": follow_as_polling_waiter,
+}
+
+
+def check_sentinel(follower, *arrangement):
+    FOLLOWERS[follower](*arrange_sentinels(*arrangement))
 
 
 def sentinels():
-    others = ["healthy", "down", "frozen"]
-    for row in itertools.product(["a new run", "a holder"], ORDINALS, others):
-        yield "{} hears only from the {}; the others are {}".format(*row), check_sentinel, *row
+    arrangements = [(listing, "healthy") for listing in LISTINGS]
+    arrangements += [("in the URL", "down"), ("in the URL", "frozen")]
+    for follower, position, arrangement in itertools.product(FOLLOWERS, ORDINALS, arrangements):
+        row = follower, position, *arrangement
+        name = "{} hears of it from the {}, which is {}; the others are {}".format(*row)
+        yield name, check_sentinel, *row
 
 
-SUBJECTS = {"locks": locks, "holders": holders, "schedules": schedules, "sentinels": sentinels}
+# Three servers.  What only one of them says decides nothing.
+
+def has_rival(setup, one):
+    give_to_rival(one)
+    run = start_work(setup, "-k k -n").await_work()
+    run.pass_time(RENEWAL + 1)
+    run.finish()
+    run.expect_status(3)
+    expect_equal("its holder", one.server("GET", one.name), RIVAL)
+
+
+def is_free(setup, one):
+    for lock in setup.locks():
+        give_to_rival(lock)
+    one.server("FLUSHALL")
+    start_work(setup, "-k k -n", "true").expect_status(75)
+
+
+def has_longer_lease(setup, one):
+    _, token = setup.operate("--acquire k -t 2m")
+    one.server("SET", one.name, token, "PX", HOUR)
+    run = start_work(setup, f"-k k --token '{token}'").await_work()
+    for address in setup.addresses:
+        address.become("down")
+    run.pass_time(119)
+    expect(not run.is_working(), "the step has outlasted its lease on the other two")
+    run.expect_status(76)
+
+
+SERVER_RULES = {
+    "names a rival, so a run gets the lock": has_rival,
+    "is free, so a run gives up": is_free,
+    "has a longer lease, so an outage stops a step in time": has_longer_lease,
+}
+
+
+def check_server(position, rule):
+    SERVER_RULES[rule](Majority(), Lock(SERVERS[ORDINALS.index(position)]))
+
+
+def servers():
+    for row in itertools.product(ORDINALS, SERVER_RULES):
+        yield "only the {} {}".format(*row), check_server, *row
+
+
+SUBJECTS = {cases.__name__: cases for cases in (locks, holders, schedules, sentinels, servers)}
 sweep(SUBJECTS[sys.argv[1]]())
