@@ -87,7 +87,8 @@ class SteppedRun(PlainRun):
             expect(time.monotonic() < limit, "rlock does not come to rest")
             if not self.let_rlock_act() and not self.has_ended():
                 continue
-            has_acted = self.let_address_act() or (quiet == 0 and self.let_others_act())
+            is_first_or_last = quiet in (0, QUIET_TURNS - 1)
+            has_acted = self.let_address_act() or (is_first_or_last and self.let_others_act())
             quiet = 0 if has_acted else quiet + 1
 
     def pass_time(self, seconds, until=lambda: False):

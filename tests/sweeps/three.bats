@@ -3,7 +3,7 @@
 
 load sweep
 
-@test "each of three locks is taken, checked, renewed and released like the first" {
+@test "each of three locks is taken, watched and released like the first" {
   sweep locks
 }
 

@@ -158,7 +158,12 @@ def check_holder(kind, action, position):
     before = {note: lock.facts_about(token) for note, token in tokens.items()}
 
     target = tokens[position]
-    setup.operate("-k k " + action.format(id=short_id(target), note=position, token=target))
+    words = action.format(id=short_id(target), note=position, token=target)
+    status, _ = setup.operate(f"-k k {words}")
+    # --stop exits with 78 for a freeze, but still keeps its later steps from starting.
+    expect_equal("the exit status", status, 78 if "--stop" in words else 0)
+    expect_equal("whether the target remains", bool(lock.facts_about(target, "lock")),
+                 words.startswith(("--stop", "--renew")))
     affected = [note for note, token in tokens.items()
                 if differences(before[note], lock.facts_about(token))]
     expect_equal("the list of affected holders", affected, [position])
