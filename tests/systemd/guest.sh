@@ -1,8 +1,8 @@
 #!/bin/bash
 # guest.sh IMAGE PACKAGE BINARY COMMAND...: boots a copy of the image that image.sh has built, with
-# the static binary as /rlock.static, and installs the package in it.  Then it runs COMMAND on the
-# host, and discards the guest.  COMMAND finds the guest through the variable GUEST, as channel.bash
-# does.
+# the static binary as /rlock.static, and installs the package and machine.sh in it.  Then it runs
+# COMMAND on the host, and discards the guest.  COMMAND finds the guest through the variable GUEST, as
+# channel.bash does.
 set -eu
 PATH=$PATH:/usr/sbin
 source "${BASH_SOURCE[0]%/*}/channel.bash"
@@ -26,7 +26,8 @@ mkfifo "$GUEST"/agent.{in,out}
 cp --sparse=always "$image/disk" "$GUEST/disk"
 cp "$package" "$GUEST/rlock.deb"
 cp "$binary" "$GUEST/rlock.static"
-for file in rlock.deb rlock.static; do
+cp "${BASH_SOURCE[0]%/*}/machine.sh" "$GUEST"
+for file in rlock.deb rlock.static machine.sh; do
   (cd "$GUEST" && debugfs -w -R "write $file $file" disk &>console)
 done
 
@@ -39,6 +40,7 @@ setpriv --pdeathsig KILL qemu-system-x86_64 -accel tcg -smp 1 -m 1024 -nodefault
 qemu=$!
 
 guest_reply boot
+guest install /machine.sh /usr/local/sbin/machine
 guest dpkg -i /rlock.deb >"$GUEST/dpkg" || { cat "$GUEST/dpkg" >&2; exit 1; }
 echo "check-systemd: the guest is ready after $SECONDS s, with $(guest rlock --version | head -1)"
 export GUEST

@@ -35,6 +35,7 @@ apt-config dump | sed -nE '/^Acquire::(https?::|Check-)/p' >"$work/apt.conf"
 # library that the package of 1.2.0 needs, whose name differs between the versions of Debian.
 echo "$sources" | mmdebstrap --variant=apt --aptopt="$work/apt.conf" --dpkgopt=force-unsafe-io \
   --include=linux-image-cloud-amd64,tiny-initramfs,systemd-sysv,dbus,libpam-systemd,procps \
+  --include=systemd-container,iproute2,iptables,openssl \
   --include=redis-server,libhiredis-dev,podman,crun,busybox-static,"$docker" "$suite" "$root" -
 rm -f "$root/etc/apt/apt.conf.d/99mmdebstrap"
 
