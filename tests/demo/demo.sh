@@ -36,7 +36,7 @@ heading() { printf '\n%s\n' "$1"; }
 
 # start HOST: runs the job under the lock, in the background.
 start() {
-  local command=(rlock -k backup -t "$LEASE" ./backup.sh)
+  local command=(rlock -k report -t "$LEASE" ./report.sh)
   say "$1" "\$ ${command[*]}"
   HOST=$1 "${command[@]}" 2>"$1.err" &
   run[$1]=$!
@@ -50,13 +50,13 @@ read_log() {
 }
 
 has_worked() { read_log "$1" && ((last[$1] - first[$1] >= $2)); }
-has_waiter() { rlock --status backup | grep -q 'waiting  *1'; }
+has_waiter() { rlock --status report | grep -q 'waiting  *1'; }
 
 two_hosts() {
   heading "Two hosts want to run the same job. The lease is $LEASE seconds."
   start host-a
   wait_file host-a.log || fail 'the job did not start on host-a'
-  say host-a 'backup.sh starts'
+  say host-a 'report.sh starts'
   start host-b
   wait_until 10 has_waiter || fail 'host-b did not join the queue'
   say host-b 'waits in the queue'
@@ -66,7 +66,7 @@ long_job() {
   heading 'The job outlasts its lease, so rlock renews the lock.'
   wait_until 20 has_worked host-a $((2 * LEASE * 1000)) || fail 'the job on host-a ended early'
   [[ ! -e host-b.log ]] || fail 'both hosts ran the job at the same time'
-  say host-a 'backup.sh is still running, and host-b is still waiting'
+  say host-a 'report.sh is still running, and host-b is still waiting'
 }
 
 host_dies() {
@@ -76,7 +76,7 @@ host_dies() {
   unset 'run[host-a]'
   say host-a 'is killed with SIGKILL, and cannot release the lock'
   wait_file host-b.log || fail 'host-b did not take over'
-  say host-b 'backup.sh starts'
+  say host-b 'report.sh starts'
   wait_until 10 has_worked host-b 1000 || fail 'the job on host-b ended early'
 }
 
@@ -84,7 +84,7 @@ host_dies() {
 final_expiry() {
   local second microsecond left
   read -r second microsecond left _ < <(
-    printf '%s\n' multi time 'pttl lock:backup' 'client pause 60000' exec | r | tail -4 | xargs)
+    printf '%s\n' multi time 'pttl lock:report' 'client pause 60000' exec | r | tail -4 | xargs)
   echo $((second * 1000 + microsecond / 1000 + left))
 }
 
@@ -104,7 +104,7 @@ server_dies() {
   say host-b "$(head -1 host-b.err | fold -sw 64 | sed 's/ $//; 2,$s/^/                /')"
   ((margin > 0)) || fail 'the job on host-b outlived its lease'
   ((status == 76)) || fail "rlock exited with $status instead of 76"
-  say host-b "backup.sh stopped with $(seconds "$margin") to spare; rlock exits with $status"
+  say host-b "report.sh stopped with $(seconds "$margin") to spare; rlock exits with $status"
 }
 
 cd "$work" || exit 71
@@ -118,12 +118,12 @@ if ! type -P redis-server >/dev/null && ! type -P valkey-server >/dev/null; then
 fi
 redis_start --tcp || exit 69
 export RLOCK_URL=redis://127.0.0.1:$REDIS_PORT
-cat >backup.sh <<'END'
+cat >report.sh <<'END'
 #!/bin/bash
 echo $$ >"$HOST.pid"
 while echo $((${EPOCHREALTIME/[.,]/} / 1000)) >>"$HOST.log"; do sleep 0.02; done
 END
-chmod 755 backup.sh
+chmod 755 report.sh
 
 began=$(now_ms)
 two_hosts
