@@ -38,6 +38,8 @@ echo "$sources" | mmdebstrap --variant=apt --aptopt="$work/apt.conf" --dpkgopt=f
   --include=systemd-container,iproute2,iptables,openssl \
   --include=redis-server,libhiredis-dev,podman,crun,busybox-static,"$docker" "$suite" "$root" -
 rm -f "$root/etc/apt/apt.conf.d/99mmdebstrap"
+# The guest has no network, so a test that reinstalls Redis takes the packages from here.
+(cd "$root/opt" && apt-get download -q redis-server redis-tools)
 
 echo web1 >"$root/etc/hostname"
 echo '127.0.0.1 localhost web1 redis.shop.example' >"$root/etc/hosts"

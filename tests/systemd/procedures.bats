@@ -171,6 +171,11 @@ switch_to_tls() {
   on "$1" "$(quoted TLS 'rlock --list')"
 }
 
+start_new_server() {
+  on new "sed -i '/^bind/s/${ADDRESS[server]}/${ADDRESS[new]}/' $CONF"
+  on new "$(quoted 'CHANGING SERVERS' 'systemctl start')"
+}
+
 # point_at SERVER HOST
 point_at() { on "$2" "sed -i 's/10\.0\.0\.[56]/${ADDRESS[$1]}/' /etc/rlock.conf"; }
 
@@ -225,8 +230,7 @@ point_at() { on "$2" "sed -i 's/10\.0\.0\.[56]/${ADDRESS[$1]}/' /etc/rlock.conf"
   trust new web1
   trust new web2
   exits_with 1 on new "$(quoted 'CHANGING SERVERS' 'systemctl start')"
-  on new "sed -i '/^bind/s/${ADDRESS[server]}/${ADDRESS[new]}/' $CONF"
-  on new "$(quoted 'CHANGING SERVERS' 'systemctl start')"
+  start_new_server
 
   # Step 5.
   point_at new web1
@@ -273,6 +277,54 @@ point_at() { on "$2" "sed -i 's/10\.0\.0\.[56]/${ADDRESS[$1]}/' /etc/rlock.conf"
   exits_with 75 on web2 'rlock -n -k job:web1 true'
   eventually is_connected web1 6379
   finish_long_job web1
+}
+
+# bring_archive, finish_move: the steps of a move before and after the unpacking.
+bring_archive() {
+  is "$(on new "$(quoted 'CHANGING SERVERS' 'redis-cli INFO') | tr -d '\r'")" '# Keyspace'
+  prints_ok on server "$(recipe move-pack)"
+  copy server /root/redis.tar new
+}
+
+finish_move() {
+  on new "$(recipe late-address)"
+  start_new_server
+  point_at new web1
+}
+
+reinstall_new_server() {
+  on new "$(recipe move-reset) <<<y"
+  on new 'dpkg -i /opt/redis-*.deb'
+}
+
+@test "a move can be repeated after a full disk on the new server, and after the way back" {
+  is "$(yearly web1 first)" ran
+  create_server new
+  bring_archive
+  on new 'mount -t tmpfs -o size=4k tmpfs /etc/redis'
+  exits_with 2 on new "$(recipe move-unpack)"
+  on new 'umount /etc/redis'
+  exits_with 1 on new "$(recipe move-unpack)"
+
+  reinstall_new_server
+  bring_archive
+  prints_ok on new "$(recipe move-unpack)"
+  finish_move
+  is "$(yearly web1 first)" ''
+
+  on new "$(quoted 'CHANGING SERVERS' 'systemctl mask')"
+  on server "$(recipe move-back)"
+  point_at server web1
+  is "$(yearly web1 second)" ran
+
+  reinstall_new_server
+  bring_archive
+  prints_ok on new "$(recipe move-unpack)"
+  finish_move
+  guest machine reboot new
+  is "$(yearly web1 first)" ''
+  is "$(yearly web1 second)" ''
+  is "$(yearly web1 third)" ran
 }
 
 @test "running jobs survive the switch to TLS and a new certificate, which also replaces an expired one" {
