@@ -32,7 +32,7 @@ start_app() { guest docker run -d --name app -v /usr/local/bin/rlock:/bin/rlock 
 start() {
   script line "exec $1"
   start_job -E "$URL" ./line
-  eventually jobs_running 1
+  LIMIT_S=300 eventually jobs_running 1 # on a busy host, a container can take minutes to start
   is_held job
 }
 

@@ -20,7 +20,9 @@ setup_file() {
   compose build
 }
 
-compose() { guest env -C /srv/shop "$URL" docker-compose "$@"; }
+# On a busy host, the emulated engine can need more than Compose's default 60 seconds for an answer.
+compose() { guest env -C /srv/shop "$URL" COMPOSE_HTTP_TIMEOUT=200 docker-compose "$@"; }
+
 has_standby() { is "$(guest redis-cli zcard 'rlock:queue:{lock:worker}')" 1; }
 
 # printed CONTAINER PATTERN: a line of its log matches (grep -E), now.

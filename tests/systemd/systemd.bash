@@ -46,9 +46,9 @@ script() { printf '#!/bin/sh\n%s\n' "$2" | put "$1" 755; }
 start_job() { guest systemd-run -q --unit job --service-type exec --same-dir "$@"; }
 
 # eventually COMMAND...: like wait_until, but it leaves the emulated CPU some time for its work, and
-# shows the output of the last attempt.
+# shows the output of the last attempt.  It gives up after LIMIT_S seconds.
 eventually() {
-  local said until=$((SECONDS + 90))
+  local said until=$((SECONDS + ${LIMIT_S:-90}))
   until said=$("$@" 2>&1); do
     ((SECONDS < until)) || { printf 'waited in vain for: %s\n%s\n' "$*" "$said" >&2; return 1; }
     pass_ms 500
