@@ -133,11 +133,15 @@ leaders_are() {
 
 # --- steps that several procedures share ---------------------------------------------------------
 
-set_up_user() {
-  local host
+create_user() {
   on server "$(recipe password)"
   is "$(admin server "$(recipe create-user)")" $'OK\nOK'
-  admin server "$(recipe save-user)"
+  prints_ok admin server "$(recipe save-user)"
+}
+
+set_up_user() {
+  local host
+  create_user
   for host in web1 web2; do
     copy server /etc/rlock.jobs.pw $host
     on $host 'chgrp rlock /etc/rlock.jobs.pw && rm /etc/rlock.conf'
@@ -147,8 +151,10 @@ set_up_user() {
 
 create_certificate() { on "$1" "$(recipe tls-certificate | sed "s/10.0.0.5/${ADDRESS[$1]}/")"; }
 
+rename_certificate() { on "$1" "cd /etc/redis && mv $2.key $3.key && mv $2.crt $3.crt"; } # SERVER FROM TO
+
 replace_certificate() {
-  on "$1" 'cd /etc/redis && mv tls.key old.key && mv tls.crt old.crt'
+  rename_certificate "$1" tls old
   prints_ok create_certificate "$1"
 }
 
@@ -161,6 +167,10 @@ trust() {
 enable_tls() {
   recipe tls-redis.conf | append server $CONF
   on server "$(quoted TLS 'systemctl restart' | sed 's/ :$//')"
+}
+
+close_plain_port() {
+  on server 'iptables -A INPUT ! -i lo -p tcp --dport 6379 -j REJECT --reject-with tcp-reset'
 }
 
 # switch_to_tls HOST [USER@]
@@ -193,7 +203,7 @@ point_at() { on "$2" "sed -i 's/10\.0\.0\.[56]/${ADDRESS[$1]}/' /etc/rlock.conf"
   matches "$history" '"outcome": ?"ran"'
   on web1 "$(recipe pause)"
 
-  # Step 1, and a leader with its standby.
+  # Step 1.  The administrator also forgets a leader and its standby.
   create_server new
   start_mailer web2
   eventually leaders_are web2
@@ -292,6 +302,31 @@ finish_move() {
   point_at new web1
 }
 
+@test "a move leaves no lock of a leader, and the way back ends a run that waits for the old server" {
+  local list
+  list=$(quoted 'CHANGING SERVERS' pgrep)
+  start_mailer web1
+  eventually leaders_are web1
+  create_server new
+  on web1 'systemctl stop mailer'
+  bring_archive
+  prints_ok on new "$(recipe move-unpack)"
+  finish_move
+  exits_with 1 on web1 'rlock --status leader:mailer'
+
+  on web2 'systemd-run -q --unit job --same-dir rlock -k report --every 365d -w 6h touch repeated'
+  is "$(yearly web1 report)" ran
+
+  on new "$(quoted 'CHANGING SERVERS' 'systemctl mask')"
+  try on web2 "$list"
+  matches "$output" '^[0-9]+ .*rlock -k report '
+  on web2 "kill ${output%% *}"
+  eventually exits_with 1 on web2 "$list"
+  on server "$(recipe move-back)"
+  can_run web2
+  on web2 'test ! -e repeated'
+}
+
 reinstall_new_server() {
   on new "$(recipe move-reset) <<<y"
   on new 'dpkg -i /opt/redis-*.deb'
@@ -353,7 +388,7 @@ reinstall_new_server() {
 
   # Step 4.
   finish_long_job web1
-  on server 'iptables -A INPUT ! -i lo -p tcp --dport 6379 -j REJECT --reject-with tcp-reset'
+  close_plain_port
   cannot_run web2 69 'Connection refused'
   switch_to_tls web2
 
@@ -372,6 +407,16 @@ reinstall_new_server() {
   finish_long_job web1
   finish_long_job web2
 
+  # A renewal with a mistyped address, and its way back.
+  rename_certificate server tls old
+  prints_ok on server "$(recipe tls-certificate | sed s/10.0.0.5/10.0.0.55/)"
+  trust server web1
+  restart_server
+  cannot_run web1 69 certificate
+  rename_certificate server old tls
+  restart_server
+  can_run web1
+
   # The renewal of a certificate that has expired.
   on server 'cd /etc/redis && openssl x509 -in tls.crt -key tls.key -days 0 -out short && cp short tls.crt'
   copy server /etc/redis/tls.crt web1 /etc/rlock.crt
@@ -381,6 +426,24 @@ reinstall_new_server() {
   trust server web1
   restart_server
   can_run web1
+}
+
+@test "a user can be added after the switch to TLS" {
+  local tls check
+  prints_ok create_certificate server
+  enable_tls
+  switch_to_tls web1
+  close_plain_port
+
+  create_user
+  copy server /etc/rlock.jobs.pw web1
+  on web1 "sed -i 's|//|&jobs@|; s|/etc/rlock.password|/etc/rlock.jobs.pw|' /etc/rlock.conf"
+  tls=$(quoted 'USERS AND PERMISSIONS' '-u rediss')
+  check=$(recipe check-setup | sed "s|-u redis://HOST|$tls|; s/HOST/${ADDRESS[server]}/")
+  matches "$(admin web1 "$check")" 'safe for locks'
+  start_long_job web1
+  is_connected web1 6380 jobs
+  finish_long_job web1
 }
 
 # start_jobs_with FILE: web1's job mounts this password file, as a container does.  On web2, the file
@@ -449,7 +512,7 @@ rotation_outlasts_reboot() {
   admin server "$(recipe new-password)"
   exits_with 77 switch_password web1 switch-password
   prints_ok admin server "$(recipe add-password)"
-  admin server "$(recipe save-user)"
+  prints_ok admin server "$(recipe save-user)"
   switch_password web1 switch-password
 
   # Step 4.
@@ -458,7 +521,7 @@ rotation_outlasts_reboot() {
   switch_password web2 switch-password
 
   # Step 5.
-  admin server "$(recipe save-user)"
+  prints_ok admin server "$(recipe save-user)"
   on server "$(quoted PASSWORDS 'cp ')"
   is "$(admin server "$(quoted PASSWORDS 'redis-cli CLIENT KILL USER jobs')")" 2
   rotation_outlasts_reboot jobs /etc/rlock.jobs.pw

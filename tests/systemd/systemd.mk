@@ -10,7 +10,7 @@ WITH_GUEST   = bash tests/systemd/guest.sh $(GUEST_IMAGE) \
 .PHONY: check-systemd systemd-shell deps-systemd
 
 check-systemd: $(GUEST_NEEDS)
-	@$(EXPORT) JOBS=1 BATS_TEST_TIMEOUT=900 RLOCK_FILE_TIMEOUT=2400 $(WITH_GUEST) \
+	@$(EXPORT) JOBS=1 BATS_TEST_TIMEOUT=900 RLOCK_FILE_TIMEOUT=3600 $(WITH_GUEST) \
 	    bash tests/lib/run-tests.sh $(B)/tap-systemd $(or $(T),systemd)
 
 systemd-shell: $(GUEST_NEEDS)
