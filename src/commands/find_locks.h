@@ -36,6 +36,10 @@ typedef int (*find_locks_fn)(void *arg, const struct find_locks_facts *facts,
  */
 int find_locks(struct query *query, bool all, find_locks_fn fn, void *arg);
 
+/* Does the user's pattern select this lock?  A name always selects its own lock, although one such
+ * as purge[7] does not match itself as a shell pattern. */
+bool find_locks_matches(const char *pattern, const char *key);
+
 /* Has the user given patterns, and does each of them match only itself? */
 bool find_locks_has_only_names(const struct config *cfg);
 

@@ -44,6 +44,16 @@ become_busy() {
   wait_until "$WAIT_BOUND" eval 'r ping | grep BUSY'
 }
 
+# Names that have a meaning as a shell pattern, as a pattern of SCAN, or in a cluster.
+ODD_NAMES=('purge[7]' 'a\b' "end\\" '[' '[!x]' '[^x]*' 'a*[b' 'x?[1-9]' '{tag}[1]' '[[:alpha:]]' 'é[è]' '-a [b]')
+
+# is_found_by_name NAME: --list and --overdue find this healthy job, also next to another pattern.
+is_found_by_name() {
+  "$RLOCK" --overdue -- "$1"
+  is "$("$RLOCK" --list --json -- "$1" | jq -r .key)" "$1"
+  is "$("$RLOCK" --list --json -- 'none*' "$1" | jq -r .key)" "$1"
+}
+
 # pttl_above MS: the lease of K lasts longer than that.
 pttl_above() { (($(r pttl "$L") > $1)); }
 

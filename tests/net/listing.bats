@@ -118,3 +118,18 @@ far_among_many() {
   unseen searching
   is "$(cat "$T"/[abc] | cut -d ' ' -f 1 | xargs)" 'KEY nightly KEY nightly KEY nightly'
 }
+
+@test "a lock is found by its exact name, on a server and with local:, and a pattern matches as before" {
+  local name
+  for name in "${ODD_NAMES[@]}"; do
+    "$RLOCK" -k "$name" --every 1h true
+    is_found_by_name "$name"
+    is "$("$RLOCK" -u "local:$T/locks" -k "$name" "$RLOCK" -u "local:$T/locks" --list --json -- "$name" |
+      jq -r .key)" "$name"
+    "$RLOCK" --forget -- "$name"
+  done
+
+  for name in 'purge[7]' purge7 purge8; do "$RLOCK" -k "$name" --every 1h true; done
+  is "$("$RLOCK" --list --json 'purge[7]' | jq -r .key | xargs)" 'purge7 purge[7]'
+  is "$("$RLOCK" --list --json 'purge\[7]' 'purge[8-9]' | jq -r .key | xargs)" 'purge8 purge[7]'
+}
