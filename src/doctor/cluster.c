@@ -174,7 +174,7 @@ merge_finding(const struct cluster *c, const struct cluster_primary *p, const st
 
 	if (is_shared_by_all(c, one))
 		findings_add(out, one->level, one->check, "%s", one->text);
-	else if (one->level != FINDING_OK || passes_everywhere(c, one->check))
+	else if (one->level >= FINDING_WARN || passes_everywhere(c, one->check))
 		cluster_add_finding(p, one->level, one->check, one->text, out);
 }
 

@@ -47,7 +47,7 @@ findings_passes(const struct findings *f, const char *check)
 	size_t i;
 
 	for (i = 0; i < f->count; i++)
-		if (f->list[i].level != FINDING_OK && strcmp(f->list[i].check, check) == 0)
+		if (f->list[i].level >= FINDING_WARN && strcmp(f->list[i].check, check) == 0)
 			return false;
 	return true;
 }
@@ -62,9 +62,10 @@ findings_free(struct findings *f)
 const char *
 finding_level_name(enum finding_level level)
 {
-	static const char *const words[] = {
-		[FINDING_OK] = "ok", [FINDING_WARN] = "warn", [FINDING_FAIL] = "fail"
-	};
+	static const char *const words[] = { [FINDING_OK] = "ok",
+		[FINDING_SKIP] = "skip",
+		[FINDING_WARN] = "warn",
+		[FINDING_FAIL] = "fail" };
 
 	return words[level];
 }

@@ -8,7 +8,12 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-enum finding_level { FINDING_OK, FINDING_WARN, FINDING_FAIL };
+enum finding_level {
+	FINDING_OK,
+	FINDING_SKIP,	/* the server has refused a check that does not affect exclusion */
+	FINDING_WARN,
+	FINDING_FAIL
+};
 
 struct finding {
 	enum finding_level level;
@@ -36,7 +41,7 @@ bool findings_passes(const struct findings *f, const char *check);
 
 void findings_free(struct findings *f);
 
-/* Returns "ok", "warn" or "fail". */
+/* Returns "ok", "skip", "warn" or "fail". */
 const char *finding_level_name(enum finding_level level);
 
 #endif
