@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "util/log.h"
+#include "options/abilities.h"
 #include "options/suggestion.h"
 #include "output/status_tables.h"
 #include "output/status_text.h"
@@ -40,7 +41,9 @@ hint_at_mistaken_name(const struct config *cfg)
 	if (cfg->json || !screen_takes_hints(&cfg->log))
 		return;
 
-	if (strchr(name, '*') != NULL)
+	if (strchr(name, '*') != NULL && !abilities_allow_list(cfg))
+		log_say(&cfg->log, LOG_LEVEL_NORMAL, "--status takes a name, not a pattern");
+	else if (strchr(name, '*') != NULL)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "--status takes a name, not a pattern (try: %s)",
 		    suggestion_format(cfg, list, command, sizeof(command)));

@@ -18,6 +18,9 @@
 /* The abilities of the backend that the URLs name. */
 unsigned int abilities_of_config(const struct config *cfg);
 
+/* Does --list work with these URLs?  A message must not suggest it otherwise. */
+bool abilities_allow_list(const struct config *cfg);
+
 /* Returns 0, or -1 and a FAULT_USAGE if an option needs an ability that the backend lacks. */
 int abilities_check_options(const struct config *cfg, struct fault *fault);
 

@@ -20,4 +20,8 @@ int check_options_and_complete(struct config *cfg, struct fault *fault);
  * --tls-insecure.  With -v, also says where the URL comes from. */
 void check_options_print_notices(const struct config *cfg);
 
+/* A server has answered.  If the user has named none, tells a person at a terminal so, once in each
+ * process. */
+void check_options_note_answer(const struct config *cfg);
+
 #endif

@@ -8,6 +8,7 @@
 
 #include "util/holder_token.h"
 #include "util/text.h"
+#include "options/environment.h"
 #include "output/holder_text.h"
 
 #define FACTS_MAX 130
@@ -22,7 +23,7 @@ level_of_waiting(const struct log *log)
 {
 	bool redraws = log->owns_line && log_can_show_progress();
 
-	if (message_is_for_ci() || (isatty(STDERR_FILENO) && !redraws))
+	if (environment_is_ci() || (isatty(STDERR_FILENO) && !redraws))
 		return LOG_LEVEL_NORMAL;
 	return LOG_LEVEL_VERBOSE;
 }
@@ -47,7 +48,7 @@ message_waiting(const struct log *log, const char *holder, bool held_back, bool 
 static bool
 is_long_and_unwatched(const struct wait_facts *wait)
 {
-	return wait->ms >= HOUR_MS && !message_is_for_ci() && !isatty(STDERR_FILENO);
+	return wait->ms >= HOUR_MS && !environment_is_ci() && !isatty(STDERR_FILENO);
 }
 
 int64_t
