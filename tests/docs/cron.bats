@@ -93,6 +93,28 @@ fires() {
   done
 }
 
+@test "the manual's ways around #, L and W run the job on the first and the last day that they can mean" {
+  local row day options
+  needs_faketime
+  for row in 'SAT#3 2024-06-15 2024-07-20 2024-08-17 2024-09-21' 'L 2023-01-31 2023-02-28 2023-03-31' \
+    '15W 2024-06-14 2024-07-15 2024-08-15 2024-09-16'; do
+    K+=.x
+    eval "options=($(sed -n "s/^\.It Li ${row%% *} , .* Ta Li //p" "$MANUAL/rlock-jobs.7"))"
+    for day in ${row#* }; do
+      for _ in 1 2; do at "$day 02:00" "${options[@]}" echo "$day" >>"$T/$K" 2>>"$T/err"; done
+    done
+    is "$(xargs <"$T/$K")" "${row#* }"
+  done
+  is_empty "$T/err" # a start after --grace would be skipped with a warning
+}
+
+@test "with the date in the key, a scheduler that replays three dates runs each of them once" {
+  local line day
+  line=$(quoted 'OTHER SCHEDULERS' 'rlock -k etl')
+  for day in 01 02 03 02; do DATE=$day sh -c "${line/rlock/\$0} echo $day" "$RLOCK" >>"$T/ran"; done
+  is "$(xargs <"$T/ran")" '01 02 03'
+}
+
 @test "with an incremental backup on weekdays and a full one on Sundays under one key, all run" {
   needs_faketime
   local day
