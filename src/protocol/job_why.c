@@ -166,3 +166,24 @@ job_why_word(enum job_reason reason)
 
 	return words[reason];
 }
+
+const char *
+job_why_overdue_word(const struct lock_status *s)
+{
+	const struct job *job = &s->job;
+	enum job_reason reason = job_why_find(s).reason;
+	bool is_running = job->running_since_ms >= 0;
+
+	if (reason != REASON_NONE)
+		return job_why_word(reason);
+
+	/* A job that fails again and again is often running, so an attempt is the reason only if it
+	 * has lasted for more than a period, or if nothing else is. */
+	if (is_running && s->now_ms - job->running_since_ms > job->every_ms)
+		return "running";
+	if (job->period == PERIOD_STOPPED)
+		return "stopped";
+	if (job_has_failed_last(job))
+		return "failed";
+	return is_running ? "running" : "";
+}

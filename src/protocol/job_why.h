@@ -31,4 +31,8 @@ struct job_why job_why_find(const struct lock_status *s);
 /* The value of "why" in JSON, or "" for REASON_NONE. */
 const char *job_why_word(enum job_reason reason);
 
+/* Why an overdue job is overdue, in one word: that of job_why_word if it has made no attempt, and
+ * otherwise "running", "stopped" or "failed".  Returns "" if the record does not tell. */
+const char *job_why_overdue_word(const struct lock_status *s);
+
 #endif
