@@ -57,6 +57,7 @@ dpkg_root() {
   bare_system
   before=$(cd "$T/root" && find . ! -path './var/lib/dpkg/*' | sort)
   dpkg_root -i "$(deb)"
+  cmp "$ROOT/src/packaging/rlock-alerts.yml" "$T/root/usr/share/rlock/rlock-alerts.yml"
   cmp "$ROOT/completions/_rlock" "$T/root/usr/share/zsh/vendor-completions/_rlock"
   cmp "$ROOT/completions/rlock.bash" \
     "$T/root/usr/share/bash-completion/completions/rlock"
