@@ -69,7 +69,7 @@ struct lease_times client_lease_times(const struct client *c, int64_t sent_at);
 
 /* With several servers: warn once about each server that refuses rlock's requests, for example
  * because of a wrong password. */
-void client_report_refusing_servers(struct client *c);
+void client_warn_about_servers(struct client *c);
 
 #define CONNECTION_NAME_MAX 100
 

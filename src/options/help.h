@@ -8,10 +8,10 @@
 #include "util/buf.h"
 
 /*
- * Append the text of `--help` (short: it fits a screen of 24 lines) or of `--help all` (full) to
+ * Append the text of `--help` (short: it fits a screen of 24 lines) or of `--help all` to
  * out.  Lines have at most 80 columns.
  */
 void help_put_short(struct buf *out);
-void help_put_full(struct buf *out);
+void help_put_all(struct buf *out);
 
 #endif

@@ -49,6 +49,6 @@ bool wait_limit_allows_retry(const struct config *cfg, int64_t wait_ms, int64_t 
 
 /* Is this fault worth another try while time is left?  A server that refuses writes is worth it
  * only with -w, because that rarely ends within --connect-timeout. */
-bool wait_limit_outlasts(const struct config *cfg, const struct fault *fault);
+bool wait_limit_is_worth_retry(const struct config *cfg, const struct fault *fault);
 
 #endif

@@ -69,7 +69,7 @@ is_right_aligned(const struct table_column *c)
 static void
 put_row(const struct table *t, struct buf *out, const struct layout *l, const char *const *cells)
 {
-	size_t i, spare, used, spaces = 0;
+	size_t i, padding, used, spaces = 0;
 	const char *text;
 
 	for (i = 0; i < TABLE_COLUMNS_MAX; i++) {
@@ -77,8 +77,8 @@ put_row(const struct table *t, struct buf *out, const struct layout *l, const ch
 			continue;
 
 		text = cells[i] != NULL ? cells[i] : "";
-		spare = l->widths[i] - MIN(width_of(text), l->widths[i]);
-		used = is_right_aligned(&t->columns[i]) ? spare : 0;
+		padding = l->widths[i] - MIN(width_of(text), l->widths[i]);
+		used = is_right_aligned(&t->columns[i]) ? padding : 0;
 
 		/* Write the padding only before a text, so that no line has trailing spaces. */
 		if (text[0] != '\0') {

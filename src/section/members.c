@@ -212,7 +212,7 @@ add_last_children(struct members *m, size_t index, pid_t from, pid_t to, struct 
 /* bash blocks SIGTERM while it forks, so it can start one more child after the
  * signal was sent.  That child would outlive the section. */
 static void
-wait_while_blocked(pid_t pid, int signal, int64_t since, int64_t spare_until)
+wait_while_blocked(pid_t pid, int signal, int64_t since, int64_t fork_wait_until)
 {
 	const struct timespec pause = { .tv_nsec = 200000 };
 	struct process p = process_read(pid);
@@ -220,7 +220,7 @@ wait_while_blocked(pid_t pid, int signal, int64_t since, int64_t spare_until)
 
 	while (p.is_active && process_blocks(&p, signal)) {
 		max_ms = process_blocks(&p, SIGCHLD) ? FORKING_MAX_MS : BLOCKED_MAX_MS;
-		if (system_now() >= MIN(since + max_ms, spare_until))
+		if (system_now() >= MIN(since + max_ms, fork_wait_until))
 			return;
 		nanosleep(&pause, NULL);
 		p = process_read(pid);
@@ -228,7 +228,7 @@ wait_while_blocked(pid_t pid, int signal, int64_t since, int64_t spare_until)
 }
 
 struct descendants_count
-members_signal(struct members *m, int signal, int64_t spare_until)
+members_signal(struct members *m, int signal, int64_t fork_wait_until)
 {
 	uint64_t began = process_ticks_now();
 	pid_t pid, from = process_newest_pid(), before, to;
@@ -256,9 +256,9 @@ members_signal(struct members *m, int signal, int64_t spare_until)
 
 		count.found++;
 		if (kill(pid, signal) == -1 && errno == EPERM)
-			count.refused++;
+			count.denied++;
 		else if (may_fork && !has_trap)
-			wait_while_blocked(pid, signal, since, spare_until);
+			wait_while_blocked(pid, signal, since, fork_wait_until);
 
 		/* Cleanup commands that a trap starts must not get the signal.  Once a trap runs,
 		 * any new orphan may be such a command. */

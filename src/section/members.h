@@ -39,8 +39,8 @@ void members_resume(const struct members *m);
  * The members are not paused in the meantime, because their parents could notice: su and nsenter
  * would suspend themselves forever, and a shell with job control would run its next command.
  *
- * This waits briefly for members that block the signal, but never beyond spare_until.
+ * This waits briefly for members that block the signal, but never beyond fork_wait_until.
  */
-struct descendants_count members_signal(struct members *m, int signal, int64_t spare_until);
+struct descendants_count members_signal(struct members *m, int signal, int64_t fork_wait_until);
 
 #endif

@@ -29,10 +29,10 @@ int file_read(int fd, struct buf *out, size_t max);
  */
 int file_replace(const char *target, const struct buf *text);
 
-/* file_leave_directory changes the working directory to /.  After that, file_full_path resolves a
+/* file_leave_directory changes the working directory to /.  After that, file_absolute_path resolves a
  * relative path against the old directory; it returns either `path` or out. */
 void file_leave_directory(void);
-const char *file_full_path(const char *path, char out[PATH_MAX]);
+const char *file_absolute_path(const char *path, char out[PATH_MAX]);
 
 /* Like strerror(3), for an errno of file_replace, or of open(2) with O_NOFOLLOW. */
 const char *file_error_text(int error);

@@ -15,7 +15,7 @@ struct styles styles;
 static const struct limit {
 	const char *options[2];
 	int64_t wait_us;
-	bool outlasts_outage;
+	bool keeps_trying;
 } limits[] = {
 	{ { "-w1d" }, NEVER, true },
 	{ { "-winfinity" }, NEVER, true },
@@ -121,8 +121,8 @@ add_limit(struct line *line, struct fact *f, const struct limit *limit)
 	for (i = 0; i < 2 && limit->options[i] != NULL; i++)
 		line_add(line, "%s", limit->options[i]);
 	f->wait_us = limit->wait_us;
-	f->outlasts_outage = limit->outlasts_outage;
-	f->run->may_give_up = !limit->outlasts_outage;
+	f->keeps_trying = limit->keeps_trying;
+	f->run->may_give_up = !limit->keeps_trying;
 }
 
 static void

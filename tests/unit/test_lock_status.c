@@ -339,7 +339,7 @@ other_shapes(void)
 	r = feed("-NOPERM this user has no permissions\r\n");
 	CHECK_EQ(lock_status_from_reply(&s, r, &fault), -1);
 	lock_status_destroy(&s);
-	CHECK_EQ(fault.code, FAULT_REFUSED);
+	CHECK_EQ(fault.code, FAULT_DENIED);
 	feed_free(r);
 }
 

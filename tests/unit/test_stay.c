@@ -23,7 +23,7 @@ play(char *events)
 		else if (*events == 't')
 			CHECK_EQ(stay_extend(&s, 9000), 0);
 		else if (*events == 'r')
-			stay_note_refusal(&s, 1000);
+			stay_note_no_writes(&s, 1000);
 		else if (*events == 'h')
 			stay_note_no_grant(&s);
 		else
@@ -52,13 +52,13 @@ refusals_count_for_one_connection(void)
 {
 	struct stay s = { .state = STAY_NONE };
 
-	stay_note_refusal(&s, 1000);
+	stay_note_no_writes(&s, 1000);
 	stay_note_request(&s, false, 0);
-	stay_note_refusal(&s, 2000);
-	CHECK_EQ(s.refused_since, 1000);
+	stay_note_no_writes(&s, 2000);
+	CHECK_EQ(s.no_writes_since, 1000);
 
 	stay_note_request(&s, true, 0);
-	CHECK_EQ(s.refused_since, 0);
+	CHECK_EQ(s.no_writes_since, 0);
 }
 
 int
