@@ -18,6 +18,7 @@ html() { cmark-gfm --unsafe -e table -e strikethrough -e autolink "$1"; }
 bare() { LC_ALL=C sed -E 's/^ *[0-9]+\.  +//' | LC_ALL=C tr -cd '!#-&(-,.-_a-~'; }
 
 @test "markdown: each page has the words and signs that mandoc shows, in their order" {
+  command -v mandoc >/dev/null || skip 'no mandoc'
   man_md ./*.[1-9]
   for page in *.[1-9]; do
     mandoc -T ascii -O width=1000 "$page" | sed 's/.\x08//g; 1d; $d' | bare | fold >wanted

@@ -32,12 +32,12 @@ mk() { env -i PATH="$T/bin:$PATH" make --no-print-directory -C "$ROOT" B="$T/bui
   done
 }
 
-# deps SCRIPT: tries this script of tests/ as root on a system that has little more than the mocks.
+# deps SCRIPT [ARGUMENT]: tries this script of tests/ as root on a system that has little more than the mocks.
 deps() {
   local name
-  for name in cat env tr; do ln -sf "$(type -P "$name")" "$T/bin"; done
+  for name in cat env ls tr; do ln -sf "$(type -P "$name")" "$T/bin"; done
   mock id 'echo 0'
-  try env PATH="$T/bin" /bin/sh "$RLOCK_TESTS/$1"
+  try env PATH="$T/bin" /bin/sh "$RLOCK_TESTS/$1" "${@:2}"
 }
 
 @test "if dnf lacks a package, make deps names EPEL on RHEL, but not on Fedora" {
@@ -53,20 +53,57 @@ deps() {
   is "${lines[-1]}" 'Unable to find a match'
 }
 
-@test "deps-packages and deps-systemd install build-essential if it is missing, even if g++ is not" {
-  local script
+@test "on Alpine, make deps installs setpriv if the one that is there is BusyBox's" {
+  mock apk 'exit 9'
+  ln -s "$(type -P busybox)" "$T/bin/setpriv"
+  "$T/bin/setpriv" --no-new-privs "$(type -P true)"
+  deps deps.sh demo
+  said <(echo "$output") '^\+ apk add .* setpriv$'
+
+  ln -sf "$(type -P setpriv)" "$T/bin"
+  deps deps.sh demo
+  is "$status" 9
+  unsaid setpriv <(echo "$output")
+}
+
+@test "make deps-check leaves out croniter on Alpine, and on Arch the mandoc that conflicts with man-db" {
+  export PYTHONHOME=$T # hides this system's croniter
+  mock pacman 'exit 9'
+  deps deps.sh check
+  said <(echo "$output") '^\+ pacman -S .* python-croniter '
+  unsaid mandoc <(echo "$output")
+
+  mock apk 'exit 9'
+  deps deps.sh check
+  said <(echo "$output") '^\+ apk add .* mandoc '
+  unsaid croniter <(echo "$output")
+}
+
+@test "deps-servers installs exact versions, and replaces a server of another version" {
+  local kept='kvrocks/conda-meta/kvrocks-2.14.0-0.json' replaced='valkey/conda-meta/valkey-server-1.0-0.json'
+  mock haproxy :
+  mock nutcracker :
+  mock micromamba :
+  install -D /dev/null "$kept"
+  install -D /dev/null "$replaced"
+  install -D /dev/null valkey/bin/valkey-server
+  deps servers/deps.sh .
+  is "$status" 0
+  is "$(sed -nE 's/^\+ micromamba .* (.*)==[0-9]+\.[0-9]+\.[0-9]+$/\1/p' <<<"$output" | xargs)" \
+    'redis-server redis-server valkey-server'
+}
+
+@test "deps-packages installs build-essential if it is missing, even if g++ is not" {
   mock g++ :
   mock apt-get '[ "$1" = update ] || exit 100'
-  for script in packages/deps.sh systemd/deps.sh; do
-    mock dpkg-query 'printf not-installed'
-    deps "$script"
-    said <(echo "$output") 'apt-get install.* build-essential debhelper '
+  mock dpkg-query 'printf not-installed'
+  deps packages/deps.sh
+  said <(echo "$output") 'apt-get install.* build-essential debhelper '
 
-    mock dpkg-query 'printf installed'
-    deps "$script"
-    is "$status" 100
-    unsaid build-essential <(echo "$output")
-  done
+  mock dpkg-query 'printf installed'
+  deps packages/deps.sh
+  is "$status" 100
+  unsaid build-essential <(echo "$output")
 }
 
 @test "make links libdl and librt, which glibc needs before 2.34" {
@@ -93,6 +130,7 @@ timers_fail() {
 @test "the linters accept the longest name that GitHub allows for the repository's owner" {
   local owner=The-longest-name-that-GitHub-allows-039 files
   command -v flake8 >/dev/null || skip 'no flake8'
+  command -v mandoc >/dev/null || skip 'no mandoc'
   is "${#owner}" 39
   mapfile -t files < <(cd "$ROOT" && grep -rlIF OWNER/rlock man tests)
   (cd "$ROOT" && cp --no-preserve=mode "${files[@]}" "$T/tree" --parents)
