@@ -3,12 +3,13 @@
 
 load packages
 
-@test "release: six files, and SHA256SUMS has the other five" {
+@test "release: eight files, and SHA256SUMS has the other seven" {
   cd "$RELEASE"
   sha256sum --check --strict SHA256SUMS
-  [[ $(cut -c67- SHA256SUMS | xargs) == "LIBRARIES.txt rlock-$VERSION-linux-amd64 \
+  [[ $(cut -c67- SHA256SUMS | xargs) == "LIBRARIES.txt \
+rlock-$VERSION-1.aarch64.rpm rlock-$VERSION-1.x86_64.rpm rlock-$VERSION-linux-amd64 \
 rlock-$VERSION-linux-arm64 rlock-$VERSION.tar.gz rlock_$VERSION-1_$(dpkg --print-architecture).deb" ]]
-  [[ $(find . -type f | wc -l) == 6 ]]
+  [[ $(find . -type f | wc -l) == 8 ]]
 }
 
 @test "release: the list has the versions that the program names, and their licenses" {
@@ -39,10 +40,12 @@ rlock-$VERSION-linux-arm64 rlock-$VERSION.tar.gz rlock_$VERSION-1_$(dpkg --print
   mkdir "$tree/build"
   ln -s "$ROOT/build/tools" "$tree/build/tools"
   export -f mk
-  PATH=$T/bin:$PATH TZ=Asia/Tokyo DEB_BUILD_OPTIONS=nocheck \
+  echo '%vendor elsewhere' >"$T/.rpmmacros"
+  HOME=$T PATH=$T/bin:$PATH TZ=Asia/Tokyo DEB_BUILD_OPTIONS=nocheck \
     "${UNSHARE[@]}" -n bash -c 'mk "$@"' - -C "$tree" release >"$T/log" 2>&1 ||
     { tail -30 "$T/log"; false; }
   diff -r "$RELEASE" "$tree/build/release"
+  diff -r "$ROOT/build/image" "$tree/build/image"
   dpkg-deb -x "$tree"/build/release/*.deb "$T/package"
   rm -rf "$T/elsewhere"
   main_job "$T/package/usr/bin/rlock"
