@@ -27,6 +27,8 @@ def answer(method, url, body):
     match method, *url.path.removeprefix(REPOSITORY).split("/"):
         case "POST", "", "graphql":
             return 200, {"data": {"repository": {"ref": {"id": "tag"}}}}
+        case "GET", "", "repos", *_ if url.path + "/" == REPOSITORY:
+            return 200, {"full_name": "OWNER/rlock"}
         case "GET", "releases", "tags", _ if PUBLISHED.exists():
             return 200, {"assets": [{"name": name} for name in os.listdir(PUBLISHED)]}
         case "POST", "releases" if json.loads(body)["draft"]:
