@@ -1,6 +1,6 @@
 #!/bin/sh
-# deps.sh: installs what `make check-systemd` needs, on Debian: the tools that build the package,
-# the static binary and the guest's image, qemu, and bats.
+# deps.sh: installs what `make check-systemd` needs besides a release, on Debian: the tools that
+# build the guest's image, qemu, and bats.
 set -eu
 PATH=$PATH:/usr/sbin
 
@@ -12,15 +12,9 @@ as_root=
 [ "$(id -u)" -eq 0 ] || as_root=sudo
 
 set --
-# dpkg-buildpackage needs this package itself, even if all of its compilers are installed.
-[ "$(dpkg-query -Wf '${db:Status-Status}' build-essential 2>/dev/null)" = installed ] ||
-  set -- build-essential
-for pair in dh:debhelper git:git mmdebstrap:mmdebstrap debugfs:e2fsprogs \
+for pair in git:git mmdebstrap:mmdebstrap debugfs:e2fsprogs \
   qemu-system-x86_64:qemu-system-x86 mount:mount bats:bats prove:perl ps:procps; do
   command -v "${pair%:*}" >/dev/null || set -- "$@" "${pair#*:}"
-done
-for pair in zlib.h:zlib1g-dev zstd.h:libzstd-dev; do
-  [ -e "/usr/include/${pair%:*}" ] || set -- "$@" "${pair#*:}"
 done
 
 # Even if nothing is missing: image.sh finds the mirror in apt's lists.

@@ -15,7 +15,7 @@ start_docker() {
 
 teardown_file() {
   guest rm /usr/local/bin/rlock
-  guest systemctl stop docker.socket docker containerd
+  guest systemctl stop docker.socket docker containerd docker-registry
 }
 
 teardown() {

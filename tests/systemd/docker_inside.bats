@@ -9,14 +9,14 @@ load docker
 # /dev/shm/done exists.
 setup_file() {
   start_docker
+  start_registry
   guest docker tag shop.example/job:1 "$(recipe Dockerfile | sed -n 's/^FROM //p')"
 
-  recipe Dockerfile | put /srv/shop/Dockerfile
+  recipe Dockerfile | from_registry | put /srv/shop/Dockerfile
   recipe compose.yaml | put /srv/shop/compose.yaml
   script /srv/shop/worker 'trap "echo draining" TERM
     (echo "working as $(id -u)"; until [ -e /dev/shm/done ]; do sleep 1; done; echo finished) &
     wait; wait'
-  guest cp /usr/local/bin/rlock /srv/shop
   compose build
 }
 

@@ -1,13 +1,13 @@
 #!/bin/bash
-# guest.sh IMAGE PACKAGE BINARY COMMAND...: boots a copy of the image that image.sh has built, with
-# the static binary as /rlock.static, and installs the package and machine.sh in it.  Then it runs
-# COMMAND on the host, and discards the guest.  COMMAND finds the guest through the variable GUEST, as
-# channel.bash does.
+# guest.sh IMAGE PACKAGE BINARY OCI COMMAND...: boots a copy of the image that image.sh has built, with
+# the static binary as /rlock.static and the container image in the directory OCI as /rlock.oci, and
+# installs the package and machine.sh in it.  Then it runs COMMAND on the host, and discards the guest.
+# COMMAND finds the guest through the variable GUEST, as channel.bash does.
 set -eu
 PATH=$PATH:/usr/sbin
 source "${BASH_SOURCE[0]%/*}/channel.bash"
-image=$1 package=$2 binary=$3
-shift 3
+image=$1 package=$2 binary=$3 oci=$4
+shift 4
 
 if ! command -v qemu-system-x86_64 >/dev/null; then
   echo 'check-systemd: no qemu-system-x86_64 (run make deps-systemd)' >&2
@@ -27,7 +27,8 @@ cp --sparse=always "$image/disk" "$GUEST/disk"
 cp "$package" "$GUEST/rlock.deb"
 cp "$binary" "$GUEST/rlock.static"
 cp "${BASH_SOURCE[0]%/*}/machine.sh" "$GUEST"
-for file in rlock.deb rlock.static machine.sh; do
+tar -cf "$GUEST/rlock.oci" -C "$oci" .
+for file in rlock.deb rlock.static rlock.oci machine.sh; do
   (cd "$GUEST" && debugfs -w -R "write $file $file" disk &>console)
 done
 

@@ -7,7 +7,10 @@ setup_file() {
   guest eval 'tar -C /usr -c bin/busybox | podman import -q - app'
 }
 
-teardown_file() { guest podman rm -af -t 0; }
+teardown_file() {
+  guest podman rm -af -t 0
+  guest systemctl stop docker-registry
+}
 
 # As the first process of a container, sleep ignores SIGTERM.
 container() { echo "podman run -d --replace --name $1 localhost/app /bin/busybox sleep $2"; }
@@ -57,4 +60,12 @@ stop_deploy() {
   start_deploy 'systemctl restart app'
   stop_deploy
   is_running 603
+}
+
+@test "podman pulls rlock's image, and runs it for --status" {
+  start_registry
+  guest rlock --acquire -k job -t 10m --note 'for podman'
+  try guest podman run -q --rm --tls-verify=false --network host localhost:5000/rlock:1 --status job
+  is "$status ${lines[0]}" '0 job: held, exclusive'
+  [[ $output == *'for podman'* ]]
 }

@@ -42,6 +42,15 @@ put() {
 # script FILE LINE: writes a program that stands in for one which a recipe calls.
 script() { printf '#!/bin/sh\n%s\n' "$2" | put "$1" 755; }
 
+# start_registry: a registry in the guest has rlock's container image.  from_registry is a filter
+# that makes a recipe take it from there.
+start_registry() {
+  guest systemctl start docker-registry
+  eventually guest skopeo copy -q --all --dest-tls-verify=false oci-archive:/rlock.oci \
+    docker://localhost:5000/rlock:1
+}
+from_registry() { sed 's,ghcr\.io/[^/]*/,localhost:5000/,'; }
+
 # start_job [OPTIONS OF SYSTEMD-RUN...] COMMAND...: starts job.service in /root.
 start_job() { guest systemd-run -q --unit job --service-type exec --same-dir "$@"; }
 

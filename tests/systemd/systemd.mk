@@ -1,11 +1,11 @@
-# Runs the Debian package and the manual's recipes in a guest that has systemd, Docker and podman.
+# Runs the Debian package, the container image and the manual's recipes in a guest that has systemd, Docker and podman.
 
 PACKAGE     ?=
 BINARY      ?=
 GUEST_IMAGE  = build/tools/guest
-GUEST_NEEDS  = $(GUEST_IMAGE)/disk $(if $(PACKAGE),,deb) $(if $(BINARY),,static)
+GUEST_NEEDS  = $(GUEST_IMAGE)/disk release
 WITH_GUEST   = bash tests/systemd/guest.sh $(GUEST_IMAGE) \
-    $(or $(PACKAGE),build/rlock_$(VERSION)-1_amd64.deb) $(or $(BINARY),$(STATIC)/rlock)
+    $(or $(PACKAGE),build/rlock_$(VERSION)-1_amd64.deb) $(or $(BINARY),build/static-amd64/rlock) build/image
 
 .PHONY: check-systemd systemd-shell deps-systemd
 
@@ -16,7 +16,7 @@ check-systemd: $(GUEST_NEEDS)
 systemd-shell: $(GUEST_NEEDS)
 	@$(WITH_GUEST) bash --rcfile tests/systemd/channel.bash
 
-deps-systemd: deps
+deps-systemd: deps-packages
 	@sh tests/systemd/deps.sh
 
 $(GUEST_IMAGE)/disk: tests/systemd/image.sh tests/systemd/agent.sh
