@@ -1,6 +1,6 @@
 #!/bin/sh
-# deps.sh: installs what `make check-systemd` needs besides a release, on Debian: the tools that
-# build the guest's image, qemu, and bats.
+# deps.sh: installs what `make check-systemd` needs besides `make deps-packages`, on Debian: the tools that
+# build the guest's image, and qemu.
 set -eu
 PATH=$PATH:/usr/sbin
 
@@ -12,8 +12,7 @@ as_root=
 [ "$(id -u)" -eq 0 ] || as_root=sudo
 
 set --
-for pair in git:git mmdebstrap:mmdebstrap debugfs:e2fsprogs \
-  qemu-system-x86_64:qemu-system-x86 mount:mount bats:bats prove:perl ps:procps; do
+for pair in mmdebstrap:mmdebstrap debugfs:e2fsprogs qemu-system-x86_64:qemu-system-x86 mount:mount; do
   command -v "${pair%:*}" >/dev/null || set -- "$@" "${pair#*:}"
 done
 

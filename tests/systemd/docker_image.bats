@@ -28,8 +28,8 @@ image() {
 
   image --stop deploy:prod
   is "$status" 0
-  ends_with 143
-  eventually logged 'deploy:prod: .*stop.* ann@'
+  eventually has_ended job
+  eventually logged 'deploy:prod: stopping, as requested by ann@'
   is_free deploy:prod
 }
 
