@@ -1,0 +1,12 @@
+#!/usr/bin/env bats
+# -n, -w and -r for each kind of waiter, under each condition of the server.
+
+load sweep
+
+@test "every wait ends when its limit says, whatever the condition of the server" {
+  sweep lasting
+}
+
+@test "an outage does not end a wait that has time left" {
+  sweep passing
+}

@@ -1,0 +1,236 @@
+# SPDX-License-Identifier: MIT
+"""limits.py lasting|passing: a waiter with a limit meets a fault that lasts, or one that passes."""
+import itertools
+import re
+import sys
+
+from address import ALL, OUTAGES, RETRIED, STATUSES
+from plain_run import wrapped
+from setups import Majority, OneServer
+from store import HOUR, make_token
+from sweep import expect, manual, sweep
+
+TIMEOUT = 2  # the default of --connect-timeout and --command-timeout; all times are in seconds
+OUTAGE = 8  # a waiter in the queue asks again after 5 seconds, and that request has to time out
+TICK = 0.001  # the smallest step of the clock
+
+DENIALS = ["WRONGPASS", "NOPERM"]
+REFUSED_WRITES = ["OOM", "READONLY"]
+FEW = ["healthy", "down", "frozen", "OOM"]
+
+
+class Limit:
+    def __init__(self, options, wait=None, retries=None):
+        """The times are those of -w and of -r."""
+        self.options, self.wait, self.retries = options, wait, retries
+        self.seconds = min(time for time in (wait, retries) if time is not None)
+
+
+# The limits, and the lasting conditions that they meet.  -r 2 ends before a request times out.
+SINGLE_TRY = Limit("-n", wait=0)
+LIMITS = {
+    SINGLE_TRY: ALL,
+    Limit("-w 6", wait=6): ALL,
+    Limit("-r 6", retries=3.5): ALL,
+    Limit("-r 2", retries=0.3): ["down", "frozen"],
+    Limit("-r 9 -w 3", wait=3, retries=6.5): FEW,
+    Limit("-r 6 -w 6", wait=6, retries=3.5): FEW,
+}
+# These outlast OUTAGE.
+LONG_WAIT, MANY_RETRIES = Limit("-w 14", wait=14), Limit("-r 16", retries=13.5)
+
+
+# The reasons to wait.  Each function blocks the lock on one server.
+
+def add_holder(lock):
+    lock.server("SET", lock.name, make_token("a"), "PX", HOUR)
+
+
+def add_other_program(lock):
+    lock.server("SET", lock.name, "without an expiry")
+
+
+def add_hold_back(lock):
+    lock.server("SET", lock.key("outage"), "wait", "PX", HOUR)
+
+
+def end_suspicion(lock):
+    """A run that starts during an outage then treats a young server like an old one."""
+    run_id = re.search(r"run_id:(\w+)", lock.server("INFO", "server"))[1]
+    lock.server("SET", lock.key("outage"), f"over:{run_id}")
+
+
+class Waiter:
+    def __init__(self, block, setup=OneServer, subscribes=True, polls=False):
+        self.block, self.setup, self.subscribes, self.polls = block, setup, subscribes, polls
+        self.has_queue = setup is not Majority
+
+
+WAITERS = {
+    "a queued waiter": Waiter(add_holder),
+    "a waiter in a hold-back": Waiter(add_hold_back),
+    "a waiter that cannot subscribe": Waiter(add_holder, subscribes=False, polls=True),
+    "a waiter after another program": Waiter(add_other_program, polls=True),
+    "a waiter on three servers": Waiter(add_holder, Majority, polls=True),
+}
+# Until the server has answered, the others do not differ from the first of these.
+NEW_RUNS = ["a queued waiter", "a waiter on three servers"]
+
+
+class Wait:
+    """A run that meets the condition from its start, or once it has found the lock busy."""
+
+    def __init__(self, waiter, limit, condition, is_new):
+        self.setup = waiter.setup()
+        for address, lock in zip(self.setup.primaries, self.setup.locks()):
+            address.subscribes = waiter.subscribes
+            end_suspicion(lock)
+            waiter.block(lock)
+
+        self.become(condition if is_new else "healthy")
+        self.run = self.setup.start(wrapped(f"-v -k k {limit.options}"))
+        self.started_ms = self.run.now_ms
+        if not is_new:
+            self.run.await_fact(lambda: "waiting" in self.run.output(), "the run does not wait")
+            self.become(condition)
+
+    def become(self, condition):
+        for address in self.setup.primaries:
+            address.become(condition)
+
+    def unblock(self):
+        for lock in self.setup.locks():
+            lock.server("DEL", lock.name)
+            end_suspicion(lock)
+
+    def has_lock(self):
+        return "acquired" in self.run.output()
+
+    def expect_end(self, earliest, latest):
+        self.run.pass_time(30, until=self.has_lock)
+        expect(self.has_lock() or self.run.has_ended(), "the wait does not end")
+        seconds = (self.run.now_ms - self.started_ms) / 1000
+        expect(earliest <= seconds <= latest,
+               f"the wait has ended after {seconds} s instead of {earliest:g} to {latest:g} s")
+
+    def expect_to_give_up(self, status, earliest, latest):
+        self.expect_end(earliest, latest)
+        expect(not self.has_lock(), "the run has taken a busy lock")
+        self.run.expect_status(status)
+
+
+# What the manual says.  These functions return a status, and the earliest and latest time.
+
+def overrun(condition):
+    if condition != "frozen":
+        return 0
+    manual("rlock-internals.7", "a run can overrun -w or -r by up to a second")
+    return 1
+
+
+def end_of_new_run(waiter, limit, condition):
+    status = STATUSES.get(condition, 69)
+    if condition in DENIALS:
+        return status, 0, 0
+    if condition in REFUSED_WRITES and not limit.wait:
+        manual("rlock-internals.7", "A new run retries a refused write only with -w")
+        return status, 0, 0
+    if condition == "READONLY" and not waiter.has_queue:
+        manual("rlock-internals.7", "With several servers, it gives up at once")
+        return status, 0, 0
+    if limit is SINGLE_TRY:
+        seconds = TIMEOUT if condition == "frozen" else 0
+    else:
+        manual("rlock-servers.7", "keeps trying to connect until -w or, without that option,"
+               " --connect-timeout expires")
+        seconds = limit.wait or TIMEOUT
+    return status, seconds, seconds + overrun(condition)
+
+
+def end_of_waiter(waiter, limit, condition):
+    seconds = limit.seconds
+    if condition in DENIALS:
+        return 77, 0, seconds  # at the next request
+    if condition == "OOM" and not waiter.has_queue:
+        manual("rlock-internals.7", "Several servers have no queue, so their waiters treat OOM as a"
+               " new run does")
+        return (78, seconds, seconds) if limit.wait else (78, 0, 0.1)  # at the first poll
+
+    counts_polls = waiter.polls and seconds == limit.retries
+    if counts_polls and condition == "healthy":
+        manual("rlock-internals.7", "it can give up after half of that time")
+        return 75, seconds / 2, seconds - TICK
+    if counts_polls and condition == "frozen" and seconds < TIMEOUT:
+        manual("rlock-internals.7", "A frozen server can thus extend the wait by --command-timeout")
+        return 75, seconds + overrun(condition), seconds + TIMEOUT + overrun(condition)
+    return 75, seconds, seconds + overrun(condition)
+
+
+def check_lasting(waiter, limit, condition, is_new):
+    rule = end_of_new_run if is_new and condition != "healthy" else end_of_waiter
+    Wait(waiter, limit, condition, is_new).expect_to_give_up(*rule(waiter, limit, condition))
+
+
+def outlast_outage(waiter, limit, condition, is_new):
+    wait = Wait(waiter, limit, condition, is_new)
+    wait.run.pass_time(OUTAGE)
+    expect(not wait.run.has_ended(), "the outage has ended the wait")
+    expect("trying again" in wait.run.output(), "the run has not noticed the outage")
+    wait.become("healthy")
+    wait.run.settle()  # a server that was frozen now reads the old requests
+    return wait
+
+
+def check_free_after_outage(waiter, limit, condition, is_new):
+    wait = outlast_outage(waiter, limit, condition, is_new)
+    wait.unblock()
+    wait.expect_end(OUTAGE, limit.seconds)
+    wait.run.await_work().finish(3)
+    wait.run.expect_status(3)
+
+
+def check_busy_after_outage(waiter, limit, condition, is_new):
+    wait = outlast_outage(waiter, limit, condition, is_new)
+    if waiter.polls and limit.retries:
+        manual("rlock-internals.7", "a short outage can double it")
+        wait.expect_to_give_up(75, limit.seconds + TICK, 2 * limit.seconds)
+    else:
+        wait.expect_to_give_up(75, limit.seconds, limit.seconds)
+
+
+def is_distinct(name, limit, condition, is_new):
+    """Is this case possible, and not the same as another?"""
+    if condition == "healthy":
+        return is_new
+    return name in NEW_RUNS if is_new else limit is not SINGLE_TRY
+
+
+def describe(name, limit, condition, is_new):
+    return f"{name}, with {limit.options}; the server {'is' if is_new else 'becomes'} {condition}"
+
+
+def lasting_cases():
+    for name, (limit, conditions), is_new in itertools.product(WAITERS, LIMITS.items(),
+                                                               (True, False)):
+        for condition in conditions:
+            if is_distinct(name, limit, condition, is_new):
+                yield (describe(name, limit, condition, is_new),
+                       check_lasting, WAITERS[name], limit, condition, is_new)
+
+
+def passing_cases():
+    for name, limit, condition, is_new in itertools.product(
+            WAITERS, (LONG_WAIT, MANY_RETRIES), OUTAGES + RETRIED, (True, False)):
+        case = WAITERS[name], limit, condition, is_new
+        rule = end_of_new_run if is_new else end_of_waiter
+        _, earliest_end, _ = rule(*case[:3])
+        if not is_distinct(name, limit, condition, is_new) or earliest_end < OUTAGE:
+            continue
+
+        start = describe(name, limit, condition, is_new)
+        yield f"{start}, and then the lock is free", check_free_after_outage, *case
+        if condition == "down":
+            yield f"{start}, and then the lock is busy", check_busy_after_outage, *case
+
+
+sweep({"lasting": lasting_cases, "passing": passing_cases}[sys.argv[1]]())
