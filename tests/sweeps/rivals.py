@@ -27,6 +27,13 @@ def begin_section(options):
     return PlainRun(section(options)).await_work()
 
 
+def keep_writer_waiting(options):
+    run = run_command(options)
+    waiter = PlainRun(wrapped(f"-v {options}"))
+    wait_until(lambda: "waiting" in waiter.output(), "the second run does not wait")
+    return run
+
+
 def outlast_outer_run(options):
     wait = 'until grep -q "^working as" /dev/stdout; do sleep 0.01; done'
     run = PlainRun(wrapped(options, f"{in_background(wrapped(options))} {wait}")).await_work()
@@ -48,8 +55,10 @@ def outlast_worker(options):
     return run
 
 
+WITH_WAITER = "a run with a waiter"
 HOLDERS = {
     "a run": run_command,
+    WITH_WAITER: keep_writer_waiting,
     "a section": begin_section,
     "a nested run whose outer run has ended": outlast_outer_run,
     "a run whose worker was killed": outlast_worker,
@@ -83,6 +92,8 @@ def check(holder, kind, keys, rival, rival_kind, key):
 def cases():
     for holder, (kind, keys, tried), rival, rival_kind in itertools.product(HOLDERS, HOLDS, RIVALS,
                                                                             KINDS):
+        if holder == WITH_WAITER and kind != "-x":
+            continue  # the second run would share the lock instead of waiting
         for key in tried:
             row = holder, kind, keys, rival, rival_kind, key
             yield "{}, with {} {}, meets {} with {} -k {}".format(*row), check, *row
