@@ -127,7 +127,14 @@ take_lost() {
   wait_until 10 no_trace
 }
 
-@test "no orphan lock is left if the reply to the lock request never arrives" { take_lost swallow; }
+# A run whose first request times out suspects a restart, and holds back until the server has been
+# up for 8 seconds.
+@test "no orphan lock is left if the reply to the lock request never arrives" {
+  _is_old() { (($(r info server | sed -n 's/^uptime_in_seconds:\([0-9]*\).*/\1/p') > 8)); }
+  wait_until 20 _is_old
+  take_lost swallow
+}
+
 @test "no orphan lock is left if the connection closes before the reply to the lock request" { take_lost lose; }
 @test "no orphan lock is left if the connection is reset before the reply to the lock request" { take_lost lose-reset --tcp; }
 
