@@ -15,7 +15,7 @@ import sys
 from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
 
-REPOSITORY = "/repos/OWNER/rlock/"
+REPOSITORY = "/repos/Shop/rlock/"
 URL = f"http://api.github.localhost{REPOSITORY}releases/1"
 RELEASE = {"id": 1, "url": URL, "html_url": URL, "upload_url": URL + "/assets{?name,label}"}
 DRAFT, PUBLISHED, TAG, REFUSE = map(Path, ("draft", "release", "v1", "refuse"))
@@ -28,7 +28,7 @@ def answer(method, url, body):
         case "POST", "", "graphql":
             return 200, {"data": {"repository": {"ref": {"id": "tag"}}}}
         case "GET", "", "repos", *_ if url.path + "/" == REPOSITORY:
-            return 200, {"full_name": "OWNER/rlock"}
+            return 200, {"full_name": "Shop/rlock"}
         case "GET", "releases", "tags", _ if PUBLISHED.exists():
             return 200, {"assets": [{"name": name} for name in os.listdir(PUBLISHED)]}
         case "POST", "releases" if json.loads(body)["draft"]:
