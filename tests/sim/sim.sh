@@ -19,11 +19,12 @@ sim() {
   "$dir/sim" ${4:+"$4"} "${stop[@]}" -s "$2" -c "$3" -f "$faults" -t "$dir/trace$1"
 }
 
-# shares NUMBER SEED SECONDS: each mode gets a tenth of the time.
+# shares NUMBER SEED SECONDS: the modes get equal shares of the time, and the usual rounds get the rest.
 shares() {
-  local status=0 share=$(($3 / 10)) other
-  sim "$1" "$2" $(($3 - 9 * share)) || status=1
-  for other in -m -q -r -C -j -p -N -S -T; do
+  local others=(-m -A -Aq -q -r -C -j -p -Pp -N -S -T)
+  local status=0 share=$(($3 / (${#others[@]} + 1))) other
+  sim "$1" "$2" $(($3 - ${#others[@]} * share)) || status=1
+  for other in "${others[@]}"; do
     echo
     sim "$1$other" "$2" "$share" "$other" || status=1
   done
