@@ -112,6 +112,18 @@ teardown() { rlock_teardown; }
   is "$(queue)" '2 4 3'
 }
 
+@test "acquire: a late copy extends the holder's lease, but never shortens it" {
+  local KIND
+  for KIND in x0 s0 j2; do
+    r del "$L"
+    ask "$A" 60000
+    ask "$A" 600000
+    left_of 600000 "$(r pttl "$L")"
+    is "$(reply 1 "$(ask "$A" 60000)")" 0
+    left_of 600000 "$(r pttl "$L")"
+  done
+}
+
 @test "acquire: sent twice has one entry, and keeps its ticket" {
   acquire_fast "$A"
   got=$(reply 5 "$(join "$B")")
