@@ -113,13 +113,13 @@ teardown() { rlock_teardown; }
 }
 
 @test "acquire: a late copy extends the holder's lease, but never shortens it" {
-  local KIND
-  for KIND in x0 s0 j2; do
+  local kind
+  for kind in x0 s0 j2; do
     r del "$L"
-    ask "$A" 60000
-    ask "$A" 600000
+    KIND=$kind ask "$A" 60000
+    KIND=$kind ask "$A" 600000
     left_of 600000 "$(r pttl "$L")"
-    is "$(reply 1 "$(ask "$A" 60000)")" 0
+    is "$(reply 1 "$(KIND=$kind ask "$A" 60000)")" 0
     left_of 600000 "$(r pttl "$L")"
   done
 }
