@@ -130,8 +130,7 @@ take_lost() {
 # A run whose first request times out suspects a restart, and holds back until the server has been
 # up for 8 seconds.
 @test "no orphan lock is left if the reply to the lock request never arrives" {
-  _is_old() { (($(r info server | sed -n 's/^uptime_in_seconds:\([0-9]*\).*/\1/p') > 8)); }
-  wait_until 20 _is_old
+  wait_past_recovery_time
   take_lost swallow
 }
 

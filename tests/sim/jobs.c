@@ -313,8 +313,7 @@ jobs_play_round(uint64_t seed)
 	for (i = 0; i < 2 * HOSTS; i++) {
 		processes[i].on_killed = note_end;
 		processes[i].on_command = has_stalls ? on_command : NULL;
-		processes[i].booted_us = between(1, 100000) * SECOND;
-		processes[i].drift_ppm = (int)between(-100, 100);
+		process_choose_clock(&processes[i], 100);
 	}
 	if (has_stalls)
 		schedule_with_stalls();

@@ -108,6 +108,13 @@ begin(void *arg)
 }
 
 void
+process_choose_clock(struct process *p, int max_drift_ppm)
+{
+	p->booted_us = between(1, 100000) * SECOND;
+	p->drift_ppm = (int)between(-max_drift_ppm, max_drift_ppm);
+}
+
+void
 process_start(struct process *p, void (*main)(struct process *))
 {
 	struct start start = { p, main };

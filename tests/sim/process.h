@@ -65,6 +65,9 @@ void processes_reset(void);
 
 bool processes_any_alive(void);
 
+/* Give the process's host a random uptime, and a clock that drifts by at most this much. */
+void process_choose_clock(struct process *, int max_drift_ppm);
+
 /* Start a new run: main is called in the process. */
 void process_start(struct process *, void (*main)(struct process *));
 
