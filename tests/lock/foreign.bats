@@ -53,7 +53,7 @@ deleted() {
   r set "$L" foreign >/dev/null
   try "$RLOCK" -w 0.7 -k "$K" -- true
   is "$status ${#lines[@]}" '75 1'
-  [[ $output == "rlock: $K: this lock never expires: it is held by another program (foreign), "*'(see MESSAGES in rlock-recipes(7))' ]]
+  [[ $output == "rlock: $K: this lock never expires: it is held by another program (foreign), "*'(see MESSAGES in rlock-troubleshooting(7))' ]]
   is "$(r get "$L") $(r pttl "$L")" 'foreign -1'
   takes 0 1400 deleted 300
 }
