@@ -146,6 +146,8 @@ class Page:
         rest = [Span(PLAIN, text)] if args else []
         if macro == "Fl":
             return [Span(CODE, "-" + a) for a in args or [""]]
+        if macro == "Pa" and re.fullmatch(r"(src|tests)/.*\.md", text):
+            return [Span(LINK, f"[{mark(CODE, text)}](../{text})")]
         if macro in STYLES:
             text = text or {"Nm": self.name, "Ar": "file ..."}.get(macro)
             return [Span(STYLES[macro], text)] if text else []

@@ -189,7 +189,7 @@ object() {
   while IFS= read -r text; do
     count=$((count + 1))
     grep -qF -- "$text" <<<"$said" || { echo "no such message: $text"; return 1; }
-  done < <(manual_section MESSAGES | sed -n 's/ Ar .*//; s/^\.It //p')
+  done < <(manual_section MESSAGES | sed -n 's/^\.Ss //p')
   is "$count" 6
 }
 
