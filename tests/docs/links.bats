@@ -18,16 +18,17 @@ CHANGELOG=$RLOCK_TESTS/../CHANGELOG.md
 }
 
 # anchors FILE: those that GitHub gives to its headings.
-anchors() { sed -n 's/^##* //p' "$1" | tr 'A-Z ' 'a-z-' | tr -cd 'a-z0-9_\n-'; }
+anchors() { sed -n '/^```/,/^```/d; s/^##* //p' "$1" | tr 'A-Z ' 'a-z-' | tr -cd 'a-z0-9_\n-'; }
 
-@test "each link in the README, the changelog and the manual leads to a file, and to a heading in it" {
+@test "each link in the documents leads to a file, and to a heading in it" {
   local document link file count=0
-  for document in "$README" "$CHANGELOG" "$MANUAL"/*.md; do
+  for document in "$RLOCK_TESTS"/../{.,man,src,src/*,tests,tests/*}/*.md; do
+    [ -e "$document" ] || continue
     while read -r link; do
       echo "$document: $link"
       file=${document%/*}/${link%#*} count=$((count + 1))
       [[ $link != '#'* ]] || file=$document
-      [ -f "$file" ]
+      [ -e "$file" ]
       [[ $link != *'#'* ]] || anchors "$file" | grep -x -e "${link#*#}" >/dev/null
     done < <(grep -oE '\]\([^):]+\)' "$document" | tr -d ']()' | sort -u)
   done

@@ -64,6 +64,7 @@ follow() { # STEP TERMINAL TEXT
   type)
     wait_until "$WAIT_BOUND" at_prompt "$2"
     types "${3/5c1e07ab/$(screen "$2" | sed -n 's/^ *id //p')}"
+    [[ $3 != redis-server* ]] || wait_until "$WAIT_BOUND" "$REDIS_CLI" -s "$T/demo.sock" ping
     [[ $3 != *' sleep 1h'* ]] || wait_until "$WAIT_BOUND" is_settled "$2"
     ;;
   press) presses "$(printf '\\x%02x' $(($(printf %d "'$3") - 64)))" ;;
@@ -89,7 +90,7 @@ catch_up() {
   mkdir "$T/bin"
   ln -s "$RLOCK" "$T/bin/rlock"
   ln -s "$(type -P "$SERVER")" "$T/bin/redis-server"
-  echo "url = $RLOCK_URL" >"$T/rlock.conf"
+  printf '%s\n' "url = $RLOCK_URL" 'ttl = 1h' >"$T/rlock.conf"
   connections=$(r info stats | tr -d '\r' | sed -n 's/^total_connections_received://p')
   touch "$T"/{a,b}.wanted
   cd "$T"
