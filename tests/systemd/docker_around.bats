@@ -37,7 +37,8 @@ WARNING='job: stopping docker does not always stop its container'
 
 @test "rlock around Compose: the job outlives the lock, and rlock warns" {
   echo 'services: {job: {image: "shop.example/job:1", stop_grace_period: 5m}}' | put compose.yaml
-  start 'rlock -k job docker-compose up'
+  # In an emulator on a busy host, Docker can take longer than Compose's own timeout.
+  start 'env COMPOSE_HTTP_TIMEOUT=600 rlock -k job docker-compose up'
   next_holder_meets 1
   eventually logged "$WARNING"
 }
