@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * shell_text: walks through a command for the shell, to find its operators.  It does not parse the
+ * command, and only skips what is escaped, quoted, substituted or a comment.
+ */
+#ifndef RLOCK_SHELL_TEXT_H
+#define RLOCK_SHELL_TEXT_H
+
+#include <stdbool.h>
+
+struct shell_text {
+	const char	*at;		/* the current part, or the final NUL */
+	bool		 begins_word;
+};
+
+#define SHELL_TEXT(string) ((struct shell_text) { (string), true })
+
+/* Moves to the next part.  A part is "&&", "||", an escape, a quoted text, a substitution, a comment,
+ * or any other single byte.  Do not call this at the end of the string. */
+void shell_text_advance(struct shell_text *t);
+
+bool shell_text_is_comment(const struct shell_text *t);
+
+/* Whether a part of the string begins with `wanted`.  For example, "&&>" has no "&>". */
+bool shell_text_has(const char *string, const char *wanted);
+
+#endif
