@@ -27,4 +27,8 @@ enum text_file_part { TEXT_FILE_WHOLE, TEXT_FILE_FIRST_LINE };
 char *text_file_read(const char *path, enum text_file_part part,
     int64_t *wait_ms, struct fault *fault);
 
+/* The same for all of standard input.  Opening /dev/stdin would fail for a socket, and for another
+ * user's pipe, as under sudo. */
+char *text_file_read_stdin(struct fault *fault);
+
 #endif

@@ -10,15 +10,12 @@
 #define LINE_SIZE 257 /* the kernel reads 256 bytes of a script */
 
 char *
-program_find(const char *name)
+program_find_in(const char *path, const char *name)
 {
-	const char *directory = getenv("PATH"), *end, *dot;
+	const char *directory = path, *end, *dot;
 	struct stat st;
 	char *file;
 	int len;
-
-	if (directory == NULL)
-		directory = "/bin:/usr/bin";
 
 	for (; strchr(name, '/') == NULL; directory = end + 1) {
 		end = directory + strcspn(directory, ":");
@@ -34,6 +31,14 @@ program_find(const char *name)
 			break;
 	}
 	return strdup(name);
+}
+
+char *
+program_find(const char *name)
+{
+	const char *path = getenv("PATH");
+
+	return program_find_in(path != NULL ? path : "/bin:/usr/bin", name);
 }
 
 /* Returns whether the program exists.  `line` is empty if it cannot be read. */

@@ -14,6 +14,9 @@
  * program, or NULL if there is no memory.  The caller frees it. */
 char *program_find(const char *name);
 
+/* The same, with `path` in place of PATH. */
+char *program_find_in(const char *path, const char *name);
+
 bool program_exists(const char *name);
 
 /* Whether the program is a script whose "#!" line ends as on Windows. */

@@ -49,7 +49,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	config_init(&cfg);
 	if (command_line_read(&cfg, argc, argv, &fault) == -1)
 		fuzz_show(FAULT_TEXT(&fault));
-	else if (cfg.verb != VERB_HELP && cfg.verb != VERB_VERSION)
+	else if (cfg.verb < VERB_CRONTAB)
 		check(&cfg);
 	config_free(&cfg);
 	free(text);

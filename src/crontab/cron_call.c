@@ -1,0 +1,278 @@
+/* SPDX-License-Identifier: MIT */
+#include "crontab/cron_call.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "options/command_line.h"
+#include "options/mistakes.h"
+#include "options/option_value.h"
+#include "options/password.h"
+
+/* These characters mean nothing to a shell or to cron. */
+#define PLAIN SPAN_LETTERS SPAN_DIGITS "_.:/-"
+#define BY_HAND "mark the line (every host) and call rlock yourself"
+#define WAIT_MAX_MS (INT64_C(6) * 3600 * 1000)
+
+static const char *const mark_options[] = { "-k", "-w", "-t", "--attempts", "--max-run", "--grace",
+	"--min-hold", "--overdue-after", "--history", "--on-lost", "--kill-after", NULL };
+
+static bool
+is_plain(const char *word)
+{
+	return word[strspn(word, PLAIN)] == '\0';
+}
+
+static bool
+is_plain_path(const char *word)
+{
+	return word[0] == '/' && is_plain(word);
+}
+
+/* Returns the option that a word such as "-k", "--key" or "--key=a" begins with, or NULL. */
+static const struct option_def *
+find_option(const char *word)
+{
+	if (word[0] != '-')
+		return NULL;
+	if (word[1] != '-')
+		return option_find_short(word[1]);
+	return option_find_long(word + 2, strcspn(word + 2, "="), NULL);
+}
+
+static void
+add_option(struct cron_call *call, const char *option, const char *value)
+{
+	call->words[call->count++] = option;
+	call->words[call->count++] = value;
+}
+
+/* Returns the option's first value, or NULL. */
+static const char *
+get_value(const struct cron_call *call, const char *option)
+{
+	int i;
+
+	for (i = 1; i + 1 < call->count; i += 2)
+		if (strcmp(call->words[i], option) == 0)
+			return call->words[i + 1];
+	return NULL;
+}
+
+/* --- the mark ------------------------------------------------------------- */
+
+/* Returns how a mark spells the option, or NULL if a mark cannot have it. */
+static const char *
+find_spelling(const struct option_def *def)
+{
+	const char *const *option = mark_options;
+
+	while (*option != NULL && find_option(*option) != def)
+		option++;
+	return *option;
+}
+
+static int
+refuse_option(const char *word, struct fault *fault)
+{
+	const struct option_def *def = find_option(word);
+	const char *spelling = find_spelling(def), *similar = NULL;
+	char shown[PASSWORD_QUOTE_MAX];
+
+	password_safe_quote(word, shown);
+	fault_set(fault, FAULT_USAGE, 0, "a mark cannot have '%.*s'", (int)strcspn(shown, "="),
+	    shown);
+	if (def == NULL && strncmp(word, "--", 2) == 0)
+		similar = mistake_find_similar_option(word + 2);
+
+	if (spelling != NULL)
+		return fault_advise(fault, "write %s %s, as two words", spelling, def->arg);
+	if (similar != NULL)
+		return fault_advise(fault, "did you mean --%s?", similar);
+	if (def == NULL)
+		return fault_advise(fault,
+		    "it has only options, each with one value, and the command follows the ')'");
+	if (def == find_option("--every") || def == find_option("-n"))
+		return fault_advise(fault, "remove it: rlock adds --every and -w");
+	return fault_advise(fault, "remove it, or " BY_HAND);
+}
+
+static int
+check_option(const char *option, const char *value, struct fault *fault)
+{
+	const struct option_def *def = find_option(option);
+	char shown[PASSWORD_QUOTE_MAX];
+
+	if (!text_is_same(find_spelling(def), option))
+		return refuse_option(option, fault);
+	if (value[0] == '\0' || value[0] == '-')
+		return fault_set(fault, FAULT_USAGE, 0, "option %s needs a value (%s)", option,
+		    def->arg);
+	if (!is_plain(value))
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "use only letters, digits and _.:/-, or " BY_HAND,
+		    "option %s: a mark cannot have the value '%.100s'", option,
+		    password_safe_quote(value, shown));
+	return 0;
+}
+
+int
+cron_call_read_mark(struct cron_call *call, struct cron_line *job, struct fault *fault)
+{
+	const char *option, *value;
+
+	*call = (struct cron_call) { .words = { job->program }, .count = 1 };
+	if (strcmp(job->program, "rlock") != 0 && !is_plain_path(job->program))
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "write rlock, or its absolute path with only letters, digits and _.:/-",
+		    "a mark cannot begin with '%.100s'", job->program);
+
+	while (job->options[0] != '\0') {
+		option = cron_line_cut_word(&job->options);
+		value = cron_line_cut_word(&job->options);
+		if (check_option(option, value, fault) == -1)
+			return -1;
+		if (call->count + 2 > CRON_MARK_WORDS_MAX)
+			return fault_set_advised(fault, FAULT_USAGE, "give each option only once",
+			    "the mark has too many options");
+		add_option(call, option, value);
+	}
+
+	if ((call->key = get_value(call, "-k")) == NULL)
+		return fault_set_advised(fault, FAULT_USAGE, "write (rlock -k NAME --max-run DUR)",
+		    "the mark lacks -k, the name of the job");
+	return 0;
+}
+
+/* --- the other words ------------------------------------------------------ */
+
+/* Checks a value that does not come from the mark.  `name` is for the message. */
+static int
+check_value(const char *option, const char *name, const char *value, struct schedule *schedule,
+    struct fault *fault)
+{
+	struct config cfg;
+	int status;
+
+	config_init(&cfg);
+	status = option_value_set(&cfg, find_option(option), name, value, fault);
+	if (schedule != NULL)
+		*schedule = cfg.schedule;
+	config_free(&cfg);
+	return status;
+}
+
+/* A host waits for the attempts of the others, but has given up before the next period begins. */
+static int
+add_schedule_and_wait(struct cron_call *call, const char *times, struct fault *fault)
+{
+	struct schedule schedule;
+
+	if (span_is_one_of(span_from_text(times), "@reboot @every"))
+		return fault_set_advised(fault, FAULT_USAGE, BY_HAND,
+		    "%s does not start the job at the same time on all hosts", times);
+	if (check_value("--every", "schedule", times, &schedule, fault) == -1)
+		return -1;
+	if (schedule.id == 0)
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "begin the line with five time fields, such as 0 2 * * *",
+		    "'%.100s' is not a schedule", times);
+
+	add_option(call, "--every", times);
+	text_format_exact_duration(MIN(schedule.shortest_ms / 5 * 4, WAIT_MAX_MS), call->wait);
+	if (get_value(call, "-w") == NULL)
+		add_option(call, "-w", call->wait);
+	return 0;
+}
+
+/* `setting` is the value of the option's variable in the crontab, or "". */
+static int
+add_default(struct cron_call *call, const char *option, const char *value, const char *setting,
+    struct fault *fault)
+{
+	if (get_value(call, option) != NULL)
+		return 0;
+	if (setting[strspn(setting, CRON_BLANKS)] != '\0')
+		return check_value(option, find_option(option)->env, setting, NULL, fault);
+
+	add_option(call, option, value);
+	return 0;
+}
+
+/* The quotes that cron_call_put writes are those of a POSIX shell. */
+static int
+add_command(struct cron_call *call, const char *shell, const char *command, struct fault *fault)
+{
+	if (!is_plain_path(shell) ||
+	    !span_is_one_of(span_from_text(strrchr(shell, '/') + 1), "sh bash dash ash ksh zsh"))
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "set it to the absolute path of sh, bash, dash, ash, ksh or zsh, or " BY_HAND,
+		    "rlock cannot quote a command for SHELL='%.100s'", shell);
+
+	if (strcmp(shell, CRON_DEFAULT_SHELL) != 0)
+		call->words[call->count++] = shell;
+	add_option(call, "-c", command);
+	return 0;
+}
+
+int
+cron_call_complete(struct cron_call *call, const struct cron_line *job,
+    const struct cron_settings *settings, struct fault *fault)
+{
+	const char *delay = settings->random_delay;
+
+	if (get_value(call, "--max-run") == NULL)
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "add it, with a time well above the longest normal run, such as --max-run 2h",
+		    "the mark lacks --max-run, so a hung job would block all later runs");
+	if (delay[strspn(delay, "0")] != '\0' && get_value(call, "--grace") == NULL)
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "add a --grace that is longer than the delay, or remove RANDOM_DELAY",
+		    "RANDOM_DELAY makes the job miss its scheduled time");
+
+	if (add_schedule_and_wait(call, job->times, fault) == -1 ||
+	    add_default(call, "-t", "2m", settings->rlock_ttl, fault) == -1 ||
+	    add_default(call, "--attempts", "1", "", fault) == -1 ||
+	    add_default(call, "--history", "100", settings->rlock_history, fault) == -1 ||
+	    add_command(call, settings->shell, job->command, fault) == -1)
+		return -1;
+	return command_line_check(call->count, call->words, fault);
+}
+
+/* --- quoting -------------------------------------------------------------- */
+
+/*
+ * BusyBox ends a line at any '#', so that stands outside the quotes, where it leaves none open.
+ * In the middle of a word, the shell does not take it for a comment.
+ *
+ * Debian's cron turns two backslashes into one.  The backslash that is added here stands between
+ * two quotes, so it never pairs with one of the command.
+ */
+static void
+put_quoted(const char *word, struct buf *out)
+{
+	buf_puts(out, "'");
+	for (; *word != '\0'; word++)
+		if (*word == '\'')
+			buf_puts(out, "'\\''");
+		else if (*word == '#')
+			buf_puts(out, "'#'");
+		else
+			buf_put(out, word, 1);
+	buf_puts(out, "'");
+}
+
+void
+cron_call_put(const struct cron_call *call, struct buf *out)
+{
+	int i;
+
+	buf_puts(out, call->words[0]);
+	for (i = 1; i < call->count; i++) {
+		buf_puts(out, " ");
+		if (i == call->count - 1 || !is_plain(call->words[i]))
+			put_quoted(call->words[i], out);
+		else
+			buf_puts(out, call->words[i]);
+	}
+}

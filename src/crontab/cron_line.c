@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: MIT */
+#include "crontab/cron_line.h"
+
+#include <string.h>
+
+#include "schedule/schedule.h"
+#include "options/shell_text.h"
+#include "options/span.h"
+
+#define BOTH_MARKS \
+	"before the command, write (rlock -k NAME --max-run DUR) to run it on one host, or (every host)"
+
+static size_t
+count_blanks(const char *text)
+{
+	return strspn(text, CRON_BLANKS);
+}
+
+char *
+cron_line_cut_word(char **text)
+{
+	char *word = *text, *end = word + strcspn(word, CRON_BLANKS);
+
+	*text = end + count_blanks(end);
+	*end = '\0';
+	return word;
+}
+
+void
+cron_line_trim(char *text)
+{
+	size_t len = strlen(text);
+
+	while (len > 0 && strchr(CRON_BLANKS, text[len - 1]) != NULL)
+		len--;
+	text[len] = '\0';
+}
+
+/* --- settings ------------------------------------------------------------- */
+
+static char *
+remove_quotes(char *text)
+{
+	size_t len = strlen(text);
+
+	if (len < 2 || strchr("'\"", text[0]) == NULL || text[len - 1] != text[0])
+		return text;
+	text[len - 1] = '\0';
+	return text + 1;
+}
+
+/* cron allows spaces around the '=', and quotes around the name and the value. */
+static bool
+split_setting(char *text, struct cron_line *line)
+{
+	char *quote = strchr("'\"", text[0]) != NULL ? strchr(text + 1, text[0]) : NULL;
+	char *end = quote != NULL ? quote + 1 : text + strcspn(text, CRON_BLANKS "=");
+	char *value = end + count_blanks(end);
+
+	if (end == text || *value != '=')
+		return false;
+
+	value++;
+	value += count_blanks(value);
+	cron_line_trim(value);
+	*end = '\0';
+	*line = (struct cron_line) {
+		.kind = CRON_SETTING, .name = remove_quotes(text), .value = remove_quotes(value)
+	};
+	return true;
+}
+
+/* --- jobs ----------------------------------------------------------------- */
+
+/* Returns the next word of a mark, and moves *at past it. */
+static struct span
+read_word_of_mark(const char **at)
+{
+	const char *start = *at + count_blanks(*at);
+	struct span word = { start, strcspn(start, CRON_BLANKS "()") };
+
+	*at = start + word.len;
+	return word;
+}
+
+static bool
+is_word(struct span word, const char *text)
+{
+	return word.len == strlen(text) && span_begins_with(word, text);
+}
+
+/* `at` is what follows a '('. */
+static bool
+is_every_host(const char *at)
+{
+	return is_word(read_word_of_mark(&at), "every") &&
+	    is_word(read_word_of_mark(&at), "host") && at[count_blanks(at)] == ')';
+}
+
+static bool
+is_rlock(const char *at)
+{
+	struct span program = read_word_of_mark(&at);
+
+	return is_word(program, "rlock") || span_ends_with(program, "/rlock");
+}
+
+/* Returns the '(' of the first mark, or NULL.  A "$(rlock ...)" is not a mark. */
+static char *
+find_mark(char *text)
+{
+	struct shell_text t;
+
+	for (t = SHELL_TEXT(text); *t.at != '\0'; shell_text_advance(&t))
+		if (*t.at == '(' && t.begins_word &&
+		    (is_every_host(t.at + 1) || is_rlock(t.at + 1)))
+			return text + (t.at - text);
+	return NULL;
+}
+
+/* A section, as in "(rlock -k a 9 && job) 9>/dev/zero", looks like a mark.  But the shell allows no
+ * command directly after its ')'. */
+static bool
+has_second_mark(char *command)
+{
+	const char *mark = find_mark(command);
+	const char *after = mark == NULL ? NULL : strchr(mark, ')');
+
+	if (after == NULL)
+		return false;
+	after++;
+	return strspn(after + count_blanks(after), SPAN_LETTERS "_./~$'\"(") > 0;
+}
+
+/* Joins the time fields at the beginning of *text with single spaces, and moves *text past them. */
+static const char *
+cut_times(char **text)
+{
+	int fields = **text == '@' ? 1 : SCHEDULE_FIELDS;
+	char *times = cron_line_cut_word(text), *end, *field;
+
+	while (--fields > 0 && **text != '\0') {
+		field = cron_line_cut_word(text);
+		end = times + strlen(times);
+		*end = ' ';
+		memmove(end + 1, field, strlen(field) + 1);
+	}
+	return times;
+}
+
+static bool
+may_be_user(const char *word)
+{
+	size_t len = strspn(word, SPAN_LETTERS SPAN_DIGITS "_.@-");
+
+	return strspn(word, SPAN_LETTERS SPAN_DIGITS "_") > 0 &&
+	    len == strcspn(word, CRON_BLANKS) && strcspn(word, SPAN_LETTERS) < len;
+}
+
+static void
+split_before_mark(char *text, struct cron_line *line)
+{
+	cron_line_trim(text);
+	line->times = cut_times(&text);
+	line->word = may_be_user(text) ? cron_line_cut_word(&text) : "";
+	line->rest = text;
+}
+
+static int
+split_job(char *text, struct cron_line *line, struct fault *fault)
+{
+	char *mark = find_mark(text), *end;
+
+	if (mark == NULL)
+		return fault_set_advised(fault, FAULT_USAGE, BOTH_MARKS, "the job has no mark");
+	if ((end = strchr(mark, ')')) == NULL)
+		return fault_set_advised(fault, FAULT_USAGE, "close it before the command",
+		    "the mark has no ')'");
+
+	*line = (struct cron_line) { .kind = is_rlock(mark + 1) ? CRON_ONE_HOST : CRON_EVERY_HOST };
+	*mark++ = '\0';
+	*end++ = '\0';
+	split_before_mark(text, line);
+	line->options = mark + count_blanks(mark);
+	line->program = cron_line_cut_word(&line->options);
+	line->command = end + count_blanks(end);
+
+	if (line->times[0] == '\0')
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "put the mark after the five time fields",
+		    "the job has no schedule before its mark");
+	if (line->command[0] == '\0' || line->command[0] == '#')
+		return fault_set_advised(fault, FAULT_USAGE, "put the mark before the command",
+		    "no command follows the mark");
+	if (has_second_mark(line->command))
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "keep the first, or give each job a line of its own", "the job has two marks");
+	return 0;
+}
+
+int
+cron_line_split(char *text, struct cron_line *line, struct fault *fault)
+{
+	text += count_blanks(text);
+	if (*text == '\0' || *text == '#') {
+		*line = (struct cron_line) { .kind = CRON_COMMENT };
+		return 0;
+	}
+	return split_setting(text, line) ? 0 : split_job(text, line, fault);
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * cron_line: splits one line of a marked crontab into its parts.  A job looks like this:
+ *
+ *	0 3 * * *  root  is-primary &&  (rlock    -k backup --max-run 4h)  backup
+ *	times      word  rest            program  options                  command
+ */
+#ifndef RLOCK_CRON_LINE_H
+#define RLOCK_CRON_LINE_H
+
+#include <stdbool.h>
+
+#include "util/fault.h"
+
+#define CRON_BLANKS " \t"
+
+enum cron_line_kind {
+	CRON_COMMENT,		/* or an empty line */
+	CRON_SETTING,
+	CRON_EVERY_HOST,	/* a job with the mark (every host) */
+	CRON_ONE_HOST		/* a job with the mark (rlock ...) */
+};
+
+/* The strings point into the text of the line.  A part that a job lacks is "". */
+struct cron_line {
+	enum cron_line_kind kind;
+	const char	*name, *value;	/* of a setting, as cron reads them */
+
+	const char	*times;		/* up to five fields, with one space between them */
+	/* What is between the times and the mark.  `word` is its first word, if that could be a
+	 * user's name. */
+	const char	*word, *rest;
+	char		*program, *options;
+	char		*command;
+};
+
+/* Fills in *line, and overwrites `text` in the process.  Returns 0, or -1 and a fault if the line
+ * is a job without exactly one mark, or without a command. */
+int cron_line_split(char *text, struct cron_line *line, struct fault *fault);
+
+/* Ends the first word of *text with a NUL, moves *text to the next word, and returns the first. */
+char *cron_line_cut_word(char **text);
+
+/* Removes the spaces and tabs at the end. */
+void cron_line_trim(char *text);
+
+#endif

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: MIT */
+#include "crontab/cron_meaning.h"
+
+#include <string.h>
+
+#include "options/shell_text.h"
+#include "options/span.h"
+
+#define WORD_ENDS CRON_BLANKS ";&|<>()"
+
+/* The first word of a command.  /usr/bin/test is the same as test, but /opt/jobs/test is not. */
+static struct span
+get_program(const char *command)
+{
+	struct span word = { command, strcspn(command, WORD_ENDS) };
+
+	if (span_begins_with(word, "/usr/bin/"))
+		return span_skip(word, strlen("/usr/bin/"));
+	return span_begins_with(word, "/bin/") ? span_skip(word, strlen("/bin/")) : word;
+}
+
+/* --- before the mark ------------------------------------------------------ */
+
+enum cron_user
+cron_meaning_find_user(const struct cron_line *job)
+{
+	if (job->word[0] == '\0')
+		return CRON_USER_ABSENT;
+	if (job->rest[0] == '\0' || strcmp(job->word, "root") == 0)
+		return CRON_USER_NAMED;
+	return strchr("-&|<>;", job->rest[0]) != NULL ? CRON_USER_ABSENT : CRON_USER_UNKNOWN;
+}
+
+/* The job gets a new shell, and its time is checked when rlock starts. */
+static int
+check_step_before_mark(const char *step, struct fault *fault)
+{
+	size_t name_len = strspn(step, SPAN_LETTERS SPAN_DIGITS "_");
+	struct span program = get_program(step);
+
+	if (name_len > 0 && step[name_len] == '=')
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "move it after the mark, or to a line of its own",
+		    "the job may not see the assignment to %.*s before the mark", (int)name_len,
+		    step);
+	if (span_is_one_of(program, ". source eval set shopt"))
+		return fault_set_advised(fault, FAULT_USAGE, "move it after the mark",
+		    "the job runs in a new shell, which lacks what '%.*s' sets up before the mark",
+		    (int)program.len, program.at);
+	if (span_is_one_of(program, "sleep"))
+		return fault_set_advised(fault, FAULT_USAGE, "move it after the mark, or remove it",
+		    "'sleep' before the mark makes the job miss its scheduled time");
+	return 0;
+}
+
+static int
+check_steps_before_mark(const struct cron_line *job, struct fault *fault)
+{
+	bool begins_step = true;
+	struct shell_text t;
+
+	if (check_step_before_mark(job->word, fault) == -1)
+		return -1;
+
+	for (t = SHELL_TEXT(job->rest); *t.at != '\0'; shell_text_advance(&t)) {
+		if (strchr(CRON_BLANKS, *t.at) != NULL)
+			continue;
+		if (begins_step && check_step_before_mark(t.at, fault) == -1)
+			return -1;
+		begins_step = strchr(";&|({", *t.at) != NULL;
+	}
+	return 0;
+}
+
+static bool
+begins_with_time_field(const char *text)
+{
+	size_t len = strcspn(text, CRON_BLANKS);
+
+	return len > 0 && strspn(text, SPAN_DIGITS "*?,/-") == len;
+}
+
+static bool
+is_test(const struct cron_line *job)
+{
+	bool is_only_operator = job->word[0] == '\0' && strcmp(job->rest, "&&") == 0;
+
+	return span_ends_with(span_from_text(job->rest), "&&") && !is_only_operator;
+}
+
+static int
+check_before_mark(const struct cron_line *job, struct fault *fault)
+{
+	if (job->word[0] == '\0' && begins_with_time_field(job->rest))
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "remove the field for seconds or years, or mark the line (every host) and call rlock yourself",
+		    "the schedule has more than five fields");
+	if (check_steps_before_mark(job, fault) == -1)
+		return -1;
+	if (job->rest[0] != '\0' && !is_test(job))
+		return fault_set_advised(fault, FAULT_USAGE, "move the rest after the mark",
+		    "only a user name, and a test that ends in &&, can precede the mark");
+	return 0;
+}
+
+/* --- after the mark ------------------------------------------------------- */
+
+static int
+check_first_word(const char *command, struct fault *fault)
+{
+	if (command[0] == '-')
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "rlock's options go inside the mark, and no '--' follows it",
+		    "the command begins with '-'");
+	if (strcspn(command, CRON_BLANKS) == strlen("root") &&
+	    span_begins_with(span_from_text(command), "root"))
+		return fault_set_advised(fault, FAULT_USAGE, "put the user name before the mark",
+		    "the command begins with 'root'");
+	if (span_is_one_of(get_program(command), "[ [[ test if"))
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "write TEST && (rlock ...) COMMAND; for a test of the date, also add --overdue-after with more than the longest time between runs",
+		    "the command begins with a test, so a host that fails the test would use up the job's run");
+	return 0;
+}
+
+/* In "(job &)" and "{ job & }", too, nothing waits for the job. */
+static bool
+ends_in_background(const char *command)
+{
+	struct shell_text t = SHELL_TEXT(command);
+	char last = '\0';
+
+	for (; *t.at != '\0' && !shell_text_is_comment(&t); shell_text_advance(&t))
+		if (strchr(CRON_BLANKS ");}", *t.at) == NULL)
+			last = *t.at;
+	return last == '&';
+}
+
+static bool
+may_be_dash(const char *shell)
+{
+	return span_ends_with(span_from_text(shell), "/sh") ||
+	    span_ends_with(span_from_text(shell), "/dash");
+}
+
+static int
+check_command(const char *command, const char *shell, struct fault *fault)
+{
+	if (check_first_word(command, fault) == -1)
+		return -1;
+	if (ends_in_background(command))
+		return fault_set_advised(fault, FAULT_USAGE, "remove it",
+		    "the command ends in '&', so it would run without the lock, and always count as a success");
+	if (may_be_dash(shell) && shell_text_has(command, "&>"))
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "write '>FILE 2>&1', or set SHELL=/bin/bash",
+		    "under %s, '&>' can start the job in the background, without the lock", shell);
+
+	/* BusyBox would append the next line, and the other crons would not. */
+	if (span_ends_with(span_from_text(command), "\\"))
+		return fault_set_advised(fault, FAULT_USAGE, "write the whole command on one line",
+		    "the command ends in a backslash");
+	return 0;
+}
+
+/* --- the whole line ------------------------------------------------------- */
+
+/* cron ends the command at such a '%', even between quotes, and so would cut off the last quote. */
+static bool
+has_bare_percent(const char *text)
+{
+	for (; *text != '\0' && *text != '%'; text++)
+		if (text[0] == '\\' && text[1] != '\0')
+			text++;
+	return *text == '%';
+}
+
+int
+cron_meaning_check(const struct cron_line *job, const char *shell, struct fault *fault)
+{
+	if (check_before_mark(job, fault) == -1 || check_command(job->command, shell, fault) == -1)
+		return -1;
+	if (has_bare_percent(job->rest) || has_bare_percent(job->command))
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "write \\%, or if the rest is the command's input, read that from a file",
+		    "cron ends the command at '%%'");
+	return 0;
+}
+
+bool
+cron_meaning_hides_failure(const char *command)
+{
+	struct shell_text t;
+
+	if (strstr(command, "pipefail") != NULL)
+		return false;
+
+	/* ">|" is a redirection. */
+	for (t = SHELL_TEXT(command); *t.at != '\0'; shell_text_advance(&t))
+		if (t.at[0] == '|' && t.at[1] != '|' && (t.at == command || t.at[-1] != '>'))
+			return true;
+	return false;
+}
