@@ -531,10 +531,10 @@ rotation_outlasts_reboot() {
 }
 
 # install_backup HOST: the manual's service, with the command of "A job on every host".  The backup
-# exits with the status that the test writes to the pipe `end`.
+# exits with the status that the test writes to the pipe `end`, and can be started a second time.
 install_backup() {
   local command key
-  command=$(recipe every-host | cut -d' ' -f6-)
+  command=$(recipe every-host | converted | cut -d' ' -f6- | sed 's/--attempts 1/--attempts 2/')
   key=$(quoted 'ONE CRONTAB FOR ALL HOSTS' backup:)
   recipe recon.service | sed "/^ExecStart/,+1c ExecStart=/usr/bin/${command/'backup:$(uname -n)'/$key}" |
     append "$1" "$UNITS/backup.service"

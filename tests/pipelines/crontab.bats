@@ -1,0 +1,51 @@
+#!/usr/bin/env bats
+# The Ansible tasks that install a crontab, with the real Ansible and cron.
+
+load ../lib/rlock
+load ../docs/docs
+load ../crontab/hosts
+
+setup_file() { redis_start --tcp; }
+teardown_file() { redis_stop; }
+setup() {
+  [[ -x /usr/bin/ansible-playbook ]] || skip 'the tools are missing: make deps-pipelines'
+  rlock_setup
+  r flushall >/dev/null
+}
+teardown() { rlock_teardown; }
+
+play() { # HOST OPTION...
+  { printf '%s\n' '- hosts: all' '  gather_facts: false' '  tasks:'; recipe install-ansible | sed 's/^/  /'; } \
+    >"$T/shared/play.yml"
+  try on "$1" ANSIBLE_REMOTE_TEMP=/run/ansible ansible-playbook -c local -i "$1," \
+    -e ansible_python_interpreter=/usr/bin/python3 "${@:2}" play.yml </dev/null
+}
+
+@test "Ansible installs the README's jobs on three hosts, where they run once or on each host" {
+  local host
+  hosts_setup a b c
+  readme_jobs www-data
+  for host in a b c; do
+    play $host
+    is "$status" 0
+  done
+  runs_readme_jobs www-data
+}
+
+@test "Ansible installs exactly what rlock writes, changes it only once, and keeps it after a wrong line" {
+  hosts_setup a
+  echo "@daily root (rlock -k a --max-run 1h) docker ps --format '{{.ID}}' \\\\n é" >"$T/shared/jobs"
+  "$RLOCK" -q --crontab "$T/shared/jobs" >"$T/wanted"
+
+  play a --check
+  [[ "$status $output" == '0 '*changed=1* && ! -e $T/a/etc/cron.d/shop ]]
+  play a
+  [[ "$status $output" == '0 '*changed=1* ]]
+  play a
+  [[ "$status $output" == '0 '*changed=0* ]]
+
+  echo '@daily root job' >>"$T/shared/jobs"
+  play a
+  [[ "$status $output" == '2 '*'standard input:2: the job has no mark'* ]]
+  cmp "$T/a/etc/cron.d/shop" "$T/wanted"
+}
