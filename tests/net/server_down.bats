@@ -34,7 +34,7 @@ s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
   (($(id -u) == 0)) || skip 'a network of its own takes root'
   try to_files env -u RLOCK_URL unshare -n "$RLOCK" -n -k "$K" -- true
   is "$status" 69
-  said "$T/err" "^rlock: $K: redis://127.0.0.1:6379: .* \\(set RLOCK_URL to the URL of your server; if you have none, -u local: locks only this host\\)\$"
+  said "$T/err" "^rlock: $K: redis://127.0.0.1:6379: .* \\(name your server in /etc/rlock.conf or RLOCK_URL; if you have none, -u local: locks only this host\\)\$"
 }
 
 @test "a refused connection is retried for two seconds by default" {
