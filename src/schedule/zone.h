@@ -37,7 +37,8 @@ int64_t zone_offset(int64_t at);
 void zone_write_label(const char *name, int64_t at_ms, char out[ZONE_LABEL_MAX]);
 
 /* Writes a time such as "2026-12-17 02:00 CET", or "-" if ms is negative or too large, and returns
- * out.  If `name` is NULL or unknown, uses the time zone of this process. */
+ * out.  If `name` is NULL or unknown, uses the time zone of this process, or UTC if that is
+ * unknown, too. */
 const char *zone_format_minute(const char *name, int64_t ms, char out[ZONE_TIME_MAX]);
 
 #endif
