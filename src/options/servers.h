@@ -16,4 +16,7 @@ int servers_complete(struct config *cfg, struct fault *fault);
  * cfg->env_password.  Returns 0, or -1 and a fault. */
 int servers_read_passwords(struct config *cfg, struct fault *fault);
 
+/* Returns the advice for the case that two of the URLs lead to the same server. */
+const char *servers_advice_about_duplicate(const struct config *cfg);
+
 #endif
