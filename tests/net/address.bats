@@ -20,6 +20,20 @@ bad_url() {
   is_empty "$T/out" "$T/strace"
 }
 
+@test "text after the database is named as the mistake" {
+  local end
+  for end in /0/cache '/0&ssl=true' '/0;x' '?db=0/cache'; do
+    bad_url "redis://$AT$end" 'text after the number of the database \(remove that text'
+  done
+  bad_url "sentinel://$AT/main/0/cache" 'text after the number of the database'
+  for end in '/0#main' '/#main' '/0 main'; do
+    bad_url "redis://$AT$end" 'otherwise remove it and the text after it\)'
+  done
+  bad_url "rediss://$AT/#insecure" 'instead of #insecure, use --tls-insecure'
+  bad_url "redis://:a#b@$AT/0" '\(write %23\)'
+  bad_url "redis://$AT/cache" 'the database in the URL is not a number'
+}
+
 @test "URLs that are refused: 64 and why, and no connection to a guessed host" {
   bad_url "redis://:57#x@$AT/0" '%23'
   bad_url "redis://:5%7x@$AT/0" '%25'
