@@ -12,6 +12,23 @@ teardown() { rlock_teardown; }
 
 WARNING='^rlock: .*skipped: the job has already succeeded for .* UTC, and this run started at .* UTC, not within'
 
+@test "a skipped start just before a scheduled time names the clocks, and not --grace" {
+  local soon left
+  soon=$(date -d '2 minutes' '+%-M %-H * * *')
+  rl --every "$soon" true
+  try to_files rl --every "$soon" -c "$NOTE"
+  is "$status" 0
+  ran 0
+  said "$T/err" "$WARNING 3m after that, but [0-9]+ s before a scheduled time \\(check the clocks"
+  unsaid --grace "$T/err"
+  left=$(sed -E 's/.* but ([0-9]+) s before.*/\1/' "$T/err")
+  between 5 "$left" 120
+
+  rl --every "$DAILY" true
+  try to_files rl --every "$DAILY" true
+  said "$T/err" "$WARNING 3m after that \\(--force runs it again; --grace allows later starts"
+}
+
 @test "two schedules on one key: each runs once in its own period" {
   local other every
   other=$(daily 0)
