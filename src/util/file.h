@@ -24,17 +24,17 @@ int file_read(int fd, struct buf *out, size_t max);
  * group, the new file gets the mode that open(2) would have given it.  Root also
  * keeps the owner.
  *
- * Returns 0, or -1 with errno: ELOOP if target is a symbolic link, EINVAL if it
- * exists and is not a regular file.
+ * Returns 0, or -1 and a FAULT_SYSTEM, whose text does not name the file.  A symbolic link, or
+ * anything else that is not a regular file, is not replaced.
  */
-int file_replace(const char *target, const struct buf *text);
+int file_replace(const char *target, const struct buf *text, struct fault *fault);
 
 /* file_leave_directory changes the working directory to /.  After that, file_absolute_path resolves a
  * relative path against the old directory; it returns either `path` or out. */
 void file_leave_directory(void);
 const char *file_absolute_path(const char *path, char out[PATH_MAX]);
 
-/* Like strerror(3), for an errno of file_replace, or of open(2) with O_NOFOLLOW. */
+/* Like strerror(3), but ELOOP means a symbolic link, and EINVAL a file that is not regular. */
 const char *file_error_text(int error);
 
 /* Writes the whole text to stdout.  Returns 0, or -1 and sets *fault, for example when the disk is

@@ -342,3 +342,39 @@ big() {
   is "$status $output" '0 '
   said "$M" '^rlock_runs_total.* 4$'
 }
+
+@test "if a writable file cannot be replaced, the message names its directory" {
+  local why="rlock replaces the file, but cannot create a new one in the directory $T/closed: Permission denied"
+  local powerless=()
+  ((EUID != 0)) || powerless=(setpriv --bounding-set -dac_override)
+  mkdir "$T/closed"
+  touch "$T/closed/file"
+  chmod 555 "$T/closed"
+
+  "${powerless[@]}" "$RLOCK" -k "$K" --metrics "$T/closed/file" true 2>"$T/metrics.err"
+  "${powerless[@]}" "$RLOCK" -k "$K" --report "$T/closed/file" true 2>"$T/report.err"
+  try "${powerless[@]}" "$RLOCK" --list --metrics "$T/closed/file"
+  chmod 755 "$T/closed"
+  is "$(<"$T/metrics.err")" "rlock: $K: could not write the metrics to $T/closed/file: $why"
+  is "$(<"$T/report.err")" "rlock: $K: could not write the report to $T/closed/file: $why"
+  is "$status $output" "71 rlock: could not write the metrics to $T/closed/file: $why"
+}
+
+@test "if the file is a mount point, the message advises mounting its directory" {
+  touch "$M" "$T/other"
+  "${UNSHARE[@]}" -m mount --bind "$T/other" "$M" 2>/dev/null || skip 'no mount namespaces here'
+  try "${UNSHARE[@]}" -m sh -c 'mount --bind "$1" "$2" && exec "$3" -k "$4" --metrics "$2" true' - "$T/other" "$M" "$RLOCK" "$K"
+  [[ "$status $output" == "0 "*"cannot rename a new one in the directory ${M%/*}: "*' (mount the directory, not the file)' ]]
+  is "$(find "$T" -name '*.??????' | wc -l)" 0
+}
+
+@test "a file that a umask has hidden stays readable after one chmod" {
+  umask 027
+  rl --metrics "$M" true
+  is "$(stat -c %a "$M")" 640
+  chmod 644 "$M"
+  rl --metrics "$M" true
+  is "$(stat -c %a "$M")" 644
+  "$RLOCK" --list --metrics "$M"
+  is "$(stat -c %a "$M")" 644
+}

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "util/buf.h"
@@ -122,8 +123,8 @@ failed_text_is_not_written(void)
 	CHECK_STR(FAULT_TEXT(&fault), "out of memory");
 	CHECK(mkdtemp(directory) != NULL);
 	snprintf(path, sizeof(path), "%s/report", directory);
-	CHECK_EQ(file_replace(path, &b), -1);
-	CHECK_EQ(errno, ENOMEM);
+	CHECK_EQ(file_replace(path, &b, &fault), -1);
+	CHECK_STR(FAULT_TEXT(&fault), strerror(ENOMEM));
 	CHECK_EQ(rmdir(directory), 0);
 	buf_free(&b);
 }
