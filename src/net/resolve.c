@@ -25,6 +25,7 @@
 #endif
 
 #include "util/system.h"
+#include "options/endpoint.h"
 #include "net/name_cache.h"
 
 /* If the first lookup takes longer than this, separate lookups for IPv4 and IPv6 start. */
@@ -154,6 +155,7 @@ resolve_on_result(void *arg, short revents)
 		fault_set(&fault, FAULT_UNAVAILABLE,
 		    result.error == EAI_SYSTEM ? result.saved_errno : 0,
 		    "cannot resolve the host name %.200s: %s", r->host, gai_strerror(result.error));
+		endpoint_explain_long_host(r->host, &fault);
 		free_and_report(r, &fault);
 	}
 }

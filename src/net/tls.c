@@ -282,9 +282,10 @@ tls_new(const struct tls_options *o, const struct endpoint *server, struct fault
 	ossl.ERR_clear_error();
 	if (t->names.failed)
 		fault_set_no_memory(fault);
-	else if (create_ssl(t) == -1)
+	else if (create_ssl(t) == -1) {
 		fault_set(fault, FAULT_SYSTEM, 0, "TLS: %s", tls_api_error());
-	else
+		endpoint_explain_long_host(server->host, fault);
+	} else
 		return t;
 	tls_delete(t);
 	return NULL;

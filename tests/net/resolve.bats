@@ -283,3 +283,35 @@ while True:
   said "$T/err" 'Connection refused|Cannot assign requested address|Network is unreachable'
   no_trace
 }
+
+@test "a host name that is longer than DNS allows is called so, and is not retried" {
+  local host why='the host name is too long: DNS allows 253 characters, and 63 between two dots$'
+  printf 'hosts: files\n' >"$T/nsswitch.conf"
+  record_timers
+  for host in "$(printf %064d.test 7)" "$(printf 'abc.%.0s' {1..63})ab" "$(printf 'abc.%.0s' {1..200})a"; do
+    URL=redis://$host
+    takes 0 5000 try_privately -w 20 -- touch "$T/ran"
+    refused 69 "$why"
+  done
+
+  URL=sentinel://$host/name try_privately -n true
+  refused 69 "$why"
+  URL=cluster://$host try_privately -n true
+  refused 69 "$why"
+  URL=rediss://$host try_privately -n --tls-insecure true
+  refused 71 "$why"
+  try_privately --on-unreachable run -- touch "$T/ran"
+  is "$status" 0
+  rm "$T/ran"
+
+  URL=redis://$(printf 'abc.%.0s' {1..63})a. try_privately -n true
+  refused 69 'cannot resolve the host name'
+}
+
+@test "a name in /etc/hosts may be longer than DNS allows" {
+  local host
+  host=$(printf a%064d.test 7)
+  echo "127.0.0.1 $host" >"$T/hosts"
+  URL=redis://$host:$REDIS_PORT try_privately -n echo ran
+  is "$status $(<"$T/out")" '0 ran'
+}
