@@ -79,6 +79,16 @@ many_dead_ahead() {
   is "$(cat "$T/order")" 2
 }
 
+@test "-n removes at most 1000 dead waiters, and behind more of them calls a free lock busy" {
+  r eval "for i = 1, 1010 do
+    redis.call('ZADD', KEYS[1], i, string.format('x0:10000:0:rlock:1:%032x:h:u:%d:0:', i, i))
+  end" 1 "$Q" >/dev/null
+  try rl -n echo ran
+  is "$status $(r exists "$L") $(r zcard "$Q")" '75 0 10'
+  try rl -n echo ran
+  is "$status $output" '0 ran'
+}
+
 @test "a hundred waiters: each gets its turn, alone" {
   hold
   local i pids=()
