@@ -578,6 +578,6 @@ end_backup() {
   guest date -us 08:30
   exits_with 1 on web1 'rlock --overdue'
   is "$(grep -o 'backup:web.' <<<"$output")" backup:web2
-  on web1 "$(quoted 'ONE CRONTAB FOR ALL HOSTS' 'rlock --forget' | sed s/OLDNAME/web2/)"
+  on web1 "$(recipe retire | sed s/nightly/backup:web2/)"
   on web1 'rlock --overdue'
 }
