@@ -104,8 +104,10 @@ check_user(struct conversion *c, const struct cron_line *job, struct fault *faul
 static void
 warn_about_pipeline(const struct conversion *c, const char *command)
 {
-	if (cron_meaning_hides_failure(command) &&
-	    strstr(c->settings.shellopts, "pipefail") == NULL)
+	bool has_pipefail = strstr(c->settings.shellopts, "pipefail") != NULL &&
+	    span_ends_with(span_from_text(c->settings.shell), "/bash");
+
+	if (!has_pipefail && cron_meaning_hides_failure(command))
 		log_say(c->log, LOG_LEVEL_NORMAL,
 		    "%s:%d: warning: the job counts as a success even if the first part of its pipeline fails (set SHELL=/bin/bash, and begin the command with 'set -o pipefail;')",
 		    c->name, c->line);

@@ -7,6 +7,7 @@
 #include "options/shell_text.h"
 #include "options/span.h"
 
+#define NO_BREAK_SPACE "\xc2\xa0"
 #define BOTH_MARKS \
 	"before the command, write (rlock -k NAME --max-run DUR) to run it on one host, or (every host)"
 
@@ -36,41 +37,7 @@ cron_line_trim(char *text)
 	text[len] = '\0';
 }
 
-/* --- settings ------------------------------------------------------------- */
-
-static char *
-remove_quotes(char *text)
-{
-	size_t len = strlen(text);
-
-	if (len < 2 || strchr("'\"", text[0]) == NULL || text[len - 1] != text[0])
-		return text;
-	text[len - 1] = '\0';
-	return text + 1;
-}
-
-/* cron allows spaces around the '=', and quotes around the name and the value. */
-static bool
-split_setting(char *text, struct cron_line *line)
-{
-	char *quote = strchr("'\"", text[0]) != NULL ? strchr(text + 1, text[0]) : NULL;
-	char *end = quote != NULL ? quote + 1 : text + strcspn(text, CRON_BLANKS "=");
-	char *value = end + count_blanks(end);
-
-	if (end == text || *value != '=')
-		return false;
-
-	value++;
-	value += count_blanks(value);
-	cron_line_trim(value);
-	*end = '\0';
-	*line = (struct cron_line) {
-		.kind = CRON_SETTING, .name = remove_quotes(text), .value = remove_quotes(value)
-	};
-	return true;
-}
-
-/* --- jobs ----------------------------------------------------------------- */
+/* --- marks ---------------------------------------------------------------- */
 
 /* Returns the next word of a mark, and moves *at past it. */
 static struct span
@@ -118,18 +85,58 @@ find_mark(char *text)
 	return NULL;
 }
 
-/* A section, as in "(rlock -k a 9 && job) 9>/dev/zero", looks like a mark.  But the shell allows no
- * command directly after its ')'. */
+/* --- settings ------------------------------------------------------------- */
+
+static char *
+remove_quotes(char *text)
+{
+	size_t len = strlen(text);
+
+	if (len < 2 || strchr("'\"", text[0]) == NULL || text[len - 1] != text[0])
+		return text;
+	text[len - 1] = '\0';
+	return text + 1;
+}
+
+/* cron allows spaces around the '=', and quotes around the name and the value. */
+static bool
+split_setting(char *text, struct cron_line *line)
+{
+	char *quote = strchr("'\"", text[0]) != NULL ? strchr(text + 1, text[0]) : NULL;
+	char *end = quote != NULL ? quote + 1 : text + strcspn(text, CRON_BLANKS "=");
+	char *value = end + count_blanks(end);
+
+	if (end == text || *value != '=')
+		return false;
+
+	value++;
+	value += count_blanks(value);
+	cron_line_trim(value);
+	*end = '\0';
+	*line = (struct cron_line) {
+		.kind = CRON_SETTING, .name = remove_quotes(text), .value = remove_quotes(value)
+	};
+	return true;
+}
+
+/* --- jobs ----------------------------------------------------------------- */
+
+/* A subshell, such as "(rlock -k a 9 && job) 9>/dev/zero", looks like a mark.  But after its ')', the
+ * shell allows only a redirection or an operator. */
 static bool
 has_second_mark(char *command)
 {
-	const char *mark = find_mark(command);
-	const char *after = mark == NULL ? NULL : strchr(mark, ')');
+	const char *mark = find_mark(command), *after;
+	struct shell_text t = SHELL_TEXT(mark != NULL ? mark : "");
 
-	if (after == NULL)
+	while (*t.at != '\0' && *t.at != ')')
+		shell_text_advance(&t);
+	if (*t.at == '\0')
 		return false;
-	after++;
-	return strspn(after + count_blanks(after), SPAN_LETTERS "_./~$'\"(") > 0;
+
+	after = t.at + 1 + count_blanks(t.at + 1);
+	after += strspn(after, SPAN_DIGITS);
+	return *after != '\0' && strchr("<>;&|)}#", *after) == NULL;
 }
 
 /* Joins the time fields at the beginning of *text with single spaces, and moves *text past them. */
@@ -153,6 +160,9 @@ may_be_user(const char *word)
 {
 	size_t len = strspn(word, SPAN_LETTERS SPAN_DIGITS "_.@-");
 
+	/* These begin many tests, and their argument must not be taken for a command. */
+	if (span_is_one_of((struct span) { word, len }, "cd env grep pgrep pidof mountpoint"))
+		return false;
 	return strspn(word, SPAN_LETTERS SPAN_DIGITS "_") > 0 &&
 	    len == strcspn(word, CRON_BLANKS) && strcspn(word, SPAN_LETTERS) < len;
 }
@@ -171,6 +181,9 @@ split_job(char *text, struct cron_line *line, struct fault *fault)
 {
 	char *mark = find_mark(text), *end;
 
+	if (mark == NULL && strstr(text, NO_BREAK_SPACE) != NULL)
+		return fault_set_advised(fault, FAULT_USAGE, "write normal spaces",
+		    "no mark is found, and the line has no-break spaces, as from a web page");
 	if (mark == NULL)
 		return fault_set_advised(fault, FAULT_USAGE, BOTH_MARKS, "the job has no mark");
 	if ((end = strchr(mark, ')')) == NULL)
@@ -189,9 +202,9 @@ split_job(char *text, struct cron_line *line, struct fault *fault)
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "put the mark after the five time fields",
 		    "the job has no schedule before its mark");
-	if (line->command[0] == '\0' || line->command[0] == '#')
-		return fault_set_advised(fault, FAULT_USAGE, "put the mark before the command",
-		    "no command follows the mark");
+	if (line->command[0] == '\0' || strchr("#;&|", line->command[0]) != NULL)
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "put the mark directly before the command", "no command follows the mark");
 	if (has_second_mark(line->command))
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "keep the first, or give each job a line of its own", "the job has two marks");
@@ -201,10 +214,20 @@ split_job(char *text, struct cron_line *line, struct fault *fault)
 int
 cron_line_split(char *text, struct cron_line *line, struct fault *fault)
 {
+	bool has_mark;
+
 	text += count_blanks(text);
 	if (*text == '\0' || *text == '#') {
 		*line = (struct cron_line) { .kind = CRON_COMMENT };
 		return 0;
 	}
-	return split_setting(text, line) ? 0 : split_job(text, line, fault);
+
+	has_mark = find_mark(text) != NULL;
+	if (!split_setting(text, line))
+		return split_job(text, line, fault);
+	if (has_mark)
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "give the setting a line of its own, or if the mark is part of its value, quote that",
+		    "cron takes the whole line for a setting of %.100s", line->name);
+	return 0;
 }

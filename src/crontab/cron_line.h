@@ -35,7 +35,7 @@ struct cron_line {
 };
 
 /* Fills in *line, and overwrites `text` in the process.  Returns 0, or -1 and a fault if the line
- * is a job without exactly one mark, or without a command. */
+ * is a job without exactly one mark or without a command, or a setting with a mark. */
 int cron_line_split(char *text, struct cron_line *line, struct fault *fault);
 
 /* Ends the first word of *text with a NUL, moves *text to the next word, and returns the first. */

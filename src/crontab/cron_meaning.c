@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 #include "crontab/cron_meaning.h"
 
+#include <stdio.h>
 #include <string.h>
 
+#include "schedule/schedule.h"
 #include "options/shell_text.h"
 #include "options/span.h"
 
-#define WORD_ENDS CRON_BLANKS ";&|<>()"
+#define WORD_ENDS CRON_BLANKS ";&|<>(){!"
 
 /* The first word of a command.  /usr/bin/test is the same as test, but /opt/jobs/test is not. */
 static struct span
@@ -40,16 +42,20 @@ check_step_before_mark(const char *step, struct fault *fault)
 
 	if (name_len > 0 && step[name_len] == '=')
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "move it after the mark, or to a line of its own",
+		    "move it after the mark, or to a line of its own; if it is for the test, put env before it",
 		    "the job may not see the assignment to %.*s before the mark", (int)name_len,
 		    step);
-	if (span_is_one_of(program, ". source eval set shopt"))
+	if (span_is_one_of(program, ". source eval set shopt read"))
 		return fault_set_advised(fault, FAULT_USAGE, "move it after the mark",
 		    "the job runs in a new shell, which lacks what '%.*s' sets up before the mark",
 		    (int)program.len, program.at);
 	if (span_is_one_of(program, "sleep"))
 		return fault_set_advised(fault, FAULT_USAGE, "move it after the mark, or remove it",
 		    "'sleep' before the mark makes the job miss its scheduled time");
+	if (span_is_one_of(program, "if for while until case"))
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "write the test as TEST && (rlock ...), or move it into a script",
+		    "'%.*s' cannot precede the mark", (int)program.len, program.at);
 	return 0;
 }
 
@@ -58,6 +64,7 @@ check_steps_before_mark(const struct cron_line *job, struct fault *fault)
 {
 	bool begins_step = true;
 	struct shell_text t;
+	int open_groups = 0;
 
 	if (check_step_before_mark(job->word, fault) == -1)
 		return -1;
@@ -67,17 +74,29 @@ check_steps_before_mark(const struct cron_line *job, struct fault *fault)
 			continue;
 		if (begins_step && check_step_before_mark(t.at, fault) == -1)
 			return -1;
-		begins_step = strchr(";&|({", *t.at) != NULL;
+		begins_step = strchr(";&|({!", *t.at) != NULL;
+		open_groups += (*t.at == '(' || *t.at == '{') - (*t.at == ')' || *t.at == '}');
 	}
+
+	if (open_groups != 0 || shell_text_has(job->rest, "()"))
+		return fault_set_advised(fault, FAULT_USAGE, "move all of it after the mark",
+		    "the mark is inside a group, or follows the definition of a function");
 	return 0;
 }
 
+/* If the first field is for seconds, the sixth is the weekday.  "mon" is a user's name, too. */
 static bool
-begins_with_time_field(const char *text)
+has_sixth_field(const struct cron_line *job)
 {
-	size_t len = strcspn(text, CRON_BLANKS);
+	size_t len = strcspn(job->rest, CRON_BLANKS);
+	char text[SCHEDULE_TEXT_MAX];
+	struct schedule schedule;
 
-	return len > 0 && strspn(text, SPAN_DIGITS "*?,/-") == len;
+	if (job->word[0] == '\0')
+		return len > 0 && strspn(job->rest, SPAN_DIGITS "*?,/-") == len;
+
+	snprintf(text, sizeof(text), "* * * * %s", job->word);
+	return strcmp(job->word, "mon") != 0 && schedule_parse(&schedule, text, NULL) == 0;
 }
 
 static bool
@@ -91,7 +110,7 @@ is_test(const struct cron_line *job)
 static int
 check_before_mark(const struct cron_line *job, struct fault *fault)
 {
-	if (job->word[0] == '\0' && begins_with_time_field(job->rest))
+	if (has_sixth_field(job))
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "remove the field for seconds or years, or mark the line (every host) and call rlock yourself",
 		    "the schedule has more than five fields");
@@ -116,7 +135,8 @@ check_first_word(const char *command, struct fault *fault)
 	    span_begins_with(span_from_text(command), "root"))
 		return fault_set_advised(fault, FAULT_USAGE, "put the user name before the mark",
 		    "the command begins with 'root'");
-	if (span_is_one_of(get_program(command), "[ [[ test if"))
+	if (span_is_one_of(get_program(command + strspn(command, CRON_BLANKS "!({")),
+		"[ [[ test if"))
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "write TEST && (rlock ...) COMMAND; for a test of the date, also add --overdue-after with more than the longest time between runs",
 		    "the command begins with a test, so a host that fails the test would use up the job's run");
@@ -136,25 +156,14 @@ ends_in_background(const char *command)
 	return last == '&';
 }
 
-static bool
-may_be_dash(const char *shell)
-{
-	return span_ends_with(span_from_text(shell), "/sh") ||
-	    span_ends_with(span_from_text(shell), "/dash");
-}
-
 static int
-check_command(const char *command, const char *shell, struct fault *fault)
+check_command(const char *command, struct fault *fault)
 {
 	if (check_first_word(command, fault) == -1)
 		return -1;
 	if (ends_in_background(command))
 		return fault_set_advised(fault, FAULT_USAGE, "remove it",
 		    "the command ends in '&', so it would run without the lock, and always count as a success");
-	if (may_be_dash(shell) && shell_text_has(command, "&>"))
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "write '>FILE 2>&1', or set SHELL=/bin/bash",
-		    "under %s, '&>' can start the job in the background, without the lock", shell);
 
 	/* BusyBox would append the next line, and the other crons would not. */
 	if (span_ends_with(span_from_text(command), "\\"))
@@ -175,11 +184,24 @@ has_bare_percent(const char *text)
 	return *text == '%';
 }
 
+static bool
+may_be_dash(const char *shell)
+{
+	return span_ends_with(span_from_text(shell), "/sh") ||
+	    span_ends_with(span_from_text(shell), "/dash");
+}
+
 int
 cron_meaning_check(const struct cron_line *job, const char *shell, struct fault *fault)
 {
-	if (check_before_mark(job, fault) == -1 || check_command(job->command, shell, fault) == -1)
+	if (check_before_mark(job, fault) == -1 || check_command(job->command, fault) == -1)
 		return -1;
+	if (may_be_dash(shell) &&
+	    (shell_text_has(job->rest, "&>") || shell_text_has(job->command, "&>")))
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "write '>FILE 2>&1', or set SHELL=/bin/bash",
+		    "under %s, '&>' can start a command in the background, without the lock",
+		    shell);
 	if (has_bare_percent(job->rest) || has_bare_percent(job->command))
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "write \\%, or if the rest is the command's input, read that from a file",

@@ -4,7 +4,8 @@
 # has started its server with --tcp.  A host is a mount namespace with its own /etc, /usr/local/bin,
 # /opt, /mnt and crontabs.  All users of all hosts can write to /run/shared, which is $T/shared.
 #
-# CRON names another daemon that reads /etc/cron.d, such as cronie's crond.
+# CRON names another daemon that reads /etc/cron.d, such as cronie's crond.  The README's jobs
+# need Debian's, for its spool directory and for pam_env, which sets their clock.
 
 hosts_setup() { # HOST...
   local host

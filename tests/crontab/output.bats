@@ -66,7 +66,7 @@ END
   local before
   for before in root www-data 'is-primary &&' 'is-primary&&' 'root is-primary &&' 'cd /srv &&' \
     '[ "$(date +\%u)" = 1 ] &&' "grep -q 'a=b; sleep' role &&" 'test -d . && pgrep sleep &&' \
-    '[ "$(rlock --status x)" ] &&'; do
+    '[ "$(rlock --status x)" ] &&' 'grep role=primary role &&' 'env LC_ALL=C a &&' '{ a || (b); } &&' mon; do
     becomes "0 2 * * * $before $CALL -c 'job'" "0 2 * * * $before $MARK job"
   done
 }
@@ -75,7 +75,7 @@ END
   local command
   for command in 'mail -s report ops </srv/report' /opt/jobs/test 'testing' 'rootkit-check' \
     'a & b & wait' 'job >log 2>&1' 'echo "&" \&' 'a || b' 'job >|log' 'echo "&> |"' \
-    'sleep 5; . ./env && A=b job' '(rlock -k b 9 && job) 9>/dev/zero'; do
+    'sleep 5; . ./env && A=b job' '(rlock -k b 9 && job) 9>/dev/zero' '(rlock -k $(uname -n) job) 2>&1'; do
     becomes "0 2 * * * $CALL -c '$command'" "0 2 * * * $MARK $command"
   done
   becomes "0 2 * * * $CALL -c 'job'" RANDOM_DELAY=0 "0 2 * * * $MARK job"
@@ -126,8 +126,9 @@ END
 @test "a pipeline without pipefail gets a warning, which changes neither the output nor the status" {
   convert "0 2 * * * $MARK dump | gzip" '0 2 * * * (every host) a | b' SHELL=/bin/bash \
     "0 2 * * * ${MARK/k a/k b} set -o pipefail; a | b" "0 2 * * * a | b && ${MARK/k a/k c} job" \
-    "0 2 * * * ${MARK/k a/k d} a |& b" SHELLOPTS=pipefail "0 2 * * * ${MARK/k a/k e} a | b"
-  is "$status $(named_lines)" '0 1 6'
+    "0 2 * * * ${MARK/k a/k d} a |& b" SHELLOPTS=pipefail "0 2 * * * ${MARK/k a/k e} a | b" \
+    SHELL=/bin/dash "0 2 * * * ${MARK/k a/k f} a | b"
+  is "$status $(named_lines)" '0 1 6 10'
   said err "^rlock: jobs:1: warning: .* pipeline .*'set -o pipefail;'"
   is "$(sed -n 2p out)" "0 2 * * * $CALL -c 'dump | gzip'"
   try "$RLOCK" -q --crontab jobs

@@ -18,12 +18,21 @@ mark_has() { refuses "$1" "0 2 * * * (/bin/rlock $2) job"; }
   done
 }
 
+@test "no-break spaces are named as the cause" {
+  refuses 'has no-break spaces' "0 2 * * * ${MARK// /$'\xc2\xa0'} job"
+}
+
 @test "a mark in the wrong place, an open mark and a second mark are refused" {
   refuses 'no command follows the mark' '0 2 * * * job (every host)'
   refuses 'no command follows the mark' "0 2 * * * $MARK # job"
+  refuses 'no command follows the mark' "0 2 * * * $MARK && job"
+  refuses 'for a setting of CRON_TZ (give the setting a line of its own' "CRON_TZ=UTC 0 2 * * * $MARK job"
+  becomes 'A="(every host)"' 'A="(every host)"'
   refuses 'no schedule before its mark' '(every host) 0 2 * * * job'
   refuses "has no ')'" '0 2 * * * (rlock -k a --max-run 1h job'
   refuses 'two marks' "0 2 * * * (every host) $MARK job"
+  refuses 'two marks' "0 2 * * * (every host) $MARK [ -e a ] && job"
+  refuses 'two marks' "0 2 * * * (every host) $MARK 7z a b"
   refuses 'two marks' "0 2 * * * $MARK dump && (rlock -k b --max-run 1h) upload"
 }
 
@@ -41,6 +50,7 @@ mark_has() { refuses "$1" "0 2 * * * (/bin/rlock $2) job"; }
   mark_has "'-s' (remove it, or" '-s -k a --max-run 1h'
   mark_has "'--url' (remove it, or" '-k a --url=redis://:secret@h'
   unsaid secret err
+  mark_has "cannot have '-a' " '-k a -asecret'
   mark_has "'--key' (write -k KEY, as two words)" '--key a --max-run 1h'
   mark_has "'-ka' (write -k KEY, as two words)" '-ka --max-run 1h'
   mark_has "'--max' (write --max-run DUR, as two words)" '-k a --max 1h'
@@ -78,6 +88,7 @@ mark_has() { refuses "$1" "0 2 * * * (/bin/rlock $2) job"; }
   refuses 'more than five fields' "0 2 * * * * $MARK job"
   refuses 'more than five fields' "*/10 * * * * * * $MARK job"
   refuses 'more than five fields' "0 2 * * * 2027 $MARK job"
+  refuses 'more than five fields' "0 0 2 * * MON-FRI $MARK job"
   refuses 'has 5 fields, not 4' "0 2 * * $MARK job"
   refuses "the minute '60' is not valid" "60 2 * * * $MARK job"
   refuses 'has a random range' "0~59 2 * * * $MARK job"
@@ -97,9 +108,18 @@ mark_has() { refuses "$1" "0 2 * * * (/bin/rlock $2) job"; }
 
 @test "only a user and a test can precede the mark" {
   local before
-  for before in 'dump |' 'a;' 'a ||' 'nice -n 5' 'root nice' '&&' -n 'if a; then' /usr/bin/nice; do
+  for before in 'dump |' 'a;' 'a ||' 'nice -n 5' 'root nice' '&&' -n /usr/bin/nice; do
     refuses 'only a user name, and a test that ends in &&, can precede' "0 2 * * * $before $MARK job"
   done
+}
+
+@test "a mark inside a group or a compound command is refused" {
+  refuses 'inside a group' "0 2 * * * test -x /usr/sbin/anacron || ( cd / && $MARK job )"
+  refuses 'inside a group' "0 2 * * * root a || { cd / && $MARK job; }"
+  refuses 'definition of a function' "0 2 * * * f() { job; } && $MARK f"
+  refuses "'if' cannot precede the mark (write the test as TEST &&" "0 2 * * * if a; then b && $MARK job; fi"
+  refuses "'if' cannot precede" "0 2 * * * root if [ -f env ]; then . ./env; fi && $MARK job"
+  refuses "'for' cannot precede" "0 2 * * * cd / && for d in a b; do cd \$d && $MARK job; done"
 }
 
 @test "a source, an assignment or a sleep before the mark is refused, in any step" {
@@ -107,6 +127,7 @@ mark_has() { refuses "$1" "0 2 * * * (/bin/rlock $2) job"; }
   for start in '' 'root ' 'cd /srv && ' 'www-data a || '; do
     refuses "lacks what '.' sets up before the mark (move it after" "0 2 * * * $start. ./env && $MARK job"
     refuses "lacks what 'source' sets up" "0 2 * * * ${start}source env && $MARK job"
+    refuses "lacks what 'read' sets up" "0 2 * * * $start! read DB <db && $MARK job"
     refuses "lacks what 'set' sets up" "0 2 * * * ${start}set -o pipefail && $MARK job"
     refuses 'the assignment to DB before the mark (move it after' "0 2 * * * ${start}DB=shop && $MARK job"
     refuses 'the assignment to DB before' "0 2 * * * ${start}DB=shop $MARK job"
@@ -121,6 +142,7 @@ mark_has() { refuses "$1" "0 2 * * * (/bin/rlock $2) job"; }
   refuses 'has no user name, but the job in line 1 has one' "0 2 * * * root $MARK a" "0 2 * * * $other deploy /opt/job"
   refuses "has the user name 'php', but the job in line 1 has none" "0 2 * * * $MARK a" "0 2 * * * php $other artisan"
   refuses 'has no user name' "0 2 * * * root a && $MARK a" "0 2 * * * is-primary && $other b"
+  refuses 'has no user name' "0 2 * * * root $MARK a" "0 2 * * * cd /srv && $other b"
   refuses 'has no user name' "0 2 * * * deploy $MARK a" "0 2 * * * test -e primary && $other b"
 
   # `deploy` can be a user or a program.
@@ -131,7 +153,7 @@ mark_has() { refuses "$1" "0 2 * * * (/bin/rlock $2) job"; }
 @test "a test after the mark is refused, with advice for a test of the date" {
   local command
   for command in '[ -e primary ] && job' '[[ -e a ]] && job' 'test -x a && a' '/usr/bin/test -x a && a' \
-    'if [ -e /etc/primary ]; then job; fi'; do
+    'if [ -e /etc/primary ]; then job; fi' '! test -e standby && job' '( [ -e a ] && job )'; do
     refuses 'write TEST && (rlock ...) COMMAND; for a test of the date, also add --overdue-after' "0 2 * * * $MARK $command"
   done
 }
@@ -141,8 +163,9 @@ mark_has() { refuses "$1" "0 2 * * * (/bin/rlock $2) job"; }
   for command in 'job >/dev/null 2>&1 &' 'job& ' 'job & # why' '(job &)' '{ job & }'; do
     refuses "ends in '&'" SHELL=/bin/bash "0 2 * * * $MARK $command"
   done
-  refuses "under /bin/sh, '&>' can start the job in the background, without the lock (write '>FILE 2>&1'" \
+  refuses "under /bin/sh, '&>' can start a command in the background, without the lock (write '>FILE 2>&1'" \
     "0 2 * * * $MARK job &>log"
+  refuses "under /bin/sh, '&>'" "0 2 * * * is-primary &>/dev/null && $MARK job"
   refuses "under /bin/dash, '&>'" SHELL=/bin/dash "0 2 * * * $MARK job &>>log"
 }
 
@@ -215,7 +238,7 @@ fails_with() {
   fails_with 'option --crontab is given twice (call rlock once for each file)' --crontab jobs --crontab jobs
   fails_with 'option --prefix cannot be used with --crontab' --prefix a: --crontab jobs
   fails_with 'option --key cannot be used with --crontab' --crontab jobs -k a
-  fails_with '--list and --crontab cannot be combined' --list --crontab jobs
+  fails_with '--list and --crontab cannot be combined' --list a --crontab jobs
   fails_with "unknown option -z (try 'rlock --help all')" -z --crontab jobs
 }
 
