@@ -79,12 +79,11 @@ refuse_option(const char *word, struct fault *fault)
 	const char *spelling = find_spelling(def), *similar = NULL;
 	char shown[PASSWORD_QUOTE_MAX];
 
-	/* What follows a letter may be a password, as for redis-cli -a. */
+	/* The value of another option may be a password. */
 	password_safe_quote(word, shown);
-	if (spelling == NULL && word[0] == '-' && word[1] != '-')
-		shown[strlen("-a")] = '\0';
-	fault_set(fault, FAULT_USAGE, 0, "a mark cannot have '%.*s'", (int)strcspn(shown, "="),
-	    shown);
+	if (spelling == NULL && word[0] == '-')
+		shown[word[1] == '-' ? strcspn(shown, "=") : strlen("-a")] = '\0';
+	fault_set(fault, FAULT_USAGE, 0, "a mark cannot have '%s'", shown);
 	if (def == NULL && strncmp(word, "--", 2) == 0)
 		similar = mistake_find_similar_option(word + 2);
 

@@ -109,7 +109,7 @@ warn_about_pipeline(const struct conversion *c, const char *command)
 
 	if (!has_pipefail && cron_meaning_hides_failure(command))
 		log_say(c->log, LOG_LEVEL_NORMAL,
-		    "%s:%d: warning: the job counts as a success even if the first part of its pipeline fails (set SHELL=/bin/bash, and begin the command with 'set -o pipefail;')",
+		    "%s:%d: warning: the job counts as a success even if the first part of its pipeline fails (begin the command with 'set -o pipefail;', which needs SHELL=/bin/bash)",
 		    c->name, c->line);
 }
 

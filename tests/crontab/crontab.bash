@@ -17,7 +17,7 @@ CALL="/bin/rlock -k a --max-run 1h --every '0 2 * * *' -w 6h -t 2m --attempts 1 
 
 # convert LINE...: tries the file `jobs` with these lines.  The results are in `out` and `err`.
 convert() {
-  printf '%s\n' "$@" >jobs
+  printf '%s\n' "$@" >./jobs
   try to_files "$RLOCK" --crontab jobs
 }
 
@@ -33,6 +33,12 @@ refuses() {
   convert "${@:2}"
   is "${*:2}: $status $(<out) $(lines err)" "${*:2}: 1 $FAILURE 1"
   [[ $(<err) == "rlock: jobs:$(($# - 1)): "*"$1"* ]]
+}
+
+# fails_with TEXT ARGUMENTS...: a usage error with this message.
+fails_with() {
+  try to_files "$RLOCK" "${@:2}"
+  is "$status $(<out) $(<err)" "64 $FAILURE rlock: $1"
 }
 
 # named_lines: the numbers of the lines that `err` names.

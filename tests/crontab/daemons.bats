@@ -57,6 +57,7 @@ teardown() { rlock_teardown; }
   local shell command count=0
   while IFS= read -r command; do
     for shell in dash bash zsh 'busybox sh'; do
+      # shellcheck disable=SC2086 # BusyBox needs two words
       try $shell -c "echo ran; $command"
       [[ $status != 0 && $output != ran* && ${output,,} == *@(syntax|parse)' error'* ]]
     done

@@ -47,6 +47,8 @@ ENTER='
 # on HOST COMMAND...: as root, in /run/shared.
 on() { "${UNSHARE[@]}" -m sh -ec "$ENTER" "$T/$1" "${@:2}"; }
 
+have_ended() { (($(lines "$T/shared/ended") >= $1)); }
+
 # cron_starts MINUTE COUNT [DAEMON...]: lets the cron of each host pass the end of this minute, in
 # UTC, and waits until so many lines are in $T/shared/ended.  Each process begins with the same time,
 # so load cannot make a job late.
@@ -62,7 +64,7 @@ cron_starts() {
     bg "${UNSHARE[@]}" -m --pid --mount-proc --kill-child sh -ec "$ENTER" "$T/$host" "${CLOCK[@]}" "$@"
     pids+=("$PID")
   done
-  wait_until 120 eval '(($(lines "$T/shared/ended") >= count))'
+  wait_until 120 have_ended "$count"
   for PID in "${pids[@]}"; do
     kill -KILL "$PID"
     ended "$PID"

@@ -96,9 +96,9 @@ END
   is "$status $(lines out)" '0 5'
 
   sed 's/$/\r/' jobs >crlf
-  tr '\n' '\r' <jobs >cr
+  tr '\n' '\r' <./jobs >cr
   printf '\xef\xbb\xbf' | cat - jobs >bom
-  sed '/^#/!s/ /\t/g' jobs >tabs
+  sed '/^#/!s/ /\t/g' jobs >./tabs
   sed '/^[0@]/s/^\| /\t  /g' jobs >indented
   head -c -1 jobs >unfinished
   iconv -f UTF-8 -t UTF-16 crlf >utf16
@@ -112,7 +112,7 @@ END
   convert "0 2 * * * $MARK job"
   { head -c 20 jobs; pass_ms 100; tail -c +21 jobs; } | "$RLOCK" --crontab - | diff out -
   perl -MSocket -e 'socketpair my $in, my $out, AF_UNIX, SOCK_STREAM, 0; print $out <STDIN>; close $out;
-    open STDIN, "<&", $in; exec @ARGV' "$RLOCK" --crontab - <jobs | diff out -
+    open STDIN, "<&", $in; exec @ARGV' "$RLOCK" --crontab - <./jobs | diff out -
   is "$(lines out)" 2
 }
 
@@ -161,13 +161,13 @@ END
 }
 
 @test "a file of 1 MiB converts, and a longer one is an error" {
-  seq -f "0 2 * * * (/bin/rlock -k job%.0f --max-run 1h) job" 2000 >jobs
-  printf '#%*s\n' $((1048576 - $(wc -c <jobs) - 2)) '' >padding
-  cat padding >>jobs
+  seq -f "0 2 * * * (/bin/rlock -k job%.0f --max-run 1h) job" 2000 >./jobs
+  printf '#%*s\n' $((1048576 - $(wc -c <./jobs) - 2)) '' >padding
+  cat padding >>./jobs
   try to_files "$RLOCK" --crontab jobs
   is "$status $(lines out) $(sed -n 2001p out)" "0 2002 0 2 * * * ${CALL/k a/k job2000} -c 'job'"
 
-  echo >>jobs
+  echo >>./jobs
   try to_files "$RLOCK" --crontab jobs
   is "$status $(<out) $(<err)" "64 $FAILURE rlock: cannot read jobs: it is longer than 1 MiB"
 }

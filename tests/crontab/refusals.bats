@@ -54,7 +54,7 @@ mark_has() { refuses "$1" "0 2 * * * (/bin/rlock $2) job"; }
   mark_has "'--key' (write -k KEY, as two words)" '--key a --max-run 1h'
   mark_has "'-ka' (write -k KEY, as two words)" '-ka --max-run 1h'
   mark_has "'--max' (write --max-run DUR, as two words)" '-k a --max 1h'
-  mark_has "'--max-run' (write --max-run DUR, as two words)" '-k a --max-run=1h'
+  mark_has "'--max-run=1h' (write --max-run DUR, as two words)" '-k a --max-run=1h'
   mark_has "'--atempts' (did you mean --attempts?)" '-k a --max-run 1h --atempts 1'
   mark_has "'job' (it has only options" '-k a --max-run 1h job'
   mark_has "'--' (it has only options" '-k a --max-run 1h --'
@@ -219,12 +219,6 @@ mark_has() { refuses "$1" "0 2 * * * (/bin/rlock $2) job"; }
   is "$status $(<out)" "1 $FAILURE"
   said err '^rlock: jobs: the file is empty'
   becomes '# none' '# none'
-}
-
-# fails_with TEXT ARGUMENTS...
-fails_with() {
-  try to_files "$RLOCK" "${@:2}"
-  is "$status $(<out) $(<err)" "64 $FAILURE rlock: $1"
 }
 
 @test "an unreadable file or a usage error gives 64, and the line that crontab rejects" {

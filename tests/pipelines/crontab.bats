@@ -34,7 +34,7 @@ play() { # HOST OPTION...
 
 @test "Ansible installs exactly what rlock writes, changes it only once, and keeps it after a wrong line" {
   hosts_setup a
-  echo "@daily root (rlock -k a --max-run 1h) docker ps --format '{{.ID}}' \\\\n é" >"$T/shared/jobs"
+  printf '%s\n' "@daily root (rlock -k a --max-run 1h) docker ps --format '{{.ID}}' \\\\n é" >"$T/shared/jobs"
   "$RLOCK" -q --crontab "$T/shared/jobs" >"$T/wanted"
 
   play a --check
