@@ -34,8 +34,11 @@ program_on() { # HOST PATH TEXT
   printf '#!/bin/sh\n%s\n' "$3" | install -D /dev/stdin "$T/$1/$2"
 }
 
+# libfaketime names files in /dev/shm after process IDs, which repeat in each namespace.  A program
+# fails to start if it finds such a file of another process.
 ENTER='
   mount -t tmpfs -o mode=755 none /run
+  mount -t tmpfs -o mode=1777 none /dev/shm
   mkdir /run/shared
   mount --bind "$T/shared" /run/shared
   for pair in bin:/usr/local/bin spool:/var/spool/cron etc:/etc mnt:/mnt opt:/opt; do
