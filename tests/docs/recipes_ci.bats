@@ -39,11 +39,14 @@ step() { CI=true sh -e -c "$1"; }
   released
 }
 
-@test "GitHub and GitLab: one lock over three jobs" {
-  local kind take deploy back token
+@test "GitHub and GitLab: one lock over three jobs, also as these recipes used to be" {
+  local jobs kind take deploy back token
   here deploy.sh "$NOTE; exit 7"
-  for kind in github gitlab; do
-    recipe "$kind-jobs" >jobs.yml
+  here deploy 'exec ./deploy.sh'
+  for jobs in "github $(recipe github-jobs)" "github $(recipe github-jobs-script)" \
+    "gitlab $(recipe gitlab-jobs)" "gitlab $(recipe gitlab-jobs-script)"; do
+    kind=${jobs%% *}
+    echo "${jobs#* }" >jobs.yml
     if [[ $kind == github ]]; then
       take=$(yaml jobs.yml jobs.take.steps.1.run)
       deploy=$(yaml jobs.yml jobs.deploy.steps.2.run)

@@ -19,6 +19,8 @@ teardown() { rlock_teardown; }
 as_workflow() {
   local text
   text=$(sed '/setup-terraform/,+1d')
+  git init -q # act takes GITHUB_SHA from a commit
+  git -c user.name=test -c user.email=test@shop.example commit -qm start --allow-empty
   if [[ $text == on:* ]]; then
     echo "$text"
   else

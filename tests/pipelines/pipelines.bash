@@ -4,8 +4,8 @@
 
 WAIT_BOUND=30
 
-# project_setup: the working directory is a repository, and rlock is in the PATH.  deploy.sh and
-# migrate.sh write their name and the status of deploy:prod to $T/ran.
+# project_setup: the working directory is a repository, and rlock is in the PATH.  It has the scripts
+# of DEPLOYS.  The steps write their name and the status of deploy:prod to $T/ran.
 project_setup() {
   local name
   [[ -x ${PIPELINE_TOOLS:-}/bin/act ]] || skip 'the tools are missing: make deps-pipelines'
@@ -18,7 +18,8 @@ project_setup() {
   unset XDG_CACHE_HOME XDG_CONFIG_HOME RUNNER_TRACKING_ID {http,https,no}_proxy {HTTP,HTTPS,NO}_PROXY
   unset GITHUB_SERVER_URL GITHUB_ACTION_REPOSITORY
   cd "$T/project" || return 1
-  for name in migrate deploy; do
+  install_deploy marked
+  for name in migrate deploy rollout rollback; do
     program "$name.sh" 'rlock --status deploy:prod >/dev/null; echo "${0##*/} $?" >>"$T/ran"'
   done
   git init -q

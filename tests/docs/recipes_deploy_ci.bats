@@ -1,0 +1,280 @@
+#!/usr/bin/env bats
+# DEPLOYS of rlock-recipes(7) in CI: cancellations, pipelines with several jobs, and ssh.
+# shellcheck disable=SC2016,SC2153
+
+load ../lib/rlock
+load ../lib/pty
+load docs
+load deploy
+load ssh
+
+# --- cancellations ---------------------------------------------------------------------------------
+
+# job VERSION: starts a deploy as a runner does, in a process group of its own.  Sets JOB.
+job() {
+  VERSION=$1 bg perl -e 'setpgrp; exec @ARGV' bash -ec "$(quoted DEPLOYS 'exec ..deploy' | sed 's/\\(dq/"/g')" \
+    >"$T/$1.out" 2>&1
+  JOB=$PID
+}
+
+# GitHub signals the step's process, and GitLab its process group.
+github_cancels() { kill -INT "$JOB"; }
+gitlab_cancels() { kill -TERM -- "-$JOB"; }
+github_loses_patience() { kill -TERM "$JOB"; }
+gitlab_loses_patience() { kill -KILL -- "-$JOB"; }
+
+# reach PHASE: starts a job with the version v1, and waits until it stays in this phase.
+reach() {
+  rm -f "$T"/{paused,rollout.*,rollback.*}
+  : >"$T/log"
+  case $1 in
+  queue) hold ;;
+  check) echo '--status freeze:prod' >"$T/pause" ;;
+  mark) echo '--acquire *' >"$T/pause" ;;
+  rollback) allow rollout v1 7 ;;
+  unmark) echo '--release *' >"$T/pause" && allow rollout v1 ;;
+  esac
+
+  job v1
+  case $1 in
+  queue) wait_waiters 1 ;;
+  rollout | rollback) has_started "$1 v1" ;;
+  *) wait_file "$T/paused" ;;
+  esac
+}
+
+canceled_in_each_phase() { # SYSTEM
+  local phase
+  for phase in queue check mark; do
+    reach "$phase"
+    "$1_cancels"
+    ended "$JOB"
+    not is "$status" 0
+    [[ $phase != queue ]] || let_go
+    rm -f "$T/pause"
+    log_is ''
+    next_deploy_runs
+  done
+
+  for phase in rollout rollback; do
+    echo "a quick rollback, canceled in the $phase"
+    reach "$phase"
+    "$1_cancels"
+    has_started 'rollback v1'
+    pass_ms 300
+    allow rollback v1
+    exits_with 1 "$JOB"
+    is "$(tail -n 2 "$T/log" | xargs)" 'rollback v1 end'
+    next_deploy_runs
+
+    echo "a slow rollback, canceled in the $phase"
+    reach "$phase"
+    "$1_cancels"
+    has_started 'rollback v1'
+    pass_ms 300 # rlock takes two signals within 0.2 seconds for one
+    "$1_loses_patience"
+    exits_with 137 "$JOB"
+    is "$(tail -n 1 "$T/log")" 'rollback v1'
+    next_deploy_is_refused v1
+  done
+
+  reach unmark
+  "$1_cancels"
+  pass_ms 300
+  rm "$T/pause"
+  ended "$JOB"
+  log_is 'rollout v1,end'
+  next_deploy_runs
+}
+
+@test "GitHub cancels a deploy in each phase: the next one is refused only after a cut rollback" {
+  canceled_in_each_phase github
+}
+
+@test "GitLab cancels a deploy in each phase: the next one is refused only after a cut rollback" {
+  canceled_in_each_phase gitlab
+}
+
+@test "without the mark, a queued deploy starts once a cut rollback is dead" {
+  local system
+  install_deploy
+  for system in github gitlab; do
+    reach rollout
+    allow rollout queued
+    deploys queued
+    wait_waiters 1
+    "${system}_cancels"
+    has_started 'rollback v1'
+    pass_ms 300
+    "${system}_loses_patience"
+    exits_with 0 "$PID"
+    log_is 'rollout v1,rollback v1,rollout queued,end'
+  done
+}
+
+@test "after a runner is killed, the lock stays until it expires, and the next deploy is refused" {
+  local phase worker
+  for phase in rollout rollback; do
+    reach "$phase"
+    worker=$(worker_of "$JOB")
+    kill -STOP -- "$JOB" "$worker" "-$worker"
+    kill -KILL -- "$JOB" "$worker" "-$worker"
+    exits_with 137 "$JOB"
+    left_of 180000 "$(r pttl "$L")"
+    r pexpire "$L" 1
+    next_deploy_is_refused v1
+  done
+}
+
+# --- pipelines -------------------------------------------------------------------------------------
+
+# take github|gitlab: runs the first job of that pipeline, and sets STEP and GIVE_BACK to the others.
+take() {
+  local python=python3 # that in the PATH may not be the system's
+  python3 -c 'import yaml' 2>/dev/null || python=/usr/bin/python3
+  yaml() { "$python" "$RLOCK_TESTS/docs/recipe.py" jobs.yml "$1"; }
+  recipe "$1-jobs" >jobs.yml
+  rm -f lock.env "$T"/roll{out,back}.*
+  : >"$T/log"
+  export CI=true GITHUB_OUTPUT=lock.env GITHUB_SHA=v1 CI_COMMIT_SHA=v1 TOKEN LOCK_TOKEN
+
+  if [[ $1 == github ]]; then
+    bash -ec "$(yaml jobs.take.steps.1.run)"
+    STEP=$(yaml jobs.deploy.steps.2.run) GIVE_BACK=$(yaml jobs.give-back.steps.1.run)
+  else
+    bash -ec "$(yaml take.script)"
+    STEP=$(yaml deploy.script) GIVE_BACK=$(yaml give-back.script)
+  fi
+  TOKEN=$(cut -d= -f2- lock.env)
+  LOCK_TOKEN=$TOKEN
+}
+
+step() {
+  bg bash -ec "$STEP" >"$T/step.out" 2>&1
+  JOB=$PID
+}
+
+@test "if a pipeline's last job comes early, it warns, and the deploy rolls back under the lock" {
+  local system
+  for system in github gitlab; do
+    take "$system"
+    step
+    has_started 'rollout v1'
+    allow rollout queued
+    deploys queued
+    wait_waiters 1
+
+    try bash -ec "$GIVE_BACK"
+    [[ "$status $output" == '0 '*'may still be running under its token'* ]]
+    # The step learns of the release at its next renewal.
+    wait_line "$T/log" '^rollback v1' 30
+    pass_ms 500
+    wait_waiters 1
+    allow rollback v1
+    exits_with 0 "$PID"
+    exits_with 76 "$JOB"
+    log_is 'rollout v1,rollback v1,end,rollout queued,end'
+  done
+}
+
+@test "a pipeline outlasts a restart of the server between its jobs, and the history has its deploy" {
+  local system
+  for system in github gitlab; do
+    take "$system"
+    allow rollout v1
+    redis_down
+    step
+    pass_ms 2500 # longer than a step without -w would try
+    redis_up
+    exits_with 0 "$JOB"
+    try bash -ec "$GIVE_BACK"
+    is "$status $output" '0 '
+    log_is 'rollout v1,end'
+    is "$(rlock --runs --json "$K" | jq -r .note | head -n 1)" v1
+    no_key
+  done
+}
+
+@test "a pipeline obeys a freeze, and its last job does not lift it" {
+  take github
+  sh -c "$(incident 1)"
+  step
+  exits_with 75 "$JOB"
+  bash -ec "$GIVE_BACK"
+  try ./deploy v2
+  [[ "$status $output" == '75 '*INC-42* ]]
+  log_is ''
+}
+
+@test "--stop gives a pipeline's rollback more than five seconds, and a hotfix follows the last job" {
+  take gitlab
+  step
+  has_started 'rollout v1'
+  bg sh -c "$(incident 2)"
+  has_started 'rollback v1'
+  pass_ms 5500
+  allow rollback v1
+  ended "$JOB"
+  not is "$status" 0
+  ended "$PID"
+
+  allow rollout v2
+  deploys v2 hotfix
+  wait_waiters 1
+  bash -ec "$GIVE_BACK"
+  exits_with 0 "$PID"
+  log_is 'rollout v1,rollback v1,end,rollout v2,end'
+}
+
+@test "every command under --token in the manual has -w" {
+  cat "$MANUAL"/*.[1-9] | grep -E 'rlock -k .* --token' >printed
+  is "$(lines printed)" 3
+  is "$(grep -v -e ' -w ' printed)" ''
+}
+
+# --- ssh -------------------------------------------------------------------------------------------
+
+ODD_VERSION="v1 \"it's\" \$(id)"
+
+@test "through a deploy host, a killed CI job's rollback runs to its end under the lock" {
+  ssh_start
+  cp deploy under-lock.sh roll*.sh "$T/home"
+  sed -i "1a $(quoted DEPLOYS 'exec >>' | sed 's/&/\\&/')\\nset -e; echo rolling back" "$T/home/rollback.sh"
+  VERSION=$ODD_VERSION ssh_bg "$(recipe deploy-host)"
+  has_started "rollout $ODD_VERSION"
+  kill -KILL "$PID"
+
+  has_started "rollback $ODD_VERSION"
+  allow rollout queued
+  deploys queued
+  wait_waiters 1
+  allow rollback "$ODD_VERSION"
+  exits_with 0 "$PID"
+  log_is "rollout $ODD_VERSION,rollback $ODD_VERSION,end,rollout queued,end"
+  is "$(<"$T/home/rollback.log")" 'rolling back'
+}
+
+@test "with RLOCK_TOKENS, a command behind ssh joins its caller's lock, and keeps it to its end" {
+  local caller
+  ssh_start
+  cp rollout.sh "$T/home/activate.sh"
+  sed -i "1a trap '' HUP" "$T/home/activate.sh"
+  printf '%s\n' '#!/bin/bash' 'VERSION=$1' "$(recipe ssh-nested)" >rollout.sh
+  VERSION=$ODD_VERSION ssh_bg './deploy "$VERSION"'
+  caller=$PID
+  has_started "activate $ODD_VERSION"
+  allow activate "$ODD_VERSION"
+  exits_with 0 "$caller"
+  no_key
+
+  # The caller is killed, and the remote command goes on.
+  ssh_bg 'exec ./deploy v2'
+  has_started 'activate v2'
+  kill -KILL "$PID"
+  ended "$PID"
+  bg rlock -k "$K" flock -n "$T/busy" true
+  wait_waiters 1
+  pass_ms 300
+  allow activate v2
+  exits_with 0 "$PID"
+}
