@@ -11,10 +11,16 @@ CHANGELOG=$RLOCK_TESTS/../CHANGELOG.md
   local linked stated
   linked=$(awk '/^## / { version = $2 }
     /^Upgrade steps: / { n = split($0, parts, /[#)]/); for (i = 2; i < n; i += 2) print version, parts[i] }' "$CHANGELOG")
-  stated=$(awk -F '*' '/^### / { topic = tolower(substr($0, 5)); gsub(/,? /, "-", topic) }
-    topic && /^- / { n = split($3, versions, /[,:] */); for (i = 1; i < n; i++) print versions[i], topic }
-    topic && /^- / && n < 2 { print "a step without a version:", $0 }' "$CHANGELOG")
-  said <(echo "$stated") '^1\.0\.0 general$'
+  # A step "From 1.6 or older" belongs to the version after the last 1.6.  Nothing is older than 0.1.
+  stated=$(awk -F '*' '/^## [0-9]/ {
+      split($0, words, " "); series = words[2]; sub(/\.[0-9]+$/, "", series)
+      condition = "From " series (series == "0.1" ? ":" : " or older:")
+      if (!(condition in successor)) successor[condition] = newer
+      newer = words[2]
+    }
+    /^### / { topic = tolower(substr($0, 5)); gsub(/,? /, "-", topic) }
+    topic && /^- / { print successor[$3] ? successor[$3] " " topic : "a step without a valid condition: " $0 }' "$CHANGELOG")
+  said <(echo "$stated") '^1\.0\.0 before-you-upgrade$'
   diff <(sort <<<"$linked") <(sort -u <<<"$stated")
 }
 
