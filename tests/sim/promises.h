@@ -38,7 +38,7 @@ void promises_note_fault(unsigned lost_locks);
 /* The command of this process begins or ends. */
 void promises_note_command(struct process *p, bool begins);
 
-/* When the token's lease expires on this server, or 0 if the token does not hold the lock there. */
-int64_t promises_lease_end(const struct token *t, struct server *s);
+/* Would a script on this server find that the token holds the lock? */
+bool promises_server_has(const struct token *t, struct server *s);
 
 #endif
