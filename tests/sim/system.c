@@ -73,6 +73,13 @@ sim_getpid(void)
 	return current == NULL ? 999 : current->pid;
 }
 
+/* --acquire gives up if its parent changes, which must not depend on the simulator's parent. */
+pid_t
+sim_getppid(void)
+{
+	return 998;
+}
+
 uid_t
 sim_getuid(void)
 {

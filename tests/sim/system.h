@@ -33,6 +33,7 @@ void sim_free(void *memory);
 
 int sim_clock_gettime(clockid_t id, struct timespec *out);
 pid_t sim_getpid(void);
+pid_t sim_getppid(void);
 uid_t sim_getuid(void);
 char *sim_getenv(const char *name);
 int sim_gethostname(char *out, size_t size);
