@@ -28,11 +28,13 @@ class Limit:
 
 # The limits, and the lasting conditions that they meet.  -r 2 ends before a request times out.
 SINGLE_TRY = Limit("-n", wait=0)
+SHORT_WAIT = Limit("-w 0.85", wait=0.85)  # the first vote of several servers times out in the last try
 LIMITS = {
     SINGLE_TRY: ALL,
     Limit("-w 6", wait=6): ALL,
     Limit("-r 6", retries=3.5): ALL,
     Limit("-r 2", retries=0.3): ["down", "frozen"],
+    SHORT_WAIT: ["frozen"],
     Limit("-r 9 -w 3", wait=3, retries=6.5): FEW,
     Limit("-r 6 -w 6", wait=6, retries=3.5): FEW,
 }
@@ -128,6 +130,18 @@ def overrun(condition):
     return 1
 
 
+def end_at_limit(waiter, seconds, condition):
+    """Returns the earliest and latest time if -w or -r ends the wait."""
+    latest = seconds + overrun(condition)
+    if condition != "frozen" or waiter.has_queue:
+        return seconds, latest
+
+    # If a vote times out in the last try, the release that follows it has to time out, too.  Only
+    # with SHORT_WAIT is that certain; otherwise it depends on the random pauses between the tries.
+    manual("rlock-internals.7", "With several servers, it can take another second to release the lock")
+    return (latest + TICK if seconds == SHORT_WAIT.wait else seconds), latest + 1
+
+
 def end_of_new_run(waiter, limit, condition):
     status = STATUSES.get(condition, 69)
     if condition in DENIALS:
@@ -143,7 +157,9 @@ def end_of_new_run(waiter, limit, condition):
     else:
         manual("rlock-servers.7", "keeps trying to connect until -w or, without that option,"
                " --connect-timeout expires")
-        seconds = limit.wait or TIMEOUT
+        if limit.wait:
+            return status, *end_at_limit(waiter, limit.wait, condition)
+        seconds = TIMEOUT
     return status, seconds, seconds + overrun(condition)
 
 
@@ -163,7 +179,7 @@ def end_of_waiter(waiter, limit, condition):
     if counts_polls and condition == "frozen" and seconds < TIMEOUT:
         manual("rlock-internals.7", "A frozen server can thus extend the wait by --command-timeout")
         return 75, seconds + overrun(condition), seconds + TIMEOUT + overrun(condition)
-    return 75, seconds, seconds + overrun(condition)
+    return 75, *end_at_limit(waiter, limit.seconds, condition)
 
 
 def check_lasting(waiter, limit, condition, is_new):
