@@ -9,7 +9,7 @@ setup() {
   K=deploy:prod L=lock:deploy:prod Q='rlock:queue:{lock:deploy:prod}'
   mkdir "$T/bin" "$T/work"
   cd "$T/work" || return
-  export PATH=$T/bin:$PATH T
+  export PATH=$T/bin:$PATH HOME=$T T
   write_programs
   install_deploy marked
 }
@@ -21,22 +21,28 @@ teardown() {
   redis_stop
 }
 
-# The rollout and the rollback log their start, and their end unless a signal cuts them short.  Each
-# waits for `allow`.  The kernel drops the lock on `busy` exactly when one ends, so an overlap shows.
+script() { printf '%s\n' '#!/bin/sh' "${@:2}" | install /dev/stdin "$1"; } # FILE LINE...
+
+# The rollout and the rollback begin as the manual says.  They log their start, wait for `allow`, and
+# log their end.  The kernel drops the lock on `busy` exactly when one ends, so an overlap shows.
 #
 # While the file `pause` has a pattern for rlock's arguments, that call waits before it starts.
 write_programs() {
-  install /dev/stdin rollout.sh <<'END'
-#!/bin/sh
+  local body
+  body=$(
+    cat <<'END'
+set -e
 step=$(basename "$0" .sh)
 exec 8>"$T/busy"
 flock -n 8 || echo overlap >>"$T/log"
-echo "$step $1" >>"$T/log"
+echo "$step $1" | tee -a "$T/log"
 until [ -s "$T/$step.$1" ]; do sleep 0.02 8>&-; done
 echo end >>"$T/log"
 exit "$(cat "$T/$step.$1")"
 END
-  cp rollout.sh rollback.sh
+  )
+  script rollout.sh "$(quoted DEPLOYS trap)" "$body"
+  script rollback.sh "$(quoted DEPLOYS 'exec >>')" "$body"
 
   install /dev/stdin "$T/bin/rlock" <<'END'
 #!/bin/sh

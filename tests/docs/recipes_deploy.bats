@@ -133,6 +133,19 @@ load deploy
   done
 }
 
+@test "the rollback waits for a step of the rollout that is slow to stop" {
+  script tool 'trap "" TERM' 'echo tool >>"$T/log"' 'until [ -e "$T/go" ]; do sleep 0.02; done' 'echo end >>"$T/log"'
+  script rollout.sh "$(quoted DEPLOYS trap)" ./tool 'echo switched >>"$T/log"'
+  allow rollback v1
+  deploys v1
+  has_started tool
+  kill "$PID"
+  pass_ms 500
+  touch "$T/go"
+  exits_with 1 "$PID"
+  log_is 'tool,end,rollback v1,end'
+}
+
 @test "a rollback that outlasts --kill-after blocks the next deploy" {
   sed -i 's/--kill-after 1m/--kill-after 2/' deploy
   rolls_out v1
@@ -182,7 +195,28 @@ interrupted_by() {
   interrupted_by closes_terminal
 }
 
-@test "a deploy is refused if the server is down at the freeze check, but outlasts a short restart" {
+# The shell reports the rollout's death on stderr, and gets SIGPIPE for that.
+@test "a stopped deploy rolls back even if nobody reads its output any more" {
+  local form reader
+  mkfifo "$T/pipe"
+  for form in plain marked; do
+    install_deploy "$form"
+    bg cat "$T/pipe" >/dev/null
+    reader=$PID
+    bg env --default-signal=PIPE ./deploy "$form" >"$T/pipe" 2>&1
+    has_started "rollout $form"
+    kill "$reader"
+    wait_gone "$reader"
+    allow rollback "$form"
+    kill "$PID"
+    exits_with 1 "$PID"
+    log_is "rollout $form,rollback $form,end"
+    next_deploy_runs
+    : >"$T/log"
+  done
+}
+
+@test "a deploy is refused if the server is down at the freeze check, but not after a restart just before it" {
   allow rollout v1
   echo '--status freeze:prod' >"$T/pause"
   deploys v1

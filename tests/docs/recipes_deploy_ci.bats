@@ -239,7 +239,6 @@ ODD_VERSION="v1 \"it's\" \$(id)"
 @test "through a deploy host, a killed CI job's rollback runs to its end under the lock" {
   ssh_start
   cp deploy under-lock.sh roll*.sh "$T/home"
-  sed -i "1a $(quoted DEPLOYS 'exec >>' | sed 's/&/\\&/')\\nset -e; echo rolling back" "$T/home/rollback.sh"
   VERSION=$ODD_VERSION ssh_bg "$(recipe deploy-host)"
   has_started "rollout $ODD_VERSION"
   kill -KILL "$PID"
@@ -251,14 +250,14 @@ ODD_VERSION="v1 \"it's\" \$(id)"
   allow rollback "$ODD_VERSION"
   exits_with 0 "$PID"
   log_is "rollout $ODD_VERSION,rollback $ODD_VERSION,end,rollout queued,end"
-  is "$(<"$T/home/rollback.log")" 'rolling back'
+  is "$(<"$T/home/rollback.log")" "rollback $ODD_VERSION"
 }
 
 @test "with RLOCK_TOKENS, a command behind ssh joins its caller's lock, and keeps it to its end" {
   local caller
   ssh_start
   cp rollout.sh "$T/home/activate.sh"
-  sed -i "1a trap '' HUP" "$T/home/activate.sh"
+  sed -i "2c trap '' HUP" "$T/home/activate.sh"
   printf '%s\n' '#!/bin/bash' 'VERSION=$1' "$(recipe ssh-nested)" >rollout.sh
   VERSION=$ODD_VERSION ssh_bg './deploy "$VERSION"'
   caller=$PID

@@ -177,7 +177,7 @@ def end_of_waiter(waiter, limit, condition):
         manual("rlock-internals.7", "it can give up after half of that time")
         return 75, seconds / 2, seconds - TICK
     if counts_polls and condition == "frozen" and seconds < TIMEOUT:
-        manual("rlock-internals.7", "A frozen server can thus extend the wait by --command-timeout")
+        manual("rlock-internals.7", "A hung server can thus extend the wait by --command-timeout")
         return 75, seconds + overrun(condition), seconds + TIMEOUT + overrun(condition)
     return 75, *end_at_limit(waiter, limit.seconds, condition)
 
