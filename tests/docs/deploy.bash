@@ -89,7 +89,7 @@ next_deploy_runs() {
 next_deploy_is_refused() {
   allow rollout next
   try ./deploy next hotfix
-  [[ "$status $output" == '75 unfinished:prod: held'*", $1)"* ]]
+  [[ "$status $output" == '75 unfinished:prod: held'*" $1)"* ]]
   unsaid next "$T/log"
   sh -c "$(recipe repaired | sed "s/v42/$1/")"
   next_deploy_runs

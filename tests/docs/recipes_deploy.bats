@@ -198,6 +198,7 @@ interrupted_by() {
 # The shell reports the rollout's death on stderr, and gets SIGPIPE for that.
 @test "a stopped deploy rolls back even if nobody reads its output any more" {
   local form reader
+  sed -i '/^trap/d' rollout.sh # as for a program that dies of the signal
   mkfifo "$T/pipe"
   for form in plain marked; do
     install_deploy "$form"
