@@ -32,7 +32,7 @@ reach() {
   check) echo '--status freeze:prod' >"$T/pause" ;;
   mark) echo '--acquire *' >"$T/pause" ;;
   rollback) allow rollout v1 7 ;;
-  unmark) echo '--release *' >"$T/pause" && allow rollout v1 ;;
+  unmark) echo '--release *' >"$T/pause"; allow rollout v1 ;;
   esac
 
   job v1
