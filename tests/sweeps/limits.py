@@ -28,7 +28,7 @@ class Limit:
 
 # The limits, and the lasting conditions that they meet.  -r 2 ends before a request times out.
 SINGLE_TRY = Limit("-n", wait=0)
-SHORT_WAIT = Limit("-w 0.85", wait=0.85)  # the first vote of several servers times out in the last try
+SHORT_WAIT = Limit("-w 0.85", wait=0.85)  # the first vote times out in the last try
 LIMITS = {
     SINGLE_TRY: ALL,
     Limit("-w 6", wait=6): ALL,
@@ -138,7 +138,7 @@ def end_at_limit(waiter, seconds, condition):
 
     # If a vote times out in the last try, the release that follows it has to time out, too.  Only
     # with SHORT_WAIT is that certain; otherwise it depends on the random pauses between the tries.
-    manual("rlock-internals.7", "With several servers, it can take another second to release the lock")
+    manual("rlock-internals.7", "With several servers, it can take another second to release")
     return (latest + TICK if seconds == SHORT_WAIT.wait else seconds), latest + 1
 
 

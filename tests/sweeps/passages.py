@@ -13,8 +13,8 @@ def calls_in(path):
             if isinstance(node, ast.Call) and getattr(node.func, "id", None) == "manual"]
 
 
-here = Path(__file__)
-calls = [call for path in sorted(here.parent.glob("*.py")) if path != here for call in calls_in(path)]
+paths = sorted(set(Path(__file__).parent.glob("*.py")) - {Path(__file__)})
+calls = [call for path in paths for call in calls_in(path)]
 assert calls, "no sweep quotes the manual"
 for page, passage in calls:
     manual(page, passage)
