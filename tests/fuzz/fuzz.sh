@@ -11,7 +11,6 @@ runs=${FUZZ_RUNS:-100000}
 folder=$RLOCK_BUILD/fuzz
 total=0 status=0
 names=()
-declare -A pid
 
 fuzz() { # NAME
   local corpus=$here/corpus/$1 work=$folder/corpus-$1
@@ -24,17 +23,19 @@ fuzz() { # NAME
     "$folder/$1" -runs="$runs" "${flags[@]}" "$work" "$corpus"
 }
 
-# The jobs that a script starts ignore Ctrl-C, but libFuzzer sets its own handler.
+# The jobs that a script starts ignore Ctrl-C, but libFuzzer sets its own handler.  Each job writes
+# its exit status to a file, because bash forgets it once a later child gets the same process ID.
+rm -f "$folder"/*.status
 for source in "$here"/*.c; do
   name=$(basename "$source" .c)
   while (($(jobs -rp | wc -l) >= ${JOBS:-1})); do sleep 0.1; done
-  fuzz "$name" >"$folder/$name.log" 2>&1 &
-  names+=("$name") pid[$name]=$!
+  { fuzz "$name" >"$folder/$name.log" 2>&1; echo $? >"$folder/$name.status"; } &
+  names+=("$name")
 done
+wait
 
 for name in "${names[@]}"; do
-  wait "${pid[$name]}"
-  s=$?
+  s=$(cat "$folder/$name.status") || s=1
   done=$(sed -n 's/^stat::number_of_executed_units: *//p' "$folder/$name.log" | tail -1)
   speed=$(sed -n 's/^stat::average_exec_per_sec: *//p' "$folder/$name.log" | tail -1)
   printf '%-10s %9s executions, %7s a second: %s\n' "$name" "${done:-0}" \
