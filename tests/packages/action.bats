@@ -4,6 +4,7 @@
 
 load ../lib/rlock
 load ../lib/tls
+load ../docs/docs
 load ../pipelines/pipelines
 load ../pipelines/github
 
