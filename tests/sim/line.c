@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "network.h"
 #include "options/command_line.h"
 #include "process.h"
 #include "util/buf.h"
@@ -27,6 +28,15 @@ line_add(struct line *l, const char *fmt, ...)
 	va_end(ap);
 	l->argv[l->argc] = l->words[l->argc];
 	l->argv[++l->argc] = NULL;
+}
+
+void
+line_add_servers(struct line *l)
+{
+	int i;
+
+	for (i = 1; i <= server_count; i++)
+		line_add(l, "-u%s://127.0.0.%d", servers_use_tls ? "rediss" : "redis", i);
 }
 
 void

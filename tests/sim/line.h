@@ -23,6 +23,9 @@ void line_begin(struct line *);
 void line_add(struct line *, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* Add a -u for each server. */
+void line_add_servers(struct line *);
+
 /* Replace `config`.  A usage error ends the simulator. */
 void line_read(struct line *);
 

@@ -52,6 +52,7 @@ struct process {
 	char		 output[400];	/* what it has last written to stdout */
 	bool		 has_warned_of_skip;	/* in a way that cron would mail */
 	bool		 has_announced_turn;	/* it has said that it waits for its turn */
+	bool		 has_announced_grant;	/* ... and that this wait has ended */
 };
 
 extern struct process processes[PROCESSES_MAX];

@@ -283,6 +283,9 @@ note_request(struct run *r, const struct change *c)
 static bool
 waits_below(const struct run *r, const struct run *parent, const struct change *c)
 {
+	/* --acquire has nothing left to cancel then, however late it exits. */
+	if (r->verb == VERB_ACQUIRE && r->process->has_announced_grant)
+		return false;
 	return turn_of(r)->parents[c->server] == parent && holders_find(c->before, r) == NULL &&
 	    r->process->has_announced_turn;
 }
