@@ -36,6 +36,9 @@ int64_t status_text_ms_since_success(const struct lock_status *s);
  * if the token has no time, or if there is no server. */
 int64_t status_text_ms_since_asked(const struct lock_status *s, const char *token);
 
+/* Does the pid in the token name a process that the user can signal? */
+bool status_text_has_pid(enum presence presence);
+
 /* Users end a local job by its pid, but the run that has left a --min-hold has exited, and its pid
  * may be another process's by now. */
 bool status_text_has_stale_pid(const struct lock_status *s, const char *token);

@@ -120,6 +120,7 @@ add_missing_holders(const struct status_merge *m, struct lock_status *to,
 			continue;
 		if (lock_status_add_holder(to, h->token, h->left_ms, h->slot) == -1)
 			return -1;
+		to->holders[to->holder_count - 1].presence = h->presence;
 		to->left_ms = MAX(to->left_ms, h->left_ms);
 	}
 	return 0;

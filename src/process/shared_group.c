@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: MIT */
+#include "process/shared_group.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "util/process_table.h"
+#include "util/system.h"
+#include "process/descendants.h"
+
+/* A process in state D may be forking.  But it stays in that state if its child of vfork(2) is paused. */
+#define VFORK_MS 100
+
+/* Returns the members that descend from this process, parents first.  The worker of a nested run is
+ * not a member, so its command is left to it.  Its listener is left out, or that run would assume that
+ * its command got the signal, too. */
+static struct process_table
+find_in_group(pid_t group)
+{
+	struct process_table all = process_table_read_group(group), found = { .count = 0 };
+	const struct process *p;
+	pid_t parent = getpid();
+	size_t i, next = 0;
+
+	while (parent != 0) {
+		for (i = 0; i < all.count; i++) {
+			p = &all.processes[i];
+			if (p->parent == parent && !process_is_named(p, PROCESS_LISTENER_NAME))
+				(void)process_table_append(&found, *p);
+		}
+		parent = next < found.count ? found.processes[next++].pid : 0;
+	}
+	free(all.processes);
+	return found;
+}
+
+/* Pause the members, and return them.  One that was forking during a search has a child that only
+ * the next search finds, so two searches in a row have to find them all at rest. */
+static struct process_table
+pause_in_group(pid_t group, struct descendants_paused *paused, int64_t until)
+{
+	const struct timespec pause = { .tv_nsec = 500000 };
+	struct process_table t;
+	int64_t vfork_until = system_now_plus(VFORK_MS);
+	const struct process *p;
+	int quiet = 0;
+	bool may_fork;
+	size_t i;
+
+	if (system_now() < until)
+		descendants_pause_listed(paused, group);
+
+	t = find_in_group(group);
+	while (system_now() < until) {
+		quiet++;
+		for (i = 0; i < t.count; i++) {
+			p = &t.processes[i];
+			may_fork = system_now() < vfork_until ? p->is_active : p->is_runnable;
+			if ((may_fork || !descendants_has_paused(paused, p->pid)) &&
+			    descendants_pause_one(paused, p))
+				quiet = 0;
+		}
+		if (quiet == 2)
+			break;
+
+		nanosleep(&pause, NULL);
+		free(t.processes);
+		t = find_in_group(group);
+	}
+	return t;
+}
+
+void
+shared_group_signal(pid_t group, int signal, int64_t until)
+{
+	struct descendants_paused paused = { 0 };
+	struct process_table t;
+	size_t i;
+
+	/* The search is slow while the members keep the CPUs busy. */
+	if (signal == SIGSTOP)
+		descendants_pause_listed(NULL, group);
+
+	t = pause_in_group(group, &paused, system_signal_asks_to_end(signal) ? until : 0);
+	if (!process_table_is_available())
+		(void)descendants_signal_children(signal, -1);
+
+	/* A script whose child died first would run its next line.  But a parent that is resumed first
+	 * would notice that its child is suspended. */
+	for (i = 0; i < t.count; i++)
+		kill(t.processes[signal == SIGCONT ? t.count - 1 - i : i].pid, signal);
+
+	descendants_resume(&paused);
+	free(paused.pids);
+	free(t.processes);
+}
