@@ -28,6 +28,9 @@ static struct turn {
 	int token;			 /* the one with which it has got these answers */
 	int refusals;			 /* how often it was told to wait */
 	int64_t waits_since, free_since; /* 0: it does not wait, or its turn is not free */
+	unsigned named_in_vote;		 /* the servers that have named a parent for that token */
+	bool has_had_majority;		 /* a majority has done so in one vote */
+	bool has_missed_message;	 /* a script ran between its UNSUBSCRIBE and its request */
 	bool has_met_expiry;		 /* of a holder, which no server announces */
 	int lost_grant[SERVERS_MAX];	 /* its token that each has granted and lost again, or 0 */
 	/* the servers on which it was canceled */
@@ -240,6 +243,8 @@ learn_ancestors(struct run *r)
 
 	r->parent = choose_named(t->parents, r->parent);
 	r->elder = choose_named(t->elders, server_count == 1 ? NULL : r->elder);
+	if (t->token != r->tokens)
+		t->named_in_vote = 0;
 	t->token = r->tokens;
 }
 
@@ -267,6 +272,8 @@ note_request(struct run *r, const struct change *c)
 	/* Only a run of the stopped holder's own command counts as its cleanup. */
 	t->may_be_canceled |= t->parents[c->server] != r->outer && has_stopped_ancestor(r);
 	t->refusals++;
+	t->named_in_vote |= bit;
+	t->has_had_majority |= is_majority(t->named_in_vote);
 	t->elders[c->server] = find_elder(r, t->parents[c->server], c->now);
 	if (server_count == 1)
 		learn_ancestors(r);
@@ -285,6 +292,8 @@ waits_below(const struct run *r, const struct run *parent, const struct change *
 {
 	/* --acquire has nothing left to cancel then, however late it exits. */
 	if (r->verb == VERB_ACQUIRE && r->process->has_announced_grant)
+		return false;
+	if (faults_any() && !turn_of(r)->has_had_majority)
 		return false;
 	return turn_of(r)->parents[c->server] == parent && holders_find(c->before, r) == NULL &&
 	    r->process->has_announced_turn;
@@ -435,6 +444,19 @@ is_family_broken(const struct run *r, const struct change *c)
 	return parent != NULL && verbs_may_take_lock(c, parent);
 }
 
+/* The server can read the UNSUBSCRIBE before the rest of a request, and then takes the run for dead. */
+static bool
+is_between_subscriptions(const struct process *p)
+{
+	const struct connection *c;
+	int i;
+
+	for (i = 0; i < CONNECTIONS_MAX; i++)
+		if ((c = p->connections[i]) != NULL && c->client != NULL && c->client->unsubscribed)
+			return true;
+	return false;
+}
+
 static void
 update_pending(struct run *r, const struct change *c)
 {
@@ -447,6 +469,7 @@ update_pending(struct run *r, const struct change *c)
 
 	t->may_be_canceled |= r->is_step && holders_find(c->now, r->outer) == NULL;
 	t->may_be_canceled |= is_family_broken(r, c);
+	t->has_missed_message |= c->caller != r && is_between_subscriptions(r->process);
 	t->was_blocked |= is_blocked_on(r, c->now) || is_blocked_on(r, c->before);
 	r->may_be_shared |= may_be_shared(r);
 	check_prompt(r);
@@ -531,7 +554,7 @@ check_orphans_come_first(const struct run *r)
 		t = &turns[p->id];
 		if (is_pending(p) && p->has_announced_turn && !t->may_be_canceled &&
 		    !polls(p->run) && t->cfg->wait_ms == CONFIG_FOREVER && !p->run->is_step &&
-		    holders_count_servers(p->run) == 0)
+		    !t->has_missed_message && holders_count_servers(p->run) == 0)
 			break_rule(0, "orphan", "rlock %d gets the lock before rlock %d", id_of(r),
 			    p->id);
 	}

@@ -6,7 +6,8 @@
  *
  *   canceled  A run that is waiting for its turn never starts if its parent gets a --stop, loses the
  *             lock, or releases it after a signal while there are other holders.  Nor does a step
- *             start after a --stop for its token.
+ *             start after a --stop for its token.  If several servers fail, a run counts as waiting
+ *             only once a majority has named its parent in one vote.
  *
  * These hold in a round without faults:
  *
@@ -14,7 +15,8 @@
  *             trips, or at its next poll.  After an expiry, it may need its next look.
  *             A run that waits for its turn says so.
  *   orphan    If its outer runs end by themselves, a nested run goes on waiting, and does not exit with
- *             76.  On one server, it comes before all runs that have not joined the lock.
+ *             76.  On one server, it comes before all runs that have not joined the lock, unless
+ *             the server could not notify it.
  *   status    A canceled run exits with 76, and so does a step whose token has gone.  A run exits with
  *             75 only because of -n or -w, or as a step under a stopped token, and with 64 only if it
  *             could never get the lock.  A command is stopped only by --stop, --break or a signal.
