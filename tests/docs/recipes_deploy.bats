@@ -195,6 +195,28 @@ interrupted_by() {
   interrupted_by closes_terminal
 }
 
+@test "at a terminal, a deploy waits neither in a pager nor at a prompt" {
+  git init -q .
+  git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m first
+  here pager 'read -r key </dev/tty'
+  git config core.pager ./pager
+  here rollout.sh 'git log -1' 'read -r answer || echo no answer >>"$T/log"' \
+    'echo url=https://example.com | git credential fill || echo no password >>"$T/log"' \
+    'ssh-keygen -q -t ed25519 -N secret -f key' 'ssh-keygen -y -f key || echo no passphrase >>"$T/log"'
+  pty_open ./deploy v1
+  ends 0
+  log_is 'no answer,no password,no passphrase'
+}
+
+@test "if a stop ends the app that the rollback has started, the deploy does not exit with 1" {
+  here rollback.sh "setsid -f sh -c 'echo \$\$ >app.pid; exec sleep 30'" 'until [ -s app.pid ]; do sleep 0.02; done'
+  rolls_out v1
+  rlock --stop "$K"
+  exits_with 143 "$PID"
+  said "$T/v1.out" "exited with 1, but counts as killed: SIGTERM has ended [a-z]+ \\(pid $(<app.pid)\\)"
+  is "$(rlock --runs --json "$K" | jq .exit_status)" 143
+}
+
 # The shell reports the rollout's death on stderr, and gets SIGPIPE for that.
 @test "a stopped deploy rolls back even if nobody reads its output any more" {
   local form reader

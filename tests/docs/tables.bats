@@ -97,8 +97,12 @@ line() { tr '\n' ' ' | sed 's/ $//'; }
   K=deploy:prod.b hold
   "$RLOCK" --stop deploy:prod.b
   K=deploy:prod.c hold --token "$("$RLOCK" --acquire -k deploy:prod.c -t 1m)"
+  try "$RLOCK" -k deploy:prod.d sh -c 'sleep 30 >/dev/null 2>&1 & echo $! >step; kill $$'
+  wait_until "$WAIT_BOUND" eval '[[ $(r keys "rlock:kept:*") ]]'
+  kill "$(<step)"
+  wait_no_key lock:deploy:prod.d
   # The nested run is over: its holds are gone, who waits is there.
-  is "$(r keys '*' | sed 's/\.b}:[0-9a-f]\{32\}$/}:DIGITS/; s/prod\.c/prod/' | cat - keys | sort -u)" "$(manual_section 'KEYS ON THE SERVER' |
+  is "$(r keys '*' | sed 's/\.[bd]}:[0-9a-f]\{32\}$/}:DIGITS/; s/prod\.c/prod/' | cat - keys | sort -u)" "$(manual_section 'KEYS ON THE SERVER' |
     sed -n 's/^\.It \(r*lock:[^ ]*\) Ta .*/\1/p' | sort)"
   # The source knows no key that these runs have not created.
   is "$(manual_section 'KEYS ON THE SERVER' | grep -c '^\.It r*lock:')" \
