@@ -209,7 +209,7 @@ interrupted_by() {
 }
 
 @test "if a stop ends the app that the rollback has started, the deploy does not exit with 1" {
-  here rollback.sh "setsid -f sh -c 'echo \$\$ >app.pid; exec sleep 30'" 'until [ -s app.pid ]; do sleep 0.02; done'
+  here rollback.sh "setsid -f env --default-signal sh -c 'echo \$\$ >app.pid; exec sleep 30'" 'until [ -s app.pid ]; do sleep 0.02; done'
   rolls_out v1
   rlock --stop "$K"
   exits_with 143 "$PID"
