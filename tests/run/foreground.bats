@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# When the command has the terminal from the start, and when the caller keeps it.
+# The command shares the terminal with its caller and its neighbors, as it would without rlock.
 # shellcheck disable=SC2016
 
 load ../lib/rlock
@@ -25,10 +25,13 @@ teardown() {
   shows 'stty tostop; lock place' FORE
 }
 
-@test "a playbook asks for confirmation, alone, before tee, and in a pipeline inside -c" {
+@test "a playbook asks for confirmation, in a pipeline, a command substitution or a nested run" {
   asks 'lock playbook'
   asks 'lock playbook 2>&1 | tee log'
+  asks 'lock playbook | cat | cat'
   asks 'lock -c "playbook | cat"'
+  asks 'out=$(lock playbook | tee /dev/tty)'
+  asks 'lock lock2 playbook | cat'
 }
 
 @test "the command is in the foreground in scripts, and the script gets the terminal back" {
@@ -42,29 +45,26 @@ teardown() {
 @test "the command is in the foreground under make, timeout and another rlock" {
   echo 'a:;@lock place' >Makefile
   shows make FORE
+  printf '%s\n' 'all: a b' 'a:;@lock place; touch go' 'b:;@await go' >Makefile
+  shows 'make -j2' FORE
   shows 'timeout 30 lock place' FORE
   shows "dash -c 'lock lock2 place | tee; :'" FORE
   shows "lock -c 'lock2 place; place'" 'FORE\nFORE'
 }
 
-@test "the command is in the foreground under a sudo that has no terminal of its own" {
-  ln -s "$(type -P perl)" bin/sudo
-  shows "sudo -e '\$SIG{CHLD} = sub { exit }; fork or exec qw(lock place); sleep 1 for 1 .. 30'" FORE
+@test "the command is in the foreground under a caller that polls for it, or waits in a thread" {
+  stand_in polls python3 'import subprocess, sys; subprocess.run(sys.argv[1:], timeout=30)'
+  stand_in threads python3 'import subprocess, sys, threading
+threading.Thread(target=subprocess.call, args=[sys.argv[1:]]).start()'
+  shows 'polls lock place' FORE
+  shows 'threads lock place | cat' FORE
 }
 
-@test "the command is in the foreground under just, npm, uv and any timeout, but not under go-task" {
-  local name
-  stand_in runner python3 'import subprocess, sys, threading
-with open("/proc/self/comm", "w") as comm: comm.write(sys.argv[1])
-threading.Thread(target=subprocess.call, args=[sys.argv[2:]]).start()'
-  for name in just 'npm run deploy' uv timeout; do
-    shows "runner '$name' lock place" FORE
+@test "a program that catches SIGTTOU can set the terminal's modes in a pipeline" {
+  local program
+  for program in like-docker like-top like-ssh; do
+    asks "lock $program | cat"
   done
-  shows 'runner just lock place | cat' BACK
-  shows 'runner uvicorn lock place' BACK
-  shows 'runner task lock place' BACK
-  asks 'lock runner task playbook'
-  asks 'runner task lock -c "stty echo; playbook"'
 }
 
 @test "input, Ctrl-Z and fg work under sudo's own terminal, and with sudo as the command" {
@@ -87,9 +87,8 @@ threading.Thread(target=subprocess.call, args=[sys.argv[2:]]).start()'
   done
 }
 
-@test "a prompt works under timeout and strace" {
-  asks 'lock timeout --foreground 30 ask'
-  asks 'lock timeout 30 ask'
+@test "a prompt works under timeout --foreground and strace" {
+  asks 'lock timeout --foreground 30 playbook'
   asks 'lock strace -fo /dev/null ask'
 }
 
@@ -118,18 +117,20 @@ threading.Thread(target=subprocess.call, args=[sys.argv[2:]]).start()'
   ends 1
 }
 
-@test "a caller outside rlock's PID namespace keeps the terminal" {
+@test "the command shares the terminal with a caller outside rlock's PID namespace" {
   needs_root
-  shows "dash -c '${UNSHARE[*]} -pf --mount-proc lock place; place'" 'BACK\nFORE'
+  types "dash -c '${UNSHARE[*]} -pf --mount-proc lock ask; place'"
+  sees ready
+  types yes
+  sees 'got yes\nFORE'
+  prompts 0
 }
 
-@test "in other pipelines, the neighbors keep the terminal" {
-  shows 'lock place | cat' BACK
-  shows 'lock place | tee | cat' BACK
-  shows 'yes | lock place' BACK
-  shows 'echo $(lock place)' BACK
-  shows "lock -c 'echo; await go' | (read -r; place; touch go)" FORE
-  shows 'stty tostop; lock place | tee' BACK
+@test "in a pipeline, both the command and its neighbors are in the foreground" {
+  shows 'yes | lock place' FORE
+  shows "lock -c 'place; await go' | (head -n 1; place; touch go)" 'FORE\nFORE'
+  shows "dash -c 'lock place | cat; :'" FORE
+  shows 'stty tostop; lock place | tee' FORE
 }
 
 @test "less works while the command runs, at a prompt and in a script" {
@@ -169,20 +170,6 @@ threading.Thread(target=subprocess.call, args=[sys.argv[2:]]).start()'
   shows "dash -c 'lock /nonexistent; place'" FORE
 }
 
-@test "without a usable wchan, a script lends the terminal on demand, and a prompt from the start" {
-  local file
-  echo -n 0 >zero
-  echo -n new_name >renamed
-  stand_in lock sh 'export ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0
-    LD_PRELOAD=$RLOCK_PROGS/no_wchan exec "$RLOCK" -k "$K" "$@"'
-  for file in missing zero renamed; do
-    shows "export WCHAN=$file; dash -c 'lock place; :'" BACK
-    asks "dash -c 'lock ask && :'"
-    asks "dash -c 'lock like-docker && :'"
-    shows 'lock place' FORE
-  done
-}
-
 @test "only a run at a terminal has a listener, which ends with the run" {
   local front listener
   hold
@@ -196,6 +183,32 @@ threading.Thread(target=subprocess.call, args=[sys.argv[2:]]).start()'
   not test -e "/proc/$listener"
 }
 
-@test "in a script's pipeline, the neighbors keep the terminal" {
-  shows "dash -c 'lock place | cat; :'" BACK
+@test "a pager works after the command has prompted" {
+  types "lock -c 'ask >&2; echo; await go' | (read -r; seq 99 | LESS= less; touch go)"
+  sees ready
+  types yes
+  sees '\b23\b'
+  presses q
+  prompts 0
+  unsaid Stopped "$PTY_DIR/raw"
+}
+
+@test "if no shell can bring the job to the foreground, a read fails, and the lock is released" {
+  types "(lock -c 'await go; head -n 1 /dev/tty; echo \$? >status' 2>err &)"
+  prompts 0
+  touch go
+  wait_file status
+  is "$(<status)" 1
+  said err 'Input/output error|I/O error'
+  wait_no_key "$L"
+}
+
+@test "as session leader, as under ssh -t, rlock does not hang up a server that the command has started" {
+  local server
+  pty_open lock -c 'sh -c "$SH_HOLD" pid & await pid'
+  server=$(wait_pidfile pid)
+  ends 0
+  # A SIGHUP would be pending by now, and has the lower number.
+  kill -STOP "$server"
+  wait_stopped "$server"
 }

@@ -19,16 +19,14 @@ teardown() {
   rlock_teardown
 }
 
-@test "Ctrl-C reaches the command and its caller once each, whoever has the terminal" {
+@test "Ctrl-C reaches the command and its caller once each" {
   counts_one_ctrl_c 'lock --kill-after 0.1 count'
   counts_one_ctrl_c 'lock --kill-after 0.1 count | reader'
-  counts_one_ctrl_c 'lock --kill-after 0.1 -c "read a; exec count" | reader'
 }
 
 @test "Ctrl-C passes a nested run once, and starts no SIGKILL timer" {
   local both='lock --kill-after 0.1 lock2 --kill-after 0.1'
   counts_one_ctrl_c "$both count"
-  counts_one_ctrl_c "$both count | reader"
   counts_one_ctrl_c "$both -c 'read a; exec count' | reader"
 }
 
@@ -54,6 +52,8 @@ interrupts_under_relay() {
   FRONT=$(front_of "$(<pid)")
   presses '\x03'
   sees signaled
+  # The kernel would merge the next SIGINT with one that is still pending.
+  wait_line "/proc/$FRONT/status" '^ShdPnd:\s0+$'
 }
 
 @test "a Ctrl-C that the caller sends on counts once, and starts no SIGKILL timer" {
@@ -82,22 +82,6 @@ interrupts_under_relay() {
   freeze_clock
   pty_start
   shows 'lock printenv RLOCK_KEY' "$K"
-}
-
-@test "the caller has time to handle Ctrl-C before rlock exits, and other runs do not wait" {
-  [[ -z ${RLOCK_SANITIZE:-} ]] || skip 'the sanitizers do not work under strace'
-  stand_in traced sh 'exec strace -DD -q -o trace -e signal=none -e trace=kill,/nanosleep "$RLOCK" -k "$K" "$@"'
-  asks 'count traced ask'
-  wait_line trace 'exited with 0'
-  unsaid nanosleep trace
-  types 'count traced ask stay'
-  sees ready
-  types yes
-  sees 'got yes'
-  presses '\x03'
-  sees 'caller got 1'
-  wait_line trace 'exited with 1'
-  [[ $(<trace) == *'kill(0, SIGINT)'*nanosleep*tv_nsec=50000000\}* ]]
 }
 
 @test "a dash loop ends after a command that has caught Ctrl-C, even through a nested run" {
@@ -153,26 +137,122 @@ interrupts_under_relay() {
   sees 'command got 1'
 }
 
-@test "kill %1 reaches the command once" {
-  types 'lock count'
-  sees ready
-  presses '\x1a'
-  prompts 148
-  types 'bg; kill %1'
-  sees signaled
+# both_get LINE ACTION FIRST CHILD: in this background job, ACTION causes so many signals to the command's
+# first process and to its child.
+both_get() {
+  rm -f end ready signaled got
+  stand_in pair perl 'use POSIX; $n = 0; sigaction SIGTERM, POSIX::SigAction->new(sub { $n++ });
+    sub note { open my $f, ">>", $_[0]; print $f $_[1] }
+    sub idle { select undef, undef, undef, 0.02 }
+    unless (fork) { note "ready", 1; idle until -e "end"; note "got", "child $n, "; exit }
+    idle until $n; note "signaled", 1; wait; note "got", "first $n\n"'
+  types "$1 pair &"
+  wait_file ready
+  types "$2"
+  wait_file signaled
   pass_ms 200
   touch end
-  sees 'command got 1'
+  wait_line got first
+  is "$1, $2: $(<got)" "$1, $2: child $4, first $3"
+  types 'wait; echo over'
+  sees 'over\n\[0\]> '
 }
 
-@test "the command's signals to itself or its group spare the caller and the neighbors" {
+@test "a signal to the job, to rlock or from timeout reaches each process once, also in a nested run" {
+  local run
+  for run in lock 'lock lock2'; do
+    both_get "$run" 'kill %+' 1 1
+    both_get "$run" 'kill $!' 1 1
+    both_get "timeout 30 $run" 'kill -ALRM $!' 1 1
+  done
+  both_get lock 'lock --stop' 1 1
+}
+
+@test "with --signal-to main, kill and --stop reach only the first process, but kill %1 reaches all" {
+  both_get 'lock --signal-to main' 'kill $!' 1 0
+  both_get 'lock --signal-to main' 'lock --stop' 1 0
+  both_get 'lock --signal-to main' 'kill %+' 1 1
+}
+
+@test "Ctrl-C to a script's background run does not count for --once, unless the command ignores it" {
+  touch end
+  types "dash -c 'lock --once 1h count & wait'"
+  sees ready
+  presses '\x03'
+  sees 'command got 1'
+  is "$(rl --once 1h echo again)" again
+
+  rl --forget
+  types "dash -c 'lock --once 1h -c \"echo ready; await go\" & wait'"
+  sees ready
+  presses '\x03'
+  prompts 130
+  touch go
+  try rl --once 1h --once-exit-code 9 true
+  is "$status" 9
+}
+
+@test "if the caller kills rlock after Ctrl-C, as Python does, the cleanup keeps the lock until --kill-after" {
+  stand_in calls python3 'import subprocess, sys; subprocess.run(sys.argv[1:])'
+  types 'calls lock --kill-after 30 count'
+  sees ready
+  presses '\x03'
+  prompts '(1|130)'
+  pass_ms 200
+  is_key
+  touch end
+  sees 'command got 1'
+  wait_no_key "$L"
+
+  rm end
+  types 'calls lock --kill-after 0.1 count'
+  sees ready
+  presses '\x03'
+  sees 'sending SIGKILL'
+  wait_no_key "$L"
+}
+
+@test "a waiter does not start its command if one Ctrl-C ends the holder before the waiter notices it" {
+  local waiter
+  stand_in second sh 'await pid; echo $$ >waiter; exec lock touch ran'
+  freeze_clock
+  pty_start
+  types 'lock sh -c "$SH_HOLD" pid | second'
+  wait_waiters 1
+  waiter=$(<waiter)
+  kill -STOP "$waiter"
+  wait_stopped "$waiter"
+  presses '\x03'
+  wait_gone "$(<pid)"
+  wait_waiters 0
+  pass_ms 200
+  kill -CONT "$waiter"
+  wait_gone "$waiter"
+  not test -e ran
+  no_key
+}
+
+@test "the command's signals to itself spare the caller" {
   local line
-  for line in '143 kill 0' '137 sleep 0.5; kill -9 0' '1 kill -- -$$' '130 kill -INT $$' \
-    '124 exec timeout -s INT 0.3 sleep 30'; do
+  for line in '1 kill -- -$$' '130 kill -INT $$' '124 exec timeout -s INT 0.3 sleep 30'; do
     echo "${line#* }" >job
     shows "dash -c 'lock bash job; lock -n echo status \$?; place'" "status ${line%% *}\\nFORE"
   done
-  shows "lock -c 'kill 0' | (cat; echo alive)" alive
+}
+
+@test "the command's kill 0 reaches the caller, except under setsid, but does not stop the run" {
+  shows "count lock --kill-after 0.1 -c 'trap \"\" TERM; kill 0; sleep 0.5; echo done'" 'done\ncaller got 1'
+  shows "count lock setsid sh -c 'kill 0'" 'caller got 0'
+}
+
+@test "SIGKILL to the job also kills a process in another session, and releases the lock" {
+  local child
+  types "lock -c 'setsid sh -c \"\$SH_HOLD\" pid & await go; kill -KILL 0'"
+  child=$(wait_pidfile pid)
+  touch go
+  prompts 137
+  wait_no_key "$L"
+  wait_gone "$child"
 }
 
 @test "Ctrl-C at the prompt of an interactive shell under rlock does not reach the caller" {
@@ -190,7 +270,7 @@ interrupts_under_relay() {
   sees ready
   presses '\x1a'
   prompts 148
-  no_key
+  wait_no_key "$L"
   shows fg next
 }
 
@@ -231,6 +311,23 @@ interrupts_under_relay() {
     presses '\x03'
     prompts 130
     not test -e next
+    no_key
+  done
+}
+
+@test "the survivor of a Ctrl-C can read from the terminal" {
+  local pipe
+  echo '(echo runs; await go; rm go; ask </dev/tty) & wait' >job
+  for pipe in '' '| reader'; do
+    types "lock dash job $pipe"
+    sees runs
+    presses '\x03'
+    sees 'keeping the lock'
+    touch go
+    sees ready
+    types yes
+    sees 'got yes'
+    prompts '(0|130)'
     no_key
   done
 }

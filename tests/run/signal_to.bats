@@ -75,7 +75,7 @@ pool_with_short_lease() {
   for signal in TERM INT; do
     pool
     kill -s "$signal" "$HOLDER"
-    child_follows_main "$signal" 0
+    child_follows_main "$signal" $((128 + $(kill -l "$signal")))
   done
 }
 

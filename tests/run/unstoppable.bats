@@ -5,12 +5,17 @@
 load ../lib/rlock
 load ../lib/pty
 
+setup_file() { redis_start; }
+teardown_file() { redis_stop; }
+
 setup() {
   rlock_setup
+  SERVER_URL=$RLOCK_URL
   export RLOCK_URL=local:$T/locks
 }
 
 teardown() {
+  redis_thaw
   [[ ! -s $T/pid ]] || kill_if_ours KILL "$(<"$T/pid")"
   pty_stop
   rlock_teardown
@@ -76,9 +81,9 @@ without_subreaper() {
 }
 
 @test "no subreaper: rlock warns that a pause may miss processes" {
-  without_subreaper -- sh -c "$SH_HOLD" "$T/pid"
+  without_subreaper -u "$SERVER_URL" -t 2 --on-lost pause -- sh -c "$SH_HOLD" "$T/pid"
   wait_pidfile "$T/pid"
-  kill -TSTP "$PID"
+  redis_freeze
   wait_line "$T/err" 'may not be paused: this system has no child subreaper'
 }
 
