@@ -118,8 +118,8 @@ everything(void)
 	struct lock_status s;
 	char holders[512], waiters[512];
 
-	snprintf(holders, sizeof(holders), "*6\r\n%s:900\r\n:2\r\n%s:-1\r\n:-1\r\n", text(TOKEN),
-	    text("somebody"));
+	snprintf(holders, sizeof(holders), "*8\r\n%s:900\r\n:2\r\n:1\r\n%s:-1\r\n:-1\r\n:0\r\n",
+	    text(TOKEN), text("somebody"));
 	snprintf(waiters, sizeof(waiters), "*8\r\n%s:30000\r\n%s:1\r\n%s:5\r\n%s:0\r\n", text("j3"),
 	    text(TOKEN), text("s0"), text(ID));
 	p.holders = holders;
@@ -133,10 +133,12 @@ everything(void)
 	CHECK_STR(h.token, TOKEN);
 	CHECK_EQ(h.left_ms, 900);
 	CHECK_EQ(h.slot, 2);
+	CHECK_EQ(h.presence, PRESENCE_EXITED);
 	h = s.holders[1];
 	CHECK_STR(h.token, "somebody");
 	CHECK_EQ(h.left_ms, -1);
 	CHECK_EQ(h.slot, -1);
+	CHECK_EQ(h.presence, PRESENCE_PLAIN);
 	CHECK_EQ(s.waiting, 7);
 	CHECK_EQ(s.waiter_count, 2);
 	w = s.waiters[0];
@@ -165,7 +167,7 @@ jobs(void)
 	struct lock_status s;
 	char holders[512], runs[1024];
 
-	snprintf(holders, sizeof(holders), "*3\r\n%s:900\r\n:-1\r\n", text(TOKEN));
+	snprintf(holders, sizeof(holders), "*4\r\n%s:900\r\n:-1\r\n:0\r\n", text(TOKEN));
 	snprintf(runs, sizeof(runs),
 	    "*8\r\n%s$4\r\n5000\r\n%s$4\r\n6000\r\n%s$4\r\n7000\r\n"
 	    "%s$4\r\n8000\r\n",
@@ -219,10 +221,11 @@ linked(const struct link_row *rows, size_t count)
 	char holders[1024] = "", rest[1024] = "";
 	size_t i;
 
-	text_append(holders, sizeof(holders), "*%zu\r\n%s:5\r\n:-1\r\n", 3 * count + 3, text(TOP));
+	text_append(holders, sizeof(holders), "*%zu\r\n%s:5\r\n:-1\r\n:0\r\n", 4 * count + 4,
+	    text(TOP));
 	text_append(rest, sizeof(rest), ":0\r\n:0\r\n*%zu\r\n", 3 * count);
 	for (i = 0; i < count; i++) {
-		text_append(holders, sizeof(holders), "%s:5\r\n:-1\r\n", text(rows[i].token));
+		text_append(holders, sizeof(holders), "%s:5\r\n:-1\r\n:0\r\n", text(rows[i].token));
 		text_append(rest, sizeof(rest), "%s%s:%d\r\n", text(rows[i].token),
 		    text(rows[i].parent_digits), rows[i].is_step);
 	}
@@ -317,7 +320,7 @@ held_by(const char *value)
 	struct parts p = unlocked;
 	char holders[1024];
 
-	snprintf(holders, sizeof(holders), "*3\r\n%s:5\r\n:-1\r\n", text(value));
+	snprintf(holders, sizeof(holders), "*4\r\n%s:5\r\n:-1\r\n:0\r\n", text(value));
 	p.kind = text("x0");
 	p.type = "+string\r\n";
 	p.left = ":5\r\n";
@@ -404,10 +407,12 @@ nonsense(void)
 		{ PART(holders), "$0\r\n\r\n" },
 		{ PART(holders), "*1\r\n$1\r\na\r\n" },
 		{ PART(holders), "*2\r\n$1\r\na\r\n:1\r\n" },
-		{ PART(holders), "*3\r\n:1\r\n:1\r\n:1\r\n" },
-		{ PART(holders), "*3\r\n$1\r\na\r\n$1\r\na\r\n:1\r\n" },
-		{ PART(holders), "*3\r\n$1\r\na\r\n:1\r\n:-2\r\n" },
-		{ PART(holders), "*4\r\n$1\r\na\r\n:1\r\n:1\r\n:1\r\n" },
+		{ PART(holders), "*4\r\n:1\r\n:1\r\n:1\r\n:0\r\n" },
+		{ PART(holders), "*4\r\n$1\r\na\r\n$1\r\na\r\n:1\r\n:0\r\n" },
+		{ PART(holders), "*4\r\n$1\r\na\r\n:1\r\n:-2\r\n:0\r\n" },
+		{ PART(holders), "*4\r\n$1\r\na\r\n:1\r\n:1\r\n$1\r\na\r\n" },
+		{ PART(holders), "*3\r\n$1\r\na\r\n:1\r\n:1\r\n" },
+		{ PART(holders), "*5\r\n$1\r\na\r\n:1\r\n:1\r\n:0\r\n:0\r\n" },
 		{ PART(waiting), ":-1\r\n" },
 		{ PART(waiting), "$-1\r\n" },
 		{ PART(waiters), "$0\r\n\r\n" },
