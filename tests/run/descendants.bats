@@ -263,6 +263,56 @@ by_su() {
   locked_to_the_end $((SECONDS + 10)) "$CMD"
 }
 
+# stop_during SCRIPT LEAVES: stops the script once it has so many leaves.  In it, `leaves N` waits for that.
+stop_during() {
+  : >"$T/pids"
+  chmod 666 "$T/pids"
+  bg rl --kill-after 30 -- dash -c 'leaves() { until [ "$(grep -c . "$T/pids")" = $1 ]; do sleep 0.02; done; }
+    echo $$ >"$T/cmd.pid"; '"$1" 2>"$T/err"
+  HOLDER=$PID
+  wait_until 10 all_there "$2"
+  CMD=$(<"$T/cmd.pid")
+  kill -TERM "$HOLDER"
+}
+
+@test "a background step of a rollback keeps the lock, although it ignores SIGHUP as under nohup" {
+  stop_during 'undo() { trap "" INT TERM HUP PIPE; sh -c "$LEAF" & leaves 2; exit 2; }
+    trap undo TERM; sh -c "$LEAF"' 1
+  wait_gone "$CMD"
+  pass_ms 500
+  is_key
+  kill -KILL "$(tail -n 1 "$T/pids")"
+  ended "$HOLDER"
+  no_key
+}
+
+@test "a step that a script under su starts during the rollback is stopped before the lock is released" {
+  needs_root
+  open_to_all
+  # xargs goes on only after a step that has exited by itself.
+  export STEP='echo $$ >>"$T/pids"; until [ -e "$T/$0" ]; do sleep 0.02; done'
+  stop_during 'undo() { trap "" INT TERM HUP PIPE; touch "$T/first"; leaves 2; exit 1; }; trap undo TERM
+    su nobody -s /bin/sh -c "echo first second | xargs -n 1 sh -c \"\$STEP\""' 1
+  locked_to_the_end $((SECONDS + 20))
+  all_there 2
+  ended "$HOLDER"
+}
+
+@test "a worker that a pool starts in a new session during its shutdown is stopped before the lock is released" {
+  local caller
+  export POOL='sub start { fork or do { setsid; exec qw(sh -c), $ENV{LEAF} } }
+    sub pause { select undef, undef, undef, 0.02 }
+    $SIG{TERM} = sub { $end = 1 };
+    start; pause until $end;
+    $size = -s "$ENV{T}/pids"; start; pause until -s "$ENV{T}/pids" > $size; exit 1'
+  for caller in exec 'trap "exit 1" TERM;' 'trap "exit 1" TERM; "$RLOCK" -k "$K" --kill-after 30'; do
+    stop_during "$caller"' perl -MPOSIX -e "$POOL"' 1
+    locked_to_the_end $((SECONDS + 10))
+    all_there 2
+    ended "$HOLDER"
+  done
+}
+
 @test "a process whose first thread has ended is alive" {
   cat >"$T/threads.c" <<'END'
     #include <pthread.h>
