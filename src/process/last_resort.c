@@ -2,44 +2,32 @@
 #include "process/last_resort.h"
 
 #include <signal.h>
+#include <stdbool.h>
 #include <unistd.h>
-
-#include "util/system.h"
-
-/* If the front is this late, the host has slept through the end of the lease. */
-#define SLEPT_MS 1000
-
-bool
-last_resort_is_needed(const struct front *f)
-{
-	bool is_kill_time = f->worker_status == -1 && f->send_error == 0 && !f->is_dismissed;
-	bool has_slept = system_now() - f->memory->kill_at >= SLEPT_MS;
-
-	return front_shares_group(f) && is_kill_time && !f->memory->all_killed && !has_slept;
-}
 
 /* A new group gets the ID of the process that makes it, and the job may have the front's ID. */
 static bool
-move_to_listener(const struct front *f)
+move_to_listener(pid_t listener)
 {
-	return f->listener != 0 && setpgid(f->listener, f->listener) == 0 &&
-	    setpgid(0, f->listener) == 0;
+	return listener != 0 && setpgid(listener, listener) == 0 && setpgid(0, listener) == 0;
 }
 
 void
-last_resort_pause_job(const struct front *f)
+last_resort_pause_job(pid_t worker, pid_t listener)
 {
-	kill(f->worker, SIGSTOP); /* it may be resuming processes for their cleanup */
+	pid_t job_group = getpgrp();
+
+	kill(worker, SIGSTOP); /* it may be resuming processes for their cleanup */
 
 	/* kill(2) cannot name group 1, or a group outside this PID namespace.  If the front has to stay
 	 * in the job, it uses a signal that it blocks. */
-	if (f->job_group <= 1 || !move_to_listener(f)) {
+	if (job_group <= 1 || !move_to_listener(listener)) {
 		kill(0, SIGTSTP);
 		return;
 	}
 
-	kill(-f->job_group, SIGSTOP);
-	(void)setpgid(0, f->job_group);
+	kill(-job_group, SIGSTOP);
+	(void)setpgid(0, job_group);
 }
 
 void

@@ -10,14 +10,10 @@
 #ifndef RLOCK_LAST_RESORT_H
 #define RLOCK_LAST_RESORT_H
 
-#include <stdbool.h>
+#include <sys/types.h>
 
-#include "process/front.h"
-
-/* Call this in the front, when its loop has ended. */
-bool last_resort_is_needed(const struct front *f);
-
-void last_resort_pause_job(const struct front *f);
+/* Call these in the front, before and after it kills the command.  `listener` may be 0. */
+void last_resort_pause_job(pid_t worker, pid_t listener);
 void last_resort_resume_job(void);
 
 #endif
