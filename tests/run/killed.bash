@@ -19,6 +19,7 @@ END
 
 killed_teardown() {
   local pid
+  if has_failed && [[ ${PTY_PID:-} ]]; then ps -o pid,ppid,pgid,tpgid,stat,comm -s "$PTY_PID" || true; fi
   [[ ! -e $T/pids ]] || while read -r pid; do kill_if_ours KILL "$pid"; done <"$T/pids"
   pty_stop
   rlock_teardown
