@@ -112,6 +112,13 @@ is_killed() { # ROLLOUT
   is "$(<log)" 'done'
 }
 
+@test "a daemon that ignores the signal, and later exits by itself, does not count" {
+  write ignores 'trap "" TERM; echo $$ >app.pid' \
+    'while kill -0 $PPID 2>/dev/null; do sleep 0.02; done; sleep 0.3; echo done >log'
+  does_not_count 1 'setsid dash ignores & up app' :
+  is "$(<log)" 'done'
+}
+
 @test "the background processes of a section do not make a stopped command count as killed" {
   local section='exec 9>/dev/zero; $RLOCK -k $K.db 9 || exit 9'
   both_ways does_not_count 1 "$section" :
