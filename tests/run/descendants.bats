@@ -293,7 +293,10 @@ stop_during() {
   export STEP='echo $$ >>"$T/pids"; until [ -e "$T/$0" ]; do sleep 0.02; done'
   stop_during 'undo() { trap "" INT TERM HUP PIPE; touch "$T/first"; leaves 2; exit 1; }; trap undo TERM
     su nobody -s /bin/sh -c "echo first second | xargs -n 1 sh -c \"\$STEP\""' 1
-  locked_to_the_end $((SECONDS + 20))
+  wait_gone "$CMD" 20
+  pass_ms 300
+  kill_if_ours TERM "$HOLDER" # the step may get only SIGKILL, since it is not rlock's child yet
+  locked_to_the_end $((SECONDS + 10))
   all_there 2
   ended "$HOLDER"
 }
