@@ -39,6 +39,26 @@ times_out() {
   done
 }
 
+@test "a nested run does not keep the turn if only the first packet after its request arrives" {
+  local options
+  proxy_start
+  for options in '--every 1d' -x; do
+    K+=x L=lock:$K
+    RLOCK_TOKENS=$(rl --acquire -t 5m)
+    export RLOCK_TOKENS
+    proxy freeze
+    # shellcheck disable=SC2086
+    try rl -u "$PROXY_URL" --connect-timeout 0.3 -n -t 5m $options -c "$NOTE"
+    is "$status" 69
+    proxy mute-late
+    wait_key "rlock:steps:{$L}"
+
+    wait_until "$WAIT_BOUND" rl -n true
+    proxy cut
+  done
+  is_empty "$T/ran"
+}
+
 @test "a timeout takes back only its own attempt, and not the failure before it" {
   local job=(--every "$DAILY" --attempts 2)
   try rl "${job[@]}" false
