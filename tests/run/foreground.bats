@@ -126,6 +126,28 @@ threading.Thread(target=subprocess.call, args=[sys.argv[1:]]).start()'
   prompts 0
 }
 
+@test "Ctrl-Z suspends the command if its job and its session are outside rlock's PID namespace" {
+  needs_root
+  stand_in stays dash 'echo ready; exec await go'
+  types "${UNSHARE[*]} -pf --mount-proc dash -c 'lock stays; :'"
+  sees ready
+  presses '\x1a'
+  prompts 148
+  touch go
+  pass_ms 500
+  is_key
+  types fg
+  prompts 0
+  wait_no_key "$L"
+}
+
+@test "with the /proc of another PID namespace, a failure at a terminal does not count as a hangup" {
+  needs_root
+  types "${UNSHARE[*]} -pf lock --history 1 false"
+  prompts 1
+  is "$(rl --runs --json | jq -r .outcome)" ran
+}
+
 @test "in a pipeline, both the command and its neighbors are in the foreground" {
   shows 'yes | lock place' FORE
   shows "lock -c 'place; await go' | (head -n 1; place; touch go)" 'FORE\nFORE'
@@ -201,6 +223,14 @@ threading.Thread(target=subprocess.call, args=[sys.argv[1:]]).start()'
   is "$(<status)" 1
   said err 'Input/output error|I/O error'
   wait_no_key "$L"
+}
+
+@test "a script without a shell above it goes on after its command has tried to read the terminal" {
+  types "(dash -c 'await go; lock head -n 1 /dev/tty; echo \$? >status' 2>err &)"
+  prompts 0
+  touch go
+  wait_file status
+  is "$(<status)" 1
 }
 
 @test "as session leader, as under ssh -t, rlock does not hang up a server that the command has started" {

@@ -151,6 +151,31 @@ only_daemon_lives() {
   is "$(rl --runs --json | jq -c '[.outcome, .exit_status]')" '["timeout",143]'
 }
 
+@test "after rlock has exited, a stop ends a step that a survivor waits for in another session" {
+  write job 'setsid -f -w perl step step TERM & up step' 'kill $$'
+  launch 'exec $LOCK --kill-after 0.5 dash job'
+  exits 143
+  rl --stop
+  stopped
+}
+
+@test "after rlock has exited, a stop gives the command of a nested run only one signal" {
+  cat >count <<'END'
+use POSIX;
+sub note { push @from, $_[1]{pid} == getppid ? "parent" : "other" }
+sigaction SIGTERM, POSIX::SigAction->new(\&note, POSIX::SigSet->new, SA_SIGINFO);
+open F, ">", "step.pid"; print F "$$\n"; close F;
+select undef, undef, undef, 0.02 until @from;
+select undef, undef, undef, 0.02 for 1 .. 20;
+open F, ">", "log"; print F "@from\n";
+END
+  write job '$OTHER perl count & up step' 'kill $$'
+  launch 'exec $LOCK dash job'
+  exits 143
+  rl --stop
+  is "$(<log)" parent
+}
+
 # Starts with_daemon as a user whose scripts the test can then refuse.
 launch_before_outage() { # OPTIONS
   r acl setuser "$K" on '>secret' '~*' '&*' +@all >/dev/null

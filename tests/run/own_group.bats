@@ -63,6 +63,17 @@ teardown() {
   wait_no_key "$L"
 }
 
+@test "a SIGINT that rlock itself sends to timeout spares the pipeline" {
+  types 'lock --signal INT timeout 30 in-front ask | (cat; await go; echo neighbor lives)'
+  sees ready
+  rl --break
+  sees 'lock lost'
+  pass_ms 500
+  touch go
+  sees 'neighbor lives\n'
+  prompts 0
+}
+
 @test "a run that has survived Ctrl-C under timeout does not count for --once" {
   touch end
   types 'lock --once 1h timeout 30 in-front count'
