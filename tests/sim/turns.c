@@ -347,6 +347,9 @@ can_notice_loss(const struct holding *gone, const struct change *c)
 		return true;
 	if (server_data(&servers[c->server])->count == 0)
 		return true;
+	/* If the clock was set back, the record outlasts the lease that the simulator has last seen. */
+	if (servers[c->server].was_set_back)
+		return false;
 	return gone->until <= world_now + MS && !(gone->run->was_renewed && faults_any());
 }
 
