@@ -146,6 +146,27 @@ load deploy
   log_is 'tool,end,rollback v1,end'
 }
 
+@test "the step of a killed rollout keeps the lock, and the mark stays" {
+  local form signal
+  here rollout.sh 'sh -c "$SH_HOLD" step.pid &' 'echo $$ >rollout.pid' wait
+  allow rollback v1
+  ulimit -c 0
+  for form in plain:KILL marked:SEGV; do
+    signal=${form#*:}
+    install_deploy "${form%:*}"
+    rm -f ./*.pid
+    deploys v1
+    wait_file step.pid
+    kill "-$signal" "$(wait_pidfile rollout.pid)"
+    exits_with 137 "$PID"
+    is "$(tail -n 2 "$T/log" | xargs)" 'rollback v1 end'
+    is_key
+    kill "$(<step.pid)"
+    wait_no_key "$L"
+  done
+  rlock --status unfinished:prod
+}
+
 @test "a rollback that outlasts --kill-after blocks the next deploy" {
   sed -i 's/--kill-after 1m/--kill-after 2/' deploy
   rolls_out v1
