@@ -88,10 +88,8 @@ def is_lost_during_suspension(setup, keys, name):
     run = start_work(setup, keys, f'trap "" TERM; {WORK}').await_work()
     run.suspend()
     give_to_rival(LOCKS[name])
-    run.resume()
-    run.settle()
+    expect_equal("the exit status", run.status(within=RENEWAL + 1), 76)
     expect(not run.is_working(), "the command has resumed")
-    run.expect_status(76)
 
 
 def is_stopped(setup, keys, name):
@@ -124,7 +122,7 @@ LOCK_RULES = {
     "is taken during the wait for a fourth, so the run waits again": is_taken_during_wait,
     "is lost, so the command is stopped": is_lost,
     "is lost just before the end, so the run has failed": is_lost_at_end,
-    "is lost after Ctrl-Z, so the command never resumes": is_lost_during_suspension,
+    "is lost after Ctrl-Z, so the command is killed without fg": is_lost_during_suspension,
     "gets --stop, so the command is stopped": is_stopped,
     "is used and released with the tokens of --acquire": is_joined,
     "is lost after --acquire, so the tokens are refused": is_lost_before_step,
