@@ -512,6 +512,10 @@ turns_note_change(const struct change *c)
 		/* One of several servers may lack the ancestor that makes it shared. */
 		r->is_shared &= is_shared(r, c->now);
 	}
+	/* A slow server can carry out the request of a run that has ended, and of its ancestors. */
+	r = c->caller;
+	if (r != NULL && c->acquires && r->command_began_at == 0)
+		r->may_be_shared |= may_be_shared(r);
 	if (c->caller != NULL && c->caller->verb == VERB_RENEW)
 		c->caller->target->was_renewed = true;
 	if (stopped != NULL)
