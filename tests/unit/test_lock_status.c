@@ -293,6 +293,22 @@ a_circle_of_links_ends_a_search(void)
 }
 
 static void
+a_step_counts_for_its_token_even_if_one_server_names_another_parent(void)
+{
+	static const struct link_row without_parent[] = { { INNER, DIGITS("aaaa"), 1 } };
+	static const struct link_row with_parent[] = { { INNER, DIGITS("eeee"), 1 } };
+	struct lock_status sum = { 0 }, from = linked(without_parent, 1);
+	struct fault fault;
+
+	CHECK_EQ(lock_status_copy(&sum, &from, &fault), 0);
+	from = linked(with_parent, 1);
+	CHECK_EQ(lock_status_add_links(&sum, &from), 0);
+
+	CHECK(lock_status_next_step(&sum, NESTED, NULL) != NULL);
+	lock_status_destroy(&sum);
+}
+
+static void
 links_of_another_server_are_added_once(void)
 {
 	struct lock_status sum = { 0 }, from = linked(tree, 2);
@@ -481,6 +497,7 @@ main(void)
 	CHECK_RUN(a_run_is_below_its_ancestors_only);
 	CHECK_RUN(steps_are_found_below_a_run);
 	CHECK_RUN(a_circle_of_links_ends_a_search);
+	CHECK_RUN(a_step_counts_for_its_token_even_if_one_server_names_another_parent);
 	CHECK_RUN(links_of_another_server_are_added_once);
 	CHECK_RUN(foreign_and_cooling);
 	CHECK_RUN(odd_side_keys);
