@@ -29,7 +29,7 @@ static struct turn {
 	int refusals;			 /* how often it was told to wait */
 	int64_t waits_since, free_since; /* 0: it does not wait, or its turn is not free */
 	unsigned named_in_vote;		 /* the servers that have named a parent for that token */
-	bool has_had_majority;		 /* a majority has done so in one vote */
+	bool has_had_majority;		 /* a majority has named the same one in one vote */
 	bool has_missed_message;	 /* a script ran between its UNSUBSCRIBE and its request */
 	bool has_met_expiry;		 /* of a holder, which no server announces */
 	int lost_grant[SERVERS_MAX];	 /* its token that each has granted and lost again, or 0 */
@@ -248,6 +248,19 @@ learn_ancestors(struct run *r)
 	t->token = r->tokens;
 }
 
+/* The servers that have named the same parent as this one, in the current vote. */
+static unsigned
+find_agreeing(const struct turn *t, int server)
+{
+	unsigned set = 0;
+	int i;
+
+	for (i = 0; i < server_count; i++)
+		if (t->parents[i] == t->parents[server])
+			set |= 1u << i;
+	return set & t->named_in_vote;
+}
+
 static void
 note_request(struct run *r, const struct change *c)
 {
@@ -273,7 +286,7 @@ note_request(struct run *r, const struct change *c)
 	t->may_be_canceled |= t->parents[c->server] != r->outer && has_stopped_ancestor(r);
 	t->refusals++;
 	t->named_in_vote |= bit;
-	t->has_had_majority |= is_majority(t->named_in_vote);
+	t->has_had_majority |= is_majority(find_agreeing(t, c->server));
 	t->elders[c->server] = find_elder(r, t->parents[c->server], c->now);
 	if (server_count == 1)
 		learn_ancestors(r);
