@@ -80,6 +80,6 @@ leftovers_note_end(struct leftovers *l, pid_t child, bool is_in_group)
 
 	l->pid = child;
 	l->exit_code = WEXITSTATUS(l->supervisor->status);
-	l->supervisor->status = W_EXITCODE(0, signal);
+	l->supervisor->status = signal; /* as waitpid(2) reports a death by that signal */
 	supervisor_report(l->supervisor, SUPERVISOR_LEFTOVER_ENDED);
 }
