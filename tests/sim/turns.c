@@ -598,7 +598,9 @@ turns_check_start(struct run *r)
 	if (faults_any())
 		return;
 
-	if (t->refusals > 2 * server_count && !r->process->has_announced_turn)
+	/* With -n, a run only repeats a split vote, which is not a wait. */
+	if (t->refusals > 2 * server_count && t->cfg->wait_ms != 0 &&
+	    !r->process->has_announced_turn)
 		break_rule(0, "turn", "rlock %d has not said that it waits for its turn", id_of(r));
 	if (t->joined == 0)
 		check_orphans_come_first(r);
