@@ -24,6 +24,11 @@
 #include "net/resolve.h"
 #include "net/tls.h"
 
+/* This is from <linux/sockios.h>, which musl does not have. */
+#ifndef SIOCOUTQNSD
+#define SIOCOUTQNSD 0x894B
+#endif
+
 /* If an attempt has not connected after this time, the next one starts as well.  If no name server
  * has answered after this time, the remembered addresses are tried. */
 #define HEAD_START_MS 250
@@ -485,6 +490,17 @@ socket_is_acknowledged(const struct socket *s)
 	int unacknowledged;
 
 	return s->fd != -1 && ioctl(s->fd, TIOCOUTQ, &unacknowledged) == 0 && unacknowledged == 0;
+}
+
+bool
+socket_discard_unsent(struct socket *s)
+{
+	static const struct linger reset = { .l_onoff = 1 };
+	int unsent;
+
+	if (s->fd == -1 || ioctl(s->fd, SIOCOUTQNSD, &unsent) == -1 || unsent == 0)
+		return false;
+	return setsockopt(s->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset)) == 0;
 }
 
 bool

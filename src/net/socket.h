@@ -54,6 +54,10 @@ ssize_t socket_recv(struct socket *s, void *data, size_t cap);
  * dies now, the keepalive probes break the connection. */
 bool socket_is_acknowledged(const struct socket *s);
 
+/* If the last byte has never left this host, makes socket_close discard it, and returns true.
+ * Otherwise the kernel would go on sending for minutes.  Always false for a Unix socket. */
+bool socket_discard_unsent(struct socket *s);
+
 /* Is a lookup under way, with no address to try in the meantime? */
 bool socket_waits_for_dns(const struct socket *s);
 

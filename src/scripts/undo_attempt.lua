@@ -1,7 +1,7 @@
--- undo_attempt.lua: takes back the attempt of a job whose request for the lock got no answer.  Its
--- command has not started, so other hosts must not count it as a failure.  release_job.lua follows
--- and does the same, but that script is so long that it may arrive late, or never.  This one fits
--- into one packet, and therefore edits the text of the record instead of parsing it.
+-- undo_attempt.lua: takes back the attempt and the history's row of a job whose request for the lock
+-- got no answer.  Its command has not started, so other hosts must not count it as a failure.  Like
+-- revoke.lua, this script fits into one packet, and therefore edits the text of the record instead
+-- of parsing it.
 --
 -- KEYS: 1 the record (job_record.lua), 2 the history (history.lua)
 -- ARGV: 1 the caller's token
@@ -15,6 +15,9 @@ end
 
 local old = call('GET', KEYS[1]) or ''
 local new = old:gsub('[^\n]+', undo)
-if new == old then return end
-redis.pcall('ZREM', KEYS[2], token) -- a full server allows this first write
-call('SET', KEYS[1], new, 'PX', call('PTTL', KEYS[1]))
+
+-- A full server allows this first write.  Without its row, the run must not shrink the history.
+if redis.pcall('ZREM', KEYS[2], token) == 1 then
+  new = ('\t' .. new):gsub('\tshrink_to=%d+', '\tshrink_to=0'):sub(2)
+end
+if new ~= old then call('SET', KEYS[1], new, 'PX', call('PTTL', KEYS[1])) end

@@ -178,6 +178,14 @@ redis_pcall(lua_State *state)
 	return call(false);
 }
 
+/* Scripts ask only about EVALSHA. */
+static int
+redis_acl_check_cmd(lua_State *state)
+{
+	lua_pushboolean(state, running->on_denied_digest == NULL);
+	return 1;
+}
+
 /* --- EVAL ------------------------------------------------------------------ */
 
 static void *
@@ -204,6 +212,8 @@ start_lua(void)
 	lua_setfield(lua, -2, "call");
 	lua_pushcfunction(lua, redis_pcall);
 	lua_setfield(lua, -2, "pcall");
+	lua_pushcfunction(lua, redis_acl_check_cmd);
+	lua_setfield(lua, -2, "acl_check_cmd");
 	lua_setglobal(lua, "redis");
 }
 
