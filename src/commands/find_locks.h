@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "commands/patterns.h"
 #include "commands/query.h"
 
 /* What is known about the whole list before the first lock is reported. */
@@ -27,20 +28,14 @@ typedef int (*find_locks_fn)(void *arg, const struct find_locks_facts *facts,
     const char *key, const struct lock_status *status);
 
 /*
- * Call fn for each lock that matches one of the user's patterns, and was used with --every.  With
+ * Call fn for each lock that the patterns select, and that was used with --every.  With
  * `all`, also call it for locks that are held, are held back, or have a history.  The locks are
  * sorted by name; in a cluster, separately for each primary.
  *
  * The caller must have opened the query.  In a cluster, this function changes it to talk to one
  * primary after the other.  Returns 0, or -1 if a request has failed or was interrupted.
  */
-int find_locks(struct query *query, bool all, find_locks_fn fn, void *arg);
-
-/* Does the user's pattern select this lock?  A name always selects its own lock, although one such
- * as purge[7] does not match itself as a shell pattern. */
-bool find_locks_matches(const char *pattern, const char *key);
-
-/* Has the user given patterns, and does each of them match only itself? */
-bool find_locks_has_only_names(const struct config *cfg);
+int find_locks(struct query *query, const struct patterns *patterns, bool all, find_locks_fn fn,
+    void *arg);
 
 #endif
