@@ -75,6 +75,35 @@ finds_like_a_scan() {
   done
 }
 
+# compared ARGUMENTS...: runs rlock, and writes the pattern of each call of fnmatch to $T/compared.
+compared() {
+  : >"$T/compared"
+  try to_files env LD_PRELOAD="$RLOCK_PROGS/count_fnmatch" FNMATCH_LOG="$T/compared" \
+    ASAN_OPTIONS="${ASAN_OPTIONS:-}:verify_asan_link_order=0" "$RLOCK" "$@"
+}
+
+@test "only a pattern with a wildcard is tried on each lock, on a server and with local:" {
+  local name names=(n{1..20})
+  for name in "${names[@]}" other; do "$RLOCK" -k "$name" --every 1h true; done
+
+  compared --list "${names[@]}"
+  is "$status $(lines "$T/out") $(lines "$T/compared")" '0 21 0'
+  compared --overdue "${names[@]}" 'o*' 'o*'
+  is "$status $(sort -u "$T/compared")" '0 o*'
+  between 1 "$(lines "$T/compared")" 42
+
+  for name in n1 n2 other; do hold_as "$name" -u "local:$T/locks" -k "$name"; done
+  compared -u "local:$T/locks" --list "${names[@]}" 'o*'
+  is "$status $(cut -d ' ' -f 1 "$T/out" | xargs)" '0 KEY n1 n2 other'
+  unsaid '^n' "$T/compared"
+}
+
+@test "--overdue reports each operand without a job, in the given order, and as often as it is given" {
+  "$RLOCK" -k a --every 1h true
+  try "$RLOCK" --overdue z a 'a*' 'y*' a z '[a]' 'a*' b
+  is "$status $(cut -d "'" -f 2 <<<"$output" | tr '\n' ' ')" '1 z y* z b '
+}
+
 # far_among_many MS: one job next to 100,000 other keys, behind a proxy with this delay.
 far_among_many() {
   r eval 'for i = 1, 100000 do redis.call("SET", "other:" .. i, "") end' 0 >/dev/null
