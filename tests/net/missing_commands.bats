@@ -2,6 +2,7 @@
 # Servers that lack a command, as some services and proxies do.
 
 load ../lib/net
+load ../lib/doctor
 
 setup() { rlock_setup; }
 teardown() {
@@ -161,6 +162,14 @@ polls_once() {
   try to_files "$RLOCK" --doctor
   is "$status" 0
   tr -s ' \n' '  ' <"$T/out" | grep -q 'warn commands the server does not have these optional commands: client|setname select'
+}
+
+@test "a server without EVALSHA passes --doctor, and no finding mentions the command" {
+  lacks EVALSHA
+  doctor
+  is "$status" 0
+  finds ok lock
+  not finds '[a-z]*' '[a-z]*' evalsha
 }
 
 @test "no TIME in scripts: the message names it" {
