@@ -67,6 +67,85 @@ finds_like_a_scan() {
   [[ $output == *"matches the pattern 'missing'"* ]]
 }
 
+# calls REGEX: prints how often the server has run these commands.
+calls() {
+  r info commandstats | awk -F '[:=,]' -v name="^cmdstat_($1)\$" '$1 ~ name { n += $3 } END { print n + 0 }'
+}
+
+# names_like_a_scan LINES VERB ARGUMENTS...: one of the names has to be 'a', so that the pattern '[a]'
+# forces a scan, but adds no lock.
+names_like_a_scan() {
+  local by_name
+  r config resetstat >/dev/null
+  by_name=$(listed "${@:2}"; cat "$T/err")
+  is "$(calls 'exists|scan') $(lines "$T/out")" "0 $1"
+  is "$by_name" "$(listed "${@:2}" '[a]'; cat "$T/err")"
+}
+
+@test "each name costs one script and no other command, whether its lock exists or not" {
+  local name verb
+  for name in n{1..40}; do "$RLOCK" -k "$name" --every 1h true; done
+  "$RLOCK" --list n1 >/dev/null # the server knows the script from now on
+  for verb in --list --overdue; do
+    r config resetstat >/dev/null
+    try "$RLOCK" "$verb" n{1..70} n{1..5}
+    is "$(calls 'eval|evalsha') $(calls 'exists|scan')" '70 0'
+  done
+  is "$status ${#lines[@]}" '1 30'
+}
+
+@test "only the names that a scan would find decide on the columns and their width" {
+  local absent=(a-long-name-that-is-missing a-long-name-with-only-a-waiter a-long-name-with-only-a-success '')
+  r zadd "rlock:queue:{lock:${absent[1]}}" 1 x >/dev/null
+  "$RLOCK" -k "${absent[2]}" --once 1h --fence true
+  r set lock: x >/dev/null
+  "$RLOCK" --acquire -k a -t 1h >/dev/null
+  names_like_a_scan 2 --list "${absent[@]}" a
+  unsaid 'JOB|LAST RUN' "$T/out"
+
+  # The lock that needs a column comes in a later batch than the first row.
+  "$RLOCK" -k with-history --history 3 true
+  names_like_a_scan 3 --list "${absent[@]}" m{1..40} with-history a
+  said "$T/out" '^KEY +MODE .* LAST RUN'
+  "$RLOCK" -k with-a-schedule --every 1h true
+  names_like_a_scan 3 --list "${absent[@]}" m{1..40} with-a-schedule a
+  said "$T/out" '^KEY +JOB '
+}
+
+@test "--overdue with names is as wide as the longest job, and ignores other locks" {
+  r set 'rlock:job:{lock:a}' '3600000 3600000 0 1 0 ' >/dev/null
+  "$RLOCK" -k a-healthy-job --every 1h true
+  "$RLOCK" --acquire -k a-held-lock-with-a-longer-name -t 1h >/dev/null
+  names_like_a_scan 2 --overdue a-held-lock-with-a-longer-name a a-healthy-job a-missing-job a
+  is "$(lines "$T/err")" 2
+}
+
+@test "names find a hold-back, foreign keys and very long names like a scan, but no extra key of a lock" {
+  local long
+  printf -v long '%05000d' 0
+  "$RLOCK" -k a --every 1h true
+  r set 'rlock:outage:{lock:held-back}' wait px 3600000 >/dev/null
+  r set lock:string x >/dev/null
+  r hset lock:hash x y >/dev/null
+  r set "lock:$long" x >/dev/null
+  names_like_a_scan 6 --list a held-back string hash "$long" "1$long"
+
+  r set a x >/dev/null
+  names_like_a_scan 3 --list --prefix '' a lock:string lock:hash 'rlock:period:{lock:a}'
+}
+
+@test "a name that the user may not access makes --list and --overdue exit with 77" {
+  local verb
+  r acl setuser narrow on '>pw' '~lock:a' '~rlock:*:{lock:a}' +@all >/dev/null
+  "$RLOCK" -k a --every 1h true
+  for verb in --list --overdue; do
+    "$RLOCK" -u "unix://narrow:pw@$REDIS_SOCK" "$verb" a
+    try to_files "$RLOCK" -u "unix://narrow:pw@$REDIS_SOCK" "$verb" a b
+    is "$status $(lines "$T/out")" '77 0'
+    said "$T/err" NOPERM
+  done
+}
+
 @test "each kind of wildcard still matches next to a plain name" {
   local name
   for name in a bc; do "$RLOCK" -k "$name" --every 1h true; done
@@ -92,7 +171,7 @@ compared() {
   is "$status $(sort -u "$T/compared")" '0 o*'
   between 1 "$(lines "$T/compared")" 42
 
-  for name in n1 n2 other; do hold_as "$name" -u "local:$T/locks" -k "$name"; done
+  for name in n1 n2 other; do K=$name hold_as "$name" -u "local:$T/locks"; done
   compared -u "local:$T/locks" --list "${names[@]}" 'o*'
   is "$status $(cut -d ' ' -f 1 "$T/out" | xargs)" '0 KEY n1 n2 other'
   unsaid '^n' "$T/compared"
