@@ -1,6 +1,7 @@
 -- revoke.lua: undoes a request for the lock that got no answer.  release.lua follows and does the
 -- same, but that script is so long that it may arrive late, or never.  This one fits into one packet,
--- and therefore notifies nobody: a waiter finds the lock free when it next checks.
+-- and therefore notifies nobody: a waiter finds the lock free when it next checks.  A holder sends it,
+-- too, to one of several servers that still owes it an answer.
 --
 -- KEYS: 1 the lock, 2 its queue, 3 its nested runs (lock_state.lua)
 -- ARGV: 1 the caller's entry for the queue, 2 is set if the caller may have joined a holder

@@ -216,3 +216,13 @@ count_commands() {
   chmod +x "$T/slow-server"
   SERVER=$T/slow-server not cluster_up 7
 }
+
+@test "a job that first asks for the permission to use digests finds the primary, too" {
+  local i url
+  first_names_closed_port
+  for i in {1..7}; do is "$(n "$i" acl setuser jobs on '>pw' '~*' '&*' +@all)" OK; done
+  for url in "$URL" "redis://127.0.0.1:$(port $((PRIMARY % 3 + 1)))"; do
+    try rl -u "${url/:\/\//://jobs:pw@}" -n --every 1d --force -c 'exit 3'
+    is "$status" 3
+  done
+}
