@@ -20,6 +20,12 @@ $(B)/bench/mark: tests/bench/mark.c $(B)/flags
 	$(call show,CC)
 	$(Q)$(COMPILE) $(DEPEND) -static -o $@ $< 2>/dev/null || $(COMPILE) $(DEPEND) -o $@ $<
 
+# A library to be preloaded.  It has no sanitizers, since rlock's command loads it, too.
+$(B)/bench/redirect: tests/bench/redirect.c $(B)/flags
+	@mkdir -p $(@D)
+	$(call show,CC)
+	$(Q)$(filter-out $(SANITIZE),$(COMPILE)) -fPIC -shared $(LDFLAGS) -o $@ $<
+
 $(B)/bench/tls_floor: private LIBS = $(OPENSSL_LIBS) $(LDLIBS)
 
 $(B)/bench/%: tests/bench/%.c $(B)/flags
