@@ -57,9 +57,6 @@ is_found_by_name() {
 # pttl_above MS: the lease of K lasts longer than that.
 pttl_above() { (($(r pttl "$L") > $1)); }
 
-# evals: prints how many scripts the server has run.
-evals() { r info commandstats | sed -n 's/^cmdstat_eval:calls=\([0-9]*\).*/\1/p'; }
-
 # bytes: prints how many bytes the server has received.
 bytes() { r info stats | sed -n 's/^total_net_input_bytes:\([0-9]*\).*/\1/p'; }
 

@@ -83,6 +83,7 @@ _has_evals() { (($(evals) > $1)); }
 @test "if two people resume at once, the second does not stop the job that has started" {
   local second before
   pause
+  load_scripts
   proxy_start
   proxy mute
   before=$(evals)

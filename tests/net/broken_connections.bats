@@ -140,6 +140,7 @@ take_lost() {
 @test "a step whose first reply never arrives tries again, and leaves its token's lock held" {
   local token
   token=$(rl --acquire -t 1h)
+  load_scripts
   proxy_start
   proxy swallow
   try rl -u "$PROXY_URL" --token "$token" -w 20 --connect-timeout 1 -c 'exit 3'
@@ -152,7 +153,6 @@ _more_evals() { (($(evals) > $1)); }
 
 @test "a lock request that arrives after rlock has given up leaves only a short-lived lock" {
   local before option
-  r eval 'return 1' 0 >/dev/null
   proxy_start
   for option in -n '-w 0.5'; do
     proxy freeze
@@ -246,6 +246,7 @@ release_lost() {
 # is closed, the first release would get no answer, and might have been what removed the lock.
 # shellcheck disable=SC2016,SC2094
 @test "a run whose grant arrives after --break has a lower fencing token than the next holder, and exits with 76" {
+  load_scripts
   proxy_start
   proxy mute
   timeless bg env --ignore-signal=TERM "$RLOCK" -k "$K" -u "$PROXY_URL" -t 120 --connect-timeout 30 \

@@ -5,6 +5,7 @@ load ../lib/net
 
 setup_file() {
   redis_start --tcp
+  load_scripts
   r acl setuser jobs on '>pw' '~*' '&*' +@all >/dev/null
 }
 teardown_file() { redis_stop; }
@@ -97,7 +98,7 @@ two_round_trips() {
   ended "$PID_w"
   is "$status" 0
   commands >/dev/null
-  is "$(sed -n '/"PUBLISH" "[^"]*" "grant/,/"get" "started"/p' "$T/monitor.out" | grep -c '"EVAL"')" 1
+  is "$(sed -n '/"PUBLISH" "[^"]*" "grant/,/"get" "started"/p' "$T/monitor.out" | grep -c '"EVAL')" 1
   proxy pass
   ended "$PID_h"
   is "$status" 0

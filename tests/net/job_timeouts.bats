@@ -6,7 +6,7 @@
 load ../lib/net
 load ../lock/schedule
 
-setup_file() { redis_start; }
+setup_file() { redis_start && load_scripts; }
 teardown_file() { redis_stop; }
 setup() { schedule_setup; }
 teardown() { rlock_teardown; }

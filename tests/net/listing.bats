@@ -89,7 +89,7 @@ names_like_a_scan() {
   for verb in --list --overdue; do
     r config resetstat >/dev/null
     try "$RLOCK" "$verb" n{1..70} n{1..5}
-    is "$(calls 'eval|evalsha') $(calls 'exists|scan')" '70 0'
+    is "$(evals) $(calls 'exists|scan')" '70 0'
   done
   is "$status ${#lines[@]}" '1 30'
 }

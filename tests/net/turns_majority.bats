@@ -66,7 +66,7 @@ each_server() {
   for i in 1 2 3; do on "$i" r "$@"; done
 }
 
-_has_scripts() { (($(on "$1" r info commandstats | sed -n 's/^cmdstat_eval:calls=\([0-9]*\).*/\1/p') + 0 >= $2)); }
+_has_scripts() { (($(on "$1" evals) >= $2)); }
 
 @test "on three servers, a run that waits for its turn exits with 76 after --break" {
   scenarios loss_cancels_waiting_{runs,steps}' rl --break'

@@ -6,15 +6,18 @@ on the Unix socket FOLDER/NAME.sock; the commands it got are in FOLDER/NAME.log,
 a line each, without the text of scripts.  FOLDER/ready is made when all of them
 listen.  It ends by TERM.
 
+The servers know rlock's scripts, from $RLOCK_PROGS/print_scripts.  So EVALSHA
+counts as EVAL, in the log as well.
+
 Without rules a server grants all that is asked.  A rule is WHAT=ACTION, rules
 are separated by blanks; an ACTION with a list A|B|C is A the first time, then
 B, and C from then on (counted over all connections).  A "~" stands for a
 blank, and Python's escapes (\x00, \r) work.
 
 WHAT: accept (a connection); auth select client; take acquire look renew free
-release (the scripts, told apart by their arguments); multi, queued (the answer
-to EVAL inside MULTI), subscribe (inside MULTI or not), exec, unsubscribe, and
-eval for all scripts at once.
+release revoke permission (the scripts, told apart by their arguments); multi,
+queued (the answer to EVAL inside MULTI), subscribe (inside MULTI or not), exec,
+unsubscribe, and eval for all scripts at once.
 
 ACTION, several joined by "&":
   ok taken held gone full   what the script or command says in good times
@@ -31,13 +34,17 @@ ACTION, several joined by "&":
   endless     bytes until the other side closes
 """
 
+import hashlib
 import os
 import socket
+import subprocess
 import sys
 import threading
 import time
 
 HOLDER = b"rlock:1:" + b"f" * 32 + b":host:user:1:0:"
+PRINTED = subprocess.check_output([os.environ["RLOCK_PROGS"] + "/print_scripts"])
+SCRIPTS = {hashlib.sha1(s).hexdigest().encode(): s for s in PRINTED.split(b"\0")}
 
 
 class Closed(Exception):
@@ -76,6 +83,8 @@ GOOD = {
         "gone": [2, b"", 0],
         "full": [9],
     },
+    "revoke": {"ok": b"$-1\r\n"},
+    "permission": {"ok": b":1\r\n"},
 }
 
 
@@ -89,6 +98,10 @@ def shown(args):
 def script_of(args):
     """Which script an EVAL runs.  The fast ones have few arguments, without names."""
     rest = args[3 + int(args[2]):]
+    if not rest:
+        return "permission"
+    if b":rlock:1:" in rest[0]:  # an entry for the queue
+        return "revoke"
     if rest[-1].startswith(b"rlock:stop"):
         return "renew"
     if rest[0] == b"entry" and len(rest) == 2:
@@ -165,6 +178,8 @@ class Client:
         for _ in range(int(head[1:])):
             length = int(self.file.readline()[1:])
             args.append(self.file.read(length + 2)[:-2])
+        if args[0] == b"EVALSHA":
+            args[:2] = b"EVAL", SCRIPTS[args[1]]
         return args
 
     def command(self, args):
@@ -205,7 +220,8 @@ class Client:
                 self.do(item, self.good(item, "ok"))
 
     def good(self, what, word):
-        return array(GOOD[what][word])
+        reply = GOOD[what][word]
+        return reply if isinstance(reply, bytes) else array(reply)
 
     def do(self, what, usual):
         action = self.server.action(what)

@@ -1,7 +1,7 @@
 # The test programs that need rules of their own.
 
 # These use modules of rlock.
-WITH_MODULES := $(B)/progs/periods $(B)/progs/cleanup_ms
+WITH_MODULES := $(B)/progs/periods $(B)/progs/cleanup_ms $(B)/progs/print_scripts
 $(WITH_MODULES): $(B)/progs/%: tests/progs/%.c $(B)/librlock.a $(B)/flags
 	@mkdir -p $(@D)
 	$(call show,CC)
