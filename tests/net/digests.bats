@@ -26,6 +26,8 @@ needs_redis_7() { [[ $(r eval 'return redis.acl_check_cmd ~= nil' 0) ]] || skip 
 
 calls() { r info commandstats | awk -F '[=,]' -v name="cmdstat_$1:calls" '$1 == name { n = $2 } END { print n + 0 }'; }
 
+has_more_calls() { (($(calls "$1") > $2)); }
+
 # sent COMMAND...: runs it, and prints how many bytes the server has received from it.
 sent() {
   r config resetstat >/dev/null
@@ -52,7 +54,6 @@ all_kinds_work() {
 
 # waits_through URL COMMAND...: a waiter checks the lock after COMMAND, and later gets it by a message.
 waits_through() {
-  local before
   hold -t 1h
   clock_ahead 600
   bg "${WITH_CLOCK[@]}" "$RLOCK" -v -u "$1" -k "$K" -c "echo >$T/ran" 2>"$T/err"
@@ -60,8 +61,7 @@ waits_through() {
   listening 1
   "${@:2}" >/dev/null
 
-  before=$(calls zrank)
-  wait_until "$WAIT_BOUND" eval '(($(calls zrank) > before))'
+  wait_until "$WAIT_BOUND" has_more_calls zrank "$(calls zrank)"
   listening 1
   postpone_timers "$waiter"
   let_go

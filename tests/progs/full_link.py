@@ -1,7 +1,7 @@
 """full_link.py: a TCP server that takes only a few kilobytes from each client, like a full link.
 
-It prints its port, and "accepted" for each connection.  After SIGUSR1, it reads each connection to its
-end, and prints how that ended ("reset" or "closed") and the number of bytes.
+It prints its port, and "accepted" for each connection.  After SIGUSR1, it reads each connection to
+its end, and prints how that ended ("reset" or "closed") and the number of bytes.
 """
 import signal
 import socket
