@@ -34,6 +34,7 @@ struct change {
 	const struct words *call;
 	bool		 acquires;	/* the script asks for the lock */
 	int		 verdict;	/* the first element of its answer */
+	bool		 is_answer_held_up; /* or lost, on its way to the caller */
 };
 
 void holders_reset(void);

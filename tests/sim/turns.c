@@ -29,7 +29,7 @@ static struct turn {
 	int refusals;			 /* how often it was told to wait */
 	int64_t waits_since, free_since; /* 0: it does not wait, or its turn is not free */
 	unsigned named_in_vote;		 /* the servers that have named a parent for that token */
-	bool has_had_majority;		 /* a majority has named the same one in one vote */
+	const struct run *confirmed;	 /* the last one that a majority has named in one vote */
 	bool has_missed_message;	 /* a script ran between its UNSUBSCRIBE and its request */
 	bool has_met_expiry;		 /* of a holder, which no server announces */
 	int lost_grant[SERVERS_MAX];	 /* its token that each has granted and lost again, or 0 */
@@ -285,8 +285,10 @@ note_request(struct run *r, const struct change *c)
 	/* Only a run of the stopped holder's own command counts as its cleanup. */
 	t->may_be_canceled |= t->parents[c->server] != r->outer && has_stopped_ancestor(r);
 	t->refusals++;
-	t->named_in_vote |= bit;
-	t->has_had_majority |= is_majority(find_agreeing(t, c->server));
+	if (!c->is_answer_held_up)
+		t->named_in_vote |= bit;
+	if (is_majority(find_agreeing(t, c->server)))
+		t->confirmed = t->parents[c->server];
 	t->elders[c->server] = find_elder(r, t->parents[c->server], c->now);
 	if (server_count == 1)
 		learn_ancestors(r);
@@ -306,7 +308,7 @@ waits_below(const struct run *r, const struct run *parent, const struct change *
 	/* --acquire has nothing left to cancel then, however late it exits. */
 	if (r->verb == VERB_ACQUIRE && r->process->has_announced_grant)
 		return false;
-	if (faults_any() && !turn_of(r)->has_had_majority)
+	if (faults_any() && turn_of(r)->confirmed != parent)
 		return false;
 	return turn_of(r)->parents[c->server] == parent && holders_find(c->before, r) == NULL &&
 	    r->process->has_announced_turn;
