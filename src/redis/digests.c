@@ -37,8 +37,8 @@ names_evalsha(const char *error)
 	return error != NULL && strcasestr(error, "evalsha") != NULL;
 }
 
-/* A proxy may refuse a command without naming it, or in words that rlock does not know.  If the error has another cause, the whole script
- * gets it, too. */
+/* A proxy may refuse a command without naming it, or in words that rlock does not know.  If the
+ * error has another cause, the whole script gets it, too. */
 static bool
 may_refuse_command(const char *error)
 {
