@@ -118,7 +118,8 @@ canceled_in_each_phase() { # SYSTEM
     reach "$phase"
     worker=$(worker_of "$JOB")
     kill -STOP -- "$JOB" "$worker" "-$worker"
-    kill -KILL -- "$JOB" "$worker" "-$worker"
+    # The worker comes first: once its front is dead, the kernel continues it, and it releases the lock.
+    kill -KILL -- "-$worker" "$worker" "$JOB"
     exits_with 137 "$JOB"
     left_of 180000 "$(r pttl "$L")"
     r pexpire "$L" 1
