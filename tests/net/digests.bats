@@ -24,8 +24,6 @@ add_user() { r acl setuser "$1" on '>pw' '~*' '&*' "${@:2}" >/dev/null; }
 # Redis 7 has added the function with which a script asks for a permission.
 needs_redis_7() { [[ $(r eval 'return redis.acl_check_cmd ~= nil' 0) ]] || skip 'the server is older than Redis 7'; }
 
-calls() { r info commandstats | awk -F '[=,]' -v name="cmdstat_$1:calls" '$1 == name { n = $2 } END { print n + 0 }'; }
-
 has_more_calls() { (($(calls "$1") > $2)); }
 
 # sent COMMAND...: runs it, and prints how many bytes the server has received from it.

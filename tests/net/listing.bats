@@ -67,11 +67,6 @@ finds_like_a_scan() {
   [[ $output == *"matches the pattern 'missing'"* ]]
 }
 
-# calls REGEX: prints how often the server has run these commands.
-calls() {
-  r info commandstats | awk -F '[:=,]' -v name="^cmdstat_($1)\$" '$1 ~ name { n += $3 } END { print n + 0 }'
-}
-
 # names_like_a_scan LINES VERB ARGUMENTS...: one of the names has to be 'a', so that the pattern '[a]'
 # forces a scan, but adds no lock.
 names_like_a_scan() {
