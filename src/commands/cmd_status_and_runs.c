@@ -35,7 +35,8 @@ static void
 hint_at_mistaken_name(const struct config *cfg)
 {
 	const char *name = skip_prefix(cfg);
-	const struct suggestion list = { "list", name, NULL }, status = { "status", name, NULL };
+	const struct suggestion list = { .action = "list", .key = name };
+	const struct suggestion status = { .action = "status", .key = name };
 	char command[SUGGESTION_MAX];
 
 	if (cfg->json || !screen_takes_hints(&cfg->log))

@@ -18,6 +18,9 @@ int cmd_renew_release(const struct config *cfg, struct outcome *o);
 int cmd_status_and_runs(const struct config *cfg, struct outcome *o);
 int cmd_list_and_overdue(const struct config *cfg, struct outcome *o);
 int cmd_forget(const struct config *cfg, struct outcome *o);
+int cmd_pause(const struct config *cfg, struct outcome *o);
+int cmd_resume(const struct config *cfg, struct outcome *o);
+int cmd_register(const struct config *cfg, struct outcome *o);
 int cmd_break(const struct config *cfg, struct outcome *o);
 int cmd_stop(const struct config *cfg, struct outcome *o);
 

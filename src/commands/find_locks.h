@@ -4,7 +4,7 @@
  * Unless all patterns are plain names, it looks at all keys of the database, and at all primaries of
  * a cluster.
  *
- * A job has keys that stay after the release: "job" for --every, and "runs" for --history.
+ * A job has keys that stay after the release: "job" for --every, "runs" for --history, and "pause".
  */
 #ifndef RLOCK_FIND_LOCKS_H
 #define RLOCK_FIND_LOCKS_H
@@ -28,8 +28,8 @@ typedef int (*find_locks_fn)(void *arg, const struct find_locks_facts *facts,
     const char *key, const struct lock_status *status);
 
 /*
- * Call fn for each lock that the patterns select, and that was used with --every.  With
- * `all`, also call it for locks that are held, are held back, or have a history.  The locks are
+ * Call fn for each lock that the patterns select, and that was used with --every or is paused.
+ * With `all`, also call it for locks that are held, are held back, or have a history.  The locks are
  * sorted by name; in a cluster, separately for each primary.
  *
  * The caller must have opened the query.  In a cluster, this function changes it to talk to one

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * patterns: the operands of --list and --overdue, and which locks they select.
+ * patterns: the operands of --list, --overdue, --pause and --resume, and which locks they select.
  *
  * A pattern selects the locks that it matches as a shell pattern.  It also selects the lock with
  * exactly this name, although a name such as purge[7] does not match itself.  A monitor may pass

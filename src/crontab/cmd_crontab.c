@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "crontab/cmd_crontab.h"
 
-#include <string.h>
-
 #include "util/file.h"
 #include "util/text.h"
-#include "options/password.h"
-#include "options/text_file.h"
 #include "crontab/cron_file.h"
 
 /* The exit status if a line is refused. */
@@ -44,18 +40,12 @@ convert_and_print(const struct config *cfg, const char *name, char *text, struct
 int
 cmd_crontab(const struct config *cfg, struct outcome *o)
 {
-	char name[PASSWORD_QUOTE_MAX] = "standard input", *text;
+	char name[PASSWORD_QUOTE_MAX], *text = cron_file_read(cfg->crontab, name, &o->fault);
 	int status;
 
-	if (strcmp(cfg->crontab, "-") == 0)
-		text = text_file_read_stdin(&o->fault);
-	else {
-		password_safe_quote(cfg->crontab, name);
-		text = text_file_read(cfg->crontab, TEXT_FILE_WHOLE, NULL, &o->fault);
-	}
 	if (text == NULL) {
 		cmd_crontab_print_failure();
-		return fault_prefix(&o->fault, "cannot read %s", name);
+		return -1;
 	}
 
 	status = convert_and_print(cfg, name, text, o);

@@ -217,21 +217,39 @@ split_job(char *text, struct cron_line *line, struct fault *fault)
 	return 0;
 }
 
+/* Returns whether the line, without its leading blanks, is a comment, empty, or a setting. */
+static bool
+split_unless_job(char *text, struct cron_line *line)
+{
+	if (*text != '\0' && *text != '#')
+		return split_setting(text, line);
+
+	*line = (struct cron_line) { .kind = CRON_COMMENT };
+	return true;
+}
+
+void
+cron_line_split_unmarked(char *text, struct cron_line *line)
+{
+	text += count_blanks(text);
+	if (split_unless_job(text, line))
+		return;
+
+	*line = (struct cron_line) { .kind = CRON_EVERY_HOST };
+	line->times = cut_times(&text);
+	line->command = text;
+}
+
 int
 cron_line_split(char *text, struct cron_line *line, struct fault *fault)
 {
 	bool has_mark;
 
 	text += count_blanks(text);
-	if (*text == '\0' || *text == '#') {
-		*line = (struct cron_line) { .kind = CRON_COMMENT };
-		return 0;
-	}
-
 	has_mark = find_mark(text) != NULL;
-	if (!split_setting(text, line))
+	if (!split_unless_job(text, line))
 		return split_job(text, line, fault);
-	if (has_mark)
+	if (has_mark && line->kind == CRON_SETTING)
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "give the setting a line of its own, or if the mark is part of its value, quote that",
 		    "cron takes the whole line for a setting of %.100s", line->name);

@@ -22,6 +22,7 @@ struct suggestion {
 	const char	*action;	/* such as "status" */
 	const char	*key;		/* without the number from --shard, or NULL */
 	const char	*id;		/* the value for --id, or NULL */
+	const char	*note;		/* the value for --note, or NULL */
 };
 
 /* Appends a word, quoted so that sh, zsh and fish all read it as it is. */

@@ -41,4 +41,8 @@ struct start_time {
 int start_time_place(struct start_time *start, const struct schedule *s, int64_t grace_ms,
     struct fault *ignored, struct fault *fault);
 
+/* After start_time_place, for a job that has not started: watches the time zone in which it is due
+ * last, because no run has shown yet whether cron heeds CRON_TZ.  No cron heeds a crontab's TZ. */
+void start_time_watch_latest(struct start_time *start, const struct schedule *s);
+
 #endif

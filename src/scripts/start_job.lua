@@ -1,17 +1,21 @@
--- start_job.lua: records the start of a job that had to wait for further locks after its own.
--- include: lock_state.lua every.lua
+-- start_job.lua: starts a job that had to take further locks after its own.
+-- include: lock_state.lua every.lua skip_for_pause.lua
 --
 -- Arguments: as for every.lua, plus:
 --   token  the caller's token
---   held   how long ago the caller got the last of its locks
 --
--- Returns {OK}.  If the caller has lost the lock, this changes nothing, and its next renewal finds
--- that out.
+-- Returns:
+--   {OK}               The start is recorded.
+--   {DONE, token, -3}  The job is paused, as in acquire_job.lua.  The caller has to release the lock.
+--   {FREE, holder}     The caller has lost the lock.
 --
 -- A replica refuses the first write, which changes nothing, so only the primary can answer.
 call_catching_wrongtype('ZREM', queue_key, '')
-if find_member_if_holder(args.token, '?') then
-  read_run_and_job(args.token)
-  record_acquired(now - number_arg('held'))
-end
+if not find_member_if_holder(args.token, '?') then return {FREE, get_holder()} end
+
+read_run_and_job(args.token)
+local skip = own and not is_counted() and not other_attempt_runs() and skip_if_paused()
+if skip then return skip end
+
+record_acquired(now)
 return {OK}

@@ -16,6 +16,9 @@
  * means that *out would be longer than max bytes. */
 int file_read(int fd, struct buf *out, size_t max);
 
+/* The same for the file at `path`. */
+int file_read_path(const char *path, struct buf *out, size_t max);
+
 /*
  * Replaces the file `target` by a new one that contains text.  The text is
  * first written to a temporary file in the same directory, which is then

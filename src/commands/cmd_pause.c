@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * cmd_pause: --pause gives each selected job a pause, and then waits for the attempts that were
+ * already running.  It does not use LOCK_STATUS for that, because a former primary would answer that, too.
+ */
+#include "commands/commands.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "util/log.h"
+#include "util/system.h"
+#include "options/environment.h"
+#include "options/suggestion.h"
+#include "output/job_text.h"
+#include "output/messages.h"
+#include "commands/named_jobs.h"
+
+#define POLL_MAX_MS 500
+
+static struct log
+log_of_job(const struct named_jobs *jobs, const struct named_job *job)
+{
+	struct log log = jobs->cfg->log;
+
+	log.lock_name = job->name;
+	return log;
+}
+
+/* --- beginning the pauses ------------------------------------------------- */
+
+static void
+refuse_second_pause(const struct named_jobs *jobs, const struct named_job *job, const char *token)
+{
+	struct log log = log_of_job(jobs, job);
+	char pause[JOB_TEXT_MAX];
+
+	jobs->outcome->kind = OUTCOME_BUSY;
+	log_say(&log, LOG_LEVEL_NORMAL,
+	    "already %s, so nothing has changed (for a pause of your own, use another --note)",
+	    job_text_name_pause(token, pause));
+}
+
+static int
+make_tokens(const struct named_jobs *jobs)
+{
+	struct token_holder self;
+	struct named_job *job;
+	struct keys keys;
+	int status;
+
+	token_holder_init(&self, jobs->cfg->note);
+	for (job = jobs->first; job != NULL; job = job->next) {
+		if (keys_init(&keys, jobs->cfg->prefix, job->name) == -1)
+			return fault_set_no_memory(&jobs->outcome->fault);
+		status = token_make(&self, keys.name[KEY_LOCK], job->token);
+		keys_destroy(&keys);
+		if (status == -1)
+			return fault_set(&jobs->outcome->fault, FAULT_SYSTEM, errno,
+			    "cannot get random numbers");
+	}
+	return 0;
+}
+
+static int
+send_to_all(struct named_jobs *jobs, const struct pause_args *args)
+{
+	if (named_jobs_send(jobs, args) == 0)
+		return 0;
+
+	log_say(&jobs->cfg->log, LOG_LEVEL_NORMAL,
+	    "some of the jobs may be paused (before you try again, use --resume with the same patterns and note)");
+	return -1;
+}
+
+/* Returns 0, -1 after a failure, or 1 if a job already has such a pause. */
+static int
+begin_pauses(struct named_jobs *jobs, const struct pause_args *args)
+{
+	static const struct pause_args end = { .length_ms = 0 };
+	const struct named_job *job;
+
+	for (job = jobs->first; job != NULL; job = job->next)
+		if (job->pause != NULL) {
+			refuse_second_pause(jobs, job, job->pause->token);
+			return 1;
+		}
+
+	if (make_tokens(jobs) == -1 || send_to_all(jobs, args) == -1)
+		return -1;
+
+	/* Somebody else has used the same note at the same time, so take all pauses back. */
+	for (job = jobs->first; job != NULL; job = job->next)
+		if (job->verdict == VERDICT_HELD) {
+			char other[TOKEN_MAX];
+
+			memcpy(other, job->holder, sizeof(other));
+			if (send_to_all(jobs, &end) == -1)
+				return -1;
+			refuse_second_pause(jobs, job, other);
+			return 1;
+		}
+	return 0;
+}
+
+static int
+print_pauses(const struct named_jobs *jobs)
+{
+	int64_t length_ms = jobs->cfg->pause_ms;
+	char length[TEXT_DURATION_MAX];
+	const struct named_job *job;
+	struct buf text = { 0 };
+
+	for (job = jobs->first; job != NULL; job = job->next) {
+		job_text_begin_line(&text, job->name);
+		if (length_ms > 0)
+			buf_printf(&text, "paused for %s\n",
+			    text_format_exact_duration(length_ms, length));
+		else
+			buf_puts(&text, "paused until --resume\n");
+	}
+	return query_print(jobs->cfg, jobs->outcome, &text);
+}
+
+/* --- waiting for the attempts --------------------------------------------- */
+
+/* A job that pauses itself would wait forever. */
+static bool
+has_attempt_to_await(const struct named_job *job)
+{
+	return job->verdict == VERDICT_OK && job->holder[0] != '\0' &&
+	    strstr(environment_get_outer_tokens(), job->holder) == NULL;
+}
+
+static void
+explain_wait(const struct named_jobs *jobs, const struct named_job *job)
+{
+	char who[MESSAGE_HOLDER_MAX], id[TOKEN_ID_LEN + 1], command[SUGGESTION_MAX];
+	const struct suggestion stop = { "stop", job->name, token_id(job->holder, id), NULL };
+	struct log log = log_of_job(jobs, job);
+
+	log_say_event(&log, message_level_for_person(), LOG_DETAIL,
+	    "waiting for the run by %s (to end it: %s)", message_holder(job->holder, who),
+	    suggestion_format(jobs->cfg, stop, command, sizeof(command)));
+}
+
+/* The query names the job, so that it follows a failover in a cluster. */
+static int
+await_attempt(const struct named_jobs *jobs, struct named_job *job, const struct pause_args *args,
+    int64_t deadline)
+{
+	struct query q;
+	const struct question question = { LOCK_PAUSE, &q.client.lock, .pause = args };
+	int status = query_open_for_key(&q, jobs->cfg, NULL, job->name, jobs->outcome);
+	int64_t poll_ms = 10;
+
+	q.waits_until = jobs->waits_until;
+	memcpy(q.client.lock.grant.token, job->token, sizeof(job->token));
+
+	while (status == 0 && (status = query_ask(&q, &question, NULL, NULL)) == 0) {
+		job->verdict = q.answer.verdict;
+		memcpy(job->holder, q.answer.holder, sizeof(job->holder));
+		if (!has_attempt_to_await(job) || system_now() >= deadline)
+			break;
+
+		query_pause(&q, MIN(deadline, system_now_plus(poll_ms)));
+		poll_ms = MIN(2 * poll_ms, POLL_MAX_MS);
+	}
+
+	query_close(&q);
+	return status;
+}
+
+static void
+report_unless_idle(const struct named_jobs *jobs, const struct named_job *job)
+{
+	struct log log = log_of_job(jobs, job);
+	char who[MESSAGE_HOLDER_MAX];
+
+	if (job->verdict != VERDICT_OK)
+		log_say(&log, LOG_LEVEL_NORMAL,
+		    "the pause has already ended, by -t or --resume, so the job may be running");
+	else if (has_attempt_to_await(job))
+		log_say(&log, LOG_LEVEL_NORMAL, "paused, but the run by %s has not ended yet",
+		    message_holder(job->holder, who));
+	else
+		return;
+	jobs->outcome->kind = OUTCOME_BUSY;
+}
+
+static int
+await_attempts(struct named_jobs *jobs, const struct pause_args *args, int64_t deadline)
+{
+	struct named_job *job;
+	bool has_waited = false;
+
+	for (job = jobs->first; job != NULL && system_now() < deadline; job = job->next)
+		if (has_attempt_to_await(job))
+			explain_wait(jobs, job);
+
+	for (job = jobs->first; job != NULL; job = job->next) {
+		if (!has_attempt_to_await(job))
+			continue;
+		has_waited = true;
+		if (await_attempt(jobs, job, args, deadline) == -1)
+			return -1;
+	}
+
+	/* The other pauses may have ended in the meantime. */
+	return has_waited ? named_jobs_send(jobs, args) : 0;
+}
+
+static int
+pause_and_wait(struct named_jobs *jobs, int64_t deadline)
+{
+	const struct config *cfg = jobs->cfg;
+	struct pause_args args = { .length_ms =
+				       cfg->pause_ms > 0 ? cfg->pause_ms : CONFIG_TTL_MAX_MS,
+		.is_timed = cfg->pause_ms > 0 };
+	const struct named_job *job;
+	int status = begin_pauses(jobs, &args);
+
+	if (status != 0)
+		return status;
+
+	args.only_checks = true;
+	if (print_pauses(jobs) == -1 || await_attempts(jobs, &args, deadline) == -1) {
+		log_say(&cfg->log, LOG_LEVEL_NORMAL,
+		    "the jobs stay paused, but a run may not have ended yet");
+		return -1;
+	}
+
+	jobs->outcome->kind = OUTCOME_RAN;
+	for (job = jobs->first; job != NULL; job = job->next)
+		report_unless_idle(jobs, job);
+	return 0;
+}
+
+int
+cmd_pause(const struct config *cfg, struct outcome *o)
+{
+	int64_t deadline =
+	    cfg->wait_ms == CONFIG_FOREVER ? TIME_NEVER : system_now_plus(cfg->wait_ms);
+	struct named_jobs jobs;
+	int status = named_jobs_find(&jobs, cfg, o);
+
+	if (status == 0)
+		status = pause_and_wait(&jobs, deadline);
+
+	named_jobs_destroy(&jobs);
+	return status == -1 ? -1 : 0;
+}

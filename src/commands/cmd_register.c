@@ -1,0 +1,318 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * cmd_register: --register makes the jobs of a converted crontab known to their server.  It reads the
+ * options of each job as that job will, with the variables that cron gives it.  It reads the file twice,
+ * so that a mistake in a later line changes nothing.
+ */
+#include "commands/commands.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/log.h"
+#include "util/text.h"
+#include "options/command_line.h"
+#include "output/job_text.h"
+#include "crontab/cron_environment.h"
+#include "crontab/cron_file.h"
+#include "crontab/cron_job.h"
+#include "commands/lock_list.h"
+
+struct registrant {
+	struct registrant *next;
+	struct config cfg;
+	bool is_new;
+	char *argv[];
+};
+
+struct registration {
+	const struct config *cfg;
+	struct outcome *outcome;
+	char name[PASSWORD_QUOTE_MAX];
+	bool only_checks;
+	int line;
+	/* Jobs with the same settings, the same server and the same prefix, which are not sent yet. */
+	struct registrant *first, **end;
+	struct buf tls; /* the TLS settings of the first job that uses TLS */
+};
+
+/* --- sending the jobs ----------------------------------------------------- */
+
+static void
+set_job_options(const struct listed_lock *listed, struct lock *lock)
+{
+	const struct registrant *job = listed->data;
+
+	lock_set_job_options(&lock->spec.job, &job->cfg);
+}
+
+static int
+note_answer(void *arg, struct listed_lock *listed, const struct answer *answer)
+{
+	struct registrant *job = listed->data;
+
+	(void)arg;
+	job->is_new = job->is_new || answer->is_new;
+	return 0;
+}
+
+static int
+send_jobs(struct registration *r)
+{
+	const struct lock_list_question question = {
+		.question.op = LOCK_REGISTER, .prepare = set_job_options, .answer = note_answer
+	};
+	struct lock_list list = { .query = NULL };
+	struct registrant *job;
+	struct query query;
+	int status = query_open_for_key(&query, &r->first->cfg, NULL, "", r->outcome);
+
+	if (status == 0)
+		status = lock_list_init(&list, &query);
+	for (job = r->first; status == 0 && job != NULL; job = job->next)
+		status = lock_list_add_job(&list, job->cfg.key, job);
+
+	lock_list_sort(&list);
+	if (status == 0)
+		status = lock_list_ask(&list, &question);
+
+	lock_list_destroy(&list);
+	query_close(&query);
+	return status;
+}
+
+static int
+print_new_jobs(const struct registration *r)
+{
+	const struct registrant *job;
+	char due[ZONE_TIME_MAX];
+	struct buf text = { 0 };
+
+	for (job = r->first; job != NULL; job = job->next) {
+		const struct start_time *start = &job->cfg.start;
+
+		if (!job->is_new)
+			continue;
+		job_text_begin_line(&text, job->cfg.key);
+		buf_printf(&text, "due at %s\n",
+		    zone_format_minute(start->watched_zone, start->watched.next_ms, due));
+	}
+	return query_print(r->cfg, r->outcome, &text);
+}
+
+static void
+free_jobs(struct registration *r)
+{
+	struct registrant *job;
+
+	while ((job = r->first) != NULL) {
+		r->first = job->next;
+		config_free(&job->cfg);
+		free(job);
+	}
+	r->end = &r->first;
+}
+
+static int
+flush_jobs(struct registration *r)
+{
+	int status = r->first == NULL || r->only_checks ? 0 : send_jobs(r);
+
+	if (status == 0)
+		status = print_new_jobs(r);
+	free_jobs(r);
+	return status;
+}
+
+/* --- reading a job -------------------------------------------------------- */
+
+/* A generated line assigns only PATH, and repeats settings of the crontab. */
+static bool
+keeps_variables(struct span assignments)
+{
+	char name[CRON_COMMAND_MAX + 1], *value;
+	struct span word;
+
+	while (assignments.len > 0) {
+		word = span_until(assignments, CRON_BLANKS, &assignments);
+		assignments = span_skip(assignments, span_count(assignments, CRON_BLANKS));
+
+		name[0] = '\0';
+		text_append(name, sizeof(name), "%.*s", (int)word.len, word.at);
+		if ((value = strchr(name, '=')) == NULL)
+			return false;
+		*value++ = '\0';
+
+		if (strcmp(name, "PATH") != 0 && !text_is_same(getenv(name), value) &&
+		    (value[0] != '$' || strcmp(value + 1, name) != 0))
+			return false;
+	}
+	return true;
+}
+
+/* Always returns 1. */
+static int
+warn_about_job(const struct registration *r, const struct cron_job *job, const char *reason)
+{
+	if (r->only_checks)
+		log_say(&r->cfg->log, LOG_LEVEL_NORMAL,
+		    "%s:%d: warning: the job '%.100s' is watched only from its first start, because %s",
+		    r->name, r->line, job->key, reason);
+	return 1;
+}
+
+static int
+read_options(struct registrant *new, const struct cron_job *job, int count, struct fault *fault)
+{
+	int i;
+
+	for (i = 0; i < count; i++)
+		if ((new->argv[i] = config_keep(&new->cfg, span_from_text(job->call.words[i]),
+			 fault)) == NULL)
+			return -1;
+	return command_line_read(&new->cfg, count, new->argv, fault);
+}
+
+/* A process can use only one set of certificates. */
+static int
+check_tls(struct registration *r, const struct config *cfg, struct fault *fault)
+{
+	const char *const files[] = { cfg->tls.cacert, cfg->tls.cert, cfg->tls.key,
+		cfg->tls.servername };
+	struct buf tls = { 0 };
+	bool differs;
+	size_t i;
+
+	if (!config_uses_tls(cfg))
+		return 0;
+
+	for (i = 0; i < sizeof(files) / sizeof(files[0]); i++)
+		buf_printf(&tls, "%d %s\n", cfg->tls.insecure, files[i] != NULL ? files[i] : "");
+	if (buf_to_string(&tls) == NULL) {
+		buf_free(&tls);
+		return fault_set_no_memory(fault);
+	}
+
+	differs = r->tls.len > 0 && strcmp(r->tls.data, tls.data) != 0;
+	buf_free(&r->tls);
+	r->tls = tls;
+	if (differs)
+		return fault_set_advised(fault, FAULT_USAGE, "move it to a crontab of its own",
+		    "the job has other TLS settings than an earlier one");
+	return 0;
+}
+
+static bool
+has_same_place(const struct config *a, const struct config *b)
+{
+	return strcmp(a->display_name, b->display_name) == 0 && a->endpoint.db == b->endpoint.db &&
+	    strcmp(a->prefix, b->prefix) == 0;
+}
+
+/* Returns 0, or -1 and a fault, or 1 if the job cannot be registered. */
+static int
+prepare_job(struct registration *r, struct registrant *new, const struct cron_job *job, int count)
+{
+	struct fault *fault = &r->outcome->fault;
+
+	if (job->has_variable || !keeps_variables(cron_job_get_assignments(job)))
+		return warn_about_job(r, job, "its line has a variable");
+	if (read_options(new, job, count, fault) == -1 || check_tls(r, &new->cfg, fault) == -1)
+		return fault_prefix(fault, "%s:%d", r->name, r->line);
+	if (new->cfg.schedule.id == 0)
+		return warn_about_job(r, job, "a duration has no scheduled times");
+
+	start_time_watch_latest(&new->cfg.start, &new->cfg.schedule);
+	return r->first == NULL || has_same_place(&r->first->cfg, &new->cfg) ? 0 : flush_jobs(r);
+}
+
+static int
+add_job(struct registration *r, const struct cron_job *job)
+{
+	struct registrant *new;
+	int count = 0, status;
+
+	while (job->call.words[count] != NULL)
+		count++;
+	if ((new = calloc(1, sizeof(*new) + (size_t)(count + 1) * sizeof(*new->argv))) == NULL)
+		return fault_set_no_memory(&r->outcome->fault);
+	config_init(&new->cfg);
+
+	status = prepare_job(r, new, job, count);
+	if (status == 0) {
+		*r->end = new;
+		r->end = &new->next;
+	} else {
+		config_free(&new->cfg);
+		free(new);
+	}
+	return status == -1 ? -1 : 0;
+}
+
+/* --- reading the file ----------------------------------------------------- */
+
+/* The file does not say whether it is for /etc/cron.d, where a user name comes first. */
+static int
+read_line(struct registration *r, char *text)
+{
+	struct cron_line line;
+	struct cron_job job;
+
+	cron_line_split_unmarked(text, &line);
+	if (line.kind == CRON_SETTING)
+		return flush_jobs(r) == -1 ? -1 : cron_environment_apply(&line, &r->outcome->fault);
+	if (line.kind == CRON_EVERY_HOST &&
+	    (cron_job_find(&job, line.command, false) || cron_job_find(&job, line.command, true)))
+		return add_job(r, &job);
+	return 0;
+}
+
+static int
+read_lines(struct registration *r, const char *text)
+{
+	char *copy = strdup(text), *rest = copy;
+	int status = cron_environment_reset(NULL, &r->outcome->fault);
+
+	if (status == 0 && copy == NULL)
+		status = fault_set_no_memory(&r->outcome->fault);
+	for (r->line = 1; status == 0 && rest != NULL; r->line++)
+		status = read_line(r, strsep(&rest, "\n"));
+	if (status == 0)
+		status = flush_jobs(r);
+
+	free_jobs(r);
+	free(copy);
+	return status;
+}
+
+static int
+check_and_register(struct registration *r, const char *text)
+{
+	if (!span_begins_with(span_from_text(text), CRON_FILE_GENERATED) &&
+	    strstr(text, "\n" CRON_FILE_GENERATED) == NULL)
+		return fault_set_advised(&r->outcome->fault, FAULT_USAGE,
+		    "give --register the output of rlock --crontab",
+		    "%s is not a converted crontab", r->name);
+
+	r->only_checks = true;
+	if (read_lines(r, text) == -1)
+		return -1;
+
+	r->only_checks = false;
+	return read_lines(r, text);
+}
+
+int
+cmd_register(const struct config *cfg, struct outcome *o)
+{
+	struct registration r = { .cfg = cfg, .outcome = o, .end = &r.first };
+	char *text = cron_file_read(cfg->crontab, r.name, &o->fault);
+	int status = text != NULL ? check_and_register(&r, text) : -1;
+
+	if (status == 0)
+		o->kind = OUTCOME_RAN;
+
+	buf_free(&r.tls);
+	text_free_secret(text);
+	return status;
+}

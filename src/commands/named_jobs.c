@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: MIT */
+#include "commands/named_jobs.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/log.h"
+#include "util/text.h"
+#include "options/password.h"
+#include "options/suggestion.h"
+#include "commands/find_locks.h"
+
+/* The exit status if a pattern matches no job. */
+#define FOUND_NOTHING 1
+
+struct search {
+	struct named_jobs *jobs;
+	struct patterns patterns;
+};
+
+static const struct job_pause *
+find_pause(const struct lock_status *s, const char *note)
+{
+	size_t i;
+
+	for (i = 0; i < s->pause_count; i++)
+		if (token_has_note(s->pauses[i].token, note != NULL ? note : ""))
+			return &s->pauses[i];
+	return NULL;
+}
+
+static int
+add_job(void *arg, const struct find_locks_facts *facts, const char *key,
+    const struct lock_status *s)
+{
+	struct search *search = arg;
+	struct named_jobs *jobs = search->jobs;
+	size_t size = strlen(key) + 1;
+	struct named_job *job;
+
+	(void)facts;
+	if (!job_is_known(&s->job))
+		return 0;
+	if ((job = calloc(1, sizeof(*job) + size)) == NULL)
+		return fault_set_no_memory(&jobs->outcome->fault);
+
+	memcpy(job->name, key, size);
+	*jobs->end = job;
+	jobs->end = &job->next;
+	patterns_mark(&search->patterns, key);
+
+	if (lock_status_copy(&job->status, s, &jobs->outcome->fault) == -1)
+		return -1;
+	job->pause = find_pause(&job->status, jobs->cfg->note);
+	return 0;
+}
+
+static int
+report_unmatched_patterns(const struct search *search)
+{
+	const struct config *cfg = search->jobs->cfg;
+	char shown[PASSWORD_QUOTE_MAX], command[SUGGESTION_MAX];
+	struct outcome *o = search->jobs->outcome;
+	size_t i;
+
+	suggestion_format(cfg, (struct suggestion) { .action = "list" }, command, sizeof(command));
+	for (i = 0; i < cfg->pattern_count; i++) {
+		if (patterns_is_marked(&search->patterns, cfg->patterns[i]))
+			continue;
+
+		o->kind = OUTCOME_RAN;
+		o->status = FOUND_NOTHING;
+		log_say(&cfg->log, LOG_LEVEL_NORMAL,
+		    "no job matches '%.100s', so nothing has changed (see %s)",
+		    password_safe_quote(cfg->patterns[i], shown), command);
+	}
+	return o->status == FOUND_NOTHING;
+}
+
+int
+named_jobs_find(struct named_jobs *jobs, const struct config *cfg, struct outcome *o)
+{
+	struct search search = { .jobs = jobs };
+	struct query query;
+	int status = query_open(&query, cfg, NULL, o);
+
+	*jobs = (struct named_jobs) { cfg, o, NULL, &jobs->first, query_end_of_wait(cfg) };
+	query.waits_until = jobs->waits_until;
+
+	if (status == 0 && patterns_init(&search.patterns, cfg->patterns, cfg->pattern_count) == -1)
+		status = fault_set_no_memory(&o->fault);
+	if (status == 0)
+		status = find_locks(&query, &search.patterns, false, add_job, &search);
+	if (status == 0)
+		status = report_unmatched_patterns(&search);
+
+	patterns_destroy(&search.patterns);
+	query_close(&query);
+	return status;
+}
+
+void
+named_jobs_destroy(struct named_jobs *jobs)
+{
+	struct named_job *job;
+
+	while ((job = jobs->first) != NULL) {
+		jobs->first = job->next;
+		lock_status_destroy(&job->status);
+		free(job);
+	}
+}
+
+static void
+set_token(const struct listed_lock *listed, struct lock *lock)
+{
+	const struct named_job *job = listed->data;
+
+	memcpy(lock->grant.token, job->token, sizeof(job->token));
+}
+
+static int
+note_answer(void *arg, struct listed_lock *listed, const struct answer *answer)
+{
+	struct named_job *job = listed->data;
+
+	(void)arg;
+	job->verdict = answer->verdict;
+	memcpy(job->holder, answer->holder, sizeof(job->holder));
+	return 0;
+}
+
+static int
+send_to_list(const struct named_jobs *jobs, struct lock_list *list, const struct pause_args *args)
+{
+	const struct lock_list_question question = { .question = { LOCK_PAUSE, .pause = args },
+		.prepare = set_token,
+		.answer = note_answer };
+	struct named_job *job;
+
+	for (job = jobs->first; job != NULL; job = job->next)
+		if (job->token[0] != '\0' && lock_list_add_job(list, job->name, job) == -1)
+			return -1;
+
+	lock_list_sort(list);
+	return lock_list_ask(list, &question);
+}
+
+int
+named_jobs_send(struct named_jobs *jobs, const struct pause_args *args)
+{
+	struct lock_list list = { .query = NULL };
+	struct query query;
+	int status = query_open(&query, jobs->cfg, NULL, jobs->outcome);
+
+	query.waits_until = jobs->waits_until;
+	if (status == 0)
+		status = lock_list_init(&list, &query);
+	if (status == 0)
+		status = send_to_list(jobs, &list, args);
+
+	lock_list_destroy(&list);
+	query_close(&query);
+	return status;
+}

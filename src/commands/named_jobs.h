@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * named_jobs: the jobs that the patterns of --pause or --resume select, and the pause that the
+ * command means for each of them.
+ */
+#ifndef RLOCK_NAMED_JOBS_H
+#define RLOCK_NAMED_JOBS_H
+
+#include <stdbool.h>
+
+#include "commands/lock_list.h"
+
+struct named_job {
+	struct named_job	*next;
+	struct lock_status	 status;	/* from before any change */
+	/* The pause in `status` that has the note of --note, or NULL. */
+	const struct job_pause	*pause;
+	char			 token[TOKEN_MAX];	/* of the pause to begin or end, or "" */
+	enum verdict		 verdict;		/* the last answer of scripts/pause.lua */
+	char			 holder[TOKEN_MAX];	/* the token in that answer */
+	char			 name[];
+};
+
+struct named_jobs {
+	const struct config	*cfg;
+	struct outcome		*outcome;
+	struct named_job	*first, **end;
+	int64_t			 waits_until;	/* as in struct query */
+};
+
+/* Returns 0, or -1 and a fault.  If a pattern matches no job, it says so, sets the outcome, and
+ * returns 1.  Call named_jobs_destroy in all cases. */
+int named_jobs_find(struct named_jobs *jobs, const struct config *cfg, struct outcome *o);
+void named_jobs_destroy(struct named_jobs *jobs);
+
+/* Sends LOCK_PAUSE for each job that has a token, and notes the answers.  Returns 0, or -1 and a
+ * fault. */
+int named_jobs_send(struct named_jobs *jobs, const struct pause_args *args);
+
+#endif

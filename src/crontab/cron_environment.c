@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: MIT */
+#include "crontab/cron_environment.h"
+
+#include <errno.h>
+#include <grp.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "util/file.h"
+#include "options/span.h"
+#include "options/text_file.h"
+#include "crontab/cron_settings.h"
+
+#define CRON_UMASK 022
+#define CRON_DIRECTORY "/var/spool/cron"
+
+/* Returns the text, which belongs to *file, or NULL and a fault.  A missing file is empty. */
+static char *
+read_if_present(const char *path, struct buf *file, struct fault *fault)
+{
+	if (file_read_path(path, file, TEXT_FILE_MAX) == -1 && errno != ENOENT) {
+		fault_set(fault, FAULT_SYSTEM, errno, "cannot read %s, which cron uses", path);
+		return NULL;
+	}
+	if (buf_to_string(file) == NULL)
+		fault_set_no_memory(fault);
+	return file->failed ? NULL : file->data;
+}
+
+/* Returns the next line without its leading blanks, or NULL.  As in PAM's files, a backslash joins two
+ * lines, and any '#' begins a comment, even between quotes. */
+static char *
+cut_line(char **text)
+{
+	char *line = strsep(text, "\n"), *end, *next;
+
+	if (line == NULL)
+		return NULL;
+
+	for (end = strchrnul(line, '#');
+	     *end == '\0' && end > line && end[-1] == '\\' && (next = strsep(text, "\n")) != NULL;
+	     end = strchrnul(line, '#'))
+		memmove(end - 1, next, strlen(next) + 1);
+
+	*end = '\0';
+	return line + strspn(line, CRON_BLANKS);
+}
+
+/* --- variables ------------------------------------------------------------ */
+
+static int
+set(const char *name, const char *value, struct fault *fault)
+{
+	if (setenv(name, value, 1) == -1)
+		return fault_set(fault, FAULT_SYSTEM, errno, "cannot set the variable '%.100s'",
+		    name);
+	return 0;
+}
+
+/* pam_env removes a quote at the beginning, and then one at the end, even if they differ. */
+static int
+set_as_pam_does(char *line, struct fault *fault)
+{
+	char *value;
+	size_t len;
+
+	if (span_begins_with(span_from_text(line), "export "))
+		line += strlen("export ");
+	value = line + strspn(line, SPAN_LETTERS SPAN_DIGITS "_");
+	if (value == line || *value != '=')
+		return 0;
+	*value++ = '\0';
+
+	if (strspn(value, "'\"") > 0) {
+		len = strlen(++value);
+		if (len > 0 && strchr("'\"", value[len - 1]) != NULL)
+			value[len - 1] = '\0';
+	}
+	return set(line, value, fault);
+}
+
+static int
+read_variables(const char *path, struct fault *fault)
+{
+	struct buf file = { 0 };
+	char *text = read_if_present(path, &file, fault), *line;
+	int status = text == NULL ? -1 : 0;
+
+	while (status == 0 && (line = cut_line(&text)) != NULL)
+		status = set_as_pam_does(line, fault);
+
+	buf_free(&file);
+	return status;
+}
+
+int
+cron_environment_reset(const struct passwd *user, struct fault *fault)
+{
+	clearenv();
+	if (read_variables("/etc/environment", fault) == -1 ||
+	    read_variables("/etc/default/locale", fault) == -1 ||
+	    set("SHELL", CRON_DEFAULT_SHELL, fault) == -1 ||
+	    set("PATH", CRON_DEFAULT_PATH, fault) == -1)
+		return -1;
+
+	if (user == NULL)
+		return 0;
+	return set("HOME", user->pw_dir, fault) == -1 ? -1 : set("LOGNAME", user->pw_name, fault);
+}
+
+int
+cron_environment_apply(const struct cron_line *setting, struct fault *fault)
+{
+	return strcmp(setting->name, "LOGNAME") == 0 ? 0 :
+						       set(setting->name, setting->value, fault);
+}
+
+/* --- the umask and the directory ------------------------------------------ */
+
+/* Returns the rest of the first line that has this word, or NULL. */
+static char *
+find_after_word(char *text, const char *word)
+{
+	char *line;
+
+	while ((line = cut_line(&text)) != NULL)
+		while (*line != '\0')
+			if (strcmp(cron_line_cut_word(&line), word) == 0)
+				return line;
+	return NULL;
+}
+
+static bool
+has_private_group(const struct passwd *user)
+{
+	const struct group *group = getgrgid(user->pw_gid);
+
+	return user->pw_uid != 0 && group != NULL && strcmp(group->gr_name, user->pw_name) == 0;
+}
+
+/* Debian 13 has pam_umask, which gives a user's own group the permissions of the user. */
+static mode_t
+find_umask(char *session, char *login_defs, const struct passwd *user)
+{
+	const char *options = find_after_word(session, "pam_umask.so"), *value;
+	mode_t mask = CRON_UMASK;
+
+	if (options == NULL)
+		return mask;
+
+	if ((value = strstr(options, "umask=")) != NULL)
+		value += strlen("umask=");
+	else
+		value = find_after_word(login_defs, "UMASK");
+	if (value != NULL)
+		mask = (mode_t)strtol(value, NULL, 8);
+
+	if (strstr(options, "nousergroups") == NULL && has_private_group(user))
+		mask = (mask & ~(mode_t)S_IRWXG) | (mask & S_IRWXU) >> 3;
+	return mask;
+}
+
+int
+cron_environment_enter(const struct passwd *user, struct fault *fault)
+{
+	struct buf session = { 0 }, login_defs = { 0 };
+	const char *home = getenv("HOME");
+	bool has_files =
+	    read_if_present("/etc/pam.d/common-session-noninteractive", &session, fault) != NULL &&
+	    read_if_present("/etc/login.defs", &login_defs, fault) != NULL;
+
+	if (has_files)
+		umask(find_umask(session.data, login_defs.data, user));
+	buf_free(&session);
+	buf_free(&login_defs);
+	if (!has_files)
+		return -1;
+
+	/* A job whose user has no home directory stays in the directory of cron. */
+	if (home != NULL && (chdir(home) == 0 || chdir(CRON_DIRECTORY) == 0))
+		return 0;
+	return fault_set(fault, FAULT_SYSTEM, errno, "cannot enter the job's directory, %.200s",
+	    home != NULL ? home : "");
+}

@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: MIT */
+#include "crontab/cron_installed.h"
+
+#include <errno.h>
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "util/file.h"
+#include "util/text.h"
+#include "options/suggestion.h"
+#include "options/text_file.h"
+#include "crontab/cron_job.h"
+
+struct search {
+	const char *key, *name;
+	const struct passwd *user;
+	struct cron_installed *found;
+	struct cron_installed current; /* the crontab that is being searched */
+	const char *flaw;	       /* why cron ignores that crontab, or NULL */
+	bool has_crontab;	       /* one of them has the wanted name */
+	char keys[150];		       /* of the first jobs that have been seen */
+	/* What to report if the user has no such job.  A later fault replaces an earlier one, unless
+	 * that is about another user's job. */
+	struct fault miss;
+};
+
+static bool
+is_user(const struct search *s, const char *name)
+{
+	return name == NULL || strcmp(name, s->user->pw_name) == 0;
+}
+
+static void
+note_other_user(struct search *s, const char *name)
+{
+	struct buf command = { 0 };
+
+	buf_puts(&command, "sudo -u ");
+	suggestion_put_word(&command, name);
+	buf_puts(&command, " rlock --run-now ");
+	suggestion_put_word(&command, s->key);
+	if (s->name != NULL) {
+		buf_puts(&command, " ");
+		suggestion_put_word(&command, s->current.name);
+	}
+
+	fault_set(&s->miss, FAULT_DENIED, 0, "%.200s runs this job as the user %.100s",
+	    s->current.name, name);
+	if (buf_to_string(&command) != NULL &&
+	    command.len < sizeof(s->miss.advice) - strlen("type: "))
+		fault_advise(&s->miss, "type: %s", command.data);
+	buf_free(&command);
+}
+
+static int
+refuse_second_line(const struct search *s, struct fault *fault)
+{
+	const struct cron_installed *first = s->found, *second = &s->current;
+
+	if (strcmp(first->name, second->name) == 0)
+		return fault_set_advised(fault, FAULT_USAGE, "give each job its own first -k",
+		    "the crontab %.200s has this job twice, in lines %d and %d", first->name,
+		    first->line, second->line);
+
+	fault_set(fault, FAULT_USAGE, 0, "the crontabs %.150s and %.150s both have this job",
+	    first->name, second->name);
+	return fault_advise(fault, "add one of these two names after that of the job");
+}
+
+static int
+note_job(struct search *s, const struct cron_job *job, struct fault *fault)
+{
+	if (strcmp(job->key, s->key) != 0) {
+		if (s->flaw == NULL)
+			text_append(s->keys, sizeof(s->keys), "%s%s",
+			    s->keys[0] != '\0' ? ", " : "", job->key);
+		return 0;
+	}
+
+	if (s->flaw != NULL) {
+		if (s->miss.code != FAULT_DENIED)
+			fault_set(&s->miss, FAULT_USAGE, 0,
+			    "%.200s has this job, but cron ignores that file, because %s",
+			    s->current.name, s->flaw);
+	} else if (!is_user(s, job->user))
+		note_other_user(s, job->user);
+	else if (s->found->line != 0)
+		return refuse_second_line(s, fault);
+	else {
+		*s->found = s->current;
+		s->found->text = (struct buf) { 0 };
+		buf_put(&s->found->text, s->current.text.data, s->current.text.len);
+	}
+	return 0;
+}
+
+/* Searches s->current, and frees its text. */
+static int
+search_crontab(struct search *s, struct fault *fault)
+{
+	struct cron_installed *tab = &s->current;
+	char *copy = buf_to_string(&tab->text) != NULL ? strdup(tab->text.data) : NULL,
+	     *rest = copy;
+	int status = copy != NULL ? 0 : fault_set_no_memory(fault);
+	struct cron_line line;
+	struct cron_job job;
+
+	s->has_crontab = true;
+	for (tab->line = 1; status == 0 && rest != NULL; tab->line++) {
+		cron_line_split_unmarked(strsep(&rest, "\n"), &line);
+		if (line.kind == CRON_EVERY_HOST &&
+		    cron_job_find(&job, line.command, tab->has_users))
+			status = note_job(s, &job, fault);
+	}
+
+	free(copy);
+	buf_free(&tab->text);
+	return status;
+}
+
+/* crontab(1) also fails if the user has no crontab, and need not be installed. */
+static int
+search_own_crontab(struct search *s, struct fault *fault)
+{
+	FILE *output;
+	int status;
+
+	if (!is_user(s, s->name))
+		return 0;
+	if ((output = popen("crontab -l 2>/dev/null", "re")) == NULL)
+		return fault_set(fault, FAULT_SYSTEM, errno, "cannot run crontab -l");
+
+	s->current = (struct cron_installed) { .has_users = false };
+	snprintf(s->current.name, sizeof(s->current.name), "%s", s->user->pw_name);
+	status = file_read(fileno(output), &s->current.text, TEXT_FILE_MAX);
+	if (status == -1)
+		fault_set(fault, FAULT_SYSTEM, errno, "cannot read the output of crontab -l");
+
+	if (pclose(output) <= 0 && status == 0)
+		return search_crontab(s, fault);
+	buf_free(&s->current.text);
+	return status;
+}
+
+static bool
+is_wanted(const struct search *s, const struct stat *file)
+{
+	struct stat named;
+
+	return s->name == NULL ||
+	    (stat(s->name, &named) == 0 && named.st_dev == file->st_dev &&
+		named.st_ino == file->st_ino);
+}
+
+/* Some crons accept more names, so the user may choose such a file.  A file that others can change
+ * would let them run any command as this user. */
+static const char *
+find_flaw(const struct search *s, const char *path, const struct stat *file)
+{
+	const char *name = strrchr(path, '/') + 1;
+
+	if (s->name == NULL && name[strspn(name, SPAN_LETTERS SPAN_DIGITS "_-")] != '\0')
+		return "its name has other characters than letters, digits, '_' and '-'";
+	if ((file->st_mode & (S_IWGRP | S_IWOTH)) != 0)
+		return "its group or others may write to it";
+	if (file->st_uid != 0 && file->st_uid != s->user->pw_uid)
+		return "root is not its owner";
+	return NULL;
+}
+
+static int
+search_file(struct search *s, const char *path, struct fault *fault)
+{
+	struct stat file;
+
+	if (stat(path, &file) == -1 || !S_ISREG(file.st_mode) || !is_wanted(s, &file))
+		return 0;
+
+	s->current = (struct cron_installed) { .has_users = true };
+	snprintf(s->current.name, sizeof(s->current.name), "%s", path);
+	s->flaw = find_flaw(s, path, &file);
+	if (file_read_path(path, &s->current.text, TEXT_FILE_MAX) == 0)
+		return search_crontab(s, fault);
+
+	if (s->miss.code == FAULT_NONE)
+		fault_set(&s->miss, FAULT_USAGE, errno,
+		    "found no such job, but could not read %.200s", path);
+	buf_free(&s->current.text);
+	return 0;
+}
+
+static int
+search_all(struct search *s, struct fault *fault)
+{
+	glob_t files = { 0 };
+	int status = search_own_crontab(s, fault);
+	size_t i;
+
+	if (status == 0)
+		status = search_file(s, "/etc/crontab", fault);
+	if (status == 0 && glob("/etc/cron.d/*", 0, NULL, &files) == GLOB_NOSPACE)
+		status = fault_set_no_memory(fault);
+
+	for (i = 0; status == 0 && i < files.gl_pathc; i++)
+		status = search_file(s, files.gl_pathv[i], fault);
+	globfree(&files);
+	return status;
+}
+
+static int
+explain_miss(const struct search *s, struct fault *fault)
+{
+	const char *advice = "for another user's crontab, use sudo -u USER";
+	bool is_cut = strlen(s->keys) == sizeof(s->keys) - 1;
+
+	if (s->miss.code != FAULT_NONE) {
+		*fault = s->miss;
+		return -1;
+	}
+
+	if (s->name != NULL && !s->has_crontab)
+		return fault_set_advised(fault, FAULT_USAGE,
+		    "name /etc/crontab, a file in /etc/cron.d, or your user for your own crontab",
+		    "'%.200s' is not an installed crontab", s->name);
+	if (s->keys[0] == '\0')
+		return fault_set_advised(fault, FAULT_USAGE, advice,
+		    "found no job with --every in the crontabs that %.100s can read on this host",
+		    s->user->pw_name);
+	return fault_set_advised(fault, FAULT_USAGE, advice,
+	    "no such job in the crontabs that %.100s can read on this host; they have %s%s",
+	    s->user->pw_name, s->keys, is_cut ? "..." : "");
+}
+
+int
+cron_installed_find(struct cron_installed *found, const char *key, const char *name,
+    const struct passwd *user, struct fault *fault)
+{
+	struct search s = { .key = key, .name = name, .user = user, .found = found };
+
+	*found = (struct cron_installed) { .line = 0 };
+	if (search_all(&s, fault) == -1)
+		return -1;
+	if (found->text.failed)
+		return fault_set_no_memory(fault);
+	return found->line != 0 ? 0 : explain_miss(&s, fault);
+}

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: MIT */
+#include "crontab/cron_job.h"
+
+#include <string.h>
+
+#include "options/option_table.h"
+
+/* As Debian's cron does, turns "\\\\" and "\\%" into one character, and ends the command at any other '%',
+ * after which its input follows.  Returns whether there is such input. */
+static bool
+copy_command(char *out, const char *text)
+{
+	for (; *text != '\0' && *text != '%'; text++) {
+		if (text[0] == '\\' && (text[1] == '\\' || text[1] == '%'))
+			text++;
+		*out++ = *text;
+	}
+	*out = '\0';
+	return *text == '%';
+}
+
+/* Returns whether the options have a key and --every. */
+static bool
+read_options(struct cron_job *job)
+{
+	const char *const *words = job->call.words, *value;
+	const struct option_def *def;
+	bool has_schedule = false;
+	int i;
+
+	job->key = NULL;
+	job->has_variable = false;
+	for (i = 1; words[i] != NULL && strcmp(words[i], "--") != 0; i++) {
+		value = NULL;
+		if ((def = option_find_in_word(words[i], &value)) == NULL)
+			break;
+		if (def->arg == NULL)
+			continue;
+		if (value == NULL && (value = words[++i]) == NULL)
+			return false;
+
+		if (def->kind == KIND_KEY && job->key == NULL)
+			job->key = value;
+		has_schedule = has_schedule || def->kind == KIND_SCHEDULE;
+		if (def->kind != KIND_SCRIPT && (value[0] == '~' || strpbrk(value, "$`") != NULL))
+			job->has_variable = true;
+	}
+
+	job->option_words = i;
+	return job->key != NULL && has_schedule;
+}
+
+bool
+cron_job_find(struct cron_job *job, char *text, bool has_user)
+{
+	struct cron_step *call = &job->call;
+	bool has_input;
+
+	job->user = has_user ? cron_line_cut_word(&text) : NULL;
+	if (strlen(text) > CRON_COMMAND_MAX)
+		return false;
+	has_input = copy_command(job->command, text);
+
+	for (cron_step_start(call, job->command); cron_step_read(call);)
+		if (cron_step_is_program(call->words[0], "rlock") && read_options(job)) {
+			job->ends_line = *call->rest.at == '\0' && !has_input &&
+			    call->open_brackets == 0 && call->follows != JOINT_PIPE;
+			return true;
+		}
+	return false;
+}
+
+struct span
+cron_job_get_test(const struct cron_job *job)
+{
+	return (struct span) { job->command, (size_t)(job->call.start - job->command) };
+}
+
+struct span
+cron_job_get_assignments(const struct cron_job *job)
+{
+	const char *start = job->call.start + strspn(job->call.start, CRON_BLANKS);
+
+	return (struct span) { start, (size_t)(job->call.sources[0].at - start) };
+}
