@@ -7,7 +7,7 @@ local function record_skip(pause)
   own.skipped_at = now
   if get_time_of_run() >= own.skipped_next then
     own.skipped_next = run.next
-    if not find_success() then own.skips = own.skips + 1 end
+    if not args.force and not find_success() then own.skips = own.skips + 1 end
     -- The row describes the pause.  The run's digits make it unique.
     if run.history > 0 then add_row_without_run('paused ' .. run.token:sub(1, 40) .. pause.token:sub(41), now) end
   end
