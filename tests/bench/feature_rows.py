@@ -5,6 +5,7 @@ A feature with a size has one row for a usual size and one for ten times that, a
 limits on keys and servers allow.
 """
 import shlex
+import subprocess
 from pathlib import Path
 from typing import Callable, Iterator, List, NamedTuple, Tuple
 
@@ -33,6 +34,7 @@ class Row(NamedTuple):
     target: str = "single"
     delay_ms: int = 0
     has_evalsha: bool = True
+    reads_crontab: bool = False  # the command takes its variables from the file `installed`
 
     def __str__(self) -> str:
         text = self.text if self.target == "single" else f"{self.target.rstrip(':')}: {self.text}"
@@ -78,6 +80,19 @@ def write_crontab(_: Target, jobs: int) -> None:
         for number in range(jobs)))
 
 
+def convert_crontab(target: Target, jobs: int) -> None:
+    write_crontab(target, jobs)
+    source = Path("crontab").read_text().replace("/bin/rlock", "rlock").replace("/opt/job", "true")
+    converted = subprocess.run(["rlock", "-q", "--crontab", "-"], input=source, text=True,
+                               stdout=subprocess.PIPE, check=True)
+    Path("converted").write_text(converted.stdout)
+
+
+def pause_all(target: Target) -> None:
+    target.delete_pauses()
+    target.run("--pause '*'")
+
+
 PLAIN = Row("a plain run", "rlock -k a true")
 JOB_RUNS = Row("--every, runs", f"rlock -k a {JOB} true", before_each=Target.make_due)
 JOB_SKIPS = Row("--every, skips", f"rlock -k a {JOB} true")
@@ -104,6 +119,8 @@ def scheduled_runs() -> Iterator[Row]:
     yield Row("--once, runs", "rlock -k a --once 1h true", before_each=Target.make_due)
     yield Row("--once, skips", "rlock -k a --once 1h true")
     yield from (JOB_RUNS, JOB_SKIPS, with_empty_cache(JOB_SKIPS))
+    yield JOB_RUNS._replace(text="--every and a second -k, runs",
+                            command=f"rlock -k a -k b {JOB} true")
 
     for count in 100, 1000:
         history = step(Target.fill_history, count)
@@ -152,6 +169,17 @@ def actions() -> Iterator[Row]:
                   before_each=step(Target.add_holders, count, "-k a -s"))
 
 
+def operations() -> Iterator[Row]:
+    for count in 100, 1000:
+        crontab = step(convert_crontab, count)
+        yield of_jobs("--pause '*'", count)._replace(before_each=Target.delete_pauses)
+        yield of_jobs("--resume '*'", count)._replace(before_each=pause_all)
+        yield Row(f"--register, {count} jobs", "rlock --register installed", crontab,
+                  Target.make_due, jobs=count, reads_crontab=True)
+        yield Row(f"--run-now, among {count} jobs", f"rlock --run-now job{count - 1}", crontab,
+                  Target.make_due, reads_crontab=True)
+
+
 def listings() -> Iterator[Row]:
     for action in "--list", "--list --metrics -", "--overdue":
         yield from (of_jobs(action, count) for count in (300, 3000))
@@ -190,5 +218,5 @@ def other_targets() -> Iterator[Row]:
 
 
 def all_rows() -> List[Row]:
-    return [*single_runs(), *scheduled_runs(), *joined_runs(), *actions(), *listings(),
-            *without_evalsha(), *other_targets()]
+    return [*single_runs(), *scheduled_runs(), *joined_runs(), *actions(), *operations(),
+            *listings(), *without_evalsha(), *other_targets()]

@@ -42,6 +42,12 @@ class Traffic(NamedTuple):
     sent_bytes: int
 
 
+def install_crontab(environment: Dict[str, str]) -> None:
+    settings = [f"{name}={value}\n" for name, value in environment.items()
+                if re.fullmatch(r"PATH|RLOCK_URL|RLOCK_CONFIG|LD_PRELOAD|REDIRECT_\d+", name)]
+    Path("installed").write_text("".join(settings) + Path("converted").read_text())
+
+
 class Run:
     """One run of a row's command.  subprocess would add its own time, and has no processor time."""
 
@@ -51,6 +57,8 @@ class Run:
         files = [(os.POSIX_SPAWN_OPEN, 0, os.devnull, os.O_RDONLY, 0),
                  (os.POSIX_SPAWN_OPEN, 1, os.devnull, os.O_WRONLY, 0),
                  (os.POSIX_SPAWN_OPEN, 2, "errors", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)]
+        if row.reads_crontab:
+            install_crontab(environment)
 
         self.began = time.perf_counter()
         self.pid = os.posix_spawnp(words[0], words, environment, file_actions=files)

@@ -73,5 +73,6 @@ start_tls() {
 target local: "local:$T/locks"
 
 install -D "$RLOCK" "$T/bin/rlock" # bench.sh says why
+printf '#!/bin/sh\ncat installed\n' | install /dev/stdin "$T/bin/crontab" # for --run-now
 cd "$T" || exit 1
 PATH=$T/bin:$PATH PYTHONPATH=$RLOCK_TESTS/progs python3 -S -B "$RLOCK_TESTS/bench/features.py" "${FEATURES:-}"

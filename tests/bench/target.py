@@ -100,6 +100,11 @@ class Target:
         for _ in range(runs):
             self.run(f"-k a {JOB} --history {runs} --force true")
 
+    def delete_pauses(self) -> None:
+        for server in self.primaries:
+            for key in server.ask("KEYS", "rlock:pause:*"):
+                server.ask("DEL", key)
+
     def make_due(self) -> None:
         """Delete all that says that a job is done, but not its history."""
         for server in self.primaries:
