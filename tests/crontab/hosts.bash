@@ -54,7 +54,7 @@ have_ended() { (($(lines "$T/shared/ended") >= $1)); }
 
 # cron_starts MINUTE COUNT [DAEMON...]: lets the cron of each host pass the end of this minute, in
 # UTC, and waits until so many lines are in $T/shared/ended.  Each process begins with the same time,
-# so load cannot make a job late.
+# so load cannot make a job late.  The array ENVIRONMENT has more lines for /etc/environment.
 cron_starts() {
   local host pids=() count=$2 minute=$1
   shift 2
@@ -62,7 +62,7 @@ cron_starts() {
   : >"$T/shared/ended"
   for host in "${HOSTS[@]}"; do
     clock_shows "@$minute:59"
-    printf '%s\n' "${CLOCK[@]}" >"$T/$host/etc/environment"
+    printf '%s\n' "${CLOCK[@]}" "${ENVIRONMENT[@]}" >"$T/$host/etc/environment"
     clock_shows "@$minute:56"
     bg "${UNSHARE[@]}" -m --pid --mount-proc --kill-child sh -ec "$ENTER" "$T/$host" "${CLOCK[@]}" "$@"
     pids+=("$PID")
