@@ -110,11 +110,22 @@ cron_environment_reset(const struct passwd *user, struct fault *fault)
 	return set("HOME", user->pw_dir, fault) == -1 ? -1 : set("LOGNAME", user->pw_name, fault);
 }
 
+/* Debian's cron removes the spaces at the end of a value, even between quotes. */
 int
 cron_environment_apply(const struct cron_line *setting, struct fault *fault)
 {
-	return strcmp(setting->name, "LOGNAME") == 0 ? 0 :
-						       set(setting->name, setting->value, fault);
+	char *value;
+	int status;
+
+	if (strcmp(setting->name, "LOGNAME") == 0)
+		return 0;
+	if ((value = strdup(setting->value)) == NULL)
+		return fault_set_no_memory(fault);
+
+	cron_line_trim(value);
+	status = set(setting->name, value, fault);
+	free(value);
+	return status;
 }
 
 /* --- the umask and the directory ------------------------------------------ */

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Compares what a job finds under --run-now with what it finds under Debian's cron.
-# shellcheck disable=SC2016 # for the shells within
+# shellcheck disable=SC2016,SC2034 # for the shells within, and for hosts.bash
 
 load ../lib/rlock
 load ../docs/docs
@@ -64,6 +64,8 @@ write_crontab() { # NAME [USER]
       sh -ec 'umask 077; for job; do rlock --run-now $job; done' sh \
       $user.{own,system}.{sh,bash}.{plain,test,hand}
   done
+  # bash sets no _ for a program that replaces it.  In a generated line, a second shell sets it.
+  sed -i '\|^_=/usr/local/bin/rlock$|d' "$T"/cron/*.bash.hand
   diff -r "$T/cron" "$T/shared/results"
 
   said "$T/cron/ann.own.sh.plain" '^shell /bin/sh, directory /opt/ann, '
