@@ -35,9 +35,10 @@ put_trap(struct buf *out, const struct config *cfg)
 	struct buf action = { 0 };
 
 	system_host_name(host, sizeof(host));
-	snprintf(text, sizeof(text),
-	    "rlock: %s: not started: its test fails on %s (use another host, or add --force)",
-	    cfg->key, host);
+	snprintf(text, sizeof(text), "rlock: %s: not started: its test fails on %s (%s)", cfg->key,
+	    host,
+	    cfg->force ? "even --force does not run a job in the wrong directory" :
+			 "use another host, or add --force");
 	text_escape(shown, sizeof(shown), text, strlen(text));
 
 	if (cfg->log.level != LOG_LEVEL_QUIET) {
@@ -55,23 +56,46 @@ put_trap(struct buf *out, const struct config *cfg)
 	buf_free(&action);
 }
 
-/* With --force, the test still runs, because it may change the directory.  But neither its result nor
- * an `exit` in it counts. */
+/* Returns where the steps begin that only "&&" joins to the job. */
+static const char *
+find_conditions(const struct cron_job *job)
+{
+	const char *start = job->command;
+	struct cron_step step;
+
+	for (cron_step_start(&step, job->command);
+	     cron_step_read(&step) && step.start <= job->call.start;)
+		if (step.depth == 0 && (step.follows == JOINT_THEN || step.follows == JOINT_OR))
+			start = step.start;
+	return start;
+}
+
+/* With --force, the test still runs, because it may change the directory.  Neither a result nor an
+ * `exit` in it counts, but after a failed `cd`, the job would work on the wrong files. */
 static void
 put_harmless_test(struct buf *out, const struct cron_job *job)
 {
 	struct span test = cron_job_get_test(job);
 	bool has_condition = span_ends_with(test, "&&") || span_ends_with(test, "||");
 	const char *at = test.at, *end = test.at + test.len - (has_condition ? strlen("&&") : 0);
+	const char *conditions = find_conditions(job);
 	struct cron_step step;
 
 	for (cron_step_start(&step, job->command);
-	     cron_step_read(&step) && step.sources[0].at < end;)
+	     cron_step_read(&step) && step.sources[0].at < end;) {
 		if (strcmp(step.words[0], "exit") == 0) {
 			buf_put(out, at, (size_t)(step.sources[0].at - at));
 			buf_puts(out, ":");
 			at = step.sources[0].at + step.sources[0].len;
 		}
+		buf_put(out, at, (size_t)(step.rest.at - at));
+		at = step.rest.at;
+
+		if (strcmp(step.words[0], "cd") == 0)
+			buf_puts(out, " || exit ");
+		else if (step.start >= conditions && strncmp(at, "&&", 2) == 0)
+			buf_puts(out, " || : ");
+	}
 
 	buf_put(out, at, (size_t)(end - at));
 	if (has_condition)
@@ -80,13 +104,12 @@ put_harmless_test(struct buf *out, const struct cron_job *job)
 
 /* These come after the line's own options, and so override them. */
 static void
-put_options(struct buf *out, const struct config *cfg)
+put_options(struct buf *out, const struct config *cfg, const struct passwd *user)
 {
 	const char *person = getenv("SUDO_USER");
-	char user[TOKEN_NOTE_MAX], note[2 * TOKEN_NOTE_MAX];
+	char note[2 * TOKEN_NOTE_MAX];
 
-	system_user_name(user, sizeof(user));
-	snprintf(note, sizeof(note), "started by %s", person != NULL ? person : user);
+	snprintf(note, sizeof(note), "started by %s", person != NULL ? person : user->pw_name);
 	buf_puts(out, " --note ");
 	suggestion_put_word(out, note);
 
@@ -110,12 +133,12 @@ put_line(struct buf *out, const struct config *cfg, const struct cron_job *job, 
 	struct span last_option = job->call.sources[job->option_words - 1];
 	const char *program = job->call.sources[0].at, *rest = last_option.at + last_option.len;
 
+	if (test.len > 0)
+		put_trap(out, cfg);
 	if (cfg->force)
 		put_harmless_test(out, job);
-	else if (test.len > 0) {
-		put_trap(out, cfg);
+	else
 		buf_put(out, test.at, test.len);
-	}
 
 	buf_printf(out, " { trap - EXIT; " CONFIG_RUN_NOW_VARIABLE "=1 %.*s exec %.*s%s%s\n}",
 	    (int)assignments.len, assignments.at, (int)(rest - program), program, options, rest);
@@ -149,7 +172,7 @@ check_line(const struct cron_installed *tab, const struct cron_job *job, const c
 
 	if (!job->ends_line)
 		return fault_set_advised(fault, FAULT_USAGE, advice,
-		    "line %d of the crontab %.200s does not end with its call of rlock, or gives it input",
+		    "line %d of the crontab %.200s does not end with a plain call of rlock, or gives it input",
 		    tab->line, tab->name);
 	if (!cron_step_is_program(shell, CRON_SHELLS))
 		return fault_set_advised(fault, FAULT_USAGE, advice,
@@ -209,7 +232,7 @@ cmd_run_now(const struct config *cfg, struct outcome *o)
 		    "the user with the ID %ld has no name, and so no crontab", (long)getuid());
 
 	/* This needs the caller's variables, which start_job removes. */
-	put_options(&options, cfg);
+	put_options(&options, cfg, user);
 
 	if (cron_installed_find(&tab, cfg->key, cfg->crontab, user, &o->fault) == 0) {
 		if (buf_to_string(&options) == NULL)

@@ -50,6 +50,14 @@ read_options(struct cron_job *job)
 	return job->key != NULL && has_schedule;
 }
 
+static bool
+follows_keyword(const struct cron_job *job)
+{
+	struct span rest = cron_job_get_assignments(job);
+
+	return span_is_one_of(span_until(rest, CRON_BLANKS, &rest), "! time");
+}
+
 bool
 cron_job_find(struct cron_job *job, char *text, bool has_user)
 {
@@ -64,7 +72,8 @@ cron_job_find(struct cron_job *job, char *text, bool has_user)
 	for (cron_step_start(call, job->command); cron_step_read(call);)
 		if (cron_step_is_program(call->words[0], "rlock") && read_options(job)) {
 			job->ends_line = *call->rest.at == '\0' && !has_input &&
-			    call->open_brackets == 0 && call->follows != JOINT_PIPE;
+			    call->open_brackets == 0 && call->follows != JOINT_PIPE &&
+			    !follows_keyword(job);
 			return true;
 		}
 	return false;

@@ -21,7 +21,7 @@ struct cron_job {
 	int		 option_words;	/* how many of its words are the program and its options */
 	const char	*key;		/* the first -k, without any expansion */
 	bool		 has_variable;	/* the shell has to expand one of the options */
-	bool		 ends_line;	/* nothing follows the call, or is piped into it */
+	bool		 ends_line;	/* nothing follows or wraps the call, or is piped into it */
 };
 
 /* `text` is what follows the time fields, and has to outlive *job.  If it has a user name, a NUL is
