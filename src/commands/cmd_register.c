@@ -150,6 +150,18 @@ keeps_variables(struct span assignments)
 	return true;
 }
 
+static bool
+test_may_set_variables(const struct cron_job *job)
+{
+	struct cron_step step;
+
+	for (cron_step_start(&step, job->command);
+	     cron_step_read(&step) && step.start < job->call.start;)
+		if (span_is_one_of(span_from_text(step.words[0]), ". source eval export unset"))
+			return true;
+	return false;
+}
+
 /* Always returns 1. */
 static int
 warn_about_job(const struct registration *r, const struct cron_job *job, const char *reason)
@@ -215,8 +227,9 @@ prepare_job(struct registration *r, struct registrant *new, const struct cron_jo
 {
 	struct fault *fault = &r->outcome->fault;
 
-	if (job->has_variable || !keeps_variables(cron_job_get_assignments(job)))
-		return warn_about_job(r, job, "its line has a variable");
+	if (job->has_variable || test_may_set_variables(job) ||
+	    !keeps_variables(cron_job_get_assignments(job)))
+		return warn_about_job(r, job, "its line may set or use a variable");
 	if (read_options(new, job, count, fault) == -1 || check_tls(r, &new->cfg, fault) == -1)
 		return fault_prefix(fault, "%s:%d", r->name, r->line);
 	if (new->cfg.schedule.id == 0)

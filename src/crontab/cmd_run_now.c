@@ -113,7 +113,7 @@ put_options(struct buf *out, const struct config *cfg, const struct passwd *user
 	buf_puts(out, " --note ");
 	suggestion_put_word(out, note);
 
-	buf_printf(out, " -E %d", cfg->conflict_status);
+	buf_printf(out, " --on-unreachable fail -E %d", cfg->conflict_status);
 	if (cfg->wait_ms == CONFIG_INFINITY_MS)
 		buf_puts(out, " -w infinity");
 	else

@@ -1,15 +1,19 @@
 -- skip_for_pause.lua: skips a run of a paused job, and records that once for each period.
 -- include: every.lua pauses.lua
 
+-- A run with --force was not scheduled, so it only gets a row.
 local function record_skip(pause)
+  local is_first = not args.force and get_time_of_run() >= own.skipped_next
   note_start()
   remove_missed_row(get_time_of_run())
-  own.skipped_at = now
-  if get_time_of_run() >= own.skipped_next then
-    own.skipped_next = run.next
-    if not args.force and not find_success() then own.skips = own.skips + 1 end
-    -- The row describes the pause.  The run's digits make it unique.
-    if run.history > 0 then add_row_without_run('paused ' .. run.token:sub(1, 40) .. pause.token:sub(41), now) end
+
+  own.skipped_at = args.force and own.skipped_at or now
+  if is_first then own.skipped_next = run.next end
+  if is_first and not find_success() then own.skips = own.skips + 1 end
+
+  -- The row describes the pause.  The run's digits make it unique.
+  if (is_first or args.force) and run.history > 0 then
+    add_row_without_run('paused ' .. run.token:sub(1, 40) .. pause.token:sub(41), now)
   end
   save()
 end

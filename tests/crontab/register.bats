@@ -180,6 +180,50 @@ known() { "$RLOCK" --list --json "$@" | jq -r .key | sort | xargs; }
   done
 }
 
+@test "a failed or refused run by hand does not clear the alarm of a job whose schedule has changed" {
+  local before
+  for before in : '"$RLOCK" --pause "$K"'; do
+    r flushall
+    write "$DAILY $(mark) true"
+    as_cron
+    age 24
+    write "$LATER $(mark --attempts 3) false"
+    register
+    cp jobs.out ./crontab
+    eval "$before"
+    not "${ON[@]}" rlock --run-now "$K"
+    try "$RLOCK" --resume "$K"
+    is "$before: $(state)" "$before: overdue 1"
+  done
+}
+
+@test "a changed schedule with a shorter --overdue-after is not overdue before its first time" {
+  write "$DAILY $(mark) true"
+  as_cron
+  age 4
+  write "$LATER $(mark --overdue-after 2h) true"
+  register
+  is "$(state)" 'ok 0'
+  age 19
+  is "$(state)" 'ok 0'
+  age 2
+  is "$(state)" 'overdue 1'
+}
+
+@test "a run by hand that a pause refuses is not a missed run, and does not hide one" {
+  write "$DAILY $(mark) true"
+  register
+  cp jobs.out ./crontab
+  "$RLOCK" --pause "$K"
+  not "${ON[@]}" rlock --run-now "$K"
+  is "$("$RLOCK" --resume "$K") $(state)" "$K: resumed new 0"
+
+  "$RLOCK" --pause "$K"
+  not as_cron
+  "$RLOCK" --resume "$K" >out
+  said out "^$K: a run was skipped at "
+}
+
 @test "--register does not end a pause" {
   write "$DAILY $(mark) $NOTE"
   register
@@ -305,10 +349,19 @@ known() { "$RLOCK" --list --json "$@" | jq -r .key | sort | xargs; }
   try to_files "${ON[@]}" rlock --register jobs.out
   is "$status $(<out) $(known)" "0 hand: $(due "$DAILY") hand"
   diff - err <<END
-rlock: jobs.out:3: warning: the job 'shard-\$N' $warning its line has a variable
-rlock: jobs.out:4: warning: the job 'assigned' $warning its line has a variable
+rlock: jobs.out:3: warning: the job 'shard-\$N' $warning its line may set or use a variable
+rlock: jobs.out:4: warning: the job 'assigned' $warning its line may set or use a variable
 rlock: jobs.out:5: warning: the job 'duration' $warning a duration has no scheduled times
 END
+}
+
+@test "a line by hand is registered despite a short flag, but not after a step that may set the prefix" {
+  write "$DAILY (every host) rlock -n -k $K -q --every '$DAILY' true" \
+    "$DAILY (every host) . ./env; rlock -k sourced --every '$DAILY' true" \
+    "$DAILY (every host) rlock -k late --every '$DAILY' -q --prefix \$P true"
+  register
+  is "$status $(r keys '*job*')" "0 rlock:job:{$L}"
+  is "$(grep -o "'[a-z]*' is watched only from its first start" <<<"$output" | cut -d"'" -f2 | xargs)" 'sourced late'
 }
 
 @test "a file without such jobs is 0, and needs no server" {

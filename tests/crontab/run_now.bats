@@ -95,6 +95,7 @@ END
   done <<END
 rlock -k $K --every 1d echo ran
 rlock -nk$K --every=1d -- echo ran
+rlock -n -k $K -x --every 1d echo ran
 rlock --every "$DAILY" --key='$K' -k db -w 1h -E 0 --note old -q -c 'echo ran'
 rlock -c 'echo ran' -k $K --every 1d
 A=ran B='a b' $T/bin/rlock -k $K --every 1d printenv A
@@ -206,6 +207,16 @@ misses_rlock() {
 }
 
 @test "if the job's PATH lacks rlock, the status is 127, and the test is not blamed" { each_shell misses_rlock; }
+
+@test "an unreachable server is 69, even if the line would skip the job or run it without a lock" {
+  local action
+  for action in skip run; do
+    install_by_hand "$DAILY rlock -u unix://$T/none -k $K --every 1d --on-unreachable $action touch job"
+    run_now
+    is "$action: $status" "$action: 69"
+  done
+  not test -e job
+}
 
 @test "a missing shell is 127, an unreachable server 69, and a wrong option in the line 64" {
   convert SHELL=/nonexistent/sh "$DAILY $(mark) echo >>ran" >./crontab
