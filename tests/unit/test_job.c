@@ -76,6 +76,71 @@ misses_a_time_only_after_the_grace_time(void)
 	}
 }
 
+/* The job's time was at 1:00, and its grace time has ended at 1:03. */
+static void
+a_pause_excuses_until_its_end_or_for_an_hour(void)
+{
+	static const struct {
+		const char *what;
+		size_t count;
+		struct job_pause pauses[2];
+		int64_t last_ms; /* at which the job is not overdue */
+	} rows[] = {
+		{ "without -t", 1, { { 3000000, -1, "" } }, 6599999 },
+		{ "-t is longer than an hour", 1, { { 3000000, 90000000, "" } }, 89999999 },
+		{ "-t is shorter", 1, { { 3000000, 4000000, "" } }, 3999999 },
+		{ "the job was overdue before", 1, { { 5000000, -1, "" } }, 8599999 },
+		{ "the job is not due yet", 1, { { 1, -1, "" } }, 3780000 },
+		{ "the first lasts longer", 2, { { 1, 90000000, "" }, { 2, -1, "" } }, 89999999 },
+		{ "the last lasts longer", 2, { { 1, 4000000, "" }, { 3000000, -1, "" } },
+		    6599999 },
+	};
+	struct job job;
+	size_t i, n;
+
+	for (i = 0; i < CHECK_COUNT(rows); i++) {
+		job = job_of(HOURLY);
+		for (n = 0; n < rows[i].count; n++)
+			job_note_pause(&job, &rows[i].pauses[n]);
+
+		check_true(!job_is_overdue(&job, rows[i].last_ms) &&
+			job_is_overdue(&job, rows[i].last_ms + 1),
+		    rows[i].what, __FILE__, __LINE__);
+		CHECK_EQ(job_get_state(&job, rows[i].last_ms + 1), JOB_PAUSED);
+	}
+}
+
+static void
+a_pause_excuses_a_closed_period_too(void)
+{
+	struct job job = job_of(HOURLY "|tries=1|stopped=1|try_next=7200000");
+
+	CHECK(job_is_overdue(&job, 3600002));
+	job_note_pause(&job, &(struct job_pause) { .since_ms = 3600001, .until_ms = 3700000 });
+	CHECK(!job_is_overdue(&job, 3600002));
+	CHECK(job_is_overdue(&job, 3700000));
+}
+
+/* After --forget, the pause may still be skipping the runs of a line in some crontab. */
+static void
+a_pause_without_a_record_is_overdue_after_an_hour(void)
+{
+	struct job job = job_of("");
+
+	CHECK(!job_is_known(&job));
+	CHECK(!job_is_overdue(&job, 3601000));
+	CHECK_EQ(job_get_state(&job, 3601000), JOB_NONE);
+
+	job_note_pause(&job, &(struct job_pause) { .since_ms = 1000, .until_ms = -1 });
+	CHECK(job_is_known(&job));
+	CHECK(!job_is_overdue(&job, 3600999));
+	CHECK(job_is_overdue(&job, 3601000));
+	CHECK_STR(job_state_word(job_get_state(&job, 3601000)), "paused");
+
+	job_note_pause(&job, &(struct job_pause) { .since_ms = 2000, .until_ms = 86400000 });
+	CHECK(!job_is_overdue(&job, 86399999));
+}
+
 static void
 runs(void)
 {
@@ -119,6 +184,9 @@ main(void)
 	CHECK_RUN(jobs);
 	CHECK_RUN(no_success_yet);
 	CHECK_RUN(misses_a_time_only_after_the_grace_time);
+	CHECK_RUN(a_pause_excuses_until_its_end_or_for_an_hour);
+	CHECK_RUN(a_pause_excuses_a_closed_period_too);
+	CHECK_RUN(a_pause_without_a_record_is_overdue_after_an_hour);
 	CHECK_RUN(runs);
 	CHECK_RUN(nonsense);
 	return check_done();

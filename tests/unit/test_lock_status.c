@@ -24,7 +24,7 @@ struct parts {
 
 static const struct parts unlocked = { "$0\r\n\r\n", "+none\r\n", ":-2\r\n", "*0\r\n", ":0\r\n",
 	"*0\r\n", "$0\r\n\r\n", ":-2\r\n", "$0\r\n\r\n", "$4\r\n9000\r\n", "*0\r\n", "*0\r\n",
-	":0\r\n:0\r\n*0\r\n" };
+	":0\r\n:0\r\n*0\r\n*0\r\n" };
 
 static char resp[4096];
 
@@ -43,7 +43,7 @@ text(const char *s)
 static struct reply *
 answer_of(const struct parts *p)
 {
-	snprintf(resp, sizeof(resp), "*15\r\n%s%s%s%s%s%s%s%s%s%s%s%s%s", p->kind, p->type, p->left,
+	snprintf(resp, sizeof(resp), "*16\r\n%s%s%s%s%s%s%s%s%s%s%s%s%s", p->kind, p->type, p->left,
 	    p->holders, p->waiting, p->waiters, p->marker, p->once_marker_left, p->fence, p->now,
 	    p->job, p->runs, p->rest);
 	return feed(resp);
@@ -112,7 +112,7 @@ everything(void)
 {
 	struct parts p = { text("j3"), "+zset\r\n", ":900\r\n", "", ":7\r\n", "",
 		text("1700000000123 1500 " TOKEN), ":60000\r\n", text("1700000000123456"),
-		":9000\r\n", "*0\r\n", "*0\r\n", ":0\r\n:0\r\n*0\r\n" };
+		":9000\r\n", "*0\r\n", "*0\r\n", ":0\r\n:0\r\n*0\r\n*0\r\n" };
 	struct lock_status_holder h;
 	struct lock_status_waiter w;
 	struct lock_status s;
@@ -486,6 +486,30 @@ other_shapes(void)
 	feed_free(r);
 }
 
+static void
+pauses(void)
+{
+	struct parts p = unlocked;
+	struct lock_status s;
+	char rest[512];
+
+	snprintf(rest, sizeof(rest),
+	    ":0\r\n:0\r\n*0\r\n*6\r\n%s:1000\r\n:0\r\n%s:2000\r\n:9500\r\n", text(TOKEN),
+	    text(TOKEN "deploy"));
+	p.rest = rest;
+	s = lock_status_of(&p);
+
+	CHECK_EQ(s.pause_count, 2);
+	CHECK_STR(s.pauses[0].token, TOKEN);
+	CHECK_EQ(s.pauses[0].since_ms, 1000);
+	CHECK_EQ(s.pauses[0].until_ms, -1);
+	CHECK_STR(s.pauses[1].token, TOKEN "deploy");
+	CHECK_EQ(s.pauses[1].since_ms, 2000);
+	CHECK_EQ(s.pauses[1].until_ms, 9500);
+	CHECK_EQ(job_get_state(&s.job, s.now_ms), JOB_PAUSED);
+	CHECK_EQ(s.job.excused_until_ms, 1000 + 3600000);
+}
+
 int
 main(void)
 {
@@ -503,5 +527,6 @@ main(void)
 	CHECK_RUN(odd_side_keys);
 	CHECK_RUN(nonsense);
 	CHECK_RUN(other_shapes);
+	CHECK_RUN(pauses);
 	return check_done();
 }
