@@ -184,10 +184,10 @@ HOUR=3600000
   like "$(ask_job "$A")" '0 *'
   is "$(stop "$A" anna)" 0
   r del "$L"
-  is "$(ask_job "$B")" '3  0 1'
+  is "$(ask_job "$B")" "3 $A 0 1 0 vanished"
   # One run is told to say so, even if its answer gets lost.
-  is "$(ask_job "$C")" '3  0'
-  is "$(ask_job "$B")" '3  0 1'
+  is "$(ask_job "$C")" "3 $A 0 0 0 vanished"
+  is "$(ask_job "$B")" "3 $A 0 1 0 vanished"
   ttls
 }
 
