@@ -197,6 +197,40 @@ def doctor(case):
     case.need(case.has_said("Verdict"), "there is no verdict")
 
 
+def register(case):
+    """--register gets the server from the crontab, and not from its own environment."""
+    case.start("""printf '%s\\n' RLOCK_CONFIG=/dev/null "RLOCK_URL=${RLOCK_URL}" \\
+        "@yearly (rlock -k $K --max-run 1h) true" | $R -q --crontab - | $R --register -""")
+    if case.ends_with(0):
+        case.need('"job_state": "new"' in case.direct("--status --json"), "false success")
+
+
+def pause_directly(case, db=9):
+    case.direct(JOB + " false", db)
+    subprocess.run(case.shell("exec $R --pause $K", case.ports[0], db), check=True,
+                   stdout=subprocess.DEVNULL, timeout=BOUND)
+
+
+def resume(case):
+    for db in (0, 9):
+        pause_directly(case, db)
+    case.before = case.database_0()
+    case.start("exec $R --resume $K")
+    if case.ends_with(0):
+        case.need(case.direct(JOB + " echo again"), "false success")
+
+
+def paused(case):
+    pause_directly(case)
+    case.start(f"exec $R -k $K {JOB} echo working")
+    case.ends_with(75)
+    case.need(is_skipped(case), "it runs during the pause")
+
+
+def is_paused(case):
+    return '"job_state": "paused"' in case.direct("--status --json")
+
+
 def is_free(case):
     return not case.is_held()
 
@@ -209,6 +243,7 @@ USES = {
     "plain": run(),
     **{options: run(options) for options in (
         "-n", "-s", "-j2", "--fence", "--once 1h", JOB, "--min-hold 10m", "-k $K.2")},
+    "job with a further lock": run(JOB + " -k $K.2"),
     "section": run(script='exec 9>/dev/null; $R {} 9 && eval "$WORK" && $R --unlock 9'),
     "nested": run(script='exec $R {0} $R {0} sh -c "$WORK"'),
     "waiter": run(after=release),
@@ -235,6 +270,10 @@ USES = {
     "break slot": action("--break $K --id ID", HOLD + " -j2", is_free),
     "stop id": lambda case: stop(case, "--id ID"),
     "forget": action("--forget $K", JOB + " true", lambda case: case.direct(JOB + " echo again")),
+    "pause": action("--pause $K", JOB + " true", is_paused),
+    "resume": resume,
+    "paused": paused,
+    "register": register,
     "status": action("--status $K", HOLD, lambda case: case.has_said("held")),
     "list": action("--list $K*", HOLD, lambda case: case.has_said(case.key)),
     "runs": action("--runs $K --json", JOB + " true", lambda case: case.has_said('"outcome"')),

@@ -224,7 +224,7 @@ FAST = ["--connect-timeout", "200ms", "--command-timeout", "200ms"]
 LEASE = ["-t", "%dms" % TTL]
 OTHER = "rlock:1:" + "f" * 32 + ":host:user:1:0:"
 TOKEN = "rlock:1:" + "e" * 32 + ":host:user:1:0:"
-# MODE: (arguments before the key, or a verb; who holds it; ms the command runs)
+# MODE: (arguments before the key, or a verb; who holds it, or what job it is; ms the command runs)
 MODES = {
     "free, -n": (["-n"], None, 0),
     "free, -w": (["-w", "1"], None, 0),
@@ -237,6 +237,7 @@ MODES = {
     "fence": (["--fence", "-n"], None, 0),
     "once": (["--once", "1m", "-w", "1"], None, 0),
     "every": (["--every", "1m", "--history", "3", "-w", "1"], None, 0),
+    "every, two locks": (["--every", "1m", "-w", "1"], None, 0),
     "step": (["--token", TOKEN, "-w", "1"], "ours", 0),
     "acquire": (["--acquire", "-n"], None, None),
     "renew": (["--renew", "--token", TOKEN], "ours", None),
@@ -246,6 +247,9 @@ MODES = {
     "runs": (["--runs"], "held", None),
     "overdue": (["--overdue"], None, None),
     "forget": (["--forget"], None, None),
+    "pause": (["--pause", "-w", "1"], "job", None),
+    "resume": (["--resume"], "paused", None),
+    "register": (["--register", "-"], None, None),
     "break": (["--break"], "held", None),
     "doctor": (["--doctor"], None, None),
     "of three, one": (["-n"], None, 0),
@@ -274,14 +278,20 @@ class Case:
         elif self.mode == "cluster":
             url = "cluster://127.0.0.1:%d" % relay.port
         words = [RLOCK, "-u", url, *FAST]
+        if self.mode == "register":
+            words = [RLOCK]
         if not SANITIZED:       # they need terabytes of addresses
             words = ["prlimit", "--as=%d" % MEMORY, *words]
         if self.mode.startswith("of three"):
             for server in self.servers[1:3]:
                 words += ["-u", server.url]
-        if self.mode in ("list", "overdue", "doctor"):
+        if self.mode in ("list", "overdue", "doctor", "register"):
             return words + self.options
+        if self.mode in ("pause", "resume"):
+            return words + self.options + [self.key]
         words += ["-k", self.key, *self.options]
+        if self.mode == "every, two locks":
+            words += ["-k", self.key + ".further"]
         if self.mode not in ("release", "status", "runs", "forget", "break"):
             words += LEASE
         if self.mode.startswith("of three"):
@@ -296,17 +306,32 @@ class Case:
                       RLOCK, self.server.url, self.key]
         return words
 
+    def crontab(self):
+        """The input of --register, which gets its server from there."""
+        marked = ("RLOCK_CONFIG=/dev/null\nRLOCK_URL=unix://%s\n"
+                  "@daily (every host) rlock -k %s --every @daily %s true\n"
+                  % (self.path, self.key, " ".join(FAST)))
+        return subprocess.check_output([RLOCK, "-q", "--crontab", "-"], input=marked.encode())
+
     def run(self):
         redis, lock = self.server, "lock:" + self.key
-        if self.holder:
+        if self.holder in ("job", "paused"):
+            direct = [RLOCK, "-u", redis.url]
+            subprocess.check_output(direct + ["-k", self.key, "--every", "1m", "true"])
+            if self.holder == "paused":
+                subprocess.check_output(direct + ["--pause", self.key])
+        elif self.holder:
             redis.ask("set", lock, TOKEN if self.holder == "ours" else OTHER,
                       "px", 150 if self.holder == "moment" else 20000)
         relay = Relay(self.path, SPECIAL.get(self.mode, redis.path),
                       self.index, self.how)
-        began = time.monotonic()
-        child = subprocess.Popen(
-            self.arguments(relay), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-            stderr=subprocess.PIPE)
+        with tempfile.TemporaryFile(dir=self.folder) as stdin:
+            if self.mode == "register":
+                os.pwrite(stdin.fileno(), self.crontab(), 0)
+            began = time.monotonic()
+            child = subprocess.Popen(
+                self.arguments(relay), stdin=stdin, stdout=subprocess.PIPE,
+                stderr=subprocess.PIPE)
         timer = threading.Timer(LIMIT, child.kill)
         timer.start()
         out, err = [], []
