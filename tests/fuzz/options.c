@@ -22,6 +22,8 @@ check(const struct config *cfg)
 	MUST(cfg->kill_after_ms >= 0 && cfg->max_run_ms >= 0 && cfg->min_hold_ms >= 0 &&
 	    cfg->once_ms >= 0);
 	MUST(cfg->connect_timeout_ms > 0 && cfg->command_timeout_ms > 0);
+	MUST(cfg->pause_ms >= 0 && cfg->pause_ms <= CONFIG_TTL_MAX_MS);
+	MUST((cfg->verb != VERB_PAUSE && cfg->verb != VERB_RESUME) || cfg->pattern_count > 0);
 	MUST(cfg->signal >= 1 && cfg->signal <= 64);
 	MUST(cfg->server_count >= 1 && cfg->server_count <= CONFIG_SERVERS_MAX);
 }
@@ -39,7 +41,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	argv[0] = name;
 	for (; at < text + len && argc <= WORDS_MAX; at += strlen(at) + 1) {
 		/* Also as --pass, a short form of it. */
-		if (strncmp(at, "--p", 3) == 0 && strncmp(at, "--pr", 4) != 0)
+		if (strncmp(at, "--pas", 5) == 0)
 			continue;
 		if (strcasestr(at, "file=") != NULL)
 			continue;
@@ -51,6 +53,10 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		fuzz_show(FAULT_TEXT(&fault));
 	else if (cfg.verb < VERB_CRONTAB)
 		check(&cfg);
+	else if (cfg.verb == VERB_RUN_NOW)
+		MUST(cfg.key != NULL && cfg.key_count == 1);
+	else if (cfg.verb == VERB_REGISTER)
+		MUST(cfg.crontab != NULL);
 	config_free(&cfg);
 	free(text);
 	return 0;
