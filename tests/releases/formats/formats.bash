@@ -10,6 +10,7 @@ source "${BASH_SOURCE[0]%/*}/../../lib/host.bash"
 SNAPSHOT=(python3 -I -S -B "$RLOCK_TESTS/releases/formats/snapshot.py")
 NOTE='Zoë: 100% "sure"'
 DAILY='0 2 * * *'
+LATER='0 3 * * *'
 IN_TOKYO='CRON_TZ=Asia/Tokyo 0 11 * * *'
 
 # What a host can look like, for the default directories of local:.  Each has /var/lock as a

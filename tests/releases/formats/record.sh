@@ -14,7 +14,7 @@
 set -eE
 trap 'echo "record.sh: line $LINENO failed" >&2' ERR
 
-COMMITS=([1]=ffedea8 [2]=1053dab [3]=f4e7003 [4]=4374054 [5]=bda4ce5 [6]=b08b598)
+COMMITS=([1]=ffedea8 [2]=1053dab [3]=f4e7003 [4]=4374054 [5]=bda4ce5 [6]=b08b598 [7]=64e913ae)
 
 # The namespaces keep the machine's names out of the recording, and end all runs with the script.
 if (($$ != 1)); then
@@ -60,16 +60,20 @@ shows() {
 }
 
 record_past_jobs() {
+  local retry=()
+  ! since 7 || retry=(--attempts 2) # earlier versions have no limit by default
+
   set_clock '2026-03-07 02:00:01'
   job 0 late --every 1d true
   ! since 3 || exits 0 -k late-daily --every "$DAILY" true
 
   set_clock '2026-03-09 02:00:01'
   job 3 duration --every 1d sh -c 'exit 3'
-  job 124 duration --every 1d --max-run 10ms sleep 30
+  job 124 duration --every 1d "${retry[@]}" --max-run 10ms sleep 30
   job 0 missed --every 1d true
   ! since 3 || job 0 daily --every "$DAILY" true
   ! since 3 || job 0 closed --every "$DAILY" true
+  ! since 7 || job 0 paused --every "$DAILY" true
 }
 
 record_jobs() {
@@ -97,6 +101,35 @@ record_jobs() {
   job 0 two --every 1d true
   job 0 two --every 1h true
   job 0 tokyo --every "$IN_TOKYO" --grace 10m true
+  since 7 || return 0
+
+  record_pauses
+  job 0 changed --every "$DAILY" true
+  printf '%s\n' RLOCK_CONFIG=/dev/null "RLOCK_URL=$RLOCK_URL" \
+    "$DAILY (rlock -k registered --max-run 1h) true" "$LATER (rlock -k changed --max-run 1h) true" |
+    "$RLOCK" -q --crontab - >jobs.out
+  exits 0 --register jobs.out
+}
+
+record_pauses() {
+  exits 0 --pause paused --note "$NOTE" -t 3d
+  job 75 paused --every "$DAILY" true
+  exits 0 --pause paused
+  exits 0 --pause paused --note ended
+  exits 0 --resume paused --note ended
+
+  job 0 retired --every 1d true
+  exits 0 --pause retired --note retired
+  exits 0 --forget retired
+}
+
+# The command is killed, and its child keeps the lock.
+record_kept_lock() {
+  rm pid
+  bg "$RLOCK" -t 1h -k kept sh -c 'sh -c "echo \$PPID >pid; exec sleep 600"; :' 2>>err
+  kill "$(wait_pidfile pid)"
+  ended "$PID"
+  wait_key "rlock:kept:{lock:kept}:$(r get lock:kept | cut -d: -f3)"
 }
 
 # The server restarts from a snapshot that lacks two locks, so their waiters begin a hold-back.
@@ -133,6 +166,7 @@ record_locks() {
   holds slots -j 3
   holds slots -j 3
   holds nested --note outer "$RLOCK" -k nested -t 2h --note inner
+  ! since 7 || holds outer-once --once 1d
 }
 
 record_waiters() {
@@ -159,6 +193,7 @@ record_server() {
     exits 0 --acquire newest -t 1d
     waits newest older --supersede
   fi
+  ! since 7 || record_kept_lock
   if since 3; then
     token=$("$RLOCK" --acquire step -t 1d --note deploy)
     holds step --token "$token"
