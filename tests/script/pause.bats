@@ -296,9 +296,9 @@ is_skipped() { is "$(ask_job "$@")" "3 $DEPLOY -3"; }
   on_line 1 -70 register_job
   pause_job "$DEPLOY"
   FORCE=1 on_line 1 -10 is_skipped "$A"
-  is "$(skips)" none
+  is "$(outcomes) $(skips)" 'paused none'
   on_line 1 -10 is_skipped "$B"
-  is "$(outcomes) $(skips)" 'paused skips=1'
+  is "$(outcomes) $(skips)" 'paused paused skips=1'
 }
 
 @test "a pause outlives --forget, and a skipped run does not bring the job's record back" {
