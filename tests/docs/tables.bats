@@ -87,6 +87,7 @@ line() { tr '\n' ' ' | sed 's/ $//'; }
   K=deploy:prod L=lock:deploy:prod Q='rlock:queue:{lock:deploy:prod}'
   "$RLOCK" -k "$K" --once 1m --fence true
   "$RLOCK" -k "$K" --every 1h --history 1 true
+  "$RLOCK" --pause "$K"
   bg "$RLOCK" -k "$K" --on-lost retake -- sh -c "echo \$\$ >pid; $run >keys; exec sleep 30"
   wait_pidfile pid
   wait_key 'rlock:outage:{lock:deploy:prod}'
