@@ -54,7 +54,7 @@ play() {
   play a --check
   [[ "$status $output" == '0 '*changed=1* && ! -e $T/a/etc/cron.d/shop ]]
   play a
-  [[ "$status $output" == '0 '*changed=1* ]]
+  [[ "$status $output" == '0 '*changed=2* ]]
   play a
   [[ "$status $output" == '0 '*changed=0* ]]
 
@@ -62,4 +62,41 @@ play() {
   play a
   [[ "$status $output" == '2 '*'standard input:2: the job has no mark'* ]]
   cmp "$T/a/etc/cron.d/shop" "$T/wanted"
+}
+
+known_jobs() { on a rlock --list --json | jq -r '.key + " " + .job_state' | xargs; }
+
+# plays_and_knows JOBS OPTION...
+plays_and_knows() {
+  play a "${@:2}"
+  is "$status $(known_jobs)" "0 $1"
+}
+
+@test "Ansible registers the jobs only when it changes the file, and not in check mode" {
+  hosts_setup a
+  echo '@yearly root (rlock -k a --max-run 1h) job' >"$T/shared/jobs"
+  plays_and_knows '' --check
+  plays_and_knows 'a new'
+
+  # Another registration would hide this loss of data.
+  r flushall >/dev/null
+  plays_and_knows ''
+
+  echo '@yearly root (rlock -k b --max-run 1h) job' >>"$T/shared/jobs"
+  plays_and_knows '' --check
+  plays_and_knows 'a new b new'
+}
+
+@test "during an outage, Ansible installs the file and fails, and its last command works by hand afterward" {
+  hosts_setup a
+  echo '@yearly root (rlock -k a --max-run 1h) job' >"$T/shared/jobs"
+  cp "$T/a/etc/rlock.conf" "$T"
+  echo 'url = unix:///run/down' >"$T/a/etc/rlock.conf"
+  play a
+  [[ "$status $output" == '2 '*'"rc": 69'* && -e $T/a/etc/cron.d/shop ]]
+
+  cp "$T/rlock.conf" "$T/a/etc"
+  plays_and_knows ''
+  on a sh -c "$(recipe install-ansible | grep -o 'rlock --register .*')"
+  is "$(known_jobs)" 'a new'
 }
