@@ -201,7 +201,8 @@ point_at() { on "$2" "sed -i 's/10\.0\.0\.[56]/${ADDRESS[$1]}/' /etc/rlock.conf"
   is "$(yearly web1 before)" ran
   history=$(on web1 'rlock --runs before --json')
   matches "$history" '"outcome": ?"ran"'
-  on web1 "$(recipe pause)"
+  is "$(yearly web1 nightly)" ran
+  on web1 'rlock --pause nightly'
 
   # Step 1.  The administrator also forgets a leader and its standby.
   create_server new
@@ -258,7 +259,7 @@ point_at() { on "$2" "sed -i 's/10\.0\.0\.[56]/${ADDRESS[$1]}/' /etc/rlock.conf"
   is "$(yearly web2 before)" ''
   is "$(yearly web1 after)" ''
   is "$(on web2 'rlock --runs before --json')" "$history"
-  exits_with 75 on web2 'rlock -n -k nightly true'
+  exits_with 75 on web2 'rlock -k nightly --every 365d --force true'
 
   # The way back.
   on new "$(quoted 'CHANGING SERVERS' 'systemctl mask')"
@@ -274,7 +275,7 @@ point_at() { on "$2" "sed -i 's/10\.0\.0\.[56]/${ADDRESS[$1]}/' /etc/rlock.conf"
   guest machine reboot server
   is "$(yearly web2 before)" ''
   is "$(yearly web2 after)" ran
-  exits_with 75 on web2 'rlock -n -k nightly true'
+  exits_with 75 on web2 'rlock -k nightly --every 365d --force true'
 }
 
 @test "a running job survives a move that fails for lack of space, and the way back" {
@@ -578,6 +579,6 @@ end_backup() {
   guest date -us 08:30
   exits_with 1 on web1 'rlock --overdue'
   is "$(grep -o 'backup:web.' <<<"$output")" backup:web2
-  on web1 "$(recipe retire | sed s/nightly/backup:web2/)"
+  on web1 "$(recipe retire | sed s/nightly/backup:web2/g)"
   on web1 'rlock --overdue'
 }
