@@ -229,6 +229,7 @@ linked(const struct link_row *rows, size_t count)
 		text_append(rest, sizeof(rest), "%s%s:%d\r\n", text(rows[i].token),
 		    text(rows[i].parent_digits), rows[i].is_step);
 	}
+	text_append(rest, sizeof(rest), "*0\r\n");
 
 	p.kind = text("x0");
 	p.holders = holders;
