@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * cmd_pause: --pause gives each selected job a pause, and then waits for the attempts that were
- * already running.  It does not use LOCK_STATUS for that, because a former primary would answer that, too.
+ * already running.  It does not use LOCK_STATUS for that, because a former primary would answer
+ * that, too.
  */
 #include "commands/commands.h"
 
@@ -180,9 +181,9 @@ report_unless_idle(const struct named_jobs *jobs, const struct named_job *job)
 
 	if (job->verdict != VERDICT_OK)
 		log_say(&log, LOG_LEVEL_NORMAL,
-		    "the pause has already ended, by -t or --resume, so the job may be running");
+		    "the pause has already ended, so the job may be running (-t has expired, --resume was used, or the server has lost the pause)");
 	else if (has_attempt_to_await(job))
-		log_say(&log, LOG_LEVEL_NORMAL, "paused, but the run by %s has not ended yet",
+		log_say(&log, LOG_LEVEL_NORMAL, "paused, but it is still being run by %s",
 		    message_holder(job->holder, who));
 	else
 		return;

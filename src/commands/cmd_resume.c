@@ -58,7 +58,7 @@ put_acquirers(struct buf *out, const struct config *cfg, const struct named_job 
 			continue;
 
 		job_text_begin_line(out, job->name);
-		buf_printf(out, "its runs wait for the lock, which %s has taken with --acquire",
+		buf_printf(out, "its runs wait for the lock, which was taken with --acquire by %s",
 		    message_holder(s->holders[i].token, who));
 		put_advice(out, cfg, "see",
 		    (struct suggestion) { .action = "status", .key = job->name });
