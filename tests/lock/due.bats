@@ -187,7 +187,7 @@ WARNING='^rlock: .*skipped: the job has already succeeded for .* UTC, and this r
     try rl --every "$every" --attempts 1 --history 9 false
     try to_files rl --every "$every" --attempts 1 -c "$NOTE"
     is "$status" 75
-    said "$T/err" 'add --force'
+    said "$T/err" 'not started: 1 attempt in this period did not succeed'
     rl --every "$every" --attempts 1 --history 9 --force -c "$NOTE"
     is "$(state)" 'ok 0'
     rl --every "$every" --attempts 1 --history 9 --force -c "$NOTE"

@@ -90,15 +90,15 @@ waits_through() {
   unset REDISCLI_AUTH
 }
 
-@test "--list sends less than 700 bytes for each of 100 jobs, plus one script if the cache is empty" {
+@test "--list sends less than 600 bytes for each of 100 jobs; an empty cache adds one script and one batch" {
   needs_redis_7
   local url
   make_jobs 100
   for url in "$RLOCK_URL" "$NEW"; do
     r script flush
-    between 50000 "$(sent "$RLOCK" -u "$url" --list --json)" $((100 * 700 + 15000))
+    between 50000 "$(sent "$RLOCK" -u "$url" --list --json)" $(((100 + 32) * 600 + 12000))
     is "$(jq -r .key "$T/out" | sort -u | wc -l)" 100
-    between 30000 "$(sent "$RLOCK" -u "$url" --list --json)" $((100 * 700))
+    between 30000 "$(sent "$RLOCK" -u "$url" --list --json)" $((100 * 600))
     is "$(jq -r .key "$T/out" | sort -u | wc -l)" 100
   done
 }
