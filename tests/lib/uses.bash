@@ -7,7 +7,8 @@
 each_use() {
   local options
   for options in '' -n -s '-j 2' --fence --supersede "-k $K.2" '--shard a/2' '--min-hold 100ms' \
-    '--once 1s' '--history 3' '--every @daily --history 3' '--on-lost retake'; do
+    '--once 1s' '--history 3' '--every @daily --history 3' '--on-lost retake' \
+    "--every @daily --force -k $K.2"; do
     # shellcheck disable=SC2086
     "$1" 0 rl $options -- true
   done
@@ -27,7 +28,9 @@ each_use() {
   "$1" 0 _while_held _with_id --break
   "$1" 0 _break_one_slot
 
-  for options in --list "--overdue $K*" "--runs $K" "--forget $K" --doctor; do
+  "$1" 0 _register
+
+  for options in --list "--overdue $K*" "--runs $K" "--pause $K*" "--resume $K*" "--forget $K" --doctor; do
     # shellcheck disable=SC2086
     "$1" 0 "$RLOCK" $options
   done
@@ -45,6 +48,12 @@ _renew_and_release_by_note() {
   rl --acquire -t 1m --note paused || return
   rl --renew -t 2m --note paused || return
   rl --release --note paused
+}
+
+_register() {
+  printf '%s\n' "RLOCK_URL=$RLOCK_URL" RLOCK_CONFIG=/dev/null "0 2 * * * (rlock -k $K.new --max-run 1h) true" |
+    "$RLOCK" --crontab - >"$T/jobs" || return
+  "$RLOCK" --register "$T/jobs" && "$RLOCK" --forget "$K.new"
 }
 
 _with_id() {

@@ -87,6 +87,16 @@ jobs_run_once() {
   is "$(grep -o '"outcome"' <<<"$output" | wc -l)" 2
 }
 
+paused_job() {
+  local job=(-k "$K" -k "$K.2" --every 1h --attempts 3 --history 5)
+  exits 3 "${job[@]}" -- sh -c 'exit 3'
+  exits 0 --pause "$K" --note mine
+  exits 75 --pause "$K" --note mine
+  exits 75 "${job[@]}" -- sh -c 'exit 3'
+  exits 0 --resume "$K" --note mine
+  exits 3 "${job[@]}" -- sh -c 'exit 3'
+}
+
 tokens() {
   local first token
   first=$("$RLOCK" -k "$K" --fence -- printenv RLOCK_FENCE)
@@ -137,7 +147,7 @@ joined_runs() {
 
 # What works on every server and through every proxy.
 basic_features() {
-  features exclusive_lock three_waiters newest_waiter_wins shared_and_slots jobs_run_once \
+  features exclusive_lock three_waiters newest_waiter_wins shared_and_slots jobs_run_once paused_job \
     tokens notes broken_lock
   joined_runs
 }
