@@ -373,6 +373,33 @@ has_given_up() {
   has_run_once
 }
 
+# On a busy machine, the wait for the replica may time out before the pause arrives, with 69.
+@test "a job ends if its start is refused while a replica has to confirm another of its locks" {
+  local replica run
+  r config set repl-diskless-sync-delay 0
+  PRIMARY=$REDIS_PORT
+  node replica --replicaof 127.0.0.1 "$REDIS_PORT"
+  replica=$(at "$PORT" info server | sed -n 's/^process_id:\([0-9]*\).*/\1/p')
+  wait_until 15 _replicas 1
+  disturb start hold
+  start --replicas 1 --command-timeout 1m -t 12 -w 1m
+  run=$PID
+  wait_line "$T/relay/log" hold
+
+  kill -STOP "$replica"
+  r del lock:z
+  wait_until "$WAIT_BOUND" eval 'r info clients | grep -q "^blocked_clients:1"'
+  "$RLOCK" --pause "$K" -n
+  touch "$T/relay/go"
+  ended "$run"
+  kill -CONT "$replica"
+
+  [[ $status == @(75|69) ]]
+  ran 0
+  no_key
+  no_key lock:z
+}
+
 @test "a job gives up at once if the server denies its start" {
   disturb start "-NOPERM this user has no permissions to run the 'eval' command"
   start -w 1h
