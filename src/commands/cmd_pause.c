@@ -39,7 +39,7 @@ refuse_second_pause(const struct named_jobs *jobs, const struct named_job *job, 
 
 	jobs->outcome->kind = OUTCOME_BUSY;
 	log_say(&log, LOG_LEVEL_NORMAL,
-	    "already %s, so nothing has changed (for a pause of your own, use another --note)",
+	    "already %s, so nothing has changed (if that pause is yours, check with --list that no run is left; otherwise use another --note)",
 	    job_text_name_pause(token, pause));
 }
 

@@ -26,6 +26,12 @@ put_advice(struct buf *out, const struct config *cfg, const char *lead, struct s
 	buf_printf(out, " (%s %s)\n", lead, suggestion_format(cfg, s, command, sizeof(command)));
 }
 
+static bool
+stays_paused(const struct named_job *job)
+{
+	return job->status.pause_count > (job->pause != NULL ? 1U : 0U);
+}
+
 static void
 put_other_pauses(struct buf *out, const struct config *cfg, const struct named_job *job)
 {
@@ -71,7 +77,8 @@ put_skipped_runs(struct buf *out, const struct config *cfg, const struct named_j
 	const struct job *record = &job->status.job;
 	char when[ZONE_TIME_MAX];
 
-	if (record->skips == 0)
+	/* If an attempt is still running, the pause has only skipped the hosts that waited for it. */
+	if (record->skips == 0 || record->running_since_ms >= 0)
 		return;
 
 	zone_format_minute(NULL, record->skipped_ms, when);
@@ -81,8 +88,12 @@ put_skipped_runs(struct buf *out, const struct config *cfg, const struct named_j
 	else
 		buf_printf(out, "%" PRId64 " runs were skipped, the last at %s", record->skips,
 		    when);
-	put_advice(out, cfg,
-	    "to run it now:", (struct suggestion) { .action = "run-now", .key = job->name });
+
+	if (stays_paused(job))
+		buf_puts(out, "\n");
+	else
+		put_advice(out, cfg, "to run it now:",
+		    (struct suggestion) { .action = "run-now", .key = job->name });
 }
 
 static int
@@ -92,7 +103,7 @@ print_jobs(const struct named_jobs *jobs)
 	struct buf text = { 0 };
 
 	for (job = jobs->first; job != NULL; job = job->next) {
-		if (job->pause != NULL && job->status.pause_count == 1) {
+		if (job->pause != NULL && !stays_paused(job)) {
 			job_text_begin_line(&text, job->name);
 			buf_puts(&text, "resumed\n");
 		}

@@ -223,7 +223,7 @@ explain_miss(const struct search *s, struct fault *fault)
 
 	if (s->name != NULL && !s->has_crontab)
 		return fault_set_advised(fault, FAULT_USAGE,
-		    "name /etc/crontab, a file in /etc/cron.d, or your user for your own crontab",
+		    "after the one job, name /etc/crontab, a file in /etc/cron.d, or your user for your own crontab",
 		    "'%.200s' is not an installed crontab", s->name);
 	if (s->keys[0] == '\0')
 		return fault_set_advised(fault, FAULT_USAGE, advice,

@@ -20,7 +20,7 @@
 /* Times are in ms since 1970, by the clock of this host. */
 struct start_time {
 	int64_t		 at_ms;		/* when the run started */
-	int64_t		 effective_ms;	/* SCHEDULE_EARLY_MS later; this time decides the period */
+	int64_t		 effective_ms;	/* normally SCHEDULE_EARLY_MS later; this time decides the period */
 
 	/* The rest is only for a crontab expression. */
 	int64_t		 grace_ms;	/* --grace, or its default for this period */

@@ -315,6 +315,29 @@ needs_directory() {
   ran 3
 }
 
+@test "after a change of the schedule, only --force repeats a success" {
+  install_job "$(mark) $NOTE"
+  as_cron
+  convert "$LATER $(mark) $NOTE" >./crontab
+  run_now
+  is "$status $(state)" '75 ok 0'
+  ran 1
+  run_now --force
+  ran 2
+}
+
+@test "a run by hand in the last seconds of a period does not replace the next scheduled run" {
+  needs_faketime
+  convert "0 2 * * * $(mark) $NOTE" >./crontab
+  clock_shows '@2024-03-04 01:59:55'
+  printf '%s\n' "${CLOCK[@]}" >>etc/environment
+  run_now
+  is "$status" 0
+  clock_shows '@2024-03-04 02:00:01'
+  "${ON[@]}" "${CLOCK[@]}" sh -c "$(tail -n 1 crontab | cut -d' ' -f6-)"
+  ran 2
+}
+
 @test "used-up attempts do not prevent it, and its success ends the alarm" {
   install_job "$(mark) echo >>ran; test -e fixed"
   as_cron
@@ -494,7 +517,7 @@ install_file() { convert "$DAILY ${2:-ann} $(mark) echo $1" >"etc/$1"; }
   cp etc/cron.d/shop copy
   for name in copy missing bob /etc/cron.d; do
     run_now $name
-    is "$status $output" "64 rlock: $K: '$name' is not an installed crontab (name /etc/crontab, a file in /etc/cron.d, or your user for your own crontab)"
+    is "$status $output" "64 rlock: $K: '$name' is not an installed crontab (after the one job, name /etc/crontab, a file in /etc/cron.d, or your user for your own crontab)"
   done
 }
 

@@ -181,7 +181,7 @@ pastes() {
     pause "$K" ${note:+--note "$note"}
     before=$(r zrange "$PAUSES" 0 -1 withscores)
     pause '*' --note "$note" -t 2s
-    is "$status $output" "75 rlock: $K: already paused ${note:+($note) }by $ME, so nothing has changed (for a pause of your own, use another --note)"
+    is "$status $output" "75 rlock: $K: already paused ${note:+($note) }by $ME, so nothing has changed (if that pause is yours, check with --list that no run is left; otherwise use another --note)"
     is "$(r zrange "$PAUSES" 0 -1 withscores)" "$before"
     no_key 'rlock:pause:{lock:another}'
   done
@@ -624,6 +624,21 @@ waiter_is_skipped() {
 
   rl "${JOB[@]}" true
   pause "$K"
+  resume "$K"
+  is "$output" "$K: resumed"
+}
+
+@test "--resume advises no run of a job that stays paused, and names no skip while its attempt runs" {
+  pause "$K" --note one
+  pause "$K" --note two
+  is_skipped
+  resume "$K" --note one
+  said <(echo "${lines[1]}") "^$K: a run was skipped at $MINUTE\$"
+  resume "$K" --note two
+
+  hold_as job "${JOB[@]}"
+  try "$RLOCK" --pause "$K" -n
+  is_skipped
   resume "$K"
   is "$output" "$K: resumed"
 }

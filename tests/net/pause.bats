@@ -379,7 +379,7 @@ has_given_up() {
   r config set repl-diskless-sync-delay 0
   PRIMARY=$REDIS_PORT
   node replica --replicaof 127.0.0.1 "$REDIS_PORT"
-  replica=$(at "$PORT" info server | sed -n 's/^process_id:\([0-9]*\).*/\1/p')
+  replica=$PID
   wait_until 15 _replicas 1
   disturb start hold
   start --replicas 1 --command-timeout 1m -t 12 -w 1m
@@ -391,8 +391,9 @@ has_given_up() {
   wait_until "$WAIT_BOUND" eval 'r info clients | grep -q "^blocked_clients:1"'
   "$RLOCK" --pause "$K" -n
   touch "$T/relay/go"
-  ended "$run"
+  wait_until "$WAIT_BOUND" eval '[[ $(outcomes) == *paused* ]] || ! kill -0 "$run"'
   kill -CONT "$replica"
+  ended "$run"
 
   [[ $status == @(75|69) ]]
   ran 0
