@@ -15,9 +15,6 @@
 #include "output/messages.h"
 #include "commands/named_jobs.h"
 
-/* The exit status if no pause has ended. */
-#define FOUND_NOTHING 1
-
 static void
 put_advice(struct buf *out, const struct config *cfg, const char *lead, struct suggestion s)
 {
@@ -137,7 +134,7 @@ end_pauses(struct named_jobs *jobs)
 	if (has_pause)
 		return 0;
 
-	jobs->outcome->status = FOUND_NOTHING;
+	jobs->outcome->status = NAMED_JOBS_NOT_FOUND;
 	if (cfg->note == NULL || cfg->note[0] == '\0')
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "no pause has ended, because these jobs have none without a note");

@@ -69,7 +69,8 @@ lock_list_add(struct lock_list *l, const char *name, int server, void *data)
 
 	if ((copy = strdup(name)) == NULL)
 		return fault_set_no_memory(&l->query->outcome->fault);
-	l->locks[l->count++] = (struct listed_lock) { copy, server, data };
+	l->locks[l->count++] =
+	    (struct listed_lock) { .name = copy, .server = server, .data = data };
 	return 0;
 }
 

@@ -10,9 +10,6 @@
 #include "options/suggestion.h"
 #include "commands/find_locks.h"
 
-/* The exit status if a pattern matches no job. */
-#define FOUND_NOTHING 1
-
 struct search {
 	struct named_jobs *jobs;
 	struct patterns patterns;
@@ -69,12 +66,12 @@ report_unmatched_patterns(const struct search *search)
 			continue;
 
 		o->kind = OUTCOME_RAN;
-		o->status = FOUND_NOTHING;
+		o->status = NAMED_JOBS_NOT_FOUND;
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "no job matches '%.100s', so nothing has changed (see %s)",
 		    password_safe_quote(cfg->patterns[i], shown), command);
 	}
-	return o->status == FOUND_NOTHING;
+	return o->status == NAMED_JOBS_NOT_FOUND;
 }
 
 int

@@ -10,6 +10,9 @@
 
 #include "commands/lock_list.h"
 
+/* The exit status if a pattern matches no job, or no pause has ended. */
+#define NAMED_JOBS_NOT_FOUND 1
+
 struct named_job {
 	struct named_job	*next;
 	struct lock_status	 status;	/* from before any change */
