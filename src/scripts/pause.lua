@@ -1,5 +1,5 @@
 -- pause.lua: begins or ends one pause of a job.
--- include: lock_state.lua wrong_type.lua queue.lua job_store.lua pauses.lua
+-- include: lock_state.lua wrong_type.lua queue.lua job_store.lua pauses.lua links.lua
 --
 -- Arguments:
 --   token    the token of the pause
@@ -9,7 +9,8 @@
 --   channel  the job's channel (status.lua)
 --
 -- Returns:
---   {OK, runner}       The pause is in force.  runner is the token of the attempt that runs, or ''.
+--   {OK, runner}       The pause is in force.  runner is the token of the attempt that runs, or of a
+--                      nested run that has outlived it, or ''.
 --   {FREE, ''}         The pause has ended.
 --   {HELD, token}      Another pause has the same note, and nothing has changed.
 --   {WRONG_TYPE, key}
@@ -26,6 +27,21 @@ end
 local function store(score, member)
   call('ZADD', pause_key, format_integer(score), member)
   call('PEXPIREAT', pause_key, format_integer(math.max(get_highest_score(pause_key), now) + REMEMBER_MS))
+end
+
+local function find_runner()
+  read_job()
+  local running = find_running_attempt()
+  -- A run that still needs other locks meets the pause in start_job.lua.
+  if running then return running.open ~= WAITS and running.token end
+
+  read_links()
+  for _, holder in ipairs(holders) do
+    local _, lineage = get_lineage(holder.digits)
+    for _, schedule in ipairs(schedules) do
+      if schedule.token and lineage[get_digits(schedule.token)] then return holder.token end
+    end
+  end
 end
 
 if find_key_of_wrong_type({[pause_key] = 'ZCARD'}) then return reply_wrong_type(pause_key) end
@@ -52,7 +68,4 @@ if not own then
   try('PUBLISH', args.channel, 'look')
 end
 
--- A run that still needs other locks meets the pause in start_job.lua.
-read_job()
-local running = find_running_attempt()
-return {OK, running and running.open ~= WAITS and clip(running.token) or ''}
+return {OK, clip(find_runner())}
