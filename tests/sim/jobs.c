@@ -13,7 +13,8 @@
  *
  *   every      In each period, the server records one success.  If there is none, a run has
  *              failed, and the job takes so long that no time was left for another one.
- *              A period with a stall may have none, since the lease can expire.
+ *              A period with a stall may have none, since the lease can expire, and so may one in
+ *              which a pause has skipped a run.
  *   attempts   In some rounds with stalls, the job has the default of one attempt.  A request
  *              that times out does not use it up, so a run is refused only after a command has
  *              started.
@@ -29,6 +30,7 @@
 #include "faults.h"
 #include "line.h"
 #include "network.h"
+#include "pausers.h"
 #include "process.h"
 #include "rules.h"
 #include "world.h"
@@ -40,11 +42,12 @@
 #define END ((PERIODS + 3) * PERIOD)
 
 /* A host starts the job although the last run still waits, so it has two processes. */
-_Static_assert(2 * HOSTS <= PROCESSES_MAX, "two processes for each host");
+_Static_assert(2 * HOSTS + PAUSERS <= PROCESSES_MAX, "two processes for each host");
 
 /* What is to happen in each period of a round with stalls.  The numbers count down. */
 static struct {
 	bool has_stall;
+	bool met_pause; /* one of its runs; in any round */
 	int failures;
 	int releases_to_stall; /* 1: the next release stalls */
 	struct run *late_run;  /* whose first request arrived half a period late, and was granted */
@@ -54,11 +57,11 @@ static struct {
 static struct {
 	int period;
 	struct run *run;
-	bool started;	/* its command */
-	int status;	/* of the command, as of waitpid(2) */
-	bool is_late;	/* its first request waits for the end of a stall */
-	bool has_entry; /* in the history */
-} facts[HOSTS * PERIODS];
+	bool started;	      /* its command */
+	int status;	      /* of the command, as of waitpid(2) */
+	bool is_late;	      /* its first request waits for the end of a stall */
+	bool has_entry;	      /* in the history */
+} facts[2 * HOSTS * PERIODS]; /* with room for the pausers */
 
 static struct line line;
 static int fact_count;
@@ -86,7 +89,8 @@ run_job(struct process *p)
 
 	trace(p->id, "exits with %d", status);
 	note_end(p);
-	if (status == BUSY && has_stalls &&
+	plans[facts[p->run->number].period].met_pause |= p->run->met_pause;
+	if (status == BUSY && has_stalls && !p->run->met_pause &&
 	    last_began_at < (facts[p->run->number].period + 1) * PERIOD)
 		break_rule(0, "attempts", "rlock %d is refused, and no command has started", p->id);
 	/* The job may fail, and the time to wait may be over. */
@@ -231,6 +235,9 @@ check_entry(const struct text *entry, int *succeeded, int *others)
 
 	snprintf(text, sizeof(text), "%.*s", (int)entry->len, entry->data);
 	(void)sscanf(text, "%*d %*d %d %15[a-z]", &status, outcome);
+	if (strcmp(outcome, "paused") == 0 && r->met_pause)
+		return;
+
 	i = r->number;
 	facts[i].has_entry = true;
 	if (strcmp(outcome, "ran") == 0 && status == 0)
@@ -264,7 +271,7 @@ check_history(void)
 		successes += succeeded[i];
 		failures += others[i];
 		skipped_periods += succeeded[i] == 0;
-		if (plans[i].has_stall && succeeded[i] == 0)
+		if ((plans[i].has_stall || plans[i].met_pause) && succeeded[i] == 0)
 			continue;
 		if (succeeded[i] == 2 && plans[i].late_run != NULL &&
 		    admitted(REPEAT_LATE_REQUEST, plans[i].late_run))
@@ -330,12 +337,18 @@ jobs_play_round(uint64_t seed)
 		schedule_with_stalls();
 	else
 		schedule();
+	pausers_begin(&(struct pausers_setting) { .url = "redis://127.0.0.1",
+	    .jobs = 1,
+	    .first_process = 2 * HOSTS,
+	    .until = PERIODS * PERIOD,
+	    .length_us = PERIOD });
 	while (rules_broken_lock() == -1 && (world_now < END || processes_any_alive()))
 		(void)world_step();
 	if (rules_broken_lock() == -1)
 		rules_end();
 	if (rules_broken_lock() == -1)
 		check_history();
+	pausers_end();
 	for (i = 0; i < 2 * HOSTS; i++)
 		memory_free_all(&processes[i]);
 	rounds++;

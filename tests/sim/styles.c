@@ -6,6 +6,7 @@
 #include "styles.h"
 
 #include "operator.h"
+#include "pausers.h"
 #include "process.h"
 #include "replication.h"
 #include "rules.h"
@@ -106,6 +107,8 @@ styles_begin(void)
 	styles.supersedes = styles.kind_of_a == 'x' && one_in(3);
 	styles.kill_after_us = one_in(3) ? 20 * SECOND : KILL_AFTER;
 	styles.job = (enum job)pick(3);
+	if (pausers_exist() && styles.job == JOB_ONCE)
+		styles.job = JOB_DURATION;
 	styles.retake_odds = pick(3);
 
 	has_common_styles = operator_is_drill() || one_in(2);
@@ -161,9 +164,15 @@ add_lock_option(struct line *line, struct fact *f, const struct style *s)
 		line_add(line, "--on-lost=retake");
 	} else if (s->has_two_locks) {
 		f->has_two_locks = true;
-		f->has_private_lock = r->lock == JOB_LOCK || !one_in(4);
+		if (r->lock == JOB_LOCK)
+			f->has_private_lock = !pausers_exist() || one_in(2);
+		else
+			f->has_private_lock = !one_in(4);
+
 		if (f->has_private_lock)
 			line_add(line, "-k" PRIVATE_LOCK "%d", r->number);
+		else if (r->lock == JOB_LOCK) /* which then has to start with start_job.lua */
+			line_add(line, "-kC%d", r->number);
 		else
 			line_add(line, "-kC");
 	}
