@@ -7,7 +7,7 @@
  * begun.  It does not hold if a fault has removed it from the server's data.
  *
  *   paused   While a pause holds, no command of its job starts or runs, unless it has lost its lock.
- *   spared   Neither a pause nor a request that meets one takes a lock from a running command.
+ *   spared   Neither a pause nor a request to start a job takes a lock from a running command.
  *   skipped  The primary skips a run only for a pause that is in force, and never for a repeated
  *            request of an attempt that has started.
  *   resumed  After --resume has exited with 0, an earlier pause with its note is never in force again.
@@ -84,7 +84,7 @@ get_primary(void)
 	return setting.primary != NULL ? *setting.primary : &servers[0];
 }
 
-static const struct object *
+static struct object *
 find_key(const char *kind, int lock)
 {
 	char key[40];
@@ -301,7 +301,7 @@ check_holders(int job)
 	for (i = 0; i < processes_used; i++)
 		if ((holders_before >> i & 1) != 0 && !holds_lock(processes[i].run, job))
 			break_rule(job, "spared",
-			    "a pause takes lock %c from the command of rlock %d", 'A' + job, i);
+			    "a script takes lock %c from the command of rlock %d", 'A' + job, i);
 }
 
 static void
@@ -331,11 +331,10 @@ check_script(const struct run *r, const struct words *call, const char *reply, s
 	bool is_pause = strcmp(call->at[1].data, script_pause) == 0;
 	bool is_skip = is_skip_for_pause(reply, len);
 
-	if (!is_pause && !is_skip)
-		return;
-
-	read_pauses(job);
-	check_holders(job);
+	if (is_pause || asks_to_start(call))
+		check_holders(job);
+	if (is_pause || is_skip)
+		read_pauses(job);
 	if (is_skip)
 		check_skip(r, call, reply, len);
 }
@@ -385,10 +384,17 @@ on_repeat_start(const struct event *e)
 {
 	const struct process *p = e->object;
 	const struct start *start = &starts[p->id];
+	const struct run *r = p->run;
+	int64_t expires_at;
 
-	if (p->task.running && start->run == p->run && !p->run->has_lost_attempt &&
-	    holds_lock(p->run, p->run->lock))
-		repeat(start->run, &start->call);
+	if (!p->task.running || start->run != r || r->has_lost_attempt || !holds_lock(r, r->lock))
+		return;
+
+	expires_at = find_key(NULL, r->lock)->expires_at;
+	repeat(r, &start->call);
+	/* The rules of -p follow the leases, and do not see this request. */
+	if (setting.primary != NULL && holds_lock(r, r->lock))
+		find_key(NULL, r->lock)->expires_at = expires_at;
 }
 
 static void
