@@ -13,7 +13,7 @@
  *   resumed  After --resume has exited with 0, an earlier pause with its note is never in force again.
  *   note     Two pauses of a job with the same note never hold at once.
  *   status   Without faults, --pause exits with 75 only because of -w, -t or its note, and neither
- *            action exits with an error.
+ *            action exits with an error.  -p does not check this.
  *   expiry   The key of the pauses expires.
  */
 #include "pausers.h"
