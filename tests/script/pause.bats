@@ -217,6 +217,21 @@ is_skipped() { is "$(ask_job "$@")" "3 $DEPLOY -3"; }
   is "$(shown '.holders[].token')" "$B"
 }
 
+@test "a pause names an inner job that has outlived the attempt" {
+  like "$(ask_job "$A")" '0 *'
+  like "$(ABOVE=$A ask_job "$B")" '0 *'
+  like "$(joined release_job "$A" 0 3 ran)" '0 *'
+  is "$(pause_job "$DEPLOY")" "0 $B"
+}
+
+@test "a repeated request of an inner job keeps the lock after the outer attempt has succeeded" {
+  like "$(ask_job "$A")" '0 *'
+  like "$(ABOVE=$A ask_job "$B")" '0 *'
+  like "$(joined release_job "$A" 1 0 ran)" '0 *'
+  like "$(ABOVE=$A ask_job "$B")" '0 *'
+  is "$(shown '.holders[].token')" "$B"
+}
+
 @test "a pause notifies the waiters, and a skipped waiter leaves the queue" {
   acquire_fast "$A"
   hear "$B"
