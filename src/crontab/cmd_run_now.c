@@ -223,12 +223,15 @@ start_job(const struct config *cfg, const struct cron_installed *tab, const stru
 int
 cmd_run_now(const struct config *cfg, struct outcome *o)
 {
-	const struct passwd *user = getpwuid(getuid());
+	const struct passwd *user;
 	struct cron_installed tab;
 	struct buf options = { 0 };
 
-	if (user == NULL)
-		return fault_set(&o->fault, FAULT_USAGE, 0,
+	if (system_avoid_nss_modules() == -1)
+		return fault_set_no_memory(&o->fault);
+	if ((user = getpwuid(getuid())) == NULL)
+		return fault_set_advised(&o->fault, FAULT_USAGE,
+		    "the static binary knows only the users in /etc/passwd",
 		    "the user with the ID %ld has no name, and so no crontab", (long)getuid());
 
 	/* This needs the caller's variables, which start_job removes. */

@@ -20,10 +20,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#if defined(RLOCK_STATIC) && defined(__GLIBC__)
-#include <nss.h>
-#endif
-
 #include "util/system.h"
 #include "options/endpoint.h"
 #include "net/name_cache.h"
@@ -217,12 +213,8 @@ resolve_start(struct loop *loop, const char *host, resolve_fn fn, void *arg, str
 		goto out;
 	if ((r->round = name_cache_begin_round(host)) == -1)
 		goto out;
-#if defined(RLOCK_STATIC) && defined(__GLIBC__)
-	/* These two are part of glibc.  Any other source in nsswitch.conf would
-	 * load a module that was built for the system's own libc. */
-	if (__nss_configure_lookup("hosts", "files dns") == -1)
+	if (system_avoid_nss_modules() == -1)
 		goto out;
-#endif
 
 	if (pipe2(ends, O_CLOEXEC) == -1) {
 		error = errno;

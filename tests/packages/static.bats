@@ -100,6 +100,15 @@ worked() {
   done
 }
 
+@test "static: finds the user in /etc/passwd, whatever modules the system's files name" {
+  alone "$(dpkg --print-architecture)"
+  put /etc/nsswitch.conf <<<'passwd: sss systemd'
+  put /etc/passwd <<<'admin:x:0:0::/:/bin/sh'
+  put /etc/crontab </dev/null
+  run env -i "$(type -P chroot)" "$R" /rlock --run-now job /etc/crontab
+  like "$output" '*no job with --every in the crontabs that admin can read*'
+}
+
 @test "static: does not wait for a dead first name server as long as the resolver would" {
   alone "$(dpkg --print-architecture)"
   tls_server other
