@@ -60,6 +60,7 @@ static struct {
 	bool started;	      /* its command */
 	int status;	      /* of the command, as of waitpid(2) */
 	bool is_late;	      /* its first request waits for the end of a stall */
+	bool is_paused_late;  /* it had waited for all of its period when a pause skipped it */
 	bool has_entry;	      /* in the history */
 } facts[2 * HOSTS * PERIODS]; /* with room for the pausers */
 
@@ -90,6 +91,8 @@ run_job(struct process *p)
 	trace(p->id, "exits with %d", status);
 	note_end(p);
 	plans[facts[p->run->number].period].met_pause |= p->run->met_pause;
+	facts[p->run->number].is_paused_late =
+	    p->run->met_pause && world_now >= (facts[p->run->number].period + 1) * PERIOD;
 	if (status == BUSY && has_stalls && !p->run->met_pause &&
 	    last_began_at < (facts[p->run->number].period + 1) * PERIOD)
 		break_rule(0, "attempts", "rlock %d is refused, and no command has started", p->id);
@@ -239,6 +242,9 @@ check_entry(const struct text *entry, int *succeeded, int *others)
 		return;
 
 	i = r->number;
+	if (strcmp(outcome, "missed") == 0 && facts[i].is_paused_late)
+		return;
+
 	facts[i].has_entry = true;
 	if (strcmp(outcome, "ran") == 0 && status == 0)
 		succeeded[facts[i].period]++;
