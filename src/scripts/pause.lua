@@ -55,6 +55,9 @@ for _, pause in ipairs(read_pauses('-inf')) do
     own = pause
   elseif pause.ends > now and get_note(pause.token) == get_note(token) then
     twin = pause
+  elseif pause.ends > 0 and pause.ends <= now then
+    -- If the clock is set back, it must not return next to a new pause with its note.
+    store(-pause.ends, pause.member)
   end
 end
 

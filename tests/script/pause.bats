@@ -114,6 +114,14 @@ is_skipped() { is "$(ask_job "$@")" "3 $DEPLOY -3"; }
   is "$(pauses)" "$(token 6)deploy"
 }
 
+@test "a pause that has expired is marked as ended, so a clock that is set back cannot give it a twin" {
+  pause_job "$DEPLOY"
+  local end=$(($(date +%s) * 1000 - 5000))
+  set_score "$DEPLOY" "$end"
+  is "$(pause_job "$TWIN")" '0 '
+  like "$(stored_pauses)" "* $DEPLOY -$end * $TWIN *"
+}
+
 @test "a job stays paused until its last pause has ended, and a run is told of the oldest" {
   r zadd "$PAUSE" $(($(now_ms) + 2 * HOUR)) "1000 0 $PLAIN"
   pause_job "$DEPLOY"
