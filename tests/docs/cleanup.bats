@@ -16,7 +16,7 @@ blocks_with_kill_after() {
         my ($block, $rest) = ($&, substr $section, pos $section);
         my ($kill_after) = $block =~ /--kill-after[", =]+(\d\w*)/ or next;
         my ($ttl) = $block =~ /(?:(?<![\w-])-t|\bttl)[", =:]+(\d\w*)/;
-        my ($seconds) = $rest =~ /in a server outage only ([\d.]+) seconds/;
+        my ($seconds) = $rest =~ /only ([\d.]+) seconds in a server outage/;
         print "$ttl|$kill_after|$seconds|$heading\n";
       }
     }' "$MANUAL"/*.md "$README"

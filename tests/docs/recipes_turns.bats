@@ -83,7 +83,7 @@ rolls_back_remotely() {
 
 @test "a rollback that takes the lock waits for the lease of a remote host that has died" {
   remote_setup
-  sed -i 's/-t 2m/-t 4/' activate
+  sed -i 's/--kill-after/-t 4 &/' activate
   rollout_is './activate new'
   rolls_back_remotely
   deploys v1
