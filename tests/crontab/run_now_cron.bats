@@ -64,8 +64,8 @@ write_crontab() { # NAME [USER]
       sh -ec 'umask 077; for job; do rlock --run-now $job; done' sh \
       $user.{own,system}.{sh,bash}.{plain,test,hand}
   done
-  # bash sets no _ for a program that replaces it.  In a generated line, a second shell sets it.
-  sed -i '\|^_=/usr/local/bin/rlock$|d' "$T"/cron/*.bash.hand
+  # bash, even as sh, sets no _ for a program that replaces it.  In a generated line, a second shell sets it.
+  sed -i '\|^_=/usr/local/bin/rlock$|d' "$T"/cron/*.hand
   diff -r "$T/cron" "$T/shared/results"
 
   said "$T/cron/ann.own.sh.plain" '^shell /bin/sh, directory /opt/ann, '
