@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The links between documents work.
+# shellcheck disable=SC2016
 
 load ../lib/rlock
 load docs
