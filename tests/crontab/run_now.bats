@@ -330,7 +330,7 @@ needs_directory() {
   needs_faketime
   convert "0 2 * * * $(mark) $NOTE" >./crontab
   clock_shows '@2024-03-04 01:59:55'
-  printf '%s\n' "${CLOCK[@]}" >>etc/environment
+  printf '%s\n' "${CLOCK[@]}" ASAN_OPTIONS=verify_asan_link_order=0 >>etc/environment
   run_now
   is "$status" 0
   clock_shows '@2024-03-04 02:00:01'
