@@ -96,6 +96,7 @@ comes_first() {
   calls_before SIGTERM
   is "$(grep -c '"/proc/[0-9]*/stat"' "$T/calls")" 16
   unsaid '^write\(2,' "$T/calls"
+  ended "$PID"
   said "$T/err" 'as requested'
 }
 
