@@ -24,13 +24,11 @@ none_on_timer(void *arg)
 }
 
 static void
-none_ask(struct backend *b, const struct question *q, size_t count, int64_t limit_ms)
+none_ask(struct backend *b, const struct question *q, size_t, int64_t)
 {
 	struct none *n = (struct none *)b;
 
-	(void)count; /* a run asks about one lock */
-	(void)limit_ms;
-
+	/* A run asks about one lock. */
 	n->lock = q->lock;
 	n->answer = (struct answer) { .op = q->op, .verdict = VERDICT_OK, .sent_at = system_now() };
 	loop_timer_set(n->loop, &n->timer, n->answer.sent_at);

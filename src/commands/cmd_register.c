@@ -47,11 +47,10 @@ set_job_options(const struct listed_lock *listed, struct lock *lock)
 }
 
 static int
-note_answer(void *arg, struct listed_lock *listed, const struct answer *answer)
+note_answer(void *, struct listed_lock *listed, const struct answer *answer)
 {
 	struct registrant *job = listed->data;
 
-	(void)arg;
 	job->is_new = job->is_new || answer->is_new;
 	return 0;
 }

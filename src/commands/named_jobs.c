@@ -27,15 +27,13 @@ find_pause(const struct lock_status *s, const char *note)
 }
 
 static int
-add_job(void *arg, const struct find_locks_facts *facts, const char *key,
-    const struct lock_status *s)
+add_job(void *arg, const struct find_locks_facts *, const char *key, const struct lock_status *s)
 {
 	struct search *search = arg;
 	struct named_jobs *jobs = search->jobs;
 	size_t size = strlen(key) + 1;
 	struct named_job *job;
 
-	(void)facts;
 	if (!job_is_known(&s->job))
 		return 0;
 	if ((job = calloc(1, sizeof(*job) + size)) == NULL)
@@ -117,11 +115,10 @@ set_token(const struct listed_lock *listed, struct lock *lock)
 }
 
 static int
-note_answer(void *arg, struct listed_lock *listed, const struct answer *answer)
+note_answer(void *, struct listed_lock *listed, const struct answer *answer)
 {
 	struct named_job *job = listed->data;
 
-	(void)arg;
 	job->verdict = answer->verdict;
 	memcpy(job->holder, answer->holder, sizeof(job->holder));
 	return 0;

@@ -128,14 +128,14 @@ resolve_on_found(void *arg)
 
 /* Read one thread's result.  The lookup fails only if all threads do. */
 static void
-resolve_on_result(void *arg, short revents)
+resolve_on_result(void *arg, short)
 {
 	struct resolve *r = arg;
 	bool has_found = r->found_timer.at != TIME_NEVER;
 	struct result result;
 	struct fault fault;
 
-	(void)revents; /* if the pipe has an error, read reports it */
+	/* If the pipe has an error, read reports it. */
 	if (read(r->watch.fd, &result, sizeof(result)) != sizeof(result)) {
 		if (errno == EAGAIN)
 			return;

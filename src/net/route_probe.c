@@ -35,13 +35,13 @@ note_reaction(struct route_probe *p)
 }
 
 static void
-route_probe_on_ready(void *arg, short revents)
+route_probe_on_ready(void *arg, short)
 {
 	static const char ping[] = "PING\r\n";
 	struct route_probe *p = arg;
 	char byte;
 
-	(void)revents; /* socket_recv reports any error */
+	/* socket_recv reports any error. */
 	if (!p->has_sent)
 		(void)socket_send(p->socket, ping, sizeof(ping) - 1);
 	p->has_sent = true;
@@ -51,9 +51,8 @@ route_probe_on_ready(void *arg, short revents)
 }
 
 static void
-route_probe_on_failed(void *arg, const struct fault *fault)
+route_probe_on_failed(void *arg, const struct fault *)
 {
-	(void)fault;
 	note_reaction(arg);
 }
 

@@ -83,12 +83,12 @@ unwatch_and_close(struct socket *s, struct loop_watch *w)
 }
 
 static void
-socket_on_probe_ready(void *arg, short revents)
+socket_on_probe_ready(void *arg, short)
 {
 	struct socket *s = arg;
 	char reply[16] = "";
 
-	(void)revents; /* send and recv report any error */
+	/* send and recv report any error. */
 	if (s->probe.events == POLLOUT) {
 		s->probe.events = POLLIN;
 		(void)send(s->probe.fd, "PING\r\n", 6, MSG_DONTWAIT | MSG_NOSIGNAL);

@@ -109,12 +109,11 @@ load_identity(struct fault *fault)
 }
 
 static int
-check_certificate(X509_STORE_CTX *peer, void *unused)
+check_certificate(X509_STORE_CTX *peer, void *)
 {
 	SSL *ssl = ossl.X509_STORE_CTX_get_ex_data(peer, ossl.SSL_get_ex_data_X509_STORE_CTX_idx());
 	struct tls *t = ossl.SSL_get_ex_data(ssl, 0);
 
-	(void)unused;
 	if (!shared.insecure)
 		t->verdict = tls_trust_check(&shared.trust, peer, &t->names);
 
@@ -212,14 +211,10 @@ announce_name(struct tls *t)
 
 /* OpenSSL calls this for each message of TLS itself, sent or received. */
 static void
-note_message(int is_sent, int version, int type, const void *data, size_t len, SSL *ssl,
-    void *unused)
+note_message(int is_sent, int, int type, const void *data, size_t len, SSL *ssl, void *)
 {
 	struct tls *t = ossl.SSL_get_ex_data(ssl, 0);
 	const unsigned char *bytes = data;
-
-	(void)version;
-	(void)unused;
 
 	if (type == SSL3_RT_HANDSHAKE && len > 0) {
 		t->has_spoken_last = is_sent;

@@ -11,9 +11,8 @@
 struct tls_api ossl = { TLS_API(ADDRESS) };
 
 int
-tls_api_load(struct fault *fault)
+tls_api_load(struct fault *)
 {
-	(void)fault;
 	return 0;
 }
 

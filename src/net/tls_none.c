@@ -5,10 +5,8 @@
  */
 #include "net/tls.h"
 
-#pragma GCC diagnostic ignored "-Wunused-parameter"
-
 void
-tls_read_files(const struct tls_options *o)
+tls_read_files(const struct tls_options *)
 {
 }
 
@@ -20,61 +18,61 @@ tls_library(struct fault *fault)
 }
 
 int
-tls_prepare(const struct tls_options *o, struct fault *fault)
+tls_prepare(const struct tls_options *, struct fault *fault)
 {
 	(void)tls_library(fault);
 	return -1;
 }
 
 struct tls *
-tls_new(const struct tls_options *o, const struct endpoint *server, struct fault *fault)
+tls_new(const struct tls_options *o, const struct endpoint *, struct fault *fault)
 {
 	(void)tls_prepare(o, fault);
 	return NULL;
 }
 
 void
-tls_delete(struct tls *t)
+tls_delete(struct tls *)
 {
 }
 
 int
-tls_handshake(struct tls *t, int fd)
+tls_handshake(struct tls *, int)
 {
 	return -1;
 }
 
 ssize_t
-tls_send(struct tls *t, int fd, const void *data, size_t len)
+tls_send(struct tls *, int, const void *, size_t)
 {
 	return -1;
 }
 
 ssize_t
-tls_recv(struct tls *t, int fd, void *data, size_t cap)
+tls_recv(struct tls *, int, void *, size_t)
 {
 	return -1;
 }
 
 bool
-tls_wants_write(const struct tls *t)
+tls_wants_write(const struct tls *)
 {
 	return false;
 }
 
 bool
-tls_is_unproven(const struct tls *t)
+tls_is_unproven(const struct tls *)
 {
 	return false;
 }
 
 void
-tls_fail_as_plain(struct tls *t)
+tls_fail_as_plain(struct tls *)
 {
 }
 
 const struct fault *
-tls_fault(const struct tls *t)
+tls_fault(const struct tls *)
 {
 	return NULL;
 }

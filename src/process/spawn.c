@@ -13,9 +13,8 @@
 #include "process/program.h"
 
 static void
-drop_signal(int signal)
+drop_signal(int)
 {
-	(void)signal;
 }
 
 /* From here on, the new process gets the job's signals itself.  But they must not suspend it before

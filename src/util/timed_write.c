@@ -22,11 +22,10 @@
 static volatile sig_atomic_t foreign;
 
 static void
-on_signal(int number, siginfo_t *info, void *context)
+on_signal(int number, siginfo_t *info, void *)
 {
 	int code_of_timer = number == SIGALRM ? SI_KERNEL : SI_TIMER;
 
-	(void)context;
 	if (info->si_code != code_of_timer)
 		foreign = 1;
 }

@@ -9,7 +9,7 @@ HEADERS  := $(sort $(wildcard src/*/*.h))
 run-lint = $(MAKE) --no-print-directory -k .lint-rules $(1) LINT_ARGUMENTS='$(2)'
 
 .lint-rules:
-	@$(EXPORT) CHECK_PARTS='$(CHECK_PARTS) $(SLOW_PARTS)' LINT_FLAGS="-std=c11 -Isrc $(subst ",\",$(RLOCK_CPPFLAGS))" \
+	@$(EXPORT) CHECK_PARTS='$(CHECK_PARTS) $(SLOW_PARTS)' LINT_FLAGS="$(STANDARD) -Isrc $(subst ",\",$(RLOCK_CPPFLAGS))" \
 	    bash tests/lint/lint.sh $(LINT_ARGUMENTS)
 
 lint: $(B)/rlock $(if $(LUA),$(B)/script_data.o) .lint-tools
