@@ -122,7 +122,8 @@ class Job:
         defaults = {name: one.get("default", "") for name, one in action["inputs"].items()}
         env |= {f"INPUT_{name.upper()}": expand(text) for name, text in (defaults | inputs).items()}
         env["GITHUB_ACTION_REPOSITORY"] = "OWNER/rlock"
-        main, post = (["node", f"{self.action}/{action['runs'][key]}"] for key in ("main", "post"))
+        node = f"{os.environ['PIPELINE_TOOLS']}/{action['runs']['using']}/bin/node"
+        main, post = ([node, f"{self.action}/{action['runs'][key]}"] for key in ("main", "post"))
         succeeded, state = self.execute(main, env, cancelable)
         self.posts.append((post, env | {f"STATE_{name}": text for name, text in state.items()}))
         return succeeded
