@@ -44,6 +44,7 @@ take_address() { ln -sf "$REDIS_SOCK" "$T/sock"; }
   local options
   quorum_start 1
   hold
+  end_suspicion
   redis_refuse OOM
   for options in '-E 0' '--on-unreachable run' '--on-unreachable skip' '-E 0 --every 1d'; do
     # shellcheck disable=SC2086
