@@ -58,6 +58,8 @@ kill_clients() {
 
 @test "a holder leaks neither memory nor descriptors if its connection is reset every 150 ms" {
   local worker fds rss
+  # AddressSanitizer's copies of stack frames would count as growth.
+  export ASAN_OPTIONS=${ASAN_OPTIONS:-}:detect_stack_use_after_return=0
   proxy_start
   hold_as a -u "$PROXY_URL" -t 2
   worker=$(worker_of "$PID_a") # it has the connection
