@@ -13,32 +13,30 @@
 #include "system.h"
 #include "world.h"
 
-#pragma GCC diagnostic ignored "-Wunused-parameter"
-
 struct tls {
 	enum { STATE_NEW, STATE_GREETING, STATE_OPEN } state;
 	struct fault fault;
 };
 
 const char *
-tls_library(struct fault *fault)
+tls_library(struct fault *)
 {
 	return "sim";
 }
 
 void
-tls_read_files(const struct tls_options *options)
+tls_read_files(const struct tls_options *)
 {
 }
 
 int
-tls_prepare(const struct tls_options *options, struct fault *fault)
+tls_prepare(const struct tls_options *, struct fault *)
 {
 	return 0;
 }
 
 struct tls *
-tls_new(const struct tls_options *options, const struct endpoint *server, struct fault *fault)
+tls_new(const struct tls_options *, const struct endpoint *, struct fault *)
 {
 	current->tls_opened_at = world_now;
 	return sim_calloc(1, sizeof(struct tls));
@@ -104,20 +102,20 @@ tls_recv(struct tls *t, int fd, void *data, size_t cap)
 }
 
 bool
-tls_wants_write(const struct tls *t)
+tls_wants_write(const struct tls *)
 {
 	return false;
 }
 
 /* rlock need not probe whether the server speaks TLS. */
 bool
-tls_is_unproven(const struct tls *t)
+tls_is_unproven(const struct tls *)
 {
 	return false;
 }
 
 void
-tls_fail_as_plain(struct tls *t)
+tls_fail_as_plain(struct tls *)
 {
 }
 
