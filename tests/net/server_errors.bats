@@ -287,7 +287,10 @@ _is_loading() { r ping 2>&1 | grep -q LOADING; }
   no_trace
 }
 
+# A server that has just started keeps the retry out of the queue, and may name the holder without
+# a write that it would refuse.
 @test "OOM: a run that tries to join the queue exits with 78" {
+  wait_past_recovery_time
   hold_as h
   r config set maxmemory 1 >/dev/null
   try rl -w 1 -- touch "$T/ran"
