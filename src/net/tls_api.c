@@ -20,15 +20,8 @@ tls_api_load(struct fault *)
 
 struct tls_api ossl;
 
-/* What rlock uses is the same in OpenSSL 3 and 4.  Version 1.1 numbers its
- * errors differently. */
-#if OPENSSL_VERSION_NUMBER >= 0x30000000L
+/* What rlock uses is the same in OpenSSL 3 and 4. */
 static const char *const libraries[] = { "libssl.so.3", "libssl.so.4", NULL };
-#define WANTED "libssl.so.3 or libssl.so.4"
-#else
-static const char *const libraries[] = { "libssl.so.1.1", NULL };
-#define WANTED "libssl.so.1.1"
-#endif
 
 /* ISO C has no cast from an object pointer to a function pointer, so this
  * copies the bytes. */
@@ -57,7 +50,7 @@ tls_api_load(struct fault *fault)
 	}
 	if (library == NULL)
 		return fault_set_advised(fault, FAULT_SETUP, "on Debian, install libssl3",
-		    "TLS needs OpenSSL's " WANTED ": %s", why);
+		    "TLS needs OpenSSL's libssl.so.3 or libssl.so.4: %s", why);
 
 #define LOOK_UP(name) look_up(library, #name, &ossl.name, &missing);
 	TLS_API(LOOK_UP)

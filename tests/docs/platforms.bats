@@ -19,7 +19,7 @@ mock() {
 }
 
 # mk ARGUMENTS...: make, with the mocks, and without the settings of the make that runs the tests.
-mk() { env -i PATH="$T/bin:$PATH" make --no-print-directory -C "$ROOT" B="$T/build" "$@"; }
+mk() { env -i PATH="$T/bin:$PATH" CC="${CC:-cc}" make --no-print-directory -C "$ROOT" B="$T/build" "$@"; }
 
 @test "on another system than Linux, make and make deps say so and do nothing else" {
   local target
@@ -43,12 +43,12 @@ deps() {
 @test "if dnf lacks a package, make deps names EPEL on RHEL, but not on Fedora" {
   mock dnf 'echo "Unable to find a match"; exit 1'
   mock rpm '[ "$*" = "--eval %{?rhel}" ] && echo 9'
-  deps deps.sh
+  deps deps.sh demo
   is "$status" 1
   said <(echo "${lines[-1]}") '^deps: .* hiredis .* from EPEL; .*dnf install epel-release'
 
   mock rpm echo
-  deps deps.sh
+  deps deps.sh demo
   is "$status" 1
   is "${lines[-1]}" 'Unable to find a match'
 }
@@ -93,6 +93,14 @@ deps() {
     'redis-server redis-server valkey-server'
 }
 
+@test "a cluster's node gets the option that Redis 8.12 demands, but only if its server knows it" {
+  mock old 'echo "Bad directive or wrong number of arguments" >&2; exit 1'
+  mock new "echo \"argument must be 'yes' or 'no'\" >&2; exit 1"
+  is "$(sh "$RLOCK_TESTS/lib/cluster-options.sh" "$T/bin/old")" '--cluster-enabled yes'
+  is "$(sh "$RLOCK_TESTS/lib/cluster-options.sh" "$T/bin/new")" \
+    '--cluster-enabled yes --cluster-bus-port-protected-mode no'
+}
+
 @test "deps-packages installs build-essential if it is missing, even if g++ is not" {
   mock g++ :
   mock apt-get '[ "$1" = update ] || exit 100'
@@ -104,11 +112,6 @@ deps() {
   deps packages/deps.sh
   is "$status" 100
   unsaid build-essential <(echo "$output")
-}
-
-@test "make links libdl and librt, which glibc needs before 2.34" {
-  mk -n >"$T/commands"
-  said "$T/commands" '--as-needed .* -o .*/rlock .*\.o .* -ldl -lrt *$'
 }
 
 # timers_fail ERROR: tries a run in which timerfd_create(2) fails.

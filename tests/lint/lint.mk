@@ -9,7 +9,7 @@ HEADERS  := $(sort $(wildcard src/*/*.h))
 run-lint = $(MAKE) --no-print-directory -k .lint-rules $(1) LINT_ARGUMENTS='$(2)'
 
 .lint-rules:
-	@$(EXPORT) CHECK_PARTS='$(CHECK_PARTS) $(SLOW_PARTS)' LINT_FLAGS="$(STANDARD) -Isrc $(subst ",\",$(RLOCK_CPPFLAGS))" \
+	@$(EXPORT) CC=$(call quote,$(CC)) CHECK_PARTS='$(CHECK_PARTS) $(SLOW_PARTS)' LINT_FLAGS="$(STANDARD) -Isrc $(subst ",\",$(RLOCK_CPPFLAGS))" \
 	    bash tests/lint/lint.sh $(LINT_ARGUMENTS)
 
 lint: $(B)/rlock $(if $(LUA),$(B)/script_data.o) .lint-tools
@@ -33,7 +33,7 @@ LINT_COMPILE = @mkdir -p $(@D) && $(1) $(RLOCK_CPPFLAGS) $(LUA_CFLAGS) $(RLOCK_C
 	-O2 $(DEPEND) $(CPPFLAGS) -x c -c -o $@ $<
 
 $(B)/lint/gcc/%.o: % $(B)/flags | .lint-tools
-	$(call LINT_COMPILE,$(GCC))
+	$(call LINT_COMPILE,$(CC))
 
 $(B)/lint/clang/%.o: % $(B)/flags | .lint-tools
 	$(call LINT_COMPILE,$(CLANG))
@@ -43,4 +43,4 @@ ifneq ($(filter $(B)/lint/%,$(MAKECMDGOALS)),)
 endif
 
 .lint-tools:
-	@bash tests/lint/tools.sh '$(GCC)' '$(CLANG)'
+	@bash tests/lint/tools.sh '$(CLANG)'

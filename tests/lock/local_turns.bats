@@ -331,7 +331,7 @@ both_are_canceled() {
 # writes its record only after `resumes NAME`, which also waits for its end.
 pauses() {
   [[ ${RLOCK_SANITIZE:-} ]] && skip 'the sanitizers want to be first'
-  [[ -e $T/shim.so ]] || cc -shared -fPIC -o "$T/shim.so" -x c - -ldl <<'END'
+  [[ -e $T/shim.so ]] || cc -shared -fPIC -o "$T/shim.so" -x c - <<'END'
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <stdlib.h>

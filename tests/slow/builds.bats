@@ -45,7 +45,7 @@ build_with() {
 }
 
 @test "make coverage lists the lines that the chosen tests leave out" {
-  hash clang llvm-cov llvm-profdata 2>/dev/null || skip 'no clang or llvm'
+  hash {clang,llvm-cov,llvm-profdata}"${LLVM--22}" 2>/dev/null || skip 'no clang or llvm'
   try env -u LARGE PATH="${PATH//"$BATS_LIBEXEC":/}" make -sC "$RLOCK_TESTS/.." B="$T/out" coverage \
     T=net/bad_replies.bats TITLE='a server that behaves'
   is "$status" 0
