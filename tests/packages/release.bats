@@ -12,18 +12,47 @@ rlock-$VERSION-linux-arm64 rlock-$VERSION.tar.gz rlock_$VERSION-1_$(dpkg --print
   [[ $(find . -type f | wc -l) == 8 ]]
 }
 
-@test "release: the list has the versions that the program names, and their licenses" {
-  local said list=$RELEASE/LIBRARIES.txt
-  said=$("$RELEASE/rlock-$VERSION-linux-$(dpkg --print-architecture)" --version)
-  [[ $said =~ hiredis:\ ([0-9.]+).TLS:\ OpenSSL\ ([0-9.]+) ]]
-  [[ $(grep -c "hiredis .* ${BASH_REMATCH[1]}-.* BSD-3-Clause" "$list") == 2 ]]
-  [[ $(grep -c "OpenSSL .* ${BASH_REMATCH[2]}-.* Apache-2.0" "$list") == 2 ]]
-  [[ $(grep -c 'glibc .* LGPL-2.1' "$list") == 2 ]]
-  grep -q 'GNU LESSER GENERAL PUBLIC LICENSE' "$list"
+# version_of ARCH: prints what --version of that static program says.
+version_of() {
+  local qemu=()
+  [[ $1 == "$(dpkg --print-architecture)" ]] || qemu=("qemu-$(sed 's/arm64/aarch64/; s/amd64/x86_64/' <<<"$1")")
+  "${qemu[@]}" "$RELEASE/rlock-$VERSION-linux-$1" --version
+}
+
+@test "release: for each static program, the list has the versions that it names, and their licenses" {
+  local arch versions
+  for arch in amd64 arm64; do
+    sed -n "/^rlock-$VERSION-linux-$arch$/,/^$/p" "$RELEASE/LIBRARIES.txt" >"$T/list"
+    [[ $(version_of "$arch") =~ hiredis:\ ([0-9.]+).TLS:\ OpenSSL\ ([0-9.]+) ]]
+    versions=("${BASH_REMATCH[@]}")
+    said "$T/list" "^  hiredis .* ${versions[1]}-.* BSD-3-Clause"
+    said "$T/list" "^  OpenSSL .* ${versions[2]}-.* Apache-2.0"
+    said "$T/list" '^  glibc .* LGPL-2.1'
+  done
+  grep -q 'GNU LESSER GENERAL PUBLIC LICENSE' "$RELEASE/LIBRARIES.txt"
+}
+
+# The libraries' compilers are named in a program, too.
+@test "release: GCC 16 or later has built each static program, and the list names that version" {
+  local arch gcc
+  for arch in amd64 arm64; do
+    gcc=$(sed -n "/^rlock-$VERSION-linux-$arch$/,/^$/s/^  libgcc  *gcc \([0-9.]*\) .*/\1/p" "$RELEASE/LIBRARIES.txt")
+    dpkg --compare-versions "$gcc" ge 16
+    said <(readelf -p .comment "$RELEASE/rlock-$VERSION-linux-$arch") "GCC: .* $gcc"
+  done
+  said <(readelf -p .comment "$RLOCK_BUILD/static-small/rlock") "GCC: .* $(${CC:-cc} -dumpfullversion)"
+}
+
+# The RPMs and the image have the static programs.
+@test "release: no program has a search path for libraries" {
+  dpkg-deb -x "$RELEASE"/*.deb "$T/package"
+  readelf -d "$T/package/usr/bin/rlock" "$RELEASE/rlock-$VERSION-linux-"{amd64,arm64} >"$T/dynamic"
+  said "$T/dynamic" 'NEEDED.*libc\.so'
+  unsaid 'RPATH|RUNPATH' "$T/dynamic"
 }
 
 @test "release: the static binary has OpenSSL 3.5 or later, even if Debian 12 builds it" {
-  try "$RELEASE/rlock-$VERSION-linux-$(dpkg --print-architecture)" --version
+  try version_of "$(dpkg --print-architecture)"
   echo "$output"
   echo 'To update the libraries: make clean deps-packages'
   [[ $output =~ OpenSSL\ ([0-9.]+) ]]
