@@ -9,7 +9,7 @@ import tls from 'node:tls';
 import { hostAndPort, proxyFor } from './proxy.mjs';
 
 const TOTAL_MS = 120_000;
-/** A firewall that drops packets should not delay the build for long. */
+/** A firewall that drops packets should not delay the job for long. */
 const SILENCE_MS = 20_000;
 const REDIRECTS_MAX = 20;
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# How the GitHub Action gets rlock: from the files of a release, from its inputs, or by a build.
+# How the GitHub Action gets rlock: from the files of a release, or from its inputs.
 # shellcheck disable=SC2016,SC2153
 
 load ../lib/rlock
@@ -45,64 +45,45 @@ fails() {
   [ ! -e "$T/ran" ]
 }
 
-# A make that only records its environment, for the tests that need no real build.
-no_make() { program "$T/bin/make" "env >$T/make.env; exit 2"; }
-
 @test "without rlock in the PATH, it downloads the binary of its release" {
   published tls
   uses_release
   nothing_is_left
 }
 
-@test "a release with a wrong checksum fails the job, and nothing is built" {
+@test "a release with a wrong checksum fails the job" {
   published
-  no_make
   echo >>"$RELEASE_FILES/$BINARY"
   fails "::error::$BINARY has the checksum .*, which differs from the release's SHA256SUMS"
-  [ ! -e "$T/make.env" ]
 }
 
-@test "without a release it builds, whatever flags the job has for its own build" {
-  serve_releases
-  LDFLAGS='-s -w -X main.version=1.2.3' CFLAGS=--bad MAKEFLAGS=-n job a "$(lock)" "$USES"
-  ends_with 0
-  said "$T/a.log" 'HTTP status 404.*the Action builds it'
+# cannot_download REASON
+cannot_download() {
+  fails "^::error::cannot download the release of rlock: $1 \(set the inputs download and sha256, or install rlock in the runner's PATH\)$"
+}
+
+@test "without a release, the job fails and names the ways out, and each of them works" {
+  published
+  mv "$RELEASE_FILES" "$T/site/mirror"
+  RUNNER_ENVIRONMENT=github-hosted cannot_download 'HTTP status 404'
   nothing_is_left
+
+  RELEASE_FILES=$T/site/mirror
+  uses_release "download: '$GITHUB_SERVER_URL/mirror/$BINARY', sha256: '$SUM'"
+
+  rm "$T/used"
+  install "$RELEASE_FILES/$BINARY" "$T/bin/rlock"
+  uses_release
 }
 
-@test "it also builds if a file is missing, the certificate is not trusted, or no answer comes" {
+@test "the job also fails if a file is missing, the certificate is not trusted, or no answer comes" {
   published tls
-  no_make
-  NODE_EXTRA_CA_CERTS='' fails '\(UNABLE_TO_VERIFY_LEAF_SIGNATURE\), so the Action builds it'
-  GITHUB_SERVER_URL+=/silent fails '\(ETIMEDOUT\), so the Action builds it'
+  NODE_EXTRA_CA_CERTS='' cannot_download UNABLE_TO_VERIFY_LEAF_SIGNATURE
+  GITHUB_SERVER_URL+=/silent cannot_download ETIMEDOUT
   rm "$RELEASE_FILES/$BINARY"
-  fails '\(HTTP status 404\), so the Action builds it'
+  cannot_download 'HTTP status 404'
   sed -i "/$BINARY/d" "$RELEASE_FILES/SHA256SUMS"
-  fails "\(SHA256SUMS does not list $BINARY\), so the Action builds it"
-  said "$T/a.log" '::error::cannot build rlock, which needs make'
-}
-
-@test "a build keeps the compiler and the search paths only on a self-hosted runner" {
-  no_make
-  export CC=gcc PKG_CONFIG_PATH=/opt/lib/pkgconfig CPPFLAGS='-DJOB -I/opt/include' LDFLAGS='-L /opt/lib -X a=b' TLS=0
-  fails 'cannot build'
-  is "$(grep -E '^(CC|PKG|TLS|[A-Z]*FLAGS)' "$T/make.env" | sort | xargs)" \
-    'CC=gcc CFLAGS=-O0 -I/opt/include -L /opt/lib PKG_CONFIG_PATH=/opt/lib/pkgconfig'
-  RUNNER_ENVIRONMENT=github-hosted fails 'cannot build'
-  is "$(grep -E '^(CC|PKG|TLS|[A-Z]*FLAGS)' "$T/make.env")" 'CFLAGS=-O0'
-}
-
-@test "on a hosted runner without make, it installs make" {
-  mkdir "$T/system"
-  ln -s /usr/bin/* "$T/system"
-  rm -f "$T/system"/{make,apt-get,sudo}
-  program "$T/system/sudo" 'exec "$@"'
-  program "$T/make" "env >$T/make.env; exit 2"
-  program "$T/system/apt-get" 'case " $* " in *" make "*) cp "$T/make" "$T/system" ;; esac'
-  PATH=$PIPELINE_TOOLS/bin:$T/system RUNNER_ENVIRONMENT=github-hosted job a "$(lock)"
-  ends_with 1
-  said "$T/a.log" 'apt-get install .* make'
-  [ -e "$T/make.env" ]
+  cannot_download "SHA256SUMS does not list $BINARY"
 }
 
 @test "download takes a password in its URL, and neither prints it nor passes it on" {
@@ -111,7 +92,8 @@ no_make() { program "$T/bin/make" "env >$T/make.env; exit 2"; }
   private=$GITHUB_SERVER_URL/private${URL#"$GITHUB_SERVER_URL"}
   uses_release "download: '${private/\/\////ci:s3%2Fcret@}', sha256: '$SUM'"
   unsaid 'reached another server' "$T/http"
-  fails '::error::download: failed: HTTP status 401' "download: '${private/\/\////ci:s3wrong@}', sha256: '$SUM'"
+  fails "::error::download: failed: HTTP status 401 \(check the URL, or install rlock in the runner's PATH\)$" \
+    "download: '${private/\/\////ci:s3wrong@}', sha256: '$SUM'"
   unsaid s3wrong "$T/a.log"
 }
 

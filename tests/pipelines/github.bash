@@ -6,9 +6,8 @@
 # copy_action: for setup_file.  act would copy the build directory for each job.
 copy_action() {
   export ACTION=$BATS_FILE_TMPDIR/action
-  mkdir -p "$ACTION/tests"
-  cp -r "${ACTION_SOURCE:-$RLOCK_TESTS/..}"/{action.yml,Makefile,VERSION,src} "$ACTION"
-  cp "$RLOCK_TESTS/deps.sh" "$ACTION/tests"
+  mkdir -p "$ACTION"
+  cp -r "${ACTION_SOURCE:-$RLOCK_TESTS/..}"/{action.yml,VERSION,src} "$ACTION"
 }
 
 # runs NAME: starts the workflow from stdin, with its output in $T/NAME.log.  The server is known
