@@ -25,6 +25,12 @@ SERVER = os.environ.get("SERVER") or shutil.which("redis-server") or "valkey-ser
 BOUND = 60          # seconds that any one thing may take
 
 
+def cluster_options():
+    """The arguments that make SERVER a node of a cluster without TLS."""
+    script = os.path.join(HERE, "..", "lib", "cluster-options.sh")
+    return subprocess.check_output(["sh", script, SERVER], text=True).split()
+
+
 def boot():
     return time.clock_gettime(time.CLOCK_BOOTTIME)
 

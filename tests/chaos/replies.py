@@ -33,8 +33,8 @@ import time
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE]
-from common import (RLOCK, Figures, Redis, end_all, in_parallel, start,  # noqa: E402
-                    wait_for)
+from common import (RLOCK, Figures, Redis, cluster_options, end_all, in_parallel,  # noqa: E402
+                    start, wait_for)
 
 WIDTH = 8
 MEMORY = 64 << 20       # bytes of address space
@@ -399,8 +399,7 @@ def start_servers(folder):
     servers = [Redis(folder, "r0", *listen, str(ports[0])),
                Redis(folder, "r1"), Redis(folder, "r2")]
     os.mkdir(folder + "/cluster")
-    cluster = Redis(folder + "/cluster", "c", *listen, str(ports[1]),
-                    "--cluster-enabled", "yes")
+    cluster = Redis(folder + "/cluster", "c", *listen, str(ports[1]), *cluster_options())
     cluster.ask("cluster", "addslots", *range(16384))
     wait_for(lambda: "cluster_state:ok" in cluster.ask("cluster", "info"),
              "the cluster")

@@ -12,7 +12,7 @@ import signal
 import threading
 import time
 
-from common import SERVER, Connection, wait_for
+from common import SERVER, Connection, cluster_options, wait_for
 from proxy import Hub, Relay
 
 HOST = "127.0.0.1"
@@ -159,7 +159,7 @@ class Cluster(Pair):
     """CLUSTER FAILOVER, with three primaries.  The hash tag {m} is in slot 15627."""
 
     def __init__(self, place):
-        servers = [Server(place, name, DATA + "cluster-enabled yes\n")
+        servers = [Server(place, name, DATA, *cluster_options())
                    for name in ("first", "second", "old", "new")]
         self.old, self.new = servers[2:]
         for n, server in enumerate(servers[:3]):
