@@ -54,7 +54,7 @@ start_sentinel() {
 
 start_cluster() {
   local i ports=()
-  cluster_start || return 1
+  cluster_start --bind 127.0.0.1 || return 1
   for i in {1..6}; do
     n "$i" config set cluster-node-timeout "$failover_ms" >/dev/null
     ports+=("$(port "$i")")
