@@ -4,7 +4,7 @@
 
 load ../lib/rlock
 
-WAYS_OUT='(set CC, or install one of the packages in src/packaging/README.md)'
+WAYS_OUT='(set CC, or see src/packaging/README.md for that compiler and for prebuilt packages)'
 
 setup() {
   rlock_setup
@@ -28,7 +28,7 @@ pretend() {
 refuses() {
   try mk CC=./cc "${@:2}"
   is "$status ${output#*:*: }" "2 *** rlock needs GCC 16 or later, but ./cc is $1 $WAYS_OUT.  Stop."
-  is "$(find . -name '*.o')" ''
+  is "$(find . -name '*.o' -newer VERSION)" ''
 }
 
 @test "make refuses GCC 15 in one line, before it compiles anything, even in parallel" {
@@ -59,13 +59,20 @@ refuses() {
   done
 }
 
-@test "make install needs no compiler for a program that is built" {
+@test "make install needs no compiler, unless something has changed since the build" {
+  local changed
   mkdir build
   (cd "$RLOCK_BUILD" && cp -a rlock flags objs commit src script_data.* "$T/tree/build")
-  find build -type f -exec touch -r src/main.c {} +
-  find src -type f -exec touch -d 2020-01-01 {} +
+  find build src -type f -exec touch -d 2020-01-01 {} +
   mk CC=./cc install DESTDIR="$T/root"
   cmp build/rlock "$T/root/usr/local/bin/rlock"
+
+  pretend __GNUC__=14
+  for changed in src/main.c build/script_data.c build/src/main.o; do
+    touch -d 2021-01-01 "$changed"
+    refuses 'GCC 14' install DESTDIR="$T/root"
+    touch -d 2020-01-01 "$changed"
+  done
 }
 
 @test "make deps checks the compiler after the installation, which may bring one" {
@@ -97,12 +104,22 @@ refuses() {
 @test "make static takes the unpacked libraries, even if the compiler's triplet has a vendor" {
   local triplet libraries=build/tools/x86_64-linux-gnu/usr
   mkdir -p "$libraries"
-  for triplet in x86_64-{,conda-,pc-}linux-gnu; do
+  for triplet in x86_64-{,conda-,pc-}linux-gnu x86_64-redhat-linux; do
     printf '#!/bin/sh\necho %s\n' "$triplet" >cc
     chmod +x cc
     try mk .static-glibc CC=./cc MAKE=echo
     said <(echo "$output") "-isystem $libraries/include .* -B$libraries/lib/x86_64-linux-gnu "
   done
+}
+
+@test "make static TLS=0 builds hiredis once, and again with another CC" {
+  local compiler
+  mkdir -p build/tools/hiredis
+  printf '%s\n' 'libhiredis.a: ; @echo "$(CC)" >>../../../compilers; touch $@' >build/tools/hiredis/Makefile
+  for compiler in one one two; do
+    mk .static-musl CC="$compiler" MUSL_GCC='echo -specs musl' MAKE='make -s -o all' >/dev/null
+  done
+  is "$(<compilers)" $'one -specs musl\ntwo -specs musl'
 }
 
 # linked_from DIRECTORY: tries libraries.sh for a program that has the OpenSSL in this directory.
@@ -141,6 +158,6 @@ printf '%s\n' '#!/bin/sh' 'echo GCC 16 "$@"' >"$2/bin/x86_64-conda-linux-gnu-gcc
 chmod +x "$2/bin/x86_64-conda-linux-gnu-gcc"
 END
   try env HOME="$T" PATH="$T/bin:$PATH" bash -c "$(grep '^    \.ci/gcc ' src/packaging/README.md) && cc a.c"
-  is "$status $output" '0 GCC 16 --sysroot=/ a.c'
+  is "$status ${lines[-1]}" '0 GCC 16 --sysroot=/ a.c'
   is "$(cat "$T"/gcc-16/lib/gcc/*/*/specs)" "%{!static:%{fsanitize=*:-rpath $(realpath "$T")/gcc-16/lib}}"
 }

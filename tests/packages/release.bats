@@ -32,7 +32,6 @@ version_of() {
   grep -q 'GNU LESSER GENERAL PUBLIC LICENSE' "$RELEASE/LIBRARIES.txt"
 }
 
-# The libraries' compilers are named in a program, too.
 @test "release: GCC 16 or later has built each static program, and the list names that version" {
   local arch gcc
   for arch in amd64 arm64; do
@@ -40,7 +39,24 @@ version_of() {
     dpkg --compare-versions "$gcc" ge 16
     said <(readelf -p .comment "$RELEASE/rlock-$VERSION-linux-$arch") "GCC: .* $gcc"
   done
-  said <(readelf -p .comment "$RLOCK_BUILD/static-small/rlock") "GCC: .* $(${CC:-cc} -dumpfullversion)"
+}
+
+# The package's program has no .comment, so this reads the program from which it was made.
+@test "release: CC has built the package's program, and all of the small static one but musl" {
+  local built=$ROOT/build/deb/rlock-$VERSION/build/rlock file
+  dpkg-deb -x "$RELEASE"/*.deb "$T/package"
+  is "$(readelf -n "$T/package/usr/bin/rlock" | grep 'Build ID')" "$(readelf -n "$built" | grep 'Build ID')"
+  for file in "${built%/*}/src/main.o" "$RLOCK_BUILD"/static-small/{src/main.o,hiredis/read.o}; do
+    said <(readelf -p .comment "$file") "GCC: .* $(${CC:-cc} -dumpfullversion)"
+  done
+}
+
+@test "release: a static program has an index of its tables for unwinding, and does not register them" {
+  local arch
+  for arch in amd64 arm64; do
+    said <(readelf -l "$RELEASE/rlock-$VERSION-linux-$arch") GNU_EH_FRAME
+    said "$ROOT/build/static-$arch/map" '^ +0x0+ +__register_frame_info '
+  done
 }
 
 # The RPMs and the image have the static programs.
