@@ -29,5 +29,5 @@ end
 
 -- Returns the answer of a script that has granted the lock to the first waiter.
 local function reply_granted()
-  return redis.call('EXISTS', KEYS[2]) > 0 and {ASK_AGAIN, OK} or {OK}
+  return redis.call('EXISTS', KEYS[2]) > 0 and {RELEASED_MORE_WAITERS} or {OK}
 end

@@ -4,10 +4,10 @@
 -- function release: release_fast.lua
 --
 -- KEYS, ARGV and the answers are as for release_fast.lua, with the key of outage.lua, and:
---   {ASK_AGAIN, OK}  The first waiter has the lock.  Call release.lua for the other waiters.
+--   {RELEASED_MORE_WAITERS}  The first waiter has the lock.  Call release.lua for the other waiters.
 local call, lock_key = redis.call, KEYS[1]
 local answer = release()
-if answer[1] ~= ASK_AGAIN or call('EXISTS', KEYS[3]) > 0
+if answer[1] ~= NEEDS_FULL_SCRIPT or call('EXISTS', KEYS[3]) > 0
   or redis.pcall('GET', lock_key) ~= ARGV[1] then
   return answer
 end

@@ -5,7 +5,7 @@
 --
 -- KEYS: 1 the lock, 2 its queue, 4 the key of outage.lua
 -- ARGV and the answers are those of release_shared_or_slot_fast.lua, and:
---   {ASK_AGAIN, OK}  The first waiter has the lock.  Call release.lua for the other waiters.
+--   {RELEASED_MORE_WAITERS}  The first waiter has the lock.  Call release.lua for the other waiters.
 local call, lock_key = redis.call, KEYS[1]
 local answer = release()
 if answer[1] == OK then return answer end

@@ -7,10 +7,10 @@
 --   {OK}            The lock is released.
 --   {HELD, holder}  Somebody else holds the lock.
 --   {FREE, ''}      Nobody holds the lock.
---   {ASK_AGAIN}     Call release.lua: somebody waits, or there are nested runs.  This
---                   script has changed nothing.
+--   {NEEDS_FULL_SCRIPT}
+--     Call release.lua: somebody waits, or there are nested runs.  This script has changed nothing.
 local call = redis.call
-if call('EXISTS', KEYS[2], KEYS[3]) > 0 then return {ASK_AGAIN} end
+if call('EXISTS', KEYS[2], KEYS[3]) > 0 then return {NEEDS_FULL_SCRIPT} end
 
 local value = redis.pcall('GET', KEYS[1])
 if value == ARGV[1] then

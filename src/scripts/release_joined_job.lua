@@ -15,6 +15,6 @@ local function record_inner_success()
 end
 
 local answer = release_and_end_turn(release_job)
-local is_released = answer[1] == OK or answer[1] == ASK_AGAIN and answer[2] == OK
+local is_released = answer[1] == OK or answer[1] == RELEASED_MORE_WAITERS
 if is_released and args.every and args.succeeded then pcall(record_inner_success) end
 return answer

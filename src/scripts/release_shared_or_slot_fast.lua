@@ -7,16 +7,16 @@
 --   2 the member 'jN:SLOT:', which marks the slot as released; '' for a shared lock
 --
 -- Returns:
---   {OK}         The lock is released.
---   {ASK_AGAIN}  Call release.lua: somebody waits, or the caller does not hold the lock any
---                more.  This script has changed nothing.
+--   {OK}                 The lock is released.
+--   {NEEDS_FULL_SCRIPT}  Call release.lua: somebody waits, or the caller does not hold the lock any
+--                        more.  This script has changed nothing.
 local call = redis.call
 local expires_at = redis.pcall('ZSCORE', KEYS[1], ARGV[1])
 local time = call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 if call('EXISTS', KEYS[2]) > 0 or type(expires_at) ~= 'string'
   or tonumber(expires_at) <= now then
-  return {ASK_AGAIN}
+  return {NEEDS_FULL_SCRIPT}
 end
 
 -- This DEL changes nothing, since there is no queue.  But a server whose memory is full allows

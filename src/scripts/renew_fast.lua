@@ -11,8 +11,8 @@
 --                   server lets a script read only its KEYS.
 --   {HELD, holder}  Somebody else holds the lock.  holder is '' if the key is not a string.
 --   {FREE, ''}      Nobody holds the lock.
---   {ASK_AGAIN}     There are nested runs: call renew_joined.lua.  This script has changed
---                   nothing.
+--   {NEEDS_JOINED_SCRIPT}
+--     There are nested runs: call renew_joined.lua.  This script has changed nothing.
 local call, lock_key = redis.call, KEYS[1]
 local value = redis.pcall('GET', lock_key)
 if value == ARGV[1] then
@@ -21,7 +21,7 @@ if value == ARGV[1] then
   return who and {OK, '', who} or {OK}
 end
 if type(value) == 'table' and not value.err:find('WRONGTYPE') then return value end
-if type(value) == 'string' and value:sub(-7) == '/nested' then return {ASK_AGAIN} end
+if type(value) == 'string' and value:sub(-7) == '/nested' then return {NEEDS_JOINED_SCRIPT} end
 
 -- The answer is that the caller has lost the lock.  A replica with old data must not give this
 -- answer.  Replicas refuse all writes, so make one that changes nothing: set the expiry that the

@@ -24,5 +24,5 @@ local function skip_if_paused()
   if not pause then return end
   -- A waiter must not bring back a job that was forgotten after the pause began.
   if job.marker then pcall(record_skip, pause) end
-  return {DONE, clip(pause.token), -3}
+  return {PAUSED, clip(pause.token)}
 end

@@ -6,7 +6,7 @@
 --
 -- Returns:
 --   {OK}               The start is recorded.
---   {DONE, token, -3}  The job is paused, as in acquire_job.lua.  The caller has to release the lock.
+--   {PAUSED, token}    The job is paused, as in acquire_job.lua.  The caller has to release the lock.
 --   {FREE, holder}     The caller has lost the lock.
 --
 -- A replica refuses the first write, which changes nothing, so only the primary can answer.

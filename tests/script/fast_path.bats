@@ -115,7 +115,7 @@ teardown() { rlock_teardown; }
   join "$B"
   join "$C"
   is "$(s hand_over "$C")" 9
-  is "$(s hand_over "$A")" '9 0'
+  is "$(s hand_over "$A")" 12
   hears "$B" grant
   is "$(s hand_over "$A")" 9
   is "$(r get "$L")" "$B"

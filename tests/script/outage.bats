@@ -41,7 +41,7 @@ ends() { named release entry "$(entry "$1")" slot -1 after_outage 1 run_is_over 
   is "$(look "$C")" 9
   r del "$L"
   is "$(look "$B")" 9
-  is "$(look "$A") $(queue)" '2 2 3'
+  is "$(look "$A") $(queue)" '5 2 3'
   r replicaof 127.0.0.1 0
   like "$(look "$B")" '*READONLY*'
 }

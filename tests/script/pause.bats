@@ -29,7 +29,7 @@ skips() { r get "$S" | grep -o 'skips=[0-9]*' || echo none; }
 set_score() { is "$(r zadd "$PAUSE" xx ch "$2" "$(r zrange "$PAUSE" 0 -1 | grep -F "$1")")" 1; }
 
 # is_skipped TOKEN [JOIN]: by the pause DEPLOY.
-is_skipped() { is "$(ask_job "$@")" "3 $DEPLOY -3"; }
+is_skipped() { is "$(ask_job "$@")" "21 $DEPLOY"; }
 
 # --- beginning and ending ---
 
@@ -126,7 +126,7 @@ is_skipped() { is "$(ask_job "$@")" "3 $DEPLOY -3"; }
   r zadd "$PAUSE" $(($(now_ms) + 2 * HOUR)) "1000 0 $PLAIN"
   pause_job "$DEPLOY"
   is "$(pauses)" "$PLAIN $DEPLOY"
-  is "$(ask_job "$A")" "3 $PLAIN -3"
+  is "$(ask_job "$A")" "21 $PLAIN"
   resume_job "$PLAIN"
   is_skipped "$A"
 }
@@ -267,8 +267,8 @@ is_skipped() { is "$(ask_job "$@")" "3 $DEPLOY -3"; }
 @test "a job that still needs other locks is not awaited, and is skipped at its start" {
   like "$(NO_START=1 ask_job "$A")" '0 *'
   is "$(pause_job "$DEPLOY")" '0 '
-  is "$(start_job "$A")" "3 $DEPLOY -3"
-  is "$(start_job "$A")" "3 $DEPLOY -3"
+  is "$(start_job "$A")" "21 $DEPLOY"
+  is "$(start_job "$A")" "21 $DEPLOY"
   is "$(release_job "$A")" '0 0'
   is "$(shown '.state, .attempts, .failure') $(outcomes) $(skips)" 'free 0 null paused skips=1'
 }
@@ -329,7 +329,7 @@ is_skipped() { is "$(ask_job "$@")" "3 $DEPLOY -3"; }
   pause_job "$DEPLOY"
   s forget
   is_skipped "$B"
-  is "$(start_job "$A")" "3 $DEPLOY -3"
+  is "$(start_job "$A")" "21 $DEPLOY"
   is "$(release_job "$A")" '0 0'
   is "$(r keys "*$L}*")" "$PAUSE"
   is "$(shown .job_state)" paused

@@ -459,7 +459,7 @@ many() {
   hear "$B"
   r zadd "$Q" 9000000000000000 "$(entry "$B")"
   # Released, and to be asked again: the head is one of the dead.
-  is "$(release "$A")" '9 0'
+  is "$(release "$A")" 12
   is "$(r zcard "$Q")" 501
   is "$(r exists "$L")" 0
   is "$(release "$A")" '2  0'
@@ -516,7 +516,7 @@ many() {
   hear "$B"
   hear "$C"
   r zadd "$Q" 9000000000000000 "$(entry "$B")" 9000000000000001 "$(entry "$C")"
-  is "$(release "$A")" '9 0'
+  is "$(release "$A")" 12
   is "$(release "$A")" '2  0'
   is "$(r get "$L")" "$B"
   is "$(queue)" 3

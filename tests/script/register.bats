@@ -177,12 +177,12 @@ stays() {
 @test "no registration clears a failure or a stop" {
   ATTEMPTS=1 on_line 1 -10 fails "$A"
   stays 'failed 1 -10'
-  like "$(ATTEMPTS=1 on_line 1 -10 ask_job "$B")" "3 $A 1 *"
+  like "$(ATTEMPTS=1 on_line 1 -10 ask_job "$B")" "23 $A 1 *"
 
   again 2
   on_line 1 -10 is_stopped "$A"
   stays 'failed 1 -10'
-  like "$(on_line 1 -10 ask_job "$B")" "3 $A 0 *"
+  like "$(on_line 1 -10 ask_job "$B")" "22 $A *"
 }
 
 @test "no registration clears the failure of a job with a duration that is not due yet" {

@@ -47,7 +47,7 @@ HOUR=3600000
 @test "renew_for_retake: with nested runs it defers to renew_joined, which names the server" {
   ask "$A" 5000
   ABOVE=$A ask "$B" 5000
-  is "$(renew_for_retake "$A" 60000)" 9
+  is "$(renew_for_retake "$A" 60000)" 10
   no_key "$O"
   is "$(joined renew_by renew "$A" 60000 retakes 1)" "0 $ID  0"
   is "$(r get "$O")" "$A"
@@ -184,10 +184,10 @@ HOUR=3600000
   like "$(ask_job "$A")" '0 *'
   is "$(stop "$A" anna)" 0
   r del "$L"
-  is "$(ask_job "$B")" "3 $A 0 1 0 vanished"
+  is "$(ask_job "$B")" "22 $A 1 1 0 vanished"
   # One run is told to say so, even if its answer gets lost.
-  is "$(ask_job "$C")" "3 $A 0 0 0 vanished"
-  is "$(ask_job "$B")" "3 $A 0 1 0 vanished"
+  is "$(ask_job "$C")" "22 $A 1 0 0 vanished"
+  is "$(ask_job "$B")" "22 $A 1 1 0 vanished"
   ttls
 }
 

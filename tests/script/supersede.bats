@@ -15,7 +15,7 @@ ticket() { echo "${1##* }"; }
 supersede() {
   local first
   first=$(SUPERSEDE=1 join "$1")
-  like "$first" '9 [1-9]*' >&2 || return 1
+  like "$first" '11 [1-9]*' >&2 || return 1
   T_NEW=$(ticket "$first")
   SUPERSEDE=1 join "$1" 10000 "$T_NEW"
 }
@@ -24,11 +24,11 @@ supersede() {
   hear "$B"
   acquire_fast "$A"
   join "$B"
-  like "$(SUPERSEDE=1 join "$C")" '9 [1-9]*'
+  like "$(SUPERSEDE=1 join "$C")" '11 [1-9]*'
   is "$(queue)" '2 3'
   is "$(r exists "$N")" 0
   r del "$L" "$Q"
-  like "$(SUPERSEDE=1 join "$C")" '9 [1-9]*'
+  like "$(SUPERSEDE=1 join "$C")" '11 [1-9]*'
   is "$(r exists "$L" "$N")" 0
   is "$(queue)" 3
 }
@@ -120,7 +120,7 @@ supersede() {
   acquire_fast "$A"
   supersede "$B"
   join "$C"
-  like "$(SUPERSEDE=1 join "$(token 4)")" '9 *' # B's old token
+  like "$(SUPERSEDE=1 join "$(token 4)")" '11 *' # B's old token
   is "$(queue)" '2 3 4'
   like "$(SUPERSEDE=1 join "$B" 10000 "$T_NEW")" "1 $A *"
 }

@@ -36,6 +36,9 @@ void faults_count(const char *name);
 /* Has there been a fault in this round? */
 bool faults_any(void);
 
+/* Has the fault "links" struck in this round? */
+bool faults_have_deleted_links(void);
+
 /* Is this the only fault that this round can have? */
 bool faults_is_only(const char *name);
 

@@ -258,15 +258,6 @@ asks_to_start(const struct words *call)
 	    strcmp(script, script_acquire_joined_job) == 0;
 }
 
-static bool
-is_skip_for_pause(const char *reply, size_t len)
-{
-	static const char end[] = "\r\n:-3\r\n";
-
-	return rules_verdict(reply) == VERDICT_DONE && len > strlen(end) &&
-	    memcmp(reply + len - strlen(end), end, strlen(end)) == 0;
-}
-
 static int
 find_token(const struct words *call)
 {
@@ -329,7 +320,7 @@ check_script(const struct run *r, const struct words *call, const char *reply, s
 {
 	int job = find_job(call);
 	bool is_pause = strcmp(call->at[1].data, script_pause) == 0;
-	bool is_skip = is_skip_for_pause(reply, len);
+	bool is_skip = rules_verdict(reply) == CODE_PAUSED;
 
 	if (is_pause || asks_to_start(call))
 		check_holders(job);
@@ -479,7 +470,8 @@ after_script(struct redis_client *client, const struct words *call, const char *
 	const struct connection *c = client->owner;
 	int verdict = rules_verdict(reply);
 
-	if (is_skip_for_pause(reply, len) && !c->run->met_pause && !is_pauser(c->run->process)) {
+	if (rules_verdict(reply) == CODE_PAUSED && !c->run->met_pause &&
+	    !is_pauser(c->run->process)) {
 		c->run->met_pause = true;
 		counts.skipped++;
 		counts.skipped_at_start += strcmp(call->at[1].data, script_start_job) == 0;

@@ -59,7 +59,7 @@ rules_check_latest(struct run *r, const struct words *call, const char *reply, s
 		return;
 
 	switch (atoi(reply + 5)) {
-	case VERDICT_ASK_AGAIN:
+	case CODE_TICKET:
 		note_ticket(r, call);
 		break;
 	case VERDICT_SUPERSEDED:

@@ -217,6 +217,8 @@ start_lua(void)
 	lua_setglobal(lua, "redis");
 }
 
+struct text (*redis_replace_script)(const struct text *script);
+
 /* Push the compiled script; each is compiled once. */
 static bool
 push_script(const struct text *script)
@@ -231,7 +233,10 @@ push_script(const struct text *script)
 	while (i < count && !text_is(&compiled[i].text, script->data, script->len))
 		i++;
 	if (i == count) {
-		if (luaL_loadbuffer(lua, script->data, script->len, "@user_script") != 0)
+		const struct text source =
+		    redis_replace_script ? redis_replace_script(script) : *script;
+
+		if (luaL_loadbuffer(lua, source.data, source.len, "@user_script") != 0)
 			return false;
 		if (count == SCRIPTS_MAX) {
 			fprintf(stderr, "redis: more than %d scripts\n", count);

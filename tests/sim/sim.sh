@@ -21,7 +21,7 @@ sim() {
 
 # shares NUMBER SEED SECONDS: the modes get equal shares of the time, and the usual rounds get the rest.
 shares() {
-  local others=(-m -A -Aq -q -r -C -j -p -Pp -Um -Up -N -S -T)
+  local others=(-m -A -FA -Aq -q -r -C -j -p -Pp -Um -Up -N -S -T)
   local status=0 share=$(($3 / (${#others[@]} + 1))) other
   sim "$1" "$2" $(($3 - ${#others[@]} * share)) || status=1
   for other in "${others[@]}"; do

@@ -310,6 +310,9 @@ waits_below(const struct run *r, const struct run *parent, const struct change *
 		return false;
 	if (faults_any() && turn_of(r)->confirmed != parent)
 		return false;
+	/* Only the links can tell a run of an ancestor whose token it lacks. */
+	if (faults_have_deleted_links() && parent != r->outer && !family_inherits_token(r, parent))
+		return false;
 	return turn_of(r)->parents[c->server] == parent && holders_find(c->before, r) == NULL &&
 	    r->process->has_announced_turn;
 }

@@ -7,7 +7,8 @@
  *   canceled  A run that is waiting for its turn never starts if its parent gets a --stop, loses the
  *             lock, or releases it after a signal while there are other holders.  Nor does a step
  *             start after a --stop for its token.  If several servers fail, a run counts as waiting
- *             only once a majority has named its parent in one vote.
+ *             only once a majority has named its parent in one vote.  If the links are lost, the rule holds
+ *             only for a parent whose token the run was given.
  *
  * These hold in a round without faults:
  *

@@ -101,8 +101,10 @@ check_break(const struct change *c)
 	const struct run *target = c->caller->target;
 	const struct holding *h;
 
+	/* Without the links, nobody knows which runs are below the target. */
 	for (h = c->now->at; h < c->now->at + c->now->count; h++)
-		if (holders_find(c->before, h->run) != NULL && is_in_job(target, h->run))
+		if (holders_find(c->before, h->run) != NULL && is_in_job(target, h->run) &&
+		    (target == NULL || target == h->run || !faults_have_deleted_links()))
 			break_rule(0, "break", "rlock %d leaves the lock to run%d",
 			    id_of(c->caller), h->run->number);
 }
