@@ -189,7 +189,7 @@ disturb() {
 
 # The scripts have no names, so these filters know them by an argument and by the answer in a pause.
 only_pause() { grep -zF .checks; }
-only_start() { grep -zF -e '-3}' | grep -zvF .runs_once; }
+only_start() { grep -zF 'return{21,' | grep -zvF .runs_once; }
 
 # disturb_on_port ARGUMENTS...: the same, and the Sentinel names the relay as the primary.
 disturb_on_port() {
