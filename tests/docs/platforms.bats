@@ -101,6 +101,20 @@ deps() {
     '--cluster-enabled yes --cluster-bus-port-protected-mode no'
 }
 
+@test "deps-packages fetches the cross compiler without apt's lock, which only root could take" {
+  local name
+  mkdir -p build/tools/{x86_64,aarch64}-linux-gnu
+  for name in head mkdir mktemp rm; do ln -s "$(type -P "$name")" "$T/bin"; done
+  mock dpkg-architecture 'echo x86_64-linux-gnu'
+  mock apt-get 'case $* in
+    indextargets*) echo file:/mirror ;;
+    *--download-only*) echo "$*"; exit 9 ;;
+    esac'
+  deps packages/deps.sh
+  is "$status" 9
+  said <(echo "${lines[-1]}") ' -o Debug::NoLocking=1 .* gcc-16-aarch64-linux-gnu '
+}
+
 @test "deps-packages installs build-essential if it is missing, even if g++ is not" {
   mock g++ :
   mock apt-get '[ "$1" = update ] || exit 100'
