@@ -470,8 +470,7 @@ after_script(struct redis_client *client, const struct words *call, const char *
 	const struct connection *c = client->owner;
 	int verdict = rules_verdict(reply);
 
-	if (rules_verdict(reply) == CODE_PAUSED && !c->run->met_pause &&
-	    !is_pauser(c->run->process)) {
+	if (verdict == CODE_PAUSED && !c->run->met_pause && !is_pauser(c->run->process)) {
 		c->run->met_pause = true;
 		counts.skipped++;
 		counts.skipped_at_start += strcmp(call->at[1].data, script_start_job) == 0;
