@@ -1,6 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 #include "protocol/question.h"
 
+struct question
+question_skip(const struct question *q, size_t count)
+{
+	struct question rest = *q;
+
+	if (q->op == LOCK_STOP)
+		rest.stop += count;
+	else
+		rest.lock += count;
+	return rest;
+}
+
 bool
 question_subscribes(enum lock_op op)
 {
