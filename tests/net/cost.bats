@@ -160,3 +160,48 @@ hand_over() {
 
 @test "a hand-over of a slot takes at most 4 commands when 10 wait" { hand_over 10 -j 1; }
 @test "a hand-over of a slot takes at most 4 commands when 100 wait" { hand_over 100 -j 1; }
+
+# start_readers N: they renew so rarely that only a notification ends them in time.  Sets READERS.
+start_readers() {
+  local i
+  READERS=()
+  for ((i = 0; i < $1; i++)); do
+    timeless bg "$RLOCK" -k "$K" -s -t 1h -- sh -c "$SH_HOLD" "$T/reader$i" 2>/dev/null
+    READERS+=("$PID")
+    wait_pidfile "$T/reader$i" >/dev/null
+  done
+}
+
+# readers_ended STATUS
+readers_ended() {
+  local pid
+  for pid in "${READERS[@]}"; do
+    ended "$pid" 30
+    is "$status" "$1"
+  done
+}
+
+# round_trips: how often the traced process has received something after it had sent something.
+# If the socket takes only a part of a batch, the rest does not count as a new request.
+round_trips() {
+  awk '/send(to|msg)\(/ && !is_partial { waits = 1 }
+    /send(to|msg)\(/ { is_partial = $(NF - 5) + 0 != $NF }
+    /recv(from|msg)\(.* = [1-9][0-9]*$/ { count += waits; waits = 0 }
+    END { print count }' "$T/strace"
+}
+
+@test "--stop asks and notifies 40 holders in two batches each" {
+  start_readers 40
+  try traced "$T/strace" network "$RLOCK" -u "redis://$AT" -v -w 0 --stop "$K"
+  is "$(grep -c 'was asked to stop, and has been notified' <<<"$output")" 40
+  # The other three are CLIENT LIST, and the status before and after.
+  is "$(round_trips)" 7
+  readers_ended 143
+}
+
+@test "--break notifies 40 holders in two batches" {
+  start_readers 40
+  try traced "$T/strace" network "$RLOCK" -u "redis://$AT" --break "$K"
+  is "$status $(round_trips)" '0 4'
+  readers_ended 76
+}
