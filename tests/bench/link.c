@@ -3,12 +3,13 @@
  * link: a slow link that carries real packets, so that TCP's handshake, slow start and
  * retransmissions apply.
  *
- *   link DEVICE SERVER_PORT MBIT_PER_S ROUND_TRIP_MS
+ *   link DEVICE FIRST_PORT LAST_PORT MBIT_PER_S ROUND_TRIP_MS
  *
  * DEVICE is a tun device.  Each packet returns through it with its two addresses exchanged, so a
  * client that connects to the device's peer reaches a server on the device's own address.  The
- * exchange changes no checksum.  Each direction has the given rate, and drops the packets that
- * would have to wait for more than QUEUE_NS.
+ * exchange changes no checksum.  The servers listen on the ports from FIRST_PORT to LAST_PORT,
+ * which tells the two directions apart.  Each direction has the given rate, and drops the packets
+ * that would have to wait for more than QUEUE_NS.
  */
 #include <fcntl.h>
 #include <net/if.h>
@@ -46,7 +47,7 @@ struct direction {
 
 struct link {
 	int fd;
-	int server_port;
+	int first_port, last_port;
 	int64_t mbit_per_s;
 	int64_t one_way_ns;
 	struct direction to_server, to_clients;
@@ -75,7 +76,8 @@ is_plain_tcp(const struct packet *p)
 static void
 enqueue(struct link *link, const struct packet *p)
 {
-	bool is_request = ntohs(p->tcp.dest) == link->server_port;
+	int port = ntohs(p->tcp.dest);
+	bool is_request = port >= link->first_port && port <= link->last_port;
 	struct direction *d = is_request ? &link->to_server : &link->to_clients;
 	int64_t now = now_ns(CLOCK_MONOTONIC);
 	struct packet *copy;
@@ -140,12 +142,13 @@ main(int argc, char **argv)
 {
 	static struct link link;
 
-	if (argc != 5 || atoi(argv[3]) < 1)
+	if (argc != 6 || atoi(argv[4]) < 1)
 		return 64;
 	link.fd = open_device(argv[1]);
-	link.server_port = atoi(argv[2]);
-	link.mbit_per_s = atoi(argv[3]);
-	link.one_way_ns = (int64_t)atoi(argv[4]) * 1000000 / 2;
+	link.first_port = atoi(argv[2]);
+	link.last_port = atoi(argv[3]);
+	link.mbit_per_s = atoi(argv[4]);
+	link.one_way_ns = (int64_t)atoi(argv[5]) * 1000000 / 2;
 
 	for (;;) {
 		int64_t request_ns = deliver(link.fd, &link.to_server);

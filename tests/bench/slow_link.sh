@@ -4,45 +4,31 @@
 # namespace, a link and a server of its own.  top_of_the_hour.py starts the runs.
 #
 # Environment: RLOCK, RLOCK_BUILD, SERVER, and SLOW_LINK, a regex that selects rows.
-# shellcheck disable=SC2317 # in_namespace calls functions
 set -u -o pipefail
 unset RLOCK_TTL RLOCK_PREFIX RLOCK_TOKENS RLOCK_HISTORY REDISCLI_AUTH VALKEYCLI_AUTH
 export RLOCK_CONFIG=/dev/null
-PATH=$PATH:/usr/sbin # for ip
 RLOCK_TESTS=$(cd "${BASH_SOURCE[0]%/*}/.." && pwd)
 # shellcheck source=tests/lib/redis.bash
 source "$RLOCK_TESTS/lib/redis.bash"
 # shellcheck source=tests/bench/manuals_user.bash
 source "$RLOCK_TESTS/bench/manuals_user.bash"
-
-device=slow0
-own_address=192.0.2.1
-peer_address=192.0.2.2
+# shellcheck source=tests/bench/link.bash
+source "$RLOCK_TESTS/bench/link.bash"
 
 # --- in a namespace -----------------------------------------------------------
-
-# The device's queue is so long that only link.c drops packets.  The route names Linux's usual
-# congestion control, because the host may have another one.
-add_device() {
-  ip link set lo up &&
-    ip tuntap add "$device" mode tun &&
-    ip address add "$own_address/32" dev "$device" &&
-    ip link set "$device" up txqueuelen 20000 &&
-    ip route add "$peer_address" dev "$device" congctl cubic
-}
 
 # trial TEXT HOSTS JOBS MBIT_PER_S ROUND_TRIP_MS CACHE EVALSHA
 trial() {
   local link status
-  add_device || return 1
-  redis_start --tcp --bind "$own_address" --protected-mode no || return 69
+  redis_start --tcp --bind "$LINK_OWN_ADDRESS" --protected-mode no || return 69
   trap redis_stop EXIT
   add_manuals_user "$7" || return 1
 
-  setpriv --pdeathsig KILL "$RLOCK_BUILD/bench/link" "$device" "$REDIS_PORT" "$4" "$5" &
+  setpriv --pdeathsig KILL "$RLOCK_BUILD/bench/link" \
+    "$LINK_DEVICE" "$REDIS_PORT" "$REDIS_PORT" "$4" "$5" &
   link=$!
   wait_past_recovery_time &&
-    RLOCK_URL=redis://jobs:secret@$peer_address:$REDIS_PORT \
+    RLOCK_URL=redis://jobs:secret@$LINK_PEER_ADDRESS:$REDIS_PORT \
       python3 -E -S -B "$RLOCK_TESTS/bench/top_of_the_hour.py" "$1" "$2" "$3" "$6"
   status=$?
 
@@ -50,18 +36,12 @@ trial() {
   return "$status"
 }
 
-if [[ ${1:-} == --call ]]; then
-  "${@:2}"
+if [[ ${1:-} == --trial ]]; then
+  trial "${@:2}"
   exit
 fi
 
 # --- outside ------------------------------------------------------------------
-
-# in_namespace FUNCTION...: the runs stand for many hosts, so they are not kept on the one processor
-# of bench.sh.
-in_namespace() {
-  taskset -c "$(</sys/devices/system/cpu/online)" unshare -rn bash "${BASH_SOURCE[0]}" --call "$@"
-}
 
 # row HOSTS JOBS MBIT_PER_S ROUND_TRIP_MS CACHE EVALSHA
 row() {
@@ -71,10 +51,11 @@ row() {
   [[ $text =~ ${SLOW_LINK:-.} ]] || return 0
   matches=$((matches + 1))
 
-  if why=$(in_namespace add_device 2>&1); then
-    in_namespace trial "$text" "$@" || status=1
+  why=$(why_no_link)
+  if [[ -z $why ]]; then
+    in_namespace bash "${BASH_SOURCE[0]}" --trial "$text" "$@" || status=1
   else
-    echo "| $text | skipped: no tun device in a network namespace: ${why//$'\n'/; } | | | | |"
+    echo "| $text | skipped: $why | | | | |"
   fi
 }
 
