@@ -72,7 +72,7 @@ start_tls() {
   start_sentinel && start_cluster && start_tls; } >&2 || exit 69
 target local: "local:$T/locks"
 
-install -D "$RLOCK" "$T/bin/rlock" # bench.sh says why
+read_from_disk "$RLOCK" && mkdir "$T/bin" && ln -s "$(realpath "$RLOCK")" "$T/bin/rlock" || exit 1
 printf '#!/bin/sh\ncat installed\n' | install /dev/stdin "$T/bin/crontab" # for --run-now
 cd "$T" || exit 1
 PATH=$T/bin:$PATH PYTHONPATH=$RLOCK_TESTS/progs python3 -S -B "$RLOCK_TESTS/bench/features.py" "${FEATURES:-}"

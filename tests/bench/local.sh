@@ -6,6 +6,8 @@ unset LANG LANGUAGE "${!LC_@}"
 here=$(cd "${BASH_SOURCE[0]%/*}" && pwd)
 # shellcheck source=tests/lib/redis.bash
 source "$here/../lib/redis.bash"
+# shellcheck source=tests/bench/from_disk.bash
+source "$here/from_disk.bash"
 
 # contend needs a server, although local: does not.
 # shellcheck disable=SC2119 # it needs no options
@@ -15,12 +17,12 @@ export RLOCK_CONFIG=/dev/null BENCH_SERVER=unix:$REDIS_SOCK BENCH_MARK=$RLOCK_BU
 export BENCH_DIR=$REDIS_DIR/local
 mkdir "$BENCH_DIR"
 true=$(type -P true)
-install "$RLOCK" "$REDIS_DIR/rlock"
+read_from_disk "$RLOCK" "$BENCH_MARK" flock "$true" || exit 1
 
 {
   taskset -c 0 "$RLOCK_BUILD/bench/contend" local 3 10 1000 &&
     taskset -c 0 "$RLOCK_BUILD/bench/paired" "$((${ROUNDS:-300} * 3))" \
-      rlock "$REDIS_DIR/rlock" -u "local:$BENCH_DIR" -k u -- "$true" + \
+      rlock "$RLOCK" -u "local:$BENCH_DIR" -k u -- "$true" + \
       flock flock "$REDIS_DIR/flock" "$true"
 } >"$REDIS_DIR/results" || exit 1
 
