@@ -59,23 +59,26 @@ buf_puts(struct buf *b, const char *text)
 void
 buf_printf(struct buf *b, const char *fmt, ...)
 {
-	va_list ap;
-	int len;
+	/* vsnprintf also writes a terminating NUL, which b->len does not count.  Most texts fit
+	 * into the space that is left, and the others do at the second try. */
+	for (size_t size = 1; reserve_space(b, size);) {
+		size_t room = b->cap - b->len;
+		va_list ap;
 
-	va_start(ap, fmt);
-	len = vsnprintf(NULL, 0, fmt, ap);
-	va_end(ap);
-	b->failed = b->failed || len < 0;
+		va_start(ap, fmt);
+		int len = vsnprintf(b->data + b->len, room, fmt, ap);
+		va_end(ap);
 
-	/* vsnprintf also writes a terminating NUL, which b->len does not
-	 * count. */
-	if (!reserve_space(b, (size_t)len + 1))
-		return;
-
-	va_start(ap, fmt);
-	(void)vsnprintf(b->data + b->len, (size_t)len + 1, fmt, ap);
-	va_end(ap);
-	b->len += (size_t)len;
+		if (len < 0) {
+			b->failed = true;
+			return;
+		}
+		if ((size_t)len < room) {
+			b->len += (size_t)len;
+			return;
+		}
+		size = (size_t)len + 1;
+	}
 }
 
 char *
