@@ -94,11 +94,16 @@ route_probe_start(struct route_probe *p)
 }
 
 void
+route_probe_cancel(struct route_probe *p)
+{
+	close_probe(p);
+	p->reactions = 0;
+}
+
+void
 route_probe_stop(struct route_probe *p)
 {
 	if (p->socket != NULL || p->reactions > 0)
 		p->quiet_until = system_now_plus(QUIET_MS);
-
-	close_probe(p);
-	p->reactions = 0;
+	route_probe_cancel(p);
 }

@@ -35,7 +35,10 @@ void route_probe_init(struct route_probe *p, struct loop *loop, const struct end
  * Does nothing if the server has recently proved to be slow. */
 void route_probe_start(struct route_probe *p);
 
-/* The older connection has had an event, or is being closed: forget all probes. */
+/* Forget all probes. */
+void route_probe_cancel(struct route_probe *p);
+
+/* The same, because the older connection has had an event. */
 void route_probe_stop(struct route_probe *p);
 
 #endif
