@@ -205,3 +205,11 @@ round_trips() {
   is "$status $(round_trips)" '0 4'
   readers_ended 76
 }
+
+@test "if the connection breaks at one CLIENT KILL, --break still tries the rest of the batch" {
+  start_readers 3
+  bg python3 -I -S "$RLOCK_TESTS/progs/closes_at.py" "$T/sock" "$REDIS_SOCK" KILL >"$T/relay"
+  wait_line "$T/relay" up
+  try "$RLOCK" -u "unix://$T/sock" --break "$K"
+  is "$status $(grep -c closed "$T/relay")" '0 3'
+}
