@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # shellcheck disable=SC2016,SC2153
-# A waiter that cannot stay with a slow TLS connection (see fleet.bats) pauses ever longer instead,
-# so that an overloaded server can recover.  `make bench PART=storms` shows the recovery.
+# A waiter that cannot keep a slow TLS connection (see fleet.bats and spares.bats) pauses ever longer
+# instead, so that an overloaded server can recover.
 
 load ../lib/net
 load ../lib/tls
@@ -97,6 +97,16 @@ wakes_after_a_minute() {
   gets_lock
 }
 
+# The tries share a connection, so they cost the server nothing.
+retries_soon_if_frozen() {
+  proxies freeze
+  start_run
+  fail_for_long freeze
+  pass_ms 3000
+  proxies pass
+  gets_lock
+}
+
 retries_soon_if_refused() {
   proxies freeze
   start_run
@@ -105,18 +115,16 @@ retries_soon_if_refused() {
   gets_lock
 }
 
-@test "a waiter pauses longer if a TLS cluster is frozen" {
+@test "a waiter retries soon if a TLS cluster is frozen" {
   use_cluster
-  pauses_long_if_frozen
-  wakes_after_a_minute
+  retries_soon_if_frozen
 }
 
-@test "a waiter pauses longer if it times out before it has given up on all of a cluster's frozen hosts" {
+@test "a waiter retries soon if it times out before it has given up on all of a cluster's frozen hosts" {
   use_cluster
   add_proxy
   RLOCK_URL+=,127.0.0.1:$PORT
-  pauses_long_if_frozen
-  wakes_after_a_minute
+  retries_soon_if_frozen
 }
 
 @test "a waiter retries soon if a TLS cluster refuses connections" {
@@ -124,19 +132,17 @@ retries_soon_if_refused() {
   retries_soon_if_refused
 }
 
-@test "a waiter pauses longer if the primary of TLS Sentinels is frozen" {
+@test "a waiter retries soon if the primary of TLS Sentinels is frozen" {
   use_sentinel
-  pauses_long_if_frozen
-  wakes_after_a_minute
+  retries_soon_if_frozen
 }
 
-@test "a waiter pauses longer if its TLS Sentinel is frozen" {
+@test "a waiter retries soon if its TLS Sentinel is frozen" {
   use_sentinel
   PROXIES=()
   add_proxy
   RLOCK_URL=sentinels://127.0.0.1:$PORT/primary
-  pauses_long_if_frozen
-  wakes_after_a_minute
+  retries_soon_if_frozen
 }
 
 @test "a waiter retries soon if the primary of TLS Sentinels refuses connections" {
@@ -164,9 +170,9 @@ retries_soon_if_refused() {
 
 @test "a waiter retries soon if a TLS server freezes only briefly before and after a long outage" {
   local before
-  use_cluster
+  use_servers 1
   proxies freeze
-  start_run
+  start_run --connect-timeout 2
   fail_for_long refuse
   freeze_run "$RUN"
   proxies pass

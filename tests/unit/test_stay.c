@@ -6,7 +6,8 @@
 #include "lock/stay.h"
 
 /* The events are: c, a request on a new connection; a, one on the same connection; s, it is slow;
- * o, that is the first outage; t, it times out; r, a refused write; h, the lock is held; g, a grant.
+ * o, that is the first outage; t, it times out; r, a refused write; h, the lock is held; g, a grant;
+ * p, the answer comes on a spare.
  * In the result, G stands for a grant that needs a check, and U for one that is undone. */
 static void
 play(char *events)
@@ -24,6 +25,8 @@ play(char *events)
 			CHECK_EQ(stay_extend(&s, 9000), 0);
 		else if (*events == 'r')
 			stay_note_no_writes(&s, 1000);
+		else if (*events == 'p')
+			stay_note_spare(&s);
 		else if (*events == 'h')
 			stay_note_no_grant(&s);
 		else
@@ -36,7 +39,7 @@ grants(void)
 {
 	static const char *const rows[] = { "cg", "ctg", "csGcg", "csGcsg", "cshaGcg", "cstcg",
 		"craGcg", "crcg", "csGchag", "csGchasG", "csGcraG", "csoUaaGcg", "csosU", "csoaG",
-		"csotcg" };
+		"csotcg", "cpGcg", "cpGcpGcg", "csopU" };
 	char got[20];
 	size_t i;
 

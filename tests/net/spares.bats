@@ -1,0 +1,401 @@
+#!/usr/bin/env bats
+# shellcheck disable=SC2016,SC2153
+# With Sentinel or a cluster, a waiter's tries share their TLS connections, so that an overloaded
+# server need not repeat handshakes.  `make bench PART=storms` shows the gain.  Since an address may
+# lead to another server by then, a grant counts only on connections that have never timed out.
+
+load relay
+
+declare -gA PORT SERVER_PID
+
+# on NAME COMMAND...: for r, rl and the waits.
+on() { REDIS_SOCK=$REDIS_DIR/$1 RLOCK_URL=unix://$REDIS_DIR/$1 REDIS_DIR=$T "${@:2}"; }
+
+start_server() { # NAME OPTIONS...
+  tls_server good --unixsocket "$REDIS_DIR/$1" "${@:2}"
+  PORT[$1]=$TLS_PORT SERVER_PID[$1]=$PID
+  wait_until "$WAIT_BOUND" on "$1" r ping
+}
+
+freeze() { kill -STOP "${SERVER_PID[$1]}" && wait_stopped "${SERVER_PID[$1]}"; }
+thaw() { kill -CONT "${SERVER_PID[$1]}"; }
+
+is_ready() { [[ $(r cluster info) == *cluster_state:ok* ]]; }
+
+# start_clusters NAME...: each is a cluster of one server, which announces the relay.
+start_clusters() {
+  local name
+  for name; do
+    start_server "$name" --cluster-enabled yes --tls-cluster yes --cluster-config-file "$name.nodes" \
+      --cluster-announce-tls-port "${ADDRESS#*:}"
+    on "$name" r cluster addslotsrange 0 16383
+  done
+  for name; do
+    wait_until "$WAIT_BOUND" on "$name" is_ready
+    on "$name" end_suspicion
+  done
+  route "${PORT[$1]}"
+  RLOCK_URL=clusters://$ADDRESS
+}
+
+start_primary() { # NAME
+  start_server "$1"
+  on "$1" end_suspicion
+}
+
+# start_sentinel NAME PORT: it names the server at that port, which it does not replace.
+start_sentinel() {
+  echo "sentinel monitor primary 127.0.0.1 $2 2" >"$T/$1.conf"
+  SENTINEL_CONF=$T/$1.conf start_server "$1" --tls-replication yes
+}
+
+# The Sentinel connects to the primary without TLS, so the relay takes its connections for probes.
+relay_primary() { # NAME
+  route "${PORT[$1]}"
+  echo "sentinel monitor primary 127.0.0.1 ${ADDRESS#*:} 2" >"$T/sentinel.conf"
+  SENTINEL_CONF=$T/sentinel.conf start_server sentinel
+  RLOCK_URL=sentinels://127.0.0.1:${PORT[sentinel]}/primary
+}
+
+relay_sentinel() { # NAME
+  route "${PORT[$1]}"
+  RLOCK_URL=sentinels://$ADDRESS/primary
+}
+
+ignore_probes() { route "${PORT[$1]}" 0; } # NAME
+
+# start_run OPTIONS...: its acknowledgments take time, as on a real network.
+start_run() {
+  clock_ahead 0
+  WITH_CLOCK+=("LD_PRELOAD=$RLOCK_PROGS/clock_ahead $RLOCK_PROGS/late_ack")
+  start run "$@"
+  RUN=$PID
+}
+
+has_timed_out() { wait_line "$T/${1:-run}.err" 'trying again'; }
+
+# The tries after the first one have no message, and each takes at most 2.2 seconds at first.
+has_tried_three_times() {
+  has_timed_out "$@"
+  pass_ms 3000
+}
+
+succeeds() {
+  ended "$RUN"
+  is "$status" 0
+  ran 1
+}
+
+# queue_behind N OPTIONS...: the run joins the queue behind so many others, which do not use the relay.
+queue_behind() {
+  local i
+  on one rl --acquire -t 1h
+  for ((i = 1; i <= $1; i++)); do
+    RLOCK_URL=unix://$REDIS_DIR/one start "other$i"
+    on one wait_waiters "$i"
+  done
+  start_run "${@:2}"
+  wait_line "$T/run.err" 'waiting: held by'
+}
+
+# --- one handshake for many tries ----------------------------------------------------------------
+
+costs_one_handshake() { # NAME OPTIONS...
+  freeze "$1"
+  start_run "${@:2}"
+  has_tried_three_times
+  is "$(count handshake)" 1
+  thaw "$1"
+  succeeds
+  is "$(count handshake)" 2 # the second is for the check
+}
+
+@test "a frozen cluster costs a waiter one handshake" {
+  start_clusters one
+  costs_one_handshake one
+}
+
+@test "a frozen cluster costs one handshake even if the timeouts are given" {
+  start_clusters one
+  costs_one_handshake one --connect-timeout 1 --command-timeout 1
+}
+
+@test "a frozen primary of Sentinels costs a waiter one handshake" {
+  start_primary one
+  relay_primary one
+  costs_one_handshake one
+}
+
+@test "a frozen Sentinel costs a waiter one handshake" {
+  start_primary one
+  start_sentinel sentinel "${PORT[one]}"
+  relay_sentinel sentinel
+  costs_one_handshake sentinel
+}
+
+# The server carries out no script until `client unpause`.
+stalls_after_request() { # OPTIONS...
+  ignore_probes one
+  on one r client pause 600000 write
+  start_run "$@"
+  has_tried_three_times
+}
+
+@test "a connection is kept after an unanswered request, whose late grant is released" {
+  start_clusters one
+  stalls_after_request -t 1h --every 1d --attempts 1 --history 5
+  is "$(count handshake)" 1
+  on one r client unpause
+  succeeds
+  on one no_key
+  is "$(on one rl --runs | grep -c ' ok ')" 1
+}
+
+@test "a late grant does not count for the next try" {
+  local token
+  start_clusters one
+  on one rl true
+  stalls_after_request -t 1h
+  freeze_run "$RUN"
+  on one r client unpause
+  token=$(on one rl --acquire -w 10 -t 1h)
+  thaw_run "$RUN"
+  on one wait_waiters 1
+  ran 0
+  on one rl --release --token "$token"
+  succeeds
+}
+
+@test "a connection that is taken over logs in again, with the newest password, and keeps its database" {
+  start_primary one
+  relay_primary one
+  RLOCK_URL=${RLOCK_URL/:\/\//://jobs@}/3
+  on one r acl setuser jobs on '>old' '~*' '&*' +@all
+  echo old >"$T/password"
+  on one r -n 3 set "rlock:outage:{$L}" "$(on one over_note)"
+  stalls_after_request --password-file "$T/password" --once 1h
+  on one r acl setuser jobs resetpass '>new'
+  echo new >"$T/password"
+  pass_ms 3500 # for a try that has read it
+  on one r client unpause
+  succeeds
+  is "$(count handshake)" 2
+  is "$(on one r -n 3 keys '*once*' | grep -c .)" 1
+  is "$(on one r keys '*once*')" ''
+}
+
+@test "a connection on which the server refuses UNSUBSCRIBE is not taken over" {
+  start_clusters one
+  on one r acl setuser jobs on '>secret' '~*' '&*' +@all -unsubscribe
+  queue_behind 1 -u "clusters://jobs:secret@$ADDRESS"
+  freeze one
+  has_timed_out
+  thaw one
+  wait_line "$T/run.err" 'answering again'
+}
+
+@test "a healthy cluster costs a waiter one handshake, and a run with -n two" {
+  start_clusters one
+  rl true
+  is "$(count handshake)" 1
+  rl -n true
+  is "$(count handshake)" 3
+}
+
+has_no_rlock_client() { [[ $(r client list) != *name=rlock* ]]; }
+
+@test "a waiter needs only one connection if the URL has another address for the primary" {
+  start_clusters one
+  delay_connections
+  start_run -u "clusters://127.0.0.1:${PORT[one]}" --connect-timeout 1m
+  wait_for 1 handshake
+  wait_until "$WAIT_BOUND" on one has_no_rlock_client
+  pass_connections
+  succeeds
+
+  on one r config set maxclients 1
+  rl -u "clusters://127.0.0.1:${PORT[one]}" -w 1m true
+}
+
+@test "no spare is left when the command starts" {
+  start_clusters one
+  freeze one
+  bg rl -u "clusters://localhost:${ADDRESS#*:},$ADDRESS" -v -w 10m \
+    -c 'ls -l /proc/$$/fd >"$T/fds"; echo $$ >"$T/cmd.pid"; exec sleep 30' 2>"$T/run.err"
+  has_tried_three_times
+  is "$(count handshake)" 2
+  thaw one
+  wait_pidfile "$T/cmd.pid"
+  is "$(find "/proc/$(worker_of "$PID")/fd" -lname 'socket:*' -printf '%l\n' |
+    grep -cFf <(awk '{ print "[" $10 "]" }' /proc/net/tcp))" 1
+  unsaid socket "$T/fds"
+}
+
+@test "a holder keeps no connection for its next try" {
+  start_clusters one
+  hold -t 12 --connect-timeout 0.5 --command-timeout 0.5
+  freeze one
+  : >"$T/log"
+  wait_for 3 handshake
+}
+
+@test "the first waiter keeps no connection for its next try" {
+  start_clusters one
+  queue_behind 0
+  freeze one
+  wait_for 3 handshake
+}
+
+@test "the second waiter keeps its connection, and its place" {
+  start_clusters one
+  queue_behind 1
+  freeze one
+  has_tried_three_times
+  thaw one
+  wait_line "$T/run.err" 'answering again'
+  on one wait_waiters 2
+  is "$(count handshake)" 1
+}
+
+# --- another server ------------------------------------------------------------------------------
+
+@test "a waiter leaves a frozen primary as soon as the Sentinel names another" {
+  start_primary old
+  start_primary new
+  start_sentinel sentinel "${PORT[old]}"
+  RLOCK_URL=sentinels://127.0.0.1:${PORT[sentinel]}/primary
+  freeze old
+  start_run
+  has_tried_three_times
+  on sentinel r sentinel remove primary
+  on sentinel r sentinel monitor primary 127.0.0.1 "${PORT[new]}" 2
+  succeeds
+}
+
+@test "a waiter leaves a frozen server if its address moves to one that reacts to probes" {
+  start_clusters old new
+  freeze old
+  start_run
+  has_tried_three_times
+  route "${PORT[new]}"
+  succeeds
+  is "$(count handshake)" 2
+}
+
+@test "behind a proxy that ignores probes, a waiter leaves a frozen server after at most a minute" {
+  start_clusters old new
+  freeze old
+  ignore_probes old
+  start_run
+  has_timed_out
+  ignore_probes new
+  clock_ahead 60
+  succeeds
+}
+
+@test "behind a proxy that closes all probes, a waiter keeps no connection, and pauses longer instead" {
+  start_clusters one
+  freeze one
+  route "${PORT[one]}" 1000000
+  start_run -w 1h
+  wait_for 4 handshake
+  clock_ahead 100
+  wait_line "$T/run.err" 'still trying after a minute'
+  pass_ms 3000 # for one more try, in case the clock jumped before the run had connected
+  thaw one
+  pass_ms 3000
+  ran 0
+}
+
+# The server `new` has a holder, and `old` would grant the lock.
+waits_on_new_server() {
+  on new wait_waiters 1
+  ran 0
+}
+
+# replaces OLD NEW: the relay leads to the frozen server OLD until the run has timed out.
+replaces() {
+  on new rl --acquire -t 1h
+  freeze "$1"
+  ignore_probes "$1"
+  start_run
+  has_tried_three_times
+  ignore_probes "$2"
+  thaw "$1"
+  waits_on_new_server
+}
+
+@test "a replaced server of a cluster cannot grant the lock on a spare" {
+  start_clusters old new
+  replaces old new
+}
+
+@test "a replaced primary of Sentinels cannot grant the lock on a spare" {
+  start_primary old
+  start_primary new
+  relay_primary old
+  replaces old new
+}
+
+@test "a replaced host of a cluster cannot lead to a former primary on a spare" {
+  start_clusters old new
+  on old r config set cluster-announce-tls-port 0
+  replaces old new
+}
+
+@test "a replaced Sentinel cannot lead to a former primary on a spare" {
+  start_primary old
+  start_primary new
+  start_sentinel stale "${PORT[old]}"
+  start_sentinel fresh "${PORT[new]}"
+  relay_sentinel stale
+  replaces stale fresh
+}
+
+@test "a server that is replaced while the check of its grant is slow cannot grant the lock" {
+  start_clusters old new
+  on new rl --acquire -t 1h
+  freeze old
+  ignore_probes old
+  start_run -t 6
+  has_timed_out
+  delay_connections
+  thaw old
+  wait_for 2 handshake
+  pass_ms 3000
+  ignore_probes new
+  pass_connections
+  waits_on_new_server
+}
+
+# --- between a grant and its check ---------------------------------------------------------------
+
+# The run has the lock, and waits for the handshake of its check.
+reaches_check() { # OPTIONS...
+  start_clusters one
+  freeze one
+  ignore_probes one
+  start_run "$@"
+  has_timed_out
+  delay_connections
+  thaw one
+  wait_for 2 handshake
+}
+
+@test "a run that receives SIGTERM while it checks a grant releases the lock, and uses no attempt" {
+  reaches_check -t 1h --every 1d --attempts 1
+  kill -TERM "$RUN"
+  ended "$RUN"
+  is "$status" 143
+  on one wait_no_key "$L"
+  on one rl --every 1d --attempts 1 -c 'echo >>"$T/ran"'
+  ran 1
+}
+
+@test "a run whose check has timed out runs its job once, and has one run in its history" {
+  reaches_check -t 20 --every 1d --attempts 1 --history 5
+  pass_ms 3000
+  pass_connections
+  succeeds
+  is "$(on one rl --runs --json | grep -o '"result"' | wc -l)" 1
+}
