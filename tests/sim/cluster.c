@@ -205,10 +205,9 @@ cluster_begin(uint64_t seed)
 }
 
 const char *
-cluster_url(void)
+cluster_hosts(void)
 {
-	return cluster_has_outdated_server() ? "cluster://127.0.0.4,127.0.0.2" :
-					       "cluster://127.0.0.1,127.0.0.2";
+	return cluster_has_outdated_server() ? "127.0.0.4,127.0.0.2" : "127.0.0.1,127.0.0.2";
 }
 
 bool

@@ -13,7 +13,8 @@
 /* Begin a round with a cluster, after servers_reset(1). */
 void cluster_begin(uint64_t seed);
 
-const char *cluster_url(void);
+/* The URL after its scheme. */
+const char *cluster_hosts(void);
 
 /* Does this round have a cluster? */
 bool cluster_exists(void);

@@ -13,7 +13,8 @@
 struct process;
 struct run;
 
-#define SENTINEL_URL "sentinel://127.0.0.3/name"
+/* The URL after its scheme. */
+#define SENTINEL_ADDRESS "127.0.0.3/name"
 
 /* Begin a round with these three servers, after servers_reset(1). */
 void sentinel_begin(void);
