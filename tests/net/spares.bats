@@ -86,6 +86,8 @@ succeeds() {
   ran 1
 }
 
+has_one_run_in_history() { is "$(on one rl --runs --json | grep -o '"outcome": "[a-z]*"')" '"outcome": "ran"'; }
+
 # queue_behind N OPTIONS...: the run joins the queue behind so many others, which do not use the relay.
 queue_behind() {
   local i
@@ -148,7 +150,7 @@ stalls_after_request() { # OPTIONS...
   on one r client unpause
   succeeds
   on one no_key
-  is "$(on one rl --runs | grep -c ' ok ')" 1
+  has_one_run_in_history
 }
 
 @test "a late grant does not count for the next try" {
@@ -180,8 +182,7 @@ stalls_after_request() { # OPTIONS...
   on one r client unpause
   succeeds
   is "$(count handshake)" 2
-  is "$(on one r -n 3 keys '*once*' | grep -c .)" 1
-  is "$(on one r keys '*once*')" ''
+  is "$(on one r -n 3 exists "rlock:done:{$L}") $(on one r exists "rlock:done:{$L}")" '1 0'
 }
 
 @test "a connection on which the server refuses UNSUBSCRIBE is not taken over" {
@@ -393,9 +394,9 @@ reaches_check() { # OPTIONS...
 }
 
 @test "a run whose check has timed out runs its job once, and has one run in its history" {
-  reaches_check -t 20 --every 1d --attempts 1 --history 5
+  reaches_check -t 10 --every 1d --attempts 1 --history 5
   pass_ms 3000
   pass_connections
   succeeds
-  is "$(on one rl --runs --json | grep -o '"result"' | wc -l)" 1
+  has_one_run_in_history
 }

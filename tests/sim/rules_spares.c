@@ -17,7 +17,10 @@ rules_spares_note_send(const struct connection *c, const void *data, size_t len)
 {
 	static const char login[] = "\r\nSETNAME\r\n";
 
-	if (!c->is_late || memmem(data, len, login, strlen(login)) == NULL)
+	/* A holder, too, logs in on a connection whose handshake has ended late. */
+	if (!c->is_late || c->process->task.began_at != 0)
+		return;
+	if (memmem(data, len, login, strlen(login)) == NULL)
 		return;
 
 	takeovers++;
