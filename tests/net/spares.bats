@@ -43,9 +43,9 @@ start_primary() { # NAME
   on "$1" end_suspicion
 }
 
-# start_sentinel NAME PORT: it names the server at that port, which it does not replace.
+# start_sentinel NAME PORT [EPOCH]: it names the server at that port, which it does not replace.
 start_sentinel() {
-  echo "sentinel monitor primary 127.0.0.1 $2 2" >"$T/$1.conf"
+  printf 'sentinel %s\n' "monitor primary 127.0.0.1 $2 2" "config-epoch primary ${3:-0}" >"$T/$1.conf"
   SENTINEL_CONF=$T/$1.conf start_server "$1" --tls-replication yes
 }
 
@@ -80,6 +80,9 @@ has_tried_three_times() {
   pass_ms 3000
 }
 
+# A new connection has one probe, and each try that takes it over has another.
+takes_connection_over() { wait_for $(($(count probe) + 2)) probe; }
+
 succeeds() {
   ended "$RUN"
   is "$status" 0
@@ -90,11 +93,11 @@ has_one_run_in_history() { is "$(on one rl --runs --json | grep -o '"outcome": "
 
 # queue_behind N OPTIONS...: the run joins the queue behind so many others, which do not use the relay.
 queue_behind() {
-  local i
-  on one rl --acquire -t 1h
+  local i name=${SERVER_NAME:-one}
+  on "$name" rl --acquire -t 1h
   for ((i = 1; i <= $1; i++)); do
-    RLOCK_URL=unix://$REDIS_DIR/one start "other$i"
-    on one wait_waiters "$i"
+    RLOCK_URL=unix://$REDIS_DIR/$name start "other$i"
+    on "$name" wait_waiters "$i"
   done
   start_run "${@:2}"
   wait_line "$T/run.err" 'waiting: held by'
@@ -109,7 +112,7 @@ costs_one_handshake() { # NAME OPTIONS...
   is "$(count handshake)" 1
   thaw "$1"
   succeeds
-  is "$(count handshake)" 2 # the second is for the check
+  has_seen 2 handshake # for the check
 }
 
 @test "a frozen cluster costs a waiter one handshake" {
@@ -168,27 +171,35 @@ stalls_after_request() { # OPTIONS...
   succeeds
 }
 
-@test "a connection that is taken over logs in again, with the newest password, and keeps its database" {
-  start_primary one
-  relay_primary one
-  RLOCK_URL=${RLOCK_URL/:\/\//://jobs@}/3
+@test "a connection that is taken over logs in again, with the newest password" {
+  start_clusters one
   on one r acl setuser jobs on '>old' '~*' '&*' +@all
   echo old >"$T/password"
-  on one r -n 3 set "rlock:outage:{$L}" "$(on one over_note)"
-  stalls_after_request --password-file "$T/password" --once 1h
+  stalls_after_request -u "clusters://jobs@$ADDRESS" --password-file "$T/password"
   on one r acl setuser jobs resetpass '>new'
   echo new >"$T/password"
-  pass_ms 3500 # for a try that has read it
+  takes_connection_over
+  is "$(count handshake)" 1
   on one r client unpause
   succeeds
-  is "$(count handshake)" 2
+}
+
+@test "a connection that is taken over keeps its database" {
+  start_primary one
+  relay_primary one
+  on one r -n 3 set "rlock:outage:{$L}" "$(on one over_note)"
+  stalls_after_request -u "$RLOCK_URL/3" --once 1h
+  is "$(count handshake)" 1
+  on one r client unpause
+  succeeds
   is "$(on one r -n 3 exists "rlock:done:{$L}") $(on one r exists "rlock:done:{$L}")" '1 0'
+  is "$(on one r -n 3 exists "$L") $(on one r exists "$L")" '0 0'
 }
 
 @test "a connection on which the server refuses UNSUBSCRIBE is not taken over" {
   start_clusters one
   on one r acl setuser jobs on '>secret' '~*' '&*' +@all -unsubscribe
-  queue_behind 1 -u "clusters://jobs:secret@$ADDRESS"
+  queue_behind 5 -u "clusters://jobs:secret@$ADDRESS"
   freeze one
   has_timed_out
   thaw one
@@ -234,10 +245,10 @@ has_no_rlock_client() { [[ $(r client list) != *name=rlock* ]]; }
 
 @test "a holder keeps no connection for its next try" {
   start_clusters one
-  hold -t 12 --connect-timeout 0.5 --command-timeout 0.5
+  hold -w 1m -t 20 --connect-timeout 0.5 --command-timeout 0.5
   freeze one
   : >"$T/log"
-  wait_for 3 handshake
+  wait_for 2 handshake
 }
 
 @test "the first waiter keeps no connection for its next try" {
@@ -247,14 +258,27 @@ has_no_rlock_client() { [[ $(r client list) != *name=rlock* ]]; }
   wait_for 3 handshake
 }
 
-@test "the second waiter keeps its connection, and its place" {
+@test "the fifth waiter reaches a new server in time to hold it back, even if probes are ignored" {
+  start_clusters old new
+  on new r del "rlock:outage:{$L}"
+  ignore_probes old
+  SERVER_NAME=old queue_behind 4
+  freeze old
+  has_tried_three_times
+  ignore_probes new
+  on new wait_waiters 1
+  try on new rl -n true
+  is "$status" 75
+}
+
+@test "the sixth waiter keeps its connection, and its place" {
   start_clusters one
-  queue_behind 1
+  queue_behind 5
   freeze one
   has_tried_three_times
   thaw one
   wait_line "$T/run.err" 'answering again'
-  on one wait_waiters 2
+  on one wait_waiters 6
   is "$(count handshake)" 1
 }
 
@@ -280,7 +304,6 @@ has_no_rlock_client() { [[ $(r client list) != *name=rlock* ]]; }
   has_tried_three_times
   route "${PORT[new]}"
   succeeds
-  is "$(count handshake)" 2
 }
 
 @test "behind a proxy that ignores probes, a waiter leaves a frozen server after at most a minute" {
@@ -314,14 +337,18 @@ waits_on_new_server() {
   ran 0
 }
 
-# replaces OLD NEW: the relay leads to the frozen server OLD until the run has timed out.
-replaces() {
+# is_replaced_while_frozen OLD NEW: the relay leads to the server OLD until the run has timed out.
+is_replaced_while_frozen() {
   on new rl --acquire -t 1h
   freeze "$1"
   ignore_probes "$1"
   start_run
   has_tried_three_times
   ignore_probes "$2"
+}
+
+replaces() { # OLD NEW
+  is_replaced_while_frozen "$@"
   thaw "$1"
   waits_on_new_server
 }
@@ -344,13 +371,66 @@ replaces() {
   replaces old new
 }
 
-@test "a replaced Sentinel cannot lead to a former primary on a spare" {
+@test "a replaced host of a cluster cannot confirm its grant at the address that it has announced" {
+  start_clusters old new
+  on old r config set cluster-announce-tls-port 0
+  is_replaced_while_frozen old new
+  delay_connections
+  thaw old
+  wait_for 2 handshake
+  pass_ms 1000 # after 300 ms, the run would ask the next host
+  pass_connections
+  waits_on_new_server
+}
+
+# start_sentinels EPOCH: `stale` names the server `old` with this epoch, and `fresh` names `new`.
+start_sentinels() {
   start_primary old
   start_primary new
-  start_sentinel stale "${PORT[old]}"
+  start_sentinel stale "${PORT[old]}" "$1"
   start_sentinel fresh "${PORT[new]}"
   relay_sentinel stale
+}
+
+@test "a replaced Sentinel cannot lead to a former primary on a spare" {
+  start_sentinels 0
   replaces stale fresh
+}
+
+@test "a replaced Sentinel does not outweigh its successor with a higher epoch" {
+  start_sentinels 1
+  replaces stale fresh
+}
+
+@test "the primary that a replaced Sentinel has named does not count while its successor is down" {
+  start_sentinels 0
+  is_replaced_while_frozen stale fresh
+  route 0 0
+  thaw stale
+  wait_for 3 handshake
+  ran 0
+  ignore_probes fresh
+  waits_on_new_server
+}
+
+@test "the connection of a search in the background does not outlast its try" {
+  start_clusters old new
+  ignore_probes old
+  on new rl --acquire -t 1h
+  on old r cluster delslots 0
+  wait_until "$WAIT_BOUND" not on old is_ready
+  start_run
+  wait_for 2 handshake
+  pass_ms 2000
+  freeze_run "$RUN"
+
+  # The connection for the lock ends, but not that of the search.
+  ignore_probes new
+  on old r cluster addslots 0
+  wait_until "$WAIT_BOUND" on old is_ready
+  on old r client kill id "$(on old r client list | sed -n '/name=rlock/ { s/^id=\([0-9]*\).*/\1/p; q; }')"
+  thaw_run "$RUN"
+  waits_on_new_server
 }
 
 @test "a server that is replaced while the check of its grant is slow cannot grant the lock" {
@@ -363,7 +443,7 @@ replaces() {
   delay_connections
   thaw old
   wait_for 2 handshake
-  pass_ms 3000
+  takes_connection_over
   ignore_probes new
   pass_connections
   waits_on_new_server
@@ -395,8 +475,23 @@ reaches_check() { # OPTIONS...
 
 @test "a run whose check has timed out runs its job once, and has one run in its history" {
   reaches_check -t 10 --every 1d --attempts 1 --history 5
-  pass_ms 3000
+  takes_connection_over
   pass_connections
   succeeds
   has_one_run_in_history
+}
+
+@test "a run that receives SIGTERM before it repeats a check releases the lock, and uses no attempt" {
+  reaches_check -t 1h --every 1d --attempts 1
+  takes_connection_over
+  # Only the connection of the first check gets through, so the run cannot end by itself.
+  route 0 0
+  pass_connections
+  wait_line "$T/run.err" 'checking that on a new connection in [0-9.]+ s'
+  kill -TERM "$RUN"
+  ended "$RUN"
+  is "$status" 143
+  on one wait_no_key "$L"
+  on one rl --every 1d --attempts 1 -c 'echo >>"$T/ran"'
+  ran 1
 }
