@@ -9,7 +9,10 @@ load relay
 declare -gA PORT SERVER_PID
 
 # on NAME COMMAND...: for r, rl and the waits.
-on() { REDIS_SOCK=$REDIS_DIR/$1 RLOCK_URL=unix://$REDIS_DIR/$1 REDIS_DIR=$T "${@:2}"; }
+on() {
+  local socket=$REDIS_DIR/$1
+  REDIS_SOCK=$socket RLOCK_URL=unix://$socket REDIS_DIR=$T "${@:2}"
+}
 
 start_server() { # NAME OPTIONS...
   tls_server good --unixsocket "$REDIS_DIR/$1" "${@:2}"
@@ -72,11 +75,11 @@ start_run() {
   RUN=$PID
 }
 
-has_timed_out() { wait_line "$T/${1:-run}.err" 'trying again'; }
+has_timed_out() { wait_line "$T/run.err" 'trying again'; }
 
 # The tries after the first one have no message, and each takes at most 2.2 seconds at first.
 has_tried_three_times() {
-  has_timed_out "$@"
+  has_timed_out
   pass_ms 3000
 }
 
