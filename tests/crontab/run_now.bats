@@ -7,7 +7,7 @@ load ../docs/docs
 load own_host
 
 # A command that runs until the file `go` exists.
-WAITS='echo >>ran; until [ -e go ]; do sleep 0.02; done'
+WAITS='echo >>ran; until [ -e go ]; do sleep 0.02; done; exit $?'
 
 install_job() { convert "$DAILY $1" >./crontab; }
 install_by_hand() { printf '%s\n' "PATH=$JOB_PATH" "$@" >./crontab; }
@@ -37,7 +37,7 @@ each_shell() {
 # --- the run -------------------------------------------------------------------------------------
 
 @test "--run-now runs the job with its locks, passes on its output and status, and records who did it" {
-  install_job "$(mark -k db) echo out; echo err >&2; rlock --list --json >list; exit \$(cat status)"
+  install_job "$(mark -k db) echo out && echo err >&2 && rlock --list --json >list && exit \$(cat status)"
   echo 3 >status
   try to_files "${ON[@]}" rlock --run-now "$K"
   is "$status $(<out) $(<err)" "3 out err"$'\n'"$(has_failed_with 3)"
@@ -51,7 +51,7 @@ each_shell() {
 }
 
 @test "-v names the line, and -q leaves only the job's output" {
-  install_job "$(mark) echo out; exit 3"
+  install_job "$(mark) echo out && exit 3"
   run_now -v
   is "$status ${lines[0]}" "3 rlock: $K: running line 3 of the crontab ann"
   run_now -q
@@ -137,7 +137,7 @@ END
 @test "the job gets cron's defaults, /etc/environment and the settings above its line, and nothing else" {
   mkdir elsewhere
   printf '%s\n' "export EXPORTED='a b'" 'BOTH=environment' >>etc/environment
-  convert BOTH=crontab 'ABOVE = "a b"' "$DAILY $(mark) pwd; umask; cat; cat /proc/\$\$/environ >env" \
+  convert BOTH=crontab 'ABOVE = "a b"' "$DAILY $(mark) pwd && umask && cat && cat /proc/\$\$/environ >env" \
     BELOW=1 BOTH=below RLOCK_PREFIX=below: >./crontab
   cd elsewhere
   umask 077
@@ -191,7 +191,7 @@ END
 @test "another job that the job starts does not count as started by hand" {
   "$RLOCK" -k inner --every 1d touch inner
   rm inner
-  install_job "$(mark) env >env; rlock -k inner --every 1d touch inner"
+  install_job "$(mark) env >env && rlock -k inner --every 1d touch inner"
   run_now
   is "$status $output" '0 '
   said env "^RLOCK_KEY=$K\$"
@@ -238,7 +238,7 @@ misses_rlock() {
 obeys_tests() {
   local test
   for test in 'test -e primary &&' 'test ! -e primary ||' 'test -e primary || exit 0;'; do
-    convert "$SHELL_LINE" "$DAILY $test $(mark) echo >>ran; exit 3" >./crontab
+    convert "$SHELL_LINE" "$DAILY $test $(mark) echo >>ran && exit 3" >./crontab
     : >ran
     rm -f primary
     run_now
@@ -339,7 +339,7 @@ needs_directory() {
 }
 
 @test "used-up attempts do not prevent it, and its success ends the alarm" {
-  install_job "$(mark) echo >>ran; test -e fixed"
+  install_job "$(mark) echo >>ran && test -e fixed"
   as_cron
   as_cron
   is "$status $(state)" '75 failed 1'
@@ -408,7 +408,7 @@ needs_directory() {
 
 @test "a paused job is 75 even with --force, and the message names the pause" {
   local option
-  install_job "$(mark) echo >>ran; false"
+  install_job "$(mark) echo >>ran && false"
   as_cron
   "$RLOCK" --pause "$K" --note migration
   for option in -n -w1m --force; do
@@ -426,7 +426,7 @@ needs_directory() {
 
 @test "SIGINT, SIGTERM and SIGHUP end the job, and its lock is released" {
   local signal job
-  install_job "true && $(mark) echo \$\$ >job.pid; exec sleep 30"
+  install_job "true && $(mark) echo \$\$ >job.pid && exec sleep 30"
   for signal in INT TERM HUP; do
     rm -f job.pid
     start_now 2>run.err

@@ -23,7 +23,7 @@ add_users() {
 write_jobs() {
   local start="0 2 * * * ${2:+$2 }" show=/usr/local/bin/show
   echo "$start(rlock -k $1.plain --max-run 1h) $show $1.plain \$0"
-  echo "${start}true && (rlock -k $1.test --max-run 1h) $show $1.test \$0; true"
+  echo "${start}true && (rlock -k $1.test --max-run 1h) $show $1.test \$0 && true"
   echo "$start(every host) /usr/local/bin/rlock -k $1.hand --every '0 2 * * *' $show $1.hand \$0"
 }
 
