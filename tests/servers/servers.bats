@@ -249,3 +249,26 @@ CONF
   is "$status" 0
   unsaid polling "$T/err"
 }
+
+@test "the newest Valkey: a named user's job uses digests, but whole scripts if a module is loaded" {
+  use valkey valkey-server
+  cc -shared -fPIC -x c -o "$T/idle.so" - <<'EOF'
+int ValkeyModule_OnLoad(int (**context)(const char *, void *), void *arguments, int count)
+{
+	void (*set_name)(void *, const char *, int, int);
+
+	(*context)("ValkeyModule_SetModuleAttribs", &set_name);
+	set_name(context, "lua-idle", 1, 1);
+	return 0;
+}
+EOF
+  redis_start --tcp --enable-module-command yes
+  use_advised_user
+  rl --every 1d --force true
+  between 1 "$(calls evalsha)" 9
+
+  is "$(r module load "$T/idle.so")" OK
+  r config resetstat
+  is "$(rl --every 1d --force echo ran) $(calls evalsha)" 'ran 0'
+  is "$(r acl log)" ''
+}
