@@ -9,6 +9,7 @@
 
 #include "util/log.h"
 #include "options/abilities.h"
+#include "options/environment.h"
 #include "options/suggestion.h"
 #include "output/status_tables.h"
 #include "output/status_text.h"
@@ -30,9 +31,23 @@ skip_prefix(const struct config *cfg)
 	return key + len;
 }
 
+static bool
+has_record(const struct lock_status *s)
+{
+	return s->job.every_ms > 0 || s->run_count > 0 || s->pause_count > 0 || s->done ||
+	    s->fence >= 0 || s->waiting > 0 || s->held_back_ms > 0;
+}
+
+/* Some CI systems give a job a terminal, but compare or parse its output. */
+static bool
+may_be_misspelled_job(const struct config *cfg, const struct lock_status *s)
+{
+	return !has_record(s) && (abilities_of_config(cfg) & HAS_JOBS) != 0 && !environment_is_ci();
+}
+
 /* A mistaken name is reported as free, and the user would conclude that the real lock is, too. */
 static void
-hint_at_mistaken_name(const struct config *cfg)
+hint_at_mistaken_name(const struct config *cfg, const struct lock_status *s)
 {
 	const char *name = skip_prefix(cfg);
 	const struct suggestion list = { .action = "list", .key = name };
@@ -52,6 +67,9 @@ hint_at_mistaken_name(const struct config *cfg)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "rlock adds the prefix '%.50s' itself (try: %s)", cfg->prefix,
 		    suggestion_format(cfg, status, command, sizeof(command)));
+	else if (may_be_misspelled_job(cfg, s))
+		log_say(&cfg->log, LOG_LEVEL_NORMAL,
+		    "the server has no record of this name (normal for a plain lock; for a job, see --list)");
 }
 
 /* --status: print the status of the lock, and set the exit status. */
@@ -71,7 +89,7 @@ print_status(void *arg, const struct answer *answer)
 
 	if (s->mode == LOCK_STATUS_FREE) {
 		q->outcome->status = FOUND_NOTHING;
-		hint_at_mistaken_name(q->cfg);
+		hint_at_mistaken_name(q->cfg, s);
 	}
 	return 0;
 }
