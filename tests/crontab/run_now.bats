@@ -422,6 +422,33 @@ needs_directory() {
   ran 2
 }
 
+@test "the command in the message ends the pause that is in the way, and a scheduled run gets no advice" {
+  local reason
+  convert RLOCK_PREFIX=shop: "$DAILY $(mark) echo >>ran" >./crontab
+  "${ON[@]}" rlock --register crontab
+  for reason in "Bob's \$5 upgrade" '' -x; do
+    "$RLOCK" --prefix shop: --pause "$K" ${reason:+"--note=$reason"}
+    try "${ON[@]}" sh -c "$(tail -n 1 crontab | cut -d' ' -f6- | sed 's/ -k / -v -k /')"
+    [[ $output == *'the job is paused'* && $output != *--resume* ]]
+
+    run_now --force
+    is "$status" 75
+    output=${output#*'(if that user agrees, end the pause first: '}
+    "${ON[@]}" sh -c "${output%)}"
+    run_now --force
+    is "$reason: $status" "$reason: 0"
+  done
+  ran 3
+}
+
+@test "the advice for a paused job does not offer its name as a pattern" {
+  install_by_hand "$DAILY rlock -k 'shard*' --every 1d false"
+  as_cron
+  "$RLOCK" --pause 'shard*'
+  K='shard*' run_now
+  is "$status ${output##*first: }" '75 rlock --resume KEY)'
+}
+
 # --- signals -------------------------------------------------------------------------------------
 
 @test "SIGINT, SIGTERM and SIGHUP end the job, and its lock is released" {
