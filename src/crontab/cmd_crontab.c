@@ -40,7 +40,8 @@ convert_and_print(const struct config *cfg, const char *name, char *text, struct
 int
 cmd_crontab(const struct config *cfg, struct outcome *o)
 {
-	char name[PASSWORD_QUOTE_MAX], *text = cron_file_read(cfg->crontab, name, &o->fault);
+	char name[PASSWORD_QUOTE_MAX];
+	char *text = cron_file_read(cfg->crontab, TEXT_FILE_WHOLE, name, &o->fault);
 	int status;
 
 	if (text == NULL) {

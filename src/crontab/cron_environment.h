@@ -19,6 +19,9 @@ int cron_environment_reset(const struct passwd *user, struct fault *fault);
 /* Applies a line with a setting. */
 int cron_environment_apply(const struct cron_line *setting, struct fault *fault);
 
+/* Whether the job's shell first reads the file in BASH_ENV, which can set any variable. */
+bool cron_environment_has_bash_env(void);
+
 /* Sets the umask and the directory.  Call this after the settings, which may include HOME. */
 int cron_environment_enter(const struct passwd *user, struct fault *fault);
 

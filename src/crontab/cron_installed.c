@@ -19,13 +19,31 @@ struct search {
 	const struct passwd *user;
 	struct cron_installed *found;
 	struct cron_installed current; /* the crontab that is being searched */
-	const char *flaw;	       /* why cron ignores that crontab, or NULL */
+	bool is_excluded;	       /* no job of that crontab is run */
 	bool has_crontab;	       /* one of them has the wanted name */
 	char keys[150];		       /* of the first jobs that have been seen */
 	/* What to report if the user has no such job.  A later fault replaces an earlier one, unless
 	 * that is about another user's job. */
 	struct fault miss;
 };
+
+/* Lists /etc/crontab and the files in /etc/cron.d.  The caller has to call globfree in all cases. */
+static int
+list_files(glob_t *files, struct fault *fault)
+{
+	if (glob("/etc/crontab", GLOB_NOCHECK, NULL, files) == GLOB_NOSPACE ||
+	    glob("/etc/cron.d/*", GLOB_APPEND, NULL, files) == GLOB_NOSPACE)
+		return fault_set_no_memory(fault);
+	return 0;
+}
+
+static bool
+is_same_file(const struct stat *a, const struct stat *b)
+{
+	return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
+}
+
+/* --- finding a job -------------------------------------------------------- */
 
 static bool
 is_user(const struct search *s, const char *name)
@@ -55,6 +73,20 @@ note_other_user(struct search *s, const char *name)
 	buf_free(&command);
 }
 
+/* A flaw of the current file keeps the job from running. */
+static void
+note_flaw(struct search *s)
+{
+	struct fault why;
+
+	if (s->miss.code == FAULT_DENIED ||
+	    cron_flaw_find(s->current.name, s->current.text.data, &why) == CRON_FLAW_NONE)
+		return;
+
+	s->miss = why;
+	fault_prefix(&s->miss, "not started");
+}
+
 static int
 refuse_second_line(const struct search *s, struct fault *fault)
 {
@@ -74,18 +106,15 @@ static int
 note_job(struct search *s, const struct cron_job *job, struct fault *fault)
 {
 	if (strcmp(job->key, s->key) != 0) {
-		if (s->flaw == NULL)
+		if (!s->is_excluded)
 			text_append(s->keys, sizeof(s->keys), "%s%s",
 			    s->keys[0] != '\0' ? ", " : "", job->key);
 		return 0;
 	}
 
-	if (s->flaw != NULL) {
-		if (s->miss.code != FAULT_DENIED)
-			fault_set(&s->miss, FAULT_USAGE, 0,
-			    "%.200s has this job, but cron ignores that file, because %s",
-			    s->current.name, s->flaw);
-	} else if (!is_user(s, job->user))
+	if (s->is_excluded || (!is_user(s, job->user) && cron_flaw_lacks_user(job->user)))
+		note_flaw(s);
+	else if (!is_user(s, job->user))
 		note_other_user(s, job->user);
 	else if (s->found->line != 0)
 		return refuse_second_line(s, fault);
@@ -93,7 +122,24 @@ note_job(struct search *s, const struct cron_job *job, struct fault *fault)
 		*s->found = s->current;
 		s->found->text = (struct buf) { 0 };
 		buf_put(&s->found->text, s->current.text.data, s->current.text.len);
+		if (s->current.has_users)
+			(void)cron_flaw_find(s->current.name, s->current.text.data,
+			    &s->found->flaw);
 	}
+	return 0;
+}
+
+static int
+search_line(struct search *s, char *command, struct fault *fault)
+{
+	struct cron_job job;
+	bool may_lack_user = s->current.has_users && cron_job_find(&job, command, false) &&
+	    strcmp(job.key, s->key) == 0;
+
+	if (cron_job_find(&job, command, s->current.has_users))
+		return note_job(s, &job, fault);
+	if (may_lack_user)
+		note_flaw(s);
 	return 0;
 }
 
@@ -106,14 +152,12 @@ search_crontab(struct search *s, struct fault *fault)
 	     *rest = copy;
 	int status = copy != NULL ? 0 : fault_set_no_memory(fault);
 	struct cron_line line;
-	struct cron_job job;
 
 	s->has_crontab = true;
 	for (tab->line = 1; status == 0 && rest != NULL; tab->line++) {
 		cron_line_split_unmarked(strsep(&rest, "\n"), &line);
-		if (line.kind == CRON_EVERY_HOST &&
-		    cron_job_find(&job, line.command, tab->has_users))
-			status = note_job(s, &job, fault);
+		if (line.kind == CRON_EVERY_HOST)
+			status = search_line(s, line.command, fault);
 	}
 
 	free(copy);
@@ -135,7 +179,7 @@ search_own_crontab(struct search *s, struct fault *fault)
 
 	s->current = (struct cron_installed) { .has_users = false };
 	snprintf(s->current.name, sizeof(s->current.name), "%s", s->user->pw_name);
-	status = file_read(fileno(output), &s->current.text, TEXT_FILE_MAX);
+	status = file_read(fileno(output), &s->current.text, TEXT_FILE_LONG_MAX);
 	if (status == -1)
 		fault_set(fault, FAULT_SYSTEM, errno, "cannot read the output of crontab -l");
 
@@ -150,25 +194,18 @@ is_wanted(const struct search *s, const struct stat *file)
 {
 	struct stat named;
 
-	return s->name == NULL ||
-	    (stat(s->name, &named) == 0 && named.st_dev == file->st_dev &&
-		named.st_ino == file->st_ino);
+	return s->name == NULL || (stat(s->name, &named) == 0 && is_same_file(&named, file));
 }
 
 /* Some crons accept more names, so the user may choose such a file.  A file that others can change
  * would let them run any command as this user. */
-static const char *
-find_flaw(const struct search *s, const char *path, const struct stat *file)
+static bool
+is_excluded(const struct search *s, const char *path, const struct stat *file)
 {
-	const char *name = strrchr(path, '/') + 1;
+	bool has_trusted_owner = file->st_uid == 0 || file->st_uid == s->user->pw_uid;
 
-	if (s->name == NULL && name[strspn(name, SPAN_LETTERS SPAN_DIGITS "_-")] != '\0')
-		return "its name has other characters than letters, digits, '_' and '-'";
-	if ((file->st_mode & (S_IWGRP | S_IWOTH)) != 0)
-		return "its group or others may write to it";
-	if (file->st_uid != 0 && file->st_uid != s->user->pw_uid)
-		return "root is not its owner";
-	return NULL;
+	return (s->name == NULL && cron_flaw_has_odd_name(path)) || !has_trusted_owner ||
+	    (file->st_mode & (S_IWGRP | S_IWOTH)) != 0;
 }
 
 static int
@@ -181,8 +218,8 @@ search_file(struct search *s, const char *path, struct fault *fault)
 
 	s->current = (struct cron_installed) { .has_users = true };
 	snprintf(s->current.name, sizeof(s->current.name), "%s", path);
-	s->flaw = find_flaw(s, path, &file);
-	if (file_read_path(path, &s->current.text, TEXT_FILE_MAX) == 0)
+	s->is_excluded = is_excluded(s, path, &file);
+	if (file_read_path(path, &s->current.text, TEXT_FILE_LONG_MAX) == 0)
 		return search_crontab(s, fault);
 
 	if (s->miss.code == FAULT_NONE)
@@ -200,9 +237,7 @@ search_all(struct search *s, struct fault *fault)
 	size_t i;
 
 	if (status == 0)
-		status = search_file(s, "/etc/crontab", fault);
-	if (status == 0 && glob("/etc/cron.d/*", 0, NULL, &files) == GLOB_NOSPACE)
-		status = fault_set_no_memory(fault);
+		status = list_files(&files, fault);
 
 	for (i = 0; status == 0 && i < files.gl_pathc; i++)
 		status = search_file(s, files.gl_pathv[i], fault);
@@ -215,6 +250,7 @@ explain_miss(const struct search *s, struct fault *fault)
 {
 	const char *advice = "for another user's crontab, use sudo -u USER";
 	bool is_cut = strlen(s->keys) == sizeof(s->keys) - 1;
+	char searched[200];
 
 	if (s->miss.code != FAULT_NONE) {
 		*fault = s->miss;
@@ -225,13 +261,18 @@ explain_miss(const struct search *s, struct fault *fault)
 		return fault_set_advised(fault, FAULT_USAGE,
 		    "after the one job, name /etc/crontab, a file in /etc/cron.d, or your user for your own crontab",
 		    "'%.200s' is not an installed crontab", s->name);
+
+	if (s->name != NULL)
+		snprintf(searched, sizeof(searched), "the crontab %.150s", s->name);
+	else
+		snprintf(searched, sizeof(searched),
+		    "%.100s's crontab, /etc/crontab or /etc/cron.d", s->user->pw_name);
 	if (s->keys[0] == '\0')
 		return fault_set_advised(fault, FAULT_USAGE, advice,
-		    "found no job with --every in the crontabs that %.100s can read on this host",
-		    s->user->pw_name);
+		    "found no job with --every in %s on this host", searched);
 	return fault_set_advised(fault, FAULT_USAGE, advice,
-	    "no such job in the crontabs that %.100s can read on this host; they have %s%s",
-	    s->user->pw_name, s->keys, is_cut ? "..." : "");
+	    "no such job in %s on this host; found only %s%s", searched, s->keys,
+	    is_cut ? "..." : "");
 }
 
 int
@@ -246,4 +287,54 @@ cron_installed_find(struct cron_installed *found, const char *key, const char *n
 	if (found->text.failed)
 		return fault_set_no_memory(fault);
 	return found->line != 0 ? 0 : explain_miss(&s, fault);
+}
+
+/* --- the flaws of a file -------------------------------------------------- */
+
+/* `given` is the file from which `text` has been read, or NULL. */
+static bool
+read_if_same(const char *path, const struct stat *given, const char *text, struct buf *content)
+{
+	struct stat file;
+
+	if (stat(path, &file) == -1 || !S_ISREG(file.st_mode))
+		return false;
+
+	bool is_given = given != NULL && is_same_file(given, &file);
+	if (!is_given && (size_t)file.st_size != strlen(text))
+		return false;
+
+	return file_read_path(path, content, TEXT_FILE_LONG_MAX) == 0 &&
+	    buf_to_string(content) != NULL && (is_given || strcmp(content->data, text) == 0);
+}
+
+/* One good copy is enough: the others may be backups. */
+enum cron_flaw
+cron_installed_find_flaw(const char *path, const char *name, const char *text, struct fault *why)
+{
+	struct stat given;
+	bool is_file = strcmp(path, "-") != 0 && stat(path, &given) == 0, is_installed = false;
+	enum cron_flaw least = CRON_FLAW_NONE;
+	glob_t files = { 0 };
+
+	(void)list_files(&files, why);
+	for (size_t i = 0; i < files.gl_pathc; i++) {
+		struct buf content = { 0 };
+		struct fault about_copy = {};
+
+		if (read_if_same(files.gl_pathv[i], is_file ? &given : NULL, text, &content)) {
+			enum cron_flaw flaw =
+			    cron_flaw_find(files.gl_pathv[i], content.data, &about_copy);
+
+			if (!is_installed || flaw < least) {
+				least = flaw;
+				*why = about_copy;
+			}
+			is_installed = true;
+		}
+		buf_free(&content);
+	}
+
+	globfree(&files);
+	return is_installed ? least : cron_flaw_find_uninstalled(name, text, why);
 }

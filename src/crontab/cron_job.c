@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include "crontab/cron_job.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "util/text.h"
 #include "options/option_table.h"
 
 /* As Debian's cron does, turns "\\\\" and "\\%" into one character, and ends the command at any other '%',
@@ -91,4 +93,57 @@ cron_job_get_assignments(const struct cron_job *job)
 	const char *start = job->call.start + strspn(job->call.start, CRON_BLANKS);
 
 	return (struct span) { start, (size_t)(job->call.sources[0].at - start) };
+}
+
+int
+cron_job_count_words(const struct cron_job *job)
+{
+	int count = 0;
+
+	while (job->call.words[count] != NULL)
+		count++;
+	return count;
+}
+
+/* A generated line assigns only PATH, and repeats settings of the crontab. */
+static bool
+keeps_variables(struct span assignments)
+{
+	char name[CRON_COMMAND_MAX + 1], *value;
+	struct span word;
+
+	while (assignments.len > 0) {
+		word = span_until(assignments, CRON_BLANKS, &assignments);
+		assignments = span_skip(assignments, span_count(assignments, CRON_BLANKS));
+
+		name[0] = '\0';
+		text_append(name, sizeof(name), "%.*s", (int)word.len, word.at);
+		if ((value = strchr(name, '=')) == NULL)
+			return false;
+		*value++ = '\0';
+
+		if (strcmp(name, "PATH") != 0 && !text_is_same(getenv(name), value) &&
+		    (value[0] != '$' || strcmp(value + 1, name) != 0))
+			return false;
+	}
+	return true;
+}
+
+static bool
+test_may_set_variables(const struct cron_job *job)
+{
+	struct cron_step step;
+
+	for (cron_step_start(&step, job->command);
+	    cron_step_read(&step) && step.start < job->call.start;)
+		if (span_is_one_of(span_from_text(step.words[0]), ". source eval export unset"))
+			return true;
+	return false;
+}
+
+bool
+cron_job_may_change_options(const struct cron_job *job)
+{
+	return job->has_variable || test_may_set_variables(job) ||
+	    !keeps_variables(cron_job_get_assignments(job));
 }

@@ -34,4 +34,11 @@ struct span cron_job_get_test(const struct cron_job *job);
 /* Returns what stands between the test and the program. */
 struct span cron_job_get_assignments(const struct cron_job *job);
 
+/* Returns how many words the call has, including those of its command. */
+int cron_job_count_words(const struct cron_job *job);
+
+/* Whether the line may set or use a variable, so that its options are not what they seem.  This
+ * process has to have the variables that cron gives the job. */
+bool cron_job_may_change_options(const struct cron_job *job);
+
 #endif

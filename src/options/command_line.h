@@ -26,4 +26,9 @@ int command_line_read(struct config *cfg, int argc, char **argv,
 int command_line_check(struct config *cfg, int count, const char *const *words,
     struct fault *fault);
 
+/* Reads the words, the variables and the configuration file, but neither checks nor completes *cfg,
+ * and reads no password file.  Without a URL, there is no server.  Returns 0, or -1 and a fault. */
+int command_line_read_settings(struct config *cfg, int count, const char *const *words,
+    struct fault *fault);
+
 #endif

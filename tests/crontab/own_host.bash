@@ -26,20 +26,28 @@ setup() {
   "${ON[@]}" true || skip 'no mounts can be made here'
 }
 
-# become USER: "${ON[@]}" COMMAND runs the command on the host, as this user, whose ID is then in
-# USER_ID.  A chroot allows no user namespaces, so root takes that name, and drops its capabilities.
+# become USER [ID]: "${ON[@]}" COMMAND runs the command on the host, as this user, whose ID is then in
+# USER_ID.  With the ID 0, the test's files are root's, as cron wants it in /etc.  A chroot allows no
+# user namespaces, so root takes that name, and drops its capabilities.
 become() {
   local enter=(sh -c 'mount --no-canonicalize --bind "$T/etc" /etc && exec "$@"' sh)
-  if "${UNSHARE[@]}" -rm true 2>/dev/null; then
+  local without_capabilities=(setpriv --bounding-set=-all --inh-caps=-all)
+  if ! "${UNSHARE[@]}" -rm true 2>/dev/null; then
+    USER_ID=0
+    ON=("${UNSHARE[@]}" -m "${enter[@]}" "${without_capabilities[@]}")
+  elif [[ ${2:-} == 0 ]]; then
+    USER_ID=0
+    ON=("${UNSHARE[@]}" -rm "${enter[@]}" "${without_capabilities[@]}")
+  else
     USER_ID=1001
     ON=("${UNSHARE[@]}" -rm "${enter[@]}" unshare --map-user=1001 --map-group=1001)
-  else
-    USER_ID=0
-    ON=("${UNSHARE[@]}" -m "${enter[@]}" setpriv --bounding-set=-all --inh-caps=-all)
   fi
   ON+=(env -u SUDO_USER -u LD_PRELOAD PATH="$JOB_PATH")
   echo "$1:x:$USER_ID:$USER_ID::$T:/bin/sh" >"$T/etc/passwd"
 }
+
+# add_users NAME...: the host has these users, too, until the next `become`.
+add_users() { printf '%s:x:2002:2002::/:/bin/sh\n' "$@" >>"$T/etc/passwd"; }
 
 # convert LINE...: prints a converted crontab, whose first two lines are the header and a PATH.
 convert() { printf '%s\n' "PATH=$JOB_PATH" "$@" | "$RLOCK" -q --crontab -; }

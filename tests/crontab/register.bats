@@ -109,10 +109,10 @@ known() { "$RLOCK" --list --json "$@" | jq -r .key | sort | xargs; }
   write "$DAILY ann $(mark) true"
   install -m 664 jobs.out etc/cron.d/shop
   try "${ON[@]}" rlock --register /etc/cron.d/shop
-  is "$status $output" "0 $K: $(due "$DAILY")"
+  is "$status ${lines[1]}" "1 $K: $(due "$DAILY"), but cron may not start it"
   age 24
   register
-  is "$status $output $(state)" '0  overdue 1'
+  is "$status ${#lines[@]} $(state)" '1 1 overdue 1'
 }
 
 @test "after the server has lost its data, --overdue reports the named job, and --register prints it again" {
@@ -296,6 +296,7 @@ known() { "$RLOCK" --list --json "$@" | jq -r .key | sort | xargs; }
 
 @test "it reads standard input, a user's crontab and one for /etc/cron.d, with and without tests" {
   local user
+  add_users www-data rlock
   for user in '' www-data rlock; do
     r flushall
     write "$DAILY $user (rlock -k a --max-run 1h) true" "$DAILY $user false && (rlock -k b --max-run 1h) true" \
@@ -314,6 +315,38 @@ known() { "$RLOCK" --list --json "$@" | jq -r .key | sort | xargs; }
     register
     is "$change $status $output $(known --prefix shop:)" "$change 0 $K: $(due "$DAILY") $K"
   done
+}
+
+# A long prefix makes the shortest lines grow the most.
+@test "--register and --run-now read a converted file of more than 1 MiB, from a file or a pipe" {
+  local prefix
+  prefix=$(printf 'p%0500d:' 0)
+  convert "RLOCK_PREFIX=$prefix" "$(seq -f "$DAILY (rlock -k job%g --max-run 1h) echo done" 2000)" >jobs.out
+  between $((1024 * 1024 + 1)) "$(wc -c <jobs.out)" 2000000
+  register
+  is "$status ${#lines[@]} ${lines[1999]}" "0 2000 job2000: $(due "$DAILY")"
+  try "${ON[@]}" sh -c 'cat jobs.out | rlock --register -'
+  is "$status $output" '0 '
+
+  cp jobs.out ./crontab
+  try "${ON[@]}" rlock --run-now job2000
+  is "$status $output" '0 done'
+  rm ./crontab
+  become ann 0
+  sed 's/ PATH=/ ann&/' jobs.out >etc/cron.d/large
+  try "${ON[@]}" rlock --run-now job1999
+  is "$status $output" '0 done'
+}
+
+@test "a setting whose name no variable can have is skipped" {
+  write '"A=B"=1' "''=2" "$DAILY $(mark) true"
+  register
+  is "$status $output" "0 $K: $(due "$DAILY")"
+}
+
+@test "endless input is 64" {
+  try "${ON[@]}" sh -c 'yes "# a comment" 2>/dev/null | rlock --register -'
+  is "$status $output" '64 rlock: cannot read standard input: it is longer than 64 MiB'
 }
 
 @test "a file that is unreadable or not converted is 64" {
@@ -383,7 +416,7 @@ END
     "$DAILY (every host) rlock -k f --prefix hand: -u '$RLOCK_URL?db=4' --every @daily true"
   try "${ON[@]}" RLOCK_URL="$RLOCK_URL?db=5" RLOCK_PREFIX=caller: RLOCK_CONFIG=/nonexistent RLOCK_TTL=x \
     rlock --register jobs.out
-  is "$status ${#lines[@]}" '0 6'
+  is "$status ${#lines[@]} $(grep -c 'warning: --register ignores your' <<<"$output")" '0 9 3'
   is "$(for db in 0 2 3 4 5; do r -n $db keys 'rlock:schedules:*' | sed -n "s/.*{\(.*\)}/$db:\1/p" | sort; done | xargs)" \
     '0:lock:a 0:shop:b 2:shop:c 3:hand:e 3:shop:d 4:hand:f'
 

@@ -142,7 +142,7 @@ END
   cd elsewhere
   umask 077
   try "${ON[@]}" CALLER=1 HOME=/ SHELL=/bin/false RLOCK_PREFIX=caller: RLOCK_URL="unix://$T/none" \
-    RLOCK_TTL=5 rlock --run-now "$K" <<<input
+    RLOCK_TTL=5 rlock -q --run-now "$K" <<<input
   cd "$T"
   is "$status $output" "0 $(pwd -P)"$'\n0022'
   is "$(grep -zvE '^(_|PWD|SHLVL|RLOCK_TOKENS?)=' env | sort -z | tr '\0' '|')" \
@@ -169,7 +169,8 @@ END
 @test "a caller's variables do not matter even if they are invalid" {
   install_job "$(mark) echo >>ran"
   try "${ON[@]}" RLOCK_URL=nonsense RLOCK_TTL=x RLOCK_PREFIX= RLOCK_CONFIG=/nonexistent rlock --run-now "$K"
-  is "$status $output" '0 '
+  is "$status $(grep -o 'warning: --run-now ignores your [A-Z_]*' <<<"$output" | cut -d' ' -f5 | xargs) ${#lines[@]}" \
+    '0 RLOCK_URL RLOCK_PREFIX RLOCK_CONFIG 3'
   ran 1
 }
 
@@ -183,7 +184,7 @@ END
 
 @test "the job uses the server and the prefix of its crontab" {
   convert "RLOCK_URL=$RLOCK_URL?db=2" RLOCK_PREFIX=shop: "$DAILY $(mark) true" >./crontab
-  run_now
+  try "${ON[@]}" env -u RLOCK_URL rlock --run-now "$K"
   is "$status $output" '0 '
   is "$(r -n 2 exists "rlock:schedules:{shop:$K}") $(r dbsize)" '1 0'
 }
@@ -498,6 +499,7 @@ ends_during_test() {
 install_file() { convert "$DAILY ${2:-ann} $(mark) echo $1" >"etc/$1"; }
 
 @test "the job can be in /etc/crontab or /etc/cron.d, even on a host without crontab(1)" {
+  become ann 0
   install_file crontab
   run_now
   is "$status $output" '0 crontab'
@@ -510,15 +512,18 @@ install_file() { convert "$DAILY ${2:-ann} $(mark) echo $1" >"etc/$1"; }
 
 @test "an unknown job is 64, and the message names the known ones" {
   run_now
-  is "$status $output" "64 rlock: $K: found no job with --every in the crontabs that ann can read on this host (for another user's crontab, use sudo -u USER)"
+  is "$status $output" "64 rlock: $K: found no job with --every in ann's crontab, /etc/crontab or /etc/cron.d on this host (for another user's crontab, use sudo -u USER)"
   install_by_hand "# $DAILY rlock -k $K --every 1d true" "$DAILY rlock -k $K true" \
     "$DAILY rlock -k first -k $K --every 1d true" "$DAILY rlock -k ${K}x --every 1d true" \
     "$DAILY echo rlock -k $K --every 1d true"
   run_now
-  is "$status $output" "64 rlock: $K: no such job in the crontabs that ann can read on this host; they have first, ${K}x (for another user's crontab, use sudo -u USER)"
+  is "$status $output" "64 rlock: $K: no such job in ann's crontab, /etc/crontab or /etc/cron.d on this host; found only first, ${K}x (for another user's crontab, use sudo -u USER)"
+  run_now ann
+  is "$status ${output% (*}" "64 rlock: $K: no such job in the crontab ann on this host; found only first, ${K}x"
 }
 
 @test "a job in several crontabs is 64, and FILE chooses one" {
+  become ann 0
   install_job "$(mark) echo own"
   install_file crontab
   install_file cron.d/shop
@@ -549,6 +554,7 @@ install_file() { convert "$DAILY ${2:-ann} $(mark) echo $1" >"etc/$1"; }
 }
 
 @test "another user's job is 77, and the printed command runs it" {
+  add_users bob
   install_file cron.d/shop bob
   run_now
   is "$status $output" "77 rlock: $K: /etc/cron.d/shop runs this job as the user bob (type: sudo -u bob rlock --run-now $K)"
@@ -556,24 +562,25 @@ install_file() { convert "$DAILY ${2:-ann} $(mark) echo $1" >"etc/$1"; }
   install_file crontab bob
   run_now etc/cron.d/shop
   is "$status ${output#*type: }" "77 sudo -u bob rlock --run-now $K /etc/cron.d/shop)"
-  become bob
+  become bob 0
   output=${output#*sudo -u bob}
   try "${ON[@]}" sh -c "${output%)}"
   is "$status $output" '0 cron.d/shop'
 }
 
 @test "a file that cron ignores is 64 with the reason, and does not hide the installed job" {
-  local ignored='has this job, but cron ignores that file, because'
+  local odd_name="Debian's cron ignores /etc/cron.d/shop.dpkg-old, because its name has other characters than letters, digits, '_' and '-'"
+  become ann 0
   install_file cron.d/shop.dpkg-old
   run_now
-  is "$status $output" "64 rlock: $K: /etc/cron.d/shop.dpkg-old $ignored its name has other characters than letters, digits, '_' and '-'"
+  is "$status $output" "64 rlock: $K: not started: $odd_name"
   run_now /etc/cron.d/shop.dpkg-old
-  is "$status $output" '0 cron.d/shop.dpkg-old'
+  is "$status $output" "0 rlock: $K: warning: $odd_name"$'\ncron.d/shop.dpkg-old'
 
   install_file cron.d/writable
   chmod 664 etc/cron.d/writable
   run_now /etc/cron.d/writable
-  is "$status $output" "64 rlock: $K: /etc/cron.d/writable $ignored its group or others may write to it"
+  is "$status $output" "64 rlock: $K: not started: cron ignores /etc/cron.d/writable, because its group or others may write to it"
 
   install_file cron.d/shop
   run_now --force
@@ -581,6 +588,7 @@ install_file() { convert "$DAILY ${2:-ann} $(mark) echo $1" >"etc/$1"; }
 }
 
 @test "unrelated files do no harm, but an unreadable one is named if the job is not found" {
+  become ann 0
   printf '# gr\xfc\xdfe\r\n* * * * * root echo \xe9 "\n* *\n@daily\n\0\n' >etc/cron.d/latin1
   printf '* * * * * root echo %05000d' 0 >etc/cron.d/long
   install -m 0 /dev/null etc/cron.d/secret

@@ -106,7 +106,7 @@ worked() {
   put /etc/passwd <<<'admin:x:0:0::/:/bin/sh'
   put /etc/crontab </dev/null
   run env -i "$(type -P chroot)" "$R" /rlock --run-now job /etc/crontab
-  [[ $status == 64 && $output == *'no job with --every in the crontabs that admin can read'* ]]
+  [[ $status == 64 && $output == *'no job with --every in the crontab /etc/crontab'* ]]
 }
 
 @test "static: does not wait for a dead first name server as long as the resolver would" {
