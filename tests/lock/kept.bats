@@ -72,3 +72,34 @@ teardown() {
   kill "$STEP"
   wait_no_key "$L"
 }
+
+# kill_job_and_wait: kills a job with retries, whose step keeps the lock, while RETRY waits for that.
+kill_job_and_wait() {
+  hold_with_step --every 100h --attempts 3
+  kill_command
+  said "$T/err" '\(--stop ends what is left, but also cancels the retries, while ending the processes yourself does not;'
+  bg rl --every 100h --attempts 3 -c 'exit 7' 2>"$T/retry.err"
+  RETRY=$PID
+  wait_waiters 1
+}
+
+@test "as the advice after a kill says, --stop cancels the retries of a job" {
+  kill_job_and_wait
+  rl --stop
+  ended "$RETRY"
+  is "$status" 75
+  said "$T/retry.err" 'stopped with --stop'
+}
+
+@test "as the advice after a kill says, a job is retried once its processes have been ended by hand" {
+  kill_job_and_wait
+  kill "$STEP"
+  ended "$RETRY"
+  is "$status" 7
+}
+
+@test "the advice after a kill names no retries for a job that has none" {
+  hold_with_step --every 100h
+  kill_command
+  said "$T/err" '\(--stop ends what is left; start daemons'
+}
