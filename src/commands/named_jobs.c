@@ -12,7 +12,8 @@
 
 struct search {
 	struct named_jobs *jobs;
-	struct patterns patterns;
+	struct patterns patterns;    /* marked if they select a job */
+	struct patterns other_locks; /* the same patterns, marked if they select another lock */
 };
 
 static const struct job_pause *
@@ -34,8 +35,10 @@ add_job(void *arg, const struct find_locks_facts *, const char *key, const struc
 	size_t size = strlen(key) + 1;
 	struct named_job *job;
 
-	if (!job_is_known(&s->job))
+	if (!job_is_known(&s->job)) {
+		patterns_mark(&search->other_locks, key);
 		return 0;
+	}
 	if ((job = calloc(1, sizeof(*job) + size)) == NULL)
 		return fault_set_no_memory(&jobs->outcome->fault);
 
@@ -50,26 +53,57 @@ add_job(void *arg, const struct find_locks_facts *, const char *key, const struc
 	return 0;
 }
 
+static void
+report_unmatched_pattern(const struct search *search, const char *pattern)
+{
+	const struct config *cfg = search->jobs->cfg;
+	const struct suggestion list = { .action = "list" };
+	char shown[PASSWORD_QUOTE_MAX], shown_prefix[PASSWORD_QUOTE_MAX], command[SUGGESTION_MAX];
+	const char *name = password_safe_quote(pattern, shown);
+	const char *prefix = password_safe_quote(cfg->prefix, shown_prefix);
+
+	if (!patterns_is_marked(&search->other_locks, pattern))
+		log_say(&cfg->log, LOG_LEVEL_NORMAL,
+		    "no job matches '%.100s' under the prefix '%.100s', so nothing has changed (see %s)",
+		    name, prefix, suggestion_format(cfg, list, command, sizeof(command)));
+	else
+		log_say(&cfg->log, LOG_LEVEL_NORMAL,
+		    "'%.100s' under the prefix '%.100s' is a lock, but not a job with --every, so nothing has changed (%s; see \"Freezes and hotfixes\" in rlock-recipes(7))",
+		    name, prefix,
+		    cfg->verb == VERB_PAUSE ? "to freeze it, hold it with --acquire and -t" :
+					      "a freeze ends with --release");
+}
+
 static int
 report_unmatched_patterns(const struct search *search)
 {
 	const struct config *cfg = search->jobs->cfg;
-	char shown[PASSWORD_QUOTE_MAX], command[SUGGESTION_MAX];
 	struct outcome *o = search->jobs->outcome;
-	size_t i;
 
-	suggestion_format(cfg, (struct suggestion) { .action = "list" }, command, sizeof(command));
-	for (i = 0; i < cfg->pattern_count; i++) {
+	for (size_t i = 0; i < cfg->pattern_count; i++) {
 		if (patterns_is_marked(&search->patterns, cfg->patterns[i]))
 			continue;
 
 		o->kind = OUTCOME_RAN;
 		o->status = NAMED_JOBS_NOT_FOUND;
-		log_say(&cfg->log, LOG_LEVEL_NORMAL,
-		    "no job matches '%.100s', so nothing has changed (see %s)",
-		    password_safe_quote(cfg->patterns[i], shown), command);
+		report_unmatched_pattern(search, cfg->patterns[i]);
 	}
 	return o->status == NAMED_JOBS_NOT_FOUND;
+}
+
+/* The status of a plain name is read anyway, so other locks are found at no cost.  With a wildcard,
+ * each of them would take a request. */
+static int
+search_jobs(struct search *search, struct query *query)
+{
+	const struct config *cfg = search->jobs->cfg;
+
+	if (patterns_init(&search->patterns, cfg->patterns, cfg->pattern_count) == -1 ||
+	    patterns_init(&search->other_locks, cfg->patterns, cfg->pattern_count) == -1)
+		return fault_set_no_memory(&search->jobs->outcome->fault);
+
+	return find_locks(query, &search->patterns, patterns_are_names(&search->patterns), add_job,
+	    search);
 }
 
 int
@@ -82,14 +116,13 @@ named_jobs_find(struct named_jobs *jobs, const struct config *cfg, struct outcom
 	*jobs = (struct named_jobs) { cfg, o, NULL, &jobs->first, query_end_of_wait(cfg) };
 	query.waits_until = jobs->waits_until;
 
-	if (status == 0 && patterns_init(&search.patterns, cfg->patterns, cfg->pattern_count) == -1)
-		status = fault_set_no_memory(&o->fault);
 	if (status == 0)
-		status = find_locks(&query, &search.patterns, false, add_job, &search);
+		status = search_jobs(&search, &query);
 	if (status == 0)
 		status = report_unmatched_patterns(&search);
 
 	patterns_destroy(&search.patterns);
+	patterns_destroy(&search.other_locks);
 	query_close(&query);
 	return status;
 }

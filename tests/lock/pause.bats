@@ -283,18 +283,32 @@ pausers() { "$RLOCK" --list --json | jq '.pauses[].pid' | xargs; }
   is "$status ${#lines[@]} $(paused)" '0 3 '
 }
 
-@test "if a pattern matches no job, --pause and --resume exit with 1 and change nothing" {
+@test "if a pattern matches no job, --pause and --resume name the prefix, exit with 1 and change nothing" {
   local pattern
-  "$RLOCK" --acquire -k held -t 1h >/dev/null
-  for pattern in typo 'typo*' held ''; do
+  for pattern in typo 'typo*' ''; do
     pause "$K" "$pattern"
-    is "$status $output" "1 rlock: no job matches '$pattern', so nothing has changed (see rlock --list)"
+    is "$status $output" "1 rlock: no job matches '$pattern' under the prefix 'lock:', so nothing has changed (see rlock --list)"
   done
   is "$(r keys 'rlock:pause:*')" ''
   pause "$K"
+  RLOCK_PREFIX=staging: resume "$K"
+  is "$status $output" "1 rlock: no job matches '$K' under the prefix 'staging:', so nothing has changed (see rlock --list)"
   resume "$K" typo
-  is "$status $output" "1 rlock: no job matches 'typo', so nothing has changed (see rlock --list)"
+  is "$status" 1
   is_skipped
+}
+
+@test "for a lock that is not a job, --pause says how to freeze it, and --resume how to end a freeze" {
+  local name
+  "$RLOCK" --acquire -k held -t 1h >/dev/null
+  "$RLOCK" -k deploy:prod --history 3 true
+  for name in held deploy:prod; do
+    pause "$K" "$name"
+    [[ "$status $output" == "1 rlock: '$name' under the prefix 'lock:' is a lock, but not a job with --every, so nothing has changed (to freeze it, hold it with --acquire "* ]]
+    resume "$name"
+    [[ "$status $output" == "1 rlock: '$name' "*'(a freeze ends with --release;'* ]]
+  done
+  is "$(r keys 'rlock:pause:*')" ''
 }
 
 @test "--pause and --resume reach more jobs than fit into one batch" {
