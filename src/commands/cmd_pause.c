@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * cmd_pause: --pause gives each selected job a pause, and then waits for the attempts that were
- * already running.  It does not use LOCK_STATUS for that, because a former primary would answer
- * that, too.
+ * cmd_pause: --pause gives each selected job a pause, and then waits for the commands that still run
+ * under its lock (see "Pauses" in scripts/README.md).  It does not use LOCK_STATUS for that, because a
+ * former primary would answer that, too.
  */
 #include "commands/commands.h"
 
@@ -14,8 +14,10 @@
 #include "util/system.h"
 #include "options/environment.h"
 #include "options/suggestion.h"
+#include "protocol/script.h"
 #include "output/job_text.h"
 #include "output/messages.h"
+#include "run/joining.h"
 #include "commands/named_jobs.h"
 
 #define POLL_MAX_MS 500
@@ -43,6 +45,26 @@ refuse_second_pause(const struct named_jobs *jobs, const struct named_job *job, 
 	    job_text_name_pause(token, pause));
 }
 
+/* The search for sections reads /proc, which takes too long to do for each of many idle jobs. */
+static int
+find_outer_tokens(const struct named_jobs *jobs, struct named_job *job)
+{
+	struct lock lock;
+
+	if (lock_init_without_token(&lock, jobs->cfg, job->name, environment_get_outer_tokens(),
+		&jobs->outcome->fault) == -1)
+		return -1;
+	if (job->status.holder_count > 0)
+		joining_add_section_tokens(&lock);
+
+	if (lock_may_join(&lock)) {
+		job->outer_tokens = lock.outer_tokens;
+		lock.outer_tokens = NULL;
+	}
+	lock_destroy(&lock);
+	return 0;
+}
+
 static int
 make_tokens(const struct named_jobs *jobs)
 {
@@ -60,6 +82,9 @@ make_tokens(const struct named_jobs *jobs)
 		if (status == -1)
 			return fault_set(&jobs->outcome->fault, FAULT_SYSTEM, errno,
 			    "cannot get random numbers");
+
+		if (find_outer_tokens(jobs, job) == -1)
+			return -1;
 	}
 	return 0;
 }
@@ -124,14 +149,29 @@ print_pauses(const struct named_jobs *jobs)
 	return query_print(jobs->cfg, jobs->outcome, &text);
 }
 
-/* --- waiting for the attempts --------------------------------------------- */
+/* --- waiting for the commands --------------------------------------------- */
 
-/* A job that pauses itself would wait forever. */
+/* Until when --pause waits for a run that is part of its job, and for any other command. */
+struct deadlines {
+	int64_t job_at, other_at;
+};
+
 static bool
-has_attempt_to_await(const struct named_job *job)
+has_command(const struct named_job *job)
 {
-	return job->verdict == VERDICT_OK && job->holder[0] != '\0' &&
-	    strstr(environment_get_outer_tokens(), job->holder) == NULL;
+	return job->verdict == VERDICT_OK && job->holder[0] != '\0';
+}
+
+static int64_t
+get_deadline(const struct named_job *job, struct deadlines until)
+{
+	return job->is_outside_job ? until.other_at : until.job_at;
+}
+
+static bool
+has_to_wait(const struct named_job *job, struct deadlines until)
+{
+	return has_command(job) && system_now() < get_deadline(job, until);
 }
 
 static void
@@ -141,15 +181,28 @@ explain_wait(const struct named_jobs *jobs, const struct named_job *job)
 	const struct suggestion stop = { "stop", job->name, token_id(job->holder, id), NULL };
 	struct log log = log_of_job(jobs, job);
 
-	log_say_event(&log, message_level_for_person(), LOG_DETAIL,
-	    "waiting for the run by %s (to end it: %s)", message_holder(job->holder, who),
-	    suggestion_format(jobs->cfg, stop, command, sizeof(command)));
+	if (job->is_outside_job)
+		log_say_event(&log, message_level_for_person(), LOG_DETAIL,
+		    "waiting for another command that is using the lock: %s",
+		    message_holder(job->holder, who));
+	else
+		log_say_event(&log, message_level_for_person(), LOG_DETAIL,
+		    "waiting for the run by %s (to end it: %s)", message_holder(job->holder, who),
+		    suggestion_format(jobs->cfg, stop, command, sizeof(command)));
+}
+
+static void
+explain_waits(const struct named_jobs *jobs, struct deadlines until)
+{
+	for (const struct named_job *job = jobs->first; job != NULL; job = job->next)
+		if (has_to_wait(job, until))
+			explain_wait(jobs, job);
 }
 
 /* The query names the job, so that it follows a failover in a cluster. */
 static int
-await_attempt(const struct named_jobs *jobs, struct named_job *job, const struct pause_args *args,
-    int64_t deadline)
+await_job(const struct named_jobs *jobs, struct named_job *job, const struct pause_args *args,
+    struct deadlines until)
 {
 	struct query q;
 	const struct question question = { LOCK_PAUSE, &q.client.lock, .pause = args };
@@ -158,19 +211,75 @@ await_attempt(const struct named_jobs *jobs, struct named_job *job, const struct
 
 	q.waits_until = jobs->waits_until;
 	memcpy(q.client.lock.grant.token, job->token, sizeof(job->token));
+	if (status == 0 && job->outer_tokens != NULL)
+		lock_add_outer_tokens(&q.client.lock, job->outer_tokens);
 
 	while (status == 0 && (status = query_ask(&q, &question, NULL, NULL)) == 0) {
-		job->verdict = q.answer.verdict;
-		memcpy(job->holder, q.answer.holder, sizeof(job->holder));
-		if (!has_attempt_to_await(job) || system_now() >= deadline)
+		named_jobs_note_answer(job, &q.answer);
+		if (!has_to_wait(job, until))
 			break;
 
-		query_pause(&q, MIN(deadline, system_now_plus(poll_ms)));
+		query_pause(&q, MIN(get_deadline(job, until), system_now_plus(poll_ms)));
 		poll_ms = MIN(2 * poll_ms, POLL_MAX_MS);
 	}
 
 	query_close(&q);
 	return status;
+}
+
+/* During a wait for one job, the pause of another may end, or a command may get its lock.  So all
+ * jobs are checked again, in batches, until that leaves nothing to wait for. */
+static int
+await_jobs(struct named_jobs *jobs, const struct pause_args *args, struct deadlines until)
+{
+	for (;;) {
+		bool has_waited = false;
+
+		for (struct named_job *job = jobs->first; job != NULL; job = job->next) {
+			if (!has_to_wait(job, until))
+				continue;
+			has_waited = true;
+			if (await_job(jobs, job, args, until) == -1)
+				return -1;
+		}
+
+		if (!has_waited)
+			return 0;
+		if (named_jobs_send(jobs, args) == -1)
+			return -1;
+	}
+}
+
+/*
+ * A command outside the job may be waiting for this process, as in "rlock -k db ssh HOST rlock --pause
+ * db", so only -w waits for it.  But without -w, a holder still gets the time of a grant: it may be a
+ * run that the pause is about to skip, or another job that is releasing its locks one by one.
+ */
+static int
+await_commands(struct named_jobs *jobs, const struct pause_args *args, int64_t deadline)
+{
+	struct deadlines until = { deadline, jobs->cfg->wait_ms == CONFIG_FOREVER ? 0 : deadline };
+
+	explain_waits(jobs, until);
+	if (await_jobs(jobs, args, until) == -1)
+		return -1;
+
+	until.other_at = MIN(deadline, system_now_plus(SCRIPT_GRANT_MS));
+	return await_jobs(jobs, args, until);
+}
+
+static void
+report_other_command(const struct named_jobs *jobs, const struct named_job *job)
+{
+	const struct suggestion status = { .action = "status", .key = job->name };
+	char who[MESSAGE_HOLDER_MAX], command[SUGGESTION_MAX];
+	struct log log = log_of_job(jobs, job);
+
+	log_say(&log, LOG_LEVEL_NORMAL,
+	    "paused, but another command is using the lock: %s (%sto see whether it has ended: %s)",
+	    message_holder(job->holder, who),
+	    jobs->cfg->wait_ms == CONFIG_FOREVER ? "-w would wait for it; " : "",
+	    suggestion_format(jobs->cfg, status, command, sizeof(command)));
 }
 
 static void
@@ -182,34 +291,14 @@ report_unless_idle(const struct named_jobs *jobs, const struct named_job *job)
 	if (job->verdict != VERDICT_OK)
 		log_say(&log, LOG_LEVEL_NORMAL,
 		    "the pause has already ended, so the job may be running (-t has expired, --resume was used, or the server has lost the pause)");
-	else if (has_attempt_to_await(job))
+	else if (!has_command(job))
+		return;
+	else if (job->is_outside_job)
+		report_other_command(jobs, job);
+	else
 		log_say(&log, LOG_LEVEL_NORMAL, "paused, but it is still being run by %s",
 		    message_holder(job->holder, who));
-	else
-		return;
 	jobs->outcome->kind = OUTCOME_BUSY;
-}
-
-static int
-await_attempts(struct named_jobs *jobs, const struct pause_args *args, int64_t deadline)
-{
-	struct named_job *job;
-	bool has_waited = false;
-
-	for (job = jobs->first; job != NULL && system_now() < deadline; job = job->next)
-		if (has_attempt_to_await(job))
-			explain_wait(jobs, job);
-
-	for (job = jobs->first; job != NULL; job = job->next) {
-		if (!has_attempt_to_await(job))
-			continue;
-		has_waited = true;
-		if (await_attempt(jobs, job, args, deadline) == -1)
-			return -1;
-	}
-
-	/* The other pauses may have ended in the meantime. */
-	return has_waited ? named_jobs_send(jobs, args) : 0;
 }
 
 static int
@@ -226,7 +315,7 @@ pause_and_wait(struct named_jobs *jobs, int64_t deadline)
 		return status;
 
 	args.only_checks = true;
-	if (print_pauses(jobs) == -1 || await_attempts(jobs, &args, deadline) == -1) {
+	if (print_pauses(jobs) == -1 || await_commands(jobs, &args, deadline) == -1) {
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "the jobs stay paused, but a run may not have ended yet");
 		return -1;

@@ -135,25 +135,33 @@ named_jobs_destroy(struct named_jobs *jobs)
 	while ((job = jobs->first) != NULL) {
 		jobs->first = job->next;
 		lock_status_destroy(&job->status);
+		free(job->outer_tokens);
 		free(job);
 	}
 }
 
+/* The list frees only the keys of its locks, so they can borrow the outer tokens. */
 static void
-set_token(const struct listed_lock *listed, struct lock *lock)
+set_tokens(const struct listed_lock *listed, struct lock *lock)
 {
 	const struct named_job *job = listed->data;
 
 	memcpy(lock->grant.token, job->token, sizeof(job->token));
+	lock->outer_tokens = job->outer_tokens;
+}
+
+void
+named_jobs_note_answer(struct named_job *job, const struct answer *answer)
+{
+	job->verdict = answer->verdict;
+	memcpy(job->holder, answer->holder, sizeof(job->holder));
+	job->is_outside_job = answer->is_outside_job;
 }
 
 static int
 note_answer(void *, struct listed_lock *listed, const struct answer *answer)
 {
-	struct named_job *job = listed->data;
-
-	job->verdict = answer->verdict;
-	memcpy(job->holder, answer->holder, sizeof(job->holder));
+	named_jobs_note_answer(listed->data, answer);
 	return 0;
 }
 
@@ -161,7 +169,7 @@ static int
 send_to_list(const struct named_jobs *jobs, struct lock_list *list, const struct pause_args *args)
 {
 	const struct lock_list_question question = { .question = { LOCK_PAUSE, .pause = args },
-		.prepare = set_token,
+		.prepare = set_tokens,
 		.answer = note_answer };
 	struct named_job *job;
 

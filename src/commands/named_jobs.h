@@ -19,8 +19,10 @@ struct named_job {
 	/* The pause in `status` that has the note of --note, or NULL. */
 	const struct job_pause	*pause;
 	char			 token[TOKEN_MAX];	/* of the pause to begin or end, or "" */
+	char			*outer_tokens;		/* as in struct lock, or NULL */
 	enum verdict		 verdict;		/* the last answer of scripts/pause.lua */
 	char			 holder[TOKEN_MAX];	/* the token in that answer */
+	bool			 is_outside_job;	/* that holder is not part of the job */
 	char			 name[];
 };
 
@@ -35,6 +37,9 @@ struct named_jobs {
  * returns 1.  Call named_jobs_destroy in all cases. */
 int named_jobs_find(struct named_jobs *jobs, const struct config *cfg, struct outcome *o);
 void named_jobs_destroy(struct named_jobs *jobs);
+
+/* Stores an answer to LOCK_PAUSE in the job. */
+void named_jobs_note_answer(struct named_job *job, const struct answer *answer);
 
 /* Sends LOCK_PAUSE for each job that has a token, and notes the answers.  Returns 0, or -1 and a
  * fault. */

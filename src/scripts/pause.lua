@@ -7,10 +7,12 @@
 --   timed    the length is from -t
 --   checks   the pause has begun before, so change nothing
 --   channel  the job's channel (status.lua)
+--   outer    the tokens of the caller's outer runs and sections, separated by spaces
 --
 -- Returns:
---   {OK, runner}       The pause is in force.  runner is the token of the attempt that runs, or of a
---                      nested run that has outlived it, or ''.
+--   {OK, runner}       The pause is in force.  runner is the token of a run that is part of the job,
+--                      or '' if no command is left.  README.md has the rule.
+--   {OK, holder, 1}    The same, but only a command outside the job is using the lock.
 --   {FREE, ''}         The pause has ended.
 --   {HELD, token}      Another pause has the same note, and nothing has changed.
 --   {WRONG_TYPE, key}
@@ -29,19 +31,90 @@ local function store(score, member)
   call('PEXPIREAT', pause_key, format_integer(math.max(get_highest_score(pause_key), now) + REMEMBER_MS))
 end
 
-local function find_runner()
-  read_job()
-  local running = find_running_attempt()
-  -- A run that still needs other locks meets the pause in start_job.lua.
-  if running then return running.open ~= WAITS and running.token end
+-- A token from --acquire has no command, nor does what --min-hold has left.  See STOP_DIGITS in
+-- holder_token.c.  If another program holds the lock, it may be running one.
+local function has_command(of_token)
+  return of_token:find('^rlock:1:%x+570b01:') or not of_token:find('^rlock:1:')
+end
 
-  read_links()
+-- If a run's parent has ended while it waited for its turn, it holds the lock without a link.  Its
+-- member as a waiter still names that parent, even after it has expired.
+local function link_former_waiters()
+  local waiter_of = {}
+  for _, member in ipairs(list_members('(0', '+inf')) do
+    if member.kind then waiter_of[member.token:sub(41)] = member end
+  end
   for _, holder in ipairs(holders) do
-    local _, lineage = get_lineage(holder.digits)
-    for _, schedule in ipairs(schedules) do
-      if schedule.token and lineage[get_digits(schedule.token)] then return holder.token end
+    link_of[holder.digits] = link_of[holder.digits] or waiter_of[holder.token:sub(41)]
+  end
+end
+
+-- Returns the digits of the runs that the caller is inside of, as a set.
+local function find_outer_runs()
+  local is_outer = {}
+  for outer in (args.outer or ''):gmatch('%S+') do
+    for _, digits in ipairs((get_lineage(get_digits(outer)))) do
+      is_outer[digits] = true
     end
   end
+  return is_outer
+end
+
+local function find_attempt(digits)
+  for _, schedule in ipairs(schedules) do
+    if schedule.token and get_digits(schedule.token) == digits then return schedule end
+  end
+end
+
+-- Is this run an attempt, or may it have been one?  The record names only the last attempts, so a
+-- run that has ended counts.  After --forget, it names none, but no attempt starts during a pause.
+local function may_be_attempt(digits)
+  local holder = holder_of[digits]
+  if not holder then return not link_of[digits] or find_attempt(digits) end
+  if schedules[1] then return find_attempt(digits) end
+  return has_command(holder.token) and (get_start(holder.token) or now + 1) <= read_pauses(after_now)[1].since
+end
+
+local function is_part_of_job(holder, is_outer)
+  for _, digits in ipairs((get_lineage(holder.digits))) do
+    if not is_outer[digits] and may_be_attempt(digits) then return true end
+  end
+end
+
+-- A run that still needs other locks meets the pause in start_job.lua.
+local function may_be_running(holder)
+  local attempt = find_attempt(holder.digits)
+  return has_command(holder.token) and not (attempt and attempt.open == WAITS)
+end
+
+-- No command holds the lock, but a run that has waited for its turn may be about to start.  If there
+-- is a holder, such as one from --acquire, the run may have to wait for it without a limit.
+local function reply_with_waiter(waiters)
+  local is_held
+  for _, holder in ipairs(holders) do
+    is_held = is_held or keeps_out(holder) and 1 or nil
+  end
+  for _, waiter in ipairs(waiters) do
+    if waiter.parent ~= '' and has_command(waiter.token) then return {OK, clip(waiter.token), is_held} end
+  end
+  return {OK, ''}
+end
+
+local function reply_with_runner()
+  read_job()
+  local waiters = read_links()
+  link_former_waiters()
+
+  local is_outer, other = find_outer_runs()
+  for _, holder in ipairs(holders) do
+    if is_outer[holder.digits] then
+      waiters = {} -- they may be waiting for the caller
+    elseif may_be_running(holder) then
+      if is_part_of_job(holder, is_outer) then return {OK, clip(holder.token)} end
+      other = other or holder.token
+    end
+  end
+  return other and {OK, clip(other), 1} or reply_with_waiter(waiters)
 end
 
 if find_key_of_wrong_type({[pause_key] = 'ZCARD'}) then return reply_wrong_type(pause_key) end
@@ -71,4 +144,4 @@ if not own then
   try('PUBLISH', args.channel, 'look')
 end
 
-return {OK, clip(find_runner())}
+return reply_with_runner()

@@ -360,12 +360,12 @@ waiter_is_skipped() {
   is "$(listed attempts)" 1
 }
 
-@test "a pause skips a waiter in the queue at once, and does not wait for a holder that is not the job" {
+@test "a pause skips a waiter in the queue at once, even behind a holder that is not the job" {
   hold
   waits
   wait_waiters 1
-  pause "$K"
-  is "$status" 0
+  pause "$K" -n
+  is "$status" 75
   waiter_is_skipped
   no_key "$Q"
   is "$(outcomes)" 'paused ran'
@@ -379,7 +379,7 @@ waiter_is_skipped() {
   WAITER=$PID
   wait_line "$T/waiter.err" 'waiting: '
   is "$(r pubsub channels)" ''
-  pause "$K"
+  pause "$K" -n
   waiter_is_skipped
   no_key "$Q"
 }
@@ -525,6 +525,119 @@ waiter_is_skipped() {
   try rl -- "$RLOCK" -k "$K" "${JOB[@]}" -c "$NOTE"
   is "$status $output" '75 '
   ran 0
+}
+
+@test "--pause waits for a nested run that has waited for its turn beyond the end of the job" {
+  rl "${JOB[@]}" -c '"$RLOCK" -k "$K" sh -c "$SH_HOLD" "$T/first.pid" &
+    until [ -s "$T/first.pid" ]; do sleep 0.02; done
+    "$RLOCK" -v -k "$K" sh -c "$SH_HOLD" "$T/second.pid" 2>"$T/second.err" &
+    until grep -qs waiting "$T/second.err"; do sleep 0.02; done' >/dev/null 2>&1 3>&-
+  pause_and_wait "$K"
+  kill "$(<"$T/first.pid")"
+  CMD=$(wait_pidfile "$T/second.pid")
+  pause "$K" -n --note second
+  said <(echo "$output") "still being run by $ME \(pid $(front_of "$CMD")\)"
+  alive "$PAUSER"
+  kill "$CMD"
+  ended "$PAUSER"
+  is "$status" 0
+  no_key
+}
+
+@test "--pause waits for the attempt of a job that was forgotten" {
+  hold_as a "${JOB[@]}"
+  pause "$K" -n --note retired
+  rl --forget
+  pause_and_wait '*'
+  finish a 3
+  ended "$PAUSER"
+  is "$status" 0
+  no_key
+}
+
+# --- other commands under the job's lock ---
+
+# names_other PID: --pause has given up because of this run.
+names_other() {
+  is "$status" 75
+  said <(echo "$output") "^rlock: $K: paused, but another command is using the lock: $ME \(pid $1[,)]"
+}
+
+@test "--pause names a run by hand, exits with 75, and leaves the pause" {
+  hold
+  takes 2000 3000 pause "$K"
+  names_other "$HOLDER"
+  [[ $output == *'(-w would wait for it; '* ]]
+  pastes '-w would wait for it; to see whether it has ended:'
+  is "$status ${lines[0]}" "0 $K: held, exclusive"
+  let_go
+  is_skipped
+}
+
+@test "--pause names a reader, a holder of a slot and a step, but not an --acquire without a command" {
+  local option token
+  for option in -s -j2; do
+    hold "$option"
+    pause "$K" -n --note="$option"
+    names_other "$HOLDER"
+    let_go
+  done
+
+  token=$(rl --acquire -t 1h)
+  pause "$K" -n --note acquired
+  is "$status" 0
+  hold --token "$token"
+  pause "$K" -n --note step
+  names_other "$HOLDER"
+}
+
+@test "with -w, --pause waits for another command, until -w expires" {
+  hold
+  bg "$RLOCK" --pause -v "$K" -w 1h 2>"$T/err"
+  PAUSER=$PID
+  wait_line "$T/err" "waiting for another command that is using the lock: $ME \(pid $HOLDER\)"
+  takes 2500 3500 pause "$K" -w 2.5 --note short
+  names_other "$HOLDER"
+  alive "$PAUSER"
+  let_go
+  ended "$PAUSER"
+  is "$status" 0
+}
+
+@test "--pause waits for a job that also holds the lock of another paused job" {
+  add_jobs a
+  hold_as a "${JOB[@]}" -k a
+  pause_and_wait '*'
+  pass_ms 2500
+  finish a
+  ended "$PAUSER"
+  is "$status" 0
+}
+
+@test "--pause does not wait for the run, section or step that calls it" {
+  rl -- "$RLOCK" --pause "$K" -n --note run
+  rl -s -- "$RLOCK" -k "$K" -s -- "$RLOCK" --pause '*' -n --note nested
+  bash -c 'exec 9>/dev/zero; "$RLOCK" -k "$K" 9 && "$RLOCK" --pause "$K" -n --note section'
+  wait_no_key "$L"
+  rl --token "$(rl --acquire -t 1h)" -- "$RLOCK" --pause "$K" -n --note step
+  is "$(paused)" "$K:run $K:nested $K:section $K:step"
+}
+
+@test "--pause inside a section waits for another reader, but not for the section" {
+  hold -s
+  bg bash -c 'exec 9>/dev/zero; "$RLOCK" -k "$K" -s 9 && "$RLOCK" --pause -v "$K" -w 1h' 2>"$T/err"
+  PAUSER=$PID
+  wait_line "$T/err" "waiting for another command .*\(pid $HOLDER\)"
+  let_go
+  ended "$PAUSER"
+  is "$status" 0
+}
+
+@test "--pause does not wait forever for an outer run whose token was dropped, as by ssh" {
+  bg rl -- env -u RLOCK_TOKENS "$RLOCK" --pause "$K" 2>"$T/err"
+  ended "$PID"
+  output=$(<"$T/err")
+  names_other '[0-9]+'
 }
 
 # --- what the other actions show ---
@@ -709,6 +822,11 @@ waiter_is_skipped() {
   ended "$PAUSER"
   is "$status" 0
   is_skipped
+  hold
+  pause "$K" -n --note second
+  names_other "$HOLDER"
+  let_go
+  resume "$K" --note second
   resume '*'
   is "$status $(paused)" '0 '
   starts

@@ -75,6 +75,16 @@ pause_and_wait() {
   add_jobs a b c d "$K"
 }
 
+@test "in a cluster, --pause names a run by hand on any primary, but not its own outer run" {
+  local name
+  cluster_start --cluster-node-timeout 120000
+  add_jobs a b c d
+  for name in a b c; do K=$name hold_as "$name"; done
+  try "$RLOCK" -k d "$RLOCK" --pause '*' -n
+  is "$status $(paused)" '75 a b c d'
+  is "$(sed -n 's/^rlock: \(.\): paused, but another command .*/\1/p' <<<"$output" | sort | xargs)" 'a b c'
+}
+
 # --- Sentinel ---
 
 # The Sentinel is an imitation, so the server of `r` accepts writes even after a failover.  NEW is the
@@ -157,6 +167,22 @@ announce() {
   finish a
   ended "$PAUSER"
   is "$status $(paused)" "0 $K"
+}
+
+@test "Sentinel: --pause names a run by hand that holds the lock only on the new primary" {
+  start_sentinel
+  add_jobs "$K"
+  hold_as a -t 1h
+  disturb_on_port pause mute pass
+  promote
+  r del "$L"
+  bg "$RLOCK" --pause "$K" --command-timeout 1m 2>"$T/err"
+  wait_line "$T/relay/log" mute
+  announce
+  touch "$T/relay/go"
+  ended "$PID"
+  is "$status $(paused)" "75 $K"
+  said "$T/err" "^rlock: $K: paused, but another command is using the lock: .*pid $PID_a"
 }
 
 @test "Sentinel: --pause exits with 75 if a failover loses the pause while it waits" {

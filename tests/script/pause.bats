@@ -11,12 +11,19 @@ teardown_file() { redis_stop; }
 setup() {
   fresh
   export EVERY=$HOUR HISTORY=9
+  ACQUIRED=$(token 5) A=$(of_run "$A") B=$(of_run "$B") C=$(of_run "$C")
   DEPLOY=$(token 7)deploy TWIN=$(token 8)deploy PLAIN=$(token 9)
 }
 teardown() {
   r config set maxmemory 0 >/dev/null
   rlock_teardown
 }
+
+# of_run TOKEN: with the digits that tell a run from --acquire.
+of_run() { echo "${1:0:8}${1:14:26}570b01${1:40}"; }
+
+# checked [NAME VALUE...]: what the pause DEPLOY is told now.
+checked() { pause_job "$DEPLOY" "$HOUR" checks 1 "$@"; }
 
 # shown FILTER: what jq finds in --status.
 shown() { "$RLOCK" --status "$K" --json | jq -r "$1" | line; }
@@ -183,9 +190,107 @@ is_skipped() { is "$(ask_job "$@")" "21 $DEPLOY"; }
   is "$(shown .success.token)" "$A"
 }
 
-@test "a pause does not wait for a holder that is not the job" {
-  acquire_fast "$A"
+@test "a pause names a holder of any kind that is not the job as outside it" {
+  local kind
+  on_line 1 -10 register_job
+  pause_job "$DEPLOY"
+  for kind in x0 s0 j2; do
+    like "$(KIND=$kind ask "$A")" '0 *'
+    is "$(checked)" "0 $A 1"
+    KIND=$kind release "$A"
+    is "$(checked)" '0 '
+  done
+  r set "$L" theirs
+  is "$(checked)" '0 theirs 1'
+}
+
+@test "a pause ignores a token from --acquire and what --min-hold has left, but not a step" {
+  on_line 1 -10 register_job
+  acquire_fast "$ACQUIRED"
   is "$(pause_job "$DEPLOY")" '0 '
+  like "$(under "$ACQUIRED" ask "$A")" '0 *'
+  is "$(checked)" "0 $A 1"
+  under "$ACQUIRED" release "$A"
+  is "$(checked)" '0 '
+  COOL=10000 release "$ACQUIRED"
+  like "$(r get "$L")" 'rlock:1:cooling:*'
+  is "$(checked)" '0 '
+}
+
+@test "a pause ignores the caller's outer runs, their ancestors and their waiters, but no other holder" {
+  like "$(ask_job "$A")" '0 *'
+  is "$(pause_job "$DEPLOY" "$HOUR" outer "$A")" '0 '
+  like "$(ABOVE=$A ask "$B")" '0 *'
+  like "$(ABOVE=$A join "$C")" '1 *'
+  is "$(checked outer "$B")" '0 '
+  # B may be waiting for the caller, as in a pipeline.
+  is "$(checked outer "$A")" "0 $B 1"
+}
+
+# outlive_attempt: the attempt A has ended.  B has joined it, and C waits for its turn.
+outlive_attempt() {
+  like "$(ask_job "$A")" '0 *'
+  like "$(ABOVE=$A ask "$B")" '0 *'
+  like "$(ABOVE=$A join "$C")" '1 *'
+  like "$(joined release_job "$A" 0 3 ran)" '0 *'
+  is "$(pause_job "$DEPLOY")" "0 $B"
+}
+
+waiting_member() { r zrangebyscore "$STEPS" '(0' +inf | grep '^waits:'; }
+
+@test "a pause names a run that has waited for its turn, before it asks again and while it holds the lock" {
+  outlive_attempt
+  ABOVE=$A release "$B"
+  is "$(r exists "$L") $(checked)" "0 0 $C"
+  like "$(ABOVE=$A PARENT=$A join "$C")" '0 *'
+  is "$(checked)" "0 $C"
+  ABOVE=$A release "$C"
+  is "$(checked)" '0 '
+}
+
+@test "a run that has waited for its turn stays part of the job, however long it waits and runs" {
+  local inner
+  inner=$(of_run "$(token 4)")
+  outlive_attempt
+  is "$(r zadd "$STEPS" xx ch $(($(now_ms) + 20000)) "$(waiting_member)")" 1
+  like "$(ABOVE=$A join "$C")" '1 *'
+  left_of 120000 $(($(r zscore "$STEPS" "$(waiting_member)") - $(now_ms)))
+
+  ABOVE=$A release "$B"
+  like "$(ABOVE=$A join "$C")" '0 *'
+  is "$(r zadd "$STEPS" xx ch 1 "$(waiting_member)")" 1
+  like "$(ABOVE="$A $C" ask "$inner")" '0 *'
+  ABOVE="$A $C" release "$inner"
+  is "$(checked)" "0 $C"
+  ABOVE=$A release "$C"
+  is "$(r exists "$STEPS")" 0
+}
+
+@test "a run that has waited for its turn is outside the job behind a token from --acquire" {
+  outlive_attempt
+  ABOVE=$A release "$B"
+  like "$(ask "$ACQUIRED")" '0 *'
+  is "$(checked)" "0 $C 1"
+}
+
+@test "a pause does not name a job that it has skipped after waiting for its turn, and a repetition is skipped, too" {
+  outlive_attempt
+  ABOVE=$A PARENT=$A is_skipped "$C" 1
+  ABOVE=$A PARENT=$A is_skipped "$C" 1
+  ABOVE=$A release "$B"
+  is "$(checked)" '0 '
+}
+
+@test "after --forget, a run is part of the job unless it started after the pause" {
+  local late
+  late=${B%0:}$(($(now_ms) + HOUR)):
+  like "$(ask_job "$A")" '0 *'
+  pause_job "$DEPLOY"
+  s forget
+  is "$(checked)" "0 $A"
+  release "$A"
+  acquire_fast "$late"
+  is "$(checked)" "0 $late 1"
 }
 
 @test "a repeated request of the running attempt keeps the lock during a pause" {
@@ -259,7 +364,7 @@ is_skipped() { is "$(ask_job "$@")" "21 $DEPLOY"; }
   release "$A"
   is "$(r get "$L")" "$B"
 
-  is "$(pause_job "$DEPLOY")" '0 '
+  is "$(pause_job "$DEPLOY")" "0 $B 1"
   is_skipped "$B" 1
   is "$(r get "$L") $(shown .attempts)" "$C 0"
 }

@@ -1,19 +1,27 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * pausers: each of these processes pauses some jobs by name, waits, and resumes them, again and again.
- * They sometimes use the same note.  In half of the rounds, faults also aim at their requests.
+ * They sometimes use the same note, and with -m, --forget.  In half of the rounds, faults also aim at
+ * their requests.
  *
  * A pause holds from when --pause has exited with 0, until its -t or until a --resume with its note has
  * begun.  It does not hold if a fault has removed it from the server's data.
  *
  *   paused   While a pause holds, no command of its job starts or runs, unless it has lost its lock.
+ *            That includes the runs that have joined the job, or have waited for their turn below it.
+ *   idle     The primary never answers that no command is left while one runs under the job's lock, and
+ *            --pause does not exit with 0 while a command from before its start does.
+ *   awaited  Without faults, the primary says that a run is outside the job if it is neither a job nor
+ *            nested, and never if it is part of the job, unless the job was forgotten.  It names no run
+ *            that has exited, and no --acquire.
+ *   limit    Without faults or -w, --pause waits for a command outside the job only as long as a grant lasts.
  *   spared   Neither a pause nor a request to start a job takes a lock from a running command.
  *   skipped  The primary skips a run only for a pause that is in force, and never for a repeated
  *            request of an attempt that has started.
  *   resumed  After --resume has exited with 0, an earlier pause with its note is never in force again.
  *   note     Two pauses of a job with the same note never hold at once.
- *   status   Without faults, --pause exits with 75 only because of -w, -t or its note, and neither
- *            action exits with an error.  -p does not check this.
+ *   status   Without faults, --pause exits with 75 only because of -w, -t, its note or a command outside
+ *            the job, and neither action exits with an error.  -p does not check this.
  *   expiry   The key of the pauses expires.
  */
 #include "pausers.h"
@@ -21,6 +29,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/param.h>
 
 #include "faults.h"
@@ -34,6 +43,7 @@
 #define IDLE_JOB 3
 #define NO_JOB 1 /* the exit status */
 #define BUSY 75
+#define SLACK SECOND /* for the pause between two polls, and some round trips */
 
 /* What the primary has of a pause. */
 enum state { ABSENT, IN_FORCE, ENDED };
@@ -48,15 +58,17 @@ struct pause {
 	bool has_returned; /* with 0 */
 	bool met_resume;   /* which has begun, and may end it */
 	bool is_resumed;
-	bool is_lost; /* or a fault has changed it in another way */
+	bool met_other; /* the last answer has named a command outside the job */
+	bool is_lost;	/* or a fault has changed it in another way */
 };
 
 static struct pauser {
-	struct line line;
-	unsigned jobs; /* a bit for each */
-	int note;      /* 0: none */
-	bool resumes;  /* at its next start, or now */
-	bool may_give_up;
+	struct line line, forget_line;
+	unsigned jobs;		    /* a bit for each */
+	int note;		    /* 0: none */
+	bool resumes;		    /* at its next start, or now */
+	bool may_give_up, has_wait; /* has_wait: -w */
+	int64_t waited_for_job_at;  /* when an answer last named a part of a job, or the start */
 } pausers[PAUSERS];
 
 /* The last request that has started the job of each process. */
@@ -74,6 +86,7 @@ static uint64_t holders_before; /* a bit for each running command that had the l
 static void (*tell_mode)(struct redis_client *, const struct words *, const char *, size_t);
 static struct {
 	long long calls, returned, resumed, skipped, skipped_at_start, failovers;
+	long long others, waiters, forgotten; /* answers that have named such a run */
 } counts;
 
 /* --- the primary's data ---------------------------------------------------- */
@@ -194,12 +207,18 @@ holds(const struct pause *pause)
 	    get_server_time() < pause->ends_at;
 }
 
+static bool
+is_part_of_job(const struct run *r, int job)
+{
+	return r->lock == job && (r->is_job || r->has_joined_job);
+}
+
 static void
 check_command(const struct process *p, const struct pause *pause, const char *action)
 {
 	const struct run *r = p->run;
 
-	if (!p->task.running || !r->is_job || r->lock != pause->job || !holds(pause))
+	if (!p->task.running || !is_part_of_job(r, pause->job) || !holds(pause))
 		return;
 	if ((r->has_lost_attempt || !holds_lock(r, r->lock)) && excused(PAUSED_LOST_LOCK)) {
 		trace(p->id, "has lost its lock, so the pause does not stop its command");
@@ -220,14 +239,26 @@ pausers_note_command(const struct process *p)
 }
 
 static void
+check_earlier_command(const struct process *p, const struct pause *pause)
+{
+	if (p->task.running && p->task.began_at < pause->run->started_at &&
+	    !p->run->has_lost_attempt && !pause->is_lost && holds_lock(p->run, pause->job))
+		break_rule(pause->job, "idle",
+		    "rlock %d has paused job %c, and the command of rlock %d still holds its lock",
+		    id_of(pause->run), 'A' + pause->job, p->id);
+}
+
+static void
 note_return(struct pause *pause)
 {
 	const struct pause *other;
 	int i;
 
 	pause->has_returned = true;
-	for (i = 0; i < processes_used; i++)
+	for (i = 0; i < processes_used; i++) {
 		check_command(&processes[i], pause, "still runs");
+		check_earlier_command(&processes[i], pause);
+	}
 
 	for (other = pauses; other < pauses + pause_count; other++)
 		if (other != pause && other->job == pause->job && other->note == pause->note &&
@@ -330,6 +361,85 @@ check_script(const struct run *r, const struct words *call, const char *reply, s
 		check_skip(r, call, reply, len);
 }
 
+/* --- the rules for the run that an answer to --pause names ------------------ */
+
+static struct pauser *
+pauser_of(const struct process *p)
+{
+	return &pausers[p->id - setting.first_process];
+}
+
+/* -p has faults of its own, which faults_any does not count. */
+static bool
+is_undisturbed(void)
+{
+	return !faults_any() && setting.primary == NULL;
+}
+
+static void
+check_named_run(const struct run *named, int job, bool is_other)
+{
+	const struct process *p = named->process;
+	bool is_running = p->run == named && p->task.running;
+	bool is_forgotten =
+	    named->was_forgotten || (named->outer != NULL && named->outer->was_forgotten);
+	bool has_record = find_key("job", job) != NULL;
+
+	counts.others += is_other;
+	counts.waiters += !holds_lock(named, job);
+	counts.forgotten += is_forgotten && is_running && is_part_of_job(named, job);
+	if (!is_undisturbed() || named->hit)
+		return;
+
+	if (!p->alive || p->run != named || named->has_acquired)
+		break_rule(job, "awaited", "--pause is to wait for rlock %d, which has no command",
+		    p->id);
+
+	/* After --forget, a run that waits for the lock can begin a new record. */
+	if (is_other && is_running && is_part_of_job(named, job) && !(is_forgotten && has_record))
+		break_rule(job, "awaited", "rlock %d is said to be outside job %c", p->id,
+		    'A' + job);
+
+	if (!is_other && named->outer == NULL && !is_part_of_job(named, job) && has_record)
+		break_rule(job, "awaited", "rlock %d is said to be part of job %c", p->id,
+		    'A' + job);
+}
+
+static void
+check_limit(const struct process *p, int job, bool is_other)
+{
+	struct pauser *pauser = pauser_of(p);
+
+	if (!is_other)
+		pauser->waited_for_job_at = world_now;
+	else if (!pauser->has_wait && is_undisturbed() &&
+	    world_now > pauser->waited_for_job_at + SCRIPT_GRANT_MS * MS + SLACK)
+		break_rule(job, "limit", "rlock %d waits for a command outside job %c", p->id,
+		    'A' + job);
+}
+
+/* The reply is {OK, token or ''}, or {OK, token, 1} for a command outside the job. */
+static void
+check_pause_answer(const struct run *r, int job, const char *reply, size_t len)
+{
+	const struct text text = { (char *)(uintptr_t)reply, len };
+	int token;
+	const struct run *named = run_of_token(&text, &token);
+	bool is_other = reply[1] == '3';
+
+	for (struct pause *pause = pauses; pause < pauses + pause_count; pause++)
+		if (pause->run == r && pause->job == job)
+			pause->met_other = is_other;
+
+	if (named == NULL && holders_before != 0)
+		break_rule(job, "idle", "rlock %d is told that no command holds lock %c", id_of(r),
+		    'A' + job);
+	if (named != NULL) {
+		check_named_run(named, job, is_other);
+		check_limit(r->process, job, is_other);
+	}
+}
+
 /* --- requests that arrive twice -------------------------------------------- */
 
 static void
@@ -378,7 +488,8 @@ on_repeat_start(const struct event *e)
 	const struct run *r = p->run;
 	int64_t expires_at;
 
-	if (!p->task.running || start->run != r || r->has_lost_attempt || !holds_lock(r, r->lock))
+	if (!p->task.running || start->run != r || r->has_lost_attempt || r->was_forgotten ||
+	    !holds_lock(r, r->lock))
 		return;
 
 	expires_at = find_key(NULL, r->lock)->expires_at;
@@ -456,6 +567,38 @@ note_start(const struct connection *c, const struct words *call)
 	copy_call(&start->call, call);
 }
 
+/* The server has let a nested run join, or has told it to wait for its turn. */
+static void
+note_joining(struct run *r, int job)
+{
+	const struct run *outer = r->outer;
+
+	if (outer == NULL || !is_part_of_job(outer, job) || !holds_lock(outer, job) ||
+	    r->has_joined_job)
+		return;
+
+	r->has_joined_job = true;
+	pausers_start_within(30 * MS);
+}
+
+/* --break removes the record of the runs that wait for their turn. */
+static void
+note_break(int job)
+{
+	for (struct process *p = processes; p < processes + processes_used; p++)
+		if (p->alive && p->run->lock == job && !p->task.running)
+			p->run->has_joined_job = false;
+}
+
+static void
+note_forget(int job)
+{
+	for (struct process *p = processes; p < processes + processes_used; p++)
+		if (p->alive && p->run->lock == job)
+			p->run->was_forgotten = true;
+	setting.after_forget(job);
+}
+
 static bool
 begins_pause(const struct words *call)
 {
@@ -489,6 +632,15 @@ after_script(struct redis_client *client, const struct words *call, const char *
 	if (!concerns_job(client, call))
 		return;
 	check_script(c->run, call, reply, len);
+	if (strcmp(call->at[1].data, script_break) == 0)
+		note_break(find_job(call));
+	if (strcmp(call->at[1].data, script_forget) == 0)
+		note_forget(find_job(call));
+	if (verdict == VERDICT_OK && strcmp(call->at[1].data, script_pause) == 0)
+		check_pause_answer(c->run, find_job(call), reply, len);
+	if ((verdict == VERDICT_OK || verdict == VERDICT_HELD) &&
+	    strncmp(rules_script_name(&call->at[1]), "acquire_joined", 14) == 0)
+		note_joining(c->run, find_job(call));
 	if (verdict == VERDICT_OK && asks_to_start(call))
 		note_start(c, call);
 	if (verdict == VERDICT_OK && begins_pause(call))
@@ -496,12 +648,6 @@ after_script(struct redis_client *client, const struct words *call, const char *
 }
 
 /* --- the processes --------------------------------------------------------- */
-
-static struct pauser *
-pauser_of(const struct process *p)
-{
-	return &pausers[p->id - setting.first_process];
-}
 
 static bool
 names(const struct pauser *pauser, const struct pause *pause)
@@ -544,14 +690,23 @@ add_pauses(const struct process *p)
 	}
 }
 
+static bool
+has_met_other_command(const struct run *r)
+{
+	for (const struct pause *pause = pauses; pause < pauses + pause_count; pause++)
+		if (pause->run == r && pause->met_other)
+			return !pauser_of(r->process)->has_wait;
+	return false;
+}
+
 static void
 check_status(const struct process *p, int status)
 {
 	const struct pauser *pauser = pauser_of(p);
-	bool may_be_busy = !pauser->resumes && (pauser->may_give_up || pauser->note == 0);
+	bool may_be_busy = !pauser->resumes &&
+	    (pauser->may_give_up || pauser->note == 0 || has_met_other_command(p->run));
 
-	if (status != 0 && status != NO_JOB && !(status == BUSY && may_be_busy) && !faults_any() &&
-	    setting.primary == NULL)
+	if (status != 0 && status != NO_JOB && !(status == BUSY && may_be_busy) && is_undisturbed())
 		break_rule(p->run->lock, "status",
 		    "rlock %d exits with %d, and nothing had happened to it", p->id, status);
 }
@@ -593,13 +748,33 @@ ignore_command(struct process *p, bool begins)
 	(void)begins;
 }
 
+/* Another pauser may be waiting for this job, or about to. */
+static void
+forget_job(const struct process *p)
+{
+	struct line *line = &pauser_of(p)->forget_line;
+
+	line_begin(line);
+	line_add(line, "-u%s", setting.url);
+	line_add(line, "--forget");
+	line_add(line, "%c", 'A' + ffs((int)pauser_of(p)->jobs) - 1);
+	line_read(line);
+	line_trace(line, p->id);
+	(void)worker_run(&line->config);
+}
+
 static void
 run_pauser(struct process *p)
 {
 	struct pauser *pauser = pauser_of(p);
-	int status = worker_run(&pauser->line.config);
 	struct pause *pause;
 	int job;
+
+	if (setting.after_forget != NULL && one_in(6))
+		forget_job(p);
+
+	pauser->waited_for_job_at = world_now;
+	int status = worker_run(&pauser->line.config);
 
 	trace(p->id, "exits with %d", status);
 	p->run->ended = true;
@@ -635,6 +810,7 @@ choose_pause(struct pauser *pauser)
 	while ((pauser->jobs & ~(1u << IDLE_JOB)) == 0);
 	pauser->note = one_in(3) ? 0 : 1 + (int)(pauser - pausers);
 	pauser->may_give_up = is_timed || has_limit;
+	pauser->has_wait = has_limit || one_in(3);
 
 	line_add(&pauser->line, "--pause");
 	if (is_timed)
@@ -643,7 +819,7 @@ choose_pause(struct pauser *pauser)
 	if (has_limit)
 		line_add(&pauser->line, "-w%lldms",
 		    (long long)between(0, 4 * setting.length_us / MS));
-	else if (one_in(3))
+	else if (pauser->has_wait)
 		line_add(&pauser->line, "-w1d");
 }
 
@@ -796,4 +972,7 @@ pausers_print(void)
 	printf(
 	    "%lld runs were skipped for a pause (%lld after their last lock); %lld failovers during a pause\n",
 	    counts.skipped, counts.skipped_at_start, counts.failovers);
+	printf(
+	    "%lld answers to --pause named a command outside the job, %lld a waiter, %lld a run of a forgotten job\n",
+	    counts.others, counts.waiters, counts.forgotten);
 }

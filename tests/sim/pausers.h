@@ -25,6 +25,7 @@ struct pausers_setting {
 	struct server *const *primary;	/* if that is not always the first server */
 	bool		(*new_run)(struct process *p);	/* in place of run_new; false: there is no room */
 	void		(*after_script)(void);	/* of a pauser; the server's after_script is not called */
+	void		(*after_forget)(int lock);	/* without this, the pausers never use --forget */
 };
 
 /* From now on, rounds have pausers.  Without this call, the functions below do nothing. */
