@@ -119,7 +119,7 @@ warn_about_variables(struct cron_caller *caller, const struct cron_job *job,
 		    settings->endpoint.display_name,
 		    settings->server_count > 1 ? " and others" : "", settings->prefix);
 
-	for (int i = 0; i < CALLER_VARIABLES; i++)
+	for (enum cron_caller_variable i = 0; i < CALLER_VARIABLES; i++)
 		if (!caller->has_warned[i] && disagrees(caller, i, settings)) {
 			caller->has_warned[i] = true;
 			warn(caller, names[i], place);

@@ -15,13 +15,13 @@
 #include "crontab/cron_job.h"
 
 /* Debian's cron allows 10,000 lines, and three for the header of crontab(1).  Only comments may follow. */
-static constexpr int LINES_MAX = 10003;
+constexpr int LINES_MAX = 10003;
 
 /* The static binary sees only /etc/passwd, and so misses the users of LDAP, for example. */
 #ifdef RLOCK_STATIC
-static constexpr bool SEES_ALL_USERS = false;
+constexpr bool SEES_ALL_USERS = false;
 #else
-static constexpr bool SEES_ALL_USERS = true;
+constexpr bool SEES_ALL_USERS = true;
 #endif
 
 /* --- users ---------------------------------------------------------------- */
