@@ -74,7 +74,7 @@ cron_job_find(struct cron_job *job, char *text, bool has_user)
 	for (cron_step_start(call, job->command); cron_step_read(call);)
 		if (cron_step_is_program(call->words[0], "rlock") && read_options(job)) {
 			job->ends_line = *call->rest.at == '\0' && !has_input &&
-			    call->open_brackets == 0 && call->follows != JOINT_PIPE &&
+			    call->open_blocks == 0 && call->follows != JOINT_PIPE &&
 			    !follows_keyword(job);
 			return true;
 		}

@@ -11,15 +11,12 @@
 #include "options/shell_text.h"
 #include "options/span.h"
 
-#define BUILTINS \
-	". alias cd declare export popd pushd readonly set shopt source trap typeset ulimit umask unalias unset"
-
 /* Only the name counts, and not whether PATH has such a program.  Fedora has programs named cd,
  * umask and so on, with which "rlock cd DIR && job" would seem to succeed. */
 int
 shell_check_refuse_builtin(const char *name, struct fault *fault)
 {
-	if (!parse_is_one_of(name, strlen(name), BUILTINS))
+	if (!parse_is_one_of(name, strlen(name), SHELL_BUILTINS))
 		return 0;
 	return fault_set_advised(fault, FAULT_USAGE,
 	    "put it before rlock, or put the whole line into -c; for a program with that name, give its path",

@@ -10,8 +10,11 @@
 
 #include "util/fault.h"
 
-/* Refuses a shell builtin that sets something up for the commands after it, such as cd.  Returns 0,
- * or -1 and a fault. */
+/* The builtins that set something up for the commands after them. */
+#define SHELL_BUILTINS \
+	". alias cd declare export popd pushd readonly set shopt source trap typeset ulimit umask unalias unset"
+
+/* Refuses one of SHELL_BUILTINS.  Returns 0, or -1 and a fault. */
 int shell_check_refuse_builtin(const char *name, struct fault *fault);
 
 /* Refuses a string for the shell whose last command runs in the background.  Returns 0, or -1 and
