@@ -30,8 +30,12 @@ cron_role_find(const struct cron_step *step)
 
 	if (span_equals(name, "exit"))
 		return find_role_of_exit(step->words[1]);
-	if (span_is_one_of(name, "true : false"))
-		return span_equals(name, "false") ? ROLE_FAILURE : ROLE_SUCCESS;
+	if (span_equals(name, "false"))
+		return ROLE_FAILURE;
+	if (span_is_one_of(name, "true :")) /* ": >log" is there to empty the file */
+		return step->output == NULL || strcmp(step->output, "/dev/null") == 0 ?
+		    ROLE_SUCCESS :
+		    ROLE_WORK;
 	if (cron_step_is_in(step, step->open_blocks, CRON_CONDITIONS))
 		return span_is_one_of(name, "[ [[ test read") ? ROLE_SETUP : ROLE_WORK;
 	if (span_is_one_of(name, "[ [[ test") && cron_step_has_text(step, "$?"))

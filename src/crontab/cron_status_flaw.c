@@ -10,8 +10,6 @@
 #define HIDES "the job would count as a success even if "
 #define IN_BACKGROUND \
 	"the step before '&' would run without the lock, and its failure would not count"
-#define SAVE_STATUS \
-	"begin with 's=0;', write '|| s=$?' after each step that counts, and end with '; exit $s'"
 
 /* If the usual advice relies on a final exit, an enclosed flaw needs other advice. */
 static const struct {
@@ -25,7 +23,7 @@ static const struct {
 	    "write '>FILE 2>&1'" },
 	[FLAW_PIPEFAIL_IN_SH] = { "sh may lack pipefail, and would then fail before the job starts" },
 	[FLAW_DOUBLE_QUOTES] = { "the outer shell would replace the '$' of the status",
-	    "put the string in single quotes" },
+	    "put the -c string in single quotes" },
 	[FLAW_EARLY_EXIT] = { "a host that takes the early 'exit' would record a success without running the job",
 	    "if its test picks the host, move the test and the exit before the mark; if the job has failed there, write exit 1; if it is done, move the command into a script" },
 	[FLAW_CONDITION] = { HIDES "the condition of its 'if' or 'while' fails",
@@ -41,11 +39,13 @@ static const struct {
 	    "write || { REPORT; exit 1; }; if the later step makes up for the failure, move the command into a script" },
 	[FLAW_BROAD_TRUE] = { "'|| true' also hides a failure of the steps before '&&'",
 	    "write JOB && { STEP || true; }, or if no failure counts, end with '; exit 0'" },
-	[FLAW_LOOP] = { HIDES "a step in a loop fails", SAVE_STATUS,
+	[FLAW_LOOP] = { HIDES "a step in a loop fails",
+	    "begin with 's=0;', write '|| s=$?' after each step that counts, and end with '; exit $s'",
 	    "write '|| exit' after each step in the loop, or move the command into a script" },
-	[FLAW_THEN_READS_STATUS] = { HIDES "the step before ';' fails", SAVE_STATUS,
-	    "write JOB || { REPORT; exit 1; }, or move the command into a script" },
 	[FLAW_THEN] = { HIDES "the step before ';' fails", NULL, "write && between the steps" },
+	[FLAW_THEN_READS_STATUS] = { HIDES "the step before ';' fails",
+	    "write 's=$?;' right after the job, use $s instead of $? from there on, and end with '; exit $s'",
+	    "write JOB || { REPORT; exit 1; }, or move the command into a script" },
 	[FLAW_PIPELINE] = { HIDES "the first part of its pipeline fails" },
 	[FLAW_FILTER] = { "grep fails a good run if it prints nothing",
 	    "to filter, write { grep ... || true; }; if the text has to be found, write grep ... >/dev/null" },
@@ -71,15 +71,41 @@ is_filter(const struct cron_step *step)
 	return true;
 }
 
+/* Whether the step's shell replaces "$?" or "exit $s" in the -c string, before that runs. */
+static bool
+expands_status(const struct cron_step *step)
+{
+	const char *string = cron_step_find_string(step);
+	int i = 0;
+
+	if (string == NULL)
+		return false;
+	while (step->words[i + 1] != NULL && step->words[i + 1] <= string)
+		i++;
+
+	struct span rest = step->sources[i];
+	bool has_double_quotes = rest.at[strcspn(rest.at, "'\"")] == '"';
+
+	for (; has_double_quotes && rest.len > 1; rest = span_skip(rest, *rest.at == '\\' ? 2 : 1))
+		if (span_begins_with(rest, "$?") || span_begins_with(rest, "exit $"))
+			return true;
+	return false;
+}
+
 uint64_t
 cron_status_flaw_find_in_text(const char *text, const char *shell)
 {
 	struct cron_step step;
 	uint64_t flaws = 0;
+	bool ends_in_filter = false;
 
-	for (cron_step_start(&step, text); cron_step_read(&step);)
-		flaws = step.follows == JOINT_PIPE && is_filter(&step) ? FLAW(FLAW_FILTER) : 0;
+	for (cron_step_start(&step, text); cron_step_read(&step);) {
+		ends_in_filter = step.follows == JOINT_PIPE && is_filter(&step);
+		flaws |= expands_status(&step) ? FLAW(FLAW_DOUBLE_QUOTES) : 0;
+	}
 
+	if (ends_in_filter)
+		flaws |= FLAW(FLAW_FILTER);
 	if (step.background != NULL)
 		flaws |= FLAW(strchr(CRON_BLANKS ")", step.background[1]) == NULL ?
 			FLAW_AMPERSAND_IN_WORD :
@@ -128,7 +154,7 @@ advise_about_pipeline(bool is_in_string, const char *command, const char *shell,
 	(void)cron_step_visit(command, advise_about_part, fault);
 }
 
-/* A plain && is wrong for a loop that retries.  It would also let a ping fail the job, which another
+/* A plain && is wrong for a loop that retries, and before a report of the status.  It would also let a ping fail the job, which another
  * host may then repeat. */
 static int
 advise_about_list(const struct cron_step *step, void *fault)
@@ -137,6 +163,8 @@ advise_about_list(const struct cron_step *step, void *fault)
 	    cron_step_is_program(step->words[0], "break exit"))
 		return fault_advise(fault,
 		    "to retry, write JOB && exit 0 in the loop, and end the command with '; exit 1'");
+	if (step->follows == JOINT_THEN && cron_step_has_text(step, "$?"))
+		return fault_advise(fault, "write && instead, but not before the step with '$?'");
 	if (step->follows == JOINT_THEN && *step->rest.at == '\0' &&
 	    cron_step_is_program(step->words[0], "curl wget"))
 		return fault_advise(fault,

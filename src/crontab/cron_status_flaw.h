@@ -23,8 +23,8 @@ enum cron_status_flaw {
 	FLAW_OR,
 	FLAW_BROAD_TRUE,
 	FLAW_LOOP,
-	FLAW_THEN_READS_STATUS,
 	FLAW_THEN,
+	FLAW_THEN_READS_STATUS,
 	FLAW_PIPELINE,
 	FLAW_FILTER,
 	STATUS_FLAWS
@@ -47,7 +47,8 @@ constexpr uint64_t FLAWS_OF_CHOICE = FLAW(FLAW_PIPELINE) - FLAW(FLAW_CONDITION);
 /* A final exit does not cover flaws between brackets.  A saved status would not outlast a subshell. */
 uint64_t cron_status_flaw_enclose(uint64_t flaws);
 
-/* Returns the flaws that do not depend on how the steps are joined: a '&', or a final grep. */
+/* Returns the flaws that do not depend on how the steps are joined: a '&', a final grep, and
+ * a status between double quotes. */
 uint64_t cron_status_flaw_find_in_text(const char *text, const char *shell);
 
 /* Returns 0 if the set is empty.  Otherwise returns -1, and a fault for the first flaw of the command,

@@ -102,6 +102,10 @@ end
 
 local function reply_with_runner()
   read_job()
+  -- --pause asks twice a second, and an attempt may have a thousand nested runs.
+  local running = not args.outer and find_running_attempt()
+  if running and running.open ~= WAITS then return {OK, clip(running.token)} end
+
   local waiters = read_links()
   link_former_waiters()
 

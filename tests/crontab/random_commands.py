@@ -38,15 +38,18 @@ class Command:
                          1, "r=$?; notify; exit $r", .5, "notify; exit $?", .5, "notify; exit -1")
 
     def condition(self, inner):
-        """A step decides which branch runs."""
+        """Steps decide which branch runs."""
+        def test():
+            return self.pick(4, self.step, 1, lambda: self.pipeline(3), .5, lambda: self.string(3))()
+
         return self.pick(
-            1, lambda: f"if {self.step()}; then {inner()}; fi",
-            2, lambda: f"if {self.step()}; then {inner()}; else {self.report()}; fi",
-            2, lambda: f"if {self.step()}; then exit 0; else {self.report()}; fi",
+            1, lambda: f"if {test()}; then {inner()}; fi",
+            2, lambda: f"if {test()}; then {inner()}; else {self.report()}; fi",
+            2, lambda: f"if {test()}; then exit 0; else {self.report()}; fi",
             1, lambda: f"if {self.step()} && {self.step()}; then :; else {self.report()}; fi",
-            2, lambda: f"if ! {self.step()}; then {self.report()}; fi",
-            1, lambda: f"if ! {self.step()}; then {self.report()}; else {inner()}; fi",
-            1, lambda: f"if {self.step()}; then :; elif [ -d / ]; then :; else exit 1; fi",
+            2, lambda: f"if ! {test()}; then {self.report()}; fi",
+            1, lambda: f"if ! {test()}; then {self.report()}; else {inner()}; fi",
+            1, lambda: f"if {test()}; then :; elif [ -d / ]; then :; else exit 1; fi",
             1, lambda: f"if [ -f / ]; then exit 1; elif {self.step()}; then {inner()}; fi",
             1, lambda: f"while {self.step()}; do break; done",
             1, lambda: f"until {self.excuse(self.step)}; do sleep 0; done")()
@@ -67,6 +70,7 @@ class Command:
             1, lambda: f"if [ -d / ]; then {inner()}; fi",
             1, lambda: f"if [ -f / ]; then {inner()}; else {inner()}; fi",
             .7, lambda: f"case a in a|b) {inner()};; *) {inner()};; esac",
+            .5, lambda: f"case a in b) ;; a) {inner()};; *) ;; esac",
             .3, lambda: f"{{ f{depth}() {{ {inner()}; }}; f{depth}; }}",
             .5, lambda: f"x=$({self.step()})",
             3, lambda: self.condition(inner),
@@ -78,12 +82,14 @@ class Command:
 
     def link(self, depth):
         if self.random.random() < .1:
-            return self.excuse(lambda: self.pipeline(depth)) + self.pick(2, " || true", 1, " || :")
+            ending = self.pick(2, " || true", 1, " || :", 1, " || notify || true")
+            return self.excuse(lambda: self.pipeline(depth)) + ending
         return self.pipeline(depth) + self.pick(
             20, "", 2, " || exit", 1, " || exit 3", .5, " || exit $?", .5, " || false",
             2, f" || {{ {self.report()}; }}", .5, f" || ({self.report()})",
             .3, f" || {{ {self.report()}; }} | cat", .5, " || [ $? = 24 ]",
-            .5, " || echo failed >&2", .5, " || notify", .3, " || x=$?", .3, " || >/dev/null")
+            .5, " || echo failed >&2", .5, " || notify", .3, " || x=$?", .3, " || >/dev/null",
+            .3, " || : >marker")
 
     def chain(self, depth):
         return " && ".join(self.link(depth) for _ in range(self.pick(5, 1, 2, 2)))
@@ -100,7 +106,7 @@ class Command:
             return self.excuse(lambda: self.plain_list(depth)) + "; true"
         return self.plain_list(depth) + self.pick(
             30, "", 1, "; exit", 1, '; echo "exit $?" >&2', .5, "; [ $? = 0 ]", .5, " & wait",
-            .5, "; cd .", .5, "; if [ $? != 0 ]; then notify; fi")
+            .5, "; cd .", .5, "; : >empty", .5, "; if [ $? != 0 ]; then notify; fi")
 
     def saved_status(self):
         places = ["%s"] * 4 + ["( %s )", "{ %s; }", "for i in 1 2; do %s; done",
@@ -113,12 +119,14 @@ class Command:
     def retries(self):
         attempt = self.pick(3, "%s && exit 0", 1, "if %s; then exit 0; fi", 1, "%s && break")
         ending = self.pick(3, "; exit 1", 1, "", 1, "; notify") if "exit" in attempt else ""
-        return f"for i in 1 2; do {attempt % self.step('always')}; sleep 0; done{ending}"
+        job = " | ".join(self.step("always") for _ in range(self.pick(2, 1, 1, 2)))
+        return f"for i in 1 2; do {attempt % job}; sleep 0; done{ending}"
 
     def script(self, depth):
         options = self.pick(6, "", 2, "set -e; ", 2, "set -o pipefail; ", 2, "set -eo pipefail; ")
         return options + self.pick(
             20, lambda: self.list(depth),
             1, lambda: f"{self.excuse(lambda: self.chain(depth))}; {self.step()}; exit $?",
+            .5, lambda: f"if {self.chain(2)}; then exit 0; fi; notify; exit 1",
             1, self.saved_status,
             .5, self.retries)()

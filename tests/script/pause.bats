@@ -190,6 +190,17 @@ is_skipped() { is "$(ask_job "$@")" "21 $DEPLOY"; }
   is "$(shown .success.token)" "$A"
 }
 
+@test "while the attempt runs, a pause reads none of the runs that have joined it" {
+  like "$(ask_job "$A")" '0 *'
+  like "$(ABOVE=$A ask "$B")" '0 *'
+  like "$(ABOVE=$A join "$C")" '1 *'
+  r set "$STEPS" 'any read of this key fails'
+  is "$(pause_job "$DEPLOY")" "0 $A"
+  r config resetstat
+  is "$(checked)" "0 $A"
+  is "$(r info errorstats | grep -c WRONGTYPE)" 0
+}
+
 @test "a pause names a holder of any kind that is not the job as outside it" {
   local kind
   on_line 1 -10 register_job
