@@ -278,7 +278,7 @@ report_other_command(const struct named_jobs *jobs, const struct named_job *job)
 	log_say(&log, LOG_LEVEL_NORMAL,
 	    "paused, but another command is using the lock: %s (%sto see whether it has ended: %s)",
 	    message_holder(job->holder, who),
-	    jobs->cfg->wait_ms == CONFIG_FOREVER ? "-w would wait for it; " : "",
+	    jobs->cfg->wait_ms == CONFIG_FOREVER ? "to wait next time, add -w; " : "",
 	    suggestion_format(jobs->cfg, status, command, sizeof(command)));
 }
 

@@ -21,7 +21,8 @@ static const struct {
 	    "run the steps in turn, with &&, or move them into a script that waits for each" },
 	[FLAW_BASH_REDIRECTION] = { "sh can take '&>' for '&', and run the step without the lock",
 	    "write '>FILE 2>&1'" },
-	[FLAW_PIPEFAIL_IN_SH] = { "sh may lack pipefail, and would then fail before the job starts" },
+	[FLAW_PIPEFAIL_IN_SH] = { "sh may lack pipefail, and would then fail before the job starts",
+	    "set SHELL=/bin/bash above this line" },
 	[FLAW_DOUBLE_QUOTES] = { "the outer shell would replace the '$' of the status",
 	    "put the -c string in single quotes" },
 	[FLAW_EARLY_EXIT] = { "a host that takes the early 'exit' would record a success without running the job",
@@ -42,7 +43,9 @@ static const struct {
 	[FLAW_LOOP] = { HIDES "a step in a loop fails",
 	    "begin with 's=0;', write '|| s=$?' after each step that counts, and end with '; exit $s'",
 	    "write '|| exit' after each step in the loop, or move the command into a script" },
-	[FLAW_THEN] = { HIDES "the step before ';' fails", NULL, "write && between the steps" },
+	[FLAW_THEN] = { HIDES "the step before ';' fails",
+	    "write && between the steps; if the last one has to run anyway, write '; s=$?;' before it instead, and end with '; exit $s'",
+	    "write && between the steps" },
 	[FLAW_THEN_READS_STATUS] = { HIDES "the step before ';' fails",
 	    "write 's=$?;' right after the job, use $s instead of $? from there on, and end with '; exit $s'",
 	    "write JOB || { REPORT; exit 1; }, or move the command into a script" },
@@ -145,7 +148,7 @@ advise_about_pipeline(bool is_in_string, const char *command, const char *shell,
 {
 	if (is_in_string)
 		fault_advise(fault,
-		    "use bash for the -c string, and begin it with 'set -o pipefail;'");
+		    "begin the -c string with 'set -o pipefail;', which needs bash");
 	else if (cron_step_is_program(shell, "bash"))
 		fault_advise(fault, "begin the command with 'set -o pipefail;'");
 	else
@@ -154,22 +157,46 @@ advise_about_pipeline(bool is_in_string, const char *command, const char *shell,
 	(void)cron_step_visit(command, advise_about_part, fault);
 }
 
-/* A plain && is wrong for a loop that retries, and before a report of the status.  It would also let a ping fail the job, which another
+static int
+ends_retries(const struct cron_step *step, void *)
+{
+	return step->follows == JOINT_AND && cron_step_is_in(step, step->open_blocks, "do") &&
+	    cron_step_is_program(step->words[0], "break exit");
+}
+
+/* After a plain &&, a failure would not be reported.  And a ping could fail the job, which another
  * host may then repeat. */
 static int
 advise_about_list(const struct cron_step *step, void *fault)
 {
-	if (step->follows == JOINT_AND && cron_step_is_in(step, step->open_blocks, "do") &&
-	    cron_step_is_program(step->words[0], "break exit"))
-		return fault_advise(fault,
-		    "to retry, write JOB && exit 0 in the loop, and end the command with '; exit 1'");
-	if (step->follows == JOINT_THEN && cron_step_has_text(step, "$?"))
+	if (step->follows != JOINT_THEN)
+		return 0;
+	if (cron_step_has_text(step, "$?"))
 		return fault_advise(fault, "write && instead, but not before the step with '$?'");
-	if (step->follows == JOINT_THEN && *step->rest.at == '\0' &&
-	    cron_step_is_program(step->words[0], "curl wget"))
+	if (*step->rest.at == '\0' && cron_step_is_program(step->words[0], "curl wget"))
 		return fault_advise(fault,
 		    "write && instead; if the last step is only a ping, write && { PING || true; }");
 	return 0;
+}
+
+static void
+advise(enum cron_status_flaw flaw, int place, const char *command, const char *shell,
+    struct fault *fault)
+{
+	bool is_in_string = place >= FLAW_IN_STRING;
+
+	if (place % FLAW_IN_STRING != 0 && messages[flaw].advice_if_enclosed != NULL)
+		fault_advise(fault, "%s", messages[flaw].advice_if_enclosed);
+	else if (flaw >= FLAW_REPORT && flaw <= FLAW_THEN &&
+	    cron_step_visit(command, ends_retries, NULL) != 0)
+		fault_advise(fault,
+		    "to retry, write JOB && exit 0 in the loop, and end the command with '; exit 1'");
+	else if (flaw == FLAW_PIPELINE)
+		advise_about_pipeline(is_in_string, command, shell, fault);
+	else if (flaw == FLAW_PIPEFAIL_IN_SH && is_in_string)
+		fault_advise(fault, "use bash for a -c string with pipefail");
+	else if (flaw != FLAW_THEN || cron_step_visit(command, advise_about_list, fault) == 0)
+		fault_advise(fault, "%s", messages[flaw].advice);
 }
 
 int
@@ -186,22 +213,11 @@ cron_status_flaw_report(uint64_t flaws, const char *command, const char *shell, 
 		flaw++;
 
 	int place = __builtin_ctzll(flaws & places << flaw) - flaw;
-	bool is_in_string = place >= FLAW_IN_STRING, is_enclosed = place % FLAW_IN_STRING != 0;
-	bool has_other_advice = is_enclosed && messages[flaw].advice_if_enclosed != NULL;
+	bool is_enclosed = place % FLAW_IN_STRING != 0 && messages[flaw].advice_if_enclosed != NULL;
 
-	fault_set_advised(fault, FAULT_USAGE,
-	    has_other_advice ? messages[flaw].advice_if_enclosed : messages[flaw].advice, "%s%s%s",
-	    is_in_string ? "in the -c string, " : "",
-	    has_other_advice ? "between brackets or in a pipeline, " : "", messages[flaw].cause);
-	if (flaw == FLAW_PIPEFAIL_IN_SH)
-		fault_advise(fault,
-		    is_in_string ? "use bash for a -c string with pipefail" :
-				   "set SHELL=/bin/bash above this line");
-	if (flaw == FLAW_PIPELINE)
-		advise_about_pipeline(is_in_string, command, shell, fault);
-	if (flaw == FLAW_THEN && !is_enclosed &&
-	    cron_step_visit(command, advise_about_list, fault) == 0)
-		fault_advise(fault,
-		    "write && instead, or if the next step has to run anyway, see rlock-jobs(7)");
+	fault_set(fault, FAULT_USAGE, 0, "%s%s%s",
+	    place >= FLAW_IN_STRING ? "in the -c string, " : "",
+	    is_enclosed ? "between brackets or in a pipeline, " : "", messages[flaw].cause);
+	advise(flaw, place, command, shell, fault);
 	return -1;
 }

@@ -567,8 +567,8 @@ names_other() {
   hold
   takes 2000 3000 pause "$K"
   names_other "$HOLDER"
-  [[ $output == *'(-w would wait for it; '* ]]
-  pastes '-w would wait for it; to see whether it has ended:'
+  [[ $output == *'(to wait next time, add -w; '* ]]
+  pastes 'to wait next time, add -w; to see whether it has ended:'
   is "$status ${lines[0]}" "0 $K: held, exclusive"
   let_go
   is_skipped
