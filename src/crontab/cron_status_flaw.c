@@ -16,30 +16,34 @@ static const struct {
 	const char *cause, *advice, *advice_if_enclosed;
 } messages[STATUS_FLAWS] = {
 	[FLAW_AMPERSAND_IN_WORD] = { IN_BACKGROUND,
-	    "if the '&' belongs to an argument, such as a URL, put that in quotes" },
+	    "if the '&' belongs to an argument, such as a URL, put that in quotes", NULL },
 	[FLAW_AMPERSAND] = { IN_BACKGROUND,
-	    "run the steps in turn, with &&, or move them into a script that waits for each" },
+	    "run the steps in turn, with &&, or move them into a script that waits for each",
+	    NULL },
 	[FLAW_BASH_REDIRECTION] = { "sh can take '&>' for '&', and run the step without the lock",
-	    "write '>FILE 2>&1'" },
+	    "write '>FILE 2>&1'", NULL },
 	[FLAW_PIPEFAIL_IN_SH] = { "sh may lack pipefail, and would then fail before the job starts",
-	    "set SHELL=/bin/bash above this line" },
+	    "set SHELL=/bin/bash above this line", NULL },
 	[FLAW_DOUBLE_QUOTES] = { "the outer shell would replace the '$' of the status",
-	    "put the -c string in single quotes" },
+	    "put the -c string in single quotes", NULL },
 	[FLAW_EARLY_EXIT] = { "a host that takes the early 'exit' would record a success without running the job",
-	    "if its test picks the host, move the test and the exit before the mark; if the job has failed there, write exit 1; if it is done, move the command into a script" },
+	    "if its test picks the host, move the test and the exit before the mark; if the job has failed there, write exit 1; if it is done, move the command into a script",
+	    NULL },
 	[FLAW_CONDITION] = { HIDES "the condition of its 'if' or 'while' fails",
-	    "if the condition picks the host, write TEST && (rlock ...) COMMAND or TEST || (rlock ...) COMMAND; if it is the job, write JOB && NEXT or JOB || { REPORT; exit 1; }" },
+	    "if the condition picks the host, write TEST && (rlock ...) COMMAND or TEST || (rlock ...) COMMAND; if it is the job, write JOB && NEXT or JOB || { REPORT; exit 1; }",
+	    NULL },
 	[FLAW_SAVED] = { HIDES
 	    "the step before '||' fails, because no exit passes the saved status on",
 	    "end with '; exit $s', if s is the variable",
 	    "write '|| exit' instead, or move the command into a script" },
 	[FLAW_REPORT] = { HIDES "the step before '||' fails, because the report after it succeeds",
-	    "write || { REPORT; exit 1; }, or if that step may fail, add '|| true' after the report" },
+	    "write || { REPORT; exit 1; }, or if that step may fail, add '|| true' after the report",
+	    NULL },
 	[FLAW_OR] = { HIDES "the step before '||' fails",
 	    "write || { REPORT; exit 1; }; if the later step makes up for the failure, end with '; exit $?'; if the first picks the host, move it and the || before the mark",
 	    "write || { REPORT; exit 1; }; if the later step makes up for the failure, move the command into a script" },
 	[FLAW_BROAD_TRUE] = { "'|| true' also hides a failure of the steps before '&&'",
-	    "write JOB && { STEP || true; }, or if no failure counts, end with '; exit 0'" },
+	    "write JOB && { STEP || true; }, or if no failure counts, end with '; exit 0'", NULL },
 	[FLAW_LOOP] = { HIDES "a step in a loop fails",
 	    "begin with 's=0;', write '|| s=$?' after each step that counts, and end with '; exit $s'",
 	    "write '|| exit' after each step in the loop, or move the command into a script" },
@@ -49,9 +53,10 @@ static const struct {
 	[FLAW_THEN_READS_STATUS] = { HIDES "the step before ';' fails",
 	    "write 's=$?;' right after the job, use $s instead of $? from there on, and end with '; exit $s'",
 	    "write JOB || { REPORT; exit 1; }, or move the command into a script" },
-	[FLAW_PIPELINE] = { HIDES "the first part of its pipeline fails" },
+	[FLAW_PIPELINE] = { HIDES "the first part of its pipeline fails", NULL, NULL },
 	[FLAW_FILTER] = { "grep fails a good run if it prints nothing",
-	    "to filter, write { grep ... || true; }; if the text has to be found, write grep ... >/dev/null" },
+	    "to filter, write { grep ... || true; }; if the text has to be found, write grep ... >/dev/null",
+	    NULL },
 };
 
 uint64_t
@@ -207,12 +212,12 @@ cron_status_flaw_report(uint64_t flaws, const char *command, const char *shell, 
 
 	/* One bit for each of the four places in which a flaw can stand. */
 	const uint64_t places = (1 + FLAW(FLAW_ENCLOSED)) * (1 + FLAW(FLAW_IN_STRING));
-	int flaw = 0;
+	enum cron_status_flaw flaw = 0;
 
 	while ((flaws & places << flaw) == 0)
 		flaw++;
 
-	int place = __builtin_ctzll(flaws & places << flaw) - flaw;
+	int place = __builtin_ctzll(flaws & places << flaw) - (int)flaw;
 	bool is_enclosed = place % FLAW_IN_STRING != 0 && messages[flaw].advice_if_enclosed != NULL;
 
 	fault_set(fault, FAULT_USAGE, 0, "%s%s%s",

@@ -33,16 +33,15 @@ enum cron_status_flaw {
 /* A set of flaws has the bit FLAW(flaw), shifted left by one or both of these if that applies.  A flaw
  * is enclosed if it stands between brackets, or in a part of a pipeline. */
 #define FLAW(flaw) (UINT64_C(1) << (flaw))
-constexpr int FLAW_ENCLOSED = STATUS_FLAWS;
-constexpr int FLAW_IN_STRING = 2 * STATUS_FLAWS;
+enum { FLAW_ENCLOSED = STATUS_FLAWS, FLAW_IN_STRING = 2 * STATUS_FLAWS };
 
 static_assert(4 * STATUS_FLAWS <= 64);
 
 /* Nothing in a command covers the first two of these sets, but a failure at its end covers the second.
  * A final "exit $s" covers the third. */
-constexpr uint64_t FLAWS_WITHOUT_EXCUSE = FLAW(FLAW_EARLY_EXIT) - 1;
-constexpr uint64_t FLAWS_OF_EARLY_EXIT = FLAW(FLAW_EARLY_EXIT) | FLAW(FLAW_EARLY_EXIT + FLAW_IN_STRING);
-constexpr uint64_t FLAWS_OF_CHOICE = FLAW(FLAW_PIPELINE) - FLAW(FLAW_CONDITION);
+#define FLAWS_WITHOUT_EXCUSE (FLAW(FLAW_EARLY_EXIT) - 1)
+#define FLAWS_OF_EARLY_EXIT (FLAW(FLAW_EARLY_EXIT) | FLAW(FLAW_EARLY_EXIT + FLAW_IN_STRING))
+#define FLAWS_OF_CHOICE (FLAW(FLAW_PIPELINE) - FLAW(FLAW_CONDITION))
 
 /* A final exit does not cover flaws between brackets.  A saved status would not outlast a subshell. */
 uint64_t cron_status_flaw_enclose(uint64_t flaws);

@@ -40,7 +40,8 @@ class Command:
     def condition(self, inner):
         """Steps decide which branch runs."""
         def test():
-            return self.pick(4, self.step, 1, lambda: self.pipeline(3), .5, lambda: self.string(3))()
+            return self.pick(4, self.step, 1, lambda: self.pipeline(3),
+                             .5, lambda: self.string(3))()
 
         return self.pick(
             1, lambda: f"if {test()}; then {inner()}; fi",
