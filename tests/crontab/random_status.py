@@ -16,6 +16,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.dirname(__file__))
 from random_commands import Command  # noqa: E402
 
+BATCH = 2000  # a crontab can have 1 MiB
 PROGRAMS = {"w": '[ "$1" != "$FAILING" ] || [ -e failed ] || { : >failed; false; }',
             "always": '[ "$1" != "$FAILING" ] || { : >failed; false; }',
             "notify": ":"}
@@ -70,7 +71,9 @@ def find_mistake(shell, command):
 
 def main(rlock, shell, seed, count):
     write_files(shell)
-    accepted = find_accepted(rlock, shell, make_commands(int(seed), int(count)))
+    commands = make_commands(int(seed), int(count))
+    accepted = [command for start in range(0, len(commands), BATCH)
+                for command in find_accepted(rlock, shell, commands[start:start + BATCH])]
     for command in sorted(accepted, key=lambda command: len(command.text)):
         if mistake := find_mistake(shell, command):
             print(f"{mistake}: {command.text}")
