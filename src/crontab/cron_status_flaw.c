@@ -48,7 +48,7 @@ static const struct {
 	    "begin with 's=0;', write '|| s=$?' after each step that counts, and end with '; exit $s'",
 	    "write '|| exit' after each step in the loop, or move the command into a script" },
 	[FLAW_THEN] = { HIDES "the step before ';' fails",
-	    "write && between the steps; if the last one has to run anyway, write '; s=$?;' before it instead, and end with '; exit $s'",
+	    "write && instead of each ';', but if the last step has to run anyway, write '; s=$?;' before it, and end with '; exit $s'",
 	    "write && between the steps" },
 	[FLAW_THEN_READS_STATUS] = { HIDES "the step before ';' fails",
 	    "write 's=$?;' right after the job, use $s instead of $? from there on, and end with '; exit $s'",
