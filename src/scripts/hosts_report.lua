@@ -1,0 +1,63 @@
+-- hosts_report.lua: which hosts start a job now, and whether their lines differ.
+-- include: hosts.lua
+--
+-- A host is current if it runs the job, or has started it in the period of the newest start.  One that
+-- has repeated a line may miss a period.  No host is missed for a period in which none has started.
+--
+-- Two lines differ if a current host has started each of them after both had been repeated.  So a deploy
+-- that straddles a scheduled time is quiet, and so is a line that has a date in it.
+local EARLIER_HOSTS_MAX, HOSTS_BATCH = 5, 64
+
+-- Returns an iterator over the starts, the newest first, as name, line and time.  Pods leave a long
+-- tail, of which only the beginning is needed.
+local function each_start()
+  local batch, i, last = {}, 0, -1
+  return function()
+    while true do
+      if i < 1 then
+        batch = call_catching_wrongtype('ZRANGE', hosts_key, last - HOSTS_BATCH + 1, last, 'WITHSCORES') or {}
+        i, last = #batch, last - HOSTS_BATCH
+        if i == 0 then return end
+      end
+      local line, name = batch[i - 1]:match('^h (%S+) (%S+)$')
+      i = i - 2
+      if name then return name, line, tonumber(batch[i + 2]) end
+    end
+  end
+end
+
+-- Returns the current hosts and a few earlier ones, the newest first.  `runner` is a name, or nil.
+local function read_hosts(runner)
+  local hosts, is_seen, earlier, newest_at, two_periods_ms = {}, {}, 0
+  for name, line, at in each_start() do
+    newest_at = newest_at or at
+    two_periods_ms = two_periods_ms or (get_host_time('u ' .. line) or at) - at
+    local age = (newest_at - at) / math.max(two_periods_ms, 1)
+    if age > 0.75 and earlier >= EARLIER_HOSTS_MAX and (not runner or is_seen[runner]) then break end
+
+    if not is_seen[name] then
+      local is_recent = age <= 0.25 or age <= 0.75 and get_host_time('r ' .. name) ~= nil
+      local is_current = is_recent or name == runner
+      if not is_current then earlier = earlier + 1 end
+      if is_current or earlier <= EARLIER_HOSTS_MAX then
+        hosts[#hosts + 1] = {name = name, line = line, at = at, is_recent = is_recent, is_current = is_current}
+      end
+      is_seen[name] = true
+    end
+  end
+  return hosts
+end
+
+local function lines_differ(hosts)
+  local repeated_at, first_repeated_at = {}, math.huge
+  for _, host in ipairs(hosts) do
+    if host.is_recent and not repeated_at[host.line] then
+      repeated_at[host.line] = get_host_time('s ' .. host.line) or 0
+      if host.at >= repeated_at[host.line] then
+        if host.at >= first_repeated_at then return true end
+        first_repeated_at = math.min(first_repeated_at, repeated_at[host.line])
+      end
+    end
+  end
+  return false
+end
