@@ -34,8 +34,8 @@ skip_prefix(const struct config *cfg)
 static bool
 has_record(const struct lock_status *s)
 {
-	return s->job.every_ms > 0 || s->run_count > 0 || s->pause_count > 0 || s->done ||
-	    s->fence >= 0 || s->waiting > 0 || s->held_back_ms > 0;
+	return s->job.every_ms > 0 || s->job.forgotten_ms > 0 || s->run_count > 0 ||
+	    s->pause_count > 0 || s->done || s->fence >= 0 || s->waiting > 0 || s->held_back_ms > 0;
 }
 
 /* Some CI systems give a job a terminal, but compare or parse its output. */
@@ -134,7 +134,8 @@ cmd_status_and_runs(const struct config *cfg, struct outcome *o)
 {
 	struct query q;
 	const struct question question = { LOCK_STATUS, &q.client.lock,
-		.runs = cfg->verb == VERB_RUNS ? CONFIG_HISTORY_MAX : 1 };
+		.runs = cfg->verb == VERB_RUNS ? CONFIG_HISTORY_MAX : 1,
+		.lists_hosts = cfg->verb == VERB_STATUS };
 	query_fn print = cfg->verb == VERB_RUNS ? print_runs : print_status;
 	int status = query_open(&q, cfg, NULL, o);
 

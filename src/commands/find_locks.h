@@ -5,6 +5,7 @@
  * a cluster.
  *
  * A job has keys that stay after the release: "job" for --every, "runs" for --history, and "pause".
+ * After --forget, "hosts" is left, which only the metrics show.
  */
 #ifndef RLOCK_FIND_LOCKS_H
 #define RLOCK_FIND_LOCKS_H

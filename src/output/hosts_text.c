@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: MIT */
+#include "output/hosts_text.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "util/json.h"
+#include "util/text.h"
+
+/* --status shows so many hosts with the usual line, and as many others.  The JSON has all. */
+constexpr int SHOWN_MAX = 10;
+
+const char *
+hosts_text_count(const struct job *job, char out[HOSTS_TEXT_MAX])
+{
+	snprintf(out, HOSTS_TEXT_MAX, "%" PRId64 "%s", job->current_hosts,
+	    job->hosts_differ ? ", differ" : "");
+	return out;
+}
+
+static size_t
+count_line(const struct lock_status *s, const char *line)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < s->host_count; i++)
+		count += s->hosts[i].is_current && strcmp(s->hosts[i].line, line) == 0;
+	return count;
+}
+
+/* Returns the newest host with the most common line.  That line may well be the stale one, so no text
+ * calls another one wrong. */
+static const struct job_host *
+find_usual_host(const struct lock_status *s)
+{
+	const struct job_host *usual = s->hosts;
+	size_t most = 0;
+
+	for (size_t i = 0; i + most < s->host_count; i++) {
+		size_t count = count_line(s, s->hosts[i].line);
+
+		if (count > most && s->hosts[i].is_current) {
+			most = count;
+			usual = &s->hosts[i];
+		}
+	}
+	return usual;
+}
+
+static void
+put_host(struct buf *out, const struct job_host *host, const struct job_host *usual)
+{
+	char when[32], name[TOKEN_FIELD_MAX];
+	bool has_same_command = strncmp(host->line, usual->line, strcspn(usual->line, ":")) == 0;
+
+	buf_printf(out, "  %-8s %s  %s", "",
+	    text_format_local_time(host->started_ms, when, sizeof(when)),
+	    token_decode_host(host->name, false, name));
+
+	if (!host->is_current)
+		buf_puts(out, ", and not since");
+	else if (strcmp(host->line, usual->line) != 0)
+		buf_printf(out, ", not the same %s as %s", has_same_command ? "schedule" : "line",
+		    token_decode_host(usual->name, false, name));
+	buf_puts(out, "\n");
+}
+
+static void
+put_hosts(struct buf *out, const struct lock_status *s)
+{
+	const struct job_host *usual = find_usual_host(s);
+	int usual_count = 0, other_count = 0, hidden = 0;
+	char count[HOSTS_TEXT_MAX];
+
+	buf_printf(out, "  %-8s %s\n", "hosts", hosts_text_count(&s->job, count));
+	for (const struct job_host *host = s->hosts; host < s->hosts + s->host_count; host++) {
+		int *shown = strcmp(host->line, usual->line) == 0 ? &usual_count : &other_count;
+
+		if (!host->is_current || ++*shown <= SHOWN_MAX)
+			put_host(out, host, usual);
+		else
+			hidden++;
+	}
+
+	if (hidden > 0)
+		buf_printf(out, "  %-8s and %d more (see --json)\n", "", hidden);
+}
+
+void
+hosts_text_put(struct buf *out, const struct lock_status *s)
+{
+	const struct job *job = &s->job;
+	bool has_returned = job->current_hosts > 0 || job->succeeded || job->failure.at_ms > 0;
+	char when[32];
+
+	if (job->forgotten_ms > 0)
+		buf_printf(out, "  %-8s %s%s\n", "forgot",
+		    text_format_local_time(job->forgotten_ms, when, sizeof(when)),
+		    has_returned ? ", but started again since" : "");
+	if (s->host_count > 0)
+		put_hosts(out, s);
+}
+
+void
+hosts_text_put_json(struct buf *out, const struct lock_status *s)
+{
+	const struct job *job = &s->job;
+	char name[TOKEN_FIELD_MAX];
+
+	json_open_list(out, "hosts");
+	for (const struct job_host *host = s->hosts; host < s->hosts + s->host_count; host++) {
+		json_open_object(out, NULL);
+		json_put_text_or_null(out, "host", token_decode_host(host->name, true, name));
+		json_put_number_or_null(out, "started_ms", host->started_ms);
+		json_put_text_or_null(out, "line", host->line);
+		json_put_bool(out, "current", host->is_current);
+		json_close_object(out);
+	}
+	json_close_list(out);
+
+	json_put_bool(out, "hosts_differ", job->hosts_differ);
+	json_put_number_or_null(out, "forgotten_ms",
+	    job->forgotten_ms > 0 ? job->forgotten_ms : -1);
+}
