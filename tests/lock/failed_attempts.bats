@@ -77,12 +77,22 @@ finds_them_used_up() {
   finds_them_used_up 'web7 with status 2'
 }
 
-@test "after an attempt has vanished, the next host says so, and gives no status" {
+@test "after an attempt has vanished, the next host, --overdue and --status say that it may have succeeded" {
+  local doubt='no result was recorded, and the job may have succeeded'
   hold_as a "${JOB[@]}"
   vanish "$PID"
   finish a
   r del "$L"
-  finds_them_used_up "$HOST, as 'vanished'"
+  try rl "${JOB[@]}" -c "$NOTE"
+  is "$status $output" "75 rlock: $K: not started: 1 attempt in this period did not report a success; the last one, on $HOST, is 'vanished': $doubt (--attempts allows retries; see rlock --runs $K)"
+  ran 0
+
+  try to_files "$RLOCK" --overdue "$K"
+  is "$status" 1
+  said "$T/out" "; last attempt .*, vanished, .*@$HOST \\($doubt\\)\$"
+  unwrapped rl --status >"$T/out" || true
+  said "$T/out" "last run .*, vanished, .*@$HOST \\($doubt\\)\$"
+  said "$T/out" "failure .*, vanished, .*@$HOST \\($doubt\\)\$"
 }
 
 @test "-q hides the failure line, and --log json makes it an event" {
