@@ -5,8 +5,8 @@ BENCHES  := $(BENCH_SRC:tests/%.c=$(B)/%)
 
 .PHONY: bench deps-bench .bench-static
 
-bench: $(B)/rlock $(BENCHES) $(if $(filter-out static,$(PART)),,.bench-static)
-	@ROUNDS=$(ROUNDS) $(EXPORT) bash tests/bench/$(or $(PART),bench).sh $(if $(WRITE),--write)
+bench: $(B)/rlock $(NO_SYSTEM_LOG) $(BENCHES) $(if $(filter-out static,$(PART)),,.bench-static)
+	@ROUNDS=$(ROUNDS) $(EXPORT) $(NO_SYSTEM_LOG) bash tests/bench/$(or $(PART),bench).sh $(if $(WRITE),--write)
 
 .bench-static: static
 	@$(MAKE) --no-print-directory static TLS=0

@@ -98,7 +98,10 @@ if ((${#files[@]})); then
   for tool in "${tools[@]}"; do
     command -v "$tool" >/dev/null || { echo "no $tool: make deps-check" >&2; exit 69; }
   done
-  prove -j"${JOBS:-2}" --exec "bash $here/run-one.sh" "${files[@]}" </dev/null || status=$?
+  # Only the tests that start no rlock can run without this program.
+  guard=("$RLOCK_BUILD/progs/no_system_log")
+  [[ -x ${guard[0]} ]] || guard=()
+  "${guard[@]}" prove -j"${JOBS:-2}" --exec "bash $here/run-one.sh" "${files[@]}" </dev/null || status=$?
 else
   echo "no tests in: $*"
 fi

@@ -9,7 +9,7 @@ WITH_GUEST   = bash tests/systemd/guest.sh $(GUEST_IMAGE) \
 
 .PHONY: check-systemd systemd-shell deps-systemd
 
-check-systemd: $(B)/rlock $(GUEST_NEEDS)
+check-systemd: $(B)/rlock $(NO_SYSTEM_LOG) $(GUEST_NEEDS)
 	@$(EXPORT) JOBS=1 BATS_TEST_TIMEOUT=900 RLOCK_FILE_TIMEOUT=3600 $(WITH_GUEST) \
 	    bash tests/lib/run-tests.sh $(B)/tap-systemd $(or $(T),systemd)
 
