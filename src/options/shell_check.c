@@ -18,10 +18,11 @@ shell_check_refuse_builtin(const char *name, struct fault *fault)
 {
 	if (!parse_is_one_of(name, strlen(name), SHELL_BUILTINS))
 		return 0;
-	return fault_set_advised(fault, FAULT_USAGE,
+	fault_set_advised(fault, FAULT_USAGE,
 	    "put it before rlock, or put the whole line into -c; for a program with that name, give its path",
 	    "'%s' is a shell builtin, so it would have no effect, and the rest of the line would run without the lock",
 	    name);
+	return fault_redact(fault, "the command is a shell builtin");
 }
 
 /* In "(job &)" and "{ job & }", too, nothing waits for the job. */

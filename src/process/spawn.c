@@ -133,13 +133,14 @@ set_exec_fault(const char *name, int error, struct fault *fault)
 		return fault_set(fault, FAULT_UNAVAILABLE, 0,
 		    "the lease expired before the command could start");
 	if (error == ENOENT && program_explain_missing(name, fault))
-		return -1;
+		return fault_redact(fault, "the command's interpreter or loader was not found");
 
 	if (error == ENOENT)
 		code = FAULT_NOENT;
 	else if (error == ENOMEM || error == EAGAIN)
 		code = FAULT_SYSTEM;
-	return fault_set(fault, code, error, "cannot run %.200s", shown);
+	fault_set(fault, code, error, "cannot run %.200s", shown);
+	return fault_redact(fault, "the command could not be started");
 }
 
 pid_t

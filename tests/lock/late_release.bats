@@ -35,7 +35,7 @@ gives_up() {
 }
 
 stopped_in_outage() {
-  attempt "$@"
+  attempt
   redis_down
   gives_up 76
 }
