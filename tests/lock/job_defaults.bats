@@ -38,7 +38,7 @@ job() {
   vanish "$HOLDER"
   try to_files rl --every "$DAILY" -c "$NOTE"
   is "$status $(state)" '75 failed 1'
-  said "$T/err" 'not started: 1 attempt in this period did not succeed'
+  said "$T/err" 'not started: 1 attempt in this period did not report a success; .* the job may have succeeded'
   ran 0
 }
 
