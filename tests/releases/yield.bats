@@ -1,0 +1,36 @@
+#!/usr/bin/env bats
+# The yield, next to hosts with the previous release, which neither yield nor record themselves.
+
+load releases
+load ../lock/yield
+
+setup_file() { releases_build && redis_start; }
+teardown_file() { redis_stop; }
+
+setup() {
+  releases_setup
+  yield_setup
+}
+
+teardown() { rlock_teardown; }
+
+@test "a host does not yield if all others have the previous release" {
+  has_failed_on bad
+  PROGRAM=$OLD try on old --every 2h false
+  is "$status" 75
+  starts_at_once on bad
+}
+
+@test "a host with the previous release can go first" {
+  has_failed_on bad good
+  yields
+  PROGRAM=$OLD on old "${JOB[@]}" -c "$WORK"
+  yield_ends 0
+  ran_on old
+}
+
+@test "a host yields for a failure from before its upgrade" {
+  PROGRAM=$OLD has_failed_on bad
+  try on good --every 2h false
+  goes_last
+}
