@@ -9,6 +9,9 @@
  * rounds have up to three hosts, whose clocks agree, because a late host would make up for a run
  * that was skipped.  Only the first attempt of a period with a stall can fail.
  *
+ * In every eighth round, two to four hosts have one attempt, and no faults.  One host is broken: it
+ * is the first to ask in each period, and its command always fails.  Now and then, it is the only one.
+ *
  * These rules come on top of those in rules.c:
  *
  *   every      In each period, the server records one success.  If there is none, a run has
@@ -18,6 +21,8 @@
  *   attempts   In some rounds with stalls, the job has the default of one attempt.  A request
  *              that times out does not use it up, so a run is refused only after a command has
  *              started.
+ *   broken     The broken host costs the first period, in which nothing is known of it, and no other.
+ *              If it is the only host, it makes its attempt.
  *   history    Each run whose command has started is in the history, with the end that it
  *              has had.  Only a run that a fault has hit may be there without an end, or as
  *              lost.
@@ -39,6 +44,7 @@
 #define PERIODS 40
 #define PERIOD (60 * SECOND)
 #define BUSY 75 /* the exit status */
+#define BROKEN_HOST 0
 #define END ((PERIODS + 3) * PERIOD)
 
 /* A host starts the job although the last run still waits, so it has two processes. */
@@ -47,6 +53,7 @@ _Static_assert(2 * HOSTS + PAUSERS <= PROCESSES_MAX, "two processes for each hos
 /* What is to happen in each period of a round with stalls.  The numbers count down. */
 static struct {
 	bool has_stall;
+	bool is_alone;	/* the broken host; in the rounds that have one */
 	bool met_pause; /* one of its runs; in any round */
 	int failures;
 	int releases_to_stall; /* 1: the next release stalls */
@@ -66,7 +73,7 @@ static struct {
 
 static struct line line;
 static int fact_count;
-static bool is_long, has_stalls, has_long_timeouts;
+static bool is_long, has_broken_host, has_stalls, has_long_timeouts;
 static int64_t last_began_at; /* a command */
 static int failure_odds;      /* one in so many runs fails; 0: none */
 static int64_t rounds, successes, failures, without_end, skipped_periods;
@@ -113,6 +120,8 @@ on_cron(const struct event *e)
 	r->may_give_up = true;
 	r->length_us = is_long ? PERIOD * (has_stalls ? 6 : 7) / 10 : between(0, SECOND);
 	r->status = failure_odds > 0 && one_in(failure_odds) ? 1 << 8 : 0;
+	if (has_broken_host && p->host == BROKEN_HOST)
+		r->status = 1 << 8;
 	facts[r->number].run = r;
 	facts[r->number].period = (int)e->number;
 	facts[r->number].is_late =
@@ -161,6 +170,42 @@ schedule(void)
 	}
 	for (period = 0; period < PERIODS; period++)
 		event_at(between(period * PERIOD, (period + 1) * PERIOD), on_fault, NULL, 0);
+}
+
+/* --- a broken host --------------------------------------------------------- */
+
+/* The other hosts start after it, but before its yield of three seconds ends. */
+static void
+schedule_with_broken_host(void)
+{
+	int hosts = (int)between(2, 4);
+
+	for (int period = 0; period < PERIODS; period++) {
+		int64_t at = (period + 1) * PERIOD;
+
+		plans[period].is_alone = period % 8 == 5;
+		event_at(at + between(0, SECOND / 2), on_cron,
+		    &processes[2 * BROKEN_HOST + period % 2], period);
+		for (int host = 1; host < hosts && !plans[period].is_alone; host++)
+			event_at(at + between(SECOND, 2900 * MS), on_cron,
+			    &processes[2 * host + period % 2], period);
+	}
+}
+
+static void
+check_broken_host(const int *succeeded, const int *others)
+{
+	bool is_known = false;
+
+	for (int i = 0; i < PERIODS; i++) {
+		int successes_due = is_known && !plans[i].is_alone;
+
+		if (!plans[i].met_pause &&
+		    (succeeded[i] != successes_due || others[i] != 1 - successes_due))
+			break_rule(0, "broken", "period %d has %d successes and %d other runs", i,
+			    succeeded[i], others[i]);
+		is_known = is_known || (others[i] > 0 && !plans[i].is_alone);
+	}
 }
 
 /* --- stalls ---------------------------------------------------------------- */
@@ -273,11 +318,14 @@ check_history(void)
 		if (facts[i].started && !facts[i].has_entry)
 			break_rule(0, "history", "run %d of period %d is missing", i,
 			    facts[i].period);
+	if (has_broken_host)
+		check_broken_host(succeeded, others);
 	for (i = 0; i < PERIODS; i++) {
 		successes += succeeded[i];
 		failures += others[i];
 		skipped_periods += succeeded[i] == 0;
-		if ((plans[i].has_stall || plans[i].met_pause) && succeeded[i] == 0)
+		if ((plans[i].has_stall || plans[i].met_pause || has_broken_host) &&
+		    succeeded[i] == 0)
 			continue;
 		if (succeeded[i] == 2 && plans[i].late_run != NULL &&
 		    admitted(REPEAT_LATE_REQUEST, plans[i].late_run))
@@ -303,7 +351,7 @@ read_options(void)
 		line_add(&line, "-t10");
 	line_add(&line, "-w%d", has_stalls ? 180 : 48);
 
-	if (!has_stalls || !one_in(2))
+	if (!has_broken_host && (!has_stalls || !one_in(2)))
 		line_add(&line, "--attempts=1000");
 	/* With these timeouts, a run accepts a late grant instead of asking again. */
 	has_long_timeouts = has_stalls && one_in(2);
@@ -332,15 +380,19 @@ jobs_play_round(uint64_t seed)
 	last_began_at = 0;
 	is_long = one_in(2);
 	has_stalls = seed % 2 == 0 && faults_is_chosen("busy");
-	failure_odds = has_stalls || one_in(3) ? 0 : (int)between(2, 10);
+	has_broken_host = seed % 8 == 3;
+	failure_odds = has_stalls || has_broken_host || one_in(3) ? 0 : (int)between(2, 10);
 	read_options();
 	for (i = 0; i < 2 * HOSTS; i++) {
+		processes[i].host = i / (has_stalls ? 4 : 2);
 		processes[i].on_killed = note_end;
 		processes[i].on_command = has_stalls ? on_command : NULL;
 		process_choose_clock(&processes[i], 100);
 	}
 	if (has_stalls)
 		schedule_with_stalls();
+	else if (has_broken_host)
+		schedule_with_broken_host();
 	else
 		schedule();
 	pausers_begin(&(struct pausers_setting) { .url = "redis://127.0.0.1",

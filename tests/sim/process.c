@@ -27,7 +27,7 @@ processes_reset(void)
 		fiber = p->fiber;
 		memset(p, 0, sizeof(*p));
 		p->fiber = fiber;
-		p->id = i;
+		p->id = p->host = i;
 	}
 }
 

@@ -21,6 +21,7 @@
 struct process {
 	int		 id;
 	int		 pid;
+	int		 host;		/* the number in its name; by default the same as `id` */
 	int64_t		 generation;	/* counts its runs */
 	bool		 alive;
 	bool		 waiting;	/* in poll(2) */

@@ -432,6 +432,7 @@ set_up_hosts(int zone)
 		event_at(first - began_at - clock_errors[i], on_cron, NULL, i);
 	}
 	for (i = 0; i <= STOPPER; i++) {
+		processes[i].host = i / 2;
 		processes[i].on_killed = on_killed;
 		processes[i].on_command = on_command;
 		processes[i].booted_us = between(1, 100000) * SECOND;

@@ -213,6 +213,7 @@ start_run(struct entry *entry, int host, int time, enum starter starter)
 	a->is_late = a->is_repair || began_at + world_now - time_of(entry, time) > MINUTE;
 	entry->times[time].started |= !a->is_repair;
 	(void)run_new(p, 0, 'x');
+	p->host = a->is_repair ? HOSTS : host;
 	p->on_command = on_command;
 	p->run->ttl_us = rules_longest_ttl_us(30 * SECOND);
 	p->run->length_us = between(0, 2 * SECOND);

@@ -40,7 +40,7 @@ static struct style {
 	bool has_min_hold, has_attempts, forces;
 } common[LOCKS];
 
-static bool has_common_styles;
+static bool has_common_styles, has_broken_host;
 
 static const struct limit *
 pick_limit(int lock)
@@ -81,6 +81,13 @@ is_patient_host(const struct run *r)
 	return r->process->id / LOCKS < (common[r->lock].limit->wait_us == 0 ? 2 : 1);
 }
 
+/* The job always fails there.  Its runs have a style that lets them yield. */
+static bool
+is_broken_host(const struct run *r)
+{
+	return has_broken_host && r->process->id == JOB_LOCK;
+}
+
 static struct style
 style_of(const struct run *r)
 {
@@ -95,6 +102,8 @@ style_of(const struct run *r)
 		s.action = ACTION_COMMAND;
 		s.shares = one_in(4);
 	}
+	if (is_broken_host(r))
+		s.has_two_locks = s.forces = s.has_attempts = false;
 	return s;
 }
 
@@ -111,6 +120,7 @@ styles_begin(void)
 		styles.job = JOB_DURATION;
 	styles.retake_odds = pick(3);
 
+	has_broken_host = styles.job != JOB_ONCE && one_in(3);
 	has_common_styles = operator_is_drill() || one_in(2);
 	for (lock = 0; lock < LOCKS; lock++)
 		common[lock] = pick_style(lock);
@@ -144,6 +154,8 @@ add_job(struct line *line, struct fact *f, const struct style *s)
 		line_add(line, "--overdue-after=1h");
 	if (s->has_history && styles.job == JOB_CRONTAB)
 		line_add(line, "--grace=10s");
+	if (is_broken_host(f->run))
+		f->run->status = JOB_FAILS << 8;
 	f->forces = s->forces;
 	if (f->forces)
 		line_add(line, "--force");
