@@ -711,7 +711,7 @@ names_other() {
   pause "$K" --note retired
   rl --forget
   is_skipped
-  is "$(r keys '*' | grep -v ^rlock:hosts:)" "$PAUSES"
+  is "$(r keys '*' | sort | xargs)" "rlock:hosts:{$L} $PAUSES"
   said <("$RLOCK" --list) "^$K +paused +- +- +free .* paused \(retired\) by $ME\$"
   said <(rl --status) "^  pause    paused \(retired\) by "
   is "$(state) $(paused)" "paused 0 $K:retired"

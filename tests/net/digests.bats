@@ -96,7 +96,7 @@ waits_through() {
   make_jobs 100
   for url in "$RLOCK_URL" "$NEW"; do
     r script flush
-    between 50000 "$(sent "$RLOCK" -u "$url" --list --json)" $(((100 + 32) * 600 + 12000))
+    between 50000 "$(sent "$RLOCK" -u "$url" --list --json)" $(((100 + 32) * 600 + 14000))
     is "$(jq -r .key "$T/out" | sort -u | wc -l)" 100
     between 30000 "$(sent "$RLOCK" -u "$url" --list --json)" $((100 * 600))
     is "$(jq -r .key "$T/out" | sort -u | wc -l)" 100

@@ -447,6 +447,6 @@ waiting_member() { r zrangebyscore "$STEPS" '(0' +inf | grep '^waits:'; }
   is_skipped "$B"
   is "$(start_job "$A")" "21 $DEPLOY"
   is "$(release_job "$A")" '0 0'
-  is "$(r keys "*$L}*" | grep -v ^rlock:hosts:)" "$PAUSE"
+  is "$(r keys "*$L}*" | sort | xargs) $(r zrange "rlock:hosts:{$L}" 0 -1)" "rlock:hosts:{$L} $PAUSE forgotten"
   is "$(shown .job_state)" paused
 }

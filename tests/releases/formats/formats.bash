@@ -6,6 +6,8 @@
 source "${BASH_SOURCE[0]%/*}/../releases.bash"
 # shellcheck source=tests/lib/host.bash
 source "${BASH_SOURCE[0]%/*}/../../lib/host.bash"
+# shellcheck source=tests/lib/clock.bash
+source "${BASH_SOURCE[0]%/*}/../../lib/clock.bash"
 
 SNAPSHOT=(python3 -I -S -B "$RLOCK_TESTS/releases/formats/snapshot.py")
 NOTE='Zoë: 100% "sure"'
@@ -24,21 +26,6 @@ declare -gA HOSTS=(
 
 # since N: the format is N or a later one.
 since() { ((FORMAT >= $1)); }
-
-# clock_setup: the servers and programs that start from now on are in UTC, and obey set_clock.
-# The data therefore needs no change to be as fresh as on the day of its recording.
-clock_setup() {
-  install "$RLOCK_BUILD/chaos/jump.so" "$RLOCK_PROGS/utc_host" "$T"
-  truncate -s 8 "$T/clock"
-  export TZ=UTC LD_PRELOAD="$T/jump.so $T/utc_host" JUMP_FILE=$T/clock
-  export ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0
-}
-
-# set_clock DATE: the wall clock goes on from there.
-set_clock() {
-  local us=$(($(date -d "$1" +%s%6N) - ${EPOCHREALTIME/[.,]/}))
-  perl -e 'print pack "q", shift' -- "$us" 1<>"$T/clock"
-}
 
 # on_host_of KIND SCRIPT: as on_host, with the same clock.  T is hidden there, but it is the working
 # directory.

@@ -14,7 +14,7 @@
 set -eE
 trap 'echo "record.sh: line $LINENO failed" >&2' ERR
 
-COMMITS=([1]=ffedea8 [2]=1053dab [3]=f4e7003 [4]=4374054 [5]=bda4ce5 [6]=b08b598 [7]=64e913ae)
+COMMITS=([1]=ffedea8 [2]=1053dab [3]=f4e7003 [4]=4374054 [5]=bda4ce5 [6]=b08b598 [7]=64e913ae [8]=e2fc9d6a)
 
 # The namespaces keep the machine's names out of the recording, and end all runs with the script.
 if (($$ != 1)); then
@@ -74,6 +74,15 @@ record_past_jobs() {
   ! since 3 || job 0 daily --every "$DAILY" true
   ! since 3 || job 0 closed --every "$DAILY" true
   ! since 7 || job 0 paused --every "$DAILY" true
+  ! since 8 || record_fleet
+}
+
+# Two hosts have different commands.
+record_fleet() {
+  hostname web2
+  exits 0 -k fleet --every "$DAILY" -c ': old'
+  hostname web1
+  exits 0 -k fleet --every "$DAILY" -c ': new'
 }
 
 record_jobs() {
@@ -109,6 +118,11 @@ record_jobs() {
     "$DAILY (rlock -k registered --max-run 1h) true" "$LATER (rlock -k changed --max-run 1h) true" |
     "$RLOCK" -q --crontab - >jobs.out
   exits 0 --register jobs.out
+  since 8 || return 0
+
+  record_fleet
+  exits 0 -k forgotten --every "$DAILY" true
+  exits 0 --forget forgotten
 }
 
 record_pauses() {
