@@ -5,7 +5,7 @@ BENCHES  := $(BENCH_SRC:tests/%.c=$(B)/%)
 
 .PHONY: bench deps-bench .bench-static
 
-bench: $(B)/rlock $(NO_SYSTEM_LOG) $(BENCHES) $(if $(filter-out static,$(PART)),,.bench-static)
+bench: $(B)/rlock $(PROGS) $(B)/chaos/jump.so $(BENCHES) $(if $(filter-out static,$(PART)),,.bench-static)
 	@ROUNDS=$(ROUNDS) $(EXPORT) $(NO_SYSTEM_LOG) bash tests/bench/$(or $(PART),bench).sh $(if $(WRITE),--write)
 
 .bench-static: static

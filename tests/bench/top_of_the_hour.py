@@ -38,7 +38,8 @@ def converted_lines(jobs: List[str]) -> List[str]:
     schedule = f"{time.localtime().tm_min} * * * *"
     mark = f"{Path('rlock').absolute()} --max-run 30m"
     Path("crontab").write_text("".join(
-        f"{schedule} ({mark} -k {job}) echo {job} >>started; sleep {JOB_S}\n" for job in jobs))
+        f"{schedule} ({mark} -k {job}) echo {job} >>started && sleep {JOB_S}\n"
+        for job in jobs))
 
     crontab = subprocess.check_output([os.environ["RLOCK"], "--crontab", "crontab"], text=True)
     return re.findall(rf"^{re.escape(schedule)} (.*)", crontab, re.M)
