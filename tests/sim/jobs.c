@@ -2,7 +2,7 @@
 /*
  * jobs: thirty hosts start the same job in each of forty periods, with clocks that are up
  * to 0.4 periods apart.  The job is short, or takes most of a period, and can fail.  Hosts
- * are killed, and the server restarts with its data.
+ * are killed or cut off, and the server restarts with its data.
  *
  * Rounds with an even seed have stalls instead, if the fault "busy" is chosen.  In every eighth
  * period, the server answers nobody for over half a period, at the grant or at the release.  These
@@ -154,6 +154,35 @@ on_fault(const struct event *e)
 		faults_strike(names[pick(4)], hit);
 	else if (world_now < PERIODS * PERIOD)
 		event_at(world_now + 50 * MS, on_fault, NULL, e->number);
+}
+
+/* The run's lease expires, so its failure is left to a late release, which comes after the retries
+ * of other hosts. */
+static void
+isolate(struct process *p)
+{
+	int64_t us = between(p->run->ttl_us, 4 * p->run->ttl_us);
+
+	faults_count("isolate");
+	trace(TRACE_FAULT, "rlock %d is cut off for %.3f s", p->id, (double)us / 1e6);
+	p->isolated_until[0] = world_now + us;
+	for (int i = 0; i < CONNECTIONS_MAX; i++)
+		if (p->connections[i] != NULL)
+			connection_silence(p->connections[i], true);
+	run_hit(p->run, p->isolated_until[0] + 10 * SECOND);
+}
+
+static void
+on_command_without_stalls(struct process *p, bool begins)
+{
+	if (!begins) {
+		rules_command_ended(p->run);
+		return;
+	}
+
+	rules_command_began(p->run, 0);
+	if (p->run->status != 0 && !has_broken_host && faults_is_chosen("isolate") && one_in(3))
+		isolate(p);
 }
 
 static void
@@ -386,7 +415,7 @@ jobs_play_round(uint64_t seed)
 	for (i = 0; i < 2 * HOSTS; i++) {
 		processes[i].host = i / (has_stalls ? 4 : 2);
 		processes[i].on_killed = note_end;
-		processes[i].on_command = has_stalls ? on_command : NULL;
+		processes[i].on_command = has_stalls ? on_command : on_command_without_stalls;
 		process_choose_clock(&processes[i], 100);
 	}
 	if (has_stalls)
