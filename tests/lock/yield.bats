@@ -59,6 +59,13 @@ fails_anew() {
   ran_on bad
 }
 
+@test "a yield leaves half of a short --grace, so that the job does not become overdue" {
+  has_failed_on bad good
+  takes 1000 1100 try on bad --every "$DAILY" --grace 2s -w 1h -c "$WORK"
+  is "$status" 0
+  ran_on bad
+}
+
 @test "a yield records the host, and leaves the lock, the job's record and the history as they are" {
   local before started
   has_failed_on bad good

@@ -103,6 +103,23 @@ yielded_once() { is "$(grep -cE "$YIELDS" "$T/err")" 1; }
   ran_on ''
 }
 
+@test "a run stays in its period if the request after its yield is delayed" {
+  has_failed_on bad good
+  load_scripts
+  proxy_start
+  JOB=(--every 6s -w 1m --command-timeout 30)
+  yields -u "$PROXY_URL"
+  proxy freeze
+  pass_ms 4000
+  proxy pass
+  ended "$YIELDER"
+  is "$status" 0
+
+  # A success that was dated by the delayed request would cover the next run.
+  on good "${JOB[@]}" -c "$WORK"
+  ran_on 'bad good'
+}
+
 @test "on a slow link, the round trips count toward the yield" {
   has_failed_on bad good
   load_scripts
