@@ -64,12 +64,13 @@ static struct {
 static struct {
 	int period;
 	struct run *run;
-	bool started;	      /* its command */
-	int status;	      /* of the command, as of waitpid(2) */
-	bool is_late;	      /* its first request waits for the end of a stall */
-	bool is_paused_late;  /* it had waited for all of its period when a pause skipped it */
-	bool has_entry;	      /* in the history */
-} facts[2 * HOSTS * PERIODS]; /* with room for the pausers */
+	bool started;	       /* its command */
+	int status;	       /* of the command, as of waitpid(2) */
+	bool meets_long_stall; /* at its start, half a period of a stall is left */
+	bool is_late;	       /* its first request waits for the end of a stall */
+	bool is_paused_late;   /* it had waited for all of its period when a pause skipped it */
+	bool has_entry;	       /* in the history */
+} facts[2 * HOSTS * PERIODS];  /* with room for the pausers */
 
 static struct line line;
 static int fact_count;
@@ -124,8 +125,8 @@ on_cron(const struct event *e)
 		r->status = 1 << 8;
 	facts[r->number].run = r;
 	facts[r->number].period = (int)e->number;
-	facts[r->number].is_late =
-	    has_long_timeouts && servers[0].busy_until > world_now + PERIOD / 2;
+	facts[r->number].meets_long_stall = servers[0].busy_until > world_now + PERIOD / 2;
+	facts[r->number].is_late = has_long_timeouts && facts[r->number].meets_long_stall;
 	fact_count = r->number + 1;
 	trace(p->id, "starts, for period %d", (int)e->number);
 	process_start(p, run_job);
@@ -317,6 +318,9 @@ check_entry(const struct text *entry, int *succeeded, int *others)
 
 	i = r->number;
 	if (strcmp(outcome, "missed") == 0 && facts[i].is_paused_late)
+		return;
+	if (strcmp(outcome, "missed") == 0 && facts[i].meets_long_stall && token < r->tokens &&
+	    facts[i].started && excused(HISTORY_STALLED))
 		return;
 
 	facts[i].has_entry = true;
