@@ -3,7 +3,7 @@
 # release, and fails if the median ratio is above 1.3.  One host runs the job, and the others skip it.
 # Each round is a day, on which both versions have a job of their own.  It needs the git history.
 #
-# Environment: RLOCK, RLOCK_BUILD, SERVER, ROUNDS (15).
+# Environment: RLOCK, RLOCK_BUILD, SERVER.
 set -eu -o pipefail
 export LC_ALL=C RLOCK_CONFIG=/dev/null
 unset RLOCK_TTL RLOCK_PREFIX RLOCK_TOKENS RLOCK_HISTORY REDISCLI_AUTH VALKEYCLI_AUTH
@@ -34,7 +34,7 @@ server_us() {
 median() { sort -g | awk '{ values[NR] = $1 } END { print values[int((NR + 1) / 2)] }'; }
 
 # The first two days fill the record.
-for day in $(seq 0 $((${ROUNDS:-15} + 1))); do
+for day in {0..16}; do
   at_day "$day"
   ((day % 2)) || old=$(server_us old "$BUILT/$PREVIOUS/build/rlock")
   new=$(server_us new "$RLOCK")
