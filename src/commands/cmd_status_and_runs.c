@@ -135,7 +135,7 @@ cmd_status_and_runs(const struct config *cfg, struct outcome *o)
 	struct query q;
 	const struct question question = { LOCK_STATUS, &q.client.lock,
 		.runs = cfg->verb == VERB_RUNS ? CONFIG_HISTORY_MAX : 1,
-		.lists_hosts = cfg->verb == VERB_STATUS };
+		.hosts = cfg->verb == VERB_STATUS ? HOSTS_LIST : HOSTS_NONE };
 	query_fn print = cfg->verb == VERB_RUNS ? print_runs : print_status;
 	int status = query_open(&q, cfg, NULL, o);
 

@@ -1,15 +1,15 @@
 -- hosts_report.lua: which hosts start a job now, and whether their lines differ.
--- include: hosts.lua
+-- include: hosts.lua job_record.lua
 --
--- A host is current if it runs the job, or has started it in the period of the newest start.  One that
--- has repeated a line may miss a period.  No host is missed for a period in which none has started.
+-- A host is current if it runs the job, or if its own period had not ended at the newest start.  One that
+-- has started in several periods may miss one.  No host is missed for a period in which none has started.
 --
 -- Two lines differ if a current host has started each of them after both had been repeated.  So a deploy
 -- that straddles a scheduled time is quiet, and so is a line that has a date in it.
 local EARLIER_HOSTS_MAX, HOSTS_BATCH = 5, 64
 
 -- Returns an iterator over the starts, the newest first, as name, line and time.  Pods leave a long
--- tail, of which only the beginning is needed.
+-- tail, of which only the beginning is needed.  A start is in the future if the clock was set back.
 local function each_start()
   local batch, i, last = {}, 0, -1
   return function()
@@ -20,30 +20,38 @@ local function each_start()
         if i == 0 then return end
       end
       local line, name = batch[i - 1]:match('^h (%S+) (%S+)$')
+      local at = tonumber(batch[i])
       i = i - 2
-      if name then return name, line, tonumber(batch[i + 2]) end
+      if name and at <= now + AHEAD_MS then return name, line, at end
     end
   end
 end
 
+-- Returns the set of the hosts that still count at this time.
+local function find_recent_hosts(at)
+  local is_recent = {}
+  for _, member in ipairs(call('ZRANGEBYSCORE', hosts_key, '(' .. format_integer(at), '+inf')) do
+    local name = member:match('^[fr] (%S+)$')
+    if name then is_recent[name] = true end
+  end
+  return is_recent
+end
+
 -- Returns the current hosts and a few earlier ones, the newest first.  `runner` is a name, or nil.
 local function read_hosts(runner)
-  local hosts, is_seen, earlier, newest_at, two_periods_ms = {}, {}, 0
+  local hosts, is_seen, earlier, unseen = {}, {}, 0
   for name, line, at in each_start() do
-    newest_at = newest_at or at
-    two_periods_ms = two_periods_ms or (get_host_time('u ' .. line) or at) - at
-    local age = (newest_at - at) / math.max(two_periods_ms, 1)
-    if age > 0.75 and earlier >= EARLIER_HOSTS_MAX and (not runner or is_seen[runner]) then break end
-
+    unseen = unseen or find_recent_hosts(at)
     if not is_seen[name] then
-      local is_recent = age <= 0.25 or age <= 0.75 and get_host_time('r ' .. name) ~= nil
+      local is_recent = unseen[name] or not hosts[1]
       local is_current = is_recent or name == runner
       if not is_current then earlier = earlier + 1 end
       if is_current or earlier <= EARLIER_HOSTS_MAX then
         hosts[#hosts + 1] = {name = name, line = line, at = at, is_recent = is_recent, is_current = is_current}
       end
-      is_seen[name] = true
+      is_seen[name], unseen[name] = true, nil
     end
+    if earlier >= EARLIER_HOSTS_MAX and not next(unseen) and (not runner or is_seen[runner]) then break end
   end
   return hosts
 end

@@ -7,16 +7,11 @@ local function set_host_time(member, at)
   call('ZADD', hosts_key, format_integer(at), member)
 end
 
--- A line that nobody has started for two periods is new again, as after a rollback.  But a host that
--- was down, and has had no other line since, brings back a line that has long been repeated.
-local function note_line(line, is_kept)
-  local at, until_at = run.server_asked, run.server_asked + 2.5 * run.every
-  local next_at = run.next
-  if is_expression(own) then next_at, until_at = next_at - EARLY_MS, get_expiry_of_schedule() end
-
-  if not is_kept and (get_host_time('u ' .. line) or 0) < at then set_host_time('s ' .. line, next_at) end
-  set_host_time('u ' .. line, until_at)
-  return until_at - at
+-- Returns the caller's next two scheduled times.  They come a little early, like some timers.
+local function get_next_times()
+  local at = run.server_asked
+  if is_duration(own) then return at + run.every / 2, at + 1.75 * run.every end
+  return at + run.watch_next - run.host_started, at + run.watch_after - run.host_started
 end
 
 local function drop_old_hosts()
@@ -31,12 +26,25 @@ end
 local function note_host()
   local name, at = get_host(run.token), run.server_asked
   local line = string.format('%04x:%04x', number_arg('line'), math.abs(own.id) % 65521)
-  local start = 'h ' .. line .. ' ' .. name
-  local last_at, repeated_at = get_host_time(start), get_host_time('r ' .. name)
-  local two_periods_ms = note_line(line, last_at and last_at == repeated_at)
+  local start, first, repeated = 'h ' .. line .. ' ' .. name, 'f ' .. name, 'r ' .. name
+  local next_at, after_at = get_next_times()
+  local host_until, line_until = get_host_time(repeated), get_host_time('u ' .. line) or 0
 
-  -- A pod that is restarted within its period has not repeated its line.
-  if last_at and (repeated_at or last_at < at - two_periods_ms / 4) then set_host_time('r ' .. name, at) end
+  -- A line that nobody has started for two periods is new again, as after a rollback.  But a host that
+  -- was down, and has had no other line since, brings back a line that has long been repeated.
+  if line_until <= at and not (host_until and host_until <= line_until and get_host_time(start)) then
+    set_host_time('s ' .. line, next_at)
+  end
+  set_host_time('u ' .. line, math.max(line_until, after_at))
+
+  if host_until then
+    set_host_time(repeated, after_at)
+  elseif (get_host_time(first) or next_at) <= at then
+    call('ZREM', hosts_key, first)
+    set_host_time(repeated, after_at)
+  else
+    set_host_time(first, next_at)
+  end
   set_host_time(start, at)
   drop_old_hosts()
 end

@@ -44,7 +44,10 @@ healthy_fleets() {
   local host
   case $DAY in
   [0-2]) start rolling ': 1' web1 web2 web3 ;;
-  3) start rolling ': 2' web1 && start rolling ': 1' web2 web3 ;;
+  3)
+    start rolling ': 2' web1
+    start rolling ': 1' web2 web3
+    ;;
   *) start rolling ': 2' web1 web2 web3 ;;
   esac
 
@@ -58,13 +61,15 @@ healthy_fleets() {
   for host in $(seq $((DAY % 7 < 5 ? 8 - DAY % 7 : 0))); do start autoscaled true "spot$DAY-$host"; done
   ((DAY > 2)) || start moved true old
   ((DAY < 2)) || start moved true new
+  ((DAY % 7)) || WHEN='0 2 * * 1' start weekly true "$( ((DAY == 0)) && echo old || echo new)"
 
   if ((DAY < 3)); then
     start retired true web1 web2
     start paused-first true web1 web2
   elif ((DAY == 3)); then
     "$RLOCK" --forget retired
-    "$RLOCK" --pause paused-first -t 1d --note retired && "$RLOCK" --forget paused-first
+    "$RLOCK" --pause paused-first -t 1d --note retired
+    "$RLOCK" --forget paused-first
   fi
 }
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The hosts that start a job, what --forget leaves, and the count of failures.
-# shellcheck disable=SC2016 # for the shells within
+# shellcheck disable=SC2016,SC2317 # for the shells within, and for what `days` calls
 
 load ../lib/rlock
 load ../lib/clock
@@ -75,6 +75,40 @@ shown() { "$RLOCK" --status "$1" | sed -nE '/^  (forgot|hosts) /,$ { s/(..:..):.
   days 0 8 pod
   is "$(hosts_of job)" pod8
   is "$(shown job | awk '/not since/ { print $3 }' | xargs)" 'pod7, pod6, pod5, pod4, pod3,'
+}
+
+@test "pods count one at a time, even if the periods differ in length" {
+  local day
+  for day in {0..8}; do
+    at_day "$day"
+    ((day == 5 || day == 6)) || WHEN='0 2 * * 1-5' start job true "pod$day"
+    is "$day: $(metric hosts job)" "$day: 1"
+  done
+}
+
+@test "a long --grace does not keep a host that has missed two starts" {
+  MORE='--grace 20h' days 0 1 start job true web1 web2
+  MORE='--grace 20h' days 2 3 start job true web1
+  is "$(hosts_of job)" web1
+}
+
+@test "a host whose clock is slow counts like the others, and so does its line" {
+  local minute
+  for minute in 10 11 12; do
+    at_day 0 "02:$minute:01"
+    WHEN='* * * * *' start job ': new' web1 web2
+    cp "$T/clock" "$T/slow"
+    perl -e 'open F, "+<", shift; read F, $_, 8; seek F, 0, 0; print F pack "q", unpack("q") - 180e6' "$T/slow"
+    JUMP_FILE=$T/slow WHEN='* * * * *' start job ': old' web3
+  done
+  is "$(hosts_of job)" 'web1 web2 web3 differ'
+}
+
+@test "a start from before the clock was set back hides no host" {
+  at_day 9
+  start job true pod
+  days 0 1 start job true web1 web2
+  is "$(hosts_of job)" 'web1 web2'
 }
 
 @test "a duration has hosts, too" {
@@ -156,6 +190,21 @@ shown() { "$RLOCK" --status "$1" | sed -nE '/^  (forgot|hosts) /,$ { s/(..:..):.
   for key in command key attempts; do is "$key: $(hosts_of $key)" "$key: web1 web2 differ"; done
   said <(shown schedule) '  web2, not the same schedule as web3$'
   is "$(metric hosts_differ schedule) $(metric hosts_differ same)" '1 0'
+}
+
+@test "a stale schedule with a longer or a shorter period differs all day" {
+  local hour
+  for DAY in 0 1; do
+    at_day "$DAY"
+    start slow true stale
+    start fast true web1 web2
+    for hour in 03 04 14; do
+      at_day "$DAY" "$hour:00:01"
+      WHEN='0 * * * *' start slow true web1 web2
+      WHEN='0 * * * *' start fast true stale
+    done
+  done
+  is "$(hosts_of slow), $(hosts_of fast)" 'stale web1 web2 differ, stale web1 web2 differ'
 }
 
 @test "a deploy or a rollback that straddles a scheduled time does not differ, nor does a date in the line" {
@@ -315,6 +364,19 @@ shown() { "$RLOCK" --status "$1" | sed -nE '/^  (forgot|hosts) /,$ { s/(..:..):.
   try start job true web2
   is "$status $(hosts_of job) $(metric overdue job)" '75 web2 '
   said <(shown job) 'but started again since$'
+
+  "$RLOCK" --forget job
+  is "$(shown job | grep -e forgot -e hosts)" '  forgot   2026-03-05 02:00'
+}
+
+@test "what --forget leaves expires, even if the job's record is damaged" {
+  local every record='rlock:schedules:{lock:job}'
+  for every in nan 1e300 -1e300; do
+    start job true web1
+    r set "$record" "$(r get "$record" | sed "s/every=[0-9]*/every=$every/")" KEEPTTL
+    "$RLOCK" --forget job
+    between $((34 * 86400)) "$(r ttl "$HOSTS")" $((35 * 86400))
+  done
 }
 
 @test "--forget of a lock that was no job leaves nothing" {

@@ -133,6 +133,16 @@ logs_only() {
   is "$status $(logged)" "64 <76>rlock: missing -k KEY, the name of the lock $DETAILS"
 }
 
+@test "the name of a report or of a file for metrics is not logged, because it may be a word of the command" {
+  local option
+  listen
+  for option in --report --metrics; do
+    unattended "${JOB[@]}" --force "$option" PGPASSWORD=s3cret/x true
+    [[ $output == *s3cret* ]]
+    is "$(logged)" "<76>rlock: $K: could not write the file of $option"
+  done
+}
+
 @test "a command that cannot start, or has Windows line endings, is logged without its name" {
   listen
   JOB+=(--force)

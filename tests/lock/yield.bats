@@ -78,13 +78,12 @@ fails_anew() {
   rl -n true
 }
 
-@test "a yield costs one more script, and a run without one costs none" {
+@test "a yield costs at most five scripts a second, and a run without one costs none" {
   local before
   has_failed_on bad good
   before=$(evals)
-  yields
-  yield_ends 0
-  is $(($(evals) - before)) 3
+  on bad --every 20s -c "$WORK"
+  between 3 $(($(evals) - before)) 8
 
   fails_anew
   before=$(evals)
@@ -127,7 +126,6 @@ fails_anew() {
   JOB+=(--attempts 2)
   yields
   hold_as first "${JOB[@]}"
-  skip_seconds 10
   wait_waiters 1
   finish first 1
   ended "$YIELDER"
@@ -166,9 +164,9 @@ fails_anew() {
   unsaid "$YIELDS" "$T/err"
 }
 
-@test "a run does not yield with --force, or if it waits for less than three times as long" {
+@test "a run does not yield with --force or --on-unreachable, or if it waits for less than three times as long" {
   local options
-  for options in --force '--force -w 1h' -n '-w 29' '-r 5' '--on-unreachable run'; do
+  for options in --force '--force -w 1h' -n '-w 29' '-r 5' '-w 1h --on-unreachable run' '-w 1h --on-unreachable skip'; do
     fails_anew
     # shellcheck disable=SC2086 # several words
     starts_at_once on bad $options

@@ -63,35 +63,41 @@ yielded_once() { is "$(grep -cE "$YIELDS" "$T/err")" 1; }
   unsaid "$YIELDS" "$T/err"
 }
 
-@test "if the server forgets the host that went first, the yielding host waits until that one has stopped" {
+# lets_other_go_first: the host bad yields, and soon becomes a waiter.
+lets_other_go_first() {
   has_failed_on bad good
   r save
   yields
   bg rl "${JOB[@]}" -c 'trap "sleep 2; echo stopped >>\"\$T/ran\"; exit 1" TERM
     echo $$ >"$T/first"; while :; do sleep 0.1; done' 2>"$T/first.err"
   wait_file "$T/first"
-  redis_down
-  redis_up
-  wait_line "$T/err" 'the server has just started'
+  wait_waiters 1
+}
+
+runs_after_other_has_stopped() {
   ended "$YIELDER" 30
   is "$status" 0
   ran_on 'stopped bad'
   yielded_once
 }
 
-@test "--on-unreachable applies if the server dies during a yield" {
-  has_failed_on bad good
-  proxy_start
-  yields -u "$PROXY_URL" -w 30 --on-unreachable run
-  proxy refuse
-  wait_line "$T/err" 'trying again'
-  skip_seconds 30
-  ended "$YIELDER"
-  is "$status" 0
-  ran_on bad
+@test "if the server restarts without the host that went first, the yielding host waits until that one has stopped" {
+  JOB+=(-t 9)
+  lets_other_go_first
+  redis_down
+  redis_up
+  runs_after_other_has_stopped
 }
 
-@test "without it, the run reports the server as unreachable, and not the lock as busy" {
+@test "it also waits if the server loses its data without a restart" {
+  JOB+=(-t 9)
+  end_suspicion
+  lets_other_go_first
+  r flushall
+  runs_after_other_has_stopped
+}
+
+@test "if the server dies during a yield, the run reports the server as unreachable, and not the lock as busy" {
   has_failed_on bad good
   proxy_start
   yields -u "$PROXY_URL" -w 30
