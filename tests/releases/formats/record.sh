@@ -14,7 +14,7 @@
 set -eE
 trap 'echo "record.sh: line $LINENO failed" >&2' ERR
 
-COMMITS=([1]=ffedea8 [2]=1053dab [3]=f4e7003 [4]=4374054 [5]=bda4ce5 [6]=b08b598 [7]=64e913ae [8]=e2fc9d6a)
+COMMITS=([1]=ffedea8 [2]=1053dab [3]=f4e7003 [4]=4374054 [5]=bda4ce5 [6]=b08b598 [7]=64e913ae [8]=2de59c62)
 
 # The namespaces keep the machine's names out of the recording, and end all runs with the script.
 if (($$ != 1)); then
