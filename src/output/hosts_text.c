@@ -29,20 +29,22 @@ count_line(const struct lock_status *s, const char *line)
 	return count;
 }
 
-/* Returns the newest host with the most common line.  That line may well be the stale one, so no text
- * calls another one wrong. */
+/* Returns the newest current host with the most common line other than `except`, or NULL. */
 static const struct job_host *
-find_usual_host(const struct lock_status *s)
+find_usual_host(const struct lock_status *s, const char *except)
 {
-	const struct job_host *usual = s->hosts;
+	const struct job_host *usual = NULL;
 	size_t most = 0;
 
 	for (size_t i = 0; i + most < s->host_count; i++) {
-		size_t count = count_line(s, s->hosts[i].line);
+		const struct job_host *host = &s->hosts[i];
+		size_t count = host->is_current && !text_is_same(host->line, except) ?
+		    count_line(s, host->line) :
+		    0;
 
-		if (count > most && s->hosts[i].is_current) {
+		if (count > most) {
 			most = count;
-			usual = &s->hosts[i];
+			usual = host;
 		}
 	}
 	return usual;
@@ -69,16 +71,24 @@ put_host(struct buf *out, const struct job_host *host, const struct job_host *us
 static void
 put_hosts(struct buf *out, const struct lock_status *s)
 {
-	const struct job_host *usual = find_usual_host(s);
+	const struct job_host *usual = find_usual_host(s, NULL);
+
+	if (usual == NULL)
+		return;
+
+	/* Even a majority may be the stale side, so no text calls a host wrong.  In a tie, both sides get one. */
+	const struct job_host *second = find_usual_host(s, usual->line);
+	bool is_tie = second != NULL && count_line(s, second->line) == count_line(s, usual->line);
 	int usual_count = 0, other_count = 0, hidden = 0;
 	char count[HOSTS_TEXT_MAX];
 
 	buf_printf(out, "  %-8s %s\n", "hosts", hosts_text_count(&s->job, count));
 	for (const struct job_host *host = s->hosts; host < s->hosts + s->host_count; host++) {
-		int *shown = strcmp(host->line, usual->line) == 0 ? &usual_count : &other_count;
+		bool is_usual = strcmp(host->line, usual->line) == 0;
+		int *shown = is_usual ? &usual_count : &other_count;
 
 		if (!host->is_current || ++*shown <= SHOWN_MAX)
-			put_host(out, host, usual);
+			put_host(out, host, is_usual && is_tie ? second : usual);
 		else
 			hidden++;
 	}
@@ -98,8 +108,7 @@ hosts_text_put(struct buf *out, const struct lock_status *s)
 		buf_printf(out, "  %-8s %s%s\n", "forgot",
 		    text_format_local_time(job->forgotten_ms, when, sizeof(when)),
 		    has_returned ? ", but started again since" : "");
-	if (s->host_count > 0)
-		put_hosts(out, s);
+	put_hosts(out, s);
 }
 
 void

@@ -54,6 +54,12 @@ shown() { "$RLOCK" --status "$1" | sed -nE '/^  (forgot|hosts) /,$ { s/(..:..):.
   is "$(jq '[.hosts[].line] | .[0] != .[1] and .[1] == .[2] and .[2] == .[3]' "$T/list")" true
 }
 
+@test "in a tie, --status singles out neither side" {
+  start job ': new' web1
+  start job ': old' web2
+  is "$(shown job | cut -c 30- | sed 1d)" $'web2, not the same line as web1\nweb1, not the same line as web2'
+}
+
 @test "a host that has repeated its line may miss one period, and no host is missed while none starts" {
   days 0 1 start job true web1 web2
   days 2 2 start job true web1
