@@ -44,12 +44,12 @@ yields() {
   wait_line "$T/err" "$YIELDS"
 }
 
-# skip_seconds N: so many seconds have passed for that run since its start.  The signal wakes it.
+# skip_seconds N: so many seconds have passed for that run since its start.  The signal wakes it,
+# unless it has already found that another host has done the job.
 skip_seconds() {
   local worker
-  worker=$(worker_of "$YIELDER")
   clock_ahead "$1"
-  kill_if_ours CHLD "$worker"
+  if worker=$(worker_of "$YIELDER" 2>/dev/null); then kill_if_ours CHLD "$worker"; fi
 }
 
 # yield_ends STATUS: lets the ten seconds pass, after which that run exits.

@@ -21,15 +21,20 @@ teardown() {
 }
 
 # yields_and_waits: the yield does not end before WORKER gets SIGCONT, however long the test takes.
+# The front is stopped first, or it would continue its worker.
 yields_and_waits() {
   yields
   WORKER=$(worker_of "$YIELDER")
+  kill -STOP "$YIELDER"
+  wait_stopped "$YIELDER"
   kill -STOP "$WORKER"
+  wait_stopped "$WORKER"
 }
 
 goes_on_after_yield() {
   clock_ahead 10
-  kill -CONT "$WORKER"
+  is "$(cut -d' ' -f3 "/proc/$WORKER/stat")" T
+  kill -CONT "$WORKER" "$YIELDER"
   ended "$YIELDER"
   is "$status" 0
 }
