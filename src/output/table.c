@@ -176,7 +176,7 @@ drop_columns(const struct table *t, struct layout *l)
 			l->widths[i] = 0;
 
 	for (order = TABLE_COLUMNS_MAX; order > 0; order--) {
-		enough = order == 1 && !t->prefers_texts ? JUST_ENOUGH : WIDE_ENOUGH;
+		enough = order == 1 ? JUST_ENOUGH : WIDE_ENOUGH;
 		for (i = 0; i < TABLE_COLUMNS_MAX; i++)
 			if (t->columns[i].drop_order == order && !fits(t, l, enough))
 				l->widths[i] = 0;
