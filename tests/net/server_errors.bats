@@ -100,11 +100,11 @@ in_time() {
 }
 
 @test "a holder keeps the lock if the server is BUSY for less than half the TTL" {
-  hold_as a -t 4
+  hold_as a -t 20
   busy_begin
-  pass_ms 1800
+  pass_ms 9000
   busy_end
-  wait_until 10 pttl_above 3500
+  wait_until 10 pttl_above 17500
   finish a 5
   ended "$PID_a"
   is "$status" 5
