@@ -3,9 +3,9 @@
 # version of Prometheus has a file, and thus a time limit, of its own.
 
 load ../lib/rlock
+load promtool
 
 @test "the rules alert as their cases say, with the real durations" {
-  PATH=$PATH:$RLOCK_TESTS/../build/tools
-  type -P promtool >/dev/null || skip 'no promtool'
+  needs_promtool
   promtool test rules "$RLOCK_TESTS/docs/alerts.yml"
 }

@@ -5,11 +5,11 @@
 load ../lib/rlock
 load ../lib/clock
 load ../lock/hosts
+load promtool
 
 setup() {
   rlock_setup
-  PATH=$PATH:$RLOCK_TESTS/../build/tools
-  type -P promtool >/dev/null || skip 'no promtool'
+  needs_promtool
   mkdir "$T/lists"
   clock_setup
   at_day 0
