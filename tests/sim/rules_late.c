@@ -36,15 +36,15 @@ static bool
 has_changed_hold_back(const struct run *r, struct store *after, const struct text *lock)
 {
 	const struct object *old = job_keys_find(&before, "outage", lock);
-	const struct object *new = job_keys_find(after, "outage", lock);
+	const struct object *kept = job_keys_find(after, "outage", lock);
 	int token;
 
 	if (view_store_has_lock(&before, r) && !job_keys_is_held_back(&before, lock))
 		return false;
 	/* With --on-lost retake, the same key has the run's token, which each release removes. */
-	if (old != NULL && new == NULL &&run_of_token(&old->value, &token) == r)
+	if (old != NULL && kept == NULL && run_of_token(&old->value, &token) == r)
 		return false;
-	return !job_keys_are_equal(old, new);
+	return !job_keys_are_equal(old, kept);
 }
 
 static bool
