@@ -3,7 +3,7 @@
 # version of Prometheus has a file, and thus a time limit, of its own.
 
 load ../lib/rlock
-load promtool
+load ../lib/promtool
 
 @test "the rules alert as their cases say, with the real durations" {
   needs_promtool

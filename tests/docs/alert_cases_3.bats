@@ -2,7 +2,7 @@
 # The cases of alerts.yml, in Prometheus 3.  See alert_cases.bats.
 
 load ../lib/rlock
-load promtool
+load ../lib/promtool
 
 @test "the rules alert as their cases say, in Prometheus 3 as well" {
   needs_promtool promtool3

@@ -5,7 +5,7 @@
 load ../lib/rlock
 load ../lib/clock
 load ../lock/hosts
-load promtool
+load ../lib/promtool
 
 setup() {
   rlock_setup

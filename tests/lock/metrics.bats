@@ -3,6 +3,7 @@
 # --metrics and --log json: what happened, for programs.
 
 load ../lib/rlock
+load ../lib/promtool
 
 setup_file() { redis_start; }
 teardown_file() { redis_stop; }
@@ -251,11 +252,9 @@ all_kinds() {
 }
 
 @test "promtool has no complaint" {
-  local promtool
-  promtool=$(type -P promtool || type -P "$RLOCK_TESTS/../build/tools/promtool") ||
-    skip 'promtool is not there (make deps-dev)'
+  needs_promtool
   all_kinds
-  "$promtool" check metrics <"$M" >"$T/said" 2>&1
+  promtool check metrics <"$M" >"$T/said" 2>&1
   cat "$T/said"
   [[ ! -s $T/said ]]
 }
