@@ -10,7 +10,6 @@
 #ifndef RLOCK_FIND_LOCKS_H
 #define RLOCK_FIND_LOCKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "commands/patterns.h"

@@ -6,8 +6,6 @@
 #ifndef RLOCK_NAMED_JOBS_H
 #define RLOCK_NAMED_JOBS_H
 
-#include <stdbool.h>
-
 #include "commands/lock_list.h"
 
 /* The exit status if a pattern matches no job, or no pause has ended. */

@@ -9,7 +9,6 @@
 #ifndef RLOCK_PATTERNS_H
 #define RLOCK_PATTERNS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct pattern;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "commands/scan_pace.h"
 
-#include <stdbool.h>
 #include <sys/param.h>
 
 /* The fastest calls may take the server this long, so that most stay below 10 ms. */

@@ -6,8 +6,6 @@
 #ifndef RLOCK_CRON_FILE_H
 #define RLOCK_CRON_FILE_H
 
-#include <stdbool.h>
-
 #include "util/buf.h"
 #include "util/log.h"
 #include "options/password.h"

@@ -9,8 +9,6 @@
 #ifndef RLOCK_CRON_JOB_H
 #define RLOCK_CRON_JOB_H
 
-#include <stdbool.h>
-
 #include "crontab/cron_line.h"
 #include "crontab/cron_step.h"
 

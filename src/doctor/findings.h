@@ -5,7 +5,6 @@
 #ifndef RLOCK_FINDINGS_H
 #define RLOCK_FINDINGS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum finding_level {

@@ -6,8 +6,6 @@
 #ifndef RLOCK_PROBE_H
 #define RLOCK_PROBE_H
 
-#include <stdbool.h>
-
 #include "util/fault.h"
 #include "options/config.h"
 #include "output/exit_status.h"

@@ -6,7 +6,6 @@
 #ifndef RLOCK_SERVER_INFO_H
 #define RLOCK_SERVER_INFO_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #ifndef RLOCK_BELL_H
 #define RLOCK_BELL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -9,7 +9,6 @@
 #ifndef RLOCK_DEPTH_H
 #define RLOCK_DEPTH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "util/fault.h"

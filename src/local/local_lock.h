@@ -8,8 +8,6 @@
 #ifndef RLOCK_LOCAL_LOCK_H
 #define RLOCK_LOCAL_LOCK_H
 
-#include <stdbool.h>
-
 #include "util/fault.h"
 #include "protocol/answer.h"
 #include "protocol/question.h"

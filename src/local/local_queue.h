@@ -16,7 +16,6 @@
 #ifndef RLOCK_LOCAL_QUEUE_H
 #define RLOCK_LOCAL_QUEUE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "util/loop.h"

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdlib.h>
 
 /* Opening has failed because of `why`.  Returns 1 if that leaves the file out.  If this process

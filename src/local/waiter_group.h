@@ -10,8 +10,6 @@
 #ifndef RLOCK_WAITER_GROUP_H
 #define RLOCK_WAITER_GROUP_H
 
-#include <stdbool.h>
-
 #include "local/lockfile.h"
 
 #define WAITER_GROUP_NONE	(-1)

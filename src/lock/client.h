@@ -6,7 +6,6 @@
 #ifndef RLOCK_CLIENT_H
 #define RLOCK_CLIENT_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "util/fault.h"

@@ -6,7 +6,6 @@
 #define RLOCK_ADDRESSES_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 

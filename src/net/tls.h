@@ -11,7 +11,6 @@
 #ifndef RLOCK_TLS_H
 #define RLOCK_TLS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

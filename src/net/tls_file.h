@@ -6,8 +6,6 @@
 #ifndef RLOCK_TLS_FILE_H
 #define RLOCK_TLS_FILE_H
 
-#include <stdbool.h>
-
 #include "util/buf.h"
 #include "util/fault.h"
 

@@ -7,7 +7,6 @@
 #ifndef RLOCK_CLEAN_H
 #define RLOCK_CLEAN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "options/span.h"

@@ -6,8 +6,6 @@
 #ifndef RLOCK_SHELL_CHECK_H
 #define RLOCK_SHELL_CHECK_H
 
-#include <stdbool.h>
-
 #include "util/fault.h"
 
 /* The builtins that set something up for the commands after them. */

@@ -8,7 +8,6 @@
 #ifndef RLOCK_WAIT_LIMIT_H
 #define RLOCK_WAIT_LIMIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "util/fault.h"

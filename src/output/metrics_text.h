@@ -7,7 +7,6 @@
 #ifndef RLOCK_METRICS_TEXT_H
 #define RLOCK_METRICS_TEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

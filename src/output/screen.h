@@ -5,7 +5,6 @@
 #ifndef RLOCK_SCREEN_H
 #define RLOCK_SCREEN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "util/buf.h"

@@ -9,8 +9,6 @@
 #ifndef RLOCK_STATUS_TABLES_H
 #define RLOCK_STATUS_TABLES_H
 
-#include <stdbool.h>
-
 #include "util/buf.h"
 #include "protocol/lock_status.h"
 #include "output/table.h"

@@ -7,8 +7,6 @@
 #ifndef RLOCK_BACKGROUND_H
 #define RLOCK_BACKGROUND_H
 
-#include <stdbool.h>
-
 #include "util/loop.h"
 
 /* Redirect each open descriptor to /dev/null, unless `keeps` returns true for it.  Closing them

@@ -2,7 +2,6 @@
 #include "process/last_resort.h"
 
 #include <signal.h>
-#include <stdbool.h>
 #include <unistd.h>
 
 /* A new group gets the ID of the process that makes it, and the job may have the front's ID. */

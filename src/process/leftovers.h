@@ -12,7 +12,6 @@
 #ifndef RLOCK_LEFTOVERS_H
 #define RLOCK_LEFTOVERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

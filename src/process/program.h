@@ -6,8 +6,6 @@
 #ifndef RLOCK_PROGRAM_H
 #define RLOCK_PROGRAM_H
 
-#include <stdbool.h>
-
 #include "util/fault.h"
 
 /* Searches PATH as execvp(3) does.  Returns the path, or a copy of the name if there is no such

@@ -6,7 +6,6 @@
 #define RLOCK_SPAWN_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

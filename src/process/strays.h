@@ -9,7 +9,6 @@
 #ifndef RLOCK_STRAYS_H
 #define RLOCK_STRAYS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

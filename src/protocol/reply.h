@@ -9,7 +9,6 @@
 #ifndef RLOCK_REPLY_H
 #define RLOCK_REPLY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #ifndef RLOCK_DIGESTS_H
 #define RLOCK_DIGESTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "options/endpoint.h"

@@ -7,8 +7,6 @@
 #ifndef RLOCK_PROXY_GUESS_H
 #define RLOCK_PROXY_GUESS_H
 
-#include <stdbool.h>
-
 #include "util/fault.h"
 
 /* A struct of zeros leaves nothing out.  The caller only reads the first three fields. */

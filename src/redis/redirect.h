@@ -5,8 +5,6 @@
 #ifndef RLOCK_REDIRECT_H
 #define RLOCK_REDIRECT_H
 
-#include <stdbool.h>
-
 struct redirect {
 	char	 host[256];	/* the host to ask; "" means the one that sent the error */
 	bool	 host_unknown;	/* the sender does not know the host; `host` is then "" */

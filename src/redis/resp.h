@@ -6,7 +6,6 @@
 #ifndef RLOCK_RESP_H
 #define RLOCK_RESP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "util/buf.h"

@@ -7,8 +7,6 @@
 #ifndef RLOCK_STATUS_MERGE_H
 #define RLOCK_STATUS_MERGE_H
 
-#include <stdbool.h>
-
 #include "util/fault.h"
 #include "options/config.h"
 #include "protocol/lock_status.h"

@@ -6,8 +6,6 @@
 #ifndef RLOCK_TURN_VOTE_H
 #define RLOCK_TURN_VOTE_H
 
-#include <stdbool.h>
-
 #include "options/config.h"
 #include "protocol/answer.h"
 #include "protocol/lock.h"

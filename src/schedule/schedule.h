@@ -9,7 +9,6 @@
 #ifndef RLOCK_SCHEDULE_H
 #define RLOCK_SCHEDULE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "util/fault.h"

@@ -10,7 +10,6 @@
 #ifndef RLOCK_START_TIME_H
 #define RLOCK_START_TIME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "util/fault.h"

@@ -7,7 +7,6 @@
 #define RLOCK_ZONE_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define ZONE_LABEL_MAX	64

@@ -6,7 +6,6 @@
 #ifndef RLOCK_MEMBERS_H
 #define RLOCK_MEMBERS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "util/process_table.h"

@@ -10,7 +10,6 @@
 #ifndef RLOCK_PID_RANGE_H
 #define RLOCK_PID_RANGE_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Both ends are results of process_newest_pid.  The range is empty if one of them is 0. */

@@ -9,7 +9,6 @@
 #ifndef RLOCK_BUF_H
 #define RLOCK_BUF_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct buf {

@@ -6,7 +6,6 @@
 #ifndef RLOCK_CONTAINER_H
 #define RLOCK_CONTAINER_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Is this process PID 1, or the child of an init such as the one that "docker run --init" adds?

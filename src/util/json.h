@@ -7,7 +7,6 @@
 #ifndef RLOCK_JSON_H
 #define RLOCK_JSON_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "util/buf.h"

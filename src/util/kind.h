@@ -6,8 +6,6 @@
 #ifndef RLOCK_KIND_H
 #define RLOCK_KIND_H
 
-#include <stdbool.h>
-
 enum lock_mode { MODE_EXCLUSIVE, MODE_SHARED, MODE_SLOTS };
 
 struct lock_kind {

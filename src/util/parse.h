@@ -7,7 +7,6 @@
 #ifndef RLOCK_PARSE_H
 #define RLOCK_PARSE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

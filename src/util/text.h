@@ -6,7 +6,6 @@
 #ifndef RLOCK_TEXT_H
 #define RLOCK_TEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
