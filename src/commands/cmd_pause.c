@@ -69,15 +69,13 @@ static int
 make_tokens(const struct named_jobs *jobs)
 {
 	struct token_holder self;
-	struct named_job *job;
 	struct keys keys;
-	int status;
 
 	token_holder_init(&self, jobs->cfg->note);
-	for (job = jobs->first; job != NULL; job = job->next) {
+	for (struct named_job *job = jobs->first; job != NULL; job = job->next) {
 		if (keys_init(&keys, jobs->cfg->prefix, job->name) == -1)
 			return fault_set_no_memory(&jobs->outcome->fault);
-		status = token_make(&self, keys.name[KEY_LOCK], job->token);
+		int status = token_make(&self, keys.name[KEY_LOCK], job->token);
 		keys_destroy(&keys);
 		if (status == -1)
 			return fault_set(&jobs->outcome->fault, FAULT_SYSTEM, errno,
@@ -105,9 +103,8 @@ static int
 begin_pauses(struct named_jobs *jobs, const struct pause_args *args)
 {
 	static const struct pause_args end = { .length_ms = 0 };
-	const struct named_job *job;
 
-	for (job = jobs->first; job != NULL; job = job->next)
+	for (const struct named_job *job = jobs->first; job != NULL; job = job->next)
 		if (job->pause != NULL) {
 			refuse_second_pause(jobs, job, job->pause->token);
 			return 1;
@@ -117,7 +114,7 @@ begin_pauses(struct named_jobs *jobs, const struct pause_args *args)
 		return -1;
 
 	/* Somebody else has used the same note at the same time, so take all pauses back. */
-	for (job = jobs->first; job != NULL; job = job->next)
+	for (const struct named_job *job = jobs->first; job != NULL; job = job->next)
 		if (job->verdict == VERDICT_HELD) {
 			char other[TOKEN_MAX];
 
@@ -135,10 +132,9 @@ print_pauses(const struct named_jobs *jobs)
 {
 	int64_t length_ms = jobs->cfg->pause_ms;
 	char length[TEXT_DURATION_MAX];
-	const struct named_job *job;
 	struct buf text = { 0 };
 
-	for (job = jobs->first; job != NULL; job = job->next) {
+	for (const struct named_job *job = jobs->first; job != NULL; job = job->next) {
 		job_text_begin_line(&text, job->name);
 		if (length_ms > 0)
 			buf_printf(&text, "paused for %s\n",
@@ -308,7 +304,6 @@ pause_and_wait(struct named_jobs *jobs, int64_t deadline)
 	struct pause_args args = { .length_ms =
 				       cfg->pause_ms > 0 ? cfg->pause_ms : CONFIG_TTL_MAX_MS,
 		.is_timed = cfg->pause_ms > 0 };
-	const struct named_job *job;
 	int status = begin_pauses(jobs, &args);
 
 	if (status != 0)
@@ -322,7 +317,7 @@ pause_and_wait(struct named_jobs *jobs, int64_t deadline)
 	}
 
 	jobs->outcome->kind = OUTCOME_RAN;
-	for (job = jobs->first; job != NULL; job = job->next)
+	for (const struct named_job *job = jobs->first; job != NULL; job = job->next)
 		report_unless_idle(jobs, job);
 	return 0;
 }

@@ -32,11 +32,11 @@ stays_paused(const struct named_job *job)
 static void
 put_other_pauses(struct buf *out, const struct config *cfg, const struct named_job *job)
 {
-	const struct job_pause *pause, *end = job->status.pauses + job->status.pause_count;
+	const struct job_pause *end = job->status.pauses + job->status.pause_count;
 	char text[JOB_TEXT_MAX];
 	struct token_fields f;
 
-	for (pause = job->status.pauses; pause < end; pause++) {
+	for (const struct job_pause *pause = job->status.pauses; pause < end; pause++) {
 		if (pause == job->pause)
 			continue;
 
@@ -54,9 +54,8 @@ put_acquirers(struct buf *out, const struct config *cfg, const struct named_job 
 {
 	const struct lock_status *s = &job->status;
 	char who[MESSAGE_HOLDER_MAX];
-	size_t i;
 
-	for (i = 0; i < s->holder_count; i++) {
+	for (size_t i = 0; i < s->holder_count; i++) {
 		if (!token_is_from_acquire(s->holders[i].token))
 			continue;
 
@@ -96,10 +95,9 @@ put_skipped_runs(struct buf *out, const struct config *cfg, const struct named_j
 static int
 print_jobs(const struct named_jobs *jobs)
 {
-	const struct named_job *job;
 	struct buf text = { 0 };
 
-	for (job = jobs->first; job != NULL; job = job->next) {
+	for (const struct named_job *job = jobs->first; job != NULL; job = job->next) {
 		if (job->pause != NULL && !stays_paused(job)) {
 			job_text_begin_line(&text, job->name);
 			buf_puts(&text, "resumed\n");
@@ -116,10 +114,9 @@ end_pauses(struct named_jobs *jobs)
 {
 	static const struct pause_args end = { .length_ms = 0 };
 	const struct config *cfg = jobs->cfg;
-	struct named_job *job;
 	bool has_pause = false;
 
-	for (job = jobs->first; job != NULL; job = job->next)
+	for (struct named_job *job = jobs->first; job != NULL; job = job->next)
 		if (job->pause != NULL) {
 			memcpy(job->token, job->pause->token, sizeof(job->token));
 			has_pause = true;

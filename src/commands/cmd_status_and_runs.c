@@ -112,7 +112,6 @@ print_runs(void *arg, const struct answer *answer)
 	struct job_run gap;
 	struct table table = status_tables_runs(screen_of_stdout());
 	struct buf text = { 0 };
-	size_t i;
 
 	if (s->run_count == 0) {
 		q->outcome->status = FOUND_NOTHING;
@@ -122,7 +121,7 @@ print_runs(void *arg, const struct answer *answer)
 
 	if (s->run_count > 0 && job_find_open_gap(&s->job, s->now_ms, &gap))
 		put_run(&text, q->cfg, &table, &gap);
-	for (i = 0; i < s->run_count; i++)
+	for (size_t i = 0; i < s->run_count; i++)
 		put_run(&text, q->cfg, &table, &s->runs[i]);
 
 	table_finish(&table, &text);

@@ -24,9 +24,7 @@ lock_list_init(struct lock_list *l, struct query *query)
 void
 lock_list_destroy(struct lock_list *l)
 {
-	size_t i;
-
-	for (i = 0; i < l->count; i++)
+	for (size_t i = 0; i < l->count; i++)
 		free(l->locks[i].name);
 	free(l->locks);
 	primaries_destroy(&l->primaries);
@@ -39,16 +37,14 @@ lock_list_switch_server(struct lock_list *l, int i)
 	const struct config *cfg = q->cfg;
 	bool stays = l->primaries.count == 0 || l->server == i;
 	int64_t waits_until = q->waits_until;
-	struct endpoint server;
-	int status;
 
 	l->server = i;
 	if (stays)
 		return 0;
 
-	server = primaries_endpoint(&l->primaries, i, &cfg->endpoint);
+	struct endpoint server = primaries_endpoint(&l->primaries, i, &cfg->endpoint);
 	query_close(q);
-	status = query_open_for_key(q, cfg, &server, "", q->outcome);
+	int status = query_open_for_key(q, cfg, &server, "", q->outcome);
 	q->waits_until = waits_until;
 	return status;
 }
@@ -117,13 +113,13 @@ compare_server_and_name(const void *a, const void *b)
 void
 lock_list_sort(struct lock_list *l)
 {
-	size_t i, n = 0;
+	size_t n = 0;
 
 	if (l->count == 0)
 		return;
 
 	qsort(l->locks, l->count, sizeof(*l->locks), compare_server_and_name);
-	for (i = 1; i < l->count; i++)
+	for (size_t i = 1; i < l->count; i++)
 		if (compare_server_and_name(&l->locks[n], &l->locks[i]) != 0)
 			l->locks[++n] = l->locks[i];
 		else
@@ -163,13 +159,12 @@ ask_batch(struct query *q, const struct lock_list_question *question, struct lis
 {
 	struct batch *b = calloc(1, sizeof(*b));
 	int status = 0;
-	size_t i;
 
 	if (b == NULL)
 		return fault_set_no_memory(&q->outcome->fault);
 
 	b->question = question;
-	for (i = 0; status == 0 && i < count; i++) {
+	for (size_t i = 0; status == 0 && i < count; i++) {
 		b->locks[i].spec.database = q->cfg->endpoint.db;
 		if (keys_init(&b->locks[i].spec.keys, q->cfg->prefix, first[i].name) == -1)
 			status = fault_set_no_memory(&q->outcome->fault);
@@ -179,7 +174,7 @@ ask_batch(struct query *q, const struct lock_list_question *question, struct lis
 	if (status == 0)
 		status = send_batch(q, b, first, count);
 
-	for (i = 0; i < count; i++)
+	for (size_t i = 0; i < count; i++)
 		keys_destroy(&b->locks[i].spec.keys);
 	free(b);
 	return status;
@@ -188,9 +183,9 @@ ask_batch(struct query *q, const struct lock_list_question *question, struct lis
 int
 lock_list_ask(struct lock_list *l, const struct lock_list_question *question)
 {
-	size_t at, count;
+	size_t count;
 
-	for (at = 0; at < l->count; at += count) {
+	for (size_t at = 0; at < l->count; at += count) {
 		for (count = 1; count < BACKEND_BATCH_MAX && at + count < l->count; count++)
 			if (l->locks[at + count].server != l->locks[at].server)
 				break;

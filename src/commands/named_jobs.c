@@ -19,9 +19,7 @@ struct search {
 static const struct job_pause *
 find_pause(const struct lock_status *s, const char *note)
 {
-	size_t i;
-
-	for (i = 0; i < s->pause_count; i++)
+	for (size_t i = 0; i < s->pause_count; i++)
 		if (token_has_note(s->pauses[i].token, note != NULL ? note : ""))
 			return &s->pauses[i];
 	return NULL;
@@ -171,9 +169,8 @@ send_to_list(const struct named_jobs *jobs, struct lock_list *list, const struct
 	const struct lock_list_question question = { .question = { LOCK_PAUSE, .pause = args },
 		.prepare = set_tokens,
 		.answer = note_answer };
-	struct named_job *job;
 
-	for (job = jobs->first; job != NULL; job = job->next)
+	for (struct named_job *job = jobs->first; job != NULL; job = job->next)
 		if (job->token[0] != '\0' && lock_list_add_job(list, job->name, job) == -1)
 			return -1;
 

@@ -21,22 +21,20 @@ compare_texts(const void *a, const void *b)
 int
 patterns_init(struct patterns *p, const char *const *texts, size_t count)
 {
-	size_t i;
-
 	*p = (struct patterns) { .sorted = calloc(count + 1, sizeof(*p->sorted)),
 		.wildcards = calloc(count + 1, sizeof(*p->wildcards)) };
 	if (p->sorted == NULL || p->wildcards == NULL)
 		return -1;
 
-	for (i = 0; i < count; i++)
+	for (size_t i = 0; i < count; i++)
 		p->sorted[i].text = texts[i];
 	qsort(p->sorted, count, sizeof(*p->sorted), compare_texts);
 
-	for (i = 0; i < count; i++)
+	for (size_t i = 0; i < count; i++)
 		if (i == 0 || compare_texts(&p->sorted[p->count - 1], &p->sorted[i]) != 0)
 			p->sorted[p->count++] = p->sorted[i];
 
-	for (i = 0; i < p->count; i++)
+	for (size_t i = 0; i < p->count; i++)
 		if (strpbrk(p->sorted[i].text, "*?[\\") != NULL)
 			p->wildcards[p->wildcard_count++] = i;
 	return 0;
@@ -67,12 +65,10 @@ find_by_text(const struct patterns *p, const char *text)
 bool
 patterns_select(const struct patterns *p, const char *key)
 {
-	size_t i;
-
 	if (p->count == 0 || find_by_text(p, key) != NULL)
 		return true;
 
-	for (i = 0; i < p->wildcard_count; i++)
+	for (size_t i = 0; i < p->wildcard_count; i++)
 		if (fnmatch(p->sorted[p->wildcards[i]].text, key, 0) == 0)
 			return true;
 	return false;
@@ -82,12 +78,11 @@ void
 patterns_mark(struct patterns *p, const char *key)
 {
 	struct pattern *pattern = find_by_text(p, key);
-	size_t i;
 
 	if (pattern != NULL)
 		pattern->is_marked = true;
 
-	for (i = 0; i < p->wildcard_count; i++) {
+	for (size_t i = 0; i < p->wildcard_count; i++) {
 		pattern = &p->sorted[p->wildcards[i]];
 		if (!pattern->is_marked && fnmatch(pattern->text, key, 0) == 0)
 			pattern->is_marked = true;

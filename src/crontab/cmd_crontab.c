@@ -42,14 +42,13 @@ cmd_crontab(const struct config *cfg, struct outcome *o)
 {
 	char name[PASSWORD_QUOTE_MAX];
 	char *text = cron_file_read(cfg->crontab, TEXT_FILE_WHOLE, name, &o->fault);
-	int status;
 
 	if (text == NULL) {
 		cmd_crontab_print_failure();
 		return -1;
 	}
 
-	status = convert_and_print(cfg, name, text, o);
+	int status = convert_and_print(cfg, name, text, o);
 	if (status == 0)
 		o->kind = OUTCOME_RAN;
 	text_free_secret(text);

@@ -170,7 +170,6 @@ static int
 search_own_crontab(struct search *s, struct fault *fault)
 {
 	FILE *output;
-	int status;
 
 	if (!is_user(s, s->name))
 		return 0;
@@ -179,7 +178,7 @@ search_own_crontab(struct search *s, struct fault *fault)
 
 	s->current = (struct cron_installed) { .has_users = false };
 	snprintf(s->current.name, sizeof(s->current.name), "%s", s->user->pw_name);
-	status = file_read(fileno(output), &s->current.text, TEXT_FILE_LONG_MAX);
+	int status = file_read(fileno(output), &s->current.text, TEXT_FILE_LONG_MAX);
 	if (status == -1)
 		fault_set(fault, FAULT_SYSTEM, errno, "cannot read the output of crontab -l");
 
@@ -234,12 +233,11 @@ search_all(struct search *s, struct fault *fault)
 {
 	glob_t files = { 0 };
 	int status = search_own_crontab(s, fault);
-	size_t i;
 
 	if (status == 0)
 		status = list_files(&files, fault);
 
-	for (i = 0; status == 0 && i < files.gl_pathc; i++)
+	for (size_t i = 0; status == 0 && i < files.gl_pathc; i++)
 		status = search_file(s, files.gl_pathv[i], fault);
 	globfree(&files);
 	return status;

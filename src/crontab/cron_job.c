@@ -64,12 +64,11 @@ bool
 cron_job_find(struct cron_job *job, char *text, bool has_user)
 {
 	struct cron_step *call = &job->call;
-	bool has_input;
 
 	job->user = has_user ? cron_line_cut_word(&text) : NULL;
 	if (strlen(text) > CRON_COMMAND_MAX)
 		return false;
-	has_input = copy_command(job->command, text);
+	bool has_input = copy_command(job->command, text);
 
 	for (cron_step_start(call, job->command); cron_step_read(call);)
 		if (cron_step_is_program(call->words[0], "rlock") && read_options(job)) {

@@ -71,9 +71,7 @@ is_rlock(const char *at)
 static char *
 find_mark(char *text)
 {
-	struct shell_text t;
-
-	for (t = SHELL_TEXT(text); *t.at != '\0'; shell_text_advance(&t))
+	for (struct shell_text t = SHELL_TEXT(text); *t.at != '\0'; shell_text_advance(&t))
 		if (*t.at == '(' && t.begins_word &&
 		    (is_every_host(t.at + 1) || is_rlock(t.at + 1)))
 			return text + (t.at - text);
@@ -129,7 +127,7 @@ split_setting(char *text, struct cron_line *line)
 static bool
 has_second_mark(char *command)
 {
-	const char *mark = find_mark(command), *after;
+	const char *mark = find_mark(command);
 	struct shell_text t = SHELL_TEXT(mark != NULL ? mark : "");
 
 	while (*t.at != '\0' && *t.at != ')')
@@ -137,7 +135,7 @@ has_second_mark(char *command)
 	if (*t.at == '\0')
 		return false;
 
-	after = t.at + 1 + count_blanks(t.at + 1);
+	const char *after = t.at + 1 + count_blanks(t.at + 1);
 	after += strspn(after, SPAN_DIGITS);
 	return *after != '\0' && strchr("<>;&|)}#", *after) == NULL;
 }
@@ -147,11 +145,11 @@ static const char *
 cut_times(char **text)
 {
 	int fields = (*text)[**text == '-'] == '@' ? 1 : SCHEDULE_FIELDS;
-	char *times = cron_line_cut_word(text), *end, *field;
+	char *times = cron_line_cut_word(text);
 
 	while (--fields > 0 && **text != '\0') {
-		field = cron_line_cut_word(text);
-		end = times + strlen(times);
+		char *field = cron_line_cut_word(text);
+		char *end = times + strlen(times);
 		*end = ' ';
 		memmove(end + 1, field, strlen(field) + 1);
 	}
@@ -243,10 +241,8 @@ cron_line_split_unmarked(char *text, struct cron_line *line)
 int
 cron_line_split(char *text, struct cron_line *line, struct fault *fault)
 {
-	bool has_mark;
-
 	text += count_blanks(text);
-	has_mark = find_mark(text) != NULL;
+	bool has_mark = find_mark(text) != NULL;
 	if (!split_unless_job(text, line))
 		return split_job(text, line, fault);
 	if (has_mark && line->kind == CRON_SETTING)

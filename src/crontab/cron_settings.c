@@ -51,9 +51,8 @@ cron_settings_apply(struct cron_settings *s, const struct cron_line *line, struc
 		{ "RLOCK_HISTORY", &s->rlock_history, false },
 		{ "RLOCK_PREFIX", &s->rlock_prefix, true },
 		{ "RLOCK_CONFIG", &s->rlock_config, true }, { "RLOCK_URL", &s->rlock_url, true } };
-	size_t i;
 
-	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		if (strcmp(line->name, rows[i].name) != 0)
 			continue;
 		if (rows[i].is_checked && check_own_setting(line, fault) == -1)

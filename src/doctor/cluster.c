@@ -33,13 +33,12 @@ static int
 ask_servers_of_url(struct cluster *c, const struct trial *t)
 {
 	struct endpoint server = *t->server;
-	int i;
 
 	if (server.kind != ENDPOINT_CLUSTER)
 		return ask_server(c, t, &server);
 
 	server.kind = ENDPOINT_TCP;
-	for (i = 0; i < server.host_count && t->outcome->signal == 0; i++) {
+	for (int i = 0; i < server.host_count && t->outcome->signal == 0; i++) {
 		server.host = server.hosts[i].host;
 		server.port = server.hosts[i].port;
 		if (ask_server(c, t, &server) == 0)
@@ -54,7 +53,7 @@ static int
 choose_key(struct cluster_primary *p, const struct primaries *all, int i, const struct trial *t)
 {
 	const char *prefix = t->cfg->prefix;
-	int n, tries = keys_has_hash_tag(prefix) ? 1 : NAMES_MAX;
+	int tries = keys_has_hash_tag(prefix) ? 1 : NAMES_MAX;
 	size_t cap = strlen(prefix) + sizeof(p->key);
 	char *key = malloc(cap);
 	bool found = false;
@@ -62,7 +61,7 @@ choose_key(struct cluster_primary *p, const struct primaries *all, int i, const 
 	if (key == NULL)
 		return -1;
 
-	for (n = 0; n < tries && !found; n++) {
+	for (int n = 0; n < tries && !found; n++) {
 		snprintf(p->key, sizeof(p->key), "%s:%d", t->key, n);
 		snprintf(key, cap, "%s%s", prefix, p->key);
 		found = primaries_index_of_key(all, key) == i;
@@ -95,7 +94,6 @@ int
 cluster_find(struct cluster *c, const struct trial *t)
 {
 	struct fault *fault = &t->outcome->fault;
-	int i, found;
 
 	*c = (struct cluster) { .at = NULL };
 	if (ask_servers_of_url(c, t) == -1)
@@ -103,8 +101,8 @@ cluster_find(struct cluster *c, const struct trial *t)
 	if ((c->at = calloc((size_t)c->all.count, sizeof(*c->at))) == NULL)
 		return fault_set_no_memory(fault);
 
-	for (i = 0; i < c->all.count; i++) {
-		found = choose_key(&c->at[c->count], &c->all, i, t);
+	for (int i = 0; i < c->all.count; i++) {
+		int found = choose_key(&c->at[c->count], &c->all, i, t);
 		if (found == -1)
 			return fault_set_no_memory(fault);
 		if (found == 1)
@@ -120,9 +118,7 @@ cluster_find(struct cluster *c, const struct trial *t)
 void
 cluster_destroy(struct cluster *c)
 {
-	int i;
-
-	for (i = 0; i < c->count; i++) {
+	for (int i = 0; i < c->count; i++) {
 		facts_destroy(&c->at[i].facts);
 		findings_free(&c->at[i].findings);
 	}
@@ -146,9 +142,7 @@ cluster_add_finding(const struct cluster_primary *p, enum finding_level level, c
 static bool
 is_shared_by_all(const struct cluster *c, const struct finding *one)
 {
-	int i;
-
-	for (i = 0; i < c->count; i++)
+	for (int i = 0; i < c->count; i++)
 		if (c->at[i].reached && !findings_has(&c->at[i].findings, one))
 			return false;
 	return true;
@@ -157,9 +151,7 @@ is_shared_by_all(const struct cluster *c, const struct finding *one)
 static bool
 passes_everywhere(const struct cluster *c, const char *check)
 {
-	int i;
-
-	for (i = 0; i < c->count; i++)
+	for (int i = 0; i < c->count; i++)
 		if (!findings_passes(&c->at[i].findings, check))
 			return false;
 	return true;
@@ -183,17 +175,16 @@ merge_finding(const struct cluster *c, const struct cluster_primary *p, const st
 void
 cluster_merge_findings(const struct cluster *c, struct findings *out)
 {
-	const struct cluster_primary *p;
-	size_t n, most = 0;
+	size_t most = 0;
 
-	for (p = c->at; p < c->at + c->count; p++) {
+	for (const struct cluster_primary *p = c->at; p < c->at + c->count; p++) {
 		most = MAX(most, p->findings.count);
 		if (p->findings.error == -1)
 			out->error = -1;
 	}
 
-	for (n = 0; n < most; n++)
-		for (p = c->at; p < c->at + c->count; p++)
+	for (size_t n = 0; n < most; n++)
+		for (const struct cluster_primary *p = c->at; p < c->at + c->count; p++)
 			if (n < p->findings.count)
 				merge_finding(c, p, &p->findings.list[n], out);
 }

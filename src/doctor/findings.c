@@ -32,9 +32,7 @@ findings_add(struct findings *f, enum finding_level level, const char *check, co
 bool
 findings_has(const struct findings *f, const struct finding *one)
 {
-	size_t i;
-
-	for (i = 0; i < f->count; i++)
+	for (size_t i = 0; i < f->count; i++)
 		if (f->list[i].level == one->level && strcmp(f->list[i].check, one->check) == 0 &&
 		    strcmp(f->list[i].text, one->text) == 0)
 			return true;
@@ -44,9 +42,7 @@ findings_has(const struct findings *f, const struct finding *one)
 bool
 findings_passes(const struct findings *f, const char *check)
 {
-	size_t i;
-
-	for (i = 0; i < f->count; i++)
+	for (size_t i = 0; i < f->count; i++)
 		if (f->list[i].level >= FINDING_WARN && strcmp(f->list[i].check, check) == 0)
 			return false;
 	return true;

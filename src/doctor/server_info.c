@@ -13,11 +13,11 @@
 static bool
 find_value(const char *text, const char *name, char sep, const char *ends, char *out, size_t cap)
 {
-	size_t len = strlen(name), value;
+	size_t len = strlen(name);
 
 	while (text != NULL && *text != '\0') {
 		if (strncmp(text, name, len) == 0 && text[len] == sep) {
-			value = strcspn(text + len + 1, ends);
+			size_t value = strcspn(text + len + 1, ends);
 			snprintf(out, cap, "%.*s", (int)value, text + len + 1);
 			return true;
 		}
@@ -39,10 +39,9 @@ int64_t
 server_info_number(const char *text, const char *name, int64_t fallback)
 {
 	char value[32];
-	int64_t number;
 
 	(void)server_info_text(text, name, value, sizeof(value));
-	number = parse_digits(value, strlen(value), 0, INT64_MAX);
+	int64_t number = parse_digits(value, strlen(value), 0, INT64_MAX);
 	return number == -1 ? fallback : number;
 }
 
@@ -67,12 +66,11 @@ bool
 server_info_is_before(const char *text, int major, int minor)
 {
 	char version[32], *end;
-	long first;
 
 	if (!server_info_text(text, "redis_version", version, sizeof(version)))
 		return false;
 
-	first = strtol(version, &end, 10);
+	long first = strtol(version, &end, 10);
 	return first < major ||
 	    (first == major && *end == '.' && strtol(end + 1, NULL, 10) < minor);
 }

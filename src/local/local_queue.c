@@ -90,11 +90,10 @@ static void
 notify_first_of_each_group(const struct local_queue *q)
 {
 	struct group_member m = { .group = 0 }, next_group;
-	int first;
 
 	for (; find_member(q, &m, END_OF_GROUPS); m = next_group) {
 		next_group = (struct group_member) { .group = m.group + 1 };
-		first = first_member_that_may_react(q, m, next_group, PATIENCE_MS);
+		int first = first_member_that_may_react(q, m, next_group, PATIENCE_MS);
 		if (first != -1)
 			(void)local_queue_notify(q, first);
 	}
@@ -106,9 +105,9 @@ notify_first_of_each_group(const struct local_queue *q)
 static int
 entry_after_last_waiter(const struct local_queue *q)
 {
-	int low = LOCKFILE_FIRST_WAITER, high = LOCKFILE_QUEUE_END, middle;
+	int low = LOCKFILE_FIRST_WAITER, high = LOCKFILE_QUEUE_END;
 
-	for (middle = low; low < high; middle = low + (high - low) / 2)
+	for (int middle = low; low < high; middle = low + (high - low) / 2)
 		if (lockfile_has_claimed_entry(file_of(q), middle, high))
 			low = middle + 1;
 		else
@@ -119,15 +118,15 @@ entry_after_last_waiter(const struct local_queue *q)
 static void
 enter(struct local_queue *q)
 {
-	int tries, entry, status = LOCKFILE_BUSY;
+	int status = LOCKFILE_BUSY;
 
 	(void)bell_stop_listening(&q->listener);
 	q->entry = -1;
 	q->group = WAITER_GROUP_NONE;
 	q->opening = q->set->opening;
 
-	for (tries = 0; tries < ENTER_TRIES && status == LOCKFILE_BUSY; tries++) {
-		entry = entry_after_last_waiter(q);
+	for (int tries = 0; tries < ENTER_TRIES && status == LOCKFILE_BUSY; tries++) {
+		int entry = entry_after_last_waiter(q);
 		if (entry >= LOCKFILE_QUEUE_END)
 			break;
 		status = lockfile_claim_entry(file_of(q), entry, NULL);
@@ -191,13 +190,13 @@ local_queue_set_group(struct local_queue *q, int group)
 void
 local_queue_leave(struct local_queue *q)
 {
-	int own = own_place(q), first;
+	int own = own_place(q);
 
 	give_up_entry(q);
 	if (own == LOCKFILE_QUEUE_END)
 		return;
 
-	first = next_waiter(q, LOCKFILE_FIRST_WAITER, LOCKFILE_QUEUE_END);
+	int first = next_waiter(q, LOCKFILE_FIRST_WAITER, LOCKFILE_QUEUE_END);
 	if (first == -1) {
 		lockfile_discard_queue(file_of(q), LOCKFILE_QUEUE_END);
 		return;

@@ -25,10 +25,9 @@ migration_open_directory(struct directory *d, size_t n, struct fault *fault)
 	static const char *const paths[MIGRATION_DIRECTORIES] = { "/run/lock/rlock",
 		"/var/lock/rlock", "/tmp/rlock" };
 	struct fault why;
-	int status;
 
 	*d = (struct directory) { .prefix = "" };
-	status = directory_open_existing(d, paths[n], O_NOFOLLOW, &why);
+	int status = directory_open_existing(d, paths[n], O_NOFOLLOW, &why);
 	if (status != -1)
 		return status;
 
@@ -53,9 +52,8 @@ static bool
 is_replaced(const struct migration *m, struct lockfile *current, const struct migrated_record *old)
 {
 	struct record r;
-	size_t i;
 
-	for (i = 0; i < m->count; i++)
+	for (size_t i = 0; i < m->count; i++)
 		if (m->records[i].entry == old->entry &&
 		    replaces(&m->records[i].record, &old->record))
 			return true;
@@ -91,10 +89,9 @@ migration_read(struct migration *m, struct lockfile *current, const char *key, s
 	struct directory dir;
 	struct lockfile f;
 	struct fault why;
-	size_t n;
 	int status = 0;
 
-	for (n = 0; n < MIGRATION_DIRECTORIES && status != -1; n++) {
+	for (size_t n = 0; n < MIGRATION_DIRECTORIES && status != -1; n++) {
 		status = migration_open_directory(&dir, n, fault);
 		if (status != 0)
 			continue;

@@ -65,10 +65,9 @@ static int
 create_under_other_name(int dir_fd, const char *name, const struct stat *dir, mode_t mode)
 {
 	char draft[32];
-	int fd;
 
 	snprintf(draft, sizeof(draft), ".new-%" PRIu32, system_random_below(INT32_MAX));
-	fd = create_and_chown(dir_fd, draft, dir, mode);
+	int fd = create_and_chown(dir_fd, draft, dir, mode);
 	if (fd == -1 || syscall(SYS_renameat2, dir_fd, draft, dir_fd, name, RENAME_NOREPLACE) == 0)
 		return fd;
 
@@ -81,19 +80,17 @@ create_under_other_name(int dir_fd, const char *name, const struct stat *dir, mo
 int
 new_file_create(int dir_fd, const char *name)
 {
-	bool is_for_group, needs_group, needs_owner;
 	struct stat dir;
-	mode_t mode;
 
 	if (fstat(dir_fd, &dir) == -1)
 		return -1;
 	if ((dir.st_mode & S_IWOTH) != 0)
 		return create_with_mode(dir_fd, name, 0666);
 
-	is_for_group = (dir.st_mode & S_IWGRP) != 0;
-	needs_group = is_for_group && !inherits_group(&dir);
-	needs_owner = geteuid() == 0 && dir.st_uid != 0;
-	mode = is_for_group ? 0660 : 0600;
+	bool is_for_group = (dir.st_mode & S_IWGRP) != 0;
+	bool needs_group = is_for_group && !inherits_group(&dir);
+	bool needs_owner = geteuid() == 0 && dir.st_uid != 0;
+	mode_t mode = is_for_group ? 0660 : 0600;
 
 	/* Avoid a needless chown: systemd's SystemCallFilter may kill rlock for it. */
 	if (needs_group || needs_owner)

@@ -27,9 +27,7 @@ void
 addresses_add_in_turn(struct addresses *list, const struct addresses *first,
     const struct addresses *second)
 {
-	int i;
-
-	for (i = 0; i < ADDRESSES_MAX; i++) {
+	for (int i = 0; i < ADDRESSES_MAX; i++) {
 		if (i < first->count)
 			addresses_add(list, &first->at[i].u, first->at[i].len);
 		if (i < second->count)
@@ -40,9 +38,7 @@ addresses_add_in_turn(struct addresses *list, const struct addresses *first,
 void
 addresses_set_port(struct addresses *list, int port)
 {
-	struct address *a;
-
-	for (a = list->at; a < list->at + list->count; a++)
+	for (struct address *a = list->at; a < list->at + list->count; a++)
 		if (a->u.sa.sa_family == AF_INET)
 			a->u.in.sin_port = htons((uint16_t)port);
 		else

@@ -105,7 +105,6 @@ name_cache_recall(const char *host, int port, struct addresses *list)
 {
 	struct addresses known = { .count = 0 };
 	const struct name *name;
-	int i;
 
 	lock_cache();
 	if ((name = find_name(host)) != NULL)
@@ -113,6 +112,6 @@ name_cache_recall(const char *host, int port, struct addresses *list)
 	unlock_cache();
 
 	addresses_set_port(&known, port);
-	for (i = 0; i < known.count; i++)
+	for (int i = 0; i < known.count; i++)
 		addresses_add(list, &known.at[i].u, known.at[i].len);
 }

@@ -73,9 +73,8 @@ static void
 store_answer(const struct lookup *lookup, const struct addrinfo *list)
 {
 	struct addresses preferred = { .count = 0 }, others = { .count = 0 }, all = { .count = 0 };
-	const struct addrinfo *a;
 
-	for (a = list; a != NULL; a = a->ai_next)
+	for (const struct addrinfo *a = list; a != NULL; a = a->ai_next)
 		addresses_add(a->ai_family == list->ai_family ? &preferred : &others, a->ai_addr,
 		    a->ai_addrlen);
 
@@ -255,12 +254,10 @@ out:
 void
 resolve_free(struct resolve *r)
 {
-	int fd;
-
 	if (r == NULL)
 		return;
 
-	fd = r->watch.fd;
+	int fd = r->watch.fd;
 	loop_timer_clear(r->loop, &r->timer);
 	loop_timer_clear(r->loop, &r->found_timer);
 	loop_watch_remove(r->loop, &r->watch);

@@ -147,9 +147,7 @@ socket_continue_handshake(void *arg, short revents)
 static void
 cancel_attempts_and_lookup(struct socket *s)
 {
-	int i;
-
-	for (i = 0; i < ADDRESSES_MAX; i++)
+	for (int i = 0; i < ADDRESSES_MAX; i++)
 		unwatch_and_close(s, &s->attempts[i].watch);
 	loop_timer_clear(s->loop, &s->timer);
 	resolve_free(s->resolve);
@@ -184,9 +182,9 @@ keep_connected_attempt(struct socket *s, struct attempt *a)
 static int
 count_open_attempts(const struct socket *s)
 {
-	int i, n = 0;
+	int n = 0;
 
-	for (i = 0; i < ADDRESSES_MAX; i++)
+	for (int i = 0; i < ADDRESSES_MAX; i++)
 		n += s->attempts[i].watch.fd != -1;
 	return n;
 }
@@ -255,9 +253,8 @@ set_tcp_options(int fd)
 		{ IPPROTO_TCP, TCP_KEEPINTVL, 1 },
 		{ IPPROTO_TCP, TCP_KEEPCNT, 5 },
 	};
-	size_t i;
 
-	for (i = 0; i < sizeof(options) / sizeof(options[0]); i++)
+	for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++)
 		(void)setsockopt(fd, options[i].level, options[i].name, &options[i].value,
 		    sizeof(options[i].value));
 }
@@ -265,16 +262,14 @@ set_tcp_options(int fd)
 static int
 start_connect(const struct address *address)
 {
-	int fd, saved;
-
-	fd = socket(address->u.sa.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	int fd = socket(address->u.sa.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd == -1)
 		return -1;
 	if (address->u.sa.sa_family != AF_UNIX)
 		set_tcp_options(fd);
 
 	if (connect(fd, &address->u.sa, address->len) == -1 && errno != EINPROGRESS) {
-		saved = errno;
+		int saved = errno;
 		close(fd);
 		errno = saved;
 		return -1;
@@ -287,11 +282,10 @@ static void
 start_next_attempt(struct socket *s)
 {
 	struct attempt *a;
-	int fd;
 
 	while (s->next < s->addresses.count) {
 		a = &s->attempts[s->next];
-		fd = start_connect(&s->addresses.at[s->next++]);
+		int fd = start_connect(&s->addresses.at[s->next++]);
 		if (fd == -1) {
 			note_connect_error(s, errno);
 			continue;
@@ -377,7 +371,6 @@ socket_open(struct loop *loop, const struct endpoint *endpoint, const struct tls
     const struct socket_handlers *handlers, void *arg, struct fault *fault)
 {
 	struct socket *s;
-	int i;
 
 	if ((s = calloc(1, sizeof(*s))) == NULL) {
 		fault_set_no_memory(fault);
@@ -390,7 +383,7 @@ socket_open(struct loop *loop, const struct endpoint *endpoint, const struct tls
 	s->arg = arg;
 
 	s->fd = s->watch.fd = s->probe.fd = -1;
-	for (i = 0; i < ADDRESSES_MAX; i++) {
+	for (int i = 0; i < ADDRESSES_MAX; i++) {
 		s->attempts[i].socket = s;
 		s->attempts[i].watch.fd = -1;
 	}
@@ -427,7 +420,6 @@ ssize_t
 socket_send(struct socket *s, const void *data, size_t len)
 {
 	struct attempt *only = &s->attempts[0];
-	ssize_t n;
 
 	if (s->fd != -1 && s->tls != NULL)
 		return tls_send(s->tls, s->fd, data, len);
@@ -440,7 +432,7 @@ socket_send(struct socket *s, const void *data, size_t len)
 
 	/* With a single address and no TLS, try to send even before the loop has reported the
 	 * connection, since a server on the same host accepts it at once. */
-	n = send(only->watch.fd, data, len, MSG_DONTWAIT | MSG_NOSIGNAL);
+	ssize_t n = send(only->watch.fd, data, len, MSG_DONTWAIT | MSG_NOSIGNAL);
 	if (n > 0)
 		keep_connected_attempt(s, only);
 	else if (n == -1 && (errno == EPIPE || errno == ECONNRESET)) {

@@ -250,14 +250,12 @@ create_ssl(struct tls *t)
 struct tls *
 tls_new(const struct tls_options *o, const struct endpoint *server, struct fault *fault)
 {
-	bool renewed;
 	struct tls *t;
-	int i;
 
 	if (tls_prepare(o, fault) == -1)
 		return NULL;
 
-	renewed = tls_file_reread(&shared.cert);
+	bool renewed = tls_file_reread(&shared.cert);
 	if (tls_file_reread(&shared.key) || renewed)
 		(void)load_identity(NULL);
 
@@ -271,7 +269,7 @@ tls_new(const struct tls_options *o, const struct endpoint *server, struct fault
 	/* Sentinels and clusters often announce addresses, although the
 	 * certificate is only for the name that the user was given. */
 	add_name(&t->names, o->servername != NULL ? o->servername : server->host);
-	for (i = 0; o->servername == NULL && i < server->host_count; i++)
+	for (int i = 0; o->servername == NULL && i < server->host_count; i++)
 		add_name(&t->names, server->hosts[i].host);
 
 	ossl.ERR_clear_error();
@@ -462,10 +460,9 @@ static void
 receive_encrypted(struct tls *t, int fd)
 {
 	char chunk[4096];
-	ssize_t n;
 
 	while (!t->ended && ossl.BIO_ctrl_pending(t->in) < RECEIVED_MAX) {
-		n = recv(fd, chunk, sizeof(chunk), MSG_DONTWAIT);
+		ssize_t n = recv(fd, chunk, sizeof(chunk), MSG_DONTWAIT);
 		if (n == -1 && errno == EINTR)
 			continue;
 		if (n == -1 && errno == EAGAIN)

@@ -41,9 +41,8 @@ tls_api_load(struct fault *fault)
 	const char *missing = NULL;
 	void *library = NULL;
 	char why[200] = "";
-	int i;
 
-	for (i = 0; library == NULL && libraries[i] != NULL; i++) {
+	for (int i = 0; library == NULL && libraries[i] != NULL; i++) {
 		library = dlopen(libraries[i], RTLD_NOW | RTLD_LOCAL);
 		if (library == NULL && i == 0)
 			snprintf(why, sizeof(why), "%s", dlerror());

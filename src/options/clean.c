@@ -45,9 +45,7 @@ static const struct stray {
 static const struct stray *
 find_stray(struct span text, bool (*is_at_edge)(struct span, const char *), enum stray_kind most)
 {
-	const struct stray *s;
-
-	for (s = strays; s < STRAYS_END && s->kind <= most; s++)
+	for (const struct stray *s = strays; s < STRAYS_END && s->kind <= most; s++)
 		if (is_at_edge(text, s->bytes))
 			return s;
 	return NULL;
@@ -96,12 +94,11 @@ struct span
 clean_quotes(struct span text)
 {
 	const struct stray *s = find_stray(text, span_begins_with, STRAY_QUOTE);
-	struct span inner;
 
 	if (s == NULL || s->closed_by == NULL)
 		return text;
 
-	inner = span_skip(text, strlen(s->bytes));
+	struct span inner = span_skip(text, strlen(s->bytes));
 	if (!span_ends_with(inner, s->closed_by))
 		return text;
 	inner.len -= strlen(s->closed_by);
@@ -122,11 +119,10 @@ static bool
 begins_url(struct span text, bool after_blank)
 {
 	const struct stray *s = find_stray(text, span_begins_with, STRAY_QUOTE);
-	size_t len;
 
 	if (s != NULL)
 		text = span_skip(text, strlen(s->bytes));
-	len = span_count(text, SPAN_LETTERS "+-");
+	size_t len = span_count(text, SPAN_LETTERS "+-");
 	return (len > 0 && span_begins_with(span_skip(text, len), "://")) ||
 	    span_begins_with(text, "local:") || (after_blank && span_begins_with(text, "/"));
 }

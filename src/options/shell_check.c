@@ -29,10 +29,9 @@ shell_check_refuse_builtin(const char *name, struct fault *fault)
 static bool
 ends_in_background(const char *string)
 {
-	struct shell_text t;
 	const char *last = "";
 
-	for (t = SHELL_TEXT(string); *t.at != '\0'; shell_text_advance(&t))
+	for (struct shell_text t = SHELL_TEXT(string); *t.at != '\0'; shell_text_advance(&t))
 		if (!shell_text_is_spacing(&t) && strchr(");}", *t.at) == NULL)
 			last = t.at;
 	return last[0] == '&' && last[1] != '&';

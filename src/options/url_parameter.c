@@ -84,11 +84,8 @@ matches(struct span name, const char *pattern)
 enum url_parameter
 url_parameter_find(struct span name)
 {
-	const char *p;
-	size_t i;
-
-	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
-		for (p = rows[i].names; p != NULL; p = strchr(p, ' ')) {
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+		for (const char *p = rows[i].names; p != NULL; p = strchr(p, ' ')) {
 			p += *p == ' ';
 			if (matches(name, p))
 				return rows[i].meaning;

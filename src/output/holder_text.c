@@ -15,7 +15,6 @@ describe_holder(const char *token, size_t len, bool with_time, char *out, size_t
 	size_t shown = text_len_fitting_bytes(token, len, FOREIGN_LEN);
 	char foreign[4 * FOREIGN_LEN + 1], pid[32] = "", when[32] = "";
 	struct token_fields f;
-	bool known;
 
 	token_parse(token, len, false, &f);
 	if (!f.valid) {
@@ -27,7 +26,7 @@ describe_holder(const char *token, size_t len, bool with_time, char *out, size_t
 	if (f.pid > 0)
 		snprintf(pid, sizeof(pid), "pid %lld%s", (long long)f.pid,
 		    f.note[0] != '\0' ? ", " : "");
-	known = pid[0] != '\0' || f.note[0] != '\0';
+	bool known = pid[0] != '\0' || f.note[0] != '\0';
 	if (with_time)
 		text_format_local_time(f.started_ms, when, sizeof(when));
 

@@ -19,9 +19,7 @@ metrics_text_init(struct metrics_text *s, const struct metric_def *defs, size_t 
 void
 metrics_text_free(struct metrics_text *s)
 {
-	size_t i;
-
-	for (i = 0; i < s->count; i++)
+	for (size_t i = 0; i < s->count; i++)
 		free(s->samples[i].labels);
 	free(s->samples);
 	s->samples = NULL;
@@ -56,10 +54,9 @@ int64_t *
 metrics_text_find_or_add(struct metrics_text *s, size_t def, const char *labels)
 {
 	struct sample *sample = NULL;
-	size_t i;
 
 	if (labels != NULL) {
-		for (i = 0; i < s->count; i++)
+		for (size_t i = 0; i < s->count; i++)
 			if (s->samples[i].def == def && strcmp(s->samples[i].labels, labels) == 0)
 				return &s->samples[i].value;
 		sample = append_sample(s, def, labels, strlen(labels));
@@ -72,9 +69,9 @@ metrics_text_find_or_add(struct metrics_text *s, size_t def, const char *labels)
 void
 metrics_text_remove(struct metrics_text *s, size_t def, const char *labels)
 {
-	size_t i, kept = 0;
+	size_t kept = 0;
 
-	for (i = 0; i < s->count; i++)
+	for (size_t i = 0; i < s->count; i++)
 		if (s->samples[i].def == def && strcmp(s->samples[i].labels, labels) == 0)
 			free(s->samples[i].labels);
 		else
@@ -89,9 +86,8 @@ read_value_as_thousandths(const char *text, size_t len, int64_t *value)
 {
 	int64_t n = 0;
 	int decimals = -1;
-	size_t i;
 
-	for (i = 0; i < len; i++) {
+	for (size_t i = 0; i < len; i++) {
 		if (text[i] == '.' && decimals == -1 && i > 0) {
 			decimals = 0;
 			continue;
@@ -137,12 +133,12 @@ read_sample(struct metrics_text *s, const char *line, const char *end, const cha
 	const char *open = memchr(line, '{', (size_t)(end - line));
 	const char *close = open == NULL ? NULL : find_end_of_labels(open, end);
 	struct sample *sample;
-	size_t len, def;
+	size_t def;
 
 	if (close == NULL || end - close < 3 || close[1] != ' ')
 		return -1;
 
-	len = (size_t)(open - line);
+	size_t len = (size_t)(open - line);
 	for (def = 0; def < s->def_count; def++)
 		if (strlen(s->defs[def].name) == len && memcmp(s->defs[def].name, line, len) == 0)
 			break;
@@ -160,7 +156,7 @@ read_sample(struct metrics_text *s, const char *line, const char *end, const cha
 int
 metrics_text_parse(struct metrics_text *s, const char *text, size_t len, const char **why)
 {
-	const char *end = text + len, *line, *stop;
+	const char *end = text + len, *stop;
 
 	*why = "it was not written by rlock";
 	if (len == 0)
@@ -171,7 +167,7 @@ metrics_text_parse(struct metrics_text *s, const char *text, size_t len, const c
 	*why = "it is damaged";
 	if (memchr(text, '\0', len) != NULL)
 		return -1;
-	for (line = text + strlen(HEAD); line < end; line = stop + 1) {
+	for (const char *line = text + strlen(HEAD); line < end; line = stop + 1) {
 		stop = memchr(line, '\n', (size_t)(end - line));
 		if (stop == NULL)
 			return -1;
@@ -185,13 +181,12 @@ void
 metrics_text_format(const struct metrics_text *s, struct buf *out)
 {
 	const struct sample *sample;
-	size_t def, i;
 
 	buf_puts(out, HEAD);
-	for (def = 0; def < s->def_count; def++) {
+	for (size_t def = 0; def < s->def_count; def++) {
 		if (s->defs[def].head != NULL)
 			buf_puts(out, s->defs[def].head);
-		for (i = 0; i < s->count; i++) {
+		for (size_t i = 0; i < s->count; i++) {
 			sample = &s->samples[i];
 			if (sample->def != def)
 				continue;

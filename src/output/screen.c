@@ -55,14 +55,13 @@ void
 screen_escape_commands(struct buf *lines)
 {
 	char *safe = malloc(2 * lines->len + 1);
-	size_t len;
 
 	if (safe == NULL) {
 		lines->failed = true;
 		return;
 	}
 
-	len = text_escape_commands(safe, lines->data, lines->len);
+	size_t len = text_escape_commands(safe, lines->data, lines->len);
 	buf_remove_prefix(lines, lines->len);
 	buf_put(lines, safe, len);
 	free(safe);

@@ -69,16 +69,15 @@ is_right_aligned(const struct table_column *c)
 static void
 put_row(const struct table *t, struct buf *out, const struct layout *l, const char *const *cells)
 {
-	size_t i, padding, used, spaces = 0;
-	const char *text;
+	size_t spaces = 0;
 
-	for (i = 0; i < TABLE_COLUMNS_MAX; i++) {
+	for (size_t i = 0; i < TABLE_COLUMNS_MAX; i++) {
 		if (l->widths[i] == 0)
 			continue;
 
-		text = cells[i] != NULL ? cells[i] : "";
-		padding = l->widths[i] - MIN(width_of(text), l->widths[i]);
-		used = is_right_aligned(&t->columns[i]) ? padding : 0;
+		const char *text = cells[i] != NULL ? cells[i] : "";
+		size_t padding = l->widths[i] - MIN(width_of(text), l->widths[i]);
+		size_t used = is_right_aligned(&t->columns[i]) ? padding : 0;
 
 		/* Write the padding only before a text, so that no line has trailing spaces. */
 		if (text[0] != '\0') {
@@ -97,10 +96,9 @@ put_titles(const struct table *t, struct buf *out, const struct layout *l)
 {
 	const char *titles[TABLE_COLUMNS_MAX];
 	struct table plain = *t;
-	size_t i;
 
 	plain.screen.has_color = false;
-	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
+	for (size_t i = 0; i < TABLE_COLUMNS_MAX; i++)
 		titles[i] = t->columns[i].title;
 	put_row(&plain, out, l, titles);
 }
@@ -111,9 +109,7 @@ put_titles(const struct table *t, struct buf *out, const struct layout *l)
 static const char *
 read_row(const char *at, const char **cells)
 {
-	size_t i;
-
-	for (i = 0; i < TABLE_COLUMNS_MAX; i++, at += strlen(at) + 1)
+	for (size_t i = 0; i < TABLE_COLUMNS_MAX; i++, at += strlen(at) + 1)
 		cells[i] = at;
 	return at;
 }
@@ -123,14 +119,13 @@ measure(const struct table *t)
 {
 	const char *cells[TABLE_COLUMNS_MAX], *at = t->cells.data;
 	struct layout l = { .widths = { 0 } };
-	size_t row, i;
 
-	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
+	for (size_t i = 0; i < TABLE_COLUMNS_MAX; i++)
 		l.says_nothing[i] = true;
 
-	for (row = 0; row < t->row_count; row++) {
+	for (size_t row = 0; row < t->row_count; row++) {
 		at = read_row(at, cells);
-		for (i = 0; i < TABLE_COLUMNS_MAX; i++) {
+		for (size_t i = 0; i < TABLE_COLUMNS_MAX; i++) {
 			if (cells[i][0] == '\0' || t->columns[i].title == NULL)
 				continue;
 			l.widths[i] =
@@ -152,9 +147,9 @@ can_be_cut(const struct table_column *c)
 static bool
 fits(const struct table *t, const struct layout *l, size_t text_width)
 {
-	size_t i, total = 0;
+	size_t total = 0;
 
-	for (i = 0; i < TABLE_COLUMNS_MAX; i++) {
+	for (size_t i = 0; i < TABLE_COLUMNS_MAX; i++) {
 		if (l->widths[i] == 0)
 			continue;
 		if (can_be_cut(&t->columns[i]))
@@ -168,16 +163,13 @@ fits(const struct table *t, const struct layout *l, size_t text_width)
 static void
 drop_columns(const struct table *t, struct layout *l)
 {
-	int order;
-	size_t i, enough;
-
-	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
+	for (size_t i = 0; i < TABLE_COLUMNS_MAX; i++)
 		if (t->columns[i].drop_order > 0 && l->says_nothing[i] && !fits(t, l, WIDE_ENOUGH))
 			l->widths[i] = 0;
 
-	for (order = TABLE_COLUMNS_MAX; order > 0; order--) {
-		enough = order == 1 ? JUST_ENOUGH : WIDE_ENOUGH;
-		for (i = 0; i < TABLE_COLUMNS_MAX; i++)
+	for (int order = TABLE_COLUMNS_MAX; order > 0; order--) {
+		size_t enough = order == 1 ? JUST_ENOUGH : WIDE_ENOUGH;
+		for (size_t i = 0; i < TABLE_COLUMNS_MAX; i++)
 			if (t->columns[i].drop_order == order && !fits(t, l, enough))
 				l->widths[i] = 0;
 	}
@@ -187,12 +179,12 @@ drop_columns(const struct table *t, struct layout *l)
 static void
 cut_columns(const struct table *t, struct layout *l)
 {
-	size_t i, most = t->screen.columns;
+	size_t most = t->screen.columns;
 
 	while (most > ELLIPSIS_WIDTH + 1 && !fits(t, l, most))
 		most--;
 
-	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
+	for (size_t i = 0; i < TABLE_COLUMNS_MAX; i++)
 		if (can_be_cut(&t->columns[i]))
 			l->widths[i] = MIN(l->widths[i], most);
 }
@@ -211,9 +203,8 @@ choose_layout(const struct table *t)
 {
 	struct layout whole = measure(t), with_extras = fit(t, whole);
 	bool cuts_name = false;
-	size_t i;
 
-	for (i = 0; i < TABLE_COLUMNS_MAX; i++) {
+	for (size_t i = 0; i < TABLE_COLUMNS_MAX; i++) {
 		if (t->columns[i].content == TABLE_NAME)
 			cuts_name |= with_extras.widths[i] < whole.widths[i];
 		if (t->columns[i].content == TABLE_EXTRA)
@@ -228,16 +219,15 @@ void
 table_add(struct table *t, struct buf *out, const char *const cells[TABLE_COLUMNS_MAX])
 {
 	struct layout l = { .widths = { 0 } };
-	size_t i;
 
 	t->row_count++;
 	if (t->screen.columns > 0) {
-		for (i = 0; i < TABLE_COLUMNS_MAX; i++)
+		for (size_t i = 0; i < TABLE_COLUMNS_MAX; i++)
 			buf_printf(&t->cells, "%s%c", cells[i] != NULL ? cells[i] : "", '\0');
 		return;
 	}
 
-	for (i = 0; i < TABLE_COLUMNS_MAX; i++)
+	for (size_t i = 0; i < TABLE_COLUMNS_MAX; i++)
 		if (t->columns[i].title != NULL)
 			l.widths[i] = t->columns[i].width;
 
@@ -251,13 +241,12 @@ table_finish(struct table *t, struct buf *out)
 {
 	const char *cells[TABLE_COLUMNS_MAX], *at = t->cells.data;
 	struct layout l;
-	size_t row;
 
 	out->failed = out->failed || t->cells.failed;
 	if (t->cells.len > 0 && !out->failed) {
 		l = choose_layout(t);
 		put_titles(t, out, &l);
-		for (row = 0; row < t->row_count; row++) {
+		for (size_t row = 0; row < t->row_count; row++) {
 			at = read_row(at, cells);
 			put_row(t, out, &l, cells);
 		}

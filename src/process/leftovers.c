@@ -19,10 +19,8 @@ leftovers_destroy(struct leftovers *l)
 static void
 read_children(struct process_table *t)
 {
-	size_t i;
-
 	process_table_append_children(t, getpid());
-	for (i = 0; i < t->count; i++)
+	for (size_t i = 0; i < t->count; i++)
 		t->processes[i] = process_read(t->processes[i].pid);
 }
 
@@ -49,9 +47,7 @@ leftovers_can_change_status(const struct leftovers *l)
 static bool
 has_ignored(const struct leftovers *l, pid_t child, int signal)
 {
-	size_t i;
-
-	for (i = 0; i < l->children.count; i++)
+	for (size_t i = 0; i < l->children.count; i++)
 		if (l->children.processes[i].pid == child)
 			return process_ignores(&l->children.processes[i], signal);
 	return false;

@@ -18,10 +18,9 @@ pid_variables_prepare(struct pid_variables *v, char **envp, pid_t front)
 {
 	static const char *const names[PID_VARIABLES_COUNT] = { "LISTEN_PID=", "WATCHDOG_PID=" };
 	char **entry, of_front[sizeof(v->entries[0])];
-	size_t i;
 
 	memset(v, 0, sizeof(*v));
-	for (i = 0; i < PID_VARIABLES_COUNT; i++) {
+	for (size_t i = 0; i < PID_VARIABLES_COUNT; i++) {
 		entry = find_entry(envp, names[i]);
 		snprintf(of_front, sizeof(of_front), "%s%d", names[i], (int)front);
 		if (*entry != NULL && strcmp(*entry, of_front) == 0)
@@ -39,13 +38,11 @@ void
 pid_variables_fill(struct pid_variables *v)
 {
 	char digits[12] = "", *first = digits + sizeof(digits) - 1;
-	pid_t rest;
-	size_t i;
 
-	for (rest = getpid(); rest > 0; rest /= 10)
+	for (pid_t rest = getpid(); rest > 0; rest /= 10)
 		*--first = (char)('0' + rest % 10);
 
-	for (i = 0; i < PID_VARIABLES_COUNT; i++)
+	for (size_t i = 0; i < PID_VARIABLES_COUNT; i++)
 		if (v->entries[i][0] != '\0')
 			strcpy(strchr(v->entries[i], '=') + 1, first);
 }

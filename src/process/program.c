@@ -12,15 +12,15 @@
 char *
 program_find_in(const char *path, const char *name)
 {
-	const char *directory = path, *end, *dot;
+	const char *directory = path, *end;
 	struct stat st;
 	char *file;
-	int len;
 
 	for (; strchr(name, '/') == NULL; directory = end + 1) {
 		end = directory + strcspn(directory, ":");
-		dot = end == directory ? "." : "";
-		len = asprintf(&file, "%.*s%s/%s", (int)(end - directory), directory, dot, name);
+		const char *dot = end == directory ? "." : "";
+		int len =
+		    asprintf(&file, "%.*s%s/%s", (int)(end - directory), directory, dot, name);
 		if (len == -1)
 			return NULL;
 

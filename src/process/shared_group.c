@@ -20,13 +20,12 @@ static struct process_table
 find_in_group(pid_t group)
 {
 	struct process_table all = process_table_read_group(group), found = { .count = 0 };
-	const struct process *p;
 	pid_t parent = getpid();
-	size_t i, next = 0;
+	size_t next = 0;
 
 	while (parent != 0) {
-		for (i = 0; i < all.count; i++) {
-			p = &all.processes[i];
+		for (size_t i = 0; i < all.count; i++) {
+			const struct process *p = &all.processes[i];
 			if (p->parent == parent && !process_is_named(p, PROCESS_LISTENER_NAME))
 				(void)process_table_append(&found, *p);
 		}
@@ -42,22 +41,18 @@ static struct process_table
 pause_in_group(pid_t group, struct descendants_paused *paused, int64_t until)
 {
 	const struct timespec pause = { .tv_nsec = 500000 };
-	struct process_table t;
 	int64_t vfork_until = system_now_plus(VFORK_MS);
-	const struct process *p;
 	int quiet = 0;
-	bool may_fork;
-	size_t i;
 
 	if (system_now() < until)
 		descendants_pause_listed(paused, group);
 
-	t = find_in_group(group);
+	struct process_table t = find_in_group(group);
 	while (system_now() < until) {
 		quiet++;
-		for (i = 0; i < t.count; i++) {
-			p = &t.processes[i];
-			may_fork = system_now() < vfork_until ? p->is_active : p->is_runnable;
+		for (size_t i = 0; i < t.count; i++) {
+			const struct process *p = &t.processes[i];
+			bool may_fork = system_now() < vfork_until ? p->is_active : p->is_runnable;
 			if ((may_fork || !descendants_has_paused(paused, p->pid)) &&
 			    descendants_pause_one(paused, p))
 				quiet = 0;
@@ -76,20 +71,19 @@ void
 shared_group_signal(pid_t group, int signal, int64_t until)
 {
 	struct descendants_paused paused = { 0 };
-	struct process_table t;
-	size_t i;
 
 	/* The search is slow while the members keep the CPUs busy. */
 	if (signal == SIGSTOP)
 		descendants_pause_listed(NULL, group);
 
-	t = pause_in_group(group, &paused, system_signal_asks_to_end(signal) ? until : 0);
+	struct process_table t =
+	    pause_in_group(group, &paused, system_signal_asks_to_end(signal) ? until : 0);
 	if (!process_table_is_available())
 		(void)descendants_signal_children(signal, -1);
 
 	/* A script whose child died first would run its next line.  But a parent that is resumed first
 	 * would notice that its child is suspended. */
-	for (i = 0; i < t.count; i++)
+	for (size_t i = 0; i < t.count; i++)
 		kill(t.processes[signal == SIGCONT ? t.count - 1 - i : i].pid, signal);
 
 	descendants_resume(&paused);

@@ -40,13 +40,12 @@ static int
 exec_command(const struct front *f, const struct command_start *start, char *const *argv)
 {
 	struct sigaction ignore = { .sa_handler = SIG_IGN };
-	int fd;
 
 	/* If the worker is killed, the kernel kills the command at once, even
 	 * before the worker's parent notices it. */
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
 
-	for (fd = 0; fd <= 2; fd++)
+	for (int fd = 0; fd <= 2; fd++)
 		if (start->closed & 1U << fd)
 			close(fd);
 	if (start->ignore_chld)
@@ -77,9 +76,8 @@ static pid_t
 spawn(const struct front *f, const struct command_start *start, char *const *argv)
 {
 	volatile int error = 0;
-	pid_t pid;
 
-	pid = vfork();
+	pid_t pid = vfork();
 	if (pid == 0) {
 		error = exec_command(f, start, argv);
 		_exit(127);
@@ -102,7 +100,6 @@ spawn_as_shell_script(const struct front *f, const struct command_start *start)
 	char *file = program_find(start->argv[0]), **argv = NULL;
 	pid_t pid = 0;
 	size_t n = 0;
-	int error;
 
 	while (start->argv[n] != NULL)
 		n++;
@@ -116,7 +113,7 @@ spawn_as_shell_script(const struct front *f, const struct command_start *start)
 		pid = spawn(f, start, argv);
 	}
 
-	error = errno;
+	int error = errno;
 	free(argv);
 	free(file);
 	errno = error;

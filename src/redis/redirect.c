@@ -10,9 +10,7 @@
 bool
 redirect_from_error(const char *error, struct redirect *to)
 {
-	const char *at, *colon;
-	int64_t number;
-	size_t len;
+	const char *colon;
 
 	if (error == NULL)
 		return false;
@@ -20,18 +18,18 @@ redirect_from_error(const char *error, struct redirect *to)
 	if (!to->asking && strncmp(error, "MOVED ", 6) != 0)
 		return false;
 
-	at = strchr(error, ' ') + 1;
+	const char *at = strchr(error, ' ') + 1;
 	at += strspn(at, "0123456789");
 	if (*at++ != ' ')
 		return false;
 
 	if ((colon = strrchr(at, ':')) == NULL)
 		return false;
-	number = parse_digits(colon + 1, strlen(colon + 1), 1, 65535);
+	int64_t number = parse_digits(colon + 1, strlen(colon + 1), 1, 65535);
 	if (number == -1)
 		return false;
 
-	len = (size_t)(colon - at);
+	size_t len = (size_t)(colon - at);
 	if (len >= sizeof(to->host))
 		return false;
 

@@ -70,10 +70,8 @@ resp_free_parser(struct resp_parser *resp)
 void
 resp_append_command(struct buf *out, int argc, const char *const *argv)
 {
-	int i;
-
 	buf_printf(out, "*%d\r\n", argc);
-	for (i = 0; i < argc; i++) {
+	for (int i = 0; i < argc; i++) {
 		buf_printf(out, "$%zu\r\n", strlen(argv[i]));
 		buf_puts(out, argv[i]);
 		buf_puts(out, "\r\n");
@@ -153,10 +151,10 @@ measure_byte_of_line(struct resp_parser *p, char c)
 void
 resp_feed(struct resp_parser *p, const char *data, size_t len)
 {
-	size_t done = 0, n;
+	size_t done = 0;
 
 	while (done < len && p->fault.code == FAULT_NONE) {
-		n = MIN(p->string_left, len - done);
+		size_t n = MIN(p->string_left, len - done);
 		p->string_left -= n;
 		done += n;
 		if (n == 0 && measure_byte_of_line(p, data[done]) == 0)
@@ -199,13 +197,12 @@ resp_free_reply(struct reply *reply)
 bool
 resp_is_message(const struct reply *reply, const char **text, size_t *len)
 {
-	const char *kind;
 	size_t kind_len;
 
 	if (reply_count(reply) != 3)
 		return false;
 
-	kind = reply_text(reply_at(reply, 0), &kind_len);
+	const char *kind = reply_text(reply_at(reply, 0), &kind_len);
 	*text = reply_text(reply_at(reply, 2), len);
 	return kind != NULL && *text != NULL && kind_len == 7 && memcmp(kind, "message", 7) == 0;
 }
@@ -262,11 +259,10 @@ reply_copy_text(const struct reply *reply, char *out, size_t cap)
 const struct reply *
 reply_value_by_name(const struct reply *pairs, const char *name)
 {
-	const char *text;
-	size_t i, len;
+	size_t len;
 
-	for (i = 0; i + 1 < reply_count(pairs); i += 2) {
-		text = reply_text(reply_at(pairs, i), &len);
+	for (size_t i = 0; i + 1 < reply_count(pairs); i += 2) {
+		const char *text = reply_text(reply_at(pairs, i), &len);
 		if (text != NULL && len == strlen(name) && memcmp(text, name, len) == 0)
 			return reply_at(pairs, i + 1);
 	}
@@ -277,16 +273,14 @@ int64_t
 reply_int(const struct reply *reply, int64_t fallback)
 {
 	const redisReply *r = as_redis_reply(reply);
-	int64_t value;
-	bool minus;
 
 	if (r != NULL && r->type == REDIS_REPLY_INTEGER)
 		return r->integer;
 	if (r == NULL || r->type != REDIS_REPLY_STRING)
 		return fallback;
 
-	minus = r->str[0] == '-';
-	value = parse_digits(r->str + minus, strlen(r->str + minus), 0, INT64_MAX);
+	bool minus = r->str[0] == '-';
+	int64_t value = parse_digits(r->str + minus, strlen(r->str + minus), 0, INT64_MAX);
 	if (value == -1)
 		return fallback;
 	return minus ? -value : value;

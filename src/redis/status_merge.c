@@ -9,11 +9,8 @@
 static void
 name_holders(const struct status_merge *m, const char **holders)
 {
-	const struct lock_status *s;
-	int i;
-
-	for (i = 0; i < m->count; i++) {
-		s = m->statuses[i];
+	for (int i = 0; i < m->count; i++) {
+		const struct lock_status *s = m->statuses[i];
 		if (s == NULL)
 			holders[i] = NULL;
 		else
@@ -33,9 +30,9 @@ status_merge_has_majority(const struct status_merge *m)
 static int
 count_servers_with(const struct status_merge *m, const char *token)
 {
-	int i, count = 0;
+	int count = 0;
 
-	for (i = 0; i < m->count; i++)
+	for (int i = 0; i < m->count; i++)
 		count += m->statuses[i] != NULL && lock_status_has_holder(m->statuses[i], token);
 	return count;
 }
@@ -45,15 +42,13 @@ count_servers_with(const struct status_merge *m, const char *token)
 static const struct lock_status *
 find_status_with_common_holder(const struct status_merge *m)
 {
-	const struct lock_status *s, *found = NULL;
-	size_t j;
-	int i;
+	const struct lock_status *found = NULL;
 
-	for (i = 0; i < m->count; i++) {
-		s = m->statuses[i];
+	for (int i = 0; i < m->count; i++) {
+		const struct lock_status *s = m->statuses[i];
 		if (s == NULL || (found != NULL && found->holder_count <= s->holder_count))
 			continue;
-		for (j = 0; j < s->holder_count; j++)
+		for (size_t j = 0; j < s->holder_count; j++)
 			if (count_servers_with(m, s->holders[j].token) >= majority_size(m->count))
 				found = s;
 	}
@@ -69,10 +64,9 @@ choose_status(const struct status_merge *m)
 	const char *holders[CONFIG_SERVERS_MAX] = { NULL };
 	struct lock_status status = { .minority = 0 };
 	const struct lock_status *common;
-	int i, agreeing;
 
 	name_holders(m, holders);
-	i = majority_find(holders, m->count);
+	int i = majority_find(holders, m->count);
 	if (i != -1)
 		return *m->statuses[i];
 	if ((common = find_status_with_common_holder(m)) != NULL)
@@ -81,7 +75,7 @@ choose_status(const struct status_merge *m)
 	for (i = 0; i < m->count; i++) {
 		if (m->statuses[i] == NULL || m->statuses[i]->mode == LOCK_STATUS_FREE)
 			continue;
-		agreeing = majority_count_agreeing(holders, m->count, holders[i]);
+		int agreeing = majority_count_agreeing(holders, m->count, holders[i]);
 		if (agreeing > status.minority) {
 			status = *m->statuses[i];
 			status.minority = agreeing;
@@ -97,9 +91,9 @@ choose_status(const struct status_merge *m)
 static bool
 belongs_in_status(const struct status_merge *m, const struct lock_status *status, const char *token)
 {
-	int i, count = 0;
+	int count = 0;
 
-	for (i = 0; i < m->count; i++)
+	for (int i = 0; i < m->count; i++)
 		if (m->statuses[i] == NULL)
 			count += status->minority == 0;
 		else
@@ -111,11 +105,8 @@ static int
 add_missing_holders(const struct status_merge *m, struct lock_status *to,
     const struct lock_status *from)
 {
-	const struct lock_status_holder *h;
-	size_t i;
-
-	for (i = 0; i < from->holder_count; i++) {
-		h = &from->holders[i];
+	for (size_t i = 0; i < from->holder_count; i++) {
+		const struct lock_status_holder *h = &from->holders[i];
 		if (lock_status_has_holder(to, h->token) || !belongs_in_status(m, to, h->token))
 			continue;
 		if (lock_status_add_holder(to, h->token, h->left_ms, h->slot) == -1)
@@ -132,9 +123,7 @@ add_missing_holders(const struct status_merge *m, struct lock_status *to,
 static int
 collect_holders(const struct status_merge *m, struct lock_status *status)
 {
-	int i;
-
-	for (i = 0; i < m->count; i++)
+	for (int i = 0; i < m->count; i++)
 		if (m->statuses[i] != NULL && add_missing_holders(m, status, m->statuses[i]) == -1)
 			return -1;
 	return 0;
@@ -145,9 +134,7 @@ collect_holders(const struct status_merge *m, struct lock_status *status)
 static int
 collect_links(const struct status_merge *m, struct lock_status *status)
 {
-	int i;
-
-	for (i = 0; i < m->count; i++)
+	for (int i = 0; i < m->count; i++)
 		if (m->statuses[i] != NULL && lock_status_add_links(status, m->statuses[i]) == -1)
 			return -1;
 	return 0;

@@ -7,11 +7,9 @@
 void
 turn_vote_begin(struct turn_vote *v, int count)
 {
-	int i;
-
 	v->count = count;
 	v->merged = (struct turn) { .is_awaited = false };
-	for (i = 0; i < count; i++)
+	for (int i = 0; i < count; i++)
 		v->parents[i][0] = '\0';
 }
 
@@ -35,9 +33,9 @@ turn_vote_note(struct turn_vote *v, int server, const struct answer *answer)
 static int
 count_parent(const struct turn_vote *v, const char *parent)
 {
-	int i, count = 0;
+	int count = 0;
 
-	for (i = 0; i < v->count; i++)
+	for (int i = 0; i < v->count; i++)
 		count += parent[0] != '\0' && strcmp(v->parents[i], parent) == 0;
 	return count;
 }
@@ -46,9 +44,8 @@ const char *
 turn_vote_parent(const struct turn_vote *v)
 {
 	const char *common = v->parents[0];
-	int i;
 
-	for (i = 1; i < v->count; i++)
+	for (int i = 1; i < v->count; i++)
 		if (count_parent(v, v->parents[i]) > count_parent(v, common))
 			common = v->parents[i];
 	return common;
@@ -57,9 +54,9 @@ turn_vote_parent(const struct turn_vote *v)
 bool
 turn_vote_is_open(const struct turn_vote *v, const enum vote *votes)
 {
-	int i, open = 0, count = count_parent(v, turn_vote_parent(v));
+	int open = 0, count = count_parent(v, turn_vote_parent(v));
 
-	for (i = 0; i < v->count; i++)
+	for (int i = 0; i < v->count; i++)
 		open += votes[i] == VOTE_OPEN;
 	return count > 0 && count < majority_size(v->count) &&
 	    count + open >= majority_size(v->count);

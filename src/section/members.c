@@ -32,12 +32,10 @@ members_have(const struct members *m, pid_t pid)
 static void
 add_if_new(struct members *m, pid_t pid)
 {
-	struct process p;
-
 	if (pid == m->front || pid == getpid() || members_have(m, pid))
 		return;
 
-	p = process_read(pid);
+	struct process p = process_read(pid);
 	if (p.state != PROCESS_ENDED)
 		(void)process_table_append(&m->table, p);
 }
@@ -53,10 +51,9 @@ static void
 add_children(struct members *m, pid_t parent)
 {
 	struct process_table children = { .count = 0 };
-	size_t i;
 
 	process_table_append_children(&children, parent);
-	for (i = 0; i < children.count; i++)
+	for (size_t i = 0; i < children.count; i++)
 		add_if_new(m, children.processes[i].pid);
 	free(children.processes);
 }
@@ -65,13 +62,12 @@ static void
 add_descendants_from_all_processes(struct members *m)
 {
 	struct process_table all = process_table_read();
-	size_t i;
 
-	for (i = 0; i < all.count; i++)
+	for (size_t i = 0; i < all.count; i++)
 		all.processes[i].chosen = members_have(m, all.processes[i].pid);
 	process_table_choose_descendants(&all);
 
-	for (i = 0; i < all.count; i++)
+	for (size_t i = 0; i < all.count; i++)
 		if (all.processes[i].chosen)
 			add_if_new(m, all.processes[i].pid);
 	free(all.processes);
@@ -81,14 +77,14 @@ size_t
 members_update(struct members *m)
 {
 	struct process_table *t = &m->table;
-	size_t i, kept = 0;
+	size_t kept = 0;
 	struct process p;
 
 	/* If rlock is out of descriptors, it cannot read /proc, and all members would seem dead. */
 	if (t->count == 0 || process_read(getpid()).state == PROCESS_ENDED)
 		return t->count;
 
-	for (i = 0; i < t->count; i++) {
+	for (size_t i = 0; i < t->count; i++) {
 		p = process_read(t->processes[i].pid);
 		if (p.state != PROCESS_ENDED && p.started == t->processes[i].started)
 			t->processes[kept++] = p;
@@ -96,7 +92,7 @@ members_update(struct members *m)
 	t->count = kept;
 
 	if (process_table_can_list_children())
-		for (i = 0; i < t->count; i++)
+		for (size_t i = 0; i < t->count; i++)
 			add_children(m, t->processes[i].pid);
 	else
 		add_descendants_from_all_processes(m);
@@ -108,10 +104,10 @@ members_update(struct members *m)
 int
 members_pause(struct members *m, struct descendants_paused *paused)
 {
-	size_t i, count = members_update(m);
+	size_t count = members_update(m);
 	int running = 0;
 
-	for (i = 0; i < count; i++)
+	for (size_t i = 0; i < count; i++)
 		running += descendants_pause_one(paused, &m->table.processes[i]);
 	return running;
 }
@@ -119,9 +115,7 @@ members_pause(struct members *m, struct descendants_paused *paused)
 void
 members_resume(const struct members *m)
 {
-	size_t i;
-
-	for (i = 0; i < m->table.count; i++)
+	for (size_t i = 0; i < m->table.count; i++)
 		kill(m->table.processes[i].pid, SIGCONT);
 }
 
@@ -149,16 +143,14 @@ find_adopter(const struct members *m, uint64_t since)
 {
 	const struct process *script = m->table.processes;
 	struct adopter a = { .pid = getppid(), .since = since };
-	struct process_table ancestors;
-	size_t i;
 
 	if (a.pid == m->front)
 		a.pid = process_read(m->front).parent;
 	if (m->table.count == 0 || process_read(a.pid).session != script->session)
 		return a;
 
-	ancestors = process_table_read_ancestors(script->parent);
-	for (i = 0; i < ancestors.count; i++)
+	struct process_table ancestors = process_table_read_ancestors(script->parent);
+	for (size_t i = 0; i < ancestors.count; i++)
 		if (ancestors.processes[i].parent == a.pid)
 			a.awaited = ancestors.processes[i].pid;
 	free(ancestors.processes);
@@ -194,7 +186,6 @@ add_last_children(struct members *m, size_t index, pid_t from, pid_t to, struct 
 	pid_t session = m->table.processes[index].session, last = from, pid;
 	struct pid_range range = { from, to };
 	struct process p;
-	bool is_orphan;
 
 	while ((pid = pid_range_next(&range)) != 0) {
 		p = process_read(pid);
@@ -202,7 +193,7 @@ add_last_children(struct members *m, size_t index, pid_t from, pid_t to, struct 
 			continue;
 
 		last = pid;
-		is_orphan = p.session == session && has_adopted(adopter, &p);
+		bool is_orphan = p.session == session && has_adopted(adopter, &p);
 		if (!p.is_thread && (has_parent_from(m, index, &p) || is_orphan))
 			add_if_new(m, p.pid);
 	}
@@ -216,10 +207,9 @@ wait_while_blocked(pid_t pid, int signal, int64_t since, int64_t fork_wait_until
 {
 	const struct timespec pause = { .tv_nsec = 200000 };
 	struct process p = process_read(pid);
-	int64_t max_ms;
 
 	while (p.is_active && process_blocks(&p, signal)) {
-		max_ms = process_blocks(&p, SIGCHLD) ? FORKING_MAX_MS : BLOCKED_MAX_MS;
+		int64_t max_ms = process_blocks(&p, SIGCHLD) ? FORKING_MAX_MS : BLOCKED_MAX_MS;
 		if (system_now() >= MIN(since + max_ms, fork_wait_until))
 			return;
 		nanosleep(&pause, NULL);
@@ -231,27 +221,24 @@ struct descendants_count
 members_signal(struct members *m, int signal, int64_t fork_wait_until)
 {
 	uint64_t began = process_ticks_now();
-	pid_t pid, from = process_newest_pid(), before, to;
+	pid_t from = process_newest_pid(), before;
 	struct adopter adopter;
 	struct descendants_count count = { 0 };
-	int64_t since;
-	bool has_trap, may_fork;
-	size_t i;
 
 	(void)members_update(m);
 	adopter = find_adopter(m, began);
-	since = system_now();
+	int64_t since = system_now();
 
-	for (i = 0; i < m->table.count; i++, from = before) {
-		pid = m->table.processes[i].pid;
-		has_trap = process_catches(&m->table.processes[i], signal);
+	for (size_t i = 0; i < m->table.count; i++, from = before) {
+		pid_t pid = m->table.processes[i].pid;
+		bool has_trap = process_catches(&m->table.processes[i], signal);
 		add_children(m, pid);
 
 		/* A new orphan may belong to an unrelated program.  To avoid signaling it, first add
 		 * the processes whose parent is a member.  A later orphan counts only if this member
 		 * could have forked it: the member is the first one, or is not asleep. */
 		from = add_last_children(m, i, from, process_newest_pid(), NO_ADOPTER);
-		may_fork = i == 0 || process_read(pid).is_active;
+		bool may_fork = i == 0 || process_read(pid).is_active;
 		before = process_newest_pid();
 
 		count.found++;
@@ -262,7 +249,7 @@ members_signal(struct members *m, int signal, int64_t fork_wait_until)
 
 		/* Cleanup commands that a trap starts must not get the signal.  Once a trap runs,
 		 * any new orphan may be such a command. */
-		to = has_trap ? before : process_newest_pid();
+		pid_t to = has_trap ? before : process_newest_pid();
 		(void)add_last_children(m, i, from, to, may_fork ? adopter : NO_ADOPTER);
 		if (has_trap)
 			adopter = NO_ADOPTER;

@@ -13,12 +13,10 @@
 static pid_t
 wrap_limit(struct pid_range r)
 {
-	pid_t limit;
-
 	if (r.to >= r.from || r.to < FIRST_AFTER_WRAP)
 		return 0;
 
-	limit = process_pid_limit();
+	pid_t limit = process_pid_limit();
 	return r.from <= limit && limit - r.from <= IDS_BEFORE_WRAP_MAX ? limit : 0;
 }
 

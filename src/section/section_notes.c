@@ -43,7 +43,6 @@ section_notes_open(int64_t byte)
 	const struct dirent *entry;
 	int fd = -1;
 	DIR *dir;
-	ssize_t n;
 
 	snprintf(name, sizeof(name), NAME, byte);
 	snprintf(path, sizeof(path), "/proc/%d/fd", (int)mark_front(byte));
@@ -53,7 +52,7 @@ section_notes_open(int64_t byte)
 	while (fd == -1) {
 		if ((entry = readdir(dir)) == NULL)
 			break;
-		n = readlinkat(dirfd(dir), entry->d_name, target, sizeof(target));
+		ssize_t n = readlinkat(dirfd(dir), entry->d_name, target, sizeof(target));
 		if (n > 0 && memmem(target, (size_t)n, name, strlen(name)) != NULL)
 			fd = openat(dirfd(dir), entry->d_name, O_RDWR | O_APPEND | O_CLOEXEC);
 	}
@@ -107,17 +106,16 @@ section_notes_read(int fd, struct section_notes *notes)
 {
 	char text[sizeof(notes->words)];
 	ssize_t n = 0;
-	const char *owner, *unlocker;
 
 	if (fd != -1)
 		n = pread(fd, text, sizeof(text) - 1, 0);
 	text[n > 0 ? n : 0] = '\0';
 
 	notes->script = atoi(text);
-	owner = find_last(text, OWNER);
+	const char *owner = find_last(text, OWNER);
 	notes->owner = owner != NULL ? atoi(owner + strlen(OWNER)) : 0;
 
-	unlocker = find_last(text, UNLOCKER);
+	const char *unlocker = find_last(text, UNLOCKER);
 	notes->has_waiting_unlock = unlocker != NULL && strstr(unlocker, ANSWERED) == NULL;
 	notes->is_stopping = strstr(text, STOPPING) != NULL;
 	notes->has_begun = strstr(text, " " TOKEN_PREFIX) != NULL;

@@ -10,12 +10,11 @@ boot_id(void)
 {
 	static char id[40];
 	ssize_t n = -1;
-	int fd;
 
 	if (id[0] != '\0')
 		return id;
 
-	fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
+	int fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
 	if (fd != -1) {
 		n = read(fd, id, sizeof(id) - 1);
 		close(fd);

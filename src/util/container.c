@@ -31,9 +31,8 @@ container_has_client_under(pid_t root)
 {
 	struct process_table t = process_table_read_tree(root, SEARCHED_MAX);
 	bool found = false;
-	size_t i;
 
-	for (i = 0; i < t.count; i++)
+	for (size_t i = 0; i < t.count; i++)
 		found |= is_one_of(t.processes[i], CLIENTS);
 	free(t.processes);
 	return found;

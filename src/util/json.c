@@ -12,11 +12,10 @@
 static void
 put_string(struct buf *out, const char *text)
 {
-	const char *p;
 	size_t len;
 
 	buf_puts(out, "\"");
-	for (p = text; *p != '\0'; p += MAX(len, 1)) {
+	for (const char *p = text; *p != '\0'; p += MAX(len, 1)) {
 		len = text_char_len(p, SIZE_MAX);
 		if (len == 0)
 			buf_printf(out, "\\ufffd%02X", (unsigned char)*p);

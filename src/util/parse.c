@@ -80,9 +80,7 @@ parse_is_one_of(const char *text, size_t len, const char *words)
 static int64_t
 get_unit_ns(const char *name, size_t len)
 {
-	size_t i;
-
-	for (i = 0; i < sizeof(units) / sizeof(units[0]); i++)
+	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
 		if (parse_is_one_of(name, len, units[i].names))
 			return units[i].ns;
 	return 0;
@@ -93,11 +91,10 @@ get_unit_ns(const char *name, size_t len)
 static bool
 digits_to_number(const char *text, size_t len, int64_t max, int64_t *value)
 {
-	int64_t n = 0, digit;
-	size_t i;
+	int64_t n = 0;
 
-	for (i = 0; i < len; i++) {
-		digit = text[i] - '0';
+	for (size_t i = 0; i < len; i++) {
+		int64_t digit = text[i] - '0';
 		if (digit < 0 || digit > 9 || digit > max || n > (max - digit) / 10)
 			return false;
 		n = n * 10 + digit;
@@ -146,9 +143,9 @@ read_decimal(const char **text, const char *points, struct decimal *d)
 static void
 add_part(struct sum *sum, const struct decimal *d, int64_t unit_ns)
 {
-	int64_t n, max;
+	int64_t n;
 
-	max = unit_ns < MS ? INT64_MAX : DURATION_MAX_MS / (unit_ns / MS);
+	int64_t max = unit_ns < MS ? INT64_MAX : DURATION_MAX_MS / (unit_ns / MS);
 	if (sum->too_large || !digits_to_number(d->whole, d->whole_len, max, &n)) {
 		sum->too_large = true;
 		return;
@@ -171,8 +168,6 @@ static int
 add_parts(const char *text, struct sum *sum, struct fault *why)
 {
 	struct decimal d;
-	int64_t unit;
-	size_t len;
 	bool first = true;
 
 	for (; first || *text != '\0'; first = false) {
@@ -193,8 +188,8 @@ add_parts(const char *text, struct sum *sum, struct fault *why)
 			return fault_set_advised(why, FAULT_USAGE, "example: 1h30m",
 			    "has no unit after its last number");
 
-		len = strspn(text, " \t");
-		unit = *text == '\0' ? SECOND : 0;
+		size_t len = strspn(text, " \t");
+		int64_t unit = *text == '\0' ? SECOND : 0;
 		text += len;
 		len = strcspn(text, "0123456789., \t");
 		if (len == 1 && *text == 'M')
@@ -220,7 +215,7 @@ add_iso_parts(const char *text, struct sum *sum, struct fault *why)
 {
 	static const char order[] = "YMWDTHMS";
 	static const int64_t ns[] = { VARIES, VARIES, WEEK, DAY, 0, HOUR, MINUTE, SECOND };
-	const char *next = order, *const t = strchr(order, 'T'), *unit;
+	const char *next = order, *const t = strchr(order, 'T');
 	struct decimal d;
 
 	do {
@@ -231,7 +226,7 @@ add_iso_parts(const char *text, struct sum *sum, struct fault *why)
 
 		if (!read_decimal(&text, ".,", &d) || *text == '\0')
 			return refuse_as_no_duration(why);
-		unit = strchr(next, toupper((unsigned char)*text++));
+		const char *unit = strchr(next, toupper((unsigned char)*text++));
 		if (unit == NULL || (next <= t && unit >= t))
 			return refuse_as_no_duration(why);
 		next = unit + 1;

@@ -52,12 +52,11 @@ static const struct {
 static int
 parse_realtime_offset(const char *text, char sign, int base)
 {
-	int64_t n;
-
 	if (*text == '\0')
 		return base;
 
-	n = parse_digits(text + 1, strlen(text + 1), 0, SIGRTMAX - SIGNAL_RTMIN_OF_COMMANDS);
+	int64_t n =
+	    parse_digits(text + 1, strlen(text + 1), 0, SIGRTMAX - SIGNAL_RTMIN_OF_COMMANDS);
 	if (*text != sign || n == -1)
 		return -1;
 	return sign == '+' ? base + (int)n : base - (int)n;
@@ -67,7 +66,6 @@ int
 signal_parse(const char *text)
 {
 	int64_t n = parse_digits(text, strlen(text), 1, SIGRTMAX);
-	size_t i;
 
 	if (n != -1)
 		return (int)n;
@@ -79,7 +77,7 @@ signal_parse(const char *text)
 	if (strncasecmp(text, "RTMAX", 5) == 0)
 		return parse_realtime_offset(text + 5, '-', SIGRTMAX);
 
-	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (strcasecmp(names[i].name, text) == 0)
 			return names[i].number;
 	return -1;
@@ -88,9 +86,7 @@ signal_parse(const char *text)
 const char *
 signal_name(int number, char *out, size_t cap)
 {
-	size_t i;
-
-	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
 		if (names[i].number == number) {
 			snprintf(out, cap, "SIG%s", names[i].name);
 			return out;

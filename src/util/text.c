@@ -16,8 +16,8 @@ text_char_len(const char *text, size_t len)
 {
 	/* least[n] is the smallest code point that needs n bytes. */
 	static const uint32_t least[] = { 0, 0, 0x80, 0x800, 0x10000 };
-	uint32_t byte = (unsigned char)text[0], code;
-	size_t size, i;
+	uint32_t byte = (unsigned char)text[0];
+	size_t size;
 
 	if (byte < 0x80)
 		return 1;
@@ -33,11 +33,11 @@ text_char_len(const char *text, size_t len)
 
 	if (size > len)
 		return 0;
-	for (i = 1; i < size; i++)
+	for (size_t i = 1; i < size; i++)
 		if ((text[i] & 0xc0) != 0x80)
 			return 0;
 
-	code = text_code_point(text, size);
+	uint32_t code = text_code_point(text, size);
 	if (code < least[size] || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff))
 		return 0;
 	return size;
@@ -47,11 +47,10 @@ uint32_t
 text_code_point(const char *text, size_t char_len)
 {
 	uint32_t code = (unsigned char)text[0];
-	size_t i;
 
 	if (char_len > 1)
 		code &= 0x7fu >> char_len;
-	for (i = 1; i < char_len; i++)
+	for (size_t i = 1; i < char_len; i++)
 		code = code << 6 | (text[i] & 0x3f);
 	return code;
 }
@@ -72,9 +71,8 @@ text_is_control(uint32_t code)
 		{ 0xfeff, 0xfeff }, /* byte order mark */
 		{ 0xfff9, 0xfffb }, /* annotations */
 	};
-	size_t i;
 
-	for (i = 0; i < sizeof(ranges) / sizeof(ranges[0]) && code >= ranges[i][0]; i++)
+	for (size_t i = 0; i < sizeof(ranges) / sizeof(ranges[0]) && code >= ranges[i][0]; i++)
 		if (code <= ranges[i][1])
 			return true;
 	return false;
@@ -98,17 +96,16 @@ size_t
 text_escape_part(char *out, size_t cap, const char *text, size_t len, size_t *used)
 {
 	char piece[8];
-	const char *from;
-	size_t done = 0, i = 0, n, step;
+	size_t done = 0, i = 0;
 
 	*used = 0;
 	if (cap == 0)
 		return 0;
 
 	while (i < len) {
-		from = text + i;
-		n = text_char_len(from, len - i);
-		step = n;
+		const char *from = text + i;
+		size_t n = text_char_len(from, len - i);
+		size_t step = n;
 		if (n == 0 || text_is_control(text_code_point(from, n))) {
 			n = escape_byte(*from, piece, sizeof(piece));
 			from = piece;
@@ -180,14 +177,14 @@ text_escape_commands(char *out, const char *text, size_t len)
 {
 	const char *colon = NULL;
 	char piece[8];
-	size_t done = 0, i, n;
+	size_t done = 0;
 
-	for (i = 0; i < len; i++) {
+	for (size_t i = 0; i < len; i++) {
 		if (i == 0 || text[i - 1] == '\n')
 			colon = find_command_colon(text + i, len - i);
 
 		if (text + i == colon || text_is_command_bracket(text, i)) {
-			n = escape_byte(text[i], piece, sizeof(piece));
+			size_t n = escape_byte(text[i], piece, sizeof(piece));
 			memcpy(out + done, piece, n);
 			done += n;
 		} else
@@ -199,13 +196,13 @@ text_escape_commands(char *out, const char *text, size_t len)
 size_t
 text_len_fitting_bytes(const char *text, size_t len, size_t max)
 {
-	size_t i = 0, n;
+	size_t i = 0;
 
 	if (len <= max)
 		return len;
 
 	while (i < max) {
-		n = text_char_len(text + i, len - i);
+		size_t n = text_char_len(text + i, len - i);
 		if (n == 0)
 			n = 1;
 		if (n > max - i)
@@ -222,7 +219,6 @@ columns_of_code_point(uint32_t code)
 {
 	static locale_t utf8;
 	static bool loaded;
-	locale_t old;
 	int columns = -1;
 
 	if (code < 0x80)
@@ -233,7 +229,7 @@ columns_of_code_point(uint32_t code)
 	loaded = true;
 
 	if (utf8 != (locale_t)0) {
-		old = uselocale(utf8);
+		locale_t old = uselocale(utf8);
 		columns = wcwidth((wchar_t)code);
 		uselocale(old);
 	}
@@ -262,9 +258,9 @@ columns_of_char(const char *text, size_t len, size_t *step)
 size_t
 text_count_columns(const char *text, size_t len)
 {
-	size_t i, step, n = 0;
+	size_t step, n = 0;
 
-	for (i = 0; i < len; i += step)
+	for (size_t i = 0; i < len; i += step)
 		n += columns_of_char(text + i, len - i, &step);
 	return n;
 }
@@ -310,12 +306,11 @@ text_crc32(const void *data, size_t len)
 {
 	const unsigned char *p = data;
 	uint32_t crc = UINT32_MAX;
-	int bit;
 
 	/* The usual table is not needed, since all texts are short, such as the name of a lock. */
 	for (; len > 0; len--) {
 		crc ^= *p++;
-		for (bit = 0; bit < 8; bit++)
+		for (int bit = 0; bit < 8; bit++)
 			crc = crc >> 1 ^ (crc & 1 ? UINT32_C(0xedb88320) : 0);
 	}
 	return ~crc;
@@ -356,12 +351,11 @@ text_format_duration(int64_t ms, char out[TEXT_DURATION_MAX])
 	} units[] = { { 86400000, "d" }, { 3600000, "h" }, { 60000, "min" } };
 	int64_t unit = 1000;
 	const char *name = "s";
-	size_t i;
 
 	if (ms < 0)
 		return strcpy(out, "no expiry");
 
-	for (i = 0; i < sizeof(units) / sizeof(units[0]); i++)
+	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
 		if (ms >= 2 * units[i].ms) {
 			unit = units[i].ms;
 			name = units[i].name;

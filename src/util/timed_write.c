@@ -39,8 +39,6 @@ write_with_timer(int fd, const void *data, size_t len, int number, const timer_t
 	struct sigaction act = { .sa_flags = SA_SIGINFO }, old_act;
 	struct itimerval old_alarm;
 	sigset_t set, old_mask, pending;
-	ssize_t n;
-	int error;
 
 	/* These calls can't fail with these arguments. */
 	act.sa_sigaction = on_signal;
@@ -55,8 +53,8 @@ write_with_timer(int fd, const void *data, size_t len, int number, const timer_t
 	else
 		setitimer(ITIMER_REAL, &every_us, &old_alarm);
 
-	n = write(fd, data, len);
-	error = errno;
+	ssize_t n = write(fd, data, len);
+	int error = errno;
 
 	/* Stop the timer before its signal is blocked again.  Otherwise a last
 	 * signal could stay pending, and the rest of rlock would receive it. */
