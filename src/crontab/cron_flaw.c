@@ -75,14 +75,13 @@ static enum cron_flaw
 report_user(const char *file, bool is_installed, int number, const char *user, struct fault *why)
 {
 	if (!looks_like_user(user)) {
-		fault_set_advised(why, FAULT_USAGE, "in this file, one follows the time fields",
+		fault_refuse(why, "in this file, one follows the time fields",
 		    "cron cannot start line %d of %.200s, because it has no user name", number,
 		    file);
 		return CRON_FLAW_CERTAIN;
 	}
 
-	fault_set_advised(why, FAULT_USAGE,
-	    "without that user, Debian's cron ignores the whole file",
+	fault_refuse(why, "without that user, Debian's cron ignores the whole file",
 	    "line %d of %.200s names the user '%.100s', who %s on this host", number, file, user,
 	    SEES_ALL_USERS ? "does not exist" : "is not in /etc/passwd");
 	return is_installed && SEES_ALL_USERS ? CRON_FLAW_CERTAIN : CRON_FLAW_POSSIBLE;
@@ -211,7 +210,7 @@ find_reason_of_debian(const char *path, const struct stat *file, const char *tex
 static enum cron_flaw
 report_file(enum cron_flaw flaw, const char *path, const char *reason, struct fault *why)
 {
-	fault_set(why, FAULT_USAGE, 0, "%s ignores %.200s, because %s",
+	fault_set_usage(why, "%s ignores %.200s, because %s",
 	    flaw == CRON_FLAW_CERTAIN ? "cron" : "Debian's cron", path, reason);
 	return flaw;
 }

@@ -93,12 +93,12 @@ refuse_second_line(const struct search *s, struct fault *fault)
 	const struct cron_installed *first = s->found, *second = &s->current;
 
 	if (strcmp(first->name, second->name) == 0)
-		return fault_set_advised(fault, FAULT_USAGE, "give each job its own first -k",
+		return fault_refuse(fault, "give each job its own first -k",
 		    "the crontab %.200s has this job twice, in lines %d and %d", first->name,
 		    first->line, second->line);
 
-	fault_set(fault, FAULT_USAGE, 0, "the crontabs %.150s and %.150s both have this job",
-	    first->name, second->name);
+	fault_set_usage(fault, "the crontabs %.150s and %.150s both have this job", first->name,
+	    second->name);
 	return fault_advise(fault, "add one of these two names after that of the job");
 }
 
@@ -256,7 +256,7 @@ explain_miss(const struct search *s, struct fault *fault)
 	}
 
 	if (s->name != NULL && !s->has_crontab)
-		return fault_set_advised(fault, FAULT_USAGE,
+		return fault_refuse(fault,
 		    "after the one job, name /etc/crontab, a file in /etc/cron.d, or your user for your own crontab",
 		    "'%.200s' is not an installed crontab", s->name);
 
@@ -266,11 +266,10 @@ explain_miss(const struct search *s, struct fault *fault)
 		snprintf(searched, sizeof(searched),
 		    "%.100s's crontab, /etc/crontab or /etc/cron.d", s->user->pw_name);
 	if (s->keys[0] == '\0')
-		return fault_set_advised(fault, FAULT_USAGE, advice,
-		    "found no job with --every in %s on this host", searched);
-	return fault_set_advised(fault, FAULT_USAGE, advice,
-	    "no such job in %s on this host; found only %s%s", searched, s->keys,
-	    is_cut ? "..." : "");
+		return fault_refuse(fault, advice, "found no job with --every in %s on this host",
+		    searched);
+	return fault_refuse(fault, advice, "no such job in %s on this host; found only %s%s",
+	    searched, s->keys, is_cut ? "..." : "");
 }
 
 int

@@ -183,13 +183,12 @@ split_job(char *text, struct cron_line *line, struct fault *fault)
 	char *mark = find_mark(text), *end;
 
 	if (mark == NULL && strstr(text, NO_BREAK_SPACE) != NULL)
-		return fault_set_advised(fault, FAULT_USAGE, "write normal spaces",
+		return fault_refuse(fault, "write normal spaces",
 		    "no mark is found, and the line has no-break spaces, as from a web page");
 	if (mark == NULL)
-		return fault_set_advised(fault, FAULT_USAGE, BOTH_MARKS, "the job has no mark");
+		return fault_refuse(fault, BOTH_MARKS, "the job has no mark");
 	if ((end = strchr(mark, ')')) == NULL)
-		return fault_set_advised(fault, FAULT_USAGE, "close it before the command",
-		    "the mark has no ')'");
+		return fault_refuse(fault, "close it before the command", "the mark has no ')'");
 
 	*line = (struct cron_line) { .kind = is_rlock(mark + 1) ? CRON_ONE_HOST : CRON_EVERY_HOST };
 	*mark++ = '\0';
@@ -200,18 +199,17 @@ split_job(char *text, struct cron_line *line, struct fault *fault)
 	line->command = end + count_blanks(end);
 
 	if (line->times[0] == '\0')
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "put the mark after the five time fields",
+		return fault_refuse(fault, "put the mark after the five time fields",
 		    "the job has no schedule before its mark");
 	if (line->command[0] == '\0' || strchr("#;&|", line->command[0]) != NULL)
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "put the mark directly before the command", "no command follows the mark");
+		return fault_refuse(fault, "put the mark directly before the command",
+		    "no command follows the mark");
 	if (clean_blanks(span_from_text(line->command)).at != line->command)
-		return fault_set_advised(fault, FAULT_USAGE, "write a normal space",
+		return fault_refuse(fault, "write a normal space",
 		    "a no-break or invisible space follows the mark, as from a web page");
 	if (has_second_mark(line->command))
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "keep the first, or give each job a line of its own", "the job has two marks");
+		return fault_refuse(fault, "keep the first, or give each job a line of its own",
+		    "the job has two marks");
 	return 0;
 }
 
@@ -246,7 +244,7 @@ cron_line_split(char *text, struct cron_line *line, struct fault *fault)
 	if (!split_unless_job(text, line))
 		return split_job(text, line, fault);
 	if (has_mark && line->kind == CRON_SETTING)
-		return fault_set_advised(fault, FAULT_USAGE,
+		return fault_refuse(fault,
 		    "give the setting a line of its own, or if the mark is part of its value, quote that",
 		    "cron takes the whole line for a setting of %.100s", line->name);
 	return 0;

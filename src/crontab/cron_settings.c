@@ -21,20 +21,19 @@ check_own_setting(const struct cron_line *line, struct fault *fault)
 	bool is_prefix = strcmp(line->name, "RLOCK_PREFIX") == 0;
 
 	if (clean_line(span_from_text(line->value)).len == 0)
-		return fault_set_advised(fault, FAULT_USAGE,
+		return fault_refuse(fault,
 		    is_prefix ?
 			"remove that setting; for no prefix, also write prefix = \"\" in /etc/rlock.conf" :
 			"remove that setting",
 		    "%s is empty, so rlock would refuse to run the jobs", line->name);
 	if (needs_expansion(line->value, strcmp(line->name, "RLOCK_URL") == 0))
-		return fault_set_advised(fault, FAULT_USAGE,
+		return fault_refuse(fault,
 		    "write the value itself; if you mean that character, use /etc/rlock.conf instead",
 		    "cron does not expand '$', '`' or '~' in %s", line->name);
 	/* The prefix becomes a word of the command, where the crons disagree about these, and
 	 * where it must not look like an option. */
 	if (is_prefix && (strpbrk(line->value, "%#\\") != NULL || line->value[0] == '-'))
-		return fault_set_advised(fault, FAULT_USAGE,
-		    "set the prefix in /etc/rlock.conf instead",
+		return fault_refuse(fault, "set the prefix in /etc/rlock.conf instead",
 		    "a job's line cannot carry a '%%', '#', '\\' or leading '-' in RLOCK_PREFIX");
 	return 0;
 }
@@ -61,7 +60,7 @@ cron_settings_apply(struct cron_settings *s, const struct cron_line *line, struc
 	}
 
 	if (line->lacks_quotes)
-		return fault_set_advised(fault, FAULT_USAGE,
+		return fault_refuse(fault,
 		    "put one pair of quotes around all of it, as in A=\"\" or A='\"b\" c'",
 		    "Debian's cron cannot read the value of %.100s, and would ignore the whole file",
 		    line->name);

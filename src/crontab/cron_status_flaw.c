@@ -220,8 +220,7 @@ cron_status_flaw_report(uint64_t flaws, const char *command, const char *shell, 
 	int place = __builtin_ctzll(flaws & places << flaw) - (int)flaw;
 	bool is_enclosed = place % FLAW_IN_STRING != 0 && messages[flaw].advice_if_enclosed != NULL;
 
-	fault_set(fault, FAULT_USAGE, 0, "%s%s%s",
-	    place >= FLAW_IN_STRING ? "in the -c string, " : "",
+	fault_set_usage(fault, "%s%s%s", place >= FLAW_IN_STRING ? "in the -c string, " : "",
 	    is_enclosed ? "between brackets or in a pipeline, " : "", messages[flaw].cause);
 	advise(flaw, place, command, shell, fault);
 	return -1;

@@ -18,7 +18,7 @@ shell_check_refuse_builtin(const char *name, struct fault *fault)
 {
 	if (!parse_is_one_of(name, strlen(name), SHELL_BUILTINS))
 		return 0;
-	fault_set_advised(fault, FAULT_USAGE,
+	fault_refuse(fault,
 	    "put it before rlock, or put the whole line into -c; for a program with that name, give its path",
 	    "'%s' is a shell builtin, so it would have no effect, and the rest of the line would run without the lock",
 	    name);
@@ -42,7 +42,7 @@ shell_check_refuse_background(const char *string, struct fault *fault)
 {
 	if (!ends_in_background(string))
 		return 0;
-	return fault_set_advised(fault, FAULT_USAGE, "remove it, or start a daemon with setsid -f",
+	return fault_refuse(fault, "remove it, or start a daemon with setsid -f",
 	    "the command ends in '&', so it would run without the lock, and always count as a success");
 }
 
@@ -74,6 +74,6 @@ shell_check_is_unquoted_schedule(char *const *words)
 int
 shell_check_refuse_unquoted_schedule(struct fault *fault)
 {
-	return fault_set_advised(fault, FAULT_USAGE, "put it in quotes, as in --every '0 2 * * *'",
+	return fault_refuse(fault, "put it in quotes, as in --every '0 2 * * *'",
 	    "option --every: the schedule has no quotes, so the shell has split it into several arguments");
 }

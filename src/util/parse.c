@@ -23,8 +23,7 @@
 static int
 refuse_as_no_duration(struct fault *why)
 {
-	return fault_set_advised(why, FAULT_USAGE, "examples: 30, 500ms, 10m, 1d",
-	    "is not a duration");
+	return fault_refuse(why, "examples: 30, 500ms, 10m, 1d", "is not a duration");
 }
 
 /* The units of Go and of systemd, and their usual plurals.  Go takes both the
@@ -177,15 +176,15 @@ add_parts(const char *text, struct sum *sum, struct fault *why)
 			return refuse_as_no_duration(why);
 
 		if (*text == ',' && count_leading_digits(text + 1) > 0)
-			return fault_set_advised(why, FAULT_USAGE, "write 1.5 or 1500",
+			return fault_refuse(why, "write 1.5 or 1500",
 			    "has a comma, which could separate decimals or thousands");
 		if (*text == ':' && count_leading_digits(text + 1) > 0)
-			return fault_set_advised(why, FAULT_USAGE, "write 1h30m or 1m30s",
+			return fault_refuse(why, "write 1h30m or 1m30s",
 			    "has a colon, but no units");
 		/* For systemd, the 30 in "1h 30" is seconds.  For people, it is
 		 * minutes. */
 		if (*text == '\0' && !first)
-			return fault_set_advised(why, FAULT_USAGE, "example: 1h30m",
+			return fault_refuse(why, "example: 1h30m",
 			    "has no unit after its last number");
 
 		size_t len = strspn(text, " \t");
@@ -193,12 +192,12 @@ add_parts(const char *text, struct sum *sum, struct fault *why)
 		text += len;
 		len = strcspn(text, "0123456789., \t");
 		if (len == 1 && *text == 'M')
-			return fault_set_advised(why, FAULT_USAGE, "write m for minutes",
+			return fault_refuse(why, "write m for minutes",
 			    "has the unit M, which could mean minutes or months");
 		if (unit == 0)
 			unit = get_unit_ns(text, len);
 		if (unit == VARIES)
-			return fault_set_advised(why, FAULT_USAGE, "write days: 30d",
+			return fault_refuse(why, "write days: 30d",
 			    "has months or years, whose length varies");
 		if (unit == 0)
 			return refuse_as_no_duration(why);
@@ -236,7 +235,7 @@ add_iso_parts(const char *text, struct sum *sum, struct fault *why)
 			add_part(sum, &d, ns[unit - order]);
 		else if (strspn(d.whole, "0") < d.whole_len ||
 		    strspn(d.fraction, "0") < d.fraction_len)
-			return fault_set_advised(why, FAULT_USAGE, "for five minutes, write PT5M",
+			return fault_refuse(why, "for five minutes, write PT5M",
 			    "has months or years, whose length varies");
 	} while (*text != '\0');
 	return 0;
