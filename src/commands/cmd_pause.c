@@ -131,14 +131,12 @@ static int
 print_pauses(const struct named_jobs *jobs)
 {
 	int64_t length_ms = jobs->cfg->pause_ms;
-	char length[TEXT_DURATION_MAX];
 	struct buf text = { 0 };
 
 	for (const struct named_job *job = jobs->first; job != NULL; job = job->next) {
 		job_text_begin_line(&text, job->name);
 		if (length_ms > 0)
-			buf_printf(&text, "paused for %s\n",
-			    text_format_exact_duration(length_ms, length));
+			buf_printf(&text, "paused for %s\n", TEXT_EXACT_DURATION(length_ms));
 		else
 			buf_puts(&text, "paused until --resume\n");
 	}
@@ -173,17 +171,17 @@ has_to_wait(const struct named_job *job, struct deadlines until)
 static void
 explain_wait(const struct named_jobs *jobs, const struct named_job *job)
 {
-	char who[MESSAGE_HOLDER_MAX], id[TOKEN_ID_LEN + 1], command[SUGGESTION_MAX];
+	char id[TOKEN_ID_LEN + 1], command[SUGGESTION_MAX];
 	const struct suggestion stop = { "stop", job->name, token_id(job->holder, id), NULL };
 	struct log log = log_of_job(jobs, job);
 
 	if (job->is_outside_job)
 		log_say_event(&log, message_level_for_person(), LOG_DETAIL,
 		    "waiting for another command that is using the lock: %s",
-		    message_holder(job->holder, who));
+		    MESSAGE_HOLDER(job->holder));
 	else
 		log_say_event(&log, message_level_for_person(), LOG_DETAIL,
-		    "waiting for the run by %s (to end it: %s)", message_holder(job->holder, who),
+		    "waiting for the run by %s (to end it: %s)", MESSAGE_HOLDER(job->holder),
 		    suggestion_format(jobs->cfg, stop, command, sizeof(command)));
 }
 
@@ -268,12 +266,12 @@ static void
 report_other_command(const struct named_jobs *jobs, const struct named_job *job)
 {
 	const struct suggestion status = { .action = "status", .key = job->name };
-	char who[MESSAGE_HOLDER_MAX], command[SUGGESTION_MAX];
+	char command[SUGGESTION_MAX];
 	struct log log = log_of_job(jobs, job);
 
 	log_say(&log, LOG_LEVEL_NORMAL,
 	    "paused, but another command is using the lock: %s (%sto see whether it has ended: %s)",
-	    message_holder(job->holder, who),
+	    MESSAGE_HOLDER(job->holder),
 	    jobs->cfg->wait_ms == CONFIG_FOREVER ? "to wait next time, add -w; " : "",
 	    suggestion_format(jobs->cfg, status, command, sizeof(command)));
 }
@@ -282,7 +280,6 @@ static void
 report_unless_idle(const struct named_jobs *jobs, const struct named_job *job)
 {
 	struct log log = log_of_job(jobs, job);
-	char who[MESSAGE_HOLDER_MAX];
 
 	if (job->verdict != VERDICT_OK)
 		log_say(&log, LOG_LEVEL_NORMAL,
@@ -293,7 +290,7 @@ report_unless_idle(const struct named_jobs *jobs, const struct named_job *job)
 		report_other_command(jobs, job);
 	else
 		log_say(&log, LOG_LEVEL_NORMAL, "paused, but it is still being run by %s",
-		    message_holder(job->holder, who));
+		    MESSAGE_HOLDER(job->holder));
 	jobs->outcome->kind = OUTCOME_BUSY;
 }
 

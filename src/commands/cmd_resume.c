@@ -53,7 +53,6 @@ static void
 put_acquirers(struct buf *out, const struct config *cfg, const struct named_job *job)
 {
 	const struct lock_status *s = &job->status;
-	char who[MESSAGE_HOLDER_MAX];
 
 	for (size_t i = 0; i < s->holder_count; i++) {
 		if (!token_is_from_acquire(s->holders[i].token))
@@ -61,7 +60,7 @@ put_acquirers(struct buf *out, const struct config *cfg, const struct named_job 
 
 		job_text_begin_line(out, job->name);
 		buf_printf(out, "its runs wait for the lock, which was taken with --acquire by %s",
-		    message_holder(s->holders[i].token, who));
+		    MESSAGE_HOLDER(s->holders[i].token));
 		put_advice(out, cfg, "see",
 		    (struct suggestion) { .action = "status", .key = job->name });
 	}

@@ -279,7 +279,7 @@ text_len_fitting_columns(const char *text, size_t len, size_t columns)
 }
 
 const char *
-text_format_seconds(char out[TEXT_SECONDS_MAX], int64_t ms)
+text_format_seconds(int64_t ms, char out[TEXT_SECONDS_MAX])
 {
 	snprintf(out, TEXT_SECONDS_MAX, "%" PRId64 ".%02d", ms / 1000, abs((int)(ms % 1000)) / 10);
 	return out;

@@ -57,7 +57,8 @@ size_t text_len_fitting_columns(const char *text, size_t len, size_t columns);
 
 /* Writes ms as seconds ("3.25" for 3250) to out.  Returns out. */
 #define TEXT_SECONDS_MAX 24
-const char *text_format_seconds(char out[TEXT_SECONDS_MAX], int64_t ms);
+const char *text_format_seconds(int64_t ms, char out[TEXT_SECONDS_MAX]);
+#define TEXT_SECONDS(ms) text_format_seconds(ms, (char[TEXT_SECONDS_MAX]) {})
 
 /* Appends as much as fits to the string in out[cap]. */
 void text_append(char *out, size_t cap, const char *format, ...)
@@ -67,9 +68,11 @@ void text_append(char *out, size_t cap, const char *format, ...)
  * Returns out. */
 #define TEXT_DURATION_MAX 32
 const char *text_format_duration(int64_t ms, char out[TEXT_DURATION_MAX]);
+#define TEXT_DURATION(ms) text_format_duration(ms, (char[TEXT_DURATION_MAX]) {})
 
 /* Writes a duration in the syntax of the options, such as "90s" or "366d".  Returns out. */
 const char *text_format_exact_duration(int64_t ms, char out[TEXT_DURATION_MAX]);
+#define TEXT_EXACT_DURATION(ms) text_format_exact_duration(ms, (char[TEXT_DURATION_MAX]) {})
 
 /* Returns the CRC-32 of gzip and zlib (RFC 1952, section 8).  --shard uses it to choose one of
  * several locks, and a standard checksum lets other programs make the same choice. */

@@ -200,8 +200,8 @@ numbers(void)
 {
 	char out[TEXT_SECONDS_MAX];
 
-	CHECK_STR(text_format_seconds(out, 3250), "3.25");
-	CHECK_STR(text_format_seconds(out, 69), "0.06");
+	CHECK_STR(text_format_seconds(3250, out), "3.25");
+	CHECK_STR(text_format_seconds(69, out), "0.06");
 }
 
 int
