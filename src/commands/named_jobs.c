@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "util/log.h"
+#include "util/password.h"
 #include "util/text.h"
-#include "options/password.h"
 #include "options/suggestion.h"
 #include "commands/find_locks.h"
 

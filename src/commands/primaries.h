@@ -6,7 +6,7 @@
 #ifndef RLOCK_PRIMARIES_H
 #define RLOCK_PRIMARIES_H
 
-#include "options/endpoint.h"
+#include "url/endpoint.h"
 #include "redis/discovery.h"
 #include "commands/query.h"
 

@@ -7,10 +7,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "util/span.h"
 #include "util/system.h"
 #include "util/text.h"
-#include "options/span.h"
-#include "options/text_file.h"
+#include "util/text_file.h"
 #include "process/program.h"
 #include "crontab/cron_job.h"
 

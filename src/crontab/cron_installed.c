@@ -10,8 +10,8 @@
 
 #include "util/file.h"
 #include "util/text.h"
+#include "util/text_file.h"
 #include "options/suggestion.h"
-#include "options/text_file.h"
 #include "crontab/cron_job.h"
 
 struct search {

@@ -3,10 +3,10 @@
 
 #include <string.h>
 
+#include "util/clean.h"
+#include "util/shell_text.h"
+#include "util/span.h"
 #include "schedule/schedule.h"
-#include "options/clean.h"
-#include "options/shell_text.h"
-#include "options/span.h"
 
 #define NO_BREAK_SPACE "\xc2\xa0"
 #define BOTH_MARKS \

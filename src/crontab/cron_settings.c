@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "options/clean.h"
-#include "options/span.h"
+#include "util/clean.h"
+#include "util/span.h"
 
 /* A URL's password can have any character.  It ends at an '@', or is among the parameters. */
 static bool

@@ -21,7 +21,7 @@
 #include <unistd.h>
 
 #include "util/system.h"
-#include "options/endpoint.h"
+#include "url/endpoint.h"
 #include "net/name_cache.h"
 
 /* If the first lookup takes longer than this, separate lookups for IPv4 and IPv6 start. */

@@ -12,7 +12,7 @@
 #define RLOCK_ROUTE_PROBE_H
 
 #include "util/loop.h"
-#include "options/endpoint.h"
+#include "url/endpoint.h"
 #include "net/socket.h"
 
 struct route_probe {

@@ -11,7 +11,7 @@
 
 #include "util/fault.h"
 #include "util/loop.h"
-#include "options/endpoint.h"
+#include "url/endpoint.h"
 #include "net/tls.h"
 
 struct socket;

@@ -15,7 +15,7 @@
 #include <sys/socket.h>
 
 #include "util/buf.h"
-#include "options/password.h"
+#include "util/password.h"
 #include "net/tls_api.h"
 #include "net/tls_file.h"
 #include "net/tls_identity.h"

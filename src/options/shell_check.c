@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "util/parse.h"
+#include "util/shell_text.h"
+#include "util/span.h"
 #include "schedule/schedule.h"
-#include "options/shell_text.h"
-#include "options/span.h"
 
 /* Only the name counts, and not whether PATH has such a program.  Fedora has programs named cd,
  * umask and so on, with which "rlock cd DIR && job" would seem to succeed. */

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 
 #include "util/file.h"
-#include "options/span.h"
+#include "util/span.h"
 
 /* This many characters of a line decide whether it belongs to a list. */
 #define START_MAX 32

@@ -11,7 +11,7 @@
 
 #include <stddef.h>
 
-#include "options/endpoint.h"
+#include "url/endpoint.h"
 #include "protocol/reply.h"
 #include "protocol/request.h"
 

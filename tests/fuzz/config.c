@@ -7,10 +7,10 @@
 #include <unistd.h>
 
 #include "fuzz.h"
+#include "util/text_file.h"
 #include "options/config_file.h"
 #include "options/option_table.h"
 #include "options/option_value.h"
-#include "options/text_file.h"
 
 #define OTHER_URL "rediss://nobody@other.invalid:7/9"
 

@@ -2,9 +2,9 @@
 /*
  * values: durations, counts, signals, the cleaning of a value, and the slot of a key.
  */
+#include "util/clean.h"
 #include "util/parse.h"
 #include "util/signal_names.h"
-#include "options/clean.h"
 #include "protocol/keys.h"
 #include "fuzz.h"
 

@@ -7,7 +7,7 @@
 #ifndef RLOCK_URL_PARAMETER_H
 #define RLOCK_URL_PARAMETER_H
 
-#include "options/span.h"
+#include "util/span.h"
 
 /* The order matters: url_query.c refuses a parameter in the wrong kind of URL by its group. */
 enum url_parameter {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "options/span.h"
+#include "util/span.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "options/text_file.h"
+#include "util/text_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

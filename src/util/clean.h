@@ -9,7 +9,7 @@
 
 #include <stdint.h>
 
-#include "options/span.h"
+#include "util/span.h"
 
 /* Drops line ends and byte order marks at both edges.  This is for values in
  * which any other character may be meant: names, paths and passwords. */

@@ -5,8 +5,8 @@
 #ifndef RLOCK_URL_SCHEME_H
 #define RLOCK_URL_SCHEME_H
 
-#include "options/endpoint.h"
-#include "options/span.h"
+#include "util/span.h"
+#include "url/endpoint.h"
 
 /* Sets ep->kind and ep->tls, and sets *rest to what follows "://" or "local:".
  * A text that begins with '/' has no scheme: it is the path of a socket. */

@@ -6,8 +6,8 @@
 #ifndef RLOCK_URL_PART_H
 #define RLOCK_URL_PART_H
 
-#include "options/endpoint.h"
-#include "options/span.h"
+#include "util/span.h"
+#include "url/endpoint.h"
 
 #define URL_DB_UNSET (-1)
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * endpoint: where a server is, and how to log in.  options/url makes one from a URL.
+ * endpoint: where a server is, and how to log in.  url/url makes one from a URL.
  */
 #ifndef RLOCK_ENDPOINT_H
 #define RLOCK_ENDPOINT_H

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-#include "options/url_part.h"
+#include "url/url_part.h"
 
 #include <arpa/inet.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/clean.h"
 #include "util/parse.h"
 #include "util/text.h"
-#include "options/clean.h"
 
 #define PORT_DEFAULT 6379
 #define SENTINEL_PORT_DEFAULT 26379

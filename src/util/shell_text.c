@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "options/shell_text.h"
+#include "util/shell_text.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-#include "options/url_query.h"
+#include "url/url_query.h"
 
 #include <stdlib.h>
 
 #include "util/parse.h"
-#include "options/url_part.h"
+#include "url/url_part.h"
 
 /* What the parameters have said about TLS.  It can be judged only after the last
  * one.  Each span is the name of a parameter, or empty. */

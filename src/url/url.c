@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-#include "options/url.h"
+#include "url/url.h"
 
 #include <string.h>
 
-#include "options/url_part.h"
-#include "options/url_query.h"
-#include "options/url_scheme.h"
+#include "url/url_part.h"
+#include "url/url_query.h"
+#include "url/url_scheme.h"
 
 /* the longest path of a Unix socket, without the NUL */
 #define PATH_LEN_MAX 107

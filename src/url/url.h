@@ -24,7 +24,7 @@
 #ifndef RLOCK_URL_H
 #define RLOCK_URL_H
 
-#include "options/endpoint.h"
+#include "url/endpoint.h"
 
 /*
  * Parses a URL.  Returns 0, or -1 and a fault that says what is wrong with the URL.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "options/clean.h"
+#include "util/clean.h"
 
 #include <stdio.h>
 #include <string.h>

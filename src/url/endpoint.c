@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-#include "options/endpoint.h"
+#include "url/endpoint.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "util/buf.h"
+#include "util/password.h"
 #include "util/text.h"
-#include "options/password.h"
 
 #define UNIX "unix://"
 

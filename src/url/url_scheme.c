@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-#include "options/url_scheme.h"
+#include "url/url_scheme.h"
 
 #include <string.h>
 #include <strings.h>
 
-#include "options/password.h"
+#include "util/password.h"
 
 #define SCHEME_BYTES SPAN_LETTERS SPAN_DIGITS "+-."
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "options/password.h"
+#include "util/password.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -8,9 +8,9 @@
 #include <strings.h>
 #include <sys/stat.h>
 
+#include "util/clean.h"
 #include "util/file.h"
-#include "options/clean.h"
-#include "options/text_file.h"
+#include "util/text_file.h"
 
 #define KEY_LEN_MIN 64 /* an Ed25519 key in base64 */
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "options/url_parameter.h"
+#include "url/url_parameter.h"
 
 #include <ctype.h>
 #include <string.h>

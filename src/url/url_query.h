@@ -5,8 +5,8 @@
 #ifndef RLOCK_URL_QUERY_H
 #define RLOCK_URL_QUERY_H
 
-#include "options/endpoint.h"
-#include "options/url_parameter.h"
+#include "url/endpoint.h"
+#include "url/url_parameter.h"
 
 bool url_query_has(struct span query, enum url_parameter wanted);
 
