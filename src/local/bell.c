@@ -15,6 +15,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "util/signals.h"
 #include "util/system.h"
 
 /* From linux/futex.h, which musl does not provide. */
@@ -60,7 +61,7 @@ bell_ring(int fd, off_t at)
 
 	now -= now == 0;
 	if (pwrite(fd, &now, sizeof(now), at) == -1)
-		system_discard_signal_of_failed_write(errno, NULL);
+		signals_discard_after_write(errno, NULL);
 
 	if (!map_bell(&m, fd, at))
 		return;

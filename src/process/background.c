@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "util/file.h"
+#include "util/signals.h"
 #include "util/system.h"
 
 /* Without /proc, rlock tries the descriptors below this number. */
@@ -59,7 +60,7 @@ is_kept(const void *arg, int fd)
 static void
 background_on_signal(void *loop, struct loop_signal signal)
 {
-	if (system_signal_effect(signal.number) == SIGNAL_TERMINATES)
+	if (signals_effect(signal.number) == SIGNAL_TERMINATES)
 		loop_stop(loop);
 }
 

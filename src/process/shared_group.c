@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "util/process_table.h"
+#include "util/signals.h"
 #include "util/system.h"
 #include "process/descendants.h"
 
@@ -77,7 +78,7 @@ shared_group_signal(pid_t group, int signal, int64_t until)
 		descendants_pause_listed(NULL, group);
 
 	struct process_table t =
-	    pause_in_group(group, &paused, system_signal_asks_to_end(signal) ? until : 0);
+	    pause_in_group(group, &paused, signals_asks_to_end(signal) ? until : 0);
 	if (!process_table_is_available())
 		(void)descendants_signal_children(signal, -1);
 

@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "util/signals.h"
 #include "util/system.h"
 #include "process/listener.h"
 #include "process/program.h"
@@ -27,7 +28,7 @@ join_job(const struct front *f)
 	size_t i;
 
 	for (i = 0; i < sizeof(signals) / sizeof(signals[0]); i++)
-		if (system_signal_effect(signals[i]) != SIGNAL_IGNORED)
+		if (signals_effect(signals[i]) != SIGNAL_IGNORED)
 			sigaction(signals[i], &drop, NULL);
 	if (f->job_group != 0)
 		(void)setpgid(0, f->job_group);
@@ -59,7 +60,7 @@ exec_command(const struct front *f, const struct command_start *start, char *con
 		return ETIME;
 
 	pid_variables_fill(start->pid_variables);
-	system_change_signal_mask(SIG_SETMASK, &start->mask, NULL);
+	signals_change_mask(SIG_SETMASK, &start->mask, NULL);
 	execvpe(argv[0], argv, start->envp);
 	return errno;
 }

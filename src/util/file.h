@@ -42,7 +42,7 @@ const char *file_error_text(int error);
 
 /* Writes the whole text to stdout.  Returns 0, or -1 and sets *fault, for example when the disk is
  * full.  If stdout takes no more, a signal such as SIGTERM ends the wait: the errno of the fault is
- * then EINTR, and the signal stays pending (see system_pending_fatal_signal). */
+ * then EINTR, and the signal stays pending (see signals_pending_fatal). */
 int file_write_stdout(const struct buf *text, struct fault *fault);
 
 #endif

@@ -7,7 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "util/system.h"
+#include "util/signals.h"
 
 #define FIRST_US 20000
 /* The timer repeats, since its first signal may come before the write.  If it fired again before the
@@ -45,8 +45,8 @@ write_with_timer(int fd, const void *data, size_t len, int number, const timer_t
 	sigpending(&pending);
 	foreign = timer == NULL && sigismember(&pending, number) == 1;
 	sigaction(number, &act, &old_act);
-	system_make_set_of_one_signal(&set, number);
-	system_change_signal_mask(SIG_UNBLOCK, &set, &old_mask);
+	signals_make_set_of_one(&set, number);
+	signals_change_mask(SIG_UNBLOCK, &set, &old_mask);
 
 	if (timer != NULL)
 		timer_settime(*timer, 0, &every, NULL);
@@ -62,7 +62,7 @@ write_with_timer(int fd, const void *data, size_t len, int number, const timer_t
 		timer_delete(*timer);
 	else
 		setitimer(ITIMER_REAL, &old_alarm, NULL);
-	system_change_signal_mask(SIG_SETMASK, &old_mask, NULL);
+	signals_change_mask(SIG_SETMASK, &old_mask, NULL);
 	sigaction(number, &old_act, NULL);
 
 	if (foreign)
