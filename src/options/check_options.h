@@ -21,12 +21,4 @@ int check_options_and_complete(struct config *cfg, struct fault *fault);
  * and a fault. */
 int check_options_require_url(const struct config *cfg, struct fault *fault);
 
-/* Prints cfg->warnings, and warns about settings that are less safe than they seem, such as
- * --tls-insecure.  With -v, also says where the URL comes from. */
-void check_options_print_notices(const struct config *cfg);
-
-/* A server has answered.  If the user has named none, tells a person at a terminal so, once in each
- * process. */
-void check_options_note_answer(const struct config *cfg);
-
 #endif
