@@ -8,6 +8,7 @@
 
 #include <limits.h>
 #include <stddef.h>
+#include <sys/stat.h>
 
 #include "util/buf.h"
 #include "util/fault.h"
@@ -36,6 +37,9 @@ int file_replace(const char *target, const struct buf *text, struct fault *fault
  * relative path against the old directory; it returns either `path` or out. */
 void file_leave_directory(void);
 const char *file_absolute_path(const char *path, char out[PATH_MAX]);
+
+/* Do these results of stat(2) describe the same file? */
+bool file_is_same(const struct stat *a, const struct stat *b);
 
 /* Like strerror(3), but ELOOP means a symbolic link, and EINVAL a file that is not regular. */
 const char *file_error_text(int error);
