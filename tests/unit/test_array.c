@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: MIT */
+/*
+ * array: growing from nothing, from any size, and after the count was lowered.
+ */
 #include <stdint.h>
 #include <stdlib.h>
 
