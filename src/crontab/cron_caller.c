@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "util/text.h"
-#include "options/command_line.h"
+#include "options/options.h"
 #include "crontab/cron_environment.h"
 
 static const char *const names[CALLER_VARIABLES] = { [CALLER_URL] = "RLOCK_URL",
@@ -22,7 +22,7 @@ cron_caller_init(struct cron_caller *caller, const struct config *cfg)
 			caller->values[i] = strdup(getenv(names[i]));
 
 	config_init(&caller->settings);
-	caller->has_settings = command_line_read_settings(&caller->settings, 2,
+	caller->has_settings = options_only_read(&caller->settings, 2,
 				   (const char *[]) { "rlock", "--list" }, &(struct fault) {}) == 0;
 }
 
@@ -142,7 +142,7 @@ cron_caller_warn(struct cron_caller *caller, const struct cron_job *job)
 	struct config settings;
 
 	config_init(&settings);
-	if (command_line_read_settings(&settings, cron_job_count_words(job), job->call.words,
+	if (options_only_read(&settings, cron_job_count_words(job), job->call.words,
 		&(struct fault) {}) == 0)
 		warn_about_variables(caller, job, &settings);
 	config_free(&settings);

@@ -1,24 +1,22 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * check_options: refuses options that exclude each other or lack another option that they need,
- * and prints the warnings about the options.
+ * check_options: refuses options that are missing, that exclude each other, or that lack another
+ * option.  It changes nothing.  Each function returns 0, or -1 and a fault.
  */
 #ifndef RLOCK_CHECK_OPTIONS_H
 #define RLOCK_CHECK_OPTIONS_H
 
 #include "options/config.h"
 
-/*
- * To be called after all options were read.  Checks whether they can be combined, reads the
- * password file, and sets the fields that are still missing, such as the server
- * redis://127.0.0.1:6379 if none was given.  Returns 0, or -1 and a fault.
- * On success, *cfg is ready for use.  A pointer in it may be NULL if its option was not given.
- */
-int check_options_and_complete(struct config *cfg, struct fault *fault);
+/* Checks that the command line has only one verb, that the verb has its operand, and that each option
+ * can be used with it.  given[n] says whether the line has the option in row n of option_table. */
+int check_options_for_verb(const struct config *cfg, const bool *given, struct fault *fault);
+
+/* Checks all other rules.  *cfg has to be complete. */
+int check_options(const struct config *cfg, struct fault *fault);
 
 /* Refuses the default server with --every, and if a configuration file was read.  Both are signs of
- * several hosts, which would not exclude each other.  *cfg has to be complete.  Returns 0, or -1
- * and a fault. */
+ * several hosts, which would not exclude each other.  *cfg has to be complete. */
 int check_options_require_url(const struct config *cfg, struct fault *fault);
 
 #endif

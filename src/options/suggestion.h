@@ -39,4 +39,7 @@ int suggestion_advise(const struct config *cfg, const char *lead, struct suggest
 int suggestion_advise_status(const struct config *cfg, const char *lead, const char *key,
     struct fault *fault);
 
+/* The same for a user who has tried to choose a holder in another way than with --id. */
+int suggestion_advise_id(const struct config *cfg, struct fault *fault);
+
 #endif

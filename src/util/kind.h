@@ -6,7 +6,7 @@
 #ifndef RLOCK_KIND_H
 #define RLOCK_KIND_H
 
-enum lock_mode { MODE_EXCLUSIVE, MODE_SHARED, MODE_SLOTS };
+enum lock_mode : int { MODE_EXCLUSIVE, MODE_SHARED, MODE_SLOTS };
 
 struct lock_kind {
 	enum lock_mode	 mode;

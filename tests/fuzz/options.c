@@ -5,7 +5,7 @@
  */
 #include "fuzz.h"
 #include "options/config.h"
-#include "options/command_line.h"
+#include "options/options.h"
 
 #define WORDS_MAX 40
 
@@ -49,7 +49,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	}
 	argv[argc] = NULL;
 	config_init(&cfg);
-	if (command_line_read(&cfg, argc, argv, &fault) == -1)
+	if (options_read(&cfg, argc, argv, &fault) == -1)
 		fuzz_show(FAULT_TEXT(&fault));
 	else if (cfg.verb < VERB_CRONTAB)
 		check(&cfg);

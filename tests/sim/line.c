@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "network.h"
-#include "options/command_line.h"
+#include "options/options.h"
 #include "process.h"
 #include "util/buf.h"
 #include "world.h"
@@ -53,7 +53,7 @@ line_read(struct line *l)
 	current = NULL; /* the memory must outlive the process */
 	config_free(&l->config);
 	config_init(&l->config);
-	if (command_line_read(&l->config, l->argc, l->argv, &fault) == -1) {
+	if (options_read(&l->config, l->argc, l->argv, &fault) == -1) {
 		fprintf(stderr, "sim: %s\n", FAULT_TEXT(&fault));
 		exit(EXIT_FAILURE);
 	}
