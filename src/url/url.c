@@ -125,7 +125,6 @@ static int
 parse_unix_url(struct endpoint *ep, struct span rest, struct fault *fault)
 {
 	struct span path, query;
-	size_t len;
 
 	struct span info = span_until(rest, "/", &path);
 	if (path.len == 0 || (info.len > 0 && info.at[info.len - 1] != '@'))
@@ -141,7 +140,8 @@ parse_unix_url(struct endpoint *ep, struct span rest, struct fault *fault)
 	path = span_until(path, "?", &query);
 	if (url_part_decode(path, &ep->path, fault) == -1)
 		return -1;
-	if ((len = strlen(ep->path)) > PATH_LEN_MAX)
+	size_t len = strlen(ep->path);
+	if (len > PATH_LEN_MAX)
 		return fault_set_usage(fault,
 		    "the path of the socket has %zu bytes, but at most %d are allowed", len,
 		    PATH_LEN_MAX);

@@ -17,10 +17,10 @@
 int
 url_part_decode(struct span span, char **out, struct fault *fault)
 {
+	char *text = malloc(span.len + 1);
 	size_t n = 0;
-	char *text;
 
-	if ((text = malloc(span.len + 1)) == NULL)
+	if (text == NULL)
 		return fault_set_no_memory(fault);
 
 	for (size_t i = 0; i < span.len; i++) {
@@ -56,11 +56,10 @@ int
 url_part_check_bytes(const char *text, const char *fragment, struct fault *fault)
 {
 	const char *what = NULL;
-	unsigned char c = 0;
 	size_t i;
 
 	for (i = 0; text[i] != '\0' && what == NULL; i++) {
-		c = (unsigned char)text[i];
+		unsigned char c = (unsigned char)text[i];
 		if (c == '#' && text + i != fragment)
 			what = "is a raw '#'";
 		else if (c == ' ' && text[i + strspn(text + i, " ")] == '#')
@@ -127,7 +126,6 @@ parse_ipv6_host(struct endpoint_host *h, struct span text, struct fault *fault)
 {
 	struct in6_addr address;
 	struct span port;
-	char *zone;
 
 	struct span host = span_until(span_skip(text, 1), "]", &port);
 	if (port.len == 0)
@@ -138,7 +136,8 @@ parse_ipv6_host(struct endpoint_host *h, struct span text, struct fault *fault)
 
 	/* A '%' (%25 in a URL) and a network interface may follow the address: its "zone" (RFC
 	 * 4007).  inet_pton does not accept a zone, so cut it off during that call. */
-	if ((zone = strchr(h->host, '%')) != NULL)
+	char *zone = strchr(h->host, '%');
+	if (zone != NULL)
 		*zone = '\0';
 	int valid = inet_pton(AF_INET6, h->host, &address);
 	if (zone != NULL)

@@ -196,10 +196,9 @@ int
 url_query_parse(struct endpoint *ep, struct span query, struct fault *fault)
 {
 	struct tls_wishes wishes = { .off.len = 0 };
-	struct span name, value;
 
 	while (query.len > 0) {
-		name = next_parameter(&query, &value);
+		struct span value, name = next_parameter(&query, &value);
 		if (may_hide_parameter(value))
 			return fault_refuse(fault,
 			    "delete the parameter after it to keep your locks, or write '&' on all hosts at the same time; in a value, write %3B",

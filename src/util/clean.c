@@ -154,10 +154,10 @@ clean_next_url(struct span *list)
 bool
 clean_describe_leftover(struct span text, char out[CLEAN_PHRASE_MAX])
 {
-	const struct stray *s;
+	const struct stray *s = find_stray(text, span_begins_with, STRAY_QUOTE);
 	const char *where = "begins with";
 
-	if ((s = find_stray(text, span_begins_with, STRAY_QUOTE)) == NULL) {
+	if (s == NULL) {
 		where = "ends with";
 		s = find_stray(text, span_ends_with, STRAY_QUOTE);
 	}

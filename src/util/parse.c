@@ -142,9 +142,9 @@ read_decimal(const char **text, const char *points, struct decimal *d)
 static void
 add_part(struct sum *sum, const struct decimal *d, int64_t unit_ns)
 {
+	int64_t max = unit_ns < MS ? INT64_MAX : DURATION_MAX_MS / (unit_ns / MS);
 	int64_t n;
 
-	int64_t max = unit_ns < MS ? INT64_MAX : DURATION_MAX_MS / (unit_ns / MS);
 	if (sum->too_large || !digits_to_number(d->whole, d->whole_len, max, &n)) {
 		sum->too_large = true;
 		return;

@@ -31,9 +31,9 @@ wait_for_input(int fd, int64_t *wait_ms, struct fault *fault)
 	struct pollfd p = { .fd = fd, .events = POLLIN };
 	int64_t left = -1;
 	bool limited = wait_ms != NULL && *wait_ms > 0;
+	int64_t ends_at = limited ? system_now_plus(*wait_ms) : 0;
 	int ready;
 
-	int64_t ends_at = limited ? system_now_plus(*wait_ms) : 0;
 	do {
 		if (limited)
 			left = ends_at - system_now();
