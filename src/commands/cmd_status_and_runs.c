@@ -11,6 +11,7 @@
 #include "options/abilities.h"
 #include "options/environment.h"
 #include "options/suggestion.h"
+#include "output/status_json.h"
 #include "output/status_tables.h"
 #include "output/status_text.h"
 #include "commands/query.h"
@@ -81,7 +82,7 @@ print_status(void *arg, const struct answer *answer)
 	struct buf text = { 0 };
 
 	if (q->cfg->json)
-		status_text_put_json(&text, q->cfg->key, s);
+		status_json_put_lock(&text, q->cfg->key, s);
 	else
 		status_text_put_lock(&text, screen_of_stdout(), q->cfg->key, s);
 	if (query_print(q->cfg, q->outcome, &text) == -1)
@@ -98,7 +99,7 @@ static void
 put_run(struct buf *out, const struct config *cfg, struct table *table, const struct job_run *run)
 {
 	if (cfg->json)
-		status_text_put_run_json(out, cfg->key, run);
+		status_json_put_run(out, cfg->key, run);
 	else
 		status_tables_add_run(table, out, run);
 }

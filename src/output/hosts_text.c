@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "util/json.h"
 #include "util/text.h"
 
 /* --status shows so many hosts with the usual line, and as many others.  The JSON has all. */
@@ -109,26 +108,4 @@ hosts_text_put(struct buf *out, const struct lock_status *s)
 		    text_format_local_time(job->forgotten_ms, when, sizeof(when)),
 		    has_returned ? ", but started again since" : "");
 	put_hosts(out, s);
-}
-
-void
-hosts_text_put_json(struct buf *out, const struct lock_status *s)
-{
-	const struct job *job = &s->job;
-	char name[TOKEN_FIELD_MAX];
-
-	json_open_list(out, "hosts");
-	for (const struct job_host *host = s->hosts; host < s->hosts + s->host_count; host++) {
-		json_open_object(out, NULL);
-		json_put_text_or_null(out, "host", token_decode_host(host->name, true, name));
-		json_put_number_or_null(out, "started_ms", host->started_ms);
-		json_put_text_or_null(out, "line", host->line);
-		json_put_bool(out, "current", host->is_current);
-		json_close_object(out);
-	}
-	json_close_list(out);
-
-	json_put_bool(out, "hosts_differ", job->hosts_differ);
-	json_put_number_or_null(out, "forgotten_ms",
-	    job->forgotten_ms > 0 ? job->forgotten_ms : -1);
 }

@@ -16,7 +16,4 @@ const char *hosts_text_count(const struct job *job, char out[HOSTS_TEXT_MAX]);
 /* Appends the lines of --status, if there are any. */
 void hosts_text_put(struct buf *out, const struct lock_status *s);
 
-/* Appends the members to a JSON object. */
-void hosts_text_put_json(struct buf *out, const struct lock_status *s);
-
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * status_text: what --status prints, and the JSON of --status, --list, --runs and --overdue.
+ * status_text: what --status prints, and the parts of it that the tables and the JSON share.
  */
 #ifndef RLOCK_STATUS_TEXT_H
 #define RLOCK_STATUS_TEXT_H
@@ -13,15 +13,17 @@
 void status_text_put_lock(struct buf *out, struct screen screen, const char *key,
     const struct lock_status *s);
 
-/* Appends the status of the lock `key` to out, as a JSON object on one line. */
-void status_text_put_json(struct buf *out, const char *key,
-    const struct lock_status *s);
+/* Returns "held", "free", "foreign" or "cooling".  "foreign" means that another program has written
+ * the key.  "cooling" means that the lock was released, but --min-hold keeps it taken. */
+const char *status_text_state_word(const struct lock_status *s);
 
-/* Append one run of --runs, or one job of --overdue, as JSON. */
-void status_text_put_run_json(struct buf *out, const char *key,
-    const struct job_run *run);
-void status_text_put_overdue_json(struct buf *out, const char *key,
-    const struct lock_status *s);
+/* Returns what a waiter asks for: "exclusive", "shared" or "slot". */
+const char *status_text_waiter_word(struct lock_kind kind);
+
+/* Returns the ID of a holder, or "".  --id needs a server, so a local lock, whose status has no
+ * server time, shows no IDs. */
+const char *status_text_get_id(const struct lock_status *s, const char *token,
+    char out[TOKEN_ID_LEN + 1]);
 
 /* Returns how the lock is held, such as "shared" or "4 slots".  The result is `out` or a static
  * string.  "foreign" means that another program wrote the key, as its own lock or as other data. */
