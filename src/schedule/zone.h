@@ -22,6 +22,9 @@ struct zone {
 /* A time zone is named as in TZ: "Europe/Berlin", "EST5EDT,M3.2.0,M11.1.0" or a path. */
 bool zone_is_known(const char *name);
 
+/* Is the time zone known, and named after a place, such as Europe/Berlin? */
+bool zone_is_known_place(const char *name);
+
 /* Switches the process to this time zone, or returns false if the zone is unknown.  This replaces
  * `environ`, so do not use the environment until zone_leave. */
 bool zone_enter(struct zone *z, const char *name);
