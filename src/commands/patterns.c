@@ -96,3 +96,13 @@ patterns_is_marked(const struct patterns *p, const char *text)
 
 	return pattern != NULL && pattern->is_marked;
 }
+
+void
+patterns_put_literal(struct buf *out, const char *text)
+{
+	for (; *text != '\0'; text++) {
+		if (strchr("*?[]\\^", *text) != NULL)
+			buf_puts(out, "\\");
+		buf_put(out, text, 1);
+	}
+}

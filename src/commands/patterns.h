@@ -11,6 +11,8 @@
 
 #include <stddef.h>
 
+#include "util/buf.h"
+
 struct pattern;
 
 struct patterns {
@@ -36,5 +38,8 @@ void patterns_mark(struct patterns *p, const char *key);
 
 /* Has patterns_mark marked the pattern with this text? */
 bool patterns_is_marked(const struct patterns *p, const char *text);
+
+/* Appends the text to a pattern for Redis, escaped so that it matches only itself. */
+void patterns_put_literal(struct buf *out, const char *text);
 
 #endif
