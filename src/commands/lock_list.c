@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/array.h"
 #include "protocol/keys.h"
 
 struct batch {
@@ -52,21 +53,15 @@ lock_list_switch_server(struct lock_list *l, int i)
 int
 lock_list_add(struct lock_list *l, const char *name, int server, void *data)
 {
-	size_t cap = 2 * l->cap + 64;
-	struct listed_lock *locks;
-	char *copy;
+	char *copy = strdup(name);
+	struct listed_lock *lock = copy != NULL ? ARRAY_APPEND(l->locks, l->count) : NULL;
 
-	if (l->count == l->cap) {
-		if ((locks = reallocarray(l->locks, cap, sizeof(*locks))) == NULL)
-			return fault_set_no_memory(&l->query->outcome->fault);
-		l->locks = locks;
-		l->cap = cap;
+	if (lock == NULL) {
+		free(copy);
+		return fault_set_no_memory(&l->query->outcome->fault);
 	}
 
-	if ((copy = strdup(name)) == NULL)
-		return fault_set_no_memory(&l->query->outcome->fault);
-	l->locks[l->count++] =
-	    (struct listed_lock) { .name = copy, .server = server, .data = data };
+	*lock = (struct listed_lock) { .name = copy, .server = server, .data = data };
 	return 0;
 }
 

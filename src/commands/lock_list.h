@@ -22,7 +22,7 @@ struct lock_list {
 	struct primaries	 primaries;	/* none without a cluster */
 	int			 server;	/* the index of the server that is being asked, or -1 */
 	struct listed_lock	*locks;
-	size_t			 count, cap;
+	size_t			 count;
 };
 
 /* Unless noted otherwise, the functions return 0, or -1 and set the fault of the query's outcome. */

@@ -37,12 +37,6 @@ list_files(glob_t *files, struct fault *fault)
 	return 0;
 }
 
-static bool
-is_same_file(const struct stat *a, const struct stat *b)
-{
-	return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
-}
-
 /* --- finding a job -------------------------------------------------------- */
 
 static bool
@@ -193,7 +187,7 @@ is_wanted(const struct search *s, const struct stat *file)
 {
 	struct stat named;
 
-	return s->name == NULL || (stat(s->name, &named) == 0 && is_same_file(&named, file));
+	return s->name == NULL || (stat(s->name, &named) == 0 && file_is_same(&named, file));
 }
 
 /* Some crons accept more names, so the user may choose such a file.  A file that others can change
@@ -297,7 +291,7 @@ read_if_same(const char *path, const struct stat *given, const char *text, struc
 	if (stat(path, &file) == -1 || !S_ISREG(file.st_mode))
 		return false;
 
-	bool is_given = given != NULL && is_same_file(given, &file);
+	bool is_given = given != NULL && file_is_same(given, &file);
 	if (!is_given && (size_t)file.st_size != strlen(text))
 		return false;
 

@@ -6,25 +6,23 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/array.h"
+
 void
 findings_add(struct findings *f, enum finding_level level, const char *check, const char *fmt, ...)
 {
-	struct finding *more;
+	struct finding *one = ARRAY_APPEND(f->list, f->count);
 	va_list ap;
 
-	more = realloc(f->list, (f->count + 1) * sizeof(*more));
-	if (more == NULL) {
+	if (one == NULL) {
 		f->error = -1;
 		return;
 	}
-	f->list = more;
 
-	more += f->count;
-	f->count++;
-	more->level = level;
-	snprintf(more->check, sizeof(more->check), "%s", check);
+	one->level = level;
+	snprintf(one->check, sizeof(one->check), "%s", check);
 	va_start(ap, fmt);
-	vsnprintf(more->text, sizeof(more->text), fmt, ap);
+	vsnprintf(one->text, sizeof(one->text), fmt, ap);
 	va_end(ap);
 	f->failed += level == FINDING_FAIL;
 }

@@ -7,6 +7,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "util/array.h"
+
 #define HEAD "# Written by rlock --metrics; version 1.\n"
 #define THOUSANDTHS_MAX (INT64_MAX / 4)
 
@@ -23,7 +25,7 @@ metrics_text_free(struct metrics_text *s)
 		free(s->samples[i].labels);
 	free(s->samples);
 	s->samples = NULL;
-	s->count = s->cap = 0;
+	s->count = 0;
 }
 
 /* Appends a sample with the value 0 for the metric s->defs[def].  A sample is one line of the
@@ -31,23 +33,17 @@ metrics_text_free(struct metrics_text *s)
 static struct sample *
 append_sample(struct metrics_text *s, size_t def, const char *labels, size_t len)
 {
-	size_t cap = s->cap == 0 ? 64 : 2 * s->cap;
-	struct sample *samples;
+	struct sample *sample = ARRAY_APPEND(s->samples, s->count);
 
-	if (s->count == s->cap) {
-		samples = realloc(s->samples, cap * sizeof(*samples));
-		if (samples == NULL)
-			return NULL;
-		s->samples = samples;
-		s->cap = cap;
-	}
-
-	samples = &s->samples[s->count];
-	*samples = (struct sample) { .def = def };
-	if ((samples->labels = strndup(labels, len)) == NULL)
+	if (sample == NULL)
 		return NULL;
-	s->count++;
-	return samples;
+
+	*sample = (struct sample) { .def = def, .labels = strndup(labels, len) };
+	if (sample->labels == NULL) {
+		s->count--;
+		return NULL;
+	}
+	return sample;
 }
 
 int64_t *

@@ -31,7 +31,7 @@ struct metrics_text {
 	const struct metric_def	*defs;
 	size_t			 def_count;
 	struct sample		*samples;
-	size_t			 count, cap;
+	size_t			 count;
 	bool			 failed;	/* memory ran out, so a value is missing */
 	int64_t			 unused_value;	/* stands in for a value that is missing */
 };
