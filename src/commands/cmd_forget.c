@@ -11,31 +11,19 @@
 /* The exit status if the server remembers nothing about the job. */
 #define FOUND_NOTHING 1
 
-static int
-delete_job_keys(struct query *q)
-{
-	const struct question question = { .op = LOCK_FORGET, .lock = &q->client.lock };
-
-	if (query_ask(q, &question, NULL, NULL) == -1)
-		return -1;
-
-	q->outcome->kind = OUTCOME_RAN;
-	if (q->answer.verdict == VERDICT_FREE) {
-		q->outcome->status = FOUND_NOTHING;
-		log_say(&q->cfg->log, LOG_LEVEL_NORMAL,
-		    "the server remembers nothing about this job");
-	}
-	return 0;
-}
-
 int
 cmd_forget(const struct config *cfg, struct outcome *o)
 {
-	struct query q;
-	int status = query_open(&q, cfg, NULL, o);
+	[[gnu::cleanup(query_close)]] struct query q;
+	const struct question question = { .op = LOCK_FORGET, .lock = &q.client.lock };
 
-	if (status == 0)
-		status = delete_job_keys(&q);
-	query_close(&q);
-	return status;
+	if (query_open(&q, cfg, NULL, o) == -1 || query_ask(&q, &question, NULL, NULL) == -1)
+		return -1;
+
+	o->kind = OUTCOME_RAN;
+	if (q.answer.verdict == VERDICT_FREE) {
+		o->status = FOUND_NOTHING;
+		log_say(&cfg->log, LOG_LEVEL_NORMAL, "the server remembers nothing about this job");
+	}
+	return 0;
 }

@@ -198,27 +198,26 @@ static int
 await_job(const struct named_jobs *jobs, struct named_job *job, const struct pause_args *args,
     struct deadlines until)
 {
-	struct query q;
+	[[gnu::cleanup(query_close)]] struct query q;
 	const struct question question = { LOCK_PAUSE, &q.client.lock, .pause = args };
-	int status = query_open_for_key(&q, jobs->cfg, NULL, job->name, jobs->outcome);
-	int64_t poll_ms = 10;
+
+	if (query_open_for_key(&q, jobs->cfg, NULL, job->name, jobs->outcome) == -1)
+		return -1;
 
 	q.waits_until = jobs->waits_until;
 	memcpy(q.client.lock.grant.token, job->token, sizeof(job->token));
-	if (status == 0 && job->outer_tokens != NULL)
+	if (job->outer_tokens != NULL)
 		lock_add_outer_tokens(&q.client.lock, job->outer_tokens);
 
-	while (status == 0 && (status = query_ask(&q, &question, NULL, NULL)) == 0) {
+	for (int64_t poll_ms = 10;; poll_ms = MIN(2 * poll_ms, POLL_MAX_MS)) {
+		if (query_ask(&q, &question, NULL, NULL) == -1)
+			return -1;
+
 		named_jobs_note_answer(job, &q.answer);
 		if (!has_to_wait(job, until))
-			break;
-
+			return 0;
 		query_pause(&q, MIN(get_deadline(job, until), system_now_plus(poll_ms)));
-		poll_ms = MIN(2 * poll_ms, POLL_MAX_MS);
 	}
-
-	query_close(&q);
-	return status;
 }
 
 /* During a wait for one job, the pause of another may end, or a command may get its lock.  So all
@@ -324,12 +323,10 @@ cmd_pause(const struct config *cfg, struct outcome *o)
 {
 	int64_t deadline =
 	    cfg->wait_ms == CONFIG_FOREVER ? TIME_NEVER : system_now_plus(cfg->wait_ms);
-	struct named_jobs jobs;
+	[[gnu::cleanup(named_jobs_destroy)]] struct named_jobs jobs;
 	int status = named_jobs_find(&jobs, cfg, o);
 
 	if (status == 0)
 		status = pause_and_wait(&jobs, deadline);
-
-	named_jobs_destroy(&jobs);
 	return status == -1 ? -1 : 0;
 }

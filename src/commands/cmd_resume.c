@@ -144,12 +144,10 @@ end_pauses(struct named_jobs *jobs)
 int
 cmd_resume(const struct config *cfg, struct outcome *o)
 {
-	struct named_jobs jobs;
+	[[gnu::cleanup(named_jobs_destroy)]] struct named_jobs jobs;
 	int status = named_jobs_find(&jobs, cfg, o);
 
 	if (status == 0)
 		status = end_pauses(&jobs);
-
-	named_jobs_destroy(&jobs);
 	return status == -1 ? -1 : 0;
 }

@@ -132,18 +132,15 @@ print_runs(void *arg, const struct answer *answer)
 int
 cmd_status_and_runs(const struct config *cfg, struct outcome *o)
 {
-	struct query q;
+	[[gnu::cleanup(query_close)]] struct query q;
 	const struct question question = { LOCK_STATUS, &q.client.lock,
 		.runs = cfg->verb == VERB_RUNS ? CONFIG_HISTORY_MAX : 1,
 		.hosts = cfg->verb == VERB_STATUS ? HOSTS_LIST : HOSTS_NONE };
 	query_fn print = cfg->verb == VERB_RUNS ? print_runs : print_status;
-	int status = query_open(&q, cfg, NULL, o);
 
-	if (status == 0)
-		status = query_ask(&q, &question, print, &q);
-	if (status == 0)
-		o->kind = OUTCOME_RAN;
+	if (query_open(&q, cfg, NULL, o) == -1 || query_ask(&q, &question, print, &q) == -1)
+		return -1;
 
-	query_close(&q);
-	return status;
+	o->kind = OUTCOME_RAN;
+	return 0;
 }

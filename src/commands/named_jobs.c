@@ -163,35 +163,25 @@ note_answer(void *, struct listed_lock *listed, const struct answer *answer)
 	return 0;
 }
 
-static int
-send_to_list(const struct named_jobs *jobs, struct lock_list *list, const struct pause_args *args)
+int
+named_jobs_send(struct named_jobs *jobs, const struct pause_args *args)
 {
 	const struct lock_list_question question = { .question = { LOCK_PAUSE, .pause = args },
 		.prepare = set_tokens,
 		.answer = note_answer };
+	[[gnu::cleanup(query_close)]] struct query query;
+	[[gnu::cleanup(lock_list_destroy)]] struct lock_list list = {};
+
+	if (query_open(&query, jobs->cfg, NULL, jobs->outcome) == -1)
+		return -1;
+	query.waits_until = jobs->waits_until;
+	if (lock_list_init(&list, &query) == -1)
+		return -1;
 
 	for (struct named_job *job = jobs->first; job != NULL; job = job->next)
-		if (job->token[0] != '\0' && lock_list_add_job(list, job->name, job) == -1)
+		if (job->token[0] != '\0' && lock_list_add_job(&list, job->name, job) == -1)
 			return -1;
 
-	lock_list_sort(list);
-	return lock_list_ask(list, &question);
-}
-
-int
-named_jobs_send(struct named_jobs *jobs, const struct pause_args *args)
-{
-	struct lock_list list = { .query = NULL };
-	struct query query;
-	int status = query_open(&query, jobs->cfg, NULL, jobs->outcome);
-
-	query.waits_until = jobs->waits_until;
-	if (status == 0)
-		status = lock_list_init(&list, &query);
-	if (status == 0)
-		status = send_to_list(jobs, &list, args);
-
-	lock_list_destroy(&list);
-	query_close(&query);
-	return status;
+	lock_list_sort(&list);
+	return lock_list_ask(&list, &question);
 }

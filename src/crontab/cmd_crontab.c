@@ -11,30 +11,27 @@
 void
 cmd_crontab_print_failure(void)
 {
-	struct buf line = { 0 };
+	[[gnu::cleanup(buf_free)]] struct buf line = {};
 
 	buf_puts(&line, "error: rlock --crontab has failed\n");
 	(void)file_write_stdout(&line, NULL);
-	buf_free(&line);
 }
 
 static int
 convert_and_print(const struct config *cfg, const char *name, char *text, struct outcome *o)
 {
-	struct buf crontab = { 0 };
-	int status = 0;
+	[[gnu::cleanup(buf_free)]] struct buf crontab = {};
 
-	if (!cron_file_convert(text, name, &cfg->log, &crontab))
+	if (!cron_file_convert(text, name, &cfg->log, &crontab)) {
 		o->status = REFUSED;
-	else if (crontab.failed)
-		status = fault_set_no_memory(&o->fault);
-
-	if (status == -1 || o->status == REFUSED)
 		cmd_crontab_print_failure();
-	else
-		status = file_write_stdout(&crontab, &o->fault);
-	buf_free(&crontab);
-	return status;
+		return 0;
+	}
+	if (crontab.failed) {
+		cmd_crontab_print_failure();
+		return fault_set_no_memory(&o->fault);
+	}
+	return file_write_stdout(&crontab, &o->fault);
 }
 
 int

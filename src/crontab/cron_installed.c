@@ -48,7 +48,7 @@ is_user(const struct search *s, const char *name)
 static void
 note_other_user(struct search *s, const char *name)
 {
-	struct buf command = { 0 };
+	[[gnu::cleanup(buf_free)]] struct buf command = {};
 
 	buf_puts(&command, "sudo -u ");
 	suggestion_put_word(&command, name);
@@ -64,7 +64,6 @@ note_other_user(struct search *s, const char *name)
 	if (buf_to_string(&command) != NULL &&
 	    command.len < sizeof(s->miss.advice) - strlen("type: "))
 		fault_advise(&s->miss, "type: %s", command.data);
-	buf_free(&command);
 }
 
 /* A flaw of the current file keeps the job from running. */
@@ -225,16 +224,15 @@ search_file(struct search *s, const char *path, struct fault *fault)
 static int
 search_all(struct search *s, struct fault *fault)
 {
-	glob_t files = { 0 };
-	int status = search_own_crontab(s, fault);
+	[[gnu::cleanup(globfree)]] glob_t files = {};
 
-	if (status == 0)
-		status = list_files(&files, fault);
+	if (search_own_crontab(s, fault) == -1 || list_files(&files, fault) == -1)
+		return -1;
 
-	for (size_t i = 0; status == 0 && i < files.gl_pathc; i++)
-		status = search_file(s, files.gl_pathv[i], fault);
-	globfree(&files);
-	return status;
+	for (size_t i = 0; i < files.gl_pathc; i++)
+		if (search_file(s, files.gl_pathv[i], fault) == -1)
+			return -1;
+	return 0;
 }
 
 static int
@@ -310,20 +308,18 @@ cron_installed_find_flaw(const char *path, const char *name, const char *text, s
 
 	(void)list_files(&files, why);
 	for (size_t i = 0; i < files.gl_pathc; i++) {
-		struct buf content = { 0 };
+		[[gnu::cleanup(buf_free)]] struct buf content = {};
 		struct fault about_copy = {};
 
-		if (read_if_same(files.gl_pathv[i], is_file ? &given : NULL, text, &content)) {
-			enum cron_flaw flaw =
-			    cron_flaw_find(files.gl_pathv[i], content.data, &about_copy);
+		if (!read_if_same(files.gl_pathv[i], is_file ? &given : NULL, text, &content))
+			continue;
 
-			if (!is_installed || flaw < least) {
-				least = flaw;
-				*why = about_copy;
-			}
-			is_installed = true;
+		enum cron_flaw flaw = cron_flaw_find(files.gl_pathv[i], content.data, &about_copy);
+		if (!is_installed || flaw < least) {
+			least = flaw;
+			*why = about_copy;
 		}
-		buf_free(&content);
+		is_installed = true;
 	}
 
 	globfree(&files);

@@ -16,15 +16,12 @@
 static int
 ask_server(struct cluster *c, const struct trial *t, const struct endpoint *server)
 {
-	struct query q;
-	int status = query_open(&q, t->cfg, server, t->outcome);
+	[[gnu::cleanup(query_close)]] struct query q;
 
 	primaries_destroy(&c->all);
-	if (status == 0)
-		status = primaries_find(&c->all, &q);
-
-	query_close(&q);
-	return status;
+	if (query_open(&q, t->cfg, server, t->outcome) == -1)
+		return -1;
+	return primaries_find(&c->all, &q);
 }
 
 /* A request to a cluster:// URL goes to the primary of some key, which may be the one that is
