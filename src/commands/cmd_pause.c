@@ -37,12 +37,11 @@ static void
 refuse_second_pause(const struct named_jobs *jobs, const struct named_job *job, const char *token)
 {
 	struct log log = log_of_job(jobs, job);
-	char pause[JOB_TEXT_MAX];
 
 	jobs->outcome->kind = OUTCOME_BUSY;
 	log_say(&log, LOG_LEVEL_NORMAL,
 	    "already %s, so nothing has changed (if that pause is yours, check with --list that no run is left; otherwise use another --note)",
-	    job_text_name_pause(token, pause));
+	    JOB_TEXT_PAUSE(token));
 }
 
 /* The search for sections reads /proc, which takes too long to do for each of many idle jobs. */
@@ -171,7 +170,7 @@ has_to_wait(const struct named_job *job, struct deadlines until)
 static void
 explain_wait(const struct named_jobs *jobs, const struct named_job *job)
 {
-	char id[TOKEN_ID_LEN + 1], command[SUGGESTION_MAX];
+	char id[TOKEN_ID_LEN + 1];
 	const struct suggestion stop = { "stop", job->name, token_id(job->holder, id), NULL };
 	struct log log = log_of_job(jobs, job);
 
@@ -182,7 +181,7 @@ explain_wait(const struct named_jobs *jobs, const struct named_job *job)
 	else
 		log_say_event(&log, message_level_for_person(), LOG_DETAIL,
 		    "waiting for the run by %s (to end it: %s)", MESSAGE_HOLDER(job->holder),
-		    suggestion_format(jobs->cfg, stop, command, sizeof(command)));
+		    MESSAGE_SUGGESTION(jobs->cfg, stop));
 }
 
 static void
@@ -265,14 +264,13 @@ static void
 report_other_command(const struct named_jobs *jobs, const struct named_job *job)
 {
 	const struct suggestion status = { .action = "status", .key = job->name };
-	char command[SUGGESTION_MAX];
 	struct log log = log_of_job(jobs, job);
 
 	log_say(&log, LOG_LEVEL_NORMAL,
 	    "paused, but another command is using the lock: %s (%sto see whether it has ended: %s)",
 	    MESSAGE_HOLDER(job->holder),
 	    jobs->cfg->wait_ms == CONFIG_FOREVER ? "to wait next time, add -w; " : "",
-	    suggestion_format(jobs->cfg, status, command, sizeof(command)));
+	    MESSAGE_SUGGESTION(jobs->cfg, status));
 }
 
 static void

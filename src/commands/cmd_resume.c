@@ -18,9 +18,7 @@
 static void
 put_advice(struct buf *out, const struct config *cfg, const char *lead, struct suggestion s)
 {
-	char command[SUGGESTION_MAX];
-
-	buf_printf(out, " (%s %s)\n", lead, suggestion_format(cfg, s, command, sizeof(command)));
+	buf_printf(out, " (%s %s)\n", lead, MESSAGE_SUGGESTION(cfg, s));
 }
 
 static bool
@@ -70,13 +68,12 @@ static void
 put_skipped_runs(struct buf *out, const struct config *cfg, const struct named_job *job)
 {
 	const struct job *record = &job->status.job;
-	char when[ZONE_TIME_MAX];
 
 	/* If an attempt is still running, the pause has only skipped the hosts that waited for it. */
 	if (record->skips == 0 || record->running_since_ms >= 0)
 		return;
 
-	zone_format_minute(NULL, record->skipped_ms, when);
+	const char *when = ZONE_MINUTE(NULL, record->skipped_ms);
 	job_text_begin_line(out, job->name);
 	if (record->skips == 1)
 		buf_printf(out, "a run was skipped at %s", when);

@@ -11,6 +11,7 @@
 #include "options/abilities.h"
 #include "options/environment.h"
 #include "options/suggestion.h"
+#include "output/messages.h"
 #include "output/status_json.h"
 #include "output/status_tables.h"
 #include "output/status_text.h"
@@ -53,7 +54,6 @@ hint_at_mistaken_name(const struct config *cfg, const struct lock_status *s)
 	const char *name = skip_prefix(cfg);
 	const struct suggestion list = { .action = "list", .key = name };
 	const struct suggestion status = { .action = "status", .key = name };
-	char command[SUGGESTION_MAX];
 
 	if (cfg->json || !screen_takes_hints(&cfg->log))
 		return;
@@ -63,11 +63,11 @@ hint_at_mistaken_name(const struct config *cfg, const struct lock_status *s)
 	else if (strchr(name, '*') != NULL)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "--status takes a name, not a pattern (try: %s)",
-		    suggestion_format(cfg, list, command, sizeof(command)));
+		    MESSAGE_SUGGESTION(cfg, list));
 	else if (name != cfg->key_without_shard)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "rlock adds the prefix '%.50s' itself (try: %s)", cfg->prefix,
-		    suggestion_format(cfg, status, command, sizeof(command)));
+		    MESSAGE_SUGGESTION(cfg, status));
 	else if (may_be_misspelled_job(cfg, s))
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "the server has no record of this name (normal for a plain lock; for a job, see --list)");

@@ -8,6 +8,7 @@
 #include "util/password.h"
 #include "util/text.h"
 #include "options/suggestion.h"
+#include "output/messages.h"
 #include "commands/find_locks.h"
 
 struct search {
@@ -56,14 +57,13 @@ report_unmatched_pattern(const struct search *search, const char *pattern)
 {
 	const struct config *cfg = search->jobs->cfg;
 	const struct suggestion list = { .action = "list" };
-	char shown[PASSWORD_QUOTE_MAX], shown_prefix[PASSWORD_QUOTE_MAX], command[SUGGESTION_MAX];
-	const char *name = password_safe_quote(pattern, shown);
-	const char *prefix = password_safe_quote(cfg->prefix, shown_prefix);
+	const char *name = PASSWORD_SAFE(pattern);
+	const char *prefix = PASSWORD_SAFE(cfg->prefix);
 
 	if (!patterns_is_marked(&search->other_locks, pattern))
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "no job matches '%.100s' under the prefix '%.100s', so nothing has changed (see %s)",
-		    name, prefix, suggestion_format(cfg, list, command, sizeof(command)));
+		    name, prefix, MESSAGE_SUGGESTION(cfg, list));
 	else
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "'%.100s' under the prefix '%.100s' is a lock, but not a job with --every, so nothing has changed (%s; see \"Freezes and hotfixes\" in rlock-recipes(7))",

@@ -2,6 +2,7 @@
 #include "output/holder_text.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "util/holder_token.h"
 #include "util/text.h"
@@ -36,10 +37,11 @@ describe_holder(const char *token, size_t len, bool with_time, char *out, size_t
 	    when);
 }
 
-void
-holder_text_describe(const char *token, size_t len, char *out, size_t cap)
+const char *
+holder_text_describe(const char *token, char *out, size_t cap)
 {
-	describe_holder(token, len, false, out, cap);
+	describe_holder(token, strlen(token), false, out, cap);
+	return out;
 }
 
 void

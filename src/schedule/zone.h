@@ -42,5 +42,6 @@ void zone_write_label(const char *name, int64_t at_ms, char out[ZONE_LABEL_MAX])
  * out.  If `name` is NULL or unknown, uses the time zone of this process, or UTC if that is
  * unknown, too. */
 const char *zone_format_minute(const char *name, int64_t ms, char out[ZONE_TIME_MAX]);
+#define ZONE_MINUTE(name, ms) zone_format_minute(name, ms, (char[ZONE_TIME_MAX]) {})
 
 #endif
