@@ -31,14 +31,15 @@ add_job(void *arg, const struct find_locks_facts *, const char *key, const struc
 {
 	struct search *search = arg;
 	struct named_jobs *jobs = search->jobs;
-	size_t size = strlen(key) + 1;
-	struct named_job *job;
 
 	if (!job_is_known(&s->job)) {
 		patterns_mark(&search->other_locks, key);
 		return 0;
 	}
-	if ((job = calloc(1, sizeof(*job) + size)) == NULL)
+
+	size_t size = strlen(key) + 1;
+	struct named_job *job = calloc(1, sizeof(*job) + size);
+	if (job == NULL)
 		return fault_set_no_memory(&jobs->outcome->fault);
 
 	memcpy(job->name, key, size);

@@ -162,11 +162,11 @@ search_crontab(struct search *s, struct fault *fault)
 static int
 search_own_crontab(struct search *s, struct fault *fault)
 {
-	FILE *output;
-
 	if (!is_user(s, s->name))
 		return 0;
-	if ((output = popen("crontab -l 2>/dev/null", "re")) == NULL)
+
+	FILE *output = popen("crontab -l 2>/dev/null", "re");
+	if (output == NULL)
 		return fault_set(fault, FAULT_SYSTEM, errno, "cannot run crontab -l");
 
 	s->current = (struct cron_installed) { .has_users = false };

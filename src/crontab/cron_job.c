@@ -25,16 +25,17 @@ copy_command(char *out, const char *text)
 static bool
 read_options(struct cron_job *job)
 {
-	const char *const *words = job->call.words, *value;
-	const struct option_def *def;
+	const char *const *words = job->call.words;
 	bool has_schedule = false;
 	int i;
 
 	job->key = NULL;
 	job->has_variable = false;
 	for (i = 1; words[i] != NULL && strcmp(words[i], "--") != 0; i++) {
-		value = NULL;
-		if ((def = option_find_in_word(words[i], &value)) == NULL)
+		const char *value = NULL;
+		const struct option_def *def = option_find_in_word(words[i], &value);
+
+		if (def == NULL)
 			break;
 		if (def->arg == NULL)
 			continue;
@@ -108,16 +109,16 @@ cron_job_count_words(const struct cron_job *job)
 static bool
 keeps_variables(struct span assignments)
 {
-	char name[CRON_COMMAND_MAX + 1], *value;
-	struct span word;
+	char name[CRON_COMMAND_MAX + 1];
 
 	while (assignments.len > 0) {
-		word = span_until(assignments, CRON_BLANKS, &assignments);
+		struct span word = span_until(assignments, CRON_BLANKS, &assignments);
 		assignments = span_skip(assignments, span_count(assignments, CRON_BLANKS));
 
 		name[0] = '\0';
 		text_append(name, sizeof(name), "%.*s", (int)word.len, word.at);
-		if ((value = strchr(name, '=')) == NULL)
+		char *value = strchr(name, '=');
+		if (value == NULL)
 			return false;
 		*value++ = '\0';
 

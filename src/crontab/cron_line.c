@@ -180,14 +180,16 @@ split_before_mark(char *text, struct cron_line *line)
 static int
 split_job(char *text, struct cron_line *line, struct fault *fault)
 {
-	char *mark = find_mark(text), *end;
+	char *mark = find_mark(text);
 
 	if (mark == NULL && strstr(text, NO_BREAK_SPACE) != NULL)
 		return fault_refuse(fault, "write normal spaces",
 		    "no mark is found, and the line has no-break spaces, as from a web page");
 	if (mark == NULL)
 		return fault_refuse(fault, BOTH_MARKS, "the job has no mark");
-	if ((end = strchr(mark, ')')) == NULL)
+
+	char *end = strchr(mark, ')');
+	if (end == NULL)
 		return fault_refuse(fault, "close it before the command", "the mark has no ')'");
 
 	*line = (struct cron_line) { .kind = is_rlock(mark + 1) ? CRON_ONE_HOST : CRON_EVERY_HOST };

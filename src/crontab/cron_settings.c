@@ -70,9 +70,7 @@ cron_settings_apply(struct cron_settings *s, const struct cron_line *line, struc
 static bool
 has_directory(const char *path, const char *directory)
 {
-	struct span rest = span_from_text(path);
-
-	for (; rest.len > 0; rest = span_skip(rest, 1))
+	for (struct span rest = span_from_text(path); rest.len > 0; rest = span_skip(rest, 1))
 		if (span_equals(span_until(rest, ":", &rest), directory))
 			return true;
 	return false;

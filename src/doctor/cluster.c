@@ -95,7 +95,9 @@ cluster_find(struct cluster *c, const struct trial *t)
 	*c = (struct cluster) { .at = NULL };
 	if (ask_servers_of_url(c, t) == -1)
 		return -1;
-	if ((c->at = calloc((size_t)c->all.count, sizeof(*c->at))) == NULL)
+
+	c->at = calloc((size_t)c->all.count, sizeof(*c->at));
+	if (c->at == NULL)
 		return fault_set_no_memory(fault);
 
 	for (int i = 0; i < c->all.count; i++) {

@@ -107,7 +107,7 @@ read_value_as_thousandths(const char *text, size_t len, int64_t *value)
 static const char *
 find_end_of_labels(const char *p, const char *end)
 {
-	int quoted = 0;
+	bool quoted = false;
 
 	for (; p < end; p++) {
 		if (*p == '\\' && quoted && p + 1 < end)
@@ -128,21 +128,19 @@ read_sample(struct metrics_text *s, const char *line, const char *end, const cha
 {
 	const char *open = memchr(line, '{', (size_t)(end - line));
 	const char *close = open == NULL ? NULL : find_end_of_labels(open, end);
-	struct sample *sample;
-	size_t def;
 
 	if (close == NULL || end - close < 3 || close[1] != ' ')
 		return -1;
 
-	size_t len = (size_t)(open - line);
+	size_t len = (size_t)(open - line), def;
 	for (def = 0; def < s->def_count; def++)
 		if (strlen(s->defs[def].name) == len && memcmp(s->defs[def].name, line, len) == 0)
 			break;
-	len = (size_t)(close - open - 1);
 	if (def == s->def_count)
 		return -1;
 
-	if ((sample = append_sample(s, def, open + 1, len)) == NULL) {
+	struct sample *sample = append_sample(s, def, open + 1, (size_t)(close - open - 1));
+	if (sample == NULL) {
 		*why = strerror(ENOMEM);
 		return -1;
 	}
@@ -176,14 +174,12 @@ metrics_text_parse(struct metrics_text *s, const char *text, size_t len, const c
 void
 metrics_text_format(const struct metrics_text *s, struct buf *out)
 {
-	const struct sample *sample;
-
 	buf_puts(out, HEAD);
 	for (size_t def = 0; def < s->def_count; def++) {
 		if (s->defs[def].head != NULL)
 			buf_puts(out, s->defs[def].head);
 		for (size_t i = 0; i < s->count; i++) {
-			sample = &s->samples[i];
+			const struct sample *sample = &s->samples[i];
 			if (sample->def != def)
 				continue;
 

@@ -109,16 +109,16 @@ static void
 put_holders(struct buf *out, const struct lock_status *s)
 {
 	char id[TOKEN_ID_LEN + 1];
-	struct lock_status_holder h;
 
 	json_open_list(out, "holders");
 	for (size_t i = 0; i < s->holder_count; i++) {
-		h = s->holders[i];
+		const struct lock_status_holder *h = &s->holders[i];
+
 		json_open_object(out, NULL);
-		put_token_fields(out, h.token, h.presence);
-		json_put_number_or_null(out, "slot", h.slot);
-		json_put_number_or_null(out, "left_ms", h.left_ms);
-		json_put_text_or_null(out, "id", status_text_get_id(s, h.token, id));
+		put_token_fields(out, h->token, h->presence);
+		json_put_number_or_null(out, "slot", h->slot);
+		json_put_number_or_null(out, "left_ms", h->left_ms);
+		json_put_text_or_null(out, "id", status_text_get_id(s, h->token, id));
 		json_close_object(out);
 	}
 	json_close_list(out);
@@ -127,16 +127,15 @@ put_holders(struct buf *out, const struct lock_status *s)
 static void
 put_waiters(struct buf *out, const struct lock_status *s)
 {
-	struct lock_status_waiter w;
-
 	json_put_number_or_null(out, "waiting", s->waiting);
 	json_open_list(out, "waiters");
 	for (size_t i = 0; i < s->waiter_count; i++) {
-		w = s->waiters[i];
+		const struct lock_status_waiter *w = &s->waiters[i];
+
 		json_open_object(out, NULL);
-		json_put_text_or_null(out, "mode", status_text_waiter_word(w.kind));
-		put_token_fields(out, w.token, w.presence);
-		json_put_bool(out, "listens", w.listens);
+		json_put_text_or_null(out, "mode", status_text_waiter_word(w->kind));
+		put_token_fields(out, w->token, w->presence);
+		json_put_bool(out, "listens", w->listens);
 		json_close_object(out);
 	}
 	json_close_list(out);

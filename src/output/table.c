@@ -240,11 +240,11 @@ void
 table_finish(struct table *t, struct buf *out)
 {
 	const char *cells[TABLE_COLUMNS_MAX], *at = t->cells.data;
-	struct layout l;
 
 	out->failed = out->failed || t->cells.failed;
 	if (t->cells.len > 0 && !out->failed) {
-		l = choose_layout(t);
+		const struct layout l = choose_layout(t);
+
 		put_titles(t, out, &l);
 		for (size_t row = 0; row < t->row_count; row++) {
 			at = read_row(at, cells);
