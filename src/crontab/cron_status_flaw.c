@@ -185,12 +185,10 @@ advise_about_list(const struct cron_step *step, void *fault)
 }
 
 static void
-advise(enum cron_status_flaw flaw, int place, const char *command, const char *shell,
-    struct fault *fault)
+advise(enum cron_status_flaw flaw, bool is_in_string, bool is_enclosed, const char *command,
+    const char *shell, struct fault *fault)
 {
-	bool is_in_string = place >= FLAW_IN_STRING;
-
-	if (place % FLAW_IN_STRING != 0 && messages[flaw].advice_if_enclosed != NULL)
+	if (is_enclosed)
 		fault_advise(fault, "%s", messages[flaw].advice_if_enclosed);
 	else if (flaw >= FLAW_REPORT && flaw <= FLAW_THEN &&
 	    cron_step_visit(command, ends_retries, NULL) != 0)
@@ -218,10 +216,11 @@ cron_status_flaw_report(uint64_t flaws, const char *command, const char *shell, 
 		flaw++;
 
 	int place = __builtin_ctzll(flaws & places << flaw) - (int)flaw;
+	bool is_in_string = place >= FLAW_IN_STRING;
 	bool is_enclosed = place % FLAW_IN_STRING != 0 && messages[flaw].advice_if_enclosed != NULL;
 
-	fault_set_usage(fault, "%s%s%s", place >= FLAW_IN_STRING ? "in the -c string, " : "",
+	fault_set_usage(fault, "%s%s%s", is_in_string ? "in the -c string, " : "",
 	    is_enclosed ? "between brackets or in a pipeline, " : "", messages[flaw].cause);
-	advise(flaw, place, command, shell, fault);
+	advise(flaw, is_in_string, is_enclosed, command, shell, fault);
 	return -1;
 }
