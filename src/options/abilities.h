@@ -24,9 +24,9 @@ bool abilities_allow_list(const struct config *cfg);
 /* Returns 0, or -1 and a FAULT_USAGE if an option needs an ability that the backend lacks. */
 int abilities_check_options(const struct config *cfg, struct fault *fault);
 
-/* Is this -s with several servers?  They have no shared locks, so the run has to join another one,
- * and rlock knows only at its start whether it can.  The second function returns -1 and a
- * FAULT_USAGE for a run that cannot. */
+/* Is this -s with several servers?  Several servers have no shared locks, so such a run works only
+ * if it joins another run's lock, which is not known until it starts.  If it cannot join,
+ * abilities_refuse_shared_lock sets a FAULT_USAGE, and returns -1. */
 bool abilities_share_only_turns(const struct config *cfg);
 int abilities_refuse_shared_lock(const struct config *cfg, struct fault *fault);
 

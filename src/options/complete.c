@@ -14,7 +14,9 @@ place_start(struct config *cfg, struct fault *fault)
 {
 	if (cfg->every_ms > 0 || cfg->schedule.id != 0) {
 		cfg->start.at_ms = system_wall_ms();
-		/* A person is not an early timer, and must not take the place of the next run. */
+		/* A scheduler may start a job a little early, so such a start counts for the next
+		 * period.  A start by --run-now must not, or its success would make all hosts skip
+		 * the next scheduled run. */
 		cfg->start.effective_ms =
 		    cfg->start.at_ms + (cfg->run_now == RUN_NOW_OFF ? SCHEDULE_EARLY_MS : 0);
 	}
@@ -32,8 +34,9 @@ place_start(struct config *cfg, struct fault *fault)
 	return 0;
 }
 
-/* A job is not repeated by default, a step is part of a longer task, and a command with a long
- * cleanup needs time for it, so these get a lease that outlasts a longer outage. */
+/* Three kinds of runs get a longer lease, which survives a longer outage of the server: a job,
+ * because by default it is not repeated if it is stopped; a step, because it is part of a longer
+ * task; and a command with a long --kill-after, because its cleanup needs time. */
 static int64_t
 default_ttl_ms(const struct config *cfg)
 {
@@ -42,8 +45,9 @@ default_ttl_ms(const struct config *cfg)
 	return CONFIG_TTL_MS;
 }
 
-/* The wait for the lock is also the wait for a server, so it would delay --on-unreachable.  Runs
- * with --force do not pile up, because a person starts them. */
+/* Should the job wait until its period ends?  Not with --on-unreachable: rlock would also wait for
+ * an unreachable server, and so delay that action.  The limit keeps scheduled runs from piling up,
+ * so a run with --force, which a person starts, does not need it. */
 static bool
 needs_default_wait(const struct config *cfg)
 {
@@ -61,7 +65,7 @@ set_job_defaults(struct config *cfg)
 	if (cfg->attempts_are_default)
 		cfg->attempts = CONFIG_ATTEMPTS;
 
-	/* When its period ends, the next run takes the place of this one. */
+	/* Wait only until the period ends, because the next scheduled run then takes over. */
 	cfg->waits_for_period = needs_default_wait(cfg);
 	if (cfg->waits_for_period)
 		cfg->wait_ms = is_duration ? cfg->every_ms : cfg->start.next_ms - cfg->start.at_ms;

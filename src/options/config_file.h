@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * config_file: reads /etc/rlock.conf, or the file in RLOCK_CONFIG.  Its lines are
- * "NAME = VALUE", where NAME is the long name of an option about the server.
+ * config_file: reads /etc/rlock.conf, or the file in RLOCK_CONFIG.  Its lines are "NAME = VALUE",
+ * where NAME is the long name of an option whose row in option_table has `in_file`.
  */
 #ifndef RLOCK_CONFIG_FILE_H
 #define RLOCK_CONFIG_FILE_H

@@ -31,7 +31,8 @@ notices_print(const struct config *cfg)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "'local://' means the directory /, so it does not share its locks with 'local:'");
 
-	/* Only a hint: for a service with a self-signed certificate, cron would mail it at each run. */
+	/* Warn only on a terminal or with -v.  A service with a self-signed certificate may need
+	 * this setting, and cron would mail the warning at each run. */
 	if (cfg->endpoint.url_tls.verify == VERIFY_NO)
 		insecure_source = "a parameter of the URL, such as ssl_cert_reqs=none";
 	if (cfg->tls.insecure && config_uses_tls(cfg) && config_wants_hints(cfg))

@@ -39,8 +39,9 @@ option_scan_begin(struct option_scan *scan, int argc, char **argv)
 	optind = 0;
 }
 
-/* getopt_long gets a table of just the option that option_find_long finds, because musl's would take
- * two names of one option for two candidates, and refuse --nonb. */
+/* A long option is looked up with option_find_long, and getopt_long gets a table of only that
+ * option.  With the whole table, musl's getopt_long would refuse --nonb as ambiguous, although
+ * --nonblock and --nonblocking are names of the same option. */
 enum option_found
 option_scan_next(struct option_scan *scan, struct typed *t)
 {

@@ -20,7 +20,8 @@ read_command_line(struct config *cfg, int argc, char **argv, bool *given, struct
 	if (command_line_read(cfg, argc, argv, given, fault) == -1)
 		return -1;
 
-	/* Check this now: unlike the command line, the settings may have options for other verbs. */
+	/* Check now that the options fit the verb.  The variables and the configuration file, which
+	 * are read next, may set options that are meant for other verbs. */
 	return cfg->verb >= VERB_HELP ? 0 : check_options_for_verb(cfg, given, fault);
 }
 
@@ -50,7 +51,8 @@ do_all_steps(struct config *cfg, int argc, char **argv, struct fault *fault)
 	if (read_command_line(cfg, argc, argv, given, fault) == -1)
 		return -1;
 
-	/* These need no settings, and a broken one must not keep a script from ending its section. */
+	/* --unlock and the verbs after it need neither the variables nor the configuration file.  A
+	 * mistake in those must not keep a script from ending its section with --unlock. */
 	if (cfg->verb >= VERB_UNLOCK)
 		return 0;
 	if (read_settings(cfg, given, fault) == -1 || options_finish(cfg, fault) == -1)

@@ -33,7 +33,8 @@ append_host_and_port(struct buf *out, const char *host, int port)
 		buf_printf(out, ipv6 ? "[%s]:%d" : "%s:%d", host, port);
 }
 
-/* Escapes the bytes in `special`, with which the URL would name another server. */
+/* Appends text, and writes each byte that is in `special` as %XX.  With such a byte unescaped, the
+ * URL would name another server. */
 static void
 append_escaped(struct buf *out, const char *text, const char *special)
 {

@@ -109,7 +109,7 @@ parse_url_with_host(struct endpoint *ep, struct span rest, struct fault *fault)
 	if (url_part_parse_hosts(ep, span_until(rest, "/", &path), fault) == -1 ||
 	    url_part_set_once(span_skip(fragment, 1), &ep->name, "primary's name", fault) == -1 ||
 	    url_query_parse(ep, query, fault) == -1 || parse_path(ep, path, fault) == -1) {
-		/* The likely cause is then a raw '?' in the password. */
+		/* If the query has an '@', the likely cause is a raw '?' in the password. */
 		if (span_find(query, '@') != NULL)
 			return refuse_misplaced_at(fault);
 		return -1;

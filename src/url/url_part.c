@@ -39,7 +39,7 @@ url_part_decode(struct span span, char **out, struct fault *fault)
 }
 
 /* `rest` begins with a byte that is not allowed.  A '#' or a space may begin text that does not
- * belong to the URL, unless the host is still to come. */
+ * belong to the URL.  But if an '@' follows, the byte is in the user name or the password. */
 static int
 advise_about_byte(const char *rest, struct fault *fault)
 {

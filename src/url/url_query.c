@@ -6,8 +6,8 @@
 #include "util/parse.h"
 #include "url/url_part.h"
 
-/* What the parameters have said about TLS.  It can be judged only after the last
- * one.  Each span is the name of a parameter, or empty. */
+/* The parameters that turn TLS off, that need TLS, and that turn off the check of the host name.
+ * Conflicts can be found only after the last parameter.  Each span is a name, or empty. */
 struct tls_wishes {
 	struct span off, needs_tls, any_host;
 };
@@ -39,8 +39,8 @@ refuse_parameter(struct span name, const char *why, const char *advice, struct f
 	    why);
 }
 
-/* After a raw '?' or '&' in a password, the rest of the password looks like a
- * parameter.  So a message shows a name only if it is words with a value. */
+/* After a raw '?' or '&' in a password, the rest of the password looks like a parameter.  So a
+ * message shows a name only if it is short, consists of words, and has a value. */
 static bool
 can_show_name(struct span name, struct span value)
 {

@@ -10,7 +10,8 @@
 
 #define INITS "docker-init podman-init catatonit dumb-init tini tini-static"
 #define CLIENTS "docker docker-compose"
-#define SEARCHED_MAX 16 /* the search is part of a stop, so it must not grow with the job */
+/* The search runs while the command is being stopped, so it reads at most this many processes. */
+#define SEARCHED_MAX 16
 
 static bool
 is_one_of(struct process p, const char *names)

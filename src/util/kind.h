@@ -20,7 +20,7 @@ bool kind_equals(struct lock_kind a, struct lock_kind b);
 /* Returns out. */
 const char *kind_format(struct lock_kind kind, char out[KIND_TEXT_MAX]);
 
-/* A text that is not a kind counts as exclusive, since that excludes most. */
+/* A text that is not a kind counts as exclusive, since that is the strictest kind. */
 struct lock_kind kind_parse(const char *text);
 
 #endif

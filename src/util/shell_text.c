@@ -81,7 +81,7 @@ move(struct shell_text *t, size_t len)
 	t->at += len;
 }
 
-/* "<<<" is followed by a string instead. */
+/* Is this "<<"?  "<<<" does not count, because a string follows it, not a here-document. */
 static bool
 announces_here_document(const char *at)
 {

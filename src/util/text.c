@@ -212,8 +212,8 @@ text_len_fitting_bytes(const char *text, size_t len, size_t max)
 	return i;
 }
 
-/* The output is UTF-8 whatever the user's locale is, so ask C.UTF-8.  If that
- * is missing, or does not know the character, rather count too much. */
+/* The output is UTF-8 whatever the user's locale is, so use the widths of the locale C.UTF-8.  If
+ * that locale is missing, or does not know the character, guess, and prefer too many columns. */
 static size_t
 columns_of_code_point(uint32_t code)
 {

@@ -39,10 +39,10 @@ size_t text_escape_part(char *out, size_t cap, const char *text, size_t len,
 bool text_is_command_bracket(const char *text, size_t at);
 
 /*
- * Copies lines to out, so that a CI runner finds no workflow command in them.  Such a bracket is
- * written as \x5b.  If a line begins with "::" and a letter, even after spaces, the first colon is
- * written as \x3a.  Call this on whole lines, because wrapping or joining texts can form a command.
- * out needs 2 * len bytes, and gets no NUL.  Returns the length of the result.
+ * Copies lines to out, so that a CI runner finds no workflow command in them.  The bracket of "##["
+ * or "##vso[" is written as \x5b.  If a line begins with "::" and a letter, even after spaces, the
+ * first colon is written as \x3a.  Call this on whole lines, because wrapping or joining texts can
+ * form a command.  out needs 2 * len bytes, and gets no NUL.  Returns the length of the result.
  */
 size_t text_escape_commands(char *out, const char *text, size_t len);
 

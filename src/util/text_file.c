@@ -60,7 +60,7 @@ read_bytes(int fd, enum text_file_part part, int64_t *wait_ms, char *bytes, size
 	bool is_one_line = part == TEXT_FILE_FIRST_LINE;
 	struct stat st;
 
-	/* A named pipe without a writer reads like an empty file. */
+	/* A named pipe that has no writer yet reads like an empty file, so wait for input first. */
 	bool is_pipe = fstat(fd, &st) == 0 && S_ISFIFO(st.st_mode);
 	if (is_pipe && wait_for_input(fd, wait_ms, fault) == -1)
 		return -1;

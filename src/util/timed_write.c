@@ -10,8 +10,9 @@
 #include "util/signals.h"
 
 #define FIRST_US 20000
-/* The timer repeats, since its first signal may come before the write.  If it fired again before the
- * handler has returned, as under a slow tracer, the process would do nothing but handle signals. */
+/* The timer repeats, since its first signal may come before the write.  The interval is long,
+ * because under a slow tracer, the timer could otherwise fire again before the handler has
+ * returned, and the process would do nothing but handle signals. */
 #define AGAIN_US 200000
 /* Real-time signals are queued, so one from another process cannot merge with
  * the timer's.  SIGRTMAX itself is reserved by Valgrind. */
