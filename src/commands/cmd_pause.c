@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * cmd_pause: --pause gives each selected job a pause, and then waits for the commands that still run
- * under its lock (see "Pauses" in scripts/README.md).  It does not use LOCK_STATUS for that, because a
- * former primary would answer that, too.
+ * cmd_pause: --pause gives each selected job a pause, and then waits for the commands that still
+ * run under its lock (see "Pauses" in scripts/README.md).  It polls with LOCK_PAUSE, which writes
+ * and so fails on a replica.  LOCK_STATUS would also be answered by a former primary.
  */
 #include "commands/commands.h"
 
@@ -44,7 +44,9 @@ refuse_second_pause(const struct named_jobs *jobs, const struct named_job *job, 
 	    JOB_TEXT_PAUSE(token));
 }
 
-/* The search for sections reads /proc, which takes too long to do for each of many idle jobs. */
+/* Finds the tokens of the runs and sections that this process is inside of.  The search for
+ * sections reads /proc, which is too slow to repeat for many jobs, so it is skipped if the lock has
+ * no holder. */
 static int
 find_outer_tokens(const struct named_jobs *jobs, struct named_job *job)
 {
@@ -97,7 +99,7 @@ send_to_all(struct named_jobs *jobs, const struct pause_args *args)
 	return -1;
 }
 
-/* Returns 0, -1 after a failure, or 1 if a job already has such a pause. */
+/* Returns 0, -1 after a failure, or 1 if a job already has a pause with the same note. */
 static int
 begin_pauses(struct named_jobs *jobs, const struct pause_args *args)
 {
@@ -192,7 +194,8 @@ explain_waits(const struct named_jobs *jobs, struct deadlines until)
 			explain_wait(jobs, job);
 }
 
-/* The query names the job, so that it follows a failover in a cluster. */
+/* Polls until the job leaves nothing to wait for.  The query is opened for the job's own key, so
+ * that in a cluster, it follows a failover of the primary that has this key. */
 static int
 await_job(const struct named_jobs *jobs, struct named_job *job, const struct pause_args *args,
     struct deadlines until)
@@ -243,9 +246,10 @@ await_jobs(struct named_jobs *jobs, const struct pause_args *args, struct deadli
 }
 
 /*
- * A command outside the job may be waiting for this process, as in "rlock -k db ssh HOST rlock --pause
- * db", so only -w waits for it.  But without -w, a holder still gets the time of a grant: it may be a
- * run that the pause is about to skip, or another job that is releasing its locks one by one.
+ * A command outside the job may be waiting for this process, as in "rlock -k db ssh HOST rlock
+ * --pause db", so --pause waits for such a command only with -w.  Without -w, it still waits for up
+ * to SCRIPT_GRANT_MS, because the holder may be a run that the pause is about to skip, or another
+ * job that is releasing its locks one by one.
  */
 static int
 await_commands(struct named_jobs *jobs, const struct pause_args *args, int64_t deadline)

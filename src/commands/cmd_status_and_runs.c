@@ -20,8 +20,8 @@
 /* The exit status if the lock is free (--status), or the server remembers no run (--runs). */
 #define FOUND_NOTHING 1
 
-/* Returns the rest of the name if it begins with the prefix, as redis-cli shows it.  Otherwise
- * returns the whole name. */
+/* The user may have copied the name from redis-cli, which shows it with the prefix.  Returns the
+ * name without the prefix, or the whole name if it does not begin with the prefix. */
 static const char *
 skip_prefix(const struct config *cfg)
 {
@@ -40,7 +40,8 @@ has_record(const struct lock_status *s)
 	    s->pause_count > 0 || s->done || s->fence >= 0 || s->waiting > 0 || s->held_back_ms > 0;
 }
 
-/* Some CI systems give a job a terminal, but compare or parse its output. */
+/* The hint is only for a person.  Some CI systems give a job a terminal, but compare or parse its
+ * output, so the hint is left out in CI. */
 static bool
 may_be_misspelled_job(const struct config *cfg, const struct lock_status *s)
 {

@@ -13,7 +13,8 @@
 void cmd_acquire(const struct config *cfg, struct outcome *o);
 
 /* The functions below return 0, or -1 if they were interrupted or have failed.  After a failure,
- * the caller has to print o->fault.  A function with two names carries out what cfg->verb says. */
+ * the caller has to print o->fault.  A function that is named after two actions carries out the one
+ * in cfg->verb. */
 int cmd_renew_release(const struct config *cfg, struct outcome *o);
 int cmd_status_and_runs(const struct config *cfg, struct outcome *o);
 int cmd_list_and_overdue(const struct config *cfg, struct outcome *o);

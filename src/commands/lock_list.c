@@ -130,8 +130,9 @@ pass_on_answer(void *arg, const struct answer *answer)
 	return b->question->answer(b->question->arg, b->next++, answer);
 }
 
-/* The Sentinels confirm only the last answer of a batch.  If they name a new primary, the other
- * changes may have been lost with the old one. */
+/* The Sentinels confirm only the last answer of a batch.  If they name a new primary, the earlier
+ * changes of the batch may have been lost with the old primary, so the whole batch is sent
+ * again. */
 static int
 send_batch(struct query *q, struct batch *b, struct listed_lock *first, size_t count)
 {

@@ -27,8 +27,9 @@ struct lock_list {
 
 /* Unless noted otherwise, the functions return 0, or -1 and set the fault of the query's outcome. */
 
-/* Begins an empty list, and finds the primaries of a cluster.  The caller must have opened the query,
- * and can only close it after lock_list_destroy, which it has to call in both cases. */
+/* Begins an empty list, and finds the primaries of a cluster.  The caller must have opened the
+ * query.  It has to call lock_list_destroy even after a failure, and may close the query only after
+ * that. */
 int lock_list_init(struct lock_list *l, struct query *query);
 void lock_list_destroy(struct lock_list *l);
 
@@ -49,9 +50,11 @@ void lock_list_sort(struct lock_list *l);
 
 struct lock_list_question {
 	struct question	 question;	/* without its lock */
-	/* Completes a lock that only has its keys.  May be NULL. */
+	/* Fills in what the question needs in `lock`, besides its keys and database.  May be
+	 * NULL. */
 	void	(*prepare)(const struct listed_lock *listed, struct lock *lock);
-	/* As query_fn.  Unless the question is LOCK_STATUS, a failover can cause a second answer. */
+	/* Receives the answer for one lock, and returns 0 or -1 like a query_fn.  Unless the
+	 * question is LOCK_STATUS, it can be called again for the same lock after a failover. */
 	int	(*answer)(void *arg, struct listed_lock *listed, const struct answer *answer);
 	void	*arg;
 };

@@ -90,8 +90,9 @@ report_unmatched_patterns(const struct search *search)
 	return o->status == NAMED_JOBS_NOT_FOUND;
 }
 
-/* The status of a plain name is read anyway, so other locks are found at no cost.  With a wildcard,
- * each of them would take a request. */
+/* Locks that are not jobs are looked for only to explain why a pattern matches no job.  For plain
+ * names, that costs nothing, because their status is read anyway.  With a wildcard, each such lock
+ * would take a request, so they are left out. */
 static int
 search_jobs(struct search *search, struct query *query)
 {
@@ -139,7 +140,7 @@ named_jobs_destroy(struct named_jobs *jobs)
 	}
 }
 
-/* The list frees only the keys of its locks, so they can borrow the outer tokens. */
+/* lock_list frees only the keys of a struct lock, so the lock can borrow the job's outer tokens. */
 static void
 set_tokens(const struct listed_lock *listed, struct lock *lock)
 {

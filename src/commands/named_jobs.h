@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * named_jobs: the jobs that the patterns of --pause or --resume select, and the pause that the
- * command means for each of them.
+ * named_jobs: the jobs that the patterns of --pause or --resume select, and for each of them, the
+ * pause that is to begin or to end.
  */
 #ifndef RLOCK_NAMED_JOBS_H
 #define RLOCK_NAMED_JOBS_H

@@ -3,7 +3,8 @@
 
 #include <sys/param.h>
 
-/* The fastest calls may take the server this long, so that most stay below 10 ms. */
+/* The fastest of the sampled calls may keep the server busy for this long, so that most calls stay
+ * below 10 ms. */
 #define WORK_US 8000
 /* Only the fastest of this many calls counts, because any one may be delayed. */
 #define SAMPLES 3

@@ -18,7 +18,7 @@
 struct scan_pace {
 	int64_t	 calls;		/* how many were answered */
 	int64_t	 round_trip_us;	/* the fastest of them */
-	int	 keys;		/* the size of a regular call */
+	int	 keys;		/* the COUNT of a regular call; a timing call has 1 */
 	int	 samples;	/* the regular calls since `keys` was chosen */
 	int64_t	 fastest_us;	/* the fastest of those */
 };

@@ -11,7 +11,8 @@
 /* Sets *o to how it has ended.  Returns 0, or -1 if the caller has to print o->fault. */
 int cmd_crontab(const struct config *cfg, struct outcome *o);
 
-/* Prints a line that crontab(1) rejects.  It would accept empty input, and erase the user's jobs. */
+/* Prints a line that crontab(1) rejects.  If the output of a failed --crontab were empty,
+ * crontab(1) would accept it from a pipe, and erase the user's jobs. */
 void cmd_crontab_print_failure(void);
 
 #endif

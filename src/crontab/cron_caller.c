@@ -54,7 +54,8 @@ has_same_servers(const struct config *a, const struct config *b)
 	return a->server_count == b->server_count;
 }
 
-/* A configuration file yields to a variable, whether the caller or the job has it. */
+/* Does the configuration file decide this setting?  A variable would override the file, so neither
+ * the caller nor the job may have it. */
 static bool
 is_left_to_file(const struct cron_caller *caller, enum cron_caller_variable variable)
 {
@@ -100,7 +101,8 @@ warn(const struct cron_caller *caller, const char *name, const char *place)
 				   "if the job needs it, add it to the crontab");
 }
 
-/* --register reads the options as they are written, but --run-now leaves them to the job's shell. */
+/* Is it certain which server and prefix this action uses?  --register takes the options as they are
+ * written.  --run-now leaves them to the job's shell, which may expand or set variables. */
 static bool
 knows_place(const struct cron_caller *caller, const struct cron_job *job)
 {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * cron_caller: --register and --run-now replace the caller's variables by those of the job, while
- * --list, --pause and the others obey them.  This module warns if the two lead to different places.
+ * cron_caller: --register and --run-now replace the caller's environment variables by those of the
+ * job, while --list, --pause and the other actions use the caller's.  This module warns if the two
+ * environments lead to different servers or prefixes.
  */
 #ifndef RLOCK_CRON_CALLER_H
 #define RLOCK_CRON_CALLER_H
@@ -23,8 +24,8 @@ struct cron_caller {
 void cron_caller_init(struct cron_caller *caller, const struct config *cfg);
 void cron_caller_destroy(struct cron_caller *caller);
 
-/* This process has the variables of the job.  Prints a warning for each variable of the caller that
- * disagrees with the job, unless it has done so for an earlier job. */
+/* Call this while the process has the variables of the job.  Prints a warning for each variable of
+ * the caller that disagrees with the job, unless it has done so for an earlier job. */
 void cron_caller_warn(struct cron_caller *caller, const struct cron_job *job);
 
 #endif

@@ -26,8 +26,9 @@ constexpr bool SEES_ALL_USERS = true;
 
 /* --- users ---------------------------------------------------------------- */
 
-/* A directory service that is down is an error, and says nothing about the user.  getpwnam could
- * overwrite the entry of the user who runs rlock. */
+/* If a directory service is down, the lookup fails with an error, which does not show that the user
+ * is unknown.  getpwnam_r is used because getpwnam could overwrite the result of getpwuid in
+ * cmd_run_now. */
 static bool
 is_unknown_user(const char *name)
 {
@@ -47,7 +48,8 @@ cron_flaw_lacks_user(const char *name)
 	return SEES_ALL_USERS && is_unknown_user(name);
 }
 
-/* Any other word begins the command, and may be the assignment of a password. */
+/* A word that does not look like a user name is the start of the command.  A message must not quote
+ * it, because it may be the assignment of a password. */
 static bool
 looks_like_user(const char *word)
 {
@@ -120,8 +122,9 @@ is_program(const char *word)
 	return is_found;
 }
 
-/* In "a b && rlock", `a` can be a user or a program, and in "nice rlock" it is a program.  One line
- * that begins with the call shows that no line has a user. */
+/* Guesses whether the lines have user names.  In "a b && rlock", `a` can be a user or a program,
+ * and in "nice rlock", the first word is a program.  If one command begins directly with the call
+ * of rlock, no line has a user. */
 static bool
 has_users(const char *text)
 {
@@ -227,7 +230,8 @@ cron_flaw_find(const char *path, const char *text, struct fault *why)
 	if (reason != NULL)
 		return report_file(CRON_FLAW_CERTAIN, path, reason, why);
 
-	/* This comes before the users, because it makes a comment look like a job. */
+	/* Check this before the users: a byte order mark makes a comment in the first line look
+	 * like a job with an unknown user. */
 	if (span_begins_with(span_from_text(text), TEXT_FILE_BYTE_ORDER_MARK))
 		return report_file(CRON_FLAW_POSSIBLE, path, "it begins with a byte order mark",
 		    why);

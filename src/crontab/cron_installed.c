@@ -22,8 +22,8 @@ struct search {
 	bool is_excluded;	       /* no job of that crontab is run */
 	bool has_crontab;	       /* one of them has the wanted name */
 	char keys[150];		       /* of the first jobs that have been seen */
-	/* What to report if the user has no such job.  A later fault replaces an earlier one, unless
-	 * that is about another user's job. */
+	/* What to report if the user has no such job.  A job of another user takes precedence over
+	 * a flaw of a file, and a flaw over a file that cannot be read. */
 	struct fault miss;
 };
 
@@ -66,7 +66,8 @@ note_other_user(struct search *s, const char *name)
 		fault_advise(&s->miss, "type: %s", command.data);
 }
 
-/* A flaw of the current file keeps the job from running. */
+/* The job is in the current file, but cannot be run.  If the file has a flaw, that becomes the
+ * reason to report. */
 static void
 note_flaw(struct search *s)
 {
@@ -158,7 +159,8 @@ search_crontab(struct search *s, struct fault *fault)
 	return status;
 }
 
-/* crontab(1) also fails if the user has no crontab, and need not be installed. */
+/* A failure of "crontab -l" is not an error: the user may have no crontab, or the program may not
+ * be installed. */
 static int
 search_own_crontab(struct search *s, struct fault *fault)
 {
@@ -189,8 +191,9 @@ is_wanted(const struct search *s, const struct stat *file)
 	return s->name == NULL || (stat(s->name, &named) == 0 && file_is_same(&named, file));
 }
 
-/* Some crons accept more names, so the user may choose such a file.  A file that others can change
- * would let them run any command as this user. */
+/* A file whose name Debian's cron ignores is excluded unless the user has named it, because other
+ * crons accept such names.  A file that others can change is always excluded, because it would let
+ * them run any command as this user. */
 static bool
 is_excluded(const struct search *s, const char *path, const struct stat *file)
 {
@@ -280,7 +283,8 @@ cron_installed_find(struct cron_installed *found, const char *key, const char *n
 
 /* --- the flaws of a file -------------------------------------------------- */
 
-/* `given` is the file from which `text` has been read, or NULL. */
+/* Reads the file at `path` into *content, and returns true, if it is the file `given` or contains
+ * exactly `text`.  `given` is the file from which `text` has been read, or NULL. */
 static bool
 read_if_same(const char *path, const struct stat *given, const char *text, struct buf *content)
 {
@@ -297,7 +301,8 @@ read_if_same(const char *path, const struct stat *given, const char *text, struc
 	    buf_to_string(content) != NULL && (is_given || strcmp(content->data, text) == 0);
 }
 
-/* One good copy is enough: the others may be backups. */
+/* If several installed files have this text, the least flaw counts: one good copy is enough, and
+ * the others may be backups. */
 enum cron_flaw
 cron_installed_find_flaw(const char *path, const char *name, const char *text, struct fault *why)
 {

@@ -7,8 +7,8 @@
 #include "util/text.h"
 #include "options/option_table.h"
 
-/* As Debian's cron does, turns "\\\\" and "\\%" into one character, and ends the command at any other '%',
- * after which its input follows.  Returns whether there is such input. */
+/* As Debian's cron does, turns \\ into \ and \% into %, and ends the command at any other '%'.  The
+ * text after that '%' is the command's input.  Returns whether there is such input. */
 static bool
 copy_command(char *out, const char *text)
 {
@@ -105,7 +105,8 @@ cron_job_count_words(const struct cron_job *job)
 	return count;
 }
 
-/* A generated line assigns only PATH, and repeats settings of the crontab. */
+/* Do these assignments leave the variables as they are, apart from PATH?  That is true of a
+ * generated line, whose other assignments only repeat settings of the crontab. */
 static bool
 keeps_variables(struct span assignments)
 {

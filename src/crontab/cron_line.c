@@ -161,7 +161,8 @@ may_be_user(const char *word)
 {
 	size_t len = strspn(word, SPAN_LETTERS SPAN_DIGITS "_.@-");
 
-	/* These begin many tests, and their argument must not be taken for a command. */
+	/* These programs begin many tests.  If one were taken for a user name, its argument would
+	 * be taken for a command. */
 	if (span_is_one_of((struct span) { word, len }, "cd env grep pgrep pidof mountpoint"))
 		return false;
 	return strspn(word, SPAN_LETTERS SPAN_DIGITS "_") > 0 &&

@@ -40,7 +40,7 @@ cron_role_find(const struct cron_step *step)
 		return span_is_one_of(name, "[ [[ test read") ? ROLE_SETUP : ROLE_WORK;
 	if (span_is_one_of(name, "[ [[ test") && cron_step_has_text(step, "$?"))
 		return ROLE_KEEP;
-	if (*step->rest.at == '|') /* as in ". ./job | logger", it does not prepare the next step */
+	if (*step->rest.at == '|') /* as in ". ./job | logger": in a pipeline, it is not setup */
 		return ROLE_WORK;
 	return span_is_one_of(name, SHELL_BUILTINS " for setopt sleep") ? ROLE_SETUP : ROLE_WORK;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * cron_role: what a step means for the exit status of its command.  Apart from sleep, only the shell's
- * own words have a special role.
+ * cron_role: what a step (see cron_step.h) means for the exit status of the whole command.  Apart
+ * from sleep, only the shell's builtins, keywords and assignments have a role other than ROLE_WORK.
  */
 #ifndef RLOCK_CRON_ROLE_H
 #define RLOCK_CRON_ROLE_H
@@ -14,7 +14,7 @@ enum cron_role {
 	ROLE_SAVE,	/* s=$? */
 	ROLE_SUCCESS,	/* true, exit 0 */
 	ROLE_FAILURE,	/* false, exit 1 */
-	ROLE_KEEP,	/* it goes by the previous status: exit, [ $? = 24 ] */
+	ROLE_KEEP,	/* its status depends on the previous one: exit, [ $? = 24 ] */
 	ROLE_CHOICE	/* exit $s, exit $? */
 };
 

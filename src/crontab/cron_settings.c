@@ -6,7 +6,9 @@
 #include "util/clean.h"
 #include "util/span.h"
 
-/* A URL's password can have any character.  It ends at an '@', or is among the parameters. */
+/* Does the value have a '~', '$' or '`' that a shell would expand?  A password can have any
+ * character, so in a URL, only the part after the last '@' and before the '?' is searched for '$'
+ * and '`'. */
 static bool
 needs_expansion(const char *value, bool is_url)
 {
@@ -30,8 +32,8 @@ check_own_setting(const struct cron_line *line, struct fault *fault)
 		return fault_refuse(fault,
 		    "write the value itself; if you mean that character, use /etc/rlock.conf instead",
 		    "cron does not expand '$', '`' or '~' in %s", line->name);
-	/* The prefix becomes a word of the command, where the crons disagree about these, and
-	 * where it must not look like an option. */
+	/* The prefix becomes a word of the command.  There, the crons disagree about the meaning of
+	 * '%', '#' and '\', and a leading '-' would look like an option. */
 	if (is_prefix && (strpbrk(line->value, "%#\\") != NULL || line->value[0] == '-'))
 		return fault_refuse(fault, "set the prefix in /etc/rlock.conf instead",
 		    "a job's line cannot carry a '%%', '#', '\\' or leading '-' in RLOCK_PREFIX");

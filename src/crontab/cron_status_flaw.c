@@ -169,7 +169,8 @@ ends_retries(const struct cron_step *step, void *)
 	    cron_step_is_program(step->words[0], "break exit");
 }
 
-/* After a plain &&, a failure would not be reported.  And a ping could fail the job, which another
+/* The usual advice is to write && for ';', with two exceptions.  After &&, a step that reports "$?"
+ * would not run after a failure.  And a failed ping at the end would fail the job, which another
  * host may then repeat. */
 static int
 advise_about_list(const struct cron_step *step, void *fault)

@@ -30,20 +30,23 @@ enum cron_status_flaw {
 	STATUS_FLAWS
 };
 
-/* A set of flaws has the bit FLAW(flaw), shifted left by one or both of these if that applies.  A flaw
- * is enclosed if it stands between brackets, or in a part of a pipeline. */
+/* In a set, a flaw has the bit FLAW(flaw).  That bit is shifted left by FLAW_ENCLOSED if the flaw
+ * stands between brackets or in a part of a pipeline, and by FLAW_IN_STRING if it stands in a -c
+ * string.  Both can apply. */
 #define FLAW(flaw) (UINT64_C(1) << (flaw))
 enum { FLAW_ENCLOSED = STATUS_FLAWS, FLAW_IN_STRING = 2 * STATUS_FLAWS };
 
 static_assert(4 * STATUS_FLAWS <= 64);
 
-/* Nothing in a command covers the first two of these sets, but a failure at its end covers the second.
- * A final "exit $s" covers the third. */
+/* A later step can cover a flaw, so that it is not reported.  Nothing covers FLAWS_WITHOUT_EXCUSE.
+ * Only a failure at the end, such as "exit 1", covers FLAWS_OF_EARLY_EXIT.  A final "exit $s"
+ * covers FLAWS_OF_CHOICE. */
 #define FLAWS_WITHOUT_EXCUSE (FLAW(FLAW_EARLY_EXIT) - 1)
 #define FLAWS_OF_EARLY_EXIT (FLAW(FLAW_EARLY_EXIT) | FLAW(FLAW_EARLY_EXIT + FLAW_IN_STRING))
 #define FLAWS_OF_CHOICE (FLAW(FLAW_PIPELINE) - FLAW(FLAW_CONDITION))
 
-/* A final exit does not cover flaws between brackets.  A saved status would not outlast a subshell. */
+/* Marks the FLAWS_OF_CHOICE in the set as enclosed, so that an "exit $s" after the brackets does
+ * not cover them: a status that was saved in a subshell is lost when that ends. */
 uint64_t cron_status_flaw_enclose(uint64_t flaws);
 
 /* Returns the flaws that do not depend on how the steps are joined: a '&', a final grep, and

@@ -8,7 +8,8 @@
 
 #include "protocol/keys.h"
 
-/* This many names of locks are enough even for a primary that has only one hash slot. */
+/* How many lock names choose_key tries.  This is enough to find one even for a primary that has
+ * only one hash slot. */
 #define NAMES_MAX (16 * KEYS_CLUSTER_SLOTS)
 
 /* --- finding the primaries ------------------------------------------------- */

@@ -25,7 +25,8 @@ struct start_time {
 	int64_t		 grace_ms;	/* --grace, or its default for this period */
 	bool		 fits;		/* at least one time zone fits */
 	/* Across the zones in use: the latest scheduled time up to the start (in `zone`), and the
-	 * earliest after it.  With a longer period, a success could make rlock skip a due run. */
+	 * earliest after it.  This is the shortest possible period.  With a longer one, a success
+	 * could make rlock skip a run that is due. */
 	int64_t		 scheduled_ms, next_ms;
 	char		 zone[ZONE_LABEL_MAX];
 	/* The period that --overdue checks.  It comes from the fitting zone whose next scheduled
@@ -40,8 +41,9 @@ struct start_time {
 int start_time_place(struct start_time *start, const struct schedule *s, int64_t grace_ms,
     struct fault *ignored, struct fault *fault);
 
-/* After start_time_place, for a job that has not started: watches the time zone in which it is due
- * last, because no run has shown yet whether cron heeds CRON_TZ.  No cron heeds a crontab's TZ. */
+/* Call this after start_time_place, for a job that has not started yet.  No run has shown whether
+ * cron heeds CRON_TZ, so this sets `watched` from the host's time zone or from CRON_TZ, whichever
+ * makes the job due later.  TZ is left out, because no cron schedules by a crontab's TZ. */
 void start_time_watch_latest(struct start_time *start, const struct schedule *s);
 
 #endif
