@@ -63,7 +63,7 @@ enum outage_event client_outage_event(enum failure why);
  * an outage: the waiters then pause between their tries, and may miss the release. */
 void client_note_holder_error(struct client *c, const struct fault *fault, bool is_releasing);
 
-/* The times of the lease in the last answer, whose request was sent at sent_at. */
+/* Returns the times of a lease that was granted or renewed by a request sent at sent_at. */
 struct lease_times client_lease_times(const struct client *c, int64_t sent_at);
 
 /* With several servers: warn once about each server that refuses rlock's requests, for example
