@@ -5,6 +5,8 @@
 #include <fcntl.h>
 #include <stdlib.h>
 
+#include "util/array.h"
+
 /* Opening has failed because of `why`.  Returns 1 if that leaves the file out.  If this process
  * only lacks descriptors or memory, the file may have a record, so this returns -1 and a fault. */
 static int
@@ -67,18 +69,17 @@ is_replaced(const struct migration *m, struct lockfile *current, const struct mi
 static int
 add_records(struct migration *m, struct lockfile *current, struct lockfile *f, struct fault *fault)
 {
-	struct migrated_record old = { .entry = -1 }, *records;
+	struct migrated_record old = { .entry = -1 };
 
 	while ((old.entry = lockfile_next_record(f, old.entry + 1, LOCKFILE_DONE + 1)) != -1) {
 		lockfile_read_record(f, old.entry, &old.record);
 		if (record_left_ms(&old.record) == 0 || is_replaced(m, current, &old))
 			continue;
 
-		records = realloc(m->records, (m->count + 1) * sizeof(*records));
-		if (records == NULL)
+		struct migrated_record *added = ARRAY_APPEND(m->records, m->count);
+		if (added == NULL)
 			return fault_set_no_memory(fault);
-		m->records = records;
-		m->records[m->count++] = old;
+		*added = old;
 	}
 	return lockfile_check_reads(f, fault);
 }
