@@ -148,12 +148,10 @@ start_thread(struct listening *t)
 bool
 bell_listen(struct bell_listener *l, int fd, off_t at)
 {
-	struct listening *t;
-
 	if (l->watch.fd != -1)
 		return true;
 
-	t = malloc(sizeof(*t));
+	struct listening *t = malloc(sizeof(*t));
 	if (t != NULL && map_bell(&t->bell, fd, at)) {
 		if ((l->watch.fd = start_thread(t)) != -1) {
 			loop_watch_add(l->loop, &l->watch);

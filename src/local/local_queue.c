@@ -227,13 +227,14 @@ static int
 first_that_may_react(const struct local_queue *q, int64_t patience_ms)
 {
 	struct group_member m = { .group = 0 };
-	int entry;
 
 	if (is_in_group(q)) {
 		m.group = q->group;
 		return first_member_that_may_react(q, m, own_membership(q), patience_ms);
 	}
-	if ((entry = first_member_that_may_react(q, m, END_OF_GROUPS, patience_ms)) != -1)
+
+	int entry = first_member_that_may_react(q, m, END_OF_GROUPS, patience_ms);
+	if (entry != -1)
 		return entry;
 
 	entry = LOCKFILE_FIRST_WAITER - 1;

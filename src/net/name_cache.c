@@ -67,16 +67,13 @@ add_name(const char *host)
 int64_t
 name_cache_begin_round(const char *host)
 {
-	struct name *name;
-	int64_t round = -1;
-
 	pthread_once(&cache.once, guard_forks);
 
 	lock_cache();
-	if ((name = find_name(host)) == NULL)
+	struct name *name = find_name(host);
+	if (name == NULL)
 		name = add_name(host);
-	if (name != NULL)
-		round = ++name->last_round;
+	int64_t round = name != NULL ? ++name->last_round : -1;
 	unlock_cache();
 
 	return round;
@@ -85,15 +82,14 @@ name_cache_begin_round(const char *host)
 void
 name_cache_store(const char *host, int64_t round, const struct addresses *found)
 {
-	struct addresses both = { .count = 0 };
-	struct name *name;
-
 	lock_cache();
-	name = find_name(host);
+	struct name *name = find_name(host);
 	if (round > name->answered_round) {
 		name->answered_round = round;
 		name->addresses = *found;
 	} else if (round == name->answered_round) {
+		struct addresses both = { .count = 0 };
+
 		addresses_add_in_turn(&both, found, &name->addresses);
 		name->addresses = both;
 	}
@@ -104,10 +100,10 @@ void
 name_cache_recall(const char *host, int port, struct addresses *list)
 {
 	struct addresses known = { .count = 0 };
-	const struct name *name;
 
 	lock_cache();
-	if ((name = find_name(host)) != NULL)
+	const struct name *name = find_name(host);
+	if (name != NULL)
 		known = name->addresses;
 	unlock_cache();
 

@@ -281,10 +281,8 @@ start_connect(const struct address *address)
 static void
 start_next_attempt(struct socket *s)
 {
-	struct attempt *a;
-
 	while (s->next < s->addresses.count) {
-		a = &s->attempts[s->next];
+		struct attempt *a = &s->attempts[s->next];
 		int fd = start_connect(&s->addresses.at[s->next++]);
 		if (fd == -1) {
 			note_connect_error(s, errno);
@@ -370,9 +368,9 @@ struct socket *
 socket_open(struct loop *loop, const struct endpoint *endpoint, const struct tls_options *tls,
     const struct socket_handlers *handlers, void *arg, struct fault *fault)
 {
-	struct socket *s;
+	struct socket *s = calloc(1, sizeof(*s));
 
-	if ((s = calloc(1, sizeof(*s))) == NULL) {
+	if (s == NULL) {
 		fault_set_no_memory(fault);
 		return NULL;
 	}

@@ -129,7 +129,6 @@ new_context(void)
 {
 	/* To free all of OpenSSL's memory at the exit would only take time. */
 	uint64_t options = OPENSSL_INIT_NO_ATEXIT;
-	SSL_CTX *ctx;
 
 	/* The system's openssl.cnf is for another OpenSSL, and may name modules
 	 * that a static program cannot load. */
@@ -137,7 +136,9 @@ new_context(void)
 		options |= OPENSSL_INIT_NO_LOAD_CONFIG;
 	if (ossl.OPENSSL_init_ssl(options, NULL) != 1)
 		return NULL;
-	if ((ctx = ossl.SSL_CTX_new(ossl.TLS_client_method())) == NULL)
+
+	SSL_CTX *ctx = ossl.SSL_CTX_new(ossl.TLS_client_method());
+	if (ctx == NULL)
 		return NULL;
 
 	/* The system's settings may already demand a later version. */
@@ -250,8 +251,6 @@ create_ssl(struct tls *t)
 struct tls *
 tls_new(const struct tls_options *o, const struct endpoint *server, struct fault *fault)
 {
-	struct tls *t;
-
 	if (tls_prepare(o, fault) == -1)
 		return NULL;
 
@@ -259,7 +258,8 @@ tls_new(const struct tls_options *o, const struct endpoint *server, struct fault
 	if (tls_file_reread(&shared.key) || renewed)
 		(void)load_identity(NULL);
 
-	if ((t = calloc(1, sizeof(*t))) == NULL) {
+	struct tls *t = calloc(1, sizeof(*t));
+	if (t == NULL) {
 		fault_set_no_memory(fault);
 		return NULL;
 	}

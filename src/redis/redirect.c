@@ -10,8 +10,6 @@
 bool
 redirect_from_error(const char *error, struct redirect *to)
 {
-	const char *colon;
-
 	if (error == NULL)
 		return false;
 	to->asking = strncmp(error, "ASK ", 4) == 0;
@@ -23,7 +21,8 @@ redirect_from_error(const char *error, struct redirect *to)
 	if (*at++ != ' ')
 		return false;
 
-	if ((colon = strrchr(at, ':')) == NULL)
+	const char *colon = strrchr(at, ':');
+	if (colon == NULL)
 		return false;
 	int64_t number = parse_digits(colon + 1, strlen(colon + 1), 1, 65535);
 	if (number == -1)

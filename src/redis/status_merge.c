@@ -62,17 +62,18 @@ static struct lock_status
 choose_status(const struct status_merge *m)
 {
 	const char *holders[CONFIG_SERVERS_MAX] = { NULL };
-	struct lock_status status = { .minority = 0 };
-	const struct lock_status *common;
 
 	name_holders(m, holders);
-	int i = majority_find(holders, m->count);
-	if (i != -1)
-		return *m->statuses[i];
-	if ((common = find_status_with_common_holder(m)) != NULL)
+	int in_majority = majority_find(holders, m->count);
+	if (in_majority != -1)
+		return *m->statuses[in_majority];
+
+	const struct lock_status *common = find_status_with_common_holder(m);
+	if (common != NULL)
 		return *common;
 
-	for (i = 0; i < m->count; i++) {
+	struct lock_status status = { .minority = 0 };
+	for (int i = 0; i < m->count; i++) {
 		if (m->statuses[i] == NULL || m->statuses[i]->mode == LOCK_STATUS_FREE)
 			continue;
 		int agreeing = majority_count_agreeing(holders, m->count, holders[i]);
