@@ -32,6 +32,9 @@ const struct reply *reply_value_by_name(const struct reply *pairs, const char *n
  * NULL and sets *len to 0. */
 const char *reply_text(const struct reply *reply, size_t *len);
 
+/* Is the reply a string with exactly this text? */
+bool reply_is_text(const struct reply *reply, const char *text);
+
 /* Copy the string to `out`, which has `cap` bytes, and add a NUL.  A string that is too long is
  * cut.  If the reply is not a string, out is set to "". */
 void reply_copy_text(const struct reply *reply, char *out, size_t cap);

@@ -197,14 +197,11 @@ resp_free_reply(struct reply *reply)
 bool
 resp_is_message(const struct reply *reply, const char **text, size_t *len)
 {
-	size_t kind_len;
-
 	if (reply_count(reply) != 3)
 		return false;
 
-	const char *kind = reply_text(reply_at(reply, 0), &kind_len);
 	*text = reply_text(reply_at(reply, 2), len);
-	return kind != NULL && *text != NULL && kind_len == 7 && memcmp(kind, "message", 7) == 0;
+	return *text != NULL && reply_is_text(reply_at(reply, 0), "message");
 }
 
 const char *
@@ -247,6 +244,15 @@ reply_text(const struct reply *reply, size_t *len)
 	return r->str;
 }
 
+bool
+reply_is_text(const struct reply *reply, const char *text)
+{
+	size_t len;
+	const char *found = reply_text(reply, &len);
+
+	return found != NULL && len == strlen(text) && memcmp(found, text, len) == 0;
+}
+
 void
 reply_copy_text(const struct reply *reply, char *out, size_t cap)
 {
@@ -259,13 +265,9 @@ reply_copy_text(const struct reply *reply, char *out, size_t cap)
 const struct reply *
 reply_value_by_name(const struct reply *pairs, const char *name)
 {
-	size_t len;
-
-	for (size_t i = 0; i + 1 < reply_count(pairs); i += 2) {
-		const char *text = reply_text(reply_at(pairs, i), &len);
-		if (text != NULL && len == strlen(name) && memcmp(text, name, len) == 0)
+	for (size_t i = 0; i + 1 < reply_count(pairs); i += 2)
+		if (reply_is_text(reply_at(pairs, i), name))
 			return reply_at(pairs, i + 1);
-	}
 	return NULL;
 }
 
