@@ -318,7 +318,7 @@ fail_for_server_certificate(struct tls *t)
 		if (shared.trust.has_servername)
 			fault_advise(&t->fault,
 			    "it is for another name, not for '%.100s' from --tls-servername",
-			    password_safe_quote(t->names.data, (char[PASSWORD_QUOTE_MAX]) { 0 }));
+			    PASSWORD_SAFE(t->names.data));
 		else
 			fault_advise(&t->fault,
 			    "it is for another name, not the one in the URL; use --tls-servername to give the expected name");
