@@ -36,7 +36,7 @@ struct tls {
 	int alert;		 /* the first fatal alert of either side, or -1 */
 	bool server_has_alerted; /* that alert came from the server */
 	bool wants_certificate;	 /* the server has asked for one */
-	bool has_spoken_last;	 /* in the handshake, rlock has */
+	bool has_spoken_last;	 /* rlock has sent the last message of the handshake */
 	bool handshake_done;
 	bool has_received;  /* the server has sent data after the handshake */
 	bool ended;	    /* the server has closed the connection */
