@@ -38,8 +38,13 @@ int file_replace(const char *target, const struct buf *text, struct fault *fault
 void file_leave_directory(void);
 const char *file_absolute_path(const char *path, char out[PATH_MAX]);
 
-/* Do these results of stat(2) describe the same file? */
-bool file_is_same(const struct stat *a, const struct stat *b);
+/* Do these results of stat(2) describe the same file?  This is inline because some files set
+ * _FILE_OFFSET_BITS, which changes struct stat on 32-bit systems. */
+static inline bool
+file_is_same(const struct stat *a, const struct stat *b)
+{
+	return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
+}
 
 /* Like strerror(3), but ELOOP means a symbolic link, and EINVAL a file that is not regular. */
 const char *file_error_text(int error);
