@@ -183,7 +183,7 @@ explain_wait(const struct named_jobs *jobs, const struct named_job *job)
 	else
 		log_say_event(&log, message_level_for_person(), LOG_DETAIL,
 		    "waiting for the run by %s (to end it: %s)", MESSAGE_HOLDER(job->holder),
-		    MESSAGE_SUGGESTION(jobs->cfg, stop));
+		    SUGGESTION_TEXT(jobs->cfg, stop));
 }
 
 static void
@@ -274,7 +274,7 @@ report_other_command(const struct named_jobs *jobs, const struct named_job *job)
 	    "paused, but another command is using the lock: %s (%sto see whether it has ended: %s)",
 	    MESSAGE_HOLDER(job->holder),
 	    jobs->cfg->wait_ms == CONFIG_FOREVER ? "to wait next time, add -w; " : "",
-	    MESSAGE_SUGGESTION(jobs->cfg, status));
+	    SUGGESTION_TEXT(jobs->cfg, status));
 }
 
 static void

@@ -18,7 +18,7 @@
 static void
 put_advice(struct buf *out, const struct config *cfg, const char *lead, struct suggestion s)
 {
-	buf_printf(out, " (%s %s)\n", lead, MESSAGE_SUGGESTION(cfg, s));
+	buf_printf(out, " (%s %s)\n", lead, SUGGESTION_TEXT(cfg, s));
 }
 
 static bool

@@ -63,12 +63,11 @@ hint_at_mistaken_name(const struct config *cfg, const struct lock_status *s)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL, "--status takes a name, not a pattern");
 	else if (strchr(name, '*') != NULL)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
-		    "--status takes a name, not a pattern (try: %s)",
-		    MESSAGE_SUGGESTION(cfg, list));
+		    "--status takes a name, not a pattern (try: %s)", SUGGESTION_TEXT(cfg, list));
 	else if (name != cfg->key_without_shard)
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "rlock adds the prefix '%.50s' itself (try: %s)", cfg->prefix,
-		    MESSAGE_SUGGESTION(cfg, status));
+		    SUGGESTION_TEXT(cfg, status));
 	else if (may_be_misspelled_job(cfg, s))
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "the server has no record of this name (normal for a plain lock; for a job, see --list)");

@@ -64,7 +64,7 @@ report_unmatched_pattern(const struct search *search, const char *pattern)
 	if (!patterns_is_marked(&search->other_locks, pattern))
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "no job matches '%.100s' under the prefix '%.100s', so nothing has changed (see %s)",
-		    name, prefix, MESSAGE_SUGGESTION(cfg, list));
+		    name, prefix, SUGGESTION_TEXT(cfg, list));
 	else
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
 		    "'%.100s' under the prefix '%.100s' is a lock, but not a job with --every, so nothing has changed (%s; see \"Freezes and hotfixes\" in rlock-recipes(7))",

@@ -30,6 +30,7 @@ void suggestion_put_word(struct buf *out, const char *word);
 
 /* Writes the command to out[cap], and returns out. */
 const char *suggestion_format(const struct config *cfg, struct suggestion s, char *out, size_t cap);
+#define SUGGESTION_TEXT(cfg, s) suggestion_format(cfg, s, (char[SUGGESTION_MAX]) {}, SUGGESTION_MAX)
 
 /* Adds the advice "LEAD: COMMAND" to a fault that has none yet.  Always returns -1. */
 int suggestion_advise(const struct config *cfg, const char *lead, struct suggestion s,

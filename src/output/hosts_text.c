@@ -52,11 +52,10 @@ find_usual_host(const struct lock_status *s, const char *except)
 static void
 put_host(struct buf *out, const struct job_host *host, const struct job_host *usual)
 {
-	char when[32], name[TOKEN_FIELD_MAX];
+	char name[TOKEN_FIELD_MAX];
 	bool has_same_command = strncmp(host->line, usual->line, strcspn(usual->line, ":")) == 0;
 
-	buf_printf(out, "  %-8s %s  %s", "",
-	    text_format_local_time(host->started_ms, when, sizeof(when)),
+	buf_printf(out, "  %-8s %s  %s", "", TEXT_LOCAL_TIME(host->started_ms),
 	    token_decode_host(host->name, false, name));
 
 	if (!host->is_current)
@@ -101,11 +100,9 @@ hosts_text_put(struct buf *out, const struct lock_status *s)
 {
 	const struct job *job = &s->job;
 	bool has_returned = job->current_hosts > 0 || job->succeeded || job->failure.at_ms > 0;
-	char when[32];
 
 	if (job->forgotten_ms > 0)
-		buf_printf(out, "  %-8s %s%s\n", "forgot",
-		    text_format_local_time(job->forgotten_ms, when, sizeof(when)),
+		buf_printf(out, "  %-8s %s%s\n", "forgot", TEXT_LOCAL_TIME(job->forgotten_ms),
 		    has_returned ? ", but started again since" : "");
 	put_hosts(out, s);
 }

@@ -17,5 +17,6 @@ int signal_parse(const char *text);
 /* Writes "SIGTERM", "SIGRTMIN+3", or, for a signal without a name, "signal 99"
  * to out, and returns out.  signal_parse reads the names back. */
 const char *signal_name(int number, char *out, size_t cap);
+#define SIGNAL_NAME(number) signal_name(number, (char[32]) {}, 32)
 
 #endif

@@ -90,6 +90,7 @@ void text_free_secret(char *secret);
 /* Writes a time, given in ms since 1970, to out as local time, such as "2026-12-17 08:19:29".
  * Writes "" if the time is negative or after TEXT_TIME_MAX_MS.  Returns out. */
 const char *text_format_local_time(int64_t ms, char *out, size_t cap);
+#define TEXT_LOCAL_TIME(ms) text_format_local_time(ms, (char[32]) {}, 32)
 
 /* Writes a time, given in ms since 1970, to out as in "2026-12-17T07:19:29.250Z" (RFC 3339).
  * Returns out, or "" if the year does not fit into an int. */
