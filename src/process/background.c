@@ -1,46 +1,22 @@
 /* SPDX-License-Identifier: MIT */
 #include "process/background.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "util/descriptors.h"
 #include "util/file.h"
 #include "util/signals.h"
 #include "util/system.h"
 
-/* Without /proc, rlock tries the descriptors below this number. */
-#define DESCRIPTORS_MAX 65536
-
-static void
-drop(int fd, int null)
-{
-	if (fd != null && dup2(null, fd) == -1)
-		close(fd);
-}
-
 void
 background_drop_files(bool (*keeps)(const void *arg, int fd), const void *arg)
 {
-	int fd, null = open("/dev/null", O_RDWR | O_CLOEXEC);
-	DIR *dir = opendir("/proc/self/fd");
-	const struct dirent *entry;
+	int null = open("/dev/null", O_RDWR | O_CLOEXEC);
 
-	if (dir == NULL) {
-		for (fd = 0; fd < DESCRIPTORS_MAX; fd++)
-			if (fcntl(fd, F_GETFD) != -1 && !keeps(arg, fd))
-				drop(fd, null);
-	} else {
-		while ((entry = readdir(dir)) != NULL) {
-			fd = atoi(entry->d_name);
-			if (entry->d_name[0] != '.' && fd != dirfd(dir) && !keeps(arg, fd))
-				drop(fd, null);
-		}
-		closedir(dir);
-	}
-
+	descriptors_drop(null, keeps, arg);
 	close(null);
 }
 
