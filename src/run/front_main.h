@@ -8,13 +8,13 @@
 
 #include "options/config.h"
 #include "output/exit_status.h"
-#include "process/front.h"
+#include "process/guard.h"
 #include "section/section.h"
 
 /* A section that takes the place of the command. */
 struct front_section {
 	struct section_setup	 setup;
-	struct front_hooks	 hooks;
+	struct guard_hooks	 hooks;
 	/* For the hooks: what the worker has noted so far. */
 	const struct outcome	*outcome;
 };
