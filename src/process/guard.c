@@ -437,6 +437,6 @@ guard_run(struct guard *g, struct fault *fault)
 	loop_free(g->loop);
 	close_socket_pair(g);
 	close_lock_files(g);
-	free(g->old_children.processes);
+	process_table_free(&g->old_children);
 	return status;
 }

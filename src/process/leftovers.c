@@ -12,7 +12,7 @@
 void
 leftovers_destroy(struct leftovers *l)
 {
-	free(l->children.processes);
+	process_table_free(&l->children);
 }
 
 /* A process may begin to ignore a signal once it has got it, so look before sending one. */

@@ -32,7 +32,7 @@ find_in_group(pid_t group)
 		}
 		parent = next < found.count ? found.processes[next++].pid : 0;
 	}
-	free(all.processes);
+	process_table_free(&all);
 	return found;
 }
 
@@ -62,7 +62,7 @@ pause_in_group(pid_t group, struct descendants_paused *paused, int64_t until)
 			break;
 
 		nanosleep(&pause, NULL);
-		free(t.processes);
+		process_table_free(&t);
 		t = find_in_group(group);
 	}
 	return t;
@@ -89,5 +89,5 @@ shared_group_signal(pid_t group, int signal, int64_t until)
 
 	descendants_resume(&paused);
 	free(paused.pids);
-	free(t.processes);
+	process_table_free(&t);
 }

@@ -9,17 +9,15 @@
 #ifndef RLOCK_STRAYS_H
 #define RLOCK_STRAYS_H
 
-#include <stddef.h>
 #include <sys/types.h>
 
-struct process;
+#include "util/process_table.h"
 
 /* The caller sets `front` and `worker`, and zeroes the rest. */
 struct strays {
-	pid_t		 front;
-	pid_t		 worker;	/* also the ID of the command's group */
-	struct process	*processes;	/* all that /proc has shown; the command's are chosen */
-	size_t		 count;
+	pid_t			 front;
+	pid_t			 worker;	/* also the ID of the command's group */
+	struct process_table	 all;		/* what /proc has shown; the command's are chosen */
 };
 
 void strays_destroy(struct strays *s);

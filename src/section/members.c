@@ -55,7 +55,7 @@ add_children(struct members *m, pid_t parent)
 	process_table_append_children(&children, parent);
 	for (size_t i = 0; i < children.count; i++)
 		add_if_new(m, children.processes[i].pid);
-	free(children.processes);
+	process_table_free(&children);
 }
 
 static void
@@ -70,7 +70,7 @@ add_descendants_from_all_processes(struct members *m)
 	for (size_t i = 0; i < all.count; i++)
 		if (all.processes[i].chosen)
 			add_if_new(m, all.processes[i].pid);
-	free(all.processes);
+	process_table_free(&all);
 }
 
 size_t
@@ -153,7 +153,7 @@ find_adopter(const struct members *m, uint64_t since)
 	for (size_t i = 0; i < ancestors.count; i++)
 		if (ancestors.processes[i].parent == a.pid)
 			a.awaited = ancestors.processes[i].pid;
-	free(ancestors.processes);
+	process_table_free(&ancestors);
 	return a.awaited != 0 ? a : NO_ADOPTER;
 }
 

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "util/descriptors.h"
+#include "util/file.h"
 #include "util/loop.h"
 #include "util/signals.h"
 #include "util/system.h"
@@ -108,8 +109,7 @@ log_writer_let_go_of_pipe(pid_t other)
 	 * is the script's own stderr, the messages matter more. */
 	if ((fd = open_again(AT_FDCWD, "/proc/self/fd", STDERR_FILENO)) != -1)
 		close(fd);
-	else if (fstatat(other_process, "fd/2", &its, 0) == 0 && its.st_dev == own.st_dev &&
-	    its.st_ino == own.st_ino)
+	else if (fstatat(other_process, "fd/2", &its, 0) == 0 && file_is_same(&its, &own))
 		return;
 
 	closed_pipe = open("/proc/self/fd/2", O_PATH | O_CLOEXEC);
