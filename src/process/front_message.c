@@ -27,7 +27,7 @@ front_message_send(int fd, int kind)
 
 /* What sendmsg(2) and recvmsg(2) need for a message that can contain a descriptor. */
 struct envelope {
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+	alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
 	struct iovec payload;
 	struct msghdr header;
 };

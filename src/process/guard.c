@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -139,7 +138,6 @@ static void
 guard_on_sigchld(struct guard *g)
 {
 	siginfo_t info = { .si_pid = 0 };
-	int events;
 
 	while (waitid(P_ALL, 0, &info, WEXITED | WSTOPPED | WNOHANG | WNOWAIT) == 0 &&
 	    info.si_pid != 0) {
@@ -163,11 +161,12 @@ guard_on_sigchld(struct guard *g)
 		 */
 		if (info.si_pid == g->listener && info.si_code != CLD_STOPPED)
 			g->listener = 0;
+
+		int events = WEXITED | WSTOPPED;
 		if (info.si_pid == g->worker || info.si_pid == g->listener) {
 			kill(info.si_pid, SIGCONT);
 			events = WSTOPPED;
-		} else
-			events = WEXITED | WSTOPPED;
+		}
 		(void)waitid(P_PID, (id_t)info.si_pid, &info, events | WNOHANG);
 		info.si_pid = 0;
 	}
@@ -209,9 +208,9 @@ pass_on_signal(struct guard *g, struct loop_signal signal)
 	if (!from_process && signal.number == SIGINT)
 		g->echo_until = system_now_plus(ECHO_MS);
 
-	if (!front_message_send_signal(g->fd, FRONT_SIGNAL, signal.number, from_process,
-		signal.pid) &&
-	    cancels) {
+	bool is_sent =
+	    front_message_send_signal(g->fd, FRONT_SIGNAL, signal.number, from_process, signal.pid);
+	if (!is_sent && cancels) {
 		g->send_error = errno;
 		loop_stop(g->loop);
 	}
@@ -270,42 +269,59 @@ command_is_suspended(const void *arg)
 }
 
 static void
+suspend_and_answer(struct guard *g, const struct front_message *request)
+{
+	const struct suspension suspension = { &g->front, request->sender };
+	bool suspended = terminal_suspend_self(request->signal,
+	    request->flag ? command_is_suspended : NULL, &suspension);
+
+	/* A shell kills a suspended job with SIGTERM and SIGCONT.  Pass SIGTERM on first.
+	 * Otherwise the command could read the terminal, and so suspend the job again. */
+	if (suspended)
+		loop_handle_pending_signals(g->loop);
+	front_message_send(g->fd, suspended ? FRONT_RESUMED : FRONT_NOT_SUSPENDED);
+}
+
+static void
 guard_on_message_from_worker(void *arg, short)
 {
 	struct guard *g = arg;
 	struct front_message message;
 	int file;
 
-	if (!front_message_receive_with_file(g->fd, &message, &file))
+	if (!front_message_receive_with_file(g->fd, &message, &file)) {
 		/* Reading has failed, for example because the kernel has no memory.  Stop
 		 * reading: SIGCHLD still tells when the worker ends. */
 		loop_watch_remove(g->loop, &g->watch);
-	else if (message.kind == FRONT_READ_KILL_AT)
+		return;
+	}
+
+	switch ((enum front_request)message.kind) {
+	case FRONT_READ_KILL_AT:
 		guard_check_kill_time(g);
-	else if (message.kind == FRONT_BEGIN_SECTION)
-		g->hooks->section_began(g->hooks->arg);
-	else if (message.kind == FRONT_ANSWER_UNLOCK)
-		g->hooks->unlock_waits(g->hooks->arg);
-	else if (message.kind == FRONT_EXIT) {
-		g->is_dismissed = true;
-		loop_stop(g->loop);
-	} else if (message.kind == FRONT_KEEP_FILE_OPEN) {
+		break;
+	case FRONT_KEEP_FILE_OPEN:
 		/* If the front has too many open files, the message arrives without the file. */
 		if (file != -1)
 			buf_put(&g->lock_fds, &file, sizeof(file));
-	} else if (message.kind == FRONT_CATCH_UP) {
+		break;
+	case FRONT_BEGIN_SECTION:
+		g->hooks->section_began(g->hooks->arg);
+		break;
+	case FRONT_ANSWER_UNLOCK:
+		g->hooks->unlock_waits(g->hooks->arg);
+		break;
+	case FRONT_EXIT:
+		g->is_dismissed = true;
+		loop_stop(g->loop);
+		break;
+	case FRONT_CATCH_UP:
 		loop_handle_pending_signals(g->loop);
 		front_message_send(g->fd, FRONT_CATCH_UP);
-	} else if (message.kind == FRONT_SUSPEND) {
-		bool suspended = terminal_suspend_self(message.signal,
-		    message.flag ? command_is_suspended : NULL,
-		    &(struct suspension) { &g->front, message.sender });
-
-		/* A shell kills a suspended job with SIGTERM and SIGCONT.  Pass SIGTERM on first.
-		 * Otherwise the command could read the terminal, and so suspend the job again. */
-		if (suspended)
-			loop_handle_pending_signals(g->loop);
-		front_message_send(g->fd, suspended ? FRONT_RESUMED : FRONT_NOT_SUSPENDED);
+		break;
+	case FRONT_SUSPEND:
+		suspend_and_answer(g, &message);
+		break;
 	}
 }
 
@@ -391,9 +407,9 @@ kill_unless_worker_finished(struct guard *g, struct fault *fault)
 static void
 close_lock_files(struct guard *g)
 {
-	int fd;
+	for (size_t at = 0; at < g->lock_fds.len; at += sizeof(int)) {
+		int fd;
 
-	for (size_t at = 0; at < g->lock_fds.len; at += sizeof(fd)) {
 		memcpy(&fd, g->lock_fds.data + at, sizeof(fd));
 		close(fd);
 	}

@@ -2,7 +2,6 @@
 #include "process/leftovers.h"
 
 #include <signal.h>
-#include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
 

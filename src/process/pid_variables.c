@@ -17,11 +17,12 @@ void
 pid_variables_prepare(struct pid_variables *v, char **envp, pid_t front)
 {
 	static const char *const names[PID_VARIABLES_COUNT] = { "LISTEN_PID=", "WATCHDOG_PID=" };
-	char **entry, of_front[sizeof(v->entries[0])];
 
 	memset(v, 0, sizeof(*v));
 	for (size_t i = 0; i < PID_VARIABLES_COUNT; i++) {
-		entry = find_entry(envp, names[i]);
+		char **entry = find_entry(envp, names[i]);
+		char of_front[sizeof(v->entries[0])];
+
 		snprintf(of_front, sizeof(of_front), "%s%d", names[i], (int)front);
 		if (*entry != NULL && strcmp(*entry, of_front) == 0)
 			*entry = strcpy(v->entries[i], names[i]);
@@ -30,7 +31,7 @@ pid_variables_prepare(struct pid_variables *v, char **envp, pid_t front)
 	/* Newer versions of systemd also set LISTEN_PIDFDID, which would still identify rlock.
 	 * Remove it: a daemon checks this variable only if it is set. */
 	if (v->entries[0][0] != '\0')
-		for (entry = find_entry(envp, "LISTEN_PIDFDID="); *entry != NULL; entry++)
+		for (char **entry = find_entry(envp, "LISTEN_PIDFDID="); *entry != NULL; entry++)
 			entry[0] = entry[1];
 }
 

@@ -25,9 +25,8 @@ join_job(const struct front *f)
 {
 	static const int signals[] = { SIGTSTP, SIGTTIN, SIGTTOU };
 	struct sigaction drop = { .sa_handler = drop_signal, .sa_flags = SA_RESTART };
-	size_t i;
 
-	for (i = 0; i < sizeof(signals) / sizeof(signals[0]); i++)
+	for (size_t i = 0; i < sizeof(signals) / sizeof(signals[0]); i++)
 		if (signals_effect(signals[i]) != SIGNAL_IGNORED)
 			sigaction(signals[i], &drop, NULL);
 	if (f->job_group != 0)

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
@@ -78,14 +77,13 @@ members_update(struct members *m)
 {
 	struct process_table *t = &m->table;
 	size_t kept = 0;
-	struct process p;
 
 	/* If rlock is out of descriptors, it cannot read /proc, and all members would seem dead. */
 	if (t->count == 0 || process_read(getpid()).state == PROCESS_ENDED)
 		return t->count;
 
 	for (size_t i = 0; i < t->count; i++) {
-		p = process_read(t->processes[i].pid);
+		struct process p = process_read(t->processes[i].pid);
 		if (p.state != PROCESS_ENDED && p.started == t->processes[i].started)
 			t->processes[kept++] = p;
 	}
@@ -185,10 +183,9 @@ add_last_children(struct members *m, size_t index, pid_t from, pid_t to, struct 
 {
 	pid_t session = m->table.processes[index].session, last = from, pid;
 	struct pid_range range = { from, to };
-	struct process p;
 
 	while ((pid = pid_range_next(&range)) != 0) {
-		p = process_read(pid);
+		struct process p = process_read(pid);
 		if (p.state == PROCESS_ENDED)
 			continue;
 
@@ -221,15 +218,14 @@ struct descendants_count
 members_signal(struct members *m, int signal, int64_t fork_wait_until)
 {
 	uint64_t began = process_ticks_now();
-	pid_t from = process_newest_pid(), before;
-	struct adopter adopter;
+	pid_t from = process_newest_pid();
 	struct descendants_count count = { 0 };
 
 	(void)members_update(m);
-	adopter = find_adopter(m, began);
+	struct adopter adopter = find_adopter(m, began);
 	int64_t since = system_now();
 
-	for (size_t i = 0; i < m->table.count; i++, from = before) {
+	for (size_t i = 0; i < m->table.count; i++) {
 		pid_t pid = m->table.processes[i].pid;
 		bool has_trap = process_catches(&m->table.processes[i], signal);
 		add_children(m, pid);
@@ -239,7 +235,7 @@ members_signal(struct members *m, int signal, int64_t fork_wait_until)
 		 * could have forked it: the member is the first one, or is not asleep. */
 		from = add_last_children(m, i, from, process_newest_pid(), NO_ADOPTER);
 		bool may_fork = i == 0 || process_read(pid).is_active;
-		before = process_newest_pid();
+		pid_t before = process_newest_pid();
 
 		count.found++;
 		if (kill(pid, signal) == -1 && errno == EPERM)
@@ -253,6 +249,7 @@ members_signal(struct members *m, int signal, int64_t fork_wait_until)
 		(void)add_last_children(m, i, from, to, may_fork ? adopter : NO_ADOPTER);
 		if (has_trap)
 			adopter = NO_ADOPTER;
+		from = before;
 	}
 	return count;
 }

@@ -11,7 +11,7 @@
 #include "util/process_table.h"
 #include "process/descendants.h"
 
-/* To begin, set `front` and leave the rest zero.  The caller frees table.processes. */
+/* To begin, set `front` and leave the rest zero.  The caller frees `table`. */
 struct members {
 	pid_t			 front;	/* the front and this process are never members */
 	struct process_table	 table;	/* in order of discovery, so parents come first */

@@ -25,10 +25,10 @@ int
 section_notes_create(int64_t byte, pid_t script, pid_t owner, struct fault *fault)
 {
 	char name[48];
-	int fd;
 
 	snprintf(name, sizeof(name), NAME, byte);
-	if ((fd = memfd_create(name, MFD_CLOEXEC)) == -1)
+	int fd = memfd_create(name, MFD_CLOEXEC);
+	if (fd == -1)
 		return fault_set(fault, FAULT_SYSTEM, errno, "cannot create an in-memory file");
 
 	(void)fcntl(fd, F_SETFL, O_APPEND);
@@ -39,19 +39,21 @@ section_notes_create(int64_t byte, pid_t script, pid_t owner, struct fault *faul
 int
 section_notes_open(int64_t byte)
 {
-	char path[40], name[48], target[100];
-	const struct dirent *entry;
-	int fd = -1;
-	DIR *dir;
+	char path[40], name[48];
 
 	snprintf(name, sizeof(name), NAME, byte);
 	snprintf(path, sizeof(path), "/proc/%d/fd", (int)mark_front(byte));
-	if ((dir = opendir(path)) == NULL)
+	DIR *dir = opendir(path);
+	if (dir == NULL)
 		return -1;
 
+	int fd = -1;
 	while (fd == -1) {
-		if ((entry = readdir(dir)) == NULL)
+		const struct dirent *entry = readdir(dir);
+		if (entry == NULL)
 			break;
+
+		char target[100];
 		ssize_t n = readlinkat(dirfd(dir), entry->d_name, target, sizeof(target));
 		if (n > 0 && memmem(target, (size_t)n, name, strlen(name)) != NULL)
 			fd = openat(dirfd(dir), entry->d_name, O_RDWR | O_APPEND | O_CLOEXEC);

@@ -42,7 +42,6 @@ write_to(int fd, const char *text, size_t len)
 {
 	struct pollfd pfd = { .fd = fd, .events = POLLOUT };
 	sigset_t mask, pending;
-	ssize_t n;
 
 	if (poll(&pfd, 1, 0) != 1)
 		return 0;
@@ -53,7 +52,8 @@ write_to(int fd, const char *text, size_t len)
 	 * pause rlock when it writes from the background. */
 	signals_block(NULL, &mask);
 	sigpending(&pending);
-	if ((n = timed_write(fd, text, len)) == -1)
+	ssize_t n = timed_write(fd, text, len);
+	if (n == -1)
 		signals_discard_after_write(errno, &pending);
 	signals_change_mask(SIG_SETMASK, &mask, NULL);
 	return n;
@@ -97,7 +97,6 @@ log_writer_let_go_of_pipe(pid_t other)
 {
 	struct stat own, its;
 	char path[40];
-	int fd;
 
 	if (fstat(STDERR_FILENO, &own) == -1 || !(S_ISFIFO(own.st_mode) || S_ISSOCK(own.st_mode)))
 		return;
@@ -107,7 +106,8 @@ log_writer_let_go_of_pipe(pid_t other)
 
 	/* A socket, or the pipe of another user, cannot be opened again.  If it
 	 * is the script's own stderr, the messages matter more. */
-	if ((fd = open_again(AT_FDCWD, "/proc/self/fd", STDERR_FILENO)) != -1)
+	int fd = open_again(AT_FDCWD, "/proc/self/fd", STDERR_FILENO);
+	if (fd != -1)
 		close(fd);
 	else if (fstatat(other_process, "fd/2", &its, 0) == 0 && file_is_same(&its, &own))
 		return;
