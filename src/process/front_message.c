@@ -68,7 +68,7 @@ front_message_receive_with_file(int fd, struct front_message *message, int *file
 	ssize_t n = recvmsg(fd, prepare_msghdr(&e, message), MSG_CMSG_CLOEXEC);
 
 	*file = -1;
-	/* If a sandbox forbids recvmsg(2), fall back to read(2), which drops an attached descriptor. */
+	/* If a sandbox forbids recvmsg(2), fall back to read(2), which drops the descriptor. */
 	if (n == -1)
 		n = read(fd, message, sizeof(*message));
 	else if (CMSG_FIRSTHDR(&e.header) != NULL)

@@ -37,7 +37,8 @@ struct front_message {
 	/* FRONT_SUSPEND: only if the command is still suspended;
 	 * FRONT_SIGNAL: a process has sent the signal, not the kernel */
 	bool	 flag;
-	pid_t	 sender;	/* of a FRONT_SIGNAL; for FRONT_SUSPEND, the command's first process */
+	pid_t	 sender;	/* of a FRONT_SIGNAL; for FRONT_SUSPEND, the command's
+				   first process */
 };
 
 /*

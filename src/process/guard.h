@@ -68,8 +68,8 @@ pid_t guard_fork_worker(struct guard *g, struct front_memory *memory, int64_t ch
 
 /*
  * Guard the worker until it ends.  Returns 0 if the worker has finished its work, or has called
- * front_dismiss.  If the worker was killed or did not renew the lock in time, this function kills the
- * worker and the command, and returns -1 with a fault.
+ * front_dismiss.  If the worker was killed or did not renew the lock in time, this function kills
+ * the worker and the command, and returns -1 with a fault.
  */
 int guard_run(struct guard *g, struct fault *fault);
 

@@ -58,8 +58,8 @@ void job_start_stop_asking(struct job_start *j);
 void job_start_request(struct job_start *j, struct lease *lease);
 
 /* Handle LEASE_STARTED, LEASE_SKIPPED or LEASE_NOT_STARTED.  Returns false if the run has to end
- * without its command, and notes the reason in the outcome.  has_found_busy says whether the run has
- * had to wait for a lock. */
+ * without its command, and notes the reason in the outcome.  has_found_busy says whether the run
+ * has had to wait for a lock. */
 bool job_start_handle_result(struct job_start *j, const struct lease *lease, enum lease_event event,
     bool has_found_busy);
 

@@ -31,8 +31,8 @@ static int64_t paused_until = NOT_PAUSED; /* write nothing before this time */
 static bool is_buffered;		  /* see log_writer_set_buffered */
 static bool progress_drawn;		  /* the terminal shows a progress line */
 static struct log_writer_backlog own_backlog, *backlog = &own_backlog;
-/* log_writer_let_go_of_pipe sets these O_PATH descriptors.  They serve to reopen the pipe that was stderr,
- * or else the stderr of the other process, through its directory in /proc. */
+/* log_writer_let_go_of_pipe sets these O_PATH descriptors.  They serve to reopen the pipe that
+ * was stderr, or else the stderr of the other process, through its directory in /proc. */
 static int closed_pipe = -1, other_process = -1;
 
 /* --- stderr --------------------------------------------------------------- */
