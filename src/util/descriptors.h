@@ -8,8 +8,6 @@
 /*
  * Make each open descriptor a copy of `replacement`, unless `keeps` returns true for it.  If
  * `replacement` is -1, or cannot be copied, close the descriptor instead.
- *
- * This allocates no memory, so it is safe after fork(2) in a process that has threads.
  */
 void descriptors_drop(int replacement, bool (*keeps)(const void *arg, int fd), const void *arg);
 
