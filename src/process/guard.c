@@ -382,8 +382,6 @@ needs_last_resort(const struct guard *g)
 static int
 kill_unless_worker_finished(struct guard *g, struct fault *fault)
 {
-	char name[32];
-
 	if (g->is_dismissed)
 		return 0;
 	if (g->worker_status == 0) {
@@ -401,7 +399,7 @@ kill_unless_worker_finished(struct guard *g, struct fault *fault)
 	if (WIFEXITED(g->worker_status))
 		return fault_set(fault, FAULT_BUG, 0, "the worker process failed");
 	return fault_set(fault, FAULT_SYSTEM, 0, "the worker process was killed by %s",
-	    signal_name(WTERMSIG(g->worker_status), name, sizeof(name)));
+	    SIGNAL_NAME(WTERMSIG(g->worker_status)));
 }
 
 static void
