@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "local/depth.h"
 
-/* If each run starts the next one before it ends, the depth grows without a limit. */
+/* The range of the flags is this large because the depth grows without a limit if each run starts
+ * the next one before it ends. */
 #define FLAGS_END (INT64_C(1) << 60)
 
 static int64_t

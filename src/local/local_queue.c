@@ -38,7 +38,8 @@ next_waiter(const struct local_queue *q, int from, int to)
 	return lockfile_next_claimed_by_other(file_of(q), from, to);
 }
 
-/* The waiters before this run have lower entries than this. */
+/* Returns this run's entry, or the end of the queue if it has none.  All earlier waiters have lower
+ * entries. */
 static int
 own_place(const struct local_queue *q)
 {

@@ -7,8 +7,9 @@
 
 #include "util/array.h"
 
-/* Opening has failed because of `why`.  Returns 1 if that leaves the file out.  If this process
- * only lacks descriptors or memory, the file may have a record, so this returns -1 and a fault. */
+/* A directory or file could not be opened because of `why`.  Returns 1, which means that it is left
+ * out.  But if this process only lacks descriptors or memory, the file may have a record that
+ * counts, so this returns -1 and a fault. */
 static int
 leave_out_or_fail(const struct fault *why, struct fault *fault)
 {
@@ -37,8 +38,9 @@ migration_open_directory(struct directory *d, size_t n, struct fault *fault)
 	return leave_out_or_fail(&why, fault);
 }
 
-/* Both records are of the same entry.  The last success counts even if it expires sooner, as it can
- * after --force.  The text of a success begins with the time at which it ended. */
+/* Does r make `old`, a record of the same entry, obsolete?  Of two successes, the later one counts,
+ * even if it expires sooner, as it can after --force.  The text of a success begins with the time
+ * at which it ended. */
 static bool
 replaces(const struct record *r, const struct record *old)
 {

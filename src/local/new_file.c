@@ -33,7 +33,8 @@ inherits_group(const struct stat *dir)
 	return (dir->st_mode & S_ISGID) != 0 || dir->st_gid == getegid();
 }
 
-/* If so, the group bits of a new file's mode only limit the access that this ACL grants. */
+/* If the directory has a default ACL, the group bits of a new file's mode only limit the access
+ * that this ACL grants. */
 static bool
 has_default_acl(int dir_fd)
 {
@@ -41,7 +42,8 @@ has_default_acl(int dir_fd)
 }
 
 /* Only root can change the owner of a file, and other users can only choose a group that they
- * belong to.  If `mode` would open the file to the wrong group, it keeps mode 0600. */
+ * belong to.  If the file cannot get the directory's group, `mode` would open it to the wrong
+ * group, so the file keeps mode 0600. */
 static int
 create_and_chown(int dir_fd, const char *name, const struct stat *dir, mode_t mode)
 {

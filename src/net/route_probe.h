@@ -2,11 +2,11 @@
 /*
  * route_probe: tells an overloaded TLS server from one that has been replaced, without a handshake.
  *
- * A proxy keeps a connection to a frozen primary open, even when it sends new connections to the
- * next primary, and so does a name that has moved.  A probe is a new connection that sends PING
- * without TLS, which a TLS server rejects at little cost.  An overloaded server serves its
- * connections in turn.  So if several probes in a row get a reaction while an older connection gets
- * none, waiting on that connection is pointless.
+ * A connection to a frozen primary stays open, even when a proxy or a changed host name already
+ * sends new connections to the next primary.  A probe is a new connection that sends PING without
+ * TLS, which a TLS server rejects at little cost.  An overloaded server serves its connections in
+ * turn.  So if several probes in a row get a reaction while an older connection gets none, waiting
+ * on that connection is pointless.
  */
 #ifndef RLOCK_ROUTE_PROBE_H
 #define RLOCK_ROUTE_PROBE_H
@@ -31,14 +31,15 @@ struct route_probe {
 void route_probe_init(struct route_probe *p, struct loop *loop, const struct endpoint *endpoint,
     void (*overtaken)(void *arg), void *arg);
 
-/* Send a probe.  It replaces one that has no reaction yet, which may have gone the old way.
- * Does nothing if the server has recently proved to be slow. */
+/* Send a probe.  It replaces one that has no reaction yet, because that one may have gone to the
+ * old server.  Does nothing if the server has recently proved to be slow. */
 void route_probe_start(struct route_probe *p);
 
 /* Forget all probes. */
 void route_probe_cancel(struct route_probe *p);
 
-/* The same, because the older connection has had an event. */
+/* Call this when the older connection has had an event.  It forgets all probes.  If there were any,
+ * the server was only slow, so route_probe_start does nothing for a while. */
 void route_probe_stop(struct route_probe *p);
 
 #endif

@@ -98,10 +98,12 @@ socket_on_probe_ready(void *arg, short)
 	(void)recv(s->probe.fd, reply, sizeof(reply) - 1, MSG_DONTWAIT);
 	unwatch_and_close(s, &s->probe);
 
-	/* Other errors do not count: some servers answer that they need TLS. */
+	/* Only these replies show that the server accepts commands without TLS.  Other errors do
+	 * not count, because some servers answer that they need TLS. */
 	s->speaks_plain = strncmp(reply, "+PONG", 5) == 0 || strncmp(reply, "-NOAUTH", 7) == 0 ||
 	    strncmp(reply, "-NOPERM", 7) == 0;
-	/* A server may speak both on one port, and have been slow until now. */
+	/* A server may accept both TLS and plain connections on one port, and may only have been
+	 * slow until now.  So give the handshake more time before it fails. */
 	if (s->speaks_plain)
 		loop_timer_set(s->loop, &s->probe_timer, system_now_plus(s->patience_ms));
 }
@@ -319,7 +321,8 @@ socket_on_timer(void *arg)
 {
 	struct socket *s = arg;
 
-	/* The lookup of an earlier connection may still end before this one's. */
+	/* While this socket's lookup runs, keep checking the cache: the lookup of an earlier
+	 * connection may end first, and store addresses there. */
 	if (s->resolve != NULL && !recall_addresses(s))
 		loop_timer_set(s->loop, &s->timer, system_now_plus(HEAD_START_MS));
 	else

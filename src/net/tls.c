@@ -32,7 +32,7 @@ struct tls {
 	struct buf names;	 /* as tls_trust_check takes them */
 	struct buf unsent;	 /* encrypted bytes that the socket has not taken */
 	int first_byte;		 /* the first byte that the server has sent, or -1 */
-	int verdict;		 /* on the server's certificate */
+	int verdict;		 /* X509_V_OK, or why the server's certificate is not trusted */
 	int alert;		 /* the first fatal alert of either side, or -1 */
 	bool server_has_alerted; /* that alert came from the server */
 	bool wants_certificate;	 /* the server has asked for one */
@@ -117,8 +117,8 @@ check_certificate(X509_STORE_CTX *peer, void *)
 	if (!shared.insecure)
 		t->verdict = tls_trust_check(&shared.trust, peer, &t->names);
 
-	/* SSL_get_error would take what the search has left in the queue of
-	 * errors for a failure of the handshake. */
+	/* The search for a CA may have left errors in OpenSSL's queue.  SSL_get_error would take
+	 * them for a failure of the handshake. */
 	ossl.ERR_clear_error();
 	ossl.X509_STORE_CTX_set_error(peer, t->verdict);
 	return t->verdict == X509_V_OK;

@@ -25,8 +25,9 @@ bool tls_file_reread(struct tls_file *f);
 
 bool tls_file_contains(const struct tls_file *f, const char *text);
 
-/* Set a FAULT_USAGE that names the option and the file, and then says `why`.  `advice` may be
- * NULL.  A name that may be a key is left out.  Returns -1. */
+/* Set a FAULT_USAGE that names the option and the file, and then says `why`.  `advice` may be NULL.
+ * The file's name is left out if it looks as if the user has given a private key in its place.
+ * Returns -1. */
 int tls_file_fault(const struct tls_file *f, const char *why, const char *advice,
     struct fault *fault);
 

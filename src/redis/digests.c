@@ -37,8 +37,9 @@ names_evalsha(const char *error)
 	return error != NULL && strcasestr(error, "evalsha") != NULL;
 }
 
-/* A proxy may refuse a command without naming it, or in words that rlock does not know.  If the
- * error has another cause, the whole script gets it, too. */
+/* A proxy may refuse EVALSHA without naming it, or in words that rlock does not know, so any
+ * unknown error counts as a refusal.  If the error has another cause, the request with the whole
+ * script gets the same error. */
 static bool
 may_refuse_command(const char *error)
 {

@@ -62,9 +62,11 @@ turn_vote_is_open(const struct turn_vote *v, const enum vote *votes)
 	    count + open >= majority_size(v->count);
 }
 
-/* A waiter takes a new parent only from a majority: the other servers have no record that it has waited
- * there, and would take the parent's end for a loss.  It keeps its parent while any server names it.  An
- * elder is only one more holder to join, so one server's word is enough. */
+/* A waiter takes a new parent only if a majority names it.  The other servers have no record that
+ * it has waited below that parent, so if the parent ended normally, they would answer that it has
+ * lost the lock.  A waiter keeps its old parent as long as any server names it.  An elder
+ * (scripts/join.lua) is only one more holder that the waiter may join, so it is enough that one
+ * server names it. */
 void
 turn_vote_put_wait(const struct turn_vote *v, const struct grant *known, struct answer *answer)
 {

@@ -27,8 +27,8 @@ const char *turn_vote_parent(const struct turn_vote *v);
 /* Whether that parent lacks a majority, which the missing votes could still give it. */
 bool turn_vote_is_open(const struct turn_vote *v, const enum vote *votes);
 
-/* Sets the turn and the parent in the answer for a run that has to wait.  `known` is what the run has
- * sent. */
+/* Sets the turn and the parent in the answer for a run that has to wait.  `known` has the parent
+ * and the elder that the run has sent with its request. */
 void turn_vote_put_wait(const struct turn_vote *v, const struct grant *known,
     struct answer *answer);
 
