@@ -11,7 +11,6 @@
 #include "options/abilities.h"
 #include "options/environment.h"
 #include "options/suggestion.h"
-#include "output/messages.h"
 #include "output/status_json.h"
 #include "output/status_tables.h"
 #include "output/status_text.h"

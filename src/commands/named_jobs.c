@@ -6,9 +6,7 @@
 
 #include "util/log.h"
 #include "util/password.h"
-#include "util/text.h"
 #include "options/suggestion.h"
-#include "output/messages.h"
 #include "commands/find_locks.h"
 
 struct search {
