@@ -59,8 +59,8 @@ bool client_can_hold_back(const struct client *c);
 /* Translate a failure of the backend into an event for protocol/outage. */
 enum outage_event client_outage_event(enum failure why);
 
-/* The server has answered a holder with this error.  If it keeps all runs from using the lock, note
- * an outage: the waiters then pause between their tries, and may miss the release. */
+/* The server has answered a holder with this error.  If the error keeps all runs from using the
+ * lock, note an outage: the waiters then pause between their tries, and may miss the release. */
 void client_note_holder_error(struct client *c, const struct fault *fault, bool is_releasing);
 
 /* Returns the times of a lease that was granted or renewed by a request sent at sent_at. */

@@ -7,7 +7,8 @@
 
 #include "util/text.h"
 
-/* --status shows so many hosts with the usual line, and as many others.  The JSON has all. */
+/* --status shows at most this many current hosts with the most common line, and as many with other
+ * lines.  The JSON has all hosts. */
 constexpr int SHOWN_MAX = 10;
 
 const char *
@@ -74,7 +75,9 @@ put_hosts(struct buf *out, const struct lock_status *s)
 	if (usual == NULL)
 		return;
 
-	/* Even a majority may be the stale side, so no text calls a host wrong.  In a tie, both sides get one. */
+	/* The most common line may be the outdated one, so the text only says that a host differs,
+	 * and not that it is wrong.  If two lines are equally common, the hosts of both get that
+	 * remark. */
 	const struct job_host *second = find_usual_host(s, usual->line);
 	bool is_tie = second != NULL && count_line(s, second->line) == count_line(s, usual->line);
 	int usual_count = 0, other_count = 0, hidden = 0;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * hosts_text: the hosts that start a job, and its --forget, for --status and --list.
+ * hosts_text: says which hosts start a job, and when --forget was used on it, for --status and
+ * --list.
  */
 #ifndef RLOCK_HOSTS_TEXT_H
 #define RLOCK_HOSTS_TEXT_H

@@ -37,8 +37,8 @@ read_start_of_line(FILE *file, char start[START_MAX + 1])
 	return len > 0;
 }
 
-/* No metric of a run has one of these prefixes.  Whole names would refuse the list of a later
- * version after a downgrade. */
+/* No metric of a run has one of these prefixes.  A later version may add metrics to the list, so if
+ * rlock compared whole names, it would refuse that version's file after a downgrade. */
 static bool
 is_line_of_list(struct span line)
 {

@@ -21,7 +21,8 @@ struct screen screen_of_stdout(void);
 /* Whether a person reads both the output and the messages, so that a hint disturbs no program. */
 bool screen_takes_hints(const struct log *log);
 
-/* Whether this process may redraw a line on stderr: it leads the terminal's foreground job. */
+/* Whether this process may redraw a line on stderr: log->owns_line is set, and the process is in
+ * the terminal's foreground process group. */
 bool screen_can_redraw(const struct log *log);
 
 /* Appends the text, and colors its first word if that is "warn", "fail", "failed" or "overdue".  Do

@@ -41,8 +41,8 @@ int64_t status_text_ms_since_asked(const struct lock_status *s, const char *toke
 /* Does the pid in the token name a process that the user can signal? */
 bool status_text_has_pid(enum presence presence);
 
-/* Users end a local job by its pid, but the run that has left a --min-hold has exited, and its pid
- * may be another process's by now. */
+/* Is this the placeholder of --min-hold in a local lock?  Its run has exited, so another process
+ * may have the pid by now.  That matters because users stop a local job by its pid. */
 bool status_text_has_stale_pid(const struct lock_status *s, const char *token);
 
 #endif

@@ -197,7 +197,8 @@ fit(const struct table *t, struct layout l)
 	return l;
 }
 
-/* A name that is cut cannot be pasted into a command, so the extra columns go first. */
+/* A name that is cut cannot be pasted into a command, so drop the TABLE_EXTRA columns before
+ * cutting a name. */
 static struct layout
 choose_layout(const struct table *t)
 {

@@ -14,7 +14,7 @@
 enum job_reason {
 	REASON_NONE,		/* there was an attempt, or the record does not tell */
 	REASON_BLOCKED,		/* the last start got no lock, and an earlier holder remains */
-	REASON_MISSED,		/* the same, without such a holder */
+	REASON_MISSED,		/* the last start got no lock, and no earlier holder remains */
 	REASON_WAITING,		/* a run waits for another lock than the job's own */
 	REASON_PAUSED,		/* a pause has skipped the last start */
 	REASON_UNSTARTED	/* a start is missing from the record */
@@ -32,9 +32,9 @@ struct job_why job_why_find(const struct lock_status *s);
 /* The value of "why" in JSON, or "" for REASON_NONE. */
 const char *job_why_word(enum job_reason reason);
 
-/* Why an overdue job is overdue, in one word: that of job_why_word if it has made no attempt, and
- * otherwise "running", "stopped" or "failed".  While the job is paused, the word is "paused".  Returns
- * "" if the record does not tell. */
+/* Why an overdue job is overdue, in one word: the word of job_why_word if the job has made no
+ * attempt, and otherwise "running", "stopped" or "failed".  While the job is paused, the word is
+ * "paused".  Returns "" if the record does not tell. */
 const char *job_why_overdue_word(const struct lock_status *s);
 
 #endif
